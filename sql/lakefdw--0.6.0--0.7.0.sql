@@ -60,7 +60,10 @@ COMMENT ON SCHEMA lake_private IS 'internal: state that only the library of lake
 CREATE FUNCTION lake_private.lakefdw_refuse_change() RETURNS trigger
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
-  IF NOT (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
+  IF NOT (SELECT rolsuper FROM pg_roles WHERE rolname = current_user)
+    AND NOT EXISTS (SELECT FROM pg_class c, aclexplode(c.relacl) a
+                    WHERE TG_TABLE_SCHEMA = 'lake' AND c.oid = TG_RELID AND a.privilege_type = TG_OP
+                      AND (a.grantee = 0 OR pg_has_role(a.grantee, 'USAGE'))) THEN
     RAISE insufficient_privilege USING MESSAGE = format('permission denied for table %s', TG_TABLE_NAME);
   END IF;
   RETURN NULL;
@@ -229,6 +232,33 @@ CREATE OR REPLACE VIEW lake.mirrors AS
 --
 -- Privileges on tables and views
 --
+
+CREATE OR REPLACE FUNCTION lake.lakefdw_void_claim() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  -- has_table_privilege() would also accept pg_write_all_data.
+  IF NOT EXISTS (SELECT FROM pg_class c, aclexplode(c.relacl) a
+                 WHERE c.oid = TG_RELID AND a.privilege_type = 'UPDATE'
+                   AND (a.grantee = 0 OR pg_has_role(a.grantee, 'USAGE')))
+    AND NOT (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
+    NEW.claimed_by := '0';
+  END IF;
+  RETURN NEW;
+END
+$$;
+
+-- The workers act on the rows of these tables, so changing them takes an explicit grant.
+DO $$
+DECLARE
+  name pg_catalog.text;
+BEGIN
+  FOREACH name IN ARRAY '{catalog_identity,commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,table_directories,table_placeholders}'::pg_catalog.text[]
+  LOOP
+    EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
+      EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', name);
+  END LOOP;
+END
+$$;
 
 -- Seal the private tables.  Neither default privileges nor the predefined roles may open them,
 -- and a subscriber must not copy their rows.

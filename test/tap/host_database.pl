@@ -80,6 +80,15 @@ is(sql('owned', 'SET ROLE other; SELECT count(*) FROM lake.lakefdw_dump_queue()'
 like(error_of('owned', q{SET ROLE boss; INSERT INTO lake.deletion_queue_dump VALUES ('{"path": "/x"}')}),
 	qr/permission denied for table deletion_queue\b/, 'the owner cannot queue a file');
 
+# From here on, the owner also has pg_write_all_data, which must make no difference.
+sql('owned', 'GRANT pg_write_all_data TO boss, other');
+foreach my $table (qw(catalog_identity commit_intents deletion_queue maintenance_runs maintenance_schedule
+	table_directories table_placeholders))
+{
+	like(error_of('owned', "SET ROLE $_"), qr/permission denied for table $table/, "pg_write_all_data: $_")
+	  foreach "other; INSERT INTO lake.$table DEFAULT VALUES", "boss; DELETE FROM lake.$table";
+}
+
 # The owner can add rows to catalog_identity, but they only ever mark the database as a copy.
 my $forge = 'SET ROLE boss; INSERT INTO lake.catalog_identity (system_identifier, database_oid, timeline, claimed_at, is_takeover)
 	SELECT system_identifier + %d, oid, 1, now(), true FROM pg_control_system(), pg_database WHERE datname = current_database();
