@@ -74,9 +74,9 @@ SELECT deletion_blocked_by FROM lake.table_health('mapping');
 CREATE SCHEMA delta;
 CREATE TABLE delta.using_delta (id int) USING iceberg;
 ALTER TABLE delta.using_delta RENAME TO "/using_delta";
-DROP TABLE delta."/using_delta";
-SELECT count(*) FROM lake.iceberg_tables WHERE table_name = '/using_delta';
-DELETE FROM lake.deletion_queue WHERE table_name = '/using_delta';
+CREATE TABLE delta."a/b" (id int) USING iceberg WITH (location = :'here');
+DROP TABLE delta.using_delta;
+DELETE FROM lake.deletion_queue WHERE table_name = 'using_delta';
 DROP SCHEMA delta;
 
 -- A table restored from a schema-only dump belongs to the original database.
@@ -92,19 +92,6 @@ TABLE t;
 RESET client_min_messages;
 DROP TABLE t;
 SET client_min_messages = warning;
-
--- Pending rows and queued files of a name in the catalog are not taken for a path's.
-\set slashed :here '/slashed'
-CREATE SCHEMA delta;
-BEGIN;
-CREATE TABLE delta."a/b" USING iceberg WITH (location = :'slashed') AS SELECT 1 AS id;
-ALTER TABLE delta."a/b" RENAME TO "a/c";
-COMMIT;
-TABLE delta."a/c";
-DROP TABLE delta."a/c";
-DROP SCHEMA delta;
-SELECT deleted > 0, kept FROM lake.process_deletions(:'name');
-SELECT files_in(:'slashed');
 
 -- USAGE on the server suffices, but not to choose a location.
 CREATE ROLE regress_using_delta;

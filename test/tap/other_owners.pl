@@ -122,4 +122,13 @@ like(process(), qr/also read by a foreign table/, 'an uncommitted foreign table 
 do_sql($reader, 'ROLLBACK;');
 is(process() . data_files('healthy'), 0, '... until it is rolled back');
 
+# A Delta table is recorded under its format and location, which no catalog entry may imitate.
+sql('CREATE SCHEMA delta; CREATE TABLE delta.x (id int) USING iceberg');
+like(messages($_), qr/namespace "delta" cannot contain a slash/, 'reserved name: ' . substr($_, 0, 26))
+  foreach 'ALTER TABLE delta.x RENAME TO "/d"', "SELECT lake.rename_table('lake', 'delta.x', 'delta./d')",
+  "SELECT lake.register_table('lake', 'delta./d', '" . current('healthy') . "')",
+  qq{CREATE FOREIGN TABLE delta."/d" (id int) SERVER lake
+	OPTIONS (create_if_missing 'true', location '$node->{warehouse}/d')};
+like(messages('ALTER TABLE delta.x RENAME TO ".."'), qr/invalid table name/, 'RENAME rejects what CREATE does');
+
 done_testing();

@@ -608,6 +608,15 @@ registry_is_path_version(TableIdent ident, const char *location)
 	return type != NULL && type->is_version(location);
 }
 
+void
+registry_check_entry_name(TableIdent ident)
+{
+	if (find_log_format(ident.name_space) != NULL && strchr(ident.name, '/') != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_RESERVED_NAME),
+				errmsg("table names in namespace \"%s\" cannot contain a slash", ident.name_space));
+}
+
 bool
 registry_is_path_log(TableIdent ident, const char *directory)
 {

@@ -388,6 +388,8 @@ insert_path(const CleanupTable *table, const char *path, DirectoryKind kind, boo
 		.path_map = table->options->path_map
 	};
 
+	if (options_path(table->options) == NULL)
+		registry_check_entry_name(row.ident);
 	if (!may_access(table, path))
 		return;
 	if (with_proof && !location_has_scheme(path, "file") && !superuser_arg(table->server->owner) &&

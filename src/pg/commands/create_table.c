@@ -562,6 +562,8 @@ check_catalog(Oid relid, const CreateRequest *request,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 				errmsg("option \"create_if_missing\" cannot be combined with a time travel option"),
 				errhint("Omit the options snapshot, as_of and ref."));
+	if (options->format == NULL)
+		registry_check_entry_name(options_ident(options));
 	server_check_catalog(GetForeignServer(GetForeignServerIdByRelId(relid)),
 						 server);
 	if (request->location != NULL &&

@@ -176,6 +176,7 @@ split_lake_ident(const char *ident, TableIdent *table)
 	*dot = '\0';
 	table->name_space = name_space;
 	table->name = dot + 1;
+	registry_check_entry_name(*table);
 }
 
 static bool

@@ -11,6 +11,7 @@
 #include "utils/builtins.h"
 #include "utils/syscache.h"
 
+#include "catalogs/file_catalog.h"
 #include "pg/catalog/catalog_error.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/recorded_directories.h"
@@ -33,8 +34,7 @@ maps_entry(Oid relid, TableIdent ident)
 	if (!SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(relid)))
 		return false;
 	options_parse_identity(GetForeignTable(relid)->options, &options);
-	return options.metadata_location == NULL &&
-		options.name_space != NULL && options.table != NULL &&
+	return options_path(&options) == NULL &&
 		strcmp(options.name_space, ident.name_space) == 0 &&
 		strcmp(options.table, ident.name) == 0;
 }
@@ -87,6 +87,13 @@ void
 rename_lake_table(Catalog *catalog, const LakeServerOptions *server, TableIdent from, TableIdent to)
 {
 	CommitResult result;
+
+	registry_check_entry_name(from);
+	registry_check_entry_name(to);
+
+	/* Reject the names that CREATE TABLE rejects. */
+	if (!catalog_has(catalog, CATALOG_WRITES_METADATA))
+		(void) catalog_default_location(lake_current_arena(), "/", to.name_space, to.name);
 
 	/* A remote catalog cannot roll back, so it comes last. */
 	update_mappings(server->oid, from, to);
