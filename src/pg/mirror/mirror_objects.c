@@ -322,7 +322,7 @@ alter_target(const Mirror *mirror, AlterTableCmd command)
 	caller = mirror_become_owner(mirror);
 	statement->relation = makeRangeVar(NULL, get_rel_name(mirror->target), -1);
 	statement->cmds = list_make1(&command);
-	statement->objtype = OBJECT_FOREIGN_TABLE;
+	statement->objtype = OBJECT_TABLE;
 	has_events = EventTriggerBeginCompleteQuery();
 	PG_TRY();
 	{
