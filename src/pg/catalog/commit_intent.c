@@ -34,6 +34,7 @@
 #include "io/location.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/catalog/metadata_cache.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 
@@ -206,12 +207,8 @@ is_retraction(const CommitIntent *row)
 static CommitIntent *
 find_partner(List *rows, const CommitIntent *row)
 {
-	ListCell   *cell;
-
-	foreach(cell, rows)
+	foreach_ptr(CommitIntent, other, rows)
 	{
-		CommitIntent *other = lfirst(cell);
-
 		if (FullTransactionIdEquals(other->xid, row->xid) &&
 			other->started_at == row->started_at &&
 			is_retraction(other) != is_retraction(row))
@@ -387,12 +384,8 @@ is_same_uuid(const char *a, const char *b)
 bool
 commit_intent_is_pending(const char *table_uuid)
 {
-	ListCell   *cell;
-
-	foreach(cell, commit_intent_list_unresolved())
+	foreach_ptr(const CommitIntent, intent, commit_intent_list_unresolved())
 	{
-		const CommitIntent *intent = lfirst(cell);
-
 		if (intent->is_remote && is_same_uuid(intent->table_uuid, table_uuid))
 			return true;
 	}
@@ -420,14 +413,10 @@ commit_intent_delete(CommitIntent *intent)
 void
 commit_intent_delete_own(void)
 {
-	ListCell   *cell;
-
 	table_close(open_intents(RowExclusiveLock), NoLock);
 	PushActiveSnapshot(GetLatestSnapshot());
-	foreach(cell, commit_intent_list_unresolved())
+	foreach_ptr(CommitIntent, intent, commit_intent_list_unresolved())
 	{
-		CommitIntent *intent = lfirst(cell);
-
 		if (FullTransactionIdEquals(intent->xid, GetTopFullTransactionId()))
 			(void) commit_intent_delete(intent);
 	}
@@ -437,12 +426,8 @@ commit_intent_delete_own(void)
 void
 commit_intent_retract_own(void)
 {
-	ListCell   *cell;
-
-	foreach(cell, commit_intent_list_unresolved())
+	foreach_ptr(CommitIntent, intent, commit_intent_list_unresolved())
 	{
-		CommitIntent *intent = lfirst(cell);
-
 		if (FullTransactionIdEquals(intent->xid, GetTopFullTransactionIdIfAny()))
 			commit_intent_retract(intent, 1);
 	}
@@ -458,11 +443,9 @@ commit_intent_rename_server(const char *from, const char *to)
 	int			column = COMMIT_SERVER + 1;
 	Datum		name = DirectFunctionCall1(namein, CStringGetDatum(to));
 	bool		is_null = false;
-	ListCell   *cell;
 
-	foreach(cell, commit_intent_list_unresolved())
+	foreach_ptr(CommitIntent, intent, commit_intent_list_unresolved())
 	{
-		CommitIntent *intent = lfirst(cell);
 		HeapTuple	tuple;
 
 		if (strcmp(intent->server, from) != 0 ||

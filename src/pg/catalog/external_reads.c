@@ -22,6 +22,7 @@
 #include "pg/catalog/commit_intent.h"
 #include "pg/catalog/external_reads.h"
 #include "pg/util/autocommit.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/handle.h"
 
@@ -99,15 +100,12 @@ external_reads_forget(const LakeTableOptions *table)
 void
 external_reads_validate(void)
 {
-	ListCell   *cell;
-
 	/* A pure reader of one table is ordered before any later commit to it. */
 	if (list_length(reads) == 1 &&
 		!TransactionIdIsValid(GetTopTransactionIdIfAny()))
 		return;
-	foreach(cell, reads)
+	foreach_ptr(const ExternalRead, read, reads)
 	{
-		const ExternalRead *read = lfirst(cell);
 		TableHandle latest;
 
 		if (!read->catalog->ops->load_table(read->catalog, lake_current_arena(),

@@ -22,6 +22,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/other_tables.h"
 #include "pg/relation/access.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -166,13 +167,10 @@ describe(const Claimant *claimant, const char *directory)
 const char *
 other_tables_find(const CleanupTable *table, OverlapScope scope)
 {
-	ListCell   *own;
 	ListCell   *cell;
 
-	foreach(own, table->directories)
+	foreach_ptr(const char, directory, table->directories)
 	{
-		const char *directory = lfirst(own);
-
 		foreach(cell, directory_rows_overlapping(directory))
 		{
 			Claimant	claimant = {lfirst(cell)};

@@ -16,6 +16,7 @@
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
 #include "pg/relation/lookahead.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/metadata_name.h"
 #include "table/table_root.h"
@@ -63,12 +64,10 @@ placement_check(const CleanupTable *table, const char *location, OverlapScope sc
 	const char *root = cleanup_table_path(table, location);
 	const char *metadata = cleanup_table_path(table, table->metadata_directory);
 	List	   *probes = NIL;
-	ListCell   *cell;
 
 	reject(table, other_tables_find(table, scope));
-	foreach(cell, table->directories)
+	foreach_ptr(const char, directory, table->directories)
 	{
-		const char *directory = lfirst(cell);
 		const char *above = directory;
 
 		/* An existing table may also be published in another format. */
@@ -187,12 +186,9 @@ placement_check_empty(const CleanupTable *table, const CleanupTable *before)
 	 */
 	bool		allow_own = before != NULL ||
 		(!catalog_has(table->catalog, CATALOG_JOINS_TRANSACTION) && !is_by_path);
-	ListCell   *cell;
 
-	foreach(cell, table->directories)
+	foreach_ptr(const char, directory, table->directories)
 	{
-		const char *directory = lfirst(cell);
-
 		if ((before == NULL || cleanup_table_find(before, directory) == NULL) &&
 			lake_store_allows(table->catalog->store, lake_current_arena(), directory) &&
 			has_unrelated_file(table, directory, allow_own))

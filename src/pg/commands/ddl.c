@@ -37,6 +37,7 @@
 #include "pg/config/selector.h"
 #include "pg/relation/replica.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "types/type.h"
@@ -523,11 +524,9 @@ static List *
 add_checked_users(List *relids, const TableChange *change)
 {
 	List	   *users = add_type_users(NIL, get_rel_type_id(change->relid));
-	ListCell   *cell;
 
-	foreach(cell, users)
+	foreach_oid(relid, users)
 	{
-		Oid			relid = lfirst_oid(cell);
 		Oid			owner = relation_owner(relid);
 
 		if (retypes_column(change) || owner == relation_owner(change->relid) ||
@@ -567,7 +566,6 @@ comment_changed(const CommentStmt *statement, CommandId start)
 {
 	List	   *relids;
 	bool		is_attribute;
-	ListCell   *cell;
 
 	/* For check_function_bodies, see is_restore_step(). */
 	if (!check_function_bodies ||
@@ -577,10 +575,8 @@ comment_changed(const CommentStmt *statement, CommandId start)
 	is_attribute = relids != NIL && get_rel_relkind(linitial_oid(relids)) == RELKIND_COMPOSITE_TYPE;
 	if (is_attribute)
 		relids = add_type_users(NIL, get_rel_type_id(linitial_oid(relids)));
-	foreach(cell, relids)
+	foreach_oid(relid, relids)
 	{
-		Oid			relid = lfirst_oid(cell);
-
 		if (get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE ||
 			!has_privs_of_role(GetUserId(), relation_owner(relid)))
 			continue;
@@ -596,11 +592,9 @@ domain_altered(const AlterDomainStmt *statement, CommandId start)
 {
 	Oid			domain = constrained_domain(statement);
 	List	   *relids = OidIsValid(domain) ? add_type_users(NIL, domain) : NIL;
-	ListCell   *cell;
 
-	foreach(cell, relids)
+	foreach_oid(relid, relids)
 	{
-		Oid			relid = lfirst_oid(cell);
 		int			nest_level;
 
 		if (!is_lake_foreign_table(relid) || replica_table.is_replica(relid))
@@ -662,11 +656,8 @@ relations_altered(List *relids, const Node *statement, CommandId start, bool is_
 static void
 partitions_created(List *relids, const Node *statement, CommandId start)
 {
-	ListCell   *cell;
-
-	foreach(cell, relids)
+	foreach_oid(relid, relids)
 	{
-		Oid			relid = lfirst_oid(cell);
 		Oid			sibling = !get_rel_relispartition(relid) ? InvalidOid :
 			get_default_partition_oid(get_partition_parent(relid, true));
 

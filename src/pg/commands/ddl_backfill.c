@@ -46,14 +46,10 @@
 const AlterTableCmd *
 ddl_find_subcommand(const Node *statement, AlterTableType type, const char *column)
 {
-	ListCell   *cell;
-
 	if (!IsA(statement, AlterTableStmt))
 		return NULL;
-	foreach(cell, ((const AlterTableStmt *) statement)->cmds)
+	foreach_ptr(const AlterTableCmd, command, ((const AlterTableStmt *) statement)->cmds)
 	{
-		const AlterTableCmd *command = lfirst(cell);
-
 		if (command->subtype == type &&
 			strcmp(type == AT_AddColumn ? castNode(ColumnDef, command->def)->colname :
 				   command->name, column) == 0)
@@ -67,12 +63,9 @@ static Node *
 declared_default(const ColumnDefinition *column, const ColumnDef *clause)
 {
 	Node	   *expression = get_typdefault(column->type_oid);
-	ListCell   *cell;
 
-	foreach(cell, clause->constraints)
+	foreach_node(Constraint, constraint, clause->constraints)
 	{
-		Constraint *constraint = lfirst_node(Constraint, cell);
-
 		if (constraint->contype == CONSTR_DEFAULT)
 			return cookDefault(make_parsestate(NULL), copyObject(constraint->raw_expr),
 							   column->type_oid, column->typmod, clause->colname, '\0');

@@ -352,12 +352,8 @@ ddl_check_change(const TableChange *change)
 void
 ddl_check_keys(const TableChange *change, List *columns)
 {
-	ListCell   *cell;
-
-	foreach(cell, columns)
+	foreach_ptr(const ColumnDefinition, column, columns)
 	{
-		const ColumnDefinition *column = lfirst(cell);
-
 		if (ddl_retypes_column(change, column - change->after.columns) ||
 			type_is_rowtype(column->type_oid))
 		{
@@ -414,11 +410,9 @@ void
 ddl_check_types(const TableChange *change, List *columns)
 {
 	List	   *nullable = NIL;
-	ListCell   *cell;
 
-	foreach(cell, columns)
+	foreach_ptr(const ColumnDefinition, column, columns)
 	{
-		const ColumnDefinition *column = lfirst(cell);
 		int			index = column - change->after.columns;
 		ColumnDefinition *copy;
 
@@ -468,12 +462,8 @@ ddl_check_domain(const TableChange *change, Oid domain)
 static bool
 has_constraint(const TableDefinition *definition, const TrustedConstraint *constraint)
 {
-	ListCell   *cell;
-
-	foreach(cell, definition->constraints)
+	foreach_ptr(const TrustedConstraint, other, definition->constraints)
 	{
-		const TrustedConstraint *other = lfirst(cell);
-
 		/*
 		 * Users add a constraint again in order to check another engine's
 		 * rows.

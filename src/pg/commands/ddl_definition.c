@@ -217,12 +217,9 @@ ddl_new_bound(Relation rel, CommandId start)
 {
 	Oid			child = RelationGetRelid(rel);
 	List	   *ancestors = rel->rd_rel->relispartition ? get_partition_ancestors(child) : NIL;
-	ListCell   *cell;
 
-	foreach(cell, ancestors)
+	foreach_oid(parent, ancestors)
 	{
-		Oid			parent = lfirst_oid(cell);
-
 		if (has_new_relative(child, true, start))
 			return trusted_bound(rel, TRUSTED_BOUND);
 		if (get_default_partition_oid(parent) == child && has_new_relative(parent, false, start))
@@ -232,7 +229,7 @@ ddl_new_bound(Relation rel, CommandId start)
 			 * default partition.
 			 */
 			CacheInvalidateRelcache(rel);
-			for (int i = 0; i < foreach_current_index(cell); i++)
+			for (int i = 0; i < foreach_current_index(parent); i++)
 				CacheInvalidateRelcacheByRelid(list_nth_oid(ancestors, i));
 			CommandCounterIncrement();
 			return trusted_bound(rel, TRUSTED_DEFAULT_BOUND);

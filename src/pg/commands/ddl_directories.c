@@ -15,6 +15,7 @@
 #include "pg/commands/ddl_directories.h"
 #include "pg/relation/access.h"
 #include "pg/relation/managed_record.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -110,12 +111,9 @@ static bool
 is_recorded(const LakeServerOptions *server, TableIdent ident, const char *directory)
 {
 	LakeServerOptions other;
-	ListCell   *cell;
 
-	foreach(cell, directory_rows_overlapping(directory))
+	foreach_ptr(const DirectoryRow, row, directory_rows_overlapping(directory))
 	{
-		const DirectoryRow *row = lfirst(cell);
-
 		if (row->is_visible && strcmp(row->ident.name_space, ident.name_space) == 0 &&
 			strcmp(row->ident.name, ident.name) == 0 && directory_server(row, &other) &&
 			servers_share_catalog(server, &other))

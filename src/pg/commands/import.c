@@ -30,6 +30,7 @@
 #include "pg/pending/open_relation.h"
 #include "pg/relation/lookahead.h"
 #include "pg/relation/relation.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "types/type.h"
@@ -198,7 +199,6 @@ create_statement(const LakeTable *table, const LakeSchema *schema,
 	StringInfoData sql;
 	ImportColumn *columns;
 	int			count;
-	ListCell   *cell;
 
 	columns = list_columns(table, schema, target->name, &count);
 	initStringInfo(&sql);
@@ -228,10 +228,8 @@ create_statement(const LakeTable *table, const LakeSchema *schema,
 		appendStringInfoString(&sql, ", ");
 		append_option(&sql, "table_uuid", name_from_lake(table->uuid));
 	}
-	foreach(cell, target->version)
+	foreach_ptr(DefElem, option, target->version)
 	{
-		DefElem    *option = lfirst(cell);
-
 		appendStringInfoString(&sql, ", ");
 		append_option(&sql, option->defname, defGetString(option));
 	}
@@ -339,12 +337,10 @@ read_options(ImportForeignSchemaStmt *stmt, List **version)
 	const char *suffix = "";
 	List	   *seen = NIL;
 	LakeSelector selector;
-	ListCell   *cell;
 
 	*version = NIL;
-	foreach(cell, stmt->options)
+	foreach_node(DefElem, option, stmt->options)
 	{
-		DefElem    *option = lfirst_node(DefElem, cell);
 		const char *value;
 
 		if (list_member(seen, makeString(option->defname)))

@@ -17,6 +17,7 @@
 
 #include "pg/commands/type_users.h"
 #include "pg/relation/replica.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
 
@@ -51,15 +52,12 @@ void
 check_enum_change(const AlterEnumStmt *statement)
 {
 	Oid			type_oid;
-	ListCell   *cell;
 
 	if (statement->oldVal == NULL)
 		return;
 	type_oid = typenameTypeId(NULL, makeTypeNameFromNameList(statement->typeName));
-	foreach(cell, add_type_users(NIL, type_oid))
+	foreach_oid(relid, add_type_users(NIL, type_oid))
 	{
-		Oid			relid = lfirst_oid(cell);
-
 		if (is_lake_foreign_table(relid) && !replica_table.is_replica(relid))
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

@@ -24,6 +24,7 @@
 #include "pg/config/connection_option.h"
 #include "pg/config/guc.h"
 #include "pg/config/option_value.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
 #define SERVER	ForeignServerRelationId
@@ -299,11 +300,8 @@ add_property(Properties *properties, const ConnectionOption *option, const char 
 static void
 add_options(Properties *properties, List *options, Oid object)
 {
-	ListCell   *cell;
-
-	foreach(cell, options)
+	foreach_node(DefElem, def, options)
 	{
-		DefElem    *def = lfirst_node(DefElem, cell);
 		const ConnectionOption *option = connection_option_find(def->defname, object);
 
 		if (option != NULL)
@@ -401,12 +399,8 @@ is_enabled(const ConnectionOption *option, DefElem *def)
 static const char *
 find_enabled(List *options, Oid object, const char *names)
 {
-	ListCell   *cell;
-
-	foreach(cell, options)
+	foreach_node(DefElem, def, options)
 	{
-		DefElem    *def = lfirst_node(DefElem, cell);
-
 		if (options_is_word(names, def->defname) &&
 			is_enabled(connection_option_find(def->defname, object), def))
 			return def->defname;
@@ -484,11 +478,9 @@ void
 connection_options_validate(List *options, Oid object)
 {
 	Properties *unused = properties_create(lake_current_arena());
-	ListCell   *cell;
 
-	foreach(cell, options)
+	foreach_node(DefElem, def, options)
 	{
-		DefElem    *def = lfirst_node(DefElem, cell);
 		const ConnectionOption *option = connection_option_find(def->defname, object);
 
 		if (option == NULL)

@@ -9,17 +9,14 @@
 #include "utils/acl.h"
 
 #include "pg/config/option_value.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
 const char *
 options_find_local(List *options, const char *name)
 {
-	ListCell   *cell;
-
-	foreach(cell, options)
+	foreach_node(DefElem, def, options)
 	{
-		DefElem    *def = lfirst_node(DefElem, cell);
-
 		if (strcmp(def->defname, name) == 0)
 			return defGetString(def);
 	}

@@ -32,6 +32,7 @@
 #include "pg/datum/text_form.h"
 #include "pg/datum/to_datum_scalar.h"
 #include "pg/datum/typemap.h"
+#include "pg/util/compat.h"
 #include "pg/util/compat_json.h"
 #include "pg/util/identity.h"
 #include "pg/util/redaction.h"
@@ -314,7 +315,6 @@ text_form_create(Oid base, int32 typmod)
 		base == REGOPEROID ? REGOPERATOROID : base;
 	Oid			function;
 	bool		is_varlena;
-	ListCell   *cell;
 
 	form->type_oid = base;
 	form->typmod = typmod;
@@ -324,10 +324,8 @@ text_form_create(Oid base, int32 typmod)
 	getTypeOutputInfo(io_type, &function, &is_varlena);
 	/* xml_out() would rewrite the XML declaration. */
 	fmgr_info(base == XMLOID ? F_TEXTOUT : function, &form->output);
-	foreach(cell, typemap_contained_types(base))
+	foreach_oid(part, typemap_contained_types(base))
 	{
-		Oid			part = lfirst_oid(cell);
-
 		form->has_names |= is_oid_alias(part);
 		form->has_money |= part == MONEYOID && part != base;
 		form->has_domain |= get_typtype(part) == TYPTYPE_DOMAIN;

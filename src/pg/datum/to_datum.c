@@ -16,6 +16,7 @@
 #include "pg/datum/to_datum_scalar.h"
 #include "pg/datum/to_jsonb.h"
 #include "pg/datum/typemap.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "types/vector.h"
 
@@ -216,12 +217,9 @@ bool
 column_converter_ignore_domains(ColumnConverter *converter)
 {
 	bool		ignores_all = true;
-	ListCell   *cell;
 
-	foreach(cell, converter->domain_parts)
+	foreach_ptr(ColumnConverter, part, converter->domain_parts)
 	{
-		ColumnConverter *part = lfirst(cell);
-
 		/* A text form that checks a domain is listed in addition to it. */
 		ignores_all &= part->domain != NULL;
 		part->domain = NULL;

@@ -22,6 +22,7 @@
 
 #include "base/decimal.h"
 #include "pg/datum/typemap.h"
+#include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 
@@ -362,12 +363,8 @@ typemap_contained_types(Oid type_oid)
 static bool
 accepts_input(Oid type_oid)
 {
-	ListCell   *cell;
-
-	foreach(cell, typemap_contained_types(type_oid))
+	foreach_oid(part, typemap_contained_types(type_oid))
 	{
-		Oid			part = lfirst_oid(cell);
-
 		if (get_typtype(part) == TYPTYPE_PSEUDO || part == GTSVECTOROID ||
 			(TypeCategory(part) == TYPCATEGORY_INTERNAL && getBaseType(part) != CHAROID))
 			return false;

@@ -75,14 +75,12 @@ maintain_automatically(void)
 	HASHCTL		control = {.keysize = sizeof(Oid), .entrysize = sizeof(OwnerTime)};
 	HTAB	   *owners = hash_create("lake owners", 16, &control, HASH_ELEM | HASH_BLOBS);
 	List	   *targets;
-	ListCell   *cell;
 
 	maintenance_begin();
 	targets = maintenance_targets();
 	list_sort(targets, compare_due_times);
-	foreach(cell, targets)
+	foreach_ptr(MaintenanceTarget, target, targets)
 	{
-		MaintenanceTarget *target = lfirst(cell);
 		TimestampTz start = GetCurrentTimestamp();
 		bool		found;
 		OwnerTime  *time = hash_search(owners, &target->owner, HASH_ENTER, &found);
@@ -159,13 +157,11 @@ maintain_targets(Oid relid)
 	const char *name = NULL;
 	int			failure = 0;
 	bool		has_reported = false;
-	ListCell   *cell;
 
 	catalog_identity_check();
 	maintenance_begin();
-	foreach(cell, maintenance_targets())
+	foreach_ptr(MaintenanceTarget, target, maintenance_targets())
 	{
-		MaintenanceTarget *target = lfirst(cell);
 		MaintenanceResult result = {0};
 
 		if (is_named && target->relid == relid)

@@ -37,6 +37,7 @@
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/lock_wait.h"
 #include "pg/transaction/writer_lock.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "table/cleanup.h"
 
@@ -311,13 +312,11 @@ plan_action(void *arg)
 	List	   *tasks = relation == NULL ? NIL :
 		run->action->plan(relation, run->mode == MAINTAIN_AUTOMATIC);
 	bool		is_large = false;
-	ListCell   *cell;
 
 	if (tasks != NIL)
 		maintenance_check_execute(run->action->name);
-	foreach(cell, tasks)
+	foreach_ptr(const MaintenanceTask, task, tasks)
 	{
-		const MaintenanceTask *task = lfirst(cell);
 		MemoryContext caller = MemoryContextSwitchTo(run->context);
 		MaintenanceTask *copy = palloc(sizeof *copy + task->partition.len);
 
@@ -371,13 +370,11 @@ resolve_commits(void *arg)
 	const ForeignServer *server = GetForeignServerExtended(run->target->server, FSV_MISSING_OK);
 	TimestampTz cutoff = run->mode == MAINTAIN_AUTOMATIC ?
 		GetCurrentTimestamp() - RESOLVE_MIN_AGE : DT_NOEND;
-	ListCell   *cell;
 
 	if (server == NULL || server->owner != GetUserId())
 		return;
-	foreach(cell, commit_intent_list_unresolved())
+	foreach_ptr(CommitIntent, intent, commit_intent_list_unresolved())
 	{
-		CommitIntent *intent = lfirst(cell);
 		const char *outcome;
 		MemoryContext caller;
 

@@ -36,6 +36,7 @@
 #include "pg/maintenance/scratch_table.h"
 #include "pg/pending/open_relation.h"
 #include "pg/transaction/xact.h"
+#include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
 #include "pg/util/internal_query.h"
 #include "pg/util/runtime_pg.h"
@@ -257,14 +258,11 @@ remove_files(void *arg)
 {
 	const Scratch *scratch = arg;
 	CleanupTable *table = scratch->files;
-	ListCell   *cell;
 
 	table->version = NULL;
 	(void) ownership_check(table, OVERLAP_OWNERS);
-	foreach(cell, table->directories)
+	foreach_ptr(const char, directory, table->directories)
 	{
-		const char *directory = lfirst(cell);
-
 		remove_directory(table, directory);
 		if (directory[0] == '/' && strcmp(scratch->ident.name_space, SCRATCH_NAME) == 0)
 			(void) rmdir(location_parent(lake_current_arena(), directory));

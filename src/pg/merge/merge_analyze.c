@@ -35,12 +35,9 @@ check_clauses(const List *clauses)
 	};
 	Bitmapset  *unconditional = NULL;
 	AclMode		required = ACL_NO_RIGHTS;
-	ListCell   *cell;
 
-	foreach(cell, clauses)
+	foreach_ptr(const MergeWhenClause, clause, clauses)
 	{
-		const MergeWhenClause *clause = lfirst(cell);
-
 		if (bms_is_member(COMPAT_MATCH_KIND(clause), unconditional))
 			ereport(ERROR,
 					errcode(ERRCODE_SYNTAX_ERROR),

@@ -116,14 +116,12 @@ add_cte(Query *query, Query *source)
 {
 	CommonTableExpr *cte = makeNode(CommonTableExpr);
 	RangeTblEntry *rte = makeNode(RangeTblEntry);
-	ListCell   *cell;
 
 	rte->rtekind = RTE_CTE;
 	rte->ctename = cte->ctename = choose_cte_name(query->cteList);
 	rte->eref = makeAlias("source", NIL);
-	foreach(cell, source->targetList)
+	foreach_ptr(TargetEntry, entry, source->targetList)
 	{
-		TargetEntry *entry = lfirst(cell);
 		Var		   *var = castNode(Var, entry->expr);
 
 		entry->resname = psprintf("column%d", entry->resno);
@@ -289,11 +287,9 @@ static void
 add_constant_terms(Query *query, const List *terms)
 {
 	Node	  **condition = compat_merge_condition(query);
-	ListCell   *cell;
 
-	foreach(cell, terms)
+	foreach_ptr(OpExpr, term, terms)
 	{
-		OpExpr	   *term = lfirst(cell);
 		Node	   *value = IsA(get_rightop(term), Var) ? find_constant(query, get_rightop(term)) :
 			NULL;
 
@@ -337,12 +333,9 @@ merge_keys_add(Query *query)
 	List	   *guards = NIL;
 	List	   *terms;
 	bool		is_unguarded;
-	ListCell   *cell;
 
-	foreach(cell, query->mergeActionList)
+	foreach_ptr(const MergeAction, action, query->mergeActionList)
 	{
-		const MergeAction *action = lfirst(cell);
-
 		if (COMPAT_MATCH_KIND(action) == MERGE_WHEN_NOT_MATCHED_BY_SOURCE)
 			return;
 		keeps_unmatched |= action->commandType == CMD_INSERT;
@@ -374,9 +367,8 @@ merge_keys_add(Query *query)
 	keys = makeNode(MergeAction);
 	keys->commandType = CMD_NOTHING;
 	query->mergeActionList = lappend(query->mergeActionList, keys);
-	foreach(cell, find_key_terms(*condition, target))
+	foreach_ptr(OpExpr, term, find_key_terms(*condition, target))
 	{
-		OpExpr	   *term = lfirst(cell);
 		ScalarArrayOpExpr *key;
 
 		if (is_unguarded && !IsA(strip_implicit_coercions(get_rightop(term)), Var))

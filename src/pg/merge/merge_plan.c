@@ -15,6 +15,7 @@
 
 #include "pg/merge/merge_keys.h"
 #include "pg/merge/merge_plan.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 
 /*
@@ -38,16 +39,13 @@ prepare_statement(Query *query)
 {
 	const RangeTblEntry *target = rt_fetch(query->resultRelation, query->rtable);
 	int			subqueries = 0;
-	ListCell   *cell;
 	ListCell   *entry;
 
 	if (!(target->inh && has_subclass(target->relid) ? has_lake_partition(target->relid) :
 		  target->relkind == RELKIND_FOREIGN_TABLE && is_lake_foreign_table(target->relid)))
 		return;
-	foreach(cell, query->mergeActionList)
+	foreach_ptr(MergeAction, action, query->mergeActionList)
 	{
-		MergeAction *action = lfirst(cell);
-
 		action->targetList = copyObject(action->targetList);
 		renumber_subqueries((Node *) action->targetList, &subqueries);
 		foreach(entry, action->targetList)
@@ -107,12 +105,8 @@ has_lake_results(PlannerInfo *root, const List *results)
 void
 merge_plan_convert_paths(PlannerInfo *root, RelOptInfo *final_rel)
 {
-	ListCell   *cell;
-
-	foreach(cell, final_rel->pathlist)
+	foreach_ptr(ModifyTablePath, path, final_rel->pathlist)
 	{
-		ModifyTablePath *path = lfirst(cell);
-
 		if (!IsA(path, ModifyTablePath) || !has_lake_results(root, path->resultRelations))
 			continue;
 		path->operation = CMD_UPDATE;

@@ -186,7 +186,6 @@ merge_rows_apply(MergeRows *rows, TupleTableSlot *join_slot)
 {
 	ExprContext *econtext = rows->node->ps.ps_ExprContext;
 	MergeMatchKind kind;
-	ListCell   *cell;
 
 	ResetPerTupleExprContext(rows->estate);
 	ResetExprContext(econtext);
@@ -197,10 +196,8 @@ merge_rows_apply(MergeRows *rows, TupleTableSlot *join_slot)
 		begin_actions(rows);
 	kind = ExecQual(compat_merge_has_source(rows->result), econtext) ?
 		MERGE_WHEN_MATCHED : MERGE_WHEN_NOT_MATCHED_BY_SOURCE;
-	foreach(cell, rows->actions)
+	foreach_ptr(const RowAction, action, rows->actions)
 	{
-		const RowAction *action = lfirst(cell);
-
 		if (COMPAT_MATCH_KIND(action->state->mas_action) != kind ||
 			!ExecQual(action->state->mas_whenqual, econtext))
 			continue;

@@ -27,6 +27,7 @@
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/evolve.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 
@@ -101,12 +102,10 @@ build_schema(const LakeRelation *relation, const List *columns, bool is_final)
 {
 	const LakeTable *table = relation->table;
 	LakeSchema *schema = palloc0(sizeof *schema);
-	ListCell   *cell;
 
 	schema->fields = palloc_array(LakeField, list_length(columns));
-	foreach(cell, columns)
+	foreach_ptr(Column, column, columns)
 	{
-		Column	   *column = lfirst(cell);
 		const LakeField *old = lake_schema_find_id(table->schema, column->id);
 		LakeField  *field = &schema->fields[schema->field_count];
 		int32		name_owner = column->id;
@@ -237,7 +236,6 @@ mirror_evolve(const Mirror *mirror)
 	int			nest_level = NewGUCNestLevel();
 	List	   *columns = NIL;
 	bool		has_lost_values = false;
-	ListCell   *cell;
 
 	/*
 	 * Every refresh would repeat the advice, which is for those who write to
@@ -263,12 +261,8 @@ mirror_evolve(const Mirror *mirror)
 	change_schema(mirror->target, columns, false);
 	change_schema(mirror->target, columns, true);
 	record_columns(change, columns);
-	foreach(cell, columns)
-	{
-		const Column *column = lfirst(cell);
-
+	foreach_ptr(const Column, column, columns)
 		has_lost_values |= column->definition->key.field_id >= 0 && column->field->id != column->id;
-	}
 	if (has_lost_values && mirror_has_cold_rows(mirror))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

@@ -39,6 +39,7 @@
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/stale_rows.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 
@@ -272,12 +273,8 @@ invalidate_captures(Datum arg, Oid relid)
 static const Mirror *
 find_mirror(const TriggerData *data)
 {
-	ListCell   *cell;
-
-	foreach(cell, mirrors_containing(RelationGetRelid(data->tg_relation)))
+	foreach_ptr(const Mirror, mirror, mirrors_containing(RelationGetRelid(data->tg_relation)))
 	{
-		const Mirror *mirror = lfirst(cell);
-
 		if (strcmp(data->tg_trigger->tgname,
 				   mirror_trigger_name(mirror->name, TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))) == 0)
 			return mirror;

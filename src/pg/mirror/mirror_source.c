@@ -21,6 +21,7 @@
 #include "utils/typcache.h"
 
 #include "pg/mirror/mirror_source.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 
@@ -50,11 +51,9 @@ const char *
 mirror_find_obstacle(Oid relid)
 {
 	Oid			lake = get_namespace_oid("lake", false);
-	ListCell   *cell;
 
-	foreach(cell, mirror_source_tables(relid, AccessShareLock))
+	foreach_oid(table, mirror_source_tables(relid, AccessShareLock))
 	{
-		Oid			table = lfirst_oid(cell);
 		char		kind = get_rel_relkind(table);
 
 		if ((kind != RELKIND_RELATION && kind != RELKIND_PARTITIONED_TABLE) ||

@@ -187,11 +187,9 @@ const char *
 stale_rows_sql(QueryScope *scope, const Mirror *mirror, const MirrorState *state)
 {
 	StringInfo	sql = makeStringInfo();
-	ListCell   *cell;
 
-	foreach(cell, state->stale)
+	foreach_ptr(const StaleRows, rows, state->stale)
 	{
-		const StaleRows *rows = lfirst(cell);
 		const char *term = NULL;
 
 		if (rows->kind == MIRROR_NO_ROWS)

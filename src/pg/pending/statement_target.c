@@ -16,6 +16,7 @@
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/statement.h"
 #include "pg/pending/statement_target.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
 struct StatementTarget
@@ -54,12 +55,8 @@ statement_target(EState *estate, PendingTable *table)
 PendingTable *
 statement_target_log(EState *estate, const LakeRelation *relation)
 {
-	ListCell   *cell;
-
-	foreach(cell, statement_register(estate)->targets)
+	foreach_ptr(const StatementTarget, target, statement_register(estate)->targets)
 	{
-		const StatementTarget *target = lfirst(cell);
-
 		if (strcmp(target->table->key, relation->key) == 0)
 			pending_check_unsealed(target->table);
 	}

@@ -13,16 +13,14 @@
 
 #include "pg/planner/composite_key.h"
 #include "pg/planner/rel_info.h"
+#include "pg/util/compat.h"
 
 /* Returns the number of distinct values of a relation's column in a class, or 0. */
 static double
 count_distinct(PlannerInfo *root, const EquivalenceClass *eclass, const RelOptInfo *rel)
 {
-	ListCell   *cell;
-
-	foreach(cell, eclass->ec_members)
+	foreach_ptr(const EquivalenceMember, member, eclass->ec_members)
 	{
-		const EquivalenceMember *member = lfirst(cell);
 		VariableStatData data;
 		double		distinct;
 		bool		is_default;
@@ -41,12 +39,8 @@ count_distinct(PlannerInfo *root, const EquivalenceClass *eclass, const RelOptIn
 static bool
 is_in_semi_join(const PlannerInfo *root, const RelOptInfo *rel)
 {
-	ListCell   *cell;
-
-	foreach(cell, root->join_info_list)
+	foreach_ptr(const SpecialJoinInfo, join, root->join_info_list)
 	{
-		const SpecialJoinInfo *join = lfirst(cell);
-
 		if (join->jointype == JOIN_SEMI && bms_is_member(rel->relid, join->syn_righthand))
 			return true;
 	}

@@ -22,6 +22,7 @@
 #include "pg/pending/pending_view.h"
 #include "pg/planner/cost.h"
 #include "pg/pushdown/split_size.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 #include "table/history.h"
@@ -72,13 +73,10 @@ cost_known_predicate(PushScope *scope, const List *quals,
 {
 	Predicate **children;
 	int			count = 0;
-	ListCell   *cell;
 
 	children = palloc(sizeof *children * (list_length(quals) + 1));
-	foreach(cell, quals)
+	foreach_ptr(RestrictInfo, info, quals)
 	{
-		RestrictInfo *info = lfirst(cell);
-
 		if (prepare != NULL)
 			prepare(scope->value_arg, info);
 		if (pushdown_qual(scope, info->clause,
@@ -292,11 +290,9 @@ cautious_selectivity(PlannerInfo *root, const RelOptInfo *baserel)
 	List	   *known = NIL;
 	Selectivity result = 1.0;
 	int			count = 0;
-	ListCell   *cell;
 
-	foreach(cell, baserel->baserestrictinfo)
+	foreach_ptr(RestrictInfo, info, baserel->baserestrictinfo)
 	{
-		RestrictInfo *info = lfirst(cell);
 		int			group = 0;
 
 		if (has_statistics(root, baserel, info))
@@ -368,12 +364,8 @@ estimate_from_catalog(const RelOptInfo *baserel, LakePlan *plan)
 static void
 forget_selectivities(List *clauses)
 {
-	ListCell   *cell;
-
-	foreach(cell, clauses)
+	foreach_ptr(RestrictInfo, info, clauses)
 	{
-		RestrictInfo *info = lfirst(cell);
-
 		if (is_andclause(info))
 			forget_selectivities(((BoolExpr *) info)->args);
 		else if (IsA(info, RestrictInfo) && !info->pseudoconstant && info->norm_selec <= 1)

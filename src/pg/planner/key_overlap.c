@@ -111,12 +111,8 @@ static void
 set_selectivity(PlannerInfo *root, const EquivalenceClass *eclass, RelOptInfo *outer,
 				RelOptInfo *inner, Selectivity selectivity)
 {
-	ListCell   *cell;
-
-	foreach(cell, compat_join_equalities(root, outer, inner))
+	foreach_ptr(RestrictInfo, info, compat_join_equalities(root, outer, inner))
 	{
-		RestrictInfo *info = lfirst(cell);
-
 		if (info->parent_ec == eclass)
 			info->norm_selec = selectivity;
 	}

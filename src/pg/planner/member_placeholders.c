@@ -105,15 +105,10 @@ void
 member_placeholders_add(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
 {
 	Wrapping	wrapping = {root, rel, relid};
-	ListCell   *cell;
 
 	if (is_parent || !plan_is_lake_rel(rel) || !may_wrap(root, rel))
 		return;
-	foreach(cell, root->processed_tlist)
-	{
-		TargetEntry *entry = lfirst(cell);
-
+	foreach_ptr(TargetEntry, entry, root->processed_tlist)
 		entry->expr = (Expr *) wrap_members((Node *) entry->expr, &wrapping);
-	}
 	root->parse->havingQual = wrap_members(root->parse->havingQual, &wrapping);
 }

@@ -249,11 +249,9 @@ static void
 estimate_row_groups(ClauseColumn *column, ParamScan *scan)
 {
 	double		fraction = 1.0;
-	ListCell   *cell;
 
-	foreach(cell, scan->pushed)
+	foreach_ptr(RestrictInfo, clause, scan->pushed)
 	{
-		RestrictInfo *clause = lfirst(cell);
 		AttStatsSlot slot;
 		double		found;
 		double		correlation;
@@ -333,12 +331,8 @@ can_hash_join(const ParamScan *scan)
 static bool
 is_only_probed(const PlannerInfo *root, const RelOptInfo *baserel)
 {
-	ListCell   *cell;
-
-	foreach(cell, root->join_info_list)
+	foreach_ptr(const SpecialJoinInfo, join, root->join_info_list)
 	{
-		const SpecialJoinInfo *join = lfirst(cell);
-
 		if ((join->jointype == JOIN_SEMI || join->jointype == JOIN_ANTI) &&
 			bms_overlap(join->syn_righthand, named_relids(baserel)))
 			return true;
@@ -385,12 +379,9 @@ add_param_path(PlannerInfo *root, RelOptInfo *baserel, Relids outer)
 	Cost		startup;
 	Cost		total;
 	ForeignPath *path;
-	ListCell   *cell;
 
-	foreach(cell, info->ppi_clauses)
+	foreach_ptr(RestrictInfo, clause, info->ppi_clauses)
 	{
-		RestrictInfo *clause = lfirst(cell);
-
 		if (plan_is_pushable(baserel, clause))
 			scan.pushed = lappend(scan.pushed, clause);
 		else

@@ -57,12 +57,8 @@
 static void
 classify_quals(RelOptInfo *baserel, LakePlan *plan)
 {
-	ListCell   *cell;
-
-	foreach(cell, baserel->baserestrictinfo)
+	foreach_ptr(RestrictInfo, info, baserel->baserestrictinfo)
 	{
-		RestrictInfo *info = lfirst(cell);
-
 		/* A gating Result node above the scan evaluates these. */
 		if (info->pseudoconstant)
 			continue;
@@ -256,14 +252,10 @@ reject_tablesample(const RangeTblEntry *rte)
 static bool
 is_behind_barrier(const PlannerInfo *root)
 {
-	ListCell   *cell;
-
 	for (; root != NULL; root = root->parent_root)
 	{
-		foreach(cell, root->parse->rtable)
+		foreach_ptr(const RangeTblEntry, rte, root->parse->rtable)
 		{
-			const RangeTblEntry *rte = lfirst(cell);
-
 			if (rte->security_barrier || rte->securityQuals != NIL)
 				return true;
 		}
@@ -522,12 +514,9 @@ aggregate_tlist(const RelOptInfo *rel, const PathTarget *target)
 										PVC_INCLUDE_AGGREGATES |
 										PVC_RECURSE_WINDOWFUNCS |
 										PVC_INCLUDE_PLACEHOLDERS);
-	ListCell   *cell;
 
-	foreach(cell, parts)
+	foreach_ptr(Node, part, parts)
 	{
-		Node	   *part = lfirst(cell);
-
 		if (!IsA(part, Aggref) || !is_pushable_aggregate(rel, (Aggref *) part))
 			return NIL;
 	}
@@ -702,17 +691,14 @@ lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 	List	   *unused;
 	List	   *omitted;
 	ForeignScan *scan;
-	ListCell   *cell;
 
 	if (IS_UPPER_REL(rel))
 		return make_scan(counted_plan(root), tlist, NIL, 0, NIL, NIL,
 						 linitial(best_path->fdw_private), NIL, outer_plan);
 	if (IS_JOIN_REL(rel))
 		return changelog_join_plan(root, best_path, tlist, outer_plan);
-	foreach(cell, scan_clauses)
+	foreach_ptr(RestrictInfo, info, scan_clauses)
 	{
-		RestrictInfo *info = lfirst(cell);
-
 		if (info->pseudoconstant)
 			continue;
 		/* A join clause of a parameterized path is in neither list. */

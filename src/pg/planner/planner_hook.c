@@ -22,6 +22,7 @@
 #include "pg/planner/planner_hook.h"
 #include "pg/planner/rel_info.h"
 #include "pg/planner/time_travel.h"
+#include "pg/util/compat.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_call_support);
 
@@ -32,13 +33,10 @@ static bool is_planning = false;
 static const FuncExpr *
 find_call(const RangeTblEntry *rte)
 {
-	ListCell   *cell;
-
 	if (rte->rtekind != RTE_FUNCTION)
 		return NULL;
-	foreach(cell, rte->functions)
+	foreach_ptr(const RangeTblFunction, part, rte->functions)
 	{
-		const RangeTblFunction *part = lfirst(cell);
 		const FuncExpr *call = (const FuncExpr *) part->funcexpr;
 
 		if (call != NULL && IsA(call, FuncExpr) &&
@@ -71,19 +69,17 @@ convert_calls(Node *node, void *arg)
 {
 	Oid			view_owner = *(Oid *) arg;
 	Query	   *query = (Query *) node;
-	ListCell   *cell;
 
 	if (node == NULL)
 		return false;
 	if (!IsA(node, Query))
 		return expression_tree_walker(node, convert_calls, arg);
-	foreach(cell, query->rtable)
+	foreach_ptr(RangeTblEntry, rte, query->rtable)
 	{
-		RangeTblEntry *rte = lfirst(cell);
 		const FuncExpr *call = find_call(rte);
 
 		if (call != NULL && !call_is_in_policy(call))
-			convert_entry(query, rte, foreach_current_index(cell) + 1,
+			convert_entry(query, rte, foreach_current_index(rte) + 1,
 						  call_owner(call, view_owner));
 		if (rte->rtekind == RTE_SUBQUERY)
 		{
@@ -173,7 +169,6 @@ lakefdw_call_support(PG_FUNCTION_ARGS)
 	SupportRequestSimplify *request =
 		(SupportRequestSimplify *) PG_GETARG_POINTER(0);
 	Query	   *query;
-	ListCell   *cell;
 
 	if (!IsA(request, SupportRequestSimplify) || request->root == NULL ||
 		request->root->parse == NULL)
@@ -182,9 +177,8 @@ lakefdw_call_support(PG_FUNCTION_ARGS)
 		PG_RETURN_POINTER(time_travel_unwrap_selector(request->root,
 													  request->fcall));
 	query = request->root->parse;
-	foreach(cell, query->rtable)
+	foreach_ptr(RangeTblEntry, rte, query->rtable)
 	{
-		RangeTblEntry *rte = lfirst(cell);
 		Index		varno = list_length(query->rtable) + 1;
 		const FuncExpr *call = find_call(rte);
 		Oid			owner;
@@ -194,7 +188,7 @@ lakefdw_call_support(PG_FUNCTION_ARGS)
 		owner = call_is_in_policy(call) ?
 			call_owner_in_policy(request->root, call) :
 			call_owner(call, InvalidOid);
-		ChangeVarNodes((Node *) query, foreach_current_index(cell) + 1, varno,
+		ChangeVarNodes((Node *) query, foreach_current_index(rte) + 1, varno,
 					   0);
 		query->rtable = lappend(query->rtable, copyObject(rte));
 		convert_entry(query, llast(query->rtable), varno, owner);

@@ -204,16 +204,13 @@ whole_row_omitted_columns(PlannerInfo *root, RelOptInfo *rel, const List *unused
 {
 	Oid			relid = planner_rt_fetch(rel->relid, root)->relid;
 	List	   *omitted = list_copy(unused);
-	ListCell   *cell;
 
 	if (omitted == NIL || !bms_is_member(rel->relid, root->all_result_relids))
 		return omitted;
 	if (root->parse->commandType == CMD_UPDATE)
 		return keep_visible_columns(root, relid, root->update_colnos, omitted);
-	foreach(cell, root->parse->mergeActionList)
+	foreach_ptr(const MergeAction, action, root->parse->mergeActionList)
 	{
-		const MergeAction *action = lfirst(cell);
-
 		if (action->commandType == CMD_UPDATE)
 			omitted = keep_visible_columns(root, relid, action->updateColnos, omitted);
 	}
@@ -244,16 +241,13 @@ void
 whole_row_set_type(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 {
 	List	   *exprs;
-	ListCell   *cell;
 
 	if (rel->relid != root->parse->resultRelation)
 		return;
 	exprs = list_concat(get_tlist_exprs(root->processed_tlist, true),
 						rel->reltarget->exprs);
-	foreach(cell, exprs)
+	foreach_ptr(Var, var, exprs)
 	{
-		Var		   *var = lfirst(cell);
-
 		if (IsA(var, Var) && var->varno == rel->relid && var->varattno == 0)
 			var->vartype = get_rel_type_id(relid);
 	}

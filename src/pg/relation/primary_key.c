@@ -22,6 +22,7 @@
 #include "pg/datum/to_datum.h"
 #include "pg/relation/primary_key.h"
 #include "pg/relation/privilege.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
 List *
@@ -29,15 +30,13 @@ primary_key_parse(Oid relid, const char *option)
 {
 	List	   *names;
 	List	   *attnums = NIL;
-	ListCell   *cell;
 
 	if (!SplitIdentifierString(pstrdup(name_from_lake(option)), ',', &names) || names == NIL)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("option \"%s\" must be a list of column names", "primary_key"));
-	foreach(cell, names)
+	foreach_ptr(const char, name, names)
 	{
-		const char *name = lfirst(cell);
 		AttrNumber	attnum = get_attnum(relid, name);
 
 		if (attnum <= 0)

@@ -73,11 +73,8 @@ unfiltered_tables(Oid relid, Oid role)
 static bool
 may_select_in_any(const List *relids, const char *column, Oid role)
 {
-	ListCell   *cell;
-
-	foreach(cell, relids)
+	foreach_oid(relid, relids)
 	{
-		Oid			relid = lfirst_oid(cell);
 		AttrNumber	attnum = get_attnum(relid, column);
 
 		if (attnum != InvalidAttrNumber &&

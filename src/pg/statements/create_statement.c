@@ -142,11 +142,9 @@ convert_parameters(CreateForeignTableStmt *foreign, List *parameters)
 {
 	List	   *options = NIL;
 	List	   *properties = NIL;
-	ListCell   *cell;
 
-	foreach(cell, parameters)
+	foreach_node(DefElem, parameter, parameters)
 	{
-		DefElem    *parameter = lfirst_node(DefElem, cell);
 		const char *name = parameter->defnamespace == NULL ? parameter->defname :
 			psprintf("%s.%s", parameter->defnamespace, parameter->defname);
 		const char *value = parameter->arg == NULL ? "true" : defGetString(parameter);
@@ -229,12 +227,8 @@ expand_like(const UtilityCall *call, Creation *creation, TableLikeClause *like)
 static void
 run_parts(const UtilityCall *call, Creation *creation, List *parts)
 {
-	ListCell   *cell;
-
-	foreach(cell, parts)
+	foreach_ptr(Node, part, parts)
 	{
-		Node	   *part = lfirst(cell);
-
 		if (IsA(part, TableLikeClause))
 			run_parts(call, creation, expandTableLikeClause(creation->statement->base.relation,
 															(TableLikeClause *) part));
@@ -251,12 +245,10 @@ create_foreign_table(const UtilityCall *call, void *statement)
 	CreateStmt *base = &creation.statement->base;
 	AlterTableStmt *alter = makeNode(AlterTableStmt);
 	List	   *elements = NIL;
-	ListCell   *cell;
 
 	creation.has_key = ddl_get_option(creation.statement->options, "primary_key") != NULL;
-	foreach(cell, base->tableElts)
+	foreach_ptr(Node, element, base->tableElts)
 	{
-		Node	   *element = lfirst(cell);
 		Constraint *key = key_clause_take(element);
 
 		add_key(&creation, key);
@@ -337,12 +329,9 @@ check_clauses(const CreateStmt *statement)
 		statement->relation->relpersistence == RELPERSISTENCE_UNLOGGED ? "UNLOGGED" :
 		statement->tablespacename != NULL ? "TABLESPACE" :
 		statement->ofTypename != NULL ? "CREATE TABLE OF" : NULL;
-	ListCell   *cell;
 
-	foreach(cell, statement->tableElts)
+	foreach_ptr(const ColumnDef, column, statement->tableElts)
 	{
-		const ColumnDef *column = lfirst(cell);
-
 		if (IsA(column, ColumnDef) && column->compression != NULL)
 			clause = "COMPRESSION";
 		if (IsA(column, ColumnDef) && compat_has_storage_clause(column))

@@ -171,11 +171,9 @@ key_clause_alter(AlterTableStmt *statement, Oid relid)
 	const char *table = statement->relation->relname;
 	bool		has_key = key_of_table(relid) != NIL;
 	List	   *commands = NIL;
-	ListCell   *cell;
 
-	foreach(cell, statement->cmds)
+	foreach_node(AlterTableCmd, command, statement->cmds)
 	{
-		AlterTableCmd *command = lfirst_node(AlterTableCmd, cell);
 		Constraint *key = NULL;
 
 		if (command->subtype == AT_AddColumn || command->subtype == AT_AddConstraint)

@@ -303,12 +303,10 @@ static List *
 split_relations(List *relations, List **others)
 {
 	List	   *lake = NIL;
-	ListCell   *cell;
 	ListCell   *member;
 
-	foreach(cell, relations)
+	foreach_node(VacuumRelation, named, relations)
 	{
-		VacuumRelation *named = lfirst_node(VacuumRelation, cell);
 		Oid			relid = OidIsValid(named->oid) ? InvalidOid :
 			RangeVarGetRelid(named->relation, NoLock, true);
 		bool		is_parent = get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE &&
@@ -335,13 +333,10 @@ analyze_table(const UtilityCall *call, const VacuumStmt *vacuum, VacuumRelation 
 {
 	VacuumStmt *analyze = makeNode(VacuumStmt);
 	bool		is_wanted = false;
-	ListCell   *cell;
 
 	analyze->rels = list_make1(table);
-	foreach(cell, vacuum->options)
+	foreach_node(DefElem, option, vacuum->options)
 	{
-		DefElem    *option = lfirst_node(DefElem, cell);
-
 		if (strcmp(option->defname, "analyze") == 0)
 			is_wanted = defGetBoolean(option);
 		else if (strcmp(option->defname, "verbose") == 0 ||

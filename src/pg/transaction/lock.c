@@ -406,11 +406,9 @@ static void
 process_row_marks(const QueryDesc *query)
 {
 	const PlannedStmt *plan = query->plannedstmt;
-	ListCell   *cell;
 
-	foreach(cell, plan->rowMarks)
+	foreach_ptr(const PlanRowMark, mark, plan->rowMarks)
 	{
-		const PlanRowMark *mark = lfirst(cell);
 		const RangeTblEntry *rte;
 
 		if (mark->isParent || mark->strength == LCS_NONE)

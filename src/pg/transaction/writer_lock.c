@@ -33,6 +33,7 @@
 #include "pg/pending/pending_table.h"
 #include "pg/transaction/lock_wait.h"
 #include "pg/transaction/writer_lock.h"
+#include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/try.h"
@@ -77,7 +78,6 @@ void
 writer_lock_start_query(const PlannedStmt *plan)
 {
 	dlist_iter	iter;
-	ListCell   *cell;
 
 	if (IsInParallelMode() || RecoveryInProgress())
 		return;
@@ -91,10 +91,8 @@ writer_lock_start_query(const PlannedStmt *plan)
 	}
 	if (!IsolationIsSerializable())
 		return;
-	foreach(cell, plan->rtable)
+	foreach_ptr(const RangeTblEntry, rte, plan->rtable)
 	{
-		const RangeTblEntry *rte = lfirst(cell);
-
 		if (rte->rtekind == RTE_RELATION && rte->relkind == RELKIND_FOREIGN_TABLE &&
 			is_lake_foreign_table(rte->relid))
 			share_by_relid(rte->relid);

@@ -22,6 +22,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/testing/injection_point.h"
+#include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
 #include "pg/util/sql_text.h"
 
@@ -104,11 +105,8 @@ ddl_column_type(Oid type, int32 typmod)
 static void
 bind_types(List *elements)
 {
-	ListCell   *cell;
-
-	foreach(cell, elements)
+	foreach_ptr(Node, node, elements)
 	{
-		Node	   *node = lfirst(cell);
 		TypeName   *type;
 
 		if (IsA(node, AlterTableCmd))

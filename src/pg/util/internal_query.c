@@ -166,18 +166,15 @@ static bool
 bind_tables(Node *node, void *context)
 {
 	Query	   *query = (Query *) node;
-	ListCell   *cell;
 
 	if (node == NULL || !IsA(node, Query))
 		return expression_tree_walker(node, bind_tables, NULL);
-	foreach(cell, query->rtable)
+	foreach_ptr(RangeTblEntry, rte, query->rtable)
 	{
-		RangeTblEntry *rte = lfirst(cell);
-
 		if (rte->rtekind == RTE_RELATION && !IsCatalogRelationOid(rte->relid))
 			elog(ERROR, "internal query names relation \"%s\"", get_rel_name(rte->relid));
 		if (rte->rtekind == RTE_NAMEDTUPLESTORE)
-			bind_table(query, rte, foreach_current_index(cell) + 1 != query->resultRelation ? ACL_SELECT :
+			bind_table(query, rte, foreach_current_index(rte) + 1 != query->resultRelation ? ACL_SELECT :
 					   query->commandType == CMD_INSERT ? ACL_INSERT : ACL_DELETE);
 	}
 	return query_tree_walker(query, bind_tables, NULL, 0);

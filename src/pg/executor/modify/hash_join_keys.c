@@ -27,6 +27,7 @@
 #include "pg/executor/modify/key_list.h"
 #include "pg/executor/modify/plan_filter.h"
 #include "pg/executor/scan/scan.h"
+#include "pg/util/compat.h"
 
 typedef struct JoinKey
 {
@@ -112,13 +113,10 @@ expand_outer_vars(Node *node, void *arg)
 static void
 begin_key(JoinKey *key, const OpExpr *clause, int key_count, const List *scans)
 {
-	ListCell   *cell;
-
 	key->list = key_list_create(exprType(get_rightop(clause)), clause->opno, clause->inputcollid,
 								key_count, list_length(scans));
-	foreach(cell, scans)
+	foreach_ptr(LakeScan, scan, scans)
 	{
-		LakeScan   *scan = lfirst(cell);
 		Node	   *output = expand_outer_vars(get_leftop(clause),
 											   scan->node->ss.ps.plan->targetlist);
 		Expr	   *column = scan_table_expression(scan, (Expr *) output);

@@ -153,14 +153,12 @@ upsert_accept_target(PlannerInfo *root)
 	const RangeTblEntry *rte = planner_rt_fetch(root->parse->resultRelation, root);
 	Bitmapset  *columns = NULL;
 	List	   *attnums;
-	ListCell   *cell;
 
 	if (rte->relkind != RELKIND_FOREIGN_TABLE || !is_lake_foreign_table(rte->relid))
 		return;
 	attnums = target_key(rte->relid);
-	foreach(cell, clause->arbiterElems)
+	foreach_ptr(const InferenceElem, element, clause->arbiterElems)
 	{
-		const InferenceElem *element = lfirst(cell);
 		const Var  *var = (const Var *) element->expr;
 
 		if (!IsA(var, Var) || !list_member_int(attnums, var->varattno) ||

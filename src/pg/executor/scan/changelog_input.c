@@ -6,6 +6,7 @@
 #include "executor/executor.h"
 
 #include "pg/executor/scan/changelog_input.h"
+#include "pg/util/compat.h"
 
 void
 scan_feed_begin(LakeScan *scan, Oid relid, const List *columns,
@@ -81,16 +82,13 @@ const LakeRelation *
 scan_feed_relation(const LakeScan *scan)
 {
 	LakeRelation *relation = palloc(sizeof *relation);
-	ListCell   *cell;
 
 	*relation = *scan->version.relation;
 	relation->column_count = 0;
 	relation->columns = palloc0(sizeof(LakeColumn) *
 								(list_length(scan->attnums) + 1));
-	foreach(cell, scan->attnums)
+	foreach_int(attnum, scan->attnums)
 	{
-		int			attnum = lfirst_int(cell);
-
 		if (attnum > 0)
 			relation->columns[relation->column_count] =
 				scan->version.relation->columns[attnum - 1];

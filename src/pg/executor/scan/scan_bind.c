@@ -279,14 +279,12 @@ bind_columns(LakeScan *scan)
 	List	   *unused = list_nth(plan->fdw_private, LAKE_PRIVATE_UNUSED);
 	List	   *attnums = returned_attnums(scan);
 	int			position = 0;
-	ListCell   *cell;
 
 	scan->binding.column_count = 0;
 	scan->binding.columns = palloc0(sizeof(ScanColumn) *
 									(list_length(attnums) + list_length(plan->fdw_scan_tlist) + 1));
-	foreach(cell, attnums)
+	foreach_int(attnum, attnums)
 	{
-		int			attnum = lfirst_int(cell);
 		ScanColumn *column = &scan->binding.columns[scan->binding.column_count];
 		const LakeColumn *source;
 

@@ -21,6 +21,7 @@
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/privilege.h"
+#include "pg/util/compat.h"
 
 typedef struct ScanFilter
 {
@@ -161,12 +162,9 @@ static inline bool
 fetch_converted(LakeScan *scan, const ScanFilter *filter)
 {
 	uint64		row = scan->cursor.row - 1;
-	ListCell   *cell;
 
-	foreach(cell, filter->columns)
+	foreach_ptr(const ScanColumn, column, filter->columns)
 	{
-		const ScanColumn *column = lfirst(cell);
-
 		if (unlikely(row >= column->converted))
 			return false;
 		scan->slot->tts_values[column->attribute] = column->values[row];
@@ -183,12 +181,9 @@ static inline bool
 fetch_columns(LakeScan *scan, const ScanFilter *filter, bool missing_ok)
 {
 	uint64		row = scan->cursor.row - 1;
-	ListCell   *cell;
 
-	foreach(cell, filter->columns)
+	foreach_ptr(ScanColumn, column, filter->columns)
 	{
-		ScanColumn *column = lfirst(cell);
-
 		if (row < column->converted)
 			continue;
 		if (!missing_ok)
@@ -221,12 +216,9 @@ static pg_noinline bool
 evaluate_each(LakeScan *scan)
 {
 	int			max_level = INT_MAX;
-	ListCell   *cell;
 
-	foreach(cell, scan->binding.filters)
+	foreach_ptr(ScanFilter, filter, scan->binding.filters)
 	{
-		ScanFilter *filter = lfirst(cell);
-
 		/* A qual must not overtake one of a lower security level. */
 		filter->is_postponed = filter->security_level > max_level ||
 			!fetch_columns(scan, filter, true);
@@ -237,10 +229,8 @@ evaluate_each(LakeScan *scan)
 	}
 	if (likely(max_level == INT_MAX))
 		return true;
-	foreach(cell, scan->binding.filters)
+	foreach_ptr(ScanFilter, filter, scan->binding.filters)
 	{
-		ScanFilter *filter = lfirst(cell);
-
 		if (filter->is_postponed && fetch_columns(scan, filter, false) &&
 			!evaluate(scan, filter))
 			return false;

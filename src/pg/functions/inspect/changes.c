@@ -22,6 +22,7 @@
 #include "pg/planner/time_travel.h"
 #include "pg/pushdown/changelog_part.h"
 #include "pg/pushdown/version_args.h"
+#include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
@@ -80,7 +81,6 @@ lakefdw_change_parts(PG_FUNCTION_ARGS)
 		.identifiers = PG_ARGISNULL(3) ? NULL : PG_GETARG_ARRAYTYPE_P(3),
 		.net = !PG_ARGISNULL(4) && PG_GETARG_BOOL(4),
 	};
-	ListCell   *cell;
 
 	if (!is_called_by_hook(fcinfo))
 		ereport(ERROR,
@@ -89,9 +89,8 @@ lakefdw_change_parts(PG_FUNCTION_ARGS)
 	request.relid = PG_GETARG_OID(0);
 	request.user = PG_NARGS() > 9 ? PG_GETARG_OID(9) : InvalidOid;
 	InitMaterializedSRF(fcinfo, 0);
-	foreach(cell, changelog_list_parts(&request))
+	foreach_ptr(const ChangeRow, row, changelog_list_parts(&request))
 	{
-		const ChangeRow *row = lfirst(cell);
 		Datum		values[] = {
 			CStringGetTextDatum(row->type),
 			Int32GetDatum(row->ordinal),

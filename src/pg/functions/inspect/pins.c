@@ -15,6 +15,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/pin.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_pins);
@@ -53,12 +54,10 @@ Datum
 lakefdw_pins(PG_FUNCTION_ARGS)
 {
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
-	ListCell   *cell;
 
 	InitMaterializedSRF(fcinfo, 0);
-	foreach(cell, pin_list())
+	foreach_ptr(const PinInfo, pin, pin_list())
 	{
-		const PinInfo *pin = lfirst(cell);
 		Datum		values[PINS_COLUMNS] = {0};
 		bool		nulls[PINS_COLUMNS] = {0};
 

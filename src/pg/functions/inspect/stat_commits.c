@@ -15,6 +15,7 @@
 
 #include "pg/relation/relation.h"
 #include "pg/stats/commit_stats.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 
@@ -133,13 +134,10 @@ lakefdw_stat_get_commits(PG_FUNCTION_ARGS)
 											 ROLE_PG_READ_ALL_STATS);
 	int			count = 0;
 	const uint64 *tables = sees_all ? NULL : visible_tables(&count);
-	ListCell   *cell;
 
 	InitMaterializedSRF(fcinfo, 0);
-	foreach(cell, commit_stats_list())
+	foreach_ptr(const CommitStatsRow, row, commit_stats_list())
 	{
-		const CommitStatsRow *row = lfirst(cell);
-
 		if (sees_all ? !row->is_others || !row->is_zero :
 			contains(tables, count, row->table))
 			put_row((ReturnSetInfo *) fcinfo->resultinfo, row);

@@ -21,6 +21,7 @@
 #include "pg/datum/result_type.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/manage/catalog_functions.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 
 void
@@ -96,7 +97,6 @@ new_table_clauses(const char *server, Jsonb *options, const char *final_name)
 	JsonbIterator *iterator = JsonbIteratorInit(&options->root);
 	JsonbValue	value;
 	StringInfo	clauses = makeStringInfo();
-	ListCell   *cell;
 
 	if (JsonbIteratorNext(&iterator, &value, true) != WJB_BEGIN_OBJECT)
 		ereport(ERROR,
@@ -117,13 +117,9 @@ new_table_clauses(const char *server, Jsonb *options, const char *final_name)
 		list = ddl_with_option(list, "primary_key_name", makeObjectName(final_name, NULL, "pkey"));
 	appendStringInfo(clauses, "SERVER %s OPTIONS (create_if_missing 'true'",
 					 quote_identifier(get_lake_server(server)->servername));
-	foreach(cell, list)
-	{
-		DefElem    *option = lfirst(cell);
-
+	foreach_ptr(DefElem, option, list)
 		appendStringInfo(clauses, ", %s %s", quote_identifier(option->defname),
 						 quote_literal_cstr(strVal(option->arg)));
-	}
 	appendStringInfoChar(clauses, ')');
 	return clauses->data;
 }

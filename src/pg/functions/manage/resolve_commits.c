@@ -25,6 +25,7 @@
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/resolve_commits.h"
 #include "pg/relation/relation.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -167,15 +168,13 @@ lakefdw_resolve_commits(PG_FUNCTION_ARGS)
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext scratch = AllocSetContextCreate(caller, "lake commit resolution",
 												  ALLOCSET_DEFAULT_SIZES);
-	ListCell   *cell;
 
 	change_check_command("lake.resolve_commits()");
 	if (!PG_ARGISNULL(0))
 		server = get_own_server(NameStr(*PG_GETARG_NAME(0)))->servername;
 	InitMaterializedSRF(fcinfo, 0);
-	foreach(cell, commit_intent_list_unresolved())
+	foreach_ptr(CommitIntent, intent, commit_intent_list_unresolved())
 	{
-		CommitIntent *intent = lfirst(cell);
 		CommitOutcome outcome;
 
 		if (!server_is_selected(server, intent->server))

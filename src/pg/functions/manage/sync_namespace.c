@@ -36,6 +36,7 @@
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/sync_schema.h"
 #include "pg/pending/open_relation.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -146,7 +147,6 @@ perform_task(void *arg)
 											   ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(work);
 	ErrorData  *error = lake_try(sync_table, task);
-	ListCell   *cell;
 
 	/*
 	 * A superuser alters a table as its owner, whose credentials may be the
@@ -156,9 +156,8 @@ perform_task(void *arg)
 		ReThrowError(error);
 	if (error != NULL)
 		set_action(task, "skip", error_text(error));
-	foreach(cell, task->actions)
+	foreach_ptr(const ColumnAction, row, task->actions)
 	{
-		const ColumnAction *row = lfirst(cell);
 		const char *texts[] = {task->name, row->action, row->column, row->detail};
 
 		result_add_texts(task->sync->fcinfo, texts);

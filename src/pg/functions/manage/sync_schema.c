@@ -25,6 +25,7 @@
 #include "pg/pending/open_relation.h"
 #include "pg/relation/replica.h"
 #include "pg/transaction/lock.h"
+#include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -361,15 +362,13 @@ Datum
 lakefdw_sync_schema(PG_FUNCTION_ARGS)
 {
 	List	   *actions;
-	ListCell   *cell;
 
 	change_check_command("lake.sync_schema()");
 	arguments_require(fcinfo, PG_NARGS());
 	InitMaterializedSRF(fcinfo, 0);
 	actions = sync_columns(PG_GETARG_OID(0), PG_GETARG_BOOL(1), PG_GETARG_BOOL(2));
-	foreach(cell, actions)
+	foreach_ptr(const ColumnAction, row, actions)
 	{
-		const ColumnAction *row = lfirst(cell);
 		const char *texts[] = {row->action, row->column, row->detail};
 
 		result_add_texts(fcinfo, texts);

@@ -350,12 +350,8 @@ mark_all_rows(List *relids)
 static void
 check_tables(Oid relid, const Command *command)
 {
-	ListCell   *cell;
-
-	foreach(cell, mirrors_containing(relid))
+	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 	{
-		const Mirror *mirror = lfirst(cell);
-
 		/* A cascade spares our triggers, and must not fail for those of another owner. */
 		if (!is_being_restored(mirror) && (!command->is_drop || command->tag == CMDTAG_DROP_TRIGGER))
 			mirror_create_triggers(mirror, mirror_source_tables(relid, AccessShareLock));
@@ -498,14 +494,11 @@ static void
 child_vanished(List *parents)
 {
 	ListCell   *parent;
-	ListCell   *cell;
 
 	foreach(parent, parents)
 	{
-		foreach(cell, mirrors_containing(lfirst_oid(parent)))
+		foreach_ptr(const Mirror, mirror, mirrors_containing(lfirst_oid(parent)))
 		{
-			const Mirror *mirror = lfirst(cell);
-
 			if (is_tiered(mirror) && get_rel_relkind(lfirst_oid(parent)) == RELKIND_PARTITIONED_TABLE)
 				ereport(ERROR,
 						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

@@ -16,6 +16,7 @@
 
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/mirror.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 
 /* The server has not checked privileges yet. */
@@ -95,7 +96,6 @@ void
 lock_order_prepare(const Node *statement)
 {
 	ListCell   *name;
-	ListCell   *cell;
 
 	/* Our own scripts may not have created the table of mirrors yet. */
 	foreach(name, creating_extension ? NIL : blocked_relations(statement))
@@ -103,10 +103,8 @@ lock_order_prepare(const Node *statement)
 		Oid			relid = lfirst(name) == NULL ? InvalidOid : RangeVarGetRelid(lfirst(name), NoLock, true);
 		Oid			table = IndexGetRelation(relid, true);
 
-		foreach(cell, mirrors_containing(OidIsValid(table) ? table : relid))
+		foreach_ptr(const Mirror, mirror, mirrors_containing(OidIsValid(table) ? table : relid))
 		{
-			const Mirror *mirror = lfirst(cell);
-
 			if (has_privs_of_role(GetUserId(), mirror->owner))
 				LockRelationOid(mirror->target, AccessExclusiveLock);
 		}

@@ -36,6 +36,7 @@
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/mirror/scan/queue_scan.h"
 #include "pg/mirror/scan/scan_mirror.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "runtime/array.h"
 
@@ -305,12 +306,10 @@ hash_keys(QueueScan *self, int side)
 	ExprContext *econtext = self->state.ss.ps.ps_ExprContext;
 	MemoryContext caller = MemoryContextSwitchTo(econtext->ecxt_per_tuple_memory);
 	uint32		hash = 0;
-	ListCell   *cell;
 
 	econtext->ecxt_scantuple = self->state.ss.ss_ScanTupleSlot;
-	foreach(cell, self->keys)
+	foreach_ptr(CacheKey, key, self->keys)
 	{
-		CacheKey   *key = lfirst(cell);
 		bool		is_null;
 		Datum		value = ExecEvalExpr(key->sides[side], econtext, &is_null);
 

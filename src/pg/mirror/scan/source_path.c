@@ -97,11 +97,8 @@ count_lookups(const PlannerInfo *root, const Path *path)
 static bool
 has_cheap_path(const PlannerInfo *root, const RelOptInfo *rel)
 {
-	ListCell   *cell;
-
-	foreach(cell, rel->pathlist)
+	foreach_ptr(const Path, path, rel->pathlist)
 	{
-		const Path *path = lfirst(cell);
 		Cost		cost = path->startup_cost +
 			(path->total_cost - path->startup_cost) * needed_fraction(root, path);
 

@@ -27,6 +27,7 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/cold_partition.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
 /* A table that is about to leave */
@@ -115,15 +116,12 @@ find_span(Departure *self)
 	const char *column = quote_identifier(self->boundary.column);
 	QueryScope	scope = {0};
 	Timestamp	last;
-	ListCell   *cell;
 
 	self->span = (TimeSpan) {DT_NOBEGIN, DT_NOEND};
 	if (self->relid == self->mirror->source)
 		return;
-	foreach(cell, cold_partition_list(self->mirror, &self->boundary))
+	foreach_ptr(const RangePartition, partition, cold_partition_list(self->mirror, &self->boundary))
 	{
-		const RangePartition *partition = lfirst(cell);
-
 		self->is_range |= partition->relid == self->relid;
 		if (partition->relid == self->relid)
 			self->span = partition->span;

@@ -35,6 +35,7 @@
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/eviction.h"
 #include "pg/testing/injection_point.h"
+#include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/try.h"
 
@@ -330,7 +331,6 @@ evict(void *arg)
 	const Mirror *mirror = self->mirror;
 	Timestamp	cutoff = cutoff_of(self, mirror->keep_local);
 	List	   *partitions;
-	ListCell   *cell;
 
 	AtEOXact_GUC(true, lock_briefly(mirror, mirror->source, RowExclusiveLock));
 	self->locked = mirror_source_tables(mirror->source, RowExclusiveLock);
@@ -338,12 +338,10 @@ evict(void *arg)
 	read_state(self);
 	partitions = cold_partition_list(mirror, &self->boundary);
 	evict_rows(self, row_limit(self, partitions, cutoff));
-	foreach(cell, partitions)
+	foreach_ptr(const RangePartition, partition, partitions)
 	{
-		const RangePartition *partition = lfirst(cell);
-
 		if (self->has_progress || partition->span.to > cutoff ||
-			(!mirror->has_key && foreach_current_index(cell) > 0))
+			(!mirror->has_key && foreach_current_index(partition) > 0))
 			break;
 		drop_partition(self, partition);
 	}

@@ -44,6 +44,7 @@
 #include "pg/mirror/tiering/eviction.h"
 #include "pg/mirror/worker/refresh_mirrors.h"
 #include "pg/stats/progress.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/try.h"
 
@@ -360,13 +361,9 @@ report(const MirrorPass *pass, const MirrorJob *job, int level, const char *mess
 static ErrorData *
 try_group(MirrorPass *pass, List *group)
 {
-	ListCell   *cell;
-
 	pass->group = group;
-	foreach(cell, group)
+	foreach_ptr(const MirrorJob, job, group)
 	{
-		const MirrorJob *job = lfirst(cell);
-
 		/* Any member that the owner still has can stand for the group. */
 		if (relation_owner(job->mirror->target) == pass->owner)
 			return run_step(pass, job, (1 + job->status->copy_bytes / BYTES_PER_PATIENCE) *
@@ -511,11 +508,9 @@ static void
 begin_pass(MirrorPass *pass, const List *mirrors)
 {
 	int64		copy_bytes = 0;
-	ListCell   *cell;
 
-	foreach(cell, mirrors)
+	foreach_ptr(const Mirror, mirror, mirrors)
 	{
-		const Mirror *mirror = lfirst(cell);
 		const MirrorStatus *status = mirror->owner == pass->owner ? read_status(mirror) : NULL;
 		const char *title = status == NULL ? NULL : get_rel_name(mirror->target);
 		MirrorJob  *job;
@@ -553,15 +548,12 @@ refresh_automatically(WorkerVisit *visit)
 	Oid			culprit = visit->culprit;
 	List	   *quick = NIL;
 	List	   *slow = NIL;
-	ListCell   *cell;
 
 	visit->culprit = InvalidOid;
 	maintenance_begin();
 	begin_pass(&pass, list_mirrors());
-	foreach(cell, pass.jobs)
+	foreach_ptr(MirrorJob, job, pass.jobs)
 	{
-		MirrorJob  *job = lfirst(cell);
-
 		if (job->mirror->target == culprit)
 			record_failure(job, "the worker was terminated", 0);
 		else if (!is_slow(job->status))
@@ -583,10 +575,8 @@ refresh_automatically(WorkerVisit *visit)
 			worker_schedule_add((WorkerVisit) {MyDatabaseId, pass.owner, true, time_after(0)}, false);
 		run_jobs(&pass, quick);
 	}
-	foreach(cell, pass.jobs)
+	foreach_ptr(const MirrorJob, job, pass.jobs)
 	{
-		const MirrorJob *job = lfirst(cell);
-
 		if (job->error != NULL)
 			report(&pass, job, maintenance_is_postponed(job->error) ? LOG : WARNING,
 				   describe_error(job->error));
@@ -600,15 +590,12 @@ refresh_now(Oid owner, const List *mirrors, bool is_limited, ErrorData **first_e
 {
 	MirrorPass	pass = {NULL, owner, is_limited};
 	List	   *jobs = NIL;
-	ListCell   *cell;
 
 	begin_pass(&pass, mirrors);
 
 	/* A long copy catches up alone, and then joins the group's instant. */
-	foreach(cell, pass.jobs)
+	foreach_ptr(MirrorJob, job, pass.jobs)
 	{
-		MirrorJob  *job = lfirst(cell);
-
 		if (job->is_transactional && job->status->copy_bytes > MIRROR_LONG_COPY_BYTES &&
 			list_length(pass.jobs) > 1)
 			run_group(&pass, list_make1(job));
@@ -616,10 +603,8 @@ refresh_now(Oid owner, const List *mirrors, bool is_limited, ErrorData **first_e
 			jobs = lappend(jobs, job);
 	}
 	run_jobs(&pass, jobs);
-	foreach(cell, pass.jobs)
+	foreach_ptr(const MirrorJob, job, pass.jobs)
 	{
-		const MirrorJob *job = lfirst(cell);
-
 		if (*first_error == NULL)
 			*first_error = job->error;
 		else if (job->error != NULL)

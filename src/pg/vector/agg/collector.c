@@ -21,6 +21,7 @@
 #include "kernel/group_table.h"
 #include "kernel/rank_select.h"
 #include "kernel/sort/column_buffer.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/vector/agg/collector.h"
 #include "pg/vector/agg/percentile.h"
@@ -106,7 +107,6 @@ static void
 set_up_columns(Collector *self, List *order)
 {
 	List	   *args = self->aggref->args;
-	ListCell   *cell;
 
 	self->arg_count = list_length(args);
 	self->width = 1 + self->arg_count + (self->kind == COLLECT_MODE || order == NIL);
@@ -124,9 +124,8 @@ set_up_columns(Collector *self, List *order)
 	if (order == NIL)
 		order_key_init(&self->keys[self->key_count++], self->width - 1, INT8OID, Int8LessOperator,
 					   InvalidOid, false);
-	foreach(cell, order)
+	foreach_ptr(SortGroupClause, clause, order)
 	{
-		SortGroupClause *clause = lfirst(cell);
 		const TargetEntry *entry = get_sortgroupclause_tle(clause, args);
 		Node	   *arg = (Node *) entry->expr;
 

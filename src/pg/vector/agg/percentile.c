@@ -12,6 +12,7 @@
 #include "utils/fmgrprotos.h"
 #include "utils/lsyscache.h"
 
+#include "pg/util/compat.h"
 #include "pg/vector/agg/percentile.h"
 
 typedef struct Call
@@ -70,13 +71,10 @@ void
 percentiles_begin(Percentiles *self, uint64 count)
 {
 	uint64	   *rank = self->ranks;
-	ListCell   *cell;
 
 	self->count = count;
-	foreach(cell, self->calls)
+	foreach_ptr(const Call, call, self->calls)
 	{
-		const Call *call = lfirst(cell);
-
 		for (int i = 0; i < call->count; i++)
 		{
 			*rank++ = floor(position_of(call, i, count));

@@ -13,6 +13,7 @@
 #include "utils/memutils.h"
 
 #include "kernel/word_cache.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/vector/expr/batch_attempt.h"
 #include "pg/vector/expr/expr_branch.h"
@@ -166,11 +167,9 @@ compile_case(ExprScope *scope, CaseExpr *expr)
 {
 	List	   *conditions = NIL;
 	List	   *results = NIL;
-	ListCell   *cell;
 
-	foreach(cell, expr->args)
+	foreach_ptr(CaseWhen, when, expr->args)
 	{
-		CaseWhen   *when = lfirst(cell);
 		Expr	   *condition = when_condition(expr, when);
 
 		if (condition == NULL)

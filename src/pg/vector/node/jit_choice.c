@@ -13,6 +13,7 @@
 #include "nodes/extensible.h"
 #include "optimizer/clauses.h"
 
+#include "pg/util/compat.h"
 #include "pg/vector/node/jit_choice.h"
 #include "pg/vector/plan/vector_plan.h"
 
@@ -44,12 +45,9 @@ child_plans(const Plan *plan)
 static void
 add_costs(const List *plans, PlanCosts *costs)
 {
-	ListCell   *cell;
-
 	check_stack_depth();
-	foreach(cell, plans)
+	foreach_ptr(const Plan, plan, plans)
 	{
-		const Plan *plan = lfirst(cell);
 		List	   *children;
 		Cost		own;
 		ListCell   *part;

@@ -102,16 +102,14 @@ set_up_side(VectorJoin *join, JoinSide *side, int child, int first_attribute,
 	int			width = list_length(plan->targetlist);
 	ExprScope  *scope = expr_scope_create(&join->node.state.ss, first_attribute);
 	List	   *exprs = NIL;
-	ListCell   *cell;
 
 	side->first_attribute = first_attribute;
 	side->reader.memory = &join->node.memory;
 	side->types = palloc(sizeof *side->types * (join->key_count + width));
 	side->columns = memset(palloc(sizeof *side->columns * width), -1,
 						   sizeof *side->columns * width);
-	foreach(cell, key_clauses(join))
+	foreach_ptr(const OpExpr, clause, key_clauses(join))
 	{
-		const OpExpr *clause = lfirst(cell);
 		Expr	   *key = list_nth(clause->args, child);
 		VectorExpr *expr = vector_expr_compile(scope, key);
 

@@ -25,6 +25,7 @@
 #include "pg/executor/scan/scan_filter.h"
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/scan_state.h"
+#include "pg/util/compat.h"
 #include "pg/util/epoch.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/vector/expr/batch_attempt.h"
@@ -333,11 +334,9 @@ static uint32
 apply_filters(ScanSource *self, uint32 *rows, uint32 count)
 {
 	bool		has_sample = false;
-	ListCell   *cell;
 
-	foreach(cell, self->filters)
+	foreach_ptr(ColumnFilter, entry, self->filters)
 	{
-		ColumnFilter *entry = lfirst(cell);
 		BatchAttempt attempt;
 		WordColumn	keys;
 		uint32		passed;

@@ -181,18 +181,14 @@ vector_node_begin(VectorNode *node, int eflags)
 void
 vector_node_rescan(VectorNode *node)
 {
-	ListCell   *cell;
-
 	if (node->rows != NULL)
 	{
 		node->rows->reader.count = node->rows->next_row = 0;
 		batch_reader_rewind(&node->rows->reader);
 		batch_source_rewind(node->rows->source);
 	}
-	foreach(cell, node->state.custom_ps)
+	foreach_ptr(PlanState, child, node->state.custom_ps)
 	{
-		PlanState  *child = lfirst(cell);
-
 		/* A child whose parameters have changed is rescanned on its next use. */
 		if (node->state.ss.ps.chgParam != NULL)
 			UpdateChangedParamSet(child, node->state.ss.ps.chgParam);

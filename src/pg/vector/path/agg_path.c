@@ -262,16 +262,14 @@ plan_private_for(const Grouping *grouping, const PathTarget *input)
 {
 	List	   *columns = NIL;
 	List	   *operators = NIL;
-	ListCell   *cell;
 
-	foreach(cell, grouping->clauses)
+	foreach_ptr(const SortGroupClause, clause, grouping->clauses)
 	{
-		const SortGroupClause *clause = lfirst(cell);
 		int			column = find_column(input, clause);
 
 		if (column < 0)
 			return NIL;
-		if (is_dependent_key(grouping, list_nth(grouping->keys, foreach_current_index(cell))))
+		if (is_dependent_key(grouping, list_nth(grouping->keys, foreach_current_index(clause))))
 			continue;
 		columns = lappend_int(columns, column);
 		operators = lappend_oid(operators, clause->eqop);
@@ -354,11 +352,9 @@ static Cost
 aggregates_cost(const Grouping *grouping, double rows)
 {
 	Cost		cost = 0;
-	ListCell   *cell;
 
-	foreach(cell, grouping->aggregates)
+	foreach_ptr(const Aggref, aggregate, grouping->aggregates)
 	{
-		const Aggref *aggregate = lfirst(cell);
 		double		factor = aggregate->aggdistinct != NIL ||
 			vector_collect_kind(aggregate) != COLLECT_NONE ? DISTINCT_ROW_COST :
 			vector_aggregate_kind(aggregate->aggfnoid) == AGGREGATE_OTHER ? FUNCTION_ROW_COST :
@@ -424,12 +420,8 @@ create_vector_agg_path(const Grouping *grouping, Path *input)
 static void
 add_serial_paths(const Grouping *grouping, const RelOptInfo *input)
 {
-	ListCell   *cell;
-
-	foreach(cell, input->pathlist)
+	foreach_ptr(Path, path, input->pathlist)
 	{
-		Path	   *path = lfirst(cell);
-
 		if (path->param_info == NULL && (path = create_vector_agg_path(grouping, path)) != NULL)
 			vector_path_add(grouping->rel, path);
 	}

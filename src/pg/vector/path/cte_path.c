@@ -14,6 +14,7 @@
 #include "parser/parsetree.h"
 
 #include "pg/planner/rel_info.h"
+#include "pg/util/compat.h"
 #include "pg/vector/path/cte_path.h"
 #include "pg/vector/path/vector_path.h"
 
@@ -70,15 +71,12 @@ static Plan *
 create_cte_scan(PlannerInfo *root, const RelOptInfo *rel, const List *tlist)
 {
 	CteScan    *scan = makeNode(CteScan);
-	ListCell   *cell;
 
 	scan->scan.scanrelid = rel->relid;
 	scan->scan.plan.targetlist = copyObjectImpl(tlist);
 	scan->ctePlanId = find_plan_id(&root, planner_rt_fetch(rel->relid, root));
-	foreach(cell, root->init_plans)
+	foreach_ptr(const SubPlan, subplan, root->init_plans)
 	{
-		const SubPlan *subplan = lfirst(cell);
-
 		if (subplan->plan_id == scan->ctePlanId)
 		{
 			scan->cteParam = linitial_int(subplan->setParam);

@@ -18,6 +18,7 @@
 #include "utils/rel.h"
 
 #include "pg/config/guc.h"
+#include "pg/util/compat.h"
 #include "pg/vector/path/cte_path.h"
 #include "pg/vector/path/derived_stats.h"
 
@@ -127,7 +128,6 @@ trace_column(PlannerInfo *root, Index rtindex, AttrNumber attnum, Origins *origi
 	const RangeTblEntry *rte = planner_rt_fetch(rtindex, root);
 	PlannerInfo *subroot = rte->rtekind == RTE_CTE ? cte_subroot(root, rte) :
 		root->simple_rel_array[rtindex]->subroot;
-	ListCell   *cell;
 
 	if (rte->security_barrier)
 		return false;
@@ -136,9 +136,8 @@ trace_column(PlannerInfo *root, Index rtindex, AttrNumber attnum, Origins *origi
 	if (!rte->inh)
 		return false;
 	/* This is a UNION ALL that has been pulled up. */
-	foreach(cell, root->append_rel_list)
+	foreach_ptr(const AppendRelInfo, arm, root->append_rel_list)
 	{
-		const AppendRelInfo *arm = lfirst(cell);
 		RelOptInfo *rel = root->simple_rel_array[arm->child_relid];
 
 		if (arm->parent_relid == rtindex && rel != NULL && !IS_DUMMY_REL(rel) &&

@@ -26,6 +26,7 @@
 #include "pg/planner/cost.h"
 #include "pg/planner/plan.h"
 #include "pg/planner/rel_info.h"
+#include "pg/util/compat.h"
 #include "pg/vector/path/join_path.h"
 #include "pg/vector/path/search_conditions.h"
 #include "pg/vector/path/underestimate.h"
@@ -80,12 +81,8 @@ typedef enum JoinPathPrivate
 static Node *
 find_column(const List *columns, const Node *node)
 {
-	ListCell   *cell;
-
-	foreach(cell, columns)
+	foreach_ptr(Node, column, columns)
 	{
-		Node	   *column = lfirst(cell);
-
 		if (IsA(node, Var) && IsA(column, Var) &&
 			((const Var *) node)->varno == ((Var *) column)->varno &&
 			((const Var *) node)->varattno == ((Var *) column)->varattno)
@@ -434,12 +431,9 @@ static bool
 classify_clauses(JoinChoice *join, bool is_outer_join)
 {
 	List	   *clauses = NIL;
-	ListCell   *cell;
 
-	foreach(cell, join->extra->restrictlist)
+	foreach_ptr(RestrictInfo, info, join->extra->restrictlist)
 	{
-		RestrictInfo *info = lfirst(cell);
-
 		if (info->pseudoconstant)
 			return false;
 		if (is_outer_join && RINFO_IS_PUSHED_DOWN(info, join->joinrel->relids))

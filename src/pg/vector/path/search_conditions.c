@@ -12,6 +12,7 @@
 #include "optimizer/restrictinfo.h"
 #include "utils/lsyscache.h"
 
+#include "pg/util/compat.h"
 #include "pg/vector/path/search_conditions.h"
 
 /* Each arm of an OR needs a hash table. */
@@ -131,11 +132,9 @@ static List *
 find_equalities(const JoinSides *sides, const List *clauses)
 {
 	List	   *result = NIL;
-	ListCell   *cell;
 
-	foreach(cell, clauses)
+	foreach_ptr(Node, node, clauses)
 	{
-		Node	   *node = lfirst(cell);
 		bool		matches_null = is_notclause(node) && IsA(get_notclausearg(node), DistinctExpr);
 		OpExpr	   *clause = matches_null ? orient(sides, (OpExpr *) get_notclausearg(node)) :
 			IsA(node, OpExpr) ? orient(sides, (OpExpr *) node) : NULL;

@@ -54,12 +54,8 @@ static const CustomPathMethods sort_methods = {VECTOR_SORT_NAME, create_vector_s
 bool
 vector_sort_can_read(PlannerInfo *root, const Path *input)
 {
-	ListCell   *cell;
-
-	foreach(cell, input->pathtarget->exprs)
+	foreach_ptr(Node, expr, input->pathtarget->exprs)
 	{
-		Node	   *expr = lfirst(cell);
-
 		if (exprType(expr) == RECORDOID || contain_volatile_functions(expr) ||
 			expression_returns_set(expr))
 			return false;

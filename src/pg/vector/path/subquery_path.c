@@ -27,11 +27,9 @@ add_append_path(PlannerInfo *root, RelOptInfo *rel)
 {
 	List	   *members = NIL;
 	bool		is_new = false;
-	ListCell   *cell;
 
-	foreach(cell, root->append_rel_list)
+	foreach_ptr(const AppendRelInfo, link, root->append_rel_list)
 	{
-		const AppendRelInfo *link = lfirst(cell);
 		RelOptInfo *child = root->simple_rel_array[link->child_relid];
 		Path	   *path;
 

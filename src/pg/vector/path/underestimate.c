@@ -118,12 +118,9 @@ static const Path *
 cheapest_batch_path(const List *paths)
 {
 	const Path *best = NULL;
-	ListCell   *cell;
 
-	foreach(cell, paths)
+	foreach_ptr(const Path, path, paths)
 	{
-		const Path *path = lfirst(cell);
-
 		if (path->param_info == NULL && vector_path_has_batches(path) &&
 			compat_disabled_nodes(path) == 0 &&
 			(best == NULL || path->total_cost < best->total_cost))

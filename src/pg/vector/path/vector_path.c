@@ -97,12 +97,8 @@ vector_path_can_read_sets(const PlannerInfo *root)
 bool
 vector_path_subplans_are_stable(const PlannerInfo *root)
 {
-	ListCell   *cell;
-
-	foreach(cell, root->glob->subroots)
+	foreach_ptr(const PlannerInfo, subroot, root->glob->subroots)
 	{
-		const PlannerInfo *subroot = lfirst(cell);
-
 		if (subroot != NULL &&
 			(subroot->rowMarks != NIL || contain_volatile_functions((Node *) subroot->parse)))
 			return false;
@@ -228,12 +224,9 @@ vector_path_input(const RelOptInfo *rel)
 {
 	Path	   *best = rel->cheapest_total_path;
 	Cost		best_cost = vector_path_input_cost(best);
-	ListCell   *cell;
 
-	foreach(cell, rel->pathlist)
+	foreach_ptr(Path, path, rel->pathlist)
 	{
-		Path	   *path = lfirst(cell);
-
 		if (path->param_info == NULL && vector_path_input_cost(path) < best_cost)
 		{
 			best = path;

@@ -186,21 +186,18 @@ static bool
 find_references(Node *node, void *arg)
 {
 	ReferenceSearch *search = arg;
-	ListCell   *cell;
 
 	if (node == NULL)
 		return false;
 	if (!IsA(node, Query))
 		return expression_tree_walker(node, find_references, arg);
-	foreach(cell, ((Query *) node)->rtable)
+	foreach_ptr(const RangeTblEntry, rte, ((Query *) node)->rtable)
 	{
-		const RangeTblEntry *rte = lfirst(cell);
-
 		if (rte->rtekind == RTE_CTE && rte->ctelevelsup == search->depth &&
 			strcmp(rte->ctename, search->name) == 0)
 			search->conditions = lappend(search->conditions,
 										 find_comparisons((Query *) node,
-														  foreach_current_index(cell) + 1));
+														  foreach_current_index(rte) + 1));
 	}
 	search->depth++;
 	query_tree_walker((Query *) node, find_references, arg, QTW_IGNORE_JOINALIASES);
@@ -279,14 +276,10 @@ is_safe(const Query *query, Node *expr)
 static bool
 is_safe_output(const Query *query, AttrNumber attnum)
 {
-	ListCell   *cell;
-
 	if (query->setOperations == NULL)
 		return is_safe(query, (Node *) get_tle_by_resno(query->targetList, attnum)->expr);
-	foreach(cell, query->rtable)
+	foreach_ptr(const RangeTblEntry, rte, query->rtable)
 	{
-		const RangeTblEntry *rte = lfirst(cell);
-
 		if (rte->rtekind == RTE_SUBQUERY && !is_safe_output(rte->subquery, attnum))
 			return false;
 	}
@@ -320,12 +313,8 @@ restrict_cte(Query *query, CommonTableExpr *cte)
 void
 rewrite_shared_ctes(Query *query)
 {
-	ListCell   *cell;
-
-	foreach(cell, query->cteList)
+	foreach_ptr(CommonTableExpr, cte, query->cteList)
 	{
-		CommonTableExpr *cte = lfirst(cell);
-
 		if (cte->ctematerialized != CTEMaterializeDefault || cte->cterefcount < 2 ||
 			cte->cterecursive || ((Query *) cte->ctequery)->commandType != CMD_SELECT ||
 			query_has_side_effects((Query *) cte->ctequery))

@@ -183,8 +183,6 @@ is_plain_comparison(const QueryLevel *level, const SubLink *link)
 static bool
 is_hashable_in(const SubLink *link)
 {
-	ListCell   *cell;
-
 	if (link->subLinkType != ANY_SUBLINK || checkExprHasSubLink(link->testexpr) ||
 		contain_windowfuncs(link->testexpr) || contain_aggs_of_level(link->testexpr, 0) ||
 		expression_returns_set(link->testexpr))
@@ -194,10 +192,8 @@ is_hashable_in(const SubLink *link)
 	 * Like hashed subplans, we rely on such operators to be NULL only for
 	 * NULL inputs.
 	 */
-	foreach(cell, qual_conjuncts(link->testexpr))
+	foreach_ptr(const OpExpr, clause, qual_conjuncts(link->testexpr))
 	{
-		const OpExpr *clause = lfirst(cell);
-
 		if (!IsA(clause, OpExpr) || !contain_var_clause(linitial(clause->args)) ||
 			!op_hashjoinable(clause->opno, exprType(linitial(clause->args))) ||
 			!op_strict(clause->opno))
@@ -502,15 +498,12 @@ rewrite_output(Rewrite *rewrite)
 	Place		place = {rewrite, is_grouped(query)};
 	int64		limit = query_constant_limit(query);
 	bool		has_few_rows = limit >= 0 && limit <= FEW_ROWS && !place.is_grouped;
-	ListCell   *cell;
 
 	if (!checkExprHasSubLink((Node *) list_make2(query->targetList, query->havingQual)))
 		return;
 	rewrite->filtered = copy_input(rewrite);
-	foreach(cell, query->targetList)
+	foreach_ptr(TargetEntry, entry, query->targetList)
 	{
-		TargetEntry *entry = lfirst(cell);
-
 		/*
 		 * Unless it is a sort key, a column is computed only for the rows
 		 * within LIMIT.

@@ -7,6 +7,7 @@
 #include "nodes/makefuncs.h"
 #include "rewrite/rewriteManip.h"
 
+#include "pg/util/compat.h"
 #include "pg/vector/rewrite/subquery_build.h"
 
 Query *
@@ -26,12 +27,9 @@ subquery_add(Query *query, Query *subquery, const char *alias)
 	RangeTblEntry *rte = makeNode(RangeTblEntry);
 	RangeTblRef *reference = makeNode(RangeTblRef);
 	List	   *names = NIL;
-	ListCell   *cell;
 
-	foreach(cell, subquery->targetList)
+	foreach_ptr(const TargetEntry, entry, subquery->targetList)
 	{
-		const TargetEntry *entry = lfirst(cell);
-
 		if (!entry->resjunk)
 			names = lappend(names, makeString(entry->resname != NULL ? entry->resname : "column"));
 	}
@@ -47,14 +45,11 @@ Query *
 subquery_wrap(Query *query, const char *alias)
 {
 	Query	   *result = subquery_create();
-	ListCell   *cell;
 
 	IncrementVarSublevelsUp((Node *) query, 1, 1);
 	result->jointree->fromlist = list_make1(subquery_add(result, query, alias));
-	foreach(cell, query->targetList)
+	foreach_ptr(TargetEntry, entry, query->targetList)
 	{
-		TargetEntry *entry = lfirst(cell);
-
 		if (!entry->resjunk)
 			result->targetList = lappend(result->targetList,
 										 makeTargetEntry((Expr *) makeVarFromTargetEntry(1, entry),
