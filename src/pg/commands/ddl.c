@@ -550,12 +550,11 @@ static List *
 evolving_first(List *relids)
 {
 	List	   *first = NIL;
-	ListCell   *cell;
 
-	foreach(cell, relids)
+	foreach_oid(relid, relids)
 	{
-		if (shares_schema(lfirst_oid(cell)))
-			first = lappend_oid(first, lfirst_oid(cell));
+		if (shares_schema(relid))
+			first = lappend_oid(first, relid);
 	}
 	return list_concat_unique_oid(first, relids);
 }
@@ -710,7 +709,6 @@ server_altered(const Node *statement)
 		IsA(statement, AlterOwnerStmt) ? strVal(((const AlterOwnerStmt *) statement)->object) :
 		((const AlterForeignServerStmt *) statement)->servername;
 	Oid			server = get_foreign_server_oid(name, true);
-	ListCell   *cell;
 
 	if (!OidIsValid(server) || !is_lake_server(server))
 		return;
@@ -725,10 +723,10 @@ server_altered(const Node *statement)
 		commit_intent_rename_server(old_name, name);
 		return;
 	}
-	foreach(cell, foreign_tables_list(server))
+	foreach_oid(relid, foreign_tables_list(server))
 	{
-		create_placeholder(lfirst_oid(cell), PLACEHOLDER_SERVER_CHANGED);
-		directories_record_mapping(lfirst_oid(cell), NULL, false);
+		create_placeholder(relid, PLACEHOLDER_SERVER_CHANGED);
+		directories_record_mapping(relid, NULL, false);
 	}
 }
 
@@ -761,7 +759,6 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 	EventTriggerData *trigger = ddl_event_data(fcinfo);
 	CommandId	start;
 	bool		is_drop;
-	ListCell   *cell;
 
 	if (IsBinaryUpgrade ||
 		(IsA(trigger->parsetree, CreateStmt) &&
@@ -800,10 +797,10 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 		relations_altered(command_relations(is_drop), trigger->parsetree, start, is_drop);
 	else
 	{
-		foreach(cell, command_relations(is_drop))
+		foreach_oid(relid, command_relations(is_drop))
 		{
-			if (is_lake_foreign_table(lfirst_oid(cell)))
-				table_created(lfirst_oid(cell), (CreateStmt *) trigger->parsetree, start);
+			if (is_lake_foreign_table(relid))
+				table_created(relid, (CreateStmt *) trigger->parsetree, start);
 		}
 		partitions_created(command_relations(false), trigger->parsetree, start);
 	}

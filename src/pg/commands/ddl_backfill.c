@@ -144,11 +144,7 @@ start_update(QueryDesc *desc, Relation rel)
 	ExecutorStart(desc, EXEC_FLAG_SKIP_TRIGGERS);
 	result = castNode(ModifyTableState, desc->planstate)->resultRelInfo;
 	(void) ExecGetAllUpdatedCols(result, desc->estate);
-#if PG_VERSION_NUM >= 180000
-	/* If no column needs computing, the executor would decide again for each row. */
-	if (result->ri_GeneratedExprsU == NULL)
-		result->ri_GeneratedExprsU = palloc0_array(ExprState *, RelationGetDescr(rel)->natts);
-#endif
+	compat_keep_generated_columns(result);
 	if (has_trigger && rel->trigdesc != NULL)
 		rel->trigdesc->trig_update_before_row = true;
 	result->ri_TrigDesc = NULL;

@@ -47,6 +47,7 @@
 #include "pg/pushdown/system_columns.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/system_scan.h"
 
 /* The members of the list that takes the place of a USING clause */
 enum
@@ -143,20 +144,16 @@ is_type(const AlterTableCmd *command)
 static List *
 unlink_parents(Relation catalog, Oid relid, List *links)
 {
-	ScanKeyData key;
-	SysScanDesc scan;
+	SysScanDesc scan = system_scan(InheritsRelationId, InheritsRelidSeqnoIndexId,
+								   Anum_pg_inherits_inhrelid, relid, NULL);
 	HeapTuple	tuple;
 
-	ScanKeyInit(&key, Anum_pg_inherits_inhrelid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(relid));
-	scan = systable_beginscan(catalog, InheritsRelidSeqnoIndexId, true, NULL, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	while ((tuple = system_next(scan)) != NULL)
 	{
 		links = lappend(links, heap_copytuple(tuple));
 		CatalogTupleDelete(catalog, &tuple->t_self);
 		CacheInvalidateRelcacheByRelid(((Form_pg_inherits) GETSTRUCT(tuple))->inhparent);
 	}
-	systable_endscan(scan);
 	return links;
 }
 
@@ -205,21 +202,20 @@ find_lake_tables(Oid relid, bool recurses)
 	List	   *all = recurses ? find_all_inheritors(relid, AccessExclusiveLock, NULL) :
 		list_make1_oid(relid);
 	List	   *tables = NIL;
-	ListCell   *cell;
 	ListCell   *child;
 
-	foreach(cell, all)
+	foreach_oid(member, all)
 	{
-		if (!is_lake_foreign_table(lfirst_oid(cell)))
+		if (!is_lake_foreign_table(member))
 			continue;
-		tables = lappend_oid(tables, lfirst_oid(cell));
-		foreach(child, find_inheritance_children(lfirst_oid(cell), AccessExclusiveLock))
+		tables = lappend_oid(tables, member);
+		foreach(child, find_inheritance_children(member, AccessExclusiveLock))
 		{
 			if (!is_lake_foreign_table(lfirst_oid(child)))
 				ereport(ERROR,
 						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("cannot apply USING to table \"%s\", which inherits from lake table \"%s\"",
-							   get_rel_name(lfirst_oid(child)), get_rel_name(lfirst_oid(cell))),
+							   get_rel_name(lfirst_oid(child)), get_rel_name(member)),
 						errhint("Use NO INHERIT, alter both tables, and then use INHERIT."));
 		}
 	}

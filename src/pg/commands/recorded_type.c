@@ -23,6 +23,7 @@
 #include "pg/commands/recorded_type.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
+#include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -127,14 +128,13 @@ resolve_type(void *arg)
 	const char *recorded = recorded_type_find(request->table, field->id);
 	Oid			type_oid;
 	int32		typmod;
-	ListCell   *cell;
 
 	if (recorded == NULL)
 		return;
 	/* The last argument is a bool in 15 and a pointer in later versions. */
 	parseTypeString(name_from_lake(recorded), &type_oid, &typmod, 0);
-	foreach(cell, typemap_contained_types(type_oid))
-		check_trusted(lfirst_oid(cell));
+	foreach_oid(contained, typemap_contained_types(type_oid))
+		check_trusted(contained);
 	typemap_check_storable(type_oid, name_from_lake(field->name));
 	if (!DatumGetBool(DirectFunctionCall2(has_type_privilege_id, ObjectIdGetDatum(type_oid),
 										  CStringGetTextDatum("USAGE"))))

@@ -50,42 +50,37 @@ check_not_empty(const char *name, const char *value)
 				errmsg("option \"%s\" must not be empty", name));
 }
 
-void
-options_check_location(const char *name, const char *value)
+/* Validates an option whose value add() turns into path rules. */
+static void
+check_path_rules(const char *name, const char *value,
+				 void (*add) (LakeArena *, LakePathRules *, const char *))
 {
 	LakePathRules rules = {0};
 
 	check_not_empty(name, value);
-	path_rules_allow(lake_arena_of(CurrentMemoryContext), &rules,
-					 name_to_lake(value));
+	add(lake_current_arena(), &rules, name_to_lake(value));
 	if (path_rules_have_local(&rules))
 		options_check_file_role(name);
+}
+
+void
+options_check_location(const char *name, const char *value)
+{
+	check_path_rules(name, value, path_rules_allow);
 }
 
 /* Validates a comma-separated list of locations to read from. */
 static void
 check_location_list(const char *name, const char *value)
 {
-	LakePathRules rules = {0};
-
-	check_not_empty(name, value);
-	options_allow_list(lake_arena_of(CurrentMemoryContext), &rules,
-					   name_to_lake(value));
-	if (path_rules_have_local(&rules))
-		options_check_file_role(name);
+	check_path_rules(name, value, options_allow_list);
 }
 
 /* Validates a mapping of path prefixes, which can also redirect reads. */
 static void
 check_path_map(const char *name, const char *value)
 {
-	LakePathRules rules = {0};
-
-	check_not_empty(name, value);
-	path_rules_add_map(lake_arena_of(CurrentMemoryContext), &rules,
-					   name_to_lake(value));
-	if (path_rules_have_local(&rules))
-		options_check_file_role(name);
+	check_path_rules(name, value, path_rules_add_map);
 }
 
 static void
@@ -514,7 +509,6 @@ options_get_server(Oid server_oid, LakeServerOptions *options)
 {
 	ForeignServer *server = GetForeignServer(server_oid);
 	List	   *list = server->options;
-	const char *mapping = options_find(list, "mapping");
 
 	extension_check_version();
 	options->all = list;
@@ -533,8 +527,7 @@ options_get_server(Oid server_oid, LakeServerOptions *options)
 	options->catalog_name = options_find(list, "catalog_name");
 	if (options->catalog_name == NULL)
 		options->catalog_name = "lake";
-	options->mapping_by_usage = mapping != NULL &&
-		strcmp(mapping, "usage") == 0;
+	options->mapping_by_usage = strings_equal(options_find(list, "mapping"), "usage");
 }
 
 void
@@ -554,12 +547,9 @@ options_parse_table(List *list, LakeTableOptions *options)
 void
 options_parse_identity(List *list, LakeTableOptions *options)
 {
-	const char *mode = options_find(list, "schema_changes");
-	const char *managed = options_find(list, "managed");
-
-	options->is_managed = managed != NULL && strcmp(managed, "true") == 0;
+	options->is_managed = strings_equal(options_find(list, "managed"), "true");
 	options->relid = InvalidOid;
-	options->shares_schema = mode != NULL && strcmp(mode, "lake") == 0;
+	options->shares_schema = strings_equal(options_find(list, "schema_changes"), "lake");
 	options->primary_key = options_find(list, "primary_key");
 	options->enforces_key = options_find(list, "enforce_key") == NULL ||
 		strcmp(options_find(list, "enforce_key"), "true") == 0;
@@ -580,8 +570,7 @@ options_parse_identity(List *list, LakeTableOptions *options)
 	/* The default names are stored only at the end of CREATE FOREIGN TABLE. */
 	if (options->metadata_location == NULL && (options->name_space == NULL || options->table == NULL))
 		options->name_space = options->table = "";
-	options->read_optimized = options_find(list, "read_optimized") != NULL &&
-		strcmp(options_find(list, "read_optimized"), "true") == 0;
+	options->read_optimized = strings_equal(options_find(list, "read_optimized"), "true");
 	options->sample_files = options_find(list, "sample_files") == NULL ? DEFAULT_SAMPLE_FILES :
 		pg_strtoint32(options_find(list, "sample_files"));
 	options->lock_provider = options_find(list, "lock_provider");

@@ -292,9 +292,7 @@ compare_pairs(const void *left, const void *right)
 {
 	const JsonbPair *a = left;
 	const JsonbPair *b = right;
-	int			len = a->key.val.string.len;
-	int			order = len != b->key.val.string.len ? len - b->key.val.string.len :
-		memcmp(a->key.val.string.val, b->key.val.string.val, len);
+	int			order = json_compare_keys(&a->key, &b->key);
 
 	return order != 0 ? order : (a->order < b->order) - (a->order > b->order);
 }

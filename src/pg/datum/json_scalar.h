@@ -11,6 +11,15 @@
 #include "types/type.h"
 #include "types/value.h"
 
+/* Compares two strings in the order of jsonb's keys: by length, then bytewise. */
+static inline int
+json_compare_keys(const JsonbValue *a, const JsonbValue *b)
+{
+	if (a->val.string.len != b->val.string.len)
+		return a->val.string.len - b->val.string.len;
+	return memcmp(a->val.string.val, b->val.string.val, a->val.string.len);
+}
+
 /* Stores a boolean. */
 extern void json_set_bool(JsonbValue *json, bool value);
 

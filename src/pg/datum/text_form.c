@@ -295,11 +295,9 @@ is_oid_alias(Oid type_oid)
 bool
 text_form_names_objects(Oid type_oid)
 {
-	ListCell   *cell;
-
-	foreach(cell, typemap_contained_types(type_oid))
+	foreach_oid(contained, typemap_contained_types(type_oid))
 	{
-		if (is_oid_alias(lfirst_oid(cell)) || lfirst_oid(cell) == ACLITEMOID)
+		if (is_oid_alias(contained) || contained == ACLITEMOID)
 			return true;
 	}
 	return false;

@@ -32,12 +32,6 @@ PG_FUNCTION_INFO_V1(lakefdw_fast_forward);
 
 /* ---- snapshot lookup ---- */
 
-static LakeArena *
-current_arena(void)
-{
-	return lake_arena_of(CurrentMemoryContext);
-}
-
 /* Returns the snapshot ID of a branch or tag, or -1 if it has no snapshot. */
 static int64
 get_ref(const LakeRelation *relation, const char *name)
@@ -54,8 +48,8 @@ static bool
 is_ancestor(const LakeRelation *relation, int64 ancestor, int64 head)
 {
 	const SnapshotIndex *index =
-		table_snapshot_index(current_arena(), relation->table, relation->store);
-	const bool *marks = snapshot_index_ancestors(current_arena(), index, head);
+		table_snapshot_index(lake_current_arena(), relation->table, relation->store);
+	const bool *marks = snapshot_index_ancestors(lake_current_arena(), index, head);
 	const SnapshotInfo *info = snapshot_index_find(index, ancestor);
 
 	return info != NULL && marks[info - index->snapshots];
@@ -114,8 +108,8 @@ static int64
 find_before(const LakeRelation *relation, TimestampTz time)
 {
 	const SnapshotIndex *index =
-		table_snapshot_index(current_arena(), relation->table, relation->store);
-	const bool *marks = snapshot_index_ancestors(current_arena(), index,
+		table_snapshot_index(lake_current_arena(), relation->table, relation->store);
+	const bool *marks = snapshot_index_ancestors(lake_current_arena(), index,
 												 inspect_current_id(relation->table));
 	const SnapshotInfo *best = NULL;
 	LakeSelector selector;
@@ -181,10 +175,10 @@ warn_if_partial(const LakeRelation *relation, int64 snapshot_id)
 
 	if (history->committed_together == NULL)
 		return;
-	path = revert_path_read(current_arena(), relation->table, relation->store, snapshot_id);
+	path = revert_path_read(lake_current_arena(), relation->table, relation->store, snapshot_id);
 	parent = path->count < 2 ? NULL : &path->commits[path->count - 2].info;
 	if (parent != NULL && !is_ancestor(relation, parent->id, inspect_current_id(relation->table)) &&
-		history->committed_together(current_arena(), relation->table, parent,
+		history->committed_together(lake_current_arena(), relation->table, parent,
 									&path->commits[path->count - 1].info))
 		ereport(WARNING,
 				errmsg("cherry-picking only part of a transaction on lake table \"%s\"",
@@ -239,8 +233,8 @@ lakefdw_publish_changes(PG_FUNCTION_ARGS)
 	LakeRelation *relation = change_open_ref(fcinfo, "lake.publish_changes()",
 											 CHANGE_AS_WRITER);
 	const char *wap_id = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
-	LakeArena  *arena = lake_arena_create(current_arena(), "lake snapshot");
-	SnapshotIterator *iterator = table_snapshots(current_arena(),
+	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake snapshot");
+	SnapshotIterator *iterator = table_snapshots(lake_current_arena(),
 												 relation->table, relation->store);
 	const SnapshotInfo *info;
 	int64		snapshot_id = -1;
@@ -297,7 +291,7 @@ lakefdw_fast_forward(PG_FUNCTION_ARGS)
 	const char *branch = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	const char *to = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2)));
 	const SnapshotRef *old =
-		table_find_ref(current_arena(), relation->table, branch);
+		table_find_ref(lake_current_arena(), relation->table, branch);
 	HistoryChange change = {
 		.kind = HISTORY_MOVE_BRANCH,
 		.ref = branch,

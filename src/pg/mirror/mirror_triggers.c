@@ -24,6 +24,7 @@
 #include "utils/syscache.h"
 
 #include "pg/mirror/mirror_triggers.h"
+#include "pg/util/compat.h"
 #include "pg/util/system_scan.h"
 
 #define NAME_PREFIX		"lakefdw_"
@@ -167,27 +168,23 @@ ensure_trigger(const Mirror *mirror, Oid relid, bool is_truncate)
 void
 mirror_create_triggers(const Mirror *mirror, const List *tables)
 {
-	ListCell   *cell;
-
-	foreach(cell, tables)
+	foreach_oid(relid, tables)
 	{
-		ensure_trigger(mirror, lfirst_oid(cell), false);
-		if (get_rel_relkind(lfirst_oid(cell)) == RELKIND_RELATION)
-			ensure_trigger(mirror, lfirst_oid(cell), true);
+		ensure_trigger(mirror, relid, false);
+		if (get_rel_relkind(relid) == RELKIND_RELATION)
+			ensure_trigger(mirror, relid, true);
 	}
 }
 
 void
 mirror_drop_triggers(const Mirror *mirror, const List *tables)
 {
-	ListCell   *cell;
-
-	foreach(cell, tables)
+	foreach_oid(relid, tables)
 	{
 		for (int is_truncate = 0; is_truncate < 2; is_truncate++)
 		{
 			const char *name = mirror_trigger_name(mirror->name, is_truncate);
-			ObjectAddress trigger = {TriggerRelationId, get_trigger_oid(lfirst_oid(cell), name, true)};
+			ObjectAddress trigger = {TriggerRelationId, get_trigger_oid(relid, name, true)};
 
 			if (OidIsValid(trigger.objectId))
 				performDeletion(&trigger, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);

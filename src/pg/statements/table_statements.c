@@ -247,13 +247,12 @@ lock_lake_table(const RangeVar *name, LockStmt *statement)
 	Oid			relid = RangeVarGetRelidExtended(name, statement->mode,
 												 statement->nowait ? RVR_NOWAIT : 0, check_lock,
 												 statement);
-	ListCell   *cell;
 
-	foreach(cell, name->inh ? find_all_inheritors(relid, NoLock, NULL) : NIL)
+	foreach_oid(member, name->inh ? find_all_inheritors(relid, NoLock, NULL) : NIL)
 	{
 		if (!statement->nowait)
-			LockRelationOid(lfirst_oid(cell), statement->mode);
-		else if (!ConditionalLockRelationOid(lfirst_oid(cell), statement->mode))
+			LockRelationOid(member, statement->mode);
+		else if (!ConditionalLockRelationOid(member, statement->mode))
 			ereport(ERROR,
 					errcode(ERRCODE_LOCK_NOT_AVAILABLE),
 					errmsg("could not obtain lock on a child of relation \"%s\"", name->relname));

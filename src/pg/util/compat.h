@@ -37,6 +37,7 @@
 #include "utils/guc_tables.h"
 #include "utils/lsyscache.h"
 #include "utils/pg_locale.h"
+#include "utils/rel.h"
 
 #if PG_VERSION_NUM < 150000 || PG_VERSION_NUM >= 190000
 #error "lakefdw needs PostgreSQL 15, 16, 17 or 18"
@@ -585,6 +586,17 @@ compat_executor_run(QueryDesc *query)
 #else
 #define compat_check_states(result) ((result)->ri_ConstraintExprs)
 #endif
+
+/* If an UPDATE computes no generated column, PostgreSQL 18 would decide again for each row. */
+static inline void
+compat_keep_generated_columns(ResultRelInfo *result)
+{
+#if PG_VERSION_NUM >= 180000
+	if (result->ri_GeneratedExprsU == NULL)
+		result->ri_GeneratedExprsU =
+			palloc0_array(ExprState *, RelationGetDescr(result->ri_RelationDesc)->natts);
+#endif
+}
 
 /* Does the role own the table or, since PostgreSQL 17, hold MAINTAIN? */
 static inline bool

@@ -142,7 +142,6 @@ has_lake_partition(Oid relid)
 {
 	static bool has_callback = false;
 	MemoryContext caller;
-	ListCell   *cell;
 
 	if (!has_callback)
 		CacheRegisterRelcacheCallback(invalidate_plain_parents, (Datum) 0);
@@ -156,9 +155,9 @@ has_lake_partition(Oid relid)
 	if (list_member_oid(plain_parents, relid))
 		return false;
 
-	foreach(cell, with_descendants(list_make1_oid(relid)))
+	foreach_oid(member, with_descendants(list_make1_oid(relid)))
 	{
-		if (is_lake_foreign_table(lfirst_oid(cell)))
+		if (is_lake_foreign_table(member))
 			return true;
 	}
 	caller = MemoryContextSwitchTo(CacheMemoryContext);

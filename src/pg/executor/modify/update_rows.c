@@ -119,14 +119,7 @@ typedef struct FlushState
 	PlannedTasks planned;
 } FlushState;
 
-static int
-compare_rows(const void *a, const void *b)
-{
-	const QueuedRow *left = a;
-	const QueuedRow *right = b;
-
-	return left->number < right->number ? -1 : left->number > right->number;
-}
+COMPARE_BY_NUMBER(compare_rows, QueuedRow, number);
 
 /* Ensures that run->new_values covers the given row of batch->values. */
 static void

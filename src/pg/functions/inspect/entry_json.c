@@ -208,12 +208,7 @@ entry_json_partition(EntryJson *json, const LakeValue *values)
 static int
 compare_pairs(const void *a, const void *b)
 {
-	const JsonbValue *x = &((const JsonbPair *) a)->key;
-	const JsonbValue *y = &((const JsonbPair *) b)->key;
-
-	if (x->val.string.len != y->val.string.len)
-		return x->val.string.len > y->val.string.len ? 1 : -1;
-	return memcmp(x->val.string.val, y->val.string.val, x->val.string.len);
+	return json_compare_keys(&((const JsonbPair *) a)->key, &((const JsonbPair *) b)->key);
 }
 
 /* Builds an object keyed by field ID, or null if the metric is absent. */

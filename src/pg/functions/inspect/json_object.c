@@ -9,6 +9,7 @@
 #include "miscadmin.h"
 
 #include "base/sort.h"
+#include "base/text.h"
 #include "pg/datum/json_scalar.h"
 #include "pg/functions/inspect/json_object.h"
 
@@ -21,20 +22,7 @@ typedef struct Member
 static int
 compare_members(const void *a, const void *b)
 {
-	const JsonbValue *x = &((const Member *) a)->name;
-	const JsonbValue *y = &((const Member *) b)->name;
-
-	if (x->val.string.len != y->val.string.len)
-		return x->val.string.len > y->val.string.len ? 1 : -1;
-	return memcmp(x->val.string.val, y->val.string.val, x->val.string.len);
-}
-
-static void
-set_name(JsonbValue *json, const char *name)
-{
-	LakeBytes	bytes = {(const uint8 *) name, strlen(name)};
-
-	json_set_string(json, bytes);
+	return json_compare_keys(&((const Member *) a)->name, &((const Member *) b)->name);
 }
 
 /*
@@ -76,7 +64,7 @@ json_object_init(JsonObject *object, const char *const *names,
 
 	for (int i = 0; i < count; i++)
 	{
-		set_name(&members[i].name, names[i]);
+		json_set_string(&members[i].name, text_as_bytes(names[i]));
 		members[i].position = i;
 	}
 	sort_members(members, numbers, count);

@@ -14,6 +14,7 @@
 
 #include "base/sort.h"
 #include "iceberg/metadata/table_history.h"
+#include "pg/datum/json_scalar.h"
 #include "pg/functions/arguments.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
@@ -38,20 +39,33 @@ typedef struct Row
 {
 	ReturnSetInfo *result;
 	MemoryContext context;		/* reset after each row */
+	MemoryContext caller;
+	LakeErrorContext error_context;
 	int			column;
 	Datum		values[MAX_COLUMNS];
 	bool		nulls[MAX_COLUMNS];
 } Row;
 
-/* Sets up the function's result set and the first row. */
+/* Sets up the function's result set, its error context and the first row. */
 static void
-rows_begin(FunctionCallInfo fcinfo, Row *row)
+rows_begin(FunctionCallInfo fcinfo, Row *row, const char *action, const char *name)
 {
 	InitMaterializedSRF(fcinfo, 0);
 	row->result = (ReturnSetInfo *) fcinfo->resultinfo;
 	row->context = AllocSetContextCreate(CurrentMemoryContext, "lake row",
 										 ALLOCSET_DEFAULT_SIZES);
+	row->caller = CurrentMemoryContext;
 	row->column = 0;
+	lake_context_push(&row->error_context, action, name);
+}
+
+/* Restores the memory and error contexts, and returns the function's result. */
+static Datum
+rows_end(Row *row)
+{
+	MemoryContextSwitchTo(row->caller);
+	lake_context_pop(&row->error_context);
+	return (Datum) 0;
 }
 
 static void
@@ -157,25 +171,15 @@ set_string(JsonbValue *value, const char *text)
 	value->val.string.len = (int) strlen(converted);
 }
 
-/* Compares keys in jsonb order: by length, then bytewise. */
-static int
-compare_keys(const JsonbPair *a, const JsonbPair *b)
-{
-	if (a->key.val.string.len != b->key.val.string.len)
-		return a->key.val.string.len > b->key.val.string.len ? 1 : -1;
-	return memcmp(a->key.val.string.val, b->key.val.string.val,
-				  a->key.val.string.len);
-}
-
 /* qsort comparator that keeps duplicate keys in their original order. */
 static int
 compare_pairs(const void *a, const void *b)
 {
-	int			result = compare_keys(a, b);
-	uint32		left = ((const JsonbPair *) a)->order;
-	uint32		right = ((const JsonbPair *) b)->order;
+	const JsonbPair *x = a;
+	const JsonbPair *y = b;
+	int			result = json_compare_keys(&x->key, &y->key);
 
-	return result != 0 ? result : (left > right) - (left < right);
+	return result != 0 ? result : (x->order > y->order) - (x->order < y->order);
 }
 
 static bool
@@ -183,7 +187,7 @@ is_sorted(const JsonbPair *pairs, int count)
 {
 	for (int i = 1; i < count; i++)
 	{
-		if (compare_keys(&pairs[i - 1], &pairs[i]) >= 0)
+		if (json_compare_keys(&pairs[i - 1].key, &pairs[i].key) >= 0)
 			return false;
 	}
 	return true;
@@ -204,7 +208,7 @@ sort_pairs(SummaryWriter *writer, int count)
 		writer->positions[pairs[i].order] = i;
 	for (int i = 0; i < count; i++)
 	{
-		if (i + 1 < count && compare_keys(&pairs[i], &pairs[i + 1]) == 0)
+		if (i + 1 < count && json_compare_keys(&pairs[i].key, &pairs[i + 1].key) == 0)
 			continue;
 		pairs[kept++] = pairs[i];
 	}
@@ -266,15 +270,12 @@ lakefdw_snapshots(PG_FUNCTION_ARGS)
 															  GetUserId());
 	SummaryWriter writer = {.context = CurrentMemoryContext};
 	SnapshotIterator *iterator;
-	MemoryContext caller;
 	Row			row;
-	LakeErrorContext error_context;
 
-	rows_begin(fcinfo, &row);
-	lake_context_push(&error_context, "reading snapshots of", relation->name);
+	rows_begin(fcinfo, &row, "reading snapshots of", relation->name);
 	iterator = table_snapshots(lake_arena_of(CurrentMemoryContext),
 							   relation->table, relation->store);
-	caller = MemoryContextSwitchTo(row.context);
+	MemoryContextSwitchTo(row.context);
 	for (;;)
 	{
 		const SnapshotInfo *info =
@@ -298,9 +299,7 @@ lakefdw_snapshots(PG_FUNCTION_ARGS)
 			put(&row, summary_json(&writer, info));
 		row_end(&row);
 	}
-	MemoryContextSwitchTo(caller);
-	lake_context_pop(&error_context);
-	return (Datum) 0;
+	return rows_end(&row);
 }
 
 /* ---- history ---- */
@@ -316,19 +315,14 @@ lakefdw_history(PG_FUNCTION_ARGS)
 	const SnapshotLogEntry *log;
 	const bool *ancestors;
 	size_t		count;
-	MemoryContext caller;
 	Row			row;
-	LakeErrorContext error_context;
 
-	rows_begin(fcinfo, &row);
-	lake_context_push(&error_context, "reading the history of", relation->name);
+	rows_begin(fcinfo, &row, "reading the history of", relation->name);
 	log = table->format->history->snapshot_log(arena, table, relation->store,
 											   &count);
 	index = table_snapshot_index(arena, table, relation->store);
-	ancestors = snapshot_index_ancestors(arena, index,
-										 table->current_snapshot == NULL ? -1 :
-										 table->current_snapshot->id);
-	caller = MemoryContextSwitchTo(row.context);
+	ancestors = snapshot_index_ancestors(arena, index, inspect_current_id(table));
+	MemoryContextSwitchTo(row.context);
 	for (size_t i = 0; i < count; i++)
 	{
 		const SnapshotInfo *info =
@@ -344,9 +338,7 @@ lakefdw_history(PG_FUNCTION_ARGS)
 							   ancestors[info - index->snapshots]));
 		row_end(&row);
 	}
-	MemoryContextSwitchTo(caller);
-	lake_context_pop(&error_context);
-	return (Datum) 0;
+	return rows_end(&row);
 }
 
 /* ---- refs ---- */
@@ -358,15 +350,12 @@ lakefdw_refs(PG_FUNCTION_ARGS)
 	LakeRelation *relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	const SnapshotRef *refs;
 	size_t		count;
-	MemoryContext caller;
 	Row			row;
-	LakeErrorContext error_context;
 
-	rows_begin(fcinfo, &row);
-	lake_context_push(&error_context, "reading refs of", relation->name);
+	rows_begin(fcinfo, &row, "reading refs of", relation->name);
 	refs = relation->table->format->history->refs(lake_arena_of(CurrentMemoryContext),
 												  relation->table, &count);
-	caller = MemoryContextSwitchTo(row.context);
+	MemoryContextSwitchTo(row.context);
 	for (size_t i = 0; i < count; i++)
 	{
 		put_text(&row, refs[i].name);
@@ -380,9 +369,7 @@ lakefdw_refs(PG_FUNCTION_ARGS)
 		put_optional(&row, refs[i].max_snapshot_age_ms);
 		row_end(&row);
 	}
-	MemoryContextSwitchTo(caller);
-	lake_context_pop(&error_context);
-	return (Datum) 0;
+	return rows_end(&row);
 }
 
 /* ---- metadata_log_entries ---- */
@@ -426,19 +413,16 @@ lakefdw_metadata_log_entries(PG_FUNCTION_ARGS)
 	const SnapshotLogEntry *timeline;
 	size_t		file_count;
 	size_t		time_count;
-	MemoryContext caller;
 	Row			row;
-	LakeErrorContext error_context;
 
 	require_iceberg(fcinfo, table->format);
-	rows_begin(fcinfo, &row);
-	lake_context_push(&error_context, "reading the metadata log of", relation->name);
+	rows_begin(fcinfo, &row, "reading the metadata log of", relation->name);
 	timeline = table_timeline(arena, table, relation->store, &time_count);
 	files = iceberg_metadata_log(arena, table, &file_count);
 	index = table_snapshot_index(arena, table, relation->store);
 	newest.timestamp_ms = iceberg_last_updated_ms(table);
 	newest.file = table->metadata_location;
-	caller = MemoryContextSwitchTo(row.context);
+	MemoryContextSwitchTo(row.context);
 	for (size_t i = 0; i <= file_count; i++)
 	{
 		const MetadataLogEntry *entry = i < file_count ? &files[i] :
@@ -448,9 +432,7 @@ lakefdw_metadata_log_entries(PG_FUNCTION_ARGS)
 						  timeline_entry_at(timeline, time_count,
 											entry->timestamp_ms), index);
 	}
-	MemoryContextSwitchTo(caller);
-	lake_context_pop(&error_context);
-	return (Datum) 0;
+	return rows_end(&row);
 }
 
 /* ---- properties ---- */
@@ -463,22 +445,17 @@ lakefdw_properties(PG_FUNCTION_ARGS)
 	const LakeTable *table = relation->table;
 	const KeyValue *pairs;
 	int			count;
-	MemoryContext caller;
 	Row			row;
-	LakeErrorContext error_context;
 
-	rows_begin(fcinfo, &row);
-	lake_context_push(&error_context, "reading properties of", relation->name);
+	rows_begin(fcinfo, &row, "reading properties of", relation->name);
 	pairs = table->format->properties->list(lake_arena_of(CurrentMemoryContext),
 											table, &count);
-	caller = MemoryContextSwitchTo(row.context);
+	MemoryContextSwitchTo(row.context);
 	for (int i = 0; i < count; i++)
 	{
 		put_text(&row, pairs[i].key);
 		put_text(&row, pairs[i].value);
 		row_end(&row);
 	}
-	MemoryContextSwitchTo(caller);
-	lake_context_pop(&error_context);
-	return (Datum) 0;
+	return rows_end(&row);
 }

@@ -54,12 +54,11 @@ visible_tables(int *count)
 {
 	List	   *relids = foreign_tables_list(InvalidOid);
 	uint64	   *tables = palloc(list_length(relids) * sizeof *tables);
-	ListCell   *cell;
 
 	*count = 0;
-	foreach(cell, relids)
+	foreach_oid(relid, relids)
 	{
-		const char *key = has_any_privilege(lfirst_oid(cell)) ? lake_relation_key(lfirst_oid(cell)) : NULL;
+		const char *key = has_any_privilege(relid) ? lake_relation_key(relid) : NULL;
 
 		if (key != NULL)
 			tables[(*count)++] = commit_stats_table(key);

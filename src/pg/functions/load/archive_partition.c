@@ -278,15 +278,13 @@ check_attached(Oid relid)
 static void
 check_no_replica(Oid relid)
 {
-	ListCell   *cell;
-
-	foreach(cell, lcons_oid(relid, get_partition_ancestors(relid)))
+	foreach_oid(ancestor, lcons_oid(relid, get_partition_ancestors(relid)))
 	{
-		if (replica_table.is_source(lfirst_oid(cell)))
+		if (replica_table.is_source(ancestor))
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					errmsg("cannot archive partition \"%s\" because table \"%s\" has a mirror",
-						   get_rel_name(relid), get_rel_name(lfirst_oid(cell))),
+						   get_rel_name(relid), get_rel_name(ancestor)),
 					errhint("Use lake.set_tiering() to move its old rows to the lake."));
 	}
 }

@@ -199,7 +199,6 @@ static void
 before_drop_many(const Node *statement)
 {
 	ListCell   *target;
-	ListCell   *cell;
 
 	foreach(target, mirror_targets(INT_MAX))
 	{
@@ -218,10 +217,10 @@ before_drop_many(const Node *statement)
 				mirror_drop_objects(mirror->target);
 			continue;
 		}
-		foreach(cell, with_descendants(list_make1_oid(mirror->source)))
+		foreach_oid(relid, with_descendants(list_make1_oid(mirror->source)))
 		{
-			if (drops_table(statement, lfirst_oid(cell)))
-				partition_leaves(lfirst_oid(cell), AccessExclusiveLock);
+			if (drops_table(statement, relid))
+				partition_leaves(relid, AccessExclusiveLock);
 		}
 	}
 }
@@ -568,12 +567,10 @@ objects_changed(const Command *command)
 static void
 retype_all_rows(List *relids)
 {
-	ListCell   *cell;
-
-	foreach(cell, relids)
+	foreach_oid(relid, relids)
 	{
-		if (is_tiered(mirror_of_source(lfirst_oid(cell))))
-			follow_check_no_cold_rows(mirror_of_source(lfirst_oid(cell)));
+		if (is_tiered(mirror_of_source(relid)))
+			follow_check_no_cold_rows(mirror_of_source(relid));
 	}
 	mark_all_rows(relids);
 }

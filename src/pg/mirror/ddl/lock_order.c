@@ -24,20 +24,19 @@ List *
 lock_order_lock_targets(Oid relid)
 {
 	List	   *mirrors = NIL;
-	ListCell   *cell;
 
 	if (!privilege_is_owner(relid, GetUserId()))
 		return NIL;
-	foreach(cell, with_descendants(list_make1_oid(relid)))
+	foreach_oid(member, with_descendants(list_make1_oid(relid)))
 	{
-		const Mirror *mirror = mirror_of_source(lfirst_oid(cell));
+		const Mirror *mirror = mirror_of_source(member);
 
 		if (mirror == NULL)
 			continue;
 		LockRelationOid(mirror->target, AccessExclusiveLock);
 
 		/* The command that we have waited for may have replaced the queue. */
-		mirrors = lappend(mirrors, mirror_of_source(lfirst_oid(cell)));
+		mirrors = lappend(mirrors, mirror_of_source(member));
 	}
 	return mirrors;
 }

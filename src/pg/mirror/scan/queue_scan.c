@@ -321,14 +321,7 @@ hash_keys(QueueScan *self, int side)
 	return hash;
 }
 
-static int
-compare_rows(const void *a, const void *b)
-{
-	uint32		left = ((const CachedRow *) a)->hash;
-	uint32		right = ((const CachedRow *) b)->hash;
-
-	return (left > right) - (left < right);
-}
+COMPARE_BY_NUMBER(compare_rows, CachedRow, hash);
 
 /* Reads all rows of a query that has just started, unless they exceed hash memory. */
 static void

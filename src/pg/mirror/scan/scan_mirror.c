@@ -43,6 +43,7 @@
 #include "pg/relation/privilege.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 
 /* With more keys than this, their lookups would take longer than reading the source. */
 #define MAX_KEY_BYTES	((uint64) 64 << 20)
@@ -59,6 +60,7 @@ typedef struct KeyLoader
 	RowBuffer  *rows;
 	HiddenKeys *keys;
 	int64		loaded;
+	TupleTableSlot *entry;		/* being converted */
 } KeyLoader;
 
 static void
@@ -79,31 +81,26 @@ flush_keys(KeyLoader *loader)
 	row_buffer_reuse(loader->rows);
 }
 
+static void
+convert_key(void *arg)
+{
+	KeyLoader  *loader = arg;
+	VectorBuilder *out = row_buffer_columns(loader->rows);
+
+	for (int i = 0; i < loader->count; i++)
+		datum_writer_put(loader->writers[i], loader->entry->tts_values[loader->attnums[i] - 1],
+						 loader->entry->tts_isnull[loader->attnums[i] - 1], &out[i]);
+	row_buffer_end_row(loader->rows);
+}
+
 /* A key that the lake table cannot hold matches none of its rows. */
 static void
 add_key(KeyLoader *loader, TupleTableSlot *entry)
 {
-	MemoryContext context = CurrentMemoryContext;
-
 	slot_getallattrs(entry);
-	PG_TRY();
-	{
-		VectorBuilder *out = row_buffer_columns(loader->rows);
-
-		for (int i = 0; i < loader->count; i++)
-			datum_writer_put(loader->writers[i], entry->tts_values[loader->attnums[i] - 1],
-							 entry->tts_isnull[loader->attnums[i] - 1], &out[i]);
-		row_buffer_end_row(loader->rows);
-	}
-	PG_CATCH();
-	{
-		if (ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION)
-			PG_RE_THROW();
-		MemoryContextSwitchTo(context);
-		FlushErrorState();
+	loader->entry = entry;
+	if (!lake_try_data(convert_key, loader))
 		row_buffer_cancel_row(loader->rows);
-	}
-	PG_END_TRY();
 }
 
 /* Prepares to convert the queue's columns as a refresh would. */

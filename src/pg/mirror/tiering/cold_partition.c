@@ -63,14 +63,13 @@ cold_partition_list(const Mirror *mirror, const Boundary *boundary)
 {
 	const char *column = mirror_partition_column(mirror->source);
 	List	   *result = NIL;
-	ListCell   *cell;
 
 	if (column == NULL || strcmp(column, boundary->column) != 0)
 		return NIL;
-	foreach(cell, find_inheritance_children(mirror->source, NoLock))
+	foreach_oid(child, find_inheritance_children(mirror->source, NoLock))
 	{
-		const PartitionBoundSpec *bound = mirror_partition_bound(lfirst_oid(cell));
-		RangePartition partition = {lfirst_oid(cell)};
+		const PartitionBoundSpec *bound = mirror_partition_bound(child);
+		RangePartition partition = {child};
 
 		if (list_length(bound->lowerdatums) != 1)
 			continue;

@@ -70,12 +70,10 @@ typedef struct Eviction
 void
 eviction_check(const Mirror *mirror)
 {
-	ListCell   *cell;
-
-	foreach(cell, mirror_source_tables(mirror->source, NoLock))
+	foreach_oid(relid, mirror_source_tables(mirror->source, NoLock))
 	{
-		Relation	rel = table_open(lfirst_oid(cell), NoLock);
-		const char *obstacle = list_length(mirrors_containing(lfirst_oid(cell))) > 1 ?
+		Relation	rel = table_open(relid, NoLock);
+		const char *obstacle = list_length(mirrors_containing(relid)) > 1 ?
 			_("\"%s\" belongs to another mirror too.") : NULL;
 
 		for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)

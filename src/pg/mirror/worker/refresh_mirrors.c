@@ -617,7 +617,6 @@ Datum
 lakefdw_refresh_mirrors(PG_FUNCTION_ARGS)
 {
 	ErrorData  *error = NULL;
-	ListCell   *cell;
 
 	change_check_command("lake.refresh_mirrors()");
 	if (fcinfo->context == NULL || castNode(CallContext, fcinfo->context)->atomic)
@@ -638,10 +637,10 @@ lakefdw_refresh_mirrors(PG_FUNCTION_ARGS)
 	{
 		List	   *mirrors = list_mirrors();
 
-		foreach(cell, refresh_list_owners())
+		foreach_oid(owner, refresh_list_owners())
 		{
-			if (has_privs_of_role(GetUserId(), lfirst_oid(cell)))
-				refresh_now(lfirst_oid(cell), mirrors, lfirst_oid(cell) != GetUserId(), &error);
+			if (has_privs_of_role(GetUserId(), owner))
+				refresh_now(owner, mirrors, owner != GetUserId(), &error);
 		}
 	}
 	if (error != NULL)
