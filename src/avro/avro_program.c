@@ -28,12 +28,6 @@ here(const Compiler *compiler)
 	return compiler->ops.count;
 }
 
-static AvroOp *
-op_at(const Compiler *compiler, size_t index)
-{
-	return compiler->ops.items + index;
-}
-
 static size_t
 emit(Compiler *compiler, AvroOpCode code, uint64_t number, int slot)
 {
@@ -47,7 +41,7 @@ emit(Compiler *compiler, AvroOpCode code, uint64_t number, int slot)
 static void
 patch_jump(Compiler *compiler, size_t from)
 {
-	op_at(compiler, from)->jump = (uint32_t) (here(compiler) - from);
+	compiler->ops.items[from].jump = (uint32_t) (here(compiler) - from);
 	compiler->label = here(compiler);
 }
 
@@ -59,8 +53,8 @@ emit_skip(Compiler *compiler, AvroOpCode code, uint64_t number)
 
 	if (number == 0)
 		return;
-	if (next > compiler->label && op_at(compiler, next - 1)->code == code)
-		op_at(compiler, next - 1)->number += number;
+	if (next > compiler->label && compiler->ops.items[next - 1].code == code)
+		compiler->ops.items[next - 1].number += number;
 	else
 		emit(compiler, code, number, -1);
 }
@@ -109,14 +103,14 @@ compile_collection(Compiler *compiler, AvroNode *node)
 	else if (node->width > 0)
 		code = AVRO_OP_LIST;
 	start = emit(compiler, code, (uint64_t) node->width, node->slot);
-	op_at(compiler, start)->node = node;
+	compiler->ops.items[start].node = node;
 	compiler->label = here(compiler);
 	if (node->type == AVRO_TYPE_MAP)
 		emit(compiler, AVRO_OP_SKIP_BYTES, 0, -1);
 	compile(compiler, node->children[0]);
 	emit(compiler, AVRO_OP_END, 0, -1);
-	op_at(compiler, start)->shape =
-		item_shape(op_at(compiler, start + 1), here(compiler) - start - 1);
+	compiler->ops.items[start].shape =
+		item_shape(&compiler->ops.items[start + 1], here(compiler) - start - 1);
 	patch_jump(compiler, start);
 }
 
@@ -152,7 +146,7 @@ compile_union(Compiler *compiler, AvroNode *node)
 	for (size_t i = branches + (size_t) node->child_count;
 		 i < here(compiler); i++)
 	{
-		AvroOp	   *op = op_at(compiler, i);
+		AvroOp	   *op = &compiler->ops.items[i];
 
 		if (op->code == AVRO_OP_JUMP && op->jump == 0)
 			patch_jump(compiler, i);

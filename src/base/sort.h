@@ -1,5 +1,5 @@
 /*
- * Sorting that can be interrupted, comparators, and binary search.
+ * Sorting that can be interrupted, comparators, and searching.
  */
 #ifndef LAKE_SORT_H
 #define LAKE_SORT_H
@@ -36,6 +36,30 @@ extern void lake_sort(void *items, size_t count, size_t size,
 	} \
 	low_; \
 })
+
+/* Is name one of the first count names? */
+static inline bool
+names_contain(const char *const *names, size_t count, const char *name)
+{
+	for (size_t i = 0; i < count; i++)
+	{
+		if (strcmp(names[i], name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Returns the value of the first pair that has key, without copying it, or NULL. */
+static inline const char *
+pairs_get(const KeyValue *pairs, size_t count, const char *key)
+{
+	for (size_t i = 0; i < count; i++)
+	{
+		if (strcmp(pairs[i].key, key) == 0)
+			return pairs[i].value;
+	}
+	return NULL;
+}
 
 /* Defines a static comparator that orders structs by a numeric member, ascending. */
 #define COMPARE_BY_NUMBER(name, Type, member) \

@@ -118,12 +118,6 @@ expect_class(Decoder *decoder, uint64_t index, const char *name)
 	decoder->name_count++;
 }
 
-static LakeBytes *
-object_at(Decoder *decoder, size_t index)
-{
-	return decoder->objects.items + index;
-}
-
 /* Reads a marker.  Returns true for a new object, and otherwise sets *known. */
 static bool
 begin_object(Decoder *decoder, LakeBytes *known)
@@ -136,7 +130,7 @@ begin_object(Decoder *decoder, LakeBytes *known)
 	else if (marker > 1 && marker - 2 >= decoder->objects.count)
 		throw_invalid();
 	else if (marker > 1)
-		*known = *object_at(decoder, marker - 2);
+		*known = decoder->objects.items[marker - 2];
 	return marker == 1;
 }
 
@@ -156,7 +150,7 @@ read_text(Decoder *decoder, bool is_utf8)
 	}
 	else
 		text = read_string(decoder);
-	return *object_at(decoder, index) = text;
+	return decoder->objects.items[index] = text;
 }
 
 static LakeBytes
@@ -170,7 +164,7 @@ read_key(Decoder *decoder)
 	{
 		read_text(decoder, false);	/* the partition */
 		key = read_text(decoder, false);
-		*object_at(decoder, index) = key;
+		decoder->objects.items[index] = key;
 	}
 	if (key.data == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT, "Hudi record has no key");

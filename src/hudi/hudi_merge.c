@@ -21,6 +21,7 @@
 #include "io/file_slice.h"
 #include "io/prefetch.h"
 #include "parquet/read/footer.h"
+#include "runtime/array.h"
 
 /* Remote log files are fetched whole, and kept for both passes, up to this total. */
 #define PREFETCH_BYTES	((uint64_t) 32 << 20)
@@ -49,7 +50,7 @@ typedef struct Merge
 	ObjectStore *store;
 	const HudiSlice *slice;
 	const NameMapping *mapping; /* for the rows that are returned */
-	LakeBuffer	parts;			/* the base file, if any, comes first */
+	LAKE_ARRAY(Part) parts;		/* the base file, if any, comes first */
 	LakeBitmap **obsolete;		/* for each part */
 	HudiResolver *resolver;
 	HudiAssembler *assembler;	/* NULL without partial updates */
@@ -60,13 +61,7 @@ typedef struct Merge
 static int
 part_count(const Merge *merge)
 {
-	return (int) (merge->parts.len / sizeof(Part));
-}
-
-static Part *
-part_at(const Merge *merge, int number)
-{
-	return (Part *) (void *) merge->parts.data + number;
+	return (int) merge->parts.count;
 }
 
 static InputFile *
@@ -102,10 +97,10 @@ roll_back(Merge *merge, int64_t target)
 
 	for (int i = 0; i < part_count(merge); i++)
 	{
-		if (!part_at(merge, i)->file->is_log || part_at(merge, i)->block.instant != target)
-			*part_at(merge, (int) kept++) = *part_at(merge, i);
+		if (!merge->parts.items[i].file->is_log || merge->parts.items[i].block.instant != target)
+			merge->parts.items[kept++] = merge->parts.items[i];
 	}
-	merge->parts.len = kept * sizeof(Part);
+	merge->parts.count = kept;
 }
 
 /* A block without a readable instant counts if a commit vouches for its file. */
@@ -165,11 +160,11 @@ add_blocks(Merge *merge, const HudiFile *log)
 		else if (part.block.type == HUDI_BLOCK_CDC || part.block.is_compacted)
 			continue;
 		else if (is_committed(merge, &part))
-			buffer_append(&merge->parts, &part, sizeof part);
+			lake_array_append(&merge->parts, part);
 		else if (must_be_committed(merge, &part, start))
 		{
 			part.block.type = HUDI_BLOCK_DAMAGED;
-			buffer_append(&merge->parts, &part, sizeof part);
+			lake_array_append(&merge->parts, part);
 		}
 	}
 	lake_context_pop(&context);
@@ -218,19 +213,19 @@ find_parts(LakeArena *arena, ObjectStore *store, const TaskMerger *merger)
 	Merge	   *merge = lake_alloc(arena, sizeof *merge);
 
 	*merge = (Merge) {.arena = arena, .store = store, .slice = slice};
-	buffer_init(&merge->parts, arena);
+	lake_array_init(&merge->parts, arena);
 	if (slice->base != NULL)
 	{
 		Part		part = {.file = slice->base,
 			.location = hudi_slice_location(arena, slice, slice->base)};
 
-		buffer_append(&merge->parts, &part, sizeof part);
+		lake_array_append(&merge->parts, part);
 	}
 	prefetch_logs(merge);
 	for (int i = 0; i < slice->log_count; i++)
 		add_blocks(merge, slice->logs[i]);
 	for (int i = slice->base != NULL; i < part_count(merge); i++)
-		check_block(merge, part_at(merge, i));
+		check_block(merge, &merge->parts.items[i]);
 	return merge;
 }
 
@@ -257,7 +252,7 @@ read_keys(Merge *merge, const HudiKeyColumns *columns, int number, HudiRecordVis
 		  void *arg)
 {
 	LakeArena  *scratch = lake_arena_create(merge->arena, "Hudi keys");
-	Part	   *part = part_at(merge, number);
+	Part	   *part = &merge->parts.items[number];
 	LakeErrorContext context;
 
 	merge->current = number;
@@ -308,7 +303,7 @@ has_partial_updates(const Merge *merge)
 {
 	for (int i = 0; i < part_count(merge); i++)
 	{
-		if (part_at(merge, i)->block.is_partial)
+		if (merge->parts.items[i].block.is_partial)
 			return true;
 	}
 	return false;
@@ -321,7 +316,7 @@ read_fragments(Merge *merge)
 
 	for (int i; (i = hudi_assembler_next_part(merge->assembler)) >= 0; lake_arena_reset(scratch))
 	{
-		Part	   *part = part_at(merge, i);
+		Part	   *part = &merge->parts.items[i];
 
 		hudi_assembler_read_part(merge->assembler, open_part(merge, scratch, part, merge->mapping),
 								 part->block.is_partial, merge->obsolete[i]);
@@ -346,7 +341,7 @@ next_part(TaskParts *parts, LakeArena *arena, TaskPart *result)
 	while (merge->current < part_count(merge))
 	{
 		const LakeBitmap *obsolete = merge->obsolete[merge->current];
-		Part	   *part = part_at(merge, merge->current++);
+		Part	   *part = &merge->parts.items[merge->current++];
 		int64_t		position = merge->position;
 
 		if (part->block.is_partial)
@@ -397,7 +392,7 @@ count_rows(const TaskMerger *merger, LakeArena *arena, ObjectStore *store)
 
 	for (int i = 0; i < part_count(merge); i++)
 	{
-		Part	   *part = part_at(merge, i);
+		Part	   *part = &merge->parts.items[i];
 
 		if (part->block.type != HUDI_BLOCK_DELETE)
 			open_part(merge, scratch, part, NULL);

@@ -17,8 +17,10 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "hudi/hudi_replay.h"
+#include "runtime/array.h"
 
 /* Replaced groups are freed when they outnumber the others by this much. */
 #define MAX_EXTRA_REPLACED 1024
@@ -59,7 +61,7 @@ struct HudiReplay
 	LakeArena  *arena;
 	BytesMap	groups;			/* in an arena of its own, with the groups */
 	size_t		replaced_count;
-	LakeBuffer	instants;		/* of KnownInstant, in order */
+	LAKE_ARRAY(KnownInstant) instants;	/* in order */
 	int64_t		last_commit;
 	int64_t		last_replace;
 	int64_t		last_gap;		/* commits up to here may be missing */
@@ -68,35 +70,14 @@ struct HudiReplay
 
 /* ---- instants ---- */
 
-static size_t
-instant_count(const HudiReplay *replay)
-{
-	return replay->instants.len / sizeof(KnownInstant);
-}
-
-static KnownInstant *
-instant_at(const HudiReplay *replay, size_t position)
-{
-	return (KnownInstant *) (void *) replay->instants.data + position;
-}
-
 /* Returns false if the instant is absent.  *position is then where it belongs. */
 static bool
 locate_instant(const HudiReplay *replay, int64_t instant, size_t *position)
 {
-	size_t		low = 0;
+	size_t		low = LOWER_BOUND(size_t, i, replay->instants.count, replay->instants.items[i].instant < instant);
 
-	for (size_t high = instant_count(replay); low < high;)
-	{
-		size_t		middle = low + (high - low) / 2;
-
-		if (instant_at(replay, middle)->instant < instant)
-			low = middle + 1;
-		else
-			high = middle;
-	}
 	*position = low;
-	return low < instant_count(replay) && instant_at(replay, low)->instant == instant;
+	return low < replay->instants.count && replay->instants.items[low].instant == instant;
 }
 
 static KnownInstant
@@ -104,7 +85,7 @@ find_instant(const HudiReplay *replay, int64_t instant)
 {
 	size_t		position;
 
-	return locate_instant(replay, instant, &position) ? *instant_at(replay, position) : (KnownInstant) {0};
+	return locate_instant(replay, instant, &position) ? replay->instants.items[position] : (KnownInstant) {0};
 }
 
 /* Finds or adds an instant.  The result is valid until the next call. */
@@ -112,17 +93,17 @@ static KnownInstant *
 enter_instant(HudiReplay *replay, int64_t instant)
 {
 	KnownInstant known = {.instant = instant};
-	size_t		count = instant_count(replay);
+	size_t		count = replay->instants.count;
 	size_t		position;
 
 	if (!locate_instant(replay, instant, &position))
 	{
-		buffer_append(&replay->instants, &known, sizeof known);
-		memmove(instant_at(replay, position + 1), instant_at(replay, position),
+		lake_array_append(&replay->instants, known);
+		memmove(&replay->instants.items[position + 1], &replay->instants.items[position],
 				(count - position) * sizeof known);
-		*instant_at(replay, position) = known;
+		replay->instants.items[position] = known;
 	}
-	return instant_at(replay, position);
+	return &replay->instants.items[position];
 }
 
 static void
@@ -206,9 +187,9 @@ hudi_replay_create(LakeArena *arena, const HudiReplay *previous)
 		*replay = *previous;
 	replay->arena = arena;
 	copy_groups(replay, replay->groups);
-	buffer_init(&replay->instants, arena);
-	if (previous != NULL && previous->instants.len > 0)
-		buffer_append(&replay->instants, previous->instants.data, previous->instants.len);
+	lake_array_init(&replay->instants, arena);
+	for (size_t i = 0; previous != NULL && i < previous->instants.count; i++)
+		lake_array_append(&replay->instants, previous->instants.items[i]);
 	return replay;
 }
 
@@ -358,8 +339,8 @@ hudi_replay_count_history(const HudiReplay *replay)
 {
 	size_t		count = 0;
 
-	for (size_t i = 0; i < instant_count(replay); i++)
-		count += instant_at(replay, i)->is_in_history;
+	for (size_t i = 0; i < replay->instants.count; i++)
+		count += replay->instants.items[i].is_in_history;
 	return count;
 }
 
@@ -405,10 +386,10 @@ find_last_gap(const HudiReplay *replay, const HudiFiles *files, const HudiTimeli
 		if (!find_instant(replay, timeline->commits[i]->instant).is_archived)
 			advance(&last_gap, timeline->commits[i]->instant);
 	}
-	for (size_t i = 0; i < instant_count(replay); i++)
+	for (size_t i = 0; i < replay->instants.count; i++)
 	{
-		if (!instant_at(replay, i)->is_archived && !instant_at(replay, i)->is_rolled_back)
-			check_reference(replay, timeline, instant_at(replay, i)->instant, &last_gap);
+		if (!replay->instants.items[i].is_archived && !replay->instants.items[i].is_rolled_back)
+			check_reference(replay, timeline, replay->instants.items[i].instant, &last_gap);
 	}
 	if (!find_instant(replay, replay->last_upgraded).is_in_history)
 		advance(&last_gap, replay->last_upgraded);
@@ -482,10 +463,10 @@ complete_rollbacks(const HudiReplay *replay, HudiFiles *files, const HudiTimelin
 	size_t		kept = 0;
 	int64_t    *instants;
 
-	for (size_t i = 0; i < instant_count(replay); i++)
+	for (size_t i = 0; i < replay->instants.count; i++)
 	{
-		if (instant_at(replay, i)->is_rolled_back)
-			buffer_append(&files->rolled_back, &instant_at(replay, i)->instant, sizeof *instants);
+		if (replay->instants.items[i].is_rolled_back)
+			buffer_append(&files->rolled_back, &replay->instants.items[i].instant, sizeof *instants);
 	}
 	instants = (int64_t *) (void *) files->rolled_back.data;
 	for (size_t i = 0; i < files->rolled_back.len / sizeof *instants; i++)

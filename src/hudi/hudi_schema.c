@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "data/avro/avro_fields.h"
+#include "data/write/parquet_fields.h"
 #include "hudi/hudi_schema.h"
 #include "parquet/format/parquet_schema.h"
 
@@ -39,42 +40,6 @@ assign_id(HudiSchemas *schemas, int32_t parent, const char *name)
 	return *id;
 }
 
-static LakeTypeKind
-primitive_kind(const ParquetField *source)
-{
-	static const LakeTypeKind plain[] = {
-		[PARQUET_BOOLEAN] = LAKE_BOOLEAN,[PARQUET_INT32] = LAKE_INT,[PARQUET_INT64] = LAKE_LONG,
-		[PARQUET_FLOAT] = LAKE_FLOAT,[PARQUET_DOUBLE] = LAKE_DOUBLE,[PARQUET_BYTE_ARRAY] =
-		LAKE_BINARY,
-		[PARQUET_FIXED_LEN_BYTE_ARRAY] = LAKE_BINARY
-	};
-
-	if (parquet_unsupported_type(source) != NULL)
-		return LAKE_UNSUPPORTED;
-	switch (source->logical)
-	{
-		case PARQUET_LOGICAL_STRING:
-		case PARQUET_LOGICAL_ENUM:
-			return LAKE_STRING;
-		case PARQUET_LOGICAL_UUID:
-			return LAKE_UUID;
-		case PARQUET_LOGICAL_DECIMAL:
-			return LAKE_DECIMAL;
-		case PARQUET_LOGICAL_DATE:
-			return LAKE_DATE;
-		case PARQUET_LOGICAL_TIME:
-			return LAKE_TIME;
-		case PARQUET_LOGICAL_TIMESTAMP:
-			if (source->unit == PARQUET_NANOS)
-				return source->utc ? LAKE_TIMESTAMPTZ_NS : LAKE_TIMESTAMP_NS;
-			return source->utc ? LAKE_TIMESTAMPTZ : LAKE_TIMESTAMP;
-		case PARQUET_LOGICAL_UNKNOWN:
-			return LAKE_UNKNOWN;
-		default:
-			return plain[source->physical];
-	}
-}
-
 /* AVRO_MAX_DEPTH bounds the recursion. */
 static LakeField
 convert_field(HudiSchemas *schemas, int32_t parent, const ParquetField *source)
@@ -85,7 +50,7 @@ convert_field(HudiSchemas *schemas, int32_t parent, const ParquetField *source)
 
 	type->kind = source->shape == PARQUET_STRUCT ? LAKE_STRUCT : source->shape == PARQUET_LIST ?
 		LAKE_LIST :
-		source->shape == PARQUET_MAP ? LAKE_MAP : primitive_kind(source);
+		source->shape == PARQUET_MAP ? LAKE_MAP : parquet_fields_kind(source);
 	type->name = parquet_unsupported_type(source);
 	type->precision = source->precision;
 	type->scale = source->scale;

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/sort.h"
 #include "base/text.h"
 #include "io/location.h"
 
@@ -417,11 +418,8 @@ path_rules_allow(LakeArena *arena, LakePathRules *rules, const char *location)
 	/*
 	 * Skip duplicates; the warehouse is often also the target of a path map.
 	 */
-	for (int i = 0; i < rules->allowed_count; i++)
-	{
-		if (strcmp(rules->allowed[i], prefix) == 0)
-			return;
-	}
+	if (names_contain(rules->allowed, (size_t) rules->allowed_count, prefix))
+		return;
 	allowed = lake_alloc(arena, size + sizeof(char *));
 	if (size > 0)
 		memcpy(allowed, rules->allowed, size);

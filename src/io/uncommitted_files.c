@@ -47,30 +47,10 @@ struct UncommittedFiles
 };
 
 static TrackedFile *
-file_at(const UncommittedFiles *set, size_t i)
-{
-	return set->files.items[i];
-}
-
-static size_t
-file_count(const UncommittedFiles *set)
-{
-	return set->files.count;
-}
-
-static LakeBytes
-location_key(const char *location)
-{
-	LakeBytes	key = text_as_bytes(location);
-
-	return key;
-}
-
-static TrackedFile *
 find_file(const UncommittedFiles *set, const char *location)
 {
 	TrackedLocation *entry = bytes_map_find(&set->locations,
-											location_key(location));
+											text_as_bytes(location));
 
 	return entry != NULL && entry->newest->output != NULL ? entry->newest : NULL;
 }
@@ -108,7 +88,7 @@ track_file(UncommittedFiles *set, const char *location)
 {
 	TrackedFile *file = lake_alloc(set->arena, sizeof *file);
 	TrackedLocation *entry = bytes_map_find(&set->locations,
-											location_key(location));
+											text_as_bytes(location));
 
 	/* With savepoints, creation can fail many times in one transaction. */
 	if (set->failed != NULL)
@@ -123,7 +103,7 @@ track_file(UncommittedFiles *set, const char *location)
 	{
 		entry = lake_alloc(set->arena, sizeof *entry);
 		entry->location = lake_strdup(set->arena, location);
-		bytes_map_add(&set->locations, location_key(entry->location), entry);
+		bytes_map_add(&set->locations, text_as_bytes(entry->location), entry);
 	}
 	entry->newest = file;
 	return entry;
@@ -228,13 +208,13 @@ needs_sync(const TrackedFile *file, const StoreBackend *backend)
 static void
 sync_backend(UncommittedFiles *set, LakeArena *scratch, StoreBackend *backend)
 {
-	OutputFile **outputs = lake_alloc_array(scratch, file_count(set),
+	OutputFile **outputs = lake_alloc_array(scratch, set->files.count,
 											sizeof *outputs);
 	size_t		count = 0;
 
-	for (size_t i = 0; i < file_count(set); i++)
+	for (size_t i = 0; i < set->files.count; i++)
 	{
-		const TrackedFile *file = file_at(set, i);
+		const TrackedFile *file = set->files.items[i];
 
 		if (!needs_sync(file, backend))
 			continue;
@@ -245,10 +225,10 @@ sync_backend(UncommittedFiles *set, LakeArena *scratch, StoreBackend *backend)
 	}
 	if (backend->ops->sync != NULL)
 		backend->ops->sync(backend, outputs, count);
-	for (size_t i = 0; i < file_count(set); i++)
+	for (size_t i = 0; i < set->files.count; i++)
 	{
-		if (needs_sync(file_at(set, i), backend))
-			file_at(set, i)->output->is_synced = true;
+		if (needs_sync(set->files.items[i], backend))
+			set->files.items[i]->output->is_synced = true;
 	}
 }
 
@@ -257,9 +237,9 @@ uncommitted_start_sync(UncommittedFiles *set)
 {
 	const ObjectStoreOps *started = NULL;
 
-	for (size_t i = 0; i < file_count(set); i++)
+	for (size_t i = 0; i < set->files.count; i++)
 	{
-		const TrackedFile *file = file_at(set, i);
+		const TrackedFile *file = set->files.items[i];
 
 		if (file->output == NULL || file->output->is_synced || file->ops == started ||
 			file->ops->is_local || file->ops->sync == NULL)
@@ -274,9 +254,9 @@ uncommitted_sync(ObjectStore *store, UncommittedFiles *set)
 {
 	LakeArena  *scratch = lake_arena_create(set->arena, "lake sync");
 
-	for (size_t i = 0; i < file_count(set); i++)
+	for (size_t i = 0; i < set->files.count; i++)
 	{
-		const TrackedFile *file = file_at(set, i);
+		const TrackedFile *file = set->files.items[i];
 
 		if (file->output == NULL || file->output->is_synced)
 			continue;
@@ -371,9 +351,9 @@ uncommitted_add_hook(UncommittedFiles *set, DiscardHook hook, size_t size, LakeA
 static void
 run_hooks(UncommittedFiles *set, size_t mark)
 {
-	for (size_t i = file_count(set); i-- > mark;)
+	for (size_t i = set->files.count; i-- > mark;)
 	{
-		TrackedFile *entry = file_at(set, i);
+		TrackedFile *entry = set->files.items[i];
 		DiscardHook hook = entry->hook;
 
 		entry->hook = NULL;
@@ -385,15 +365,15 @@ run_hooks(UncommittedFiles *set, size_t mark)
 size_t
 uncommitted_mark(const UncommittedFiles *set)
 {
-	return file_count(set);
+	return set->files.count;
 }
 
 void
 uncommitted_discard_since(UncommittedFiles *set, size_t mark)
 {
 	run_hooks(set, mark);
-	for (size_t i = mark; i < file_count(set); i++)
-		discard_file(file_at(set, i));
+	for (size_t i = mark; i < set->files.count; i++)
+		discard_file(set->files.items[i]);
 	(void) uncommitted_flush_discards(set);
 }
 
@@ -405,9 +385,9 @@ uncommitted_remove_synced(UncommittedFiles *set, size_t limit)
 	run_hooks(set, 0);
 	if (set->state != FILES_DISPOSABLE)
 		return 0;
-	for (size_t i = file_count(set); i-- > 0;)
+	for (size_t i = set->files.count; i-- > 0;)
 	{
-		TrackedFile *file = file_at(set, i);
+		TrackedFile *file = set->files.items[i];
 
 		if (file->output == NULL || (file->ops->is_local && !file->output->is_synced))
 			continue;

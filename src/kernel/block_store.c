@@ -1,8 +1,10 @@
 /*
  * A sequence of rows that can be read in order or by position, from memory or a temporary file.
  */
+#include "base/sort.h"
 #include "kernel/block_store.h"
 #include "kernel/word_block.h"
+#include "runtime/array.h"
 #include "runtime/temp_file.h"
 
 /*
@@ -33,33 +35,16 @@ struct BlockStore
 	uint64_t	file_end;
 	size_t		file_extents;	/* that have not been trimmed */
 	uint64_t   *written;
-	Extent	   *extents;
-	size_t		extent_count;
-	size_t		extent_capacity;
+	LAKE_ARRAY(Extent) extents;
 	size_t		trimmed_count;	/* of the first extents */
 	int64_t		trimmed_rows;
 	int64_t		row_count;
 };
 
-static Extent *
-add_extent(BlockStore *store)
-{
-	if (store->extent_count == store->extent_capacity)
-	{
-		size_t		capacity = store->extent_capacity * 2 + 16;
-
-		store->extents = lake_realloc(store->arena, store->extents,
-									  store->extent_count * sizeof(Extent),
-									  capacity * sizeof(Extent));
-		store->extent_capacity = capacity;
-	}
-	return &store->extents[store->extent_count++];
-}
-
 static void
 write_block(BlockStore *store, LakeBytes block, int64_t end)
 {
-	Extent	   *last = store->file_extents > 0 ? &store->extents[store->extent_count - 1] : NULL;
+	Extent	   *last = store->file_extents > 0 ? &store->extents.items[store->extents.count - 1] : NULL;
 
 	if (store->file == NULL)
 		store->file = lake_temp_create(store->arena);
@@ -70,7 +55,7 @@ write_block(BlockStore *store, LakeBytes block, int64_t end)
 		*last = (Extent) {end, last->size + block.len, last->offset, NULL};
 	else
 	{
-		*add_extent(store) = (Extent) {end, block.len, store->file_end, NULL};
+		lake_array_append(&store->extents, (Extent) {end, block.len, store->file_end, NULL});
 		store->file_extents++;
 	}
 	store->file_end += block.len;
@@ -93,7 +78,7 @@ add_block(void *arg, LakeBytes block)
 
 		block_decode(memcpy(columns + store->column_count, block.data, block.len),
 					 store->column_count, columns);
-		*add_extent(store) = (Extent) {end, size, 0, columns};
+		lake_array_append(&store->extents, (Extent) {end, size, 0, columns});
 		store->memory += size;
 		if (store->peak_memory < store->memory)
 			store->peak_memory = store->memory;
@@ -109,6 +94,7 @@ block_store_create(LakeArena *arena, const WordType *const *types, int column_co
 	BlockStore *store = lake_alloc(arena, sizeof *store);
 
 	store->arena = arena;
+	lake_array_init(&store->extents, arena);
 	store->column_count = column_count;
 	store->writer = block_writer_create(arena, types, column_count, add_block, store);
 	store->memory_limit = memory;
@@ -144,10 +130,10 @@ block_store_peak_memory(const BlockStore *store)
 void
 block_store_trim(BlockStore *store, int64_t position)
 {
-	while (store->trimmed_count < store->extent_count &&
-		   store->extents[store->trimmed_count].end <= position)
+	while (store->trimmed_count < store->extents.count &&
+		   store->extents.items[store->trimmed_count].end <= position)
 	{
-		const Extent *extent = &store->extents[store->trimmed_count++];
+		const Extent *extent = &store->extents.items[store->trimmed_count++];
 
 		store->trimmed_rows = extent->end;
 		if (extent->columns == NULL)
@@ -157,11 +143,11 @@ block_store_trim(BlockStore *store, int64_t position)
 		lake_free(store->arena, extent->columns);
 		lake_check_interrupts();
 	}
-	if (store->trimmed_count * 2 > store->extent_count)
+	if (store->trimmed_count * 2 > store->extents.count)
 	{
-		store->extent_count -= store->trimmed_count;
-		memmove(store->extents, store->extents + store->trimmed_count,
-				store->extent_count * sizeof(Extent));
+		store->extents.count -= store->trimmed_count;
+		memmove(store->extents.items, store->extents.items + store->trimmed_count,
+				store->extents.count * sizeof(Extent));
 		store->trimmed_count = 0;
 	}
 }
@@ -207,26 +193,17 @@ void
 block_store_load(BlockStore *store, BlockCursor *cursor, int64_t position)
 {
 	size_t		low = store->trimmed_count;
-	size_t		high = store->extent_count;
 
 	if (position < store->trimmed_rows || position >= store->row_count)
 		lake_throw(LAKE_ERROR_INTERNAL, "row %lld is not stored", (long long) position);
 	lake_check_interrupts();
-	while (low < high)
-	{
-		size_t		middle = (low + high) / 2;
-
-		if (store->extents[middle].end <= position)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	cursor->first = low == store->trimmed_count ? store->trimmed_rows : store->extents[low - 1].end;
-	cursor->end = store->extents[low].end;
-	cursor->columns = store->extents[low].columns;
+	low += LOWER_BOUND(size_t, i, store->extents.count - low, store->extents.items[low + i].end <= position);
+	cursor->first = low == store->trimmed_count ? store->trimmed_rows : store->extents.items[low - 1].end;
+	cursor->end = store->extents.items[low].end;
+	cursor->columns = store->extents.items[low].columns;
 	cursor->is_copy = cursor->columns == NULL;
 	if (cursor->is_copy)
-		read_block(store, cursor, &store->extents[low], cursor->first, position);
+		read_block(store, cursor, &store->extents.items[low], cursor->first, position);
 }
 
 uint32_t

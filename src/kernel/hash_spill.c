@@ -6,6 +6,7 @@
  */
 #include "kernel/hash_spill.h"
 #include "kernel/word_block.h"
+#include "runtime/array.h"
 #include "runtime/temp_file.h"
 
 #define DEFAULT_PARTITION_BITS 5
@@ -23,9 +24,7 @@ typedef struct Partition
 	Split	   *split;
 	BlockWriter *writer;		/* created on first use */
 	uint64_t	rows;
-	BlockAddress *blocks;
-	size_t		block_count;
-	size_t		block_capacity;
+	LAKE_ARRAY(BlockAddress) blocks;
 } Partition;
 
 struct Split
@@ -108,17 +107,8 @@ write_block(void *arg, LakeBytes block)
 
 	if (split->file == NULL)
 		split->file = lake_temp_create(split->arena);
-	if (partition->block_count == partition->block_capacity)
-	{
-		size_t		capacity = partition->block_capacity * 2 + 4;
-
-		partition->blocks = lake_realloc(split->arena, partition->blocks,
-										 partition->block_count * sizeof(BlockAddress),
-										 capacity * sizeof(BlockAddress));
-		partition->block_capacity = capacity;
-	}
 	lake_temp_write(split->file, split->file_size, block.data, block.len);
-	partition->blocks[partition->block_count++] = (BlockAddress) {split->file_size, block.len};
+	lake_array_append(&partition->blocks, (BlockAddress) {split->file_size, block.len});
 	split->file_size += block.len;
 	split->counters->bytes += block.len;
 }
@@ -144,6 +134,7 @@ hash_spill_write(HashSpill *spill, const WordColumn *columns, const uint64_t *ha
 		if (partition->writer == NULL)
 		{
 			partition->split = split;
+			lake_array_init(&partition->blocks, split->arena);
 			partition->writer = block_writer_create(split->buffers, spill->types,
 													spill->column_count, write_block,
 													partition);
@@ -195,9 +186,9 @@ hash_spill_read(HashSpill *spill, const WordColumn **columns)
 	const Partition *partition = current_partition(spill);
 	BlockAddress address;
 
-	if (spill->next_block == partition->block_count)
+	if (spill->next_block == partition->blocks.count)
 		return 0;
-	address = partition->blocks[spill->next_block++];
+	address = partition->blocks.items[spill->next_block++];
 	if (address.size > spill->block_allocated)
 	{
 		spill->block = lake_realloc(spill->arena, spill->block, 0, address.size);

@@ -60,12 +60,6 @@ is_discrete(const LakeType *type)
 		(value_form(type) == VALUE_INTEGER && type->kind != LAKE_BOOLEAN);
 }
 
-static bool
-is_float(const LakeType *type)
-{
-	return type->kind == LAKE_FLOAT || type->kind == LAKE_DOUBLE;
-}
-
 /*
  * Is the type likely to fill its range densely? Fractional decimals and times
  * usually take only a few of their possible values.
@@ -81,7 +75,7 @@ is_integer(const LakeType *type)
 static bool
 is_number(const LakeType *type)
 {
-	return is_discrete(type) || is_float(type);
+	return is_discrete(type) || value_form(type) == VALUE_FLOAT;
 }
 
 /* Converts a value to a double for interpolation; decimals stay unscaled. */
@@ -92,7 +86,7 @@ value_to_double(const LakeType *type, const LakeValue *value)
 
 	if (type->kind == LAKE_DECIMAL)
 		return (double) value->decimal;
-	if (!is_float(type))
+	if (value_form(type) != VALUE_FLOAT)
 		return (double) value->i;
 	/* Clamp, so that the difference between two values is finite. */
 	limit = type->kind == LAKE_FLOAT ? FLT_MAX / 4 : DBL_MAX / 4;
@@ -314,7 +308,7 @@ value_from_double(const ColumnSummary *summary, double quantile)
 		return summary->max;
 	if (type->kind == LAKE_DECIMAL)
 		value.decimal = (LakeInt128) quantile;
-	else if (is_float(type))
+	else if (value_form(type) == VALUE_FLOAT)
 		value.d = quantile;
 	else
 		value.i = (int64_t) quantile;

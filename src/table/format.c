@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/sort.h"
 #include "io/file.h"
 #include "table/cleanup.h"
 #include "table/format.h"
@@ -64,12 +65,7 @@ property_is_reserved(const char *key)
 bool
 property_is_path(const TableFormat *format, const char *key)
 {
-	for (int i = 0; i < format->properties->path_key_count; i++)
-	{
-		if (strcmp(key, format->properties->path_keys[i]) == 0)
-			return true;
-	}
-	return false;
+	return names_contain(format->properties->path_keys, (size_t) format->properties->path_key_count, key);
 }
 
 const char *

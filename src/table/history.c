@@ -57,12 +57,7 @@ snapshot_has_operation(const SnapshotInfo *info, const char *operation)
 const char *
 snapshot_summary_value(const SnapshotInfo *info, const char *key)
 {
-	for (int i = 0; i < info->summary_count; i++)
-	{
-		if (strcmp(info->summary[i].key, key) == 0)
-			return info->summary[i].value;
-	}
-	return NULL;
+	return pairs_get(info->summary, (size_t) info->summary_count, key);
 }
 
 static bool

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/sort.h"
 #include "table/metadata_name.h"
 
 /* 16 bits; see metadata_name_set_instance() */
@@ -85,12 +86,7 @@ metadata_name_parse(const char *name, MetadataName *result)
 	if (!result->is_versioned)
 		return rest[0] == '-' && (name_has_suffix(rest, metadata_suffixes[0]) ||
 								  name_has_suffix(rest, metadata_suffixes[2]));
-	for (size_t i = 0; i < METADATA_SUFFIX_COUNT; i++)
-	{
-		if (strcmp(rest, metadata_suffixes[i]) == 0)
-			return true;
-	}
-	return false;
+	return names_contain(metadata_suffixes, METADATA_SUFFIX_COUNT, rest);
 }
 
 bool

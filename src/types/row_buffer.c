@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "runtime/array.h"
 #include "types/batch.h"
 #include "types/row_buffer.h"
 #include "types/variant_encoding.h"
@@ -43,7 +44,7 @@ struct RowBuffer
 {
 	LakeArena  *arena;
 	const LakeSchema *schema;
-	LakeBuffer	chunks;			/* of Chunk *; all but the last are full */
+	LAKE_ARRAY(Chunk *) chunks; /* all but the last are full */
 	Chunk	   *last;			/* NULL if there are no chunks */
 	uint64_t	count;
 	bool		in_row;			/* might there be an incomplete row? */
@@ -366,18 +367,6 @@ builder_truncate(VectorBuilder *builder, uint32_t count)
 /* ---- chunks ---- */
 
 static Chunk *
-chunk_at(const RowBuffer *buffer, size_t i)
-{
-	return ((Chunk **) (void *) buffer->chunks.data)[i];
-}
-
-static size_t
-chunk_count(const RowBuffer *buffer)
-{
-	return buffer->chunks.len / sizeof(Chunk *);
-}
-
-static Chunk *
 add_chunk(RowBuffer *buffer)
 {
 	LakeArena  *arena = lake_arena_create(buffer->arena, "lake rows");
@@ -404,7 +393,7 @@ add_chunk(RowBuffer *buffer)
 		last->full_size = lake_arena_size(last->arena);
 		buffer->full_size += last->full_size;
 	}
-	buffer_append(&buffer->chunks, &chunk, sizeof chunk);
+	lake_array_append(&buffer->chunks, chunk);
 	buffer->last = chunk;
 	return chunk;
 }
@@ -418,7 +407,7 @@ row_buffer_create(LakeArena *arena, const LakeSchema *schema)
 
 	buffer->arena = own;
 	buffer->schema = schema;
-	buffer_init(&buffer->chunks, own);
+	lake_array_init(&buffer->chunks, own);
 	buffer->slices = lake_alloc_array(own, count, sizeof *buffer->slices);
 	buffer->slice_pointers = lake_alloc_array(own, count,
 											  sizeof *buffer->slice_pointers);
@@ -504,7 +493,7 @@ row_buffer_truncate(RowBuffer *buffer, uint64_t count)
 	}
 	while ((chunk = buffer->last) != NULL)
 	{
-		uint64_t	before = (chunk_count(buffer) - 1) *
+		uint64_t	before = (buffer->chunks.count - 1) *
 			(uint64_t) BATCH_MAX_ROWS;
 
 		if (before < count)
@@ -514,9 +503,9 @@ row_buffer_truncate(RowBuffer *buffer, uint64_t count)
 			break;
 		}
 		lake_arena_destroy(chunk->arena);
-		buffer->chunks.len -= sizeof(Chunk *);
+		buffer->chunks.count--;
 		buffer->last = before == 0 ? NULL :
-			chunk_at(buffer, chunk_count(buffer) - 1);
+			buffer->chunks.items[buffer->chunks.count - 1];
 		if (buffer->last != NULL)
 			buffer->full_size -= buffer->last->full_size;
 	}
@@ -570,7 +559,7 @@ row_buffer_batch(RowBuffer *buffer, uint64_t first,
 
 	if (first >= buffer->count)
 		return 0;
-	chunk = chunk_at(buffer, (size_t) (first / BATCH_MAX_ROWS));
+	chunk = buffer->chunks.items[first / BATCH_MAX_ROWS];
 	*columns = chunk->vectors;
 	if (skipped > 0)
 	{

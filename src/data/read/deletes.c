@@ -22,6 +22,7 @@
 #include "io/file.h"
 #include "io/location.h"
 #include "parquet/read/footer.h"
+#include "runtime/array.h"
 
 /* A blob is a 4-byte length, a 4-byte magic, the bitmap and a 4-byte CRC. */
 #define VECTOR_MAGIC			UINT32_C(0xd1d33964)	/* big-endian */
@@ -37,8 +38,7 @@ struct DeleteCache
 	KeySet	   *files;			/* paths of position delete files */
 	uint32_t	file_capacity;
 	PositionFile **position_files;
-	int			group_count;
-	KeyGroup  **groups;
+	LAKE_ARRAY(KeyGroup *) groups;
 };
 
 /* ---- deletion vectors ---- */
@@ -112,8 +112,7 @@ cache_reset(DeleteCache *cache)
 	cache->files = key_set_create(cache->arena);
 	cache->file_capacity = 0;
 	cache->position_files = NULL;
-	cache->group_count = 0;
-	cache->groups = NULL;
+	lake_array_init(&cache->groups, cache->arena);
 }
 
 DeleteCache *
@@ -136,8 +135,8 @@ delete_cache_has(const DeleteCache *cache, const DeleteFile *deletes)
 {
 	LakeBytes	key = text_as_bytes(deletes->path);
 
-	for (int i = 0; i < cache->group_count; i++)
-		if (key_set_find(cache->groups[i]->files, key) != KEY_SET_NONE)
+	for (size_t i = 0; i < cache->groups.count; i++)
+		if (key_set_find(cache->groups.items[i]->files, key) != KEY_SET_NONE)
 			return true;
 	return key_set_find(cache->files, key) != KEY_SET_NONE;
 }
@@ -147,8 +146,8 @@ cache_size(const DeleteCache *cache)
 {
 	uint64_t	size = cache->position_bytes;
 
-	for (int i = 0; i < cache->group_count; i++)
-		size += delete_keys_size(cache->groups[i]->keys);
+	for (size_t i = 0; i < cache->groups.count; i++)
+		size += delete_keys_size(cache->groups.items[i]->keys);
 	return size;
 }
 
@@ -320,18 +319,15 @@ static KeyGroup *
 find_or_add_group(DeleteCache *cache, LakeArena *arena,
 				  const DeleteFile *deletes)
 {
-	size_t		size = (size_t) cache->group_count * sizeof(KeyGroup *);
 	int32_t    *ids;
 	int			count = key_group_ids(arena, deletes, &ids);
 	KeyGroup   *group;
 
-	for (int i = 0; i < cache->group_count; i++)
-		if (key_group_has_ids(cache->groups[i], ids, count))
-			return cache->groups[i];
+	for (size_t i = 0; i < cache->groups.count; i++)
+		if (key_group_has_ids(cache->groups.items[i], ids, count))
+			return cache->groups.items[i];
 	group = key_group_create(cache->arena, &cache->options, ids, count);
-	cache->groups = lake_realloc(cache->arena, cache->groups, size,
-								 size + sizeof(KeyGroup *));
-	cache->groups[cache->group_count++] = group;
+	lake_array_append(&cache->groups, group);
 	return group;
 }
 
@@ -371,11 +367,11 @@ load_all_keys(DeleteCache *cache, LakeArena *arena, const ScanTask *task,
 		groups[i] = find_or_add_group(cache, arena, file);
 		numbers[i] = find_or_load_keys(cache, arena, groups[i], file);
 	}
-	deletes->keys = lake_alloc_array(arena, (size_t) cache->group_count,
+	deletes->keys = lake_alloc_array(arena, cache->groups.count,
 									 sizeof(TaskKeys));
-	for (int g = 0; g < cache->group_count; g++)
+	for (size_t g = 0; g < cache->groups.count; g++)
 	{
-		KeyGroup   *group = cache->groups[g];
+		KeyGroup   *group = cache->groups.items[g];
 		uint8_t    *applies = NULL;
 		TaskKeys   *keys = &deletes->keys[deletes->key_count];
 

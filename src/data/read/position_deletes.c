@@ -17,6 +17,7 @@
 #include "parquet/format/parquet.h"
 #include "parquet/format/parquet_stats.h"
 #include "parquet/read/footer.h"
+#include "runtime/array.h"
 #include "types/type.h"
 #include "types/vector.h"
 
@@ -27,8 +28,7 @@
 struct PositionFile
 {
 	KeySet	   *paths;			/* normalized by location_comparable */
-	uint32_t	capacity;
-	LakeBitmap **bitmaps;		/* indexed by path number */
+	LAKE_ARRAY(LakeBitmap *) bitmaps;	/* indexed by path number */
 };
 
 static const LakeType string_type = {.kind = LAKE_STRING};
@@ -75,23 +75,12 @@ static LakeBitmap *
 find_or_add_bitmap(PositionCollector *collector, const char *path)
 {
 	PositionFile *file = collector->file;
-	uint32_t	known = key_set_count(file->paths);
 	LakeBytes	key = text_as_bytes(path);
 	uint32_t	number = key_set_add(file->paths, key);
 
-	if (number < known)
-		return file->bitmaps[number];
-	if (number == file->capacity)
-	{
-		uint32_t	capacity = number == 0 ? 16 : number * 2;
-
-		file->bitmaps = lake_realloc(collector->arena, file->bitmaps,
-									 number * sizeof(LakeBitmap *),
-									 capacity * sizeof(LakeBitmap *));
-		file->capacity = capacity;
-	}
-	file->bitmaps[number] = bitmap_create(collector->arena);
-	return file->bitmaps[number];
+	if (number == file->bitmaps.count)
+		lake_array_append(&file->bitmaps, bitmap_create(collector->arena));
+	return file->bitmaps.items[number];
 }
 
 /* Returns the bitmap for a data file, or NULL if we are not collecting it. */
@@ -252,6 +241,7 @@ position_file_read(LakeArena *arena, DeleteScan *scan)
 
 	collector.file = lake_alloc(arena, sizeof(PositionFile));
 	collector.file->paths = key_set_create(arena);
+	lake_array_init(&collector.file->bitmaps, arena);
 	collect_file(&collector);
 	return collector.file;
 }
@@ -274,8 +264,8 @@ position_file_size(const PositionFile *file)
 	uint64_t	size = key_set_size(file->paths);
 
 	for (uint32_t i = 0; i < key_set_count(file->paths); i++)
-		size += bitmap_block_count(file->bitmaps[i]) * BLOCK_BYTES +
-			bitmap_cardinality(file->bitmaps[i]) * sizeof(uint16_t);
+		size += bitmap_block_count(file->bitmaps.items[i]) * BLOCK_BYTES +
+			bitmap_cardinality(file->bitmaps.items[i]) * sizeof(uint16_t);
 	return size;
 }
 
@@ -285,5 +275,5 @@ position_file_find(const PositionFile *file, const char *data_path)
 	LakeBytes	key = text_as_bytes(data_path);
 	uint32_t	number = key_set_find(file->paths, key);
 
-	return number == KEY_SET_NONE ? NULL : file->bitmaps[number];
+	return number == KEY_SET_NONE ? NULL : file->bitmaps.items[number];
 }

@@ -14,6 +14,7 @@
 #include "parquet/read/bloom.h"
 #include "parquet/read/footer.h"
 #include "parquet/read/page_index.h"
+#include "runtime/array.h"
 #include "types/value.h"
 
 /* A column referenced by the predicate. */
@@ -44,9 +45,7 @@ struct RowGroupFilter
 	int			row_group;
 	int64_t		first_row;		/* position of the current range in the file */
 	int64_t		rows;			/* length of the current range */
-	ParquetRows *ranges;
-	int			range_count;
-	int			range_capacity;
+	LAKE_ARRAY(ParquetRows) ranges;
 };
 
 static FilterColumn *
@@ -243,28 +242,15 @@ next_page_boundary(RowGroupFilter *filter, int64_t row, int64_t end)
 static void
 add_range(RowGroupFilter *filter, int64_t first, int64_t end)
 {
-	ParquetRows *last = filter->range_count == 0 ? NULL :
-		&filter->ranges[filter->range_count - 1];
+	ParquetRows *last = filter->ranges.count == 0 ? NULL :
+		&filter->ranges.items[filter->ranges.count - 1];
 
 	if (last != NULL && last->end == first)
 	{
 		last->end = end;
 		return;
 	}
-	if (filter->range_count == filter->range_capacity)
-	{
-		int			larger = 2 * filter->range_capacity + 8;
-
-		filter->ranges = lake_realloc(filter->arena, filter->ranges,
-									  (size_t) filter->range_capacity *
-									  sizeof(ParquetRows),
-									  (size_t) larger * sizeof(ParquetRows));
-		filter->range_capacity = larger;
-	}
-	filter->ranges[filter->range_count++] = (ParquetRows)
-	{
-		first, end
-	};
+	lake_array_append(&filter->ranges, (ParquetRows) {first, end});
 }
 
 static void
@@ -303,8 +289,7 @@ begin_row_group(RowGroupFilter *filter, int row_group)
 		column->pages = NULL;
 		column->page = 0;
 	}
-	filter->ranges = NULL;
-	filter->range_count = filter->range_capacity = 0;
+	lake_array_init(&filter->ranges, filter->arena);
 	filter->row_group = row_group;
 	filter->first_row = parquet_row_group_first_row(parquet, row_group);
 	filter->rows = parquet_row_group_rows(parquet, row_group);
@@ -337,17 +322,17 @@ row_group_filter_apply(RowGroupFilter *filter, int row_group,
 	if (!read_indexes(filter))
 		return ROW_GROUP_WANTED;
 	find_ranges(filter, first, rows);
-	if (filter->range_count == 0)
+	if (filter->ranges.count == 0)
 		return ROW_GROUP_SKIPPED;
 
 	/*
 	 * If every row qualifies, return no ranges, so that the reader need not
 	 * look up the page locations of other columns.
 	 */
-	if (filter->range_count == 1 && filter->ranges[0].end == rows &&
-		filter->ranges[0].first == 0)
+	if (filter->ranges.count == 1 && filter->ranges.items[0].end == rows &&
+		filter->ranges.items[0].first == 0)
 		return ROW_GROUP_WANTED;
-	*ranges = filter->ranges;
-	*count = filter->range_count;
+	*ranges = filter->ranges.items;
+	*count = (int) filter->ranges.count;
 	return ROW_GROUP_WANTED;
 }

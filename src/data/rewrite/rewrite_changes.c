@@ -64,12 +64,6 @@ typedef struct RewriteBuilder
 static const ChangeSet *rebase_rewrite(LakeArena *parent, const ChangeSet *changes,
 									   const RewriteBase *base);
 
-static LakeBytes
-path_key(const ScanTask *task)
-{
-	return text_as_bytes(task->path);
-}
-
 static void
 init_rewriter(RewriteBuilder *builder, LakeArena *arena, const RewriteJob *job)
 {
@@ -123,8 +117,8 @@ begin_changes(RewriteBuilder *builder, LakeArena *arena, const RewriteJob *job,
 	{
 		const ScanTask *task = &live->tasks[i];
 
-		if (bytes_map_find(&builder->by_path, path_key(task)) == NULL)
-			bytes_map_add(&builder->by_path, path_key(task), (void *) (uintptr_t) task);
+		if (bytes_map_find(&builder->by_path, text_as_bytes(task->path)) == NULL)
+			bytes_map_add(&builder->by_path, text_as_bytes(task->path), (void *) (uintptr_t) task);
 	}
 	builder->state = lake_alloc(arena, sizeof *builder->state);
 	builder->state->rewrite.rebase = rebase_rewrite;
@@ -140,7 +134,7 @@ begin_changes(RewriteBuilder *builder, LakeArena *arena, const RewriteJob *job,
 static const ScanTask *
 find_live(const RewriteBuilder *builder, const ScanTask *task)
 {
-	return bytes_map_find(&builder->by_path, path_key(task));
+	return bytes_map_find(&builder->by_path, text_as_bytes(task->path));
 }
 
 static bool

@@ -215,12 +215,6 @@ run_file_create(LakeArena *parent)
 	return runs;
 }
 
-static size_t
-run_count(const RunFile *runs)
-{
-	return runs->ends.count;
-}
-
 static void
 run_file_append(RunFile *runs, const uint8_t *data, size_t len)
 {
@@ -337,7 +331,7 @@ static void
 begin_merge(RecordSorter *sorter, size_t first, size_t fan_in)
 {
 	const uint64_t *ends = sorter->runs->ends.items;
-	size_t		left = run_count(sorter->runs) - first;
+	size_t		left = sorter->runs->ends.count - first;
 	size_t		count = left < fan_in ? left : fan_in;
 	RunReader  *readers;
 
@@ -381,11 +375,11 @@ begin_final_merge(RecordSorter *sorter)
 	if (fan_in < 2)
 		fan_in = 2;
 	spill(sorter);
-	while (run_count(sorter->runs) > fan_in)
+	while (sorter->runs->ends.count > fan_in)
 	{
 		RunFile    *merged = run_file_create(sorter->arena);
 
-		for (size_t i = 0; i < run_count(sorter->runs); i += fan_in)
+		for (size_t i = 0; i < sorter->runs->ends.count; i += fan_in)
 		{
 			begin_merge(sorter, i, fan_in);
 			write_run(sorter, merged, next_merged);

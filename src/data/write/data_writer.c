@@ -201,12 +201,6 @@ number_rows(DataWriter *writer, const LakeVector *const *columns,
 	}
 }
 
-static size_t
-count_touched(const DataWriter *writer)
-{
-	return writer->touched.count;
-}
-
 static WriterPartition *
 touched_at(const DataWriter *writer, size_t i)
 {
@@ -225,7 +219,7 @@ sort_rows(DataWriter *writer, const uint32_t *numbers, const uint32_t *selection
 {
 	uint32_t	at = 0;
 
-	for (size_t i = 0; i < count_touched(writer); i++)
+	for (size_t i = 0; i < writer->touched.count; i++)
 	{
 		WriterPartition *partition = touched_at(writer, i);
 
@@ -275,7 +269,7 @@ write_piece(DataWriter *writer, const LakeVector *const *columns,
 	writer->touched.count = 0;
 	number_rows(writer, columns, selection, first, count, writer->numbers);
 	sort_rows(writer, writer->numbers, selection, first, count, writer->sorted);
-	for (size_t i = 0; i < count_touched(writer); i++)
+	for (size_t i = 0; i < writer->touched.count; i++)
 	{
 		WriterPartition *partition = touched_at(writer, i);
 		uint32_t	rows = take_rows(partition);
@@ -441,7 +435,7 @@ write_window(DataWriter *writer, const Window *window)
 {
 	sort_rows(writer, window->numbers, window->rows, 0, window->count,
 			  window->sorted);
-	for (size_t i = 0; i < count_touched(writer); i++)
+	for (size_t i = 0; i < writer->touched.count; i++)
 	{
 		WriterPartition *partition = touched_at(writer, i);
 		const uint32_t *rows = window->sorted + partition->first_row;
@@ -509,12 +503,12 @@ data_writer_write_buffer(DataWriter *writer, RowBuffer *buffer, uint64_t first,
 		next = fill_window(writer, &window, end, without);
 		if (next == first)
 			break;
-		if (count_touched(writer) * window.batch_count * MIN_ROWS >
+		if (writer->touched.count * window.batch_count * MIN_ROWS >
 			window.count)
 			write_window(writer, &window);
 		else
 		{
-			for (size_t i = 0; i < count_touched(writer); i++)
+			for (size_t i = 0; i < writer->touched.count; i++)
 				(void) take_rows(touched_at(writer, i));
 			write_batches(writer, buffer, first, next, without);
 		}

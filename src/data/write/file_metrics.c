@@ -20,21 +20,10 @@
 const ColumnWriteOptions *
 write_options_column(const WriteOptions *write, int32_t field_id)
 {
-	int			low = 0;
-	int			high = write->column_count;
+	int			at = LOWER_BOUND(int, i, write->column_count, write->columns[i].field_id < field_id);
 
-	while (low < high)
-	{
-		int			middle = low + (high - low) / 2;
-		const ColumnWriteOptions *column = &write->columns[middle];
-
-		if (column->field_id == field_id)
-			return column;
-		if (column->field_id < field_id)
-			low = middle + 1;
-		else
-			high = middle;
-	}
+	if (at < write->column_count && write->columns[at].field_id == field_id)
+		return &write->columns[at];
 	return NULL;
 }
 
@@ -43,41 +32,13 @@ static void
 bound_value(const LakeType *type, const LakeVector *bounds, uint32_t which,
 			LakeValue *value)
 {
-	const void *data = vector_value(bounds, which);
+	const void *slot = vector_value(bounds, which);
 
-	memset(value, 0, sizeof *value);
-	switch (bounds->layout)
-	{
-		case VECTOR_BOOL:
-			value->i = *(const uint8_t *) data;
-			break;
-		case VECTOR_I32:
-			value->i = *(const int32_t *) data;
-			if (type->kind == LAKE_DECIMAL)
-				value->decimal = *(const int32_t *) data;
-			break;
-		case VECTOR_I64:
-			value->i = *(const int64_t *) data;
-			if (type->kind == LAKE_DECIMAL)
-				value->decimal = *(const int64_t *) data;
-			break;
-		case VECTOR_I128:
-			value->decimal = *(const LakeInt128 *) data;
-			break;
-		case VECTOR_F32:
-			value->d = *(const float *) data;
-			break;
-		case VECTOR_F64:
-			value->d = *(const double *) data;
-			break;
-		case VECTOR_BYTES:
-			value->bytes = *(const LakeBytes *) data;
-			break;
-		case VECTOR_LIST:
-		case VECTOR_MAP:
-		case VECTOR_STRUCT:
-			break;
-	}
+	/* Decimals of up to nine digits are narrower in the file than in vectors. */
+	if (type->kind == LAKE_DECIMAL && bounds->layout == VECTOR_I32)
+		*value = (LakeValue) {.decimal = *(const int32_t *) slot};
+	else
+		lake_value_from_slot(type, slot, value);
 }
 
 /* Serializes a bound into arena, so that it outlives the Parquet writer. */

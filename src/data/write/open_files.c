@@ -18,6 +18,7 @@
 #include "data/write/open_files.h"
 #include "data/write/parquet_fields.h"
 #include "io/uncommitted_files.h"
+#include "runtime/array.h"
 
 /* Maximum extra bytes allowed when very many files are open. */
 #define MAX_EXTRA_BYTES		((size_t) 64 << 20)
@@ -78,20 +79,8 @@ open_files_init(OpenFiles *set, LakeArena *arena, LakeArena *scratch,
 	set->fields = (const ParquetField *const *) root->children;
 	set_parquet_options(set);
 	set_bloom(set, leaf_count);
-	buffer_init(&set->files, arena);
+	lake_array_init(&set->files, arena);
 	lake_array_init(&set->partitions, arena);
-}
-
-static WrittenFile *const *
-file_array(const OpenFiles *set)
-{
-	return (WrittenFile *const *) (void *) set->files.data;
-}
-
-static size_t
-count_files(const OpenFiles *set)
-{
-	return set->files.len / sizeof(WrittenFile *);
 }
 
 /* Updates the memory accounting after a partition's writer has changed. */
@@ -134,7 +123,7 @@ begin_file(OpenFiles *set, WriterPartition *partition)
 										name);
 	partition->output = lake_output_create(options->store, file->path);
 	/* Record the file now, so open_files_cancel finds it after an error. */
-	buffer_append(&set->files, &file, sizeof file);
+	lake_array_append(&set->files, file);
 	partition->file = file;
 	partition->arena = lake_arena_create(set->arena, "lake data file");
 	partition->writer = parquet_writer_create(partition->arena,
@@ -301,8 +290,8 @@ open_files_finish(OpenFiles *set, int *count)
 		lake_check_interrupts();
 		open_files_close(set, open_files_partition(set, i));
 	}
-	*count = (int) count_files(set);
-	return (const WrittenFile *const *) file_array(set);
+	*count = (int) set->files.count;
+	return (const WrittenFile *const *) set->files.items;
 }
 
 void
@@ -310,9 +299,9 @@ open_files_cancel(OpenFiles *set)
 {
 	UncommittedFiles *uncommitted = set->options.store->uncommitted;
 
-	if (count_files(set) == 0)
+	if (set->files.count == 0)
 		return;
-	for (size_t i = 0; i < count_files(set); i++)
-		uncommitted_queue_discard(uncommitted, file_array(set)[i]->path);
+	for (size_t i = 0; i < set->files.count; i++)
+		uncommitted_queue_discard(uncommitted, set->files.items[i]->path);
 	(void) uncommitted_flush_discards(uncommitted);
 }

@@ -10,7 +10,9 @@
  */
 #include "base/decimal.h"
 #include "data/write/parquet_fields.h"
+#include "parquet/format/parquet_schema.h"
 #include "types/field_names.h"
+#include "types/value.h"
 #include "types/variant_encoding.h"
 
 /* Returns the bytes needed for this many digits in two's complement. */
@@ -46,26 +48,6 @@ set_decimal(ParquetField *out, const LakeType *type)
 	}
 }
 
-static void
-set_time(ParquetField *out, ParquetLogical logical, ParquetUnit unit, bool utc)
-{
-	out->physical = PARQUET_INT64;
-	out->layout = VECTOR_I64;
-	out->logical = logical;
-	out->unit = unit;
-	out->utc = utc;
-}
-
-static void
-set_plain(ParquetField *out, ParquetPhysical physical, VectorLayout layout,
-		  ParquetLogical logical, int32_t length)
-{
-	out->physical = physical;
-	out->layout = layout;
-	out->logical = logical;
-	out->type_length = length;
-}
-
 static _Noreturn void
 throw_unwritable(LakeArena *arena, const LakeField *field)
 {
@@ -73,70 +55,98 @@ throw_unwritable(LakeArena *arena, const LakeField *field)
 			   field->name, lake_type_text(arena, field->type));
 }
 
+/* How each kind that has a ValueForm is stored, except for decimals. */
+static const struct
+{
+	ParquetPhysical physical;
+	ParquetLogical logical;
+	ParquetUnit unit;
+	bool		utc;
+	int32_t		length;
+}			primitives[] = {
+	[LAKE_BOOLEAN] = {PARQUET_BOOLEAN, .logical = PARQUET_LOGICAL_NONE},
+	[LAKE_INT] = {PARQUET_INT32, .logical = PARQUET_LOGICAL_NONE},
+	[LAKE_LONG] = {PARQUET_INT64, .logical = PARQUET_LOGICAL_NONE},
+	[LAKE_FLOAT] = {PARQUET_FLOAT, .logical = PARQUET_LOGICAL_NONE},
+	[LAKE_DOUBLE] = {PARQUET_DOUBLE, .logical = PARQUET_LOGICAL_NONE},
+	[LAKE_DATE] = {PARQUET_INT32, .logical = PARQUET_LOGICAL_DATE},
+	[LAKE_TIME] = {PARQUET_INT64, .logical = PARQUET_LOGICAL_TIME, .unit = PARQUET_MICROS},
+	[LAKE_TIMESTAMP] = {PARQUET_INT64, .logical = PARQUET_LOGICAL_TIMESTAMP, .unit = PARQUET_MICROS},
+	[LAKE_TIMESTAMPTZ] = {PARQUET_INT64, .logical = PARQUET_LOGICAL_TIMESTAMP, .unit = PARQUET_MICROS, .utc = true},
+	[LAKE_TIMESTAMP_NS] = {PARQUET_INT64, .logical = PARQUET_LOGICAL_TIMESTAMP, .unit = PARQUET_NANOS},
+	[LAKE_TIMESTAMPTZ_NS] = {PARQUET_INT64, .logical = PARQUET_LOGICAL_TIMESTAMP, .unit = PARQUET_NANOS, .utc = true},
+	[LAKE_STRING] = {PARQUET_BYTE_ARRAY, .logical = PARQUET_LOGICAL_STRING},
+	[LAKE_UUID] = {PARQUET_FIXED_LEN_BYTE_ARRAY, .logical = PARQUET_LOGICAL_UUID, .length = 16},
+	[LAKE_FIXED] = {PARQUET_FIXED_LEN_BYTE_ARRAY, .logical = PARQUET_LOGICAL_NONE},
+	[LAKE_BINARY] = {PARQUET_BYTE_ARRAY, .logical = PARQUET_LOGICAL_NONE},
+};
+
 static void
 set_primitive(LakeArena *arena, ParquetField *out, const LakeField *field)
 {
 	const LakeType *type = field->type;
 
+	if (value_form(type) == VALUE_NONE)
+		throw_unwritable(arena, field);
 	out->shape = PARQUET_PRIMITIVE;
-	switch (type->kind)
+	if (type->kind == LAKE_DECIMAL)
 	{
-		case LAKE_BOOLEAN:
-			set_plain(out, PARQUET_BOOLEAN, VECTOR_BOOL, PARQUET_LOGICAL_NONE,
-					  0);
-			return;
-		case LAKE_INT:
-			set_plain(out, PARQUET_INT32, VECTOR_I32, PARQUET_LOGICAL_NONE, 0);
-			return;
-		case LAKE_LONG:
-			set_plain(out, PARQUET_INT64, VECTOR_I64, PARQUET_LOGICAL_NONE, 0);
-			return;
-		case LAKE_FLOAT:
-			set_plain(out, PARQUET_FLOAT, VECTOR_F32, PARQUET_LOGICAL_NONE, 0);
-			return;
-		case LAKE_DOUBLE:
-			set_plain(out, PARQUET_DOUBLE, VECTOR_F64, PARQUET_LOGICAL_NONE,
-					  0);
-			return;
-		case LAKE_DECIMAL:
-			set_decimal(out, type);
-			return;
-		case LAKE_DATE:
-			set_plain(out, PARQUET_INT32, VECTOR_I32, PARQUET_LOGICAL_DATE, 0);
-			return;
-		case LAKE_TIME:
-			set_time(out, PARQUET_LOGICAL_TIME, PARQUET_MICROS, false);
-			return;
-		case LAKE_TIMESTAMP:
-		case LAKE_TIMESTAMPTZ:
-			set_time(out, PARQUET_LOGICAL_TIMESTAMP, PARQUET_MICROS,
-					 type->kind == LAKE_TIMESTAMPTZ);
-			return;
-		case LAKE_TIMESTAMP_NS:
-		case LAKE_TIMESTAMPTZ_NS:
-			set_time(out, PARQUET_LOGICAL_TIMESTAMP, PARQUET_NANOS,
-					 type->kind == LAKE_TIMESTAMPTZ_NS);
-			return;
-		case LAKE_STRING:
-			set_plain(out, PARQUET_BYTE_ARRAY, VECTOR_BYTES,
-					  PARQUET_LOGICAL_STRING, 0);
-			return;
-		case LAKE_UUID:
-			set_plain(out, PARQUET_FIXED_LEN_BYTE_ARRAY, VECTOR_BYTES,
-					  PARQUET_LOGICAL_UUID, 16);
-			return;
-		case LAKE_FIXED:
-			set_plain(out, PARQUET_FIXED_LEN_BYTE_ARRAY, VECTOR_BYTES,
-					  PARQUET_LOGICAL_NONE, type->length);
-			return;
-		case LAKE_BINARY:
-			set_plain(out, PARQUET_BYTE_ARRAY, VECTOR_BYTES,
-					  PARQUET_LOGICAL_NONE, 0);
-			return;
-		default:
-			break;
+		set_decimal(out, type);
+		return;
 	}
-	throw_unwritable(arena, field);
+	out->layout = lake_type_layout(type);
+	out->physical = primitives[type->kind].physical;
+	out->logical = primitives[type->kind].logical;
+	out->unit = primitives[type->kind].unit;
+	out->utc = primitives[type->kind].utc;
+	out->type_length = type->kind == LAKE_FIXED ? type->length : primitives[type->kind].length;
+}
+
+LakeTypeKind
+parquet_fields_kind(const ParquetField *field)
+{
+	static const LakeTypeKind physical_kinds[] = {
+		[PARQUET_BOOLEAN] = LAKE_BOOLEAN,
+		[PARQUET_INT32] = LAKE_INT,
+		[PARQUET_INT64] = LAKE_LONG,
+		[PARQUET_INT96] = LAKE_TIMESTAMP,
+		[PARQUET_FLOAT] = LAKE_FLOAT,
+		[PARQUET_DOUBLE] = LAKE_DOUBLE,
+		[PARQUET_BYTE_ARRAY] = LAKE_BINARY,
+		[PARQUET_FIXED_LEN_BYTE_ARRAY] = LAKE_BINARY
+	};
+
+	if (parquet_unsupported_type(field) != NULL)
+		return LAKE_UNSUPPORTED;
+	switch (field->logical)
+	{
+		case PARQUET_LOGICAL_STRING:
+		case PARQUET_LOGICAL_ENUM:
+		case PARQUET_LOGICAL_JSON:
+			return LAKE_STRING;
+		case PARQUET_LOGICAL_UUID:
+			return LAKE_UUID;
+		case PARQUET_LOGICAL_DATE:
+			return LAKE_DATE;
+		case PARQUET_LOGICAL_TIME:
+			return LAKE_TIME;
+		case PARQUET_LOGICAL_TIMESTAMP:
+			if (field->unit == PARQUET_NANOS)
+				return field->utc ? LAKE_TIMESTAMPTZ_NS : LAKE_TIMESTAMP_NS;
+			return field->utc ? LAKE_TIMESTAMPTZ : LAKE_TIMESTAMP;
+		case PARQUET_LOGICAL_INTEGER:
+			if (field->is_signed || field->bits < 32)
+				return physical_kinds[field->physical];
+			return field->bits == 32 ? LAKE_LONG : LAKE_DECIMAL;
+		case PARQUET_LOGICAL_DECIMAL:
+			return LAKE_DECIMAL;
+		case PARQUET_LOGICAL_FLOAT16:
+			return LAKE_FLOAT;
+		case PARQUET_LOGICAL_UNKNOWN:
+			return LAKE_UNKNOWN;
+		default:
+			return physical_kinds[field->physical];
+	}
 }
 
 static void build_children(LakeArena *arena, ParquetField *out,

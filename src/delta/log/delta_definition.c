@@ -9,6 +9,7 @@
 #include "base/hash.h"
 #include "base/json_scan.h"
 #include "base/json_token.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "compute/hive_partition.h"
 #include "delta/log/delta_definition.h"
@@ -30,12 +31,7 @@ can_read_feature(const char *name)
 		"geospatial"			/* affects only columns of its own types */
 	};
 
-	for (size_t i = 0; i < sizeof supported / sizeof *supported; i++)
-	{
-		if (strcmp(supported[i], name) == 0)
-			return true;
-	}
-	return false;
+	return names_contain(supported, sizeof supported / sizeof *supported, name);
 }
 
 static Properties *

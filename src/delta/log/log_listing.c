@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/sort.h"
 #include "delta/log/log_listing.h"
 #include "io/file.h"
 #include "io/location.h"
@@ -207,10 +208,7 @@ log_find_checkpoint(const LogListing *listing, int64_t version)
 static int
 compare_version(const void *key, const void *commit)
 {
-	int64_t		left = *(const int64_t *) key;
-	int64_t		right = ((const LogCommit *) commit)->version;
-
-	return (left > right) - (left < right);
+	return compare_int64(key, &((const LogCommit *) commit)->version);
 }
 
 const LogCommit *

@@ -10,6 +10,7 @@
 
 #include "base/json_scan.h"
 #include "base/json_token.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "delta/log/checkpoint_reader.h"
 #include "delta/log/file_stats.h"
@@ -388,16 +389,8 @@ entry_time(LakeArena *arena, const Timeline *timeline, size_t index)
 static size_t
 search_time(LakeArena *arena, const Timeline *timeline, size_t low, size_t high, int64_t time_ms)
 {
-	while (low < high)
-	{
-		size_t		middle = low + (high - low) / 2;
-
-		if (entry_time(arena, timeline, middle) <= time_ms)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return low + LOWER_BOUND(size_t, i, high > low ? high - low : 0,
+							 entry_time(arena, timeline, low + i) <= time_ms);
 }
 
 static const char *

@@ -39,12 +39,7 @@ knows_feature(const char *name)
 		"allowColumnDefaults", "generatedColumns", "identityColumns"
 	};
 
-	for (size_t i = 0; i < sizeof known / sizeof *known; i++)
-	{
-		if (strcmp(known[i], name) == 0)
-			return true;
-	}
-	return false;
+	return names_contain(known, sizeof known / sizeof *known, name);
 }
 
 void

@@ -10,6 +10,7 @@
 
 #include "avro/avro_json.h"
 #include "base/json_scan.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "hudi/hudi_slice.h"
 #include "hudi/write/hudi_conflicts.h"
@@ -234,12 +235,7 @@ requested_kind(const char *name)
 	};
 	size_t		len = strspn(name, "0123456789");
 
-	for (size_t i = 0; len > 0 && i < sizeof kinds / sizeof kinds[0]; i++)
-	{
-		if (strcmp(name + len, kinds[i].key) == 0)
-			return kinds[i].value;
-	}
-	return NULL;
+	return len == 0 ? NULL : pairs_get(kinds, sizeof kinds / sizeof kinds[0], name + len);
 }
 
 static bool

@@ -8,18 +8,6 @@
 
 /* ---- distinguishing our snapshots from those of other writers ---- */
 
-static size_t
-base_count(const LakeCommit *commit)
-{
-	return commit->bases.count;
-}
-
-static const CommitBase *
-bases_of(const LakeCommit *commit)
-{
-	return commit->bases.items;
-}
-
 /* Returns the earlier commit of the chain that built a snapshot, or NULL. */
 static const LakeCommit *
 find_creator(const LakeCommit *commit, int64_t snapshot_id)
@@ -28,7 +16,7 @@ find_creator(const LakeCommit *commit, int64_t snapshot_id)
 
 	lake_check_interrupts();
 	while (previous != NULL && (previous->snapshot_id != snapshot_id ||
-								base_count(previous) == 0))
+								previous->bases.count == 0))
 		previous = previous->options->previous;
 	return previous;
 }
@@ -55,7 +43,7 @@ commit_base(const LakeCommit *commit, const LakeSnapshot *snapshot)
 		return base;
 	creator = find_creator(commit, snapshot->id);
 	if (creator != NULL)
-		return bases_of(creator)[base_count(creator) - 1];
+		return creator->bases.items[creator->bases.count - 1];
 	base.snapshot_id = snapshot->id;
 	base.sequence_number = snapshot->sequence_number;
 	return base;
@@ -77,12 +65,12 @@ commit_seen_base(const LakeCommit *commit)
 
 	if (creator == NULL || commit->pick != NULL)
 		return base;
-	for (size_t i = 0; i < base_count(creator); i++)
+	for (size_t i = 0; i < creator->bases.count; i++)
 	{
-		if (bases_of(creator)[i].own_number == changes->base_sequence_number)
-			return bases_of(creator)[i];
+		if (creator->bases.items[i].own_number == changes->base_sequence_number)
+			return creator->bases.items[i];
 	}
-	return bases_of(creator)[0];
+	return creator->bases.items[0];
 }
 
 int

@@ -96,12 +96,6 @@ ancestry_conflict(const ConflictCheck *check)
 						 (long long) check->commit->parent->id);
 }
 
-static bool
-is_serializable(const ChangeRead *read)
-{
-	return read->isolation == CHANGE_SERIALIZABLE;
-}
-
 /* ---- concurrently added data files ---- */
 
 /*
@@ -295,7 +289,7 @@ check_snapshots(const ConflictCheck *check)
 	BytesMap	referenced;
 
 	for (int i = 0; i < changes->read_count; i++)
-		is_any_serializable |= is_serializable(&changes->reads[i]);
+		is_any_serializable |= changes->reads[i].isolation == CHANGE_SERIALIZABLE;
 	map_referenced(check, &referenced);
 	for (int i = 0; i < check->snapshot_count && conflict == NULL; i++)
 		conflict = check_snapshot(check, check->snapshots[i],

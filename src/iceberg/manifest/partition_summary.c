@@ -52,12 +52,6 @@ partition_summary_create(LakeArena *arena, const LakePartitionSpec *spec)
 	return summary;
 }
 
-static bool
-is_floating(const LakeType *type)
-{
-	return type->kind == LAKE_FLOAT || type->kind == LAKE_DOUBLE;
-}
-
 static void
 set_extreme(Extreme *extreme, const LakeType *type, const LakeValue *value)
 {
@@ -78,7 +72,7 @@ widen(ValueRange *range, const LakeType *type, const LakeValue *value)
 {
 	if (value->is_null)
 		range->has_null = true;
-	else if (is_floating(type) && isnan(value->d))
+	else if (value_form(type) == VALUE_FLOAT && isnan(value->d))
 		range->has_nan = true;
 	else
 	{
@@ -112,7 +106,7 @@ extreme_bound(LakeArena *arena, const LakeType *type, const Extreme *extreme,
 {
 	LakeValue	value = extreme->value;
 
-	if (is_floating(type) && value.d == 0)
+	if (value_form(type) == VALUE_FLOAT && value.d == 0)
 		value.d = zero;
 	return lake_value_to_bound(arena, type, &value);
 }

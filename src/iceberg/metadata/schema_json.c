@@ -14,6 +14,7 @@
 #include "base/sort.h"
 #include "base/text.h"
 #include "iceberg/metadata/schema_json.h"
+#include "runtime/array.h"
 
 static LakeJson *type_to_json(LakeArena *arena, const LakeType *type);
 
@@ -117,9 +118,7 @@ typedef struct TypeParser
 {
 	LakeArena  *arena;
 	int			depth;			/* current nesting depth */
-	int			field_count;	/* fields parsed so far, at any depth */
-	int			id_capacity;
-	int32_t    *ids;			/* their IDs, for the duplicate check */
+	LAKE_ARRAY(int32_t) ids;	/* of the fields parsed so far, at any depth */
 } TypeParser;
 
 static const char *
@@ -216,21 +215,10 @@ register_id(TypeParser *parser, int32_t id, const char *name)
 	if (id < 0 || id > LAKE_MAX_USER_FIELD_ID)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "field \"%s\" has the invalid id %d", name, (int) id);
-	if (parser->field_count >= LAKE_MAX_SCHEMA_FIELDS)
+	if (parser->ids.count >= LAKE_MAX_SCHEMA_FIELDS)
 		lake_throw(LAKE_ERROR_LIMIT, "schema has more than %d fields",
 				   LAKE_MAX_SCHEMA_FIELDS);
-	if (parser->field_count == parser->id_capacity)
-	{
-		int			capacity = parser->id_capacity == 0 ? 64 :
-			parser->id_capacity * 2;
-
-		parser->ids = lake_realloc(parser->arena, parser->ids,
-								   (size_t) parser->id_capacity *
-								   sizeof(int32_t),
-								   (size_t) capacity * sizeof(int32_t));
-		parser->id_capacity = capacity;
-	}
-	parser->ids[parser->field_count++] = id;
+	lake_array_append(&parser->ids, id);
 }
 
 static LakeType *parse_type(TypeParser *parser, LakeJson *json);
@@ -369,16 +357,16 @@ parse_type(TypeParser *parser, LakeJson *json)
 static void
 check_ids(TypeParser *parser)
 {
-	if (parser->field_count == 0)
+	if (parser->ids.count == 0)
 		return;
-	lake_sort(parser->ids, (size_t) parser->field_count, sizeof(int32_t),
+	lake_sort(parser->ids.items, parser->ids.count, sizeof(int32_t),
 			  compare_int32);
-	for (int i = 1; i < parser->field_count; i++)
-		if (parser->ids[i - 1] == parser->ids[i])
+	for (size_t i = 1; i < parser->ids.count; i++)
+		if (parser->ids.items[i - 1] == parser->ids.items[i])
 			lake_throw(LAKE_ERROR_CORRUPT,
 					   "schema has two fields with the id %d",
-					   (int) parser->ids[i]);
-	lake_free(parser->arena, parser->ids);
+					   (int) parser->ids.items[i]);
+	lake_free(parser->arena, parser->ids.items);
 }
 
 static void
@@ -419,6 +407,7 @@ lake_schema_parse(LakeArena *arena, LakeJson *json)
 	/* The schema ID is optional in format version 1. */
 	if (!json_find_int32(json, "schema-id", &schema->id))
 		schema->id = 0;
+	lake_array_init(&parser.ids, arena);
 	parse_fields(&parser, json, &schema->field_count, &schema->fields);
 	check_ids(&parser);
 	lake_schema_index(arena, schema);

@@ -10,17 +10,10 @@
 
 #include "base/json.h"
 #include "base/json_scan.h"
+#include "base/json_token.h"
 #include "base/sort.h"
 #include "iceberg/metadata/snapshot.h"
 #include "table/history.h"
-
-static bool
-key_is(LakeBytes key, const char *name)
-{
-	size_t		len = strlen(name);
-
-	return key.len == len && memcmp(key.data, name, len) == 0;
-}
 
 void
 snapshot_ids_sort(LakeBuffer *ids)
@@ -53,9 +46,9 @@ snapshot_scan(LakeBytes text, int64_t *id, int64_t *sequence_number)
 	while (!(has_id && has_sequence) &&
 		   json_scan_next_member(&scan, &key, &value))
 	{
-		if (key_is(key, "snapshot-id"))
+		if (token_is(key, "snapshot-id"))
 			has_id = snapshot_parse_id(value, id);
-		else if (!has_sequence && key_is(key, "sequence-number"))
+		else if (!has_sequence && token_is(key, "sequence-number"))
 			has_sequence = json_scan_int64(value, sequence_number);
 	}
 	if (!has_id)

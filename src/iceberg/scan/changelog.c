@@ -34,13 +34,6 @@ typedef struct Side
 	const ScanPlan *plan;
 } Side;
 
-static LakeBytes
-text_key(const char *text)
-{
-	return (LakeBytes)
-		text_as_bytes(text);
-}
-
 static void
 read_side(Side *side, LakeArena *arena, ObjectStore *store,
 		  const LakeSnapshot *snapshot)
@@ -89,7 +82,7 @@ select_manifests(Side *side, const Side *other, LakeArena *arena)
 	bytes_map_init(&known, arena);
 	for (size_t i = 0; i < other->count; i++)
 	{
-		LakeBytes	key = text_key(other->manifests[i].path);
+		LakeBytes	key = text_as_bytes(other->manifests[i].path);
 
 		if (bytes_map_find(&known, key) == NULL)
 			bytes_map_add(&known, key, (void *) &other->manifests[i]);
@@ -100,7 +93,7 @@ select_manifests(Side *side, const Side *other, LakeArena *arena)
 	{
 		const ManifestFile *manifest = &side->manifests[i];
 		const ManifestFile *same = bytes_map_find(&known,
-												  text_key(manifest->path));
+												  text_as_bytes(manifest->path));
 		bool		is_common = same != NULL &&
 			same->sequence_number == manifest->sequence_number;
 

@@ -90,18 +90,6 @@ delete_list_init(DeleteList *list, LakeArena *scratch)
 	list->counted_from = 0;
 }
 
-static DeleteEntry **
-list_entries(const DeleteList *list)
-{
-	return list->entries.items;
-}
-
-static size_t
-list_count(const DeleteList *list)
-{
-	return list->entries.count;
-}
-
 static void
 list_add(DeleteList *list, DeleteEntry *entry)
 {
@@ -121,8 +109,8 @@ compare_entries(const void *a, const void *b)
 static void
 list_sort(DeleteList *list, LakeArena *arena)
 {
-	DeleteEntry **entries = list_entries(list);
-	size_t		count = list_count(list);
+	DeleteEntry **entries = list->entries.items;
+	size_t		count = list->entries.count;
 
 	if (list->is_sorted)
 		return;
@@ -138,21 +126,10 @@ list_sort(DeleteList *list, LakeArena *arena)
 static size_t
 list_from(DeleteList *list, LakeArena *arena, int64_t sequence_number)
 {
-	DeleteEntry **entries = list_entries(list);
-	size_t		low = 0;
-	size_t		high = list_count(list);
+	DeleteEntry **entries = list->entries.items;
 
 	list_sort(list, arena);
-	while (low < high)
-	{
-		size_t		middle = low + (high - low) / 2;
-
-		if (entries[middle]->file.sequence_number < sequence_number)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return LOWER_BOUND(size_t, i, list->entries.count, entries[i]->file.sequence_number < sequence_number);
 }
 
 /* ---- adding ---- */
@@ -417,12 +394,12 @@ apply(DeleteIndex *index, DeleteEntry *entry, ScanPlan *plan)
 static void
 apply_run(DeleteIndex *index, DeleteList *list, size_t from, ScanPlan *plan)
 {
-	size_t		count = list_count(list);
+	size_t		count = list->entries.count;
 
 	while (list->counted_from > from)
 	{
 		list->counted_from--;
-		count_in_plan(list_entries(list)[list->counted_from], plan);
+		count_in_plan(list->entries.items[list->counted_from], plan);
 	}
 	if (from == count)
 		return;
@@ -469,7 +446,7 @@ static void
 apply_equality(DeleteIndex *index, DeleteList *list, const ScanTask *task,
 			   ScanPlan *plan)
 {
-	if (list_count(list) == 0)
+	if (list->entries.count == 0)
 		return;
 	if (task->sequence_number < 0)
 		lake_throw(LAKE_ERROR_CORRUPT,
@@ -485,12 +462,12 @@ static void
 apply_partition(DeleteIndex *index, DeleteList *list, const char *path,
 				const ScanTask *task, ScanPlan *plan)
 {
-	size_t		count = list_count(list);
+	size_t		count = list->entries.count;
 
 	for (size_t i = list_from(list, index->arena, task->sequence_number);
 		 i < count; i++)
 	{
-		DeleteEntry *entry = list_entries(list)[i];
+		DeleteEntry *entry = list->entries.items[i];
 
 		if (entry->lower_path == NULL ||
 			(strcmp(path, entry->lower_path) >= 0 &&
@@ -504,12 +481,12 @@ static void
 apply_by_path(DeleteIndex *index, DeleteList *list, const ScanTask *task,
 			  const Partition *partition, ScanPlan *plan)
 {
-	size_t		count = list_count(list);
+	size_t		count = list->entries.count;
 
 	for (size_t i = list_from(list, index->arena, task->sequence_number);
 		 i < count; i++)
 	{
-		DeleteEntry *entry = list_entries(list)[i];
+		DeleteEntry *entry = list->entries.items[i];
 
 		check_partition(entry, task, partition);
 		apply(index, entry, plan);

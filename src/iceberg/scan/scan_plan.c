@@ -190,12 +190,6 @@ find_field(const LakePartitionSpec *spec, int32_t field_id,
 	return -1;
 }
 
-static bool
-is_float(const LakeType *type)
-{
-	return type->kind == LAKE_FLOAT || type->kind == LAKE_DOUBLE;
-}
-
 /* ---- manifests ---- */
 
 typedef struct SummaryLookup
@@ -220,7 +214,7 @@ summary_bounds(void *arg, int32_t field_id, const LakeType *type,
 	/* A summary with neither NULLs nor bounds may just not be filled in. */
 	bounds->null_count =
 		summary->has_null || summary->lower.data == NULL ? -1 : 0;
-	bounds->nan_count = is_float(type) && summary->has_nan ? -1 : 0;
+	bounds->nan_count = value_form(type) == VALUE_FLOAT && summary->has_nan ? -1 : 0;
 	bounds_set(bounds, type, summary->lower, summary->upper);
 	return true;
 }

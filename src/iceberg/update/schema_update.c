@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/bytes_map.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "iceberg/update/schema_update.h"
 
@@ -94,13 +95,10 @@ check_reserved(const LakeField *field)
 		"_last_updated_sequence_number"
 	};
 
-	for (size_t i = 0; i < sizeof reserved / sizeof *reserved; i++)
-	{
-		if (strcmp(field->name, reserved[i]) == 0)
-			lake_throw(LAKE_ERROR_INVALID,
-					   "column name \"%s\" is reserved in lake tables",
-					   field->name);
-	}
+	if (names_contain(reserved, sizeof reserved / sizeof *reserved, field->name))
+		lake_throw(LAKE_ERROR_INVALID,
+				   "column name \"%s\" is reserved in lake tables",
+				   field->name);
 }
 
 /*

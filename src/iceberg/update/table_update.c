@@ -8,6 +8,7 @@
 
 #include "base/bytes_map.h"
 #include "base/json_writer.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "iceberg/update/table_update.h"
 
@@ -299,12 +300,9 @@ check_property_key(const char *key)
 		"current-schema", "default-partition-spec", "default-sort-order"
 	};
 
-	for (size_t i = 0; i < sizeof reserved / sizeof *reserved; i++)
-	{
-		if (strcmp(key, reserved[i]) == 0)
-			lake_throw(LAKE_ERROR_INVALID,
-					   "table property \"%s\" is reserved", key);
-	}
+	if (names_contain(reserved, sizeof reserved / sizeof *reserved, key))
+		lake_throw(LAKE_ERROR_INVALID,
+				   "table property \"%s\" is reserved", key);
 	if (key[0] == '\0')
 		lake_throw(LAKE_ERROR_INVALID,
 				   "the name of a table property must not be empty");

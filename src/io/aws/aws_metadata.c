@@ -5,6 +5,7 @@
 #include <arpa/inet.h>
 #include <string.h>
 
+#include "base/sort.h"
 #include "base/text.h"
 #include "io/aws/aws_metadata.h"
 #include "io/http/ambient.h"
@@ -65,16 +66,12 @@ static bool
 is_local_agent(const char *host)
 {
 	static const char *const hosts[] = {
-		"localhost", "[::1]", ECS_HOST, "169.254.170.23", "[fd00:ec2::23]", NULL
+		"localhost", "[::1]", ECS_HOST, "169.254.170.23", "[fd00:ec2::23]"
 	};
 	uint8_t		address[4];
 
-	for (int i = 0; hosts[i] != NULL; i++)
-	{
-		if (strcmp(host, hosts[i]) == 0)
-			return true;
-	}
-	return inet_pton(AF_INET, host, address) == 1 && address[0] == 127;
+	return names_contain(hosts, sizeof hosts / sizeof *hosts, host) ||
+		(inet_pton(AF_INET, host, address) == 1 && address[0] == 127);
 }
 
 bool

@@ -3,6 +3,7 @@
  * handling of paths and queries differs between versions.
  */
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "io/aws/sigv4.h"
 #include "io/http/digest.h"
@@ -73,12 +74,7 @@ is_signed_header(const char *name)
 		"user-agent", "x-amzn-trace-id",
 	};
 
-	for (size_t i = 0; i < sizeof excluded / sizeof excluded[0]; i++)
-	{
-		if (strcmp(name, excluded[i]) == 0)
-			return false;
-	}
-	return true;
+	return !names_contain(excluded, sizeof excluded / sizeof excluded[0], name);
 }
 
 /* Returns the headers to sign, sorted stably by their lowercase names. */

@@ -13,6 +13,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "base/sort.h"
 #include "io/local/local_path.h"
 #include "io/local/local_sync.h"
 #include "io/local/local_write.h"
@@ -55,11 +56,8 @@ sync_directories(const LakePathRules *rules, const char *directory,
 	snprintf(path, sizeof path, "%s", directory);
 	while (local_sync_directory(path, strcmp(path, directory) == 0, error))
 	{
-		for (int i = 0; i < rules->allowed_count; i++)
-		{
-			if (strcmp(path, rules->allowed[i]) == 0)
-				return true;
-		}
+		if (names_contain(rules->allowed, (size_t) rules->allowed_count, path))
+			return true;
 		if (path[0] == '\0')
 			return true;
 		*strrchr(path, '/') = '\0';

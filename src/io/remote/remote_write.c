@@ -105,12 +105,6 @@ create_call(RemoteOutput *output, LakeArena *arena)
 	return call;
 }
 
-static const char **
-tags_of(const RemoteOutput *output)
-{
-	return output->tags.items;
-}
-
 static void
 send_payload(Payload *payload)
 {
@@ -159,7 +153,7 @@ await_payload(Payload *payload)
 	payload->call = NULL;
 	await_write(output, call);
 	if (part->number > 0 && !output->base.is_preempted && call->dialect->parse_part != NULL)
-		tags_of(output)[part->number - 1] =
+		output->tags.items[part->number - 1] =
 			text_copy_or_null(output->arena,
 						  call->dialect->parse_part(call->arena, part, call->response));
 	lake_arena_destroy(payload->arena);
@@ -325,7 +319,7 @@ complete_upload(RemoteOutput *output)
 	bool		was_completed;
 
 	remote_call_start(call, call->dialect->complete_upload(call->session->bucket, scratch,
-														   &output->upload, tags_of(output),
+														   &output->upload, output->tags.items,
 														   output->part_count));
 
 	/* If a response was lost, the retry can find that the upload is gone. */

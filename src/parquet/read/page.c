@@ -62,19 +62,10 @@ is_wanted(const PageStream *stream, uint32_t page)
 	const ParquetRows *ranges = stream->wanted.ranges;
 	int64_t		first = (int64_t) stream->index->pages[page].first_row;
 	int64_t		end = (int64_t) stream->index->pages[page + 1].first_row;
-	int			low = 0;
-	int			high = stream->wanted.count;
 
 	/* Find the first range that ends after the page's first row. */
-	while (low < high)
-	{
-		int			middle = low + (high - low) / 2;
+	int			low = LOWER_BOUND(int, i, stream->wanted.count, ranges[i].end <= first);
 
-		if (ranges[middle].end <= first)
-			low = middle + 1;
-		else
-			high = middle;
-	}
 	return low < stream->wanted.count && ranges[low].first < end;
 }
 

@@ -80,9 +80,7 @@ leaf_writer_begin(LeafWriter *leaf)
 	leaf->integer_mode = false;
 	leaf->blocks = NULL;
 	leaf->last_block = &leaf->blocks;
-	leaf->pages = NULL;
-	leaf->page_count = 0;
-	leaf->page_capacity = 0;
+	lake_array_init(&leaf->pages, leaf->arena);
 	bounds_init(&leaf->bounds, leaf->arena);
 	if (leaf->has_bloom)
 		bloom_writer_init(&leaf->bloom, leaf->arena, options->bloom_fpp,
@@ -575,7 +573,7 @@ leaf_writer_finish(LeafWriter *leaf, LakeArena *arena, ChunkRecord *chunk)
 	chunk->value_count = (int64_t) leaf->chunk_levels;
 	chunk->null_count = (int64_t) leaf->chunk_nulls;
 	chunk->coded_pages = (int32_t) leaf->coded_pages;
-	chunk->plain_pages = (int32_t) (leaf->page_count - leaf->coded_pages);
+	chunk->plain_pages = (int32_t) (leaf->pages.count - leaf->coded_pages);
 	for (int side = 0; side < 2; side++)
 		chunk->bounds[side] = bound_encode(leaf->field, arena, &leaf->bounds,
 										   side);

@@ -169,17 +169,17 @@ compress_page(LeafWriter *leaf, bool has_integers)
 	size_t		standard_size;
 
 	packed->len = 0;
-	if (has_integers && leaf->integer_mode && leaf->page_count < leaf->next_trial &&
+	if (has_integers && leaf->integer_mode && leaf->pages.count < leaf->next_trial &&
 		codec_compress_integers(context, options->codec, options->level,
 								page->data, page->len, packed))
 		return;
 	codec_compress_append(context, options->codec, options->level,
 						  page->data, page->len, packed);
-	if (!has_integers || leaf->page_count < leaf->next_trial || page->len < MIN_TRIAL_BYTES)
+	if (!has_integers || leaf->pages.count < leaf->next_trial || page->len < MIN_TRIAL_BYTES)
 		return;
 
 	standard_size = packed->len;
-	leaf->next_trial = leaf->page_count + TRIAL_INTERVAL;
+	leaf->next_trial = (uint32_t) leaf->pages.count + TRIAL_INTERVAL;
 	leaf->integer_mode = codec_compress_integers(context, options->codec, options->level,
 												 page->data, page->len, packed) &&
 		packed->len - standard_size <= standard_size;
@@ -340,19 +340,8 @@ compute_statistics(LeafWriter *leaf, PageRecord *page)
 static PageRecord *
 add_record(LeafWriter *leaf)
 {
-	uint32_t	capacity = leaf->page_capacity;
-	PageRecord *page;
-
-	if (leaf->page_count == capacity)
-	{
-		leaf->page_capacity = capacity < 4 ? 4 : capacity * 2;
-		leaf->pages = lake_realloc(leaf->arena, leaf->pages,
-								   capacity * sizeof *page,
-								   leaf->page_capacity * sizeof *page);
-	}
-	page = &leaf->pages[leaf->page_count++];
-	memset(page, 0, sizeof *page);
-	return page;
+	lake_array_append(&leaf->pages, (PageRecord) {0});
+	return &leaf->pages.items[leaf->pages.count - 1];
 }
 
 void

@@ -24,6 +24,7 @@
 #include "parquet/write/schema_writer.h"
 #include "parquet/write/value_writer.h"
 #include "parquet/write/writer_state.h"
+#include "runtime/array.h"
 
 /* rows added to all columns between checks of the row group's size */
 #define SLICE_ROWS		1024
@@ -45,9 +46,7 @@ struct ParquetWriter
 	uint64_t	group_size;		/* estimated compressed size, in bytes */
 	/* row groups already written */
 	int64_t		rows;
-	int			group_count;
-	int			group_capacity;
-	GroupRecord *groups;
+	LAKE_ARRAY(GroupRecord) groups;
 	PageIndexWriter index;
 };
 
@@ -202,6 +201,7 @@ parquet_writer_create(LakeArena *arena, OutputFile *output,
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "cannot write a Parquet file without columns");
 	writer->arena = arena;
+	lake_array_init(&writer->groups, arena);
 	writer->group_arena = lake_arena_create(arena, "Parquet row group");
 	writer->output = output;
 	writer->fields = fields;
@@ -290,23 +290,11 @@ parquet_writer_held_bytes(const ParquetWriter *writer)
 static GroupRecord *
 add_group(ParquetWriter *writer)
 {
-	int			capacity = writer->group_capacity;
-	GroupRecord *group;
+	GroupRecord group = {.rows = writer->group_rows};
 
-	if (writer->group_count == capacity)
-	{
-		writer->group_capacity = capacity < 4 ? 4 : capacity * 2;
-		writer->groups = lake_realloc(writer->arena, writer->groups,
-									  (size_t) capacity * sizeof *group,
-									  (size_t) writer->group_capacity *
-									  sizeof *group);
-	}
-	group = &writer->groups[writer->group_count++];
-	group->rows = writer->group_rows;
-	group->chunks = lake_alloc_array(writer->arena,
-									 (size_t) writer->leaf_count,
-									 sizeof *group->chunks);
-	return group;
+	group.chunks = lake_alloc_array(writer->arena, (size_t) writer->leaf_count, sizeof *group.chunks);
+	lake_array_append(&writer->groups, group);
+	return &writer->groups.items[writer->groups.count - 1];
 }
 
 static void
@@ -325,8 +313,8 @@ write_chunk(ParquetWriter *writer, LeafWriter *leaf, ChunkRecord *chunk)
 		lake_check_interrupts();
 		lake_output_write(writer->output, block->bytes, block->size);
 	}
-	page_index_add(&writer->index, leaf->field, leaf->pages,
-				   leaf->page_count, chunk->data_offset, chunk);
+	page_index_add(&writer->index, leaf->field, leaf->pages.items,
+				   (uint32_t) leaf->pages.count, chunk->data_offset, chunk);
 }
 
 static void
@@ -374,8 +362,8 @@ write_footer(ParquetWriter *writer)
 	FooterParts parts = {
 		.fields = writer->fields, .field_count = writer->field_count,
 		.leaf_count = writer->leaf_count, .leaves = writer->leaves,
-		.rows = writer->rows, .groups = writer->groups,
-		.group_count = writer->group_count, .options = &writer->options
+		.rows = writer->rows, .groups = writer->groups.items,
+		.group_count = (int) writer->groups.count, .options = &writer->options
 	};
 	LakeBuffer	footer;
 	uint32_t	len;
@@ -426,15 +414,15 @@ parquet_writer_finish(ParquetWriter *writer)
 	parquet_writer_flush(writer);
 	write_footer(writer);
 	lake_arena_reset(writer->group_arena);
-	offsets = lake_alloc_array(writer->arena, (size_t) writer->group_count,
+	offsets = lake_alloc_array(writer->arena, writer->groups.count,
 							   sizeof *offsets);
-	for (int i = 0; i < writer->group_count; i++)
-		offsets[i] = writer->groups[i].chunks[0].offset;
+	for (size_t i = 0; i < writer->groups.count; i++)
+		offsets[i] = writer->groups.items[i].chunks[0].offset;
 	for (int i = 0; i < writer->leaf_count; i++)
 		set_total_bounds(writer, &writer->leaves[i]);
 	totals->row_count = writer->rows;
 	totals->size = (int64_t) lake_output_size(writer->output);
-	totals->row_group_count = writer->group_count;
+	totals->row_group_count = (int) writer->groups.count;
 	totals->row_group_offsets = offsets;
 	totals->leaf_count = writer->leaf_count;
 	totals->leaves = writer->leaf_totals;

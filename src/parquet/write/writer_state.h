@@ -27,6 +27,7 @@
 #include "parquet/write/file_layout.h"
 #include "parquet/write/value_writer.h"
 #include "parquet/write/writer_options.h"
+#include "runtime/array.h"
 
 /*
  * Scratch memory. Writers can share it, as they keep no data here between
@@ -99,9 +100,7 @@ typedef struct LeafWriter
 	bool		integer_mode;	/* did the integer mode win the last trial? */
 	PageBlock  *blocks;
 	PageBlock **last_block;
-	PageRecord *pages;
-	uint32_t	page_count;
-	uint32_t	page_capacity;
+	LAKE_ARRAY(PageRecord) pages;
 	Bounds		bounds;
 	BloomWriter bloom;
 	/* statistics for the whole file, in the writer's arena */
