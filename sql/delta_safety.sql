@@ -148,13 +148,6 @@ SELECT p, left(create_delta('bad', '(id int)', p), 5) FROM unnest('{ice, ice/dat
 -- A name in the catalog is not taken for a path.
 SELECT left(try(format($$CREATE FOREIGN TABLE bad (id int) SERVER delta_safety OPTIONS (namespace 'delta', "table" %L, create_if_missing 'true')$$,
   here('named'))), 5), 'named' = ANY (files(''));
-\set slashed :here '/slashed'
-CREATE FOREIGN TABLE slashed (id int) SERVER delta_safety OPTIONS (namespace 'delta', "table" 'a/b', create_if_missing 'true', location :'slashed');
-INSERT INTO lake.commit_intents (server, ident, namespace, base_location, evidence, xid, started_at)
-  VALUES ('delta_safety', 'delta.a/b', 'delta', metadata_file('a/b'), '{}', '3', now());
-SELECT ident, outcome FROM lake.resolve_commits('delta_safety');
-DROP FOREIGN TABLE slashed;
-
 -- Cleaning up an Iceberg table spares the Delta and Hudi tables in its directory, even unmapped ones.
 \! cp -a "$HERE"/renamed "$HERE"/hudi "$HERE"/ice/data && chmod -R a+rwX "$HERE"/ice/data/hudi && find "$HERE"/ice -exec touch -d 2020-01-01 {} +
 SET client_min_messages = error;

@@ -343,7 +343,23 @@ BEGIN;
 ALTER DOMAIN stacked OWNER TO pg_monitor;
 SELECT attack('', 'SELECT sum(k) FROM restacked');
 ROLLBACK;
+BEGIN;
+DECLARE mine CURSOR FOR SELECT 1;
+SELECT attack($$CREATE OR REPLACE FUNCTION spring() RETURNS void LANGUAGE plpgsql AS
+  'DECLARE c refcursor = ''mine''; BEGIN CLOSE c; OPEN c FOR SELECT 2; END'$$, 'SELECT sum(k) FROM restacked');
+FETCH mine;
+ROLLBACK;
 DROP FOREIGN TABLE restacked;
+
+-- One column's constraint can put a domain into the type of another during the scan.
+SELECT attack($$CREATE TYPE late AS (a int); CREATE TYPE late_range AS RANGE (subtype = late);
+  CREATE FUNCTION arm() RETURNS boolean LANGUAGE plpgsql AS
+    'BEGIN ALTER TYPE late DROP ATTRIBUTE a, ADD ATTRIBUTE a checked; RETURN true; END';
+  CREATE DOMAIN armed AS int CHECK (CASE current_setting('tenant.poison') WHEN 'off' THEN true ELSE arm() END);
+  SET LOCAL tenant.poison = 'off';
+  CREATE FOREIGN TABLE two (a armed, b late_range) SERVER shared
+    OPTIONS (namespace 'n', "table" 'two', create_if_missing 'true');
+  INSERT INTO two VALUES (1, '["(1)",)')$$, 'SELECT a, b FROM two');
 
 -- A superuser's catalog is written as the user, and an unrelated role's only if it has no code.
 BEGIN;

@@ -2,11 +2,12 @@
  * Routing of locations to storage backends, and operations on names: canonical
  * paths, listing and deletion.
  */
+#include <openssl/sha.h>
 #include <limits.h>
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/hash.h"
+#include "base/bits.h"
 #include "base/sort.h"
 #include "base/text.h"
 #include "io/store.h"
@@ -138,8 +139,10 @@ lake_store_identify(ObjectStore *store, LakeArena *arena, const char *location)
 	PathCandidates candidates;
 	const char *scope = lake_store_resolve(store, arena, location, &candidates)->cache_scope;
 	const char *text = lake_printf(arena, "%s\n%s", candidates.paths[0], scope ? scope : "");
+	unsigned char digest[SHA256_DIGEST_LENGTH];
 
-	return hash_xxh64(text, strlen(text), 0);
+	/* A role that could choose a collision would get the cache entries of another server. */
+	return bits_load_u64le(SHA256((const unsigned char *) text, strlen(text), digest));
 }
 
 const char *

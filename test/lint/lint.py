@@ -187,7 +187,7 @@ def check_managed_claims():
         "option.c", "managed_record.c", "managed_table.c", "create_table.c", "create_statement.c",
         "alter_server.c", "registry.c",
         # Here it only selects a behavior or a message.
-        "committed_version.c", "ddl.c", "ddl_bind.c", "table_statements.c")
+        "committed_version.c", "ddl.c", "ddl_bind.c", "mirror_hooks.c", "table_statements.c")
     writers = ("managed_record.c", "managed_table.c", "create_table.c", "alter_server.c",
                "ddl_definition.c")
     for path in files("src/pg/**/*.c"):

@@ -16,6 +16,7 @@
 #include "foreign/fdwapi.h"
 #include "miscadmin.h"
 #include "nodes/parsenodes.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
@@ -341,10 +342,14 @@ locate_table(CleanupTable *table, const CreateRequest *request, const char *loca
 	return placement_add_properties(table, request->property_count, request->properties);
 }
 
-/* lake_try callback */
+/* lake_try callback.  A nested namespace can put the table inside another role's. */
 static void
-check_empty(void *table)
+check_placed(void *arg)
 {
+	const CleanupTable *table = arg;
+
+	if (!has_privs_of_role(GetUserId(), table->server->owner))
+		placement_check(table, table->version->location, OVERLAP_READERS);
 	placement_check_empty(table, NULL);
 }
 
@@ -363,7 +368,7 @@ record_placed_table(CleanupTable *table, const CreateRequest *request, const Tab
 	catalog_attach(catalog, commit->ident, &commit->current);
 	table->version = metadata_cache_open(catalog->store, &commit->current, CurrentMemoryContext);
 	(void) locate_table(table, request, table->version->location);
-	error = catalog->store->is_managed ? NULL : lake_try(check_empty, table);
+	error = catalog->store->is_managed ? NULL : lake_try(check_placed, table);
 
 	/* Some services allow no listing, and therefore no orphan removal either. */
 	if (error != NULL && error->sqlerrcode == ERRCODE_INVALID_OBJECT_DEFINITION)
@@ -642,12 +647,14 @@ store_options(CreateRequest *request, LakeTableOptions *options)
 /*
  * Returns the role whose right to map tables counts.  The server has checked USAGE, which is
  * enough for a managed table.  But choosing its name in the lake would let a role supply a
- * table that the foreign tables or engines of others expect there.
+ * table that the foreign tables or engines of others expect there.  A REST catalog may turn the
+ * name into a path, so a slash would choose the location.
  */
 static Oid
 creating_role(Relation rel, const LakeServerOptions *server, const LakeTableOptions *options)
 {
 	bool		is_own = options->is_managed && options->location == NULL &&
+		strpbrk(options->table, "/\\") == NULL && strpbrk(options->name_space, "/\\") == NULL &&
 		strcmp(name_from_lake(options->table), RelationGetRelationName(rel)) == 0 &&
 		strcmp(name_from_lake(options->name_space),
 		   get_namespace_name(RelationGetNamespace(rel))) == 0;

@@ -50,6 +50,14 @@ ddl_event_objects(EventObjects kind)
 	return objects;
 }
 
+Oid
+ddl_event_target(void)
+{
+	List	   *objects = ddl_event_objects(EVENT_CHANGED);
+
+	return objects == NIL ? InvalidOid : ((ObjectAddress *) llast(objects))->objectId;
+}
+
 /* Could this be how REFRESH ... CONCURRENTLY makes its temporary table? */
 static bool
 is_refresh_step(const Node *statement)

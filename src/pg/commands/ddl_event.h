@@ -19,4 +19,10 @@ typedef enum EventObjects
  */
 extern List *ddl_event_objects(EventObjects kind);
 
+/*
+ * Returns the object that an ALTER command has changed, or InvalidOid.  Looking up its name again
+ * could find another role's, because the command's functions can rename it or set search_path.
+ */
+extern Oid	ddl_event_target(void);
+
 #endif							/* LAKE_DDL_EVENT_H */

@@ -9,12 +9,11 @@
 #include "catalog/pg_depend.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
-#include "nodes/makefuncs.h"
-#include "parser/parse_type.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 
+#include "pg/commands/ddl_event.h"
 #include "pg/commands/type_users.h"
 #include "pg/relation/replica.h"
 #include "pg/util/compat.h"
@@ -55,7 +54,7 @@ check_enum_change(const AlterEnumStmt *statement)
 
 	if (statement->oldVal == NULL)
 		return;
-	type_oid = typenameTypeId(NULL, makeTypeNameFromNameList(statement->typeName));
+	type_oid = ddl_event_target();
 	foreach_oid(relid, add_type_users(NIL, type_oid))
 	{
 		if (is_lake_foreign_table(relid) && !replica_table.is_replica(relid))
@@ -80,5 +79,5 @@ constrained_domain(const AlterDomainStmt *statement)
 		(statement->subtype == 'C' && !check_function_bodies &&
 		 castNode(Constraint, statement->def)->skip_validation))
 		return InvalidOid;
-	return typenameTypeId(NULL, makeTypeNameFromNameList(statement->typeName));
+	return ddl_event_target();
 }

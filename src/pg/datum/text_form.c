@@ -51,7 +51,7 @@ struct TextForm
 	/* These describe the type together with all types that it contains. */
 	bool		has_names;		/* does it refer to database objects? */
 	bool		has_money;		/* does it depend on lc_monetary? */
-	bool		has_domain;
+	bool		has_domain;		/* or a composite, which can get one any time */
 	bool		has_resources;	/* can input acquire more than memory? */
 	MemoryContext scratch;		/* for reading; reset for each value */
 };
@@ -326,7 +326,7 @@ text_form_create(Oid base, int32 typmod)
 	{
 		form->has_names |= is_oid_alias(part);
 		form->has_money |= part == MONEYOID && part != base;
-		form->has_domain |= get_typtype(part) == TYPTYPE_DOMAIN;
+		form->has_domain |= get_typtype(part) == TYPTYPE_DOMAIN || type_is_rowtype(part);
 		form->has_resources |= is_oid_alias(part) || type_is_rowtype(part) ||
 			(part >= FirstUnpinnedObjectId && !type_is_enum(part));
 	}

@@ -69,6 +69,8 @@ mirror_find_obstacle(Oid relid)
 		if (kind == RELKIND_RELATION && find_inheritance_children(table, NoLock) != NIL)
 			return psprintf(_("\"%s\" has inheritance children."), get_rel_name(table));
 	}
+	if (get_attnum(relid, MIRROR_TIME_COLUMN) != InvalidAttrNumber)
+		return psprintf(_("The column name \"%s\" is reserved."), MIRROR_TIME_COLUMN);
 	return mirror_columns(relid) != NIL ? NULL :
 		psprintf(_("\"%s\" has no columns."), get_rel_name(relid));
 }

@@ -191,6 +191,9 @@ run_refresh(void *arg)
 	const Mirror *mirror = refresh->mirror;
 
 	refresh->state = mirror_state_read(mirror->target, refresh->snapshot);
+	/* Our locks do not exclude ATTACH, whose mark must stay if the partition is unsuitable. */
+	if (refresh->state.stale != NIL)
+		mirror_check_source(mirror->source);
 	refresh->entries = mirror_queue_count(mirror, refresh->snapshot, PG_INT64_MAX);
 	refresh->boundary = refresh->writer.boundary = boundary_of(mirror, &refresh->state);
 	if (!mirror->has_key && refresh->boundary.value != DT_NOBEGIN)

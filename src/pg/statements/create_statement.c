@@ -284,11 +284,12 @@ static Oid
 run_creation(const UtilityCall *call, CreateForeignTableStmt *statement)
 {
 	RangeVar   *name = statement->base.relation;
+	Oid			schema = RangeVarGetCreationNamespace(name);
 
-	name->schemaname = ddl_schema_name(RangeVarGetCreationNamespace(name));
+	name->schemaname = ddl_schema_name(schema);
 	statement->base.if_not_exists = false;
 	utility_run_command(call, statement, create_foreign_table, statement);
-	return RangeVarGetRelid(name, NoLock, false);
+	return ddl_created_table(schema, name->relname);
 }
 
 bool

@@ -24,6 +24,7 @@
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/sql_text.h"
 
 /* A type's OID and modifier, disguised as a name in pg_catalog */
@@ -164,4 +165,18 @@ ddl_run(const char *sql)
 	error_context_stack = context.previous;
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(work);
+}
+
+Oid
+ddl_created_table(Oid schema, const char *name)
+{
+	Oid			relid = get_relname_relid(name, schema);
+	Relation	rel = try_table_open(relid, AccessShareLock);
+
+	if (rel == NULL || rel->rd_createSubid == InvalidSubTransactionId || !is_lake_foreign_table(relid))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("table \"%s\" was renamed during its creation", name));
+	table_close(rel, NoLock);
+	return relid;
 }

@@ -26,6 +26,12 @@ extern Node *ddl_parse(const char *sql);
 /* Runs such a command as the current user, with a new snapshot and with event triggers. */
 extern void ddl_run(const char *sql);
 
+/*
+ * Returns the table that such a command has created.  Raises 55000 if the name now means an older
+ * one: no lock keeps the command's own functions from renaming a schema.
+ */
+extern Oid	ddl_created_table(Oid schema, const char *name);
+
 /* Arguments of ProcessUtility().  The statement may be cached, and must not be modified. */
 typedef struct UtilityCall
 {

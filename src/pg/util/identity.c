@@ -27,12 +27,15 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_type.h"
+#include "common/hashfn.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
+#include "tcop/pquery.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
@@ -48,6 +51,28 @@ setting_override(const char *name, const char *value)
 
 uint64		identity_objects_created = 0;
 
+/*
+ * Returns a digest of the session's idle cursors.  Even in a security-restricted operation,
+ * PL/pgSQL can replace one with a query that the caller's next FETCH would run.
+ */
+static uint64
+digest_cursors(void)
+{
+	MemoryContext context = ActivePortal == NULL ? NULL : ActivePortal->portalContext->parent->firstchild;
+	uint64		digest = 0;
+
+	for (; context != NULL; context = context->nextchild)
+	{
+		Portal		portal = GetPortalByName(context->ident);
+
+		if (portal != NULL && portal->status == PORTAL_READY)
+			digest += hash_combine64(hash_combine64(portal->creation_time, portal->portalPos),
+									 hash_bytes_extended((const uint8 *) portal->sourceText,
+														 strlen(portal->sourceText), (uintptr_t) portal->stmts));
+	}
+	return digest;
+}
+
 static SavedIdentity
 begin_operation(Oid role)
 {
@@ -61,6 +86,7 @@ begin_operation(Oid role)
 	 */
 	SetUserIdAndSecContext(role, (saved.security_context | SECURITY_RESTRICTED_OPERATION) &
 						   ~SECURITY_LOCAL_USERID_CHANGE);
+	saved.cursors = digest_cursors();
 	saved.guc_nest_level = NewGUCNestLevel();
 	return saved;
 }
@@ -125,7 +151,8 @@ identity_reduce_for_domains(const List *types)
 	{
 		Oid			owner = GetSysCacheOid1(TYPEOID, Anum_pg_type_typowner, ObjectIdGetDatum(lfirst_oid(cell)));
 
-		if (get_typtype(lfirst_oid(cell)) != TYPTYPE_DOMAIN || superuser_arg(owner))
+		if ((get_typtype(lfirst_oid(cell)) != TYPTYPE_DOMAIN && !type_is_rowtype(lfirst_oid(cell))) ||
+			superuser_arg(owner))
 			continue;
 		owners = lappend_oid(owners, owner);
 		if (has_privs_of_role(role, owner))
@@ -138,9 +165,9 @@ identity_reduce_for_domains(const List *types)
 		if (!has_privs_of_role(lfirst_oid(cell), role))
 			ereport(ERROR,
 					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					errmsg("cannot check type %s, because its domains belong to unrelated roles",
+					errmsg("cannot check type %s, because its parts belong to unrelated roles",
 						   format_type_be(linitial_oid(types))),
-					errhint("Use SET ROLE, or give the domains one owner."));
+					errhint("Use SET ROLE, or give those types one owner."));
 	}
 	list_free(owners);
 	return reduce_to(role);
@@ -184,6 +211,10 @@ identity_restore(const SavedIdentity *saved)
 		return;
 	if (saved->objects_created != identity_objects_created && IsTransactionState())
 		identity_check_temporary_objects(saved->command);
+	if (IsTransactionState() && saved->cursors != digest_cursors())
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("cannot change the session's cursors within security-restricted operation"));
 	AtEOXact_GUC(false, saved->guc_nest_level);
 	SetUserIdAndSecContext(saved->user, saved->security_context);
 }

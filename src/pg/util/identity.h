@@ -14,6 +14,7 @@ typedef struct SavedIdentity
 	int			guc_nest_level;
 	CommandId	command;
 	uint64		objects_created;
+	uint64		cursors;
 } SavedIdentity;
 
 /*
@@ -21,7 +22,7 @@ typedef struct SavedIdentity
  * search_path that no other role controls.
  *
  * The role's code then cannot leave anything behind that
- * would run as the caller: deferred triggers, temporary objects, held cursors or
+ * would run as the caller: deferred triggers, temporary objects, cursors or
  * settings.  Aborting the (sub)transaction undoes the switch.
  */
 extern SavedIdentity identity_as_owner(Oid relid);
@@ -39,7 +40,10 @@ extern SavedIdentity identity_restrict(void);
  */
 extern SavedIdentity identity_reduce_for_table(Oid relid);
 
-/* Likewise, for the least privileged owner of the domains among type OIDs.  Raises 42501 if none is. */
+/*
+ * Likewise, for the least privileged owner of the domains and composites among type OIDs.  Raises
+ * 42501 if there is no such role.
+ */
 extern SavedIdentity identity_reduce_for_domains(const List *types);
 
 /* Until identity_restore(), FORCE ROW LEVEL SECURITY does not apply to the role's own tables. */

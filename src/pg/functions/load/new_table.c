@@ -147,7 +147,7 @@ new_table_create(const RangeVar *relation, const char *columns, const char *clau
 		(void) create_table_require_new(previous);
 	}
 	PG_END_TRY();
-	relid = RangeVarGetRelid(locked, NoLock, false);
+	relid = ddl_created_table(schema, locked->relname);
 	new_table_check(relid);
 	return relid;
 }

@@ -29,8 +29,6 @@
 #include "commands/extension.h"
 #include "commands/tablecmds.h"
 #include "miscadmin.h"
-#include "nodes/makefuncs.h"
-#include "parser/parse_type.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
@@ -68,7 +66,7 @@ typedef struct Command
 								 * them */
 } Command;
 
-/* The partitions that the last DROP command has been prepared for, in TopMemoryContext */
+/* The partitions that the last DROP or DETACH has been prepared for, in TopMemoryContext */
 static List *leaving_tables = NIL;
 
 /* ---- finding the mirrors ---- */
@@ -91,13 +89,6 @@ partition_clause(const Node *statement)
 	return first != NULL && first->def != NULL && IsA(first->def, PartitionCmd) &&
 		((const AlterTableStmt *) statement)->objtype != OBJECT_INDEX ?
 		(const PartitionCmd *) first->def : NULL;
-}
-
-/* Returns the locked table that ALTER TABLE names. */
-static Oid
-altered_table(const Node *statement)
-{
-	return RangeVarGetRelid(((const AlterTableStmt *) statement)->relation, NoLock, true);
 }
 
 /* ---- before the command ---- */
@@ -297,7 +288,7 @@ before_command(const Command *command)
 	Node	   *statement = command->statement;
 	ListCell   *cell;
 
-	if (is_prepared_drop(command))
+	if (is_prepared_drop(command) || partition_clause(statement) != NULL)
 	{
 		list_free(leaving_tables);
 		leaving_tables = NIL;
@@ -378,19 +369,38 @@ needs_check(const Node *statement)
 	return !IsA(statement, AlterTableStmt);
 }
 
+/* A cascade, as from an extension or a function in a partition key, has dropped a child of these. */
 static void
-partition_moved(const Command *command, const PartitionCmd *clause)
+child_vanished(List *parents)
 {
-	const Node *statement = command->statement;
-	AlterTableType type = first_subcommand(statement)->subtype;
-	Oid			child = RangeVarGetRelid(clause->name, NoLock, true);
-	ListCell   *mirrors;
+	ListCell   *parent;
+
+	foreach(parent, parents)
+	{
+		foreach_ptr(const Mirror, mirror, mirrors_containing(lfirst_oid(parent)))
+		{
+			if (is_tiered(mirror) && get_rel_relkind(lfirst_oid(parent)) == RELKIND_PARTITIONED_TABLE)
+				ereport(ERROR,
+						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("cannot drop a partition of tiered table \"%s\" indirectly",
+							   get_rel_name(mirror->source)),
+						errhint("Drop or detach the partition first, so that its rows stay in the mirror."));
+		}
+	}
+	mark_all_rows(parents);
+}
+
+static void
+partition_moved(const Command *command, Oid parent, Oid child)
+{
+	AlterTableType type = first_subcommand(command->statement)->subtype;
 	ListCell   *table;
 
-	foreach(mirrors, OidIsValid(child) ? mirrors_containing(altered_table(statement)) : NIL)
+	/* The name may have meant another table before the command. */
+	if (type == AT_DetachPartition && !list_member_oid(leaving_tables, child))
+		child_vanished(list_make1_oid(parent));
+	foreach_ptr(const Mirror, mirror, mirrors_containing(parent))
 	{
-		const Mirror *mirror = lfirst(mirrors);
-
 		if (type == AT_AttachPartition)
 		{
 			if (is_tiered(mirror))
@@ -405,7 +415,8 @@ partition_moved(const Command *command, const PartitionCmd *clause)
 		 * The writers that CONCURRENTLY has waited for may have queued whole
 		 * rows of the partition after a refresh had dealt with it.
 		 */
-		if (!mirror->has_key && (clause->concurrent || type == AT_DetachPartitionFinalize))
+		if (!mirror->has_key &&
+			(partition_clause(command->statement)->concurrent || type == AT_DetachPartitionFinalize))
 			mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	}
 	if (type == AT_AttachPartition)
@@ -488,27 +499,6 @@ table_dropped(Oid relid)
 		mirror_drop_objects(mirror->target);
 }
 
-/* A cascade, as from an extension or a function in a partition key, has dropped a child of these. */
-static void
-child_vanished(List *parents)
-{
-	ListCell   *parent;
-
-	foreach(parent, parents)
-	{
-		foreach_ptr(const Mirror, mirror, mirrors_containing(lfirst_oid(parent)))
-		{
-			if (is_tiered(mirror) && get_rel_relkind(lfirst_oid(parent)) == RELKIND_PARTITIONED_TABLE)
-				ereport(ERROR,
-						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("cannot drop a partition of tiered table \"%s\" indirectly",
-							   get_rel_name(mirror->source)),
-						errhint("Drop or detach the partition first, so that its rows stay in the mirror."));
-		}
-	}
-	mark_all_rows(parents);
-}
-
 /* Returns the table whose mirror an object of the command can affect, or InvalidOid. */
 static Oid
 affected_table(const ObjectAddress *object, const Command *command)
@@ -526,7 +516,7 @@ affected_table(const ObjectAddress *object, const Command *command)
 			return InvalidOid;
 
 		/* The worker would run a grantee's function as the owner, without the owner doing anything. */
-		if (command->tag == CMDTAG_CREATE_TRIGGER && mirror_get(trigger->tgrelid) != NULL)
+		if (!command->is_drop && mirror_get(trigger->tgrelid) != NULL)
 			privilege_check_owner(trigger->tgrelid);
 		if (command->tag == CMDTAG_CREATE_TRIGGER && session_restores_dump() &&
 			mirror_trigger_label(trigger) != NULL)
@@ -582,12 +572,20 @@ after_command(const Command *command)
 	const AlterEnumStmt *alter_enum = (const AlterEnumStmt *) statement;
 
 	if (partition_clause(statement) != NULL)
-		partition_moved(command, partition_clause(statement));
+	{
+		Oid			parent = ddl_event_target();
+		bool		is_mirrored = mirrors_containing(parent) != NIL;
+		List	   *before = is_mirrored ? relation_children(parent, command->before) : NIL;
+		List	   *after = is_mirrored ? relation_children(parent, NULL) : NIL;
+
+		foreach_oid(child, first_subcommand(statement)->subtype == AT_AttachPartition ?
+					list_difference_oid(after, before) : list_difference_oid(before, after))
+			partition_moved(command, parent, child);
+	}
 	else if (!IsA(statement, AlterEnumStmt))
 		objects_changed(command);
 	else if (alter_enum->oldVal != NULL)
-		retype_all_rows(add_type_users(NIL, typenameTypeId(NULL,
-														   makeTypeNameFromNameList(alter_enum->typeName))));
+		retype_all_rows(add_type_users(NIL, ddl_event_target()));
 }
 
 /* The function of the event triggers for ddl_command_start, ddl_command_end and sql_drop */

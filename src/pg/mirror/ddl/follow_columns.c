@@ -24,6 +24,7 @@
 #include "pg/mirror/ddl/follow_columns.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/util/lake_objects.h"
@@ -275,6 +276,8 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 
 	if (columns.changed != NIL && mirror->owner != relation_owner(mirror->source))
 		mirror_check(mirror);
+	if (get_attnum(mirror->source, MIRROR_TIME_COLUMN) != InvalidAttrNumber)
+		mirror_check_source(mirror->source);
 	follow_tiering_column(mirror, change, &columns);
 	key = mirror_choose_key(mirror);
 

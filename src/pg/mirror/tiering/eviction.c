@@ -332,6 +332,7 @@ evict(void *arg)
 
 	AtEOXact_GUC(true, lock_briefly(mirror, mirror->source, RowExclusiveLock));
 	self->locked = mirror_source_tables(mirror->source, RowExclusiveLock);
+	mirror_check_source(mirror->source);
 	eviction_check(mirror);
 	read_state(self);
 	partitions = cold_partition_list(mirror, &self->boundary);
