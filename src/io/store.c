@@ -141,7 +141,10 @@ lake_store_identify(ObjectStore *store, LakeArena *arena, const char *location)
 	const char *text = lake_printf(arena, "%s\n%s", candidates.paths[0], scope ? scope : "");
 	unsigned char digest[SHA256_DIGEST_LENGTH];
 
-	/* A role that could choose a collision would get the cache entries of another server. */
+	/*
+	 * A role that could choose a collision would get the cache entries of
+	 * another server.
+	 */
 	return bits_load_u64le(SHA256((const unsigned char *) text, strlen(text), digest));
 }
 

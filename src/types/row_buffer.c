@@ -44,7 +44,7 @@ struct RowBuffer
 {
 	LakeArena  *arena;
 	const LakeSchema *schema;
-	LAKE_ARRAY(Chunk *) chunks; /* all but the last are full */
+	LAKE_ARRAY(Chunk *) chunks;	/* all but the last are full */
 	Chunk	   *last;			/* NULL if there are no chunks */
 	uint64_t	count;
 	bool		in_row;			/* might there be an incomplete row? */

@@ -88,7 +88,7 @@ parse_endpoints(LakeJson *endpoints)
 		size_t		at = 0;
 
 		while (at < count && !token_is(json_string(json_array_at(endpoints, at), "endpoint"),
-									  optional[i].endpoint))
+									   optional[i].endpoint))
 			at++;
 		if (at == count)
 			traits |= optional[i].if_absent;

@@ -62,7 +62,7 @@ typedef struct OpenFiles
 	const ParquetField *const *fields;
 	ParquetWriterOptions parquet;
 	LAKE_ARRAY(WriterPartition *) partitions;	/* by number */
-	LAKE_ARRAY(WrittenFile *) files;	/* in creation order */
+	LAKE_ARRAY(WrittenFile *) files;		/* in creation order */
 	/* sums of the partitions' held and empty bytes */
 	size_t		held;
 	size_t		empty;

@@ -25,7 +25,11 @@ struct SeenHistory
 	/* sorted arrays of snapshot ids */
 	LakeBuffer	snapshots;
 	LakeBuffer	expired;		/* snapshots to be removed */
-	/* ref_base_id() of each ref to be dropped, by name; -1 if it did not exist */
+
+	/*
+	 * ref_base_id() of each ref to be dropped, by name; -1 if it did not
+	 * exist
+	 */
 	BytesMap	dropped;
 };
 

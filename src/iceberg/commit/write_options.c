@@ -171,7 +171,7 @@ locate(LakeArena *arena, const WriteOptions *options,
 	LakeBuffer	path;
 	LakeBuffer	location;
 	bool		is_shared = !path_is_below(options->data_directory,
-									  options->table_location);
+										   options->table_location);
 
 	buffer_init(&path, arena);
 	if (!options->object_layout || options->object_partitions)

@@ -118,7 +118,7 @@ typedef struct TypeParser
 {
 	LakeArena  *arena;
 	int			depth;			/* current nesting depth */
-	LAKE_ARRAY(int32_t) ids;	/* of the fields parsed so far, at any depth */
+	LAKE_ARRAY(int32_t) ids;		/* of the fields parsed so far, at any depth */
 } TypeParser;
 
 static const char *

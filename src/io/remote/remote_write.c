@@ -155,7 +155,7 @@ await_payload(Payload *payload)
 	if (part->number > 0 && !output->base.is_preempted && call->dialect->parse_part != NULL)
 		output->tags.items[part->number - 1] =
 			text_copy_or_null(output->arena,
-						  call->dialect->parse_part(call->arena, part, call->response));
+							  call->dialect->parse_part(call->arena, part, call->response));
 	lake_arena_destroy(payload->arena);
 }
 

@@ -61,7 +61,7 @@ List *
 ddl_table_options(Oid relid, Snapshot snapshot)
 {
 	HeapTuple	tuple = system_row(ForeignTableRelationId, ForeignTableRelidIndexId, relid,
-										snapshot);
+								   snapshot);
 
 	return tuple == NULL ? NIL :
 		ddl_row_options(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions);

@@ -295,7 +295,7 @@ ddl_record_narrowing(const TableChange *change, List *columns)
 
 	foreach_ptr(const ColumnDefinition, column, columns)
 		is_narrowed |= column->conversion == NULL &&
-			ddl_retypes_column(change, column - change->after.columns);
+		ddl_retypes_column(change, column - change->after.columns);
 	if (!is_narrowed)
 		return;
 	property_change_add(begin_step(change), 1, &pair);

@@ -142,7 +142,10 @@ resolve_type(void *arg)
 	(void) column_converter_create(CurrentMemoryContext, field->type, type_oid, typmod,
 								   name_from_lake(field->name));
 
-	/* IMPORT takes only text, so keep the schema's owner from replacing the type. */
+	/*
+	 * IMPORT takes only text, so keep the schema's owner from replacing the
+	 * type.
+	 */
 	if (type_oid >= FirstNormalObjectId)
 	{
 		LockDatabaseObject(TypeRelationId, type_oid, 0, AccessShareLock);

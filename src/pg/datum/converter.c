@@ -95,7 +95,10 @@ converter_convert(ColumnConverter *converter, const LakeVector *vector,
 		elog(ERROR, "vector of column \"%s\" has layout %d, not %d",
 			 converter->column_name, vector->layout, converter->layout);
 
-	/* Reading a heap table runs no constraint, so the reader does not expect this code. */
+	/*
+	 * Reading a heap table runs no constraint, so the reader does not expect
+	 * this code.
+	 */
 	if (converter->checked_types != NIL)
 		caller = identity_reduce_for_domains(converter->checked_types);
 	copy_nulls(vector, selection, count, nulls);

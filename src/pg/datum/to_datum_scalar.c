@@ -434,8 +434,8 @@ text_make(const ColumnConverter *converter, const void *value)
 
 void
 converter_make_rows(ColumnConverter *converter, const LakeVector *vector,
-			 const uint32 *selection, uint32 count, MemoryContext context,
-			 Datum *values, const bool *nulls)
+					const uint32 *selection, uint32 count, MemoryContext context,
+					Datum *values, const bool *nulls)
 {
 	MemoryContext caller = MemoryContextSwitchTo(context);
 

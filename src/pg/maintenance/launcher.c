@@ -348,7 +348,7 @@ is_blocked_by(const LockData *locks, const LockInstanceData *request, pid_t pid)
 static Oid
 role_of(const LockData *locks, pid_t pid)
 {
-	const PGPROC *process = BackendPidGetProc(pid);
+	const		PGPROC *process = BackendPidGetProc(pid);
 
 	for (int i = 0; i < locks->nelements; i++)
 	{

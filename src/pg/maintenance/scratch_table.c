@@ -128,9 +128,9 @@ create_table(void *arg)
 	LakeRelation *relation;
 
 	ddl_run(psprintf("CREATE FOREIGN TABLE pg_temp.%s (id bigint) SERVER %s "
-						   "OPTIONS (namespace %s, \"table\" '%s', create_if_missing 'true')",
-						   name, quote_identifier(scratch->server->servername),
-						   quote_literal_cstr(name_from_lake(scratch->ident.name_space)), name));
+					 "OPTIONS (namespace %s, \"table\" '%s', create_if_missing 'true')",
+					 name, quote_identifier(scratch->server->servername),
+					 quote_literal_cstr(name_from_lake(scratch->ident.name_space)), name));
 	relation = lake_relation_open(RangeVarGetRelid(makeRangeVar("pg_temp", pstrdup(name), -1),
 												   NoLock, false), &how);
 	if (!relation->store->is_managed &&

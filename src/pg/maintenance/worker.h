@@ -11,7 +11,8 @@
 typedef struct WorkerTask
 {
 	const char *name;			/* of its processes */
-	const char *function;		/* their entry point; bgw_extra is a WorkerVisit */
+	const char *function;		/* their entry point; bgw_extra is a
+								 * WorkerVisit */
 	const int  *interval_ms;	/* a setting; 0 turns the task off */
 	bool		(*is_needed) (void);	/* has this database any such work? */
 } WorkerTask;

@@ -223,11 +223,17 @@ create_queue_table(TupleDesc desc, const char *name)
 	if (!creating_extension)
 		recordDependencyOn(&(ObjectAddress) {RelationRelationId, relid}, &extension, DEPENDENCY_EXTENSION);
 
-	/* Without this, pg_read_all_data would see what the source's policies hide. */
+	/*
+	 * Without this, pg_read_all_data would see what the source's policies
+	 * hide.
+	 */
 	update_catalog(RelationRelationId, SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(relid)),
 				   Anum_pg_class_relrowsecurity, BoolGetDatum(true));
 
-	/* ANALYZE would run the subtype_diff function of a range type as the queue's owner. */
+	/*
+	 * ANALYZE would run the subtype_diff function of a range type as the
+	 * queue's owner.
+	 */
 	for (AttrNumber attnum = 2; attnum <= desc->natts; attnum++)
 		update_catalog(AttributeRelationId, SearchSysCacheCopyAttNum(relid, attnum),
 					   Anum_pg_attribute_attstattarget, Int16GetDatum(0));
@@ -250,7 +256,7 @@ copy_entries(Mirror *mirror, Oid old)
 		Oid			to = mirror_column_type(mirror->queue, name);
 		Node	   *value = !OidIsValid(from) ? (Node *) makeNullConst(to, -1, InvalidOid) :
 			coerce_to_target_type(NULL, internal_column("q", name, from), from, to, -1,
-								  COERCION_IMPLICIT, COERCE_IMPLICIT_CAST, -1);
+							  COERCION_IMPLICIT, COERCE_IMPLICIT_CAST, -1);
 
 		if (value == NULL)
 			elog(ERROR, "cannot convert column \"%s\" of a queue", name);
@@ -287,7 +293,10 @@ mirror_create_queue(Mirror *mirror, const List *key, bool keeps_entries)
 	if (OidIsValid(old))
 		LockRelationOid(old, AccessExclusiveLock);
 
-	/* Older snapshots need the keys to find the cold rows, and must fail as after a DROP. */
+	/*
+	 * Older snapshots need the keys to find the cold rows, and must fail as
+	 * after a DROP.
+	 */
 	tiering.drops++;
 	if (mirror_has_cold_rows(mirror) && (mirror->has_key || !keeps_entries))
 		mirror_state_set_tiering(mirror->target, &tiering);
@@ -298,7 +307,10 @@ mirror_create_queue(Mirror *mirror, const List *key, bool keeps_entries)
 		copy_entries(mirror, old);
 	drop_queue(old);
 
-	/* A label can be forged, and must not take the name of a future table of ours. */
+	/*
+	 * A label can be forged, and must not take the name of a future table of
+	 * ours.
+	 */
 	if (strstr(mirror->name, "_queue") != NULL && !OidIsValid(get_relname_relid(mirror->name, schema)))
 		RenameRelationInternal(mirror->queue, mirror->name, true, false);
 	mirror_store(mirror);
@@ -357,7 +369,10 @@ mirror_drop_column(const Mirror *mirror, const char *name, DropBehavior behavior
 {
 	ObjectAddress queued = {RelationRelationId, mirror->queue, get_attnum(mirror->queue, name)};
 
-	/* The same command may add a column of this name, which must not get the queued values. */
+	/*
+	 * The same command may add a column of this name, which must not get the
+	 * queued values.
+	 */
 	if (queued.objectSubId > 0)
 		performDeletion(&queued, DROP_CASCADE, PERFORM_DELETION_INTERNAL | PERFORM_DELETION_QUIETLY);
 	alter_target(mirror, (AlterTableCmd) {T_AlterTableCmd, AT_DropColumn, pstrdup(name), .behavior = behavior});

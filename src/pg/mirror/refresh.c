@@ -191,7 +191,11 @@ run_refresh(void *arg)
 	const Mirror *mirror = refresh->mirror;
 
 	refresh->state = mirror_state_read(mirror->target, refresh->snapshot);
-	/* Our locks do not exclude ATTACH, whose mark must stay if the partition is unsuitable. */
+
+	/*
+	 * Our locks do not exclude ATTACH, whose mark must stay if the partition
+	 * is unsuitable.
+	 */
 	if (refresh->state.stale != NIL)
 		mirror_check_source(mirror->source);
 	refresh->entries = mirror_queue_count(mirror, refresh->snapshot, PG_INT64_MAX);

@@ -53,7 +53,10 @@ typedef struct ReplicaWriteHooks
 	void		(*mark_log) (struct PendingTable *table, Oid relid);
 	void		(*check_commit) (const struct TableBuild *commit, const LakeTable *head);
 
-	/* Replaces inserter_append() for a replica.  Returns false to skip the row. */
+	/*
+	 * Replaces inserter_append() for a replica.  Returns false to skip the
+	 * row.
+	 */
 	bool		(*append_row) (const struct Inserter *inserter, TupleTableSlot *row);
 
 	/*
@@ -71,16 +74,25 @@ typedef struct ReplicaWriteHooks
 /* Which rows must a scan hide, and what supplies them instead?  None is called per row. */
 typedef struct ReplicaScanHooks
 {
-	/* Sets plan->replica and replica_private if the source has to be read too. */
+	/*
+	 * Sets plan->replica and replica_private if the source has to be read
+	 * too.
+	 */
 	void		(*prepare_plan) (PlannerInfo *root, RelOptInfo *rel, struct LakePlan *plan);
 
-	/* Returns a path that adds the source's rows to any ForeignPath, if needed. */
+	/*
+	 * Returns a path that adds the source's rows to any ForeignPath, if
+	 * needed.
+	 */
 	Path	   *(*complete_path) (PlannerInfo *root, Path *lake);
 
 	/* Replaces scan_begin_relation() if the plan has LAKE_PRIVATE_REPLICA. */
 	void		(*begin) (struct LakeScan *scan);
 
-	/* Must a scan return no rows?  If not, its hidden_keys and restriction are set. */
+	/*
+	 * Must a scan return no rows?  If not, its hidden_keys and restriction
+	 * are set.
+	 */
 	bool		(*is_bypassed) (struct LakeScan *scan);
 	void		(*end) (struct LakeScan *scan);
 } ReplicaScanHooks;

@@ -78,7 +78,7 @@ static Followed *
 read_table(Oid relid, Snapshot snapshot)
 {
 	HeapTuple	row = system_row(ForeignTableRelationId, ForeignTableRelidIndexId, relid,
-									  snapshot);
+								 snapshot);
 	Followed   *followed;
 
 	if (row == NULL)

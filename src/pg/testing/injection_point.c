@@ -43,7 +43,10 @@ injection_point(const char *name)
 	(void) LockAcquire(&tag, ExclusiveLock, false, false);
 	LockRelease(&tag, ExclusiveLock, false);
 
-	/* Any new lock on a relation would also make the parser see what was renamed. */
+	/*
+	 * Any new lock on a relation would also make the parser see what was
+	 * renamed.
+	 */
 	if (strcmp(name, "before-parse") == 0)
 		AcceptInvalidationMessages();
 }

@@ -159,7 +159,10 @@ identity_reduce_for_domains(const List *types)
 			role = owner;
 	}
 
-	/* Anyone can combine its own domain with that of a role that it wants to become. */
+	/*
+	 * Anyone can combine its own domain with that of a role that it wants to
+	 * become.
+	 */
 	foreach(cell, role == GetUserId() ? NIL : owners)
 	{
 		if (!has_privs_of_role(lfirst_oid(cell), role))

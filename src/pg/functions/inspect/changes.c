@@ -178,12 +178,12 @@ lakefdw_create_changelog_view(PG_FUNCTION_ARGS)
 	if (view->schemaname == NULL)
 		drop_temporary_view(view->relname);
 	ddl_run(psprintf("CREATE %sVIEW %s AS SELECT (c.\"row\").*, "
-						 "c._change_type, c._change_ordinal, "
-						 "c._commit_snapshot_id "
-						 "FROM lake.changes(NULL::%s, %s, %s) AS c",
-						 view->schemaname == NULL ? "TEMPORARY " : "", name,
-						 ddl_quoted_name(relid),
-						 format_version_argument(fcinfo, "from"),
-						 format_version_argument(fcinfo, "to")));
+					 "c._change_type, c._change_ordinal, "
+					 "c._commit_snapshot_id "
+					 "FROM lake.changes(NULL::%s, %s, %s) AS c",
+					 view->schemaname == NULL ? "TEMPORARY " : "", name,
+					 ddl_quoted_name(relid),
+					 format_version_argument(fcinfo, "from"),
+					 format_version_argument(fcinfo, "to")));
 	PG_RETURN_TEXT_P(cstring_to_text(name));
 }

@@ -481,7 +481,7 @@ create_copy(Archive *archive, Relation rel, const char *definitions)
 									  ChooseRelationName(name, NULL, "archived", schema, false), -1),
 						 definitions, clauses);
 	ddl_run(psprintf("ALTER TABLE %s OWNER TO %s", ddl_quoted_name(archive->new_relid),
-							   quote_identifier(GetUserNameFromId(rel->rd_rel->relowner, false))));
+					 quote_identifier(GetUserNameFromId(rel->rd_rel->relowner, false))));
 }
 
 /* Copies the rows that the snapshot sees.  Their files are completed now, rather than at COMMIT. */
@@ -547,7 +547,7 @@ exchange_tables(Oid relid, Oid new_relid)
 	copy_privileges(relid, new_relid);
 	ddl_run(psprintf("DROP TABLE %s RESTRICT", ddl_quoted_name(relid)));
 	ddl_run(psprintf("ALTER TABLE %s RENAME TO %s", ddl_quoted_name(new_relid),
-							   quote_identifier(name)));
+					 quote_identifier(name)));
 	execute_all(comments);
 
 	/*

@@ -203,7 +203,10 @@ before_drop_many(const Node *statement)
 			if (is_tiered(mirror) && !drops_table(statement, mirror->target))
 				cold_partition_keep(mirror->target, mirror->source);
 
-			/* The queue's columns would keep DROP OWNED from dropping their types. */
+			/*
+			 * The queue's columns would keep DROP OWNED from dropping their
+			 * types.
+			 */
 			if (IsA(statement, DropOwnedStmt))
 				mirror_drop_objects(mirror->target);
 			continue;
@@ -342,7 +345,10 @@ check_tables(Oid relid, const Command *command)
 {
 	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 	{
-		/* A cascade spares our triggers, and must not fail for those of another owner. */
+		/*
+		 * A cascade spares our triggers, and must not fail for those of
+		 * another owner.
+		 */
 		if (!is_being_restored(mirror) && (!command->is_drop || command->tag == CMDTAG_DROP_TRIGGER))
 			mirror_create_triggers(mirror, mirror_source_tables(relid, AccessShareLock));
 		if (((command->is_drop || command->tag == CMDTAG_ALTER_TRIGGER) && is_being_restored(mirror)) ||
@@ -427,12 +433,15 @@ static void
 follow_privileges(Mirror *mirror, const Command *command)
 {
 	HeapTuple	old = system_row(RelationRelationId, ClassOidIndexId, mirror->source,
-									  command->before);
+								 command->before);
 	HeapTuple	new = system_row(RelationRelationId, ClassOidIndexId, mirror->source, NULL);
 	Form_pg_class before = (Form_pg_class) GETSTRUCT(old == NULL ? new : old);
 	Form_pg_class after = (Form_pg_class) GETSTRUCT(new);
 
-	/* A foreign table that already had another owner must not be taken from that role. */
+	/*
+	 * A foreign table that already had another owner must not be taken from
+	 * that role.
+	 */
 	if (mirror->owner == before->relowner && mirror->owner != after->relowner)
 	{
 		mirror->owner = after->relowner;
@@ -515,7 +524,10 @@ affected_table(const ObjectAddress *object, const Command *command)
 		if (trigger == NULL || trigger->tgisinternal)
 			return InvalidOid;
 
-		/* The worker would run a grantee's function as the owner, without the owner doing anything. */
+		/*
+		 * The worker would run a grantee's function as the owner, without the
+		 * owner doing anything.
+		 */
 		if (!command->is_drop && mirror_get(trigger->tgrelid) != NULL)
 			privilege_check_owner(trigger->tgrelid);
 		if (command->tag == CMDTAG_CREATE_TRIGGER && session_restores_dump() &&

@@ -281,7 +281,10 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 	follow_tiering_column(mirror, change, &columns);
 	key = mirror_choose_key(mirror);
 
-	/* A restore registers the mirror with its key, and then creates the indexes in any order. */
+	/*
+	 * A restore registers the mirror with its key, and then creates the
+	 * indexes in any order.
+	 */
 	if (!IsA(statement, RenameStmt) &&
 		(columns.changed != NIL || !session_restores_dump() || !mirror->has_key ||
 		 (key != NIL && !mirror_state_read(mirror->target, NULL).is_copied)))

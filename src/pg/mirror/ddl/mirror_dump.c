@@ -162,7 +162,10 @@ dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 
 	tuplestore_putvalues(result->setResult, result->setDesc, row.values, row.nulls);
 
-	/* A copy does not find the rows below the boundary that have been deleted. */
+	/*
+	 * A copy does not find the rows below the boundary that have been
+	 * deleted.
+	 */
 	if (!is_stale || (mirror->has_key && state.is_tiered && sees_rows))
 		mirror_queue_visit(mirror->queue, GetActiveSnapshot(), dump_entry, &row);
 	flush_entries(&row);
@@ -225,7 +228,7 @@ is_plain_copy(Oid target, Oid source)
 	table_close(rel, NoLock);
 	foreach(cell, mirror_columns(source))
 		result &= get_atttype(target, get_attnum(target, strVal(lfirst(cell)))) ==
-			mirror_column_type(source, strVal(lfirst(cell)));
+		mirror_column_type(source, strVal(lfirst(cell)));
 	return result;
 }
 

@@ -56,7 +56,8 @@ typedef struct Eviction
 	const Mirror *mirror;
 	MirrorState state;
 	Boundary	boundary;
-	List	   *locked;			/* the tables, as they were before the snapshot */
+	List	   *locked;			/* the tables, as they were before the
+								 * snapshot */
 	QueryScope	scope;
 	bool		has_progress;
 
@@ -180,7 +181,11 @@ delete_collected_rows(Eviction *self)
 		TM_FailureData failure;
 
 		CHECK_FOR_INTERRUPTS();
-		/* The snapshot does not show that the rows of a new partition are stale. */
+
+		/*
+		 * The snapshot does not show that the rows of a new partition are
+		 * stale.
+		 */
 		if (rel == NULL && !list_member_oid(self->locked, self->tables[i]))
 			ereport(ERROR,
 					errcode(ERRCODE_LOCK_NOT_AVAILABLE),
@@ -386,7 +391,7 @@ expire_cold_rows(Eviction *self, bool is_automatic)
 	if (limit != DT_NOBEGIN)
 		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, execute_command,
 						  internal_delete(&self->scope, mirror->target,
-								   boundary_sql(&self->boundary, "<", limit)));
+										  boundary_sql(&self->boundary, "<", limit)));
 	PopActiveSnapshot();
 }
 

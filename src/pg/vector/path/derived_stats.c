@@ -75,7 +75,11 @@ add_table_column(PlannerInfo *root, Var *var, Origins *origins)
 	{
 		origins->statistic = heap_copytuple(data.statsTuple);
 		origins->type = var->vartype;
-		/* A view lends its owner's privileges only for the rows that it returns. */
+
+		/*
+		 * A view lends its owner's privileges only for the rows that it
+		 * returns.
+		 */
 		origins->acl_ok = data.acl_ok &&
 			(!OidIsValid(data.rel->userid) || data.rel->userid == GetUserId());
 	}
