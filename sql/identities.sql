@@ -344,10 +344,22 @@ ALTER DOMAIN stacked OWNER TO pg_monitor;
 SELECT attack('', 'SELECT sum(k) FROM restacked');
 ROLLBACK;
 BEGIN;
-DECLARE mine CURSOR FOR SELECT 1;
+DECLARE mine CURSOR WITH HOLD FOR SELECT generate_series(1, 3);
 SELECT attack($$CREATE OR REPLACE FUNCTION spring() RETURNS void LANGUAGE plpgsql AS
   'DECLARE c refcursor = ''mine''; BEGIN CLOSE c; OPEN c FOR SELECT 2; END'$$, 'SELECT sum(k) FROM restacked');
+SELECT attack($$CREATE OR REPLACE FUNCTION spring() RETURNS void LANGUAGE plpgsql AS
+  'DECLARE c refcursor = ''mine''; BEGIN MOVE c; END'$$, 'MOVE mine; SELECT sum(k) FROM restacked');
+SELECT attack($$CREATE OR REPLACE FUNCTION spring() RETURNS void LANGUAGE plpgsql AS
+  'DECLARE c refcursor; BEGIN OPEN c FOR SELECT 2; END'$$, 'SELECT sum(k) FROM restacked');
 FETCH mine;
+COMMIT;
+CALL lake.maintain('restacked');
+FETCH mine;
+CLOSE mine;
+BEGIN;
+DECLARE mine CURSOR FOR TABLE restacked;
+CREATE OR REPLACE FUNCTION spring() RETURNS void LANGUAGE plpgsql AS 'BEGIN RAISE ''aborted''; END';
+SELECT sum(k) FROM restacked;
 ROLLBACK;
 DROP FOREIGN TABLE restacked;
 

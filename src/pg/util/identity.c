@@ -27,18 +27,16 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_type.h"
-#include "common/hashfn.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
-#include "tcop/pquery.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
-#include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "pg/util/cursor_guard.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
@@ -50,28 +48,6 @@ setting_override(const char *name, const char *value)
 }
 
 uint64		identity_objects_created = 0;
-
-/*
- * Returns a digest of the session's idle cursors.  Even in a security-restricted operation,
- * PL/pgSQL can replace one with a query that the caller's next FETCH would run.
- */
-static uint64
-digest_cursors(void)
-{
-	MemoryContext context = ActivePortal == NULL ? NULL : ActivePortal->portalContext->parent->firstchild;
-	uint64		digest = 0;
-
-	for (; context != NULL; context = context->nextchild)
-	{
-		Portal		portal = GetPortalByName(context->ident);
-
-		if (portal != NULL && portal->status == PORTAL_READY)
-			digest += hash_combine64(hash_combine64(portal->creation_time, portal->portalPos),
-									 hash_bytes_extended((const uint8 *) portal->sourceText,
-														 strlen(portal->sourceText), (uintptr_t) portal->stmts));
-	}
-	return digest;
-}
 
 static SavedIdentity
 begin_operation(Oid role)
@@ -86,7 +62,7 @@ begin_operation(Oid role)
 	 */
 	SetUserIdAndSecContext(role, (saved.security_context | SECURITY_RESTRICTED_OPERATION) &
 						   ~SECURITY_LOCAL_USERID_CHANGE);
-	saved.cursors = digest_cursors();
+	saved.cursors = cursor_guard_begin();
 	saved.guc_nest_level = NewGUCNestLevel();
 	return saved;
 }
@@ -214,10 +190,7 @@ identity_restore(const SavedIdentity *saved)
 		return;
 	if (saved->objects_created != identity_objects_created && IsTransactionState())
 		identity_check_temporary_objects(saved->command);
-	if (IsTransactionState() && saved->cursors != digest_cursors())
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("cannot change the session's cursors within security-restricted operation"));
+	cursor_guard_end(saved->cursors);
 	AtEOXact_GUC(false, saved->guc_nest_level);
 	SetUserIdAndSecContext(saved->user, saved->security_context);
 }

@@ -14,7 +14,7 @@ typedef struct SavedIdentity
 	int			guc_nest_level;
 	CommandId	command;
 	uint64		objects_created;
-	uint64		cursors;
+	int			cursors;
 } SavedIdentity;
 
 /*
