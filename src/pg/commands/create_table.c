@@ -109,15 +109,13 @@ static void
 parse_creation_options(Oid relid, CreateRequest *request)
 {
 	List	   *options = GetForeignTable(relid)->options;
-	ListCell   *cell;
 
 	memset(request, 0, sizeof *request);
 	request->relid = relid;
 	request->must_be_new = required_new != NULL &&
 		RangeVarGetRelid(required_new, NoLock, true) == relid;
-	foreach(cell, options)
+	foreach_ptr(DefElem, option, options)
 	{
-		DefElem    *option = lfirst(cell);
 		char	   *value = defGetString(option);
 
 		if (!is_creation_option(options, option->defname))

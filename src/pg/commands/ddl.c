@@ -491,12 +491,9 @@ static List *
 command_relations(bool is_drop)
 {
 	List	   *relids = NIL;
-	ListCell   *cell;
 
-	foreach(cell, ddl_event_objects(is_drop ? EVENT_DROPPED : EVENT_CHANGED))
+	foreach_ptr(const ObjectAddress, object, ddl_event_objects(is_drop ? EVENT_DROPPED : EVENT_CHANGED))
 	{
-		const ObjectAddress *object = lfirst(cell);
-
 		if (object->classId == RelationRelationId && (!is_drop || object->objectSubId > 0))
 			relids = list_append_unique_oid(relids, object->objectId);
 	}
@@ -630,9 +627,8 @@ relations_altered(List *relids, const Node *statement, CommandId start, bool is_
 	/* Do not keep the metadata of all partitions in memory at once. */
 	work = AllocSetContextCreate(CurrentMemoryContext, "lake DDL",
 								 ALLOCSET_DEFAULT_SIZES);
-	foreach(cell, evolving_first(with_descendants(list_concat(relids, type_users))))
+	foreach_oid(relid, evolving_first(with_descendants(list_concat(relids, type_users))))
 	{
-		Oid			relid = lfirst_oid(cell);
 		bool		uses_type = list_member_oid(type_users, relid);
 		MemoryContext caller = MemoryContextSwitchTo(work);
 
@@ -731,19 +727,20 @@ server_altered(const Node *statement)
 }
 
 /*
- * pg_restore --disable-triggers would keep the deletion queue from being restored,
- * since its rows arrive through a trigger.
+ * pg_restore --disable-triggers would keep the deletion queue and mirrors from being
+ * restored, since their rows arrive through a trigger.
  */
 static void
 keep_restore_trigger(const AlterTableStmt *alter)
 {
 	AlterTableType type = linitial_node(AlterTableCmd, alter->cmds)->subtype;
-	AlterTableCmd enable = {T_AlterTableCmd, AT_EnableAlwaysTrig, "restore_queue"};
+	bool		is_mirrors = strcmp(alter->relation->relname, "mirror_dump") == 0;
+	AlterTableCmd enable = {T_AlterTableCmd, AT_EnableAlwaysTrig, is_mirrors ? "restore_mirror" : "restore_queue"};
 
 	if ((type != AT_DisableTrigAll && type != AT_EnableTrigAll) ||
 		alter->relation->schemaname == NULL ||
 		strcmp(alter->relation->schemaname, "lake") != 0 ||
-		strcmp(alter->relation->relname, "deletion_queue_dump") != 0)
+		(!is_mirrors && strcmp(alter->relation->relname, "deletion_queue_dump") != 0))
 		return;
 	EventTriggerAlterTableStart((Node *) alter);
 	AlterTableInternal(RangeVarGetRelid(alter->relation, NoLock, false), list_make1(&enable), false);

@@ -202,10 +202,8 @@ variable_scale(const Var *var, List *inner, Derivation *found)
 	if (rte->rtekind == RTE_CTE && !rte->self_reference)
 	{
 		queries = list_copy_tail(queries, rte->ctelevelsup);
-		foreach(cell, linitial_node(Query, queries)->cteList)
+		foreach_ptr(const CommonTableExpr, cte, linitial_node(Query, queries)->cteList)
 		{
-			const CommonTableExpr *cte = lfirst(cell);
-
 			if (strcmp(cte->ctename, rte->ctename) == 0)
 				return column_scale(castNode(Query, cte->ctequery), var->varattno, queries, found);
 		}

@@ -132,12 +132,9 @@ static int
 count_workers(WorkerKind kind, Oid database)
 {
 	int			count = 0;
-	ListCell   *cell;
 
-	foreach(cell, workers)
+	foreach_ptr(const RunningWorker, worker, workers)
 	{
-		const RunningWorker *worker = lfirst(cell);
-
 		count += worker->kind == kind && (!OidIsValid(database) || worker->database == database);
 	}
 	return count;
@@ -243,12 +240,9 @@ can_start(const WorkerVisit *visit)
 	int			count = 0;
 	Oid			owner = InvalidOid;
 	bool		has_one_owner = true;
-	ListCell   *cell;
 
-	foreach(cell, workers)
+	foreach_ptr(const RunningWorker, worker, workers)
 	{
-		const RunningWorker *worker = lfirst(cell);
-
 		if (worker->kind != kind_of(visit))
 			continue;
 		if (worker->database == visit->database && worker->owner == visit->owner)
@@ -370,13 +364,10 @@ static void
 check_locks(Form_pg_database database)
 {
 	LockData   *locks = NULL;
-	ListCell   *cell;
 
 	MemoryContextSwitchTo(CurTransactionContext);
-	foreach(cell, workers)
+	foreach_ptr(const RunningWorker, worker, workers)
 	{
-		const RunningWorker *worker = lfirst(cell);
-
 		if (worker->database != database->oid || worker->pid == 0)
 			continue;
 		if (locks == NULL)

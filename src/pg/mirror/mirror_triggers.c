@@ -112,13 +112,6 @@ update_trigger(Oid oid, const char *name, char state)
 	CommandCounterIncrement();
 }
 
-void
-mirror_enable_trigger(Oid relid, const char *name)
-{
-	LockRelationOid(relid, ShareRowExclusiveLock);
-	update_trigger(get_trigger_oid(relid, name, false), name, TRIGGER_FIRES_ALWAYS);
-}
-
 /* parent is the trigger that a partition inherits this one from, or InvalidOid. */
 static Oid
 create_trigger(Oid relid, int16 type, const char *function, Oid parent)
@@ -151,6 +144,9 @@ ensure_trigger(const Mirror *mirror, Oid relid, bool is_truncate)
 	const char *name = mirror_trigger_name(mirror->name, is_truncate);
 	char		state = trigger_state(mirror, relid, is_truncate);
 
+	if (state == TRIGGER_FIRES_ALWAYS)
+		return;
+	LockRelationOid(relid, ShareRowExclusiveLock);
 	if (state == 0 && OidIsValid(get_trigger_oid(relid, name, true)))
 		ereport(ERROR,
 				errcode(ERRCODE_DUPLICATE_OBJECT),
@@ -161,8 +157,8 @@ ensure_trigger(const Mirror *mirror, Oid relid, bool is_truncate)
 									  is_truncate || relid == mirror->source ? InvalidOid :
 									  get_trigger_oid(get_partition_parent(relid, true), name, false)),
 					   name, TRIGGER_FIRES_ALWAYS);
-	else if (state != TRIGGER_FIRES_ALWAYS)
-		mirror_enable_trigger(relid, name);
+	else
+		update_trigger(get_trigger_oid(relid, name, false), name, TRIGGER_FIRES_ALWAYS);
 }
 
 void

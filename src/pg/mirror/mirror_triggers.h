@@ -32,7 +32,4 @@ extern void mirror_drop_triggers(const Mirror *mirror, const List *tables);
 /* Makes a subscription discard the rows that it would copy into a new queue. */
 extern void mirror_discard_replicated_rows(Oid queue);
 
-/* Makes the named trigger fire always. */
-extern void mirror_enable_trigger(Oid relid, const char *name);
-
 #endif							/* LAKE_MIRROR_TRIGGERS_H */

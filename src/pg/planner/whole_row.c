@@ -42,10 +42,8 @@ mentions_whole_row(PlannerInfo *root, RelOptInfo *top, RelOptInfo *rel)
 	/* Member 0 stands for the target list, the others for joins. */
 	if (bms_next_member(top->attr_needed[0 - top->min_attr], 0) > 0)
 		return true;
-	foreach(cell, root->processed_tlist)
+	foreach_ptr(TargetEntry, entry, root->processed_tlist)
 	{
-		TargetEntry *entry = lfirst(cell);
-
 		if (!entry->resjunk || entry->resname == NULL ||
 			strncmp(entry->resname, "wholerow", strlen("wholerow")) != 0)
 			pull_varattnos((Node *) entry->expr, top->relid, &attnums);

@@ -49,6 +49,7 @@
 #include "pg/functions/manage/rename_table.h"
 #include "pg/pending/pending_names.h"
 #include "pg/relation/managed_record.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -101,13 +102,10 @@ static List *
 find_relations(EventObjects kind)
 {
 	List	   *relids = NIL;
-	ListCell   *cell;
 	ListCell   *table;
 
-	foreach(cell, ddl_event_objects(kind))
+	foreach_ptr(const ObjectAddress, object, ddl_event_objects(kind))
 	{
-		const ObjectAddress *object = lfirst(cell);
-
 		if (object->classId == RelationRelationId && object->objectSubId == 0)
 			relids = lappend_oid(relids, object->objectId);
 		if (object->classId != NamespaceRelationId || kind != EVENT_CHANGED)
@@ -374,10 +372,8 @@ follow(List *tables, const EventTriggerData *trigger,
 	List	   *last = NIL;
 	ListCell   *cell;
 
-	foreach(cell, tables)
+	foreach_ptr(Followed, followed, tables)
 	{
-		Followed   *followed = lfirst(cell);
-
 		if (!followed->options.is_managed)
 			continue;
 		options_get_server(followed->server->serverid, &followed->server_options);
@@ -425,10 +421,8 @@ tables_dropped(const EventTriggerData *trigger)
 		managed_record(((const Followed *) lfirst(cell))->relid, NULL);
 	if (trigger->tag != CMDTAG_DROP_FOREIGN_TABLE && trigger->tag != CMDTAG_DROP_TABLE)
 		return;
-	foreach(cell, find_tables(EVENT_DROPPED_DIRECTLY))
+	foreach_ptr(const Followed, followed, find_tables(EVENT_DROPPED_DIRECTLY))
 	{
-		const Followed *followed = lfirst(cell);
-
 		if (followed->server != NULL && (keeps_all || !followed->options.is_managed))
 			report_kept(followed->name, &followed->options);
 	}

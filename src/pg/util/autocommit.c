@@ -11,6 +11,7 @@
 #include "utils/syscache.h"
 
 #include "pg/util/autocommit.h"
+#include "pg/util/compat.h"
 
 /* The client's running statement, or NULL if the transaction has others. */
 static const PlannedStmt *
@@ -40,10 +41,8 @@ autocommit_calls(Oid function, bool alone)
 	if (statement == NULL || statement->commandType != CMD_SELECT)
 		return false;
 	/* A plan lists every function it calls that is not built in. */
-	foreach(cell, statement->invalItems)
+	foreach_ptr(const PlanInvalItem, item, statement->invalItems)
 	{
-		const PlanInvalItem *item = lfirst(cell);
-
 		if (item->cacheId == PROCOID && item->hashValue == hash)
 			found = true;
 		else if (alone)

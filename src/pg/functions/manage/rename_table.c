@@ -20,6 +20,7 @@
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/rename_table.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 
@@ -59,11 +60,8 @@ find_mappings(Oid server_oid, TableIdent ident)
 static void
 update_mappings(Oid server_oid, TableIdent from, TableIdent to)
 {
-	ListCell   *cell;
-
-	foreach(cell, find_mappings(server_oid, from))
+	foreach_oid(relid, find_mappings(server_oid, from))
 	{
-		Oid			relid = lfirst_oid(cell);
 		List	   *options;
 		Relation	rel;
 

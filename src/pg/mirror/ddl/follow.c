@@ -465,7 +465,6 @@ relation_changed(Oid relid, const Command *command)
 	List	   *relids = with_descendants(list_make1_oid(relid));
 	int			checked = needs_check(command->statement) ? list_length(relids) : 0;
 
-	mirror_dump_keep_trigger(relid);
 	if (!get_rel_relispartition(relid))
 	{
 		ListCell   *cell;

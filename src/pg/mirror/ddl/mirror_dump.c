@@ -420,19 +420,6 @@ restore_row(void *arg)
 	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 }
 
-static bool
-is_dump_table(Oid relid)
-{
-	return relid == get_relname_relid("mirror_dump", get_namespace_oid("lake", false));
-}
-
-void
-mirror_dump_keep_trigger(Oid relid)
-{
-	if (is_dump_table(relid))
-		mirror_enable_trigger(relid, "restore_mirror");
-}
-
 /* The trigger of lake.mirror_dump */
 Datum
 lakefdw_restore_mirror(PG_FUNCTION_ARGS)
@@ -440,7 +427,8 @@ lakefdw_restore_mirror(PG_FUNCTION_ARGS)
 	const TriggerData *data = (TriggerData *) fcinfo->context;
 	DumpRow		row;
 
-	if (!CALLED_AS_TRIGGER(fcinfo) || !is_dump_table(RelationGetRelid(data->tg_relation)))
+	if (!CALLED_AS_TRIGGER(fcinfo) ||
+		RelationGetRelid(data->tg_relation) != get_relname_relid("mirror_dump", get_namespace_oid("lake", false)))
 		ereport(ERROR,
 				errcode(ERRCODE_E_R_I_E_TRIGGER_PROTOCOL_VIOLATED),
 				errmsg("function \"%s\" was not called by a trigger of a mirror",

@@ -10,7 +10,4 @@
  */
 extern void mirror_adopt(Oid source, const char *name);
 
-/* Call this after ALTER TABLE, so that pg_restore --disable-triggers restores mirrors too. */
-extern void mirror_dump_keep_trigger(Oid relid);
-
 #endif							/* LAKE_MIRROR_DUMP_H */

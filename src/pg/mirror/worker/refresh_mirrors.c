@@ -447,20 +447,16 @@ run_jobs(MirrorPass *pass, const List *jobs)
 	bool		is_due = pass->visit == NULL;
 	ListCell   *cell;
 
-	foreach(cell, jobs)
+	foreach_ptr(MirrorJob, job, jobs)
 	{
-		MirrorJob  *job = lfirst(cell);
-
 		if (job->is_transactional)
 			group = lappend(group, job);
 		is_due |= job->is_transactional && has_work(job->status);
 	}
 	if (is_due)
 		run_group(pass, group);
-	foreach(cell, jobs)
+	foreach_ptr(MirrorJob, job, jobs)
 	{
-		MirrorJob  *job = lfirst(cell);
-
 		if (!job->is_transactional && (pass->visit == NULL || has_work(job->status)))
 			run_group(pass, list_make1(job));
 		finish_job(pass, job);

@@ -290,10 +290,8 @@ bind_filters(ScanSource *self)
 		versions += ((ColumnFilter *) lfirst(cell))->filter->version;
 	if (versions == self->filter_versions)
 		return;
-	foreach(cell, self->filters)
+	foreach_ptr(ColumnFilter, entry, self->filters)
 	{
-		ColumnFilter *entry = lfirst(cell);
-
 		if (scan->node->ss.ps.plan->parallel_aware ||
 			(self->filter_versions == 0 && scan->value_params == NULL))
 			quals = list_concat(quals, runtime_filter_quals(entry->filter, entry->column));

@@ -142,11 +142,9 @@ plan_hash_clauses(const CustomPath *path, List *columns)
 {
 	Relids		probe = ((Path *) linitial(path->custom_paths))->parent->relids;
 	List	   *clauses = NIL;
-	ListCell   *cell;
 
-	foreach(cell, (List *) list_nth(path->custom_private, JOIN_PATH_HASH_CLAUSES))
+	foreach_ptr(const RestrictInfo, info, (List *) list_nth(path->custom_private, JOIN_PATH_HASH_CLAUSES))
 	{
-		const RestrictInfo *info = lfirst(cell);
 		OpExpr	   *clause = (OpExpr *) replace_columns((Node *) info->clause, columns);
 
 		if (!bms_is_subset(info->left_relids, probe))
