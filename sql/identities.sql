@@ -363,6 +363,14 @@ SELECT sum(k) FROM restacked;
 ROLLBACK;
 DROP FOREIGN TABLE restacked;
 
+-- An error in an unused column is caught, and must not leave the session with the domain's owner.
+SELECT attack($$CREATE DOMAIN small AS int2 CHECK (true);
+  CREATE FOREIGN TABLE wide (k int, v int NOT NULL) SERVER shared
+    OPTIONS (namespace 'n', "table" 'wide', create_if_missing 'true');
+  CREATE FOREIGN TABLE narrow (k int, v small NOT NULL) SERVER shared OPTIONS (namespace 'n', "table" 'wide');
+  INSERT INTO wide VALUES (1, 99999), (2, 99999)$$,
+  $$UPDATE narrow SET k = k WHERE k = 1; SELECT 1 / (current_user = session_user)::int$$);
+
 -- One column's constraint can put a domain into the type of another during the scan.
 SELECT attack($$CREATE TYPE late AS (a int); CREATE TYPE late_range AS RANGE (subtype = late);
   CREATE FUNCTION arm() RETURNS boolean LANGUAGE plpgsql AS

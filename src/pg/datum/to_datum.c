@@ -223,6 +223,8 @@ column_converter_ignore_domains(ColumnConverter *converter)
 		/* A text form that checks a domain is listed in addition to it. */
 		ignores_all &= part->domain != NULL;
 		part->domain = NULL;
+		if (!part->has_resources)
+			part->checked_types = NIL;
 	}
 	converter->domain_parts = NIL;
 	return ignores_all;

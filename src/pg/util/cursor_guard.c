@@ -54,7 +54,7 @@ release_cursors(int mark, SubTransactionId since)
 static void
 end_transaction(XactEvent event, void *arg)
 {
-	if (event == XACT_EVENT_ABORT || event == XACT_EVENT_PARALLEL_ABORT)
+	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PARALLEL_ABORT)
 		release_cursors(0, InvalidSubTransactionId);
 }
 

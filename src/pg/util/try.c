@@ -134,6 +134,7 @@ lake_try_data(void (*function) (void *arg), void *arg)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	uint32		holdoff = InterruptHoldoffCount;
+	Oid			user = GetUserId();
 	volatile bool has_succeeded = true;
 
 	PG_TRY();
@@ -143,7 +144,8 @@ lake_try_data(void (*function) (void *arg), void *arg)
 	PG_CATCH();
 	{
 		MemoryContextSwitchTo(caller);
-		if (ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION)
+		/* Only an abort would undo a switch to another role. */
+		if (ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION || GetUserId() != user)
 			PG_RE_THROW();
 		FlushErrorState();
 		InterruptHoldoffCount = holdoff;
