@@ -122,7 +122,17 @@ CALL lake.maintain('pay_lake');
 ALTER TABLE pay NO FORCE ROW LEVEL SECURITY;
 SELECT count(*), sum(amount), count(note) FROM lake.at(NULL::pay_lake, ref => 'main');
 
--- Nor does it apply to tiering.
+-- It does apply to the functions that a refresh calls.
+ALTER TABLE pay FORCE ROW LEVEL SECURITY;
+CREATE FUNCTION peek() RETURNS trigger LANGUAGE plpgsql SET row_security = on
+    AS $$ BEGIN RAISE WARNING '% rows', (SELECT count(*) FROM mirror_privileges.pay); RETURN NULL; END $$;
+CREATE TRIGGER peek BEFORE INSERT ON log_lake EXECUTE FUNCTION peek();
+INSERT INTO log VALUES ('peek');
+CALL lake.refresh_mirrors('log');
+DROP TRIGGER peek ON log_lake;
+ALTER TABLE pay NO FORCE ROW LEVEL SECURITY;
+
+-- It does not apply to tiering.
 CREATE TABLE visits (id int PRIMARY KEY, at date NOT NULL, n int);
 INSERT INTO visits SELECT g, current_date - 10 * g, g FROM generate_series(1, 6) g;
 ALTER TABLE visits ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;

@@ -4,6 +4,7 @@
 #include "postgres.h"
 
 #include "catalog/pg_inherits.h"
+#include "miscadmin.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
@@ -15,6 +16,7 @@
 #include "pg/relation/replica.h"
 #include "pg/stats/progress.h"
 #include "pg/transaction/table_build.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 #include "types/batch.h"
@@ -33,12 +35,14 @@ is_source(Oid relid)
 	return mirror_of_source(relid) != NULL;
 }
 
+/* FORCE ROW LEVEL SECURITY would hide the rows even from the owner's refresh. */
 static Oid
 source_of(Oid relid)
 {
 	const Mirror *mirror = mirror_get(relid);
 
-	return mirror == NULL ? InvalidOid : mirror->source;
+	return mirror == NULL || (mirror_writer_of(relid) != NULL && privilege_is_owner(relid, GetUserId())) ?
+		InvalidOid : mirror->source;
 }
 
 static bool

@@ -77,9 +77,6 @@ refresh_become_owner(const Mirror *mirror)
 {
 	SavedIdentity caller = mirror_become_owner(mirror);
 
-	/* FORCE ROW LEVEL SECURITY would hide rows even from the owner. */
-	identity_unforce_row_security();
-	setting_override("row_security", "off");
 	setting_override("lakefdw.as_of", "");
 	setting_override("lakefdw.branch", "");
 	setting_override("lakefdw.wap_id", "");

@@ -25,8 +25,7 @@ typedef struct RefreshResult
 extern Mirror *refresh_lock(Oid target);
 
 /*
- * Like identity_as_owner(), for statements that change the lake table.  They use its main branch,
- * and are not subject to row-level security.
+ * Like identity_as_owner(), for statements that change the lake table.  They use its main branch.
  */
 extern SavedIdentity refresh_become_owner(const Mirror *mirror);
 

@@ -174,16 +174,6 @@ identity_check_temporary_objects(CommandId start)
 }
 
 void
-identity_unforce_row_security(void)
-{
-	Oid			user;
-	int			security_context;
-
-	GetUserIdAndSecContext(&user, &security_context);
-	SetUserIdAndSecContext(user, security_context | SECURITY_NOFORCE_RLS);
-}
-
-void
 identity_restore(const SavedIdentity *saved)
 {
 	if (!OidIsValid(saved->user))

@@ -46,9 +46,6 @@ extern SavedIdentity identity_reduce_for_table(Oid relid);
  */
 extern SavedIdentity identity_reduce_for_domains(const List *types);
 
-/* Until identity_restore(), FORCE ROW LEVEL SECURITY does not apply to the role's own tables. */
-extern void identity_unforce_row_security(void);
-
 /* Changes a user setting until the operation, or the caller's NewGUCNestLevel(), ends. */
 extern void setting_override(const char *name, const char *value);
 

@@ -155,14 +155,13 @@ parse_alter(const Mirror *mirror, const char *actions)
 	return castNode(AlterTableStmt, ddl_parse(sql));
 }
 
-/* As for the source, the user's role and search_path apply, and row-level security does not. */
+/* As for the source, the user's role and search_path apply. */
 static void
 run_alter(void *statement)
 {
 	const char *path = pstrdup(namespace_search_path);
 	SavedIdentity caller = identity_restrict();
 
-	identity_unforce_row_security();
 	setting_override("search_path", path);
 	utility_run(&(UtilityCall) {.source = ""}, statement, PROCESS_UTILITY_QUERY);
 	identity_restore(&caller);
