@@ -125,10 +125,12 @@ SELECT count(*), sum(amount), count(note) FROM lake.at(NULL::pay_lake, ref => 'm
 -- It does apply to the functions that a refresh calls.
 ALTER TABLE pay FORCE ROW LEVEL SECURITY;
 CREATE FUNCTION peek() RETURNS trigger LANGUAGE plpgsql SET row_security = on
-    AS $$ BEGIN RAISE WARNING '% rows', (SELECT count(*) FROM mirror_privileges.pay); RETURN NULL; END $$;
+    AS $$ BEGIN ANALYZE mirror_privileges.log_lake;
+    RAISE WARNING '% rows', (SELECT count(*) FROM mirror_privileges.pay); RETURN NULL; END $$;
 CREATE TRIGGER peek BEFORE INSERT ON log_lake EXECUTE FUNCTION peek();
 INSERT INTO log VALUES ('peek');
 CALL lake.refresh_mirrors('log');
+SELECT count(*) FROM pg_stats WHERE tablename = 'log_lake';
 DROP TRIGGER peek ON log_lake;
 ALTER TABLE pay NO FORCE ROW LEVEL SECURITY;
 

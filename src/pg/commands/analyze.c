@@ -37,6 +37,7 @@
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
+#include "pg/relation/replica.h"
 #include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
@@ -524,6 +525,9 @@ acquire_sample(Relation rel, int elevel, HeapTuple *rows, int target,
 	MemoryContextSwitchTo(old_context);
 	/* pg_stats knows nothing of the row-level security of a mirror's source. */
 	count = OidIsValid(privilege_protected_source(RelationGetRelid(rel))) ? 0 : sample->count;
+	/* During a refresh, we are not told whether there is any. */
+	if (replica_table.is_replica(rel->rd_id) && !OidIsValid(replica_table.source(rel->rd_id)))
+		count = 0;
 	ereport(elevel,
 			errmsg("\"%s\": %d rows in sample, %.0f estimated total rows",
 				   RelationGetRelationName(rel), count, *total));
