@@ -100,11 +100,12 @@ do_sql($locker, 'COMMIT;');
 
 # ---- vacuum ----
 
-query('INSERT INTO t SELECT generate_series(100, 30000)');
+# A queue of less than 128 pages is not truncated any further.
+query('INSERT INTO t SELECT generate_series(100, 50000)');
 ok(poll('the queue to shrink', sub {
 		query('UPDATE t SET v = 1 WHERE id = 1');
 		catches_up('t');
-		return query("SELECT pg_relation_size('lake_private.t_queue') < 100000") eq 't';
+		return query("SELECT pg_relation_size('lake_private.t_queue') < 128 * 8192") eq 't';
 	}), 'the queue is vacuumed and truncated');
 
 # ---- crashes around a commit to an external catalog ----
