@@ -258,6 +258,11 @@ class Soak(unittest.TestCase):
 
     def test_soak(self):
         self.tables = [Table("hosted", 2), Table("rest", 3)]
+        # A REST table that was idle while Spark started is not polled for 20 naptimes.
+        # The bound on files holds once the worker has noticed that it is in use.
+        for table in self.tables:
+            harness.wait_for(lambda: table.query("""SELECT 1 FROM lake.maintenance_log
+                WHERE rel = '%s'::regclass AND action = 'rewrite_data_files' AND status = 'done'"""))
         self.run_jobs()
         for table in self.tables:
             print(f"{table.catalog}: at most {table.peak_files} live files;",
