@@ -145,5 +145,8 @@ check('eviction', "$changed; $tier; $refresh; INSERT INTO tables.t VALUES (10, '
 check('an idle refresh of a tiered mirror', "$changed; $tier; $refresh; $refresh", $refresh, $mirrored, 6);
 check('a new type in a tiered table', "$changed; ALTER TABLE tables.t ADD e int; $tier; $refresh",
 	"ALTER TABLE tables.t ALTER e TYPE types.e USING 'x'", "$type mirrors.t", 'types.e');
+check('new columns in a tiered table', "$changed; $tier; $refresh; ALTER FUNCTION types.f IMMUTABLE",
+	'ALTER TABLE tables.t ADD d boolean DEFAULT types.f(), ADD g boolean GENERATED ALWAYS AS (types.f()) STORED',
+	"$mirrored WHERE d AND g", 6);
 
 done_testing();

@@ -267,6 +267,12 @@ ddl_take_using(AlterTableStmt *statement)
 	}
 }
 
+void
+ddl_set_using(ColumnDef *clause, Node *expression, List *names, Oid relid)
+{
+	clause->constraints = list_make3(expression, names, list_make1_oid(relid));
+}
+
 /* ---- after the command ---- */
 
 /* Makes the Vars of a USING clause refer to the old columns of one of its tables. */

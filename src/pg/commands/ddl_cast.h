@@ -11,6 +11,9 @@
 /* Takes the USING clauses for lake tables out of a command that is about to start. */
 extern void ddl_take_using(AlterTableStmt *statement);
 
+/* Gives a command on a lake table an analyzed USING clause, whose Vars index "names" (Strings). */
+extern void ddl_set_using(ColumnDef *clause, Node *expression, List *names, Oid relid);
+
 /* Raises 0A000 for DDL that a function runs while the heap tables of a hierarchy are retyped. */
 extern void ddl_check_not_hiding(Node *statement, ProcessUtilityContext context);
 

@@ -132,9 +132,8 @@ mirror_choose_name(Oid source)
 	return ChooseRelationName(prefix, NULL, "queue", get_namespace_oid(PRIVATE_SCHEMA, false), false);
 }
 
-/* Like mirror_describe_columns(), but for one column, and without any name that could change hands */
-static ColumnDef *
-define_column(Oid source, const char *name)
+ColumnDef *
+mirror_define_column(Oid source, const char *name)
 {
 	Oid			type;
 	int32		typmod;
@@ -192,7 +191,7 @@ describe_queue(Oid source, const List *columns)
 	TupleDescInitEntry(desc, 1, MIRROR_TIME_COLUMN, TIMESTAMPTZOID, -1, 0);
 	for (AttrNumber attnum = 2; attnum <= desc->natts; attnum++)
 	{
-		const ColumnDef *column = define_column(source, strVal(list_nth(columns, attnum - 2)));
+		const ColumnDef *column = mirror_define_column(source, strVal(list_nth(columns, attnum - 2)));
 
 		TupleDescInitEntry(desc, attnum, column->colname, column->typeName->typeOid,
 						   column->typeName->typemod, 0);
@@ -354,12 +353,12 @@ alter_target(const Mirror *mirror, AlterTableCmd command)
 void
 mirror_copy_column(const Mirror *mirror, const char *name)
 {
-	ColumnDef  *column = define_column(mirror->source, name);
+	ColumnDef  *column = mirror_define_column(mirror->source, name);
 	AlterTableCmd command = {T_AlterTableCmd, AT_AlterColumnType, column->colname, .def = (Node *) column};
 
 	if (get_attnum(mirror->target, name) == InvalidAttrNumber)
 		command.subtype = AT_AddColumn;
-	else if (equal(column, define_column(mirror->target, name)))
+	else if (equal(column, mirror_define_column(mirror->target, name)))
 		return;
 	alter_target(mirror, command);
 }

@@ -25,6 +25,9 @@ extern bool mirror_has_key(const Mirror *mirror, const List *key);
  */
 extern char *mirror_describe_columns(Oid source, const List *columns);
 
+/* Likewise, as the parse tree of one column */
+extern ColumnDef *mirror_define_column(Oid source, const char *name);
+
 /* Returns an unused name for the queue of a table. */
 extern char *mirror_choose_name(Oid source);
 

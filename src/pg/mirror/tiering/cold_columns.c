@@ -16,14 +16,14 @@
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "commands/tablecmds.h"
-#include "tcop/utility.h"
-#include "utils/builtins.h"
+#include "nodes/makefuncs.h"
 #include "utils/lsyscache.h"
-#include "utils/ruleutils.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
 #include "pg/commands/column_field.h"
 #include "pg/commands/ddl_backfill.h"
+#include "pg/commands/ddl_cast.h"
 #include "pg/mirror/evolve.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
@@ -31,7 +31,9 @@
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/cold_columns.h"
+#include "pg/util/compat.h"
 #include "pg/util/identity.h"
+#include "pg/util/system_scan.h"
 
 /* Calls function(arg) as a change of cold rows, once the lake table has the present columns. */
 static void
@@ -146,15 +148,6 @@ cold_columns_finish(Oid target)
 
 /* ---- columns ---- */
 
-/* Returns the parse tree of ALTER TABLE for the foreign table. */
-static AlterTableStmt *
-parse_alter(const Mirror *mirror, const char *actions)
-{
-	const char *sql = psprintf("ALTER TABLE %s %s", ddl_quoted_name(mirror->target), actions);
-
-	return castNode(AlterTableStmt, ddl_parse(sql));
-}
-
 /* As for the source, the user's role and search_path apply. */
 static void
 run_alter(void *statement)
@@ -167,26 +160,21 @@ run_alter(void *statement)
 	identity_restore(&caller);
 }
 
-static char *
-definition_sql(const TableChange *change, int index)
+/* Subcommands hold OIDs and analyzed expressions, since another role could redirect a name. */
+static void
+alter_lake(const Mirror *mirror, List *commands)
 {
-	const char *name = change->after.columns[index].key.attribute;
+	RangeVar   *name = makeRangeVar(ddl_schema_name(get_rel_namespace(mirror->target)),
+									get_rel_name(mirror->target), -1);
 
-	return mirror_describe_columns(change->relid, list_make1(makeString(pstrdup(name))));
+	change_lake(mirror, run_alter,
+				copyObjectImpl(&(AlterTableStmt) {T_AlterTableStmt, name, commands, OBJECT_TABLE}));
 }
 
-static char *
-retype_sql(const TableChange *change, int index)
+static AlterTableCmd *
+make_command(AlterTableType type, char *column, void *definition)
 {
-	const char *name = quote_identifier(change->after.columns[index].key.attribute);
-
-	return psprintf("ALTER %s TYPE%s", name, definition_sql(change, index) + strlen(name));
-}
-
-static char *
-expression_sql(const TableChange *change, Node *expression)
-{
-	return deparse_expression(expression, deparse_context_for("s", change->relid), false, false);
+	return copyObjectImpl(&(AlterTableCmd) {T_AlterTableCmd, type, column, .def = definition});
 }
 
 /* One command changes them all, because each USING clause reads the old row. */
@@ -194,50 +182,46 @@ void
 cold_columns_retype(const Mirror *mirror, const TableChange *change, const List *indexes,
 					const Node *statement)
 {
-	AlterTableStmt *alter = NULL;
 	List	   *commands = NIL;
-	ListCell   *cell;
 
-	foreach(cell, indexes)
+	foreach_int(index, indexes)
 	{
-		const char *name = change->after.columns[lfirst_int(cell)].key.attribute;
-		const AlterTableCmd *original = ddl_find_subcommand(statement, AT_AlterColumnType, name);
+		ColumnDef  *column = mirror_define_column(mirror->source, change->after.columns[index].key.attribute);
+		const AlterTableCmd *original = ddl_find_subcommand(statement, AT_AlterColumnType, column->colname);
 
 		if (original == NULL)
 			continue;
-		alter = parse_alter(mirror, retype_sql(change, lfirst_int(cell)));
-		castNode(ColumnDef, linitial_node(AlterTableCmd, alter->cmds)->def)->raw_default =
-			copyObject(castNode(ColumnDef, original->def)->raw_default);
-		commands = list_concat(commands, alter->cmds);
+		column->raw_default = castNode(ColumnDef, original->def)->raw_default;
+		commands = lappend(commands, make_command(AT_AlterColumnType, column->colname, column));
 	}
-	if (alter == NULL)
-		return;
-	alter->cmds = commands;
-	change_lake(mirror, run_alter, alter);
+	if (commands != NIL)
+		alter_lake(mirror, commands);
 }
 
 void
 cold_columns_add(const Mirror *mirror, const TableChange *change, int index, const Node *statement)
 {
-	const ColumnDefinition *column = &change->after.columns[index];
-	const char *action = psprintf("ADD %s", definition_sql(change, index));
-	Node	   *value = !column->is_stored || column->generation != NULL ? NULL :
-		ddl_backfill_expression(change, index, statement);
+	const ColumnDefinition *added = &change->after.columns[index];
+	ColumnDef  *column = mirror_define_column(mirror->source, added->key.attribute);
+	List	   *commands = list_make1(make_command(AT_AddColumn, NULL, column));
+	AlterTableCmd *fill = make_command(AT_CookedColumnDefault, NULL, NULL);
 
-	if (value != NULL)
-		action = psprintf("%s DEFAULT (%s)", action, expression_sql(change, value));
-	change_lake(mirror, run_alter, parse_alter(mirror, action));
-	if (value != NULL)
-		change_lake(mirror, run_alter,
-					parse_alter(mirror, psprintf("ALTER %s DROP DEFAULT",
-												 quote_identifier(column->key.attribute))));
+	fill->num = ((Form_pg_class) GETSTRUCT(system_cached_row(RELOID, mirror->target)))->relnatts + 1;
+	if (added->is_stored && added->generation == NULL)
+		fill->def = ddl_backfill_expression(change, index, statement);
+	alter_lake(mirror, fill->def != NULL ? lappend(commands, fill) : commands);
+	if (fill->def != NULL)
+		alter_lake(mirror, list_make1(make_command(AT_ColumnDefault, column->colname, NULL)));
 }
 
 void
 cold_columns_generate(const Mirror *mirror, const TableChange *change, int index)
 {
-	const char *value = expression_sql(change, column_default_expression(change->relid, index + 1));
+	ColumnDef  *column = mirror_define_column(mirror->source, change->after.columns[index].key.attribute);
+	List	   *names = NIL;
 
-	change_lake(mirror, run_alter,
-				parse_alter(mirror, psprintf("%s USING %s", retype_sql(change, index), value)));
+	for (AttrNumber attnum = 1; attnum <= change->column_count; attnum++)
+		names = lappend(names, makeString(get_attname(mirror->source, attnum, false)));
+	ddl_set_using(column, column_default_expression(mirror->source, index + 1), names, mirror->target);
+	alter_lake(mirror, list_make1(make_command(AT_AlterColumnType, column->colname, column)));
 }
