@@ -333,6 +333,17 @@ INSERT INTO heir VALUES (1, '[1,1]');
 RESET ROLE;
 SELECT attack('', action) FROM unnest('{ANALYZE heir, ANALYZE elder}'::text[]) action;
 
+-- An unrelated role runs the constraints when it gives a column that type, but not when it reads.
+BEGIN;
+CREATE DOMAIN small AS int CHECK (VALUE < 1);
+ALTER DOMAIN small OWNER TO regress_tenant;
+CREATE FOREIGN TABLE unrelated (k checked, r checked_range) SERVER shared OPTIONS (namespace 'n', "table" 'heir');
+ALTER TABLE unrelated OWNER TO pg_monitor;
+GRANT USAGE ON SCHEMA tenant TO pg_monitor;
+GRANT USAGE ON FOREIGN SERVER shared TO pg_monitor;
+SELECT attack('', 'SET ROLE pg_monitor; ' || action || '; RESET ROLE')
+FROM unnest('{SELECT k FROM unrelated, SELECT r FROM unrelated, ALTER TABLE unrelated ALTER k TYPE small}'::text[]) action;
+ROLLBACK;
 -- A superuser's domain can contain the tenant's, whose code must leave nothing in the session.
 CREATE DOMAIN stacked AS checked;
 CREATE FOREIGN TABLE restacked (k stacked) SERVER shared OPTIONS (namespace 'n', "table" 'heir');

@@ -64,17 +64,19 @@ CREATE OPERATOR CLASS grade_ops DEFAULT FOR TYPE grade USING hash AS OPERATOR 1 
 -- Tables
 SET SESSION AUTHORIZATION author;
 SELECT $$id int NOT NULL, at date NOT NULL, d dom, e mood, o grade, r span, a element[], p pair,
-  b bounds, v int DEFAULT hit('default') CONSTRAINT c CHECK (v >= hit('check')),
+  v int DEFAULT hit('default') CONSTRAINT c CHECK (v >= hit('check')),
   g int GENERATED ALWAYS AS (v + hit('generated')) STORED$$ AS columns,
   $$PARTITION BY RANGE ((id + hit('partition_key')))$$ AS by_expression \gset
+-- The neighbor may not read this column from the lake, so most tables do without it.
+SELECT $$b bounds DEFAULT '[1,2)'$$ AS range \gset
 
 CREATE TABLE plain (:columns, PRIMARY KEY (id));
-CREATE TABLE keyless (:columns);
+CREATE TABLE keyless (:columns, :range);
 CREATE TABLE secured (:columns, PRIMARY KEY (id));
 CREATE POLICY p ON secured USING (hit('policy') = 0);
 ALTER TABLE secured ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
 -- The queue stores the key, so its types must not bring their code to the queue's owner.
-CREATE TABLE typed (:columns, PRIMARY KEY (o, d, e, r, b, a, p, id));
+CREATE TABLE typed (:columns, :range, PRIMARY KEY (o, d, e, r, b, a, p, id));
 
 SELECT format($$CREATE TABLE %1$s (%2$s) PARTITION BY RANGE (at);
   CREATE TABLE %1$s_old PARTITION OF %1$s FOR VALUES FROM ('1990-01-01') TO ('2010-01-01') %3$s;
@@ -84,7 +86,7 @@ FROM unnest('{parted, tiered, unmirrored}'::text[]) name \gexec
 CREATE TABLE loose (:columns) :by_expression;
 
 CREATE TABLE lake_table (:columns) USING :method;
-CREATE TABLE lake_keyed (:columns, PRIMARY KEY (d, id), CHECK (d > 0)) USING :method;
+CREATE TABLE lake_keyed (:columns, :range, PRIMARY KEY (d, id), CHECK (d > 0)) USING :method;
 CREATE TABLE lake_part (:columns) USING :method;
 CREATE TABLE lake_root (:columns) :by_expression;
 ALTER TABLE lake_root ATTACH PARTITION lake_part FOR VALUES FROM (0) TO (10000);
@@ -131,8 +133,8 @@ DECLARE
   target regclass;
 BEGIN
   FOREACH target IN ARRAY tables LOOP
-    EXECUTE format($q$INSERT INTO %s (id, at, e, o, r, a, p, b)
-      SELECT nextval('ids'), at, 'ok', o::grade, span(0, n), '{1}', '(1)', '[1,2)'
+    EXECUTE format($q$INSERT INTO %s (id, at, e, o, r, a, p)
+      SELECT nextval('ids'), at, 'ok', o::grade, span(0, n), '{1}', '(1)'
       FROM (VALUES (1, date '2000-01-01', 'a'), (2, current_date, 'b')) v (n, at, o)$q$, target);
   END LOOP;
 END $$;

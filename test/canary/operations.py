@@ -16,12 +16,8 @@ SAME = "{sql}"
 # Unlike the mirrors, the views that stand for them would block DDL.
 DDL = "DROP VIEW plain_lake, keyless_lake, secured_lake, typed_lake, parted_lake, tiered_lake, " \
       "shared_lake; {sql}"
-# Like postgres_fdw and file_fdw, a scan checks domain constraints on the values that it reads.
-# It does so as the reader only if that role lacks the privileges of the domain's owner.
-INPUT = """DO $$ BEGIN IF NOT pg_has_role('author', 'USAGE') THEN
-    PERFORM 1::dom, '{1}'::element[], '(1)'::pair, '[1,2)'::bounds; END IF; END $$; """
-READ = INPUT + "TABLE {t}"
-WRITE = INPUT + "CALL add_rows('{t}'); UPDATE {t} SET v = 1; DELETE FROM {t}"
+READ = "TABLE {t}"
+WRITE = "CALL add_rows('{t}'); UPDATE {t} SET v = 1; DELETE FROM {t}"
 
 
 def each(tables, statements, twin=None, roles=OWNERS):
@@ -99,7 +95,7 @@ COMMANDS = each("plain keyless typed parted tiered lake_table", [
     "ALTER TABLE shared ADD n int",
 ], SAME, EVERYONE)
 
-COLUMNS = "id, at, d, e, o, r, a, p, b, v"
+COLUMNS = "id, at, d, e, o, r, a, p, v"
 MERGE = "MERGE INTO {t} t USING (SELECT) s ON t.id > 0 WHEN MATCHED THEN UPDATE SET v = 1"
 
 READS_AND_WRITES = each("plain keyless typed parted tiered", [
@@ -110,13 +106,13 @@ READS_AND_WRITES = each("plain keyless typed parted tiered", [
 ], SAME, EVERYONE) + each("lake_table lake_keyed lake_root", [
     "CALL add_rows('{t}')",
     "UPDATE {t} SET v = 1; DELETE FROM {t} WHERE id % 2 = 0",
-], INPUT + SAME, EVERYONE) + each(
+], SAME, EVERYONE) + each(
     "plain_lake secured_lake typed_lake parted_lake tiered_lake shared_lake lake_table lake_root", [
     "TABLE {t}",
 ], READ, EVERYONE) + each("lake_table", [
     "SELECT e::text FROM {t} WHERE e = 'ok' AND r && span(0, 9)",
     "SET enable_sort = off; SELECT o FROM {t} GROUP BY o",
-], INPUT + SAME, EVERYONE) + each("lake_table", calls(
+], SAME, EVERYONE) + each("lake_table", calls(
     "at(NULL::{t}, ref => 't')",
     "changes(NULL::{t})",
     "export_parquet('TABLE {t}', 'lake', '" + WAREHOUSE + "/out.parquet')",

@@ -384,6 +384,7 @@ check_column_values(const TableChange *change, const ColumnDefinition *column)
 	bool		has_nulls;
 
 	compat_set_query_user(query, GetUserId());
+	query->querySource = QSRC_VALIDATION;
 	(void) internal_run(query, store_boolean, &has_nulls);
 	if (column->not_null && has_nulls)
 		ereport(ERROR,

@@ -1,5 +1,5 @@
 /*
- * Enforcement of type modifiers and domain constraints on values being read.
+ * Enforcement of type modifiers on values being read.
  *
  * A value that does not fit its column's type modifier raises an error,
  * whereas PostgreSQL's casts would silently round numerics and times.
@@ -23,13 +23,6 @@ struct Coercion
 	CoerceValue coerce;
 	int32		typmod;
 	int64		unit;			/* resolution of a time type, in microseconds */
-};
-
-struct DomainCheck
-{
-	Oid			domain;
-	MemoryContext context;
-	void	   *cache;			/* cache for domain_check() */
 };
 
 /* Applies a numeric's precision and scale, provided that no digit is lost. */
@@ -142,23 +135,4 @@ coercion_apply(const Coercion *coercion, Datum *values, const bool *nulls,
 			values[i] = coercion->coerce(coercion, values[i]);
 	}
 	MemoryContextSwitchTo(caller);
-}
-
-DomainCheck *
-domain_check_create(MemoryContext context, Oid domain)
-{
-	DomainCheck *check = MemoryContextAllocZero(context, sizeof *check);
-
-	check->domain = domain;
-	check->context = context;
-	return check;
-}
-
-void
-domain_check_apply(DomainCheck *check, const Datum *values, const bool *nulls,
-				   uint32 count)
-{
-	for (uint32 i = 0; i < count; i++)
-		domain_check(values[i], nulls[i], check->domain, &check->cache,
-					 check->context);
 }

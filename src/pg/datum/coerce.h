@@ -1,5 +1,5 @@
 /*
- * Enforcement of type modifiers and domain constraints on values being read.
+ * Enforcement of type modifiers on values being read.
  */
 #ifndef LAKE_COERCE_H
 #define LAKE_COERCE_H
@@ -23,14 +23,5 @@ extern Coercion *coercion_create(MemoryContext context, const LakeType *type,
 extern void coercion_apply(const Coercion *coercion, Datum *values,
 						   const bool *nulls, uint32 count,
 						   MemoryContext context);
-
-typedef struct DomainCheck DomainCheck;
-
-/* Creates, in context, the state for checking a domain's constraints. */
-extern DomainCheck *domain_check_create(MemoryContext context, Oid domain);
-
-/* Raises an error if any of count values violates a domain constraint. */
-extern void domain_check_apply(DomainCheck *check, const Datum *values,
-							   const bool *nulls, uint32 count);
 
 #endif							/* LAKE_COERCE_H */

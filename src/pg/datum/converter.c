@@ -6,6 +6,7 @@
  */
 #include "postgres.h"
 
+#include "utils/builtins.h"
 #include "utils/memutils.h"
 
 #include "kernel/word.h"
@@ -89,18 +90,22 @@ converter_convert(ColumnConverter *converter, const LakeVector *vector,
 				  const uint32 *selection, uint32 count, Size budget,
 				  MemoryContext context, Datum *values, bool *nulls)
 {
+	bool		may_check;
 	SavedIdentity caller = {InvalidOid};
 
 	if (vector->layout != converter->layout)
 		elog(ERROR, "vector of column \"%s\" has layout %d, not %d",
 			 converter->column_name, vector->layout, converter->layout);
 
-	/*
-	 * Reading a heap table runs no constraint, so the reader does not expect
-	 * this code.
-	 */
-	if (converter->checked_types != NIL)
-		caller = identity_reduce_for_domains(converter->checked_types);
+	/* Reading a heap table runs no constraint with the reader's privileges. */
+	may_check = converter->checked_types == NIL ||
+		identity_reduce_for_domains(converter->checked_types, &caller) || converter->is_validating;
+	if (!may_check && converter->input_checks_domain)
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied to read type %s from text", format_type_be(converter->type_oid)),
+				errdetail("Its input function could run another role's domain constraints."),
+				errhint("Make a superuser the owner of the domains and composite types in it."));
 	copy_nulls(vector, selection, count, nulls);
 	converter->budget = budget;
 	converter->done = count;
@@ -116,8 +121,9 @@ converter_convert(ColumnConverter *converter, const LakeVector *vector,
 		if (converter->coercion != NULL)
 			coercion_apply(converter->coercion, values, nulls, count, context);
 	}
-	if (converter->domain != NULL)
-		domain_check_apply(converter->domain, values, nulls, count);
+	for (uint32 i = 0; converter->checks_domain && may_check && i < count; i++)
+		domain_check(values[i], nulls[i], converter->type_oid, &converter->domain_cache,
+					 GetMemoryChunkContext(converter));
 	identity_restore(&caller);
 	return count;
 }

@@ -44,10 +44,13 @@ struct ColumnConverter
 	ConvertRows convert;
 	MakeDatum	make;
 	Coercion   *coercion;		/* NULL if there is no typmod to enforce */
-	DomainCheck *domain;		/* NULL if there are no domain constraints */
+	bool		checks_domain;	/* is its own type a domain with constraints? */
+	void	   *domain_cache;	/* for domain_check() */
 	List	   *domain_parts;	/* converters that check a domain, at any
 								 * depth */
 	List	   *checked_types;	/* its type's parts, if it checks a domain */
+	bool		input_checks_domain;
+	bool		is_validating;	/* see column_converter_validate() */
 	bool		has_resources;	/* can an error leave more than memory behind? */
 	int64		decimal_limit;	/* 10^precision, up to precision 18 */
 	/* Remaining bytes, and number of rows converted, in the current call */

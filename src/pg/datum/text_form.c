@@ -537,6 +537,7 @@ converter_init_text_form(ColumnConverter *converter, Oid base, int32 typmod)
 	converter->dict_context = AllocSetContextCreate(CurrentMemoryContext, "lake dictionary",
 													ALLOCSET_DEFAULT_SIZES);
 	converter->has_resources = form->has_resources;
+	converter->input_checks_domain = form->has_domain;
 	if (form->has_domain)
 		converter->domain_parts = list_make1(converter);
 }

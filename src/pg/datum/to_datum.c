@@ -198,7 +198,7 @@ column_converter_create(MemoryContext context, const LakeType *type,
 	}
 	if (base != type_oid && typemap_has_constraints(type_oid))
 	{
-		converter->domain = domain_check_create(context, type_oid);
+		converter->checks_domain = true;
 		converter->domain_parts = lappend(converter->domain_parts, converter);
 	}
 	if (list_member_ptr(converter->domain_parts, converter))
@@ -220,12 +220,18 @@ column_converter_ignore_domains(ColumnConverter *converter)
 
 	foreach_ptr(ColumnConverter, part, converter->domain_parts)
 	{
-		/* A text form that checks a domain is listed in addition to it. */
-		ignores_all &= part->domain != NULL;
-		part->domain = NULL;
-		if (!part->has_resources)
+		ignores_all &= !part->input_checks_domain;
+		part->checks_domain = false;
+		if (!part->input_checks_domain)
 			part->checked_types = NIL;
 	}
 	converter->domain_parts = NIL;
 	return ignores_all;
+}
+
+void
+column_converter_validate(ColumnConverter *converter)
+{
+	foreach_ptr(ColumnConverter, part, converter->domain_parts)
+		part->is_validating = true;
 }

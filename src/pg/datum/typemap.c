@@ -10,6 +10,7 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "catalog/pg_constraint.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "parser/parse_coerce.h"
@@ -23,8 +24,8 @@
 #include "base/decimal.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
-#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 
 typedef struct ScalarType
 {
@@ -319,15 +320,21 @@ static const struct
 	{BYTEAOID, LAKE_BINARY},
 };
 
-/* Loading the constraints folds their expressions. */
+/* DomainHasConstraints() would fold their expressions, and thus run the owner's functions. */
 bool
 typemap_has_constraints(Oid type_oid)
 {
-	SavedIdentity caller = identity_reduce_for_domains(typemap_contained_types(type_oid));
-	bool		result = DomainHasConstraints(type_oid);
+	Form_pg_type type = (Form_pg_type) GETSTRUCT(system_cached_row(TYPEOID, type_oid));
+	bool		result = type->typnotnull;
+	SysScanDesc scan;
 
-	identity_restore(&caller);
-	return result;
+	if (type->typtype != TYPTYPE_DOMAIN)
+		return false;
+	check_stack_depth();
+	scan = system_scan(ConstraintRelationId, ConstraintTypidIndexId, Anum_pg_constraint_contypid, type_oid, NULL);
+	while (system_next(scan) != NULL)
+		result = true;
+	return result || typemap_has_constraints(type->typbasetype);
 }
 
 List *

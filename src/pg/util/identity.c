@@ -116,11 +116,12 @@ identity_reduce_for_table(Oid relid)
 	return reduce_to(relation_owner(relid));
 }
 
-SavedIdentity
-identity_reduce_for_domains(const List *types)
+bool
+identity_reduce_for_domains(const List *types, SavedIdentity *saved)
 {
 	List	   *owners = NIL;
 	Oid			role = GetUserId();
+	bool		is_safe = true;
 	ListCell   *cell;
 
 	foreach(cell, types)
@@ -139,17 +140,17 @@ identity_reduce_for_domains(const List *types)
 	 * Anyone can combine its own domain with that of a role that it wants to
 	 * become.
 	 */
-	foreach(cell, role == GetUserId() ? NIL : owners)
-	{
-		if (!has_privs_of_role(lfirst_oid(cell), role))
-			ereport(ERROR,
-					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					errmsg("cannot check type %s, because its parts belong to unrelated roles",
-						   format_type_be(linitial_oid(types))),
-					errhint("Use SET ROLE, or give those types one owner."));
-	}
+	foreach(cell, owners)
+		is_safe &= has_privs_of_role(lfirst_oid(cell), role);
+	if (!is_safe && role != GetUserId())
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("cannot check type %s, because its parts belong to unrelated roles",
+					   format_type_be(linitial_oid(types))),
+				errhint("Use SET ROLE, or give those types one owner."));
 	list_free(owners);
-	return reduce_to(role);
+	*saved = reduce_to(role);
+	return is_safe;
 }
 
 /*

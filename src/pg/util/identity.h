@@ -42,9 +42,9 @@ extern SavedIdentity identity_reduce_for_table(Oid relid);
 
 /*
  * Likewise, for the least privileged owner of the domains and composites among type OIDs.  Raises
- * 42501 if there is no such role.
+ * 42501 if there is no such role, and returns false if the owners are unrelated to the user.
  */
-extern SavedIdentity identity_reduce_for_domains(const List *types);
+extern bool identity_reduce_for_domains(const List *types, SavedIdentity *saved);
 
 /* Changes a user setting until the operation, or the caller's NewGUCNestLevel(), ends. */
 extern void setting_override(const char *name, const char *value);

@@ -295,6 +295,7 @@ internal_run(Query *query, RowCallback callback, void *arg)
 	MemoryContext context = AllocSetContextCreate(CurTransactionContext, "internal query",
 												  ALLOCSET_DEFAULT_SIZES);
 	bool		writes = query->commandType != CMD_SELECT;
+	const char *source = query->querySource == QSRC_VALIDATION ? VALIDATION_QUERY_TEXT : INTERNAL_QUERY_TEXT;
 	QueryDesc  *run;
 	uint64		rows;
 
@@ -306,7 +307,7 @@ internal_run(Query *query, RowCallback callback, void *arg)
 		CommandCounterIncrement();
 		UpdateActiveSnapshotCommandId();
 	}
-	run = CreateQueryDesc(internal_plan(query), INTERNAL_QUERY_TEXT, GetActiveSnapshot(),
+	run = CreateQueryDesc(internal_plan(query), source, GetActiveSnapshot(),
 						  InvalidSnapshot, &receiver.receiver, NULL, NULL, 0);
 	ExecutorStart(run, 0);
 	compat_executor_run(run);

@@ -51,6 +51,10 @@ extern Query *internal_insert(QueryScope *scope, Oid relid, const char *sql);
 
 #define INTERNAL_QUERY_TEXT "<internal query of lakefdw>"
 
+/* A query with this source runs under this text, and its scans check the domains of all roles. */
+#define QSRC_VALIDATION QSRC_QUAL_INSTEAD_RULE
+#define VALIDATION_QUERY_TEXT "<validation query of lakefdw>"
+
 /* Plans a query, as the owner of its first table if that gains no privilege. */
 extern PlannedStmt *internal_plan(Query *query);
 

@@ -133,6 +133,7 @@ begin_check(Relation rel, const LakeRelation *relation, const Bitmapset *columns
 		check.converters[i] = column_converter_create(CurrentMemoryContext, column->field->type,
 													  column->type_oid, column->typmod,
 													  column->name);
+		column_converter_validate(check.converters[i]);
 	}
 	options = relation_reader_options(relation, fields, count, predicate);
 	if (mapping != NULL)

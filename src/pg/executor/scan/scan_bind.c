@@ -51,6 +51,7 @@
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/row_lock.h"
 #include "pg/util/compat.h"
+#include "pg/util/internal_query.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 
@@ -268,6 +269,8 @@ converter(LakeScan *scan, const LakeColumn *column)
 		*entry = column_converter_create(scan->version.context, column->field->type,
 										 column->type_oid, column->typmod,
 										 column->name);
+	if (strings_equal(scan->node->ss.ps.state->es_sourceText, VALIDATION_QUERY_TEXT))
+		column_converter_validate(*entry);
 	return *entry;
 }
 

@@ -320,7 +320,7 @@ scan_column_fetch_elements(LakeScan *scan, const ScanColumn *column, const uint3
 	uint32	   *elements;
 	uint64		total = 0;
 
-	if (column->extract != NULL || converter->array == NULL || converter->domain != NULL ||
+	if (column->extract != NULL || converter->array == NULL || converter->checks_domain ||
 		converter->type->kind != LAKE_LIST || converter->array->dimensions != 1)
 		return -1;
 	lists = task_reader_column_rows(input.reader, input.index, rows, count);

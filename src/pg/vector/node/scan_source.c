@@ -104,7 +104,7 @@ find_mapping(const ColumnConverter *converter, const VectorType *type, WordMappi
 {
 	int64		max;
 
-	if (converter->coercion != NULL || converter->domain != NULL)
+	if (converter->coercion != NULL || converter->checks_domain)
 		return false;
 	switch (converter->type->kind)
 	{
