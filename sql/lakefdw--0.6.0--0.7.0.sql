@@ -123,7 +123,8 @@ CREATE TABLE lake_private.mirrors (
   has_key boolean NOT NULL,
   tiering_column name,
   keep_local interval,
-  keep_lake interval
+  keep_lake interval,
+  time_zone name
 );
 COMMENT ON TABLE lake_private.mirrors IS 'internal: the tables and the tiering policy of each mirror';
 CREATE INDEX mirrors_name ON lake_private.mirrors (name);
@@ -165,6 +166,7 @@ CREATE TABLE lake.mirror_dump (
   tiering_column name,
   keep_local interval,
   keep_lake interval,
+  time_zone name,
   boundary timestamptz,
   refresh bigint,
   is_stale boolean,
@@ -225,9 +227,16 @@ ALTER EVENT TRIGGER "!lakefdw_mirror_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_end" IS
   'makes mirrors follow CREATE and ALTER commands';
 
+-- CREATE OR REPLACE cannot change a result type, and DROP would lose the function's privileges.
+UPDATE pg_catalog.pg_proc SET prorettype = 'record'::regtype, proargmodes = '{i,i,i,i,o,o}',
+  proallargtypes = '{regclass,name,interval,interval,bigint,bigint}'::regtype[],
+  proargnames = proargnames || '{rows_to_move,rows_to_delete}'
+WHERE oid = 'lake.set_tiering(regclass, name, interval, interval)'::regprocedure;
+
 CREATE OR REPLACE VIEW lake.mirrors AS
   SELECT * FROM lake.lakefdw_mirror_list() l LEFT JOIN LATERAL
-    (SELECT tiering_column, keep_local, keep_lake FROM lake_private.mirrors WHERE target = l.mirror LIMIT 1) p ON true;
+    (SELECT tiering_column, keep_local, keep_lake, time_zone
+     FROM lake_private.mirrors WHERE target = l.mirror LIMIT 1) p ON true;
 
 --
 -- Privileges on tables and views
@@ -407,6 +416,7 @@ BEGIN
         request.keep_local := options ->> 'keep_local';
         request.keep_lake := options ->> 'keep_lake';
         IF concat(request.keep_local, request.keep_lake) LIKE '%-%' OR request.keep_lake < request.keep_local
+           OR least(request.keep_local, request.keep_lake) < '1 day'
            OR greatest(request.keep_local, request.keep_lake) > '1000 years' THEN
           RAISE invalid_parameter_value;
         END IF;

@@ -1247,7 +1247,8 @@ CREATE TABLE lake_private.mirrors (
   has_key boolean NOT NULL,
   tiering_column name,
   keep_local interval,
-  keep_lake interval
+  keep_lake interval,
+  time_zone name
 );
 COMMENT ON TABLE lake_private.mirrors IS 'internal: the tables and the tiering policy of each mirror';
 CREATE INDEX mirrors_name ON lake_private.mirrors (name);
@@ -1289,6 +1290,7 @@ CREATE TABLE lake.mirror_dump (
   tiering_column name,
   keep_local interval,
   keep_lake interval,
+  time_zone name,
   boundary timestamptz,
   refresh bigint,
   is_stale boolean,
@@ -1358,7 +1360,7 @@ COMMENT ON FUNCTION lake.drop_mirror(regclass) IS
   'stops mirroring a table, and keeps the lake table';
 
 CREATE FUNCTION lake.set_tiering(source regclass, "column" name, keep_local interval = NULL,
-    keep_lake interval = NULL) RETURNS void
+    keep_lake interval = NULL, OUT rows_to_move bigint, OUT rows_to_delete bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_set_tiering'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.set_tiering(regclass, name, interval, interval) IS
@@ -1378,7 +1380,8 @@ COMMENT ON FUNCTION lake.lakefdw_mirror_list() IS
 
 CREATE VIEW lake.mirrors AS
   SELECT * FROM lake.lakefdw_mirror_list() l LEFT JOIN LATERAL
-    (SELECT tiering_column, keep_local, keep_lake FROM lake_private.mirrors WHERE target = l.mirror LIMIT 1) p ON true;
+    (SELECT tiering_column, keep_local, keep_lake, time_zone
+     FROM lake_private.mirrors WHERE target = l.mirror LIMIT 1) p ON true;
 COMMENT ON VIEW lake.mirrors IS
   'mirrored tables with their state, lag and last error';
 

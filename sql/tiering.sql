@@ -175,6 +175,11 @@ SELECT lake.set_tiering('orders', 'note', '1 day');
 SELECT lake.set_tiering('orders', NULL, '1 day');
 SELECT lake.set_tiering('orders', 'at', '-1 day');
 SELECT lake.set_tiering('orders', 'at', '2 days', '1 day');
+SELECT lake.set_tiering('orders', 'at', '90', '365');
+SELECT lake.set_tiering('orders', 'at', keep_lake => '84m');
+\set VERBOSITY terse
+ALTER FOREIGN TABLE orders_lake OPTIONS (ADD keep_lake '7 years ago');
+\set VERBOSITY default
 
 SELECT lake.drop_mirror('orders');
 SELECT * FROM compare('orders');

@@ -47,14 +47,14 @@ sql(q{
 	SELECT lake.mirror('accounts', 'lake'), lake.mirror('history', 'files'),
 		lake.mirror('sessions', 'files', '{"format_version": 3}'),
 		lake.mirror('events', 'lake'), lake.mirror('readings', 'lake', '{"format_version": 3}');
-	SELECT lake.set_tiering('events', 'at', '1s'), lake.set_tiering('readings', 'at', '1s');
+	SELECT lake.set_tiering('events', 'at', '24:00:01'), lake.set_tiering('readings', 'at', '24:00:01');
 
 	CREATE FUNCTION add_partitions() RETURNS void LANGUAGE plpgsql AS $$
 	DECLARE
 		start timestamptz;
 	BEGIN
 		FOR i IN 0..3 LOOP
-			start := date_bin('2s', now(), 'epoch') + i * interval '2s';
+			start := date_bin('2s', now() - interval '24h', 'epoch') + i * interval '2s';
 			EXECUTE format('CREATE TABLE IF NOT EXISTS readings_%s PARTITION OF readings
 				FOR VALUES FROM (%L) TO (%L)', extract(epoch FROM start)::bigint, start, start + '2s');
 		END LOOP;
@@ -66,11 +66,11 @@ sql(q{
 		INSERT INTO history VALUES (n, delta);
 		INSERT INTO sessions VALUES (md5((n % 100)::text)::uuid, 1) ON CONFLICT (id) DO UPDATE SET hits = sessions.hits + 1;
 		DELETE FROM sessions WHERE id = md5((n % 100)::text)::uuid AND hits > 3;
-		WITH e AS (INSERT INTO events (at, v) VALUES (now(), n) RETURNING id, at, v) INSERT INTO events_twin TABLE e;
+		WITH e AS (INSERT INTO events (at, v) VALUES (now() - interval '24h', n) RETURNING id, at, v) INSERT INTO events_twin TABLE e;
 		WITH e AS (UPDATE events SET v = v + 1 WHERE id = lastval() - n % 200 RETURNING id)
 			UPDATE events_twin SET v = v + 1 WHERE id = (TABLE e);
 		BEGIN
-			WITH r AS (INSERT INTO readings (at, v) VALUES (now(), n) RETURNING *) INSERT INTO readings_twin TABLE r;
+			WITH r AS (INSERT INTO readings (at, v) VALUES (now() - interval '24h', n) RETURNING *) INSERT INTO readings_twin TABLE r;
 		EXCEPTION WHEN check_violation THEN
 			NULL;
 		END;

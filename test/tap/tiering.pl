@@ -23,7 +23,7 @@ sql(qq{
 	GRANT CREATE ON SCHEMA public TO app;
 	SET ROLE app;
 	CREATE TABLE big (id int PRIMARY KEY, at timestamptz);
-	INSERT INTO big SELECT g, now() - interval '1 day' * (CASE WHEN g <= 25000 THEN 100 WHEN g <= 25010 THEN 500 ELSE 0 END)
+	INSERT INTO big SELECT g, now() - interval '1 day' * (CASE WHEN g <= 25000 THEN 100 WHEN g <= 25010 THEN 500 ELSE 2 END)
 		FROM generate_series(1, 25020) g;
 	SELECT lake.mirror('big', 'lake'), lake.set_tiering('big', 'at', '90 days', '1 year');
 });
@@ -34,7 +34,7 @@ sql(q{
 	CREATE FOREIGN TABLE other () SERVER lake OPTIONS (namespace 'public', "table" 'big_lake');
 	DELETE FROM other WHERE id = 25020;
 	DROP FOREIGN TABLE other;
-	SELECT lake.set_tiering('big', 'at', '0');
+	SELECT lake.set_tiering('big', 'at', '1 day');
 });
 $node->poll_query_until('postgres', 'SELECT count(*) = 0 FROM big') or die 'no eviction';
 is(sql('SELECT count(*) FROM big_lake'), 25010, 'a hot row that another writer has deleted is not lost');

@@ -19,6 +19,7 @@
 #include "utils/builtins.h"
 #include "utils/date.h"
 #include "utils/datetime.h"
+#include "utils/guc.h"
 #include "utils/json.h"
 #include "utils/lsyscache.h"
 
@@ -94,6 +95,23 @@ boundary_above(const Boundary *boundary, Timestamp value)
 	if (value >= END_TIMESTAMP - step)
 		return DT_NOEND;
 	return Max(value + step, MIN_TIMESTAMP);
+}
+
+Timestamp
+boundary_cutoff(const Mirror *mirror, const Boundary *boundary, TimestampTz now, const Interval *age)
+{
+	int			nest_level;
+	Datum		time;
+
+	if (age == NULL)
+		return DT_NOBEGIN;
+	nest_level = NewGUCNestLevel();
+	setting_override("timezone", mirror->time_zone);
+	time = DirectFunctionCall2(timestamptz_mi_interval, TimestampTzGetDatum(now), PointerGetDatum(age));
+	if (boundary->type != TIMESTAMPTZOID)
+		time = DirectFunctionCall1(boundary->type == DATEOID ? timestamptz_date : timestamptz_timestamp, time);
+	AtEOXact_GUC(true, nest_level);
+	return boundary_from_datum(boundary, time);
 }
 
 bool

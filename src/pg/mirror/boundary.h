@@ -43,6 +43,13 @@ extern Timestamp boundary_from_datum(const Boundary *boundary, Datum value);
 /* Returns the lowest boundary that a value is below. */
 extern Timestamp boundary_above(const Boundary *boundary, Timestamp value);
 
+/*
+ * Returns the value below which rows are older than "age" at a time, in the time zone of the
+ * mirror's policy.  Returns DT_NOBEGIN if age is NULL.
+ */
+extern Timestamp boundary_cutoff(const Mirror *mirror, const Boundary *boundary, TimestampTz now,
+								 const Interval *age);
+
 /* Is the tiering column, which is the row's attribute attnum, within the span? */
 extern bool boundary_row_is_in(const Boundary *boundary, TupleTableSlot *row, AttrNumber attnum,
 							   TimeSpan span);

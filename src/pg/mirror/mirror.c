@@ -39,6 +39,7 @@ enum
 	MIRROR_TIERING_COLUMN,
 	MIRROR_KEEP_LOCAL,
 	MIRROR_KEEP_LAKE,
+	MIRROR_TIME_ZONE,
 	MIRROR_COLUMNS
 };
 
@@ -51,6 +52,7 @@ typedef struct CachedMirror
 	NameData	tiering_column;
 	Interval	keep_local;
 	Interval	keep_lake;
+	NameData	time_zone;
 } CachedMirror;
 
 static HTAB * cache = NULL;
@@ -108,7 +110,8 @@ read_definition(Oid relid)
 			.has_key = DatumGetBool(values[MIRROR_HAS_KEY]),
 			.tiering_column = DatumGetCString(values[MIRROR_TIERING_COLUMN]),
 			.keep_local = DatumGetIntervalP(values[MIRROR_KEEP_LOCAL]),
-			.keep_lake = DatumGetIntervalP(values[MIRROR_KEEP_LAKE])
+			.keep_lake = DatumGetIntervalP(values[MIRROR_KEEP_LAKE]),
+			.time_zone = DatumGetCString(values[MIRROR_TIME_ZONE])
 	};
 }
 
@@ -124,6 +127,7 @@ copy_definition(CachedMirror *to, const Mirror *from)
 	COPY_FIELD(to, from, tiering_column);
 	COPY_FIELD(to, from, keep_local);
 	COPY_FIELD(to, from, keep_lake);
+	COPY_FIELD(to, from, time_zone);
 	return &to->mirror;
 }
 
@@ -280,12 +284,14 @@ mirror_store(const Mirror *mirror)
 		[MIRROR_HAS_KEY] = BoolGetDatum(mirror->has_key),
 		[MIRROR_TIERING_COLUMN] = name_datum(mirror->tiering_column),
 		[MIRROR_KEEP_LOCAL] = PointerGetDatum(mirror->keep_local),
-		[MIRROR_KEEP_LAKE] = PointerGetDatum(mirror->keep_lake)
+		[MIRROR_KEEP_LAKE] = PointerGetDatum(mirror->keep_lake),
+		[MIRROR_TIME_ZONE] = name_datum(mirror->time_zone)
 	};
 	bool		nulls[MIRROR_COLUMNS] = {
 		[MIRROR_TIERING_COLUMN] = mirror->tiering_column == NULL,
 		[MIRROR_KEEP_LOCAL] = mirror->keep_local == NULL,
-		[MIRROR_KEEP_LAKE] = mirror->keep_lake == NULL
+		[MIRROR_KEEP_LAKE] = mirror->keep_lake == NULL,
+		[MIRROR_TIME_ZONE] = mirror->time_zone == NULL
 	};
 
 	if (old != NULL)

@@ -25,6 +25,7 @@ typedef struct Mirror
 	const char *tiering_column; /* NULL unless it is tiered */
 	const Interval *keep_local; /* NULL if there is no limit */
 	const Interval *keep_lake;	/* likewise */
+	const char *time_zone;		/* of those intervals; NULL unless tiered */
 } Mirror;
 
 /*

@@ -83,6 +83,34 @@ refresh_become_owner(const Mirror *mirror)
 	return caller;
 }
 
+typedef struct LakeQuery
+{
+	const Mirror *mirror;
+	Query	   *query;
+	RowCallback callback;
+	void	   *arg;
+	uint64		rows;
+} LakeQuery;
+
+static void
+run_lake_query(void *arg)
+{
+	LakeQuery  *run = arg;
+
+	run->rows = mirror_run_query(run->mirror, run->query, run->callback, run->arg);
+}
+
+uint64
+refresh_query_lake(const Mirror *mirror, Query *query, RowCallback callback, void *arg)
+{
+	SavedIdentity caller = refresh_become_owner(mirror);
+	LakeQuery	run = {mirror, query, callback, arg};
+
+	mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, run_lake_query, &run);
+	identity_restore(&caller);
+	return run.rows;
+}
+
 /* Returns the lake table to the version that the state describes, or marks all of it as stale. */
 static void
 restore_version(Refresh *refresh)

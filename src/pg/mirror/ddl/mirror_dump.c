@@ -62,6 +62,7 @@ enum
 	DUMP_TIERING_COLUMN,
 	DUMP_KEEP_LOCAL,
 	DUMP_KEEP_LAKE,
+	DUMP_TIME_ZONE,
 	DUMP_BOUNDARY,
 	DUMP_REFRESH,
 	DUMP_IS_STALE,
@@ -149,12 +150,14 @@ dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 		.values[DUMP_TIERING_COLUMN] = PointerGetDatum(mirror->tiering_column),
 		.values[DUMP_KEEP_LOCAL] = PointerGetDatum(mirror->keep_local),
 		.values[DUMP_KEEP_LAKE] = PointerGetDatum(mirror->keep_lake),
+		.values[DUMP_TIME_ZONE] = PointerGetDatum(mirror->time_zone),
 		.values[DUMP_BOUNDARY] = TimestampGetDatum(state.tiering.boundary),
 		.values[DUMP_REFRESH] = Int64GetDatum(state.refresh),
 		.values[DUMP_IS_STALE] = BoolGetDatum(is_stale),
 		.nulls[DUMP_TIERING_COLUMN] = mirror->tiering_column == NULL,
 		.nulls[DUMP_KEEP_LOCAL] = mirror->keep_local == NULL,
 		.nulls[DUMP_KEEP_LAKE] = mirror->keep_lake == NULL,
+		.nulls[DUMP_TIME_ZONE] = mirror->time_zone == NULL,
 		.nulls[DUMP_BOUNDARY] = !state.is_tiered,
 		.nulls[DUMP_REFRESH] = !state.is_copied,
 		.nulls[DUMP_ENTRIES] = true
@@ -269,7 +272,7 @@ adopt(void *arg)
 	if (OidIsValid(mirror->queue))
 		return;
 	tiering_set_policy(mirror, options_find_local(GetForeignTable(mirror->target)->options, "tiering_column"),
-					   NULL, NULL);
+					   NULL, NULL, NULL);
 	mirror_create_queue(mirror, mirror_choose_key(mirror), false);
 	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, false);
 }
@@ -322,7 +325,8 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 
 	tiering_set_policy(mirror, DatumGetCString(row->values[DUMP_TIERING_COLUMN]),
 					   DatumGetIntervalP(row->values[DUMP_KEEP_LOCAL]),
-					   DatumGetIntervalP(row->values[DUMP_KEEP_LAKE]));
+					   DatumGetIntervalP(row->values[DUMP_KEEP_LAKE]),
+					   DatumGetCString(row->values[DUMP_TIME_ZONE]));
 	if (refresh > PG_INT64_MAX / 2 || (!keeps_queue && state.refresh > 0) ||
 		(mirror->tiering_column == NULL && !row->nulls[DUMP_BOUNDARY]))
 		throw_mismatch();

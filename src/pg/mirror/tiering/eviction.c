@@ -95,17 +95,7 @@ eviction_check(const Mirror *mirror)
 static Timestamp
 cutoff_of(const Eviction *self, const Interval *age)
 {
-	Datum		time;
-
-	if (age == NULL)
-		return DT_NOBEGIN;
-	time = DirectFunctionCall2(timestamptz_mi_interval,
-							   TimestampTzGetDatum(GetCurrentTransactionStartTimestamp()),
-							   PointerGetDatum(age));
-	if (self->boundary.type != TIMESTAMPTZOID)
-		time = DirectFunctionCall1(self->boundary.type == DATEOID ? timestamptz_date :
-								   timestamptz_timestamp, time);
-	return boundary_from_datum(&self->boundary, time);
+	return boundary_cutoff(self->mirror, &self->boundary, GetCurrentTransactionStartTimestamp(), age);
 }
 
 /* Takes a snapshot, which the caller must pop, and reads the state under it. */
@@ -311,7 +301,7 @@ drop_partition(Eviction *self, const RangePartition *partition)
  * bound may be most of the table, and stale rows without a key may never give it a chance.
  */
 static Timestamp
-row_limit(const Eviction *self, const List *partitions, Timestamp cutoff)
+row_limit(const List *partitions, Timestamp cutoff, bool awaits_drops)
 {
 	ListCell   *cell;
 
@@ -319,8 +309,7 @@ row_limit(const Eviction *self, const List *partitions, Timestamp cutoff)
 	{
 		TimeSpan	span = ((const RangePartition *) lfirst(cell))->span;
 
-		if (span.to <= cutoff ? self->state.stale == NIL :
-			span.to != DT_NOEND && span.from != DT_NOBEGIN)
+		if (span.to <= cutoff ? awaits_drops : span.to != DT_NOEND && span.from != DT_NOBEGIN)
 			return Min(span.from, cutoff);
 	}
 	return cutoff;
@@ -341,7 +330,7 @@ evict(void *arg)
 	eviction_check(mirror);
 	read_state(self);
 	partitions = cold_partition_list(mirror, &self->boundary);
-	evict_rows(self, row_limit(self, partitions, cutoff));
+	evict_rows(self, row_limit(partitions, cutoff, self->state.stale == NIL));
 	foreach_ptr(const RangePartition, partition, partitions)
 	{
 		if (self->has_progress || partition->span.to > cutoff ||
@@ -393,6 +382,43 @@ expire_cold_rows(Eviction *self, bool is_automatic)
 						  internal_delete(&self->scope, mirror->target,
 										  boundary_sql(&self->boundary, "<", limit)));
 	PopActiveSnapshot();
+}
+
+/* Counts a table's rows below a value that satisfy a condition on the alias q. */
+static int64
+count_rows(Eviction *self, Oid relid, Timestamp limit, const char *condition)
+{
+	const char *sql = psprintf("SELECT FROM %s q WHERE %s AND %s", internal_table(&self->scope, relid),
+							   boundary_sql(&self->boundary, "<", limit), condition);
+
+	return limit == DT_NOBEGIN ? 0 :
+		refresh_query_lake(self->mirror, internal_select(&self->scope, sql, NIL), NULL, NULL);
+}
+
+EvictionForecast
+eviction_forecast(const Mirror *mirror)
+{
+	Eviction   *self = palloc0(sizeof *self);
+	MirrorState state = mirror_state_read(mirror->target, NULL);
+	EvictionForecast rows;
+	Timestamp	local;
+	Timestamp	lake;
+
+	/* The queue may not have the column yet, which boundary_of() requires. */
+	self->mirror = mirror;
+	self->boundary.column = mirror->tiering_column;
+	self->boundary.type = mirror_column_type(mirror->source, mirror->tiering_column);
+	local = row_limit(cold_partition_list(mirror, &self->boundary), cutoff_of(self, mirror->keep_local), false);
+	lake = cutoff_of(self, mirror->keep_lake);
+	PushActiveSnapshot(GetLatestSnapshot());
+	rows.moved = count_rows(self, mirror->source, local, "true");
+	rows.deleted = count_rows(self, mirror->source, Min(local, lake), "true");
+	if (state.is_tiered)
+		rows.deleted += count_rows(self, mirror->target, Min(state.tiering.boundary, lake),
+								   mirror->has_key ? mirror_key_is_absent_sql(&self->scope, mirror) : "true");
+	PopActiveSnapshot();
+	pfree(self);
+	return rows;
 }
 
 /* Without an index on the tiering column, every search reads the whole source. */

@@ -9,6 +9,15 @@
 /* Raises 0A000 if removing rows from the locked source would break a foreign key or a mirror. */
 extern void eviction_check(const Mirror *mirror);
 
+typedef struct EvictionForecast
+{
+	int64		moved;			/* rows that will leave the source */
+	int64		deleted;		/* rows that will leave the mirror */
+} EvictionForecast;
+
+/* Counts the rows that are due under a policy, which need not be stored.  Requires refresh_lock(). */
+extern EvictionForecast eviction_forecast(const Mirror *mirror);
+
 /*
  * Does one batch of tiering for a mirror, and returns true if there may be more to do.
  * Call it after a refresh, as a transaction of its own in READ COMMITTED, without a snapshot.

@@ -3,6 +3,7 @@
  */
 #include "postgres.h"
 
+#include "pgtime.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -58,26 +59,35 @@ check_interval(const Interval *value, const char *name)
 	if (value == NULL)
 		return;
 	if (value->month < 0 || value->day < 0 || value->time < 0 ||
-		value->month / 12.0 + value->day / 365.0 + value->time / (365.0 * USECS_PER_DAY) > 1000)
+		value->month / 12.0 + value->day / 365.0 + value->time / (365.0 * USECS_PER_DAY) > 1000 ||
+		(value->month == 0 && value->day == 0 && value->time < USECS_PER_DAY))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				errmsg("%s must be between 0 and 1000 years", name));
+				errmsg("%s must be between 1 day and 1000 years", name),
+				errhint("Spell out the unit, as in '90 days' or '3 months'.  A plain number means seconds, and \"m\" means minutes."));
 }
 
 void
 tiering_set_policy(Mirror *mirror, const char *column, const Interval *keep_local,
-				   const Interval *keep_lake)
+				   const Interval *keep_lake, const char *time_zone)
 {
 	if (column == NULL)
 		return;
 	check_column(mirror, column);
+	check_interval(keep_local, "keep_local");
+	check_interval(keep_lake, "keep_lake");
 	if (keep_local != NULL && keep_lake != NULL &&
 		DatumGetBool(DirectFunctionCall2(interval_lt, PointerGetDatum(keep_lake), PointerGetDatum(keep_local))))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("keep_lake must not be shorter than keep_local"));
-	check_interval(keep_local, "keep_local");
-	check_interval(keep_lake, "keep_lake");
+	if (time_zone == NULL)
+		time_zone = pg_get_timezone_name(session_timezone);
+	if (strlen(time_zone) >= NAMEDATALEN || pg_tzset(time_zone) == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("time zone \"%s\" not recognized", time_zone));
+	mirror->time_zone = time_zone;
 	mirror->tiering_column = column;
 	mirror->keep_local = keep_local;
 	mirror->keep_lake = keep_lake;
@@ -130,6 +140,7 @@ lakefdw_set_tiering(PG_FUNCTION_ARGS)
 	Mirror	   *mirror;
 	bool		was_tiered;
 	MirrorState state;
+	EvictionForecast rows;
 
 	change_check_command("lake.set_tiering()");
 	arguments_require(fcinfo, 2);
@@ -139,9 +150,11 @@ lakefdw_set_tiering(PG_FUNCTION_ARGS)
 	was_tiered = mirror->tiering_column != NULL;
 	tiering_set_policy(mirror, NameStr(*PG_GETARG_NAME(1)),
 					   PG_ARGISNULL(2) ? NULL : PG_GETARG_INTERVAL_P(2),
-					   PG_ARGISNULL(3) ? NULL : PG_GETARG_INTERVAL_P(3));
+					   PG_ARGISNULL(3) ? NULL : PG_GETARG_INTERVAL_P(3), NULL);
 	if (mirror->keep_local != NULL || !was_tiered)
 		eviction_check(mirror);
+	/* Counting can be slow, so it precedes the locks that block writers. */
+	rows = eviction_forecast(mirror);
 	if (!was_tiered)
 		begin_tiering(mirror);
 	mirror_store(mirror);
@@ -149,5 +162,6 @@ lakefdw_set_tiering(PG_FUNCTION_ARGS)
 	state.tiering.resume_at = state.tiering.expired_at = 0;
 	if (state.is_tiered)
 		mirror_state_set_tiering(mirror->target, &state.tiering);
-	PG_RETURN_VOID();
+	return inspect_row(fcinfo, (Datum[]) {Int64GetDatum(rows.moved), Int64GetDatum(rows.deleted)},
+					   (bool[]) {false, false});
 }
