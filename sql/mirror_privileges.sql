@@ -143,8 +143,10 @@ SELECT lake.set_tiering('visits', 'at', '15 days', '55 days');
 CALL lake.refresh_mirrors('visits');
 ALTER TABLE visits NO FORCE ROW LEVEL SECURITY;
 SELECT array_agg(id ORDER BY id) FROM visits_lake;
-INSERT INTO visits VALUES (2, current_date - 20, 0);
-DELETE FROM visits WHERE id = 2;
+SELECT lake.set_tiering('visits', 'at');
+INSERT INTO visits VALUES (7, current_date - 20, 0);
+CALL lake.refresh_mirrors('visits');
+DELETE FROM visits WHERE id = 7;
 ALTER TABLE visits FORCE ROW LEVEL SECURITY;
 ALTER TABLE visits DROP CONSTRAINT visits_pkey, ADD PRIMARY KEY (n);
 ALTER TABLE visits ALTER id TYPE text;
@@ -215,7 +217,7 @@ CREATE OR REPLACE TRIGGER lakefdw_bait_queue AFTER INSERT ON bait FOR EACH ROW
 ROLLBACK;
 RESET ROLE;
 
--- A new row could replace a cold one, which takes the right to update every row.
+-- A late row needs only INSERT, and cannot replace a cold one.
 SET ROLE regress_mirror_owner;
 CREATE TABLE audit (id int, at date, who text, PRIMARY KEY (id, at)) PARTITION BY HASH (id);
 CREATE TABLE audit_0 PARTITION OF audit FOR VALUES WITH (MODULUS 1, REMAINDER 0);
@@ -228,10 +230,14 @@ SET ROLE regress_mirror_reader;
 INSERT INTO audit VALUES (2, '2999-01-01', current_user);
 SELECT try($$INSERT INTO audit VALUES (1, '2000-01-01', current_user) RETURNING id$$);
 SET ROLE regress_mirror_owner;
-GRANT UPDATE ON audit TO regress_mirror_reader;
+REVOKE SELECT ON audit FROM regress_mirror_reader;
 SET ROLE regress_mirror_reader;
+\set VERBOSITY default
+INSERT INTO audit VALUES (1, '2000-01-01', current_user);
+\set VERBOSITY terse
 INSERT INTO audit VALUES (3, '2000-01-01', current_user);
 SET ROLE regress_mirror_owner;
+GRANT SELECT, UPDATE ON audit TO regress_mirror_reader;
 ALTER TABLE audit ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
 CREATE POLICY own ON audit USING (who = current_user);
 INSERT INTO audit VALUES (4, '2000-01-01', current_user);

@@ -205,7 +205,11 @@ SELECT * FROM compare('events') UNION ALL SELECT * FROM compare('clicks');
 SELECT string_agg(relid::text, ' ' ORDER BY relid::text) FROM pg_partition_tree('events') WHERE isleaf UNION ALL
 SELECT string_agg(relid::text, ' ' ORDER BY relid::text) FROM pg_partition_tree('clicks') WHERE isleaf;
 
--- DROP and DETACH keep the rows, including changes that are still queued.
+-- A partition within keep_local cannot become cold.
+DROP TABLE events_2;
+SELECT lake.set_tiering('events', 'at'), lake.set_tiering('clicks', 'at');
+
+-- DROP and DETACH of past ranges keep the rows, including changes that are still queued.
 UPDATE events SET note = 'queued' WHERE id IN (30, 60);
 INSERT INTO clicks VALUES (1000, current_date - 60), (1001, current_date - 30);
 BEGIN;
@@ -229,15 +233,21 @@ ALTER TABLE clicks DETACH PARTITION clicks_1;
 COMMIT;
 SELECT * FROM compare('events') UNION ALL SELECT * FROM compare('clicks');
 
--- Only a key can tell that attached rows are the cold ones.
+-- Attached rows must not duplicate or replace cold ones.
 SELECT current_date - 55 AS low, current_date - 25 AS high \gset
+\set VERBOSITY terse
 ALTER TABLE events ATTACH PARTITION events_1 FOR VALUES FROM (:'low') TO (:'high');
+\set VERBOSITY default
+BEGIN;
+DELETE FROM events_lake WHERE at >= :'low' AND at < :'high';
+ALTER TABLE events ATTACH PARTITION events_1 FOR VALUES FROM (:'low') TO (:'high');
+COMMIT;
 ALTER TABLE clicks ATTACH PARTITION clicks_1 FOR VALUES FROM (:'low') TO (:'high');
 SELECT * FROM compare('events');
 CALL lake.refresh_mirrors();
 SELECT * FROM compare('events') UNION ALL SELECT * FROM compare('clicks');
 
--- Random changes.  Times are unique, since a row with the same key and time replaces a cold one.
+-- Random changes.  Times are unique, since a row cannot have the key and time of a cold one.
 CREATE TABLE keyed (id int PRIMARY KEY, at timestamp, customer int, note text, n bigint DEFAULT nextval('n'));
 CREATE TABLE keyless (LIKE keyed INCLUDING DEFAULTS);
 CALL start('keyed');

@@ -34,6 +34,7 @@
 #include "pg/merge/merge_keys.h"
 #include "pg/merge/merge_plan.h"
 #include "pg/mirror/ddl/lock_order.h"
+#include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/scan/mirror_path.h"
 #include "pg/mirror/scan/scan_mirror.h"
@@ -75,6 +76,7 @@
 static planner_hook_type next_planner;
 static ExecutorStart_hook_type next_executor_start;
 static ExecutorRun_hook_type next_executor_run;
+static ExecutorFinish_hook_type next_executor_finish;
 static ExecutorEnd_hook_type next_executor_end;
 static ProcessUtility_hook_type next_process_utility;
 
@@ -273,6 +275,15 @@ lake_executor_run(COMPAT_EXECUTOR_RUN_PARAMETERS)
 }
 
 static void
+lake_executor_finish(QueryDesc *query)
+{
+	uint64		batches_before = late_rows_batches;
+
+	next_executor_finish(query);
+	late_rows_check(batches_before);
+}
+
+static void
 lake_executor_end(QueryDesc *query)
 {
 	next_executor_end(query);
@@ -289,6 +300,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 {
 	ErrorContextCallback watch = {error_context_stack, watch_for_cancel};
 	UtilityCall call = {statement, query, context, params, environment, completion};
+	uint64		batches_before = late_rows_batches;
 
 	error_context_stack = &watch;
 	if (IsTransactionBlock() || context == PROCESS_UTILITY_QUERY)
@@ -296,6 +308,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	if (!table_statement_run(&call))
 		next_process_utility(call.statement, query, is_read_only_tree, context, params,
 							 environment, receiver, completion);
+	late_rows_check(batches_before);
 	/* COPY and TRUNCATE can use other wrappers without calling ExecutorEnd. */
 	xact_end_statement();
 	error_context_stack = watch.previous;
@@ -335,6 +348,8 @@ hooks_install(void)
 	INSTALL_HOOK(ExecutorStart_hook, lake_executor_start, next_executor_start,
 				 standard_ExecutorStart);
 	INSTALL_HOOK(ExecutorRun_hook, lake_executor_run, next_executor_run, standard_ExecutorRun);
+	INSTALL_HOOK(ExecutorFinish_hook, lake_executor_finish, next_executor_finish,
+				 standard_ExecutorFinish);
 	INSTALL_HOOK(ExecutorEnd_hook, lake_executor_end, next_executor_end, standard_ExecutorEnd);
 	INSTALL_HOOK(ProcessUtility_hook, lake_process_utility, next_process_utility,
 				 standard_ProcessUtility);

@@ -24,6 +24,7 @@
 #include "pg/executor/scan/scan.h"
 #include "pg/hooks.h"
 #include "pg/maintenance/launcher.h"
+#include "pg/mirror/late_rows.h"
 #include "pg/mirror/scan/queue_scan.h"
 #include "pg/mirror/worker/mirror_worker.h"
 #include "pg/planner/plan.h"
@@ -56,6 +57,7 @@ _PG_init(void)
 	metadata_cache_init();
 	disk_cache_init();
 	guc_define();
+	late_rows_init();
 	xact_init();
 	time_travel_init();
 	agg_node_init();

@@ -107,26 +107,30 @@ sub owned_database
 	return;
 }
 
-# Row 2 is cold, but its deletion is still queued.
+# Below the boundary, the deletion of row 2 is still queued, and row 3 is in both tables.
 sql('postgres', 'GRANT pg_read_server_files, pg_write_server_files TO app');
 owned_database('tiered');
 sql('tiered', q{SET ROLE app;
 	CREATE TABLE t ("the key" text PRIMARY KEY, at date, n serial CONSTRAINT earlier UNIQUE);
 	ALTER TABLE t REPLICA IDENTITY USING INDEX earlier;
-	INSERT INTO t VALUES ('1', '2000-01-01'), ('2,"', '2000-01-02'), ('3', '2999-01-01');
-	SELECT lake.mirror('t'), lake.set_tiering('t', 'at', '1 year', '500 years');
+	INSERT INTO t VALUES ('1', '2000-01-03');
+	SELECT lake.mirror('t'), lake.set_tiering('t', 'at', '1 year');
 	CALL lake.refresh_mirrors();
-	INSERT INTO t VALUES ('2,"', '2000-01-02'), ('4', NULL);
+	SET timezone = 'Asia/Tokyo';
+	SELECT lake.set_tiering('t', 'at', '400 years', '500 years');
+	INSERT INTO t VALUES ('2,"', '2000-01-02'), ('3', '2000-01-01');
+	CALL lake.refresh_mirrors();
+	INSERT INTO t VALUES ('4', NULL);
 	DELETE FROM t WHERE at = '2000-01-02'});
 my @as_app = ('-U', 'app', '-h', $node->host, '-p', $node->port);
 system_or_bail('pg_dump', @as_app, '-Fc', '-f', "$temp/tiered", 'tiered');
 my $contents = q{SELECT string_agg("the key", ' ' ORDER BY "the key") FROM t_lake;
-	SELECT tiering_column, keep_local, keep_lake FROM lake.mirrors};
+	SELECT tiering_column, keep_local, keep_lake, time_zone FROM lake.mirrors};
 
 # The objects that only a superuser can create or fill cause errors.
 owned_database('by_owner');
 run_command([ 'pg_restore', @as_app, '-d', 'by_owner', "$temp/tiered" ]);
-is(sql('by_owner', $contents), "1 3 4\nat|1 year|500 years", "the owner's restore has the cold rows, queue and policy");
+is(sql('by_owner', $contents), "1 3 4\nat|400 years|500 years|Asia/Tokyo", "the owner's restore has the cold rows, queue and policy");
 is(sql('by_owner', "DELETE FROM t; SELECT count(*) FROM t_lake"), 1, 'and follows changes');
 
 sql('postgres', 'CREATE DATABASE later');
@@ -134,7 +138,7 @@ system_or_bail('pg_restore', '--schema-only', '-d', $node->connstr('later'), "$t
 like(($node->psql('later', 'CALL lake.refresh_mirrors()'))[2], qr/tiering boundary of mirror .* is unknown/,
 	'a schema-only restore does not replace the cold rows');
 system_or_bail('pg_restore', '--data-only', '--disable-triggers', '-d', $node->connstr('later'), "$temp/tiered");
-is(sql('later', $contents), "1 3 4\nat|1 year|500 years", 'the data completes it, even with --disable-triggers');
+is(sql('later', $contents), "1 3 4\nat|400 years|500 years|Asia/Tokyo", 'the data completes it, even with --disable-triggers');
 sql('postgres', "DROP DATABASE $_") foreach qw(tiered by_owner later);
 
 # ---- logical replication, to a subscriber with a lake of its own ----

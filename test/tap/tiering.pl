@@ -8,7 +8,8 @@ use Test::More;
 
 my $dir = PostgreSQL::Test::Utils::tempdir();
 my $node = lake_node('tiering', "shared_preload_libraries = 'lakefdw'",
-	"lakefdw.mirror_interval = '200ms'", 'wal_level = logical', 'max_wal_senders = 4', 'hot_standby = on');
+	"lakefdw.mirror_interval = '200ms'", 'wal_level = logical', 'max_wal_senders = 4', 'hot_standby = on',
+	'wal_retrieve_retry_interval = 100ms');
 
 sub sql { return $node->safe_psql('postgres', shift); }
 sub counts { return sql("SELECT (SELECT count(*) FROM $_[0]), count(*), sum(id) FROM $_[0]_lake"); }
@@ -85,6 +86,37 @@ system_or_bail('pg_restore', '-j2', '-d', $node->connstr('copy'), "$dir/dump");
 is($node->safe_psql('copy', 'SELECT sum(id) FROM p_lake'), 15, 'a restored mirror has its cold rows');
 is($node->safe_psql('copy', "SET client_min_messages = error; TRUNCATE p; SELECT sum(id) FROM p_lake"), 3,
 	'and knows which they are');
+
+# ---- late rows from a subscription ----
+
+sql('CREATE DATABASE origin');
+my $table = 'CREATE TABLE replica (id int PRIMARY KEY, at date, n int)';
+$node->safe_psql('origin', "$table; CREATE PUBLICATION late FOR TABLE replica;
+	SELECT pg_create_logical_replication_slot('late', 'pgoutput')");
+my $origin = $node->connstr('origin');
+sql(qq{
+	$table;
+	INSERT INTO replica VALUES (1, '2000-01-01', 1000);
+	SELECT lake.mirror('replica', 'files'), lake.set_tiering('replica', 'at', '1 day', '100 years');
+	CALL lake.refresh_mirrors('replica');
+	CREATE SUBSCRIPTION late CONNECTION \$\$$origin\$\$ PUBLICATION late
+		WITH (create_slot = false, copy_data = false, disable_on_error = true);
+});
+rename "$dir/file", "$dir/away" or die;
+is($node->psql('postgres', "INSERT INTO replica VALUES (8, current_date, 0), (9, '2001-01-01', 0)"), 0,
+	'rows above the boundary do not need the lake');
+isnt(scalar $node->psql('postgres', "INSERT INTO replica VALUES (1, '2000-01-01', 0)"), 0, 'but late rows do');
+rename "$dir/away", "$dir/file" or die;
+$node->safe_psql('origin', q{
+	INSERT INTO replica VALUES (2, '2000-01-01', 10), (3, '1900-01-01', 20);
+	INSERT INTO replica VALUES (4, '2000-01-01', 100), (1, '2000-01-01', 1);
+});
+$node->poll_query_until('postgres', 'SELECT NOT subenabled FROM pg_subscription') or die 'no conflict';
+is(sql('SELECT sum(n) FROM replica_lake'), 1030, 'a subscription adds late rows, but replaces none');
+sql("DROP SUBSCRIPTION late; CALL lake.refresh_mirrors('replica')");
+my $tag = sql("SELECT name FROM lake.refs('replica_lake') WHERE name LIKE 'keep_lake%'");
+is(sql("SELECT sum(n) - (SELECT sum(n) FROM replica_lake) FROM lake.at(NULL::replica_lake, ref => '$tag')"),
+	20, 'keep_lake leaves a tag in an external catalog');
 
 # ---- pg_partman ----
 

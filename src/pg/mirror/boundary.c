@@ -48,6 +48,14 @@ boundary_of(const Mirror *mirror, const MirrorState *state)
 	return boundary;
 }
 
+Boundary
+mirror_latest_boundary(const Mirror *mirror)
+{
+	MirrorState state = mirror_state_read(mirror->target, NULL);
+
+	return boundary_of(mirror, &state);
+}
+
 bool
 mirror_has_cold_rows(const Mirror *mirror)
 {
@@ -126,12 +134,17 @@ boundary_row_is_in(const Boundary *boundary, TupleTableSlot *row, AttrNumber att
 
 /* The format of JSON depends on neither DateStyle nor TimeZone. */
 char *
-boundary_sql(const Boundary *boundary, const char *operator, Timestamp value)
+boundary_text(const Boundary *boundary, Timestamp value)
 {
 	static const int utc = 0;
 
-	return psprintf("%s %s '%s'", quote_identifier(boundary->column), operator,
-					JsonEncodeDateTime(NULL, to_datum(boundary, value), boundary->type, &utc));
+	return JsonEncodeDateTime(NULL, to_datum(boundary, value), boundary->type, &utc);
+}
+
+char *
+boundary_sql(const Boundary *boundary, const char *operator, Timestamp value)
+{
+	return psprintf("%s %s '%s'", quote_identifier(boundary->column), operator, boundary_text(boundary, value));
 }
 
 Predicate *

@@ -31,6 +31,9 @@ typedef struct TimeSpan
 /* Returns the boundary in a state.  Raises 55000 if the queue lacks the tiering column. */
 extern Boundary boundary_of(const Mirror *mirror, const MirrorState *state);
 
+/* Likewise for the latest state. */
+extern Boundary mirror_latest_boundary(const Mirror *mirror);
+
 /* Has any row left the source for the lake, according to the latest state? */
 extern bool mirror_has_cold_rows(const Mirror *mirror);
 
@@ -53,6 +56,9 @@ extern Timestamp boundary_cutoff(const Mirror *mirror, const Boundary *boundary,
 /* Is the tiering column, which is the row's attribute attnum, within the span? */
 extern bool boundary_row_is_in(const Boundary *boundary, TupleTableSlot *row, AttrNumber attnum,
 							   TimeSpan span);
+
+/* Returns a value in the format of ISO 8601. */
+extern char *boundary_text(const Boundary *boundary, Timestamp value);
 
 /* Returns an SQL condition that compares the unqualified column with a value. */
 extern char *boundary_sql(const Boundary *boundary, const char *operator, Timestamp value);

@@ -13,6 +13,7 @@
 
 /* The queue's first column.  The others have the names of the source's columns. */
 #define MIRROR_TIME_COLUMN	"lakefdw_queued_at"
+#define MIRROR_FIRST_COLUMN 2	/* the number of the first of those */
 
 typedef struct Mirror
 {

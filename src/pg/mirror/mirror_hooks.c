@@ -51,6 +51,17 @@ is_tiered(Oid relid)
 	return mirror_tiering_column(relid) != NULL;
 }
 
+bool
+mirror_service_maintains(const Catalog *catalog)
+{
+	for (const KeyValue *pair = catalog->table_defaults; pair != NULL && pair->key != NULL; pair++)
+	{
+		if (strcmp(pair->key, "lakefdw.maintenance.enabled") == 0)
+			return true;
+	}
+	return false;
+}
+
 /*
  * Every commit rewrites the list of snapshots, and five days of refreshes would make it tens of
  * megabytes long.  A service that maintains its tables can refuse such properties.
@@ -60,12 +71,7 @@ default_properties(Oid relid, const Catalog *catalog)
 {
 	static const KeyValue six_hours[] = {{"history.expire.max-snapshot-age-ms", "21600000"}, {NULL}};
 
-	for (const KeyValue *pair = catalog->table_defaults; pair != NULL && pair->key != NULL; pair++)
-	{
-		if (strcmp(pair->key, "lakefdw.maintenance.enabled") == 0)
-			return NULL;
-	}
-	return is_mirror(relid) ? six_hours : NULL;
+	return is_mirror(relid) && !mirror_service_maintains(catalog) ? six_hours : NULL;
 }
 
 /* Rejects a change of an option that labels mirrors in dumps, which would then be wrong. */

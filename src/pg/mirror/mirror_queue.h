@@ -5,10 +5,20 @@
 #define LAKE_MIRROR_QUEUE_H
 
 #include "executor/tuptable.h"
+#include "utils/relcache.h"
 #include "utils/snapshot.h"
 
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/mirror.h"
+
+/*
+ * Returns a palloc'd array with the number that each column of the queue has in desc, or 0 if it
+ * has no counterpart.  Returns NULL if the columns do not fit.
+ */
+extern AttrNumber *mirror_queue_map(Relation queue, TupleDesc desc);
+
+/* Queues a row, given such an array. */
+extern void mirror_queue_insert(Relation queue, const AttrNumber *attnums, TupleTableSlot *row);
 
 /*
  * Queues a row of any table that has the queue's columns.  Raises 55000 if it lacks one, or
@@ -28,6 +38,9 @@ extern void mirror_queue_visit(Oid relid, Snapshot snapshot, RowCallback callbac
  * them as stale is not enough, because they would remain as cold rows.
  */
 extern void mirror_queue_old_rows(const Mirror *mirror, Oid relid);
+
+/* Passes those keys to a callback instead, whose argument is the Mirror. */
+extern void mirror_visit_old_keys(const Mirror *mirror, Oid relid, RowCallback callback);
 
 /* Returns the number of entries that the snapshot sees, but stops counting at limit. */
 extern int64 mirror_queue_count(const Mirror *mirror, Snapshot snapshot, int64 limit);

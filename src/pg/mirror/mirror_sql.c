@@ -59,11 +59,10 @@ mirror_same_key_sql(QueryScope *scope, const Mirror *mirror)
 
 /* OFFSET forces an index lookup, instead of a hash join that would read the whole source. */
 char *
-mirror_key_is_absent_sql(QueryScope *scope, const Mirror *mirror)
+mirror_lacks_key_sql(QueryScope *scope, const Mirror *mirror, Oid relid)
 {
-	return psprintf("NOT EXISTS (%1$s WHERE %3$s) AND NOT EXISTS (%2$s WHERE %3$s OFFSET 0)",
-					mirror_rows_sql(scope, mirror->queue, NIL), mirror_rows_sql(scope, mirror->source, NIL),
-					mirror_same_key_sql(scope, mirror));
+	return psprintf("NOT EXISTS (%s WHERE %s%s)", mirror_rows_sql(scope, relid, NIL),
+					mirror_same_key_sql(scope, mirror), relid == mirror->source ? " OFFSET 0" : "");
 }
 
 char *

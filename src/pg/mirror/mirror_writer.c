@@ -46,9 +46,8 @@ mirror_writer_holds(MirrorWriter *writer, TupleTableSlot *row)
 	return true;
 }
 
-/* Returns a sentence that identifies a row of the foreign table. */
-static char *
-describe_key(const Mirror *mirror, TupleTableSlot *row)
+char *
+mirror_describe_key(const Mirror *mirror, TupleTableSlot *row)
 {
 	const List *columns = mirror_columns(mirror->queue);
 	StringInfo	values = makeStringInfo();
@@ -79,7 +78,7 @@ mirror_writer_reject(MirrorWriter *writer, TupleTableSlot *row)
 		writer->rejection = CopyErrorData();
 	FlushErrorState();
 	if (writer->rejected_rows == 1 && writer->mirror->has_key)
-		writer->rejection->detail = describe_key(writer->mirror, row);
+		writer->rejection->detail = mirror_describe_key(writer->mirror, row);
 	MemoryContextSwitchTo(caller);
 	mirror_queue_add(writer->mirror, row);
 }

@@ -39,6 +39,9 @@ extern MirrorWriter *mirror_writer_of(Oid relid);
  */
 extern bool mirror_writer_holds(MirrorWriter *writer, TupleTableSlot *row);
 
+/* Returns a palloc'd sentence that identifies a row, which must have the columns of the key. */
+extern char *mirror_describe_key(const Mirror *mirror, TupleTableSlot *row);
+
 /*
  * Call this in a PG_CATCH block, after a row could not be converted.  If the error concerns
  * a value, queues the row again.  Otherwise rethrows the error.

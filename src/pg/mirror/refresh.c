@@ -31,6 +31,7 @@
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
+#include "pg/pending/open_relation.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/metadata_change.h"
 
@@ -282,6 +283,28 @@ RefreshResult
 refresh_embedded(const Mirror *mirror, Snapshot snapshot, TimeSpan released)
 {
 	return refresh_as_owner(mirror, snapshot, &released);
+}
+
+MirrorVersion
+refresh_find_version(const Mirror *mirror, const MirrorState *state)
+{
+	SavedIdentity caller = refresh_become_owner(mirror);
+	LakeOpen	how = {.snapshot = GetActiveSnapshot(), .without_columns = true};
+	MirrorVersion version = mirror_find_version(lake_relation_open(mirror->target, &how), state);
+
+	identity_restore(&caller);
+	return version;
+}
+
+void
+refresh_check_snapshot(const Mirror *mirror, const MirrorState *state)
+{
+	if (IsolationUsesXactSnapshot() &&
+		mirror_state_read(mirror->target, GetTransactionSnapshot()).refresh != state->refresh)
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not serialize access due to concurrent refresh of mirror \"%s\"",
+					   get_rel_name(mirror->target)));
 }
 
 bool

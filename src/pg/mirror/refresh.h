@@ -55,6 +55,12 @@ extern RefreshResult refresh_mirror(const Mirror *mirror, Snapshot snapshot);
  */
 extern RefreshResult refresh_embedded(const Mirror *mirror, Snapshot snapshot, TimeSpan released);
 
+/* Calls mirror_find_version() for the main branch under the active snapshot, as the owner. */
+extern MirrorVersion refresh_find_version(const Mirror *mirror, const MirrorState *state);
+
+/* Raises 40001 if the transaction has a single snapshot, which does not see the state's refresh. */
+extern void refresh_check_snapshot(const Mirror *mirror, const MirrorState *state);
+
 /* Does the lake table have the rows that the state describes, and no later refresh? */
 extern bool refresh_is_in_lake(const Mirror *mirror, const MirrorState *state);
 

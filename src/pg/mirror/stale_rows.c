@@ -116,6 +116,17 @@ append_bound(StringInfo bounds, Oid source, Oid relid)
 					  first_value(bound->upperdatums));
 }
 
+/* Returns the bounds of a table and its ancestors below the source, or NULL if they say nothing. */
+static bytea *
+partition_bounds(Oid source, Oid relid)
+{
+	StringInfo	bounds = makeStringInfo();
+
+	for (; relid != source; relid = get_partition_parent(relid, true))
+		append_bound(bounds, source, relid);
+	return bounds->len == 0 ? NULL : cstring_to_text_with_len(bounds->data, bounds->len);
+}
+
 /* Dead rows count, because older snapshots may see them. */
 void
 stale_mark_partition(const Mirror *mirror, Oid relid, bool may_grow)
@@ -123,17 +134,16 @@ stale_mark_partition(const Mirror *mirror, Oid relid, bool may_grow)
 	Relation	rel = table_open(relid, NoLock);
 	bool		has_rows = rel->rd_rel->relkind == RELKIND_RELATION &&
 		(may_grow || RelationGetNumberOfBlocks(rel) > 0);
-	StringInfo	bounds = makeStringInfo();
+	bytea	   *bounds;
 
 	table_close(rel, NoLock);
 	if (!has_rows)
 		return;
-	for (; relid != mirror->source; relid = get_partition_parent(relid, true))
-		append_bound(bounds, mirror->source, relid);
-	if (bounds->len == 0)
+	bounds = partition_bounds(mirror->source, relid);
+	if (bounds == NULL)
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	else
-		mirror_state_mark_bounds(mirror->target, cstring_to_text_with_len(bounds->data, bounds->len));
+		mirror_state_mark_bounds(mirror->target, bounds);
 }
 
 /* Returns NULL if a column has been dropped or retyped since the bounds were recorded. */
@@ -165,6 +175,15 @@ bounds_sql(QueryScope *scope, Oid source, bytea *bounds)
 												comparison.strategy, (Node *) value));
 	}
 	return psprintf("%s)", sql->data);
+}
+
+const char *
+stale_partition_sql(QueryScope *scope, const Mirror *mirror, Oid relid)
+{
+	bytea	   *bounds = partition_bounds(mirror->source, relid);
+	const char *sql = bounds == NULL ? NULL : bounds_sql(scope, mirror->source, bounds);
+
+	return sql != NULL ? sql : "true";
 }
 
 /* IN finds only the operators of pg_catalog, so this returns NULL for a key with other types. */

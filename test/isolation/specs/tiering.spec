@@ -19,7 +19,7 @@ setup { SELECT FROM unnest(ARRAY['t', 'p', 'keyless']::regclass[]) r, lake.set_t
 teardown
 {
 	DROP SERVER lake CASCADE;
-	DROP TABLE IF EXISTS t, p, keyless, u;
+	DROP TABLE IF EXISTS t, p, keyless, u, l, l2, d;
 	DROP EXTENSION lakefdw;
 }
 
@@ -39,11 +39,29 @@ step mirror_u
 }
 step tier_u			{ SELECT FROM lake.set_tiering('u', 'at', '1 day'); }
 step move_u			{ CALL lake.refresh_mirrors('u'); }
+step create_l
+{
+	CREATE TABLE l (tenant int, at date) PARTITION BY LIST (tenant);
+	CREATE TABLE l_all PARTITION OF l DEFAULT PARTITION BY LIST (tenant);
+	CREATE TABLE l1 PARTITION OF l_all FOR VALUES IN (1);
+	INSERT INTO l VALUES (1, '2000-01-01');
+	CREATE TABLE l2 AS SELECT 2 AS tenant, at FROM l;
+	SELECT lake.mirror('l', 'lake'), lake.set_tiering('l', 'at', '1 day');
+}
+step at_search		{ SET lakefdw.injection_point = 'mirror-search'; }
+step move_l			{ CALL lake.refresh_mirrors('l'); }
+step create_d
+{
+	CREATE TABLE d (id int PRIMARY KEY INITIALLY DEFERRED, at date);
+	SELECT lake.mirror('d', 'lake'), lake.set_tiering('d', 'at', '1 day');
+	INSERT INTO d VALUES (1, '2000-01-01');
+}
+step move_d			{ CALL lake.refresh_mirrors('d'); }
 step done			{ }
 step drop_old		{ DROP TABLE IF EXISTS old; }
 
 session writer
-step hold			{ SELECT FROM unnest(ARRAY['mirror-evict', 'mirror-drop']) p, pg_advisory_lock(hashtext(p)); }
+step hold			{ SELECT FROM unnest(ARRAY['mirror-evict', 'mirror-drop', 'mirror-search']) p, pg_advisory_lock(hashtext(p)); }
 step release		{ SELECT FROM pg_advisory_unlock_all(); }
 step begin			{ BEGIN; }
 step write_t		{ UPDATE t SET n = 1 WHERE id = 1; }
@@ -52,6 +70,8 @@ step write_keyless	{ UPDATE keyless SET n = 1 WHERE id = 1; }
 step add_keyless	{ INSERT INTO keyless VALUES (1, '2000-01-01', 0); }
 step add_new		{ SET LOCAL ROLE pg_monitor; INSERT INTO u VALUES (2, '2999-01-01'); }
 step add_old		{ INSERT INTO u VALUES (1, '2000-01-01'); }
+step add_d			{ INSERT INTO d VALUES (1, '2000-01-01'); }
+step add_t			{ INSERT INTO t VALUES (3, '2000-01-01', 0); }
 step lock_p			{ LOCK p IN ACCESS SHARE MODE; }
 step drop_first		{ DROP TABLE old; }
 step drop_mirror	{ SELECT FROM lake.drop_mirror('p'); }
@@ -64,6 +84,10 @@ step read_t			{ SELECT (SELECT count(*) FROM t) AS hot, array_agg((id, n) ORDER 
 step read_p			{ SELECT (SELECT count(*) FROM p) AS hot, array_agg((id, n) ORDER BY id) FROM p_lake; }
 step read_keyless	{ SELECT (SELECT count(*) FROM keyless) AS hot, array_agg((id, n) ORDER BY id, n) FROM keyless_lake; }
 step detach			{ ALTER TABLE p DETACH PARTITION old; DROP TABLE old; }
+step attach			{ ALTER TABLE l_all ATTACH PARTITION l2 FOR VALUES IN (2); }
+step read_l			{ SELECT (SELECT count(*) FROM l) AS hot, array_agg(tenant ORDER BY tenant) FROM l_lake; }
+step upsert			{ INSERT INTO t VALUES (3, '2000-01-01', 9) ON CONFLICT (id) DO UPDATE SET n = 9; }
+step change_cold	{ UPDATE t_lake SET n = 5 WHERE id = 1; }
 step finish			{ COMMIT; }
 
 # A row is changed after it has been chosen, or is locked.
@@ -93,6 +117,17 @@ permutation begin change_key drop_old commit read_p
 
 # A refresh that waits behind DETACH does not deadlock with it.
 permutation begin lock_p detach move_p(detach) commit read_p
+
+# ATTACH PARTITION waits for a batch that has its snapshot, and eviction gives way to ATTACH.
+permutation create_l hold at_search move_l attach(move_l) release done move_l read_l
+permutation create_l snapshot attach move_l(*) done finish read_l move_l read_l
+
+# A late row conflicts with a cold row that its snapshot does not see.
+permutation snapshot add_t move_t upsert finish read_t
+permutation move_t snapshot change_cold add_t move_t upsert finish read_t
+
+# Eviction does not let a duplicate pass a deferred constraint.
+permutation create_d begin add_d move_d(*) done commit
 
 # A role that may only insert cannot replace a row that has moved during its transaction.
 permutation mirror_u move_u begin add_new tier_u move_u add_old commit

@@ -9,7 +9,7 @@
  * Cold rows are the exception (cold_columns.c).
  *
  * 2. Rows that join or leave the source are marked as stale in the same transaction.  Those that
- * leave a tiered source become cold instead.
+ * leave a tiered source can become cold instead (cold_partition.c).
  *
  * 3. A trigger that is disabled or dropped is restored before the command ends.
  *
@@ -113,7 +113,7 @@ is_tiered(const Mirror *mirror)
  * that the command will take.
  */
 static void
-partition_leaves(Oid relid, LOCKMODE mode)
+partition_leaves(Oid relid, LOCKMODE mode, bool is_detached)
 {
 	Oid			parent = get_rel_relispartition(relid) ? get_partition_parent(relid, true) : InvalidOid;
 	List	   *tables;
@@ -137,7 +137,7 @@ partition_leaves(Oid relid, LOCKMODE mode)
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot detach a partition of a tiered table concurrently"));
-		cold_partition_keep(((Mirror *) lfirst(mirror))->target, relid);
+		cold_partition_leave(((Mirror *) lfirst(mirror))->target, relid, is_detached);
 	}
 	LockRelationOid(parent, mode);
 	tables = mirror_source_tables(relid, mode);
@@ -201,7 +201,7 @@ before_drop_many(const Node *statement)
 		{
 			lock_order_lock_targets(mirror->source);
 			if (is_tiered(mirror) && !drops_table(statement, mirror->target))
-				cold_partition_keep(mirror->target, mirror->source);
+				cold_partition_leave(mirror->target, mirror->source, false);
 
 			/*
 			 * The queue's columns would keep DROP OWNED from dropping their
@@ -214,7 +214,7 @@ before_drop_many(const Node *statement)
 		foreach_oid(relid, with_descendants(list_make1_oid(mirror->source)))
 		{
 			if (drops_table(statement, relid))
-				partition_leaves(relid, AccessExclusiveLock);
+				partition_leaves(relid, AccessExclusiveLock, false);
 		}
 	}
 }
@@ -238,9 +238,9 @@ before_drop_table(const RangeVar *name)
 			const Mirror *mirror = mirror_of_source(lfirst_oid(cell));
 
 			if (is_tiered(mirror))
-				cold_partition_keep(mirror->target, mirror->source);
+				cold_partition_leave(mirror->target, mirror->source, false);
 		}
-		partition_leaves(relid, AccessExclusiveLock);
+		partition_leaves(relid, AccessExclusiveLock, false);
 		previous = relid;
 	}
 }
@@ -275,7 +275,7 @@ before_alter(AlterTableStmt *statement)
 	parent = AlterTableLookupRelation(statement, mode);
 	child = RangeVarGetRelid(clause->name, NoLock, true);
 	if (list_member_oid(relation_parents(child, NULL), parent))
-		partition_leaves(child, mode);
+		partition_leaves(child, mode, true);
 }
 
 static bool
@@ -390,7 +390,7 @@ child_vanished(List *parents)
 						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("cannot drop a partition of tiered table \"%s\" indirectly",
 							   get_rel_name(mirror->source)),
-						errhint("Drop or detach the partition first, so that its rows stay in the mirror."));
+						errhint("Drop or detach the partition first."));
 		}
 	}
 	mark_all_rows(parents);

@@ -10,11 +10,15 @@
  * all of them.  Otherwise the command fails.
  *
  * 3. TieringState.drops tells older snapshots that the source may lack rows (scan_mirror.c).
+ *
+ * 4. Only an old range of the tiering column becomes cold.  Other partitions are detached in order
+ * to be split or repaired.  Their rows come back, and could raise the boundary above current rows.
  */
 #include "postgres.h"
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/partition.h"
 #include "catalog/pg_inherits.h"
 #include "commands/tablecmds.h"
 #include "storage/lmgr.h"
@@ -23,9 +27,11 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/refresh.h"
+#include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -108,32 +114,63 @@ refuse(const Departure *self, const char *detail, const char *hint)
 			errhint("%s", hint));
 }
 
-/* Sets the span, whose end is the lowest boundary that will do.  Old partitions are not read. */
+/* Sets the span from the bounds of the table and its ancestors. */
 static void
 find_span(Departure *self)
 {
-	const char *column = quote_identifier(self->boundary.column);
-	QueryScope	scope = {0};
-	Timestamp	last;
+	Oid			source = self->mirror->source;
 
 	self->span = (TimeSpan) {DT_NOBEGIN, DT_NOEND};
-	if (self->relid == self->mirror->source)
-		return;
-	foreach_ptr(const RangePartition, partition, cold_partition_list(self->mirror, &self->boundary))
+	for (Oid relid = self->relid; relid != source; relid = get_partition_parent(relid, true))
 	{
-		self->is_range |= partition->relid == self->relid;
-		if (partition->relid == self->relid)
-			self->span = partition->span;
+		Oid			parent = get_partition_parent(relid, true);
+		const char *column = mirror_partition_column(parent);
+		const PartitionBoundSpec *bound = mirror_partition_bound(relid);
+		Timestamp	end;
+
+		if (column == NULL || strcmp(column, self->boundary.column) != 0 || bound->upperdatums == NIL)
+			continue;
+		end = range_bound(&self->boundary, linitial(bound->upperdatums));
+		if (list_length(bound->upperdatums) > 1)
+			end = boundary_above(&self->boundary, end);
+		else if (relid == self->relid && parent == source)
+		{
+			self->is_range = true;
+			self->span.from = range_bound(&self->boundary, linitial(bound->lowerdatums));
+		}
+		self->span.to = Min(self->span.to, end);
 	}
-	if (!self->is_range && has_row(self->mirror, self->relid, psprintf("%s IS NULL", column)))
-		refuse(self, _("Rows whose tiering column is null cannot be cold."),
-			   _("Update or delete those rows first."));
-	if (self->span.to <= GetCurrentTimestamp() && has_row(self->mirror, self->relid, "true"))
-		return;
-	self->span.to = !boundary_query_value(self->mirror, &self->boundary, &scope,
-										  psprintf("SELECT max(%s) FROM %s", column,
-												   internal_table(&scope, self->relid)), &last) ?
-		DT_NOBEGIN : boundary_above(&self->boundary, last);
+}
+
+static bool
+is_old_range(const Departure *self)
+{
+	static const Interval zero;
+	const Interval *age = self->mirror->keep_local;
+
+	return self->span.to <= boundary_cutoff(self->mirror, &self->boundary, GetCurrentTransactionStartTimestamp(),
+											age != NULL ? age : &zero);
+}
+
+/* Takes the rows of a partition that cannot become cold out of the mirror, as TRUNCATE would. */
+static void
+withdraw_rows(const Departure *self, bool is_detached)
+{
+	const Mirror *mirror = self->mirror;
+	const char *reason = mirror->keep_local != NULL ?
+		_("Only a range of the tiering column that is older than keep_local can become cold.") :
+		_("Only a range of the tiering column that lies in the past can become cold.");
+
+	if (!is_detached)
+		refuse(self, reason,
+			   _("To discard its rows, TRUNCATE the partition first.  To keep them in a separate table, use DETACH PARTITION."));
+	ereport(NOTICE,
+			errmsg("rows of \"%s\" are removed from mirror \"%s\"",
+				   get_rel_name(self->relid), get_rel_name(mirror->target)),
+			errdetail_internal("%s", reason));
+	mirror_queue_old_rows(mirror, self->relid);
+	foreach_oid(relid, mirror_source_tables(self->relid, NoLock))
+		stale_mark_partition(mirror, relid, false);
 }
 
 /* Without a key, the other partitions' rows must not end up below the boundary in both tables. */
@@ -170,25 +207,32 @@ has_queued_rows(const Departure *self)
 	return returns_row(self->mirror, &scope, mirror_queued_rows_sql(&scope, &part, NIL));
 }
 
+/* Another writer may have deleted hot rows.  A source can be dropped even if its lake is gone. */
+static bool
+lake_has_changed(const Departure *self)
+{
+	MirrorVersion version;
+
+	if (self->relid == self->mirror->source)
+		return false;
+	version = refresh_find_version(self->mirror, &self->state);
+	return !version.is_found || version.is_changed;
+}
+
 static void
 write_missing_rows(Departure *self)
 {
 	const Mirror *mirror = self->mirror;
 	RefreshResult result;
 
-	if (self->state.stale == NIL && !has_queued_rows(self))
+	if (self->state.stale == NIL && !has_queued_rows(self) && !lake_has_changed(self))
 		return;
 
 	/*
 	 * The transaction's snapshot decides which version of the lake table is
 	 * opened.
 	 */
-	if (IsolationUsesXactSnapshot() &&
-		mirror_state_read(mirror->target, GetTransactionSnapshot()).refresh != self->state.refresh)
-		ereport(ERROR,
-				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				errmsg("could not serialize access due to concurrent refresh of mirror \"%s\"",
-					   get_rel_name(mirror->target)));
+	refresh_check_snapshot(mirror, &self->state);
 	result = refresh_embedded(mirror, GetActiveSnapshot(), self->span);
 	UpdateActiveSnapshotCommandId();
 	if (result.rejected_rows > 0 && has_queued_rows(self))
@@ -218,10 +262,12 @@ lock_departure(Oid target, Oid relid)
 }
 
 void
-cold_partition_keep(Oid target, Oid relid)
+cold_partition_leave(Oid target, Oid relid, bool is_detached)
 {
 	const Mirror *mirror = lock_departure(target, relid);
 	Departure	self = {mirror, relid};
+	bool		has_rows;
+	bool		becomes_cold;
 
 	if (mirror == NULL)
 		return;
@@ -229,33 +275,53 @@ cold_partition_keep(Oid target, Oid relid)
 	self.state = mirror_state_read(mirror->target, GetActiveSnapshot());
 	self.boundary = boundary_of(mirror, &self.state);
 	find_span(&self);
-	if (self.span.to != DT_NOBEGIN)
+	has_rows = relid == mirror->source || has_row(mirror, relid, "true");
+	becomes_cold = has_rows && (relid == mirror->source || is_old_range(&self));
+	if (becomes_cold)
 	{
 		check_other_rows(&self);
 		write_missing_rows(&self);
 		self.state.tiering.boundary = Max(self.boundary.value, self.span.to);
 	}
+	else if (has_rows)
+		withdraw_rows(&self, is_detached);
 	self.state.tiering.drops++;
-	if (self.state.is_tiered || self.span.to != DT_NOBEGIN)
+	if (self.state.is_tiered || becomes_cold)
 		mirror_state_set_tiering(mirror->target, &self.state.tiering);
 	PopActiveSnapshot();
+}
+
+/* Without a key, could an attached table have rows that became cold when it was detached? */
+static bool
+may_repeat_cold_rows(const Mirror *mirror, const Boundary *boundary, Oid relid)
+{
+	const char *below = boundary_sql(boundary, "<", boundary->value);
+	QueryScope	scope = {0};
+	const char *sql;
+
+	if (!has_row(mirror, relid, below))
+		return false;
+	sql = psprintf("%1$s WHERE %2$s AND %3$s AND %4$s IN (SELECT %4$s FROM %5$s) LIMIT 1",
+				   mirror_rows_sql(&scope, mirror->target, NIL), below, stale_partition_sql(&scope, mirror, relid),
+				   quote_identifier(boundary->column), internal_table(&scope, relid));
+	return refresh_query_lake(mirror, internal_select(&scope, sql, NIL), NULL, NULL) > 0;
 }
 
 void
 cold_partition_check_attach(const Mirror *mirror, Oid relid)
 {
-	MirrorState state = mirror_state_read(mirror->target, NULL);
-	Boundary	boundary = boundary_of(mirror, &state);
+	Boundary	boundary = mirror_latest_boundary(mirror);
 
+	late_rows_check_attached(mirror, relid);
 	if (mirror->has_key || boundary.value == DT_NOBEGIN)
 		return;
 	PushActiveSnapshot(GetLatestSnapshot());
-	if (has_row(mirror, relid, boundary_sql(&boundary, "<", boundary.value)))
+	if (may_repeat_cold_rows(mirror, &boundary, relid))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot attach \"%s\" to the source of mirror \"%s\"",
 					   get_rel_name(relid), get_rel_name(mirror->target)),
-				errdetail("It has rows below the tiering boundary.  Without a key, they cannot be told from the cold rows."),
-				errhint("Attach an empty table, and insert the rows that the mirror lacks."));
+				errdetail("Cold rows within its bounds have the same times as its own.  Without a key, they cannot be told apart."),
+				errhint("Delete those rows from the mirror first, or attach an empty table and insert the rows that the mirror lacks."));
 	PopActiveSnapshot();
 }

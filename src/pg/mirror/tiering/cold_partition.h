@@ -19,15 +19,20 @@ typedef struct RangePartition
 extern List *cold_partition_list(const Mirror *mirror, const Boundary *boundary);
 
 /*
- * Makes the rows of a partition, or of the source itself, cold.  The caller must go on to drop or
- * detach it in this transaction, and must have checked privileges.  Takes the locks of a refresh
- * and an exclusive one on the source.  Refreshes the mirror if the lake lacks any of the rows.
- * Raises 55000 if they cannot all be kept exactly once.  Does nothing unless, once it has the
- * locks, a mirror is tiered and contains the table.
+ * Prepares for DROP or DETACH of a partition, or DROP of the source, which the caller must go on to
+ * do in this transaction.  It must have checked privileges.  Takes the locks of a refresh and an
+ * exclusive one on the source, and does nothing unless a tiered mirror then contains the table.
+ *
+ * The rows of the source or of an old range become cold, with a refresh if the lake lacks any.
+ * Raises 55000 if they cannot all be kept exactly once.  Other rows leave the mirror if
+ * is_detached is set, and otherwise raise 55000 too.
  */
-extern void cold_partition_keep(Oid target, Oid relid);
+extern void cold_partition_leave(Oid target, Oid relid, bool is_detached);
 
-/* Raises 55000 if a table that has been attached to the source may duplicate cold rows. */
+/*
+ * Raises 23505 if a table that has been attached to the source has the key of a cold row.  Without
+ * a key, raises 55000 if a cold row within its bounds has the time of one of its rows.
+ */
 extern void cold_partition_check_attach(const Mirror *mirror, Oid relid);
 
 #endif							/* LAKE_COLD_PARTITION_H */

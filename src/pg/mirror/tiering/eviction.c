@@ -11,6 +11,8 @@
  * 3. Without a key, a batch removes all rows below the new boundary or none (boundary.c).
  *
  * 4. DROP ignores snapshots, so it waits until none would read the partition's rows.
+ *
+ * 5. Locks precede the snapshot, which would not show that a partition attached later is stale.
  */
 #include "postgres.h"
 
@@ -18,6 +20,8 @@
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_inherits.h"
 #include "commands/trigger.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
@@ -28,6 +32,8 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "pg/commands/ddl_definition.h"
+#include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
@@ -35,9 +41,12 @@
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/eviction.h"
 #include "pg/testing/injection_point.h"
+#include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "table/history.h"
 
 /* The rows of one transaction.  Without a key, choosing them can take a scan of the source. */
 #define BATCH_ROWS			10000
@@ -51,15 +60,17 @@
 #define MIN_PAUSE			(10 * USECS_PER_SEC)
 #define MAX_PAUSE			USECS_PER_HOUR
 
+/* How long the rows that keep_lake has deleted can be recovered */
+#define RECOVERY_MS			(7 * USECS_PER_DAY / 1000)
+
 typedef struct Eviction
 {
 	const Mirror *mirror;
 	MirrorState state;
 	Boundary	boundary;
-	List	   *locked;			/* the tables, as they were before the
-								 * snapshot */
 	QueryScope	scope;
 	bool		has_progress;
+	Timestamp	expiry;			/* keep_lake deletes the rows below this */
 
 	/* The rows that are about to be deleted */
 	int			count;
@@ -136,16 +147,24 @@ copied_rows_sql(Eviction *self, const char *columns, Timestamp limit)
 					psprintf("(ROW(%s)::text = ROW(q.*)::text) IS TRUE", row->data));
 }
 
-/* Locks the source and a table's partitions.  The caller must end the returned GUC nest level. */
+/* Limits waits for locks.  The caller must end the returned GUC nest level. */
 static int
-lock_briefly(const Mirror *mirror, Oid relid, LOCKMODE mode)
+begin_brief_waits(void)
 {
 	int			nest_level = NewGUCNestLevel();
 
 	setting_override("lock_timeout", LOCK_TIMEOUT);
-	LockRelationOid(mirror->source, mode);
-	(void) mirror_source_tables(relid, mode);
 	return nest_level;
+}
+
+/* Keeps partitions from being attached at any level, or truncated.  This does not block writers. */
+static void
+lock_partition_tree(Oid relid)
+{
+	LockRelationOid(relid, get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE ?
+					ShareUpdateExclusiveLock : AccessShareLock);
+	foreach_oid(child, find_inheritance_children(relid, NoLock))
+		lock_partition_tree(child);
 }
 
 /* The worker does not notice by itself that another writer has changed an idle mirror. */
@@ -160,6 +179,24 @@ lake_is_intact(const Eviction *self)
 
 /* ---- rows ---- */
 
+/*
+ * Opens a table in order to delete rows.  A deferrable key admits an uncommitted duplicate, which
+ * would pass its check once the original is gone, and then replace it in the lake.
+ */
+static Relation
+open_leaf(const Eviction *self, Oid relid)
+{
+	int			nest_level = begin_brief_waits();
+	Relation	rel = table_open(relid, RowExclusiveLock);
+	Oid			constraint;
+
+	if (self->mirror->has_key && get_primary_key_attnos(relid, false, &constraint) == NULL &&
+		get_primary_key_attnos(relid, true, &constraint) != NULL)
+		LockRelationOid(relid, ShareLock);
+	AtEOXact_GUC(true, nest_level);
+	return rel;
+}
+
 static void
 delete_collected_rows(Eviction *self)
 {
@@ -171,17 +208,8 @@ delete_collected_rows(Eviction *self)
 		TM_FailureData failure;
 
 		CHECK_FOR_INTERRUPTS();
-
-		/*
-		 * The snapshot does not show that the rows of a new partition are
-		 * stale.
-		 */
-		if (rel == NULL && !list_member_oid(self->locked, self->tables[i]))
-			ereport(ERROR,
-					errcode(ERRCODE_LOCK_NOT_AVAILABLE),
-					errmsg("could not obtain lock on relation \"%s\"", get_rel_name(self->tables[i])));
 		if (rel == NULL)
-			rel = table_open(self->tables[i], NoLock);
+			rel = open_leaf(self, self->tables[i]);
 		if (table_tuple_delete(rel, &self->tids[i], GetCurrentCommandId(true), GetActiveSnapshot(),
 							   InvalidSnapshot, false, &failure, false) == TM_Ok)
 		{
@@ -286,10 +314,12 @@ drop_partition(Eviction *self, const RangePartition *partition)
 	if (is_still_read(self, partition) || !lake_is_intact(self))
 		return;
 	injection_point("mirror-drop");
-	nest_level = lock_briefly(self->mirror, partition->relid, AccessExclusiveLock);
+	nest_level = begin_brief_waits();
+	LockRelationOid(self->mirror->source, AccessExclusiveLock);
+	(void) mirror_source_tables(partition->relid, AccessExclusiveLock);
 	if (!is_still_read(self, partition))
 	{
-		cold_partition_keep(self->mirror->target, partition->relid);
+		cold_partition_leave(self->mirror->target, partition->relid, false);
 		performDeletion(&address, DROP_RESTRICT, 0);
 		self->has_progress = true;
 	}
@@ -323,12 +353,14 @@ evict(void *arg)
 	const Mirror *mirror = self->mirror;
 	Timestamp	cutoff = cutoff_of(self, mirror->keep_local);
 	List	   *partitions;
+	int			nest_level = begin_brief_waits();
 
-	AtEOXact_GUC(true, lock_briefly(mirror, mirror->source, RowExclusiveLock));
-	self->locked = mirror_source_tables(mirror->source, RowExclusiveLock);
+	lock_partition_tree(mirror->source);
+	AtEOXact_GUC(true, nest_level);
 	mirror_check_source(mirror->source);
 	eviction_check(mirror);
 	read_state(self);
+	injection_point("mirror-search");
 	partitions = cold_partition_list(mirror, &self->boundary);
 	evict_rows(self, row_limit(partitions, cutoff, self->state.stale == NIL));
 	foreach_ptr(const RangePartition, partition, partitions)
@@ -343,10 +375,35 @@ evict(void *arg)
 
 /* ---- the lake ---- */
 
+/*
+ * Deletes the lake's rows below self->expiry; arg is the Eviction.  A mirror keeps only hours of
+ * history, so a tag retains the previous version.  Its name tells which rows to recover.
+ */
 static void
-execute_command(void *arg)
+delete_expired_rows(void *arg)
 {
-	(void) internal_run(arg, NULL, NULL);
+	Eviction   *self = arg;
+	Oid			target = self->mirror->target;
+	const LakeRelation *relation = history_open(target, InvalidOid);
+	const LakeSnapshot *before = relation->snapshot;
+	Query	   *query = internal_delete(&self->scope, target, boundary_sql(&self->boundary, "<", self->expiry));
+	HistoryChange tag = {
+		.kind = HISTORY_SET_REF, .is_tag = true, .seen_id = -1, .max_snapshot_age_ms = -1, .min_snapshots_to_keep = -1
+	};
+
+	/* A tag can stop the snapshot expiration of a service. */
+	if (before == NULL || internal_run(query, NULL, NULL) == 0 || mirror_service_maintains(relation->catalog))
+		return;
+	tag.ref = psprintf("keep_lake_" INT64_FORMAT "_%s", (int64) before->id, boundary_text(&self->boundary, self->expiry));
+	tag.snapshot_id = before->id;
+	/* The age of a tag is that of its snapshot. */
+	tag.max_ref_age_ms = RECOVERY_MS + Max(lake_now_ms() - Max(before->timestamp_ms, 0), 0);
+	ddl_push_snapshot();
+	relation = history_open(target, InvalidOid);
+	if (table_find_ref(lake_current_arena(), relation->table, tag.ref) != NULL)
+		tag.seen_id = before->id;
+	(void) history_change_add(relation, &tag, NULL);
+	PopActiveSnapshot();
 }
 
 /*
@@ -377,10 +434,9 @@ expire_cold_rows(Eviction *self, bool is_automatic)
 		(void) boundary_query_value(mirror, &self->boundary, &self->scope,
 									copied_rows_sql(self, psprintf("min(s.%s)", quote_identifier(self->boundary.column)),
 													limit), &limit);
+	self->expiry = limit;
 	if (limit != DT_NOBEGIN)
-		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, execute_command,
-						  internal_delete(&self->scope, mirror->target,
-										  boundary_sql(&self->boundary, "<", limit)));
+		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, delete_expired_rows, self);
 	PopActiveSnapshot();
 }
 
@@ -415,7 +471,9 @@ eviction_forecast(const Mirror *mirror)
 	rows.deleted = count_rows(self, mirror->source, Min(local, lake), "true");
 	if (state.is_tiered)
 		rows.deleted += count_rows(self, mirror->target, Min(state.tiering.boundary, lake),
-								   mirror->has_key ? mirror_key_is_absent_sql(&self->scope, mirror) : "true");
+								   !mirror->has_key ? "true" :
+								   psprintf("%s AND %s", mirror_lacks_key_sql(&self->scope, mirror, mirror->queue),
+											mirror_lacks_key_sql(&self->scope, mirror, mirror->source)));
 	PopActiveSnapshot();
 	pfree(self);
 	return rows;

@@ -1,0 +1,143 @@
+-- Late rows, departing partitions and mistaken policies do not destroy cold rows.
+\getenv work LAKE_WORK
+\set here :work '/tiering_rules'
+CREATE SERVER tiering_rules FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'tiering_rules');
+CREATE SCHEMA tiering_rules;
+SET search_path = tiering_rules;
+SET timezone = 'UTC';
+SET datestyle = ISO;
+\set SHOW_CONTEXT never
+\pset format unaligned
+\pset tuples_only on
+
+-- No statement replaces a cold row.  Keys are compared by their own equality.
+CREATE TABLE hits (id numeric, page name DEFAULT '/', day date, n int, PRIMARY KEY (id, page));
+INSERT INTO hits VALUES (1.0, '/', '2020-01-01', 1000), (2, '/', '2020-01-02', 2000), (3, '/', '2999-01-01', 3000);
+SELECT lake.mirror('hits', 'tiering_rules'), lake.set_tiering('hits', 'day', '90 days');
+CALL lake.refresh_mirrors('hits');
+SELECT * FROM lake.set_tiering('hits', 'day');
+INSERT INTO hits VALUES (1.00, '/', '2020-01-01', 1);
+\set VERBOSITY sqlstate
+\set ON_ERROR_ROLLBACK on
+BEGIN;
+INSERT INTO hits VALUES (1, '/', '2020-01-01', 1) ON CONFLICT (id, page) DO UPDATE SET n = hits.n + 1;
+INSERT INTO hits VALUES (1, '/', '2020-01-01', 1) ON CONFLICT DO NOTHING;
+UPDATE hits SET id = 1, day = '2020-01-01';
+MERGE INTO hits USING (SELECT) s ON false WHEN NOT MATCHED THEN INSERT VALUES (2, '/', '2020-01-02');
+COPY hits (id, day) FROM stdin;
+9	2020-01-01
+2	2020-01-02
+\.
+COMMIT;
+\set ON_ERROR_ROLLBACK off
+
+-- A trigger that changes the new row first does not hide the conflict.
+CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS
+    'BEGIN UPDATE hits SET n = 0 WHERE id = NEW.id; RETURN NULL; END';
+CREATE TRIGGER first AFTER INSERT ON hits FOR EACH ROW EXECUTE FUNCTION touch();
+INSERT INTO hits VALUES (1, '/', '2020-01-01', 1);
+
+-- A load reads the lake no more often than one row, and a hot row does not read it.
+CREATE FUNCTION scans() RETURNS bigint RETURN pg_stat_get_xact_numscans('lake.iceberg_tables_pkey'::regclass);
+BEGIN;
+SELECT scans() AS start \gset
+INSERT INTO hits VALUES (10, '/', current_date), (11, '/', '2021-01-01');
+SELECT scans() - :start;
+INSERT INTO hits VALUES (12, '/', '2020-01-01');
+SELECT scans() - :start AS one \gset
+INSERT INTO hits SELECT g, '/', '2020-01-01' FROM generate_series(100, 200) g;
+SELECT :one > 0, scans() - :start <= 2 * :one;
+ROLLBACK;
+DROP TRIGGER first ON hits;
+\set VERBOSITY default
+
+-- Late rows that are in both tables are not cold.
+INSERT INTO hits VALUES (5, '/', '2020-01-01', 5), (6, '/', '2020-01-01', 6), (7, '/', '2020-01-01', 7);
+CALL lake.refresh_mirrors('hits');
+WITH d AS (DELETE FROM hits WHERE id = 5 RETURNING *) INSERT INTO hits TABLE d;
+UPDATE hits SET id = 6.0 WHERE id = 6;
+DELETE FROM hits WHERE id = 7;
+INSERT INTO hits VALUES (7, '/', '2020-01-01', 70);
+
+-- A cold row can be moved back, and a new column needs no refresh.
+WITH d AS (DELETE FROM hits_lake WHERE id = 2 RETURNING *) INSERT INTO hits TABLE d;
+ALTER TABLE hits ADD extra int;
+INSERT INTO hits VALUES (1, '/', '2020-01-02', 1);
+CALL lake.refresh_mirrors('hits');
+SELECT id, day, n FROM hits_lake ORDER BY 1, 2;
+
+-- Splitting the default partition duplicates nothing, and leaves the boundary alone.
+CREATE TABLE log (id int, at date) PARTITION BY RANGE (at);
+CREATE TABLE log_default PARTITION OF log DEFAULT;
+INSERT INTO log VALUES (1, '2020-01-01'), (2, current_date), (3, '2999-01-01'), (4, NULL);
+SELECT lake.mirror('log', 'tiering_rules'), lake.set_tiering('log', 'at', '90 days');
+CALL lake.refresh_mirrors('log');
+INSERT INTO log VALUES (5, '2019-01-01');
+BEGIN;
+ALTER TABLE log DETACH PARTITION log_default;
+SELECT id FROM log_lake;
+CREATE TABLE log_now PARTITION OF log FOR VALUES FROM (current_date - 9) TO (current_date + 9);
+CREATE TABLE log_rest PARTITION OF log DEFAULT;
+INSERT INTO log TABLE log_default;
+COMMIT;
+CALL lake.refresh_mirrors('log');
+SELECT array_agg(id ORDER BY id) FROM log_lake;
+SELECT tiering_boundary FROM lake.mirrors WHERE source = 'log'::regclass;
+DROP TABLE log_now;
+TRUNCATE log_now;
+DROP TABLE log_now;
+SELECT array_agg(id ORDER BY id) FROM log_lake;
+
+-- An old range becomes cold at any level, even if another writer has deleted its copy.
+CREATE TABLE sales (shop int, at date, total numeric(9, 2), PRIMARY KEY (shop, at)) PARTITION BY LIST (shop);
+CREATE TABLE sales_1 PARTITION OF sales FOR VALUES IN (1) PARTITION BY RANGE (at);
+CREATE TABLE sales_2020 PARTITION OF sales_1 FOR VALUES FROM ('2020-01-01') TO ('2021-01-01');
+CREATE TABLE sales_2 PARTITION OF sales FOR VALUES IN (2);
+INSERT INTO sales VALUES (1, '2020-06-01'), (2, '2020-06-01'), (2, '2022-06-01');
+SELECT lake.mirror('sales', 'tiering_rules'), lake.set_tiering('sales', 'at');
+CALL lake.refresh_mirrors('sales');
+CREATE FOREIGN TABLE other () SERVER tiering_rules OPTIONS ("table" 'sales_lake');
+DELETE FROM other WHERE shop = 1;
+DROP FOREIGN TABLE other;
+BEGIN;
+UPDATE sales SET total = 'NaN';
+DROP TABLE sales_2020;
+ROLLBACK;
+DROP TABLE sales_2020;
+
+-- Any other partition takes its rows along, also below the boundary, and can bring them back.
+ALTER TABLE sales DETACH PARTITION sales_2;
+TABLE sales_lake;
+ALTER TABLE sales ATTACH PARTITION sales_2 FOR VALUES IN (2);
+CALL lake.refresh_mirrors('sales');
+TABLE sales_lake ORDER BY 1, 2;
+
+-- The policy keeps its time zone.
+CREATE TABLE ticks (id int, at timestamp);
+INSERT INTO ticks SELECT g, localtimestamp - (g + 0.5) * interval '1 hour' FROM generate_series(0, 47) g;
+SELECT lake.mirror('ticks', 'tiering_rules'), lake.set_tiering('ticks', 'at', '24 hours', '40 hours');
+SET timezone = 'Pacific/Kiritimati';
+CALL lake.refresh_mirrors('ticks');
+SELECT (SELECT count(*) FROM ticks), count(*) FROM ticks_lake;
+SELECT time_zone FROM lake.mirrors WHERE source = 'ticks'::regclass;
+SET timezone = 'UTC';
+
+-- Each deletion by keep_lake can be undone, even after snapshot expiration.
+SELECT * FROM lake.set_tiering('ticks', 'at', '24 hours', '30 hours');
+CALL lake.refresh_mirrors('ticks');
+CALL lake.refresh_mirrors('ticks');
+SELECT FROM lake.expire_snapshots('ticks_lake', clock_timestamp());
+SELECT max_reference_age_in_ms / 86400000 FROM lake.refs('ticks_lake') WHERE name <> 'main';
+SELECT * FROM lake.set_tiering('ticks', 'at', '24 hours');
+\set ECHO none
+SELECT format('INSERT INTO ticks SELECT * FROM lake.at(NULL::ticks_lake, ref => %L) WHERE at < %L',
+    name, split_part(name, '_', 4))
+FROM lake.refs('ticks_lake') WHERE name LIKE 'keep_lake%' \gexec
+\set ECHO all
+CALL lake.refresh_mirrors('ticks');
+SELECT (SELECT count(*) FROM ticks), count(*), count(DISTINCT id) FROM ticks_lake;
+
+SET client_min_messages = warning;
+DROP SCHEMA tiering_rules CASCADE;
+DELETE FROM lake.deletion_queue WHERE server = 'tiering_rules';
+DROP SERVER tiering_rules;

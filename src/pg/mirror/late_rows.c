@@ -1,0 +1,326 @@
+/*
+ * Keeping new rows of a tiered source from replacing cold rows.
+ *
+ * The source's unique index does not cover cold rows, and a refresh replaces the lake row that has
+ * a queued key.  A late upsert would reset an archived counter.
+ *
+ * 1. Keys are checked in batches when their statement ends, so that a bulk load does not read the
+ * lake for each row.  Logical replication has no statements, and is checked when it commits.
+ *
+ * 2. Like a unique index, the check uses the latest snapshot.  If a row with the same key was being
+ * evicted, the source's index has made the statement wait for that.
+ *
+ * 3. A lake row below the boundary is cold unless its key was queued or in the source before the
+ * command.  The command's own rows and entries do not count.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "catalog/pg_collation.h"
+#include "lib/ilist.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/rls.h"
+#include "utils/snapmgr.h"
+
+#include "pg/catalog/catalog_identity.h"
+#include "pg/mirror/late_rows.h"
+#include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/refresh.h"
+#include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
+
+/* A batch is checked early at this size, which is about a million keys. */
+#define MAX_BATCH_BYTES (32 << 20)
+
+typedef struct LateKeys
+{
+	dlist_node	node;
+	MemoryContext context;		/* owns this; a rollback deletes it */
+	MemoryContextCallback unlink;
+	SubTransactionId subtransaction;	/* invalid unless it accepts new rows */
+	uint64		number;			/* see late_rows_batches */
+	const Mirror *mirror;
+	Boundary	boundary;		/* its value is read again for the check */
+	CommandId	command;		/* the earliest; invalid for ATTACH */
+	List	   *columns;		/* an ArrayBuildState for each of the key's */
+	int			time_index;		/* of the tiering column in that list */
+	Timestamp	oldest;
+	Timestamp	newest;
+} LateKeys;
+
+uint64		late_rows_batches = 0;
+
+/* The unchecked LateKeys, newest first */
+static dlist_head batches = DLIST_STATIC_INIT(batches);
+
+/* ---- batches ---- */
+
+static void
+unlink_batch(void *node)
+{
+	dlist_delete(node);
+}
+
+static LateKeys *
+begin_batch(Oid target, CommandId command)
+{
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "late keys",
+																	   ALLOCSET_DEFAULT_SIZES));
+	LateKeys   *keys = palloc0(sizeof *keys);
+	const Mirror *mirror = mirror_get(target);
+	MirrorState state = {.is_tiered = true};
+
+	keys->context = CurrentMemoryContext;
+	keys->number = late_rows_batches++;
+	keys->mirror = mirror;
+	keys->boundary = boundary_of(mirror, &state);
+	keys->command = command;
+	foreach_oid(type, mirror_column_types(mirror->queue, mirror_columns(mirror->queue)))
+		keys->columns = lappend(keys->columns, initArrayResult(type, keys->context, false));
+	keys->time_index = get_attnum(mirror->queue, mirror->tiering_column) - MIRROR_FIRST_COLUMN;
+	keys->oldest = DT_NOEND;
+	keys->newest = DT_NOBEGIN;
+	keys->unlink = (MemoryContextCallback) {unlink_batch, &keys->node};
+	MemoryContextRegisterResetCallback(keys->context, &keys->unlink);
+	dlist_push_head(&batches, &keys->node);
+	MemoryContextSwitchTo(caller);
+	return keys;
+}
+
+/* If attnums is NULL, the row consists of the key. */
+static void
+add_key(LateKeys *keys, TupleTableSlot *row, const AttrNumber *attnums)
+{
+	foreach_ptr(ArrayBuildState, column, keys->columns)
+	{
+		int			i = foreach_current_index(column);
+		bool		is_null;
+		Datum		value = slot_getattr(row, attnums == NULL ? i + 1 : attnums[i], &is_null);
+
+		(void) accumArrayResult(column, value, is_null, column->element_type, keys->context);
+		if (i != keys->time_index)
+			continue;
+		keys->oldest = Min(keys->oldest, boundary_from_datum(&keys->boundary, value));
+		keys->newest = Max(keys->newest, boundary_from_datum(&keys->boundary, value));
+	}
+}
+
+/* RowCallback; arg is a LateKeys. */
+static void
+receive_key(TupleTableSlot *row, void *arg)
+{
+	add_key(arg, row, NULL);
+}
+
+/* Returns a FROM item with the alias q.  The collation of a column overrides that of its array. */
+static char *
+batch_sql(QueryScope *scope, const LateKeys *keys)
+{
+	StringInfo	arrays = makeStringInfo();
+
+	foreach_ptr(ArrayBuildState, column, keys->columns)
+	{
+		Const	   *array = makeConst(get_array_type(column->element_type), -1,
+									  type_is_collatable(column->element_type) ? DEFAULT_COLLATION_OID : InvalidOid, -1,
+									  makeArrayResult(column, CurrentMemoryContext), false, false);
+
+		appendStringInfo(arrays, "%s%s", arrays->len > 0 ? ", " : "", internal_expression(scope, (Node *) array));
+	}
+	return psprintf("unnest(%s) q (%s)", arrays->data, mirror_column_list_sql(mirror_columns(keys->mirror->queue)));
+}
+
+/* ---- the check ---- */
+
+static Query *
+select_keys(QueryScope *scope, const Mirror *mirror, const char *from)
+{
+	List	   *key = mirror_columns(mirror->queue);
+
+	return internal_select(scope, psprintf("SELECT %s FROM %s", mirror_column_list_sql(key), from),
+						   mirror_column_types(mirror->queue, key));
+}
+
+/* Returns a batch with those of the keys that the lake table has below the boundary. */
+static LateKeys *
+find_in_lake(const LateKeys *keys, const MirrorState *state)
+{
+	const Mirror *mirror = keys->mirror;
+	const Boundary *boundary = &keys->boundary;
+	LateKeys   *found = begin_batch(mirror->target, keys->command);
+	QueryScope	scope = {0};
+	const char *from = psprintf("%s s WHERE %s AND %s AND EXISTS (SELECT FROM %s WHERE %s)",
+								internal_table(&scope, mirror->target), boundary_sql(boundary, ">=", keys->oldest),
+								boundary_sql(boundary, "<", Min(boundary->value, boundary_above(boundary, keys->newest))),
+								batch_sql(&scope, keys), mirror_same_key_sql(&scope, mirror));
+
+	/* The transaction can be pinned to a version that lacks some cold rows. */
+	if (IsolationUsesXactSnapshot() && !refresh_find_version(mirror, state).is_found)
+		refresh_check_snapshot(mirror, state);
+	(void) refresh_query_lake(mirror, select_keys(&scope, mirror, from), receive_key, found);
+	return found;
+}
+
+typedef struct KeyReport
+{
+	const Mirror *mirror;
+	const char *detail;
+} KeyReport;
+
+/* RowCallback; arg is a KeyReport. */
+static void
+describe_conflict(TupleTableSlot *row, void *arg)
+{
+	KeyReport  *report = arg;
+
+	report->detail = mirror_describe_key(report->mirror, row);
+}
+
+/* Raises 23505 if one of these lake rows is cold.  Changes the active snapshot. */
+static void
+reject_cold_keys(const LateKeys *found)
+{
+	const Mirror *mirror = found->mirror;
+	bool		is_attach = found->command == InvalidCommandId;
+	KeyReport	report = {mirror};
+	QueryScope	scope = {0};
+
+	/* No other partition can have had the key of an attached row. */
+	const char *from = psprintf("%s WHERE %s AND %s LIMIT 1", batch_sql(&scope, found),
+								mirror_lacks_key_sql(&scope, mirror, mirror->queue),
+								is_attach ? "true" : mirror_lacks_key_sql(&scope, mirror, mirror->source));
+
+	if (!is_attach)
+		GetActiveSnapshot()->curcid = found->command;
+	if (mirror_run_query(mirror, select_keys(&scope, mirror, from), describe_conflict, &report) == 0)
+		return;
+	if (pg_class_aclcheck(mirror->source, GetUserId(), ACL_SELECT) != ACLCHECK_OK ||
+		check_enable_rls(mirror->source, InvalidOid, true) == RLS_ENABLED)
+		report.detail = NULL;
+	ereport(ERROR,
+			errcode(ERRCODE_UNIQUE_VIOLATION),
+			errmsg("duplicate key value conflicts with a cold row of table \"%s\"", get_rel_name(mirror->source)),
+			report.detail != NULL ? errdetail_internal("%s", report.detail) : 0,
+			errhint("Change the cold row with UPDATE on \"%s\", or DELETE it there first.",
+					get_rel_name(mirror->target)));
+}
+
+/* Tiering may have ended since.  A data-only restore brings back rows that are in both tables. */
+static bool
+needs_check(const LateKeys *keys)
+{
+	const Mirror *mirror = mirror_get(keys->mirror->target);
+
+	return mirror != NULL && mirror->queue == keys->mirror->queue &&
+		keys->oldest < mirror_latest_boundary(mirror).value &&
+		!(session_restores_dump() && catalog_identity_has_dump() &&
+		  privilege_is_owner(mirror->source, GetUserId()));
+}
+
+static void
+check_batch(LateKeys *keys)
+{
+	MemoryContext caller = MemoryContextSwitchTo(keys->context);
+
+	/* The owner's functions must not add to it during the check. */
+	keys->subtransaction = InvalidSubTransactionId;
+	if (needs_check(keys))
+	{
+		MirrorState state;
+		LateKeys   *found;
+
+		LockRelationOid(keys->mirror->target, AccessShareLock);
+		/* The same statement may have deleted the cold row. */
+		CommandCounterIncrement();
+		PushCopiedSnapshot(GetLatestSnapshot());
+		state = mirror_state_read(keys->mirror->target, GetActiveSnapshot());
+		keys->boundary = boundary_of(keys->mirror, &state);
+		found = find_in_lake(keys, &state);
+		if (found->oldest <= found->newest)
+			reject_cold_keys(found);
+		PopActiveSnapshot();
+		MemoryContextDelete(found->context);
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(keys->context);
+}
+
+void
+late_rows_check(uint64 since)
+{
+	while (!dlist_is_empty(&batches))
+	{
+		LateKeys   *keys = dlist_head_element(LateKeys, node, &batches);
+
+		/* A subtransaction must not swallow the error of its parent. */
+		if (keys->number < since || keys->subtransaction < GetCurrentSubTransactionId())
+			break;
+		check_batch(keys);
+	}
+}
+
+/* ---- the ways in ---- */
+
+void
+late_rows_add(Oid target, Oid queue, TupleTableSlot *row, const AttrNumber *attnums, CommandId command)
+{
+	LateKeys   *keys = NULL;
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &batches)
+	{
+		LateKeys   *batch = dlist_container(LateKeys, node, iter.cur);
+
+		if (batch->subtransaction != GetCurrentSubTransactionId())
+			break;
+		if (batch->mirror->queue == queue && (batch->command == InvalidCommandId) == (command == InvalidCommandId))
+			keys = batch;
+	}
+	if (keys == NULL)
+	{
+		keys = begin_batch(target, command);
+		keys->subtransaction = GetCurrentSubTransactionId();
+	}
+	keys->command = Min(keys->command, command);
+	add_key(keys, row, attnums);
+	if (keys->context->mem_allocated > MAX_BATCH_BYTES)
+		check_batch(keys);
+}
+
+/* RowCallback; arg is the Mirror. */
+static void
+receive_attached_key(TupleTableSlot *row, void *arg)
+{
+	const Mirror *mirror = arg;
+
+	late_rows_add(mirror->target, mirror->queue, row, NULL, InvalidCommandId);
+}
+
+void
+late_rows_check_attached(const Mirror *mirror, Oid relid)
+{
+	uint64		since = late_rows_batches;
+
+	mirror_visit_old_keys(mirror, relid, receive_attached_key);
+	late_rows_check(since);
+}
+
+static void
+end_transaction(XactEvent event, void *arg)
+{
+	if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE)
+		late_rows_check(0);
+}
+
+void
+late_rows_init(void)
+{
+	RegisterXactCallback(end_transaction, NULL);
+}

@@ -1,0 +1,305 @@
+/*
+ * The trigger function that queues the changes of a mirror's source.
+ *
+ * It runs in the application's transactions, so it must be cheap, and must not fail.
+ *
+ * 1. It never touches the lake, waits for no row, and runs no code of any role.  New keys that are
+ * as old as cold rows are the exception (late_rows.c).
+ *
+ * 2. If it cannot queue a change, it records that the mirror must be copied again.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "catalog/partition.h"
+#include "commands/trigger.h"
+#include "utils/datum.h"
+#include "utils/hsearch.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/rel.h"
+#include "utils/timestamp.h"
+
+#include "pg/catalog/catalog_identity.h"
+#include "pg/mirror/late_rows.h"
+#include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_triggers.h"
+#include "pg/mirror/stale_rows.h"
+#include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_mirror_change);
+
+/* What a row trigger has looked up.  PostgreSQL would keep fn_extra for one statement only. */
+typedef struct Capture
+{
+	Oid			trigger;		/* hash key */
+	Oid			relid;
+	bool		is_valid;
+	Oid			queue;			/* InvalidOid unless the trigger is a mirror's */
+	Oid			source;			/* relid, or its ancestor */
+	Oid			target;
+	bool		has_key;
+	AttrNumber *attnums;		/* see mirror_queue_map(); in CacheMemoryContext */
+
+	/* See note_new_key(); tiering_attnum is 0 if no key needs a check. */
+	AttrNumber	tiering_attnum;
+	Boundary	ceiling;		/* has only a type and a value */
+	TimestampTz ceiling_expires;
+
+	/* The subtransaction that has last marked the mirror as stale, and when */
+	TransactionId marked_by;
+	uint64		marked_generation;
+} Capture;
+
+static HTAB * captures = NULL;
+static uint64 invalidations = 0;
+
+/* Relcache invalidation callback.  A missing queue could be the table that has changed. */
+static void
+invalidate_captures(Datum arg, Oid relid)
+{
+	HASH_SEQ_STATUS all;
+	Capture    *capture;
+
+	invalidations++;
+	hash_seq_init(&all, captures);
+	while ((capture = hash_seq_search(&all)) != NULL)
+	{
+		if (!OidIsValid(relid) || relid == capture->relid || relid == capture->queue ||
+			relid == capture->source || !OidIsValid(capture->queue))
+			capture->is_valid = false;
+	}
+}
+
+/* Returns the mirror that a trigger is named after, or NULL.  Any other would queue rows twice. */
+static const Mirror *
+find_mirror(const TriggerData *data)
+{
+	foreach_ptr(const Mirror, mirror, mirrors_containing(RelationGetRelid(data->tg_relation)))
+	{
+		if (strcmp(data->tg_trigger->tgname,
+				   mirror_trigger_name(mirror->name, TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))) == 0)
+			return mirror;
+	}
+	return NULL;
+}
+
+/*
+ * The application keeps writing between the installation of this library and the update of the
+ * extension.  In 0.6.0, the trigger names a queue whose own trigger refers back to the source.
+ */
+static const Mirror *
+find_old_mirror(const TriggerData *data)
+{
+	Oid			relid = RelationGetRelid(data->tg_relation);
+	List	   *sources = lappend_oid(get_partition_ancestors(relid), relid);
+	const char *name = data->tg_trigger->tgnargs == 1 ? data->tg_trigger->tgargs[0] : "";
+	Relation	queue = try_table_open(get_relname_relid(name, get_namespace_oid("lake", false)),
+									   RowExclusiveLock);
+	Mirror	   *mirror = palloc0(sizeof *mirror);
+
+	if (queue == NULL)
+		return NULL;
+	for (int i = 0; queue->trigdesc != NULL && i < queue->trigdesc->numtriggers; i++)
+	{
+		const Trigger *link = &queue->trigdesc->triggers[i];
+
+		if (list_member_oid(sources, link->tgconstrrelid) &&
+			strcmp(data->tg_trigger->tgname, mirror_trigger_name(name, false)) == 0)
+		{
+			mirror->queue = RelationGetRelid(queue);
+			mirror->has_key = strcmp(link->tgname, "keys_of") == 0;
+		}
+	}
+	table_close(queue, NoLock);
+	return mirror;
+}
+
+static void
+fill_capture(Capture *capture, const TriggerData *data)
+{
+	const Mirror *mirror = extension_is_current() ? find_mirror(data) : find_old_mirror(data);
+	Relation	queue;
+	const AttrNumber *attnums;
+
+	if (capture->attnums != NULL)
+		pfree(capture->attnums);
+	*capture = (Capture) {capture->trigger, RelationGetRelid(data->tg_relation)};
+	if (mirror == NULL)
+		return;
+	queue = try_table_open(mirror->queue, RowExclusiveLock);
+	attnums = queue == NULL ? NULL : mirror_queue_map(queue, RelationGetDescr(data->tg_relation));
+	if (attnums != NULL)
+	{
+		Size		size = RelationGetNumberOfAttributes(queue) * sizeof *attnums;
+
+		capture->attnums = memcpy(MemoryContextAlloc(CacheMemoryContext, size), attnums, size);
+	}
+	capture->queue = mirror->queue;
+	capture->source = mirror->source;
+	capture->target = mirror->target;
+	capture->has_key = mirror->has_key;
+	if (mirror->has_key && mirror->tiering_column != NULL && !mirror_key_is_damaged(mirror))
+		capture->tiering_attnum = get_attnum(capture->relid, mirror->tiering_column);
+	if (queue != NULL)
+		table_close(queue, NoLock);
+}
+
+/* Returns the trigger's entry, and sets *queue to its open queue or NULL. */
+static Capture *
+open_capture(const TriggerData *data, Relation *queue)
+{
+	Capture    *capture;
+	bool		found;
+
+	if (captures == NULL)
+	{
+		HASHCTL		control = {.keysize = sizeof(Oid), .entrysize = sizeof(Capture)};
+
+		captures = hash_create("mirror triggers", 16, &control, HASH_ELEM | HASH_BLOBS);
+		CacheRegisterRelcacheCallback(invalidate_captures, 0);
+	}
+	/* Tiering can begin while this transaction holds all of its locks. */
+	AcceptInvalidationMessages();
+	capture = hash_search(captures, &data->tg_trigger->tgoid, HASH_ENTER, &found);
+	if (!found)
+		*capture = (Capture) {data->tg_trigger->tgoid};
+	for (;;)
+	{
+		uint64		before = invalidations;
+
+		if (!capture->is_valid)
+		{
+			fill_capture(capture, data);
+			capture->is_valid = before == invalidations;
+		}
+		*queue = OidIsValid(capture->queue) ? try_table_open(capture->queue, RowExclusiveLock) : NULL;
+		if (capture->is_valid)
+			return capture;
+		if (*queue != NULL)
+			table_close(*queue, NoLock);
+	}
+}
+
+/* Keys that are equal can be stored differently, so this compares their images. */
+static bool
+changes_key(const AttrNumber *attnums, TupleDesc desc, TupleTableSlot *old, TupleTableSlot *new)
+{
+	for (int i = 1; i < desc->natts; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(desc, i);
+		bool		was_null = true;
+		bool		is_null = true;
+		Datum		before = attnums[i] == 0 ? 0 : slot_getattr(old, attnums[i], &was_null);
+		Datum		after = attnums[i] == 0 ? 0 : slot_getattr(new, attnums[i], &is_null);
+
+		if (was_null != is_null ||
+			(!is_null && !datum_image_eq(before, after, column->attbyval, column->attlen)))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Reading the boundary for each statement would slow down ordinary writes, so we cache a value that
+ * it cannot exceed for an hour.  Eviction leaves at least a day of rows, and whatever else raises
+ * the boundary invalidates the cache.
+ */
+static void
+note_new_key(Capture *capture, TupleTableSlot *row, HeapTuple tuple)
+{
+	static const Interval half_a_day = {.time = USECS_PER_DAY / 2};
+	TimestampTz now;
+
+	if (capture->tiering_attnum == InvalidAttrNumber)
+		return;
+	now = GetCurrentTimestamp();
+	if (now >= capture->ceiling_expires)
+	{
+		const Mirror *mirror = mirror_get(capture->target);
+		Boundary	boundary = mirror_latest_boundary(mirror);
+		Timestamp	cutoff = boundary_cutoff(mirror, &boundary, now, &half_a_day);
+
+		capture->ceiling = (Boundary) {.type = boundary.type, .value = Max(boundary.value, cutoff)};
+		capture->ceiling_expires = now + USECS_PER_HOUR;
+	}
+	if (boundary_row_is_in(&capture->ceiling, row, capture->tiering_attnum,
+						   (TimeSpan) {DT_NOBEGIN, capture->ceiling.value}))
+		late_rows_add(capture->target, capture->queue, row, &capture->attnums[MIRROR_FIRST_COLUMN - 1],
+					  HeapTupleHeaderGetCmin(tuple->t_data));
+}
+
+static void
+mark_stale_once(Capture *capture)
+{
+	if (capture->marked_by == GetCurrentTransactionId() &&
+		capture->marked_generation == mirror_state_generation)
+		return;
+	extension_check_version();
+	mirror_state_mark_stale(capture->target, MIRROR_ALL_ROWS, false);
+	capture->marked_by = GetCurrentTransactionId();
+	capture->marked_generation = mirror_state_generation;
+}
+
+static void
+capture_row(const TriggerData *data)
+{
+	Relation	queue;
+	Capture    *capture = open_capture(data, &queue);
+
+	if (queue == NULL)
+		return;
+
+	/*
+	 * A data-only restore also brings back the lake table that has these
+	 * rows.
+	 */
+	if (capture->attnums == NULL ||
+		(!capture->has_key && (!TRIGGER_FIRED_BY_INSERT(data->tg_event) || session_restores_dump())))
+		mark_stale_once(capture);
+	else
+	{
+		mirror_queue_insert(queue, capture->attnums, data->tg_trigslot);
+		if (TRIGGER_FIRED_BY_INSERT(data->tg_event))
+			note_new_key(capture, data->tg_trigslot, data->tg_trigtuple);
+		else if (TRIGGER_FIRED_BY_UPDATE(data->tg_event) &&
+				 changes_key(capture->attnums, RelationGetDescr(queue), data->tg_trigslot,
+							 data->tg_newslot))
+		{
+			mirror_queue_insert(queue, capture->attnums, data->tg_newslot);
+			note_new_key(capture, data->tg_newslot, data->tg_newtuple);
+		}
+	}
+	table_close(queue, NoLock);
+}
+
+/* The function of a source's triggers */
+Datum
+lakefdw_mirror_change(PG_FUNCTION_ARGS)
+{
+	const TriggerData *data = (TriggerData *) fcinfo->context;
+	const Mirror *mirror;
+
+	if (!CALLED_AS_TRIGGER(fcinfo) ||
+		!(TRIGGER_FIRED_BY_TRUNCATE(data->tg_event) ||
+		  (TRIGGER_FIRED_FOR_ROW(data->tg_event) && TRIGGER_FIRED_AFTER(data->tg_event))))
+		ereport(ERROR,
+				errcode(ERRCODE_E_R_I_E_TRIGGER_PROTOCOL_VIOLATED),
+				errmsg("function \"%s\" was not called by a trigger of a mirror",
+					   "lakefdw_mirror_change"));
+	if (!TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))
+		capture_row(data);
+	else if ((mirror = find_mirror(data)) != NULL)
+	{
+		/* The check of a replicated transaction needs the source's rows. */
+		late_rows_check(0);
+		mirror_queue_old_rows(mirror, RelationGetRelid(data->tg_relation));
+		stale_mark_partition(mirror, RelationGetRelid(data->tg_relation), false);
+	}
+	PG_RETURN_POINTER(NULL);
+}
