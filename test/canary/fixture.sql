@@ -71,6 +71,7 @@ SELECT $$id int NOT NULL, at date NOT NULL, d dom, e mood, o grade, r span, a el
 SELECT $$b bounds DEFAULT '[1,2)'$$ AS range \gset
 
 CREATE TABLE plain (:columns, PRIMARY KEY (id));
+CREATE TABLE late (:columns, PRIMARY KEY (o, d, e, r, id));
 CREATE TABLE keyless (:columns, :range);
 CREATE TABLE secured (:columns, PRIMARY KEY (id));
 CREATE POLICY p ON secured USING (hit('policy') = 0);
@@ -138,7 +139,7 @@ BEGIN
       FROM (VALUES (1, date '2000-01-01', 'a'), (2, current_date, 'b')) v (n, at, o)$q$, target);
   END LOOP;
 END $$;
-CALL add_rows('plain', 'keyless', 'secured', 'typed', 'parted', 'tiered', 'unmirrored');
+CALL add_rows('plain', 'late', 'keyless', 'secured', 'typed', 'parted', 'tiered', 'unmirrored');
 SELECT $$CALL add_rows('lake_table', 'lake_keyed', 'lake_part')$$ FROM generate_series(1, 3) \gexec
 INSERT INTO heap_part (id, at) VALUES (10000, current_date);
 INSERT INTO shared VALUES (1, '2000-01-01');
@@ -165,7 +166,8 @@ INSERT INTO mirror_child (id, at) VALUES (1, current_date);
   INSERT INTO row_user VALUES (1);
 
   SELECT lake.set_tiering('tiered', 'at'), lake.set_tiering('shared', 'at'),
-    lake.set_tiering('typed', 'at', '1 year');
+    lake.set_tiering('typed', 'at', '1 year'),
+    lake.mirror('late', 'lake'), lake.set_tiering('late', 'at', '1 year');
   CALL lake.refresh_mirrors();
   SELECT lake.create_branch(rel, 'b'), lake.create_tag(rel, 't'),
     lake.set_properties(rel, '{"write.wap.enabled": "true"}')

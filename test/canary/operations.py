@@ -98,7 +98,7 @@ COMMANDS = each("plain keyless typed parted tiered lake_table", [
 COLUMNS = "id, at, d, e, o, r, a, p, v"
 MERGE = "MERGE INTO {t} t USING (SELECT) s ON t.id > 0 WHEN MATCHED THEN UPDATE SET v = 1"
 
-READS_AND_WRITES = each("plain keyless typed parted tiered", [
+READS_AND_WRITES = each("plain late keyless typed parted tiered", [
     "CALL add_rows('{t}')",
 ], SAME, EVERYONE) + each("plain secured typed parted", [
     "UPDATE {t} SET id = id + 5000; DELETE FROM {t}",
@@ -122,7 +122,10 @@ READS_AND_WRITES = each("plain keyless typed parted tiered", [
     f"merge_returning('{MERGE} RETURNING 1') r (n int)",
     f"overwrite('{{t}}', 'SELECT {COLUMNS} FROM {{t}}', 'true')",
     f"overwrite_partitions('{{t}}', 'SELECT {COLUMNS} FROM {{t}}')",
-), WRITE, EVERYONE) + each("typed", [
+), WRITE, EVERYONE) + each("late", [
+    f"DO $$BEGIN INSERT INTO {{t}} ({COLUMNS}) SELECT {COLUMNS} FROM {{t}}_lake WHERE at < '2001-01-01';"
+    " ASSERT false; EXCEPTION WHEN unique_violation THEN END$$",
+], WRITE, EVERYONE) + each("typed", [
     "UPDATE {t}_lake SET v = 1 WHERE id = (SELECT min(id) FROM {t}_lake)",
 ], WRITE, EVERYONE)
 
