@@ -44,7 +44,8 @@ typedef struct Capture
 	Oid			source;			/* relid, or its ancestor */
 	Oid			target;
 	bool		has_key;
-	AttrNumber *attnums;		/* see mirror_queue_map(); in CacheMemoryContext */
+	AttrNumber *attnums;		/* see mirror_queue_map(); in
+								 * CacheMemoryContext */
 
 	/* See note_new_key(); tiering_attnum is 0 if no key needs a check. */
 	AttrNumber	tiering_attnum;
