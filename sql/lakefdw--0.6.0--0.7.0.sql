@@ -117,7 +117,7 @@ ALTER TABLE lake_private.managed_tables ALTER table_namespace SET STORAGE MAIN,
 
 CREATE TABLE lake_private.mirrors (
   target oid PRIMARY KEY,
-  source oid NOT NULL UNIQUE,
+  source oid UNIQUE,
   queue oid NOT NULL,
   name name NOT NULL,
   has_key boolean NOT NULL,

@@ -1241,7 +1241,7 @@ COMMENT ON VIEW lake.stat_progress IS
 
 CREATE TABLE lake_private.mirrors (
   target oid PRIMARY KEY,
-  source oid NOT NULL UNIQUE,
+  source oid UNIQUE,
   queue oid NOT NULL,
   name name NOT NULL,
   has_key boolean NOT NULL,

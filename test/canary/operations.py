@@ -157,6 +157,7 @@ FUNCTIONS = each("lake_part", calls(*(name + "('{t}')" for name in """
 )) + each("lake_part", HISTORY, WRITE, ["neighbor"]) + each("plain typed parted tiered shared", calls(
     "drop_mirror('{t}')",
     "set_tiering('{t}', 'at', '1 day')",
+    "set_tiering('{t}', NULL)",
 )) + once(calls(
     "mirror('unmirrored', 'lake')",
     "mirror('loose', 'lake')",

@@ -135,8 +135,10 @@ is(sql('by_owner', "DELETE FROM t; SELECT count(*) FROM t_lake"), 1, 'and follow
 
 sql('postgres', 'CREATE DATABASE later');
 system_or_bail('pg_restore', '--schema-only', '-d', $node->connstr('later'), "$temp/tiered");
-like(($node->psql('later', 'CALL lake.refresh_mirrors()'))[2], qr/tiering boundary of mirror .* is unknown/,
+like(($node->psql('later', 'CALL lake.refresh_mirrors()'))[2], qr/another database refreshes it/,
 	'a schema-only restore does not replace the cold rows');
+like(($node->psql('later', 'SELECT lake.claim_catalog(); CALL lake.refresh_mirrors()'))[2],
+	qr/tiering boundary of mirror .* is unknown/, 'not even after a claim');
 system_or_bail('pg_restore', '--data-only', '--disable-triggers', '-d', $node->connstr('later'), "$temp/tiered");
 is(sql('later', $contents), "1 3 4\nat|400 years|500 years|Asia/Tokyo", 'the data completes it, even with --disable-triggers');
 sql('postgres', "DROP DATABASE $_") foreach qw(tiered by_owner later);
@@ -187,6 +189,22 @@ sql('postgres', 'DROP DATABASE subscriber; DROP DATABASE everything');
 
 # ---- a standby ----
 
+# Adds a row, and checks that it becomes cold.
+my $cold_rows = 0;
+
+sub check_tiering
+{
+	my ($server, $name) = @_;
+
+	$cold_rows++;
+	is($server->safe_psql('postgres', "INSERT INTO visits VALUES ($cold_rows, '2000-01-01'); CALL lake.refresh_mirrors('visits');
+		SELECT (SELECT count(*) FROM visits), count(*) FROM visits_lake"), "0|$cold_rows", "tiering works $name");
+	return;
+}
+
+sql('postgres', "CREATE TABLE visits (id int PRIMARY KEY, at date);
+	SELECT lake.mirror('visits'), lake.set_tiering('visits', 'at', '1 day')");
+check_tiering($node, 'on the primary');
 $node->backup('backup');
 my $standby = PostgreSQL::Test::Cluster->new('mirror_standby');
 $standby->init_from_backup($node, 'backup', has_streaming => 1);
@@ -201,6 +219,7 @@ foreach my $step (change_sql(), 'CALL lake.refresh_mirrors()', 'TRUNCATE part2;'
 is($standby->safe_psql('postgres', 'SELECT DISTINCT state FROM lake.mirrors'), 'active', 'it shows the view');
 $node->stop;
 $standby->promote;
+check_tiering($standby, 'after a promotion, without a claim');
 check_works('promoted', $standby, 'postgres');
 
 # ---- pg_upgrade ----
@@ -218,6 +237,7 @@ $upgraded->start;
 # This server does not preload the library.
 like($upgraded->safe_psql('postgres', 'SELECT DISTINCT state, last_error FROM lake.mirrors'),
 	qr/^stopped\|no worker runs, because lakefdw is not in shared_preload_libraries/, 'the view says that no worker runs');
+check_tiering($upgraded, 'after pg_upgrade, without a claim');
 check_works('upgraded', $upgraded, 'postgres');
 
 $upgraded->stop;

@@ -218,6 +218,7 @@ typedef struct Claim
 	const char *mismatch;		/* why it is not ours, as a DETAIL; or NULL */
 	bool		may_write;
 	int64		takeover_ms;
+	const char *name;			/* see catalog_identity_name() */
 	int			row_count;
 	List	   *originals;		/* Form_pg_database; see add_originals */
 } Claim;
@@ -339,6 +340,10 @@ read_claim(void)
 			claim.mismatch = find_mismatch(row, nulls);
 		claim.may_write = claim.mismatch == NULL ||
 			(count == 0 && is_inherited(tuple, row, nulls));
+		claim.name = psprintf(INT64_FORMAT "/" UINT64_FORMAT "/%u",
+							  timestamp_to_unix_ms(DatumGetTimestampTz(row[IDENTITY_CLAIMED_AT])),
+							  DatumGetUInt64(row[IDENTITY_SYSTEM_IDENTIFIER]),
+							  DatumGetObjectId(row[IDENTITY_DATABASE_OID]));
 		if (DatumGetBool(row[IDENTITY_IS_TAKEOVER]))
 			claim.takeover_ms =
 				timestamp_to_unix_ms(DatumGetTimestampTz(row[IDENTITY_CLAIMED_AT]));
@@ -399,6 +404,14 @@ catalog_identity_check_write(void)
 	claim = read_claim();
 	if (!claim.may_write)
 		throw_copy("write to lake tables", claim.mismatch);
+}
+
+const char *
+catalog_identity_name(void)
+{
+	Claim		claim = read_claim();
+
+	return claim.may_write ? claim.name : NULL;
 }
 
 /* Every dump sets these, except that --enable-row-security leaves row_security on. */

@@ -24,6 +24,13 @@ extern bool catalog_identity_allows_deletion(void);
  */
 extern void catalog_identity_check_write(void);
 
+/*
+ * Returns the palloc'd name of the claim under which this database writes, or NULL if it may not.
+ * It has the form "Unix milliseconds/system identifier/database OID", and survives a promotion
+ * and pg_upgrade.
+ */
+extern const char *catalog_identity_name(void);
+
 /* Does the session appear to be running the output of pg_dump? */
 extern bool session_restores_dump(void);
 

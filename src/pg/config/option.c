@@ -284,6 +284,7 @@ static const LakeOption lake_options[] = {
 	{"properties", ForeignTableRelationId, check_properties, NULL},
 	{"column_name", AttributeRelationId, check_not_empty, NULL},
 	{"field_id", AttributeRelationId, check_field_id, NULL},
+	{"missing_value", AttributeRelationId, check_not_empty, NULL},
 	{"lake_type", AttributeRelationId, NULL, "variant"},
 };
 

@@ -6,7 +6,7 @@
  * hold under every snapshot:
  *
  * 1. No cold row is at or above the boundary, or has a NULL in the tiering column.  The boundary
- * rises in the transaction that removes rows from the source, and never falls.
+ * rises in the transaction that removes rows from the source, and falls only when rows return.
  *
  * 2. Below the boundary, a refresh deletes only the rows whose keys are queued or in the source.
  * The key includes the tiering column.
@@ -34,8 +34,12 @@ boundary_of(const Mirror *mirror, const MirrorState *state)
 
 	if (boundary.column == NULL && !state->is_tiered)
 		return boundary;
-	if (boundary.column != NULL)
-		boundary.type = mirror_column_type(mirror->queue, boundary.column);
+	if (boundary.column == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not serialize access to mirror \"%s\"", get_rel_name(mirror->target)),
+				errdetail("Its cold rows have been moved back since the snapshot was taken."));
+	boundary.type = mirror_column_type(mirror->queue, boundary.column);
 	if (boundary.type != DATEOID && boundary.type != TIMESTAMPOID && boundary.type != TIMESTAMPTZOID)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -16,16 +16,20 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "utils/builtins.h"
+#include "utils/datum.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
 #include "pg/commands/column_field.h"
+#include "pg/commands/ddl_backfill.h"
 #include "pg/commands/ddl_bind.h"
 #include "pg/commands/ddl_schema.h"
 #include "pg/commands/recorded_type.h"
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/evolve.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
@@ -195,8 +199,8 @@ record_column(const TableChange *change, const Column *column, List **properties
 		recorded_type_value(field->type, definition->type_oid, definition->typmod)
 	};
 	KeyValue	replaces = {psprintf(PROPERTY_REPLACES, field->id), psprintf("%d", column->replaced_id)};
-	List	   *options = ddl_with_option(definition->options, "column_name",
-										  name_from_lake(field->name));
+	List	   *options = ddl_with_option(ddl_with_option(definition->options, "missing_value", NULL),
+										  "column_name", name_from_lake(field->name));
 
 	ddl_store_column_options(change->relid, column->attnum,
 							 ddl_with_option(options, "field_id", psprintf("%d", field->id)));
@@ -229,12 +233,69 @@ record_columns(const TableChange *change, const List *columns)
 	PopActiveSnapshot();
 }
 
+/* ---- columns that a copy of the database has added; see unclaimed.c ---- */
+
+typedef struct MissingValues
+{
+	const TableChange *change;
+	List	   *targets;		/* for ddl_backfill() */
+} MissingValues;
+
+/* RowCallback; arg is a Const. */
+static void
+store_constant(TupleTableSlot *row, void *arg)
+{
+	Const	   *value = arg;
+	Datum		datum = slot_getattr(row, 1, &value->constisnull);
+
+	value->constvalue = value->constisnull ? 0 : datumCopy(datum, value->constbyval, value->constlen);
+}
+
+static void
+read_missing_values(void *arg)
+{
+	MissingValues *missing = arg;
+
+	ddl_push_snapshot();
+	for (int i = 0; i < missing->change->column_count; i++)
+	{
+		const ColumnDefinition *column = &missing->change->after.columns[i];
+		QueryScope	scope = {0};
+		Const	   *value;
+		const char *sql;
+
+		if (!column->is_stored || options_find(column->options, "missing_value") == NULL)
+			continue;
+		value = makeNullConst(column->type_oid, column->typmod, column->collation);
+		sql = psprintf("SELECT %s FROM %s LIMIT 1", quote_identifier(column->key.attribute),
+					   internal_table(&scope, missing->change->relid));
+		(void) internal_run(internal_select(&scope, sql, list_make1_oid(column->type_oid)), store_constant, value);
+		missing->targets = lappend(missing->targets,
+								   makeTargetEntry((Expr *) value, i + 1, pstrdup(column->key.attribute), false));
+	}
+	PopActiveSnapshot();
+}
+
+/* This needs a snapshot of its own, or it would be rolled back with a refresh that writes no row. */
+static void
+write_missing_values(void *arg)
+{
+	const MissingValues *missing = arg;
+
+	ddl_backfill(missing->change->relid, missing->targets);
+	(void) open_head(missing->change->relid);
+}
+
+/* ---- all steps ---- */
+
 bool
 mirror_evolve(const Mirror *mirror)
 {
 	TableChange *change = ddl_read_change(mirror->target, GetCurrentCommandId(false));
 	int			nest_level = NewGUCNestLevel();
 	List	   *columns = NIL;
+	MirrorWriter writer = {mirror, MIRROR_COLD_CHANGE};
+	MissingValues missing = {change};
 	bool		has_lost_values = false;
 
 	/*
@@ -258,6 +319,8 @@ mirror_evolve(const Mirror *mirror)
 			column.id = definition->field->id;
 		columns = lappend_copy(columns, column);
 	}
+	if (mirror_has_cold_rows(mirror))
+		mirror_writer_run(&writer, read_missing_values, &missing);
 	change_schema(mirror->target, columns, false);
 	change_schema(mirror->target, columns, true);
 	record_columns(change, columns);
@@ -269,6 +332,8 @@ mirror_evolve(const Mirror *mirror)
 				errmsg("cannot give the cold rows of mirror \"%s\" the new type of a column",
 					   get_rel_name(mirror->target)),
 				errhint("Change the column back to its previous type."));
+	if (missing.targets != NIL)
+		mirror_writer_run(&writer, write_missing_values, &missing);
 	AtEOXact_GUC(true, nest_level);
 	return has_lost_values;
 }

@@ -220,8 +220,8 @@ needs_check(const LateKeys *keys)
 
 	return mirror != NULL && mirror->queue == keys->mirror->queue &&
 		keys->oldest < mirror_latest_boundary(mirror).value &&
-		!(session_restores_dump() && catalog_identity_has_dump() &&
-		  privilege_is_owner(mirror->source, GetUserId()));
+		!(session_restores_dump() && privilege_is_owner(mirror->source, GetUserId()) &&
+		  (catalog_identity_has_dump() || mirror_state_read(mirror->target, NULL).is_restored));
 }
 
 static void

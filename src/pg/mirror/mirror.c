@@ -288,6 +288,7 @@ mirror_store(const Mirror *mirror)
 		[MIRROR_TIME_ZONE] = name_datum(mirror->time_zone)
 	};
 	bool		nulls[MIRROR_COLUMNS] = {
+		[MIRROR_SOURCE] = !OidIsValid(mirror->source),
 		[MIRROR_TIERING_COLUMN] = mirror->tiering_column == NULL,
 		[MIRROR_KEEP_LOCAL] = mirror->keep_local == NULL,
 		[MIRROR_KEEP_LAKE] = mirror->keep_lake == NULL,

@@ -20,7 +20,7 @@ typedef struct Mirror
 	Oid			target;			/* the foreign table, which identifies it */
 	Oid			owner;			/* of the foreign table */
 	const char *name;			/* labels the table and triggers in a dump */
-	Oid			source;			/* InvalidOid unless it is registered */
+	Oid			source;			/* InvalidOid until a restore supplies it */
 	Oid			queue;			/* likewise */
 	bool		has_key;		/* if not, the queue holds whole inserted rows */
 	const char *tiering_column; /* NULL unless it is tiered */

@@ -8,11 +8,13 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/executor/modify/inserter.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/restored_rows.h"
 #include "pg/relation/replica.h"
 #include "pg/stats/progress.h"
 #include "pg/transaction/table_build.h"
@@ -69,9 +71,14 @@ mirror_service_maintains(const Catalog *catalog)
 static const KeyValue *
 default_properties(Oid relid, const Catalog *catalog)
 {
-	static const KeyValue six_hours[] = {{"history.expire.max-snapshot-age-ms", "21600000"}, {NULL}};
+	KeyValue   *pairs = palloc0(3 * sizeof *pairs);
 
-	return is_mirror(relid) && !mirror_service_maintains(catalog) ? six_hours : NULL;
+	if (!is_mirror(relid))
+		return NULL;
+	pairs[0] = (KeyValue) {PROPERTY_MIRROR_WRITER, catalog_identity_name()};
+	if (!mirror_service_maintains(catalog))
+		pairs[1] = (KeyValue) {"history.expire.max-snapshot-age-ms", "21600000"};
+	return pairs;
 }
 
 /* Rejects a change of an option that labels mirrors in dumps, which would then be wrong. */
@@ -151,8 +158,11 @@ reject_change(const LakeRelation *relation)
 static void
 check_change(const LakeRelation *relation)
 {
-	if (is_mirror(relation->relid) && mirror_writer_of(relation->relid) == NULL)
+	if (!is_mirror(relation->relid))
+		return;
+	if (mirror_writer_of(relation->relid) == NULL && !restored_rows_begin_load(relation))
 		reject_change(relation);
+	(void) mirror_writer_check_database(relation);
 }
 
 static void
@@ -206,13 +216,23 @@ check_commit(const TableBuild *commit, const LakeTable *head)
 static bool
 append_row(const Inserter *inserter, TupleTableSlot *row)
 {
-	MirrorWriter *writer = mirror_writer_of(inserter->relid);
+	MirrorWriter *volatile writer = mirror_writer_of(inserter->relid);
+	MirrorWriter loader;
 	MemoryContext context = CurrentMemoryContext;
 	volatile bool is_added = true;
 
-	/* An inserter is cached, and can outlast the refresh that opened it. */
 	if (writer == NULL)
-		reject_change(inserter->relation);
+	{
+		/* An inserter is cached, and can outlast the refresh that opened it. */
+		if (!session_restores_dump() || !privilege_is_owner(inserter->relid, GetUserId()))
+			reject_change(inserter->relation);
+
+		/* The dump has all rows of an untiered mirror in its source too. */
+		loader = (MirrorWriter) {mirror_get(inserter->relid), .context = context};
+		if (loader.mirror->tiering_column == NULL)
+			return false;
+		writer = &loader;
+	}
 	if (++writer->written_rows % BATCH_MAX_ROWS == 0)
 		progress_advance(PROGRESS_ROWS, BATCH_MAX_ROWS);
 	slot_getallattrs(row);

@@ -28,6 +28,7 @@
 #include "storage/lmgr.h"
 #include "tcop/utility.h"
 #include "utils/builtins.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -411,10 +412,23 @@ drop_new_columns(void *arg)
 	foreach(cell, mirror_columns(mirror->target))
 	{
 		const char *name = strVal(lfirst(cell));
+		List	   *options = GetForeignColumnOptions(mirror->target, get_attnum(mirror->target, name));
 
-		if (GetForeignColumnOptions(mirror->target, get_attnum(mirror->target, name)) == NIL)
+		if (options == NIL || options_find(options, "missing_value") != NULL)
 			mirror_drop_column(mirror, name, DROP_RESTRICT);
 	}
+}
+
+void
+mirror_release_source(Mirror *mirror)
+{
+	mirror_check_not_nested();
+	LockRelationOid(mirror->target, AccessExclusiveLock);
+	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
+	drop_queue(mirror->queue);
+	CacheInvalidateRelcacheByRelid(mirror->source);
+	mirror->source = mirror->queue = InvalidOid;
+	mirror_store(mirror);
 }
 
 void

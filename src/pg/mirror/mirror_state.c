@@ -64,6 +64,7 @@ add_stale_rows(MirrorState *state, StaleKind kind, Datum bounds)
 {
 	StaleRows	rows = {kind, bounds == 0 ? NULL : DatumGetByteaPCopy(bounds)};
 
+	state->is_restored |= kind == MIRROR_RESTORED_ROWS;
 	if (rows.bounds != NULL || state->stale == NIL || ((StaleRows *) llast(state->stale))->kind != kind)
 		state->stale = lappend_copy(state->stale, rows);
 }

@@ -25,6 +25,7 @@ typedef enum StaleKind
 	MIRROR_NO_ROWS = 'n',		/* a refresh is needed all the same */
 	MIRROR_BOUNDED_ROWS = 'b',	/* those of a partition */
 	MIRROR_SHORT_KEYS = 'k',	/* those queued without the tiering column */
+	MIRROR_RESTORED_ROWS = 'r', /* all; see restored_rows.c */
 	MIRROR_ALL_ROWS = 'a'
 } StaleKind;
 
@@ -49,6 +50,7 @@ typedef struct MirrorState
 	int64		refresh;		/* the last one that wrote to the lake, or 0 */
 	int64		changes;		/* commands so far that ignored snapshots */
 	List	   *stale;			/* StaleRows */
+	bool		is_restored;	/* is MIRROR_RESTORED_ROWS among them? */
 	TimestampTz stale_since;	/* when the first was recorded, or DT_NOEND */
 
 	bool		is_tiered;

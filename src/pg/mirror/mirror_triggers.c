@@ -187,3 +187,40 @@ mirror_drop_triggers(const Mirror *mirror, const List *tables)
 		}
 	}
 }
+
+List *
+mirror_suspend_triggers(const List *tables)
+{
+	List	   *triggers = NIL;
+
+	foreach_oid(relid, tables)
+	{
+		SysScanDesc scan = system_scan(TriggerRelationId, TriggerRelidNameIndexId,
+									   Anum_pg_trigger_tgrelid, relid, NULL);
+		HeapTuple	row;
+
+		while ((row = system_next(scan)) != NULL)
+		{
+			if (!((Form_pg_trigger) GETSTRUCT(row))->tgisinternal)
+				triggers = lappend(triggers, heap_copytuple(row));
+		}
+	}
+	foreach_ptr(HeapTupleData, row, triggers)
+	{
+		Form_pg_trigger trigger = (Form_pg_trigger) GETSTRUCT(row);
+
+		update_trigger(trigger->oid, NameStr(trigger->tgname), TRIGGER_DISABLED);
+	}
+	return triggers;
+}
+
+void
+mirror_resume_triggers(const List *triggers)
+{
+	foreach_ptr(HeapTupleData, row, triggers)
+	{
+		Form_pg_trigger trigger = (Form_pg_trigger) GETSTRUCT(row);
+
+		update_trigger(trigger->oid, NameStr(trigger->tgname), trigger->tgenabled);
+	}
+}

@@ -32,4 +32,11 @@ extern void mirror_drop_triggers(const Mirror *mirror, const List *tables);
 /* Makes a subscription discard the rows that it would copy into a new queue. */
 extern void mirror_discard_replicated_rows(Oid queue);
 
+/*
+ * Disables the triggers of exclusively locked tables, except those that enforce constraints.
+ * Returns what mirror_resume_triggers() needs, which must follow in the same transaction.
+ */
+extern List *mirror_suspend_triggers(const List *tables);
+extern void mirror_resume_triggers(const List *triggers);
+
 #endif							/* LAKE_MIRROR_TRIGGERS_H */

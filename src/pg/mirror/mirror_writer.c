@@ -1,12 +1,19 @@
 /*
- * Restricting changes of a mirror's lake table to its refresh.
+ * Restricting changes of a mirror's lake table to its refresh, in one database.
+ *
+ * A database that was made from a schema-only dump does not look like a copy, and its first refresh
+ * would empty the original's lake table.  So that table names the claim of its writer.
  */
 #include "postgres.h"
 
 #include "executor/spi.h"
 
+#include "pg/catalog/catalog_identity.h"
+#include "pg/datum/value_from_datum.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_writer.h"
+#include "pg/transaction/metadata_change.h"
+#include "pg/util/runtime_pg.h"
 
 static MirrorWriter *current_writer = NULL;
 
@@ -31,6 +38,42 @@ MirrorWriter *
 mirror_writer_of(Oid relid)
 {
 	return current_writer != NULL && current_writer->mirror->target == relid ? current_writer : NULL;
+}
+
+bool
+mirror_writer_check_database(const LakeRelation *relation)
+{
+	const char *recorded = table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_WRITER);
+	int64		claimed_ms;
+	MirrorState state;
+
+	catalog_identity_check_write();
+	if (strings_equal(recorded, catalog_identity_name()))
+		return true;
+
+	/* Neither a table of 0.6.0 nor a placeholder has the property. */
+	state = mirror_state_read(relation->relid, NULL);
+	if (recorded == NULL && (state.is_copied || state.is_restored || relation->snapshot == NULL))
+		return false;
+
+	/* A claim that was made before the mirror was restored does not cover it. */
+	claimed_ms = catalog_identity_takeover_ms();
+	if ((recorded != NULL && claimed_ms < strtoi64(recorded, NULL, 10)) ||
+		(!state.is_copied && claimed_ms < timestamp_to_unix_ms(state.stale_since)))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot write to mirror \"%s\" because another database refreshes it", relation->name),
+				errhint("If that database is no longer in use, call lake.claim_catalog() as a superuser."));
+	return false;
+}
+
+void
+mirror_writer_claim(const LakeRelation *relation)
+{
+	/* A commit to a placeholder would keep the catalog from being restored. */
+	if (!mirror_writer_check_database(relation) &&
+		(relation->snapshot != NULL || !catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION)))
+		property_change_add(relation, 1, &(KeyValue) {PROPERTY_MIRROR_WRITER, catalog_identity_name()});
 }
 
 bool

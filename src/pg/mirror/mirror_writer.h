@@ -1,5 +1,5 @@
 /*
- * Restricting changes of a mirror's lake table to its refresh.
+ * Restricting changes of a mirror's lake table to its refresh, in one database.
  */
 #ifndef LAKE_MIRROR_WRITER_H
 #define LAKE_MIRROR_WRITER_H
@@ -9,6 +9,9 @@
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/mirror.h"
 #include "pg/relation/relation.h"
+
+/* The table property with catalog_identity_name() of the database that refreshes a mirror */
+#define PROPERTY_MIRROR_WRITER "lakefdw.mirror-writer"
 
 /* A refresh in progress.  To its statements, the foreign table is an ordinary lake table. */
 typedef struct MirrorWriter
@@ -20,6 +23,7 @@ typedef struct MirrorWriter
 	int64		rejected_rows;	/* rows that the lake table cannot hold */
 	ErrorData  *rejection;		/* the error for the first of them, or NULL */
 	MemoryContext context;		/* for rejection */
+	bool		reads_cold_rows;	/* do scans return only those? */
 
 	/* See mirror_writer_holds(); tiering_attnum is 0 if no row is held. */
 	Boundary	boundary;
@@ -32,6 +36,15 @@ extern void mirror_writer_run(MirrorWriter *writer, void (*function) (void *arg)
 
 /* Returns the writer in effect for a foreign table, or NULL. */
 extern MirrorWriter *mirror_writer_of(Oid relid);
+
+/*
+ * Returns whether a mirror's lake table names this database as its writer.  If not, raises 55000
+ * unless this database may take it over.
+ */
+extern bool mirror_writer_check_database(const LakeRelation *relation);
+
+/* Likewise, but takes over a table that was opened with history_open(). */
+extern void mirror_writer_claim(const LakeRelation *relation);
 
 /*
  * Queues a row again and returns true if it must not be written yet, because it has no key and

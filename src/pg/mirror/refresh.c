@@ -22,7 +22,6 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
-#include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/mirror/evolve.h"
 #include "pg/mirror/mirror_queue.h"
@@ -30,6 +29,7 @@
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
+#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/pending/open_relation.h"
 #include "pg/testing/injection_point.h"
@@ -81,6 +81,9 @@ refresh_become_owner(const Mirror *mirror)
 	setting_override("lakefdw.as_of", "");
 	setting_override("lakefdw.branch", "");
 	setting_override("lakefdw.wap_id", "");
+
+	/* These rows are not a dump's; see catalog_identity_check_restore(). */
+	setting_override("check_function_bodies", "on");
 	return caller;
 }
 
@@ -196,7 +199,7 @@ replace_rows(Refresh *refresh)
 
 	if (stale != NULL)
 	{
-		result->deleted_rows = delete_stale_rows(mirror, &refresh->boundary, &scope, stale);
+		result->deleted_rows += delete_stale_rows(mirror, &refresh->boundary, &scope, stale);
 		appendStringInfo(rows, "%s WHERE %s", mirror_rows_sql(&scope, mirror->source, columns), stale);
 	}
 	if (mirror->has_key &&
@@ -224,15 +227,23 @@ run_refresh(void *arg)
 	 */
 	if (refresh->state.stale != NIL)
 		mirror_check_source(mirror->source);
+	if (refresh->is_embedded)
+		restored_rows_check(mirror, &refresh->state);
 	refresh->entries = mirror_queue_count(mirror, refresh->snapshot, PG_INT64_MAX);
 	refresh->boundary = refresh->writer.boundary = boundary_of(mirror, &refresh->state);
-	if (!mirror->has_key && refresh->boundary.value != DT_NOBEGIN)
-		refresh->writer.tiering_attnum = get_attnum(mirror->target, refresh->boundary.column);
+	mirror_writer_claim(history_open(mirror->target, InvalidOid));
 	restore_version(refresh);
 	if (refresh->entries == 0 && refresh->state.stale == NIL && !refresh->copies_all)
 		return;
 	if (mirror_evolve(mirror))
 		refresh->copies_all = true;
+	if (refresh->state.is_restored)
+	{
+		refresh->result.deleted_rows = restored_rows_settle(mirror, &refresh->writer.boundary);
+		refresh->boundary = refresh->writer.boundary;
+	}
+	if (!mirror->has_key && refresh->writer.boundary.value != DT_NOBEGIN)
+		refresh->writer.tiering_attnum = get_attnum(mirror->target, refresh->boundary.column);
 	injection_point("mirror-refresh");
 	replace_rows(refresh);
 	mirror_queue_clear(mirror, refresh->snapshot);
@@ -310,12 +321,13 @@ refresh_check_snapshot(const Mirror *mirror, const MirrorState *state)
 bool
 refresh_is_in_lake(const Mirror *mirror, const MirrorState *state)
 {
-	MirrorVersion version = mirror_find_version(history_open(mirror->target, InvalidOid), state);
+	const LakeRelation *relation = history_open(mirror->target, InvalidOid);
+	MirrorVersion version = mirror_find_version(relation, state);
 
 	/*
 	 * In a copy of the database, the files belong to the original, which may
 	 * delete them.
 	 */
-	catalog_identity_check_write();
+	(void) mirror_writer_check_database(relation);
 	return version.is_found && !version.is_changed && version.last_refresh == state->refresh;
 }

@@ -207,6 +207,12 @@ stale_rows_sql(QueryScope *scope, const Mirror *mirror, const MirrorState *state
 {
 	StringInfo	sql = makeStringInfo();
 
+	/* The other marks can refer to a former source or tiering column. */
+	foreach_ptr(const StaleRows, rows, state->stale)
+	{
+		if (rows->kind == MIRROR_ALL_ROWS || rows->kind == MIRROR_RESTORED_ROWS)
+			return "true";
+	}
 	foreach_ptr(const StaleRows, rows, state->stale)
 	{
 		const char *term = NULL;

@@ -469,7 +469,12 @@ static const LakeField *
 absent_field(Form_pg_attribute attribute)
 {
 	LakeField  *field = palloc0(sizeof *field);
+	const char *value = options_find(GetForeignColumnOptions(attribute->attrelid, attribute->attnum),
+									 "missing_value");
 
+	if (value != NULL)
+		field->initial_default = json_parse(lake_current_arena(),
+											(LakeBytes) {(const uint8 *) value, strlen(value)}, "missing_value");
 	field->id = LAKE_MAX_USER_FIELD_ID - attribute->attnum;
 	field->name = name_to_lake(pstrdup(NameStr(attribute->attname)));
 	field->type = declared_type(attribute);
@@ -569,6 +574,6 @@ binding_bind_columns(LakeRelation *relation, const ColumnScope *scope,
 		column->field = scope == NULL ? &unknown_field :
 			bind_column(scope, relation, attribute);
 	}
-	if (scope != NULL && relation->branch == NULL)
+	if (scope != NULL && (relation->branch == NULL || binding_lacks_fields(relation)))
 		extend_schema(relation);
 }

@@ -235,9 +235,11 @@ before_drop_table(const RangeVar *name)
 		lock_order_lock_targets(relid);
 		foreach(cell, with_descendants(list_make1_oid(relid)))
 		{
-			const Mirror *mirror = mirror_of_source(lfirst_oid(cell));
+			Mirror	   *mirror = mirror_of_source(lfirst_oid(cell));
 
-			if (is_tiered(mirror))
+			if (mirror != NULL && is_being_restored(mirror))
+				mirror_release_source(mirror);
+			else if (is_tiered(mirror))
 				cold_partition_leave(mirror->target, mirror->source, false);
 		}
 		partition_leaves(relid, AccessExclusiveLock, false);

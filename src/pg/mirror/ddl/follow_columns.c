@@ -27,6 +27,7 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/tiering/cold_columns.h"
+#include "pg/mirror/tiering/unclaimed.h"
 #include "pg/util/lake_objects.h"
 
 /* ---- what has changed ---- */
@@ -174,7 +175,9 @@ find_changes(const Mirror *mirror, const TableChange *change, const Node *statem
 		{
 			result.rewritten = lappend_int(result.rewritten, i);
 			result.converts |= old_name != NULL;
-			result.spoils_queue = true;
+
+			/* Giving up the queue can require a write to the lake. */
+			result.spoils_queue |= old_name != NULL || !mirror->has_key || catalog_identity_name() != NULL;
 		}
 	}
 	return result;
@@ -216,10 +219,15 @@ alter_target(const Mirror *mirror, const TableChange *change, const ColumnChange
 		cold_columns_retype(mirror, change, columns->rewritten, statement);
 	foreach(cell, columns->changed)
 	{
-		if (writes_lake && change->before.columns[lfirst_int(cell)].key.attribute == NULL)
-			cold_columns_add(mirror, change, lfirst_int(cell), statement);
+		int			index = lfirst_int(cell);
+
+		if (!writes_lake || change->before.columns[index].key.attribute != NULL)
+			alter_column(mirror, change, index, statement);
+		else if (catalog_identity_name() != NULL)
+			cold_columns_add(mirror, change, index, statement);
 		else
-			alter_column(mirror, change, lfirst_int(cell), statement);
+			unclaimed_add_column(mirror, change->after.columns[index].key.attribute,
+								 ddl_backfill_expression(change, index, statement));
 	}
 	foreach(cell, writes_lake ? columns->rewritten : NIL)
 	{
@@ -295,7 +303,7 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 	if (columns.spoils_queue || columns.alters_queue)
 		mirror_create_queue(mirror, key, !columns.spoils_queue);
 	if (columns.changed != NIL)
-		mirror_state_mark_stale(mirror->target, MIRROR_NO_ROWS, true);
+		mirror_state_mark_stale(mirror->target, columns.rewritten != NIL ? MIRROR_ALL_ROWS : MIRROR_NO_ROWS, true);
 	if (needs_refresh)
 		cold_columns_finish(mirror->target);
 }

@@ -10,7 +10,8 @@
  * 2. The data has the rows of lake.mirror_dump, which a function supplies and a trigger consumes:
  * one with the state of each mirror, followed by others with the entries of its queue.
  *
- * A parallel restore, or one in several steps, can deliver the two in either order.
+ * A parallel restore, or one in several steps, can deliver the two in either order.  A dump
+ * of only the source has just the trigger, which finds the mirror that DROP TABLE has left waiting.
  */
 #include "postgres.h"
 
@@ -39,6 +40,7 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_sql.h"
 #include "pg/mirror/mirror_triggers.h"
+#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/tiering/set_tiering.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -272,9 +274,9 @@ adopt(void *arg)
 	if (OidIsValid(mirror->queue))
 		return;
 	tiering_set_policy(mirror, options_find_local(GetForeignTable(mirror->target)->options, "tiering_column"),
-					   NULL, NULL, NULL);
+					   mirror->keep_local, mirror->keep_lake, mirror->time_zone);
 	mirror_create_queue(mirror, mirror_choose_key(mirror), false);
-	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, false);
+	restored_rows_mark_source(mirror);
 }
 
 /* One owner's mirror must not keep the others from being restored. */

@@ -39,6 +39,7 @@ void
 mirror_path_prepare(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan)
 {
 	const LakeTableOptions *options = plan->relation->options;
+	const MirrorWriter *writer = mirror_writer_of(plan->relation->relid);
 	const Mirror *mirror;
 	Relation	queue;
 	BlockNumber pages;
@@ -48,7 +49,7 @@ mirror_path_prepare(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan)
 	if (!plan->relation->is_replica || options->selector.kind != LAKE_SELECT_CURRENT ||
 		(bms_is_member(rel->relid, root->all_result_relids) &&
 		 (mirror_tiering_column(plan->relation->relid) == NULL || root->parse->mergeActionList != NIL)) ||
-		mirror_writer_of(plan->relation->relid) != NULL)
+		(writer != NULL && !writer->reads_cold_rows))
 		return;
 	mirror = mirror_of_target(plan->relation->relid);
 	plan->replica = palloc(sizeof *plan->replica);

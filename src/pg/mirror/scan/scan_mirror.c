@@ -37,6 +37,8 @@
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_triggers.h"
+#include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/column_binding.h"
@@ -312,6 +314,22 @@ check_drops(const LakeScan *scan, const MirrorState *state, SourceRows rows)
 		throw_outdated(mirror, _("A partition of its source has been dropped or detached since the snapshot was taken."));
 }
 
+static bool
+is_target_scan(const LakeScan *scan)
+{
+	return list_nth(((ForeignScan *) scan->node->ss.ps.plan)->fdw_private, LAKE_PRIVATE_TARGET) != NIL;
+}
+
+/* Is a tiered mirror stale, and without cold rows?  Its lake table may then have outdated types. */
+static bool
+needs_only_source(const LakeScan *scan, const MirrorState *state)
+{
+	Oid			target = scan->replica->mirror->target;
+
+	return state->is_tiered && state->tiering.boundary == DT_NOBEGIN && state->stale != NIL &&
+		!is_target_scan(scan) && state->tiering.drops == mirror_state_read(target, NULL).tiering.drops;
+}
+
 /* Replaces divide_rows() for a tiered mirror, which cannot do without its lake table. */
 static SourceRows
 divide_tiered_rows(LakeScan *scan)
@@ -320,8 +338,9 @@ divide_tiered_rows(LakeScan *scan)
 	const Mirror *mirror = self->mirror;
 	Snapshot	snapshot = scan->node->ss.ps.state->es_snapshot;
 	MirrorState state = mirror_state_read(mirror->target, snapshot);
-	bool		is_target = list_nth(((ForeignScan *) scan->node->ss.ps.plan)->fdw_private,
-									 LAKE_PRIVATE_TARGET) != NIL;
+	bool		is_target = is_target_scan(scan);
+	const MirrorWriter *writer = mirror_writer_of(mirror->target);
+	bool		is_cold_only = writer != NULL && writer->reads_cold_rows;
 	LakeRelation *relation;
 	MirrorVersion version;
 	SourceRows	rows = SOURCE_ALL_ROWS;
@@ -329,6 +348,7 @@ divide_tiered_rows(LakeScan *scan)
 	scan_open(scan);
 	relation = scan->version.relation;
 	boundary_check(&self->boundary, relation);
+	restored_rows_check(mirror, &state);
 	version = mirror_find_version(relation, &state);
 	if ((!version.is_found || (version.is_assumed && !relation_pins_by_snapshot(relation))) &&
 		!follows_leader(scan) && mirror_state_read(mirror->target, NULL).refresh != state.refresh)
@@ -340,8 +360,8 @@ divide_tiered_rows(LakeScan *scan)
 	if (version.is_found)
 		relation->snapshot = version.snapshot;
 	if (follows_leader(scan) ||
-		(!is_target && version.is_found && !version.is_changed && !binding_lacks_fields(relation) &&
-		 queue_is_complete(mirror, snapshot)))
+		(!is_target && !is_cold_only && version.is_found && !version.is_changed &&
+		 !binding_lacks_fields(relation) && queue_is_complete(mirror, snapshot)))
 		rows = !scan->explain_only && mirror_queue_count(mirror, snapshot, 1) == 0 ?
 			SOURCE_NO_ROWS : SOURCE_QUEUED_ROWS;
 	if (rows == SOURCE_ALL_ROWS)
@@ -353,7 +373,7 @@ divide_tiered_rows(LakeScan *scan)
 		load_old_keys(scan);
 	else if (mirror->has_key)
 		(void) load_keys(scan, false);
-	return rows;
+	return is_cold_only ? SOURCE_NO_ROWS : rows;
 }
 
 static void
@@ -422,7 +442,8 @@ scan_mirror_begin(LakeScan *scan)
 		scan->replica->mirror = mirror_of_target(relid);
 		scan->replica->queue = table_open(scan->replica->mirror->queue, NoLock);
 		state = mirror_state_read(relid, estate->es_snapshot);
-		scan->replica->boundary = boundary_of(scan->replica->mirror, &state);
+		if (!replaces_source && !needs_only_source(scan, &state))
+			scan->replica->boundary = boundary_of(scan->replica->mirror, &state);
 		scan->startup.is_postponed = !IsParallelWorker() && scan->replica->boundary.column == NULL &&
 			!queue_is_complete(scan->replica->mirror, estate->es_snapshot);
 	}

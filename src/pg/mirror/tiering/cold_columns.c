@@ -21,6 +21,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "pg/catalog/catalog_identity.h"
 #include "pg/commands/column_field.h"
 #include "pg/commands/ddl_backfill.h"
 #include "pg/commands/ddl_cast.h"
@@ -31,6 +32,7 @@
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/cold_columns.h"
+#include "pg/mirror/tiering/unclaimed.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/system_scan.h"
@@ -41,6 +43,8 @@ change_lake(const Mirror *mirror, void (*function) (void *arg), void *arg)
 {
 	MirrorState state = mirror_state_read(mirror->target, NULL);
 
+	if (catalog_identity_name() == NULL)
+		unclaimed_refuse_write();
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
 
@@ -85,6 +89,7 @@ alters_key(const Mirror *mirror, const Node *statement)
 void
 cold_columns_prepare(const Mirror *mirror, const Node *statement)
 {
+	unclaimed_prepare_alter(mirror, statement);
 	if (!mirror->has_key || !alters_key(mirror, statement))
 		return;
 	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);

@@ -3,6 +3,7 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "pgtime.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
@@ -15,8 +16,10 @@
 #include "pg/mirror/create_mirror.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/eviction.h"
+#include "pg/mirror/tiering/recall.h"
 #include "pg/mirror/tiering/set_tiering.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/runtime_pg.h"
@@ -124,6 +127,7 @@ begin_tiering(Mirror *mirror)
 		.partition_by = name_to_lake(psprintf("month(%s)", quote_identifier(column)))
 	};
 
+	(void) mirror_writer_check_database(relation);
 	if (table->format->write_options(lake_current_arena(), table)->spec->field_count == 0)
 		definition_change_add(relation, &evolution);
 	LockRelationOid(mirror->target, AccessExclusiveLock);
@@ -133,7 +137,29 @@ begin_tiering(Mirror *mirror)
 	identity_restore(&caller);
 }
 
-/* Set, change or suspend the tiering of a mirrored table.  Refreshes then move the rows. */
+/* Makes a tiered mirror an ordinary one, and returns the number of rows that were cold. */
+static uint64
+end_tiering(Mirror *mirror)
+{
+	uint64		rows = recall_cold_rows(mirror);
+	MirrorState state = mirror_state_read(mirror->target, NULL);
+
+	/*
+	 * No version has this number, so the next refresh does not try to roll
+	 * back our changes of cold rows, which may have replaced a field.
+	 */
+	state.refresh++;
+	state.is_tiered = false;
+	mirror_state_replace(mirror->target, NULL, NULL);
+	CommandCounterIncrement();
+	mirror_state_replace(mirror->target, NULL, &state);
+	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+	*mirror = (Mirror) {mirror->target, mirror->owner, mirror->name, mirror->source, mirror->queue};
+	mirror_create_queue(mirror, mirror_choose_key(mirror), false);
+	return rows;
+}
+
+/* Set, change, suspend or undo the tiering of a mirrored table.  Refreshes then move the rows. */
 Datum
 lakefdw_set_tiering(PG_FUNCTION_ARGS)
 {
@@ -143,11 +169,14 @@ lakefdw_set_tiering(PG_FUNCTION_ARGS)
 	EvictionForecast rows;
 
 	change_check_command("lake.set_tiering()");
-	arguments_require(fcinfo, 2);
+	arguments_require(fcinfo, PG_ARGISNULL(2) && PG_ARGISNULL(3) ? 1 : 2);
 	do
 		mirror = refresh_lock(mirror_of_argument(PG_GETARG_OID(0))->target);
 	while (mirror == NULL);
 	was_tiered = mirror->tiering_column != NULL;
+	if (PG_ARGISNULL(1))
+		return inspect_row(fcinfo, (Datum[]) {Int64GetDatum(was_tiered ? end_tiering(mirror) : 0), 0},
+						   (bool[]) {false, false});
 	tiering_set_policy(mirror, NameStr(*PG_GETARG_NAME(1)),
 					   PG_ARGISNULL(2) ? NULL : PG_GETARG_INTERVAL_P(2),
 					   PG_ARGISNULL(3) ? NULL : PG_GETARG_INTERVAL_P(3), NULL);

@@ -415,7 +415,7 @@ run_group(MirrorPass *pass, List *group)
 static void
 run_tiering(MirrorPass *pass, MirrorJob *job)
 {
-	if (job->error != NULL || !job->status->state.is_tiered)
+	if (job->error != NULL || job->mirror->tiering_column == NULL)
 		return;
 	set_current(pass, job);
 	do

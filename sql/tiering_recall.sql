@@ -1,0 +1,81 @@
+-- Moving cold rows back into their source
+\getenv work LAKE_WORK
+\set here :work '/recall'
+CREATE SERVER recall FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'recall');
+CREATE SCHEMA recall;
+SET search_path = recall;
+SET client_min_messages = warning;
+SET datestyle = ISO;
+\set SHOW_CONTEXT never
+\pset format unaligned
+\pset tuples_only on
+
+CREATE TABLE customers (id int PRIMARY KEY);
+INSERT INTO customers VALUES (1), (2);
+CREATE TABLE t (gone int, id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, at date,
+    customer int REFERENCES customers INITIALLY DEFERRED, twice int GENERATED ALWAYS AS (id * 2) STORED);
+ALTER TABLE t DROP gone;
+INSERT INTO t (at, customer) VALUES ('2000-01-01', 1), ('2000-01-02', 2), ('2000-01-03', 1), ('2999-01-01', 1), (NULL, 1);
+SELECT FROM lake.mirror('t', 'recall') m, lake.set_tiering(m, 'at', '1 day');
+CALL lake.refresh_mirrors('t');
+
+-- Constraints apply: a key has been reused, and a customer has been deleted.
+INSERT INTO t OVERRIDING SYSTEM VALUE VALUES (1, '2999-01-01', 1), (6, '1999-01-01', 1);
+DELETE FROM customers WHERE id = 2;
+SELECT lake.set_tiering('t', NULL);
+DELETE FROM t WHERE id = 1;
+SELECT lake.set_tiering('t', NULL);
+UPDATE t_lake SET customer = NULL WHERE id = 2;
+
+SELECT lake.set_tiering('t', NULL, '1 day');
+BEGIN ISOLATION LEVEL REPEATABLE READ;
+SELECT lake.set_tiering('t', NULL);
+ROLLBACK;
+BEGIN;
+DECLARE c CURSOR FOR TABLE t_lake;
+SELECT lake.set_tiering('t', NULL);
+ROLLBACK;
+
+-- Triggers do not fire, and remain enabled.  The call can be rolled back.
+CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'fired'; END $$;
+CREATE TRIGGER fail BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION fail();
+BEGIN;
+SAVEPOINT s;
+SELECT lake.set_tiering('t', NULL);
+ROLLBACK TO s;
+SELECT (SELECT count(*) FROM t), count(*) FROM t_lake;
+DELETE FROM t_lake WHERE id = 3;
+SELECT lake.set_tiering('t', NULL);
+COMMIT;
+TABLE t ORDER BY id;
+INSERT INTO t DEFAULT VALUES;
+SELECT lake.set_tiering('t', NULL);
+
+-- The mirror is an ordinary one, and can be tiered again.
+CALL lake.refresh_mirrors('t');
+DELETE FROM t WHERE id = 1;
+CALL lake.refresh_mirrors('t');
+SELECT array_agg(id ORDER BY id) FROM lake.at(NULL::t_lake, ref => 'main');
+SELECT tiering_column, keep_local, tiering_boundary FROM lake.mirrors WHERE source = 't'::regclass;
+SELECT FROM lake.set_tiering('t', 'at', '1 day');
+CALL lake.refresh_mirrors('t');
+SELECT (SELECT count(*) FROM t), count(*) FROM t_lake;
+
+-- Dropped partitions are replaced.  This table has no key, equal rows and a late row.
+CREATE TABLE p (n int, at date) PARTITION BY RANGE (at);
+CREATE TABLE p0 PARTITION OF p FOR VALUES FROM ('2000-01-01') TO ('2003-01-01');
+CREATE TABLE p9 PARTITION OF p FOR VALUES FROM ('2999-01-01') TO (MAXVALUE);
+INSERT INTO p VALUES (1, '2000-01-01'), (2, '2001-01-01'), (2, '2001-01-01'), (3, '2002-01-01');
+SELECT FROM lake.mirror('p', 'recall') m, lake.set_tiering(m, 'at');
+DROP TABLE p0;
+ALTER TABLE p ALTER n TYPE text USING 'n' || n;
+CREATE TABLE p1 PARTITION OF p FOR VALUES FROM ('2001-01-01') TO ('2002-01-01');
+INSERT INTO p VALUES ('n2', '2001-01-01');
+SELECT lake.set_tiering('p', NULL);
+SELECT p.*, relname, pg_get_expr(relpartbound, c.oid) FROM p JOIN pg_class c ON c.oid = p.tableoid ORDER BY n;
+CALL lake.refresh_mirrors('p');
+TRUNCATE p_cold;
+SELECT array_agg(n ORDER BY n) FROM p_lake;
+
+DROP SERVER recall CASCADE;
+DROP SCHEMA recall CASCADE;

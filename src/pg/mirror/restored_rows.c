@@ -1,0 +1,143 @@
+/*
+ * Telling cold rows from hot ones after a dump has supplied the rows of a source or its mirror.
+ *
+ * The dump of a source has rows that have become cold since.  That of a mirror has the hot rows
+ * too, and can be loaded before or after the source.  Either would leave rows in both tables.
+ *
+ * 1. After a load of the mirror, any of its rows could be cold, so the boundary is infinite.
+ *
+ * 2. The next refresh deletes one row of the lake for each matching row of the source, and lowers
+ * such a boundary to the rows that remain.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+
+#include "pg/catalog/catalog_identity.h"
+#include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/restored_rows.h"
+#include "pg/util/lake_objects.h"
+
+bool
+restored_rows_begin_load(const LakeRelation *relation)
+{
+	const Mirror *mirror = mirror_get(relation->relid);
+	MirrorState state = mirror_state_read(relation->relid, NULL);
+
+	if (!session_restores_dump() || !OidIsValid(mirror->source) ||
+		!privilege_is_owner(mirror->target, GetUserId()))
+		return false;
+
+	/* A dump with --inserts has many statements. */
+	if (state.is_restored && state.tiering.boundary == DT_NOEND)
+		return true;
+	if (relation->snapshot == NULL && mirror->tiering_column != NULL)
+	{
+		mirror_check_not_nested();
+		LockRelationOid(mirror->target, ExclusiveLock);
+		state.tiering.boundary = DT_NOEND;
+		mirror_state_mark_stale(mirror->target, MIRROR_RESTORED_ROWS, true);
+		mirror_state_set_tiering(mirror->target, &state.tiering);
+	}
+	return relation->snapshot == NULL;
+}
+
+/* Returns a query for a table's rows below the boundary. */
+static char *
+old_rows_sql(QueryScope *scope, Oid relid, const List *columns, const Boundary *boundary)
+{
+	return psprintf("%s WHERE %s", mirror_rows_sql(scope, relid, columns),
+					boundary_sql(boundary, "<", boundary->value));
+}
+
+void
+restored_rows_mark_source(const Mirror *mirror)
+{
+	MirrorState state = mirror_state_read(mirror->target, NULL);
+	Boundary	boundary = boundary_of(mirror, &state);
+	QueryScope	scope = {0};
+	StaleKind	kind = MIRROR_ALL_ROWS;
+
+	if (!mirror->has_key && boundary.value != DT_NOBEGIN)
+	{
+		const char *sql = psprintf("%s LIMIT 1", old_rows_sql(&scope, mirror->source, NIL, &boundary));
+
+		if (mirror_run_query(mirror, internal_select(&scope, sql, NIL), NULL, NULL) > 0)
+			kind = MIRROR_RESTORED_ROWS;
+	}
+	mirror_state_mark_stale(mirror->target, kind, true);
+}
+
+void
+restored_rows_check(const Mirror *mirror, const MirrorState *state)
+{
+	if (state->is_restored && !mirror->has_key)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("mirror \"%s\" has not been refreshed since its rows were restored",
+					   get_rel_name(mirror->target)),
+				errhint("Call lake.refresh_mirrors()."));
+}
+
+static uint64
+delete_matches(const Mirror *mirror, QueryScope *scope, const char *rows, const char *match)
+{
+	const char *condition = psprintf("EXISTS (SELECT FROM (%s) q WHERE %s)", rows, match);
+
+	return mirror_run_query(mirror, internal_delete(scope, mirror->target, condition), NULL, NULL);
+}
+
+/*
+ * Without a key, rows are compared as text.  DELETE cannot choose among equal rows, so those that
+ * the lake has in excess wait in the queue, whose entries a refresh of all rows does not need.
+ */
+static uint64
+delete_equal_rows(const Mirror *mirror, QueryScope *scope, const Boundary *boundary)
+{
+	List	   *columns = mirror_columns(mirror->queue);
+	const char *hot = psprintf("SELECT ROW(s.*)::text COLLATE \"C\" AS lakefdw_row, count(*) AS lakefdw_count"
+							   " FROM (%s) s GROUP BY 1", old_rows_sql(scope, mirror->source, columns, boundary));
+	const char *match = psprintf("ROW(%s)::text = lakefdw_row", mirror_column_list_sql(columns));
+	const char *excess = psprintf("SELECT %s FROM (SELECT *, row_number() OVER (PARTITION BY lakefdw_row) AS lakefdw_number"
+								  " FROM (%s) s, (%s) q WHERE %s) s WHERE lakefdw_number > lakefdw_count",
+								  mirror_column_list_sql(columns),
+								  old_rows_sql(scope, mirror->target, columns, boundary), hot, match);
+	uint64		rows;
+
+	setting_override("extra_float_digits", "1");
+	mirror_queue_clear(mirror, GetActiveSnapshot());
+	(void) mirror_run_query(mirror, internal_select(scope, excess, mirror_column_types(mirror->queue, columns)),
+							mirror_queue_receive, unconstify(Mirror *, mirror));
+	rows = delete_matches(mirror, scope, hot, match);
+	excess = mirror_queued_rows_sql(scope, mirror, mirror_columns(mirror->target));
+	return rows - internal_run(internal_insert(scope, mirror->target, excess), NULL, NULL);
+}
+
+uint64
+restored_rows_settle(const Mirror *mirror, Boundary *boundary)
+{
+	TieringState tiering = mirror_state_read(mirror->target, NULL).tiering;
+	QueryScope	scope = {0};
+	const char *sql = old_rows_sql(&scope, mirror->source, mirror_columns(mirror->queue), boundary);
+	uint64		rows;
+	Timestamp	last;
+
+	CommandCounterIncrement();
+	UpdateActiveSnapshotCommandId();
+	rows = mirror->has_key ? delete_matches(mirror, &scope, sql, mirror_same_key_sql(&scope, mirror)) :
+		delete_equal_rows(mirror, &scope, boundary);
+	UpdateActiveSnapshotCommandId();
+	if (boundary->value != DT_NOEND)
+		return rows;
+	sql = psprintf("SELECT max(%s) FROM %s WHERE %s", quote_identifier(boundary->column),
+				   internal_table(&scope, mirror->target), boundary_sql(boundary, "<", DT_NOEND));
+	tiering.boundary = boundary->value = boundary_query_value(mirror, boundary, &scope, sql, &last) ?
+		boundary_above(boundary, last) : DT_NOBEGIN;
+	mirror_state_set_tiering(mirror->target, &tiering);
+	return rows;
+}

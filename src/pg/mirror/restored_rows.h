@@ -1,0 +1,25 @@
+/*
+ * Telling cold rows from hot ones after a dump has supplied the rows of a source or its mirror.
+ */
+#ifndef LAKE_RESTORED_ROWS_H
+#define LAKE_RESTORED_ROWS_H
+
+#include "pg/mirror/boundary.h"
+
+/* If the owner is restoring a dump into the empty lake table of a mirror, prepares for it. */
+extern bool restored_rows_begin_load(const LakeRelation *relation);
+
+/* Marks all rows of a restored source as stale. */
+extern void restored_rows_mark_source(const Mirror *mirror);
+
+/* Raises 55000 if the cold rows are not known until the next refresh. */
+extern void restored_rows_check(const Mirror *mirror, const MirrorState *state);
+
+/*
+ * Deletes the lake's copies of the source's rows below the boundary, and returns their number.
+ * This is part of a refresh of all rows.  It may lower *boundary, and advances the command ID of
+ * the active snapshot.
+ */
+extern uint64 restored_rows_settle(const Mirror *mirror, Boundary *boundary);
+
+#endif							/* LAKE_RESTORED_ROWS_H */

@@ -1,0 +1,162 @@
+/*
+ * Moving the cold rows of a tiered mirror back into its source.
+ *
+ * 1. One transaction inserts the rows, removes the boundary and marks all rows as stale.  It does
+ * not write to the lake, so it is atomic in every catalog, and works in a copy of the database.
+ *
+ * 2. Constraints are checked, since they have not covered the cold rows.  Triggers do not fire,
+ * since they saw each row arrive and never saw it leave.
+ */
+#include "postgres.h"
+
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/pg_partitioned_table.h"
+#include "commands/defrem.h"
+#include "commands/tablecmds.h"
+#include "commands/trigger.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+
+#include "pg/mirror/mirror_source.h"
+#include "pg/mirror/mirror_triggers.h"
+#include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/refresh.h"
+#include "pg/mirror/tiering/cold_partition.h"
+#include "pg/mirror/tiering/recall.h"
+#include "pg/util/compat.h"
+#include "pg/util/ddl_command.h"
+#include "pg/util/runtime_pg.h"
+
+typedef struct Recall
+{
+	const Mirror *mirror;
+	Boundary	boundary;
+	uint64		rows;
+} Recall;
+
+/* Creates a partition for a span that has none, if there are cold rows in it. */
+static void
+fill_gap(const Recall *self, Oid parent, TimeSpan gap)
+{
+	const Boundary *boundary = &self->boundary;
+	Oid			schema = get_rel_namespace(parent);
+	QueryScope	scope = {0};
+	const char *sql = psprintf("%s WHERE %s AND %s LIMIT 1", mirror_rows_sql(&scope, self->mirror->target, NIL),
+							   boundary_sql(boundary, ">=", gap.from), boundary_sql(boundary, "<", gap.to));
+	const char *name;
+
+	if (gap.from >= gap.to || internal_run(internal_select(&scope, sql, NIL), NULL, NULL) == 0)
+		return;
+	name = ChooseRelationName(get_rel_name(parent), NULL, "cold", schema, false);
+	ddl_run(psprintf("CREATE TABLE %s PARTITION OF %s FOR VALUES FROM (%s) TO (%s) USING heap",
+					 quote_qualified_identifier(ddl_schema_name(schema), name), ddl_quoted_name(parent),
+					 gap.from == DT_NOBEGIN ? "MINVALUE" : quote_literal_cstr(boundary_text(boundary, gap.from)),
+					 quote_literal_cstr(boundary_text(boundary, gap.to))));
+}
+
+/* Replaces the ranges of the tiering column that have been dropped from a table. */
+static void
+create_partitions(const Recall *self, Oid parent)
+{
+	Timestamp	from = DT_NOBEGIN;
+	Form_pg_partitioned_table key;
+
+	if (!strings_equal(mirror_partition_column(parent), self->boundary.column))
+		return;
+	key = (Form_pg_partitioned_table) GETSTRUCT(SearchSysCacheCopy1(PARTRELID, ObjectIdGetDatum(parent)));
+	if (key->partstrat != PARTITION_STRATEGY_RANGE || key->partnatts != 1 || OidIsValid(key->partdefid))
+		return;
+	foreach_ptr(const RangePartition, partition, cold_partition_list(&(Mirror) {.source = parent}, &self->boundary))
+	{
+		fill_gap(self, parent, (TimeSpan) {from, Min(partition->span.from, self->boundary.value)});
+		from = partition->span.to;
+	}
+	fill_gap(self, parent, (TimeSpan) {from, self->boundary.value});
+}
+
+/* Error context callback; arg is the name of the foreign table. */
+static void
+explain_error(void *name)
+{
+	if (ERRCODE_TO_CATEGORY(geterrcode()) == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION)
+		errhint("Change the source so that it accepts the cold row, or UPDATE or DELETE that row in \"%s\".",
+				(const char *) name);
+	errcontext("moving the cold rows of mirror \"%s\" back", (const char *) name);
+}
+
+static void
+insert_rows(void *arg)
+{
+	Recall	   *self = arg;
+	const Mirror *mirror = self->mirror;
+	ErrorContextCallback context = {error_context_stack, explain_error, get_rel_name(mirror->target)};
+	QueryScope	scope = {0};
+	List	   *columns = NIL;
+	List	   *triggers;
+
+	foreach_ptr(String, name, mirror_columns(mirror->source))
+	{
+		if (!get_attgenerated(mirror->source, get_attnum(mirror->source, strVal(name))))
+			columns = lappend(columns, name);
+	}
+	error_context_stack = &context;
+	foreach_oid(relid, mirror_source_tables(mirror->source, NoLock))
+		create_partitions(self, relid);
+	triggers = mirror_suspend_triggers(mirror_source_tables(mirror->source, NoLock));
+	self->rows = internal_run(internal_insert(&scope, mirror->source,
+											  mirror_rows_sql(&scope, mirror->target, columns)), NULL, NULL);
+	mirror_resume_triggers(triggers);
+	error_context_stack = context.previous;
+}
+
+static void
+lock_table(Oid relid)
+{
+	Relation	rel = table_open(relid, AccessExclusiveLock);
+
+	CheckTableNotInUse(rel, "move cold rows of");
+	table_close(rel, NoLock);
+}
+
+uint64
+recall_cold_rows(const Mirror *mirror)
+{
+	MirrorState state = mirror_state_read(mirror->target, NULL);
+	Recall		self = {mirror, boundary_of(mirror, &state)};
+	List	   *dropped = list_difference(mirror_columns(mirror->target), mirror_columns(mirror->source));
+	SavedIdentity caller;
+
+	if (IsolationUsesXactSnapshot())
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cold rows can be moved back only in READ COMMITTED"));
+	if (dropped != NIL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot move the cold rows of mirror \"%s\" back", get_rel_name(mirror->target)),
+				errdetail("They have values in column \"%s\", which the source lacks.", strVal(linitial(dropped))),
+				errhint("Copy the values that you need, and drop that column from the mirror with ALTER TABLE."));
+
+	/* A security-restricted operation cannot defer a check. */
+	AfterTriggerSetState(makeNode(ConstraintsSetStmt));
+	lock_table(mirror->target);
+	foreach_oid(relid, mirror_source_tables(mirror->source, AccessExclusiveLock))
+		lock_table(relid);
+	caller = refresh_become_owner(mirror);
+	CommandCounterIncrement();
+	PushCopiedSnapshot(GetTransactionSnapshot());
+	if (self.boundary.value != DT_NOBEGIN || self.boundary.is_lost)
+		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE, .reads_cold_rows = true}, insert_rows, &self);
+	PopActiveSnapshot();
+	identity_restore(&caller);
+	state.tiering.boundary = DT_NOBEGIN;
+	state.tiering.drops++;
+	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+	mirror_state_set_tiering(mirror->target, &state.tiering);
+	return self.rows;
+}

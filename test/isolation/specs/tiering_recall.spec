@@ -1,0 +1,39 @@
+# Moving cold rows back loses no concurrent change, and no snapshot misses a row.
+
+setup
+{
+	CREATE EXTENSION lakefdw VERSION 'test';
+	SELECT create_lake_server();
+	CREATE TABLE t (id int PRIMARY KEY, at date);
+	INSERT INTO t VALUES (1, '2000-01-01'), (2, '2000-01-02'), (4, '2999-01-01');
+	SELECT FROM lake.mirror('t', 'lake') m, lake.set_tiering(m, 'at', '1 day');
+}
+setup { CALL lake.refresh_mirrors(); }
+
+teardown
+{
+	DROP SERVER lake CASCADE;
+	DROP TABLE t;
+	DROP EXTENSION lakefdw;
+}
+
+session mover
+step recall			{ BEGIN; SELECT FROM lake.set_tiering('t', NULL); }
+step done			{ COMMIT; }
+
+session other
+step begin			{ BEGIN; }
+step snapshot		{ BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1; }
+step add_late		{ INSERT INTO t VALUES (8, '1999-01-01'); }
+step delete_cold	{ DELETE FROM t_lake WHERE id = 2; }
+step refresh		{ CALL lake.refresh_mirrors(); }
+step read			{ SELECT sum(id) AS mirror, (SELECT sum(id) FROM t) AS source FROM t_lake; }
+step commit			{ COMMIT; }
+
+permutation begin delete_cold recall add_late commit done read
+permutation begin add_late recall commit done read
+permutation recall read done
+permutation recall add_late done read
+permutation recall delete_cold done read
+permutation recall refresh done read
+permutation snapshot recall done read commit read

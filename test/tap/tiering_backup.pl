@@ -1,0 +1,218 @@
+# The procedures of doc/backup.md with tiered tables.  mirror_backup.pl has failover and pg_upgrade.
+use strict;
+use warnings;
+use Lake;
+use PostgreSQL::Test::Cluster;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $dir = PostgreSQL::Test::Utils::tempdir();
+my $node = lake_node('tiering_backup', "shared_preload_libraries = 'lakefdw'", 'lakefdw.mirror_interval = 0',
+	'lakefdw.auto_maintenance = off', 'wal_level = logical', 'max_wal_senders = 4', 'wal_retrieve_retry_interval = 1');
+my @TABLES = qw(keyed keyless parts);
+my $REFRESH = 'CALL lake.refresh_mirrors();';
+my $CLAIM = 'SELECT lake.claim_catalog();';
+
+sub sql { return $node->safe_psql($_[0], $_[1]); }
+sub error { return ($node->psql($_[0], $_[1]))[2]; }
+sub files { return scalar `find $dir/hosted $dir/file -type f | sort`; }
+
+# Repeats a command with each table in place of "%".
+sub for_all { my $command = shift; return join '', map { ($command =~ s/%/$_/gr) . ';' } @TABLES; }
+
+sub all_return
+{
+	my ($database, $query, $expected, $name) = @_;
+
+	return is(sql($database, for_all($query)), join("\n", ($expected) x @TABLES), $name);
+}
+
+# Checks the sum of the ids in each source and in its mirror.
+sub has_rows
+{
+	my ($database, $hot, $all, $name) = @_;
+
+	return all_return($database, 'SELECT (SELECT sum(id) FROM %), sum(id) FROM %_lake', "$hot|$all", $name);
+}
+
+sub dump_database
+{
+	return system_or_bail('pg_dump', '-Fc', '-f', "$dir/dump", '-d', $node->connstr(shift), @_);
+}
+
+# pg_restore --clean always fails to drop the primary keys of partitions.
+sub restore
+{
+	my (undef, $errors) = run_command([ 'pg_restore', '-v', '-d', $node->connstr(shift), @_, "$dir/dump" ]);
+
+	return is_deeply([ grep { !/cannot drop inherited constraint|"lake" already exists/ } $errors =~ /(?:ERROR|WARNING): (.*)/g ], [],
+		"pg_restore @_");
+}
+
+# Rows 1 and 2 are cold, 4 and 8 are hot, and 16 is late and queued.
+foreach my $catalog (qw(hosted file))
+{
+	mkdir "$dir/$catalog";
+	sql('postgres', "CREATE DATABASE $catalog");
+	sql($catalog, qq{
+		CREATE EXTENSION lakefdw;
+		CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog '$catalog', warehouse '$dir/$catalog');
+		CREATE TABLE plain AS SELECT 1 AS id;
+		SELECT lake.mirror('plain');
+		CREATE TABLE keyed (id int PRIMARY KEY, at date, v text DEFAULT '7');
+		CREATE TABLE keyless (LIKE keyed INCLUDING DEFAULTS);
+		CREATE TABLE parts (LIKE keyed INCLUDING DEFAULTS, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
+		CREATE TABLE parts_old PARTITION OF parts FOR VALUES FROM ('2000-01-01') TO ('2001-01-01');
+		CREATE TABLE parts_rest PARTITION OF parts DEFAULT;}
+		  . for_all(q{INSERT INTO % VALUES (1, '2000-01-02'), (2, '2000-01-03'), (4, current_date - 50), (8, '2999-01-01');
+			SELECT lake.mirror('%'); SELECT lake.set_tiering('%', 'at', '90 days')})
+		  . $REFRESH . for_all(q{INSERT INTO % VALUES (16, '2000-01-01')}));
+}
+
+# ---- make a test database ----
+
+my $files = files();
+foreach my $catalog (qw(hosted file))
+{
+	sql('postgres', 'DROP DATABASE IF EXISTS test; CREATE DATABASE test');
+	sql('test', "CREATE EXTENSION lakefdw; $CLAIM");
+	dump_database($catalog, '--schema-only');
+	restore('test');
+	sql('test', for_all(q{INSERT INTO % VALUES (32, '2000-01-01'); ALTER TABLE % ADD b bool DEFAULT true;
+		SELECT lake.set_tiering('%', 'at', '1 day')}));
+	next if $catalog eq 'file';
+	sql('test', $REFRESH);
+	has_rows('test', '', 32, 'a test database has hosted mirrors of its own');
+	$files = files();
+}
+like(error('test', $_), qr/another database refreshes it/, "in other catalogs, it cannot $_")
+  foreach "CALL lake.refresh_mirrors('plain')", "CALL lake.refresh_mirrors('keyed')";
+is(files(), $files, 'and writes no file');
+sql('test', "$CLAIM CALL lake.refresh_mirrors('plain')");
+like(error('file', "CALL lake.refresh_mirrors('plain')"), qr/another database refreshes it/,
+	'a claim stops the previous writer');
+sql('file', "$CLAIM CALL lake.refresh_mirrors('plain')");
+is(sql('file', "SELECT id FROM lake.at(NULL::plain_lake, ref => 'main')"), 1, 'which can take the mirror back');
+
+# A mirror of 0.6.0 names no writer.
+sql('file', "SELECT lake.unset_properties('keyed_lake', '{lakefdw.mirror-writer}')");
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+restore('test');
+like(error('test', "CALL lake.refresh_mirrors('keyed')"), qr/another database refreshes it/,
+	'a lake table with rows but no writer is not taken either');
+
+# ---- restore without the warehouse ----
+
+foreach my $option ('--no-sync', '--inserts')
+{
+	dump_database('hosted', '--include-foreign-data=lake', $option);
+	sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+	restore('test', '--schema-only');
+	sql('test', "ALTER SERVER lake OPTIONS (SET warehouse '$dir/new$option'); $CLAIM");
+	restore('test', '--data-only', '--exclude-schema=lake');
+	is(sql('test', 'SELECT sum(id) FROM keyed_lake'), 31, 'a loaded mirror with a key can be read at once');
+	like(error('test', 'TABLE keyless_lake'), qr/has not been refreshed/, 'one without returns no row twice');
+	sql('test', $REFRESH);
+	has_rows('test', 28, 31, 'all rows are restored without the warehouse');
+	is(sql('test', "SELECT max(tiering_boundary) < '2000-01-05' FROM lake.mirrors; TABLE plain_lake"), "t\n1",
+		'with a boundary, and with the untiered mirror');
+	sql('test', for_all('TRUNCATE %') . $REFRESH);
+	has_rows('test', '', 3, 'and the same rows are cold');
+}
+
+# ---- restore one table, some of whose rows have become cold since the dump ----
+
+foreach my $catalog (qw(hosted file))
+{
+	dump_database($catalog, map({ ('-t', "$_*") } @TABLES, 'plain'), '-T', '*_lake');
+	sql($catalog, "INSERT INTO keyless SELECT * FROM keyless WHERE id = 16;
+		INSERT INTO keyless VALUES (-16, '2000-01-01'); $REFRESH" . for_all('UPDATE % SET id = id + 100'));
+	restore($catalog, '--clean');
+	is(sql($catalog, 'SELECT sum(id) FROM keyed_lake'), 31, "$catalog: a restored source finds its mirror");
+	sql($catalog, "INSERT INTO plain VALUES (2); $REFRESH");
+	has_rows($catalog, 12, 31, 'and keeps its policy and its cold rows');
+	is(sql($catalog, 'SELECT sum(id) FROM plain_lake'), 3, 'an untiered mirror goes on too');
+}
+
+# ---- migrate a copy, and claim it later ----
+
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test TEMPLATE hosted');
+$files = files();
+sql('test', for_all(q{INSERT INTO % VALUES (32, '2000-01-01');
+	ALTER TABLE % ADD b bool NOT NULL DEFAULT true, ADD n numeric DEFAULT 1.50, ADD j jsonb DEFAULT '{}', ADD z int;
+	ALTER TABLE % ALTER b SET DEFAULT false, ALTER id TYPE bigint; ALTER TABLE % RENAME n TO m}));
+my $added = q{SELECT sum(id), min(m) FROM %_lake WHERE b AND j = '{}' AND z IS NULL};
+all_return('test', $added, '63|1.50', 'cold rows get the defaults of new columns in a copy');
+has_rows('test', 44, 63, 'and stay in the lake');
+dump_database('test');
+sql('test', for_all('ALTER TABLE % ALTER v TYPE int USING v::int * id, ALTER v DROP DEFAULT, ADD s serial'));
+my $converted = 'SELECT sum(v), count(DISTINCT s) = count(*) FROM %_lake WHERE b';
+all_return('test', $converted, '441|t', 'they can also be converted');
+is(files(), $files, 'without a change of the warehouse');
+sql('test', $CLAIM . $REFRESH);
+all_return('test', $converted, '441|t', 'the values survive a claim');
+has_rows('test', 12, 63, 'after which the rows are cold again');
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+restore('test');
+sql('test', $CLAIM . $REFRESH . $REFRESH);
+all_return('test', $added, '63|1.50', 'the defaults survive a dump and a claim');
+is(sql('test', q{CREATE FOREIGN TABLE other () SERVER lake OPTIONS ("table" 'keyed_lake'); SELECT sum(id) FROM other WHERE b}),
+	63, 'and reach the lake');
+
+# ---- replace a publisher of all tables ----
+
+dump_database('hosted', '--schema-only');
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+restore('test');
+sql('hosted', "CREATE PUBLICATION p FOR ALL TABLES; SELECT pg_create_logical_replication_slot('s', 'pgoutput')");
+sql('test', "CREATE SUBSCRIPTION s CONNECTION \$\$" . $node->connstr('hosted')
+	  . '$$ PUBLICATION p WITH (create_slot = false)');
+$node->poll_query_until('test', "SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel") or die;
+sql('test', "DROP SUBSCRIPTION s; $CLAIM");
+sql('hosted', 'DROP PUBLICATION p');
+like(error('test', $REFRESH), qr/tiering boundary .* is unknown/, 'a subscriber does not delete the cold rows');
+dump_database('hosted', '--data-only', '-t', 'lake.mirror_dump');
+restore('test');
+sql('test', $REFRESH);
+has_rows('test', 12, 31, 'and has them once it knows the boundary');
+
+# ---- restore a dump ----
+
+foreach my $catalog (qw(hosted file))
+{
+	sql($catalog, for_all("SELECT lake.set_tiering('%', 'at'); INSERT INTO % VALUES (32, '2000-01-01')")
+		  . $REFRESH . for_all("SELECT lake.set_tiering('%', 'at', '10 days')"));
+	dump_database($catalog);
+	my $time = sql($catalog, 'SELECT now()');
+	sql($catalog, for_all('INSERT INTO % VALUES (64, current_date - 20)') . $REFRESH);
+	sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+	restore('test', $_) foreach $catalog eq 'file' ? ('--schema-only', '--data-only') : '-j2';
+	$files = files();
+	like(error('test', $REFRESH), qr/might be a copy/, "$catalog: a restored database does not refresh");
+	sql('test', for_all('ALTER TABLE % ADD b bool DEFAULT true'));
+	has_rows('test', 44, 63, 'or evict, but has all rows');
+	is(files(), $files, 'and writes no file');
+	sql('test', $CLAIM);
+	sql('test', "SELECT FROM lake.tables('lake'), lake.repair_table('lake', namespace || '.' || table_name, '$time')")
+	  if $catalog eq 'hosted';
+	sql('test', $REFRESH);
+	has_rows('test', 8, 63, 'tiering goes on after the claim');
+	all_return('test', 'SELECT sum(id) FROM %_lake WHERE b', 63, 'with the new column');
+}
+like(error('file', $REFRESH), qr/another database refreshes it/, 'and stops in the original');
+
+# ---- restores of one table that end its mirror ----
+
+sql('test', "INSERT INTO keyless VALUES (64, current_date)");
+restore('test', '--clean', '-t', 'keyless');
+is(sql('test', 'SELECT (SELECT sum(id) FROM keyless), sum(id) FROM keyless_lake'), '44|127',
+	'without the triggers, the lake table keeps all former rows');
+dump_database('test', '-t', 'keyed');
+sql('test', 'ALTER TABLE keyed ALTER id TYPE bigint');
+like((run_command([ 'pg_restore', '-v', '--clean', '-d', $node->connstr('test'), "$dir/dump" ]))[1],
+	qr/could not restore mirror/, 'a source with other columns is reported');
+like(error('test', 'TABLE keyed_lake'), qr/lake.drop_mirror/, 'with a hint');
+is(sql('test', "SELECT state FROM lake.mirrors WHERE mirror = 'keyed_lake'::regclass; SELECT FROM lake.drop_mirror('keyed_lake');
+	SELECT sum(id) FROM keyed_lake"), "failing\n63", 'that leads to the cold rows');
+
+done_testing();
