@@ -12,6 +12,7 @@
 #include "catalog/objectaccess.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
+#include "optimizer/optimizer.h"
 #include "optimizer/paths.h"
 #include "optimizer/plancat.h"
 #include "optimizer/planner.h"
@@ -26,6 +27,7 @@
 #include "pg/executor/modify/upsert.h"
 #include "pg/executor/scan/scan.h"
 #include "pg/executor/scan/scan_pending.h"
+#include "pg/executor/scan/scroll_cursor.h"
 #include "pg/executor/scan/sort_link.h"
 #include "pg/functions/inspect/files_scan.h"
 #include "pg/hooks.h"
@@ -44,6 +46,7 @@
 #include "pg/planner/call_owner.h"
 #include "pg/planner/changelog_join.h"
 #include "pg/planner/member_placeholders.h"
+#include "pg/planner/merge_join.h"
 #include "pg/planner/not_null.h"
 #include "pg/planner/planner_hook.h"
 #include "pg/planner/statistics.h"
@@ -118,8 +121,15 @@ lake_shmem_startup(void)
 static PlannedStmt *
 rewrite_and_plan(Query *query, const char *text, int options, ParamListInfo params)
 {
+	bool		may_scroll = (options & CURSOR_OPT_FAST_PLAN) && !(options & CURSOR_OPT_NO_SCROLL);
+	bool		is_volatile = may_scroll && contain_volatile_functions((Node *) query);
+	PlannedStmt *plan;
+
 	query_rewrite(query);
-	return next_planner(query, text, options, params);
+	plan = next_planner(query, text, options, params);
+	if (may_scroll)
+		scroll_cursor_plan(plan, is_volatile);
+	return plan;
 }
 
 static PlannedStmt *
@@ -175,6 +185,7 @@ static void
 lake_join_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer, RelOptInfo *inner,
 				JoinType type, JoinPathExtraData *extra)
 {
+	merge_join_check_paths(root, joinrel, outer, inner, type, extra);
 	if (next_join_paths != NULL)
 		next_join_paths(root, joinrel, outer, inner, type, extra);
 	changelog_join_add_path(root, joinrel, outer, inner, type, extra);
@@ -259,6 +270,7 @@ lake_executor_start(QueryDesc *query, int eflags)
 	{
 		pending_scan_disable_workers(query, scans_bypassed != bypassed_before);
 		sort_link_scans(query);
+		scroll_cursor_start(query);
 		hash_join_keys_link(query);
 	}
 }
@@ -270,6 +282,8 @@ lake_executor_run(COMPAT_EXECUTOR_RUN_PARAMETERS)
 
 	full_consumption_mark(query, count);
 	error_context_stack = &watch;
+	if (ScanDirectionIsBackward(direction))
+		scroll_cursor_reverse(query);
 	next_executor_run(COMPAT_EXECUTOR_RUN_ARGUMENTS);
 	error_context_stack = watch.previous;
 }
@@ -301,6 +315,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	ErrorContextCallback watch = {error_context_stack, watch_for_cancel};
 	UtilityCall call = {statement, query, context, params, environment, completion};
 	uint64		batches_before = late_rows_batches;
+	bool		is_lock = IsA(statement->utilityStmt, LockStmt);
 
 	error_context_stack = &watch;
 	if (IsTransactionBlock() || context == PROCESS_UTILITY_QUERY)
@@ -309,6 +324,8 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 		next_process_utility(call.statement, query, is_read_only_tree, context, params,
 							 environment, receiver, completion);
 	late_rows_check(batches_before);
+	if (is_lock)
+		table_statement_lock_views((LockStmt *) statement->utilityStmt);
 	/* COPY and TRUNCATE can use other wrappers without calling ExecutorEnd. */
 	xact_end_statement();
 	error_context_stack = watch.previous;

@@ -62,6 +62,7 @@ COMMANDS = each("plain keyless typed parted tiered lake_table", [
     "ALTER TABLE {t} ADD CHECK (id > hit('check'))",
     "ALTER TABLE {t} ALTER d SET NOT NULL",
     "LOCK {t}",
+    "CREATE INDEX ON {t} ((id + hit('check')))",
 ], SAME) + each("lake_keyed lake_root", [
     "ALTER TABLE {t} ADD n float8 NOT NULL DEFAULT random()",
     "ALTER TABLE {t} ALTER at TYPE timestamp",

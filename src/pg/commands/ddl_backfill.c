@@ -84,9 +84,10 @@ ddl_backfill_expression(const TableChange *change, int index, const Node *statem
 	Node	   *expression;
 	Node	   *bare;
 
-	/* SET DEFAULT in the same command applies only to future rows. */
-	if (add != NULL && ddl_find_subcommand(statement, AT_ColumnDefault,
-										   column->key.attribute) != NULL)
+	/* SET DEFAULT and ADD GENERATED apply only to future rows. */
+	if (add != NULL &&
+		(ddl_find_subcommand(statement, AT_ColumnDefault, column->key.attribute) != NULL ||
+		 ddl_find_subcommand(statement, AT_AddIdentity, column->key.attribute) != NULL))
 		expression = declared_default(column, castNode(ColumnDef, add->def));
 	else
 		expression = column_default_expression(change->relid, index + 1);

@@ -10,6 +10,7 @@
 
 #include "access/sysattr.h"
 #include "access/table.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "optimizer/optimizer.h"
@@ -488,6 +489,11 @@ ddl_new_constraints(TableChange *change)
 	bool		is_redefined = false;
 	ListCell   *cell;
 
+	/* TRUNCATE of the new parent would delete rows that it does not show. */
+	if (rel->rd_rel->relispartition && find_inheritance_children(change->relid, NoLock) != NIL)
+		ereport(ERROR,
+				errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				errmsg("cannot attach inheritance parent as partition"));
 	for (int i = 0; i < change->column_count; i++)
 	{
 		const Node *before = change->before.columns[i].virtual_value;

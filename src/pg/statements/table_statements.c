@@ -18,8 +18,10 @@
 #include "commands/tablecmds.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parse_utilcmd.h"
+#include "rewrite/rewriteHandler.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
@@ -33,6 +35,7 @@
 #include "pg/statements/key_clause.h"
 #include "pg/statements/table_statements.h"
 #include "pg/util/compat.h"
+#include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_alter_start);
@@ -146,6 +149,7 @@ skip_index(const UtilityCall *call, const IndexStmt *statement)
 {
 	LakeTableOptions options = {0};
 	Oid			relid;
+	SavedIdentity caller;
 	ListCell   *cell;
 
 	/*
@@ -164,6 +168,8 @@ skip_index(const UtilityCall *call, const IndexStmt *statement)
 	if (statement->unique)
 		utility_reject("CREATE UNIQUE INDEX", "Declare a primary key instead.");
 	statement = transformIndexStmt(relid, copyObjectImpl(statement), call->source);
+	/* The check evaluates constant expressions. */
+	caller = identity_reduce_for_table(relid);
 	check_immutable(statement->whereClause);
 	foreach(cell, list_concat(statement->indexParams, statement->indexIncludingParams))
 	{
@@ -175,6 +181,7 @@ skip_index(const UtilityCall *call, const IndexStmt *statement)
 					errcode(ERRCODE_UNDEFINED_COLUMN),
 					errmsg("column \"%s\" does not exist", column));
 	}
+	identity_restore(&caller);
 	utility_notice_index();
 	return true;
 }
@@ -228,58 +235,111 @@ edit_copy(CopyStmt *statement)
 
 /* ---- LOCK TABLE ---- */
 
+typedef struct LockRequest
+{
+	const LockStmt *statement;
+	Oid			role;			/* whose privileges are checked */
+	List	   *views;			/* OIDs of the enclosing views */
+} LockRequest;
+
+static void lock_view_tables(Oid relid, LockRequest request);
+
 /* RangeVarGetRelidCallback.  These are the privileges that PostgreSQL 16 requires. */
 static void
 check_lock(const RangeVar *name, Oid relid, Oid previous, void *arg)
 {
-	LOCKMODE	mode = ((const LockStmt *) arg)->mode;
+	const LockRequest *request = arg;
+	LOCKMODE	mode = request->statement->mode;
 	AclMode		privileges = ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE |
 		(mode <= RowExclusiveLock ? ACL_INSERT : 0) | (mode == AccessShareLock ? ACL_SELECT : 0);
 
-	if (get_rel_relkind(relid) != '\0' && !compat_may_maintain(relid, GetUserId()) &&
-		pg_class_aclcheck(relid, GetUserId(), privileges) != ACLCHECK_OK)
-		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_TABLE, name->relname);
+	if (get_rel_relkind(relid) != '\0' && !compat_may_maintain(relid, request->role) &&
+		pg_class_aclcheck(relid, request->role, privileges) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_TABLE, get_rel_name(relid));
 }
 
 static void
-lock_lake_table(const RangeVar *name, LockStmt *statement)
+lock_lake_table(Oid relid, bool with_children, const LockStmt *statement)
 {
-	Oid			relid = RangeVarGetRelidExtended(name, statement->mode,
-												 statement->nowait ? RVR_NOWAIT : 0, check_lock,
-												 statement);
+	if (!statement->nowait)
+		LockRelationOid(relid, statement->mode);
+	else if (!ConditionalLockRelationOid(relid, statement->mode))
+		ereport(ERROR,
+				errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+				errmsg("could not obtain lock on relation \"%s\"", get_rel_name(relid)));
+	foreach_oid(member, with_children ? find_all_inheritors(relid, NoLock, NULL) : NIL)
+		lock_lake_table(member, false, statement);
+}
 
-	foreach_oid(member, name->inh ? find_all_inheritors(relid, NoLock, NULL) : NIL)
+/* Tree walker.  arg is the LockRequest. */
+static bool
+lock_query_tables(Node *node, void *arg)
+{
+	const LockRequest *request = arg;
+	const RangeTblEntry *rte = (RangeTblEntry *) node;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, lock_query_tables, arg, QTW_EXAMINE_RTES_BEFORE);
+	if (!IsA(node, RangeTblEntry))
+		return expression_tree_walker(node, lock_query_tables, arg);
+	if (is_lake_foreign_table(rte->relid))
 	{
-		if (!statement->nowait)
-			LockRelationOid(member, statement->mode);
-		else if (!ConditionalLockRelationOid(member, statement->mode))
-			ereport(ERROR,
-					errcode(ERRCODE_LOCK_NOT_AVAILABLE),
-					errmsg("could not obtain lock on a child of relation \"%s\"", name->relname));
+		check_lock(NULL, rte->relid, InvalidOid, arg);
+		lock_lake_table(rte->relid, rte->inh, request->statement);
 	}
+	else
+		lock_view_tables(rte->relid, *request);
+	return false;
+}
+
+static void
+lock_view_tables(Oid relid, LockRequest request)
+{
+	Relation	view;
+
+	if (get_rel_relkind(relid) != RELKIND_VIEW || list_member_oid(request.views, relid))
+		return;
+	view = table_open(relid, AccessShareLock);
+	/* The name may have come to mean a view that the user cannot lock. */
+	check_lock(NULL, relid, InvalidOid, &request);
+	request.role = RelationHasSecurityInvoker(view) ? GetUserId() : view->rd_rel->relowner;
+	request.views = lappend_oid(list_copy(request.views), relid);
+	(void) lock_query_tables((Node *) get_view_query(view), &request);
+	table_close(view, AccessShareLock);
 }
 
 static bool
 run_lock(UtilityCall *call, LockStmt *statement)
 {
+	LockRequest request = {statement, GetUserId()};
 	bool		has_lake_table = false;
 	LockStmt	single = *statement;
-	ListCell   *cell;
 
-	foreach(cell, statement->relations)
-		has_lake_table |= OidIsValid(utility_find_table(lfirst(cell)));
+	foreach_node(RangeVar, name, statement->relations)
+		has_lake_table |= OidIsValid(utility_find_table(name));
 	if (!has_lake_table)
 		return false;
 	RequireTransactionBlock(call->context == PROCESS_UTILITY_TOPLEVEL, "LOCK TABLE");
-	foreach(cell, statement->relations)
+	foreach_node(RangeVar, name, statement->relations)
 	{
-		single.relations = list_make1(lfirst(cell));
-		if (OidIsValid(utility_find_table(lfirst(cell))))
-			lock_lake_table(lfirst(cell), statement);
+		single.relations = list_make1(name);
+		if (OidIsValid(utility_find_table(name)))
+			lock_lake_table(RangeVarGetRelidExtended(name, statement->mode,
+													 statement->nowait ? RVR_NOWAIT : 0,
+													 check_lock, &request), name->inh, statement);
 		else
 			utility_run(call, &single, call->context);
 	}
 	return true;
+}
+
+void
+table_statement_lock_views(const LockStmt *statement)
+{
+	foreach_node(RangeVar, name, statement->relations)
+		lock_view_tables(RangeVarGetRelid(name, NoLock, true), (LockRequest) {statement, GetUserId()});
 }
 
 /* ---- VACUUM ---- */

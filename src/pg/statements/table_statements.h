@@ -12,4 +12,7 @@
  */
 extern bool table_statement_run(UtilityCall *call);
 
+/* Completes LOCK TABLE on views, in which the server has skipped the foreign tables. */
+extern void table_statement_lock_views(const LockStmt *statement);
+
 #endif							/* LAKE_TABLE_STATEMENTS_H */

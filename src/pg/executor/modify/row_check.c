@@ -84,8 +84,13 @@ row_check_update(EState *estate, ResultRelInfo *result, TupleTableSlot *slot)
 	Relation	rel = result->ri_RelationDesc;
 
 	slot->tts_tableOid = RelationGetRelid(rel);
-	if (rel->rd_rel->relispartition)
-		ExecPartitionCheck(result, slot, estate, true);
+	/* Through a parent, a heap table's row would move to another partition. */
+	if (rel->rd_rel->relispartition &&
+		!ExecPartitionCheck(result, slot, estate, result->ri_RootResultRelInfo == NULL))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot move a row out of lake partition \"%s\"", RelationGetRelationName(rel)),
+				errhint("Delete the row, and insert it with the new partition key."));
 	if (result->ri_WithCheckOptions != NIL)
 		ExecWithCheckOptions(WCO_RLS_UPDATE_CHECK, result, slot, estate);
 	if (rel->rd_att->constr != NULL)
