@@ -108,6 +108,20 @@ SELECT twice('tr', $$INSERT INTO tr VALUES (5, 0), (-1, 0), (2, 77), (3, 0), (6,
 SELECT count(*), count(DISTINCT events)
 FROM (SELECT string_agg(event, ',' ORDER BY step) AS events FROM fired GROUP BY schema) s;
 
+\echo == volatile sources are not evaluated ahead
+CALL twins('ahead', 'id int NOT NULL, n int', 'id');
+CREATE FUNCTION next_id() RETURNS int LANGUAGE sql AS 'SELECT coalesce(max(id), 0) + 1 FROM ahead';
+INSERT INTO ahead SELECT next_id() FROM generate_series(1, 3) ON CONFLICT DO NOTHING RETURNING id;
+INSERT INTO ahead VALUES (next_id()), (next_id()) ON CONFLICT (id) DO UPDATE SET n = 0 RETURNING id;
+INSERT INTO ahead SELECT (SELECT next_id() WHERE g > 0) FROM generate_series(1, 2) g ON CONFLICT DO NOTHING RETURNING id;
+WITH s AS (SELECT next_id() FROM generate_series(1, 2)), i AS (INSERT INTO ahead TABLE s ON CONFLICT DO NOTHING RETURNING id) TABLE i;
+CREATE SEQUENCE ids START 11;
+ALTER TABLE ahead ALTER id SET DEFAULT nextval('ids');
+INSERT INTO ahead (n) VALUES (0), (0) ON CONFLICT DO NOTHING RETURNING id, currval('ids');
+CREATE FUNCTION set_n() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN NEW.n = currval('ids'); RETURN NEW; END$$;
+CREATE TRIGGER set_n BEFORE INSERT ON ahead FOR EACH ROW EXECUTE FUNCTION set_n();
+INSERT INTO ahead (n) VALUES (0), (0) ON CONFLICT DO NOTHING RETURNING *;
+
 \echo == partitions
 CREATE TABLE parent (n int, id int NOT NULL) PARTITION BY RANGE (id);
 CALL twins('child', 'id int NOT NULL, n int', 'id');

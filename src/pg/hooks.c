@@ -19,6 +19,7 @@
 #include "storage/ipc.h"
 #include "tcop/utility.h"
 #include "utils/selfuncs.h"
+#include "utils/snapmgr.h"
 
 #include "io/http/http.h"
 #include "pg/commands/alter_server.h"
@@ -29,6 +30,7 @@
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/scroll_cursor.h"
 #include "pg/executor/scan/sort_link.h"
+#include "pg/executor/scan/statement_start.h"
 #include "pg/functions/inspect/files_scan.h"
 #include "pg/hooks.h"
 #include "pg/maintenance/worker_schedule.h"
@@ -55,7 +57,7 @@
 #include "pg/statements/table_statements.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/stats/io_stats.h"
-#include "pg/transaction/lock.h"
+#include "pg/transaction/key_lock.h"
 #include "pg/transaction/xact.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
@@ -103,6 +105,7 @@ lake_shmem_request(void)
 		next_shmem_request();
 	commit_stats_request_memory();
 	io_stats_request_memory();
+	key_lock_request_memory();
 	worker_schedule_request_memory();
 }
 
@@ -113,6 +116,7 @@ lake_shmem_startup(void)
 		next_shmem_startup();
 	commit_stats_attach_memory();
 	io_stats_attach_memory();
+	key_lock_attach_memory();
 	worker_schedule_attach_memory();
 }
 
@@ -245,6 +249,17 @@ watch_for_cancel(void *arg)
 
 /* ---- executor ---- */
 
+/* Starts the executor far enough for statement_start() to evaluate subqueries. */
+static void
+start_plan(QueryDesc *query, int eflags)
+{
+	uint64		scans_before = scans_begun;
+
+	next_executor_start(query, eflags);
+	if (scans_begun != scans_before)
+		sort_link_scans(query);
+}
+
 static void
 lake_executor_start(QueryDesc *query, int eflags)
 {
@@ -253,14 +268,12 @@ lake_executor_start(QueryDesc *query, int eflags)
 	bool		may_merge = query->operation == CMD_MERGE || query->plannedstmt->hasModifyingCTE;
 
 	pending_scan_disable_workers(query, false);
-	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
-		lock_start_query(query);
 	/* The planner hook would miss the statement that loads the library. */
 	if (query->plannedstmt->jitFlags != 0)
 		jit_choice_revise(query->plannedstmt);
 	if (may_merge)
 		merge_before_start(query);
-	next_executor_start(query, eflags);
+	statement_start(query, eflags, start_plan);
 	if (may_merge)
 		merge_after_start(query, eflags);
 	/* A statement that starts before the first change sees no pending rows. */
@@ -269,7 +282,6 @@ lake_executor_start(QueryDesc *query, int eflags)
 	if (scans_begun != scans_before)
 	{
 		pending_scan_disable_workers(query, scans_bypassed != bypassed_before);
-		sort_link_scans(query);
 		scroll_cursor_start(query);
 		hash_join_keys_link(query);
 	}
@@ -279,6 +291,7 @@ static void
 lake_executor_run(COMPAT_EXECUTOR_RUN_PARAMETERS)
 {
 	ErrorContextCallback watch = {error_context_stack, watch_for_cancel};
+	bool		is_pushed = statement_push_snapshot(query);
 
 	full_consumption_mark(query, count);
 	error_context_stack = &watch;
@@ -286,15 +299,20 @@ lake_executor_run(COMPAT_EXECUTOR_RUN_PARAMETERS)
 		scroll_cursor_reverse(query);
 	next_executor_run(COMPAT_EXECUTOR_RUN_ARGUMENTS);
 	error_context_stack = watch.previous;
+	if (is_pushed)
+		PopActiveSnapshot();
 }
 
 static void
 lake_executor_finish(QueryDesc *query)
 {
+	bool		is_pushed = statement_push_snapshot(query);
 	uint64		batches_before = late_rows_batches;
 
 	next_executor_finish(query);
 	late_rows_check(batches_before);
+	if (is_pushed)
+		PopActiveSnapshot();
 }
 
 static void

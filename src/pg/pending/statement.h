@@ -13,6 +13,7 @@ typedef struct OpenStatement
 	const EState *estate;
 	CommandId	curcid;			/* command ID of its snapshot */
 	List	   *targets;		/* StatementTarget */
+	List	   *locking_scans;	/* LakeScan; see statement_start.c */
 	MemoryContextCallback callback;
 } OpenStatement;
 

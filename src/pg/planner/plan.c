@@ -44,6 +44,7 @@
 #include "pg/pushdown/plan_private.h"
 #include "pg/pushdown/system_columns.h"
 #include "pg/pushdown/version_args.h"
+#include "pg/pushdown/volatility.h"
 #include "pg/relation/lookahead.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/replica.h"
@@ -666,7 +667,8 @@ modify_target_info(const PlannerInfo *root, const RelOptInfo *rel, const List *l
 
 	if (!is_target(root, rel))
 		return NIL;
-	return list_make2_int(root->parse->commandType, fully_pushed);
+	return list_make3_int(root->parse->commandType, fully_pushed,
+						  volatility_of_subqueries(root) != VOLATILITY_NONE);
 }
 
 /* Returns the planner state of the table under pushed-down aggregates. */

@@ -26,9 +26,10 @@ typedef enum LakePrivate
 	LAKE_PRIVATE_SELECTOR,
 
 	/*
-	 * Integer list, for the target of an UPDATE or DELETE: the CmdType, and
-	 * whether the pushed-down quals alone select the rows.  A direct DELETE
-	 * appends canSetTag.  NIL for other scans.
+	 * Integer list, for the target of an UPDATE or DELETE: the CmdType,
+	 * whether the pushed-down quals alone select the rows, and whether a
+	 * subquery is volatile.  A direct DELETE appends canSetTag.  NIL for
+	 * other scans.
 	 */
 	LAKE_PRIVATE_TARGET,
 

@@ -9,7 +9,7 @@
  * Invariants:
  *
  * 1. Everything that runs under one PostgreSQL snapshot reads the same version of a
- * table.  The exception is pin_advance(), after a wait for a lock in READ COMMITTED.
+ * table.  The exception is pin_advance().
  *
  * 2. A pin is keyed by the lake table's identity rather than by relid, so all foreign
  * tables that map one lake table share it.

@@ -57,7 +57,8 @@ extern bool pin_time_precedes(const PinTime *a, const PinTime *b);
 /*
  * Makes everything under the snapshot read the table at its latest version,
  * which the caller has just looked up after waiting for a lock.  READ
- * COMMITTED only.
+ * COMMITTED only.  This is for changes of history or definition, and for a table
+ * that the snapshot cannot see at all.  A query that locks rows gets a new snapshot.
  */
 extern void pin_advance(const Catalog *catalog, const char *key,
 						Snapshot snapshot, const TableHandle *latest);

@@ -16,15 +16,11 @@
  *
  * 3. No result depends on these locks, because every commit is validated.  Two keys with
  * the same hash merely wait for each other.
- *
- * The table is a dynamic segment, so that it needs no preloading, and takes no memory on a
- * server that has no keys.
  */
 #include "postgres.h"
 
 #include "access/xact.h"
 #include "miscadmin.h"
-#include "storage/dsm.h"
 #include "storage/lmgr.h"
 #include "storage/lwlock.h"
 #include "storage/shmem.h"
@@ -35,19 +31,16 @@
 /* These take 8 MB.  A bucket rarely fills up before ten transactions are at their limit. */
 #define BUCKET_COUNT	16384
 #define BUCKET_SLOTS	32
+#define TABLE_SIZE		(sizeof(KeySlot) * BUCKET_COUNT * BUCKET_SLOTS)
+
+#define TRANCHE_NAME	"LakeKeyLock"
 
 typedef struct KeySlot
 {
 	uint64		hash;
 	TransactionId holder;		/* InvalidTransactionId if the slot is free */
-	bool		is_exclusive;
+	KeyLockMode mode;
 } KeySlot;
-
-typedef struct KeyLockControl
-{
-	LWLock		lock;			/* protects the handle and all slots */
-	dsm_handle	handle;
-} KeyLockControl;
 
 typedef struct HeldKey
 {
@@ -55,23 +48,33 @@ typedef struct HeldKey
 	SubTransactionId subtransaction;
 } HeldKey;
 
-static KeyLockControl *control = NULL;
+static LWLock *slots_lock = NULL;
 static KeySlot *slots = NULL;
 
 /* This transaction's locks, oldest first; there is room for KEY_LOCK_LIMIT. */
 static HeldKey *held = NULL;
 static int	held_count = 0;
 
+void
+key_lock_release(int room)
+{
+	if (key_lock_room() >= room)
+		return;
+	LWLockAcquire(slots_lock, LW_EXCLUSIVE);
+	while (key_lock_room() < room)
+		slots[held[--held_count].slot].holder = InvalidTransactionId;
+	LWLockRelease(slots_lock);
+}
+
 /* Releases the locks of a subtransaction and of its children, whose IDs are higher. */
 static void
 release_since(SubTransactionId subtransaction)
 {
-	if (held_count == 0)
-		return;
-	LWLockAcquire(&control->lock, LW_EXCLUSIVE);
-	while (held_count > 0 && held[held_count - 1].subtransaction >= subtransaction)
-		slots[held[--held_count].slot].holder = InvalidTransactionId;
-	LWLockRelease(&control->lock);
+	int			kept = held_count;
+
+	while (kept > 0 && held[kept - 1].subtransaction >= subtransaction)
+		kept--;
+	key_lock_release(KEY_LOCK_LIMIT - kept);
 }
 
 static void
@@ -88,49 +91,30 @@ end_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId par
 		release_since(id);
 }
 
-/* The server leaves some shared memory for structs as small as this one. */
-static void
-attach_control(void)
+void
+key_lock_request_memory(void)
+{
+	RequestAddinShmemSpace(TABLE_SIZE);
+	RequestNamedLWLockTranche(TRANCHE_NAME, 1);
+}
+
+void
+key_lock_attach_memory(void)
 {
 	bool		found;
 
 	LWLockAcquire(AddinShmemInitLock, LW_EXCLUSIVE);
-	control = ShmemInitStruct("lakefdw key locks", sizeof *control, &found);
+	slots = ShmemInitStruct("lakefdw key locks", TABLE_SIZE, &found);
 	if (!found)
-	{
-		LWLockInitialize(&control->lock, LWLockNewTrancheId());
-		control->handle = DSM_HANDLE_INVALID;
-	}
+		memset(slots, 0, TABLE_SIZE);
+	slots_lock = &GetNamedLWLockTranche(TRANCHE_NAME)->lock;
 	LWLockRelease(AddinShmemInitLock);
-	LWLockRegisterTranche(control->lock.tranche, "LakeKeyLock");
 }
 
-static void
-attach(void)
+bool
+key_lock_is_available(void)
 {
-	const Size	size = sizeof(KeySlot) * BUCKET_COUNT * BUCKET_SLOTS;
-	dsm_segment *segment;
-
-	attach_control();
-	if (held == NULL)
-	{
-		held = MemoryContextAlloc(TopMemoryContext, KEY_LOCK_LIMIT * sizeof *held);
-		RegisterXactCallback(end_transaction, NULL);
-		RegisterSubXactCallback(end_subtransaction, NULL);
-	}
-	LWLockAcquire(&control->lock, LW_EXCLUSIVE);
-	if (control->handle == DSM_HANDLE_INVALID)
-	{
-		segment = dsm_create(size, 0);
-		memset(dsm_segment_address(segment), 0, size);
-		dsm_pin_segment(segment);
-		control->handle = dsm_segment_handle(segment);
-	}
-	else if ((segment = dsm_attach(control->handle)) == NULL)
-		elog(ERROR, "could not map the segment of the key locks");
-	dsm_pin_mapping(segment);
-	slots = dsm_segment_address(segment);
-	LWLockRelease(&control->lock);
+	return slots != NULL;
 }
 
 int
@@ -155,10 +139,12 @@ try_lock(KeySlot wanted, TransactionId *holder)
 			continue;
 		else if (TransactionIdIsCurrentTransactionId(slot->holder))
 		{
-			if (slot->is_exclusive || !wanted.is_exclusive)
-				return KEY_LOCK_HELD;
+			if (slot->mode == KEY_LOCK_EXCLUSIVE)
+				slot->mode = Max(slot->mode, wanted.mode);
+			if (slot->mode >= wanted.mode)
+				return KEY_LOCK_GRANTED;
 		}
-		else if (slot->is_exclusive || wanted.is_exclusive)
+		else if (slot->mode != KEY_LOCK_SHARE || wanted.mode != KEY_LOCK_SHARE)
 			*holder = slot->holder;
 	}
 	if (TransactionIdIsValid(*holder))
@@ -171,22 +157,44 @@ try_lock(KeySlot wanted, TransactionId *holder)
 }
 
 KeyLockResult
-key_lock_acquire(uint64 hash, bool is_exclusive, bool nowait)
+key_lock_acquire(uint64 hash, KeyLockMode mode, bool nowait)
 {
-	KeySlot		wanted = {hash, GetCurrentTransactionId(), is_exclusive};
+	KeySlot		wanted = {hash, GetCurrentTransactionId(), mode};
 	KeyLockResult result;
 	TransactionId holder;
 
-	if (slots == NULL)
-		attach();
+	if (held == NULL)
+	{
+		held = MemoryContextAlloc(TopMemoryContext, KEY_LOCK_LIMIT * sizeof *held);
+		RegisterXactCallback(end_transaction, NULL);
+		RegisterSubXactCallback(end_subtransaction, NULL);
+	}
 	for (;;)
 	{
 		CHECK_FOR_INTERRUPTS();
-		LWLockAcquire(&control->lock, LW_EXCLUSIVE);
+		LWLockAcquire(slots_lock, LW_EXCLUSIVE);
 		result = try_lock(wanted, &holder);
-		LWLockRelease(&control->lock);
+		LWLockRelease(slots_lock);
 		if (result != KEY_LOCK_BUSY || nowait)
 			return result;
 		XactLockTableWait(holder, NULL, NULL, XLTW_None);
 	}
+}
+
+void
+key_lock_await_writer(uint64 hash)
+{
+	const KeySlot *bucket = &slots[hash % BUCKET_COUNT * BUCKET_SLOTS];
+	TransactionId writer = InvalidTransactionId;
+
+	CHECK_FOR_INTERRUPTS();
+	LWLockAcquire(slots_lock, LW_SHARED);
+	for (const KeySlot *slot = bucket; slot < bucket + BUCKET_SLOTS; slot++)
+	{
+		if (TransactionIdIsValid(slot->holder) && slot->hash == hash && slot->mode == KEY_LOCK_WRITE)
+			writer = slot->holder;
+	}
+	LWLockRelease(slots_lock);
+	if (TransactionIdIsValid(writer) && !TransactionIdIsCurrentTransactionId(writer))
+		XactLockTableWait(writer, NULL, NULL, XLTW_None);
 }

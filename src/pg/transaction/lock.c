@@ -10,9 +10,10 @@
  * 1. No result depends on the table lock.  It blocks only sessions of this database that
  * also request it, and every commit is still validated.
  *
- * 2. After taking the lock, we look up the latest version.  In READ COMMITTED, a statement
- * that locks or changes rows moves on to it.  Higher levels raise 40001 if it is newer,
- * except that REPEATABLE READ tolerates maintenance.
+ * 2. After taking the lock in READ COMMITTED, a query gets a new snapshot (see
+ * statement_start.c), and a change of history or definition applies to the latest
+ * version.  Higher levels raise 40001 if that is newer than their snapshot, except that
+ * REPEATABLE READ tolerates maintenance.
  *
  * 3. The table lock is taken before the lock on the catalog entry.  lake.lock_table()
  * takes both, which makes commits wait: those of every engine in a hosted catalog, those
@@ -45,7 +46,6 @@
 #include "pg/relation/outage.h"
 #include "pg/relation/pin.h"
 #include "pg/stats/commit_stats.h"
-#include "pg/transaction/begin_write.h"
 #include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/lock_wait.h"
@@ -133,51 +133,45 @@ latest_version(const LakeRelation *relation)
 	return latest;
 }
 
-/* Takes the table lock, and returns the latest version. */
-static const TableHandle *
-lock_and_refresh(const LakeRelation *relation, bool nowait)
+/* Takes the table lock, and verifies that a transaction snapshot is still current. */
+static void
+lock_and_check(const LakeRelation *relation, bool nowait)
 {
-	const TableHandle *latest;
-
 	take_table_lock(relation, nowait);
-	latest = latest_version(relation);
-	check_unchanged(relation, latest);
-	return latest;
+	if (IsolationUsesXactSnapshot())
+		check_unchanged(relation, latest_version(relation));
 }
 
-/*
- * Lets a READ COMMITTED statement read the version that a lock now guards, if
- * that is newer than its snapshot.  Returns true if the table must be opened
- * again.
- */
-static bool
-advance_to(const LakeRelation *relation, Snapshot snapshot, const TableHandle *latest)
+/* Returns the latest version if it has updated or deleted a matching row, or else NULL. */
+static const LakeTable *
+find_change(const LakeRelation *relation, const Predicate *filter)
 {
-	if (IsolationUsesXactSnapshot() ||
-		strcmp(latest->location, relation->committed.handle.location) == 0)
-		return false;
-	pin_advance(relation->catalog, relation->key, snapshot, latest);
-	return true;
+	const PendingTable *table = pending_find(relation);
+	const LakeTable *head;
+
+	if (table != NULL && table->previous != NULL)
+		return NULL;
+	head = metadata_cache_open(relation->store, latest_version(relation), CurrentMemoryContext);
+	return strcmp(head->metadata_location, relation->table->metadata_location) == 0 ||
+		pending_keeps_rows(relation, head, filter) ? NULL : head;
 }
 
 bool
-lock_advance(const LakeRelation *relation, Snapshot snapshot)
+lock_rows_are_current(const LakeRelation *relation, const Predicate *filter)
 {
-	return !IsolationUsesXactSnapshot() && advance_to(relation, snapshot, latest_version(relation));
+	return find_change(relation, filter) == NULL;
 }
 
 void
 lock_check_rows(const LakeRelation *relation, const Predicate *filter)
 {
-	const PendingTable *table = pending_find(relation);
-	const LakeTable *head;
+	const LakeTable *head = find_change(relation, filter);
 
-	if (!IsolationUsesXactSnapshot() || (table != NULL && table->previous != NULL))
-		return;
-	head = metadata_cache_open(relation->store, latest_version(relation), CurrentMemoryContext);
-	if (!pending_keeps_rows(relation, head, filter))
+	if (head != NULL)
 		conflict_throw(relation, NULL, head, SERVER_CONFLICT_TABLE_LOCK,
-					   "A row has changed between the transaction's snapshot and its lock on the row.");
+					   IsolationUsesXactSnapshot() ?
+					   "A row has changed between the transaction's snapshot and its lock on the row." :
+					   "A row has changed between the statement's snapshot and its lock on the row.");
 }
 
 static LakeRelation *
@@ -218,13 +212,15 @@ open_head(Oid relid)
 	const TableHandle *latest;
 
 	if (lake_write_lock == WRITE_LOCK_TABLE)
-		latest = lock_and_refresh(relation, false);
-	else if (writer_lock_share(relation->key))
-		latest = latest_version(relation);
-	else
+		lock_and_check(relation, false);
+	else if (!writer_lock_share(relation->key))
 		return relation;
-	if (!advance_to(relation, how.snapshot, latest))
+	if (IsolationUsesXactSnapshot())
 		return relation;
+	latest = latest_version(relation);
+	if (strcmp(latest->location, relation->committed.handle.location) == 0)
+		return relation;
+	pin_advance(relation->catalog, relation->key, how.snapshot, latest);
 	return lake_relation_open(relid, &how);
 }
 
@@ -301,44 +297,11 @@ lock_lake_tables(List *relids)
 
 /* ---- statements ---- */
 
-/*
- * Takes the table lock for a statement.  Rows must be locked or changed in
- * the version that the lock guards, so this table is read at that version
- * even if it is newer than the statement's snapshot.
- */
-static void
-lock_version(Snapshot snapshot, LakeRelation *relation, bool nowait,
-			 PendingUse use)
-{
-	const TableHandle *latest = lock_and_refresh(relation, nowait);
-
-	if (use == PENDING_INSERT)
-		return;
-	if (advance_to(relation, snapshot, latest))
-		relation = open_at(relation->relid, relation->server->user, snapshot);
-	(void) pending_begin(relation, use);
-}
-
 void
 lock_to_write(const LakeRelation *relation)
 {
 	if (lake_write_lock == WRITE_LOCK_TABLE)
-		(void) lock_and_refresh(relation, false);
-}
-
-static PendingUse
-use_of_command(CmdType command)
-{
-	switch (command)
-	{
-		case CMD_INSERT:
-			return PENDING_INSERT;
-		case CMD_UPDATE:
-		case CMD_MERGE:
-			return PENDING_UPDATE;
-		default:
-			return PENDING_DELETE;
-	}
+		lock_and_check(relation, false);
 }
 
 static bool
@@ -369,43 +332,44 @@ call_open(void *arg)
 /*
  * Takes the table lock for a range table entry.  A partition that is unavailable
  * may yet be pruned, and is left unlocked.  If its scan does run, conflicts are
- * found at commit, as they are without the lock.
+ * found at commit, as they are without the lock.  Returns true if it has locked.
  */
-static void
-lock_entry(const QueryDesc *query, Index rti, bool nowait, PendingUse use)
+static bool
+lock_entry(const QueryDesc *query, Index rti, bool nowait)
 {
 	Oid			relid = rt_fetch(rti, query->plannedstmt->rtable)->relid;
 	OpenCall	call = {query, rti};
 
-	if (outage_try(GetForeignServerIdByRelId(relid),
-				   get_rel_relispartition(relid) ? NEED_PROBABLE : NEED_CERTAIN, call_open, &call))
-		lock_version(query->snapshot, call.relation, nowait, use);
+	if (!outage_try(GetForeignServerIdByRelId(relid),
+					get_rel_relispartition(relid) ? NEED_PROBABLE : NEED_CERTAIN, call_open, &call))
+		return false;
+	lock_and_check(call.relation, nowait);
+	return true;
 }
 
-/* Locks the lake tables among the plan's result relations. */
-static void
+/* Locks the lake tables among the plan's result relations.  Returns false if there are none. */
+static bool
 lock_targets(const QueryDesc *query)
 {
-	const PlannedStmt *plan = query->plannedstmt;
-	ListCell   *cell;
+	bool		has_locked = false;
 
-	foreach(cell, plan->resultRelations)
+	foreach_int(rti, query->plannedstmt->resultRelations)
 	{
-		const RangeTblEntry *rte = rt_fetch(lfirst_int(cell), plan->rtable);
-
-		if (is_lake_entry(rte))
-			lock_entry(query, lfirst_int(cell), false, use_of_command(plan->commandType));
+		if (is_lake_entry(rt_fetch(rti, query->plannedstmt->rtable)))
+			has_locked |= lock_entry(query, rti, false);
 	}
+	return has_locked;
 }
 
 /*
  * Checks the plan's FOR UPDATE and FOR SHARE clauses, and takes any table locks.
  * The scans record the dependency on their tables, since they may be pruned.
  */
-static void
+static bool
 process_row_marks(const QueryDesc *query)
 {
 	const PlannedStmt *plan = query->plannedstmt;
+	bool		has_locked = false;
 
 	foreach_ptr(const PlanRowMark, mark, plan->rowMarks)
 	{
@@ -422,13 +386,16 @@ process_row_marks(const QueryDesc *query)
 					errmsg("SKIP LOCKED is not supported on lake tables"),
 					errdetail("A statement locks the rows of a lake table before it reads them."));
 		if (lake_write_lock == WRITE_LOCK_TABLE)
-			lock_entry(query, mark->rti, mark->waitPolicy == LockWaitError, PENDING_LOCK);
+			has_locked |= lock_entry(query, mark->rti, mark->waitPolicy == LockWaitError);
 	}
+	return has_locked;
 }
 
-void
-lock_start_query(QueryDesc *query)
+bool
+lock_start_query(const QueryDesc *query)
 {
+	bool		has_locked = false;
+
 	writer_lock_start_query(query->plannedstmt);
 	if (!IsParallelWorker() &&
 		(query->plannedstmt->rowMarks != NIL ||
@@ -439,10 +406,11 @@ lock_start_query(QueryDesc *query)
 													  ALLOCSET_SMALL_SIZES);
 		MemoryContext caller = MemoryContextSwitchTo(context);
 
-		process_row_marks(query);
+		has_locked = process_row_marks(query);
 		if (lake_write_lock == WRITE_LOCK_TABLE)
-			lock_targets(query);
+			has_locked |= lock_targets(query);
 		MemoryContextSwitchTo(caller);
 		MemoryContextDelete(context);
 	}
+	return has_locked;
 }

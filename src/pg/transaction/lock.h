@@ -8,21 +8,18 @@
 #include "pg/relation/relation.h"
 
 /*
- * Takes the locks that a query needs, for its locking clauses and for
- * lakefdw.write_lock.  Call this before its scans choose their versions.
+ * Takes the table locks that lakefdw.write_lock requires for a query's targets and locking
+ * clauses, before the executor starts.  Returns false if there are none.
  */
-extern void lock_start_query(QueryDesc *query);
+extern bool lock_start_query(const QueryDesc *query);
 
 /*
- * After a lock has been taken in READ COMMITTED, makes the snapshot, under which the relation
- * was opened, read the latest version.  Returns true if that is another one.
+ * Does the latest version still have the relation's rows that match filter, unchanged?  After
+ * a change of the table's history or definition, this returns true, and only COMMIT can tell.
  */
-extern bool lock_advance(const LakeRelation *relation, Snapshot snapshot);
+extern bool lock_rows_are_current(const LakeRelation *relation, const Predicate *filter);
 
-/*
- * Above READ COMMITTED, raises 40001 if a row that matches filter has been updated or deleted
- * since the transaction's snapshot.
- */
+/* Raises 40001 unless lock_rows_are_current(). */
 extern void lock_check_rows(const LakeRelation *relation, const Predicate *filter);
 
 /*

@@ -4,7 +4,7 @@
  * Applications expect the second writer of a row to wait and then to see the first one's
  * change.  A heap table locks each row as it reaches it, and rechecks its newest version.
  * Our rows have no link to their next version, so a statement takes its locks before it
- * starts, and then reads the table as it is.
+ * runs, and then gets a new snapshot; see statement_start.c.
  *
  * Invariants:
  *
@@ -28,23 +28,20 @@
 #include "base/sort.h"
 #include "io/cache_access.h"
 #include "pg/config/guc.h"
-#include "pg/pending/open_relation.h"
 #include "pg/pending/pending_keys.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/transaction/key_lock.h"
-#include "pg/transaction/lock.h"
 #include "pg/transaction/lock_wait.h"
 #include "pg/transaction/row_lock.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
-/* A stream of new rows that match a filter must not keep a statement from starting. */
-#define MAX_SEARCHES	3
+static const RowLockMode for_write = {KEY_LOCK_WRITE};
 
 bool
 row_lock_applies(const LakeRelation *relation)
 {
-	return primary_key_exists(relation) && lake_write_lock == WRITE_LOCK_KEY &&
+	return primary_key_exists(relation) && lake_write_lock == WRITE_LOCK_KEY && key_lock_is_available() &&
 		relation->branch != NULL && catalog_has(relation->catalog, CATALOG_CAN_COMMIT);
 }
 
@@ -67,19 +64,15 @@ compare_hashes(const void *a, const void *b)
 	return (left > right) - (left < right);
 }
 
-/*
- * Locks keys in an order that all sessions share, so that two statements cannot deadlock.
- * Returns KEY_LOCK_HELD if none of the locks is new.
- */
-static KeyLockResult
-lock_keys(const LakeRelation *relation, const UniqueKeys *keys, RowLockMode mode)
+/* Returns the keys' hashes in an order that all sessions share, so that statements cannot deadlock. */
+static uint64 *
+hash_keys(const LakeRelation *relation, const UniqueKeys *keys)
 {
 	uint32		count = key_set_count(keys->encoded);
 	uint64		seed = hash_xxh64(relation->key, strlen(relation->key),
 								  hash_xxh64(relation->branch, strlen(relation->branch),
 											 MyDatabaseId));
 	uint64	   *hashes = palloc_array(uint64, count);
-	KeyLockResult result = KEY_LOCK_HELD;
 
 	for (uint32 i = 0; i < count; i++)
 	{
@@ -88,24 +81,47 @@ lock_keys(const LakeRelation *relation, const UniqueKeys *keys, RowLockMode mode
 		hashes[i] = hash_xxh64(key.data, key.len, seed);
 	}
 	lake_sort(hashes, count, sizeof *hashes, compare_hashes);
-	for (uint32 i = 0; i < count && result != KEY_LOCK_NO_ROOM; i++)
-	{
-		KeyLockResult next = key_lock_acquire(hashes[i], !mode.is_shared, mode.nowait);
+	return hashes;
+}
 
-		if (next == KEY_LOCK_BUSY)
-			throw_unavailable(relation);
-		if (next != KEY_LOCK_HELD)
-			result = next;
-	}
+/* Returns false if there is no room for all the locks. */
+static bool
+lock_keys(const LakeRelation *relation, const UniqueKeys *keys, RowLockMode mode)
+{
+	uint64	   *hashes = hash_keys(relation, keys);
+	KeyLockResult result = KEY_LOCK_GRANTED;
+
+	for (uint32 i = 0; i < key_set_count(keys->encoded) && result == KEY_LOCK_GRANTED; i++)
+		result = key_lock_acquire(hashes[i], mode.strength, mode.nowait);
+	if (result == KEY_LOCK_BUSY)
+		throw_unavailable(relation);
 	pfree(hashes);
-	return result;
+	return result == KEY_LOCK_GRANTED;
+}
+
+void
+row_lock_await_writers(const LakeRelation *relation, const UniqueKeys *keys)
+{
+	LOCKTAG		tag;
+	uint64	   *hashes;
+
+	if (!row_lock_applies(relation))
+		return;
+	tag = lock_tag(relation->key, LAKE_LOCK_TABLE);
+	(void) lock_wait_advisory(relation, LAKE_LOCK_TABLE, RowShareLock, false,
+							  relation_commit_stats(relation));
+	LockRelease(&tag, RowShareLock, false);
+	hashes = hash_keys(relation, keys);
+	for (uint32 i = 0; i < key_set_count(keys->encoded); i++)
+		key_lock_await_writer(hashes[i]);
+	pfree(hashes);
 }
 
 void
 row_lock_new_keys(const LakeRelation *relation, const UniqueKeys *keys)
 {
 	if (row_lock_applies(relation) && keys != NULL && key_set_count(keys->encoded) <= key_lock_room())
-		(void) lock_keys(relation, keys, (RowLockMode) {0});
+		(void) lock_keys(relation, keys, for_write);
 }
 
 /* ---- the table ---- */
@@ -118,7 +134,7 @@ static void
 lock_table(const LakeRelation *relation, RowLockMode mode)
 {
 	LOCKTAG		tag = lock_tag(relation->key, LAKE_LOCK_TABLE);
-	LOCKMODE	wanted = mode.is_shared ? ShareLock : ExclusiveLock;
+	LOCKMODE	wanted = mode.strength == KEY_LOCK_SHARE ? ShareLock : ExclusiveLock;
 
 	if (!mode.nowait &&
 		(compat_holds_lock(&tag, RowExclusiveLock) || compat_holds_lock(&tag, RowShareLock)) &&
@@ -136,31 +152,28 @@ conflicts_by_row(const LakeRelation *relation)
 												  relation->table)->conflicts_by_row;
 }
 
-/* Like lock_keys(), but takes the table lock if it returns KEY_LOCK_NO_ROOM. */
-static KeyLockResult
+/* Returns false if it has resorted to the table lock, as it does if keys is NULL. */
+static bool
 lock_keys_or_table(const LakeRelation *relation, const UniqueKeys *keys, RowLockMode mode)
 {
-	KeyLockResult result = KEY_LOCK_NO_ROOM;
-
 	if (keys != NULL && key_set_count(keys->encoded) <= KEY_LOCK_LIMIT)
 	{
 		if (!lock_wait_advisory(relation, LAKE_LOCK_TABLE,
-								mode.is_shared ? RowShareLock : RowExclusiveLock, mode.nowait,
-								relation_commit_stats(relation)))
+								mode.strength == KEY_LOCK_SHARE ? RowShareLock : RowExclusiveLock,
+								mode.nowait, relation_commit_stats(relation)))
 			throw_unavailable(relation);
-		result = lock_keys(relation, keys, mode);
+		if (lock_keys(relation, keys, mode))
+			return true;
 	}
-	if (result == KEY_LOCK_NO_ROOM)
-		lock_table(relation, mode);
-	return result;
+	lock_table(relation, mode);
+	return false;
 }
 
 void
 row_lock_keys(const LakeRelation *relation, const UniqueKeys *keys)
 {
 	if (row_lock_applies(relation))
-		(void) lock_keys_or_table(relation, conflicts_by_row(relation) ? keys : NULL,
-								  (RowLockMode) {0});
+		(void) lock_keys_or_table(relation, conflicts_by_row(relation) ? keys : NULL, for_write);
 }
 
 /* ---- the rows of a statement ---- */
@@ -233,58 +246,32 @@ matching_keys(const LakeRelation *relation, KeyFields key, const Predicate *filt
 	return keys;
 }
 
-/*
- * Repeats the search until it finds, in the latest version, only rows that are locked.  If it
- * gives up, the statement can see other rows too.  *filter then stays as it is, so that the
- * commit fails if one of those has changed.
- */
-static bool
-lock_found_rows(const LakeRelation *relation, KeyFields key, Snapshot snapshot,
-				const Predicate **filter, RowLockMode mode)
+/* Returns the modes in which the transaction holds the table lock. */
+static LOCKMASK
+held_modes(const LakeRelation *relation)
 {
-	const LakeOpen how = {
-		.snapshot = snapshot, .user = relation->server->user, .without_columns = true
-	};
-	const LakeRelation *version = relation;
-	bool		has_moved = false;
+	LOCKTAG		tag = lock_tag(relation->key, LAKE_LOCK_TABLE);
+	LOCKMASK	modes = 0;
 
-	for (int i = 0; i < MAX_SEARCHES; i++)
-	{
-		UniqueKeys *keys = matching_keys(version, key, *filter);
-		KeyLockResult result = lock_keys_or_table(relation, keys, mode);
-
-		if (result == KEY_LOCK_NO_ROOM)
-			return lock_advance(version, snapshot) || has_moved;
-		if ((result == KEY_LOCK_HELD && has_moved) || !lock_advance(version, snapshot))
-		{
-			*filter = unique_keys_filter(keys, lake_current_arena());
-			break;
-		}
-		has_moved = true;
-		version = lake_relation_open(relation->relid, &how);
-		if (!lake_schema_equal(version->schema, relation->schema))
-			break;
-	}
-	if (mode.needs_all)
-		lock_check_rows(relation, *filter);
-	return has_moved;
+	for (LOCKMODE mode = RowShareLock; mode <= ExclusiveLock; mode++)
+		modes |= compat_holds_lock(&tag, mode) ? LOCKBIT_ON(mode) : 0;
+	return modes;
 }
 
 bool
-row_lock_matching(const LakeRelation *relation, Snapshot snapshot, const Predicate **filter,
-				  RowLockMode mode)
+row_lock_matching(const LakeRelation *relation, const Predicate **filter, RowLockMode mode)
 {
 	KeyFields	key = primary_key_of(relation)->key;
-	UniqueKeys *keys = NULL;
+	bool		by_key = *filter != NULL && conflicts_by_row(relation);
+	UniqueKeys *keys = by_key ? named_keys(key, *filter) : NULL;
+	bool		searches = by_key && keys == NULL;
+	LOCKMASK	modes = held_modes(relation);
+	int			room = key_lock_room();
 
 	cache_access_finish(relation->store);
-	if (*filter != NULL && conflicts_by_row(relation))
-	{
-		keys = named_keys(key, *filter);
-		if (keys == NULL)
-			return lock_found_rows(relation, key, snapshot, filter, mode);
-	}
-	if (lock_keys_or_table(relation, keys, mode) != KEY_LOCK_NO_ROOM && mode.needs_all)
-		lock_check_rows(relation, *filter);
-	return lock_advance(relation, snapshot);
+	if (searches)
+		keys = matching_keys(relation, key, *filter);
+	if (lock_keys_or_table(relation, keys, mode) && searches)
+		*filter = unique_keys_filter(keys, lake_current_arena());
+	return key_lock_room() != room || held_modes(relation) != modes;
 }

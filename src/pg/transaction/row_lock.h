@@ -5,12 +5,12 @@
 #define LAKE_ROW_LOCK_H
 
 #include "pg/relation/primary_key.h"
+#include "pg/transaction/key_lock.h"
 
 typedef struct RowLockMode
 {
-	bool		is_shared;		/* FOR SHARE or FOR KEY SHARE? */
+	KeyLockMode strength;
 	bool		nowait;			/* raise 55P03 instead of waiting? */
-	bool		needs_all;		/* does the statement need each matching row? */
 } RowLockMode;
 
 /* Do writers of this relation lock its rows? */
@@ -25,16 +25,16 @@ extern void row_lock_new_keys(const LakeRelation *relation, const UniqueKeys *ke
 /* Locks keys whose rows may be changed, or else the table, if row_lock_applies(). */
 extern void row_lock_keys(const LakeRelation *relation, const UniqueKeys *keys);
 
+/* Waits for those who may be changing the rows with these keys, if row_lock_applies(). */
+extern void row_lock_await_writers(const LakeRelation *relation, const UniqueKeys *keys);
+
 /*
  * Locks the rows that match *filter, which is normalized or NULL for all, in a relation with
  * columns for which row_lock_applies().  *filter may be replaced by one that matches only the
- * locked rows, in the current memory context.
- *
- * In READ COMMITTED, the snapshot then reads the version that the locks guard.  Returns true
- * if that is a newer one, so that the relation must be opened again.  Higher levels raise 40001
- * if a needed row is known to have changed.
+ * locked rows, in the current memory context.  Returns false if the transaction had all
+ * the locks already.
  */
-extern bool row_lock_matching(const LakeRelation *relation, Snapshot snapshot,
-							  const Predicate **filter, RowLockMode mode);
+extern bool row_lock_matching(const LakeRelation *relation, const Predicate **filter,
+							  RowLockMode mode);
 
 #endif							/* LAKE_ROW_LOCK_H */

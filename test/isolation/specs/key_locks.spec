@@ -29,6 +29,7 @@ session s1
 setup { RESET ALL; SET deadlock_timeout = '100s'; }
 step s1_abort { ROLLBACK; }
 step s1_begin { BEGIN; }
+step s1_clear { DELETE FROM t; }
 step s1_commit { COMMIT; }
 step s1_delete { DELETE FROM t WHERE id = 1; }
 step s1_heap { SET search_path = heap; }
@@ -45,6 +46,7 @@ step s1_range { UPDATE t SET n = n + 1 WHERE id <= 2; }
 step s1_rollback { SELECT count(*) FROM lake.rollback_to_snapshot('t', ref => 'old'); }
 step s1_save { SAVEPOINT s; }
 step s1_share { SELECT n FROM t WHERE id = 1 FOR SHARE; }
+step s1_skip1 { INSERT INTO t VALUES (1, 7), (8, 7) ON CONFLICT DO NOTHING; }
 step s1_sub1 { UPDATE t SET n = n + 1 WHERE id = (SELECT min(id) FROM t); }
 step s1_tag { SELECT count(*) FROM lake.create_tag('t', 'old'); }
 step s1_u1 { UPDATE u SET n = 1 WHERE id = 1; }
@@ -80,6 +82,7 @@ step s2_rr { BEGIN ISOLATION LEVEL REPEATABLE READ; }
 step s2_share { SELECT n FROM t WHERE id = 1 FOR SHARE; }
 step s2_show { SELECT string_agg(id || ':' || n, ' ' ORDER BY id) AS rows, count(*) FROM t; }
 step s2_skip { INSERT INTO t VALUES (4, 7) ON CONFLICT DO NOTHING; }
+step s2_skip1 { INSERT INTO t VALUES (1, 7) ON CONFLICT DO NOTHING; }
 step s2_sub1 { UPDATE t SET n = n + 1 WHERE id = (SELECT min(id) FROM t); }
 step s2_sub2 { UPDATE t SET n = n + 1 WHERE id = (SELECT 2); }
 step s2_sub_del { DELETE FROM t WHERE id >= (SELECT max(id) FROM u); }
@@ -90,6 +93,7 @@ step s2_up2 { UPDATE t SET n = n + 1 WHERE id = 2; }
 step s2_up3 { UPDATE t SET n = n + 1 WHERE id = 3; }
 step s2_up_if { UPDATE t SET n = n + 1 WHERE id = 1 AND n = 0; }
 step s2_up6 { UPDATE t SET n = 1 WHERE id = 6; }
+step s2_upsert_if { INSERT INTO t VALUES (1, 7) ON CONFLICT (id) DO UPDATE SET n = 7 WHERE t.n > 0; }
 step s2_upsert { INSERT INTO t VALUES (1, 1), (4, 1) ON CONFLICT (id) DO UPDATE SET n = t.n + 1; }
 
 session s3
@@ -171,6 +175,23 @@ permutation s1_begin s2_begin s1_upsert s2_upsert s1_commit s2_commit s2_show
 permutation s1_heap s2_heap s1_begin s2_begin s1_ins4 s2_skip s1_commit s2_commit s2_show
 permutation s1_begin s2_begin s1_ins4 s2_skip s1_commit s2_commit s2_show
 
+# It locks no existing row, even after a wait
+permutation s1_heap s2_heap s1_begin s1_skip1 s2_skip1 s2_up1 s1_commit s2_show
+permutation s1_begin s1_skip1 s2_skip1 s2_up1 s1_commit s2_show
+permutation s1_begin s2_begin s1_ins4 s2_skip s1_commit s3_lock4 s3_commit s2_commit s2_show
+
+# It waits for the writer of a row, but not for FOR UPDATE
+permutation s1_heap s2_heap s1_begin s1_lock s2_skip1 s1_delete s2_skip1 s1_commit s2_show
+permutation s1_begin s1_lock s2_skip1 s1_delete s2_skip1 s1_commit s2_show
+permutation s1_heap s2_heap s1_begin s1_clear s2_skip1 s1_commit s2_show
+permutation s1_begin s1_clear s2_skip1 s1_commit s2_show
+
+# REPEATABLE READ does not decide on a stale row
+permutation s1_heap s2_heap s2_rr s2_read s1_up2 s2_skip1 s1_up1 s2_skip1 s2_commit s2_show
+permutation s2_rr s2_read s1_up2 s2_skip1 s1_up1 s2_skip1 s2_commit s2_show
+permutation s1_heap s2_heap s2_rr s2_read s1_up1 s2_upsert_if s2_commit s2_show
+permutation s2_rr s2_read s1_up1 s2_upsert_if s2_commit s2_show
+
 # Batches of different keys
 permutation s1_heap s2_heap s1_begin s2_begin s1_many s2_others s1_commit s2_commit s2_show
 permutation s1_begin s2_begin s1_many s2_others s1_commit s2_commit s2_show
@@ -235,7 +256,7 @@ permutation s2_off s1_begin s1_lock s2_up2 s1_commit s2_show
 # Compactions move locked and updated rows
 permutation s1_begin s1_lock s1_up2 s2_compact s1_upsert s2_compact s2_ins0 s1_commit s2_show
 
-# New rows arrive during each wait, so FOR UPDATE returns one that it has not locked
+# New rows arrive during each wait, so FOR UPDATE stops renewing its snapshot
 permutation s1_begin s1_lock s2_begin s2_lock_all s3_ins4 s3_lock4 s1_commit s1_ins5 s1_begin s1_lock5 s3_commit s3_ins6 s1_commit s3_up6 s2_up6 s2_commit s2_show
 
 # A rollback restores a key that was free when it was inserted

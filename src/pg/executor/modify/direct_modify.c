@@ -202,7 +202,7 @@ lakeIterateDirectModify(ForeignScanState *node)
 		rows += delete_files(scan, table);
 	rows += delete_rows(node, table);
 	pending_validate_stale_deletes(pending_find(scan->version.relation));
-	if (lthird_int(target))
+	if (lfourth_int(target))
 		estate->es_processed += rows;
 	if (node->ss.ps.instrument != NULL)
 		node->ss.ps.instrument->tuplecount += rows;

@@ -170,12 +170,16 @@ lakePlanForeignModify(PlannerInfo *root, ModifyTable *plan,
 					  Index result_relation, int subplan_index)
 {
 	Relation	rel = table_open(planner_rt_fetch(result_relation, root)->relid, NoLock);
+	List	   *fdw_private = NIL;
 
 	check_updatable(rel);
 	system_columns_check_plan(plan, RelationGetRelid(rel));
+	if (plan->operation == CMD_UPDATE)
+		fdw_private = updated_columns(root, result_relation);
+	else if (plan->onConflictAction != ONCONFLICT_NONE)
+		fdw_private = upsert_plan(root, rel);
 	table_close(rel, NoLock);
-	return plan->operation == CMD_UPDATE ?
-		updated_columns(root, result_relation) : NIL;
+	return fdw_private;
 }
 
 /* ---- executor startup ---- */
@@ -267,6 +271,8 @@ check_delete(const LakeModify *modify)
 {
 	const WriteOptions *options = pending_write_options(modify->table);
 
+	/* Reject a mapping that lacks the key, whether or not rows are locked. */
+	(void) primary_key_of(modify->relation);
 	if (options->delete_mode == CHANGE_COPY_ON_WRITE)
 		check_rewritable(modify, "delete from");
 }

@@ -4,7 +4,8 @@
  * Rewriting the statement as a MERGE would insert a key twice if the source repeats it, and
  * would match rows before their BEFORE INSERT triggers have run.  So each row is resolved
  * when the executor inserts it, as for a heap table.  A lookup is a scan, however, so we read
- * ahead in the source, and look up a window of keys at a time.
+ * ahead in the source, and look up a window of keys at a time, unless a volatile function
+ * could tell the difference.
  *
  * Invariants:
  *
@@ -12,7 +13,8 @@
  * begins a new window, and so does any change to the log that is not ours.
  *
  * 2. A window's keys are locked before its version is chosen, so no session can change their
- * rows until we commit.  The log moves to another version only between windows.
+ * rows until we commit.  DO NOTHING locks only those that it inserts.
+ * The log moves to another version only between windows.
  *
  * 3. The rows after the log's position at the start of the statement are its own, and
  * cannot be updated.  Those before it keep their numbers, because we hold a view of them.
@@ -42,6 +44,8 @@
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/statement_target.h"
+#include "pg/pushdown/volatility.h"
+#include "pg/transaction/lock.h"
 #include "pg/transaction/row_lock.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
@@ -171,6 +175,27 @@ upsert_accept_target(PlannerInfo *root)
 		clause->arbiterElems = NIL;
 }
 
+/*
+ * The list says whether we may read ahead.  A serial column must not make a bulk upsert look up
+ * each row separately, unless a trigger or another function might observe the sequence.
+ */
+List *
+upsert_plan(const PlannerInfo *root, Relation rel)
+{
+	Query		query = *root->parse;
+	List	   *actions = list_make3(query.onConflict, query.returningList, query.withCheckOptions);
+	Volatility	subqueries = volatility_of_subqueries(root);
+	bool		has_observer = volatility_of((Node *) actions) != VOLATILITY_NONE ||
+		(rel->trigdesc != NULL &&
+		 (rel->trigdesc->trig_insert_before_row ||
+		  (rel->trigdesc->trig_update_before_row && query.onConflict->action == ONCONFLICT_UPDATE)));
+	Volatility	allowed = has_observer ? VOLATILITY_NONE : VOLATILITY_GENERATOR;
+
+	query.onConflict = NULL;
+	query.returningList = query.withCheckOptions = NIL;
+	return list_make1_int(volatility_of((Node *) &query) <= allowed && subqueries <= allowed);
+}
+
 /* ---- reading ahead ---- */
 
 /* The queue and the window's old rows may each take this many bytes. */
@@ -260,7 +285,7 @@ list_keys(Upsert *upsert, TupleTableSlot *slot, size_t length)
 			(void) unique_keys_add(window->keys, values);
 		window->length++;
 	}
-	window->matches = palloc0_array(KeyMatch, key_set_count(window->keys->encoded));
+	window->matches = palloc_array(KeyMatch, key_set_count(window->keys->encoded));
 }
 
 /* Returns the reader's current row, in which the columns that are not needed are NULL. */
@@ -297,6 +322,7 @@ match_rows(Upsert *upsert, const LakeRelation *version, const Predicate *filter)
 	KeyReader  *reader;
 	Size		size = 0;
 
+	memset(window->matches, 0, key_set_count(window->keys->encoded) * sizeof *window->matches);
 	pending_committed_sources(&sources, view, version, filter);
 	pending_own_sources(&sources, upsert->table, view, upsert->start, false);
 	first_own = sources.count;
@@ -343,6 +369,59 @@ close_window(Upsert *upsert)
 	MemoryContextReset(upsert->window.context);
 }
 
+/* Returns the window's keys that have no row. */
+static UniqueKeys *
+free_keys(const KeyWindow *window)
+{
+	UniqueKeys *keys = unique_keys_create(lake_current_arena(), window->keys->key);
+
+	for (uint32 i = 0; i < key_set_count(window->keys->encoded); i++)
+	{
+		if (window->matches[i].state == KEY_IS_FREE)
+			(void) unique_keys_add(keys, &window->keys->values.items[(size_t) i * keys->key.count]);
+	}
+	return keys;
+}
+
+/*
+ * Fills the window's matches for DO NOTHING, and returns the version that they are from.  Locking
+ * existing rows would make transactions deadlock that change nothing.  So the lookup comes
+ * first, and is repeated if the table has changed by the time that we have the locks.
+ */
+static const LakeRelation *
+match_and_lock_free_keys(Upsert *upsert, const Predicate *filter)
+{
+	const LakeRelation *relation = upsert->key->relation;
+	int			room = key_lock_room();
+	const char *location = NULL;
+	UniqueKeys *locked = NULL;
+
+	row_lock_await_writers(relation, upsert->window.keys);
+	for (;;)
+	{
+		const LakeRelation *version = pending_key_version(upsert->table, upsert->key->key,
+														  !IsolationUsesXactSnapshot());
+		bool		is_settled = true;
+
+		if (strings_equal(location, version->table->metadata_location))
+			return version;
+		location = pstrdup(version->table->metadata_location);
+		(void) match_rows(upsert, version, filter);
+		for (uint32 i = 0; is_settled && i < key_set_count(upsert->window.keys->encoded); i++)
+		{
+			const LakeValue *key = &upsert->window.keys->values.items[(size_t) i * upsert->key->key.count];
+
+			is_settled = (upsert->window.matches[i].state == KEY_IS_FREE) ==
+				(locked != NULL && unique_keys_find(locked, key) != KEY_SET_NONE);
+		}
+		if (is_settled || !row_lock_applies(relation))
+			return version;
+		key_lock_release(room);
+		locked = free_keys(&upsert->window);
+		row_lock_keys(relation, locked);
+	}
+}
+
 /* Locks and looks up a window's keys.  Returns false if it must be shorter. */
 static bool
 try_window(Upsert *upsert, TupleTableSlot *slot, size_t length)
@@ -355,10 +434,19 @@ try_window(Upsert *upsert, TupleTableSlot *slot, size_t length)
 	lake_arena_exempt(lake_current_arena(), 2 * memory_limit());
 	list_keys(upsert, slot, length);
 	filter = unique_keys_filter(upsert->window.keys, lake_current_arena());
-	row_lock_keys(upsert->key->relation, upsert->window.keys);
-	version = pending_key_version(table, upsert->key->key, !IsolationUsesXactSnapshot());
-	if (!match_rows(upsert, version, filter))
-		return false;
+	if (upsert->updater == NULL)
+		version = match_and_lock_free_keys(upsert, filter);
+	else
+	{
+		row_lock_keys(upsert->key->relation, upsert->window.keys);
+		version = pending_key_version(table, upsert->key->key, !IsolationUsesXactSnapshot());
+		if (!match_rows(upsert, version, filter))
+			return false;
+	}
+	/* COMMIT does not check a row that we only look at. */
+	if (IsolationUsesXactSnapshot() &&
+		key_set_count(free_keys(&upsert->window)->encoded) < key_set_count(upsert->window.keys->encoded))
+		lock_check_rows(version, filter);
 	pending_keys_note(table, upsert->key, version, filter, true);
 	if (upsert->updater != NULL)
 	{
@@ -627,7 +715,8 @@ upsert_begin(ModifyTableState *state, ResultRelInfo *result, const PrimaryKey *k
 												   ALLOCSET_DEFAULT_SIZES);
 	choose_columns(upsert);
 	/* A parent's rows may be for any of its partitions. */
-	if (result->ri_RootResultRelInfo == NULL)
+	if (result->ri_RootResultRelInfo == NULL &&
+		linitial_int(linitial(((ModifyTable *) state->ps.plan)->fdwPrivLists)))
 		begin_queue(upsert);
 	if (updater != NULL)
 	{

@@ -18,6 +18,9 @@ typedef struct Upsert Upsert;
  */
 extern void upsert_accept_target(PlannerInfo *root);
 
+/* Returns the fdw_private of an INSERT into rel that has ON CONFLICT, for upsert_begin(). */
+extern List *upsert_plan(const PlannerInfo *root, Relation rel);
+
 /*
  * Prepares an INSERT node's ON CONFLICT clause for one table, in the query's memory context.
  * updater is NULL for DO NOTHING.  Otherwise it writes the columns of the SET clause, and the

@@ -43,12 +43,14 @@
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"
+#include "pg/pending/statement.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/pushdown/quals.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/begin_write.h"
+#include "pg/transaction/lock.h"
 #include "pg/transaction/row_lock.h"
 #include "pg/util/compat.h"
 #include "pg/util/internal_query.h"
@@ -562,12 +564,24 @@ is_locked(const LakeScan *scan)
 	return mark != NULL && mark->strength != LCS_NONE && estate->es_epq_active == NULL;
 }
 
+static List *
+target_of(const LakeScan *scan)
+{
+	return list_nth(((ForeignScan *) scan->node->ss.ps.plan)->fdw_private, LAKE_PRIVATE_TARGET);
+}
+
+static bool
+locks_or_changes_rows(const LakeScan *scan)
+{
+	return !scan->explain_only && scan->node->ss.ps.state->es_epq_active == NULL &&
+		(target_of(scan) != NIL || is_locked(scan));
+}
+
 /* Opens the version that the table's options and the settings select. */
 static void
 open_default(void *arg)
 {
 	LakeScan   *scan = arg;
-	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
 
 	scan_open_version(scan, scan->startup.leader_selector, scan->startup.leader_handle);
 
@@ -575,23 +589,21 @@ open_default(void *arg)
 	 * Beginning to write does not trust cached metadata, and cannot be
 	 * postponed.
 	 */
-	if (scan->startup.need != NEED_CERTAIN &&
-		(list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET) != NIL || is_locked(scan)))
+	if (scan->startup.need != NEED_CERTAIN && (target_of(scan) != NIL || is_locked(scan)))
 		cache_access_finish(scan->version.relation->store);
 }
 
 /*
  * Returns the results of uncorrelated subqueries that select the rows of an UPDATE or DELETE.
- * They have no value during executor startup, so the row locks wait for the first fetch.  A
- * statement with a join or a second target does not wait, since it may have begun to use the
- * table by then.
+ * We evaluate them to find the keys to lock.  With a join or a second target, a subquery could
+ * depend on a write that has yet to begin.
  */
 static Bitmapset *
 awaited_parameters(const LakeScan *scan)
 {
 	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
 	const PlannedStmt *statement = scan->node->ss.ps.state->es_plannedstmt;
-	List	   *target = list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET);
+	List	   *target = target_of(scan);
 	Bitmapset  *used = NULL;
 	Bitmapset  *results = NULL;
 	ListCell   *cell;
@@ -632,75 +644,67 @@ startup_filter(LakeScan *scan, bool *is_complete)
 	return conjunction(lake_current_arena(), terms, count);
 }
 
-/*
- * Takes the row locks of an UPDATE, DELETE or locking clause, and moves the scan to the
- * version that they guard.  Returns a filter for the locked rows, in the scan's context.
- */
-static const Predicate *
-lock_rows(LakeScan *scan)
+bool
+scan_lock_rows(LakeScan *scan)
 {
-	EState	   *estate = scan->node->ss.ps.state;
-	MemoryContext caller = MemoryContextSwitchTo(scan->context);
+	List	   *target = target_of(scan);
+	RowLockMode mode = {KEY_LOCK_WRITE};
+	MemoryContext caller;
+	const Predicate *filter;
 	bool		is_complete;
-	const Predicate *filter = startup_filter(scan, &is_complete);
-	List	   *target = list_nth(((ForeignScan *) scan->node->ss.ps.plan)->fdw_private,
-								  LAKE_PRIVATE_TARGET);
-	RowLockMode mode = {.needs_all = target == NIL || (lsecond_int(target) && is_complete)};
+	bool		is_new;
 
+	if (!row_lock_applies(scan->version.relation))
+		return false;
 	if (is_locked(scan))
 	{
-		const ExecRowMark *mark = ExecFindRowMark(estate, scan_varno(scan), false);
+		const ExecRowMark *mark = ExecFindRowMark(scan->node->ss.ps.state, scan_varno(scan), false);
 
-		mode.is_shared = mark->strength <= LCS_FORSHARE;
+		mode.strength = mark->strength <= LCS_FORSHARE ? KEY_LOCK_SHARE : KEY_LOCK_EXCLUSIVE;
 		mode.nowait = mark->waitPolicy == LockWaitError;
 	}
-	if (row_lock_matching(scan->version.relation, estate->es_snapshot, &filter, mode))
-	{
-		/* The filter borrows its types from the old version. */
-		filter = filter == NULL ? NULL : predicate_copy(lake_current_arena(), filter);
-		close_relation(scan);
-		open_default(scan);
-	}
-	if (filter == NULL)
-		filter = predicate_constant(lake_current_arena(), true);
+	caller = MemoryContextSwitchTo(scan->context);
+	filter = startup_filter(scan, &is_complete);
+	is_new = row_lock_matching(scan->version.relation, &filter, mode);
+	scan->startup.locked_rows = filter != NULL ? filter : predicate_constant(lake_current_arena(), true);
+	scan->startup.needs_locked_rows = target == NIL || (lsecond_int(target) && is_complete);
 	MemoryContextSwitchTo(caller);
-	return filter;
+	return is_new;
 }
 
-static bool
-takes_row_locks(const LakeScan *scan)
+void
+scan_finish_startup(LakeScan *scan, bool may_be_stale)
 {
-	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
+	MemoryContext caller = MemoryContextSwitchTo(scan->context);
 
-	return row_lock_applies(scan->version.relation) && !scan->explain_only &&
-		scan->node->ss.ps.state->es_epq_active == NULL &&
-		(list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET) != NIL || is_locked(scan));
+	scan->startup.awaits_locks = false;
+	if (may_be_stale && scan->startup.needs_locked_rows)
+		lock_check_rows(scan->version.relation, scan->startup.locked_rows);
+	if (is_locked(scan))
+		pending_add_lock(pending_begin(scan->version.relation, PENDING_LOCK), scan->startup.locked_rows);
+	if (scan->startup.begin_write != NULL)
+		scan->startup.begin_write(scan->startup.begin_write_arg);
+	MemoryContextSwitchTo(caller);
 }
 
-/* Does what executor startup has left until the table is open. */
+/* Opens the table of a statement that is already running, and so must keep its snapshot. */
 static void
-finish_startup(LakeScan *scan)
+open_postponed(LakeScan *scan)
 {
-	const Predicate *locked_rows = NULL;
 	const PendingTable *visible;
 
+	open_default(scan);
 	scan->startup.is_postponed = false;
-	if (takes_row_locks(scan))
-		locked_rows = lock_rows(scan);
-	if (!scan->explain_only && is_locked(scan))
-		pending_add_lock(pending_begin(scan->version.relation, PENDING_LOCK), locked_rows);
-	if (scan->startup.begin_write == NULL)
+	if (!locks_or_changes_rows(scan))
 		return;
+	(void) scan_lock_rows(scan);
 
-	/*
-	 * A trigger may have changed the table's history since the statement
-	 * began.
-	 */
+	/* A trigger may have changed the table's history in the meantime. */
 	visible = pending_find_visible(scan->version.relation,
 								   scan->node->ss.ps.state->es_snapshot->curcid);
-	if (visible != NULL)
+	if (visible != NULL && scan->startup.begin_write != NULL)
 		pending_check_unsealed(visible);
-	scan->startup.begin_write(scan->startup.begin_write_arg);
+	scan_finish_startup(scan, true);
 }
 
 bool
@@ -729,14 +733,23 @@ begin_default(LakeScan *scan)
 		scan->startup.need = linitial_int(need);
 	scan->startup.is_postponed = scan->startup.is_postponed || IsParallelWorker() ||
 		!scan_try(scan, open_default);
-	if (!scan->startup.is_postponed && takes_row_locks(scan) &&
-		!bms_is_empty(awaited_parameters(scan)))
+	if (scan->startup.is_postponed || !locks_or_changes_rows(scan))
+		return;
+
+	/* A volatile subquery must not run early, or again after a restart. */
+	if (row_lock_applies(scan->version.relation) && !bms_is_empty(awaited_parameters(scan)) &&
+		lthird_int(target_of(scan)))
 	{
 		close_relation(scan);
 		scan->startup.is_postponed = true;
 	}
-	if (!scan->startup.is_postponed)
-		finish_startup(scan);
+	else
+	{
+		OpenStatement *statement = statement_register(scan->node->ss.ps.state);
+
+		scan->startup.awaits_locks = true;
+		statement->locking_scans = lappend(statement->locking_scans, scan);
+	}
 }
 
 void
@@ -744,8 +757,7 @@ scan_open(LakeScan *scan)
 {
 	if (scan->startup.is_postponed)
 	{
-		open_default(scan);
-		finish_startup(scan);
+		open_postponed(scan);
 		pending_scan_prepare(scan->version.relation);
 	}
 	else if (scan->version.relation == NULL || scan->selection.is_stale)

@@ -18,6 +18,18 @@
 extern void scan_begin_relation(LakeScan *scan);
 
 /*
+ * Takes any row locks of an UPDATE, DELETE, MERGE or locking clause whose table is open, and
+ * sets startup.locked_rows.  Returns true if the transaction did not have them all.
+ */
+extern bool scan_lock_rows(LakeScan *scan);
+
+/*
+ * Begins the scan's write, after scan_lock_rows().  If may_be_stale is set, raises 40001 if a
+ * row that the statement needs has changed since its snapshot.
+ */
+extern void scan_finish_startup(LakeScan *scan, bool may_be_stale);
+
+/*
  * Calls function(scan) ahead of the scan's first row; see outage_try().  After a
  * failure, closes the table and returns false.
  */

@@ -39,7 +39,7 @@ scan_when_open(LakeScan *scan, void (*begin_write) (void *arg), void *arg)
 {
 	scan->startup.begin_write = begin_write;
 	scan->startup.begin_write_arg = arg;
-	if (!scan->startup.is_postponed)
+	if (!scan->startup.is_postponed && !scan->startup.awaits_locks)
 		begin_write(arg);
 }
 

@@ -73,6 +73,9 @@ typedef struct ScanStartup
 {
 	TableNeed	need;
 	bool		is_postponed;
+	bool		awaits_locks;	/* open, but scan_finish_startup() is to come */
+	const Predicate *locked_rows;	/* NULL if there are no row locks */
+	bool		needs_locked_rows;	/* does the statement use each of them? */
 	const LakeSelector *leader_selector;	/* in a parallel worker, or NULL */
 	const TableHandle *leader_handle;
 	void		(*begin_write) (void *arg); /* called once the table is open */
@@ -215,7 +218,7 @@ typedef struct ScanSplit
 /* Returns the scan of a lake table's range table entry in a plan tree, or NULL. */
 extern LakeScan *scan_find(PlanState *node, Index varno);
 
-/* Calls begin_write(arg) now or, for a postponed scan, once it opens its table. */
+/* Calls begin_write(arg) once the scan has opened its table and has its locks. */
 extern void scan_when_open(LakeScan *scan, void (*begin_write) (void *arg), void *arg);
 
 /* Returns the range table index of the table.  Not for a changelog join. */

@@ -174,13 +174,12 @@ overwrite(FunctionCallInfo fcinfo, const SqlText *sql, InsertStmt *insert, bool 
 	/* As in any volatile function, see everything that has happened so far. */
 	CommandCounterIncrement();
 	PushActiveSnapshot(GetTransactionSnapshot());
-	how.snapshot = GetActiveSnapshot();
-
-	/*
-	 * Wait for any lock before choosing the version, which INSERT would not
-	 * do.
-	 */
 	(void) lock_open_head(PG_GETARG_OID(0), InvalidOid);
+	PopActiveSnapshot();
+
+	/* That may have waited for a commit, which we must see in all tables. */
+	PushActiveSnapshot(GetTransactionSnapshot());
+	how.snapshot = GetActiveSnapshot();
 	relation = lake_relation_open(PG_GETARG_OID(0), &how);
 	table = begin_log(relation);
 	if (by_partition)

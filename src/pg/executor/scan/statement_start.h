@@ -1,0 +1,21 @@
+/*
+ * Starting the executor under a snapshot that follows the statement's locks.
+ */
+#ifndef LAKE_STATEMENT_START_H
+#define LAKE_STATEMENT_START_H
+
+#include "executor/executor.h"
+
+/*
+ * Takes a query's table and row locks, and starts it by calling "start", possibly several times.
+ * May replace query->snapshot.  Raises the errors of a lock wait, and 40001.
+ */
+extern void statement_start(QueryDesc *query, int eflags, ExecutorStart_hook_type start);
+
+/*
+ * Makes query->snapshot the active one, which STABLE functions use, if statement_start() may have
+ * replaced it.  Returns true if the caller must pop it.
+ */
+extern bool statement_push_snapshot(const QueryDesc *query);
+
+#endif							/* LAKE_STATEMENT_START_H */
