@@ -31,6 +31,7 @@ SELECT DISTINCT jsonb_strip_nulls(to_jsonb(o) - 'id') FROM lake.at(NULL::every, 
 SELECT count(*) FROM lake.at(NULL::every, ref => 'old') WHERE t IS NULL AND (p).x IS NULL;
 SELECT _change_type, count(*), count(("row").n) FROM lake.changes(NULL::every, head('every', 'old')) GROUP BY 1 ORDER BY 1;
 -- A rollback returns to the very snapshot, and adds none.
+ALTER TABLE heap ALTER t DROP NOT NULL;
 SELECT current_snapshot_id = head('every', 'old') FROM lake.rollback_to_snapshot('every', head('every', 'old'));
 SELECT head('every') = head('every', 'old'), count(*) FROM lake.snapshots('every');
 SELECT count(*), count(t) FROM every;
@@ -111,7 +112,8 @@ ALTER TABLE v ADD l int[] DEFAULT '{5}', ADD g int GENERATED ALWAYS AS (id * 10)
 SELECT * FROM lake.at(NULL::v, snapshot => :first) WHERE k = 8 ORDER BY 1;
 SELECT FROM lake.revert_snapshot('v', :deleted);
 SELECT * FROM v ORDER BY 1;
-ALTER TABLE v ADD s int GENERATED ALWAYS AS IDENTITY;
+ALTER TABLE v ADD s serial;
+ALTER TABLE v ALTER s DROP NOT NULL;
 SELECT current_snapshot_id = :first FROM lake.rollback_to_snapshot('v', :first);
 SELECT * FROM v ORDER BY 1;
 UPDATE v SET id = id, s = DEFAULT;
@@ -127,6 +129,7 @@ ALTER TABLE m RENAME kind TO sort;
 SELECT lake.rename_table('defaults', 'n.m', 'n.moved');
 INSERT INTO m VALUES (3, 'z', 8);
 SELECT * FROM lake.at(NULL::m, snapshot => :first) WHERE a IS NULL AND id = 2;
+ALTER TABLE m ALTER a DROP NOT NULL;
 SELECT FROM lake.rollback_to_snapshot('m', :first);
 UPDATE m SET id = -id, a = DEFAULT WHERE sort = 'y';
 SELECT * FROM m ORDER BY 1;

@@ -106,6 +106,7 @@ SELECT id, a, b FROM lake.at(NULL::d, ref => 'first') ORDER BY 1;
 SELECT s FROM lake.at(NULL::d, ref => 'first');
 SELECT "row" FROM lake.changes(NULL::d, NULL) WHERE ("row").id = 0;
 SELECT lake.revert_snapshot('d', snapshot_id) FROM lake.refs('d') WHERE name = 'first';
+ALTER TABLE d ALTER a DROP NOT NULL, ALTER s DROP NOT NULL;
 SELECT FROM lake.set_current_snapshot('d', ref => 'first');
 TABLE d ORDER BY 1;
 

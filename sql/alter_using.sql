@@ -211,6 +211,7 @@ SELECT "row" FROM lake.changes(NULL::g, :first);
 SET lakefdw.as_of = :'at';
 TABLE g;
 RESET lakefdw.as_of;
+ALTER TABLE g ALTER b DROP NOT NULL;
 SELECT FROM lake.rollback_to_snapshot('g', :first);
 TABLE g;
 

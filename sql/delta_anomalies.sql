@@ -171,6 +171,7 @@ CALL appended('narrowed', 1);
 ALTER TABLE narrowed ADD required text NOT NULL DEFAULT 'r';
 BEGIN;
 INSERT INTO narrowed VALUES (2, 'gone');
+ALTER TABLE narrowed ALTER required DROP NOT NULL;
 SELECT lake.rollback_to_snapshot('narrowed', 1);
 INSERT INTO narrowed VALUES (3, 's');
 COMMIT;

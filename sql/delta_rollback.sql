@@ -18,7 +18,7 @@ CREATE FUNCTION columns(name text) RETURNS text LANGUAGE sql RETURN (
     ' by ' || (definition(name)->>'partitionColumns')
   FROM jsonb_array_elements((definition(name)->>'schemaString')::jsonb->'fields') f);
 
--- Rows from before a NOT NULL column are null.  Nullable columns stay too.
+-- Rows from before a NOT NULL column are null, so the constraint must go.  Nullable columns stay too.
 \set location :here '/t'
 CREATE FOREIGN TABLE t (id int, v text) SERVER delta_rollback OPTIONS (format 'delta', location :'location', create_if_missing 'true');
 INSERT INTO t VALUES (1, NULL);
@@ -30,6 +30,7 @@ SAVEPOINT s;
 SELECT FROM lake.set_current_snapshot('t', 1);
 ROLLBACK TO s;
 SELECT rows_of('t');
+ALTER TABLE t ALTER v DROP NOT NULL, ALTER currency DROP NOT NULL;
 SELECT * FROM lake.rollback_to_snapshot('t', 1);
 INSERT INTO t VALUES (2, 'b');
 COMMIT;
@@ -82,6 +83,8 @@ BEGIN;
 SELECT rows_restored, rows_of('wider') FROM lake.revert_snapshot('wider', 2);
 ROLLBACK;
 CALL evolve('required', ARRAY[field('a', 'integer'), field('b', 'integer'), field('c', 'integer', nullable => false)], features => '[]');
+DROP FOREIGN TABLE required;
+CALL map('required', 'required', 'a int, b int, c int', 'delta');
 CALL evolve('partitioned', ARRAY[field('a', 'integer'), field('b', 'integer'), field('c', 'integer')], '["c"]', '[]');
 CALL evolve('unpartitioned', ARRAY[field('a', 'integer', 'a'), field('c', 'integer', 'b')]);
 SELECT format('SELECT FROM lake.rollback_to_snapshot(%L, 1)', name), format('INSERT INTO %I VALUES (3, ''4''%s)', name, more),

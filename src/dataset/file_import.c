@@ -64,6 +64,15 @@ reject_field(const FileImport *import, int32_t id, const char *problem)
 	reject(import, path == NULL ? "?" : path, problem);
 }
 
+static _Noreturn void
+reject_null(const FileImport *import, int32_t id, const char *problem)
+{
+	const char *column = lake_schema_path(import->scratch, import->write->schema, id);
+
+	lake_throw_hint(LAKE_ERROR_NOT_NULL, COPY_HINT, "cannot add file \"%s\": column \"%s\" is required, but %s",
+					import->location, column == NULL ? "?" : column, problem);
+}
+
 static const StoredColumn *
 find_column(const FileImport *import, int32_t field_id)
 {
@@ -319,7 +328,7 @@ match_field(FileImport *import, const LakeField *field, const NameMapping *level
 		check_calendar(import, &column);
 	}
 	if (field->required && source->optional && stored.bounds.null_count != 0)
-		reject_field(import, field->id, "is required, but may contain null values");
+		reject_null(import, field->id, "may contain null values");
 	lake_array_append(&import->columns, stored);
 
 	if (source->shape == PARQUET_STRUCT && type->kind == LAKE_STRUCT)
@@ -394,7 +403,7 @@ match_struct(FileImport *import, const LakeType *type, const NameMapping *level,
 		if (field->required && field->initial_default == NULL &&
 			find_column(import, field->id) == NULL &&
 			!is_identity_source(import->write->spec, field->id))
-			reject_field(import, field->id, "is required, but missing");
+			reject_null(import, field->id, "missing");
 	}
 }
 
@@ -447,7 +456,7 @@ partition_from_path(const FileImport *import, const PartitionField *partition)
 	if (source == NULL)
 		reject_field(import, partition->source_id, "determines the partition, but is missing");
 	if (source->required && value.is_null)
-		reject_field(import, source->id, "is required, but null");
+		reject_null(import, source->id, "null");
 	transform_apply(&partition->transform, source->type, &value, &result);
 	return result;
 }

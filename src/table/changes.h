@@ -441,9 +441,6 @@ typedef struct RewrittenManifests
  */
 #define PROPERTY_REPLACES "lakefdw.replaces.%d"
 
-/* Set once a column has been given a type that the values of older snapshots may not fit. */
-#define PROPERTY_NARROWED "lakefdw.narrowed-types"
-
 /* The id of a field that is being added; its children's ids are ignored. */
 #define LAKE_NEW_FIELD	(-1)
 

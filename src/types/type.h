@@ -87,6 +87,8 @@ struct LakeField
 	bool		is_untyped;
 	/* The format sets its values at commit, so statements cannot. */
 	bool		is_generated;
+	/* How often a change of type has rewritten its values but kept its id */
+	int32_t		conversions;
 };
 
 typedef struct LakeSchema

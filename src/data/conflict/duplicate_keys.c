@@ -389,7 +389,7 @@ duplicate_search_snapshots(DuplicateSearch *search, const LakeTable *table,
 	{
 		const ScanTask *task = plan->files[i].task;
 
-		if (plan->files[i].other != NULL)
+		if (plan->files[i].other != NULL && !search->may_undelete)
 			continue;
 		lake_array_append(&search->added, (RowSource) {.task = task});
 		if (bytes_map_find(&new_files, text_as_bytes(task->path)) == NULL)

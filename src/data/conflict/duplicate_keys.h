@@ -16,6 +16,7 @@ typedef struct DuplicateSearch
 								 * predicate */
 	size_t		memory;			/* limit in bytes, apart from the list */
 	bool		ignores_repeats;	/* compare new rows with old ones only? */
+	bool		may_undelete;	/* do files that lose deletes count as new? */
 	RowSources	added;			/* the new rows */
 
 	uint64_t	count;			/* of new rows */

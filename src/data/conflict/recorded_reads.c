@@ -195,7 +195,11 @@ recorded_reads_decode(LakeArena *arena, const LakeSchema *schema, const char *te
 
 /* ---- comparing two snapshots ---- */
 
-bool
+/*
+ * Does the current snapshot have a row that matches filter (normalized, or NULL for any)
+ * in a file that the given one, which may be NULL, lacks?  Leaves working memory in arena.
+ */
+static bool
 table_has_new_rows(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 				   const LakeSnapshot *snapshot,
 				   const Predicate *filter)

@@ -43,11 +43,4 @@ extern const char *recorded_reads_compare(LakeArena *arena, const LakeTable *tab
 										  ObjectStore *store,
 										  const LakeSnapshot *snapshot, const char *text);
 
-/*
- * Does the current snapshot have a row that matches filter (normalized, or NULL for any)
- * in a file that the given one, which may be NULL, lacks?  Leaves working memory in arena.
- */
-extern bool table_has_new_rows(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-							   const LakeSnapshot *snapshot, const Predicate *filter);
-
 #endif							/* LAKE_RECORDED_READS_H */

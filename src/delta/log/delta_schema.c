@@ -304,6 +304,8 @@ parse_field(SchemaParser *parser, LakeJson *json, int32_t parent_id, LakeField *
 	if (json_kind(comment) == JSON_STRING)
 		logical->doc = lake_strdup(parser->arena,
 								   (const char *) json_string(comment, "comment").data);
+	if (metadata != NULL && json_find(metadata, DELTA_CONVERSIONS) != NULL)
+		logical->conversions = json_get_int32(metadata, DELTA_CONVERSIONS);
 	if (parser->mode != MAPPING_NONE)
 	{
 		metadata = json_get(json, "metadata");

@@ -11,6 +11,9 @@
 #include "table/name_mapping.h"
 #include "types/type.h"
 
+/* The key of LakeField.conversions in a column's metadata */
+#define DELTA_CONVERSIONS "lakefdw.conversions"
+
 /* The values of delta.columnMapping.mode */
 typedef enum ColumnMapping
 {

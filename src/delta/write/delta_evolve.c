@@ -349,6 +349,9 @@ change_columns(FieldWriter *writer, const DeltaDefinition *definition,
 		{
 			delta_check_unconstrained(writer->arena, check, i, "change the type of");
 			replace_column(writer, definition, json, new);
+			if (!writer->has_mapping)
+				json_add_int(json_get(json, "metadata"), DELTA_CONVERSIONS,
+							 old->fields[i].conversions % INT32_MAX + 1);
 		}
 		else if (new == NULL || new->id != old->fields[i].id)
 		{

@@ -402,7 +402,6 @@ apply_change(TableChange *change, const Node *statement, bool is_changed)
 	if (evolves)
 	{
 		ddl_check_keys(change, columns);
-		ddl_record_narrowing(change, columns);
 		alter_other_branches(change, columns, targets);
 	}
 	rewrite_rows(change, targets);

@@ -287,21 +287,6 @@ ddl_evolve(TableChange *change, const Node *statement)
 	return targets;
 }
 
-void
-ddl_record_narrowing(const TableChange *change, List *columns)
-{
-	const KeyValue pair = {PROPERTY_NARROWED, "true"};
-	bool		is_narrowed = false;
-
-	foreach_ptr(const ColumnDefinition, column, columns)
-		is_narrowed |= column->conversion == NULL &&
-		ddl_retypes_column(change, column - change->after.columns);
-	if (!is_narrowed)
-		return;
-	property_change_add(begin_step(change), 1, &pair);
-	PopActiveSnapshot();
-}
-
 /* ---- NOT NULL ---- */
 
 /*

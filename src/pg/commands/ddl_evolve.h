@@ -20,9 +20,6 @@ extern bool ddl_should_evolve(const TableChange *change);
  */
 extern List *ddl_evolve(TableChange *change, const Node *statement);
 
-/* Sets PROPERTY_NARROWED if one of the columns that had to be checked keeps its field. */
-extern void ddl_record_narrowing(const TableChange *change, List *columns);
-
 /* After ddl_check_rows, makes the fields of new NOT NULL columns required. */
 extern void ddl_require_fields(const TableChange *change);
 

@@ -6,15 +6,8 @@
 
 #include "pg/relation/relation.h"
 
-/* Calls history_change_add(), and restore_check_constraints() if the ref has moved. */
+/* Calls history_change_add(), and branch_check() if a branch has moved. */
 extern int64 restore_change_add(const LakeRelation *relation, const HistoryChange *change);
-
-/*
- * Raises 23514 or 23502 if the named branch is the one that the foreign table reads, and
- * has received a row that violates a constraint which the planner trusts.  "relation" is
- * the table as it was before the change.
- */
-extern void restore_check_constraints(const LakeRelation *relation, const char *name);
 
 /*
  * Raises an error that names function if the table's format cannot build a commit before the

@@ -10,7 +10,7 @@
 #include "utils/builtins.h"
 
 #include "pg/config/guc.h"
-#include "pg/executor/modify/key_check.h"
+#include "pg/executor/modify/branch_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/restore_rows.h"
@@ -320,18 +320,13 @@ revert(const RevertRequest *request)
 	result = revert_rows(table, path, plan_first_commit(request, first), request->action);
 	if (result.is_refused)
 		throw_conflict(request, path, &result);
-	if (result.restored > 0)
-		history_check_new_columns(relation, path->range.first > 0 ? first->base_id : first->info.id,
-								  true);
 	if (result.removed + result.matched + result.restored > 0)
 		(void) pending_end_log(table, relation, NULL, NULL);
 	else if (result.skipped + result.returned == 0)
 		ereport(NOTICE, errmsg("snapshot changed no rows, so there is nothing to revert"));
 	if (result.restored > 0)
-	{
-		key_check_commit(relation, relation->branch);
-		restore_check_constraints(relation, relation->branch);
-	}
+		branch_check(relation, relation->branch, ENTRY_COPIED_ROWS,
+					 path->range.first > 0 ? first->base_id : first->info.id);
 	return result;
 }
 

@@ -37,6 +37,7 @@
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_rebase.h"
 #include "pg/pending/spill.h"
+#include "pg/relation/constraint_digest.h"
 #include "pg/relation/pin.h"
 #include "pg/util/compat.h"
 #include "pg/util/redaction.h"
@@ -68,7 +69,7 @@ describe_reads(const PendingTable *table, const ChangeSet *changes)
 		recorded_reads_encode(lake_current_arena(), changes, is_main ? 512 : RECORDED_MAX_SIZE);
 }
 
-#define MAX_SUMMARY_ENTRIES 14
+#define MAX_SUMMARY_ENTRIES 15
 
 /* Appends a key and value to an array of *count pairs, unless the value is NULL. */
 static void
@@ -91,6 +92,8 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 			  name_to_lake(GetUserNameFromId(GetSessionUserId(), false)));
 	if (application_name != NULL && application_name[0] != '\0')
 		add_entry(pairs, count, "lakefdw.application-name", name_to_lake(application_name));
+	add_entry(pairs, count, SUMMARY_CONSTRAINTS,
+			  constraint_digest(table->relation->relid, table->wap_id == NULL ? table->branch : ""));
 	if (changes == NULL)
 		return pairs;
 	add_entry(pairs, count, SUMMARY_REVERTED_ID, changes->intent.reverted_id);

@@ -253,7 +253,7 @@ describe_key(const PrimaryKey *key, const LakeValue *values)
 }
 
 void
-primary_key_throw(const PrimaryKey *key, const LakeValue *values, bool is_existing)
+primary_key_throw(const PrimaryKey *key, const LakeValue *values, bool is_existing, const char *hint)
 {
 	Oid			relid = key->relation->relid;
 	const char *name = primary_key_name(relid);
@@ -266,6 +266,7 @@ primary_key_throw(const PrimaryKey *key, const LakeValue *values, bool is_existi
 			description == NULL ? 0 :
 			is_existing ? errdetail("Key %s is duplicated.", description) :
 			errdetail("Key %s already exists.", description),
+			hint == NULL ? 0 : errhint("%s", hint),
 			err_generic_string(PG_DIAG_SCHEMA_NAME, get_namespace_name(get_rel_namespace(relid))),
 			err_generic_string(PG_DIAG_TABLE_NAME, get_rel_name(relid)),
 			err_generic_string(PG_DIAG_CONSTRAINT_NAME, name));

@@ -34,25 +34,33 @@ add_constraint(List *constraints, TrustedKind kind, const char *name, Expr *expr
 	return lappend(constraints, constraint);
 }
 
+List *
+trusted_add_not_null(List *constraints, const FormData_pg_attribute *column)
+{
+	NullTest   *test = makeNode(NullTest);
+
+	test->arg = (Expr *) makeVar(1, column->attnum, column->atttypid, column->atttypmod,
+								 column->attcollation, 0);
+	test->nulltesttype = IS_NOT_NULL;
+	test->location = -1;
+	return add_constraint(constraints, TRUSTED_NOT_NULL, pstrdup(NameStr(column->attname)),
+						  (Expr *) test);
+}
+
 /* Adds the NOT NULL constraint of a column if the column is virtual. */
 static List *
 add_not_null(List *constraints, Oid relid, AttrNumber attnum)
 {
 	HeapTuple	tuple = SearchSysCacheCopyAttNum(relid, attnum);
 	Form_pg_attribute column = tuple == NULL ? NULL : (Form_pg_attribute) GETSTRUCT(tuple);
-	NullTest   *test = makeNode(NullTest);
 
 	if (column == NULL || !compat_is_virtual_generated(column))
 		return constraints;
-	test->arg = (Expr *) makeVar(1, attnum, column->atttypid, column->atttypmod,
-								 column->attcollation, 0);
-	test->nulltesttype = IS_NOT_NULL;
-	test->location = -1;
-	return add_constraint(constraints, TRUSTED_NOT_NULL, NameStr(column->attname), (Expr *) test);
+	return trusted_add_not_null(constraints, column);
 }
 
-List *
-trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated)
+static List *
+read_constraints(Oid relid, Snapshot snapshot, bool all_enforced, Bitmapset **unvalidated)
 {
 	SysScanDesc scan = system_scan(ConstraintRelationId, ConstraintRelidTypidNameIndexId,
 								   Anum_pg_constraint_conrelid, relid, snapshot);
@@ -67,7 +75,7 @@ trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated)
 
 		if (form->contype != CONSTRAINT_CHECK && not_null == InvalidAttrNumber)
 			continue;
-		if (!form->convalidated)
+		if (all_enforced ? !compat_is_enforced(form) : !form->convalidated)
 		{
 			if (unvalidated != NULL)
 				*unvalidated = bms_add_member(*unvalidated, not_null);
@@ -86,6 +94,18 @@ trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated)
 		}
 	}
 	return constraints;
+}
+
+List *
+trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated)
+{
+	return read_constraints(relid, snapshot, false, unvalidated);
+}
+
+List *
+trusted_enforced_constraints(Oid relid)
+{
+	return read_constraints(relid, NULL, true, NULL);
 }
 
 /*

@@ -11,7 +11,7 @@
 typedef enum TrustedKind
 {
 	TRUSTED_CHECK,
-	TRUSTED_NOT_NULL,			/* of a virtual generated column */
+	TRUSTED_NOT_NULL,
 	TRUSTED_BOUND,				/* the partition constraint */
 	TRUSTED_DEFAULT_BOUND		/* the same, narrowed by a new partition */
 } TrustedKind;
@@ -32,6 +32,12 @@ typedef struct TrustedConstraint
  * VALID, and 0 if a CHECK constraint is.
  */
 extern List *trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated);
+
+/* Likewise, but also returns those marked NOT VALID, which new rows must satisfy. */
+extern List *trusted_enforced_constraints(Oid relid);
+
+/* Appends a NOT NULL constraint on a column to such a list. */
+extern List *trusted_add_not_null(List *constraints, const FormData_pg_attribute *column);
 
 /* Returns a table's palloc'd partition constraint, or NULL.  Locks its ancestors. */
 extern Expr *trusted_partition_qual(Oid relid);

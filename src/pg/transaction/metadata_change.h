@@ -35,14 +35,6 @@ extern int64 history_change_add(const LakeRelation *relation,
 								const HistoryChange *change, bool *has_moved);
 
 /*
- * Warns about NOT NULL and stored generated columns that are null in the rows of a
- * snapshot because they were added later.  If enforce_not_null, raises 23502 for the
- * former instead.  Call this when those rows return to a branch.
- */
-extern void history_check_new_columns(const LakeRelation *relation, int64 snapshot_id,
-									  bool enforce_not_null);
-
-/*
  * Validates and applies count table properties as part of the transaction.
  * They are in UTF-8, and are copied.  A
  * NULL value removes a property.  The caller must have checked privileges.

@@ -587,6 +587,13 @@ compat_executor_run(QueryDesc *query)
 #define compat_check_states(result) ((result)->ri_ConstraintExprs)
 #endif
 
+/* Since PostgreSQL 18, a row of pg_constraint can be NOT ENFORCED. */
+#if PG_VERSION_NUM >= 180000
+#define compat_is_enforced(form) ((form)->conenforced)
+#else
+#define compat_is_enforced(form) true
+#endif
+
 /* If an UPDATE computes no generated column, PostgreSQL 18 would decide again for each row. */
 static inline void
 compat_keep_generated_columns(ResultRelInfo *result)

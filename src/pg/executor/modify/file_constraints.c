@@ -8,7 +8,6 @@
 #include "postgres.h"
 
 #include "access/sysattr.h"
-#include "access/table.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -22,13 +21,11 @@
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/executor/modify/file_constraints.h"
-#include "pg/pending/open_relation.h"
 #include "pg/pushdown/quals.h"
+#include "pg/relation/column_binding.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/relation/trusted_constraint.h"
-#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
-#include "pg/util/try.h"
 #include "table/history.h"
 
 /* How pull_varattnos() represents attribute number 0 */
@@ -37,14 +34,13 @@
 typedef struct ConstraintCheck
 {
 	EState	   *estate;			/* its memory context owns the rest */
-	ResultRelInfo *result;
+	Relation	rel;
+	const GainedRows *rows;
 	TupleTableSlot *slot;
 	TaskReader *reader;
 	ColumnConverter **converters;	/* by attribute; NULL if it is not read */
-	ExprState **generated;		/* by attribute; NULL unless stored generated */
-	bool		has_constraints;	/* are all constraints checked, as for
-									 * INSERT? */
-	const TrustedConstraint *trusted;	/* if not NULL, the only one to check */
+	ExprState **generated;		/* by attribute; NULL unless it is verified */
+	const TrustedConstraint *trusted;	/* may be NULL */
 	ExprState  *violation;		/* of that constraint */
 } ConstraintCheck;
 
@@ -79,22 +75,16 @@ narrower_columns(const LakeRelation *relation)
 	return columns;
 }
 
-/* Does the table have constraints that the lake schema does not imply? */
 static bool
-has_constraints(Relation rel, const LakeRelation *relation)
+has_generated_columns(Relation rel)
 {
-	TupleDesc	desc = RelationGetDescr(rel);
+	return rel->rd_att->constr != NULL && rel->rd_att->constr->has_generated_stored;
+}
 
-	for (int i = 0; i < desc->natts; i++)
-	{
-		const LakeField *field = relation->columns[i].field;
-
-		if (TupleDescAttr(desc, i)->attnotnull && (field == NULL || !field->required))
-			return true;
-	}
-	return rel->rd_rel->relispartition ||
-		(desc->constr != NULL &&
-		 (desc->constr->num_check > 0 || desc->constr->has_generated_stored));
+bool
+file_constraints_limit_values(Relation rel, const LakeRelation *relation)
+{
+	return has_generated_columns(rel) || narrower_columns(relation) != NULL;
 }
 
 /*
@@ -102,17 +92,16 @@ has_constraints(Relation rel, const LakeRelation *relation)
  * predicate may be NULL.
  */
 static ConstraintCheck
-begin_check(Relation rel, const LakeRelation *relation, const Bitmapset *columns,
-			const Predicate *predicate, const NameMapping *mapping)
+begin_check(Relation rel, const GainedRows *rows, const Bitmapset *columns,
+			const Predicate *predicate)
 {
-	ConstraintCheck check = {.estate = CreateExecutorState()};
+	const LakeRelation *relation = rows->after;
+	ConstraintCheck check = {CreateExecutorState(), rel, rows};
 	MemoryContext caller = MemoryContextSwitchTo(check.estate->es_query_cxt);
 	const LakeField **fields = palloc(relation->column_count * sizeof *fields);
 	TaskReaderOptions options;
 	int			count = 0;
 
-	check.result = makeNode(ResultRelInfo);
-	InitResultRelInfo(check.result, rel, 0, NULL, 0);
 	check.slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(rel)),
 										  &TTSOpsVirtual);
 	check.slot->tts_tableOid = relation->relid;
@@ -126,7 +115,8 @@ begin_check(Relation rel, const LakeRelation *relation, const Bitmapset *columns
 		if (column->field == NULL ||
 			!(bms_is_member(WHOLE_ROW, columns) || bms_is_member(WHOLE_ROW + i + 1, columns)))
 			continue;
-		if (TupleDescAttr(rel->rd_att, i)->attgenerated == ATTRIBUTE_GENERATED_STORED)
+		if (rows->are_new && bms_is_member(WHOLE_ROW, columns) &&
+			TupleDescAttr(rel->rd_att, i)->attgenerated == ATTRIBUTE_GENERATED_STORED)
 			check.generated[i] = ExecPrepareExpr((Expr *) build_column_default(rel, i + 1),
 												 check.estate);
 		fields[count++] = column->field;
@@ -136,8 +126,6 @@ begin_check(Relation rel, const LakeRelation *relation, const Bitmapset *columns
 		column_converter_validate(check.converters[i]);
 	}
 	options = relation_reader_options(relation, fields, count, predicate);
-	if (mapping != NULL)
-		options.name_mapping = mapping;
 	check.reader = task_reader_create(lake_current_arena(), &options);
 	MemoryContextSwitchTo(caller);
 	return check;
@@ -153,7 +141,6 @@ check_generated(const ConstraintCheck *check, int index)
 	bool		is_null;
 	Datum		value;
 
-	context->ecxt_scantuple = slot;
 	value = ExecEvalExprSwitchContext(check->generated[index], context, &is_null);
 	if (is_null != slot->tts_isnull[index] ||
 		(!is_null && !datum_image_eq(value, slot->tts_values[index], column->attbyval,
@@ -165,42 +152,40 @@ check_generated(const ConstraintCheck *check, int index)
 				errhint("Use INSERT ... SELECT to copy the rows and compute the column."));
 }
 
-/* Raises the error that INSERT would for the row in the slot. */
-static void
-check_new_row(const ConstraintCheck *check)
+void
+file_constraints_throw(Relation rel, const GainedRows *rows, const TrustedConstraint *constraint)
 {
-	Relation	rel = check->result->ri_RelationDesc;
-
-	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
-	{
-		if (check->generated[i] != NULL)
-			check_generated(check, i);
-	}
-	if (rel->rd_att->constr != NULL)
-		ExecConstraints(check->result, check->slot, check->estate);
-	if (rel->rd_rel->relispartition)
-		ExecPartitionCheck(check->result, check->slot, check->estate, true);
+	if (rows->are_new)
+		trusted_throw(rel, constraint, "The row is in a file that the command would add.",
+					  "Use INSERT ... SELECT to copy the valid rows.");
+	trusted_throw(rel, constraint, "The row is among those that the command would restore.",
+				  constraint->kind == TRUSTED_BOUND ? "Detach the partition first." :
+				  constraint->kind == TRUSTED_NOT_NULL ?
+				  "Drop the NOT NULL constraint first, and fill the column with UPDATE afterwards." :
+				  "Drop the constraint first, or add it again as NOT VALID.");
 }
 
+/* Checks the row in the slot, whose values have already been converted to their types. */
 static void
-check_restored_row(const ConstraintCheck *check)
+check_row(const ConstraintCheck *check)
 {
 	ExprContext *context = GetPerTupleExprContext(check->estate);
 
 	context->ecxt_scantuple = check->slot;
-	if (ExecQual(check->violation, context))
-		trusted_throw(check->result->ri_RelationDesc, check->trusted,
-					  "The row is among those that the command would restore.",
-					  check->trusted->kind == TRUSTED_BOUND ? "Detach the partition first." :
-					  "Drop the constraint first, or add it again as NOT VALID.");
+	for (int i = 0; i < RelationGetNumberOfAttributes(check->rel); i++)
+	{
+		if (check->generated[i] != NULL)
+			check_generated(check, i);
+	}
+	if (check->trusted != NULL && ExecQual(check->violation, context))
+		file_constraints_throw(check->rel, check->rows, check->trusted);
 }
 
 static void
 check_batch(const ConstraintCheck *check, const LakeBatch *batch)
 {
-	Relation	rel = check->result->ri_RelationDesc;
 	TupleTableSlot *slot = check->slot;
-	int			natts = RelationGetNumberOfAttributes(rel);
+	int			natts = RelationGetNumberOfAttributes(check->rel);
 	const LakeVector **vectors = palloc(natts * sizeof *vectors);
 
 	for (int i = 0, column = 0; i < natts; i++)
@@ -219,81 +204,16 @@ check_batch(const ConstraintCheck *check, const LakeBatch *batch)
 										 &slot->tts_values[i], &slot->tts_isnull[i]);
 		}
 		ExecStoreVirtualTuple(slot);
-		if (check->has_constraints)
-			check_new_row(check);
-		else if (check->trusted != NULL)
-			check_restored_row(check);
+		check_row(check);
 	}
 	pfree(vectors);
 }
 
-static void
-check_file(const ConstraintCheck *check, const WrittenFile *file)
+static const ChangePlan *
+plan_files(LakeArena *arena, const GainedRows *rows, const Predicate *predicate)
 {
-	const ScanTask task = {
-		.path = file->path,
-		.record_count = file->record_count,
-		.size = file->size,
-		.spec = file->spec,
-		.partition = file->partition,
-		.first_row_id = -1
-	};
-	LakeErrorContext context;
-	LakeBatch	batch;
-
-	lake_context_push(&context, "checking the rows of file", file->path);
-	task_reader_begin(check->reader, &task);
-	while (task_reader_next(check->reader, &batch))
-		check_batch(check, &batch);
-	lake_context_pop(&context);
-}
-
-void
-file_constraints_check(const LakeRelation *relation, const NameMapping *mapping,
-					   const WrittenFile *const *files, int count)
-{
-	const TableHandle handle = lake_relation_handle(relation);
-	const LakeOpen with_columns = {
-		.handle = &handle,
-		.selector = &relation->selector,
-		.uncommitted = relation->store->uncommitted
-	};
-	Relation	rel = table_open(relation->relid, NoLock);
-	const LakeRelation *bound = lake_relation_open(relation->relid, &with_columns);
-	bool		checks_rows = has_constraints(rel, bound);
-	Bitmapset  *columns = checks_rows ? bms_make_singleton(WHOLE_ROW) : narrower_columns(bound);
-	ConstraintCheck check;
-
-	/* An administrator who adds the files need not trust the owner's code. */
-	SavedIdentity caller = identity_reduce_for_table(relation->relid);
-
-	check = begin_check(rel, bound, columns, NULL, mapping);
-	check.has_constraints = checks_rows;
-	for (int i = 0; columns != NULL && i < count; i++)
-		check_file(&check, files[i]);
-	FreeExecutorState(check.estate);
-	identity_restore(&caller);
-	table_close(rel, NoLock);
-}
-
-/* ---- rows that a change of history restores ---- */
-
-typedef struct ChangeSearch
-{
-	const LakeRelation *relation;
-	const LakeSnapshot *before;
-	const Predicate *predicate; /* accepts every violating row; may be NULL */
-	const ChangePlan *plan;
-} ChangeSearch;
-
-static void
-plan_changes(void *arg)
-{
-	ChangeSearch *search = arg;
-	const LakeRelation *relation = search->relation;
-
-	search->plan = table_plan_changes(lake_current_arena(), relation->table, relation->store,
-									  search->before, relation->snapshot, search->predicate);
+	return table_plan_changes(arena, rows->after->table, rows->after->store, rows->before,
+							  rows->after->snapshot, predicate);
 }
 
 /* Returns the normalized predicate for the terms that can be pushed down, or NULL. */
@@ -312,63 +232,100 @@ push_terms(const LakeRelation *relation, const List *terms)
 							predicate_combine(scope.arena, PREDICATE_AND, pushed, count));
 }
 
-/* If constraint is NULL, checks that the values fit the types of the columns. */
+/* Error context callback: the errors of types and domains do not say how to proceed. */
 static void
-check_changes(Relation rel, ChangeSearch search, const TrustedConstraint *constraint)
+suggest_wider_type(void *arg)
 {
-	List	   *terms = constraint == NULL ? NIL :
-		make_ands_implicit(expression_planner(trusted_violation(rel, constraint)));
-	TaskDifference *difference = scan_difference_create(lake_current_arena(), search.relation);
-	Bitmapset  *columns = constraint == NULL ? narrower_columns(search.relation) : NULL;
-	ConstraintCheck check;
+	const ConstraintCheck *check = arg;
+	int			category = ERRCODE_TO_CATEGORY(geterrcode());
 
-	if (constraint == NULL && columns == NULL)
-		return;
+	if (check->trusted == NULL &&
+		(category == ERRCODE_DATA_EXCEPTION || category == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION))
+		errhint("Change the column to a type that accepts the value first, and correct it with UPDATE afterwards.");
+}
 
-	/*
-	 * Damage to the snapshot that is being replaced must not prevent a
-	 * rollback.
-	 */
-	search.predicate = push_terms(search.relation, terms);
-	if (lake_try(plan_changes, &search) != NULL)
+static void
+check_files(const ConstraintCheck *check, const ChangePlan *plan)
+{
+	TaskDifference *difference = scan_difference_create(lake_current_arena(), check->rows->after);
+	ErrorContextCallback hint = {error_context_stack, suggest_wider_type, (void *) check};
+
+	error_context_stack = &hint;
+	for (int i = plan->file_count - plan->added_count; i < plan->file_count; i++)
 	{
-		search.before = NULL;
-		plan_changes(&search);
-	}
-	pull_varattnos((Node *) terms, 1, &columns);
-	check = begin_check(rel, search.relation, columns, search.predicate, NULL);
-	check.trusted = constraint;
-	check.violation = ExecPrepareQual(terms, check.estate);
-	for (int i = search.plan->file_count - search.plan->added_count; i < search.plan->file_count; i++)
-	{
-		const ChangedFile *file = &search.plan->files[i];
+		const ChangedFile *file = &plan->files[i];
+		LakeErrorContext context;
 		LakeBatch	batch;
 
-		task_reader_begin(check.reader, file->task);
+		lake_context_push(&context, "checking the rows of file", file->task->path);
+		task_reader_begin(check->reader, file->task);
 		if (file->other != NULL)
-			task_difference_apply(difference, check.reader, file->task, file->other);
-		while (task_reader_next(check.reader, &batch))
-			check_batch(&check, &batch);
+			task_difference_apply(difference, check->reader, file->task, file->other);
+		while (task_reader_next(check->reader, &batch))
+			check_batch(check, &batch);
+		lake_context_pop(&context);
 	}
-	FreeExecutorState(check.estate);
+	error_context_stack = hint.previous;
 }
 
 void
-file_constraints_check_changes(const LakeRelation *relation, const LakeSnapshot *before,
-							   const List *constraints)
+file_constraints_check(Relation rel, const GainedRows *rows, const TrustedConstraint *constraint)
 {
-	Relation	rel = table_open(relation->relid, NoLock);
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake constraint",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	ListCell   *cell;
+	List	   *terms = constraint == NULL ? NIL :
+		make_ands_implicit(expression_planner(trusted_violation(rel, constraint)));
+	const Predicate *predicate = push_terms(rows->after, terms);
+	Bitmapset  *columns = NULL;
 
-	foreach(cell, constraints)
+	if (constraint != NULL)
+		pull_varattnos((Node *) terms, 1, &columns);
+	else if (rows->are_new && has_generated_columns(rel))
+		columns = bms_make_singleton(WHOLE_ROW);
+	else
+		columns = narrower_columns(rows->after);
+	if (constraint != NULL || columns != NULL)
 	{
-		check_changes(rel, (ChangeSearch) {relation, before}, lfirst(cell));
-		MemoryContextReset(context);
+		ConstraintCheck check = begin_check(rel, rows, columns, predicate);
+
+		check.trusted = constraint;
+		check.violation = ExecPrepareQual(terms, check.estate);
+		check_files(&check, plan_files(lake_current_arena(), rows, predicate));
+		FreeExecutorState(check.estate);
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
-	table_close(rel, NoLock);
+}
+
+bool
+file_constraints_find_null(const GainedRows *rows, const LakeField *field)
+{
+	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake null check");
+	LakeSchema *schema = lake_schema_copy(arena, rows->after->schema);
+	LakeField  *optional = &schema->fields[binding_field_index(schema, field->id)];
+	const Predicate *is_null;
+	const ChangePlan *plan;
+	TaskReaderOptions options;
+	TaskReader *reader;
+	bool		found = false;
+
+	optional->required = false;
+	is_null = predicate_normalize(arena, predicate_leaf(arena, PREDICATE_IS_NULL, optional, NULL, 0));
+	plan = plan_files(arena, rows, is_null);
+	options = relation_reader_options(rows->after, NULL, 0, is_null);
+	options.schema = schema;
+	reader = task_reader_create(arena, &options);
+	for (int i = plan->file_count - plan->added_count; !found && i < plan->file_count; i++)
+	{
+		ScanTask   *task = lake_alloc(arena, sizeof *task);
+		LakeBatch	batch;
+
+		*task = *plan->files[i].task;
+		task->delete_count = 0;
+		task_reader_begin(reader, task);
+		found = task_reader_next(reader, &batch);
+	}
+	lake_arena_destroy(arena);
+	return found;
 }

@@ -5,23 +5,32 @@
 #define LAKE_FILE_CONSTRAINTS_H
 
 #include "pg/relation/relation.h"
+#include "pg/relation/trusted_constraint.h"
+
+/* The rows that one snapshot has and another lacks */
+typedef struct GainedRows
+{
+	const LakeRelation *after;
+	const LakeSnapshot *before; /* NULL for an empty table */
+	bool		are_new;		/* have they never been in the table? */
+} GainedRows;
 
 /*
- * Raises the error that INSERT would if a row of the count files violates a NOT
- * NULL, CHECK or partition constraint of the locked relation, or has a value that
- * is invalid for its column's type.  The files are read, with this name mapping,
- * only if the lake schema does not already rule that out.
+ * Raises an error unless the rows satisfy a constraint.  NULL stands for the limits of the
+ * columns' types and, in new rows, the values of generated columns.  rows->after must have
+ * columns.  Files whose statistics rule out a violation are not read.
  */
-extern void file_constraints_check(const LakeRelation *relation, const NameMapping *mapping,
-								   const WrittenFile *const *files, int count);
+extern void file_constraints_check(Relation rel, const GainedRows *rows,
+								   const TrustedConstraint *constraint);
 
-/*
- * Raises an error unless the rows that the relation's snapshot has, and "before" lacks,
- * satisfy a list of TrustedConstraints.  "before" is NULL for an empty table.  The
- * relation must have columns.  Files whose statistics rule out a violation are not read.
- * A NULL in the list stands for the limits of the columns' types.
- */
-extern void file_constraints_check_changes(const LakeRelation *relation, const LakeSnapshot *before,
-										   const List *constraints);
+/* Can that check fail for a NULL constraint? */
+extern bool file_constraints_limit_values(Relation rel, const LakeRelation *relation);
+
+/* Does a file with some of the rows contain a null, even in a deleted row? */
+extern bool file_constraints_find_null(const GainedRows *rows, const LakeField *field);
+
+/* Reports that one of the rows violates a constraint. */
+extern _Noreturn void file_constraints_throw(Relation rel, const GainedRows *rows,
+											 const TrustedConstraint *constraint);
 
 #endif							/* LAKE_FILE_CONSTRAINTS_H */

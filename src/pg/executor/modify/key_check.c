@@ -83,7 +83,7 @@ key_check_finish(const KeyCheck *check)
 		pending_own_sources(&old, table, view, start, false);
 		duplicate = duplicate_search_finish(&search, &old);
 		if (duplicate != NULL)
-			primary_key_throw(check->key, duplicate, false);
+			primary_key_throw(check->key, duplicate, false, NULL);
 		pending_keys_note(table, check->key, version, search.filter, false);
 	}
 	MemoryContextSwitchTo(caller);
@@ -112,38 +112,28 @@ key_check_table(Oid relid)
 	duplicate_search_begin(&search);
 	duplicate = duplicate_search_finish(&search, &none);
 	if (duplicate != NULL)
-		primary_key_throw(key, duplicate, true);
+		primary_key_throw(key, duplicate, true, NULL);
 }
 
 void
-key_check_commit(const LakeRelation *relation, const char *branch)
+key_check_gained(const LakeRelation *after, const LakeSnapshot *before, bool is_move)
 {
-	PendingTable *table = pending_find(relation);
-	TableHandle handle;
-	LakeOpen	how = {.handle = &handle, .selector = &relation->selector};
-	const LakeRelation *after;
-	const LakeSnapshot *before;
-	const LakeSnapshot *head;
 	const PrimaryKey *key;
 	DuplicateSearch search;
 	const LakeValue *duplicate;
 	const char *path;
 
-	if (!is_enforced(relation) || table == NULL || table->previous == NULL)
+	if (!is_enforced(after))
 		return;
-	handle = lake_relation_handle(table->relation);
-	how.uncommitted = pending_store(table)->uncommitted;
-	after = lake_relation_open(relation->relid, &how);
 	key = primary_key_of(after);
 	search = pending_key_search(after, key->key);
-	before = pending_branch_head(table->previous->relation->table, after->store, branch);
-	head = pending_branch_head(after->table, after->store, branch);
-
-	/* Delta Lake puts all commits of a transaction into one version. */
-	if (before != NULL && head != NULL && before->id == head->id)
-		before = pending_branch_head(pending_base(table)->table, after->store, branch);
-	duplicate = duplicate_search_snapshots(&search, after->table, NULL, before, head, &path);
+	search.may_undelete = is_move;
+	duplicate = duplicate_search_snapshots(&search, after->table, NULL, before, after->snapshot, &path);
 	if (duplicate != NULL)
-		primary_key_throw(key, duplicate, false);
-	pending_keys_note(table, key, after, NULL, false);
+		primary_key_throw(key, duplicate, false, primary_key_is_required(after) ? NULL :
+						  "To accept the rows, drop the primary key first, and add it again after deleting the duplicates.");
+
+	/* A move is never combined with the rows of a concurrent commit. */
+	if (!is_move)
+		pending_keys_note(pending_find(after), key, after, NULL, false);
 }

@@ -25,9 +25,9 @@ extern void key_check_finish(const KeyCheck *check);
 extern void key_check_table(Oid relid);
 
 /*
- * Checks the files that a transaction's last commit has added to a branch.  "relation" is
- * the table as it was before that commit.
+ * Checks the rows that a relation's snapshot has and "before", which may be NULL, lacks.  Unless
+ * is_move is set, they are in the files that the transaction's last commit has added.
  */
-extern void key_check_commit(const LakeRelation *relation, const char *branch);
+extern void key_check_gained(const LakeRelation *after, const LakeSnapshot *before, bool is_move);
 
 #endif							/* LAKE_KEY_CHECK_H */

@@ -11,13 +11,13 @@
 #include "access/xact.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
-#include "pg/executor/modify/key_check.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
+#include "pg/executor/modify/branch_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/pending/open_relation.h"
@@ -192,8 +192,10 @@ overwrite(FunctionCallInfo fcinfo, const SqlText *sql, InsertStmt *insert, bool 
 		if (by_partition)
 			replace_partitions(table, table->users.started_writes - earlier_writes);
 		table = pending_end_log(table, relation, NULL, &attempt);
-		if (by_partition)
-			key_check_commit(relation, relation->branch);
+
+		/* A staged snapshot is checked when it is published. */
+		if (by_partition && attempt.changed && table->previous->wap_id == NULL)
+			branch_check(relation, relation->branch, ENTRY_INSERTED_ROWS, -1);
 	}
 	if (attempt.changed)
 	{

@@ -19,8 +19,7 @@
 #include "iceberg/update/column_properties.h"
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/config/guc.h"
-#include "pg/executor/modify/file_constraints.h"
-#include "pg/executor/modify/key_check.h"
+#include "pg/executor/modify/branch_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/parquet/loose_files.h"
@@ -224,7 +223,6 @@ describe_files(const PendingTable *pending, const LakeRelation *relation, FileLi
 	added->changes.base_sequence_number = base == NULL ? 0 : base->sequence_number;
 	added->changes.added_count = list.count;
 	added->changes.added = file_import_describe(arena, relation->store, write, mapping, list);
-	file_constraints_check(relation, mapping, added->changes.added, list.count);
 	import_log_property(arena, relation->store, &added->changes, &added->properties[1]);
 	return added;
 }
@@ -301,6 +299,6 @@ lakefdw_add_files(PG_FUNCTION_ARGS)
 	commit->property_count = 2;
 	commit->properties = added->properties;
 	(void) pending_end_log(pending, relation, commit, NULL);
-	key_check_commit(relation, "main");
+	branch_check(relation, "main", ENTRY_NEW_FILES, -1);
 	return change_result(fcinfo, (int64[]) {list.count, count_partitions(&added->changes)}, 2);
 }

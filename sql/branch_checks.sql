@@ -1,0 +1,161 @@
+-- Every way into a branch passes the same validation, in every format.
+\getenv work LAKE_WORK
+\set here :work '/branch_checks'
+\setenv HERE :here
+\! mkdir "$HERE" && cp -r "$LAKE_DIR/hudi/cow" "$HERE" && chmod -R a+rwX "$HERE"
+LOAD 'lakefdw';
+CREATE SERVER branch_checks FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'branch_checks');
+CREATE SCHEMA branch_checks;
+SET search_path = branch_checks;
+SET lakefdw.default_server = branch_checks;
+SET client_min_messages = warning;
+\set SHOW_CONTEXT never
+\pset format unaligned
+\pset tuples_only on
+CREATE FUNCTION head(t regclass, ref text = 'main') RETURNS bigint LANGUAGE sql
+  RETURN (SELECT snapshot_id FROM lake.refs(t) WHERE name = ref);
+-- Changes a definition and calls a function, and undoes both.  Returns the row count, or the call's SQLSTATE.
+CREATE FUNCTION try(t text, change text, call text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  result text;
+BEGIN
+  EXECUTE replace(change, '@', t);
+  BEGIN
+    EXECUTE 'SELECT lake.' || replace(call, '@', quote_literal(t));
+    EXECUTE format('SELECT count(t::text) FROM %I t', t) INTO result;
+  EXCEPTION WHEN OTHERS THEN
+    result := SQLSTATE;
+    GET STACKED DIAGNOSTICS call = PG_EXCEPTION_CONTEXT;
+    ASSERT call !~ 'SELECT count', 'the table is unreadable';
+  END;
+  RAISE SQLSTATE 'UNDO0';
+EXCEPTION WHEN SQLSTATE 'UNDO0' THEN
+  RETURN result;
+END $$;
+
+-- Each table has the row "good", and each way adds the row "bad".
+CREATE DOMAIN amount AS int;
+CREATE TABLE parent (id int, k int, n int, d amount, s text) PARTITION BY RANGE (id);
+CREATE VIEW good (id, k, n, d, s) AS VALUES (1, 1, 1, 1, 'a');
+CREATE VIEW bad (id, k, n, d, s) AS VALUES (2, 1, NULL::int, -1, 'long');
+SELECT lake.export_parquet('TABLE bad', 'branch_checks', :'here' || '/loose/bad.parquet');
+CREATE TABLE ways (t text, call text);
+CREATE PROCEDURE prepare(t text, method text, loose text = NULL) LANGUAGE plpgsql AS $$
+DECLARE
+  picked text := t || '_picked';
+  old bigint;
+BEGIN
+  EXECUTE format('CREATE TABLE %I (LIKE parent) USING %s; INSERT INTO %1$I TABLE good UNION ALL TABLE bad', t, method);
+  COMMIT;
+  EXECUTE format('CREATE TABLE %I (LIKE parent) USING %s; INSERT INTO %1$I TABLE good', picked, method);
+  COMMIT;
+  old := head(t);
+  EXECUTE format('DELETE FROM %I WHERE id = 2', t);
+  COMMIT;
+  INSERT INTO ways VALUES (t, format('rollback_to_snapshot(@, %s)', old)),
+    (t, format('set_current_snapshot(@, %s)', old)), (t, format('revert_snapshot(@, %s)', head(t))),
+    (t, format('rollback_to_timestamp(@, %L)', (SELECT committed_at + '1 us' FROM lake.snapshots(t) WHERE snapshot_id = old)));
+  IF loose IS NOT NULL THEN
+    INSERT INTO ways VALUES (t, format('replace_branch(@, ''main'', %s)', old)), (t, format('add_files(@, %L)', loose)),
+      (picked, 'fast_forward(@, ''main'', ''load'')'), (picked, 'publish_changes(@, ''load'')');
+    PERFORM lake.set_properties(picked, '{"write.wap.enabled": "true"}');
+  END IF;
+  old := head(picked);
+  COMMIT;
+  PERFORM set_config('lakefdw.wap_id', 'load', true) WHERE loose IS NOT NULL;
+  EXECUTE format('INSERT INTO %I TABLE bad', picked);
+  COMMIT;
+  INSERT INTO ways SELECT picked, format('cherrypick_snapshot(@, %s)', snapshot_id) FROM lake.snapshots(picked) WHERE parent_id = old;
+  PERFORM lake.create_tag(picked, 'load', snapshot_id) FROM lake.snapshots(picked) WHERE parent_id = old AND loose IS NOT NULL;
+  PERFORM lake.rollback_to_snapshot(picked, old);
+END $$;
+CALL prepare('v2', 'iceberg', :'here' || '/loose');
+CALL prepare('v3', 'iceberg WITH (format_version = 3)', :'here' || '/loose');
+CALL prepare('delta', 'delta');
+CALL prepare('mapped', 'delta WITH ("delta.columnMapping.mode" = name, "delta.enableDeletionVectors" = true)');
+CREATE TABLE changes (position serial, name text, change text);
+INSERT INTO changes (name, change) VALUES
+  ('satisfied', 'ALTER TABLE @ ADD PRIMARY KEY (id), ALTER k SET NOT NULL, ADD CHECK (id > 0), ALTER s TYPE varchar(4)'),
+  ('key', 'ALTER TABLE @ ADD PRIMARY KEY (k)'),
+  ('null key', 'ALTER TABLE @ ADD PRIMARY KEY (n)'),
+  ('not null', 'ALTER TABLE @ ALTER n SET NOT NULL'),
+  ('local not null', 'ALTER FOREIGN TABLE @ OPTIONS (DROP managed, SET schema_changes ''local''), ALTER n SET NOT NULL'),
+  ('new column', 'ALTER TABLE @ ADD a int[] NOT NULL DEFAULT ''{1}'''),
+  ('check', 'ALTER TABLE @ ADD CHECK (id < 2)'),
+  ('not valid', 'ALTER TABLE @ ADD CHECK (id < 2) NOT VALID'),
+  ('domain', 'ALTER DOMAIN amount ADD CHECK (VALUE > 0)'),
+  ('bound', 'ALTER TABLE parent ATTACH PARTITION @ FOR VALUES FROM (0) TO (2)'),
+  ('length', 'ALTER TABLE @ ALTER s TYPE varchar(1)'),
+  ('conversion', 'ALTER TABLE @ ALTER k TYPE int USING k * 100');
+CREATE TABLE results AS SELECT position, name, split_part(t, '_', 1) AS format, split_part(call, '(', 1) AS way, try(t, change, call) AS result
+  FROM changes, ways;
+-- Added files are new rows: they are not converted, and NOT VALID applies.  A rewrite rules out a fast-forward.
+SELECT count(*) FROM ways;
+SELECT name, result, count(*), string_agg(format || ' ' || way, ', ' ORDER BY format, way COLLATE "C") FILTER (WHERE peers < 12)
+  FROM (SELECT *, count(*) OVER (PARTITION BY name, result) AS peers FROM results) r GROUP BY position, 1, 2 ORDER BY position, 3 DESC, 2;
+
+-- Hudi has only rollbacks, and its key and schema cannot change.
+\set location :here '/cow'
+CREATE DOMAIN stamp AS bigint;
+CREATE TABLE hudi_parent (id bigint, ts stamp, part text, note text, price numeric) PARTITION BY RANGE (id);
+CREATE FOREIGN TABLE hudi (LIKE hudi_parent) SERVER branch_checks OPTIONS (format 'hudi', location :'location', lock_provider 'none');
+DELETE FROM hudi WHERE id < (SELECT max(id) FROM hudi);
+UPDATE hudi SET ts = 1000, note = 'long', price = NULL;
+SELECT head('hudi') AS old \gset
+DELETE FROM hudi;
+SELECT change, try('hudi', change, 'rollback_to_snapshot(@, ' || :old || ')'), try('hudi', change, 'set_current_snapshot(@, ' || :old || ')')
+  FROM unnest(ARRAY['ALTER TABLE @ ALTER note SET NOT NULL', 'ALTER TABLE @ ALTER price SET NOT NULL', 'ALTER TABLE @ ADD CHECK (id < 2)',
+    'ALTER DOMAIN stamp ADD CHECK (VALUE < 1000)', 'ALTER TABLE hudi_parent ATTACH PARTITION @ FOR VALUES FROM (0) TO (2)',
+    'ALTER TABLE @ ALTER note TYPE varchar(1)']) change;
+
+-- Rows that satisfy a new key return, and its column stays required.
+CREATE TABLE t (id int, v int) USING iceberg;
+INSERT INTO t VALUES (1, 1), (NULL, 2);
+DELETE FROM t WHERE v = 2;
+SELECT head('t') AS deleted_null \gset
+TRUNCATE t;
+INSERT INTO t VALUES (1, 1);
+SELECT head('t') AS good \gset
+UPDATE t SET v = 0;
+ALTER TABLE t ADD PRIMARY KEY (id);
+SELECT FROM lake.rollback_to_snapshot('t', :good);
+SELECT t, path FROM t, lake.schemas('t') WHERE is_current AND required;
+-- A deleted null makes it optional in the lake, but the key is still enforced.
+SELECT FROM lake.rollback_to_snapshot('t', :deleted_null);
+SELECT t, bool_or(required) FROM t, lake.schemas('t') WHERE is_current GROUP BY 1;
+INSERT INTO t VALUES (1, 2);
+
+-- A branch can be repaired, and is not valid just because its last commit is newer than the key.
+SELECT FROM lake.create_branch('v2_picked', 'repair', head('v2_picked', 'load'));
+ALTER TABLE v2_picked ADD PRIMARY KEY (k);
+SET lakefdw.branch = 'repair';
+INSERT INTO v2_picked (id, k) VALUES (3, 3);
+RESET lakefdw.branch;
+SELECT FROM lake.fast_forward('v2_picked', 'main', 'repair');
+SET lakefdw.branch = 'repair';
+DELETE FROM v2_picked WHERE id = 2;
+RESET lakefdw.branch;
+SELECT FROM lake.fast_forward('v2_picked', 'main', 'repair');
+SELECT id FROM v2_picked ORDER BY 1;
+
+-- A version that was committed under the same constraints is not read: here, its files are zeroed.
+CREATE TABLE known (id int PRIMARY KEY, d amount CHECK (d % 2 = 0)) USING iceberg;
+CREATE TABLE known_delta (LIKE known INCLUDING ALL) USING delta;
+INSERT INTO known VALUES (1, 2);
+INSERT INTO known_delta VALUES (1, 2);
+SELECT head('known') AS known, head('known_delta') AS known_delta \gset
+TRUNCATE known;
+TRUNCATE known_delta;
+\! find "$HERE" -path '*/known*' -name '*.parquet' -exec shred -n 0 -z -x {} +
+BEGIN;
+ALTER DOMAIN amount ADD CHECK (VALUE > 0);
+SELECT try('known', '', 'rollback_to_snapshot(@, ' || :known || ')'), try('known_delta', '', 'rollback_to_snapshot(@, ' || :known_delta || ')');
+ROLLBACK;
+SELECT count(*) FROM lake.rollback_to_snapshot('known', :known);
+SELECT count(*) FROM lake.rollback_to_snapshot('known_delta', :known_delta);
+
+DROP SCHEMA branch_checks CASCADE;
+DROP SERVER branch_checks;
+DELETE FROM lake.iceberg_namespace_properties WHERE catalog_name = 'branch_checks';
+DELETE FROM lake.deletion_queue WHERE server = 'branch_checks';
+DELETE FROM lake.table_directories WHERE server = 'branch_checks';

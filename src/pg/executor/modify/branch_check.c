@@ -1,0 +1,339 @@
+/*
+ * Validating the rows that enter a branch without passing through the executor.
+ *
+ * A rollback, revert, cherry-pick or fast-forward can bring back rows that are older than a
+ * column's type, a constraint or the primary key, and added files have never met them.
+ *
+ * Invariants:
+ *
+ * 1. Only the rows that the branch gains are examined, and files are pruned by their statistics.
+ * A snapshot that the branch has had under the same constraints is accepted as it was then.
+ *
+ * 2. A branch that the foreign table does not show may be pointed at invalid rows, so that they
+ * can be repaired there.  They are validated when they are published.
+ *
+ * 3. Administrators roll back the tables of roles whose code they do not trust.  As in REINDEX,
+ * constraints therefore run as the table's owner.
+ */
+#include "postgres.h"
+
+#include "access/table.h"
+#include "storage/lmgr.h"
+#include "utils/rel.h"
+
+#include "pg/datum/to_datum.h"
+#include "pg/datum/typemap.h"
+#include "pg/executor/modify/branch_check.h"
+#include "pg/executor/modify/file_constraints.h"
+#include "pg/executor/modify/key_check.h"
+#include "pg/pending/open_relation.h"
+#include "pg/pending/pending_keys.h"
+#include "pg/relation/column_binding.h"
+#include "pg/relation/constraint_digest.h"
+#include "pg/transaction/metadata_change.h"
+#include "pg/util/compat.h"
+#include "pg/util/identity.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
+#include "table/history.h"
+
+typedef struct BranchCheck
+{
+	Relation	rel;
+	const LakeRelation *relation;	/* before the change */
+	const char *branch;
+	BranchEntry entry;
+	int64		source_id;
+} BranchCheck;
+
+/* ---- the rows that the branch gains ---- */
+
+/* Opens the branch as it is after the change. */
+static const LakeRelation *
+open_result(const BranchCheck *check, bool with_columns)
+{
+	bool		is_staged = format_stages_rows(check->relation->table->format);
+	const LakeRelation *head = is_staged ? check->relation : pending_find(check->relation)->relation;
+	const LakeSelector source = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = check->source_id};
+	const LakeSelector branch = {.kind = LAKE_SELECT_REF, .ref = check->branch};
+	const TableHandle handle = lake_relation_handle(head);
+	const LakeOpen how = {
+		.handle = &handle,
+		.selector = is_staged ? &source : &branch,
+		.uncommitted = head->store->uncommitted,
+		.without_columns = !with_columns
+	};
+
+	return lake_relation_open(check->relation->relid, &how);
+}
+
+/* lake_try callback: compares the files of the snapshots of GainedRows. */
+static void
+compare_snapshots(void *arg)
+{
+	const GainedRows *rows = arg;
+	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake snapshot check");
+
+	(void) table_plan_changes(arena, rows->after->table, rows->after->store, rows->before,
+							  rows->after->snapshot, NULL);
+	lake_arena_destroy(arena);
+}
+
+static GainedRows
+gained_rows(const BranchCheck *check, const LakeRelation *after)
+{
+	bool		is_written = check->entry == ENTRY_COPIED_ROWS || check->entry == ENTRY_INSERTED_ROWS;
+	const PendingTable *log = pending_find(check->relation);
+	const LakeRelation *earlier = is_written ? log->previous->relation : check->relation;
+	const LakeSnapshot *head = pending_branch_head(earlier->table, after->store, check->branch);
+	GainedRows	rows = {.after = after, .are_new = check->entry == ENTRY_NEW_FILES};
+
+	/*
+	 * Delta Lake puts all commits of a transaction into one version.  Its
+	 * parent can stand in only if none of the parent's files can return.
+	 */
+	if (head != NULL && head->id == after->snapshot->id && !format_stages_rows(after->table->format))
+		head = is_written ? pending_base(log)->table->current_snapshot : NULL;
+	if (head != NULL)
+		rows.before = table_find_snapshot(lake_current_arena(), after->table, after->store, head->id);
+
+	/* Damage to the snapshot being replaced must not prevent a rollback. */
+	if (check->entry == ENTRY_SNAPSHOT && lake_try(compare_snapshots, &rows) != NULL)
+		rows.before = NULL;
+	return rows;
+}
+
+/* ---- the schema of the source ---- */
+
+/* Returns the field of a column in the table's current schema, or NULL. */
+static const LakeField *
+find_column_field(const LakeRelation *relation, const LakeTable *table, Form_pg_attribute column)
+{
+	ColumnKey	key = {.attribute = NameStr(column->attname)};
+	const ColumnScope scope = {
+		.table = table,
+		.relation_name = relation->name,
+		.ids = binding_id_state(table, relation->options->table_uuid),
+		.declared = table->schema,
+		.read = table->schema
+	};
+
+	options_get_column(relation->relid, column->attnum, &key.column_name, &key.field_id);
+	return binding_find_field(&scope, &key, true);
+}
+
+/* Rows from before a conversion lack the new field, or have unconverted values in it. */
+static void
+check_conversions(const BranchCheck *check, const LakeSchema *old)
+{
+	const LakeTable *table = check->relation->table;
+
+	for (int i = 0; i < table->schema->field_count; i++)
+	{
+		const LakeField *field = &table->schema->fields[i];
+		const LakeField *earlier = lake_schema_find_id(old, field->id);
+
+		if (earlier != NULL ? earlier->conversions != field->conversions :
+			table_replaced_field(lake_current_arena(), table, old, field->id) != NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("cannot restore rows of foreign table \"%s\" from before the change of type of column \"%s\"",
+						   check->relation->name, name_from_lake(field->name)),
+					errdetail("Snapshot " INT64_FORMAT " has the values that were not converted yet.",
+							  check->source_id),
+					errhint("Create a foreign table with the option snapshot, and copy its rows with lake.overwrite()."));
+	}
+}
+
+/*
+ * Checks the foreign table's columns against the resulting table.  A rollback restores an earlier
+ * schema only in some formats, and only if the current one cannot read the earlier files.
+ */
+static void
+check_columns(const BranchCheck *check, const LakeSchema *old, const LakeTable *table)
+{
+	const LakeRelation *relation = check->relation;
+	bool		is_restored = !lake_schema_equal(relation->table->schema, table->schema);
+
+	for (int i = 0; i < RelationGetNumberOfAttributes(check->rel); i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(check->rel), i);
+		const LakeField *field;
+
+		if (column->attisdropped || compat_is_virtual_generated(column))
+			continue;
+		field = find_column_field(relation, table, column);
+		if (column->attgenerated && field != NULL && field->initial_default == NULL &&
+			lake_schema_find_id(old, field->id) == NULL)
+			ereport(WARNING,
+					errmsg("column \"%s\" of foreign table \"%s\" is null in the restored rows",
+						   NameStr(column->attname), relation->name),
+					errdetail("The rows were written before the column was added."),
+					errhint("Fill the column with UPDATE."));
+		if (!is_restored)
+			continue;
+		if (field == NULL || !typemap_is_readable(field->type, column->atttypid, column->atttypmod))
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("column \"%s\" of foreign table \"%s\" does not fit the schema of snapshot " INT64_FORMAT,
+						   NameStr(column->attname), relation->name, check->source_id),
+					errdetail("That schema would have to be restored, because the current one cannot read the snapshot's files."),
+					errhint("Roll back through a foreign table that lacks the column, and then call lake.sync_schema()."));
+		(void) column_converter_create(CurrentMemoryContext, field->type, column->atttypid,
+									   column->atttypmod, NameStr(column->attname));
+	}
+	if (is_restored)
+		ereport(NOTICE,
+				errmsg("the lake table of foreign table \"%s\" now has the schema of snapshot " INT64_FORMAT,
+					   relation->name, check->source_id),
+				errhint("Call lake.sync_schema() to update the foreign table."));
+}
+
+/*
+ * Branches are read with the current schema, and readers reject a file with a null in a required
+ * field, even in a deleted row.  Makes such fields optional, and returns their names.
+ */
+static List *
+relax_fields(const BranchCheck *check, const LakeSchema *old, const LakeRelation *after)
+{
+	LakeSchema *schema = lake_schema_copy(lake_current_arena(), after->table->schema);
+	GainedRows	rows = {0};
+	List	   *names = NIL;
+
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		LakeField  *field = &schema->fields[i];
+
+		if (!field->required || lake_schema_guarantees(old, field))
+			continue;
+		if (rows.after == NULL)
+			rows = gained_rows(check, after);
+		if (!file_constraints_find_null(&rows, field))
+			continue;
+		if (check->entry != ENTRY_SNAPSHOT)
+			file_constraints_throw(check->rel, &rows,
+								   &(TrustedConstraint) {TRUSTED_NOT_NULL, name_from_lake(field->name)});
+		field->required = false;
+		names = lappend(names, pstrdup(name_from_lake(field->name)));
+
+		/* Identifier fields must be required.  Our own key works without them. */
+		for (int j = 0; j < schema->identifier_count; j++)
+		{
+			if (schema->identifier_ids[j] == field->id && after->options->primary_key != NULL)
+				schema->identifier_count = 0;
+		}
+	}
+	if (names != NIL)
+		definition_change_add(pending_find(after)->relation, &(TableEvolution) {.schema = schema});
+	return names;
+}
+
+/* Returns the result of relax_fields(). */
+static List *
+check_schema(const BranchCheck *check)
+{
+	const LakeSchema *old = relation_snapshot_schema(check->relation, check->source_id);
+	const LakeRelation *after;
+
+	check_conversions(check, old);
+	after = open_result(check, false);
+	check_columns(check, old, after->table);
+
+	/* The writer of copied rows has the current schema. */
+	if (check->entry == ENTRY_COPIED_ROWS || format_stages_rows(after->table->format))
+		return NIL;
+	return relax_fields(check, old, after);
+}
+
+/* ---- the values ---- */
+
+/* Returns the CHECK and NOT NULL constraints.  Those marked NOT VALID apply only to new rows. */
+static List *
+list_constraints(const BranchCheck *check, const LakeRelation *after)
+{
+	TupleDesc	desc = RelationGetDescr(check->rel);
+	bool		are_new = check->entry == ENTRY_NEW_FILES;
+	Bitmapset  *unvalidated = NULL;
+	List	   *checks = are_new ? trusted_enforced_constraints(after->relid) :
+		trusted_constraints(after->relid, NULL, &unvalidated);
+	List	   *not_null = NIL;
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		const LakeField *field = after->columns[i].field;
+
+		if (TupleDescAttr(desc, i)->attnotnull && field != NULL && !field->required &&
+			!bms_is_member(i + 1, unvalidated))
+			not_null = trusted_add_not_null(not_null, TupleDescAttr(desc, i));
+	}
+	return list_concat(not_null, checks);
+}
+
+static void
+check_rows(const BranchCheck *check)
+{
+	Oid			relid = check->relation->relid;
+	Bitmapset  *unvalidated = NULL;
+	bool		is_known;
+	const LakeRelation *after;
+	List	   *constraints;
+	SavedIdentity caller;
+	GainedRows	rows;
+
+	/* A concurrent VALIDATE CONSTRAINT would not see the restored rows. */
+	(void) trusted_constraints(relid, NULL, &unvalidated);
+	if (unvalidated != NULL && check->entry != ENTRY_NEW_FILES)
+		LockRelationOid(relid, ShareUpdateExclusiveLock);
+	constraints = trusted_bound(check->rel, TRUSTED_BOUND);
+	is_known = check->entry == ENTRY_SNAPSHOT &&
+		constraint_digest_matches(check->relation, check->branch, check->source_id);
+	after = open_result(check, true);
+	if (!is_known)
+		constraints = list_concat(list_constraints(check, after), constraints);
+	if (constraints == NIL &&
+		(is_known || (!primary_key_exists(after) && !file_constraints_limit_values(check->rel, after))))
+		return;
+	rows = gained_rows(check, after);
+	caller = identity_reduce_for_table(relid);
+	if (!is_known)
+		file_constraints_check(check->rel, &rows, NULL);
+	foreach_ptr(const TrustedConstraint, constraint, constraints)
+		file_constraints_check(check->rel, &rows, constraint);
+	identity_restore(&caller);
+	if (!is_known)
+		key_check_gained(after, rows.before, check->entry == ENTRY_SNAPSHOT);
+}
+
+static void
+check_inserted_keys(const BranchCheck *check)
+{
+	const LakeRelation *after;
+
+	if (!primary_key_exists(check->relation))
+		return;
+	after = open_result(check, true);
+	key_check_gained(after, gained_rows(check, after).before, false);
+}
+
+void
+branch_check(const LakeRelation *relation, const char *branch, BranchEntry entry, int64 source_id)
+{
+	const BranchCheck check = {table_open(relation->relid, NoLock), relation, branch, entry, source_id};
+	const LakeSelector *shown = &relation->options->selector;
+	const LakeSnapshot *current = relation->table->current_snapshot;
+	List	   *relaxed = NIL;
+
+	if (source_id != -1 && (current == NULL || current->id != source_id))
+		relaxed = check_schema(&check);
+	if (entry == ENTRY_INSERTED_ROWS)
+		check_inserted_keys(&check);
+	else if (entry != ENTRY_SNAPSHOT ||
+			 (shown->kind == LAKE_SELECT_CURRENT && strcmp(branch, "main") == 0) ||
+			 (shown->kind == LAKE_SELECT_REF && strcmp(branch, shown->ref) == 0))
+		check_rows(&check);
+	foreach_ptr(const char, name, relaxed)
+		ereport(NOTICE,
+				errmsg("lake column \"%s\" is no longer required", name),
+				errdetail("The restored files contain null values."));
+	table_close(check.rel, NoLock);
+}

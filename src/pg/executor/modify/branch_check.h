@@ -1,0 +1,30 @@
+/*
+ * Validating the rows that enter a branch without passing through the executor.
+ */
+#ifndef LAKE_BRANCH_CHECK_H
+#define LAKE_BRANCH_CHECK_H
+
+#include "pg/relation/relation.h"
+
+/* How the rows arrive */
+typedef enum BranchEntry
+{
+	ENTRY_SNAPSHOT,				/* the branch takes on a snapshot as a whole */
+	ENTRY_PICKED_FILES,			/* it gains the files of a commit */
+	ENTRY_COPIED_ROWS,			/* it gains copies of deleted rows */
+	ENTRY_INSERTED_ROWS,		/* the executor has checked all but their key */
+	ENTRY_NEW_FILES				/* it gains files from outside the table */
+} BranchEntry;
+
+/*
+ * Validates the last commit of the transaction's chain, which has given a branch rows of the
+ * snapshot source_id, or -1 for new rows.  "relation" is the table as it was before.  A format
+ * that stages its rows has no chain, so call this before copying the snapshot's rows.
+ *
+ * Raises 23502, 23505, 23514, 428C9 or a type's own error for an invalid row, and 55000 if the
+ * snapshot's schema does not fit.  May add a commit that makes lake columns optional.
+ */
+extern void branch_check(const LakeRelation *relation, const char *branch, BranchEntry entry,
+						 int64 source_id);
+
+#endif							/* LAKE_BRANCH_CHECK_H */

@@ -1,0 +1,103 @@
+/*
+ * Recognizing the snapshots that were committed under a foreign table's present constraints.
+ *
+ * After a TRUNCATE or a compaction, a rollback restores every file, and validating them would
+ * read the whole table.  So each commit records a hash of the types, constraints and options in
+ * force.  Constraints count by OID, since users add one again to check another engine's rows.
+ *
+ * Partition bounds are not covered.  They depend on other tables, which COMMIT must not lock.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "catalog/pg_attrdef.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_type.h"
+#include "foreign/foreign.h"
+#include "utils/syscache.h"
+
+#include "base/hash.h"
+#include "pg/datum/typemap.h"
+#include "pg/relation/constraint_digest.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
+#include "table/history.h"
+
+static void
+describe_constraints(StringInfo out, Oid index, AttrNumber column, Oid owner)
+{
+	SysScanDesc scan = system_scan(ConstraintRelationId, index, column, owner, NULL);
+	HeapTuple	tuple;
+
+	while ((tuple = system_next(scan)) != NULL)
+	{
+		Form_pg_constraint form = (Form_pg_constraint) GETSTRUCT(tuple);
+
+		appendStringInfo(out, " %u %d", form->oid, form->convalidated);
+	}
+}
+
+/* Describes a table's or composite type's attributes, and returns their user-defined types. */
+static List *
+describe_attributes(StringInfo out, Oid relid)
+{
+	List	   *types = NIL;
+	HeapTuple	tuple;
+
+	for (int i = 1; (tuple = SearchSysCache2(ATTNUM, ObjectIdGetDatum(relid), Int16GetDatum(i))); i++)
+	{
+		Form_pg_attribute column = (Form_pg_attribute) GETSTRUCT(tuple);
+
+		appendStringInfo(out, " %u %d %d %u %s", column->atttypid, column->atttypmod,
+						 column->attnotnull,
+						 column->attgenerated ? GetAttrDefaultOid(relid, i) : InvalidOid,
+						 nodeToString(GetForeignColumnOptions(relid, i)));
+		if (column->atttypid >= FirstNormalObjectId)
+			types = list_concat_unique_oid(types, typemap_contained_types(column->atttypid));
+		ReleaseSysCache(tuple);
+	}
+	return types;
+}
+
+char *
+constraint_digest(Oid relid, const char *branch)
+{
+	StringInfo	out = makeStringInfo();
+	ListCell   *cell;
+
+	appendStringInfo(out, "%u %s ", relid, branch);
+	if (SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(relid)))
+		appendStringInfoString(out, nodeToString(GetForeignTable(relid)->options));
+	describe_constraints(out, ConstraintRelidTypidNameIndexId, Anum_pg_constraint_conrelid, relid);
+	foreach(cell, describe_attributes(out, relid))
+	{
+		Form_pg_type type = (Form_pg_type) GETSTRUCT(system_cached_row(TYPEOID, lfirst_oid(cell)));
+
+		appendStringInfo(out, " %d", type->typnotnull);
+		describe_constraints(out, ConstraintTypidIndexId, Anum_pg_constraint_contypid, type->oid);
+		(void) describe_attributes(out, type->typrelid);
+	}
+	return psprintf("%016llx", (unsigned long long) hash_xxh64(out->data, out->len, 0));
+}
+
+bool
+constraint_digest_matches(const LakeRelation *relation, const char *branch, int64 snapshot_id)
+{
+	LakeArena  *arena = lake_current_arena();
+	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
+	const SnapshotInfo *info;
+	const char *digest;
+
+	/* ALTER TABLE ends earlier writes after the catalog, but not the schema, has changed. */
+	if (!lake_schema_equal(relation_snapshot_schema(relation, snapshot_id), relation->table->schema))
+		return false;
+	if (iterator->seek != NULL)
+		(void) iterator->seek(iterator, snapshot_id);
+	else if (iterator->skip_to != NULL)
+		iterator->skip_to(iterator, snapshot_id);
+	info = snapshot_iterator_next(iterator, arena);
+	if (info == NULL || info->id != snapshot_id)
+		return false;
+	digest = snapshot_summary_value(info, SUMMARY_CONSTRAINTS);
+	return digest != NULL && strcmp(digest, constraint_digest(relation->relid, branch)) == 0;
+}
