@@ -114,7 +114,7 @@ SELECT result(s) FROM unnest(ARRAY['INSERT INTO event_time SELECT * FROM event_t
   'UPDATE event_time SET _hoodie_is_deleted = true', $$UPDATE event_time SET point = '{"x": 1}'$$]) s;
 CALL map('archived');
 SELECT result(format('INSERT INTO archived (id, ts, part) VALUES (99, 1, %L)', p))
-  FROM unnest(ARRAY['..', '.hoodie', 'a/../..', '/a', 'a/b/c', 'x/y', 'x/' || repeat('y', 256)]) p;
+  FROM unnest(ARRAY['..', '.hoodie', 'a/../..', '/a', 'a/b/c', 'x/y', 'x/q=', '=x/y', 'x/' || repeat('y', 256)]) p;
 
 -- A partition cannot lie within another.
 INSERT INTO event_time (id, ts, part) VALUES (9, 1, '__HIVE_DEFAULT_PARTITION__/x');

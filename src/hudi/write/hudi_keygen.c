@@ -225,6 +225,11 @@ is_invalid_directory(const HudiKeygen *keygen, LakeBytes text)
 			(text.data[i] == '/' &&
 			 (i == 0 || i + 1 == text.len || text.data[i + 1] == '/' || text.data[i + 1] == '.')))
 			return true;
+
+		/* Spark takes such a name for "column=value", with one side missing. */
+		if (text.data[i] == '=' && !keygen->config->is_hive_style &&
+			(i == 0 || i + 1 == text.len || text.data[i - 1] == '/' || text.data[i + 1] == '/'))
+			return true;
 	}
 	return slashes > MAX_SLASHES || (keygen->depths >> slashes & 1) == 0;
 }
@@ -246,7 +251,7 @@ hudi_keygen_check_partition(const HudiKeygen *keygen, const LakeField *column,
 				   column->name);
 	if (is_invalid_directory(keygen, value->bytes))
 		lake_throw_hint(LAKE_ERROR_INVALID,
-						"Avoid leading dots, backslashes and control characters, and use as many slashes as the existing values.",
+						"Avoid leading dots, leading or trailing equals signs, backslashes and control characters, and use as many slashes as the existing values.",
 						"value of Hudi partition column \"%s\" is not a valid directory name",
 						column->name);
 }
