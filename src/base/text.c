@@ -7,8 +7,11 @@
  * comes last; 719468 is the number of days from 0000-03-01 to 1970-01-01.
  */
 #include <errno.h>
+#include <locale.h>
 #include <stdlib.h>
 #include <string.h>
+#include <wchar.h>
+#include <wctype.h>
 
 #include "base/bits.h"
 #include "base/bytes.h"
@@ -576,6 +579,35 @@ text_equal_ignore_case(const char *a, const char *b)
 			return true;
 	}
 	return false;
+}
+
+/* Consumes a character in the current locale, or else a byte, and returns it in lower case. */
+static wint_t
+next_folded(const char **text)
+{
+	wchar_t		character = (unsigned char) **text;
+	size_t		length = mbrtowc(&character, *text, strnlen(*text, 4), &(mbstate_t) {0});
+
+	*text += length <= 4 ? length : 1;
+	return towlower((wint_t) character);
+}
+
+bool
+text_equal_fold_case(const char *a, const char *b)
+{
+	static locale_t utf8;
+	locale_t	previous;
+	bool		is_equal = true;
+
+	if (utf8 == NULL)
+		utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", NULL);
+	if (utf8 == NULL)
+		return text_equal_ignore_case(a, b);
+	previous = uselocale(utf8);
+	while (is_equal && *a != '\0' && *b != '\0')
+		is_equal = next_folded(&a) == next_folded(&b);
+	uselocale(previous);
+	return is_equal && *a == *b;
 }
 
 char *

@@ -47,6 +47,9 @@ extern char *text_percent_decode(LakeArena *arena, const char *text);
 /* Compares strings, ignoring the case of ASCII letters in every locale. */
 extern bool text_equal_ignore_case(const char *a, const char *b);
 
+/* Likewise for all letters of UTF-8 strings, if the system has the locale C.UTF-8. */
+extern bool text_equal_fold_case(const char *a, const char *b);
+
 /* Returns a copy of text in arena with its ASCII letters in lower case. */
 extern char *text_to_lower(LakeArena *arena, const char *text);
 

@@ -48,7 +48,7 @@ check_name_unused(LakeJson *fields, size_t count, const char *name)
 	lake_check_interrupts();
 	for (size_t i = 0; i < count; i++)
 	{
-		if (text_equal_ignore_case(json_get_string(json_array_at(fields, i), "name"), name))
+		if (text_equal_fold_case(json_get_string(json_array_at(fields, i), "name"), name))
 			lake_throw(LAKE_ERROR_INVALID,
 					   "Delta column names must differ in more than case: \"%s\"", name);
 	}
