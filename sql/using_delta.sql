@@ -24,6 +24,9 @@ TABLE u ORDER BY 1;
 ALTER TABLE u OPTIONS (SET location :'here');
 CREATE TABLE bad (id int) USING delta WITH (namespace = 'x');
 CREATE TABLE bad (id int) USING delta WITH (sort_by = 'id');
+\set VERBOSITY sqlstate
+CREATE TABLE bad (U&"\00E9" int, U&"\00C9" int) USING delta;
+\set VERBOSITY default
 SET default_table_access_method = delta;
 CREATE TABLE t AS SELECT id FROM u;
 RESET default_table_access_method;
@@ -44,11 +47,13 @@ COMMIT;
 SELECT sum(id) FROM t;
 SELECT * FROM lake.process_deletions(:'name');
 
--- A table that is mapped again keeps its files.  Otherwise all are deleted.
+-- A table that is recovered keeps its files, even without a mapping.  Otherwise all are deleted.
 SELECT location('u') AS u, location('t') AS t \gset
 DROP TABLE u;
 CREATE FOREIGN TABLE u () SERVER :name OPTIONS (format 'delta', location :'u', schema_changes 'lake', managed 'true');
+DROP FOREIGN TABLE u;
 SELECT * FROM lake.process_deletions(:'name');
+CREATE FOREIGN TABLE u () SERVER :name OPTIONS (format 'delta', location :'u', schema_changes 'lake', managed 'true');
 TABLE u ORDER BY 1;
 BEGIN;
 INSERT INTO t VALUES (20);

@@ -79,6 +79,12 @@ extern List *deletion_queue_versions(const char *table_uuid, bool is_redundant, 
 /* Queues a file again as an ordinary one.  The caller must delete its old row. */
 extern void deletion_queue_postpone(Relation rel, const QueuedFile *file);
 
+/*
+ * Takes the files of a dropped table, which must have a version, out of the queue.  Raises
+ * 55000 if it is too late, or if another server has queued them.
+ */
+extern void deletion_queue_recover(const CleanupTable *table);
+
 typedef struct DeletionHorizon
 {
 	TransactionId xid;			/* every snapshot sees earlier transactions */

@@ -11,6 +11,7 @@
 #include "io/location.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/commands/ddl_directories.h"
 #include "pg/relation/access.h"
@@ -73,7 +74,10 @@ record_options(void *arg)
 		directories_claim(cleanup_table_make(server, options, mapping->catalog, NULL));
 }
 
-/* lake_try callback: records the directories that only the lake table can tell. */
+/*
+ * lake_try callback: records the directories that only the lake table can tell.  A table that is
+ * its own catalog has none, but managing it again undoes DROP TABLE, as registering does for others.
+ */
 static void
 record_version(void *arg)
 {
@@ -81,6 +85,7 @@ record_version(void *arg)
 	Catalog    *catalog = mapping->catalog;
 	const LakeTable *version = mapping->version;
 	TableHandle handle;
+	CleanupTable *table;
 
 	if (version == NULL)
 	{
@@ -89,7 +94,11 @@ record_version(void *arg)
 			return;
 		version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
 	}
-	directories_map(cleanup_table_make(&mapping->server, &mapping->options, catalog, version));
+	table = cleanup_table_make(&mapping->server, &mapping->options, catalog, version);
+	if (mapping->options.location == NULL)
+		directories_map(table);
+	else
+		deletion_queue_recover(table);
 }
 
 void
@@ -102,7 +111,8 @@ directories_record_mapping(Oid relid, const LakeTable *version, bool may_load)
 	options_get_table(relid, &mapping.options);
 	if (has_version || options_path(&mapping.options) != NULL)
 		error = lake_try(record_options, &mapping);
-	if (error == NULL && has_version && mapping.options.location == NULL)
+	if (error == NULL && has_version &&
+		(mapping.options.location == NULL || managed_is_recorded(&mapping.options)))
 		(void) lake_try(record_version, &mapping);
 }
 

@@ -221,55 +221,6 @@ warn_of_other_names(Catalog *catalog, const CatalogEntry *table)
 	}
 }
 
-typedef struct Recovery
-{
-	const CleanupTable *table;
-	TimestampTz dropped_at;		/* when its metadata file was queued, or 0 */
-} Recovery;
-
-/* QueueVisitor: once the delay has passed, some files may have been deleted already. */
-static void
-find_purge(void *arg, const QueuedFile *file)
-{
-	Recovery   *recovery = arg;
-	const CleanupTable *table = recovery->table;
-	const char *location = table->version->metadata_location;
-
-	if (strcmp(location_name(file->path), location_name(location)) != 0 ||
-		strcmp(file->path, lake_store_path(table->catalog->store, lake_current_arena(),
-										   location)) != 0)
-		return;
-	if (file->is_redundant || file->queued_at <= deletion_horizon().cutoff ||
-		strcmp(file->server, GetForeignServer(table->server->oid)->servername) != 0)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("metadata file \"%s\" is queued for deletion", name_from_lake(location)),
-				errhint("To keep the table, a superuser can delete its rows from lake.deletion_queue."));
-	recovery->dropped_at = file->queued_at;
-}
-
-/* QueueVisitor: keeps the files that were queued together with the metadata file. */
-static void
-cancel_purge(void *arg, const QueuedFile *file)
-{
-	Relation	queue = extension_table_open("deletion_queue", RowExclusiveLock);
-
-	if (file->queued_at == ((const Recovery *) arg)->dropped_at)
-		extension_table_delete(queue, &file->tuple->t_self);
-	table_close(queue, NoLock);
-}
-
-/* Takes the files of a table that has recently been dropped out of the deletion queue. */
-static void
-recover_files(const CleanupTable *table)
-{
-	Recovery	recovery = {table};
-
-	deletion_queue_visit(table->version->uuid, find_purge, &recovery);
-	if (recovery.dropped_at != 0)
-		deletion_queue_visit(table->version->uuid, cancel_purge, &recovery);
-}
-
 /* Error context callback: a location that may be the table's directory. */
 static void
 suggest_metadata_file(void *location)
@@ -338,7 +289,7 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 	registered = cleanup_table_make(&options, &entry, catalog, metadata);
 	cleanup_table_locate(registered);
 	placement_check_existing(registered);
-	recover_files(registered);
+	deletion_queue_recover(registered);
 	if (!catalog->ops->create_table(catalog, lake_current_arena(),
 									&(TableCommit) {table.ident, .metadata_file = table.location}))
 		catalog_throw_duplicate(catalog, table.ident);
