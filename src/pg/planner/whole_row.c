@@ -56,7 +56,10 @@ mentions_whole_row(PlannerInfo *root, RelOptInfo *top, RelOptInfo *rel)
 	return bms_is_member(WHOLE_ROW, attnums);
 }
 
-/* Returns the columns that constraints and generated columns read. */
+/*
+ * Returns the columns that constraints and generated columns read, and the latter themselves.
+ * Assigning DEFAULT to one keeps its old value, unless a column that it depends on changes.
+ */
 static Bitmapset *
 checked_columns(Oid relid)
 {
@@ -67,7 +70,11 @@ checked_columns(Oid relid)
 	for (int i = 0; constr != NULL && i < constr->num_check; i++)
 		pull_varattnos(stringToNode(constr->check[i].ccbin), 1, &attnums);
 	for (int i = 0; constr != NULL && i < constr->num_defval; i++)
+	{
 		pull_varattnos(stringToNode(constr->defval[i].adbin), 1, &attnums);
+		if (get_attgenerated(relid, constr->defval[i].adnum) == ATTRIBUTE_GENERATED_STORED)
+			attnums = bms_add_member(attnums, MEMBER(constr->defval[i].adnum));
+	}
 	pull_varattnos((Node *) trusted_partition_qual(relid), 1, &attnums);
 	table_close(rel, NoLock);
 	return attnums;
