@@ -49,7 +49,7 @@ static const CustomPathMethods sort_methods = {VECTOR_SORT_NAME, create_vector_s
 
 /*
  * A CustomScan finds its input columns by their expressions.  That confuses two calls of
- * a volatile function.
+ * a volatile function, and EXPLAIN cannot print the placeholders that a set operation returns.
  */
 bool
 vector_sort_can_read(PlannerInfo *root, const Path *input)
@@ -60,7 +60,8 @@ vector_sort_can_read(PlannerInfo *root, const Path *input)
 			expression_returns_set(expr))
 			return false;
 	}
-	return input->param_info == NULL && vector_path_can_read_sets(root);
+	return input->param_info == NULL && root->parse->setOperations == NULL &&
+		vector_path_can_read_sets(root);
 }
 
 /* Returns the description of a key for the plan, or NIL if the input lacks it. */
