@@ -46,16 +46,19 @@
 const AlterTableCmd *
 ddl_find_subcommand(const Node *statement, AlterTableType type, const char *column)
 {
+	const AlterTableCmd *found = NULL;
+
 	if (!IsA(statement, AlterTableStmt))
 		return NULL;
 	foreach_ptr(const AlterTableCmd, command, ((const AlterTableStmt *) statement)->cmds)
 	{
 		if (command->subtype == type &&
 			strcmp(type == AT_AddColumn ? castNode(ColumnDef, command->def)->colname :
-				   command->name, column) == 0)
-			return command;
+				   command->name, column) == 0 &&
+			(found == NULL || type == AT_AlterColumnType))
+			found = command;
 	}
-	return NULL;
+	return found;
 }
 
 /* Returns the default in an ADD COLUMN clause, or else that of the type. */
@@ -489,8 +492,12 @@ convert_rows(const TableChange *change, const LakeRelation *relation)
 		pending_add_read(table, PENDING_UPDATE, NULL);
 		pending_truncate(table);
 	}
+
+	/* The command has begun this log, so an error discards the flag with it. */
+	table->users.is_converting = true;
 	while (old_rows_next(&rows))
 		write_row(change, table, &rows, conversions, schema);
+	table->users.is_converting = false;
 	pending_end_sort(table);
 	MemoryContextSwitchTo(caller);
 	FreeExecutorState(rows.estate);

@@ -6,7 +6,7 @@
 
 #include "pg/commands/ddl_definition.h"
 
-/* Returns the statement's subcommand of this type for a column, or NULL. */
+/* Returns the statement's subcommand of this type for a column that takes effect, or NULL. */
 extern const AlterTableCmd *ddl_find_subcommand(const Node *statement, AlterTableType type,
 												const char *column);
 

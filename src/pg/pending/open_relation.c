@@ -100,7 +100,15 @@ lake_relation_load(LakeRelation *relation, const LakeOpen *how)
 {
 	LakeErrorContext error_context;
 	TableHandle handle;
+	const PendingTable *log = how->handle == NULL ? pending_find(relation) : NULL;
 
+	/* A function in USING would see only the rows converted so far. */
+	if (log != NULL && log->users.is_converting)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_IN_USE),
+				errmsg("cannot access foreign table \"%s\" while its rows are being converted",
+					   relation->name),
+				errhint("Add a column of the new type, and fill it with UPDATE."));
 	lake_context_push(&error_context, OPENING_RELATION, relation->name);
 	handle = find_metadata(relation, how);
 	lake_context_pop(&error_context);
