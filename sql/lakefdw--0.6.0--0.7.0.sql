@@ -86,11 +86,22 @@ CREATE EVENT TRIGGER lakefdw_collect_commands ON ddl_command_start
   WHEN TAG IN ('ALTER DOMAIN', 'ALTER FOREIGN TABLE', 'ALTER INDEX', 'ALTER MATERIALIZED VIEW',
     'ALTER SCHEMA', 'ALTER SERVER', 'ALTER TABLE', 'ALTER TRIGGER', 'ALTER TYPE', 'ALTER VIEW',
     'COMMENT', 'CREATE FOREIGN TABLE', 'CREATE SCHEMA', 'CREATE SERVER', 'CREATE TABLE',
-    'CREATE TRIGGER')
+    'CREATE TABLE AS', 'CREATE TRIGGER', 'SELECT INTO')
   EXECUTE FUNCTION lake.lakefdw_collect_commands();
 ALTER EVENT TRIGGER lakefdw_collect_commands ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_collect_commands IS
   'keeps REFRESH MATERIALIZED VIEW from hiding the commands of its functions';
+
+DROP EVENT TRIGGER "!lakefdw_ddl_end";
+CREATE EVENT TRIGGER "!lakefdw_ddl_end" ON ddl_command_end
+  WHEN TAG IN ('CREATE FOREIGN TABLE', 'CREATE TABLE', 'CREATE SCHEMA',
+    'ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
+    'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'COMMENT',
+    'ALTER DOMAIN', 'CREATE SERVER', 'CREATE TABLE AS', 'SELECT INTO')
+  EXECUTE FUNCTION lake.lakefdw_ddl_end();
+ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_ddl_end" IS
+  'checks CREATE, ALTER and COMMENT commands, and applies them to lake tables';
 
 --
 -- Managed tables

@@ -349,6 +349,42 @@ VACUUM ANALYZE d.parent;
 SELECT count(*), (SELECT reltuples FROM pg_class WHERE relname = 'part') FROM lake.data_files('d.part');
 
 --
+-- Assigning DEFAULT to a generated column keeps its value.
+--
+CREATE TABLE computed (a int PRIMARY KEY, note text, b int GENERATED ALWAYS AS (a * 2) STORED) USING iceberg;
+INSERT INTO computed SELECT generate_series(1, 5);
+UPDATE computed SET note = 'z', b = DEFAULT WHERE a = 1;
+UPDATE computed SET b = DEFAULT FROM generate_series(2, 2) g WHERE a = g;
+SELECT FROM lake.merge('MERGE INTO computed USING (VALUES (3)) v (i) ON a = i WHEN MATCHED THEN UPDATE SET b = DEFAULT');
+INSERT INTO computed VALUES (4) ON CONFLICT (a) DO UPDATE SET b = DEFAULT;
+INSERT INTO computed VALUES (5) ON CONFLICT (a) DO UPDATE SET note = 'z';
+SELECT array_agg(b ORDER BY a) FROM computed;
+
+--
+-- USING cannot read the half-converted table, and the last clause for a column applies.
+--
+CREATE TABLE staff USING iceberg AS SELECT * FROM (VALUES (1, 'ann', 'bo'), (2, 'bo', 'ann')) v (id, name, boss);
+CREATE FUNCTION id_of(text) RETURNS int LANGUAGE sql AS 'SELECT id FROM staff WHERE name = $1';
+BEGIN;
+INSERT INTO staff VALUES (3, 'cy', 'bo');
+DO $$BEGIN ALTER TABLE staff ALTER boss TYPE int USING id_of(boss); EXCEPTION WHEN object_in_use THEN RAISE WARNING '%', SQLERRM; END$$;
+ALTER TABLE staff ALTER id TYPE int USING id * 10, ALTER id TYPE int USING id * 100;
+COMMIT;
+TABLE staff ORDER BY 1;
+
+--
+-- A sorted set operation can be explained.
+--
+CREATE TABLE many USING iceberg AS SELECT i % 10 AS a, i % 10 AS b, i AS c FROM generate_series(1, 10000) i;
+ANALYZE many;
+SET enable_hashagg = off;
+DO $$BEGIN
+  EXECUTE 'EXPLAIN TABLE many UNION TABLE many ORDER BY 1, 3';
+  EXECUTE 'EXPLAIN VERBOSE TABLE many EXCEPT ALL TABLE many ORDER BY 3';
+END$$;
+RESET enable_hashagg;
+
+--
 -- Event triggers see one command.
 --
 CREATE FUNCTION report() RETURNS event_trigger LANGUAGE plpgsql AS $$
@@ -367,6 +403,10 @@ CREATE EVENT TRIGGER on_start ON ddl_command_start EXECUTE FUNCTION report();
 CREATE EVENT TRIGGER on_end ON ddl_command_end EXECUTE FUNCTION report();
 CREATE EVENT TRIGGER on_drop ON sql_drop EXECUTE FUNCTION report();
 CREATE TABLE watched (id serial PRIMARY KEY) USING iceberg;
+CREATE TABLE copied USING iceberg AS TABLE watched;
+SET default_table_access_method = iceberg;
+SELECT 1 AS id INTO selected;
+SELECT count(*) FROM lake.snapshots('selected');
 DROP TABLE watched, heap;
 
 \c :home

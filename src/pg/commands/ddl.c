@@ -153,15 +153,16 @@ store_absolute_time(TableChange *change)
  * accessed; see is_restore_step().
  */
 static void
-table_created(Oid relid, const CreateStmt *statement, CommandId start)
+table_created(Oid relid, const Node *statement, CommandId start)
 {
 	bool		is_checked = create_lake_table(relid);
 	TableChange *change = ddl_read_change(relid, start);
 	List	   *constraints = is_checked || check_function_bodies ? ddl_new_constraints(change) :
 		NIL;
 	List	   *columns = NIL;
-	bool		imports = change->column_count == 0 && statement->tableElts == NIL &&
-		statement->inhRelations == NIL;
+	bool		imports = change->column_count == 0 && IsA(statement, CreateForeignTableStmt) &&
+		((const CreateStmt *) statement)->tableElts == NIL &&
+		((const CreateStmt *) statement)->inhRelations == NIL;
 
 	store_absolute_time(change);
 	if (imports)
@@ -756,9 +757,7 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 	CommandId	start;
 	bool		is_drop;
 
-	if (IsBinaryUpgrade ||
-		(IsA(trigger->parsetree, CreateStmt) &&
-		 ((CreateStmt *) trigger->parsetree)->partbound == NULL))
+	if (IsBinaryUpgrade)
 		PG_RETURN_NULL();
 	is_drop = strcmp(trigger->event, "sql_drop") == 0;
 
@@ -787,16 +786,17 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 		domain_altered((AlterDomainStmt *) trigger->parsetree, start);
 	else if (IsA(trigger->parsetree, AlterEnumStmt))
 		check_enum_change((AlterEnumStmt *) trigger->parsetree);
-	else if (IsA(trigger->parsetree, CreateStmt) || IsA(trigger->parsetree, CreateSchemaStmt))
+	else if (IsA(trigger->parsetree, CreateSchemaStmt))
 		partitions_created(command_relations(false), trigger->parsetree, start);
-	else if (!IsA(trigger->parsetree, CreateForeignTableStmt))
+	else if (!IsA(trigger->parsetree, CreateForeignTableStmt) && !IsA(trigger->parsetree, CreateStmt) &&
+			 !IsA(trigger->parsetree, CreateTableAsStmt))
 		relations_altered(command_relations(is_drop), trigger->parsetree, start, is_drop);
 	else
 	{
 		foreach_oid(relid, command_relations(is_drop))
 		{
 			if (is_lake_foreign_table(relid))
-				table_created(relid, (CreateStmt *) trigger->parsetree, start);
+				table_created(relid, trigger->parsetree, start);
 		}
 		partitions_created(command_relations(false), trigger->parsetree, start);
 	}

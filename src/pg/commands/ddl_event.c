@@ -67,6 +67,8 @@ is_refresh_step(const Node *statement)
 	if (IsA(statement, CreateStmt))
 		return ((const CreateStmt *) statement)->relation->relpersistence == RELPERSISTENCE_TEMP &&
 			((const CreateStmt *) statement)->inhRelations == NIL;
+	if (IsA(statement, CreateTableAsStmt))
+		return ((const CreateTableAsStmt *) statement)->into->rel->relpersistence == RELPERSISTENCE_TEMP;
 	return IsA(statement, AlterTableStmt) && list_length(alter->cmds) == 1 &&
 		linitial_node(AlterTableCmd, alter->cmds)->subtype == AT_AddColumn &&
 		alter->relation->schemaname != NULL &&

@@ -2,7 +2,8 @@
  * CREATE TABLE and CREATE TABLE AS with our access method.
  *
  * They become CREATE FOREIGN TABLE with the options create_if_missing and managed, so its
- * privilege checks and event triggers apply, and pg_dump sees an ordinary foreign table.
+ * privilege checks apply, and pg_dump sees an ordinary foreign table.  Event triggers fire for
+ * the statement as the user wrote it.
  */
 #include "postgres.h"
 
@@ -288,7 +289,7 @@ run_creation(const UtilityCall *call, CreateForeignTableStmt *statement)
 
 	name->schemaname = ddl_schema_name(schema);
 	statement->base.if_not_exists = false;
-	utility_run_command(call, statement, create_foreign_table, statement);
+	utility_run_command(call, call->statement->utilityStmt, create_foreign_table, statement);
 	return ddl_created_table(schema, name->relname);
 }
 
