@@ -224,7 +224,8 @@ append_row(const Inserter *inserter, TupleTableSlot *row)
 	if (writer == NULL)
 	{
 		/* An inserter is cached, and can outlast the refresh that opened it. */
-		if (!session_restores_dump() || !privilege_is_owner(inserter->relid, GetUserId()))
+		if (!session_restores_dump() || !is_mirror(inserter->relid) ||
+			!privilege_is_owner(inserter->relid, GetUserId()))
 			reject_change(inserter->relation);
 
 		/* The dump has all rows of an untiered mirror in its source too. */
