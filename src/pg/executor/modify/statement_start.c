@@ -25,8 +25,8 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "pg/executor/modify/statement_start.h"
 #include "pg/executor/scan/scan_bind.h"
-#include "pg/executor/scan/statement_start.h"
 #include "pg/pending/statement.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/compat.h"
