@@ -114,7 +114,7 @@ SELECT sum(amount) = (SELECT sum(amount) FROM orders), count(*) FROM orders_lake
 COMMIT;
 
 -- Values that the lake cannot hold stay queued, and the other rows arrive.
-UPDATE orders SET at = 'infinity' WHERE id = 4;
+UPDATE orders SET at = '70000-01-02' WHERE id = 4;
 UPDATE orders SET amount = 'NaN' WHERE id = 5;
 INSERT INTO orders VALUES (9002);
 CALL lake.refresh_mirrors();

@@ -441,6 +441,9 @@ typedef struct RewrittenManifests
  */
 #define PROPERTY_REPLACES "lakefdw.replaces.%d"
 
+/* "true" if two extreme values of a table's dates and microsecond timestamps stand for infinities */
+#define PROPERTY_INFINITY "lakefdw.infinity"
+
 /* The id of a field that is being added; its children's ids are ignored. */
 #define LAKE_NEW_FIELD	(-1)
 

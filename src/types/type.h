@@ -54,6 +54,8 @@ typedef struct LakeType
 	bool		is_in_millis;
 	/* Is it a decimal that stands for an unsigned 64-bit integer? */
 	bool		is_unsigned;
+	/* Is it a date or timestamp that reserves values?  See PROPERTY_INFINITY. */
+	bool		has_infinity;
 
 	/*
 	 * A limit that writers enforce, or 0: the bits of a LAKE_INT, or the

@@ -50,7 +50,7 @@ is(stored('t') . stored('keyless'), '1|11|1', 'the worker makes the first copies
 
 # ---- idle mirrors and rejected rows ----
 
-query("INSERT INTO t VALUES (2, 'infinity'), (3, NULL)");
+query("INSERT INTO t VALUES (2, '70000-01-02'), (3, NULL)");
 ok(becomes('t', "last_error ~ 'key \\(id\\)=\\(2\\)' AND state = 'active'"), 'a rejected row is shown');
 is(stored('t'), '2|4', 'the other row arrives');
 my $versions = "SELECT xmin FROM lake_private.mirror_state WHERE target <> 'clock_lake'::regclass

@@ -203,10 +203,32 @@ add_identifiers(LakeSchema *schema, Relation rel, const char *primary_key)
 	}
 }
 
-/* Adds the recorded types of the columns to the properties of a new table. */
+/* Adds those of the catalog's table defaults that the definition does not override. */
+static void
+add_catalog_defaults(TableCreation *creation, const KeyValue *defaults)
+{
+	LAKE_ARRAY(KeyValue) pairs = {.arena = lake_current_arena()};
+
+	for (int i = 0; i < creation->property_count; i++)
+		lake_array_append(&pairs, creation->properties[i]);
+	for (; defaults != NULL && defaults->key != NULL; defaults++)
+	{
+		int			i = 0;
+
+		while (i < creation->property_count && strcmp(pairs.items[i].key, defaults->key) != 0)
+			i++;
+		if (i == creation->property_count)
+			lake_array_append(&pairs, *defaults);
+	}
+	creation->properties = pairs.items;
+	creation->property_count = (int) pairs.count;
+}
+
+/* Adds the recorded types of the columns, and PROPERTY_INFINITY, to the properties of a new table. */
 static void
 add_recorded_types(TableCreation *creation, TupleDesc desc)
 {
+	static const KeyValue infinity[] = {{PROPERTY_INFINITY, "true"}, {NULL}};
 	KeyValue   *pairs = palloc_array(KeyValue, creation->property_count + desc->natts);
 	int			length;
 	int32		id = 0;
@@ -227,27 +249,7 @@ add_recorded_types(TableCreation *creation, TupleDesc desc)
 	}
 	creation->properties = pairs;
 	creation->property_count = length;
-}
-
-/* Adds those of the catalog's table defaults that the definition does not override. */
-static void
-add_catalog_defaults(TableCreation *creation, const KeyValue *defaults)
-{
-	LAKE_ARRAY(KeyValue) pairs = {.arena = lake_current_arena()};
-
-	for (int i = 0; i < creation->property_count; i++)
-		lake_array_append(&pairs, creation->properties[i]);
-	for (; defaults != NULL && defaults->key != NULL; defaults++)
-	{
-		int			i = 0;
-
-		while (i < creation->property_count && strcmp(pairs.items[i].key, defaults->key) != 0)
-			i++;
-		if (i == creation->property_count)
-			lake_array_append(&pairs, *defaults);
-	}
-	creation->properties = pairs.items;
-	creation->property_count = (int) pairs.count;
+	add_catalog_defaults(creation, infinity);
 }
 
 /* Returns the location for a new table, or NULL if a server will choose it. */

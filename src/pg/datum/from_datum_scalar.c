@@ -15,6 +15,7 @@
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
 #include "utils/date.h"
+#include "utils/datetime.h"
 #include "utils/timestamp.h"
 #include "utils/uuid.h"
 
@@ -244,15 +245,26 @@ write_short_decimal(const DatumWriter *writer, Datum datum,
 
 /* ---- dates and times ---- */
 
+/* Returns the day that stands for an infinity.  Rejects any other date or timestamp. */
+static pg_noinline int64
+infinite_day(const DatumWriter *writer, PGFunction output, Datum datum)
+{
+	const char *text = DatumGetCString(DirectFunctionCall1(output, datum));
+
+	if (!writer->type->has_infinity || (strcmp(text, EARLY) != 0 && strcmp(text, LATE) != 0))
+		throw_datetime(writer, text);
+	return strcmp(text, EARLY) == 0 ? MINUS_INFINITY_DAY : INFINITY_DAY;
+}
+
 static inline void
 write_date(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
 	DateADT		date = DatumGetDateADT(datum);
+	int64		days = (int64) date + DAYS_1970_TO_2000;
 
-	if (unlikely(DATE_NOT_FINITE(date)))
-		throw_datetime(writer, DATE_IS_NOBEGIN(date) ?
-					   "-infinity" : "infinity");
-	vector_append_i32(out, date + DAYS_1970_TO_2000);
+	if (unlikely(DATE_NOT_FINITE(date) || (days >= INFINITY_DAY && writer->type->has_infinity)))
+		days = infinite_day(writer, date_out, datum);
+	vector_append_i32(out, (int32) days);
 }
 
 /* Accepts only timestamps that fall on midnight. */
@@ -261,12 +273,10 @@ write_date_from_timestamp(const DatumWriter *writer, Datum datum,
 						  VectorBuilder *out)
 {
 	Timestamp	timestamp = DatumGetTimestamp(datum);
-	int64		days = bits_floor_div(timestamp, USECS_PER_DAY);
 
-	if (TIMESTAMP_NOT_FINITE(timestamp) ||
-		days * USECS_PER_DAY != timestamp)
+	if (!TIMESTAMP_NOT_FINITE(timestamp) && timestamp % USECS_PER_DAY != 0)
 		throw_timestamp(writer, timestamp);
-	vector_append_i32(out, (int32) (days + DAYS_1970_TO_2000));
+	write_date(writer, DirectFunctionCall1(timestamp_date, datum), out);
 }
 
 /* PostgreSQL allows 24:00:00, but Iceberg does not. */
@@ -280,15 +290,16 @@ write_time(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 	vector_append_i64(out, time);
 }
 
-/* Converts to microseconds since 1970, rejecting infinity and overflow. */
+/* Converts to microseconds since 1970. */
 static inline int64
 unix_usecs(const DatumWriter *writer, Timestamp timestamp)
 {
 	int64		usecs = 0;
 
 	if (unlikely(TIMESTAMP_NOT_FINITE(timestamp) ||
-				 pg_add_s64_overflow(timestamp, USECS_1970_TO_2000, &usecs)))
-		throw_timestamp(writer, timestamp);
+				 pg_add_s64_overflow(timestamp, USECS_1970_TO_2000, &usecs) ||
+				 (usecs >= INFINITY_DAY * USECS_PER_DAY && writer->type->has_infinity)))
+		usecs = infinite_day(writer, timestamp_out, TimestampGetDatum(timestamp)) * USECS_PER_DAY;
 	return usecs;
 }
 

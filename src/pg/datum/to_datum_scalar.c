@@ -71,12 +71,27 @@ unsigned_as_int8_datum(LakeInt128 value)
 	return Int64GetDatum((int64) value);
 }
 
+/* Does a stored value stand for an infinity?  A later one would be out of order, and is rejected. */
+static inline bool
+is_infinite(const LakeType *type, int64 value, int64 units_per_day)
+{
+	if (likely(value > MINUS_INFINITY_DAY * units_per_day && value < INFINITY_DAY * units_per_day) ||
+		!type->has_infinity)
+		return false;
+	if (value > INFINITY_DAY * units_per_day)
+		lake_throw_hint(LAKE_ERROR_DATETIME, "Remove the table property lakefdw.infinity to read it.",
+						"date or timestamp is later than 70000-01-01, which stands for infinity");
+	return value >= MINUS_INFINITY_DAY * units_per_day;
+}
+
 /* Converts days since 1970 to a date, checking the range. */
 static inline Datum
-date_datum(int64 days)
+date_datum(const LakeType *type, int64 days)
 {
 	int64		date = days - DAYS_1970_TO_2000;
 
+	if (is_infinite(type, days, 1))
+		return DateADTGetDatum(days < 0 ? DATEVAL_NOBEGIN : DATEVAL_NOEND);
 	if (unlikely(!IS_VALID_DATE(date)))
 		lake_throw(LAKE_ERROR_DATETIME,
 				   "date %lld days from 1970-01-01 is out of range",
@@ -104,10 +119,12 @@ throw_timestamp_range(int64 value, const char *unit)
 
 /* Converts microseconds since 1970 to a timestamp, checking the range. */
 static inline Datum
-timestamp_datum(int64 usecs)
+timestamp_datum(const LakeType *type, int64 usecs)
 {
 	int64		timestamp;
 
+	if (is_infinite(type, usecs, USECS_PER_DAY))
+		return TimestampGetDatum(usecs < 0 ? DT_NOBEGIN : DT_NOEND);
 	if (unlikely(pg_sub_s64_overflow(usecs, USECS_1970_TO_2000, &timestamp) ||
 				 !IS_VALID_TIMESTAMP(timestamp)))
 		throw_timestamp_range(usecs, "microseconds");
@@ -116,7 +133,7 @@ timestamp_datum(int64 usecs)
 
 /* Converts nanoseconds since 1970, subject to lakefdw.truncate_nanoseconds. */
 static inline Datum
-timestamp_ns_datum(int64 nanos)
+timestamp_ns_datum(const LakeType *type, int64 nanos)
 {
 	int64		usecs = bits_floor_div(nanos, 1000);
 
@@ -125,17 +142,17 @@ timestamp_ns_datum(int64 nanos)
 						"Set lakefdw.truncate_nanoseconds to read it rounded down.",
 						"timestamp %lld nanoseconds from 1970-01-01 is not a whole number of microseconds",
 						(long long) nanos);
-	return timestamp_datum(usecs);
+	return timestamp_datum(type, usecs);
 }
 
 static inline Datum
-date_as_timestamp_datum(int64 days)
+date_as_timestamp_datum(const LakeType *type, int64 days)
 {
 	int64		usecs;
 
 	if (unlikely(pg_mul_s64_overflow(days, USECS_PER_DAY, &usecs)))
 		throw_timestamp_range(days, "days");
-	return timestamp_datum(usecs);
+	return timestamp_datum(type, usecs);
 }
 
 /*
@@ -177,11 +194,11 @@ BY_VALUE_ROWS(unsigned_as_int8_rows, LakeInt128, unsigned_as_int8_datum(value))
 BY_VALUE_ROWS(float_rows, float, Float4GetDatum(value))
 BY_VALUE_ROWS(float_as_float8_rows, float, Float8GetDatum(value))
 BY_VALUE_ROWS(double_rows, double, Float8GetDatum(value))
-BY_VALUE_ROWS(date_rows, int32, date_datum(value))
-BY_VALUE_ROWS(date_as_timestamp_rows, int32, date_as_timestamp_datum(value))
+BY_VALUE_ROWS(date_rows, int32, date_datum(converter->type, value))
+BY_VALUE_ROWS(date_as_timestamp_rows, int32, date_as_timestamp_datum(converter->type, value))
 BY_VALUE_ROWS(time_rows, int64, time_datum(value))
-BY_VALUE_ROWS(timestamp_rows, int64, timestamp_datum(value))
-BY_VALUE_ROWS(timestamp_ns_rows, int64, timestamp_ns_datum(value))
+BY_VALUE_ROWS(timestamp_rows, int64, timestamp_datum(converter->type, value))
+BY_VALUE_ROWS(timestamp_ns_rows, int64, timestamp_ns_datum(converter->type, value))
 
 /* ---- by-reference types ---- */
 

@@ -393,13 +393,35 @@ value_is_comparable(const LakeType *type, Oid type_oid)
 	return find_pair(type, type_oid) != NULL;
 }
 
+/* Corrects the fit of a date or timestamp for a type that has infinities. */
+static ValueFit
+fit_infinity(const LakeType *type, bool is_infinite, ValueFit fit, LakeValue *value)
+{
+	int64		infinity = INFINITY_DAY * UNITS_PER_DAY(type);
+
+	if (is_infinite)
+	{
+		value->i = fit == VALUE_ABOVE ? infinity : MINUS_INFINITY_DAY * UNITS_PER_DAY(type);
+		return VALUE_EXACT;
+	}
+	if (fit != VALUE_ABOVE && value->i < infinity)
+		return fit;
+	value->i = infinity - 1;
+	return VALUE_BETWEEN;
+}
+
 ValueFit
 value_from_datum(LakeArena *arena, const LakeType *type, Oid type_oid,
 				 Datum datum, LakeValue *value)
 {
 	FromDatum	convert = find_pair(type, type_oid);
+	ValueFit	fit;
 
 	memset(value, 0, sizeof *value);
-	return convert == NULL ? VALUE_UNKNOWN : convert(arena, type, datum,
-													 value);
+	if (convert == NULL)
+		return VALUE_UNKNOWN;
+	fit = convert(arena, type, datum, value);
+	return !type->has_infinity ? fit :
+		fit_infinity(type, type_oid == DATEOID ? DATE_NOT_FINITE(DatumGetDateADT(datum)) :
+					 TIMESTAMP_NOT_FINITE(DatumGetTimestamp(datum)), fit, value);
 }

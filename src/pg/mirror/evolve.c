@@ -214,11 +214,16 @@ static void
 record_columns(const TableChange *change, const List *columns)
 {
 	List	   *properties = NIL;
-	KeyValue   *pairs = palloc_array(KeyValue, 2 * list_length(columns));
+	KeyValue   *pairs = palloc_array(KeyValue, 2 * list_length(columns) + 1);
+	KeyValue	infinity = {PROPERTY_INFINITY, "true"};
 	ListCell   *cell;
 
 	foreach(cell, columns)
 		record_column(change, lfirst(cell), &properties);
+
+	/* The mirrors of version 0.6.0 lack this. */
+	if (table_property(lake_current_arena(), change->after.scope.table, infinity.key) == NULL)
+		properties = lappend(properties, &infinity);
 
 	/* After a schema-only restore, the ids were those of another table. */
 	if (change->after.scope.ids != FIELD_IDS_VALID)

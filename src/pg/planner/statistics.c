@@ -133,6 +133,8 @@ clamp_quantiles(const LakeType *type, LakeVector *quantiles, int64 min,
 
 	memcpy(ints, quantiles->values, size);
 	quantiles->values = ints;
+	if (type->has_infinity)
+		max = INFINITY_DAY * UNITS_PER_DAY(type);
 	for (uint32 i = 0; i < quantiles->count; i++)
 	{
 		if (type->kind == LAKE_TIMESTAMP_NS ||

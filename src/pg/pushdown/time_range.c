@@ -29,9 +29,9 @@
 #include "pg/pushdown/time_range.h"
 #include "pg/util/epoch.h"
 
-/* The days since 1970 that are searched.  No function overflows for these. */
+/* The days since 1970 that are searched.  All are finite, and no function overflows for them. */
 #define FIRST_DAY	INT64CONST(-2000000)
-#define LAST_DAY	INT64CONST(100000000)
+#define LAST_DAY	(INFINITY_DAY - 100)
 
 /* More than the difference between any two UTC offsets of a time zone */
 #define MAX_CLOCK_CHANGE	(15 * USECS_PER_DAY)
@@ -299,7 +299,7 @@ search_transitions(Search *search, int64 point)
 static Predicate *
 search_from(Search *search, bool is_strict)
 {
-	int64		day = search->operand->field->type->kind == LAKE_DATE ? 1 : USECS_PER_DAY;
+	int64		day = UNITS_PER_DAY(search->operand->field->type);
 	int64		point;
 
 	search->is_strict = is_strict;

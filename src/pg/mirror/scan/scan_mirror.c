@@ -305,7 +305,7 @@ check_drops(const LakeScan *scan, const MirrorState *state, SourceRows rows)
 {
 	const Mirror *mirror = scan->replica->mirror;
 	MirrorState latest = mirror_state_read(mirror->target, NULL);
-	TimeSpan	dropped = {MIN_TIMESTAMP, latest.tiering.boundary};
+	TimeSpan	dropped = {DT_NOBEGIN, latest.tiering.boundary};
 
 	if (latest.tiering.drops != state->tiering.drops &&
 		(rows == SOURCE_ALL_ROWS ||

@@ -134,7 +134,7 @@ cold_columns_isolate(const Mirror *mirror, const Node *statement, bool always)
 	PushActiveSnapshot(GetLatestSnapshot());
 	is_needed = always ||
 		(mirror->has_key &&
-		 mirror_queue_has_span(mirror, &boundary, (TimeSpan) {MIN_TIMESTAMP, boundary.value},
+		 mirror_queue_has_span(mirror, &boundary, (TimeSpan) {DT_NOBEGIN, boundary.value},
 							   GetActiveSnapshot()));
 	PopActiveSnapshot();
 	if (is_needed)

@@ -122,12 +122,12 @@ find_mapping(const ColumnConverter *converter, const VectorType *type, WordMappi
 			return type->base == NUMERICOID;
 		case LAKE_DATE:
 			*mapping = (WordMapping) {DATETIME_MIN_JULIAN - UNIX_EPOCH_JDATE,
-									  DATE_END_JULIAN - UNIX_EPOCH_JDATE - 1, 0,
+									  INFINITY_DAY - 1, 0,
 									  -DAYS_1970_TO_2000};
 			return type->base == DATEOID;
 		case LAKE_TIMESTAMP:
 		case LAKE_TIMESTAMPTZ:
-			*mapping = (WordMapping) {MIN_TIMESTAMP + USECS_1970_TO_2000, PG_INT64_MAX, 0,
+			*mapping = (WordMapping) {MIN_TIMESTAMP + USECS_1970_TO_2000, INFINITY_DAY * USECS_PER_DAY - 1, 0,
 									  -USECS_1970_TO_2000};
 			return type->base == TIMESTAMPOID || type->base == TIMESTAMPTZOID;
 		default:
