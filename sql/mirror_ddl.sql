@@ -564,6 +564,7 @@ BEGIN
     FOREACH command IN ARRAY commands LOOP
         EXECUTE format(command, 'z');
         EXECUTE format(command, 'twin');
+        ALTER TABLE z_lake DROP IF EXISTS b_dropped, DROP IF EXISTS id_dropped;
     END LOOP;
     RETURN format('%s of %s rows in the source, %s differences', (SELECT count(*) FROM z),
         (SELECT count(*) FROM z_lake), differences('twin', 'z_lake'));

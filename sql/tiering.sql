@@ -43,7 +43,7 @@ CREATE SEQUENCE n;
 CREATE TABLE customers (id int PRIMARY KEY);
 INSERT INTO customers SELECT generate_series(0, 9);
 CREATE TABLE orders (id int PRIMARY KEY, at timestamptz, customer int REFERENCES customers, note text,
-    n bigint DEFAULT nextval('n'));
+    n bigint DEFAULT nextval('n'), weight numeric(3));
 INSERT INTO orders SELECT g, ago(g) + '12 hours', g % 10 FROM generate_series(1, 200) g;
 INSERT INTO orders VALUES (0, NULL, 0);
 CALL start('orders');
@@ -67,7 +67,8 @@ CALL lake.refresh_mirrors('orders');
 SELECT count(*) - :snapshots FROM lake.snapshots('orders_lake');
 
 -- A reused key, a late row, a row that becomes old, and one that the lake cannot hold
-INSERT INTO orders VALUES (100, ago(1), 1), (300, ago(300), 1), (301, '-infinity', 1) ON CONFLICT DO NOTHING;
+INSERT INTO orders VALUES (100, ago(1), 1), (300, ago(300), 1) ON CONFLICT DO NOTHING;
+INSERT INTO orders (id, at, weight) VALUES (301, ago(301), 'NaN');
 UPDATE orders SET at = ago(400) WHERE id = 2;
 SELECT * FROM compare('orders');
 CALL lake.refresh_mirrors('orders');

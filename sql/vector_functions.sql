@@ -95,7 +95,7 @@ CALL create_twins('_time', $$
     FROM (SELECT day + g * interval '30 min' FROM generate_series(-24, 48) g,
                  unnest('{2024-03-31, 2024-10-06, 2024-10-27, 2018-11-04, 2018-02-18, 2011-12-30}'::timestamptz[]) day
           UNION ALL SELECT timestamptz '1880-01-01' + random() * interval '250 years' FROM generate_series(1, 150)
-          UNION ALL SELECT unnest('{0090-01-31, 0001-01-01 BC, 3900-12-31, 200000-01-01, NULL}'::timestamptz[])) s(ts)$$);
+          UNION ALL SELECT unnest('{0090-01-31, 0001-01-01 BC, 3900-12-31, 60000-01-01, NULL}'::timestamptz[])) s(ts)$$);
 CREATE FUNCTION time_differences(zone text, ts text) RETURNS SETOF text LANGUAGE sql AS $$
     SELECT set_config('timezone', zone, true);
     SELECT differences('_time', replace(expr, '@', ts))

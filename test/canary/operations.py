@@ -57,6 +57,10 @@ COMMANDS = each("plain keyless typed parted tiered lake_table", [
     "ALTER TABLE {t} ENABLE ROW LEVEL SECURITY",
     "ALTER TABLE {t} ATTACH PARTITION loose " + NEW_RANGE,
     "CREATE TABLE n PARTITION OF {t} " + NEW_RANGE + " PARTITION BY RANGE ((id + hit('partition_key')))",
+], DDL) + once([
+    "ALTER TABLE keyless_lake DROP p, ALTER a OPTIONS (lake_type 'string')",
+]) + once([
+    "ALTER TABLE typed DROP g, ALTER v SET NOT NULL",
 ], DDL) + each("lake_table lake_part", [
     "COMMENT ON TABLE {t} IS 'x'; COMMENT ON COLUMN {t}.d IS 'x'",
     "ALTER TABLE {t} ADD CHECK (id > hit('check'))",

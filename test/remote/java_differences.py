@@ -92,7 +92,7 @@ JUSTIFIED = [
         """Our tables have defaults that suit small commits, and those depend on the format
         version, so we cannot leave that to the server.""",
         CREATIONS, lakefdw=[rf"body\.properties\.{key} = " for key in (
-            "format-version", "lakefdw.maintenance.enabled", "write.parquet.compression-codec",
+            "format-version", "lakefdw.(maintenance.enabled|infinity)", "write.parquet.compression-codec",
             "write.(delete|update|merge).mode", "write.metadata.delete-after-commit.enabled",
             "write.metadata.previous-versions-max")]),
     Justification(

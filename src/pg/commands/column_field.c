@@ -197,17 +197,20 @@ column_lake_name(const char *attribute)
 	return name_to_lake(pstrdup(name));
 }
 
-/* Returns the lake type of a column that has the option lake_type 'variant'. */
+/* Returns the lake type of a column that has the option lake_type. */
 static const LakeType *
-variant_type(Oid type_oid, const char *path)
+chosen_type(const char *name, Oid type_oid, const char *path)
 {
 	static const LakeType variant = {.kind = LAKE_VARIANT};
+	static const LakeType string = {.kind = LAKE_STRING};
+	bool		is_string = strcmp(name, "string") == 0;
 
-	if (getBaseType(type_oid) != JSONBOID)
+	if (is_string ? !typemap_has_text_form(type_oid) : getBaseType(type_oid) != JSONBOID)
 		ereport(ERROR,
 				errcode(ERRCODE_DATATYPE_MISMATCH),
+				is_string ? errmsg("type of column \"%s\" cannot be converted to a string", path) :
 				errmsg("column \"%s\" must be of type jsonb to be stored as a variant", path));
-	return &variant;
+	return is_string ? &string : &variant;
 }
 
 LakeField
@@ -217,6 +220,7 @@ column_lake_field(Oid relid, AttrNumber attnum, const char *path, bool with_defa
 	Form_pg_attribute attribute = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
 	const char *comment = GetComment(relid, RelationRelationId, attnum);
 	LakeField	field = {.id = LAKE_NEW_FIELD, .required = attribute->attnotnull};
+	const char *lake_type = options_find_local(GetForeignColumnOptions(relid, attnum), "lake_type");
 	int32		id;
 
 	options_get_column(relid, attnum, &field.name, &id);
@@ -233,8 +237,8 @@ column_lake_field(Oid relid, AttrNumber attnum, const char *path, bool with_defa
 				errmsg("column \"%s\" stores the names of objects instead of their OIDs", path),
 				errdetail("A value does not follow a renamed object, and cannot be read while no object has its name."),
 				errhint("Use type text to keep names, or type oid to keep OIDs."));
-	if (options_find(GetForeignColumnOptions(relid, attnum), "lake_type") != NULL)
-		field.type = variant_type(attribute->atttypid, path);
+	if (lake_type != NULL)
+		field.type = chosen_type(lake_type, attribute->atttypid, path);
 	field.doc = comment == NULL ? NULL : name_to_lake(comment);
 	if (with_default)
 		field.write_default = column_write_default(relid, attnum, field.type);

@@ -285,7 +285,7 @@ static const LakeOption lake_options[] = {
 	{"column_name", AttributeRelationId, check_not_empty, NULL},
 	{"field_id", AttributeRelationId, check_field_id, NULL},
 	{"missing_value", AttributeRelationId, check_not_empty, NULL},
-	{"lake_type", AttributeRelationId, NULL, "variant"},
+	{"lake_type", AttributeRelationId, NULL, "string|variant"},
 };
 
 /* Looks up an option of one kind of object; returns NULL if it is unknown. */

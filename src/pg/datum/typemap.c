@@ -389,12 +389,18 @@ typemap_uses_text_form(const LakeType *type, Oid base)
 	for (size_t i = 0; i < lengthof(lake_kinds); i++)
 	{
 		if (lake_kinds[i].oid == base)
-			return base == NUMERICOID;
+			return base == NUMERICOID || TypeCategory(base) == TYPCATEGORY_DATETIME;
 	}
 	/* The text of a row would not survive a change of its attributes. */
 	while (OidIsValid(get_base_element_type(element)))
 		element = get_base_element_type(element);
 	return !type_is_rowtype(element) && accepts_input(base);
+}
+
+bool
+typemap_has_text_form(Oid type_oid)
+{
+	return typemap_uses_text_form(&(LakeType) {LAKE_STRING}, getBaseType(type_oid));
 }
 
 static pg_noinline void

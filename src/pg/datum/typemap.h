@@ -60,6 +60,9 @@ extern bool typemap_uses_text_form(const LakeType *type, Oid base);
 /* Returns the OIDs of a type and of all types that it is built from. */
 extern List *typemap_contained_types(Oid type_oid);
 
+/* Can a string hold the text form of this type? */
+extern bool typemap_has_text_form(Oid type_oid);
+
 /* Is the type a domain with constraints? */
 extern bool typemap_has_constraints(Oid type_oid);
 

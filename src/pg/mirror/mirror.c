@@ -25,6 +25,7 @@
 #include "pg/commands/ddl_definition.h"
 #include "pg/mirror/mirror.h"
 #include "pg/mirror/mirror_triggers.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 
@@ -330,6 +331,16 @@ mirror_columns(Oid relid)
 			names = lappend(names, makeString(name));
 	}
 	return names;
+}
+
+void
+mirror_require_columns(const Mirror *mirror, const List *columns)
+{
+	foreach_node(String, name, list_difference(columns, mirror_columns(mirror->target)))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("mirror \"%s\" omits column \"%s\"", get_rel_name(mirror->target), strVal(name)),
+				errhint("Add it to the mirror with ALTER TABLE."));
 }
 
 Oid

@@ -74,6 +74,9 @@ extern void mirror_check_not_nested(void);
 /* Returns the names of a table's columns, as Strings.  Omits MIRROR_TIME_COLUMN. */
 extern List *mirror_columns(Oid relid);
 
+/* Raises 55000 if the foreign table omits one of these columns. */
+extern void mirror_require_columns(const Mirror *mirror, const List *columns);
+
 /* Returns the base type of a column, or InvalidOid if there is no such column. */
 extern Oid	mirror_column_type(Oid relid, const char *name);
 

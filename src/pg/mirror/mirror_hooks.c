@@ -3,7 +3,6 @@
  */
 #include "postgres.h"
 
-#include "catalog/pg_inherits.h"
 #include "miscadmin.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -14,6 +13,7 @@
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/own_columns.h"
 #include "pg/mirror/restored_rows.h"
 #include "pg/relation/replica.h"
 #include "pg/stats/progress.h"
@@ -93,30 +93,6 @@ check_label(const TableChange *change, const char *option, const char *hint)
 				errhint("%s", hint));
 }
 
-/* Rejects a definition that would keep a mirror from following its source. */
-static void
-check_definition(const TableChange *change, bool adds_constraints)
-{
-	bool		differs = ddl_changes_row_type(change) || adds_constraints || has_superclass(change->relid);
-
-	for (int i = 0; i < change->column_count; i++)
-	{
-		const ColumnDefinition *before = &change->before.columns[i];
-		const ColumnDefinition *after = &change->after.columns[i];
-
-		differs |= before->not_null != after->not_null || before->collation != after->collation ||
-			!equal(before->options, after->options) ||
-			!equal(before->default_value, after->default_value) ||
-			!equal(before->virtual_value, after->virtual_value);
-	}
-	if (differs)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot change the columns, constraints or parents of mirror \"%s\"",
-					   change->name),
-				errhint("Change its source instead."));
-}
-
 /*
  * What comes from the source or its types is left to the next refresh, which could not change the
  * attributes in cold rows, however.  There is no exception for a restore, which any role can pose
@@ -139,7 +115,7 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 		if (ddl_get_option(change->before.options, "managed") != NULL)
 			check_label(change, "managed", _("Use lake.drop_mirror() first."));
 		check_label(change, "format", _("Use lake.drop_mirror() first."));
-		check_definition(change, adds_constraints);
+		return !own_columns_alter(change, adds_constraints);
 	}
 	return true;
 }

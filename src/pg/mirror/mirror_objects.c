@@ -169,14 +169,14 @@ update_catalog(Oid relid, HeapTuple row, int attnum, Datum value)
 /* ---- the queue ---- */
 
 static List *
-stored_columns(Oid source)
+stored_columns(const Mirror *mirror)
 {
-	List	   *names = mirror_columns(source);
+	List	   *names = list_intersection(mirror_columns(mirror->source), mirror_columns(mirror->target));
 	ListCell   *cell;
 
 	foreach(cell, names)
 	{
-		HeapTuple	column = SearchSysCacheCopyAttName(source, strVal(lfirst(cell)));
+		HeapTuple	column = SearchSysCacheCopyAttName(mirror->source, strVal(lfirst(cell)));
 
 		if (compat_is_virtual_generated((Form_pg_attribute) GETSTRUCT(column)))
 			names = foreach_delete_current(names, cell);
@@ -300,8 +300,9 @@ mirror_create_queue(Mirror *mirror, const List *key, bool keeps_entries)
 	tiering.drops++;
 	if (mirror_has_cold_rows(mirror) && (mirror->has_key || !keeps_entries))
 		mirror_state_set_tiering(mirror->target, &tiering);
+	mirror_require_columns(mirror, key);
 	mirror->has_key = key != NIL;
-	mirror->queue = create_queue_table(describe_queue(mirror->source, key != NIL ? key : stored_columns(mirror->source)),
+	mirror->queue = create_queue_table(describe_queue(mirror->source, key != NIL ? key : stored_columns(mirror)),
 									   ChooseRelationName(mirror->name, NULL, "new", schema, false));
 	if (keeps_entries)
 		copy_entries(mirror, old);

@@ -4,6 +4,7 @@
 #include "postgres.h"
 
 #include "access/table.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/builtins.h"
 #include "utils/rel.h"
@@ -80,9 +81,20 @@ name_columns(Node *node, void *rel)
 	return internal_column("s", NameStr(*attnumAttName(rel, ((Var *) node)->varattno)), exprType(node));
 }
 
-/* A trigger does not see the values of virtual columns, so the queue lacks those. */
+static Node *
+null_value(Oid relid, const char *column)
+{
+	Oid			type = mirror_column_type(relid, column);
+
+	return (Node *) makeNullConst(type, -1, get_typcollation(type));
+}
+
+/*
+ * Returns the foreign table's columns for a row of the source or the queue.  A trigger does not see
+ * the values of virtual columns, so the queue lacks those.  Dropped columns are null.
+ */
 static char *
-queued_values_sql(QueryScope *scope, const Mirror *mirror, const List *columns)
+values_sql(QueryScope *scope, const Mirror *mirror, const List *columns)
 {
 	Relation	source = table_open(mirror->source, NoLock);
 	StringInfo	sql = makeStringInfo();
@@ -94,6 +106,8 @@ queued_values_sql(QueryScope *scope, const Mirror *mirror, const List *columns)
 		AttrNumber	attnum = get_attnum(mirror->source, name);
 
 		appendStringInfoString(sql, sql->len > 0 ? ", " : "");
+		if (attnum == InvalidAttrNumber && mirror->tiering_column != NULL)
+			appendStringInfo(sql, "%s AS ", internal_expression(scope, null_value(mirror->target, name)));
 		if (attnum > 0 &&
 			compat_is_virtual_generated(TupleDescAttr(RelationGetDescr(source), attnum - 1)))
 			appendStringInfo(sql, "%s AS ",
@@ -103,6 +117,14 @@ queued_values_sql(QueryScope *scope, const Mirror *mirror, const List *columns)
 	}
 	table_close(source, NoLock);
 	return sql->data;
+}
+
+char *
+mirror_source_rows_sql(QueryScope *scope, const Mirror *mirror, const List *columns)
+{
+	const char *source = internal_table(scope, mirror->source);
+
+	return psprintf("SELECT %s FROM %s s", values_sql(scope, mirror, columns), source);
 }
 
 /*
@@ -116,10 +138,10 @@ mirror_queued_rows_sql(QueryScope *scope, const Mirror *mirror, const List *colu
 	const char *key = mirror_column_list_sql(mirror_columns(mirror->queue));
 
 	if (!mirror->has_key)
-		return psprintf("SELECT %s FROM %s s", queued_values_sql(scope, mirror, columns), queue);
+		return psprintf("SELECT %s FROM %s s", values_sql(scope, mirror, columns), queue);
 	return psprintf("SELECT s.* FROM (SELECT DISTINCT %s FROM %s ORDER BY %s) q,"
 					" LATERAL (%s WHERE %s OFFSET 0) s",
-					key, queue, key, mirror_rows_sql(scope, mirror->source, columns),
+					key, queue, key, mirror_source_rows_sql(scope, mirror, columns),
 					mirror_same_key_sql(scope, mirror));
 }
 

@@ -16,6 +16,9 @@ extern List *mirror_column_types(Oid relid, const List *columns);
 /* Returns a query for all rows of a table, whose alias is s. */
 extern char *mirror_rows_sql(QueryScope *scope, Oid relid, const List *columns);
 
+/* Likewise for the source, with columns of the foreign table. */
+extern char *mirror_source_rows_sql(QueryScope *scope, const Mirror *mirror, const List *columns);
+
 /*
  * Returns a query for the source's rows that are queued.  Its first FROM item is the queue, or a
  * subquery with the queue as its only FROM item.

@@ -200,7 +200,7 @@ replace_rows(Refresh *refresh)
 	if (stale != NULL)
 	{
 		result->deleted_rows += delete_stale_rows(mirror, &refresh->boundary, &scope, stale);
-		appendStringInfo(rows, "%s WHERE %s", mirror_rows_sql(&scope, mirror->source, columns), stale);
+		appendStringInfo(rows, "%s WHERE %s", mirror_source_rows_sql(&scope, mirror, columns), stale);
 	}
 	if (mirror->has_key &&
 		(applies_queue || (refresh->entries > 0 && refresh->boundary.value != DT_NOBEGIN)))

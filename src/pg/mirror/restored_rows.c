@@ -102,11 +102,15 @@ delete_equal_rows(const Mirror *mirror, QueryScope *scope, const Boundary *bound
 	List	   *columns = mirror_columns(mirror->queue);
 	const char *hot = psprintf("SELECT ROW(s.*)::text COLLATE \"C\" AS lakefdw_row, count(*) AS lakefdw_count"
 							   " FROM (%s) s GROUP BY 1", old_rows_sql(scope, mirror->source, columns, boundary));
-	const char *match = psprintf("ROW(%s)::text = lakefdw_row", mirror_column_list_sql(columns));
+	List	   *dropped = list_difference(mirror_columns(mirror->target), mirror_columns(mirror->source));
+
+	/* Only a cold row has a value in a dropped column. */
+	const char *match = psprintf("ROW(%s)::text = lakefdw_row AND ROW(%s) IS NULL", mirror_column_list_sql(columns),
+								 mirror_column_list_sql(dropped));
 	const char *excess = psprintf("SELECT %s FROM (SELECT *, row_number() OVER (PARTITION BY lakefdw_row) AS lakefdw_number"
 								  " FROM (%s) s, (%s) q WHERE %s) s WHERE lakefdw_number > lakefdw_count",
 								  mirror_column_list_sql(columns),
-								  old_rows_sql(scope, mirror->target, columns, boundary), hot, match);
+								  old_rows_sql(scope, mirror->target, mirror_columns(mirror->target), boundary), hot, match);
 	uint64		rows;
 
 	setting_override("extra_float_digits", "1");

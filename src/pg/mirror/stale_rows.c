@@ -146,9 +146,9 @@ stale_mark_partition(const Mirror *mirror, Oid relid, bool may_grow)
 		mirror_state_mark_bounds(mirror->target, bounds);
 }
 
-/* Returns NULL if a column has been dropped or retyped since the bounds were recorded. */
+/* Returns NULL if a column is omitted, or has been dropped or retyped since the bounds were recorded. */
 static char *
-bounds_sql(QueryScope *scope, Oid source, bytea *bounds)
+bounds_sql(QueryScope *scope, const Mirror *mirror, bytea *bounds)
 {
 	StringInfo	sql = makeStringInfo();
 
@@ -163,10 +163,10 @@ bounds_sql(QueryScope *scope, Oid source, bytea *bounds)
 
 		memcpy(&comparison, next, sizeof comparison);
 		next += sizeof comparison;
-		get_atttypetypmodcoll(source, comparison.attnum, &type, &typmod, &collation);
-		if (type != comparison.type || collation != comparison.collation)
+		get_atttypetypmodcoll(mirror->source, comparison.attnum, &type, &typmod, &collation);
+		column = get_attname(mirror->source, comparison.attnum, false);
+		if (type != comparison.type || collation != comparison.collation || get_attnum(mirror->target, column) <= 0)
 			return NULL;
-		column = get_attname(source, comparison.attnum, false);
 		value = makeNullConst(getBaseType(type), -1, collation);
 		value->constvalue = datumRestore(&next, &value->constisnull);
 		appendStringInfoString(sql, sql->len == 0 ? "(" : comparison.is_alternative ? " OR " : ") AND (");
@@ -181,7 +181,7 @@ const char *
 stale_partition_sql(QueryScope *scope, const Mirror *mirror, Oid relid)
 {
 	bytea	   *bounds = partition_bounds(mirror->source, relid);
-	const char *sql = bounds == NULL ? NULL : bounds_sql(scope, mirror->source, bounds);
+	const char *sql = bounds == NULL ? NULL : bounds_sql(scope, mirror, bounds);
 
 	return sql != NULL ? sql : "true";
 }
@@ -220,7 +220,7 @@ stale_rows_sql(QueryScope *scope, const Mirror *mirror, const MirrorState *state
 		if (rows->kind == MIRROR_NO_ROWS)
 			continue;
 		if (rows->kind == MIRROR_BOUNDED_ROWS)
-			term = bounds_sql(scope, mirror->source, rows->bounds);
+			term = bounds_sql(scope, mirror, rows->bounds);
 		if (rows->kind == MIRROR_SHORT_KEYS)
 			term = short_keys_sql(scope, mirror);
 		if (term == NULL)

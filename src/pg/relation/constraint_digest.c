@@ -88,7 +88,10 @@ constraint_digest_matches(const LakeRelation *relation, const char *branch, int6
 	const SnapshotInfo *info;
 	const char *digest;
 
-	/* ALTER TABLE ends earlier writes after the catalog, but not the schema, has changed. */
+	/*
+	 * ALTER TABLE ends earlier writes after the catalog, but not the schema,
+	 * has changed.
+	 */
 	if (!lake_schema_equal(relation_snapshot_schema(relation, snapshot_id), relation->table->schema))
 		return false;
 	if (iterator->seek != NULL)

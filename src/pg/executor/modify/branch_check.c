@@ -216,7 +216,10 @@ relax_fields(const BranchCheck *check, const LakeSchema *old, const LakeRelation
 		field->required = false;
 		names = lappend(names, pstrdup(name_from_lake(field->name)));
 
-		/* Identifier fields must be required.  Our own key works without them. */
+		/*
+		 * Identifier fields must be required.  Our own key works without
+		 * them.
+		 */
 		for (int j = 0; j < schema->identifier_count; j++)
 		{
 			if (schema->identifier_ids[j] == field->id && after->options->primary_key != NULL)

@@ -187,8 +187,8 @@ upsert_plan(const PlannerInfo *root, Relation rel)
 	Volatility	subqueries = volatility_of_subqueries(root);
 	bool		has_observer = volatility_of((Node *) actions) != VOLATILITY_NONE ||
 		(rel->trigdesc != NULL &&
-		 (rel->trigdesc->trig_insert_before_row ||
-		  (rel->trigdesc->trig_update_before_row && query.onConflict->action == ONCONFLICT_UPDATE)));
+	 (rel->trigdesc->trig_insert_before_row ||
+	  (rel->trigdesc->trig_update_before_row && query.onConflict->action == ONCONFLICT_UPDATE)));
 	Volatility	allowed = has_observer ? VOLATILITY_NONE : VOLATILITY_GENERATOR;
 
 	query.onConflict = NULL;

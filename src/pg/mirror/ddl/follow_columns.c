@@ -22,13 +22,16 @@
 #include "pg/datum/typemap.h"
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/ddl/follow_columns.h"
+#include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/unclaimed.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
 
 /* ---- what has changed ---- */
 
@@ -114,7 +117,7 @@ alter_column(const Mirror *mirror, const TableChange *change, int index, const N
 	const char *name = change->after.columns[index].key.attribute;
 
 	if (old_name != NULL && get_attnum(mirror->target, old_name) == InvalidAttrNumber)
-		return;
+		return;					/* it is omitted, or has been set aside */
 	if (name == NULL)
 		mirror_drop_column(mirror, old_name,
 						   drops_with_cascade(statement, old_name) ? DROP_CASCADE : DROP_RESTRICT);
@@ -208,15 +211,50 @@ follow_tiering_column(Mirror *mirror, const TableChange *change, const ColumnCha
 	}
 }
 
-static void
+/*
+ * Keeps the cold values of dropped columns, and returns their new names as C strings.  A column that
+ * was kept earlier must not lend its values to a new one of the same name.
+ */
+static List *
+set_columns_aside(const Mirror *mirror, const TableChange *change, const ColumnChanges *columns)
+{
+	List	   *names = NIL;
+
+	foreach_int(index, mirror->tiering_column == NULL ? NIL : columns->changed)
+	{
+		const char *old_name = change->before.columns[index].key.attribute;
+		const char *name = change->after.columns[index].key.attribute;
+		const char *taken = name != NULL ? name : old_name;
+
+		LockRelationOid(mirror->target, AccessExclusiveLock);
+		if (!strings_equal(old_name, name) && get_attnum(mirror->target, taken) > 0 && mirror_has_cold_rows(mirror))
+			names = lappend(names, cold_columns_set_aside(mirror, taken));
+	}
+	return names;
+}
+
+/* Returns the result of set_columns_aside(). */
+static List *
 alter_target(const Mirror *mirror, const TableChange *change, const ColumnChanges *columns,
 			 const Node *statement)
 {
 	bool		writes_lake = columns->rewritten != NIL && mirror_has_cold_rows(mirror);
+	List	   *kept;
 	ListCell   *cell;
 
+	/* A string could not hold the new type. */
+	foreach_int(index, columns->changed)
+	{
+		const ColumnDefinition *column = &change->after.columns[index];
+		AttrNumber	attnum = ddl_retypes_column(change, index) ? get_attnum(mirror->target, column->key.attribute) : 0;
+
+		if (attnum > 0 && !typemap_has_text_form(column->type_oid))
+			ddl_store_column_options(mirror->target, attnum,
+									 ddl_with_option(GetForeignColumnOptions(mirror->target, attnum), "lake_type", NULL));
+	}
 	if (writes_lake)
 		cold_columns_retype(mirror, change, columns->rewritten, statement);
+	kept = set_columns_aside(mirror, change, columns);
 	foreach(cell, columns->changed)
 	{
 		int			index = lfirst_int(cell);
@@ -235,6 +273,18 @@ alter_target(const Mirror *mirror, const TableChange *change, const ColumnChange
 
 		if (column->generation != NULL || column->virtual_value != NULL)
 			cold_columns_generate(mirror, change, lfirst_int(cell));
+	}
+	return kept;
+}
+
+/* A restore adds constraints that were valid before, and may be unable to read the lake. */
+static void
+check_not_null(const Mirror *mirror, const TableChange *change)
+{
+	for (int i = 0; i < change->column_count && !session_restores_dump(); i++)
+	{
+		if (change->after.columns[i].not_null && !change->before.columns[i].not_null && mirror_has_cold_rows(mirror))
+			cold_columns_check_not_null(mirror, change->after.columns[i].key.attribute);
 	}
 }
 
@@ -281,6 +331,7 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 	ColumnChanges columns = find_changes(mirror, change, statement);
 	bool		needs_refresh = false;
 	List	   *key;
+	List	   *kept;
 
 	if (columns.changed != NIL && mirror->owner != relation_owner(mirror->source))
 		mirror_check(mirror);
@@ -299,11 +350,18 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 		columns.spoils_queue |= !mirror_has_key(mirror, key);
 	if (columns.spoils_queue)
 		needs_refresh = give_up_queue(mirror, &columns, statement);
-	alter_target(mirror, change, &columns, statement);
+	kept = alter_target(mirror, change, &columns, statement);
 	if (columns.spoils_queue || columns.alters_queue)
 		mirror_create_queue(mirror, key, !columns.spoils_queue);
 	if (columns.changed != NIL)
 		mirror_state_mark_stale(mirror->target, columns.rewritten != NIL ? MIRROR_ALL_ROWS : MIRROR_NO_ROWS, true);
+
+	/* With its new key, an old row of the source could replace a cold row. */
+	if (columns.spoils_queue && !session_restores_dump())
+		late_rows_check_attached(mirror, mirror->source);
 	if (needs_refresh)
 		cold_columns_finish(mirror->target);
+	check_not_null(mirror, change);
+	foreach_ptr(const char, name, kept)
+		cold_columns_release(mirror, name);
 }

@@ -226,12 +226,12 @@ is_plain_copy(Oid target, Oid source)
 	Relation	rel = table_open(target, NoLock);
 	List	   *options = GetForeignTable(target)->options;
 	bool		result = rel->rd_att->constr == NULL && !has_superclass(target) &&
-		options_find(options, "format") == NULL && options_find(options, "primary_key") == NULL &&
-		list_length(mirror_columns(target)) == list_length(mirror_columns(source));
+		options_find(options, "format") == NULL && options_find(options, "primary_key") == NULL;
 	ListCell   *cell;
 
 	table_close(rel, NoLock);
-	foreach(cell, mirror_columns(source))
+	/* See own_columns.c. */
+	foreach(cell, mirror_columns(options_find(options, "tiering_column") != NULL ? source : target))
 		result &= get_atttype(target, get_attnum(target, strVal(lfirst(cell)))) ==
 		mirror_column_type(source, strVal(lfirst(cell)));
 	return result;

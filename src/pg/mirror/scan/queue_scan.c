@@ -179,7 +179,7 @@ prepare_query(QueueScan *self, const Mirror *mirror, SourceRows rows)
 
 	foreach(cell, self->attnums)
 		columns = lappend(columns, makeString(get_attname(relid, lfirst_int(cell), false)));
-	self->sql = rows == SOURCE_ALL_ROWS ? mirror_rows_sql(&scope, mirror->source, columns) :
+	self->sql = rows == SOURCE_ALL_ROWS ? mirror_source_rows_sql(&scope, mirror, columns) :
 		mirror_queued_rows_sql(&scope, mirror, columns);
 	query = internal_select(&scope, self->sql, mirror_column_types(relid, columns));
 	first = linitial(query->rtable);

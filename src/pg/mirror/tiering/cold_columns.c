@@ -15,8 +15,10 @@
 
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "commands/defrem.h"
 #include "commands/tablecmds.h"
 #include "nodes/makefuncs.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -36,6 +38,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/system_scan.h"
+#include "pg/util/try.h"
 
 /* Calls function(arg) as a change of cold rows, once the lake table has the present columns. */
 static void
@@ -229,4 +232,93 @@ cold_columns_generate(const Mirror *mirror, const TableChange *change, int index
 		names = lappend(names, makeString(get_attname(mirror->source, attnum, false)));
 	ddl_set_using(column, column_default_expression(mirror->source, index + 1), names, mirror->target);
 	alter_lake(mirror, list_make1(make_command(AT_AlterColumnType, column->colname, column)));
+}
+
+/* ---- dropped and required columns ---- */
+
+typedef struct ColdSearch
+{
+	Query	   *query;
+	bool		is_found;
+} ColdSearch;
+
+static void
+search_cold_rows(void *arg)
+{
+	ColdSearch *search = arg;
+
+	search->is_found = internal_run(search->query, NULL, NULL) > 0;
+}
+
+/* Does a column pass a test in any cold row? */
+static bool
+has_cold_row(const Mirror *mirror, const char *name, const char *test)
+{
+	SavedIdentity caller = refresh_become_owner(mirror);
+	QueryScope	scope = {0};
+	const char *sql = psprintf("%s WHERE %s %s LIMIT 1", mirror_rows_sql(&scope, mirror->target, NIL),
+							   quote_identifier(name), test);
+	ColdSearch	search = {internal_select(&scope, sql, NIL)};
+
+	CommandCounterIncrement();
+	PushActiveSnapshot(GetLatestSnapshot());
+	mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE, .reads_cold_rows = true}, search_cold_rows, &search);
+	PopActiveSnapshot();
+	identity_restore(&caller);
+	return search.is_found;
+}
+
+char *
+cold_columns_set_aside(const Mirror *mirror, const char *name)
+{
+	char	   *unused = makeObjectName(name, NULL, "dropped");
+
+	for (int i = 1; get_attnum(mirror->target, unused) != 0 || get_attnum(mirror->source, unused) != 0; i++)
+		unused = makeObjectName(name, NULL, psprintf("dropped%d", i));
+	mirror_rename_column(mirror, name, unused);
+	return unused;
+}
+
+typedef struct DroppedColumn
+{
+	const Mirror *mirror;
+	const char *name;
+} DroppedColumn;
+
+/* lake_try callback, because an outage must not prevent DROP COLUMN */
+static void
+drop_if_empty(void *arg)
+{
+	const DroppedColumn *column = arg;
+
+	if (!has_cold_row(column->mirror, column->name, "IS DISTINCT FROM NULL"))
+		mirror_drop_column(column->mirror, column->name, DROP_RESTRICT);
+}
+
+void
+cold_columns_release(const Mirror *mirror, const char *name)
+{
+	(void) lake_try(drop_if_empty, &(DroppedColumn) {mirror, name});
+	if (get_attnum(mirror->target, name) == InvalidAttrNumber)
+		return;
+
+	/* The lake's copies of hot rows still have their values. */
+	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+	ereport(NOTICE,
+			errmsg("the values of cold rows remain in column \"%s\" of mirror \"%s\"",
+				   name, get_rel_name(mirror->target)),
+			errhint("To discard them, run ALTER TABLE %s DROP COLUMN %s.",
+					ddl_quoted_name(mirror->target), quote_identifier(name)));
+}
+
+void
+cold_columns_check_not_null(const Mirror *mirror, const char *name)
+{
+	if (has_cold_row(mirror, name, "IS NOT DISTINCT FROM NULL"))
+		ereport(ERROR,
+				errcode(ERRCODE_NOT_NULL_VIOLATION),
+				errmsg("column \"%s\" of relation \"%s\" contains null values", name, get_rel_name(mirror->source)),
+				errdetail("They are in cold rows, which an UPDATE of the source does not reach."),
+				errhint("After lake.refresh_mirrors(), fill them with UPDATE %1$s SET %2$s = ... WHERE %2$s IS NULL.",
+						ddl_quoted_name(mirror->target), quote_identifier(name)));
 }

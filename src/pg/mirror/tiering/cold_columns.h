@@ -31,6 +31,15 @@ extern void cold_columns_add(const Mirror *mirror, const TableChange *change, in
 /* Computes the generated column at this index, once the foreign table has all columns. */
 extern void cold_columns_generate(const Mirror *mirror, const TableChange *change, int index);
 
+/* Gives a column of the foreign table that the source has dropped an unused name, and returns it. */
+extern char *cold_columns_set_aside(const Mirror *mirror, const char *name);
+
+/* Once the mirror has followed the statement, drops such a column unless it may have cold values. */
+extern void cold_columns_release(const Mirror *mirror, const char *name);
+
+/* At the same point, raises 23502 if a column is null in a cold row. */
+extern void cold_columns_check_not_null(const Mirror *mirror, const char *name);
+
 /* Copies the source's rows again, so that other engines do not miss them. */
 extern void cold_columns_finish(Oid target);
 

@@ -186,8 +186,7 @@ check_other_rows(const Departure *self)
 	if (!self->mirror->has_key && self->relid != self->mirror->source &&
 		has_row(self->mirror, self->mirror->source,
 				psprintf("%s AND %s AND tableoid <> ALL ('{%s}')",
-						 boundary_sql(boundary, ">=", Max(self->is_range ? boundary->value : DT_NOBEGIN,
-														  MIN_TIMESTAMP)),
+						 boundary_sql(boundary, ">=", self->is_range ? boundary->value : DT_NOBEGIN),
 						 boundary_sql(boundary, "<", self->is_range ? self->span.from : self->span.to),
 						 leaving->data)))
 		refuse(self, _("The source has no key, and other partitions have rows that are as old."),

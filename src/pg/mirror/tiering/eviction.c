@@ -82,6 +82,7 @@ typedef struct Eviction
 void
 eviction_check(const Mirror *mirror)
 {
+	mirror_require_columns(mirror, mirror_columns(mirror->source));
 	foreach_oid(relid, mirror_source_tables(mirror->source, NoLock))
 	{
 		Relation	rel = table_open(relid, NoLock);
@@ -256,7 +257,7 @@ prepare_keyless_batch(Eviction *self, Timestamp limit)
 
 	if (!boundary_query_value(mirror, &self->boundary, &self->scope,
 							  psprintf("SELECT max(%1$s) FROM (SELECT %1$s FROM %2$s"
-									   " WHERE %3$s AND isfinite(%1$s) ORDER BY 1 LIMIT %4$d) s",
+									   " WHERE %3$s ORDER BY 1 LIMIT %4$d) s",
 									   column, internal_table(&self->scope, mirror->source),
 									   boundary_sql(&self->boundary, "<", limit), KEYLESS_BATCH_ROWS), &last))
 		return DT_NOBEGIN;

@@ -41,7 +41,8 @@ check_column(const Mirror *mirror, const char *column)
 				errcode(ERRCODE_UNDEFINED_COLUMN),
 				errmsg("column \"%s\" of relation \"%s\" does not exist",
 					   column, get_rel_name(mirror->source)));
-	if (type != DATEOID && type != TIMESTAMPOID && type != TIMESTAMPTZOID)
+	if ((type != DATEOID && type != TIMESTAMPOID && type != TIMESTAMPTZOID) ||
+		options_find(GetForeignColumnOptions(mirror->target, get_attnum(mirror->target, column)), "lake_type") != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_DATATYPE_MISMATCH),
 				errmsg("tiering column \"%s\" must have type date, timestamp or timestamptz", column));
@@ -76,6 +77,7 @@ tiering_set_policy(Mirror *mirror, const char *column, const Interval *keep_loca
 {
 	if (column == NULL)
 		return;
+	mirror_require_columns(mirror, mirror_columns(mirror->source));
 	check_column(mirror, column);
 	check_interval(keep_local, "keep_local");
 	check_interval(keep_lake, "keep_lake");

@@ -1,0 +1,81 @@
+-- Mirrors whose columns differ from those of their sources
+\getenv work LAKE_WORK
+\set here :work '/mirror_columns'
+CREATE SERVER columns FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'mirror_columns');
+CREATE SCHEMA mirror_columns;
+SET search_path = mirror_columns;
+SET datestyle = ISO;
+\set SHOW_CONTEXT never
+\pset format unaligned
+\pset footer off
+
+-- Omitted columns and strings, with and without a key
+CREATE TABLE keyed (id int PRIMARY KEY, secret int, amount numeric(5,1), tags int[], at date);
+CREATE TABLE keyless (LIKE keyed) PARTITION BY LIST (secret);
+CREATE TABLE keyless_1 PARTITION OF keyless FOR VALUES IN (1);
+CREATE TABLE keyless_2 PARTITION OF keyless FOR VALUES IN (2);
+SELECT lake.mirror('keyed', 'columns'), lake.mirror('keyless', 'columns');
+INSERT INTO keyed VALUES (1, 1, 'NaN', '[0:0]={1}', '80000-01-01'), (2, 2, 10, '{}', '2000-01-01');
+INSERT INTO keyless TABLE keyed;
+ALTER TABLE keyed_lake DROP secret;
+ALTER TABLE keyless_lake DROP secret;
+CALL lake.refresh_mirrors('keyless');
+SELECT format('ALTER TABLE %s ALTER %s OPTIONS (lake_type ''string'')', t, c)
+FROM unnest('{keyed_lake, keyless_lake}'::text[]) t, unnest('{amount, tags, at}'::text[]) c ORDER BY 1 \gexec
+CALL lake.refresh_mirrors('keyed');
+CALL lake.refresh_mirrors('keyless');
+SELECT * FROM lake.at(NULL::keyed_lake, ref => 'main') WHERE amount > 9 AND at::timestamp > '999-01-01' ORDER BY at;
+TRUNCATE keyless_2;
+ALTER TABLE keyless RENAME secret TO hidden;
+INSERT INTO keyless VALUES (3, 1);
+CALL lake.refresh_mirrors('keyless');
+SELECT * FROM lake.at(NULL::keyless_lake, ref => 'main') ORDER BY id;
+ALTER TABLE keyless_lake ADD hidden int;
+ALTER TABLE keyless ALTER amount TYPE float8;
+CALL lake.refresh_mirrors('keyless');
+INSERT INTO keyless VALUES (4, 2);
+TABLE keyless_lake ORDER BY id;
+
+ALTER TABLE keyed_lake DROP id;
+ALTER TABLE keyed_lake ADD secret text;
+ALTER TABLE keyed_lake ADD other int;
+ALTER TABLE keyless_lake ALTER id OPTIONS (lake_type 'string');
+ALTER TABLE keyed DROP CONSTRAINT keyed_pkey, ADD PRIMARY KEY (secret);
+SELECT FROM lake.set_tiering('keyed', 'at', '1 year');
+SELECT FROM lake.set_tiering('keyless', 'at', '1 year');
+SELECT FROM lake.drop_mirror('keyed'), lake.drop_mirror('keyless') d;
+
+-- A migration loses no cold value, even if it omits the cold rows.
+CREATE TABLE visits (id int PRIMARY KEY, page text, unused text, at date);
+INSERT INTO visits VALUES (1, 'cold', NULL, '2000-01-01'), (2, 'hot', 'x', '2999-01-01');
+CREATE TABLE log AS TABLE visits;
+SELECT lake.mirror('visits', 'columns'), lake.mirror('log', 'columns');
+SELECT FROM lake.set_tiering('visits', 'at', '1 year'), lake.set_tiering('log', 'at', '1 year') t;
+CALL lake.refresh_mirrors('visits');
+CALL lake.refresh_mirrors('log');
+ALTER TABLE visits ADD path text;
+UPDATE visits SET path = page;
+ALTER TABLE visits ALTER path SET NOT NULL;
+ALTER TABLE visits DROP CONSTRAINT visits_pkey, ADD PRIMARY KEY (path);
+ALTER TABLE visits DROP page, DROP unused;
+ALTER TABLE visits RENAME path TO page;
+TABLE visits_lake ORDER BY at;
+CALL lake.refresh_mirrors('visits');
+UPDATE visits_lake SET page = page_dropped WHERE page IS NULL;
+INSERT INTO visits VALUES (3, '2000-01-01', 'cold');
+ALTER TABLE visits DROP id, ADD PRIMARY KEY (page);
+DELETE FROM visits WHERE id = 3;
+ALTER TABLE visits DROP id, ADD PRIMARY KEY (page);
+ALTER TABLE visits_lake DROP page_dropped;
+CALL lake.refresh_mirrors('visits');
+SELECT * FROM lake.at(NULL::visits_lake, ref => 'main') ORDER BY at;
+
+-- New columns do not get the values of dropped ones.
+INSERT INTO log VALUES (3, 'queued', NULL, '2999-01-02');
+ALTER TABLE log DROP page, ADD page int;
+ALTER TABLE log ADD page_dropped int DEFAULT 7;
+CALL lake.refresh_mirrors('log');
+INSERT INTO log (id, at) VALUES (4, '2999-01-03');
+TABLE log_lake ORDER BY at;
+ALTER TABLE log_lake DROP id;
+SELECT FROM lake.drop_mirror('visits'), lake.drop_mirror('log') d;

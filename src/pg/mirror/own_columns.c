@@ -1,0 +1,88 @@
+/*
+ * The ways in which a mirror's columns can differ from those of its source.
+ *
+ * An untiered mirror can omit columns.  A tiered one cannot, but keeps those that the source has
+ * dropped (follow_columns.c).  Either can store a column as a string, with the option lake_type.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_inherits.h"
+#include "utils/lsyscache.h"
+
+#include "pg/datum/typemap.h"
+#include "pg/mirror/boundary.h"
+#include "pg/mirror/mirror_objects.h"
+#include "pg/mirror/mirror_source.h"
+#include "pg/mirror/own_columns.h"
+#include "pg/util/runtime_pg.h"
+
+static _Noreturn void
+reject(const TableChange *change, const char *detail, const char *column)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot change the columns, constraints or parents of mirror \"%s\"", change->name),
+			detail != NULL ? errdetail_internal(detail, column) : errhint("Change its source instead."));
+}
+
+static bool
+is_identifying(const Mirror *mirror, const char *name)
+{
+	return (mirror->has_key && get_attnum(mirror->queue, name) > 0) || strings_equal(mirror->tiering_column, name);
+}
+
+/* Checks the column at this index, and returns whether the command has changed it. */
+static bool
+check_column(const Mirror *mirror, const TableChange *change, int index)
+{
+	const ColumnDefinition *before = &change->before.columns[index];
+	const ColumnDefinition *after = &change->after.columns[index];
+	const char *old_name = before->key.attribute;
+	const char *name = after->key.attribute;
+	const char *lake_type = ddl_get_option(after->options, "lake_type");
+
+	if (name == NULL && old_name != NULL && get_attnum(mirror->source, old_name) > 0 &&
+		(mirror->tiering_column != NULL || is_identifying(mirror, old_name)))
+		reject(change, _("Column \"%s\" cannot be omitted, because it is in the key or the table is tiered."), old_name);
+	if (name == NULL)
+		return old_name != NULL;
+	if (after->not_null || after->default_value != NULL || after->generation != NULL || !after->is_stored ||
+		!equal(ddl_with_option(before->options, "lake_type", NULL), ddl_with_option(after->options, "lake_type", NULL)))
+		reject(change, NULL, NULL);
+	if (old_name != NULL ?
+		strcmp(old_name, name) != 0 || ddl_retypes_column(change, index) || before->collation != after->collation :
+		get_attnum(mirror->source, name) <= 0 || after->type_oid != mirror_column_type(mirror->source, name) ||
+		!equal(mirror_define_column(mirror->source, name), mirror_define_column(mirror->target, name)))
+		reject(change, NULL, NULL);
+	if (strings_equal(ddl_get_option(before->options, "lake_type"), lake_type))
+		return old_name == NULL;
+	if (is_identifying(mirror, name) || mirror_has_cold_rows(mirror))
+		reject(change, _("Column \"%s\" must keep its lake type, because it is in the key or has cold values."), name);
+	if (lake_type != NULL && (strcmp(lake_type, "string") != 0 || !typemap_has_text_form(after->type_oid)))
+		reject(change, _("Column \"%s\" cannot be stored as that type."), name);
+	return true;
+}
+
+bool
+own_columns_alter(const TableChange *change, bool adds_constraints)
+{
+	Mirror	   *mirror = mirror_get(change->relid);
+	bool		is_changed = false;
+
+	for (int i = 0; i < change->column_count; i++)
+		is_changed |= check_column(mirror, change, i);
+	if (adds_constraints || has_superclass(change->relid) ||
+		(is_changed && !equal(change->before.options, change->after.options)))
+		reject(change, NULL, NULL);
+	if (!is_changed)
+		return false;
+	mirror_check_not_nested();
+	mirror = mirror_of_target(change->relid);
+	mirror_state_mark_stale(mirror->target, mirror_has_cold_rows(mirror) ? MIRROR_NO_ROWS : MIRROR_ALL_ROWS, true);
+	if (!mirror->has_key && mirror->tiering_column == NULL)
+	{
+		(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
+		mirror_create_queue(mirror, NIL, false);
+	}
+	return true;
+}
