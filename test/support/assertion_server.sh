@@ -5,7 +5,8 @@
 #
 #   assertion_server.sh PREFIX
 set -euo pipefail
-. "$(dirname "$0")/shell.sh"
+support=$(cd "$(dirname "$0")" && pwd)
+. "$support/shell.sh"
 
 # The modules that the regression and isolation tests use
 CONTRIB="auto_explain citext file_fdw hstore"
@@ -17,35 +18,12 @@ work=$(scratch_directory)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 
-# Few systems have deb-src entries, so derive them from the others, in a private directory.
-download_source()
-{
-	local file version options=(-qq -o Dir::Etc::SourceList=/dev/null -o "Dir::Etc::SourceParts=$work/sources"
-		-o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work/cache")
-
-	mkdir -p sources lists/partial cache
-	for file in /etc/apt/sources.list /etc/apt/sources.list.d/*.{list,sources}; do
-		[ ! -f "$file" ] ||
-			sed -E 's/^deb\s/deb-src /; s/^Types:.*/Types: deb-src/' "$file" >"sources/${file##*/}"
-	done
-	# Third-party repositories may have no sources.
-	apt-get "${options[@]}" update || true
-	# A mirror may list a security update whose source it lacks.
-	for version in $(apt-cache "${options[@]}" showsrc --only-source "postgresql-$major" |
-		sed -n 's/^Version: //p' | sort -rV); do
-		rm -f postgresql-*
-		apt-get "${options[@]}" source --download-only "postgresql-$major=$version" && return
-	done
-	return 1
-}
-
-# Debian's patches are left out, because they set the paths of its own packages.
 build()
 {
 	local directory
 
 	unset MAKEFLAGS MAKELEVEL MFLAGS
-	tar -xf postgresql-*.orig.tar.* --strip-components=1 &&
+	"$support/postgres_source.sh" . &&
 		./configure --prefix="$prefix" --enable-cassert --with-icu --without-readline \
 			CFLAGS="-Og -pipe" &&
 		make -C src/backend generated-headers || return
@@ -58,7 +36,7 @@ build()
 }
 
 echo "building PostgreSQL $major with assertions"
-if ! { retry download_source && build; } >build.log 2>&1; then
+if ! build >build.log 2>&1; then
 	tail -n 30 build.log >&2
 	exit 1
 fi

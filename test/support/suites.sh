@@ -359,13 +359,36 @@ suite_canary()
 	return $status
 }
 
+# compare_regress DIRECTORY SETTING ...: the tests create roles, so the heap tables need a
+# second cluster.
+compare_regress()
+(
+	lake=$CLUSTER_DIR CLUSTER_DIR=
+	trap cluster_destroy EXIT
+	cluster_create "${@:2}" && python3 -u test/postgres/compare_regress.py "$1" "$lake" "$CLUSTER_DIR"
+)
+
 suite_postgres()
 {
-	: "${POSTGRES_SOURCE:?must name a source tree of PostgreSQL}"
-	test/support/deps.sh python3-psycopg2 &&
-		cluster_create "jit = off" "statement_timeout = 1min" \
-			"session_preload_libraries = 'lakefdw'" || return 1
-	/usr/bin/python3 test/differential/regression.py "$POSTGRES_SOURCE" && check_server_log
+	local status=0 parts=${PARTS:-isolation regress} tests
+	local settings=("jit = off" "max_prepared_transactions = 10" "statement_timeout = 5min")
+
+	# Maintenance would change the order of rows at unpredictable times.
+	test/support/deps.sh bzip2 &&
+		cluster_create "${settings[@]}" "shared_preload_libraries = 'lakefdw'" \
+			"lakefdw.auto_maintenance = off" "log_line_prefix = '%e '" || return 1
+	tests=$CLUSTER_DIR/src/test
+	if [ -n "${POSTGRES_SOURCE:-}" ]; then
+		(umask 022 && mkdir -p "$tests" && cp -r "$POSTGRES_SOURCE"/src/test/{regress,isolation} "$tests")
+	else
+		test/support/postgres_source.sh "$CLUSTER_DIR" '*'/src/test/{regress,isolation}
+	fi || return 1
+	[[ $parts != *isolation* ]] || python3 -u test/postgres/compare_isolation.py "$tests/isolation" \
+		"$(pgxs_dir)/src/test/isolation/isolationtester" || status=1
+	[[ $parts != *regress* ]] || compare_regress "$tests/regress" "${settings[@]}" || status=1
+	check_server_log || status=1
+	sum_totals "$LOG/postgres.log"
+	return $status
 }
 
 suite_corpus()
