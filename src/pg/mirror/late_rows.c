@@ -168,6 +168,17 @@ find_in_lake(const LateKeys *keys, const MirrorState *state)
 	return found;
 }
 
+/*
+ * Returns a condition that the source, or the queue, lacks the key of the row with the alias q.
+ * OFFSET forces an index lookup, instead of a hash join that would read the whole source.
+ */
+static char *
+lacks_key_sql(QueryScope *scope, const Mirror *mirror, Oid relid)
+{
+	return psprintf("NOT EXISTS (%s WHERE %s%s)", mirror_rows_sql(scope, relid, NIL),
+					mirror_same_key_sql(scope, mirror), relid == mirror->source ? " OFFSET 0" : "");
+}
+
 typedef struct KeyReport
 {
 	const Mirror *mirror;
@@ -194,8 +205,8 @@ reject_cold_keys(const LateKeys *found)
 
 	/* No other partition can have had the key of an attached row. */
 	const char *from = psprintf("%s WHERE %s AND %s LIMIT 1", batch_sql(&scope, found),
-								mirror_lacks_key_sql(&scope, mirror, mirror->queue),
-								is_attach ? "true" : mirror_lacks_key_sql(&scope, mirror, mirror->source));
+								lacks_key_sql(&scope, mirror, mirror->queue),
+								is_attach ? "true" : lacks_key_sql(&scope, mirror, mirror->source));
 
 	if (!is_attach)
 		GetActiveSnapshot()->curcid = found->command;

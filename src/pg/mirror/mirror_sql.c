@@ -58,14 +58,6 @@ mirror_same_key_sql(QueryScope *scope, const Mirror *mirror)
 	return sql->data;
 }
 
-/* OFFSET forces an index lookup, instead of a hash join that would read the whole source. */
-char *
-mirror_lacks_key_sql(QueryScope *scope, const Mirror *mirror, Oid relid)
-{
-	return psprintf("NOT EXISTS (%s WHERE %s%s)", mirror_rows_sql(scope, relid, NIL),
-					mirror_same_key_sql(scope, mirror), relid == mirror->source ? " OFFSET 0" : "");
-}
-
 char *
 mirror_rows_sql(QueryScope *scope, Oid relid, const List *columns)
 {

@@ -28,9 +28,6 @@ extern char *mirror_queued_rows_sql(QueryScope *scope, const Mirror *mirror, con
 /* Returns a condition that the rows with the aliases s and q have the same key. */
 extern char *mirror_same_key_sql(QueryScope *scope, const Mirror *mirror);
 
-/* Returns a condition that the key of the row with the alias q is not in the source, or the queue. */
-extern char *mirror_lacks_key_sql(QueryScope *scope, const Mirror *mirror, Oid relid);
-
 /* Like internal_run(), but as the mirror's owner, and with a plan that needs no statistics. */
 extern uint64 mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void *arg);
 

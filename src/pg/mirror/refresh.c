@@ -104,15 +104,34 @@ run_lake_query(void *arg)
 	run->rows = mirror_run_query(run->mirror, run->query, run->callback, run->arg);
 }
 
+static uint64
+query_as_writer(LakeQuery run, bool reads_cold_rows)
+{
+	SavedIdentity caller = refresh_become_owner(run.mirror);
+	MirrorWriter writer = {run.mirror, MIRROR_COLD_CHANGE, .reads_cold_rows = reads_cold_rows};
+
+	mirror_writer_run(&writer, run_lake_query, &run);
+	identity_restore(&caller);
+	return run.rows;
+}
+
 uint64
 refresh_query_lake(const Mirror *mirror, Query *query, RowCallback callback, void *arg)
 {
-	SavedIdentity caller = refresh_become_owner(mirror);
-	LakeQuery	run = {mirror, query, callback, arg};
+	return query_as_writer((LakeQuery) {mirror, query, callback, arg}, false);
+}
 
-	mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, run_lake_query, &run);
-	identity_restore(&caller);
-	return run.rows;
+uint64
+refresh_count_cold_rows(const Mirror *mirror, QueryScope *scope, const char *condition)
+{
+	const char *sql = psprintf("%s WHERE %s", mirror_rows_sql(scope, mirror->target, NIL), condition);
+	uint64		rows;
+
+	CommandCounterIncrement();
+	PushActiveSnapshot(GetLatestSnapshot());
+	rows = query_as_writer((LakeQuery) {mirror, internal_select(scope, sql, NIL)}, true);
+	PopActiveSnapshot();
+	return rows;
 }
 
 /* Returns the lake table to the version that the state describes, or marks all of it as stale. */

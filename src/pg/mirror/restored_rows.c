@@ -58,8 +58,7 @@ old_rows_sql(QueryScope *scope, Oid relid, const List *columns, const Boundary *
 void
 restored_rows_mark_source(const Mirror *mirror)
 {
-	MirrorState state = mirror_state_read(mirror->target, NULL);
-	Boundary	boundary = boundary_of(mirror, &state);
+	Boundary	boundary = mirror_latest_boundary(mirror);
 	QueryScope	scope = {0};
 	StaleKind	kind = MIRROR_ALL_ROWS;
 

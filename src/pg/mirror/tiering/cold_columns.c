@@ -104,8 +104,7 @@ static void
 delete_hot_rows(void *arg)
 {
 	const Mirror *mirror = arg;
-	MirrorState state = mirror_state_read(mirror->target, NULL);
-	Boundary	boundary = boundary_of(mirror, &state);
+	Boundary	boundary = mirror_latest_boundary(mirror);
 	QueryScope	scope = {0};
 	SavedIdentity caller = refresh_become_owner(mirror);
 
@@ -124,8 +123,7 @@ delete_hot_rows(void *arg)
 bool
 cold_columns_isolate(const Mirror *mirror, const Node *statement, bool always)
 {
-	MirrorState state = mirror_state_read(mirror->target, NULL);
-	Boundary	boundary = boundary_of(mirror, &state);
+	Boundary	boundary = mirror_latest_boundary(mirror);
 	bool		is_needed;
 
 	/* What is left of the key would match other cold rows. */
@@ -236,36 +234,11 @@ cold_columns_generate(const Mirror *mirror, const TableChange *change, int index
 
 /* ---- dropped and required columns ---- */
 
-typedef struct ColdSearch
-{
-	Query	   *query;
-	bool		is_found;
-} ColdSearch;
-
-static void
-search_cold_rows(void *arg)
-{
-	ColdSearch *search = arg;
-
-	search->is_found = internal_run(search->query, NULL, NULL) > 0;
-}
-
 /* Does a column pass a test in any cold row? */
 static bool
 has_cold_row(const Mirror *mirror, const char *name, const char *test)
 {
-	SavedIdentity caller = refresh_become_owner(mirror);
-	QueryScope	scope = {0};
-	const char *sql = psprintf("%s WHERE %s %s LIMIT 1", mirror_rows_sql(&scope, mirror->target, NIL),
-							   quote_identifier(name), test);
-	ColdSearch	search = {internal_select(&scope, sql, NIL)};
-
-	CommandCounterIncrement();
-	PushActiveSnapshot(GetLatestSnapshot());
-	mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE, .reads_cold_rows = true}, search_cold_rows, &search);
-	PopActiveSnapshot();
-	identity_restore(&caller);
-	return search.is_found;
+	return refresh_count_cold_rows(mirror, &(QueryScope) {0}, psprintf("%s %s LIMIT 1", quote_identifier(name), test)) > 0;
 }
 
 char *

@@ -65,14 +65,14 @@ compare_spans(const ListCell *a, const ListCell *b)
 }
 
 List *
-cold_partition_list(const Mirror *mirror, const Boundary *boundary)
+cold_partition_list(Oid parent, const Boundary *boundary)
 {
-	const char *column = mirror_partition_column(mirror->source);
+	const char *column = mirror_partition_column(parent);
 	List	   *result = NIL;
 
 	if (column == NULL || strcmp(column, boundary->column) != 0)
 		return NIL;
-	foreach_oid(child, find_inheritance_children(mirror->source, NoLock))
+	foreach_oid(child, find_inheritance_children(parent, NoLock))
 	{
 		const PartitionBoundSpec *bound = mirror_partition_bound(child);
 		RangePartition partition = {child};
@@ -294,16 +294,13 @@ cold_partition_leave(Oid target, Oid relid, bool is_detached)
 static bool
 may_repeat_cold_rows(const Mirror *mirror, const Boundary *boundary, Oid relid)
 {
-	const char *below = boundary_sql(boundary, "<", boundary->value);
 	QueryScope	scope = {0};
-	const char *sql;
+	const char *condition = psprintf("%1$s AND %2$s IN (SELECT %2$s FROM %3$s) LIMIT 1",
+									 stale_partition_sql(&scope, mirror, relid),
+									 quote_identifier(boundary->column), internal_table(&scope, relid));
 
-	if (!has_row(mirror, relid, below))
-		return false;
-	sql = psprintf("%1$s WHERE %2$s AND %3$s AND %4$s IN (SELECT %4$s FROM %5$s) LIMIT 1",
-				   mirror_rows_sql(&scope, mirror->target, NIL), below, stale_partition_sql(&scope, mirror, relid),
-				   quote_identifier(boundary->column), internal_table(&scope, relid));
-	return refresh_query_lake(mirror, internal_select(&scope, sql, NIL), NULL, NULL) > 0;
+	return has_row(mirror, relid, boundary_sql(boundary, "<", boundary->value)) &&
+		refresh_count_cold_rows(mirror, &scope, condition) > 0;
 }
 
 void

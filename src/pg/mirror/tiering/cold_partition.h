@@ -13,10 +13,10 @@ typedef struct RangePartition
 } RangePartition;
 
 /*
- * Returns the RangePartitions directly below the locked source in ascending order, or NIL unless
+ * Returns the RangePartitions directly below a locked table in ascending order, or NIL unless
  * it is partitioned by ranges of the tiering column alone.  Omits the default partition.
  */
-extern List *cold_partition_list(const Mirror *mirror, const Boundary *boundary);
+extern List *cold_partition_list(Oid parent, const Boundary *boundary);
 
 /*
  * Prepares for DROP or DETACH of a partition, or DROP of the source, which the caller must go on to

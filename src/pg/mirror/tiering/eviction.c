@@ -362,7 +362,7 @@ evict(void *arg)
 	eviction_check(mirror);
 	read_state(self);
 	injection_point("mirror-search");
-	partitions = cold_partition_list(mirror, &self->boundary);
+	partitions = cold_partition_list(mirror->source, &self->boundary);
 	evict_rows(self, row_limit(partitions, cutoff, self->state.stale == NIL));
 	foreach_ptr(const RangePartition, partition, partitions)
 	{
@@ -441,42 +441,34 @@ expire_cold_rows(Eviction *self, bool is_automatic)
 	PopActiveSnapshot();
 }
 
-/* Counts a table's rows below a value that satisfy a condition on the alias q. */
+/* Counts the source's rows below a value. */
 static int64
-count_rows(Eviction *self, Oid relid, Timestamp limit, const char *condition)
+count_hot_rows(const Mirror *mirror, const Boundary *boundary, Timestamp limit)
 {
-	const char *sql = psprintf("SELECT FROM %s q WHERE %s AND %s", internal_table(&self->scope, relid),
-							   boundary_sql(&self->boundary, "<", limit), condition);
+	QueryScope	scope = {0};
+	const char *sql = psprintf("%s WHERE %s", mirror_rows_sql(&scope, mirror->source, NIL),
+							   boundary_sql(boundary, "<", limit));
 
-	return limit == DT_NOBEGIN ? 0 :
-		refresh_query_lake(self->mirror, internal_select(&self->scope, sql, NIL), NULL, NULL);
+	return limit == DT_NOBEGIN ? 0 : mirror_run_query(mirror, internal_select(&scope, sql, NIL), NULL, NULL);
 }
 
 EvictionForecast
 eviction_forecast(const Mirror *mirror)
 {
-	Eviction   *self = palloc0(sizeof *self);
-	MirrorState state = mirror_state_read(mirror->target, NULL);
-	EvictionForecast rows;
-	Timestamp	local;
-	Timestamp	lake;
-
 	/* The queue may not have the column yet, which boundary_of() requires. */
-	self->mirror = mirror;
-	self->boundary.column = mirror->tiering_column;
-	self->boundary.type = mirror_column_type(mirror->source, mirror->tiering_column);
-	local = row_limit(cold_partition_list(mirror, &self->boundary), cutoff_of(self, mirror->keep_local), false);
-	lake = cutoff_of(self, mirror->keep_lake);
+	Boundary	boundary = {mirror->tiering_column, mirror_column_type(mirror->source, mirror->tiering_column)};
+	TimestampTz now = GetCurrentTransactionStartTimestamp();
+	Timestamp	local = row_limit(cold_partition_list(mirror->source, &boundary),
+								  boundary_cutoff(mirror, &boundary, now, mirror->keep_local), false);
+	Timestamp	lake = boundary_cutoff(mirror, &boundary, now, mirror->keep_lake);
+	EvictionForecast rows;
+
 	PushActiveSnapshot(GetLatestSnapshot());
-	rows.moved = count_rows(self, mirror->source, local, "true");
-	rows.deleted = count_rows(self, mirror->source, Min(local, lake), "true");
-	if (state.is_tiered)
-		rows.deleted += count_rows(self, mirror->target, Min(state.tiering.boundary, lake),
-								   !mirror->has_key ? "true" :
-								   psprintf("%s AND %s", mirror_lacks_key_sql(&self->scope, mirror, mirror->queue),
-											mirror_lacks_key_sql(&self->scope, mirror, mirror->source)));
+	rows.moved = count_hot_rows(mirror, &boundary, local);
+	rows.deleted = count_hot_rows(mirror, &boundary, Min(local, lake));
 	PopActiveSnapshot();
-	pfree(self);
+	if (lake != DT_NOBEGIN && mirror_has_cold_rows(mirror))
+		rows.deleted += refresh_count_cold_rows(mirror, &(QueryScope) {0}, boundary_sql(&boundary, "<", lake));
 	return rows;
 }
 

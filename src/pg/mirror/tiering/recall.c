@@ -45,12 +45,11 @@ fill_gap(const Recall *self, Oid parent, TimeSpan gap)
 {
 	const Boundary *boundary = &self->boundary;
 	Oid			schema = get_rel_namespace(parent);
-	QueryScope	scope = {0};
-	const char *sql = psprintf("%s WHERE %s AND %s LIMIT 1", mirror_rows_sql(&scope, self->mirror->target, NIL),
-							   boundary_sql(boundary, ">=", gap.from), boundary_sql(boundary, "<", gap.to));
+	const char *in_gap = psprintf("%s AND %s LIMIT 1", boundary_sql(boundary, ">=", gap.from),
+								  boundary_sql(boundary, "<", gap.to));
 	const char *name;
 
-	if (gap.from >= gap.to || internal_run(internal_select(&scope, sql, NIL), NULL, NULL) == 0)
+	if (gap.from >= gap.to || refresh_count_cold_rows(self->mirror, &(QueryScope) {0}, in_gap) == 0)
 		return;
 	name = ChooseRelationName(get_rel_name(parent), NULL, "cold", schema, false);
 	ddl_run(psprintf("CREATE TABLE %s PARTITION OF %s FOR VALUES FROM (%s) TO (%s) USING heap",
@@ -71,7 +70,7 @@ create_partitions(const Recall *self, Oid parent)
 	key = (Form_pg_partitioned_table) GETSTRUCT(SearchSysCacheCopy1(PARTRELID, ObjectIdGetDatum(parent)));
 	if (key->partstrat != PARTITION_STRATEGY_RANGE || key->partnatts != 1 || OidIsValid(key->partdefid))
 		return;
-	foreach_ptr(const RangePartition, partition, cold_partition_list(&(Mirror) {.source = parent}, &self->boundary))
+	foreach_ptr(const RangePartition, partition, cold_partition_list(parent, &self->boundary))
 	{
 		fill_gap(self, parent, (TimeSpan) {from, Min(partition->span.from, self->boundary.value)});
 		from = partition->span.to;
