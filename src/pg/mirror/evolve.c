@@ -16,8 +16,6 @@
 #include "postgres.h"
 
 #include "access/xact.h"
-#include "utils/builtins.h"
-#include "utils/datum.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
@@ -27,6 +25,7 @@
 #include "pg/commands/ddl_bind.h"
 #include "pg/commands/ddl_schema.h"
 #include "pg/commands/recorded_type.h"
+#include "pg/datum/to_datum.h"
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/evolve.h"
 #include "pg/mirror/mirror_writer.h"
@@ -34,6 +33,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
+#include "table/write_default.h"
 
 typedef struct Column
 {
@@ -242,43 +242,28 @@ record_columns(const TableChange *change, const List *columns)
 
 typedef struct MissingValues
 {
-	const TableChange *change;
+	Oid			relid;
 	List	   *targets;		/* for ddl_backfill() */
 } MissingValues;
 
-/* RowCallback; arg is a Const. */
+/* Adds a target for a column that has the option missing_value. */
 static void
-store_constant(TupleTableSlot *row, void *arg)
+add_missing_value(MissingValues *missing, const Column *column)
 {
-	Const	   *value = arg;
-	Datum		datum = slot_getattr(row, 1, &value->constisnull);
+	const ColumnDefinition *definition = column->definition;
+	const char *json = options_find(definition->options, "missing_value");
+	char	   *name = pstrdup(definition->key.attribute);
+	LakeField	field = column->wanted;
+	Const	   *value = makeNullConst(definition->type_oid, definition->typmod, definition->collation);
+	ColumnConverter *converter;
 
-	value->constvalue = value->constisnull ? 0 : datumCopy(datum, value->constbyval, value->constlen);
-}
-
-static void
-read_missing_values(void *arg)
-{
-	MissingValues *missing = arg;
-
-	ddl_push_snapshot();
-	for (int i = 0; i < missing->change->column_count; i++)
-	{
-		const ColumnDefinition *column = &missing->change->after.columns[i];
-		QueryScope	scope = {0};
-		Const	   *value;
-		const char *sql;
-
-		if (!column->is_stored || options_find(column->options, "missing_value") == NULL)
-			continue;
-		value = makeNullConst(column->type_oid, column->typmod, column->collation);
-		sql = psprintf("SELECT %s FROM %s LIMIT 1", quote_identifier(column->key.attribute),
-					   internal_table(&scope, missing->change->relid));
-		(void) internal_run(internal_select(&scope, sql, list_make1_oid(column->type_oid)), store_constant, value);
-		missing->targets = lappend(missing->targets,
-								   makeTargetEntry((Expr *) value, i + 1, pstrdup(column->key.attribute), false));
-	}
-	PopActiveSnapshot();
+	if (json == NULL)
+		return;
+	field.initial_default = json_parse(lake_current_arena(), (LakeBytes) {(const uint8 *) json, strlen(json)}, name);
+	converter = column_converter_create(CurrentMemoryContext, field.type, value->consttype, value->consttypmod, name);
+	(void) column_converter_convert(converter, initial_default_vector(lake_current_arena(), &field, 1), &(uint32) {0}, 1,
+									MaxAllocSize, CurrentMemoryContext, &value->constvalue, &value->constisnull);
+	missing->targets = lappend(missing->targets, makeTargetEntry((Expr *) value, column->attnum, name, false));
 }
 
 /* This needs a snapshot of its own, or it would be rolled back with a refresh that writes no row. */
@@ -287,8 +272,8 @@ write_missing_values(void *arg)
 {
 	const MissingValues *missing = arg;
 
-	ddl_backfill(missing->change->relid, missing->targets);
-	(void) open_head(missing->change->relid);
+	ddl_backfill(missing->relid, missing->targets);
+	(void) open_head(missing->relid);
 }
 
 /* ---- all steps ---- */
@@ -299,8 +284,8 @@ mirror_evolve(const Mirror *mirror)
 	TableChange *change = ddl_read_change(mirror->target, GetCurrentCommandId(false));
 	int			nest_level = NewGUCNestLevel();
 	List	   *columns = NIL;
-	MirrorWriter writer = {mirror, MIRROR_COLD_CHANGE};
-	MissingValues missing = {change};
+	MissingValues missing = {mirror->target};
+	bool		has_cold_rows = mirror_has_cold_rows(mirror);
 	bool		has_lost_values = false;
 
 	/*
@@ -323,22 +308,22 @@ mirror_evolve(const Mirror *mirror)
 		if (definition->key.field_id >= 0 && definition->field != NULL)
 			column.id = definition->field->id;
 		columns = lappend_copy(columns, column);
+		if (has_cold_rows)
+			add_missing_value(&missing, &column);
 	}
-	if (mirror_has_cold_rows(mirror))
-		mirror_writer_run(&writer, read_missing_values, &missing);
 	change_schema(mirror->target, columns, false);
 	change_schema(mirror->target, columns, true);
 	record_columns(change, columns);
 	foreach_ptr(const Column, column, columns)
 		has_lost_values |= column->definition->key.field_id >= 0 && column->field->id != column->id;
-	if (has_lost_values && mirror_has_cold_rows(mirror))
+	if (has_lost_values && has_cold_rows)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot give the cold rows of mirror \"%s\" the new type of a column",
 					   get_rel_name(mirror->target)),
 				errhint("Change the column back to its previous type."));
 	if (missing.targets != NIL)
-		mirror_writer_run(&writer, write_missing_values, &missing);
+		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, write_missing_values, &missing);
 	AtEOXact_GUC(true, nest_level);
 	return has_lost_values;
 }

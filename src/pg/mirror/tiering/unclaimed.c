@@ -4,7 +4,7 @@
  * Migrations are rehearsed in such copies, and one may later replace its original.
  *
  * 1. A new column's constant value becomes its option missing_value.  Scans return that, until the
- * first refresh writes it (evolve.c).
+ * first refresh writes it (evolve.c).  This common migration must not load the whole archive.
  *
  * 2. Before any other command that would change the cold rows, they move back into the source.
  */
@@ -47,7 +47,10 @@ run_trial(void *statement)
 	utility_run(&(UtilityCall) {.source = ""}, statement, PROCESS_UTILITY_QUERY);
 }
 
-/* Only running a command shows what it changes, and the cold rows then no longer fit the source. */
+/*
+ * Only running a command shows whether it changes cold rows, but afterwards they no longer fit the
+ * source.  So we first run it in a subtransaction, and roll that back.
+ */
 void
 unclaimed_prepare_alter(const Mirror *mirror, const Node *statement)
 {
