@@ -203,9 +203,9 @@ add_identifiers(LakeSchema *schema, Relation rel, const char *primary_key)
 	}
 }
 
-/* Adds those of the catalog's table defaults that the definition does not override. */
+/* Adds those of the properties that the new table does not have yet. */
 static void
-add_catalog_defaults(TableCreation *creation, const KeyValue *defaults)
+add_default_properties(TableCreation *creation, const KeyValue *defaults)
 {
 	LAKE_ARRAY(KeyValue) pairs = {.arena = lake_current_arena()};
 
@@ -224,11 +224,10 @@ add_catalog_defaults(TableCreation *creation, const KeyValue *defaults)
 	creation->property_count = (int) pairs.count;
 }
 
-/* Adds the recorded types of the columns, and PROPERTY_INFINITY, to the properties of a new table. */
+/* Adds the recorded types of the columns to the properties of a new table. */
 static void
 add_recorded_types(TableCreation *creation, TupleDesc desc)
 {
-	static const KeyValue infinity[] = {{PROPERTY_INFINITY, "true"}, {NULL}};
 	KeyValue   *pairs = palloc_array(KeyValue, creation->property_count + desc->natts);
 	int			length;
 	int32		id = 0;
@@ -249,7 +248,24 @@ add_recorded_types(TableCreation *creation, TupleDesc desc)
 	}
 	creation->properties = pairs;
 	creation->property_count = length;
-	add_catalog_defaults(creation, infinity);
+}
+
+/* Adds our own properties and the catalog's to those that the user has given. */
+static void
+add_properties(TableCreation *creation, Relation rel, const LakeTableOptions *options, const Catalog *catalog)
+{
+	static const KeyValue infinity[] = {{PROPERTY_INFINITY, "true"}, {NULL}};
+
+	if (options->location == NULL)
+	{
+		/* Only a catalog's tables assign their field ids in column order. */
+		add_recorded_types(creation, RelationGetDescr(rel));
+		add_default_properties(creation, infinity);
+	}
+	else if (options->is_managed)
+		add_default_properties(creation, maintained);
+	add_default_properties(creation, catalog->table_defaults);
+	add_default_properties(creation, replica_table.default_properties(RelationGetRelid(rel), catalog));
 }
 
 /* Returns the location for a new table, or NULL if a server will choose it. */
@@ -434,18 +450,7 @@ create_new_table(Relation rel, const CreateRequest *request,
 								  true);
 	if (options->primary_key != NULL)
 		add_identifiers(creation.schema, rel, options->primary_key);
-
-	/*
-	 * These need the field ids, which only a catalog's tables assign in
-	 * column order.
-	 */
-	if (options->location == NULL)
-		add_recorded_types(&creation, RelationGetDescr(rel));
-	else if (options->is_managed)
-		add_catalog_defaults(&creation, maintained);
-	add_catalog_defaults(&creation, file->catalog->table_defaults);
-	add_catalog_defaults(&creation,
-						 replica_table.default_properties(RelationGetRelid(rel), file->catalog));
+	add_properties(&creation, rel, options, file->catalog);
 	catalog_check_properties(file->catalog, request->property_count,
 							 request->properties);
 	if (is_placed_by_catalog(file->catalog, creation.location))
