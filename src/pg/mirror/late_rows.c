@@ -223,7 +223,10 @@ reject_cold_keys(const LateKeys *found)
 					get_rel_name(mirror->target)));
 }
 
-/* Tiering may have ended since.  A data-only restore brings back rows that are in both tables. */
+/*
+ * Tiering may have ended since the keys were added.  The rows of a data-only restore are exempt,
+ * because the lake's rows with their keys are copies of them.
+ */
 static bool
 needs_check(const LateKeys *keys)
 {
@@ -277,7 +280,7 @@ late_rows_check(uint64 since)
 	}
 }
 
-/* ---- the ways in ---- */
+/* ---- entry points ---- */
 
 void
 late_rows_add(Oid target, Oid queue, TupleTableSlot *row, const AttrNumber *attnums, CommandId command)

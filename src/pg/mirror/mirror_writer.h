@@ -13,7 +13,7 @@
 /* The table property with catalog_identity_name() of the database that refreshes a mirror */
 #define PROPERTY_MIRROR_WRITER "lakefdw.mirror-writer"
 
-/* A refresh in progress.  To its statements, the foreign table is an ordinary lake table. */
+/* A refresh or an access to cold rows.  To its statements, the foreign table is an ordinary lake table. */
 typedef struct MirrorWriter
 {
 	const Mirror *mirror;
@@ -23,7 +23,7 @@ typedef struct MirrorWriter
 	int64		rejected_rows;	/* rows that the lake table cannot hold */
 	ErrorData  *rejection;		/* the error for the first of them, or NULL */
 	MemoryContext context;		/* for rejection */
-	bool		reads_cold_rows;	/* do scans return only those? */
+	bool		reads_cold_rows;	/* do scans omit the hot rows? */
 
 	/* See mirror_writer_holds(); tiering_attnum is 0 if no row is held. */
 	Boundary	boundary;

@@ -41,14 +41,20 @@ check_column(const Mirror *mirror, const TableChange *change, int index)
 	const char *name = after->key.attribute;
 	const char *lake_type = ddl_get_option(after->options, "lake_type");
 
-	if (name == NULL && old_name != NULL && get_attnum(mirror->source, old_name) > 0 &&
-		(mirror->tiering_column != NULL || is_identifying(mirror, old_name)))
-		reject(change, _("Column \"%s\" cannot be omitted, because it is in the key or the table is tiered."), old_name);
+	if (name == NULL && old_name != NULL && get_attnum(mirror->source, old_name) > 0)
+	{
+		if (mirror->tiering_column != NULL)
+			reject(change, _("Column \"%s\" cannot be omitted, because cold rows would lose its values."), old_name);
+		if (is_identifying(mirror, old_name))
+			reject(change, _("Column \"%s\" cannot be omitted, because it is in the key."), old_name);
+	}
 	if (name == NULL)
 		return old_name != NULL;
 	if (after->not_null || after->default_value != NULL || after->generation != NULL || !after->is_stored ||
 		!equal(ddl_with_option(before->options, "lake_type", NULL), ddl_with_option(after->options, "lake_type", NULL)))
 		reject(change, NULL, NULL);
+
+	/* An old column must stay as it is, and a new one must match the source. */
 	if (old_name != NULL ?
 		strcmp(old_name, name) != 0 || ddl_retypes_column(change, index) || before->collation != after->collation :
 		get_attnum(mirror->source, name) <= 0 || after->type_oid != mirror_column_type(mirror->source, name) ||

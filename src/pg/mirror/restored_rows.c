@@ -33,7 +33,7 @@ restored_rows_begin_load(const LakeRelation *relation)
 		!privilege_is_owner(mirror->target, GetUserId()))
 		return false;
 
-	/* A dump with --inserts has many statements. */
+	/* With --inserts, an earlier statement may have begun the load. */
 	if (state.is_restored && state.tiering.boundary == DT_NOEND)
 		return true;
 	if (relation->snapshot == NULL && mirror->tiering_column != NULL)

@@ -176,8 +176,8 @@ upsert_accept_target(PlannerInfo *root)
 }
 
 /*
- * The list says whether we may read ahead.  A serial column must not make a bulk upsert look up
- * each row separately, unless a trigger or another function might observe the sequence.
+ * The only element of the result says whether we may read ahead.  A serial column must not make a bulk
+ * upsert look up each row separately, unless a trigger or another function might observe the sequence.
  */
 List *
 upsert_plan(const PlannerInfo *root, Relation rel)

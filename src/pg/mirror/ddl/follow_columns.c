@@ -179,7 +179,10 @@ find_changes(const Mirror *mirror, const TableChange *change, const Node *statem
 			result.rewritten = lappend_int(result.rewritten, i);
 			result.converts |= old_name != NULL;
 
-			/* Giving up the queue can require a write to the lake. */
+			/*
+			 * A copy of the database keeps its queued keys when it adds a
+			 * column, since giving them up can require a write to the lake.
+			 */
 			result.spoils_queue |= old_name != NULL || !mirror->has_key || catalog_identity_name() != NULL;
 		}
 	}

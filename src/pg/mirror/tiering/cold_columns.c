@@ -88,7 +88,7 @@ alters_key(const Mirror *mirror, const Node *statement)
 	return result;
 }
 
-/* Afterwards, the source may no longer have the keys that the lake has. */
+/* Old keys are queued now, since the statement may change them in the source but not in the lake. */
 void
 cold_columns_prepare(const Mirror *mirror, const Node *statement)
 {
