@@ -169,6 +169,7 @@ CREATE TABLE rest PARTITION OF top (CHECK (counted(k))) DEFAULT;
 INSERT INTO top (k) VALUES (7);
 SELECT lake.archive_partition('rest', 'verified'), currval('calls');
 SELECT try('CREATE TABLE new PARTITION OF top FOR VALUES FROM (7) TO (8)');
+SELECT try('ALTER TABLE top ADD CHECK (k <> 7)');
 DROP FOREIGN TABLE rest;
 
 -- Changes of history cannot bring back rows that violate a constraint.
