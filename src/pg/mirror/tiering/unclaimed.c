@@ -74,22 +74,41 @@ unclaimed_prepare_alter(const Mirror *mirror, const Node *statement)
 	(void) recall_cold_rows(refresh_lock(mirror->target));
 }
 
+/* Returns an expression's value as the JSON of an Iceberg default, or NULL if it has no such form. */
+static const char *
+constant_json(Node *value, const LakeType *type)
+{
+	static const LakeType string = {.kind = LAKE_STRING};
+	static const LakeType wide = {.kind = LAKE_DOUBLE};
+	bool		is_decimal = type->kind == LAKE_DECIMAL;
+	const char *text;
+
+	/* Spark cannot read a decimal default, but never sees this one. */
+	LakeJson   *json = contain_volatile_functions(value) ? NULL :
+		column_evaluate_default(value, is_decimal ? &string : type);
+
+	if (json == NULL)
+		return NULL;
+
+	/* A real must keep its value if the column is widened later. */
+	text = json_to_cstring(lake_current_arena(), column_widen_default(json, type, &wide));
+	return is_decimal && strstr(text, "NaN") != NULL ? NULL : text;
+}
+
 void
 unclaimed_add_column(const Mirror *mirror, const char *name, Node *value)
 {
 	AttrNumber	attnum;
 	const LakeField *field;
-	LakeJson   *json;
+	const char *json;
 
 	mirror_copy_column(mirror, name);
 	if (value == NULL)
 		return;
 	attnum = get_attnum(mirror->target, name);
 	field = lake_relation_open(mirror->target, &(LakeOpen) {0})->columns[attnum - 1].field;
-	json = contain_volatile_functions(value) ? NULL : column_evaluate_default(value, field->type);
+	json = constant_json(value, field->type);
 	if (json == NULL)
 		unclaimed_refuse_write();
-	ddl_store_column_options(mirror->target, attnum,
-							 ddl_with_option(NIL, "missing_value",
-											 name_from_lake(json_to_cstring(lake_current_arena(), json))));
+	ddl_store_column_options(mirror->target, attnum, ddl_with_option(NIL, "missing_value", name_from_lake(json)));
 }
