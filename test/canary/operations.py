@@ -61,6 +61,7 @@ COMMANDS = each("plain keyless typed parted tiered lake_table", [
     "ALTER TABLE keyless_lake DROP p, ALTER a OPTIONS (lake_type 'string')",
 ]) + once([
     "ALTER TABLE typed DROP g, ALTER v SET NOT NULL",
+    "ALTER TABLE parted_leaf SET SCHEMA elsewhere; DROP SCHEMA elsewhere CASCADE",
 ], DDL) + each("lake_table lake_part", [
     "COMMENT ON TABLE {t} IS 'x'; COMMENT ON COLUMN {t}.d IS 'x'",
     "ALTER TABLE {t} ADD CHECK (id > hit('check'))",
