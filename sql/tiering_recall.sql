@@ -77,5 +77,73 @@ CALL lake.refresh_mirrors('p');
 TRUNCATE p_cold;
 SELECT array_agg(n ORDER BY n) FROM p_lake;
 
+-- The caller's deferred triggers do not fire, since this could be a SECURITY DEFINER function.
+BEGIN;
+CREATE CONSTRAINT TRIGGER fail AFTER INSERT ON customers INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION fail();
+INSERT INTO customers VALUES (3);
+SELECT lake.set_tiering('t', NULL);
+UPDATE t SET customer = 4;
+ROLLBACK;
+
+CREATE DOMAIN label AS text;
+CREATE TABLE q (id int PRIMARY KEY, at date, label label) PARTITION BY LIST (id);
+CREATE TABLE q1 PARTITION OF q DEFAULT;
+INSERT INTO q VALUES (1, '2000-01-01', 'a');
+SELECT FROM lake.mirror('q', 'recall') m, lake.set_tiering(m, 'at', '1 day');
+CALL lake.refresh_mirrors('q');
+
+-- A deferred unique constraint is checked at once.
+INSERT INTO q VALUES (3, '2999-01-01', 'a');
+ALTER TABLE q1 ADD UNIQUE (label) INITIALLY DEFERRED;
+SELECT lake.set_tiering('q', NULL);
+DELETE FROM q;
+
+-- A cold row can generate a value from a domain.
+ALTER TABLE q ADD twice text GENERATED ALWAYS AS (label || label) STORED;
+TABLE q_lake;
+
+-- In a restored database, only the owner's own session can pose as the restore.
+BEGIN;
+INSERT INTO lake.catalog_identity TABLE lake.catalog_identity;
+CREATE FUNCTION put() RETURNS void SECURITY DEFINER LANGUAGE sql AS $$ INSERT INTO q VALUES (1, '2000-01-01') $$;
+GRANT USAGE ON SCHEMA recall TO pg_monitor;
+SET ROLE pg_monitor;
+SET check_function_bodies = off;
+SET row_security = off;
+SELECT put();
+ROLLBACK;
+
+-- In a copy, a default cannot change the mirror for which it is evaluated.  The rows move back instead.
+BEGIN;
+UPDATE lake.catalog_identity SET database_oid = 1;
+CREATE FUNCTION unmirror() RETURNS int STABLE LANGUAGE plpgsql AS $$
+BEGIN
+  PERFORM lake.drop_mirror('q') WHERE pg_describe_object('pg_class'::regclass, 'q_lake'::regclass, 5) IS NOT NULL;
+  RETURN 1;
+END $$;
+ALTER TABLE q ADD n int DEFAULT unmirror();
+SELECT id, n FROM q;
+ROLLBACK;
+
+-- The owner of a parent cannot bypass the trigger of another role's partition.
+CREATE TRIGGER fail BEFORE INSERT ON q1 FOR EACH ROW EXECUTE FUNCTION fail();
+BEGIN;
+GRANT USAGE ON SCHEMA recall TO pg_monitor;
+GRANT USAGE ON FOREIGN SERVER recall TO pg_monitor;
+ALTER TABLE q OWNER TO pg_monitor;
+SET ROLE pg_monitor;
+SELECT lake.set_tiering('q', NULL);
+ROLLBACK;
+
+-- Another mirror sees the rows arrive, and a constraint can drop a suspended trigger.
+SELECT FROM lake.mirror('q1', 'recall');
+CALL lake.refresh_mirrors('q1');
+CREATE FUNCTION drop_trigger() RETURNS boolean LANGUAGE sql AS 'DROP TRIGGER fail ON recall.q2; SELECT true';
+CREATE TABLE q2 PARTITION OF q FOR VALUES IN (2);
+CREATE TRIGGER fail BEFORE INSERT ON q2 FOR EACH ROW EXECUTE FUNCTION fail();
+ALTER TABLE q ADD CHECK (drop_trigger()) NOT VALID;
+SELECT lake.set_tiering('q', NULL);
+SELECT id FROM q1_lake;
+
 DROP SERVER recall CASCADE;
 DROP SCHEMA recall CASCADE;

@@ -223,6 +223,12 @@ reject_cold_keys(const LateKeys *found)
 					get_rel_name(mirror->target)));
 }
 
+static bool
+owns_source(Oid role, void *mirror)
+{
+	return privilege_is_owner(((const Mirror *) mirror)->source, role);
+}
+
 /*
  * Tiering may have ended since the keys were added.  The rows of a data-only restore are exempt,
  * because the lake's rows with their keys are copies of them.
@@ -230,11 +236,11 @@ reject_cold_keys(const LateKeys *found)
 static bool
 needs_check(const LateKeys *keys)
 {
-	const Mirror *mirror = mirror_get(keys->mirror->target);
+	Mirror	   *mirror = mirror_get(keys->mirror->target);
 
 	return mirror != NULL && mirror->queue == keys->mirror->queue &&
 		keys->oldest < mirror_latest_boundary(mirror).value &&
-		!(session_restores_dump() && privilege_is_owner(mirror->source, GetUserId()) &&
+		!(session_restores_dump() && identity_callers_satisfy(owns_source, mirror) &&
 		  (catalog_identity_has_dump() || mirror_state_read(mirror->target, NULL).is_restored));
 }
 

@@ -25,6 +25,7 @@
 
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
 
 #define NAME_PREFIX		"lakefdw_"
@@ -188,8 +189,32 @@ mirror_drop_triggers(const Mirror *mirror, const List *tables)
 	}
 }
 
+/* Stores when a trigger fires, unless the function of a constraint has dropped it. */
+static void
+set_firing(Oid oid, char state, bool is_deferrable)
+{
+	Relation	catalog = table_open(TriggerRelationId, RowExclusiveLock);
+	HeapTuple	row = get_catalog_object_by_oid(catalog, Anum_pg_trigger_oid, oid);
+
+	if (row != NULL)
+	{
+		Form_pg_trigger trigger = (Form_pg_trigger) GETSTRUCT(row);
+
+		trigger->tgenabled = state;
+		trigger->tgdeferrable = is_deferrable;
+		CatalogTupleUpdate(catalog, &row->t_self, row);
+		CacheInvalidateRelcacheByRelid(trigger->tgrelid);
+	}
+	table_close(catalog, RowExclusiveLock);
+	CommandCounterIncrement();
+}
+
+/*
+ * A security-restricted operation cannot defer a check.  SET CONSTRAINTS ALL would also fire the
+ * pending triggers of other tables, possibly as the owner of a SECURITY DEFINER function.
+ */
 List *
-mirror_suspend_triggers(const List *tables)
+mirror_suspend_triggers(const Mirror *mirror, const List *tables)
 {
 	List	   *triggers = NIL;
 
@@ -201,15 +226,18 @@ mirror_suspend_triggers(const List *tables)
 
 		while ((row = system_next(scan)) != NULL)
 		{
-			if (!((Form_pg_trigger) GETSTRUCT(row))->tgisinternal)
-				triggers = lappend(triggers, heap_copytuple(row));
+			Form_pg_trigger trigger = (Form_pg_trigger) GETSTRUCT(row);
+			const char *label = mirror_trigger_label(trigger);
+
+			if (TRIGGER_FOR_INSERT(trigger->tgtype) && (label == NULL || strcmp(label, mirror->name) == 0))
+				triggers = lappend(triggers, GETSTRUCT(heap_copytuple(row)));
 		}
 	}
-	foreach_ptr(HeapTupleData, row, triggers)
+	foreach_ptr(const FormData_pg_trigger, trigger, triggers)
 	{
-		Form_pg_trigger trigger = (Form_pg_trigger) GETSTRUCT(row);
-
-		update_trigger(trigger->oid, NameStr(trigger->tgname), TRIGGER_DISABLED);
+		if (!trigger->tgisinternal && !OidIsValid(trigger->tgparentid))
+			privilege_check_owner(trigger->tgrelid);
+		set_firing(trigger->oid, trigger->tgisinternal ? trigger->tgenabled : TRIGGER_DISABLED, false);
 	}
 	return triggers;
 }
@@ -217,10 +245,6 @@ mirror_suspend_triggers(const List *tables)
 void
 mirror_resume_triggers(const List *triggers)
 {
-	foreach_ptr(HeapTupleData, row, triggers)
-	{
-		Form_pg_trigger trigger = (Form_pg_trigger) GETSTRUCT(row);
-
-		update_trigger(trigger->oid, NameStr(trigger->tgname), trigger->tgenabled);
-	}
+	foreach_ptr(const FormData_pg_trigger, trigger, triggers)
+		set_firing(trigger->oid, trigger->tgenabled, trigger->tgdeferrable);
 }

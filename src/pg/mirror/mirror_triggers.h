@@ -33,10 +33,11 @@ extern void mirror_drop_triggers(const Mirror *mirror, const List *tables);
 extern void mirror_discard_replicated_rows(Oid queue);
 
 /*
- * Disables the triggers of exclusively locked tables, except those that enforce constraints.
+ * Disables the INSERT triggers of exclusively locked tables, except those of other mirrors and of
+ * constraints, which become immediate.  Raises 42501 if the user could not disable one.
  * Returns what mirror_resume_triggers() needs, which must follow in the same transaction.
  */
-extern List *mirror_suspend_triggers(const List *tables);
+extern List *mirror_suspend_triggers(const Mirror *mirror, const List *tables);
 extern void mirror_resume_triggers(const List *triggers);
 
 #endif							/* LAKE_MIRROR_TRIGGERS_H */

@@ -18,6 +18,7 @@
 #include "commands/defrem.h"
 #include "commands/tablecmds.h"
 #include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
@@ -220,6 +221,19 @@ cold_columns_add(const Mirror *mirror, const TableChange *change, int index, con
 		alter_lake(mirror, list_make1(make_command(AT_ColumnDefault, column->colname, NULL)));
 }
 
+/* Expression mutator: the foreign table has the base types of the source's domains. */
+static Node *
+relabel_columns(Node *node, void *arg)
+{
+	Var		   *column = (Var *) expression_tree_mutator(node, relabel_columns, arg);
+
+	if (node == NULL || !IsA(node, Var))
+		return (Node *) column;
+	column->vartype = getBaseTypeAndTypmod(column->vartype, &column->vartypmod);
+	return (Node *) makeRelabelType((Expr *) column, exprType(node), exprTypmod(node), column->varcollid,
+									COERCE_IMPLICIT_CAST);
+}
+
 void
 cold_columns_generate(const Mirror *mirror, const TableChange *change, int index)
 {
@@ -228,7 +242,8 @@ cold_columns_generate(const Mirror *mirror, const TableChange *change, int index
 
 	for (AttrNumber attnum = 1; attnum <= change->column_count; attnum++)
 		names = lappend(names, makeString(get_attname(mirror->source, attnum, false)));
-	ddl_set_using(column, column_default_expression(mirror->source, index + 1), names, mirror->target);
+	ddl_set_using(column, relabel_columns(column_default_expression(mirror->source, index + 1), NULL), names,
+				  mirror->target);
 	alter_lake(mirror, list_make1(make_command(AT_AlterColumnType, column->colname, column)));
 }
 

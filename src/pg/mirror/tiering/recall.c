@@ -14,7 +14,6 @@
 #include "catalog/pg_partitioned_table.h"
 #include "commands/defrem.h"
 #include "commands/tablecmds.h"
-#include "commands/trigger.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -106,7 +105,7 @@ insert_rows(void *arg)
 	error_context_stack = &context;
 	foreach_oid(relid, mirror_source_tables(mirror->source, NoLock))
 		create_partitions(self, relid);
-	triggers = mirror_suspend_triggers(mirror_source_tables(mirror->source, NoLock));
+	triggers = mirror_suspend_triggers(mirror, mirror_source_tables(mirror->source, NoLock));
 	self->rows = internal_run(internal_insert(&scope, mirror->source,
 											  mirror_rows_sql(&scope, mirror->target, columns)), NULL, NULL);
 	mirror_resume_triggers(triggers);
@@ -140,9 +139,6 @@ recall_cold_rows(const Mirror *mirror)
 				errmsg("cannot move the cold rows of mirror \"%s\" back", get_rel_name(mirror->target)),
 				errdetail("They have values in column \"%s\", which the source lacks.", strVal(linitial(dropped))),
 				errhint("Copy the values that you need, and drop that column from the mirror with ALTER TABLE."));
-
-	/* A security-restricted operation cannot defer a check. */
-	AfterTriggerSetState(makeNode(ConstraintsSetStmt));
 	lock_table(mirror->target);
 	foreach_oid(relid, mirror_source_tables(mirror->source, AccessExclusiveLock))
 		lock_table(relid);
