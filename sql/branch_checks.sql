@@ -108,6 +108,16 @@ SELECT change, try('hudi', change, 'rollback_to_snapshot(@, ' || :old || ')'), t
     'ALTER DOMAIN stamp ADD CHECK (VALUE < 1000)', 'ALTER TABLE hudi_parent ATTACH PARTITION @ FOR VALUES FROM (0) TO (2)',
     'ALTER TABLE @ ALTER note TYPE varchar(1)']) change;
 
+-- A record key is unique only within a partition, so a stricter primary key can be violated.
+SELECT FROM lake.rollback_to_snapshot('hudi', :old);
+CREATE FOREIGN TABLE whole () SERVER branch_checks OPTIONS (format 'hudi', location :'location', lock_provider 'none');
+ALTER TABLE whole DROP _hoodie_commit_time, DROP _hoodie_commit_seqno, DROP _hoodie_record_key, DROP _hoodie_partition_path, DROP _hoodie_file_name,
+  ALTER id SET NOT NULL, ALTER part SET NOT NULL, OPTIONS (primary_key 'id, part');
+INSERT INTO whole SELECT copy.* FROM whole, jsonb_populate_record(whole, '{"part": "other"}') copy;
+SELECT head('hudi') AS old \gset
+DELETE FROM whole WHERE part = 'other';
+SELECT FROM lake.rollback_to_snapshot('hudi', :old);
+
 -- Rows that satisfy a new key return, and its column stays required.
 CREATE TABLE t (id int, v int) USING iceberg;
 INSERT INTO t VALUES (1, 1), (NULL, 2);
@@ -138,11 +148,27 @@ RESET lakefdw.branch;
 SELECT FROM lake.fast_forward('v2_picked', 'main', 'repair');
 SELECT id FROM v2_picked ORDER BY 1;
 
--- A version that was committed under the same constraints is not read: here, its files are zeroed.
+-- Only the creation of a branch is exempt.
+SELECT FROM lake.replace_branch('v2_picked', 'repair', head('v2_picked', 'load'));
+
+-- Our commit does not vouch for the rows of another writer.
+CREATE TABLE shared (id int PRIMARY KEY) USING iceberg;
+CREATE FOREIGN TABLE unkeyed (id int) SERVER branch_checks OPTIONS (table 'shared');
+INSERT INTO unkeyed VALUES (0), (0);
+INSERT INTO shared SELECT generate_series(1, 10000);
+SELECT head('shared') AS old \gset
+TRUNCATE shared;
+SELECT FROM lake.rollback_to_snapshot('shared', :old);
+
+-- Another writer could spell an equal date differently.
+CREATE TABLE strings (day text NOT NULL) USING iceberg;
+CREATE FOREIGN TABLE days (day date NOT NULL) SERVER branch_checks OPTIONS (table 'strings', primary_key 'day');
+
+-- A large version that was committed under the same constraints is not read: here, its files are zeroed.
 CREATE TABLE known (id int PRIMARY KEY, d amount CHECK (d % 2 = 0)) USING iceberg;
 CREATE TABLE known_delta (LIKE known INCLUDING ALL) USING delta;
-INSERT INTO known VALUES (1, 2);
-INSERT INTO known_delta VALUES (1, 2);
+INSERT INTO known SELECT generate_series(1, 10000), 2;
+INSERT INTO known_delta TABLE known;
 SELECT head('known') AS known, head('known_delta') AS known_delta \gset
 TRUNCATE known;
 TRUNCATE known_delta;

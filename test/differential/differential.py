@@ -135,7 +135,9 @@ def scripts():
         return
     seed = os.environ.get("SEED") or "1"
     duration = float(os.environ.get("DURATION") or 0)
-    rounds, sources = DEFAULT_ROUNDS, os.environ.get("TESTS", "").split() or SOURCES
+    # The suite has already run the scripts with keys, in a cluster that has key locks.
+    others = [source for source in SOURCES if duration or source != "keys"]
+    rounds, sources = DEFAULT_ROUNDS, os.environ.get("TESTS", "").split() or others
     if queries := os.environ.get("QUERIES"):
         rounds = math.ceil(int(queries) / analytics.SCRIPT_QUERIES / SOURCES["analytics"][1])
         sources = ["analytics"]

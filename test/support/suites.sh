@@ -318,18 +318,28 @@ suite_tap()
 	return $status
 }
 
-# Debian's psycopg2 is installed for Debian's Python only.
-suite_differential()
+# run_differential SETTING ...  Debian's psycopg2 is installed for Debian's Python only.
+run_differential()
 {
 	local status
 
-	test/support/deps.sh sqlsmith python3-psycopg2 &&
-		cluster_create "jit = off" "statement_timeout = 5min" \
-			"log_min_messages = log" || return 1
+	cluster_create "jit = off" "statement_timeout = 5min" "log_min_messages = log" "$@" || return 1
 	/usr/bin/python3 test/differential/differential.py
 	status=$?
 	check_server_log || status=1
+	cluster_destroy
 	return $status
+}
+
+# Key locks need preloading, so the scripts with keys get a cluster of their own.
+suite_differential()
+{
+	test/support/deps.sh sqlsmith python3-psycopg2 || return 1
+	if [[ -z ${QUERIES:-} && ${REPLAY:-${TESTS:-keys}} == *keys* ]]; then
+		TESTS=keys DURATION= run_differential "shared_preload_libraries = 'lakefdw'" \
+			"max_worker_processes = 0" || return 1
+	fi
+	run_differential
 }
 
 # run_canary NAME SETTING ...: if TESTS selects it, runs test/canary/NAME.py in a new cluster.

@@ -116,13 +116,14 @@ change_check(FunctionCallInfo fcinfo, const char *function, ChangePrivilege priv
 LakeRelation *
 change_open(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
 {
-	return history_open(change_check(fcinfo, function, privilege), InvalidOid);
+	return history_open_in_query(change_check(fcinfo, function, privilege), InvalidOid);
 }
 
 LakeRelation *
 change_open_branch(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
 {
-	const LakeRelation *head = history_open(check_call(fcinfo, function, privilege), InvalidOid);
+	Oid			relid = check_call(fcinfo, function, privilege);
+	const LakeRelation *head = history_open_in_query(relid, InvalidOid);
 	TableHandle handle = lake_relation_handle(head);
 	LakeOpen	how = {
 		.handle = &handle,
@@ -138,8 +139,7 @@ change_open_branch(FunctionCallInfo fcinfo, const char *function, ChangePrivileg
 LakeRelation *
 change_open_ref(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
 {
-	return history_open(change_check(fcinfo, function, privilege),
-						fcinfo->flinfo->fn_oid);
+	return history_open_in_query(change_check(fcinfo, function, privilege), fcinfo->flinfo->fn_oid);
 }
 
 /* Converts to milliseconds since 1970, rounding up. */

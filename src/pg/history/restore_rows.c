@@ -17,7 +17,7 @@
 static LakeRelation *
 open_version(Oid relid, LakeSelector selector)
 {
-	const LakeRelation *head = history_open(relid, InvalidOid);
+	const LakeRelation *head = history_open_in_query(relid, InvalidOid);
 	TableHandle handle = lake_relation_handle(head);
 	LakeOpen	how = {
 		.handle = &handle,

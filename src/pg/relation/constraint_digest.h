@@ -14,8 +14,12 @@
  */
 extern char *constraint_digest(Oid relid, const char *branch);
 
-/* Was a snapshot committed to the branch under the present constraints and lake schema? */
+/*
+ * Was a snapshot committed to the branch under the present constraints and lake schema, with no
+ * other writer among its retained ancestors?  Returns false rather than read more than
+ * max_summaries of the table's snapshots.
+ */
 extern bool constraint_digest_matches(const LakeRelation *relation, const char *branch,
-									  int64 snapshot_id);
+									  int64 snapshot_id, double max_summaries);
 
 #endif							/* LAKE_CONSTRAINT_DIGEST_H */

@@ -69,7 +69,8 @@ compares_as_stored(Form_pg_attribute column, const LakeType *stored)
 		return false;
 	if (base == BPCHAROID)
 		return typmod >= 0 && get_collation_isdeterministic(column->attcollation);
-	if (base == NUMERICOID)
+	if (base == NUMERICOID || base == DATEOID || base == TIMEOID || base == TIMESTAMPOID ||
+		base == TIMESTAMPTZOID)
 		return value_form(stored) != VALUE_BYTES;
 	return OidIsValid(function) &&
 		DatumGetBool(OidFunctionCall1Coll(function, column->attcollation,

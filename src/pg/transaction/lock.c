@@ -41,6 +41,7 @@
 #include "pg/config/guc.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/open_relation.h"
+#include "pg/pending/pending_keys.h"
 #include "pg/pending/pending_moves.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/outage.h"
@@ -56,6 +57,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 #include "table/handle.h"
+#include "table/history.h"
 
 /* ---- table locks ---- */
 
@@ -142,18 +144,41 @@ lock_and_check(const LakeRelation *relation, bool nowait)
 		check_unchanged(relation, latest_version(relation));
 }
 
+/* Does the schema have the fields that a filter tests, with the same types? */
+static bool
+fits_schema(const Predicate *filter, const LakeSchema *schema)
+{
+	const LakeField *field = lake_schema_find_id(schema, filter->field_id);
+	bool		fits = filter->op < PREDICATE_IS_NULL ||
+		(field != NULL && lake_primitive_equal(field->type, filter->type));
+
+	for (int i = 0; fits && i < filter->child_count; i++)
+		fits = fits_schema(filter->children[i], schema);
+	return fits;
+}
+
 /* Returns the latest version if it has updated or deleted a matching row, or else NULL. */
 static const LakeTable *
 find_change(const LakeRelation *relation, const Predicate *filter)
 {
 	const PendingTable *table = pending_find(relation);
-	const LakeTable *head;
+	const LakeTable *head = metadata_cache_open(relation->store, latest_version(relation),
+												CurrentMemoryContext);
+	LakeRelation seen = *relation;
 
+	/* Concurrent commits do not descend from our private versions. */
 	if (table != NULL && table->previous != NULL)
-		return NULL;
-	head = metadata_cache_open(relation->store, latest_version(relation), CurrentMemoryContext);
-	return strcmp(head->metadata_location, relation->table->metadata_location) == 0 ||
-		pending_keeps_rows(relation, head, filter) ? NULL : head;
+	{
+		seen.table = pending_base(table)->table;
+		if (table_find_ref(lake_current_arena(), seen.table, seen.branch) == NULL)
+			return NULL;
+		seen.schema = seen.table->schema;
+		seen.snapshot = pending_branch_head(seen.table, seen.store, seen.branch);
+		if (!fits_schema(filter, seen.schema))
+			filter = predicate_constant(lake_current_arena(), true);
+	}
+	return strcmp(head->metadata_location, seen.table->metadata_location) == 0 ||
+		pending_keeps_rows(&seen, head, filter) ? NULL : head;
 }
 
 bool

@@ -6,6 +6,7 @@
 #include "postgres.h"
 
 #include "utils/memutils.h"
+#include "utils/snapmgr.h"
 
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_chain.h"
@@ -44,6 +45,17 @@ history_open(Oid relid, Oid function)
 	handle = lake_relation_handle(table->relation);
 	how.uncommitted = table->relation->store->uncommitted;
 	return lake_relation_open(relid, &how);
+}
+
+LakeRelation *
+history_open_in_query(Oid relid, Oid function)
+{
+	LakeRelation *relation;
+
+	PushActiveSnapshot(GetTransactionSnapshot());
+	relation = history_open(relid, function);
+	PopActiveSnapshot();
+	return relation;
 }
 
 /* Appends a history or property change to the table's chain of commits. */

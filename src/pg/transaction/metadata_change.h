@@ -22,6 +22,12 @@
 extern LakeRelation *history_open(Oid relid, Oid function);
 
 /*
+ * Likewise, for a function that a query calls.  A lock can move the active snapshot to a later
+ * version, which the rest of that query must not see, so this takes a snapshot of its own.
+ */
+extern LakeRelation *history_open_in_query(Oid relid, Oid function);
+
+/*
  * Applies a history change, which is copied, to a table opened with
  * history_open().  Later commands see the change, and it commits or rolls
  * back with the (sub)transaction.  Returns the resulting snapshot id (see

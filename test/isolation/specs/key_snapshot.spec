@@ -15,6 +15,7 @@ setup
 	CREATE TABLE seen (id int, n int);
 	CREATE SEQUENCE calls;
 	CREATE FUNCTION total(int) RETURNS int STABLE LANGUAGE sql AS 'SELECT count(*) FROM entries WHERE id = $1';
+	CREATE FUNCTION stored() RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT sum(n) FROM t); END';
 	CREATE FUNCTION recount() RETURNS int LANGUAGE sql AS
 		'INSERT INTO entries VALUES (1); UPDATE t SET n = total(id) WHERE id = 1 RETURNING n';
 	CREATE FUNCTION announce() RETURNS trigger STABLE LANGUAGE plpgsql AS
@@ -75,6 +76,13 @@ step overwrite { SELECT count(*) FROM lake.overwrite('t', 'SELECT id, count(*) F
 step append { INSERT INTO t SELECT max(id) + 1, 0 FROM t; }
 step delete { DELETE FROM v; }
 step update_hudi { UPDATE h SET note = note || ' = ' || total(3) WHERE id = 3 RETURNING note; }
+step history { SELECT stored(), lake.set_properties('t', jsonb_build_object('a', 'b')), stored(); }
+step repeatable { BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1; }
+step tag { SELECT count(*) FROM lake.create_tag('t', 'tag'); }
+step widen { ALTER TABLE t ALTER id TYPE bigint; }
+step third { INSERT INTO t VALUES (3, 0) ON CONFLICT DO NOTHING; }
+step first { INSERT INTO t VALUES (1, 0) ON CONFLICT DO NOTHING; }
+step end { COMMIT; }
 step show { SELECT ARRAY(SELECT t FROM t ORDER BY id) AS t, ARRAY(SELECT seen FROM seen ORDER BY id) AS seen; }
 
 permutation lake_entries add orphans commit show
@@ -94,6 +102,11 @@ permutation hudi add_hudi update_hudi commit
 
 # The calling statement keeps its own snapshot.
 permutation add in_function commit show
+permutation s2_table add history commit
+
+# ON CONFLICT notices a stale row after a change of history or schema, too.
+permutation third repeatable add commit tag third first end
+permutation repeatable add commit widen first end
 
 # Table locks
 permutation s1_table s2_table add archive commit show

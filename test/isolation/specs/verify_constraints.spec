@@ -18,6 +18,8 @@ teardown
 {
 	DROP FUNCTION attempt;
 	DROP SERVER lake CASCADE;
+	SET client_min_messages = warning;
+	DROP DOMAIN IF EXISTS amount;
 	DROP EXTENSION lakefdw;
 }
 
@@ -26,6 +28,8 @@ step s1_rr			{ BEGIN ISOLATION LEVEL REPEATABLE READ; INSERT INTO t VALUES (1, '
 step s1_add			{ SELECT attempt('ALTER TABLE t ADD CHECK (val >= 0)'); }
 step s1_not_valid	{ ALTER TABLE t ADD CONSTRAINT c CHECK (val >= 0) NOT VALID; }
 step s1_validate	{ SELECT attempt('ALTER TABLE t VALIDATE CONSTRAINT c'); }
+step s1_domain		{ CREATE DOMAIN amount AS int; ALTER TABLE t ALTER val TYPE amount; }
+step s1_restrict	{ SELECT attempt('ALTER DOMAIN amount ADD CHECK (VALUE >= 0)'); }
 step s1_abort		{ ROLLBACK; }
 
 session s2
@@ -38,3 +42,4 @@ step s2_commit		{ COMMIT; }
 permutation s2_begin s2_insert s1_add s2_commit
 permutation s1_rr s2_insert s1_add s1_abort
 permutation s2_insert s2_delete s1_not_valid s2_begin s2_restore s1_validate s2_commit
+permutation s1_domain s2_insert s2_delete s2_begin s2_restore s1_restrict s2_commit

@@ -7,9 +7,9 @@
  * Invariants:
  *
  * 1. Only the rows that the branch gains are examined, and files are pruned by their statistics.
- * A snapshot that the branch has had under the same constraints is accepted as it was then.
+ * A large snapshot is not read if its history proves it valid; see constraint_digest.c.
  *
- * 2. A branch that the foreign table does not show may be pointed at invalid rows, so that they
+ * 2. A branch that the foreign table does not show may be created at invalid rows, so that they
  * can be repaired there.  They are validated when they are published.
  *
  * 3. Administrators roll back the tables of roles whose code they do not trust.  As in REINDEX,
@@ -36,6 +36,9 @@
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/history.h"
+
+/* Validating this many rows costs about as much as reading a snapshot's summary. */
+#define ROWS_PER_SUMMARY 1000
 
 typedef struct BranchCheck
 {
@@ -272,6 +275,35 @@ list_constraints(const BranchCheck *check, const LakeRelation *after)
 	return list_concat(not_null, checks);
 }
 
+/* Returns the branch whose rows ALTER TABLE validates, or NULL. */
+static const char *
+shown_branch(const LakeRelation *relation)
+{
+	const LakeSelector *shown = &relation->options->selector;
+
+	return shown->kind == LAKE_SELECT_CURRENT ? "main" :
+		shown->kind == LAKE_SELECT_REF ? shown->ref : NULL;
+}
+
+/* Reading the rows is the better proof, so the history serves only where it is cheaper. */
+static bool
+is_known_valid(const BranchCheck *check, const GainedRows *rows)
+{
+	const LakeRelation *after = rows->after;
+	const char *branch = shown_branch(check->relation);
+	LakeArena  *arena;
+	double		count;
+
+	if (check->entry != ENTRY_SNAPSHOT || branch == NULL)
+		return false;
+	arena = lake_arena_create(lake_current_arena(), "lake snapshot check");
+	count = table_plan_changes(arena, after->table, after->store, rows->before, after->snapshot,
+							   NULL)->rows;
+	lake_arena_destroy(arena);
+	return constraint_digest_matches(check->relation, branch, check->source_id,
+									 count / ROWS_PER_SUMMARY);
+}
+
 static void
 check_rows(const BranchCheck *check)
 {
@@ -279,28 +311,28 @@ check_rows(const BranchCheck *check)
 	Bitmapset  *unvalidated = NULL;
 	bool		is_known;
 	const LakeRelation *after;
+	List	   *bound;
 	List	   *constraints;
 	SavedIdentity caller;
 	GainedRows	rows;
 
-	/* A concurrent VALIDATE CONSTRAINT would not see the restored rows. */
+	/* A concurrent ALTER DOMAIN or VALIDATE CONSTRAINT would miss our rows. */
+	LockRelationOid(relid, RowExclusiveLock);
 	(void) trusted_constraints(relid, NULL, &unvalidated);
 	if (unvalidated != NULL && check->entry != ENTRY_NEW_FILES)
 		LockRelationOid(relid, ShareUpdateExclusiveLock);
-	constraints = trusted_bound(check->rel, TRUSTED_BOUND);
-	is_known = check->entry == ENTRY_SNAPSHOT &&
-		constraint_digest_matches(check->relation, check->branch, check->source_id);
 	after = open_result(check, true);
-	if (!is_known)
-		constraints = list_concat(list_constraints(check, after), constraints);
-	if (constraints == NIL &&
-		(is_known || (!primary_key_exists(after) && !file_constraints_limit_values(check->rel, after))))
+	bound = trusted_bound(check->rel, TRUSTED_BOUND);
+	constraints = list_concat(list_constraints(check, after), bound);
+	if (constraints == NIL && !primary_key_exists(after) &&
+		!file_constraints_limit_values(check->rel, after))
 		return;
 	rows = gained_rows(check, after);
+	is_known = is_known_valid(check, &rows);
 	caller = identity_reduce_for_table(relid);
 	if (!is_known)
 		file_constraints_check(check->rel, &rows, NULL);
-	foreach_ptr(const TrustedConstraint, constraint, constraints)
+	foreach_ptr(const TrustedConstraint, constraint, is_known ? bound : constraints)
 		file_constraints_check(check->rel, &rows, constraint);
 	identity_restore(&caller);
 	if (!is_known)
@@ -322,7 +354,6 @@ void
 branch_check(const LakeRelation *relation, const char *branch, BranchEntry entry, int64 source_id)
 {
 	const BranchCheck check = {table_open(relation->relid, NoLock), relation, branch, entry, source_id};
-	const LakeSelector *shown = &relation->options->selector;
 	const LakeSnapshot *current = relation->table->current_snapshot;
 	List	   *relaxed = NIL;
 
@@ -330,9 +361,8 @@ branch_check(const LakeRelation *relation, const char *branch, BranchEntry entry
 		relaxed = check_schema(&check);
 	if (entry == ENTRY_INSERTED_ROWS)
 		check_inserted_keys(&check);
-	else if (entry != ENTRY_SNAPSHOT ||
-			 (shown->kind == LAKE_SELECT_CURRENT && strcmp(branch, "main") == 0) ||
-			 (shown->kind == LAKE_SELECT_REF && strcmp(branch, shown->ref) == 0))
+	else if (entry != ENTRY_SNAPSHOT || strings_equal(branch, shown_branch(relation)) ||
+			 table_find_ref(lake_current_arena(), relation->table, branch) != NULL)
 		check_rows(&check);
 	foreach_ptr(const char, name, relaxed)
 		ereport(NOTICE,

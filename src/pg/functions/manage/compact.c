@@ -116,7 +116,7 @@ get_sort_order(FunctionCallInfo fcinfo, const LakeRelation *relation,
 static const Predicate *
 get_filter(FunctionCallInfo fcinfo, Oid relid)
 {
-	const LakeRelation *relation = history_open(relid, InvalidOid);
+	const LakeRelation *relation = history_open_in_query(relid, InvalidOid);
 	TableHandle handle = lake_relation_handle(relation);
 	LakeOpen	with_columns = {
 		.handle = &handle,
@@ -136,7 +136,7 @@ lakefdw_rewrite_data_files(PG_FUNCTION_ARGS)
 
 	/* The sort order, which points into the metadata, is needed until commit. */
 	MemoryContext caller = MemoryContextSwitchTo(CurTransactionContext);
-	LakeRelation *relation = history_open(relid, InvalidOid);
+	LakeRelation *relation = history_open_in_query(relid, InvalidOid);
 	const WriteOptions *write = rewrite_files_write_options(relation);
 	RewriteOptions options = rewrite_options_parse(lake_current_arena(), REWRITE_DATA, write,
 												   get_settings(fcinfo, ARG_OPTIONS));
