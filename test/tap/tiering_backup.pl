@@ -50,13 +50,14 @@ sub restore
 }
 
 # Rows 1 and 2 are cold, 4 and 8 are hot, and 16 is late and queued.
-foreach my $catalog (qw(hosted file))
+sub tables_sql
 {
-	mkdir "$dir/$catalog";
-	sql('postgres', "CREATE DATABASE $catalog");
-	sql($catalog, qq{
+	my ($catalog, $warehouse) = @_;
+
+	mkdir "$dir/$warehouse";
+	return qq{
 		CREATE EXTENSION lakefdw;
-		CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog '$catalog', warehouse '$dir/$catalog');
+		CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog '$catalog', warehouse '$dir/$warehouse');
 		CREATE TABLE plain AS SELECT 1 AS id;
 		SELECT lake.mirror('plain');
 		CREATE TABLE keyed (id int PRIMARY KEY, at date, v text DEFAULT '7');
@@ -66,7 +67,13 @@ foreach my $catalog (qw(hosted file))
 		CREATE TABLE parts_rest PARTITION OF parts DEFAULT;}
 		  . for_all(q{INSERT INTO % VALUES (1, '2000-01-02'), (2, '2000-01-03'), (4, current_date - 50), (8, '2999-01-01');
 			SELECT lake.mirror('%'); SELECT lake.set_tiering('%', 'at', '90 days')})
-		  . $REFRESH . for_all(q{INSERT INTO % VALUES (16, '2000-01-01')}));
+		  . $REFRESH . for_all(q{INSERT INTO % VALUES (16, '2000-01-01')});
+}
+
+foreach my $catalog (qw(hosted file))
+{
+	sql('postgres', "CREATE DATABASE $catalog");
+	sql($catalog, tables_sql($catalog, $catalog));
 }
 
 # ---- make a test database ----
@@ -162,20 +169,28 @@ is(sql('test', q{CREATE FOREIGN TABLE other () SERVER lake OPTIONS ("table" 'key
 
 # ---- replace a publisher of all tables ----
 
-dump_database('hosted', '--schema-only');
+sql('postgres', 'CREATE DATABASE publisher');
+sql('publisher', tables_sql('hosted', 'publisher') . q{ALTER TABLE keyless REPLICA IDENTITY FULL;
+	CREATE TABLE parts_1999 PARTITION OF parts FOR VALUES FROM ('1999-01-01') TO ('2000-01-01')});
+dump_database('publisher', '--schema-only');
 sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
 restore('test');
-sql('hosted', "CREATE PUBLICATION p FOR ALL TABLES; SELECT pg_create_logical_replication_slot('s', 'pgoutput')");
-sql('test', "CREATE SUBSCRIPTION s CONNECTION \$\$" . $node->connstr('hosted')
+sql('publisher', "CREATE PUBLICATION p FOR ALL TABLES; SELECT pg_create_logical_replication_slot('s', 'pgoutput')");
+sql('test', "CREATE SUBSCRIPTION s CONNECTION \$\$" . $node->connstr('publisher')
 	  . '$$ PUBLICATION p WITH (create_slot = false)');
 $node->poll_query_until('test', "SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel") or die;
-sql('test', "DROP SUBSCRIPTION s; $CLAIM");
-sql('hosted', 'DROP PUBLICATION p');
+
+# The subscriber receives the same DELETE for 16, which becomes cold, as for 64, which is deleted.
+sql('publisher', for_all("INSERT INTO % VALUES (32, '1999-01-01')") . $REFRESH
+	  . for_all("SELECT lake.set_tiering('%', 'at'); INSERT INTO % VALUES (64, '2000-01-01')") . $REFRESH
+	  . for_all('DELETE FROM % WHERE id = 64'));
+$node->wait_for_catchup('s');
+sql('test', "DROP SUBSCRIPTION s; TRUNCATE parts_1999; $CLAIM");
 like(error('test', $REFRESH), qr/tiering boundary .* is unknown/, 'a subscriber does not delete the cold rows');
-dump_database('hosted', '--data-only', '-t', 'lake.mirror_dump');
+dump_database('publisher', '--data-only', '-t', 'lake.mirror_dump');
 restore('test');
 sql('test', $REFRESH);
-has_rows('test', 12, 31, 'and has them once it knows the boundary');
+has_rows('test', 12, 63, 'and has them once it knows the boundary');
 
 # ---- restore a dump ----
 
@@ -215,5 +230,41 @@ like((run_command([ 'pg_restore', '-v', '--clean', '-d', $node->connstr('test'),
 like(error('test', 'TABLE keyed_lake'), qr/lake.drop_mirror/, 'with a hint');
 is(sql('test', "SELECT state FROM lake.mirrors WHERE mirror = 'keyed_lake'::regclass; SELECT FROM lake.drop_mirror('keyed_lake');
 	SELECT sum(id) FROM keyed_lake"), "failing\n63", 'that leads to the cold rows');
+
+# ---- recover to a point in time, before a mistaken policy and a migration ----
+
+$node->stop;
+my $original = $node = lake_node('original', "shared_preload_libraries = 'lakefdw'", 'lakefdw.mirror_interval = 0',
+	'lakefdw.auto_maintenance = off', 'wal_level = replica', 'max_wal_senders = 4', 'wal_keep_size = 1GB');
+sql('postgres', tables_sql('hosted', 'original'));
+$node->backup('base');
+my $too_early = sql('postgres', 'SELECT now()');
+sql('postgres', $REFRESH . for_all(q{UPDATE %_lake SET v = '8' WHERE id = 1; INSERT INTO % VALUES (32, '2000-01-01')}));
+my $target = sql('postgres', 'SELECT now()');
+my @metadata = split /\n/, sql('postgres', "SELECT metadata_location FROM lake.tables('lake') WHERE table_name <> 'plain_lake'");
+sql('postgres', for_all("SELECT lake.set_tiering('%', 'at', '10 days', '1 year')") . $REFRESH
+	  . for_all('ALTER TABLE % ALTER v TYPE int USING 0, ALTER v DROP DEFAULT') . $REFRESH);
+has_rows('postgres', 8, 12, 'a mistaken policy deletes cold rows');
+$node->stop;
+
+# Maintenance would delete these files after some more commits.
+unlink(@metadata) == @TABLES or die "unlink: $!";
+$node = PostgreSQL::Test::Cluster->new('recovered');
+$node->init_from_backup($original, 'base');
+$node->append_conf('postgresql.conf', "restore_command = 'cp " . $original->data_dir . "/pg_wal/%f %p'
+	recovery_target_time = '$target'
+	recovery_target_action = promote");
+$node->set_recovery_mode;
+$node->start;
+$node->poll_query_until('postgres', 'SELECT NOT pg_is_in_recovery()') or die;
+sql('postgres', $CLAIM);
+like(error('postgres', $REFRESH), qr/lake.repair_table/, 'a recovered mirror waits for its repair');
+is(sql('postgres', "BEGIN; SELECT FROM lake.repair_table('lake', 'public.keyed_lake', '$too_early');
+	SELECT sum(id) FROM keyed_lake; ROLLBACK"), 47, 'a repair with the wrong time can be checked and rolled back');
+sql('postgres', "SELECT FROM lake.tables('lake'), lake.repair_table('lake', namespace || '.' || table_name, '$target')");
+has_rows('postgres', 44, 63, 'point-in-time recovery returns the hot, cold and queued rows');
+sql('postgres', $REFRESH);
+has_rows('postgres', 12, 63, 'and the former policy');
+all_return('postgres', 'SELECT sum(v::int) FROM %_lake', 43, 'and the former values');
 
 done_testing();

@@ -338,6 +338,13 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 		mirror_create_queue(mirror, key, false);
 	mirror_check(mirror);
 	(void) boundary_of(mirror, &state);
+
+	/*
+	 * A subscriber has queued the publisher's evictions as deletions, which
+	 * would remove those rows from the lake.  The dump has the right entries.
+	 */
+	if (keeps_queue && mirror->has_key && !row->nulls[DUMP_BOUNDARY] && refresh >= state.refresh)
+		mirror_queue_clear(mirror, GetActiveSnapshot());
 	state.is_copied |= !row->nulls[DUMP_REFRESH];
 	state.refresh = Max(state.refresh, refresh);
 	if (state.is_copied)
