@@ -340,6 +340,7 @@ mirror_require_columns(const Mirror *mirror, const List *columns)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("mirror \"%s\" omits column \"%s\"", get_rel_name(mirror->target), strVal(name)),
+				errdetail("A mirror needs the columns of the key, and a tiered one needs all columns."),
 				errhint("Add it to the mirror with ALTER TABLE."));
 }
 

@@ -249,7 +249,8 @@ open_cold_rows(const ResultRelInfo *result, const List *updated, void (*open) (v
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot update column \"%s\" of mirror \"%s\"",
 						   strVal(lfirst(cell)), get_rel_name(relid)),
-					errdetail("The key and the tiering column identify a cold row, so neither the statement nor a BEFORE trigger may assign them."));
+					errdetail("The key and the tiering column identify a cold row, so neither the statement nor a BEFORE trigger may assign them."),
+					errhint("Delete the row from the mirror, and insert the new version into the source."));
 	}
 	mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, open, arg);
 }

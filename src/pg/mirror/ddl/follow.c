@@ -136,7 +136,8 @@ partition_leaves(Oid relid, LOCKMODE mode, bool is_detached)
 		if (mode != AccessExclusiveLock)
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot detach a partition of a tiered table concurrently"));
+					errmsg("cannot detach a partition of a tiered table concurrently"),
+					errhint("Omit CONCURRENTLY."));
 		cold_partition_leave(((Mirror *) lfirst(mirror))->target, relid, is_detached);
 	}
 	LockRelationOid(parent, mode);

@@ -207,7 +207,8 @@ follow_tiering_column(Mirror *mirror, const TableChange *change, const ColumnCha
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot drop or convert tiering column \"%s\" of table \"%s\"",
-						   column, get_rel_name(mirror->source)));
+						   column, get_rel_name(mirror->source)),
+					errhint("Move the cold rows back first, by calling lake.set_tiering() with a null column."));
 		mirror->tiering_column = name;
 		LockRelationOid(mirror->target, AccessExclusiveLock);
 		mirror_store(mirror);

@@ -98,7 +98,8 @@ eviction_check(const Mirror *mirror)
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot tier table \"%s\"", get_rel_name(mirror->source)),
-					errdetail_internal(obstacle, RelationGetRelationName(rel)));
+					errdetail_internal(obstacle, RelationGetRelationName(rel)),
+					errhint("Drop that object, or end tiering by calling lake.set_tiering() with a null column."));
 		table_close(rel, NoLock);
 	}
 }

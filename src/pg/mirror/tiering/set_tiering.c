@@ -54,7 +54,8 @@ check_column(const Mirror *mirror, const char *column)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("table \"%s\" is already tiered by column \"%s\"",
-					   get_rel_name(mirror->source), current));
+					   get_rel_name(mirror->source), current),
+				errhint("Move the cold rows back first, by calling lake.set_tiering() with a null column."));
 }
 
 static void
