@@ -39,10 +39,35 @@ def normalized(rows):
     return sorted(json.dumps(row, sort_keys=True, default=str) for row in rows)
 
 
-def by_duckdb(table):
-    query = f"FROM iceberg_scan('{table.metadata_location.removeprefix('file://')}')"
+def by_duckdb(table, columns="*", condition="true"):
+    query = f"SELECT {columns} FROM iceberg_scan('{table.metadata_location.removeprefix('file://')}') WHERE {condition}"
     return json.loads(subprocess.run([os.environ["DUCKDB_ICEBERG_PYTHON"], "-c", DUCKDB], input=query,
                                      stdout=subprocess.PIPE, text=True, check=True).stdout)
+
+
+def check_infinities(catalog, spark, name, partition_by):
+    """Compares days since 1970, because Python's dates cannot hold the values that stand for infinity."""
+    source = f"mirrored.{name}"
+    columns = "d", "ts", "tz"
+    low, finite, high = -4371953, 20605, 24847447  # -10000-01-01, 2026-06-01 and 70000-01-01
+    days = ", ".join(f"CAST(CAST({column} AS date) - date '1970-01-01' AS int) AS {column}" for column in columns)
+    run(f"""CREATE TABLE {source} (d date PRIMARY KEY, ts timestamp, tz timestamptz);
+        INSERT INTO {source} SELECT d, d, d FROM unnest('{{-infinity, 2026-06-01, infinity}}'::date[]) d;
+        SELECT lake.mirror('{source}', 'lake', '{json.dumps({"partition_by": partition_by})}');
+        CALL lake.refresh_mirrors()""")
+    table = catalog.load_table(f"{source}_lake")
+    for condition, expected in (("d IS NOT NULL", [low, finite, high]), ("d > '2999-12-31'", [high]),
+                                ("ts < '1900-01-01T00:00:00'", [low]), ("tz > '2027-01-01T00:00:00+00:00'", [high])):
+        arrow = table.scan(row_filter=condition).to_arrow()
+        found = {"PyIceberg": [{column: arrow[column][i].cast("date32").value for column in columns}
+                               for i in range(len(arrow))],
+                 "DuckDB": by_duckdb(table, days, condition)}
+        if spark:
+            query = f"SELECT {days} FROM lake.{source}_lake WHERE {condition}"
+            found["Spark"] = [row.asDict() for row in spark.session.sql(query).collect()]
+        for engine, rows in found.items():
+            check_equal(f"{name} where {condition} by {engine}", normalized(rows),
+                        normalized(dict.fromkeys(columns, day) for day in expected))
 
 
 def main():
@@ -65,6 +90,8 @@ def main():
                 found["Spark"] = [row.asDict() for row in spark.session.table(f"lake.{source}_lake").collect()]
             for engine, rows in found.items():
                 check_equal(f"{name} after step {number} by {engine}", normalized(rows), expected)
+    check_infinities(catalog, spark, "infinite_months", "month(d), year(ts), month(tz)")
+    check_infinities(catalog, spark, "infinite_days", "d, day(ts), hour(tz)")
     finish()
 
 
