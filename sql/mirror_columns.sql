@@ -79,3 +79,27 @@ INSERT INTO log (id, at) VALUES (4, '2999-01-03');
 TABLE log_lake ORDER BY at;
 ALTER TABLE log_lake DROP id;
 SELECT FROM lake.drop_mirror('visits'), lake.drop_mirror('log') d;
+
+-- One transaction can add a column and fill its cold rows.
+CREATE TYPE mood AS ENUM ('calm');
+CREATE TYPE pair AS (a int, b int);
+CREATE TABLE cold (id int PRIMARY KEY, at date, n numeric(5,1), m mood, p pair);
+INSERT INTO cold VALUES (1, '2000-01-01', 'NaN', 'calm', '(1,2)'), (2, '2999-01-01', 2, NULL, NULL);
+SELECT lake.mirror('cold', 'columns');
+ALTER TABLE cold_lake ALTER n OPTIONS (lake_type 'string');
+SELECT FROM lake.set_tiering('cold', 'at', '1 year');
+CALL lake.refresh_mirrors('cold');
+BEGIN;
+ALTER TABLE cold ADD twice int;
+UPDATE cold SET twice = 2 * id;
+UPDATE cold_lake SET twice = 2 * id WHERE twice IS NULL;
+ALTER TABLE cold ALTER twice SET NOT NULL;
+COMMIT;
+
+-- Cold strings can be converted, and changes of a type destroy no cold value.
+ALTER TABLE cold ALTER n TYPE float8, DROP m;
+ALTER TYPE mood RENAME VALUE 'calm' TO 'quiet';
+ALTER TYPE pair DROP ATTRIBUTE b;
+CALL lake.refresh_mirrors('cold');
+TABLE cold_lake ORDER BY id;
+SELECT FROM lake.drop_mirror('cold');

@@ -582,7 +582,7 @@ SELECT tiered('ALTER TABLE %s RENAME at TO day', 'ALTER TABLE %s ADD b int', 'AL
     'ALTER TABLE %s DROP b, ADD b text DEFAULT ''d'', ADD c int, ADD d bigint GENERATED ALWAYS AS (a * 2) STORED');
 :check
 ALTER TYPE spot RENAME ATTRIBUTE x TO w;
-ALTER TYPE spot DROP ATTRIBUTE y, ADD ATTRIBUTE y text;
+ALTER TYPE spot ADD ATTRIBUTE z text;
 SELECT tiered();
 :check
 SELECT tiered('ALTER TABLE %1$s DROP CONSTRAINT %1$s_pkey');

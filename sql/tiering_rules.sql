@@ -160,6 +160,17 @@ FROM lake.refs('ticks_lake') WHERE name LIKE 'keep_lake%' \gexec
 CALL lake.refresh_mirrors('ticks');
 SELECT (SELECT count(*) FROM ticks), count(*), count(DISTINCT id) FROM ticks_lake;
 
+-- The old keys of several partitions are found when the key changes.
+CREATE TABLE spread (v int, id int, at date, PRIMARY KEY (id, at)) PARTITION BY LIST (id);
+CREATE TABLE spread_1 PARTITION OF spread FOR VALUES IN (1);
+CREATE TABLE spread_2 PARTITION OF spread DEFAULT;
+INSERT INTO spread VALUES (1, 1, '2001-01-01');
+SELECT FROM lake.mirror('spread', 'tiering_rules') m, lake.set_tiering(m, 'at', '1 day');
+CALL lake.refresh_mirrors('spread');
+INSERT INTO spread VALUES (2, 2, '2000-01-01');
+ALTER TABLE spread DROP CONSTRAINT spread_pkey;
+TABLE spread_lake ORDER BY v;
+
 SET client_min_messages = warning;
 DROP SCHEMA tiering_rules CASCADE;
 DELETE FROM lake.deletion_queue WHERE server = 'tiering_rules';

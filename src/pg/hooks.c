@@ -43,6 +43,7 @@
 #include "pg/mirror/scan/mirror_path.h"
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/scan/source_path.h"
+#include "pg/mirror/tiering/cold_columns.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/statement.h"
 #include "pg/planner/call_owner.h"
@@ -267,6 +268,8 @@ lake_executor_start(QueryDesc *query, int eflags)
 	uint64		bypassed_before = scans_bypassed;
 	bool		may_merge = query->operation == CMD_MERGE || query->plannedstmt->hasModifyingCTE;
 
+	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+		cold_columns_start_query(query);
 	pending_scan_disable_workers(query, false);
 	/* The planner hook would miss the statement that loads the library. */
 	if (query->plannedstmt->jitFlags != 0)
@@ -338,6 +341,8 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	error_context_stack = &watch;
 	if (IsTransactionBlock() || context == PROCESS_UTILITY_QUERY)
 		lock_order_prepare(statement->utilityStmt);
+	if (IsA(statement->utilityStmt, CopyStmt))
+		cold_columns_start_copy((CopyStmt *) statement->utilityStmt);
 	if (!table_statement_run(&call))
 		next_process_utility(call.statement, query, is_read_only_tree, context, params,
 							 environment, receiver, completion);

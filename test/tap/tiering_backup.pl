@@ -110,6 +110,8 @@ like(error('test', "CALL lake.refresh_mirrors('keyed')"), qr/another database re
 
 # ---- restore without the warehouse ----
 
+# No refresh has added the column "fresh" to its lake table.
+sql('hosted', q{ALTER TABLE keyed ADD fresh int; ALTER TABLE parts ADD due date DEFAULT 'infinity'});
 foreach my $option ('--no-sync', '--inserts')
 {
 	dump_database('hosted', '--include-foreign-data=lake', $option);
@@ -126,6 +128,7 @@ foreach my $option ('--no-sync', '--inserts')
 	sql('test', for_all('TRUNCATE %') . $REFRESH);
 	has_rows('test', '', 3, 'and the same rows are cold');
 }
+sql('hosted', 'ALTER TABLE keyed DROP fresh; ALTER TABLE parts DROP due; ALTER TABLE parts_lake DROP due_dropped');
 
 # ---- restore one table, some of whose rows have become cold since the dump ----
 
@@ -140,6 +143,13 @@ foreach my $catalog (qw(hosted file))
 	has_rows($catalog, 12, 31, 'and keeps its policy and its cold rows');
 	is(sql($catalog, 'SELECT sum(id) FROM plain_lake'), 3, 'an untiered mirror goes on too');
 }
+
+# Only the queue shows that this old row has been deleted.
+sql('file', "SELECT lake.set_tiering('keyed', 'at'); INSERT INTO keyed VALUES (1000, '2000-01-01'); $REFRESH
+	DELETE FROM keyed WHERE id = 1000; SELECT lake.set_tiering('keyed', 'at', '90 days')");
+restore('file', '--clean');
+sql('file', $REFRESH);
+has_rows('file', 12, 31, 'a deleted row does not return as a cold one');
 
 # ---- migrate a copy, and claim it later ----
 

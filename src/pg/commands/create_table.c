@@ -744,13 +744,13 @@ make_placeholder(Oid relid, Catalog *catalog, const LakeTableOptions *options)
 	LakeArena  *arena = lake_current_arena();
 	const TableFormat *format = catalog->format;
 	Relation	rel = table_open(relid, AccessShareLock);
-	const KeyValue original = {PROPERTY_STANDS_FOR, options->table_uuid};
+	const KeyValue properties[] = {{PROPERTY_INFINITY, "true"}, {PROPERTY_STANDS_FOR, options->table_uuid}};
 	TableCreation creation = {
 		.location = default_location(catalog, options_ident(options)),
 		.format_version = format->default_version,
 		.schema = make_schema(arena, rel, false, false),
-		.property_count = options->table_uuid != NULL,
-		.properties = &original
+		.property_count = options->table_uuid != NULL ? 2 : 1,
+		.properties = properties
 	};
 	Placeholder result = {relid};
 	EncodedMetadata file;

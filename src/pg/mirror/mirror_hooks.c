@@ -93,6 +93,24 @@ check_label(const TableChange *change, const char *option, const char *hint)
 				errhint("%s", hint));
 }
 
+/* Unlike a column, an attribute that has cold values cannot stay in the mirror under another name. */
+static void
+check_attributes(const TableChange *change, const AlterTableStmt *statement)
+{
+	ListCell   *cell;
+
+	foreach(cell, statement->cmds)
+	{
+		const AlterTableCmd *command = lfirst(cell);
+
+		if (command->subtype == AT_DropColumn && mirror_has_cold_rows(mirror_get(change->relid)))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot drop attribute \"%s\" from the cold rows of mirror \"%s\"", command->name, change->name),
+					errhint("Convert the source's column to a type without that attribute, with ALTER TABLE ... USING."));
+	}
+}
+
 /*
  * What comes from the source or its types is left to the next refresh, which could not change the
  * attributes in cold rows, however.  There is no exception for a restore, which any role can pose
@@ -104,6 +122,8 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 {
 	bool		is_guarded = OidIsValid(source_of(change->relid)) && mirror_writer_of(change->relid) == NULL;
 
+	if (in_column_type && is_guarded && IsA(statement, AlterTableStmt))
+		check_attributes(change, (const AlterTableStmt *) statement);
 	if (in_column_type)
 		return !is_guarded || is_tiered(change->relid);
 	if (ddl_is_following_lake() || IsA(statement, DropStmt) || IsA(statement, DropOwnedStmt))

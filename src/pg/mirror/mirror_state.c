@@ -84,6 +84,7 @@ mirror_state_read(Oid target, Snapshot snapshot)
 
 		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
 		state.changes += DatumGetInt64(values[STATE_CHANGES]);
+		state.tiering.drops = Max(state.tiering.drops, DatumGetInt64(values[STATE_DROPS]));
 		if (!nulls[STATE_STALE])
 			add_stale_rows(&state, DatumGetChar(values[STATE_STALE]), values[STATE_BOUNDS]);
 		if (!nulls[STATE_STALE_SINCE])
@@ -93,7 +94,6 @@ mirror_state_read(Oid target, Snapshot snapshot)
 		{
 			state.is_tiered = true;
 			state.tiering.boundary = DatumGetTimestamp(values[STATE_BOUNDARY]);
-			state.tiering.drops = DatumGetInt64(values[STATE_DROPS]);
 			state.tiering.resume_at = DatumGetTimestampTz(values[STATE_RESUME_AT]);
 			state.tiering.expired_at = DatumGetTimestampTz(values[STATE_EXPIRED_AT]);
 		}
@@ -131,7 +131,6 @@ insert_row(Relation rel, Oid target, const MirrorState *state, StaleRows stale)
 		[STATE_STALE] = stale.kind == 0,
 		[STATE_BOUNDS] = stale.bounds == NULL,
 		[STATE_BOUNDARY] = !is_tiering,
-		[STATE_DROPS] = !is_tiering,
 		[STATE_RESUME_AT] = !is_tiering,
 		[STATE_EXPIRED_AT] = !is_tiering
 	};

@@ -33,6 +33,7 @@
 #include "pg/mirror/stale_rows.h"
 #include "pg/pending/open_relation.h"
 #include "pg/testing/injection_point.h"
+#include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
 
 /* With more entries than this, and than a quarter of the rows, a copy is cheaper. */
@@ -110,6 +111,9 @@ query_as_writer(LakeQuery run, bool reads_cold_rows)
 	SavedIdentity caller = refresh_become_owner(run.mirror);
 	MirrorWriter writer = {run.mirror, MIRROR_COLD_CHANGE, .reads_cold_rows = reads_cold_rows};
 
+	/* The transaction can be pinned to a version that lacks some cold values. */
+	if (reads_cold_rows)
+		lock_check_snapshot(run.mirror->target);
 	mirror_writer_run(&writer, run_lake_query, &run);
 	identity_restore(&caller);
 	return run.rows;

@@ -274,6 +274,7 @@ typedef struct RowReceiver
 	RowCallback callback;
 	void	   *arg;
 	MemoryContext context;
+	TupleTableSlot *named;		/* has the descriptor of the result */
 } RowReceiver;
 
 static bool
@@ -282,6 +283,9 @@ receive_row(TupleTableSlot *row, DestReceiver *receiver)
 	RowReceiver *self = (RowReceiver *) receiver;
 	MemoryContext executor = MemoryContextSwitchTo(self->context);
 
+	/* An Append returns the slots of its children, which can lack the names. */
+	if (row->tts_tupleDescriptor->natts > 0 && *NameStr(TupleDescAttr(row->tts_tupleDescriptor, 0)->attname) == '\0')
+		row = ExecCopySlot(self->named, row);
 	if (self->callback != NULL)
 		self->callback(row, self->arg);
 	MemoryContextSwitchTo(executor);
@@ -310,9 +314,11 @@ internal_run(Query *query, RowCallback callback, void *arg)
 	run = CreateQueryDesc(internal_plan(query), source, GetActiveSnapshot(),
 						  InvalidSnapshot, &receiver.receiver, NULL, NULL, 0);
 	ExecutorStart(run, 0);
+	receiver.named = MakeSingleTupleTableSlot(run->tupDesc, &TTSOpsVirtual);
 	compat_executor_run(run);
 	rows = run->estate->es_processed;
 	ExecutorFinish(run);
+	ExecDropSingleTupleTableSlot(receiver.named);
 	ExecutorEnd(run);
 	FreeQueryDesc(run);
 	PopActiveSnapshot();

@@ -19,6 +19,7 @@ teardown
 
 session mover
 step recall			{ BEGIN; SELECT FROM lake.set_tiering('t', NULL); }
+step tier_again		{ ALTER TABLE t ADD due date; SELECT FROM lake.set_tiering('t', 'due'); }
 step done			{ COMMIT; }
 
 session other
@@ -37,3 +38,4 @@ permutation recall add_late done read
 permutation recall delete_cold done read
 permutation recall refresh done read
 permutation snapshot recall done read commit read
+permutation snapshot recall tier_again done read commit read

@@ -44,6 +44,7 @@
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/ddl/mirror_dump.h"
 #include "pg/mirror/mirror_objects.h"
+#include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/refresh.h"
@@ -54,6 +55,7 @@
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
+#include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_follow_source);
 
@@ -220,6 +222,36 @@ before_drop_many(const Node *statement)
 	}
 }
 
+/* lake_try callback; arg is a Mirror.  Only the queue tells deleted old rows from cold ones. */
+static void
+apply_old_entries(void *arg)
+{
+	const Mirror *mirror = arg;
+	Boundary	boundary;
+
+	LockRelationOid(mirror->target, AccessExclusiveLock);
+	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
+	boundary = mirror_latest_boundary(mirror);
+	PushActiveSnapshot(GetLatestSnapshot());
+	if (mirror_queue_has_span(mirror, &boundary, (TimeSpan) {DT_NOBEGIN, boundary.value}, GetActiveSnapshot()))
+		(void) refresh_embedded(mirror_of_target(mirror->target), GetActiveSnapshot(), (TimeSpan) {DT_NOBEGIN, DT_NOBEGIN});
+	PopActiveSnapshot();
+}
+
+/* A restore would ignore an error of DROP TABLE, and load its rows into the old table. */
+static void
+release_source(Mirror *mirror)
+{
+	const ErrorData *error;
+
+	mirror_check_not_nested();
+	if (mirror->has_key && mirror_has_cold_rows(mirror) && (error = lake_try(apply_old_entries, mirror)) != NULL)
+		ereport(WARNING,
+				errmsg("could not refresh mirror \"%s\": %s", get_rel_name(mirror->target), error_text(error)),
+				errdetail("Old rows that have been deleted since its last refresh may return as cold rows."));
+	mirror_release_source(mirror);
+}
+
 static void
 before_drop_table(const RangeVar *name)
 {
@@ -239,7 +271,7 @@ before_drop_table(const RangeVar *name)
 			Mirror	   *mirror = mirror_of_source(lfirst_oid(cell));
 
 			if (mirror != NULL && is_being_restored(mirror))
-				mirror_release_source(mirror);
+				release_source(mirror);
 			else if (is_tiered(mirror))
 				cold_partition_leave(mirror->target, mirror->source, false);
 		}
@@ -573,8 +605,9 @@ retype_all_rows(List *relids)
 {
 	foreach_oid(relid, relids)
 	{
-		if (is_tiered(mirror_of_source(relid)))
-			follow_check_no_cold_rows(mirror_of_source(relid));
+		/* The foreign table also has the columns that were dropped. */
+		if (is_tiered(mirror_get(relid)))
+			follow_check_no_cold_rows(mirror_get(relid));
 	}
 	mark_all_rows(relids);
 }

@@ -246,6 +246,9 @@ alter_target(const Mirror *mirror, const TableChange *change, const ColumnChange
 	List	   *kept;
 	ListCell   *cell;
 
+	if (writes_lake)
+		cold_columns_retype(mirror, change, columns->rewritten, statement);
+
 	/* A string could not hold the new type. */
 	foreach_int(index, columns->changed)
 	{
@@ -256,8 +259,6 @@ alter_target(const Mirror *mirror, const TableChange *change, const ColumnChange
 			ddl_store_column_options(mirror->target, attnum,
 									 ddl_with_option(GetForeignColumnOptions(mirror->target, attnum), "lake_type", NULL));
 	}
-	if (writes_lake)
-		cold_columns_retype(mirror, change, columns->rewritten, statement);
 	kept = set_columns_aside(mirror, change, columns);
 	foreach(cell, columns->changed)
 	{

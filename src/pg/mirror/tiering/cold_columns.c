@@ -17,8 +17,10 @@
 #include "catalog/namespace.h"
 #include "commands/defrem.h"
 #include "commands/tablecmds.h"
+#include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
+#include "parser/parsetree.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
@@ -28,6 +30,7 @@
 #include "pg/commands/column_field.h"
 #include "pg/commands/ddl_backfill.h"
 #include "pg/commands/ddl_cast.h"
+#include "pg/datum/typemap.h"
 #include "pg/mirror/evolve.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
@@ -38,6 +41,7 @@
 #include "pg/mirror/tiering/unclaimed.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 
@@ -184,6 +188,12 @@ make_command(AlterTableType type, char *column, void *definition)
 	return copyObjectImpl(&(AlterTableCmd) {T_AlterTableCmd, type, column, .def = definition});
 }
 
+static bool
+has_option(Oid relid, const char *column, const char *option)
+{
+	return options_find(GetForeignColumnOptions(relid, get_attnum(relid, column)), option) != NULL;
+}
+
 /* One command changes them all, because each USING clause reads the old row. */
 void
 cold_columns_retype(const Mirror *mirror, const TableChange *change, const List *indexes,
@@ -200,6 +210,13 @@ cold_columns_retype(const Mirror *mirror, const TableChange *change, const List 
 			continue;
 		column->raw_default = castNode(ColumnDef, original->def)->raw_default;
 		commands = lappend(commands, make_command(AT_AlterColumnType, column->colname, column));
+		if (has_option(mirror->target, column->colname, "lake_type") &&
+			!typemap_has_text_form(change->after.columns[index].type_oid))
+		{
+			DefElem    *option = makeDefElemExtended(NULL, "lake_type", NULL, DEFELEM_DROP, -1);
+
+			commands = lappend(commands, make_command(AT_AlterColumnGenericOptions, column->colname, list_make1(option)));
+		}
 	}
 	if (commands != NIL)
 		alter_lake(mirror, commands);
@@ -245,6 +262,66 @@ cold_columns_generate(const Mirror *mirror, const TableChange *change, int index
 	ddl_set_using(column, relabel_columns(column_default_expression(mirror->source, index + 1), NULL), names,
 				  mirror->target);
 	alter_lake(mirror, list_make1(make_command(AT_AlterColumnType, column->colname, column)));
+}
+
+/* ---- writing to new columns ---- */
+
+/*
+ * If a table is a mirror whose rows the user can write, adds the fields that ADD COLUMN has left to
+ * the next refresh, and returns whether there were any.  The server has not checked privileges yet.
+ */
+static bool
+add_new_fields(Oid target)
+{
+	bool		lacks_fields = false;
+	const Mirror *mirror;
+	MirrorState state;
+	SavedIdentity caller;
+
+	if (XactReadOnly || !is_lake_foreign_table(target) || mirror_writer_of(target) != NULL ||
+		(mirror = mirror_get(target)) == NULL || (mirror->tiering_column == NULL && !session_restores_dump()) ||
+		!privilege_is_owner(target, GetUserId()))
+		return false;
+	foreach_ptr(const String, name, mirror_columns(target))
+		lacks_fields |= !has_option(target, name->sval, "field_id");
+	if (!lacks_fields || (mirror = refresh_lock(target)) == NULL)
+		return false;
+	state = mirror_state_read(target, NULL);
+	caller = refresh_become_owner(mirror);
+	ddl_push_snapshot();
+	if (refresh_is_in_lake(mirror, &state) && mirror_evolve(mirror))
+		mirror_state_mark_stale(target, MIRROR_ALL_ROWS, true);
+	PopActiveSnapshot();
+	identity_restore(&caller);
+	CommandCounterIncrement();
+	return true;
+}
+
+void
+cold_columns_start_copy(const CopyStmt *statement)
+{
+	if (statement->is_from && session_restores_dump() &&
+		add_new_fields(RangeVarGetRelid(statement->relation, RowExclusiveLock, false)))
+		GetActiveSnapshot()->curcid = GetCurrentCommandId(false);
+}
+
+void
+cold_columns_start_query(QueryDesc *query)
+{
+	foreach_int(rti, query->plannedstmt->resultRelations)
+	{
+		const RangeTblEntry *rte = rt_fetch(rti, query->plannedstmt->rtable);
+
+		if (rte->relkind != RELKIND_FOREIGN_TABLE || !add_new_fields(rte->relid))
+			continue;
+
+		/* Only a later command sees the new version of the lake table. */
+		PushCopiedSnapshot(query->snapshot);
+		UpdateActiveSnapshotCommandId();
+		UnregisterSnapshot(query->snapshot);
+		query->snapshot = RegisterSnapshot(GetActiveSnapshot());
+		PopActiveSnapshot();
+	}
 }
 
 /* ---- dropped and required columns ---- */
@@ -307,6 +384,6 @@ cold_columns_check_not_null(const Mirror *mirror, const char *name)
 				errcode(ERRCODE_NOT_NULL_VIOLATION),
 				errmsg("column \"%s\" of relation \"%s\" contains null values", name, get_rel_name(mirror->source)),
 				errdetail("They are in cold rows, which an UPDATE of the source does not reach."),
-				errhint("After lake.refresh_mirrors(), fill them with UPDATE %1$s SET %2$s = ... WHERE %2$s IS NULL.",
+				errhint("Fill them with UPDATE %1$s SET %2$s = ... WHERE %2$s IS NULL.",
 						ddl_quoted_name(mirror->target), quote_identifier(name)));
 }

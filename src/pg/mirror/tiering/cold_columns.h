@@ -1,14 +1,25 @@
 /*
  * Applying changes of a tiered source's columns and key to the cold rows.
  *
- * All functions but the first need cold rows.
+ * All functions but the first three need cold rows.
  * Those that write to the lake raise 55000 if it does not match the last refresh.
  */
 #ifndef LAKE_COLD_COLUMNS_H
 #define LAKE_COLD_COLUMNS_H
 
+#include "executor/execdesc.h"
+
 #include "pg/commands/ddl_definition.h"
 #include "pg/mirror/mirror.h"
+
+/*
+ * Call this before the executor starts.  It lets a mirror's owner fill a new column of the cold rows
+ * without a refresh, for which a migration cannot wait.  May advance the command id of query->snapshot.
+ */
+extern void cold_columns_start_query(QueryDesc *query);
+
+/* Does the same for a COPY that restores the rows of a mirror, and for the active snapshot. */
+extern void cold_columns_start_copy(const CopyStmt *statement);
 
 /* Call this before ALTER TABLE changes the source.  May lock it exclusively. */
 extern void cold_columns_prepare(const Mirror *mirror, const Node *statement);

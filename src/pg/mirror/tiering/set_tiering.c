@@ -136,7 +136,10 @@ begin_tiering(Mirror *mirror)
 	LockRelationOid(mirror->target, AccessExclusiveLock);
 	if (get_attnum(mirror->queue, column) == InvalidAttrNumber)
 		extend_key(mirror);
-	mirror_state_set_tiering(mirror->target, &(TieringState) {DT_NOBEGIN});
+
+	/* A snapshot from an earlier period of tiering must notice that it ended. */
+	mirror_state_set_tiering(mirror->target,
+							 &(TieringState) {DT_NOBEGIN, mirror_state_read(mirror->target, NULL).tiering.drops});
 	identity_restore(&caller);
 }
 

@@ -1,0 +1,41 @@
+# DDL does not judge cold rows by the version of an external table that its transaction has pinned.
+
+setup
+{
+	CREATE EXTENSION lakefdw VERSION 'test';
+	DO $$ BEGIN
+		EXECUTE format('CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog ''file'', warehouse %L)',
+			lake_work() || '/tiering_pinned_' || txid_current());
+	END $$;
+	CREATE TABLE t (at date, a int, b int) PARTITION BY RANGE (at);
+	CREATE TABLE t0 PARTITION OF t FOR VALUES FROM ('2000-01-01') TO ('2001-01-01');
+	CREATE TABLE t1 PARTITION OF t FOR VALUES FROM ('2001-01-01') TO ('2002-01-01');
+	INSERT INTO t VALUES ('2000-01-01', 1, NULL);
+	SELECT FROM lake.mirror('t', 'files') m, lake.set_tiering(m, 'at');
+}
+setup { DROP TABLE t0; }
+
+teardown
+{
+	DROP SERVER files CASCADE;
+	DROP TABLE IF EXISTS t, t1;
+	DROP EXTENSION lakefdw;
+}
+
+session migration
+setup			{ SET datestyle = ISO; }
+step pin		{ BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT a FROM lake.at(NULL::t_lake, ref => 'main'); }
+step drop		{ ALTER TABLE t DROP b; }
+step require	{ ALTER TABLE t ALTER a SET NOT NULL; }
+step attach		{ ALTER TABLE t ATTACH PARTITION t1 DEFAULT; }
+step commit		{ COMMIT; }
+step read		{ TABLE t_lake ORDER BY at; }
+
+session other
+step update		{ UPDATE t_lake SET a = NULL, b = 2; }
+step insert		{ INSERT INTO t VALUES ('2001-01-01', 3, 4); }
+step detach		{ ALTER TABLE t DETACH PARTITION t1; }
+
+permutation pin update drop commit read
+permutation pin update require commit
+permutation pin insert detach attach commit read
