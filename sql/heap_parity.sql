@@ -112,6 +112,11 @@ CREATE TABLE threes (k int) :lake;
 CREATE TABLE heir () INHERITS (threes);
 ALTER TABLE parent ATTACH PARTITION threes FOR VALUES IN (3);
 
+-- An infinite timestamp fits any precision.
+CREATE TABLE rounded (a timestamp(2), b timestamptz(0)) :lake;
+INSERT INTO rounded VALUES ('infinity', '-infinity');
+TABLE rounded;
+
 -- A merge join cannot swap the operands of an operator that has no commutator.
 BEGIN;
 CREATE OPERATOR === (FUNCTION = int4eq, LEFTARG = int, RIGHTARG = int, MERGES);

@@ -47,7 +47,7 @@ coerce_numeric(const Coercion *coercion, Datum value)
 static Datum
 coerce_time(const Coercion *coercion, Datum value)
 {
-	if (DatumGetInt64(value) % coercion->unit != 0)
+	if (DatumGetInt64(value) % coercion->unit != 0 && !TIMESTAMP_NOT_FINITE(DatumGetInt64(value)))
 		ereport(ERROR,
 				errcode(ERRCODE_DATETIME_FIELD_OVERFLOW),
 				errmsg("value has more than %d fractional digits in the seconds field",
