@@ -56,6 +56,17 @@ INSERT INTO plain (ts, since) VALUES ('80000-01-01', NULL);
 SELECT FROM lake.set_properties('plain', '{"lakefdw.infinity": "true"}');
 SELECT max(ts) FROM plain;
 
+-- Added files cannot bring later values either.
+CREATE FOREIGN TABLE added (d date, ts timestamp, list date[]) SERVER infinite OPTIONS (create_if_missing 'true');
+SELECT lake.export_parquet('SELECT ' || value, 'infinite', :'here' || '/files/' || name || '/f.parquet')
+FROM (VALUES ('d', $$date '70000-01-02' AS d$$), ('ts', $$timestamp '70000-01-01 00:00:01' AS ts$$),
+  ('list', $$ARRAY[date '80000-01-01'] AS list$$), ('valid', $$date '69999-12-31' AS d$$)) v (name, value);
+SELECT FROM lake.add_files('added', :'here' || '/files/d');
+SELECT FROM lake.add_files('added', :'here' || '/files/ts');
+SELECT FROM lake.add_files('added', :'here' || '/files/list');
+SELECT FROM lake.add_files('added', :'here' || '/files/valid');
+TABLE added;
+
 -- A mirror has every row, even if an earlier version created it.
 SELECT FROM lake.mirror('heap', 'infinite');
 SELECT FROM lake.unset_properties('heap_lake', '{lakefdw.infinity}');

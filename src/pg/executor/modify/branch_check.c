@@ -324,7 +324,7 @@ check_rows(const BranchCheck *check)
 	after = open_result(check, true);
 	bound = trusted_bound(check->rel, TRUSTED_BOUND);
 	constraints = list_concat(list_constraints(check, after), bound);
-	if (constraints == NIL && !primary_key_exists(after) &&
+	if (constraints == NIL && check->entry != ENTRY_NEW_FILES && !primary_key_exists(after) &&
 		!file_constraints_limit_values(check->rel, after))
 		return;
 	rows = gained_rows(check, after);

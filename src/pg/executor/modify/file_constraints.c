@@ -25,6 +25,7 @@
 #include "pg/relation/column_binding.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/relation/trusted_constraint.h"
+#include "pg/util/epoch.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 
@@ -79,6 +80,17 @@ static bool
 has_generated_columns(Relation rel)
 {
 	return rel->rd_att->constr != NULL && rel->rd_att->constr->has_generated_stored;
+}
+
+/* Does the type contain a date or timestamp that reserves values for the infinities? */
+static bool
+reserves_infinity(const LakeType *type)
+{
+	bool		found = type->has_infinity;
+
+	for (int i = 0; !found && i < type->field_count; i++)
+		found = reserves_infinity(type->fields[i].type);
+	return found;
 }
 
 bool
@@ -239,7 +251,7 @@ suggest_wider_type(void *arg)
 	const ConstraintCheck *check = arg;
 	int			category = ERRCODE_TO_CATEGORY(geterrcode());
 
-	if (check->trusted == NULL &&
+	if (check->trusted == NULL && geterrcode() != ERRCODE_DATETIME_VALUE_OUT_OF_RANGE &&
 		(category == ERRCODE_DATA_EXCEPTION || category == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION))
 		errhint("Change the column to a type that accepts the value first, and correct it with UPDATE afterwards.");
 }
@@ -268,6 +280,28 @@ check_files(const ConstraintCheck *check, const ChangePlan *plan)
 	error_context_stack = hint.previous;
 }
 
+/* Dates after the one that stands for infinity could not be read. */
+static void
+check_late_dates(Relation rel, const GainedRows *rows, int index)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakeField *field = rows->after->columns[index].field;
+	const Predicate *predicate = NULL;
+	ConstraintCheck check;
+
+	if (field == NULL || !reserves_infinity(field->type))
+		return;
+	if (field->type->has_infinity)
+	{
+		const LakeValue limit = {.i = INFINITY_DAY * UNITS_PER_DAY(field->type)};
+
+		predicate = predicate_normalize(arena, predicate_leaf(arena, PREDICATE_GT, field, &limit, 1));
+	}
+	check = begin_check(rel, rows, bms_make_singleton(WHOLE_ROW + index + 1), predicate);
+	check_files(&check, plan_files(arena, rows, predicate));
+	FreeExecutorState(check.estate);
+}
+
 void
 file_constraints_check(Relation rel, const GainedRows *rows, const TrustedConstraint *constraint)
 {
@@ -294,6 +328,8 @@ file_constraints_check(Relation rel, const GainedRows *rows, const TrustedConstr
 		check_files(&check, plan_files(lake_current_arena(), rows, predicate));
 		FreeExecutorState(check.estate);
 	}
+	for (int i = 0; constraint == NULL && rows->are_new && i < rows->after->column_count; i++)
+		check_late_dates(rel, rows, i);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
 }
