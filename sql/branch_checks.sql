@@ -180,6 +180,25 @@ ROLLBACK;
 SELECT count(*) FROM lake.rollback_to_snapshot('known', :known);
 SELECT count(*) FROM lake.rollback_to_snapshot('known_delta', :known_delta);
 
+-- Another spelling of a key would hide its duplicates.
+CREATE TABLE spelled (code char(3), host inet, PRIMARY KEY (code, host)) USING iceberg;
+INSERT INTO spelled VALUES ('a', '10.0.0.1');
+SELECT name, lake.export_parquet(format('SELECT %L AS code, %L AS host', code, host), 'branch_checks', path || '/f.parquet'),
+  try('spelled', '', format('add_files(@, %L)', path))
+FROM (VALUES ('padded', 'a  ', '10.0.0.1'), ('masked', 'a', '10.0.0.1/32'), ('valid', 'b', '10.0.0.1')) v (name, code, host),
+  concat(:'here', '/spellings/', name) path;
+TRUNCATE spelled;
+ALTER TABLE spelled DROP CONSTRAINT spelled_pkey;
+SELECT FROM lake.add_files('spelled', :'here' || '/spellings/padded');
+ALTER TABLE spelled ADD PRIMARY KEY (code);
+UPDATE spelled SET code = code;
+ALTER TABLE spelled ADD PRIMARY KEY (code);
+INSERT INTO spelled VALUES ('a', '10.0.0.2');
+CREATE TABLE retyped USING delta AS SELECT g || ' ' AS code FROM generate_series(1, 5000) g;
+ALTER TABLE retyped ADD PRIMARY KEY (code);
+ALTER TABLE retyped ALTER code TYPE char(5);
+INSERT INTO retyped VALUES ('1');
+
 DROP SCHEMA branch_checks CASCADE;
 DROP SERVER branch_checks;
 DELETE FROM lake.iceberg_namespace_properties WHERE catalog_name = 'branch_checks';

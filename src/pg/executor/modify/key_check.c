@@ -8,9 +8,13 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/pg_type.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
+#include "pg/datum/from_datum.h"
+#include "pg/datum/to_datum.h"
 #include "pg/executor/modify/key_check.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_keys.h"
@@ -90,6 +94,58 @@ key_check_finish(const KeyCheck *check)
 	MemoryContextDelete(context);
 }
 
+/*
+ * Keys are compared as they are stored.  A string that we would write differently, such as a
+ * padded char(n), would not be found, and could be inserted again.
+ */
+static void
+check_spelling(const PrimaryKey *key, int index, const DuplicateSearch *search)
+{
+	const LakeColumn *column = &key->relation->columns[list_nth_int(key->attnums, index) - 1];
+	LakeField	field = *column->field;
+	const LakeSchema schema = {.field_count = 1, .fields = &field};
+	int32		typmod = column->typmod;
+	Oid			type = getBaseTypeAndTypmod(column->type_oid, &typmod);
+	ColumnConverter *converter;
+	DatumWriter *writer;
+	KeyReader  *reader;
+	RowBuffer  *row;
+	MemoryContext context;
+
+	if (field.type->kind != LAKE_STRING || type == TEXTOID || type == VARCHAROID || type_is_enum(type))
+		return;
+	converter = column_converter_create(CurrentMemoryContext, field.type, type, typmod, column->name);
+	writer = datum_writer_create(field.type, true, type, typmod, column->name);
+	reader = key_reader_create(search->arena, &search->options, key->key.count, &search->added);
+	row = row_buffer_create(search->arena, &schema);
+	context = AllocSetContextCreate(CurrentMemoryContext, "lake key value", ALLOCSET_SMALL_SIZES);
+	while (key_reader_next(reader))
+	{
+		MemoryContext caller = MemoryContextSwitchTo(context);
+		const LakeVector *const *vectors;
+		LakeValue	written;
+		Datum		datum;
+		bool		is_null;
+
+		(void) column_converter_convert(converter, reader->columns[index], &reader->row, 1,
+										MaxAllocSize, context, &datum, &is_null);
+		datum_writer_put(writer, datum, is_null, row_buffer_column(row, 0));
+		MemoryContextSwitchTo(caller);
+		row_buffer_end_row(row);
+		(void) row_buffer_batch(row, 0, &vectors);
+		lake_value_from_slot(field.type, vector_value(vectors[0], 0), &written);
+		if (lake_value_compare(field.type, &written, &reader->values[index]) != 0)
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("a value of key column \"%s\" is not stored in its canonical form", column->name),
+					errdetail("Keys are compared as stored, so its duplicates would not be found."),
+					errhint("Copy the rows with INSERT ... SELECT, or rewrite the column with UPDATE before adding the key."));
+		row_buffer_reuse(row);
+		MemoryContextReset(context);
+	}
+	MemoryContextDelete(context);
+}
+
 void
 key_check_table(Oid relid)
 {
@@ -113,6 +169,8 @@ key_check_table(Oid relid)
 	duplicate = duplicate_search_finish(&search, &none);
 	if (duplicate != NULL)
 		primary_key_throw(key, duplicate, true, NULL);
+	for (int i = 0; i < key->key.count; i++)
+		check_spelling(key, i, &search);
 }
 
 void
@@ -132,6 +190,8 @@ key_check_gained(const LakeRelation *after, const LakeSnapshot *before, bool is_
 	if (duplicate != NULL)
 		primary_key_throw(key, duplicate, false, primary_key_is_required(after) ? NULL :
 						  "To accept the rows, drop the primary key first, and add it again after deleting the duplicates.");
+	for (int i = 0; i < key->key.count; i++)
+		check_spelling(key, i, &search);
 
 	/* A move is never combined with the rows of a concurrent commit. */
 	if (!is_move)
