@@ -113,6 +113,18 @@ SET row_security = off;
 SELECT put();
 ROLLBACK;
 
+-- Nor can another role make the owner's function load an empty mirror.
+BEGIN;
+CREATE TABLE empty (at date);
+SELECT FROM lake.mirror('empty', 'recall') m, lake.set_tiering(m, 'at', '1 day');
+CREATE FUNCTION put() RETURNS void SECURITY DEFINER LANGUAGE sql AS $$ INSERT INTO empty_lake VALUES ('2000-01-01') $$;
+GRANT USAGE ON SCHEMA recall TO pg_monitor;
+SET ROLE pg_monitor;
+SET check_function_bodies = off;
+SET row_security = off;
+SELECT put();
+ROLLBACK;
+
 -- In a copy, a default cannot change the mirror for which it is evaluated.  The rows move back instead.
 BEGIN;
 UPDATE lake.catalog_identity SET database_oid = 1;

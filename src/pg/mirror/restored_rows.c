@@ -23,6 +23,13 @@
 #include "pg/mirror/restored_rows.h"
 #include "pg/util/lake_objects.h"
 
+static bool
+owns_table(Oid role, void *relid)
+{
+	return privilege_is_owner(*(Oid *) relid, role);
+}
+
+/* The caller of a SECURITY DEFINER function controls the settings that identify a restore. */
 bool
 restored_rows_begin_load(const LakeRelation *relation)
 {
@@ -30,7 +37,8 @@ restored_rows_begin_load(const LakeRelation *relation)
 	MirrorState state = mirror_state_read(relation->relid, NULL);
 
 	if (!session_restores_dump() || !OidIsValid(mirror->source) ||
-		!privilege_is_owner(mirror->target, GetUserId()))
+		!privilege_is_owner(mirror->target, GetUserId()) ||
+		!identity_callers_satisfy(owns_table, &(Oid) {mirror->target}))
 		return false;
 
 	/* With --inserts, an earlier statement may have begun the load. */
