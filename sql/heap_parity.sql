@@ -38,6 +38,15 @@ FETCH d;
 FETCH BACKWARD ALL d;
 CLOSE d;
 
+-- It must not repeat a scan whose rows depend on a setting.
+BEGIN;
+SET LOCAL parity.least = 1;
+DECLARE c CURSOR FOR SELECT n FROM t WHERE n > current_setting('parity.least')::int;
+MOVE 3 c;
+SET LOCAL parity.least = 100;
+FETCH PRIOR c;
+ROLLBACK;
+
 -- Rewinding keeps the order of the files, and does not call volatile functions again.
 CREATE SEQUENCE calls;
 DO $$

@@ -130,6 +130,8 @@ rewrite_and_plan(Query *query, const char *text, int options, ParamListInfo para
 	bool		is_volatile = may_scroll && contain_volatile_functions((Node *) query);
 	PlannedStmt *plan;
 
+	/* After a SET, a repeated scan could return other rows. */
+	may_scroll = may_scroll && (is_volatile || !contain_mutable_functions((Node *) query));
 	query_rewrite(query);
 	plan = next_planner(query, text, options, params);
 	if (may_scroll)
