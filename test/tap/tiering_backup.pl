@@ -112,6 +112,8 @@ like(error('test', "CALL lake.refresh_mirrors('keyed')"), qr/another database re
 
 # No refresh has added the column "fresh" to its lake table.
 sql('hosted', q{ALTER TABLE keyed ADD fresh int; ALTER TABLE parts ADD due date DEFAULT 'infinity'});
+# Two columns would have the lake name "v".
+sql('hosted', for_all('ALTER TABLE % RENAME v TO old; ALTER TABLE % ADD v int') . 'ALTER TABLE plain ADD late int');
 foreach my $option ('--no-sync', '--inserts')
 {
 	dump_database('hosted', '--include-foreign-data=lake', $option);
@@ -123,12 +125,14 @@ foreach my $option ('--no-sync', '--inserts')
 	like(error('test', 'TABLE keyless_lake'), qr/has not been refreshed/, 'one without returns no row twice');
 	sql('test', $REFRESH);
 	has_rows('test', 28, 31, 'all rows are restored without the warehouse');
-	is(sql('test', "SELECT max(tiering_boundary) < '2000-01-05' FROM lake.mirrors; TABLE plain_lake"), "t\n1",
+	all_return('test', 'SELECT count(old), count(v) FROM %_lake', '5|0', 'also in renamed and new columns');
+	is(sql('test', "SELECT max(tiering_boundary) < '2000-01-05' FROM lake.mirrors; SELECT id FROM plain_lake"), "t\n1",
 		'with a boundary, and with the untiered mirror');
 	sql('test', for_all('TRUNCATE %') . $REFRESH);
 	has_rows('test', '', 3, 'and the same rows are cold');
 }
 sql('hosted', 'ALTER TABLE keyed DROP fresh; ALTER TABLE parts DROP due; ALTER TABLE parts_lake DROP due_dropped');
+sql('hosted', for_all('ALTER TABLE % DROP v; ALTER TABLE % RENAME old TO v') . 'ALTER TABLE plain DROP late');
 
 # ---- restore one table, some of whose rows have become cold since the dump ----
 

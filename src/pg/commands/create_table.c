@@ -757,7 +757,12 @@ make_placeholder(Oid relid, Catalog *catalog, const LakeTableOptions *options)
 
 	for (int i = 0; i < creation.schema->field_count; i++)
 	{
-		if (creation.schema->fields[i].type->kind == LAKE_VARIANT)
+		LakeField  *field = &creation.schema->fields[i];
+
+		/* Until a refresh, a mirror's renamed column keeps its lake name. */
+		while (lake_schema_find_name(creation.schema, field->name) != field)
+			field->name = psprintf("%s_", field->name);
+		if (field->type->kind == LAKE_VARIANT)
 			creation.format_version = 3;
 	}
 	if (options->primary_key != NULL)
