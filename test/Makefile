@@ -8,11 +8,11 @@ endif
 
 TEST_PACKAGES = curl git libipc-run-perl python3 python3-psycopg2
 SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential \
-	canary arm64 postgres remote services flink spark4)
+	sessions canary arm64 postgres remote services flink spark4)
 
 .PHONY: demo demo-shell test-deps test $(SUITE_TARGETS) check-installed check-versions \
 	assertion-deps check-assertions \
-	check-engines check-clients check-hudi-versions check-update interop soak soak-mirrors soak-delta bench fuzz lint indent-deps indent check-indent typedefs
+	check-engines check-clients check-hudi-versions check-update interop soak soak-mirrors soak-delta soak-sessions bench fuzz lint indent-deps indent check-indent typedefs
 
 demo: deps
 	@test/demo/demo.sh
@@ -70,6 +70,9 @@ soak-mirrors: test-deps
 
 soak-delta: test-deps
 	@LAKE_DELTA_COMMITS=3000 TESTS=delta_cleanup test/support/run_tests.sh tap
+
+soak-sessions: test-deps
+	@DURATION=$(or $(DURATION),3600) SEED=$(or $(SEED),$$(date +%s)) test/support/run_tests.sh sessions
 
 # Coverage-guided fuzzing: make fuzz TARGET=avro SECONDS=600
 fuzz:

@@ -72,13 +72,13 @@ def run_script(script, counts):
     return (history_table if is_history else twins).run_script(script, counts)
 
 
-def minimize(failure, script):
+def minimize(failure, script, run=run_script):
     """Removes ever smaller runs of lines while the last line fails the same way."""
     deadline = time.monotonic() + MINIMIZE_SECONDS
     # Queries change nothing, so the last one normally fails without the others.
     candidate = [line for line in script[:-1] if not line.startswith("query: ")] + script[-1:]
     if candidate != script:
-        outcome = run_script(candidate, collections.Counter())
+        outcome = run(candidate, collections.Counter())
         if outcome and outcome[0].kind == failure.kind:
             failure, script = outcome
     size, length = len(script), None
@@ -89,7 +89,7 @@ def minimize(failure, script):
         while end > 0 and time.monotonic() < deadline:
             start = max(end - size, 0)
             candidate = script[:start] + script[end:]
-            outcome = run_script(candidate, collections.Counter())
+            outcome = run(candidate, collections.Counter())
             if outcome and outcome[0].kind == failure.kind and outcome[1] == candidate:
                 failure, script = outcome
             end = start
@@ -115,7 +115,7 @@ def psql_script(statements):
     return "".join(f"{line}\n" for line in lines + statements)
 
 
-def report(name, failure, script):
+def report(name, failure, script, target="check-differential"):
     path = pathlib.Path("results", f"differential-{name}.txt")
     text = "".join(f"{line}\n" for line in script)
     text += "".join(f"# {line}\n" for line in str(failure).splitlines())
@@ -124,14 +124,17 @@ def report(name, failure, script):
     if transcript := query_transcript(script) if script[-1].startswith("query: ") else failure.transcript:
         path.with_suffix(".sql").write_text(psql_script(transcript), "utf-8")
         text += f"# in an empty database: psql -f {path.with_suffix('.sql')}\n"
-    print(f"{text}FAILED {name}: make check-differential REPLAY={path}\n", flush=True)
+    print(f"{text}FAILED {name}: make {target} REPLAY={path}\n", flush=True)
+
+
+def read_script(path):
+    return [line for line in pathlib.Path(path).read_text("utf-8").splitlines() if line and line[0] != "#"]
 
 
 def scripts():
     """Yields (source, name, script).  A script depends only on its name."""
     if replay := os.environ.get("REPLAY"):
-        lines = pathlib.Path(replay).read_text("utf-8").splitlines()
-        yield "replay", "replay", [line for line in lines if line and line[0] != "#"]
+        yield "replay", "replay", read_script(replay)
         return
     seed = os.environ.get("SEED") or "1"
     duration = float(os.environ.get("DURATION") or 0)
@@ -155,14 +158,14 @@ def scripts():
             twins.administer(database, "VACUUM")
 
 
-def summarize(source, counts):
+def summarize(source, counts, required, round_size):
     """Prints what a source has exercised, and returns the number of shortfalls."""
     print(f"{source}:")
     for group, members in itertools.groupby(sorted(counts), lambda key: key[0]):
         print(f"  {group}: " + ", ".join(f"{key[1]} {counts[key]}" for key in members))
     shortfalls = 0
-    for key, least in REQUIRED.get(source, {}).items():
-        if counts[key] < least * (counts["scripts", "passed"] // SOURCES[source][1]):
+    for key, least in required.items():
+        if counts[key] < least * (counts["scripts", "passed"] // round_size):
             print(f"FAILED {source}: too few {key[0]}: {key[1]}")
             shortfalls += 1
     return shortfalls
@@ -177,7 +180,9 @@ def main():
         if outcome:
             report(name, *minimize(*outcome))
     total = sum(counts.values(), collections.Counter())
-    failed = total["scripts", "failed"] + sum(summarize(*item) for item in counts.items())
+    failed = total["scripts", "failed"] + sum(
+        summarize(source, counts[source], REQUIRED.get(source, {}), SOURCES.get(source, (None, 1))[1])
+        for source in counts)
     print("permitted differences:")
     for name, reason in permitted.REASONS.items():
         print(f"{total['permitted', name]:7} {name}: {reason}")

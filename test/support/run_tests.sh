@@ -22,7 +22,7 @@ install=
 for suite in "$@"; do
 	case $suite in
 		lint | unit | fuzz | arm64) lane=core ;;
-		isolation | tap) lane=$suite install=install-test-library ;;
+		isolation | tap | sessions) lane=$suite install=install-test-library ;;
 		remote | services) lane=remote install=install-test-library ;;
 		*) lane=server install=${install:-install} ;;
 	esac

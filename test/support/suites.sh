@@ -46,7 +46,7 @@ report()
 		echo "----"
 		{ grep -aE "$FAILURE_LINE" "$log" || tail -n 4 "$log"; } | head -n 6 |
 			cut -c 1-200 | sed "s/^/failed in $suite: /"
-	elif [ "$suite" = differential ]; then
+	elif [[ $suite == @(differential|sessions) ]]; then
 		# Show what was compared, and how often each difference was permitted.
 		sed '$d' "$log"
 	fi
@@ -340,6 +340,21 @@ suite_differential()
 			"max_worker_processes = 0" || return 1
 	fi
 	run_differential
+}
+
+# No worker or timer may act by itself: the scripts refresh mirrors and resolve deadlocks.
+suite_sessions()
+{
+	local status
+
+	. test/support/readers.sh &&
+		cluster_create "jit = off" "statement_timeout = 5min" "deadlock_timeout = 1h" \
+			"shared_preload_libraries = 'lakefdw_test'" "max_worker_processes = 0" \
+			"lakefdw.maintenance_lock_timeout = 5min" || return 1
+	PYTHONPATH=test/differential:test/support "$READERS_PYTHON" -m sessions
+	status=$?
+	check_server_log || status=1
+	return $status
 }
 
 # run_canary NAME SETTING ...: if TESTS selects it, runs test/canary/NAME.py in a new cluster.
