@@ -151,7 +151,8 @@ CREATE TABLE lake_private.mirror_state (
   boundary timestamptz,
   drops bigint,
   resume_at timestamptz,
-  expired_at timestamptz
+  expired_at timestamptz,
+  evicted_refresh bigint
 ) WITH (autovacuum_vacuum_scale_factor = 0);
 COMMENT ON TABLE lake_private.mirror_state IS
   'internal: the last refresh of each mirror, and the rows that it must copy again';

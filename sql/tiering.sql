@@ -151,8 +151,16 @@ DELETE FROM orders_twin WHERE at < ago(180);
 CALL lake.refresh_mirrors('orders');
 SELECT * FROM compare('orders');
 
--- A foreign key stops eviction, but not refreshes.
+-- Only a restore can add a foreign key.  It stops eviction, but not refreshes.
 CREATE TABLE lines (id int REFERENCES orders);
+CREATE TABLE lines (id int);
+ALTER TABLE lines ADD FOREIGN KEY (id) REFERENCES orders NOT VALID;
+BEGIN;
+SET LOCAL check_function_bodies = off;
+SET LOCAL row_security = off;
+ALTER TABLE lines ADD FOREIGN KEY (id) REFERENCES orders;
+COMMIT;
+ALTER TABLE lines ADD note text;
 INSERT INTO orders VALUES (400, ago(100), 0);
 CALL lake.refresh_mirrors('orders');
 SELECT queued_rows, last_error FROM lake.mirrors WHERE source = 'orders'::regclass;

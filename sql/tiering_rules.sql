@@ -160,6 +160,70 @@ FROM lake.refs('ticks_lake') WHERE name LIKE 'keep_lake%' \gexec
 CALL lake.refresh_mirrors('ticks');
 SELECT (SELECT count(*) FROM ticks), count(*), count(DISTINCT id) FROM ticks_lake;
 
+-- Cold rows can be used between a change of type and the next refresh.
+CREATE TYPE part AS (a int);
+ALTER TYPE part OWNER TO pg_monitor;
+CREATE TABLE wide (id int PRIMARY KEY, at date, n int, r real, d numeric(3), s int, p part, ps part[]);
+INSERT INTO wide VALUES (1, '2000-01-01', 1, 1, 1, 1, '(1)', '{(1),NULL}'), (2, '2000-01-01', 2, 2, 2, 2, NULL, NULL);
+SELECT FROM lake.mirror('wide', 'tiering_rules') m, lake.set_tiering(m, 'at');
+CALL lake.refresh_mirrors('wide');
+ALTER TABLE wide ALTER s TYPE bool USING s = 1;
+ANALYZE wide_lake;
+SELECT FROM lake.set_tiering('wide', 'at', '1 day');
+CALL lake.refresh_mirrors('wide');
+ALTER TABLE wide ALTER n TYPE bigint, ALTER r TYPE float8, ALTER d TYPE numeric(20);
+ANALYZE wide_lake;
+BEGIN;
+UPDATE wide_lake SET n = 1e10, r = 1e100, d = 1e19 WHERE id = 1;
+ALTER TYPE part ADD ATTRIBUTE b text, ADD ATTRIBUTE c int[];
+TABLE wide_lake ORDER BY id;
+COMMIT;
+TABLE wide_lake ORDER BY id;
+CALL lake.refresh_mirrors('wide');
+ALTER TYPE part ADD ATTRIBUTE d int;
+ANALYZE wide_lake;
+UPDATE wide_lake SET p.d = 4 WHERE id = 1;
+CALL lake.refresh_mirrors('wide');
+TABLE wide_lake ORDER BY id;
+
+-- A cold row has no tableoid.
+ALTER TABLE wide ADD origin oid GENERATED ALWAYS AS (tableoid) STORED;
+
+-- Another writer's rollback is repaired, unless it has removed cold rows.
+CREATE TABLE undone (id int PRIMARY KEY, at date);
+INSERT INTO undone VALUES (1, '2000-01-01');
+SELECT FROM lake.mirror('undone', 'tiering_rules') m, lake.set_tiering(m, 'at', '1 day');
+CALL lake.refresh_mirrors('undone');
+CREATE FOREIGN TABLE undoer () SERVER tiering_rules OPTIONS (namespace 'tiering_rules', "table" 'undone_lake');
+SELECT snapshot_id AS early FROM lake.refs('undoer') \gset
+INSERT INTO undone VALUES (2, '2999-01-01');
+CALL lake.refresh_mirrors('undone');
+SELECT FROM lake.set_current_snapshot('undoer', :early);
+INSERT INTO undone VALUES (4, '2000-01-01');
+CALL lake.refresh_mirrors('undone');
+SELECT snapshot_id AS late FROM lake.refs('undoer') \gset
+SELECT FROM lake.set_current_snapshot('undoer', :early);
+SELECT sum(id) FROM undone_lake;
+CALL lake.refresh_mirrors('undone');
+SELECT FROM lake.set_current_snapshot('undoer', :late);
+SELECT sum(id) FROM undone_lake;
+DROP FOREIGN TABLE undoer;
+
+-- A restore skips a row that the lake cannot hold only if the source has it.
+CREATE TABLE loaded (id int PRIMARY KEY, at date, n numeric(3));
+CREATE TABLE loaded_keyless (LIKE loaded);
+SELECT FROM unnest('{loaded,loaded_keyless}'::regclass[]) t, lake.mirror(t, 'tiering_rules') m, lake.set_tiering(m, 'at');
+INSERT INTO loaded VALUES (1, '2000-01-01', 'NaN');
+INSERT INTO loaded_keyless TABLE loaded;
+SET check_function_bodies = off;
+SET row_security = off;
+INSERT INTO loaded_lake VALUES (1, '2000-01-01', 'NaN');
+INSERT INTO loaded_lake VALUES (2, '2000-01-01', 'NaN');
+INSERT INTO loaded_keyless_lake VALUES (1, '2000-01-01', 'NaN');
+INSERT INTO loaded_keyless_lake VALUES (2, '2000-01-01', 'NaN');
+RESET check_function_bodies;
+RESET row_security;
+
 -- The old keys of several partitions are found when the key changes.
 CREATE TABLE spread (v int, id int, at date, PRIMARY KEY (id, at)) PARTITION BY LIST (id);
 CREATE TABLE spread_1 PARTITION OF spread FOR VALUES IN (1);

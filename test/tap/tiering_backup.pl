@@ -273,8 +273,10 @@ $node->start;
 $node->poll_query_until('postgres', 'SELECT NOT pg_is_in_recovery()') or die;
 sql('postgres', $CLAIM);
 like(error('postgres', $REFRESH), qr/lake.repair_table/, 'a recovered mirror waits for its repair');
-is(sql('postgres', "BEGIN; SELECT FROM lake.repair_table('lake', 'public.keyed_lake', '$too_early');
-	SELECT sum(id) FROM keyed_lake; ROLLBACK"), 47, 'a repair with the wrong time can be checked and rolled back');
+like(error('postgres', "SELECT lake.repair_table('lake', 'public.${_}_lake', '$too_early')"),
+	qr/too old to have all cold rows/, "$_: a repair with too early a time is refused") foreach @TABLES;
+like(error('postgres', "SELECT lake.repair_table('lake', 'public.keyed_lake', now())"),
+	qr/Column "v" was added, converted or dropped/, 'as is one with a time after a conversion');
 sql('postgres', "SELECT FROM lake.tables('lake'), lake.repair_table('lake', namespace || '.' || table_name, '$target')");
 has_rows('postgres', 44, 63, 'point-in-time recovery returns the hot, cold and queued rows');
 sql('postgres', $REFRESH);

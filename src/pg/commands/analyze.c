@@ -18,6 +18,7 @@
 #include "common/int.h"
 #include "common/pg_prng.h"
 #include "miscadmin.h"
+#include "pg/datum/typemap.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
@@ -448,6 +449,15 @@ sample_table(Sample *sample, int elevel)
 	if (rows == 0)
 		return 0;
 	live = Max((double) rows - (double) plan->rows_deleted, 0);
+
+	/* A replica's lake table gets a new type only at the next refresh. */
+	for (int i = 0; relation->is_replica && i < relation->column_count; i++)
+	{
+		const LakeColumn *column = &relation->columns[i];
+
+		if (column->field != NULL && !typemap_is_readable(column->field->type, column->type_oid, column->typmod))
+			return live;
+	}
 	sample->bytes_before = relation->store->counters.bytes_read;
 	create_columns(sample);
 	create_windows(sample, rows, live);

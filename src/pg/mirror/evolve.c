@@ -29,6 +29,7 @@
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/evolve.h"
 #include "pg/mirror/mirror_writer.h"
+#include "pg/relation/column_binding.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
@@ -117,6 +118,8 @@ build_schema(const LakeRelation *relation, const List *columns, bool is_final)
 		if (old == NULL && !is_final)
 			continue;
 		*field = old == NULL ? column->wanted : *old;
+		if (old != NULL && is_final)
+			*field = *binding_extend_field(old, column->wanted.type, LAKE_NEW_FIELD);
 		if (old != NULL && is_final && !ddl_promote_field(field, column->wanted.type))
 		{
 			*field = column->wanted;

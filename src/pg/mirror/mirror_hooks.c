@@ -15,9 +15,11 @@
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/own_columns.h"
 #include "pg/mirror/restored_rows.h"
+#include "pg/relation/column_binding.h"
 #include "pg/relation/replica.h"
 #include "pg/stats/progress.h"
 #include "pg/transaction/table_build.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
@@ -248,6 +250,8 @@ append_row(const Inserter *inserter, TupleTableSlot *row)
 		is_added = false;
 	}
 	PG_END_TRY();
+	if (!is_added && writer == &loader)
+		restored_rows_check_skipped(writer->mirror, row, writer->rejection);
 	return is_added;
 }
 
@@ -285,6 +289,43 @@ reject_source_row(const LakeRelation *relation)
 					mirror_tiering_column(relation->relid)));
 }
 
+static _Noreturn void
+reject_repair(Oid target, const char *detail)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot repair mirror \"%s\" with this version of its lake table", get_rel_name(target)),
+			errdetail_internal("%s", detail),
+			errhint("Pass the time of the backup as as_of.  If that version is gone, call lake.drop_mirror() first."));
+}
+
+/* A repair cannot be repeated, since it leaves a table alone whose files exist. */
+static void
+check_repair(LakeRelation version)
+{
+	foreach_oid(target, mirror_targets(INT_MAX))
+	{
+		const ForeignTable *table = GetForeignTable(target);
+		MirrorState state = mirror_state_read(target, NULL);
+
+		if (table->serverid != version.server_oid || !state.is_tiered || state.tiering.boundary == DT_NOBEGIN ||
+			binding_id_state(version.table, options_find(table->options, "table_uuid")) != FIELD_IDS_VALID)
+			continue;
+		version.relid = target;
+		if (mirror_find_version(&version, &state).lacks_cold_rows)
+			reject_repair(target, _("It is too old to have all cold rows."));
+		foreach_ptr(const String, name, mirror_columns(target))
+		{
+			ColumnKey	key;
+
+			options_get_column(target, get_attnum(target, name->sval), &key.column_name, &key.field_id);
+			if (key.field_id >= 0 && binding_field_index(version.table->schema, key.field_id) < 0)
+				reject_repair(target, psprintf(_("Column \"%s\" was added, converted or dropped between that version and the backup."),
+											   name->sval));
+		}
+	}
+}
+
 void
 mirror_hooks_install(void)
 {
@@ -292,7 +333,7 @@ mirror_hooks_install(void)
 		is_mirror, is_source, source_of, is_tiered, default_properties, check_alter
 	};
 	static const ReplicaWriteHooks write = {
-		check_change, mark_log, check_commit, append_row, open_cold_rows, reject_source_row
+		check_change, mark_log, check_commit, append_row, open_cold_rows, reject_source_row, check_repair
 	};
 
 	replica_table = table;

@@ -44,6 +44,7 @@ enum
 	STATE_DROPS,
 	STATE_RESUME_AT,
 	STATE_EXPIRED_AT,
+	STATE_EVICTED_REFRESH,
 	STATE_COLUMNS
 };
 
@@ -96,6 +97,7 @@ mirror_state_read(Oid target, Snapshot snapshot)
 			state.tiering.boundary = DatumGetTimestamp(values[STATE_BOUNDARY]);
 			state.tiering.resume_at = DatumGetTimestampTz(values[STATE_RESUME_AT]);
 			state.tiering.expired_at = DatumGetTimestampTz(values[STATE_EXPIRED_AT]);
+			state.tiering.refresh = DatumGetInt64(values[STATE_EVICTED_REFRESH]);
 		}
 		if (nulls[STATE_REFRESH])
 			continue;
@@ -122,7 +124,8 @@ insert_row(Relation rel, Oid target, const MirrorState *state, StaleRows stale)
 		[STATE_BOUNDARY] = TimestampGetDatum(state->tiering.boundary),
 		[STATE_DROPS] = Int64GetDatum(state->tiering.drops),
 		[STATE_RESUME_AT] = TimestampTzGetDatum(state->tiering.resume_at),
-		[STATE_EXPIRED_AT] = TimestampTzGetDatum(state->tiering.expired_at)
+		[STATE_EXPIRED_AT] = TimestampTzGetDatum(state->tiering.expired_at),
+		[STATE_EVICTED_REFRESH] = Int64GetDatum(state->tiering.refresh)
 	};
 	bool		is_tiering = state->is_tiered && !state->is_copied;
 	bool		nulls[STATE_COLUMNS] = {
@@ -255,12 +258,17 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 	bool		reaches_start = id == -1;
 	bool		is_tiered = mirror_tiering_column(relation->relid) != NULL;
 	bool		has_commits = false;
+	int64		needed = state->tiering.boundary == DT_NOBEGIN ? 0 : state->tiering.refresh;
 
 	for (uint32 i = 0; id != -1 && iterator->seek != NULL && iterator->seek(iterator, id); i++)
 	{
 		const SnapshotInfo *info = snapshot_iterator_next(iterator, arena);
 		int64		number = 0;
 		bool		is_refresh = snapshot_summary_id(info, SUMMARY_MIRROR_REFRESH, &number);
+
+		if (number >= needed)
+			needed = 0;
+		version.lacks_cold_rows = is_refresh && needed > 0;
 
 		/* Hostile metadata can make the parents form a cycle. */
 		if (key_set_add(visited, (LakeBytes) {(const uint8 *) &id, sizeof id}) != i ||
@@ -292,5 +300,17 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 		return version;
 	version.is_assumed = !reaches_start;
 	version.is_found = reaches_start ? state->refresh == 0 : version.snapshot != NULL;
+	version.lacks_cold_rows = reaches_start && needed > 0;
 	return version;
+}
+
+void
+mirror_check_version(const LakeRelation *relation, const MirrorVersion *version)
+{
+	if (version->lacks_cold_rows)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("lake table of mirror \"%s\" is older than its cold rows", relation->name),
+				errdetail("It lacks a refresh after which rows were removed from the source."),
+				errhint("Return to the later snapshot by calling lake.set_current_snapshot() on another foreign table for the same lake table, or accept the loss with lake.drop_mirror()."));
 }

@@ -42,6 +42,7 @@ typedef struct TieringState
 	int64		drops;			/* partitions that have left the source so far */
 	TimestampTz resume_at;		/* the worker does no tiering before this time */
 	TimestampTz expired_at;		/* when it last applied keep_lake */
+	int64		refresh;		/* the last one that an eviction relied on */
 } TieringState;
 
 typedef struct MirrorState
@@ -98,6 +99,7 @@ typedef struct MirrorVersion
 	int64		last_refresh;	/* the highest number in the state or the lake */
 
 	/* For a tiered mirror: */
+	bool		lacks_cold_rows;	/* is it older than TieringState.refresh? */
 	bool		is_changed;		/* may another writer have changed hot rows? */
 	bool		omits_commits;	/* has a commit of rows followed a later
 								 * refresh? */
@@ -109,5 +111,8 @@ typedef struct MirrorVersion
  * mirror it is the newest one without a later refresh.  Allocates in the current memory context.
  */
 extern MirrorVersion mirror_find_version(const LakeRelation *relation, const MirrorState *state);
+
+/* Raises 55000 if version->lacks_cold_rows is set. */
+extern void mirror_check_version(const LakeRelation *relation, const MirrorVersion *version);
 
 #endif							/* LAKE_MIRROR_STATE_H */

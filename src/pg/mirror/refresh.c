@@ -150,6 +150,7 @@ restore_version(Refresh *refresh)
 	refresh->writer.number = version.last_refresh + 1;
 	refresh->writer.base_id = head;
 	boundary_check(&refresh->boundary, relation);
+	mirror_check_version(relation, &version);
 	if (refresh->boundary.is_lost)
 		mirror_state_set_tiering(refresh->mirror->target, &(TieringState) {DT_NOBEGIN});
 

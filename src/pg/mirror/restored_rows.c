@@ -13,6 +13,7 @@
 
 #include "access/xact.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -21,6 +22,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/restored_rows.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 
 static bool
@@ -49,10 +51,38 @@ restored_rows_begin_load(const LakeRelation *relation)
 		mirror_check_not_nested();
 		LockRelationOid(mirror->target, ExclusiveLock);
 		state.tiering.boundary = DT_NOEND;
+		state.tiering.refresh = 0;
 		mirror_state_mark_stale(mirror->target, MIRROR_RESTORED_ROWS, true);
 		mirror_state_set_tiering(mirror->target, &state.tiering);
 	}
 	return relation->snapshot == NULL;
+}
+
+void
+restored_rows_check_skipped(const Mirror *mirror, TupleTableSlot *row, ErrorData *error)
+{
+	List	   *columns = mirror_columns(mirror->queue);
+	QueryScope	scope = {0};
+	StringInfo	values = makeStringInfo();
+	const char *sql;
+
+	mirror_require_columns(mirror, columns);
+	foreach_ptr(const String, name, columns)
+	{
+		AttrNumber	attnum = get_attnum(mirror->target, name->sval);
+		Form_pg_attribute column = TupleDescAttr(row->tts_tupleDescriptor, attnum - 1);
+		Const	   *value = makeNullConst(column->atttypid, column->atttypmod, get_typcollation(column->atttypid));
+
+		value->constvalue = slot_getattr(row, attnum, &value->constisnull);
+		appendStringInfo(values, "%s%s", values->len > 0 ? ", " : "", internal_expression(&scope, (Node *) value));
+	}
+	sql = psprintf("SELECT FROM (%s) s, (SELECT %s) q (%s) WHERE %s LIMIT 1",
+				   mirror_rows_sql(&scope, mirror->source, columns), values->data, mirror_column_list_sql(columns),
+				   mirror->has_key ? mirror_same_key_sql(&scope, mirror) : "ROW(s.*)::text = ROW(q.*)::text");
+	if (mirror_run_query(mirror, internal_select(&scope, sql, NIL), NULL, NULL) > 0)
+		return;
+	error->hint = pstrdup(_("Restore the rows of the source before those of its mirror.  If this row is cold, insert it into the source too."));
+	ReThrowError(error);
 }
 
 /* Returns a query for a table's rows below the boundary. */

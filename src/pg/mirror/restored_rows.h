@@ -22,4 +22,7 @@ extern void restored_rows_check(const Mirror *mirror, const MirrorState *state);
  */
 extern uint64 restored_rows_settle(const Mirror *mirror, Boundary *boundary);
 
+/* Rethrows the error for a loaded row that the lake table cannot hold, unless the source has that row. */
+extern void restored_rows_check_skipped(const Mirror *mirror, TupleTableSlot *row, ErrorData *error);
+
 #endif							/* LAKE_RESTORED_ROWS_H */

@@ -481,6 +481,33 @@ absent_field(Form_pg_attribute attribute)
 	return field;
 }
 
+LakeField *
+binding_extend_field(const LakeField *field, const LakeType *wanted, int32 id)
+{
+	const LakeType *old = field->type;
+	LakeField  *copy = palloc(sizeof *copy);
+	LakeType   *type = palloc(sizeof *type);
+
+	*copy = *field;
+	if (old->kind != wanted->kind || old->field_count > wanted->field_count)
+		return copy;
+	*type = *old;
+	type->field_count = wanted->field_count;
+	type->fields = palloc_array(LakeField, type->field_count);
+	for (int i = 0; i < type->field_count; i++)
+	{
+		type->fields[i] = wanted->fields[i];
+		if (i >= old->field_count)
+			type->fields[i].id = id;
+		else if (strcmp(old->fields[i].name, wanted->fields[i].name) == 0)
+			type->fields[i] = *binding_extend_field(&old->fields[i], wanted->fields[i].type, id);
+		else
+			return copy;
+	}
+	copy->type = type;
+	return copy;
+}
+
 /* Returns the field to read for an attribute, or raises an error. */
 static const LakeField *
 bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attribute attribute)
@@ -506,6 +533,10 @@ bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attr
 	if (field == NULL)
 		field = binding_find_field(scope, &key, false);
 	field = field_to_read(scope, field, attribute);
+
+	/* Another role's ADD ATTRIBUTE reaches the lake only at the next refresh. */
+	if (relation->is_replica && !has_all_attributes(field->type, attribute->atttypid))
+		field = binding_extend_field(field, declared_type(attribute), LAKE_MAX_USER_FIELD_ID);
 	return scope->in_history ? field_in_history(scope->table, field) : field;
 }
 

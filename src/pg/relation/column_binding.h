@@ -97,4 +97,10 @@ extern const char *binding_escape_name(const char *name);
 /* Reverses binding_escape_name().  The result points into name. */
 extern const char *binding_unescape_name(const char *name);
 
+/*
+ * Returns a palloc'd copy of a field, with the members that the wanted type has appended to its
+ * structs at any depth.  They all get the given id.
+ */
+extern LakeField *binding_extend_field(const LakeField *field, const LakeType *wanted, int32 id);
+
 #endif							/* LAKE_COLUMN_BINDING_H */

@@ -29,6 +29,7 @@
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/relation/access.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/replica.h"
 #include "pg/transaction/lock_wait.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -216,6 +217,9 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 							 NULL);
 	placement_check_existing(cleanup_table_make(relation->server, relation->options,
 												relation->catalog, table));
+	replica_write.check_repair((LakeRelation) {
+		.server_oid = relation->server_oid, .store = relation->store, .table = table, .snapshot = snapshot
+	});
 	if (strtoll(location_name(table->metadata_location), NULL, 10) <
 		strtoll(location_name(repair->broken.location), NULL, 10))
 		ereport(WARNING,

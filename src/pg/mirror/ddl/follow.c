@@ -51,6 +51,7 @@
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/cold_partition.h"
+#include "pg/mirror/tiering/eviction.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -518,6 +519,11 @@ relation_changed(Oid relid, const Command *command)
 		{
 			/* The users include typed tables, whose own columns have changed. */
 			mark_all_rows(users);
+			foreach_oid(user, users)
+			{
+				if (mirror_tiering_column(user) != NULL)
+					mirror_state_mark_stale(user, MIRROR_NO_ROWS, false);
+			}
 			relids = list_concat_unique_oid(relids, users);
 		}
 		if (mirror != NULL && OidIsValid(mirror->owner))
@@ -582,6 +588,13 @@ affected_table(const ObjectAddress *object, const Command *command)
 	return object->objectId;
 }
 
+/* Such a table can affect a mirror only through its foreign keys. */
+static bool
+creates_lone_table(const Node *statement)
+{
+	return IsA(statement, CreateStmt) && ((const CreateStmt *) statement)->inhRelations == NIL;
+}
+
 static void
 objects_changed(const Command *command)
 {
@@ -594,7 +607,9 @@ objects_changed(const Command *command)
 	list_deduplicate_oid(relids);
 	foreach(cell, relids)
 	{
-		if (OidIsValid(relation_owner(lfirst_oid(cell))))
+		if (!command->is_drop && !session_restores_dump())
+			eviction_check_new_references(lfirst_oid(cell), command->before);
+		if (OidIsValid(relation_owner(lfirst_oid(cell))) && !creates_lone_table(command->statement))
 			relation_changed(lfirst_oid(cell), command);
 	}
 }
@@ -652,7 +667,7 @@ lakefdw_follow_source(PG_FUNCTION_ARGS)
 	if (IsBinaryUpgrade ||
 		(creating_extension && CurrentExtensionObject == get_extension_oid("lakefdw", true)) ||
 		(command.is_drop && IsA(command.statement, AlterTableStmt)) ||
-		(IsA(command.statement, CreateStmt) && ((CreateStmt *) command.statement)->inhRelations == NIL))
+		(creates_lone_table(command.statement) && !extension_is_current()))
 		PG_RETURN_NULL();
 	PushCopiedSnapshot(GetLatestSnapshot());
 	command.before = GetActiveSnapshot();

@@ -359,7 +359,9 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 	if (columns.spoils_queue || columns.alters_queue)
 		mirror_create_queue(mirror, key, !columns.spoils_queue);
 	if (columns.changed != NIL)
-		mirror_state_mark_stale(mirror->target, columns.rewritten != NIL ? MIRROR_ALL_ROWS : MIRROR_NO_ROWS, true);
+		mirror_state_mark_stale(mirror->target, MIRROR_NO_ROWS, true);
+	if (columns.rewritten != NIL)
+		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 
 	/* With its new key, an old row of the source could replace a cold row. */
 	if (columns.spoils_queue && !session_restores_dump())

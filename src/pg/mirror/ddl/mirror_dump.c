@@ -351,6 +351,7 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 		mirror_state_replace(mirror->target, NULL, &state);
 	if (!is_new || DatumGetBool(row->values[DUMP_IS_STALE]))
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+	state.tiering.refresh = state.refresh;
 	state.tiering.boundary = Max(state.is_tiered ? state.tiering.boundary : DT_NOBEGIN,
 								 DatumGetTimestamp(row->values[DUMP_BOUNDARY]));
 	if (!row->nulls[DUMP_BOUNDARY])

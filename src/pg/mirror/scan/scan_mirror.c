@@ -353,6 +353,7 @@ divide_tiered_rows(LakeScan *scan)
 	if ((!version.is_found || (version.is_assumed && !relation_pins_by_snapshot(relation))) &&
 		!follows_leader(scan) && mirror_state_read(mirror->target, NULL).refresh != state.refresh)
 		throw_outdated(mirror, _("The version of its lake table that the snapshot needs has expired."));
+	mirror_check_version(relation, &version);
 	if (is_target && version.is_found && version.last_refresh != state.refresh)
 		throw_outdated(mirror, _("A refresh has changed its lake table, and is not visible to the snapshot."));
 	if (is_target && binding_lacks_fields(relation))

@@ -13,6 +13,7 @@
  */
 #include "postgres.h"
 
+#include "access/sysattr.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "commands/defrem.h"
@@ -20,6 +21,7 @@
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -255,20 +257,28 @@ void
 cold_columns_generate(const Mirror *mirror, const TableChange *change, int index)
 {
 	ColumnDef  *column = mirror_define_column(mirror->source, change->after.columns[index].key.attribute);
+	Node	   *expression = column_default_expression(mirror->source, index + 1);
+	Bitmapset  *used = NULL;
 	List	   *names = NIL;
 
+	pull_varattnos(expression, 1, &used);
+	if (bms_is_member(TableOidAttributeNumber - FirstLowInvalidHeapAttributeNumber, used))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot generate column \"%s\" from tableoid in the cold rows of mirror \"%s\"",
+					   column->colname, get_rel_name(mirror->target)),
+				errhint("Move the cold rows back first, by calling lake.set_tiering() with a null column."));
 	for (AttrNumber attnum = 1; attnum <= change->column_count; attnum++)
 		names = lappend(names, makeString(get_attname(mirror->source, attnum, false)));
-	ddl_set_using(column, relabel_columns(column_default_expression(mirror->source, index + 1), NULL), names,
-				  mirror->target);
+	ddl_set_using(column, relabel_columns(expression, NULL), names, mirror->target);
 	alter_lake(mirror, list_make1(make_command(AT_AlterColumnType, column->colname, column)));
 }
 
 /* ---- writing to new columns ---- */
 
 /*
- * If a table is a mirror whose rows the user can write, adds the fields that ADD COLUMN has left to
- * the next refresh, and returns whether there were any.  The server has not checked privileges yet.
+ * If a table is a mirror whose rows the user can write, adds or widens the fields that DDL has left to
+ * the next refresh, and returns whether it may have.  The server has not checked privileges yet.
  */
 static bool
 add_new_fields(Oid target)
@@ -284,6 +294,10 @@ add_new_fields(Oid target)
 		return false;
 	foreach_ptr(const String, name, mirror_columns(target))
 		lacks_fields |= !has_option(target, name->sval, "field_id");
+
+	/* Every change of a type leaves this mark. */
+	foreach_ptr(const StaleRows, stale, session_restores_dump() ? NIL : mirror_state_read(target, NULL).stale)
+		lacks_fields |= stale->kind == MIRROR_NO_ROWS;
 	if (!lacks_fields || (mirror = refresh_lock(target)) == NULL)
 		return false;
 	state = mirror_state_read(target, NULL);

@@ -16,6 +16,7 @@
  */
 #include "postgres.h"
 
+#include "access/relation.h"
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
@@ -45,6 +46,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 #include "table/history.h"
 
@@ -101,6 +103,30 @@ eviction_check(const Mirror *mirror)
 					errdetail_internal(obstacle, RelationGetRelationName(rel)),
 					errhint("Drop that object, or end tiering by calling lake.set_tiering() with a null column."));
 		table_close(rel, NoLock);
+	}
+}
+
+void
+eviction_check_new_references(Oid relid, Snapshot before)
+{
+	Relation	rel = OidIsValid(relid) ? try_relation_open(relid, AccessShareLock) : NULL;
+	List	   *keys;
+
+	if (rel == NULL)
+		return;
+	keys = copyObjectImpl(RelationGetFKeyList(rel));
+	relation_close(rel, AccessShareLock);
+	foreach_ptr(const ForeignKeyCacheInfo, key, keys)
+	{
+		foreach_ptr(const Mirror, mirror, mirrors_containing(key->confrelid))
+		{
+			if (mirror->tiering_column != NULL &&
+				system_row(ConstraintRelationId, ConstraintOidIndexId, key->conoid, before) == NULL)
+				ereport(ERROR,
+						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("foreign key cannot refer to tiered table \"%s\"", get_rel_name(mirror->source)),
+						errhint("End tiering first, by calling lake.set_tiering() with a null column."));
+		}
 	}
 }
 
@@ -294,6 +320,7 @@ evict_rows(Eviction *self, Timestamp limit)
 		(mirror->has_key && !lake_is_intact(self)))
 		return;
 	delete_collected_rows(self);
+	self->state.tiering.refresh = self->state.refresh;
 	if (self->has_progress)
 		mirror_state_set_tiering(mirror->target, &self->state.tiering);
 }

@@ -4,10 +4,15 @@
 #ifndef LAKE_EVICTION_H
 #define LAKE_EVICTION_H
 
+#include "utils/snapshot.h"
+
 #include "pg/mirror/mirror.h"
 
 /* Raises 0A000 if removing rows from the locked source would break a foreign key or a mirror. */
 extern void eviction_check(const Mirror *mirror);
+
+/* Raises 0A000 if a relation has gained a foreign key to a tiered table since the snapshot. */
+extern void eviction_check_new_references(Oid relid, Snapshot before);
 
 typedef struct EvictionForecast
 {
