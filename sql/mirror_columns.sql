@@ -82,7 +82,8 @@ SELECT FROM lake.drop_mirror('visits'), lake.drop_mirror('log') d;
 
 -- One transaction can add a column and fill its cold rows.
 CREATE TYPE mood AS ENUM ('calm');
-CREATE TYPE pair AS (a int, b int);
+CREATE DOMAIN half AS int;
+CREATE TYPE pair AS (a int, b half);
 CREATE TABLE cold (id int PRIMARY KEY, at date, n numeric(5,1), m mood, p pair);
 INSERT INTO cold VALUES (1, '2000-01-01', 'NaN', 'calm', '(1,2)'), (2, '2999-01-01', 2, NULL, NULL);
 SELECT lake.mirror('cold', 'columns');
@@ -100,6 +101,7 @@ COMMIT;
 ALTER TABLE cold ALTER n TYPE float8, DROP m;
 ALTER TYPE mood RENAME VALUE 'calm' TO 'quiet';
 ALTER TYPE pair DROP ATTRIBUTE b;
+DROP DOMAIN half CASCADE;
 CALL lake.refresh_mirrors('cold');
 TABLE cold_lake ORDER BY id;
 SELECT FROM lake.drop_mirror('cold');

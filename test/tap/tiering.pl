@@ -162,12 +162,28 @@ sql(q{
 	CALL lake.refresh_mirrors('log');
 	DELETE FROM log_lake WHERE id = 2;
 	INSERT INTO log VALUES (8, '2000-01-01'), (16, current_date);
+	CREATE TABLE rekeyed (id int PRIMARY KEY, at date, n int);
+	INSERT INTO rekeyed VALUES (1, '2000-01-02', 1), (2, current_date - 5, 2);
+	CREATE TABLE narrowed (LIKE rekeyed, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
+	CREATE TABLE narrowed_old PARTITION OF narrowed FOR VALUES FROM (MINVALUE) TO (current_date - 3);
+	INSERT INTO narrowed TABLE rekeyed;
+	SELECT lake.mirror('rekeyed', 'files'), lake.set_tiering('rekeyed', 'at', '1 year');
+	SELECT lake.mirror('narrowed', 'files'), lake.set_tiering('narrowed', 'at', '1 year');
+	CALL lake.refresh_mirrors('rekeyed');
+	CALL lake.refresh_mirrors('narrowed');
+	INSERT INTO rekeyed VALUES (4, '2000-01-01', 4);
 });
 $node->stop;
 system_or_bail('cp', '-a', $node->data_dir, "$dir/before");
 $node->start;
 sql("CALL lake.refresh_mirrors('log')");
 is(counts('log'), '2|4|29', 'a late row without a key is moved');
+sql(q{
+	ALTER TABLE rekeyed DROP CONSTRAINT rekeyed_pkey, ADD PRIMARY KEY (n);
+	ALTER TABLE narrowed DROP n;
+	ALTER TABLE narrowed_lake DROP n_dropped;
+	ALTER TABLE narrowed ADD m int DEFAULT 1;
+});
 $node->stop;
 
 system_or_bail('rm', '-r', $node->data_dir);
@@ -179,5 +195,11 @@ like(($node->psql('postgres', 'DELETE FROM log_lake WHERE id = 1'))[2], qr/could
 	'cold rows cannot be changed in a version that will be undone');
 sql("CALL lake.refresh_mirrors('log')");
 is(counts('log'), '2|4|29', 'the next refresh undoes them, but not the earlier DELETE');
+is(counts('rekeyed'), '2|3|7', 'a lost change of the key hides no hot row');
+sql("SELECT lake.set_tiering('rekeyed', 'at', '1 day'); CALL lake.refresh_mirrors('rekeyed')");
+is(counts('rekeyed'), '0|3|7', 'and they are copied again before they leave');
+$node->psql('postgres', "SELECT lake.set_tiering('narrowed', 'at', '1 day'); CALL lake.refresh_mirrors('narrowed')");
+like(($node->psql('postgres', 'DROP TABLE narrowed_old'))[2], qr/refers to field id/, 'a partition needs all fields');
+is(sql('SELECT n FROM narrowed'), 2, 'no row leaves for a lake table that has lost a field');
 
 done_testing();

@@ -95,22 +95,31 @@ check_label(const TableChange *change, const char *option, const char *hint)
 				errhint("%s", hint));
 }
 
+/* Has a statement that changed a composite type dropped an attribute, directly or by CASCADE? */
+static bool
+drops_attribute(const Node *statement)
+{
+	if (!IsA(statement, AlterTableStmt))
+		return IsA(statement, DropStmt) || IsA(statement, DropOwnedStmt);
+	foreach_ptr(const AlterTableCmd, command, ((const AlterTableStmt *) statement)->cmds)
+	{
+		if (command->subtype == AT_DropColumn)
+			return true;
+	}
+	return false;
+}
+
 /* Unlike a column, an attribute that has cold values cannot stay in the mirror under another name. */
 static void
-check_attributes(const TableChange *change, const AlterTableStmt *statement)
+check_attributes(const TableChange *change, const Node *statement)
 {
-	ListCell   *cell;
+	const Mirror *mirror = mirror_get(change->relid);
 
-	foreach(cell, statement->cmds)
-	{
-		const AlterTableCmd *command = lfirst(cell);
-
-		if (command->subtype == AT_DropColumn && mirror_has_cold_rows(mirror_get(change->relid)))
-			ereport(ERROR,
-					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot drop attribute \"%s\" from the cold rows of mirror \"%s\"", command->name, change->name),
-					errhint("Convert the source's column to a type without that attribute, with ALTER TABLE ... USING."));
-	}
+	if (drops_attribute(statement) && mirror_has_cold_rows(mirror))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot drop an attribute from the cold rows of mirror \"%s\"", change->name),
+				errhint("Convert the source's column to a type without that attribute, with ALTER TABLE ... USING."));
 }
 
 /*
@@ -124,8 +133,8 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 {
 	bool		is_guarded = OidIsValid(source_of(change->relid)) && mirror_writer_of(change->relid) == NULL;
 
-	if (in_column_type && is_guarded && IsA(statement, AlterTableStmt))
-		check_attributes(change, (const AlterTableStmt *) statement);
+	if (in_column_type && is_guarded)
+		check_attributes(change, statement);
 	if (in_column_type)
 		return !is_guarded || is_tiered(change->relid);
 	if (ddl_is_following_lake() || IsA(statement, DropStmt) || IsA(statement, DropOwnedStmt))

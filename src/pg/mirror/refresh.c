@@ -342,16 +342,44 @@ refresh_check_snapshot(const Mirror *mirror, const MirrorState *state)
 					   get_rel_name(mirror->target)));
 }
 
-bool
-refresh_is_in_lake(const Mirror *mirror, const MirrorState *state)
+void
+refresh_check_fields(const Mirror *mirror)
+{
+	SavedIdentity caller = refresh_become_owner(mirror);
+
+	(void) lake_relation_open(mirror->target, &(LakeOpen) {.snapshot = GetActiveSnapshot()});
+	identity_restore(&caller);
+}
+
+static bool
+find_latest(const Mirror *mirror, const MirrorState *state, MirrorVersion *version)
 {
 	const LakeRelation *relation = history_open(mirror->target, InvalidOid);
-	MirrorVersion version = mirror_find_version(relation, state);
 
 	/*
 	 * In a copy of the database, the files belong to the original, which may
 	 * delete them.
 	 */
 	(void) mirror_writer_check_database(relation);
-	return version.is_found && !version.is_changed && version.last_refresh == state->refresh;
+	*version = mirror_find_version(relation, state);
+	return version->is_found && version->last_refresh == state->refresh;
+}
+
+bool
+refresh_is_latest(const Mirror *mirror, const MirrorState *state)
+{
+	MirrorVersion version;
+
+	return find_latest(mirror, state, &version);
+}
+
+bool
+refresh_is_in_lake(const Mirror *mirror, const MirrorState *state)
+{
+	MirrorVersion version;
+
+	if (!find_latest(mirror, state, &version) || version.is_changed)
+		return false;
+	refresh_check_fields(mirror);
+	return true;
 }

@@ -64,7 +64,13 @@ extern MirrorVersion refresh_find_version(const Mirror *mirror, const MirrorStat
 /* Raises 40001 if the transaction has a single snapshot, which does not see the state's refresh. */
 extern void refresh_check_snapshot(const Mirror *mirror, const MirrorState *state);
 
-/* Does the lake table have the rows that the state describes, and no later refresh? */
+/* Raises 42703 if the lake table has lost the field of a column, which its snapshots do not show. */
+extern void refresh_check_fields(const Mirror *mirror);
+
+/* Is the state's refresh the last one in the lake table?  If not, the next one rolls changes back. */
+extern bool refresh_is_latest(const Mirror *mirror, const MirrorState *state);
+
+/* Does the lake table also have the rows that the state describes?  If so, checks its fields. */
 extern bool refresh_is_in_lake(const Mirror *mirror, const MirrorState *state);
 
 #endif							/* LAKE_REFRESH_H */

@@ -47,9 +47,14 @@
 #include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 
-/* Calls function(arg) as a change of cold rows, once the lake table has the present columns. */
+/*
+ * Calls function(arg) as the mirror's writer, once the lake table has the present columns.
+ *
+ * A commit to an external catalog can survive a crash that undoes our marks of stale rows.  Unless
+ * it keeps the hot rows, it must therefore look like another engine's, after which they are copied.
+ */
 static void
-change_lake(const Mirror *mirror, void (*function) (void *arg), void *arg)
+change_lake(const Mirror *mirror, bool keeps_hot_rows, void (*function) (void *arg), void *arg)
 {
 	MirrorState state = mirror_state_read(mirror->target, NULL);
 
@@ -59,7 +64,7 @@ change_lake(const Mirror *mirror, void (*function) (void *arg), void *arg)
 	PushCopiedSnapshot(GetTransactionSnapshot());
 
 	/* The next refresh would roll the change back. */
-	if (!refresh_is_in_lake(mirror, &state))
+	if (!refresh_is_latest(mirror, &state))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot change the cold rows of mirror \"%s\"", get_rel_name(mirror->target)),
@@ -67,7 +72,7 @@ change_lake(const Mirror *mirror, void (*function) (void *arg), void *arg)
 				errhint("Call lake.refresh_mirrors(), and retry the transaction."));
 	(void) mirror_evolve(mirror);
 	ddl_push_snapshot();
-	mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, function, arg);
+	mirror_writer_run(&(MirrorWriter) {mirror, keeps_hot_rows ? MIRROR_COLD_CHANGE : 0}, function, arg);
 	PopActiveSnapshot();
 	PopActiveSnapshot();
 	CommandCounterIncrement();
@@ -146,7 +151,7 @@ cold_columns_isolate(const Mirror *mirror, const Node *statement, bool always)
 							   GetActiveSnapshot()));
 	PopActiveSnapshot();
 	if (is_needed)
-		change_lake(mirror, delete_hot_rows, unconstify(Mirror *, mirror));
+		change_lake(mirror, false, delete_hot_rows, unconstify(Mirror *, mirror));
 	return is_needed;
 }
 
@@ -180,7 +185,7 @@ alter_lake(const Mirror *mirror, List *commands)
 	RangeVar   *name = makeRangeVar(ddl_schema_name(get_rel_namespace(mirror->target)),
 									get_rel_name(mirror->target), -1);
 
-	change_lake(mirror, run_alter,
+	change_lake(mirror, true, run_alter,
 				copyObjectImpl(&(AlterTableStmt) {T_AlterTableStmt, name, commands, OBJECT_TABLE}));
 }
 
@@ -303,7 +308,7 @@ add_new_fields(Oid target)
 	state = mirror_state_read(target, NULL);
 	caller = refresh_become_owner(mirror);
 	ddl_push_snapshot();
-	if (refresh_is_in_lake(mirror, &state) && mirror_evolve(mirror))
+	if (refresh_is_latest(mirror, &state) && mirror_evolve(mirror))
 		mirror_state_mark_stale(target, MIRROR_ALL_ROWS, true);
 	PopActiveSnapshot();
 	identity_restore(&caller);

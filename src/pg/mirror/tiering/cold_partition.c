@@ -215,7 +215,10 @@ lake_has_changed(const Departure *self)
 	if (self->relid == self->mirror->source)
 		return false;
 	version = refresh_find_version(self->mirror, &self->state);
-	return !version.is_found || version.is_changed;
+	if (!version.is_found || version.is_changed)
+		return true;
+	refresh_check_fields(self->mirror);
+	return false;
 }
 
 static void
