@@ -235,6 +235,11 @@ INSERT INTO spread VALUES (2, 2, '2000-01-01');
 ALTER TABLE spread DROP CONSTRAINT spread_pkey;
 TABLE spread_lake ORDER BY v;
 
+-- Without a key, other engines can see a late row only once it has moved.
+SELECT lake.set_tiering('spread', 'at', '900 years');
+CALL lake.refresh_mirrors('spread');
+SELECT v FROM lake.at(NULL::spread_lake, ref => 'main') ORDER BY v;
+
 SET client_min_messages = warning;
 DROP SCHEMA tiering_rules CASCADE;
 DELETE FROM lake.deletion_queue WHERE server = 'tiering_rules';

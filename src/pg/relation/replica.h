@@ -70,7 +70,10 @@ typedef struct ReplicaWriteHooks
 	/* Raises 55000 when such a statement reaches a row of the source. */
 	void		(*reject_source_row) (const LakeRelation *relation);
 
-	/* Raises 55000 if a repair must not choose this version.  It has no relid. */
+	/*
+	 * Raises 55000 if a repair must not choose this version.  It has no
+	 * relid.
+	 */
 	void		(*check_repair) (LakeRelation version);
 } ReplicaWriteHooks;
 

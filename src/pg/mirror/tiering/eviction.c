@@ -374,6 +374,19 @@ row_limit(const List *partitions, Timestamp cutoff, bool awaits_drops)
 	return cutoff;
 }
 
+/*
+ * Raises a limit of eviction to the boundary, which a longer keep_local can leave above it.  Without
+ * a key, other engines see a late row only once it has moved; see boundary.c.
+ */
+static Timestamp
+with_late_rows(const Mirror *mirror, Timestamp limit)
+{
+	Timestamp	boundary = mirror->has_key || mirror->keep_local == NULL || !mirror_has_cold_rows(mirror) ?
+		DT_NOBEGIN : mirror_latest_boundary(mirror).value;
+
+	return boundary == DT_NOEND ? limit : Max(limit, boundary);
+}
+
 /* lake_try_all callback: removes one partition or one batch of rows from the source. */
 static void
 evict(void *arg)
@@ -391,7 +404,7 @@ evict(void *arg)
 	read_state(self);
 	injection_point("mirror-search");
 	partitions = cold_partition_list(mirror->source, &self->boundary);
-	evict_rows(self, row_limit(partitions, cutoff, self->state.stale == NIL));
+	evict_rows(self, with_late_rows(mirror, row_limit(partitions, cutoff, self->state.stale == NIL)));
 	foreach_ptr(const RangePartition, partition, partitions)
 	{
 		if (self->has_progress || partition->span.to > cutoff ||
@@ -491,6 +504,7 @@ eviction_forecast(const Mirror *mirror)
 	Timestamp	lake = boundary_cutoff(mirror, &boundary, now, mirror->keep_lake);
 	EvictionForecast rows;
 
+	local = with_late_rows(mirror, local);
 	PushActiveSnapshot(GetLatestSnapshot());
 	rows.moved = count_hot_rows(mirror, &boundary, local);
 	rows.deleted = count_hot_rows(mirror, &boundary, Min(local, lake));
