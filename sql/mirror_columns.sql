@@ -104,4 +104,53 @@ ALTER TYPE pair DROP ATTRIBUTE b;
 DROP DOMAIN half CASCADE;
 CALL lake.refresh_mirrors('cold');
 TABLE cold_lake ORDER BY id;
+
+-- That also holds for another role's type, and for a range, which is stored as text.
+ALTER TYPE pair OWNER TO pg_monitor;
+GRANT USAGE ON SCHEMA mirror_columns TO pg_monitor;
+SET ROLE pg_monitor;
+ALTER TYPE pair DROP ATTRIBUTE b;
+ALTER TYPE pair RENAME ATTRIBUTE a TO z;
+RESET ROLE;
+CREATE TYPE version AS (major int);
+CREATE TYPE versions AS RANGE (subtype = version);
+ALTER TABLE cold ADD r versions[] DEFAULT ARRAY[versions('(1)', NULL)];
+ALTER TYPE version ADD ATTRIBUTE minor int;
+SELECT p, r FROM cold_lake WHERE id = 1;
 SELECT FROM lake.drop_mirror('cold');
+
+-- An external catalog accepts no commit that would be wrong if a crash undid the transaction.
+\set there :work '/mirror_columns_files'
+CREATE SERVER columns_files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse :'there');
+CREATE TYPE label AS (a int);
+CREATE TABLE ext (id int PRIMARY KEY, at date, v int, l label);
+INSERT INTO ext VALUES (1, '2000-01-01', 1);
+SELECT FROM lake.mirror('ext', 'columns_files') m, lake.set_tiering(m, 'at', '1 year');
+CALL lake.refresh_mirrors('ext');
+\set ON_ERROR_ROLLBACK on
+BEGIN;
+ALTER TABLE ext ALTER v TYPE int USING v * 100;
+ALTER TYPE label RENAME ATTRIBUTE a TO z;
+ALTER TABLE ext ALTER v TYPE bigint;
+UPDATE ext_lake SET v = 2;
+ROLLBACK;
+BEGIN;
+SAVEPOINT s;
+INSERT INTO ext VALUES (2, '1999-01-01', 7);
+ALTER TABLE ext DROP CONSTRAINT ext_pkey, ADD PRIMARY KEY (v);
+ALTER TABLE ext ADD w int DEFAULT 1;
+DELETE FROM ext_lake WHERE id = 1;
+ROLLBACK TO s;
+ALTER TABLE ext ADD w text;
+UPDATE ext_lake SET w = v;
+ALTER TABLE ext DROP v;
+ALTER TABLE ext_lake DROP v_dropped;
+ALTER TABLE ext ADD x int DEFAULT 1;
+COMMIT;
+INSERT INTO ext VALUES (2, '1999-01-01', NULL, 7);
+BEGIN;
+ALTER TABLE ext ADD x int DEFAULT 1;
+ALTER TABLE ext ADD y int DEFAULT 2;
+COMMIT;
+TABLE ext_lake ORDER BY id;
+SELECT FROM lake.drop_mirror('ext');

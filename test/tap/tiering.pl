@@ -202,4 +202,11 @@ $node->psql('postgres', "SELECT lake.set_tiering('narrowed', 'at', '1 day'); CAL
 like(($node->psql('postgres', 'DROP TABLE narrowed_old'))[2], qr/refers to field id/, 'a partition needs all fields');
 is(sql('SELECT n FROM narrowed'), 2, 'no row leaves for a lake table that has lost a field');
 
+# ---- a late row whose statement loads the library ----
+
+$node->append_conf('postgresql.conf', "shared_preload_libraries = ''");
+$node->restart;
+like(($node->psql('postgres', "BEGIN; INSERT INTO p VALUES (2, '1999-06-01'); ALTER TABLE p ADD z int DEFAULT 1; COMMIT"))[2],
+	qr/conflicts with a cold row/, 'DDL does not let it replace a cold row');
+
 done_testing();

@@ -41,6 +41,28 @@ add_type_users(List *relids, Oid type_oid)
 	return relids;
 }
 
+List *
+add_range_users(List *relids, Oid type_oid)
+{
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	check_stack_depth();
+	if (type_is_range(type_oid))
+		return add_type_users(relids, type_oid);
+	scan = system_scan_dependents(TypeRelationId, type_oid, NULL);
+	while ((tuple = system_next(scan)) != NULL)
+	{
+		Form_pg_depend user = (Form_pg_depend) GETSTRUCT(tuple);
+
+		if (user->classid == TypeRelationId)
+			relids = add_range_users(relids, user->objid);
+		else if (user->classid == RelationRelationId && user->objsubid > 0)
+			relids = add_range_users(relids, get_rel_type_id(user->objid));
+	}
+	return relids;
+}
+
 /*
  * Files store labels, so after a rename their rows would become unreadable, or
  * change meaning if the label is reused.  The table of any role prevents the

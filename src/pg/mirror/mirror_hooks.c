@@ -95,33 +95,6 @@ check_label(const TableChange *change, const char *option, const char *hint)
 				errhint("%s", hint));
 }
 
-/* Has a statement that changed a composite type dropped an attribute, directly or by CASCADE? */
-static bool
-drops_attribute(const Node *statement)
-{
-	if (!IsA(statement, AlterTableStmt))
-		return IsA(statement, DropStmt) || IsA(statement, DropOwnedStmt);
-	foreach_ptr(const AlterTableCmd, command, ((const AlterTableStmt *) statement)->cmds)
-	{
-		if (command->subtype == AT_DropColumn)
-			return true;
-	}
-	return false;
-}
-
-/* Unlike a column, an attribute that has cold values cannot stay in the mirror under another name. */
-static void
-check_attributes(const TableChange *change, const Node *statement)
-{
-	const Mirror *mirror = mirror_get(change->relid);
-
-	if (drops_attribute(statement) && mirror_has_cold_rows(mirror))
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot drop an attribute from the cold rows of mirror \"%s\"", change->name),
-				errhint("Convert the source's column to a type without that attribute, with ALTER TABLE ... USING."));
-}
-
 /*
  * What comes from the source or its types is left to the next refresh, which could not change the
  * attributes in cold rows, however.  There is no exception for a restore, which any role can pose
@@ -133,8 +106,6 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 {
 	bool		is_guarded = OidIsValid(source_of(change->relid)) && mirror_writer_of(change->relid) == NULL;
 
-	if (in_column_type && is_guarded)
-		check_attributes(change, statement);
 	if (in_column_type)
 		return !is_guarded || is_tiered(change->relid);
 	if (ddl_is_following_lake() || IsA(statement, DropStmt) || IsA(statement, DropOwnedStmt))
@@ -179,6 +150,8 @@ mark_log(PendingTable *table, Oid relid)
 
 	if (writer == NULL)
 		return;
+	if (writer->number <= 0)
+		mirror_writer_check_cold_change(relid);
 	table->replica_base = writer->base_id;
 	table->replica_mark = writer->number == MIRROR_COLD_CHANGE ?
 		(KeyValue) {SUMMARY_MIRROR_COLD, "true"} : (KeyValue) {SUMMARY_MIRROR_REFRESH};

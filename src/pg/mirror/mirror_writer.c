@@ -6,13 +6,19 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "executor/spi.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/snapmgr.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_writer.h"
+#include "pg/pending/open_relation.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
 static MirrorWriter *current_writer = NULL;
@@ -77,6 +83,24 @@ mirror_writer_claim(const LakeRelation *relation)
 }
 
 bool
+mirror_is_external(const Mirror *mirror)
+{
+	LakeOpen	how = {.snapshot = GetActiveSnapshot(), .without_columns = true};
+
+	return !catalog_has(lake_relation_open(mirror->target, &how)->catalog, CATALOG_JOINS_TRANSACTION);
+}
+
+void
+mirror_refuse_external(Oid target, const char *detail, const char *hint)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errmsg("cannot safely change the cold rows of mirror \"%s\" in an external catalog", get_rel_name(target)),
+			errdetail_internal("%s", detail),
+			errhint("%s", hint));
+}
+
+bool
 mirror_writer_holds(MirrorWriter *writer, TupleTableSlot *row)
 {
 	TimeSpan	cold = {DT_NOBEGIN, writer->boundary.value};
@@ -124,4 +148,68 @@ mirror_writer_reject(MirrorWriter *writer, TupleTableSlot *row)
 		writer->rejection->detail = mirror_describe_key(writer->mirror, row);
 	MemoryContextSwitchTo(caller);
 	mirror_queue_add(writer->mirror, row);
+}
+
+/* ---- uncommitted late rows ---- */
+
+/* Something that a subtransaction has done to a mirror.  Lists of these are in TopMemoryContext. */
+typedef struct MirrorEvent
+{
+	Oid			target;
+	TransactionId xid;
+} MirrorEvent;
+
+static List *additions = NIL;	/* of late rows to the source */
+static List *exports = NIL;		/* of those rows to an external catalog */
+
+/* Also frees the events of ended transactions. */
+static bool
+has_event(List **events, Oid target)
+{
+	foreach_ptr(MirrorEvent, event, list_copy(*events))
+	{
+		if (!TransactionIdIsCurrentTransactionId(event->xid))
+		{
+			*events = list_delete_ptr(*events, event);
+			pfree(event);
+		}
+		else if (event->target == target)
+			return true;
+	}
+	return false;
+}
+
+static void
+add_event(List **events, Oid target)
+{
+	MirrorEvent event = {target, GetCurrentTransactionId()};
+	MemoryContext caller;
+
+	if (has_event(events, target))
+		return;
+	caller = MemoryContextSwitchTo(TopMemoryContext);
+	*events = lappend_copy(*events, event);
+	MemoryContextSwitchTo(caller);
+}
+
+void
+mirror_writer_note_late_rows(Oid target)
+{
+	add_event(&additions, target);
+}
+
+void
+mirror_writer_note_refresh(const Mirror *mirror)
+{
+	if (has_event(&additions, mirror->target) && mirror_is_external(mirror))
+		add_event(&exports, mirror->target);
+}
+
+/* A refresh that a change of cold rows has followed is not rolled back after a crash. */
+void
+mirror_writer_check_cold_change(Oid target)
+{
+	if (has_event(&exports, target))
+		mirror_refuse_external(target, _("A crash could keep the old rows that this transaction has added."),
+							   _("Add those rows in a separate transaction."));
 }

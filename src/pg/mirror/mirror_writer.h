@@ -46,6 +46,12 @@ extern bool mirror_writer_check_database(const LakeRelation *relation);
 /* Likewise, but takes over a table that was opened with history_open(). */
 extern void mirror_writer_claim(const LakeRelation *relation);
 
+/* Can a commit to the lake table survive a crash that undoes the transaction?  Opens that table. */
+extern bool mirror_is_external(const Mirror *mirror);
+
+/* Raises 0A000 for a change of cold rows that would be wrong after such a crash. */
+extern _Noreturn void mirror_refuse_external(Oid target, const char *detail, const char *hint);
+
 /*
  * Queues a row again and returns true if it must not be written yet, because it has no key and
  * is below the boundary.  The row has the foreign table's columns.
@@ -60,5 +66,14 @@ extern char *mirror_describe_key(const Mirror *mirror, TupleTableSlot *row);
  * a value, queues the row again.  Otherwise rethrows the error.
  */
 extern void mirror_writer_reject(MirrorWriter *writer, TupleTableSlot *row);
+
+/* Records that this subtransaction may have added rows below the boundary to the source. */
+extern void mirror_writer_note_late_rows(Oid target);
+
+/* Call this before a refresh writes its rows. */
+extern void mirror_writer_note_refresh(const Mirror *mirror);
+
+/* Raises 0A000 if such a refresh has written this transaction's late rows to an external catalog. */
+extern void mirror_writer_check_cold_change(Oid target);
 
 #endif							/* LAKE_MIRROR_WRITER_H */

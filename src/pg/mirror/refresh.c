@@ -269,6 +269,7 @@ run_refresh(void *arg)
 	if (!mirror->has_key && refresh->writer.boundary.value != DT_NOBEGIN)
 		refresh->writer.tiering_attnum = get_attnum(mirror->target, refresh->boundary.column);
 	injection_point("mirror-refresh");
+	mirror_writer_note_refresh(mirror);
 	replace_rows(refresh);
 	mirror_queue_clear(mirror, refresh->snapshot);
 	if (refresh->result.deleted_rows + refresh->result.inserted_rows > 0)

@@ -19,6 +19,7 @@ REFUSALS = [
     ("source", "55000", "cannot change mirror"),
     # Limitations
     ("DML ddl history branch maintain source migrate", "0A000", "cannot change lake tables .* in one transaction"),
+    ("source migrate maintain", "0A000", "cannot safely change the cold rows"),
     ("branch", "55000", "does not allow staged writes"),
     ("history", "0A000", "an uncommitted version"),
     ("maintain", "25001", "cannot delete files in a transaction that"),

@@ -43,6 +43,7 @@
 #include "pg/mirror/ddl/follow_columns.h"
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/ddl/mirror_dump.h"
+#include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -332,7 +333,8 @@ before_command(const Command *command)
 		list_free(leaving_tables);
 		leaving_tables = NIL;
 	}
-	/* The utility hook misses the statement that loads the library. */
+	/* The hooks miss the statement that loads the library. */
+	late_rows_check(0);
 	if (IsTransactionBlock())
 		lock_order_prepare(statement);
 	if (IsA(statement, AlterTableStmt))
@@ -522,7 +524,7 @@ relation_changed(Oid relid, const Command *command)
 			foreach_oid(user, users)
 			{
 				if (mirror_tiering_column(user) != NULL)
-					mirror_state_mark_stale(user, MIRROR_NO_ROWS, false);
+					follow_attributes(mirror_get(user), ddl_read_change(table, start));
 			}
 			relids = list_concat_unique_oid(relids, users);
 		}

@@ -8,10 +8,12 @@
 #include "postgres.h"
 
 #include "catalog/pg_type.h"
+#include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "parser/parse_coerce.h"
 #include "parser/parse_type.h"
 #include "storage/lmgr.h"
+#include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
@@ -19,6 +21,7 @@
 #include "pg/commands/column_field.h"
 #include "pg/commands/ddl_backfill.h"
 #include "pg/commands/ddl_cast.h"
+#include "pg/commands/type_users.h"
 #include "pg/datum/typemap.h"
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/ddl/follow_columns.h"
@@ -27,6 +30,7 @@
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/unclaimed.h"
 #include "pg/util/compat.h"
@@ -326,7 +330,31 @@ follow_check_no_cold_rows(const Mirror *mirror)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot convert the cold rows of mirror \"%s\"", get_rel_name(mirror->target)),
-				errhint("Change the type of the column with ALTER TABLE instead."));
+				errhint("Replace the column with one of a new type, or move the cold rows back first, with lake.set_tiering(source, NULL)."));
+}
+
+/*
+ * Cold values cannot be kept for a dropped attribute, and the text of a range would lack a new one.
+ * A rename must reach the lake atomically, and that of an unrelated role never does (commands/ddl.c).
+ */
+void
+follow_attributes(const Mirror *mirror, const TableChange *type)
+{
+	bool		is_related = mirror->owner == relation_owner(type->relid) ||
+		is_member_of_role_nosuper(GetUserId(), mirror->owner);
+
+	mirror_state_mark_stale(mirror->target, MIRROR_NO_ROWS, false);
+	for (int i = 0; i < type->column_count; i++)
+	{
+		const char *old_name = type->before.columns[i].key.attribute;
+		const char *name = type->after.columns[i].key.attribute;
+
+		if (strings_equal(old_name, name) || !mirror_has_cold_rows(mirror))
+			continue;
+		if (old_name == NULL ? list_member_oid(add_range_users(NIL, get_rel_type_id(type->relid)), mirror->target) :
+			name == NULL || !is_related || mirror_is_external(mirror))
+			follow_check_no_cold_rows(mirror);
+	}
 }
 
 void

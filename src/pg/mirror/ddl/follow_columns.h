@@ -4,6 +4,7 @@
 #ifndef LAKE_FOLLOW_COLUMNS_H
 #define LAKE_FOLLOW_COLUMNS_H
 
+#include "pg/commands/ddl_definition.h"
 #include "pg/mirror/mirror.h"
 
 /*
@@ -14,5 +15,8 @@ extern void follow_columns(Mirror *mirror, const Node *statement, CommandId star
 
 /* Raises 0A000 if the mirror has cold rows.  Call this for DDL that they cannot follow. */
 extern void follow_check_no_cold_rows(const Mirror *mirror);
+
+/* Follows a change of a row type that a tiered mirror uses.  Raises 0A000 if its cold rows cannot. */
+extern void follow_attributes(const Mirror *mirror, const TableChange *type);
 
 #endif							/* LAKE_FOLLOW_COLUMNS_H */

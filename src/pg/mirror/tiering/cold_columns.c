@@ -133,10 +133,15 @@ delete_hot_rows(void *arg)
 }
 
 bool
-cold_columns_isolate(const Mirror *mirror, const Node *statement, bool always)
+cold_columns_isolate(const Mirror *mirror, const Node *statement, bool converts)
 {
 	Boundary	boundary = mirror_latest_boundary(mirror);
 	bool		is_needed;
+
+	/* A copy of the database moves the rows back instead. */
+	if (converts && catalog_identity_name() != NULL && mirror_is_external(mirror))
+		mirror_refuse_external(mirror->target, _("A crash could leave the column converted only in the lake."),
+							   _("Add a new column, fill it in the source and the mirror, and drop the old one.  Or move the cold rows back first, with lake.set_tiering(source, NULL)."));
 
 	/* What is left of the key would match other cold rows. */
 	if (mirror_key_is_damaged(mirror))
@@ -145,7 +150,7 @@ cold_columns_isolate(const Mirror *mirror, const Node *statement, bool always)
 		mirror_queue_old_rows(mirror, mirror->source);
 	CommandCounterIncrement();
 	PushActiveSnapshot(GetLatestSnapshot());
-	is_needed = always ||
+	is_needed = converts ||
 		(mirror->has_key &&
 		 mirror_queue_has_span(mirror, &boundary, (TimeSpan) {DT_NOBEGIN, boundary.value},
 							   GetActiveSnapshot()));

@@ -26,10 +26,10 @@ extern void cold_columns_prepare(const Mirror *mirror, const Node *statement);
 
 /*
  * Call this after the statement, before the queue is replaced.  Deletes the lake's copies of the
- * source's rows if "always" is set or only the old key identifies some, and returns whether it
+ * source's rows if it converts a column or only the old key identifies some, and returns whether it
  * has.  The caller must then mark all rows as stale, and call cold_columns_finish().
  */
-extern bool cold_columns_isolate(const Mirror *mirror, const Node *statement, bool always);
+extern bool cold_columns_isolate(const Mirror *mirror, const Node *statement, bool converts);
 
 /* Retypes the listed columns (indexes into the change) as the statement did in the source. */
 extern void cold_columns_retype(const Mirror *mirror, const TableChange *change,
