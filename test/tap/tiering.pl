@@ -208,5 +208,7 @@ $node->append_conf('postgresql.conf', "shared_preload_libraries = ''");
 $node->restart;
 like(($node->psql('postgres', "BEGIN; INSERT INTO p VALUES (2, '1999-06-01'); ALTER TABLE p ADD z int DEFAULT 1; COMMIT"))[2],
 	qr/conflicts with a cold row/, 'DDL does not let it replace a cold row');
+like(($node->psql('postgres', "BEGIN; INSERT INTO p VALUES (2, '1999-06-01'); SAVEPOINT s;
+	ALTER TABLE p ADD z int DEFAULT 1; COMMIT"))[2], qr/before the keys of its new rows/, 'nor does DDL in a savepoint');
 
 done_testing();

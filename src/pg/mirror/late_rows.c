@@ -229,17 +229,19 @@ owns_source(Oid role, void *mirror)
 	return privilege_is_owner(((const Mirror *) mirror)->source, role);
 }
 
-/*
- * Tiering may have ended since the keys were added.  The rows of a data-only restore are exempt,
- * because the lake's rows with their keys are copies of them.
- */
+/* The rows of a data-only restore are exempt, because the lake's rows with their keys are their copies. */
 static bool
 needs_check(const LateKeys *keys)
 {
 	Mirror	   *mirror = mirror_get(keys->mirror->target);
 
-	return mirror != NULL && mirror->queue == keys->mirror->queue &&
-		keys->oldest < mirror_latest_boundary(mirror).value &&
+	/* That change may already have replaced a cold row. */
+	if (mirror == NULL || mirror->queue != keys->mirror->queue)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_IN_USE),
+				errmsg("a tiered mirror was changed before the keys of its new rows were checked"),
+				errhint("Add the rows in a separate transaction."));
+	return keys->oldest < mirror_latest_boundary(mirror).value &&
 		!(session_restores_dump() && identity_callers_satisfy(owns_source, mirror) &&
 		  (catalog_identity_has_dump() || mirror_state_read(mirror->target, NULL).is_restored));
 }
