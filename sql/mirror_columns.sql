@@ -154,3 +154,26 @@ ALTER TABLE ext ADD y int DEFAULT 2;
 COMMIT;
 TABLE ext_lake ORDER BY id;
 SELECT FROM lake.drop_mirror('ext');
+
+-- Uncommitted cold rows lack the columns and attributes that the lake table has yet to get.
+CREATE ROLE regress_type_owner;
+GRANT USAGE ON SCHEMA mirror_columns TO regress_type_owner;
+CREATE TYPE growing AS (a int);
+ALTER TYPE growing OWNER TO regress_type_owner;
+CREATE TABLE pending (id int PRIMARY KEY, at date, g growing);
+INSERT INTO pending VALUES (1, '2000-01-01');
+SELECT FROM lake.mirror('pending', 'columns') m, lake.set_tiering(m, 'at', '1 year');
+CALL lake.refresh_mirrors('pending');
+BEGIN;
+UPDATE pending_lake SET g = '(2)';
+ALTER TABLE pending ADD list int[], ADD other growing;
+TABLE pending_lake;
+SET LOCAL ROLE regress_type_owner;
+ALTER TYPE growing ADD ATTRIBUTE b text;
+RESET ROLE;
+TABLE pending_lake;
+ROLLBACK;
+SELECT FROM lake.drop_mirror('pending');
+REASSIGN OWNED BY regress_type_owner TO CURRENT_USER;
+DROP OWNED BY regress_type_owner;
+DROP ROLE regress_type_owner;

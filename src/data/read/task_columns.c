@@ -242,6 +242,28 @@ task_columns_begin_memory(TaskColumns *set)
 	}
 }
 
+/* Gives a nested vector of NULLs its offsets and children.  Its values must be zeros. */
+static void
+add_null_children(LakeArena *arena, const LakeType *type, LakeVector *vector)
+{
+	if (type->field_count == 0)
+		return;
+	vector->offsets = vector->values;
+	vector->child_count = (uint32_t) type->field_count;
+	vector->children = lake_alloc_array(arena, vector->child_count, sizeof *vector->children);
+	for (int i = 0; i < type->field_count; i++)
+	{
+		LakeVector *child = lake_alloc(arena, sizeof *child);
+
+		child->layout = lake_type_layout(type->fields[i].type);
+		child->count = vector->layout == VECTOR_STRUCT ? vector->count : 0;
+		child->nulls = vector->nulls;
+		child->values = vector->values;
+		add_null_children(arena, type->fields[i].type, child);
+		vector->children[i] = child;
+	}
+}
+
 /*
  * Builds a column that the row buffer lacks: row numbers for _pos, else NULLs.
  */
@@ -264,10 +286,23 @@ memory_column(TaskColumns *set, ReaderColumn *column, int64_t first,
 	{
 		memset(set->no_values, 1, count);
 		vector->nulls = set->no_values;
+		add_null_children(set->task_arena, column->field->type, vector);
 	}
 	for (uint32_t i = 0; is_position && i < count; i++)
 		column->numbers[i] = first + i;
 	return vector;
+}
+
+/* Unlike a file's rows, buffered ones are not converted, so they must have every member of the type. */
+static void
+check_members(const LakeField *column, const LakeType *type, const LakeVector *vector)
+{
+	if (vector->child_count < (uint32_t) type->field_count)
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "cannot read column \"%s\" of uncommitted rows, because its type has new attributes",
+				   column->name);
+	for (int i = 0; i < type->field_count; i++)
+		check_members(column, type->fields[i].type, vector->children[i]);
 }
 
 void
@@ -282,10 +317,8 @@ task_columns_load_memory(TaskColumns *set, const LakeSchema *schema,
 		/* The columns are usually in the order of the schema. */
 		column->vector = i < schema->field_count && schema->fields[i].id == column->field->id ?
 			columns[i] : NULL;
-		if (column->vector != NULL)
-			continue;
 		lake_check_interrupts();
-		for (int j = 0; j < schema->field_count; j++)
+		for (int j = 0; column->vector == NULL && j < schema->field_count; j++)
 		{
 			if (schema->fields[j].id == column->field->id)
 				column->vector = columns[j];
@@ -294,6 +327,8 @@ task_columns_load_memory(TaskColumns *set, const LakeSchema *schema,
 		}
 		if (column->vector == NULL)
 			column->vector = memory_column(set, column, first, count);
+		else
+			check_members(column->field, column->field->type, column->vector);
 	}
 }
 

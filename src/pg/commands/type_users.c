@@ -41,13 +41,18 @@ add_type_users(List *relids, Oid type_oid)
 	return relids;
 }
 
-List *
-add_range_users(List *relids, Oid type_oid)
+/* Exponentially many paths can lead to a type, so each is visited once. */
+static List *
+find_range_users(List *relids, Oid type_oid, List **visited)
 {
 	SysScanDesc scan;
 	HeapTuple	tuple;
 
 	check_stack_depth();
+	CHECK_FOR_INTERRUPTS();
+	if (list_member_oid(*visited, type_oid))
+		return relids;
+	*visited = lappend_oid(*visited, type_oid);
 	if (type_is_range(type_oid))
 		return add_type_users(relids, type_oid);
 	scan = system_scan_dependents(TypeRelationId, type_oid, NULL);
@@ -56,11 +61,19 @@ add_range_users(List *relids, Oid type_oid)
 		Form_pg_depend user = (Form_pg_depend) GETSTRUCT(tuple);
 
 		if (user->classid == TypeRelationId)
-			relids = add_range_users(relids, user->objid);
+			relids = find_range_users(relids, user->objid, visited);
 		else if (user->classid == RelationRelationId && user->objsubid > 0)
-			relids = add_range_users(relids, get_rel_type_id(user->objid));
+			relids = find_range_users(relids, get_rel_type_id(user->objid), visited);
 	}
 	return relids;
+}
+
+List *
+add_range_users(List *relids, Oid type_oid)
+{
+	List	   *visited = NIL;
+
+	return find_range_users(relids, type_oid, &visited);
 }
 
 /*
