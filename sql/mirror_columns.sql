@@ -173,7 +173,27 @@ ALTER TYPE growing ADD ATTRIBUTE b text;
 RESET ROLE;
 TABLE pending_lake;
 ROLLBACK;
+-- Such attributes have no field ids to tell them apart.
+SET ROLE regress_type_owner;
+ALTER TYPE growing ADD ATTRIBUTE b text, ADD ATTRIBUTE c bigint;
+RESET ROLE;
+SELECT id FROM pending_lake WHERE (g).b IS NULL ORDER BY (g).c LIMIT 1;
+ALTER TABLE pending ADD other growing;
+SELECT id FROM pending_lake WHERE (other).b IS NULL ORDER BY (other).c LIMIT 1;
 SELECT FROM lake.drop_mirror('pending');
 REASSIGN OWNED BY regress_type_owner TO CURRENT_USER;
 DROP OWNED BY regress_type_owner;
 DROP ROLE regress_type_owner;
+
+-- The field id of this Delta column is the one that a mirror gives to its 434th if the lake lacks that.
+SET lakefdw.default_server = 'columns';
+CREATE TABLE hashed (c1303909 bigint) USING delta;
+RESET lakefdw.default_server;
+BEGIN;
+INSERT INTO hashed VALUES (4096), (4096);
+SELECT option_value AS location FROM pg_foreign_table, pg_options_to_table(ftoptions)
+  WHERE ftrelid = 'hashed'::regclass AND option_name = 'location' \gset
+SELECT string_agg('c' || i || ' text', ', ') AS list FROM generate_series(1, 434) i \gset
+CREATE FOREIGN TABLE labeled (:list) SERVER columns OPTIONS (format 'delta', location :'location', mirror 'x');
+SELECT count(*) FROM lake.at(NULL::labeled, ref => 'main') WHERE c434 > 'a' COLLATE "C";
+ROLLBACK;

@@ -97,7 +97,14 @@ member_path_field(const LakeRelation *relation, const MemberPath *path)
 		field = path->is_json ? find_key(field->type, lfirst(cell)) :
 			binding_find_member(field->type, lfirst(cell));
 	}
-	return field != NULL && value_form(field->type) != VALUE_NONE ? field : NULL;
+
+	/*
+	 * Readers find columns by id, but the members that a replica's lake table
+	 * has yet to get share these ids (see column_binding.c).
+	 */
+	if (field == NULL || field->id <= 0 || field->id == LAKE_MAX_USER_FIELD_ID)
+		return NULL;
+	return value_form(field->type) != VALUE_NONE ? field : NULL;
 }
 
 bool

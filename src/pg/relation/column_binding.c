@@ -466,7 +466,7 @@ is_altered_concurrently(Form_pg_attribute attribute)
 
 /* Returns a field that no file has, for a column that a mirror must take from its source. */
 static const LakeField *
-absent_field(Form_pg_attribute attribute)
+absent_field(const LakeTable *table, Form_pg_attribute attribute)
 {
 	LakeField  *field = palloc0(sizeof *field);
 	const char *value = options_find(GetForeignColumnOptions(attribute->attrelid, attribute->attnum),
@@ -476,6 +476,15 @@ absent_field(Form_pg_attribute attribute)
 		field->initial_default = json_parse(lake_current_arena(),
 											(LakeBytes) {(const uint8 *) value, strlen(value)}, "missing_value");
 	field->id = LAKE_MAX_USER_FIELD_ID - attribute->attnum;
+
+	/* The values of a real field would be taken for ones of this type. */
+	for (int i = 0; i < table->schema_count; i++)
+	{
+		if (lake_schema_find_id(table->schemas[i], field->id) != NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("the lake table of a mirror cannot use field id %d", field->id));
+	}
 	field->name = name_to_lake(pstrdup(NameStr(attribute->attname)));
 	field->type = declared_type(attribute);
 	return field;
@@ -518,12 +527,12 @@ bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attr
 	options_get_column(relation->relid, attribute->attnum, &key.column_name,
 					   &key.field_id);
 	if (relation->is_replica && key.field_id < 0 && key.column_name == NULL)
-		return absent_field(attribute);
+		return absent_field(scope->table, attribute);
 	field = binding_find_field(scope, &key, true);
 	if (field == NULL && is_altered_concurrently(attribute))
 	{
 		if (relation->is_replica && relation->selector.kind == LAKE_SELECT_CURRENT)
-			return absent_field(attribute);
+			return absent_field(scope->table, attribute);
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				errmsg("could not serialize access to foreign table \"%s\" due to a concurrent change of column \"%s\"",
