@@ -136,6 +136,32 @@ SELECT show(q) FROM unnest(ARRAY[
   $$SELECT count(a ->> 'added'), count(a ->> 'preset'), count(*) FROM @$$, $$SELECT count(*) FROM @ WHERE a ->> 'added' IS NULL$$,
   $$SELECT count(*) FROM @ WHERE a ->> 'preset' = 'x'$$, $$SELECT id FROM @ ORDER BY a ->> 'preset' COLLATE "C" DESC, id LIMIT 2$$]) q;
 
+\echo == time travel reads the default of a member as its later type
+CREATE TYPE narrow AS (b int);
+CREATE TYPE wide AS (b int, promoted bigint, retyped text COLLATE "C");
+CALL make('narrow_members', 'id int, c narrow', ', format_version ''3''');
+INSERT INTO narrow_members SELECT generate_series(1, 10), '(1)';
+SELECT metadata('narrow_members') ->> 'current-snapshot-id' AS narrow \gset
+CALL edit('narrow_members', '{last-column-id}', '9');
+CALL edit('narrow_members', '{schemas,0,fields,1,type,fields,1}',
+  '{"id": 8, "name": "promoted", "required": false, "type": "int", "initial-default": 7}');
+CALL edit('narrow_members', '{schemas,0,fields,1,type,fields,2}',
+  '{"id": 9, "name": "retyped", "required": false, "type": "decimal(38,0)", "initial-default": "147573952589676417024"}');
+CALL edit('narrow_members', '{schemas,1}', (metadata('narrow_members') #> '{schemas,0}') || '{"schema-id": 1}');
+CALL edit('narrow_members', '{schemas,1,fields,1,type,fields,1,type}', '"long"');
+CALL edit('narrow_members', '{schemas,1,fields,1,type,fields,2,type}', '"string"');
+CALL edit('narrow_members', '{current-schema-id}', '1');
+CREATE FOREIGN TABLE wide_members (id int, c wide) SERVER struct_members OPTIONS (namespace 'n', "table" 'narrow_members');
+SELECT (c).promoted FROM lake.at(NULL::wide_members, :narrow) LIMIT 1;
+SELECT (c).retyped FROM lake.at(NULL::wide_members, :narrow) ORDER BY 1 DESC LIMIT 2;
+SELECT count(*) FROM lake.at(NULL::wide_members, :narrow) WHERE (c).promoted = 7;
+-- Likewise for a column that only a filter uses, if the later schema has no default.
+CALL edit('narrow_members', '{schemas,0,fields,2}',
+  '{"id": 7, "name": "a", "required": false, "type": "decimal(38,0)", "initial-default": "147573952589676417024"}');
+CALL edit('narrow_members', '{schemas,1,fields,2}', '{"id": 7, "name": "a", "required": false, "type": "binary"}');
+CREATE FOREIGN TABLE retyped_column (id int, a bytea) SERVER struct_members OPTIONS (namespace 'n', "table" 'narrow_members');
+SELECT id FROM lake.at(NULL::retyped_column, :narrow) WHERE a > 'x';
+
 \echo == privileges
 CREATE ROLE struct_members_reader;
 GRANT USAGE ON SCHEMA struct_members TO struct_members_reader;

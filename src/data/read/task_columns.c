@@ -8,6 +8,7 @@
 #include "data/read/equality_deletes.h"
 #include "data/read/task_columns.h"
 #include "parquet/format/parquet.h"
+#include "types/value.h"
 
 static bool
 has_fixed(const TaskColumns *set, int32_t id)
@@ -19,13 +20,13 @@ has_fixed(const TaskColumns *set, int32_t id)
 	return false;
 }
 
-/* Does a leaf compare values of another layout?  A default would not fit it. */
+/* Does a leaf compare values of another layout or form? */
 static bool
 is_promoted(const LakeField *field, const Predicate *leaf)
 {
 	return leaf->type != NULL && !lake_type_is_nested(field->type) &&
-		field->initial_default == NULL &&
-		lake_type_layout(leaf->type) != lake_type_layout(field->type);
+		(lake_type_layout(leaf->type) != lake_type_layout(field->type) ||
+		 value_form(leaf->type) != value_form(field->type));
 }
 
 /*
@@ -47,6 +48,7 @@ leaf_field(TaskColumns *set, const Predicate *leaf)
 	field->name = found != NULL ? found->name :
 		lake_printf(set->arena, "field %d", (int) field->id);
 	field->type = leaf->type;
+	field->initial_default = found != NULL ? found->initial_default : NULL;
 	return field;
 }
 
@@ -60,9 +62,36 @@ add_predicate_columns(TaskColumns *set, const Predicate *predicate)
 		set->fixed[set->fixed_count++] = leaf_field(set, predicate);
 }
 
+/*
+ * Copies a struct, giving one member the type that it is read as.  Time travel
+ * can ask for a later type than the schema has, and vectors must have its layout.
+ */
+static const LakeField *
+with_member_type(LakeArena *arena, const LakeField *root, const LakeField *member)
+{
+	LakeField  *copy = lake_alloc(arena, sizeof *copy);
+	LakeField  *field = copy;
+
+	*copy = *root;
+	while (field->id != member->id)
+	{
+		LakeType   *type = lake_alloc(arena, sizeof *type);
+
+		*type = *field->type;
+		type->fields = lake_alloc_array(arena, (size_t) type->field_count, sizeof(LakeField));
+		memcpy(type->fields, field->type->fields, (size_t) type->field_count * sizeof(LakeField));
+		field->type = type;
+		field = &type->fields[lake_fields_find_member(type->fields, type->field_count, member->id)];
+	}
+	field->type = member->type;
+	if (member->initial_default != NULL)
+		field->initial_default = member->initial_default;
+	return copy;
+}
+
 /* Returns the top-level struct that contains a field, or NULL if it has none. */
 static const LakeField *
-find_root(const TaskReaderOptions *options, const LakeField *field)
+find_root(LakeArena *arena, const TaskReaderOptions *options, const LakeField *field)
 {
 	if (options->schema == NULL || field->id > LAKE_MAX_USER_FIELD_ID ||
 		(uintptr_t) field - (uintptr_t) options->schema->fields <
@@ -75,8 +104,13 @@ find_root(const TaskReaderOptions *options, const LakeField *field)
 			options->schemas[i];
 		int			index = lake_fields_find_member(schema->fields, schema->field_count, field->id);
 
-		if (index >= 0)
-			return schema->fields[index].id == field->id ? NULL : &schema->fields[index];
+		if (index < 0)
+			continue;
+		if (schema->fields[index].id == field->id)
+			return NULL;
+		if (lake_primitive_equal(lake_schema_find_id(schema, field->id)->type, field->type))
+			return &schema->fields[index];
+		return with_member_type(arena, &schema->fields[index], field);
 	}
 	return NULL;
 }
@@ -107,7 +141,7 @@ task_columns_init(TaskColumns *set, LakeArena *arena, LakeArena *task_arena,
 	}
 	set->roots = lake_alloc_array(arena, (size_t) set->fixed_count, sizeof(LakeField *));
 	for (int i = 0; i < set->fixed_count; i++)
-		set->roots[i] = find_root(options, set->fixed[i]);
+		set->roots[i] = find_root(arena, options, set->fixed[i]);
 }
 
 static void
