@@ -66,14 +66,12 @@ INSERT INTO hits VALUES (1, '/', '2020-01-02', 1);
 CALL lake.refresh_mirrors('hits');
 SELECT id, day, n FROM hits_lake ORDER BY 1, 2;
 
--- A key's collation also decides whether it is that of a cold row.
-CREATE COLLATION loose (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
-CREATE TABLE logins (who text COLLATE loose, day date, PRIMARY KEY (who, day)) PARTITION BY RANGE (day);
+-- A default partition with a cold row and a mistyped year
+CREATE TABLE logins (who text, day date, PRIMARY KEY (who, day)) PARTITION BY RANGE (day);
 CREATE TABLE logins_default PARTITION OF logins DEFAULT;
 INSERT INTO logins VALUES ('Ann', '2020-01-01'), ('typo', '2206-01-01');
 SELECT lake.mirror('logins', 'tiering_rules'), lake.set_tiering('logins', 'day', '90 days');
 CALL lake.refresh_mirrors('logins');
-INSERT INTO logins VALUES ('ANN', '2020-01-01');
 
 -- A row in the future does not raise the boundary when its partition leaves and returns.
 BEGIN;

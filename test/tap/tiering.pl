@@ -202,6 +202,20 @@ $node->psql('postgres', "SELECT lake.set_tiering('narrowed', 'at', '1 day'); CAL
 like(($node->psql('postgres', 'DROP TABLE narrowed_old'))[2], qr/refers to field id/, 'a partition needs all fields');
 is(sql('SELECT n FROM narrowed'), 2, 'no row leaves for a lake table that has lost a field');
 
+# ---- a key with a nondeterministic collation ----
+
+SKIP:
+{
+	skip 'the server lacks ICU', 1 if scalar $node->psql('postgres',
+		"CREATE COLLATION loose (provider = icu, locale = 'und-u-ks-level2', deterministic = false)");
+	$node->safe_psql('postgres', "CREATE TABLE logins (who text COLLATE loose PRIMARY KEY, at date);
+		INSERT INTO logins VALUES ('Ann', '2000-01-01');
+		SELECT lake.mirror('logins', 'lake'), lake.set_tiering('logins', 'at', '1 day');
+		CALL lake.refresh_mirrors('logins')");
+	like(($node->psql('postgres', "INSERT INTO logins VALUES ('ANN', '2000-01-01')"))[2],
+		qr/conflicts with a cold row/, 'the collation decides whether a key is cold');
+}
+
 # ---- a late row whose statement loads the library ----
 
 $node->append_conf('postgresql.conf', "shared_preload_libraries = ''");
