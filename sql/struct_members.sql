@@ -161,6 +161,10 @@ CALL edit('narrow_members', '{schemas,0,fields,2}',
 CALL edit('narrow_members', '{schemas,1,fields,2}', '{"id": 7, "name": "a", "required": false, "type": "binary"}');
 CREATE FOREIGN TABLE retyped_column (id int, a bytea) SERVER struct_members OPTIONS (namespace 'n', "table" 'narrow_members');
 SELECT id FROM lake.at(NULL::retyped_column, :narrow) WHERE a > 'x';
+-- Two columns can map one field as different types.
+CREATE FOREIGN TABLE both_types (old numeric(38) OPTIONS (column_name 'a'), a bytea)
+  SERVER struct_members OPTIONS (namespace 'n', "table" 'narrow_members');
+SELECT old FROM lake.at(NULL::both_types, :narrow) WHERE a > 'x';
 
 \echo == privileges
 CREATE ROLE struct_members_reader;

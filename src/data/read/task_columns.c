@@ -10,14 +10,14 @@
 #include "parquet/format/parquet.h"
 #include "types/value.h"
 
-static bool
-has_fixed(const TaskColumns *set, int32_t id)
+static const LakeField *
+find_fixed(const TaskColumns *set, int32_t id)
 {
 	lake_check_interrupts();
 	for (int i = 0; i < set->fixed_count; i++)
 		if (set->fixed[i]->id == id)
-			return true;
-	return false;
+			return set->fixed[i];
+	return NULL;
 }
 
 /* Does a leaf compare values of another layout or form? */
@@ -55,11 +55,23 @@ leaf_field(TaskColumns *set, const Predicate *leaf)
 static void
 add_predicate_columns(TaskColumns *set, const Predicate *predicate)
 {
+	const LakeField *field;
+
 	for (int i = 0; i < predicate->child_count; i++)
 		add_predicate_columns(set, predicate->children[i]);
-	if (predicate->op >= PREDICATE_IS_NULL &&
-		!has_fixed(set, predicate->field_id))
+	if (predicate->op < PREDICATE_IS_NULL)
+		return;
+
+	/* A leaf finds its column by id, and takes the bounds for values of its own type. */
+	field = find_fixed(set, predicate->field_id);
+	if (field == NULL)
 		set->fixed[set->fixed_count++] = leaf_field(set, predicate);
+	else if (is_promoted(field, predicate) ||
+			 (predicate->type != NULL && predicate->type->scale != field->type->scale))
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "cannot filter field \"%s\" as %s while reading it as %s", field->name,
+				   lake_type_text(set->arena, predicate->type),
+				   lake_type_text(set->arena, field->type));
 }
 
 /*
@@ -136,7 +148,7 @@ task_columns_init(TaskColumns *set, LakeArena *arena, LakeArena *task_arena,
 		add_predicate_columns(set, options->predicate);
 	for (int i = 0; i < keys; i++)
 	{
-		if (!has_fixed(set, options->hidden->fields[i]->id))
+		if (find_fixed(set, options->hidden->fields[i]->id) == NULL)
 			set->fixed[set->fixed_count++] = options->hidden->fields[i];
 	}
 	set->roots = lake_alloc_array(arena, (size_t) set->fixed_count, sizeof(LakeField *));
