@@ -18,8 +18,8 @@ TABLES = """
     GROUP BY ftrelid, srvname"""
 
 # As documented, the late rows of a source without a key stay queued while no rows may move.
-HELD_ROWS = """m WHERE at < (SELECT tiering_boundary FROM lake.mirrors WHERE keep_local IS NULL)
-    AND NOT (SELECT has_key FROM lake_private.mirrors)"""
+HELD_ROWS = """m WHERE at < (SELECT tiering_boundary FROM lake.mirrors WHERE source = 'm'::regclass AND keep_local IS NULL)
+    AND NOT (SELECT has_key FROM lake_private.mirrors WHERE source = 'm'::regclass)"""
 
 
 def read_table(connection, table, options, server):
