@@ -262,6 +262,9 @@ class Runner:
             if method != "schema":
                 self.check_rows(connection)
             for sql in commands:
+                # Without the data, the copy has no boundary, and cannot read its cold rows.
+                if method == "schema":
+                    sql = re.sub(r"; CALL record_dropped_column\(.*?\)", "", sql)
                 result = twins.execute(connection, sql)
                 twins.check_internal_error(result)
                 # A copy may refuse much, but a migration of columns can be rehearsed there.
