@@ -38,7 +38,16 @@ FETCH d;
 FETCH BACKWARD ALL d;
 CLOSE d;
 
--- It must not repeat a scan whose rows depend on a setting.
+-- A lake child does not prevent WHERE CURRENT OF on the heap tables.
+BEGIN;
+CREATE TABLE mixed AS SELECT 1 AS n;
+ALTER TABLE t INHERIT mixed;
+DECLARE c CURSOR FOR TABLE mixed;
+FETCH c;
+UPDATE ONLY mixed SET n = 2 WHERE CURRENT OF c RETURNING n;
+ROLLBACK;
+
+-- A cursor must not repeat a scan whose rows depend on a setting.
 BEGIN;
 SET LOCAL parity.least = 1;
 DECLARE c CURSOR FOR SELECT n FROM t WHERE n > current_setting('parity.least')::int;

@@ -19,7 +19,7 @@
 /* Marks a Material whose input can be repeated.  Only parallel plans use plan_node_id. */
 #define REPEATABLE_NODE_ID (-1)
 
-/* ExecSupportsBackwardScan(), if lake tables were heap tables */
+/* ExecSupportsBackwardScan(), if lake tables were the only heap tables */
 static bool
 scrolls_on_heap(Plan *plan)
 {
@@ -41,6 +41,13 @@ scrolls_on_heap(Plan *plan)
 					return false;
 			}
 			return true;
+		case T_SeqScan:
+		case T_IndexScan:
+		case T_IndexOnlyScan:
+		case T_TidScan:
+		case T_TidRangeScan:
+			/* WHERE CURRENT OF would not find these below a Material. */
+			return false;
 		default:
 			return ExecSupportsBackwardScan(plan);
 	}
