@@ -159,6 +159,34 @@ INSERT INTO shared SELECT generate_series(1, 10000);
 SELECT head('shared') AS old \gset
 TRUNCATE shared;
 SELECT FROM lake.rollback_to_snapshot('shared', :old);
+-- That also holds after that writer's snapshot has expired.
+SELECT FROM lake.expire_snapshots('shared', older_than => now() + '1 day', retain_last => 2);
+SELECT count(*) FROM lake.snapshots('shared');
+SELECT FROM lake.rollback_to_snapshot('shared', :old);
+
+-- Nor does it vouch for our own older rows, which another writer has restored.
+CREATE TABLE undone USING iceberg AS SELECT -1 AS id;
+\set location :here '/undone_delta'
+CREATE TABLE undone_delta USING delta WITH (location = :'location') AS SELECT -1 AS id;
+CREATE FOREIGN TABLE other (id int) SERVER branch_checks OPTIONS (table 'undone');
+CREATE FOREIGN TABLE other_delta (id int) SERVER branch_checks OPTIONS (format 'delta', location :'location');
+CREATE PROCEDURE restore_twice(ours text, theirs text, INOUT result text = NULL) LANGUAGE plpgsql AS $$
+DECLARE
+  old bigint = head(ours);
+BEGIN
+  EXECUTE format('DELETE FROM %I; ALTER TABLE %1$I ADD CHECK (id > 0)', ours);
+  COMMIT;
+  PERFORM lake.rollback_to_snapshot(theirs, old);
+  COMMIT;
+  EXECUTE format('INSERT INTO %I SELECT generate_series(1, 10000)', ours);
+  COMMIT;
+  old = head(ours);
+  EXECUTE format('TRUNCATE %I', ours);
+  COMMIT;
+  result = try(ours, '', format('rollback_to_snapshot(@, %s)', old));
+END $$;
+CALL restore_twice('undone', 'other');
+CALL restore_twice('undone_delta', 'other_delta');
 
 -- Another writer could spell an equal date differently.
 CREATE TABLE strings (day text NOT NULL) USING iceberg;
@@ -169,6 +197,11 @@ CREATE TABLE known (id int PRIMARY KEY, d amount CHECK (d % 2 = 0)) USING iceber
 CREATE TABLE known_delta (LIKE known INCLUDING ALL) USING delta;
 INSERT INTO known SELECT generate_series(1, 10000), 2;
 INSERT INTO known_delta TABLE known;
+INSERT INTO known VALUES (0, 2);
+INSERT INTO known_delta VALUES (0, 2);
+SELECT FROM lake.rewrite_data_files('known', options => '{"rewrite-all": true}');
+SELECT FROM lake.rewrite_data_files('known_delta', options => '{"rewrite-all": true}');
+SELECT FROM lake.expire_snapshots('known', older_than => now() + '1 day', retain_last => 1);
 SELECT head('known') AS known, head('known_delta') AS known_delta \gset
 TRUNCATE known;
 TRUNCATE known_delta;
@@ -198,6 +231,22 @@ CREATE TABLE retyped USING delta AS SELECT g || ' ' AS code FROM generate_series
 ALTER TABLE retyped ADD PRIMARY KEY (code);
 ALTER TABLE retyped ALTER code TYPE char(5);
 INSERT INTO retyped VALUES ('1');
+
+-- If another writer appends such a key, it is invalid data.  Other columns and earlier versions can be read.
+CREATE TABLE keyed (code char(3), host inet, price money, note char(3), PRIMARY KEY (code, host, price)) USING iceberg;
+CREATE FOREIGN TABLE raw (code text, host text, price text, note text) SERVER branch_checks OPTIONS (table 'keyed');
+INSERT INTO raw VALUES ('a ', '10.0.0.1/32', '1', 'a ');
+SELECT code FROM keyed;
+\set VERBOSITY sqlstate
+SELECT code, count(*) FROM keyed GROUP BY 1;
+SELECT host FROM keyed;
+SELECT price FROM keyed;
+SELECT note, head('keyed') AS old FROM keyed \gset
+ALTER TABLE keyed DROP CONSTRAINT keyed_pkey;
+UPDATE keyed SET code = code, host = host, price = price;
+ALTER TABLE keyed ADD PRIMARY KEY (code, host, price);
+INSERT INTO keyed TABLE keyed;
+SELECT code, host FROM lake.at(NULL::keyed, :old);
 
 DROP SCHEMA branch_checks CASCADE;
 DROP SERVER branch_checks;

@@ -30,15 +30,6 @@ typedef struct Summarizer
 	CommitSummary *summary;
 } Summarizer;
 
-LakeBytes
-commit_info_member(LakeBytes info, const char *key)
-{
-	LakeBytes	value;
-
-	return info.len > 0 && info.data[0] == '{' && json_scan_member(info, key, &value) &&
-		!json_scan_is_null(value) ? value : (LakeBytes) {0};
-}
-
 /* Returns the number in a member of an object, which may be quoted, or -1. */
 static int64_t
 number_in(LakeBytes object, const char *key)

@@ -7,9 +7,6 @@
 #include "delta/read/delta_table.h"
 #include "table/history.h"
 
-/* The member of commitInfo that holds the summary entries of our own commits */
-#define DELTA_SUMMARY_MEMBER "lakefdw"
-
 /* What one commit did */
 typedef struct CommitSummary
 {
@@ -29,9 +26,6 @@ typedef struct CommitSummary
 /* Reads and summarizes a commit, in arena.  Returns false if it does not exist. */
 extern bool delta_summarize(LakeArena *arena, const DeltaTable *table, ObjectStore *store,
 							int64_t version, CommitSummary *summary);
-
-/* Returns a member of a commitInfo, which may be absent; data is NULL if there is none. */
-extern LakeBytes commit_info_member(LakeBytes info, const char *key);
 
 /*
  * A transaction can revert or cherry-pick several versions.  The summary then has

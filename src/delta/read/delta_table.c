@@ -22,6 +22,7 @@
 #include "delta/read/delta_table.h"
 #include "io/file.h"
 #include "io/location.h"
+#include "table/valid_rows.h"
 
 /* Beyond this many commits, starting from a checkpoint is probably faster. */
 #define MAX_NEW_COMMITS 100
@@ -251,12 +252,25 @@ set_definition(DeltaTable *table, const DeltaDefinition *definition)
 	table->base.name_mapping = definition->schema->mapping;
 }
 
+LakeBytes
+commit_info_member(LakeBytes info, const char *key)
+{
+	LakeBytes	value;
+
+	return info.len > 0 && info.data[0] == '{' && json_scan_member(info, key, &value) &&
+		!json_scan_is_null(value) ? value : (LakeBytes) {0};
+}
+
 static void
 set_snapshot(DeltaTable *table, LakeBytes commit_info)
 {
 	LakeSnapshot *snapshot = &table->snapshot;
+	LakeBytes	digest = commit_info_member(commit_info_member(commit_info, DELTA_SUMMARY_MEMBER),
+											SUMMARY_CONSTRAINTS);
 	LakeBytes	time;
 
+	if (token_is_string(digest))
+		table->constraints = token_cstring(table->base.arena, digest, SUMMARY_CONSTRAINTS);
 	snapshot->parent_id = snapshot->id - 1;
 	snapshot->sequence_number = snapshot->id + 1;
 	snapshot->total_data_files = table->file_count;

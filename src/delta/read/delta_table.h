@@ -17,6 +17,9 @@
 /* The metadata domain that has the highest row id */
 #define DELTA_ROW_DOMAIN "delta.rowTracking"
 
+/* The member of commitInfo that holds the summary entries of our own commits */
+#define DELTA_SUMMARY_MEMBER "lakefdw"
+
 /* Shared by the files of a partition */
 typedef struct DeltaPartition
 {
@@ -51,6 +54,7 @@ typedef struct DeltaTable
 	LakeBytes	private_commit; /* the last commit's text, if it is not
 								 * committed */
 	LakeBytes	row_domain;		/* the action for DELTA_ROW_DOMAIN, if any */
+	const char *constraints;	/* its SUMMARY_CONSTRAINTS, or NULL */
 
 	uint64_t	serial;			/* identifies this struct within the process */
 
@@ -111,5 +115,8 @@ extern bool delta_read_commit(LakeArena *arena, const DeltaTable *table, ObjectS
 
 /* Returns logical_file_key() for a live file. */
 extern LakeBytes delta_file_key(LakeArena *arena, const DeltaFile *file);
+
+/* Returns a member of a commitInfo, which may be absent; data is NULL if there is none. */
+extern LakeBytes commit_info_member(LakeBytes info, const char *key);
 
 #endif							/* LAKE_DELTA_TABLE_H */

@@ -29,6 +29,7 @@
 #include "delta/write/delta_vectors.h"
 #include "table/copied_rows.h"
 #include "table/history.h"
+#include "table/valid_rows.h"
 
 #define NOT_READ (-2)
 
@@ -532,6 +533,14 @@ extend_summary(DeltaUpdates *updates, const CommitOptions *options)
 				   properties_get(updates->summary, SUMMARY_REVERTED_ID) != NULL ? "true" : NULL);
 }
 
+/* Are the rows of head known to satisfy the constraints with this digest, which may be NULL? */
+static bool
+satisfies_constraints(const DeltaTable *head, const char *digest)
+{
+	return head->snapshot.total_data_files == 0 ||
+		(head->constraints != NULL && digest != NULL && strcmp(head->constraints, digest) == 0);
+}
+
 /* Adds this step to the updates of the earlier ones. */
 static CommitAttempt
 extend_updates(DeltaCommit *commit, const DeltaTable *head)
@@ -551,6 +560,8 @@ extend_updates(DeltaCommit *commit, const DeltaTable *head)
 		head->snapshot.timestamp_ms < INT64_MAX)
 		updates->time_ms = head->snapshot.timestamp_ms + 1;
 	extend_summary(updates, options);
+	if (!satisfies_constraints(head, properties_get(updates->summary, SUMMARY_CONSTRAINTS)))
+		properties_set(updates->summary, SUMMARY_CONSTRAINTS, NULL);
 	if (options->property_count > 0 && !change_properties(commit, updates, head))
 		return conflict(CONFLICT_HISTORY,
 						"A concurrent commit may have added rows that violate the new constraint.");

@@ -18,6 +18,7 @@
 #include "iceberg/metadata/partition_path.h"
 #include "runtime/array.h"
 #include "table/history.h"
+#include "table/valid_rows.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -373,6 +374,16 @@ put_totals(LakeBuffer *pairs, const SnapshotSummary *summary,
 	}
 }
 
+/* Are the rows of a parent, which may be NULL, known to satisfy the constraints with this digest? */
+static bool
+satisfies_constraints(const SnapshotInfo *parent, const char *digest)
+{
+	const char *files = parent == NULL ? "0" : snapshot_summary_value(parent, "total-data-files");
+	const char *known = parent == NULL ? NULL : snapshot_summary_value(parent, SUMMARY_CONSTRAINTS);
+
+	return (files != NULL && strcmp(files, "0") == 0) || (known != NULL && strcmp(known, digest) == 0);
+}
+
 const KeyValue *
 summary_pairs(SnapshotSummary *summary, const SnapshotInfo *parent,
 			  int64_t partition_limit, const ManifestCounts *manifests,
@@ -389,7 +400,10 @@ summary_pairs(SnapshotSummary *summary, const SnapshotInfo *parent,
 	put_number(&pairs, "manifests-replaced", manifests->replaced);
 	put(&pairs, "engine-name", SUMMARY_OWN_ENGINE);
 	for (int i = 0; i < extra_count; i++)
-		put(&pairs, extra[i].key, extra[i].value);
+	{
+		if (strcmp(extra[i].key, SUMMARY_CONSTRAINTS) != 0 || satisfies_constraints(parent, extra[i].value))
+			put(&pairs, extra[i].key, extra[i].value);
+	}
 	*pair_count = (int) (pairs.len / sizeof(KeyValue));
 	return (const KeyValue *) (const void *) pairs.data;
 }

@@ -48,6 +48,7 @@ struct TextForm
 	FmgrInfo	input;
 	FmgrInfo	output;
 	Oid			io_param;
+	bool		is_key;			/* see text_form_require_canonical() */
 	/* These describe the type together with all types that it contains. */
 	bool		has_names;		/* does it refer to database objects? */
 	bool		has_money;		/* does it depend on lc_monetary? */
@@ -373,6 +374,16 @@ throw_inexact(const TextForm *form, const char *string)
 				   string, format_type_with_typemod(form->type_oid, form->typmod)));
 }
 
+static pg_noinline void
+throw_not_canonical(void)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
+			errmsg("value of a primary key column is not stored in its canonical form"),
+			errdetail("Keys are compared as stored, so its duplicates would not be found."),
+			errhint("Declare the column as text, or rewrite it with UPDATE while the table has no primary key."));
+}
+
 static Datum
 parse_money(const TextForm *form, const char *string)
 {
@@ -408,6 +419,16 @@ parse_value(TextForm *form, Datum argument)
 		!datumIsEqual(value, InputFunctionCall(&form->input, string, form->io_param, -1),
 					  form->by_value, form->length))
 		throw_inexact(form, string);
+	return value;
+}
+
+static Datum
+parse_key(TextForm *form, Datum string)
+{
+	Datum		value = parse_value(form, string);
+
+	if (strcmp(DatumGetCString(format_value(form, value)), DatumGetCString(string)) != 0)
+		throw_not_canonical();
 	return value;
 }
 
@@ -490,7 +511,7 @@ text_form_make(const ColumnConverter *converter, const void *bytes)
 	PG_TRY();
 	{
 		value = is_long_json ? json_input(string, form->type_oid == JSONBOID, caller) :
-			call_with_settings(parse_value, form, server_string(string));
+			call_with_settings(form->is_key ? parse_key : parse_value, form, server_string(string));
 	}
 	PG_CATCH();
 	{
@@ -540,4 +561,38 @@ converter_init_text_form(ColumnConverter *converter, Oid base, int32 typmod)
 	converter->input_checks_domain = form->has_domain;
 	if (form->has_domain)
 		converter->domain_parts = list_make1(converter);
+}
+
+/* MakeDatum function for a char(n) key, which is written without its padding. */
+static Datum
+unpadded_make(const ColumnConverter *converter, const void *bytes)
+{
+	const LakeBytes *string = bytes;
+
+	if (string->len > 0 && string->data[string->len - 1] == ' ')
+		throw_not_canonical();
+	return text_make(converter, bytes);
+}
+
+bool
+text_form_has_spellings(const LakeType *type, Oid type_oid)
+{
+	Oid			base;
+
+	if (type->kind != LAKE_STRING)
+		return false;
+	base = getBaseType(type_oid);
+	return base == BPCHAROID || (typemap_uses_text_form(type, base) && !type_is_enum(base));
+}
+
+void
+text_form_require_canonical(ColumnConverter *converter)
+{
+	if (converter->text_form != NULL)
+		converter->text_form->is_key = true;
+	else
+	{
+		converter->make = unpadded_make;
+		converter->convert = converter_make_rows;
+	}
 }

@@ -20,4 +20,14 @@ extern void datum_writer_init_text_form(DatumWriter *writer, Oid base);
 /* Do the stored values of this type contain names of database objects or roles? */
 extern bool text_form_names_objects(Oid type_oid);
 
+/* Might different values of the lake type be read as the same value of this type? */
+extern bool text_form_has_spellings(const LakeType *type, Oid type_oid);
+
+/*
+ * Makes a new converter between such types raise 22P02 for a string that we would write
+ * differently, such as a padded char(n).  Primary keys are looked up as they are stored, so such
+ * a key would not be found, and its table could return it twice.
+ */
+extern void text_form_require_canonical(ColumnConverter *converter);
+
 #endif							/* LAKE_TEXT_FORM_H */

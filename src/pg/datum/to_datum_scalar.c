@@ -431,8 +431,7 @@ text_rows(ColumnConverter *converter, const LakeVector *vector,
 	}
 }
 
-/* Validates one string and converts it to the database encoding. */
-static Datum
+Datum
 text_make(const ColumnConverter *converter, const void *value)
 {
 	LakeBytes	text = *(const LakeBytes *) value;

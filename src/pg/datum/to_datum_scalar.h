@@ -9,6 +9,9 @@
 /* Throws ENCODING unless text is valid UTF-8 and contains no NUL. */
 extern void text_check(LakeBytes text);
 
+/* A MakeDatum function that validates a string and converts it to the database encoding. */
+extern Datum text_make(const ColumnConverter *converter, const void *value);
+
 /*
  * Sets up the conversion of converter->type to the PostgreSQL base type.  The
  * pair must satisfy typemap_is_readable().  context owns the dictionary

@@ -45,6 +45,7 @@
 #include "table/copied_rows.h"
 #include "table/format.h"
 #include "table/history.h"
+#include "table/valid_rows.h"
 
 /* ---- commit options ---- */
 
@@ -93,7 +94,7 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 	if (application_name != NULL && application_name[0] != '\0')
 		add_entry(pairs, count, "lakefdw.application-name", name_to_lake(application_name));
 	add_entry(pairs, count, SUMMARY_CONSTRAINTS,
-			  constraint_digest(table->relation->relid, table->wap_id == NULL ? table->branch : ""));
+			  constraint_digest(table->relation, table->wap_id == NULL ? table->branch : ""));
 	if (changes == NULL)
 		return pairs;
 	add_entry(pairs, count, SUMMARY_REVERTED_ID, changes->intent.reverted_id);

@@ -5,8 +5,9 @@
  * read the whole table.  So each commit records a hash of the types, constraints and options in
  * force.  Constraints count by OID, since users add one again to check another engine's rows.
  *
- * A commit vouches only for its own rows.  The digest therefore begins with a hash of the foreign
- * table and the branch, which the snapshot's ancestors must share.
+ * A commit checks only its own rows, so it keeps the digest only if its parent has it too or is
+ * empty (see table/valid_rows.h).  A parent with an earlier digest of ours does not suffice, since
+ * another engine may have rolled back to it after ALTER TABLE validated a later snapshot.
  *
  * Partition bounds are not covered.  They depend on other tables, which COMMIT must not lock.
  */
@@ -25,8 +26,7 @@
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 #include "table/history.h"
-
-#define WRITER_DIGITS 8
+#include "table/valid_rows.h"
 
 static void
 describe_constraints(StringInfo out, Oid index, AttrNumber column, Oid owner)
@@ -65,12 +65,13 @@ describe_attributes(StringInfo out, Oid relid)
 }
 
 char *
-constraint_digest(Oid relid, const char *branch)
+constraint_digest(const LakeRelation *relation, const char *branch)
 {
+	Oid			relid = relation->relid;
 	StringInfo	out = makeStringInfo();
-	uint32		writer = (uint32) hash_xxh64(branch, strlen(branch), relid);
 	ListCell   *cell;
 
+	appendStringInfo(out, "%d %s ", relation->table->schema->id, branch);
 	if (SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(relid)))
 		appendStringInfoString(out, nodeToString(GetForeignTable(relid)->options));
 	describe_constraints(out, ConstraintRelidTypidNameIndexId, Anum_pg_constraint_conrelid, relid);
@@ -82,50 +83,25 @@ constraint_digest(Oid relid, const char *branch)
 		describe_constraints(out, ConstraintTypidIndexId, Anum_pg_constraint_contypid, type->oid);
 		(void) describe_attributes(out, type->typrelid);
 	}
-	return psprintf("%0*x%016llx", WRITER_DIGITS, writer,
-					(unsigned long long) hash_xxh64(out->data, out->len, 0));
-}
-
-/* Compactions add none, and neither do the versions that create or alter a Delta table. */
-static bool
-may_add_rows(const SnapshotInfo *info)
-{
-	return !snapshot_has_operation(info, "replace") &&
-		(info->label == NULL || !strings_equal(snapshot_summary_value(info, "added-data-files"), "0"));
+	return psprintf("%016llx", (unsigned long long) hash_xxh64(out->data, out->len, relid));
 }
 
 bool
-constraint_digest_matches(const LakeRelation *relation, const char *branch, int64 snapshot_id,
-						  double max_summaries)
+constraint_digest_matches(const LakeRelation *relation, const char *branch, int64 snapshot_id)
 {
 	LakeArena  *arena = lake_current_arena();
-	const char *expected = constraint_digest(relation->relid, branch);
-	const SnapshotIndex *index = table_snapshot_index(arena, relation->table, relation->store);
-	const bool *is_ancestor = snapshot_index_ancestors(arena, index, snapshot_id);
 	SnapshotIterator *iterator;
 	const SnapshotInfo *info;
-	bool		matches = snapshot_index_find(index, snapshot_id) != NULL && index->count <= max_summaries;
 
-	/*
-	 * ALTER TABLE ends earlier writes after the catalog, but not the schema,
-	 * has changed.
-	 */
-	if (!matches ||
-		!lake_schema_equal(relation_snapshot_schema(relation, snapshot_id), relation->table->schema))
+	/* Not every format numbers its schemas. */
+	if (!lake_schema_equal(relation_snapshot_schema(relation, snapshot_id), relation->table->schema))
 		return false;
 	iterator = table_snapshots(arena, relation->table, relation->store);
-	arena = lake_arena_create(arena, "lake snapshot summary");
-	while (matches && (info = snapshot_iterator_next(iterator, arena)) != NULL)
-	{
-		const SnapshotInfo *entry = snapshot_index_find(index, info->id);
-		const char *digest = snapshot_summary_value(info, SUMMARY_CONSTRAINTS);
-
-		if (info->id == snapshot_id)
-			matches = strings_equal(digest, expected);
-		else if (entry != NULL && is_ancestor[entry - index->snapshots] && may_add_rows(info))
-			matches = digest != NULL && strncmp(digest, expected, WRITER_DIGITS) == 0;
-		lake_arena_reset(arena);
-	}
-	lake_arena_destroy(arena);
-	return matches;
+	if (iterator->seek != NULL)
+		(void) iterator->seek(iterator, snapshot_id);
+	else if (iterator->skip_to != NULL)
+		iterator->skip_to(iterator, snapshot_id);
+	info = snapshot_iterator_next(iterator, arena);
+	return info != NULL && info->id == snapshot_id &&
+		strings_equal(snapshot_summary_value(info, SUMMARY_CONSTRAINTS), constraint_digest(relation, branch));
 }

@@ -122,6 +122,29 @@ primary_key_exists(const LakeRelation *relation)
 	return relation->options->primary_key != NULL || primary_key_is_required(relation);
 }
 
+bool
+primary_key_is_enforced(const LakeRelation *relation)
+{
+	return primary_key_is_required(relation) ||
+		(relation->options->primary_key != NULL && relation->options->enforces_key);
+}
+
+bool
+primary_key_has_column(const LakeRelation *relation, const LakeColumn *column)
+{
+	const char *option = relation->options->primary_key;
+	List	   *names = NIL;
+	bool		found = false;
+
+	if (option != NULL)
+		(void) SplitIdentifierString(pstrdup(name_from_lake(option)), ',', &names);
+	foreach_ptr(const char, name, names)
+		found |= strcmp(name, column->name) == 0;
+	for (int i = 0; option == NULL && i < relation->table->record_key_count; i++)
+		found |= strcmp(relation->table->record_key[i], column->field->name) == 0;
+	return found;
+}
+
 static List *
 record_key_columns(const LakeRelation *relation)
 {

@@ -34,6 +34,12 @@ extern bool primary_key_is_required(const LakeRelation *relation);
 /* Does the relation have a key, either declared or required? */
 extern bool primary_key_exists(const LakeRelation *relation);
 
+/* Does it have a key that writes must check? */
+extern bool primary_key_is_enforced(const LakeRelation *relation);
+
+/* Is a stored column in the key?  Raises no error, so a table with an unusable key can be read. */
+extern bool primary_key_has_column(const LakeRelation *relation, const LakeColumn *column);
+
 /*
  * Returns the key of a relation that has columns, or NULL if it has none.  The result is in
  * the current memory context, and borrows the relation.  Raises the errors above.

@@ -7,7 +7,7 @@
  * Invariants:
  *
  * 1. Only the rows that the branch gains are examined, and files are pruned by their statistics.
- * A large snapshot is not read if its history proves it valid; see constraint_digest.c.
+ * A large snapshot is not read if its summary proves it valid; see constraint_digest.c.
  *
  * 2. A branch that the foreign table does not show may be created at invalid rows, so that they
  * can be repaired there.  They are validated when they are published.
@@ -285,7 +285,7 @@ shown_branch(const LakeRelation *relation)
 		shown->kind == LAKE_SELECT_REF ? shown->ref : NULL;
 }
 
-/* Reading the rows is the better proof, so the history serves only where it is cheaper. */
+/* Reading the rows is the better proof, so the summary serves only where it is cheaper. */
 static bool
 is_known_valid(const BranchCheck *check, const GainedRows *rows)
 {
@@ -300,8 +300,7 @@ is_known_valid(const BranchCheck *check, const GainedRows *rows)
 	count = table_plan_changes(arena, after->table, after->store, rows->before, after->snapshot,
 							   NULL)->rows;
 	lake_arena_destroy(arena);
-	return constraint_digest_matches(check->relation, branch, check->source_id,
-									 count / ROWS_PER_SUMMARY);
+	return count > ROWS_PER_SUMMARY && constraint_digest_matches(check->relation, branch, check->source_id);
 }
 
 static void

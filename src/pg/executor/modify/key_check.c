@@ -8,12 +8,11 @@
 #include "postgres.h"
 
 #include "access/xact.h"
-#include "catalog/pg_type.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
-#include "pg/datum/from_datum.h"
+#include "pg/datum/text_form.h"
 #include "pg/datum/to_datum.h"
 #include "pg/executor/modify/key_check.h"
 #include "pg/pending/open_relation.h"
@@ -29,19 +28,12 @@ struct KeyCheck
 	int			earlier_spills; /* PendingSpill.earlier_count at the start */
 };
 
-static bool
-is_enforced(const LakeRelation *relation)
-{
-	return primary_key_is_required(relation) ||
-		(relation->options->primary_key != NULL && relation->options->enforces_key);
-}
-
 KeyCheck *
 key_check_begin(const LakeRelation *relation, PendingTable *table)
 {
 	KeyCheck   *check;
 
-	if (!is_enforced(relation) || table->users.defers_key_check)
+	if (!primary_key_is_enforced(relation) || table->users.defers_key_check)
 		return NULL;
 	check = palloc(sizeof *check);
 	check->key = primary_key_of(relation);
@@ -94,53 +86,30 @@ key_check_finish(const KeyCheck *check)
 	MemoryContextDelete(context);
 }
 
-/*
- * Keys are compared as they are stored.  A string that we would write differently, such as a
- * padded char(n), would not be found, and could be inserted again.
- */
+/* Rejects the new keys that a scan would reject. */
 static void
 check_spelling(const PrimaryKey *key, int index, const DuplicateSearch *search)
 {
 	const LakeColumn *column = &key->relation->columns[list_nth_int(key->attnums, index) - 1];
-	LakeField	field = *column->field;
-	const LakeSchema schema = {.field_count = 1, .fields = &field};
 	int32		typmod = column->typmod;
 	Oid			type = getBaseTypeAndTypmod(column->type_oid, &typmod);
 	ColumnConverter *converter;
-	DatumWriter *writer;
 	KeyReader  *reader;
-	RowBuffer  *row;
 	MemoryContext context;
 
-	if (field.type->kind != LAKE_STRING || type == TEXTOID || type == VARCHAROID || type_is_enum(type))
+	if (!text_form_has_spellings(column->field->type, type))
 		return;
-	converter = column_converter_create(CurrentMemoryContext, field.type, type, typmod, column->name);
-	writer = datum_writer_create(field.type, true, type, typmod, column->name);
+	converter = column_converter_create(CurrentMemoryContext, column->field->type, type, typmod, column->name);
+	text_form_require_canonical(converter);
 	reader = key_reader_create(search->arena, &search->options, key->key.count, &search->added);
-	row = row_buffer_create(search->arena, &schema);
 	context = AllocSetContextCreate(CurrentMemoryContext, "lake key value", ALLOCSET_SMALL_SIZES);
 	while (key_reader_next(reader))
 	{
-		MemoryContext caller = MemoryContextSwitchTo(context);
-		const LakeVector *const *vectors;
-		LakeValue	written;
 		Datum		datum;
 		bool		is_null;
 
 		(void) column_converter_convert(converter, reader->columns[index], &reader->row, 1,
 										MaxAllocSize, context, &datum, &is_null);
-		datum_writer_put(writer, datum, is_null, row_buffer_column(row, 0));
-		MemoryContextSwitchTo(caller);
-		row_buffer_end_row(row);
-		(void) row_buffer_batch(row, 0, &vectors);
-		lake_value_from_slot(field.type, vector_value(vectors[0], 0), &written);
-		if (lake_value_compare(field.type, &written, &reader->values[index]) != 0)
-			ereport(ERROR,
-					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					errmsg("a value of key column \"%s\" is not stored in its canonical form", column->name),
-					errdetail("Keys are compared as stored, so its duplicates would not be found."),
-					errhint("Copy the rows with INSERT ... SELECT, or rewrite the column with UPDATE before adding the key."));
-		row_buffer_reuse(row);
 		MemoryContextReset(context);
 	}
 	MemoryContextDelete(context);
@@ -181,7 +150,7 @@ key_check_gained(const LakeRelation *after, const LakeSnapshot *before, bool is_
 	const LakeValue *duplicate;
 	const char *path;
 
-	if (!is_enforced(after))
+	if (!primary_key_is_enforced(after))
 		return;
 	key = primary_key_of(after);
 	search = pending_key_search(after, key->key);

@@ -31,6 +31,7 @@
 #include "compute/predicate.h"
 #include "io/cache_access.h"
 #include "pg/datum/converter.h"
+#include "pg/datum/text_form.h"
 #include "pg/datum/to_datum.h"
 #include "pg/executor/scan/changelog_input.h"
 #include "pg/executor/scan/changelog_scan.h"
@@ -47,6 +48,7 @@
 #include "pg/pushdown/plan_private.h"
 #include "pg/pushdown/quals.h"
 #include "pg/pushdown/version_args.h"
+#include "pg/relation/primary_key.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/begin_write.h"
@@ -266,11 +268,20 @@ static ColumnConverter *
 converter(LakeScan *scan, const LakeColumn *column)
 {
 	ColumnConverter **entry = &scan->version.converters[column->attnum - 1];
+	const LakeRelation *relation = scan->version.relation;
 
 	if (*entry == NULL)
+	{
 		*entry = column_converter_create(scan->version.context, column->field->type,
 										 column->type_oid, column->typmod,
 										 column->name);
+
+		/* Earlier versions may be older than the key. */
+		if (relation->branch != NULL && scan->changes == NULL && primary_key_is_enforced(relation) &&
+			text_form_has_spellings(column->field->type, column->type_oid) &&
+			primary_key_has_column(relation, column))
+			text_form_require_canonical(*entry);
+	}
 	if (strings_equal(scan->node->ss.ps.state->es_sourceText, VALIDATION_QUERY_TEXT))
 		column_converter_validate(*entry);
 	return *entry;
