@@ -165,6 +165,10 @@ SELECT id FROM lake.at(NULL::retyped_column, :narrow) WHERE a > 'x';
 CREATE FOREIGN TABLE both_types (old numeric(38) OPTIONS (column_name 'a'), a bytea)
   SERVER struct_members OPTIONS (namespace 'n', "table" 'narrow_members');
 SELECT old FROM lake.at(NULL::both_types, :narrow) WHERE a > 'x';
+-- The field may even have been nested.
+CALL edit('narrow_members', '{schemas,0,fields,2}', '{"id": 7, "name": "a", "required": false,
+  "type": {"type": "list", "element-id": 6, "element": "int", "element-required": false}}');
+SELECT id FROM lake.at(NULL::retyped_column, :narrow) WHERE a > 'x' OR id = 1;
 
 \echo == privileges
 CREATE ROLE struct_members_reader;

@@ -382,6 +382,27 @@ reader_column_extract(ReaderColumn *column, const LakeField *root, const LakeVec
 	return true;
 }
 
+static bool
+has_layout_of(const LakeVector *vector, const LakeType *type)
+{
+	if (vector->layout != lake_type_layout(type) || vector->child_count < (uint32_t) type->field_count)
+		return false;
+	for (int i = 0; i < type->field_count; i++)
+	{
+		if (!has_layout_of(vector->children[i], type->fields[i].type))
+			return false;
+	}
+	return true;
+}
+
+void
+reader_column_check(const ReaderColumn *column)
+{
+	if (!has_layout_of(column->vector, column->field->type))
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "cannot read column \"%s\" of these rows, because its type has changed",
+				   column->field->name);
+}
+
 void
 reader_column_load(ReaderColumn *column, ParquetReader *parquet,
 				   int64_t group_first, int64_t start, uint32_t count)
@@ -399,4 +420,5 @@ reader_column_load(ReaderColumn *column, ParquetReader *parquet,
 		(void) reader_column_extract(column, column->root, vector, count);
 	else
 		column->vector = vector;
+	reader_column_check(column);
 }

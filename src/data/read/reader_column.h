@@ -88,4 +88,11 @@ extern void reader_column_load(ReaderColumn *column, ParquetReader *parquet,
 extern bool reader_column_extract(ReaderColumn *column, const LakeField *root,
 								  const LakeVector *vector, uint32_t count);
 
+/*
+ * Throws UNSUPPORTED unless the loaded vector has the layout of the column's type at every depth.
+ * Every vector that a reader hands out passes this check, because its users trust that type, and
+ * could otherwise take a number for a pointer.
+ */
+extern void reader_column_check(const ReaderColumn *column);
+
 #endif							/* LAKE_READER_COLUMN_H */

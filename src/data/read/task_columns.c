@@ -20,13 +20,36 @@ find_fixed(const TaskColumns *set, int32_t id)
 	return NULL;
 }
 
-/* Does a leaf compare values of another layout or form? */
 static bool
-is_promoted(const LakeField *field, const Predicate *leaf)
+counts_nanoseconds(const LakeType *type)
 {
-	return leaf->type != NULL && !lake_type_is_nested(field->type) &&
-		(lake_type_layout(leaf->type) != lake_type_layout(field->type) ||
-		 value_form(leaf->type) != value_form(field->type));
+	return type->kind == LAKE_TIMESTAMP_NS || type->kind == LAKE_TIMESTAMPTZ_NS;
+}
+
+/* Can a field's vectors and bounds be taken for ones of this type?  NULL stands for any type. */
+static bool
+has_values_of(const LakeField *field, const LakeType *type)
+{
+	return type == NULL ||
+		(lake_type_layout(type) == lake_type_layout(field->type) &&
+		 value_form(type) == value_form(field->type) && type->scale == field->type->scale &&
+		 counts_nanoseconds(type) == counts_nanoseconds(field->type));
+}
+
+/*
+ * Is a field already loaded?  Filters find their columns by id, but its type can differ between
+ * schemas, and two columns can read it as different types.
+ */
+static bool
+is_loaded_as(const TaskColumns *set, int32_t id, const LakeType *type)
+{
+	const LakeField *field = find_fixed(set, id);
+
+	if (field != NULL && !has_values_of(field, type))
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "cannot filter field \"%s\" as %s while reading it as %s", field->name,
+				   lake_type_text(set->arena, type), lake_type_text(set->arena, field->type));
+	return field != NULL;
 }
 
 /*
@@ -41,7 +64,7 @@ leaf_field(TaskColumns *set, const Predicate *leaf)
 	const LakeField *found = lake_schema_find_id(schema, leaf->field_id);
 	LakeField  *field;
 
-	if (found != NULL && !found->is_untyped && !is_promoted(found, leaf))
+	if (found != NULL && !found->is_untyped && has_values_of(found, leaf->type))
 		return found;
 	field = lake_alloc(set->arena, sizeof(LakeField));
 	field->id = leaf->field_id;
@@ -55,23 +78,10 @@ leaf_field(TaskColumns *set, const Predicate *leaf)
 static void
 add_predicate_columns(TaskColumns *set, const Predicate *predicate)
 {
-	const LakeField *field;
-
 	for (int i = 0; i < predicate->child_count; i++)
 		add_predicate_columns(set, predicate->children[i]);
-	if (predicate->op < PREDICATE_IS_NULL)
-		return;
-
-	/* A leaf finds its column by id, and takes the bounds for values of its own type. */
-	field = find_fixed(set, predicate->field_id);
-	if (field == NULL)
+	if (predicate->op >= PREDICATE_IS_NULL && !is_loaded_as(set, predicate->field_id, predicate->type))
 		set->fixed[set->fixed_count++] = leaf_field(set, predicate);
-	else if (is_promoted(field, predicate) ||
-			 (predicate->type != NULL && predicate->type->scale != field->type->scale))
-		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "cannot filter field \"%s\" as %s while reading it as %s", field->name,
-				   lake_type_text(set->arena, predicate->type),
-				   lake_type_text(set->arena, field->type));
 }
 
 /*
@@ -148,7 +158,7 @@ task_columns_init(TaskColumns *set, LakeArena *arena, LakeArena *task_arena,
 		add_predicate_columns(set, options->predicate);
 	for (int i = 0; i < keys; i++)
 	{
-		if (find_fixed(set, options->hidden->fields[i]->id) == NULL)
+		if (!is_loaded_as(set, options->hidden->fields[i]->id, options->hidden->fields[i]->type))
 			set->fixed[set->fixed_count++] = options->hidden->fields[i];
 	}
 	set->roots = lake_alloc_array(arena, (size_t) set->fixed_count, sizeof(LakeField *));
@@ -339,18 +349,6 @@ memory_column(TaskColumns *set, ReaderColumn *column, int64_t first,
 	return vector;
 }
 
-/* Unlike a file's rows, buffered ones are not converted, so they must have every member of the type. */
-static void
-check_members(const LakeField *column, const LakeType *type, const LakeVector *vector)
-{
-	if (vector->child_count < (uint32_t) type->field_count)
-		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "cannot read column \"%s\" of uncommitted rows, because its type has new attributes",
-				   column->name);
-	for (int i = 0; i < type->field_count; i++)
-		check_members(column, type->fields[i].type, vector->children[i]);
-}
-
 void
 task_columns_load_memory(TaskColumns *set, const LakeSchema *schema,
 						 const LakeVector *const *columns, int64_t first,
@@ -373,8 +371,7 @@ task_columns_load_memory(TaskColumns *set, const LakeSchema *schema,
 		}
 		if (column->vector == NULL)
 			column->vector = memory_column(set, column, first, count);
-		else
-			check_members(column->field, column->field->type, column->vector);
+		reader_column_check(column);
 	}
 }
 
