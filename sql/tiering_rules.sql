@@ -237,6 +237,10 @@ TABLE spread_lake ORDER BY v;
 SELECT lake.set_tiering('spread', 'at', '900 years');
 CALL lake.refresh_mirrors('spread');
 SELECT v FROM lake.at(NULL::spread_lake, ref => 'main') ORDER BY v;
+INSERT INTO spread VALUES (3, 3, '2000-01-01'), (4, 4, '2002-01-01');
+SELECT lake.set_tiering('spread', 'at');
+CALL lake.refresh_mirrors('spread');
+SELECT v, v IN (SELECT v FROM spread) AS is_hot FROM lake.at(NULL::spread_lake, ref => 'main') ORDER BY v;
 
 SET client_min_messages = warning;
 DROP SCHEMA tiering_rules CASCADE;

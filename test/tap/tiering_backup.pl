@@ -11,6 +11,8 @@ my $node = lake_node('tiering_backup', "shared_preload_libraries = 'lakefdw'", '
 	'lakefdw.auto_maintenance = off', 'wal_level = logical', 'max_wal_senders = 4', 'wal_retrieve_retry_interval = 1');
 my @TABLES = qw(keyed keyless parts);
 my $REFRESH = 'CALL lake.refresh_mirrors();';
+# Without a key, a refresh would make a late row cold under every policy.
+my $REFRESH_KEYED = "CALL lake.refresh_mirrors('keyed'); CALL lake.refresh_mirrors('parts');";
 my $CLAIM = 'SELECT lake.claim_catalog();';
 
 sub sql { return $node->safe_psql($_[0], $_[1]); }
@@ -124,12 +126,13 @@ foreach my $option ('--no-sync', '--inserts')
 	is(sql('test', 'SELECT sum(id) FROM keyed_lake'), 31, 'a loaded mirror with a key can be read at once');
 	like(error('test', 'TABLE keyless_lake'), qr/has not been refreshed/, 'one without returns no row twice');
 	sql('test', $REFRESH);
-	has_rows('test', 28, 31, 'all rows are restored without the warehouse');
+	is(sql('test', for_all('SELECT (SELECT sum(id) FROM %), sum(id) FROM %_lake')), "28|31\n12|31\n28|31",
+		'all rows are restored without the warehouse');
 	all_return('test', 'SELECT count(old), count(v) FROM %_lake', '5|0', 'also in renamed and new columns');
 	is(sql('test', "SELECT max(tiering_boundary) < '2000-01-05' FROM lake.mirrors; SELECT id FROM plain_lake"), "t\n1",
 		'with a boundary, and with the untiered mirror');
 	sql('test', for_all('TRUNCATE %') . $REFRESH);
-	has_rows('test', '', 3, 'and the same rows are cold');
+	is(sql('test', for_all('SELECT sum(id) FROM %_lake')), "3\n19\n3", 'and the same rows are cold, plus a late one without a key');
 }
 sql('hosted', 'ALTER TABLE keyed DROP fresh; ALTER TABLE parts DROP due; ALTER TABLE parts_lake DROP due_dropped');
 sql('hosted', for_all('ALTER TABLE % DROP v; ALTER TABLE % RENAME old TO v') . 'ALTER TABLE plain DROP late');
@@ -196,7 +199,7 @@ $node->poll_query_until('test', "SELECT bool_and(srsubstate = 'r') FROM pg_subsc
 
 # The subscriber receives the same DELETE for 16, which becomes cold, as for 64, which is deleted.
 sql('publisher', for_all("INSERT INTO % VALUES (32, '1999-01-01')") . $REFRESH
-	  . for_all("SELECT lake.set_tiering('%', 'at'); INSERT INTO % VALUES (64, '2000-01-01')") . $REFRESH
+	  . for_all("SELECT lake.set_tiering('%', 'at'); INSERT INTO % VALUES (64, '2000-01-01')") . $REFRESH_KEYED
 	  . for_all('DELETE FROM % WHERE id = 64'));
 $node->wait_for_catchup('s');
 sql('test', "DROP SUBSCRIPTION s; TRUNCATE parts_1999; $CLAIM");
@@ -211,7 +214,7 @@ has_rows('test', 12, 63, 'and has them once it knows the boundary');
 foreach my $catalog (qw(hosted file))
 {
 	sql($catalog, for_all("SELECT lake.set_tiering('%', 'at'); INSERT INTO % VALUES (32, '2000-01-01')")
-		  . $REFRESH . for_all("SELECT lake.set_tiering('%', 'at', '10 days')"));
+		  . $REFRESH_KEYED . for_all("SELECT lake.set_tiering('%', 'at', '10 days')"));
 	dump_database($catalog);
 	my $time = sql($catalog, 'SELECT now()');
 	sql($catalog, for_all('INSERT INTO % VALUES (64, current_date - 20)') . $REFRESH);

@@ -17,10 +17,6 @@ TABLES = """
     FROM pg_foreign_table JOIN pg_foreign_server s ON s.oid = ftserver, pg_options_to_table(ftoptions)
     GROUP BY ftrelid, srvname"""
 
-# As documented, the late rows of a source without a key stay queued while no rows may move.
-HELD_ROWS = """m WHERE at < (SELECT tiering_boundary FROM lake.mirrors WHERE source = 'm'::regclass AND keep_local IS NULL)
-    AND NOT (SELECT has_key FROM lake_private.mirrors WHERE source = 'm'::regclass)"""
-
 
 def read_table(connection, table, options, server):
     if options.get("format") == "delta":
@@ -54,9 +50,6 @@ def check(connection):
     contents = read_all(connection)
     for query, theirs in contents.items():
         ours = Counter(require(connection, query))
-        if query.endswith(" m_lake"):
-            ours -= Counter(require(connection, query.replace(
-                " FROM m_lake", f" FROM (SELECT (jsonb_populate_record(NULL::m_lake, to_jsonb(m))).* FROM {HELD_ROWS}) h")))
         if ours != theirs:
             raise twins.Failure("another engine reads other rows",
                                 f"{query}\nonly ours: {list(ours - theirs)}\nonly theirs: {list(theirs - ours)}")

@@ -375,16 +375,26 @@ row_limit(const List *partitions, Timestamp cutoff, bool awaits_drops)
 }
 
 /*
- * Raises a limit of eviction to the boundary, which a longer keep_local can leave above it.  Without
- * a key, other engines see a late row only once it has moved; see boundary.c.
+ * Raises a limit of eviction to the boundary, whatever keep_local says.  Without a key, other
+ * engines see a late row only once it has moved; see boundary.c.
  */
 static Timestamp
 with_late_rows(const Mirror *mirror, Timestamp limit)
 {
-	Timestamp	boundary = mirror->has_key || mirror->keep_local == NULL || !mirror_has_cold_rows(mirror) ?
+	Timestamp	boundary = mirror->has_key || !mirror_has_cold_rows(mirror) ?
 		DT_NOBEGIN : mirror_latest_boundary(mirror).value;
 
 	return boundary == DT_NOEND ? limit : Max(limit, boundary);
+}
+
+/* Without keep_local, only late rows move.  They are queued, so the source need not be searched. */
+static bool
+may_have_due_rows(const Eviction *self)
+{
+	TimeSpan	late = {DT_NOBEGIN, with_late_rows(self->mirror, DT_NOBEGIN)};
+
+	return cutoff_of(self, self->mirror->keep_local) != DT_NOBEGIN ||
+		(late.to != DT_NOBEGIN && mirror_queue_has_span(self->mirror, &self->boundary, late, SnapshotSelf));
 }
 
 /* lake_try_all callback: removes one partition or one batch of rows from the source. */
@@ -403,7 +413,7 @@ evict(void *arg)
 	eviction_check(mirror);
 	read_state(self);
 	injection_point("mirror-search");
-	partitions = cold_partition_list(mirror->source, &self->boundary);
+	partitions = cutoff == DT_NOBEGIN ? NIL : cold_partition_list(mirror->source, &self->boundary);
 	evict_rows(self, with_late_rows(mirror, row_limit(partitions, cutoff, self->state.stale == NIL)));
 	foreach_ptr(const RangePartition, partition, partitions)
 	{
@@ -546,7 +556,7 @@ eviction_step(Oid target, bool is_automatic)
 	self = palloc0(sizeof *self);
 	self->mirror = mirror;
 	self->boundary = boundary_of(mirror, &state);
-	if (cutoff_of(self, mirror->keep_local) != DT_NOBEGIN)
+	if (may_have_due_rows(self))
 		error = lake_try_all(evict, self);
 	if (error != NULL && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
 		ReThrowError(error);
