@@ -41,6 +41,7 @@
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/eviction.h"
+#include "pg/pending/open_relation.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
@@ -427,6 +428,22 @@ evict(void *arg)
 
 /* ---- the lake ---- */
 
+/* Recovery needs a tag, which a service can refuse, or which can stop its snapshot expiration. */
+void
+eviction_check_keep_lake(const Mirror *mirror)
+{
+	SavedIdentity caller = refresh_become_owner(mirror);
+	LakeOpen	how = {.snapshot = GetActiveSnapshot(), .without_columns = true};
+
+	if (mirror_service_maintains(lake_relation_open(mirror->target, &how)->catalog))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot use keep_lake for mirror \"%s\"", get_rel_name(mirror->target)),
+				errdetail("The catalog's service expires snapshots itself, so deleted rows could not be recovered for seven days."),
+				errhint("Call lake.set_tiering() without keep_lake, and remove old rows with DELETE on the mirror."));
+	identity_restore(&caller);
+}
+
 /*
  * Deletes the lake's rows below self->expiry; arg is the Eviction.  A mirror keeps only hours of
  * history, so a tag retains the previous version.  Its name tells which rows to recover.
@@ -443,8 +460,9 @@ delete_expired_rows(void *arg)
 		.kind = HISTORY_SET_REF, .is_tag = true, .seen_id = -1, .max_snapshot_age_ms = -1, .min_snapshots_to_keep = -1
 	};
 
-	/* A tag can stop the snapshot expiration of a service. */
-	if (before == NULL || internal_run(query, NULL, NULL) == 0 || mirror_service_maintains(relation->catalog))
+	/* The policy can come from a dump, or predate a change of the server. */
+	eviction_check_keep_lake(self->mirror);
+	if (before == NULL || internal_run(query, NULL, NULL) == 0)
 		return;
 	tag.ref = psprintf("keep_lake_" INT64_FORMAT "_%s", (int64) before->id, boundary_text(&self->boundary, self->expiry));
 	tag.snapshot_id = before->id;

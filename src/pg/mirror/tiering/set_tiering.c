@@ -188,6 +188,8 @@ lakefdw_set_tiering(PG_FUNCTION_ARGS)
 					   PG_ARGISNULL(3) ? NULL : PG_GETARG_INTERVAL_P(3), NULL);
 	if (mirror->keep_local != NULL || !was_tiered)
 		eviction_check(mirror);
+	if (mirror->keep_lake != NULL)
+		eviction_check_keep_lake(mirror);
 	/* Counting can be slow, so it precedes the locks that block writers. */
 	rows = eviction_forecast(mirror);
 	if (!was_tiered)
