@@ -117,7 +117,12 @@ CREATE TYPE versions AS RANGE (subtype = version);
 ALTER TABLE cold ADD r versions[] DEFAULT ARRAY[versions('(1)', NULL)];
 ALTER TYPE version ADD ATTRIBUTE minor int;
 SELECT p, r FROM cold_lake WHERE id = 1;
-SELECT FROM lake.drop_mirror('cold');
+
+-- A mirror cannot block such a command for good, even if its rows cannot move back.
+SELECT FROM lake.set_tiering('mirror_columns.cold_lake', NULL);
+SELECT FROM lake.drop_mirror('mirror_columns.cold_lake');
+DROP DOMAIN half CASCADE;
+SELECT p FROM cold_lake WHERE id = 1;
 
 -- An external catalog accepts no commit that would be wrong if a crash undid the transaction.
 \set there :work '/mirror_columns_files'

@@ -14,6 +14,7 @@
 #include "parser/parse_type.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
@@ -34,6 +35,7 @@
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/unclaimed.h"
 #include "pg/util/compat.h"
+#include "pg/util/ddl_command.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 
@@ -330,7 +332,8 @@ follow_check_no_cold_rows(const Mirror *mirror)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot convert the cold rows of mirror \"%s\"", get_rel_name(mirror->target)),
-				errhint("Replace the column with one of a new type, or move the cold rows back first, with lake.set_tiering(source, NULL)."));
+				errhint("Its owner or a superuser can replace the column with one of a new type, move the cold rows back with lake.set_tiering(%1$s, NULL), or stop protecting them with lake.drop_mirror(%1$s).",
+						quote_literal_cstr(ddl_quoted_name(mirror->target))));
 }
 
 /*
