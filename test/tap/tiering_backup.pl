@@ -256,9 +256,17 @@ my $original = $node = lake_node('original', "shared_preload_libraries = 'lakefd
 sql('postgres', tables_sql('hosted', 'original'));
 $node->backup('base');
 my $too_early = sql('postgres', 'SELECT now()');
-sql('postgres', $REFRESH . for_all(q{UPDATE %_lake SET v = '8' WHERE id = 1; INSERT INTO % VALUES (32, '2000-01-01')}));
+my $before_update = sql('postgres', "$REFRESH SELECT now()");
+sql('postgres', for_all(q{UPDATE %_lake SET v = '8' WHERE id = 1; INSERT INTO % VALUES (32, '2000-01-01')}));
+
+# This deletion starts from an earlier version than the recovery target has, but commits after it.
+my $mistake = $node->background_psql('postgres');
+$mistake->query_safe(q{BEGIN; DELETE FROM keyed_lake WHERE id = 2; SELECT lake.create_tag('keyed_lake', 'deleted')});
+sql('postgres', q{SELECT lake.set_properties('keyed_lake', '{"comment": "a new version"}')});
 my $target = sql('postgres', 'SELECT now()');
 my @metadata = split /\n/, sql('postgres', "SELECT metadata_location FROM lake.tables('lake') WHERE table_name <> 'plain_lake'");
+$mistake->query_safe('COMMIT');
+$mistake->quit;
 sql('postgres', for_all("SELECT lake.set_tiering('%', 'at', '10 days', '1 year')") . $REFRESH
 	  . for_all('ALTER TABLE % ALTER v TYPE int USING 0, ALTER v DROP DEFAULT') . $REFRESH);
 has_rows('postgres', 8, 12, 'a mistaken policy deletes cold rows');
@@ -278,6 +286,8 @@ sql('postgres', $CLAIM);
 like(error('postgres', $REFRESH), qr/lake.repair_table/, 'a recovered mirror waits for its repair');
 like(error('postgres', "SELECT lake.repair_table('lake', 'public.${_}_lake', '$too_early')"),
 	qr/too old to have all cold rows/, "$_: a repair with too early a time is refused") foreach @TABLES;
+like(error('postgres', "SELECT lake.repair_table('lake', 'public.${_}_lake', '$before_update')"),
+	qr/lacks a change of cold rows/, "$_: as is one that would undo an UPDATE") foreach @TABLES;
 like(error('postgres', "SELECT lake.repair_table('lake', 'public.keyed_lake', now())"),
 	qr/Column "v" was added, converted or dropped/, 'as is one with a time after a conversion');
 sql('postgres', "SELECT FROM lake.tables('lake'), lake.repair_table('lake', namespace || '.' || table_name, '$target')");

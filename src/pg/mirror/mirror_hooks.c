@@ -4,9 +4,11 @@
 #include "postgres.h"
 
 #include "miscadmin.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/executor/modify/inserter.h"
@@ -143,6 +145,24 @@ check_change(const LakeRelation *relation)
 	(void) mirror_writer_check_database(relation);
 }
 
+/* Returns the number with which the hosted catalog begins the name of a metadata file. */
+static int64
+version_number(const char *location)
+{
+	return strtoi64(location_name(location), NULL, 10);
+}
+
+/*
+ * Records in a change of cold rows which version it is committed on.  The value is overwritten,
+ * because the summary of a commit that will be built again already points to it.
+ */
+static void
+set_cold_base(const PendingTable *log, const LakeTable *base)
+{
+	if (strings_equal(log->replica_mark.key, SUMMARY_MIRROR_COLD))
+		pg_lltoa(version_number(base->metadata_location), unconstify(char *, log->replica_mark.value));
+}
+
 static void
 mark_log(PendingTable *table, Oid relid)
 {
@@ -154,7 +174,9 @@ mark_log(PendingTable *table, Oid relid)
 		mirror_writer_check_cold_change(relid);
 	table->replica_base = writer->base_id;
 	table->replica_mark = writer->number == MIRROR_COLD_CHANGE ?
-		(KeyValue) {SUMMARY_MIRROR_COLD, "true"} : (KeyValue) {SUMMARY_MIRROR_REFRESH};
+		(KeyValue) {SUMMARY_MIRROR_COLD, MemoryContextAlloc(table->context, MAXINT8LEN + 1)} :
+		(KeyValue) {SUMMARY_MIRROR_REFRESH};
+	set_cold_base(table, pending_base(table)->table);
 	if (writer->number > 0)
 		table->replica_mark.value = MemoryContextStrdup(table->context,
 														psprintf(INT64_FORMAT, writer->number));
@@ -171,7 +193,10 @@ check_commit(const TableBuild *commit, const LakeTable *head)
 	int64		base = commit->table->replica_base;
 	const SnapshotIndex *index;
 
-	if (id == base || strcmp(commit->table->replica_mark.key, SUMMARY_MIRROR_REFRESH) != 0)
+	for (const PendingTable *log = commit->table; log != NULL; log = log->previous)
+		set_cold_base(log, head);
+	if (id == base || commit->table->replica_mark.value == NULL ||
+		strcmp(commit->table->replica_mark.key, SUMMARY_MIRROR_REFRESH) != 0)
 		return;
 	index = table_snapshot_index(lake_current_arena(), head, pending_store(commit->table));
 
@@ -281,9 +306,30 @@ reject_repair(Oid target, const char *detail)
 			errhint("Pass the time of the backup as as_of.  If that version is gone, call lake.drop_mirror() first."));
 }
 
+/* Unlike a refresh, a change of cold rows that a repair has left out cannot be repeated. */
+static void
+check_cold_changes(const LakeRelation *version, const char *lost, const LakeTable *later)
+{
+	LakeArena  *arena = lake_current_arena();
+	const SnapshotIndex *index = snapshot_index_build(arena, table_snapshots(arena, later, version->store));
+	int64		id = later->current_snapshot == NULL ? -1 : later->current_snapshot->id;
+
+	for (size_t i = 0; i < index->count && version->snapshot != NULL && id != version->snapshot->id; i++)
+	{
+		const SnapshotInfo *info = snapshot_index_find(index, id);
+		int64		base;
+
+		if (info == NULL || info->timestamp_ms < version->snapshot->timestamp_ms)
+			break;
+		if (snapshot_summary_id(info, SUMMARY_MIRROR_COLD, &base) && base < version_number(lost))
+			reject_repair(version->relid, _("It lacks a change of cold rows that was committed before the backup."));
+		id = info->has_parent ? info->parent_id : -1;
+	}
+}
+
 /* A repair cannot be repeated, since it leaves a table alone whose files exist. */
 static void
-check_repair(LakeRelation version)
+check_repair(LakeRelation version, const char *lost, const LakeTable *later)
 {
 	foreach_oid(target, mirror_targets(INT_MAX))
 	{
@@ -296,6 +342,7 @@ check_repair(LakeRelation version)
 		version.relid = target;
 		if (mirror_find_version(&version, &state).lacks_cold_rows)
 			reject_repair(target, _("It is too old to have all cold rows."));
+		check_cold_changes(&version, lost, later);
 		foreach_ptr(const String, name, mirror_columns(target))
 		{
 			ColumnKey	key;

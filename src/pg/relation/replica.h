@@ -49,7 +49,7 @@ typedef struct ReplicaWriteHooks
 	/* Raises 55000 if the rows of the relation must not be changed now. */
 	void		(*check_change) (const LakeRelation *relation);
 
-	/* May set the log's replica_mark.  If so, each commit attempt is checked. */
+	/* May set the log's replica_mark.  Each commit attempt checks the marks. */
 	void		(*mark_log) (struct PendingTable *table, Oid relid);
 	void		(*check_commit) (const struct TableBuild *commit, const LakeTable *head);
 
@@ -72,9 +72,10 @@ typedef struct ReplicaWriteHooks
 
 	/*
 	 * Raises 55000 if a repair must not choose this version.  It has no
-	 * relid.
+	 * relid.  lost is the catalog's metadata file, and later has the history
+	 * up to that file, if any version does.
 	 */
-	void		(*check_repair) (LakeRelation version);
+	void		(*check_repair) (LakeRelation version, const char *lost, const LakeTable *later);
 } ReplicaWriteHooks;
 
 /* Which rows must a scan hide, and what supplies them instead?  None is called per row. */

@@ -221,8 +221,7 @@ table_build_attempt(TableBuild *commit)
 	head = metadata_cache_open(commit->base->store, &commit->entry->commit.base,
 							   CurrentMemoryContext);
 	pending_check_table(commit->table, head, true);
-	if (commit->table->replica_mark.value != NULL)
-		replica_write.check_commit(commit, head);
+	replica_write.check_commit(commit, head);
 	follow_compactions(commit, head);
 	build_on(commit, head);
 }

@@ -208,6 +208,8 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 		as_of->time_us / 1000 : PG_INT64_MAX;
 	const LakeTable *table = choose_version(repair, as_of_ms);
 	const LakeSnapshot *snapshot = table->current_snapshot;
+	bool		is_earlier = strtoll(location_name(table->metadata_location), NULL, 10) <
+		strtoll(location_name(repair->broken.location), NULL, 10);
 
 	if (iceberg_last_updated_ms(table) > as_of_ms)
 		snapshot = table->format->resolve(repair->arena, table, relation->store,
@@ -219,9 +221,8 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 												relation->catalog, table));
 	replica_write.check_repair((LakeRelation) {
 		.server_oid = relation->server_oid, .store = relation->store, .table = table, .snapshot = snapshot
-	});
-	if (strtoll(location_name(table->metadata_location), NULL, 10) <
-		strtoll(location_name(repair->broken.location), NULL, 10))
+	}, repair->broken.location, is_earlier ? choose_version(repair, PG_INT64_MAX) : table);
+	if (is_earlier)
 		ereport(WARNING,
 				errmsg("lake table \"%s\" is restored to an earlier version than the catalog had",
 					   change_table_name(relation)));
