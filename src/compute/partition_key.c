@@ -48,3 +48,21 @@ partition_values_copy(LakeArena *arena, const LakePartitionSpec *spec,
 	}
 	return copy;
 }
+
+bool
+partition_specs_equal(const LakePartitionSpec *a, const LakePartitionSpec *b)
+{
+	if (a->id != b->id || a->field_count != b->field_count)
+		return false;
+	for (int i = 0; a != b && i < a->field_count; i++)
+	{
+		const PartitionField *x = &a->fields[i];
+		const PartitionField *y = &b->fields[i];
+
+		if (x->field_id != y->field_id || x->source_id != y->source_id ||
+			x->transform.kind != y->transform.kind || x->transform.parameter != y->transform.parameter ||
+			!lake_primitive_equal(x->result_type, y->result_type))
+			return false;
+	}
+	return true;
+}

@@ -86,4 +86,11 @@ extern const LakeValue *partition_values_copy(LakeArena *arena,
 											  const LakePartitionSpec *spec,
 											  const LakeValue *values);
 
+/*
+ * Can a tuple of one spec be used with the other?  Equal ids do not prove that.  Types change
+ * between versions of a table, all specs of a Delta table have one id, and an Iceberg manifest
+ * can define its own spec.
+ */
+extern bool partition_specs_equal(const LakePartitionSpec *a, const LakePartitionSpec *b);
+
 #endif							/* LAKE_PARTITION_KEY_H */

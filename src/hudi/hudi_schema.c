@@ -79,6 +79,18 @@ add_column(HudiSchemas *schemas, LakeSchema *schema, const ParquetField *source)
 	schema->fields[schema->field_count++] = convert_field(schemas, 0, source);
 }
 
+/* Fields of one name have one id, so the values of one would be taken for the other's type. */
+static void
+check_unique(const LakeSchema *schema, const LakeField *fields, int count)
+{
+	for (int i = 0; i < count; i++)
+	{
+		if (lake_schema_find_id(schema, fields[i].id) != &fields[i])
+			lake_throw(LAKE_ERROR_CORRUPT, "Hudi schema has two fields named \"%s\"", fields[i].name);
+		check_unique(schema, fields[i].type->fields, fields[i].type->field_count);
+	}
+}
+
 const HudiSchema *
 hudi_schemas_add(HudiSchemas *schemas, const char *text)
 {
@@ -112,6 +124,7 @@ hudi_schemas_add(HudiSchemas *schemas, const char *text)
 			add_column(schemas, schema, &(ParquetField) {.name = partitions->names[i], .logical = PARQUET_LOGICAL_STRING});
 	}
 	lake_schema_index(arena, schema);
+	check_unique(schema, schema->fields, schema->field_count);
 	result->mapping = mapping = name_mapping_create(arena, schema->fields, schema->field_count);
 	mapping->overrides_ids = mapping->ignores_case = true;
 	result->text = lake_strdup(arena, text);

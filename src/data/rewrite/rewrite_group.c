@@ -278,7 +278,7 @@ copy_rows(GroupCopy *copy, GroupInput *inputs, RewrittenGroup *result, LakeBuffe
 	const WrittenFile *const *written;
 	int			count;
 
-	copy->changes_spec = inputs[0].task->spec->id != rewriter->writer.write->spec->id;
+	copy->changes_spec = !partition_specs_equal(inputs[0].task->spec, rewriter->writer.write->spec);
 	copy->writer = data_writer_create(copy->scratch, &rewriter->writer);
 	create_reader(copy);
 	for (int i = 0; i < result->input_count; i++)

@@ -11,7 +11,7 @@
 typedef struct SharedFields
 {
 	const LakePartitionSpec *spec;	/* of the new files */
-	int32_t		old_spec_id;
+	const LakePartitionSpec *old_spec;
 	int		   *old_index;		/* for each field of spec; -1 if not shared */
 	bool		is_complete;	/* are all fields shared? */
 	BytesMap	keys;
@@ -59,7 +59,7 @@ share_fields(LakeArena *arena, const WrittenFile *const *files, int count,
 	const LakePartitionSpec *spec = files[0]->spec;
 
 	shared->spec = spec;
-	shared->old_spec_id = old->id;
+	shared->old_spec = old;
 	shared->old_index = lake_alloc_array(arena, (size_t) spec->field_count + 1, sizeof(int));
 	shared->is_complete = true;
 	for (int i = 0; i < spec->field_count; i++)
@@ -98,7 +98,7 @@ replaced_partitions_find(LakeArena *arena, const WrittenFile *const *files, int 
 
 		lake_check_interrupts();
 		/* Tasks come in long runs of one spec. */
-		if (shared == NULL || shared->old_spec_id != task->spec->id)
+		if (shared == NULL || !partition_specs_equal(shared->old_spec, task->spec))
 		{
 			lake_arena_reset(scratch);
 			shared = share_fields(scratch, files, count, task->spec);

@@ -23,6 +23,7 @@ typedef struct SchemaParser
 	ColumnMapping mode;
 	DeltaSchema *schema;
 	BytesMap	used_ids;
+	BytesMap	stored_ids;		/* those of column mapping */
 	int			depth;
 } SchemaParser;
 
@@ -274,6 +275,18 @@ unstored_id(int32_t id)
 	return -1 - id;
 }
 
+/* Writers look up the type of a column's bounds by this id.  Negative ones are our own. */
+static void
+check_stored_id(SchemaParser *parser, LakeField *physical)
+{
+	LakeBytes	key = {(const uint8_t *) &physical->id, sizeof physical->id};
+
+	if (physical->id < 0 || bytes_map_find(&parser->stored_ids, key) != NULL)
+		parser->schema->write_obstacle = "duplicate or negative column mapping ids";
+	else
+		bytes_map_add(&parser->stored_ids, key, physical);
+}
+
 static void parse_type(SchemaParser *parser, LakeJson *json, LakeField *logical,
 					   LakeField *physical);
 
@@ -312,6 +325,7 @@ parse_field(SchemaParser *parser, LakeJson *json, int32_t parent_id, LakeField *
 		physical->name = lake_strdup(parser->arena,
 									 json_get_string(metadata, "delta.columnMapping.physicalName"));
 		physical->id = json_get_int32(metadata, "delta.columnMapping.id");
+		check_stored_id(parser, physical);
 	}
 	logical->id = assign_id(parser, parent_id, physical->name);
 	if (parser->mode == MAPPING_NONE)
@@ -465,6 +479,7 @@ delta_schema_parse(LakeArena *arena, const char *text, ColumnMapping mode)
 	schema->invariants = properties_create(arena);
 	parser.scratch = lake_arena_create(arena, "JSON of a Delta schema");
 	bytes_map_init(&parser.used_ids, parser.scratch);
+	bytes_map_init(&parser.stored_ids, parser.scratch);
 	parse_struct(&parser, json_parse(parser.scratch, text_as_bytes(text), "Delta schema"), 0,
 				 &logical, &physical);
 	schema->logical = (LakeSchema) {.field_count = logical.field_count, .fields = logical.fields};

@@ -18,6 +18,7 @@
 #include "base/json_token.h"
 #include "base/sort.h"
 #include "base/text.h"
+#include "compute/partition_key.h"
 #include "delta/log/file_stats.h"
 #include "delta/read/delta_table.h"
 #include "io/file.h"
@@ -507,17 +508,6 @@ delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	return &table->base;
 }
 
-static bool
-partition_specs_match(const LakePartitionSpec *a, const LakePartitionSpec *b)
-{
-	for (int i = 0; a->field_count == b->field_count && i < a->field_count; i++)
-	{
-		if (a->fields[i].source_id != b->fields[i].source_id)
-			return false;
-	}
-	return a->field_count == b->field_count;
-}
-
 /* Reads a version again, with its files, into arena. */
 static DeltaTable *
 load_files(LakeArena *arena, const DeltaTable *table, ObjectStore *store)
@@ -541,7 +531,7 @@ load_files(LakeArena *arena, const DeltaTable *table, ObjectStore *store)
 	/* The files' partition values and statistics must fit the version's definition. */
 	if (strcmp(loaded->base.uuid, table->base.uuid) != 0 ||
 		strcmp(loaded->definition->schema_string, table->definition->schema_string) != 0 ||
-		!partition_specs_match(&loaded->definition->spec, &table->definition->spec))
+		!partition_specs_equal(&loaded->definition->spec, &table->definition->spec))
 		lake_throw(LAKE_ERROR_IO, "Delta table \"%s\" was replaced while it was being read",
 				   table->base.location);
 	remember_version(builder.scratch, store, loaded, true);

@@ -12,6 +12,7 @@
 #include "base/json_scan.h"
 #include "base/json_token.h"
 #include "base/text.h"
+#include "compute/partition_key.h"
 #include "data/conflict/recorded_reads.h"
 #include "delta/log/file_stats.h"
 #include "delta/log/log_listing.h"
@@ -231,18 +232,6 @@ remove_files(DeltaUpdates *updates, const DeltaTable *head, const ChangeSet *cha
 	return result;
 }
 
-static bool
-has_same_fields(const LakePartitionSpec *a, const LakePartitionSpec *b)
-{
-	for (int i = 0; a->field_count == b->field_count && i < a->field_count; i++)
-	{
-		if (a->fields[i].source_id != b->fields[i].source_id ||
-			!lake_primitive_equal(a->fields[i].result_type, b->fields[i].result_type))
-			return false;
-	}
-	return a->field_count == b->field_count;
-}
-
 static void
 name_operation(DeltaUpdates *updates, const ChangeSet *changes)
 {
@@ -285,12 +274,17 @@ add_files(const DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *he
 							"A concurrent commit has deleted rows from a file that was compacted.");
 		format_require(head->base.format, changes->added[i]->kind == WRITTEN_DATA,
 					   "writing deletion vectors without property \"" DELTA_VECTORS_PROPERTY "\"");
-		if (!has_same_fields(changes->added[i]->spec, &head->definition->spec))
+		if (!partition_specs_equal(changes->added[i]->spec, &head->definition->spec))
 			return conflict(CONFLICT_TABLE, "The table's partitioning has changed.");
 		action = add_action_create(commit->arena, head->definition, head->base.location,
 								   changes->added[i]);
 		action.time_ms = updates->time_ms;
 		delta_updates_add(updates, action);
+	}
+	for (int i = 0; i < changes->feed_count; i++)
+	{
+		if (!partition_specs_equal(changes->feed[i]->spec, &head->definition->spec))
+			return conflict(CONFLICT_TABLE, "The table's partitioning has changed.");
 	}
 	missing = delta_add_vectors(updates, commit->options.store, head, changes);
 	return missing == NULL ? (CommitAttempt) {0} : removed_file_conflict(commit->arena, missing);

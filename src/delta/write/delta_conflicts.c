@@ -15,6 +15,7 @@
 
 #include "base/json_token.h"
 #include "base/text.h"
+#include "compute/partition_key.h"
 #include "delta/log/file_stats.h"
 #include "delta/read/delta_history.h"
 #include "delta/read/delta_scan.h"
@@ -96,7 +97,7 @@ might_have_read(const ConflictFinder *finder, LakeArena *scratch, const DeltaAct
 	}
 	for (int i = 0; changes->intent.replaces_partitions && i < changes->added_count; i++)
 	{
-		if (changes->added[i]->spec->field_count != definition->spec.field_count ||
+		if (!partition_specs_equal(changes->added[i]->spec, &definition->spec) ||
 			is_same_partition(&definition->spec, changes->added[i]->partition, partition.values))
 			return true;
 	}

@@ -22,6 +22,7 @@
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/text.h"
+#include "compute/partition_key.h"
 #include "compute/transform.h"
 #include "data/conflict/recorded_reads.h"
 #include "data/write/replaced_partitions.h"
@@ -247,7 +248,7 @@ check_partitions(const LakeCommit *commit, const SnapshotInfo *info)
 
 		*file = (WrittenFile) {.spec = task->spec, .partition = task->partition};
 		added[i] = file;
-		if (file->spec->id != added[0]->spec->id)
+		if (!partition_specs_equal(file->spec, added[0]->spec))
 			return conflict_make(commit->arena, CONFLICT_HISTORY,
 								 "Snapshot %lld replaces partitions of several partition specs.",
 								 (long long) info->id);

@@ -8,6 +8,7 @@
  * commit.manifest.min-count-to-merge of them.
  */
 #include "base/bytes_map.h"
+#include "compute/partition_key.h"
 #include "compute/transform.h"
 #include "iceberg/commit/manifest_filter.h"
 #include "iceberg/commit/manifest_merge.h"
@@ -140,13 +141,25 @@ merge_bin(LakeCommit *commit, const Bin *bin, LakeBuffer *rows)
 
 /* ---- bin packing ---- */
 
-/* Merging is optional, so an unknown transform must not fail the commit. */
+/*
+ * Merging is optional, so an unknown transform must not fail the commit.  Neither must new files
+ * whose partition values are from before a concurrent change of type.
+ */
 static bool
 is_mergeable(LakeCommit *commit, const Bin *bin)
 {
 	const ManifestFile *first = commit_manifest_file(&bin->manifests[0]);
 	const LakePartitionSpec *spec = commit_source_spec(commit, first);
 
+	for (size_t i = 0; i < bin->count; i++)
+	{
+		const CommitManifest *manifest = &bin->manifests[i];
+		const ManifestFile *source = manifest->source != NULL ? manifest->source : manifest->own->picked;
+
+		if (!partition_specs_equal(spec, source != NULL ? commit_source_spec(commit, source) :
+								   manifest->own->files[0]->spec))
+			return false;
+	}
 	return partition_spec_find_unwritable(spec) == NULL;
 }
 

@@ -6,6 +6,7 @@
  * later attempt that needs it must write it again.
  */
 #include "base/sort.h"
+#include "compute/partition_key.h"
 #include "iceberg/commit/new_manifests.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/table_directories.h"
@@ -107,7 +108,7 @@ write_files(LakeCommit *commit, OwnManifest *own,
 	{
 		lake_check_interrupts();
 		manifest_writer_add(writer, files[written++]);
-	} while (written < count && files[written]->spec->id == spec->id &&
+	} while (written < count && partition_specs_equal(files[written]->spec, spec) &&
 			 is_deletes(files[written]) == is_deletes(files[0]) &&
 			 manifest_writer_size(writer) < target);
 	own_manifest_finish(own, writer);

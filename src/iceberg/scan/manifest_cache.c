@@ -20,6 +20,7 @@
 #include "base/bytes_map.h"
 #include "base/bytes_pool.h"
 #include "base/cache.h"
+#include "compute/partition_key.h"
 #include "compute/predicate_bounds.h"
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/metadata/partition_spec.h"
@@ -60,25 +61,6 @@ typedef struct Loader
 	ManifestTuple *last_tuple;	/* tuple of the previous entry */
 } Loader;
 
-/* Would both specs decode a manifest's partition tuples identically? */
-static bool
-is_same_spec(const LakePartitionSpec *a, const LakePartitionSpec *b)
-{
-	if (a->id != b->id || a->field_count != b->field_count)
-		return false;
-	for (int i = 0; i < a->field_count; i++)
-	{
-		const PartitionField *x = &a->fields[i];
-		const PartitionField *y = &b->fields[i];
-
-		if (x->field_id != y->field_id || x->source_id != y->source_id ||
-			strcmp(x->transform.text, y->transform.text) != 0 ||
-			!lake_primitive_equal(x->result_type, y->result_type))
-			return false;
-	}
-	return true;
-}
-
 /* Were the contents parsed with the same inherited values and spec? */
 static bool
 is_usable(const ManifestContents *contents, const ManifestFile *manifest,
@@ -90,10 +72,10 @@ is_usable(const ManifestContents *contents, const ManifestFile *manifest,
 		listed->has_deletes == manifest->has_deletes &&
 		listed->sequence_number == manifest->sequence_number &&
 		listed->first_row_id == manifest->first_row_id &&
-		is_same_spec(&contents->spec, spec);
+		partition_specs_equal(&contents->spec, spec);
 }
 
-/* Copies the parts of a spec that is_same_spec() compares. */
+/* Copies the parts of a spec that partition_specs_equal() compares. */
 static void
 copy_spec(LakeArena *arena, const LakePartitionSpec *spec,
 		  LakePartitionSpec *copy)

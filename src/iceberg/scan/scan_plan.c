@@ -74,7 +74,7 @@ plan_collect_columns(LakeBuffer *columns, const Predicate *predicate)
 		return;
 	for (size_t i = 0; i < count; i++)
 	{
-		if (known[i].field_id == column.field_id)
+		if (known[i].field_id == column.field_id && lake_primitive_equal(known[i].type, column.type))
 			return;
 	}
 	buffer_append(columns, &column, sizeof column);

@@ -157,7 +157,7 @@ intern_spec(PendingTable *table, const LakePartitionSpec *from)
 	foreach(cell, table->registry.specs)
 	{
 		spec = lfirst(cell);
-		if (spec->id == from->id && spec->field_count == from->field_count)
+		if (partition_specs_equal(spec, from))
 			return spec;
 	}
 	caller = MemoryContextSwitchTo(table->context);

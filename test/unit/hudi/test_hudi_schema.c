@@ -1,5 +1,5 @@
 /*
- * Tests of the unit in which a Hudi table's timestamps are read.
+ * Tests of a Hudi table's schema, and of the unit in which its timestamps are read.
  */
 #include "base/json_writer.h"
 #include "hudi_log_fixture.h"
@@ -75,10 +75,20 @@ time_travel_uses_the_current_unit(LakeArena *arena)
 	CHECK(!reads_millis(arena, (const char *[]) {"micros", "millis", "micros"}, 30));
 }
 
+static void
+duplicate_names_are_rejected(LakeArena *arena)
+{
+	const char *type = "{\"type\":\"record\",\"name\":\"pair\",\"fields\":"
+		"[{\"name\":\"x\",\"type\":\"string\"},{\"name\":\"x\",\"type\":\"long\"}]}";
+
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "two fields named \"x\"", read_blocks(arena, PLAIN, type));
+}
+
 static const UnitTest tests[] = {
 	UNIT(the_table_corrects_the_unit),
 	UNIT(other_labels_are_believed),
 	UNIT(time_travel_uses_the_current_unit),
+	UNIT(duplicate_names_are_rejected),
 };
 
 UNIT_MAIN(tests)
