@@ -222,6 +222,32 @@ INSERT INTO loaded_keyless_lake VALUES (2, '2000-01-01', 'NaN');
 RESET check_function_bodies;
 RESET row_security;
 
+-- Snapshot expiration does not hide that another writer has deleted a hot row.
+CREATE TABLE words (word text PRIMARY KEY, at date);
+INSERT INTO words VALUES ('a', '2000-01-01'), ('b', '2000-01-01');
+SELECT FROM lake.mirror('words', 'tiering_rules');
+CALL lake.refresh_mirrors('words');
+CREATE FOREIGN TABLE other_words () SERVER tiering_rules OPTIONS ("table" 'words_lake');
+DELETE FROM other_words WHERE word = 'a';
+SELECT FROM lake.rewrite_data_files('words_lake', options => '{"rewrite-all": true}');
+SELECT FROM lake.expire_snapshots('words_lake', clock_timestamp());
+SELECT FROM lake.set_tiering('words', 'at', '1 day');
+CALL lake.refresh_mirrors('words');
+TABLE words_lake ORDER BY 1;
+
+-- Neither another version nor a staged change can stand for the cold rows.
+SELECT FROM lake.create_tag('words_lake', 'old');
+ALTER TABLE words_lake OPTIONS (ref 'old');
+SELECT FROM lake.set_properties('words_lake', '{"write.wap.enabled": "true"}');
+SET lakefdw.wap_id = 'audit';
+DELETE FROM words_lake;
+RESET lakefdw.wap_id;
+
+-- A new collation cannot give a hot row the key of a cold one.
+CREATE COLLATION loose (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+INSERT INTO words VALUES ('A', '2000-01-01');
+ALTER TABLE words ALTER word TYPE text COLLATE loose;
+
 -- The old keys of several partitions are found when the key changes.
 CREATE TABLE spread (v int, id int, at date, PRIMARY KEY (id, at)) PARTITION BY LIST (id);
 CREATE TABLE spread_1 PARTITION OF spread FOR VALUES IN (1);

@@ -248,6 +248,48 @@ like(error('test', 'TABLE keyed_lake'), qr/lake.drop_mirror/, 'with a hint');
 is(sql('test', "SELECT state FROM lake.mirrors WHERE mirror = 'keyed_lake'::regclass; SELECT FROM lake.drop_mirror('keyed_lake');
 	SELECT sum(id) FROM keyed_lake"), "failing\n63", 'that leads to the cold rows');
 
+# ---- restore dumps that the external lake tables have left behind ----
+
+sub replace_database
+{
+	sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+	restore('test');
+	return sql('test', $CLAIM);
+}
+
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+sql('test', tables_sql('file', 'behind') . "ALTER TABLE keyed ADD grid int[][] DEFAULT '{{1},{2}}'; CALL lake.refresh_mirrors('keyed')");
+dump_database('test');
+sql('test', "UPDATE plain SET id = 2; $REFRESH" . for_all('UPDATE % SET id = id + 100') . $REFRESH);
+sql('test', qq{SELECT lake.rewrite_data_files('${_}_lake', options => '{"rewrite-all": true}')}) foreach qw(plain parts);
+sql('test', "SELECT lake.expire_snapshots('${_}_lake', now(), 1)") foreach 'plain', @TABLES;
+replace_database();
+is(sql('test', "TABLE plain_lake; $REFRESH TABLE plain_lake"), "1\n1", 'a compaction does not hide later refreshes');
+has_rows('test', 12, 31, 'nor is a late row moved twice');
+is(sql('test', 'SELECT DISTINCT grid FROM keyed_lake'), '{{1},{2}}', 'cold arrays keep their dimensions');
+
+sql('test', "INSERT INTO keyless VALUES (32, '2000-01-01')");
+dump_database('test', '--data-only', '-t', 'keyless');
+sql('test', "$REFRESH TRUNCATE keyless");
+restore('test');
+dump_database('test');
+replace_database();
+is(sql('test', "$REFRESH SELECT sum(id) FROM keyless_lake"), 63, 'restored data replaces cold rows, even after another dump');
+
+sql('test', "INSERT INTO keyed VALUES (32, '2000-01-01'); $REFRESH");
+dump_database('test', '-f', "$dir/newer");
+replace_database();
+sql('test', "UPDATE keyed SET v = '8'; $REFRESH");
+rename "$dir/newer", "$dir/dump" or die "rename: $!";
+replace_database();
+like(error('test', 'TABLE keyed_lake'), qr/older than its cold rows/, 'rows that an older dump rolled back are missed');
+
+sql('test', 'ALTER TABLE plain ADD n numeric(9, 3)');
+dump_database('test', '-t', 'plain');
+sql('test', 'ALTER TABLE plain ALTER n TYPE numeric(9, 1)');
+like((run_command([ 'pg_restore', '-v', '--clean', '-d', $node->connstr('test'), "$dir/dump" ]))[1],
+	qr/could not restore mirror/, 'a source does not get a mirror that would round its values');
+
 # ---- recover to a point in time, before a mistaken policy and a migration ----
 
 $node->stop;

@@ -281,6 +281,21 @@ write_missing_values(void *arg)
 
 /* ---- all steps ---- */
 
+/* pg_dump declares every array with one dimension, but cold values need those of their field. */
+static const LakeType *
+with_dimensions(const LakeType *wanted, const LakeType *stored)
+{
+	LakeType   *list;
+
+	if (wanted->kind != LAKE_LIST || wanted->fields[0].type->kind == LAKE_LIST ||
+		stored->kind != LAKE_LIST || stored->fields[0].type->kind != LAKE_LIST)
+		return wanted;
+	list = memcpy(palloc(sizeof *list), wanted, sizeof *list);
+	list->fields = memcpy(palloc(sizeof(LakeField)), wanted->fields, sizeof(LakeField));
+	list->fields[0].type = with_dimensions(wanted, stored->fields[0].type);
+	return list;
+}
+
 /* The fields of an external table must still fit the columns if a crash undoes this transaction. */
 static void
 check_committed_columns(const Mirror *mirror, const LakeSchema *old)
@@ -335,6 +350,8 @@ mirror_evolve(const Mirror *mirror)
 		column.wanted.name = column_lake_name(definition->key.attribute);
 		if (definition->key.field_id >= 0 && definition->field != NULL)
 			column.id = definition->field->id;
+		if (has_cold_rows && column.id != LAKE_NEW_FIELD)
+			column.wanted.type = with_dimensions(column.wanted.type, definition->field->type);
 		columns = lappend_copy(columns, column);
 		if (has_cold_rows)
 			add_missing_value(&missing, &column);

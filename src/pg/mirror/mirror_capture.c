@@ -28,6 +28,7 @@
 #include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_triggers.h"
+#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
@@ -55,6 +56,7 @@ typedef struct Capture
 	/* The subtransaction that has last marked the mirror as stale, and when */
 	TransactionId marked_by;
 	uint64		marked_generation;
+	StaleKind	marked_kind;
 } Capture;
 
 static HTAB * captures = NULL;
@@ -236,13 +238,22 @@ note_new_key(Capture *capture, TupleTableSlot *row, HeapTuple tuple)
 }
 
 static void
-mark_stale_once(Capture *capture)
+mark_stale_once(Capture *capture, const TriggerData *data)
 {
-	if (capture->marked_by == GetCurrentTransactionId() &&
-		capture->marked_generation == mirror_state_generation)
+	bool		is_marked = capture->marked_by == GetCurrentTransactionId() &&
+		capture->marked_generation == mirror_state_generation;
+	StaleKind	kind = MIRROR_ALL_ROWS;
+
+	if (is_marked && capture->marked_kind == MIRROR_RESTORED_ROWS)
+		return;
+	if (TRIGGER_FIRED_BY_INSERT(data->tg_event) && session_restores_dump() &&
+		restored_rows_may_be_cold(capture->target, capture->relid, data->tg_trigslot))
+		kind = MIRROR_RESTORED_ROWS;
+	else if (is_marked)
 		return;
 	extension_check_version();
-	mirror_state_mark_stale(capture->target, MIRROR_ALL_ROWS, false);
+	mirror_state_mark_stale(capture->target, kind, false);
+	capture->marked_kind = kind;
 	capture->marked_by = GetCurrentTransactionId();
 	capture->marked_generation = mirror_state_generation;
 }
@@ -262,7 +273,7 @@ capture_row(const TriggerData *data)
 	 */
 	if (capture->attnums == NULL ||
 		(!capture->has_key && (!TRIGGER_FIRED_BY_INSERT(data->tg_event) || session_restores_dump())))
-		mark_stale_once(capture);
+		mark_stale_once(capture, data);
 	else
 	{
 		mirror_queue_insert(queue, capture->attnums, data->tg_trigslot);

@@ -5,8 +5,10 @@
 
 #include "miscadmin.h"
 #include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 
 #include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
@@ -106,6 +108,7 @@ static bool
 check_alter(const TableChange *change, const Node *statement, bool adds_constraints,
 			bool in_column_type)
 {
+	static const char *const selectors[] = {"snapshot", "as_of", "ref"};
 	bool		is_guarded = OidIsValid(source_of(change->relid)) && mirror_writer_of(change->relid) == NULL;
 
 	if (in_column_type)
@@ -119,6 +122,13 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 		if (ddl_get_option(change->before.options, "managed") != NULL)
 			check_label(change, "managed", _("Use lake.drop_mirror() first."));
 		check_label(change, "format", _("Use lake.drop_mirror() first."));
+
+		/* Another version would be taken for the cold rows. */
+		for (int i = 0; i < lengthof(selectors); i++)
+		{
+			if (ddl_get_option(change->after.options, selectors[i]) != NULL)
+				check_label(change, selectors[i], _("Use lake.at() to read another version of a mirror."));
+		}
 		return !own_columns_alter(change, adds_constraints);
 	}
 	return true;
@@ -271,6 +281,11 @@ open_cold_rows(const ResultRelInfo *result, const List *updated, void (*open) (v
 	const TriggerDesc *triggers = updated == NIL ? NULL : result->ri_TrigDesc;
 	ListCell   *cell;
 
+	if (GetConfigOption("lakefdw.wap_id", false, false)[0] != '\0')
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot stage a change of the cold rows of mirror \"%s\"", get_rel_name(relid)),
+				errhint("Reset lakefdw.wap_id."));
 	foreach(cell, mirror->has_key ? mirror_columns(mirror->queue) :
 			list_make1(makeString(pstrdup(mirror_tiering_column(relid)))))
 	{
@@ -355,6 +370,18 @@ check_repair(LakeRelation version, const char *lost, const LakeTable *later)
 	}
 }
 
+/* An idle mirror is not refreshed, so only its history shows that another writer has changed it. */
+static void
+before_expiry(const LakeRelation *relation)
+{
+	MirrorState state = mirror_state_read(relation->relid, GetActiveSnapshot());
+	MirrorVersion version = mirror_find_version(relation, &state);
+
+	if (state.is_copied && relation->snapshot != NULL && version.last_refresh == state.refresh &&
+		(version.is_changed || version.snapshot == NULL || version.snapshot->id != relation->snapshot->id))
+		mirror_state_mark_stale(relation->relid, MIRROR_ALL_ROWS, false);
+}
+
 void
 mirror_hooks_install(void)
 {
@@ -362,7 +389,8 @@ mirror_hooks_install(void)
 		is_mirror, is_source, source_of, is_tiered, default_properties, check_alter
 	};
 	static const ReplicaWriteHooks write = {
-		check_change, mark_log, check_commit, append_row, open_cold_rows, reject_source_row, check_repair
+		check_change, mark_log, check_commit, append_row, open_cold_rows, reject_source_row, check_repair,
+		before_expiry
 	};
 
 	replica_table = table;

@@ -26,7 +26,9 @@
 #include "utils/timestamp.h"
 
 #include "base/key_set.h"
+#include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/mirror_state.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
@@ -246,6 +248,16 @@ mirror_state_was_stale(Oid target)
 
 /* ---- the matching version ---- */
 
+/* After a restore, the expired snapshots can include refreshes that followed the backup. */
+static bool
+has_other_writer(const LakeRelation *relation)
+{
+	const char *name = catalog_identity_name();
+
+	return name == NULL ||
+		!strings_equal(name, table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_WRITER));
+}
+
 MirrorVersion
 mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 {
@@ -266,7 +278,8 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 		int64		number = 0;
 		bool		is_refresh = snapshot_summary_id(info, SUMMARY_MIRROR_REFRESH, &number);
 
-		if (number >= needed)
+		/* A later refresh may have begun with a rollback to an older backup. */
+		if (number >= needed && number <= state->refresh)
 			needed = 0;
 		version.lacks_cold_rows = is_refresh && needed > 0;
 
@@ -301,6 +314,11 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 	version.is_assumed = !reaches_start;
 	version.is_found = reaches_start ? state->refresh == 0 : version.snapshot != NULL;
 	version.lacks_cold_rows = reaches_start && needed > 0;
+	if (version.is_assumed && has_other_writer(relation))
+	{
+		version.is_changed = true;
+		version.is_found &= is_tiered;
+	}
 	return version;
 }
 

@@ -147,12 +147,19 @@ restore_version(Refresh *refresh)
 	int64		head = relation->snapshot == NULL ? -1 : relation->snapshot->id;
 	int64		wanted = version.snapshot == NULL ? -1 : version.snapshot->id;
 
+	mirror_writer_claim(relation);
+	relation = history_open(relation->relid, InvalidOid);
 	refresh->writer.number = version.last_refresh + 1;
 	refresh->writer.base_id = head;
 	boundary_check(&refresh->boundary, relation);
 	mirror_check_version(relation, &version);
 	if (refresh->boundary.is_lost)
 		mirror_state_set_tiering(refresh->mirror->target, &(TieringState) {DT_NOBEGIN});
+
+	/* Refreshes that cannot be rolled back have moved a backup's late rows. */
+	if (!version.is_found && version.last_refresh > refresh->state.refresh &&
+		!refresh->mirror->has_key && refresh->boundary.value != DT_NOBEGIN)
+		refresh->state.is_restored = true;
 
 	/*
 	 * With a key, repeating a refresh is harmless, and keeps the changes of
@@ -255,7 +262,6 @@ run_refresh(void *arg)
 		restored_rows_check(mirror, &refresh->state);
 	refresh->entries = mirror_queue_count(mirror, refresh->snapshot, PG_INT64_MAX);
 	refresh->boundary = refresh->writer.boundary = boundary_of(mirror, &refresh->state);
-	mirror_writer_claim(history_open(mirror->target, InvalidOid));
 	restore_version(refresh);
 	if (refresh->entries == 0 && refresh->state.stale == NIL && !refresh->copies_all)
 		return;

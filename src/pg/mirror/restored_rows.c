@@ -110,6 +110,20 @@ restored_rows_mark_source(const Mirror *mirror)
 	mirror_state_mark_stale(mirror->target, kind, true);
 }
 
+/* A dump of the whole database has no row that is both hot and cold. */
+bool
+restored_rows_may_be_cold(Oid target, Oid relid, TupleTableSlot *row)
+{
+	const Mirror *mirror = mirror_get(target);
+	Boundary	boundary;
+
+	if (mirror == NULL || mirror->tiering_column == NULL)
+		return false;
+	boundary = mirror_latest_boundary(mirror);
+	return boundary_row_is_in(&boundary, row, get_attnum(relid, boundary.column), (TimeSpan) {DT_NOBEGIN, boundary.value}) &&
+		!catalog_identity_has_dump() && identity_callers_satisfy(owns_table, &target);
+}
+
 void
 restored_rows_check(const Mirror *mirror, const MirrorState *state)
 {

@@ -12,6 +12,9 @@ extern bool restored_rows_begin_load(const LakeRelation *relation);
 /* Marks all rows of a restored source as stale. */
 extern void restored_rows_mark_source(const Mirror *mirror);
 
+/* Is the owner restoring a row of this table that may have become cold since the dump? */
+extern bool restored_rows_may_be_cold(Oid target, Oid relid, TupleTableSlot *row);
+
 /* Raises 55000 if the cold rows are not known until the next refresh. */
 extern void restored_rows_check(const Mirror *mirror, const MirrorState *state);
 

@@ -76,6 +76,9 @@ typedef struct ReplicaWriteHooks
 	 * up to that file, if any version does.
 	 */
 	void		(*check_repair) (LakeRelation version, const char *lost, const LakeTable *later);
+
+	/* Is called before snapshots of a replica expire. */
+	void		(*before_expiry) (const LakeRelation *relation);
 } ReplicaWriteHooks;
 
 /* Which rows must a scan hide, and what supplies them instead?  None is called per row. */

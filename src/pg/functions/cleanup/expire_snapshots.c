@@ -22,6 +22,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/cleanup/expire_snapshots.h"
+#include "pg/relation/replica.h"
 #include "pg/stats/progress.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
@@ -282,6 +283,8 @@ expire(Expiration *expiration, const ExpiryRules *rules)
 	if (expiry->snapshot_count + expiry->unlogged_count > 0 &&
 		!expiration->relation->store->is_managed)
 		queue_files(expiration, expiry);
+	if (expiration->relation->is_replica && expiry->snapshot_count > 0 && !expiration->is_dry_run)
+		replica_write.before_expiry(expiration->relation);
 	change.expired_count = expiry->snapshot_count;
 	change.expired = expiry->snapshots;
 	change.dropped_count = expiry->ref_count;

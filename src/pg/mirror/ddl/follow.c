@@ -495,6 +495,18 @@ follow_privileges(Mirror *mirror, const Command *command)
 	}
 }
 
+/*
+ * Returns the mirror whose foreign table this is, or NULL.  A change of a type does not lock its
+ * users, so their first rows could otherwise become cold before it commits.
+ */
+static const Mirror *
+lock_type_user(Oid relid)
+{
+	if (mirror_get(relid) != NULL)
+		LockRelationOid(relid, ShareLock);
+	return mirror_get(relid);
+}
+
 /* Follows whatever the command has done to a relation and its descendants. */
 static void
 relation_changed(Oid relid, const Command *command)
@@ -523,7 +535,7 @@ relation_changed(Oid relid, const Command *command)
 			mark_all_rows(users);
 			foreach_oid(user, users)
 			{
-				if (mirror_tiering_column(user) != NULL)
+				if (lock_type_user(user) != NULL && mirror_tiering_column(user) != NULL)
 					follow_attributes(mirror_get(user), ddl_read_change(table, start));
 			}
 			relids = list_concat_unique_oid(relids, users);
@@ -623,7 +635,7 @@ retype_all_rows(List *relids)
 	foreach_oid(relid, relids)
 	{
 		/* The foreign table also has the columns that were dropped. */
-		if (is_tiered(mirror_get(relid)))
+		if (is_tiered(lock_type_user(relid)))
 			follow_check_no_cold_rows(mirror_get(relid));
 	}
 	mark_all_rows(relids);

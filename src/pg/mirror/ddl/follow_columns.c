@@ -105,6 +105,16 @@ changes_values(const TableChange *change, int index, const Node *statement)
 		!equal(before->virtual_value, after->virtual_value);
 }
 
+/* Can a new collation make values of the column at this index equal? */
+static bool
+merges_values(const TableChange *change, int index)
+{
+	Oid			collation = change->after.columns[index].collation;
+
+	return OidIsValid(collation) && collation != change->before.columns[index].collation &&
+		!get_collation_isdeterministic(collation);
+}
+
 /* ---- the foreign table and the queue ---- */
 
 static bool
@@ -174,11 +184,11 @@ find_changes(const Mirror *mirror, const TableChange *change, const Node *statem
 			continue;
 		result.changed = lappend_int(result.changed, i);
 		result.alters_queue |= (is_key || !mirror->has_key) && !IsA(statement, RenameStmt);
-		result.spoils_queue |= is_key && name == NULL;
+		result.spoils_queue |= is_key && (name == NULL || merges_values(change, i));
 
 		/* The declared dimensions of an array determine its lake type. */
 		if (changes_values(change, i, statement) ||
-			(old_name != NULL && name != NULL &&
+			(old_name != NULL && strings_equal(old_name, name) &&
 			 Max(column_declared_dimensions(mirror->source, name), 1) !=
 			 Max(column_declared_dimensions(mirror->target, old_name), 1)))
 		{

@@ -67,7 +67,7 @@ enum
 	DUMP_TIME_ZONE,
 	DUMP_BOUNDARY,
 	DUMP_REFRESH,
-	DUMP_IS_STALE,
+	DUMP_IS_STALE,				/* null if hot rows may also be cold */
 	DUMP_ENTRIES,
 	DUMP_COLUMNS
 };
@@ -162,6 +162,7 @@ dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 		.nulls[DUMP_TIME_ZONE] = mirror->time_zone == NULL,
 		.nulls[DUMP_BOUNDARY] = !state.is_tiered,
 		.nulls[DUMP_REFRESH] = !state.is_copied,
+		.nulls[DUMP_IS_STALE] = state.is_restored,
 		.nulls[DUMP_ENTRIES] = true
 	};
 
@@ -232,8 +233,13 @@ is_plain_copy(Oid target, Oid source)
 	table_close(rel, NoLock);
 	/* See own_columns.c. */
 	foreach(cell, mirror_columns(options_find(options, "tiering_column") != NULL ? source : target))
-		result &= get_atttype(target, get_attnum(target, strVal(lfirst(cell)))) ==
-		mirror_column_type(source, strVal(lfirst(cell)));
+	{
+		const char *name = strVal(lfirst(cell));
+
+		/* With another type modifier, a refresh could round the values. */
+		result = result && get_atttype(target, get_attnum(target, name)) == mirror_column_type(source, name) &&
+			mirror_define_column(target, name)->typeName->typemod == mirror_define_column(source, name)->typeName->typemod;
+	}
 	return result;
 }
 
@@ -349,7 +355,9 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 	state.refresh = Max(state.refresh, refresh);
 	if (state.is_copied)
 		mirror_state_replace(mirror->target, NULL, &state);
-	if (!is_new || DatumGetBool(row->values[DUMP_IS_STALE]))
+	if (row->nulls[DUMP_IS_STALE] && !row->nulls[DUMP_BOUNDARY])
+		mirror_state_mark_stale(mirror->target, MIRROR_RESTORED_ROWS, true);
+	else if (!is_new || DatumGetBool(row->values[DUMP_IS_STALE]))
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	state.tiering.refresh = state.refresh;
 	state.tiering.boundary = Max(state.is_tiered ? state.tiering.boundary : DT_NOBEGIN,
