@@ -108,6 +108,14 @@ SELECT twice('tr', $$INSERT INTO tr VALUES (5, 0), (-1, 0), (2, 77), (3, 0), (6,
 SELECT count(*), count(DISTINCT events)
 FROM (SELECT string_agg(event, ',' ORDER BY step) AS events FROM fired GROUP BY schema) s;
 
+\echo == a writable CTE that runs during DO UPDATE
+CALL twins('lazy', 'id int NOT NULL, n int', 'id');
+SELECT twice('lazy', 'INSERT INTO lazy VALUES (1), (2)');
+SELECT twice('lazy', $$WITH i AS (INSERT INTO lazy VALUES (4, 4) ON CONFLICT DO NOTHING RETURNING n)
+    INSERT INTO lazy VALUES (3), (1), (4) ON CONFLICT (id) DO UPDATE SET n = (TABLE i)$$);
+SELECT twice('lazy', $$WITH d AS (DELETE FROM lazy WHERE id = 2 RETURNING id)
+    INSERT INTO lazy VALUES (5), (1), (2) ON CONFLICT (id) DO UPDATE SET n = (TABLE d)$$);
+
 \echo == volatile sources are not evaluated ahead
 CALL twins('ahead', 'id int NOT NULL, n int', 'id');
 CREATE FUNCTION next_id() RETURNS int LANGUAGE sql AS 'SELECT coalesce(max(id), 0) + 1 FROM ahead';

@@ -474,11 +474,21 @@ open_window(Upsert *upsert, TupleTableSlot *slot)
 	MemoryContextSwitchTo(caller);
 }
 
+/* Has nothing else changed the log?  A writable CTE does so without beginning an operation. */
+static bool
+window_is_current(const Upsert *upsert)
+{
+	const PendingExtent *seen = &upsert->window.extent;
+	const PendingExtent *now = &upsert->table->extent;
+
+	return seen->operations == now->operations && seen->rows == now->rows && seen->files == now->files &&
+		seen->deletes == now->deletes && seen->set_rows == now->set_rows;
+}
+
 static KeyMatch *
 find_match(Upsert *upsert, TupleTableSlot *slot)
 {
 	KeyWindow  *window = &upsert->window;
-	const PendingExtent *now = &upsert->table->extent;
 	uint32		number = KEY_SET_NONE;
 
 	/* A record key needs no NOT NULL constraint. */
@@ -490,9 +500,7 @@ find_match(Upsert *upsert, TupleTableSlot *slot)
 					errmsg("null value in key column \"%s\"",
 						   upsert->key->relation->columns[upsert->attnums[i] - 1].name));
 	}
-	if (window->keys != NULL && window->extent.operations == now->operations &&
-		window->extent.rows == now->rows && window->extent.files == now->files &&
-		window->extent.deletes == now->deletes && window->extent.set_rows == now->set_rows)
+	if (window->keys != NULL && window_is_current(upsert))
 		number = unique_keys_find(window->keys, key_of(upsert, slot));
 	if (number == KEY_SET_NONE)
 	{
@@ -585,7 +593,7 @@ update_row(Upsert *upsert, KeyMatch *match, TupleTableSlot *proposed)
 	row_check_update(estate, result, new);
 
 	/* The expressions and triggers may have run other commands. */
-	is_undisturbed = upsert->window.extent.operations == upsert->table->extent.operations;
+	is_undisturbed = window_is_current(upsert);
 	if (!statement_delete_row(upsert->target, match->number, CMD_UPDATE))
 		return NULL;
 	row_updater_add(upsert->updater, match->number, new, old);
