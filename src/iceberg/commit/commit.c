@@ -447,6 +447,7 @@ iceberg_commit_copy(LakeArena *arena, LakeCommit *original,
 	commit->attempt = original->attempt;
 	commit->seen_revisions = original->seen_revisions;
 	commit->seen_base_id = original->seen_base_id;
+	commit->seen_target_id = original->seen_target_id;
 	commit->seen_branches = original->seen_branches;
 	commit->seen_required = original->seen_required;
 	commit->seen_history = original->seen_history;

@@ -83,6 +83,7 @@ struct LakeCommit
 	ManifestMerge *merge;
 	int			seen_revisions; /* commit_rewrite_revisions() at creation */
 	int64_t		seen_base_id;	/* changed ref's base in the first attempt */
+	int64_t		seen_target_id; /* and the base of its target */
 	uint64_t	seen_branches;	/* hash of the first head's other branches */
 	uint64_t	seen_required;	/* hash of its required columns */
 	CherryPick *pick;			/* for HISTORY_CHERRYPICK, else NULL */

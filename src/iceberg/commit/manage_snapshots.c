@@ -122,6 +122,26 @@ check_target(const LakeCommit *commit)
 						 ref_kind_name(history->is_tag), history->ref);
 }
 
+/*
+ * If the target is a snapshot of this transaction, rebuilding it on a newer head
+ * would publish rows that have been neither seen nor validated.
+ */
+static const Conflict *
+check_target_base(LakeCommit *commit)
+{
+	const HistoryChange *history = commit->options->history;
+	LakeSnapshot target = {.id = history->snapshot_id};
+	int64_t		base_id = commit_base(commit, &target).snapshot_id;
+
+	if (commit->attempt == 1)
+		commit->seen_target_id = base_id;
+	if (commit->seen_target_id == base_id)
+		return NULL;
+	return conflict_make(commit->arena, CONFLICT_HISTORY,
+						 "A concurrent commit has changed the rows that branch \"%s\" was to receive.",
+						 history->ref);
+}
+
 /* Validates one retention setting, and returns true if it changes. */
 static bool
 check_setting(const char *name, int64_t value, int64_t limit, int64_t old)
@@ -222,6 +242,8 @@ set_ref(LakeCommit *commit)
 		return NULL;
 	}
 	conflict = check_target(commit);
+	if (conflict == NULL && !history->is_tag && (ref != NULL || strcmp(history->ref, "main") == 0))
+		conflict = check_target_base(commit);
 	if (conflict != NULL)
 		return conflict;
 	if (is_changed || ref == NULL || ref->snapshot_id != history->snapshot_id)

@@ -102,6 +102,9 @@ permutation s1_begin s1_branch s2_branch s1_commit s2_ids
 permutation s1_begin s1_branch s1_insert s2_branch s2_insert s1_commit s2_ids
 permutation s1_begin s1_branch s2_drop s1_commit s2_ids
 permutation s1_begin s1_branch s1_forward s2_rollback s1_commit s2_ids
+# A fast-forward publishes no row that it has not validated.
+permutation s1_begin s1_branch s1_forward s2_branch s1_commit s2_ids
+permutation s1_begin s1_branch s1_forward s2_other s1_main s1_commit s2_ids
 
 # An insert concurrent with a rollback, and concurrent property changes
 permutation s1_begin s1_insert s2_rollback s1_commit s2_main
