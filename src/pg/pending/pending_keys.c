@@ -6,9 +6,9 @@
  *
  * Invariants:
  *
- * 1. A log that checks keys records its base at the first check.  If its commit is built on
- * a later version, the rows added in between are compared with its own.  Recording the version
- * that was checked would not do, since the next statement may have to check an older one.
+ * 1. A log records the snapshot that its keys were checked against.  If its commit is built on
+ * another one, the rows added in between are compared with its own.  If the checks have read
+ * several snapshots, all rows are, since a rollback can restore a row that only one of them lacks.
  *
  * 2. That comparison is by the keys themselves.  Comparing bounds, as the formats do for
  * the filter of an UPDATE, would fail two loads that draw from the same sequence.
@@ -35,19 +35,22 @@
 #include "table/change_plan.h"
 #include "table/history.h"
 
-/* What a log's commit has to check.  Rolling back to a savepoint keeps it. */
-struct PendingKeys
+/*
+ * What a log's commit has to check for one key in one branch.  An unused log can move to another
+ * branch, and two foreign tables can declare different keys.  Rolling back to a savepoint keeps it.
+ */
+typedef struct PendingKeys
 {
+	struct PendingKeys *next;
+	char	   *branch;
 	char	   *constraint;		/* the key's name */
 	List	   *field_ids;
 	char	   *base;			/* no check has read an older version */
 	const LakeTable *base_table;	/* that version, if rows are staged */
-	int64		since_id;		/* its snapshot, or -1 if that is unknown */
-	int64		checked_id;		/* the last other snapshot checked, or
-								 * since_id */
+	int64		checked_id;		/* the snapshot that all checks read, or -1 */
 	const Predicate *filter;	/* matches the keys; NULL matches all */
 	bool		is_upsert;		/* would a retry not be a violation? */
-};
+} PendingKeys;
 
 DuplicateSearch
 pending_key_search(const LakeRelation *version, KeyFields key)
@@ -141,37 +144,52 @@ pending_own_sources(RowSources *sources, PendingTable *table, const PendingView 
 
 /* ---- the commit ---- */
 
+/* Returns the log's entry for a key in a branch, or NULL. */
+static PendingKeys *
+find_keys(const PendingTable *table, KeyFields key, const char *branch)
+{
+	for (PendingKeys *keys = table->keys; keys != NULL; keys = keys->next)
+	{
+		bool		is_same = strcmp(keys->branch, branch) == 0 && key.count == list_length(keys->field_ids);
+
+		for (int i = 0; is_same && i < key.count; i++)
+			is_same = list_member_int(keys->field_ids, key.fields[i]->id);
+		if (is_same)
+			return keys;
+	}
+	return NULL;
+}
+
 void
 pending_keys_note(PendingTable *table, const PrimaryKey *key, const LakeRelation *version,
 				  const Predicate *filter, bool is_upsert)
 {
 	const LakeRelation *base = pending_base(table);
 	MemoryContext caller = MemoryContextSwitchTo(table->context);
-	struct PendingKeys *keys = table->keys;
+	PendingKeys *keys = find_keys(table, key->key, table->branch);
+	int64		checked_id;
 
+	/* A chain's snapshots are rebuilt on top of those that we must examine. */
+	checked_id = table->previous != NULL || version->snapshot == NULL ? -1 : version->snapshot->id;
 	if (keys == NULL)
 	{
 		keys = palloc0(sizeof *keys);
+		keys->next = table->keys;
+		keys->branch = pstrdup(table->branch);
 		keys->constraint = primary_key_name(key->relation->relid);
 		for (int i = 0; i < key->key.count; i++)
 			keys->field_ids = lappend_int(keys->field_ids, key->key.fields[i]->id);
 		keys->base = pstrdup(base->table->metadata_location);
 		if (format_stages_rows(base->table->format))
 			keys->base_table = lake_table_at(base, keys->base);
-
-		/*
-		 * A chain's snapshots are rebuilt on top of those that we must
-		 * examine.
-		 */
-		keys->since_id = table->previous != NULL || base->snapshot == NULL ? -1 : base->snapshot->id;
-		keys->checked_id = keys->since_id;
+		keys->checked_id = checked_id;
 		keys->filter = filter == NULL ? NULL : predicate_copy(lake_current_arena(), filter);
 		table->keys = keys;
 	}
 	else
 		keys->filter = NULL;
-	if (table->previous == NULL && version->snapshot != NULL && version->snapshot->id != keys->since_id)
-		keys->checked_id = version->snapshot->id;
+	if (keys->checked_id != checked_id)
+		keys->checked_id = -1;
 	keys->is_upsert |= is_upsert;
 	MemoryContextSwitchTo(caller);
 }
@@ -191,45 +209,66 @@ pending_branch_head(const LakeTable *table, ObjectStore *store, const char *bran
  * DETAIL omits the key, since the role that commits may not be the one that wrote it.
  */
 static _Noreturn void
-throw_duplicate(const PendingTable *log, const LakeTable *head, const char *path)
+throw_duplicate(const PendingTable *log, const PendingKeys *keys, const LakeTable *head, const char *path)
 {
 	const char *ours = psprintf("lakefdw-%016llx-", (unsigned long long) GetSystemIdentifier());
 
-	if (log->keys->is_upsert || (path != NULL && strstr(path, ours) == NULL))
+	if (keys->is_upsert || (path != NULL && strstr(path, ours) == NULL))
 		conflict_throw(pending_base(log), log, head, CONFLICT_ADDED_ROWS,
 					   "A concurrent commit has added a row with a primary key that this transaction adds too.");
 	ereport(ERROR,
 			errcode(ERRCODE_UNIQUE_VIOLATION),
-			errmsg("duplicate key value violates unique constraint \"%s\"", log->keys->constraint),
+			errmsg("duplicate key value violates unique constraint \"%s\"", keys->constraint),
 			errdetail("A concurrent transaction has committed the same key."),
-			err_generic_string(PG_DIAG_CONSTRAINT_NAME, log->keys->constraint));
+			err_generic_string(PG_DIAG_CONSTRAINT_NAME, keys->constraint));
 }
 
 /* Sets up a search for the log's key in a version.  Returns false if that lacks the key. */
 static bool
-begin_search(DuplicateSearch *search, const PendingTable *log, const LakeRelation *version)
+begin_search(DuplicateSearch *search, const PendingKeys *keys, const LakeRelation *version)
 {
-	const LakeField **fields = palloc(list_length(log->keys->field_ids) * sizeof *fields);
+	const LakeField **fields = palloc(list_length(keys->field_ids) * sizeof *fields);
 	ListCell   *cell;
 
-	foreach(cell, log->keys->field_ids)
+	foreach(cell, keys->field_ids)
 	{
 		fields[foreach_current_index(cell)] = lake_schema_find_id(version->schema, lfirst_int(cell));
 		/* Dropping a column drops the key. */
 		if (fields[foreach_current_index(cell)] == NULL)
 			return false;
 	}
-	*search = pending_key_search(version, (KeyFields) {list_length(log->keys->field_ids), fields});
+	*search = pending_key_search(version, (KeyFields) {list_length(keys->field_ids), fields});
 	search->ignores_repeats = true;
 	return true;
 }
 
+void
+pending_keys_check_staged(PendingTable *log)
+{
+	const LakeTable *base = log->relation->table;
+
+	if (!format_stages_rows(base->format) || log->extent.deletes == 0)
+		return;
+	for (const PendingKeys *keys = log->keys; keys != NULL; keys = keys->next)
+	{
+		DuplicateSearch search;
+
+		if (strcmp(base->metadata_location, keys->base) == 0 || !begin_search(&search, keys, log->relation))
+			continue;
+		search.ignores_repeats = false;
+		pending_own_sources(&search.added, log, pending_view(log, InvalidCommandId), (PendingPosition) {0}, true);
+		duplicate_search_begin(&search);
+		if (duplicate_search_finish(&search, &(RowSources) {0}) != NULL)
+			throw_duplicate(log, keys, base, NULL);
+	}
+}
+
 /* Compares the keys that staged rows add with the files that head has gained since the base. */
 static void
-compare_inserted(PendingTable *log, const LakeTable *head, const TableUpdates *updates)
+compare_inserted(PendingTable *log, const PendingKeys *keys, const LakeTable *head, const TableUpdates *updates)
 {
 	LakeArena  *arena = lake_current_arena();
-	const LakeTable *base = log->keys->base_table;
+	const LakeTable *base = keys->base_table;
 	const PendingView *view = pending_view(log, InvalidCommandId);
 	LakeRelation version = *log->relation;
 	RowSources	old = {.arena = arena};
@@ -238,8 +277,8 @@ compare_inserted(PendingTable *log, const LakeTable *head, const TableUpdates *u
 
 	version.table = head;
 	version.schema = head->schema;
-	if (strcmp(head->metadata_location, log->keys->base) == 0 || log->extent.is_truncated ||
-		!begin_search(&search, log, &version))
+	if (strcmp(head->metadata_location, keys->base) == 0 || log->extent.is_truncated ||
+		!begin_search(&search, keys, &version))
 		return;
 	row_sources_add_plan(&search.added, head->format->plan_inserted(arena, updates));
 	duplicate_search_begin(&search);
@@ -258,44 +297,50 @@ compare_inserted(PendingTable *log, const LakeTable *head, const TableUpdates *u
 		lake_array_append(&old, (RowSource) {task, .deleted = deleted});
 	}
 	if (duplicate_search_finish(&search, &old) != NULL)
-		throw_duplicate(log, head, NULL);
+		throw_duplicate(log, keys, head, NULL);
 }
 
+/* base is the only snapshot whose rows the commit may rewrite, or NULL. */
 static void
-compare_keys(const PendingTable *log, const LakeTable *head, const LakeSnapshot *since,
-			 const LakeRelation *result)
+compare_keys(const PendingTable *log, const PendingKeys *keys, const LakeTable *head,
+			 const LakeSnapshot *since, const LakeRelation *result, const LakeSnapshot *base)
 {
 	DuplicateSearch search;
 	const char *path;
 
-	if (!begin_search(&search, log, result))
+	if (!begin_search(&search, keys, result))
 		return;
+
+	/*
+	 * The duplicates that a checked snapshot already had are not ours.  But
+	 * rewriting an unchecked row puts it in the same files as our new rows.
+	 */
+	search.ignores_repeats = base != NULL && base->id == keys->checked_id;
 	if (duplicate_search_snapshots(&search, result->table, since,
-								   pending_branch_head(head, log->relation->store, log->branch),
-								   pending_branch_head(result->table, result->store, log->branch),
+								   pending_branch_head(head, log->relation->store, keys->branch),
+								   pending_branch_head(result->table, result->store, keys->branch),
 								   &path) != NULL)
-		throw_duplicate(log, head, path);
+		throw_duplicate(log, keys, head, path);
 }
 
 /* Might others have added one of the log's keys?  Sets *since, or leaves it NULL if unknown. */
 static bool
-needs_comparison(const PendingTable *log, const LakeTable *head, const LakeSnapshot **since)
+needs_comparison(const PendingTable *log, const PendingKeys *keys, const LakeTable *head,
+				 const LakeSnapshot **since)
 {
 	LakeArena  *arena = lake_current_arena();
 	ObjectStore *store = log->relation->store;
-	const LakeSnapshot *latest = pending_branch_head(head, store, log->branch);
+	const LakeSnapshot *latest = pending_branch_head(head, store, keys->branch);
 
-	if (latest == NULL || strcmp(head->metadata_location, log->keys->base) == 0)
+	if (latest == NULL || strcmp(head->metadata_location, keys->base) == 0)
 		return false;
-
-	/* A rollback can restore a row of the base that a check has not seen. */
-	if (log->keys->since_id >= 0 &&
-		(log->keys->checked_id == log->keys->since_id ||
-		 table_lineage(arena, head, store, log->keys->checked_id, latest->id).is_complete))
-		*since = table_find_snapshot(arena, head, store, log->keys->since_id);
+	if (keys->checked_id != -1)
+		*since = table_find_snapshot(arena, head, store, keys->checked_id);
+	if (*since == NULL && keys->filter == NULL)
+		return true;
 	return table_plan_changes(arena, head, store, *since, latest,
 							  log->write != NULL && lake_schema_equal(head->schema, log->write->schema) ?
-							  log->keys->filter : NULL)->added_count > 0;
+							  keys->filter : NULL)->added_count > 0;
 }
 
 void
@@ -304,26 +349,27 @@ pending_keys_validate(PendingTable *table, const LakeTable *head, const TableUpd
 	LakeRelation result = *table->relation;
 	const char *location = NULL;
 
-	if (format_stages_rows(head->format))
-	{
-		if (table->keys != NULL && updates != NULL)
-			compare_inserted(table, head, updates);
-		return;
-	}
 	for (const PendingTable *log = table; log != NULL && updates != NULL; log = log->previous)
 	{
-		const LakeSnapshot *since = NULL;
-
-		if (log->keys == NULL || !needs_comparison(log, head, &since))
-			continue;
-		if (location == NULL)
+		for (const PendingKeys *keys = log->keys; keys != NULL; keys = keys->next)
 		{
-			result.table = head;
-			location = pending_write_version(&result, updates);
-			result.table = lake_table_at(&result, location);
-			result.schema = result.table->schema;
+			const LakeSnapshot *since = NULL;
+
+			if (format_stages_rows(head->format))
+				compare_inserted(table, keys, head, updates);
+			else if (needs_comparison(log, keys, head, &since))
+			{
+				if (location == NULL)
+				{
+					result.table = head;
+					location = pending_write_version(&result, updates);
+					result.table = lake_table_at(&result, location);
+					result.schema = result.table->schema;
+				}
+				compare_keys(log, keys, head, since, &result,
+							 table->previous == NULL ? table->relation->snapshot : NULL);
+			}
 		}
-		compare_keys(log, head, since, &result);
 	}
 	if (location != NULL)
 		uncommitted_discard(result.store->uncommitted, location);

@@ -54,6 +54,12 @@ extern void pending_keys_note(PendingTable *table, const PrimaryKey *key,
 							  const LakeRelation *version, const Predicate *filter, bool is_upsert);
 
 /*
+ * Raises 23505 or 40001 if the log's staged rows repeat a key, as they do after it has updated
+ * a concurrently added duplicate.  Call it before building the commit, which deletes those rows.
+ */
+extern void pending_keys_check_staged(PendingTable *log);
+
+/*
  * Raises 23505 or 40001 if applying updates to head, the latest committed version, would
  * give a row of the chain the key of a row that another transaction has added.
  */

@@ -46,6 +46,9 @@ step s1_put		{ SET lakefdw.injection_point = 'after-put'; }
 step s1_name	{ SET lakefdw.injection_point = 'before-name'; }
 step s1_update	{ UPDATE h SET note = 's1' WHERE id = 3; }
 step s1_inner	{ SELECT add_row(98, 'p/q'); }
+step s1_add		{ BEGIN; SELECT add_row(99, 'p'); }
+step s1_both	{ UPDATE nested SET ts = 2 WHERE id = 99; }
+step s1_commit	{ COMMIT; }
 
 session s2
 step s2_put		{ SELECT hold('after-put'); }
@@ -65,6 +68,9 @@ permutation s1_put s2_put s1_update s2_other s2_release s2_rows
 
 # The next commit must not get the id of a canceled instant, and be taken for it.
 permutation s1_name s2_name s1_update s2_cancel(s1_update) s2_release s2_other s2_resolve s2_rows
+
+# Updating the other writer's row must not hide that its key is a duplicate.
+permutation s1_add s2_outer s1_both s1_commit
 
 # Spark would not find a partition within one that has been created meanwhile.
 # Hiding the first files stands for two commits that begin at the same moment.

@@ -1,0 +1,60 @@
+# Duplicate keys that only COMMIT can find, because the other writer takes no key locks.
+
+setup
+{
+	CREATE EXTENSION lakefdw;
+	SELECT create_lake_server();
+	CREATE SCHEMA delta;
+	CREATE FOREIGN TABLE t (id int NOT NULL, n int) SERVER lake
+		OPTIONS (create_if_missing 'true', primary_key 'id');
+	CREATE FOREIGN TABLE by_n (id int NOT NULL, n int NOT NULL) SERVER lake
+		OPTIONS ("table" 't', primary_key 'n');
+	CREATE TABLE delta.t (id int PRIMARY KEY, n int) USING delta;
+}
+setup { INSERT INTO t VALUES (1, 0); INSERT INTO delta.t TABLE t; }
+
+teardown
+{
+	DROP SERVER lake CASCADE;
+	DROP SCHEMA delta;
+	DROP EXTENSION lakefdw;
+}
+
+session s1
+setup { BEGIN; }
+step s1_delta { SET LOCAL search_path = delta; }
+step s1_ins1 { INSERT INTO t VALUES (1, 1); }
+step s1_ins2 { INSERT INTO t VALUES (2, 1); }
+step s1_ins4 { INSERT INTO t VALUES (4, 1); }
+step s1_ins5 { INSERT INTO t VALUES (5, 1); }
+step s1_by_n { INSERT INTO by_n VALUES (9, 9); }
+step s1_update { UPDATE t SET n = n + 10; }
+step s1_delete { DELETE FROM t WHERE id = 3; }
+step s1_compact { SELECT count(*) FROM lake.rewrite_data_files('t', options => jsonb_build_object('rewrite-all', 'true')); }
+step s1_revert { SELECT rows_restored FROM lake.revert_snapshot('t', ref => 'main'); }
+step s1_branch { SET LOCAL lakefdw.branch = b; }
+step s1_commit { COMMIT; }
+
+session s2
+setup { RESET search_path; SET lakefdw.write_lock = off; }
+step s2_delta { SET search_path = delta; }
+step s2_branch { SELECT name FROM lake.create_branch('t', 'b'); }
+step s2_ins1 { INSERT INTO t VALUES (1, 2); }
+step s2_insert { INSERT INTO t VALUES (2, 2), (3, 2); }
+step s2_delete { SELECT set_config('test.old', snapshot_id::text, false) IS NOT NULL AS saved FROM lake.refs('t'); DELETE FROM t; }
+step s2_restore { SELECT count(*) FROM lake.rollback_to_snapshot('t', current_setting('test.old')::bigint); }
+step s2_show { TABLE t ORDER BY id; }
+
+# The transaction rewrites the other writer's row.
+permutation s1_ins2 s2_insert s1_update s1_commit s2_show
+permutation s1_ins2 s2_insert s1_compact s1_commit s2_show
+permutation s1_delta s2_delta s1_ins2 s2_insert s1_delete s1_commit s2_show
+permutation s1_ins4 s2_insert s1_update s1_commit s2_show
+
+# The transaction also uses another key, or goes on to another branch.
+permutation s2_branch s2_delete s1_revert s1_branch s1_ins4 s2_ins1 s1_commit s2_show
+permutation s1_by_n s1_ins2 s2_insert s1_commit s2_show
+
+# A rollback restores a key that only one of the checked snapshots lacks.
+permutation s1_ins4 s2_delete s1_ins1 s2_restore s2_insert s1_ins5 s1_commit s2_show
+permutation s1_delta s2_delta s1_ins4 s2_delete s1_ins1 s2_restore s1_commit s2_show
