@@ -136,13 +136,14 @@ pending_add_read(PendingTable *table, PendingUse use, const Predicate *filter)
 }
 
 void
-pending_add_lock(PendingTable *table, const Predicate *rows)
+pending_add_lock(PendingTable *table, const char *branch, const Predicate *rows)
 {
 	pending_begin_operation(table);
 	PENDING_GROW(table, table->log.locks, table->extent.locks, table->log.lock_capacity);
 	table->log.locks[table->extent.locks] = rows == NULL ? NULL :
 		predicate_copy(lake_arena_of(table->context), rows);
 	table->extent.locks++;
+	table->extent.locks_other_branch |= strcmp(branch, table->branch) != 0;
 }
 
 void

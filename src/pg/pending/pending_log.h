@@ -34,9 +34,10 @@ extern PendingRead *pending_add_read(PendingTable *table, PendingUse use,
 
 /*
  * Records SELECT FOR UPDATE or SHARE.  The transaction fails if another one changes a row
- * that matches a normalized filter, which is copied, or anything at all if that is NULL.
+ * that matches a normalized filter, which is copied, or anything at all if that is NULL
+ * or the branch is not the log's.
  */
-extern void pending_add_lock(PendingTable *table, const Predicate *rows);
+extern void pending_add_lock(PendingTable *table, const char *branch, const Predicate *rows);
 
 /*
  * Makes the log a revert or a partition overwrite.  intent is copied.  The log

@@ -182,7 +182,7 @@ pending_keeps_locks(const PendingTable *table, const LakeTable *head)
 {
 	bool		locks_table = false;
 
-	if (table->previous != NULL)
+	if (table->previous != NULL || table->extent.locks_other_branch)
 		return false;
 	for (int i = 0; i < table->extent.locks; i++)
 		locks_table |= table->log.locks[i] == NULL;

@@ -130,6 +130,7 @@ typedef struct PendingExtent
 	int			files;			/* spilled files */
 	int			reads;
 	int			locks;			/* see pending_add_lock() */
+	bool		locks_other_branch; /* is one of them not in the log's? */
 	int			deferred;
 	int			flushed;		/* deferred callbacks that have run */
 	int			operations;

@@ -692,7 +692,8 @@ scan_finish_startup(LakeScan *scan, bool may_be_stale)
 	if (may_be_stale && scan->startup.needs_locked_rows)
 		lock_check_rows(scan->version.relation, scan->startup.locked_rows);
 	if (is_locked(scan))
-		pending_add_lock(pending_begin(scan->version.relation, PENDING_LOCK), scan->startup.locked_rows);
+		pending_add_lock(pending_begin(scan->version.relation, PENDING_LOCK),
+						 scan->version.relation->branch, scan->startup.locked_rows);
 	if (scan->startup.begin_write != NULL)
 		scan->startup.begin_write(scan->startup.begin_write_arg);
 	MemoryContextSwitchTo(caller);
