@@ -43,6 +43,7 @@ typedef struct DeltaCommit
 	int64_t		read_version;	/* NOT_READ before the first attempt, if
 								 * unknown */
 	int			attempts;
+	int			seen_revisions; /* rewrite_revisions() at creation */
 
 	/* the latest attempt */
 	int64_t		built_on;		/* committed version */
@@ -135,6 +136,20 @@ conflict(ConflictKind kind, const char *text)
 	return (CommitAttempt) {.conflict_kind = kind, .conflict = text};
 }
 
+/* Returns how often concurrent commits have altered the output of the earlier steps' compactions. */
+static int
+rewrite_revisions(const DeltaCommit *commit)
+{
+	int			sum = 0;
+
+	while ((commit = commit_of(commit->options.previous)) != NULL)
+	{
+		if (commit->options.changes != NULL && commit->options.changes->rewrite != NULL)
+			sum += commit->options.changes->rewrite->revision;
+	}
+	return sum;
+}
+
 LakeCommit *
 delta_commit_create(LakeArena *arena, const CommitOptions *options)
 {
@@ -142,6 +157,7 @@ delta_commit_create(LakeArena *arena, const CommitOptions *options)
 
 	commit->arena = arena;
 	commit->options = *options;
+	commit->seen_revisions = rewrite_revisions(commit);
 	commit->read_version = options->previous != NULL ? commit_of(options->previous)->built_on :
 		options->changes != NULL ? options->changes->base_snapshot_id :
 		options->history != NULL && options->history->kind != HISTORY_EXPIRE ?
@@ -304,6 +320,12 @@ change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 
 	if (reason != NULL)
 		return conflict(CONFLICT_TABLE, reason);
+
+	/* We would overwrite the deletes that a compaction has carried over. */
+	if (changes->rewrite == NULL && changes->removed_count + changes->referenced_count > 0 &&
+		commit->seen_revisions != rewrite_revisions(commit))
+		return conflict(CONFLICT_DELETED_ROWS,
+						"A concurrent commit has changed files that this transaction compacted before it deleted or updated rows.");
 	if (changes->intent.reverted_id != NULL)
 		delta_check_unexpired(commit->arena, commit->options.store, head,
 							  strtoll(changes->intent.reverted_id, NULL, 10));

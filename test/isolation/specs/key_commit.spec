@@ -1,4 +1,4 @@
-# Duplicate keys that only COMMIT can find, because the other writer takes no key locks.
+# Conflicts that only COMMIT can find, because the other writer takes no key locks.
 
 setup
 {
@@ -33,6 +33,9 @@ step s1_delete { DELETE FROM t WHERE id = 3; }
 step s1_compact { SELECT count(*) FROM lake.rewrite_data_files('t', options => jsonb_build_object('rewrite-all', 'true')); }
 step s1_revert { SELECT rows_restored FROM lake.revert_snapshot('t', ref => 'main'); }
 step s1_branch { SET LOCAL lakefdw.branch = b; }
+step s1_lock { SELECT n FROM t WHERE id = 1 FOR UPDATE; }
+# The message of a Delta conflict has the table's path.
+step s1_rebase { DO $$BEGIN PERFORM FROM t; EXCEPTION WHEN serialization_failure THEN RAISE NOTICE 'conflict'; END$$; ROLLBACK; }
 step s1_commit { COMMIT; }
 
 session s2
@@ -40,6 +43,9 @@ setup { RESET search_path; SET lakefdw.write_lock = off; }
 step s2_delta { SET search_path = delta; }
 step s2_branch { SELECT name FROM lake.create_branch('t', 'b'); }
 step s2_ins1 { INSERT INTO t VALUES (1, 2); }
+step s2_in_branch { SET lakefdw.branch = b; UPDATE t SET n = 7; RESET lakefdw.branch; }
+step s2_vectors { SELECT count(*) FROM lake.set_properties('t', jsonb_build_object('delta.enableDeletionVectors', 'true')); }
+step s2_del1 { DELETE FROM t WHERE id = 1; }
 step s2_insert { INSERT INTO t VALUES (2, 2), (3, 2); }
 step s2_delete { SELECT set_config('test.old', snapshot_id::text, false) IS NOT NULL AS saved FROM lake.refs('t'); DELETE FROM t; }
 step s2_restore { SELECT count(*) FROM lake.rollback_to_snapshot('t', current_setting('test.old')::bigint); }
@@ -54,6 +60,12 @@ permutation s1_ins4 s2_insert s1_update s1_commit s2_show
 # The transaction also uses another key, or goes on to another branch.
 permutation s2_branch s2_delete s1_revert s1_branch s1_ins4 s2_ins1 s1_commit s2_show
 permutation s1_by_n s1_ins2 s2_insert s1_commit s2_show
+
+# A row is locked in another branch than the one that has been written to.
+permutation s2_branch s1_ins4 s1_branch s1_lock s2_in_branch s1_commit
+
+# A deletion vector must not replace the one that the transaction's compaction has carried over.
+permutation s1_delta s2_delta s2_vectors s2_insert s1_compact s1_delete s1_compact s2_del1 s1_rebase s2_show
 
 # A rollback restores a key that only one of the checked snapshots lacks.
 permutation s1_ins4 s2_delete s1_ins1 s2_restore s2_insert s1_ins5 s1_commit s2_show
