@@ -243,11 +243,6 @@ SET lakefdw.wap_id = 'audit';
 DELETE FROM words_lake;
 RESET lakefdw.wap_id;
 
--- A new collation cannot give a hot row the key of a cold one.
-CREATE COLLATION loose (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
-INSERT INTO words VALUES ('A', '2000-01-01');
-ALTER TABLE words ALTER word TYPE text COLLATE loose;
-
 -- The old keys of several partitions are found when the key changes.
 CREATE TABLE spread (v int, id int, at date, PRIMARY KEY (id, at)) PARTITION BY LIST (id);
 CREATE TABLE spread_1 PARTITION OF spread FOR VALUES IN (1);

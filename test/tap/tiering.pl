@@ -206,7 +206,7 @@ is(sql('SELECT n FROM narrowed'), 2, 'no row leaves for a lake table that has lo
 
 SKIP:
 {
-	skip 'the server lacks ICU', 1 if scalar $node->psql('postgres',
+	skip 'the server lacks ICU', 2 if scalar $node->psql('postgres',
 		"CREATE COLLATION loose (provider = icu, locale = 'und-u-ks-level2', deterministic = false)");
 	$node->safe_psql('postgres', "CREATE TABLE logins (who text COLLATE loose PRIMARY KEY, at date);
 		INSERT INTO logins VALUES ('Ann', '2000-01-01');
@@ -214,6 +214,10 @@ SKIP:
 		CALL lake.refresh_mirrors('logins')");
 	like(($node->psql('postgres', "INSERT INTO logins VALUES ('ANN', '2000-01-01')"))[2],
 		qr/conflicts with a cold row/, 'the collation decides whether a key is cold');
+
+	$node->safe_psql('postgres', "ALTER TABLE logins ALTER who TYPE text; INSERT INTO logins VALUES ('ANN', '2000-01-01')");
+	like(($node->psql('postgres', 'ALTER TABLE logins ALTER who TYPE text COLLATE loose'))[2],
+		qr/conflicts with a cold row/, 'a new collation cannot give a hot row the key of a cold one');
 }
 
 # ---- a late row whose statement loads the library ----
