@@ -338,4 +338,15 @@ sql('postgres', $REFRESH);
 has_rows('postgres', 12, 63, 'and the former policy');
 all_return('postgres', 'SELECT sum(v::int) FROM %_lake', 43, 'and the former values');
 
+# ---- a copy that was made before the first refresh ----
+
+mkdir "$dir/early";
+sql('postgres', 'CREATE DATABASE early');
+sql('early', "CREATE EXTENSION lakefdw;
+	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'hosted', warehouse '$dir/early');
+	CREATE TABLE t (id int PRIMARY KEY, at date); SELECT lake.mirror('t', 'lake'); SELECT lake.set_tiering('t', 'at')");
+sql('postgres', 'CREATE DATABASE early_copy TEMPLATE early');
+unlike(error('early_copy', "$CLAIM SELECT lake.set_tiering('t', NULL); $REFRESH"), qr/ERROR/,
+	'a claim still covers a mirror whose tiering has ended');
+
 done_testing();

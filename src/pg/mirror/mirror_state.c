@@ -119,7 +119,7 @@ insert_row(Relation rel, Oid target, const MirrorState *state, StaleRows stale)
 	Datum		values[STATE_COLUMNS] = {
 		[STATE_TARGET] = ObjectIdGetDatum(target),
 		[STATE_REFRESH] = Int64GetDatum(state->refresh),
-		[STATE_STALE_SINCE] = TimestampTzGetDatum(GetCurrentTimestamp()),
+		[STATE_STALE_SINCE] = TimestampTzGetDatum(stale.kind != 0 ? GetCurrentTimestamp() : state->stale_since),
 		[STATE_CHANGES] = Int64GetDatum(state->changes),
 		[STATE_STALE] = CharGetDatum(stale.kind),
 		[STATE_BOUNDS] = PointerGetDatum(stale.bounds),
@@ -132,7 +132,12 @@ insert_row(Relation rel, Oid target, const MirrorState *state, StaleRows stale)
 	bool		is_tiering = state->is_tiered && !state->is_copied;
 	bool		nulls[STATE_COLUMNS] = {
 		[STATE_REFRESH] = !state->is_copied,
-		[STATE_STALE_SINCE] = stale.kind == 0,
+
+		/*
+		 * A mirror without a copy keeps its age, or a claim would no longer
+		 * cover it.
+		 */
+		[STATE_STALE_SINCE] = stale.kind == 0 && (state->is_copied || is_tiering),
 		[STATE_STALE] = stale.kind == 0,
 		[STATE_BOUNDS] = stale.bounds == NULL,
 		[STATE_BOUNDARY] = !is_tiering,
