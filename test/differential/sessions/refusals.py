@@ -11,7 +11,9 @@ REFUSALS = [
     ("migrate", "42809 42804 42P17", "partition|child table"),
     ("branch", "23502 23505 23514 21000 42P10", ""),
     ("history", "23502 23505 23514 55000", ""),
-    ("history", "42704", "branch or tag|wap.id|has expired"),
+    ("history", "42704", "branch or tag|wap.id|has expired|has no snapshots"),
+    # Delta's log lists versions whose files VACUUM has deleted.  Iceberg's files are under data/.
+    ("history", "58P01", r'data file "(?!.*/data/)'),
     # Commands that would lose rows, and changes of an untiered mirror
     ("migrate", "22023", "keep_local|keep_lake"),
     ("migrate", "55000", "They have values in column .*_dropped"),
