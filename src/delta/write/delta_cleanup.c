@@ -110,12 +110,10 @@ delta_expire(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
 		updates->operation = EXPIRY_OPERATION;
 }
 
-void
-delta_check_unexpired(LakeArena *arena, ObjectStore *store, const DeltaTable *head, int64_t version)
+bool
+delta_has_expired(LakeArena *arena, ObjectStore *store, const DeltaTable *head, int64_t version)
 {
-	if (version < read_horizon(arena, store, head).first_kept)
-		lake_throw(LAKE_ERROR_UNDEFINED, "version %lld of the Delta table has expired",
-				   (long long) version);
+	return version < read_horizon(arena, store, head).first_kept;
 }
 
 static bool

@@ -11,9 +11,9 @@
 extern void delta_expire(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
 						 const HistoryChange *change);
 
-/* Throws UNDEFINED if a version has expired, so that its files may be deleted at any time. */
-extern void delta_check_unexpired(LakeArena *arena, ObjectStore *store, const DeltaTable *head,
-								  int64_t version);
+/* Has a version expired, so that its files may be deleted at any time? */
+extern bool delta_has_expired(LakeArena *arena, ObjectStore *store, const DeltaTable *head,
+							  int64_t version);
 
 extern const CleanupOps delta_cleanup_ops;
 

@@ -306,6 +306,17 @@ add_files(const DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *he
 	return missing == NULL ? (CommitAttempt) {0} : removed_file_conflict(commit->arena, missing);
 }
 
+/* Throws if a version has expired, or returns the reason for a conflict if it has done so concurrently. */
+static const char *
+check_unexpired(const DeltaCommit *commit, const DeltaTable *head, int64_t version)
+{
+	if (!delta_has_expired(commit->arena, commit->options.store, head, version))
+		return NULL;
+	if (commit->built_on == commit->read_version)
+		lake_throw(LAKE_ERROR_UNDEFINED, "version %lld of the Delta table has expired", (long long) version);
+	return lake_printf(commit->arena, "Version %lld has expired.", (long long) version);
+}
+
 static CommitAttempt
 change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 {
@@ -326,9 +337,9 @@ change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 		commit->seen_revisions != rewrite_revisions(commit))
 		return conflict(CONFLICT_DELETED_ROWS,
 						"A concurrent commit has changed files that this transaction compacted before it deleted or updated rows.");
-	if (changes->intent.reverted_id != NULL)
-		delta_check_unexpired(commit->arena, commit->options.store, head,
-							  strtoll(changes->intent.reverted_id, NULL, 10));
+	if (changes->intent.reverted_id != NULL &&
+		(reason = check_unexpired(commit, head, strtoll(changes->intent.reverted_id, NULL, 10))) != NULL)
+		return conflict(CONFLICT_HISTORY, reason);
 	if (removes && changes->rewrite == NULL)
 		delta_check_removal(head->definition);
 	attempt = add_files(commit, updates, head);
@@ -379,13 +390,15 @@ static CommitAttempt
 change_history(const DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 {
 	const HistoryChange *change = commit->options.history;
+	const char *reason;
 
 	if (change->kind == HISTORY_EXPIRE)
 	{
 		delta_expire(updates, commit->options.store, head, change);
 		return (CommitAttempt) {0};
 	}
-	delta_check_unexpired(commit->arena, commit->options.store, head, change->snapshot_id);
+	if ((reason = check_unexpired(commit, head, change->snapshot_id)) != NULL)
+		return conflict(CONFLICT_HISTORY, reason);
 
 	/* As in change_files(). */
 	updates->feed = (LakeBytes) {0};
