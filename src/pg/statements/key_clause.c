@@ -201,7 +201,7 @@ AlterTableStmt *
 key_clause_rename(const RenameStmt *rename)
 {
 	Oid			relid = rename->renameType != OBJECT_TABCONSTRAINT ? InvalidOid :
-		utility_find_table(rename->relation);
+		utility_lock_table(rename->relation, AccessExclusiveLock);
 	AlterTableStmt *alter;
 
 	if (!OidIsValid(relid) || key_of_table(relid) == NIL ||

@@ -111,6 +111,12 @@ drops_lake_table(const DropStmt *statement)
 
 /* ---- ALTER TABLE ---- */
 
+static Oid
+lock_altered_table(const AlterTableStmt *statement)
+{
+	return utility_lock_table(statement->relation, AlterTableGetLockLevel(statement->cmds));
+}
+
 /* CREATE TABLE accepts WITH (...), so its users expect SET (...) too. */
 static void
 edit_alter(AlterTableStmt *statement, Oid relid)
@@ -486,7 +492,7 @@ table_statement_run(UtilityCall *call)
 		case T_VacuumStmt:
 			return run_vacuum(call, statement);
 		case T_AlterTableStmt:
-			relid = utility_find_table(((AlterTableStmt *) statement)->relation);
+			relid = lock_altered_table(statement);
 			if (OidIsValid(relid))
 				edit_alter(utility_edit(call), relid);
 			return false;
@@ -516,7 +522,7 @@ needs_hook(void *statement)
 	if (!IsA(statement, AlterTableStmt))
 		return IsA(statement, RenameStmt) && key_clause_rename(statement) != NULL;
 	edited = copyObjectImpl(statement);
-	relid = utility_find_table(edited->relation);
+	relid = lock_altered_table(edited);
 	if (OidIsValid(relid))
 		edit_alter(edited, relid);
 	return !equal(edited, statement);

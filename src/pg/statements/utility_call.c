@@ -6,6 +6,7 @@
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "commands/event_trigger.h"
+#include "commands/tablecmds.h"
 #include "miscadmin.h"
 #include "utils/snapmgr.h"
 
@@ -58,6 +59,16 @@ utility_find_table(const RangeVar *name)
 	Oid			relid = RangeVarGetRelid(name, NoLock, true);
 
 	return OidIsValid(relid) && is_lake_foreign_table(relid) ? relid : InvalidOid;
+}
+
+Oid
+utility_lock_table(const RangeVar *name, LOCKMODE mode)
+{
+	/* A standby cannot take the lock, and the server will reject the command. */
+	if (XactReadOnly || !OidIsValid(utility_find_table(name)))
+		return InvalidOid;
+	(void) RangeVarGetRelidExtended(name, mode, RVR_MISSING_OK, RangeVarCallbackOwnsRelation, NULL);
+	return utility_find_table(name);
 }
 
 void

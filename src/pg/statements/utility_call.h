@@ -22,6 +22,12 @@ extern void utility_run_command(const UtilityCall *call, void *statement,
  */
 extern Oid	utility_find_table(const RangeVar *name);
 
+/*
+ * Likewise for a command that alters the table, but requires ownership and takes the lock, so
+ * that the caller reads the definition that the command will see.
+ */
+extern Oid	utility_lock_table(const RangeVar *name, LOCKMODE mode);
+
 /* Raises 0A000 for a clause that lake tables do not support.  hint may be NULL. */
 extern _Noreturn void utility_reject(const char *clause, const char *hint);
 

@@ -36,6 +36,8 @@ step s1_branch { SET LOCAL lakefdw.branch = b; }
 step s1_lock { SELECT n FROM t WHERE id = 1 FOR UPDATE; }
 # The message of a Delta conflict has the table's path.
 step s1_rebase { DO $$BEGIN PERFORM FROM t; EXCEPTION WHEN serialization_failure THEN RAISE NOTICE 'conflict'; END$$; ROLLBACK; }
+step s1_undo { SELECT count(*) FROM lake.rollback_to_snapshot('t', 0); }
+step s1_rename { ALTER TABLE t RENAME CONSTRAINT t_pkey TO renamed; }
 step s1_commit { COMMIT; }
 
 session s2
@@ -49,6 +51,8 @@ step s2_del1 { DELETE FROM t WHERE id = 1; }
 step s2_insert { INSERT INTO t VALUES (2, 2), (3, 2); }
 step s2_delete { SELECT set_config('test.old', snapshot_id::text, false) IS NOT NULL AS saved FROM lake.refs('t'); DELETE FROM t; }
 step s2_restore { SELECT count(*) FROM lake.rollback_to_snapshot('t', current_setting('test.old')::bigint); }
+step s2_expire { SELECT count(*) FROM lake.expire_snapshots('t', now() + interval '1 minute'); }
+step s2_drop { ALTER TABLE t DROP CONSTRAINT IF EXISTS renamed; }
 step s2_show { TABLE t ORDER BY id; }
 
 # The transaction rewrites the other writer's row.
@@ -70,3 +74,9 @@ permutation s1_delta s2_delta s2_vectors s2_insert s1_compact s1_delete s1_compa
 # A rollback restores a key that only one of the checked snapshots lacks.
 permutation s1_ins4 s2_delete s1_ins1 s2_restore s2_insert s1_ins5 s1_commit s2_show
 permutation s1_delta s2_delta s1_ins4 s2_delete s1_ins1 s2_restore s1_commit s2_show
+
+# The version that a rollback restores expires.
+permutation s1_delta s2_delta s2_del1 s2_ins1 s1_undo s2_expire s1_rebase
+
+# ALTER TABLE sees the key as the command that it waited for has left it.
+permutation s1_rename s2_drop s1_commit s2_ins1
