@@ -113,6 +113,24 @@ SET row_security = off;
 SELECT put();
 ROLLBACK;
 
+-- Another role's function cannot pose as one in that session, with or without a key.
+CREATE TABLE keyless AS SELECT date '2000-01-01' AS at;
+SELECT FROM lake.mirror('keyless', 'recall') m, lake.set_tiering(m, 'at', '1 day');
+CALL lake.refresh_mirrors('keyless');
+BEGIN;
+CREATE PROCEDURE pose(statement text) SECURITY DEFINER SET check_function_bodies = off SET row_security = off
+  LANGUAGE plpgsql AS 'BEGIN EXECUTE statement; END';
+ALTER PROCEDURE pose OWNER TO pg_monitor;
+GRANT USAGE ON SCHEMA recall TO pg_monitor;
+GRANT INSERT ON q, keyless TO pg_monitor;
+SAVEPOINT start;
+CALL pose($$INSERT INTO keyless VALUES ('2000-01-01')$$);
+SELECT count(*) FROM keyless_lake;
+ROLLBACK TO start;
+INSERT INTO lake.catalog_identity TABLE lake.catalog_identity;
+CALL pose($$INSERT INTO q VALUES (1, '2000-01-01')$$);
+ROLLBACK;
+
 -- Nor can another role make the owner's function load an empty mirror.
 BEGIN;
 CREATE TABLE empty (at date);

@@ -33,6 +33,7 @@
 #include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/refresh.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
@@ -223,12 +224,6 @@ reject_cold_keys(const LateKeys *found)
 					get_rel_name(mirror->target)));
 }
 
-static bool
-owns_source(Oid role, void *mirror)
-{
-	return privilege_is_owner(((const Mirror *) mirror)->source, role);
-}
-
 /* The rows of a data-only restore are exempt, because the lake's rows with their keys are their copies. */
 static bool
 needs_check(const LateKeys *keys)
@@ -242,7 +237,7 @@ needs_check(const LateKeys *keys)
 				errmsg("a tiered mirror was changed before the keys of its new rows were checked"),
 				errhint("Add the rows in a separate transaction."));
 	return keys->oldest < mirror_latest_boundary(mirror).value &&
-		!(session_restores_dump() && identity_callers_satisfy(owns_source, mirror) &&
+		!(restored_rows_come_from_owner(mirror->source) &&
 		  (catalog_identity_has_dump() || mirror_state_read(mirror->target, NULL).is_restored));
 }
 

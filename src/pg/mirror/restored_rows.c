@@ -31,16 +31,21 @@ owns_table(Oid role, void *relid)
 	return privilege_is_owner(*(Oid *) relid, role);
 }
 
-/* The caller of a SECURITY DEFINER function controls the settings that identify a restore. */
+/* Both a SECURITY DEFINER function and its caller control the settings that identify a restore. */
+bool
+restored_rows_come_from_owner(Oid relid)
+{
+	return session_restores_dump() && privilege_is_owner(relid, GetUserId()) &&
+		identity_callers_satisfy(owns_table, &relid);
+}
+
 bool
 restored_rows_begin_load(const LakeRelation *relation)
 {
 	const Mirror *mirror = mirror_get(relation->relid);
 	MirrorState state = mirror_state_read(relation->relid, NULL);
 
-	if (!session_restores_dump() || !OidIsValid(mirror->source) ||
-		!privilege_is_owner(mirror->target, GetUserId()) ||
-		!identity_callers_satisfy(owns_table, &(Oid) {mirror->target}))
+	if (!OidIsValid(mirror->source) || !restored_rows_come_from_owner(mirror->target))
 		return false;
 
 	/* With --inserts, an earlier statement may have begun the load. */
@@ -121,7 +126,7 @@ restored_rows_may_be_cold(Oid target, Oid relid, TupleTableSlot *row)
 		return false;
 	boundary = mirror_latest_boundary(mirror);
 	return boundary_row_is_in(&boundary, row, get_attnum(relid, boundary.column), (TimeSpan) {DT_NOBEGIN, boundary.value}) &&
-		!catalog_identity_has_dump() && identity_callers_satisfy(owns_table, &target);
+		!catalog_identity_has_dump() && restored_rows_come_from_owner(target);
 }
 
 void

@@ -9,6 +9,9 @@
 /* If the owner is restoring a dump into the empty lake table of a mirror, prepares for it. */
 extern bool restored_rows_begin_load(const LakeRelation *relation);
 
+/* Is this session restoring a dump, with the privileges of the table's owner? */
+extern bool restored_rows_come_from_owner(Oid relid);
+
 /* Marks all rows of a restored source as stale. */
 extern void restored_rows_mark_source(const Mirror *mirror);
 
