@@ -129,6 +129,20 @@ SELECT sum((SELECT count(t) FROM stamps WHERE k = g % 2)) FROM generate_series(1
 SELECT sum((SELECT count(t) FROM stamps WHERE k = g / 50)) FROM generate_series(1, 100) g;
 \set VERBOSITY default
 
+-- A member shares its input with the key, but only until the cache is filled.
+CREATE FOREIGN TABLE documents (a jsonb, b jsonb, c jsonb, n int, list int[], p pair) SERVER rescan_server
+  OPTIONS (namespace 'rescan_cache', "table" 'documents', create_if_missing 'true');
+INSERT INTO documents SELECT '{"x": "a"}', jsonb_build_object('x', g), '{"x": "c"}', g, ARRAY[g, 1], (g, '')::pair
+  FROM generate_series(1, 3000) g;
+CREATE FOREIGN TABLE aliased (key text OPTIONS (column_name 'b'), a jsonb, b jsonb, c jsonb, n int, list int[])
+  SERVER rescan_server OPTIONS (namespace 'rescan_cache', "table" 'documents');
+SELECT count(*) FROM generate_series(1, 200) g, format('{"x": %s}', g) wanted
+  WHERE (SELECT concat(a ->> 'x', b ->> 'x', c ->> 'x') FROM aliased WHERE key = wanted) = 'a' || g || 'c'
+    AND (SELECT sum(n + e) FROM aliased, unnest(list) e WHERE key = wanted) = 3 * g + 1;
+-- Members that share an input can precede one that only a filter or a sort needs.
+SELECT b ->> 'y' AS y, b ->> 'x' AS x FROM documents WHERE c ->> 'x' = 'c' AND n = 7;
+SELECT a ->> 'y' AS y, a ->> 'x' AS x, (p).x FROM documents ORDER BY 3 DESC LIMIT 1;
+
 -- An underestimated join does not lead to lookups, but a selective one does.
 CREATE FOREIGN TABLE big (id int, v int, w text, x text) SERVER rescan_server
   OPTIONS (namespace 'rescan_cache', "table" 'big', create_if_missing 'true', partition_by 'truncate(5000, id)');

@@ -27,6 +27,18 @@ SET lakefdw.metadata_cache = 0;
 SELECT old FROM lake.at(NULL::both_types, :old) WHERE a IS NOT NULL ORDER BY 1 LIMIT 2;
 RESET lakefdw.metadata_cache;
 
+-- The rescan cache has a column with the id of a member that only the later rescans test.
+CALL make('moved', 'id int, old numeric(38)');
+INSERT INTO moved SELECT generate_series(1, 3000), :number;
+SELECT metadata('moved') ->> 'current-snapshot-id' AS old \gset
+CALL edit('moved', '{schemas,1}', jsonb_set(metadata('moved') #> '{schemas,0}', '{fields,1}', '{"id": 3, "name": "a", "required": false,
+  "type": {"type": "struct", "fields": [{"id": 2, "name": "x", "required": false, "type": "string"}]}}') || '{"schema-id": 1}');
+CALL edit('moved', '{current-schema-id}', '1');
+CREATE TYPE member AS (x text);
+CREATE FOREIGN TABLE both_places (id int, old numeric(38), a member)
+  SERVER reused_ids OPTIONS (namespace 'n', "table" 'moved', snapshot :'old');
+SELECT count((SELECT t FROM both_places t WHERE (a).x = CASE WHEN g > 200 THEN 'x' END OR id = g)) FROM generate_series(1, 210) g;
+
 -- A partition column is promoted before a commit that would merge manifests.
 CALL make('promoted', 'id int, a date', $$, format_version '3', partition_by 'a'$$, '{"commit.manifest.min-count-to-merge": "2"}');
 INSERT INTO promoted VALUES (1, '2020-01-01');

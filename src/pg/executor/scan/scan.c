@@ -87,8 +87,11 @@ create_reader(LakeScan *scan)
 	int			count = 0;
 	TaskReaderOptions options;
 
-	for (; count < scan->binding.column_count && scan->binding.columns[count].input == count; count++)
-		fields[count] = scan->binding.columns[count].source->field;
+	for (int i = 0; i < scan->binding.column_count; i++)
+	{
+		if (scan->binding.columns[i].input == count)
+			fields[count++] = scan->binding.columns[i].source->field;
+	}
 	options = relation_reader_options(scan->version.relation, fields, count,
 									  scan->binding.predicate);
 	if (is_first)

@@ -354,14 +354,15 @@ bind_files(LakeScan *scan)
 	pending_scan_bind(scan);
 }
 
-/* Does the predicate test only fields of the schema? */
+/* Does the predicate test only fields of the schema, as the types that they have there? */
 static bool
 tests_only(const Predicate *predicate, const LakeSchema *schema)
 {
 	bool		found = predicate->op < PREDICATE_IS_NULL;
 
 	for (int i = 0; i < schema->field_count && !found; i++)
-		found = schema->fields[i].id == predicate->field_id;
+		found = schema->fields[i].id == predicate->field_id &&
+			lake_primitive_equal(schema->fields[i].type, predicate->type);
 	for (int i = 0; i < predicate->child_count && found; i++)
 		found = tests_only(predicate->children[i], schema);
 	return found;

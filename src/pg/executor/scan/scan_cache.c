@@ -436,24 +436,24 @@ consider_filling(LakeScan *scan, ScanBatchSource source)
 
 /* ---- searching the cache ---- */
 
-/* Creates a reader for the scan's columns, followed by the other cached ones. */
+/* Creates a reader of all cached fields.  The scan may now have fewer columns. */
 static void
 create_cache_reader(LakeScan *scan)
 {
 	const LakeSchema *schema = &scan->binding.cached->schema;
 	LakeArena  *arena = lake_arena_of(scan->binding.context);
 	const LakeField **fields = lake_alloc_array(arena, schema->field_count + 1, sizeof *fields);
-	int			count = 0;
 	TaskReaderOptions options;
 
-	/* The columns are a subsequence of the schema. */
-	for (int i = 0, others = scan->binding.column_count; i < schema->field_count; i++)
+	for (int i = 0; i < schema->field_count; i++)
+		fields[i] = &schema->fields[i];
+	for (int i = 0; i < scan->binding.column_count; i++)
 	{
-		if (count < scan->binding.column_count &&
-			scan->binding.columns[count].source->field->id == schema->fields[i].id)
-			fields[count++] = &schema->fields[i];
-		else
-			fields[others++] = &schema->fields[i];
+		ScanColumn *column = &scan->binding.columns[i];
+
+		column->input = find_field(schema->fields, schema->field_count, column->source->field->id);
+		if (column->input < 0)
+			elog(ERROR, "column \"%s\" is not in the rescan cache", column->source->name);
 	}
 	options = relation_reader_options(scan->version.relation, fields, schema->field_count, NULL);
 	options.deletes = scan->version.deletes;

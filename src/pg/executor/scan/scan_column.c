@@ -313,7 +313,7 @@ scan_column_fetch_elements(LakeScan *scan, const ScanColumn *column, const uint3
 						   uint32 count, uint32 **owners, Datum **values, bool **nulls)
 {
 	const ColumnConverter *converter = column->converter;
-	ColumnInput input = {scan->binding.reader, column - scan->binding.columns,
+	ColumnInput input = {scan->binding.reader, column->input,
 	.context = CurrentMemoryContext, .budget = RUN_BYTES / 2};
 	ScanColumn	target = {0};
 	const LakeVector *lists;

@@ -97,19 +97,23 @@ bind_member(const LakeScan *scan, Node *expr, ScanColumn *column)
 static int
 find_input(const LakeScan *scan, const ScanColumn *column)
 {
-	for (int i = 0; i < scan->binding.column_count && column->json_route != NULL; i++)
+	int			next = 0;
+
+	for (int i = 0; i < scan->binding.column_count; i++)
 	{
-		if (scan->binding.columns[i].source->field == column->source->field)
-			return i;
+		const ScanColumn *other = &scan->binding.columns[i];
+
+		if (column->json_route != NULL && other->source->field == column->source->field)
+			return other->input;
+		next = Max(next, other->input + 1);
 	}
-	return scan->binding.column_count;
+	return next;
 }
 
 void
 scan_member_bind(LakeScan *scan)
 {
 	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
-	List	   *sharing = NIL;
 	ListCell   *cell;
 
 	if (!scan_has_members(scan))
@@ -124,13 +128,8 @@ scan_member_bind(LakeScan *scan)
 		column->input = find_input(scan, column);
 		column->values = palloc(sizeof(Datum) * SCAN_RUN_ROWS);
 		column->nulls = palloc(sizeof(bool) * SCAN_RUN_ROWS);
-		if (column->input < scan->binding.column_count)
-			sharing = lappend(sharing, column);
-		else
-			scan->binding.columns[scan->binding.column_count++] = *column;
+		scan->binding.columns[scan->binding.column_count++] = *column;
 	}
-	foreach(cell, sharing)
-		scan->binding.columns[scan->binding.column_count++] = *(ScanColumn *) lfirst(cell);
 }
 
 void

@@ -11,7 +11,7 @@ extern bool scan_has_members(const LakeScan *scan);
 
 /*
  * Appends the members to scan->binding.columns, which must have room for them.
- * Those that share another column's input come last.  Allocates in the current
+ * They are in attribute order, which the slot relies on.  Allocates in the current
  * memory context.
  */
 extern void scan_member_bind(LakeScan *scan);

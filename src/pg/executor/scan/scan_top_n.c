@@ -53,6 +53,7 @@ create_threshold(LakeScan *scan)
 {
 	ScanTopN   *top = scan->top_n;
 	TopNOrder	order = {.descending = top->descending, .nulls_first = top->nulls_first};
+	int			index;
 
 	/*
 	 * A parallel scan gets a threshold even without a limit, because all of
@@ -60,10 +61,11 @@ create_threshold(LakeScan *scan)
 	 */
 	if (scan->explain_only || (wanted_rows(top) == 0 && !scan->node->ss.ps.plan->parallel_aware))
 		return;
-	top->read.column = scan_top_n_column(scan);
-	if (top->read.column < 0)
+	index = scan_top_n_column(scan);
+	if (index < 0)
 		return;
-	order.type = scan->binding.columns[top->read.column].source->field->type;
+	top->read.column = scan->binding.columns[index].input;
+	order.type = scan->binding.columns[index].source->field->type;
 	top->read.threshold = top_n_create(lake_current_arena(), &order, wanted_rows(top),
 									   top->sort != NULL);
 	top->read.use = top->sort == NULL ? TOP_N_AGGREGATE :
@@ -108,7 +110,7 @@ scan_top_n_plan(LakeScan *scan)
 	if (relation->snapshot == NULL)
 		return NULL;
 	if (top->read.threshold != NULL)
-		request.bounds_field = scan->binding.columns[top->read.column].source->field;
+		request.bounds_field = scan->binding.columns[scan_top_n_column(scan)].source->field;
 	plan = relation->table->format->plan(lake_current_arena(), relation->table, relation->store,
 										 relation->snapshot, &request);
 	return request.bounds == NULL ? plan : sort_files(top, plan, request.bounds);

@@ -176,7 +176,7 @@ scan_fetch_words(LakeScan *scan, int attribute, const VectorType *type, const ui
 	lake_context_push(&errctx, "scanning", scan->version.title);
 	if (!find_mapping(scan->binding.columns[index].converter, type, &mapping) ||
 		!vector_words_load(lake_current_arena(),
-						   task_reader_column_rows(scan->binding.reader, index, rows, count),
+						   task_reader_column_rows(scan->binding.reader, scan->binding.columns[index].input, rows, count),
 						   &mapping, rows, count, &result))
 		result = fetch_datums(scan, &scan->binding.columns[index], type, rows, count, missing_ok,
 							  attempt);
