@@ -19,7 +19,6 @@
 #include "utils/timestamp.h"
 #include "utils/uuid.h"
 
-#include "base/bits.h"
 #include "base/decimal.h"
 #include "pg/datum/from_datum_scalar.h"
 #include "pg/datum/numeric_build.h"

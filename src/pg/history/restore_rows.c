@@ -11,7 +11,6 @@
 #include "pg/relation/replica.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/metadata_change.h"
-#include "table/history.h"
 
 /* Turns the transaction's pending changes into a snapshot, and opens a version. */
 static LakeRelation *

@@ -17,7 +17,6 @@
 #include "pg/history/revert_rows.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/transaction/begin_write.h"
-#include "pg/transaction/metadata_change.h"
 #include "pg/util/runtime_pg.h"
 #include "table/revert_path.h"
 

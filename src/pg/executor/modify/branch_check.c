@@ -324,7 +324,7 @@ check_rows(const BranchCheck *check)
 	bound = trusted_bound(check->rel, TRUSTED_BOUND);
 	constraints = list_concat(list_constraints(check, after), bound);
 	if (constraints == NIL && check->entry != ENTRY_NEW_FILES && !primary_key_exists(after) &&
-		!file_constraints_limit_values(check->rel, after))
+		!file_constraints_limit_values(after))
 		return;
 	rows = gained_rows(check, after);
 	is_known = is_known_valid(check, &rows);

@@ -76,12 +76,6 @@ narrower_columns(const LakeRelation *relation)
 	return columns;
 }
 
-static bool
-has_generated_columns(Relation rel)
-{
-	return rel->rd_att->constr != NULL && rel->rd_att->constr->has_generated_stored;
-}
-
 /* Does the type contain a date or timestamp that reserves values for the infinities? */
 static bool
 reserves_infinity(const LakeType *type)
@@ -94,9 +88,9 @@ reserves_infinity(const LakeType *type)
 }
 
 bool
-file_constraints_limit_values(Relation rel, const LakeRelation *relation)
+file_constraints_limit_values(const LakeRelation *relation)
 {
-	return has_generated_columns(rel) || narrower_columns(relation) != NULL;
+	return narrower_columns(relation) != NULL;
 }
 
 /*
@@ -315,7 +309,7 @@ file_constraints_check(Relation rel, const GainedRows *rows, const TrustedConstr
 
 	if (constraint != NULL)
 		pull_varattnos((Node *) terms, 1, &columns);
-	else if (rows->are_new && has_generated_columns(rel))
+	else if (rows->are_new && rel->rd_att->constr != NULL && rel->rd_att->constr->has_generated_stored)
 		columns = bms_make_singleton(WHOLE_ROW);
 	else
 		columns = narrower_columns(rows->after);

@@ -23,8 +23,8 @@ typedef struct GainedRows
 extern void file_constraints_check(Relation rel, const GainedRows *rows,
 								   const TrustedConstraint *constraint);
 
-/* Can that check fail for a NULL constraint? */
-extern bool file_constraints_limit_values(Relation rel, const LakeRelation *relation);
+/* Can the type of a column reject a value that its lake type allows? */
+extern bool file_constraints_limit_values(const LakeRelation *relation);
 
 /* Does a file with some of the rows contain a null, even in a deleted row? */
 extern bool file_constraints_find_null(const GainedRows *rows, const LakeField *field);

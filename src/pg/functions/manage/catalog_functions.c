@@ -23,7 +23,6 @@
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
-#include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
