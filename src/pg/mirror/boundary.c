@@ -6,7 +6,8 @@
  * hold under every snapshot:
  *
  * 1. No cold row is at or above the boundary, or has a NULL in the tiering column.  The boundary
- * rises in the transaction that removes rows from the source, and falls only when rows return.
+ * rises in the transaction that removes rows from the source, and falls only when they move back
+ * (tiering/recall.c) or after a restore (restored_rows.c).
  *
  * 2. Below the boundary, a refresh deletes only the rows whose keys are queued or in the source.
  * The key includes the tiering column.

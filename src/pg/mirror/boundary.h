@@ -28,7 +28,10 @@ typedef struct TimeSpan
 	Timestamp	to;
 } TimeSpan;
 
-/* Returns the boundary in a state.  Raises 55000 if the queue lacks the tiering column. */
+/*
+ * Returns the boundary in a state.  Raises 55000 if the queue lacks the tiering column, and 40001
+ * if tiering has ended since.
+ */
 extern Boundary boundary_of(const Mirror *mirror, const MirrorState *state);
 
 /* Likewise for the latest state. */

@@ -8,6 +8,7 @@
  * A commit checks only its own rows, so it keeps the digest only if its parent has it too or is
  * empty (see table/valid_rows.h).  A parent with an earlier digest of ours does not suffice, since
  * another engine may have rolled back to it after ALTER TABLE validated a later snapshot.
+ * After such a command, a table with rows therefore gets no digest until it has been emptied.
  *
  * Partition bounds are not covered.  They depend on other tables, which COMMIT must not lock.
  */

@@ -14,8 +14,8 @@
 extern bool lock_start_query(const QueryDesc *query);
 
 /*
- * Does the latest version still have the relation's rows that match filter, unchanged?  After
- * a change of the table's history or definition, this returns true, and only COMMIT can tell.
+ * Does the latest version still have the relation's rows that match filter, unchanged?  If the
+ * transaction has changed the table's history or definition, this examines the rows of its base.
  */
 extern bool lock_rows_are_current(const LakeRelation *relation, const Predicate *filter);
 

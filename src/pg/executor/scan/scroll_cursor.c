@@ -19,7 +19,7 @@
 /* Marks a Material whose input can be repeated.  Only parallel plans use plan_node_id. */
 #define REPEATABLE_NODE_ID (-1)
 
-/* ExecSupportsBackwardScan(), if lake tables were the only heap tables */
+/* Like ExecSupportsBackwardScan(), but accepts scans of lake tables and rejects those of heap tables. */
 static bool
 scrolls_on_heap(Plan *plan)
 {
