@@ -263,7 +263,76 @@ SELECT lake.set_tiering('spread', 'at');
 CALL lake.refresh_mirrors('spread');
 SELECT v, v IN (SELECT v FROM spread) AS is_hot FROM lake.at(NULL::spread_lake, ref => 'main') ORDER BY v;
 
+-- A row is not lost if the writer that deleted it also expires the snapshots.
 SET client_min_messages = warning;
+\set VERBOSITY terse
+CREATE TYPE color AS ENUM ('red');
+CREATE DOMAIN amount AS int;
+CREATE COLLATION bytes FROM "C";
+CREATE TABLE kept (id int PRIMARY KEY, at date, c color DEFAULT 'red', n amount DEFAULT 1, s text COLLATE bytes);
+INSERT INTO kept VALUES (1, '2000-01-01'), (2, '2000-01-01'), (3, '2999-01-01');
+SELECT FROM lake.mirror('kept', 'tiering_rules');
+CALL lake.refresh_mirrors('kept');
+CREATE FOREIGN TABLE other_kept (id int) SERVER tiering_rules OPTIONS ("table" 'kept_lake');
+DELETE FROM other_kept WHERE id = 1;
+SELECT FROM lake.rewrite_data_files('other_kept', options => '{"rewrite-all": true}');
+SELECT FROM lake.expire_snapshots('other_kept', clock_timestamp());
+SELECT sum(id) FROM kept_lake;
+SELECT FROM lake.set_tiering('kept', 'at', '1 day');
+CALL lake.refresh_mirrors('kept');
+SELECT sum(id) FROM kept_lake;
+
+-- Our own expiration causes no new copy.
+SELECT FROM lake.rewrite_data_files('kept_lake', options => '{"rewrite-all": true}');
+SELECT FROM lake.expire_snapshots('kept_lake', clock_timestamp());
+CALL lake.refresh_mirrors('kept');
+SELECT operation FROM lake.snapshots('kept_lake');
+
+-- A trigger on the mirror cannot change what a refresh writes.
+CREATE FUNCTION meddle() RETURNS trigger LANGUAGE plpgsql AS
+    'BEGIN DELETE FROM tiering_rules.kept_lake WHERE id = 4; RETURN NULL; END';
+CREATE TRIGGER meddle BEFORE INSERT ON kept_lake FOR EACH ROW EXECUTE FUNCTION meddle();
+CREATE TRIGGER meddle BEFORE DELETE ON kept_lake FOR EACH ROW EXECUTE FUNCTION meddle();
+CREATE TRIGGER meddle AFTER INSERT ON kept_lake EXECUTE FUNCTION meddle();
+INSERT INTO kept VALUES (4, '2000-01-01');
+CALL lake.refresh_mirrors('kept');
+DROP TRIGGER meddle ON kept_lake;
+CALL lake.refresh_mirrors('kept');
+
+-- USING can name the table, and also applies through a parent that has lake partitions.
+ALTER TABLE kept ALTER n TYPE amount USING kept.n + tiering_rules.kept.id;
+CREATE TABLE above (LIKE kept) PARTITION BY LIST (id);
+ALTER TABLE above ATTACH PARTITION kept DEFAULT;
+CREATE TABLE beside PARTITION OF above FOR VALUES IN (0);
+SELECT FROM lake.archive_partition('beside', 'tiering_rules');
+ALTER TABLE above ALTER n TYPE amount USING n * 10;
+ALTER TABLE above DETACH PARTITION kept;
+DROP TABLE above;
+
+-- No cascade drops cold values.
+DROP TYPE color CASCADE;
+DROP COLLATION bytes CASCADE;
+DROP DOMAIN amount CASCADE;
+ALTER TABLE kept DROP c;
+DROP TYPE color CASCADE;
+TABLE kept_lake ORDER BY id;
+ALTER TABLE kept_lake DROP c_dropped;
+DROP TYPE color;
+
+-- A migration is checked even if it has the settings of a dump.
+UPDATE kept SET s = 'hot';
+SET check_function_bodies = off;
+SET row_security = off;
+ALTER TABLE kept ALTER s SET NOT NULL;
+ALTER TABLE kept DROP CONSTRAINT kept_pkey;
+RESET row_security;
+INSERT INTO kept VALUES (1, '2000-01-01');
+SET row_security = off;
+ALTER TABLE kept ADD PRIMARY KEY (id);
+RESET check_function_bodies;
+RESET row_security;
+SELECT sum(id) FROM kept_lake;
+
 DROP SCHEMA tiering_rules CASCADE;
 DELETE FROM lake.deletion_queue WHERE server = 'tiering_rules';
 DROP SERVER tiering_rules;

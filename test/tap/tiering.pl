@@ -199,7 +199,7 @@ is(counts('rekeyed'), '2|3|7', 'a lost change of the key hides no hot row');
 sql("SELECT lake.set_tiering('rekeyed', 'at', '1 day'); CALL lake.refresh_mirrors('rekeyed')");
 is(counts('rekeyed'), '0|3|7', 'and they are copied again before they leave');
 $node->psql('postgres', "SELECT lake.set_tiering('narrowed', 'at', '1 day'); CALL lake.refresh_mirrors('narrowed')");
-like(($node->psql('postgres', 'DROP TABLE narrowed_old'))[2], qr/refers to field id/, 'a partition needs all fields');
+like(($node->psql('postgres', 'DROP TABLE narrowed_old'))[2], qr/no longer has column/, 'a partition needs all fields');
 is(sql('SELECT n FROM narrowed'), 2, 'no row leaves for a lake table that has lost a field');
 
 # ---- a key with a nondeterministic collation ----

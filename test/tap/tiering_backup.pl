@@ -261,9 +261,10 @@ sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
 sql('test', tables_sql('file', 'behind') . "ALTER TABLE keyed ADD grid int[][] DEFAULT '{{1},{2}}'; CALL lake.refresh_mirrors('keyed')");
 dump_database('test');
 sql('test', "UPDATE plain SET id = 2; $REFRESH" . for_all('UPDATE % SET id = id + 100') . $REFRESH);
-sql('test', qq{SELECT lake.rewrite_data_files('${_}_lake', options => '{"rewrite-all": true}')}) foreach qw(plain parts);
+sql('test', qq{SELECT lake.rewrite_data_files('${_}_lake', options => '{"rewrite-all": true}')}) foreach qw(plain parts keyless);
 sql('test', "SELECT lake.expire_snapshots('${_}_lake', now(), 1)") foreach 'plain', @TABLES;
 replace_database();
+like(error('test', 'TABLE keyless_lake'), qr/has not been refreshed since/, 'a late row is not shown twice');
 is(sql('test', "TABLE plain_lake; $REFRESH TABLE plain_lake"), "1\n1", 'a compaction does not hide later refreshes');
 has_rows('test', 12, 31, 'nor is a late row moved twice');
 is(sql('test', 'SELECT DISTINCT grid FROM keyed_lake'), '{{1},{2}}', 'cold arrays keep their dimensions');
@@ -289,6 +290,30 @@ dump_database('test', '-t', 'plain');
 sql('test', 'ALTER TABLE plain ALTER n TYPE numeric(9, 1)');
 like((run_command([ 'pg_restore', '-v', '--clean', '-d', $node->connstr('test'), "$dir/dump" ]))[1],
 	qr/could not restore mirror/, 'a source does not get a mirror that would round its values');
+
+# ---- restore dumps that predate a migration ----
+
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+sql('test', tables_sql('file', 'migrated') . "INSERT INTO keyless VALUES (64, '2000-01-01')");
+dump_database('test', '-t', 'keyless');
+my $refresh_keyless = "CALL lake.refresh_mirrors('keyless');";
+sql('test', "$refresh_keyless ALTER TABLE keyless ADD w int DEFAULT 3");
+restore('test', '--clean');
+my ($old_rows) = error('test', $refresh_keyless) =~ /Move the source's rows with (.*) to another table/;
+ok($old_rows, 'restored rows that have changed in the lake are refused');
+is(sql('test', "DELETE FROM keyless WHERE $old_rows; $refresh_keyless SELECT w FROM keyless_lake WHERE id = 64"),
+	3, 'and the hint leaves one version');
+
+dump_database('test');
+my $dumped_at = sql('test', 'SELECT now()');
+sql('test', "SELECT lake.set_tiering('parts', NULL); ALTER TABLE parts ALTER v DROP DEFAULT, ALTER v TYPE int USING 0;
+	CALL lake.refresh_mirrors('parts')");
+replace_database();
+like(error('test', $_), qr/no longer has column "v"/, "a conversion after the dump stops $_")
+  foreach 'TABLE parts_lake', "CALL lake.refresh_mirrors('parts')";
+is(sql('test', qq{SELECT FROM lake.drop_mirror('parts');
+	CREATE FOREIGN TABLE former () SERVER lake OPTIONS ("table" 'parts_lake', as_of '$dumped_at');
+	SELECT v FROM former WHERE id = 1}), 7, 'and the hint leads to the cold values');
 
 # ---- recover to a point in time, before a mistaken policy and a migration ----
 

@@ -22,6 +22,7 @@
 #include "pg/relation/column_binding.h"
 #include "pg/relation/replica.h"
 #include "pg/stats/progress.h"
+#include "pg/transaction/metadata_change.h"
 #include "pg/transaction/table_build.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
@@ -148,9 +149,11 @@ reject_change(const LakeRelation *relation)
 static void
 check_change(const LakeRelation *relation)
 {
+	const MirrorWriter *writer = mirror_writer_of(relation->relid);
+
 	if (!is_mirror(relation->relid))
 		return;
-	if (mirror_writer_of(relation->relid) == NULL && !restored_rows_begin_load(relation))
+	if (writer != NULL ? mirror_writer_is_in_trigger(writer) : !restored_rows_begin_load(relation))
 		reject_change(relation);
 	(void) mirror_writer_check_database(relation);
 }
@@ -192,27 +195,38 @@ mark_log(PendingTable *table, Oid relid)
 														psprintf(INT64_FORMAT, writer->number));
 }
 
+static int64
+current_id(const LakeTable *table)
+{
+	return table->current_snapshot == NULL ? -1 : table->current_snapshot->id;
+}
+
 /*
  * The request of an earlier refresh, whose answer was lost, can arrive during the next one.  An
- * append would normally be added to it, and the mirror would have those rows twice.
+ * append would normally be added to it, and the mirror would have those rows twice.  A refresh
+ * on top of another engine's commit would hide that from mirror_find_version().
  */
 static void
 check_commit(const TableBuild *commit, const LakeTable *head)
 {
-	int64		id = head->current_snapshot == NULL ? -1 : head->current_snapshot->id;
-	int64		base = commit->table->replica_base;
+	LakeArena  *arena = lake_current_arena();
+	int64		id = current_id(head);
+	int64		base = id;
 	const SnapshotIndex *index;
 
 	for (const PendingTable *log = commit->table; log != NULL; log = log->previous)
+	{
 		set_cold_base(log, head);
-	if (id == base || commit->table->replica_mark.value == NULL ||
-		strcmp(commit->table->replica_mark.key, SUMMARY_MIRROR_REFRESH) != 0)
+		if (log->replica_mark.value != NULL && strcmp(log->replica_mark.key, SUMMARY_MIRROR_REFRESH) == 0)
+			base = log->replica_base;
+	}
+	if (id == base)
 		return;
-	index = table_snapshot_index(lake_current_arena(), head, pending_store(commit->table));
+	index = snapshot_index_build(arena, table_snapshots(arena, head, pending_store(commit->table)));
 
 	/* The base can be a change of cold rows in our own transaction. */
-	if (base != -1 && snapshot_index_find(index, base) == NULL)
-		return;
+	if (base != -1 && commit->table->previous != NULL && snapshot_index_find(index, base) == NULL)
+		base = current_id(pending_base(commit->table)->table);
 	for (size_t i = 0; id != base; i++)
 	{
 		const SnapshotInfo *info = i < index->count ? snapshot_index_find(index, id) : NULL;
@@ -249,6 +263,8 @@ append_row(const Inserter *inserter, TupleTableSlot *row)
 			return false;
 		writer = &loader;
 	}
+	else if (mirror_writer_is_in_trigger(writer))
+		reject_change(inserter->relation);
 	if (++writer->written_rows % BATCH_MAX_ROWS == 0)
 		progress_advance(PROGRESS_ROWS, BATCH_MAX_ROWS);
 	slot_getallattrs(row);
@@ -327,7 +343,7 @@ check_cold_changes(const LakeRelation *version, const char *lost, const LakeTabl
 {
 	LakeArena  *arena = lake_current_arena();
 	const SnapshotIndex *index = snapshot_index_build(arena, table_snapshots(arena, later, version->store));
-	int64		id = later->current_snapshot == NULL ? -1 : later->current_snapshot->id;
+	int64		id = current_id(later);
 
 	for (size_t i = 0; i < index->count && version->snapshot != NULL && id != version->snapshot->id; i++)
 	{
@@ -370,16 +386,27 @@ check_repair(LakeRelation version, const char *lost, const LakeTable *later)
 	}
 }
 
-/* An idle mirror is not refreshed, so only its history shows that another writer has changed it. */
+/*
+ * Only the history since the last refresh shows whether another writer has changed the hot rows.
+ * Unless we record the answer before that expires, they have to be copied again.
+ */
 static void
 before_expiry(const LakeRelation *relation)
 {
 	MirrorState state = mirror_state_read(relation->relid, GetActiveSnapshot());
 	MirrorVersion version = mirror_find_version(relation, &state);
+	KeyValue	verified = {PROPERTY_MIRROR_VERIFIED};
 
-	if (state.is_copied && relation->snapshot != NULL && version.last_refresh == state.refresh &&
-		(version.is_changed || version.snapshot == NULL || version.snapshot->id != relation->snapshot->id))
+	if (!state.is_copied || relation->snapshot == NULL || version.last_refresh != state.refresh)
+		return;
+	if (!version.is_found || version.is_changed || version.snapshot == NULL ||
+		version.snapshot->id != relation->snapshot->id)
 		mirror_state_mark_stale(relation->relid, MIRROR_ALL_ROWS, false);
+	else
+	{
+		verified.value = psprintf(INT64_FORMAT " " INT64_FORMAT, state.refresh, (int64) version.snapshot->id);
+		property_change_add(relation, 1, &verified);
+	}
 }
 
 void

@@ -263,12 +263,33 @@ has_other_writer(const LakeRelation *relation)
 		!strings_equal(name, table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_WRITER));
 }
 
+/* If a snapshot is known to have the hot rows of a refresh, sets *number to that refresh. */
+static bool
+find_refresh(const SnapshotInfo *info, const char *verified, const MirrorState *state, int64 *number)
+{
+	char	   *id;
+	int64		expired;
+
+	if (snapshot_summary_id(info, SUMMARY_MIRROR_REFRESH, number))
+		return true;
+	if (verified == NULL)
+		return false;
+
+	/* A change of cold rows must not be rolled back as a later refresh. */
+	expired = strtoi64(verified, &id, 10);
+	if (expired > state->refresh || strtoi64(id, NULL, 10) != info->id)
+		return false;
+	*number = expired;
+	return true;
+}
+
 MirrorVersion
 mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 {
 	LakeArena  *arena = lake_current_arena();
 	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
 	KeySet	   *visited = key_set_create(arena);
+	const char *verified = table_property(arena, relation->table, PROPERTY_MIRROR_VERIFIED);
 	MirrorVersion version = {.last_refresh = state->refresh};
 	int64		id = relation->snapshot == NULL ? -1 : relation->snapshot->id;
 	int64		candidate = id;
@@ -281,7 +302,7 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 	{
 		const SnapshotInfo *info = snapshot_iterator_next(iterator, arena);
 		int64		number = 0;
-		bool		is_refresh = snapshot_summary_id(info, SUMMARY_MIRROR_REFRESH, &number);
+		bool		is_refresh = find_refresh(info, verified, state, &number);
 
 		/* A later refresh may have begun with a rollback to an older backup. */
 		if (number >= needed && number <= state->refresh)
@@ -296,6 +317,7 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 		if (version.is_found)
 			break;
 		version.last_refresh = Max(version.last_refresh, Min(number, PG_INT64_MAX / 2));
+		version.is_ahead |= is_refresh;
 		reaches_start = snapshot_is_first(info);
 		id = info->has_parent ? info->parent_id : -1;
 		if (snapshot_has_operation(info, "replace"))
@@ -314,16 +336,15 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 	}
 	if (candidate != -1)
 		version.snapshot = table_find_snapshot(arena, relation->table, relation->store, candidate);
-	if (version.is_found)
-		return version;
-	version.is_assumed = !reaches_start;
-	version.is_found = reaches_start ? state->refresh == 0 : version.snapshot != NULL;
-	version.lacks_cold_rows = reaches_start && needed > 0;
-	if (version.is_assumed && has_other_writer(relation))
+	if (!version.is_found)
 	{
-		version.is_changed = true;
-		version.is_found &= is_tiered;
+		/* Any writer may have made the snapshots that have expired. */
+		version.is_assumed = !reaches_start;
+		version.is_changed |= version.is_assumed;
+		version.is_found = reaches_start ? state->refresh == 0 : is_tiered && version.snapshot != NULL;
+		version.lacks_cold_rows = reaches_start && needed > 0;
 	}
+	version.is_ahead = (version.is_ahead && !version.is_found) || (version.is_assumed && has_other_writer(relation));
 	return version;
 }
 

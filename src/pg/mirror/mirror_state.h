@@ -16,7 +16,13 @@
 /* The entry that marks our own changes of cold rows, with the number of the previous metadata file */
 #define SUMMARY_MIRROR_COLD "lakefdw.mirror-cold-rows"
 
-/* Takes the place of a refresh's number in such a change */
+/*
+ * The table property that stands in for an expired refresh.  It has that refresh's number, a space,
+ * and the id of a later snapshot with the same hot rows.
+ */
+#define PROPERTY_MIRROR_VERIFIED "lakefdw.mirror-verified"
+
+/* Takes the place of a refresh's number in a change of cold rows */
 #define MIRROR_COLD_CHANGE (-1)
 
 /* These values are stored. */
@@ -94,13 +100,14 @@ extern uint64 mirror_state_generation;
 typedef struct MirrorVersion
 {
 	bool		is_found;
-	bool		is_assumed;		/* has the refresh's own snapshot expired? */
+	bool		is_assumed;		/* has the evidence for it expired? */
 	const LakeSnapshot *snapshot;	/* NULL for the empty table */
 	int64		last_refresh;	/* the highest number in the state or the lake */
 
 	/* For a tiered mirror: */
 	bool		lacks_cold_rows;	/* is it older than TieringState.refresh? */
 	bool		is_changed;		/* may another writer have changed hot rows? */
+	bool		is_ahead;		/* may it include later refreshes? */
 	bool		omits_commits;	/* has a commit of rows followed a later
 								 * refresh? */
 } MirrorVersion;

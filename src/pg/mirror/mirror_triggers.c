@@ -97,6 +97,21 @@ mirror_is_tracking(const Mirror *mirror)
 	return trigger_state(mirror, mirror->source, false) == TRIGGER_FIRES_ALWAYS;
 }
 
+void
+mirror_check_target_triggers(Oid target)
+{
+	Relation	rel = table_open(target, AccessShareLock);
+
+	if (rel->trigdesc != NULL && (rel->trigdesc->trig_insert_before_row || rel->trigdesc->trig_delete_before_row))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("mirror \"%s\" cannot have row-level BEFORE INSERT or BEFORE DELETE triggers",
+					   RelationGetRelationName(rel)),
+				errdetail("They could skip or change the rows that a refresh copies."),
+				errhint("Put the trigger on the source instead, or make it an AFTER trigger."));
+	table_close(rel, NoLock);
+}
+
 static void
 update_trigger(Oid oid, const char *name, char state)
 {

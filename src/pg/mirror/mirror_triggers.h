@@ -20,6 +20,9 @@ extern bool mirror_triggers_exist(Oid relid);
 /* Does the locked source have the trigger that fills the queue, and does it always fire? */
 extern bool mirror_is_tracking(const Mirror *mirror);
 
+/* Raises 0A000 if a trigger on the foreign table could skip or change the rows of a refresh. */
+extern void mirror_check_target_triggers(Oid target);
+
 /*
  * Creates and enables the triggers that are missing from the listed tables (OIDs, parents first)
  * of the source.  Raises 42710 if another trigger has the name of one.

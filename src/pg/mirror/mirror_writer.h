@@ -24,6 +24,7 @@ typedef struct MirrorWriter
 	ErrorData  *rejection;		/* the error for the first of them, or NULL */
 	MemoryContext context;		/* for rejection */
 	bool		reads_cold_rows;	/* do scans omit the hot rows? */
+	int			trigger_depth;	/* set by mirror_writer_run() */
 
 	/* See mirror_writer_holds(); tiering_attnum is 0 if no row is held. */
 	Boundary	boundary;
@@ -36,6 +37,9 @@ extern void mirror_writer_run(MirrorWriter *writer, void (*function) (void *arg)
 
 /* Returns the writer in effect for a foreign table, or NULL. */
 extern MirrorWriter *mirror_writer_of(Oid relid);
+
+/* Is a trigger running that the writer's statements have fired?  It must not change the rows. */
+extern bool mirror_writer_is_in_trigger(const MirrorWriter *writer);
 
 /*
  * Returns whether a mirror's lake table names this database as its writer.  If not, raises 55000

@@ -71,6 +71,7 @@ refresh_lock(Oid target)
 				errmsg("trigger \"%s\" on table \"%s\" is missing or disabled",
 					   mirror_trigger_name(mirror->name, false), get_rel_name(mirror->source)));
 	mirror_check_source(mirror->source);
+	mirror_check_target_triggers(target);
 	return mirror;
 }
 
@@ -156,9 +157,15 @@ restore_version(Refresh *refresh)
 	if (refresh->boundary.is_lost)
 		mirror_state_set_tiering(refresh->mirror->target, &(TieringState) {DT_NOBEGIN});
 
+	/*
+	 * A rollback would not bring back the fields that a backup's cold rows
+	 * need.
+	 */
+	if (version.last_refresh > refresh->state.refresh && refresh->boundary.value != DT_NOBEGIN)
+		refresh_check_fields(refresh->mirror);
+
 	/* Refreshes that cannot be rolled back have moved a backup's late rows. */
-	if (!version.is_found && version.last_refresh > refresh->state.refresh &&
-		!refresh->mirror->has_key && refresh->boundary.value != DT_NOBEGIN)
+	if (version.is_ahead && restored_rows_may_repeat(refresh->mirror, &refresh->boundary, refresh->snapshot))
 		refresh->state.is_restored = true;
 
 	/*

@@ -98,21 +98,29 @@ old_rows_sql(QueryScope *scope, Oid relid, const List *columns, const Boundary *
 					boundary_sql(boundary, "<", boundary->value));
 }
 
+bool
+restored_rows_may_repeat(const Mirror *mirror, const Boundary *boundary, Snapshot snapshot)
+{
+	QueryScope	scope = {0};
+	const char *sql;
+	uint64		rows;
+
+	if (mirror->has_key || boundary->value == DT_NOBEGIN)
+		return false;
+	sql = psprintf("%s LIMIT 1", old_rows_sql(&scope, mirror->source, NIL, boundary));
+	PushActiveSnapshot(snapshot);
+	rows = mirror_run_query(mirror, internal_select(&scope, sql, NIL), NULL, NULL);
+	PopActiveSnapshot();
+	return rows > 0;
+}
+
 void
 restored_rows_mark_source(const Mirror *mirror)
 {
 	Boundary	boundary = mirror_latest_boundary(mirror);
-	QueryScope	scope = {0};
-	StaleKind	kind = MIRROR_ALL_ROWS;
+	bool		may_repeat = restored_rows_may_repeat(mirror, &boundary, GetActiveSnapshot());
 
-	if (!mirror->has_key && boundary.value != DT_NOBEGIN)
-	{
-		const char *sql = psprintf("%s LIMIT 1", old_rows_sql(&scope, mirror->source, NIL, &boundary));
-
-		if (mirror_run_query(mirror, internal_select(&scope, sql, NIL), NULL, NULL) > 0)
-			kind = MIRROR_RESTORED_ROWS;
-	}
-	mirror_state_mark_stale(mirror->target, kind, true);
+	mirror_state_mark_stale(mirror->target, may_repeat ? MIRROR_RESTORED_ROWS : MIRROR_ALL_ROWS, true);
 }
 
 /* A dump of the whole database has no row that is both hot and cold. */
@@ -149,6 +157,33 @@ delete_matches(const Mirror *mirror, QueryScope *scope, const char *rows, const 
 }
 
 /*
+ * A cold row may have been updated or given a new column since the dump, but still has its time.  If
+ * both tables have unmatched rows with one time, keeping them all could therefore duplicate a row.
+ */
+static void
+check_unmatched_rows(const Mirror *mirror, QueryScope *scope, const Boundary *boundary)
+{
+	List	   *columns = mirror_columns(mirror->target);
+	const char *below = boundary_sql(boundary, "<", boundary->value);
+	const char *sql = psprintf("SELECT t FROM (SELECT t, sum(n) AS n FROM"
+							   " (SELECT %1$s, ROW(s.*)::text COLLATE \"C\", 1 FROM (%2$s) s WHERE %4$s UNION ALL"
+							   " SELECT %1$s, ROW(s.*)::text COLLATE \"C\", -1 FROM (%3$s) s"
+							   " WHERE %1$s IN (SELECT %1$s FROM (%2$s) q WHERE %4$s)) s (t, r, n)"
+							   " GROUP BY t, r) s GROUP BY t HAVING min(n) < 0 AND max(n) > 0 LIMIT 1",
+							   quote_identifier(boundary->column), mirror_source_rows_sql(scope, mirror, columns),
+							   mirror_rows_sql(scope, mirror->target, columns), below);
+	Timestamp	time;
+
+	if (boundary_query_value(mirror, boundary, scope, sql, &time))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot match the restored rows of \"%s\" with its cold rows", get_rel_name(mirror->source)),
+				errdetail("Some have the same times but other values.  Without a key, they may be older versions of those rows."),
+				errhint("Move the source's rows with %s to another table, refresh the mirror, and insert those that it lacks.",
+						below));
+}
+
+/*
  * Without a key, rows are compared as text.  DELETE cannot choose among equal rows, so those that
  * the lake has in excess wait in the queue, whose entries a refresh of all rows does not need.
  */
@@ -170,6 +205,8 @@ delete_equal_rows(const Mirror *mirror, QueryScope *scope, const Boundary *bound
 	uint64		rows;
 
 	setting_override("extra_float_digits", "1");
+	if (boundary->value != DT_NOEND)
+		check_unmatched_rows(mirror, scope, boundary);
 	mirror_queue_clear(mirror, GetActiveSnapshot());
 	(void) mirror_run_query(mirror, internal_select(scope, excess, mirror_column_types(mirror->queue, columns)),
 							mirror_queue_receive, unconstify(Mirror *, mirror));

@@ -12,6 +12,9 @@ extern bool restored_rows_begin_load(const LakeRelation *relation);
 /* Is this session restoring a dump, with the privileges of the table's owner? */
 extern bool restored_rows_come_from_owner(Oid relid);
 
+/* Does a source without a key have rows below the boundary, which a restore may have repeated? */
+extern bool restored_rows_may_repeat(const Mirror *mirror, const Boundary *boundary, Snapshot snapshot);
+
 /* Marks all rows of a restored source as stale. */
 extern void restored_rows_mark_source(const Mirror *mirror);
 
@@ -24,7 +27,7 @@ extern void restored_rows_check(const Mirror *mirror, const MirrorState *state);
 /*
  * Deletes the lake's copies of the source's rows below the boundary, and returns their number.
  * This is part of a refresh of all rows.  It may lower *boundary, and advances the command ID of
- * the active snapshot.
+ * the active snapshot.  Raises 55000 if those copies cannot be identified.
  */
 extern uint64 restored_rows_settle(const Mirror *mirror, Boundary *boundary);
 

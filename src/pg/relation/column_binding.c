@@ -17,6 +17,7 @@
 #include "pg/config/option.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
@@ -539,6 +540,12 @@ bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attr
 					   scope->relation_name, NameStr(attribute->attname)),
 				errhint("The transaction might succeed if retried."));
 	}
+	if (field == NULL && relation->is_replica && uses_id(scope, &key) && replica_table.has_own_rows(relation->relid))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("lake table of mirror \"%s\" no longer has column \"%s\"", scope->relation_name, key.attribute),
+				errdetail("The column was dropped or converted by another engine, or after the backup that this database was restored from."),
+				errhint("Call lake.drop_mirror(), and read the cold rows through a new foreign table.  With the option as_of, it has the former columns."));
 	if (field == NULL)
 		field = binding_find_field(scope, &key, false);
 	field = field_to_read(scope, field, attribute);

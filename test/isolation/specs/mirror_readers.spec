@@ -57,11 +57,16 @@ step write
 }
 step lock			{ LOCK a, lake_private.a_queue; }
 step compact		{ SELECT FROM lake.rewrite_data_files('a_lake', options => jsonb_build_object('rewrite-all', true)); }
+step map			{ CREATE FOREIGN TABLE o () SERVER lake OPTIONS ("table" 'b_lake'); }
+step compact_b		{ SELECT FROM lake.rewrite_data_files('o', options => jsonb_build_object('rewrite-all', true)); }
+step delete_b		{ DELETE FROM o WHERE id = 1; }
+step expire_b		{ SELECT FROM lake.expire_snapshots('o', clock_timestamp()); }
 step end			{ COMMIT; }
 
 session refresher
 setup				{ RESET lakefdw.injection_point; }
 step refresh		{ CALL lake.refresh_mirrors(); }
+step refresh_b		{ CALL lake.refresh_mirrors('b'); }
 step arm			{ SET lakefdw.injection_point = 'mirror-refresh'; }
 
 session control
@@ -88,6 +93,10 @@ permutation refresh begin write refresh end monitor read refresh stored
 # Neither a compaction nor a second refresh makes a refresh fail or repeat a change.
 permutation refresh write hold arm refresh compact release stored read
 permutation refresh write hold arm refresh second(refresh) write release stored read
+
+# A refresh commits after another writer's compaction, but does not hide its DELETE.
+permutation refresh map write hold arm refresh_b compact_b release stored
+permutation refresh map write hold arm refresh_b delete_b compact_b expire_b release read
 
 # The view does not wait for DDL.
 permutation begin lock monitor end

@@ -284,7 +284,11 @@ expire(Expiration *expiration, const ExpiryRules *rules)
 		!expiration->relation->store->is_managed)
 		queue_files(expiration, expiry);
 	if (expiration->relation->is_replica && expiry->snapshot_count > 0 && !expiration->is_dry_run)
+	{
+		/* The hook can add a commit. */
 		replica_write.before_expiry(expiration->relation);
+		expiration->relation = history_open(expiration->relation->relid, InvalidOid);
+	}
 	change.expired_count = expiry->snapshot_count;
 	change.expired = expiry->snapshots;
 	change.dropped_count = expiry->ref_count;

@@ -583,7 +583,10 @@ affected_table(const ObjectAddress *object, const Command *command)
 		 * owner doing anything.
 		 */
 		if (!command->is_drop && mirror_get(trigger->tgrelid) != NULL)
+		{
 			privilege_check_owner(trigger->tgrelid);
+			mirror_check_target_triggers(trigger->tgrelid);
+		}
 		if (command->tag == CMDTAG_CREATE_TRIGGER && session_restores_dump() &&
 			mirror_trigger_label(trigger) != NULL)
 			mirror_adopt(trigger->tgrelid, mirror_trigger_label(trigger));
@@ -609,13 +612,32 @@ creates_lone_table(const Node *statement)
 	return IsA(statement, CreateStmt) && ((const CreateStmt *) statement)->inhRelations == NIL;
 }
 
+/* A column that is dropped with its type or collation cannot be set aside. */
+static void
+check_dropped_column(const ObjectAddress *object)
+{
+	const Mirror *mirror = object->classId == RelationRelationId && object->objectSubId > 0 ?
+		mirror_get(object->objectId) : NULL;
+
+	if (mirror != NULL && OidIsValid(mirror->owner) && mirror_has_cold_rows(mirror))
+		ereport(ERROR,
+				errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+				errmsg("cannot drop a column of mirror \"%s\" indirectly", get_rel_name(mirror->target)),
+				errdetail("Its cold rows would lose their values."),
+				errhint("First change the column's type or collation, or drop it from the source and then from the mirror."));
+}
+
 static void
 objects_changed(const Command *command)
 {
+	List	   *objects = ddl_event_objects(command->is_drop ? EVENT_DROPPED : EVENT_CHANGED);
 	List	   *relids = NIL;
 	ListCell   *cell;
 
-	foreach(cell, ddl_event_objects(command->is_drop ? EVENT_DROPPED : EVENT_CHANGED))
+	/* This comes first, because a mirror ends if its source is among them. */
+	foreach(cell, command->is_drop ? objects : NIL)
+		check_dropped_column(lfirst(cell));
+	foreach(cell, objects)
 		relids = lappend_oid(relids, affected_table(lfirst(cell), command));
 	list_sort(relids, list_oid_cmp);
 	list_deduplicate_oid(relids);

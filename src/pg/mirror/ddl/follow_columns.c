@@ -31,6 +31,7 @@
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
+#include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/unclaimed.h"
@@ -82,8 +83,7 @@ is_plain_cast(const ColumnDef *clause, const ColumnDefinition *column)
 		value = ((const TypeCast *) value)->arg;
 	}
 	return IsA(value, ColumnRef) &&
-		equal(((const ColumnRef *) value)->fields,
-			  list_make1(makeString(pstrdup(column->key.attribute))));
+		equal(llast(((const ColumnRef *) value)->fields), makeString(pstrdup(column->key.attribute)));
 }
 
 /* Has the command given existing rows new values in the column at this index? */
@@ -298,11 +298,11 @@ alter_target(const Mirror *mirror, const TableChange *change, const ColumnChange
 	return kept;
 }
 
-/* A restore adds constraints that were valid before, and may be unable to read the lake. */
+/* A restore needs no exemption, since it sets NOT NULL before the table becomes a source. */
 static void
 check_not_null(const Mirror *mirror, const TableChange *change)
 {
-	for (int i = 0; i < change->column_count && !session_restores_dump(); i++)
+	for (int i = 0; i < change->column_count; i++)
 	{
 		if (change->after.columns[i].not_null && !change->before.columns[i].not_null && mirror_has_cold_rows(mirror))
 			cold_columns_check_not_null(mirror, change->after.columns[i].key.attribute);
@@ -370,6 +370,17 @@ follow_attributes(const Mirror *mirror, const TableChange *type)
 	}
 }
 
+/* Migrations can have the settings of a dump, but a dump drops our triggers before any key. */
+static bool
+may_be_restore(const Mirror *mirror, const Node *statement)
+{
+	bool		gives_up_key = IsA(statement, DropStmt);
+
+	foreach_ptr(const AlterTableCmd, command, IsA(statement, AlterTableStmt) ? ((AlterTableStmt *) statement)->cmds : NIL)
+		gives_up_key |= command->subtype == AT_DropConstraint;
+	return session_restores_dump() && !(gives_up_key && mirror_is_tracking(mirror));
+}
+
 void
 follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 {
@@ -391,7 +402,7 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 	 * indexes in any order.
 	 */
 	if (!IsA(statement, RenameStmt) &&
-		(columns.changed != NIL || !session_restores_dump() || !mirror->has_key ||
+		(columns.changed != NIL || !may_be_restore(mirror, statement) || !mirror->has_key ||
 		 (key != NIL && !mirror_state_read(mirror->target, NULL).is_copied)))
 		columns.spoils_queue |= !mirror_has_key(mirror, key);
 	if (columns.spoils_queue)
@@ -405,7 +416,7 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 
 	/* With its new key, an old row of the source could replace a cold row. */
-	if (columns.spoils_queue && !session_restores_dump())
+	if (columns.spoils_queue)
 		late_rows_check_attached(mirror, mirror->source);
 	if (needs_refresh)
 		cold_columns_finish(mirror->target);

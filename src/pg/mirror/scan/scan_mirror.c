@@ -231,7 +231,7 @@ queue_is_complete(const Mirror *mirror, Snapshot snapshot)
 
 /* Moves the scan to the version that the queue applies to.  Returns false if there is none. */
 static bool
-choose_version(LakeScan *scan, bool follows_leader)
+choose_version(LakeScan *scan)
 {
 	Oid			target = scan->replica->mirror->target;
 	MirrorState state = mirror_state_read(target, scan->node->ss.ps.state->es_snapshot);
@@ -241,13 +241,7 @@ choose_version(LakeScan *scan, bool follows_leader)
 	 * A refresh adds fields without a lock, so our caches can lag behind the
 	 * snapshot.
 	 */
-	if (binding_lacks_fields(scan->version.relation))
-		return false;
-
-	/* A later refresh could have expired too, after a compaction. */
-	if (!version.is_found ||
-		(version.is_assumed && !follows_leader && !relation_pins_by_snapshot(scan->version.relation) &&
-		 mirror_state_read(target, NULL).refresh != state.refresh))
+	if (!version.is_found || binding_lacks_fields(scan->version.relation))
 		return false;
 	scan->version.relation->snapshot = version.snapshot;
 	return true;
@@ -273,7 +267,7 @@ divide_rows(LakeScan *scan)
 			return SOURCE_ALL_ROWS;
 		scan_open(scan);
 	}
-	if (scan->startup.is_postponed || !choose_version(scan, is_worker))
+	if (scan->startup.is_postponed || !choose_version(scan))
 	{
 		if (is_worker)
 			elog(ERROR, "parallel worker cannot read mirror \"%s\"", mirror->name);
@@ -348,12 +342,13 @@ divide_tiered_rows(LakeScan *scan)
 	scan_open(scan);
 	relation = scan->version.relation;
 	boundary_check(&self->boundary, relation);
-	restored_rows_check(mirror, &state);
 	version = mirror_find_version(relation, &state);
 	if ((!version.is_found || (version.is_assumed && !relation_pins_by_snapshot(relation))) &&
 		!follows_leader(scan) && mirror_state_read(mirror->target, NULL).refresh != state.refresh)
 		throw_outdated(mirror, _("The version of its lake table that the snapshot needs has expired."));
 	mirror_check_version(relation, &version);
+	state.is_restored |= version.is_ahead && restored_rows_may_repeat(mirror, &self->boundary, snapshot);
+	restored_rows_check(mirror, &state);
 	if (is_target && version.is_found && version.last_refresh != state.refresh)
 		throw_outdated(mirror, _("A refresh has changed its lake table, and is not visible to the snapshot."));
 	if (is_target && binding_lacks_fields(relation))

@@ -206,6 +206,41 @@ has_option(Oid relid, const char *column, const char *option)
 	return options_find(GetForeignColumnOptions(relid, get_attnum(relid, column)), option) != NULL;
 }
 
+/* Expression mutator: the foreign table has the base types of the source's domains. */
+static Node *
+relabel_columns(Node *node, void *arg)
+{
+	Var		   *column = (Var *) expression_tree_mutator(node, relabel_columns, arg);
+
+	if (node == NULL || !IsA(node, Var))
+		return (Node *) column;
+	column->vartype = getBaseTypeAndTypmod(column->vartype, &column->vartypmod);
+	return (Node *) makeRelabelType((Expr *) column, exprType(node), exprTypmod(node), column->varcollid,
+									COERCE_IMPLICIT_CAST);
+}
+
+/* Raw tree walker.  USING has no subqueries, so a qualifier can only name the altered table. */
+static bool
+remove_qualifiers(Node *node, void *arg)
+{
+	ColumnRef  *column = (ColumnRef *) node;
+
+	if (node != NULL && IsA(node, ColumnRef) && IsA(llast(column->fields), String))
+		column->fields = list_make1(llast(column->fields));
+	return raw_expression_tree_walker(node, remove_qualifiers, arg);
+}
+
+/* If the command reaches a lake partition too, ddl_take_using() has already analyzed the clause. */
+static void
+copy_using(ColumnDef *column, const ColumnDef *original, Oid target)
+{
+	if (original->constraints != NIL)
+		ddl_set_using(column, relabel_columns(linitial(original->constraints), NULL),
+					  lsecond(original->constraints), target);
+	column->raw_default = copyObjectImpl(original->raw_default);
+	(void) remove_qualifiers(column->raw_default, NULL);
+}
+
 /* One command changes them all, because each USING clause reads the old row. */
 void
 cold_columns_retype(const Mirror *mirror, const TableChange *change, const List *indexes,
@@ -220,7 +255,7 @@ cold_columns_retype(const Mirror *mirror, const TableChange *change, const List 
 
 		if (original == NULL)
 			continue;
-		column->raw_default = castNode(ColumnDef, original->def)->raw_default;
+		copy_using(column, castNode(ColumnDef, original->def), mirror->target);
 		commands = lappend(commands, make_command(AT_AlterColumnType, column->colname, column));
 		if (has_option(mirror->target, column->colname, "lake_type") &&
 			!typemap_has_text_form(change->after.columns[index].type_oid))
@@ -248,19 +283,6 @@ cold_columns_add(const Mirror *mirror, const TableChange *change, int index, con
 	alter_lake(mirror, fill->def != NULL ? lappend(commands, fill) : commands);
 	if (fill->def != NULL)
 		alter_lake(mirror, list_make1(make_command(AT_ColumnDefault, column->colname, NULL)));
-}
-
-/* Expression mutator: the foreign table has the base types of the source's domains. */
-static Node *
-relabel_columns(Node *node, void *arg)
-{
-	Var		   *column = (Var *) expression_tree_mutator(node, relabel_columns, arg);
-
-	if (node == NULL || !IsA(node, Var))
-		return (Node *) column;
-	column->vartype = getBaseTypeAndTypmod(column->vartype, &column->vartypmod);
-	return (Node *) makeRelabelType((Expr *) column, exprType(node), exprTypmod(node), column->varcollid,
-									COERCE_IMPLICIT_CAST);
 }
 
 void
