@@ -54,6 +54,7 @@
 #include "pg/planner/planner_hook.h"
 #include "pg/planner/statistics.h"
 #include "pg/planner/whole_row.h"
+#include "pg/relation/pin.h"
 #include "pg/relation/replica.h"
 #include "pg/statements/table_statements.h"
 #include "pg/stats/commit_stats.h"
@@ -345,6 +346,9 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 		lock_order_prepare(statement->utilityStmt);
 	if (IsA(statement->utilityStmt, CopyStmt))
 		cold_columns_start_copy((CopyStmt *) statement->utilityStmt);
+	/* EXPLAIN copies its snapshot for each query that rules produce. */
+	if (IsA(statement->utilityStmt, ExplainStmt))
+		pin_share_with_copies();
 	if (!table_statement_run(&call))
 		next_process_utility(call.statement, query, is_read_only_tree, context, params,
 							 environment, receiver, completion);

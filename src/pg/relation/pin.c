@@ -384,6 +384,13 @@ mark_snapshot(Snapshot snapshot)
 	return snapshot->speculativeToken;
 }
 
+void
+pin_share_with_copies(void)
+{
+	if (ActiveSnapshotSet())
+		(void) mark_snapshot(GetActiveSnapshot());
+}
+
 /* Returns the table's newest pin that covers the snapshot, or NULL. */
 static SnapshotPin *
 find_pin(const char *key, Snapshot snapshot)

@@ -465,6 +465,17 @@ compat_plan_user(const PlannedStmt *plan, Index rtindex)
 #endif
 }
 
+/* The privileges that a finished plan requires on a range table entry. */
+static inline AclMode
+compat_plan_privileges(const PlannedStmt *plan, RangeTblEntry *rte)
+{
+#if PG_VERSION_NUM >= 160000
+	return rte->perminfoindex == 0 ? 0 : getRTEPermissionInfo(plan->permInfos, rte)->requiredPerms;
+#else
+	return rte->requiredPerms;
+#endif
+}
+
 /* The role that a scan accesses its table as. */
 static inline Oid
 compat_scan_user(const ForeignScanState *node)

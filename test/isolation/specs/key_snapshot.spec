@@ -49,6 +49,10 @@ step hudi
 step lake_entries { DROP TABLE entries; CREATE TABLE entries (id int) USING iceberg; }
 step parent { CREATE TABLE p (id int, n int) PARTITION BY LIST (id); CREATE TABLE rest PARTITION OF p DEFAULT; ALTER TABLE p ATTACH PARTITION t FOR VALUES IN (1, 2); }
 step rule { CREATE VIEW v AS TABLE t; CREATE RULE keep AS ON DELETE TO v DO ALSO INSERT INTO seen VALUES (old.*); }
+step instead { CREATE VIEW v AS TABLE t; CREATE RULE keep AS ON DELETE TO v DO INSTEAD (INSERT INTO seen VALUES (old.*); DELETE FROM t WHERE id = old.id); }
+step redirect { CREATE VIEW v AS TABLE t; CREATE RULE pass AS ON DELETE TO v DO INSTEAD DELETE FROM t WHERE id = old.id; }
+step slow_rule { CREATE RULE keep AS ON DELETE TO t DO ALSO INSERT INTO seen SELECT old.* FROM pg_advisory_xact_lock(1); }
+step hold { BEGIN; SELECT pg_advisory_xact_lock(1); INSERT INTO t VALUES (2, 1); }
 step triggers { CREATE TRIGGER b BEFORE UPDATE ON t EXECUTE FUNCTION announce(); CREATE TRIGGER a AFTER UPDATE ON t EXECUTE FUNCTION announce(); }
 step add { BEGIN; INSERT INTO entries VALUES (1), (2); UPDATE t SET n = n + 1 WHERE id = 1; INSERT INTO t VALUES (2, 1); }
 step add_hudi { BEGIN; INSERT INTO entries VALUES (3); UPDATE h SET note = '1' WHERE id = 3; }
@@ -75,6 +79,7 @@ step merge_parent { MERGE INTO p USING (VALUES (1), (2)) v (id) ON v.id = p.id W
 step overwrite { SELECT count(*) FROM lake.overwrite('t', 'SELECT id, count(*) FROM entries GROUP BY 1', 'true'); }
 step append { INSERT INTO t SELECT max(id) + 1, 0 FROM t; }
 step delete { DELETE FROM v; }
+step explain { DO $$BEGIN EXECUTE 'EXPLAIN ANALYZE DELETE FROM t'; END$$; }
 step update_hudi { UPDATE h SET note = note || ' = ' || total(3) WHERE id = 3 RETURNING note; }
 step history { SELECT stored(), lake.set_properties('t', jsonb_build_object('a', 'b')), stored(); }
 step repeatable { BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1; }
@@ -93,6 +98,7 @@ permutation add by_subquery commit show
 permutation add dequeue commit show
 permutation add unread_cte commit show
 permutation add cursor commit fetch
+permutation redirect add delete commit show
 permutation add merge commit show
 permutation add overwrite commit show
 permutation parent add prepared commit show
@@ -115,6 +121,8 @@ permutation s1_table s2_table add overwrite commit show
 permutation s1_table s2_table add append commit show
 
 # These statements cannot get a new snapshot, and fail if their rows have changed.
+permutation instead add delete commit show
+permutation delta slow_rule hold explain commit show
 permutation rule add delete commit show
 permutation add by_volatile commit show
 permutation add by_volatile abort show

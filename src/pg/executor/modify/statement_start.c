@@ -44,22 +44,45 @@ may_lock(const QueryDesc *query)
 	return query->plannedstmt->resultRelations != NIL || query->plannedstmt->rowMarks != NIL;
 }
 
-/* May rules have rewritten the statement into several queries? */
+/* Do the rules, which may be NULL, turn a command into several queries? */
+static bool
+splits_command(const RuleLock *rules, CmdType command)
+{
+	bool		is_replaced = false;
+	int			actions = 0;
+
+	for (int i = 0; rules != NULL && i < rules->numLocks; i++)
+	{
+		const RewriteRule *rule = rules->rules[i];
+
+		if (rule->event != command)
+			continue;
+		actions += list_length(rule->actions);
+		is_replaced |= rule->isInstead && rule->qual == NULL;
+	}
+	return actions > (is_replaced ? 1 : 0);
+}
+
+/*
+ * May rules have rewritten the statement into several queries?  In a rule's action, only the
+ * required privileges show which view was the target, and of which command.
+ */
 static bool
 has_rules(const PlannedStmt *plan)
 {
 	bool		found = !plan->canSetTag;
 
-	foreach_ptr(const RangeTblEntry, rte, plan->rtable)
+	foreach_ptr(RangeTblEntry, rte, plan->rtable)
 	{
+		AclMode		required = compat_plan_privileges(plan, rte);
 		Relation	rel;
 
-		if (!OidIsValid(rte->relid) || rte->rellockmode != RowExclusiveLock)
+		if (plan->commandType == CMD_SELECT || !OidIsValid(rte->relid) || (required & ~ACL_SELECT) == 0)
 			continue;
 		rel = relation_open(rte->relid, AccessShareLock);
-		for (int i = 0; rel->rd_rules != NULL && i < rel->rd_rules->numLocks; i++)
-			found |= rel->rd_rules->rules[i]->event == plan->commandType &&
-				plan->commandType != CMD_SELECT;
+		found |= (required & ACL_INSERT) != 0 && splits_command(rel->rd_rules, CMD_INSERT);
+		found |= (required & ACL_UPDATE) != 0 && splits_command(rel->rd_rules, CMD_UPDATE);
+		found |= (required & ACL_DELETE) != 0 && splits_command(rel->rd_rules, CMD_DELETE);
 		relation_close(rel, AccessShareLock);
 	}
 	return found;
