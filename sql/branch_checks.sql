@@ -188,6 +188,19 @@ END $$;
 CALL restore_twice('undone', 'other');
 CALL restore_twice('undone_delta', 'other_delta');
 
+-- Nor for the rows that the same transaction has written through another foreign table.
+BEGIN;
+INSERT INTO undone SELECT generate_series(1, 10000);
+INSERT INTO undone_delta TABLE undone;
+SELECT FROM lake.set_properties('undone_delta', '{"a": "b"}');
+INSERT INTO other VALUES (-1);
+INSERT INTO other_delta VALUES (-1);
+COMMIT;
+SELECT head('undone') AS old, head('undone_delta') AS old_delta \gset
+TRUNCATE undone, undone_delta;
+SELECT FROM lake.rollback_to_snapshot('undone', :old);
+SELECT FROM lake.rollback_to_snapshot('undone_delta', :old_delta);
+
 -- Another writer could spell an equal date differently.
 CREATE TABLE strings (day text NOT NULL) USING iceberg;
 CREATE FOREIGN TABLE days (day date NOT NULL) SERVER branch_checks OPTIONS (table 'strings', primary_key 'day');

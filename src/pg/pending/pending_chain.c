@@ -93,7 +93,8 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 			  name_to_lake(GetUserNameFromId(GetSessionUserId(), false)));
 	if (application_name != NULL && application_name[0] != '\0')
 		add_entry(pairs, count, "lakefdw.application-name", name_to_lake(application_name));
-	add_entry(pairs, count, SUMMARY_CONSTRAINTS,
+	/* The rows of one foreign table have not met the constraints of another. */
+	add_entry(pairs, count, SUMMARY_CONSTRAINTS, table->users.mixes_tables ? "unknown" :
 			  constraint_digest(table->relation, table->wap_id == NULL ? table->branch : ""));
 	if (changes == NULL)
 		return pairs;

@@ -300,27 +300,52 @@ compare_inserted(PendingTable *log, const PendingKeys *keys, const LakeTable *he
 		throw_duplicate(log, keys, head, NULL);
 }
 
-/* base is the only snapshot whose rows the commit may rewrite, or NULL. */
+/*
+ * Checks each snapshot that result adds to the branch, since a tag or a rollback can expose those
+ * before the last.  base is the only snapshot whose rows the commit may rewrite, or NULL.
+ */
 static void
 compare_keys(const PendingTable *log, const PendingKeys *keys, const LakeTable *head,
 			 const LakeSnapshot *since, const LakeRelation *result, const LakeSnapshot *base)
 {
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = log->relation->store;
+	const LakeSnapshot *before = pending_branch_head(head, store, keys->branch);
+	const LakeSnapshot *last = pending_branch_head(result->table, result->store, keys->branch);
+	const LakeSnapshot *after = last;
 	DuplicateSearch search;
 	const char *path;
 
-	if (!begin_search(&search, keys, result))
-		return;
+	while (after != NULL && after->schema_id == last->schema_id && begin_search(&search, keys, result))
+	{
+		/*
+		 * The duplicates that a checked snapshot already had are not ours.
+		 * But rewriting an unchecked row puts it in the same files as our new
+		 * rows.
+		 */
+		search.ignores_repeats = base != NULL && base->id == keys->checked_id;
+		if (duplicate_search_snapshots(&search, result->table, since, before, after, &path) != NULL)
+		{
+			/* A repetition may be older than the transaction; a retry tells. */
+			if (path == NULL && !keys->is_upsert)
+				ereport(ERROR,
+						errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("could not verify primary key \"%s\" due to a concurrent commit", keys->constraint),
+						errdetail("The rows that this transaction writes repeat a key, which that commit may have added."),
+						errhint("The transaction might succeed if retried."));
+			throw_duplicate(log, keys, head, path);
+		}
+		if (after->parent_id == -1 || table_find_snapshot(arena, head, store, after->parent_id) != NULL)
+			return;
+		after = table_find_snapshot(arena, result->table, result->store, after->parent_id);
+	}
+}
 
-	/*
-	 * The duplicates that a checked snapshot already had are not ours.  But
-	 * rewriting an unchecked row puts it in the same files as our new rows.
-	 */
-	search.ignores_repeats = base != NULL && base->id == keys->checked_id;
-	if (duplicate_search_snapshots(&search, result->table, since,
-								   pending_branch_head(head, log->relation->store, keys->branch),
-								   pending_branch_head(result->table, result->store, keys->branch),
-								   &path) != NULL)
-		throw_duplicate(log, keys, head, path);
+/* Does comparing the entry of a later log, which may be NULL, also check this one? */
+static bool
+covers(const PendingKeys *later, const PendingKeys *keys)
+{
+	return later != NULL && strcmp(later->branch, keys->branch) == 0 && equal(later->field_ids, keys->field_ids);
 }
 
 /* Might others have added one of the log's keys?  Sets *since, or leaves it NULL if unknown. */
@@ -348,6 +373,7 @@ pending_keys_validate(PendingTable *table, const LakeTable *head, const TableUpd
 {
 	LakeRelation result = *table->relation;
 	const char *location = NULL;
+	const PendingKeys *compared = NULL;
 
 	for (const PendingTable *log = table; log != NULL && updates != NULL; log = log->previous)
 	{
@@ -357,7 +383,7 @@ pending_keys_validate(PendingTable *table, const LakeTable *head, const TableUpd
 
 			if (format_stages_rows(head->format))
 				compare_inserted(table, keys, head, updates);
-			else if (needs_comparison(log, keys, head, &since))
+			else if (!covers(compared, keys) && needs_comparison(log, keys, head, &since))
 			{
 				if (location == NULL)
 				{
@@ -368,6 +394,7 @@ pending_keys_validate(PendingTable *table, const LakeTable *head, const TableUpd
 				}
 				compare_keys(log, keys, head, since, &result,
 							 table->previous == NULL ? table->relation->snapshot : NULL);
+				compared = keys;
 			}
 		}
 	}

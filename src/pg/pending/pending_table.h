@@ -311,6 +311,7 @@ typedef struct PendingUsers
 	int			active_deletes; /* those of them that update or delete */
 	uint64		started_writes; /* like active_writes, with finished ones */
 	bool		defers_key_check;	/* will old rows be removed afterward? */
+	bool		mixes_tables;	/* have they used several foreign tables? */
 	bool		is_converting;	/* is ALTER TABLE replacing all rows? */
 	dlist_head	view_holds;		/* one for each scan that uses a view */
 	struct BuiltView *newest_view;

@@ -450,6 +450,7 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 		dlist_push_tail(&pending_tables, &table->node);
 	}
 	check_same_access(table, relation);
+	table->users.mixes_tables |= table->relation->relid != relation->relid;
 	pending_check_table(table, relation->table, false);
 	if (!table->extent.is_pinned)
 		adopt_version(table, relation, use);

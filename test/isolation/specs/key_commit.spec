@@ -32,6 +32,8 @@ step s1_update { UPDATE t SET n = n + 10; }
 step s1_delete { DELETE FROM t WHERE id = 3; }
 step s1_compact { SELECT count(*) FROM lake.rewrite_data_files('t', options => jsonb_build_object('rewrite-all', 'true')); }
 step s1_revert { SELECT rows_restored FROM lake.revert_snapshot('t', ref => 'main'); }
+step s1_tag { SELECT name FROM lake.create_tag('t', 'tag'); }
+step s1_del_own { DELETE FROM t WHERE n = 1; }
 step s1_branch { SET LOCAL lakefdw.branch = b; }
 step s1_lock { SELECT n FROM t WHERE id = 1 FOR UPDATE; }
 # The message of a Delta conflict has the table's path.
@@ -60,6 +62,10 @@ permutation s1_ins2 s2_insert s1_update s1_commit s2_show
 permutation s1_ins2 s2_insert s1_compact s1_commit s2_show
 permutation s1_delta s2_delta s1_ins2 s2_insert s1_delete s1_commit s2_show
 permutation s1_ins4 s2_insert s1_update s1_commit s2_show
+
+# Only an earlier snapshot of the transaction has the duplicate.
+permutation s1_ins2 s1_tag s2_insert s1_del_own s1_commit s2_show
+permutation s1_ins4 s1_tag s2_insert s1_del_own s1_commit s2_show
 
 # The transaction also uses another key, or goes on to another branch.
 permutation s2_branch s2_delete s1_revert s1_branch s1_ins4 s2_ins1 s1_commit s2_show
