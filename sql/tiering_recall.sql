@@ -131,7 +131,42 @@ INSERT INTO lake.catalog_identity TABLE lake.catalog_identity;
 CALL pose($$INSERT INTO q VALUES (1, '2000-01-01')$$);
 ROLLBACK;
 
--- Nor can another role make the owner's function load an empty mirror.
+-- Nor can it do so by calling the owner's function, which also still verifies constraints.
+BEGIN;
+CREATE PROCEDURE as_owner(statement text) SECURITY DEFINER LANGUAGE plpgsql AS 'BEGIN EXECUTE statement; END';
+CREATE PROCEDURE pose(statement text) SECURITY DEFINER SET check_function_bodies = off SET row_security = off
+  LANGUAGE plpgsql AS 'BEGIN CALL as_owner(statement); END';
+ALTER PROCEDURE pose OWNER TO pg_monitor;
+GRANT USAGE ON SCHEMA recall TO pg_monitor;
+CREATE FOREIGN TABLE negative (n int) SERVER recall OPTIONS (namespace 'recall', "table" 'negative', create_if_missing 'true');
+INSERT INTO negative VALUES (-1);
+CALL pose($$INSERT INTO keyless VALUES ('2000-01-01')$$);
+SELECT count(*) FROM keyless_lake;
+CALL pose('ALTER TABLE negative ADD CHECK (n > 0)');
+ROLLBACK;
+
+-- A grantee that poses as a restore cannot stop tiering with a foreign key.
+BEGIN;
+GRANT ALL ON SCHEMA recall TO pg_monitor;
+GRANT REFERENCES ON q TO pg_monitor;
+SET ROLE pg_monitor;
+SET check_function_bodies = off;
+SET row_security = off;
+CREATE TABLE referrer (id int REFERENCES q);
+ROLLBACK;
+
+-- Damaged private tables
+BEGIN;
+UPDATE lake_private.mirrors SET queue = target WHERE source = 'keyless'::regclass;
+GRANT SELECT ON keyless, keyless_lake TO pg_monitor;  -- invalidates the cached definition
+SELECT count(*) FROM lake.lakefdw_dump_mirrors() WHERE source = 'recall.keyless';
+ROLLBACK AND CHAIN;
+UPDATE lake_private.mirror_state SET stale = 'b' WHERE target = 'keyless_lake'::regclass;
+DROP TABLE keyless;
+TABLE keyless_lake;
+ROLLBACK;
+
+-- No other role can make the owner's function load an empty mirror.
 BEGIN;
 CREATE TABLE empty (at date);
 SELECT FROM lake.mirror('empty', 'recall') m, lake.set_tiering(m, 'at', '1 day');
@@ -174,6 +209,23 @@ CREATE TRIGGER fail BEFORE INSERT ON q2 FOR EACH ROW EXECUTE FUNCTION fail();
 ALTER TABLE q ADD CHECK (drop_trigger()) NOT VALID;
 SELECT lake.set_tiering('q', NULL);
 SELECT id FROM q1_lake;
+
+-- The owner of the database cannot make the sessions of other roles pose as a restore.
+ALTER DATABASE :"DBNAME" SET check_function_bodies = off;
+ALTER DATABASE :"DBNAME" SET row_security = off;
+\connect
+ALTER DATABASE :"DBNAME" RESET check_function_bodies;
+ALTER DATABASE :"DBNAME" RESET row_security;
+SET search_path = recall;
+SET client_min_messages = warning;
+CREATE FOREIGN TABLE negative (n int) SERVER recall OPTIONS (namespace 'recall', "table" 'negative', create_if_missing 'true');
+INSERT INTO negative VALUES (-1);
+ALTER TABLE negative ADD CHECK (n > 0);
+INSERT INTO keyless VALUES ('2000-01-01');
+SET check_function_bodies = off;
+INSERT INTO keyless VALUES ('2000-01-01');
+CALL lake.refresh_mirrors('keyless');
+SELECT count(*) FROM keyless_lake;
 
 DROP SERVER recall CASCADE;
 DROP SCHEMA recall CASCADE;

@@ -13,6 +13,10 @@ RULES = [
     Rule(r"SetUserIdAnd\w*Context|SwitchToUntrustedUser|SetCurrentRoleId|GetOuterUserId",
          ["util/identity.c"], "use pg/util/identity.h",
          "SetUserIdAndSecContext(role, 0);"),
+    Rule(r'(?<!")\b(check_function_bodies|row_security)\b',
+         ["catalog/catalog_identity.c", "catalog/registry.c"],
+         "another role can choose this setting; use pg/catalog/catalog_identity.h",
+         "if (!check_function_bodies)"),
     Rule(r"RelationGetPartition(Key|Desc|Qual)|get_partition_qual_relid|get_qual_from_partbound"
          r"|pg_get_partconstrdef_string|pg_get_partition_constraintdef|PartitionDirectoryLookup"
          r"|ExecSetupPartitionTupleRouting",

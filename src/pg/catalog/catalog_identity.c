@@ -47,6 +47,7 @@
 #include "base/hash.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/datum/value_from_datum.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/system_scan.h"
 #include "table/metadata_name.h"
@@ -414,21 +415,43 @@ catalog_identity_name(void)
 	return claim.may_write ? claim.name : NULL;
 }
 
+/* With ALTER DATABASE SET, its owner could make every session of other roles look like a restore. */
+static bool
+is_set_by_session(const char *name)
+{
+	return compat_setting_source(name) >= PGC_S_CLIENT;
+}
+
+/* The settings of a SECURITY DEFINER function can come from any of its callers. */
+bool
+session_skips_validation(void)
+{
+	return !check_function_bodies && !InLocalUserIdChange() && is_set_by_session("check_function_bodies");
+}
+
 /* Every dump sets these, except that --enable-row-security leaves row_security on. */
+static bool
+has_dump_settings(void)
+{
+	return !check_function_bodies && is_set_by_session("check_function_bodies") &&
+		((!row_security && is_set_by_session("row_security")) ||
+		 (namespace_search_path[0] == '\0' && is_set_by_session("search_path")));
+}
+
 bool
 session_restores_dump(void)
 {
-	return !check_function_bodies && (!row_security || namespace_search_path[0] == '\0');
+	return !InLocalUserIdChange() && has_dump_settings();
 }
 
 /*
  * A dump can load a table's rows before those of lake.catalog_identity, while
- * the database still looks like a new one.
+ * the database still looks like a new one.  Its SECURITY DEFINER triggers must not write either.
  */
 void
 catalog_identity_check_restore(void)
 {
-	if (session_restores_dump() && read_claim().takeover_ms == 0)
+	if (has_dump_settings() && read_claim().takeover_ms == 0)
 		throw_copy("write to lake tables",
 				   "A dump is being restored into a lake table that has data or was restored from a dump.");
 }

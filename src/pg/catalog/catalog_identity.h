@@ -31,7 +31,10 @@ extern void catalog_identity_check_write(void);
  */
 extern const char *catalog_identity_name(void);
 
-/* Does the session appear to be running the output of pg_dump? */
+/* Has the session itself turned off check_function_bodies?  False in a SECURITY DEFINER function. */
+extern bool session_skips_validation(void);
+
+/* Likewise, but does it also have the other settings of pg_dump's output? */
 extern bool session_restores_dump(void);
 
 /*

@@ -20,6 +20,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
+#include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/commands/create_table.h"
 #include "pg/commands/ddl_backfill.h"
@@ -115,7 +116,7 @@ record_directories(const TableChange *change, bool may_load)
 {
 	extension_check_version();
 	directories_record_mapping(change->relid,
-							   check_function_bodies ? change->after.scope.table : NULL, may_load);
+							   session_skips_validation() ? NULL : change->after.scope.table, may_load);
 }
 
 /* Does the command make the foreign table map another lake table? */
@@ -157,7 +158,7 @@ table_created(Oid relid, const Node *statement, CommandId start)
 {
 	bool		is_checked = create_lake_table(relid);
 	TableChange *change = ddl_read_change(relid, start);
-	List	   *constraints = is_checked || check_function_bodies ? ddl_new_constraints(change) :
+	List	   *constraints = is_checked || !session_skips_validation() ? ddl_new_constraints(change) :
 		NIL;
 	List	   *columns = NIL;
 	bool		imports = change->column_count == 0 && IsA(statement, CreateForeignTableStmt) &&
@@ -178,9 +179,9 @@ table_created(Oid relid, const Node *statement, CommandId start)
 		ddl_check_rows(change, columns);
 		end_table(nest_level);
 	}
-	else if (check_function_bodies)
+	else if (!session_skips_validation())
 		ddl_bind(change);
-	if (constraints != NIL || (check_function_bodies && !imports &&
+	if (constraints != NIL || (!session_skips_validation() && !imports &&
 							   ddl_get_option(change->after.options, "primary_key") != NULL))
 	{
 		int			nest_level = begin_table();
@@ -191,7 +192,7 @@ table_created(Oid relid, const Node *statement, CommandId start)
 	}
 	(void) ddl_store_key_name(relid);
 	import_defaults(change);
-	record_directories(change, imports && check_function_bodies);
+	record_directories(change, imports && !session_skips_validation());
 	if (!is_checked && !imports)
 		create_placeholder(relid, PLACEHOLDER_RESTORED);
 }
@@ -257,7 +258,7 @@ reject_new_generation(const TableChange *change)
 static bool
 is_restore_step(const TableChange *change)
 {
-	if (check_function_bodies || ddl_changes_row_type(change) ||
+	if (!session_skips_validation() || ddl_changes_row_type(change) ||
 		ddl_newly_generated(change) != NULL ||
 		!equal(change->before.options, change->after.options))
 		return false;
@@ -563,8 +564,8 @@ comment_changed(const CommentStmt *statement, CommandId start)
 	List	   *relids;
 	bool		is_attribute;
 
-	/* For check_function_bodies, see is_restore_step(). */
-	if (!check_function_bodies ||
+	/* For dumps, see is_restore_step(). */
+	if (session_skips_validation() ||
 		(statement->objtype != OBJECT_COLUMN && statement->objtype != OBJECT_FOREIGN_TABLE))
 		return;
 	relids = command_relations(false);

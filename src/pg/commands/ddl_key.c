@@ -9,11 +9,11 @@
 #include "catalog/pg_constraint.h"
 #include "foreign/foreign.h"
 #include "utils/builtins.h"
-#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 #include "utils/varlena.h"
 
+#include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_key.h"
 #include "pg/executor/modify/key_check.h"
 #include "pg/relation/primary_key.h"
@@ -139,7 +139,7 @@ ddl_check_primary_key(const TableChange *change)
 		(was_enforced != NULL && strcmp(was_enforced, "false") == 0);
 	ListCell   *cell;
 
-	if (after->parsed.primary_key == NULL || (!check_function_bodies && change->before.options == NIL))
+	if (after->parsed.primary_key == NULL || (session_skips_validation() && change->before.options == NIL))
 		return;
 	foreach(cell, primary_key_parse(change->relid, after->parsed.primary_key))
 	{

@@ -10,9 +10,9 @@
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
-#include "utils/guc.h"
 #include "utils/lsyscache.h"
 
+#include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_event.h"
 #include "pg/commands/type_users.h"
 #include "pg/relation/replica.h"
@@ -111,7 +111,7 @@ constrained_domain(const AlterDomainStmt *statement)
 {
 	/* ADD CONSTRAINT, SET NOT NULL and VALIDATE CONSTRAINT */
 	if (strchr("COV", statement->subtype) == NULL ||
-		(statement->subtype == 'C' && !check_function_bodies &&
+		(statement->subtype == 'C' && session_skips_validation() &&
 		 castNode(Constraint, statement->def)->skip_validation))
 		return InvalidOid;
 	return ddl_event_target();

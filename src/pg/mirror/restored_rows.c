@@ -31,7 +31,7 @@ owns_table(Oid role, void *relid)
 	return privilege_is_owner(*(Oid *) relid, role);
 }
 
-/* Both a SECURITY DEFINER function and its caller control the settings that identify a restore. */
+/* Any role can choose the settings that identify a restore, and then make the owner's code run. */
 bool
 restored_rows_come_from_owner(Oid relid)
 {

@@ -219,7 +219,7 @@ stale_rows_sql(QueryScope *scope, const Mirror *mirror, const MirrorState *state
 
 		if (rows->kind == MIRROR_NO_ROWS)
 			continue;
-		if (rows->kind == MIRROR_BOUNDED_ROWS)
+		if (rows->kind == MIRROR_BOUNDED_ROWS && rows->bounds != NULL)
 			term = bounds_sql(scope, mirror, rows->bounds);
 		if (rows->kind == MIRROR_SHORT_KEYS)
 			term = short_keys_sql(scope, mirror);

@@ -529,6 +529,20 @@ copy_partition(Archive *archive, ResourceOwner copy_locks)
 	identity_restore(&caller);
 }
 
+/*
+ * The heap has enforced the constraints and bounds, so skip the scans that would verify them, as
+ * restoring a dump does.  In a SECURITY DEFINER function, that takes an operation of our own.
+ */
+static void
+execute_unverified(List *commands)
+{
+	SavedIdentity caller = InLocalUserIdChange() ? identity_restrict() : (SavedIdentity) {InvalidOid};
+
+	setting_override("check_function_bodies", "off");
+	execute_all(commands);
+	identity_restore(&caller);
+}
+
 /* Puts the new table in the place of the locked and checked partition. */
 static void
 exchange_tables(Oid relid, Oid new_relid)
@@ -550,13 +564,7 @@ exchange_tables(Oid relid, Oid new_relid)
 	ddl_run(psprintf("ALTER TABLE %s RENAME TO %s", ddl_quoted_name(new_relid),
 					 quote_identifier(name)));
 	execute_all(comments);
-
-	/*
-	 * The heap has enforced the constraints and bounds, so skip the scans
-	 * that would verify them, as restoring a dump does.
-	 */
-	setting_override("check_function_bodies", "off");
-	execute_all(completion);
+	execute_unverified(completion);
 }
 
 /* lake_try_all callback */

@@ -643,7 +643,7 @@ objects_changed(const Command *command)
 	list_deduplicate_oid(relids);
 	foreach(cell, relids)
 	{
-		if (!command->is_drop && !session_restores_dump())
+		if (!command->is_drop)
 			eviction_check_new_references(lfirst_oid(cell), command->before);
 		if (OidIsValid(relation_owner(lfirst_oid(cell))) && !creates_lone_table(command->statement))
 			relation_changed(lfirst_oid(cell), command);

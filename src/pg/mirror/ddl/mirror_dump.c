@@ -204,7 +204,7 @@ lakefdw_dump_mirrors(PG_FUNCTION_ARGS)
 			 mirror = mirror_get(lfirst_oid(cell)))
 			LockRelationOid(queue = mirror->queue, AccessShareLock);
 		if (mirror != NULL && OidIsValid(mirror->owner) && may_read(mirror->source) &&
-			OidIsValid(relation_owner(mirror->queue)) && !mirror_key_is_damaged(mirror))
+			get_rel_relkind(mirror->queue) == RELKIND_RELATION && !mirror_key_is_damaged(mirror))
 			dump_mirror((ReturnSetInfo *) fcinfo->resultinfo, mirror);
 	}
 	return (Datum) 0;

@@ -39,6 +39,7 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
+#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/eviction.h"
 #include "pg/pending/open_relation.h"
@@ -121,7 +122,7 @@ eviction_check_new_references(Oid relid, Snapshot before)
 	{
 		foreach_ptr(const Mirror, mirror, mirrors_containing(key->confrelid))
 		{
-			if (mirror->tiering_column != NULL &&
+			if (mirror->tiering_column != NULL && !restored_rows_come_from_owner(mirror->source) &&
 				system_row(ConstraintRelationId, ConstraintOidIndexId, key->conoid, before) == NULL)
 				ereport(ERROR,
 						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
