@@ -288,6 +288,14 @@ SELECT FROM lake.expire_snapshots('kept_lake', clock_timestamp());
 CALL lake.refresh_mirrors('kept');
 SELECT operation FROM lake.snapshots('kept_lake');
 
+-- Nor does that of routine maintenance.
+SELECT FROM lake.set_properties('kept_lake',
+    '{"history.expire.max-snapshot-age-ms": "0", "history.expire.min-snapshots-to-keep": "1"}');
+SELECT FROM lake.rewrite_data_files('kept_lake', options => '{"rewrite-all": true}');
+VACUUM kept_lake;
+CALL lake.refresh_mirrors('kept');
+SELECT operation FROM lake.snapshots('kept_lake');
+
 -- A trigger on the mirror cannot change what a refresh writes.
 CREATE FUNCTION meddle() RETURNS trigger LANGUAGE plpgsql AS
     'BEGIN DELETE FROM tiering_rules.kept_lake WHERE id = 4; RETURN NULL; END';

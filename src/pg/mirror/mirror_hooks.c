@@ -8,7 +8,6 @@
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
-#include "utils/snapmgr.h"
 
 #include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
@@ -393,11 +392,15 @@ check_repair(LakeRelation version, const char *lost, const LakeTable *later)
 static void
 before_expiry(const LakeRelation *relation)
 {
-	MirrorState state = mirror_state_read(relation->relid, GetActiveSnapshot());
+	MirrorState state = mirror_state_read(relation->relid, NULL);
 	MirrorVersion version = mirror_find_version(relation, &state);
 	KeyValue	verified = {PROPERTY_MIRROR_VERIFIED};
 
 	if (!state.is_copied || relation->snapshot == NULL || version.last_refresh != state.refresh)
+		return;
+
+	/* A refresh can have committed since the table was opened. */
+	if (!version.is_found && !version.is_assumed)
 		return;
 	if (!version.is_found || version.is_changed || version.snapshot == NULL ||
 		version.snapshot->id != relation->snapshot->id)

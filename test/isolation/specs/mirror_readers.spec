@@ -44,6 +44,8 @@ step read_a			{ SELECT sum(v) FROM a_lake; }
 step insert_b		{ INSERT INTO b VALUES (9, 9); }
 step monitor		{ SELECT source, queued_rows FROM lake.mirrors; }
 step progress		{ SELECT rel, operation, phase FROM lake.stat_progress; }
+step expire_a		{ SELECT FROM lake.expire_snapshots('a_lake', clock_timestamp()); }
+step state_a		{ SELECT lag = '0' AS is_current FROM lake.mirrors WHERE source = 'a'::regclass; }
 step commit			{ COMMIT; }
 
 session writer
@@ -97,6 +99,9 @@ permutation refresh write hold arm refresh second(refresh) write release stored 
 # A refresh commits after another writer's compaction, but does not hide its DELETE.
 permutation refresh map write hold arm refresh_b compact_b release stored
 permutation refresh map write hold arm refresh_b delete_b compact_b expire_b release read
+
+# An expiration that a refresh has overtaken causes no new copy.
+permutation refresh compact repeatable read_a write refresh expire_a commit state_a
 
 # The view does not wait for DDL.
 permutation begin lock monitor end

@@ -285,9 +285,9 @@ expire(Expiration *expiration, const ExpiryRules *rules)
 		queue_files(expiration, expiry);
 	if (expiration->relation->is_replica && expiry->snapshot_count > 0 && !expiration->is_dry_run)
 	{
-		/* The hook can add a commit. */
+		/* The hook can add a commit.  Maintenance has no active snapshot. */
 		replica_write.before_expiry(expiration->relation);
-		expiration->relation = history_open(expiration->relation->relid, InvalidOid);
+		expiration->relation = history_open_in_query(expiration->relation->relid, InvalidOid);
 	}
 	change.expired_count = expiry->snapshot_count;
 	change.expired = expiry->snapshots;
