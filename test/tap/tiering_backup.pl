@@ -110,6 +110,15 @@ restore('test');
 like(error('test', "CALL lake.refresh_mirrors('keyed')"), qr/another database refreshes it/,
 	'a lake table with rows but no writer is not taken either');
 
+# ---- restore the schema and the data, with a refresh in between ----
+
+dump_database('hosted');
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+restore('test', '--schema-only');
+sql('test', $REFRESH);
+restore('test', '--data-only');
+has_rows('test', 28, 31, 'a refresh of the empty tables does not disturb a restore');
+
 # ---- restore without the warehouse ----
 
 # No refresh has added the column "fresh" to its lake table.

@@ -32,6 +32,7 @@
 #include "pg/mirror/restored_rows.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/pending/open_relation.h"
+#include "pg/relation/column_binding.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
@@ -251,6 +252,28 @@ replace_rows(Refresh *refresh)
 		result->inserted_rows = internal_run(internal_insert(&scope, mirror->target, rows->data), NULL, NULL);
 }
 
+/*
+ * After a restore of the schema, the data may still follow.  A refresh would bind the foreign table
+ * to its placeholder, and it would then reject the real lake table.
+ */
+static bool
+may_await_data(const Refresh *refresh)
+{
+	const Mirror *mirror = refresh->mirror;
+	const LakeRelation *relation;
+	QueryScope	scope = {0};
+	const char *sql;
+
+	if (refresh->state.is_copied || refresh->is_embedded || refresh->entries > 0)
+		return false;
+	relation = history_open(mirror->target, InvalidOid);
+	if (relation->snapshot != NULL ||
+		binding_id_state(relation->table, relation->options->table_uuid) != FIELD_IDS_STALE)
+		return false;
+	sql = psprintf("%s LIMIT 1", mirror_rows_sql(&scope, mirror->source, NIL));
+	return mirror_run_query(mirror, internal_select(&scope, sql, NIL), NULL, NULL) == 0;
+}
+
 static void
 run_refresh(void *arg)
 {
@@ -268,6 +291,8 @@ run_refresh(void *arg)
 	if (refresh->is_embedded)
 		restored_rows_check(mirror, &refresh->state);
 	refresh->entries = mirror_queue_count(mirror, refresh->snapshot, PG_INT64_MAX);
+	if (may_await_data(refresh))
+		return;
 	refresh->boundary = refresh->writer.boundary = boundary_of(mirror, &refresh->state);
 	restore_version(refresh);
 	if (refresh->entries == 0 && refresh->state.stale == NIL && !refresh->copies_all)
