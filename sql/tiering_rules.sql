@@ -341,6 +341,18 @@ RESET check_function_bodies;
 RESET row_security;
 SELECT sum(id) FROM kept_lake;
 
+-- A tiered table cannot have a key that would not be checked against its cold rows.
+CREATE TABLE paths (id int NOT NULL, path int[] PRIMARY KEY, at date);
+SELECT FROM lake.mirror('paths', 'tiering_rules');
+SELECT FROM lake.set_tiering('paths', 'at', '1 day');
+ALTER TABLE paths DROP CONSTRAINT paths_pkey;
+SELECT FROM lake.set_tiering('paths', 'at', '1 day');
+ALTER TABLE paths ADD PRIMARY KEY (path);
+CREATE UNIQUE INDEX paths_index ON paths (path);
+ALTER TABLE paths REPLICA IDENTITY USING INDEX paths_index;
+ALTER TABLE paths ADD PRIMARY KEY (id);
+ALTER TABLE paths ALTER id TYPE int[] USING ARRAY[id];
+
 DROP SCHEMA tiering_rules CASCADE;
 DELETE FROM lake.deletion_queue WHERE server = 'tiering_rules';
 DROP SERVER tiering_rules;

@@ -96,6 +96,32 @@ mirror_choose_key(const Mirror *mirror)
 		list_append_unique(key, makeString(pstrdup(mirror->tiering_column)));
 }
 
+void
+mirror_check_tiering_key(const Mirror *mirror, bool only_if_new)
+{
+	Relation	rel;
+
+	if (mirror->tiering_column == NULL || mirror_choose_key(mirror) != NIL)
+		return;
+	rel = table_open(mirror->source, NoLock);
+	foreach_oid(oid, RelationGetIndexList(rel))
+	{
+		Relation	index = index_open(oid, AccessShareLock);
+		Form_pg_index form = index->rd_index;
+
+		if (form->indisvalid && (form->indisprimary || form->indisreplident) &&
+			(!only_if_new || TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(index->rd_indextuple->t_data))))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot tier table \"%s\" with key \"%s\"",
+						   RelationGetRelationName(rel), RelationGetRelationName(index)),
+					errdetail("Cold rows cannot be found by this key, so a new row could duplicate one."),
+					errhint("Use a key that is not deferrable, on scalar columns with their default ordering."));
+		index_close(index, AccessShareLock);
+	}
+	table_close(rel, NoLock);
+}
+
 bool
 mirror_has_key(const Mirror *mirror, const List *key)
 {

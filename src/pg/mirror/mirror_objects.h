@@ -16,6 +16,12 @@
  */
 extern List *mirror_choose_key(const Mirror *mirror);
 
+/*
+ * Raises 0A000 if a tiered source has such an index, but none that is suitable.  With only_if_new,
+ * only one that this transaction has created or altered counts.
+ */
+extern void mirror_check_tiering_key(const Mirror *mirror, bool only_if_new);
+
 /* Is that the key of the queue? */
 extern bool mirror_has_key(const Mirror *mirror, const List *key);
 

@@ -396,6 +396,8 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 		mirror_check_source(mirror->source);
 	follow_tiering_column(mirror, change, &columns);
 	key = mirror_choose_key(mirror);
+	if (!may_be_restore(mirror, statement))
+		mirror_check_tiering_key(mirror, true);
 
 	/*
 	 * A restore registers the mirror with its key, and then creates the

@@ -186,6 +186,8 @@ lakefdw_set_tiering(PG_FUNCTION_ARGS)
 	tiering_set_policy(mirror, NameStr(*PG_GETARG_NAME(1)),
 					   PG_ARGISNULL(2) ? NULL : PG_GETARG_INTERVAL_P(2),
 					   PG_ARGISNULL(3) ? NULL : PG_GETARG_INTERVAL_P(3), NULL);
+	if (!was_tiered)
+		mirror_check_tiering_key(mirror, false);
 	if (mirror->keep_local != NULL || !was_tiered)
 		eviction_check(mirror);
 	if (mirror->keep_lake != NULL)
