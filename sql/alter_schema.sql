@@ -49,7 +49,7 @@ ALTER TABLE t DROP id, DROP cents, DROP note, DROP price;
 ALTER TABLE t OPTIONS (format_version '1');
 -- Neither do the statements of a dump.
 SET check_function_bodies = off;
-ALTER TABLE t ALTER cents SET NOT NULL;
+ALTER TABLE ONLY t ALTER cents SET NOT NULL;
 COMMENT ON COLUMN t.id IS 'restored';
 COMMENT ON FOREIGN TABLE t IS 'restored';
 RESET check_function_bodies;

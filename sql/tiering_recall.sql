@@ -142,7 +142,7 @@ CREATE FOREIGN TABLE negative (n int) SERVER recall OPTIONS (namespace 'recall',
 INSERT INTO negative VALUES (-1);
 CALL pose($$INSERT INTO keyless VALUES ('2000-01-01')$$);
 SELECT count(*) FROM keyless_lake;
-CALL pose('ALTER TABLE negative ADD CHECK (n > 0)');
+CALL pose('ALTER TABLE ONLY negative ADD CHECK (n > 0)');
 ROLLBACK;
 
 -- A grantee that poses as a restore cannot stop tiering with a foreign key.
@@ -220,7 +220,7 @@ SET search_path = recall;
 SET client_min_messages = warning;
 CREATE FOREIGN TABLE negative (n int) SERVER recall OPTIONS (namespace 'recall', "table" 'negative', create_if_missing 'true');
 INSERT INTO negative VALUES (-1);
-ALTER TABLE negative ADD CHECK (n > 0);
+ALTER TABLE ONLY negative ADD CHECK (n > 0);
 INSERT INTO keyless VALUES ('2000-01-01');
 SET check_function_bodies = off;
 INSERT INTO keyless VALUES ('2000-01-01');

@@ -152,8 +152,15 @@ INSERT INTO lost TABLE heap;
 SELECT left(try(c), 5) FROM unnest(ARRAY['ALTER TABLE lost ADD CHECK (k > 0 AND v < 9)',
   'ALTER TABLE top ATTACH PARTITION lost FOR VALUES FROM (1) TO (51)', 'ALTER TABLE lost ADD CHECK (k % 7 <> 6)']) c;
 SET check_function_bodies = off;
-ALTER TABLE lost ADD CONSTRAINT c CHECK (k % 7 <> 6);
-ALTER TABLE hashed ATTACH PARTITION lost FOR VALUES WITH (MODULUS 9, REMAINDER 0);
+ALTER TABLE ONLY lost ADD CONSTRAINT c CHECK (k % 7 <> 6);
+ALTER TABLE ONLY hashed ATTACH PARTITION lost FOR VALUES WITH (MODULUS 9, REMAINDER 0);
+-- A migration with the settings of a dump is verified.
+SET row_security = off;
+SELECT twin(c) FROM unnest(ARRAY['ALTER TABLE @ ALTER v SET NOT NULL', 'ALTER TABLE @ ALTER k SET NOT NULL',
+  'ALTER TABLE @ ADD CHECK (v > 0)', 'ALTER TABLE @ ADD CHECK (v > -9)',
+  'ALTER TABLE @ ADD CONSTRAINT c CHECK (v > 0) NOT VALID; ALTER TABLE @ VALIDATE CONSTRAINT c',
+  'ALTER TABLE top ATTACH PARTITION @ FOR VALUES FROM (1) TO (10)']) c;
+RESET row_security;
 RESET check_function_bodies;
 -- Constraints are not verified again by unrelated commands.
 ALTER TABLE lost RENAME CONSTRAINT c TO d;

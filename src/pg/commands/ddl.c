@@ -254,9 +254,12 @@ reject_new_generation(const TableChange *change)
  * and attaches partitions, before the catalog's rows are loaded.  All of these
  * must be restored exactly as they were, without changing the lake table.
  * Dumps turn off check_function_bodies to defer checks of this kind.
+ *
+ * So do many migrations, whose constraints must be verified.  Until a dump has
+ * loaded its data, it adds constraints with ALTER TABLE ONLY.
  */
 static bool
-is_restore_step(const TableChange *change)
+is_restore_step(const TableChange *change, const Node *statement, bool adds_constraints)
 {
 	if (!session_skips_validation() || ddl_changes_row_type(change) ||
 		ddl_newly_generated(change) != NULL ||
@@ -270,8 +273,10 @@ is_restore_step(const TableChange *change)
 		if ((before->not_null && !after->not_null) ||
 			(before->options != NIL && !equal(before->options, after->options)))
 			return false;
+		adds_constraints |= after->not_null && !before->not_null;
 	}
-	return true;
+	return !adds_constraints || catalog_identity_has_dump() ||
+		(IsA(statement, AlterTableStmt) && !((const AlterTableStmt *) statement)->relation->inh);
 }
 
 /* Does a step of a dump change the field that would be created for a column? */
@@ -466,7 +471,7 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 	record_directories(change, is_remapped(change));
 	if (!replica_table.check_alter(change, statement, constraints != NIL, in_column_type))
 		return;
-	if (!in_column_type && is_restore_step(change))
+	if (!in_column_type && is_restore_step(change, statement, constraints != NIL))
 	{
 		if (restores_field(change))
 			create_placeholder(relid, PLACEHOLDER_COLUMN_CHANGED);

@@ -138,9 +138,9 @@ static const char *const schemas_query =
 /* The commands that complete the foreign table once it has the partition's name. */
 static const char *const completion_query =
 "SELECT command FROM ("
-" SELECT 1, format('ALTER TABLE %s ADD CONSTRAINT %I %s', $1, conname, pg_get_constraintdef(oid))"
+" SELECT 1, format('ALTER TABLE ONLY %s ADD CONSTRAINT %I %s', $1, conname, pg_get_constraintdef(oid))"
 "  FROM pg_constraint WHERE conrelid = $1 AND contype = 'c'"
-" UNION ALL SELECT 2, format('ALTER TABLE %s ATTACH PARTITION %s %s',"
+" UNION ALL SELECT 2, format('ALTER TABLE ONLY %s ATTACH PARTITION %s %s',"
 "   inhparent::regclass, $1, pg_get_expr(relpartbound, oid))"
 "  FROM pg_class, pg_inherits WHERE oid = $1 AND inhrelid = $1"
 " UNION ALL SELECT 3, pg_get_triggerdef(oid) FROM pg_trigger WHERE tgrelid = $1 AND tgparentid = 0"
