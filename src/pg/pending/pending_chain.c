@@ -34,6 +34,7 @@
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_changes.h"
+#include "pg/pending/pending_keys.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_rebase.h"
 #include "pg/pending/spill.h"
@@ -221,6 +222,7 @@ build_commits(Chain *chain, CommitOptions *options)
 						   chain->attempt.conflict_kind,
 						   chain->attempt.conflict);
 	}
+	pending_keys_end_log(table, chain->head);
 	if (options == NULL)
 		return true;
 	if (add_commit(chain, options))

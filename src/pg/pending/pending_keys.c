@@ -31,6 +31,7 @@
 #include "pg/pending/pending_rebase.h"
 #include "pg/pending/pending_view.h"
 #include "pg/relation/relation_reader.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/change_plan.h"
 #include "table/history.h"
@@ -48,9 +49,17 @@ typedef struct PendingKeys
 	char	   *base;			/* no check has read an older version */
 	const LakeTable *base_table;	/* that version, if rows are staged */
 	int64		checked_id;		/* the snapshot that all checks read, or -1 */
+	int64		last_id;		/* the branch's head as the log ended, or -1 */
 	const Predicate *filter;	/* matches the keys; NULL matches all */
 	bool		is_upsert;		/* would a retry not be a violation? */
 } PendingKeys;
+
+/* A snapshot in which a commit attempt has compared a key */
+typedef struct ComparedKey
+{
+	int64		snapshot_id;
+	const List *field_ids;
+} ComparedKey;
 
 DuplicateSearch
 pending_key_search(const LakeRelation *version, KeyFields key)
@@ -183,6 +192,7 @@ pending_keys_note(PendingTable *table, const PrimaryKey *key, const LakeRelation
 		if (format_stages_rows(base->table->format))
 			keys->base_table = lake_table_at(base, keys->base);
 		keys->checked_id = checked_id;
+		keys->last_id = -1;
 		keys->filter = filter == NULL ? NULL : predicate_copy(lake_current_arena(), filter);
 		table->keys = keys;
 	}
@@ -202,6 +212,17 @@ pending_branch_head(const LakeTable *table, ObjectStore *store, const char *bran
 
 	return ref == NULL ? table->current_snapshot :
 		table_find_snapshot(lake_current_arena(), table, store, ref->snapshot_id);
+}
+
+void
+pending_keys_end_log(PendingTable *table, const LakeTable *version)
+{
+	for (PendingKeys *keys = table->keys; keys != NULL; keys = keys->next)
+	{
+		const LakeSnapshot *last = pending_branch_head(version, table->relation->store, keys->branch);
+
+		keys->last_id = last == NULL ? -1 : last->id;
+	}
 }
 
 /*
@@ -300,23 +321,49 @@ compare_inserted(PendingTable *log, const PendingKeys *keys, const LakeTable *he
 		throw_duplicate(log, keys, head, NULL);
 }
 
+/* Adds to a list of ComparedKey.  Returns false if it already has the entry. */
+static bool
+note_compared(List **compared, const PendingKeys *keys, const LakeSnapshot *snapshot)
+{
+	ComparedKey *entry;
+
+	foreach_ptr(const ComparedKey, other, *compared)
+	{
+		if (other->snapshot_id == snapshot->id && equal(other->field_ids, keys->field_ids))
+			return false;
+	}
+	entry = palloc(sizeof *entry);
+	*entry = (ComparedKey) {snapshot->id, keys->field_ids};
+	*compared = lappend(*compared, entry);
+	return true;
+}
+
+/* Returns a snapshot of result that head lacks, or else NULL. */
+static const LakeSnapshot *
+find_new_snapshot(const LakeRelation *result, const LakeTable *head, int64 id)
+{
+	if (id == -1 || table_find_snapshot(lake_current_arena(), head, result->store, id) != NULL)
+		return NULL;
+	return table_find_snapshot(lake_current_arena(), result->table, result->store, id);
+}
+
 /*
- * Checks each snapshot that result adds to the branch, since a tag or a rollback can expose those
- * before the last.  base is the only snapshot whose rows the commit may rewrite, or NULL.
+ * Checks last, which may be NULL, and its new ancestors with the same schema, since a tag or a
+ * rollback can expose those.
  */
 static void
 compare_keys(const PendingTable *log, const PendingKeys *keys, const LakeTable *head,
-			 const LakeSnapshot *since, const LakeRelation *result, const LakeSnapshot *base)
+			 const LakeSnapshot *since, const LakeRelation *result, const LakeSnapshot *last,
+			 List **compared)
 {
-	LakeArena  *arena = lake_current_arena();
-	ObjectStore *store = log->relation->store;
-	const LakeSnapshot *before = pending_branch_head(head, store, keys->branch);
-	const LakeSnapshot *last = pending_branch_head(result->table, result->store, keys->branch);
+	const LakeSnapshot *before = pending_branch_head(head, log->relation->store, keys->branch);
+	const LakeSnapshot *base = log->link.is_sealed ? NULL : log->relation->snapshot;
 	const LakeSnapshot *after = last;
 	DuplicateSearch search;
 	const char *path;
 
-	while (after != NULL && after->schema_id == last->schema_id && begin_search(&search, keys, result))
+	while (after != NULL && after->schema_id == last->schema_id &&
+		   note_compared(compared, keys, after) && begin_search(&search, keys, result))
 	{
 		/*
 		 * The duplicates that a checked snapshot already had are not ours.
@@ -335,17 +382,8 @@ compare_keys(const PendingTable *log, const PendingKeys *keys, const LakeTable *
 						errhint("The transaction might succeed if retried."));
 			throw_duplicate(log, keys, head, path);
 		}
-		if (after->parent_id == -1 || table_find_snapshot(arena, head, store, after->parent_id) != NULL)
-			return;
-		after = table_find_snapshot(arena, result->table, result->store, after->parent_id);
+		after = find_new_snapshot(result, head, after->parent_id);
 	}
-}
-
-/* Does comparing the entry of a later log, which may be NULL, also check this one? */
-static bool
-covers(const PendingKeys *later, const PendingKeys *keys)
-{
-	return later != NULL && strcmp(later->branch, keys->branch) == 0 && equal(later->field_ids, keys->field_ids);
 }
 
 /* Might others have added one of the log's keys?  Sets *since, or leaves it NULL if unknown. */
@@ -357,7 +395,12 @@ needs_comparison(const PendingTable *log, const PendingKeys *keys, const LakeTab
 	ObjectStore *store = log->relation->store;
 	const LakeSnapshot *latest = pending_branch_head(head, store, keys->branch);
 
-	if (latest == NULL || strcmp(head->metadata_location, keys->base) == 0)
+	if (strcmp(head->metadata_location, keys->base) == 0)
+		return false;
+	/* The chain may have created this branch from any other. */
+	if (log->previous != NULL && strcmp(keys->branch, "main") != 0)
+		return true;
+	if (latest == NULL)
 		return false;
 	if (keys->checked_id != -1)
 		*since = table_find_snapshot(arena, head, store, keys->checked_id);
@@ -373,7 +416,7 @@ pending_keys_validate(PendingTable *table, const LakeTable *head, const TableUpd
 {
 	LakeRelation result = *table->relation;
 	const char *location = NULL;
-	const PendingKeys *compared = NULL;
+	List	   *compared = NIL;
 
 	for (const PendingTable *log = table; log != NULL && updates != NULL; log = log->previous)
 	{
@@ -383,7 +426,7 @@ pending_keys_validate(PendingTable *table, const LakeTable *head, const TableUpd
 
 			if (format_stages_rows(head->format))
 				compare_inserted(table, keys, head, updates);
-			else if (!covers(compared, keys) && needs_comparison(log, keys, head, &since))
+			else if (needs_comparison(log, keys, head, &since))
 			{
 				if (location == NULL)
 				{
@@ -393,8 +436,10 @@ pending_keys_validate(PendingTable *table, const LakeTable *head, const TableUpd
 					result.schema = result.table->schema;
 				}
 				compare_keys(log, keys, head, since, &result,
-							 table->previous == NULL ? table->relation->snapshot : NULL);
-				compared = keys;
+							 pending_branch_head(result.table, result.store, keys->branch), &compared);
+				/* The branch may since have moved, or got another schema. */
+				compare_keys(log, keys, head, since, &result,
+							 find_new_snapshot(&result, head, keys->last_id), &compared);
 			}
 		}
 	}

@@ -59,6 +59,9 @@ extern void pending_keys_note(PendingTable *table, const PrimaryKey *key,
  */
 extern void pending_keys_check_staged(PendingTable *log);
 
+/* Records the version that has the rows of a log which is about to be sealed. */
+extern void pending_keys_end_log(PendingTable *table, const LakeTable *version);
+
 /*
  * Raises 23505 or 40001 if applying updates to head, the latest committed version, would
  * give a row of the chain the key of a row that another transaction has added.

@@ -35,6 +35,9 @@ step s1_revert { SELECT rows_restored FROM lake.revert_snapshot('t', ref => 'mai
 step s1_tag { SELECT name FROM lake.create_tag('t', 'tag'); }
 step s1_del_own { DELETE FROM t WHERE n = 1; }
 step s1_branch { SET LOCAL lakefdw.branch = b; }
+step s1_fork { SELECT name FROM lake.create_branch('t', 'c', ref => 'b'); SET LOCAL lakefdw.branch = c; }
+step s1_reset { SELECT count(*) FROM lake.set_current_snapshot('t', ref => 'b'); }
+step s1_add { ALTER TABLE t ADD extra int; }
 step s1_lock { SELECT n FROM t WHERE id = 1 FOR UPDATE; }
 # The message of a Delta conflict has the table's path.
 step s1_rebase { DO $$BEGIN PERFORM FROM t; EXCEPTION WHEN serialization_failure THEN RAISE NOTICE 'conflict'; END$$; ROLLBACK; }
@@ -48,6 +51,7 @@ step s2_delta { SET search_path = delta; }
 step s2_branch { SELECT name FROM lake.create_branch('t', 'b'); }
 step s2_ins1 { INSERT INTO t VALUES (1, 2); }
 step s2_in_branch { SET lakefdw.branch = b; UPDATE t SET n = 7; RESET lakefdw.branch; }
+step s2_ins_branch { SET lakefdw.branch = b; INSERT INTO t VALUES (2, 2); RESET lakefdw.branch; }
 step s2_vectors { SELECT count(*) FROM lake.set_properties('t', jsonb_build_object('delta.enableDeletionVectors', 'true')); }
 step s2_del1 { DELETE FROM t WHERE id = 1; }
 step s2_insert { INSERT INTO t VALUES (2, 2), (3, 2); }
@@ -66,6 +70,12 @@ permutation s1_ins4 s2_insert s1_update s1_commit s2_show
 # Only an earlier snapshot of the transaction has the duplicate.
 permutation s1_ins2 s1_tag s2_insert s1_del_own s1_commit s2_show
 permutation s1_ins4 s1_tag s2_insert s1_del_own s1_commit s2_show
+permutation s1_ins2 s1_tag s2_insert s1_add s1_del_own s1_commit
+permutation s2_branch s1_ins2 s1_tag s2_insert s1_reset s1_commit
+
+# A new branch inherits the duplicate from a branch other than main.
+permutation s2_branch s1_branch s1_ins4 s1_fork s1_ins2 s2_ins_branch s1_commit
+permutation s2_branch s1_branch s1_ins4 s1_fork s1_ins5 s2_ins_branch s1_commit
 
 # The transaction also uses another key, or goes on to another branch.
 permutation s2_branch s2_delete s1_revert s1_branch s1_ins4 s2_ins1 s1_commit s2_show
