@@ -51,6 +51,7 @@ step parent { CREATE TABLE p (id int, n int) PARTITION BY LIST (id); CREATE TABL
 step rule { CREATE VIEW v AS TABLE t; CREATE RULE keep AS ON DELETE TO v DO ALSO INSERT INTO seen VALUES (old.*); }
 step instead { CREATE VIEW v AS TABLE t; CREATE RULE keep AS ON DELETE TO v DO INSTEAD (INSERT INTO seen VALUES (old.*); DELETE FROM t WHERE id = old.id); }
 step redirect { CREATE VIEW v AS TABLE t; CREATE RULE pass AS ON DELETE TO v DO INSTEAD DELETE FROM t WHERE id = old.id; }
+step other_rule { INSERT INTO seen VALUES (1, 0); CREATE RULE tell AS ON UPDATE TO seen DO ALSO NOTIFY seen; }
 step slow_rule { CREATE RULE keep AS ON DELETE TO t DO ALSO INSERT INTO seen SELECT old.* FROM pg_advisory_xact_lock(1); }
 step hold { BEGIN; SELECT pg_advisory_xact_lock(1); INSERT INTO t VALUES (2, 1); }
 step triggers { CREATE TRIGGER b BEFORE UPDATE ON t EXECUTE FUNCTION announce(); CREATE TRIGGER a AFTER UPDATE ON t EXECUTE FUNCTION announce(); }
@@ -65,6 +66,7 @@ step s2_table { SET lakefdw.write_lock = 'table'; }
 step orphans { DELETE FROM t WHERE NOT EXISTS (SELECT FROM entries e WHERE e.id = t.id); }
 step archive { WITH copied AS (INSERT INTO seen TABLE t) DELETE FROM t; }
 step by_key { UPDATE t SET n = total(id) WHERE id = 1; }
+step sharing { UPDATE t SET n = total(id) WHERE id = 1 AND EXISTS (SELECT FROM seen FOR SHARE); }
 step by_scan { UPDATE t SET n = (SELECT count(*) FROM entries e WHERE e.id = t.id) WHERE n >= 0; }
 step by_subquery { UPDATE t SET n = total(id) WHERE id = (SELECT min(id) FROM t); }
 step by_volatile { UPDATE t SET n = 9 WHERE id = (SELECT nextval('calls')::int); }
@@ -99,6 +101,7 @@ permutation add dequeue commit show
 permutation add unread_cte commit show
 permutation add cursor commit fetch
 permutation redirect add delete commit show
+permutation other_rule add sharing commit show
 permutation add merge commit show
 permutation add overwrite commit show
 permutation parent add prepared commit show

@@ -77,7 +77,9 @@ has_rules(const PlannedStmt *plan)
 		AclMode		required = compat_plan_privileges(plan, rte);
 		Relation	rel;
 
-		if (plan->commandType == CMD_SELECT || !OidIsValid(rte->relid) || (required & ~ACL_SELECT) == 0)
+		/* A locking clause requires the UPDATE privilege, but fires no rule. */
+		if (plan->commandType == CMD_SELECT || !OidIsValid(rte->relid) ||
+			rte->rellockmode == RowShareLock || (required & ~ACL_SELECT) == 0)
 			continue;
 		rel = relation_open(rte->relid, AccessShareLock);
 		found |= (required & ACL_INSERT) != 0 && splits_command(rel->rd_rules, CMD_INSERT);
