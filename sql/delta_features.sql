@@ -31,6 +31,14 @@ abc
 \set VERBOSITY default
 TABLE limited;
 
+-- Spark pads char(n), but not varchar(n).
+\! cd "$HERE" && mkdir -p -m 777 padded padded/_delta_log
+CALL define('padded', 0, struct(field('c', 'string'::text, 'char(2)'), field('v', 'string'::text, 'varchar(2)')));
+CALL map('padded', 'padded', 'c text, v text', 'delta');
+ALTER TABLE padded ADD PRIMARY KEY (c);
+ALTER TABLE padded ADD PRIMARY KEY (v);
+DROP FOREIGN TABLE padded;
+
 -- Longer values come back only together with their schema.
 DELETE FROM limited;
 CALL define('limited', 3, struct(field('c', 'string'::text, 'char(1)'), field('a', '{"type": "array", "elementType": "byte"}'::jsonb),

@@ -82,6 +82,7 @@ IMPORT FOREIGN SCHEMA ns EXCEPT (broken) FROM SERVER lake2 INTO target;
 \d target.no_columns
 SELECT count(*) FROM pg_attribute WHERE attrelid = 'target.wide'::regclass AND attnum > 0;
 SELECT * FROM target.kinds;
+ALTER FOREIGN TABLE target.kinds OPTIONS (primary_key 'nanos');
 SELECT count(*) FROM target.long_names;
 SELECT count(*) FROM target.no_columns;
 -- The same holds for a table in another format.

@@ -56,6 +56,8 @@ typedef struct LakeType
 	bool		is_unsigned;
 	/* Is it a date or timestamp that reserves values?  See PROPERTY_INFINITY. */
 	bool		has_infinity;
+	/* Is it a string that other engines pad with spaces to its limit? */
+	bool		is_padded;
 
 	/*
 	 * A limit that writers enforce, or 0: the bits of a LAKE_INT, or the

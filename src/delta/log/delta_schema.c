@@ -188,7 +188,7 @@ find_invariant(SchemaParser *parser, LakeJson *metadata, const char *name)
  * at the end.  A word that is followed by a colon is a field's name.
  */
 static int
-next_string_length(const char **text)
+next_string_length(const char **text, bool *is_padded)
 {
 	while (**text != '\0')
 	{
@@ -203,7 +203,8 @@ next_string_length(const char **text)
 			continue;
 		if (len == strlen("string") && strncmp(word, "string", len) == 0)
 			return 0;
-		if (sscanf(word, "char(%9d)", &length) == 1 || sscanf(word, "varchar(%9d)", &length) == 1)
+		*is_padded = sscanf(word, "char(%9d)", &length) == 1;
+		if (*is_padded || sscanf(word, "varchar(%9d)", &length) == 1)
 			return length > 0 ? length : -1;
 	}
 	return -1;
@@ -215,10 +216,14 @@ set_string_lengths(LakeType *type, const char **text)
 {
 	if (type->kind == LAKE_STRING)
 	{
-		int			length = next_string_length(text);
+		bool		is_padded = false;
+		int			length = next_string_length(text, &is_padded);
 
 		if (length > 0)
+		{
 			type->limit = length;
+			type->is_padded = is_padded;
+		}
 		return length >= 0;
 	}
 	for (int i = 0; i < type->field_count; i++)
@@ -238,11 +243,12 @@ find_string_lengths(SchemaParser *parser, LakeJson *metadata, const LakeField *f
 		json_find(metadata, "__CHAR_VARCHAR_TYPE_STRING");
 	const char *text = json_kind(declared) == JSON_STRING ?
 		(const char *) json_string(declared, "type").data : "";
+	bool		unused;
 
 	if (declared == NULL)
 		return;
 	parser->schema->has_limits = true;
-	if (!set_string_lengths((LakeType *) field->type, &text) || next_string_length(&text) >= 0)
+	if (!set_string_lengths((LakeType *) field->type, &text) || next_string_length(&text, &unused) >= 0)
 		parser->schema->write_obstacle = "char or varchar of unknown length";
 }
 

@@ -86,7 +86,7 @@ require_type(Parser *parser, bool is_allowed, const SparkExpr *node)
 								   "char or varchar" : lake_type_text(parser->arena, &node->type)));
 }
 
-/* Spark pads char(n) in comparisons, and the type does not tell it from varchar(n). */
+/* Spark pads char(n) in comparisons, so strings with a limit are not supported. */
 static bool
 is_string(const LakeType *type)
 {

@@ -96,6 +96,16 @@ check_column(Oid relid, AttrNumber attnum, const LakeField *field, bool needs_no
 					   format_type_with_typemod(column->atttypid, column->atttypmod)),
 				errdetail("Values that are equal could be stored differently."),
 				errhint("Use a type such as bigint, uuid, numeric(p, s), or text with a deterministic collation."));
+	if (field->type->is_padded || field->type->kind == LAKE_TIMESTAMP_NS ||
+		field->type->kind == LAKE_TIMESTAMPTZ_NS)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("column \"%s\" cannot be in a primary key because of its type in the lake table",
+					   NameStr(column->attname)),
+				field->type->is_padded ?
+				errdetail("Spark pads CHAR(n) with spaces, so equal keys could be stored differently.") :
+				errdetail("Timestamps that differ only in nanoseconds would be read as the same key."),
+				errhint("Choose other columns, or use lake.merge() on the table without a primary key."));
 	if (needs_not_null && !column->attnotnull)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_TABLE_DEFINITION),
