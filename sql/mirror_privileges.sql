@@ -306,6 +306,60 @@ INSERT INTO tree VALUES (1);
 TABLE tree_lake;
 CALL lake.refresh_mirrors('tree');
 
+-- Dropping a source does not reveal the rows that its policies hid.
+RESET ROLE;
+BEGIN;
+CREATE ROLE regress_mirror_landlord IN ROLE pg_read_all_data;
+CREATE SCHEMA rented AUTHORIZATION regress_mirror_landlord;
+CREATE DOMAIN rented.code AS int;
+ALTER DOMAIN rented.code OWNER TO regress_mirror_landlord;
+CREATE TABLE rented.hidden (id rented.code) PARTITION BY LIST (id);
+ALTER TABLE rented.hidden ENABLE ROW LEVEL SECURITY;
+SELECT lake.mirror('rented.hidden', 'mirror_privileges');
+ALTER TABLE rented.hidden_lake SET SCHEMA mirror_privileges;
+SET ROLE regress_mirror_landlord;
+SAVEPOINT intact;
+CREATE FUNCTION pg_temp.one() RETURNS int RETURN 1;
+ALTER DOMAIN rented.code SET DEFAULT pg_temp.one();
+DISCARD TEMP;
+SELECT try($$SELECT count(*) FROM lake.files('hidden_lake')$$);
+ROLLBACK TO intact;
+DROP OWNED BY regress_mirror_landlord CASCADE;
+SELECT try('SELECT count(*) FROM hidden_lake');
+ROLLBACK TO intact;
+DROP TABLE rented.hidden;
+SELECT try('SELECT count(*) FROM hidden_lake');
+RESET ROLE;
+SELECT lake.drop_mirror('hidden_lake');
+SET ROLE regress_mirror_landlord;
+SELECT try('SELECT count(*) FROM hidden_lake');
+ROLLBACK;
+
+-- The caller of a SECURITY DEFINER function cannot choose where its tables are stored.
+BEGIN;
+CREATE SERVER mirror_privileges_other FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here');
+CREATE FUNCTION define(statement text) RETURNS text SECURITY DEFINER LANGUAGE plpgsql
+    AS $$ BEGIN EXECUTE statement; RETURN 'done'; END $$;
+SET ROLE regress_mirror_reader;
+SET default_table_access_method = iceberg;
+SET lakefdw.default_server = mirror_privileges_other;
+SELECT try(format('SELECT define(%L)', statement)) FROM unnest(ARRAY[
+    'CREATE TABLE report (n int) WITH (server = mirror_privileges)',
+    'CREATE TABLE report WITH (server = mirror_privileges) AS SELECT 1 AS n',
+    'CREATE TABLE report (n int) USING iceberg',
+    'CREATE TABLE report (n int) USING heap',
+    'SELECT lake.mirror(''report'')',
+    'CREATE TABLE named USING iceberg WITH (server = mirror_privileges) AS SELECT 1 AS n']) statement;
+ROLLBACK;
+
+-- A superuser has damaged a queue.
+BEGIN;
+CREATE TABLE notes (a int, b int);
+SELECT lake.mirror('notes', 'mirror_privileges');
+ALTER TABLE lake_private.notes_queue ALTER a TYPE text;
+SELECT try('ALTER TABLE notes DROP b');
+ROLLBACK;
+
 -- lake.drop_mirror applies the queue, or says that it cannot.
 SET ROLE regress_mirror_owner;
 INSERT INTO bait VALUES (1), (2);

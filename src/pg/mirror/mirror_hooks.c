@@ -49,8 +49,9 @@ source_of(Oid relid)
 {
 	const Mirror *mirror = mirror_get(relid);
 
-	return mirror == NULL || (mirror_writer_of(relid) != NULL && privilege_is_owner(relid, GetUserId())) ?
-		InvalidOid : mirror->source;
+	if (mirror == NULL || (mirror_writer_of(relid) != NULL && privilege_is_owner(relid, GetUserId())))
+		return InvalidOid;
+	return OidIsValid(relation_owner(mirror->source)) ? mirror->source : relid;
 }
 
 static bool
@@ -109,7 +110,8 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 			bool in_column_type)
 {
 	static const char *const selectors[] = {"snapshot", "as_of", "ref"};
-	bool		is_guarded = OidIsValid(source_of(change->relid)) && mirror_writer_of(change->relid) == NULL;
+	const Mirror *mirror = mirror_get(change->relid);
+	bool		is_guarded = mirror != NULL && OidIsValid(mirror->source) && mirror_writer_of(change->relid) == NULL;
 
 	if (in_column_type)
 		return !is_guarded || is_tiered(change->relid);

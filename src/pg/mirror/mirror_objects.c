@@ -268,6 +268,15 @@ create_queue_table(TupleDesc desc, const char *name)
 }
 
 static void
+throw_damaged_queue(const Mirror *mirror)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("queue of mirror \"%s\" has been altered or dropped", get_rel_name(mirror->target)),
+			errhint("Use lake.drop_mirror() to turn the mirror into an ordinary lake table."));
+}
+
+static void
 copy_entries(Mirror *mirror, Oid old)
 {
 	List	   *columns = mirror_columns(mirror->queue);
@@ -275,6 +284,8 @@ copy_entries(Mirror *mirror, Oid old)
 	QueryScope	scope = {0};
 	ListCell   *cell;
 
+	if (get_rel_relkind(old) != RELKIND_RELATION || find_inheritance_children(old, NoLock) != NIL)
+		throw_damaged_queue(mirror);
 	foreach(cell, columns)
 	{
 		const char *name = strVal(lfirst(cell));
@@ -285,7 +296,7 @@ copy_entries(Mirror *mirror, Oid old)
 							  COERCION_IMPLICIT, COERCE_IMPLICIT_CAST, -1);
 
 		if (value == NULL)
-			elog(ERROR, "cannot convert column \"%s\" of a queue", name);
+			throw_damaged_queue(mirror);
 		appendStringInfo(sql, "%s%s AS %s", sql->len > 0 ? ", " : "", internal_expression(&scope, value),
 						 quote_identifier(name));
 	}
@@ -453,7 +464,8 @@ mirror_release_source(Mirror *mirror)
 	LockRelationOid(mirror->target, AccessExclusiveLock);
 	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
 	drop_queue(mirror->queue);
-	CacheInvalidateRelcacheByRelid(mirror->source);
+	if (OidIsValid(relation_owner(mirror->source)))
+		CacheInvalidateRelcacheByRelid(mirror->source);
 	mirror->source = mirror->queue = InvalidOid;
 	mirror_store(mirror);
 }

@@ -161,6 +161,8 @@ bounds_sql(QueryScope *scope, const Mirror *mirror, bytea *bounds)
 		Oid			collation;
 		Const	   *value;
 
+		if (next + sizeof comparison > (char *) bounds + VARSIZE(bounds))
+			return NULL;
 		memcpy(&comparison, next, sizeof comparison);
 		next += sizeof comparison;
 		get_atttypetypmodcoll(mirror->source, comparison.attnum, &type, &typmod, &collation);

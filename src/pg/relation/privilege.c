@@ -91,24 +91,35 @@ privilege_protected_source(Oid relid)
 {
 	Oid			source = replica_table.source(relid);
 
-	return check_enable_rls(source, InvalidOid, true) != RLS_NONE ? source : InvalidOid;
+	return source == relid || check_enable_rls(source, InvalidOid, true) != RLS_NONE ? source : InvalidOid;
 }
 
 bool
 privilege_hides_rows(Oid relid, Oid role)
 {
-	return check_enable_rls(privilege_protected_source(relid), role, true) == RLS_ENABLED;
+	Oid			source = privilege_protected_source(relid);
+
+	/*
+	 * The owner of a schema or type must not lift the policies by dropping
+	 * the source.
+	 */
+	if (source == relid)
+		return !privilege_is_owner(relid, OidIsValid(role) ? role : GetUserId());
+	return check_enable_rls(source, role, true) == RLS_ENABLED;
 }
 
 void
 privilege_check_rows(Oid relid, Oid role)
 {
+	Oid			source = privilege_protected_source(relid);
+
 	if (privilege_hides_rows(relid, role))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("permission denied for mirror %s", get_rel_name(relid)),
-				errdetail("Row-level security applies to its source \"%s\".",
-						  get_rel_name(privilege_protected_source(relid))),
+				source == relid ? errdetail("Its source is gone, and may have had row-level security.") :
+				errdetail("Row-level security applies to its source \"%s\".", get_rel_name(source)),
+				source == relid ? errhint("Its owner can turn it into an ordinary lake table with lake.drop_mirror().") :
 				errhint("Query the source instead."));
 }
 

@@ -11,7 +11,10 @@
 #include "base/roaring/bitmap_int.h"
 #include "pg/relation/relation.h"
 
-/* If the table is a mirror whose source has row-level security, returns that, else InvalidOid. */
+/*
+ * If the table is a mirror whose source has row-level security, returns that.  If it has lost its
+ * source, returns the mirror, which only its owner may then read.  Otherwise returns InvalidOid.
+ */
 extern Oid	privilege_protected_source(Oid relid);
 
 /*

@@ -26,7 +26,10 @@ typedef struct ReplicaTableHooks
 	bool		(*is_replica) (Oid relid);
 	bool		(*is_source) (Oid relid);
 
-	/* Returns the table whose row-level security guards it, or InvalidOid. */
+	/*
+	 * Returns the table whose row-level security guards it, or InvalidOid.
+	 * Returns the replica itself if that table is gone.
+	 */
 	Oid			(*source) (Oid relid);
 
 	/* Does a replica keep rows that have left its source? */

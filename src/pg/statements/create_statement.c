@@ -371,7 +371,10 @@ create_managed_table(const UtilityCall *call, CreateStmt *statement)
 		check_parent(linitial(statement->inhRelations));
 	convert_parameters(foreign, statement->options);
 	if (method == NULL)
+	{
+		new_table_check_default("default_table_access_method");
 		method = default_table_access_method;
+	}
 	if (registry_manages_by_path(method))
 		foreign->options = ddl_with_option(foreign->options, "format", method);
 	foreign->base = *statement;

@@ -6,13 +6,17 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "catalog/heap.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_database.h"
 #include "commands/defrem.h"
+#include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/ruleutils.h"
+#include "utils/syscache.h"
 
 #include "pg/commands/column_field.h"
 #include "pg/commands/create_table.h"
@@ -22,6 +26,7 @@
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/util/compat.h"
+#include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 
 void
@@ -69,11 +74,36 @@ option_text(const char *name, JsonbValue *value)
 	return JsonbToCString(NULL, &JsonbValueToJsonb(value)->root, 0);
 }
 
+static bool
+has_current_privileges(Oid role, void *arg)
+{
+	return has_privs_of_role(role, GetUserId());
+}
+
+void
+new_table_check_default(const char *setting)
+{
+	GucSource	source = compat_setting_source(setting);
+
+	if (source < PGC_S_DATABASE ||
+		(source == PGC_S_DATABASE &&
+		 has_current_privileges(GetSysCacheOid1(DATABASEOID, Anum_pg_database_datdba, ObjectIdGetDatum(MyDatabaseId)), NULL)))
+		return;
+	if (InLocalUserIdChange() || !identity_callers_satisfy(has_current_privileges, NULL))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("cannot create a lake table with parameter \"%s\" within security-definer function", setting),
+				errdetail("Another role could have set it, to store the table where that role can read it."),
+				errhint("Name the access method and the server in the statement."));
+}
+
 char *
 new_table_server(const char *name)
 {
 	List	   *servers;
 
+	if (name == NULL && lake_default_server[0] != '\0' && list_length(lake_servers_list()) > 1)
+		new_table_check_default("lakefdw.default_server");
 	if (name != NULL || lake_default_server[0] != '\0')
 		return get_lake_server(name != NULL ? name : lake_default_server)->servername;
 	servers = lake_servers_list();

@@ -191,14 +191,31 @@ drops_table(const Node *statement, Oid relid)
 	return is_named && compat_owns_namespace(schema, GetUserId());
 }
 
+/* As an ordinary lake table, a mirror would show its readers the rows that policies have hidden. */
 static void
-before_drop_many(const Node *statement)
+end_with_source(Mirror *mirror, const Command *command)
 {
+	HeapTuple	source = system_row(RelationRelationId, ClassOidIndexId, mirror->source, command->before);
+
+	if (OidIsValid(mirror->owner) && (source == NULL || ((Form_pg_class) GETSTRUCT(source))->relrowsecurity))
+	{
+		/* A restore must not link it to a later table with the same name. */
+		mirror->name = "dropped";
+		mirror_release_source(mirror);
+	}
+	else
+		mirror_drop_objects(mirror->target);
+}
+
+static void
+before_drop_many(const Command *command)
+{
+	const Node *statement = command->statement;
 	ListCell   *target;
 
 	foreach(target, mirror_targets(INT_MAX))
 	{
-		const Mirror *mirror = mirror_get(lfirst_oid(target));
+		Mirror	   *mirror = mirror_get(lfirst_oid(target));
 
 		if (mirror == NULL)
 			continue;
@@ -212,8 +229,8 @@ before_drop_many(const Node *statement)
 			 * The queue's columns would keep DROP OWNED from dropping their
 			 * types.
 			 */
-			if (IsA(statement, DropOwnedStmt))
-				mirror_drop_objects(mirror->target);
+			if (IsA(statement, DropOwnedStmt) && (mirror = mirror_get(mirror->target)) != NULL)
+				end_with_source(mirror, command);
 			continue;
 		}
 		foreach_oid(relid, with_descendants(list_make1_oid(mirror->source)))
@@ -342,7 +359,7 @@ before_command(const Command *command)
 	else if (IsA(statement, RenameStmt) && ((RenameStmt *) statement)->renameType == OBJECT_COLUMN)
 		lock_order_lock_targets(RangeVarGetRelid(((RenameStmt *) statement)->relation, NoLock, true));
 	else if (command->tag == CMDTAG_DROP_SCHEMA || command->tag == CMDTAG_DROP_OWNED)
-		before_drop_many(statement);
+		before_drop_many(command);
 	else if (command->tag == CMDTAG_DROP_TABLE)
 	{
 		foreach(cell, ((DropStmt *) statement)->objects)
@@ -554,12 +571,14 @@ relation_changed(Oid relid, const Command *command)
 
 /* Removes what is left of a mirror that has lost its source or its foreign table. */
 static void
-table_dropped(Oid relid)
+table_dropped(Oid relid, const Command *command)
 {
-	const Mirror *mirror = mirror_get(relid);
+	Mirror	   *mirror = mirror_get(relid);
 
-	if (mirror != NULL || (mirror = mirror_of_source(relid)) != NULL)
+	if (mirror != NULL)
 		mirror_drop_objects(mirror->target);
+	else if ((mirror = mirror_of_source(relid)) != NULL)
+		end_with_source(mirror, command);
 }
 
 /* Returns the table whose mirror an object of the command can affect, or InvalidOid. */
@@ -598,7 +617,7 @@ affected_table(const ObjectAddress *object, const Command *command)
 	if (row != NULL)
 		return ((Form_pg_index) GETSTRUCT(row))->indrelid;
 	if (command->is_drop && object->objectSubId == 0)
-		table_dropped(object->objectId);
+		table_dropped(object->objectId, command);
 	if (command->is_drop && object->objectSubId == 0 &&
 		!(is_prepared_drop(command) && list_member_oid(leaving_tables, object->objectId)))
 		child_vanished(relation_parents(object->objectId, snapshot));
