@@ -352,6 +352,16 @@ CREATE UNIQUE INDEX paths_index ON paths (path);
 ALTER TABLE paths REPLICA IDENTITY USING INDEX paths_index;
 ALTER TABLE paths ADD PRIMARY KEY (id);
 ALTER TABLE paths ALTER id TYPE int[] USING ARRAY[id];
+-- Nor can a migration with the settings of a dump give it one.
+SET check_function_bodies = off;
+SET row_security = off;
+ALTER TABLE paths ALTER id TYPE int[] USING ARRAY[id];
+ALTER TABLE paths DROP CONSTRAINT paths_pkey;
+ALTER TABLE paths ADD PRIMARY KEY (path);
+ALTER TABLE paths ADD other int[] PRIMARY KEY;
+ALTER TABLE paths REPLICA IDENTITY USING INDEX paths_index;
+RESET check_function_bodies;
+RESET row_security;
 
 DROP SCHEMA tiering_rules CASCADE;
 DELETE FROM lake.deletion_queue WHERE server = 'tiering_rules';

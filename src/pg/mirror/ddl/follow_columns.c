@@ -370,15 +370,26 @@ follow_attributes(const Mirror *mirror, const TableChange *type)
 	}
 }
 
-/* Migrations can have the settings of a dump, but a dump drops our triggers before any key. */
+/*
+ * Migrations can have the settings of a dump.  But a dump drops our triggers before any key, defines
+ * keys with ALTER TABLE ONLY, and neither adds nor converts columns.
+ */
 static bool
 may_be_restore(const Mirror *mirror, const Node *statement)
 {
-	bool		gives_up_key = IsA(statement, DropStmt);
+	const AlterTableStmt *alter = (const AlterTableStmt *) statement;
+	bool		may_change_key = IsA(statement, DropStmt);
 
-	foreach_ptr(const AlterTableCmd, command, IsA(statement, AlterTableStmt) ? ((AlterTableStmt *) statement)->cmds : NIL)
-		gives_up_key |= command->subtype == AT_DropConstraint;
-	return session_restores_dump() && !(gives_up_key && mirror_is_tracking(mirror));
+	foreach_ptr(const AlterTableCmd, command, IsA(statement, AlterTableStmt) ? alter->cmds : NIL)
+	{
+		AlterTableType type = command->subtype;
+		bool		defines_key = type == AT_ReplicaIdentity ||
+			(type == AT_AddConstraint && castNode(Constraint, command->def)->contype == CONSTR_PRIMARY);
+
+		may_change_key |= type == AT_DropConstraint || type == AT_AddColumn || type == AT_AlterColumnType ||
+			(defines_key && alter->relation->inh);
+	}
+	return session_restores_dump() && !(may_change_key && mirror_is_tracking(mirror));
 }
 
 void
