@@ -4,7 +4,7 @@ Methods return a kind of line and its SQL.  A command that fires no row triggers
 by the same change of the twin; see untiered.sql.
 """
 from .preferences import Preferences
-from .table_lines import maintenance_commands
+from .table_lines import maintenance_commands, short_retention
 from .untiered import HOT_DAYS, KEPT_DAYS
 
 # In days.  No age or bound is near a policy's limit, so the time of day does not matter.
@@ -43,6 +43,8 @@ class MirrorLines:
             *(f"CREATE TABLE {name} PARTITION OF m {bound}" for name, (bound, *_) in self.partitions.items()
               if "FROM" not in bound or self.random.random() < 0.7),
             "CALL create_twin()", f"SELECT lake.mirror('m', '{self.server}')"])
+        if self.random.random() < 0.7:
+            yield short_retention("m_lake")
         yield f"a source: {self.insert('m', 6)}"
         if self.random.random() < 0.85:
             yield f"a migrate: SELECT lake.set_tiering('m', 'at', keep_local => '{self.choice(*KEEP_LOCAL)} days')"
@@ -84,7 +86,7 @@ class MirrorLines:
         return "maintain", self.choice("CALL lake.refresh_mirrors()", "CALL lake.refresh_mirrors('m')")
 
     def maintenance(self, _):
-        return "maintain", self.choice("VACUUM m", *maintenance_commands(self.random, "m_lake"))
+        return "maintain", self.choice("VACUUM m", *3 * ["VACUUM m_lake"], *maintenance_commands(self.random, "m_lake"))
 
     def policy(self, _):
         if self.random.random() < 0.2:

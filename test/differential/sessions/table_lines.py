@@ -60,6 +60,8 @@ class TableLines:
             else:
                 key = ", PRIMARY KEY (id)" if table in self.keyed else ""
                 yield f"create: CREATE TABLE {table} ({COLUMNS}{key}) {self.using(storage)}"
+                if storage != "delta" and self.random.random() < 0.3:
+                    yield short_retention(table)
             yield f"a: INSERT INTO {table} (id, p, v, s) {self.values(3)}"
         yield (f"create: CREATE TABLE h (id integer, p integer, v integer, s text{self.choice('', ', PRIMARY KEY (id, p, v)')})" +
                ("; SELECT lake.mirror('h', 'hosted')" if "h_lake" in self.sources else ""))
@@ -189,6 +191,12 @@ class TableLines:
             commands += [f"SELECT lake.rewrite_manifests('{table}')", f"SELECT lake.rewrite_position_delete_files('{table}')",
                          f"ALTER TABLE {table} OPTIONS (partition_by '{self.choice('', 'p', 'bucket(3, id)')}')"]
         return "maintain", self.choice(*commands)
+
+
+def short_retention(table):
+    """Returns a line without which snapshots are too young for routine maintenance to expire."""
+    return (f"a maintain: SELECT lake.set_properties('{table}', "
+            """'{"history.expire.max-snapshot-age-ms": "1", "history.expire.min-snapshots-to-keep": "1"}')""")
 
 
 def maintenance_commands(random, table):
