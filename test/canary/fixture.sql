@@ -77,7 +77,7 @@ CREATE TABLE secured (:columns, PRIMARY KEY (id));
 CREATE POLICY p ON secured USING (hit('policy') = 0);
 ALTER TABLE secured ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
 -- The queue stores the key, so its types must not bring their code to the queue's owner.
-CREATE TABLE typed (:columns, :range, PRIMARY KEY (o, d, e, r, b, a, p, id));
+CREATE TABLE typed (:columns, :range, UNIQUE (o, d, e, r, b, a, p, id));
 
 SELECT format($$CREATE TABLE %1$s (%2$s) PARTITION BY RANGE (at);
   CREATE TABLE %1$s_old PARTITION OF %1$s FOR VALUES FROM ('1990-01-01') TO ('2010-01-01') %3$s;
