@@ -350,6 +350,8 @@ mirror_evolve(const Mirror *mirror)
 		column.wanted.name = column_lake_name(definition->key.attribute);
 		if (definition->key.field_id >= 0 && definition->field != NULL)
 			column.id = definition->field->id;
+		else if (definition->key.field_id >= 0)
+			binding_check_unaltered(&change->after.scope, mirror->target, column.attnum);
 		if (has_cold_rows && column.id != LAKE_NEW_FIELD)
 			column.wanted.type = with_dimensions(column.wanted.type, definition->field->type);
 		columns = lappend_copy(columns, column);

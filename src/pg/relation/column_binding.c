@@ -456,13 +456,24 @@ field_in_history(const LakeTable *table, const LakeField *field)
  * without the version of the lake table that added it.
  */
 static bool
-is_altered_concurrently(Form_pg_attribute attribute)
+is_altered_concurrently(Oid relid, AttrNumber attnum)
 {
-	HeapTuple	tuple = SearchSysCacheCopyAttNum(attribute->attrelid, attribute->attnum);
+	HeapTuple	tuple = SearchSysCacheCopyAttNum(relid, attnum);
 	TransactionId xmin = HeapTupleHeaderGetXmin(tuple->t_data);
 
 	return ActiveSnapshotSet() && !TransactionIdIsCurrentTransactionId(xmin) &&
 		XidInMVCCSnapshot(xmin, GetActiveSnapshot());
+}
+
+void
+binding_check_unaltered(const ColumnScope *scope, Oid relid, AttrNumber attnum)
+{
+	if (is_altered_concurrently(relid, attnum))
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not serialize access to foreign table \"%s\" due to a concurrent change of column \"%s\"",
+					   scope->relation_name, get_attname(relid, attnum, false)),
+				errhint("The transaction might succeed if retried."));
 }
 
 /* Returns a field that no file has, for a column that a mirror must take from its source. */
@@ -530,16 +541,11 @@ bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attr
 	if (relation->is_replica && key.field_id < 0 && key.column_name == NULL)
 		return absent_field(scope->table, attribute);
 	field = binding_find_field(scope, &key, true);
-	if (field == NULL && is_altered_concurrently(attribute))
-	{
-		if (relation->is_replica && relation->selector.kind == LAKE_SELECT_CURRENT)
-			return absent_field(scope->table, attribute);
-		ereport(ERROR,
-				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				errmsg("could not serialize access to foreign table \"%s\" due to a concurrent change of column \"%s\"",
-					   scope->relation_name, NameStr(attribute->attname)),
-				errhint("The transaction might succeed if retried."));
-	}
+	if (field == NULL && relation->is_replica && relation->selector.kind == LAKE_SELECT_CURRENT &&
+		is_altered_concurrently(relation->relid, attribute->attnum))
+		return absent_field(scope->table, attribute);
+	if (field == NULL)
+		binding_check_unaltered(scope, relation->relid, attribute->attnum);
 	if (field == NULL && relation->is_replica && uses_id(scope, &key) && replica_table.has_own_rows(relation->relid))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

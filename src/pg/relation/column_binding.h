@@ -62,6 +62,9 @@ extern const LakeField *binding_find_field(const ColumnScope *scope,
 extern void binding_bind_columns(LakeRelation *relation,
 								 const ColumnScope *scope, TupleDesc descriptor);
 
+/* For a column without a field: raises 40001 if it has changed since the active snapshot. */
+extern void binding_check_unaltered(const ColumnScope *scope, Oid relid, AttrNumber attnum);
+
 /* Does a mirror have a column that is null because this version has no field for it yet? */
 extern bool binding_lacks_fields(const LakeRelation *relation);
 

@@ -24,6 +24,8 @@ step recall			{ BEGIN; SELECT FROM lake.set_tiering('t', NULL); }
 step tier_again		{ ALTER TABLE t ADD due date; SELECT FROM lake.set_tiering('t', 'due'); }
 step set_policy		{ SELECT FROM lake.set_tiering('t', 'at', '1 day'); }
 step relabel		{ BEGIN; ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'; }
+step add_column		{ ALTER TABLE t ADD n int; }
+step update_cold	{ BEGIN; UPDATE t_lake SET n = 1 WHERE id = 1; }
 step done			{ COMMIT; }
 
 session other
@@ -47,3 +49,7 @@ permutation snapshot recall tier_again done read commit read
 
 # The first rows do not become cold with a label that is being renamed.
 permutation recall set_policy done relabel refresh done moods
+
+# A statement whose snapshot lacks the field of a new column can be retried.
+permutation add_column update_cold delete_cold done delete_cold read
+permutation add_column snapshot update_cold done delete_cold commit delete_cold read
