@@ -479,7 +479,7 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 	}
 	if (!applies && constraints == NIL)
 		return;
-	ddl_follow_key(change);
+	ddl_follow_key(change, statement);
 	change->after.options = ddl_store_key_name(relid);
 	nest_level = begin_table();
 	ddl_bind(change);

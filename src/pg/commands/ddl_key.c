@@ -18,6 +18,7 @@
 #include "pg/executor/modify/key_check.h"
 #include "pg/relation/primary_key.h"
 #include "pg/transaction/lock.h"
+#include "pg/util/compat.h"
 
 /* Returns the indexes of the key's columns in a definition, or NIL if it has no valid key. */
 static List *
@@ -48,14 +49,31 @@ changes_key(const TableChange *change)
 	return !equal(key_columns(change, &change->before), key_columns(change, &change->after));
 }
 
+/* The option keeps its value if a statement replaces the key's column by one of the same name. */
+static bool
+declares_key(const Node *statement)
+{
+	if (statement == NULL || !IsA(statement, AlterTableStmt))
+		return false;
+	foreach_node(AlterTableCmd, command, ((const AlterTableStmt *) statement)->cmds)
+	{
+		foreach_node(DefElem, option, command->subtype == AT_GenericOptions ? (List *) command->def : NIL)
+		{
+			if (strcmp(option->defname, "primary_key") == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
 void
-ddl_follow_key(TableChange *change)
+ddl_follow_key(TableChange *change, const Node *statement)
 {
 	const char *option = NULL;
 	bool		is_renamed = false;
 	ListCell   *cell;
 
-	if (ddl_get_option(change->after.options, "primary_key") == NULL ||
+	if (ddl_get_option(change->after.options, "primary_key") == NULL || declares_key(statement) ||
 		ddl_sets_option(change->before.options, change->after.options, "primary_key"))
 		return;
 	foreach(cell, key_columns(change, &change->before))

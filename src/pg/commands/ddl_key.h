@@ -10,7 +10,7 @@
  * Updates the option primary_key if the command has renamed one of its columns, and removes
  * it if the command has dropped one.  Raises 42P16 if one has lost its NOT NULL constraint.
  */
-extern void ddl_follow_key(TableChange *change);
+extern void ddl_follow_key(TableChange *change, const Node *statement);
 
 /*
  * Stores the name of a new key, so that it outlasts the table's name, and forgets that of a

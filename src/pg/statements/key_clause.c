@@ -165,13 +165,35 @@ key_clause_commands(const char *table, const Constraint *key, bool *has_key)
 	return lappend(commands, option_command(DEFELEM_ADD, "primary_key", option->data));
 }
 
+static List *
+drop_commands(void)
+{
+	return list_make2(option_command(DEFELEM_DROP, "primary_key_name", NULL),
+					  option_command(DEFELEM_DROP, "primary_key", NULL));
+}
+
 void
 key_clause_alter(AlterTableStmt *statement, Oid relid)
 {
 	const char *table = statement->relation->relname;
 	bool		has_key = key_of_table(relid) != NIL;
+	bool		is_dropped = false;
 	List	   *commands = NIL;
 
+	/* PostgreSQL runs the DROP subcommands first, wherever they are written. */
+	foreach_node(AlterTableCmd, command, statement->cmds)
+	{
+		if (command->subtype == AT_DropColumn)
+			is_dropped |= list_member(key_of_table(relid), makeString(command->name));
+		else if (command->subtype == AT_DropConstraint && has_key &&
+				 strcmp(command->name, primary_key_name(relid)) == 0)
+		{
+			commands = drop_commands();
+			statement->cmds = list_delete_ptr(list_copy(statement->cmds), command);
+			has_key = false;
+		}
+	}
+	is_dropped &= has_key;
 	foreach_node(AlterTableCmd, command, statement->cmds)
 	{
 		Constraint *key = NULL;
@@ -183,12 +205,10 @@ key_clause_alter(AlterTableStmt *statement, Oid relid)
 		if (key != NULL && command->missing_ok &&
 			get_attnum(relid, strVal(linitial(key->keys))) != InvalidAttrNumber)
 			key = NULL;
-		if (command->subtype == AT_DropConstraint && has_key &&
-			strcmp(command->name, primary_key_name(relid)) == 0)
+		if (is_dropped && key != NULL)
 		{
-			commands = lappend(commands, option_command(DEFELEM_DROP, "primary_key_name", NULL));
-			command = option_command(DEFELEM_DROP, "primary_key", NULL);
-			has_key = false;
+			commands = list_concat(commands, drop_commands());
+			has_key = is_dropped = false;
 		}
 		if (key == NULL || command->subtype == AT_AddColumn)
 			commands = lappend(commands, command);
