@@ -261,6 +261,30 @@ ALTER TABLE keyed ADD PRIMARY KEY (code, host, price);
 INSERT INTO keyed TABLE keyed;
 SELECT code, host FROM lake.at(NULL::keyed, :old);
 
+-- Values from before a conversion are not read as the new type, or as null.
+CREATE TABLE epochs USING iceberg AS SELECT 1 AS id, 1700000000::bigint AS at;
+SELECT head('epochs') AS old \gset
+ALTER TABLE epochs ALTER at TYPE timestamptz USING to_timestamp(at);
+SELECT head('epochs') AS new \gset
+INSERT INTO epochs VALUES (2, now());
+SELECT id FROM lake.at(NULL::epochs, :old);
+SELECT at FROM lake.at(NULL::epochs, :old);
+SELECT "row" FROM lake.changes(NULL::epochs);
+SELECT ("row").id FROM lake.changes(NULL::epochs, :new, :old, net => true);
+SELECT ("row").id FROM lake.changes(NULL::epochs, :new);
+DROP TABLE epochs;
+CREATE TABLE epochs USING delta AS SELECT 1 AS id, 1700000000::bigint AS at;
+SELECT head('epochs') AS old \gset
+ALTER TABLE epochs ALTER at TYPE timestamptz USING to_timestamp(at);
+SELECT head('epochs') AS new \gset
+INSERT INTO epochs VALUES (2, now());
+SELECT id FROM lake.at(NULL::epochs, :old);
+SELECT at FROM lake.at(NULL::epochs, :old);
+SELECT "row" FROM lake.changes(NULL::epochs);
+SELECT ("row").id FROM lake.changes(NULL::epochs, :new, :old, net => true);
+SELECT ("row").id FROM lake.changes(NULL::epochs, :new);
+SELECT FROM lake.revert_snapshot('epochs', :old, on_conflict => 'match');
+
 DROP SCHEMA branch_checks CASCADE;
 DROP SERVER branch_checks;
 DELETE FROM lake.iceberg_namespace_properties WHERE catalog_name = 'branch_checks';

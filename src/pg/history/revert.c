@@ -16,6 +16,7 @@
 #include "pg/history/restore_rows.h"
 #include "pg/history/revert_rows.h"
 #include "pg/pending/pending_chain.h"
+#include "pg/relation/column_binding.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/util/runtime_pg.h"
 #include "table/revert_path.h"
@@ -161,7 +162,6 @@ static const LakeField *
 find_replaced_field(const LakeTable *table, const LakeField *fields, int count,
 					const LakeSchema *next)
 {
-	const HistoryOps *history = table->format->history;
 	const LakeField *found = NULL;
 
 	for (int i = 0; i < count && found == NULL; i++)
@@ -171,8 +171,8 @@ find_replaced_field(const LakeTable *table, const LakeField *fields, int count,
 
 		CHECK_FOR_INTERRUPTS();
 		if (lake_schema_find_id(next, fields[i].id) == NULL ||
-			(current != NULL && current->type->kind != type->kind &&
-			 history->type_widens != NULL && !history->type_widens(type, current->type)))
+			(current != NULL && !(lake_type_is_nested(type) && current->type->kind == type->kind) &&
+			 binding_misreads(table, type, current->type)))
 			found = &fields[i];
 		else if (lake_type_is_nested(type))
 			found = find_replaced_field(table, type->fields, type->field_count, next);
@@ -212,6 +212,20 @@ check_schema_changes(const RevertRequest *request, const RevertPath *path)
 								psprintf("The schema has been replaced, so the values of field \"%s\" cannot be restored.",
 										 name_from_lake(replaced->name)), hint);
 	}
+}
+
+/* The rows that the range has added are read with the current types, too. */
+static void
+check_added_types(const RevertRequest *request)
+{
+	const LakeSchema *schema = find_snapshot(request->relation, request->first_id)->schema;
+	const LakeField *replaced = schema == NULL ? NULL :
+		find_replaced_field(request->relation->table, schema->fields, schema->field_count, schema);
+
+	if (replaced != NULL)
+		throw_cannot_revert(request,
+							psprintf("The type of field \"%s\" has been replaced since.", name_from_lake(replaced->name)),
+							"To read the earlier rows, create a foreign table with the option snapshot.");
 }
 
 static bool
@@ -314,6 +328,7 @@ revert(const RevertRequest *request)
 	const PathCommit *first = &path->commits[path->range.first];
 	RevertResult result;
 
+	check_added_types(request);
 	check_schema_changes(request, path);
 	warn_if_partial(relation, path);
 	result = revert_rows(table, path, plan_first_commit(request, first), request->action);

@@ -9,6 +9,7 @@
 
 #include "access/htup_details.h"
 #include "access/xact.h"
+#include "miscadmin.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -20,6 +21,7 @@
 #include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "table/history.h"
 
 #define ESCAPE_PREFIX "lakefdw"
 
@@ -324,6 +326,28 @@ promotion_reparses(const LakeType *old, const LakeType *new)
 	return old->kind == LAKE_FLOAT && new->kind == LAKE_DOUBLE && new->reads_float_text;
 }
 
+bool
+binding_misreads(const LakeTable *table, const LakeType *stored, const LakeType *type)
+{
+	const HistoryOps *history = table->format->history;
+
+	if (history == NULL || history->type_widens == NULL || stored->kind == LAKE_UNKNOWN)
+		return false;
+	if (stored->kind != type->kind || stored->kind == LAKE_DECIMAL)
+		return !history->type_widens(stored, type);
+	for (int i = 0; i < stored->field_count; i++)
+	{
+		CHECK_FOR_INTERRUPTS();
+		for (int j = 0; j < type->field_count; j++)
+		{
+			if (stored->fields[i].id == type->fields[j].id &&
+				binding_misreads(table, stored->fields[i].type, type->fields[j].type))
+				return true;
+		}
+	}
+	return false;
+}
+
 /*
  * Returns the definition of the field to read the version's files with.  That
  * is the version's own, unless the column's type fits only a later promotion
@@ -352,7 +376,8 @@ field_to_read(const ColumnScope *scope, const LakeField *field,
 	/* Like columns, attributes have their declared names in every version. */
 	if (version_field == NULL ||
 		(OidIsValid(binding_composite_relid(attribute->atttypid)) &&
-		 has_all_attributes(field->type, attribute->atttypid)))
+		 has_all_attributes(field->type, attribute->atttypid) &&
+		 !binding_misreads(scope->table, version_field->type, field->type)))
 		return field_in_schema(field, scope->read);
 	current = find_by_id(scope->table->schema, field->id);
 	if (current != NULL && promotion_reparses(version_field->type, current->type) &&
@@ -361,7 +386,8 @@ field_to_read(const ColumnScope *scope, const LakeField *field,
 	if (typemap_is_readable(version_field->type, attribute->atttypid,
 							attribute->atttypmod))
 		return version_field;
-	return current != NULL ? current : version_field;
+	return current == NULL || binding_misreads(scope->table, version_field->type, current->type) ?
+		version_field : current;
 }
 
 /* Has the field with the column's id ever had the column's name? */

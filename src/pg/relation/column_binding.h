@@ -65,6 +65,12 @@ extern void binding_bind_columns(LakeRelation *relation,
 /* For a column without a field: raises 40001 if it has changed since the active snapshot. */
 extern void binding_check_unaltered(const ColumnScope *scope, Oid relid, AttrNumber attnum);
 
+/*
+ * Would the values of a field that were written as "stored" be unreadable as "type", or mean
+ * something else?  Delta Lake can replace a field's type and keep its id.
+ */
+extern bool binding_misreads(const LakeTable *table, const LakeType *stored, const LakeType *type);
+
 /* Does a mirror have a column that is null because this version has no field for it yet? */
 extern bool binding_lacks_fields(const LakeRelation *relation);
 

@@ -14,6 +14,7 @@
 #include "pg/executor/scan/changelog_match.h"
 #include "pg/executor/scan/changelog_scan.h"
 #include "pg/pushdown/changelog_part.h"
+#include "pg/relation/column_binding.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
@@ -166,6 +167,56 @@ find_snapshot(const LakeRelation *relation, int64 id)
 	return snapshot;
 }
 
+/* Does a change of type separate the field from the files of a version with this schema? */
+static bool
+is_converted(const LakeRelation *relation, const LakeField *field, const LakeSchema *schema)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	const LakeField *stored = lake_schema_find_id(schema, field->id);
+
+	if (stored != NULL)
+		return binding_misreads(relation->table, stored->type, field->type);
+
+	/* Net changes can lead from a later version to an earlier one. */
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		const LakeField *earlier = schema->fields[i].id < field->id ? NULL :
+			table_replaced_field(arena, relation->table, relation->schema, schema->fields[i].id);
+
+		if (earlier != NULL && earlier->id == field->id)
+			return true;
+	}
+	return table_replaced_field(arena, relation->table, schema, field->id) != NULL;
+}
+
+/*
+ * Checks the rows that a snapshot has and the other one lacks.  Either can be NULL.  All steps
+ * are read with the same fields, which would give null or wrong values across a change of type.
+ */
+static void
+check_types(const LakeRelation *relation, const LakeSnapshot *snapshot, const LakeSnapshot *other)
+{
+	const LakeSchema *schema;
+
+	if (snapshot == NULL)
+		return;
+	schema = snapshot->schema != NULL ? snapshot->schema : relation_snapshot_schema(relation, snapshot->id);
+	for (int i = 0; schema != relation->schema && i < relation->column_count; i++)
+	{
+		const LakeColumn *column = &relation->columns[i];
+
+		if (column->field != NULL && is_converted(relation, column->field, schema) &&
+			table_plan_changes(lake_arena_of(CurrentMemoryContext), relation->table, relation->store,
+							   other, snapshot, NULL)->added_count > 0)
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("cannot list changes of foreign table \"%s\" across the change of type of column \"%s\"",
+						   relation->name, column->name),
+					errdetail("Snapshot " INT64_FORMAT " stores the column differently.", snapshot->id),
+					errhint("Choose from_snapshot and to_snapshot on the same side of that change."));
+	}
+}
+
 /* Plans the files that differ between the current part's snapshots. */
 static void
 begin_step(LakeScan *scan)
@@ -183,6 +234,8 @@ begin_step(LakeScan *scan)
 	old_context = MemoryContextSwitchTo(changes->step_context);
 	before = find_snapshot(relation, part->before_id);
 	after = find_snapshot(relation, part->after_id);
+	check_types(relation, before, after);
+	check_types(relation, after, before);
 	memset(matching, 0, sizeof *matching);
 	matching->relation = relation;
 	matching->context = changes->step_context;
