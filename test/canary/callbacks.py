@@ -94,7 +94,7 @@ def create_databases():
 
 def queue_changes():
     with Session(SUPERUSER, "lake") as admin:
-        admin.run("""CALL add_rows('plain', 'keyless', 'secured', 'typed', 'parted', 'tiered');
+        admin.run("""CALL add_rows('plain', 'keyless', 'secured', 'typed', 'graded', 'parted', 'tiered');
                      INSERT INTO nearby VALUES (nextval('ids'))""")
 
 

@@ -71,13 +71,15 @@ SELECT $$id int NOT NULL, at date NOT NULL, d dom, e mood, o grade, r span, a el
 SELECT $$b bounds DEFAULT '[1,2)'$$ AS range \gset
 
 CREATE TABLE plain (:columns, PRIMARY KEY (id));
-CREATE TABLE late (:columns, PRIMARY KEY (o, d, e, r, id));
+CREATE TABLE late (:columns, PRIMARY KEY (d, e, r, id));
 CREATE TABLE keyless (:columns, :range);
 CREATE TABLE secured (:columns, PRIMARY KEY (id));
 CREATE POLICY p ON secured USING (hit('policy') = 0);
 ALTER TABLE secured ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
 -- The queue stores the key, so its types must not bring their code to the queue's owner.
-CREATE TABLE typed (:columns, :range, UNIQUE (o, d, e, r, b, a, p, id));
+CREATE TABLE typed (:columns, :range, PRIMARY KEY (d, e, r, b, id), UNIQUE (o, a, p, id));
+-- A mirror cannot use this key, because its readers would run the functions of the operator class.
+CREATE TABLE graded (:columns, PRIMARY KEY (o, id));
 
 SELECT format($$CREATE TABLE %1$s (%2$s) PARTITION BY RANGE (at);
   CREATE TABLE %1$s_old PARTITION OF %1$s FOR VALUES FROM ('1990-01-01') TO ('2010-01-01') %3$s;
@@ -139,14 +141,14 @@ BEGIN
       FROM (VALUES (1, date '2000-01-01', 'a'), (2, current_date, 'b')) v (n, at, o)$q$, target);
   END LOOP;
 END $$;
-CALL add_rows('plain', 'late', 'keyless', 'secured', 'typed', 'parted', 'tiered', 'unmirrored');
+CALL add_rows('plain', 'late', 'keyless', 'secured', 'typed', 'graded', 'parted', 'tiered', 'unmirrored');
 SELECT $$CALL add_rows('lake_table', 'lake_keyed', 'lake_part')$$ FROM generate_series(1, 3) \gexec
 INSERT INTO heap_part (id, at) VALUES (10000, current_date);
 INSERT INTO shared VALUES (1, '2000-01-01');
 
 SELECT format(CASE WHEN :lake THEN $$SELECT lake.mirror(%L, 'lake')$$
               ELSE 'CREATE VIEW %1$s_lake AS TABLE %1$s' END, name)
-FROM unnest('{plain, keyless, secured, typed, parted, tiered, shared}'::text[]) name \gexec
+FROM unnest('{plain, keyless, secured, typed, graded, parted, tiered, shared}'::text[]) name \gexec
 
 SELECT format($$CREATE TRIGGER on_row %2$s INSERT OR UPDATE OR DELETE ON %1$s
     FOR EACH ROW EXECUTE FUNCTION on_row();

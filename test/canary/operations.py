@@ -113,7 +113,7 @@ READS_AND_WRITES = each("plain late keyless typed parted tiered", [
     "CALL add_rows('{t}')",
     "UPDATE {t} SET v = 1; DELETE FROM {t} WHERE id % 2 = 0",
 ], SAME, EVERYONE) + each(
-    "plain_lake secured_lake typed_lake parted_lake tiered_lake shared_lake lake_table lake_root", [
+    "plain_lake secured_lake typed_lake graded_lake parted_lake tiered_lake shared_lake lake_table lake_root", [
     "TABLE {t}",
 ], READ, EVERYONE) + each("lake_table", [
     "SELECT e::text FROM {t} WHERE e = 'ok' AND r && span(0, 9)",

@@ -11,7 +11,9 @@
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_language.h"
 #include "catalog/pg_partitioned_table.h"
+#include "catalog/pg_proc.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
@@ -136,12 +138,42 @@ mirror_partition_bound(Oid relid)
 	return is_null ? makeNode(PartitionBoundSpec) : stringToNode(TextDatumGetCString(bound));
 }
 
+/* Is a function absent, or one that only a superuser can have written? */
+static bool
+is_trusted_function(Oid function)
+{
+	HeapTuple	tuple = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
+	Form_pg_proc form = tuple == NULL ? NULL : (Form_pg_proc) GETSTRUCT(tuple);
+
+	return form == NULL || form->prolang == INTERNALlanguageId || form->prolang == ClanguageId ||
+		superuser_arg(form->proowner);
+}
+
+/* Every reader of a mirror compares and hashes its keys, and must not run another role's code. */
+static bool
+is_trusted_scalar(Oid type)
+{
+	const TypeCacheEntry *entry =
+		lookup_type_cache(getBaseType(type), TYPECACHE_EQ_OPR | TYPECACHE_CMP_PROC | TYPECACHE_HASH_PROC |
+					  TYPECACHE_RANGE_INFO | TYPECACHE_MULTIRANGE_INFO);
+
+	check_stack_depth();
+	if (entry->rngtype != NULL)
+		return is_trusted_scalar(entry->rngtype->type_id);
+	if (entry->rngelemtype != NULL &&
+		!(is_trusted_function(entry->rng_cmp_proc_finfo.fn_oid) && is_trusted_scalar(entry->rngelemtype->type_id)))
+		return false;
+	return !type_is_array(entry->type_id) && !type_is_rowtype(entry->type_id) &&
+		is_trusted_function(get_opcode(entry->eq_opr)) && is_trusted_function(entry->cmp_proc) &&
+		is_trusted_function(entry->hash_proc);
+}
+
 bool
 mirror_has_own_order(Oid relid, AttrNumber attnum, Oid family, Oid collation)
 {
 	Form_pg_attribute column = (Form_pg_attribute) GETSTRUCT(SearchSysCacheCopyAttNum(relid, attnum));
 	Oid			type = getBaseType(column->atttypid);
 
-	return !type_is_array(type) && !type_is_rowtype(type) && collation == column->attcollation &&
+	return is_trusted_scalar(type) && collation == column->attcollation &&
 		family == lookup_type_cache(type, TYPECACHE_BTREE_OPFAMILY)->btree_opf;
 }

@@ -36,7 +36,10 @@ extern char *mirror_partition_column(Oid relid);
 /* Returns a copy of the bound of a locked partition. */
 extern PartitionBoundSpec *mirror_partition_bound(Oid relid);
 
-/* Is a column a scalar that an operator family and a collation sort as it does by default? */
+/*
+ * Is a column a scalar that an operator family and a collation sort as it does by default, with
+ * functions that only a superuser can have written?
+ */
 extern bool mirror_has_own_order(Oid relid, AttrNumber attnum, Oid family, Oid collation);
 
 #endif							/* LAKE_MIRROR_SOURCE_H */
