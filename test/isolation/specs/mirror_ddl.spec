@@ -48,6 +48,9 @@ step lock_all	{ LOCK TABLE t; }
 step truncate	{ TRUNCATE t2; }
 step index		{ CREATE INDEX t_n ON t (n); }
 step drop_index	{ DROP INDEX t_n; }
+step rent		{ CREATE ROLE regress_landlord; CREATE SCHEMA rented AUTHORIZATION regress_landlord; ALTER TABLE t SET SCHEMA rented; }
+step protect	{ ALTER TABLE rented.t ENABLE ROW LEVEL SECURITY; }
+step move_out	{ ALTER TABLE rented.t SET SCHEMA public; }
 step commit_ddl	{ COMMIT; }
 
 session refresher
@@ -61,6 +64,7 @@ step lock_target { BEGIN; LOCK TABLE t_lake IN ACCESS SHARE MODE; }
 step lock_queue	{ BEGIN; LOCK TABLE lake_private.t_queue IN ACCESS SHARE MODE; }
 step swap_types	{ ALTER TYPE mood RENAME TO x; ALTER TYPE trap RENAME TO mood; ALTER TYPE x RENAME TO trap; }
 step queue_type	{ SELECT typtype FROM pg_attribute, pg_type t WHERE attrelid = 'lake_private.t_queue'::regclass AND attname = 'm' AND t.oid = atttypid; }
+step drop_owned	{ SET client_min_messages = warning; DROP OWNED BY regress_landlord CASCADE; DROP ROLE regress_landlord; RESET client_min_messages; }
 step commit		{ COMMIT; }
 step in_lake	{ SELECT contents('lake.at(NULL::t_lake, ref => ''main'')') AS lake; }
 
@@ -96,3 +100,7 @@ permutation index begin_ddl drop_index compare add commit_ddl
 
 # The queue's new column has the source's type, even if another takes its name.
 permutation drop_key lock_queue add_mood swap_types commit queue_type
+
+# DROP OWNED decides what becomes of a mirror after it has waited for the source.
+permutation rent begin_ddl protect drop_owned commit_ddl compare
+permutation rent begin_ddl move_out drop_owned commit_ddl compare

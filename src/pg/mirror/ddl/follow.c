@@ -193,9 +193,9 @@ drops_table(const Node *statement, Oid relid)
 
 /* As an ordinary lake table, a mirror would show its readers the rows that policies have hidden. */
 static void
-end_with_source(Mirror *mirror, const Command *command)
+end_with_source(Mirror *mirror, Snapshot snapshot)
 {
-	HeapTuple	source = system_row(RelationRelationId, ClassOidIndexId, mirror->source, command->before);
+	HeapTuple	source = system_row(RelationRelationId, ClassOidIndexId, mirror->source, snapshot);
 
 	if (OidIsValid(mirror->owner) && (source == NULL || ((Form_pg_class) GETSTRUCT(source))->relrowsecurity))
 	{
@@ -207,10 +207,24 @@ end_with_source(Mirror *mirror, const Command *command)
 		mirror_drop_objects(mirror->target);
 }
 
+/*
+ * The queue's columns would keep DROP OWNED from dropping their types.  Until the source is
+ * locked, its owner can still enable row-level security or move it to another schema.
+ */
 static void
-before_drop_many(const Command *command)
+end_before_drop_owned(const Node *statement, Oid target, Oid source)
 {
-	const Node *statement = command->statement;
+	Mirror	   *mirror;
+
+	LockRelationOid(target, AccessExclusiveLock);
+	LockRelationOid(source, AccessExclusiveLock);
+	if (drops_table(statement, source) && (mirror = mirror_of_source(source)) != NULL)
+		end_with_source(mirror, NULL);
+}
+
+static void
+before_drop_many(const Node *statement)
+{
 	ListCell   *target;
 
 	foreach(target, mirror_targets(INT_MAX))
@@ -224,13 +238,8 @@ before_drop_many(const Command *command)
 			lock_order_lock_targets(mirror->source);
 			if (is_tiered(mirror) && !drops_table(statement, mirror->target))
 				cold_partition_leave(mirror->target, mirror->source, false);
-
-			/*
-			 * The queue's columns would keep DROP OWNED from dropping their
-			 * types.
-			 */
-			if (IsA(statement, DropOwnedStmt) && (mirror = mirror_get(mirror->target)) != NULL)
-				end_with_source(mirror, command);
+			if (IsA(statement, DropOwnedStmt))
+				end_before_drop_owned(statement, mirror->target, mirror->source);
 			continue;
 		}
 		foreach_oid(relid, with_descendants(list_make1_oid(mirror->source)))
@@ -359,7 +368,7 @@ before_command(const Command *command)
 	else if (IsA(statement, RenameStmt) && ((RenameStmt *) statement)->renameType == OBJECT_COLUMN)
 		lock_order_lock_targets(RangeVarGetRelid(((RenameStmt *) statement)->relation, NoLock, true));
 	else if (command->tag == CMDTAG_DROP_SCHEMA || command->tag == CMDTAG_DROP_OWNED)
-		before_drop_many(command);
+		before_drop_many(statement);
 	else if (command->tag == CMDTAG_DROP_TABLE)
 	{
 		foreach(cell, ((DropStmt *) statement)->objects)
@@ -578,7 +587,7 @@ table_dropped(Oid relid, const Command *command)
 	if (mirror != NULL)
 		mirror_drop_objects(mirror->target);
 	else if ((mirror = mirror_of_source(relid)) != NULL)
-		end_with_source(mirror, command);
+		end_with_source(mirror, command->before);
 }
 
 /* Returns the table whose mirror an object of the command can affect, or InvalidOid. */
