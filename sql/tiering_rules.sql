@@ -360,8 +360,16 @@ ALTER TABLE paths DROP CONSTRAINT paths_pkey;
 ALTER TABLE paths ADD PRIMARY KEY (path);
 ALTER TABLE paths ADD other int[] PRIMARY KEY;
 ALTER TABLE paths REPLICA IDENTITY USING INDEX paths_index;
+ALTER TABLE ONLY paths ADD PRIMARY KEY (path);
+ALTER TABLE ONLY paths REPLICA IDENTITY USING INDEX paths_index;
 RESET check_function_bodies;
 RESET row_security;
+-- Nor can it be left with only such a key.
+CREATE UNIQUE INDEX paths_id ON paths (id);
+ALTER TABLE paths REPLICA IDENTITY USING INDEX paths_id;
+ALTER TABLE paths ADD PRIMARY KEY (path);
+ALTER TABLE paths REPLICA IDENTITY FULL;
+DROP INDEX paths_id;
 
 DROP SCHEMA tiering_rules CASCADE;
 DELETE FROM lake.deletion_queue WHERE server = 'tiering_rules';
