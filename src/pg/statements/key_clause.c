@@ -178,13 +178,17 @@ key_clause_alter(AlterTableStmt *statement, Oid relid)
 	const char *table = statement->relation->relname;
 	bool		has_key = key_of_table(relid) != NIL;
 	bool		is_dropped = false;
+	List	   *dropped_columns = NIL;
 	List	   *commands = NIL;
 
 	/* PostgreSQL runs the DROP subcommands first, wherever they are written. */
 	foreach_node(AlterTableCmd, command, statement->cmds)
 	{
 		if (command->subtype == AT_DropColumn)
-			is_dropped |= list_member(key_of_table(relid), makeString(command->name));
+		{
+			dropped_columns = lappend(dropped_columns, makeString(command->name));
+			is_dropped |= list_member(key_of_table(relid), llast(dropped_columns));
+		}
 		else if (command->subtype == AT_DropConstraint && has_key &&
 				 strcmp(command->name, primary_key_name(relid)) == 0)
 		{
@@ -202,7 +206,7 @@ key_clause_alter(AlterTableStmt *statement, Oid relid)
 			key = key_clause_take(command->def);
 
 		/* ADD COLUMN IF NOT EXISTS skips the constraints too. */
-		if (key != NULL && command->missing_ok &&
+		if (key != NULL && command->missing_ok && !list_member(dropped_columns, linitial(key->keys)) &&
 			get_attnum(relid, strVal(linitial(key->keys))) != InvalidAttrNumber)
 			key = NULL;
 		if (is_dropped && key != NULL)
