@@ -285,6 +285,35 @@ SELECT ("row").id FROM lake.changes(NULL::epochs, :new, :old, net => true);
 SELECT ("row").id FROM lake.changes(NULL::epochs, :new);
 SELECT FROM lake.revert_snapshot('epochs', :old, on_conflict => 'match');
 
+-- The field ids of a Delta table have no order, so several conversions are tried.
+CREATE TABLE unordered USING delta WITH ("delta.columnMapping.mode" = name) AS SELECT 1 AS v;
+DO $$
+DECLARE
+  old bigint;
+  new bigint := head('unordered');
+BEGIN
+  FOR i IN 1..6 LOOP
+    old := new;
+    ALTER TABLE unordered ALTER v TYPE int USING v + 1;
+    COMMIT;
+    new := head('unordered');
+    BEGIN
+      RAISE 'read %', array(SELECT ("row").v FROM lake.changes(NULL::unordered, new, old, net => true));
+    EXCEPTION WHEN object_not_in_prerequisite_state THEN
+    END;
+  END LOOP;
+END $$;
+
+-- The changes that a rollback makes include values that the earlier types cannot hold.
+CREATE TABLE widened USING iceberg AS SELECT 1 AS id, 1.5::numeric(5,2) AS price, '{1}'::int[] AS parts;
+SELECT head('widened') AS old \gset
+ALTER TABLE widened ALTER id TYPE bigint, ALTER price TYPE numeric(20,2), ALTER parts TYPE bigint[];
+INSERT INTO widened VALUES (5000000000, 123456.5, '{5000000000}');
+SELECT head('widened') AS new \gset
+SELECT FROM lake.rollback_to_snapshot('widened', :old);
+SELECT _change_type, "row" FROM lake.changes(NULL::widened, :new, :old, net => true);
+SELECT count(*) FROM lake.changes(NULL::widened, :new, net => true) WHERE ("row").price > 1000;
+
 DROP SCHEMA branch_checks CASCADE;
 DROP SERVER branch_checks;
 DELETE FROM lake.iceberg_namespace_properties WHERE catalog_name = 'branch_checks';

@@ -326,6 +326,15 @@ promotion_reparses(const LakeType *old, const LakeType *new)
 	return old->kind == LAKE_FLOAT && new->kind == LAKE_DOUBLE && new->reads_float_text;
 }
 
+/* Is the new type, or that of its elements, a wider form of the old one? */
+static bool
+is_widened(const LakeType *old, const LakeType *new)
+{
+	if (old->kind == LAKE_LIST && new->kind == LAKE_LIST)
+		return is_widened(old->fields[0].type, new->fields[0].type);
+	return lake_type_widens(old, new);
+}
+
 bool
 binding_misreads(const LakeTable *table, const LakeType *stored, const LakeType *type)
 {
@@ -380,6 +389,14 @@ field_to_read(const ColumnScope *scope, const LakeField *field,
 		 !binding_misreads(scope->table, version_field->type, field->type)))
 		return field_in_schema(field, scope->read);
 	current = find_by_id(scope->table->schema, field->id);
+
+	/*
+	 * Net changes back to this version include values that only the wider
+	 * type holds.
+	 */
+	if (current != NULL && scope->any_version && is_widened(version_field->type, current->type) &&
+		typemap_is_readable(current->type, attribute->atttypid, attribute->atttypmod))
+		return field_in_schema(current, scope->read);
 	if (current != NULL && promotion_reparses(version_field->type, current->type) &&
 		typemap_is_readable(current->type, attribute->atttypid, attribute->atttypmod))
 		return current;
@@ -589,8 +606,8 @@ bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attr
 }
 
 /*
- * Extends the schema of a fixed version with the fields that were added later, since
- * a reader looks there for the defaults of columns that only a predicate uses.
+ * Extends the schema of a fixed version with the fields that were added or widened later,
+ * since a reader looks there for the columns that only a predicate uses.
  */
 static void
 extend_schema(LakeRelation *relation)
@@ -606,9 +623,11 @@ extend_schema(LakeRelation *relation)
 		const LakeField *field = relation->columns[i].field;
 		int			index;
 
-		if (field == NULL || field->initial_default == NULL)
+		if (field == NULL)
 			continue;
 		index = binding_field_index(schema, field->id);
+		if (field->initial_default == NULL && (index < 0 || !is_widened(schema->fields[index].type, field->type)))
+			continue;
 		if (index < 0)
 			index = schema->field_count++;
 		schema->fields[index] = *field;

@@ -27,6 +27,7 @@ typedef struct ColumnScope
 	const LakeSchema *declared; /* the schema that the table options select */
 	const LakeSchema *read;		/* the schema of the version being read */
 	bool		in_history;		/* also search all earlier schemas? */
+	bool		any_version;	/* may files of later versions be read, too? */
 } ColumnScope;
 
 /* How one column identifies its field. */

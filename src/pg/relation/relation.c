@@ -396,6 +396,7 @@ lake_relation_bind(LakeRelation *relation, const TableHandle *handle,
 		scope.ids = binding_id_state(relation->table, options->table_uuid);
 		scope.declared = relation_resolve(relation, &options->selector).schema;
 		scope.read = version.schema;
+		scope.any_version = how->any_version;
 		scope.in_history = how->any_version || !version.is_branch;
 		binding_bind_columns(relation, &scope, RelationGetDescr(rel));
 	}

@@ -180,8 +180,9 @@ is_converted(const LakeRelation *relation, const LakeField *field, const LakeSch
 	/* Net changes can lead from a later version to an earlier one. */
 	for (int i = 0; i < schema->field_count; i++)
 	{
-		const LakeField *earlier = schema->fields[i].id < field->id ? NULL :
-			table_replaced_field(arena, relation->table, relation->schema, schema->fields[i].id);
+		int32		id = schema->fields[i].id;
+		const LakeField *earlier = binding_field_index(relation->schema, id) >= 0 ? NULL :
+			table_replaced_field(arena, relation->table, relation->schema, id);
 
 		if (earlier != NULL && earlier->id == field->id)
 			return true;

@@ -509,6 +509,7 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 		.selector = selector,
 		.handle = handle,
 		.user = scan->mapping.oid,
+		.any_version = scan->changes != NULL,
 		.defers_checks = true
 	};
 	MemoryContext old_context = MemoryContextSwitchTo(scan->version.context);
