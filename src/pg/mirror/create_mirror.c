@@ -197,6 +197,12 @@ lakefdw_drop_mirror(PG_FUNCTION_ARGS)
 
 	change_check_command("lake.drop_mirror()");
 	arguments_require(fcinfo, 1);
+	if (mirror_is_restricted(PG_GETARG_OID(0)))
+	{
+		mirror_lock_own_table(PG_GETARG_OID(0), AccessExclusiveLock);
+		mirror_store(&(Mirror) {PG_GETARG_OID(0)});
+		PG_RETURN_VOID();
+	}
 	mirror = mirror_of_argument(PG_GETARG_OID(0));
 	if (OidIsValid(mirror->queue) && (error = lake_try(catch_up, mirror)) != NULL)
 		warn_of_lag(error);

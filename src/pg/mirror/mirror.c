@@ -28,6 +28,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
 
 /* The columns of lake_private.mirrors, counting from 0 */
 enum
@@ -176,14 +177,25 @@ find_registered(Oid relid, bool is_source)
 	return mirror;
 }
 
+static const char *
+label_of(Oid relid)
+{
+	return is_lake_foreign_table(relid) ? options_find_local(GetForeignTable(relid)->options, "mirror") : NULL;
+}
+
+bool
+mirror_is_restricted(Oid relid)
+{
+	return strings_equal(label_of(relid), MIRROR_RESTRICTED);
+}
+
 Mirror *
 mirror_get(Oid target)
 {
 	Mirror	   *mirror = extension_is_current() ? find_registered(target, false) : NULL;
 	const char *label;
 
-	if (mirror != NULL || !is_lake_foreign_table(target) ||
-		(label = options_find_local(GetForeignTable(target)->options, "mirror")) == NULL)
+	if (mirror != NULL || (label = label_of(target)) == NULL || strcmp(label, MIRROR_RESTRICTED) == 0)
 		return mirror;
 	mirror = palloc(sizeof *mirror);
 	*mirror = (Mirror) {target, relation_owner(target), label};
@@ -298,7 +310,7 @@ mirror_store(const Mirror *mirror)
 
 	if (old != NULL)
 		extension_table_delete(rel, &old->t_self);
-	if (mirror->name != NULL)
+	if (mirror->name != NULL && strcmp(mirror->name, MIRROR_RESTRICTED) != 0)
 		extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
 	table_close(rel, NoLock);
 

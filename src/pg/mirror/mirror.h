@@ -15,6 +15,9 @@
 #define MIRROR_TIME_COLUMN	"lakefdw_queued_at"
 #define MIRROR_FIRST_COLUMN 2	/* the number of the first of those */
 
+/* The label of a former mirror whose source was dropped with row-level security */
+#define MIRROR_RESTRICTED	"dropped"
+
 typedef struct Mirror
 {
 	Oid			target;			/* the foreign table, which identifies it */
@@ -38,6 +41,9 @@ extern Mirror *mirror_get(Oid target);
 /* Likewise for a locked mirror, but checks it, and locks its other tables in ACCESS SHARE mode. */
 extern Mirror *mirror_of_target(Oid target);
 
+/* Is the table labeled MIRROR_RESTRICTED?  It is then no mirror; see privilege_hides_rows(). */
+extern bool mirror_is_restricted(Oid relid);
+
 /* Returns the mirror whose source is this very table, or NULL.  Takes no lock. */
 extern Mirror *mirror_of_source(Oid relid);
 
@@ -52,6 +58,7 @@ extern const char *mirror_tiering_column(Oid target);
 
 /*
  * Records a definition, and labels the foreign table for dumps.  One without a name is removed.
+ * So is one named MIRROR_RESTRICTED, except for that label.
  * The caller must have checked privileges, and must exclude refreshes.
  */
 extern void mirror_store(const Mirror *mirror);

@@ -19,6 +19,7 @@
 #include "pg/mirror/own_columns.h"
 #include "pg/mirror/restored_rows.h"
 #include "pg/relation/column_binding.h"
+#include "pg/relation/privilege.h"
 #include "pg/relation/replica.h"
 #include "pg/stats/progress.h"
 #include "pg/transaction/metadata_change.h"
@@ -49,7 +50,9 @@ source_of(Oid relid)
 {
 	const Mirror *mirror = mirror_get(relid);
 
-	if (mirror == NULL || (mirror_writer_of(relid) != NULL && privilege_is_owner(relid, GetUserId())))
+	if (mirror == NULL)
+		return mirror_is_restricted(relid) ? relid : InvalidOid;
+	if (mirror_writer_of(relid) != NULL && privilege_is_owner(relid, GetUserId()))
 		return InvalidOid;
 	return OidIsValid(relation_owner(mirror->source)) ? mirror->source : relid;
 }
@@ -152,6 +155,8 @@ check_change(const LakeRelation *relation)
 {
 	const MirrorWriter *writer = mirror_writer_of(relation->relid);
 
+	if (mirror_is_restricted(relation->relid))
+		privilege_check_rows(relation->relid, InvalidOid);
 	if (!is_mirror(relation->relid))
 		return;
 	if (writer != NULL ? mirror_writer_is_in_trigger(writer) : !restored_rows_begin_load(relation))

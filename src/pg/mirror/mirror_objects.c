@@ -464,8 +464,7 @@ mirror_release_source(Mirror *mirror)
 	LockRelationOid(mirror->target, AccessExclusiveLock);
 	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
 	drop_queue(mirror->queue);
-	if (OidIsValid(relation_owner(mirror->source)))
-		CacheInvalidateRelcacheByRelid(mirror->source);
+	CacheInvalidateRelcacheByRelid(mirror->source);
 	mirror->source = mirror->queue = InvalidOid;
 	mirror_store(mirror);
 }

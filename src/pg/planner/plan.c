@@ -299,8 +299,7 @@ plan_open(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 		plan->relation = open_version(root, relid, baserel->userid, plan->selector);
 	else
 		open_relation(root, baserel, relid, plan);
-	if (plan->relation->is_replica)
-		privilege_check_rows(relid, baserel->userid);
+	privilege_check_rows(relid, baserel->userid);
 	baserel->fdw_private = plan;
 	return plan;
 }

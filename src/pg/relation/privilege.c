@@ -94,6 +94,12 @@ privilege_protected_source(Oid relid)
 	return source == relid || check_enable_rls(source, InvalidOid, true) != RLS_NONE ? source : InvalidOid;
 }
 
+static bool
+bypasses_policies(Oid role, void *relid)
+{
+	return privilege_is_owner(*(Oid *) relid, role) || has_bypassrls_privilege(role);
+}
+
 bool
 privilege_hides_rows(Oid relid, Oid role)
 {
@@ -101,10 +107,12 @@ privilege_hides_rows(Oid relid, Oid role)
 
 	/*
 	 * The owner of a schema or type must not lift the policies by dropping
-	 * the source.
+	 * the source.  With FORCE, they also covered the owner's views and
+	 * functions.
 	 */
-	if (source == relid)
-		return !privilege_is_owner(relid, OidIsValid(role) ? role : GetUserId());
+	if (OidIsValid(source) && source == relid)
+		return !bypasses_policies(OidIsValid(role) ? role : GetUserId(), &relid) ||
+			!identity_callers_satisfy(bypasses_policies, &relid);
 	return check_enable_rls(source, role, true) == RLS_ENABLED;
 }
 

@@ -13,7 +13,8 @@
 
 /*
  * If the table is a mirror whose source has row-level security, returns that.  If it has lost its
- * source, returns the mirror, which only its owner may then read.  Otherwise returns InvalidOid.
+ * source, returns the mirror, which only its owner and roles with BYPASSRLS may then read.
+ * Otherwise returns InvalidOid.
  */
 extern Oid	privilege_protected_source(Oid relid);
 

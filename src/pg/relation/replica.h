@@ -28,7 +28,7 @@ typedef struct ReplicaTableHooks
 
 	/*
 	 * Returns the table whose row-level security guards it, or InvalidOid.
-	 * Returns the replica itself if that table is gone.
+	 * Returns a present or former replica itself if that table is gone.
 	 */
 	Oid			(*source) (Oid relid);
 

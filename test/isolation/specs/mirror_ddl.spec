@@ -65,6 +65,7 @@ step lock_queue	{ BEGIN; LOCK TABLE lake_private.t_queue IN ACCESS SHARE MODE; }
 step swap_types	{ ALTER TYPE mood RENAME TO x; ALTER TYPE trap RENAME TO mood; ALTER TYPE x RENAME TO trap; }
 step queue_type	{ SELECT typtype FROM pg_attribute, pg_type t WHERE attrelid = 'lake_private.t_queue'::regclass AND attname = 'm' AND t.oid = atttypid; }
 step drop_owned	{ SET client_min_messages = warning; DROP OWNED BY regress_landlord CASCADE; DROP ROLE regress_landlord; RESET client_min_messages; }
+step read_as_other { SET LOCAL ROLE pg_read_all_data; TABLE t_lake; }
 step commit		{ COMMIT; }
 step in_lake	{ SELECT contents('lake.at(NULL::t_lake, ref => ''main'')') AS lake; }
 
@@ -102,5 +103,5 @@ permutation index begin_ddl drop_index compare add commit_ddl
 permutation drop_key lock_queue add_mood swap_types commit queue_type
 
 # DROP OWNED decides what becomes of a mirror after it has waited for the source.
-permutation rent begin_ddl protect drop_owned commit_ddl compare
+permutation rent begin_ddl protect drop_owned commit_ddl read_as_other
 permutation rent begin_ddl move_out drop_owned commit_ddl compare

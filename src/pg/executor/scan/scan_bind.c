@@ -516,8 +516,7 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 	LakeRelation *relation;
 
 	relation = lake_relation_open(scan_relid(scan), &options);
-	if (relation->is_replica)
-		privilege_check_rows(relation->relid, compat_scan_user(scan->node));
+	privilege_check_rows(relation->relid, compat_scan_user(scan->node));
 	pin_note_scan(relation->key);
 	scan->version.converters = palloc0(sizeof *scan->version.converters *
 									   Max(relation->column_count, 1));

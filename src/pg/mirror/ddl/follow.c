@@ -197,14 +197,9 @@ end_with_source(Mirror *mirror, Snapshot snapshot)
 {
 	HeapTuple	source = system_row(RelationRelationId, ClassOidIndexId, mirror->source, snapshot);
 
-	if (OidIsValid(mirror->owner) && (source == NULL || ((Form_pg_class) GETSTRUCT(source))->relrowsecurity))
-	{
-		/* A restore must not link it to a later table with the same name. */
-		mirror->name = "dropped";
-		mirror_release_source(mirror);
-	}
-	else
-		mirror_drop_objects(mirror->target);
+	mirror_drop_objects(mirror->target);
+	if (OidIsValid(relation_owner(mirror->target)) && (source == NULL || ((Form_pg_class) GETSTRUCT(source))->relrowsecurity))
+		mirror_store(&(Mirror) {mirror->target, .name = MIRROR_RESTRICTED});
 }
 
 /*
