@@ -304,6 +304,53 @@ BEGIN
   END LOOP;
 END $$;
 
+-- Lists the changes from the snapshot that the error suggests.
+CREATE FUNCTION resume(t text, condition text) RETURNS SETOF text LANGUAGE plpgsql AS $$
+DECLARE
+  hint text;
+BEGIN
+  EXECUTE format('SELECT FROM lake.changes(NULL::%I) WHERE %s', t, condition);
+EXCEPTION WHEN object_not_in_prerequisite_state THEN
+  GET STACKED DIAGNOSTICS hint = PG_EXCEPTION_HINT;
+  RETURN QUERY EXECUTE format('SELECT "row"::text FROM lake.changes(NULL::%I, %s)', t, substring(hint FROM '\d+'));
+END $$;
+
+-- Iceberg: a range can include the addition of a required column, but no conversion.
+CREATE TABLE altered USING iceberg AS SELECT 5000000000 AS v;
+ALTER TABLE altered ADD w int NOT NULL DEFAULT 100000;
+SELECT _change_type, "row" FROM lake.changes(NULL::altered) ORDER BY _change_ordinal, 1;
+SELECT count(*) FROM lake.changes(NULL::altered) WHERE ("row").w IS NULL;
+SELECT head('altered') AS old \gset
+ALTER TABLE altered ALTER v TYPE numeric(5) USING 1;
+INSERT INTO altered VALUES (2, 2);
+SELECT resume('altered', '("row").v > 100000');
+ALTER TABLE altered ALTER w TYPE smallint USING 1;
+INSERT INTO altered VALUES (3, 3);
+SELECT resume('altered', 'true');
+DROP TABLE altered;
+
+-- Delta: a range can include the addition of a required column, but no conversion.
+CREATE TABLE altered USING delta AS SELECT 5000000000 AS v;
+ALTER TABLE altered ADD w int NOT NULL DEFAULT 100000;
+SELECT _change_type, "row" FROM lake.changes(NULL::altered) ORDER BY _change_ordinal, 1;
+SELECT count(*) FROM lake.changes(NULL::altered) WHERE ("row").w IS NULL;
+SELECT head('altered') AS old \gset
+ALTER TABLE altered ALTER v TYPE numeric(5) USING 1;
+INSERT INTO altered VALUES (2, 2);
+SELECT resume('altered', '("row").v > 100000');
+SELECT FROM lake.revert_snapshot('altered', :old, on_conflict => 'match');
+ALTER TABLE altered ALTER w TYPE smallint USING 1;
+INSERT INTO altered VALUES (3, 3);
+SELECT resume('altered', 'true');
+DROP TABLE altered;
+
+-- A converted value must not be taken for the equal one that a commit added.
+CREATE TABLE shifted USING delta AS SELECT 1 AS v;
+INSERT INTO shifted VALUES (2);
+SELECT head('shifted') AS old \gset
+ALTER TABLE shifted ALTER v TYPE int USING v + 1;
+SELECT FROM lake.revert_snapshot('shifted', :old, on_conflict => 'match');
+
 -- The changes that a rollback makes include values that the earlier types cannot hold.
 CREATE TABLE widened USING iceberg AS SELECT 1 AS id, 1.5::numeric(5,2) AS price, '{1}'::int[] AS parts;
 SELECT head('widened') AS old \gset

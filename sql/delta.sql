@@ -53,6 +53,9 @@ SELECT jsonb_set(a, '{metaData, schemaString}', to_jsonb(replace(replace(a #>> '
 CALL commit_as('widened', 4, :'wider');
 CALL map('wider', 'widened', format => 'delta');
 SELECT * FROM wider WHERE f = 1.1::real::float8 AND i = 1;
+-- A decimal that cannot hold every integer is a conversion, although no writer has recorded it.
+CALL commit_as('widened', 5, replace(:'wider', 'decimal(22,2)', 'decimal(11,2)')::jsonb);
+SELECT attempt('SELECT FROM lake.changes(NULL::wider)');
 
 -- A transaction keeps its version, also in parallel workers.  The new one has an inline deletion vector of rows 3, 4, 7, 11, 18 and 29.
 SELECT lake.export_parquet('SELECT g::int8 id FROM generate_series(1000, 1029) g', 'delta', here('1'));

@@ -85,10 +85,12 @@ delta_type_widens(const LakeType *from, const LakeType *to)
 	switch (from->kind)
 	{
 		case LAKE_INT:
-			return to->kind == LAKE_LONG || to->kind == LAKE_DOUBLE || to->kind == LAKE_DECIMAL ||
+			if (to->kind == LAKE_DECIMAL)
+				return to->precision - to->scale >= (from->limit == 8 ? 3 : from->limit == 16 ? 5 : 10);
+			return to->kind == LAKE_LONG || to->kind == LAKE_DOUBLE ||
 				(to->kind == LAKE_INT && delta_limit_covers(to, from));
 		case LAKE_LONG:
-			return to->kind == LAKE_DECIMAL;
+			return to->kind == LAKE_DECIMAL && to->precision - to->scale >= 19;
 		case LAKE_FLOAT:
 			return to->kind == LAKE_DOUBLE;
 		case LAKE_DATE:

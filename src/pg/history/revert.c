@@ -156,7 +156,7 @@ find_snapshot(const LakeRelation *relation, int64 id)
 
 /*
  * Returns one of the fields, or of their members, that the schema "next" lacks, or that
- * now has an unrelated type.  Returns NULL if there is none.
+ * has been converted since.  Returns NULL if there is none.
  */
 static const LakeField *
 find_replaced_field(const LakeTable *table, const LakeField *fields, int count,
@@ -171,6 +171,7 @@ find_replaced_field(const LakeTable *table, const LakeField *fields, int count,
 
 		CHECK_FOR_INTERRUPTS();
 		if (lake_schema_find_id(next, fields[i].id) == NULL ||
+			(current != NULL && current->conversions != fields[i].conversions) ||
 			(current != NULL && !(lake_type_is_nested(type) && current->type->kind == type->kind) &&
 			 binding_misreads(table, type, current->type)))
 			found = &fields[i];

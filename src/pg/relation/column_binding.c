@@ -475,14 +475,15 @@ binding_report_duplicate(const char *relation_name, const char *first,
 
 /*
  * A range of history, as lake.changes() reads it, can include files from before
- * a column became required.
+ * a column became required.  A Delta table lists only its current schema, so no
+ * column can be assumed to be in all files of a range.
  */
 static const LakeField *
-field_in_history(const LakeTable *table, const LakeField *field)
+field_in_history(const ColumnScope *scope, const LakeField *field)
 {
-	for (int i = 0; field->required && i < table->schema_count; i++)
+	for (int i = 0; field->required && i < scope->table->schema_count; i++)
 	{
-		if (!lake_schema_guarantees(table->schemas[i], field))
+		if (scope->any_version || !lake_schema_guarantees(scope->table->schemas[i], field))
 		{
 			LakeField  *optional = palloc(sizeof *optional);
 
@@ -602,11 +603,11 @@ bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attr
 	/* Another role's ADD ATTRIBUTE reaches the lake only at the next refresh. */
 	if (relation->is_replica && !has_all_attributes(field->type, attribute->atttypid))
 		field = binding_extend_field(field, declared_type(attribute), LAKE_MAX_USER_FIELD_ID);
-	return scope->in_history ? field_in_history(scope->table, field) : field;
+	return scope->in_history ? field_in_history(scope, field) : field;
 }
 
 /*
- * Extends the schema of a fixed version with the fields that were added or widened later,
+ * Puts the fields as they are bound into the schema of a fixed version,
  * since a reader looks there for the columns that only a predicate uses.
  */
 static void
@@ -626,7 +627,9 @@ extend_schema(LakeRelation *relation)
 		if (field == NULL)
 			continue;
 		index = binding_field_index(schema, field->id);
-		if (field->initial_default == NULL && (index < 0 || !is_widened(schema->fields[index].type, field->type)))
+		if (field->initial_default == NULL &&
+			(index < 0 || (schema->fields[index].required <= field->required &&
+						   !is_widened(schema->fields[index].type, field->type))))
 			continue;
 		if (index < 0)
 			index = schema->field_count++;

@@ -9,6 +9,7 @@
 
 #include "utils/memutils.h"
 
+#include "base/sort.h"
 #include "compute/predicate.h"
 #include "data/read/task_difference.h"
 #include "pg/executor/scan/changelog_match.h"
@@ -167,6 +168,12 @@ find_snapshot(const LakeRelation *relation, int64 id)
 	return snapshot;
 }
 
+static const LakeSchema *
+schema_of(const LakeRelation *relation, const LakeSnapshot *snapshot)
+{
+	return snapshot->schema != NULL ? snapshot->schema : relation_snapshot_schema(relation, snapshot->id);
+}
+
 /* Does a change of type separate the field from the files of a version with this schema? */
 static bool
 is_converted(const LakeRelation *relation, const LakeField *field, const LakeSchema *schema)
@@ -174,8 +181,14 @@ is_converted(const LakeRelation *relation, const LakeField *field, const LakeSch
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	const LakeField *stored = lake_schema_find_id(schema, field->id);
 
+	/* Other engines do not count their conversions, so compare the types too. */
 	if (stored != NULL)
-		return binding_misreads(relation->table, stored->type, field->type);
+	{
+		const LakeField *last = lake_schema_find_id(schema_of(relation, relation->snapshot), field->id);
+
+		return stored->conversions != (last != NULL ? last : field)->conversions ||
+			binding_misreads(relation->table, stored->type, field->type);
+	}
 
 	/* Net changes can lead from a later version to an earlier one. */
 	for (int i = 0; i < schema->field_count; i++)
@@ -190,6 +203,22 @@ is_converted(const LakeRelation *relation, const LakeField *field, const LakeSch
 	return table_replaced_field(arena, relation->table, schema, field->id) != NULL;
 }
 
+/* Returns a column whose type was replaced between a snapshot and the end of the range, or NULL. */
+static const LakeColumn *
+find_converted(const LakeRelation *relation, const LakeSnapshot *snapshot)
+{
+	const LakeSchema *schema = schema_of(relation, snapshot);
+
+	if (schema == schema_of(relation, relation->snapshot))
+		return NULL;
+	for (int i = 0; i < relation->column_count; i++)
+	{
+		if (relation->columns[i].field != NULL && is_converted(relation, relation->columns[i].field, schema))
+			return &relation->columns[i];
+	}
+	return NULL;
+}
+
 /*
  * Checks the rows that a snapshot has and the other one lacks.  Either can be NULL.  All steps
  * are read with the same fields, which would give null or wrong values across a change of type.
@@ -197,25 +226,29 @@ is_converted(const LakeRelation *relation, const LakeField *field, const LakeSch
 static void
 check_types(const LakeRelation *relation, const LakeSnapshot *snapshot, const LakeSnapshot *other)
 {
-	const LakeSchema *schema;
+	LakeArena  *arena = lake_current_arena();
+	const LakeColumn *column = snapshot == NULL ? NULL : find_converted(relation, snapshot);
+	SnapshotLineage later;
+	int64		start = -1;
 
-	if (snapshot == NULL)
+	if (column == NULL ||
+		table_plan_changes(arena, relation->table, relation->store, other, snapshot, NULL)->added_count == 0)
 		return;
-	schema = snapshot->schema != NULL ? snapshot->schema : relation_snapshot_schema(relation, snapshot->id);
-	for (int i = 0; schema != relation->schema && i < relation->column_count; i++)
+	later = table_lineage(arena, relation->table, relation->store, snapshot->id, relation->snapshot->id);
+	if (later.is_complete)
 	{
-		const LakeColumn *column = &relation->columns[i];
+		size_t		first = LOWER_BOUND(size_t, i, later.count,
+										find_converted(relation, find_snapshot(relation, later.steps[i].after_id)) != NULL);
 
-		if (column->field != NULL && is_converted(relation, column->field, schema) &&
-			table_plan_changes(lake_arena_of(CurrentMemoryContext), relation->table, relation->store,
-							   other, snapshot, NULL)->added_count > 0)
-			ereport(ERROR,
-					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					errmsg("cannot list changes of foreign table \"%s\" across the change of type of column \"%s\"",
-						   relation->name, column->name),
-					errdetail("Snapshot " INT64_FORMAT " stores the column differently.", snapshot->id),
-					errhint("Choose from_snapshot and to_snapshot on the same side of that change."));
+		start = first < later.count ? later.steps[first].after_id : relation->snapshot->id;
 	}
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot list changes of foreign table \"%s\" across the change of type of column \"%s\"",
+				   relation->name, column->name),
+			errdetail("Snapshot " INT64_FORMAT " stores the column differently.", snapshot->id),
+			start == -1 ? errhint("Choose from_snapshot and to_snapshot on the same side of that change.") :
+			errhint("Read snapshot " INT64_FORMAT " with lake.at(), and use it as from_snapshot.", start));
 }
 
 /* Plans the files that differ between the current part's snapshots. */
