@@ -526,7 +526,7 @@ retypes_column(const TableChange *change)
 static List *
 add_checked_users(List *relids, const TableChange *change)
 {
-	List	   *users = add_type_users(NIL, get_rel_type_id(change->relid));
+	List	   *users = type_users(get_rel_type_id(change->relid));
 
 	foreach_oid(relid, users)
 	{
@@ -576,7 +576,7 @@ comment_changed(const CommentStmt *statement, CommandId start)
 	relids = command_relations(false);
 	is_attribute = relids != NIL && get_rel_relkind(linitial_oid(relids)) == RELKIND_COMPOSITE_TYPE;
 	if (is_attribute)
-		relids = add_type_users(NIL, get_rel_type_id(linitial_oid(relids)));
+		relids = type_users(get_rel_type_id(linitial_oid(relids)));
 	foreach_oid(relid, relids)
 	{
 		if (get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE ||
@@ -593,7 +593,7 @@ static void
 domain_altered(const AlterDomainStmt *statement, CommandId start)
 {
 	Oid			domain = constrained_domain(statement);
-	List	   *relids = OidIsValid(domain) ? add_type_users(NIL, domain) : NIL;
+	List	   *relids = OidIsValid(domain) ? type_users(domain) : NIL;
 
 	foreach_oid(relid, relids)
 	{

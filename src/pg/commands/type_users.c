@@ -20,7 +20,7 @@
 #include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
 
-List *
+static List *
 add_type_users(List *relids, Oid type_oid)
 {
 	SysScanDesc scan = system_scan_dependents(TypeRelationId, type_oid, NULL);
@@ -38,6 +38,16 @@ add_type_users(List *relids, Oid type_oid)
 			relids = add_type_users(lappend_oid(relids, user->objid),
 									get_rel_type_id(user->objid));
 	}
+	return relids;
+}
+
+List *
+type_users(Oid type_oid)
+{
+	List	   *relids = add_type_users(NIL, type_oid);
+
+	/* The order of pg_depend changes with vacuuming; that of locks and errors must not. */
+	list_sort(relids, list_oid_cmp);
 	return relids;
 }
 
@@ -69,11 +79,11 @@ find_range_users(List *relids, Oid type_oid, List **visited)
 }
 
 List *
-add_range_users(List *relids, Oid type_oid)
+range_users(Oid type_oid)
 {
 	List	   *visited = NIL;
 
-	return find_range_users(relids, type_oid, &visited);
+	return find_range_users(NIL, type_oid, &visited);
 }
 
 /*
@@ -90,7 +100,7 @@ check_enum_change(const AlterEnumStmt *statement)
 	if (statement->oldVal == NULL)
 		return;
 	type_oid = ddl_event_target();
-	foreach_oid(relid, add_type_users(NIL, type_oid))
+	foreach_oid(relid, type_users(type_oid))
 	{
 		if (is_lake_foreign_table(relid) && !replica_table.is_replica(relid))
 			ereport(ERROR,

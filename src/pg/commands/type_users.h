@@ -6,11 +6,11 @@
 
 #include "nodes/parsenodes.h"
 
-/* Adds to relids the relations that contain a type, at any depth. */
-extern List *add_type_users(List *relids, Oid type_oid);
+/* Returns the sorted OIDs of the relations that contain a type, at any depth. */
+extern List *type_users(Oid type_oid);
 
-/* Likewise, but only those that contain it within a range. */
-extern List *add_range_users(List *relids, Oid type_oid);
+/* Returns those that contain it within a range, in any order. */
+extern List *range_users(Oid type_oid);
 
 /* Raises 0A000 if the statement renames a label that a lake table may store. */
 extern void check_enum_change(const AlterEnumStmt *statement);

@@ -83,6 +83,7 @@ foreign_tables_list(Oid server_oid)
 		if (list_member_oid(servers, form->ftserver))
 			relids = lappend_oid(relids, form->ftrelid);
 	}
+	list_sort(relids, list_oid_cmp);
 	return relids;
 }
 
@@ -233,5 +234,6 @@ lake_servers_list(void)
 		if (is_lake_server(oid))
 			oids = lappend_oid(oids, oid);
 	}
+	list_sort(oids, list_oid_cmp);
 	return oids;
 }

@@ -99,5 +99,6 @@ relation_children(Oid relid, Snapshot snapshot)
 
 	while ((tuple = system_next(scan)) != NULL)
 		children = lappend_oid(children, ((Form_pg_inherits) GETSTRUCT(tuple))->inhrelid);
+	list_sort(children, list_oid_cmp);
 	return children;
 }

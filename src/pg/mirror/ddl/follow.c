@@ -547,7 +547,7 @@ relation_changed(Oid relid, const Command *command)
 	{
 		Oid			table = list_nth_oid(relids, i);
 		Oid			type = get_rel_type_id(table);
-		List	   *users = OidIsValid(type) ? add_type_users(NIL, type) : NIL;
+		List	   *users = OidIsValid(type) ? type_users(type) : NIL;
 		Mirror	   *mirror = mirror_of_source(table);
 
 		if (users != NIL && ddl_changes_row_type(ddl_read_change(table, start)))
@@ -706,7 +706,7 @@ after_command(const Command *command)
 	else if (!IsA(statement, AlterEnumStmt))
 		objects_changed(command);
 	else if (alter_enum->oldVal != NULL)
-		retype_all_rows(add_type_users(NIL, ddl_event_target()));
+		retype_all_rows(type_users(ddl_event_target()));
 }
 
 /* The function of the event triggers for ddl_command_start, ddl_command_end and sql_drop */

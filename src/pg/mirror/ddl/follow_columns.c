@@ -364,7 +364,7 @@ follow_attributes(const Mirror *mirror, const TableChange *type)
 
 		if (strings_equal(old_name, name) || !mirror_has_cold_rows(mirror))
 			continue;
-		if (old_name == NULL ? list_member_oid(add_range_users(NIL, get_rel_type_id(type->relid)), mirror->target) :
+		if (old_name == NULL ? list_member_oid(range_users(get_rel_type_id(type->relid)), mirror->target) :
 			name == NULL || !is_related || mirror_is_external(mirror))
 			follow_check_no_cold_rows(mirror);
 	}
