@@ -360,16 +360,28 @@ ALTER TABLE paths DROP CONSTRAINT paths_pkey;
 ALTER TABLE paths ADD PRIMARY KEY (path);
 ALTER TABLE paths ADD other int[] PRIMARY KEY;
 ALTER TABLE paths REPLICA IDENTITY USING INDEX paths_index;
-ALTER TABLE ONLY paths ADD PRIMARY KEY (path);
-ALTER TABLE ONLY paths REPLICA IDENTITY USING INDEX paths_index;
 RESET check_function_bodies;
 RESET row_security;
--- Nor can it be left with only such a key.
+-- If it is left with only such a key, it accepts no row that is as old as the cold ones.
 CREATE UNIQUE INDEX paths_id ON paths (id);
 ALTER TABLE paths REPLICA IDENTITY USING INDEX paths_id;
 ALTER TABLE paths ADD PRIMARY KEY (path);
-ALTER TABLE paths REPLICA IDENTITY FULL;
-DROP INDEX paths_id;
+INSERT INTO paths VALUES (1, '{1}', '2020-01-01');
+CALL lake.refresh_mirrors('paths');
+DROP INDEX CONCURRENTLY paths_id;
+INSERT INTO paths VALUES (1, '{1}', '2020-01-01');
+INSERT INTO paths VALUES (1, '{1}', '2999-01-01');
+UPDATE paths SET at = '2020-01-01';
+ALTER TABLE paths DROP CONSTRAINT paths_pkey;
+INSERT INTO paths VALUES (2, '{2}', '2020-01-01');
+CALL lake.refresh_mirrors('paths');
+SET check_function_bodies = off;
+SET row_security = off;
+ALTER TABLE ONLY paths ADD PRIMARY KEY (path);
+RESET check_function_bodies;
+RESET row_security;
+INSERT INTO paths VALUES (2, '{2}', '2020-01-01');
+SELECT * FROM paths_lake ORDER BY id, at;
 
 DROP SCHEMA tiering_rules CASCADE;
 DELETE FROM lake.deletion_queue WHERE server = 'tiering_rules';

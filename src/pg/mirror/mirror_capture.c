@@ -26,6 +26,7 @@
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/late_rows.h"
+#include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/restored_rows.h"
@@ -147,7 +148,7 @@ fill_capture(Capture *capture, const TriggerData *data)
 	capture->source = mirror->source;
 	capture->target = mirror->target;
 	capture->has_key = mirror->has_key;
-	if (mirror->has_key && mirror->tiering_column != NULL && !mirror_key_is_damaged(mirror))
+	if (mirror->tiering_column != NULL && !mirror_key_is_damaged(mirror))
 		capture->tiering_attnum = get_attnum(capture->relid, mirror->tiering_column);
 	if (queue != NULL)
 		table_close(queue, NoLock);
@@ -209,6 +210,22 @@ changes_key(const AttrNumber *attnums, TupleDesc desc, TupleTableSlot *old, Tupl
 }
 
 /*
+ * A cascade or a concurrent DROP INDEX can leave a source with only a key that cold rows cannot be
+ * found by.  Any row as old as they are could then duplicate one.
+ */
+static void
+check_without_key(Capture *capture, TupleTableSlot *row)
+{
+	const Mirror *mirror = mirror_get(capture->target);
+	Boundary	boundary = mirror_latest_boundary(mirror);
+
+	if (!OidIsValid(mirror_unusable_key(mirror, false)))
+		capture->tiering_attnum = InvalidAttrNumber;
+	else if (boundary_row_is_in(&boundary, row, capture->tiering_attnum, (TimeSpan) {DT_NOBEGIN, boundary.value}))
+		mirror_check_tiering_key(mirror, false);
+}
+
+/*
  * Reading the boundary for each statement would slow down ordinary writes, so we cache a value that
  * it cannot exceed for an hour.  Eviction leaves at least a day of rows, and whatever else raises
  * the boundary invalidates the cache.
@@ -231,8 +248,12 @@ note_new_key(Capture *capture, TupleTableSlot *row, HeapTuple tuple)
 		capture->ceiling = (Boundary) {.type = boundary.type, .value = Max(boundary.value, cutoff)};
 		capture->ceiling_expires = now + USECS_PER_HOUR;
 	}
-	if (boundary_row_is_in(&capture->ceiling, row, capture->tiering_attnum,
-						   (TimeSpan) {DT_NOBEGIN, capture->ceiling.value}))
+	if (!boundary_row_is_in(&capture->ceiling, row, capture->tiering_attnum,
+							(TimeSpan) {DT_NOBEGIN, capture->ceiling.value}))
+		return;
+	if (!capture->has_key)
+		check_without_key(capture, row);
+	else
 		late_rows_add(capture->target, capture->queue, row, &capture->attnums[MIRROR_FIRST_COLUMN - 1],
 					  HeapTupleHeaderGetCmin(tuple->t_data));
 }
@@ -266,6 +287,8 @@ capture_row(const TriggerData *data)
 
 	if (queue == NULL)
 		return;
+	if (!capture->has_key && TRIGGER_FIRED_BY_UPDATE(data->tg_event))
+		note_new_key(capture, data->tg_newslot, data->tg_newtuple);
 
 	/*
 	 * A data-only restore also brings back the lake table that has these

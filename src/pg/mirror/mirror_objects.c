@@ -43,6 +43,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 
 /* The names of the triggers contain that of the queue, and must not be truncated. */
@@ -96,30 +97,36 @@ mirror_choose_key(const Mirror *mirror)
 		list_append_unique(key, makeString(pstrdup(mirror->tiering_column)));
 }
 
+Oid
+mirror_unusable_key(const Mirror *mirror, bool only_if_new)
+{
+	Relation	rel = table_open(mirror->source, AccessShareLock);
+	Oid			found = InvalidOid;
+
+	foreach_oid(oid, mirror_choose_key(mirror) != NIL ? NIL : RelationGetIndexList(rel))
+	{
+		HeapTuple	index = system_cached_row(INDEXRELID, oid);
+		Form_pg_index form = (Form_pg_index) GETSTRUCT(index);
+
+		if (form->indisvalid && (form->indisprimary || form->indisreplident) &&
+			(!only_if_new || TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(index->t_data))))
+			found = oid;
+	}
+	table_close(rel, NoLock);
+	return found;
+}
+
 void
 mirror_check_tiering_key(const Mirror *mirror, bool only_if_new)
 {
-	Relation	rel;
+	Oid			index = mirror->tiering_column == NULL ? InvalidOid : mirror_unusable_key(mirror, only_if_new);
 
-	if (mirror->tiering_column == NULL || mirror_choose_key(mirror) != NIL)
-		return;
-	rel = table_open(mirror->source, NoLock);
-	foreach_oid(oid, RelationGetIndexList(rel))
-	{
-		Relation	index = index_open(oid, AccessShareLock);
-		Form_pg_index form = index->rd_index;
-
-		if (form->indisvalid && (form->indisprimary || form->indisreplident) &&
-			(!only_if_new || TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(index->rd_indextuple->t_data))))
-			ereport(ERROR,
-					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot tier table \"%s\" with key \"%s\"",
-						   RelationGetRelationName(rel), RelationGetRelationName(index)),
-					errdetail("Cold rows cannot be found by this key, so a new row could duplicate one."),
-					errhint("Use a key that is not deferrable, on scalar columns with their default ordering."));
-		index_close(index, AccessShareLock);
-	}
-	table_close(rel, NoLock);
+	if (OidIsValid(index))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot tier table \"%s\" with key \"%s\"", get_rel_name(mirror->source), get_rel_name(index)),
+				errdetail("Cold rows cannot be found by this key, so a new row could duplicate one."),
+				errhint("Use a key that is not deferrable, on scalar columns with their default ordering."));
 }
 
 bool

@@ -17,9 +17,12 @@
 extern List *mirror_choose_key(const Mirror *mirror);
 
 /*
- * Raises 0A000 if a tiered source has such an index, but none that is suitable.  With only_if_new,
- * only one that this transaction has created or altered counts.
+ * Returns such an index if the source has one but none is suitable, or else InvalidOid.  With
+ * only_if_new, only one that this transaction has created or altered counts.  Locks the source.
  */
+extern Oid	mirror_unusable_key(const Mirror *mirror, bool only_if_new);
+
+/* Raises 0A000 if the mirror is tiered and mirror_unusable_key() finds an index. */
 extern void mirror_check_tiering_key(const Mirror *mirror, bool only_if_new);
 
 /* Is that the key of the queue? */

@@ -392,22 +392,6 @@ may_be_restore(const Mirror *mirror, const Node *statement)
 	return session_restores_dump() && !(may_change_key && mirror_is_tracking(mirror));
 }
 
-/*
- * Giving up a usable key must not leave an unusable one, but a cascade or a concurrent drop must not
- * fail.  A restore can define the unusable one first, but has then registered the other.
- */
-static void
-check_key(const Mirror *mirror, const Node *statement)
-{
-	const DropStmt *drop = (const DropStmt *) statement;
-	bool		is_direct = IsA(statement, DropStmt) ? drop->removeType == OBJECT_INDEX && !drop->concurrent :
-		IsA(statement, AlterTableStmt) && ((const AlterTableStmt *) statement)->objtype == OBJECT_TABLE;
-
-	if (!may_be_restore(mirror, statement) ||
-		(!mirror->has_key && mirror_is_tracking(mirror) && mirror_state_read(mirror->target, NULL).is_tiered))
-		mirror_check_tiering_key(mirror, !(mirror->has_key && is_direct));
-}
-
 void
 follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 {
@@ -423,7 +407,8 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 		mirror_check_source(mirror->source);
 	follow_tiering_column(mirror, change, &columns);
 	key = mirror_choose_key(mirror);
-	check_key(mirror, statement);
+	if (!may_be_restore(mirror, statement))
+		mirror_check_tiering_key(mirror, true);
 
 	/*
 	 * A restore registers the mirror with its key, and then creates the
