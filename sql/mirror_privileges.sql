@@ -251,6 +251,11 @@ SELECT id, who FROM audit_lake ORDER BY id;
 -- Requests and options that no dump contains
 INSERT INTO lake.mirror_dump VALUES ('second', 'bait', 'id' || repeat(',v', 40000), true);
 ALTER TABLE second OPTIONS (DROP managed);
+BEGIN;
+CREATE TABLE arrays (a int[]);
+SELECT lake.mirror('arrays', 'mirror_privileges');
+INSERT INTO lake.mirror_dump VALUES ('arrays_lake', 'arrays', 'a', true);
+ROLLBACK;
 
 -- The owner of a type can shorten a key unseen, which stops the mirror before it deletes by that key.
 BEGIN;

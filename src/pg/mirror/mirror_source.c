@@ -149,9 +149,8 @@ is_trusted_function(Oid function)
 		superuser_arg(form->proowner);
 }
 
-/* Every reader of a mirror compares and hashes its keys, and must not run another role's code. */
-static bool
-is_trusted_scalar(Oid type)
+bool
+mirror_is_key_type(Oid type)
 {
 	const TypeCacheEntry *entry =
 		lookup_type_cache(getBaseType(type), TYPECACHE_EQ_OPR | TYPECACHE_CMP_PROC | TYPECACHE_HASH_PROC |
@@ -159,9 +158,9 @@ is_trusted_scalar(Oid type)
 
 	check_stack_depth();
 	if (entry->rngtype != NULL)
-		return is_trusted_scalar(entry->rngtype->type_id);
+		return mirror_is_key_type(entry->rngtype->type_id);
 	if (entry->rngelemtype != NULL &&
-		!(is_trusted_function(entry->rng_cmp_proc_finfo.fn_oid) && is_trusted_scalar(entry->rngelemtype->type_id)))
+		!(is_trusted_function(entry->rng_cmp_proc_finfo.fn_oid) && mirror_is_key_type(entry->rngelemtype->type_id)))
 		return false;
 	return !type_is_array(entry->type_id) && !type_is_rowtype(entry->type_id) &&
 		is_trusted_function(get_opcode(entry->eq_opr)) && is_trusted_function(entry->cmp_proc) &&
@@ -174,6 +173,6 @@ mirror_has_own_order(Oid relid, AttrNumber attnum, Oid family, Oid collation)
 	Form_pg_attribute column = (Form_pg_attribute) GETSTRUCT(SearchSysCacheCopyAttNum(relid, attnum));
 	Oid			type = getBaseType(column->atttypid);
 
-	return is_trusted_scalar(type) && collation == column->attcollation &&
+	return mirror_is_key_type(type) && collation == column->attcollation &&
 		family == lookup_type_cache(type, TYPECACHE_BTREE_OPFAMILY)->btree_opf;
 }

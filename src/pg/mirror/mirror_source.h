@@ -37,9 +37,12 @@ extern char *mirror_partition_column(Oid relid);
 extern PartitionBoundSpec *mirror_partition_bound(Oid relid);
 
 /*
- * Is a column a scalar that an operator family and a collation sort as it does by default, with
- * functions that only a superuser can have written?
+ * Is a type a scalar that is compared and hashed by functions that only a superuser can have
+ * written?  Every reader of a mirror runs them.
  */
+extern bool mirror_is_key_type(Oid type);
+
+/* Does a column have such a type, which an operator family and a collation sort as it does by default? */
 extern bool mirror_has_own_order(Oid relid, AttrNumber attnum, Oid family, Oid collation);
 
 #endif							/* LAKE_MIRROR_SOURCE_H */

@@ -42,6 +42,7 @@
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/restored_rows.h"
 #include "pg/mirror/tiering/set_tiering.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/try.h"
@@ -344,6 +345,11 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 		mirror_create_queue(mirror, key, false);
 	mirror_check(mirror);
 	(void) boundary_of(mirror, &state);
+	foreach_ptr(const String, name, key)
+	{
+		if (!mirror_is_key_type(mirror_column_type(mirror->queue, name->sval)))
+			throw_mismatch();
+	}
 
 	/*
 	 * A subscriber has queued the publisher's evictions as deletions, which
