@@ -188,4 +188,32 @@ like($node->safe_psql('db', $entries), qr/^(pgbench_\w+ ){4}renamed$/, 'lake tab
 is($node->safe_psql('db', 'DROP SERVER lake CASCADE; TABLE lake_private.managed_tables'),
 	'', 'dropped tables leave no record');
 
+# ---- defaults that a database's owner has chosen ----
+
+$node->safe_psql('postgres', 'CREATE ROLE host IN ROLE pg_read_server_files, pg_write_server_files; CREATE DATABASE hosted OWNER host');
+$node->safe_psql('hosted', qq{
+	CREATE EXTENSION lakefdw;
+	CREATE SERVER safe FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$dir/safe', catalog_name 'safe');
+	CREATE SERVER trap FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$dir/trap', catalog_name 'trap');
+	GRANT USAGE ON FOREIGN SERVER safe, trap TO PUBLIC;
+	GRANT CREATE ON SCHEMA public TO app;
+	GRANT ALL ON lake.iceberg_tables, lake.iceberg_namespace_properties TO host;
+	ALTER SERVER trap OWNER TO host;
+	SET ROLE host;
+	ALTER DATABASE hosted SET default_table_access_method = iceberg});
+foreach (
+	[ 'trap', 'app', 'CREATE TABLE t (n int)', 1 ],
+	[ 'trap', 'app', 'CREATE TABLE t USING iceberg AS SELECT 1 AS n', 1 ],
+	[ 'trap', 'app', "CREATE TABLE t (n int) USING heap; SELECT lake.mirror('t')", 1 ],
+	[ 'trap', 'app', "CREATE TABLE t (n int) USING iceberg WITH (server = 'trap')", 0 ],
+	[ 'trap', 'host', 'CREATE TABLE t (n int)', 0 ],
+	[ 'safe', 'app', 'CREATE TABLE t (n int)', 0 ])
+{
+	my ($server, $role, $sql, $is_refused) = @$_;
+
+	$node->safe_psql('hosted', "ALTER DATABASE hosted SET lakefdw.default_server = $server");
+	like(($node->psql('hosted', "LOAD 'lakefdw'; BEGIN; SET ROLE $role; $sql; ROLLBACK"))[2],
+		$is_refused ? qr/with the database's value/ : qr/^$/, "$role with the default $server: $sql");
+}
+
 done_testing();

@@ -46,7 +46,10 @@ type_users(Oid type_oid)
 {
 	List	   *relids = add_type_users(NIL, type_oid);
 
-	/* The order of pg_depend changes with vacuuming; that of locks and errors must not. */
+	/*
+	 * The order of pg_depend changes with vacuuming; that of locks and errors
+	 * must not.
+	 */
 	list_sort(relids, list_oid_cmp);
 	return relids;
 }

@@ -372,7 +372,7 @@ create_managed_table(const UtilityCall *call, CreateStmt *statement)
 	convert_parameters(foreign, statement->options);
 	if (method == NULL)
 	{
-		new_table_check_default("default_table_access_method");
+		new_table_check_default("default_table_access_method", foreign->servername);
 		method = default_table_access_method;
 	}
 	if (registry_manages_by_path(method))

@@ -80,14 +80,24 @@ has_current_privileges(Oid role, void *arg)
 	return has_privs_of_role(role, GetUserId());
 }
 
+/* Could the database's owner or the server's read a new table on this server? */
+static bool
+exposes_tables(const char *server_name, Oid database_owner)
+{
+	const ForeignServer *server = get_lake_server(server_name);
+	LakeServerOptions options;
+
+	options_get_server(server->serverid, &options);
+	return !has_current_privileges(server->owner, NULL) || server_may_map(server, &options, database_owner);
+}
+
 void
-new_table_check_default(const char *setting)
+new_table_check_default(const char *setting, const char *server)
 {
 	GucSource	source = compat_setting_source(setting);
+	Oid			owner = GetSysCacheOid1(DATABASEOID, Anum_pg_database_datdba, ObjectIdGetDatum(MyDatabaseId));
 
-	if (source < PGC_S_DATABASE ||
-		(source == PGC_S_DATABASE &&
-		 has_current_privileges(GetSysCacheOid1(DATABASEOID, Anum_pg_database_datdba, ObjectIdGetDatum(MyDatabaseId)), NULL)))
+	if (source < PGC_S_DATABASE || (source == PGC_S_DATABASE && has_current_privileges(owner, NULL)))
 		return;
 	if (InLocalUserIdChange() || !identity_callers_satisfy(has_current_privileges, NULL))
 		ereport(ERROR,
@@ -95,6 +105,12 @@ new_table_check_default(const char *setting)
 				errmsg("cannot create a lake table with parameter \"%s\" within security-definer function", setting),
 				errdetail("Another role could have set it, to store the table where that role can read it."),
 				errhint("Name the access method and the server in the statement."));
+	if (source == PGC_S_DATABASE && exposes_tables(server, owner))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("cannot create a lake table with the database's value of parameter \"%s\"", setting),
+				errdetail("The database's owner could have set it, and other roles can read all tables of server \"%s\".", server),
+				errhint("Name the access method and the server in the statement, or set the parameter with SET or ALTER ROLE."));
 }
 
 char *
@@ -103,7 +119,7 @@ new_table_server(const char *name)
 	List	   *servers;
 
 	if (name == NULL && lake_default_server[0] != '\0' && list_length(lake_servers_list()) > 1)
-		new_table_check_default("lakefdw.default_server");
+		new_table_check_default("lakefdw.default_server", lake_default_server);
 	if (name != NULL || lake_default_server[0] != '\0')
 		return get_lake_server(name != NULL ? name : lake_default_server)->servername;
 	servers = lake_servers_list();

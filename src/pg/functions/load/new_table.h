@@ -19,10 +19,11 @@ extern void new_table_add_column(StringInfo columns, Form_pg_attribute attribute
 extern char *new_table_describe(const Query *query);
 
 /*
- * Raises 42501 if this code runs on behalf of another role, and the setting's value may be that
- * role's choice.  A function's own SET clause looks like that of its caller, so it does not help.
+ * Raises 42501 if another role may have chosen a setting in order to read a new table on the named
+ * server: the database's owner, or a role on whose behalf this code runs.  A function's own SET
+ * clause looks like that of its caller, so it does not help.
  */
-extern void new_table_check_default(const char *setting);
+extern void new_table_check_default(const char *setting, const char *server);
 
 /*
  * Returns the name of the server for a new table: name unless it is NULL, else
