@@ -61,7 +61,7 @@ INSERT INTO expired VALUES (2, 1);
 SELECT pick('expired', head('expired', 'audit'));
 CALL compact('expired');
 SELECT pick('expired', head('expired', 'audit'), force => true);
-SELECT FROM lake.expire_snapshots('expired', clock_timestamp());
+SELECT FROM lake.expire_snapshots('expired', now() + '1 day');
 SELECT pick('expired', head('expired', 'audit'));
 -- Some engines clear the id of an expired parent.
 CALL strip('expired', 'parent-snapshot-id');
@@ -74,7 +74,7 @@ CALL new('tagged', 1);
 SELECT FROM lake.create_tag('tagged', 'load');
 INSERT INTO tagged VALUES (2, 1);
 CALL compact('tagged');
-SELECT FROM lake.expire_snapshots('tagged', clock_timestamp());
+SELECT FROM lake.expire_snapshots('tagged', now() + '1 day');
 SELECT pick('tagged', head('tagged', 'load'));
 
 -- Expired history does not matter if it is shared with the snapshot, or older than it.

@@ -141,7 +141,7 @@ DROP FOREIGN TABLE other;
 
 -- Compaction and expiration
 SELECT rewritten_data_files_count > 0 FROM lake.rewrite_data_files('orders_lake', options => '{"rewrite-all": "true"}');
-SELECT FROM lake.expire_snapshots('orders_lake', clock_timestamp());
+SELECT FROM lake.expire_snapshots('orders_lake', now() + '1 day');
 UPDATE orders SET status = 'compacted' WHERE id = 1;
 SELECT plan('SELECT id FROM orders_lake');
 CALL lake.refresh_mirrors();

@@ -126,7 +126,7 @@ SELECT * FROM compare('orders');
 CALL lake.refresh_mirrors('orders');
 SELECT * FROM compare('orders');
 SELECT deleted_rows > 0 FROM lake.table_health('orders_lake');
-SELECT FROM lake.expire_snapshots('orders_lake', clock_timestamp());
+SELECT FROM lake.expire_snapshots('orders_lake', now() + '1 day');
 CALL lake.maintain('orders_lake');
 SELECT deleted_rows, total_rows FROM lake.table_health('orders_lake');
 

@@ -147,7 +147,7 @@ SET timezone = 'UTC';
 SELECT * FROM lake.set_tiering('ticks', 'at', '24 hours', '30 hours');
 CALL lake.refresh_mirrors('ticks');
 CALL lake.refresh_mirrors('ticks');
-SELECT FROM lake.expire_snapshots('ticks_lake', clock_timestamp());
+SELECT FROM lake.expire_snapshots('ticks_lake', now() + '1 day');
 SELECT max_reference_age_in_ms / 86400000 FROM lake.refs('ticks_lake') WHERE name <> 'main';
 SELECT * FROM lake.set_tiering('ticks', 'at', '24 hours');
 \set ECHO none
@@ -230,7 +230,7 @@ CALL lake.refresh_mirrors('words');
 CREATE FOREIGN TABLE other_words () SERVER tiering_rules OPTIONS ("table" 'words_lake');
 DELETE FROM other_words WHERE word = 'a';
 SELECT FROM lake.rewrite_data_files('words_lake', options => '{"rewrite-all": true}');
-SELECT FROM lake.expire_snapshots('words_lake', clock_timestamp());
+SELECT FROM lake.expire_snapshots('words_lake', now() + '1 day');
 SELECT FROM lake.set_tiering('words', 'at', '1 day');
 CALL lake.refresh_mirrors('words');
 TABLE words_lake ORDER BY 1;
@@ -276,7 +276,7 @@ CALL lake.refresh_mirrors('kept');
 CREATE FOREIGN TABLE other_kept (id int) SERVER tiering_rules OPTIONS ("table" 'kept_lake');
 DELETE FROM other_kept WHERE id = 1;
 SELECT FROM lake.rewrite_data_files('other_kept', options => '{"rewrite-all": true}');
-SELECT FROM lake.expire_snapshots('other_kept', clock_timestamp());
+SELECT FROM lake.expire_snapshots('other_kept', now() + '1 day');
 SELECT sum(id) FROM kept_lake;
 SELECT FROM lake.set_tiering('kept', 'at', '1 day');
 CALL lake.refresh_mirrors('kept');
@@ -284,7 +284,7 @@ SELECT sum(id) FROM kept_lake;
 
 -- Our own expiration causes no new copy.
 SELECT FROM lake.rewrite_data_files('kept_lake', options => '{"rewrite-all": true}');
-SELECT FROM lake.expire_snapshots('kept_lake', clock_timestamp());
+SELECT FROM lake.expire_snapshots('kept_lake', now() + '1 day');
 CALL lake.refresh_mirrors('kept');
 SELECT operation FROM lake.snapshots('kept_lake');
 

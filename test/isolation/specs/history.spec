@@ -57,7 +57,7 @@ step s2_insert		{ INSERT INTO t VALUES (5, 'a', 50); }
 step s2_pick		{ SELECT count(*) FROM lake.cherrypick_snapshot('t', staged_id()); }
 step s2_same_key	{ INSERT INTO t VALUES (7, 'a', 70); }
 step s2_compact		{ SELECT count(*) FROM lake.rewrite_data_files('t', options => jsonb_build_object('rewrite-all', true)); }
-step s2_expire		{ SELECT count(*) FROM lake.create_tag('t', 'keep', staged_id()), lake.expire_snapshots('t', clock_timestamp()); }
+step s2_expire		{ SELECT count(*) FROM lake.create_tag('t', 'keep', staged_id()), lake.expire_snapshots('t', now() + '1 day'); }
 step s2_rollback	{ SELECT count(*) FROM lake.rollback_to_snapshot('t', first_id()); }
 step s2_tag			{ SELECT name FROM lake.create_tag('t', 'now', first_id()); }
 step s2_other		{ SELECT name FROM lake.create_tag('t', 'other'); }

@@ -44,7 +44,7 @@ step read_a			{ SELECT sum(v) FROM a_lake; }
 step insert_b		{ INSERT INTO b VALUES (9, 9); }
 step monitor		{ SELECT source, queued_rows FROM lake.mirrors; }
 step progress		{ SELECT rel, operation, phase FROM lake.stat_progress; }
-step expire_a		{ SELECT FROM lake.expire_snapshots('a_lake', clock_timestamp()); }
+step expire_a		{ SELECT FROM lake.expire_snapshots('a_lake', now() + '1 day'); }
 step state_a		{ SELECT lag = '0' AS is_current FROM lake.mirrors WHERE source = 'a'::regclass; }
 step commit			{ COMMIT; }
 
@@ -62,7 +62,7 @@ step compact		{ SELECT FROM lake.rewrite_data_files('a_lake', options => jsonb_b
 step map			{ CREATE FOREIGN TABLE o () SERVER lake OPTIONS ("table" 'b_lake'); }
 step compact_b		{ SELECT FROM lake.rewrite_data_files('o', options => jsonb_build_object('rewrite-all', true)); }
 step delete_b		{ DELETE FROM o WHERE id = 1; }
-step expire_b		{ SELECT FROM lake.expire_snapshots('o', clock_timestamp()); }
+step expire_b		{ SELECT FROM lake.expire_snapshots('o', now() + '1 day'); }
 step end			{ COMMIT; }
 
 session refresher
