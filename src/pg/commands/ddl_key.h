@@ -9,6 +9,7 @@
 /*
  * Updates the option primary_key if the command has renamed one of its columns, and removes
  * it if the command has dropped one.  Raises 42P16 if one has lost its NOT NULL constraint.
+ * Does nothing if the statement, which may be NULL, sets the option itself.
  */
 extern void ddl_follow_key(TableChange *change, const Node *statement);
 

@@ -33,8 +33,8 @@
 #include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_writer.h"
-#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/refresh.h"
+#include "pg/mirror/restored_rows.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 

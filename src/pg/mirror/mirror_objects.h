@@ -17,8 +17,8 @@
 extern List *mirror_choose_key(const Mirror *mirror);
 
 /*
- * Returns such an index if the source has one but none is suitable, or else InvalidOid.  With
- * only_if_new, only one that this transaction has created or altered counts.  Locks the source.
+ * If mirror_choose_key() finds no key, returns the source's primary key or replica identity index,
+ * if any.  With only_if_new, this transaction must have created or altered it.  Locks the source.
  */
 extern Oid	mirror_unusable_key(const Mirror *mirror, bool only_if_new);
 

@@ -12,10 +12,10 @@
 /* Does the server's foreign-data wrapper, whatever its name, use our handler? */
 extern bool is_lake_server(Oid server_oid);
 
-/* Returns the OIDs of all lakefdw servers, regardless of privileges. */
+/* Returns the sorted OIDs of all lakefdw servers, regardless of privileges. */
 extern List *lake_servers_list(void);
 
-/* Returns the OIDs of the foreign tables of all lakefdw servers, or of one. */
+/* Returns the sorted OIDs of the foreign tables of all lakefdw servers, or of one. */
 extern List *foreign_tables_list(Oid server_oid);
 
 /* Is the relation a foreign table of a lakefdw server? */
