@@ -351,6 +351,40 @@ SELECT head('shifted') AS old \gset
 ALTER TABLE shifted ALTER v TYPE int USING v + 1;
 SELECT FROM lake.revert_snapshot('shifted', :old, on_conflict => 'match');
 
+-- Nor must a null, if the conversion assigns a new field id.  The range begins before the column exists.
+DO $$
+DECLARE
+  method text;
+  oldest bigint;
+  newest bigint;
+  start bigint;
+BEGIN
+  FOREACH method IN ARRAY ARRAY['iceberg', 'delta', 'delta WITH ("delta.columnMapping.mode" = name)'] LOOP
+    EXECUTE 'CREATE TABLE nulled (id int) USING ' || method;
+    COMMIT;
+    INSERT INTO nulled VALUES (0);
+    COMMIT;
+    oldest := head('nulled');
+    ALTER TABLE nulled ADD v int;
+    INSERT INTO nulled VALUES (1, 2);
+    COMMIT;
+    newest := head('nulled');
+    INSERT INTO nulled VALUES (1, 0);
+    COMMIT;
+    ALTER TABLE nulled ALTER v TYPE int USING nullif(v, 0);
+    COMMIT;
+    FOREACH start IN ARRAY ARRAY[newest, oldest] LOOP
+      BEGIN
+        PERFORM lake.revert_snapshot('nulled', start, through => newest, on_conflict => 'match');
+        RAISE '% kept %', method, array(SELECT n FROM nulled n);
+      EXCEPTION WHEN object_not_in_prerequisite_state THEN
+      END;
+    END LOOP;
+    DROP TABLE nulled;
+    COMMIT;
+  END LOOP;
+END $$;
+
 -- The changes that a rollback makes include values that the earlier types cannot hold.
 CREATE TABLE widened USING iceberg AS SELECT 1 AS id, 1.5::numeric(5,2) AS price, '{1}'::int[] AS parts;
 SELECT head('widened') AS old \gset

@@ -215,14 +215,28 @@ check_schema_changes(const RevertRequest *request, const RevertPath *path)
 	}
 }
 
-/* The rows that the range has added are read with the current types, too. */
+/*
+ * The rows that the range has added are read with the current fields, too.  A conversion that
+ * assigned a new field id would make them null there, and so equal to unrelated rows.
+ */
 static void
-check_added_types(const RevertRequest *request)
+check_added_types(const RevertRequest *request, int64 snapshot_id)
 {
-	const LakeSchema *schema = find_snapshot(request->relation, request->first_id)->schema;
-	const LakeField *replaced = schema == NULL ? NULL :
-		find_replaced_field(request->relation->table, schema->fields, schema->field_count, schema);
+	const LakeTable *table = request->relation->table;
+	const LakeSchema *schema = find_snapshot(request->relation, snapshot_id)->schema;
+	const LakeField *replaced = NULL;
 
+	if (schema != NULL)
+		replaced = find_replaced_field(table, schema->fields, schema->field_count, schema);
+	else
+		schema = relation_snapshot_schema(request->relation, snapshot_id);
+	for (int i = 0; i < table->schema->field_count && replaced == NULL; i++)
+	{
+		int32		id = table->schema->fields[i].id;
+
+		if (lake_schema_find_id(schema, id) == NULL)
+			replaced = table_replaced_field(lake_current_arena(), table, schema, id);
+	}
 	if (replaced != NULL)
 		throw_cannot_revert(request,
 							psprintf("The type of field \"%s\" has been replaced since.", name_from_lake(replaced->name)),
@@ -329,7 +343,9 @@ revert(const RevertRequest *request)
 	const PathCommit *first = &path->commits[path->range.first];
 	RevertResult result;
 
-	check_added_types(request);
+	check_added_types(request, request->first_id);
+	if (request->last_id != request->first_id)
+		check_added_types(request, request->last_id);
 	check_schema_changes(request, path);
 	warn_if_partial(relation, path);
 	result = revert_rows(table, path, plan_first_commit(request, first), request->action);
