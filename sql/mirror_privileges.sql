@@ -292,6 +292,33 @@ ALTER TABLE heir ADD CHECK (pg_typeof(v) = 'int'::regtype OR lake.drop_mirror('b
 ALTER TABLE bait ALTER v TYPE bigint;
 ROLLBACK;
 
+-- A function can see a forged label before the end of the command that sets it.
+BEGIN;
+CREATE TABLE heir () INHERITS (audit_lake);
+INSERT INTO heir VALUES (0);
+CREATE FUNCTION unlabel() RETURNS boolean LANGUAGE plpgsql AS $$
+BEGIN
+    DELETE FROM audit;
+    PERFORM lake.drop_mirror('audit_lake');
+    INSERT INTO audit VALUES (9, '2000-01-01', current_user);
+    RETURN true;
+END $$;
+ALTER TABLE audit_lake OPTIONS (SET mirror 'dropped'), ADD CHECK (id > 0 OR unlabel());
+ROLLBACK;
+
+-- DDL is checked even if lake.sync_schema() has called the function that runs it.
+BEGIN;
+CREATE TABLE narrow (n int) USING iceberg WITH (server = 'mirror_privileges');
+ALTER TABLE narrow ALTER n TYPE bigint;
+ALTER TABLE narrow OPTIONS (DROP schema_changes);
+ALTER TABLE narrow ALTER n TYPE int;
+CREATE FUNCTION relabel() RETURNS boolean LANGUAGE plpgsql
+    AS $$ BEGIN ALTER TABLE second OPTIONS (SET mirror 'dropped'); RETURN true; END $$;
+CREATE TABLE heir (CHECK (pg_typeof(n) = 'int'::regtype OR relabel())) INHERITS (narrow);
+INSERT INTO heir VALUES (1);
+SELECT lake.sync_schema('narrow');
+ROLLBACK;
+
 -- A forged label does not divert the changes of a partition.
 CREATE TABLE tree (id int) PARTITION BY LIST (id);
 SELECT lake.mirror('tree', 'mirror_privileges');

@@ -23,6 +23,7 @@
 
 #include "io/http/http.h"
 #include "pg/commands/alter_server.h"
+#include "pg/commands/ddl_definition.h"
 #include "pg/config/guc.h"
 #include "pg/executor/modify/hash_join_keys.h"
 #include "pg/executor/modify/statement_start.h"
@@ -340,7 +341,24 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	UtilityCall call = {statement, query, context, params, environment, completion};
 	uint64		batches_before = late_rows_batches;
 	bool		is_lock = IsA(statement->utilityStmt, LockStmt);
+	const char *following = ddl_following_command;
 
+	/* A constraint's function can run DDL, which must not skip our checks. */
+	if (following != NULL && following != query)
+	{
+		PG_TRY();
+		{
+			ddl_following_command = NULL;
+			lake_process_utility(statement, query, is_read_only_tree, context, params, environment,
+								 receiver, completion);
+		}
+		PG_FINALLY();
+		{
+			ddl_following_command = following;
+		}
+		PG_END_TRY();
+		return;
+	}
 	error_context_stack = &watch;
 	if (IsTransactionBlock() || context == PROCESS_UTILITY_QUERY)
 		lock_order_prepare(statement->utilityStmt);

@@ -35,7 +35,7 @@
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 
-static bool is_following_lake = false;
+const char *ddl_following_command = NULL;
 
 EventTriggerData *
 ddl_event_data(FunctionCallInfo fcinfo)
@@ -408,16 +408,16 @@ ddl_store_column_options(Oid relid, AttrNumber attnum, List *options)
 static void
 ddl_run_following(const char *sql)
 {
-	bool		was_following = is_following_lake;
+	const char *outer = ddl_following_command;
 
 	PG_TRY();
 	{
-		is_following_lake = true;
+		ddl_following_command = sql;
 		ddl_run(sql);
 	}
 	PG_FINALLY();
 	{
-		is_following_lake = was_following;
+		ddl_following_command = outer;
 	}
 	PG_END_TRY();
 }
@@ -438,7 +438,7 @@ ddl_follow_drop(Oid relid)
 bool
 ddl_is_following_lake(void)
 {
-	return is_following_lake;
+	return ddl_following_command != NULL;
 }
 
 void

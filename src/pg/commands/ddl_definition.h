@@ -127,7 +127,10 @@ extern void ddl_follow_lake(Oid relid, bool only, const char *action);
 /* Drops a locked foreign table, without CASCADE, because its lake table is gone. */
 extern void ddl_follow_drop(Oid relid);
 
-/* Is one of these two functions running? */
+/* The text of their command, or NULL.  The utility hook clears it during nested commands. */
+extern const char *ddl_following_command;
+
+/* Has one of these two functions issued the innermost command? */
 extern bool ddl_is_following_lake(void);
 
 /*

@@ -197,6 +197,7 @@ lakefdw_drop_mirror(PG_FUNCTION_ARGS)
 
 	change_check_command("lake.drop_mirror()");
 	arguments_require(fcinfo, 1);
+	mirror_lock_own_table(PG_GETARG_OID(0), AccessShareLock);
 	if (mirror_is_restricted(PG_GETARG_OID(0)))
 	{
 		mirror_lock_own_table(PG_GETARG_OID(0), AccessExclusiveLock);

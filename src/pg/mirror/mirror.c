@@ -186,7 +186,7 @@ label_of(Oid relid)
 bool
 mirror_is_restricted(Oid relid)
 {
-	return strings_equal(label_of(relid), MIRROR_RESTRICTED);
+	return strings_equal(label_of(relid), MIRROR_RESTRICTED) && mirror_get(relid) == NULL;
 }
 
 Mirror *
