@@ -383,6 +383,29 @@ RESET row_security;
 INSERT INTO paths VALUES (2, '{2}', '2020-01-01');
 SELECT * FROM paths_lake ORDER BY id, at;
 
+-- A tiered table cannot get an inheritance child.
+CREATE TABLE journal (id int, at date);
+INSERT INTO journal VALUES (1, '2020-01-01');
+SELECT lake.mirror('journal', 'tiering_rules'), lake.set_tiering('journal', 'at', '90 days');
+CALL lake.refresh_mirrors('journal');
+CREATE TABLE journal_child () INHERITS (journal);
+CREATE TABLE journal_child (LIKE journal);
+ALTER TABLE journal_child INHERIT journal;
+
+-- The last refresh also writes the late rows that have no key.
+INSERT INTO journal VALUES (2, '2019-01-01'), (3, NULL), (4, '2999-01-01');
+SELECT lake.drop_mirror('journal');
+SELECT * FROM journal_lake ORDER BY id;
+
+-- A deleted row does not return when the source is dropped.
+CREATE TABLE retired (id int PRIMARY KEY, at date);
+INSERT INTO retired VALUES (1, '2020-01-01'), (2, '2999-01-01');
+SELECT lake.mirror('retired', 'tiering_rules'), lake.set_tiering('retired', 'at', '90 days');
+CALL lake.refresh_mirrors('retired');
+DELETE FROM retired;
+DROP TABLE retired;
+SELECT * FROM retired_lake ORDER BY id;
+
 DROP SCHEMA tiering_rules CASCADE;
 DELETE FROM lake.deletion_queue WHERE server = 'tiering_rules';
 DROP SERVER tiering_rules;

@@ -183,7 +183,7 @@ catch_up(void *arg)
 		obstacle = _("the isolation level is not READ COMMITTED");
 	if (obstacle != NULL)
 		ereport(ERROR, errmsg_internal("%s", obstacle));
-	result = refresh_mirror(mirror, GetTransactionSnapshot());
+	result = refresh_final(mirror, GetTransactionSnapshot());
 	if (result.rejection != NULL)
 		warn_of_lag(result.rejection);
 }

@@ -326,17 +326,15 @@ run_refresh(void *arg)
 }
 
 static RefreshResult
-refresh_as_owner(const Mirror *mirror, Snapshot snapshot, const TimeSpan *released)
+refresh_as_owner(const Mirror *mirror, Snapshot snapshot, TimeSpan released, bool is_embedded)
 {
 	Refresh		refresh = {
 		.mirror = mirror,
-		.is_embedded = released != NULL,
-		.writer = {.mirror = mirror, .context = CurrentMemoryContext}
+		.is_embedded = is_embedded,
+		.writer = {.mirror = mirror, .context = CurrentMemoryContext, .released = released}
 	};
 	SavedIdentity caller = refresh_become_owner(mirror);
 
-	if (released != NULL)
-		refresh.writer.released = *released;
 	PushCopiedSnapshot(snapshot);
 	refresh.snapshot = GetActiveSnapshot();
 	mirror_writer_run(&refresh.writer, run_refresh, &refresh);
@@ -350,13 +348,19 @@ refresh_as_owner(const Mirror *mirror, Snapshot snapshot, const TimeSpan *releas
 RefreshResult
 refresh_mirror(const Mirror *mirror, Snapshot snapshot)
 {
-	return refresh_as_owner(mirror, snapshot, NULL);
+	return refresh_as_owner(mirror, snapshot, (TimeSpan) {DT_NOBEGIN, DT_NOBEGIN}, false);
+}
+
+RefreshResult
+refresh_final(const Mirror *mirror, Snapshot snapshot)
+{
+	return refresh_as_owner(mirror, snapshot, (TimeSpan) {DT_NOBEGIN, DT_NOEND}, false);
 }
 
 RefreshResult
 refresh_embedded(const Mirror *mirror, Snapshot snapshot, TimeSpan released)
 {
-	return refresh_as_owner(mirror, snapshot, &released);
+	return refresh_as_owner(mirror, snapshot, released, true);
 }
 
 MirrorVersion

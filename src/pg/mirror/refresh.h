@@ -52,6 +52,9 @@ extern uint64 refresh_count_cold_rows(const Mirror *mirror, QueryScope *scope, c
  */
 extern RefreshResult refresh_mirror(const Mirror *mirror, Snapshot snapshot);
 
+/* Likewise, for a transaction that ends the mirror.  Late rows without a key do not stay queued. */
+extern RefreshResult refresh_final(const Mirror *mirror, Snapshot snapshot);
+
 /*
  * Likewise, for a transaction that goes on to use a tiered mirror.  It must remove the rows in
  * the span, which can be empty, from the source.  These are written even if they have no key.

@@ -536,12 +536,15 @@ relation_changed(Oid relid, const Command *command)
 	List	   *relids = with_descendants(list_make1_oid(relid));
 	int			checked = needs_check(command->statement) ? list_length(relids) : 0;
 
-	if (!get_rel_relispartition(relid))
+	foreach_oid(parent, get_rel_relispartition(relid) ? NIL : relation_parents(relid, NULL))
 	{
-		ListCell   *cell;
-
-		foreach(cell, relation_parents(relid, NULL))
-			check_tables(lfirst_oid(cell), command);
+		/* A child's keys are not checked, and would replace cold rows. */
+		if (!command->is_drop && is_tiered(mirror_of_source(parent)))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot inherit from tiered table \"%s\"", get_rel_name(parent)),
+					errhint("End tiering first, by calling lake.set_tiering() with a null column."));
+		check_tables(parent, command);
 	}
 	for (int i = 0; i < list_length(relids); i++)
 	{

@@ -227,7 +227,10 @@ write_missing_rows(Departure *self)
 	const Mirror *mirror = self->mirror;
 	RefreshResult result;
 
-	if (self->state.stale == NIL && !has_queued_rows(self) && !lake_has_changed(self))
+	/* The queue ends with the source, so its deletions cannot wait either. */
+	bool		ends_queue = self->relid == mirror->source && mirror_queue_count(mirror, GetActiveSnapshot(), 1) > 0;
+
+	if (self->state.stale == NIL && !ends_queue && !has_queued_rows(self) && !lake_has_changed(self))
 		return;
 
 	/*
