@@ -392,6 +392,24 @@ ALTER TABLE lake_private.notes_queue ALTER a TYPE text;
 SELECT try('ALTER TABLE notes DROP b');
 ROLLBACK;
 
+-- The removal of temporary objects cascades to sources without firing event triggers.
+CREATE DOMAIN pg_temp.brief AS int;
+CREATE FUNCTION pg_temp.same(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1';
+CREATE TABLE loses_column (id int PRIMARY KEY, v pg_temp.brief);
+CREATE TABLE loses_rows (id int) PARTITION BY LIST (id);
+CREATE TABLE lost_branch PARTITION OF loses_rows DEFAULT PARTITION BY LIST (pg_temp.same(id));
+CREATE TABLE lost_leaf PARTITION OF lost_branch DEFAULT;
+CREATE INDEX ON loses_rows (id);
+INSERT INTO loses_column VALUES (1, 1);
+INSERT INTO loses_rows VALUES (1);
+SELECT lake.mirror('loses_column', 'mirror_privileges'), lake.mirror('loses_rows', 'mirror_privileges');
+CALL lake.refresh_mirrors('loses_column');
+CALL lake.refresh_mirrors('loses_rows');
+DISCARD TEMP;
+ALTER TABLE loses_column ADD v int;
+SELECT count(v) FROM loses_column_lake;
+SELECT count(*) FROM loses_rows_lake;
+
 -- lake.drop_mirror applies the queue, or says that it cannot.
 SET ROLE regress_mirror_owner;
 INSERT INTO bait VALUES (1), (2);

@@ -386,6 +386,8 @@ lake_object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub
 	identity_objects_created += access == OAT_POST_CREATE;
 	alter_server_object_accessed(access, class_id, object_id);
 	call_owner_object_accessed(access, class_id, object_id);
+	if (access == OAT_DROP && class_id == RelationRelationId)
+		mirror_before_drop(object_id, ((ObjectAccessDrop *) arg)->dropflags);
 }
 
 #define INSTALL_HOOK(hook, function, next, standard) \

@@ -3,6 +3,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/dependency.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -25,6 +26,7 @@
 #include "pg/transaction/metadata_change.h"
 #include "pg/transaction/table_build.h"
 #include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
@@ -137,6 +139,16 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 		return !own_columns_alter(change, adds_constraints);
 	}
 	return true;
+}
+
+void
+mirror_before_drop(Oid relid, int flags)
+{
+	if ((flags & PERFORM_DELETION_QUIETLY) == 0 || get_rel_persistence(relid) == RELPERSISTENCE_TEMP ||
+		!extension_is_current())
+		return;
+	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
+		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 }
 
 /* ---- writing ---- */

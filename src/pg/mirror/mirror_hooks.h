@@ -9,6 +9,13 @@
 /* Does the service of a catalog expire snapshots itself? */
 extern bool mirror_service_maintains(const Catalog *catalog);
 
+/*
+ * Called before a relation or one of its columns is dropped, with the flags of performDeletion().
+ * The removal of temporary objects can cascade to a source's columns and partitions without firing
+ * event triggers.  This marks the rows as stale, so that the mirror does not keep showing them.
+ */
+extern void mirror_before_drop(Oid relid, int flags);
+
 /* Sets replica_table and replica_write. */
 extern void mirror_hooks_install(void);
 
