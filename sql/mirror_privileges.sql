@@ -406,6 +406,10 @@ SELECT lake.mirror('loses_column', 'mirror_privileges'), lake.mirror('loses_rows
 CALL lake.refresh_mirrors('loses_column');
 CALL lake.refresh_mirrors('loses_rows');
 DISCARD TEMP;
+-- Another column must not inherit the privileges of the one that the mirror still has.
+ALTER TABLE loses_column ADD v int;
+ALTER TABLE loses_column RENAME id TO v;
+ALTER TABLE loses_column_lake DROP v;
 ALTER TABLE loses_column ADD v int;
 SELECT count(v) FROM loses_column_lake;
 SELECT count(*) FROM loses_rows_lake;

@@ -132,6 +132,15 @@ alter_column(const Mirror *mirror, const TableChange *change, int index, const N
 	const char *old_name = change->before.columns[index].key.attribute;
 	const char *name = change->after.columns[index].key.attribute;
 
+	/*
+	 * A column can outlive that of the source; see mirror_before_drop().  Its
+	 * privileges and views must not expose another column's values.
+	 */
+	if (name != NULL && !strings_equal(old_name, name) && get_attnum(mirror->target, name) > 0)
+		ereport(ERROR,
+				errcode(ERRCODE_DUPLICATE_COLUMN),
+				errmsg("column \"%s\" of mirror \"%s\" already exists", name, get_rel_name(mirror->target)),
+				errhint("Drop the mirror's column first."));
 	if (old_name != NULL && get_attnum(mirror->target, old_name) == InvalidAttrNumber)
 		return;					/* it is omitted, or has been set aside */
 	if (name == NULL)
