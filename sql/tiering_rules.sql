@@ -406,6 +406,20 @@ DELETE FROM retired;
 DROP TABLE retired;
 SELECT * FROM retired_lake ORDER BY id;
 
+-- A cascade cannot take a source's queued rows with it.
+CREATE TYPE entry AS (id int, at date);
+CREATE TABLE entries OF entry;
+SELECT lake.mirror('entries', 'tiering_rules'), lake.set_tiering('entries', 'at', '90 days');
+INSERT INTO entries VALUES (1, '2020-01-01');
+DROP TYPE entry CASCADE;
+ALTER TABLE entries NOT OF;
+CREATE SCHEMA tiering_rules_parent CREATE TABLE all_entries (id int, at date) PARTITION BY LIST (id);
+ALTER TABLE tiering_rules_parent.all_entries ATTACH PARTITION entries DEFAULT;
+DROP SCHEMA tiering_rules_parent CASCADE;
+DROP TABLE entries;
+DROP SCHEMA tiering_rules_parent CASCADE;
+SELECT * FROM entries_lake;
+
 DROP SCHEMA tiering_rules CASCADE;
 DELETE FROM lake.deletion_queue WHERE server = 'tiering_rules';
 DROP SERVER tiering_rules;

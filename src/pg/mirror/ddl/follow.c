@@ -585,7 +585,15 @@ table_dropped(Oid relid, const Command *command)
 	if (mirror != NULL)
 		mirror_drop_objects(mirror->target);
 	else if ((mirror = mirror_of_source(relid)) != NULL)
+	{
+		/* Without cold_partition_leave(), the queued rows would be lost. */
+		if (is_tiered(mirror) && mirror_state_read(mirror->target, NULL).tiering.boundary != DT_NOEND)
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot drop the source of tiered mirror \"%s\" indirectly", get_rel_name(mirror->target)),
+					errhint("Drop the source with DROP TABLE first, or call lake.drop_mirror()."));
 		end_with_source(mirror, command->before);
+	}
 }
 
 /* Returns the table whose mirror an object of the command can affect, or InvalidOid. */
