@@ -420,6 +420,17 @@ DROP TABLE entries;
 DROP SCHEMA tiering_rules_parent CASCADE;
 SELECT * FROM entries_lake;
 
+-- Another writer's changes of hot rows are undone before the source is dropped.
+CREATE TABLE shared (id int PRIMARY KEY, at date);
+INSERT INTO shared VALUES (1, '2020-01-01'), (2, '2020-01-02'), (3, '2999-01-01');
+SELECT lake.mirror('shared', 'tiering_rules'), lake.set_tiering('shared', 'at', '90 days');
+CALL lake.refresh_mirrors('shared');
+CREATE FOREIGN TABLE shared_writer () SERVER tiering_rules OPTIONS (table 'shared_lake');
+DELETE FROM shared_writer WHERE id > 1;
+DROP FOREIGN TABLE shared_writer;
+DROP TABLE shared;
+SELECT * FROM shared_lake ORDER BY id;
+
 DROP SCHEMA tiering_rules CASCADE;
 DELETE FROM lake.deletion_queue WHERE server = 'tiering_rules';
 DROP SERVER tiering_rules;

@@ -35,6 +35,7 @@
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 
 /* A table that is about to leave */
 typedef struct Departure
@@ -46,6 +47,7 @@ typedef struct Departure
 	bool		is_range;		/* does no other partition have rows in the
 								 * span? */
 	TimeSpan	span;			/* contains its rows */
+	bool		is_changed;		/* has another writer changed the lake? */
 } Departure;
 
 static Timestamp
@@ -206,19 +208,27 @@ has_queued_rows(const Departure *self)
 	return returns_row(self->mirror, &scope, mirror_queued_rows_sql(&scope, &part, NIL));
 }
 
+/* lake_try callback: sets is_changed; arg is the Departure. */
+static void
+examine_lake(void *arg)
+{
+	Departure  *self = arg;
+	MirrorVersion version = refresh_find_version(self->mirror, &self->state);
+
+	self->is_changed = !version.is_found || version.is_changed;
+	if (!self->is_changed)
+		refresh_check_fields(self->mirror);
+}
+
 /* Another writer may have deleted hot rows.  A source can be dropped even if its lake is gone. */
 static bool
-lake_has_changed(const Departure *self)
+lake_has_changed(Departure *self)
 {
-	MirrorVersion version;
-
 	if (self->relid == self->mirror->source)
-		return false;
-	version = refresh_find_version(self->mirror, &self->state);
-	if (!version.is_found || version.is_changed)
-		return true;
-	refresh_check_fields(self->mirror);
-	return false;
+		(void) lake_try(examine_lake, self);
+	else
+		examine_lake(self);
+	return self->is_changed;
 }
 
 static void
