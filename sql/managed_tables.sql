@@ -306,6 +306,17 @@ CREATE FOREIGN TABLE adopted (n int) SERVER managed OPTIONS (create_if_missing '
 ALTER TABLE adopted OPTIONS (managed 'true');
 DROP TABLE adopted;
 
+-- A new column does not show the values of one that a cascade has dropped.
+CREATE DOMAIN pg_temp.brief AS int;
+CREATE TABLE cascaded (id int, v pg_temp.brief);
+INSERT INTO cascaded VALUES (1, 1);
+DISCARD TEMP;
+ALTER TABLE cascaded ADD v int DEFAULT 7;
+SELECT action, column_name FROM lake.sync_schema('cascaded');
+ALTER TABLE cascaded DROP v, ADD v int DEFAULT 7;
+TABLE cascaded;
+DROP TABLE cascaded;
+
 -- Dropping the server drops no lake table.
 DROP SERVER managed, managed_files CASCADE;
 TABLE entries;

@@ -26,6 +26,7 @@
 #include "pg/commands/ddl_schema.h"
 #include "pg/commands/recorded_type.h"
 #include "pg/pending/conflict_error.h"
+#include "pg/relation/replica.h"
 #include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
@@ -135,11 +136,19 @@ plan_values(const TableChange *change, int index, LakeField *field,
 		return ddl_backfill_expression(change, index, statement);
 	if (field->id != LAKE_NEW_FIELD || before->is_stored)
 	{
+		/*
+		 * A cascade can leave a field behind, whose values must not return in
+		 * a new column.
+		 */
+		bool		is_managed = ddl_get_option(change->after.options, "managed") != NULL &&
+			!replica_table.is_replica(change->relid);
+
 		if (!before->is_stored && (after->generation != NULL || after->key.field_id < 0))
-			ereport(after->generation != NULL ? ERROR : NOTICE,
+			ereport(after->generation != NULL || is_managed ? ERROR : NOTICE,
 					errcode(ERRCODE_DUPLICATE_COLUMN),
 					errmsg("column \"%s\" already exists in the lake table of foreign table \"%s\"",
-						   name_from_lake(field->name), change->name));
+						   name_from_lake(field->name), change->name),
+					is_managed ? errhint("Call lake.sync_schema() to show it, and then use or drop it.") : 0);
 		return NULL;
 	}
 	expression = ddl_backfill_expression(change, index, statement);
