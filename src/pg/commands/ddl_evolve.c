@@ -26,6 +26,7 @@
 #include "pg/commands/ddl_schema.h"
 #include "pg/commands/recorded_type.h"
 #include "pg/pending/conflict_error.h"
+#include "pg/relation/managed_record.h"
 #include "pg/relation/replica.h"
 #include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/lock.h"
@@ -119,6 +120,22 @@ take_options(TableChange *change, TableEvolution *evolution)
 	return true;
 }
 
+/* A cascade can leave a field behind, whose values must not return in a managed table's new column. */
+static void
+report_existing_field(const TableChange *change, const LakeField *field, bool is_generated)
+{
+	LakeTableOptions options;
+	bool		is_managed;
+
+	options_get_table(change->relid, &options);
+	is_managed = managed_is_recorded(&options) && !replica_table.is_replica(change->relid);
+	ereport(is_generated || is_managed ? ERROR : NOTICE,
+			errcode(ERRCODE_DUPLICATE_COLUMN),
+			errmsg("column \"%s\" already exists in the lake table of foreign table \"%s\"",
+				   name_from_lake(field->name), change->name),
+			is_managed ? errhint("Call lake.sync_schema() to show it, and then use or drop it.") : 0);
+}
+
 /*
  * Decides how existing rows get the value of a column.  Sets the field's
  * initial-default if possible, or else returns the expression to write, if any.
@@ -136,19 +153,8 @@ plan_values(const TableChange *change, int index, LakeField *field,
 		return ddl_backfill_expression(change, index, statement);
 	if (field->id != LAKE_NEW_FIELD || before->is_stored)
 	{
-		/*
-		 * A cascade can leave a field behind, whose values must not return in
-		 * a new column.
-		 */
-		bool		is_managed = ddl_get_option(change->after.options, "managed") != NULL &&
-			!replica_table.is_replica(change->relid);
-
 		if (!before->is_stored && (after->generation != NULL || after->key.field_id < 0))
-			ereport(after->generation != NULL || is_managed ? ERROR : NOTICE,
-					errcode(ERRCODE_DUPLICATE_COLUMN),
-					errmsg("column \"%s\" already exists in the lake table of foreign table \"%s\"",
-						   name_from_lake(field->name), change->name),
-					is_managed ? errhint("Call lake.sync_schema() to show it, and then use or drop it.") : 0);
+			report_existing_field(change, field, after->generation != NULL);
 		return NULL;
 	}
 	expression = ddl_backfill_expression(change, index, statement);
