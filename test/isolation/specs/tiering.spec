@@ -59,6 +59,7 @@ step create_d
 step move_d			{ CALL lake.refresh_mirrors('d'); }
 step done			{ }
 step drop_old		{ DROP TABLE IF EXISTS old; }
+step drop_keyless	{ DROP TABLE IF EXISTS keyless; }
 
 session writer
 step hold			{ SELECT FROM unnest(ARRAY['mirror-evict', 'mirror-drop', 'mirror-search']) p, pg_advisory_lock(hashtext(p)); }
@@ -74,6 +75,8 @@ step add_d			{ INSERT INTO d VALUES (1, '2000-01-01'); }
 step add_t			{ INSERT INTO t VALUES (3, '2000-01-01', 0); }
 step lock_p			{ LOCK p IN ACCESS SHARE MODE; }
 step drop_first		{ DROP TABLE old; }
+step rename_old		{ ALTER TABLE old RENAME TO u; }
+step rename_keyless	{ ALTER TABLE keyless RENAME TO u; }
 step drop_mirror	{ SELECT FROM lake.drop_mirror('p'); }
 step change_key		{ ALTER TABLE p DROP CONSTRAINT p_pkey, ADD PRIMARY KEY (id, at, n); }
 step commit			{ COMMIT; }
@@ -114,6 +117,10 @@ permutation write_p snapshot drop_old read_p finish read_p
 permutation begin drop_first drop_old commit read_p
 permutation begin drop_mirror drop_old commit read_p
 permutation begin change_key drop_old commit read_p
+
+# The rows of a table that escapes a drop do not become cold.
+permutation begin rename_old drop_old commit
+permutation begin rename_keyless drop_keyless commit
 
 # A refresh that waits behind DETACH does not deadlock with it.
 permutation begin lock_p detach move_p(detach) commit read_p

@@ -70,7 +70,7 @@ typedef struct Command
 								 * them */
 } Command;
 
-/* The partitions that the last DROP or DETACH has been prepared for, in TopMemoryContext */
+/* The tables that the last DROP or DETACH has been prepared for, in TopMemoryContext */
 static List *leaving_tables = NIL;
 
 /* ---- finding the mirrors ---- */
@@ -112,6 +112,22 @@ is_tiered(const Mirror *mirror)
 		!is_being_restored(mirror);
 }
 
+static void
+remember_leaving(const List *tables)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
+
+	leaving_tables = list_concat(leaving_tables, tables);
+	MemoryContextSwitchTo(caller);
+}
+
+static void
+source_leaves(const Mirror *mirror)
+{
+	cold_partition_leave(mirror->target, mirror->source, false);
+	remember_leaving(list_make1_oid(mirror->source));
+}
+
 /*
  * Prepares for DROP or DETACH of a partition, while its rows can still be read.  Takes the locks
  * that the command will take.
@@ -121,7 +137,6 @@ partition_leaves(Oid relid, LOCKMODE mode, bool is_detached)
 {
 	Oid			parent = get_rel_relispartition(relid) ? get_partition_parent(relid, true) : InvalidOid;
 	List	   *tables;
-	MemoryContext caller;
 	ListCell   *mirror;
 	ListCell   *table;
 
@@ -148,9 +163,7 @@ partition_leaves(Oid relid, LOCKMODE mode, bool is_detached)
 	tables = mirror_source_tables(relid, mode);
 	if (!get_rel_relispartition(relid))
 		return;
-	caller = MemoryContextSwitchTo(TopMemoryContext);
-	leaving_tables = list_concat(leaving_tables, tables);
-	MemoryContextSwitchTo(caller);
+	remember_leaving(tables);
 	foreach(mirror, mirrors_containing(parent))
 	{
 		foreach(table, is_tiered(lfirst(mirror)) ? NIL : tables)
@@ -232,7 +245,7 @@ before_drop_many(const Node *statement)
 		{
 			lock_order_lock_targets(mirror->source);
 			if (is_tiered(mirror) && !drops_table(statement, mirror->target))
-				cold_partition_leave(mirror->target, mirror->source, false);
+				source_leaves(mirror);
 			if (IsA(statement, DropOwnedStmt))
 				end_before_drop_owned(statement, mirror->target, mirror->source);
 			continue;
@@ -296,7 +309,7 @@ before_drop_table(const RangeVar *name)
 			if (mirror != NULL && is_being_restored(mirror))
 				release_source(mirror);
 			else if (is_tiered(mirror))
-				cold_partition_leave(mirror->target, mirror->source, false);
+				source_leaves(mirror);
 		}
 		partition_leaves(relid, AccessExclusiveLock, false);
 		previous = relid;
@@ -697,13 +710,35 @@ retype_all_rows(List *relids)
 	mark_all_rows(relids);
 }
 
+/*
+ * A table escapes a drop if it gets another name, schema or owner while we wait for its lock.  Its
+ * rows would then be both hot and cold.
+ */
+static void
+check_tables_left(void)
+{
+	foreach_oid(relid, leaving_tables)
+	{
+		foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
+		{
+			if (is_tiered(mirror) && OidIsValid(relation_owner(relid)))
+				ereport(ERROR,
+						errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("could not serialize access due to concurrent change of table \"%s\"",
+							   get_rel_name(relid)));
+		}
+	}
+}
+
 static void
 after_command(const Command *command)
 {
 	const Node *statement = command->statement;
 	const AlterEnumStmt *alter_enum = (const AlterEnumStmt *) statement;
 
-	if (partition_clause(statement) != NULL)
+	if (is_prepared_drop(command) && !command->is_drop)
+		check_tables_left();
+	else if (partition_clause(statement) != NULL)
 	{
 		Oid			parent = ddl_event_target();
 		bool		is_mirrored = mirrors_containing(parent) != NIL;
