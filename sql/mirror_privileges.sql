@@ -414,6 +414,39 @@ ALTER TABLE loses_column ADD v int;
 SELECT count(v) FROM loses_column_lake;
 SELECT count(*) FROM loses_rows_lake;
 
+-- Before its first refresh, a new column does not expose an old field of the same name.
+CREATE TABLE reused (id int PRIMARY KEY, v text);
+INSERT INTO reused VALUES (1, 'secret');
+SELECT lake.mirror('reused', 'mirror_privileges');
+CALL lake.refresh_mirrors('reused');
+BEGIN;
+ALTER TABLE reused DROP v, ADD v text;
+GRANT SELECT ON reused_lake TO regress_mirror_reader;
+SET LOCAL ROLE regress_mirror_reader;
+SELECT f::text ~ 'secret' AS leaks FROM lake.files('reused_lake') f;
+CREATE VIEW keeps_column AS SELECT v FROM reused_lake;
+RESET ROLE;
+DROP TABLE reused;
+SELECT try('TABLE keeps_column');
+ROLLBACK;
+
+-- A source's DDL does not reach other roles' tables, or lake tables that could not follow it.
+BEGIN;
+ALTER TABLE reused OWNER TO regress_mirror_owner;
+CREATE TABLE heir () INHERITS (reused_lake);
+SET LOCAL ROLE regress_mirror_owner;
+SELECT try('ALTER TABLE reused RENAME v TO w');
+ROLLBACK;
+BEGIN;
+CREATE TABLE wraps (r reused_lake) USING iceberg WITH (server = 'mirror_privileges');
+SELECT try('ALTER TABLE reused DROP v, ADD v text');
+ROLLBACK;
+BEGIN;
+CREATE TABLE heir () INHERITS (reused_lake);
+SELECT lake.mirror('heir', 'mirror_privileges');
+SELECT try('ALTER TABLE reused DROP v, ADD v text');
+ROLLBACK;
+
 -- lake.drop_mirror applies the queue, or says that it cannot.
 SET ROLE regress_mirror_owner;
 INSERT INTO bait VALUES (1), (2);

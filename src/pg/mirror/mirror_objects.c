@@ -35,6 +35,7 @@
 #include "utils/syscache.h"
 
 #include "pg/commands/column_field.h"
+#include "pg/commands/ddl_definition.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
@@ -434,6 +435,8 @@ mirror_rename_column(const Mirror *mirror, const char *from, const char *to)
 		HeapTuple	column;
 
 		LockRelationOid(lfirst_oid(cell), AccessExclusiveLock);
+		if (lfirst_oid(cell) != mirror->queue)
+			privilege_check_owner(lfirst_oid(cell));
 		column = SearchSysCacheCopyAttName(lfirst_oid(cell), from);
 		if (column != NULL && ((Form_pg_attribute) GETSTRUCT(column))->attinhcount > 1)
 			ereport(ERROR,
@@ -464,6 +467,21 @@ drop_new_columns(void *arg)
 	}
 }
 
+/* A new column that a view has kept must not be matched by name with another column's field. */
+static void
+unbind_new_columns(Oid target)
+{
+	foreach_ptr(const String, name, mirror_columns(target))
+	{
+		AttrNumber	attnum = get_attnum(target, name->sval);
+		List	   *options = GetForeignColumnOptions(target, attnum);
+
+		if (options_find(options, "field_id") == NULL && options_find(options, "column_name") == NULL)
+			ddl_store_column_options(target, attnum,
+									 ddl_with_option(options, "field_id", psprintf("%d", LAKE_MAX_USER_FIELD_ID - attnum)));
+	}
+}
+
 void
 mirror_release_source(Mirror *mirror)
 {
@@ -490,5 +508,6 @@ mirror_drop_objects(Oid target)
 	drop_queue(mirror->queue);
 	mirror_state_replace(target, NULL, NULL);
 	(void) lake_try(drop_new_columns, mirror);
+	unbind_new_columns(target);
 	mirror_store(&(Mirror) {target, .source = mirror->source});
 }

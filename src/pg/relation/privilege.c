@@ -249,6 +249,10 @@ privilege_readable_fields(const LakeRelation *relation, Oid role)
 			continue;
 		options_get_column(relation->relid, attribute->attnum, &key.column_name,
 						   &key.field_id);
+
+		/* A replica's new column must not expose an old field of its name. */
+		if (relation->is_replica && key.field_id < 0 && key.column_name == NULL)
+			continue;
 		field = binding_find_field(&scope, &key, true);
 		if (field != NULL)
 			add_field(fields, field, attribute->atttypid);
