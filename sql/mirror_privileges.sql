@@ -308,14 +308,16 @@ ROLLBACK;
 
 -- DDL is checked even if lake.sync_schema() has called the function that runs it.
 BEGIN;
-CREATE TABLE narrow (n int) USING iceberg WITH (server = 'mirror_privileges');
-ALTER TABLE narrow ALTER n TYPE bigint;
+CREATE TABLE narrow (n numeric(5)) USING iceberg WITH (server = 'mirror_privileges');
+ALTER TABLE narrow ALTER n TYPE numeric(9);
 ALTER TABLE narrow OPTIONS (DROP schema_changes);
-ALTER TABLE narrow ALTER n TYPE int;
+ALTER TABLE narrow ALTER n TYPE numeric(5);
 CREATE FUNCTION relabel() RETURNS boolean LANGUAGE plpgsql
     AS $$ BEGIN ALTER TABLE second OPTIONS (SET mirror 'dropped'); RETURN true; END $$;
-CREATE TABLE heir (CHECK (pg_typeof(n) = 'int'::regtype OR relabel())) INHERITS (narrow);
+CREATE TABLE heir (CHECK (n < current_setting('regress.bound')::int OR relabel())) INHERITS (narrow);
+SET LOCAL regress.bound = 2;
 INSERT INTO heir VALUES (1);
+SET LOCAL regress.bound = 0;
 SELECT lake.sync_schema('narrow');
 ROLLBACK;
 
