@@ -60,6 +60,14 @@ step move_d			{ CALL lake.refresh_mirrors('d'); }
 step done			{ }
 step drop_old		{ DROP TABLE IF EXISTS old; }
 step drop_keyless	{ DROP TABLE IF EXISTS keyless; }
+step nest_drops
+{
+	CREATE TABLE d ();
+	CREATE FUNCTION drop_other() RETURNS event_trigger LANGUAGE plpgsql
+		AS $$ BEGIN ALTER EVENT TRIGGER nest DISABLE; DROP TABLE d; END $$;
+	CREATE EVENT TRIGGER nest ON ddl_command_start WHEN TAG IN ('DROP TABLE') EXECUTE FUNCTION drop_other();
+}
+step end_nesting	{ DROP EVENT TRIGGER nest; DROP FUNCTION drop_other; }
 
 session writer
 step hold			{ SELECT FROM unnest(ARRAY['mirror-evict', 'mirror-drop', 'mirror-search']) p, pg_advisory_lock(hashtext(p)); }
@@ -120,6 +128,7 @@ permutation begin change_key drop_old commit read_p
 
 # The rows of a table that escapes a drop do not become cold.
 permutation begin rename_old drop_old commit
+permutation nest_drops begin rename_old drop_old commit end_nesting
 permutation begin rename_keyless drop_keyless commit
 
 # A refresh that waits behind DETACH does not deadlock with it.

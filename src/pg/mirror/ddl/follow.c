@@ -56,6 +56,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 
@@ -68,10 +69,19 @@ typedef struct Command
 	bool		is_drop;		/* is the event sql_drop? */
 	Snapshot	before;			/* shows the catalogs as the command found
 								 * them */
+	List	   *leaving;		/* after a DROP or DETACH; see Leaving */
 } Command;
 
-/* The tables that the last DROP or DETACH has been prepared for, in TopMemoryContext */
-static List *leaving_tables = NIL;
+/* The tables that a DROP or DETACH has been prepared for.  Event triggers can nest such commands. */
+typedef struct Leaving
+{
+	const Node *statement;		/* only compared, since it may have failed */
+	TimestampTz start;			/* of the client's statement */
+	List	   *tables;
+} Leaving;
+
+/* In TopMemoryContext */
+static List *leavings = NIL;
 
 /* ---- finding the mirrors ---- */
 
@@ -113,19 +123,48 @@ is_tiered(const Mirror *mirror)
 }
 
 static void
-remember_leaving(const List *tables)
+remember_leaving(const Node *statement, const List *tables)
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
+	Leaving		leaving = {statement, GetCurrentStatementStartTimestamp(), list_copy(tables)};
 
-	leaving_tables = list_concat(leaving_tables, tables);
+	leavings = lappend_copy(leavings, leaving);
 	MemoryContextSwitchTo(caller);
 }
 
+static List *
+leaving_tables(const Node *statement)
+{
+	List	   *tables = NIL;
+
+	foreach_ptr(const Leaving, leaving, leavings)
+		tables = list_concat(tables, leaving->statement == statement ? leaving->tables : NIL);
+	return tables;
+}
+
+/* Forgets earlier commands, one of which may have had the address of this statement. */
 static void
-source_leaves(const Mirror *mirror)
+forget_leaving(const Node *statement)
+{
+	ListCell   *cell;
+
+	foreach(cell, leavings)
+	{
+		Leaving    *leaving = lfirst(cell);
+
+		if (leaving->statement != statement && leaving->start == GetCurrentStatementStartTimestamp())
+			continue;
+		list_free(leaving->tables);
+		pfree(leaving);
+		leavings = foreach_delete_current(leavings, cell);
+	}
+}
+
+static void
+source_leaves(const Node *statement, const Mirror *mirror)
 {
 	cold_partition_leave(mirror->target, mirror->source, false);
-	remember_leaving(list_make1_oid(mirror->source));
+	remember_leaving(statement, list_make1_oid(mirror->source));
 }
 
 /*
@@ -133,7 +172,7 @@ source_leaves(const Mirror *mirror)
  * that the command will take.
  */
 static void
-partition_leaves(Oid relid, LOCKMODE mode, bool is_detached)
+partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 {
 	Oid			parent = get_rel_relispartition(relid) ? get_partition_parent(relid, true) : InvalidOid;
 	List	   *tables;
@@ -157,13 +196,13 @@ partition_leaves(Oid relid, LOCKMODE mode, bool is_detached)
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot detach a partition of a tiered table concurrently"),
 					errhint("Omit CONCURRENTLY."));
-		cold_partition_leave(((Mirror *) lfirst(mirror))->target, relid, is_detached);
+		cold_partition_leave(((Mirror *) lfirst(mirror))->target, relid, IsA(statement, AlterTableStmt));
 	}
 	LockRelationOid(parent, mode);
 	tables = mirror_source_tables(relid, mode);
 	if (!get_rel_relispartition(relid))
 		return;
-	remember_leaving(tables);
+	remember_leaving(statement, tables);
 	foreach(mirror, mirrors_containing(parent))
 	{
 		foreach(table, is_tiered(lfirst(mirror)) ? NIL : tables)
@@ -245,7 +284,7 @@ before_drop_many(const Node *statement)
 		{
 			lock_order_lock_targets(mirror->source);
 			if (is_tiered(mirror) && !drops_table(statement, mirror->target))
-				source_leaves(mirror);
+				source_leaves(statement, mirror);
 			if (IsA(statement, DropOwnedStmt))
 				end_before_drop_owned(statement, mirror->target, mirror->source);
 			continue;
@@ -253,7 +292,7 @@ before_drop_many(const Node *statement)
 		foreach_oid(relid, with_descendants(list_make1_oid(mirror->source)))
 		{
 			if (drops_table(statement, relid))
-				partition_leaves(relid, AccessExclusiveLock, false);
+				partition_leaves(statement, relid, AccessExclusiveLock);
 		}
 	}
 }
@@ -289,7 +328,7 @@ release_source(Mirror *mirror)
 }
 
 static void
-before_drop_table(const RangeVar *name)
+before_drop_table(const Node *statement, const RangeVar *name)
 {
 	Oid			previous = InvalidOid;
 	Oid			relid;
@@ -309,9 +348,9 @@ before_drop_table(const RangeVar *name)
 			if (mirror != NULL && is_being_restored(mirror))
 				release_source(mirror);
 			else if (is_tiered(mirror))
-				source_leaves(mirror);
+				source_leaves(statement, mirror);
 		}
-		partition_leaves(relid, AccessExclusiveLock, false);
+		partition_leaves(statement, relid, AccessExclusiveLock);
 		previous = relid;
 	}
 }
@@ -346,7 +385,7 @@ before_alter(AlterTableStmt *statement)
 	parent = AlterTableLookupRelation(statement, mode);
 	child = RangeVarGetRelid(clause->name, NoLock, true);
 	if (list_member_oid(relation_parents(child, NULL), parent))
-		partition_leaves(child, mode, true);
+		partition_leaves((Node *) statement, child, mode);
 }
 
 static bool
@@ -362,11 +401,7 @@ before_command(const Command *command)
 	Node	   *statement = command->statement;
 	ListCell   *cell;
 
-	if (is_prepared_drop(command) || partition_clause(statement) != NULL)
-	{
-		list_free(leaving_tables);
-		leaving_tables = NIL;
-	}
+	forget_leaving(statement);
 	/* The hooks miss the statement that loads the library. */
 	late_rows_check(0);
 	if (IsTransactionBlock())
@@ -380,7 +415,7 @@ before_command(const Command *command)
 	else if (command->tag == CMDTAG_DROP_TABLE)
 	{
 		foreach(cell, ((DropStmt *) statement)->objects)
-			before_drop_table(makeRangeVarFromNameList(lfirst(cell)));
+			before_drop_table(statement, makeRangeVarFromNameList(lfirst(cell)));
 	}
 	else if (IsA(statement, CreateTrigStmt))
 	{
@@ -475,7 +510,7 @@ partition_moved(const Command *command, Oid parent, Oid child)
 	ListCell   *table;
 
 	/* The name may have meant another table before the command. */
-	if (type == AT_DetachPartition && !list_member_oid(leaving_tables, child))
+	if (type == AT_DetachPartition && !list_member_oid(command->leaving, child))
 		child_vanished(list_make1_oid(parent));
 	foreach_ptr(const Mirror, mirror, mirrors_containing(parent))
 	{
@@ -647,7 +682,7 @@ affected_table(const ObjectAddress *object, const Command *command)
 	if (command->is_drop && object->objectSubId == 0)
 		table_dropped(object->objectId, command);
 	if (command->is_drop && object->objectSubId == 0 &&
-		!(is_prepared_drop(command) && list_member_oid(leaving_tables, object->objectId)))
+		!(is_prepared_drop(command) && list_member_oid(command->leaving, object->objectId)))
 		child_vanished(relation_parents(object->objectId, snapshot));
 	return object->objectId;
 }
@@ -715,9 +750,9 @@ retype_all_rows(List *relids)
  * rows would then be both hot and cold.
  */
 static void
-check_tables_left(void)
+check_tables_left(const Command *command)
 {
-	foreach_oid(relid, leaving_tables)
+	foreach_oid(relid, command->leaving)
 	{
 		foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 		{
@@ -737,7 +772,7 @@ after_command(const Command *command)
 	const AlterEnumStmt *alter_enum = (const AlterEnumStmt *) statement;
 
 	if (is_prepared_drop(command) && !command->is_drop)
-		check_tables_left();
+		check_tables_left(command);
 	else if (partition_clause(statement) != NULL)
 	{
 		Oid			parent = ddl_event_target();
@@ -779,6 +814,7 @@ lakefdw_follow_source(PG_FUNCTION_ARGS)
 	command.before->curcid = start;
 	if (mirror_targets(1) != NIL || session_restores_dump() || !extension_is_current())
 	{
+		command.leaving = leaving_tables(command.statement);
 		PushCopiedSnapshot(GetTransactionSnapshot());
 		if (strcmp(trigger->event, "ddl_command_start") == 0)
 			before_command(&command);
