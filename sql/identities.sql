@@ -344,6 +344,16 @@ GRANT USAGE ON FOREIGN SERVER shared TO pg_monitor;
 SELECT attack('', 'SET ROLE pg_monitor; ' || action || '; RESET ROLE')
 FROM unnest('{SELECT k FROM unrelated, SELECT r FROM unrelated, ALTER TABLE unrelated ALTER k TYPE small}'::text[]) action;
 ROLLBACK;
+-- Reading a range would run the tenant's comparison function.
+BEGIN;
+CREATE FUNCTION compare(int, int) RETURNS int IMMUTABLE RETURN $1 - $2;
+CREATE OPERATOR CLASS own_order FOR TYPE int USING btree AS OPERATOR 1 <, OPERATOR 3 =, FUNCTION 1 compare;
+CREATE TYPE ordered AS RANGE (subtype = int, subtype_opclass = own_order);
+CREATE FOREIGN TABLE compared (r ordered) SERVER shared OPTIONS (namespace 'n', "table" 'heir');
+TABLE compared;
+ALTER FUNCTION compare OWNER TO regress_tenant;
+SELECT attack('', 'SELECT r FROM compared');
+ROLLBACK;
 -- A superuser's domain can contain the tenant's, whose code must leave nothing in the session.
 CREATE DOMAIN stacked AS checked;
 CREATE FOREIGN TABLE restacked (k stacked) SERVER shared OPTIONS (namespace 'n', "table" 'heir');

@@ -23,6 +23,7 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/numeric.h"
+#include "utils/typcache.h"
 #include "utils/xml.h"
 
 #include "base/long_copy.h"
@@ -304,6 +305,24 @@ text_form_names_objects(Oid type_oid)
 	return false;
 }
 
+/* The input function of a range compares its bounds, which reading a heap table would not. */
+static void
+check_range_order(Oid range)
+{
+	foreach_oid(part, typemap_contained_types(range))
+	{
+		const TypeCacheEntry *entry = lookup_type_cache(part, TYPECACHE_CMP_PROC | TYPECACHE_RANGE_INFO);
+		Oid			function = entry->rng_cmp_proc_finfo.fn_oid;
+
+		if (!identity_trusts_function(function) || !identity_trusts_function(function = entry->cmp_proc))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot use type %s in a lake table", format_type_be(range)),
+					errdetail("Every reader would run its comparison function."),
+					errhint("Make a superuser the owner of function \"%s\".", get_func_name(function)));
+	}
+}
+
 static TextForm *
 text_form_create(Oid base, int32 typmod)
 {
@@ -325,6 +344,8 @@ text_form_create(Oid base, int32 typmod)
 	fmgr_info(base == XMLOID ? F_TEXTOUT : function, &form->output);
 	foreach_oid(part, typemap_contained_types(base))
 	{
+		if (type_is_range(part))
+			check_range_order(part);
 		form->has_names |= is_oid_alias(part);
 		form->has_money |= part == MONEYOID && part != base;
 		form->has_domain |= get_typtype(part) == TYPTYPE_DOMAIN || type_is_rowtype(part);

@@ -11,9 +11,7 @@
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
 #include "catalog/pg_inherits.h"
-#include "catalog/pg_language.h"
 #include "catalog/pg_partitioned_table.h"
-#include "catalog/pg_proc.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
@@ -25,6 +23,7 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
+#include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 
 List *
@@ -138,17 +137,6 @@ mirror_partition_bound(Oid relid)
 	return is_null ? makeNode(PartitionBoundSpec) : stringToNode(TextDatumGetCString(bound));
 }
 
-/* Is a function absent, or one that only a superuser can have written? */
-static bool
-is_trusted_function(Oid function)
-{
-	HeapTuple	tuple = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
-	Form_pg_proc form = tuple == NULL ? NULL : (Form_pg_proc) GETSTRUCT(tuple);
-
-	return form == NULL || form->prolang == INTERNALlanguageId || form->prolang == ClanguageId ||
-		superuser_arg(form->proowner);
-}
-
 bool
 mirror_is_key_type(Oid type)
 {
@@ -160,11 +148,11 @@ mirror_is_key_type(Oid type)
 	if (entry->rngtype != NULL)
 		return mirror_is_key_type(entry->rngtype->type_id);
 	if (entry->rngelemtype != NULL &&
-		!(is_trusted_function(entry->rng_cmp_proc_finfo.fn_oid) && mirror_is_key_type(entry->rngelemtype->type_id)))
+		!(identity_trusts_function(entry->rng_cmp_proc_finfo.fn_oid) && mirror_is_key_type(entry->rngelemtype->type_id)))
 		return false;
 	return !type_is_array(entry->type_id) && !type_is_rowtype(entry->type_id) &&
-		is_trusted_function(get_opcode(entry->eq_opr)) && is_trusted_function(entry->cmp_proc) &&
-		is_trusted_function(entry->hash_proc);
+		identity_trusts_function(get_opcode(entry->eq_opr)) && identity_trusts_function(entry->cmp_proc) &&
+		identity_trusts_function(entry->hash_proc);
 }
 
 bool

@@ -25,7 +25,9 @@
 #include "access/htup_details.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_language.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
@@ -114,6 +116,16 @@ SavedIdentity
 identity_reduce_for_table(Oid relid)
 {
 	return reduce_to(relation_owner(relid));
+}
+
+bool
+identity_trusts_function(Oid function)
+{
+	HeapTuple	tuple = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
+	Form_pg_proc form = tuple == NULL ? NULL : (Form_pg_proc) GETSTRUCT(tuple);
+
+	return form == NULL || form->prolang == INTERNALlanguageId || form->prolang == ClanguageId ||
+		superuser_arg(form->proowner);
 }
 
 bool

@@ -46,6 +46,9 @@ extern SavedIdentity identity_reduce_for_table(Oid relid);
  */
 extern bool identity_reduce_for_domains(const List *types, SavedIdentity *saved);
 
+/* Is a function absent, or one that only a superuser can have written? */
+extern bool identity_trusts_function(Oid function);
+
 /* Changes a user setting until the operation, or the caller's NewGUCNestLevel(), ends. */
 extern void setting_override(const char *name, const char *value);
 
