@@ -168,11 +168,21 @@ BEGIN;
 CREATE ROLE regress_landlord;
 GRANT USAGE ON SCHEMA clinic TO regress_landlord;
 ALTER TABLE rooms OWNER TO regress_landlord;
-CREATE FOREIGN TABLE squatter (id int, room rooms) SERVER ward_server
-  OPTIONS (namespace 'clinic', "table" 'squatter', create_if_missing 'true');
-SET LOCAL ROLE regress_landlord;
 SET LOCAL client_min_messages = error;
-ALTER TABLE rooms RENAME number TO door;
+ALTER TABLE rooms ADD beds int;
+CREATE TABLE squatter (id int, room rooms) USING iceberg WITH (server = 'ward_server');
+SET LOCAL ROLE regress_landlord;
+ALTER TABLE rooms DROP beds;
+-- unless an attribute could get the values of an earlier one
+SELECT left(error_of('ALTER TABLE rooms ADD beds int'), 5);
+SELECT left(error_of('ALTER TABLE rooms RENAME number TO beds'), 5);
+RESET ROLE;
+SELECT left(error_of('ALTER TABLE rooms ADD beds int'), 5);
+SAVEPOINT refused;
+ALTER TABLE squatter OPTIONS (SET schema_changes 'local');
+ALTER TABLE rooms ADD beds int;
+ROLLBACK TO refused;
+SET LOCAL ROLE regress_landlord;
 DROP TABLE rooms CASCADE;
 ROLLBACK;
 

@@ -506,22 +506,11 @@ command_relations(bool is_drop)
 	return relids;
 }
 
-/* Has the type or typmod of an existing column changed? */
-static bool
-retypes_column(const TableChange *change)
-{
-	for (int i = 0; i < change->column_count; i++)
-	{
-		if (ddl_retypes_column(change, i))
-			return true;
-	}
-	return false;
-}
-
 /*
  * Adds to relids the users of a changed row type that have to be checked.  Any
  * role can use a row type, so an unrelated role's table may only prevent what
- * a heap table would prevent: changing the type of a column.
+ * a heap table would prevent, which is changing the type of a column, and what
+ * could give an attribute the values of an earlier one with the same name.
  */
 static List *
 add_checked_users(List *relids, const TableChange *change)
@@ -531,11 +520,21 @@ add_checked_users(List *relids, const TableChange *change)
 	foreach_oid(relid, users)
 	{
 		Oid			owner = relation_owner(relid);
+		bool		is_related = owner == relation_owner(change->relid) ||
+			is_member_of_role_nosuper(GetUserId(), owner);
+		bool		is_lake = is_lake_foreign_table(relid) && !replica_table.is_replica(relid);
 
-		if (retypes_column(change) || owner == relation_owner(change->relid) ||
-			is_member_of_role_nosuper(GetUserId(), owner))
+		if (!is_related && is_lake && shares_schema(relid) && ddl_may_reuse_name(change))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot alter type \"%s\" because foreign table \"%s\" of another role uses it",
+						   change->name, get_rel_name(relid)),
+					errdetail("Its lake table would keep the old attributes, which are matched by name."),
+					errhint("Give both the same owner, or run the command as a member of role \"%s\".",
+							GetUserNameFromId(owner, false)));
+		if (is_related || ddl_retypes_any_column(change))
 			relids = list_append_unique_oid(relids, relid);
-		else if (is_lake_foreign_table(relid) && !replica_table.is_replica(relid))
+		else if (is_lake)
 			ereport(WARNING,
 					errmsg("foreign table \"%s\" may no longer match its lake table",
 						   get_rel_name(relid)),

@@ -256,6 +256,35 @@ ddl_changes_row_type(const TableChange *change)
 }
 
 bool
+ddl_may_reuse_name(const TableChange *change)
+{
+	bool		has_dropped = false;
+
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const char *old_name = change->before.columns[i].key.attribute;
+		const char *name = change->after.columns[i].key.attribute;
+
+		if (name == NULL)
+			has_dropped = true;
+		else if (old_name == NULL ? has_dropped : strcmp(old_name, name) != 0)
+			return true;
+	}
+	return false;
+}
+
+bool
+ddl_retypes_any_column(const TableChange *change)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		if (ddl_retypes_column(change, i))
+			return true;
+	}
+	return false;
+}
+
+bool
 ddl_retypes_column(const TableChange *change, int index)
 {
 	const ColumnDefinition *before = &change->before.columns[index];
@@ -425,7 +454,8 @@ ddl_run_following(const char *sql)
 void
 ddl_follow_lake(Oid relid, bool only, const char *action)
 {
-	ddl_run_following(psprintf("ALTER FOREIGN TABLE %s%s %s", only ? "ONLY " : "",
+	/* Only this command tag may rewrite a heap child. */
+	ddl_run_following(psprintf("ALTER TABLE %s%s %s", only ? "ONLY " : "",
 							   ddl_quoted_name(relid), action));
 }
 

@@ -81,6 +81,12 @@ extern List *ddl_new_bound(Relation rel, CommandId start);
 /* Was a column added, dropped, renamed or retyped? */
 extern bool ddl_changes_row_type(const TableChange *change);
 
+/* Was a column renamed, or added to a relation that has ever lost one? */
+extern bool ddl_may_reuse_name(const TableChange *change);
+
+/* Has the type or typmod of an existing column changed? */
+extern bool ddl_retypes_any_column(const TableChange *change);
+
 /* Was the column at this index given another type or typmod, or a USING clause? */
 extern bool ddl_retypes_column(const TableChange *change, int index);
 
@@ -119,7 +125,7 @@ extern void ddl_store_column_options(Oid relid, AttrNumber attnum,
 									 List *options);
 
 /*
- * Runs ALTER FOREIGN TABLE with the given action in order to follow the lake
+ * Runs ALTER TABLE with the given action in order to follow the lake
  * table, which therefore is not changed, whatever option schema_changes says.
  */
 extern void ddl_follow_lake(Oid relid, bool only, const char *action);

@@ -16,6 +16,7 @@
 #include "pg/commands/ddl_cast.h"
 #include "pg/commands/ddl_schema.h"
 #include "pg/datum/from_datum.h"
+#include "pg/relation/managed_record.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
@@ -253,6 +254,14 @@ edit_fields(StructEdit *edit, const LakeField *old, int old_count, LakeField **b
 			alter_field(edit, i, bound[i]);
 		else if (bound[i] == NULL && is_new && after->key.field_id < 0)
 			bound[i] = add_field(edit, i);
+		else if (is_new && edit->path != NULL && ddl_may_reuse_name(change) &&
+				 managed_is_recorded(&edit->table->after.parsed))
+			ereport(ERROR,
+					errcode(ERRCODE_DUPLICATE_COLUMN),
+					errmsg("field \"%s\" already exists in the lake table of foreign table \"%s\"",
+						   column_path(edit, i), edit->table->name),
+					errdetail("It may hold the values of an attribute that another role has dropped."),
+					errhint("Choose another name.  To show those values, set the option schema_changes to 'local' for this command."));
 	}
 }
 

@@ -265,17 +265,20 @@ set_columns_aside(const Mirror *mirror, const TableChange *change, const ColumnC
 /*
  * A change of the foreign table fires no event trigger.  The lake tables and mirrors of its children,
  * and of the users of its row type, would keep their old values.  Any role can use that type, so
- * another owner's table must not prevent the change.
+ * another owner's table prevents only the changes after which it could show them.
  */
 static void
-check_dependents(const Mirror *mirror)
+check_dependents(const Mirror *mirror, CommandId start)
 {
+	const TableChange *change = ddl_read_change(mirror->target, start);
+	bool		is_unsafe = ddl_may_reuse_name(change) || ddl_retypes_any_column(change);
+
 	foreach_oid(member, with_descendants(list_make1_oid(mirror->target)))
 	{
 		foreach_oid(relid, lcons_oid(member, type_users(get_rel_type_id(member))))
 		{
 			if (relid != mirror->target && (is_lake_foreign_table(relid) || mirror_of_source(relid) != NULL))
-				ereport(relid == member || relation_owner(relid) == mirror->owner ? ERROR : WARNING,
+				ereport(is_unsafe || relid == member || relation_owner(relid) == mirror->owner ? ERROR : WARNING,
 						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("lake table of \"%s\" cannot follow a change of the columns of mirror \"%s\"",
 							   get_rel_name(relid), get_rel_name(mirror->target)),
@@ -453,7 +456,7 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 		needs_refresh = give_up_queue(mirror, &columns, statement);
 	kept = alter_target(mirror, change, &columns, statement);
 	if (columns.changed != NIL)
-		check_dependents(mirror);
+		check_dependents(mirror, start);
 	if (columns.spoils_queue || columns.alters_queue)
 		mirror_create_queue(mirror, key, !columns.spoils_queue);
 	if (columns.changed != NIL)
