@@ -11,6 +11,9 @@ CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (completely_else '/x');
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS ("table" 'x');
 ALTER FOREIGN DATA WRAPPER lakefdw OPTIONS (ADD catalog 'file');
 
+-- a repeated option, which older minor releases let through as ADD "uri=http://b/" ''
+SELECT lake.lakefdw_validator('{catalog=rest,uri=http://a/,uri=http://b/=}', 'pg_foreign_server'::regclass);
+
 -- invalid values
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'flie');
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (mapping 'everybody');

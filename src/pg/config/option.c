@@ -447,10 +447,21 @@ void
 options_validate(List *options, Oid catalog)
 {
 	LakeSelector selector;
-	ListCell   *cell;
+	List	   *earlier = NIL;
 
-	foreach(cell, options)
-		check_option(lfirst_node(DefElem, cell), catalog);
+	foreach_node(DefElem, def, options)
+	{
+		/*
+		 * Older minor releases accept "=" in a name, which can then repeat
+		 * another option.  We would check one value and use the other.
+		 */
+		if (options_find_local(earlier, def->defname) != NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_DUPLICATE_OBJECT),
+					errmsg("option \"%s\" provided more than once", def->defname));
+		check_option(def, catalog);
+		earlier = lappend(earlier, def);
+	}
 	connection_options_validate(options, catalog);
 	options_get_selector(options, &selector);
 	if (options_find(options, "location") != NULL)
