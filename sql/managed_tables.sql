@@ -206,6 +206,15 @@ SELECT *, (SELECT count(*) FROM lake.deletion_queue WHERE server = 'managed') FR
 -- A file catalog can neither rename nor drop.
 --
 CREATE SERVER managed_files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse :'files');
+-- An escaped name cannot have another directory checked in place of its own.
+BEGIN;
+SET LOCAL lakefdw.default_server = managed_files;
+SAVEPOINT attempt;
+CREATE TABLE decoy (id int) USING iceberg;
+ROLLBACK TO attempt;
+CREATE TABLE "100%25" (id int) USING iceberg;
+CREATE TABLE "%64ecoy" (id int) USING iceberg;
+ROLLBACK;
 RESET client_min_messages;
 CREATE TABLE filed WITH (server = managed_files) AS SELECT 1 AS n;
 ALTER TABLE filed RENAME TO refiled;

@@ -82,11 +82,29 @@ placement_check(const CleanupTable *table, const char *location, OverlapScope sc
 				  run_probe, -1, &store->counters);
 }
 
+/*
+ * Until a directory exists, its name stands for the percent-decoded one, if that exists.  We would
+ * check and record one directory, and write to the other.
+ */
+static void
+check_unambiguous(const CleanupTable *table, const char *location)
+{
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = table->catalog->store;
+
+	if (strchr(location, '%') != NULL &&
+		strcmp(cleanup_table_path(table, location),
+			   lake_store_real_path(store, arena, lake_store_new_path(store, arena, location))) != 0)
+		reject(table, "With its percent signs decoded, the location names another path that exists.");
+}
+
 void
 placement_check_new(const CleanupTable *table, const char *location, Oid owner)
 {
 	const char *root = psprintf("%s/", cleanup_table_path(table, location));
 	MetadataListing listing;
+
+	check_unambiguous(table, location);
 
 	/* Such a component would make its parent look like a table. */
 	for (int i = 0; i < OTHER_FORMATS; i++)
