@@ -431,6 +431,64 @@ DROP FOREIGN TABLE shared_writer;
 DROP TABLE shared;
 SELECT * FROM shared_lake ORDER BY id;
 
+-- A change of type gives cold rows the same values as hot ones.
+CREATE TABLE prices (at date, n int DEFAULT 5, half numeric(5, 0) GENERATED ALWAYS AS (n / 2.0) STORED,
+    code char(3) DEFAULT 'a', codes char(3)[] DEFAULT '{a}', rates numeric(5, 2)[] DEFAULT '{1.5}');
+INSERT INTO prices VALUES ('2020-01-01'), ('2999-01-01');
+SELECT lake.mirror('prices', 'tiering_rules'), lake.set_tiering('prices', 'at', '90 days');
+CALL lake.refresh_mirrors('prices');
+ALTER TABLE prices ALTER half TYPE numeric(5, 2), ALTER code TYPE bpchar, ALTER codes TYPE bpchar[];
+ALTER TABLE prices ALTER rates TYPE numeric[];
+CALL lake.refresh_mirrors('prices');
+SELECT * FROM prices_lake ORDER BY at;
+
+-- Even a wider type can give a virtual column other values.
+DO $$
+BEGIN
+  IF current_setting('server_version_num')::int >= 180000 THEN
+    EXECUTE 'ALTER TABLE prices ADD third real GENERATED ALWAYS AS (n / 3.0) VIRTUAL';
+    ALTER TABLE prices ALTER third TYPE float8;
+    ASSERT (SELECT count(*) FROM prices JOIN prices_lake USING (third)) = 2;
+  END IF;
+END $$;
+
+-- SET EXPRESSION recomputes a column even if the expression is the same, or only a partition's.
+CREATE FUNCTION tax(n int) RETURNS int IMMUTABLE RETURN n;
+CREATE TABLE bills (at date, n int, tax int GENERATED ALWAYS AS (tax(n)) STORED) PARTITION BY RANGE (at);
+CREATE TABLE bills_rest PARTITION OF bills DEFAULT;
+CREATE INDEX ON bills_rest (tax, n);
+SET lakefdw.default_server = tiering_rules;
+CREATE TABLE lake_bills (LIKE bills INCLUDING GENERATED) USING iceberg;
+INSERT INTO bills VALUES ('2020-01-01', 1), ('2999-01-01', 2);
+INSERT INTO lake_bills SELECT at, n FROM bills;
+SELECT lake.mirror('bills', 'tiering_rules'), lake.set_tiering('bills', 'at', '90 days');
+CALL lake.refresh_mirrors('bills');
+CREATE OR REPLACE FUNCTION tax(n int) RETURNS int IMMUTABLE RETURN n * 10;
+DO $$
+BEGIN
+  IF current_setting('server_version_num')::int < 170000 THEN
+    RETURN;
+  END IF;
+  EXECUTE 'ALTER TABLE lake_bills ALTER tax SET EXPRESSION AS (tax(n))';
+  ASSERT (SELECT sum(tax) FROM lake_bills) = 30;
+  EXECUTE 'ALTER TABLE bills ALTER tax SET EXPRESSION AS (tax(n))';
+  ASSERT (SELECT sum(tax) FROM bills_lake) = 30;
+  BEGIN
+    EXECUTE 'ALTER TABLE bills_rest ALTER tax SET EXPRESSION AS (-n)';
+    ASSERT false;
+  EXCEPTION WHEN feature_not_supported THEN
+  END;
+END $$;
+SELECT lake.set_tiering('bills', NULL);
+CALL lake.refresh_mirrors('bills');
+DO $$
+BEGIN
+  IF current_setting('server_version_num')::int >= 170000 THEN
+    EXECUTE 'ALTER TABLE bills_rest ALTER tax SET EXPRESSION AS (-n)';
+    ASSERT (SELECT sum(tax) FROM bills_lake) = -3;
+  END IF;
+END $$;
+
 DROP SCHEMA tiering_rules CASCADE;
 DELETE FROM lake.deletion_queue WHERE server = 'tiering_rules';
 DROP SERVER tiering_rules;

@@ -432,13 +432,13 @@ apply_change(TableChange *change, const Node *statement, bool is_changed)
 }
 
 /*
- * Like ddl_read_change(), but SET NOT NULL always counts as a change.  The lake field may
+ * Like ddl_read_statement(), but SET NOT NULL always counts as a change.  The lake field may
  * be optional although the column had the constraint, as after a rollback.
  */
 static TableChange *
 read_alteration(Oid relid, const Node *statement, CommandId start)
 {
-	TableChange *change = ddl_read_change(relid, start);
+	TableChange *change = ddl_read_statement(relid, statement, start);
 
 	for (int i = 0; i < change->column_count; i++)
 	{

@@ -399,8 +399,8 @@ keeps_stored_values(TableChange *change, int index, Node *expression)
 	if (!typemap_is_readable(type, before->type_oid, before->typmod) ||
 		((from == JSONOID || type_is_enum(from)) && exprType(expression) == TEXTOID))
 		return true;
-	if (ddl_only_relabels(expression) && to != BPCHAROID && !typemap_uses_text_form(type, from) &&
-		!typemap_uses_text_form(type, to))
+	if (ddl_only_relabels(expression) && to != BPCHAROID && to != BPCHARARRAYOID &&
+		!typemap_uses_text_form(type, from) && !typemap_uses_text_form(type, to))
 		return true;
 	while (type->kind == LAKE_LIST)
 		type = type->fields[0].type;

@@ -499,7 +499,7 @@ ddl_new_constraints(TableChange *change)
 		const Node *before = change->before.columns[i].virtual_value;
 		const Node *after = change->after.columns[i].virtual_value;
 
-		is_redefined |= before != NULL && after != NULL && !equal(before, after);
+		is_redefined |= change->before.columns[i].key.attribute != NULL && after != NULL && !equal(before, after);
 	}
 	foreach(cell, change->after.constraints)
 	{

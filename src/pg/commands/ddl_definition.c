@@ -14,6 +14,7 @@
 #include "access/xact.h"
 #include "catalog/indexing.h"
 #include "catalog/partition.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_description.h"
 #include "catalog/pg_foreign_table.h"
@@ -253,6 +254,22 @@ ddl_changes_row_type(const TableChange *change)
 			return true;
 	}
 	return false;
+}
+
+TableChange *
+ddl_read_statement(Oid relid, const Node *statement, CommandId start)
+{
+	TableChange *change = ddl_read_change(relid, start);
+	const AlterTableStmt *alter = (const AlterTableStmt *) statement;
+
+	foreach_ptr(const AlterTableCmd, command, IsA(statement, AlterTableStmt) ? alter->cmds : NIL)
+	{
+		AttrNumber	attnum = compat_is_set_expression(command) ? get_attnum(relid, command->name) : 0;
+
+		if (attnum > 0 && (alter->relation->inh || RangeVarGetRelid(alter->relation, NoLock, true) == relid))
+			change->before.columns[attnum - 1].generation = change->before.columns[attnum - 1].virtual_value = NULL;
+	}
+	return change;
 }
 
 bool

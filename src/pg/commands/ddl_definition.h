@@ -87,6 +87,12 @@ extern bool ddl_may_reuse_name(const TableChange *change);
 /* Has the type or typmod of an existing column changed? */
 extern bool ddl_retypes_any_column(const TableChange *change);
 
+/*
+ * Like ddl_read_change(), but the statement's SET EXPRESSION always counts as a change.  Repeating
+ * an expression is the way to recompute a column after one of its functions has been replaced.
+ */
+extern TableChange *ddl_read_statement(Oid relid, const Node *statement, CommandId start);
+
 /* Was the column at this index given another type or typmod, or a USING clause? */
 extern bool ddl_retypes_column(const TableChange *change, int index);
 

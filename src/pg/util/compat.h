@@ -237,6 +237,17 @@ compat_copy_windowagg_path(PlannerInfo *root, const WindowAggPath *model, Path *
 #endif
 }
 
+/* Is this subcommand SET EXPRESSION (PostgreSQL 17 and later)? */
+static inline bool
+compat_is_set_expression(const AlterTableCmd *command)
+{
+#if PG_VERSION_NUM >= 170000
+	return command->subtype == AT_SetExpression;
+#else
+	return false;
+#endif
+}
+
 /* Is this a virtual generated column (PostgreSQL 18 and later)? */
 static inline bool
 compat_is_virtual_generated(Form_pg_attribute attribute)

@@ -576,6 +576,25 @@ lock_type_user(Oid relid)
 	return mirror_get(relid);
 }
 
+/*
+ * SET EXPRESSION can rewrite a single partition.  The lake's copies of its rows would be taken for
+ * cold rows if their key or time changed.
+ */
+static void
+partition_recomputed(Oid relid)
+{
+	foreach_ptr(const Mirror, mirror, mirrors_containing(get_partition_parent(relid, true)))
+	{
+		if (is_tiered(mirror))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot set a generation expression in a partition of tiered table \"%s\"",
+						   get_rel_name(mirror->source)),
+					errhint("Alter the tiered table itself."));
+		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+	}
+}
+
 /* Follows whatever the command has done to a relation and its descendants. */
 static void
 relation_changed(Oid relid, const Command *command)
@@ -584,6 +603,12 @@ relation_changed(Oid relid, const Command *command)
 	List	   *relids = with_descendants(list_make1_oid(relid));
 	int			checked = needs_check(command->statement) ? list_length(relids) : 0;
 
+	foreach_ptr(const AlterTableCmd, subcommand,
+				IsA(command->statement, AlterTableStmt) ? ((AlterTableStmt *) command->statement)->cmds : NIL)
+	{
+		if (compat_is_set_expression(subcommand) && get_rel_relispartition(relid))
+			partition_recomputed(relid);
+	}
 	foreach_oid(parent, get_rel_relispartition(relid) ? NIL : relation_parents(relid, NULL))
 	{
 		/* A child's keys are not checked, and would replace cold rows. */

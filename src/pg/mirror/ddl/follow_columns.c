@@ -55,7 +55,12 @@ cast_keeps_values(const ColumnDefinition *before, const ColumnDefinition *after)
 	if ((from == INT2OID && to == INT4OID) || (from == FLOAT4OID && to == FLOAT8OID) ||
 		((from == INT2OID || from == INT4OID) && to == INT8OID))
 		return true;
-	if (from == NUMERICOID && typemap_decimal_scale(old_typmod) != typemap_decimal_scale(typmod))
+	if ((from == NUMERICOID || from == NUMERICARRAYOID) &&
+		typemap_decimal_scale(old_typmod) != typemap_decimal_scale(typmod))
+		return false;
+
+	/* The lake does not store the padding of char(n). */
+	if ((from == BPCHAROID || from == BPCHARARRAYOID) && old_typmod != typmod)
 		return false;
 	return (from == to ||
 			((from == TEXTOID || from == VARCHAROID) && (to == TEXTOID || to == VARCHAROID))) &&
@@ -102,6 +107,7 @@ changes_values(const TableChange *change, int index, const Node *statement)
 	return !cast_keeps_values(before, after) ||
 		(retype != NULL && !is_plain_cast(castNode(ColumnDef, retype->def), after)) ||
 		(after->generation != NULL && !equal(before->generation, after->generation)) ||
+		(after->virtual_value != NULL && retype != NULL) ||
 		!equal(before->virtual_value, after->virtual_value);
 }
 
@@ -326,7 +332,10 @@ alter_target(const Mirror *mirror, const TableChange *change, const ColumnChange
 	{
 		const ColumnDefinition *column = &change->after.columns[lfirst_int(cell)];
 
-		if (column->generation != NULL || column->virtual_value != NULL)
+		/* A change of type casts stored values instead of recomputing them. */
+		if (column->virtual_value != NULL ||
+			(column->generation != NULL &&
+			 !equal(change->before.columns[lfirst_int(cell)].generation, column->generation)))
 			cold_columns_generate(mirror, change, lfirst_int(cell));
 	}
 	return kept;
@@ -429,7 +438,7 @@ may_be_restore(const Mirror *mirror, const Node *statement)
 void
 follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 {
-	const TableChange *change = ddl_read_change(mirror->source, start);
+	const TableChange *change = ddl_read_statement(mirror->source, statement, start);
 	ColumnChanges columns = find_changes(mirror, change, statement);
 	bool		needs_refresh = false;
 	List	   *key;
