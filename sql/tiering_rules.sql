@@ -442,6 +442,16 @@ ALTER TABLE prices ALTER rates TYPE numeric[];
 CALL lake.refresh_mirrors('prices');
 SELECT * FROM prices_lake ORDER BY at;
 
+-- USING means the same for cold rows, and its result is checked there.
+CREATE DOMAIN cents AS int;
+CREATE FUNCTION amount(cents) RETURNS int RETURN $1 / 100;
+CREATE FUNCTION amount(int) RETURNS int RETURN $1;
+ALTER TABLE prices ADD fee cents NOT NULL DEFAULT 300;
+ALTER TABLE prices ALTER fee TYPE int USING amount(prices.fee);
+ALTER TABLE prices ALTER fee TYPE int USING CASE WHEN at > '2021-01-01' THEN fee END;
+ALTER TABLE prices ALTER fee TYPE int USING tableoid;
+SELECT at, fee FROM prices_lake ORDER BY at;
+
 -- Even a wider type can give a virtual column other values.
 DO $$
 BEGIN

@@ -268,6 +268,24 @@ ddl_take_using(AlterTableStmt *statement)
 }
 
 void
+ddl_analyze_using(AlterTableStmt *statement)
+{
+	MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(statement));
+
+	foreach_node(AlterTableCmd, command, statement->cmds)
+	{
+		Relation	rel;
+
+		if (with_using(command) == NULL)
+			continue;
+		rel = table_open(AlterTableLookupRelation(statement, AccessExclusiveLock), NoLock);
+		with_using(command)->constraints = analyze_using(rel, command, NIL);
+		table_close(rel, NoLock);
+	}
+	MemoryContextSwitchTo(caller);
+}
+
+void
 ddl_set_using(ColumnDef *clause, Node *expression, List *names, Oid relid)
 {
 	clause->constraints = list_make3(expression, names, list_make1_oid(relid));
@@ -302,6 +320,13 @@ translate_using(const TableChange *change, const List *saved)
 				errmsg("cannot convert whole-row table reference"),
 				errdetail("USING expression contains a whole-row table reference."));
 	system_columns_check_expression(change->name, expression);
+
+	/* The table's name may have meant another one during the analysis. */
+	foreach_node(Var, var, pull_var_clause(expression, 0))
+	{
+		if (var->varattno > 0 && var->vartype != change->before.columns[var->varattno - 1].type_oid)
+			elog(ERROR, "USING expression does not match the columns of \"%s\"", change->name);
+	}
 	return expression;
 }
 

@@ -11,6 +11,9 @@
 /* Takes the USING clauses for lake tables out of a command that is about to start. */
 extern void ddl_take_using(AlterTableStmt *statement);
 
+/* Stores analyzed copies of them in the same way, but leaves the clauses to a heap table. */
+extern void ddl_analyze_using(AlterTableStmt *statement);
+
 /* Gives a command on a lake table an analyzed USING clause, whose Vars index "names" (Strings). */
 extern void ddl_set_using(ColumnDef *clause, Node *expression, List *names, Oid relid);
 

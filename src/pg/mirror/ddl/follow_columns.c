@@ -343,11 +343,12 @@ alter_target(const Mirror *mirror, const TableChange *change, const ColumnChange
 
 /* A restore needs no exemption, since it sets NOT NULL before the table becomes a source. */
 static void
-check_not_null(const Mirror *mirror, const TableChange *change)
+check_not_null(const Mirror *mirror, const TableChange *change, const List *rewritten)
 {
 	for (int i = 0; i < change->column_count; i++)
 	{
-		if (change->after.columns[i].not_null && !change->before.columns[i].not_null && mirror_has_cold_rows(mirror))
+		if (change->after.columns[i].not_null &&
+			(!change->before.columns[i].not_null || list_member_int(rewritten, i)) && mirror_has_cold_rows(mirror))
 			cold_columns_check_not_null(mirror, change->after.columns[i].key.attribute);
 	}
 }
@@ -478,7 +479,7 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 		late_rows_check_attached(mirror, mirror->source);
 	if (needs_refresh)
 		cold_columns_finish(mirror->target);
-	check_not_null(mirror, change);
+	check_not_null(mirror, change, columns.rewritten);
 	foreach_ptr(const char, name, kept)
 		cold_columns_release(mirror, name);
 }

@@ -104,6 +104,7 @@ alters_key(const Mirror *mirror, const Node *statement)
 void
 cold_columns_prepare(const Mirror *mirror, const Node *statement)
 {
+	ddl_analyze_using((AlterTableStmt *) statement);
 	unclaimed_prepare_alter(mirror, statement);
 	if (!mirror->has_key || !alters_key(mirror, statement))
 		return;
@@ -214,31 +215,29 @@ relabel_columns(Node *node, void *arg)
 
 	if (node == NULL || !IsA(node, Var))
 		return (Node *) column;
+	if (column->varattno == TableOidAttributeNumber)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot compute the values of cold rows from tableoid"),
+				errhint("Move the cold rows back first, by calling lake.set_tiering() with a null column."));
 	column->vartype = getBaseTypeAndTypmod(column->vartype, &column->vartypmod);
+	if (column->vartype == exprType(node))
+		return (Node *) column;
 	return (Node *) makeRelabelType((Expr *) column, exprType(node), exprTypmod(node), column->varcollid,
 									COERCE_IMPLICIT_CAST);
 }
 
-/* Raw tree walker.  USING has no subqueries, so a qualifier can only name the altered table. */
-static bool
-remove_qualifiers(Node *node, void *arg)
-{
-	ColumnRef  *column = (ColumnRef *) node;
-
-	if (node != NULL && IsA(node, ColumnRef) && IsA(llast(column->fields), String))
-		column->fields = list_make1(llast(column->fields));
-	return raw_expression_tree_walker(node, remove_qualifiers, arg);
-}
-
-/* If the command reaches a lake partition too, ddl_take_using() has already analyzed the clause. */
+/* In the foreign table, the text of the clause could resolve to other functions. */
 static void
 copy_using(ColumnDef *column, const ColumnDef *original, Oid target)
 {
 	if (original->constraints != NIL)
 		ddl_set_using(column, relabel_columns(linitial(original->constraints), NULL),
 					  lsecond(original->constraints), target);
-	column->raw_default = copyObjectImpl(original->raw_default);
-	(void) remove_qualifiers(column->raw_default, NULL);
+	else if (original->raw_default != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not serialize access due to concurrent change of table \"%s\"", get_rel_name(target)));
 }
 
 /* One command changes them all, because each USING clause reads the old row. */
@@ -290,16 +289,8 @@ cold_columns_generate(const Mirror *mirror, const TableChange *change, int index
 {
 	ColumnDef  *column = mirror_define_column(mirror->source, change->after.columns[index].key.attribute);
 	Node	   *expression = column_default_expression(mirror->source, index + 1);
-	Bitmapset  *used = NULL;
 	List	   *names = NIL;
 
-	pull_varattnos(expression, 1, &used);
-	if (bms_is_member(TableOidAttributeNumber - FirstLowInvalidHeapAttributeNumber, used))
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot generate column \"%s\" from tableoid in the cold rows of mirror \"%s\"",
-					   column->colname, get_rel_name(mirror->target)),
-				errhint("Move the cold rows back first, by calling lake.set_tiering() with a null column."));
 	for (AttrNumber attnum = 1; attnum <= change->column_count; attnum++)
 		names = lappend(names, makeString(get_attname(mirror->source, attnum, false)));
 	ddl_set_using(column, relabel_columns(expression, NULL), names, mirror->target);

@@ -21,7 +21,7 @@ extern void cold_columns_start_query(QueryDesc *query);
 /* Does the same for a COPY that restores the rows of a mirror, and for the active snapshot. */
 extern void cold_columns_start_copy(const CopyStmt *statement);
 
-/* Call this before ALTER TABLE changes the source.  May lock it exclusively. */
+/* Call this before ALTER TABLE changes the source.  May lock it exclusively, and annotates USING. */
 extern void cold_columns_prepare(const Mirror *mirror, const Node *statement);
 
 /*
