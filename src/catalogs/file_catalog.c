@@ -155,8 +155,14 @@ file_catalog_find(LakeArena *arena, ObjectStore *store, const char *warehouse,
 	found = find_metadata(arena, store, location_join(arena, plain, table));
 	if (found != NULL)
 		return found;
-	location = find_namespace(arena, store, warehouse, name_space);
-	if (location == NULL || strcmp(location, plain) == 0)
+
+	/*
+	 * Search Hive's directory even if the plain one exists.  Otherwise, a
+	 * role could hide its tables by creating that one, and then take their
+	 * names.
+	 */
+	location = lake_printf(arena, "%s.db", plain);
+	if (!directory_exists(store, arena, location))
 		return NULL;
 	return find_metadata(arena, store, location_join(arena, location, table));
 }

@@ -207,7 +207,7 @@ hive_directory_is_a_fallback_for_namespace(LakeArena *arena)
 
 	CHECK_STRING(find(arena, memory), "/lake/ns.db/t/metadata/v1.metadata.json");
 	memory_store_put_text(memory, "/lake/ns/other/x", "");
-	CHECK(find(arena, memory) == NULL);
+	CHECK_STRING(find(arena, memory), "/lake/ns.db/t/metadata/v1.metadata.json");
 }
 
 static void
