@@ -9,10 +9,13 @@
  */
 #include "postgres.h"
 
+#include <unistd.h>
+
 #include "common/string.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 
+#include "base/text.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
 #include "pg/relation/lookahead.h"
@@ -84,17 +87,24 @@ placement_check(const CleanupTable *table, const char *location, OverlapScope sc
 
 /*
  * Until a directory exists, its name stands for the percent-decoded one, if that exists.  We would
- * check and record one directory, and write to the other.
+ * check and record one directory, and write to the other.  Creating such a parent would also
+ * redirect the tables that reach the decoded directory by a URI.
  */
 static void
 check_unambiguous(const CleanupTable *table, const char *location)
 {
 	LakeArena  *arena = lake_current_arena();
 	ObjectStore *store = table->catalog->store;
+	const char *path;
+	bool		is_ambiguous;
 
-	if (strchr(location, '%') != NULL &&
-		strcmp(cleanup_table_path(table, location),
-			   lake_store_real_path(store, arena, lake_store_new_path(store, arena, location))) != 0)
+	if (strchr(location, '%') == NULL)
+		return;
+	path = lake_store_new_path(store, arena, location);
+	is_ambiguous = strcmp(cleanup_table_path(table, location), lake_store_real_path(store, arena, path)) != 0;
+	for (; path[0] == '/' && strchr(path, '%') != NULL; path = location_parent(arena, path))
+		is_ambiguous |= access(text_percent_decode(arena, path), F_OK) == 0 && access(path, F_OK) != 0;
+	if (is_ambiguous)
 		reject(table, "With its percent signs decoded, the location names another path that exists.");
 }
 
