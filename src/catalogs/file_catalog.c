@@ -333,9 +333,21 @@ file_catalog_list(LakeArena *arena, ObjectStore *store, const char *warehouse,
 	lake_array_init(&listing.tables, arena);
 	lake_array_init(&listing.namespaces, arena);
 	if (name_space != NULL)
-		location = find_namespace(arena, store, warehouse, name_space);
-	exists = location != NULL &&
-		list_namespace(&listing, name_space, location);
+		location = namespace_location(arena, warehouse, name_space);
+	exists = list_namespace(&listing, name_space, location);
+	if (name_space != NULL)
+	{
+		Namespace	hive = {name_space, lake_printf(arena, "%s.db", location)};
+
+		listing.current = listing.namespaces.count;
+		lake_array_append(&listing.namespaces, hive);
+
+		/* Credentials can be limited to the plain directory. */
+		if (exists)
+			(void) access_guard_call(guard, list_current_namespace, &listing);
+		else
+			exists = list_namespace(&listing, hive.name, hive.location);
+	}
 	for (; name_space == NULL && listing.current < listing.namespaces.count &&
 		 !is_complete(&listing, listing.current); listing.current++)
 	{
