@@ -484,6 +484,11 @@ BEGIN
   EXECUTE 'ALTER TABLE bills ALTER tax SET EXPRESSION AS (tax(n))';
   ASSERT (SELECT sum(tax) FROM bills_lake) = 30;
   BEGIN
+    EXECUTE 'ALTER TABLE ONLY bills ALTER tax SET EXPRESSION AS (-n)';
+  EXCEPTION WHEN feature_not_supported THEN
+  END;
+  ASSERT (SELECT sum(tax) FROM bills_lake) = 30;
+  BEGIN
     EXECUTE 'ALTER TABLE bills_rest ALTER tax SET EXPRESSION AS (-n)';
     ASSERT false;
   EXCEPTION WHEN feature_not_supported THEN

@@ -595,6 +595,19 @@ partition_recomputed(Oid relid)
 	}
 }
 
+/* With ONLY, the partitions keep their expressions and values, but cold rows would be recomputed. */
+static void
+check_recomputes_partitions(Oid relid, const AlterTableStmt *statement)
+{
+	if (!statement->relation->inh && get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE &&
+		is_tiered(mirror_of_source(relid)))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot set a generation expression in tiered table \"%s\" without its partitions",
+					   get_rel_name(relid)),
+				errhint("Do not specify the ONLY keyword."));
+}
+
 /* Follows whatever the command has done to a relation and its descendants. */
 static void
 relation_changed(Oid relid, const Command *command)
@@ -606,7 +619,10 @@ relation_changed(Oid relid, const Command *command)
 	foreach_ptr(const AlterTableCmd, subcommand,
 				IsA(command->statement, AlterTableStmt) ? ((AlterTableStmt *) command->statement)->cmds : NIL)
 	{
-		if (compat_is_set_expression(subcommand) && get_rel_relispartition(relid))
+		if (!compat_is_set_expression(subcommand))
+			continue;
+		check_recomputes_partitions(relid, (AlterTableStmt *) command->statement);
+		if (get_rel_relispartition(relid))
 			partition_recomputed(relid);
 	}
 	foreach_oid(parent, get_rel_relispartition(relid) ? NIL : relation_parents(relid, NULL))
