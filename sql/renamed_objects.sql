@@ -54,6 +54,12 @@ CREATE SCHEMA decoy
 
 -- A catalog may turn a name into a path.
 CREATE TABLE theirs."t_lake/data" (id int) USING iceberg;
+CREATE TABLE theirs."pay#" (id int) USING iceberg;
+CREATE TABLE theirs."t_lake\data" (id int) USING delta;
+CREATE TABLE theirs._spark_metadata (id int) USING iceberg;
+CREATE SCHEMA "theirs.nested";
+CREATE TABLE "theirs.nested".t (id int) USING iceberg;
+CREATE TABLE theirs."_Plain name-1" (id int) USING iceberg;
 
 RESET ROLE;
 ALTER TABLE theirs.t ADD lakefdw_queued_at date;

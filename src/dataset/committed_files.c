@@ -25,7 +25,6 @@
 #include "io/location.h"
 #include "runtime/array.h"
 
-#define SINK_LOG		"_spark_metadata"
 #define STARTED			"_started_"
 #define COMMITTED		"_committed_"
 #define JOB_ID			"-tid-"

@@ -9,6 +9,9 @@
 
 #include "io/store.h"
 
+/* The log of Spark's streaming file sink, which hides the unlisted files of its parent directory */
+#define SINK_LOG		"_spark_metadata"
+
 /* A format that is recognized by a subdirectory of the table's root. */
 typedef struct OtherFormat
 {

@@ -9,6 +9,8 @@
  */
 #include "postgres.h"
 
+#include <ctype.h>
+
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
@@ -58,6 +60,7 @@
 #include "table/changes.h"
 #include "table/format.h"
 #include "table/handle.h"
+#include "table/table_root.h"
 #include "types/type.h"
 
 /* Parsed creation options.  Strings are UTF-8, or NULL if not specified. */
@@ -667,6 +670,41 @@ creating_role(Relation rel, const LakeServerOptions *server, const LakeTableOpti
 	return is_own ? server->owner : rel->rd_rel->relowner;
 }
 
+/* Raises an error if a name is reserved, or has ASCII punctuation other than the given. */
+static void
+check_plain_name(const char *name, const char *punctuation)
+{
+	bool		is_plain = strstr(name, SINK_LOG) == NULL;
+
+	for (const char *c = name; *c != '\0'; c++)
+		is_plain &= IS_HIGHBIT_SET(*c) || isalnum((unsigned char) *c) || strchr(punctuation, *c) != NULL;
+	if (!is_plain)
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied to use name \"%s\" in the location of a lake table", name),
+				errdetail("A name with a special meaning in paths requires the privileges of the server's owner."),
+				errhint("Use letters, digits, underscores and hyphens, and avoid \"%s\".", SINK_LOG));
+}
+
+/*
+ * Names become paths, which catalogs, stores and engines interpret in their own ways.  For a table
+ * "a.parquet#", a REST catalog overwrites the object "a.parquet" before we learn the location.  So
+ * a role that cannot choose locations gets only names that stand for one ordinary directory.
+ */
+static void
+check_names(Relation rel, const CreateRequest *request, const LakeServerOptions *server,
+			const LakeTableOptions *options)
+{
+	Oid			owner = rel->rd_rel->relowner;
+
+	if (request->location != NULL || has_privs_of_role(owner, server->owner))
+		return;
+	check_plain_name(request->is_placed ? get_namespace_name(RelationGetNamespace(rel)) :
+					 name_from_lake(options->name_space),
+					 server->mapping_by_usage ? "_-$ ." : "_-$ ");
+	check_plain_name(request->is_placed ? RelationGetRelationName(rel) : name_from_lake(options->table), "_-$ ");
+}
+
 const RangeVar *
 create_table_require_new(const RangeVar *relation)
 {
@@ -717,6 +755,7 @@ create_lake_table(Oid relid)
 					errmsg("lake table \"%s.%s\" does not exist and cannot be created without columns",
 						   name_from_lake(options.name_space),
 						   name_from_lake(options.table)));
+		check_names(rel, &request, &server, &options);
 		uuid = create_new_table(rel, &request, &server, &options);
 		if (options.is_managed)
 		{
