@@ -61,6 +61,9 @@ CREATE SCHEMA "theirs.nested";
 CREATE TABLE "theirs.nested".t (id int) USING iceberg;
 CREATE TABLE theirs."_Plain name-1" (id int) USING iceberg;
 
+-- A table cannot pose as the one that another managed table has lost.
+SELECT lake.set_properties('theirs."_Plain name-1"', '{"lakefdw.stands-for-uuid": "x"}');
+
 RESET ROLE;
 ALTER TABLE theirs.t ADD lakefdw_queued_at date;
 DROP OWNED BY regress_renamer CASCADE;
