@@ -64,7 +64,14 @@ CREATE TABLE theirs."_Plain name-1" (id int) USING iceberg;
 -- A table cannot pose as the one that another managed table has lost.
 SELECT lake.set_properties('theirs."_Plain name-1"', '{"lakefdw.stands-for-uuid": "x"}');
 
+-- It makes no difference who creates the table for the role.
+CREATE TABLE days (n int) PARTITION BY LIST (n);
+CREATE TABLE "day#" PARTITION OF days FOR VALUES IN (1);
+CREATE TABLE "pay#" (id int);
 RESET ROLE;
+SELECT lake.mirror('"pay#"');
+SELECT lake.archive_partition('"day#"', 'renaming');
+
 ALTER TABLE theirs.t ADD lakefdw_queued_at date;
 DROP OWNED BY regress_renamer CASCADE;
 DROP ROLE regress_renamer;

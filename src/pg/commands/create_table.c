@@ -53,6 +53,7 @@
 #include "pg/relation/relation.h"
 #include "pg/relation/replica.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "runtime/array.h"
@@ -594,6 +595,7 @@ check_catalog(Oid relid, const CreateRequest *request,
 static const char *
 choose_location(Oid relid)
 {
+	const char *schema = get_namespace_name(get_rel_namespace(relid));
 	LakeArena  *arena = lake_current_arena();
 	LakeServerOptions server;
 	char		uuid[37];
@@ -605,10 +607,11 @@ choose_location(Oid relid)
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				errmsg("cannot create a lake table on a server without a warehouse directory"),
 				errhint("Set the table's location option."));
+	create_table_check_names(server.oid, relation_owner(relid), schema, get_rel_name(relid));
 	random_uuid(uuid);
 	return name_from_lake(psprintf("%s-%s",
 								   catalog_default_location(arena, server.warehouse,
-															name_to_lake(get_namespace_name(get_rel_namespace(relid))),
+															name_to_lake(schema),
 															name_to_lake(get_rel_name(relid))),
 								   strrchr(uuid, '-') + 1));
 }
@@ -655,14 +658,12 @@ store_options(CreateRequest *request, LakeTableOptions *options)
 /*
  * Returns the role whose right to map tables counts.  The server has checked USAGE, which is
  * enough for a managed table.  But choosing its name in the lake would let a role supply a
- * table that the foreign tables or engines of others expect there.  A REST catalog may turn the
- * name into a path, so a slash would choose the location.
+ * table that the foreign tables or engines of others expect there.
  */
 static Oid
 creating_role(Relation rel, const LakeServerOptions *server, const LakeTableOptions *options)
 {
 	bool		is_own = options->is_managed && options->location == NULL &&
-		strpbrk(options->table, "/\\") == NULL && strpbrk(options->name_space, "/\\") == NULL &&
 		strcmp(name_from_lake(options->table), RelationGetRelationName(rel)) == 0 &&
 		strcmp(name_from_lake(options->name_space),
 		   get_namespace_name(RelationGetNamespace(rel))) == 0;
@@ -691,18 +692,16 @@ check_plain_name(const char *name, const char *punctuation)
  * "a.parquet#", a REST catalog overwrites the object "a.parquet" before we learn the location.  So
  * a role that cannot choose locations gets only names that stand for one ordinary directory.
  */
-static void
-check_names(Relation rel, const CreateRequest *request, const LakeServerOptions *server,
-			const LakeTableOptions *options)
+void
+create_table_check_names(Oid server_oid, Oid role, const char *name_space, const char *table)
 {
-	Oid			owner = rel->rd_rel->relowner;
+	LakeServerOptions server;
 
-	if (request->location != NULL || has_privs_of_role(owner, server->owner))
+	options_get_server(server_oid, &server);
+	if (has_privs_of_role(role, server.owner))
 		return;
-	check_plain_name(request->is_placed ? get_namespace_name(RelationGetNamespace(rel)) :
-					 name_from_lake(options->name_space),
-					 server->mapping_by_usage ? "_-$ ." : "_-$ ");
-	check_plain_name(request->is_placed ? RelationGetRelationName(rel) : name_from_lake(options->table), "_-$ ");
+	check_plain_name(name_space, server.mapping_by_usage ? "_-$ ." : "_-$ ");
+	check_plain_name(table, "_-$ ");
 }
 
 const RangeVar *
@@ -755,7 +754,9 @@ create_lake_table(Oid relid)
 					errmsg("lake table \"%s.%s\" does not exist and cannot be created without columns",
 						   name_from_lake(options.name_space),
 						   name_from_lake(options.table)));
-		check_names(rel, &request, &server, &options);
+		if (request.location == NULL && options.location == NULL)
+			create_table_check_names(server.oid, rel->rd_rel->relowner,
+									 name_from_lake(options.name_space), name_from_lake(options.table));
 		uuid = create_new_table(rel, &request, &server, &options);
 		if (options.is_managed)
 		{

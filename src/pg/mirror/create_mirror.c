@@ -17,9 +17,11 @@
 #include "utils/snapmgr.h"
 #include "utils/varlena.h"
 
+#include "pg/commands/create_table.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/load/new_table.h"
+#include "pg/functions/manage/catalog_functions.h"
 #include "pg/maintenance/worker_schedule.h"
 #include "pg/mirror/create_mirror.h"
 #include "pg/mirror/mirror_objects.h"
@@ -105,6 +107,7 @@ lakefdw_mirror(PG_FUNCTION_ARGS)
 	Oid			source;
 	const char *name;
 	const char *server;
+	RangeVar   *relation;
 	Oid			target;
 	Mirror		mirror;
 
@@ -119,8 +122,10 @@ lakefdw_mirror(PG_FUNCTION_ARGS)
 	mirror_lock_own_table(source, ShareRowExclusiveLock);
 	check_source(source);
 	name = mirror_choose_name(source);
-	target = new_table_create(target_name(source, PG_ARGISNULL(3) ? NULL : PG_GETARG_TEXT_PP(3)),
-							  mirror_describe_columns(source, mirror_columns(source)),
+	relation = target_name(source, PG_ARGISNULL(3) ? NULL : PG_GETARG_TEXT_PP(3));
+	create_table_check_names(get_lake_server(server)->serverid, relation_owner(source),
+							 relation->schemaname, relation->relname);
+	target = new_table_create(relation, mirror_describe_columns(source, mirror_columns(source)),
 							  new_table_clauses(server, target_options(PG_GETARG_DATUM(2), name), NULL));
 	if (relation_owner(source) != GetUserId())
 		ATExecChangeOwner(target, relation_owner(source), false, AccessExclusiveLock);

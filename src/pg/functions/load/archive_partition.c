@@ -35,6 +35,7 @@
 #include "utils/syscache.h"
 
 #include "pg/commands/column_field.h"
+#include "pg/commands/create_table.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/datum/typemap.h"
 #include "pg/functions/arguments.h"
@@ -461,6 +462,8 @@ copy_clauses(const Archive *archive, Relation rel)
 	LakeServerOptions server_options;
 	Datum		options;
 
+	create_table_check_names(server->serverid, rel->rd_rel->relowner,
+							 ddl_schema_name(RelationGetNamespace(rel)), RelationGetRelationName(rel));
 	options_get_server(server->serverid, &server_options);
 	if (server_may_map(server, &server_options, rel->rd_rel->relowner))
 		return new_table_clauses(archive->server, archive->options, RelationGetRelationName(rel));
