@@ -2,8 +2,10 @@
  * The file catalog: a warehouse directory in which namespaces and tables are
  * directories, and a table's newest metadata file is found by its name.
  */
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/sort.h"
 #include "catalogs/file_catalog.h"
 #include "catalogs/file_versions.h"
 #include "io/backend.h"
@@ -321,6 +323,34 @@ list_current_namespace(void *arg)
 	(void) list_namespace(listing, current.name, current.location);
 }
 
+COMPARE_BY_STRING(compare_tables, CatalogEntry, ident.name);
+
+/* Adds the tables of "plain.db" that those of plain do not hide.  Returns whether either exists. */
+static bool
+list_hive_directory(Listing *listing, const char *name, const char *plain, bool has_plain)
+{
+	Namespace	hive = {name, lake_printf(listing->arena, "%s.db", plain)};
+	size_t		first = listing->tables.count;
+	size_t		kept = first;
+
+	if (!has_plain)
+		return list_namespace(listing, hive.name, hive.location);
+	listing->current = listing->namespaces.count;
+	lake_array_append(&listing->namespaces, hive);
+
+	/* Credentials can be limited to the plain directory. */
+	(void) access_guard_call(listing->guard, list_current_namespace, listing);
+	for (size_t i = first; i < listing->tables.count; i++)
+	{
+		CatalogEntry *tables = listing->tables.items;
+
+		if (bsearch(&tables[i], tables, first, sizeof *tables, compare_tables) == NULL)
+			tables[kept++] = tables[i];
+	}
+	listing->tables.count = kept;
+	return true;
+}
+
 bool
 file_catalog_list(LakeArena *arena, ObjectStore *store, const char *warehouse,
 				  const char *name_space, AccessGuard guard, bool is_sample,
@@ -336,18 +366,7 @@ file_catalog_list(LakeArena *arena, ObjectStore *store, const char *warehouse,
 		location = namespace_location(arena, warehouse, name_space);
 	exists = list_namespace(&listing, name_space, location);
 	if (name_space != NULL)
-	{
-		Namespace	hive = {name_space, lake_printf(arena, "%s.db", location)};
-
-		listing.current = listing.namespaces.count;
-		lake_array_append(&listing.namespaces, hive);
-
-		/* Credentials can be limited to the plain directory. */
-		if (exists)
-			(void) access_guard_call(guard, list_current_namespace, &listing);
-		else
-			exists = list_namespace(&listing, hive.name, hive.location);
-	}
+		exists = list_hive_directory(&listing, name_space, location, exists);
 	for (; name_space == NULL && listing.current < listing.namespaces.count &&
 		 !is_complete(&listing, listing.current); listing.current++)
 	{

@@ -683,7 +683,7 @@ check_plain_name(const char *name, const char *punctuation)
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("permission denied to use name \"%s\" in the location of a lake table", name),
-				errdetail("A name with a special meaning in paths requires the privileges of the server's owner."),
+				errdetail("A name with a special meaning in paths requires the table's owner to have the privileges of the server's owner."),
 				errhint("Use letters, digits, underscores and hyphens, and avoid \"%s\".", SINK_LOG));
 }
 

@@ -527,7 +527,7 @@ add_checked_users(List *relids, const TableChange *change)
 		if (!is_related && is_lake && shares_schema(relid) && ddl_may_reuse_name(change))
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot alter type \"%s\" because foreign table \"%s\" of another role uses it",
+					errmsg("cannot alter \"%s\" because foreign table \"%s\" of another role uses its row type",
 						   change->name, get_rel_name(relid)),
 					errdetail("Its lake table would keep the old attributes, which are matched by name."),
 					errhint("Give both the same owner, or run the command as a member of role \"%s\".",

@@ -274,11 +274,13 @@ ddl_analyze_using(AlterTableStmt *statement)
 
 	foreach_node(AlterTableCmd, command, statement->cmds)
 	{
+		Oid			relid = with_using(command) == NULL ? InvalidOid :
+			AlterTableLookupRelation(statement, AccessExclusiveLock);
 		Relation	rel;
 
-		if (with_using(command) == NULL)
+		if (!OidIsValid(relid))
 			continue;
-		rel = table_open(AlterTableLookupRelation(statement, AccessExclusiveLock), NoLock);
+		rel = table_open(relid, NoLock);
 		with_using(command)->constraints = analyze_using(rel, command, NIL);
 		table_close(rel, NoLock);
 	}

@@ -314,7 +314,9 @@ check_range_order(Oid range)
 		const TypeCacheEntry *entry = lookup_type_cache(part, TYPECACHE_CMP_PROC | TYPECACHE_RANGE_INFO);
 		Oid			function = entry->rng_cmp_proc_finfo.fn_oid;
 
-		if (!identity_trusts_function(function) || !identity_trusts_function(function = entry->cmp_proc))
+		if (identity_trusts_function(function))
+			function = entry->cmp_proc;
+		if (!identity_trusts_function(function))
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot use type %s in a lake table", format_type_be(range)),

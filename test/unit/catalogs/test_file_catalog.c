@@ -243,6 +243,7 @@ listing_finds_tables_only(LakeArena *arena)
 								"ns/inner/c/metadata/v1.metadata.json",
 								"ns/empty/metadata/x", "ns/file",
 								"ns/delta/_delta_log/0.json",
+								"ns.db/b/metadata/v1.metadata.json",
 								"ns.db/hudi/.hoodie/hoodie.properties");
 	CatalogEntry *tables;
 	size_t		count;

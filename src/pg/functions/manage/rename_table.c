@@ -89,7 +89,7 @@ rename_lake_table(Catalog *catalog, const LakeServerOptions *server, TableIdent 
 	registry_check_entry_name(from);
 	registry_check_entry_name(to);
 
-	/* Reject the names that CREATE TABLE rejects. */
+	/* Reject the names that are invalid in a path. */
 	if (!catalog_has(catalog, CATALOG_WRITES_METADATA))
 		(void) catalog_default_location(lake_current_arena(), "/", to.name_space, to.name);
 

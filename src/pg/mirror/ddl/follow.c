@@ -577,35 +577,29 @@ lock_type_user(Oid relid)
 }
 
 /*
- * SET EXPRESSION can rewrite a single partition.  The lake's copies of its rows would be taken for
- * cold rows if their key or time changed.
+ * SET EXPRESSION can rewrite a single partition, whose rows' copies in the lake would be taken for
+ * cold rows if their key or time changed.  With ONLY, it would recompute just the cold rows.
  */
 static void
-partition_recomputed(Oid relid)
+follow_set_expression(Oid relid, const AlterTableStmt *statement)
 {
-	foreach_ptr(const Mirror, mirror, mirrors_containing(get_partition_parent(relid, true)))
+	bool		is_set = false;
+	bool		skips_partitions = !statement->relation->inh && get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE;
+
+	foreach_ptr(const AlterTableCmd, subcommand, statement->cmds)
+		is_set |= compat_is_set_expression(subcommand);
+	foreach_ptr(const Mirror, mirror, is_set ? mirrors_containing(relid) : NIL)
 	{
+		if (mirror->source == relid && !skips_partitions)
+			continue;
 		if (is_tiered(mirror))
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot set a generation expression in a partition of tiered table \"%s\"",
+					errmsg("cannot set a generation expression in only part of tiered table \"%s\"",
 						   get_rel_name(mirror->source)),
-					errhint("Alter the tiered table itself."));
+					errhint("Alter the tiered table itself, without ONLY."));
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	}
-}
-
-/* With ONLY, the partitions keep their expressions and values, but cold rows would be recomputed. */
-static void
-check_recomputes_partitions(Oid relid, const AlterTableStmt *statement)
-{
-	if (!statement->relation->inh && get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE &&
-		is_tiered(mirror_of_source(relid)))
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot set a generation expression in tiered table \"%s\" without its partitions",
-					   get_rel_name(relid)),
-				errhint("Do not specify the ONLY keyword."));
 }
 
 /* Follows whatever the command has done to a relation and its descendants. */
@@ -616,15 +610,8 @@ relation_changed(Oid relid, const Command *command)
 	List	   *relids = with_descendants(list_make1_oid(relid));
 	int			checked = needs_check(command->statement) ? list_length(relids) : 0;
 
-	foreach_ptr(const AlterTableCmd, subcommand,
-				IsA(command->statement, AlterTableStmt) ? ((AlterTableStmt *) command->statement)->cmds : NIL)
-	{
-		if (!compat_is_set_expression(subcommand))
-			continue;
-		check_recomputes_partitions(relid, (AlterTableStmt *) command->statement);
-		if (get_rel_relispartition(relid))
-			partition_recomputed(relid);
-	}
+	if (IsA(command->statement, AlterTableStmt))
+		follow_set_expression(relid, (AlterTableStmt *) command->statement);
 	foreach_oid(parent, get_rel_relispartition(relid) ? NIL : relation_parents(relid, NULL))
 	{
 		/* A child's keys are not checked, and would replace cold rows. */
