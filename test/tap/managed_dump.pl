@@ -182,6 +182,15 @@ like(error_of("LOAD 'lakefdw'; SET ROLE app; CREATE TABLE exports.t (n int) USIN
 	qr/also read by foreign table "public.exported"/, "$_: a role cannot add files to another's Parquet table")
   foreach qw(iceberg delta);
 
+$node->safe_psql('db', "LOAD 'lakefdw'; SET ROLE app;
+	CREATE TABLE app.moved (n int) USING iceberg; ALTER TABLE app.moved SET SCHEMA exports");
+$node->command_ok([ 'pg_dump', '--schema-only', '-f', "$dir/schema", $node->connstr('db') ], 'pg_dump --schema-only');
+$node->safe_psql('postgres', 'CREATE DATABASE rebuilt');
+$node->safe_psql('rebuilt', slurp_file("$dir/schema"));
+is(($node->psql('rebuilt', 'SET ROLE app; INSERT INTO exports.moved VALUES (2); RESET ROLE; TABLE exported'))[1],
+	1, '... does not place a renamed table among those files');
+$node->safe_psql('db', "LOAD 'lakefdw'; DROP TABLE exports.moved");
+
 $node->safe_psql('db', 'ALTER TABLE app.own RENAME TO renamed');
 $node->safe_psql('db', 'DROP TABLE app.parent');
 like($node->safe_psql('db', $entries), qr/^(pgbench_\w+ ){4}renamed$/, 'lake tables still follow');

@@ -777,6 +777,13 @@ create_lake_table(Oid relid)
 
 /* ---- tables that a dump restores; see catalog/placeholder.c ---- */
 
+/*
+ * A restore cannot check a location, since the table's owner and the other tables arrive later.
+ * So the location must not depend on the table's names: by renaming it, a role could add files to
+ * a directory that another role's table reads.  The catalog appends a random suffix.
+ */
+static const TableIdent placeholder_directory = {"lakefdw_restored", "table"};
+
 /* The new UUID makes the foreign table match its columns by name, as its ids are the original's. */
 static Placeholder
 make_placeholder(Oid relid, Catalog *catalog, const LakeTableOptions *options)
@@ -786,7 +793,7 @@ make_placeholder(Oid relid, Catalog *catalog, const LakeTableOptions *options)
 	Relation	rel = table_open(relid, AccessShareLock);
 	const KeyValue properties[] = {{PROPERTY_INFINITY, "true"}, {PROPERTY_STANDS_FOR, options->table_uuid}};
 	TableCreation creation = {
-		.location = default_location(catalog, options_ident(options)),
+		.location = default_location(catalog, placeholder_directory),
 		.format_version = format->default_version,
 		.schema = make_schema(arena, rel, false, false),
 		.property_count = options->table_uuid != NULL ? 2 : 1,
