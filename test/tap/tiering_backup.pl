@@ -303,6 +303,15 @@ like((run_command([ 'pg_restore', '-v', '--clean', '-d', $node->connstr('test'),
 # ---- restore dumps that predate a migration ----
 
 sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+sql('test', tables_sql('file', 'recalled'));
+dump_database('test');
+sql('test', qq{SELECT lake.set_tiering('keyed', NULL); UPDATE keyed SET at = '2999-01-01' WHERE id = 1;
+	SELECT lake.set_tiering('keyed', 'at', '1 year'); $REFRESH UPDATE keyed_lake SET v = '8' WHERE id = 2});
+replace_database();
+is(sql('test', "$REFRESH SELECT sum(id), max(v) FROM keyed_lake"), '31|7',
+	'a later change of cold rows does not keep later refreshes from being rolled back');
+
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
 sql('test', tables_sql('file', 'migrated') . "INSERT INTO keyless VALUES (64, '2000-01-01')");
 dump_database('test', '-t', 'keyless');
 my $refresh_keyless = "CALL lake.refresh_mirrors('keyless');";

@@ -330,8 +330,15 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 		}
 		else
 		{
-			has_commits = true;
-			version.is_changed |= snapshot_summary_value(info, SUMMARY_MIRROR_COLD) == NULL;
+			bool		is_foreign = snapshot_summary_value(info, SUMMARY_MIRROR_COLD) == NULL;
+
+			/*
+			 * To keep the original's later changes of cold rows, a restored
+			 * database would also have to keep its refreshes, which can have
+			 * removed or converted rows that are cold in the backup.
+			 */
+			has_commits |= is_foreign || !has_other_writer(relation);
+			version.is_changed |= is_foreign;
 		}
 	}
 	if (candidate != -1)

@@ -108,8 +108,8 @@ typedef struct MirrorVersion
 	bool		lacks_cold_rows;	/* is it older than TieringState.refresh? */
 	bool		is_changed;		/* may another writer have changed hot rows? */
 	bool		is_ahead;		/* may it include later refreshes? */
-	bool		omits_commits;	/* has a commit of rows followed a later
-								 * refresh? */
+	bool		omits_commits;	/* has a commit that should be kept followed a
+								 * later refresh? */
 } MirrorVersion;
 
 /*
