@@ -311,6 +311,20 @@ replace_database();
 is(sql('test', "$REFRESH SELECT sum(id), max(v) FROM keyed_lake"), '31|7',
 	'a later change of cold rows does not keep later refreshes from being rolled back');
 
+my $expire = "SELECT FROM lake.expire_snapshots('keyed_lake', '2999-01-01', 1);";
+
+dump_database('test');
+sql('test', "UPDATE keyed SET v = '6'; $REFRESH $expire");
+replace_database();
+is(sql('test', "$REFRESH SELECT sum(id), min(v) FROM keyed_lake"), '31|7', 'a recall that was rolled back does not count');
+dump_database('test');
+sql('test', "SELECT lake.set_tiering('keyed', NULL); UPDATE keyed SET at = '2999-01-01' WHERE id = 1; $REFRESH $expire");
+replace_database();
+like(error('test', $_), qr/were moved back after this database was backed up/, "a recall that cannot be rolled back: $_")
+  foreach 'TABLE keyed_lake', "CALL lake.refresh_mirrors('keyed')";
+sql('test', "SELECT lake.drop_mirror('keyed')");
+is(sql('test', 'SELECT sum(id) FROM keyed_lake'), 31, '... leaves all rows in the lake table');
+
 sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
 sql('test', tables_sql('file', 'migrated') . "INSERT INTO keyless VALUES (64, '2000-01-01')");
 dump_database('test', '-t', 'keyless');

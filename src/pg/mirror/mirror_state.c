@@ -283,8 +283,8 @@ find_refresh(const SnapshotInfo *info, const char *verified, const MirrorState *
 	return true;
 }
 
-MirrorVersion
-mirror_find_version(const LakeRelation *relation, const MirrorState *state)
+static MirrorVersion
+search_ancestors(const LakeRelation *relation, const MirrorState *state)
 {
 	LakeArena  *arena = lake_current_arena();
 	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
@@ -355,9 +355,34 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 	return version;
 }
 
+MirrorVersion
+mirror_find_version(const LakeRelation *relation, const MirrorState *state)
+{
+	MirrorVersion version = search_ancestors(relation, state);
+	const char *recall = table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_RECALL);
+
+	/*
+	 * Rows that moved back after a backup can have been converted, or have
+	 * become recent.  Only a rollback makes them its cold rows again.
+	 */
+	version.precedes_recall = recall != NULL && strtoi64(recall, NULL, 10) > state->refresh;
+	if (version.precedes_recall && state->is_tiered && state->tiering.boundary != DT_NOBEGIN)
+	{
+		version.omits_commits = false;
+		version.has_other_rows = !version.is_found || version.is_assumed;
+	}
+	return version;
+}
+
 void
 mirror_check_version(const LakeRelation *relation, const MirrorVersion *version)
 {
+	if (version->has_other_rows)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cold rows of mirror \"%s\" were moved back after this database was backed up", relation->name),
+				errdetail("The snapshot with their values at that time has expired."),
+				errhint("Restore a later backup, or call lake.drop_mirror() to read the lake table as it is now."));
 	if (version->lacks_cold_rows)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

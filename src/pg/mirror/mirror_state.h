@@ -22,6 +22,9 @@
  */
 #define PROPERTY_MIRROR_VERIFIED "lakefdw.mirror-verified"
 
+/* The table property with the number of the last refresh that replaced rows that had moved back */
+#define PROPERTY_MIRROR_RECALL "lakefdw.mirror-recall"
+
 /* Takes the place of a refresh's number in a change of cold rows */
 #define MIRROR_COLD_CHANGE (-1)
 
@@ -106,6 +109,9 @@ typedef struct MirrorVersion
 
 	/* For a tiered mirror: */
 	bool		lacks_cold_rows;	/* is it older than TieringState.refresh? */
+	bool		precedes_recall;	/* is the state older than
+									 * PROPERTY_MIRROR_RECALL? */
+	bool		has_other_rows; /* may that have replaced its cold rows? */
 	bool		is_changed;		/* may another writer have changed hot rows? */
 	bool		is_ahead;		/* may it include later refreshes? */
 	bool		omits_commits;	/* has a commit that should be kept followed a
@@ -119,7 +125,7 @@ typedef struct MirrorVersion
  */
 extern MirrorVersion mirror_find_version(const LakeRelation *relation, const MirrorState *state);
 
-/* Raises 55000 if version->lacks_cold_rows is set. */
+/* Raises 55000 if version->lacks_cold_rows or has_other_rows is set. */
 extern void mirror_check_version(const LakeRelation *relation, const MirrorVersion *version);
 
 #endif							/* LAKE_MIRROR_STATE_H */

@@ -140,6 +140,13 @@ refresh_count_cold_rows(const Mirror *mirror, QueryScope *scope, const char *con
 	return rows;
 }
 
+static void
+record_recall(const Refresh *refresh)
+{
+	property_change_add(history_open(refresh->mirror->target, InvalidOid), 1,
+						&(KeyValue) {PROPERTY_MIRROR_RECALL, psprintf(INT64_FORMAT, refresh->state.refresh)});
+}
+
 /* Returns the lake table to the version that the state describes, or marks all of it as stale. */
 static void
 restore_version(Refresh *refresh)
@@ -150,6 +157,10 @@ restore_version(Refresh *refresh)
 	int64		wanted = version.snapshot == NULL ? -1 : version.snapshot->id;
 
 	mirror_writer_claim(relation);
+
+	/* The rollback undoes the recall, but not its record. */
+	if (version.precedes_recall)
+		record_recall(refresh);
 	relation = history_open(relation->relid, InvalidOid);
 	refresh->writer.number = version.last_refresh + 1;
 	refresh->writer.base_id = head;
@@ -314,15 +325,14 @@ run_refresh(void *arg)
 		refresh->state.refresh = refresh->writer.number;
 	refresh->state.is_copied = true;
 	mirror_state_replace(mirror->target, refresh->snapshot, &refresh->state);
-	CommandCounterIncrement();
+	ddl_push_snapshot();
+	if (refresh->state.stale != NIL && refresh->state.tiering.drops > 0 && refresh->boundary.value == DT_NOBEGIN)
+		record_recall(refresh);
 
 	/* The rest of the transaction must find a snapshot with this number. */
 	if (refresh->is_embedded)
-	{
-		ddl_push_snapshot();
 		(void) history_open(mirror->target, InvalidOid);
-		PopActiveSnapshot();
-	}
+	PopActiveSnapshot();
 }
 
 static RefreshResult
