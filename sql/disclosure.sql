@@ -191,8 +191,17 @@ RESET ROLE;
 BEGIN;
 GRANT ALL ON ids TO regress_clerk;
 SET LOCAL ROLE regress_clerk;
+SAVEPOINT refused;
 \set VERBOSITY sqlstate
 SELECT lake.remove_orphan_files('ids');
+ROLLBACK TO refused;
+-- nor does it cover properties, which can make one column show another's values
+SELECT lake.set_properties('ids', '{"lakefdw.replaces.2": "1"}');
+ROLLBACK TO refused;
+SELECT lake.unset_properties('ids', '{schema.name-mapping.default}');
+ROLLBACK TO refused;
+-- or moving main
+SELECT lake.replace_branch('ids', 'main');
 \set VERBOSITY default
 ROLLBACK;
 

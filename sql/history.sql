@@ -217,7 +217,7 @@ SELECT * FROM branches;
 CREATE ROLE regress_auditor;
 GRANT USAGE ON SCHEMA history, lake TO regress_auditor;
 GRANT SELECT ON t TO regress_auditor;
-GRANT SELECT, INSERT, UPDATE, DELETE, TRUNCATE ON w_audit TO regress_auditor;
+GRANT ALL ON w_audit TO regress_auditor;
 SET ROLE regress_auditor;
 SELECT try('SELECT lake.fast_forward(''w_audit'', ''main'', ''audit'')');
 SELECT try(format('SELECT lake.rollback_to_snapshot(''w_audit'', %s)', id('w_audit', 1)));

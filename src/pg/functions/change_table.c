@@ -20,6 +20,7 @@
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 #include "table/format.h"
@@ -36,7 +37,7 @@ change_check_command(const char *function)
 /*
  * Writes privileges on a foreign table whose options select another branch or
  * an old version must not allow changes to main.  The owner, who could change
- * the options anyway, and roles with MAINTAIN are exempt.
+ * the options anyway, is exempt.
  */
 static void
 check_is_main(Oid relid)
@@ -47,7 +48,7 @@ check_is_main(Oid relid)
 	if (options.selector.kind == LAKE_SELECT_CURRENT ||
 		(options.selector.kind == LAKE_SELECT_REF &&
 		 strcmp(options.selector.ref, "main") == 0) ||
-		compat_may_maintain(relid, GetUserId()))
+		has_privs_of_role(GetUserId(), relation_owner(relid)))
 		return;
 	ereport(ERROR,
 			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -61,8 +62,9 @@ static void
 check_privilege(Oid relid, ChangePrivilege privilege)
 {
 	if (privilege == CHANGE_AS_EITHER)
-		privilege = compat_may_maintain(relid, GetUserId()) ? CHANGE_AS_OWNER : CHANGE_AS_WRITER;
-	if (privilege == CHANGE_AS_OWNER && !compat_may_maintain(relid, GetUserId()))
+		privilege = compat_may_maintain(relid, GetUserId()) ? CHANGE_AS_MAINTAINER : CHANGE_AS_WRITER;
+	if ((privilege == CHANGE_AS_MAINTAINER && !compat_may_maintain(relid, GetUserId())) ||
+		(privilege == CHANGE_AS_OWNER && !has_privs_of_role(GetUserId(), relation_owner(relid))))
 		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_FOREIGN_TABLE,
 					   get_rel_name(relid));
 	if (privilege == CHANGE_AS_WRITER && !selector_may_roll_back(relid, GetUserId()))

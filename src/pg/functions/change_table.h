@@ -13,8 +13,9 @@
 typedef enum ChangePrivilege
 {
 	CHANGE_AS_WRITER,			/* INSERT, UPDATE, DELETE and TRUNCATE */
-	CHANGE_AS_OWNER,			/* ownership, or MAINTAIN since PostgreSQL 17 */
-	CHANGE_AS_EITHER
+	CHANGE_AS_MAINTAINER,		/* ownership, or MAINTAIN since PostgreSQL 17 */
+	CHANGE_AS_EITHER,			/* one of the above */
+	CHANGE_AS_OWNER
 } ChangePrivilege;
 
 /*

@@ -152,7 +152,9 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 static Datum
 set_branch(FunctionCallInfo fcinfo, const char *function, bool replaces)
 {
-	LakeRelation *relation = change_open_ref(fcinfo, function, CHANGE_AS_OWNER);
+	/* Setting main changes the table's rows, which MAINTAIN does not allow. */
+	bool		is_main = !PG_ARGISNULL(1) && strcmp(text_to_cstring(PG_GETARG_TEXT_PP(1)), "main") == 0;
+	LakeRelation *relation = change_open_ref(fcinfo, function, is_main ? CHANGE_AS_OWNER : CHANGE_AS_MAINTAINER);
 	HistoryChange change = {
 		.ref = get_name(fcinfo, false),
 		.max_ref_age_ms = get_age_ms(fcinfo, 3, "max_ref_age"),
@@ -176,7 +178,7 @@ static Datum
 set_tag(FunctionCallInfo fcinfo, const char *function, bool replaces)
 {
 	LakeRelation *relation = change_open_ref(fcinfo, function,
-											 replaces ? CHANGE_AS_OWNER : CHANGE_AS_EITHER);
+											 replaces ? CHANGE_AS_MAINTAINER : CHANGE_AS_EITHER);
 	HistoryChange change = {
 		.ref = get_name(fcinfo, true),
 		.is_tag = true,
@@ -219,7 +221,7 @@ lakefdw_replace_tag(PG_FUNCTION_ARGS)
 static bool
 drop_ref(FunctionCallInfo fcinfo, const char *function, bool is_tag)
 {
-	LakeRelation *relation = change_open_ref(fcinfo, function, CHANGE_AS_OWNER);
+	LakeRelation *relation = change_open_ref(fcinfo, function, CHANGE_AS_MAINTAINER);
 	HistoryChange change = {
 		.kind = HISTORY_DROP_REF,
 		.ref = get_name(fcinfo, is_tag),

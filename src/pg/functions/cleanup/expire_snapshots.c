@@ -331,7 +331,7 @@ Datum
 lakefdw_expire_snapshots(PG_FUNCTION_ARGS)
 {
 	Expiration	expiration = {
-		.relation = change_open(fcinfo, "lake.expire_snapshots()", CHANGE_AS_OWNER),
+		.relation = change_open(fcinfo, "lake.expire_snapshots()", CHANGE_AS_MAINTAINER),
 		.is_dry_run = !PG_ARGISNULL(ARG_DRY_RUN) && PG_GETARG_BOOL(ARG_DRY_RUN)
 	};
 	ExpiryRules rules = get_rules(fcinfo);

@@ -390,7 +390,7 @@ lakefdw_remove_orphan_files(PG_FUNCTION_ARGS)
 {
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 	Oid			relid = change_check(fcinfo, "lake.remove_orphan_files()",
-									 CHANGE_AS_OWNER);
+									 CHANGE_AS_MAINTAINER);
 	LakeRelation *relation = open_newest(relid, NULL);
 	int64		older_than = get_older_than(fcinfo);
 	const char *location = get_location(fcinfo, relation);

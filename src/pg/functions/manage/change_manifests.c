@@ -14,7 +14,7 @@ Datum
 lakefdw_rewrite_manifests(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = change_open(fcinfo, "lake.rewrite_manifests()",
-										 CHANGE_AS_OWNER);
+										 CHANGE_AS_MAINTAINER);
 	RewrittenManifests counts = rewrite_manifests(relation);
 	Datum		values[] = {Int32GetDatum(counts.rewritten), Int32GetDatum(counts.added)};
 	bool		nulls[lengthof(values)] = {0};

@@ -1,6 +1,9 @@
 /*
  * lake.set_properties() and lake.unset_properties(), which change table
  * properties as part of the current transaction.
+ *
+ * MAINTAIN is not enough.  A name mapping decides which values a column shows,
+ * and adding a Delta constraint tests any condition on the rows.
  */
 #include "postgres.h"
 

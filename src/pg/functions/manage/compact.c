@@ -131,7 +131,7 @@ get_filter(FunctionCallInfo fcinfo, Oid relid)
 Datum
 lakefdw_rewrite_data_files(PG_FUNCTION_ARGS)
 {
-	Oid			relid = change_check(fcinfo, "lake.rewrite_data_files()", CHANGE_AS_OWNER);
+	Oid			relid = change_check(fcinfo, "lake.rewrite_data_files()", CHANGE_AS_MAINTAINER);
 	const Predicate *filter = PG_ARGISNULL(ARG_WHERE) ? NULL : get_filter(fcinfo, relid);
 
 	/* The sort order, which points into the metadata, is needed until commit. */
@@ -162,7 +162,7 @@ Datum
 lakefdw_rewrite_position_delete_files(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = change_open(fcinfo, "lake.rewrite_position_delete_files()",
-										 CHANGE_AS_OWNER);
+										 CHANGE_AS_MAINTAINER);
 	RewriteOptions options = rewrite_options_parse(lake_current_arena(),
 												   REWRITE_POSITION_DELETES,
 												   rewrite_files_write_options(relation),
