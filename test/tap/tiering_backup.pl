@@ -326,6 +326,37 @@ sql('test', "SELECT lake.drop_mirror('keyed')");
 is(sql('test', 'SELECT sum(id) FROM keyed_lake'), 31, '... leaves all rows in the lake table');
 
 sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+sql('test', tables_sql('file', 'idle') . $REFRESH);
+dump_database('test');
+sql('test', "SELECT lake.set_tiering('keyed', NULL); TRUNCATE keyed; $REFRESH");
+replace_database();
+like(error('test', $expire), qr/before it is refreshed/, 'the snapshot of a restored mirror does not expire');
+sql('test', "SELECT lake.drop_mirror('keyed')");
+is(sql('test', 'SELECT sum(id) FROM keyed_lake'), 31, 'drop_mirror returns an idle mirror to that snapshot');
+
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+sql('test', tables_sql('file', 'two_dumps') . $REFRESH);
+dump_database('test');
+sql('test', "INSERT INTO keyed VALUES (32, '2000-01-01'); $REFRESH");
+dump_database('test', '-f', "$dir/other");
+replace_database();
+sql('test', "$REFRESH INSERT INTO keyed VALUES (64, '2999-01-01'); $REFRESH");
+rename "$dir/other", "$dir/dump" or die $!;
+replace_database();
+like(error('test', 'TABLE keyed_lake'), qr/older than its cold rows/, 'the number of an undone refresh is not reused');
+
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+sql('test', tables_sql('file', 'pending'));
+dump_database('test', '-f', "$dir/other");
+sql('test', "SELECT lake.set_tiering('keyed', NULL)");
+dump_database('test');
+replace_database();
+sql('test', "$REFRESH $expire");
+rename "$dir/other", "$dir/dump" or die $!;
+replace_database();
+like(error('test', 'TABLE keyed_lake'), qr/were moved back/, 'a recall is recorded even if a restore precedes its refresh');
+
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
 sql('test', tables_sql('file', 'migrated') . "INSERT INTO keyless VALUES (64, '2000-01-01')");
 dump_database('test', '-t', 'keyless');
 my $refresh_keyless = "CALL lake.refresh_mirrors('keyless');";

@@ -169,6 +169,7 @@ catch_up(void *arg)
 	const Mirror *mirror = refresh_lock(((const Mirror *) arg)->target);
 	const MirrorStatus *status;
 	const char *obstacle = NULL;
+	bool		is_current;
 	RefreshResult result;
 
 	if (mirror == NULL)
@@ -177,8 +178,13 @@ catch_up(void *arg)
 	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
 	PushActiveSnapshot(GetLatestSnapshot());
 	status = mirror_status_read(mirror->target, GetActiveSnapshot(), true);
+	is_current = status->queued_rows == 0 && status->state.stale == NIL;
+
+	/* After a restore, the current snapshot can lack cold rows. */
+	if (is_current && mirror_has_cold_rows(mirror))
+		is_current = !refresh_find_version(mirror, &status->state).awaits_rollback;
 	PopActiveSnapshot();
-	if (status->queued_rows == 0 && status->state.stale == NIL)
+	if (is_current)
 		return;
 	if (status->trouble.failures > 0)
 		obstacle = _("the last refresh has failed");

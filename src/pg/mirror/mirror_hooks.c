@@ -415,6 +415,12 @@ before_expiry(const LakeRelation *relation)
 	MirrorVersion version = mirror_find_version(relation, &state);
 	KeyValue	verified = {PROPERTY_MIRROR_VERIFIED};
 
+	if (version.awaits_rollback)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot expire snapshots of mirror \"%s\" before it is refreshed", relation->name),
+				errdetail("The cold rows of this restored database are in an earlier snapshot."),
+				errhint("Call lake.refresh_mirrors()."));
 	if (!state.is_copied || relation->snapshot == NULL || version.last_refresh != state.refresh)
 		return;
 

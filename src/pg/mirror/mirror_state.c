@@ -366,12 +366,31 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 	 * become recent.  Only a rollback makes them its cold rows again.
 	 */
 	version.precedes_recall = recall != NULL && strtoi64(recall, NULL, 10) > state->refresh;
-	if (version.precedes_recall && state->is_tiered && state->tiering.boundary != DT_NOBEGIN)
+	if (!state->is_tiered || state->tiering.boundary == DT_NOBEGIN)
+		return version;
+	version.awaits_rollback = version.is_found && version.last_refresh > state->refresh && has_other_writer(relation);
+	if (version.precedes_recall)
 	{
 		version.omits_commits = false;
 		version.has_other_rows = !version.is_found || version.is_assumed;
 	}
 	return version;
+}
+
+int64
+mirror_unused_number(const LakeRelation *relation, int64 last)
+{
+	LakeArena  *arena = lake_current_arena();
+	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
+	const SnapshotInfo *info;
+	int64		number;
+
+	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
+	{
+		if (snapshot_summary_id(info, SUMMARY_MIRROR_REFRESH, &number) && number < PG_INT64_MAX / 2)
+			last = Max(last, number);
+	}
+	return last + 1;
 }
 
 void

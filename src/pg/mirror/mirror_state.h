@@ -112,6 +112,8 @@ typedef struct MirrorVersion
 	bool		precedes_recall;	/* is the state older than
 									 * PROPERTY_MIRROR_RECALL? */
 	bool		has_other_rows; /* may that have replaced its cold rows? */
+	bool		awaits_rollback;	/* has another database refreshed it
+									 * since? */
 	bool		is_changed;		/* may another writer have changed hot rows? */
 	bool		is_ahead;		/* may it include later refreshes? */
 	bool		omits_commits;	/* has a commit that should be kept followed a
@@ -124,6 +126,12 @@ typedef struct MirrorVersion
  * mirror it is the newest one without a later refresh.  Allocates in the current memory context.
  */
 extern MirrorVersion mirror_find_version(const LakeRelation *relation, const MirrorState *state);
+
+/*
+ * Returns a number above last that no snapshot has.  If that of a refresh that was rolled back were
+ * reused, a backup that includes that refresh would take the new snapshot for its own.
+ */
+extern int64 mirror_unused_number(const LakeRelation *relation, int64 last);
 
 /* Raises 55000 if version->lacks_cold_rows or has_other_rows is set. */
 extern void mirror_check_version(const LakeRelation *relation, const MirrorVersion *version);

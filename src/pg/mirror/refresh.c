@@ -162,7 +162,7 @@ restore_version(Refresh *refresh)
 	if (version.precedes_recall)
 		record_recall(refresh);
 	relation = history_open(relation->relid, InvalidOid);
-	refresh->writer.number = version.last_refresh + 1;
+	refresh->writer.number = mirror_unused_number(relation, version.last_refresh);
 	refresh->writer.base_id = head;
 	boundary_check(&refresh->boundary, relation);
 	mirror_check_version(relation, &version);

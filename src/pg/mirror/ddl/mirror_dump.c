@@ -359,6 +359,10 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 		mirror_queue_clear(mirror, GetActiveSnapshot());
 	state.is_copied |= !row->nulls[DUMP_REFRESH];
 	state.refresh = Max(state.refresh, refresh);
+
+	/* Rows may have moved back, which the next refresh must then record. */
+	if (refresh > 0 && DatumGetBool(row->values[DUMP_IS_STALE]))
+		state.tiering.drops++;
 	if (state.is_copied)
 		mirror_state_replace(mirror->target, NULL, &state);
 	if (row->nulls[DUMP_IS_STALE] && !row->nulls[DUMP_BOUNDARY])
