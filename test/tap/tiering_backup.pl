@@ -334,16 +334,19 @@ like(error('test', $expire), qr/before it is refreshed/, 'the snapshot of a rest
 sql('test', "SELECT lake.drop_mirror('keyed')");
 is(sql('test', 'SELECT sum(id) FROM keyed_lake'), 31, 'drop_mirror returns an idle mirror to that snapshot');
 
-sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
-sql('test', tables_sql('file', 'two_dumps') . $REFRESH);
-dump_database('test');
-sql('test', "INSERT INTO keyed VALUES (32, '2000-01-01'); $REFRESH");
-dump_database('test', '-f', "$dir/other");
-replace_database();
-sql('test', "$REFRESH INSERT INTO keyed VALUES (64, '2999-01-01'); $REFRESH");
-rename "$dir/other", "$dir/dump" or die $!;
-replace_database();
-like(error('test', 'TABLE keyed_lake'), qr/older than its cold rows/, 'the number of an undone refresh is not reused');
+foreach my $ending ('', $expire)
+{
+	sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+	sql('test', tables_sql('file', 'two_dumps' . length $ending) . $REFRESH);
+	dump_database('test');
+	sql('test', "INSERT INTO keyed VALUES (32, '2000-01-01'); $REFRESH");
+	dump_database('test', '-f', "$dir/other");
+	replace_database();
+	sql('test', "INSERT INTO keyed VALUES (64, '2999-01-01'); $REFRESH $ending");
+	rename "$dir/other", "$dir/dump" or die $!;
+	replace_database();
+	like(error('test', 'TABLE keyed_lake'), qr/older than its cold rows/, "a later backup notices its undone refresh $ending");
+}
 
 sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
 sql('test', tables_sql('file', 'pending'));

@@ -355,6 +355,26 @@ search_ancestors(const LakeRelation *relation, const MirrorState *state)
 	return version;
 }
 
+/* Each writer numbers its refreshes in a range of this size. */
+#define REFRESHES_PER_WRITER INT64CONST(1000000000000)
+
+/* Returns the start of the current writer's range, and tells whether a takeover has undone a refresh. */
+static int64
+read_takeovers(const LakeRelation *relation, int64 refresh, bool *is_undone)
+{
+	const char *next = table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_TAKEOVERS);
+	int64		start = 0;
+
+	*is_undone = false;
+	for (; next != NULL && start < PG_INT64_MAX / 4; next = strchr(next, ','))
+	{
+		next += *next == ',';
+		start += REFRESHES_PER_WRITER;
+		*is_undone |= refresh < start && refresh > strtoi64(next, NULL, 10);
+	}
+	return start;
+}
+
 MirrorVersion
 mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 {
@@ -368,6 +388,8 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 	version.precedes_recall = recall != NULL && strtoi64(recall, NULL, 10) > state->refresh;
 	if (!state->is_tiered || state->tiering.boundary == DT_NOBEGIN)
 		return version;
+	if (version.is_assumed)
+		(void) read_takeovers(relation, state->tiering.refresh, &version.lacks_cold_rows);
 	version.awaits_rollback = version.is_found && version.last_refresh > state->refresh && has_other_writer(relation);
 	if (version.precedes_recall)
 	{
@@ -380,17 +402,9 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 int64
 mirror_unused_number(const LakeRelation *relation, int64 last)
 {
-	LakeArena  *arena = lake_current_arena();
-	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
-	const SnapshotInfo *info;
-	int64		number;
+	bool		is_undone;
 
-	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
-	{
-		if (snapshot_summary_id(info, SUMMARY_MIRROR_REFRESH, &number) && number < PG_INT64_MAX / 2)
-			last = Max(last, number);
-	}
-	return last + 1;
+	return Max(last, read_takeovers(relation, 0, &is_undone)) + 1;
 }
 
 void

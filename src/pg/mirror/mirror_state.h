@@ -25,6 +25,12 @@
 /* The table property with the number of the last refresh that replaced rows that had moved back */
 #define PROPERTY_MIRROR_RECALL "lakefdw.mirror-recall"
 
+/*
+ * The table property that lists, for each database that has taken the mirror over, the last refresh
+ * that it knew.  It has undone any later ones, so backups that rely on those cannot be used.
+ */
+#define PROPERTY_MIRROR_TAKEOVERS "lakefdw.mirror-takeovers"
+
 /* Takes the place of a refresh's number in a change of cold rows */
 #define MIRROR_COLD_CHANGE (-1)
 
@@ -128,7 +134,7 @@ typedef struct MirrorVersion
 extern MirrorVersion mirror_find_version(const LakeRelation *relation, const MirrorState *state);
 
 /*
- * Returns a number above last that no snapshot has.  If that of a refresh that was rolled back were
+ * Returns a number above last that no former writer has used.  If that of an undone refresh were
  * reused, a backup that includes that refresh would take the new snapshot for its own.
  */
 extern int64 mirror_unused_number(const LakeRelation *relation, int64 last);

@@ -90,10 +90,18 @@ mirror_writer_check_database(const LakeRelation *relation)
 void
 mirror_writer_claim(const LakeRelation *relation)
 {
+	KeyValue	pairs[] = {{PROPERTY_MIRROR_WRITER}, {PROPERTY_MIRROR_TAKEOVERS}};
+	const char *earlier;
+
 	/* A commit to a placeholder would keep the catalog from being restored. */
-	if (!mirror_writer_check_database(relation) &&
-		(relation->snapshot != NULL || !catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION)))
-		property_change_add(relation, 1, &(KeyValue) {PROPERTY_MIRROR_WRITER, catalog_identity_name()});
+	if (mirror_writer_check_database(relation) ||
+		(relation->snapshot == NULL && catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION)))
+		return;
+	earlier = table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_TAKEOVERS);
+	pairs[0].value = catalog_identity_name();
+	pairs[1].value = psprintf("%s%s" INT64_FORMAT, earlier != NULL ? earlier : "", earlier != NULL ? "," : "",
+							  mirror_state_read(relation->relid, NULL).refresh);
+	property_change_add(relation, lengthof(pairs), pairs);
 }
 
 bool
