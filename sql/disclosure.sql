@@ -186,6 +186,21 @@ SET LOCAL ROLE regress_landlord;
 DROP TABLE rooms CASCADE;
 ROLLBACK;
 
+-- Functions that compare values need SELECT on them, as a WHERE clause does
+RESET ROLE;
+BEGIN;
+GRANT ALL ON t TO regress_clerk;
+REVOKE SELECT ON t FROM regress_clerk;
+SET LOCAL ROLE regress_clerk;
+SELECT error_of($$SELECT lake.revert_snapshot('t', ref => 'main', on_conflict => 'match')$$);
+SELECT error_of($$SELECT lake.overwrite_partitions('t', 'VALUES (1, ''general'', 1)')$$);
+SELECT error_of($$SELECT lake.rewrite_data_files('t', 'sort', 'fee')$$);
+RESET ROLE;
+GRANT SELECT (ward) ON t TO regress_clerk;
+SET LOCAL ROLE regress_clerk;
+SELECT error_of($$SELECT lake.overwrite_partitions('t', 'VALUES (1, ''general'', 1)')$$);
+ROLLBACK;
+
 -- MAINTAIN, which ALL includes from PostgreSQL 17 on, does not reveal paths
 RESET ROLE;
 BEGIN;

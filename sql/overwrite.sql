@@ -83,7 +83,7 @@ CREATE ROLE regress_overwriter;
 GRANT USAGE ON SCHEMA overwrites TO regress_overwriter;
 SELECT privileges, array_agg(left(try(format('GRANT %s ON t TO regress_overwriter; SET LOCAL ROLE regress_overwriter; SELECT lake.%s',
   privileges, call)), 5) ORDER BY i)
-FROM unnest(ARRAY['DELETE, TRUNCATE', 'INSERT, DELETE', 'INSERT, DELETE, SELECT', 'INSERT, TRUNCATE']) privileges,
+FROM unnest(ARRAY['DELETE, TRUNCATE', 'INSERT, DELETE', 'INSERT, DELETE, SELECT', 'INSERT, TRUNCATE, SELECT (p)']) privileges,
   unnest(ARRAY[$$overwrite('t', 'SELECT 1', 'true')$$, $$overwrite('t', 'SELECT 1', 'n = 1')$$,
     $$overwrite_partitions('t', 'SELECT 1')$$, $$overwrite_partitions('t', 'TABLE v')$$]) WITH ORDINALITY c(call, i)
 GROUP BY 1 ORDER BY 1;

@@ -17,6 +17,7 @@
 #include "pg/history/revert_rows.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/relation/column_binding.h"
+#include "pg/relation/privilege.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/util/runtime_pg.h"
 #include "table/revert_path.h"
@@ -378,6 +379,17 @@ parse_action(const char *name)
 			errhint("Valid values are \"error\", \"skip\" and \"match\"."));
 }
 
+/* A revert can compare rows by value, so its outcome would confirm a guess. */
+static void
+check_may_compare(const LakeRelation *relation)
+{
+	if (!privilege_reads_table(relation->relid, GetUserId()))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied for foreign table %s", relation->name),
+				errdetail("Reverting a snapshot requires the SELECT privilege on all columns."));
+}
+
 /* Unlike a rollback, this can be rebased, so it does not lock the table. */
 Datum
 lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
@@ -386,6 +398,7 @@ lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 															CHANGE_AS_WRITER)};
 	RevertResult result;
 
+	check_may_compare(request.relation);
 	restore_require_chain(request.relation, "lake.revert_snapshot()");
 	request.first_id = inspect_version(fcinfo, request.relation);
 	request.last_id = inspect_version_or(fcinfo, "through", request.relation, request.first_id);

@@ -6,6 +6,7 @@
  */
 #include "postgres.h"
 
+#include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/jsonb.h"
 #include "utils/memutils.h"
@@ -16,6 +17,7 @@
 #include "pg/pending/open_relation.h"
 #include "pg/pushdown/filter_text.h"
 #include "pg/relation/layout_check.h"
+#include "pg/relation/privilege.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/transaction/rewrite_files.h"
 #include "pg/util/runtime_pg.h"
@@ -109,6 +111,22 @@ get_sort_order(FunctionCallInfo fcinfo, const LakeRelation *relation,
 	return write->sort_order;
 }
 
+/* A row's position among rows with known values reveals its sort key. */
+static void
+check_may_sort(const LakeRelation *relation, const LakeSortOrder *order)
+{
+	const LakeBitmap *readable = privilege_readable_fields(relation, GetUserId());
+
+	for (int i = 0; order != NULL && i < order->field_count; i++)
+	{
+		if (!privilege_has_field(readable, order->fields[i].source_id))
+			ereport(ERROR,
+					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					errmsg("permission denied for foreign table %s", relation->name),
+					errdetail("Specifying a sort order requires the SELECT privilege on its columns."));
+	}
+}
+
 /*
  * Returns the predicate of the argument "where".  This can run functions that
  * write to the table, so the version to rewrite must be opened afterwards.
@@ -147,7 +165,10 @@ lakefdw_rewrite_data_files(PG_FUNCTION_ARGS)
 	options.sort_order = get_sort_order(fcinfo, relation, write);
 	MemoryContextSwitchTo(caller);
 	if (!PG_ARGISNULL(ARG_SORT_ORDER))
+	{
+		check_may_sort(relation, options.sort_order);
 		layout_check_sort_keys(relid, relation->table, options.sort_order);
+	}
 	options.filter = filter;
 	result = rewrite_files(relation, &options);
 	values[0] = Int32GetDatum(result.rewritten_data_files);

@@ -25,6 +25,7 @@
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
 #include "pg/relation/layout_check.h"
+#include "pg/relation/privilege.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/ddl_command.h"
@@ -181,6 +182,16 @@ overwrite(FunctionCallInfo fcinfo, const SqlText *sql, InsertStmt *insert, bool 
 	PushActiveSnapshot(GetTransactionSnapshot());
 	how.snapshot = GetActiveSnapshot();
 	relation = lake_relation_open(PG_GETARG_OID(0), &how);
+
+	/*
+	 * The rows that disappear are known to have the new rows' partition
+	 * values.
+	 */
+	if (by_partition && !privilege_reads_partitions(relation, GetUserId()))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied for foreign table %s", relation->name),
+				errdetail("Overwriting partitions requires the SELECT privilege on all partition columns."));
 	table = begin_log(relation);
 	if (by_partition)
 		layout_check_partitioning(relation->relid, relation->table);
