@@ -194,6 +194,7 @@ REVOKE SELECT ON t FROM regress_clerk;
 SET LOCAL ROLE regress_clerk;
 SELECT error_of($$SELECT lake.revert_snapshot('t', ref => 'main', on_conflict => 'match')$$);
 SELECT error_of($$SELECT lake.overwrite_partitions('t', 'VALUES (1, ''general'', 1)')$$);
+SELECT error_of($$SELECT lake.rewrite_data_files('t', "where" => '(CASE WHEN true THEN t END).fee > 0')$$);
 SELECT error_of($$SELECT lake.rewrite_data_files('t', 'sort', 'fee')$$);
 RESET ROLE;
 GRANT SELECT (ward) ON t TO regress_clerk;

@@ -58,7 +58,9 @@ check_privileges(Oid relid, Node *condition)
 	{
 		AttrNumber	attnum = lfirst_node(Var, cell)->varattno;
 
-		if (attnum > 0 && !privilege_reads_column(relid, attnum, GetUserId()))
+		/* The planner can reduce a whole-row reference to any column. */
+		if (attnum > 0 ? !privilege_reads_column(relid, attnum, GetUserId()) :
+			!privilege_reads_table(relid, GetUserId()))
 			aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE, get_rel_name(relid));
 	}
 }
