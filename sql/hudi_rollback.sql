@@ -80,6 +80,19 @@ ALTER FOREIGN TABLE cow ADD CONSTRAINT small CHECK (id < 10);
 SELECT result(format($$SELECT lake.rollback_to_snapshot('cow', %s)$$, :last));
 ALTER FOREIGN TABLE cow DROP CONSTRAINT small;
 
+-- Comparing the rows needs SELECT on all columns.
+BEGIN;
+CREATE ROLE regress_hudi_restorer;
+GRANT USAGE ON SCHEMA hudi_rollback TO regress_hudi_restorer;
+GRANT INSERT, UPDATE, DELETE, TRUNCATE, SELECT (id) ON cow TO regress_hudi_restorer;
+SET LOCAL ROLE regress_hudi_restorer;
+SELECT result(format($$SELECT lake.rollback_to_snapshot('cow', %s)$$, :last));
+RESET ROLE;
+GRANT SELECT ON cow TO regress_hudi_restorer;
+SET LOCAL ROLE regress_hudi_restorer;
+SELECT result(format($$SELECT lake.rollback_to_snapshot('cow', %s)$$, :last));
+ROLLBACK;
+
 -- The cleaner has deleted the old files.
 \setenv FIRST :first
 \! rm "$HERE"/cow/part=a/*_$FIRST.parquet

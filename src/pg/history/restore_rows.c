@@ -3,11 +3,14 @@
  */
 #include "postgres.h"
 
+#include "miscadmin.h"
+
 #include "pg/executor/modify/branch_check.h"
 #include "pg/history/restore_rows.h"
 #include "pg/history/revert_rows.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_keys.h"
+#include "pg/relation/privilege.h"
 #include "pg/relation/replica.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/metadata_change.h"
@@ -38,6 +41,16 @@ restore_by_copying(const LakeRelation *relation, int64 snapshot_id)
 	const PrimaryKey *key;
 	PendingTable *table;
 
+	/*
+	 * Only rows that differ are written, so the outcome would confirm a
+	 * guess.
+	 */
+	if (!privilege_reads_table(relation->relid, GetUserId()))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied for foreign table %s", relation->name),
+				errdetail("Rolling back a table of format \"%s\" requires the SELECT privilege on all columns.",
+						  relation->table->format->name));
 	replica_write.check_change(relation);
 	branch_check(relation, "main", ENTRY_SNAPSHOT, snapshot_id);
 	table = pending_begin(current, PENDING_DELETE);
