@@ -133,6 +133,35 @@ foreach my $case ([ 'keyless', 'before-name' ], [ 'keyless', 'before-commit-reco
 	is(stored($table), query($rows), 'and the next refresh applies each change once');
 }
 
+sub crash_in_refresh
+{
+	my $victim = open_session($node, "SET lakefdw.injection_point = 'after-swap';");
+
+	query("SELECT pg_advisory_lock(hashtext('after-swap'))");
+	send_sql($victim, "CALL lake.refresh_mirrors('late');");
+	wait_blocked($node, $victim) or die 'not paused';
+	kill_backends($node, pid_of($victim));
+	$control = open_session($node, 'SET client_min_messages = warning;');
+	return;
+}
+
+query(q{CREATE TABLE late AS SELECT 1 AS id, date '2000-01-01' AS at; SELECT lake.mirror('late', 'files');
+	SELECT lake.set_tiering('late', 'at', '1 year'); CALL lake.refresh_mirrors('late');
+	INSERT INTO late VALUES (2, '1999-01-01')});
+crash_in_refresh();
+query(q{SELECT lake.rewrite_data_files('late_lake', options => '{"rewrite-all": true}')});
+like(($node->psql('postgres', "SELECT lake.expire_snapshots('late_lake', '2999-01-01', 1)"))[2],
+	qr/before it is refreshed/, 'expiry does not hide a crashed refresh of late rows');
+
+# This leaves the state of a restore whose snapshot has expired.
+$node->safe_psql('postgres', q{
+	CREATE FOREIGN TABLE original () SERVER files OPTIONS (namespace 'public', "table" 'late_lake');
+	SELECT lake.expire_snapshots('original', '2999-01-01', 1);
+	TRUNCATE lake.catalog_identity; SELECT lake.claim_catalog()});
+crash_in_refresh();
+query('CALL lake.refresh_mirrors()');
+is(stored('late'), '2|3', 'a takeover that crashes does not duplicate late rows');
+
 # A commit that arrives during a refresh, as a delayed request would.
 my $refresher = open_session($node, "SET lakefdw.injection_point = 'before-put';");
 query(q{CREATE FOREIGN TABLE other () SERVER files OPTIONS (namespace 'public', "table" 'keyless_lake');

@@ -419,7 +419,7 @@ before_expiry(const LakeRelation *relation)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot expire snapshots of mirror \"%s\" before it is refreshed", relation->name),
-				errdetail("The cold rows of this restored database are in an earlier snapshot."),
+				errdetail("Its lake table has a refresh that this database has not committed, so its cold rows are in an earlier snapshot."),
 				errhint("Call lake.refresh_mirrors()."));
 	if (!state.is_copied || relation->snapshot == NULL || version.last_refresh != state.refresh)
 		return;

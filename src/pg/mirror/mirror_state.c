@@ -263,6 +263,14 @@ has_other_writer(const LakeRelation *relation)
 		!strings_equal(name, table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_WRITER));
 }
 
+static bool
+lacks_key(const LakeRelation *relation)
+{
+	const Mirror *mirror = mirror_get(relation->relid);
+
+	return mirror != NULL && !mirror->has_key;
+}
+
 /* If a snapshot is known to have the hot rows of a refresh, sets *number to that refresh. */
 static bool
 find_refresh(const SnapshotInfo *info, const char *verified, const MirrorState *state, int64 *number)
@@ -389,8 +397,16 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 	if (!state->is_tiered || state->tiering.boundary == DT_NOBEGIN)
 		return version;
 	if (version.is_assumed)
-		(void) read_takeovers(relation, state->tiering.refresh, &version.lacks_cold_rows);
-	version.awaits_rollback = version.is_found && version.last_refresh > state->refresh && has_other_writer(relation);
+	{
+		int64		start = read_takeovers(relation, state->tiering.refresh, &version.lacks_cold_rows);
+
+		/* A takeover that crashed has already recorded us as the writer. */
+		version.is_ahead |= state->refresh < start && version.last_refresh > start;
+	}
+
+	/* Without a key, repeating a crashed refresh would duplicate late rows. */
+	version.awaits_rollback = version.is_found && version.last_refresh > state->refresh &&
+		(has_other_writer(relation) || lacks_key(relation));
 	if (version.precedes_recall)
 	{
 		version.omits_commits = false;

@@ -118,8 +118,7 @@ typedef struct MirrorVersion
 	bool		precedes_recall;	/* is the state older than
 									 * PROPERTY_MIRROR_RECALL? */
 	bool		has_other_rows; /* may that have replaced its cold rows? */
-	bool		awaits_rollback;	/* has another database refreshed it
-									 * since? */
+	bool		awaits_rollback;	/* must a later refresh be undone? */
 	bool		is_changed;		/* may another writer have changed hot rows? */
 	bool		is_ahead;		/* may it include later refreshes? */
 	bool		omits_commits;	/* has a commit that should be kept followed a
