@@ -202,6 +202,22 @@ SET LOCAL ROLE regress_clerk;
 SELECT error_of($$SELECT lake.overwrite_partitions('t', 'VALUES (1, ''general'', 1)')$$);
 ROLLBACK;
 
+-- So does a cherry-pick, whose conflicts depend on the snapshot's values
+BEGIN;
+SELECT FROM lake.set_properties('t', '{"write.wap.enabled": "true"}');
+SET LOCAL lakefdw.wap_id = 'staged';
+SELECT snapshot_id AS staged FROM lake.overwrite_partitions('t', 'VALUES (1, ''oncology'', 1)') \gset
+RESET lakefdw.wap_id;
+GRANT INSERT, UPDATE, DELETE, TRUNCATE ON t TO regress_clerk;
+SET LOCAL ROLE regress_clerk;
+SELECT error_of(format($$SELECT lake.cherrypick_snapshot('t', %s)$$, :staged));
+SELECT error_of($$SELECT lake.publish_changes('t', 'staged')$$);
+RESET ROLE;
+GRANT SELECT ON t TO regress_clerk;
+SET LOCAL ROLE regress_clerk;
+SELECT count(*) FROM lake.publish_changes('t', 'staged');
+ROLLBACK;
+
 -- MAINTAIN, which ALL includes from PostgreSQL 17 on, does not reveal paths
 RESET ROLE;
 BEGIN;

@@ -7,6 +7,7 @@
  */
 #include "postgres.h"
 
+#include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
@@ -16,6 +17,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/restore_rows.h"
+#include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
@@ -202,6 +204,12 @@ cherrypick(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot
 	};
 	int64		ids[2];
 
+	/* A conflict with the caller's rows reveals the snapshot's values. */
+	if (!privilege_reads_table(relation->relid, GetUserId()))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied for foreign table %s", relation->name),
+				errdetail("Cherry-picking a snapshot requires the SELECT privilege on all columns."));
 	ids[0] = snapshot_id;
 	ids[1] = restore_change_add(relation, &change);
 	warn_if_partial(relation, snapshot_id);
