@@ -216,6 +216,12 @@ RESET ROLE;
 GRANT SELECT ON t TO regress_clerk;
 SET LOCAL ROLE regress_clerk;
 SELECT count(*) FROM lake.publish_changes('t', 'staged');
+-- Undeclared columns are compared, too.
+RESET ROLE;
+GRANT ALL ON ids TO regress_clerk;
+SET LOCAL ROLE regress_clerk;
+SELECT error_of($$SELECT lake.publish_changes('ids', 'staged')$$);
+SELECT error_of($$SELECT lake.revert_snapshot('ids', ref => 'main')$$);
 ROLLBACK;
 
 -- MAINTAIN, which ALL includes from PostgreSQL 17 on, does not reveal paths

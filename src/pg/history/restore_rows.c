@@ -45,11 +45,11 @@ restore_by_copying(const LakeRelation *relation, int64 snapshot_id)
 	 * Only rows that differ are written, so the outcome would confirm a
 	 * guess.
 	 */
-	if (!privilege_reads_table(relation->relid, GetUserId()))
+	if (!privilege_reads_all_fields(relation, GetUserId()))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("permission denied for foreign table %s", relation->name),
-				errdetail("Rolling back a table of format \"%s\" requires the SELECT privilege on all columns.",
+				errdetail("Rolling back a table of format \"%s\" requires the SELECT privilege on all columns of the lake table.",
 						  relation->table->format->name));
 	replica_write.check_change(relation);
 	branch_check(relation, "main", ENTRY_SNAPSHOT, snapshot_id);

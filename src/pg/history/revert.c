@@ -383,11 +383,11 @@ parse_action(const char *name)
 static void
 check_may_compare(const LakeRelation *relation)
 {
-	if (!privilege_reads_table(relation->relid, GetUserId()))
+	if (!privilege_reads_all_fields(relation, GetUserId()))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("permission denied for foreign table %s", relation->name),
-				errdetail("Reverting a snapshot requires the SELECT privilege on all columns."));
+				errdetail("Reverting a snapshot requires the SELECT privilege on all columns of the lake table."));
 }
 
 /* Unlike a rollback, this can be rebased, so it does not lock the table. */

@@ -269,6 +269,29 @@ privilege_has_field(const LakeBitmap *readable, int32 field_id)
 }
 
 static bool
+has_fields(const LakeBitmap *readable, const LakeField *fields, int count)
+{
+	for (int i = 0; i < count; i++)
+	{
+		if (fields[i].is_generated)
+			continue;
+		if (!privilege_has_field(readable, fields[i].id) ||
+			!has_fields(readable, fields[i].type->fields, fields[i].type->field_count))
+			return false;
+	}
+	return true;
+}
+
+bool
+privilege_reads_all_fields(const LakeRelation *relation, Oid role)
+{
+	const LakeSchema *schema = relation->table->schema;
+
+	return privilege_reads_table(relation->relid, role) &&
+		has_fields(privilege_readable_fields(relation, role), schema->fields, schema->field_count);
+}
+
+static bool
 has_sources(const LakeBitmap *readable, const LakePartitionSpec *spec)
 {
 	for (int i = 0; i < spec->field_count; i++)

@@ -52,6 +52,12 @@ extern const LakeBitmap *privilege_readable_fields(const LakeRelation *relation,
 extern bool privilege_has_field(const LakeBitmap *readable, int32 field_id);
 
 /*
+ * Can the role read every field of the current schema, except those that the format
+ * generates?  Only the owner can if the foreign table leaves one out.
+ */
+extern bool privilege_reads_all_fields(const LakeRelation *relation, Oid role);
+
+/*
  * Can the role read every field that the table has ever been partitioned by?
  */
 extern bool privilege_reads_partitions(const LakeRelation *relation, Oid role);
