@@ -670,6 +670,22 @@ modify_target_info(const PlannerInfo *root, const RelOptInfo *rel, const List *l
 						  volatility_of_subqueries(root) != VOLATILITY_NONE);
 }
 
+/*
+ * Builds LAKE_PRIVATE_BARRIER from the security levels of the local quals.  In a
+ * subquery, a view's quals have no level of their own, and may be applied further up.
+ */
+static List *
+barrier_info(PlannerInfo *root, Oid relid, const List *levels)
+{
+	bool		is_pushed = root->parent_root == NULL && !root->hasPseudoConstantQuals;
+
+	if (!must_hide_values(root, relid))
+		return NIL;
+	foreach_int(level, levels)
+		is_pushed &= level >= root->qual_security_level;
+	return list_make1_int(is_pushed);
+}
+
 /* Returns the planner state of the table under pushed-down aggregates. */
 static const LakePlan *
 counted_plan(const PlannerInfo *root)
@@ -721,6 +737,7 @@ lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 					 attnums != NIL ? copyObject(tlist) : NIL,
 					 modify_target_info(root, rel, local), outer_plan);
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_LEVELS)) = levels;
+	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_BARRIER)) = barrier_info(root, relid, levels);
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_READS_ALL)) =
 		root->tuple_fraction <= 0 ? list_make1_int(true) : NIL;
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_UNUSED)) = unused;

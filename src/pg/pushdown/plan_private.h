@@ -46,6 +46,12 @@ typedef enum LakePrivate
 	 */
 	LAKE_PRIVATE_LEVELS,
 
+	/*
+	 * NIL unless a view or a policy may hide rows from the user.  Otherwise
+	 * an integer list: whether the pushed-down quals exclude all such rows.
+	 */
+	LAKE_PRIVATE_BARRIER,
+
 	/* Integer list of the attributes that are fetched but never read. */
 	LAKE_PRIVATE_UNUSED,
 

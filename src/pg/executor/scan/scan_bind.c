@@ -632,6 +632,23 @@ awaited_parameters(const LakeScan *scan)
 	return bms_intersect(used, results);
 }
 
+/* Does the predicate test only fields of the key? */
+static bool
+tests_only_key(const Predicate *predicate, KeyFields key)
+{
+	for (int i = 0; i < predicate->child_count; i++)
+	{
+		if (!tests_only_key(predicate->children[i], key))
+			return false;
+	}
+	for (int i = 0; i < key.count; i++)
+	{
+		if (predicate->field_id == key.fields[i]->id)
+			return true;
+	}
+	return predicate->child_count > 0;
+}
+
 /* Returns the conjunction of the quals whose values are known before the scan runs. */
 static const Predicate *
 startup_filter(LakeScan *scan, bool *is_complete)
@@ -653,6 +670,20 @@ startup_filter(LakeScan *scan, bool *is_complete)
 			count++;
 	}
 	*is_complete = count == list_length(clauses);
+
+	/*
+	 * A wait would reveal that a hidden row matches.  That is acceptable only
+	 * for the key, which a heap table's unique index reveals as well.
+	 */
+	if (scan_filter_matches_hidden(scan, *is_complete))
+	{
+		for (int i = count - 1; i >= 0; i--)
+		{
+			if (!tests_only_key(terms[i], primary_key_of(scan->version.relation)->key))
+				terms[i] = terms[--count];
+		}
+		*is_complete = count == list_length(clauses);
+	}
 	return conjunction(lake_current_arena(), terms, count);
 }
 

@@ -12,6 +12,7 @@
 #include "postgres.h"
 
 #include "data/read/task_reader.h"
+#include "pg/executor/scan/scan_filter.h"
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_layout.h"
@@ -48,7 +49,8 @@ has_before_trigger(const LakeScan *scan, CmdType command)
 /*
  * Records the scan's filter for conflict detection.  The predicate is used
  * only if it alone selects the rows; otherwise any row may conflict.
- * A MERGE conflicts with the rows that could match its source.
+ * A MERGE conflicts with the rows that could match its source, unless that
+ * would reveal the values of hidden rows.
  */
 static void
 record_read(LakeScan *scan, PendingTable *table)
@@ -61,7 +63,10 @@ record_read(LakeScan *scan, PendingTable *table)
 
 	if (scan->read_recorded)
 		return;
-	if (command == CMD_MERGE)
+	if (command == CMD_MERGE &&
+		scan_filter_matches_hidden(scan, !scan->binding.has_local && scan->value_params == NULL))
+		pending_add_read(table, PENDING_MERGE, NULL);
+	else if (command == CMD_MERGE)
 		pending_add_read(table, PENDING_MERGE,
 						 scan->value_params == NULL ? scan->binding.predicate : scan->key_filter);
 	else
