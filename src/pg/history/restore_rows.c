@@ -41,16 +41,7 @@ restore_by_copying(const LakeRelation *relation, int64 snapshot_id)
 	const PrimaryKey *key;
 	PendingTable *table;
 
-	/*
-	 * Only rows that differ are written, so the outcome would confirm a
-	 * guess.
-	 */
-	if (!privilege_reads_all_fields(relation, GetUserId()))
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("permission denied for foreign table %s", relation->name),
-				errdetail("Rolling back a table of format \"%s\" requires the SELECT privilege on all columns of the lake table.",
-						  relation->table->format->name));
+	privilege_check_comparison(relation);
 	replica_write.check_change(relation);
 	branch_check(relation, "main", ENTRY_SNAPSHOT, snapshot_id);
 	table = pending_begin(current, PENDING_DELETE);

@@ -379,17 +379,6 @@ parse_action(const char *name)
 			errhint("Valid values are \"error\", \"skip\" and \"match\"."));
 }
 
-/* A revert can compare rows by value, so its outcome would confirm a guess. */
-static void
-check_may_compare(const LakeRelation *relation)
-{
-	if (!privilege_reads_all_fields(relation, GetUserId()))
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("permission denied for foreign table %s", relation->name),
-				errdetail("Reverting a snapshot requires the SELECT privilege on all columns of the lake table."));
-}
-
 /* Unlike a rollback, this can be rebased, so it does not lock the table. */
 Datum
 lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
@@ -398,7 +387,7 @@ lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 															CHANGE_AS_WRITER)};
 	RevertResult result;
 
-	check_may_compare(request.relation);
+	privilege_check_comparison(request.relation);
 	restore_require_chain(request.relation, "lake.revert_snapshot()");
 	request.first_id = inspect_version(fcinfo, request.relation);
 	request.last_id = inspect_version_or(fcinfo, "through", request.relation, request.first_id);

@@ -204,12 +204,7 @@ cherrypick(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot
 	};
 	int64		ids[2];
 
-	/* A conflict with the caller's rows reveals the snapshot's values. */
-	if (!privilege_reads_all_fields(relation, GetUserId()))
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("permission denied for foreign table %s", relation->name),
-				errdetail("Cherry-picking a snapshot requires the SELECT privilege on all columns of the lake table."));
+	privilege_check_comparison(relation);
 	ids[0] = snapshot_id;
 	ids[1] = restore_change_add(relation, &change);
 	warn_if_partial(relation, snapshot_id);

@@ -282,13 +282,17 @@ has_fields(const LakeBitmap *readable, const LakeField *fields, int count)
 	return true;
 }
 
-bool
-privilege_reads_all_fields(const LakeRelation *relation, Oid role)
+void
+privilege_check_comparison(const LakeRelation *relation)
 {
 	const LakeSchema *schema = relation->table->schema;
 
-	return privilege_reads_table(relation->relid, role) &&
-		has_fields(privilege_readable_fields(relation, role), schema->fields, schema->field_count);
+	if (!privilege_reads_table(relation->relid, GetUserId()) ||
+		!has_fields(privilege_readable_fields(relation, GetUserId()), schema->fields, schema->field_count))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied for foreign table %s", relation->name),
+				errdetail("This operation compares rows, which requires the SELECT privilege on all columns of the lake table."));
 }
 
 static bool

@@ -52,10 +52,11 @@ extern const LakeBitmap *privilege_readable_fields(const LakeRelation *relation,
 extern bool privilege_has_field(const LakeBitmap *readable, int32 field_id);
 
 /*
- * Can the role read every field of the current schema, except those that the format
- * generates?  Only the owner can if the foreign table leaves one out.
+ * Must precede an operation that compares whole rows, since its outcome would confirm a guess.
+ * Raises 42501 unless the current user can read every field of the current schema that the
+ * format does not generate.  Only the owner can if the foreign table leaves one out.
  */
-extern bool privilege_reads_all_fields(const LakeRelation *relation, Oid role);
+extern void privilege_check_comparison(const LakeRelation *relation);
 
 /*
  * Can the role read every field that the table has ever been partitioned by?

@@ -119,6 +119,7 @@ check_may_sort(const LakeRelation *relation, const LakeSortOrder *order)
 
 	for (int i = 0; order != NULL && i < order->field_count; i++)
 	{
+		privilege_check_rows(relation->relid, InvalidOid);
 		if (!privilege_has_field(readable, order->fields[i].source_id))
 			ereport(ERROR,
 					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
