@@ -152,7 +152,8 @@ CREATE TABLE lake_private.mirror_state (
   drops bigint,
   resume_at timestamptz,
   expired_at timestamptz,
-  evicted_refresh bigint
+  evicted_refresh bigint,
+  eviction bigint
 ) WITH (autovacuum_vacuum_scale_factor = 0);
 COMMENT ON TABLE lake_private.mirror_state IS
   'internal: the last refresh of each mirror, and the rows that it must copy again';
@@ -182,7 +183,8 @@ CREATE TABLE lake.mirror_dump (
   boundary timestamptz,
   refresh bigint,
   is_stale boolean,
-  entries text[]
+  entries text[],
+  eviction bigint
 );
 COMMENT ON TABLE lake.mirror_dump IS 'internal: stands in for the state and the queues of mirrors in dumps';
 ALTER TABLE lake.mirror_dump REPLICA IDENTITY FULL;

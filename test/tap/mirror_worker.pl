@@ -153,14 +153,15 @@ query(q{SELECT lake.rewrite_data_files('late_lake', options => '{"rewrite-all": 
 like(($node->psql('postgres', "SELECT lake.expire_snapshots('late_lake', '2999-01-01', 1)"))[2],
 	qr/before it is refreshed/, 'expiry does not hide a crashed refresh of late rows');
 
-# This leaves the state of a restore whose snapshot has expired.
+# Another engine's does.
 $node->safe_psql('postgres', q{
 	CREATE FOREIGN TABLE original () SERVER files OPTIONS (namespace 'public', "table" 'late_lake');
-	SELECT lake.expire_snapshots('original', '2999-01-01', 1);
-	TRUNCATE lake.catalog_identity; SELECT lake.claim_catalog()});
-crash_in_refresh();
-query('CALL lake.refresh_mirrors()');
-is(stored('late'), '2|3', 'a takeover that crashes does not duplicate late rows');
+	SELECT lake.expire_snapshots('original', '2999-01-01', 1)});
+like(($node->psql('postgres', "CALL lake.refresh_mirrors('late')"))[2], qr/can no longer be rolled back/,
+	'late rows are not written twice');
+query(q{DELETE FROM late; CALL lake.refresh_mirrors('late');
+	INSERT INTO late VALUES (4, '1999-01-01'); CALL lake.refresh_mirrors('late')});
+is(stored('late'), '3|7', 'and the hint works without hot rows');
 
 # A commit that arrives during a refresh, as a delayed request would.
 my $refresher = open_session($node, "SET lakefdw.injection_point = 'before-put';");

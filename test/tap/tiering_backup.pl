@@ -274,6 +274,10 @@ sql('test', qq{SELECT lake.rewrite_data_files('${_}_lake', options => '{"rewrite
 sql('test', "SELECT lake.expire_snapshots('${_}_lake', now(), 1)") foreach 'plain', @TABLES;
 replace_database();
 like(error('test', 'TABLE keyless_lake'), qr/has not been refreshed since/, 'a late row is not shown twice');
+sql('test', "INSERT INTO keyless VALUES (1, '2000-01-02')");
+like(error('test', "CALL lake.refresh_mirrors('keyless')"), qr/can no longer be rolled back/,
+	'nor is a new one taken for the cold row that it equals');
+sql('test', "DELETE FROM keyless WHERE at < '2001-01-01'");
 is(sql('test', "TABLE plain_lake; $REFRESH TABLE plain_lake"), "1\n1", 'a compaction does not hide later refreshes');
 has_rows('test', 12, 31, 'nor is a late row moved twice');
 is(sql('test', 'SELECT DISTINCT grid FROM keyed_lake'), '{{1},{2}}', 'cold arrays keep their dimensions');
@@ -282,6 +286,8 @@ sql('test', "INSERT INTO keyless VALUES (32, '2000-01-01')");
 dump_database('test', '--data-only', '-t', 'keyless');
 sql('test', "$REFRESH TRUNCATE keyless");
 restore('test');
+like(error('test', "INSERT INTO keyless VALUES (1, '2000-01-02')"), qr/has not been refreshed since/,
+	'a late row is not mixed with restored ones');
 dump_database('test');
 replace_database();
 is(sql('test', "$REFRESH SELECT sum(id) FROM keyless_lake"), 63, 'restored data replaces cold rows, even after another dump');
@@ -346,7 +352,28 @@ foreach my $ending ('', $expire)
 	rename "$dir/other", "$dir/dump" or die $!;
 	replace_database();
 	like(error('test', 'TABLE keyed_lake'), qr/older than its cold rows/, "a later backup notices its undone refresh $ending");
+
+	# Only an eviction separates these two.
+	sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+	sql('test', tables_sql('file', 'same_refresh' . length $ending) . $REFRESH);
+	dump_database('test');
+	sql('test', "SELECT lake.set_tiering('keyed', 'at', '10 days'); $REFRESH");
+	dump_database('test', '-f', "$dir/other");
+	replace_database();
+	sql('test', "UPDATE keyed SET at = '2999-01-01'; $REFRESH $ending");
+	rename "$dir/other", "$dir/dump" or die $!;
+	replace_database();
+	like(join('', ($node->psql('test', "CALL lake.refresh_mirrors('keyed'); SELECT sum(id) FROM keyed_lake"))[ 1, 2 ]),
+		$ending ? qr/older than its cold rows/ : qr/^31$/, "and its undone eviction $ending");
 }
+
+# Expiration alone does not make a late row suspect.
+sql('test', "INSERT INTO keyless VALUES (1, '2000-01-02')");
+dump_database('test');
+sql('test', "DELETE FROM keyless; CALL lake.refresh_mirrors('keyless');" . $expire =~ s/keyed/keyless/r);
+replace_database();
+is(sql('test', "CALL lake.refresh_mirrors('keyless'); SELECT sum(id) FROM keyless_lake"), 32,
+	'a late row that equals a cold one survives a restore');
 
 sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
 sql('test', tables_sql('file', 'pending'));

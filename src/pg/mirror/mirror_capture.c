@@ -211,18 +211,23 @@ changes_key(const AttrNumber *attnums, TupleDesc desc, TupleTableSlot *old, Tupl
 
 /*
  * A cascade or a concurrent DROP INDEX can leave a source with only a key that cold rows cannot be
- * found by.  Any row as old as they are could then duplicate one.
+ * found by.  Any row as old as they are could then duplicate one.  After a restore, such a row would
+ * be taken for the copy of an equal cold row.
  */
 static void
 check_without_key(Capture *capture, TupleTableSlot *row)
 {
 	const Mirror *mirror = mirror_get(capture->target);
-	Boundary	boundary = mirror_latest_boundary(mirror);
+	MirrorState state = mirror_state_read(mirror->target, NULL);
+	Boundary	boundary = boundary_of(mirror, &state);
 
-	if (!OidIsValid(mirror_unusable_key(mirror, false)))
+	if (!state.is_restored && !OidIsValid(mirror_unusable_key(mirror, false)))
 		capture->tiering_attnum = InvalidAttrNumber;
 	else if (boundary_row_is_in(&boundary, row, capture->tiering_attnum, (TimeSpan) {DT_NOBEGIN, boundary.value}))
+	{
+		restored_rows_check(mirror, &state);
 		mirror_check_tiering_key(mirror, false);
+	}
 }
 
 /*

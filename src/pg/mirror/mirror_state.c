@@ -21,6 +21,7 @@
 #include "storage/lmgr.h"
 #include "storage/procarray.h"
 #include "utils/fmgroids.h"
+#include "utils/inval.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
@@ -47,6 +48,7 @@ enum
 	STATE_RESUME_AT,
 	STATE_EXPIRED_AT,
 	STATE_EVICTED_REFRESH,
+	STATE_EVICTION,
 	STATE_COLUMNS
 };
 
@@ -100,6 +102,7 @@ mirror_state_read(Oid target, Snapshot snapshot)
 			state.tiering.resume_at = DatumGetTimestampTz(values[STATE_RESUME_AT]);
 			state.tiering.expired_at = DatumGetTimestampTz(values[STATE_EXPIRED_AT]);
 			state.tiering.refresh = DatumGetInt64(values[STATE_EVICTED_REFRESH]);
+			state.tiering.eviction = DatumGetInt64(values[STATE_EVICTION]);
 		}
 		if (nulls[STATE_REFRESH])
 			continue;
@@ -127,7 +130,8 @@ insert_row(Relation rel, Oid target, const MirrorState *state, StaleRows stale)
 		[STATE_DROPS] = Int64GetDatum(state->tiering.drops),
 		[STATE_RESUME_AT] = TimestampTzGetDatum(state->tiering.resume_at),
 		[STATE_EXPIRED_AT] = TimestampTzGetDatum(state->tiering.expired_at),
-		[STATE_EVICTED_REFRESH] = Int64GetDatum(state->tiering.refresh)
+		[STATE_EVICTED_REFRESH] = Int64GetDatum(state->tiering.refresh),
+		[STATE_EVICTION] = Int64GetDatum(state->tiering.eviction)
 	};
 	bool		is_tiering = state->is_tiered && !state->is_copied;
 	bool		nulls[STATE_COLUMNS] = {
@@ -205,6 +209,10 @@ void
 mirror_state_mark_stale(Oid target, StaleKind kind, bool ignores_snapshots)
 {
 	mark_stale(target, (StaleRows) {kind}, ignores_snapshots);
+
+	/* The triggers cache whether they must check old rows. */
+	if (kind == MIRROR_RESTORED_ROWS)
+		CacheInvalidateRelcacheByRelid(mirror_get(target)->source);
 }
 
 void
@@ -253,7 +261,6 @@ mirror_state_was_stale(Oid target)
 
 /* ---- the matching version ---- */
 
-/* After a restore, the expired snapshots can include refreshes that followed the backup. */
 static bool
 has_other_writer(const LakeRelation *relation)
 {
@@ -298,7 +305,7 @@ search_ancestors(const LakeRelation *relation, const MirrorState *state)
 	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
 	KeySet	   *visited = key_set_create(arena);
 	const char *verified = table_property(arena, relation->table, PROPERTY_MIRROR_VERIFIED);
-	MirrorVersion version = {.last_refresh = state->refresh};
+	MirrorVersion version = {.last_refresh = state->refresh, .has_other_writer = has_other_writer(relation)};
 	int64		id = relation->snapshot == NULL ? -1 : relation->snapshot->id;
 	int64		candidate = id;
 	bool		reaches_start = id == -1;
@@ -325,7 +332,6 @@ search_ancestors(const LakeRelation *relation, const MirrorState *state)
 		if (version.is_found)
 			break;
 		version.last_refresh = Max(version.last_refresh, Min(number, PG_INT64_MAX / 2));
-		version.is_ahead |= is_refresh;
 		reaches_start = snapshot_is_first(info);
 		id = info->has_parent ? info->parent_id : -1;
 		if (snapshot_has_operation(info, "replace"))
@@ -345,7 +351,7 @@ search_ancestors(const LakeRelation *relation, const MirrorState *state)
 			 * database would also have to keep its refreshes, which can have
 			 * removed or converted rows that are cold in the backup.
 			 */
-			has_commits |= is_foreign || !has_other_writer(relation);
+			has_commits |= is_foreign || !version.has_other_writer;
 			version.is_changed |= is_foreign;
 		}
 	}
@@ -359,16 +365,18 @@ search_ancestors(const LakeRelation *relation, const MirrorState *state)
 		version.is_found = reaches_start ? state->refresh == 0 : is_tiered && version.snapshot != NULL;
 		version.lacks_cold_rows = reaches_start && needed > 0;
 	}
-	version.is_ahead = (version.is_ahead && !version.is_found) || (version.is_assumed && has_other_writer(relation));
 	return version;
 }
 
-/* Each writer numbers its refreshes in a range of this size. */
+/*
+ * Each writer takes its numbers from a range of this size.  If that of an undone refresh were reused,
+ * a backup that includes that refresh would take the new snapshot for its own.
+ */
 #define REFRESHES_PER_WRITER INT64CONST(1000000000000)
 
-/* Returns the start of the current writer's range, and tells whether a takeover has undone a refresh. */
+/* Returns the start of the current writer's range, and tells whether a takeover has undone a number. */
 static int64
-read_takeovers(const LakeRelation *relation, int64 refresh, bool *is_undone)
+read_takeovers(const LakeRelation *relation, int64 number, bool *is_undone)
 {
 	const char *next = table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_TAKEOVERS);
 	int64		start = 0;
@@ -378,49 +386,50 @@ read_takeovers(const LakeRelation *relation, int64 refresh, bool *is_undone)
 	{
 		next += *next == ',';
 		start += REFRESHES_PER_WRITER;
-		*is_undone |= refresh < start && refresh > strtoi64(next, NULL, 10);
+		*is_undone |= number < start && number > strtoi64(next, NULL, 10);
 	}
 	return start;
+}
+
+static int64
+number_property(const LakeRelation *relation, const char *name)
+{
+	const char *value = table_property(lake_current_arena(), relation->table, name);
+
+	return value == NULL ? 0 : Min(strtoi64(value, NULL, 10), PG_INT64_MAX / 2);
 }
 
 MirrorVersion
 mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 {
 	MirrorVersion version = search_ancestors(relation, state);
-	const char *recall = table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_RECALL);
+	int64		eviction = Max(state->tiering.eviction, state->tiering.refresh);
+	int64		start = read_takeovers(relation, eviction, &version.is_undone);
+	int64		late_rows = number_property(relation, PROPERTY_MIRROR_LATE_ROWS);
 
-	/*
-	 * Rows that moved back after a backup can have been converted, or have
-	 * become recent.  Only a rollback makes them its cold rows again.
-	 */
-	version.precedes_recall = recall != NULL && strtoi64(recall, NULL, 10) > state->refresh;
+	version.next_number = Max(Max(version.last_refresh, late_rows), Max(eviction, start)) + 1;
+	version.precedes_recall = number_property(relation, PROPERTY_MIRROR_RECALL) > state->refresh;
 	if (!state->is_tiered || state->tiering.boundary == DT_NOBEGIN)
 		return version;
-	if (version.is_assumed)
-	{
-		int64		start = read_takeovers(relation, state->tiering.refresh, &version.lacks_cold_rows);
-
-		/* A takeover that crashed has already recorded us as the writer. */
-		version.is_ahead |= state->refresh < start && version.last_refresh > start;
-	}
 
 	/* Without a key, repeating a crashed refresh would duplicate late rows. */
 	version.awaits_rollback = version.is_found && version.last_refresh > state->refresh &&
-		(has_other_writer(relation) || lacks_key(relation));
-	if (version.precedes_recall)
-	{
+		(version.has_other_writer || lacks_key(relation));
+
+	/*
+	 * Rows that have been hot since a backup can have been converted, or have
+	 * become recent.  Only a rollback makes them its cold rows again.
+	 */
+	if (version.precedes_recall || version.is_undone)
 		version.omits_commits = false;
-		version.has_other_rows = !version.is_found || version.is_assumed;
+	if (!version.is_found || version.is_assumed)
+	{
+		version.has_other_rows = version.precedes_recall;
+		version.lacks_cold_rows |= version.is_undone;
+		version.is_ahead = late_rows > state->refresh;
+		version.last_refresh = Max(version.last_refresh, late_rows);
 	}
 	return version;
-}
-
-int64
-mirror_unused_number(const LakeRelation *relation, int64 last)
-{
-	bool		is_undone;
-
-	return Max(last, read_takeovers(relation, 0, &is_undone)) + 1;
 }
 
 void

@@ -25,9 +25,13 @@
 /* The table property with the number of the last refresh that replaced rows that had moved back */
 #define PROPERTY_MIRROR_RECALL "lakefdw.mirror-recall"
 
+/* Likewise for the last refresh that wrote late rows without a key, which must not be written twice */
+#define PROPERTY_MIRROR_LATE_ROWS "lakefdw.mirror-late-rows"
+
 /*
  * The table property that lists, for each database that has taken the mirror over, the last refresh
- * that it knew.  It has undone any later ones, so backups that rely on those cannot be used.
+ * or eviction that it knew.  It has undone any later ones, so backups that rely on those need
+ * their own snapshot.
  */
 #define PROPERTY_MIRROR_TAKEOVERS "lakefdw.mirror-takeovers"
 
@@ -58,6 +62,7 @@ typedef struct TieringState
 	TimestampTz resume_at;		/* the worker does no tiering before this time */
 	TimestampTz expired_at;		/* when it last applied keep_lake */
 	int64		refresh;		/* the last one that an eviction relied on */
+	int64		eviction;		/* its own number, from the same sequence */
 } TieringState;
 
 typedef struct MirrorState
@@ -112,6 +117,8 @@ typedef struct MirrorVersion
 	bool		is_assumed;		/* has the evidence for it expired? */
 	const LakeSnapshot *snapshot;	/* NULL for the empty table */
 	int64		last_refresh;	/* the highest number in the state or the lake */
+	int64		next_number;	/* one that no writer has used */
+	bool		has_other_writer;	/* has this database yet to take over? */
 
 	/* For a tiered mirror: */
 	bool		lacks_cold_rows;	/* is it older than TieringState.refresh? */
@@ -120,7 +127,8 @@ typedef struct MirrorVersion
 	bool		has_other_rows; /* may that have replaced its cold rows? */
 	bool		awaits_rollback;	/* must a later refresh be undone? */
 	bool		is_changed;		/* may another writer have changed hot rows? */
-	bool		is_ahead;		/* may it include later refreshes? */
+	bool		is_ahead;		/* may it have the source's late rows? */
+	bool		is_undone;		/* has a takeover undone an eviction? */
 	bool		omits_commits;	/* has a commit that should be kept followed a
 								 * later refresh? */
 } MirrorVersion;
@@ -131,12 +139,6 @@ typedef struct MirrorVersion
  * mirror it is the newest one without a later refresh.  Allocates in the current memory context.
  */
 extern MirrorVersion mirror_find_version(const LakeRelation *relation, const MirrorState *state);
-
-/*
- * Returns a number above last that no former writer has used.  If that of an undone refresh were
- * reused, a backup that includes that refresh would take the new snapshot for its own.
- */
-extern int64 mirror_unused_number(const LakeRelation *relation, int64 last);
 
 /* Raises 55000 if version->lacks_cold_rows or has_other_rows is set. */
 extern void mirror_check_version(const LakeRelation *relation, const MirrorVersion *version);

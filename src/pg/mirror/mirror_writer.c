@@ -92,15 +92,17 @@ mirror_writer_claim(const LakeRelation *relation)
 {
 	KeyValue	pairs[] = {{PROPERTY_MIRROR_WRITER}, {PROPERTY_MIRROR_TAKEOVERS}};
 	const char *earlier;
+	MirrorState state;
 
 	/* A commit to a placeholder would keep the catalog from being restored. */
 	if (mirror_writer_check_database(relation) ||
 		(relation->snapshot == NULL && catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION)))
 		return;
 	earlier = table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_TAKEOVERS);
+	state = mirror_state_read(relation->relid, NULL);
 	pairs[0].value = catalog_identity_name();
 	pairs[1].value = psprintf("%s%s" INT64_FORMAT, earlier != NULL ? earlier : "", earlier != NULL ? "," : "",
-							  mirror_state_read(relation->relid, NULL).refresh);
+							  Max(state.refresh, state.tiering.eviction));
 	property_change_add(relation, lengthof(pairs), pairs);
 }
 
@@ -128,9 +130,13 @@ mirror_writer_holds(MirrorWriter *writer, TupleTableSlot *row)
 	TimeSpan	cold = {DT_NOBEGIN, writer->boundary.value};
 
 	if (writer->tiering_attnum == InvalidAttrNumber ||
-		!boundary_row_is_in(&writer->boundary, row, writer->tiering_attnum, cold) ||
-		boundary_row_is_in(&writer->boundary, row, writer->tiering_attnum, writer->released))
+		!boundary_row_is_in(&writer->boundary, row, writer->tiering_attnum, cold))
 		return false;
+	if (boundary_row_is_in(&writer->boundary, row, writer->tiering_attnum, writer->released))
+	{
+		writer->has_late_rows = true;
+		return false;
+	}
 	mirror_queue_add(writer->mirror, row);
 	return true;
 }

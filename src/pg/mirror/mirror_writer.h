@@ -30,6 +30,7 @@ typedef struct MirrorWriter
 	Boundary	boundary;
 	AttrNumber	tiering_attnum; /* in the foreign table */
 	TimeSpan	released;		/* rows that this transaction will evict */
+	bool		has_late_rows;	/* was one of those below the boundary? */
 } MirrorWriter;
 
 /* Calls function(arg) with the writer in effect. */

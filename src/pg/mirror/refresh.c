@@ -48,6 +48,7 @@ typedef struct Refresh
 	Boundary	boundary;
 	int64		entries;
 	bool		copies_all;		/* whatever the state says? */
+	bool		is_ahead;		/* see MirrorVersion */
 	bool		is_embedded;	/* will the transaction do more with the
 								 * mirror? */
 	MirrorWriter writer;
@@ -140,11 +141,12 @@ refresh_count_cold_rows(const Mirror *mirror, QueryScope *scope, const char *con
 	return rows;
 }
 
+/* Unlike the summary of a snapshot, a table property does not expire. */
 static void
-record_recall(const Refresh *refresh)
+record_number(const Refresh *refresh, const char *property)
 {
 	property_change_add(history_open(refresh->mirror->target, InvalidOid), 1,
-						&(KeyValue) {PROPERTY_MIRROR_RECALL, psprintf(INT64_FORMAT, refresh->state.refresh)});
+						&(KeyValue) {property, psprintf(INT64_FORMAT, refresh->state.refresh)});
 }
 
 /* Returns the lake table to the version that the state describes, or marks all of it as stale. */
@@ -160,14 +162,20 @@ restore_version(Refresh *refresh)
 
 	/* The rollback undoes the recall, but not its record. */
 	if (version.precedes_recall)
-		record_recall(refresh);
+		record_number(refresh, PROPERTY_MIRROR_RECALL);
 	relation = history_open(relation->relid, InvalidOid);
-	refresh->writer.number = mirror_unused_number(relation, version.last_refresh);
+	refresh->writer.number = mirror_find_version(relation, &refresh->state).next_number;
 	refresh->writer.base_id = head;
 	boundary_check(&refresh->boundary, relation);
 	mirror_check_version(relation, &version);
 	if (refresh->boundary.is_lost)
 		mirror_state_set_tiering(refresh->mirror->target, &(TieringState) {DT_NOBEGIN});
+	else if (refresh->state.is_tiered && (version.has_other_writer || version.is_undone || version.is_ahead))
+	{
+		/* From now on, earlier takeovers do not affect these cold rows. */
+		refresh->state.tiering.eviction = refresh->writer.number;
+		mirror_state_set_tiering(refresh->mirror->target, &refresh->state.tiering);
+	}
 
 	/*
 	 * A rollback would not bring back the fields that a backup's cold rows
@@ -176,9 +184,10 @@ restore_version(Refresh *refresh)
 	if (version.last_refresh > refresh->state.refresh && refresh->boundary.value != DT_NOBEGIN)
 		refresh_check_fields(refresh->mirror);
 
-	/* Refreshes that cannot be rolled back have moved a backup's late rows. */
-	if (version.is_ahead && restored_rows_may_repeat(refresh->mirror, &refresh->boundary, refresh->snapshot))
-		refresh->state.is_restored = true;
+	/* Late rows must not remain in doubt if this refresh writes nothing. */
+	refresh->is_ahead = version.is_ahead;
+	if (version.is_ahead)
+		refresh->state.refresh = version.last_refresh;
 
 	/*
 	 * With a key, repeating a refresh is harmless, and keeps the changes of
@@ -315,6 +324,8 @@ run_refresh(void *arg)
 		refresh->result.deleted_rows = restored_rows_settle(mirror, &refresh->writer.boundary);
 		refresh->boundary = refresh->writer.boundary;
 	}
+	else if (refresh->is_ahead)
+		restored_rows_check_late(mirror, &refresh->boundary);
 	if (!mirror->has_key && refresh->writer.boundary.value != DT_NOBEGIN)
 		refresh->writer.tiering_attnum = get_attnum(mirror->target, refresh->boundary.column);
 	injection_point("mirror-refresh");
@@ -327,7 +338,9 @@ run_refresh(void *arg)
 	mirror_state_replace(mirror->target, refresh->snapshot, &refresh->state);
 	ddl_push_snapshot();
 	if (refresh->state.stale != NIL && refresh->state.tiering.drops > 0 && refresh->boundary.value == DT_NOBEGIN)
-		record_recall(refresh);
+		record_number(refresh, PROPERTY_MIRROR_RECALL);
+	if (refresh->writer.has_late_rows)
+		record_number(refresh, PROPERTY_MIRROR_LATE_ROWS);
 
 	/* The rest of the transaction must find a snapshot with this number. */
 	if (refresh->is_embedded)
@@ -385,6 +398,16 @@ refresh_find_version(const Mirror *mirror, const MirrorState *state)
 }
 
 void
+refresh_note_eviction(const Mirror *mirror, TieringState *tiering)
+{
+	MirrorState state = mirror_state_read(mirror->target, NULL);
+	MirrorVersion version = refresh_find_version(mirror, &state);
+
+	/* The original can give the same number to another eviction. */
+	tiering->eviction = version.has_other_writer ? state.tiering.eviction : version.next_number;
+}
+
+void
 refresh_check_snapshot(const Mirror *mirror, const MirrorState *state)
 {
 	if (IsolationUsesXactSnapshot() &&
@@ -431,7 +454,8 @@ refresh_is_in_lake(const Mirror *mirror, const MirrorState *state)
 {
 	MirrorVersion version;
 
-	if (!find_latest(mirror, state, &version) || version.is_changed)
+	if (!find_latest(mirror, state, &version) || version.is_changed ||
+		(version.has_other_writer && mirror_is_external(mirror)))
 		return false;
 	refresh_check_fields(mirror);
 	return true;

@@ -64,6 +64,12 @@ extern RefreshResult refresh_embedded(const Mirror *mirror, Snapshot snapshot, T
 /* Calls mirror_find_version() for the main branch under the active snapshot, as the owner. */
 extern MirrorVersion refresh_find_version(const Mirror *mirror, const MirrorState *state);
 
+/*
+ * Sets tiering->eviction for rows that have just become cold.  Two backups with the same refresh could
+ * otherwise not be told apart, although restoring the earlier one makes those rows hot again.
+ */
+extern void refresh_note_eviction(const Mirror *mirror, TieringState *tiering);
+
 /* Raises 40001 if the transaction has a single snapshot, which does not see the state's refresh. */
 extern void refresh_check_snapshot(const Mirror *mirror, const MirrorState *state);
 
@@ -73,7 +79,7 @@ extern void refresh_check_fields(const Mirror *mirror);
 /* Is the state's refresh the last one in the lake table?  If not, the next one rolls changes back. */
 extern bool refresh_is_latest(const Mirror *mirror, const MirrorState *state);
 
-/* Does the lake table also have the rows that the state describes?  If so, checks its fields. */
+/* Is the lake table also ours, with the rows that the state describes?  If so, checks its fields. */
 extern bool refresh_is_in_lake(const Mirror *mirror, const MirrorState *state);
 
 #endif							/* LAKE_REFRESH_H */

@@ -56,7 +56,7 @@ restored_rows_begin_load(const LakeRelation *relation)
 		mirror_check_not_nested();
 		LockRelationOid(mirror->target, ExclusiveLock);
 		state.tiering.boundary = DT_NOEND;
-		state.tiering.refresh = 0;
+		state.tiering.refresh = state.tiering.eviction = 0;
 		mirror_state_mark_stale(mirror->target, MIRROR_RESTORED_ROWS, true);
 		mirror_state_set_tiering(mirror->target, &state.tiering);
 	}
@@ -156,6 +156,32 @@ delete_matches(const Mirror *mirror, QueryScope *scope, const char *rows, const 
 	return mirror_run_query(mirror, internal_delete(scope, mirror->target, condition), NULL, NULL);
 }
 
+static _Noreturn void
+reject_old_rows(const Mirror *mirror, const Boundary *boundary, const char *detail)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot match the restored rows of \"%s\" with its cold rows", get_rel_name(mirror->source)),
+			errdetail_internal("%s", detail),
+			errhint("Move the source's rows with %s to another table, refresh the mirror, and insert those that it lacks.",
+					boundary_sql(boundary, "<", boundary->value)));
+}
+
+/* Matching by value would lose a late row that merely equals a cold one. */
+void
+restored_rows_check_late(const Mirror *mirror, const Boundary *boundary)
+{
+	List	   *column = list_make1(makeString(pstrdup(boundary->column)));
+	QueryScope	scope = {0};
+	const char *sql = psprintf("%s AND %s IN (%s) LIMIT 1", old_rows_sql(&scope, mirror->target, NIL, boundary),
+							   quote_identifier(boundary->column), old_rows_sql(&scope, mirror->source, column, boundary));
+
+	if (restored_rows_may_repeat(mirror, boundary, GetActiveSnapshot()) &&
+		mirror_run_query(mirror, internal_select(&scope, sql, NIL), NULL, NULL) > 0)
+		reject_old_rows(mirror, boundary,
+						_("Some have the same times, and may have been written by a refresh that can no longer be rolled back."));
+}
+
 /*
  * A cold row may have been updated or given a new column since the dump, but still has its time.  If
  * both tables have unmatched rows with one time, keeping them all could therefore duplicate a row.
@@ -175,12 +201,8 @@ check_unmatched_rows(const Mirror *mirror, QueryScope *scope, const Boundary *bo
 	Timestamp	time;
 
 	if (boundary_query_value(mirror, boundary, scope, sql, &time))
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot match the restored rows of \"%s\" with its cold rows", get_rel_name(mirror->source)),
-				errdetail("Some have the same times but other values.  Without a key, they may be older versions of those rows."),
-				errhint("Move the source's rows with %s to another table, refresh the mirror, and insert those that it lacks.",
-						below));
+		reject_old_rows(mirror, boundary,
+						_("Some have the same times but other values.  Without a key, they may be older versions of those rows."));
 }
 
 /*

@@ -24,6 +24,9 @@ extern bool restored_rows_may_be_cold(Oid target, Oid relid, TupleTableSlot *row
 /* Raises 55000 if the cold rows are not known until the next refresh. */
 extern void restored_rows_check(const Mirror *mirror, const MirrorState *state);
 
+/* Raises 55000 in a refresh if a late row without a key has the time of a cold row; see MirrorVersion.is_ahead. */
+extern void restored_rows_check_late(const Mirror *mirror, const Boundary *boundary);
+
 /*
  * Deletes the lake's copies of the source's rows below the boundary, and returns their number.
  * This is part of a refresh of all rows.  It may lower *boundary, and advances the command ID of

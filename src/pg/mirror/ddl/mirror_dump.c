@@ -70,6 +70,7 @@ enum
 	DUMP_REFRESH,
 	DUMP_IS_STALE,				/* null if hot rows may also be cold */
 	DUMP_ENTRIES,
+	DUMP_EVICTION,
 	DUMP_COLUMNS
 };
 
@@ -156,6 +157,7 @@ dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 		.values[DUMP_TIME_ZONE] = PointerGetDatum(mirror->time_zone),
 		.values[DUMP_BOUNDARY] = TimestampGetDatum(state.tiering.boundary),
 		.values[DUMP_REFRESH] = Int64GetDatum(state.refresh),
+		.values[DUMP_EVICTION] = Int64GetDatum(state.tiering.eviction),
 		.values[DUMP_IS_STALE] = BoolGetDatum(is_stale),
 		.nulls[DUMP_TIERING_COLUMN] = mirror->tiering_column == NULL,
 		.nulls[DUMP_KEEP_LOCAL] = mirror->keep_local == NULL,
@@ -331,12 +333,13 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 	bool		is_new = !OidIsValid(mirror->queue);
 	bool		keeps_queue = !is_new && mirror_has_key(mirror, key);
 	int64		refresh = DatumGetInt64(row->values[DUMP_REFRESH]);
+	int64		eviction = DatumGetInt64(row->values[DUMP_EVICTION]);
 
 	tiering_set_policy(mirror, DatumGetCString(row->values[DUMP_TIERING_COLUMN]),
 					   DatumGetIntervalP(row->values[DUMP_KEEP_LOCAL]),
 					   DatumGetIntervalP(row->values[DUMP_KEEP_LAKE]),
 					   DatumGetCString(row->values[DUMP_TIME_ZONE]));
-	if (refresh > PG_INT64_MAX / 2 || (!keeps_queue && state.refresh > 0) ||
+	if (Max(refresh, eviction) > PG_INT64_MAX / 2 || (!keeps_queue && state.refresh > 0) ||
 		(mirror->tiering_column == NULL && !row->nulls[DUMP_BOUNDARY]))
 		throw_mismatch();
 	if (keeps_queue)
@@ -370,6 +373,7 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 	else if (!is_new || DatumGetBool(row->values[DUMP_IS_STALE]))
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	state.tiering.refresh = state.refresh;
+	state.tiering.eviction = Max(state.tiering.eviction, eviction);
 	state.tiering.boundary = Max(state.is_tiered ? state.tiering.boundary : DT_NOBEGIN,
 								 DatumGetTimestamp(row->values[DUMP_BOUNDARY]));
 	if (!row->nulls[DUMP_BOUNDARY])

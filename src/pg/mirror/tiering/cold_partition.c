@@ -296,6 +296,8 @@ cold_partition_leave(Oid target, Oid relid, bool is_detached)
 	{
 		check_other_rows(&self);
 		write_missing_rows(&self);
+		if (relid != mirror->source)
+			refresh_note_eviction(mirror, &self.state.tiering);
 		self.state.tiering.refresh = mirror_state_read(target, NULL).refresh;
 		self.state.tiering.boundary = Max(self.boundary.value, self.span.to);
 	}

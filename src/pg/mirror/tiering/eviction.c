@@ -321,6 +321,7 @@ evict_rows(Eviction *self, Timestamp limit)
 	if (mirror_run_query(mirror, query, collect_row, self) == 0 ||
 		(mirror->has_key && !lake_is_intact(self)))
 		return;
+	refresh_note_eviction(mirror, &self->state.tiering);
 	delete_collected_rows(self);
 	self->state.tiering.refresh = self->state.refresh;
 	if (self->has_progress)
