@@ -683,6 +683,10 @@ barrier_info(PlannerInfo *root, Oid relid, const List *levels)
 		return NIL;
 	foreach_int(level, levels)
 		is_pushed &= level >= root->qual_security_level;
+
+	/* A rule joins the table to its view, and gets the user's constants. */
+	foreach_ptr(const RangeTblEntry, rte, root->parse->rtable)
+		is_pushed &= !rte->security_barrier;
 	return list_make1_int(is_pushed);
 }
 

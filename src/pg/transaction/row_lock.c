@@ -221,6 +221,14 @@ named_keys(KeyFields key, const Predicate *filter)
 	return keys;
 }
 
+const Predicate *
+row_lock_named_keys(const LakeRelation *relation, const Predicate *filter)
+{
+	UniqueKeys *keys = filter == NULL ? NULL : named_keys(primary_key_of(relation)->key, filter);
+
+	return keys == NULL ? NULL : unique_keys_filter(keys, lake_current_arena());
+}
+
 /*
  * Returns the keys of the rows that match a filter, or NULL if they are too many.  Our
  * pending rows need no lock, since nobody else sees them.

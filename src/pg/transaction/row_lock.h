@@ -29,6 +29,12 @@ extern void row_lock_keys(const LakeRelation *relation, const UniqueKeys *keys);
 extern void row_lock_await_writers(const LakeRelation *relation, const UniqueKeys *keys);
 
 /*
+ * Reduces a filter, which is normalized or NULL, to the whole keys that it spells out.  The result
+ * is in the current memory context, or NULL if there are none or too many to lock.
+ */
+extern const Predicate *row_lock_named_keys(const LakeRelation *relation, const Predicate *filter);
+
+/*
  * Locks the rows that match *filter, which is normalized or NULL for all, in a relation with
  * columns for which row_lock_applies().  *filter may be replaced by one that matches only the
  * locked rows, in the current memory context.  Returns false if the transaction had all

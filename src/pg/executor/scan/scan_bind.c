@@ -632,23 +632,6 @@ awaited_parameters(const LakeScan *scan)
 	return bms_intersect(used, results);
 }
 
-/* Does the predicate test only fields of the key? */
-static bool
-tests_only_key(const Predicate *predicate, KeyFields key)
-{
-	for (int i = 0; i < predicate->child_count; i++)
-	{
-		if (!tests_only_key(predicate->children[i], key))
-			return false;
-	}
-	for (int i = 0; i < key.count; i++)
-	{
-		if (predicate->field_id == key.fields[i]->id)
-			return true;
-	}
-	return predicate->child_count > 0;
-}
-
 /* Returns the conjunction of the quals whose values are known before the scan runs. */
 static const Predicate *
 startup_filter(LakeScan *scan, bool *is_complete)
@@ -670,20 +653,6 @@ startup_filter(LakeScan *scan, bool *is_complete)
 			count++;
 	}
 	*is_complete = count == list_length(clauses);
-
-	/*
-	 * A wait would reveal that a hidden row matches.  That is acceptable only
-	 * for the key, which a heap table's unique index reveals as well.
-	 */
-	if (scan_filter_matches_hidden(scan, *is_complete))
-	{
-		for (int i = count - 1; i >= 0; i--)
-		{
-			if (!tests_only_key(terms[i], primary_key_of(scan->version.relation)->key))
-				terms[i] = terms[--count];
-		}
-		*is_complete = count == list_length(clauses);
-	}
 	return conjunction(lake_current_arena(), terms, count);
 }
 
@@ -708,6 +677,16 @@ scan_lock_rows(LakeScan *scan)
 	}
 	caller = MemoryContextSwitchTo(scan->context);
 	filter = startup_filter(scan, &is_complete);
+
+	/*
+	 * A wait would reveal that a hidden row matches.  Keys that are spelled
+	 * out are locked whether or not they exist.
+	 */
+	if (scan_filter_matches_hidden(scan, is_complete))
+	{
+		filter = row_lock_named_keys(scan->version.relation, filter);
+		is_complete = false;
+	}
 	is_new = row_lock_matching(scan->version.relation, &filter, mode);
 	scan->startup.locked_rows = filter != NULL ? filter : predicate_constant(lake_current_arena(), true);
 	scan->startup.needs_locked_rows = target == NIL || (lsecond_int(target) && is_complete);

@@ -12,7 +12,6 @@
 #include "postgres.h"
 
 #include "data/read/task_reader.h"
-#include "pg/executor/scan/scan_filter.h"
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_layout.h"
@@ -49,8 +48,10 @@ has_before_trigger(const LakeScan *scan, CmdType command)
 /*
  * Records the scan's filter for conflict detection.  The predicate is used
  * only if it alone selects the rows; otherwise any row may conflict.
- * A MERGE conflicts with the rows that could match its source, unless that
- * would reveal the values of hidden rows.
+ * A MERGE conflicts with the rows that could match its source.
+ *
+ * Conflicts can be decided by the bounds of a file, which cover hidden rows even
+ * if the predicate excludes them.  So behind a barrier, any row may conflict.
  */
 static void
 record_read(LakeScan *scan, PendingTable *table)
@@ -58,13 +59,13 @@ record_read(LakeScan *scan, PendingTable *table)
 	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
 	List	   *target = list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET);
 	CmdType		command = linitial_int(target);
+	bool		hides_rows = list_nth(plan->fdw_private, LAKE_PRIVATE_BARRIER) != NIL;
 	bool		fully_pushed = lsecond_int(target) && !scan->binding.has_local &&
 		scan->value_params == NULL && !has_before_trigger(scan, command);
 
 	if (scan->read_recorded)
 		return;
-	if (command == CMD_MERGE &&
-		scan_filter_matches_hidden(scan, !scan->binding.has_local && scan->value_params == NULL))
+	if (command == CMD_MERGE && hides_rows)
 		pending_add_read(table, PENDING_MERGE, NULL);
 	else if (command == CMD_MERGE)
 		pending_add_read(table, PENDING_MERGE,
@@ -73,7 +74,7 @@ record_read(LakeScan *scan, PendingTable *table)
 	{
 		PendingRead *read = pending_add_read(table,
 											 command == CMD_UPDATE ? PENDING_UPDATE : PENDING_DELETE,
-											 fully_pushed ? scan->binding.predicate : NULL);
+											 fully_pushed && !hides_rows ? scan->binding.predicate : NULL);
 
 		/* With row locks, concurrent inserts are ignored as in a heap table. */
 		read->ignores_inserts = row_lock_applies(scan->version.relation);
