@@ -376,6 +376,25 @@ is(sql('test', "CALL lake.refresh_mirrors('keyless'); SELECT sum(id) FROM keyles
 	'a late row that equals a cold one survives a restore');
 
 sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+sql('test', tables_sql('file', 'new_key'));
+dump_database('test');
+sql('test', "ALTER TABLE keyless ADD PRIMARY KEY (id); $REFRESH" . $expire =~ s/keyed/keyless/r);
+replace_database();
+like(error('test', "CALL lake.refresh_mirrors('keyless')"), qr/can no longer be rolled back/,
+	'a late row that got a key after the dump is not written twice');
+
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+sql('test', tables_sql('file', 'early_drop') . qq{SELECT lake.set_tiering('parts', 'at');
+	CREATE TABLE parts_next PARTITION OF parts FOR VALUES FROM ('2001-01-01') TO ('2002-01-01');
+	INSERT INTO parts VALUES (32, '2001-01-01'); $REFRESH});
+dump_database('test');
+sql('test', "DELETE FROM keyed; DELETE FROM parts; $REFRESH");
+replace_database();
+sql('test', 'DROP TABLE keyed; DROP TABLE parts_next');
+is(sql('test', 'SELECT sum(id) FROM keyed_lake'), 31, 'a source that is dropped before the first refresh leaves its rows');
+is(sql('test', "SELECT sum(id) FROM lake.at(NULL::parts_lake, ref => 'main')"), 63, 'as does a partition');
+
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
 sql('test', tables_sql('file', 'pending'));
 dump_database('test', '-f', "$dir/other");
 sql('test', "SELECT lake.set_tiering('keyed', NULL)");

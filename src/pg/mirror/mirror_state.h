@@ -25,7 +25,7 @@
 /* The table property with the number of the last refresh that replaced rows that had moved back */
 #define PROPERTY_MIRROR_RECALL "lakefdw.mirror-recall"
 
-/* Likewise for the last refresh that wrote late rows without a key, which must not be written twice */
+/* Likewise for the last refresh that wrote late rows that a backup without a key could repeat */
 #define PROPERTY_MIRROR_LATE_ROWS "lakefdw.mirror-late-rows"
 
 /*

@@ -132,7 +132,8 @@ mirror_writer_holds(MirrorWriter *writer, TupleTableSlot *row)
 	if (writer->tiering_attnum == InvalidAttrNumber ||
 		!boundary_row_is_in(&writer->boundary, row, writer->tiering_attnum, cold))
 		return false;
-	if (boundary_row_is_in(&writer->boundary, row, writer->tiering_attnum, writer->released))
+	if (writer->mirror->has_key ||
+		boundary_row_is_in(&writer->boundary, row, writer->tiering_attnum, writer->released))
 	{
 		writer->has_late_rows = true;
 		return false;

@@ -26,11 +26,11 @@ typedef struct MirrorWriter
 	bool		reads_cold_rows;	/* do scans omit the hot rows? */
 	int			trigger_depth;	/* set by mirror_writer_run() */
 
-	/* See mirror_writer_holds(); tiering_attnum is 0 if no row is held. */
+	/* See mirror_writer_holds(); tiering_attnum is 0 if no row is examined. */
 	Boundary	boundary;
 	AttrNumber	tiering_attnum; /* in the foreign table */
 	TimeSpan	released;		/* rows that this transaction will evict */
-	bool		has_late_rows;	/* was one of those below the boundary? */
+	bool		has_late_rows;	/* was a row written below the boundary? */
 } MirrorWriter;
 
 /* Calls function(arg) with the writer in effect. */

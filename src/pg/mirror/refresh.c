@@ -326,7 +326,9 @@ run_refresh(void *arg)
 	}
 	else if (refresh->is_ahead)
 		restored_rows_check_late(mirror, &refresh->boundary);
-	if (!mirror->has_key && refresh->writer.boundary.value != DT_NOBEGIN)
+
+	/* Stale rows may have just been given a key, which a backup lacks. */
+	if ((!mirror->has_key || refresh->state.stale != NIL) && refresh->writer.boundary.value != DT_NOBEGIN)
 		refresh->writer.tiering_attnum = get_attnum(mirror->target, refresh->boundary.column);
 	injection_point("mirror-refresh");
 	mirror_writer_note_refresh(mirror);

@@ -27,6 +27,7 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -216,8 +217,21 @@ examine_lake(void *arg)
 	MirrorVersion version = refresh_find_version(self->mirror, &self->state);
 
 	self->is_changed = !version.is_found || version.is_changed;
-	if (!self->is_changed)
-		refresh_check_fields(self->mirror);
+	if (self->is_changed)
+		return;
+	refresh_check_fields(self->mirror);
+
+	/*
+	 * After a restore, the rows may be only in a snapshot that has yet to
+	 * become current again.  An unclaimed copy cannot return to it.
+	 */
+	if (version.has_other_writer && catalog_identity_name() != NULL)
+	{
+		SavedIdentity caller = refresh_become_owner(self->mirror);
+
+		self->is_changed = !refresh_is_in_lake(self->mirror, &self->state);
+		identity_restore(&caller);
+	}
 }
 
 /* Another writer may have deleted hot rows.  A source can be dropped even if its lake is gone. */
