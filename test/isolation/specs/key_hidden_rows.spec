@@ -45,7 +45,7 @@ step s2_lock { SELECT id FROM unpushed WHERE pin = 4712 FOR UPDATE; }
 step s2_policy { UPDATE parent SET pin = 0 WHERE pin = 4712; }
 step s2_range { UPDATE unpushed SET pin = 0 WHERE id < 1; }
 step s2_rule { UPDATE ruled SET pin = 0 WHERE pin = 4712; }
-step s2_keyless { UPDATE own_keyless SET pin = 1 WHERE pin < 10; }
+step s2_keyless { UPDATE own_keyless SET pin = 1 WHERE pin < 5000; }
 step s2_key { UPDATE unpushed SET pin = 0 WHERE id = 2 AND pin = 0; }
 step s2_pushed { UPDATE pushed SET pin = 0 WHERE pin = 4711; }
 step s2_begin { BEGIN; }
@@ -65,4 +65,6 @@ permutation s1_lock s2_key s2_pushed s1_commit
 
 # A wrong guess conflicts, too.
 permutation s2_begin s2_merge s1_insert s1_commit s2_commit
+
+# An UPDATE commits even if its guess is right.
 permutation s2_begin s2_keyless s1_keyless s1_commit s2_commit

@@ -51,7 +51,7 @@ has_before_trigger(const LakeScan *scan, CmdType command)
  * A MERGE conflicts with the rows that could match its source.
  *
  * Conflicts can be decided by the bounds of a file, which cover hidden rows even
- * if the predicate excludes them.  So behind a barrier, any row may conflict.
+ * if the predicate excludes them.  So behind a barrier, no predicate is recorded.
  */
 static void
 record_read(LakeScan *scan, PendingTable *table)
@@ -76,8 +76,11 @@ record_read(LakeScan *scan, PendingTable *table)
 											 command == CMD_UPDATE ? PENDING_UPDATE : PENDING_DELETE,
 											 fully_pushed && !hides_rows ? scan->binding.predicate : NULL);
 
-		/* With row locks, concurrent inserts are ignored as in a heap table. */
-		read->ignores_inserts = row_lock_applies(scan->version.relation);
+		/*
+		 * With row locks, concurrent inserts are ignored as in a heap table.
+		 * Behind a barrier, every one of them would otherwise conflict.
+		 */
+		read->ignores_inserts = hides_rows || row_lock_applies(scan->version.relation);
 	}
 	pending_validate_read(table, scan->version.relation);
 	scan->read_recorded = true;
