@@ -395,6 +395,15 @@ is(sql('test', 'SELECT sum(id) FROM keyed_lake'), 31, 'a source that is dropped 
 is(sql('test', "SELECT sum(id) FROM lake.at(NULL::parts_lake, ref => 'main')"), 63, 'as does a partition');
 
 sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+restore('test');
+sql('test', qq{$CLAIM DELETE FROM parts; $REFRESH
+	CREATE FOREIGN TABLE other () SERVER lake OPTIONS ("table" 'parts_lake'); INSERT INTO other VALUES (0, '2999-01-01')});
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+restore('test');
+is(sql('test', "DROP TABLE parts_next; $CLAIM $REFRESH SELECT sum(id) FROM parts_lake") =~ s/.*\n//r, 63,
+	'even before the claim');
+
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
 sql('test', tables_sql('file', 'pending'));
 dump_database('test', '-f', "$dir/other");
 sql('test', "SELECT lake.set_tiering('keyed', NULL)");

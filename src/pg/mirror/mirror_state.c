@@ -407,6 +407,7 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 	int64		start = read_takeovers(relation, eviction, &version.is_undone);
 	int64		late_rows = number_property(relation, PROPERTY_MIRROR_LATE_ROWS);
 
+	version.is_undone |= state->tiering.eviction == MIRROR_UNCLAIMED_EVICTION;
 	version.next_number = Max(Max(version.last_refresh, late_rows), Max(eviction, start)) + 1;
 	version.precedes_recall = number_property(relation, PROPERTY_MIRROR_RECALL) > state->refresh;
 	if (!state->is_tiered || state->tiering.boundary == DT_NOBEGIN)

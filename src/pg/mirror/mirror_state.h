@@ -38,6 +38,9 @@
 /* Takes the place of a refresh's number in a change of cold rows */
 #define MIRROR_COLD_CHANGE (-1)
 
+/* Takes the place of an eviction's number in an unclaimed copy.  The original still has those rows. */
+#define MIRROR_UNCLAIMED_EVICTION (-1)
+
 /* These values are stored. */
 typedef enum StaleKind
 {
@@ -128,7 +131,7 @@ typedef struct MirrorVersion
 	bool		awaits_rollback;	/* must a later refresh be undone? */
 	bool		is_changed;		/* may another writer have changed hot rows? */
 	bool		is_ahead;		/* may it have the source's late rows? */
-	bool		is_undone;		/* has a takeover undone an eviction? */
+	bool		is_undone;		/* have its cold rows been hot elsewhere? */
 	bool		omits_commits;	/* has a commit that should be kept followed a
 								 * later refresh? */
 } MirrorVersion;

@@ -161,7 +161,7 @@ reject_old_rows(const Mirror *mirror, const Boundary *boundary, const char *deta
 {
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			errmsg("cannot match the restored rows of \"%s\" with its cold rows", get_rel_name(mirror->source)),
+			errmsg("cannot match the old rows of \"%s\" with its cold rows", get_rel_name(mirror->source)),
 			errdetail_internal("%s", detail),
 			errhint("Move the source's rows with %s to another table, refresh the mirror, and insert those that it lacks.",
 					boundary_sql(boundary, "<", boundary->value)));

@@ -373,7 +373,7 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 	else if (!is_new || DatumGetBool(row->values[DUMP_IS_STALE]))
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	state.tiering.refresh = state.refresh;
-	state.tiering.eviction = Max(state.tiering.eviction, eviction);
+	state.tiering.eviction = eviction == MIRROR_UNCLAIMED_EVICTION ? eviction : Max(state.tiering.eviction, eviction);
 	state.tiering.boundary = Max(state.is_tiered ? state.tiering.boundary : DT_NOBEGIN,
 								 DatumGetTimestamp(row->values[DUMP_BOUNDARY]));
 	if (!row->nulls[DUMP_BOUNDARY])
