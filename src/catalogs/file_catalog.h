@@ -24,8 +24,8 @@ extern const char *file_catalog_find(LakeArena *arena, ObjectStore *store,
 									 const char *table);
 
 /*
- * Lists the tables of a namespace, sorted by name, including Delta Lake and
- * Hudi tables.  Returns false if the namespace does not exist.  If name_space
+ * Lists the tables of a namespace, by directory and name, including Delta Lake
+ * and Hudi tables.  Returns false if the namespace does not exist.  If name_space
  * is NULL, list all namespaces, parents first.  Throws LIMIT if there are
  * more than FILE_CATALOG_MAX_DIRECTORIES of them.
  *

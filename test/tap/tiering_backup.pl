@@ -337,6 +337,8 @@ dump_database('test');
 sql('test', "SELECT lake.set_tiering('keyed', NULL); TRUNCATE keyed; $REFRESH");
 replace_database();
 like(error('test', $expire), qr/before it is refreshed/, 'the snapshot of a restored mirror does not expire');
+like(error('test', "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT lake.drop_mirror('keyed')"),
+	qr/Roll it back to snapshot \d+/, 'drop_mirror names that snapshot if it cannot refresh');
 sql('test', "SELECT lake.drop_mirror('keyed')");
 is(sql('test', 'SELECT sum(id) FROM keyed_lake'), 31, 'drop_mirror returns an idle mirror to that snapshot');
 

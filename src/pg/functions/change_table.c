@@ -35,7 +35,7 @@ change_check_command(const char *function)
 }
 
 /*
- * Writes privileges on a foreign table whose options select another branch or
+ * Write privileges on a foreign table whose options select another branch or
  * an old version must not allow changes to main.  The owner, who could change
  * the options anyway, is exempt.
  */
@@ -48,7 +48,7 @@ check_is_main(Oid relid)
 	if (options.selector.kind == LAKE_SELECT_CURRENT ||
 		(options.selector.kind == LAKE_SELECT_REF &&
 		 strcmp(options.selector.ref, "main") == 0) ||
-		has_privs_of_role(GetUserId(), relation_owner(relid)))
+		privilege_is_owner(relid, GetUserId()))
 		return;
 	ereport(ERROR,
 			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -64,7 +64,7 @@ check_privilege(Oid relid, ChangePrivilege privilege)
 	if (privilege == CHANGE_AS_EITHER)
 		privilege = compat_may_maintain(relid, GetUserId()) ? CHANGE_AS_MAINTAINER : CHANGE_AS_WRITER;
 	if ((privilege == CHANGE_AS_MAINTAINER && !compat_may_maintain(relid, GetUserId())) ||
-		(privilege == CHANGE_AS_OWNER && !has_privs_of_role(GetUserId(), relation_owner(relid))))
+		(privilege == CHANGE_AS_OWNER && !privilege_is_owner(relid, GetUserId())))
 		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_FOREIGN_TABLE,
 					   get_rel_name(relid));
 	if (privilege == CHANGE_AS_WRITER && !selector_may_roll_back(relid, GetUserId()))

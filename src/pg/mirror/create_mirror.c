@@ -152,11 +152,35 @@ mirror_of_argument(Oid relid)
 	return mirror;
 }
 
+typedef struct LastRefresh
+{
+	Oid			target;
+	int64		rollback_id;	/* the snapshot that it must return to, or -1 */
+} LastRefresh;
+
 static void
-warn_of_lag(const ErrorData *error)
+warn_of_lag(const ErrorData *error, int64 rollback_id)
 {
 	ereport(WARNING,
-			errmsg("the lake table lacks some changes of its source: %s", error_text(error)));
+			errmsg("the lake table lacks some changes of its source: %s", error_text(error)),
+			rollback_id == -1 ? 0 :
+			errhint("It may also lack cold rows.  Roll it back to snapshot %lld before that expires.",
+					(long long) rollback_id));
+}
+
+/* After a restore, the current snapshot can lack cold rows. */
+static int64
+find_rollback(const Mirror *mirror)
+{
+	MirrorState state = mirror_state_read(mirror->target, NULL);
+	MirrorVersion version;
+
+	if (!mirror_has_cold_rows(mirror))
+		return -1;
+	PushActiveSnapshot(GetLatestSnapshot());
+	version = refresh_find_version(mirror, &state);
+	PopActiveSnapshot();
+	return version.awaits_rollback && version.snapshot != NULL ? version.snapshot->id : -1;
 }
 
 /*
@@ -166,27 +190,23 @@ warn_of_lag(const ErrorData *error)
 static void
 catch_up(void *arg)
 {
-	const Mirror *mirror = refresh_lock(((const Mirror *) arg)->target);
+	LastRefresh *last = arg;
+	const Mirror *mirror = refresh_lock(last->target);
 	const MirrorStatus *status;
 	const char *obstacle = NULL;
-	bool		is_current;
 	RefreshResult result;
 
 	if (mirror == NULL)
 		return;
+	last->rollback_id = find_rollback(mirror);
 	LockRelationOid(mirror->target, AccessExclusiveLock);
 	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
 	PushActiveSnapshot(GetLatestSnapshot());
 	status = mirror_status_read(mirror->target, GetActiveSnapshot(), true);
-	is_current = status->queued_rows == 0 && status->state.stale == NIL;
-
-	/* After a restore, the current snapshot can lack cold rows. */
-	if (is_current && mirror_has_cold_rows(mirror))
-		is_current = !refresh_find_version(mirror, &status->state).awaits_rollback;
 	PopActiveSnapshot();
-	if (is_current)
+	if (status->queued_rows == 0 && status->state.stale == NIL && last->rollback_id == -1)
 		return;
-	if (status->trouble.failures > 0)
+	if (status->trouble.failures > 0 && last->rollback_id == -1)
 		obstacle = _("the last refresh has failed");
 	else if (status->copy_bytes > MIRROR_LONG_COPY_BYTES || status->queued_rows > MAX_LAST_ENTRIES)
 		obstacle = _("a refresh would lock the source for too long");
@@ -196,7 +216,7 @@ catch_up(void *arg)
 		ereport(ERROR, errmsg_internal("%s", obstacle));
 	result = refresh_final(mirror, GetTransactionSnapshot());
 	if (result.rejection != NULL)
-		warn_of_lag(result.rejection);
+		warn_of_lag(result.rejection, -1);
 }
 
 /* Stop mirroring.  The foreign table remains, and is brought up to date if possible. */
@@ -204,6 +224,7 @@ Datum
 lakefdw_drop_mirror(PG_FUNCTION_ARGS)
 {
 	Mirror	   *mirror;
+	LastRefresh last = {.rollback_id = -1};
 	const ErrorData *error;
 
 	change_check_command("lake.drop_mirror()");
@@ -216,8 +237,9 @@ lakefdw_drop_mirror(PG_FUNCTION_ARGS)
 		PG_RETURN_VOID();
 	}
 	mirror = mirror_of_argument(PG_GETARG_OID(0));
-	if (OidIsValid(mirror->queue) && (error = lake_try(catch_up, mirror)) != NULL)
-		warn_of_lag(error);
+	last.target = mirror->target;
+	if (OidIsValid(mirror->queue) && (error = lake_try(catch_up, &last)) != NULL)
+		warn_of_lag(error, last.rollback_id);
 	mirror_drop_objects(mirror->target);
 	PG_RETURN_VOID();
 }

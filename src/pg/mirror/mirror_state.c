@@ -446,6 +446,8 @@ mirror_check_version(const LakeRelation *relation, const MirrorVersion *version)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("lake table of mirror \"%s\" is older than its cold rows", relation->name),
+				version->is_undone ?
+				errdetail("It has been refreshed by a database in which some of those rows were not cold.") :
 				errdetail("It lacks a refresh after which rows were removed from the source."),
-				errhint("Return to the later snapshot by calling lake.set_current_snapshot() on another foreign table for the same lake table, or accept the loss with lake.drop_mirror()."));
+				errhint("If the later snapshot still exists, return to it by calling lake.set_current_snapshot() on another foreign table for the same lake table.  Otherwise accept the loss with lake.drop_mirror()."));
 }

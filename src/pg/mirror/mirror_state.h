@@ -25,7 +25,7 @@
 /* The table property with the number of the last refresh that replaced rows that had moved back */
 #define PROPERTY_MIRROR_RECALL "lakefdw.mirror-recall"
 
-/* Likewise for the last refresh that wrote late rows that a backup without a key could repeat */
+/* Likewise for the last refresh that wrote late rows, which a restored source without a key would repeat */
 #define PROPERTY_MIRROR_LATE_ROWS "lakefdw.mirror-late-rows"
 
 /*
@@ -61,11 +61,13 @@ typedef struct StaleRows
 typedef struct TieringState
 {
 	Timestamp	boundary;		/* see boundary.h */
-	int64		drops;			/* partitions that have left the source so far */
+	int64		drops;			/* advances when a partition leaves, rows may
+								 * have moved back, or the queue is replaced */
 	TimestampTz resume_at;		/* the worker does no tiering before this time */
 	TimestampTz expired_at;		/* when it last applied keep_lake */
 	int64		refresh;		/* the last one that an eviction relied on */
-	int64		eviction;		/* its own number, from the same sequence */
+	int64		eviction;		/* the last eviction or takeover; these are
+								 * numbered with the refreshes */
 } TieringState;
 
 typedef struct MirrorState
@@ -131,7 +133,8 @@ typedef struct MirrorVersion
 	bool		awaits_rollback;	/* must a later refresh be undone? */
 	bool		is_changed;		/* may another writer have changed hot rows? */
 	bool		is_ahead;		/* may it have the source's late rows? */
-	bool		is_undone;		/* have its cold rows been hot elsewhere? */
+	bool		is_undone;		/* was the last eviction undone by a takeover,
+								 * or made in an unclaimed copy? */
 	bool		omits_commits;	/* has a commit that should be kept followed a
 								 * later refresh? */
 } MirrorVersion;

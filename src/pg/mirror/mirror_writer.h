@@ -59,7 +59,7 @@ extern _Noreturn void mirror_refuse_external(Oid target, const char *detail, con
 
 /*
  * Queues a row again and returns true if it must not be written yet, because it has no key and
- * is below the boundary.  The row has the foreign table's columns.
+ * is below the boundary.  Otherwise may set has_late_rows.  The row has the foreign table's columns.
  */
 extern bool mirror_writer_holds(MirrorWriter *writer, TupleTableSlot *row);
 

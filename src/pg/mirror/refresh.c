@@ -164,6 +164,8 @@ restore_version(Refresh *refresh)
 	/* The rollback undoes the recall, but not its record. */
 	if (version.precedes_recall)
 		record_number(refresh, PROPERTY_MIRROR_RECALL);
+
+	/* The claim may have started a new range of numbers. */
 	relation = history_open(relation->relid, InvalidOid);
 	refresh->writer.number = mirror_find_version(relation, &refresh->state).next_number;
 	refresh->writer.base_id = head;
@@ -340,6 +342,8 @@ run_refresh(void *arg)
 	refresh->state.is_copied = true;
 	mirror_state_replace(mirror->target, refresh->snapshot, &refresh->state);
 	ddl_push_snapshot();
+
+	/* Rows may have moved back. */
 	if (refresh->state.stale != NIL && refresh->state.tiering.drops > 0 && refresh->boundary.value == DT_NOBEGIN)
 		record_number(refresh, PROPERTY_MIRROR_RECALL);
 	if (refresh->writer.has_late_rows)

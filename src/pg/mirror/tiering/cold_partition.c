@@ -310,9 +310,10 @@ cold_partition_leave(Oid target, Oid relid, bool is_detached)
 	{
 		check_other_rows(&self);
 		write_missing_rows(&self);
+		self.state = mirror_state_read(target, NULL);
 		if (relid != mirror->source)
 			refresh_note_eviction(mirror, &self.state.tiering);
-		self.state.tiering.refresh = mirror_state_read(target, NULL).refresh;
+		self.state.tiering.refresh = self.state.refresh;
 		self.state.tiering.boundary = Max(self.boundary.value, self.span.to);
 	}
 	else if (has_rows)
