@@ -89,3 +89,7 @@ SELECT outcome('nc_lake', block) FROM unnest(ARRAY[
   $$INSERT INTO t VALUES (100); UPDATE t SET v = 1 WHERE id = (SELECT run('INSERT INTO side VALUES (6)'))$$]) block;
 -- After its last row, that is harmless.
 SELECT outcome('nc_lake', $$UPDATE t SET v = 1 WHERE id = 1 RETURNING run('DELETE FROM side') INTO r$$);
+-- A function that the planner evaluates changes a column of the query.
+CREATE FUNCTION run_early(command text) RETURNS int LANGUAGE plpgsql IMMUTABLE AS $$ BEGIN RETURN run(command); END $$;
+SELECT outcome('nc_lake', format('PERFORM %s LIMIT run_early(%L)', query, 'ALTER TABLE t ALTER s TYPE int USING id'))
+FROM unnest(ARRAY['s FROM t', 'max(s) FROM t', 'count(*) FROM t GROUP BY s', 'id FROM t WHERE s > ''a''']) query;

@@ -551,6 +551,10 @@ lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 		plan->planned_files > MAX_FILES_TO_SUMMARIZE || has_only_one_plan(root))
 		return false;
 
+	/* The query's operators would misread a column retyped since parsing. */
+	if (vardata->atttype != plan->relation->columns[attnum - 1].type_oid)
+		return false;
+
 	/*
 	 * Whether a lone scan is worth a sample is known only after its quals are
 	 * estimated.

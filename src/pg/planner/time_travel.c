@@ -29,6 +29,7 @@
 
 #include "pg/planner/time_travel.h"
 #include "pg/pushdown/version_args.h"
+#include "pg/relation/column_binding.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -316,36 +317,6 @@ collect_join_columns(const Var *var, const RangeTblEntry *join, ColumnUse *use)
 	use->depth = depth;
 }
 
-/*
- * Checks that a Var still matches the table.  The table may have changed
- * since parse analysis, either before time_travel_depend() was called or
- * while we waited for the lock.  The errors are worded like the executor's.
- */
-static void
-check_column(const Var *var, const ColumnUse *use)
-{
-	Form_pg_attribute attribute;
-
-	if (var->varattno <= 0)
-		return;
-	if (var->varattno > use->desc->natts)
-		elog(ERROR, "column %d of lake.at does not exist", var->varattno);
-	attribute = TupleDescAttr(use->desc, var->varattno - 1);
-	if (attribute->attisdropped)
-		ereport(ERROR,
-				errcode(ERRCODE_UNDEFINED_COLUMN),
-				errmsg("attribute %d of type %s has been dropped",
-					   var->varattno, format_type_be(use->desc->tdtypeid)));
-	if (attribute->atttypid != var->vartype)
-		ereport(ERROR,
-				errcode(ERRCODE_DATATYPE_MISMATCH),
-				errmsg("attribute %d of type %s has wrong type",
-					   var->varattno, format_type_be(use->desc->tdtypeid)),
-				errdetail("Table has type %s, but query expects %s.",
-						  format_type_be(attribute->atttypid),
-						  format_type_be(var->vartype)));
-}
-
 /* Is this the test by which MERGE tells whether there is a source row? */
 static bool
 is_row_presence_test(const Node *node)
@@ -378,7 +349,7 @@ collect_columns(Node *node, void *arg)
 			collect_join_columns(var, rte, use);
 		else if (var->varno == use->varno)
 		{
-			check_column(var, use);
+			binding_check_var(var, use->desc);
 			use->attnums =
 				bms_add_member(use->attnums, var->varattno -
 							   FirstLowInvalidHeapAttributeNumber);

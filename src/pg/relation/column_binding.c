@@ -10,6 +10,7 @@
 #include "access/htup_details.h"
 #include "access/xact.h"
 #include "miscadmin.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -677,4 +678,29 @@ binding_bind_columns(LakeRelation *relation, const ColumnScope *scope,
 	}
 	if (scope != NULL && (relation->branch == NULL || binding_lacks_fields(relation)))
 		extend_schema(relation);
+}
+
+void
+binding_check_var(const Var *var, TupleDesc desc)
+{
+	Form_pg_attribute attribute;
+
+	if (var->varattno <= 0)
+		return;
+	if (var->varattno > desc->natts)
+		elog(ERROR, "attribute %d does not exist", var->varattno);
+	attribute = TupleDescAttr(desc, var->varattno - 1);
+	if (attribute->attisdropped)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_COLUMN),
+				errmsg("attribute %d of type %s has been dropped",
+					   var->varattno, format_type_be(desc->tdtypeid)));
+	if (attribute->atttypid != var->vartype)
+		ereport(ERROR,
+				errcode(ERRCODE_DATATYPE_MISMATCH),
+				errmsg("attribute %d of type %s has wrong type",
+					   var->varattno, format_type_be(desc->tdtypeid)),
+				errdetail("Table has type %s, but query expects %s.",
+						  format_type_be(attribute->atttypid),
+						  format_type_be(var->vartype)));
 }

@@ -5,6 +5,7 @@
 #define LAKE_COLUMN_BINDING_H
 
 #include "access/tupdesc.h"
+#include "nodes/primnodes.h"
 
 #include "pg/relation/relation.h"
 #include "table/format.h"
@@ -62,6 +63,13 @@ extern const LakeField *binding_find_field(const ColumnScope *scope,
  */
 extern void binding_bind_columns(LakeRelation *relation,
 								 const ColumnScope *scope, TupleDesc descriptor);
+
+/*
+ * Raises 42703 or 42804, worded like the executor's errors, unless a Var matches its table's
+ * descriptor.  The table can change after parse analysis: before it is locked, or in a
+ * function that the parser or the planner evaluates.
+ */
+extern void binding_check_var(const Var *var, TupleDesc desc);
 
 /* For a column without a field: raises 40001 if it has changed since the active snapshot. */
 extern void binding_check_unaltered(const ColumnScope *scope, Oid relid, AttrNumber attnum);

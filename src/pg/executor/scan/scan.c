@@ -13,6 +13,8 @@
 #include "access/sysattr.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "utils/rel.h"
 
 #include "base/roaring/bitmap.h"
 #include "data/read/deletes.h"
@@ -33,6 +35,7 @@
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/executor/scan/slot.h"
 #include "pg/pushdown/plan_private.h"
+#include "pg/relation/column_binding.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/relation/replica.h"
 #include "pg/util/compat.h"
@@ -412,6 +415,21 @@ hold_relations(const ForeignScan *plan, EState *estate)
 	}
 }
 
+/*
+ * Tree walker that checks the plan's columns; arg is the EState.  The executor does so only in
+ * expressions that it evaluates.  Elsewhere, we could take a retyped column's integer for a pointer.
+ */
+static bool
+check_columns(Node *node, void *arg)
+{
+	const Var  *var = (const Var *) node;
+
+	if (node != NULL && IsA(node, Var) && !IS_SPECIAL_VARNO(var->varno) &&
+		exec_rt_fetch(var->varno, arg)->rtekind == RTE_RELATION)
+		binding_check_var(var, RelationGetDescr(ExecOpenScanRelation(arg, var->varno, 0)));
+	return expression_tree_walker(node, check_columns, arg);
+}
+
 void
 lakeBeginForeignScan(ForeignScanState *node, int eflags)
 {
@@ -422,6 +440,8 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 	LakeScan   *scan;
 	ListCell   *cell;
 
+	(void) check_columns((Node *) list_make4(plan->scan.plan.targetlist, plan->scan.plan.qual,
+											 plan->fdw_exprs, plan->fdw_scan_tlist), estate);
 	context = AllocSetContextCreate(estate->es_query_cxt, "lake scan",
 									ALLOCSET_DEFAULT_SIZES);
 	old_context = MemoryContextSwitchTo(context);
