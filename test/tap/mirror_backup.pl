@@ -205,6 +205,9 @@ sub check_tiering
 sql('postgres', "CREATE TABLE visits (id int PRIMARY KEY, at date);
 	SELECT lake.mirror('visits'), lake.set_tiering('visits', 'at', '1 day')");
 check_tiering($node, 'on the primary');
+sql('postgres', "CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$temp');
+	CREATE TABLE shared AS SELECT 1 AS id, date '2000-01-01' AS at;
+	SELECT lake.mirror('shared', 'files'), lake.set_tiering('shared', 'at', '1 day'); CALL lake.refresh_mirrors('shared')");
 $node->backup('backup');
 my $standby = PostgreSQL::Test::Cluster->new('mirror_standby');
 $standby->init_from_backup($node, 'backup', has_streaming => 1);
@@ -217,8 +220,12 @@ foreach my $step (change_sql(), 'CALL lake.refresh_mirrors()', 'TRUNCATE part2;'
 	is(differences($standby, 'postgres', '%s'), 0, 'reads on a standby are exact');
 }
 is($standby->safe_psql('postgres', 'SELECT DISTINCT state FROM lake.mirrors'), 'active', 'it shows the view');
-$node->stop;
 $standby->promote;
+my $add = "CALL lake.refresh_mirrors('shared'); INSERT INTO shared VALUES (%d, '2001-01-01'); CALL lake.refresh_mirrors('shared')";
+sql('postgres', sprintf $add, 2);
+like(($standby->psql('postgres', sprintf $add, 4))[2], qr/might be a copy/, 'a mirror in an external catalog needs a claim');
+is(sql('postgres', 'SELECT sum(id) FROM shared_lake'), 3, 'so the old primary keeps its cold rows');
+$node->stop;
 check_tiering($standby, 'after a promotion, without a claim');
 check_works('promoted', $standby, 'postgres');
 

@@ -135,15 +135,31 @@ foreach my $case ([ 'keyless', 'before-name' ], [ 'keyless', 'before-commit-reco
 
 sub crash_in_refresh
 {
+	my $command = shift // "CALL lake.refresh_mirrors('late');";
 	my $victim = open_session($node, "SET lakefdw.injection_point = 'after-swap';");
 
 	query("SELECT pg_advisory_lock(hashtext('after-swap'))");
-	send_sql($victim, "CALL lake.refresh_mirrors('late');");
+	send_sql($victim, $command);
 	wait_blocked($node, $victim) or die 'not paused';
 	kill_backends($node, pid_of($victim));
 	$control = open_session($node, 'SET client_min_messages = warning;');
 	return;
 }
+
+# The refresh that precedes the removal of a partition also writes uncommitted changes.
+query(q{CREATE TABLE years (id int, at date, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);}
+	  . join('', map { "CREATE TABLE year$_ PARTITION OF years FOR VALUES FROM ('200$_-01-01') TO ('200$_-12-31');" } 1, 2)
+	  . q{INSERT INTO years VALUES (1, '2001-01-01'), (2, '2002-01-01'); SELECT lake.mirror('years', 'files');
+	SELECT lake.set_tiering('years', 'at'); CALL lake.refresh_mirrors('years')});
+my $uncommitted = "BEGIN; DELETE FROM years; INSERT INTO years VALUES (4, '2001-01-01'); DROP TABLE year1; COMMIT;";
+crash_in_refresh($uncommitted);
+query('DROP TABLE year2');
+is(stored('years'), '2|3', 'a crashed refresh is rolled back before a partition becomes cold');
+crash_in_refresh($uncommitted);
+like(($node->psql('postgres', "SELECT lake.expire_snapshots('years_lake', '2999-01-01', 1)"))[2],
+	qr/before it is refreshed/, 'before snapshots expire');
+query("SELECT lake.drop_mirror('years')");
+is(stored('years'), '2|3', 'and before the mirror ends');
 
 query(q{CREATE TABLE late AS SELECT 1 AS id, date '2000-01-01' AS at; SELECT lake.mirror('late', 'files');
 	SELECT lake.set_tiering('late', 'at', '1 year'); CALL lake.refresh_mirrors('late');

@@ -407,6 +407,21 @@ catalog_identity_check_write(void)
 		throw_copy("write to lake tables", claim.mismatch);
 }
 
+bool
+catalog_identity_is_claimed(void)
+{
+	return !RecoveryInProgress() && read_claim().mismatch == NULL;
+}
+
+void
+catalog_identity_check_claimed(const char *action)
+{
+	Claim		claim = read_claim();
+
+	if (claim.mismatch != NULL)
+		throw_copy(action, claim.mismatch);
+}
+
 const char *
 catalog_identity_name(void)
 {

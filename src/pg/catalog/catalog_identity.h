@@ -24,10 +24,16 @@ extern bool catalog_identity_allows_deletion(void);
  */
 extern void catalog_identity_check_write(void);
 
+/* Has this very database claimed the catalog?  False during recovery, and after a promotion. */
+extern bool catalog_identity_is_claimed(void);
+
+/* Throws 55000, with the message "cannot <action>", if not.  Must not be called during recovery. */
+extern void catalog_identity_check_claimed(const char *action);
+
 /*
  * Returns the palloc'd name of the claim under which this database writes, or NULL if it may not.
  * It has the form "Unix milliseconds/system identifier/database OID", and survives a promotion
- * and pg_upgrade.
+ * and pg_upgrade.  Must not be called during recovery.
  */
 extern const char *catalog_identity_name(void);
 

@@ -168,19 +168,20 @@ warn_of_lag(const ErrorData *error, int64 rollback_id)
 					(long long) rollback_id));
 }
 
-/* After a restore, the current snapshot can lack cold rows. */
+/* After a crash or a restore, the current snapshot can lack rows. */
 static int64
 find_rollback(const Mirror *mirror)
 {
 	MirrorState state = mirror_state_read(mirror->target, NULL);
 	MirrorVersion version;
 
-	if (!mirror_has_cold_rows(mirror))
+	if (!state.is_tiered)
 		return -1;
 	PushActiveSnapshot(GetLatestSnapshot());
 	version = refresh_find_version(mirror, &state);
 	PopActiveSnapshot();
-	return version.awaits_rollback && version.snapshot != NULL ? version.snapshot->id : -1;
+	return version.is_found && version.last_refresh > state.refresh && version.snapshot != NULL ?
+ version.snapshot->id : -1;
 }
 
 /*

@@ -18,6 +18,7 @@
 #include "access/relation.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "access/xlog.h"
 #include "storage/lmgr.h"
 #include "storage/procarray.h"
 #include "utils/fmgroids.h"
@@ -261,21 +262,13 @@ mirror_state_was_stale(Oid target)
 
 /* ---- the matching version ---- */
 
+/* See mirror_writer_check_database(). */
 static bool
-has_other_writer(const LakeRelation *relation)
+needs_claim(const LakeRelation *relation)
 {
-	const char *name = catalog_identity_name();
-
-	return name == NULL ||
-		!strings_equal(name, table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_WRITER));
-}
-
-static bool
-lacks_key(const LakeRelation *relation)
-{
-	const Mirror *mirror = mirror_get(relation->relid);
-
-	return mirror != NULL && !mirror->has_key;
+	if (!catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION))
+		return !catalog_identity_is_claimed();
+	return RecoveryInProgress() || catalog_identity_name() == NULL;
 }
 
 /* If a snapshot is known to have the hot rows of a refresh, sets *number to that refresh. */
@@ -305,7 +298,7 @@ search_ancestors(const LakeRelation *relation, const MirrorState *state)
 	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
 	KeySet	   *visited = key_set_create(arena);
 	const char *verified = table_property(arena, relation->table, PROPERTY_MIRROR_VERIFIED);
-	MirrorVersion version = {.last_refresh = state->refresh, .has_other_writer = has_other_writer(relation)};
+	MirrorVersion version = {.last_refresh = state->refresh, .needs_claim = needs_claim(relation)};
 	int64		id = relation->snapshot == NULL ? -1 : relation->snapshot->id;
 	int64		candidate = id;
 	bool		reaches_start = id == -1;
@@ -313,6 +306,8 @@ search_ancestors(const LakeRelation *relation, const MirrorState *state)
 	bool		has_commits = false;
 	int64		needed = state->tiering.boundary == DT_NOBEGIN ? 0 : state->tiering.refresh;
 
+	version.has_other_writer = version.needs_claim ||
+		!strings_equal(catalog_identity_name(), table_property(arena, relation->table, PROPERTY_MIRROR_WRITER));
 	for (uint32 i = 0; id != -1 && iterator->seek != NULL && iterator->seek(iterator, id); i++)
 	{
 		const SnapshotInfo *info = snapshot_iterator_next(iterator, arena);
@@ -413,9 +408,8 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 	if (!state->is_tiered || state->tiering.boundary == DT_NOBEGIN)
 		return version;
 
-	/* Without a key, repeating a crashed refresh would duplicate late rows. */
-	version.awaits_rollback = version.is_found && version.last_refresh > state->refresh &&
-		(version.has_other_writer || lacks_key(relation));
+	/* A crashed refresh can have late rows that are uncommitted or still hot. */
+	version.awaits_rollback = version.is_found && version.last_refresh > state->refresh;
 
 	/*
 	 * Rows that have been hot since a backup can have been converted, or have

@@ -124,6 +124,7 @@ typedef struct MirrorVersion
 	int64		last_refresh;	/* the highest number in the state or the lake */
 	int64		next_number;	/* one that no writer has used */
 	bool		has_other_writer;	/* has this database yet to take over? */
+	bool		needs_claim;	/* can it do so only after a claim? */
 
 	/* For a tiered mirror: */
 	bool		lacks_cold_rows;	/* is it older than TieringState.refresh? */

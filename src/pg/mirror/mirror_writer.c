@@ -68,6 +68,13 @@ mirror_writer_check_database(const LakeRelation *relation)
 	MirrorState state;
 
 	catalog_identity_check_write();
+
+	/*
+	 * A promoted standby has the name of its primary.  If both were running,
+	 * each would undo the other's refreshes, and lose its cold rows.
+	 */
+	if (!catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION))
+		catalog_identity_check_claimed("write to a mirror in an external catalog");
 	if (strings_equal(recorded, catalog_identity_name()))
 		return true;
 

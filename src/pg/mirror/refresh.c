@@ -22,7 +22,6 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
-#include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/mirror/evolve.h"
 #include "pg/mirror/mirror_queue.h"
@@ -412,7 +411,7 @@ refresh_note_eviction(const Mirror *mirror, TieringState *tiering)
 
 	/* The original can give the same number to another eviction. */
 	tiering->eviction = version.has_other_writer ? state.tiering.eviction : version.next_number;
-	if (catalog_identity_name() == NULL)
+	if (version.needs_claim)
 		tiering->eviction = MIRROR_UNCLAIMED_EVICTION;
 }
 

@@ -220,7 +220,8 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 	placement_check_existing(cleanup_table_make(relation->server, relation->options,
 												relation->catalog, table));
 	replica_write.check_repair((LakeRelation) {
-		.server_oid = relation->server_oid, .store = relation->store, .table = table, .snapshot = snapshot
+		.server_oid = relation->server_oid, .catalog = relation->catalog, .store = relation->store,
+		.table = table, .snapshot = snapshot
 	}, repair->broken.location, is_earlier ? choose_version(repair, PG_INT64_MAX) : table);
 	if (is_earlier)
 		ereport(WARNING,

@@ -27,7 +27,6 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -222,10 +221,10 @@ examine_lake(void *arg)
 	refresh_check_fields(self->mirror);
 
 	/*
-	 * After a restore, the rows may be only in a snapshot that has yet to
-	 * become current again.  An unclaimed copy cannot return to it.
+	 * After a crash or a restore, the rows may be only in a snapshot that has
+	 * yet to become current again.  An unclaimed copy cannot return to it.
 	 */
-	if (version.has_other_writer && catalog_identity_name() != NULL)
+	if ((version.has_other_writer || version.last_refresh > self->state.refresh) && !version.needs_claim)
 	{
 		SavedIdentity caller = refresh_become_owner(self->mirror);
 
