@@ -158,8 +158,10 @@ is(stored('years'), '2|3', 'a crashed refresh is rolled back before a partition 
 crash_in_refresh($uncommitted);
 like(($node->psql('postgres', "SELECT lake.expire_snapshots('years_lake', '2999-01-01', 1)"))[2],
 	qr/before it is refreshed/, 'before snapshots expire');
+my $retry = "BEGIN; INSERT INTO years VALUES (4, '2001-01-01'); ROLLBACK";
+is(($node->psql('postgres', $retry))[2], '', 'its late rows are not taken for cold ones');
 query("SELECT lake.drop_mirror('years')");
-is(stored('years'), '2|3', 'and before the mirror ends');
+is(stored('years'), '2|3', 'it is rolled back before the mirror ends');
 
 query(q{CREATE TABLE late AS SELECT 1 AS id, date '2000-01-01' AS at; SELECT lake.mirror('late', 'files');
 	SELECT lake.set_tiering('late', 'at', '1 year'); CALL lake.refresh_mirrors('late');

@@ -156,6 +156,7 @@ find_in_lake(const LateKeys *keys, const MirrorState *state)
 	const Mirror *mirror = keys->mirror;
 	const Boundary *boundary = &keys->boundary;
 	LateKeys   *found = begin_batch(mirror->target, keys->command);
+	MirrorVersion version = refresh_find_version(mirror, state);
 	QueryScope	scope = {0};
 	const char *from = psprintf("%s s WHERE %s AND %s AND EXISTS (SELECT FROM %s WHERE %s)",
 								internal_table(&scope, mirror->target), boundary_sql(boundary, ">=", keys->oldest),
@@ -163,9 +164,9 @@ find_in_lake(const LateKeys *keys, const MirrorState *state)
 								batch_sql(&scope, keys), mirror_same_key_sql(&scope, mirror));
 
 	/* The transaction can be pinned to a version that lacks some cold rows. */
-	if (IsolationUsesXactSnapshot() && !refresh_find_version(mirror, state).is_found)
+	if (IsolationUsesXactSnapshot() && !version.is_found)
 		refresh_check_snapshot(mirror, state);
-	(void) refresh_query_lake(mirror, select_keys(&scope, mirror, from), receive_key, found);
+	(void) refresh_query_lake(mirror, &version, select_keys(&scope, mirror, from), receive_key, found);
 	return found;
 }
 

@@ -24,6 +24,8 @@ typedef struct MirrorWriter
 	ErrorData  *rejection;		/* the error for the first of them, or NULL */
 	MemoryContext context;		/* for rejection */
 	bool		reads_cold_rows;	/* do scans omit the hot rows? */
+	bool		skips_later_refreshes;	/* do they read the version that the
+										 * state describes? */
 	int			trigger_depth;	/* set by mirror_writer_run() */
 
 	/* See mirror_writer_holds(); tiering_attnum is 0 if no row is examined. */

@@ -97,6 +97,7 @@ typedef struct LakeQuery
 	Query	   *query;
 	RowCallback callback;
 	void	   *arg;
+	bool		skips_later_refreshes;
 	uint64		rows;
 } LakeQuery;
 
@@ -114,6 +115,8 @@ query_as_writer(LakeQuery run, bool reads_cold_rows)
 	SavedIdentity caller = refresh_become_owner(run.mirror);
 	MirrorWriter writer = {run.mirror, MIRROR_COLD_CHANGE, .reads_cold_rows = reads_cold_rows};
 
+	writer.skips_later_refreshes = run.skips_later_refreshes;
+
 	/* The transaction can be pinned to a version that lacks some cold values. */
 	if (reads_cold_rows)
 		lock_check_snapshot(run.mirror->target);
@@ -123,9 +126,9 @@ query_as_writer(LakeQuery run, bool reads_cold_rows)
 }
 
 uint64
-refresh_query_lake(const Mirror *mirror, Query *query, RowCallback callback, void *arg)
+refresh_query_lake(const Mirror *mirror, const MirrorVersion *version, Query *query, RowCallback callback, void *arg)
 {
-	return query_as_writer((LakeQuery) {mirror, query, callback, arg}, false);
+	return query_as_writer((LakeQuery) {mirror, query, callback, arg, version->awaits_rollback}, false);
 }
 
 uint64

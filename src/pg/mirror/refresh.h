@@ -39,8 +39,12 @@ extern uint64 refresh_delete_keys(const Mirror *mirror, QueryScope *scope, const
 extern uint64 refresh_delete_hot_rows(const Mirror *mirror, const Boundary *boundary,
 									  QueryScope *scope, const char *condition);
 
-/* Like mirror_run_query(), but the foreign table has just the rows of the lake table's main branch. */
-extern uint64 refresh_query_lake(const Mirror *mirror, Query *query, RowCallback callback, void *arg);
+/*
+ * Like mirror_run_query(), but the foreign table has just the rows of the lake table's main branch,
+ * without any refresh that awaits a rollback.  version comes from refresh_find_version().
+ */
+extern uint64 refresh_query_lake(const Mirror *mirror, const MirrorVersion *version, Query *query,
+								 RowCallback callback, void *arg);
 
 /* Counts the cold rows that satisfy a condition, which LIMIT may follow, under the latest snapshot. */
 extern uint64 refresh_count_cold_rows(const Mirror *mirror, QueryScope *scope, const char *condition);

@@ -355,6 +355,8 @@ divide_tiered_rows(LakeScan *scan)
 		throw_outdated(mirror, _("Its lake table gets the new columns at the next refresh."));
 	if (version.is_found)
 		relation->snapshot = version.snapshot;
+	if (writer != NULL && writer->skips_later_refreshes)
+		return SOURCE_NO_ROWS;
 	if (follows_leader(scan) ||
 		(!is_target && !is_cold_only && version.is_found && !version.is_changed &&
 		 !binding_lacks_fields(relation) && queue_is_complete(mirror, snapshot)))
