@@ -155,13 +155,13 @@ my $uncommitted = "BEGIN; DELETE FROM years; INSERT INTO years VALUES (4, '2001-
 crash_in_refresh($uncommitted);
 query('DROP TABLE year2');
 is(stored('years'), '2|3', 'a crashed refresh is rolled back before a partition becomes cold');
-crash_in_refresh($uncommitted);
+like(($node->psql('postgres', $uncommitted))[2], qr/A crash could keep/, 'uncommitted late rows are not written');
+query("INSERT INTO years VALUES (8, '2001-01-01')");
+crash_in_refresh('BEGIN; DELETE FROM years WHERE id = 1; DROP TABLE year1; COMMIT;');
 like(($node->psql('postgres', "SELECT lake.expire_snapshots('years_lake', '2999-01-01', 1)"))[2],
 	qr/before it is refreshed/, 'before snapshots expire');
-my $retry = "BEGIN; INSERT INTO years VALUES (4, '2001-01-01'); ROLLBACK";
-is(($node->psql('postgres', $retry))[2], '', 'its late rows are not taken for cold ones');
 query("SELECT lake.drop_mirror('years')");
-is(stored('years'), '2|3', 'it is rolled back before the mirror ends');
+is(stored('years'), '3|11', 'it is rolled back before the mirror ends');
 
 query(q{CREATE TABLE late AS SELECT 1 AS id, date '2000-01-01' AS at; SELECT lake.mirror('late', 'files');
 	SELECT lake.set_tiering('late', 'at', '1 year'); CALL lake.refresh_mirrors('late');

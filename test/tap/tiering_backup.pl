@@ -314,6 +314,8 @@ dump_database('test');
 sql('test', qq{SELECT lake.set_tiering('keyed', NULL); UPDATE keyed SET at = '2999-01-01' WHERE id = 1;
 	SELECT lake.set_tiering('keyed', 'at', '1 year'); $REFRESH UPDATE keyed_lake SET v = '8' WHERE id = 2});
 replace_database();
+like(error('test', "INSERT INTO keyed VALUES (1, '2000-01-02')"), qr/conflicts with a cold row/,
+	'late rows are checked against the snapshot of the backup');
 is(sql('test', "$REFRESH SELECT sum(id), max(v) FROM keyed_lake"), '31|7',
 	'a later change of cold rows does not keep later refreshes from being rolled back');
 

@@ -181,7 +181,7 @@ find_rollback(const Mirror *mirror)
 	version = refresh_find_version(mirror, &state);
 	PopActiveSnapshot();
 	return version.is_found && version.last_refresh > state.refresh && version.snapshot != NULL ?
- version.snapshot->id : -1;
+		version.snapshot->id : -1;
 }
 
 /*

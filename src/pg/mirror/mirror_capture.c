@@ -29,6 +29,7 @@
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_triggers.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/restored_rows.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/util/compat.h"
@@ -53,6 +54,7 @@ typedef struct Capture
 	AttrNumber	tiering_attnum;
 	Boundary	ceiling;		/* has only a type and a value */
 	TimestampTz ceiling_expires;
+	bool		accepts_old_rows;	/* see check_without_key() */
 
 	/* The subtransaction that has last marked the mirror as stale, and when */
 	TransactionId marked_by;
@@ -222,7 +224,7 @@ check_without_key(Capture *capture, TupleTableSlot *row)
 	Boundary	boundary = boundary_of(mirror, &state);
 
 	if (!state.is_restored && !OidIsValid(mirror_unusable_key(mirror, false)))
-		capture->tiering_attnum = InvalidAttrNumber;
+		capture->accepts_old_rows = true;
 	else if (boundary_row_is_in(&boundary, row, capture->tiering_attnum, (TimeSpan) {DT_NOBEGIN, boundary.value}))
 	{
 		restored_rows_check(mirror, &state);
@@ -257,7 +259,11 @@ note_new_key(Capture *capture, TupleTableSlot *row, HeapTuple tuple)
 							(TimeSpan) {DT_NOBEGIN, capture->ceiling.value}))
 		return;
 	if (!capture->has_key)
-		check_without_key(capture, row);
+	{
+		mirror_writer_note_late_rows(capture->target);
+		if (!capture->accepts_old_rows)
+			check_without_key(capture, row);
+	}
 	else
 		late_rows_add(capture->target, capture->queue, row, &capture->attnums[MIRROR_FIRST_COLUMN - 1],
 					  HeapTupleHeaderGetCmin(tuple->t_data));

@@ -201,8 +201,6 @@ mark_log(PendingTable *table, Oid relid)
 
 	if (writer == NULL)
 		return;
-	if (writer->number <= 0)
-		mirror_writer_check_cold_change(relid);
 	table->replica_base = writer->base_id;
 	table->replica_mark = writer->number == MIRROR_COLD_CHANGE ?
 		(KeyValue) {SUMMARY_MIRROR_COLD, MemoryContextAlloc(table->context, MAXINT8LEN + 1)} :

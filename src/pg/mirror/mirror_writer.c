@@ -188,25 +188,24 @@ mirror_writer_reject(MirrorWriter *writer, TupleTableSlot *row)
 
 /* ---- uncommitted late rows ---- */
 
-/* Something that a subtransaction has done to a mirror.  Lists of these are in TopMemoryContext. */
+/* A subtransaction that may have added late rows to a mirror's source */
 typedef struct MirrorEvent
 {
 	Oid			target;
 	TransactionId xid;
 } MirrorEvent;
 
-static List *additions = NIL;	/* of late rows to the source */
-static List *exports = NIL;		/* of those rows to an external catalog */
+static List *additions = NIL;	/* in TopMemoryContext */
 
 /* Also frees the events of ended transactions. */
-static bool
-has_event(List **events, Oid target)
+bool
+mirror_writer_added_late_rows(Oid target)
 {
-	foreach_ptr(MirrorEvent, event, list_copy(*events))
+	foreach_ptr(MirrorEvent, event, list_copy(additions))
 	{
 		if (!TransactionIdIsCurrentTransactionId(event->xid))
 		{
-			*events = list_delete_ptr(*events, event);
+			additions = list_delete_ptr(additions, event);
 			pfree(event);
 		}
 		else if (event->target == target)
@@ -215,37 +214,15 @@ has_event(List **events, Oid target)
 	return false;
 }
 
-static void
-add_event(List **events, Oid target)
+void
+mirror_writer_note_late_rows(Oid target)
 {
 	MirrorEvent event = {target, GetCurrentTransactionId()};
 	MemoryContext caller;
 
-	if (has_event(events, target))
+	if (mirror_writer_added_late_rows(target))
 		return;
 	caller = MemoryContextSwitchTo(TopMemoryContext);
-	*events = lappend_copy(*events, event);
+	additions = lappend_copy(additions, event);
 	MemoryContextSwitchTo(caller);
-}
-
-void
-mirror_writer_note_late_rows(Oid target)
-{
-	add_event(&additions, target);
-}
-
-void
-mirror_writer_note_refresh(const Mirror *mirror)
-{
-	if (has_event(&additions, mirror->target) && mirror_is_external(mirror))
-		add_event(&exports, mirror->target);
-}
-
-/* A refresh that a change of cold rows has followed is not rolled back after a crash. */
-void
-mirror_writer_check_cold_change(Oid target)
-{
-	if (has_event(&exports, target))
-		mirror_refuse_external(target, _("A crash could keep the old rows that this transaction has added."),
-							   _("Add those rows in a separate transaction."));
 }

@@ -77,10 +77,7 @@ extern void mirror_writer_reject(MirrorWriter *writer, TupleTableSlot *row);
 /* Records that this subtransaction may have added rows below the boundary to the source. */
 extern void mirror_writer_note_late_rows(Oid target);
 
-/* Call this before a refresh writes its rows. */
-extern void mirror_writer_note_refresh(const Mirror *mirror);
-
-/* Raises 0A000 if such a refresh has written this transaction's late rows to an external catalog. */
-extern void mirror_writer_check_cold_change(Oid target);
+/* Has a subtransaction done so that is still part of this transaction? */
+extern bool mirror_writer_added_late_rows(Oid target);
 
 #endif							/* LAKE_MIRROR_WRITER_H */

@@ -277,6 +277,29 @@ replace_rows(Refresh *refresh)
 		result->inserted_rows = internal_run(internal_insert(&scope, mirror->target, rows->data), NULL, NULL);
 }
 
+/* Calls replace_rows(), and watches for late rows where that matters. */
+static void
+write_rows(Refresh *refresh)
+{
+	const Mirror *mirror = refresh->mirror;
+	bool		has_own_rows = mirror_writer_added_late_rows(mirror->target) && mirror_is_external(mirror);
+
+	/* Stale rows may have just been given a key, which a backup lacks. */
+	if ((!mirror->has_key || refresh->state.stale != NIL || has_own_rows) &&
+		refresh->writer.boundary.value != DT_NOBEGIN)
+		refresh->writer.tiering_attnum = get_attnum(mirror->target, refresh->boundary.column);
+	injection_point("mirror-refresh");
+	replace_rows(refresh);
+
+	/*
+	 * A crashed refresh cannot always be rolled back, and they would pass for
+	 * cold rows.
+	 */
+	if (has_own_rows && refresh->writer.has_late_rows)
+		mirror_refuse_external(mirror->target, _("A crash could keep the old rows that this transaction has added."),
+							   _("Add those rows in a separate transaction."));
+}
+
 /*
  * After a restore of the schema, the data may still follow.  A refresh would bind the foreign table
  * to its placeholder, and it would then reject the real lake table.
@@ -331,13 +354,7 @@ run_refresh(void *arg)
 	}
 	else if (refresh->is_ahead)
 		restored_rows_check_late(mirror, &refresh->boundary);
-
-	/* Stale rows may have just been given a key, which a backup lacks. */
-	if ((!mirror->has_key || refresh->state.stale != NIL) && refresh->writer.boundary.value != DT_NOBEGIN)
-		refresh->writer.tiering_attnum = get_attnum(mirror->target, refresh->boundary.column);
-	injection_point("mirror-refresh");
-	mirror_writer_note_refresh(mirror);
-	replace_rows(refresh);
+	write_rows(refresh);
 	mirror_queue_clear(mirror, refresh->snapshot);
 	if (refresh->result.deleted_rows + refresh->result.inserted_rows > 0)
 		refresh->state.refresh = refresh->writer.number;
