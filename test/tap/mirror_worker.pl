@@ -181,6 +181,36 @@ query(q{DELETE FROM late; CALL lake.refresh_mirrors('late');
 	INSERT INTO late VALUES (4, '1999-01-01'); CALL lake.refresh_mirrors('late')});
 is(stored('late'), '3|7', 'and the hint works without hot rows');
 
+# Another engine changes a cold row between a crashed refresh and the next one.
+query("INSERT INTO late VALUES (8, '1999-01-01')");
+crash_in_refresh();
+query('DELETE FROM original WHERE id = 1');
+like(($node->psql('postgres', "CALL lake.refresh_mirrors('late')"))[2], qr/can no longer be rolled back/,
+	'late rows are not written twice after a change of cold rows');
+foreach my $key ('', 'PRIMARY KEY')
+{
+	my $table = $key ? 'changed_keyed' : 'changed_keyless';
+	my $refresh = "CALL lake.refresh_mirrors('$table');";
+
+	query(qq{CREATE TABLE $table (id int $key, at date);
+		INSERT INTO $table VALUES (1, '2000-01-01'), (2, '2000-01-01'), (4, '2999-01-01');
+		SELECT lake.mirror('$table', 'files'); SELECT lake.set_tiering('$table', 'at', '1 year'); $refresh
+		CREATE FOREIGN TABLE ${table}_other () SERVER files OPTIONS (namespace 'public', "table" '${table}_lake');
+		DELETE FROM $table});
+	crash_in_refresh($refresh);
+	query("DELETE FROM ${table}_other WHERE id = 1");
+	like(($node->psql('postgres', "BEGIN; SELECT lake.set_tiering('$table', NULL)"))[2], qr/has not committed/,
+		"$table: cold rows do not move back without a change that has followed a crash");
+	is(query("$refresh SELECT id FROM ${table}_lake"), 2, 'and a refresh keeps it, even if it writes nothing');
+}
+
+query(q{CREATE TABLE attached (at date) PARTITION BY RANGE (at); CREATE TABLE attached_rest PARTITION OF attached DEFAULT;
+	INSERT INTO attached VALUES ('2000-01-01'); SELECT lake.mirror('attached', 'files');
+	SELECT lake.set_tiering('attached', 'at', '1 year'); CALL lake.refresh_mirrors('attached')});
+like(($node->psql('postgres', q{BEGIN; CREATE TABLE attached_old AS SELECT date '1999-01-01' AS at;
+	ALTER TABLE attached ATTACH PARTITION attached_old FOR VALUES FROM ('1999-01-01') TO ('2000-01-01');
+	DROP TABLE attached_old}))[2], qr/A crash could keep/, 'attached rows without a key are not written before they commit');
+
 # A commit that arrives during a refresh, as a delayed request would.
 my $refresher = open_session($node, "SET lakefdw.injection_point = 'before-put';");
 query(q{CREATE FOREIGN TABLE other () SERVER files OPTIONS (namespace 'public', "table" 'keyless_lake');

@@ -410,6 +410,7 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 
 	/* A crashed refresh can have late rows that are uncommitted or still hot. */
 	version.awaits_rollback = version.is_found && version.last_refresh > state->refresh;
+	version.precedes_late_rows = late_rows > state->refresh;
 
 	/*
 	 * Rows that have been hot since a backup can have been converted, or have
@@ -421,7 +422,7 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 	{
 		version.has_other_rows = version.precedes_recall;
 		version.lacks_cold_rows |= version.is_undone;
-		version.is_ahead = late_rows > state->refresh;
+		version.is_ahead = version.precedes_late_rows;
 		version.last_refresh = Max(version.last_refresh, late_rows);
 	}
 	return version;

@@ -131,6 +131,8 @@ typedef struct MirrorVersion
 	bool		precedes_recall;	/* is the state older than
 									 * PROPERTY_MIRROR_RECALL? */
 	bool		has_other_rows; /* may that have replaced its cold rows? */
+	bool		precedes_late_rows; /* is the state older than
+									 * PROPERTY_MIRROR_LATE_ROWS? */
 	bool		awaits_rollback;	/* must a later refresh be undone? */
 	bool		is_changed;		/* may another writer have changed hot rows? */
 	bool		is_ahead;		/* may it have the source's late rows? */

@@ -189,17 +189,21 @@ restore_version(Refresh *refresh)
 	if (version.last_refresh > refresh->state.refresh && refresh->boundary.value != DT_NOBEGIN)
 		refresh_check_fields(refresh->mirror);
 
-	/* Late rows must not remain in doubt if this refresh writes nothing. */
-	refresh->is_ahead = version.is_ahead;
-	if (version.is_ahead)
-		refresh->state.refresh = version.last_refresh;
+	/* A rollback would discard the later changes of cold rows. */
+	if (version.omits_commits)
+	{
+		version.is_found = false;
+		version.is_ahead = version.precedes_late_rows;
+	}
 
 	/*
-	 * With a key, repeating a refresh is harmless, and keeps the changes of
-	 * cold rows.
+	 * Even if this refresh writes nothing, late rows must not remain in
+	 * doubt, nor may readers return to a version that lacks the queue's
+	 * changes.
 	 */
-	if (version.omits_commits && refresh->mirror->has_key)
-		version.is_found = false;
+	refresh->is_ahead = version.is_ahead;
+	if (version.is_ahead || version.omits_commits)
+		refresh->state.refresh = version.last_refresh;
 	if (!version.is_found || version.is_changed || (wanted == -1 && head != -1) ||
 		(refresh->mirror->has_key && version.snapshot != NULL &&
 		 refresh->entries > Max(MIN_ENTRIES_FOR_COPY, version.snapshot->total_records / 4)))

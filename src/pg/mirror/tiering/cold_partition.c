@@ -30,6 +30,7 @@
 #include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_partition.h"
@@ -332,20 +333,23 @@ may_repeat_cold_rows(const Mirror *mirror, const Boundary *boundary, Oid relid)
 									 stale_partition_sql(&scope, mirror, relid),
 									 quote_identifier(boundary->column), internal_table(&scope, relid));
 
-	return has_row(mirror, relid, boundary_sql(boundary, "<", boundary->value)) &&
-		refresh_count_cold_rows(mirror, &scope, condition) > 0;
+	return refresh_count_cold_rows(mirror, &scope, condition) > 0;
 }
 
 void
 cold_partition_check_attach(const Mirror *mirror, Oid relid)
 {
 	Boundary	boundary = mirror_latest_boundary(mirror);
+	bool		has_late_rows;
 
 	late_rows_check_attached(mirror, relid);
 	if (mirror->has_key || boundary.value == DT_NOBEGIN)
 		return;
 	PushActiveSnapshot(GetLatestSnapshot());
-	if (may_repeat_cold_rows(mirror, &boundary, relid))
+	has_late_rows = has_row(mirror, relid, boundary_sql(&boundary, "<", boundary.value));
+	if (has_late_rows)
+		mirror_writer_note_late_rows(mirror->target);
+	if (has_late_rows && may_repeat_cold_rows(mirror, &boundary, relid))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot attach \"%s\" to the source of mirror \"%s\"",
