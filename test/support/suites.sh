@@ -308,6 +308,7 @@ suite_tap()
 	if [ $status -ne 0 ]; then
 		sed -n 's|^.*/tap/\(.*\)\.pl  *(Wstat.*|\1|p' "$dir/run.log" | while read -r name; do
 			tail -v -n 20 "$dir/tmp_check/log/regress_log_$name"
+			grep -shE 'ERROR|FATAL|PANIC' "$dir/tmp_check/log/$name"_*.log | tail -n 5
 		done
 		grep -hv '\. ok ' "$dir/run.log" | tail -n 40
 	fi

@@ -157,7 +157,8 @@ query('DROP TABLE year2');
 is(stored('years'), '2|3', 'a crashed refresh is rolled back before a partition becomes cold');
 like(($node->psql('postgres', $uncommitted))[2], qr/A crash could keep/, 'uncommitted late rows are not written');
 query("INSERT INTO years VALUES (8, '2001-01-01')");
-crash_in_refresh('BEGIN; DELETE FROM years WHERE id = 1; DROP TABLE year1; COMMIT;');
+crash_in_refresh(q{BEGIN; DELETE FROM years WHERE id = 1; CREATE TABLE year3 PARTITION OF years DEFAULT;
+	INSERT INTO years VALUES (16, '2003-06-01'); DROP TABLE year1; COMMIT;});
 like(($node->psql('postgres', "SELECT lake.expire_snapshots('years_lake', '2999-01-01', 1)"))[2],
 	qr/before it is refreshed/, 'before snapshots expire');
 query("SELECT lake.drop_mirror('years')");
@@ -202,6 +203,19 @@ foreach my $key ('', 'PRIMARY KEY')
 	like(($node->psql('postgres', "BEGIN; SELECT lake.set_tiering('$table', NULL)"))[2], qr/has not committed/,
 		"$table: cold rows do not move back without a change that has followed a crash");
 	is(query("$refresh SELECT id FROM ${table}_lake"), 2, 'and a refresh keeps it, even if it writes nothing');
+}
+
+# Our own change of cold rows does not commit on top of a refresh that was terminated.
+{
+	my $changer = open_session($node, 'BEGIN; DELETE FROM changed_keyed_lake WHERE id = 2;');
+	my $victim = open_session($node, "SET lakefdw.injection_point = 'before-commit-record';");
+
+	query("INSERT INTO changed_keyed VALUES (8, '2999-01-01'); SELECT pg_advisory_lock(hashtext('before-commit-record'))");
+	send_sql($victim, "CALL lake.refresh_mirrors('changed_keyed');");
+	wait_blocked($node, $victim) or die 'not paused';
+	query('SELECT pg_terminate_backend(' . pid_of($victim) . ', 180000); SELECT pg_advisory_unlock_all()');
+	send_sql($changer, 'COMMIT;');
+	like(result_of($changer), qr/40001/, 'a change of cold rows conflicts with an uncommitted refresh');
 }
 
 query(q{CREATE TABLE attached (at date) PARTITION BY RANGE (at); CREATE TABLE attached_rest PARTITION OF attached DEFAULT;

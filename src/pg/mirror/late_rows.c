@@ -305,8 +305,6 @@ late_rows_add(Oid target, Oid queue, TupleTableSlot *row, const AttrNumber *attn
 	{
 		keys = begin_batch(target, command);
 		keys->subtransaction = GetCurrentSubTransactionId();
-		if (command != InvalidCommandId)
-			mirror_writer_note_late_rows(target);
 	}
 	keys->command = Min(keys->command, command);
 	add_key(keys, row, attnums);
@@ -330,7 +328,7 @@ late_rows_check_attached(const Mirror *mirror, Oid relid)
 
 	mirror_visit_old_keys(mirror, relid, receive_attached_key);
 	if (relid != mirror->source && late_rows_batches > since)
-		mirror_writer_note_late_rows(mirror->target);
+		mirror_writer_note_late_rows(mirror->target, DT_NOBEGIN);
 	late_rows_check(since);
 }
 

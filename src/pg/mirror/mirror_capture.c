@@ -258,15 +258,13 @@ note_new_key(Capture *capture, TupleTableSlot *row, HeapTuple tuple)
 	if (!boundary_row_is_in(&capture->ceiling, row, capture->tiering_attnum,
 							(TimeSpan) {DT_NOBEGIN, capture->ceiling.value}))
 		return;
-	if (!capture->has_key)
-	{
-		mirror_writer_note_late_rows(capture->target);
-		if (!capture->accepts_old_rows)
-			check_without_key(capture, row);
-	}
-	else
+	mirror_writer_note_late_rows(capture->target,
+								 boundary_from_datum(&capture->ceiling, row->tts_values[capture->tiering_attnum - 1]));
+	if (capture->has_key)
 		late_rows_add(capture->target, capture->queue, row, &capture->attnums[MIRROR_FIRST_COLUMN - 1],
 					  HeapTupleHeaderGetCmin(tuple->t_data));
+	else if (!capture->accepts_old_rows)
+		check_without_key(capture, row);
 }
 
 static void

@@ -201,6 +201,7 @@ mark_log(PendingTable *table, Oid relid)
 
 	if (writer == NULL)
 		return;
+	table->replica_relid = relid;
 	table->replica_base = writer->base_id;
 	table->replica_mark = writer->number == MIRROR_COLD_CHANGE ?
 		(KeyValue) {SUMMARY_MIRROR_COLD, MemoryContextAlloc(table->context, MAXINT8LEN + 1)} :
@@ -215,6 +216,29 @@ static int64
 current_id(const LakeTable *table)
 {
 	return table->current_snapshot == NULL ? -1 : table->current_snapshot->id;
+}
+
+/*
+ * A change of cold rows must not be rebased onto a refresh that PostgreSQL has rolled back.  Queries
+ * would miss it, and after a failover it would be undone with that refresh.
+ */
+static void
+check_cold_commit(const TableBuild *commit, const PendingTable *log, const LakeTable *head)
+{
+	LakeRelation relation = *pending_base(commit->table);
+	MirrorState state;
+	MirrorVersion version;
+
+	if (current_id(head) == current_id(relation.table) || catalog_has(relation.catalog, CATALOG_JOINS_TRANSACTION))
+		return;
+	relation.relid = log->replica_relid;
+	relation.table = head;
+	relation.snapshot = head->current_snapshot;
+	state = mirror_state_read(relation.relid, NULL);
+	version = mirror_find_version(&relation, &state);
+	if (version.awaits_rollback)
+		table_build_throw_conflict(commit->entry, SERVER_CONFLICT_LOCKED_ROWS,
+								   "The mirror has a refresh that this database has not committed.");
 }
 
 /*
@@ -233,6 +257,8 @@ check_commit(const TableBuild *commit, const LakeTable *head)
 	for (const PendingTable *log = commit->table; log != NULL; log = log->previous)
 	{
 		set_cold_base(log, head);
+		if (strings_equal(log->replica_mark.key, SUMMARY_MIRROR_COLD))
+			check_cold_commit(commit, log, head);
 		if (log->replica_mark.value != NULL && strcmp(log->replica_mark.key, SUMMARY_MIRROR_REFRESH) == 0)
 			base = log->replica_base;
 	}

@@ -193,13 +193,14 @@ typedef struct MirrorEvent
 {
 	Oid			target;
 	TransactionId xid;
+	Timestamp	oldest;			/* of the rows' times */
 } MirrorEvent;
 
 static List *additions = NIL;	/* in TopMemoryContext */
 
 /* Also frees the events of ended transactions. */
 bool
-mirror_writer_added_late_rows(Oid target)
+mirror_writer_added_rows(Oid target, Timestamp limit)
 {
 	foreach_ptr(MirrorEvent, event, list_copy(additions))
 	{
@@ -208,20 +209,32 @@ mirror_writer_added_late_rows(Oid target)
 			additions = list_delete_ptr(additions, event);
 			pfree(event);
 		}
-		else if (event->target == target)
+		else if (event->target == target && event->oldest < limit)
 			return true;
 	}
 	return false;
 }
 
 void
-mirror_writer_note_late_rows(Oid target)
+mirror_writer_note_late_rows(Oid target, Timestamp time)
 {
-	MirrorEvent event = {target, GetCurrentTransactionId()};
+	MirrorEvent event = {target, GetCurrentTransactionId(), time};
 	MemoryContext caller;
 
-	if (mirror_writer_added_late_rows(target))
+	if (mirror_writer_added_rows(target, time + 1))
 		return;
+
+	/*
+	 * Later subtransactions share the event, so that the list stays short.
+	 * If they roll back, it only errs on the safe side.
+	 */
+	foreach_ptr(MirrorEvent, earlier, additions)
+	{
+		if (earlier->target != target)
+			continue;
+		earlier->oldest = time;
+		return;
+	}
 	caller = MemoryContextSwitchTo(TopMemoryContext);
 	additions = lappend_copy(additions, event);
 	MemoryContextSwitchTo(caller);

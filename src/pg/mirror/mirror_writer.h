@@ -74,10 +74,10 @@ extern char *mirror_describe_key(const Mirror *mirror, TupleTableSlot *row);
  */
 extern void mirror_writer_reject(MirrorWriter *writer, TupleTableSlot *row);
 
-/* Records that this subtransaction may have added rows below the boundary to the source. */
-extern void mirror_writer_note_late_rows(Oid target);
+/* Records that this subtransaction has added a row to the source whose time may be below the boundary. */
+extern void mirror_writer_note_late_rows(Oid target, Timestamp time);
 
-/* Has a subtransaction done so that is still part of this transaction? */
-extern bool mirror_writer_added_late_rows(Oid target);
+/* May this transaction have added such a row with a time below the limit? */
+extern bool mirror_writer_added_rows(Oid target, Timestamp limit);
 
 #endif							/* LAKE_MIRROR_WRITER_H */

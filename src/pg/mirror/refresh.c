@@ -286,7 +286,8 @@ static void
 write_rows(Refresh *refresh)
 {
 	const Mirror *mirror = refresh->mirror;
-	bool		has_own_rows = mirror_writer_added_late_rows(mirror->target) && mirror_is_external(mirror);
+	bool		has_own_rows = mirror_writer_added_rows(mirror->target, refresh->writer.boundary.value) &&
+		mirror_is_external(mirror);
 
 	/* Stale rows may have just been given a key, which a backup lacks. */
 	if ((!mirror->has_key || refresh->state.stale != NIL || has_own_rows) &&

@@ -348,7 +348,7 @@ cold_partition_check_attach(const Mirror *mirror, Oid relid)
 	PushActiveSnapshot(GetLatestSnapshot());
 	has_late_rows = has_row(mirror, relid, boundary_sql(&boundary, "<", boundary.value));
 	if (has_late_rows)
-		mirror_writer_note_late_rows(mirror->target);
+		mirror_writer_note_late_rows(mirror->target, DT_NOBEGIN);
 	if (has_late_rows && may_repeat_cold_rows(mirror, &boundary, relid))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
