@@ -93,3 +93,6 @@ SELECT outcome('nc_lake', $$UPDATE t SET v = 1 WHERE id = 1 RETURNING run('DELET
 CREATE FUNCTION run_early(command text) RETURNS int LANGUAGE plpgsql IMMUTABLE AS $$ BEGIN RETURN run(command); END $$;
 SELECT outcome('nc_lake', format('PERFORM %s LIMIT run_early(%L)', query, 'ALTER TABLE t ALTER s TYPE int USING id'))
 FROM unnest(ARRAY['s FROM t', 'max(s) FROM t', 'count(*) FROM t GROUP BY s', 'id FROM t WHERE s > ''a''']) query;
+-- A new column must not take the place of a member that the scan returns.
+SELECT twin($$CREATE TYPE pair AS (a int, b int); ALTER TABLE t ADD p pair; UPDATE t SET p = (id, 0);
+  WITH w AS MATERIALIZED (SELECT (p).a FROM t) SELECT sum(a) FROM w LIMIT run_early('ALTER TABLE t ADD z int') INTO r$$);

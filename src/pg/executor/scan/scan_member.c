@@ -118,11 +118,16 @@ scan_member_bind(LakeScan *scan)
 
 	if (!scan_has_members(scan))
 		return;
-	for_each_from(cell, plan->fdw_scan_tlist, scan->version.relation->column_count)
+	foreach(cell, plan->fdw_scan_tlist)
 	{
-		ScanColumn *column = palloc0(sizeof *column);
+		Node	   *expr = (Node *) lfirst_node(TargetEntry, cell)->expr;
+		ScanColumn *column;
 
-		if (!bind_member(scan, (Node *) lfirst_node(TargetEntry, cell)->expr, column))
+		/* The table can have gained columns since the list was built. */
+		if (IsA(expr, Var) || IsA(expr, Const))
+			continue;
+		column = palloc0(sizeof *column);
+		if (!bind_member(scan, expr, column))
 			continue;
 		column->attribute = foreach_current_index(cell);
 		column->input = find_input(scan, column);
