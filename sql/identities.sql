@@ -279,6 +279,18 @@ SELECT attack($$INSERT INTO grown VALUES (1);
     CREATE FOREIGN TABLE follower (k int CHECK (trap(length(k::text)) > 0)) SERVER shared OPTIONS (namespace 'n', "table" 'grown');
     ALTER TABLE grown ALTER k TYPE bigint$$, $$SELECT lake.sync_schema('follower')$$);
 
+-- After SET ROLE, unrestricted code could return to the superuser with RESET ROLE.
+SELECT attack(setup, 'SET LOCAL ROLE regress_tenant; SELECT ' || action)
+FROM (VALUES
+  ('', 'sum(id) FROM own'),
+  ('ALTER TABLE grown ADD CHECK (trap(k) > 0)', format($$lake.rollback_to_snapshot('grown', %s)$$, :filled)),
+  ($$INSERT INTO grown VALUES (1);
+    CREATE FOREIGN TABLE follower (k int CHECK (trap(length(k::text)) > 0)) SERVER shared OPTIONS (namespace 'n', "table" 'grown');
+    ALTER TABLE grown ALTER k TYPE bigint$$, $$lake.sync_schema('follower')$$),
+  ('CREATE TABLE p (k int CHECK (k = trap(1))) PARTITION BY LIST (k); CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);
+    INSERT INTO p VALUES (1)', $$lake.archive_partition('p1', 'shared')$$)
+) attacks (setup, action);
+
 -- The owner's own call keeps the search_path.
 SET ROLE regress_tenant;
 CREATE FUNCTION unqualified(int) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN as_tenant($1); END';

@@ -102,11 +102,18 @@ identity_restrict(void)
 	return identity_switch(GetUserId());
 }
 
+bool
+identity_is_confined_to(Oid role)
+{
+	return role == GetUserId() &&
+		(role == GetAuthenticatedUserId() || InLocalUserIdChange() || InSecurityRestrictedOperation());
+}
+
 /* The members of a superuser's role do not inherit that attribute. */
 static SavedIdentity
 reduce_to(Oid role)
 {
-	if (!OidIsValid(role) || role == GetUserId() || superuser_arg(role) ||
+	if (!OidIsValid(role) || identity_is_confined_to(role) || superuser_arg(role) ||
 		!has_privs_of_role(GetUserId(), role))
 		return (SavedIdentity) {InvalidOid};
 	return begin_operation(role);
@@ -160,8 +167,8 @@ identity_reduce_for_domains(const List *types, SavedIdentity *saved)
 				errmsg("cannot check type %s, because its parts belong to unrelated roles",
 					   format_type_be(linitial_oid(types))),
 				errhint("Use SET ROLE, or give those types one owner."));
+	*saved = reduce_to(owners != NIL && is_safe ? role : InvalidOid);
 	list_free(owners);
-	*saved = reduce_to(role);
 	return is_safe;
 }
 

@@ -34,8 +34,14 @@ extern SavedIdentity identity_as_server_owner(Oid server);
 extern SavedIdentity identity_restrict(void);
 
 /*
- * Switches to a relation's owner only if that is another role whose privileges the current
- * user has.  Any other user could gain them, for example through a temporary view that the
+ * Is this the current user, with no other role to return to?  After SET ROLE or SET SESSION
+ * AUTHORIZATION, unrestricted code could use RESET to become the role that has logged in.
+ */
+extern bool identity_is_confined_to(Oid role);
+
+/*
+ * Switches to a relation's owner only if the current user has its privileges and is not confined
+ * to it.  A user without them could gain them, for example through a temporary view that the
  * owner's functions find in place of their table.  Keeps search_path, on which they may rely.
  */
 extern SavedIdentity identity_reduce_for_table(Oid relid);

@@ -447,7 +447,7 @@ begin_step(Archive *archive, Relation rel)
 	CheckTableNotInUse(rel, "archive");
 	foreach(cell, query_strings(schemas_query, archive->relid))
 		(void) ddl_schema_name(atooid(lfirst(cell)));
-	archive->runs_as_owner |= rel->rd_rel->relowner != GetUserId() && runs_user_code(rel);
+	archive->runs_as_owner |= !identity_is_confined_to(rel->rd_rel->relowner) && runs_user_code(rel);
 	return archive->runs_as_owner ? identity_as_owner(archive->relid) : (SavedIdentity) {InvalidOid};
 }
 
