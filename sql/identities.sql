@@ -291,6 +291,32 @@ FROM (VALUES
     INSERT INTO p VALUES (1)', $$lake.archive_partition('p1', 'shared')$$)
 ) attacks (setup, action);
 
+-- The same applies if the tenant's code runs as its group or as one of its members.
+BEGIN;
+CREATE ROLE regress_tenant_group ROLE regress_tenant;
+CREATE ROLE regress_tenant_member IN ROLE regress_tenant;
+GRANT ALL ON SCHEMA tenant TO regress_tenant_group;
+GRANT ALL ON iceberg_tables, iceberg_namespace_properties, grown TO regress_tenant_group;
+GRANT USAGE ON FOREIGN SERVER shared TO regress_tenant_group;
+CREATE FUNCTION leave_role(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$
+BEGIN
+  IF current_user <> 'regress_tenant' THEN
+    PERFORM set_config('role', 'none', true);
+    RAISE 'ESCALATED';
+  END IF;
+  RETURN $1;
+END $$;
+SELECT attack(setup, format('SET LOCAL ROLE regress_tenant_%s; %s', role, action))
+FROM (VALUES
+  ('ALTER TABLE iceberg_tables ADD extra int DEFAULT leave_role(1)', 'group',
+   $$CREATE FOREIGN TABLE added (k int) SERVER shared OPTIONS (namespace 'n', "table" 'added', create_if_missing 'true')$$),
+  ('ALTER TABLE grown ADD CHECK (leave_role(k) > 0)', 'group', format($$SELECT lake.rollback_to_snapshot('grown', %s)$$, :filled)),
+  ($$INSERT INTO grown VALUES (1);
+    CREATE FOREIGN TABLE follower (k int CHECK (leave_role(length(k::text)) > 0)) SERVER shared OPTIONS (namespace 'n', "table" 'grown');
+    ALTER TABLE grown ALTER k TYPE bigint$$, 'member', $$SELECT lake.sync_schema('follower')$$)
+) attacks (setup, role, action);
+ROLLBACK;
+
 -- The owner's own call keeps the search_path.
 SET ROLE regress_tenant;
 CREATE FUNCTION unqualified(int) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN as_tenant($1); END';

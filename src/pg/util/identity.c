@@ -109,13 +109,20 @@ identity_is_confined_to(Oid role)
 		(role == GetAuthenticatedUserId() || InLocalUserIdChange() || InSecurityRestrictedOperation());
 }
 
+SavedIdentity
+identity_confine(void)
+{
+	return identity_is_confined_to(GetUserId()) ? (SavedIdentity) {InvalidOid} : begin_operation(GetUserId());
+}
+
 /* The members of a superuser's role do not inherit that attribute. */
 static SavedIdentity
 reduce_to(Oid role)
 {
-	if (!OidIsValid(role) || identity_is_confined_to(role) || superuser_arg(role) ||
-		!has_privs_of_role(GetUserId(), role))
+	if (!OidIsValid(role) || superuser_arg(role))
 		return (SavedIdentity) {InvalidOid};
+	if (role == GetUserId() || !has_privs_of_role(GetUserId(), role))
+		return identity_confine();
 	return begin_operation(role);
 }
 
@@ -167,7 +174,7 @@ identity_reduce_for_domains(const List *types, SavedIdentity *saved)
 				errmsg("cannot check type %s, because its parts belong to unrelated roles",
 					   format_type_be(linitial_oid(types))),
 				errhint("Use SET ROLE, or give those types one owner."));
-	*saved = reduce_to(owners != NIL && is_safe ? role : InvalidOid);
+	*saved = reduce_to(owners != NIL ? role : InvalidOid);
 	list_free(owners);
 	return is_safe;
 }

@@ -39,9 +39,12 @@ extern SavedIdentity identity_restrict(void);
  */
 extern bool identity_is_confined_to(Oid role);
 
+/* Starts an operation as the current user, unless it is already confined.  Keeps search_path. */
+extern SavedIdentity identity_confine(void);
+
 /*
- * Switches to a relation's owner only if the current user has its privileges and is not confined
- * to it.  A user without them could gain them, for example through a temporary view that the
+ * Switches to a relation's owner if the current user has its privileges, and otherwise confines
+ * the user.  One without them could gain them, for example through a temporary view that the
  * owner's functions find in place of their table.  Keeps search_path, on which they may rely.
  */
 extern SavedIdentity identity_reduce_for_table(Oid relid);

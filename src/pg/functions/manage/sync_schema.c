@@ -352,8 +352,7 @@ sync_columns(Oid relid, bool adds, bool drops)
 	 * ALTER TABLE evaluates the owner's constraints.  Any caller but a
 	 * superuser is a member of that role, and keeps its own user mapping.
 	 */
-	caller = superuser() || relation_owner(relid) == GetUserId() ?
-		identity_reduce_for_table(relid) : (SavedIdentity) {InvalidOid};
+	caller = superuser() ? identity_reduce_for_table(relid) : identity_confine();
 	follow_columns(&sync, adds, drops);
 	identity_restore(&caller);
 	return sync.actions;
