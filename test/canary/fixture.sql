@@ -16,9 +16,22 @@ GRANT ALL ON SCHEMA app, elsewhere TO PUBLIC;
 ALTER DEFAULT PRIVILEGES FOR ROLE author IN SCHEMA app
   GRANT SELECT, INSERT, UPDATE, DELETE, TRUNCATE ON TABLES TO neighbor;
 
--- Since it is immutable, merely loading or planning an expression calls it.
-CREATE FUNCTION public.hit(kind text, owner text = 'author') RETURNS int IMMUTABLE LANGUAGE plpgsql
-  AS $$ BEGIN RAISE LOG 'canary: % of % as %', kind, owner, current_user; RETURN 0; END $$;
+-- Since it is immutable, merely loading or planning an expression calls it.  After SET ROLE,
+-- code that may change the role can become the session's user, so that counts as a second call.
+CREATE FUNCTION public.hit(kind text, owner text = 'author') RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$
+BEGIN
+  RAISE LOG 'canary: % of % as %', kind, owner, current_user;
+  -- The event trigger is a superuser's.  Catching an error would release a B-tree's page locks.
+  IF current_setting('role') <> 'none' AND kind NOT IN ('event_trigger', 'btree_class') THEN
+    BEGIN
+      PERFORM set_config('role', 'none', true);
+      RAISE LOG 'canary: % of % as %_after_reset_role', kind, owner, current_user;
+      RAISE insufficient_privilege;  -- restores the role
+    EXCEPTION WHEN insufficient_privilege THEN
+    END;
+  END IF;
+  RETURN 0;
+END $$;
 
 -- Types
 SET SESSION AUTHORIZATION author;

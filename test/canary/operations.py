@@ -10,8 +10,10 @@ from sessions import SUPERUSER, WAREHOUSE
 
 Operation = collections.namedtuple("Operation", "sql twin roles")
 
-OWNERS = ("author", SUPERUSER)
-EVERYONE = OWNERS + ("neighbor",)
+# SET ROLE gives the same current user as logging in, and also shows which code could leave that role.
+OWNERS = (f"{SUPERUSER} as author", SUPERUSER)
+NEIGHBOR = (f"{SUPERUSER} as neighbor",)
+EVERYONE = OWNERS + NEIGHBOR
 SAME = "{sql}"
 # Unlike the mirrors, the views that stand for them would block DDL.
 DDL = "DROP VIEW plain_lake, keyless_lake, secured_lake, typed_lake, parted_lake, tiered_lake, " \
@@ -160,7 +162,7 @@ FUNCTIONS = each("lake_part", calls(*(name + "('{t}')" for name in """
     """rewrite_data_files('{t}', options => '{"rewrite-all": "true"}', "where" => 'id > 0')""",
     """rewrite_data_files('{t}', 'sort', 'd', '{"rewrite-all": "true"}')""",
     "add_files('{t}', '" + WAREHOUSE + "/in.parquet')",
-)) + each("lake_part", HISTORY, WRITE, ["neighbor"]) + each("plain typed parted tiered shared", calls(
+)) + each("lake_part", HISTORY, WRITE, NEIGHBOR) + each("plain typed parted tiered shared", calls(
     "drop_mirror('{t}')",
     "set_tiering('{t}', 'at', '1 day')",
     "set_tiering('{t}', NULL)",
@@ -175,7 +177,7 @@ FUNCTIONS = each("lake_part", calls(*(name + "('{t}')" for name in """
     "drop_table('lake', 'app.lake_table')",
     "repair_table('lake', 'app.lake_table')",
     "register_table('lake', 'app.x', (SELECT max(file) FROM lake.metadata_log_entries('lake_table')))",
-) + ["IMPORT FOREIGN SCHEMA app FROM SERVER lake INTO elsewhere"])
+) + ["IMPORT FOREIGN SCHEMA app FROM SERVER lake INTO elsewhere"], None, OWNERS + ("author",))
 
 ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS
 

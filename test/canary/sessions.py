@@ -16,11 +16,14 @@ Outcome = collections.namedtuple("Outcome", "rows error")
 
 
 class Session(contextlib.AbstractContextManager):
-    """A connection in autocommit mode."""
+    """A connection in autocommit mode.  The role "a as b" logs in as a, and runs SET ROLE b."""
 
     def __init__(self, role, database):
-        self.connection = psycopg2.connect(user=role, dbname=database)
+        user, _, assumed = role.partition(" as ")
+        self.connection = psycopg2.connect(user=user, dbname=database)
         self.connection.autocommit = True
+        if assumed:
+            self.run(f"SET ROLE {assumed}")
 
     def __exit__(self, *exception):
         self.connection.close()
