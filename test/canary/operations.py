@@ -10,8 +10,8 @@ from sessions import SUPERUSER, WAREHOUSE
 
 Operation = collections.namedtuple("Operation", "sql twin roles")
 
-# SET ROLE gives the same current user as logging in, and also shows which code could leave that role.
-OWNERS = (f"{SUPERUSER} as author", SUPERUSER)
+# A session that uses SET ROLE also shows which code could leave that role.
+OWNERS = ("author", f"{SUPERUSER} as author", SUPERUSER)
 NEIGHBOR = (f"{SUPERUSER} as neighbor",)
 EVERYONE = OWNERS + NEIGHBOR
 SAME = "{sql}"
@@ -177,7 +177,7 @@ FUNCTIONS = each("lake_part", calls(*(name + "('{t}')" for name in """
     "drop_table('lake', 'app.lake_table')",
     "repair_table('lake', 'app.lake_table')",
     "register_table('lake', 'app.x', (SELECT max(file) FROM lake.metadata_log_entries('lake_table')))",
-) + ["IMPORT FOREIGN SCHEMA app FROM SERVER lake INTO elsewhere"], None, OWNERS + ("author",))
+) + ["IMPORT FOREIGN SCHEMA app FROM SERVER lake INTO elsewhere"])
 
 ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS
 

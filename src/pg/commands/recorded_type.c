@@ -101,7 +101,7 @@ check_trusted(Oid type_oid)
 	Type		tuple = typeidType(type_oid);
 	Form_pg_type type = (Form_pg_type) GETSTRUCT(tuple);
 
-	if (!has_privs_of_role(type->typowner, GetUserId()))
+	if (!compat_can_act_as(type->typowner, GetUserId()))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("type %s is owned by another role", format_type_be(type_oid)));

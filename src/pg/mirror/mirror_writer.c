@@ -225,8 +225,8 @@ mirror_writer_note_late_rows(Oid target, Timestamp time)
 		return;
 
 	/*
-	 * Later subtransactions share the event, so that the list stays short.
-	 * If they roll back, it only errs on the safe side.
+	 * Later subtransactions share the event, so that the list stays short. If
+	 * they roll back, it only errs on the safe side.
 	 */
 	foreach_ptr(MirrorEvent, earlier, additions)
 	{

@@ -627,6 +627,20 @@ compat_keep_generated_columns(ResultRelInfo *result)
 #endif
 }
 
+/*
+ * Would member gain nothing if its code ran as role?  Attributes such as CREATEROLE are not
+ * inherited, and since PostgreSQL 16 a membership need not allow SET ROLE.
+ */
+static inline bool
+compat_can_act_as(Oid member, Oid role)
+{
+#if PG_VERSION_NUM >= 160000
+	return has_privs_of_role(member, role) && member_can_set_role(member, role);
+#else
+	return has_privs_of_role(member, role);
+#endif
+}
+
 /* Does the role own the table or, since PostgreSQL 17, hold MAINTAIN? */
 static inline bool
 compat_may_maintain(Oid relid, Oid role)

@@ -38,6 +38,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "pg/util/compat.h"
 #include "pg/util/cursor_guard.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
@@ -167,7 +168,7 @@ identity_reduce_for_domains(const List *types, SavedIdentity *saved)
 	 * become.
 	 */
 	foreach(cell, owners)
-		is_safe &= has_privs_of_role(lfirst_oid(cell), role);
+		is_safe &= compat_can_act_as(lfirst_oid(cell), role);
 	if (!is_safe && role != GetUserId())
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
