@@ -188,6 +188,8 @@ crash_in_refresh();
 query('DELETE FROM original WHERE id = 1');
 like(($node->psql('postgres', "CALL lake.refresh_mirrors('late')"))[2], qr/can no longer be rolled back/,
 	'late rows are not written twice after a change of cold rows');
+like(($node->psql('postgres', "ALTER TABLE late ADD extra int; CALL lake.refresh_mirrors('late')"))[2],
+	qr/can no longer be rolled back/, 'and a new column is not reported as lost');
 foreach my $key ('', 'PRIMARY KEY')
 {
 	my $table = $key ? 'changed_keyed' : 'changed_keyless';
@@ -204,6 +206,22 @@ foreach my $key ('', 'PRIMARY KEY')
 		"$table: cold rows do not move back without a change that has followed a crash");
 	is(query("$refresh SELECT id FROM ${table}_lake"), 2, 'and a refresh keeps it, even if it writes nothing');
 }
+
+# No command acts on cold rows that lack such a change.
+query(q{CREATE TABLE unseen (id int PRIMARY KEY, at date, note text, amount int);
+	INSERT INTO unseen VALUES (1, '2000-01-01', NULL, 0); SELECT lake.mirror('unseen', 'files');
+	SELECT lake.set_tiering('unseen', 'at', '1 year'); CALL lake.refresh_mirrors('unseen');
+	CREATE FOREIGN TABLE unseen_other () SERVER files OPTIONS (namespace 'public', "table" 'unseen_lake');
+	INSERT INTO unseen VALUES (2, '2999-01-01', NULL, 0)});
+crash_in_refresh("CALL lake.refresh_mirrors('unseen');");
+query("INSERT INTO unseen_other VALUES (4, '1999-01-01', 'kept', NULL)");
+foreach my $command ("INSERT INTO unseen VALUES (4, '1999-01-01')", 'ALTER TABLE unseen ALTER amount SET NOT NULL')
+{
+	like(($node->psql('postgres', "BEGIN; $command"))[2], qr/has not committed/, "$command needs a refresh");
+}
+$node->safe_psql('postgres', "ALTER TABLE unseen DROP note; CALL lake.refresh_mirrors('unseen')");
+is(($node->psql('postgres', 'SELECT note_dropped FROM unseen_lake WHERE id = 4'))[1], 'kept',
+	'DROP COLUMN keeps values that have followed a crash');
 
 # Our own change of cold rows does not commit on top of a refresh that was terminated.
 {

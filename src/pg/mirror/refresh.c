@@ -350,6 +350,10 @@ run_refresh(void *arg)
 	restore_version(refresh);
 	if (refresh->entries == 0 && refresh->state.stale == NIL && !refresh->copies_all)
 		return;
+
+	/* Our snapshot would not see the fields that are added below. */
+	if (refresh->is_ahead && !refresh->state.is_restored)
+		restored_rows_check_late(mirror, &refresh->boundary);
 	if (mirror_evolve(mirror))
 		refresh->copies_all = true;
 	if (refresh->state.is_restored)
@@ -357,8 +361,6 @@ run_refresh(void *arg)
 		refresh->result.deleted_rows = restored_rows_settle(mirror, &refresh->writer.boundary);
 		refresh->boundary = refresh->writer.boundary;
 	}
-	else if (refresh->is_ahead)
-		restored_rows_check_late(mirror, &refresh->boundary);
 	write_rows(refresh);
 	mirror_queue_clear(mirror, refresh->snapshot);
 	if (refresh->result.deleted_rows + refresh->result.inserted_rows > 0)

@@ -31,6 +31,7 @@
 
 #include "data/read/delete_keys.h"
 #include "io/cache_access.h"
+#include "pg/catalog/catalog_identity.h"
 #include "pg/config/selector.h"
 #include "pg/datum/from_datum.h"
 #include "pg/executor/scan/scan_bind.h"
@@ -324,6 +325,23 @@ needs_only_source(const LakeScan *scan, const MirrorState *state)
 		!is_target_scan(scan) && state->tiering.drops == mirror_state_read(target, NULL).tiering.drops;
 }
 
+/*
+ * Changes that have followed an uncommitted refresh appear only with the next one.  A command that
+ * acted on the cold rows without them could drop a column that has values, or replace a row.
+ * A restored copy cannot refresh, and is entitled to the rows of its backup.
+ */
+static void
+check_omitted_commits(const Mirror *mirror, const MirrorVersion *version)
+{
+	if (version->awaits_rollback && version->omits_commits && catalog_identity_name() != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot use the cold rows of mirror \"%s\" before it is refreshed",
+					   get_rel_name(mirror->target)),
+				errdetail("Its lake table has changed since a refresh that this database has not committed."),
+				errhint("Call lake.refresh_mirrors()."));
+}
+
 /* Replaces divide_rows() for a tiered mirror, which cannot do without its lake table. */
 static SourceRows
 divide_tiered_rows(LakeScan *scan)
@@ -347,6 +365,8 @@ divide_tiered_rows(LakeScan *scan)
 		!follows_leader(scan) && mirror_state_read(mirror->target, NULL).refresh != state.refresh)
 		throw_outdated(mirror, _("The version of its lake table that the snapshot needs has expired."));
 	mirror_check_version(relation, &version);
+	if (writer != NULL && !is_target)
+		check_omitted_commits(mirror, &version);
 	state.is_restored |= version.is_ahead && restored_rows_may_repeat(mirror, &self->boundary, snapshot);
 	restored_rows_check(mirror, &state);
 	if (is_target && version.is_found && version.last_refresh != state.refresh)

@@ -87,21 +87,6 @@ explain_error(void *name)
 	errcontext("moving the cold rows of mirror \"%s\" back", (const char *) name);
 }
 
-/* The rows would move back without the changes that have followed a crashed refresh. */
-static void
-check_version(const Mirror *mirror)
-{
-	MirrorState state = mirror_state_read(mirror->target, NULL);
-	MirrorVersion version = refresh_find_version(mirror, &state);
-
-	if (version.awaits_rollback && version.omits_commits && !version.needs_claim)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot move the cold rows of mirror \"%s\" back", get_rel_name(mirror->target)),
-				errdetail("Its lake table has changed since a refresh that this database has not committed."),
-				errhint("Call lake.refresh_mirrors()."));
-}
-
 static void
 insert_rows(void *arg)
 {
@@ -112,7 +97,6 @@ insert_rows(void *arg)
 	List	   *columns = NIL;
 	List	   *triggers;
 
-	check_version(mirror);
 	foreach_ptr(String, name, mirror_columns(mirror->source))
 	{
 		if (!get_attgenerated(mirror->source, get_attnum(mirror->source, strVal(name))))
