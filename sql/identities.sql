@@ -317,6 +317,26 @@ FROM (VALUES
 ) attacks (setup, role, action);
 ROLLBACK;
 
+-- The tenant's code runs as its group only if the tenant can SET ROLE to it.  In PostgreSQL 15
+-- every member can, so there the tenant leaves the group instead.
+BEGIN;
+CREATE ROLE regress_tenant_group ROLE regress_tenant;
+GRANT ALL ON SCHEMA tenant TO regress_tenant_group;
+GRANT USAGE ON FOREIGN SERVER shared TO regress_tenant_group;
+GRANT SELECT ON own TO regress_tenant_group;
+SELECT CASE WHEN :SERVER_VERSION_NUM >= 160000 THEN 'SET OPTION FOR' ELSE '' END AS set_option \gset
+REVOKE :set_option regress_tenant_group FROM regress_tenant;
+SELECT attack(setup, format('SET LOCAL ROLE regress_tenant_group; %s; RESET ROLE', action))
+FROM (VALUES
+  ('', 'SELECT sum(id) FROM own'),
+  ('ALTER TABLE iceberg_tables ADD extra int DEFAULT trap(1)',
+   $$CREATE FOREIGN TABLE added (k int) SERVER shared OPTIONS (namespace 'n', "table" 'added', create_if_missing 'true')$$),
+  ($$CREATE TYPE mood AS ENUM ('calm');
+    CREATE FOREIGN TABLE moods (m mood) SERVER shared OPTIONS (namespace 'n', "table" 'moods', create_if_missing 'true')$$,
+   $$CREATE FOREIGN TABLE inferred () SERVER shared OPTIONS (namespace 'n', "table" 'moods')$$)
+) attacks (setup, action);
+ROLLBACK;
+
 -- The owner's own call keeps the search_path.
 SET ROLE regress_tenant;
 CREATE FUNCTION unqualified(int) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN as_tenant($1); END';
