@@ -335,6 +335,11 @@ FROM (VALUES
     CREATE FOREIGN TABLE moods (m mood) SERVER shared OPTIONS (namespace 'n', "table" 'moods', create_if_missing 'true')$$,
    $$CREATE FOREIGN TABLE inferred () SERVER shared OPTIONS (namespace 'n', "table" 'moods')$$)
 ) attacks (setup, action);
+-- Inherited privileges would also let the tenant add such a constraint to the group's domain.
+ALTER DOMAIN checked OWNER TO regress_tenant_group;
+SELECT attack('', 'SET LOCAL ROLE regress_tenant; SELECT sum(id) FROM own');
+SELECT :SERVER_VERSION_NUM < 160000 OR
+  attack('', 'SET LOCAL ROLE regress_tenant; ALTER TABLE own ALTER id SET NOT NULL') LIKE '42501 % SET ROLE %';
 ROLLBACK;
 
 -- The owner's own call keeps the search_path.

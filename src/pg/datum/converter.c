@@ -99,7 +99,8 @@ converter_convert(ColumnConverter *converter, const LakeVector *vector,
 
 	/* Reading a heap table runs no constraint with the reader's privileges. */
 	may_check = converter->checked_types == NIL ||
-		identity_reduce_for_domains(converter->checked_types, &caller) || converter->is_validating;
+		identity_reduce_for_domains(converter->checked_types, converter->is_validating, &caller) ||
+		converter->is_validating;
 	if (!may_check && converter->input_checks_domain)
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),

@@ -144,7 +144,7 @@ identity_trusts_function(Oid function)
 }
 
 bool
-identity_reduce_for_domains(const List *types, SavedIdentity *saved)
+identity_reduce_for_domains(const List *types, bool must_check, SavedIdentity *saved)
 {
 	List	   *owners = NIL;
 	Oid			role = GetUserId();
@@ -159,8 +159,13 @@ identity_reduce_for_domains(const List *types, SavedIdentity *saved)
 			superuser_arg(owner))
 			continue;
 		owners = lappend_oid(owners, owner);
-		if (has_privs_of_role(role, owner))
+		if (compat_can_act_as(role, owner))
 			role = owner;
+		else if (must_check && has_privs_of_role(role, owner))
+			ereport(ERROR,
+					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					errmsg("role \"%s\" must be able to SET ROLE \"%s\" to check type %s", GetUserNameFromId(role, false),
+						   GetUserNameFromId(owner, false), format_type_be(lfirst_oid(cell))));
 	}
 
 	/*
