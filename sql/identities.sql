@@ -342,6 +342,23 @@ SELECT :SERVER_VERSION_NUM < 160000 OR
   attack('', 'SET LOCAL ROLE regress_tenant; ALTER TABLE own ALTER id SET NOT NULL') LIKE '42501 % SET ROLE %';
 ROLLBACK;
 
+-- Nor does it run as a role with MAINTAIN.  Before PostgreSQL 17, that role is refused anyway.
+BEGIN;
+CREATE ROLE regress_tenant_maintainer;
+GRANT USAGE ON SCHEMA tenant TO regress_tenant_maintainer;
+GRANT ALL ON grown TO regress_tenant_maintainer;
+SELECT name FROM lake.create_branch('grown', 'moved');
+SELECT left(attack(setup, format('SET LOCAL ROLE regress_tenant_maintainer; SELECT lake.%s(''grown'', %L, %s); RESET ROLE',
+  action, branch, :filled)), 5)
+FROM (VALUES
+  ('ALTER TABLE grown ADD CHECK (trap(k) > 0)', 'replace_branch', 'moved'),
+  ('ALTER TABLE grown ALTER k TYPE checked', 'replace_branch', 'moved'),
+  ('CREATE TABLE p (k int) PARTITION BY LIST (trap(k)); ALTER TABLE p ATTACH PARTITION grown FOR VALUES IN (1)', 'replace_branch', 'moved'),
+  ($$ALTER TABLE grown ADD CHECK (trap(k) > 0); ALTER TABLE grown OPTIONS (ADD ref 'moved');
+    SELECT lake.drop_branch('grown', 'moved')$$, 'create_branch', 'moved')
+) attacks (setup, action, branch);
+ROLLBACK;
+
 -- The owner's own call keeps the search_path.
 SET ROLE regress_tenant;
 CREATE FUNCTION unqualified(int) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN as_tenant($1); END';

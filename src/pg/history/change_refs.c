@@ -9,6 +9,7 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
+#include "pg/executor/modify/branch_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/restore_rows.h"
@@ -144,6 +145,8 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("lake table \"%s\" has no snapshot to tag",
 					   change_table_name(relation)));
+	if (!change->is_tag && change->snapshot_id != change->seen_id)
+		branch_check_maintainer(relation, change->ref);
 	result = restore_change_add(relation, change);
 	return ref_result(fcinfo, change->ref, change->snapshot_id == -1 ? -1 : result);
 }

@@ -18,7 +18,9 @@
 #include "postgres.h"
 
 #include "access/table.h"
+#include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "utils/acl.h"
 #include "utils/rel.h"
 
 #include "pg/datum/to_datum.h"
@@ -349,6 +351,35 @@ check_inserted_keys(const BranchCheck *check)
 	key_check_gained(after, gained_rows(check, after).before, false);
 }
 
+/* See invariant 2. */
+static bool
+needs_valid_rows(const LakeRelation *relation, const char *branch)
+{
+	return strings_equal(branch, shown_branch(relation)) ||
+		table_find_ref(lake_current_arena(), relation->table, branch) != NULL;
+}
+
+void
+branch_check_maintainer(const LakeRelation *relation, const char *branch)
+{
+	Relation	rel = table_open(relation->relid, NoLock);
+	bool		has_code = rel->rd_rel->relchecks > 0 || rel->rd_rel->relispartition;
+
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
+
+		has_code |= column->atttypid >= FirstNormalObjectId || column->attgenerated != '\0';
+	}
+	if (has_code && !has_privs_of_role(GetUserId(), rel->rd_rel->relowner) && needs_valid_rows(relation, branch))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("must be owner of foreign table \"%s\" to set branch \"%s\"",
+					   RelationGetRelationName(rel), name_from_lake(branch)),
+				errdetail("Validating the rows of the branch could run the owner's code."));
+	table_close(rel, NoLock);
+}
+
 void
 branch_check(const LakeRelation *relation, const char *branch, BranchEntry entry, int64 source_id)
 {
@@ -360,8 +391,7 @@ branch_check(const LakeRelation *relation, const char *branch, BranchEntry entry
 		relaxed = check_schema(&check);
 	if (entry == ENTRY_INSERTED_ROWS)
 		check_inserted_keys(&check);
-	else if (entry != ENTRY_SNAPSHOT || strings_equal(branch, shown_branch(relation)) ||
-			 table_find_ref(lake_current_arena(), relation->table, branch) != NULL)
+	else if (entry != ENTRY_SNAPSHOT || needs_valid_rows(relation, branch))
 		check_rows(&check);
 	foreach_ptr(const char, name, relaxed)
 		ereport(NOTICE,

@@ -27,4 +27,10 @@ typedef enum BranchEntry
 extern void branch_check(const LakeRelation *relation, const char *branch, BranchEntry entry,
 						 int64 source_id);
 
+/*
+ * Raises 42501 if branch_check() could run the owner's code as the current user.  Call it first
+ * in commands that need only MAINTAIN, which never has that effect on a heap table.
+ */
+extern void branch_check_maintainer(const LakeRelation *relation, const char *branch);
+
 #endif							/* LAKE_BRANCH_CHECK_H */
