@@ -174,6 +174,10 @@ CREATE TABLE saved AS SELECT * FROM lake_private.mirror_state WHERE target = 'or
 DELETE FROM lake_private.mirror_state WHERE target = 'orders_lake'::regclass;
 SELECT count(*) FROM orders_lake;
 CALL lake.refresh_mirrors('orders');
+ALTER TABLE orders DROP note;
+ALTER TABLE orders ALTER note TYPE text USING upper(note);
+ALTER TABLE orders ADD priority int DEFAULT 5;
+ALTER TABLE orders ALTER note SET NOT NULL;
 INSERT INTO lake_private.mirror_state TABLE saved;
 SELECT * FROM compare('orders');
 

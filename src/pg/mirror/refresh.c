@@ -36,6 +36,7 @@
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/try.h"
 
 /* With more entries than this, and than a quarter of the rows, a copy is cheaper. */
 #define MIN_ENTRIES_FOR_COPY 100000
@@ -428,6 +429,43 @@ refresh_find_version(const Mirror *mirror, const MirrorState *state)
 
 	identity_restore(&caller);
 	return version;
+}
+
+typedef struct OwnTable
+{
+	const Mirror *mirror;
+	bool		is_ours;		/* does this database refresh it? */
+}			OwnTable;
+
+/* lake_try callback */
+static void
+check_own_table(void *arg)
+{
+	OwnTable   *table = arg;
+	SavedIdentity caller = refresh_become_owner(table->mirror);
+	const LakeRelation *relation;
+
+	ddl_push_snapshot();
+	relation = lake_relation_open(table->mirror->target,
+								  &(LakeOpen) {.snapshot = GetActiveSnapshot(), .without_columns = true});
+	table->is_ours = !mirror_find_version(relation, &(MirrorState) {0}).has_other_writer;
+	if (table->is_ours)
+		boundary_check(&(Boundary) {.is_lost = true}, relation);
+	PopActiveSnapshot();
+	identity_restore(&caller);
+}
+
+/* A copy of the schema has no boundary either, but must run migrations, even without the lake. */
+bool
+refresh_has_cold_rows(const Mirror *mirror)
+{
+	OwnTable	table = {mirror};
+	ErrorData  *error;
+
+	if (mirror->tiering_column != NULL && !mirror_state_read(mirror->target, NULL).is_tiered &&
+		(error = lake_try(check_own_table, &table)) != NULL && table.is_ours)
+		ReThrowError(error);
+	return mirror_has_cold_rows(mirror);
 }
 
 void

@@ -86,4 +86,10 @@ extern bool refresh_is_latest(const Mirror *mirror, const MirrorState *state);
 /* Is the lake table also ours, with the rows that the state describes?  If so, checks its fields. */
 extern bool refresh_is_in_lake(const Mirror *mirror, const MirrorState *state);
 
+/*
+ * Like mirror_has_cold_rows(), for DDL that must not skip them.  Raises 55000 if a partial restore
+ * has lost the boundary of a lake table that this database has written.
+ */
+extern bool refresh_has_cold_rows(const Mirror *mirror);
+
 #endif							/* LAKE_REFRESH_H */
