@@ -178,6 +178,7 @@ ALTER TABLE orders DROP note;
 ALTER TABLE orders ALTER note TYPE text USING upper(note);
 ALTER TABLE orders ADD priority int DEFAULT 5;
 ALTER TABLE orders ALTER note SET NOT NULL;
+INSERT INTO orders (id, at) VALUES (-1, '2000-01-01');
 INSERT INTO lake_private.mirror_state TABLE saved;
 SELECT * FROM compare('orders');
 

@@ -237,6 +237,10 @@ needs_check(const LateKeys *keys)
 				errcode(ERRCODE_OBJECT_IN_USE),
 				errmsg("a tiered mirror was changed before the keys of its new rows were checked"),
 				errhint("Add the rows in a separate transaction."));
+
+	/* An unknown boundary must not let a row replace a cold one. */
+	if (!restored_rows_come_from_owner(mirror->source) && !refresh_has_cold_rows(mirror))
+		return false;
 	return keys->oldest < mirror_latest_boundary(mirror).value &&
 		!(restored_rows_come_from_owner(mirror->source) &&
 		  (catalog_identity_has_dump() || mirror_state_read(mirror->target, NULL).is_restored));

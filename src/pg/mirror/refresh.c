@@ -22,6 +22,7 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
+#include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/mirror/evolve.h"
 #include "pg/mirror/mirror_queue.h"
@@ -435,7 +436,7 @@ typedef struct OwnTable
 {
 	const Mirror *mirror;
 	bool		is_ours;		/* does this database refresh it? */
-}			OwnTable;
+} OwnTable;
 
 /* lake_try callback */
 static void
@@ -463,7 +464,7 @@ refresh_has_cold_rows(const Mirror *mirror)
 	ErrorData  *error;
 
 	if (mirror->tiering_column != NULL && !mirror_state_read(mirror->target, NULL).is_tiered &&
-		(error = lake_try(check_own_table, &table)) != NULL && table.is_ours)
+		catalog_identity_name() != NULL && (error = lake_try(check_own_table, &table)) != NULL && table.is_ours)
 		ReThrowError(error);
 	return mirror_has_cold_rows(mirror);
 }
