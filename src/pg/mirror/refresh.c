@@ -446,6 +446,7 @@ check_own_table(void *arg)
 	SavedIdentity caller = refresh_become_owner(table->mirror);
 	const LakeRelation *relation;
 
+	LockRelationOid(table->mirror->target, AccessShareLock);
 	ddl_push_snapshot();
 	relation = lake_relation_open(table->mirror->target,
 								  &(LakeOpen) {.snapshot = GetActiveSnapshot(), .without_columns = true});
