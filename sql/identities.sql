@@ -147,7 +147,6 @@ FROM (VALUES
   ($$CREATE FOREIGN TABLE v3 (n int) SERVER shared OPTIONS (format_version '3', create_if_missing 'true')$$,
    'ALTER TABLE v3 ALTER n SET DEFAULT trap(1)'),
   ('', 'ALTER TABLE own ADD r float8 DEFAULT random()'),
-  ('CREATE TYPE bounds AS RANGE (subtype = checked); ALTER TABLE own ADD b bounds DEFAULT ''[1,2]''', 'SELECT max(b::text) FROM own'),
   ('CREATE STATISTICS s ON (id + trap(1)) FROM own', 'ALTER TABLE own ALTER id SET NOT NULL, ADD CHECK (id > 0), ADD r float8 DEFAULT random()'),
   ('CREATE TABLE p (id checked) PARTITION BY RANGE (trap(id)); ALTER TABLE p ATTACH PARTITION own FOR VALUES FROM (0) TO (5000)',
    'ALTER TABLE p ADD r float8 DEFAULT random()')
@@ -409,8 +408,11 @@ ALTER TABLE heir OWNER TO regress_tenant;
 SET ROLE regress_tenant;
 CREATE TYPE checked_range AS RANGE (subtype = checked);
 ALTER TABLE heir ADD r checked_range;
-INSERT INTO heir VALUES (1, '[1,1]');
+ALTER TABLE heir ADD r listed_range;
 RESET ROLE;
+DROP VIEW pg_temp.allowed;
+GRANT SELECT ON allowed TO regress_tenant;
+INSERT INTO heir VALUES (1, '[1,1]');
 SELECT attack('', action) FROM unnest('{ANALYZE heir, ANALYZE elder}'::text[]) action;
 
 -- An unrelated role runs the constraints when it gives a column that type, but not when it reads.
@@ -438,20 +440,21 @@ ROLLBACK;
 CREATE DOMAIN stacked AS checked;
 CREATE FOREIGN TABLE restacked (k stacked) SERVER shared OPTIONS (namespace 'n', "table" 'heir');
 SELECT attack('', 'SELECT sum(k) FROM restacked');
+SELECT attack('', 'ALTER DOMAIN stacked ADD CHECK (true)');
 SELECT attack($$CREATE OR REPLACE FUNCTION spring() RETURNS void LANGUAGE plpgsql AS
-  'BEGIN CREATE OR REPLACE FUNCTION pg_temp.planted() RETURNS int RETURN 1; END'$$, 'SELECT sum(k) FROM restacked');
+  'BEGIN CREATE OR REPLACE FUNCTION pg_temp.planted() RETURNS int RETURN 1; END'$$, 'ALTER DOMAIN stacked ADD CHECK (true)');
 BEGIN;
 ALTER DOMAIN stacked OWNER TO pg_monitor;
-SELECT attack('', 'SELECT sum(k) FROM restacked');
+SELECT attack('', 'ALTER DOMAIN stacked ADD CHECK (true)');
 ROLLBACK;
 BEGIN;
 DECLARE mine CURSOR WITH HOLD FOR SELECT generate_series(1, 3);
 SELECT attack($$CREATE OR REPLACE FUNCTION spring() RETURNS void LANGUAGE plpgsql AS
-  'DECLARE c refcursor = ''mine''; BEGIN CLOSE c; OPEN c FOR SELECT 2; END'$$, 'SELECT sum(k) FROM restacked');
+  'DECLARE c refcursor = ''mine''; BEGIN CLOSE c; OPEN c FOR SELECT 2; END'$$, 'ALTER DOMAIN stacked ADD CHECK (true)');
 SELECT attack($$CREATE OR REPLACE FUNCTION spring() RETURNS void LANGUAGE plpgsql AS
-  'DECLARE c refcursor = ''mine''; BEGIN MOVE c; END'$$, 'MOVE mine; SELECT sum(k) FROM restacked');
+  'DECLARE c refcursor = ''mine''; BEGIN MOVE c; END'$$, 'MOVE mine; ALTER DOMAIN stacked ADD CHECK (true)');
 SELECT attack($$CREATE OR REPLACE FUNCTION spring() RETURNS void LANGUAGE plpgsql AS
-  'DECLARE c refcursor; BEGIN OPEN c FOR SELECT 2; END'$$, 'SELECT sum(k) FROM restacked');
+  'DECLARE c refcursor; BEGIN OPEN c FOR SELECT 2; END'$$, 'ALTER DOMAIN stacked ADD CHECK (true)');
 FETCH mine;
 COMMIT;
 CALL lake.maintain('restacked');
@@ -460,7 +463,7 @@ CLOSE mine;
 BEGIN;
 DECLARE mine CURSOR FOR TABLE restacked;
 CREATE OR REPLACE FUNCTION spring() RETURNS void LANGUAGE plpgsql AS 'BEGIN RAISE ''aborted''; END';
-SELECT sum(k) FROM restacked;
+ALTER DOMAIN stacked ADD CHECK (true);
 ROLLBACK;
 DROP FOREIGN TABLE restacked;
 
@@ -472,15 +475,18 @@ SELECT attack($$CREATE DOMAIN small AS int2 CHECK (true);
   INSERT INTO wide VALUES (1, 99999), (2, 99999)$$,
   $$UPDATE narrow SET k = k WHERE k = 1; SELECT 1 / (current_user = session_user)::int$$);
 
--- One column's constraint can put a domain into the type of another during the scan.
+-- A scan checks the constraints that cannot lead to the tenant's code.  The stored value is 1.
+SELECT attack(format($$CREATE TABLE hashed (k int) PARTITION BY HASH ((k + trap(1)));
+  CREATE DOMAIN positive AS int CHECK (VALUE > 0); CREATE DOMAIN scanned AS positive CHECK (%s);
+  CREATE FOREIGN TABLE scanner (k scanned) SERVER shared OPTIONS (namespace 'n', "table" 'heir')$$, condition),
+  'SELECT sum(k) FROM scanner')
+FROM unnest(ARRAY['abs(VALUE) IN (2, 3)', 'trap(VALUE) = 0', 'VALUE::checked = 0',
+  $$query_to_xml('SELECT trap(1)', true, true, '') IS NULL$$,
+  $$satisfies_hash_partition('hashed'::regclass, 2, 0, 1) IS NULL$$]) condition;
+
+-- The tenant could put a domain into its composite type during a scan.
 SELECT attack($$CREATE TYPE late AS (a int); CREATE TYPE late_range AS RANGE (subtype = late);
-  CREATE FUNCTION arm() RETURNS boolean LANGUAGE plpgsql AS
-    'BEGIN ALTER TYPE late DROP ATTRIBUTE a, ADD ATTRIBUTE a checked; RETURN true; END';
-  CREATE DOMAIN armed AS int CHECK (CASE current_setting('tenant.poison') WHEN 'off' THEN true ELSE arm() END);
-  SET LOCAL tenant.poison = 'off';
-  CREATE FOREIGN TABLE two (a armed, b late_range) SERVER shared
-    OPTIONS (namespace 'n', "table" 'two', create_if_missing 'true');
-  INSERT INTO two VALUES (1, '["(1)",)')$$, 'SELECT a, b FROM two');
+  CREATE FOREIGN TABLE two (r late_range) SERVER shared OPTIONS (namespace 'n', "table" 'heir')$$, 'TABLE two');
 
 -- A superuser's catalog is written as the user, and an unrelated role's only if it has no code.
 BEGIN;

@@ -38,9 +38,7 @@ SET SESSION AUTHORIZATION author;
 CREATE DOMAIN dom AS int DEFAULT 1 + hit('domain_default') CHECK (VALUE > hit('domain'));
 CREATE DOMAIN element AS int CHECK (VALUE > hit('domain_in_array'));
 CREATE DOMAIN field AS int CHECK (VALUE > hit('domain_in_composite'));
-CREATE DOMAIN bound AS int CHECK (VALUE > hit('domain_in_range'));
 CREATE TYPE pair AS (f field);
-CREATE TYPE bounds AS RANGE (subtype = bound);
 CREATE FUNCTION diff(a int, b int) RETURNS float8 IMMUTABLE RETURN a - b + hit('subtype_diff');
 CREATE TYPE span AS RANGE (subtype = int, subtype_diff = diff);
 
@@ -80,17 +78,15 @@ SELECT $$id int NOT NULL, at date NOT NULL, d dom, e mood, o grade, r span, a el
   v int DEFAULT hit('default') CONSTRAINT c CHECK (v >= hit('check')),
   g int GENERATED ALWAYS AS (v + hit('generated')) STORED$$ AS columns,
   $$PARTITION BY RANGE ((id + hit('partition_key')))$$ AS by_expression \gset
--- The neighbor may not read this column from the lake, so most tables do without it.
-SELECT $$b bounds DEFAULT '[1,2)'$$ AS range \gset
 
 CREATE TABLE plain (:columns, PRIMARY KEY (id));
 CREATE TABLE late (:columns, PRIMARY KEY (d, e, r, id));
-CREATE TABLE keyless (:columns, :range);
+CREATE TABLE keyless (:columns);
 CREATE TABLE secured (:columns, PRIMARY KEY (id));
 CREATE POLICY p ON secured USING (hit('policy') = 0);
 ALTER TABLE secured ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
 -- The queue stores the key, so its types must not bring their code to the queue's owner.
-CREATE TABLE typed (:columns, :range, PRIMARY KEY (d, e, r, b, id), UNIQUE (o, a, p, id));
+CREATE TABLE typed (:columns, PRIMARY KEY (d, e, r, id), UNIQUE (o, a, p, id));
 -- A mirror cannot use this key, because its readers would run the functions of the operator class.
 CREATE TABLE graded (:columns, PRIMARY KEY (o, id));
 
@@ -102,7 +98,7 @@ FROM unnest('{parted, tiered, unmirrored}'::text[]) name \gexec
 CREATE TABLE loose (:columns) :by_expression;
 
 CREATE TABLE lake_table (:columns) USING :method;
-CREATE TABLE lake_keyed (:columns, :range, PRIMARY KEY (d, id), CHECK (d > 0)) USING :method;
+CREATE TABLE lake_keyed (:columns, PRIMARY KEY (d, id), CHECK (d > 0)) USING :method;
 CREATE TABLE lake_part (:columns) USING :method;
 CREATE TABLE lake_root (:columns) :by_expression;
 ALTER TABLE lake_root ATTACH PARTITION lake_part FOR VALUES FROM (0) TO (10000);

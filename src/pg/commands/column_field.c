@@ -20,6 +20,7 @@
 #include "utils/syscache.h"
 
 #include "base/json_writer.h"
+#include "pg/catalog/catalog_identity.h"
 #include "pg/commands/column_field.h"
 #include "pg/config/option.h"
 #include "pg/config/option_value.h"
@@ -232,6 +233,8 @@ column_lake_field(Oid relid, AttrNumber attnum, const char *path, bool with_defa
 								   attribute->atttypmod,
 								   column_declared_dimensions(relid, NameStr(attribute->attname)),
 								   path);
+	if (!session_restores_dump())
+		text_form_check_ranges(attribute->atttypid);
 	if (text_form_names_objects(attribute->atttypid))
 		ereport(NOTICE,
 				errmsg("column \"%s\" stores the names of objects instead of their OIDs", path),

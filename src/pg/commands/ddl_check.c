@@ -373,6 +373,20 @@ store_boolean(TupleTableSlot *row, void *result)
 	*(bool *) result = DatumGetBool(slot_getattr(row, 1, &is_null));
 }
 
+/* On a heap table, SET NOT NULL runs no constraint of the column's domain. */
+static bool
+only_sets_not_null(const TableChange *change, const ColumnDefinition *column)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *before = &change->before.columns[i];
+
+		if (column == &change->after.columns[i])
+			return column->not_null && !before->not_null && before->is_stored && !ddl_retypes_column(change, i);
+	}
+	return false;
+}
+
 /* Scans one column, converting every value and checking NOT NULL. */
 static void
 check_column_values(const TableChange *change, const ColumnDefinition *column)
@@ -385,7 +399,8 @@ check_column_values(const TableChange *change, const ColumnDefinition *column)
 	bool		has_nulls;
 
 	compat_set_query_user(query, GetUserId());
-	query->querySource = QSRC_VALIDATION;
+	if (!only_sets_not_null(change, column))
+		query->querySource = QSRC_VALIDATION;
 	(void) internal_run(query, store_boolean, &has_nulls);
 	if (column->not_null && has_nulls)
 		ereport(ERROR,

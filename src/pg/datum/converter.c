@@ -85,28 +85,35 @@ copy_nulls(const LakeVector *vector, const uint32 *selection, uint32 count,
 		nulls[i] = vector->nulls[selection[i]] != 0;
 }
 
+static void
+check_domain(ColumnConverter *converter, const Datum *values, const bool *nulls, uint32 count)
+{
+	MemoryContext context = GetMemoryChunkContext(converter);
+
+	if (converter->validated_types != NIL)
+	{
+		SavedIdentity caller = identity_reduce_for_domains(converter->validated_types);
+
+		for (uint32 i = 0; i < count; i++)
+			domain_check(values[i], nulls[i], converter->type_oid, &converter->domain_cache, context);
+		identity_restore(&caller);
+		return;
+	}
+	if (converter->trusted_check == NULL)
+		converter->trusted_check = domain_check_create(context, converter->type_oid);
+	for (uint32 i = 0; i < count; i++)
+		domain_check_value(converter->trusted_check, values[i], nulls[i]);
+}
+
 uint32
 converter_convert(ColumnConverter *converter, const LakeVector *vector,
 				  const uint32 *selection, uint32 count, Size budget,
 				  MemoryContext context, Datum *values, bool *nulls)
 {
-	bool		may_check;
-	SavedIdentity caller = {InvalidOid};
-
 	if (vector->layout != converter->layout)
 		elog(ERROR, "vector of column \"%s\" has layout %d, not %d",
 			 converter->column_name, vector->layout, converter->layout);
 
-	/* Reading a heap table runs no constraint with the reader's privileges. */
-	may_check = converter->checked_types == NIL ||
-		identity_reduce_for_domains(converter->checked_types, converter->is_validating, &caller) ||
-		converter->is_validating;
-	if (!may_check && converter->input_checks_domain)
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("permission denied to read type %s from text", format_type_be(converter->type_oid)),
-				errdetail("Its input function could run another role's domain constraints."),
-				errhint("Make a superuser the owner of the domains and composite types in it."));
 	copy_nulls(vector, selection, count, nulls);
 	converter->budget = budget;
 	converter->done = count;
@@ -122,10 +129,8 @@ converter_convert(ColumnConverter *converter, const LakeVector *vector,
 		if (converter->coercion != NULL)
 			coercion_apply(converter->coercion, values, nulls, count, context);
 	}
-	for (uint32 i = 0; converter->checks_domain && may_check && i < count; i++)
-		domain_check(values[i], nulls[i], converter->type_oid, &converter->domain_cache,
-					 GetMemoryChunkContext(converter));
-	identity_restore(&caller);
+	if (converter->checks_domain)
+		check_domain(converter, values, nulls, count);
 	return count;
 }
 

@@ -7,6 +7,7 @@
 #include "nodes/pg_list.h"
 
 #include "pg/datum/coerce.h"
+#include "pg/datum/domain_check.h"
 #include "pg/util/compat.h"
 #include "types/type.h"
 #include "types/vector.h"
@@ -48,9 +49,9 @@ struct ColumnConverter
 	void	   *domain_cache;	/* for domain_check() */
 	List	   *domain_parts;	/* converters that check a domain, at any
 								 * depth */
-	List	   *checked_types;	/* its type's parts, if it checks a domain */
+	DomainCheck *trusted_check;
 	bool		input_checks_domain;
-	bool		is_validating;	/* see column_converter_validate() */
+	List	   *validated_types;	/* see column_converter_validate() */
 	bool		has_resources;	/* can an error leave more than memory behind? */
 	int64		decimal_limit;	/* 10^precision, up to precision 18 */
 	/* Remaining bytes, and number of rows converted, in the current call */

@@ -325,6 +325,18 @@ check_range_order(Oid range)
 	}
 }
 
+/* Nor can an input function be told to skip the constraints of the types within its own. */
+static void
+check_input_constraints(Oid type_oid, Oid part)
+{
+	if (!domain_input_is_trusted(part))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot use type %s for a string in a lake table", format_type_be(type_oid)),
+				errdetail("Every reader would run the constraints of type %s.", format_type_be(part)),
+				errhint("Make a superuser the owner of that type, and of the functions in its constraints."));
+}
+
 static TextForm *
 text_form_create(Oid base, int32 typmod)
 {
@@ -350,11 +362,25 @@ text_form_create(Oid base, int32 typmod)
 			check_range_order(part);
 		form->has_names |= is_oid_alias(part);
 		form->has_money |= part == MONEYOID && part != base;
-		form->has_domain |= get_typtype(part) == TYPTYPE_DOMAIN || type_is_rowtype(part);
+		if (get_typtype(part) == TYPTYPE_DOMAIN || type_is_rowtype(part))
+		{
+			check_input_constraints(base, part);
+			form->has_domain = true;
+		}
 		form->has_resources |= is_oid_alias(part) || type_is_rowtype(part) ||
 			(part >= FirstUnpinnedObjectId && !type_is_enum(part));
 	}
 	return form;
+}
+
+void
+text_form_check_ranges(Oid type_oid)
+{
+	foreach_oid(part, typemap_contained_types(type_oid))
+	{
+		if (type_is_range(part))
+			(void) text_form_create(part, -1);
+	}
 }
 
 /* ---- writing ---- */

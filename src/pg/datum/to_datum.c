@@ -201,8 +201,6 @@ column_converter_create(MemoryContext context, const LakeType *type,
 		converter->checks_domain = true;
 		converter->domain_parts = lappend(converter->domain_parts, converter);
 	}
-	if (list_member_ptr(converter->domain_parts, converter))
-		converter->checked_types = typemap_contained_types(type_oid);
 	MemoryContextSwitchTo(caller);
 	return converter;
 }
@@ -222,8 +220,6 @@ column_converter_ignore_domains(ColumnConverter *converter)
 	{
 		ignores_all &= !part->input_checks_domain;
 		part->checks_domain = false;
-		if (!part->input_checks_domain)
-			part->checked_types = NIL;
 	}
 	converter->domain_parts = NIL;
 	return ignores_all;
@@ -232,6 +228,9 @@ column_converter_ignore_domains(ColumnConverter *converter)
 void
 column_converter_validate(ColumnConverter *converter)
 {
+	MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(converter));
+
 	foreach_ptr(ColumnConverter, part, converter->domain_parts)
-		part->is_validating = true;
+		part->validated_types = typemap_contained_types(part->type_oid);
+	MemoryContextSwitchTo(caller);
 }

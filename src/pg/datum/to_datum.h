@@ -26,7 +26,7 @@ extern bool column_converter_checks_domains(const ColumnConverter *converter);
  */
 extern bool column_converter_ignore_domains(ColumnConverter *converter);
 
-/* Also checks the domains of unrelated roles, as the current user, like a write to a heap table. */
+/* Also checks the constraints that scans skip (domain_check.c), like a write to a heap table. */
 extern void column_converter_validate(ColumnConverter *converter);
 
 #endif							/* LAKE_TO_DATUM_H */

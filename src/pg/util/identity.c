@@ -143,8 +143,8 @@ identity_trusts_function(Oid function)
 		superuser_arg(form->proowner);
 }
 
-bool
-identity_reduce_for_domains(const List *types, bool must_check, SavedIdentity *saved)
+SavedIdentity
+identity_reduce_for_domains(const List *types)
 {
 	List	   *owners = NIL;
 	Oid			role = GetUserId();
@@ -161,7 +161,7 @@ identity_reduce_for_domains(const List *types, bool must_check, SavedIdentity *s
 		owners = lappend_oid(owners, owner);
 		if (compat_can_act_as(role, owner))
 			role = owner;
-		else if (must_check && has_privs_of_role(role, owner))
+		else if (has_privs_of_role(role, owner))
 			ereport(ERROR,
 					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 					errmsg("role \"%s\" must be able to SET ROLE \"%s\" to check type %s", GetUserNameFromId(role, false),
@@ -180,9 +180,10 @@ identity_reduce_for_domains(const List *types, bool must_check, SavedIdentity *s
 				errmsg("cannot check type %s, because its parts belong to unrelated roles",
 					   format_type_be(linitial_oid(types))),
 				errhint("Use SET ROLE, or give those types one owner."));
-	*saved = reduce_to(owners != NIL ? role : InvalidOid);
+	if (owners == NIL)
+		role = InvalidOid;
 	list_free(owners);
-	return is_safe;
+	return reduce_to(role);
 }
 
 /*

@@ -51,12 +51,9 @@ extern SavedIdentity identity_reduce_for_table(Oid relid);
 
 /*
  * Likewise, for the least privileged owner of the domains and composites among type OIDs.  Raises
- * 42501 if there is no such role, and returns false if the owners are unrelated to the user.
- *
- * A member that cannot SET ROLE can still add constraints, so neither it nor the owner may run
- * them.  For such a user, returns false or, if must_check, raises 42501.
+ * 42501 if there is no such role, or if the user can alter its types but cannot SET ROLE to it.
  */
-extern bool identity_reduce_for_domains(const List *types, bool must_check, SavedIdentity *saved);
+extern SavedIdentity identity_reduce_for_domains(const List *types);
 
 /* Is a function absent, or one that only a superuser can have written? */
 extern bool identity_trusts_function(Oid function);

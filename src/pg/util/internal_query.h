@@ -51,7 +51,7 @@ extern Query *internal_insert(QueryScope *scope, Oid relid, const char *sql);
 
 #define INTERNAL_QUERY_TEXT "<internal query of lakefdw>"
 
-/* A query with this source runs under this text, and its scans check the domains of all roles. */
+/* A query with this source runs under this text, and its scans check all domain constraints. */
 #define QSRC_VALIDATION QSRC_QUAL_INSTEAD_RULE
 #define VALIDATION_QUERY_TEXT "<validation query of lakefdw>"
 

@@ -1,0 +1,156 @@
+/*
+ * Checking stored values against a domain without running the code of an untrusted role.
+ *
+ * Other engines know nothing of domains, so scans check what they can.  But reading a heap table
+ * evaluates no constraint, and the owner of a domain must not gain the privileges of its readers.
+ * The constraints are read from the catalog, because the type cache would fold their expressions,
+ * and would pick up new ones in the middle of a scan.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/transam.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
+
+#include "pg/datum/domain_check.h"
+#include "pg/util/compat.h"
+#include "pg/util/identity.h"
+#include "pg/util/system_scan.h"
+
+struct DomainCheck
+{
+	Oid			domain;
+	bool		not_null;
+	bool		is_partial;		/* was a constraint left out? */
+	List	   *constraints;	/* DomainConstraintState */
+	ExprContext *context;
+};
+
+/* check_function_callback.  satisfies_hash_partition() is immutable, but loads a partition key. */
+static bool
+is_untrusted_function(Oid function, void *by_superuser)
+{
+	if (*(bool *) by_superuser)
+		return !identity_trusts_function(function);
+	return function >= FirstUnpinnedObjectId || func_volatile(function) != PROVOLATILE_IMMUTABLE ||
+		get_func_variadictype(function) == ANYOID;
+}
+
+/* Expression walker.  Built-in functions call the operators and casts of their arguments' types. */
+static bool
+is_untrusted(Node *node, void *by_superuser)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, CoerceToDomain) || check_functions_in_node(node, is_untrusted_function, by_superuser))
+		return true;
+	if (!*(bool *) by_superuser && !IsA(node, List))
+	{
+		Oid			type = IsA(node, CoerceToDomainValue) ? getBaseType(exprType(node)) : exprType(node);
+
+		if (type >= FirstUnpinnedObjectId || get_typtype(type) == TYPTYPE_PSEUDO || IsA(node, XmlExpr))
+			return true;
+	}
+	return expression_tree_walker(node, is_untrusted, by_superuser);
+}
+
+/* Adds the constraints of one type, and returns its row of pg_type. */
+static Form_pg_type
+add_constraints(DomainCheck *check, Oid type_oid)
+{
+	Form_pg_type type = (Form_pg_type) GETSTRUCT(system_cached_row(TYPEOID, type_oid));
+	bool		by_superuser = superuser_arg(type->typowner);
+	SysScanDesc scan = system_scan(ConstraintRelationId, ConstraintTypidIndexId, Anum_pg_constraint_contypid,
+								   type_oid, NULL);
+	HeapTuple	row;
+
+	check->not_null |= type->typnotnull;
+	while ((row = system_next(scan)) != NULL)
+	{
+		DomainConstraintState *constraint = makeNode(DomainConstraintState);
+		bool		is_null;
+		Datum		tree = heap_getattr(row, Anum_pg_constraint_conbin, RelationGetDescr(scan->heap_rel), &is_null);
+
+		if (is_null)
+			continue;
+		constraint->name = pstrdup(NameStr(((Form_pg_constraint) GETSTRUCT(row))->conname));
+		constraint->check_expr = stringToNode(TextDatumGetCString(tree));
+		if (is_untrusted((Node *) constraint->check_expr, &by_superuser))
+			check->is_partial = true;
+		else
+			check->constraints = lappend(check->constraints, constraint);
+	}
+	return type;
+}
+
+/* list_sort comparator */
+static int
+compare_names(const ListCell *a, const ListCell *b)
+{
+	return strcmp(lfirst_node(DomainConstraintState, a)->name, lfirst_node(DomainConstraintState, b)->name);
+}
+
+DomainCheck *
+domain_check_create(MemoryContext context, Oid domain)
+{
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	DomainCheck *check = palloc0(sizeof *check);
+
+	/* A constraint can rely on those of its base type, and on earlier names. */
+	for (Oid type = domain; OidIsValid(type);)
+	{
+		List	   *later = check->constraints;
+
+		check->constraints = NIL;
+		type = add_constraints(check, type)->typbasetype;
+		list_sort(check->constraints, compare_names);
+		check->constraints = list_concat(check->constraints, later);
+	}
+	foreach_ptr(DomainConstraintState, constraint, check->constraints)
+		constraint->check_exprstate = ExecInitExpr(expression_planner(constraint->check_expr), NULL);
+	check->domain = domain;
+	check->context = CreateStandaloneExprContext();
+	MemoryContextSwitchTo(caller);
+	return check;
+}
+
+void
+domain_check_value(DomainCheck *check, Datum value, bool is_null)
+{
+	if (is_null && check->not_null)
+		ereport(ERROR,
+				errcode(ERRCODE_NOT_NULL_VIOLATION),
+				errmsg("domain %s does not allow null values", format_type_be(check->domain)),
+				errdatatype(check->domain));
+	check->context->domainValue_datum = value;
+	check->context->domainValue_isNull = is_null;
+	foreach_ptr(DomainConstraintState, constraint, check->constraints)
+	{
+		CHECK_FOR_INTERRUPTS();
+		if (!ExecCheck(constraint->check_exprstate, check->context))
+			ereport(ERROR,
+					errcode(ERRCODE_CHECK_VIOLATION),
+					errmsg("value for domain %s violates check constraint \"%s\"",
+						   format_type_be(check->domain), constraint->name),
+					errdomainconstraint(check->domain, constraint->name));
+	}
+	ReScanExprContext(check->context);
+}
+
+/* The owner of a composite type can add an attribute of any domain. */
+bool
+domain_input_is_trusted(Oid type_oid)
+{
+	DomainCheck check = {type_oid};
+
+	return superuser_arg(add_constraints(&check, type_oid)->typowner) && !check.is_partial;
+}

@@ -1,0 +1,21 @@
+/*
+ * Checking stored values against a domain without running the code of an untrusted role.
+ */
+#ifndef LAKE_DOMAIN_CHECK_H
+#define LAKE_DOMAIN_CHECK_H
+
+typedef struct DomainCheck DomainCheck;
+
+/* Compiles the trusted constraints of a domain and of its base types.  The result is in context. */
+extern DomainCheck *domain_check_create(MemoryContext context, Oid domain);
+
+/* Raises 23502 or 23514 if a value violates one of them. */
+extern void domain_check_value(DomainCheck *check, Datum value, bool is_null);
+
+/*
+ * Can only superusers choose the constraints that the input function of this type checks?  The
+ * types that it contains are not examined.
+ */
+extern bool domain_input_is_trusted(Oid type_oid);
+
+#endif							/* LAKE_DOMAIN_CHECK_H */
