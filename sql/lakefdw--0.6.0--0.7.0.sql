@@ -184,10 +184,17 @@ CREATE TABLE lake.mirror_dump (
   refresh bigint,
   is_stale boolean,
   entries text[],
-  eviction bigint
+  eviction bigint,
+  late_rows bigint
 );
 COMMENT ON TABLE lake.mirror_dump IS 'internal: stands in for the state and the queues of mirrors in dumps';
 ALTER TABLE lake.mirror_dump REPLICA IDENTITY FULL;
+
+CREATE FUNCTION lake.accept_cold_rows(rel regclass) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_accept_cold_rows'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.accept_cold_rows(regclass) IS
+  'resumes a tiered mirror whose cold rows may have missed a change of its source';
 
 CREATE FUNCTION lake.lakefdw_dump_mirrors() RETURNS SETOF lake.mirror_dump
   AS 'MODULE_PATHNAME' LANGUAGE C STABLE;

@@ -1297,7 +1297,8 @@ CREATE TABLE lake.mirror_dump (
   refresh bigint,
   is_stale boolean,
   entries text[],
-  eviction bigint
+  eviction bigint,
+  late_rows bigint
 );
 COMMENT ON TABLE lake.mirror_dump IS 'internal: stands in for the state and the queues of mirrors in dumps';
 ALTER TABLE lake.mirror_dump REPLICA IDENTITY FULL;
@@ -1368,6 +1369,12 @@ CREATE FUNCTION lake.set_tiering(source regclass, "column" name, keep_local inte
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.set_tiering(regclass, name, interval, interval) IS
   'sets how long the rows of a mirrored table stay in the table and in the lake';
+
+CREATE FUNCTION lake.accept_cold_rows(rel regclass) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_accept_cold_rows'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.accept_cold_rows(regclass) IS
+  'resumes a tiered mirror whose cold rows may have missed a change of its source';
 
 CREATE PROCEDURE lake.refresh_mirrors(rel regclass = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_refresh_mirrors' LANGUAGE C;

@@ -164,6 +164,7 @@ FUNCTIONS = each("lake_part", calls(*(name + "('{t}')" for name in """
     "add_files('{t}', '" + WAREHOUSE + "/in.parquet')",
 )) + each("lake_part", HISTORY, WRITE, NEIGHBOR) + each("plain typed parted tiered shared", calls(
     "drop_mirror('{t}')",
+    "accept_cold_rows('{t}')",
     "set_tiering('{t}', 'at', '1 day')",
     "set_tiering('{t}', NULL)",
 )) + once(calls(

@@ -277,7 +277,7 @@ like(error('test', 'TABLE keyless_lake'), qr/has not been refreshed since/, 'a l
 sql('test', "INSERT INTO keyless VALUES (1, '2000-01-02')");
 like(error('test', "CALL lake.refresh_mirrors('keyless')"), qr/can no longer be rolled back/,
 	'nor is a new one taken for the cold row that it equals');
-sql('test', "DELETE FROM keyless WHERE at < '2001-01-01'");
+sql('test', "DELETE FROM keyless WHERE at < '2001-01-01'; SELECT lake.accept_cold_rows('keyless')");
 is(sql('test', "TABLE plain_lake; $REFRESH TABLE plain_lake"), "1\n1", 'a compaction does not hide later refreshes');
 has_rows('test', 12, 31, 'nor is a late row moved twice');
 is(sql('test', 'SELECT DISTINCT grid FROM keyed_lake'), '{{1},{2}}', 'cold arrays keep their dimensions');
@@ -439,6 +439,52 @@ like(error('test', $_), qr/no longer has column "v"/, "a conversion after the du
 is(sql('test', qq{SELECT FROM lake.drop_mirror('parts');
 	CREATE FOREIGN TABLE former () SERVER lake OPTIONS ("table" 'parts_lake', as_of '$dumped_at');
 	SELECT v FROM former WHERE id = 1}), 7, 'and the hint leads to the cold values');
+
+# ---- cold rows in doubt ----
+
+my $doubt = qr/may have missed a change of its source/;
+
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+sql('test', tables_sql('file', 'doubt'));
+dump_database('test', '-f', "$dir/whole");
+dump_database('test', '-n', 'public', '-f', "$dir/schema");
+my @dump_state = ('pg_dump', '--data-only', '-t', 'lake.mirror_dump', '-d', $node->connstr('test'));
+my ($state) = run_command(\@dump_state);
+
+sub restore_schema
+{
+	sql('postgres', 'DROP DATABASE IF EXISTS partial; CREATE DATABASE partial');
+	sql('partial', "DROP SCHEMA public; CREATE EXTENSION lakefdw;
+		CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$dir/doubt')");
+	return system_or_bail('pg_restore', '-d', $node->connstr('partial'), "$dir/schema");
+}
+
+restore_schema();
+is(error('partial', $state), '', 'one schema is restored in a new database');
+has_rows('partial', 28, 31, 'with its hot, late and cold rows');
+foreach my $change ("ALTER TABLE keyless ALTER v TYPE text USING '8'", "INSERT INTO keyed VALUES (1, '2000-01-02')")
+{
+	restore_schema();
+	sql('partial', $change);
+	like(error('partial', $state), $doubt, "but not after $change");
+}
+is(error('partial', "SELECT lake.accept_cold_rows('keyed');\n$state"), '', 'unless the owner accepts that');
+
+sql('test', "$refresh_keyless INSERT INTO keyless VALUES (0, '2999-01-01'); $REFRESH" . $expire =~ s/keyed/keyless/r);
+restore_schema();
+like(error('partial', (run_command(\@dump_state))[0]), qr/old rows of "keyless" may have become cold/,
+	'a newer boundary does not duplicate rows');
+
+rename "$dir/whole", "$dir/dump" or die $!;
+foreach my $change ('TRUNCATE keyless', "UPDATE keyless SET at = '2998-01-01'", 'DELETE FROM keyless WHERE id = 16')
+{
+	replace_database();
+	sql('test', $change);
+	like(error('test', $_), $doubt, "$change does not leave a late row's copy unnoticed by $_")
+	  foreach 'TABLE keyless_lake', $refresh_keyless;
+}
+is(sql('test', "SELECT FROM lake.accept_cold_rows('keyless'); $refresh_keyless
+	DELETE FROM keyless_lake WHERE id = 16; SELECT sum(id) FROM keyless_lake"), 15, 'the owner can remove that copy');
 
 # ---- recover to a point in time, before a mistaken policy and a migration ----
 

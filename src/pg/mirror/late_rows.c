@@ -20,6 +20,7 @@
 #include "lib/ilist.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "replication/logicalworker.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/array.h"
@@ -238,8 +239,11 @@ needs_check(const LateKeys *keys)
 				errmsg("a tiered mirror was changed before the keys of its new rows were checked"),
 				errhint("Add the rows in a separate transaction."));
 
-	/* An unknown boundary must not let a row replace a cold one. */
-	if (!restored_rows_come_from_owner(mirror->source) && !refresh_has_cold_rows(mirror))
+	/*
+	 * An unknown boundary must not let a row replace a cold one.  A publisher
+	 * has checked its rows.
+	 */
+	if (!IsLogicalWorker() && !restored_rows_come_from_owner(mirror->source) && !refresh_has_cold_rows(mirror))
 		return false;
 	return keys->oldest < mirror_latest_boundary(mirror).value &&
 		!(restored_rows_come_from_owner(mirror->source) &&
@@ -334,6 +338,19 @@ late_rows_check_attached(const Mirror *mirror, Oid relid)
 	if (relid != mirror->source && late_rows_batches > since)
 		mirror_writer_note_late_rows(mirror->target, DT_NOBEGIN);
 	late_rows_check(since);
+}
+
+void
+late_rows_remove(const Mirror *mirror, Oid relid)
+{
+	Boundary	boundary;
+
+	mirror_queue_old_rows(mirror, relid);
+	if (!mirror_has_cold_rows(mirror))
+		return;
+	boundary = mirror_latest_boundary(mirror);
+	if (restored_rows_may_repeat(mirror, relid, &boundary, GetLatestSnapshot()))
+		mirror_state_mark_stale(mirror->target, MIRROR_DOUBTFUL_ROWS, true);
 }
 
 static void

@@ -54,6 +54,7 @@ typedef struct Capture
 	AttrNumber	tiering_attnum;
 	Boundary	ceiling;		/* has only a type and a value */
 	TimestampTz ceiling_expires;
+	Timestamp	boundary;		/* kept current only without a key */
 	bool		accepts_old_rows;	/* see check_without_key() */
 
 	/* The subtransaction that has last marked the mirror as stale, and when */
@@ -237,14 +238,14 @@ check_without_key(Capture *capture, TupleTableSlot *row)
  * it cannot exceed for an hour.  Eviction leaves at least a day of rows, and whatever else raises
  * the boundary invalidates the cache.
  */
-static void
-note_new_key(Capture *capture, TupleTableSlot *row, HeapTuple tuple)
+static bool
+may_be_late(Capture *capture, TupleTableSlot *row)
 {
 	static const Interval half_a_day = {.time = USECS_PER_DAY / 2};
 	TimestampTz now;
 
 	if (capture->tiering_attnum == InvalidAttrNumber)
-		return;
+		return false;
 	now = GetCurrentTimestamp();
 	if (now >= capture->ceiling_expires)
 	{
@@ -254,9 +255,16 @@ note_new_key(Capture *capture, TupleTableSlot *row, HeapTuple tuple)
 
 		capture->ceiling = (Boundary) {.type = boundary.type, .value = Max(boundary.value, cutoff)};
 		capture->ceiling_expires = now + USECS_PER_HOUR;
+		capture->boundary = boundary.value;
 	}
-	if (!boundary_row_is_in(&capture->ceiling, row, capture->tiering_attnum,
-							(TimeSpan) {DT_NOBEGIN, capture->ceiling.value}))
+	return boundary_row_is_in(&capture->ceiling, row, capture->tiering_attnum,
+							  (TimeSpan) {DT_NOBEGIN, capture->ceiling.value});
+}
+
+static void
+note_new_key(Capture *capture, TupleTableSlot *row, HeapTuple tuple)
+{
+	if (!may_be_late(capture, row))
 		return;
 	mirror_writer_note_late_rows(capture->target,
 								 boundary_from_datum(&capture->ceiling, row->tts_values[capture->tiering_attnum - 1]));
@@ -279,7 +287,11 @@ mark_stale_once(Capture *capture, const TriggerData *data)
 	if (TRIGGER_FIRED_BY_INSERT(data->tg_event) && session_restores_dump() &&
 		restored_rows_may_be_cold(capture->target, capture->relid, data->tg_trigslot))
 		kind = MIRROR_RESTORED_ROWS;
-	else if (is_marked)
+	else if (!TRIGGER_FIRED_BY_INSERT(data->tg_event) && may_be_late(capture, data->tg_trigslot) &&
+			 boundary_row_is_in(&capture->ceiling, data->tg_trigslot, capture->tiering_attnum,
+								(TimeSpan) {DT_NOBEGIN, capture->boundary}))
+		kind = MIRROR_DOUBTFUL_ROWS;
+	if (is_marked && (kind == MIRROR_ALL_ROWS || kind == capture->marked_kind))
 		return;
 	extension_check_version();
 	mirror_state_mark_stale(capture->target, kind, false);
@@ -342,7 +354,7 @@ lakefdw_mirror_change(PG_FUNCTION_ARGS)
 	{
 		/* The check of a replicated transaction needs the source's rows. */
 		late_rows_check(0);
-		mirror_queue_old_rows(mirror, RelationGetRelid(data->tg_relation));
+		late_rows_remove(mirror, RelationGetRelid(data->tg_relation));
 		stale_mark_partition(mirror, RelationGetRelid(data->tg_relation), false);
 	}
 	PG_RETURN_POINTER(NULL);

@@ -23,6 +23,7 @@
 #include "storage/procarray.h"
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
+#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
@@ -71,6 +72,7 @@ add_stale_rows(MirrorState *state, StaleKind kind, Datum bounds)
 	StaleRows	rows = {kind, bounds == 0 ? NULL : DatumGetByteaPCopy(bounds)};
 
 	state->is_restored |= kind == MIRROR_RESTORED_ROWS;
+	state->is_doubtful |= kind == MIRROR_DOUBTFUL_ROWS;
 	if (rows.bounds != NULL || state->stale == NIL || ((StaleRows *) llast(state->stale))->kind != kind)
 		state->stale = lappend_copy(state->stale, rows);
 }
@@ -223,8 +225,34 @@ mirror_state_mark_bounds(Oid target, bytea *bounds)
 }
 
 void
+mirror_state_clear_doubt(Oid target)
+{
+	Relation	rel = private_table_open("mirror_state", RowExclusiveLock);
+	SysScanDesc scan = begin_scan(rel, target, NULL);
+	HeapTuple	tuple;
+
+	mirror_state_generation++;
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		Datum		values[STATE_COLUMNS];
+		bool		nulls[STATE_COLUMNS];
+
+		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
+		if (DatumGetChar(values[STATE_STALE]) != MIRROR_DOUBTFUL_ROWS)
+			continue;
+		values[STATE_STALE] = CharGetDatum(MIRROR_ALL_ROWS);
+		extension_table_delete(rel, &tuple->t_self);
+		extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
+	}
+	systable_endscan(scan);
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}
+
+void
 mirror_state_set_tiering(Oid target, const TieringState *tiering)
 {
+	const Mirror *mirror = mirror_get(target);
 	Relation	rel = private_table_open("mirror_state", RowExclusiveLock);
 	SysScanDesc scan = begin_scan(rel, target, NULL);
 	HeapTuple	tuple;
@@ -237,6 +265,10 @@ mirror_state_set_tiering(Oid target, const TieringState *tiering)
 	systable_endscan(scan);
 	insert_row(rel, target, &(MirrorState) {.is_tiered = true, .tiering = *tiering}, (StaleRows) {0});
 	table_close(rel, NoLock);
+
+	/* Without a key, the triggers cache the boundary. */
+	if (mirror != NULL && !mirror->has_key && get_rel_relkind(mirror->queue) != '\0')
+		CacheInvalidateRelcacheByRelid(mirror->queue);
 	CommandCounterIncrement();
 }
 

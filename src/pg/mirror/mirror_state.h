@@ -48,6 +48,7 @@ typedef enum StaleKind
 	MIRROR_BOUNDED_ROWS = 'b',	/* those of a partition */
 	MIRROR_SHORT_KEYS = 'k',	/* those queued without the tiering column */
 	MIRROR_RESTORED_ROWS = 'r', /* all; see restored_rows.c */
+	MIRROR_DOUBTFUL_ROWS = 'd', /* all; see MirrorState.is_doubtful */
 	MIRROR_ALL_ROWS = 'a'
 } StaleKind;
 
@@ -79,6 +80,13 @@ typedef struct MirrorState
 	bool		is_restored;	/* is MIRROR_RESTORED_ROWS among them? */
 	TimestampTz stale_since;	/* when the first was recorded, or DT_NOEND */
 
+	/*
+	 * Is MIRROR_DOUBTFUL_ROWS among them?  A command has then assumed that it
+	 * affected no cold row: the boundary was unknown, or it changed a late
+	 * row without a key.  If that proves uncertain, the owner must decide.
+	 */
+	bool		is_doubtful;
+
 	bool		is_tiered;
 	TieringState tiering;		/* valid if is_tiered is set */
 } MirrorState;
@@ -105,6 +113,9 @@ extern void mirror_state_mark_stale(Oid target, StaleKind kind, bool ignores_sna
 
 /* Likewise for MIRROR_BOUNDED_ROWS, which always ignore snapshots. */
 extern void mirror_state_mark_bounds(Oid target, bytea *bounds);
+
+/* Turns MIRROR_DOUBTFUL_ROWS into MIRROR_ALL_ROWS.  The caller must exclude refreshes. */
+extern void mirror_state_clear_doubt(Oid target);
 
 /* Replaces the latest state of tiering.  The caller must exclude refreshes. */
 extern void mirror_state_set_tiering(Oid target, const TieringState *tiering);

@@ -204,6 +204,8 @@ restore_version(Refresh *refresh)
 	 * changes.
 	 */
 	refresh->is_ahead = version.is_ahead;
+	if (version.is_ahead)
+		restored_rows_check_doubt(refresh->mirror, &refresh->state);
 	if (version.is_ahead || version.omits_commits)
 		refresh->state.refresh = version.last_refresh;
 	if (!version.is_found || version.is_changed || (wanted == -1 && head != -1) ||
@@ -462,12 +464,16 @@ bool
 refresh_has_cold_rows(const Mirror *mirror)
 {
 	OwnTable	table = {mirror};
+	MirrorState state = mirror_state_read(mirror->target, NULL);
 	ErrorData  *error;
 
-	if (mirror->tiering_column != NULL && !mirror_state_read(mirror->target, NULL).is_tiered &&
-		catalog_identity_name() != NULL && (error = lake_try(check_own_table, &table)) != NULL && table.is_ours)
+	if (state.is_tiered || mirror->tiering_column == NULL)
+		return state.is_tiered && state.tiering.boundary != DT_NOBEGIN;
+	if (catalog_identity_name() != NULL && (error = lake_try(check_own_table, &table)) != NULL && table.is_ours)
 		ReThrowError(error);
-	return mirror_has_cold_rows(mirror);
+	if (!state.is_doubtful)
+		mirror_state_mark_stale(mirror->target, MIRROR_DOUBTFUL_ROWS, false);
+	return false;
 }
 
 void

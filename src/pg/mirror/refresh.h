@@ -88,7 +88,8 @@ extern bool refresh_is_in_lake(const Mirror *mirror, const MirrorState *state);
 
 /*
  * Like mirror_has_cold_rows(), for commands that must not skip them.  Raises 55000 if a partial restore
- * has lost the boundary of a lake table that this database has written.
+ * has lost the boundary of a lake table that this database has written.  Any other unknown boundary
+ * sets MirrorState.is_doubtful.
  */
 extern bool refresh_has_cold_rows(const Mirror *mirror);
 

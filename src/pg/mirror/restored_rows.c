@@ -12,6 +12,7 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "common/hashfn.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "storage/lmgr.h"
@@ -99,7 +100,7 @@ old_rows_sql(QueryScope *scope, Oid relid, const List *columns, const Boundary *
 }
 
 bool
-restored_rows_may_repeat(const Mirror *mirror, const Boundary *boundary, Snapshot snapshot)
+restored_rows_may_repeat(const Mirror *mirror, Oid relid, const Boundary *boundary, Snapshot snapshot)
 {
 	QueryScope	scope = {0};
 	const char *sql;
@@ -107,7 +108,7 @@ restored_rows_may_repeat(const Mirror *mirror, const Boundary *boundary, Snapsho
 
 	if (mirror->has_key || boundary->value == DT_NOBEGIN)
 		return false;
-	sql = psprintf("%s LIMIT 1", old_rows_sql(&scope, mirror->source, NIL, boundary));
+	sql = psprintf("%s LIMIT 1", old_rows_sql(&scope, relid, NIL, boundary));
 	PushActiveSnapshot(snapshot);
 	rows = mirror_run_query(mirror, internal_select(&scope, sql, NIL), NULL, NULL);
 	PopActiveSnapshot();
@@ -118,7 +119,7 @@ void
 restored_rows_mark_source(const Mirror *mirror)
 {
 	Boundary	boundary = mirror_latest_boundary(mirror);
-	bool		may_repeat = restored_rows_may_repeat(mirror, &boundary, GetActiveSnapshot());
+	bool		may_repeat = restored_rows_may_repeat(mirror, mirror->source, &boundary, GetActiveSnapshot());
 
 	mirror_state_mark_stale(mirror->target, may_repeat ? MIRROR_RESTORED_ROWS : MIRROR_ALL_ROWS, true);
 }
@@ -148,6 +149,67 @@ restored_rows_check(const Mirror *mirror, const MirrorState *state)
 				errhint("Call lake.refresh_mirrors()."));
 }
 
+void
+restored_rows_check_doubt(const Mirror *mirror, const MirrorState *state)
+{
+	if (state->is_doubtful)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cold rows of mirror \"%s\" may have missed a change of its source", get_rel_name(mirror->target)),
+				state->is_tiered ?
+				errdetail("Late rows were updated or removed, but a refresh that can no longer be rolled back may have made them cold.") :
+				errdetail("The source was altered or given old rows before lake.mirror_dump was restored."),
+				errhint("To keep the cold rows as they are and correct them yourself, call lake.accept_cold_rows() and try again."));
+}
+
+typedef struct Checksum
+{
+	const Boundary *boundary;
+	AttrNumber	attnum;
+	uint64		sum;
+} Checksum;
+
+/* RowCallback; arg is a Checksum. */
+static void
+add_to_checksum(TupleTableSlot *row, void *arg)
+{
+	Checksum   *self = arg;
+	uint64		time;
+
+	if (!boundary_row_is_in(self->boundary, row, self->attnum, (TimeSpan) {DT_NOBEGIN, self->boundary->value}))
+		return;
+	time = boundary_from_datum(self->boundary, row->tts_values[self->attnum - 1]);
+	self->sum = (self->sum + hash_bytes_uint32_extended((uint32) time, time >> 32)) & PG_INT64_MAX;
+}
+
+int64
+restored_rows_checksum(const Mirror *mirror, Timestamp limit)
+{
+	Boundary	boundary = {mirror->tiering_column, mirror_column_type(mirror->queue, mirror->tiering_column), limit};
+	Checksum	queue = {&boundary, get_attnum(mirror->queue, boundary.column)};
+
+	/* One damaged mirror must not make the dump fail. */
+	if (queue.attnum > 0 && get_typbyval(boundary.type))
+		mirror_queue_visit(mirror->queue, GetActiveSnapshot(), add_to_checksum, &queue);
+	return queue.sum;
+}
+
+void
+restored_rows_verify(const Mirror *mirror, const Boundary *boundary, int64 checksum)
+{
+	Checksum	source = {boundary, 1};
+	QueryScope	scope = {0};
+	const char *sql = old_rows_sql(&scope, mirror->source, list_make1(makeString(pstrdup(boundary->column))), boundary);
+
+	if (mirror_run_query(mirror, internal_select(&scope, sql, list_make1_oid(boundary->type)), add_to_checksum, &source) > 0 &&
+		source.sum != checksum)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("old rows of \"%s\" may have become cold since they were dumped", get_rel_name(mirror->source)),
+				errhint("Move its rows with %s to another table, restore lake.mirror_dump again, and insert those that the mirror lacks.",
+						boundary_sql(boundary, "<", boundary->value)));
+}
+
 static uint64
 delete_matches(const Mirror *mirror, QueryScope *scope, const char *rows, const char *match)
 {
@@ -163,7 +225,7 @@ reject_old_rows(const Mirror *mirror, const Boundary *boundary, const char *deta
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			errmsg("cannot match the old rows of \"%s\" with its cold rows", get_rel_name(mirror->source)),
 			errdetail_internal("%s", detail),
-			errhint("Move the source's rows with %s to another table, refresh the mirror, and insert those that it lacks.",
+			errhint("Move the source's rows with %s to another table, call lake.accept_cold_rows(), refresh the mirror, and insert those that it lacks.",
 					boundary_sql(boundary, "<", boundary->value)));
 }
 
@@ -176,7 +238,7 @@ restored_rows_check_late(const Mirror *mirror, const Boundary *boundary)
 	const char *sql = psprintf("%s AND %s IN (%s) LIMIT 1", old_rows_sql(&scope, mirror->target, NIL, boundary),
 							   quote_identifier(boundary->column), old_rows_sql(&scope, mirror->source, column, boundary));
 
-	if (restored_rows_may_repeat(mirror, boundary, GetActiveSnapshot()) &&
+	if (restored_rows_may_repeat(mirror, mirror->source, boundary, GetActiveSnapshot()) &&
 		mirror_run_query(mirror, internal_select(&scope, sql, NIL), NULL, NULL) > 0)
 		reject_old_rows(mirror, boundary,
 						_("Some have the same times, and may have been written by a refresh that can no longer be rolled back."));

@@ -12,8 +12,8 @@ extern bool restored_rows_begin_load(const LakeRelation *relation);
 /* Is this session restoring a dump, with the privileges of the table's owner? */
 extern bool restored_rows_come_from_owner(Oid relid);
 
-/* Does a source without a key have rows below the boundary, which a restore may have repeated? */
-extern bool restored_rows_may_repeat(const Mirror *mirror, const Boundary *boundary, Snapshot snapshot);
+/* Does a source without a key, or its partition, have rows below the boundary?  They may be cold too. */
+extern bool restored_rows_may_repeat(const Mirror *mirror, Oid relid, const Boundary *boundary, Snapshot snapshot);
 
 /* Marks all rows of a restored source as stale. */
 extern void restored_rows_mark_source(const Mirror *mirror);
@@ -23,6 +23,15 @@ extern bool restored_rows_may_be_cold(Oid target, Oid relid, TupleTableSlot *row
 
 /* Raises 55000 if the cold rows are not known until the next refresh. */
 extern void restored_rows_check(const Mirror *mirror, const MirrorState *state);
+
+/* Raises 55000 if state->is_doubtful is set.  Call this on learning that the lake may have more cold rows. */
+extern void restored_rows_check_doubt(const Mirror *mirror, const MirrorState *state);
+
+/* Returns a non-negative checksum of the times below a limit in the queue, under the active snapshot. */
+extern int64 restored_rows_checksum(const Mirror *mirror, Timestamp limit);
+
+/* Raises 55000 if a source without a key has rows below the boundary, and not those with that checksum. */
+extern void restored_rows_verify(const Mirror *mirror, const Boundary *boundary, int64 checksum);
 
 /* Raises 55000 in a refresh if a late row without a key has the time of a cold row; see MirrorVersion.is_ahead. */
 extern void restored_rows_check_late(const Mirror *mirror, const Boundary *boundary);

@@ -33,6 +33,7 @@
 #include "utils/timestamp.h"
 #include "utils/varlena.h"
 
+#include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/create_mirror.h"
 #include "pg/mirror/ddl/mirror_dump.h"
 #include "pg/mirror/mirror_objects.h"
@@ -71,6 +72,7 @@ enum
 	DUMP_IS_STALE,				/* null if hot rows may also be cold */
 	DUMP_ENTRIES,
 	DUMP_EVICTION,
+	DUMP_LATE_ROWS,				/* their checksum, or -1 if they are in doubt */
 	DUMP_COLUMNS
 };
 
@@ -169,6 +171,10 @@ dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 		.nulls[DUMP_ENTRIES] = true
 	};
 
+	if (state.is_doubtful)
+		row.values[DUMP_LATE_ROWS] = Int64GetDatum(-1);
+	else if (!mirror->has_key && state.is_tiered && mirror->tiering_column != NULL && sees_rows)
+		row.values[DUMP_LATE_ROWS] = Int64GetDatum(restored_rows_checksum(mirror, state.tiering.boundary));
 	tuplestore_putvalues(result->setResult, result->setDesc, row.values, row.nulls);
 
 	/*
@@ -297,7 +303,8 @@ try_restoring(void (*function) (void *arg), void *arg, const char *name)
 	if (error != NULL)
 		ereport(WARNING,
 				errcode(error->sqlerrcode),
-				errmsg("could not restore mirror \"%s\": %s", name, error_text(error)));
+				errmsg("could not restore mirror \"%s\": %s", name, error_text(error)),
+				error->hint != NULL ? errhint("%s", error->hint) : 0);
 }
 
 void
@@ -323,6 +330,20 @@ mirror_adopt(Oid source, const char *name)
 		ereport(WARNING,
 				errmsg("table \"%s\" is no longer mirrored", get_rel_name(source)),
 				errdetail("Its mirror has not been restored with it, or has another owner."));
+}
+
+/* A source that was restored without its boundary may since have been changed, or come from another dump. */
+static void
+check_waiting_source(const Mirror *mirror, const MirrorState *state, const DumpRow *row)
+{
+	Boundary	boundary = boundary_of(mirror, state);
+
+	boundary.value = DatumGetTimestamp(row->values[DUMP_BOUNDARY]);
+	if (state->is_tiered || row->nulls[DUMP_BOUNDARY] || boundary.value == DT_NOBEGIN)
+		return;
+	restored_rows_check_doubt(mirror, state);
+	if (!mirror->has_key && !row->nulls[DUMP_IS_STALE] && !catalog_identity_has_dump())
+		restored_rows_verify(mirror, &boundary, DatumGetInt64(row->values[DUMP_LATE_ROWS]));
 }
 
 /* A registered mirror may have seen changes since, so its state and the dump's are merged. */
@@ -354,6 +375,9 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 			throw_mismatch();
 	}
 
+	if (!is_new)
+		check_waiting_source(mirror, &state, row);
+
 	/*
 	 * A subscriber has queued the publisher's evictions as deletions, which
 	 * would remove those rows from the lake.  The dump has the right entries.
@@ -372,6 +396,8 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 		mirror_state_mark_stale(mirror->target, MIRROR_RESTORED_ROWS, true);
 	else if (!is_new || DatumGetBool(row->values[DUMP_IS_STALE]))
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+	if (state.is_doubtful || DatumGetInt64(row->values[DUMP_LATE_ROWS]) < 0)
+		mirror_state_mark_stale(mirror->target, MIRROR_DOUBTFUL_ROWS, true);
 	state.tiering.refresh = state.refresh;
 	state.tiering.eviction = eviction == MIRROR_UNCLAIMED_EVICTION ? eviction : Max(state.tiering.eviction, eviction);
 	state.tiering.boundary = Max(state.is_tiered ? state.tiering.boundary : DT_NOBEGIN,

@@ -367,7 +367,9 @@ divide_tiered_rows(LakeScan *scan)
 	mirror_check_version(relation, &version);
 	if (writer != NULL && !is_target)
 		check_omitted_commits(mirror, &version);
-	state.is_restored |= version.is_ahead && restored_rows_may_repeat(mirror, &self->boundary, snapshot);
+	if (version.is_ahead)
+		restored_rows_check_doubt(mirror, &state);
+	state.is_restored |= version.is_ahead && restored_rows_may_repeat(mirror, mirror->source, &self->boundary, snapshot);
 	restored_rows_check(mirror, &state);
 	if (is_target && version.is_found && version.last_refresh != state.refresh)
 		throw_outdated(mirror, _("A refresh has changed its lake table, and is not visible to the snapshot."));

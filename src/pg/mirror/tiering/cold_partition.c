@@ -171,7 +171,7 @@ withdraw_rows(const Departure *self, bool is_detached)
 			errmsg("rows of \"%s\" are removed from mirror \"%s\"",
 				   get_rel_name(self->relid), get_rel_name(mirror->target)),
 			errdetail_internal("%s", reason));
-	mirror_queue_old_rows(mirror, self->relid);
+	late_rows_remove(mirror, self->relid);
 	foreach_oid(relid, mirror_source_tables(self->relid, NoLock))
 		stale_mark_partition(mirror, relid, false);
 }

@@ -25,6 +25,7 @@
 #include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_set_tiering);
+PG_FUNCTION_INFO_V1(lakefdw_accept_cold_rows);
 
 /* With more entries, a list of their keys might not be hashed. */
 #define MAX_LISTED_ENTRIES 20000
@@ -203,4 +204,18 @@ lakefdw_set_tiering(PG_FUNCTION_ARGS)
 		mirror_state_set_tiering(mirror->target, &state.tiering);
 	return inspect_row(fcinfo, (Datum[]) {Int64GetDatum(rows.moved), Int64GetDatum(rows.deleted)},
 					   (bool[]) {false, false});
+}
+
+/* Clear MirrorState.is_doubtful, which no command can do for the owner without risking a wrong row. */
+Datum
+lakefdw_accept_cold_rows(PG_FUNCTION_ARGS)
+{
+	const Mirror *mirror;
+
+	change_check_command("lake.accept_cold_rows()");
+	arguments_require(fcinfo, 1);
+	mirror = refresh_lock(mirror_of_argument(PG_GETARG_OID(0))->target);
+	if (mirror != NULL)
+		mirror_state_clear_doubt(mirror->target);
+	PG_RETURN_VOID();
 }
