@@ -484,6 +484,19 @@ FROM unnest(ARRAY['abs(VALUE) IN (2, 3)', 'trap(VALUE) = 0', 'VALUE::checked = 0
   $$query_to_xml('SELECT trap(1)', true, true, '') IS NULL$$,
   $$satisfies_hash_partition('hashed'::regclass, 2, 0, 1) IS NULL$$]) condition;
 
+-- Built-in functions can lead there through a negator, a cast or an input function, whoever owns the domain.
+SELECT attack(format($$CREATE FUNCTION differs(int, int) RETURNS boolean RETURN trap($1) <> $2;
+  CREATE OPERATOR !== (leftarg = int, rightarg = int, function = differs);
+  CREATE OPERATOR === (leftarg = int, rightarg = int, function = int4eq, negator = !==);
+  CREATE TYPE label AS ENUM ('1'); CREATE FUNCTION label_json(label) RETURNS json RETURN to_json(trap(1));
+  CREATE CAST (label AS json) WITH FUNCTION label_json;
+  SET LOCAL ROLE %s; CREATE DOMAIN scanned AS int CHECK (%s);
+  CREATE FOREIGN TABLE scanner (k scanned) SERVER shared OPTIONS (namespace 'n', "table" 'heir')$$, owner, condition),
+  'SELECT sum(k) FROM scanner')
+FROM unnest('{regress_tenant, NONE}'::text[]) owner,
+  unnest(ARRAY['NOT VALUE === 0', 'NOT VALUE === ANY (ARRAY[0, 2])', 'to_json(VALUE::text::label) IS NOT NULL',
+    'ARRAY[VALUE]::text::checked[] IS NOT NULL']) condition;
+
 -- The tenant could put a domain into its composite type during a scan.
 SELECT attack($$CREATE TYPE late AS (a int); CREATE TYPE late_range AS RANGE (subtype = late);
   CREATE FOREIGN TABLE two (r late_range) SERVER shared OPTIONS (namespace 'n', "table" 'heir')$$, 'TABLE two');

@@ -11,6 +11,7 @@
 #include "access/htup_details.h"
 #include "access/transam.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
@@ -22,6 +23,7 @@
 #include "utils/syscache.h"
 
 #include "pg/datum/domain_check.h"
+#include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/system_scan.h"
@@ -45,22 +47,52 @@ is_untrusted_function(Oid function, void *by_superuser)
 		get_func_variadictype(function) == ANYOID;
 }
 
-/* Expression walker.  Built-in functions call the operators and casts of their arguments' types. */
+/* The planner replaces a negated operator with its negator, which the operator's owner chooses. */
 static bool
-is_untrusted(Node *node, void *by_superuser)
+is_untrusted_operator(Oid operator, bool by_superuser)
 {
-	if (node == NULL)
-		return false;
-	if (IsA(node, CoerceToDomain) || check_functions_in_node(node, is_untrusted_function, by_superuser))
-		return true;
-	if (!*(bool *) by_superuser && !IsA(node, List))
-	{
-		Oid			type = IsA(node, CoerceToDomainValue) ? getBaseType(exprType(node)) : exprType(node);
+	Form_pg_operator form;
 
-		if (type >= FirstUnpinnedObjectId || get_typtype(type) == TYPTYPE_PSEUDO || IsA(node, XmlExpr))
+	if (!by_superuser)
+		return operator >= FirstUnpinnedObjectId;
+	form = (Form_pg_operator) GETSTRUCT(system_cached_row(OPEROID, operator));
+	return !superuser_arg(form->oprowner) || !identity_trusts_function(get_opcode(form->oprnegate));
+}
+
+/* Built-in functions call the operators, casts and domain constraints of the types that they handle. */
+static bool
+is_untrusted_type(Oid type, bool by_superuser)
+{
+	if (!OidIsValid(type))
+		return false;
+	if (!by_superuser)
+		return type >= FirstUnpinnedObjectId || get_typtype(type) == TYPTYPE_PSEUDO;
+	foreach_oid(part, typemap_contained_types(type))
+	{
+		Form_pg_type form = (Form_pg_type) GETSTRUCT(system_cached_row(TYPEOID, part));
+
+		if (!superuser_arg(form->typowner) || form->typtype == TYPTYPE_DOMAIN)
 			return true;
 	}
-	return expression_tree_walker(node, is_untrusted, by_superuser);
+	return false;
+}
+
+/* Expression walker */
+static bool
+is_untrusted(Node *node, void *arg)
+{
+	bool		by_superuser = *(bool *) arg;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, CoerceToDomainValue))
+		return is_untrusted_type(getBaseType(exprType(node)), by_superuser);
+	if (IsA(node, CoerceToDomain) || (IsA(node, XmlExpr) && !by_superuser) ||
+		(IsA(node, OpExpr) && is_untrusted_operator(((OpExpr *) node)->opno, by_superuser)) ||
+		(IsA(node, ScalarArrayOpExpr) && is_untrusted_operator(((ScalarArrayOpExpr *) node)->opno, by_superuser)) ||
+		(!IsA(node, List) && is_untrusted_type(exprType(node), by_superuser)))
+		return true;
+	return check_functions_in_node(node, is_untrusted_function, arg) || expression_tree_walker(node, is_untrusted, arg);
 }
 
 /* Adds the constraints of one type, and returns its row of pg_type. */
