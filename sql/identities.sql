@@ -425,6 +425,10 @@ GRANT USAGE ON SCHEMA tenant TO pg_monitor;
 GRANT USAGE ON FOREIGN SERVER shared TO pg_monitor;
 SELECT attack('', 'SET ROLE pg_monitor; ' || action || '; RESET ROLE')
 FROM unnest('{SELECT k FROM unrelated, SELECT r FROM unrelated, ALTER TABLE unrelated ALTER k TYPE small}'::text[]) action;
+-- Nor does a change of the domain run them as that role.
+ALTER FOREIGN TABLE unrelated DROP r;
+DROP TYPE checked_range;
+SELECT attack('', 'ALTER DOMAIN checked SET NOT NULL');
 ROLLBACK;
 -- Reading a range would run the tenant's comparison function.
 BEGIN;

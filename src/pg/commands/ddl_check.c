@@ -21,9 +21,11 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
 #include "pg/catalog/registry.h"
 #include "pg/commands/ddl_check.h"
+#include "pg/datum/domain_check.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
@@ -373,18 +375,40 @@ store_boolean(TupleTableSlot *row, void *result)
 	*(bool *) result = DatumGetBool(slot_getattr(row, 1, &is_null));
 }
 
-/* On a heap table, SET NOT NULL runs no constraint of the column's domain. */
+/*
+ * Must the constraints that scans skip be checked?  On a heap table, the existing ones run only
+ * when a column gets its type, so no other command may run those of an unrelated role.
+ */
 static bool
-only_sets_not_null(const TableChange *change, const ColumnDefinition *column)
+needs_all_constraints(const TableChange *change, const ColumnDefinition *column)
 {
-	for (int i = 0; i < change->column_count; i++)
-	{
-		const ColumnDefinition *before = &change->before.columns[i];
+	int			index = get_attnum(change->relid, column->key.attribute) - 1;
+	const ColumnDefinition *before = &change->before.columns[index];
+	bool		is_unrelated = false;
+	bool		is_partial = false;
 
-		if (column == &change->after.columns[i])
-			return column->not_null && !before->not_null && before->is_stored && !ddl_retypes_column(change, i);
+	if (index < 0 || index >= change->column_count)
+		elog(ERROR, "column \"%s\" was changed during the command", column->key.attribute);
+	if (!before->is_stored || ddl_retypes_column(change, index))
+		return true;
+	if (change->after.columns[index].not_null && !before->not_null)
+		return false;
+	foreach_oid(part, typemap_contained_types(column->type_oid))
+	{
+		Oid			owner = GetSysCacheOid1(TYPEOID, Anum_pg_type_typowner, ObjectIdGetDatum(part));
+
+		if (get_typtype(part) != TYPTYPE_DOMAIN && !type_is_rowtype(part))
+			continue;
+		is_unrelated |= !has_privs_of_role(GetUserId(), owner) && !compat_can_act_as(owner, GetUserId());
+		is_partial |= domain_check_is_partial(part);
 	}
-	return false;
+	if (is_unrelated && is_partial)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot alter a type that foreign table \"%s\" uses", change->name),
+				errdetail("Checking column \"%s\" could run another role's domain constraints.", column->key.attribute),
+				errhint("Give the table and the types in that column the same owner."));
+	return !is_unrelated;
 }
 
 /* Scans one column, converting every value and checking NOT NULL. */
@@ -399,7 +423,7 @@ check_column_values(const TableChange *change, const ColumnDefinition *column)
 	bool		has_nulls;
 
 	compat_set_query_user(query, GetUserId());
-	if (!only_sets_not_null(change, column))
+	if (needs_all_constraints(change, column))
 		query->querySource = QSRC_VALIDATION;
 	(void) internal_run(query, store_boolean, &has_nulls);
 	if (column->not_null && has_nulls)

@@ -178,6 +178,15 @@ domain_check_value(DomainCheck *check, Datum value, bool is_null)
 	ReScanExprContext(check->context);
 }
 
+bool
+domain_check_is_partial(Oid type_oid)
+{
+	DomainCheck check = {type_oid};
+
+	(void) add_constraints(&check, type_oid);
+	return check.is_partial;
+}
+
 /* The owner of a composite type can add an attribute of any domain. */
 bool
 domain_input_is_trusted(Oid type_oid)

@@ -12,6 +12,9 @@ extern DomainCheck *domain_check_create(MemoryContext context, Oid domain);
 /* Raises 23502 or 23514 if a value violates one of them. */
 extern void domain_check_value(DomainCheck *check, Datum value, bool is_null);
 
+/* Does this type itself have a constraint that domain_check_create() leaves out? */
+extern bool domain_check_is_partial(Oid type_oid);
+
 /*
  * Can only superusers choose the constraints that the input function of this type checks?  The
  * types that it contains are not examined.
