@@ -395,6 +395,15 @@ SET ROLE regress_tenant;
 CREATE TEMP VIEW allowed AS SELECT trap(1) AS k;
 SELECT try_sql('ANALYZE ranged');
 RESET ROLE;
+-- Nor does the temporary view run as the owner of a function that reads the table.
+CREATE FUNCTION read_domain() RETURNS int SECURITY DEFINER RETURN (SELECT d FROM ranged);
+CREATE FUNCTION read_range() RETURNS text SECURITY DEFINER RETURN (SELECT r::text FROM ranged);
+SET ROLE regress_tenant;
+DISCARD PLANS;
+SELECT read_domain();
+SELECT read_range();
+RESET ROLE;
+DROP FUNCTION read_domain, read_range;
 ALTER FOREIGN TABLE ranged DROP r;
 SET ROLE regress_tenant;
 SELECT try_sql('ANALYZE ranged');

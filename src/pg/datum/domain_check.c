@@ -95,12 +95,15 @@ is_untrusted(Node *node, void *arg)
 	return check_functions_in_node(node, is_untrusted_function, arg) || expression_tree_walker(node, is_untrusted, arg);
 }
 
-/* Adds the constraints of one type, and returns its row of pg_type. */
+/*
+ * Adds the constraints of one type, and returns its row of pg_type.  The caller of a SECURITY DEFINER
+ * function can capture the names that even a superuser's function uses, so there those are untrusted.
+ */
 static Form_pg_type
 add_constraints(DomainCheck *check, Oid type_oid)
 {
 	Form_pg_type type = (Form_pg_type) GETSTRUCT(system_cached_row(TYPEOID, type_oid));
-	bool		by_superuser = superuser_arg(type->typowner);
+	bool		by_superuser = superuser_arg(type->typowner) && !InLocalUserIdChange();
 	SysScanDesc scan = system_scan(ConstraintRelationId, ConstraintTypidIndexId, Anum_pg_constraint_contypid,
 								   type_oid, NULL);
 	HeapTuple	row;
