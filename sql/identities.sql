@@ -338,7 +338,7 @@ FROM (VALUES
 ALTER DOMAIN checked OWNER TO regress_tenant_group;
 SELECT attack('', 'SET LOCAL ROLE regress_tenant; SELECT sum(id) FROM own');
 SELECT :SERVER_VERSION_NUM < 160000 OR
-  attack('', 'SET LOCAL ROLE regress_tenant; ALTER TABLE own ALTER id SET NOT NULL') LIKE '42501 % SET ROLE %';
+  attack('', 'SET LOCAL ROLE regress_tenant; ALTER DOMAIN checked SET NOT NULL') LIKE '42501 % SET ROLE %';
 ROLLBACK;
 
 -- Nor does it run as a role with MAINTAIN.  Before PostgreSQL 17, that role is refused anyway.
