@@ -426,7 +426,8 @@ sql('test', "$refresh_keyless ALTER TABLE keyless ADD w int DEFAULT 3");
 restore('test', '--clean');
 my ($old_rows) = error('test', $refresh_keyless) =~ /Move the source's rows with (.*) to another table/;
 ok($old_rows, 'restored rows that have changed in the lake are refused');
-is(sql('test', "DELETE FROM keyless WHERE $old_rows; $refresh_keyless SELECT w FROM keyless_lake WHERE id = 64"),
+is(sql('test', "DELETE FROM keyless WHERE $old_rows; SELECT FROM lake.accept_cold_rows('keyless');
+	$refresh_keyless SELECT w FROM keyless_lake WHERE id = 64"),
 	3, 'and the hint leaves one version');
 
 dump_database('test');
@@ -462,7 +463,11 @@ sub restore_schema
 restore_schema();
 is(error('partial', $state), '', 'one schema is restored in a new database');
 has_rows('partial', 28, 31, 'with its hot, late and cold rows');
-foreach my $change ("ALTER TABLE keyless ALTER v TYPE text USING '8'", "INSERT INTO keyed VALUES (1, '2000-01-02')")
+foreach my $change ("ALTER TABLE keyless ALTER v TYPE text USING '8'",
+	"CREATE TABLE old (LIKE parts); INSERT INTO old VALUES (1, '1999-01-02'); "
+	. "ALTER TABLE parts ATTACH PARTITION old FOR VALUES FROM ('1999-01-01') TO ('2000-01-01')",
+	'DELETE FROM keyed WHERE id = 16', "UPDATE keyed SET at = '2998-01-01' WHERE id = 16",
+	"INSERT INTO keyed VALUES (1, '2000-01-02')")
 {
 	restore_schema();
 	sql('partial', $change);
@@ -485,6 +490,17 @@ foreach my $change ('TRUNCATE keyless', "UPDATE keyless SET at = '2998-01-01'", 
 }
 is(sql('test', "SELECT FROM lake.accept_cold_rows('keyless'); $refresh_keyless
 	DELETE FROM keyless_lake WHERE id = 16; SELECT sum(id) FROM keyless_lake"), 15, 'the owner can remove that copy');
+
+sql('test', "UPDATE keyless SET at = '2000-01-04' WHERE id = 8");
+dump_database('test', '-n', 'public', '-f', "$dir/schema");
+restore_schema();
+is(error('partial', (run_command(\@dump_state))[0]), '', 'a late row that is not queued does not prevent a restore');
+
+dump_database('test', '-t', 'keyless');
+sql('test', $refresh_keyless);
+restore('test', '--clean');
+sql('test', "UPDATE keyless SET at = '2998-01-01' WHERE id = 8");
+like(error('test', $refresh_keyless), $doubt, 'a restored row that is updated does not leave its cold copy unnoticed');
 
 # ---- recover to a point in time, before a mistaken policy and a migration ----
 

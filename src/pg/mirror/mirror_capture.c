@@ -16,6 +16,7 @@
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
 #include "commands/trigger.h"
+#include "replication/logicalworker.h"
 #include "utils/datum.h"
 #include "utils/hsearch.h"
 #include "utils/inval.h"
@@ -55,6 +56,7 @@ typedef struct Capture
 	Boundary	ceiling;		/* has only a type and a value */
 	TimestampTz ceiling_expires;
 	Timestamp	boundary;		/* kept current only without a key */
+	bool		knows_boundary; /* see note_old_key() */
 	bool		accepts_old_rows;	/* see check_without_key() */
 
 	/* The subtransaction that has last marked the mirror as stale, and when */
@@ -275,14 +277,45 @@ note_new_key(Capture *capture, TupleTableSlot *row, HeapTuple tuple)
 		check_without_key(capture, row);
 }
 
+static bool
+is_marked(const Capture *capture)
+{
+	return capture->marked_by == GetCurrentTransactionId() && capture->marked_generation == mirror_state_generation;
+}
+
+static void
+mark_stale(Capture *capture, StaleKind kind)
+{
+	extension_check_version();
+	mirror_state_mark_stale(capture->target, kind, false);
+	capture->marked_kind = kind;
+	capture->marked_by = GetCurrentTransactionId();
+	capture->marked_generation = mirror_state_generation;
+}
+
+/*
+ * Restoring the boundary replaces the queue, so the lake's copy of a removed row would pass for a
+ * cold one.  That is right only for a subscriber, whose publisher has evicted the row.
+ */
+static void
+note_old_key(Capture *capture, TupleTableSlot *row)
+{
+	MirrorState state;
+
+	if (capture->knows_boundary || is_marked(capture) || IsLogicalWorker() || !may_be_late(capture, row))
+		return;
+	state = mirror_state_read(capture->target, NULL);
+	capture->knows_boundary = state.is_tiered;
+	if (!state.is_tiered && !state.is_doubtful)
+		mark_stale(capture, MIRROR_DOUBTFUL_ROWS);
+}
+
 static void
 mark_stale_once(Capture *capture, const TriggerData *data)
 {
-	bool		is_marked = capture->marked_by == GetCurrentTransactionId() &&
-		capture->marked_generation == mirror_state_generation;
 	StaleKind	kind = MIRROR_ALL_ROWS;
 
-	if (is_marked && capture->marked_kind == MIRROR_RESTORED_ROWS)
+	if (is_marked(capture) && capture->marked_kind == MIRROR_RESTORED_ROWS && TRIGGER_FIRED_BY_INSERT(data->tg_event))
 		return;
 	if (TRIGGER_FIRED_BY_INSERT(data->tg_event) && session_restores_dump() &&
 		restored_rows_may_be_cold(capture->target, capture->relid, data->tg_trigslot))
@@ -291,13 +324,9 @@ mark_stale_once(Capture *capture, const TriggerData *data)
 			 boundary_row_is_in(&capture->ceiling, data->tg_trigslot, capture->tiering_attnum,
 								(TimeSpan) {DT_NOBEGIN, capture->boundary}))
 		kind = MIRROR_DOUBTFUL_ROWS;
-	if (is_marked && (kind == MIRROR_ALL_ROWS || kind == capture->marked_kind))
+	if (is_marked(capture) && (kind == MIRROR_ALL_ROWS || kind == capture->marked_kind))
 		return;
-	extension_check_version();
-	mirror_state_mark_stale(capture->target, kind, false);
-	capture->marked_kind = kind;
-	capture->marked_by = GetCurrentTransactionId();
-	capture->marked_generation = mirror_state_generation;
+	mark_stale(capture, kind);
 }
 
 static void
@@ -323,10 +352,12 @@ capture_row(const TriggerData *data)
 		mirror_queue_insert(queue, capture->attnums, data->tg_trigslot);
 		if (TRIGGER_FIRED_BY_INSERT(data->tg_event))
 			note_new_key(capture, data->tg_trigslot, data->tg_trigtuple);
-		else if (TRIGGER_FIRED_BY_UPDATE(data->tg_event) &&
-				 changes_key(capture->attnums, RelationGetDescr(queue), data->tg_trigslot,
+		else if (TRIGGER_FIRED_BY_DELETE(data->tg_event))
+			note_old_key(capture, data->tg_trigslot);
+		else if (changes_key(capture->attnums, RelationGetDescr(queue), data->tg_trigslot,
 							 data->tg_newslot))
 		{
+			note_old_key(capture, data->tg_trigslot);
 			mirror_queue_insert(queue, capture->attnums, data->tg_newslot);
 			note_new_key(capture, data->tg_newslot, data->tg_newtuple);
 		}

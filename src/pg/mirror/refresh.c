@@ -204,7 +204,7 @@ restore_version(Refresh *refresh)
 	 * changes.
 	 */
 	refresh->is_ahead = version.is_ahead;
-	if (version.is_ahead)
+	if (version.is_ahead || (refresh->state.is_restored && !refresh->mirror->has_key))
 		restored_rows_check_doubt(refresh->mirror, &refresh->state);
 	if (version.is_ahead || version.omits_commits)
 		refresh->state.refresh = version.last_refresh;

@@ -157,8 +157,8 @@ restored_rows_check_doubt(const Mirror *mirror, const MirrorState *state)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cold rows of mirror \"%s\" may have missed a change of its source", get_rel_name(mirror->target)),
 				state->is_tiered ?
-				errdetail("Late rows were updated or removed, but a refresh that can no longer be rolled back may have made them cold.") :
-				errdetail("The source was altered or given old rows before lake.mirror_dump was restored."),
+				errdetail("Late rows were updated or removed, but a crash or a restore may have left their copies among the cold rows.") :
+				errdetail("The source was altered, or gained or lost old rows, before lake.mirror_dump was restored."),
 				errhint("To keep the cold rows as they are and correct them yourself, call lake.accept_cold_rows() and try again."));
 }
 

@@ -72,9 +72,13 @@ enum
 	DUMP_IS_STALE,				/* null if hot rows may also be cold */
 	DUMP_ENTRIES,
 	DUMP_EVICTION,
-	DUMP_LATE_ROWS,				/* their checksum, or -1 if they are in doubt */
+	DUMP_LATE_ROWS,				/* their checksum, or one of the values below */
 	DUMP_COLUMNS
 };
+
+/* Stale rows need not be queued, so the queue's checksum would reject the dump's own source. */
+#define LATE_ROWS_IN_DOUBT (-1)
+#define LATE_ROWS_UNKNOWN (-2)
 
 typedef struct DumpRow
 {
@@ -172,7 +176,9 @@ dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 	};
 
 	if (state.is_doubtful)
-		row.values[DUMP_LATE_ROWS] = Int64GetDatum(-1);
+		row.values[DUMP_LATE_ROWS] = Int64GetDatum(LATE_ROWS_IN_DOUBT);
+	else if (state.stale != NIL)
+		row.values[DUMP_LATE_ROWS] = Int64GetDatum(LATE_ROWS_UNKNOWN);
 	else if (!mirror->has_key && state.is_tiered && mirror->tiering_column != NULL && sees_rows)
 		row.values[DUMP_LATE_ROWS] = Int64GetDatum(restored_rows_checksum(mirror, state.tiering.boundary));
 	tuplestore_putvalues(result->setResult, result->setDesc, row.values, row.nulls);
@@ -342,7 +348,7 @@ check_waiting_source(const Mirror *mirror, const MirrorState *state, const DumpR
 	if (state->is_tiered || row->nulls[DUMP_BOUNDARY] || boundary.value == DT_NOBEGIN)
 		return;
 	restored_rows_check_doubt(mirror, state);
-	if (!mirror->has_key && !row->nulls[DUMP_IS_STALE] && !catalog_identity_has_dump())
+	if (!mirror->has_key && DatumGetInt64(row->values[DUMP_LATE_ROWS]) >= 0 && !catalog_identity_has_dump())
 		restored_rows_verify(mirror, &boundary, DatumGetInt64(row->values[DUMP_LATE_ROWS]));
 }
 
@@ -396,7 +402,7 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 		mirror_state_mark_stale(mirror->target, MIRROR_RESTORED_ROWS, true);
 	else if (!is_new || DatumGetBool(row->values[DUMP_IS_STALE]))
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
-	if (state.is_doubtful || DatumGetInt64(row->values[DUMP_LATE_ROWS]) < 0)
+	if (state.is_doubtful || DatumGetInt64(row->values[DUMP_LATE_ROWS]) == LATE_ROWS_IN_DOUBT)
 		mirror_state_mark_stale(mirror->target, MIRROR_DOUBTFUL_ROWS, true);
 	state.tiering.refresh = state.refresh;
 	state.tiering.eviction = eviction == MIRROR_UNCLAIMED_EVICTION ? eviction : Max(state.tiering.eviction, eviction);
