@@ -23,7 +23,7 @@ RULES = [
          ["relation/trusted_constraint.c"],
          "loading a partition key runs its owner's code; use trusted_partition_qual()",
          "key = RelationGetPartitionKey(rel);"),
-    Rule(r"DomainHasConstraints", ["datum/typemap.c"],
+    Rule(r"DomainHasConstraints", [],
          "loading a domain runs its owner's code; use typemap_has_constraints()",
          "return DomainHasConstraints(type);"),
     Rule(r"ExecPartitionCheck", ["executor/modify/"],

@@ -3,7 +3,6 @@
  */
 #include "postgres.h"
 
-
 #include "pg/executor/modify/branch_check.h"
 #include "pg/history/restore_rows.h"
 #include "pg/history/revert_rows.h"

@@ -227,7 +227,6 @@ check_cold_commit(const TableBuild *commit, const PendingTable *log, const LakeT
 {
 	LakeRelation relation = *pending_base(commit->table);
 	MirrorState state;
-	MirrorVersion version;
 
 	if (current_id(head) == current_id(relation.table) || catalog_has(relation.catalog, CATALOG_JOINS_TRANSACTION))
 		return;
@@ -235,8 +234,7 @@ check_cold_commit(const TableBuild *commit, const PendingTable *log, const LakeT
 	relation.table = head;
 	relation.snapshot = head->current_snapshot;
 	state = mirror_state_read(relation.relid, NULL);
-	version = mirror_find_version(&relation, &state);
-	if (version.awaits_rollback)
+	if (mirror_find_version(&relation, &state).awaits_rollback)
 		table_build_throw_conflict(commit->entry, SERVER_CONFLICT_LOCKED_ROWS,
 								   "The mirror has a refresh that this database has not committed.");
 }

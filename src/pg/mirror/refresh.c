@@ -99,7 +99,6 @@ typedef struct LakeQuery
 	Query	   *query;
 	RowCallback callback;
 	void	   *arg;
-	bool		skips_later_refreshes;
 	uint64		rows;
 } LakeQuery;
 
@@ -112,15 +111,12 @@ run_lake_query(void *arg)
 }
 
 static uint64
-query_as_writer(LakeQuery run, bool reads_cold_rows)
+query_as_writer(LakeQuery run, MirrorWriter writer)
 {
 	SavedIdentity caller = refresh_become_owner(run.mirror);
-	MirrorWriter writer = {run.mirror, MIRROR_COLD_CHANGE, .reads_cold_rows = reads_cold_rows};
-
-	writer.skips_later_refreshes = run.skips_later_refreshes;
 
 	/* The transaction can be pinned to a version that lacks some cold values. */
-	if (reads_cold_rows)
+	if (writer.reads_cold_rows)
 		lock_check_snapshot(run.mirror->target);
 	mirror_writer_run(&writer, run_lake_query, &run);
 	identity_restore(&caller);
@@ -130,7 +126,8 @@ query_as_writer(LakeQuery run, bool reads_cold_rows)
 uint64
 refresh_query_lake(const Mirror *mirror, const MirrorVersion *version, Query *query, RowCallback callback, void *arg)
 {
-	return query_as_writer((LakeQuery) {mirror, query, callback, arg, version->awaits_rollback}, false);
+	return query_as_writer((LakeQuery) {mirror, query, callback, arg},
+						   (MirrorWriter) {mirror, MIRROR_COLD_CHANGE, .skips_later_refreshes = version->awaits_rollback});
 }
 
 uint64
@@ -141,7 +138,8 @@ refresh_count_cold_rows(const Mirror *mirror, QueryScope *scope, const char *con
 
 	CommandCounterIncrement();
 	PushActiveSnapshot(GetLatestSnapshot());
-	rows = query_as_writer((LakeQuery) {mirror, internal_select(scope, sql, NIL)}, true);
+	rows = query_as_writer((LakeQuery) {mirror, internal_select(scope, sql, NIL)},
+						   (MirrorWriter) {mirror, MIRROR_COLD_CHANGE, .reads_cold_rows = true});
 	PopActiveSnapshot();
 	return rows;
 }
@@ -301,8 +299,8 @@ write_rows(Refresh *refresh)
 	replace_rows(refresh);
 
 	/*
-	 * A crashed refresh cannot always be rolled back, and they would pass for
-	 * cold rows.
+	 * A crashed refresh cannot always be rolled back, and uncommitted late
+	 * rows would then pass for cold rows.
 	 */
 	if (has_own_rows && refresh->writer.has_late_rows)
 		mirror_refuse_external(mirror->target, _("A crash could keep the old rows that this transaction has added."),

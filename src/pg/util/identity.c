@@ -14,8 +14,8 @@
  * 2. Every switch begins a security-restricted operation, and its end discards the
  * settings that were changed.  One that can gain privileges also fixes search_path.
  *
- * 3. The role is always the owner of an object.  The identity_reduce functions switch only
- * to one whose privileges the user already has.
+ * 3. The role is the current user or the owner of an object.  The identity_reduce functions
+ * switch only to one whose privileges the user already has.
  *
  * 4. If the role that an operation runs as cannot be determined,
  * identity_callers_satisfy() returns false.
@@ -148,7 +148,6 @@ identity_reduce_for_domains(const List *types)
 {
 	List	   *owners = NIL;
 	Oid			role = GetUserId();
-	bool		is_safe = true;
 	ListCell   *cell;
 
 	foreach(cell, types)
@@ -173,13 +172,14 @@ identity_reduce_for_domains(const List *types)
 	 * become.
 	 */
 	foreach(cell, owners)
-		is_safe &= compat_can_act_as(lfirst_oid(cell), role);
-	if (!is_safe && role != GetUserId())
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("cannot check type %s, because its parts belong to unrelated roles",
-					   format_type_be(linitial_oid(types))),
-				errhint("Use SET ROLE, or give those types one owner."));
+	{
+		if (role != GetUserId() && !compat_can_act_as(lfirst_oid(cell), role))
+			ereport(ERROR,
+					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					errmsg("cannot check type %s, because its parts belong to unrelated roles",
+						   format_type_be(linitial_oid(types))),
+					errhint("Use SET ROLE, or give those types one owner."));
+	}
 	if (owners == NIL)
 		role = InvalidOid;
 	list_free(owners);

@@ -51,7 +51,7 @@ extern SavedIdentity identity_reduce_for_table(Oid relid);
 
 /*
  * Likewise, for the least privileged owner of the domains and composites among type OIDs.  Raises
- * 42501 if there is no such role, or if the user can alter its types but cannot SET ROLE to it.
+ * 42501 if another owner would gain that role's privileges, or if the user cannot SET ROLE to it.
  */
 extern SavedIdentity identity_reduce_for_domains(const List *types);
 
