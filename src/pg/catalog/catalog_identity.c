@@ -7,7 +7,7 @@
  * catalog, and then no longer matches.  A copy can neither write nor delete.
  * A promoted standby or an upgraded cluster can write, but cannot delete,
  * because only the administrator knows whether the old server has been
- * retired.
+ * retired.  Nor can it write to a mirror in an external catalog.
  *
  * A base backup that is started without recovery.signal keeps the system
  * identifier and the timeline.  We recognize it by the inode of

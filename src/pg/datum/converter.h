@@ -49,7 +49,7 @@ struct ColumnConverter
 	void	   *domain_cache;	/* for domain_check() */
 	List	   *domain_parts;	/* converters that check a domain, at any
 								 * depth */
-	DomainCheck *trusted_check;
+	DomainCheck *trusted_check; /* used unless validated_types is set */
 	bool		input_checks_domain;
 	List	   *validated_types;	/* see column_converter_validate() */
 	bool		has_resources;	/* can an error leave more than memory behind? */

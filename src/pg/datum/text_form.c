@@ -325,7 +325,7 @@ check_range_order(Oid range)
 	}
 }
 
-/* Nor can an input function be told to skip the constraints of the types within its own. */
+/* An input function cannot be told to skip the constraints of the types within its own. */
 static void
 check_input_constraints(Oid type_oid, Oid part)
 {

@@ -378,7 +378,7 @@ run_on_copy(Query *query, Snapshot snapshot)
 /*
  * Reads back the columns of the new table that involve domains.  A heap table can
  * hold values that violate a domain constraint, such as a NOT VALID one, but a
- * scan of a lake table would fail on them.
+ * scan of a lake table could fail on them.
  */
 static void
 check_domain_values(Oid relid)
