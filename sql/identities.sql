@@ -384,8 +384,9 @@ TABLE lent;
 
 -- The owner of the database can analyze any table.  A range checks the domain of its bounds.
 CREATE DOMAIN listed AS int CHECK (VALUE = lookup());
-CREATE TYPE listed_range AS RANGE (subtype = listed);
-CREATE FOREIGN TABLE ranged (d listed, r listed_range) SERVER shared
+CREATE DOMAIN natural_number AS int CHECK (VALUE > 0);
+CREATE TYPE natural_range AS RANGE (subtype = natural_number);
+CREATE FOREIGN TABLE ranged (d listed, r natural_range) SERVER shared
   OPTIONS (namespace 'n', "table" 'ranged', create_if_missing 'true');
 DROP VIEW pg_temp.allowed;
 INSERT INTO ranged VALUES (1, '[1,1]');
@@ -404,6 +405,7 @@ SELECT read_domain();
 SELECT read_range();
 RESET ROLE;
 DROP FUNCTION read_domain, read_range;
+ALTER DOMAIN natural_number ADD CHECK (VALUE = lookup());
 ALTER FOREIGN TABLE ranged DROP r;
 SET ROLE regress_tenant;
 SELECT try_sql('ANALYZE ranged');
@@ -417,10 +419,8 @@ ALTER TABLE heir OWNER TO regress_tenant;
 SET ROLE regress_tenant;
 CREATE TYPE checked_range AS RANGE (subtype = checked);
 ALTER TABLE heir ADD r checked_range;
-ALTER TABLE heir ADD r listed_range;
+ALTER TABLE heir ADD r natural_range;
 RESET ROLE;
-DROP VIEW pg_temp.allowed;
-GRANT SELECT ON allowed TO regress_tenant;
 INSERT INTO heir VALUES (1, '[1,1]');
 SELECT attack('', action) FROM unnest('{ANALYZE heir, ANALYZE elder}'::text[]) action;
 

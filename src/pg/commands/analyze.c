@@ -18,7 +18,6 @@
 #include "common/int.h"
 #include "common/pg_prng.h"
 #include "miscadmin.h"
-#include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
@@ -39,7 +38,6 @@
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/relation/replica.h"
-#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 #include "table/task.h"
@@ -96,34 +94,6 @@ typedef struct Sample
 	double		rows_live;		/* rows in windows, excluding deleted ones */
 } Sample;
 
-static bool
-has_current_privileges(Oid role, void *arg)
-{
-	return has_privs_of_role(role, GetUserId());
-}
-
-/*
- * ANALYZE runs as the table's owner, but the owner of the database can start it.
- * That role could capture the names in a constraint's functions, with its
- * search_path or its temporary tables.  A child is sampled as the owner of its parent,
- * although its own owner can add columns.
- */
-static void
-check_may_run_domains(Relation rel, const LakeColumn *column)
-{
-	bool		is_trusted = has_current_privileges(rel->rd_rel->relowner, NULL);
-
-	if (!is_trusted || !identity_callers_satisfy(has_current_privileges, NULL))
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("permission denied to analyze column \"%s\"", column->name),
-				errdetail("Reading it evaluates domain constraints as role \"%s\".",
-						  GetUserNameFromId(GetUserId(), false)),
-				is_trusted ? errhint("Run ANALYZE as that role.") :
-				errhint("Make that role the owner of foreign table \"%s\".",
-						RelationGetRelationName(rel)));
-}
-
 /* Creates the reader, and a converter for each stored column. */
 static void
 create_columns(Sample *sample)
@@ -149,8 +119,7 @@ create_columns(Sample *sample)
 													source->type_oid,
 													source->typmod,
 													source->name);
-		if (!column_converter_ignore_domains(column->converter))
-			check_may_run_domains(sample->rel, source);
+		column_converter_ignore_domains(column->converter);
 		column->values = palloc(sizeof(Datum) * BATCH_MAX_ROWS);
 		column->nulls = palloc(sizeof(bool) * BATCH_MAX_ROWS);
 	}

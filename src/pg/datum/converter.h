@@ -50,7 +50,6 @@ struct ColumnConverter
 	List	   *domain_parts;	/* converters that check a domain, at any
 								 * depth */
 	DomainCheck *trusted_check; /* used unless validated_types is set */
-	bool		input_checks_domain;
 	List	   *validated_types;	/* see column_converter_validate() */
 	bool		has_resources;	/* can an error leave more than memory behind? */
 	int64		decimal_limit;	/* 10^precision, up to precision 18 */

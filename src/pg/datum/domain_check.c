@@ -1,8 +1,10 @@
 /*
- * Checking stored values against a domain without running the code of an untrusted role.
+ * Checking stored values against a domain without running user-defined code.
  *
  * Other engines know nothing of domains, so scans check what they can.  But reading a heap table
  * evaluates no constraint, and the owner of a domain must not gain the privileges of its readers.
+ * Only built-in objects are trusted, since names in even a superuser's function can be captured.
+ *
  * The constraints are read from the catalog, because the type cache would fold their expressions,
  * and would pick up new ones in the middle of a scan.
  */
@@ -11,7 +13,6 @@
 #include "access/htup_details.h"
 #include "access/transam.h"
 #include "catalog/pg_constraint.h"
-#include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
@@ -23,9 +24,7 @@
 #include "utils/syscache.h"
 
 #include "pg/datum/domain_check.h"
-#include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
-#include "pg/util/identity.h"
 #include "pg/util/system_scan.h"
 
 struct DomainCheck
@@ -39,71 +38,60 @@ struct DomainCheck
 
 /* check_function_callback.  satisfies_hash_partition() is immutable, but loads a partition key. */
 static bool
-is_untrusted_function(Oid function, void *by_superuser)
+is_untrusted_function(Oid function, void *arg)
 {
-	if (*(bool *) by_superuser)
-		return !identity_trusts_function(function);
 	return function >= FirstUnpinnedObjectId || func_volatile(function) != PROVOLATILE_IMMUTABLE ||
 		get_func_variadictype(function) == ANYOID;
 }
 
-/* The planner replaces a negated operator with its negator, which the operator's owner chooses. */
+/* Built-in functions call the operators, casts and constraints of the types that they handle. */
 static bool
-is_untrusted_operator(Oid operator, bool by_superuser)
+is_untrusted_type(Oid type)
 {
-	Form_pg_operator form;
-
-	if (!by_superuser)
-		return operator >= FirstUnpinnedObjectId;
-	form = (Form_pg_operator) GETSTRUCT(system_cached_row(OPEROID, operator));
-	return !superuser_arg(form->oprowner) || !identity_trusts_function(get_opcode(form->oprnegate));
+	return type >= FirstUnpinnedObjectId || get_typtype(type) == TYPTYPE_PSEUDO;
 }
 
-/* Built-in functions call the operators, casts and domain constraints of the types that they handle. */
-static bool
-is_untrusted_type(Oid type, bool by_superuser)
-{
-	if (!OidIsValid(type))
-		return false;
-	if (!by_superuser)
-		return type >= FirstUnpinnedObjectId || get_typtype(type) == TYPTYPE_PSEUDO;
-	foreach_oid(part, typemap_contained_types(type))
-	{
-		Form_pg_type form = (Form_pg_type) GETSTRUCT(system_cached_row(TYPEOID, part));
-
-		if (!superuser_arg(form->typowner) || form->typtype == TYPTYPE_DOMAIN)
-			return true;
-	}
-	return false;
-}
-
-/* Expression walker */
+/* Expression walker.  Operators count as well, because the planner can substitute their negators. */
 static bool
 is_untrusted(Node *node, void *arg)
 {
-	bool		by_superuser = *(bool *) arg;
+	Oid			operator = InvalidOid;
 
 	if (node == NULL)
 		return false;
-	if (IsA(node, CoerceToDomainValue))
-		return is_untrusted_type(getBaseType(exprType(node)), by_superuser);
-	if (IsA(node, CoerceToDomain) || (IsA(node, XmlExpr) && !by_superuser) ||
-		(IsA(node, OpExpr) && is_untrusted_operator(((OpExpr *) node)->opno, by_superuser)) ||
-		(IsA(node, ScalarArrayOpExpr) && is_untrusted_operator(((ScalarArrayOpExpr *) node)->opno, by_superuser)) ||
-		(!IsA(node, List) && is_untrusted_type(exprType(node), by_superuser)))
-		return true;
-	return check_functions_in_node(node, is_untrusted_function, arg) || expression_tree_walker(node, is_untrusted, arg);
+	switch (nodeTag(node))
+	{
+		case T_List:
+			return expression_tree_walker(node, is_untrusted, arg);
+		case T_CoerceToDomainValue:
+			return is_untrusted_type(getBaseType(exprType(node)));
+		case T_OpExpr:
+			operator = ((OpExpr *) node)->opno;
+			break;
+		case T_ScalarArrayOpExpr:
+			operator = ((ScalarArrayOpExpr *) node)->opno;
+			break;
+		case T_ArrayCoerceExpr:
+		case T_ArrayExpr:
+		case T_BoolExpr:
+		case T_CaseTestExpr:
+		case T_Const:
+		case T_FuncExpr:
+		case T_NullTest:
+		case T_RelabelType:
+			break;
+		default:
+			return true;
+	}
+	return operator >= FirstUnpinnedObjectId || is_untrusted_type(exprType(node)) ||
+		check_functions_in_node(node, is_untrusted_function, arg) || expression_tree_walker(node, is_untrusted, arg);
 }
 
-/*
- * Adds the constraints of one type, and returns its row of pg_type.  The caller of a SECURITY DEFINER
- * function can capture the names that even a superuser's function uses, so there those are untrusted.
- */
+/* Adds the constraints of one type, and returns its row of pg_type. */
 static Form_pg_type
 add_constraints(DomainCheck *check, Oid type_oid)
 {
 	Form_pg_type type = (Form_pg_type) GETSTRUCT(system_cached_row(TYPEOID, type_oid));
-	bool		by_superuser = superuser_arg(type->typowner) && !InLocalUserIdChange();
 	SysScanDesc scan = system_scan(ConstraintRelationId, ConstraintTypidIndexId, Anum_pg_constraint_contypid,
 								   type_oid, NULL);
 	HeapTuple	row;
@@ -119,7 +107,7 @@ add_constraints(DomainCheck *check, Oid type_oid)
 			continue;
 		constraint->name = pstrdup(NameStr(((Form_pg_constraint) GETSTRUCT(row))->conname));
 		constraint->check_expr = stringToNode(TextDatumGetCString(tree));
-		if (is_untrusted((Node *) constraint->check_expr, &by_superuser))
+		if (is_untrusted((Node *) constraint->check_expr, NULL))
 			check->is_partial = true;
 		else
 			check->constraints = lappend(check->constraints, constraint);

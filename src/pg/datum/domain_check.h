@@ -1,5 +1,5 @@
 /*
- * Checking stored values against a domain without running the code of an untrusted role.
+ * Checking stored values against a domain without running user-defined code.
  */
 #ifndef LAKE_DOMAIN_CHECK_H
 #define LAKE_DOMAIN_CHECK_H

@@ -334,7 +334,7 @@ check_input_constraints(Oid type_oid, Oid part)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot use type %s for a string in a lake table", format_type_be(type_oid)),
 				errdetail("Every reader would run the constraints of type %s.", format_type_be(part)),
-				errhint("Make a superuser the owner of that type, and of the functions in its constraints."));
+				errhint("Make a superuser the owner of that type, and use only built-in operators and immutable functions in its constraints."));
 }
 
 static TextForm *
@@ -607,7 +607,6 @@ converter_init_text_form(ColumnConverter *converter, Oid base, int32 typmod)
 	converter->dict_context = AllocSetContextCreate(CurrentMemoryContext, "lake dictionary",
 													ALLOCSET_DEFAULT_SIZES);
 	converter->has_resources = form->has_resources;
-	converter->input_checks_domain = form->has_domain;
 	if (form->has_domain)
 		converter->domain_parts = list_make1(converter);
 }

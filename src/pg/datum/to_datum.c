@@ -211,18 +211,12 @@ column_converter_checks_domains(const ColumnConverter *converter)
 	return converter->domain_parts != NIL;
 }
 
-bool
+void
 column_converter_ignore_domains(ColumnConverter *converter)
 {
-	bool		ignores_all = true;
-
 	foreach_ptr(ColumnConverter, part, converter->domain_parts)
-	{
-		ignores_all &= !part->input_checks_domain;
 		part->checks_domain = false;
-	}
 	converter->domain_parts = NIL;
-	return ignores_all;
 }
 
 void

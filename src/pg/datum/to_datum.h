@@ -20,11 +20,8 @@ extern ColumnConverter *column_converter_create(MemoryContext context,
 /* Returns whether conversion evaluates domain constraints, at any depth. */
 extern bool column_converter_checks_domains(const ColumnConverter *converter);
 
-/*
- * Disables domain checks, for values that no query result depends on.  Returns
- * false if some remain, because an input function performs them.
- */
-extern bool column_converter_ignore_domains(ColumnConverter *converter);
+/* Disables domain checks other than those of input functions, for values that no query result depends on. */
+extern void column_converter_ignore_domains(ColumnConverter *converter);
 
 /* Also checks the constraints that scans skip (domain_check.c), like a write to a heap table. */
 extern void column_converter_validate(ColumnConverter *converter);

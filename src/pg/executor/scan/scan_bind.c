@@ -323,7 +323,7 @@ bind_columns(LakeScan *scan)
 		column->converter = converter(scan, source);
 		column->is_unused = list_member_int(unused, attnum);
 		if (column->is_unused)
-			(void) column_converter_ignore_domains(column->converter);
+			column_converter_ignore_domains(column->converter);
 		column->values = palloc(sizeof(Datum) * SCAN_RUN_ROWS);
 		column->nulls = palloc(sizeof(bool) * SCAN_RUN_ROWS);
 		scan->binding.column_count++;
