@@ -211,7 +211,7 @@ sql('publisher', for_all("INSERT INTO % VALUES (32, '1999-01-01')") . $REFRESH
 	  . for_all("SELECT lake.set_tiering('%', 'at'); INSERT INTO % VALUES (64, '2000-01-01')") . $REFRESH_KEYED
 	  . for_all('DELETE FROM % WHERE id = 64'));
 $node->wait_for_catchup('s');
-sql('test', "DROP SUBSCRIPTION s; TRUNCATE parts_1999; $CLAIM");
+sql('test', "DROP SUBSCRIPTION s; TRUNCATE parts_1999; SELECT lake.accept_cold_rows('parts'); $CLAIM");
 like(error('test', $REFRESH), qr/tiering boundary .* is unknown/, 'a subscriber does not delete the cold rows');
 dump_database('publisher', '--data-only', '-t', 'lake.mirror_dump');
 restore('test');
@@ -466,6 +466,7 @@ has_rows('partial', 28, 31, 'with its hot, late and cold rows');
 foreach my $change ("ALTER TABLE keyless ALTER v TYPE text USING '8'",
 	"CREATE TABLE old (LIKE parts); INSERT INTO old VALUES (1, '1999-01-02'); "
 	. "ALTER TABLE parts ATTACH PARTITION old FOR VALUES FROM ('1999-01-01') TO ('2000-01-01')",
+	'TRUNCATE parts', 'DELETE FROM keyless WHERE id = 16',
 	'DELETE FROM keyed WHERE id = 16', "UPDATE keyed SET at = '2998-01-01' WHERE id = 16",
 	"INSERT INTO keyed VALUES (1, '2000-01-02')")
 {

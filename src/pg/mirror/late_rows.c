@@ -243,7 +243,7 @@ needs_check(const LateKeys *keys)
 	 * An unknown boundary must not let a row replace a cold one.  A publisher
 	 * has checked its rows.
 	 */
-	if (!IsLogicalWorker() && !restored_rows_come_from_owner(mirror->source) && !refresh_has_cold_rows(mirror))
+	if (!IsLogicalWorker() && !restored_rows_come_from_owner(mirror->source) && !refresh_decide_cold_rows(mirror))
 		return false;
 	return keys->oldest < mirror_latest_boundary(mirror).value &&
 		!(restored_rows_come_from_owner(mirror->source) &&
@@ -346,10 +346,16 @@ late_rows_remove(const Mirror *mirror, Oid relid)
 	Boundary	boundary;
 
 	mirror_queue_old_rows(mirror, relid);
-	if (!mirror_has_cold_rows(mirror))
+	if (mirror->tiering_column == NULL || mirror_key_is_damaged(mirror))
 		return;
 	boundary = mirror_latest_boundary(mirror);
-	if (restored_rows_may_repeat(mirror, relid, &boundary, GetLatestSnapshot()))
+
+	/*
+	 * See may_leave_cold_copy().  A restore truncates tables before it loads
+	 * them.
+	 */
+	if (boundary.is_lost ? !IsLogicalWorker() && !restored_rows_come_from_owner(mirror->source) :
+		restored_rows_may_repeat(mirror, relid, &boundary, GetLatestSnapshot()))
 		mirror_state_mark_stale(mirror->target, MIRROR_DOUBTFUL_ROWS, true);
 }
 

@@ -55,8 +55,7 @@ typedef struct Capture
 	AttrNumber	tiering_attnum;
 	Boundary	ceiling;		/* has only a type and a value */
 	TimestampTz ceiling_expires;
-	Timestamp	boundary;		/* kept current only without a key */
-	bool		knows_boundary; /* see note_old_key() */
+	Timestamp	doubt_limit;	/* see may_leave_cold_copy() */
 	bool		accepts_old_rows;	/* see check_without_key() */
 
 	/* The subtransaction that has last marked the mirror as stale, and when */
@@ -257,7 +256,8 @@ may_be_late(Capture *capture, TupleTableSlot *row)
 
 		capture->ceiling = (Boundary) {.type = boundary.type, .value = Max(boundary.value, cutoff)};
 		capture->ceiling_expires = now + USECS_PER_HOUR;
-		capture->boundary = boundary.value;
+		capture->doubt_limit = boundary.is_lost && !IsLogicalWorker() ? DT_NOEND :
+			capture->has_key ? DT_NOBEGIN : boundary.value;
 	}
 	return boundary_row_is_in(&capture->ceiling, row, capture->tiering_attnum,
 							  (TimeSpan) {DT_NOBEGIN, capture->ceiling.value});
@@ -277,56 +277,35 @@ note_new_key(Capture *capture, TupleTableSlot *row, HeapTuple tuple)
 		check_without_key(capture, row);
 }
 
+/*
+ * Could the lake have a copy of this removed row that would pass for a cold one?  A queued key
+ * prevents that, but restoring the boundary replaces the queue.  A subscriber relies on this,
+ * because its publisher's evictions arrive as deletions.
+ */
 static bool
-is_marked(const Capture *capture)
+may_leave_cold_copy(Capture *capture, const TriggerData *data)
 {
-	return capture->marked_by == GetCurrentTransactionId() && capture->marked_generation == mirror_state_generation;
+	return !TRIGGER_FIRED_BY_INSERT(data->tg_event) && may_be_late(capture, data->tg_trigslot) &&
+		boundary_row_is_in(&capture->ceiling, data->tg_trigslot, capture->tiering_attnum,
+						   (TimeSpan) {DT_NOBEGIN, capture->doubt_limit});
 }
 
 static void
-mark_stale(Capture *capture, StaleKind kind)
+mark_stale_once(Capture *capture, const TriggerData *data, StaleKind kind)
 {
+	bool		is_marked = capture->marked_by == GetCurrentTransactionId() &&
+		capture->marked_generation == mirror_state_generation;
+
+	if (TRIGGER_FIRED_BY_INSERT(data->tg_event) && !(is_marked && capture->marked_kind == MIRROR_RESTORED_ROWS) &&
+		session_restores_dump() && restored_rows_may_be_cold(capture->target, capture->relid, data->tg_trigslot))
+		kind = MIRROR_RESTORED_ROWS;
+	if (is_marked && (kind == MIRROR_ALL_ROWS || kind == capture->marked_kind))
+		return;
 	extension_check_version();
 	mirror_state_mark_stale(capture->target, kind, false);
 	capture->marked_kind = kind;
 	capture->marked_by = GetCurrentTransactionId();
 	capture->marked_generation = mirror_state_generation;
-}
-
-/*
- * Restoring the boundary replaces the queue, so the lake's copy of a removed row would pass for a
- * cold one.  That is right only for a subscriber, whose publisher has evicted the row.
- */
-static void
-note_old_key(Capture *capture, TupleTableSlot *row)
-{
-	MirrorState state;
-
-	if (capture->knows_boundary || is_marked(capture) || IsLogicalWorker() || !may_be_late(capture, row))
-		return;
-	state = mirror_state_read(capture->target, NULL);
-	capture->knows_boundary = state.is_tiered;
-	if (!state.is_tiered && !state.is_doubtful)
-		mark_stale(capture, MIRROR_DOUBTFUL_ROWS);
-}
-
-static void
-mark_stale_once(Capture *capture, const TriggerData *data)
-{
-	StaleKind	kind = MIRROR_ALL_ROWS;
-
-	if (is_marked(capture) && capture->marked_kind == MIRROR_RESTORED_ROWS && TRIGGER_FIRED_BY_INSERT(data->tg_event))
-		return;
-	if (TRIGGER_FIRED_BY_INSERT(data->tg_event) && session_restores_dump() &&
-		restored_rows_may_be_cold(capture->target, capture->relid, data->tg_trigslot))
-		kind = MIRROR_RESTORED_ROWS;
-	else if (!TRIGGER_FIRED_BY_INSERT(data->tg_event) && may_be_late(capture, data->tg_trigslot) &&
-			 boundary_row_is_in(&capture->ceiling, data->tg_trigslot, capture->tiering_attnum,
-								(TimeSpan) {DT_NOBEGIN, capture->boundary}))
-		kind = MIRROR_DOUBTFUL_ROWS;
-	if (is_marked(capture) && (kind == MIRROR_ALL_ROWS || kind == capture->marked_kind))
-		return;
-	mark_stale(capture, kind);
 }
 
 static void
@@ -337,6 +316,8 @@ capture_row(const TriggerData *data)
 
 	if (queue == NULL)
 		return;
+	if (may_leave_cold_copy(capture, data))
+		mark_stale_once(capture, data, MIRROR_DOUBTFUL_ROWS);
 	if (!capture->has_key && TRIGGER_FIRED_BY_UPDATE(data->tg_event))
 		note_new_key(capture, data->tg_newslot, data->tg_newtuple);
 
@@ -346,18 +327,16 @@ capture_row(const TriggerData *data)
 	 */
 	if (capture->attnums == NULL ||
 		(!capture->has_key && (!TRIGGER_FIRED_BY_INSERT(data->tg_event) || session_restores_dump())))
-		mark_stale_once(capture, data);
+		mark_stale_once(capture, data, MIRROR_ALL_ROWS);
 	else
 	{
 		mirror_queue_insert(queue, capture->attnums, data->tg_trigslot);
 		if (TRIGGER_FIRED_BY_INSERT(data->tg_event))
 			note_new_key(capture, data->tg_trigslot, data->tg_trigtuple);
-		else if (TRIGGER_FIRED_BY_DELETE(data->tg_event))
-			note_old_key(capture, data->tg_trigslot);
-		else if (changes_key(capture->attnums, RelationGetDescr(queue), data->tg_trigslot,
+		else if (TRIGGER_FIRED_BY_UPDATE(data->tg_event) &&
+				 changes_key(capture->attnums, RelationGetDescr(queue), data->tg_trigslot,
 							 data->tg_newslot))
 		{
-			note_old_key(capture, data->tg_trigslot);
 			mirror_queue_insert(queue, capture->attnums, data->tg_newslot);
 			note_new_key(capture, data->tg_newslot, data->tg_newtuple);
 		}

@@ -36,6 +36,7 @@
 
 #include "pg/commands/column_field.h"
 #include "pg/commands/ddl_definition.h"
+#include "pg/datum/text_form.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
@@ -407,6 +408,10 @@ mirror_copy_column(const Mirror *mirror, const char *name)
 		command.subtype = AT_AddColumn;
 	else if (equal(column, mirror_define_column(mirror->target, name)))
 		return;
+
+	/* A tiered mirror cannot omit a column that its refreshes would reject. */
+	if (mirror->tiering_column != NULL)
+		text_form_check_ranges(mirror_column_type(mirror->source, name));
 	alter_target(mirror, command);
 }
 

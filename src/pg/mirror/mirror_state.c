@@ -253,6 +253,7 @@ void
 mirror_state_set_tiering(Oid target, const TieringState *tiering)
 {
 	const Mirror *mirror = mirror_get(target);
+	bool		was_known = mirror_state_read(target, NULL).is_tiered;
 	Relation	rel = private_table_open("mirror_state", RowExclusiveLock);
 	SysScanDesc scan = begin_scan(rel, target, NULL);
 	HeapTuple	tuple;
@@ -266,8 +267,11 @@ mirror_state_set_tiering(Oid target, const TieringState *tiering)
 	insert_row(rel, target, &(MirrorState) {.is_tiered = true, .tiering = *tiering}, (StaleRows) {0});
 	table_close(rel, NoLock);
 
-	/* Without a key, the triggers cache the boundary. */
-	if (mirror != NULL && !mirror->has_key && get_rel_relkind(mirror->queue) != '\0')
+	/*
+	 * The triggers cache whether the boundary is known and, without a key,
+	 * its value.
+	 */
+	if (mirror != NULL && (!mirror->has_key || !was_known) && get_rel_relkind(mirror->queue) != '\0')
 		CacheInvalidateRelcacheByRelid(mirror->queue);
 	CommandCounterIncrement();
 }

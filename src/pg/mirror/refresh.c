@@ -202,7 +202,7 @@ restore_version(Refresh *refresh)
 	 * changes.
 	 */
 	refresh->is_ahead = version.is_ahead;
-	if (version.is_ahead || (refresh->state.is_restored && !refresh->mirror->has_key))
+	if (version.is_ahead || refresh->state.is_restored)
 		restored_rows_check_doubt(refresh->mirror, &refresh->state);
 	if (version.is_ahead || version.omits_commits)
 		refresh->state.refresh = version.last_refresh;
@@ -459,7 +459,7 @@ check_own_table(void *arg)
 
 /* A copy of the schema has no boundary either, but must run migrations, even without the lake. */
 bool
-refresh_has_cold_rows(const Mirror *mirror)
+refresh_decide_cold_rows(const Mirror *mirror)
 {
 	OwnTable	table = {mirror};
 	MirrorState state = mirror_state_read(mirror->target, NULL);

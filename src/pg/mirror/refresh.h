@@ -91,6 +91,6 @@ extern bool refresh_is_in_lake(const Mirror *mirror, const MirrorState *state);
  * has lost the boundary of a lake table that this database has written.  Any other unknown boundary
  * sets MirrorState.is_doubtful.
  */
-extern bool refresh_has_cold_rows(const Mirror *mirror);
+extern bool refresh_decide_cold_rows(const Mirror *mirror);
 
 #endif							/* LAKE_REFRESH_H */

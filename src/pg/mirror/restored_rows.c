@@ -158,8 +158,10 @@ restored_rows_check_doubt(const Mirror *mirror, const MirrorState *state)
 				errmsg("cold rows of mirror \"%s\" may have missed a change of its source", get_rel_name(mirror->target)),
 				state->is_tiered ?
 				errdetail("Late rows were updated or removed, but a crash or a restore may have left their copies among the cold rows.") :
-				errdetail("The source was altered, or gained or lost old rows, before lake.mirror_dump was restored."),
-				errhint("To keep the cold rows as they are and correct them yourself, call lake.accept_cold_rows() and try again."));
+				errdetail("The source was altered, or its old rows were changed, before lake.mirror_dump was restored."),
+				state->is_tiered ?
+				errhint("Call lake.accept_cold_rows(), refresh the mirror, and delete any such copies from it.") :
+				errhint("Start the restore over.  Or call lake.accept_cold_rows() and try again, if cold rows may lack those changes, and added rows may replace them."));
 }
 
 typedef struct Checksum

@@ -729,7 +729,7 @@ check_dropped_column(const ObjectAddress *object)
 	const Mirror *mirror = object->classId == RelationRelationId && object->objectSubId > 0 ?
 		mirror_get(object->objectId) : NULL;
 
-	if (mirror != NULL && OidIsValid(mirror->owner) && refresh_has_cold_rows(mirror))
+	if (mirror != NULL && OidIsValid(mirror->owner) && refresh_decide_cold_rows(mirror))
 		ereport(ERROR,
 				errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
 				errmsg("cannot drop a column of mirror \"%s\" indirectly", get_rel_name(mirror->target)),

@@ -263,7 +263,7 @@ set_columns_aside(const Mirror *mirror, const TableChange *change, const ColumnC
 		const char *taken = name != NULL ? name : old_name;
 
 		LockRelationOid(mirror->target, AccessExclusiveLock);
-		if (!strings_equal(old_name, name) && get_attnum(mirror->target, taken) > 0 && refresh_has_cold_rows(mirror))
+		if (!strings_equal(old_name, name) && get_attnum(mirror->target, taken) > 0 && refresh_decide_cold_rows(mirror))
 			names = lappend(names, cold_columns_set_aside(mirror, taken));
 	}
 	return names;
@@ -299,7 +299,7 @@ static List *
 alter_target(const Mirror *mirror, const TableChange *change, const ColumnChanges *columns,
 			 const Node *statement)
 {
-	bool		writes_lake = columns->rewritten != NIL && refresh_has_cold_rows(mirror);
+	bool		writes_lake = columns->rewritten != NIL && refresh_decide_cold_rows(mirror);
 	List	   *kept;
 	ListCell   *cell;
 
@@ -349,7 +349,7 @@ check_not_null(const Mirror *mirror, const TableChange *change, const List *rewr
 	for (int i = 0; i < change->column_count; i++)
 	{
 		if (change->after.columns[i].not_null &&
-			(!change->before.columns[i].not_null || list_member_int(rewritten, i)) && refresh_has_cold_rows(mirror))
+			(!change->before.columns[i].not_null || list_member_int(rewritten, i)) && refresh_decide_cold_rows(mirror))
 			cold_columns_check_not_null(mirror, change->after.columns[i].key.attribute);
 	}
 }
@@ -367,7 +367,7 @@ give_up_queue(const Mirror *mirror, const ColumnChanges *columns, const Node *st
 	LockRelationOid(mirror->target, AccessExclusiveLock);
 	LockRelationOid(mirror->source, AccessExclusiveLock);
 	LockRelationOid(mirror->queue, AccessExclusiveLock);
-	has_cold_rows = session_restores_dump() ? mirror_has_cold_rows(mirror) : refresh_has_cold_rows(mirror);
+	has_cold_rows = session_restores_dump() ? mirror_has_cold_rows(mirror) : refresh_decide_cold_rows(mirror);
 	PushActiveSnapshot(GetLatestSnapshot());
 	is_stale = columns->rewritten != NIL || has_cold_rows ||
 		mirror_queue_count(mirror, GetActiveSnapshot(), 1) > 0;
@@ -383,7 +383,7 @@ give_up_queue(const Mirror *mirror, const ColumnChanges *columns, const Node *st
 void
 follow_check_no_cold_rows(const Mirror *mirror)
 {
-	if (refresh_has_cold_rows(mirror))
+	if (refresh_decide_cold_rows(mirror))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot convert the cold rows of mirror \"%s\"", get_rel_name(mirror->target)),
@@ -407,7 +407,7 @@ follow_attributes(const Mirror *mirror, const TableChange *type)
 		const char *old_name = type->before.columns[i].key.attribute;
 		const char *name = type->after.columns[i].key.attribute;
 
-		if (strings_equal(old_name, name) || !refresh_has_cold_rows(mirror))
+		if (strings_equal(old_name, name) || !refresh_decide_cold_rows(mirror))
 			continue;
 		if (old_name == NULL ? list_member_oid(range_users(get_rel_type_id(type->relid)), mirror->target) :
 			name == NULL || !is_related || mirror_is_external(mirror))

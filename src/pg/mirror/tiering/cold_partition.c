@@ -345,7 +345,7 @@ cold_partition_check_attach(const Mirror *mirror, Oid relid)
 	/* An unknown boundary must not let its rows replace or repeat cold ones. */
 	PushActiveSnapshot(GetLatestSnapshot());
 	if (boundary.is_lost && has_row(mirror, relid, "true"))
-		(void) refresh_has_cold_rows(mirror);
+		(void) refresh_decide_cold_rows(mirror);
 	PopActiveSnapshot();
 	late_rows_check_attached(mirror, relid);
 	if (mirror->has_key || boundary.value == DT_NOBEGIN)
