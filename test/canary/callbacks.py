@@ -4,7 +4,8 @@ The callbacks of fixture.sql write the current user to the server's log, which i
 of this script.  Each operation runs in a new session, because caches would hide callbacks.
 
 Most of the code belongs to the role "author".  "neighbor" can read and write the author's
-tables, and owns a partition of one.  "heir" is the role that tables are given to.
+tables, and owns a partition of one.  "heir" is the role that tables are given to.  "maintainer"
+has only MAINTAIN.
 """
 
 import collections
@@ -124,6 +125,19 @@ def run_operations(canary):
                      set(functions) - canary.called - unsupported - operations.INTERNAL_FUNCTIONS)
 
 
+def run_maintenance(canary):
+    with Session(SUPERUSER, "lake") as admin:
+        if admin.connection.server_version < 170000:
+            return
+        admin.run("CREATE ROLE maintainer LOGIN; GRANT MAINTAIN ON ALL TABLES IN SCHEMA app TO maintainer")
+        # Moving a branch validates only the rows that it gains.
+        admin.run("CALL add_rows('lake_table', 'lake_keyed', 'lake_part')")
+    for operation in operations.MAINTENANCE:
+        canary.run(operation)
+    for operation in operations.COMMITTED_MAINTENANCE:
+        canary.run(operation, commit=True)
+
+
 def dump(database):
     return subprocess.check_output(["pg_dump", "--create", "--clean", database], text=True)
 
@@ -181,6 +195,7 @@ def main():
     with open(sys.argv[1], errors="replace") as log:
         canary = Canary(log)
         run_operations(canary)
+        run_maintenance(canary)
         run_dump_and_restore(canary)
         run_workers(canary)
     check_no_problem("callbacks that never fired", set(re.findall(r"hit\('(\w+)'", FIXTURE)) - canary.fired)

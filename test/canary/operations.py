@@ -14,6 +14,8 @@ Operation = collections.namedtuple("Operation", "sql twin roles")
 OWNERS = ("author", f"{SUPERUSER} as author", SUPERUSER)
 NEIGHBOR = (f"{SUPERUSER} as neighbor",)
 EVERYONE = OWNERS + NEIGHBOR
+# In PostgreSQL 17 and later, this role has MAINTAIN on the author's tables, and nothing else.
+MAINTAINER = ("maintainer", f"{SUPERUSER} as maintainer")
 SAME = "{sql}"
 # Unlike the mirrors, the views that stand for them would block DDL.
 DDL = "DROP VIEW plain_lake, keyless_lake, secured_lake, typed_lake, parted_lake, tiered_lake, " \
@@ -195,6 +197,32 @@ COMMITTED = once(["ANALYZE", "VACUUM (FULL, ANALYZE)"], SAME, [SUPERUSER]) + onc
     "CALL lake.maintain('lake_keyed')",
     "CALL lake.maintain()",
 ])
+
+# On a heap table, MAINTAIN never runs the owner's code as its holder, so these have no twins.
+MAINTENANCE = each("lake_keyed lake_part", calls(
+    """rewrite_data_files('{t}', options => '{"rewrite-all": "true"}')""",
+    "rewrite_position_delete_files('{t}')", "rewrite_manifests('{t}')",
+    "expire_snapshots('{t}')", "remove_orphan_files('{t}')",
+    "create_branch('{t}', 'x')", "drop_branch('{t}', 'b')",
+    "create_tag('{t}', 'x')", "replace_tag('{t}', 't')", "drop_tag('{t}', 't')",
+) + ["LOCK {t}"], None, MAINTAINER) + each("lake_table lake_keyed lake_part", calls(
+    # The maintainer should be refused.  The author shows that the calls are valid.
+    "replace_branch('{t}', 'b')",
+    """rewrite_data_files('{t}', 'sort', 'd', '{"rewrite-all": "true"}')""",
+), None, MAINTAINER + ("author",)) + each("lake_keyed typed_lake", [
+    # Likewise, since reading a range over a domain evaluates its constraints.
+    "ANALYZE {t}",
+], None, MAINTAINER + ("author",))
+
+COMMITTED_MAINTENANCE = each("lake_keyed lake_part typed_lake", [
+    "VACUUM {t}",
+    "CALL lake.maintain('{t}')",
+], None, MAINTAINER) + once([
+    "ANALYZE lake_table, lake_root, plain_lake",
+    "VACUUM (FULL, ANALYZE) typed, tiered",
+    "REINDEX TABLE typed",
+    "CALL lake.maintain()",
+], None, MAINTAINER)
 
 # Functions that only lakefdw's own plans call
 INTERNAL_FUNCTIONS = {"at_pin", "change_parts"}
