@@ -12,7 +12,7 @@ SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus d
 
 .PHONY: demo demo-shell test-deps test $(SUITE_TARGETS) check-installed check-versions \
 	assertion-deps check-assertions \
-	check-engines check-clients check-hudi-versions check-update interop soak soak-mirrors soak-delta soak-sessions bench fuzz lint indent-deps indent check-indent typedefs
+	check-engines check-clients check-hudi-versions check-update interop soak soak-mirrors soak-delta soak-sessions soak-recovery bench fuzz lint indent-deps indent check-indent typedefs
 
 demo: deps
 	@test/demo/demo.sh
@@ -73,6 +73,9 @@ soak-delta: test-deps
 
 soak-sessions: test-deps
 	@DURATION=$(or $(DURATION),3600) SEED=$(or $(SEED),$$(date +%s)) test/support/run_tests.sh sessions
+
+soak-recovery: test-deps
+	@MATRIX=. test/support/run_tests.sh sessions
 
 # Coverage-guided fuzzing: make fuzz TARGET=avro SECONDS=600
 fuzz:

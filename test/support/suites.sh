@@ -48,7 +48,7 @@ report()
 			cut -c 1-200 | sed "s/^/failed in $suite: /"
 	elif [[ $suite == @(differential|sessions) ]]; then
 		# Show what was compared, and how often each difference was permitted.
-		sed '$d' "$log"
+		sed -E "/$TOTALS_LINE/d" "$log"
 	fi
 	printf '%-10s %5d passed, %d failed (%d s)\n' "$suite" "$passed" "$failed" "$3"
 	echo "$passed passed, $failed failed" >>"$TOTALS"
@@ -346,15 +346,17 @@ suite_differential()
 # No worker or timer may act by itself: the scripts refresh mirrors and resolve deadlocks.
 suite_sessions()
 {
-	local status
+	local status=0
 
 	. test/support/readers.sh &&
 		cluster_create "jit = off" "statement_timeout = 5min" "deadlock_timeout = 1h" \
 			"shared_preload_libraries = 'lakefdw_test'" "max_worker_processes = 0" \
 			"lakefdw.maintenance_lock_timeout = 5min" || return 1
-	PYTHONPATH=test/differential:test/support "$READERS_PYTHON" -m sessions
-	status=$?
+	local -x PYTHONPATH=test/differential:test/support
+	[ -n "${MATRIX:-}" ] || "$READERS_PYTHON" -m sessions || status=1
+	[ -n "${REPLAY:-}" ] || "$READERS_PYTHON" -u -m sessions.recovery || status=1
 	check_server_log || status=1
+	sum_totals "$LOG/sessions.log"
 	return $status
 }
 

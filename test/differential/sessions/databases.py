@@ -104,6 +104,10 @@ def restore_source():
 def restore(method):
     """Replaces the database with a copy."""
     copy(method)
+    replace_with_copy()
+
+
+def replace_with_copy():
     drop("lake")
     disconnect("copy")
     administer("postgres", "ALTER DATABASE copy RENAME TO lake")
