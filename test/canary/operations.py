@@ -210,9 +210,8 @@ MAINTENANCE = each("lake_keyed lake_part", calls(
     "replace_branch('{t}', 'b')",
     """rewrite_data_files('{t}', 'sort', 'd', '{"rewrite-all": "true"}')""",
 ), None, MAINTAINER + ("author",)) + each("lake_keyed typed_lake", [
-    # Likewise, since reading a range over a domain evaluates its constraints.
     "ANALYZE {t}",
-], None, MAINTAINER + ("author",))
+], None, MAINTAINER)
 
 COMMITTED_MAINTENANCE = each("lake_keyed lake_part typed_lake", [
     "VACUUM {t}",
