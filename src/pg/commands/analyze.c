@@ -38,6 +38,7 @@
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/relation/replica.h"
+#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 #include "table/task.h"
