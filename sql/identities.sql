@@ -152,6 +152,18 @@ FROM (VALUES
    'ALTER TABLE p ADD r float8 DEFAULT random()')
 ) attacks (setup, action);
 
+-- A new table can take the tenant's code from a domain, a parent or LIKE.
+SELECT attack('CREATE DOMAIN preset AS int DEFAULT trap(1); CREATE TABLE p (k int, ' || definition || ') PARTITION BY LIST (k)',
+  $$SET LOCAL lakefdw.default_server = shared; CREATE TABLE copied $$ || format(action, 'USING iceberg WITH (format_version = 3)'))
+FROM unnest('{n preset, n checked DEFAULT 1, n int DEFAULT trap(1), CHECK (k = trap(1))}'::text[]) definition,
+  unnest('{%s AS TABLE p, (LIKE p INCLUDING ALL) %s, PARTITION OF p FOR VALUES IN (1) %s}'::text[]) action;
+-- Uncommitted rows are still checked.
+SELECT attack($$CREATE FOREIGN TABLE filled (k int) SERVER shared OPTIONS (create_if_missing 'true'); INSERT INTO filled VALUES (0)$$,
+  $$CREATE FOREIGN TABLE mapped (k int CHECK (k > 0)) SERVER shared OPTIONS ("table" 'filled')$$);
+-- Archiving runs no constraint of a domain, whose owner could be unrelated to that of the table.
+SELECT attack('CREATE TABLE p (k checked) PARTITION BY LIST (k); CREATE TABLE p1 PARTITION OF p DEFAULT; INSERT INTO p VALUES (1)',
+  $$SELECT lake.archive_partition('p1', 'shared')$$);
+
 -- Existing constraints are verified again when a table shows other rows, or is repaired.
 CREATE TYPE obsolete AS ENUM ();
 SELECT attack(format($$CREATE FOREIGN TABLE again (id int CHECK (trap(id) < %s)%s) SERVER shared

@@ -24,12 +24,12 @@
 #include "pg/commands/column_field.h"
 #include "pg/config/option.h"
 #include "pg/config/option_value.h"
+#include "pg/datum/domain_check.h"
 #include "pg/datum/from_datum.h"
 #include "pg/datum/json_scalar.h"
 #include "pg/datum/text_form.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
-#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 #include "pg/util/try.h"
@@ -85,6 +85,7 @@ typedef struct DefaultRequest
 {
 	Node	   *expression;
 	const LakeType *type;
+	Oid			domain;			/* whose built-in constraints apply, if any */
 	const LakeVector *result;	/* one row, or NULL for a null value */
 } DefaultRequest;
 
@@ -103,6 +104,8 @@ evaluate_default(void *arg)
 	Datum		datum = ExecEvalExpr(ExecPrepareExpr((Expr *) expression, estate),
 									 GetPerTupleExprContext(estate), &is_null);
 
+	if (OidIsValid(request->domain))
+		domain_check_value(domain_check_create(estate->es_query_cxt, request->domain), datum, is_null);
 	if (!is_null)
 	{
 		datum_writer_put(datum_writer_create(field.type, false, exprType(expression),
@@ -116,10 +119,10 @@ evaluate_default(void *arg)
 }
 
 /* As for a heap table, a bad default is an error only when a row needs it. */
-LakeJson *
-column_evaluate_default(Node *expression, const LakeType *type)
+static LakeJson *
+try_default(Node *expression, const LakeType *type, Oid domain)
 {
-	DefaultRequest request = {expression, type};
+	DefaultRequest request = {expression, type, domain};
 	LakeValue	value;
 
 	if (value_form(type) == VALUE_NONE || contain_var_clause(expression) ||
@@ -127,6 +130,12 @@ column_evaluate_default(Node *expression, const LakeType *type)
 		return NULL;
 	lake_value_from_slot(type, vector_value(request.result, 0), &value);
 	return value_to_json(type, &value);
+}
+
+LakeJson *
+column_evaluate_default(Node *expression, const LakeType *type)
+{
+	return try_default(expression, type, InvalidOid);
 }
 
 Node *
@@ -139,21 +148,24 @@ column_default_expression(Oid relid, AttrNumber attnum)
 	return expression;
 }
 
+/*
+ * On a heap table, the command would not evaluate the default.  It need not be the owner's
+ * code, since it can come from another role's domain, from a parent, or from LIKE.
+ */
 LakeJson *
 column_write_default(Oid relid, AttrNumber attnum, const LakeType *type)
 {
 	Node	   *expression = column_default_expression(relid, attnum);
-	SavedIdentity caller;
-	LakeJson   *value;
+	Oid			domain = InvalidOid;
 
-	if (expression == NULL || contain_mutable_functions(expression))
+	if (expression == NULL)
 		return NULL;
-
-	/* On a heap table, the command would not evaluate it. */
-	caller = identity_reduce_for_table(relid);
-	value = column_evaluate_default(expression, type);
-	identity_restore(&caller);
-	return value;
+	if (IsA(expression, CoerceToDomain))
+	{
+		domain = exprType(expression);
+		expression = (Node *) ((CoerceToDomain *) expression)->arg;
+	}
+	return IsA(expression, Const) || expression_is_built_in(expression) ? try_default(expression, type, domain) : NULL;
 }
 
 /* The shortest text of a float denotes another number when read as a double. */

@@ -34,7 +34,7 @@ extern Node *column_default_expression(Oid relid, AttrNumber attnum);
  */
 extern LakeJson *column_evaluate_default(Node *expression, const LakeType *type);
 
-/* Returns a column's default as a write-default, or NULL unless it is constant. */
+/* Returns a column's default as a write-default, or NULL unless it is constant and built in. */
 extern LakeJson *column_write_default(Oid relid, AttrNumber attnum, const LakeType *type);
 
 /* Converts a default, which may be NULL, for a field whose type is widened. */

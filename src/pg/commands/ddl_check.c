@@ -28,6 +28,8 @@
 #include "pg/datum/domain_check.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
+#include "pg/pending/open_relation.h"
+#include "pg/pending/pending_log.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/layout_check.h"
 #include "pg/relation/trusted_constraint.h"
@@ -656,6 +658,26 @@ is_violated(Relation rel, Expr *violation, bool is_new)
 	return result;
 }
 
+/*
+ * Has the command created the foreign table, over a lake table without rows?  Planning a check would then
+ * run code that a new heap table does not, and that a parent or LIKE can have taken from another role.
+ */
+static bool
+is_new_and_empty(const TableChange *change)
+{
+	const LakeRelation *relation;
+	PendingTable *table;
+
+	if (change->before.options != NIL)
+		return false;
+	lock_check_snapshot(change->relid);
+	ddl_push_snapshot();
+	relation = lake_relation_open(change->relid, &(LakeOpen) {.snapshot = GetActiveSnapshot(), .without_columns = true});
+	PopActiveSnapshot();
+	table = pending_find_visible(relation, InvalidCommandId);
+	return relation->snapshot == NULL && (table == NULL || pending_view(table, InvalidCommandId) == NULL);
+}
+
 void
 ddl_check_constraints(const TableChange *change, List *constraints, List *targets)
 {
@@ -671,6 +693,8 @@ ddl_check_constraints(const TableChange *change, List *constraints, List *target
 
 	/* The command that completes the repair of a definition will check it. */
 	if (after->error != NULL || !is_bound(change, after))
+		return;
+	if (constraints != NIL && is_new_and_empty(change))
 		return;
 	rel = table_open(change->relid, NoLock);
 	checks_all = shows_other_rows(change);

@@ -87,6 +87,12 @@ is_untrusted(Node *node, void *arg)
 		check_functions_in_node(node, is_untrusted_function, arg) || expression_tree_walker(node, is_untrusted, arg);
 }
 
+bool
+expression_is_built_in(Node *expression)
+{
+	return !is_untrusted(expression, NULL);
+}
+
 /* Adds the constraints of one type, and returns its row of pg_type. */
 static Form_pg_type
 add_constraints(DomainCheck *check, Oid type_oid)

@@ -4,7 +4,12 @@
 #ifndef LAKE_DOMAIN_CHECK_H
 #define LAKE_DOMAIN_CHECK_H
 
+#include "nodes/nodes.h"
+
 typedef struct DomainCheck DomainCheck;
+
+/* Does an expression only apply built-in, immutable operators and functions to built-in types? */
+extern bool expression_is_built_in(Node *expression);
 
 /* Compiles the trusted constraints of a domain and of its base types.  The result is in context. */
 extern DomainCheck *domain_check_create(MemoryContext context, Oid domain);

@@ -368,7 +368,6 @@ run_on_copy(Query *query, Snapshot snapshot)
 	uint64		rows;
 
 	compat_set_query_user(query, GetUserId());
-	query->querySource = QSRC_VALIDATION;
 	PushActiveSnapshot(snapshot);
 	rows = internal_run(query, NULL, NULL);
 	PopActiveSnapshot();
