@@ -417,7 +417,7 @@ SELECT read_domain();
 SELECT read_range();
 RESET ROLE;
 DROP FUNCTION read_domain, read_range;
-ALTER DOMAIN natural_number ADD CHECK (VALUE = lookup());
+SELECT left(try_sql('ALTER DOMAIN natural_number ADD CHECK (VALUE = lookup())'), 5);
 ALTER FOREIGN TABLE ranged DROP r;
 SET ROLE regress_tenant;
 SELECT try_sql('ANALYZE ranged');
