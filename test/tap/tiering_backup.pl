@@ -503,6 +503,30 @@ restore('test', '--clean');
 sql('test', "UPDATE keyless SET at = '2998-01-01' WHERE id = 8");
 like(error('test', $refresh_keyless), $doubt, 'a restored row that is updated does not leave its cold copy unnoticed');
 
+# ---- restore a state that the mirror already has ----
+
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+sql('test', tables_sql('hosted', 'again'));
+($state) = run_command(\@dump_state);
+my ($data) = run_command([ 'pg_dump', '--data-only', '-d', $node->connstr('test') ]);
+dump_database('test', '-t', 'keyless');
+sql('test', $REFRESH);
+restore('test', '--clean');
+like(error('test', $state), qr/is newer than the dump/, 'an outdated state is ignored');
+sql('test', $REFRESH);
+has_rows('test', 12, 31, 'and neither deletes nor repeats the rows that have become cold');
+
+sql('test', for_all("SELECT lake.set_tiering('%', 'at'); INSERT INTO % VALUES (32, '2000-01-05')") . $REFRESH_KEYED);
+($state) = run_command(\@dump_state);
+sql('test', for_all('DELETE FROM % WHERE id = 32') . "\n$state");
+sql('test', $REFRESH);
+has_rows('test', 12, 31, 'the current state does not bring back deleted rows');
+
+# The catalog's rows are rejected as duplicates.
+$node->psql('test', for_all('TRUNCATE %') . "\n$data", on_error_stop => 0);
+sql('test', $CLAIM . $REFRESH);
+all_return('test', 'SELECT sum(id) FROM %_lake', 31, 'reloading all tables repeats no cold row');
+
 # ---- recover to a point in time, before a mistaken policy and a migration ----
 
 $node->stop;

@@ -208,7 +208,7 @@ restored_rows_verify(const Mirror *mirror, const Boundary *boundary, int64 check
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("old rows of \"%s\" may have become cold since they were dumped", get_rel_name(mirror->source)),
-				errhint("Move its rows with %s to another table, restore lake.mirror_dump again, and insert those that the mirror lacks.",
+				errhint("Move its rows with %s to another table, call lake.accept_cold_rows(), restore lake.mirror_dump again, and insert those that the mirror lacks.",
 						boundary_sql(boundary, "<", boundary->value)));
 }
 

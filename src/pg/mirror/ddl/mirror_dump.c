@@ -352,6 +352,46 @@ check_waiting_source(const Mirror *mirror, const MirrorState *state, const DumpR
 		restored_rows_verify(mirror, &boundary, DatumGetInt64(row->values[DUMP_LATE_ROWS]));
 }
 
+/* Returns a positive number if the dump is newer than the state, and a negative one if it is older. */
+static int
+compare_with_state(const DumpRow *row, const MirrorState *state)
+{
+	int64		refresh = DatumGetInt64(row->values[DUMP_REFRESH]);
+	int64		eviction = DatumGetInt64(row->values[DUMP_EVICTION]);
+	Timestamp	boundary = DatumGetTimestamp(row->values[DUMP_BOUNDARY]);
+
+	if (refresh != state->refresh)
+		return refresh > state->refresh ? 1 : -1;
+	if (!state->is_tiered || row->nulls[DUMP_BOUNDARY])
+		return -1;
+	if (boundary != state->tiering.boundary)
+		return boundary > state->tiering.boundary ? 1 : -1;
+	return (eviction > state->tiering.eviction) - (eviction < state->tiering.eviction);
+}
+
+/*
+ * Returns true if tiering is involved and the dump has nothing new, as when it is restored again for
+ * another mirror's sake.  It would discard queued deletions, and bring back a former policy.
+ */
+static bool
+skip_known_state(const Mirror *mirror, const MirrorState *state, const DumpRow *row)
+{
+	int			order = compare_with_state(row, state);
+	bool		may_repeat;
+
+	if (order > 0 || state->refresh == 0 || (!state->is_tiered && row->nulls[DUMP_BOUNDARY]))
+		return false;
+	if (order < 0)
+		ereport(WARNING,
+				errmsg("mirror \"%s\" is newer than the dump", get_rel_name(mirror->target)),
+				errdetail("It keeps its tiering policy and its cold rows."));
+
+	/* A dump of the whole database has rows that may have become cold since. */
+	may_repeat = order < 0 && !mirror->has_key && mirror_has_cold_rows(mirror) && catalog_identity_has_dump();
+	mirror_state_mark_stale(mirror->target, may_repeat ? MIRROR_RESTORED_ROWS : MIRROR_ALL_ROWS, true);
+	return true;
+}
+
 /* A registered mirror may have seen changes since, so its state and the dump's are merged. */
 static void
 restore_state(Mirror *mirror, const DumpRow *row, const List *key)
@@ -362,6 +402,8 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 	int64		refresh = DatumGetInt64(row->values[DUMP_REFRESH]);
 	int64		eviction = DatumGetInt64(row->values[DUMP_EVICTION]);
 
+	if (!is_new && skip_known_state(mirror, &state, row))
+		return;
 	tiering_set_policy(mirror, DatumGetCString(row->values[DUMP_TIERING_COLUMN]),
 					   DatumGetIntervalP(row->values[DUMP_KEEP_LOCAL]),
 					   DatumGetIntervalP(row->values[DUMP_KEEP_LAKE]),
@@ -398,7 +440,7 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 		state.tiering.drops++;
 	if (state.is_copied)
 		mirror_state_replace(mirror->target, NULL, &state);
-	if (row->nulls[DUMP_IS_STALE] && !row->nulls[DUMP_BOUNDARY])
+	if (state.is_restored || (row->nulls[DUMP_IS_STALE] && !row->nulls[DUMP_BOUNDARY]))
 		mirror_state_mark_stale(mirror->target, MIRROR_RESTORED_ROWS, true);
 	else if (!is_new || DatumGetBool(row->values[DUMP_IS_STALE]))
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
@@ -480,6 +522,13 @@ restore_row(void *arg)
 		return;
 	}
 	mirror_check(mirror);
+
+	/* A key that has become cold since would be taken for a deletion. */
+	if (DatumGetInt64(row->values[DUMP_REFRESH]) != mirror_state_read(mirror->target, NULL).refresh)
+	{
+		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+		return;
+	}
 	error = lake_try(restore_entries, &(Entries) {mirror, columns, DatumGetArrayTypeP(row->values[DUMP_ENTRIES])});
 	if (error == NULL)
 		return;
