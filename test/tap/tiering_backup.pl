@@ -516,7 +516,7 @@ like(error('test', $state), qr/is newer than the dump/, 'an outdated state is ig
 sql('test', $REFRESH);
 has_rows('test', 12, 31, 'and neither deletes nor repeats the rows that have become cold');
 
-sql('test', for_all("SELECT lake.set_tiering('%', 'at'); INSERT INTO % VALUES (32, '2000-01-05')") . $REFRESH_KEYED);
+sql('test', for_all("SELECT lake.set_tiering('%', 'at'); INSERT INTO % VALUES (32, '1999-01-01')") . $REFRESH_KEYED);
 ($state) = run_command(\@dump_state);
 sql('test', for_all('DELETE FROM % WHERE id = 32') . "\n$state");
 sql('test', $REFRESH);
@@ -526,6 +526,13 @@ has_rows('test', 12, 31, 'the current state does not bring back deleted rows');
 $node->psql('test', for_all('TRUNCATE %') . "\n$data", on_error_stop => 0);
 sql('test', $CLAIM . $REFRESH);
 all_return('test', 'SELECT sum(id) FROM %_lake', 31, 'reloading all tables repeats no cold row');
+
+sql('test', "INSERT INTO keyless VALUES (32, '1999-01-01')");
+dump_database('test');
+sql('test', "$REFRESH TRUNCATE keyless");
+restore('test', '--data-only', '-t', 'catalog_identity');
+restore('test', '--data-only', '-t', 'keyless');
+is(sql('test', "$REFRESH SELECT sum(id) FROM keyless_lake"), 63, 'even if the state is not restored just before the rows');
 
 # ---- recover to a point in time, before a mistaken policy and a migration ----
 

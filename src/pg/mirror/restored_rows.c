@@ -124,7 +124,7 @@ restored_rows_mark_source(const Mirror *mirror)
 	mirror_state_mark_stale(mirror->target, may_repeat ? MIRROR_RESTORED_ROWS : MIRROR_ALL_ROWS, true);
 }
 
-/* A dump of the whole database has no row that is both hot and cold. */
+/* A dump of the whole database has no row that is both hot and cold, if it also supplies the cold ones. */
 bool
 restored_rows_may_be_cold(Oid target, Oid relid, TupleTableSlot *row)
 {
@@ -135,7 +135,7 @@ restored_rows_may_be_cold(Oid target, Oid relid, TupleTableSlot *row)
 		return false;
 	boundary = mirror_latest_boundary(mirror);
 	return boundary_row_is_in(&boundary, row, get_attnum(relid, boundary.column), (TimeSpan) {DT_NOBEGIN, boundary.value}) &&
-		!catalog_identity_has_dump() && restored_rows_come_from_owner(target);
+		(!catalog_identity_has_dump() || catalog_identity_has_own_dump()) && restored_rows_come_from_owner(target);
 }
 
 void
