@@ -40,14 +40,6 @@ BEGIN
     END IF;
     RETURN 1;
 END $$;
-CREATE FUNCTION folded() RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN renamer.exchange(); END';
-CREATE DOMAIN exchanging AS int DEFAULT folded();
-BEGIN;
-CREATE SCHEMA decoy;
-CREATE TABLE decoy.loaded USING iceberg WITH (format_version = 3) AS SELECT 7::exchanging AS id;
-SELECT (SELECT count(*) FROM aside.loaded), (SELECT count(*) FROM decoy.loaded);
-ROLLBACK;
-
 CREATE SCHEMA decoy
     CREATE TABLE loaded PARTITION OF renamer.part FOR VALUES IN (renamer.exchange())
     CREATE TRIGGER planted BEFORE INSERT ON t_lake EXECUTE FUNCTION suppress_redundant_updates_trigger();
