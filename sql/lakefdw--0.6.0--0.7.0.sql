@@ -153,7 +153,8 @@ CREATE TABLE lake_private.mirror_state (
   resume_at timestamptz,
   expired_at timestamptz,
   evicted_refresh bigint,
-  eviction bigint
+  eviction bigint,
+  is_from_dump boolean
 ) WITH (autovacuum_vacuum_scale_factor = 0);
 COMMENT ON TABLE lake_private.mirror_state IS
   'internal: the last refresh of each mirror, and the rows that it must copy again';

@@ -115,7 +115,7 @@ like(error('test', "CALL lake.refresh_mirrors('keyed')"), qr/another database re
 dump_database('hosted');
 sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
 restore('test', '--schema-only');
-sql('test', $REFRESH);
+sql('test', for_all('TRUNCATE %') . $REFRESH);
 restore('test', '--data-only');
 has_rows('test', 28, 31, 'a refresh of the empty tables does not disturb a restore');
 

@@ -221,8 +221,6 @@ typedef struct Claim
 	int64		takeover_ms;
 	const char *name;			/* see catalog_identity_name() */
 	int			row_count;
-	TimestampTz first_time;		/* of the first row */
-	bool		is_repeated;	/* does another row have that time? */
 	List	   *originals;		/* Form_pg_database; see add_originals */
 } Claim;
 
@@ -339,10 +337,6 @@ read_claim(void)
 		bool		nulls[IDENTITY_COLUMNS];
 
 		heap_deform_tuple(tuple, RelationGetDescr(rel), row, nulls);
-		if (count == 0)
-			claim.first_time = DatumGetTimestampTz(row[IDENTITY_CLAIMED_AT]);
-		else
-			claim.is_repeated |= claim.first_time == DatumGetTimestampTz(row[IDENTITY_CLAIMED_AT]);
 		if (claim.mismatch == NULL)
 			claim.mismatch = find_mismatch(row, nulls);
 		claim.may_write = claim.mismatch == NULL ||
@@ -481,12 +475,6 @@ bool
 catalog_identity_has_dump(void)
 {
 	return read_claim().row_count != 1;
-}
-
-bool
-catalog_identity_has_own_dump(void)
-{
-	return read_claim().is_repeated;
 }
 
 int64

@@ -52,9 +52,6 @@ extern void catalog_identity_check_restore(void);
 /* Might the data of a dump have been restored since the last claim? */
 extern bool catalog_identity_has_dump(void);
 
-/* Has such a dump repeated a claim?  The database then was not new, and may be ahead of the dump. */
-extern bool catalog_identity_has_own_dump(void);
-
 /*
  * Returns this database's ObjectStore.writer_id, or 0 during recovery.  Also sets
  * the instance that goes with it (see metadata_name_set_instance).

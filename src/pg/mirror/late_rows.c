@@ -354,8 +354,9 @@ late_rows_remove(const Mirror *mirror, Oid relid)
 	 * See may_leave_cold_copy().  A restore truncates tables before it loads
 	 * them.
 	 */
-	if (boundary.is_lost ? !IsLogicalWorker() && !restored_rows_come_from_owner(mirror->source) :
-		restored_rows_may_repeat(mirror, relid, &boundary, GetLatestSnapshot()))
+	if (boundary.is_lost && !IsLogicalWorker() && !restored_rows_come_from_owner(mirror->source))
+		boundary.value = DT_NOEND;
+	if (restored_rows_may_repeat(mirror, relid, &boundary, GetLatestSnapshot()))
 		mirror_state_mark_stale(mirror->target, MIRROR_DOUBTFUL_ROWS, true);
 }
 

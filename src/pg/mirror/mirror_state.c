@@ -51,6 +51,7 @@ enum
 	STATE_EXPIRED_AT,
 	STATE_EVICTED_REFRESH,
 	STATE_EVICTION,
+	STATE_IS_FROM_DUMP,
 	STATE_COLUMNS
 };
 
@@ -106,6 +107,7 @@ mirror_state_read(Oid target, Snapshot snapshot)
 			state.tiering.expired_at = DatumGetTimestampTz(values[STATE_EXPIRED_AT]);
 			state.tiering.refresh = DatumGetInt64(values[STATE_EVICTED_REFRESH]);
 			state.tiering.eviction = DatumGetInt64(values[STATE_EVICTION]);
+			state.tiering.is_from_dump = DatumGetBool(values[STATE_IS_FROM_DUMP]);
 		}
 		if (nulls[STATE_REFRESH])
 			continue;
@@ -134,7 +136,8 @@ insert_row(Relation rel, Oid target, const MirrorState *state, StaleRows stale)
 		[STATE_RESUME_AT] = TimestampTzGetDatum(state->tiering.resume_at),
 		[STATE_EXPIRED_AT] = TimestampTzGetDatum(state->tiering.expired_at),
 		[STATE_EVICTED_REFRESH] = Int64GetDatum(state->tiering.refresh),
-		[STATE_EVICTION] = Int64GetDatum(state->tiering.eviction)
+		[STATE_EVICTION] = Int64GetDatum(state->tiering.eviction),
+		[STATE_IS_FROM_DUMP] = BoolGetDatum(state->tiering.is_from_dump)
 	};
 	bool		is_tiering = state->is_tiered && !state->is_copied;
 	bool		nulls[STATE_COLUMNS] = {

@@ -69,6 +69,8 @@ typedef struct TieringState
 	int64		refresh;		/* the last one that an eviction relied on */
 	int64		eviction;		/* the last eviction or takeover; these are
 								 * numbered with the refreshes */
+	bool		is_from_dump;	/* has no row become cold since a dump
+								 * supplied this? */
 } TieringState;
 
 typedef struct MirrorState

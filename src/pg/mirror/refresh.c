@@ -480,6 +480,8 @@ refresh_note_eviction(const Mirror *mirror, TieringState *tiering)
 	MirrorState state = mirror_state_read(mirror->target, NULL);
 	MirrorVersion version = refresh_find_version(mirror, &state);
 
+	tiering->is_from_dump = false;
+
 	/* The original can give the same number to another eviction. */
 	tiering->eviction = version.has_other_writer ? state.tiering.eviction : version.next_number;
 	if (version.needs_claim)

@@ -58,6 +58,7 @@ restored_rows_begin_load(const LakeRelation *relation)
 		LockRelationOid(mirror->target, ExclusiveLock);
 		state.tiering.boundary = DT_NOEND;
 		state.tiering.refresh = state.tiering.eviction = 0;
+		state.tiering.is_from_dump = false;
 		mirror_state_mark_stale(mirror->target, MIRROR_RESTORED_ROWS, true);
 		mirror_state_set_tiering(mirror->target, &state.tiering);
 	}
@@ -106,7 +107,7 @@ restored_rows_may_repeat(const Mirror *mirror, Oid relid, const Boundary *bounda
 	const char *sql;
 	uint64		rows;
 
-	if (mirror->has_key || boundary->value == DT_NOBEGIN)
+	if ((mirror->has_key && !boundary->is_lost) || boundary->value == DT_NOBEGIN)
 		return false;
 	sql = psprintf("%s LIMIT 1", old_rows_sql(&scope, relid, NIL, boundary));
 	PushActiveSnapshot(snapshot);
@@ -135,7 +136,8 @@ restored_rows_may_be_cold(Oid target, Oid relid, TupleTableSlot *row)
 		return false;
 	boundary = mirror_latest_boundary(mirror);
 	return boundary_row_is_in(&boundary, row, get_attnum(relid, boundary.column), (TimeSpan) {DT_NOBEGIN, boundary.value}) &&
-		(!catalog_identity_has_dump() || catalog_identity_has_own_dump()) && restored_rows_come_from_owner(target);
+		!(mirror_state_read(target, NULL).tiering.is_from_dump && catalog_identity_has_dump()) &&
+		restored_rows_come_from_owner(target);
 }
 
 void

@@ -12,7 +12,7 @@ extern bool restored_rows_begin_load(const LakeRelation *relation);
 /* Is this session restoring a dump, with the privileges of the table's owner? */
 extern bool restored_rows_come_from_owner(Oid relid);
 
-/* Does a source without a key, or its partition, have rows below the boundary?  They may be cold too. */
+/* Does a source or partition have rows below the boundary, with no key or known boundary to tell them from cold ones? */
 extern bool restored_rows_may_repeat(const Mirror *mirror, Oid relid, const Boundary *boundary, Snapshot snapshot);
 
 /* Marks all rows of a restored source as stale. */

@@ -446,6 +446,7 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	if (state.is_doubtful || DatumGetInt64(row->values[DUMP_LATE_ROWS]) == LATE_ROWS_IN_DOUBT)
 		mirror_state_mark_stale(mirror->target, MIRROR_DOUBTFUL_ROWS, true);
+	state.tiering.is_from_dump = true;
 	state.tiering.refresh = state.refresh;
 	state.tiering.eviction = eviction == MIRROR_UNCLAIMED_EVICTION ? eviction : Max(state.tiering.eviction, eviction);
 	state.tiering.boundary = Max(state.is_tiered ? state.tiering.boundary : DT_NOBEGIN,
