@@ -547,9 +547,7 @@ ddl_new_constraints(TableChange *change)
 		if (is_redefined || !has_constraint(&change->before, lfirst(cell)))
 			constraints = lappend(constraints, lfirst(cell));
 	}
-	change->after.constraints = list_concat(change->after.constraints,
-											bound != NIL ? bound :
-											trusted_bound(rel, TRUSTED_BOUND));
+	change->after.constraints = list_concat(change->after.constraints, bound);
 	table_close(rel, NoLock);
 	return list_concat(constraints, bound);
 }
@@ -678,6 +676,26 @@ is_new_and_empty(const TableChange *change)
 	return relation->snapshot == NULL && (table == NULL || pending_view(table, InvalidCommandId) == NULL);
 }
 
+/*
+ * Returns the table's constraints, with its existing partition bound if the command may have changed
+ * any value.  Loading the bound runs the code in the keys of its ancestors, which other roles can own.
+ */
+static List *
+constraints_to_consider(const TableChange *change, Relation rel, List *targets)
+{
+	List	   *constraints = change->after.constraints;
+	Var		   *row = makeVar(1, InvalidAttrNumber, RECORDOID, -1, InvalidOid, 0);
+
+	foreach_ptr(const TrustedConstraint, constraint, constraints)
+	{
+		if (constraint->kind == TRUSTED_BOUND || constraint->kind == TRUSTED_DEFAULT_BOUND)
+			return constraints;
+	}
+	if (!shows_other_rows(change) && !uses_changed_column(change, (Expr *) row, targets))
+		return constraints;
+	return list_concat_copy(constraints, trusted_bound(rel, TRUSTED_BOUND));
+}
+
 void
 ddl_check_constraints(const TableChange *change, List *constraints, List *targets)
 {
@@ -698,7 +716,7 @@ ddl_check_constraints(const TableChange *change, List *constraints, List *target
 		return;
 	rel = table_open(change->relid, NoLock);
 	checks_all = shows_other_rows(change);
-	foreach(cell, after->constraints)
+	foreach(cell, constraints_to_consider(change, rel, targets))
 	{
 		Expr	   *violation = trusted_violation(rel, lfirst(cell));
 		bool		is_new = list_member_ptr(constraints, lfirst(cell));

@@ -33,7 +33,7 @@ extern void ddl_check_domain(const TableChange *change, Oid domain);
 
 /*
  * Returns the TrustedConstraints that the command has added to the locked table, or
- * validated or narrowed.  Also appends the partition constraint to
+ * validated or narrowed.  Also appends a new partition constraint to
  * change->after.constraints, so call it only once.  It does not access the lake.
  */
 extern List *ddl_new_constraints(TableChange *change);

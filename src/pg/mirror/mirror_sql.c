@@ -146,6 +146,7 @@ mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void 
 	List	   *tables;
 	List	   *functions;
 	bool		has_policies;
+	bool		names_partition = false;
 	uint64		rows;
 	ListCell   *cell;
 
@@ -155,11 +156,17 @@ mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void 
 		if (lfirst_oid(cell) != mirror->target &&
 			get_rel_namespace(lfirst_oid(cell)) != get_rel_namespace(mirror->queue))
 			mirror_check_owners(lfirst_oid(cell), GetUserId());
+		names_partition |= lfirst_oid(cell) != mirror->source && get_rel_relispartition(lfirst_oid(cell));
 	}
 	for (int i = 0; i < lengthof(disabled); i++)
 		setting_override(disabled[i], "off");
-	/* A query for old rows need not read a recent partition. */
-	setting_override("constraint_exclusion", "on");
+
+	/*
+	 * A query for old rows need not read a recent partition.  But exclusion
+	 * folds check constraints, which LIKE can have taken from another role,
+	 * so use it only where a query on the source would.
+	 */
+	setting_override("constraint_exclusion", names_partition ? "on" : "partition");
 	rows = internal_run(query, callback, arg);
 	identity_restore(&caller);
 	return rows;
