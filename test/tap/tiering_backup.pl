@@ -534,6 +534,11 @@ restore('test', '--data-only', '-t', 'catalog_identity');
 restore('test', '--data-only', '-t', 'keyless');
 is(sql('test', "$REFRESH SELECT sum(id) FROM keyless_lake"), 63, 'even if the state is not restored just before the rows');
 
+($state) = run_command(\@dump_state);
+sql('test', 'TRUNCATE lake.catalog_identity;' . for_all("ALTER TABLE % ALTER v TYPE text USING v || '0'; DELETE FROM % WHERE id IN (1, 32)"));
+like(error('test', $state), qr/may have been moved back/, 'a copy that has moved its cold rows back refuses their boundary');
+all_return('test', 'SELECT sum(id) FROM %_lake', 30, 'and neither repeats them nor brings back deleted ones');
+
 # ---- recover to a point in time, before a mistaken policy and a migration ----
 
 $node->stop;

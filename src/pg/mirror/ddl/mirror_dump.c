@@ -352,6 +352,30 @@ check_waiting_source(const Mirror *mirror, const MirrorState *state, const DumpR
 		restored_rows_verify(mirror, &boundary, DatumGetInt64(row->values[DUMP_LATE_ROWS]));
 }
 
+/*
+ * A copy moves its cold rows back without writing to the lake (see unclaimed.c), so even the dump
+ * that it came from seems newer.  That boundary would show the lake's versions of those rows too.
+ */
+static void
+check_recalled_source(const Mirror *mirror, const MirrorState *state, const DumpRow *row)
+{
+	Boundary	boundary = boundary_of(mirror, state);
+
+	if (!state->is_tiered || boundary.value != DT_NOBEGIN || state->refresh == 0 || state->tiering.drops == 0 ||
+		row->nulls[DUMP_BOUNDARY])
+		return;
+	boundary.value = DatumGetTimestamp(row->values[DUMP_BOUNDARY]);
+
+	/* A key does not help, since deleted rows would return. */
+	boundary.is_lost = true;
+	if (restored_rows_may_repeat(mirror, mirror->source, &boundary, GetActiveSnapshot()))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cold rows of the dump may have been moved back to \"%s\"", get_rel_name(mirror->source)),
+				errhint("If the mirror lacks rows, move the source's rows with %s to another table, restore lake.mirror_dump again, and reconcile the mirror with that table.",
+						boundary_sql(&boundary, "<", boundary.value)));
+}
+
 /* Returns a positive number if the dump is newer than the state, and a negative one if it is older. */
 static int
 compare_with_state(const DumpRow *row, const MirrorState *state)
@@ -425,6 +449,7 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 
 	if (!is_new)
 		check_waiting_source(mirror, &state, row);
+	check_recalled_source(mirror, &state, row);
 
 	/*
 	 * A subscriber has queued the publisher's evictions as deletions, which
