@@ -5,7 +5,7 @@ of this script.  Each operation runs in a new session, because caches would hide
 
 Most of the code belongs to the role "author".  "neighbor" can read and write the author's
 tables, and owns a partition of one.  "heir" is the role that tables are given to.  "maintainer"
-has only MAINTAIN.
+has only MAINTAIN.  "supplier" owns only types and tables that some of the author's are derived from.
 """
 
 import collections
@@ -84,7 +84,7 @@ def execute(role, database, sql, commit=False):
 def create_databases():
     with Session(SUPERUSER, "postgres") as admin:
         admin.run("""CREATE ROLE author LOGIN; CREATE ROLE neighbor LOGIN; CREATE ROLE heir ROLE author;
-                     ALTER ROLE ALL SET search_path = app, public""")
+                     CREATE ROLE supplier LOGIN; ALTER ROLE ALL SET search_path = app, public""")
         for database in "lake", "heap":
             admin.run(f"CREATE DATABASE {database}")
             result = psql(FIXTURE, "-d", database, f"--set=lake={database == 'lake'}",
@@ -96,7 +96,7 @@ def create_databases():
 def queue_changes():
     with Session(SUPERUSER, "lake") as admin:
         admin.run("""CALL add_rows('plain', 'keyless', 'secured', 'typed', 'graded', 'parted', 'tiered');
-                     INSERT INTO nearby VALUES (nextval('ids'))""")
+                     INSERT INTO nearby VALUES (nextval('ids')); UPDATE like_source SET x = 1""")
 
 
 def run_operations(canary):

@@ -192,7 +192,37 @@ INSERT INTO mirror_child (id, at) VALUES (1, current_date);
                              :'warehouse' || '/in.parquet');
 \endif
 
+-- The supplier owns only types, a template and parents, which the author's tables use.
+SET SESSION AUTHORIZATION supplier;
+CREATE DOMAIN their_dom AS int DEFAULT hit('their_domain_default', 'supplier')
+  CHECK (VALUE >= hit('their_domain', 'supplier'));
+CREATE TYPE their_pair AS (f their_dom);
+CREATE TYPE their_enum AS ENUM ('ok');
+CREATE FUNCTION their_text(their_enum) RETURNS text IMMUTABLE RETURN repeat('ok', 1 + hit('their_cast', 'supplier'));
+CREATE CAST (their_enum AS text) WITH FUNCTION their_text AS IMPLICIT;
+CREATE TABLE template (id int NOT NULL, at date NOT NULL, x int, d their_dom, e their_enum DEFAULT 'ok',
+  a their_dom[] DEFAULT '{1}', p their_pair DEFAULT '(1)',
+  v int DEFAULT hit('their_default', 'supplier') CHECK (v >= hit('their_check', 'supplier')),
+  g int GENERATED ALWAYS AS (v + hit('their_generated', 'supplier')) STORED);
+CREATE TABLE their_root (LIKE template INCLUDING ALL) PARTITION BY RANGE ((id + hit('their_key', 'supplier')));
+GRANT SELECT ON template TO PUBLIC;
+
+SET SESSION AUTHORIZATION author;
+SELECT CASE WHEN :lake THEN 'iceberg WITH (format_version = 3)' ELSE 'heap' END AS version_3 \gset
+CREATE TABLE like_lake (LIKE template INCLUDING ALL, PRIMARY KEY (id)) USING :version_3;
+CREATE TABLE like_part (LIKE template INCLUDING ALL) USING :version_3;
+CREATE TABLE like_source (LIKE template INCLUDING ALL, PRIMARY KEY (d, id));
+CREATE TABLE like_root (LIKE template) PARTITION BY LIST (id);
+CREATE TABLE like_leaf PARTITION OF like_root DEFAULT;
+SELECT format($$INSERT INTO like_%s (id, at) VALUES (%s, %L)$$, name, id, at)
+FROM unnest('{lake, part, source, root}'::text[]) name, (VALUES (1, '2000-01-01'), (2, current_date)) v (id, at) \gexec
+\if :lake
+  SELECT lake.mirror('like_source', 'lake', '{"format_version": 3}'), lake.set_tiering('like_source', 'at', '1 year');
+  CALL lake.refresh_mirrors('like_source');
+\endif
+
 RESET SESSION AUTHORIZATION;
+ALTER TABLE their_root ATTACH PARTITION like_part FOR VALUES FROM (0) TO (10000);
 REVOKE author FROM neighbor;
 CREATE FUNCTION public.on_ddl() RETURNS event_trigger LANGUAGE plpgsql
   AS $$ BEGIN PERFORM public.hit('event_trigger'); END $$;

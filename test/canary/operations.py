@@ -182,7 +182,43 @@ FUNCTIONS = each("lake_part", calls(*(name + "('{t}')" for name in """
     "register_table('lake', 'app.x', (SELECT max(file) FROM lake.metadata_log_entries('lake_table')))",
 ) + ["IMPORT FOREIGN SCHEMA app FROM SERVER lake INTO elsewhere"])
 
-ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS
+# Here the code is the supplier's, so running it even as the table's owner needs a twin.
+VERSION_3 = "USING iceberg WITH (format_version = 3)"
+OWNER_INSERTS = "SET SESSION AUTHORIZATION author; INSERT INTO {t} (id, at) VALUES (3, '2000-01-01')"
+DIRECT = ("author", SUPERUSER)
+
+SUPPLIED = [Operation(sql.format(VERSION_3), sql.format(""), DIRECT) for sql in [
+    "CREATE TABLE n (d their_dom PRIMARY KEY, a their_dom[], p their_pair) {}",
+    "CREATE TABLE n (LIKE template INCLUDING ALL) {}",
+    "CREATE TABLE n () INHERITS (template) {}",
+    "CREATE TABLE n PARTITION OF their_root DEFAULT {}",
+    "CREATE TABLE n {} AS TABLE like_source",
+]] + each("like_lake like_part like_source", [
+    "TABLE {t}; ANALYZE {t}; DELETE FROM {t} WHERE id = 2; TRUNCATE {t}",
+    "INSERT INTO {t} (id, at) VALUES (3, current_date)",
+    "UPDATE {t} SET x = 1",
+    "COMMENT ON TABLE {t} IS 'x'; ALTER TABLE {t} ALTER d SET DEFAULT 1; ALTER TABLE {t} RENAME TO u",
+    "ALTER TABLE {t} ALTER a SET NOT NULL, ADD CHECK (id > 0)",
+    "DROP TABLE {t} CASCADE",
+], SAME, DIRECT) + each("like_lake like_source", [
+    "ALTER TABLE {t} ADD n float8 DEFAULT random(), ALTER x TYPE text",
+    "ALTER TABLE {t} ADD n their_dom",
+    "ALTER TABLE {t} ALTER e TYPE text",
+], SAME, DIRECT) + once([
+    "ALTER DOMAIN their_dom SET DEFAULT 1 + hit('their_domain_default', 'supplier')",
+    "ALTER TYPE their_pair ADD ATTRIBUTE n their_dom",
+    "ANALYZE their_root",
+], SAME, ("supplier", SUPERUSER)) + once(calls(
+    """rewrite_data_files('like_lake', 'sort', 'd', '{"rewrite-all": "true"}')""",
+    "sync_schema('like_part')",
+    "changes(NULL::like_part)",
+    "archive_partition('like_leaf', 'lake')",
+    "set_tiering('like_source', 'at', '1 day')",
+) + ["TABLE like_source_lake; UPDATE like_source_lake SET x = 1 WHERE id = 1"], None, DIRECT) + each(
+    "like_lake", calls(f"rollback_to_snapshot('{{t}}', {FIRST})"), OWNER_INSERTS, DIRECT) + each(
+    "like_source", calls("set_tiering('{t}', NULL)"), OWNER_INSERTS, DIRECT)
+
+ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS + SUPPLIED
 
 # These cannot run in a transaction block, or do much of their work at commit.  Without a table
 # name, ANALYZE and VACUUM also reach the queues.
