@@ -115,7 +115,7 @@ like(error('test', "CALL lake.refresh_mirrors('keyed')"), qr/another database re
 dump_database('hosted');
 sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
 restore('test', '--schema-only');
-sql('test', for_all('TRUNCATE %') . $REFRESH);
+sql('test', $REFRESH);
 restore('test', '--data-only');
 has_rows('test', 28, 31, 'a refresh of the empty tables does not disturb a restore');
 
@@ -441,6 +441,13 @@ is(sql('test', qq{SELECT FROM lake.drop_mirror('parts');
 	CREATE FOREIGN TABLE former () SERVER lake OPTIONS ("table" 'parts_lake', as_of '$dumped_at');
 	SELECT v FROM former WHERE id = 1}), 7, 'and the hint leads to the cold values');
 
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+sql('test', tables_sql('file', 'equal') . "INSERT INTO keyless VALUES (2, '2000-01-03')");
+dump_database('test', '-t', 'keyless');
+restore('test', '--clean');
+is(sql('test', "$refresh_keyless SELECT sum(id) FROM keyless_lake"), 33,
+	'a queued row that equals a cold one survives a restore of its source');
+
 # ---- cold rows in doubt ----
 
 my $doubt = qr/may have missed a change of its source/;
@@ -461,6 +468,7 @@ sub restore_schema
 }
 
 restore_schema();
+sql('partial', "CREATE TABLE empty PARTITION OF parts FOR VALUES FROM ('1990-01-01') TO ('1991-01-01'); TRUNCATE empty");
 is(error('partial', $state), '', 'one schema is restored in a new database');
 has_rows('partial', 28, 31, 'with its hot, late and cold rows');
 foreach my $change ("ALTER TABLE keyless ALTER v TYPE text USING '8'",

@@ -297,19 +297,24 @@ before_drop_many(const Node *statement)
 	}
 }
 
-/* lake_try callback; arg is a Mirror.  Only the queue tells deleted old rows from cold ones. */
+/*
+ * lake_try callback; arg is a Mirror.  Only the queue tells deleted old rows from cold ones.  Without a key,
+ * late rows must reach the lake, or a restored one could be taken for the copy of an equal cold row.
+ */
 static void
 apply_old_entries(void *arg)
 {
 	const Mirror *mirror = arg;
 	Boundary	boundary;
+	TimeSpan	late = {DT_NOBEGIN};
 
 	LockRelationOid(mirror->target, AccessExclusiveLock);
 	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
 	boundary = mirror_latest_boundary(mirror);
+	late.to = boundary.value;
 	PushActiveSnapshot(GetLatestSnapshot());
-	if (mirror_queue_has_span(mirror, &boundary, (TimeSpan) {DT_NOBEGIN, boundary.value}, GetActiveSnapshot()))
-		(void) refresh_embedded(mirror_of_target(mirror->target), GetActiveSnapshot(), (TimeSpan) {DT_NOBEGIN, DT_NOBEGIN});
+	if (mirror_queue_has_span(mirror, &boundary, late, GetActiveSnapshot()))
+		(void) refresh_embedded(mirror_of_target(mirror->target), GetActiveSnapshot(), late);
 	PopActiveSnapshot();
 }
 
@@ -320,10 +325,12 @@ release_source(Mirror *mirror)
 	const ErrorData *error;
 
 	mirror_check_not_nested();
-	if (mirror->has_key && mirror_has_cold_rows(mirror) && (error = lake_try(apply_old_entries, mirror)) != NULL)
+	if (mirror_has_cold_rows(mirror) && (error = lake_try(apply_old_entries, mirror)) != NULL)
 		ereport(WARNING,
 				errmsg("could not refresh mirror \"%s\": %s", get_rel_name(mirror->target), error_text(error)),
-				errdetail("Old rows that have been deleted since its last refresh may return as cold rows."));
+				mirror->has_key ?
+				errdetail("Old rows that have been deleted since its last refresh may return as cold rows.") :
+				errdetail("Restored rows that equal cold ones will be taken for their copies."));
 	mirror_release_source(mirror);
 }
 
