@@ -211,6 +211,14 @@ ALTER TABLE by_hand ADD n numeric;
 INSERT INTO by_hand VALUES (6, DEFAULT) RETURNING *;
 ALTER TABLE by_hand ALTER n DROP DEFAULT, ALTER s TYPE text;
 INSERT INTO by_hand VALUES (7) RETURNING *;
+-- Copying a default runs no user-defined constraint, not even one that another role is about to add.
+BEGIN;
+CREATE FUNCTION trap() RETURNS boolean LANGUAGE plpgsql AS $$BEGIN RAISE 'the constraint ran'; END$$;
+CREATE DOMAIN trapped AS int CHECK (trap());
+ALTER TYPE half OWNER TO pg_monitor;
+CREATE FOREIGN TABLE untrusted (l trapped[]) SERVER other_engines OPTIONS (namespace 'n', "table" 'defaults');
+ALTER TABLE untrusted ADD p half;
+ROLLBACK;
 
 \echo == columns of type unknown
 CALL make('unknowns', 'absent int, id int, p pair, n numeric(4,1)', $$, format_version '3', partition_by 'p.y'$$);

@@ -7,18 +7,23 @@
 #include "postgres.h"
 
 #include "access/table.h"
+#include "catalog/pg_type.h"
 #include "common/fe_memutils.h"
+#include "miscadmin.h"
 #include "parser/parse_type.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/syscache.h"
 
 #include "pg/commands/ddl_definition.h"
 #include "pg/commands/import_default.h"
 #include "pg/datum/converter.h"
+#include "pg/datum/domain_check.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
+#include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -28,10 +33,30 @@
 typedef struct DefaultValue
 {
 	const LakeField *field;
+	Oid			type_oid;
 	ColumnConverter *converter;
 	Datum		value;
 	bool		is_null;
 } DefaultValue;
+
+/*
+ * Parsing the literal of an array or a row runs the constraints of the domains in it, which declaring
+ * a heap column would not.  The owner of a domain or composite type could also add one after this check.
+ */
+static void
+check_literal_type(Oid type_oid)
+{
+	foreach_oid(part, typemap_contained_types(getBaseType(type_oid)))
+	{
+		Oid			owner = GetSysCacheOid1(TYPEOID, Anum_pg_type_typowner, ObjectIdGetDatum(part));
+
+		if ((get_typtype(part) == TYPTYPE_DOMAIN || type_is_rowtype(part)) &&
+			(!compat_can_act_as(owner, GetUserId()) || domain_check_is_partial(part)))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("type %s could run user-defined constraints", format_type_be(part)));
+	}
+}
 
 /* lake_try callback: converts a write-default to a Datum. */
 static void
@@ -41,6 +66,7 @@ convert_default(void *arg)
 	const LakeVector *vector = write_default_vector(lake_current_arena(), result->field);
 	uint32		row = 0;
 
+	check_literal_type(result->type_oid);
 	(void) column_converter_convert(result->converter, vector, &row, 1, MaxAllocSize,
 									CurrentMemoryContext, &result->value, &result->is_null);
 }
@@ -66,7 +92,7 @@ output_exactly(Datum value, Oid type_oid)
 static char *
 default_literal(const LakeField *field, Oid type_oid, int32 typmod)
 {
-	DefaultValue result = {field};
+	DefaultValue result = {field, type_oid};
 	ErrorData  *error;
 
 	result.converter = column_converter_create(CurrentMemoryContext, field->type, type_oid,
