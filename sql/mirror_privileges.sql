@@ -453,6 +453,22 @@ SELECT lake.mirror('heir', 'mirror_privileges');
 SELECT try('ALTER TABLE reused DROP v, ADD v text');
 ROLLBACK;
 
+-- The owner of a schema can drop a source, but must not see its values in an error.
+BEGIN;
+RESET ROLE;
+DO $$
+BEGIN
+    IF current_setting('server_version_num')::int >= 180000 THEN
+        EXECUTE 'CREATE TABLE parsed (at date NOT NULL, raw text, n int GENERATED ALWAYS AS (raw::int) VIRTUAL)';
+        PERFORM lake.mirror('parsed', 'mirror_privileges'), lake.set_tiering('parsed', 'at');
+        INSERT INTO parsed VALUES ('2000-01-01', 'secret');
+        ALTER SCHEMA mirror_privileges OWNER TO regress_mirror_reader;
+        SET LOCAL ROLE regress_mirror_reader;
+        ASSERT try('DROP TABLE parsed') = '22000 cannot compute a row of mirror "parsed_lake"';
+    END IF;
+END $$;
+ROLLBACK;
+
 -- lake.drop_mirror applies the queue, or says that it cannot.
 SET ROLE regress_mirror_owner;
 INSERT INTO bait VALUES (1), (2);

@@ -17,6 +17,7 @@
 
 #include "access/xact.h"
 #include "catalog/pg_foreign_table.h"
+#include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -37,6 +38,7 @@
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/try.h"
 
 /* With more entries than this, and than a quarter of the rows, a copy is cheaper. */
@@ -415,10 +417,36 @@ refresh_final(const Mirror *mirror, Snapshot snapshot)
 	return refresh_as_owner(mirror, snapshot, (TimeSpan) {DT_NOBEGIN, DT_NOEND}, false);
 }
 
+/*
+ * The owner of a schema can drop a source that it cannot read.  The error of a virtual column can
+ * quote a value even in its context, so it is replaced as a whole.
+ */
 RefreshResult
 refresh_embedded(const Mirror *mirror, Snapshot snapshot, TimeSpan released)
 {
-	return refresh_as_owner(mirror, snapshot, released, true);
+	bool		is_owner = privilege_is_owner(mirror->target, GetUserId());
+	const char *name = get_rel_name(mirror->target);
+	MemoryContext context = CurrentMemoryContext;
+	RefreshResult result;
+
+	PG_TRY();
+	{
+		result = refresh_as_owner(mirror, snapshot, released, true);
+	}
+	PG_CATCH();
+	{
+		if (is_owner ||
+			(ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION && geterrcode() != ERRCODE_SYNTAX_ERROR))
+			PG_RE_THROW();
+		MemoryContextSwitchTo(context);
+		FlushErrorState();
+		ereport(ERROR,
+				errcode(ERRCODE_DATA_EXCEPTION),
+				errmsg("cannot compute a row of mirror \"%s\"", name),
+				errhint("The mirror's owner can see the cause with lake.refresh_mirrors()."));
+	}
+	PG_END_TRY();
+	return result;
 }
 
 MirrorVersion
