@@ -448,6 +448,15 @@ restore('test', '--clean');
 is(sql('test', "$refresh_keyless SELECT sum(id) FROM keyless_lake"), 33,
 	'a queued row that equals a cold one survives a restore of its source');
 
+sql('test', "INSERT INTO keyless VALUES (32, '2000-01-04')");
+dump_database('test');
+restore('test', '--clean');
+dump_database('test', '-t', 'keyless');
+restore('test', '--clean', '--schema-only');
+restore('test', '--data-only');
+is(sql('test', "$refresh_keyless SELECT sum(id) FROM keyless_lake"), 65,
+	'a queued row is not repeated if the database has been restored in place before');
+
 # ---- cold rows in doubt ----
 
 my $doubt = qr/may have missed a change of its source/;

@@ -314,7 +314,16 @@ apply_old_entries(void *arg)
 	late.to = boundary.value;
 	PushActiveSnapshot(GetLatestSnapshot());
 	if (mirror_queue_has_span(mirror, &boundary, late, GetActiveSnapshot()))
+	{
+		TieringState tiering;
+
 		(void) refresh_embedded(mirror_of_target(mirror->target), GetActiveSnapshot(), late);
+
+		/* The restore may now load copies of cold rows. */
+		tiering = mirror_state_read(mirror->target, NULL).tiering;
+		tiering.is_from_dump &= mirror->has_key;
+		mirror_state_set_tiering(mirror->target, &tiering);
+	}
 	PopActiveSnapshot();
 }
 
