@@ -457,6 +457,15 @@ restore('test', '--data-only');
 is(sql('test', "$refresh_keyless SELECT sum(id) FROM keyless_lake"), 65,
 	'a queued row is not repeated if the database has been restored in place before');
 
+sql('test', "ALTER TABLE parts DROP CONSTRAINT parts_pkey; $REFRESH INSERT INTO parts VALUES (2, '2000-01-03')");
+dump_database('test', '-t', 'parts', '-t', 'parts_rest');
+restore('test', '--clean');
+is(sql('test', "$REFRESH SELECT sum(id) FROM parts_lake"), 33, 'a queued row of a partition survives too');
+sql('test', 'CREATE VIEW dependent AS TABLE parts');
+run_command([ 'pg_restore', '--clean', '-d', $node->connstr('test'), "$dir/dump" ]);
+is(sql('test', "$REFRESH SELECT sum(id) FROM parts_lake"), 33,
+	'cold rows are not repeated if a view lets a restore replace only the partitions');
+
 # ---- cold rows in doubt ----
 
 my $doubt = qr/may have missed a change of its source/;

@@ -49,6 +49,7 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/refresh.h"
+#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/cold_partition.h"
@@ -343,6 +344,27 @@ release_source(Mirror *mirror)
 	mirror_release_source(mirror);
 }
 
+/*
+ * A restore drops the partitions first, with their late rows.  If a view then keeps it from dropping
+ * the source, the restored rows must still be matched with the cold ones.
+ */
+static void
+release_keyless_ancestors(Oid relid)
+{
+	/*
+	 * A transaction that writes those rows could not go on to drop the
+	 * server.
+	 */
+	if (IsTransactionBlock())
+		return;
+	foreach_ptr(Mirror, mirror, get_rel_relispartition(relid) ? mirrors_containing(relid) : NIL)
+	{
+		if (!mirror->has_key && is_being_restored(mirror) && mirror_has_cold_rows(mirror) &&
+			restored_rows_come_from_owner(mirror->source))
+			release_source(mirror);
+	}
+}
+
 static void
 before_drop_table(const Node *statement, const RangeVar *name)
 {
@@ -357,6 +379,7 @@ before_drop_table(const Node *statement, const RangeVar *name)
 		ListCell   *cell;
 
 		lock_order_lock_targets(relid);
+		release_keyless_ancestors(relid);
 		foreach(cell, with_descendants(list_make1_oid(relid)))
 		{
 			Mirror	   *mirror = mirror_of_source(lfirst_oid(cell));
