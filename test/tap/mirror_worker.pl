@@ -178,7 +178,7 @@ $node->safe_psql('postgres', q{
 	SELECT lake.expire_snapshots('original', '2999-01-01', 1)});
 like(($node->psql('postgres', "CALL lake.refresh_mirrors('late')"))[2], qr/can no longer be rolled back/,
 	'late rows are not written twice');
-query(q{DELETE FROM late; CALL lake.refresh_mirrors('late');
+query(q{DELETE FROM late; SELECT lake.accept_cold_rows('late'); CALL lake.refresh_mirrors('late');
 	INSERT INTO late VALUES (4, '1999-01-01'); CALL lake.refresh_mirrors('late')});
 is(stored('late'), '3|7', 'and the hint works without hot rows');
 

@@ -466,6 +466,11 @@ run_command([ 'pg_restore', '--clean', '-d', $node->connstr('test'), "$dir/dump"
 is(sql('test', "$REFRESH SELECT sum(id) FROM parts_lake"), 33,
 	'cold rows are not repeated if a view lets a restore replace only the partitions');
 
+sql('test', "INSERT INTO keyless VALUES (2, '2000-01-03')");
+dump_database('test', '-t', 'keyless');
+restore('test', '--clean', '--single-transaction');
+like(error('test', $refresh_keyless), qr/may have missed a change/, 'a restore in one transaction puts a queued row in doubt');
+
 # ---- cold rows in doubt ----
 
 my $doubt = qr/may have missed a change of its source/;

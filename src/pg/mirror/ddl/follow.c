@@ -314,7 +314,8 @@ apply_old_entries(void *arg)
 	boundary = mirror_latest_boundary(mirror);
 	late.to = boundary.value;
 	PushActiveSnapshot(GetLatestSnapshot());
-	if (mirror_queue_has_span(mirror, &boundary, late, GetActiveSnapshot()))
+	if (mirror_queue_has_span(mirror, &boundary, late, GetActiveSnapshot()) ||
+		restored_rows_may_repeat(mirror, mirror->source, &boundary, GetActiveSnapshot()))
 	{
 		TieringState tiering;
 
@@ -335,7 +336,11 @@ release_source(Mirror *mirror)
 	const ErrorData *error;
 
 	mirror_check_not_nested();
-	if (mirror_has_cold_rows(mirror) && (error = lake_try(apply_old_entries, mirror)) != NULL)
+
+	/* A transaction that wrote those rows could not go on to drop the server. */
+	if (!mirror->has_key && IsTransactionBlock())
+		late_rows_remove(mirror, mirror->source);
+	else if (mirror_has_cold_rows(mirror) && (error = lake_try(apply_old_entries, mirror)) != NULL)
 		ereport(WARNING,
 				errmsg("could not refresh mirror \"%s\": %s", get_rel_name(mirror->target), error_text(error)),
 				mirror->has_key ?
@@ -351,12 +356,6 @@ release_source(Mirror *mirror)
 static void
 release_keyless_ancestors(Oid relid)
 {
-	/*
-	 * A transaction that writes those rows could not go on to drop the
-	 * server.
-	 */
-	if (IsTransactionBlock())
-		return;
 	foreach_ptr(Mirror, mirror, get_rel_relispartition(relid) ? mirrors_containing(relid) : NIL)
 	{
 		if (!mirror->has_key && is_being_restored(mirror) && mirror_has_cold_rows(mirror) &&
