@@ -278,6 +278,30 @@ mirror_tiering_column(Oid target)
 
 /* ---- writing ---- */
 
+static bool
+limits_equal(const Interval *a, const Interval *b)
+{
+	return a == NULL || b == NULL ? a == b : memcmp(a, b, sizeof *a) == 0;
+}
+
+void
+mirror_lock_definition(const Mirror *mirror)
+{
+	const Mirror *latest;
+
+	LockRelationOid(mirror->target, AccessExclusiveLock);
+	latest = mirror_get(mirror->target);
+
+	/* Another source or key comes with another queue. */
+	if (latest == NULL || latest->queue != mirror->queue ||
+		!strings_equal(latest->tiering_column, mirror->tiering_column) ||
+		!strings_equal(latest->time_zone, mirror->time_zone) ||
+		!limits_equal(latest->keep_local, mirror->keep_local) || !limits_equal(latest->keep_lake, mirror->keep_lake))
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not serialize access due to concurrent change of a mirror"));
+}
+
 static Datum
 name_datum(const char *name)
 {

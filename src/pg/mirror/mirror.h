@@ -63,6 +63,12 @@ extern const char *mirror_tiering_column(Oid target);
  */
 extern void mirror_store(const Mirror *mirror);
 
+/*
+ * Locks the foreign table exclusively, and raises 40001 if the definition has changed since it was
+ * read.  Storing it would then undo that change, or bring back a mirror that has ended.
+ */
+extern void mirror_lock_definition(const Mirror *mirror);
+
 /* Has the queue lost a column?  No event trigger sees a cascade from a temporary object. */
 extern bool mirror_key_is_damaged(const Mirror *mirror);
 

@@ -490,9 +490,6 @@ unbind_new_columns(Oid target)
 void
 mirror_release_source(Mirror *mirror)
 {
-	mirror_check_not_nested();
-	LockRelationOid(mirror->target, AccessExclusiveLock);
-	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
 	drop_queue(mirror->queue);
 	CacheInvalidateRelcacheByRelid(mirror->source);
 	mirror->source = mirror->queue = InvalidOid;

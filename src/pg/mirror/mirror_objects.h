@@ -56,7 +56,10 @@ extern void mirror_drop_column(const Mirror *mirror, const char *name, DropBehav
 /* Renames a column in the foreign table and in the queue. */
 extern void mirror_rename_column(const Mirror *mirror, const char *from, const char *to);
 
-/* Leaves a mirror incomplete, with its policy and state, for a restore that recreates its source. */
+/*
+ * Leaves a mirror incomplete, with its policy and state, for a restore that recreates its source.
+ * Both tables must be locked exclusively.
+ */
 extern void mirror_release_source(Mirror *mirror);
 
 /* Drops what is left of a mirror, except for its two tables. */

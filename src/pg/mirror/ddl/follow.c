@@ -309,8 +309,6 @@ apply_old_entries(void *arg)
 	Boundary	boundary;
 	TimeSpan	late = {DT_NOBEGIN};
 
-	LockRelationOid(mirror->target, AccessExclusiveLock);
-	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
 	boundary = mirror_latest_boundary(mirror);
 	late.to = boundary.value;
 	PushActiveSnapshot(GetLatestSnapshot());
@@ -329,13 +327,25 @@ apply_old_entries(void *arg)
 	PopActiveSnapshot();
 }
 
+static bool
+may_drop(Oid relid)
+{
+	return privilege_is_owner(relid, GetUserId()) || compat_owns_namespace(get_rel_namespace(relid), GetUserId());
+}
+
 /* A restore would ignore an error of DROP TABLE, and load its rows into the old table. */
 static void
-release_source(Mirror *mirror)
+release_source(Mirror *mirror, Oid dropped)
 {
 	const ErrorData *error;
 
 	mirror_check_not_nested();
+	mirror_lock_definition(mirror);
+	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
+	if (!is_being_restored(mirror) || !OidIsValid(relation_owner(dropped)) || !may_drop(dropped))
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not serialize access due to concurrent change of a mirror"));
 
 	/* A transaction that wrote those rows could not go on to drop the server. */
 	if (!mirror->has_key && IsTransactionBlock())
@@ -360,7 +370,7 @@ release_keyless_ancestors(Oid relid)
 	{
 		if (!mirror->has_key && is_being_restored(mirror) && mirror_has_cold_rows(mirror) &&
 			restored_rows_come_from_owner(mirror->source))
-			release_source(mirror);
+			release_source(mirror, relid);
 	}
 }
 
@@ -371,9 +381,7 @@ before_drop_table(const Node *statement, const RangeVar *name)
 	Oid			relid;
 
 	/* While we wait for the locks, the name can pass to another table. */
-	while (OidIsValid(relid = RangeVarGetRelid(name, NoLock, true)) && relid != previous &&
-		   (privilege_is_owner(relid, GetUserId()) ||
-			compat_owns_namespace(get_rel_namespace(relid), GetUserId())))
+	while (OidIsValid(relid = RangeVarGetRelid(name, NoLock, true)) && relid != previous && may_drop(relid))
 	{
 		ListCell   *cell;
 
@@ -384,7 +392,7 @@ before_drop_table(const Node *statement, const RangeVar *name)
 			Mirror	   *mirror = mirror_of_source(lfirst_oid(cell));
 
 			if (mirror != NULL && is_being_restored(mirror))
-				release_source(mirror);
+				release_source(mirror, relid);
 			else if (is_tiered(mirror))
 				source_leaves(statement, mirror);
 		}

@@ -364,7 +364,7 @@ give_up_queue(const Mirror *mirror, const ColumnChanges *columns, const Node *st
 	bool		has_cold_rows;
 	bool		is_stale;
 
-	LockRelationOid(mirror->target, AccessExclusiveLock);
+	mirror_lock_definition(mirror);
 	LockRelationOid(mirror->source, AccessExclusiveLock);
 	LockRelationOid(mirror->queue, AccessExclusiveLock);
 	has_cold_rows = session_restores_dump() ? mirror_has_cold_rows(mirror) : refresh_decide_cold_rows(mirror);
