@@ -471,6 +471,14 @@ dump_database('test', '-t', 'keyless');
 restore('test', '--clean', '--single-transaction');
 like(error('test', $refresh_keyless), qr/may have missed a change/, 'a restore in one transaction puts a queued row in doubt');
 
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+sql('test', tables_sql('hosted', 'viewed') . 'CREATE VIEW dependent AS TABLE keyless');
+dump_database('test', '-t', 'keyless');
+sql('test', "$refresh_keyless TRUNCATE keyless");
+run_command([ 'pg_restore', '--clean', '-d', $node->connstr('test'), "$dir/dump" ]);
+is(sql('test', "$refresh_keyless SELECT sum(id) FROM keyless_lake"), 31,
+	'cold rows are not repeated if a view makes a restore load the emptied source');
+
 # ---- cold rows in doubt ----
 
 my $doubt = qr/may have missed a change of its source/;

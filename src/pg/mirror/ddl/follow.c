@@ -718,6 +718,38 @@ table_dropped(Oid relid, const Command *command)
 	}
 }
 
+/*
+ * A restore has dropped or recreated the row trigger of a table.  If a view keeps it from dropping
+ * a source in between, it loads rows unnoticed, and some of them may have become cold since the dump.
+ */
+static void
+follow_restored_trigger(Oid relid, bool is_drop)
+{
+	const Mirror *mirror = mirror_of_source(relid);
+	TieringState tiering;
+	Boundary	boundary;
+
+	if (mirror == NULL || mirror->has_key || !OidIsValid(mirror->owner) || !mirror_has_cold_rows(mirror) ||
+		!restored_rows_come_from_owner(relid))
+		return;
+	tiering = mirror_state_read(mirror->target, NULL).tiering;
+	boundary = mirror_latest_boundary(mirror);
+	if (is_drop)
+	{
+		/* Only a boundary that this restore supplies describes its rows. */
+		tiering.is_from_dump = false;
+		mirror_state_set_tiering(mirror->target, &tiering);
+	}
+	else if (!tiering.is_from_dump)
+	{
+		restored_rows_mark_source(mirror);
+
+		/* A queued row could be taken for the copy of an equal cold row. */
+		if (mirror_queue_has_span(mirror, &boundary, (TimeSpan) {DT_NOBEGIN, boundary.value}, GetActiveSnapshot()))
+			late_rows_remove(mirror, relid);
+	}
+}
+
 /* Returns the table whose mirror an object of the command can affect, or InvalidOid. */
 static Oid
 affected_table(const ObjectAddress *object, const Command *command)
@@ -743,6 +775,10 @@ affected_table(const ObjectAddress *object, const Command *command)
 			privilege_check_owner(trigger->tgrelid);
 			mirror_check_target_triggers(trigger->tgrelid);
 		}
+		if (mirror_trigger_label(trigger) != NULL &&
+			(command->tag == CMDTAG_DROP_TRIGGER ||
+			 system_row(TriggerRelationId, TriggerOidIndexId, object->objectId, command->before) == NULL))
+			follow_restored_trigger(trigger->tgrelid, command->is_drop);
 		if (command->tag == CMDTAG_CREATE_TRIGGER && session_restores_dump() &&
 			mirror_trigger_label(trigger) != NULL)
 			mirror_adopt(trigger->tgrelid, mirror_trigger_label(trigger));
