@@ -62,11 +62,23 @@ step lose_key
 	CREATE TRIGGER lakefdw_u_queue AFTER INSERT OR UPDATE OR DELETE ON u FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_mirror_change();
 }
 step keep_all	{ SELECT FROM lake.set_tiering('u', 'at', '1 year'); }
+step inherit
+{
+	CREATE SCHEMA a CREATE TABLE parent () CREATE TABLE child (n int) INHERITS (parent);
+	CREATE SCHEMA b CREATE TABLE child ();
+	SELECT FROM lake.mirror('a.child', 'lake', name => 'public.child_lake');
+}
+step drop_child	{ DROP TABLE a.child; }
+step give_child	{ ALTER TABLE a.child OWNER TO pg_monitor; }
+step give_mirror { ALTER TABLE child_lake OWNER TO pg_database_owner; }
+step keep_mirror { ALTER TABLE child_lake OWNER TO CURRENT_USER; }
 step commit_ddl	{ COMMIT; }
 
 session refresher
 setup			{ SET lakefdw.injection_point = 'mirror-refresh'; }
 step refresh	{ CALL lake.refresh_mirrors(); }
+step swap_schemas { BEGIN; LOCK b.child; ALTER SCHEMA a RENAME TO c; ALTER SCHEMA b RENAME TO a; ALTER SCHEMA c RENAME TO b; }
+step commit_swap { COMMIT; }
 
 session reader
 step snapshot	{ BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1 AS started; }
@@ -80,6 +92,10 @@ step clean		{ SET LOCAL ROLE regress_landlord; SET LOCAL check_function_bodies =
 step tune		{ ALTER TABLE u SET (fillfactor = 90); }
 step policy		{ SELECT keep_lake FROM lake_private.mirrors WHERE name = 'u_queue'; }
 step drop_tiered { DROP FOREIGN TABLE u_lake; DROP TABLE u; }
+step tune_parent { ALTER TABLE a.parent SET (fillfactor = 90); }
+step give_other	{ ALTER TABLE b.child OWNER TO pg_monitor; }
+step is_taken	{ SELECT relowner = 'pg_monitor'::regrole AS is_taken FROM pg_class WHERE relname = 'child_lake'; }
+step drop_schemas { SET LOCAL client_min_messages = warning; DROP SCHEMA a, b CASCADE; }
 step read_as_other { SET LOCAL ROLE pg_read_all_data; TABLE t_lake; }
 step commit		{ COMMIT; }
 step in_lake	{ SELECT contents('lake.at(NULL::t_lake, ref => ''main'')') AS lake; }
@@ -123,6 +139,13 @@ permutation rent untrack begin_ddl move_out clean commit_ddl compare drop_owned
 
 # A command that replaces the queue does not bring back a former policy.
 permutation tier lose_key begin_ddl keep_all tune commit_ddl policy drop_tiered
+
+# A command on a parent does not take what happens to a child during its wait for its own work.
+permutation inherit begin_ddl give_child keep_mirror tune_parent commit_ddl is_taken drop_schemas
+permutation inherit begin_ddl drop_child tune_parent commit_ddl drop_schemas
+
+# A mirror that gets another owner during the wait does not follow its source.
+permutation inherit begin_ddl give_mirror swap_schemas give_other commit_swap commit_ddl is_taken drop_schemas
 
 # DROP OWNED decides what becomes of a mirror after it has waited for the source.
 permutation rent begin_ddl protect drop_owned commit_ddl read_as_other

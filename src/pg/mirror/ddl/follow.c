@@ -492,6 +492,19 @@ mark_all_rows(List *relids)
 	}
 }
 
+/*
+ * Returns the mirror whose source this is, or NULL.  A command need not have locked the relatives of
+ * its table, so they can be dropped or lose their mirrors while we wait.
+ */
+static Mirror *
+lock_source(Oid relid)
+{
+	if (mirror_of_source(relid) == NULL)
+		return NULL;
+	LockRelationOid(relid, AccessShareLock);
+	return mirror_of_source(relid);
+}
+
 /* Invariants 3 and 4, for a table and its partitions */
 static void
 check_tables(Oid relid, const Command *command)
@@ -582,14 +595,25 @@ partition_moved(const Command *command, Oid parent, Oid child)
 		check_tables(child, command);
 }
 
+/* The source must be locked. */
 static void
-follow_privileges(Mirror *mirror, const Command *command)
+follow_privileges(Mirror *mirror, CommandId start)
 {
-	HeapTuple	old = system_row(RelationRelationId, ClassOidIndexId, mirror->source,
-								 command->before);
-	HeapTuple	new = system_row(RelationRelationId, ClassOidIndexId, mirror->source, NULL);
-	Form_pg_class before = (Form_pg_class) GETSTRUCT(old == NULL ? new : old);
-	Form_pg_class after = (Form_pg_class) GETSTRUCT(new);
+	Form_pg_class after = (Form_pg_class) GETSTRUCT(system_cached_row(RELOID, mirror->source));
+	Form_pg_class before;
+	HeapTuple	old;
+
+	/* What others have committed during a lock wait is not our change. */
+	PushCopiedSnapshot(GetLatestSnapshot());
+	GetActiveSnapshot()->curcid = start;
+	old = system_row(RelationRelationId, ClassOidIndexId, mirror->source, GetActiveSnapshot());
+	PopActiveSnapshot();
+	before = old == NULL ? after : (Form_pg_class) GETSTRUCT(old);
+	if (before->relowner != after->relowner)
+	{
+		LockRelationOid(mirror->target, AccessExclusiveLock);
+		mirror->owner = relation_owner(mirror->target);
+	}
 
 	/*
 	 * A foreign table that already had another owner must not be taken from
@@ -666,14 +690,15 @@ relation_changed(Oid relid, const Command *command)
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot inherit from tiered table \"%s\"", get_rel_name(parent)),
 					errhint("End tiering first, by calling lake.set_tiering() with a null column."));
-		check_tables(parent, command);
+		if (lock_source(parent) != NULL)
+			check_tables(parent, command);
 	}
 	for (int i = 0; i < list_length(relids); i++)
 	{
 		Oid			table = list_nth_oid(relids, i);
 		Oid			type = get_rel_type_id(table);
 		List	   *users = OidIsValid(type) ? type_users(type) : NIL;
-		Mirror	   *mirror = mirror_of_source(table);
+		Mirror	   *mirror;
 
 		if (users != NIL && ddl_changes_row_type(ddl_read_change(table, start)))
 		{
@@ -686,11 +711,10 @@ relation_changed(Oid relid, const Command *command)
 			}
 			relids = list_concat_unique_oid(relids, users);
 		}
-		if (mirror != NULL && OidIsValid(mirror->owner))
+		if ((mirror = lock_source(table)) != NULL && OidIsValid(mirror->owner))
 		{
 			mirror_check_not_nested();
-			LockRelationOid(table, AccessShareLock);
-			follow_privileges(mirror, command);
+			follow_privileges(mirror, start);
 			follow_columns(mirror, command->statement, start);
 		}
 		if (i < checked && (mirror != NULL || table == relid))
