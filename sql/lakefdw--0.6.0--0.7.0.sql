@@ -153,8 +153,7 @@ CREATE TABLE lake_private.mirror_state (
   resume_at timestamptz,
   expired_at timestamptz,
   evicted_refresh bigint,
-  eviction bigint,
-  is_from_dump boolean
+  eviction bigint
 ) WITH (autovacuum_vacuum_scale_factor = 0);
 COMMENT ON TABLE lake_private.mirror_state IS
   'internal: the last refresh of each mirror, and the rows that it must copy again';
@@ -183,10 +182,9 @@ CREATE TABLE lake.mirror_dump (
   time_zone name,
   boundary timestamptz,
   refresh bigint,
-  is_stale boolean,
-  entries text[],
   eviction bigint,
-  late_rows bigint
+  stale text,
+  entries text[]
 );
 COMMENT ON TABLE lake.mirror_dump IS 'internal: stands in for the state and the queues of mirrors in dumps';
 ALTER TABLE lake.mirror_dump REPLICA IDENTITY FULL;

@@ -199,7 +199,7 @@ DELETE FROM lake_private.mirrors;
 INSERT INTO lake_private.bait_queue VALUES (now(), 1);
 INSERT INTO lake.mirror_dump VALUES ('second', 'bait', 'v', true);
 SET ROLE regress_mirror_auditor;
-SELECT source, is_stale, entries FROM lake.lakefdw_dump_mirrors();
+SELECT source, stale <> '' AS is_stale, entries FROM lake.lakefdw_dump_mirrors();
 CREATE TEMP VIEW pin AS TABLE lake_private.bait_queue;
 SET ROLE regress_mirror_owner;
 ALTER TABLE bait ALTER id TYPE numeric(9,0);

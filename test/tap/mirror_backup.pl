@@ -77,8 +77,7 @@ sub restore
 
 sql('postgres', "CREATE DATABASE $_") foreach qw(complete concurrent empty steps);
 restore('complete');
-is(sql('complete', "SELECT sum(queued_rows), count(lag) FROM lake.mirrors"), '5|3',
-	'the queues are restored, and nothing needs a copy');
+is(sql('complete', 'SELECT count(lag) FROM lake.mirrors'), 3, 'the restored mirrors await a refresh');
 like(($node->psql('complete', 'CALL lake.refresh_mirrors()'))[2], qr/claim_catalog/,
 	'a restored database does not write before it is claimed');
 check_works('restored', $node, 'complete');

@@ -51,6 +51,19 @@ sub restore
 		"pg_restore @_");
 }
 
+# Checks that a restored source without a key stops its mirror, and then does what the manual says.
+sub reconcile
+{
+	my ($database, $table, $name) = @_;
+	my $old = "$table WHERE at < '" . sql($database, "SELECT tiering_boundary FROM lake.mirrors WHERE source = '$table'::regclass") . "'";
+
+	like(error($database, $_), qr/has not been refreshed since|cannot match the old rows|may have missed a change/, "$name: $_")
+	  foreach "TABLE ${table}_lake", "CALL lake.refresh_mirrors('$table')";
+	return sql($database, "CREATE TEMP TABLE old AS SELECT * FROM $old; DELETE FROM $old;
+		SELECT lake.accept_cold_rows('$table'); CALL lake.refresh_mirrors('$table');
+		INSERT INTO $table TABLE old EXCEPT ALL TABLE ${table}_lake");
+}
+
 # Rows 1 and 2 are cold, 4 and 8 are hot, and 16 is late and queued.
 sub tables_sql
 {
@@ -155,6 +168,7 @@ foreach my $catalog (qw(hosted file))
 		INSERT INTO keyless VALUES (-16, '2000-01-01'); $REFRESH" . for_all('UPDATE % SET id = id + 100'));
 	restore($catalog, '--clean');
 	is(sql($catalog, 'SELECT sum(id) FROM keyed_lake'), 31, "$catalog: a restored source finds its mirror");
+	reconcile($catalog, 'keyless', 'one without a key does not repeat a cold row');
 	sql($catalog, "INSERT INTO plain VALUES (2); $REFRESH");
 	has_rows($catalog, 12, 31, 'and keeps its policy and its cold rows');
 	is(sql($catalog, 'SELECT sum(id) FROM plain_lake'), 3, 'an untiered mirror goes on too');
@@ -164,6 +178,7 @@ foreach my $catalog (qw(hosted file))
 sql('file', "SELECT lake.set_tiering('keyed', 'at'); INSERT INTO keyed VALUES (1000, '2000-01-01'); $REFRESH
 	DELETE FROM keyed WHERE id = 1000; SELECT lake.set_tiering('keyed', 'at', '90 days')");
 restore('file', '--clean');
+reconcile('file', 'keyless', 'nor does a second restore');
 sql('file', $REFRESH);
 has_rows('file', 12, 31, 'a deleted row does not return as a cold one');
 
@@ -275,7 +290,7 @@ sql('test', "SELECT lake.expire_snapshots('${_}_lake', now(), 1)") foreach 'plai
 replace_database();
 like(error('test', 'TABLE keyless_lake'), qr/has not been refreshed since/, 'a late row is not shown twice');
 sql('test', "INSERT INTO keyless VALUES (1, '2000-01-02')");
-like(error('test', "CALL lake.refresh_mirrors('keyless')"), qr/can no longer be rolled back/,
+like(error('test', "CALL lake.refresh_mirrors('keyless')"), qr/cannot match the old rows/,
 	'nor is a new one taken for the cold row that it equals');
 sql('test', "DELETE FROM keyless WHERE at < '2001-01-01'; SELECT lake.accept_cold_rows('keyless')");
 is(sql('test', "TABLE plain_lake; $REFRESH TABLE plain_lake"), "1\n1", 'a compaction does not hide later refreshes');
@@ -286,11 +301,11 @@ sql('test', "INSERT INTO keyless VALUES (32, '2000-01-01')");
 dump_database('test', '--data-only', '-t', 'keyless');
 sql('test', "$REFRESH TRUNCATE keyless");
 restore('test');
-like(error('test', "INSERT INTO keyless VALUES (1, '2000-01-02')"), qr/has not been refreshed since/,
-	'a late row is not mixed with restored ones');
 dump_database('test');
 replace_database();
-is(sql('test', "$REFRESH SELECT sum(id) FROM keyless_lake"), 63, 'restored data replaces cold rows, even after another dump');
+reconcile('test', 'keyless', 'restored data is not taken for late rows, even after another dump');
+is(sql('test', "$REFRESH SELECT sum(id) FROM keyless_lake"), 63, 'and is not repeated');
+dump_database('test');
 
 sql('test', "INSERT INTO keyed VALUES (32, '2000-01-01'); $REFRESH");
 dump_database('test', '-f', "$dir/newer");
@@ -384,7 +399,7 @@ sql('test', tables_sql('file', 'new_key'));
 dump_database('test');
 sql('test', "ALTER TABLE keyless ADD PRIMARY KEY (id); $REFRESH" . $expire =~ s/keyed/keyless/r);
 replace_database();
-like(error('test', "CALL lake.refresh_mirrors('keyless')"), qr/can no longer be rolled back/,
+like(error('test', "CALL lake.refresh_mirrors('keyless')"), qr/cannot match the old rows/,
 	'a late row that got a key after the dump is not written twice');
 
 sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
@@ -441,47 +456,94 @@ is(sql('test', qq{SELECT FROM lake.drop_mirror('parts');
 	CREATE FOREIGN TABLE former () SERVER lake OPTIONS ("table" 'parts_lake', as_of '$dumped_at');
 	SELECT v FROM former WHERE id = 1}), 7, 'and the hint leads to the cold values');
 
-sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
-sql('test', tables_sql('file', 'equal') . "INSERT INTO keyless VALUES (2, '2000-01-03')");
-dump_database('test', '-t', 'keyless');
-restore('test', '--clean');
-is(sql('test', "$refresh_keyless SELECT sum(id) FROM keyless_lake"), 33,
-	'a queued row that equals a cold one survives a restore of its source');
-
-sql('test', "INSERT INTO keyless VALUES (32, '2000-01-04')");
-dump_database('test');
-restore('test', '--clean');
-dump_database('test', '-t', 'keyless');
-restore('test', '--clean', '--schema-only');
-restore('test', '--data-only');
-is(sql('test', "$refresh_keyless SELECT sum(id) FROM keyless_lake"), 65,
-	'a queued row is not repeated if the database has been restored in place before');
-
-sql('test', "ALTER TABLE parts DROP CONSTRAINT parts_pkey; $REFRESH INSERT INTO parts VALUES (2, '2000-01-03')");
-dump_database('test', '-t', 'parts', '-t', 'parts_rest');
-restore('test', '--clean');
-is(sql('test', "$REFRESH SELECT sum(id) FROM parts_lake"), 33, 'a queued row of a partition survives too');
-sql('test', 'CREATE VIEW dependent AS TABLE parts');
-run_command([ 'pg_restore', '--clean', '-d', $node->connstr('test'), "$dir/dump" ]);
-is(sql('test', "$REFRESH SELECT sum(id) FROM parts_lake"), 33,
-	'cold rows are not repeated if a view lets a restore replace only the partitions');
-
-sql('test', "INSERT INTO keyless VALUES (2, '2000-01-03')");
-dump_database('test', '-t', 'keyless');
-restore('test', '--clean', '--single-transaction');
-like(error('test', $refresh_keyless), qr/may have missed a change/, 'a restore in one transaction puts a queued row in doubt');
-
-sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
-sql('test', tables_sql('hosted', 'viewed') . 'CREATE VIEW dependent AS TABLE keyless');
-dump_database('test', '-t', 'keyless');
-sql('test', "$refresh_keyless TRUNCATE keyless");
-run_command([ 'pg_restore', '--clean', '-d', $node->connstr('test'), "$dir/dump" ]);
-is(sql('test', "$refresh_keyless SELECT sum(id) FROM keyless_lake"), 31,
-	'cold rows are not repeated if a view makes a restore load the emptied source');
-
-# ---- cold rows in doubt ----
+# ---- restores of a source that fail or stop halfway ----
 
 my $doubt = qr/may have missed a change of its source/;
+
+sub restore_loosely { return (run_command([ 'pg_restore', '-v', '-d', $node->connstr('test'), @_, "$dir/dump" ]))[1]; }
+
+sub start_over
+{
+	sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+	return sql('test', tables_sql('hosted', shift));
+}
+
+# The dump has a late row that equals a cold one, and no refresh ever writes it.
+start_over('equal');
+sql('test', "$REFRESH INSERT INTO keyless VALUES (2, '2000-01-03')");
+dump_database('test', '-t', 'keyless');
+sql('test', "DELETE FROM keyless WHERE id = 2; $REFRESH");
+restore('test', '--clean');
+like(error('test', $refresh_keyless), qr/cannot match the old rows/, 'a restored row is not taken for the cold row that it equals');
+sql('test', "DELETE FROM keyless WHERE id = 2; SELECT lake.accept_cold_rows('keyless'); INSERT INTO keyless VALUES (2, '2000-01-03')");
+is(sql('test', "$refresh_keyless SELECT sum(id) FROM keyless_lake"), 33, 'but can be inserted again');
+
+sql('test', "INSERT INTO keyless VALUES (32, '2000-01-01')");
+dump_database('test');
+restore('test', '--clean');
+is(sql('test', "$CLAIM $REFRESH SELECT sum(id) FROM keyless_lake") =~ s/.*\n//r, 65, 'a whole dump shows which rows are late');
+
+sql('test', "INSERT INTO keyless VALUES (64, '1999-01-01')");
+dump_database('test', '-t', 'keyless');
+sql('test', "DELETE FROM keyless WHERE id = 64; $REFRESH");
+restore('test', '--clean');
+is(sql('test', "$refresh_keyless SELECT sum(id) FROM keyless_lake"), 129, 'an old row is late if no cold row has its time');
+
+# A view keeps the restore from dropping the source, but not its triggers and partitions.
+foreach my $table (qw(keyless parts))
+{
+	start_over("viewed_$table");
+	sql('test', "ALTER TABLE parts DROP CONSTRAINT parts_pkey; CREATE VIEW dependent AS TABLE $table");
+	dump_database('test', '-t', "$table*", '-T', '*_lake');
+	sql('test', "$REFRESH TRUNCATE $table");
+	restore_loosely('--clean', '--section=pre-data', '--section=post-data');
+	sql('test', $REFRESH);
+	sql('test', "SET check_function_bodies = off; SET row_security = off; DROP TRIGGER lakefdw_${table}_queue ON $table");
+	restore('test', '--data-only');
+	like(error('test', "TABLE ${table}_lake"), qr/has not been refreshed since/, "$table: an unfinished restore repeats no row");
+	like(error('test', $REFRESH), qr/ENABLE TRIGGER USER/, 'and the hint brings the triggers back');
+	sql('test', "ALTER TABLE $table ENABLE TRIGGER USER");
+	reconcile('test', $table, 'after which the rows are still not repeated');
+	is(sql('test', "$REFRESH SELECT sum(id) FROM ${table}_lake"), 31, 'or lost');
+}
+
+# Row 16 is in both tables, and the application goes on without the triggers.
+start_over('unfinished');
+my $drop_trigger = 'SET check_function_bodies = off; SET row_security = off; DROP TRIGGER lakefdw_keyed_queue ON keyed; RESET ALL;';
+my $resume = "ALTER TABLE keyed ENABLE TRIGGER USER; $REFRESH_KEYED";
+sql('test', "SELECT lake.set_tiering('keyed', 'at'); $REFRESH_KEYED $drop_trigger DELETE FROM keyed WHERE id = 16");
+is(sql('test', "SELECT sum(id) FROM keyed_lake; $resume SELECT sum(id) FROM keyed_lake"), "15\n15",
+	'an old row that is deleted during an unfinished restore does not stay in the mirror');
+sql('test', "$drop_trigger INSERT INTO keyed VALUES (1, '2000-01-02', 'new')");
+like(error('test', $resume), $doubt, 'nor does one that is inserted replace a cold row');
+is(sql('test', "SELECT v FROM lake.at(NULL::keyed_lake, ref => 'main') WHERE id = 1"), 7, 'which can still be read');
+
+# Restored rows replace cold rows with other values only if the owner agrees.
+start_over('replaced');
+dump_database('test', '-t', 'keyed');
+sql('test', "UPDATE keyed SET v = 'wrong'; $REFRESH");
+like(restore_loosely('--clean'), qr/restored rows differ from the cold rows/, 'a restore warns of rows that differ');
+like(error('test', $_), $doubt, "and stops $_") foreach 'TABLE keyed_lake', $REFRESH_KEYED, "SELECT lake.set_tiering('keyed', NULL)";
+is(sql('test', "SELECT FROM lake.accept_cold_rows('keyed'); $REFRESH SELECT sum(id), max(v) FROM keyed_lake"), '31|7',
+	'until the owner accepts them');
+
+sql('test', "SELECT lake.set_tiering('keyed', 'at'); INSERT INTO keyed VALUES (32, '2000-01-01'); $REFRESH DELETE FROM keyed WHERE id = 32");
+like(restore_loosely('--clean', '--single-transaction'), qr/cannot refresh its old rows/, 'a restore in one transaction cannot apply a deletion');
+like(error('test', $REFRESH_KEYED), $doubt, 'and so puts the cold rows in doubt');
+
+# ---- change rows before a restore of the database has created the triggers ----
+
+start_over('sections');
+dump_database('test');
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+restore('test', '--section=pre-data', '--section=data');
+sql('test', for_all("UPDATE % SET id = 64 WHERE id = 4") . 'UPDATE plain SET id = 2');
+restore('test', '--section=post-data');
+has_rows('test', 88, 91, 'changes between the sections of a restore are seen');
+is(sql('test', "$CLAIM $REFRESH SELECT id FROM lake.at(NULL::plain_lake, ref => 'main')") =~ s/.*\n//r, 2, 'and reach the lake');
+has_rows('test', 72, 91, 'also for tiered tables');
+
+# ---- cold rows in doubt ----
 
 sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
 sql('test', tables_sql('file', 'doubt'));
@@ -517,8 +579,8 @@ is(error('partial', "SELECT lake.accept_cold_rows('keyed');\n$state"), '', 'unle
 
 sql('test', "$refresh_keyless INSERT INTO keyless VALUES (0, '2999-01-01'); $REFRESH" . $expire =~ s/keyed/keyless/r);
 restore_schema();
-like(error('partial', (run_command(\@dump_state))[0]), qr/old rows of "keyless" may have become cold/,
-	'a newer boundary does not duplicate rows');
+sql('partial', (run_command(\@dump_state))[0]);
+like(error('partial', 'TABLE keyless_lake'), qr/has not been refreshed since/, 'a newer boundary does not duplicate rows');
 
 rename "$dir/whole", "$dir/dump" or die $!;
 foreach my $change ('TRUNCATE keyless', "UPDATE keyless SET at = '2998-01-01'", 'DELETE FROM keyless WHERE id = 16')
@@ -552,6 +614,7 @@ dump_database('test', '-t', 'keyless');
 sql('test', $REFRESH);
 restore('test', '--clean');
 like(error('test', $state), qr/is newer than the dump/, 'an outdated state is ignored');
+reconcile('test', 'keyless', 'and does not vouch for the restored rows');
 sql('test', $REFRESH);
 has_rows('test', 12, 31, 'and neither deletes nor repeats the rows that have become cold');
 
@@ -563,7 +626,9 @@ has_rows('test', 12, 31, 'the current state does not bring back deleted rows');
 
 # The catalog's rows are rejected as duplicates.
 $node->psql('test', for_all('TRUNCATE %') . "\n$data", on_error_stop => 0);
-sql('test', $CLAIM . $REFRESH);
+sql('test', $CLAIM);
+reconcile('test', 'keyless', 'nor do the outdated entries of its queue');
+sql('test', $REFRESH);
 all_return('test', 'SELECT sum(id) FROM %_lake', 31, 'reloading all tables repeats no cold row');
 
 sql('test', "INSERT INTO keyless VALUES (32, '1999-01-01')");
@@ -571,6 +636,7 @@ dump_database('test');
 sql('test', "$REFRESH TRUNCATE keyless");
 restore('test', '--data-only', '-t', 'catalog_identity');
 restore('test', '--data-only', '-t', 'keyless');
+reconcile('test', 'keyless', 'nor the identity of the dump');
 is(sql('test', "$REFRESH SELECT sum(id) FROM keyless_lake"), 63, 'even if the state is not restored just before the rows');
 
 ($state) = run_command(\@dump_state);

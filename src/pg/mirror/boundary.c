@@ -7,7 +7,7 @@
  *
  * 1. No cold row is at or above the boundary, or has a NULL in the tiering column.  The boundary
  * rises in the transaction that removes rows from the source, and falls only when they move back
- * (tiering/recall.c) or after a restore (restored_rows.c).
+ * (tiering/recall.c) or after a restore (loaded_rows.c).
  *
  * 2. Below the boundary, a refresh deletes only the rows whose keys are queued or in the source.
  * The key includes the tiering column.
@@ -150,6 +150,13 @@ char *
 boundary_sql(const Boundary *boundary, const char *operator, Timestamp value)
 {
 	return psprintf("%s %s '%s'", quote_identifier(boundary->column), operator, boundary_text(boundary, value));
+}
+
+char *
+boundary_rows_sql(QueryScope *scope, Oid relid, const List *columns, const Boundary *boundary)
+{
+	return psprintf("%s WHERE %s", mirror_rows_sql(scope, relid, columns),
+					boundary_sql(boundary, "<", boundary->value));
 }
 
 Predicate *

@@ -231,6 +231,7 @@ static bool
 needs_check(const LateKeys *keys)
 {
 	Mirror	   *mirror = mirror_get(keys->mirror->target);
+	MirrorState state;
 
 	/* That change may already have replaced a cold row. */
 	if (mirror == NULL || mirror->queue != keys->mirror->queue)
@@ -245,9 +246,10 @@ needs_check(const LateKeys *keys)
 	 */
 	if (!IsLogicalWorker() && !restored_rows_come_from_owner(mirror->source) && !refresh_decide_cold_rows(mirror))
 		return false;
-	return keys->oldest < mirror_latest_boundary(mirror).value &&
+	state = mirror_state_read(mirror->target, NULL);
+	return keys->oldest < boundary_of(mirror, &state).value &&
 		!(restored_rows_come_from_owner(mirror->source) &&
-		  (catalog_identity_has_dump() || mirror_state_read(mirror->target, NULL).is_restored));
+		  (catalog_identity_has_dump() || state.is_restored || state.is_loaded));
 }
 
 static void
@@ -351,13 +353,13 @@ late_rows_remove(const Mirror *mirror, Oid relid)
 	boundary = mirror_latest_boundary(mirror);
 
 	/*
-	 * See may_leave_cold_copy().  A restore truncates tables before it loads
+	 * See may_have_cold_copy().  A restore truncates tables before it loads
 	 * them.
 	 */
 	if (boundary.is_lost && !IsLogicalWorker() && !restored_rows_come_from_owner(mirror->source))
 		boundary.value = DT_NOEND;
 	if (restored_rows_may_repeat(mirror, relid, &boundary, GetLatestSnapshot()))
-		mirror_state_mark_stale(mirror->target, MIRROR_DOUBTFUL_ROWS, true);
+		mirror_state_mark_doubt(mirror->target, true);
 }
 
 static void

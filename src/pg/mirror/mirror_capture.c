@@ -27,6 +27,7 @@
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/late_rows.h"
+#include "pg/mirror/loaded_rows.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_triggers.h"
@@ -55,7 +56,7 @@ typedef struct Capture
 	AttrNumber	tiering_attnum;
 	Boundary	ceiling;		/* has only a type and a value */
 	TimestampTz ceiling_expires;
-	Timestamp	doubt_limit;	/* see may_leave_cold_copy() */
+	Timestamp	doubt_limit;	/* see may_have_cold_copy() */
 	bool		accepts_old_rows;	/* see check_without_key() */
 
 	/* The subtransaction that has last marked the mirror as stale, and when */
@@ -215,8 +216,8 @@ changes_key(const AttrNumber *attnums, TupleDesc desc, TupleTableSlot *old, Tupl
 
 /*
  * A cascade or a concurrent DROP INDEX can leave a source with only a key that cold rows cannot be
- * found by.  Any row as old as they are could then duplicate one.  After a restore, such a row would
- * be taken for the copy of an equal cold row.
+ * found by.  Any row as old as they are could then duplicate one.  After a load of the mirror, such a
+ * row would be taken for the copy of an equal cold row.
  */
 static void
 check_without_key(Capture *capture, TupleTableSlot *row)
@@ -225,11 +226,11 @@ check_without_key(Capture *capture, TupleTableSlot *row)
 	MirrorState state = mirror_state_read(mirror->target, NULL);
 	Boundary	boundary = boundary_of(mirror, &state);
 
-	if (!state.is_restored && !OidIsValid(mirror_unusable_key(mirror, false)))
+	if (!state.is_loaded && !OidIsValid(mirror_unusable_key(mirror, false)))
 		capture->accepts_old_rows = true;
 	else if (boundary_row_is_in(&boundary, row, capture->tiering_attnum, (TimeSpan) {DT_NOBEGIN, boundary.value}))
 	{
-		restored_rows_check(mirror, &state);
+		loaded_rows_check(mirror, &state);
 		mirror_check_tiering_key(mirror, false);
 	}
 }
@@ -278,34 +279,44 @@ note_new_key(Capture *capture, TupleTableSlot *row, HeapTuple tuple)
 }
 
 /*
- * Could the lake have a copy of this removed row that would pass for a cold one?  A queued key
- * prevents that, but restoring the boundary replaces the queue.  A subscriber relies on this,
- * because its publisher's evictions arrive as deletions.
+ * Could the lake have a copy of this row that would pass for a cold one?  A queued key prevents
+ * that, but restoring the boundary replaces the queue.  A subscriber relies on this, because its
+ * publisher's evictions arrive as deletions.
  */
 static bool
-may_leave_cold_copy(Capture *capture, const TriggerData *data)
+may_have_cold_copy(Capture *capture, TupleTableSlot *row)
 {
-	return !TRIGGER_FIRED_BY_INSERT(data->tg_event) && may_be_late(capture, data->tg_trigslot) &&
-		boundary_row_is_in(&capture->ceiling, data->tg_trigslot, capture->tiering_attnum,
+	return may_be_late(capture, row) &&
+		boundary_row_is_in(&capture->ceiling, row, capture->tiering_attnum,
 						   (TimeSpan) {DT_NOBEGIN, capture->doubt_limit});
 }
 
 static void
-mark_stale_once(Capture *capture, const TriggerData *data, StaleKind kind)
+mark_stale_once(Capture *capture, StaleKind kind)
 {
 	bool		is_marked = capture->marked_by == GetCurrentTransactionId() &&
 		capture->marked_generation == mirror_state_generation;
 
-	if (TRIGGER_FIRED_BY_INSERT(data->tg_event) && !(is_marked && capture->marked_kind == MIRROR_RESTORED_ROWS) &&
-		session_restores_dump() && restored_rows_may_be_cold(capture->target, capture->relid, data->tg_trigslot))
-		kind = MIRROR_RESTORED_ROWS;
 	if (is_marked && (kind == MIRROR_ALL_ROWS || kind == capture->marked_kind))
 		return;
 	extension_check_version();
-	mirror_state_mark_stale(capture->target, kind, false);
+	if (kind == MIRROR_DOUBTFUL_ROWS)
+		mirror_state_mark_doubt(capture->target, false);
+	else
+		mirror_state_mark_stale(capture->target, kind, false);
 	capture->marked_kind = kind;
 	capture->marked_by = GetCurrentTransactionId();
 	capture->marked_generation = mirror_state_generation;
+}
+
+/* The lake may already have a restored row.  If the boundary is not known, restoring it sets the mark. */
+static void
+note_restored_row(Capture *capture, TupleTableSlot *row)
+{
+	bool		may_be_cold = may_have_cold_copy(capture, row) && capture->doubt_limit != DT_NOEND &&
+		restored_rows_come_from_owner(capture->target);
+
+	mark_stale_once(capture, may_be_cold ? MIRROR_RESTORED_ROWS : MIRROR_ALL_ROWS);
 }
 
 static void
@@ -316,18 +327,14 @@ capture_row(const TriggerData *data)
 
 	if (queue == NULL)
 		return;
-	if (may_leave_cold_copy(capture, data))
-		mark_stale_once(capture, data, MIRROR_DOUBTFUL_ROWS);
+	if (!TRIGGER_FIRED_BY_INSERT(data->tg_event) && may_have_cold_copy(capture, data->tg_trigslot))
+		mark_stale_once(capture, MIRROR_DOUBTFUL_ROWS);
 	if (!capture->has_key && TRIGGER_FIRED_BY_UPDATE(data->tg_event))
 		note_new_key(capture, data->tg_newslot, data->tg_newtuple);
-
-	/*
-	 * A data-only restore also brings back the lake table that has these
-	 * rows.
-	 */
-	if (capture->attnums == NULL ||
-		(!capture->has_key && (!TRIGGER_FIRED_BY_INSERT(data->tg_event) || session_restores_dump())))
-		mark_stale_once(capture, data, MIRROR_ALL_ROWS);
+	if (!capture->has_key && TRIGGER_FIRED_BY_INSERT(data->tg_event) && session_restores_dump())
+		note_restored_row(capture, data->tg_trigslot);
+	else if (capture->attnums == NULL || (!capture->has_key && !TRIGGER_FIRED_BY_INSERT(data->tg_event)))
+		mark_stale_once(capture, MIRROR_ALL_ROWS);
 	else
 	{
 		mirror_queue_insert(queue, capture->attnums, data->tg_trigslot);

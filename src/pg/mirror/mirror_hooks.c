@@ -14,11 +14,11 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/executor/modify/inserter.h"
+#include "pg/mirror/loaded_rows.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/own_columns.h"
-#include "pg/mirror/restored_rows.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/replica.h"
@@ -171,7 +171,7 @@ check_change(const LakeRelation *relation)
 		privilege_check_rows(relation->relid, InvalidOid);
 	if (!is_mirror(relation->relid))
 		return;
-	if (writer != NULL ? mirror_writer_is_in_trigger(writer) : !restored_rows_begin_load(relation))
+	if (writer != NULL ? mirror_writer_is_in_trigger(writer) : !loaded_rows_begin(relation))
 		reject_change(relation);
 	(void) mirror_writer_check_database(relation);
 }
@@ -324,7 +324,7 @@ append_row(const Inserter *inserter, TupleTableSlot *row)
 	}
 	PG_END_TRY();
 	if (!is_added && writer == &loader)
-		restored_rows_check_skipped(writer->mirror, row, writer->rejection);
+		loaded_rows_check_skipped(writer->mirror, row, writer->rejection);
 	return is_added;
 }
 

@@ -128,8 +128,7 @@ mirror_visit_old_keys(const Mirror *mirror, Oid relid, RowCallback callback)
 	if (!mirror->has_key || !state.is_tiered || state.tiering.boundary == DT_NOBEGIN)
 		return;
 	boundary = boundary_of(mirror, &state);
-	sql = psprintf("%s WHERE %s", mirror_rows_sql(&scope, relid, key),
-				   boundary_sql(&boundary, "<", boundary.value));
+	sql = boundary_rows_sql(&scope, relid, key, &boundary);
 	PushActiveSnapshot(GetLatestSnapshot());
 	(void) mirror_run_query(mirror, internal_select(&scope, sql, mirror_column_types(mirror->queue, key)),
 							callback, unconstify(Mirror *, mirror));

@@ -51,7 +51,6 @@ enum
 	STATE_EXPIRED_AT,
 	STATE_EVICTED_REFRESH,
 	STATE_EVICTION,
-	STATE_IS_FROM_DUMP,
 	STATE_COLUMNS
 };
 
@@ -73,7 +72,9 @@ add_stale_rows(MirrorState *state, StaleKind kind, Datum bounds)
 	StaleRows	rows = {kind, bounds == 0 ? NULL : DatumGetByteaPCopy(bounds)};
 
 	state->is_restored |= kind == MIRROR_RESTORED_ROWS;
-	state->is_doubtful |= kind == MIRROR_DOUBTFUL_ROWS;
+	state->is_loaded |= kind == MIRROR_LOADED_ROWS;
+	state->is_contested |= kind == MIRROR_CONTESTED_ROWS;
+	state->is_doubtful |= kind == MIRROR_DOUBTFUL_ROWS || state->is_contested;
 	if (rows.bounds != NULL || state->stale == NIL || ((StaleRows *) llast(state->stale))->kind != kind)
 		state->stale = lappend_copy(state->stale, rows);
 }
@@ -107,7 +108,6 @@ mirror_state_read(Oid target, Snapshot snapshot)
 			state.tiering.expired_at = DatumGetTimestampTz(values[STATE_EXPIRED_AT]);
 			state.tiering.refresh = DatumGetInt64(values[STATE_EVICTED_REFRESH]);
 			state.tiering.eviction = DatumGetInt64(values[STATE_EVICTION]);
-			state.tiering.is_from_dump = DatumGetBool(values[STATE_IS_FROM_DUMP]);
 		}
 		if (nulls[STATE_REFRESH])
 			continue;
@@ -136,8 +136,7 @@ insert_row(Relation rel, Oid target, const MirrorState *state, StaleRows stale)
 		[STATE_RESUME_AT] = TimestampTzGetDatum(state->tiering.resume_at),
 		[STATE_EXPIRED_AT] = TimestampTzGetDatum(state->tiering.expired_at),
 		[STATE_EVICTED_REFRESH] = Int64GetDatum(state->tiering.refresh),
-		[STATE_EVICTION] = Int64GetDatum(state->tiering.eviction),
-		[STATE_IS_FROM_DUMP] = BoolGetDatum(state->tiering.is_from_dump)
+		[STATE_EVICTION] = Int64GetDatum(state->tiering.eviction)
 	};
 	bool		is_tiering = state->is_tiered && !state->is_copied;
 	bool		nulls[STATE_COLUMNS] = {
@@ -217,8 +216,15 @@ mirror_state_mark_stale(Oid target, StaleKind kind, bool ignores_snapshots)
 	mark_stale(target, (StaleRows) {kind}, ignores_snapshots);
 
 	/* The triggers cache whether they must check old rows. */
-	if (kind == MIRROR_RESTORED_ROWS)
+	if (kind == MIRROR_LOADED_ROWS)
 		CacheInvalidateRelcacheByRelid(mirror_get(target)->source);
+}
+
+void
+mirror_state_mark_doubt(Oid target, bool ignores_snapshots)
+{
+	mirror_state_mark_stale(target, mirror_state_read(target, NULL).is_restored ? MIRROR_CONTESTED_ROWS : MIRROR_DOUBTFUL_ROWS,
+							ignores_snapshots);
 }
 
 void
@@ -228,7 +234,7 @@ mirror_state_mark_bounds(Oid target, bytea *bounds)
 }
 
 void
-mirror_state_clear_doubt(Oid target)
+mirror_state_clear(Oid target, StaleKind kind)
 {
 	Relation	rel = private_table_open("mirror_state", RowExclusiveLock);
 	SysScanDesc scan = begin_scan(rel, target, NULL);
@@ -241,7 +247,7 @@ mirror_state_clear_doubt(Oid target)
 		bool		nulls[STATE_COLUMNS];
 
 		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
-		if (DatumGetChar(values[STATE_STALE]) != MIRROR_DOUBTFUL_ROWS)
+		if (DatumGetChar(values[STATE_STALE]) != kind)
 			continue;
 		values[STATE_STALE] = CharGetDatum(MIRROR_ALL_ROWS);
 		extension_table_delete(rel, &tuple->t_self);

@@ -47,8 +47,12 @@ typedef enum StaleKind
 	MIRROR_NO_ROWS = 'n',		/* a refresh is needed all the same */
 	MIRROR_BOUNDED_ROWS = 'b',	/* those of a partition */
 	MIRROR_SHORT_KEYS = 'k',	/* those queued without the tiering column */
+	MIRROR_DUMPED_ROWS = 'u',	/* all, in case a restore has not left them as
+								 * they were dumped */
 	MIRROR_RESTORED_ROWS = 'r', /* all; see restored_rows.c */
+	MIRROR_LOADED_ROWS = 'l',	/* all; see loaded_rows.c */
 	MIRROR_DOUBTFUL_ROWS = 'd', /* all; see MirrorState.is_doubtful */
+	MIRROR_CONTESTED_ROWS = 'c',	/* all; see MirrorState.is_contested */
 	MIRROR_ALL_ROWS = 'a'
 } StaleKind;
 
@@ -69,8 +73,6 @@ typedef struct TieringState
 	int64		refresh;		/* the last one that an eviction relied on */
 	int64		eviction;		/* the last eviction or takeover; these are
 								 * numbered with the refreshes */
-	bool		is_from_dump;	/* has no row become cold since a dump
-								 * supplied this? */
 } TieringState;
 
 typedef struct MirrorState
@@ -80,14 +82,16 @@ typedef struct MirrorState
 	int64		changes;		/* commands so far that ignored snapshots */
 	List	   *stale;			/* StaleRows */
 	bool		is_restored;	/* is MIRROR_RESTORED_ROWS among them? */
+	bool		is_loaded;		/* likewise for MIRROR_LOADED_ROWS */
 	TimestampTz stale_since;	/* when the first was recorded, or DT_NOEND */
 
 	/*
 	 * Is MIRROR_DOUBTFUL_ROWS among them?  A command has then assumed that it
-	 * affected no cold row: the boundary was unknown, or it changed a late
-	 * row without a key.  If that proves uncertain, the owner must decide.
+	 * affected no cold row, for example because the boundary was unknown.  If
+	 * a crash or a restore makes that uncertain, the owner must decide.
 	 */
 	bool		is_doubtful;
+	bool		is_contested;	/* has that happened?  Implies is_doubtful. */
 
 	bool		is_tiered;
 	TieringState tiering;		/* valid if is_tiered is set */
@@ -113,11 +117,14 @@ extern void mirror_state_replace(Oid target, Snapshot snapshot, const MirrorStat
  */
 extern void mirror_state_mark_stale(Oid target, StaleKind kind, bool ignores_snapshots);
 
+/* Likewise for MIRROR_DOUBTFUL_ROWS, or for MIRROR_CONTESTED_ROWS if rows have been restored. */
+extern void mirror_state_mark_doubt(Oid target, bool ignores_snapshots);
+
 /* Likewise for MIRROR_BOUNDED_ROWS, which always ignore snapshots. */
 extern void mirror_state_mark_bounds(Oid target, bytea *bounds);
 
-/* Turns MIRROR_DOUBTFUL_ROWS into MIRROR_ALL_ROWS.  The caller must exclude refreshes. */
-extern void mirror_state_clear_doubt(Oid target);
+/* Turns the marks of one kind into MIRROR_ALL_ROWS.  The caller must exclude refreshes. */
+extern void mirror_state_clear(Oid target, StaleKind kind);
 
 /* Replaces the latest state of tiering.  The caller must exclude refreshes. */
 extern void mirror_state_set_tiering(Oid target, const TieringState *tiering);

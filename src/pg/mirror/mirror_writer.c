@@ -80,7 +80,7 @@ mirror_writer_check_database(const LakeRelation *relation)
 
 	/* Neither a table of 0.6.0 nor a placeholder has the property. */
 	state = mirror_state_read(relation->relid, NULL);
-	if (recorded == NULL && (state.is_copied || state.is_restored || relation->snapshot == NULL))
+	if (recorded == NULL && (state.is_copied || state.is_loaded || relation->snapshot == NULL))
 		return false;
 
 	/* A claim that was made before the mirror was restored does not cover it. */

@@ -26,6 +26,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/mirror/evolve.h"
+#include "pg/mirror/loaded_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
@@ -52,7 +53,7 @@ typedef struct Refresh
 	Boundary	boundary;
 	int64		entries;
 	bool		copies_all;		/* whatever the state says? */
-	bool		is_ahead;		/* see MirrorVersion */
+	bool		may_repeat_rows;	/* see restored_rows_may_be_cold() */
 	bool		is_embedded;	/* will the transaction do more with the
 								 * mirror? */
 	MirrorWriter writer;
@@ -75,7 +76,8 @@ refresh_lock(Oid target)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("trigger \"%s\" on table \"%s\" is missing or disabled",
-					   mirror_trigger_name(mirror->name, false), get_rel_name(mirror->source)));
+					   mirror_trigger_name(mirror->name, false), get_rel_name(mirror->source)),
+				errhint("Finish the restore that has dropped it, or run ALTER TABLE ... ENABLE TRIGGER USER."));
 	mirror_check_source(mirror->source);
 	mirror_check_target_triggers(target);
 	return mirror;
@@ -203,9 +205,7 @@ restore_version(Refresh *refresh)
 	 * doubt, nor may readers return to a version that lacks the queue's
 	 * changes.
 	 */
-	refresh->is_ahead = version.is_ahead;
-	if (version.is_ahead || refresh->state.is_restored)
-		restored_rows_check_doubt(refresh->mirror, &refresh->state);
+	refresh->may_repeat_rows = restored_rows_may_be_cold(refresh->mirror, &refresh->state, version.is_ahead, refresh->snapshot);
 	if (version.is_ahead || version.omits_commits)
 		refresh->state.refresh = version.last_refresh;
 	if (!version.is_found || version.is_changed || (wanted == -1 && head != -1) ||
@@ -346,7 +346,7 @@ run_refresh(void *arg)
 	if (refresh->state.stale != NIL)
 		mirror_check_source(mirror->source);
 	if (refresh->is_embedded)
-		restored_rows_check(mirror, &refresh->state);
+		loaded_rows_check(mirror, &refresh->state);
 	refresh->entries = mirror_queue_count(mirror, refresh->snapshot, PG_INT64_MAX);
 	if (may_await_data(refresh))
 		return;
@@ -356,13 +356,13 @@ run_refresh(void *arg)
 		return;
 
 	/* Our snapshot would not see the fields that are added below. */
-	if (refresh->is_ahead && !refresh->state.is_restored)
-		restored_rows_check_late(mirror, &refresh->boundary);
+	if (refresh->may_repeat_rows)
+		restored_rows_check_times(mirror, &refresh->boundary);
 	if (mirror_evolve(mirror))
 		refresh->copies_all = true;
-	if (refresh->state.is_restored)
+	if (refresh->state.is_loaded)
 	{
-		refresh->result.deleted_rows = restored_rows_settle(mirror, &refresh->writer.boundary);
+		refresh->result.deleted_rows = loaded_rows_settle(mirror, &refresh->writer.boundary);
 		refresh->boundary = refresh->writer.boundary;
 	}
 	write_rows(refresh);
@@ -507,8 +507,6 @@ refresh_note_eviction(const Mirror *mirror, TieringState *tiering)
 {
 	MirrorState state = mirror_state_read(mirror->target, NULL);
 	MirrorVersion version = refresh_find_version(mirror, &state);
-
-	tiering->is_from_dump = false;
 
 	/* The original can give the same number to another eviction. */
 	tiering->eviction = version.has_other_writer ? state.tiering.eviction : version.next_number;

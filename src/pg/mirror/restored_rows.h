@@ -1,49 +1,38 @@
 /*
- * Telling cold rows from hot ones after a dump has supplied the rows of a source or its mirror.
+ * Keeping a restore of a tiered source from repeating or overwriting its cold rows.
+ *
+ * A row is "old" if it is below the boundary.
  */
 #ifndef LAKE_RESTORED_ROWS_H
 #define LAKE_RESTORED_ROWS_H
 
 #include "pg/mirror/boundary.h"
 
-/* If the owner is restoring a dump into the empty lake table of a mirror, prepares for it. */
-extern bool restored_rows_begin_load(const LakeRelation *relation);
-
 /* Is this session restoring a dump, with the privileges of the table's owner? */
 extern bool restored_rows_come_from_owner(Oid relid);
 
-/* Does a source or partition have rows below the boundary, with no key or known boundary to tell them from cold ones? */
+/* Records that a restore may replace the rows of the source. */
+extern void restored_rows_mark(const Mirror *mirror);
+
+/* Does a source or partition have old rows, with no key or known boundary to tell them from cold ones? */
 extern bool restored_rows_may_repeat(const Mirror *mirror, Oid relid, const Boundary *boundary, Snapshot snapshot);
 
-/* Marks all rows of a restored source as stale. */
-extern void restored_rows_mark_source(const Mirror *mirror);
-
-/* Is the owner restoring a row of this table that may have become cold since the dump? */
-extern bool restored_rows_may_be_cold(Oid target, Oid relid, TupleTableSlot *row);
-
-/* Raises 55000 if the cold rows are not known until the next refresh. */
-extern void restored_rows_check(const Mirror *mirror, const MirrorState *state);
+/* Does the source have an old row for which the queue has no entry? */
+extern bool restored_rows_are_unqueued(const Mirror *mirror, const Boundary *boundary, Snapshot snapshot);
 
 /* Raises 55000 if state->is_doubtful is set.  Call this on learning that the lake may have more cold rows. */
 extern void restored_rows_check_doubt(const Mirror *mirror, const MirrorState *state);
 
-/* Returns a non-negative checksum of the times below a limit in the queue, under the active snapshot. */
-extern int64 restored_rows_checksum(const Mirror *mirror, Timestamp limit);
-
-/* Raises 55000 if a source without a key has rows below the boundary, and not those with that checksum. */
-extern void restored_rows_verify(const Mirror *mirror, const Boundary *boundary, int64 checksum);
-
-/* Raises 55000 in a refresh if a late row without a key has the time of a cold row; see MirrorVersion.is_ahead. */
-extern void restored_rows_check_late(const Mirror *mirror, const Boundary *boundary);
-
 /*
- * Deletes the lake's copies of the source's rows below the boundary, and returns their number.
- * This is part of a refresh of all rows.  It may lower *boundary, and advances the command ID of
- * the active snapshot.  Raises 55000 if those copies cannot be identified.
+ * Could a restore or a crash have left copies of cold rows in a source without a key?  is_ahead comes
+ * from MirrorVersion.  Raises 55000 if either has put the cold rows in doubt.
  */
-extern uint64 restored_rows_settle(const Mirror *mirror, Boundary *boundary);
+extern bool restored_rows_may_be_cold(const Mirror *mirror, const MirrorState *state, bool is_ahead, Snapshot snapshot);
 
-/* Rethrows the error for a loaded row that the lake table cannot hold, unless the source has that row. */
-extern void restored_rows_check_skipped(const Mirror *mirror, TupleTableSlot *row, ErrorData *error);
+/* Raises 55000 in a query that could then return a row twice. */
+extern _Noreturn void restored_rows_throw_unrefreshed(const Mirror *mirror);
+
+/* Raises 55000 in a refresh if one of the source's old rows has the time of a cold row. */
+extern void restored_rows_check_times(const Mirror *mirror, const Boundary *boundary);
 
 #endif							/* LAKE_RESTORED_ROWS_H */

@@ -212,7 +212,7 @@ stale_rows_sql(QueryScope *scope, const Mirror *mirror, const MirrorState *state
 	/* The other marks can refer to a former source or tiering column. */
 	foreach_ptr(const StaleRows, rows, state->stale)
 	{
-		if (rows->kind == MIRROR_ALL_ROWS || rows->kind == MIRROR_RESTORED_ROWS || rows->kind == MIRROR_DOUBTFUL_ROWS)
+		if (rows->kind != MIRROR_NO_ROWS && rows->kind != MIRROR_BOUNDED_ROWS && rows->kind != MIRROR_SHORT_KEYS)
 			return "true";
 	}
 	foreach_ptr(const StaleRows, rows, state->stale)

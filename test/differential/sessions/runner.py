@@ -64,7 +64,7 @@ class Runner:
         self.mirror = ""            # the definition of m
         self.has_retention = False
         self.locks_tables = False
-        self.migrated = 0           # the instant of the last DDL on m
+        self.migrated = 0           # the instant of the last change of m that ignores snapshots
         self.trace = []
 
     def close(self):
@@ -186,7 +186,9 @@ class Runner:
                 other.may_conflict = True
 
     def check_success(self, block, statement, result):
-        block.has_migrated |= statement.kind == "migrate"
+        # In an external catalog, cold rows have the version that the transaction first reads.
+        block.has_migrated |= statement.kind == "migrate" or (
+            statement.kind == "source" and "m_lake" in statement.sql and "'file'" in self.mirror)
         if statement.kind in ("", "ddl", "history"):
             self.model.check(statement, result)
         elif statement.kind == "compare":
@@ -275,12 +277,24 @@ class Runner:
             raise twins.Failure("a copy has changed the original's lake tables", method)
         self.check_rows(self.scheduler.monitor)
 
+    def reinsert_late_rows(self):
+        """Follows the hint if restored rows without a key have the times of cold rows.  None is a copy here."""
+        connection = self.scheduler.monitor
+        result = twins.execute(connection, "CALL lake.refresh_mirrors()")
+        if result.state and (old := re.search("Move the source's rows with (.*) to another table", result.message)):
+            for sql in (f"CREATE TEMP TABLE old AS SELECT * FROM m WHERE {old[1]}; DELETE FROM m WHERE {old[1]}",
+                        "SELECT lake.accept_cold_rows('m')", "CALL lake.refresh_mirrors()",
+                        "INSERT INTO m TABLE old; DROP TABLE old"):
+                require(connection, sql)
+
     def restore(self, method):
         if method == "source":
             databases.restore_source()
         else:
             databases.restore(method)
         self.reconnect()
+        if method == "source":
+            self.reinsert_late_rows()
         if method in ("source", "rows"):
             require(self.scheduler.monitor, "CALL lake.refresh_mirrors()")
         self.check_rows(self.scheduler.monitor)

@@ -11,7 +11,8 @@
  * 2. Rows that join or leave the source are marked as stale in the same transaction.  Those that
  * leave a tiered source can become cold instead (cold_partition.c).
  *
- * 3. A trigger that is disabled or dropped is restored before the command ends.
+ * 3. A trigger that is disabled or dropped is restored before the command ends, except during the
+ * restore of a dump (source_restore.c).
  *
  * 4. If the source gets a part whose changes cannot be queued, all rows are marked as stale.
  * They stay so, because refresh_lock() refuses such a source.
@@ -43,13 +44,12 @@
 #include "pg/mirror/ddl/follow_columns.h"
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/ddl/mirror_dump.h"
+#include "pg/mirror/ddl/source_restore.h"
 #include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_objects.h"
-#include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/refresh.h"
-#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/cold_partition.h"
@@ -59,7 +59,6 @@
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
-#include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_follow_source);
 
@@ -108,19 +107,11 @@ partition_clause(const Node *statement)
 
 /* ---- before the command ---- */
 
-/* A dump creates the triggers after the tables, and with --clean drops them first. */
-static bool
-is_being_restored(const Mirror *mirror)
-{
-	return session_restores_dump() &&
-		!OidIsValid(get_trigger_oid(mirror->source, mirror_trigger_name(mirror->name, false), true));
-}
-
 static bool
 is_tiered(const Mirror *mirror)
 {
 	return mirror != NULL && mirror->tiering_column != NULL && OidIsValid(mirror->owner) &&
-		!is_being_restored(mirror);
+		!source_restore_is_running(mirror);
 }
 
 static void
@@ -298,80 +289,23 @@ before_drop_many(const Node *statement)
 	}
 }
 
-/*
- * lake_try callback; arg is a Mirror.  Only the queue tells deleted old rows from cold ones.  Without a key,
- * late rows must reach the lake, or a restored one could be taken for the copy of an equal cold row.
- */
-static void
-apply_old_entries(void *arg)
-{
-	const Mirror *mirror = arg;
-	Boundary	boundary;
-	TimeSpan	late = {DT_NOBEGIN};
-
-	boundary = mirror_latest_boundary(mirror);
-	late.to = boundary.value;
-	PushActiveSnapshot(GetLatestSnapshot());
-	if (mirror_queue_has_span(mirror, &boundary, late, GetActiveSnapshot()) ||
-		restored_rows_may_repeat(mirror, mirror->source, &boundary, GetActiveSnapshot()))
-	{
-		TieringState tiering;
-
-		(void) refresh_embedded(mirror_of_target(mirror->target), GetActiveSnapshot(), late);
-
-		/* The restore may now load copies of cold rows. */
-		tiering = mirror_state_read(mirror->target, NULL).tiering;
-		tiering.is_from_dump &= mirror->has_key;
-		mirror_state_set_tiering(mirror->target, &tiering);
-	}
-	PopActiveSnapshot();
-}
-
 static bool
 may_drop(Oid relid)
 {
 	return privilege_is_owner(relid, GetUserId()) || compat_owns_namespace(get_rel_namespace(relid), GetUserId());
 }
 
-/* A restore would ignore an error of DROP TABLE, and load its rows into the old table. */
 static void
 release_source(Mirror *mirror, Oid dropped)
 {
-	const ErrorData *error;
-
 	mirror_check_not_nested();
 	mirror_lock_definition(mirror);
 	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
-	if (!is_being_restored(mirror) || !OidIsValid(relation_owner(dropped)) || !may_drop(dropped))
+	if (!source_restore_is_running(mirror) || !OidIsValid(relation_owner(dropped)) || !may_drop(dropped))
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				errmsg("could not serialize access due to concurrent change of a mirror"));
-
-	/* A transaction that wrote those rows could not go on to drop the server. */
-	if (!mirror->has_key && IsTransactionBlock())
-		late_rows_remove(mirror, mirror->source);
-	else if (mirror_has_cold_rows(mirror) && (error = lake_try(apply_old_entries, mirror)) != NULL)
-		ereport(WARNING,
-				errmsg("could not refresh mirror \"%s\": %s", get_rel_name(mirror->target), error_text(error)),
-				mirror->has_key ?
-				errdetail("Old rows that have been deleted since its last refresh may return as cold rows.") :
-				errdetail("Restored rows that equal cold ones will be taken for their copies."));
-	mirror_release_source(mirror);
-}
-
-/*
- * A restore drops the partitions first, with their late rows.  If a view then keeps it from dropping
- * the source, the restored rows must still be matched with the cold ones.
- */
-static void
-release_keyless_ancestors(Oid relid)
-{
-	foreach_ptr(Mirror, mirror, get_rel_relispartition(relid) ? mirrors_containing(relid) : NIL)
-	{
-		if (!mirror->has_key && is_being_restored(mirror) && mirror_has_cold_rows(mirror) &&
-			restored_rows_come_from_owner(mirror->source))
-			release_source(mirror, relid);
-	}
+	source_restore_release(mirror);
 }
 
 static void
@@ -386,12 +320,11 @@ before_drop_table(const Node *statement, const RangeVar *name)
 		ListCell   *cell;
 
 		lock_order_lock_targets(relid);
-		release_keyless_ancestors(relid);
 		foreach(cell, with_descendants(list_make1_oid(relid)))
 		{
 			Mirror	   *mirror = mirror_of_source(lfirst_oid(cell));
 
-			if (mirror != NULL && is_being_restored(mirror))
+			if (mirror != NULL && source_restore_is_running(mirror))
 				release_source(mirror, relid);
 			else if (is_tiered(mirror))
 				source_leaves(statement, mirror);
@@ -511,14 +444,22 @@ check_tables(Oid relid, const Command *command)
 {
 	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 	{
+		bool		is_restore = source_restore_is_running(mirror) && command->tag != CMDTAG_ALTER_TRIGGER;
+
 		/*
 		 * A cascade spares our triggers, and must not fail for those of
 		 * another owner.
 		 */
-		if (!is_being_restored(mirror) && (!command->is_drop || command->tag == CMDTAG_DROP_TRIGGER))
-			mirror_create_triggers(mirror, mirror_source_tables(relid, AccessShareLock));
-		if (((command->is_drop || command->tag == CMDTAG_ALTER_TRIGGER) && is_being_restored(mirror)) ||
-			mirror_find_obstacle(relid) != NULL)
+		if (!is_restore && (!command->is_drop || command->tag == CMDTAG_DROP_TRIGGER))
+		{
+			List	   *tables = mirror_source_tables(relid, AccessShareLock);
+			bool		resumes = relid == mirror->source && !mirror_is_tracking(mirror);
+
+			mirror_create_triggers(mirror, tables);
+			if (resumes)
+				source_restore_end(mirror);
+		}
+		if ((is_restore && command->is_drop) || mirror_find_obstacle(relid) != NULL)
 			mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	}
 }
@@ -742,38 +683,6 @@ table_dropped(Oid relid, const Command *command)
 	}
 }
 
-/*
- * A restore has dropped or recreated the row trigger of a table.  If a view keeps it from dropping
- * a source in between, it loads rows unnoticed, and some of them may have become cold since the dump.
- */
-static void
-follow_restored_trigger(Oid relid, bool is_drop)
-{
-	const Mirror *mirror = mirror_of_source(relid);
-	TieringState tiering;
-	Boundary	boundary;
-
-	if (mirror == NULL || mirror->has_key || !OidIsValid(mirror->owner) || !mirror_has_cold_rows(mirror) ||
-		!restored_rows_come_from_owner(relid))
-		return;
-	tiering = mirror_state_read(mirror->target, NULL).tiering;
-	boundary = mirror_latest_boundary(mirror);
-	if (is_drop)
-	{
-		/* Only a boundary that this restore supplies describes its rows. */
-		tiering.is_from_dump = false;
-		mirror_state_set_tiering(mirror->target, &tiering);
-	}
-	else if (!tiering.is_from_dump)
-	{
-		restored_rows_mark_source(mirror);
-
-		/* A queued row could be taken for the copy of an equal cold row. */
-		if (mirror_queue_has_span(mirror, &boundary, (TimeSpan) {DT_NOBEGIN, boundary.value}, GetActiveSnapshot()))
-			late_rows_remove(mirror, relid);
-	}
-}
-
 /* Returns the table whose mirror an object of the command can affect, or InvalidOid. */
 static Oid
 affected_table(const ObjectAddress *object, const Command *command)
@@ -784,6 +693,7 @@ affected_table(const ObjectAddress *object, const Command *command)
 	if (object->classId == TriggerRelationId)
 	{
 		Form_pg_trigger trigger;
+		const Mirror *mirror;
 
 		row = system_row(TriggerRelationId, TriggerOidIndexId, object->objectId, snapshot);
 		trigger = row == NULL ? NULL : (Form_pg_trigger) GETSTRUCT(row);
@@ -799,10 +709,9 @@ affected_table(const ObjectAddress *object, const Command *command)
 			privilege_check_owner(trigger->tgrelid);
 			mirror_check_target_triggers(trigger->tgrelid);
 		}
-		if (mirror_trigger_label(trigger) != NULL &&
-			(command->tag == CMDTAG_DROP_TRIGGER ||
-			 system_row(TriggerRelationId, TriggerOidIndexId, object->objectId, command->before) == NULL))
-			follow_restored_trigger(trigger->tgrelid, command->is_drop);
+		if (command->tag == CMDTAG_DROP_TRIGGER && mirror_trigger_label(trigger) != NULL &&
+			(mirror = mirror_of_source(trigger->tgrelid)) != NULL && source_restore_is_running(mirror))
+			source_restore_begin(mirror);
 		if (command->tag == CMDTAG_CREATE_TRIGGER && session_restores_dump() &&
 			mirror_trigger_label(trigger) != NULL)
 			mirror_adopt(trigger->tgrelid, mirror_trigger_label(trigger));

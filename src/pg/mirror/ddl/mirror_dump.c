@@ -8,7 +8,10 @@
  * is enough for a mirror without state.
  *
  * 2. The data has the rows of lake.mirror_dump, which a function supplies and a trigger consumes:
- * one with the state of each mirror, followed by others with the entries of its queue.
+ * one with the state of each mirror, followed by others with the queue of a tiered one.
+ *
+ * 3. The source is loaded before it has triggers, and can lose or change rows unnoticed.  The
+ * first refresh therefore copies its hot rows again.
  *
  * A parallel restore, or one in several steps, can deliver the two in either order.  A dump
  * of only the source has just the trigger, which finds the mirror that DROP TABLE has left waiting.
@@ -33,7 +36,6 @@
 #include "utils/timestamp.h"
 #include "utils/varlena.h"
 
-#include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/create_mirror.h"
 #include "pg/mirror/ddl/mirror_dump.h"
 #include "pg/mirror/mirror_objects.h"
@@ -69,16 +71,11 @@ enum
 	DUMP_TIME_ZONE,
 	DUMP_BOUNDARY,
 	DUMP_REFRESH,
-	DUMP_IS_STALE,				/* null if hot rows may also be cold */
-	DUMP_ENTRIES,
 	DUMP_EVICTION,
-	DUMP_LATE_ROWS,				/* their checksum, or one of the values below */
+	DUMP_STALE,					/* see stale_kinds() */
+	DUMP_ENTRIES,
 	DUMP_COLUMNS
 };
-
-/* Stale rows need not be queued, so the queue's checksum would reject the dump's own source. */
-#define LATE_ROWS_IN_DOUBT (-1)
-#define LATE_ROWS_UNKNOWN (-2)
 
 typedef struct DumpRow
 {
@@ -143,14 +140,27 @@ may_read(Oid relid)
 	return pg_class_aclcheck_ext(relid, GetUserId(), ACL_SELECT, &is_missing) == ACLCHECK_OK;
 }
 
+/* Returns the letter of each StaleKind in a state. */
+static char *
+stale_kinds(const MirrorState *state)
+{
+	StringInfo	kinds = makeStringInfo();
+
+	foreach_ptr(const StaleRows, rows, state->stale)
+	{
+		if (strchr(kinds->data, rows->kind) == NULL)
+			appendStringInfoChar(kinds, rows->kind);
+	}
+	return kinds->data;
+}
+
 static void
 dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 {
 	MirrorState state = mirror_state_read(mirror->target, GetActiveSnapshot());
 	bool		sees_rows = privilege_is_owner(mirror->source, GetUserId()) ||
 		check_enable_rls(mirror->source, InvalidOid, true) != RLS_ENABLED;
-	bool		is_stale = state.stale != NIL || check_enable_rls(mirror->source, InvalidOid, true) == RLS_ENABLED ||
-		state.changes != mirror_state_read(mirror->target, NULL).changes;
+	StaleRows	all = {MIRROR_ALL_ROWS};
 	DumpRow		row = {
 		.result = result,
 		.values[DUMP_MIRROR] = table_text(mirror->target),
@@ -164,30 +174,23 @@ dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 		.values[DUMP_BOUNDARY] = TimestampGetDatum(state.tiering.boundary),
 		.values[DUMP_REFRESH] = Int64GetDatum(state.refresh),
 		.values[DUMP_EVICTION] = Int64GetDatum(state.tiering.eviction),
-		.values[DUMP_IS_STALE] = BoolGetDatum(is_stale),
 		.nulls[DUMP_TIERING_COLUMN] = mirror->tiering_column == NULL,
 		.nulls[DUMP_KEEP_LOCAL] = mirror->keep_local == NULL,
 		.nulls[DUMP_KEEP_LAKE] = mirror->keep_lake == NULL,
 		.nulls[DUMP_TIME_ZONE] = mirror->time_zone == NULL,
 		.nulls[DUMP_BOUNDARY] = !state.is_tiered,
 		.nulls[DUMP_REFRESH] = !state.is_copied,
-		.nulls[DUMP_IS_STALE] = state.is_restored,
 		.nulls[DUMP_ENTRIES] = true
 	};
 
-	if (state.is_doubtful)
-		row.values[DUMP_LATE_ROWS] = Int64GetDatum(LATE_ROWS_IN_DOUBT);
-	else if (state.stale != NIL)
-		row.values[DUMP_LATE_ROWS] = Int64GetDatum(LATE_ROWS_UNKNOWN);
-	else if (!mirror->has_key && state.is_tiered && mirror->tiering_column != NULL && sees_rows)
-		row.values[DUMP_LATE_ROWS] = Int64GetDatum(restored_rows_checksum(mirror, state.tiering.boundary));
+	if (check_enable_rls(mirror->source, InvalidOid, true) == RLS_ENABLED ||
+		state.changes != mirror_state_read(mirror->target, NULL).changes)
+		state.stale = lappend(state.stale, &all);
+	row.values[DUMP_STALE] = CStringGetTextDatum(stale_kinds(&state));
 	tuplestore_putvalues(result->setResult, result->setDesc, row.values, row.nulls);
 
-	/*
-	 * A copy does not find the rows below the boundary that have been
-	 * deleted.
-	 */
-	if (!is_stale || (mirror->has_key && state.is_tiered && sees_rows))
+	/* Only the queue tells late rows and deleted ones from cold rows. */
+	if (state.is_tiered && sees_rows)
 		mirror_queue_visit(mirror->queue, GetActiveSnapshot(), dump_entry, &row);
 	flush_entries(&row);
 }
@@ -297,7 +300,7 @@ adopt(void *arg)
 	tiering_set_policy(mirror, options_find_local(GetForeignTable(mirror->target)->options, "tiering_column"),
 					   mirror->keep_local, mirror->keep_lake, mirror->time_zone);
 	mirror_create_queue(mirror, mirror_choose_key(mirror), false);
-	restored_rows_mark_source(mirror);
+	restored_rows_mark(mirror);
 }
 
 /* One owner's mirror must not keep the others from being restored. */
@@ -336,20 +339,6 @@ mirror_adopt(Oid source, const char *name)
 		ereport(WARNING,
 				errmsg("table \"%s\" is no longer mirrored", get_rel_name(source)),
 				errdetail("Its mirror has not been restored with it, or has another owner."));
-}
-
-/* A source that was restored without its boundary may since have been changed, or come from another dump. */
-static void
-check_waiting_source(const Mirror *mirror, const MirrorState *state, const DumpRow *row)
-{
-	Boundary	boundary = boundary_of(mirror, state);
-
-	boundary.value = DatumGetTimestamp(row->values[DUMP_BOUNDARY]);
-	if (state->is_tiered || row->nulls[DUMP_BOUNDARY] || boundary.value == DT_NOBEGIN)
-		return;
-	restored_rows_check_doubt(mirror, state);
-	if (!mirror->has_key && DatumGetInt64(row->values[DUMP_LATE_ROWS]) >= 0 && !catalog_identity_has_dump())
-		restored_rows_verify(mirror, &boundary, DatumGetInt64(row->values[DUMP_LATE_ROWS]));
 }
 
 /*
@@ -401,7 +390,6 @@ static bool
 skip_known_state(const Mirror *mirror, const MirrorState *state, const DumpRow *row)
 {
 	int			order = compare_with_state(row, state);
-	bool		may_repeat;
 
 	if (order > 0 || state->refresh == 0 || (!state->is_tiered && row->nulls[DUMP_BOUNDARY]))
 		return false;
@@ -409,11 +397,29 @@ skip_known_state(const Mirror *mirror, const MirrorState *state, const DumpRow *
 		ereport(WARNING,
 				errmsg("mirror \"%s\" is newer than the dump", get_rel_name(mirror->target)),
 				errdetail("It keeps its tiering policy and its cold rows."));
-
-	/* A dump of the whole database has rows that may have become cold since. */
-	may_repeat = order < 0 && !mirror->has_key && mirror_has_cold_rows(mirror) && catalog_identity_has_dump();
-	mirror_state_mark_stale(mirror->target, may_repeat ? MIRROR_RESTORED_ROWS : MIRROR_ALL_ROWS, true);
+	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	return true;
+}
+
+/* Marks all rows as stale, and keeps what the former state and the dump's say about the cold rows. */
+static void
+restore_marks(const Mirror *mirror, const MirrorState *state, const char *dumped, bool is_new, bool has_cold_rows)
+{
+	static const StaleKind lasting[] = {
+		MIRROR_RESTORED_ROWS, MIRROR_LOADED_ROWS, MIRROR_DOUBTFUL_ROWS, MIRROR_CONTESTED_ROWS
+	};
+	const char *kinds = psprintf("%s%s", stale_kinds(state), mirror->tiering_column != NULL ? dumped : "");
+
+	mirror_state_mark_stale(mirror->target, is_new && dumped[0] == '\0' ? MIRROR_DUMPED_ROWS : MIRROR_ALL_ROWS, true);
+	for (int i = 0; i < lengthof(lasting); i++)
+	{
+		if (strchr(kinds, lasting[i]) != NULL)
+			mirror_state_mark_stale(mirror->target, lasting[i], true);
+	}
+
+	/* A source that precedes its boundary can have come from another dump. */
+	if (has_cold_rows && !is_new)
+		mirror_state_mark_stale(mirror->target, MIRROR_RESTORED_ROWS, true);
 }
 
 /* A registered mirror may have seen changes since, so its state and the dump's are merged. */
@@ -425,6 +431,8 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 	bool		keeps_queue = !is_new && mirror_has_key(mirror, key);
 	int64		refresh = DatumGetInt64(row->values[DUMP_REFRESH]);
 	int64		eviction = DatumGetInt64(row->values[DUMP_EVICTION]);
+	bool		has_cold_rows = !row->nulls[DUMP_BOUNDARY] && DatumGetTimestamp(row->values[DUMP_BOUNDARY]) != DT_NOBEGIN;
+	const char *stale = row->nulls[DUMP_STALE] ? "" : TextDatumGetCString(row->values[DUMP_STALE]);
 
 	if (!is_new && skip_known_state(mirror, &state, row))
 		return;
@@ -447,31 +455,26 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 			throw_mismatch();
 	}
 
-	if (!is_new)
-		check_waiting_source(mirror, &state, row);
+	/* The source may have been changed while its boundary was unknown. */
+	if (!is_new && !state.is_tiered && has_cold_rows)
+		restored_rows_check_doubt(mirror, &state);
 	check_recalled_source(mirror, &state, row);
 
 	/*
 	 * A subscriber has queued the publisher's evictions as deletions, which
 	 * would remove those rows from the lake.  The dump has the right entries.
 	 */
-	if (keeps_queue && mirror->has_key && !row->nulls[DUMP_BOUNDARY] && refresh >= state.refresh)
+	if (keeps_queue && !row->nulls[DUMP_BOUNDARY] && refresh >= state.refresh)
 		mirror_queue_clear(mirror, GetActiveSnapshot());
 	state.is_copied |= !row->nulls[DUMP_REFRESH];
 	state.refresh = Max(state.refresh, refresh);
 
 	/* Rows may have moved back, which the next refresh must then record. */
-	if (refresh > 0 && DatumGetBool(row->values[DUMP_IS_STALE]))
+	if (refresh > 0 && stale[0] != '\0')
 		state.tiering.drops++;
 	if (state.is_copied)
 		mirror_state_replace(mirror->target, NULL, &state);
-	if (state.is_restored || (row->nulls[DUMP_IS_STALE] && !row->nulls[DUMP_BOUNDARY]))
-		mirror_state_mark_stale(mirror->target, MIRROR_RESTORED_ROWS, true);
-	else if (!is_new || DatumGetBool(row->values[DUMP_IS_STALE]))
-		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
-	if (state.is_doubtful || DatumGetInt64(row->values[DUMP_LATE_ROWS]) == LATE_ROWS_IN_DOUBT)
-		mirror_state_mark_stale(mirror->target, MIRROR_DOUBTFUL_ROWS, true);
-	state.tiering.is_from_dump = true;
+	restore_marks(mirror, &state, stale, is_new, has_cold_rows);
 	state.tiering.refresh = state.refresh;
 	state.tiering.eviction = eviction == MIRROR_UNCLAIMED_EVICTION ? eviction : Max(state.tiering.eviction, eviction);
 	state.tiering.boundary = Max(state.is_tiered ? state.tiering.boundary : DT_NOBEGIN,

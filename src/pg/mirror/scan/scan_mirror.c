@@ -35,6 +35,7 @@
 #include "pg/config/selector.h"
 #include "pg/datum/from_datum.h"
 #include "pg/executor/scan/scan_bind.h"
+#include "pg/mirror/loaded_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_triggers.h"
@@ -367,10 +368,9 @@ divide_tiered_rows(LakeScan *scan)
 	mirror_check_version(relation, &version);
 	if (writer != NULL && !is_target)
 		check_omitted_commits(mirror, &version);
-	if (version.is_ahead)
-		restored_rows_check_doubt(mirror, &state);
-	state.is_restored |= version.is_ahead && restored_rows_may_repeat(mirror, mirror->source, &self->boundary, snapshot);
-	restored_rows_check(mirror, &state);
+	if (restored_rows_may_be_cold(mirror, &state, version.is_ahead, snapshot))
+		restored_rows_throw_unrefreshed(mirror);
+	loaded_rows_check(mirror, &state);
 	if (is_target && version.is_found && version.last_refresh != state.refresh)
 		throw_outdated(mirror, _("A refresh has changed its lake table, and is not visible to the snapshot."));
 	if (is_target && binding_lacks_fields(relation))

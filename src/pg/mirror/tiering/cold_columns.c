@@ -37,8 +37,10 @@
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
+#include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
+#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/unclaimed.h"
 #include "pg/util/compat.h"
@@ -100,10 +102,25 @@ alters_key(const Mirror *mirror, const Node *statement)
 	return result;
 }
 
+/* The statement may replace the queue, which shows that a restored source has only late rows. */
+static void
+confirm_restored_rows(const Mirror *mirror)
+{
+	Boundary	boundary;
+
+	if (mirror->has_key || !mirror_state_read(mirror->target, NULL).is_restored)
+		return;
+	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
+	boundary = mirror_latest_boundary(mirror);
+	if (mirror_is_tracking(mirror) && !restored_rows_are_unqueued(mirror, &boundary, GetLatestSnapshot()))
+		mirror_state_clear(mirror->target, MIRROR_RESTORED_ROWS);
+}
+
 /* Old keys are queued now, since the statement may change them in the source but not in the lake. */
 void
 cold_columns_prepare(const Mirror *mirror, const Node *statement)
 {
+	confirm_restored_rows(mirror);
 	ddl_analyze_using((AlterTableStmt *) statement);
 	unclaimed_prepare_alter(mirror, statement);
 	if (!mirror->has_key || !alters_key(mirror, statement))

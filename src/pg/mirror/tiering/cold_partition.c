@@ -27,6 +27,7 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -245,6 +246,18 @@ lake_has_changed(Departure *self)
 	return self->is_changed;
 }
 
+/* An unclaimed copy cannot refresh, so it relies on its rows being those of its dump. */
+static bool
+has_stale_rows(const MirrorState *state)
+{
+	foreach_ptr(const StaleRows, rows, state->stale)
+	{
+		if (rows->kind != MIRROR_DUMPED_ROWS || catalog_identity_name() != NULL)
+			return true;
+	}
+	return false;
+}
+
 static void
 write_missing_rows(Departure *self)
 {
@@ -254,7 +267,7 @@ write_missing_rows(Departure *self)
 	/* The queue ends with the source, so its deletions cannot wait either. */
 	bool		ends_queue = self->relid == mirror->source && mirror_queue_count(mirror, GetActiveSnapshot(), 1) > 0;
 
-	if (self->state.stale == NIL && !ends_queue && !has_queued_rows(self) && !lake_has_changed(self))
+	if (!has_stale_rows(&self->state) && !ends_queue && !has_queued_rows(self) && !lake_has_changed(self))
 		return;
 
 	/*

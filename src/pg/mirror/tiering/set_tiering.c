@@ -215,7 +215,9 @@ lakefdw_accept_cold_rows(PG_FUNCTION_ARGS)
 	change_check_command("lake.accept_cold_rows()");
 	arguments_require(fcinfo, 1);
 	mirror = refresh_lock(mirror_of_argument(PG_GETARG_OID(0))->target);
-	if (mirror != NULL)
-		mirror_state_clear_doubt(mirror->target);
+	if (mirror == NULL)
+		PG_RETURN_VOID();
+	mirror_state_clear(mirror->target, MIRROR_DOUBTFUL_ROWS);
+	mirror_state_clear(mirror->target, MIRROR_CONTESTED_ROWS);
 	PG_RETURN_VOID();
 }

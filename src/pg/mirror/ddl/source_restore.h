@@ -1,0 +1,24 @@
+/*
+ * Following the steps in which a restore replaces the source of an existing mirror.
+ */
+#ifndef LAKE_SOURCE_RESTORE_H
+#define LAKE_SOURCE_RESTORE_H
+
+#include "pg/mirror/mirror.h"
+
+/* Is this session restoring a dump, while the source lacks its row trigger? */
+extern bool source_restore_is_running(const Mirror *mirror);
+
+/* Call this when a restore has dropped that trigger. */
+extern void source_restore_begin(const Mirror *mirror);
+
+/*
+ * Call this before the restore drops the source.  Leaves the mirror waiting for mirror_adopt().
+ * The foreign table and all tables of the source must be locked exclusively.
+ */
+extern void source_restore_release(Mirror *mirror);
+
+/* Call this when the triggers of a source are back.  The source must be locked against writers. */
+extern void source_restore_end(const Mirror *mirror);
+
+#endif							/* LAKE_SOURCE_RESTORE_H */
