@@ -42,6 +42,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/other_tables.h"
 #include "pg/cleanup/recorded_directories.h"
+#include "pg/commands/create_table.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/commands/ddl_event.h"
 #include "pg/functions/cleanup/drop_table.h"
@@ -343,6 +344,9 @@ rename_entry(Followed *followed, const EventTriggerData *trigger)
 		to.name = name_to_lake(get_rel_name(followed->relid));
 	if (strcmp(from.name_space, to.name_space) == 0 && strcmp(from.name, to.name) == 0)
 		return;
+	create_table_check_names(GetForeignServerIdByRelId(followed->relid), GetUserId(),
+							 strcmp(from.name_space, to.name_space) == 0 ? "" : name_from_lake(to.name_space),
+							 strcmp(from.name, to.name) == 0 ? "" : name_from_lake(to.name));
 	obstacle = open_entry(followed, CATALOG_CAN_RENAME);
 	if (obstacle != NULL)
 	{
