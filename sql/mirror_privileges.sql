@@ -469,6 +469,44 @@ BEGIN
 END $$;
 ROLLBACK;
 
+-- In another role's session, the owner's functions can find that role's objects, so they must not run as the owner.
+BEGIN;
+RESET ROLE;
+CREATE FUNCTION launch() RETURNS date IMMUTABLE LANGUAGE plpgsql AS $$
+BEGIN
+    IF current_user <> current_setting('role') AND current_setting('role') <> 'none' THEN
+        RAISE 'runs with borrowed privileges';
+    END IF;
+    RETURN '1990-01-01';
+END $$;
+CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM mirror_privileges.launch(); RETURN NULL; END';
+CREATE TABLE lent (id int, at date CHECK (at > launch()), PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
+CREATE TABLE lent_2000 PARTITION OF lent FOR VALUES FROM ('2000-01-01') TO ('2001-01-01');
+CREATE TABLE lent_2001 PARTITION OF lent FOR VALUES FROM ('2001-01-01') TO ('2002-01-01');
+CREATE TABLE lent_rest PARTITION OF lent DEFAULT;
+INSERT INTO lent VALUES (1, '2000-01-01');
+SELECT FROM lake.mirror('lent', 'mirror_privileges'), lake.set_tiering('lent', 'at');
+DROP TABLE lent_2000;
+ALTER TABLE lent ADD note text;
+GRANT SELECT, INSERT, TRUNCATE ON lent, lent_lake TO regress_mirror_reader;
+ALTER SCHEMA mirror_privileges OWNER TO regress_mirror_reader;
+SET LOCAL ROLE regress_mirror_reader;
+SELECT try('SELECT count(*) FROM lent_lake');
+SELECT try($$INSERT INTO lent VALUES (1, '2000-01-01') RETURNING id$$);
+TRUNCATE lent;
+INSERT INTO lent VALUES (2, '2001-01-01');
+SELECT try('DROP TABLE lent_2001');
+RESET ROLE;
+ALTER TABLE lent DROP CONSTRAINT lent_at_check;
+CREATE TRIGGER audit AFTER INSERT ON lent_lake FOR EACH ROW EXECUTE FUNCTION audit();
+SET LOCAL ROLE regress_mirror_reader;
+SELECT try('DROP TABLE lent_2001');
+ROLLBACK;
+
+-- A rename cannot choose a name that CREATE refuses.
+SET ROLE regress_mirror_owner;
+SELECT try('ALTER TABLE pay_lake RENAME TO "pay.parquet#"');
+
 -- lake.drop_mirror applies the queue, or says that it cannot.
 SET ROLE regress_mirror_owner;
 INSERT INTO bait VALUES (1), (2);

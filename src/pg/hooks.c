@@ -98,6 +98,8 @@ static set_rel_pathlist_hook_type next_relation_paths;
 static set_join_pathlist_hook_type next_join_paths;
 static create_upper_paths_hook_type next_upper_paths;
 static emit_log_hook_type next_emit_log;
+static needs_fmgr_hook_type next_needs_fmgr;
+static fmgr_hook_type next_fmgr;
 
 /* ---- shared memory; these hooks run only if the library is preloaded ---- */
 
@@ -390,6 +392,21 @@ lake_object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub
 		mirror_before_drop(object_id, ((ObjectAccessDrop *) arg)->dropflags);
 }
 
+static bool
+lake_needs_fmgr(Oid function)
+{
+	return identity_forbids_function(function) || (next_needs_fmgr != NULL && next_needs_fmgr(function));
+}
+
+static void
+lake_fmgr(FmgrHookEventType event, FmgrInfo *info, Datum *arg)
+{
+	if (event == FHET_START)
+		identity_check_function(info->fn_oid);
+	if (next_fmgr != NULL)
+		next_fmgr(event, info, arg);
+}
+
 #define INSTALL_HOOK(hook, function, next, standard) \
 	((next) = (hook) != NULL ? (hook) : (standard), (hook) = (function))
 
@@ -420,4 +437,6 @@ hooks_install(void)
 	INSTALL_HOOK(ProcessUtility_hook, lake_process_utility, next_process_utility,
 				 standard_ProcessUtility);
 	INSTALL_HOOK(object_access_hook, lake_object_access, next_object_access, NULL);
+	INSTALL_HOOK(needs_fmgr_hook, lake_needs_fmgr, next_needs_fmgr, NULL);
+	INSTALL_HOOK(fmgr_hook, lake_fmgr, next_fmgr, NULL);
 }

@@ -66,6 +66,9 @@ def is_suspect(hit, caller):
     # A superuser has chosen to run an event trigger in everyone's DDL.
     if hit.kind == "event_trigger":
         return hit.role == SUPERUSER != caller
+    # A function can find the objects of the session's role, so it must not run with more privileges.
+    if caller.endswith("neighbor") and hit.role != "neighbor":
+        return True
     return hit.role not in (hit.owner, "heir")
 
 

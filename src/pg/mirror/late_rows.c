@@ -49,7 +49,8 @@ typedef struct LateKeys
 	MemoryContextCallback unlink;
 	SubTransactionId subtransaction;	/* invalid unless it accepts new rows */
 	uint64		number;			/* see late_rows_batches */
-	const Mirror *mirror;
+	Mirror	   *mirror;
+	Oid			user;			/* who has added the first row */
 	Boundary	boundary;		/* its value is read again for the check */
 	CommandId	command;		/* the earliest; invalid for ATTACH */
 	List	   *columns;		/* an ArrayBuildState for each of the key's */
@@ -77,12 +78,13 @@ begin_batch(Oid target, CommandId command)
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "late keys",
 																	   ALLOCSET_DEFAULT_SIZES));
 	LateKeys   *keys = palloc0(sizeof *keys);
-	const Mirror *mirror = mirror_get(target);
+	Mirror	   *mirror = mirror_get(target);
 	MirrorState state = {.is_tiered = true};
 
 	keys->context = CurrentMemoryContext;
 	keys->number = late_rows_batches++;
 	keys->mirror = mirror;
+	keys->user = GetUserId();
 	keys->boundary = boundary_of(mirror, &state);
 	keys->command = command;
 	foreach_oid(type, mirror_column_types(mirror->queue, mirror_columns(mirror->queue)))
@@ -271,6 +273,7 @@ check_batch(LateKeys *keys)
 		state = mirror_state_read(keys->mirror->target, GetActiveSnapshot());
 		keys->boundary = boundary_of(keys->mirror, &state);
 		found = find_in_lake(keys, &state);
+		found->mirror->is_in_use = keys->command != InvalidCommandId && keys->user == GetUserId();
 		if (found->oldest <= found->newest)
 			reject_cold_keys(found);
 		PopActiveSnapshot();

@@ -448,7 +448,7 @@ mirror_become_owner(const Mirror *mirror)
 	current.owner = relation_owner(mirror->target);
 	if (OidIsValid(relation_owner(mirror->source)) && relation_owner(mirror->source) != current.owner)
 		mirror_check(&current);
-	return identity_as_owner(mirror->target);
+	return identity_borrow(mirror->target);
 }
 
 void

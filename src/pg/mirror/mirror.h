@@ -30,6 +30,13 @@ typedef struct Mirror
 	const Interval *keep_local; /* NULL if there is no limit */
 	const Interval *keep_lake;	/* likewise */
 	const char *time_zone;		/* of those intervals; NULL unless tiered */
+
+	/*
+	 * Is the current user reading the mirror or writing to its source?  Like
+	 * any such statement, its queries on the source may then run the owner's
+	 * code as that user.
+	 */
+	bool		is_in_use;
 } Mirror;
 
 /*
@@ -75,7 +82,7 @@ extern bool mirror_key_is_damaged(const Mirror *mirror);
 /* Raises 55000 unless the three tables exist, and agree on the owner and the key.  Never waits. */
 extern void mirror_check(const Mirror *mirror);
 
-/* Like identity_as_owner().  Raises 55000 if the source has another owner, who could gain by it. */
+/* Like identity_borrow().  Raises 55000 if the source has another owner, who could gain by it. */
 extern SavedIdentity mirror_become_owner(const Mirror *mirror);
 
 /*

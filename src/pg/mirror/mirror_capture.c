@@ -86,10 +86,10 @@ invalidate_captures(Datum arg, Oid relid)
 }
 
 /* Returns the mirror that a trigger is named after, or NULL.  Any other would queue rows twice. */
-static const Mirror *
+static Mirror *
 find_mirror(const TriggerData *data)
 {
-	foreach_ptr(const Mirror, mirror, mirrors_containing(RelationGetRelid(data->tg_relation)))
+	foreach_ptr(Mirror, mirror, mirrors_containing(RelationGetRelid(data->tg_relation)))
 	{
 		if (strcmp(data->tg_trigger->tgname,
 				   mirror_trigger_name(mirror->name, TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))) == 0)
@@ -356,7 +356,7 @@ Datum
 lakefdw_mirror_change(PG_FUNCTION_ARGS)
 {
 	const TriggerData *data = (TriggerData *) fcinfo->context;
-	const Mirror *mirror;
+	Mirror	   *mirror;
 
 	if (!CALLED_AS_TRIGGER(fcinfo) ||
 		!(TRIGGER_FIRED_BY_TRUNCATE(data->tg_event) ||
@@ -371,6 +371,7 @@ lakefdw_mirror_change(PG_FUNCTION_ARGS)
 	{
 		/* The check of a replicated transaction needs the source's rows. */
 		late_rows_check(0);
+		mirror->is_in_use = true;
 		late_rows_remove(mirror, RelationGetRelid(data->tg_relation));
 		stale_mark_partition(mirror, RelationGetRelid(data->tg_relation), false);
 	}

@@ -6,6 +6,7 @@
 #include "access/table.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
@@ -13,6 +14,7 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_sql.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 
 char *
 mirror_column_list_sql(const List *columns)
@@ -142,7 +144,9 @@ uint64
 mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void *arg)
 {
 	static const char *const disabled[] = {"enable_nestloop", "enable_mergejoin", "jit"};
-	SavedIdentity caller = mirror_become_owner(mirror);
+	Oid			owner = relation_owner(mirror->target);
+	SavedIdentity caller = mirror->is_in_use && !has_privs_of_role(GetUserId(), owner) ?
+		identity_restrict() : mirror_become_owner(mirror);
 	List	   *tables;
 	List	   *functions;
 	bool		has_policies;
@@ -155,7 +159,7 @@ mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void 
 	{
 		if (lfirst_oid(cell) != mirror->target &&
 			get_rel_namespace(lfirst_oid(cell)) != get_rel_namespace(mirror->queue))
-			mirror_check_owners(lfirst_oid(cell), GetUserId());
+			mirror_check_owners(lfirst_oid(cell), owner);
 		names_partition |= lfirst_oid(cell) != mirror->source && get_rel_relispartition(lfirst_oid(cell));
 	}
 	for (int i = 0; i < lengthof(disabled); i++)

@@ -19,6 +19,8 @@
  *
  * 4. If the role that an operation runs as cannot be determined,
  * identity_callers_satisfy() returns false.
+ *
+ * 5. No user-defined code runs with privileges that identity_borrow() has added.
  */
 #include "postgres.h"
 
@@ -43,6 +45,12 @@
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
+
+/*
+ * Our flag in the server's security context.  Nested operations inherit it there, and an abort
+ * resets it together with the user.
+ */
+#define SECURITY_BORROWED_PRIVILEGES 0x4000
 
 void
 setting_override(const char *name, const char *value)
@@ -89,6 +97,52 @@ identity_as_owner(Oid relid)
 				errcode(ERRCODE_UNDEFINED_TABLE),
 				errmsg("relation with OID %u does not exist", relid));
 	return identity_switch(owner);
+}
+
+/*
+ * Fixing search_path is not enough in a less privileged role's session.  A function's own SET clause
+ * puts pg_temp first again, and PL/pgSQL keeps the types that it has found under an earlier path.
+ */
+SavedIdentity
+identity_borrow(Oid relid)
+{
+	SavedIdentity saved = identity_as_owner(relid);
+	Oid			owner;
+	int			context;
+
+	GetUserIdAndSecContext(&owner, &context);
+	if (!has_privs_of_role(saved.user, owner))
+		SetUserIdAndSecContext(owner, context | SECURITY_BORROWED_PRIVILEGES);
+	return saved;
+}
+
+/* A plain SQL function is parsed under our search_path, and must remain a candidate for inlining. */
+bool
+identity_forbids_function(Oid function)
+{
+	Oid			user;
+	int			context;
+	HeapTuple	row;
+	Form_pg_proc form;
+
+	GetUserIdAndSecContext(&user, &context);
+	if ((context & SECURITY_BORROWED_PRIVILEGES) == 0)
+		return false;
+	row = system_cached_row(PROCOID, function);
+	form = (Form_pg_proc) GETSTRUCT(row);
+	if (form->prolang == SQLlanguageId)
+		return form->prosecdef || !heap_attisnull(row, Anum_pg_proc_proconfig, NULL);
+	return form->prolang != INTERNALlanguageId && form->prolang != ClanguageId;
+}
+
+void
+identity_check_function(Oid function)
+{
+	if (identity_forbids_function(function))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("cannot run function %s with the privileges of a mirror's owner", get_func_name(function)),
+				errhint("Let that owner or a superuser run the command, or refresh the mirror first."));
 }
 
 SavedIdentity

@@ -27,7 +27,17 @@ typedef struct SavedIdentity
  */
 extern SavedIdentity identity_as_owner(Oid relid);
 
-/* The same, as the owner of a foreign server. */
+/*
+ * The same, for a caller that may lack the owner's privileges.  In that case, user-defined functions
+ * raise 42501 until the operation ends.
+ */
+extern SavedIdentity identity_borrow(Oid relid);
+
+/* For needs_fmgr_hook and fmgr_hook: would a call of the function raise that error?  The second raises it. */
+extern bool identity_forbids_function(Oid function);
+extern void identity_check_function(Oid function);
+
+/* Like identity_as_owner(), for the owner of a foreign server. */
 extern SavedIdentity identity_as_server_owner(Oid server);
 
 /* The same, without changing the role. */

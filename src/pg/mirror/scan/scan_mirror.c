@@ -459,7 +459,10 @@ scan_mirror_begin(LakeScan *scan)
 		set_decision(scan, SOURCE_NO_ROWS);
 	else
 	{
-		scan->replica->mirror = mirror_of_target(relid);
+		Mirror	   *mirror = mirror_of_target(relid);
+
+		mirror->is_in_use = true;
+		scan->replica->mirror = mirror;
 		scan->replica->queue = table_open(scan->replica->mirror->queue, NoLock);
 		state = mirror_state_read(relid, estate->es_snapshot);
 		if (!replaces_source && !needs_only_source(scan, &state))
