@@ -492,6 +492,19 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 
 /* ---- finding the affected tables ---- */
 
+/*
+ * Locks a lake table, and returns whether it still is one.  A command on its parent or on a type has not
+ * locked it, so it can be dropped or get another owner while we wait.  only_own excludes those of other roles.
+ */
+static bool
+lock_affected_table(Oid relid, LOCKMODE mode, bool only_own)
+{
+	if (!is_lake_foreign_table(relid) || (only_own && !privilege_is_owner(relid, GetUserId())))
+		return false;
+	LockRelationOid(relid, mode);
+	return is_lake_foreign_table(relid) && (!only_own || privilege_is_owner(relid, GetUserId()));
+}
+
 /* Returns the relations that were created or altered, or lost columns. */
 static List *
 command_relations(bool is_drop)
@@ -578,11 +591,7 @@ comment_changed(const CommentStmt *statement, CommandId start)
 		relids = type_users(get_rel_type_id(linitial_oid(relids)));
 	foreach_oid(relid, relids)
 	{
-		if (get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE ||
-			!has_privs_of_role(GetUserId(), relation_owner(relid)))
-			continue;
-		LockRelationOid(relid, AccessShareLock);
-		if (shares_schema(relid))
+		if (lock_affected_table(relid, AccessShareLock, true) && shares_schema(relid))
 			table_altered(relid, (const Node *) statement, start, is_attribute);
 	}
 }
@@ -598,12 +607,11 @@ domain_altered(const AlterDomainStmt *statement, CommandId start)
 	{
 		int			nest_level;
 
-		if (!is_lake_foreign_table(relid) || replica_table.is_replica(relid))
+		if (!is_lake_foreign_table(relid) || replica_table.is_replica(relid) ||
+			!lock_affected_table(relid, ShareLock, false))
 			continue;
-		LockRelationOid(relid, ShareLock);
 		nest_level = begin_table();
-		if (is_lake_foreign_table(relid))	/* it may have been dropped */
-			ddl_check_domain(ddl_read_change(relid, start), domain);
+		ddl_check_domain(ddl_read_change(relid, start), domain);
 		end_table(nest_level);
 	}
 }
@@ -634,18 +642,13 @@ relations_altered(List *relids, const Node *statement, CommandId start, bool is_
 								 ALLOCSET_DEFAULT_SIZES);
 	foreach_oid(relid, evolving_first(with_descendants(list_concat(relids, type_users))))
 	{
-		bool		uses_type = list_member_oid(type_users, relid);
 		MemoryContext caller = MemoryContextSwitchTo(work);
 
-		if (uses_type && get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE)
-			LockRelationOid(relid, AccessShareLock);
-
 		/* Another role's table must not prevent DROP ... CASCADE either. */
-		if (is_lake_foreign_table(relid) &&
-			(!is_drop || has_privs_of_role(GetUserId(), relation_owner(relid))))
+		if (lock_affected_table(relid, AccessShareLock, is_drop))
 		{
 			report_table_rename(relid, statement);
-			table_altered(relid, statement, start, uses_type);
+			table_altered(relid, statement, start, list_member_oid(type_users, relid));
 		}
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(work);

@@ -520,11 +520,7 @@ has_constraint(const TableDefinition *definition, const TrustedConstraint *const
 List *
 ddl_new_constraints(TableChange *change)
 {
-	/*
-	 * Some commands on a parent, such as ENABLE ROW LEVEL SECURITY, lock no
-	 * partition.
-	 */
-	Relation	rel = table_open(change->relid, AccessShareLock);
+	Relation	rel = table_open(change->relid, NoLock);
 	List	   *bound = ddl_new_bound(rel, change->start);
 	List	   *constraints = NIL;
 	bool		is_redefined = false;
