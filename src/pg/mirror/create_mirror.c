@@ -44,9 +44,7 @@ void
 mirror_lock_own_table(Oid relid, LOCKMODE mode)
 {
 	mirror_check_not_nested();
-	privilege_check_owner(relid);
-	LockRelationOid(relid, mode);
-	privilege_check_owner(relid);
+	privilege_lock_own_table(relid, mode);
 }
 
 static void

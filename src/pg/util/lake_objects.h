@@ -1,13 +1,14 @@
 /*
  * Identifying the servers and foreign tables that belong to lakefdw.
  *
- * These functions read only the system catalogs.  They take no locks on the
- * objects, and they tolerate objects that are dropped concurrently.
+ * These functions read only the system catalogs.  Unless noted, they take no
+ * locks on the objects, and tolerate objects that are dropped concurrently.
  */
 #ifndef LAKE_LAKE_OBJECTS_H
 #define LAKE_LAKE_OBJECTS_H
 
 #include "nodes/pg_list.h"
+#include "storage/lockdefs.h"
 
 /* Does the server's foreign-data wrapper, whatever its name, use our handler? */
 extern bool is_lake_server(Oid server_oid);
@@ -38,6 +39,9 @@ extern bool privilege_is_owner(Oid relid, Oid role);
 
 /* Throws 42501 unless the current user has them, and 42P01 if the table has been dropped. */
 extern void privilege_check_owner(Oid relid);
+
+/* Locks a table, and makes that check both before and after waiting. */
+extern void privilege_lock_own_table(Oid relid, LOCKMODE mode);
 
 /*
  * Throws 42501 unless the current user may execute a function or aggregate.  Call

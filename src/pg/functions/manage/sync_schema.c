@@ -244,12 +244,7 @@ add_column(SchemaSync *sync, const LakeField *field)
 void
 sync_lock_table(Oid relid, LOCKMODE mode)
 {
-	Oid			owner = relation_owner(relid);
-
-	if (OidIsValid(owner) && !has_privs_of_role(GetUserId(), owner))
-		aclcheck_error(ACLCHECK_NOT_OWNER, get_relkind_objtype(get_rel_relkind(relid)),
-					   get_rel_name(relid));
-	LockRelationOid(relid, mode);
+	privilege_lock_own_table(relid, mode);
 	inspect_check_lake_table(relid);
 }
 
