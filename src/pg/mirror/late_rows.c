@@ -273,7 +273,7 @@ check_batch(LateKeys *keys)
 		state = mirror_state_read(keys->mirror->target, GetActiveSnapshot());
 		keys->boundary = boundary_of(keys->mirror, &state);
 		found = find_in_lake(keys, &state);
-		found->mirror->is_in_use = keys->command != InvalidCommandId && keys->user == GetUserId();
+		found->mirror->queries_as_caller = keys->command != InvalidCommandId && keys->user == GetUserId();
 		if (found->oldest <= found->newest)
 			reject_cold_keys(found);
 		PopActiveSnapshot();

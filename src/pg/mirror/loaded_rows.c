@@ -111,7 +111,6 @@ delete_equal_rows(const Mirror *mirror, QueryScope *scope, const Boundary *bound
 								  boundary_rows_sql(scope, mirror->target, mirror_columns(mirror->target), boundary), hot, match);
 	uint64		rows;
 
-	setting_override("extra_float_digits", "1");
 	mirror_queue_clear(mirror, GetActiveSnapshot());
 	(void) mirror_run_query(mirror, internal_select(scope, excess, mirror_column_types(mirror->queue, columns)),
 							mirror_queue_receive, unconstify(Mirror *, mirror));

@@ -36,7 +36,7 @@ typedef struct Mirror
 	 * any such statement, its queries on the source may then run the owner's
 	 * code as that user.
 	 */
-	bool		is_in_use;
+	bool		queries_as_caller;
 } Mirror;
 
 /*

@@ -145,7 +145,7 @@ mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void 
 {
 	static const char *const disabled[] = {"enable_nestloop", "enable_mergejoin", "jit"};
 	Oid			owner = relation_owner(mirror->target);
-	SavedIdentity caller = mirror->is_in_use && !has_privs_of_role(GetUserId(), owner) ?
+	SavedIdentity caller = mirror->queries_as_caller && !has_privs_of_role(GetUserId(), owner) ?
 		identity_restrict() : mirror_become_owner(mirror);
 	List	   *tables;
 	List	   *functions;
@@ -164,6 +164,9 @@ mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void 
 	}
 	for (int i = 0; i < lengthof(disabled); i++)
 		setting_override(disabled[i], "off");
+
+	/* Rows are compared as text, which must tell all floats apart. */
+	setting_override("extra_float_digits", "1");
 
 	/*
 	 * A query for old rows need not read a recent partition.  But exclusion

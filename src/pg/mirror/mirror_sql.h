@@ -28,7 +28,7 @@ extern char *mirror_queued_rows_sql(QueryScope *scope, const Mirror *mirror, con
 /* Returns a condition that the rows with the aliases s and q have the same key. */
 extern char *mirror_same_key_sql(QueryScope *scope, const Mirror *mirror);
 
-/* Like internal_run(), but with a plan that needs no statistics, and as the owner unless is_in_use is set. */
+/* Like internal_run(), but with a plan that needs no statistics, and as the owner unless queries_as_caller is set. */
 extern uint64 mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void *arg);
 
 #endif							/* LAKE_MIRROR_SQL_H */

@@ -91,7 +91,7 @@ typedef struct MirrorState
 	 * a crash or a restore makes that uncertain, the owner must decide.
 	 */
 	bool		is_doubtful;
-	bool		is_contested;	/* has that happened?  Implies is_doubtful. */
+	bool		is_contested;	/* is the mirror stopped until then? */
 
 	bool		is_tiered;
 	TieringState tiering;		/* valid if is_tiered is set */

@@ -77,7 +77,7 @@ refresh_lock(Oid target)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("trigger \"%s\" on table \"%s\" is missing or disabled",
 					   mirror_trigger_name(mirror->name, false), get_rel_name(mirror->source)),
-				errhint("Finish the restore that has dropped it, or run ALTER TABLE ... ENABLE TRIGGER USER."));
+				errhint("Finish the restore that dropped it, or recreate it with ALTER TABLE ... ENABLE TRIGGER USER."));
 	mirror_check_source(mirror->source);
 	mirror_check_target_triggers(target);
 	return mirror;

@@ -25,7 +25,7 @@ typedef struct RefreshResult
 extern Mirror *refresh_lock(Oid target);
 
 /*
- * Like identity_as_owner(), for statements that change the lake table.  They use its main branch.
+ * Like identity_borrow(), for statements that change the lake table.  They use its main branch.
  */
 extern SavedIdentity refresh_become_owner(const Mirror *mirror);
 

@@ -92,7 +92,7 @@ restored_rows_check_doubt(const Mirror *mirror, const MirrorState *state)
 	}
 	else if (mirror->has_key)
 	{
-		detail = _("Restored rows may differ from the cold rows that have their keys, or the restore has discarded deletions of old rows.");
+		detail = _("Restored rows differ from the cold rows that have their keys, or could not be compared with them, or the restore has discarded deletions of old rows.");
 		hint = _("Compare the source with the lake table, which lake.at() can read.  Then call lake.accept_cold_rows() to let the source's rows replace those with their keys.");
 	}
 	ereport(ERROR,

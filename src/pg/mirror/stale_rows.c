@@ -103,8 +103,8 @@ append_bound(StringInfo bounds, Oid source, Oid relid)
 	get_atttypetypmodcoll(source, comparison.attnum, &comparison.type, &typmod, &comparison.collation);
 
 	/*
-	 * Planning would call subtype_diff, which identity_borrow() cannot
-	 * prevent.
+	 * Planning would call subtype_diff, whose cached lookup escapes
+	 * identity_borrow().
 	 */
 	if (type_is_range(getBaseType(comparison.type)) || type_is_multirange(getBaseType(comparison.type)))
 		return;

@@ -20,7 +20,8 @@
  * 4. If the role that an operation runs as cannot be determined,
  * identity_callers_satisfy() returns false.
  *
- * 5. No user-defined code runs with privileges that identity_borrow() has added.
+ * 5. With privileges that identity_borrow() has added, no function is looked up and run whose
+ * meaning the caller could have changed.
  */
 #include "postgres.h"
 

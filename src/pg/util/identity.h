@@ -28,8 +28,8 @@ typedef struct SavedIdentity
 extern SavedIdentity identity_as_owner(Oid relid);
 
 /*
- * The same, for a caller that may lack the owner's privileges.  In that case, user-defined functions
- * raise 42501 until the operation ends.
+ * The same, for a caller that may lack the owner's privileges.  In that case, functions in a procedural
+ * language, and SQL functions with SET or SECURITY DEFINER, raise 42501 until the operation ends.
  */
 extern SavedIdentity identity_borrow(Oid relid);
 

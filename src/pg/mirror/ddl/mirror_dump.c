@@ -10,11 +10,11 @@
  * 2. The data has the rows of lake.mirror_dump, which a function supplies and a trigger consumes:
  * one with the state of each mirror, followed by others with the queue of a tiered one.
  *
- * 3. The source is loaded before it has triggers, and can lose or change rows unnoticed.  The
- * first refresh therefore copies its hot rows again.
- *
  * A parallel restore, or one in several steps, can deliver the two in either order.  A dump
  * of only the source has just the trigger, which finds the mirror that DROP TABLE has left waiting.
+ *
+ * A source is loaded before it has triggers, and can lose or change rows unnoticed.  The first
+ * refresh therefore copies its hot rows again.
  */
 #include "postgres.h"
 

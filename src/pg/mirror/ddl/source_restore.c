@@ -38,7 +38,7 @@ source_restore_begin(const Mirror *mirror)
 }
 
 static void
-put_in_doubt(const Mirror *mirror, const char *reason)
+stop_mirror(const Mirror *mirror, const char *reason)
 {
 	mirror_state_mark_stale(mirror->target, MIRROR_CONTESTED_ROWS, true);
 	ereport(WARNING,
@@ -70,9 +70,9 @@ source_restore_release(Mirror *mirror)
 		{
 			/* A transaction that has written could not drop the server. */
 			if (IsTransactionBlock())
-				put_in_doubt(mirror, _("a restore in one transaction cannot refresh its old rows"));
+				stop_mirror(mirror, _("a restore in one transaction cannot refresh its old rows"));
 			else if ((error = lake_try(apply_queue, mirror)) != NULL)
-				put_in_doubt(mirror, error_text(error));
+				stop_mirror(mirror, error_text(error));
 		}
 		PopActiveSnapshot();
 	}
@@ -114,6 +114,6 @@ source_restore_end(const Mirror *mirror)
 		return;
 	PushActiveSnapshot(GetLatestSnapshot());
 	if ((error = lake_try(compare_old_rows, unconstify(Mirror *, mirror))) != NULL)
-		put_in_doubt(mirror, error_text(error));
+		stop_mirror(mirror, error_text(error));
 	PopActiveSnapshot();
 }

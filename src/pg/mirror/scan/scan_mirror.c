@@ -461,7 +461,7 @@ scan_mirror_begin(LakeScan *scan)
 	{
 		Mirror	   *mirror = mirror_of_target(relid);
 
-		mirror->is_in_use = true;
+		mirror->queries_as_caller = true;
 		scan->replica->mirror = mirror;
 		scan->replica->queue = table_open(scan->replica->mirror->queue, NoLock);
 		state = mirror_state_read(relid, estate->es_snapshot);

@@ -219,5 +219,9 @@ lakefdw_accept_cold_rows(PG_FUNCTION_ARGS)
 		PG_RETURN_VOID();
 	mirror_state_clear(mirror->target, MIRROR_DOUBTFUL_ROWS);
 	mirror_state_clear(mirror->target, MIRROR_CONTESTED_ROWS);
+
+	/* The restored rows must not be compared again. */
+	if (mirror->has_key)
+		mirror_state_clear(mirror->target, MIRROR_RESTORED_ROWS);
 	PG_RETURN_VOID();
 }
