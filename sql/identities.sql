@@ -457,7 +457,6 @@ CREATE FUNCTION compare(int, int) RETURNS int IMMUTABLE RETURN $1 - $2;
 CREATE OPERATOR CLASS own_order FOR TYPE int USING btree AS OPERATOR 1 <, OPERATOR 3 =, FUNCTION 1 compare;
 CREATE TYPE ordered AS RANGE (subtype = int, subtype_opclass = own_order);
 CREATE FOREIGN TABLE compared (r ordered) SERVER shared OPTIONS (namespace 'n', "table" 'heir');
-TABLE compared;
 ALTER FUNCTION compare OWNER TO regress_tenant;
 SELECT attack('', 'SELECT r FROM compared');
 ROLLBACK;

@@ -453,22 +453,6 @@ SELECT lake.mirror('heir', 'mirror_privileges');
 SELECT try('ALTER TABLE reused DROP v, ADD v text');
 ROLLBACK;
 
--- The owner of a schema can drop a source, but must not see its values in an error.
-BEGIN;
-RESET ROLE;
-DO $$
-BEGIN
-    IF current_setting('server_version_num')::int >= 180000 THEN
-        EXECUTE 'CREATE TABLE parsed (at date NOT NULL, raw text, n int GENERATED ALWAYS AS (raw::int) VIRTUAL)';
-        PERFORM lake.mirror('parsed', 'mirror_privileges'), lake.set_tiering('parsed', 'at');
-        INSERT INTO parsed VALUES ('2000-01-01', 'secret');
-        ALTER SCHEMA mirror_privileges OWNER TO regress_mirror_reader;
-        SET LOCAL ROLE regress_mirror_reader;
-        ASSERT try('DROP TABLE parsed') = '22000 cannot compute a row of mirror "parsed_lake"';
-    END IF;
-END $$;
-ROLLBACK;
-
 -- In another role's session, the owner's functions can find that role's objects, so they must not run as the owner.
 BEGIN;
 RESET ROLE;
@@ -497,10 +481,22 @@ TRUNCATE lent;
 INSERT INTO lent VALUES (2, '2001-01-01');
 SELECT try('DROP TABLE lent_2001');
 RESET ROLE;
+CREATE FUNCTION drop_lent() RETURNS void SECURITY DEFINER LANGUAGE sql AS 'DROP TABLE mirror_privileges.lent_2001';
+SET LOCAL ROLE regress_mirror_reader;
+SELECT try('SELECT drop_lent()');
+RESET ROLE;
+CREATE OR REPLACE FUNCTION launch() RETURNS date IMMUTABLE LANGUAGE sql AS $$SELECT min(d) FROM unnest('{1990-01-01}'::date[]) d$$;
+SET LOCAL ROLE regress_mirror_reader;
+SELECT try('SELECT drop_lent()');
+RESET ROLE;
 ALTER TABLE lent DROP CONSTRAINT lent_at_check;
 CREATE TRIGGER audit AFTER INSERT ON lent_lake FOR EACH ROW EXECUTE FUNCTION audit();
 SET LOCAL ROLE regress_mirror_reader;
-SELECT try('DROP TABLE lent_2001');
+SELECT try('SELECT drop_lent()');
+RESET ROLE;
+DROP TRIGGER audit ON lent_lake;
+SET LOCAL ROLE regress_mirror_reader;
+SELECT try('SELECT drop_lent()');
 ROLLBACK;
 
 -- A rename cannot choose a name that CREATE refuses.

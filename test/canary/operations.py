@@ -95,7 +95,7 @@ COMMANDS = each("plain keyless typed parted tiered lake_table", [
 ], DDL) + each("plain typed parted tiered lake_table lake_part shared", [
     "TRUNCATE {t}",
     # A tiered source is first searched for old rows.  Its owner's triggers could run as the caller anyway.
-], "TABLE {t}; {sql}", EVERYONE) + once([
+], "{sql}; TABLE {t}", EVERYONE) + once([
     "INSERT INTO guest_leaf VALUES (2, '2000-01-01')",
     "TRUNCATE guest_leaf",
     "DROP TABLE guest_leaf",

@@ -176,7 +176,7 @@ like(($node->psql('postgres', "SELECT lake.expire_snapshots('late_lake', '2999-0
 $node->safe_psql('postgres', q{
 	CREATE FOREIGN TABLE original () SERVER files OPTIONS (namespace 'public', "table" 'late_lake');
 	SELECT lake.expire_snapshots('original', '2999-01-01', 1)});
-like(($node->psql('postgres', "CALL lake.refresh_mirrors('late')"))[2], qr/can no longer be rolled back/,
+like(($node->psql('postgres', "CALL lake.refresh_mirrors('late')"))[2], qr/cannot match the old rows/,
 	'late rows are not written twice');
 query(q{DELETE FROM late; SELECT lake.accept_cold_rows('late'); CALL lake.refresh_mirrors('late');
 	INSERT INTO late VALUES (4, '1999-01-01'); CALL lake.refresh_mirrors('late')});
@@ -186,10 +186,10 @@ is(stored('late'), '3|7', 'and the hint works without hot rows');
 query("INSERT INTO late VALUES (8, '1999-01-01')");
 crash_in_refresh();
 query('DELETE FROM original WHERE id = 1');
-like(($node->psql('postgres', "CALL lake.refresh_mirrors('late')"))[2], qr/can no longer be rolled back/,
+like(($node->psql('postgres', "CALL lake.refresh_mirrors('late')"))[2], qr/cannot match the old rows/,
 	'late rows are not written twice after a change of cold rows');
 like(($node->psql('postgres', "ALTER TABLE late ADD extra int; CALL lake.refresh_mirrors('late')"))[2],
-	qr/can no longer be rolled back/, 'and a new column is not reported as lost');
+	qr/cannot match the old rows/, 'and a new column is not reported as lost');
 foreach my $key ('', 'PRIMARY KEY')
 {
 	my $table = $key ? 'changed_keyed' : 'changed_keyless';

@@ -389,7 +389,7 @@ foreach my $ending ('', $expire)
 # Expiration alone does not make a late row suspect.
 sql('test', "INSERT INTO keyless VALUES (1, '2000-01-02')");
 dump_database('test');
-sql('test', "DELETE FROM keyless; CALL lake.refresh_mirrors('keyless');" . $expire =~ s/keyed/keyless/r);
+sql('test', "DELETE FROM keyless; SELECT lake.accept_cold_rows('keyless'); CALL lake.refresh_mirrors('keyless');" . $expire =~ s/keyed/keyless/r);
 replace_database();
 is(sql('test', "CALL lake.refresh_mirrors('keyless'); SELECT sum(id) FROM keyless_lake"), 32,
 	'a late row that equals a cold one survives a restore');
@@ -419,8 +419,9 @@ sql('test', qq{$CLAIM DELETE FROM parts; $REFRESH
 	CREATE FOREIGN TABLE other () SERVER lake OPTIONS ("table" 'parts_lake'); INSERT INTO other VALUES (0, '2999-01-01')});
 sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
 restore('test');
-is(sql('test', "DROP TABLE parts_next; $CLAIM $REFRESH SELECT sum(id) FROM parts_lake") =~ s/.*\n//r, 63,
-	'even before the claim');
+like(error('test', 'DROP TABLE parts_next'), qr/a copy of the database cannot write/, 'but not before the claim');
+is(sql('test', "$CLAIM DROP TABLE parts_next; $REFRESH SELECT sum(id) FROM parts_lake") =~ s/.*\n//r, 63,
+	'whatever another writer has done');
 
 sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
 sql('test', tables_sql('file', 'pending'));
@@ -515,15 +516,32 @@ sql('test', "SELECT lake.set_tiering('keyed', 'at'); $REFRESH_KEYED $drop_trigge
 is(sql('test', "SELECT sum(id) FROM keyed_lake; $resume SELECT sum(id) FROM keyed_lake"), "15\n15",
 	'an old row that is deleted during an unfinished restore does not stay in the mirror');
 sql('test', "$drop_trigger INSERT INTO keyed VALUES (1, '2000-01-02', 'new')");
-like(error('test', $resume), $doubt, 'nor does one that is inserted replace a cold row');
+my $differ = qr/differ from the cold rows/;
+like(error('test', $resume), $differ, 'nor does one that is inserted replace a cold row');
 is(sql('test', "SELECT v FROM lake.at(NULL::keyed_lake, ref => 'main') WHERE id = 1"), 7, 'which can still be read');
+dump_database('test', '-t', 'keyed');
+sql('test', "SELECT lake.accept_cold_rows('keyed'); $REFRESH_KEYED $drop_trigger INSERT INTO keyed VALUES (2, '2000-01-03', 'new')");
+restore_loosely('--clean');
+is(sql('test', "SELECT v FROM lake.at(NULL::keyed_lake, ref => 'main') WHERE id = 2"), 7, 'not even if the restore is repeated');
+
+# The first restore puts a copy of a cold row in a partition, which the second one drops.
+start_over('twice');
+dump_database('test', '-t', 'parts*', '-T', '*_lake', '-f', "$dir/older");
+sql('test', $REFRESH);
+dump_database('test', '-t', 'parts*', '-T', '*_lake');
+sql('test', "INSERT INTO parts VALUES (32, '1999-01-01')");
+run_command([ 'pg_restore', '--clean', '-d', $node->connstr('test'), "$dir/older" ]);
+restore_loosely('--clean');
+is(sql('test', "SELECT FROM lake.accept_cold_rows('parts'); $REFRESH SELECT sum(id) FROM parts_lake WHERE id < 32"), 31,
+	'a second restore does not delete the cold rows that the first one has repeated');
 
 # Restored rows replace cold rows with other values only if the owner agrees.
 start_over('replaced');
 dump_database('test', '-t', 'keyed');
 sql('test', "UPDATE keyed SET v = 'wrong'; $REFRESH");
-like(restore_loosely('--clean'), qr/restored rows differ from the cold rows/, 'a restore warns of rows that differ');
-like(error('test', $_), $doubt, "and stops $_") foreach 'TABLE keyed_lake', $REFRESH_KEYED, "SELECT lake.set_tiering('keyed', NULL)";
+restore('test', '--clean');
+like(error('test', $_), $differ, "rows that differ stop $_")
+  foreach $REFRESH_KEYED, "SELECT lake.set_tiering('keyed', NULL)", 'ALTER TABLE keyed ALTER id TYPE bigint', 'DROP TABLE keyed';
 is(sql('test', "SELECT FROM lake.accept_cold_rows('keyed'); $REFRESH SELECT sum(id), max(v) FROM keyed_lake"), '31|7',
 	'until the owner accepts them');
 
@@ -542,6 +560,11 @@ restore('test', '--section=post-data');
 has_rows('test', 88, 91, 'changes between the sections of a restore are seen');
 is(sql('test', "$CLAIM $REFRESH SELECT id FROM lake.at(NULL::plain_lake, ref => 'main')") =~ s/.*\n//r, 2, 'and reach the lake');
 has_rows('test', 72, 91, 'also for tiered tables');
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+restore('test', '--section=pre-data', '--section=data');
+sql('test', "INSERT INTO keyed VALUES (1, '2000-01-02', 'new')");
+restore('test', '--section=post-data');
+like(error('test', "$CLAIM $REFRESH_KEYED"), $differ, 'but do not replace cold rows');
 
 # ---- cold rows in doubt ----
 

@@ -321,7 +321,7 @@ check_range_order(Oid range)
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot use type %s in a lake table", format_type_be(range)),
 					errdetail("Every reader would run its comparison function."),
-					errhint("Make a superuser the owner of function \"%s\".", get_func_name(function)));
+					errhint("Function \"%s\" would have to be built in or written in C.", get_func_name(function)));
 	}
 }
 

@@ -349,11 +349,21 @@ void
 late_rows_remove(const Mirror *mirror, Oid relid)
 {
 	Boundary	boundary;
+	MirrorState state;
+	bool		may_be_cold;
 
-	mirror_queue_old_rows(mirror, relid);
 	if (mirror->tiering_column == NULL || mirror_key_is_damaged(mirror))
+	{
+		mirror_queue_old_rows(mirror, relid);
 		return;
-	boundary = mirror_latest_boundary(mirror);
+	}
+	state = mirror_state_read(mirror->target, NULL);
+	boundary = boundary_of(mirror, &state);
+
+	/* Queuing the key of a restored row could delete a cold one. */
+	may_be_cold = state.is_restored && restored_rows_are_unqueued(mirror, &boundary, GetLatestSnapshot());
+	if (!may_be_cold)
+		mirror_queue_old_rows(mirror, relid);
 
 	/*
 	 * See may_have_cold_copy().  A restore truncates tables before it loads
@@ -361,8 +371,9 @@ late_rows_remove(const Mirror *mirror, Oid relid)
 	 */
 	if (boundary.is_lost && !IsLogicalWorker() && !restored_rows_come_from_owner(mirror->source))
 		boundary.value = DT_NOEND;
+	boundary.is_lost |= may_be_cold;
 	if (restored_rows_may_repeat(mirror, relid, &boundary, GetLatestSnapshot()))
-		mirror_state_mark_doubt(mirror->target, true);
+		mirror_state_mark_stale(mirror->target, may_be_cold ? MIRROR_CONTESTED_ROWS : MIRROR_DOUBTFUL_ROWS, true);
 }
 
 static void

@@ -437,7 +437,7 @@ mirror_check(const Mirror *mirror)
 				errdetail_internal("%s", damage),
 				OidIsValid(relation_owner(mirror->source)) && relation_owner(mirror->source) != mirror->owner ?
 				errhint("Give both the same owner with ALTER TABLE.") :
-				errhint("Use lake.drop_mirror() to turn it into an ordinary lake table."));
+				errhint("Finish or repeat any restore of its source, or use lake.drop_mirror() to turn it into an ordinary lake table."));
 }
 
 SavedIdentity

@@ -300,10 +300,8 @@ mark_stale_once(Capture *capture, StaleKind kind)
 	if (is_marked && (kind == MIRROR_ALL_ROWS || kind == capture->marked_kind))
 		return;
 	extension_check_version();
-	if (kind == MIRROR_DOUBTFUL_ROWS)
-		mirror_state_mark_doubt(capture->target, false);
-	else
-		mirror_state_mark_stale(capture->target, kind, false);
+	mirror_state_mark_stale(capture->target, kind == MIRROR_DOUBTFUL_ROWS && mirror_state_read(capture->target, NULL).is_restored ?
+							MIRROR_CONTESTED_ROWS : kind, false);
 	capture->marked_kind = kind;
 	capture->marked_by = GetCurrentTransactionId();
 	capture->marked_generation = mirror_state_generation;

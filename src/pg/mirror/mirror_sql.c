@@ -139,14 +139,22 @@ mirror_queued_rows_sql(QueryScope *scope, const Mirror *mirror, const List *colu
 					mirror_same_key_sql(scope, mirror));
 }
 
+static SavedIdentity
+begin_query(const Mirror *mirror, Oid owner)
+{
+	if (!mirror->queries_as_caller)
+		return mirror_become_owner(mirror);
+	return has_privs_of_role(GetUserId(), owner) && relation_owner(mirror->source) == owner ?
+		identity_as_owner(mirror->target) : identity_restrict();
+}
+
 /* Only a hash join is safe without statistics.  The cost of a disabled node would enable JIT. */
 uint64
 mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void *arg)
 {
 	static const char *const disabled[] = {"enable_nestloop", "enable_mergejoin", "jit"};
 	Oid			owner = relation_owner(mirror->target);
-	SavedIdentity caller = mirror->queries_as_caller && !has_privs_of_role(GetUserId(), owner) ?
-		identity_restrict() : mirror_become_owner(mirror);
+	SavedIdentity caller = begin_query(mirror, owner);
 	List	   *tables;
 	List	   *functions;
 	bool		has_policies;

@@ -221,13 +221,6 @@ mirror_state_mark_stale(Oid target, StaleKind kind, bool ignores_snapshots)
 }
 
 void
-mirror_state_mark_doubt(Oid target, bool ignores_snapshots)
-{
-	mirror_state_mark_stale(target, mirror_state_read(target, NULL).is_restored ? MIRROR_CONTESTED_ROWS : MIRROR_DOUBTFUL_ROWS,
-							ignores_snapshots);
-}
-
-void
 mirror_state_mark_bounds(Oid target, bytea *bounds)
 {
 	mark_stale(target, (StaleRows) {MIRROR_BOUNDED_ROWS, bounds}, true);

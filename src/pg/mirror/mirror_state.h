@@ -47,8 +47,6 @@ typedef enum StaleKind
 	MIRROR_NO_ROWS = 'n',		/* a refresh is needed all the same */
 	MIRROR_BOUNDED_ROWS = 'b',	/* those of a partition */
 	MIRROR_SHORT_KEYS = 'k',	/* those queued without the tiering column */
-	MIRROR_DUMPED_ROWS = 'u',	/* all, in case a restore has not left them as
-								 * they were dumped */
 	MIRROR_RESTORED_ROWS = 'r', /* all; see restored_rows.c */
 	MIRROR_LOADED_ROWS = 'l',	/* all; see loaded_rows.c */
 	MIRROR_DOUBTFUL_ROWS = 'd', /* all; see MirrorState.is_doubtful */
@@ -116,9 +114,6 @@ extern void mirror_state_replace(Oid target, Snapshot snapshot, const MirrorStat
  * Such a change raises 55006 if a query of this session is reading the mirror.
  */
 extern void mirror_state_mark_stale(Oid target, StaleKind kind, bool ignores_snapshots);
-
-/* Likewise for MIRROR_DOUBTFUL_ROWS, or for MIRROR_CONTESTED_ROWS if rows have been restored. */
-extern void mirror_state_mark_doubt(Oid target, bool ignores_snapshots);
 
 /* Likewise for MIRROR_BOUNDED_ROWS, which always ignore snapshots. */
 extern void mirror_state_mark_bounds(Oid target, bytea *bounds);

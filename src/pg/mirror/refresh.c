@@ -77,7 +77,7 @@ refresh_lock(Oid target)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("trigger \"%s\" on table \"%s\" is missing or disabled",
 					   mirror_trigger_name(mirror->name, false), get_rel_name(mirror->source)),
-				errhint("Finish the restore that dropped it, or recreate it with ALTER TABLE ... ENABLE TRIGGER USER."));
+				errhint("Finish the restore that dropped it, or add any missing key and then recreate it with ALTER TABLE ... ENABLE TRIGGER USER."));
 	mirror_check_source(mirror->source);
 	mirror_check_target_triggers(target);
 	return mirror;
@@ -332,6 +332,20 @@ may_await_data(const Refresh *refresh)
 }
 
 static void
+check_restored_rows(const Refresh *refresh)
+{
+	const Mirror *mirror = refresh->mirror;
+	Query	   *changes;
+
+	if (refresh->may_repeat_rows)
+		restored_rows_check_times(mirror, &refresh->boundary);
+	if (mirror->has_key && refresh->state.is_restored && !refresh->state.is_loaded &&
+		(changes = restored_rows_find_changes(mirror, &refresh->boundary)) != NULL &&
+		mirror_run_query(mirror, changes, NULL, NULL) > 0)
+		restored_rows_throw_changed(mirror);
+}
+
+static void
 run_refresh(void *arg)
 {
 	Refresh    *refresh = arg;
@@ -356,8 +370,7 @@ run_refresh(void *arg)
 		return;
 
 	/* Our snapshot would not see the fields that are added below. */
-	if (refresh->may_repeat_rows)
-		restored_rows_check_times(mirror, &refresh->boundary);
+	check_restored_rows(refresh);
 	if (mirror_evolve(mirror))
 		refresh->copies_all = true;
 	if (refresh->state.is_loaded)
@@ -417,36 +430,11 @@ refresh_final(const Mirror *mirror, Snapshot snapshot)
 	return refresh_as_owner(mirror, snapshot, (TimeSpan) {DT_NOBEGIN, DT_NOEND}, false);
 }
 
-/*
- * The owner of a schema can drop a source that it cannot read.  The error of a virtual column can
- * quote a value even in its context, so it is replaced as a whole.
- */
 RefreshResult
 refresh_embedded(const Mirror *mirror, Snapshot snapshot, TimeSpan released)
 {
-	bool		is_owner = privilege_is_owner(mirror->target, GetUserId());
-	const char *name = get_rel_name(mirror->target);
-	MemoryContext context = CurrentMemoryContext;
-	RefreshResult result;
-
-	PG_TRY();
-	{
-		result = refresh_as_owner(mirror, snapshot, released, true);
-	}
-	PG_CATCH();
-	{
-		if (is_owner ||
-			(ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION && geterrcode() != ERRCODE_SYNTAX_ERROR))
-			PG_RE_THROW();
-		MemoryContextSwitchTo(context);
-		FlushErrorState();
-		ereport(ERROR,
-				errcode(ERRCODE_DATA_EXCEPTION),
-				errmsg("cannot compute a row of mirror \"%s\"", name),
-				errhint("The mirror's owner can see the cause with lake.refresh_mirrors()."));
-	}
-	PG_END_TRY();
-	return result;
+	privilege_check_owner(mirror->target);
+	return refresh_as_owner(mirror, snapshot, released, true);
 }
 
 MirrorVersion
@@ -458,6 +446,31 @@ refresh_find_version(const Mirror *mirror, const MirrorState *state)
 
 	identity_restore(&caller);
 	return version;
+}
+
+void
+refresh_confirm_restored_rows(const Mirror *mirror)
+{
+	MirrorState state = mirror_state_read(mirror->target, NULL);
+	Boundary	boundary;
+	Query	   *changes;
+
+	if (!state.is_restored || state.is_loaded)
+		return;
+	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
+	boundary = mirror_latest_boundary(mirror);
+	PushActiveSnapshot(GetLatestSnapshot());
+	if (mirror->has_key && (changes = restored_rows_find_changes(mirror, &boundary)) != NULL)
+	{
+		MirrorVersion version = refresh_find_version(mirror, &state);
+
+		if (refresh_query_lake(mirror, &version, changes, NULL, NULL) > 0)
+			restored_rows_throw_changed(mirror);
+	}
+	if (mirror_is_tracking(mirror) &&
+		(mirror->has_key || !restored_rows_are_unqueued(mirror, &boundary, GetActiveSnapshot())))
+		mirror_state_clear(mirror->target, MIRROR_RESTORED_ROWS);
+	PopActiveSnapshot();
 }
 
 typedef struct OwnTable

@@ -69,6 +69,12 @@ extern RefreshResult refresh_embedded(const Mirror *mirror, Snapshot snapshot, T
 extern MirrorVersion refresh_find_version(const Mirror *mirror, const MirrorState *state);
 
 /*
+ * Clears MIRROR_RESTORED_ROWS if no cold row is at risk, and raises 55000 if one would be overwritten.
+ * Call this before a command changes the queue or the rows that show it.  Locks the source exclusively.
+ */
+extern void refresh_confirm_restored_rows(const Mirror *mirror);
+
+/*
  * Sets tiering->eviction for rows that have just become cold.  Two backups with the same refresh could
  * otherwise not be told apart, although restoring the earlier one makes those rows hot again.
  */

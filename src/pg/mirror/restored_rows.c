@@ -10,8 +10,8 @@
  * 2. Without a key, an old row is then a late one only if the queue has it, or no cold row has its
  * time.  Otherwise reads and refreshes fail.
  *
- * 3. With a key, the old rows are compared with their cold copies when the triggers return.  If one
- * differs, the mirror stops until its owner accepts that (ddl/source_restore.c).
+ * 3. With a key, an old row that is not queued must equal its cold copy.  Otherwise refreshes fail
+ * until the owner accepts it.
  */
 #include "postgres.h"
 
@@ -92,8 +92,8 @@ restored_rows_check_doubt(const Mirror *mirror, const MirrorState *state)
 	}
 	else if (mirror->has_key)
 	{
-		detail = _("Restored rows differ from the cold rows that have their keys, or could not be compared with them, or the restore has discarded deletions of old rows.");
-		hint = _("Compare the source with the lake table, which lake.at() can read.  Then call lake.accept_cold_rows() to let the source's rows replace those with their keys.");
+		detail = _("Old rows were removed during or after a restore, and their copies in the lake cannot be told from cold rows.");
+		hint = _("Call lake.accept_cold_rows(), refresh the mirror, and delete any such copies from it.  Restored rows then replace the cold rows with their keys.");
 	}
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -142,4 +142,31 @@ restored_rows_check_times(const Mirror *mirror, const Boundary *boundary)
 				errdetail("Some have the same times.  After a crash or a restore, rows without a key cannot be told from copies of cold rows."),
 				errhint("Move the source's rows with %s to another table, call lake.accept_cold_rows(), refresh the mirror, and insert those that it lacks.",
 						boundary_sql(boundary, "<", boundary->value)));
+}
+
+Query *
+restored_rows_find_changes(const Mirror *mirror, const Boundary *boundary)
+{
+	List	   *columns = mirror_columns(mirror->source);
+	QueryScope	scope = {0};
+	const char *same_key;
+
+	if (!restored_rows_are_unqueued(mirror, boundary, GetActiveSnapshot()))
+		return NULL;
+	same_key = mirror_same_key_sql(&scope, mirror);
+	return internal_select(&scope,
+						   psprintf("SELECT FROM (%s) s, (SELECT * FROM (%s) s WHERE NOT EXISTS (SELECT FROM %s q WHERE %s)) q"
+									" WHERE %s AND ROW(s.*)::text <> ROW(q.*)::text COLLATE \"C\" LIMIT 1",
+									boundary_rows_sql(&scope, mirror->target, columns, boundary),
+									boundary_rows_sql(&scope, mirror->source, columns, boundary),
+									internal_table(&scope, mirror->queue), same_key, same_key), NIL);
+}
+
+void
+restored_rows_throw_changed(const Mirror *mirror)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("restored rows of \"%s\" differ from the cold rows that have their keys", get_rel_name(mirror->source)),
+			errhint("Call lake.accept_cold_rows() to let them replace those.  To keep a cold value, first copy it from lake.at() with UPDATE; DELETE would remove both rows."));
 }

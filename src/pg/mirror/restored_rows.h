@@ -35,4 +35,13 @@ extern _Noreturn void restored_rows_throw_unrefreshed(const Mirror *mirror);
 /* Raises 55000 in a refresh if one of the source's old rows has the time of a cold row. */
 extern void restored_rows_check_times(const Mirror *mirror, const Boundary *boundary);
 
+/*
+ * With a key, returns a query that finds a row if an old row that is not queued differs from the lake's
+ * copy, or NULL if none can.  It must run under the active snapshot, with a MirrorWriter.
+ */
+extern Query *restored_rows_find_changes(const Mirror *mirror, const Boundary *boundary);
+
+/* Raises 55000 for such a row. */
+extern _Noreturn void restored_rows_throw_changed(const Mirror *mirror);
+
 #endif							/* LAKE_RESTORED_ROWS_H */

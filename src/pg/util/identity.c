@@ -20,8 +20,8 @@
  * 4. If the role that an operation runs as cannot be determined,
  * identity_callers_satisfy() returns false.
  *
- * 5. With privileges that identity_borrow() has added, no function is looked up and run whose
- * meaning the caller could have changed.
+ * 5. Only built-in and C functions run with privileges that identity_borrow() has added.  Callers
+ * must avoid the support functions that the server has cached, which no hook sees.
  */
 #include "postgres.h"
 
@@ -100,46 +100,70 @@ identity_as_owner(Oid relid)
 	return identity_switch(owner);
 }
 
+static bool
+has_privileges_of(Oid role, void *owner)
+{
+	return has_privs_of_role(role, *(Oid *) owner);
+}
+
 /*
  * Fixing search_path is not enough in a less privileged role's session.  A function's own SET clause
  * puts pg_temp first again, and PL/pgSQL keeps the types that it has found under an earlier path.
+ * That also holds within a SECURITY DEFINER function, whose author has not chosen to run such code.
  */
 SavedIdentity
 identity_borrow(Oid relid)
 {
+	Oid			owner = relation_owner(relid);
+	bool		is_borrowed = !has_privs_of_role(GetUserId(), owner) || !identity_callers_satisfy(has_privileges_of, &owner);
 	SavedIdentity saved = identity_as_owner(relid);
-	Oid			owner;
 	int			context;
 
 	GetUserIdAndSecContext(&owner, &context);
-	if (!has_privs_of_role(saved.user, owner))
+	if (is_borrowed)
 		SetUserIdAndSecContext(owner, context | SECURITY_BORROWED_PRIVILEGES);
 	return saved;
 }
 
-/* A plain SQL function is parsed under our search_path, and must remain a candidate for inlining. */
-bool
-identity_forbids_function(Oid function)
+static bool
+is_borrowing(void)
 {
 	Oid			user;
 	int			context;
-	HeapTuple	row;
-	Form_pg_proc form;
 
 	GetUserIdAndSecContext(&user, &context);
-	if ((context & SECURITY_BORROWED_PRIVILEGES) == 0)
-		return false;
-	row = system_cached_row(PROCOID, function);
-	form = (Form_pg_proc) GETSTRUCT(row);
-	if (form->prolang == SQLlanguageId)
-		return form->prosecdef || !heap_attisnull(row, Anum_pg_proc_proconfig, NULL);
-	return form->prolang != INTERNALlanguageId && form->prolang != ClanguageId;
+	return (context & SECURITY_BORROWED_PRIVILEGES) != 0;
+}
+
+static Oid
+function_language(Oid function)
+{
+	return GetSysCacheOid1(PROCOID, Anum_pg_proc_prolang, ObjectIdGetDatum(function));
+}
+
+bool
+identity_trusts_function(Oid function)
+{
+	Oid			language = function_language(function);
+
+	return function < FirstNormalObjectId || !OidIsValid(language) || language == INTERNALlanguageId ||
+		language == ClanguageId;
+}
+
+/*
+ * The hook prevents inlining, and the relcache would keep an index expression that no query matches.
+ * The object access hook sees the calls of SQL functions instead.
+ */
+bool
+identity_needs_fmgr_hook(Oid function)
+{
+	return is_borrowing() && function_language(function) != SQLlanguageId && !identity_trusts_function(function);
 }
 
 void
 identity_check_function(Oid function)
 {
-	if (identity_forbids_function(function))
+	if (is_borrowing() && !identity_trusts_function(function))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("cannot run function %s with the privileges of a mirror's owner", get_func_name(function)),
@@ -186,16 +210,6 @@ SavedIdentity
 identity_reduce_for_table(Oid relid)
 {
 	return reduce_to(relation_owner(relid));
-}
-
-bool
-identity_trusts_function(Oid function)
-{
-	HeapTuple	tuple = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
-	Form_pg_proc form = tuple == NULL ? NULL : (Form_pg_proc) GETSTRUCT(tuple);
-
-	return form == NULL || form->prolang == INTERNALlanguageId || form->prolang == ClanguageId ||
-		superuser_arg(form->proowner);
 }
 
 SavedIdentity

@@ -28,13 +28,13 @@ typedef struct SavedIdentity
 extern SavedIdentity identity_as_owner(Oid relid);
 
 /*
- * The same, for a caller that may lack the owner's privileges.  In that case, functions in a procedural
- * language, and SQL functions with SET or SECURITY DEFINER, raise 42501 until the operation ends.
+ * The same, for callers that may lack the owner's privileges, including those of a SECURITY DEFINER
+ * function.  In that case, functions that identity_trusts_function() rejects raise 42501 until it ends.
  */
 extern SavedIdentity identity_borrow(Oid relid);
 
-/* For needs_fmgr_hook and fmgr_hook: would a call of the function raise that error?  The second raises it. */
-extern bool identity_forbids_function(Oid function);
+/* For needs_fmgr_hook and fmgr_hook: the second raises that error.  The object access hook calls it too. */
+extern bool identity_needs_fmgr_hook(Oid function);
 extern void identity_check_function(Oid function);
 
 /* Like identity_as_owner(), for the owner of a foreign server. */
@@ -65,7 +65,7 @@ extern SavedIdentity identity_reduce_for_table(Oid relid);
  */
 extern SavedIdentity identity_reduce_for_domains(const List *types);
 
-/* Is a function absent, or one that only a superuser can have written? */
+/* Is a function absent, built in or written in C?  No role can then change what it does, even in its own session. */
 extern bool identity_trusts_function(Oid function);
 
 /* Changes a user setting until the operation, or the caller's NewGUCNestLevel(), ends. */

@@ -451,14 +451,7 @@ check_tables(Oid relid, const Command *command)
 		 * another owner.
 		 */
 		if (!is_restore && (!command->is_drop || command->tag == CMDTAG_DROP_TRIGGER))
-		{
-			List	   *tables = mirror_source_tables(relid, AccessShareLock);
-			bool		resumes = relid == mirror->source && !mirror_is_tracking(mirror);
-
-			mirror_create_triggers(mirror, tables);
-			if (resumes)
-				source_restore_end(mirror);
-		}
+			mirror_create_triggers(mirror, mirror_source_tables(relid, AccessShareLock));
 		if ((is_restore && command->is_drop) || mirror_find_obstacle(relid) != NULL)
 			mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	}

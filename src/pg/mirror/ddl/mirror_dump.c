@@ -403,23 +403,17 @@ skip_known_state(const Mirror *mirror, const MirrorState *state, const DumpRow *
 
 /* Marks all rows as stale, and keeps what the former state and the dump's say about the cold rows. */
 static void
-restore_marks(const Mirror *mirror, const MirrorState *state, const char *dumped, bool is_new, bool has_cold_rows)
+restore_marks(const Mirror *mirror, const MirrorState *state, const char *dumped, bool checks_old_rows)
 {
-	static const StaleKind lasting[] = {
-		MIRROR_RESTORED_ROWS, MIRROR_LOADED_ROWS, MIRROR_DOUBTFUL_ROWS, MIRROR_CONTESTED_ROWS
-	};
+	static const StaleKind lasting[] = {MIRROR_LOADED_ROWS, MIRROR_DOUBTFUL_ROWS, MIRROR_CONTESTED_ROWS};
 	const char *kinds = psprintf("%s%s", stale_kinds(state), mirror->tiering_column != NULL ? dumped : "");
 
-	mirror_state_mark_stale(mirror->target, is_new && dumped[0] == '\0' ? MIRROR_DUMPED_ROWS : MIRROR_ALL_ROWS, true);
+	mirror_state_mark_stale(mirror->target, checks_old_rows ? MIRROR_RESTORED_ROWS : MIRROR_ALL_ROWS, true);
 	for (int i = 0; i < lengthof(lasting); i++)
 	{
 		if (strchr(kinds, lasting[i]) != NULL)
 			mirror_state_mark_stale(mirror->target, lasting[i], true);
 	}
-
-	/* A source that precedes its boundary can have come from another dump. */
-	if (has_cold_rows && !is_new)
-		mirror_state_mark_stale(mirror->target, MIRROR_RESTORED_ROWS, true);
 }
 
 /* A registered mirror may have seen changes since, so its state and the dump's are merged. */
@@ -474,7 +468,10 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 		state.tiering.drops++;
 	if (state.is_copied)
 		mirror_state_replace(mirror->target, NULL, &state);
-	restore_marks(mirror, &state, stale, is_new, has_cold_rows);
+
+	/* Without a key, a stale queue need not have the dump's own late rows. */
+	restore_marks(mirror, &state, stale, has_cold_rows &&
+				  (mirror->has_key || !is_new || stale[0] == '\0' || strchr(stale, MIRROR_RESTORED_ROWS) != NULL));
 	state.tiering.refresh = state.refresh;
 	state.tiering.eviction = eviction == MIRROR_UNCLAIMED_EVICTION ? eviction : Max(state.tiering.eviction, eviction);
 	state.tiering.boundary = Max(state.is_tiered ? state.tiering.boundary : DT_NOBEGIN,

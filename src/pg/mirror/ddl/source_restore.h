@@ -18,7 +18,4 @@ extern void source_restore_begin(const Mirror *mirror);
  */
 extern void source_restore_release(Mirror *mirror);
 
-/* Call this when the triggers of a source are back.  The source must be locked against writers. */
-extern void source_restore_end(const Mirror *mirror);
-
 #endif							/* LAKE_SOURCE_RESTORE_H */

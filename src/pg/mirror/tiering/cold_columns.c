@@ -37,10 +37,8 @@
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
-#include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
-#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/unclaimed.h"
 #include "pg/util/compat.h"
@@ -102,25 +100,24 @@ alters_key(const Mirror *mirror, const Node *statement)
 	return result;
 }
 
-/* The statement may replace the queue, which shows that a restored source has only late rows. */
-static void
-confirm_restored_rows(const Mirror *mirror)
+/* A restore that has created the triggers goes on with commands that must not fail, but adds no column. */
+static bool
+names_column(const AlterTableStmt *statement)
 {
-	Boundary	boundary;
-
-	if (mirror->has_key || !mirror_state_read(mirror->target, NULL).is_restored)
-		return;
-	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
-	boundary = mirror_latest_boundary(mirror);
-	if (mirror_is_tracking(mirror) && !restored_rows_are_unqueued(mirror, &boundary, GetLatestSnapshot()))
-		mirror_state_clear(mirror->target, MIRROR_RESTORED_ROWS);
+	foreach_ptr(const AlterTableCmd, command, statement->cmds)
+	{
+		if (command->name != NULL || command->subtype == AT_AddColumn)
+			return true;
+	}
+	return false;
 }
 
 /* Old keys are queued now, since the statement may change them in the source but not in the lake. */
 void
 cold_columns_prepare(const Mirror *mirror, const Node *statement)
 {
-	confirm_restored_rows(mirror);
+	if (!mirror->has_key || names_column((const AlterTableStmt *) statement))
+		refresh_confirm_restored_rows(mirror);
 	ddl_analyze_using((AlterTableStmt *) statement);
 	unclaimed_prepare_alter(mirror, statement);
 	if (!mirror->has_key || !alters_key(mirror, statement))
@@ -164,6 +161,8 @@ cold_columns_isolate(const Mirror *mirror, const Node *statement, bool converts)
 	/* What is left of the key would match other cold rows. */
 	if (mirror_key_is_damaged(mirror))
 		mirror_check(mirror);
+	if (mirror->has_key)
+		refresh_confirm_restored_rows(mirror);
 	if (!alters_key(mirror, statement))
 		mirror_queue_old_rows(mirror, mirror->source);
 	CommandCounterIncrement();

@@ -36,6 +36,7 @@
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
@@ -246,18 +247,6 @@ lake_has_changed(Departure *self)
 	return self->is_changed;
 }
 
-/* An unclaimed copy cannot refresh, so it relies on its rows being those of its dump. */
-static bool
-has_stale_rows(const MirrorState *state)
-{
-	foreach_ptr(const StaleRows, rows, state->stale)
-	{
-		if (rows->kind != MIRROR_DUMPED_ROWS || catalog_identity_name() != NULL)
-			return true;
-	}
-	return false;
-}
-
 static void
 write_missing_rows(Departure *self)
 {
@@ -267,8 +256,11 @@ write_missing_rows(Departure *self)
 	/* The queue ends with the source, so its deletions cannot wait either. */
 	bool		ends_queue = self->relid == mirror->source && mirror_queue_count(mirror, GetActiveSnapshot(), 1) > 0;
 
-	if (!has_stale_rows(&self->state) && !ends_queue && !has_queued_rows(self) && !lake_has_changed(self))
+	if (self->state.stale == NIL && !ends_queue && !has_queued_rows(self) && !lake_has_changed(self))
 		return;
+	if (catalog_identity_name() == NULL)
+		refuse(self, _("The lake may lack some of them, and a copy of the database cannot write to it."),
+			   _("To discard them in a test copy, TRUNCATE the partition or call lake.drop_mirror() first."));
 
 	/*
 	 * The transaction's snapshot decides which version of the lake table is
@@ -291,6 +283,16 @@ lock_departure(Oid target, Oid relid)
 
 	if (mirror == NULL || mirror->tiering_column == NULL)
 		return NULL;
+
+	/*
+	 * The owner of a schema can drop tables, but neither it nor their owner
+	 * may run the other's code in a query on them.
+	 */
+	if (!privilege_is_owner(target, GetUserId()))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("must be owner of tiered mirror \"%s\" to remove \"%s\"", get_rel_name(target), get_rel_name(relid)),
+				errdetail("Its rows may first have to be written to the mirror."));
 
 	/* A cursor on the mirror may not have begun to read the source. */
 	rel = table_open(target, NoLock);

@@ -142,6 +142,7 @@ recall_cold_rows(const Mirror *mirror)
 	lock_table(mirror->target);
 	foreach_oid(relid, mirror_source_tables(mirror->source, AccessExclusiveLock))
 		lock_table(relid);
+	refresh_confirm_restored_rows(mirror);
 	caller = refresh_become_owner(mirror);
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
