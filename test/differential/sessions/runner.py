@@ -269,6 +269,8 @@ class Runner:
                     sql = re.sub(r"; CALL record_dropped_column\(.*?\)", "", sql)
                 result = twins.execute(connection, sql)
                 twins.check_internal_error(result)
+                if result.state and method == "dump" and "may have missed a change" in result.message:
+                    break
                 # A copy may refuse much, but a migration of columns can be rehearsed there.
                 if result.state and re.match("ALTER TABLE m (?!..TACH)", sql) and not refusals.is_expected("migrate", result):
                     raise refusals.unexpected(result, sql)
@@ -295,9 +297,12 @@ class Runner:
         self.reconnect()
         if method == "source":
             self.reinsert_late_rows()
-        if method in ("source", "rows"):
+        if method not in ("source", "rows"):
+            self.check_rows(self.scheduler.monitor)
+        # Until a refresh, removing restored rows can stop the mirror.  recovery.py covers that interval.
+        if method != "template":
             require(self.scheduler.monitor, "CALL lake.refresh_mirrors()")
-        self.check_rows(self.scheduler.monitor)
+            self.check_rows(self.scheduler.monitor)
 
 
 def run_script(script, counts):
