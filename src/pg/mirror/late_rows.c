@@ -152,6 +152,18 @@ select_keys(QueryScope *scope, const Mirror *mirror, const char *from)
 						   mirror_column_types(mirror->queue, key));
 }
 
+/* Planning a query on the source can run code that the writer has left in the session's caches. */
+static void
+check_user(const LateKeys *keys)
+{
+	if (keys->user != GetUserId() && !IsLogicalWorker())
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("current role has changed before the old rows of \"%s\" were checked",
+					   get_rel_name(keys->mirror->source)),
+				errhint("Add the rows in a separate transaction."));
+}
+
 /* Returns a batch with those of the keys that the lake table has below the boundary. */
 static LateKeys *
 find_in_lake(const LateKeys *keys, const MirrorState *state)
@@ -169,6 +181,14 @@ find_in_lake(const LateKeys *keys, const MirrorState *state)
 	/* The transaction can be pinned to a version that lacks some cold rows. */
 	if (IsolationUsesXactSnapshot() && !version.is_found)
 		refresh_check_snapshot(mirror, state);
+
+	/* That query would also plan one on the source, as the owner. */
+	if (version.awaits_rollback)
+	{
+		check_user(keys);
+		if (!privilege_is_owner(mirror->target, GetUserId()))
+			restored_rows_throw_unrefreshed(mirror);
+	}
 	(void) refresh_query_lake(mirror, &version, select_keys(&scope, mirror, from), receive_key, found);
 	return found;
 }
@@ -273,9 +293,12 @@ check_batch(LateKeys *keys)
 		state = mirror_state_read(keys->mirror->target, GetActiveSnapshot());
 		keys->boundary = boundary_of(keys->mirror, &state);
 		found = find_in_lake(keys, &state);
-		found->mirror->queries_as_caller = keys->command != InvalidCommandId && keys->user == GetUserId();
 		if (found->oldest <= found->newest)
+		{
+			check_user(keys);
+			found->mirror->queries_as_caller = keys->command != InvalidCommandId;
 			reject_cold_keys(found);
+		}
 		PopActiveSnapshot();
 		MemoryContextDelete(found->context);
 	}
@@ -374,6 +397,60 @@ late_rows_remove(const Mirror *mirror, Oid relid)
 	boundary.is_lost |= may_be_cold;
 	if (restored_rows_may_repeat(mirror, relid, &boundary, GetLatestSnapshot()))
 		mirror_state_mark_stale(mirror->target, may_be_cold ? MIRROR_CONTESTED_ROWS : MIRROR_DOUBTFUL_ROWS, true);
+}
+
+typedef struct Truncation
+{
+	const Mirror *mirror;
+	Boundary	boundary;
+	AttrNumber	attnum;
+	bool		queues_keys;
+	bool		has_old_rows;
+}			Truncation;
+
+/* RowCallback; arg is a Truncation. */
+static void
+note_truncated_row(TupleTableSlot *row, void *arg)
+{
+	Truncation *self = arg;
+
+	if (!boundary_row_is_in(&self->boundary, row, self->attnum, (TimeSpan) {DT_NOBEGIN, self->boundary.value}))
+		return;
+	self->has_old_rows = true;
+	if (self->queues_keys)
+		mirror_queue_add(self->mirror, row);
+}
+
+/*
+ * The planner would run the table's functions, which the author of a SECURITY DEFINER function does
+ * not expect of TRUNCATE, and which its caller can redirect.  We then read the whole table instead.
+ */
+void
+late_rows_truncate(Mirror *mirror, Oid relid)
+{
+	Truncation	self = {mirror};
+	MirrorState state;
+
+	mirror->queries_as_caller = true;
+	if (!InLocalUserIdChange())
+	{
+		late_rows_remove(mirror, relid);
+		return;
+	}
+	if (mirror->tiering_column == NULL || mirror_key_is_damaged(mirror) || get_rel_relkind(relid) != RELKIND_RELATION)
+		return;
+	state = mirror_state_read(mirror->target, NULL);
+	self.boundary = boundary_of(mirror, &state);
+	self.attnum = get_attnum(relid, mirror->tiering_column);
+	self.queues_keys = mirror->has_key && !state.is_restored && !self.boundary.is_lost;
+	if (self.boundary.is_lost)
+		self.boundary.value = DT_NOEND;
+	PushActiveSnapshot(GetLatestSnapshot());
+	if (self.boundary.value != DT_NOBEGIN)
+		mirror_queue_visit(relid, GetActiveSnapshot(), note_truncated_row, &self);
+	PopActiveSnapshot();
+	if (self.has_old_rows && !self.queues_keys)
+		mirror_state_mark_stale(mirror->target, state.is_restored ? MIRROR_CONTESTED_ROWS : MIRROR_DOUBTFUL_ROWS, true);
 }
 
 static void

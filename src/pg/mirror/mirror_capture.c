@@ -369,8 +369,7 @@ lakefdw_mirror_change(PG_FUNCTION_ARGS)
 	{
 		/* The check of a replicated transaction needs the source's rows. */
 		late_rows_check(0);
-		mirror->queries_as_caller = true;
-		late_rows_remove(mirror, RelationGetRelid(data->tg_relation));
+		late_rows_truncate(mirror, RelationGetRelid(data->tg_relation));
 		stale_mark_partition(mirror, RelationGetRelid(data->tg_relation), false);
 	}
 	PG_RETURN_POINTER(NULL);
