@@ -503,6 +503,29 @@ SET LOCAL ROLE regress_mirror_reader;
 SELECT try('SELECT drop_lent()');
 RESET ROLE;
 DROP TRIGGER audit ON lent_lake;
+
+-- The relation cache has inlined these functions under the search_path of whoever came first.
+CREATE FUNCTION is_recent(date) RETURNS bool IMMUTABLE LANGUAGE sql AS $$SELECT $1 > '2020-01-01'$$;
+CREATE INDEX recent ON lent_rest (id) WHERE is_recent(at);
+SET LOCAL ROLE regress_mirror_reader;
+SELECT try('SELECT drop_lent()'), try('SELECT truncate_lent()');
+RESET ROLE;
+DROP INDEX recent;
+CREATE INDEX recent ON lent (is_recent(at));
+SET LOCAL ROLE regress_mirror_reader;
+SELECT try('SELECT drop_lent()');
+RESET ROLE;
+DROP INDEX recent;
+CREATE TABLE split (at date) PARTITION BY LIST (is_recent(at));
+SELECT FROM lake.mirror('split', 'mirror_privileges');
+CREATE TABLE split_rest PARTITION OF split DEFAULT;
+INSERT INTO split VALUES ('2000-01-01');
+CREATE FUNCTION stop_split() RETURNS void SECURITY DEFINER LANGUAGE sql
+    AS $$TRUNCATE mirror_privileges.split; SELECT lake.drop_mirror('mirror_privileges.split')$$;
+SET LOCAL ROLE regress_mirror_reader;
+SELECT try('SELECT stop_split()');
+RESET ROLE;
+CREATE INDEX ON lent ((at + 1)) WHERE id > 0;
 SET LOCAL ROLE regress_mirror_reader;
 SELECT try('SELECT drop_lent()');
 ROLLBACK;

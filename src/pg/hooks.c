@@ -385,8 +385,6 @@ lake_object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub
 {
 	if (next_object_access != NULL)
 		next_object_access(access, class_id, object_id, sub_id, arg);
-	if (access == OAT_FUNCTION_EXECUTE)
-		identity_check_function(object_id);
 	identity_objects_created += access == OAT_POST_CREATE;
 	alter_server_object_accessed(access, class_id, object_id);
 	call_owner_object_accessed(access, class_id, object_id);

@@ -399,60 +399,6 @@ late_rows_remove(const Mirror *mirror, Oid relid)
 		mirror_state_mark_stale(mirror->target, may_be_cold ? MIRROR_CONTESTED_ROWS : MIRROR_DOUBTFUL_ROWS, true);
 }
 
-typedef struct Truncation
-{
-	const Mirror *mirror;
-	Boundary	boundary;
-	AttrNumber	attnum;
-	bool		queues_keys;
-	bool		has_old_rows;
-}			Truncation;
-
-/* RowCallback; arg is a Truncation. */
-static void
-note_truncated_row(TupleTableSlot *row, void *arg)
-{
-	Truncation *self = arg;
-
-	if (!boundary_row_is_in(&self->boundary, row, self->attnum, (TimeSpan) {DT_NOBEGIN, self->boundary.value}))
-		return;
-	self->has_old_rows = true;
-	if (self->queues_keys)
-		mirror_queue_add(self->mirror, row);
-}
-
-/*
- * The planner would run the table's functions, which the author of a SECURITY DEFINER function does
- * not expect of TRUNCATE, and which its caller can redirect.  We then read the whole table instead.
- */
-void
-late_rows_truncate(Mirror *mirror, Oid relid)
-{
-	Truncation	self = {mirror};
-	MirrorState state;
-
-	mirror->queries_as_caller = true;
-	if (!InLocalUserIdChange())
-	{
-		late_rows_remove(mirror, relid);
-		return;
-	}
-	if (mirror->tiering_column == NULL || mirror_key_is_damaged(mirror) || get_rel_relkind(relid) != RELKIND_RELATION)
-		return;
-	state = mirror_state_read(mirror->target, NULL);
-	self.boundary = boundary_of(mirror, &state);
-	self.attnum = get_attnum(relid, mirror->tiering_column);
-	self.queues_keys = mirror->has_key && !state.is_restored && !self.boundary.is_lost;
-	if (self.boundary.is_lost)
-		self.boundary.value = DT_NOEND;
-	PushActiveSnapshot(GetLatestSnapshot());
-	if (self.boundary.value != DT_NOBEGIN)
-		mirror_queue_visit(relid, GetActiveSnapshot(), note_truncated_row, &self);
-	PopActiveSnapshot();
-	if (self.has_old_rows && !self.queues_keys)
-		mirror_state_mark_stale(mirror->target, state.is_restored ? MIRROR_CONTESTED_ROWS : MIRROR_DOUBTFUL_ROWS, true);
-}
-
 static void
 end_transaction(XactEvent event, void *arg)
 {

@@ -33,7 +33,4 @@ extern void late_rows_check_attached(const Mirror *mirror, Oid relid);
 /* Call this before the source or a partition loses all of its rows.  Those below the boundary cannot be stale. */
 extern void late_rows_remove(const Mirror *mirror, Oid relid);
 
-/* Likewise for TRUNCATE of a table without partitions, by any role. */
-extern void late_rows_truncate(Mirror *mirror, Oid relid);
-
 #endif							/* LAKE_LATE_ROWS_H */

@@ -369,7 +369,13 @@ lakefdw_mirror_change(PG_FUNCTION_ARGS)
 	{
 		/* The check of a replicated transaction needs the source's rows. */
 		late_rows_check(0);
-		late_rows_truncate(mirror, RelationGetRelid(data->tg_relation));
+
+		/*
+		 * The author of a SECURITY DEFINER function does not expect TRUNCATE
+		 * to plan a query.
+		 */
+		mirror->queries_as_caller = !InLocalUserIdChange();
+		late_rows_remove(mirror, RelationGetRelid(data->tg_relation));
 		stale_mark_partition(mirror, RelationGetRelid(data->tg_relation), false);
 	}
 	PG_RETURN_POINTER(NULL);

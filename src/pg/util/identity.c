@@ -21,23 +21,31 @@
  * identity_callers_satisfy() returns false.
  *
  * 5. Only built-in and C functions run with privileges that identity_borrow() has added.  Callers
- * must avoid the support functions that the server has cached, which no hook sees.
+ * must avoid the support functions of types, which the server has cached and no hook sees.
  */
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "access/relation.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "catalog/partition.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_partitioned_table.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/partcache.h"
+#include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
@@ -150,24 +158,89 @@ identity_trusts_function(Oid function)
 		language == ClanguageId;
 }
 
-/*
- * The hook prevents inlining, and the relcache would keep an index expression that no query matches.
- * The object access hook sees the calls of SQL functions instead.
- */
+/* The hook also prevents inlining, which would resolve the names in a function's body. */
 bool
 identity_needs_fmgr_hook(Oid function)
 {
-	return is_borrowing() && function_language(function) != SQLlanguageId && !identity_trusts_function(function);
+	return is_borrowing() && !identity_trusts_function(function);
 }
 
 void
 identity_check_function(Oid function)
 {
-	if (is_borrowing() && !identity_trusts_function(function))
+	if (identity_needs_fmgr_hook(function))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("cannot run function %s with the privileges of a mirror's owner", get_func_name(function)),
 				errhint("Let that owner or a superuser run the command, or refresh the mirror first."));
+}
+
+static bool
+check_function(Oid function, void *context)
+{
+	identity_check_function(function);
+	return false;
+}
+
+static bool
+check_expression(Node *node, void *context)
+{
+	return node != NULL &&
+		(check_functions_in_node(node, check_function, NULL) || expression_tree_walker(node, check_expression, NULL));
+}
+
+static void
+check_stored_expression(int cache, HeapTuple row, AttrNumber column)
+{
+	bool		is_null;
+	Datum		tree = SysCacheGetAttr(cache, row, column, &is_null);
+
+	if (!is_null)
+		(void) check_expression(stringToNode(TextDatumGetCString(tree)), NULL);
+}
+
+/*
+ * The relation cache keeps index and partition key expressions with their SQL functions inlined,
+ * under the search_path of whichever role first used the table.  No hook sees what that role has
+ * put there, so we examine the definitions instead.
+ */
+static void
+check_cached_expressions(Oid relid)
+{
+	Relation	rel = relation_open(relid, AccessShareLock);
+
+	foreach_oid(index, RelationGetIndexList(rel))
+	{
+		HeapTuple	row = SearchSysCacheCopy1(INDEXRELID, ObjectIdGetDatum(index));
+
+		if (!HeapTupleIsValid(row))
+			continue;
+		check_stored_expression(INDEXRELID, row, Anum_pg_index_indexprs);
+		check_stored_expression(INDEXRELID, row, Anum_pg_index_indpred);
+	}
+	if (rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
+	{
+		check_stored_expression(PARTRELID, system_cached_row(PARTRELID, relid), Anum_pg_partitioned_table_partexprs);
+		for (int i = 0; i < RelationGetPartitionKey(rel)->partnatts; i++)
+			identity_check_function(RelationGetPartitionKey(rel)->partsupfunc[i].fn_oid);
+	}
+	relation_close(rel, NoLock);
+}
+
+void
+identity_check_query(Query *query)
+{
+	List	   *tables = NIL;
+	List	   *functions;
+	bool		has_policies;
+
+	if (is_borrowing())
+		extract_query_dependencies((Node *) query, &tables, &functions, &has_policies);
+	foreach_oid(relid, tables)
+	{
+		foreach_oid(table, list_concat(find_all_inheritors(relid, AccessShareLock, NULL), get_partition_ancestors(relid)))
+			check_cached_expressions(table);
+	}
 }
 
 SavedIdentity

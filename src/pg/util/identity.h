@@ -4,7 +4,7 @@
 #ifndef LAKE_IDENTITY_H
 #define LAKE_IDENTITY_H
 
-#include "nodes/pg_list.h"
+#include "nodes/parsenodes.h"
 
 /* The state that identity_restore() returns to */
 typedef struct SavedIdentity
@@ -33,9 +33,12 @@ extern SavedIdentity identity_as_owner(Oid relid);
  */
 extern SavedIdentity identity_borrow(Oid relid);
 
-/* For needs_fmgr_hook and fmgr_hook: the second raises that error.  The object access hook calls it too. */
+/* For needs_fmgr_hook and fmgr_hook: the second raises that error. */
 extern bool identity_needs_fmgr_hook(Oid function);
 extern void identity_check_function(Oid function);
+
+/* Call this before planning.  Raises that error for the indexes and partition keys of the query's tables. */
+extern void identity_check_query(Query *query);
 
 /* Like identity_as_owner(), for the owner of a foreign server. */
 extern SavedIdentity identity_as_server_owner(Oid server);

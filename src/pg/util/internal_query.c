@@ -262,8 +262,10 @@ internal_plan(Query *query)
 {
 	Oid			relid = query->rtable == NIL ? InvalidOid : rt_fetch(1, query->rtable)->relid;
 	SavedIdentity caller = identity_reduce_for_table(relid);
-	PlannedStmt *plan = pg_plan_query(query, INTERNAL_QUERY_TEXT, 0, NULL);
+	PlannedStmt *plan;
 
+	identity_check_query(query);
+	plan = pg_plan_query(query, INTERNAL_QUERY_TEXT, 0, NULL);
 	identity_restore(&caller);
 	return plan;
 }

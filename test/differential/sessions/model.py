@@ -71,6 +71,12 @@ def of_key(rows, key):
     return Counter({row: count for row, count in rows.items() if key_of(row) == key})
 
 
+def has_contradiction(sql):
+    """Whether a statement compares one column with different constants."""
+    values = set(re.findall(r"\b(id|p) = (\d+)", sql))
+    return len(values) > len(dict(values))
+
+
 def describe(result):
     return result.message or f"{result.tag} {sorted(result.rows, key=str)}"
 
@@ -191,7 +197,11 @@ class Model:
         # Outside the hosted catalog, the transaction's first use of a table chooses its version.
         is_first_use = pin is None and tables & self.external
         for pin in self.distinct_instants(history, self.external, statement.snapshot) if is_first_use else [pin]:
-            yield {table: pin if table in self.external else statement.snapshot for table in tables}, pin
+            instants = {table: pin if table in self.external else statement.snapshot for table in tables}
+            yield instants, pin
+            # A scan that the planner has removed is not a use.
+            if is_first_use and has_contradiction(statement.sql):
+                yield instants, None
 
     def check(self, statement, result):
         """Applies a statement that has ended, if some instant explains its result."""
