@@ -10,7 +10,6 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
-#include "catalog/partition.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
@@ -29,6 +28,7 @@
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 
 /* The columns of lake_private.mirrors, counting from 0 */
 enum
@@ -235,8 +235,7 @@ mirrors_containing(Oid relid)
 {
 	List	   *mirrors = NIL;
 
-	for (; OidIsValid(relid);
-		 relid = get_rel_relispartition(relid) ? get_partition_parent(relid, true) : InvalidOid)
+	for (; OidIsValid(relid); relid = relation_partition_parent(relid))
 	{
 		Mirror	   *mirror = mirror_of_source(relid);
 

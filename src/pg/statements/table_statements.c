@@ -10,7 +10,6 @@
 #include "catalog/catalog.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
-#include "catalog/partition.h"
 #include "catalog/pg_database.h"
 #include "catalog/pg_inherits.h"
 #include "commands/copy.h"
@@ -37,6 +36,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/system_scan.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_alter_start);
 
@@ -60,13 +60,15 @@ is_droppable(Oid relid)
 static void
 check_drop(const RangeVar *name, Oid relid, Oid previous, void *arg)
 {
+	Oid			parent = relation_partition_parent(relid);
+
 	if (get_rel_relkind(relid) == '\0')
 		return;
 	if (!privilege_is_owner(relid, GetUserId()) &&
 		!compat_owns_namespace(get_rel_namespace(relid), GetUserId()))
 		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, name->relname);
-	if (get_rel_relispartition(relid))
-		LockRelationOid(get_partition_parent(relid, true), AccessExclusiveLock);
+	if (OidIsValid(parent))
+		LockRelationOid(parent, AccessExclusiveLock);
 }
 
 /*

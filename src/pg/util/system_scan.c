@@ -8,6 +8,7 @@
 #include "catalog/pg_depend.h"
 #include "catalog/pg_inherits.h"
 #include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
 #include "pg/util/system_scan.h"
@@ -87,6 +88,14 @@ relation_parents(Oid relid, Snapshot snapshot)
 	while ((tuple = system_next(scan)) != NULL)
 		parents = lappend_oid(parents, ((Form_pg_inherits) GETSTRUCT(tuple))->inhparent);
 	return parents;
+}
+
+Oid
+relation_partition_parent(Oid relid)
+{
+	List	   *parents = get_rel_relispartition(relid) ? relation_parents(relid, NULL) : NIL;
+
+	return parents == NIL ? InvalidOid : linitial_oid(parents);
 }
 
 List *

@@ -29,4 +29,7 @@ extern HeapTuple system_cached_row(int cache, Oid oid);
 extern List *relation_parents(Oid relid, Snapshot snapshot);
 extern List *relation_children(Oid relid, Snapshot snapshot);
 
+/* Returns the parent of a partition, or InvalidOid.  Unlike get_partition_parent(), needs no lock. */
+extern Oid	relation_partition_parent(Oid relid);
+
 #endif							/* LAKE_SYSTEM_SCAN_H */

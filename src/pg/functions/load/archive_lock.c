@@ -29,6 +29,7 @@
 
 #include "pg/functions/load/archive_lock.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/system_scan.h"
 
 /* ---- locking ---- */
 
@@ -36,17 +37,16 @@
 static Oid
 checked_parent(Oid relid)
 {
-	Oid			parent;
+	Oid			parent = relation_partition_parent(relid);
 
 	privilege_check_owner(relid);
-	if (get_rel_relkind(relid) != RELKIND_RELATION || !get_rel_relispartition(relid))
+	if (get_rel_relkind(relid) != RELKIND_RELATION || !OidIsValid(parent))
 		ereport(ERROR,
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				errmsg("\"%s\" is not a heap partition", get_rel_name(relid)),
 				get_rel_relkind(relid) == RELKIND_RELATION ? errhint(ARCHIVE_ALTERNATIVES) :
 				get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE ? 0 :
 				errhint("Archive its partitions one at a time."));
-	parent = get_partition_parent(relid, true);
 	privilege_check_owner(parent);
 	return parent;
 }

@@ -25,7 +25,6 @@
 #include "access/xact.h"
 #include "catalog/heap.h"
 #include "catalog/namespace.h"
-#include "catalog/partition.h"
 #include "catalog/pg_namespace.h"
 #include "commands/extension.h"
 #include "commands/tablecmds.h"
@@ -166,7 +165,7 @@ source_leaves(const Node *statement, const Mirror *mirror)
 static void
 partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 {
-	Oid			parent = get_rel_relispartition(relid) ? get_partition_parent(relid, true) : InvalidOid;
+	Oid			parent = relation_partition_parent(relid);
 	List	   *tables;
 	ListCell   *mirror;
 	ListCell   *table;
