@@ -321,6 +321,25 @@ sql('test', 'ALTER TABLE plain ALTER n TYPE numeric(9, 1)');
 like((run_command([ 'pg_restore', '-v', '--clean', '-d', $node->connstr('test'), "$dir/dump" ]))[1],
 	qr/could not restore mirror/, 'a source does not get a mirror that would round its values');
 
+# ---- restore a source in two steps, and a partition ----
+
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+sql('test', tables_sql('hosted', 'steps') . "INSERT INTO keyed VALUES (32, '2000-01-01')");
+dump_database('test', '-t', 'keyed');
+sql('test', "$REFRESH UPDATE keyed_lake SET v = '8' WHERE id = 32");
+restore('test', '--clean', '--schema-only');
+restore('test', '--data-only');
+like(error('test', "CALL lake.refresh_mirrors('keyed')"), qr/differ from the cold rows/, 'rows that follow the triggers are compared');
+sql('test', 'TRUNCATE keyed');
+like(error('test', "CALL lake.refresh_mirrors('keyed')"), qr/may have missed a change/, 'and do not take cold rows with them');
+
+sql('test', "CREATE TABLE log (id int, at date) PARTITION BY RANGE (at); CREATE TABLE log_rest PARTITION OF log DEFAULT;
+	INSERT INTO log VALUES (1, '2000-01-01'), (2, '2999-01-01'); SELECT lake.mirror('log');
+	SELECT lake.set_tiering('log', 'at', '90 days'); CALL lake.refresh_mirrors('log')");
+dump_database('test', '-t', 'log_rest');
+restore('test', '--clean');
+is(sql('test', "CALL lake.refresh_mirrors('log'); SELECT sum(id) FROM log_lake"), 3, 'a restore replaces a recent partition');
+
 # ---- restore dumps that predate a migration ----
 
 sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');

@@ -368,7 +368,7 @@ mirror_evolve(const Mirror *mirror)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot give the cold rows of mirror \"%s\" the new type of a column",
 					   get_rel_name(mirror->target)),
-				errhint("Change the column back to its previous type."));
+				errhint("Change the column back to its previous type.  After a restore, repeat any later change of its type instead."));
 	if (has_cold_rows)
 		check_committed_columns(mirror, change->after.scope.table->schema);
 	if (missing.targets != NIL)

@@ -291,13 +291,16 @@ may_have_cold_copy(Capture *capture, TupleTableSlot *row)
 						   (TimeSpan) {DT_NOBEGIN, capture->doubt_limit});
 }
 
+static bool
+is_marked(const Capture *capture)
+{
+	return capture->marked_by == GetCurrentTransactionId() && capture->marked_generation == mirror_state_generation;
+}
+
 static void
 mark_stale_once(Capture *capture, StaleKind kind)
 {
-	bool		is_marked = capture->marked_by == GetCurrentTransactionId() &&
-		capture->marked_generation == mirror_state_generation;
-
-	if (is_marked && (kind == MIRROR_ALL_ROWS || kind == capture->marked_kind))
+	if (is_marked(capture) && (kind == MIRROR_ALL_ROWS || kind == capture->marked_kind))
 		return;
 	extension_check_version();
 	mirror_state_mark_stale(capture->target, kind == MIRROR_DOUBTFUL_ROWS && mirror_state_read(capture->target, NULL).is_restored ?
@@ -317,11 +320,21 @@ note_restored_row(Capture *capture, TupleTableSlot *row)
 	mark_stale_once(capture, may_be_cold ? MIRROR_RESTORED_ROWS : MIRROR_ALL_ROWS);
 }
 
+/* Queuing the key of such a row would let it replace or delete a cold row without a comparison. */
+static bool
+continues_restore(Capture *capture, TupleTableSlot *row)
+{
+	return may_be_late(capture, row) && restored_rows_come_from_owner(capture->target) &&
+		(is_marked(capture) ? capture->marked_kind == MIRROR_RESTORED_ROWS :
+		 mirror_state_read(capture->target, NULL).is_restored);
+}
+
 static void
 capture_row(const TriggerData *data)
 {
 	Relation	queue;
 	Capture    *capture = open_capture(data, &queue);
+	bool		is_load = TRIGGER_FIRED_BY_INSERT(data->tg_event) && session_restores_dump();
 
 	if (queue == NULL)
 		return;
@@ -329,8 +342,10 @@ capture_row(const TriggerData *data)
 		mark_stale_once(capture, MIRROR_DOUBTFUL_ROWS);
 	if (!capture->has_key && TRIGGER_FIRED_BY_UPDATE(data->tg_event))
 		note_new_key(capture, data->tg_newslot, data->tg_newtuple);
-	if (!capture->has_key && TRIGGER_FIRED_BY_INSERT(data->tg_event) && session_restores_dump())
+	if (is_load && !capture->has_key)
 		note_restored_row(capture, data->tg_trigslot);
+	else if (is_load && continues_restore(capture, data->tg_trigslot))
+		mark_stale_once(capture, MIRROR_RESTORED_ROWS);
 	else if (capture->attnums == NULL || (!capture->has_key && !TRIGGER_FIRED_BY_INSERT(data->tg_event)))
 		mark_stale_once(capture, MIRROR_ALL_ROWS);
 	else
@@ -369,12 +384,7 @@ lakefdw_mirror_change(PG_FUNCTION_ARGS)
 	{
 		/* The check of a replicated transaction needs the source's rows. */
 		late_rows_check(0);
-
-		/*
-		 * The author of a SECURITY DEFINER function does not expect TRUNCATE
-		 * to plan a query.
-		 */
-		mirror->queries_as_caller = !InLocalUserIdChange();
+		mirror->queries_as_caller = !identity_has_other_caller();
 		late_rows_remove(mirror, RelationGetRelid(data->tg_relation));
 		stale_mark_partition(mirror, RelationGetRelid(data->tg_relation), false);
 	}

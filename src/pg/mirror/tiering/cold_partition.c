@@ -33,6 +33,7 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
+#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/util/compat.h"
@@ -166,7 +167,8 @@ withdraw_rows(const Departure *self, bool is_detached)
 		_("Only a range of the tiering column that is older than keep_local can become cold.") :
 		_("Only a range of the tiering column that lies in the past can become cold.");
 
-	if (!is_detached)
+	/* After an error, a restore would load its rows into the old partition. */
+	if (!is_detached && !restored_rows_come_from_owner(mirror->source))
 		refuse(self, reason,
 			   _("To discard its rows, TRUNCATE the partition first.  To keep them in a separate table, use DETACH PARTITION."));
 	ereport(NOTICE,
