@@ -504,18 +504,8 @@ SELECT try('SELECT drop_lent()');
 RESET ROLE;
 DROP TRIGGER audit ON lent_lake;
 
--- The relation cache has inlined these functions under the search_path of whoever came first.
+-- The relation cache has inlined SQL functions under the search_path of whoever came first.
 CREATE FUNCTION is_recent(date) RETURNS bool IMMUTABLE LANGUAGE sql AS $$SELECT $1 > '2020-01-01'$$;
-CREATE INDEX recent ON lent_rest (id) WHERE is_recent(at);
-SET LOCAL ROLE regress_mirror_reader;
-SELECT try('SELECT drop_lent()'), try('SELECT truncate_lent()');
-RESET ROLE;
-DROP INDEX recent;
-CREATE INDEX recent ON lent (is_recent(at));
-SET LOCAL ROLE regress_mirror_reader;
-SELECT try('SELECT drop_lent()');
-RESET ROLE;
-DROP INDEX recent;
 CREATE TABLE split (at date) PARTITION BY LIST (is_recent(at));
 SELECT FROM lake.mirror('split', 'mirror_privileges');
 CREATE TABLE split_rest PARTITION OF split DEFAULT;
@@ -525,7 +515,27 @@ CREATE FUNCTION stop_split() RETURNS void SECURITY DEFINER LANGUAGE sql
 SET LOCAL ROLE regress_mirror_reader;
 SELECT try('SELECT stop_split()');
 RESET ROLE;
-CREATE INDEX ON lent ((at + 1)) WHERE id > 0;
+
+-- A write does not use such indexes, and leaves them usable for the session's own queries.
+CREATE FUNCTION spy(int, int) RETURNS bool IMMUTABLE STRICT LANGUAGE plpgsql
+    AS 'BEGIN RETURN $1 = $2 OR mirror_privileges.launch() IS NULL; END';
+CREATE OPERATOR === (LEFTARG = int, RIGHTARG = int, FUNCTION = spy, RESTRICT = eqsel);
+CREATE INDEX ON lent (at) WHERE id === 7;
+CREATE INDEX ON lent (id) WHERE is_recent(at);
+INSERT INTO lent VALUES (7, '2030-01-01'), (7, '2030-01-02');
+ANALYZE lent;
+CREATE FUNCTION add_lent() RETURNS void SECURITY DEFINER LANGUAGE sql
+    AS $$INSERT INTO mirror_privileges.lent VALUES (1, '2000-01-01')$$;
+CREATE STATISTICS age ON (at - launch()) FROM lent_rest;
+SET LOCAL ROLE regress_mirror_reader;
+SELECT try('SELECT add_lent()');
+RESET ROLE;
+DROP STATISTICS age;
+CREATE UNIQUE INDEX ON lent_rest (is_recent(at), id, at);
+SET LOCAL ROLE regress_mirror_reader;
+SELECT try('SELECT truncate_lent()'), try('SELECT add_lent()');
+RESET ROLE;
+INSERT INTO lent_rest VALUES (7, '2030-01-01') ON CONFLICT (is_recent(at), id, at) DO NOTHING;
 SET LOCAL ROLE regress_mirror_reader;
 SELECT try('SELECT drop_lent()');
 ROLLBACK;

@@ -41,6 +41,7 @@
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_hooks.h"
+#include "pg/mirror/mirror_source.h"
 #include "pg/mirror/scan/mirror_path.h"
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/scan/source_path.h"
@@ -156,6 +157,7 @@ lake_relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel
 {
 	if (next_relation_info != NULL)
 		next_relation_info(root, relid, is_parent, rel);
+	mirror_hide_indexes(relid, rel);
 	not_null_mask(root, relid, rel);
 	member_placeholders_add(root, relid, is_parent, rel);
 	plan_note_relation(root, rel);

@@ -296,7 +296,7 @@ check_batch(LateKeys *keys)
 		if (found->oldest <= found->newest)
 		{
 			check_user(keys);
-			found->mirror->queries_as_caller = keys->command != InvalidCommandId;
+			found->mirror->queries_as_caller = keys->command != InvalidCommandId && !identity_has_other_caller();
 			reject_cold_keys(found);
 		}
 		PopActiveSnapshot();

@@ -34,7 +34,8 @@ typedef struct Mirror
 	/*
 	 * Is the current user reading the mirror or writing to its source?  Like
 	 * any such statement, its queries on the source may then run the owner's
-	 * code as that user.
+	 * code as that user.  Writes leave it unset in a SECURITY DEFINER
+	 * function, whose author does not expect them to plan a query.
 	 */
 	bool		queries_as_caller;
 } Mirror;

@@ -17,6 +17,7 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/relcache.h"
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
@@ -163,4 +164,33 @@ mirror_has_own_order(Oid relid, AttrNumber attnum, Oid family, Oid collation)
 
 	return mirror_is_key_type(type) && collation == column->attcollation &&
 		family == lookup_type_cache(type, TYPECACHE_BTREE_OPFAMILY)->btree_opf;
+}
+
+/*
+ * The relation cache keeps an index's support functions, and its expressions with their SQL
+ * functions inlined under the search_path of whichever role first used it.  No hook would see them run.
+ */
+void
+mirror_hide_indexes(Oid relid, RelOptInfo *rel)
+{
+	ListCell   *cell;
+
+	if (!identity_is_borrowing())
+		return;
+	foreach(cell, rel->indexlist)
+	{
+		const		IndexOptInfo *index = lfirst(cell);
+		bool		is_plain = index->indexprs == NIL && index->indpred == NIL;
+
+		/*
+		 * The planner may just have cached the expressions without inlining,
+		 * and no later query would match them.
+		 */
+		if (!is_plain)
+			RelationCacheInvalidateEntry(index->indexoid);
+		for (int i = 0; is_plain && i < index->nkeycolumns; i++)
+			is_plain = mirror_has_own_order(relid, index->indexkeys[i], index->opfamily[i], index->indexcollations[i]);
+		if (!is_plain)
+			rel->indexlist = foreach_delete_current(rel->indexlist, cell);
+	}
 }

@@ -4,7 +4,7 @@
 #ifndef LAKE_MIRROR_SOURCE_H
 #define LAKE_MIRROR_SOURCE_H
 
-#include "nodes/parsenodes.h"
+#include "nodes/pathnodes.h"
 #include "storage/lockdefs.h"
 
 #include "pg/mirror/mirror.h"
@@ -44,5 +44,11 @@ extern bool mirror_is_key_type(Oid type);
 
 /* Does a column have such a type, which an operator family and a collation sort as it does by default? */
 extern bool mirror_has_own_order(Oid relid, AttrNumber attnum, Oid family, Oid collation);
+
+/*
+ * For get_relation_info_hook.  With borrowed privileges, hides the indexes that have a predicate, an
+ * expression, or a column without its own order.
+ */
+extern void mirror_hide_indexes(Oid relid, RelOptInfo *rel);
 
 #endif							/* LAKE_MIRROR_SOURCE_H */

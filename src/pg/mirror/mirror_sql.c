@@ -179,9 +179,9 @@ mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void 
 	/*
 	 * A query for old rows need not read a recent partition.  But exclusion
 	 * folds check constraints, which LIKE can have taken from another role,
-	 * so use it only where a query on the source would.
+	 * so use it only where partition pruning does not apply.
 	 */
-	setting_override("constraint_exclusion", names_partition ? "on" : "partition");
+	setting_override("constraint_exclusion", names_partition ? "on" : "off");
 	rows = internal_run(query, callback, arg);
 	identity_restore(&caller);
 	return rows;

@@ -21,12 +21,13 @@
  * identity_callers_satisfy() returns false.
  *
  * 5. Only built-in and C functions run with privileges that identity_borrow() has added.  Callers
- * must avoid the support functions of types, which the server has cached and no hook sees.
+ * must avoid the indexes and types whose functions the server has cached, since no hook sees those.
  */
 #include "postgres.h"
 
+#include "access/hash.h"
 #include "access/htup_details.h"
-#include "access/relation.h"
+#include "access/nbtree.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
@@ -44,8 +45,6 @@
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
-#include "utils/partcache.h"
-#include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
@@ -114,6 +113,14 @@ has_privileges_of(Oid role, void *owner)
 	return has_privs_of_role(role, *(Oid *) owner);
 }
 
+bool
+identity_has_other_caller(void)
+{
+	Oid			user = GetUserId();
+
+	return InLocalUserIdChange() || !identity_callers_satisfy(has_privileges_of, &user);
+}
+
 /*
  * Fixing search_path is not enough in a less privileged role's session.  A function's own SET clause
  * puts pg_temp first again, and PL/pgSQL keeps the types that it has found under an earlier path.
@@ -133,8 +140,8 @@ identity_borrow(Oid relid)
 	return saved;
 }
 
-static bool
-is_borrowing(void)
+bool
+identity_is_borrowing(void)
 {
 	Oid			user;
 	int			context;
@@ -162,7 +169,7 @@ identity_trusts_function(Oid function)
 bool
 identity_needs_fmgr_hook(Oid function)
 {
-	return is_borrowing() && !identity_trusts_function(function);
+	return identity_is_borrowing() && !identity_trusts_function(function);
 }
 
 void
@@ -172,7 +179,7 @@ identity_check_function(Oid function)
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("cannot run function %s with the privileges of a mirror's owner", get_func_name(function)),
-				errhint("Let that owner or a superuser run the command, or refresh the mirror first."));
+				errhint("Let that owner or a superuser run the command."));
 }
 
 static bool
@@ -189,42 +196,32 @@ check_expression(Node *node, void *context)
 		(check_functions_in_node(node, check_function, NULL) || expression_tree_walker(node, check_expression, NULL));
 }
 
-static void
-check_stored_expression(int cache, HeapTuple row, AttrNumber column)
-{
-	bool		is_null;
-	Datum		tree = SysCacheGetAttr(cache, row, column, &is_null);
-
-	if (!is_null)
-		(void) check_expression(stringToNode(TextDatumGetCString(tree)), NULL);
-}
-
 /*
- * The relation cache keeps index and partition key expressions with their SQL functions inlined,
- * under the search_path of whichever role first used the table.  No hook sees what that role has
- * put there, so we examine the definitions instead.
+ * The relation cache keeps a partition key's support functions, and its expressions with their SQL
+ * functions inlined under the search_path of whichever role first used the table.  No hook sees those.
  */
 static void
-check_cached_expressions(Oid relid)
+check_partition_key(Oid relid)
 {
-	Relation	rel = relation_open(relid, AccessShareLock);
+	HeapTuple	key = SearchSysCacheCopy1(PARTRELID, ObjectIdGetDatum(relid));
+	bool		is_null;
+	Datum		value;
+	const		oidvector *classes;
 
-	foreach_oid(index, RelationGetIndexList(rel))
+	if (!HeapTupleIsValid(key))
+		return;
+	value = SysCacheGetAttr(PARTRELID, key, Anum_pg_partitioned_table_partexprs, &is_null);
+	if (!is_null)
+		(void) check_expression(stringToNode(TextDatumGetCString(value)), NULL);
+	classes = (oidvector *) DatumGetPointer(SysCacheGetAttr(PARTRELID, key, Anum_pg_partitioned_table_partclass, &is_null));
+	for (int i = 0; i < classes->dim1; i++)
 	{
-		HeapTuple	row = SearchSysCacheCopy1(INDEXRELID, ObjectIdGetDatum(index));
+		Oid			family = get_opclass_family(classes->values[i]);
+		Oid			type = get_opclass_input_type(classes->values[i]);
 
-		if (!HeapTupleIsValid(row))
-			continue;
-		check_stored_expression(INDEXRELID, row, Anum_pg_index_indexprs);
-		check_stored_expression(INDEXRELID, row, Anum_pg_index_indpred);
+		identity_check_function(get_opfamily_proc(family, type, type, BTORDER_PROC));
+		identity_check_function(get_opfamily_proc(family, type, type, HASHEXTENDED_PROC));
 	}
-	if (rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
-	{
-		check_stored_expression(PARTRELID, system_cached_row(PARTRELID, relid), Anum_pg_partitioned_table_partexprs);
-		for (int i = 0; i < RelationGetPartitionKey(rel)->partnatts; i++)
-			identity_check_function(RelationGetPartitionKey(rel)->partsupfunc[i].fn_oid);
-	}
-	relation_close(rel, NoLock);
 }
 
 void
@@ -234,12 +231,12 @@ identity_check_query(Query *query)
 	List	   *functions;
 	bool		has_policies;
 
-	if (is_borrowing())
+	if (identity_is_borrowing())
 		extract_query_dependencies((Node *) query, &tables, &functions, &has_policies);
 	foreach_oid(relid, tables)
 	{
 		foreach_oid(table, list_concat(find_all_inheritors(relid, AccessShareLock, NULL), get_partition_ancestors(relid)))
-			check_cached_expressions(table);
+			check_partition_key(table);
 	}
 }
 

@@ -33,11 +33,17 @@ extern SavedIdentity identity_as_owner(Oid relid);
  */
 extern SavedIdentity identity_borrow(Oid relid);
 
+/* Does that restriction apply? */
+extern bool identity_is_borrowing(void);
+
+/* Is this a SECURITY DEFINER function, or the session of a role without the current user's privileges? */
+extern bool identity_has_other_caller(void);
+
 /* For needs_fmgr_hook and fmgr_hook: the second raises that error. */
 extern bool identity_needs_fmgr_hook(Oid function);
 extern void identity_check_function(Oid function);
 
-/* Call this before planning.  Raises that error for the indexes and partition keys of the query's tables. */
+/* Call this before planning.  Raises that error for the partition keys of the query's tables. */
 extern void identity_check_query(Query *query);
 
 /* Like identity_as_owner(), for the owner of a foreign server. */

@@ -99,7 +99,7 @@ new_table_check_default(const char *setting, const char *server)
 
 	if (source < PGC_S_DATABASE || (source == PGC_S_DATABASE && has_current_privileges(owner, NULL)))
 		return;
-	if (InLocalUserIdChange() || !identity_callers_satisfy(has_current_privileges, NULL))
+	if (identity_has_other_caller())
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("cannot create a lake table with parameter \"%s\" within security-definer function", setting),
