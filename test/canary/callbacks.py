@@ -22,6 +22,8 @@ FIXTURE = pathlib.Path(__file__).with_name("fixture.sql").read_text()
 
 # The only safe outcome of an operation that would read the neighbor's partition as the author
 UNTRUSTED_PARTITION = """owner of table "guest" must have the privileges of the mirror's owner "author\""""
+# Likewise for one that would run the author's callbacks with privileges that the caller lacks
+BORROWED = {f"cannot run function {name} with the privileges of a mirror's owner" for name in ("hit", "on_row")}
 
 Hit = collections.namedtuple("Hit", "kind owner role")
 
@@ -57,7 +59,7 @@ class Canary:
             self.read_hits()
             errors.append(execute(role, "lake", operation.sql, commit))
             self.judge(operation.sql, role, lambda: execute(role, "heap", operation.twin, commit))
-        check(f"never succeeded: {operation.sql}", None in errors or UNTRUSTED_PARTITION in errors, errors)
+        check(f"never succeeded: {operation.sql}", {None, UNTRUSTED_PARTITION, *BORROWED} & set(errors), errors)
         if None in errors:
             self.called.update(re.findall(r"\blake\.(\w+)\(", operation.sql))
 

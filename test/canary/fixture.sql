@@ -150,6 +150,8 @@ BEGIN
       FROM (VALUES (1, date '2000-01-01', 'a'), (2, current_date, 'b')) v (n, at, o)$q$, target);
   END LOOP;
 END $$;
+CREATE FUNCTION as_author(command text) RETURNS void SECURITY DEFINER LANGUAGE plpgsql
+  AS 'BEGIN EXECUTE command; END';
 CALL add_rows('plain', 'late', 'keyless', 'secured', 'typed', 'graded', 'parted', 'tiered', 'unmirrored');
 SELECT $$CALL add_rows('lake_table', 'lake_keyed', 'lake_part')$$ FROM generate_series(1, 3) \gexec
 INSERT INTO heap_part (id, at) VALUES (10000, current_date);

@@ -221,7 +221,25 @@ SUPPLIED = [Operation(sql.format(VERSION_3), sql.format(""), DIRECT) for sql in 
     "like_lake", calls(f"rollback_to_snapshot('{{t}}', {FIRST})"), OWNER_INSERTS, DIRECT) + each(
     "like_source", calls("set_tiering('{t}', NULL)"), OWNER_INSERTS, DIRECT)
 
-ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS + SUPPLIED
+
+def as_author(sql):
+    return sql and f"SELECT as_author($lent${sql}$lent$)"
+
+
+# The neighbor calls a SECURITY DEFINER function of the author's, which may only run what its twin does.
+LENT = [Operation(as_author(sql), as_author(twin), NEIGHBOR) for sql, twin, _ in
+        each("plain typed tiered", ["ALTER TABLE {t} ADD n int", "ALTER TABLE {t} DROP g", "DROP TABLE {t} CASCADE"], DDL) +
+        each("typed tiered", ["TRUNCATE {t}", "CALL add_rows('{t}')"], SAME) +
+        each("typed tiered", calls("drop_mirror('{t}')", "set_tiering('{t}', 'at', '2 years')")) + once([
+            "DROP TABLE tiered_old",
+            "ALTER TABLE tiered ATTACH PARTITION loose " + NEW_RANGE,
+        ], DDL) + once([
+            # This is the key of a cold row.
+            "DO $$BEGIN INSERT INTO typed (id, at, e, r) VALUES (9, '2000-01-01', 'ok', span(0, 1));"
+            " ASSERT false; EXCEPTION WHEN unique_violation THEN END$$",
+        ], "CALL add_rows('typed')")]
+
+ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS + SUPPLIED + LENT
 
 # These cannot run in a transaction block, or do much of their work at commit.  Without a table
 # name, ANALYZE and VACUUM also reach the queues.
