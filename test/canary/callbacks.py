@@ -23,7 +23,7 @@ FIXTURE = pathlib.Path(__file__).with_name("fixture.sql").read_text()
 # The only safe outcome of an operation that would read the neighbor's partition as the author
 UNTRUSTED_PARTITION = """owner of table "guest" must have the privileges of the mirror's owner "author\""""
 # Likewise for one that would run the author's callbacks with privileges that the caller lacks
-BORROWED = {f"cannot run function {name} with the privileges of a mirror's owner" for name in ("hit", "on_row")}
+BORROWED = {f"cannot run function {name} with privileges that the caller lacks" for name in ("hit", "on_row")}
 
 Hit = collections.namedtuple("Hit", "kind owner role")
 

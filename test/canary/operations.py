@@ -229,6 +229,10 @@ def as_author(sql):
 # The neighbor calls a SECURITY DEFINER function of the author's, which may only run what its twin does.
 LENT = [Operation(as_author(sql), as_author(twin), NEIGHBOR) for sql, twin, _ in
         each("plain typed tiered", ["ALTER TABLE {t} ADD n int", "ALTER TABLE {t} DROP g", "DROP TABLE {t} CASCADE"], DDL) +
+        each("typed like_lake", ["ALTER TABLE {t} ADD n float8 DEFAULT random()"], DDL) +
+        each("typed lake_table", ["ALTER TABLE {t} ALTER v SET NOT NULL"], DDL) +
+        once(["ALTER TABLE typed ALTER a TYPE dom[] USING ARRAY[d]",
+              "ALTER TABLE like_lake ALTER x TYPE their_dom[] USING ARRAY[d]"], DDL) +
         each("typed tiered", ["TRUNCATE {t}", "CALL add_rows('{t}')"], SAME) +
         each("typed tiered", calls("drop_mirror('{t}')", "set_tiering('{t}', 'at', '2 years')")) + once([
             "DROP TABLE tiered_old",

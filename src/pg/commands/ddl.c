@@ -755,33 +755,30 @@ keep_restore_trigger(const AlterTableStmt *alter)
 	EventTriggerAlterTableEnd();
 }
 
-/*
- * The function of the extension's ddl_command_end and sql_drop event triggers.
- */
-Datum
-lakefdw_ddl_end(PG_FUNCTION_ARGS)
+static void
+command_ended(void *arg)
 {
-	EventTriggerData *trigger = ddl_event_data(fcinfo);
+	EventTriggerData *trigger = arg;
 	CommandId	start;
 	bool		is_drop;
 
 	if (IsBinaryUpgrade)
-		PG_RETURN_NULL();
+		return;
 	is_drop = strcmp(trigger->event, "sql_drop") == 0;
 
 	/* CONCURRENTLY commands end without a snapshot, but change no columns. */
 	if (!ActiveSnapshotSet() || (is_drop && !drop_needs_check(trigger->parsetree)))
-		PG_RETURN_NULL();
+		return;
 
 	if (trigger->tag == CMDTAG_CREATE_SERVER)
 	{
 		server_created((CreateForeignServerStmt *) trigger->parsetree);
-		PG_RETURN_NULL();
+		return;
 	}
 	if (trigger->tag == CMDTAG_ALTER_SERVER)
 	{
 		server_altered(trigger->parsetree);
-		PG_RETURN_NULL();
+		return;
 	}
 
 	/* The command's own snapshot does not see what the command has done. */
@@ -808,5 +805,13 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 		}
 		partitions_created(command_relations(false), trigger->parsetree, start);
 	}
-	PG_RETURN_NULL();
+}
+
+/*
+ * The function of the extension's ddl_command_end and sql_drop event triggers.
+ */
+Datum
+lakefdw_ddl_end(PG_FUNCTION_ARGS)
+{
+	return ddl_event_handle(fcinfo, command_ended);
 }

@@ -33,6 +33,7 @@
 #include "pg/relation/managed_record.h"
 #include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
+#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 
@@ -47,6 +48,13 @@ ddl_event_data(FunctionCallInfo fcinfo)
 				errmsg("function \"%s\" was not called by an event trigger",
 					   get_func_name(fcinfo->flinfo->fn_oid)));
 	return (EventTriggerData *) fcinfo->context;
+}
+
+Datum
+ddl_event_handle(FunctionCallInfo fcinfo, void (*handler) (void *trigger))
+{
+	identity_run_for_caller(handler, ddl_event_data(fcinfo));
+	PG_RETURN_NULL();
 }
 
 List *

@@ -59,6 +59,12 @@ typedef struct TableChange
 /* Returns the argument of an event trigger function.  Raises 39P03 for any other call. */
 extern EventTriggerData *ddl_event_data(FunctionCallInfo fcinfo);
 
+/*
+ * Passes that argument to a handler.  Following a command can evaluate more than it would on a heap
+ * table, which the caller of a SECURITY DEFINER function could exploit; see identity_run_for_caller().
+ */
+extern Datum ddl_event_handle(FunctionCallInfo fcinfo, void (*handler) (void *trigger));
+
 /* Returns the options in a row of the catalog that a system cache is for, as DefElems. */
 extern List *ddl_row_options(int cache_id, HeapTuple tuple, AttrNumber attnum);
 

@@ -446,17 +446,22 @@ find_renamed(const Node *statement)
 	return NIL;
 }
 
-Datum
-lakefdw_follow_table(PG_FUNCTION_ARGS)
+static void
+follow_command(void *arg)
 {
-	const EventTriggerData *trigger = ddl_event_data(fcinfo);
+	const EventTriggerData *trigger = arg;
 
 	/* CONCURRENTLY commands end without a snapshot, but concern no table. */
 	if (IsBinaryUpgrade || !ActiveSnapshotSet() || ddl_is_following_lake())
-		PG_RETURN_NULL();
+		return;
 	if (strcmp(trigger->event, "sql_drop") == 0)
 		tables_dropped(trigger);
 	else
 		follow(find_renamed(trigger->parsetree), trigger, rename_entry);
-	PG_RETURN_NULL();
+}
+
+Datum
+lakefdw_follow_table(PG_FUNCTION_ARGS)
+{
+	return ddl_event_handle(fcinfo, follow_command);
 }

@@ -20,7 +20,7 @@
  * 4. If the role that an operation runs as cannot be determined,
  * identity_callers_satisfy() returns false.
  *
- * 5. Only built-in and C functions run with privileges that identity_borrow() has added.  Callers
+ * 5. Only built-in and C functions run with borrowed privileges, which the session lacks.  Callers
  * must avoid the indexes and types whose functions the server has cached, since no hook sees those.
  */
 #include "postgres.h"
@@ -44,6 +44,7 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -121,6 +122,16 @@ identity_has_other_caller(void)
 	return InLocalUserIdChange() || !identity_callers_satisfy(has_privileges_of, &user);
 }
 
+static void
+begin_borrowing(void)
+{
+	Oid			user;
+	int			context;
+
+	GetUserIdAndSecContext(&user, &context);
+	SetUserIdAndSecContext(user, context | SECURITY_BORROWED_PRIVILEGES);
+}
+
 /*
  * Fixing search_path is not enough in a less privileged role's session.  A function's own SET clause
  * puts pg_temp first again, and PL/pgSQL keeps the types that it has found under an earlier path.
@@ -132,12 +143,23 @@ identity_borrow(Oid relid)
 	Oid			owner = relation_owner(relid);
 	bool		is_borrowed = !has_privs_of_role(GetUserId(), owner) || !identity_callers_satisfy(has_privileges_of, &owner);
 	SavedIdentity saved = identity_as_owner(relid);
+
+	if (is_borrowed)
+		begin_borrowing();
+	return saved;
+}
+
+void
+identity_run_for_caller(void (*work) (void *arg), void *arg)
+{
+	Oid			user;
 	int			context;
 
-	GetUserIdAndSecContext(&owner, &context);
-	if (is_borrowed)
-		SetUserIdAndSecContext(owner, context | SECURITY_BORROWED_PRIVILEGES);
-	return saved;
+	GetUserIdAndSecContext(&user, &context);
+	if (!identity_callers_satisfy(has_privileges_of, &user))
+		begin_borrowing();
+	work(arg);
+	SetUserIdAndSecContext(user, context);
 }
 
 bool
@@ -178,8 +200,8 @@ identity_check_function(Oid function)
 	if (identity_needs_fmgr_hook(function))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("cannot run function %s with the privileges of a mirror's owner", get_func_name(function)),
-				errhint("Let that owner or a superuser run the command."));
+				errmsg("cannot run function %s with privileges that the caller lacks", get_func_name(function)),
+				errhint("Let the table's owner or a superuser run the command in their own session."));
 }
 
 static bool
@@ -227,12 +249,16 @@ check_partition_key(Oid relid)
 void
 identity_check_query(Query *query)
 {
-	List	   *tables = NIL;
+	List	   *tables;
 	List	   *functions;
 	bool		has_policies;
 
-	if (identity_is_borrowing())
-		extract_query_dependencies((Node *) query, &tables, &functions, &has_policies);
+	if (!identity_is_borrowing())
+		return;
+
+	/* The type cache keeps the constraints of domains in the same way. */
+	CallSyscacheCallbacks(CONSTROID, 0);
+	extract_query_dependencies((Node *) query, &tables, &functions, &has_policies);
 	foreach_oid(relid, tables)
 	{
 		foreach_oid(table, list_concat(find_all_inheritors(relid, AccessShareLock, NULL), get_partition_ancestors(relid)))

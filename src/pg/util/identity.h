@@ -33,6 +33,12 @@ extern SavedIdentity identity_as_owner(Oid relid);
  */
 extern SavedIdentity identity_borrow(Oid relid);
 
+/*
+ * Calls work(arg) as the current user.  The same restriction applies if a caller may lack that
+ * user's privileges, as in a SECURITY DEFINER function.
+ */
+extern void identity_run_for_caller(void (*work) (void *arg), void *arg);
+
 /* Does that restriction apply? */
 extern bool identity_is_borrowing(void);
 

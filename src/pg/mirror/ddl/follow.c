@@ -825,11 +825,10 @@ after_command(const Command *command)
 		retype_all_rows(type_users(ddl_event_target()));
 }
 
-/* The function of the event triggers for ddl_command_start, ddl_command_end and sql_drop */
-Datum
-lakefdw_follow_source(PG_FUNCTION_ARGS)
+static void
+follow_command(void *arg)
 {
-	const EventTriggerData *trigger = ddl_event_data(fcinfo);
+	const EventTriggerData *trigger = arg;
 	Command		command = {trigger->parsetree, trigger->tag, strcmp(trigger->event, "sql_drop") == 0};
 
 	/*
@@ -843,7 +842,7 @@ lakefdw_follow_source(PG_FUNCTION_ARGS)
 		(creating_extension && CurrentExtensionObject == get_extension_oid("lakefdw", true)) ||
 		(command.is_drop && IsA(command.statement, AlterTableStmt)) ||
 		(creates_lone_table(command.statement) && !extension_is_current()))
-		PG_RETURN_NULL();
+		return;
 	PushCopiedSnapshot(GetLatestSnapshot());
 	command.before = GetActiveSnapshot();
 	command.before->curcid = start;
@@ -858,5 +857,11 @@ lakefdw_follow_source(PG_FUNCTION_ARGS)
 		PopActiveSnapshot();
 	}
 	PopActiveSnapshot();
-	PG_RETURN_NULL();
+}
+
+/* The function of the event triggers for ddl_command_start, ddl_command_end and sql_drop */
+Datum
+lakefdw_follow_source(PG_FUNCTION_ARGS)
+{
+	return ddl_event_handle(fcinfo, follow_command);
 }
