@@ -516,7 +516,7 @@ SET LOCAL ROLE regress_mirror_reader;
 SELECT try('SELECT stop_split()');
 RESET ROLE;
 
--- A write does not use such indexes, and leaves them usable for the session's own queries.
+-- A write does not use such indexes.
 CREATE FUNCTION spy(int, int) RETURNS bool IMMUTABLE STRICT LANGUAGE plpgsql
     AS 'BEGIN RETURN $1 = $2 OR mirror_privileges.launch() IS NULL; END';
 CREATE OPERATOR === (LEFTARG = int, RIGHTARG = int, FUNCTION = spy, RESTRICT = eqsel);
@@ -531,13 +531,35 @@ SET LOCAL ROLE regress_mirror_reader;
 SELECT try('SELECT add_lent()');
 RESET ROLE;
 DROP STATISTICS age;
-CREATE UNIQUE INDEX ON lent_rest (is_recent(at), id, at);
 SET LOCAL ROLE regress_mirror_reader;
 SELECT try('SELECT truncate_lent()'), try('SELECT add_lent()');
 RESET ROLE;
-INSERT INTO lent_rest VALUES (7, '2030-01-01') ON CONFLICT (is_recent(at), id, at) DO NOTHING;
 SET LOCAL ROLE regress_mirror_reader;
 SELECT try('SELECT drop_lent()');
+ROLLBACK;
+
+-- They remain usable for the session's own queries, and a superuser's event trigger can run.
+RESET ROLE;
+CREATE FUNCTION fold(text) RETURNS text IMMUTABLE RETURN lower($1);
+CREATE TABLE folded (name text, at date PRIMARY KEY);
+CREATE UNIQUE INDEX folded_name ON folded (fold(name));
+INSERT INTO folded VALUES ('a', '2000-01-01');
+SELECT FROM lake.mirror('folded', 'mirror_privileges'), lake.set_tiering('folded', 'at', '1 year');
+CALL lake.refresh_mirrors('folded');
+CREATE FUNCTION as_superuser(command text) RETURNS void SECURITY DEFINER LANGUAGE plpgsql AS 'BEGIN EXECUTE command; END';
+-- This empties the index's cache entry.
+ALTER INDEX folded_name SET (fillfactor = 80);
+SET ROLE regress_mirror_reader;
+SELECT as_superuser($$INSERT INTO folded VALUES ('b', current_date) ON CONFLICT (fold(name)) DO NOTHING$$)
+FROM as_superuser('ALTER TABLE folded ADD m int DEFAULT 1');
+BEGIN;
+RESET ROLE;
+CREATE FUNCTION note_command() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN PERFORM mirror_privileges.try('SELECT 1'); END$$;
+CREATE EVENT TRIGGER note_command ON ddl_command_end EXECUTE FUNCTION note_command();
+CREATE FUNCTION two() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 2; END';
+SET LOCAL ROLE regress_mirror_reader;
+SELECT as_superuser('ALTER TABLE folded ADD n int DEFAULT 1');
+SELECT try($$SELECT as_superuser('ALTER TABLE folded ALTER n TYPE bigint USING n * two()')$$);
 ROLLBACK;
 
 -- A rename cannot choose a name that CREATE refuses.

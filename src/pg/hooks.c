@@ -403,8 +403,8 @@ lake_needs_fmgr(Oid function)
 static void
 lake_fmgr(FmgrHookEventType event, FmgrInfo *info, Datum *arg)
 {
-	if (event == FHET_START)
-		identity_check_function(info->fn_oid);
+	if (event != FHET_ABORT)
+		identity_watch_function(info->fn_oid, event == FHET_START);
 	if (next_fmgr != NULL)
 		next_fmgr(event, info, arg);
 }

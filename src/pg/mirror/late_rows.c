@@ -184,11 +184,7 @@ find_in_lake(const LateKeys *keys, const MirrorState *state)
 
 	/* That query would also plan one on the source, as the owner. */
 	if (version.awaits_rollback)
-	{
 		check_user(keys);
-		if (!privilege_is_owner(mirror->target, GetUserId()))
-			restored_rows_throw_unrefreshed(mirror);
-	}
 	(void) refresh_query_lake(mirror, &version, select_keys(&scope, mirror, from), receive_key, found);
 	return found;
 }

@@ -179,7 +179,7 @@ mirror_hide_indexes(Oid relid, RelOptInfo *rel)
 		return;
 	foreach(cell, rel->indexlist)
 	{
-		const		IndexOptInfo *index = lfirst(cell);
+		const IndexOptInfo *index = lfirst(cell);
 		bool		is_plain = index->indexprs == NIL && index->indpred == NIL;
 
 		/*

@@ -62,6 +62,7 @@ extern RefreshResult refresh_final(const Mirror *mirror, Snapshot snapshot);
 /*
  * Likewise, for a transaction that goes on to use a tiered mirror.  It must remove the rows in
  * the span, which can be empty, from the source.  These are written even if they have no key.
+ * Raises 42501 unless the user owns the mirror.
  */
 extern RefreshResult refresh_embedded(const Mirror *mirror, Snapshot snapshot, TimeSpan released);
 

@@ -20,8 +20,9 @@
  * 4. If the role that an operation runs as cannot be determined,
  * identity_callers_satisfy() returns false.
  *
- * 5. Only built-in and C functions run with borrowed privileges, which the session lacks.  Callers
- * must avoid the indexes and types whose functions the server has cached, since no hook sees those.
+ * 5. Only built-in and C functions, and event triggers, run with borrowed privileges, which the
+ * session lacks.  No hook sees the functions that the server has cached, so internal_plan() calls
+ * identity_check_query(), and the planner calls mirror_hide_indexes().
  */
 #include "postgres.h"
 
@@ -60,6 +61,9 @@
  * resets it together with the user.
  */
 #define SECURITY_BORROWED_PRIVILEGES 0x4000
+
+/* Takes the place of that flag during an event trigger */
+#define SECURITY_SUSPENDED_BORROWING 0x8000
 
 void
 setting_override(const char *name, const char *value)
@@ -172,19 +176,13 @@ identity_is_borrowing(void)
 	return (context & SECURITY_BORROWED_PRIVILEGES) != 0;
 }
 
-static Oid
-function_language(Oid function)
-{
-	return GetSysCacheOid1(PROCOID, Anum_pg_proc_prolang, ObjectIdGetDatum(function));
-}
-
 bool
 identity_trusts_function(Oid function)
 {
-	Oid			language = function_language(function);
+	Oid			language = function < FirstNormalObjectId ? InvalidOid :
+		GetSysCacheOid1(PROCOID, Anum_pg_proc_prolang, ObjectIdGetDatum(function));
 
-	return function < FirstNormalObjectId || !OidIsValid(language) || language == INTERNALlanguageId ||
-		language == ClanguageId;
+	return !OidIsValid(language) || language == INTERNALlanguageId || language == ClanguageId;
 }
 
 /* The hook also prevents inlining, which would resolve the names in a function's body. */
@@ -194,21 +192,35 @@ identity_needs_fmgr_hook(Oid function)
 	return identity_is_borrowing() && !identity_trusts_function(function);
 }
 
-void
-identity_check_function(Oid function)
+static bool
+check_function(Oid function, void *context)
 {
 	if (identity_needs_fmgr_hook(function))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("cannot run function %s with privileges that the caller lacks", get_func_name(function)),
-				errhint("Let the table's owner or a superuser run the command in their own session."));
+				errhint("Run the command as the table's owner, outside any SECURITY DEFINER function."));
+	return false;
 }
 
-static bool
-check_function(Oid function, void *context)
+/* A superuser has chosen to run an event trigger in all DDL, so the command that we follow fires it too. */
+void
+identity_watch_function(Oid function, bool is_start)
 {
-	identity_check_function(function);
-	return false;
+	Oid			user;
+	int			context;
+
+	GetUserIdAndSecContext(&user, &context);
+	if ((context & (is_start ? SECURITY_BORROWED_PRIVILEGES : SECURITY_SUSPENDED_BORROWING)) == 0)
+		return;
+	if (GetSysCacheOid1(PROCOID, Anum_pg_proc_prorettype, ObjectIdGetDatum(function)) == EVENT_TRIGGEROID &&
+		!identity_trusts_function(function))
+	{
+		context &= ~(SECURITY_BORROWED_PRIVILEGES | SECURITY_SUSPENDED_BORROWING);
+		SetUserIdAndSecContext(user, context | (is_start ? SECURITY_SUSPENDED_BORROWING : SECURITY_BORROWED_PRIVILEGES));
+	}
+	else if (is_start)
+		(void) check_function(function, NULL);
 }
 
 static bool
@@ -241,8 +253,8 @@ check_partition_key(Oid relid)
 		Oid			family = get_opclass_family(classes->values[i]);
 		Oid			type = get_opclass_input_type(classes->values[i]);
 
-		identity_check_function(get_opfamily_proc(family, type, type, BTORDER_PROC));
-		identity_check_function(get_opfamily_proc(family, type, type, HASHEXTENDED_PROC));
+		(void) check_function(get_opfamily_proc(family, type, type, BTORDER_PROC), NULL);
+		(void) check_function(get_opfamily_proc(family, type, type, HASHEXTENDED_PROC), NULL);
 	}
 }
 
@@ -256,7 +268,10 @@ identity_check_query(Query *query)
 	if (!identity_is_borrowing())
 		return;
 
-	/* The type cache keeps the constraints of domains in the same way. */
+	/*
+	 * Discard the constraints of domains, whose SQL functions may have been
+	 * inlined under another search_path.
+	 */
 	CallSyscacheCallbacks(CONSTROID, 0);
 	extract_query_dependencies((Node *) query, &tables, &functions, &has_policies);
 	foreach_oid(relid, tables)

@@ -35,7 +35,7 @@ extern SavedIdentity identity_borrow(Oid relid);
 
 /*
  * Calls work(arg) as the current user.  The same restriction applies if a caller may lack that
- * user's privileges, as in a SECURITY DEFINER function.
+ * user's privileges, as in a SECURITY DEFINER function.  After an error, the abort ends it.
  */
 extern void identity_run_for_caller(void (*work) (void *arg), void *arg);
 
@@ -45,11 +45,11 @@ extern bool identity_is_borrowing(void);
 /* Is this a SECURITY DEFINER function, or the session of a role without the current user's privileges? */
 extern bool identity_has_other_caller(void);
 
-/* For needs_fmgr_hook and fmgr_hook: the second raises that error. */
+/* These enforce the restriction, from needs_fmgr_hook, and from fmgr_hook at the start and end of a call. */
 extern bool identity_needs_fmgr_hook(Oid function);
-extern void identity_check_function(Oid function);
+extern void identity_watch_function(Oid function, bool is_start);
 
-/* Call this before planning.  Raises that error for the partition keys of the query's tables. */
+/* Call this before planning.  Enforces it for partition keys, and discards cached domain constraints. */
 extern void identity_check_query(Query *query);
 
 /* Like identity_as_owner(), for the owner of a foreign server. */

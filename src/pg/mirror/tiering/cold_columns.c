@@ -102,7 +102,7 @@ alters_key(const Mirror *mirror, const Node *statement)
 
 /* A restore that has created the triggers goes on with commands that must not fail, but adds no column. */
 static bool
-names_column(const AlterTableStmt *statement)
+names_object(const AlterTableStmt *statement)
 {
 	foreach_ptr(const AlterTableCmd, command, statement->cmds)
 	{
@@ -116,7 +116,7 @@ names_column(const AlterTableStmt *statement)
 void
 cold_columns_prepare(const Mirror *mirror, const Node *statement)
 {
-	if (!mirror->has_key || names_column((const AlterTableStmt *) statement))
+	if (!mirror->has_key || names_object((const AlterTableStmt *) statement))
 		refresh_confirm_restored_rows(mirror);
 	ddl_analyze_using((AlterTableStmt *) statement);
 	unclaimed_prepare_alter(mirror, statement);

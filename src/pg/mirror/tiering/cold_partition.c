@@ -287,8 +287,8 @@ lock_departure(Oid target, Oid relid)
 		return NULL;
 
 	/*
-	 * The owner of a schema can drop tables, but neither it nor their owner
-	 * may run the other's code in a query on them.
+	 * The owner of a schema can drop tables, but the errors of a refresh
+	 * could quote their values.
 	 */
 	if (!privilege_is_owner(target, GetUserId()))
 		ereport(ERROR,
