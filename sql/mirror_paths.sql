@@ -65,6 +65,11 @@ SELECT try('SELECT sum(qty) FROM sales');
 SELECT try('SELECT g, (SELECT note FROM sales_lake WHERE id = g * 7) FROM generate_series(1, 30) g');
 CALL lake.refresh_mirrors();
 SELECT try('SELECT sum(qty) FROM sales');
+
+-- The caller of a SECURITY DEFINER function cannot choose the mirror for it.
+CREATE FUNCTION try_as_definer(query text) RETURNS text SECURITY DEFINER RETURN try(query);
+SELECT try_as_definer('SELECT sum(qty) FROM sales');
+
 UPDATE sales SET qty = 100, note = 'new', place.city = 'new' WHERE id % 100 = 0;
 DELETE FROM sales WHERE id % 500 = 1;
 INSERT INTO sales VALUES (7000, 1), (7001, NULL);

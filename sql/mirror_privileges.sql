@@ -559,7 +559,21 @@ CREATE EVENT TRIGGER note_command ON ddl_command_end EXECUTE FUNCTION note_comma
 CREATE FUNCTION two() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 2; END';
 SET LOCAL ROLE regress_mirror_reader;
 SELECT as_superuser('ALTER TABLE folded ADD n int DEFAULT 1');
+SELECT try($$SELECT as_superuser('SELECT lake.set_tiering(''folded'', NULL)')$$);
 SELECT try($$SELECT as_superuser('ALTER TABLE folded ALTER n TYPE bigint USING n * two()')$$);
+ROLLBACK;
+
+-- The type cache has inlined this constraint, so only the superuser's own command may evaluate a default.
+BEGIN;
+RESET ROLE;
+CREATE DOMAIN lower_case AS text CHECK (fold(VALUE) = VALUE);
+CREATE TABLE defaulted (id int) USING iceberg WITH (server = mirror_privileges, format_version = 3);
+SET LOCAL ROLE regress_mirror_reader;
+SELECT 'a'::lower_case;
+SELECT try($$SELECT as_superuser('ALTER TABLE defaulted ADD name lower_case DEFAULT ''a''')$$);
+RESET ROLE;
+ALTER TABLE defaulted ADD own lower_case DEFAULT 'a';
+SELECT path, initial_default FROM lake.schemas('defaulted') WHERE is_current;
 ROLLBACK;
 
 -- A rename cannot choose a name that CREATE refuses.

@@ -134,6 +134,12 @@ begin_borrowing(void)
 
 	GetUserIdAndSecContext(&user, &context);
 	SetUserIdAndSecContext(user, context | SECURITY_BORROWED_PRIVILEGES);
+
+	/*
+	 * Discard the constraints of domains, whose SQL functions may have been
+	 * inlined under another search_path.
+	 */
+	CallSyscacheCallbacks(CONSTROID, 0);
 }
 
 /*
@@ -267,12 +273,6 @@ identity_check_query(Query *query)
 
 	if (!identity_is_borrowing())
 		return;
-
-	/*
-	 * Discard the constraints of domains, whose SQL functions may have been
-	 * inlined under another search_path.
-	 */
-	CallSyscacheCallbacks(CONSTROID, 0);
 	extract_query_dependencies((Node *) query, &tables, &functions, &has_policies);
 	foreach_oid(relid, tables)
 	{

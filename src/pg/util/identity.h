@@ -49,7 +49,7 @@ extern bool identity_has_other_caller(void);
 extern bool identity_needs_fmgr_hook(Oid function);
 extern void identity_watch_function(Oid function, bool is_start);
 
-/* Call this before planning.  Enforces it for partition keys, and discards cached domain constraints. */
+/* Call this before planning.  Enforces it for the partition keys of the query's tables. */
 extern void identity_check_query(Query *query);
 
 /* Like identity_as_owner(), for the owner of a foreign server. */

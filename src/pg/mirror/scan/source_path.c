@@ -38,6 +38,7 @@
 #include "pg/planner/plan.h"
 #include "pg/planner/rel_info.h"
 #include "pg/util/compat.h"
+#include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/vector/path/vector_path.h"
 
@@ -318,7 +319,11 @@ source_paths_add(PlannerInfo *root, RelOptInfo *rel, const RangeTblEntry *rte)
 {
 	SourceScan	scan = {root, rel};
 
-	if (has_cheap_path(root, rel) || !is_plain_scan(&scan, rte))
+	/*
+	 * The scan plans further queries, so the caller of a SECURITY DEFINER
+	 * function must not choose it.
+	 */
+	if (has_cheap_path(root, rel) || !is_plain_scan(&scan, rte) || identity_has_other_caller())
 		return;
 	scan.table = table_open(rte->relid, NoLock);
 	scan.mirror = find_mirror(scan.table);
@@ -330,6 +335,7 @@ source_paths_add(PlannerInfo *root, RelOptInfo *rel, const RangeTblEntry *rte)
 	if (scan.mirror == NULL)
 		return;
 	root->glob->relationOids = lappend_oid(root->glob->relationOids, scan.mirror->queue);
+	root->glob->dependsOnRole = true;
 
 	/* No invalidation announces the end of an outage, or the first copy. */
 	if (scan.child == NULL)

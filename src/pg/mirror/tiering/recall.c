@@ -144,6 +144,13 @@ recall_cold_rows(const Mirror *mirror)
 		lock_table(relid);
 	refresh_confirm_restored_rows(mirror);
 	caller = refresh_become_owner(mirror);
+
+	/* Index maintenance runs cached expressions, which no hook sees. */
+	if (identity_is_borrowing())
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("cannot move the cold rows of mirror \"%s\" back for a less privileged caller", get_rel_name(mirror->target)),
+				errhint("Run the command as the table's owner, outside any SECURITY DEFINER function."));
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
 	if (self.boundary.value != DT_NOBEGIN || self.boundary.is_lost)
