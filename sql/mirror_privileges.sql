@@ -576,6 +576,21 @@ ALTER TABLE defaulted ADD own lower_case DEFAULT 'a';
 SELECT path, initial_default FROM lake.schemas('defaulted') WHERE is_current;
 ROLLBACK;
 
+-- Estimates would call this function through the type cache, where a heap table's check needs none.
+RESET ROLE;
+CREATE FUNCTION days(a date, b date) RETURNS float8 IMMUTABLE LANGUAGE plpgsql
+    AS 'BEGIN PERFORM mirror_privileges.guard(); RETURN a - b; END';
+CREATE FUNCTION guard() RETURNS void LANGUAGE plpgsql
+    AS $$BEGIN ASSERT current_setting('role') IN ('none', current_user); END$$;
+CREATE TYPE period AS RANGE (subtype = date, subtype_diff = days);
+CREATE TABLE periods USING iceberg WITH (server = mirror_privileges) AS
+    SELECT a, period(a, a + 4) AS p FROM generate_series(1, 50) i, LATERAL (SELECT date '2020-01-01' + 2 * i AS a) s;
+CREATE STATISTICS weeks ON (period(a, a + 7)) FROM periods;
+ANALYZE periods;
+SET ROLE regress_mirror_reader;
+SELECT as_superuser($$ALTER TABLE periods ADD CHECK (NOT p @> date '2020-02-01' OR a > '2000-01-01')$$);
+SELECT as_superuser($$ALTER TABLE periods ADD CHECK (NOT period(a, a + 7) @> date '2020-02-01' OR a > '2000-01-01')$$);
+
 -- A rename cannot choose a name that CREATE refuses.
 SET ROLE regress_mirror_owner;
 SELECT try('ALTER TABLE pay_lake RENAME TO "pay.parquet#"');

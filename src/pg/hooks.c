@@ -170,6 +170,8 @@ static bool
 lake_column_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 				  VariableStatData *vardata)
 {
+	if (identity_hides_statistics(vardata->atttype))
+		return true;
 	if (next_relation_stats != NULL && next_relation_stats(root, rte, attnum, vardata))
 		return true;
 	if (root->parse->commandType == CMD_MERGE && merge_keys_estimate(rte, vardata))

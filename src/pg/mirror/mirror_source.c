@@ -177,6 +177,9 @@ mirror_hide_indexes(Oid relid, RelOptInfo *rel)
 
 	if (!identity_is_borrowing())
 		return;
+
+	/* Statistics on expressions would bypass identity_hides_statistics(). */
+	rel->statlist = NIL;
 	foreach(cell, rel->indexlist)
 	{
 		const IndexOptInfo *index = lfirst(cell);

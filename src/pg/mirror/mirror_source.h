@@ -47,7 +47,7 @@ extern bool mirror_has_own_order(Oid relid, AttrNumber attnum, Oid family, Oid c
 
 /*
  * For get_relation_info_hook.  With borrowed privileges, hides the indexes that have a predicate, an
- * expression, or a column without its own order.
+ * expression, or a column without its own order.  Also hides extended statistics.
  */
 extern void mirror_hide_indexes(Oid relid, RelOptInfo *rel);
 

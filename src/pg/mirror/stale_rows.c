@@ -101,13 +101,6 @@ append_bound(StringInfo bounds, Oid source, Oid relid)
 		return;
 	comparison.attnum = get_attnum(source, column);
 	get_atttypetypmodcoll(source, comparison.attnum, &comparison.type, &typmod, &comparison.collation);
-
-	/*
-	 * Planning would call subtype_diff, whose cached lookup escapes
-	 * identity_borrow().
-	 */
-	if (type_is_range(getBaseType(comparison.type)) || type_is_multirange(getBaseType(comparison.type)))
-		return;
 	if (bound->is_default)
 		append_default(bounds, comparison, get_partition_parent(relid, true));
 	foreach(cell, bound->listdatums)

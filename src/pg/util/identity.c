@@ -22,7 +22,7 @@
  *
  * 5. Only built-in and C functions, and event triggers, run with borrowed privileges, which the
  * session lacks.  No hook sees the functions that the server has cached, so internal_plan() calls
- * identity_check_query(), and the planner calls mirror_hide_indexes().
+ * identity_check_query(), and the planner calls identity_hides_statistics() and mirror_hide_indexes().
  */
 #include "postgres.h"
 
@@ -227,6 +227,13 @@ identity_watch_function(Oid function, bool is_start)
 	}
 	else if (is_start)
 		(void) check_function(function, NULL);
+}
+
+/* An estimate can call a type's cached support functions, and any role can supply a range's subtype_diff. */
+bool
+identity_hides_statistics(Oid type)
+{
+	return identity_is_borrowing() && OidIsValid(type) && getBaseType(type) >= FirstNormalObjectId;
 }
 
 static bool

@@ -49,6 +49,9 @@ extern bool identity_has_other_caller(void);
 extern bool identity_needs_fmgr_hook(Oid function);
 extern void identity_watch_function(Oid function, bool is_start);
 
+/* Must the planner do without the statistics of a column of this type, to enforce it? */
+extern bool identity_hides_statistics(Oid type);
+
 /* Call this before planning.  Enforces it for the partition keys of the query's tables. */
 extern void identity_check_query(Query *query);
 
