@@ -501,19 +501,20 @@ field_in_history(const ColumnScope *scope, const LakeField *field)
  * without the version of the lake table that added it.
  */
 static bool
-is_altered_concurrently(Oid relid, AttrNumber attnum)
+is_altered_concurrently(Oid relid, AttrNumber attnum, bool since_first_snapshot)
 {
 	HeapTuple	tuple = SearchSysCacheCopyAttNum(relid, attnum);
 	TransactionId xmin = HeapTupleHeaderGetXmin(tuple->t_data);
 
 	return ActiveSnapshotSet() && !TransactionIdIsCurrentTransactionId(xmin) &&
-		XidInMVCCSnapshot(xmin, GetActiveSnapshot());
+		XidInMVCCSnapshot(xmin, since_first_snapshot ? GetTransactionSnapshot() : GetActiveSnapshot());
 }
 
 void
 binding_check_unaltered(const ColumnScope *scope, Oid relid, AttrNumber attnum)
 {
-	if (is_altered_concurrently(relid, attnum))
+	/* A newer active snapshot does not move the pin of an external table. */
+	if (is_altered_concurrently(relid, attnum, IsolationUsesXactSnapshot()))
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				errmsg("could not serialize access to foreign table \"%s\" due to a concurrent change of column \"%s\"",
@@ -587,7 +588,7 @@ bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attr
 		return absent_field(scope->table, attribute);
 	field = binding_find_field(scope, &key, true);
 	if (field == NULL && relation->is_replica && relation->selector.kind == LAKE_SELECT_CURRENT &&
-		is_altered_concurrently(relation->relid, attribute->attnum))
+		is_altered_concurrently(relation->relid, attribute->attnum, false))
 		return absent_field(scope->table, attribute);
 	if (field == NULL)
 		binding_check_unaltered(scope, relation->relid, attribute->attnum);

@@ -28,6 +28,7 @@ step pin		{ BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT a FROM lake.at(NULL::t
 step drop		{ ALTER TABLE t DROP b; }
 step require	{ ALTER TABLE t ALTER a SET NOT NULL; }
 step attach		{ ALTER TABLE t ATTACH PARTITION t1 DEFAULT; }
+step late		{ INSERT INTO t VALUES ('2000-06-01', 5, 6); }
 step commit		{ COMMIT; }
 step read		{ TABLE t_lake ORDER BY at; }
 
@@ -35,7 +36,13 @@ session other
 step update		{ UPDATE t_lake SET a = NULL, b = 2; }
 step insert		{ INSERT INTO t VALUES ('2001-01-01', 3, 4); }
 step detach		{ ALTER TABLE t DETACH PARTITION t1; }
+step key		{ CREATE TABLE t2 PARTITION OF t DEFAULT; ALTER TABLE t ADD PRIMARY KEY (at, a); }
+step refresh	{ CALL lake.refresh_mirrors(); }
+step extend		{ ALTER TABLE t ADD d int; }
 
 permutation pin update drop commit read
 permutation pin update require commit
 permutation pin insert detach attach commit read
+
+# The pinned version lacks the new column's field, which a retry will find.
+permutation key refresh extend pin refresh late commit
