@@ -265,22 +265,19 @@ class Explanation:
                 self.model.has_changed(self.target, instants[self.target]):
             if self.statement.snapshot is not None:
                 raise Unpredictable("key reused since the snapshot")
+            yield from self.reusing_keys(instants)
             effect = self.evaluate({**instants, self.target: self.model.now})
-            effect = self.returning_at(instants, effect)
         if is_same(self.result, effect.result):
             is_ddl = self.statement.kind == "ddl" and not self.result.state
             yield self.transaction.after(effect, (self.statement.sql,) if is_ddl else ())
         self.object(effect)
 
-    def returning_at(self, instants, effect):
-        """A subquery in RETURNING still sees the deleted rows whose keys an INSERT has reused."""
-        match = re.fullmatch(r"INSERT .* RETURNING (z\.id, \(SELECT .*)", self.statement.sql)
-        if not match or not effect.result.rows:
-            return effect
-        keys = ", ".join(f"({row[0]})" for row in effect.result.rows)
-        rows = self.model.heap.evaluate(self.transaction.changes.ddl, self.history.view(self.statement.session, instants),
-                                        f"SELECT {match[1]} FROM (VALUES {keys}) z (id)").result.rows
-        return effect._replace(result=effect.result._replace(rows=rows))
+    def reusing_keys(self, instants):
+        """An INSERT can reuse the key of a deleted row that its queries still see.  COMMIT checks the keys."""
+        ddl = (*self.transaction.changes.ddl, f"ALTER TABLE {self.target} DROP CONSTRAINT IF EXISTS {self.target}_pkey")
+        effect = self.model.heap.evaluate(ddl, self.history.view(self.statement.session, instants), self.statement.sql)
+        if is_same(self.result, effect.result):
+            yield self.transaction.after(effect)
 
     def upsert(self, instants):
         """In READ COMMITTED, each proposed row meets the latest row with its key.

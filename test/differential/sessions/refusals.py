@@ -22,6 +22,7 @@ REFUSALS = [
     # Limitations
     ("DML ddl history branch maintain source migrate", "0A000", "cannot change lake tables .* in one transaction"),
     ("source migrate maintain", "0A000", "cannot safely change the cold rows"),
+    ("ddl", "23502 23514", "applying the change to branch"),
     ("branch", "55000", "does not allow staged writes"),
     ("history", "0A000", "an uncommitted version"),
     ("maintain", "25001", "cannot delete files in a transaction that"),
