@@ -421,10 +421,11 @@ BEGIN
     request.has_key := old.has_key;
     SELECT coalesce(string_agg(quote_ident(attname), ',' ORDER BY attnum), '') INTO request.queue_columns
     FROM pg_catalog.pg_attribute WHERE attrelid = old.queue AND attnum > 1 AND NOT attisdropped;
-    SELECT max(boundary), max(refresh), count(stale) > 0 OR count(refresh) <> 1 OR old.is_unlogged
+    SELECT max(boundary), max(refresh), CASE WHEN count(stale) > 0 OR count(refresh) <> 1 OR old.is_unlogged
       OR NOT EXISTS (SELECT FROM pg_catalog.pg_trigger
                      WHERE tgrelid = old.source AND tgname = 'lakefdw_' || old.name AND tgenabled = 'A')
-    INTO request.boundary, request.refresh, request.is_stale
+      THEN 'a' END  -- all rows are stale
+    INTO request.boundary, request.refresh, request.stale
     FROM lake.mirror_state WHERE mirror = old.name;
 
     -- Only lake.set_tiering() records a boundary.  A schema-only restore has no state at all.

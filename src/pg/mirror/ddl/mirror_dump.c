@@ -22,6 +22,7 @@
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_inherits.h"
+#include "commands/extension.h"
 #include "commands/trigger.h"
 #include "foreign/foreign.h"
 #include "funcapi.h"
@@ -469,9 +470,13 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 	if (state.is_copied)
 		mirror_state_replace(mirror->target, NULL, &state);
 
-	/* Without a key, a stale queue need not have the dump's own late rows. */
-	restore_marks(mirror, &state, stale, has_cold_rows &&
-				  (mirror->has_key || !is_new || stale[0] == '\0' || strchr(stale, MIRROR_RESTORED_ROWS) != NULL));
+	/*
+	 * The extension's update loads no rows, so it need not copy them again.
+	 * Without a key, a stale queue need not have the dump's own late rows.
+	 */
+	if (!creating_extension || stale[0] != '\0')
+		restore_marks(mirror, &state, stale, has_cold_rows && !creating_extension &&
+					  (mirror->has_key || !is_new || stale[0] == '\0' || strchr(stale, MIRROR_RESTORED_ROWS) != NULL));
 	state.tiering.refresh = state.refresh;
 	state.tiering.eviction = eviction == MIRROR_UNCLAIMED_EVICTION ? eviction : Max(state.tiering.eviction, eviction);
 	state.tiering.boundary = Max(state.is_tiered ? state.tiering.boundary : DT_NOBEGIN,
