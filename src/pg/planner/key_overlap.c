@@ -83,11 +83,11 @@ fraction_below(PlannerInfo *root, Var *key, Oid operator, Oid type, Datum bound)
 							  0, JOIN_INNER, NULL);
 }
 
-/* Returns the fraction of the values of key that are within the bounds of reference. */
+/* Returns the fraction of the values of key that are within the bounds of foreign_key. */
 static Selectivity
-find_overlap(PlannerInfo *root, const EquivalenceClass *eclass, Var *reference, Var *key)
+find_overlap(PlannerInfo *root, const EquivalenceClass *eclass, Var *foreign_key, Var *key)
 {
-	double		references = count_distinct(root, reference);
+	double		references = count_distinct(root, foreign_key);
 	double		keys = count_distinct(root, key);
 	AttStatsSlot slot;
 	Oid			operator;
@@ -95,7 +95,7 @@ find_overlap(PlannerInfo *root, const EquivalenceClass *eclass, Var *reference, 
 	if (references == 0 || references > keys * MAX_OVERLAP)
 		return 1;
 	/* Without a histogram, there are only a few values. */
-	if (!find_slot(root, (Node *) reference, STATISTIC_KIND_HISTOGRAM, ATTSTATSSLOT_VALUES, &slot))
+	if (!find_slot(root, (Node *) foreign_key, STATISTIC_KIND_HISTOGRAM, ATTSTATSSLOT_VALUES, &slot))
 		return references / keys;
 	operator = get_opfamily_member(linitial_oid(eclass->ec_opfamilies), key->vartype,
 								   slot.valuetype, BTLessEqualStrategyNumber);
@@ -119,9 +119,9 @@ set_selectivity(PlannerInfo *root, const EquivalenceClass *eclass, RelOptInfo *o
 }
 
 static void
-estimate_pair(PlannerInfo *root, const EquivalenceClass *eclass, Var *reference, Var *key)
+estimate_pair(PlannerInfo *root, const EquivalenceClass *eclass, Var *foreign_key, Var *key)
 {
-	RelOptInfo *facts = root->simple_rel_array[reference->varno];
+	RelOptInfo *facts = root->simple_rel_array[foreign_key->varno];
 	RelOptInfo *dimension = root->simple_rel_array[key->varno];
 	List	   *ranges = NIL;
 	Selectivity overlap;
@@ -130,7 +130,7 @@ estimate_pair(PlannerInfo *root, const EquivalenceClass *eclass, Var *reference,
 
 	if (dimension->baserestrictinfo == NIL || dimension->rtekind != RTE_RELATION ||
 		!follows_row_order(root, (Node *) key) ||
-		(overlap = find_overlap(root, eclass, reference, key)) > MAX_OVERLAP)
+		(overlap = find_overlap(root, eclass, foreign_key, key)) > MAX_OVERLAP)
 		return;
 	foreach(cell, dimension->baserestrictinfo)
 	{
@@ -167,16 +167,16 @@ key_overlap_estimate(PlannerInfo *root, RelOptInfo *baserel)
 			continue;
 		foreach(ours, eclass->ec_members)
 		{
-			Var		   *reference = member_column(lfirst(ours));
+			Var		   *foreign_key = member_column(lfirst(ours));
 
-			if (reference == NULL || reference->varno != baserel->relid)
+			if (foreign_key == NULL || foreign_key->varno != baserel->relid)
 				continue;
 			foreach(theirs, eclass->ec_members)
 			{
 				Var		   *key = member_column(lfirst(theirs));
 
 				if (key != NULL && key->varno != baserel->relid)
-					estimate_pair(root, eclass, reference, key);
+					estimate_pair(root, eclass, foreign_key, key);
 			}
 		}
 	}
