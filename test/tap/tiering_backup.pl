@@ -339,6 +339,12 @@ sql('test', "CREATE TABLE log (id int, at date) PARTITION BY RANGE (at); CREATE 
 dump_database('test', '-t', 'log_rest');
 restore('test', '--clean');
 is(sql('test', "CALL lake.refresh_mirrors('log'); SELECT sum(id) FROM log_lake"), 3, 'a restore replaces a recent partition');
+sql('test', "CREATE TABLE new_log (LIKE log) PARTITION BY RANGE (at); CREATE TABLE new_rest PARTITION OF new_log DEFAULT;
+	CREATE TABLE new_2002 PARTITION OF new_log FOR VALUES FROM ('2002-01-01') TO ('2003-01-01');
+	INSERT INTO new_log VALUES (1, '2001-01-01'), (2, '2002-01-01'); SELECT lake.mirror('new_log'); SELECT lake.set_tiering('new_log', 'at')");
+dump_database('test', '-t', 'new_2002');
+restore('test', '--clean');
+is(sql('test', "CALL lake.refresh_mirrors('new_log'); SELECT sum(id) FROM new_log_lake"), 3, 'and an old one that cannot become cold');
 
 # ---- restore dumps that predate a migration ----
 
@@ -553,6 +559,17 @@ run_command([ 'pg_restore', '--clean', '-d', $node->connstr('test'), "$dir/older
 restore_loosely('--clean');
 is(sql('test', "SELECT FROM lake.accept_cold_rows('parts'); $REFRESH SELECT sum(id) FROM parts_lake WHERE id < 32"), 31,
 	'a second restore does not delete the cold rows that the first one has repeated');
+
+# Likewise if a refresh has seen those copies, and has left them in the partitions.
+start_over('mistaken');
+sql('test', "INSERT INTO parts VALUES (32, '1999-01-01')");
+dump_database('test', '-t', 'parts*', '-T', '*_lake', '-f', "$dir/older");
+sql('test', "$REFRESH SELECT lake.set_tiering('parts', 'at')");
+dump_database('test', '-t', 'parts*', '-T', '*_lake');
+run_command([ 'pg_restore', '--clean', '-d', $node->connstr('test'), "$dir/older" ]);
+is(sql('test', "$REFRESH SELECT sum(id) FROM parts"), 60, 'a mistaken restore brings back cold rows');
+restore('test', '--clean');
+is(sql('test', "$REFRESH SELECT (SELECT sum(id) FROM parts), sum(id) FROM parts_lake"), '12|63', 'and the right one keeps them');
 
 # Restored rows replace cold rows with other values only if the owner agrees.
 start_over('replaced');

@@ -57,12 +57,18 @@ returns_row(const Mirror *mirror, QueryScope *scope, const char *sql, Snapshot s
 }
 
 bool
-restored_rows_may_repeat(const Mirror *mirror, Oid relid, const Boundary *boundary, Snapshot snapshot)
+restored_rows_exist(const Mirror *mirror, Oid relid, const Boundary *boundary, Snapshot snapshot)
 {
 	QueryScope	scope = {0};
 
-	return (!mirror->has_key || boundary->is_lost) && boundary->value != DT_NOBEGIN &&
+	return boundary->value != DT_NOBEGIN &&
 		returns_row(mirror, &scope, boundary_rows_sql(&scope, relid, NIL, boundary), snapshot);
+}
+
+bool
+restored_rows_may_repeat(const Mirror *mirror, Oid relid, const Boundary *boundary, Snapshot snapshot)
+{
+	return (!mirror->has_key || boundary->is_lost) && restored_rows_exist(mirror, relid, boundary, snapshot);
 }
 
 bool

@@ -14,7 +14,10 @@ extern bool restored_rows_come_from_owner(Oid relid);
 /* Records that a restore may replace the rows of the source. */
 extern void restored_rows_mark(const Mirror *mirror);
 
-/* Does a source or partition have old rows, with no key or known boundary to tell them from cold ones? */
+/* Does a source or partition have old rows? */
+extern bool restored_rows_exist(const Mirror *mirror, Oid relid, const Boundary *boundary, Snapshot snapshot);
+
+/* Likewise, with no key or known boundary to tell them from cold ones? */
 extern bool restored_rows_may_repeat(const Mirror *mirror, Oid relid, const Boundary *boundary, Snapshot snapshot);
 
 /* Does the source have an old row for which the queue has no entry? */

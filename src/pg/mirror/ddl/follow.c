@@ -295,7 +295,7 @@ may_drop(Oid relid)
 }
 
 static void
-release_source(Mirror *mirror, Oid dropped)
+lock_restored_source(Mirror *mirror, Oid dropped)
 {
 	mirror_check_not_nested();
 	mirror_lock_definition(mirror);
@@ -304,7 +304,6 @@ release_source(Mirror *mirror, Oid dropped)
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				errmsg("could not serialize access due to concurrent change of a mirror"));
-	source_restore_release(mirror);
 }
 
 static void
@@ -324,9 +323,20 @@ before_drop_table(const Node *statement, const RangeVar *name)
 			Mirror	   *mirror = mirror_of_source(lfirst_oid(cell));
 
 			if (mirror != NULL && source_restore_is_running(mirror))
-				release_source(mirror, relid);
+			{
+				lock_restored_source(mirror, relid);
+				source_restore_release(mirror);
+			}
 			else if (is_tiered(mirror))
 				source_leaves(statement, mirror);
+		}
+		foreach_ptr(Mirror, mirror, mirrors_containing(relation_partition_parent(relid)))
+		{
+			if (mirror->tiering_column != NULL && source_restore_is_running(mirror))
+			{
+				lock_restored_source(mirror, relid);
+				source_restore_drop_partition(mirror, relid);
+			}
 		}
 		partition_leaves(statement, relid, AccessExclusiveLock);
 		previous = relid;

@@ -7,6 +7,7 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/pg_class.h"
 #include "commands/trigger.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
@@ -16,9 +17,11 @@
 #include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/restored_rows.h"
+#include "pg/util/compat.h"
 #include "pg/util/try.h"
 
 bool
@@ -54,26 +57,58 @@ apply_queue(void *arg)
 }
 
 /*
- * Only the queue tells deleted old rows from cold ones, but its columns could keep the restore from
- * dropping their types.  We must not fail, or the restore would load its rows into the old table.
+ * Writes the old rows to the lake and empties the queue, or else stops the mirror and returns false.
+ * We must not fail, or the restore would load its rows into the old table.
  */
+static bool
+keep_old_rows(Mirror *mirror)
+{
+	const ErrorData *error;
+
+	/* A transaction that has written could not drop the server. */
+	if (IsTransactionBlock())
+		stop_mirror(mirror, _("a restore in one transaction cannot refresh its old rows"));
+	else if ((error = lake_try(apply_queue, mirror)) != NULL)
+		stop_mirror(mirror, error_text(error));
+	else
+		return true;
+	return false;
+}
+
+/* The partition's old rows are queued, so they would be taken for deleted once it is gone. */
+void
+source_restore_drop_partition(Mirror *mirror, Oid relid)
+{
+	List	   *leaving = mirror_source_tables(relid, NoLock);
+	Boundary	boundary;
+
+	if (!mirror->has_key || !mirror_has_cold_rows(mirror))
+		return;
+	boundary = mirror_latest_boundary(mirror);
+	PushActiveSnapshot(GetLatestSnapshot());
+	if (restored_rows_exist(mirror, relid, &boundary, GetActiveSnapshot()) && keep_old_rows(mirror))
+	{
+		foreach_oid(other, list_difference_oid(mirror_source_tables(mirror->source, NoLock), leaving))
+		{
+			if (get_rel_relkind(other) != RELKIND_PARTITIONED_TABLE)
+				late_rows_remove(mirror, other);
+		}
+		restored_rows_mark(mirror);
+	}
+	PopActiveSnapshot();
+}
+
+/* Only the queue tells deleted old rows from cold ones, but its columns could keep the restore from dropping their types. */
 void
 source_restore_release(Mirror *mirror)
 {
 	if (mirror->has_key && mirror_has_cold_rows(mirror))
 	{
 		Boundary	boundary = mirror_latest_boundary(mirror);
-		const ErrorData *error;
 
 		PushActiveSnapshot(GetLatestSnapshot());
 		if (mirror_queue_has_span(mirror, &boundary, (TimeSpan) {DT_NOBEGIN, boundary.value}, GetActiveSnapshot()))
-		{
-			/* A transaction that has written could not drop the server. */
-			if (IsTransactionBlock())
-				stop_mirror(mirror, _("a restore in one transaction cannot refresh its old rows"));
-			else if ((error = lake_try(apply_queue, mirror)) != NULL)
-				stop_mirror(mirror, error_text(error));
-		}
+			(void) keep_old_rows(mirror);
 		PopActiveSnapshot();
 	}
 	mirror_release_source(mirror);

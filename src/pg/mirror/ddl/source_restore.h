@@ -12,6 +12,9 @@ extern bool source_restore_is_running(const Mirror *mirror);
 /* Call this when a restore has dropped that trigger. */
 extern void source_restore_begin(const Mirror *mirror);
 
+/* Call this before it drops a partition.  The locks must be those of source_restore_release(). */
+extern void source_restore_drop_partition(Mirror *mirror, Oid relid);
+
 /*
  * Call this before the restore drops the source.  Leaves the mirror waiting for mirror_adopt().
  * The foreign table and all tables of the source must be locked exclusively.

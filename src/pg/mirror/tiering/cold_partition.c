@@ -158,19 +158,18 @@ is_old_range(const Departure *self)
 											age != NULL ? age : &zero);
 }
 
-/* Takes the rows of a partition that cannot become cold out of the mirror, as TRUNCATE would. */
+/*
+ * Takes the rows of a partition that cannot become cold out of the mirror, as TRUNCATE would.  If
+ * there is a hint, refuses unless a restore is running, which would go on to load its rows into
+ * the old partition.
+ */
 static void
-withdraw_rows(const Departure *self, bool is_detached)
+withdraw_rows(const Departure *self, const char *reason, const char *hint)
 {
 	const Mirror *mirror = self->mirror;
-	const char *reason = mirror->keep_local != NULL ?
-		_("Only a range of the tiering column that is older than keep_local can become cold.") :
-		_("Only a range of the tiering column that lies in the past can become cold.");
 
-	/* After an error, a restore would load its rows into the old partition. */
-	if (!is_detached && !restored_rows_come_from_owner(mirror->source))
-		refuse(self, reason,
-			   _("To discard its rows, TRUNCATE the partition first.  To keep them in a separate table, use DETACH PARTITION."));
+	if (hint != NULL && !restored_rows_come_from_owner(mirror->source))
+		refuse(self, reason, hint);
 	ereport(NOTICE,
 			errmsg("rows of \"%s\" are removed from mirror \"%s\"",
 				   get_rel_name(self->relid), get_rel_name(mirror->target)),
@@ -181,8 +180,8 @@ withdraw_rows(const Departure *self, bool is_detached)
 }
 
 /* Without a key, the other partitions' rows must not end up below the boundary in both tables. */
-static void
-check_other_rows(const Departure *self)
+static bool
+has_other_old_rows(const Departure *self)
 {
 	const Boundary *boundary = &self->boundary;
 	StringInfo	leaving = makeStringInfo();
@@ -190,17 +189,15 @@ check_other_rows(const Departure *self)
 
 	foreach(cell, mirror_source_tables(self->relid, NoLock))
 		appendStringInfo(leaving, "%s%u", leaving->len > 0 ? "," : "", lfirst_oid(cell));
-	if (!self->mirror->has_key && self->relid != self->mirror->source &&
+	return !self->mirror->has_key &&
 		has_row(self->mirror, self->mirror->source,
 				psprintf("%s AND %s AND tableoid <> ALL ('{%s}')",
 						 boundary_sql(boundary, ">=", self->is_range ? boundary->value : DT_NOBEGIN),
 						 boundary_sql(boundary, "<", self->is_range ? self->span.from : self->span.to),
-						 leaving->data)))
-		refuse(self, _("The source has no key, and other partitions have rows that are as old."),
-			   _("Remove the oldest partition first, or let keep_local move those rows."));
+						 leaving->data));
 }
 
-/* Without a key, check_other_rows() has shown that the entries in the span are the table's. */
+/* Without a key, has_other_old_rows() has shown that the entries in the span are the table's. */
 static bool
 has_queued_rows(const Departure *self)
 {
@@ -307,12 +304,29 @@ lock_departure(Oid target, Oid relid)
 	return mirror;
 }
 
+/* Returns true if the rows of a partition can become cold.  Otherwise withdraws them, or fails. */
+static bool
+decide_departure(const Departure *self, bool is_detached)
+{
+	if (!is_old_range(self))
+		withdraw_rows(self, self->mirror->keep_local != NULL ?
+					  _("Only a range of the tiering column that is older than keep_local can become cold.") :
+					  _("Only a range of the tiering column that lies in the past can become cold."),
+					  is_detached ? NULL :
+					  _("To discard its rows, TRUNCATE the partition first.  To keep them in a separate table, use DETACH PARTITION."));
+	else if (has_other_old_rows(self))
+		withdraw_rows(self, _("The source has no key, and other partitions have rows that are as old."),
+					  _("Remove the oldest partition first, or let keep_local move those rows."));
+	else
+		return true;
+	return false;
+}
+
 void
 cold_partition_leave(Oid target, Oid relid, bool is_detached)
 {
 	const Mirror *mirror = lock_departure(target, relid);
 	Departure	self = {mirror, relid};
-	bool		has_rows;
 	bool		becomes_cold;
 
 	if (mirror == NULL)
@@ -321,11 +335,10 @@ cold_partition_leave(Oid target, Oid relid, bool is_detached)
 	self.state = mirror_state_read(mirror->target, GetActiveSnapshot());
 	self.boundary = boundary_of(mirror, &self.state);
 	find_span(&self);
-	has_rows = relid == mirror->source || has_row(mirror, relid, "true");
-	becomes_cold = has_rows && (relid == mirror->source || is_old_range(&self));
+	becomes_cold = relid == mirror->source ||
+		(has_row(mirror, relid, "true") && decide_departure(&self, is_detached));
 	if (becomes_cold)
 	{
-		check_other_rows(&self);
 		write_missing_rows(&self);
 		self.state = mirror_state_read(target, NULL);
 		if (relid != mirror->source)
@@ -333,8 +346,6 @@ cold_partition_leave(Oid target, Oid relid, bool is_detached)
 		self.state.tiering.refresh = self.state.refresh;
 		self.state.tiering.boundary = Max(self.boundary.value, self.span.to);
 	}
-	else if (has_rows)
-		withdraw_rows(&self, is_detached);
 	self.state.tiering.drops++;
 	if (self.state.is_tiered || becomes_cold)
 		mirror_state_set_tiering(mirror->target, &self.state.tiering);
