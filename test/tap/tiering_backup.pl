@@ -571,6 +571,20 @@ is(sql('test', "$REFRESH SELECT sum(id) FROM parts"), 60, 'a mistaken restore br
 restore('test', '--clean');
 is(sql('test', "$REFRESH SELECT (SELECT sum(id) FROM parts), sum(id) FROM parts_lake"), '12|63', 'and the right one keeps them');
 
+dump_database('test', '-t', 'parts_rest');
+foreach my $dump (qw(older dump))
+{
+	run_command([ 'pg_restore', '--clean', '-d', $node->connstr('test'), "$dir/$dump" ]);
+	sql('test', $REFRESH);
+}
+is(sql('test', 'SELECT (SELECT sum(id) FROM parts), sum(id) FROM parts_lake'), '12|63', 'also if it has only one partition');
+sql('test', "INSERT INTO parts VALUES (64, '1998-01-01')");
+dump_database('test', '-t', 'parts_rest');
+sql('test', "SELECT lake.set_tiering('parts', 'at', '90 days'); $REFRESH");
+unlike(restore_loosely('--clean'), qr/conflicts with a cold row/, 'a partition is loaded');
+is(sql('test', "$REFRESH SELECT (SELECT sum(id) FROM parts), sum(id) FROM parts_lake"), '12|127',
+	'although one of its rows has become cold since');
+
 # Restored rows replace cold rows with other values only if the owner agrees.
 start_over('replaced');
 dump_database('test', '-t', 'keyed');

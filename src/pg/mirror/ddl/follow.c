@@ -304,6 +304,10 @@ lock_restored_source(Mirror *mirror, Oid dropped)
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				errmsg("could not serialize access due to concurrent change of a mirror"));
+
+	/* The owner of a schema can drop tables, but cannot save their old rows. */
+	if (mirror->tiering_column != NULL)
+		privilege_check_owner(mirror->target);
 }
 
 static void

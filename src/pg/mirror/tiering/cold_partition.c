@@ -52,6 +52,7 @@ typedef struct Departure
 								 * span? */
 	TimeSpan	span;			/* contains its rows */
 	bool		is_changed;		/* has another writer changed the lake? */
+	bool		is_restored;	/* is a restore about to replace the table? */
 } Departure;
 
 static Timestamp
@@ -156,27 +157,6 @@ is_old_range(const Departure *self)
 
 	return self->span.to <= boundary_cutoff(self->mirror, &self->boundary, GetCurrentTransactionStartTimestamp(),
 											age != NULL ? age : &zero);
-}
-
-/*
- * Takes the rows of a partition that cannot become cold out of the mirror, as TRUNCATE would.  If
- * there is a hint, refuses unless a restore is running, which would go on to load its rows into
- * the old partition.
- */
-static void
-withdraw_rows(const Departure *self, const char *reason, const char *hint)
-{
-	const Mirror *mirror = self->mirror;
-
-	if (hint != NULL && !restored_rows_come_from_owner(mirror->source))
-		refuse(self, reason, hint);
-	ereport(NOTICE,
-			errmsg("rows of \"%s\" are removed from mirror \"%s\"",
-				   get_rel_name(self->relid), get_rel_name(mirror->target)),
-			errdetail_internal("%s", reason));
-	late_rows_remove(mirror, self->relid);
-	foreach_oid(relid, mirror_source_tables(self->relid, NoLock))
-		stale_mark_partition(mirror, relid, false);
 }
 
 /* Without a key, the other partitions' rows must not end up below the boundary in both tables. */
@@ -304,9 +284,46 @@ lock_departure(Oid target, Oid relid)
 	return mirror;
 }
 
+/* Writes the rows that the lake lacks, and records that only the lake will have them. */
+static void
+keep_rows(Departure *self)
+{
+	write_missing_rows(self);
+	self->state = mirror_state_read(self->mirror->target, NULL);
+	if (self->relid != self->mirror->source)
+		refresh_note_eviction(self->mirror, &self->state.tiering);
+	self->state.tiering.refresh = self->state.refresh;
+}
+
+/*
+ * Takes the rows of a partition that cannot become cold out of the mirror, as TRUNCATE would.  If
+ * there is a hint, refuses unless a restore is running, which would go on to load its rows into
+ * the old partition.
+ */
+static void
+withdraw_rows(Departure *self, const char *reason, const char *hint)
+{
+	const Mirror *mirror = self->mirror;
+
+	if (hint != NULL && !self->is_restored)
+		refuse(self, reason, hint);
+	ereport(NOTICE,
+			errmsg("rows of \"%s\" are removed from mirror \"%s\"",
+				   get_rel_name(self->relid), get_rel_name(mirror->target)),
+			errdetail_internal("%s", reason));
+
+	/* The dump lacks the old rows that were cold when it was taken. */
+	if (!self->is_restored || !mirror->has_key)
+		late_rows_remove(mirror, self->relid);
+	else if (restored_rows_exist(mirror, self->relid, &self->boundary, GetActiveSnapshot()))
+		keep_rows(self);
+	foreach_oid(relid, mirror_source_tables(self->relid, NoLock))
+		stale_mark_partition(mirror, relid, false);
+}
+
 /* Returns true if the rows of a partition can become cold.  Otherwise withdraws them, or fails. */
 static bool
-decide_departure(const Departure *self, bool is_detached)
+decide_departure(Departure *self, bool is_detached)
 {
 	if (!is_old_range(self))
 		withdraw_rows(self, self->mirror->keep_local != NULL ?
@@ -334,21 +351,22 @@ cold_partition_leave(Oid target, Oid relid, bool is_detached)
 	PushCopiedSnapshot(GetLatestSnapshot());
 	self.state = mirror_state_read(mirror->target, GetActiveSnapshot());
 	self.boundary = boundary_of(mirror, &self.state);
+	self.is_restored = !is_detached && restored_rows_come_from_owner(mirror->source);
 	find_span(&self);
 	becomes_cold = relid == mirror->source ||
 		(has_row(mirror, relid, "true") && decide_departure(&self, is_detached));
 	if (becomes_cold)
 	{
-		write_missing_rows(&self);
-		self.state = mirror_state_read(target, NULL);
-		if (relid != mirror->source)
-			refresh_note_eviction(mirror, &self.state.tiering);
-		self.state.tiering.refresh = self.state.refresh;
+		keep_rows(&self);
 		self.state.tiering.boundary = Max(self.boundary.value, self.span.to);
 	}
 	self.state.tiering.drops++;
 	if (self.state.is_tiered || becomes_cold)
 		mirror_state_set_tiering(mirror->target, &self.state.tiering);
+
+	/* The dump can have rows that have become cold since. */
+	if (self.is_restored && relid != mirror->source && mirror->has_key && mirror_has_cold_rows(mirror))
+		restored_rows_mark(mirror);
 	PopActiveSnapshot();
 }
 
