@@ -214,6 +214,12 @@ typedef struct ObjectStoreOps
 	void		(*finish) (OutputFile *output);
 
 	/*
+	 * Return an output that stands for a synced file of another process, and
+	 * that can only be discarded.  Only a parallel write needs this.
+	 */
+	OutputFile *(*adopt) (StoreBackend *backend, LakeArena *arena, const char *path);
+
+	/*
 	 * Delete outputs in any state, and return how many may remain.  Never
 	 * throws.  In a cleanup callback of an output's arena, the backend may
 	 * have been freed.  It is then NULL, and the one output is not synced.

@@ -109,8 +109,8 @@ track_file(UncommittedFiles *set, const char *location)
 	return entry;
 }
 
-OutputFile *
-lake_output_create(ObjectStore *store, const char *location)
+static OutputFile *
+add_output(ObjectStore *store, const char *location, bool is_new)
 {
 	UncommittedFiles *set = store->uncommitted;
 	LakeErrorContext context;
@@ -132,12 +132,25 @@ lake_output_create(ObjectStore *store, const char *location)
 	backend = lake_store_resolve(store, file->arena, location, &candidates);
 	file->path = candidates.paths[0];
 	file->ops = backend->ops;
-	file->output = backend->ops->create(backend, file->arena, file->path);
+	file->output = (is_new ? backend->ops->create : backend->ops->adopt) (backend, file->arena, file->path);
 	file->output->backend = backend;
 	file->output->location = entry->location;
+	file->output->is_finished = file->output->is_synced = !is_new;
 	set->failed = NULL;
 	lake_context_pop(&context);
 	return file->output;
+}
+
+OutputFile *
+lake_output_create(ObjectStore *store, const char *location)
+{
+	return add_output(store, location, true);
+}
+
+void
+uncommitted_adopt(ObjectStore *store, const char *location)
+{
+	(void) add_output(store, location, false);
 }
 
 void

@@ -31,6 +31,9 @@ extern UncommittedFiles *uncommitted_create(LakeArena *arena);
  */
 extern OutputFile *lake_output_create(ObjectStore *store, const char *location);
 
+/* Adds a file that another process has written and synced.  Throws the same errors. */
+extern void uncommitted_adopt(ObjectStore *store, const char *location);
+
 /* Appends size bytes.  The caller can reuse data afterwards. */
 extern void lake_output_write(OutputFile *output, const void *data,
 							  size_t size);

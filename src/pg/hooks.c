@@ -79,6 +79,7 @@
 #include "pg/vector/path/unnest_path.h"
 #include "pg/vector/path/vector_path.h"
 #include "pg/vector/path/window_path.h"
+#include "pg/vector/path/write_path.h"
 #include "pg/vector/rewrite/query_rewrite.h"
 
 /* What was installed before us, or else the server's standard function */
@@ -138,6 +139,7 @@ rewrite_and_plan(Query *query, const char *text, int options, ParamListInfo para
 	/* After a SET, a repeated scan could return other rows. */
 	may_scroll = may_scroll && (is_volatile || !contain_mutable_functions((Node *) query));
 	query_rewrite(query);
+	write_path_prepare(query, options);
 	plan = next_planner(query, text, options, params);
 	if (may_scroll)
 		scroll_cursor_plan(plan, is_volatile);
@@ -162,6 +164,7 @@ lake_relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel
 	member_placeholders_add(root, relid, is_parent, rel);
 	plan_note_relation(root, rel);
 	vector_path_note_relation(root, rel);
+	write_path_note_relation(root);
 	if (root->parse->commandType == CMD_MERGE)
 		whole_row_add_to_merge(root, relid, rel);
 }
@@ -225,6 +228,8 @@ lake_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
 		vector_window_add_path(root, input, output);
 	if (stage == UPPERREL_GROUP_AGG || stage == UPPERREL_DISTINCT)
 		underestimate_prune_groupings(root, input, output);
+	if (stage == UPPERREL_FINAL && root->parse->commandType == CMD_INSERT)
+		write_path_add(root, input, output);
 	if (stage == UPPERREL_FINAL && root->parse->onConflict != NULL)
 		upsert_accept_target(root);
 	if (stage == UPPERREL_FINAL && root->parse->commandType == CMD_MERGE)

@@ -38,6 +38,7 @@
 #include "pg/vector/node/cte_node.h"
 #include "pg/vector/node/join_node.h"
 #include "pg/vector/node/unnest_node.h"
+#include "pg/vector/node/write_node.h"
 #include "pg/vector/sort/sort_node.h"
 #include "pg/vector/window/window_node.h"
 
@@ -67,6 +68,7 @@ _PG_init(void)
 	sort_node_init();
 	window_node_init();
 	unnest_node_init();
+	write_node_init();
 	queue_scan_init();
 	inserter_init();
 	launcher_init(&mirror_worker_task);

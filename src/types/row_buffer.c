@@ -444,21 +444,27 @@ row_buffer_columns(RowBuffer *buffer)
 	return chunk->columns;
 }
 
+uint32_t
+row_buffer_room(const RowBuffer *buffer)
+{
+	return BATCH_MAX_ROWS - (uint32_t) (buffer->count % BATCH_MAX_ROWS);
+}
+
 void
-row_buffer_end_row(RowBuffer *buffer)
+row_buffer_end_rows(RowBuffer *buffer, uint32_t count)
 {
 	Chunk	   *chunk = buffer->last;
 
 	for (int i = 0; i < buffer->schema->field_count; i++)
 	{
-		if (chunk->columns[i].vector.count != chunk->row_count + 1)
+		if (chunk->columns[i].vector.count != chunk->row_count + count)
 			lake_throw(LAKE_ERROR_INTERNAL,
-					   "buffered row has %u values for column \"%s\", expected 1",
+					   "buffered row has %u values for column \"%s\", expected %u",
 					   chunk->columns[i].vector.count - chunk->row_count,
-					   buffer->schema->fields[i].name);
+					   buffer->schema->fields[i].name, count);
 	}
-	chunk->row_count++;
-	buffer->count++;
+	chunk->row_count += count;
+	buffer->count += count;
 	buffer->in_row = false;
 }
 
@@ -572,4 +578,13 @@ row_buffer_batch(RowBuffer *buffer, uint64_t first,
 		*columns = buffer->slice_pointers;
 	}
 	return chunk->row_count - skipped;
+}
+
+uint32_t
+row_buffer_last_batch(const RowBuffer *buffer, const LakeVector *const **columns)
+{
+	const Chunk *chunk = buffer->chunks.items[(buffer->count - 1) / BATCH_MAX_ROWS];
+
+	*columns = chunk->vectors;
+	return chunk->row_count;
 }

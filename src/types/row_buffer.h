@@ -77,11 +77,20 @@ row_buffer_column(RowBuffer *buffer, int column)
 	return &row_buffer_columns(buffer)[column];
 }
 
+/* Returns how many rows, at least one, can be appended to those builders a column at a time. */
+extern uint32_t row_buffer_room(const RowBuffer *buffer);
+
 /*
- * Completes the current row. Throws INTERNAL unless exactly one value was
+ * Completes count rows. Throws INTERNAL unless exactly that many values were
  * appended to each column.
  */
-extern void row_buffer_end_row(RowBuffer *buffer);
+extern void row_buffer_end_rows(RowBuffer *buffer, uint32_t count);
+
+static inline void
+row_buffer_end_row(RowBuffer *buffer)
+{
+	row_buffer_end_rows(buffer, 1);
+}
 
 /* Discards the values of an incomplete row, if there is one. */
 extern void row_buffer_cancel_row(RowBuffer *buffer);
@@ -236,5 +245,11 @@ extern void vector_append_copy(VectorBuilder *builder,
  */
 extern uint32_t row_buffer_batch(RowBuffer *buffer, uint64_t first,
 								 const LakeVector *const **columns);
+
+/*
+ * Sets *columns to the batch that has the last row, and returns its length.  The buffer must
+ * not be empty.
+ */
+extern uint32_t row_buffer_last_batch(const RowBuffer *buffer, const LakeVector *const **columns);
 
 #endif							/* LAKE_ROW_BUFFER_H */

@@ -99,6 +99,7 @@ CREATE TABLE loose (:columns) :by_expression;
 
 CREATE TABLE lake_table (:columns) USING :method;
 CREATE TABLE lake_keyed (:columns, PRIMARY KEY (d, id), CHECK (d > 0)) USING :method;
+CREATE TABLE loaded (id int CHECK (id > 0), e text) USING :method;
 CREATE TABLE lake_part (:columns) USING :method;
 CREATE TABLE lake_root (:columns) :by_expression;
 ALTER TABLE lake_root ATTACH PARTITION lake_part FOR VALUES FROM (0) TO (10000);

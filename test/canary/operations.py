@@ -111,7 +111,11 @@ COMMANDS = each("plain keyless typed parted tiered lake_table", [
 COLUMNS = "id, at, d, e, o, r, a, p, v"
 MERGE = "MERGE INTO {t} t USING (SELECT) s ON t.id > 0 WHEN MATCHED THEN UPDATE SET v = 1"
 
-READS_AND_WRITES = each("plain late keyless typed parted tiered", [
+PARALLEL = "SET parallel_setup_cost = 0; SET min_parallel_table_scan_size = 0; SET parallel_leader_participation = off; "
+
+READS_AND_WRITES = each("plain secured typed lake_table", [
+    PARALLEL + "INSERT INTO loaded SELECT id, e::text FROM {t}",
+], SAME, EVERYONE) + each("plain late keyless typed parted tiered", [
     "CALL add_rows('{t}')",
 ], SAME, EVERYONE) + each("plain secured typed parted", [
     "UPDATE {t} SET id = id + 5000; DELETE FROM {t}",

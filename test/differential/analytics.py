@@ -501,7 +501,7 @@ class Generator(Expressions):
             "DELETE FROM changed WHERE id % 5 = 1", "UPDATE changed SET i4 = i8, s = v WHERE id % 9 = 2",
             self.create("split", 20000, f", {layout}"), self.insert("split", 0, 25),
             self.create("filed", 20000, server="file"), self.insert("filed", 0, 10), self.insert("filed", 5, 20),
-            self.create("empty", 20000),
+            self.create("empty", 20000), self.create("loaded", 20000, self.pick("", f", {layout}")),
             "CREATE TABLE local (LIKE fact, PRIMARY KEY (id))", self.insert("local", 0, 20),
             "CREATE TABLE source (LIKE fact, PRIMARY KEY (id))", self.insert("source", 0, 20),
             "CALL create_mirror('source')", self.insert("source", 21, 24), "DELETE FROM source WHERE id % 7 = 1",
@@ -529,6 +529,19 @@ class Generator(Expressions):
                            f"UPDATE {name} SET n12 = n5, name = s WHERE id IN (3, 8, 4000)"]
         return [f"first: {sql}" for sql in statements]
 
+    def load(self):
+        """Stores the result of a join, in batches or in parallel, and reads it back."""
+        self.large, self.parameters = self.chance(0.3), None
+        sql, _ = self.table()
+        alias = sql.split()[1]
+        settings = [*plans.PARALLEL, "lakefdw.write_memory = '1MB'"] * self.chance(0.8) + [
+            f"parallel_leader_participation = {self.pick('on', 'off')}"]
+        join = self.pick("", f"JOIN plain other ON other.id = {alias}.id", "LEFT JOIN local other USING (id)")
+        return [f"first: {line}" for line in (
+            "BEGIN", *(f"SET LOCAL {setting}" for setting in settings), *["TRUNCATE loaded"] * self.chance(0.7),
+            f"INSERT INTO loaded SELECT {alias}.* FROM {sql} {join} WHERE {alias}.id % {self.pick(2, 3, 50)} <> 1",
+            self.pick("COMMIT", "COMMIT", "ROLLBACK"), "TABLE loaded")]
+
     def spilling_line(self):
         settings = plans.EXPENSIVE_ROWS + plans.HASH_ONLY + LITTLE_MEMORY
         query = checksum(shapes.query(self.random, shapes.SPILLING, SMALL_TABLES))
@@ -544,4 +557,5 @@ def script(random):
     generator = Generator(random)
     pending = SCRIPT_QUERIES // 4
     return (generator.schema() + generator.queries(SCRIPT_QUERIES - pending, True) +
+            [line for _ in range(3) for line in generator.load()] +
             generator.pending_writes() + generator.queries(pending, False))

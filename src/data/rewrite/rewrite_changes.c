@@ -48,7 +48,6 @@ typedef struct RewriteBuilder
 {
 	const RewriteBase *base;
 	Rewriter	rewriter;
-	int			file_number;
 	LakeArena  *scratch;
 	const ScanPlan *live;
 	BytesMap	by_path;		/* path -> task of live */
@@ -64,12 +63,11 @@ typedef struct RewriteBuilder
 static const ChangeSet *rebase_rewrite(LakeArena *parent, const ChangeSet *changes,
 									   const RewriteBase *base);
 
-static void
-init_rewriter(RewriteBuilder *builder, LakeArena *arena, const RewriteJob *job)
+Rewriter
+rewriter_create(LakeArena *arena, LakeArena *scratch, const RewriteJob *job, const RewriteBase *base)
 {
-	const RewriteBase *base = builder->base;
-	Rewriter   *rewriter = &builder->rewriter;
-	WriteOptions *write = lake_alloc(builder->scratch, sizeof *write);
+	Rewriter   *rewriter = lake_alloc(scratch, sizeof *rewriter);
+	WriteOptions *write = lake_alloc(scratch, sizeof *write);
 
 	*write = *job->write;
 	if (job->options.kind == REWRITE_DATA)
@@ -84,16 +82,17 @@ init_rewriter(RewriteBuilder *builder, LakeArena *arena, const RewriteJob *job)
 	rewriter->reader.schema_count = base->table->schema_count;
 	rewriter->reader.schemas = base->table->schemas;
 	rewriter->reader.name_mapping = base->table->name_mapping;
-	rewriter->reader.deletes = delete_cache_create(builder->scratch, &rewriter->reader);
+	rewriter->reader.deletes = delete_cache_create(scratch, &rewriter->reader);
 	rewriter->writer.store = base->store;
 	rewriter->writer.write = write;
 	rewriter->writer.file_prefix = base->file_prefix;
-	rewriter->writer.file_number = &builder->file_number;
+	rewriter->writer.file_number = lake_alloc(scratch, sizeof(int));
 	rewriter->writer.memory_limit = job->write_memory;
 	rewriter->writer.min_file_bytes = (uint64_t) job->options.min_bytes;
 	rewriter->writer.row_ids = write->row_lineage;
 	rewriter->writer.sort_order = job->options.sort_order;
 	rewriter->writer.sort_memory = job->sort_memory;
+	return *rewriter;
 }
 
 static void
@@ -107,7 +106,7 @@ begin_changes(RewriteBuilder *builder, LakeArena *arena, const RewriteJob *job,
 	builder->base = base;
 	builder->scratch = scratch;
 	builder->live = live;
-	init_rewriter(builder, arena, job);
+	builder->rewriter = rewriter_create(arena, scratch, job, base);
 	builder->is_duplicate = duplicate_files_find(scratch, live);
 	builder->is_grouped = lake_alloc_array(scratch, (size_t) live->task_count, sizeof(bool));
 	builder->uses = lake_alloc_array(scratch, (size_t) live->live_delete_count,
@@ -201,31 +200,44 @@ add_group(RewriteBuilder *builder, const RewrittenGroup *group)
 }
 
 /*
- * Rewrites and adds those files of a group that have exactly one live entry.
- * A filter can hide a second entry from the planner.
+ * Keeps those files of a group that have exactly one live entry, and returns false if there are
+ * none.  A filter can hide a second entry from the planner.
  */
-static void
-run_group(RewriteBuilder *builder, FileGroup group, int replans)
+static bool
+keep_live_files(RewriteBuilder *builder, FileGroup *group)
 {
-	const ScanTask **tasks = lake_alloc_array(builder->scratch, (size_t) group.task_count,
+	const ScanTask **tasks = lake_alloc_array(builder->scratch, (size_t) group->task_count,
 											  sizeof *tasks);
-	RewrittenGroup *result;
 	int			count = 0;
 
-	for (int i = 0; i < group.task_count; i++)
+	for (int i = 0; i < group->task_count; i++)
 	{
-		const ScanTask *task = group.tasks[i] == NULL ? NULL : find_live(builder, group.tasks[i]);
+		const ScanTask *task = group->tasks[i] == NULL ? NULL : find_live(builder, group->tasks[i]);
 
 		if (task != NULL && !is_duplicate(builder, task))
 			tasks[count++] = task;
 	}
-	if (count == 0)
-		return;
-	group.tasks = tasks;
-	group.task_count = count;
-	result = rewrite_group(&builder->rewriter, &group);
-	result->replans = replans;
-	add_group(builder, result);
+	group->tasks = tasks;
+	group->task_count = count;
+	return count > 0;
+}
+
+static void
+run_groups(RewriteBuilder *builder, const RewriteJob *job, const RewritePlan *plan)
+{
+	FileGroup  *groups = lake_alloc_array(builder->scratch, (size_t) plan->group_count, sizeof *groups);
+	RewrittenGroup **results = lake_alloc_array(builder->scratch, (size_t) plan->group_count, sizeof *results);
+	int			count = 0;
+
+	for (int i = 0; i < plan->group_count; i++)
+	{
+		groups[count] = plan->groups[i];
+		count += keep_live_files(builder, &groups[count]);
+	}
+	if (job->rewrite_groups != NULL)
+		job->rewrite_groups(job, &builder->rewriter, groups, count, results);
+	for (int i = 0; i < count; i++)
+		add_group(builder, results[i] != NULL ? results[i] : rewrite_group(&builder->rewriter, &groups[i]));
 }
 
 /* ---- completing the changes ---- */
@@ -305,8 +317,7 @@ rewrite_run(LakeArena *arena, const RewriteJob *job, const RewritePlan *plan,
 
 	begin_changes(&builder, arena, job, base);
 	builder.rewriter.progress = job->progress;
-	for (int i = 0; i < plan->group_count; i++)
-		run_group(&builder, plan->groups[i], 0);
+	run_groups(&builder, job, plan);
 	changes = finish_changes(&builder);
 	*result = builder.result;
 	for (int i = 0; i < changes->added_count; i++)
@@ -354,7 +365,13 @@ rebase_group(RewriteBuilder *builder, const RewrittenGroup *group)
 		!lake_schema_equal(job->write->schema, table->schema))
 		return false;
 	again.bytes = group->input_bytes;
-	run_group(builder, again, group->replans + 1);
+	if (keep_live_files(builder, &again))
+	{
+		RewrittenGroup *result = rewrite_group(&builder->rewriter, &again);
+
+		result->replans = group->replans + 1;
+		add_group(builder, result);
+	}
 	return true;
 }
 

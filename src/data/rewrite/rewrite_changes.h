@@ -5,7 +5,7 @@
 #ifndef LAKE_REWRITE_CHANGES_H
 #define LAKE_REWRITE_CHANGES_H
 
-#include "data/rewrite/rewrite_plan.h"
+#include "data/rewrite/rewrite_group.h"
 #include "table/format.h"
 
 typedef struct RewriteJob
@@ -16,6 +16,13 @@ typedef struct RewriteJob
 	size_t		sort_memory;	/* bytes for sorting */
 	/* See Rewriter.progress; not called while the changes are committed. */
 	void		(*progress) (int64_t files, int64_t bytes, int64_t rows);
+
+	/*
+	 * Optional: stores what rewrite_group() returns for each of count groups,
+	 * so that several processes can take part.  Likewise not called then.
+	 */
+	void		(*rewrite_groups) (const struct RewriteJob *job, const Rewriter *rewriter,
+								   const FileGroup *groups, int count, RewrittenGroup **results);
 } RewriteJob;
 
 typedef struct RewriteResult
@@ -28,6 +35,10 @@ typedef struct RewriteResult
 	int64_t		added_delete_files;
 	int64_t		added_delete_bytes;
 } RewriteResult;
+
+/* Returns the environment for a job, whose results go to arena.  It needs scratch as long as it is used. */
+extern Rewriter rewriter_create(LakeArena *arena, LakeArena *scratch, const RewriteJob *job,
+								const RewriteBase *base);
 
 /*
  * Rewrites the groups of a plan that was made for base, and fills *result.

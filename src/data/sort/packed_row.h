@@ -14,7 +14,7 @@ extern void row_pack(LakeBuffer *out, const LakeVector *const *columns, int coun
 
 /*
  * Appends a copy of a packed row to a buffer with the same columns.  The bytes
- * are not validated, so they must come from row_pack() in this process.
+ * are not validated, so they must come from row_pack() in this server.
  */
 extern void row_unpack(RowBuffer *rows, const uint8_t *packed);
 

@@ -260,22 +260,21 @@ check_truncated(const PartitionField *field, const LakeField *columns, int count
 }
 
 void
-partition_check_last_row(const LakePartitionSpec *spec, RowBuffer *buffer)
+partition_check_last_rows(const LakePartitionSpec *spec, const RowBuffer *buffer, uint32_t count)
 {
 	for (int i = 0; i < spec->field_count; i++)
 	{
 		const PartitionField *field = &spec->fields[i];
 		const LakeSchema *schema;
 		const LakeVector *const *vectors;
-		uint64_t	last;
+		uint32_t	end;
 
 		if (field->transform.kind != TRANSFORM_TRUNCATE ||
 			partition_form(field) != VALUE_DECIMAL)
 			continue;
 		schema = row_buffer_schema(buffer);
-		last = row_buffer_count(buffer) - 1;
-		(void) row_buffer_batch(buffer, last - last % BATCH_MAX_ROWS, &vectors);
-		check_truncated(field, schema->fields, schema->field_count, vectors,
-						(uint32_t) (last % BATCH_MAX_ROWS));
+		end = row_buffer_last_batch(buffer, &vectors);
+		for (uint32_t row = end - count; row < end; row++)
+			check_truncated(field, schema->fields, schema->field_count, vectors, row);
 	}
 }

@@ -12,13 +12,13 @@
 #include "types/vector.h"
 
 /*
- * Throws OUT_OF_RANGE if the last row of the buffer has no partition in the
- * spec. That happens when truncate rounds a negative decimal down to more
+ * Throws OUT_OF_RANGE if one of the last count rows of the buffer, which are in one batch,
+ * has no partition in the spec. That happens when truncate rounds a negative decimal down to more
  * digits than its type has.  Source columns that the buffer lacks are not
  * checked.
  */
-extern void partition_check_last_row(const LakePartitionSpec *spec,
-									 RowBuffer *buffer);
+extern void partition_check_last_rows(const LakePartitionSpec *spec, const RowBuffer *buffer,
+									  uint32_t count);
 
 /* Computes the partition tuples of batches of rows. */
 typedef struct PartitionRows PartitionRows;

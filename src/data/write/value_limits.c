@@ -7,7 +7,6 @@
 #include "base/text.h"
 #include "data/write/partition_values.h"
 #include "data/write/value_limits.h"
-#include "types/batch.h"
 
 static void
 check_primitive(const char *column, const LakeType *type, const void *slot)
@@ -69,38 +68,37 @@ check_partition_source(const WriteOptions *write, const LakeField *column, const
 }
 
 void
-limits_check_last_row(const WriteOptions *write, RowBuffer *buffer)
+limits_check_last_rows(const WriteOptions *write, const RowBuffer *buffer, uint32_t count)
 {
 	const LakeSchema *schema;
 	const LakeVector *const *vectors;
-	uint64_t	last;
-	uint32_t	row;
+	uint32_t	end;
 
-	partition_check_last_row(write->spec, buffer);
+	partition_check_last_rows(write->spec, buffer, count);
 	if (!write->has_limits && write->check_partition == NULL && write->check_value == NULL)
 		return;
 	schema = row_buffer_schema(buffer);
-	last = row_buffer_count(buffer) - 1;
-	row = (uint32_t) (last % BATCH_MAX_ROWS);
-	(void) row_buffer_batch(buffer, last - row, &vectors);
-	for (int i = 0; i < schema->field_count; i++)
+	end = row_buffer_last_batch(buffer, &vectors);
+	for (uint32_t row = end - count; row < end; row++)
 	{
-		if (write->has_limits)
-			limits_check_value(&schema->fields[i], vectors[i], row);
-		if (write->check_partition != NULL)
-			check_partition_source(write, &schema->fields[i], vectors[i], row);
-		if (write->check_value != NULL)
-			write->check_value(write, &schema->fields[i], vectors[i], row);
+		for (int i = 0; i < schema->field_count; i++)
+		{
+			if (write->has_limits)
+				limits_check_value(&schema->fields[i], vectors[i], row);
+			if (write->check_partition != NULL)
+				check_partition_source(write, &schema->fields[i], vectors[i], row);
+			if (write->check_value != NULL)
+				write->check_value(write, &schema->fields[i], vectors[i], row);
+		}
 	}
 }
 
 void
-constraints_check_last_row(const RowCheck *check, RowBuffer *buffer)
+constraints_check_last_rows(const RowCheck *check, const RowBuffer *buffer, uint32_t count)
 {
-	uint64_t	last = row_buffer_count(buffer) - 1;
-	uint32_t	row = (uint32_t) (last % BATCH_MAX_ROWS);
 	const LakeVector *const *vectors;
+	uint32_t	end = row_buffer_last_batch(buffer, &vectors);
 
-	(void) row_buffer_batch(buffer, last - row, &vectors);
-	check->check(check, vectors, row);
+	for (uint32_t row = end - count; row < end; row++)
+		check->check(check, vectors, row);
 }

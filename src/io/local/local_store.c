@@ -29,6 +29,7 @@ const ObjectStoreOps local_store_ops = {
 	.stat = local_stat,
 	.list = local_list,
 	.create = local_create,
+	.adopt = local_adopt,
 	.write = local_write,
 	.finish = local_finish,
 	.discard = local_discard,

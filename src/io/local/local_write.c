@@ -126,6 +126,17 @@ local_create(StoreBackend *backend, LakeArena *arena, const char *path)
 	return &output->output;
 }
 
+OutputFile *
+local_adopt(StoreBackend *backend, LakeArena *arena, const char *path)
+{
+	LocalOutput *output = lake_alloc(arena, sizeof *output);
+
+	(void) backend;
+	output->fd = -1;
+	output->path = path;
+	return &output->output;
+}
+
 /* Reopens the temporary file, and verifies that it is the one we created. */
 static void
 open_output(LocalOutput *output)

@@ -74,4 +74,7 @@ extern size_t local_remove(StoreBackend *backend, const char *const *paths,
 /* Implements ObjectStoreOps.remove_directory. */
 extern void local_remove_directory(StoreBackend *backend, const char *path);
 
+/* Returns an output for a file that already has its final name. */
+extern OutputFile *local_adopt(StoreBackend *backend, LakeArena *arena, const char *path);
+
 #endif							/* LAKE_LOCAL_WRITE_H */

@@ -324,6 +324,7 @@ const ObjectStoreOps remote_store_ops = {
 	.stat = remote_stat,
 	.list = remote_list,
 	.create = remote_create,
+	.adopt = remote_adopt,
 	.write = remote_write,
 	.finish = remote_finish,
 	.discard = remote_discard,

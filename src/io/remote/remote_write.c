@@ -350,6 +350,17 @@ remote_create(StoreBackend *backend, LakeArena *arena, const char *path)
 	return &output->base;
 }
 
+OutputFile *
+remote_adopt(StoreBackend *backend, LakeArena *arena, const char *path)
+{
+	RemoteOutput *output = lake_alloc(arena, sizeof *output);
+
+	output->base.read_path = path;
+	output->owner = backend->store->uncommitted;
+	output->has_object = true;
+	return &output->base;
+}
+
 static void
 check_writable(const RemoteOutput *output)
 {

@@ -35,4 +35,7 @@ extern void remote_sync(StoreBackend *backend, OutputFile **files, size_t count)
 /* Cancels the files' uploads and deletes what was sent, within a bounded time. */
 extern size_t remote_discard(StoreBackend *backend, OutputFile **files, size_t count);
 
+/* Returns an output for an object that has been uploaded. */
+extern OutputFile *remote_adopt(StoreBackend *backend, LakeArena *arena, const char *path);
+
 #endif							/* LAKE_REMOTE_WRITE_H */

@@ -449,8 +449,8 @@ write_row(const TableChange *change, PendingTable *table, const OldRows *rows,
 							   rows->reader->row);
 	}
 	row_buffer_end_row(out);
-	limits_check_last_row(table->write, out);
-	pending_row_added(table);
+	limits_check_last_rows(table->write, out, 1);
+	pending_rows_added(table, 1);
 }
 
 /* Copies all fields that are not converted, also those that the foreign table lacks. */

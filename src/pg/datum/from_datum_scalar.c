@@ -451,6 +451,30 @@ datum_writer_put_row(const ColumnWriter *columns, int count, const Datum *values
 	}
 }
 
+__attribute__((flatten))
+void
+datum_writer_put_column(const DatumWriter *writer, const Datum *values, const bool *nulls,
+						uint32 count, VectorBuilder *out)
+{
+#define PUT_ALL(function) \
+	for (uint32 i = 0; i < count; i++) \
+	{ \
+		if (nulls != NULL && nulls[i]) \
+			datum_writer_put(writer, 0, true, out); \
+		else \
+			function(writer, values[i], out); \
+	}
+
+	if (writer->write == write_utf8)
+		PUT_ALL(write_utf8)
+	else if (writer->write == write_long)
+		PUT_ALL(write_long)
+	else if (writer->write == write_int)
+		PUT_ALL(write_int)
+	else
+		PUT_ALL(writer->write)
+}
+
 /* ---- choosing a writer ---- */
 
 static const struct

@@ -50,4 +50,8 @@ typedef struct ColumnWriter
 extern void datum_writer_put_row(const ColumnWriter *columns, int count, const Datum *values,
 								 const bool *nulls, VectorBuilder *builders);
 
+/* Likewise for count values of one column.  nulls may be NULL. */
+extern void datum_writer_put_column(const DatumWriter *writer, const Datum *values, const bool *nulls,
+									uint32 count, VectorBuilder *out);
+
 #endif							/* LAKE_FROM_DATUM_SCALAR_H */

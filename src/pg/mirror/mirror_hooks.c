@@ -317,15 +317,23 @@ append_row(const Inserter *inserter, TupleTableSlot *row)
 	PG_CATCH();
 	{
 		MemoryContextSwitchTo(context);
+		if (!inserter_discard_row(inserter))
+			PG_RE_THROW();
 		mirror_writer_reject(writer, row);
-		row_buffer_cancel_row(inserter->table->rows);
-		row_buffer_truncate(inserter->table->rows, inserter->table->extent.rows);
 		is_added = false;
 	}
 	PG_END_TRY();
 	if (!is_added && writer == &loader)
 		loaded_rows_check_skipped(writer->mirror, row, writer->rejection);
 	return is_added;
+}
+
+static bool
+admits_workers(Oid relid)
+{
+	const MirrorWriter *writer = mirror_writer_of(relid);
+
+	return writer != NULL && writer->admits_workers && !mirror_writer_is_in_trigger(writer);
 }
 
 /* A cold row with another key or time could become hot, or replace a row of the source. */
@@ -466,8 +474,8 @@ mirror_hooks_install(void)
 		is_mirror, is_source, source_of, is_tiered, default_properties, check_alter
 	};
 	static const ReplicaWriteHooks write = {
-		check_change, mark_log, check_commit, append_row, open_cold_rows, reject_source_row, check_repair,
-		before_expiry
+		check_change, mark_log, check_commit, append_row, admits_workers, open_cold_rows, reject_source_row,
+		check_repair, before_expiry
 	};
 
 	replica_table = table;

@@ -170,13 +170,8 @@ mirror_describe_key(const Mirror *mirror, TupleTableSlot *row)
 void
 mirror_writer_reject(MirrorWriter *writer, TupleTableSlot *row)
 {
-	int			category = ERRCODE_TO_CATEGORY(geterrcode());
-	MemoryContext caller;
+	MemoryContext caller = MemoryContextSwitchTo(writer->context);
 
-	if (category != ERRCODE_DATA_EXCEPTION && category != ERRCODE_PROGRAM_LIMIT_EXCEEDED &&
-		category != ERRCODE_FEATURE_NOT_SUPPORTED)
-		PG_RE_THROW();
-	caller = MemoryContextSwitchTo(writer->context);
 	if (writer->rejected_rows++ == 0)
 		writer->rejection = CopyErrorData();
 	FlushErrorState();

@@ -19,6 +19,7 @@ typedef struct MirrorWriter
 	const Mirror *mirror;
 	int64		number;			/* see SUMMARY_MIRROR_REFRESH */
 	int64		base_id;		/* the head of main when it began, or -1 */
+	bool		admits_workers; /* see ReplicaWriteHooks */
 	int64		written_rows;	/* for progress reports */
 	int64		rejected_rows;	/* rows that the lake table cannot hold */
 	ErrorData  *rejection;		/* the error for the first of them, or NULL */
@@ -69,8 +70,8 @@ extern bool mirror_writer_holds(MirrorWriter *writer, TupleTableSlot *row);
 extern char *mirror_describe_key(const Mirror *mirror, TupleTableSlot *row);
 
 /*
- * Call this in a PG_CATCH block, after a row could not be converted.  If the error concerns
- * a value, queues the row again.  Otherwise rethrows the error.
+ * Call this in a PG_CATCH block, after inserter_discard_row().  Queues the row again, and
+ * clears the error.
  */
 extern void mirror_writer_reject(MirrorWriter *writer, TupleTableSlot *row);
 

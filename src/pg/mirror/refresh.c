@@ -297,6 +297,16 @@ write_rows(Refresh *refresh)
 	if ((!mirror->has_key || refresh->state.stale != NIL || has_own_rows) &&
 		refresh->writer.boundary.value != DT_NOBEGIN)
 		refresh->writer.tiering_attnum = get_attnum(mirror->target, refresh->boundary.column);
+
+	/*
+	 * Workers cannot hold back late rows.  A rejected row is queued in
+	 * parallel mode, when no transaction ID can be assigned.
+	 */
+	refresh->writer.admits_workers = (refresh->copies_all || refresh->state.stale != NIL) &&
+		refresh->writer.tiering_attnum == InvalidAttrNumber &&
+		!identity_is_borrowing();
+	if (refresh->writer.admits_workers)
+		(void) GetCurrentTransactionId();
 	injection_point("mirror-refresh");
 	replace_rows(refresh);
 

@@ -6,6 +6,7 @@
  */
 #include "postgres.h"
 
+#include "access/parallel.h"
 #include "access/xact.h"
 
 #include "base/roaring/bitmap_build.h"
@@ -63,7 +64,8 @@ pending_begin_operation(PendingTable *table)
 	bool		is_deeper;
 	bool		is_new;
 
-	if (table->log.is_flushing)
+	/* A worker's log has one command, and is never read or rolled back. */
+	if (table->log.is_flushing || IsParallelWorker())
 		return;
 	pending_check_unsealed(table);
 	/* Mark the command ID as used, even if the command changes no heap. */
@@ -101,10 +103,10 @@ pending_next_row(PendingTable *table)
 }
 
 void
-pending_row_added(PendingTable *table)
+pending_rows_added(PendingTable *table, uint32 count)
 {
 	if (unlikely(table->write->row_check != NULL))
-		constraints_check_last_row(table->write->row_check, table->rows);
+		constraints_check_last_rows(table->write->row_check, table->rows, count);
 	table->extent.rows = row_buffer_count(table->rows);
 	pending_spill(table);
 }

@@ -15,11 +15,11 @@
 extern RowBuffer *pending_next_row(PendingTable *table);
 
 /*
- * Adds the buffer's new row to the log, and spills rows if necessary.  Call
- * this after each row_buffer_end_row().  Throws if the row violates a constraint
+ * Adds the buffer's count new rows to the log, and spills rows if necessary.  Call
+ * this after each row_buffer_end_rows().  Throws if a row violates a constraint
  * of the lake table.
  */
-extern void pending_row_added(PendingTable *table);
+extern void pending_rows_added(PendingTable *table, uint32 count);
 
 /* Records a TRUNCATE, which hides all committed and earlier pending rows. */
 extern void pending_truncate(PendingTable *table);

@@ -363,8 +363,34 @@ pending_scan_estimate(const LakeRelation *relation, PendingEstimate *estimate)
 	return true;
 }
 
-bool
-pending_scan_is_serial(void)
+static bool
+is_used(const PendingTable *table)
 {
-	return !dlist_is_empty(&pending_tables);
+	return table->previous != NULL || table->extent.operations > 0;
+}
+
+bool
+pending_scan_is_serial(Oid relid)
+{
+	const char *key;
+	const PendingTable *table;
+
+	if (dlist_is_empty(&pending_tables))
+		return false;
+	key = lake_relation_key(relid);
+	table = key == NULL ? NULL : pending_find_key(key);
+	return table != NULL && is_used(table);
+}
+
+bool
+pending_has_used_log(void)
+{
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &pending_tables)
+	{
+		if (is_used(dlist_container(PendingTable, node, iter.cur)))
+			return true;
+	}
+	return false;
 }

@@ -45,7 +45,10 @@ typedef struct PendingEstimate
 extern bool pending_scan_estimate(const LakeRelation *relation,
 								  PendingEstimate *estimate);
 
-/* Does the transaction have a log, which parallel workers could not see? */
-extern bool pending_scan_is_serial(void);
+/* Does a foreign table's version depend on a log, which parallel workers could not see? */
+extern bool pending_scan_is_serial(Oid relid);
+
+/* Is that so for any table? */
+extern bool pending_has_used_log(void);
 
 #endif							/* LAKE_PENDING_VIEW_H */

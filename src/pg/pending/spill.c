@@ -369,6 +369,23 @@ pending_end_writer(PendingTable *table)
 		run_for_level(table, finish_writer);
 }
 
+void
+pending_spill_command(PendingTable *table, Size min_bytes)
+{
+	Size		start_size = table->log.mark_count == 0 ? 0 :
+		table->log.marks[table->log.mark_count - 1].start_size;
+
+	if (table->spill.writer == NULL || table->spill.cid != current_cid(table))
+	{
+		if (table->rows == NULL || row_buffer_size(table->rows) < start_size + min_bytes)
+			return;
+		pending_end_writer(table);
+		begin_writer(table);
+		table->spill.cid = current_cid(table);
+	}
+	pending_end_writer(table);
+}
+
 /*
  * Writing the rows of an external sort takes unbounded time, so it must not be
  * left to a later subtransaction, which would have to hold interrupts.

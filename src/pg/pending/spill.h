@@ -29,6 +29,12 @@ extern void pending_spill_previous(PendingTable *table);
  */
 extern void pending_end_writer(PendingTable *table);
 
+/*
+ * Moves all rows of the current command to finished files, if it has spilled any or they take at
+ * least min_bytes.  pending_begin_operation() must have been called for it.
+ */
+extern void pending_spill_command(PendingTable *table, Size min_bytes);
+
 /* At the end of a statement, finishes a writer that is sorting on disk. */
 extern void pending_end_sort(PendingTable *table);
 

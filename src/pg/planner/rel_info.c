@@ -72,7 +72,7 @@ bool
 lakeIsForeignScanParallelSafe(PlannerInfo *root, RelOptInfo *rel,
 							  RangeTblEntry *rte)
 {
-	return !pending_scan_is_serial();
+	return !pending_scan_is_serial(rte->relid);
 }
 
 /*

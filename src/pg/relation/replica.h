@@ -63,6 +63,12 @@ typedef struct ReplicaWriteHooks
 	bool		(*append_row) (const struct Inserter *inserter, TupleTableSlot *row);
 
 	/*
+	 * May workers take part in the INSERT that is being planned?  They leave
+	 * the rows that they cannot store to append_row, in parallel mode.
+	 */
+	bool		(*admits_workers) (Oid relid);
+
+	/*
 	 * Calls open(arg), which opens the target of a scan that has a
 	 * restriction, with the change permitted.  updated lists the attributes
 	 * that an UPDATE sets.

@@ -32,6 +32,7 @@
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/statements/create_statement.h"
 #include "pg/statements/key_clause.h"
+#include "pg/statements/parallel_copy.h"
 #include "pg/statements/table_statements.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
@@ -499,10 +500,11 @@ table_statement_run(UtilityCall *call)
 				edit_alter(utility_edit(call), relid);
 			return false;
 		case T_CopyStmt:
-			if (((CopyStmt *) statement)->relation != NULL &&
-				OidIsValid(utility_find_table(((CopyStmt *) statement)->relation)))
-				edit_copy(utility_edit(call));
-			return false;
+			if (((CopyStmt *) statement)->relation == NULL ||
+				!OidIsValid(utility_find_table(((CopyStmt *) statement)->relation)))
+				return false;
+			edit_copy(utility_edit(call));
+			return parallel_copy_run(call);
 		case T_CommentStmt:
 			if (comments_on_lake_table(statement))
 				((CommentStmt *) utility_edit(call))->objtype = OBJECT_FOREIGN_TABLE;

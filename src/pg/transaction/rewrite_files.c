@@ -17,6 +17,7 @@
 #include "pg/stats/progress.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/begin_write.h"
+#include "pg/transaction/parallel_rewrite.h"
 #include "pg/transaction/rewrite_files.h"
 #include "pg/util/runtime_pg.h"
 
@@ -104,6 +105,7 @@ add_rewrite(PendingTable *table, const LakeRelation *relation, const RewriteOpti
 	LakeRelation version = *table->relation;
 	TableHandle handle = lake_relation_handle(relation);
 	RewriteBase base = {.store = pending_store(table), .file_prefix = pending_make_prefix()};
+	RewriteJob *job;
 	const ChangeSet *changes;
 	CommitOptions *commit;
 	PendingTable *next;
@@ -115,8 +117,9 @@ add_rewrite(PendingTable *table, const LakeRelation *relation, const RewriteOpti
 	progress_phase("rewriting files");
 	progress_total(PROGRESS_FILES, plan->file_count);
 	progress_total(PROGRESS_BYTES, plan->bytes);
-	changes = rewrite_run(lake_current_arena(), create_job(&base, options), plan,
-						  &base, result);
+	job = create_job(&base, options);
+	parallel_rewrite_prepare(&job, &plan, table, relation);
+	changes = rewrite_run(lake_current_arena(), job, plan, &base, result);
 	injection_point("rewrite-written");
 	progress_phase("writing manifests");
 

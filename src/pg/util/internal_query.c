@@ -265,7 +265,8 @@ internal_plan(Query *query)
 	PlannedStmt *plan;
 
 	identity_check_query(query);
-	plan = pg_plan_query(query, INTERNAL_QUERY_TEXT, 0, NULL);
+	plan = pg_plan_query(query, INTERNAL_QUERY_TEXT,
+						 query->commandType == CMD_INSERT ? CURSOR_OPT_PARALLEL_OK : 0, NULL);
 	identity_restore(&caller);
 	return plan;
 }

@@ -125,3 +125,15 @@ inserter_get(Oid relid, Oid user, Snapshot snapshot)
 	}
 	return inserter != NULL ? inserter : create_inserter(relid, user, snapshot);
 }
+
+bool
+inserter_discard_row(const Inserter *inserter)
+{
+	int			category = ERRCODE_TO_CATEGORY(geterrcode());
+
+	if (category != ERRCODE_DATA_EXCEPTION && category != ERRCODE_PROGRAM_LIMIT_EXCEEDED &&
+		category != ERRCODE_FEATURE_NOT_SUPPORTED)
+		return false;
+	row_buffer_truncate(inserter->table->rows, inserter->table->extent.rows);
+	return true;
+}

@@ -38,12 +38,18 @@ extern void inserter_init(void);
  */
 extern Inserter *inserter_get(Oid relid, Oid user, Snapshot snapshot);
 
-/* Buffers a row of the foreign table.  The caller must then call pending_row_added(). */
+/* Buffers a row of the foreign table.  The caller must then call pending_rows_added(). */
 static inline void
 inserter_append(const Inserter *inserter, TupleTableSlot *row)
 {
 	row_writer_append(inserter->writer, pending_next_row(inserter->table), row);
-	limits_check_last_row(inserter->table->write, inserter->table->rows);
+	limits_check_last_rows(inserter->table->write, inserter->table->rows, 1);
 }
+
+/*
+ * Call this on catching an error of inserter_append().  Returns true, and removes what is left of
+ * the row, if the table cannot hold one of its values.
+ */
+extern bool inserter_discard_row(const Inserter *inserter);
 
 #endif							/* LAKE_INSERTER_H */

@@ -529,6 +529,12 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 	MemoryContextSwitchTo(caller);
 }
 
+Inserter *
+modify_inserter(const ResultRelInfo *result)
+{
+	return ((LakeModify *) result->ri_FdwState)->inserter;
+}
+
 void
 modify_begin_merge_action(const ResultRelInfo *target, ResultRelInfo *result,
 						  const MergeAction *action)
@@ -601,7 +607,7 @@ lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 		inserter_append(modify->inserter, slot);
 	else if (!replica_write.append_row(modify->inserter, slot))
 		return NULL;
-	pending_row_added(modify->table);
+	pending_rows_added(modify->table, 1);
 	if (unlikely(modify->upsert != NULL))
 		upsert_inserted(modify->upsert);
 	return slot;

@@ -73,6 +73,9 @@ extern void lakeEndForeignModify(EState *estate, ResultRelInfo *result);
 extern void lakeBeginForeignInsert(ModifyTableState *state,
 								   ResultRelInfo *result);
 
+/* Returns the inserter of a table that has been opened so. */
+extern struct Inserter *modify_inserter(const ResultRelInfo *result);
+
 /* Releases the insert state, which remains cached for later statements. */
 extern void lakeEndForeignInsert(EState *estate, ResultRelInfo *result);
 

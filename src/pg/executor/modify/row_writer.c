@@ -231,3 +231,32 @@ row_writer_append(RowWriter *writer, RowBuffer *rows, TupleTableSlot *slot)
 	row_buffer_end_row(rows);
 	MemoryContextSwitchTo(caller);
 }
+
+bool
+row_writer_takes_columns(const RowWriter *writer)
+{
+	return writer->reserved_count == 0;
+}
+
+void
+row_writer_append_columns(RowWriter *writer, RowBuffer *rows, uint32 count, ColumnAppender append,
+						  void *arg)
+{
+	MemoryContext caller = MemoryContextSwitchTo(writer->row_context);
+	VectorBuilder *out;
+
+	row_buffer_cancel_row(rows);
+	out = row_buffer_columns(rows);
+	for (int i = 0; i < writer->field_count; i++)
+	{
+		const RowField *field = &writer->fields[i];
+
+		MemoryContextReset(writer->row_context);
+		if (field->attribute >= 0)
+			append(arg, field->attribute, field->datum, count, &out[i]);
+		for (uint32 row = 0; field->attribute < 0 && row < count; row++)
+			append_default(field, &out[i]);
+	}
+	row_buffer_end_rows(rows, count);
+	MemoryContextSwitchTo(caller);
+}

@@ -6,6 +6,7 @@
 
 #include "executor/tuptable.h"
 
+#include "pg/datum/datum_writer.h"
 #include "pg/relation/relation.h"
 #include "types/row_buffer.h"
 #include "types/type.h"
@@ -33,5 +34,16 @@ extern RowWriter *row_writer_create(MemoryContext context,
  */
 extern void row_writer_append(RowWriter *writer, RowBuffer *rows,
 							  TupleTableSlot *slot);
+
+/* Appends count values of a zero-based attribute to out.  The caller resets the memory context. */
+typedef void (*ColumnAppender) (void *arg, int attribute, const DatumWriter *writer, uint32 count,
+								VectorBuilder *out);
+
+/* Can the writer do without slots?  Not if the table has metadata columns. */
+extern bool row_writer_takes_columns(const RowWriter *writer);
+
+/* Like row_writer_append() for count rows, at most row_buffer_room(), a column at a time. */
+extern void row_writer_append_columns(RowWriter *writer, RowBuffer *rows, uint32 count,
+									  ColumnAppender append, void *arg);
 
 #endif							/* LAKE_ROW_WRITER_H */

@@ -237,7 +237,7 @@ move_rows(FlushState *run)
 			for (int j = 0; j < run->schema->field_count; j++)
 				vector_append_copy(row_buffer_column(rows, j), columns[j], i);
 			row_buffer_end_row(rows);
-			pending_row_added(table);
+			pending_rows_added(table, 1);
 		}
 		row += count;
 	}
@@ -276,7 +276,7 @@ rewrite_rows(FlushState *run, const QueuedRow *rows, uint64 count,
 			row_buffer_cancel_row(out);
 			append_row(run, out, &rows[done++], position);
 			if (!in_memory)
-				pending_row_added(table);
+				pending_rows_added(table, 1);
 		}
 		if (in_memory)
 			move_rows(run);
@@ -487,7 +487,7 @@ row_updater_add(RowUpdater *updater, RowNumber number, TupleTableSlot *slot,
 		mark_changes(updater, slot, old_slot, batch->changed +
 					 batch->count * updater->columns->schema.field_count);
 	row_writer_append(updater->writer, batch->values, slot);
-	limits_check_last_row(pending_write_options(updater->table), batch->values);
+	limits_check_last_rows(pending_write_options(updater->table), batch->values, 1);
 	batch->rows[batch->count].number = number;
 	batch->rows[batch->count].value = batch->count;
 	batch->count++;

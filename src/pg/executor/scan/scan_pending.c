@@ -22,6 +22,8 @@
 #include "pg/pending/statement_target.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/transaction/row_lock.h"
+#include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 
 struct PendingScan
 {
@@ -221,15 +223,32 @@ pending_scan_set_tid(const LakeScan *scan, uint64 position,
 
 /* ---- disabling parallel workers ---- */
 
+/* A function that is not built in may read any table.  The plan lists those as its dependencies. */
+static bool
+may_read_changes(const PlannedStmt *plan)
+{
+	if (!pending_has_used_log())
+		return false;
+	if (plan->invalItems != NIL)
+		return true;
+	foreach_ptr(const RangeTblEntry, rte, plan->rtable)
+	{
+		if (rte->rtekind == RTE_RELATION && rte->relkind == RELKIND_FOREIGN_TABLE &&
+			!list_member_int(plan->resultRelations, foreach_current_index(rte) + 1) &&
+			is_lake_foreign_table(rte->relid) && pending_scan_is_serial(rte->relid))
+			return true;
+	}
+	return false;
+}
+
 /*
  * The planner's check is not enough, because a cached plan may predate the
- * changes and a function called in a worker may read any table.  Gather then
- * runs its subplan in the leader.
+ * changes.  Gather then runs its subplan in the leader.
  */
 void
 pending_scan_disable_workers(QueryDesc *query, bool always)
 {
-	if (query->plannedstmt->parallelModeNeeded && (always || pending_scan_is_serial()))
+	if (query->plannedstmt->parallelModeNeeded && (always || may_read_changes(query->plannedstmt)))
 	{
 		PlannedStmt *serial = palloc(sizeof *serial);
 

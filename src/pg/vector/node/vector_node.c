@@ -116,20 +116,22 @@ vector_node_register(const CustomExecMethods *methods, Size size)
 	RegisteredNode *entry = MemoryContextAlloc(TopMemoryContext, sizeof *entry);
 
 	*entry = (RegisteredNode) {{methods->CustomName, create_state}, *methods, size};
+	RegisterCustomScanMethods(&entry->scan_methods);
+	if (methods->ExecCustomScan != NULL)
+		return;
 	entry->methods.ExecCustomScan = vector_node_exec;
 	entry->methods.EstimateDSMCustomScan = estimate_dsm;
 	entry->methods.InitializeDSMCustomScan = initialize_dsm;
 	entry->methods.ReInitializeDSMCustomScan = reinitialize_dsm;
 	entry->methods.InitializeWorkerCustomScan = initialize_worker;
 	entry->methods.ShutdownCustomScan = detach_sources;
-	RegisterCustomScanMethods(&entry->scan_methods);
 }
 
 VectorNode *
 vector_node_cast(PlanState *state)
 {
 	if (IsA(state, CustomScanState) &&
-		((CustomScanState *) state)->methods->ExecCustomScan == vector_node_exec)
+		((CustomScan *) state->plan)->methods->CreateCustomScanState == create_state)
 		return (VectorNode *) state;
 	return NULL;
 }

@@ -45,7 +45,7 @@ extern bool vector_nodes_are_used;
 /*
  * Registers a kind of node under its CustomName, by which plans find it.  Its state has size
  * bytes, which begin with a VectorNode and are initially zeros.  The methods for returning rows
- * and for parallel query are the same for all nodes, and are supplied here.
+ * and for parallel query are supplied here, unless ExecCustomScan is set.
  */
 extern void vector_node_register(const CustomExecMethods *methods, Size size);
 

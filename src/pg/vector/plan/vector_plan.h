@@ -17,6 +17,7 @@
 #define VECTOR_CTE_NAME		"LakeVectorCteScan"
 #define VECTOR_JOIN_NAME	"LakeVectorHashJoin"
 #define VECTOR_UNNEST_NAME	"LakeVectorUnnest"
+#define VECTOR_WRITE_NAME	"LakeWrite"
 
 /* Indexes of the items in custom_private */
 typedef enum VectorPrivate
@@ -83,6 +84,14 @@ typedef enum VectorJoinType
 	VECTOR_JOIN_RIGHT_SEMI,
 	VECTOR_JOIN_RIGHT_ANTI
 } VectorJoinType;
+
+/* The items of a write's custom_private, from VECTOR_PRIVATE_MODE on; all are Integers. */
+typedef enum WritePrivate
+{
+	WRITE_PRIVATE_TARGET = VECTOR_PRIVATE_MODE, /* range table index */
+	WRITE_PRIVATE_READS_BATCHES,
+	WRITE_PRIVATE_SETS_TAG		/* do its rows count in es_processed? */
+} WritePrivate;
 
 /*
  * The input columns of an aggregation are followed by its Aggrefs.  For each,

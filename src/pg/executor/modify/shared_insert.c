@@ -1,0 +1,174 @@
+/*
+ * Inserting rows from several processes, for INSERT and COPY.
+ *
+ * Each process fills a log as a serial INSERT would.  In the end, the workers' files join the
+ * leader's log, where the primary key is checked as usual.  A worker with few rows sends those
+ * instead, so that a load that turns out to be small still writes one file.
+ *
+ * A worker's message has its number of rows and files, the files, and then any packed rows.
+ */
+#include "postgres.h"
+
+#include "access/parallel.h"
+#include "catalog/pg_proc.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "optimizer/clauses.h"
+#include "optimizer/optimizer.h"
+#include "utils/memutils.h"
+#include "utils/rel.h"
+
+#include "data/sort/packed_row.h"
+#include "data/write/written_file.h"
+#include "io/uncommitted_files.h"
+#include "pg/executor/modify/shared_insert.h"
+#include "pg/pending/pending_files.h"
+#include "pg/pending/spill.h"
+#include "pg/util/runtime_pg.h"
+
+/* Rows that take less memory than this do not get a file of their own. */
+#define MIN_FILE_BYTES		((Size) 16 << 20)
+
+/* Likewise, if they would be divided among partitions */
+#define MIN_PARTITIONED_BYTES ((Size) 64 << 20)
+
+/* A worker's function could read a lake table without seeing the transaction's changes. */
+char
+shared_insert_hazard(List *exprs)
+{
+	char		hazard = max_parallel_hazard(&(Query) {.type = T_Query, .havingQual = (Node *) exprs});
+	List	   *tables;
+	List	   *functions;
+	bool		has_policies;
+
+	extract_query_dependencies((Node *) exprs, &tables, &functions, &has_policies);
+	return hazard == PROPARALLEL_SAFE && functions != NIL ? PROPARALLEL_RESTRICTED : hazard;
+}
+
+bool
+shared_insert_is_possible(Relation rel, char *hazard)
+{
+	const TriggerDesc *triggers = rel->trigdesc;
+	const TupleConstr *constraints = rel->rd_att->constr;
+	List	   *checks = NIL;
+
+	if (rel->rd_rel->relispartition ||
+		(triggers != NULL && (triggers->trig_insert_before_row || triggers->trig_insert_after_row ||
+							  triggers->trig_insert_before_statement || triggers->trig_insert_after_statement)))
+		return false;
+	for (int i = 0; i < rel->rd_att->natts; i++)
+	{
+		if (TupleDescAttr(rel->rd_att, i)->attgenerated)
+			return false;
+	}
+	for (int i = 0; constraints != NULL && i < constraints->num_check; i++)
+		checks = lappend(checks, stringToNode(constraints->check[i].ccbin));
+	*hazard = shared_insert_hazard(checks);
+	return true;
+}
+
+void
+shared_insert_check(ResultRelInfo *result, EState *estate, TupleTableSlot *row)
+{
+	row->tts_tableOid = RelationGetRelid(result->ri_RelationDesc);
+	if (result->ri_RelationDesc->rd_att->constr != NULL)
+		ExecConstraints(result, row, estate);
+}
+
+Inserter *
+shared_insert_attach(SharedWrite *shared)
+{
+	Inserter   *inserter = palloc0(sizeof *inserter);
+
+	inserter->table = shared_write_attach(shared, &inserter->relation);
+	inserter->relid = inserter->relation->relid;
+	inserter->writer = row_writer_create(CurrentMemoryContext, inserter->relation,
+										 row_buffer_schema(pending_rows(inserter->table)), NULL);
+	return inserter;
+}
+
+static void
+pack_rows(LakeBuffer *message, RowBuffer *rows)
+{
+	const LakeVector *const *columns;
+	LakeBuffer	packed;
+	uint32		count;
+
+	buffer_init(&packed, lake_current_arena());
+	for (uint64 first = 0; (count = row_buffer_batch(rows, first, &columns)) > 0; first += count)
+	{
+		CHECK_FOR_INTERRUPTS();
+		for (uint32 row = 0; row < count; row++)
+		{
+			packed.len = 0;
+			row_pack(&packed, columns, row_buffer_schema(rows)->field_count, row);
+			buffer_append_varint(message, packed.len);
+			buffer_append(message, packed.data, packed.len);
+		}
+	}
+}
+
+/* The leader finishes its files now too, rather than after waiting for the others. */
+void
+shared_insert_finish(SharedWrite *shared, const Inserter *inserter, uint64 rows)
+{
+	PendingTable *table = inserter->table;
+	LakeBuffer	message;
+
+	pending_begin_operation(table);
+	pending_spill_command(table, partition_spec_is_unpartitioned(table->write->spec) ?
+						  MIN_FILE_BYTES : MIN_PARTITIONED_BYTES);
+	if (!IsParallelWorker())
+		return;
+	buffer_init(&message, lake_current_arena());
+	buffer_append_varint(&message, rows);
+	buffer_append_varint(&message, table->extent.files);
+	for (int i = 0; i < table->extent.files; i++)
+		written_file_pack(&message, table->log.files[i]->file.written);
+	pack_rows(&message, table->rows);
+	shared_write_send(shared, table, &message);
+}
+
+static void
+add_files(PendingTable *table, ByteCursor *message, uint64 count)
+{
+	/* The files of earlier commands must come first in the log. */
+	if (count > 0)
+		pending_end_writer(table);
+	while (count-- > 0)
+	{
+		const WrittenFile *file = written_file_unpack(lake_arena_of(table->context), message, table->write->spec);
+
+		uncommitted_adopt(pending_store(table), file->path);
+		pending_add_file(table, file, NULL);
+	}
+}
+
+WorkerTotals
+shared_insert_collect(SharedWrite *shared, const Inserter *inserter)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "worker's rows", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	PendingTable *table = inserter->table;
+	WorkerTotals totals = {0};
+	ByteCursor	message;
+
+	pending_begin_operation(table);
+	for (; shared_write_receive(shared, &message); MemoryContextReset(context))
+	{
+		uint64		files;
+
+		totals.rows += cursor_varint(&message);
+		totals.files += files = cursor_varint(&message);
+		add_files(table, &message, files);
+		while (cursor_left(&message) > 0)
+		{
+			CHECK_FOR_INTERRUPTS();
+			row_unpack(pending_next_row(table), cursor_take(&message, cursor_varint(&message)));
+			pending_rows_added(table, 1);
+		}
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+	return totals;
+}

@@ -1,0 +1,185 @@
+/*
+ * The shared state through which parallel workers write data files for their leader.
+ *
+ * A worker cannot have a transaction ID, but a data file needs none.  It becomes part of the
+ * table only when the leader commits it.
+ *
+ * Invariants:
+ *
+ * 1. A worker syncs its files before it reports them, so the leader can treat them like its own.
+ *
+ * 2. Until then, an abort deletes them with the worker's memory.  Their names identify the leader's
+ * transaction, so orphan removal knows when those that remain are no longer needed.
+ */
+#include "postgres.h"
+
+#include <fcntl.h>
+
+#include "access/xact.h"
+#include "storage/buffile.h"
+#include "storage/sharedfileset.h"
+#include "utils/memutils.h"
+
+#include "compute/partition_key.h"
+#include "io/uncommitted_files.h"
+#include "pg/catalog/registry.h"
+#include "pg/pending/open_relation.h"
+#include "pg/pending/spill.h"
+#include "pg/testing/injection_point.h"
+#include "pg/transaction/shared_write.h"
+#include "pg/util/runtime_pg.h"
+
+/* Keys in the table of contents of a ParallelWrite */
+#define KEY_SHARED	1
+#define KEY_STATE	2
+
+struct SharedWrite
+{
+	dsm_handle	segment;
+	SharedFileSet messages;		/* named by their numbers */
+	pg_atomic_uint32 sent;
+	uint32		received;
+	Oid			relid;
+	Oid			user;
+	char		format[NAMEDATALEN];
+	char		file_prefix[2 * NAMEDATALEN];
+	char		handle[FLEXIBLE_ARRAY_MEMBER];
+};
+
+/* The metadata file of an uncommitted version does not exist for others yet. */
+static TableHandle
+version_handle(const PendingTable *table)
+{
+	TableHandle handle = lake_relation_handle(table->relation);
+
+	if (table->previous != NULL)
+	{
+		LakeBytes	text = handle.format->metadata_text(table->relation->table);
+
+		handle.metadata = pnstrdup((const char *) text.data, text.len);
+	}
+	return handle;
+}
+
+Size
+shared_write_size(const PendingTable *table)
+{
+	const LakeTable *version = table->relation->table;
+	TableHandle handle;
+
+	if (table->previous != NULL && version->format->metadata_text == NULL)
+		return 0;
+
+	/* A log can keep its partition spec when it moves to a newer version. */
+	if (table->write != NULL &&
+		!partition_specs_equal(table->write->spec, version->format->write_options(lake_current_arena(), version)->spec))
+		return 0;
+	handle = version_handle(table);
+	return MAXALIGN(offsetof(SharedWrite, handle) + handle_packed_size(&handle));
+}
+
+void
+shared_write_initialize(SharedWrite *shared, dsm_segment *segment, const PendingTable *table,
+						const LakeRelation *relation)
+{
+	TableHandle handle = version_handle(table);
+
+	shared->segment = dsm_segment_handle(segment);
+	SharedFileSetInit(&shared->messages, segment);
+	pg_atomic_init_u32(&shared->sent, 0);
+	shared->received = 0;
+	shared->relid = relation->relid;
+	shared->user = relation->server->user;
+	strlcpy(shared->format, handle.format->name, sizeof shared->format);
+	strlcpy(shared->file_prefix, pending_make_prefix(), sizeof shared->file_prefix);
+	handle_pack(&handle, shared->handle);
+}
+
+/* All branches are written with the current schema, so the leader's selector does not matter. */
+PendingTable *
+shared_write_attach(SharedWrite *shared, LakeRelation **relation)
+{
+	static const LakeSelector current = {.kind = LAKE_SELECT_CURRENT};
+	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+	TableHandle handle = handle_unpack(registry_format(shared->format), shared->handle);
+	LakeOpen	how = {.selector = &current, .handle = &handle, .user = shared->user, .without_columns = relation == NULL};
+	LakeRelation *version;
+	PendingTable *table;
+
+	SharedFileSetAttach(&shared->messages, dsm_find_mapping(shared->segment));
+	version = lake_relation_open(shared->relid, &how);
+	if (relation != NULL)
+		*relation = version;
+	table = pending_create(version, NULL);
+	table->write = handle.format->write_options(lake_arena_of(table->context), table->relation->table);
+	table->file_prefix = psprintf("%s-%d", shared->file_prefix, ParallelWorkerNumber);
+	MemoryContextSwitchTo(caller);
+	return table;
+}
+
+void
+shared_write_send(SharedWrite *shared, PendingTable *table, const LakeBuffer *message)
+{
+	BufFile    *file = BufFileCreateFileSet(&shared->messages.fs,
+											psprintf("%u", pg_atomic_fetch_add_u32(&shared->sent, 1)));
+
+	BufFileWrite(file, message->data, message->len);
+	BufFileClose(file);
+	injection_point("worker-written");
+	uncommitted_sync(pending_store(table), pending_store(table)->uncommitted);
+}
+
+bool
+shared_write_receive(SharedWrite *shared, ByteCursor *message)
+{
+	BufFile    *file;
+	Size		size;
+	void	   *data;
+
+	if (shared == NULL || shared->received == pg_atomic_read_u32(&shared->sent))
+		return false;
+	file = BufFileOpenFileSet(&shared->messages.fs, psprintf("%u", shared->received++), O_RDONLY, false);
+	size = BufFileSize(file);
+	data = MemoryContextAllocHuge(CurrentMemoryContext, size);
+	cursor_init(message, data, BufFileRead(file, data, size), "message of a parallel worker");
+	BufFileClose(file);
+	return true;
+}
+
+/* ---- for commands without a Gather node ---- */
+
+ParallelWrite
+parallel_write_begin(const char *function, int workers, Size state_size, const PendingTable *table,
+					 const LakeRelation *relation)
+{
+	Size		size = shared_write_size(table);
+	ParallelWrite write = {0};
+
+	EnterParallelMode();
+	write.context = CreateParallelContext(LAKE_LIBRARY_NAME, function, size > 0 ? workers : 0);
+	shm_toc_estimate_chunk(&write.context->estimator, size);
+	shm_toc_estimate_chunk(&write.context->estimator, state_size);
+	shm_toc_estimate_keys(&write.context->estimator, 2);
+	InitializeParallelDSM(write.context);
+	write.state = shm_toc_allocate(write.context->toc, state_size);
+	shm_toc_insert(write.context->toc, KEY_STATE, write.state);
+	if (write.context->seg == NULL || write.context->nworkers == 0)
+		return write;
+	write.shared = shm_toc_allocate(write.context->toc, size);
+	shm_toc_insert(write.context->toc, KEY_SHARED, write.shared);
+	shared_write_initialize(write.shared, write.context->seg, table, relation);
+	return write;
+}
+
+ParallelWrite
+parallel_write_find(shm_toc *toc)
+{
+	return (ParallelWrite) {NULL, shm_toc_lookup(toc, KEY_SHARED, false), shm_toc_lookup(toc, KEY_STATE, false)};
+}
+
+void
+parallel_write_end(ParallelWrite *write)
+{
+	DestroyParallelContext(write->context);
+	ExitParallelMode();
+}

@@ -1,0 +1,58 @@
+/*
+ * The shared state through which parallel workers write data files for their leader.
+ */
+#ifndef LAKE_SHARED_WRITE_H
+#define LAKE_SHARED_WRITE_H
+
+#include "access/parallel.h"
+
+#include "base/bytes.h"
+#include "pg/pending/pending_table.h"
+
+typedef struct SharedWrite SharedWrite;
+
+/* Returns the bytes of shared memory for writing to a log, or 0 if workers cannot open its version. */
+extern Size shared_write_size(const PendingTable *table);
+
+/* Initializes that memory, which is in segment.  Workers will open the same foreign table as relation. */
+extern void shared_write_initialize(SharedWrite *shared, dsm_segment *segment, const PendingTable *table,
+									const LakeRelation *relation);
+
+/*
+ * In a worker, returns a private log on the leader's version.  Unless relation is NULL, it is set to
+ * that version with its columns.  Both last until the worker ends.
+ */
+extern PendingTable *shared_write_attach(SharedWrite *shared, LakeRelation **relation);
+
+/* In a worker, syncs the files of its log, which must be finished, and leaves a message for the leader. */
+extern void shared_write_send(SharedWrite *shared, PendingTable *table, const LakeBuffer *message);
+
+/*
+ * Once all workers have finished, reads their next message into the current memory context, or
+ * returns false.  shared may be NULL.  The caller must pass each of its files to uncommitted_adopt().
+ */
+extern bool shared_write_receive(SharedWrite *shared, ByteCursor *message);
+
+/* ---- for commands without a Gather node ---- */
+
+typedef struct ParallelWrite
+{
+	ParallelContext *context;	/* NULL in a worker */
+	SharedWrite *shared;		/* NULL if there can be no workers */
+	void	   *state;			/* the command's own shared memory */
+} ParallelWrite;
+
+/*
+ * Enters parallel mode, and prepares for workers that run an exported function of this library.
+ * The caller initializes state_size bytes of state, and then calls LaunchParallelWorkers().
+ */
+extern ParallelWrite parallel_write_begin(const char *function, int workers, Size state_size,
+										  const PendingTable *table, const LakeRelation *relation);
+
+/* Finds that memory in the workers' function. */
+extern ParallelWrite parallel_write_find(shm_toc *toc);
+
+/* Frees it and leaves parallel mode. */
+extern void parallel_write_end(ParallelWrite *write);
+
+#endif							/* LAKE_SHARED_WRITE_H */
