@@ -27,6 +27,7 @@ import history
 import hudi_scans
 import hudi_upsert
 import keys
+import loads
 import merge
 import mirrors
 import primary_keys
@@ -42,7 +43,7 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "commits", "history",
                          "merge", "keys", "primary_keys", "compaction", "delta", "remote",
-                         "requests", "scale", "analytics", "mirrors"]
+                         "requests", "scale", "analytics", "mirrors", "loads"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -487,6 +488,10 @@ def bench_mirrors(server, duck):
     mirrors.measure()
 
 
+def bench_loads(server, duck):
+    loads.measure()
+
+
 def bench_tpcb(server, duck):
     primary_keys.measure_tpcb(server)
 
@@ -566,7 +571,7 @@ def main():
     machine()
     server, duck = Server(), Duck()
     # Those parts have their own data.
-    if set(PARTS) - {"commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics", "mirrors"}:
+    if set(PARTS) - {"commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics", "mirrors", "loads"}:
         write_data()
         write_sorted()
         create_tables()

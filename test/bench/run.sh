@@ -41,7 +41,7 @@ BENCH_DIR=${BENCH_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/lakefdw-bench}
 mkdir -p "$BENCH_DIR"
 cluster_create "shared_buffers = 3GB" "jit = off" \
 	"max_parallel_workers_per_gather = 0" "work_mem = 64MB" \
-	"max_wal_size = 16GB" \
+	"max_wal_size = 16GB" "max_worker_processes = 12" \
 	"shared_preload_libraries = lakefdw" "lakefdw.auto_maintenance = off" \
 	"lakefdw.mirror_interval = 0"
 # Put the tables in the cluster directory, where the server can read them.
