@@ -335,6 +335,23 @@ cache_find(LakeCache *cache, LakeArena *holder, const char *kind,
 	return entry->value;
 }
 
+void *
+cache_search(LakeCache *cache, LakeArena *holder, const char *kind,
+			 bool (*matches) (const void *value, const void *arg), const void *arg)
+{
+	CachePin   *pin = prepare_pin(holder);
+
+	for (CacheEntry *entry = cache->newest; entry != NULL; entry = entry->older)
+	{
+		if (strcmp(entry->kind, kind) == 0 && matches(entry->value, arg))
+		{
+			set_pin(pin, entry);
+			return entry->value;
+		}
+	}
+	return NULL;
+}
+
 void
 cache_add(LakeCache *cache, LakeArena *holder, const char *kind,
 		  const char *path, uint64_t version, LakeArena *arena, void *value)

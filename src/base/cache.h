@@ -39,6 +39,10 @@ extern void cache_set_limit(LakeCache *cache, size_t bytes);
 extern void *cache_find(LakeCache *cache, LakeArena *holder, const char *kind,
 						const char *path, uint64_t version);
 
+/* Like cache_find(), for the most recently used value that matches, whatever its path. */
+extern void *cache_search(LakeCache *cache, LakeArena *holder, const char *kind,
+						  bool (*matches) (const void *value, const void *arg), const void *arg);
+
 /*
  * Inserts value, which is allocated in the arena "entry", and pin it for
  * holder.  The cache takes ownership of that arena unless this throws

@@ -1,6 +1,7 @@
 /*
  * Editing the text of a JSON object or array without parsing all of it.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
@@ -9,6 +10,18 @@
 #include "base/json_writer.h"
 #include "base/text.h"
 #include "runtime/array.h"
+
+/*
+ * An append-only buffer, of which each version of an array uses a prefix.  It is
+ * malloc'd, because the arenas of the versions are destroyed in any order.
+ */
+typedef struct SharedText
+{
+	size_t		references;
+	size_t		len;
+	size_t		capacity;
+	uint8_t		data[];
+} SharedText;
 
 static const LakeBytes absent = {NULL, 0};
 
@@ -76,7 +89,12 @@ splice_copy(LakeArena *arena, const SplicedObject *original)
 	SplicedObject *copy = splice_open(arena, absent);
 
 	for (const SplicedMember *member = original->first; member != NULL; member = member->next)
-		add_member(copy, member->name, member->key)->value = whole_value(arena, member);
+	{
+		SplicedMember *added = add_member(copy, member->name, member->key);
+
+		*added = *member;
+		added->next = NULL;
+	}
 	return copy;
 }
 
@@ -88,6 +106,14 @@ splice_get(const SplicedObject *object, const char *name)
 	if (member == NULL || json_scan_is_null(member->value))
 		return absent;
 	return whole_value(object->arena, member);
+}
+
+LakeBytes
+splice_peek(const SplicedObject *object, const char *name)
+{
+	SplicedMember *member = bytes_map_find(&object->by_name, text_as_bytes(name));
+
+	return member == NULL || json_scan_is_null(member->value) ? absent : member->value;
 }
 
 int64_t
@@ -161,19 +187,25 @@ separate(LakeBuffer *out)
 		buffer_append_byte(out, ',');
 }
 
+size_t
+splice_size(const SplicedObject *object)
+{
+	size_t		size = 2;
+
+	for (const SplicedMember *member = object->first; member != NULL; member = member->next)
+		size += member->key.len + member->value.len + member->suffix.len + 2;
+	return size;
+}
+
 LakeBytes
 splice_text(LakeArena *arena, const SplicedObject *object)
 {
-	const SplicedMember *member;
-	size_t		size = 2;
 	LakeBuffer	out;
 
-	for (member = object->first; member != NULL; member = member->next)
-		size += member->key.len + member->value.len + member->suffix.len + 2;
 	buffer_init(&out, arena);
-	buffer_reserve(&out, size);
+	buffer_reserve(&out, splice_size(object));
 	buffer_append_byte(&out, '{');
-	for (member = object->first; member != NULL; member = member->next)
+	for (const SplicedMember *member = object->first; member != NULL; member = member->next)
 	{
 		if (member->value.len == 0)
 			continue;
@@ -208,6 +240,75 @@ splice_finish(LakeArena *arena, const SplicedObject *object, LakeBytes *text)
 		add_member(result, name, key)->value =
 			(LakeBytes) {pos, member->value.len + member->suffix.len};
 		pos += member->value.len + member->suffix.len;
+	}
+	return result;
+}
+
+/* ---- sharing arrays between versions ---- */
+
+static void
+release_shared(void *arg)
+{
+	SharedText *shared = ((SplicedMember *) arg)->shared;
+
+	if (shared != NULL && --shared->references == 0)
+		free(shared);
+}
+
+/*
+ * The closing bracket stays out of the buffer, since the next version would
+ * overwrite it.  Only the first successor of a version can append in place.
+ */
+static void
+share_array(LakeArena *arena, SplicedMember *copy, const SplicedMember *member)
+{
+	SharedText *shared = member->shared;
+	size_t		added = member->suffix.len - 1;
+	size_t		len = member->value.len + added;
+	bool		in_place = shared != NULL && member->value.data == shared->data &&
+		member->value.len == shared->len && len <= shared->capacity;
+	size_t		capacity = in_place ? shared->capacity : len + len / 8;
+
+	/* Any version may be the last to keep the buffer, so each pays for it. */
+	lake_arena_charge(arena, capacity);
+	lake_defer(arena, release_shared, copy);
+	if (!in_place)
+	{
+		shared = malloc(sizeof *shared + capacity);
+		if (shared == NULL)
+			lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory");
+		*shared = (SharedText) {.capacity = capacity};
+		memcpy(shared->data, member->value.data, member->value.len);
+	}
+	memcpy(shared->data + member->value.len, member->suffix.data, added);
+	shared->len = len;
+	shared->references++;
+	copy->shared = shared;
+	copy->value = (LakeBytes) {shared->data, len};
+	copy->suffix = text_as_bytes("]");
+}
+
+SplicedObject *
+splice_share(LakeArena *arena, const SplicedObject *object, const char *const *names)
+{
+	SplicedObject *result = splice_open(arena, absent);
+
+	for (const SplicedMember *member = object->first; member != NULL; member = member->next)
+	{
+		const char *const *name = names;
+		SplicedMember *copy;
+
+		if (member->value.len == 0)
+			continue;
+		copy = add_member(result, bytes_copy(arena, member->name), bytes_copy(arena, member->key));
+		while (*name != NULL && bytes_map_find(&object->by_name, text_as_bytes(*name)) != member)
+			name++;
+		if (member->suffix.len == 0)
+			copy->value = bytes_copy(arena, member->value);
+		else if (*name == NULL)
+			copy->value = whole_value(arena, member);
+		else
+			share_array(arena, copy, member);
 	}
 	return result;
 }
@@ -257,33 +358,44 @@ splice_set_elements(SplicedObject *object, const char *name,
 	splice_set_text(object, name, (LakeBytes) {out.data, out.len});
 }
 
+/* Returns an array member whose closing bracket is in its suffix. */
+static SplicedMember *
+open_array(SplicedObject *object, const char *name)
+{
+	SplicedMember *member = bytes_map_find(&object->by_name, text_as_bytes(name));
+	LakeBytes	old;
+	LakeBytes	first;
+	JsonScan	scan;
+
+	if (member != NULL && member->suffix.len > 0)
+		return member;
+	old = splice_get(object, name);
+	if (old.len == 0)
+		old = text_as_bytes("[]");
+	json_scan_begin(&scan, old);
+	old.len = json_scan_next(&scan, &first) ? old.len - 1 : 1;
+	splice_set_text(object, name, old);
+	member = bytes_map_find(&object->by_name, text_as_bytes(name));
+	member->suffix = text_as_bytes("]");
+	return member;
+}
+
+/* The existing elements are neither scanned nor copied here. */
 void
 splice_append(SplicedObject *object, const char *name, LakeJson *const *values,
 			  size_t count)
 {
-	LakeBytes	old = splice_get(object, name);
-	SplicedMember *member;
+	SplicedMember *member = open_array(object, name);
 	LakeBuffer	suffix;
-	JsonScan	scan;
-	LakeBytes	first;
-	bool		has_elements;
 
-	if (old.len == 0)
-		old = text_as_bytes("[]");
-	json_scan_begin(&scan, old);
-	has_elements = json_scan_next(&scan, &first);
 	buffer_init(&suffix, object->arena);
+	buffer_append(&suffix, member->suffix.data, member->suffix.len - 1);
 	for (size_t i = 0; i < count; i++)
 	{
-		if (has_elements || i > 0)
+		if (member->value.len + suffix.len > 1)
 			buffer_append_byte(&suffix, ',');
 		buffer_append_text(&suffix, json_to_cstring(object->arena, values[i]));
 	}
 	buffer_append_byte(&suffix, ']');
-
-	/* The existing elements are neither scanned nor copied here. */
-	old.len = has_elements ? old.len - 1 : 1;
-	splice_set_text(object, name, old);
-	member = bytes_map_find(&object->by_name, text_as_bytes(name));
 	member->suffix = (LakeBytes) {suffix.data, suffix.len};
 }

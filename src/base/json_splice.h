@@ -15,6 +15,7 @@
 
 #include "base/bytes_map.h"
 #include "base/json.h"
+#include "base/json_scan.h"
 
 typedef struct SplicedMember
 {
@@ -23,6 +24,7 @@ typedef struct SplicedMember
 	LakeBytes	key;			/* JSON text, including the quotes */
 	LakeBytes	value;			/* JSON text; length 0 if removed */
 	LakeBytes	suffix;			/* the rest of value, after splice_append() */
+	struct SharedText *shared;	/* see splice_share(); can be NULL */
 } SplicedMember;
 
 /* An object whose members are kept as text, in their original order. */
@@ -45,6 +47,19 @@ extern SplicedObject *splice_copy(LakeArena *arena, const SplicedObject *origina
 
 /* Returns the text of a member, with length 0 if it is absent or null. */
 extern LakeBytes splice_get(const SplicedObject *object, const char *name);
+
+/*
+ * Like splice_get(), for the result of splice_open(), splice_finish() or
+ * splice_share(), but never copies.  A shared array lacks its closing bracket.
+ */
+extern LakeBytes splice_peek(const SplicedObject *object, const char *name);
+
+/* Like json_scan_next(), for an array from splice_peek(). */
+static inline bool
+splice_next_element(JsonScan *scan, LakeBytes *element)
+{
+	return scan->pos < scan->end && json_scan_next(scan, element);
+}
 
 /* Returns an integer member.  Throws CORRUPT if it has another type. */
 extern int64_t splice_get_int(const SplicedObject *object, const char *name,
@@ -72,6 +87,9 @@ extern void splice_set_string(SplicedObject *object, const char *name,
 /* Removes a member if it exists. */
 extern void splice_remove(SplicedObject *object, const char *name);
 
+/* Returns an upper bound on the length of splice_text(), in bytes. */
+extern size_t splice_size(const SplicedObject *object);
+
 /* Returns the text of the edited object, allocated in arena. */
 extern LakeBytes splice_text(LakeArena *arena, const SplicedObject *object);
 
@@ -81,6 +99,15 @@ extern LakeBytes splice_text(LakeArena *arena, const SplicedObject *object);
  */
 extern SplicedObject *splice_finish(LakeArena *arena, const SplicedObject *object,
 									LakeBytes *text);
+
+/*
+ * Returns a copy in arena that does not reference object, and has no removed
+ * members.  Appended arrays with one of the names, which end with NULL, are kept in
+ * reference-counted buffers.  If such an array is extended in a splice_copy() of the
+ * result and shared again, only the new elements have to be copied.
+ */
+extern SplicedObject *splice_share(LakeArena *arena, const SplicedObject *object,
+								   const char *const *names);
 
 /*
  * Returns the text of each element of an array member; none if it is absent.

@@ -71,7 +71,7 @@ publish(LakeArena *arena, ObjectStore *store, TableCommit *commit)
 {
 	const DeltaUpdates *updates = delta_updates(commit->updates);
 	const char *location = log_commit_location(arena, updates->location, updates->version);
-	LakeBytes	contents = delta_encode(arena, commit->base_table, commit->updates).contents;
+	LakeBytes	contents = delta_encode(arena, commit->base_table, commit->updates, false).contents;
 	CommitResult result;
 
 	lake_store_check_conditional_put(store, arena, commit->metadata_file, contents);

@@ -50,10 +50,10 @@ put_file(LakeArena *arena, ObjectStore *store, const EncodedMetadata *file,
 /* Writes the next version, and returns it in a new child of arena. */
 static LakeTable *
 write_version(LakeArena *arena, ObjectStore *store, const TableFormat *format,
-			  const LakeTable *base, const TableUpdates *updates)
+			  const LakeTable *base, const TableUpdates *updates, bool may_compress)
 {
 	LakeArena  *own = lake_arena_create(arena, "lake table");
-	EncodedMetadata file = format->encode(own, base, updates);
+	EncodedMetadata file = format->encode(own, base, updates, may_compress);
 	long long	version = base == NULL ? 0 : version_of(base->metadata_location) + 1;
 
 	file.table->format = format;
@@ -67,18 +67,23 @@ metadata_file_write(LakeArena *arena, ObjectStore *store,
 					const TableFormat *format, const LakeTable *base,
 					const TableUpdates *updates)
 {
-	LakeTable  *table = write_version(arena, store, format, base, updates);
+	LakeTable  *table = write_version(arena, store, format, base, updates, false);
 	const char *location = lake_strdup(arena, table->metadata_location);
 
 	lake_arena_destroy(table->arena);
 	return location;
 }
 
+/*
+ * Only the hosted catalog compresses files unasked.  Other catalogs have readers of
+ * their own, which may not support that.
+ */
 void
 metadata_file_prepare(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
 	commit->new_table = write_version(arena, catalog->store, catalog->format,
-									  commit->base_table, commit->updates);
+									  commit->base_table, commit->updates,
+									  catalog_has(catalog, CATALOG_JOINS_TRANSACTION));
 	commit->metadata_file = lake_strdup(arena, commit->new_table->metadata_location);
 }
 
@@ -88,7 +93,7 @@ metadata_file_write_hidden(LakeArena *arena, ObjectStore *store,
 						   const TableUpdates *updates)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake metadata file");
-	EncodedMetadata file = format->encode(scratch, base, updates);
+	EncodedMetadata file = format->encode(scratch, base, updates, false);
 	const char *location;
 
 	if (base != NULL)

@@ -300,6 +300,18 @@ codec_deflate_decompress(CodecContext *context,
 }
 
 bool
+codec_deflate_decompress_exactly(CodecContext *context,
+								 const uint8_t *src, size_t src_size,
+								 uint8_t *dst, size_t dst_size)
+{
+	size_t		used;
+
+	return libdeflate_deflate_decompress_ex(get_state(context), src, src_size, dst, dst_size,
+											&used, NULL) == LIBDEFLATE_SUCCESS &&
+		used == src_size;
+}
+
+bool
 codec_deflate_append(CodecContext *context,
 					 const uint8_t *src, size_t src_size,
 					 LakeBuffer *dst, size_t limit)

@@ -23,6 +23,11 @@ extern bool codec_deflate_decompress(CodecContext *context,
 									 const uint8_t *src, size_t src_size,
 									 uint8_t *dst, size_t dst_size);
 
+/* Likewise, but rejects trailing bytes, and cannot be interrupted. */
+extern bool codec_deflate_decompress_exactly(CodecContext *context,
+											 const uint8_t *src, size_t src_size,
+											 uint8_t *dst, size_t dst_size);
+
 /* Decompresses a raw deflate stream, appending at most limit bytes to dst. */
 extern bool codec_deflate_append(CodecContext *context,
 								 const uint8_t *src, size_t src_size,

@@ -36,6 +36,7 @@
 #include "table/cleanup.h"
 #include "table/handle.h"
 #include "table/history.h"
+#include "table/metadata_name.h"
 
 static LakeTable *
 iceberg_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
@@ -43,7 +44,14 @@ iceberg_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	LakeTable  *table;
 
 	if (handle->metadata == NULL)
-		table = iceberg_metadata_read(arena, store, handle->location);
+	{
+		LakeArena  *holder = lake_arena_create(arena, "earlier metadata");
+		const LakeTable *similar = name_has_suffix(handle->location, ".gz.metadata.json") ?
+			format_find_sibling(holder, store, handle) : NULL;
+
+		table = iceberg_metadata_read(arena, store, handle->location, similar);
+		lake_arena_destroy(holder);
+	}
 	else
 	{
 		const char *copy = lake_strdup(arena, handle->metadata);
@@ -57,9 +65,9 @@ iceberg_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 }
 
 static LakeBytes
-metadata_text(const LakeTable *table)
+metadata_text(LakeArena *arena, const LakeTable *table)
 {
-	return iceberg_table(table)->text;
+	return splice_text(arena, iceberg_table(table)->members);
 }
 
 static LakeTable *

@@ -5,8 +5,10 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/cache.h"
 #include "base/sort.h"
 #include "io/file.h"
+#include "io/location.h"
 #include "table/cleanup.h"
 #include "table/format.h"
 
@@ -168,6 +170,24 @@ format_find_cached(const TableFormat *format, LakeArena *holder, ObjectStore *st
 	LakeFileStatus key;
 
 	return find_cached(format, holder, store, location, &key);
+}
+
+static bool
+is_sibling(const void *value, const void *arg)
+{
+	const LakeTable *table = value;
+	const TableHandle *handle = arg;
+
+	return table->format == handle->format &&
+		strncmp(table->metadata_location, handle->location,
+				(size_t) (location_name(handle->location) - handle->location)) == 0;
+}
+
+const LakeTable *
+format_find_sibling(LakeArena *holder, ObjectStore *store, const TableHandle *handle)
+{
+	return store->cache == NULL ? NULL :
+		cache_search(store->cache, holder, cache_kind, is_sibling, handle);
 }
 
 const LakeTable *

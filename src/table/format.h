@@ -107,7 +107,7 @@ typedef struct TableCreation
 /* A new version of a table's metadata, for the catalog to name and store. */
 typedef struct EncodedMetadata
 {
-	LakeBytes	contents;		/* compressed if the table asks for that */
+	LakeBytes	contents;		/* as stored, possibly compressed */
 	const char *directory;		/* where the table keeps its metadata */
 	const char *suffix;			/* the required end of the file name */
 	LakeTable  *table;			/* as open would return it, except that format
@@ -199,10 +199,10 @@ typedef struct TableFormat
 						 const TableHandle *handle);
 
 	/*
-	 * Optional: returns text, owned by table, from which open can read the
-	 * same version as inline metadata, even if its file has been deleted.
+	 * Optional: returns text, in arena, from which open can read the same
+	 * version as inline metadata, even if its file has been deleted.
 	 */
-	LakeBytes	(*metadata_text) (const LakeTable *table);
+	LakeBytes	(*metadata_text) (LakeArena *arena, const LakeTable *table);
 
 	/*
 	 * Resolves a selector.  The result points into table or arena.  If there
@@ -364,10 +364,11 @@ typedef struct TableFormat
 	 * Applies updates to base, which is NULL for a new table, and returns the
 	 * resulting metadata file in arena.  Performs no I/O.  Throws INTERNAL if
 	 * base does not meet the requirements; the version that the updates were
-	 * built on always does.
+	 * built on always does.  With may_compress, a large file is compressed
+	 * unless the table's properties forbid that.
 	 */
 	EncodedMetadata (*encode) (LakeArena *arena, const LakeTable *base,
-							   const TableUpdates *updates);
+							   const TableUpdates *updates, bool may_compress);
 
 	/*
 	 * Like encode, but returns the resulting table, which does not reference
@@ -401,6 +402,7 @@ struct LakeTable
 	const TableFormat *format;
 	LakeArena  *arena;			/* owns the table and its contents */
 	const char *metadata_location;
+	size_t		metadata_size;	/* bytes in that file; Iceberg only */
 	const char *inline_metadata;	/* copy of TableHandle.metadata */
 
 	/*
@@ -527,6 +529,14 @@ extern void table_list_files(LakeArena *arena, const LakeTable *table, ObjectSto
  */
 extern const LakeTable *format_find_cached(const TableFormat *format, LakeArena *holder,
 										   ObjectStore *store, const char *location);
+
+/*
+ * Returns a cached version from the directory of the handle's metadata file, pinned
+ * for holder, or NULL.  Access is not checked, so use only the parts of it that are
+ * found to equal the handle's file.
+ */
+extern const LakeTable *format_find_sibling(LakeArena *holder, ObjectStore *store,
+											const TableHandle *handle);
 
 /*
  * TableFormat.open through the store's cache, for a handle without inline

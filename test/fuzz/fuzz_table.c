@@ -213,7 +213,7 @@ commit(LakeArena *arena, Subject *s, CommitOptions options)
 	if (attempt.updates == NULL || format_stages_rows(s->format))
 		return;
 	(void) s->format->commit_evidence(arena, attempt.updates);
-	(void) s->format->encode(arena, s->table, attempt.updates);
+	(void) s->format->encode(arena, s->table, attempt.updates, true);
 }
 
 static void

@@ -129,7 +129,7 @@ append_commit_info(LakeBuffer *out, const DeltaUpdates *updates)
 }
 
 EncodedMetadata
-delta_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque)
+delta_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque, bool may_compress)
 {
 	const DeltaUpdates *updates = delta_updates(opaque);
 	const DeltaAction protocol = {.kind = ACTION_PROTOCOL, .body = updates->protocol};
@@ -139,6 +139,7 @@ delta_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque
 	DeltaAction *const *actions = delta_updates_actions(updates, &count);
 	LakeBuffer	out;
 
+	(void) may_compress;
 	if (updates->version != (base == NULL ? 0 : delta_table(base)->snapshot.id + 1))
 		lake_throw(LAKE_ERROR_INTERNAL, "Delta commit was built on another version");
 	buffer_init(&out, arena);
@@ -182,7 +183,7 @@ delta_apply(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque,
 	LakeArena  *scratch = lake_arena_create(arena, "Delta commit");
 	LakeTable  *table = delta_table_apply(arena, updates->format, updates->location,
 										  delta_table(base),
-										  delta_encode(scratch, base, opaque).contents, location);
+										  delta_encode(scratch, base, opaque, false).contents, location);
 
 	lake_arena_destroy(scratch);
 	return table;

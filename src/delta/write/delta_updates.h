@@ -79,7 +79,7 @@ extern void delta_updates_clear_list(DeltaUpdates *updates, const char *key);
 
 /* These implement the TableFormat members of the same names. */
 extern EncodedMetadata delta_encode(LakeArena *arena, const LakeTable *base,
-									const TableUpdates *updates);
+									const TableUpdates *updates, bool may_compress);
 extern LakeTable *delta_apply(LakeArena *arena, const LakeTable *base, const TableUpdates *updates,
 							  const char *location);
 extern const char *delta_commit_evidence(LakeArena *arena, const TableUpdates *updates);

@@ -194,11 +194,11 @@ begin_attempt(LakeCommit *commit, const LakeTable *head)
 static bool
 has_own_snapshot(const LakeCommit *commit)
 {
-	const IcebergTable *head = iceberg_table(commit->head);
+	const int64_t *ids = (const void *) commit->chain_ids->data;
 
-	for (size_t i = 0; i < head->snapshot_count; i++)
+	for (size_t i = 0; i < commit->chain_ids->len / sizeof *ids; i++)
 	{
-		if (snapshot_ids_contain(commit->chain_ids, head->snapshot_texts[i].id))
+		if (snapshot_find_text(commit->head, ids[i]).len > 0)
 			return true;
 	}
 	return false;

@@ -326,7 +326,7 @@ iceberg_storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *tab
 	if (table->current_snapshot != NULL)
 		visit_manifests(&state, scratch, table->current_snapshot);
 	current = state.unread;
-	usage.metadata_bytes = iceberg_table(table)->text.len + state.manifest_bytes;
+	usage.metadata_bytes = table->metadata_size + state.manifest_bytes;
 	state.manifest_bytes = 0;
 	visit_snapshots(&state, scratch);
 	state.unread = current;

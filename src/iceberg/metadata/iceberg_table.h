@@ -40,9 +40,9 @@ typedef struct SnapshotText
 struct IcebergTable
 {
 	LakeTable	table;			/* must be first */
-	LakeBytes	text;			/* the whole metadata file, uncompressed */
-	const struct SplicedObject *members;	/* the top-level members of text */
-	/* Unparsed JSON values that point into text; empty if absent. */
+	const struct SplicedObject *members;	/* the file's top-level members */
+	const struct GzipSegments *segments;	/* of that file, or NULL */
+	/* Unparsed JSON values from splice_peek(); empty if absent. */
 	LakeBytes	snapshots;
 	LakeBytes	snapshot_log;
 	LakeBytes	metadata_log;

@@ -9,17 +9,22 @@
 /* A zeroed IdIndex is empty. */
 typedef struct IdIndex
 {
-	const int64_t **slots;
+	const char *items;
+	size_t		item_size;
+	size_t		count;
+	uint64_t	seed;
+	uint32_t   *slots;			/* an item's position plus 1, or 0 if free */
 	size_t		mask;			/* number of slots minus 1 */
 } IdIndex;
 
 /*
  * Indexes count items of size bytes each, in arena.  The items must not move.
+ * prefix is NULL or an index on a copy of the first items, which saves hashing them.
  * Throws CORRUPT if two have the same ID, as Iceberg's Java library does; what
  * names the items in the plural.
  */
 extern IdIndex id_index_build(LakeArena *arena, const void *items, size_t count, size_t size,
-							  const char *what);
+							  const IdIndex *prefix, const char *what);
 
 /* Returns the item with this ID, or NULL. */
 extern const void *id_index_find(const IdIndex *index, int64_t id);

@@ -12,9 +12,9 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
-#include "base/sort.h"
 #include "base/text.h"
 #include "codec/codec.h"
+#include "codec/gzip_segments.h"
 #include "compute/transform.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/metadata.h"
@@ -193,7 +193,8 @@ check_version(const MetadataText *text)
 static void
 check_unique(const LakeBuffer *ids, const char *what)
 {
-	(void) id_index_build(ids->arena, ids->data, ids->len / sizeof(int64_t), sizeof(int64_t), what);
+	(void) id_index_build(ids->arena, ids->data, ids->len / sizeof(int64_t), sizeof(int64_t),
+						  NULL, what);
 }
 
 static void
@@ -383,71 +384,11 @@ parse_properties(LakeArena *arena, const MetadataText *text,
 		mark_infinity(table->table.schemas[i]->fields, table->table.schemas[i]->field_count);
 }
 
-/* A reference to a snapshot whose existence must be verified. */
-typedef struct RefTarget
-{
-	int64_t		id;
-	LakeBytes	name;			/* data is NULL for current-snapshot-id */
-	bool		found;
-} RefTarget;
-
-/* Appends a RefTarget to refs for each branch and tag. */
-static void
-scan_refs(const MetadataText *text, LakeBuffer *refs)
-{
-	JsonScan	scan;
-	RefTarget	ref;
-	LakeBytes	value;
-	LakeBytes	id;
-
-	if (!has(text, KEY_REFS))
-		return;
-	ref.found = false;
-	json_scan_begin_object(&scan, text->members[KEY_REFS]);
-	while (json_scan_next_member(&scan, &ref.name, &value))
-	{
-		if (!json_scan_member(value, "snapshot-id", &id) ||
-			!snapshot_parse_id(id, &ref.id))
-			lake_throw(LAKE_ERROR_CORRUPT,
-					   "ref \"%.*s\" has no integer \"snapshot-id\"",
-					   (int) ref.name.len, (const char *) ref.name.data);
-		buffer_append(refs, &ref, sizeof ref);
-	}
-}
-
-COMPARE_BY_NUMBER(compare_refs, RefTarget, id);
-
-/* Marks the refs that point to a snapshot as found.  refs is sorted by ID. */
-static void
-mark_refs(RefTarget *refs, size_t count, int64_t id)
-{
-	size_t		low = LOWER_BOUND(size_t, i, count, refs[i].id < id);
-
-	for (; low < count && refs[low].id == id; low++)
-		refs[low].found = true;
-}
-
-/* Verifies that the main branch agrees with current-snapshot-id. */
-static void
-check_main(const RefTarget *refs, size_t count, int64_t current_id)
-{
-	for (size_t i = 0; i < count; i++)
-	{
-		if (refs[i].name.len != 4 || refs[i].id == current_id ||
-			memcmp(refs[i].name.data, "main", 4) != 0)
-			continue;
-		lake_throw(LAKE_ERROR_CORRUPT,
-				   "branch \"main\" is at snapshot %lld, but "
-				   "current-snapshot-id is %lld", (long long) refs[i].id,
-				   (long long) current_id);
-	}
-}
-
 /*
  * Starts from the snapshots that the text has in common with its base, and moves
- * scan past them.
+ * scan past them.  Returns their index, or NULL if there are none.
  */
-static void
+static const IdIndex *
 skip_base_snapshots(const IcebergTable *base, const IcebergTable *table, JsonScan *scan,
 					LakeBuffer *found)
 {
@@ -456,11 +397,13 @@ skip_base_snapshots(const IcebergTable *base, const IcebergTable *table, JsonSca
 	/* Sequence numbers are not checked in v1. */
 	if (base == NULL || base->snapshot_count == 0 ||
 		base->table.format_version != table->table.format_version)
-		return;
+		return NULL;
 	last = &base->snapshot_texts[base->snapshot_count - 1];
+	buffer_reserve(found, (base->snapshot_count + 1) * sizeof *last);
 	buffer_append(found, base->snapshot_texts, base->snapshot_count * sizeof *last);
 	scan->pos = table->snapshots.data + last->offset + last->len;
 	scan->first = false;
+	return &base->snapshot_positions;
 }
 
 /*
@@ -472,6 +415,7 @@ scan_snapshots(LakeArena *arena, const MetadataText *text,
 			   IcebergTable *table)
 {
 	LakeBuffer	found;			/* of SnapshotText */
+	const IdIndex *known;
 	int64_t		last_sequence_number = 0;
 	JsonScan	scan;
 	LakeBytes	snapshot;
@@ -483,8 +427,8 @@ scan_snapshots(LakeArena *arena, const MetadataText *text,
 	find_int64(text, KEY_LAST_SEQUENCE_NUMBER, &last_sequence_number);
 	buffer_init(&found, arena);
 	begin_array(&scan, text, KEY_SNAPSHOTS);
-	skip_base_snapshots(text->base, table, &scan, &found);
-	while (json_scan_next(&scan, &snapshot))
+	known = skip_base_snapshots(text->base, table, &scan, &found);
+	while (splice_next_element(&scan, &snapshot))
 	{
 		SnapshotText entry = {0, (uint32_t) (snapshot.data - table->snapshots.data),
 		(uint32_t) snapshot.len};
@@ -505,45 +449,44 @@ scan_snapshots(LakeArena *arena, const MetadataText *text,
 	table->snapshot_texts = (const void *) found.data;
 	table->snapshot_count = found.len / sizeof(SnapshotText);
 	table->snapshot_positions = id_index_build(arena, found.data, table->snapshot_count,
-											   sizeof(SnapshotText), "snapshots");
+											   sizeof(SnapshotText), known, "snapshots");
 }
 
-/* Verifies that all refs have a snapshot.  current_id is -1 if there is none. */
+/*
+ * Verifies that all refs have a snapshot, and that the main branch agrees with
+ * current_id, which is -1 if there is no current snapshot.
+ */
 static void
-check_refs(LakeArena *scratch, const MetadataText *text,
-		   const IcebergTable *table, int64_t current_id)
+check_refs(const IcebergTable *table, int64_t current_id)
 {
-	RefTarget	current = {current_id, {NULL, 0}, current_id == -1};
-	LakeBuffer	buffer;
-	RefTarget  *refs;
-	size_t		count;
+	JsonScan	scan;
+	LakeBytes	name;
+	LakeBytes	value;
+	int64_t		id;
 
-	buffer_init(&buffer, scratch);
-	buffer_append(&buffer, &current, sizeof current);
-	scan_refs(text, &buffer);
-	refs = (RefTarget *) (void *) buffer.data;
-	count = buffer.len / sizeof *refs;
-	check_main(refs, count, current_id);
-	lake_sort(refs, count, sizeof *refs, compare_refs);
-	for (size_t i = 0; i < table->snapshot_count; i++)
-		mark_refs(refs, count, table->snapshot_texts[i].id);
-	for (size_t i = 0; i < count; i++)
+	if (table->refs.len > 0)
+		json_scan_begin_object(&scan, table->refs);
+	while (table->refs.len > 0 && json_scan_next_member(&scan, &name, &value))
 	{
-		if (refs[i].found)
-			continue;
-		if (refs[i].name.data == NULL)
+		if (!json_scan_member(value, "snapshot-id", &value) || !snapshot_parse_id(value, &id))
+			lake_throw(LAKE_ERROR_CORRUPT, "ref \"%.*s\" has no integer \"snapshot-id\"",
+					   (int) name.len, (const char *) name.data);
+		if (name.len == 4 && memcmp(name.data, "main", 4) == 0 && id != current_id)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "table metadata has no snapshot with "
-					   "current-snapshot-id %lld", (long long) current_id);
-		lake_throw(LAKE_ERROR_CORRUPT,
-				   "ref \"%.*s\" is at snapshot %lld, which does not exist", (int) refs[i].name.len,
-				   (const char *) refs[i].name.data, (long long) refs[i].id);
+					   "branch \"main\" is at snapshot %lld, but current-snapshot-id is %lld",
+					   (long long) id, (long long) current_id);
+		if ((id != current_id || id == -1) && id_index_find(&table->snapshot_positions, id) == NULL)
+			lake_throw(LAKE_ERROR_CORRUPT, "ref \"%.*s\" is at snapshot %lld, which does not exist",
+					   (int) name.len, (const char *) name.data, (long long) id);
 	}
+	if (current_id != -1 && id_index_find(&table->snapshot_positions, current_id) == NULL)
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "table metadata has no snapshot with current-snapshot-id %lld",
+				   (long long) current_id);
 }
 
 static void
-parse_snapshots(LakeArena *arena, LakeArena *scratch,
-				const MetadataText *text, IcebergTable *table)
+parse_snapshots(LakeArena *arena, const MetadataText *text, IcebergTable *table)
 {
 	int64_t		current_id;
 
@@ -562,7 +505,7 @@ parse_snapshots(LakeArena *arena, LakeArena *scratch,
 								&current_id))
 		throw_not_integer(KEY_CURRENT_SNAPSHOT_ID);
 	scan_snapshots(arena, text, table);
-	check_refs(scratch, text, table, current_id);
+	check_refs(table, current_id);
 	if (current_id != -1)
 		table->table.current_snapshot =
 			&snapshot_parse(arena, snapshot_find_text(&table->table, current_id),
@@ -595,49 +538,66 @@ parse_counters(const MetadataText *text, IcebergTable *table)
 	table->default_sort_order_id = get_int32(text, KEY_DEFAULT_SORT_ORDER_ID);
 }
 
-static LakeBytes
-read_text(LakeArena *arena, ObjectStore *store, const char *location, bool missing_ok)
+typedef struct MetadataFile
+{
+	LakeBytes	text;			/* empty if the file is absent */
+	size_t		size;			/* bytes in the file */
+	const GzipSegments *segments;	/* can be NULL */
+} MetadataFile;
+
+/* Detects gzip by its magic number, regardless of the file name. */
+static MetadataFile
+decode_file(LakeArena *arena, LakeArena *scratch, LakeBytes bytes, const GzipSegments *known)
+{
+	MetadataFile file = {bytes, bytes.len, NULL};
+	LakeBuffer	text;
+
+	if (bytes.len < 2 || bytes.data[0] != 0x1f || bytes.data[1] != 0x8b)
+		return file;
+	file.segments = gzip_segments_decompress(arena, bytes, ICEBERG_MAX_METADATA_BYTES, known,
+											 &file.text);
+	if (file.segments != NULL)
+		return file;
+	buffer_init(&text, arena);
+	codec_decompress_append(codec_context_create(scratch), CODEC_GZIP,
+							bytes.data, bytes.len, &text, ICEBERG_MAX_METADATA_BYTES);
+	file.text = (LakeBytes) {text.data, text.len};
+	return file;
+}
+
+static MetadataFile
+read_file(LakeArena *arena, ObjectStore *store, const char *location, bool missing_ok,
+		  const GzipSegments *known)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "metadata file");
 	LakeErrorContext context;
-	InputFile  *file;
-	LakeBytes	bytes = {0};
+	InputFile  *input;
+	MetadataFile file = {0};
 
 	lake_context_push(&context, "reading table metadata", location);
-	file = missing_ok ? lake_file_find(store, scratch, location) :
+	input = missing_ok ? lake_file_find(store, scratch, location) :
 		lake_file_open(store, scratch, location, "metadata file");
-	if (file != NULL)
-		bytes = lake_file_read_all(file, arena, ICEBERG_MAX_METADATA_BYTES);
-	/* Detect gzip by its magic number, regardless of the file name. */
-	if (bytes.len >= 2 && bytes.data[0] == 0x1f && bytes.data[1] == 0x8b)
-	{
-		LakeBuffer	text;
-
-		buffer_init(&text, arena);
-		codec_decompress_append(codec_context_create(scratch), CODEC_GZIP,
-								bytes.data, bytes.len, &text,
-								ICEBERG_MAX_METADATA_BYTES);
-		bytes.data = text.data;
-		bytes.len = text.len;
-	}
-	if (file != NULL && bytes.len == 0)
+	if (input != NULL)
+		file = decode_file(arena, scratch,
+						   lake_file_read_all(input, arena, ICEBERG_MAX_METADATA_BYTES), known);
+	if (input != NULL && file.text.len == 0)
 		lake_throw(LAKE_ERROR_CORRUPT, "the file is empty");
 	lake_context_pop(&context);
 	lake_arena_destroy(scratch);
-	return bytes;
+	return file;
 }
 
 LakeBytes
 iceberg_read_metadata_text(LakeArena *arena, ObjectStore *store,
 						   const char *location)
 {
-	return read_text(arena, store, location, false);
+	return read_file(arena, store, location, false, NULL).text;
 }
 
 LakeBytes
 iceberg_find_metadata_text(LakeArena *arena, ObjectStore *store, const char *location)
 {
-	return read_text(arena, store, location, true);
+	return read_file(arena, store, location, true, NULL).text;
 }
 
 /* Gives a clear error for a location that names, say, a Parquet file. */
@@ -654,21 +614,18 @@ check_is_object(LakeBytes json, const char *location)
 				   location);
 }
 
-/* Parses json, whose top-level members have been located. */
-static LakeTable *
-parse_members(LakeArena *arena, LakeBytes json, const SplicedObject *members,
-			  const IcebergTable *base)
+IcebergTable *
+iceberg_metadata_finish(LakeArena *arena, const SplicedObject *members, const LakeTable *base)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "table metadata");
 	IcebergTable *iceberg = lake_alloc(arena, sizeof *iceberg);
 	LakeTable  *table = &iceberg->table;
-	MetadataText text = {.base = base};
+	MetadataText text = {.base = iceberg_table(base)};
 
-	iceberg->text = json;
 	iceberg->members = members;
 	table->arena = arena;
 	for (int i = 0; i < KEY_COUNT; i++)
-		text.members[i] = splice_get(iceberg->members, metadata_keys[i].name);
+		text.members[i] = splice_peek(iceberg->members, metadata_keys[i].name);
 	table->format_version = check_version(&text);
 	table->location = parse_string(arena, scratch, &text, KEY_LOCATION);
 	if (has(&text, KEY_TABLE_UUID))
@@ -676,9 +633,43 @@ parse_members(LakeArena *arena, LakeBytes json, const SplicedObject *members,
 	parse_schemas(arena, scratch, &text, table);
 	parse_specs(arena, scratch, &text, iceberg);
 	parse_properties(arena, &text, iceberg);
-	parse_snapshots(arena, scratch, &text, iceberg);
+	parse_snapshots(arena, &text, iceberg);
 	parse_counters(&text, iceberg);
 	lake_arena_destroy(scratch);
+	return iceberg;
+}
+
+/* Can base, which may be NULL, be passed to iceberg_metadata_finish() with members? */
+static bool
+extends(const SplicedObject *members, const IcebergTable *base)
+{
+	LakeBytes	snapshots = splice_peek(members, "snapshots");
+	const SnapshotText *last;
+
+	if (base == NULL || base->snapshot_count == 0)
+		return false;
+	last = &base->snapshot_texts[base->snapshot_count - 1];
+	return snapshots.len > last->offset + last->len &&
+		memcmp(snapshots.data, base->snapshots.data, last->offset + last->len) == 0 &&
+		splice_get_int(members, "last-sequence-number", 0) >= base->last_sequence_number;
+}
+
+static LakeTable *
+parse_text(LakeArena *arena, LakeBytes json, const char *metadata_location, const LakeTable *similar)
+{
+	LakeErrorContext context;
+	const SplicedObject *members;
+	LakeTable  *table;
+
+	lake_context_push(&context, "reading table metadata", metadata_location);
+	check_is_object(json, metadata_location);
+	members = splice_open(arena, json);
+	if (!extends(members, iceberg_table(similar)))
+		similar = NULL;
+	table = &iceberg_metadata_finish(arena, members, similar)->table;
+	table->metadata_size = json.len;
+	table->metadata_location = lake_strdup(arena, metadata_location);
+	lake_context_pop(&context);
 	return table;
 }
 
@@ -686,31 +677,18 @@ LakeTable *
 iceberg_metadata_parse(LakeArena *arena, LakeBytes json,
 					   const char *metadata_location)
 {
-	LakeErrorContext context;
-	LakeTable  *table;
-
-	lake_context_push(&context, "reading table metadata", metadata_location);
-	check_is_object(json, metadata_location);
-	table = parse_members(arena, json, splice_open(arena, json), NULL);
-	table->metadata_location = lake_strdup(arena, metadata_location);
-	lake_context_pop(&context);
-	return table;
-}
-
-LakeTable *
-iceberg_metadata_finish(LakeArena *arena, const SplicedObject *edited, const LakeTable *base)
-{
-	LakeBytes	json;
-	const SplicedObject *members = splice_finish(arena, edited, &json);
-
-	return parse_members(arena, json, members, iceberg_table(base));
+	return parse_text(arena, json, metadata_location, NULL);
 }
 
 LakeTable *
 iceberg_metadata_read(LakeArena *arena, ObjectStore *store,
-					  const char *metadata_location)
+					  const char *metadata_location, const LakeTable *similar)
 {
-	LakeBytes	json = iceberg_read_metadata_text(arena, store, metadata_location);
+	MetadataFile file = read_file(arena, store, metadata_location, false,
+								  similar == NULL ? NULL : iceberg_table(similar)->segments);
+	LakeTable  *table = parse_text(arena, file.text, metadata_location, similar);
 
-	return iceberg_metadata_parse(arena, json, metadata_location);
+	table->metadata_size = file.size;
+	((IcebergTable *) table)->segments = file.segments;
+	return table;
 }

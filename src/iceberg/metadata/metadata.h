@@ -23,10 +23,11 @@ extern LakeBytes iceberg_find_metadata_text(LakeArena *arena, ObjectStore *store
 
 /*
  * Reads and parses a metadata file into arena.  The caller must set the
- * result's format.  Throws MISSING, CORRUPT, UNSUPPORTED or LIMIT.
+ * result's format.  similar is NULL or any Iceberg table; what the file has in common
+ * with it is not decoded again.  Throws MISSING, CORRUPT, UNSUPPORTED or LIMIT.
  */
 extern LakeTable *iceberg_metadata_read(LakeArena *arena, ObjectStore *store,
-										const char *metadata_location);
+										const char *metadata_location, const LakeTable *similar);
 
 /*
  * Parses uncompressed table metadata into arena.  The result points into json,
@@ -36,13 +37,13 @@ extern LakeTable *iceberg_metadata_parse(LakeArena *arena, LakeBytes json,
 										 const char *metadata_location);
 
 /*
- * Like iceberg_metadata_parse(), for the text of an edited object.  The result
- * references neither argument, and has no metadata_location.  If base is not
+ * Like iceberg_metadata_parse(), for the result of splice_finish() or splice_share().
+ * The table points into members, and has no metadata_location.  If base is not
  * NULL, the snapshots must begin with the unchanged text of base's; only those
  * that follow are then scanned.
  */
-extern LakeTable *iceberg_metadata_finish(LakeArena *arena,
-										  const SplicedObject *edited,
-										  const LakeTable *base);
+extern struct IcebergTable *iceberg_metadata_finish(LakeArena *arena,
+													const SplicedObject *members,
+													const LakeTable *base);
 
 #endif							/* LAKE_METADATA_H */

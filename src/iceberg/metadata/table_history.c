@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/json_scan.h"
+#include "base/json_splice.h"
 #include "base/json_token.h"
 #include "base/sort.h"
 #include "iceberg/metadata/iceberg_table.h"
@@ -82,7 +83,7 @@ read_array(LakeBytes text, ElementReader read_element, LakeBuffer *out)
 	if (text.len == 0)
 		return;
 	json_scan_begin(&scan, text);
-	while (json_scan_next(&scan, &element))
+	while (splice_next_element(&scan, &element))
 	{
 		lake_check_interrupts();
 		read_element(element, out);
@@ -187,7 +188,7 @@ next_snapshot(SnapshotIterator *iterator, LakeArena *arena, SnapshotInfo *info)
 	SnapshotScan *state = (SnapshotScan *) iterator;
 	LakeBytes	text;
 
-	if (state->is_empty || !json_scan_next(&state->scan, &text))
+	if (state->is_empty || !splice_next_element(&state->scan, &text))
 		return false;
 	read_snapshot(arena, text, state->with_summaries, info);
 	return true;

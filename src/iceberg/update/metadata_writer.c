@@ -14,7 +14,9 @@
 #include "base/json.h"
 #include "base/json_splice.h"
 #include "base/json_writer.h"
+#include "base/text.h"
 #include "codec/codec.h"
+#include "codec/gzip_segments.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/properties.h"
@@ -23,9 +25,16 @@
 #include "iceberg/update/metadata_snapshots.h"
 #include "iceberg/update/metadata_writer.h"
 #include "iceberg/update/table_update.h"
+#include "runtime/array.h"
 
 /* Default of write.metadata.previous-versions-max. */
 #define PREVIOUS_VERSIONS	100
+
+/*
+ * From this many bytes of text, or about 1,200 snapshots, copying and writing them
+ * would begin to dominate a small commit.  Smaller files stay easy to inspect.
+ */
+#define LARGE_METADATA		((size_t) 1 << 20)
 
 typedef struct MetadataEditor
 {
@@ -329,13 +338,16 @@ metadata_apply(LakeArena *arena, const LakeTable *base, const TableUpdates *upda
 	return text;
 }
 
+/* if_unset applies if the table's properties do not name a codec. */
 static bool
-is_compressed(const MetadataEditor *editor)
+is_compressed(const MetadataEditor *editor, bool if_unset)
 {
 	static const char key[] = "write.metadata.compression-codec";
 	const char *codec = splice_get_string(editor->properties, key);
 
-	if (codec == NULL || strcasecmp(codec, "none") == 0)
+	if (codec == NULL)
+		return if_unset;
+	if (strcasecmp(codec, "none") == 0)
 		return false;
 	if (strcasecmp(codec, "gzip") != 0)
 		lake_throw(LAKE_ERROR_INVALID,
@@ -343,20 +355,58 @@ is_compressed(const MetadataEditor *editor)
 	return true;
 }
 
-EncodedMetadata
-metadata_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *updates)
+/*
+ * Compresses members, which splice_share() has made of edited.  The values of edited
+ * that were left alone or appended to still point into the base version, whose
+ * segments are therefore reused.
+ */
+static const GzipSegments *
+compress_members(LakeArena *arena, const SplicedObject *members, const SplicedObject *edited,
+				 const LakeTable *base, LakeBytes *contents)
 {
+	LAKE_ARRAY(GzipPart) parts;
+
+	lake_array_init(&parts, edited->arena);
+	for (const SplicedMember *member = members->first; member != NULL; member = member->next)
+	{
+		const SplicedMember *source = bytes_map_find(&edited->by_name, member->name);
+		const GzipPart own[] = {
+			{.text = text_as_bytes(member == members->first ? "{" : ",")},
+			{.text = member->key},
+			{.text = text_as_bytes(":")},
+			{.text = member->value, .origin = source->value},
+			{.text = member->suffix},
+			{.text = text_as_bytes(member->next == NULL ? "}" : "")}
+		};
+
+		for (size_t i = 0; i < sizeof own / sizeof *own; i++)
+			lake_array_append(&parts, own[i]);
+	}
+	return gzip_segments_compress(arena, parts.items, parts.count,
+								  base == NULL ? NULL : iceberg_table(base)->segments, contents);
+}
+
+EncodedMetadata
+metadata_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *updates,
+				bool may_compress)
+{
+	static const char *const growing_arrays[] = {"snapshots", "snapshot-log", NULL};
 	LakeArena  *scratch = lake_arena_create(arena, "lake metadata");
 	MetadataEditor editor = edit_metadata(scratch, base, updates);
 	const char *location = splice_get_string(editor.metadata, "location");
 	const char *path = splice_get_string(editor.properties, "write.metadata.path");
 	EncodedMetadata file = {.directory = metadata_directory_for(arena, location, path)};
+	bool		is_large = splice_size(editor.metadata) >= LARGE_METADATA;
+	bool		compresses = is_compressed(&editor, is_large && may_compress);
+	const SplicedObject *members = is_large && compresses ?
+		splice_share(arena, editor.metadata, growing_arrays) :
+		splice_finish(arena, editor.metadata, &file.contents);
+	IcebergTable *table = iceberg_metadata_finish(arena, members,
+												  editor.removes_snapshots ? NULL : base);
 
-	file.table = iceberg_metadata_finish(arena, editor.metadata,
-										 editor.removes_snapshots ? NULL : base);
-	file.contents = iceberg_table(file.table)->text;
-	file.suffix = ".metadata.json";
-	if (is_compressed(&editor))
+	if (is_large && compresses)
+		table->segments = compress_members(arena, members, editor.metadata, base, &file.contents);
+	else if (compresses)
 	{
 		LakeBuffer	packed;
 
@@ -364,8 +414,10 @@ metadata_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *upd
 		codec_compress_append(codec_context_create(scratch), CODEC_GZIP, CODEC_DEFAULT_LEVEL,
 							  file.contents.data, file.contents.len, &packed);
 		file.contents = (LakeBytes) {packed.data, packed.len};
-		file.suffix = ".gz.metadata.json";
 	}
+	file.suffix = compresses ? ".gz.metadata.json" : ".metadata.json";
+	file.table = &table->table;
+	file.table->metadata_size = file.contents.len;
 	lake_arena_destroy(scratch);
 	return file;
 }

@@ -19,7 +19,7 @@ extern LakeBytes metadata_apply(LakeArena *arena, const LakeTable *base,
 
 /* TableFormat.encode: like metadata_apply, but ready to be stored as a file. */
 extern EncodedMetadata metadata_encode(LakeArena *arena, const LakeTable *base,
-									   const TableUpdates *updates);
+									   const TableUpdates *updates, bool may_compress);
 
 /* Implements CleanupOps.preview_updates. */
 extern UpdatePreview metadata_preview_updates(LakeArena *arena, const LakeTable *base,

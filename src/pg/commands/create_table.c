@@ -816,7 +816,7 @@ make_placeholder(Oid relid, Catalog *catalog, const LakeTableOptions *options)
 		add_identifiers(creation.schema, rel, options->primary_key);
 	add_recorded_types(&creation, RelationGetDescr(rel));
 	table_close(rel, NoLock);
-	file = format->encode(arena, NULL, format->create(arena, &creation));
+	file = format->encode(arena, NULL, format->create(arena, &creation), false);
 	result.location = psprintf("%s/00000-%s%s", file.directory, file.table->uuid, file.suffix);
 	result.metadata = pnstrdup((const char *) file.contents.data, file.contents.len);
 	return result;

@@ -206,7 +206,7 @@ open_metadata(const LakeRelation *relation, const TableHandle *handle)
 		pinned->user == relation->server->user &&
 		!lake_file_find_status(relation->store, lake_current_arena(), handle->location, &status))
 	{
-		LakeBytes	text = handle->format->metadata_text(pinned->table);
+		LakeBytes	text = handle->format->metadata_text(lake_current_arena(), pinned->table);
 
 		source.metadata = pnstrdup((const char *) text.data, text.len);
 	}

@@ -117,7 +117,7 @@ queue_superseded_metadata(const LakeRelation *relation, const TableCommit *commi
 	 * The log has no sizes, but recent versions are about as large as this
 	 * one.
 	 */
-	size = (int64) old->format->metadata_text(old).len;
+	size = (int64) old->metadata_size;
 	for (size_t i = 0; i < count; i++)
 	{
 		/* When deletion is turned on, any version may precede an expiration. */

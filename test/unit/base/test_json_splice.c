@@ -74,7 +74,44 @@ copies_are_edited_separately(LakeArena *arena)
 	CHECK_STRING(show(object), "{\"\\u0061\":[1,7]}");
 }
 
+/* Returns the next version of base in a new child of arena, with number appended. */
+static SplicedObject *
+extend(LakeArena *arena, const SplicedObject *base, int number)
+{
+	static const char *const names[] = {"a", NULL};
+	LakeArena  *scratch = lake_arena_create(arena, "editor");
+	SplicedObject *copy = splice_copy(scratch, base);
+	LakeJson   *value = json_new_int(scratch, number);
+
+	splice_append(copy, "a", &value, 1);
+	splice_append(copy, "b", &value, 1);
+	splice_remove(copy, "c");
+	copy = splice_share(lake_arena_create(arena, "version"), copy, names);
+	lake_arena_destroy(scratch);
+	return copy;
+}
+
+#define LONG "\"long enough to leave room for another element\""
+
+static void
+versions_share_an_array(LakeArena *arena)
+{
+	SplicedObject *first = extend(arena, open_text(arena, "{\"a\":[" LONG "],\"c\":0}"), 1);
+	SplicedObject *second = extend(arena, first, 2);
+	SplicedObject *rival = extend(arena, first, 3);
+	SplicedObject *overflow = extend(arena, second, 123456789);
+
+	CHECK(splice_peek(second, "a").data == splice_peek(first, "a").data);
+	CHECK_STRING(show(first), "{\"a\":[" LONG ",1],\"b\":[1]}");
+	lake_arena_destroy(first->arena);
+	CHECK_STRING(show(second), "{\"a\":[" LONG ",1,2],\"b\":[1,2]}");
+	lake_arena_destroy(second->arena);
+	CHECK_STRING(show(rival), "{\"a\":[" LONG ",1,3],\"b\":[1,3]}");
+	CHECK_STRING(show(overflow), "{\"a\":[" LONG ",1,2,123456789],\"b\":[1,2,123456789]}");
+}
+
 static const UnitTest tests[] = {
+	UNIT(versions_share_an_array),
 	UNIT(copies_are_edited_separately),
 	UNIT(members_are_replaced_in_place),
 	UNIT(last_duplicate_wins),

@@ -197,7 +197,7 @@ previous_metadata_file_stays_in_log(LakeArena *arena)
 	CHECK_INT(count, 1);
 	CHECK_STRING(log[0].file, before);
 	CHECK_INT(iceberg_metadata_read(arena, h.lake->store,
-									before)->current_snapshot->id, h.ids[3]);
+									before, NULL)->current_snapshot->id, h.ids[3]);
 }
 
 /* ---- retries after concurrent commits ---- */

@@ -4,8 +4,10 @@
  */
 #include "base/json.h"
 #include "base/json_scan.h"
+#include "codec/codec.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/metadata.h"
+#include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/metadata_writer.h"
 #include "iceberg/update/table_update.h"
@@ -58,11 +60,12 @@ static LakeBytes
 apply(LakeArena *arena, const LakeTable *base, const TableUpdates *updates)
 {
 	LakeBytes	text = metadata_apply(arena, base, updates);
-	const IcebergTable *derived = iceberg_table(metadata_encode(arena, base, updates).table);
-	const IcebergTable *parsed = iceberg_table(iceberg_metadata_parse(arena, derived->text, ""));
+	EncodedMetadata file = metadata_encode(arena, base, updates, true);
+	const IcebergTable *derived = iceberg_table(file.table);
+	const IcebergTable *parsed = iceberg_table(iceberg_metadata_parse(arena, file.contents, ""));
 	const SplicedMember *other = parsed->members->first;
 
-	CHECK(text.len == derived->text.len && memcmp(text.data, derived->text.data, text.len) == 0);
+	CHECK(text.len == file.contents.len && memcmp(text.data, file.contents.data, text.len) == 0);
 	for (const SplicedMember *own = derived->members->first; own != NULL; own = own->next)
 	{
 		CHECK(own->key.data == other->key.data && own->key.len == other->key.len);
@@ -366,7 +369,109 @@ intermediate_versions_are_not_logged(LakeArena *arena)
 	}
 }
 
+/* Returns a table of more than 1 MB, with snapshots 1 to 20000. */
+static const LakeTable *
+large_table(LakeArena *arena, const char *properties)
+{
+	LakeBuffer	text;
+
+	buffer_init(&text, arena);
+	buffer_printf(&text, "{\"format-version\":2,\"last-updated-ms\":1,\"last-sequence-number\":0,"
+				  "\"properties\":{%s},\"snapshots\":[", properties);
+	for (int id = 1; id <= 20000; id++)
+		buffer_printf(&text, "%s{\"snapshot-id\":%d" REQUIRED "} ", id > 1 ? "," : "", id);
+	buffer_append_text(&text, "]}");
+	return table(arena, buffer_cstring(&text), "x");
+}
+
+static TableUpdates *
+add_to_main(LakeArena *arena, const LakeTable *base, int64_t id)
+{
+	TableUpdates *updates = updates_create(arena, base, NULL, 0);
+	NewSnapshot added = snapshot(id, id);
+
+	updates_add_snapshot(updates, base, &added);
+	updates_move_branch(updates, base, "main", id);
+	return updates;
+}
+
+static const char *
+suffix_for(LakeArena *arena, const char *properties, bool may_compress)
+{
+	const LakeTable *base = large_table(arena, properties);
+
+	return metadata_encode(arena, base, add_to_main(arena, base, 30000), may_compress).suffix;
+}
+
+static void
+large_files_are_compressed_if_allowed(LakeArena *arena)
+{
+	CHECK_STRING(suffix_for(arena, "", true), ".gz.metadata.json");
+	CHECK_STRING(suffix_for(arena, "", false), ".metadata.json");
+	CHECK_STRING(suffix_for(arena, "\"write.metadata.compression-codec\":\"none\"", true),
+				 ".metadata.json");
+	CHECK_STRING(suffix_for(arena, "\"write.metadata.compression-codec\":\"gzip\"", false),
+				 ".gz.metadata.json");
+}
+
+/* Encodes the next version in a new child of arena, and checks its file. */
+static const LakeTable *
+encode_large(LakeArena *arena, const LakeTable *base, const TableUpdates *updates)
+{
+	EncodedMetadata file = metadata_encode(lake_arena_create(arena, "version"), base, updates, true);
+	LakeBytes	expected = metadata_apply(arena, base, updates);
+	LakeBuffer	text;
+
+	buffer_init(&text, arena);
+	codec_decompress_append(codec_context_create(arena), CODEC_GZIP,
+							file.contents.data, file.contents.len, &text, SIZE_MAX);
+	CHECK(text.len == expected.len && memcmp(text.data, expected.data, text.len) == 0);
+	CHECK(file.contents.len < text.len / 5);
+	file.table->metadata_location = "x";
+	return file.table;
+}
+
+static void
+check_history(LakeArena *arena, const LakeTable *version, size_t snapshots, size_t logged)
+{
+	size_t		count;
+
+	CHECK_INT(iceberg_index_snapshots(arena, version)->count, snapshots);
+	(void) iceberg_snapshot_log(arena, version, &count);
+	CHECK_INT(count, logged);
+}
+
+static void
+large_versions_do_not_affect_each_other(LakeArena *arena)
+{
+	const LakeTable *base = large_table(arena, "");
+	const LakeTable *first = encode_large(arena, base, add_to_main(arena, base, 30001));
+	const LakeTable *second = encode_large(arena, first, add_to_main(arena, first, 30002));
+	const LakeTable *rival = encode_large(arena, first, add_to_main(arena, first, 30003));
+	TableUpdates *updates = updates_create(arena, second, NULL, 0);
+
+	CHECK(iceberg_table(second)->snapshots.data == iceberg_table(first)->snapshots.data);
+	check_history(arena, first, 20001, 1);
+	CHECK_INT(snapshot_find_text(first, 30002).len, 0);
+	lake_arena_destroy(first->arena);
+	check_history(arena, second, 20002, 2);
+	check_history(arena, rival, 20002, 2);
+	CHECK(iceberg_find_snapshot(arena, rival, 30001) != NULL);
+	CHECK(iceberg_find_snapshot(arena, rival, 30002) == NULL);
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "two snapshots",
+				 metadata_encode(arena, base, add_to_main(arena, base, 7), true));
+
+	updates_change_properties(updates, summary, 1);
+	check_history(arena, encode_large(arena, second, updates), 20002, 2);
+	updates_remove_snapshots(updates, second, (int64_t[]) {7, 30001}, 2);
+	base = encode_large(arena, second, updates);
+	check_history(arena, base, 20000, 1);
+	check_history(arena, encode_large(arena, base, add_to_main(arena, base, 30004)), 20001, 2);
+}
+
 static const UnitTest tests[] = {
+	UNIT(large_files_are_compressed_if_allowed),
+	UNIT(large_versions_do_not_affect_each_other),
 	UNIT(first_snapshot_is_added),
 	UNIT(existing_snapshots_refs_and_logs_are_copied_verbatim),
 	UNIT(branch_commit_leaves_main_unchanged),

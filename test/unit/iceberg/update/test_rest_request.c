@@ -160,7 +160,7 @@ creation_has_two_forms(LakeArena *arena)
 	creation.location = NULL;
 	updates = iceberg_create(arena, &creation);
 	CHECK(json_find(rest_create_request(arena, "t", updates), "location") == NULL);
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "no location", metadata_encode(arena, NULL, updates));
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "no location", metadata_encode(arena, NULL, updates, false));
 }
 
 static const UnitTest tests[] = {

@@ -128,7 +128,7 @@ create(LakeArena *arena, TableCreation creation, LakeBytes *text)
 	CHECK(strncmp(location, directory, strlen(directory)) == 0);
 	CHECK(strncmp(location + strlen(directory), "/metadata/00000-", 16) == 0);
 	*text = iceberg_read_metadata_text(arena, store, location);
-	return iceberg_metadata_read(arena, store, location);
+	return iceberg_metadata_read(arena, store, location, NULL);
 }
 
 static const char *
@@ -293,7 +293,7 @@ properties_control_metadata_path_and_codec(LakeArena *arena)
 	CHECK(strncmp(location, lake_printf(arena, "%s/other/00000-", directory),
 				  strlen(directory) + 13) == 0);
 	CHECK(strstr(location, ".gz.metadata.json") != NULL);
-	CHECK_STRING(iceberg_metadata_read(arena, store, location)->location,
+	CHECK_STRING(iceberg_metadata_read(arena, store, location, NULL)->location,
 				 creation.location);
 }
 
