@@ -1,4 +1,5 @@
-"""Measures one-row commits from one session and from eight, with fsync on.
+"""Measures one-row commits from one session and from eight, and after a long
+history, with fsync on.
 
 The tables use the hosted catalog and local files.  Elapsed times need an idle
 machine.  CPU time and the counts of lake.stat_commits show wasted work anywhere.
@@ -14,6 +15,7 @@ import time
 from measure import LAKE, RUNS, Server
 
 WRITERS, COMMITS = 8, 320
+HISTORY, ROUND = 10000, 500     # commits in all, and per measurement
 
 Run = collections.namedtuple("Run", "rate median p99 cpu lost rewritten")
 
@@ -50,6 +52,26 @@ def run_appenders(server, table, writers):
                cpu / COMMITS, lost / COMMITS, rewritten / COMMITS / 1000)
 
 
+def bench_growth(server):
+    """Compares the CPU time of the last commits of a long history with the first.
+
+    Retention is the default, so nothing expires.  lake.maintain() stands in for
+    the worker, and its time is not counted.
+    """
+    server.run("CREATE FOREIGN TABLE growing (id int, note text) SERVER commits OPTIONS"
+               " (namespace 'commits', \"table\" 'growing', create_if_missing 'true')")
+    writer, times = Server(), []
+    for _ in range(HISTORY // ROUND):
+        times.append(writer.run("DO $$BEGIN FOR i IN 1..%d LOOP INSERT INTO growing VALUES (i, 'x');"
+                                " COMMIT; END LOOP; END$$" % ROUND)[0] / ROUND)
+        server.run("CALL lake.maintain('growing')")
+    writer.connection.close()
+    if server.run("SELECT count(*) FROM lake.ancestors_of('growing')")[1][0][0] < HISTORY:
+        sys.exit("snapshots are missing from growing")
+    print("%-34s %.2fx  goal <= 1.5x (CPU %.2f ms, at first %.2f ms)" % (
+        "a commit after %d" % HISTORY, times[-1] / times[0], times[-1], times[0]), flush=True)
+
+
 def measure(server):
     directory = LAKE + "/commits"
     os.makedirs(directory)
@@ -67,5 +89,6 @@ def measure(server):
     print("%-34s %.2fx  goal >= 1.0x" % (
         "  commits/s, %d to one" % WRITERS,
         statistics.median(many.rate / one.rate for one, many in pairs)), flush=True)
+    bench_growth(server)
     server.run("ALTER SYSTEM RESET fsync")
     server.run("SELECT pg_reload_conf()")
