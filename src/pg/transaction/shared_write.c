@@ -54,7 +54,7 @@ version_handle(const PendingTable *table)
 
 	if (table->previous != NULL)
 	{
-		LakeBytes	text = handle.format->metadata_text(table->relation->table);
+		LakeBytes	text = handle.format->metadata_text(lake_current_arena(), table->relation->table);
 
 		handle.metadata = pnstrdup((const char *) text.data, text.len);
 	}
