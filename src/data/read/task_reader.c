@@ -11,6 +11,8 @@
  * Row positions count all rows of the file, including skipped ones. Iceberg
  * spec, "Column Projection", "Scan Planning", "Row Lineage".
  */
+#include <limits.h>
+#include <math.h>
 #include <string.h>
 
 #include "compute/predicate_eval.h"
@@ -25,10 +27,25 @@
 #include "data/read/task_columns.h"
 #include "data/read/task_reader.h"
 #include "data/read/vector_convert.h"
+#include "io/file.h"
 #include "io/location.h"
+#include "parquet/format/file_metadata.h"
 #include "parquet/format/parquet.h"
 #include "parquet/read/footer.h"
 #include "parquet/read/parquet_reader.h"
+
+/*
+ * A table may have fewer row groups than a scan has processes, so large ones are divided.
+ * A piece must be long enough to pay for decoding a page of each column twice.
+ */
+#define PIECE_ROWS 131072
+
+/* A row of a row group */
+typedef struct RowAddress
+{
+	int			row_group;
+	int64_t		row;
+} RowAddress;
 
 struct TaskReader
 {
@@ -46,6 +63,8 @@ struct TaskReader
 	LakeArena  *task_arena;
 	const ScanTask *task;		/* NULL: none */
 	bool		has_more;		/* more byte ranges of the file may follow */
+	RowAddress	from;			/* the rows of the current byte range */
+	RowAddress	to;
 	FileSchema *schema;
 	ParquetReader *parquet;		/* NULL: no stored column is needed */
 	uint64_t	pages_before;	/* pages skipped in previous tasks */
@@ -167,29 +186,68 @@ has_deleted_rows(const TaskReader *reader)
 }
 
 /*
- * Selects the consecutive row groups that start in the byte range [from, to).
+ * Returns the first row of the first row group or piece that starts at or after an offset.
+ * The result never decreases with the offset, even if the footer is wrong.
  */
-static void
-begin_row_groups(TaskReader *reader, int64_t from, int64_t to)
+static RowAddress
+find_first_row(const TaskReader *reader, int64_t offset)
 {
 	const ParquetFile *parquet = reader->schema->parquet;
 	int			count = parquet_file_row_groups(parquet);
-	int			first = 0;
-	int			end;
+	int			next = 0;
 
-	while (first < count && parquet_row_group_offset(parquet, first) < from)
+	while (next < count && parquet_row_group_offset(parquet, next) < offset)
+		next++;
+	/* Remote files are prefetched by row group. */
+	if (next > 0 && !lake_file_can_prefetch(parquet->file))
+	{
+		int64_t		rows = parquet_row_group_rows(parquet, next - 1);
+		int64_t		pieces = rows / PIECE_ROWS;
+		double		start = (double) parquet_row_group_offset(parquet, next - 1);
+		double		end = next < count ? (double) parquet_row_group_offset(parquet, next) :
+			(double) parquet->file->size;
+		double		piece = ceil(((double) offset - start) / (end - start) * (double) pieces);
+
+		if (end > start && piece < (double) pieces)
+			return (RowAddress) {next - 1, (int64_t) piece * (rows / pieces)};
+	}
+	return (RowAddress) {next, 0};
+}
+
+/* Selects the consecutive row groups and pieces that start in the byte range [from, to). */
+static void
+begin_row_groups(TaskReader *reader, int64_t from, int64_t to)
+{
+	RowAddress	start = find_first_row(reader, from);
+	int			first = start.row_group;
+
+	/* Going on in the current row group keeps its dictionaries. */
+	if (first == reader->row_group && start.row > 0 && first == reader->to.row_group &&
+		start.row >= reader->to.row)
 		first++;
-	end = first;
-	while (end < count && parquet_row_group_offset(parquet, end) < to)
-		end++;
+	else
+	{
+		reader->row_group = -1;
+		reader->range_count = 0;
+		reader->next_row = reader->range_end = 0;
+	}
+	reader->from = start;
+	reader->to = find_first_row(reader, to);
 	reader->next_row_group = first;
-	reader->end_row_group = end;
+	reader->end_row_group = reader->to.row_group + (reader->to.row > 0);
 	if (reader->options.top_n.threshold != NULL)
 		reader->next_best = reader_top_n_order(&reader->options.top_n, reader->task_arena,
-											   reader->schema, sort_key(reader), first, end);
-	reader->range_count = 0;
-	reader->next_row = reader->range_end = 0;
-	reader->counters.row_groups_total += (uint64_t) (end - first);
+											   reader->schema, sort_key(reader), first,
+											   reader->end_row_group);
+	reader->counters.row_groups_total +=
+		(uint64_t) (reader->end_row_group - start.row_group - (start.row > 0));
+}
+
+/* Is the start of the current row group in another byte range, for which it is counted? */
+static bool
+is_later_piece(const TaskReader *reader)
+{
+	return reader->row_group == reader->from.row_group && reader->from.row > 0;
 }
 
 /* Starts reading reader->schema, whose deletes have been loaded. */
@@ -199,6 +257,8 @@ begin_file(TaskReader *reader, int64_t from, int64_t to)
 	task_columns_begin(&reader->columns, reader->task, reader->schema,
 					   &reader->deletes);
 	reader->parquet = task_columns_open_parquet(&reader->columns);
+	reader->row_group = -1;
+	reader->to = (RowAddress) {INT_MAX, 0};
 	if (reader->schema->avro != NULL)
 	{
 		reader->end_row_group = from == 0;
@@ -402,12 +462,12 @@ filter_row_group(TaskReader *reader)
 		case ROW_GROUP_WANTED:
 			return true;
 		case ROW_GROUP_SKIPPED_BY_BLOOM:
-			counters->row_groups_skipped_by_bloom++;
+			counters->row_groups_skipped_by_bloom += !is_later_piece(reader);
 			break;
 		case ROW_GROUP_SKIPPED:
 			break;
 	}
-	counters->row_groups_skipped++;
+	counters->row_groups_skipped += !is_later_piece(reader);
 	return false;
 }
 
@@ -439,7 +499,7 @@ passes_threshold(TaskReader *reader, const TopNBest *best)
 			return true;
 		top_n_add(top_n->threshold, &best->value);
 	}
-	reader->counters.row_groups_skipped++;
+	reader->counters.row_groups_skipped += !is_later_piece(reader);
 	return false;
 }
 
@@ -460,7 +520,9 @@ next_row_group(TaskReader *reader)
 			reader->row_group = (reader->next_best++)->index;
 		reader->group_first = parquet_row_group_first_row(parquet,
 														  reader->row_group);
-		reader->group_is_read = false;
+		reader->group_is_read = is_later_piece(reader);
+		reader->range_count = 0;
+		reader->next_row = reader->range_end = 0;
 		if (reader->options.queue != NULL && reader->parts == NULL)
 			split_queue_note_row_group(reader->options.queue, reader->row_group);
 		rows = parquet_row_group_rows(parquet, reader->row_group);
@@ -486,6 +548,14 @@ next_avro_rows(TaskReader *reader)
 	return reader->range_end > reader->next_row;
 }
 
+/* Returns the end of the current row range, or of the byte range if that comes first. */
+static int64_t
+readable_end(const TaskReader *reader)
+{
+	return reader->row_group == reader->to.row_group && reader->to.row < reader->range_end ?
+		reader->to.row : reader->range_end;
+}
+
 /*
  * Advances to the next row range if the current one is exhausted. Returns
  * false at the end.
@@ -495,9 +565,13 @@ next_file_rows(TaskReader *reader)
 {
 	if (reader->schema->avro != NULL)
 		return next_avro_rows(reader);
-	while (reader->next_row == reader->range_end)
+	for (;;)
 	{
-		if (reader->range_count > 0)
+		if (is_later_piece(reader) && reader->next_row < reader->from.row)
+			reader->next_row = reader->from.row;
+		if (reader->next_row < readable_end(reader))
+			return true;
+		if (reader->range_count > 0 && reader->next_row >= reader->range_end)
 		{
 			reader->next_row = reader->ranges->first;
 			reader->range_end = reader->ranges->end;
@@ -507,7 +581,6 @@ next_file_rows(TaskReader *reader)
 		else if (!next_row_group(reader))
 			return false;
 	}
-	return true;
 }
 
 /* Returns the position in the task of the current batch's first row. */
@@ -716,7 +789,7 @@ select_rows(TaskReader *reader, const uint32_t **selection)
 static void
 begin_batch(TaskReader *reader)
 {
-	int64_t		left = reader->range_end - reader->next_row;
+	int64_t		left = readable_end(reader) - reader->next_row;
 
 	reader->batch_start = reader->next_row;
 	reader->batch_rows = left < BATCH_MAX_ROWS ? (uint32_t) left :

@@ -103,6 +103,8 @@ extern void task_reader_begin(TaskReader *reader, const ScanTask *task);
  * first page starts in the byte range [from, to). Disjoint ranges that cover
  * the file return each row once, so workers can split a file without reading
  * its footer. All rows of an Avro file belong to the range that starts at 0.
+ * A large row group of a local file is divided into pieces, which are assumed
+ * to start at equal distances.
  *
  * The last range should end at INT64_MAX, because the file size in the
  * manifest may be wrong. After any other range, the file stays open for

@@ -95,11 +95,17 @@ open_ranges(LakeArena *arena, LakeBytes file, bool stored)
 {
 	Ranges	   *ranges = lake_alloc(arena, sizeof *ranges);
 	MemoryStore *store = memory_store_create(arena);
+	ObjectStoreOps *ops = lake_alloc(arena, sizeof *ops);
 	LakeSchema *schema = lake_alloc(arena, sizeof *schema);
 	const LakeField **columns = lake_alloc_array(arena, 2, sizeof *columns);
 	TaskReaderOptions options = {.store = &store->store, .schema = schema,
 	.column_count = stored ? 2 : 1, .columns = columns};
 
+	/* Like a local store, this one cannot prefetch. */
+	*ops = *store->schemes[1].ops;
+	ops->read_start = NULL;
+	store->schemes[1].ops = ops;
+	store->store = *object_store_create(arena, &store->rules, store->schemes);
 	schema->field_count = 1;
 	schema->fields = long_field(arena, 1);
 	columns[0] = long_field(arena, LAKE_FIELD_POS);
@@ -252,9 +258,56 @@ empty_range_has_no_row(LakeArena *arena)
 	check_each_once(ranges);
 }
 
+/* Each range has about its share of the rows, whichever ranges its reader has read before. */
+static void
+large_row_group_is_divided(LakeArena *arena)
+{
+	static const int order[] = {0, 2, 3, 1};
+	int64_t		rows = 600 * 1000;
+	BuildChunk	chunk = {.physical = PARQUET_INT64, .values = rows};
+	BuildFile	file = {.elements = long_schema, .element_count = 2, .chunks = &chunk,
+	.leaf_count = 1, .group_rows = &rows, .group_count = 1, .rows = rows};
+	LakeBuffer	out;
+	Ranges	   *ranges;
+
+	build_begin(&out, arena);
+	chunk.offset = (int64_t) out.len;
+	for (int64_t first = 0; first < rows; first += 800)
+	{
+		int64_t		values[800];
+
+		for (int k = 0; k < 800; k++)
+			values[k] = VALUE(first + k);
+		build_page(&out, PAGE_DATA, 800, PARQUET_ENCODING_PLAIN,
+				   encoding_bytes((const uint8_t *) values, sizeof values));
+	}
+	chunk.size = (int64_t) out.len - chunk.offset;
+	build_finish(&out, &file);
+	ranges = open_ranges(arena, encoding_bytes(out.data, out.len), true);
+	for (int i = 0; i < 4; i++)
+	{
+		int64_t		step = (int64_t) out.len / 4 - 10;
+		int64_t		next = order[i] * rows / 4;
+		LakeBatch	batch;
+
+		task_reader_begin_range(ranges->reader, &ranges->task, order[i] * step,
+								(order[i] + 1) * step);
+		for (; task_reader_next(ranges->reader, &batch); next += batch.row_count)
+		{
+			CHECK_INT(batch.first_position, next);
+			CHECK_INT(*(const int64_t *) vector_value(task_reader_column(ranges->reader, 1), 0),
+					  VALUE(next));
+		}
+		CHECK_INT(next, (order[i] + 1) * rows / 4);
+	}
+	CHECK_INT(task_reader_counters(ranges->reader)->row_groups_total, 1);
+	CHECK_INT(task_reader_counters(ranges->reader)->row_groups_read, 1);
+}
+
 static const UnitTest tests[] = {
 	UNIT(any_split_returns_each_row_once),
 	UNIT(row_group_is_assigned_by_its_first_page),
+	UNIT(large_row_group_is_divided),
 	UNIT(wrong_offsets_lose_no_rows),
 	UNIT(empty_range_has_no_row),
 };
