@@ -22,6 +22,7 @@ SELECT e FROM unnest(ARRAY[
     'a < c', 'c >= b', 'a = a::numeric(38, 20)', 'a::numeric(38, 20) <> a', 'a <= a + c * 1e-12', 'b / 7 * 7 > b', 'a > c * 1e40', 'a / 3 * a',
     $$a < (ARRAY['NaN', 'inf', '-inf']::numeric[])[id % 3 + 1]$$,
     'round(a)', 'round(b, i)', 'round(c, 3)', 'trunc(b, i)', 'floor(a)', 'ceil(b)', 'abs(a)', '-b', 'a::int', 'b::int8', 'b::float8', 'c::float8',
+    'nullif(i, 5)', 'nullif(l, i)', 'nullif(a, round(a))', 'nullif(c, 0)', 'nullif(r, f)', 'nullif(id, NULL)',
     'abs(i)', '-l', 'f::int', 'f::int8', 'f::float4', 'r::float8', 'r::int', 'round(f)', 'trunc(f)', 'floor(f)', 'ceil(f)', '-f', 'sqrt(abs(f))',
     'ln(abs(f) + 1)', 'exp(f / 1e6)', 'f ^ 2', 'r + r', 'r - f', 'r * r', 'f * r', 'r / (r + 1::float4)', 'r > 0.5', 'r < r * r']) e
 WHERE verify(format('SELECT md5(string_agg(v::text, '' '' ORDER BY id)) FROM (SELECT id, %s AS v FROM @ GROUP BY 1, 2) s', e))
@@ -37,3 +38,9 @@ FROM unnest(ARRAY['f::int', 'f::int8', 'f::float4', 'sqrt(f)', 'ln(f)', 'exp(f)'
 GROUP BY 1 ORDER BY e COLLATE "C";
 SELECT verify(format('SELECT count(%s) FROM @', e)) FROM unnest(ARRAY[
     'a / (i - i)', 'b::int', 'abs(i * 0 - 2147483647 - 1)', '-(l * 0 - 9223372036854775807 - 1)', 'i * 2000000000']) e;
+
+-- Dates
+CALL create_twins('_dates', $$SELECT g AS id, nullif(date '2000-01-01' + g * 999, '2002-09-26') AS d FROM generate_series(-5, 5) g$$);
+SELECT verify(format('SELECT min(%s), max(%1$s), count(%1$s) FROM @_dates', e)) FROM unnest(ARRAY[
+    'd + id', 'd - id', 'd - (d + id)', 'd + 2147483647', 'd - 2460000', $$CASE WHEN id = 2 THEN 'infinity' ELSE d END - id$$,
+    $$d - CASE WHEN id = 2 THEN '-infinity' ELSE d END$$]) e;

@@ -8,6 +8,7 @@
 
 #include "access/transam.h"
 #include "catalog/pg_type.h"
+#include "datatype/timestamp.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/fmgroids.h"
@@ -128,6 +129,22 @@ leave_all_rows(const Word *left, const Word *right, Word *result, uint32 count)
 	return 0;
 }
 
+/* The kernels for dates stop at an infinite one, and at a result that is out of range. */
+#define DATE_KERNEL(name, op, other_date) \
+static uint32 \
+name(const Word *left, const Word *right, Word *result, uint32 count) \
+{ \
+	uint32		i = 0; \
+\
+	for (; i < count && IS_VALID_DATE(left[i]) && IS_VALID_DATE(other_date); i++) \
+		result[i] = left[i] op right[i]; \
+	return i; \
+}
+
+DATE_KERNEL(add_days, +, left[i] + right[i])
+DATE_KERNEL(subtract_days, -, left[i] - right[i])
+DATE_KERNEL(subtract_dates, -, right[i])
+
 /* The names of built-in operators have their usual meaning on these types. */
 static bool
 match_operator(const OpExpr *expr, KernelCall *call)
@@ -165,6 +182,10 @@ match_function(Oid function, const List *args, Oid result_type, KernelCall *call
 	*call = (KernelCall) {NULL, function, {InvalidOid}, result_type};
 	if (function == F_INT4_INT2 || function == F_INT8_INT2 || function == F_INT8_INT4)
 		return true;
+	if (function == F_DATE_PLI || function == F_DATE_MII || function == F_DATE_MI)
+		*call = (KernelCall) {function == F_DATE_PLI ? add_days :
+							  function == F_DATE_MII ? subtract_days : subtract_dates,
+							  function, {DATEOID, exprType(lsecond(args))}, result_type};
 	for (int i = 0; i < lengthof(functions); i++)
 	{
 		if (functions[i].function != function)

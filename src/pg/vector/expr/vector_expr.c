@@ -6,7 +6,9 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
@@ -192,6 +194,22 @@ compile_call(ExprScope *scope, Expr *expr, const List *args)
 	return kernel_call_create(&call, vector_expr_compile_list(scope, args));
 }
 
+/* NULLIF becomes a CASE, which evaluates the first argument twice, so that must be a column. */
+static VectorExpr *
+compile_nullif(ExprScope *scope, const NullIfExpr *expr)
+{
+	Expr	   *value = linitial(expr->args);
+	Expr	   *test = make_opclause(expr->opno, BOOLOID, false, value, lsecond(expr->args),
+									 InvalidOid, expr->inputcollid);
+	VectorExpr *condition = IsA(value, Var) ? compile_call(scope, test, expr->args) : NULL;
+
+	if (condition == NULL)
+		return NULL;
+	return branch_case_create(list_make1(condition),
+							  list_make2(compile_constant(makeNullConst(expr->opresulttype, -1, InvalidOid)),
+										 vector_expr_compile(scope, value)));
+}
+
 /* Returns NULL if the expression must be left to expr_call.c. */
 static VectorExpr *
 compile_natively(ExprScope *scope, Expr *expr)
@@ -222,6 +240,8 @@ compile_natively(ExprScope *scope, Expr *expr)
 										   vector_expr_compile(scope, ((NullTest *) expr)->arg));
 		case T_CaseExpr:
 			return compile_case(scope, (CaseExpr *) expr);
+		case T_NullIfExpr:
+			return compile_nullif(scope, (NullIfExpr *) expr);
 		case T_CoalesceExpr:
 			return branch_coalesce_create(vector_expr_compile_list(scope,
 																   ((CoalesceExpr *) expr)->args));
