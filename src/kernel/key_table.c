@@ -28,7 +28,10 @@ typedef enum OnAbsent
 	ABSENT_INDEX				/* the record exists already */
 } OnAbsent;
 
-/* The table is kept at most 5/8 full. */
+/*
+ * The table is kept at most 5/8 full.  A small one gets twice the room, because in the cache
+ * a lookup mostly waits for the mispredicted branch of a collision.
+ */
 static int
 slot_bits_for(uint32_t key_count)
 {
@@ -36,7 +39,7 @@ slot_bits_for(uint32_t key_count)
 
 	while ((UINT64_C(5) << bits) / 8 < key_count)
 		bits++;
-	return bits;
+	return bits + (bits < PREFETCH_SLOT_BITS);
 }
 
 size_t
@@ -85,13 +88,12 @@ void
 key_table_reserve(KeyTable *table, uint32_t key_count)
 {
 	size_t		old_count = table->slots == NULL ? 0 : (size_t) 1 << table->slot_bits;
-	int			bits;
+	int			bits = slot_bits_for(key_count);
 	size_t		mask;
 	uint64_t   *slots;
 
-	if (table->slots != NULL && key_count <= old_count * 5 / 8)
+	if (table->slots != NULL && bits <= table->slot_bits)
 		return;
-	bits = slot_bits_for(key_count);
 	mask = ((size_t) 1 << bits) - 1;
 	slots = allocate_slots(table->records.arena, mask + 1);
 	for (size_t start = 0; start < old_count; start += 1 << MIN_SLOT_BITS)
