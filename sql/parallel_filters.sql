@@ -33,6 +33,8 @@ SELECT count(*) <= 600 AS finished FROM facts JOIN local USING (id) WHERE local.
 -- In a rescan, the leader narrows "names" only by a Bloom filter, whose false
 -- positives the new workers do not have.
 RESET parallel_tuple_cost;
+-- Sharing the scan of "names" would take temporary files.
+SET seq_page_cost = 20;
 \set query 'SELECT g, total FROM (VALUES (1), (2), (3)) v(g) LEFT JOIN (SELECT sum(id) AS total FROM facts JOIN names USING (id) WHERE name IN (TABLE wanted)) s ON g + random() < total'
 SELECT substring(line FROM '[A-Z].*') AS node FROM public.explain_lines(:'query', 'COSTS off') line
 WHERE line ~ 'Gather|Nested Loop|Join\)|Scan on [fnw]|Runtime Filter';

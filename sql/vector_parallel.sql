@@ -65,6 +65,38 @@ SET enable_material = off;
 SELECT verify_parallel(q), properties(q, '{Actual Loops}', 'ANALYZE') ~ 'Loops: 3' FROM concat(
     'SELECT * FROM generate_series(1, 3) g LEFT JOIN (SELECT count(*), max(b.s) FROM @_slow a JOIN @_slow b USING (s)) s ON true') q;
 
+-- The processes divide the values of DISTINCT aggregates, the partitions of windows, and
+-- joins that track the matches of build rows.  Final groups can stay in their process.
+SET enable_sort = on;
+ANALYZE lake;
+CREATE FUNCTION parallel_nodes(query text) RETURNS text LANGUAGE sql RETURN (
+    SELECT string_agg(m[1], ' ') FROM public.explain_lines(replace(query, '@', 'lake')) line,
+         regexp_match(line, '(Gather|(?<=Parallel Custom Scan .LakeVector)\w+|(?<=Type: )(?:Right|Full).*)') m);
+CREATE TABLE divided AS SELECT planned(query) AS query FROM unnest(ARRAY[
+    'SELECT part, count(DISTINCT k) a, count(DISTINCT s) b, sum(DISTINCT id % 7) c, sum(k), max(s) FROM @_slow GROUP BY 1',
+    'SELECT count(DISTINCT k) a, sum(DISTINCT k) b, count(k) c, count(DISTINCT d) FILTER (WHERE k > 9) d,
+            count(DISTINCT CASE WHEN k > 9 THEN s END) e, count(*) FILTER (WHERE k > 9) f FROM @_slow',
+    'SELECT count(DISTINCT 100 / (k - 5)) FILTER (WHERE k <> 5) FROM @_slow',
+    'SELECT sum(n * id) FROM (SELECT id, rank() OVER (PARTITION BY k ORDER BY d) n FROM @_slow) s',
+    'SELECT id, lag(s) OVER (PARTITION BY k, part ORDER BY id), count(*) OVER (PARTITION BY k), sum(d) OVER (PARTITION BY part) FROM @_slow',
+    'SELECT * FROM (SELECT id, row_number() OVER (PARTITION BY k ORDER BY id DESC) n FROM @_slow) s WHERE n < 3',
+    'SELECT id, array_agg(id) OVER (PARTITION BY k ORDER BY id) FROM @_slow',
+    'SELECT id, rank() OVER (PARTITION BY k ORDER BY id), count(*) OVER () FROM @_slow',
+    'SELECT n, count(*) FROM (SELECT s, count(*) n FROM @ GROUP BY 1) s GROUP BY 1',
+    'SELECT count(*) n, count(a.id) a, count(b.id) b FROM @_slow a FULL JOIN @_slow b ON a.k = b.id + 100',
+    'SELECT sum(id) FROM @_dim a WHERE NOT EXISTS (SELECT FROM @_slow b WHERE a.k = b.k)']) query;
+SELECT verify_parallel(query), parallel_nodes(query) FROM divided;
+SELECT verify_parallel(q), parallel_nodes(q), properties(q, '{Runtime Filter}') FROM concat(
+    'SELECT count(*), sum(n) FROM local JOIN (SELECT id, sum(k) n FROM @ GROUP BY 1) s USING (id)') q;
+SET work_mem = '64kB';
+SELECT verify_parallel(query) FROM divided;
+RESET work_mem;
+SELECT verify(query) FROM divided;
+SELECT verify_parallel(q), parallel_nodes(q), properties(q, '{Actual Loops}', 'ANALYZE') ~ 'Loops: 3' FROM concat(
+    'SELECT * FROM generate_series(1, 3) g LEFT JOIN (SELECT count(DISTINCT n) FROM ',
+    '(SELECT sum(id) OVER (PARTITION BY k) n FROM @_slow) w) s ON true') q;
+SET enable_sort = off;
+
 -- Each process has its own hash table, and its run-time filter may select other files.
 -- Here, the leader's selects the first file and the workers' the last.
 CREATE FUNCTION process_key() RETURNS int LANGUAGE plpgsql VOLATILE PARALLEL SAFE AS

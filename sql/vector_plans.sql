@@ -117,16 +117,19 @@ SELECT substring(properties('SELECT FROM calendar c WHERE weekday = 1 OR EXISTS 
 SELECT nodes('SELECT count(*) FROM sales JOIN members USING (member) WHERE id = 5');
 SELECT nodes('SELECT * FROM sales s JOIN members a USING (member) JOIN members b ON b.member = a.country WHERE note = ''note 5''');
 
--- Partial paths stay vectorized, but a short query is not worth starting workers.
+-- Partial paths stay vectorized.
 SET max_parallel_workers_per_gather = 2;
 SET min_parallel_table_scan_size = 0;
 SET parallel_setup_cost = 0;
 SELECT nodes('SELECT country, sum(shop) FROM sales JOIN members USING (member) GROUP BY 1') ~ 'Gather, LakeVectorAgg, LakeVectorHashJoin';
-SET parallel_setup_cost = 100;
-SELECT nodes('SELECT sum(country) FROM members WHERE member::text ~ ''1'' AND country::text ~ ''2''') ~ 'Gather',
-       nodes('SELECT id FROM sales WHERE id = 1 UNION ALL
-              SELECT sum(country) FROM members WHERE member::text ~ ''1'' AND country::text ~ ''2''') ~ 'Gather';
-SHOW parallel_setup_cost;
+-- A small lake table does not keep a large local table from being scanned in parallel.
+CREATE TABLE local_sales WITH (parallel_workers = 2) AS SELECT day, shop FROM sales;
+ANALYZE local_sales;
+RESET min_parallel_table_scan_size;
+SELECT nodes('SELECT sum(shop) FROM local_sales JOIN calendar USING (day) WHERE year = 41') ~ 'Gather';
+-- A column that compresses well still has many rows to share.
+SET min_parallel_table_scan_size = '128kB';
+SELECT nodes('SELECT sum(shop) FROM sales') ~ 'Gather';
 SET max_parallel_workers_per_gather = 0;
 
 -- Only the cost of row-wise nodes counts for JIT compilation.

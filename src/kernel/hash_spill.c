@@ -5,7 +5,6 @@
  * so only one file per level of recursion exists at a time.
  */
 #include "kernel/hash_spill.h"
-#include "kernel/word_block.h"
 #include "runtime/array.h"
 #include "runtime/temp_file.h"
 
@@ -21,8 +20,6 @@ typedef struct BlockAddress
 
 typedef struct Partition
 {
-	Split	   *split;
-	BlockWriter *writer;		/* created on first use */
 	uint64_t	rows;
 	LAKE_ARRAY(BlockAddress) blocks;
 } Partition;
@@ -30,7 +27,9 @@ typedef struct Partition
 struct Split
 {
 	LakeArena  *arena;
-	LakeArena  *buffers;		/* for the writers */
+	LakeArena  *buffers;		/* for the writer */
+	PartitionWriter *writer;	/* created on first use */
+	ValuePool	pool;
 	Split	   *parent;			/* has the partition that was split, or NULL */
 	uint64_t	depth;
 	SpillCounters *counters;
@@ -98,13 +97,19 @@ hash_spill_split(HashSpill *spill)
 	hash_spill_split_into(spill, DEFAULT_PARTITION_BITS);
 }
 
-/* A BlockSink for a Partition. */
+/* A PartitionSink for a Split */
 static void
-write_block(void *arg, LakeBytes block)
+write_block(void *arg, int number, LakeBytes block, uint32_t count)
 {
-	Partition  *partition = arg;
-	Split	   *split = partition->split;
+	Split	   *split = arg;
+	Partition  *partition = &split->partitions[number];
 
+	if (partition->rows == 0)
+	{
+		lake_array_init(&partition->blocks, split->arena);
+		split->counters->partitions++;
+	}
+	partition->rows += count;
 	if (split->file == NULL)
 		split->file = lake_temp_create(split->arena);
 	lake_temp_write(split->file, split->file_size, block.data, block.len);
@@ -117,32 +122,17 @@ void
 hash_spill_write(HashSpill *spill, const WordColumn *columns, const uint64_t *hashes,
 				 uint32_t count)
 {
-	RowPartitions rows;
+	uint8_t		partitions[VECTOR_ROWS];
 	Split	   *split;
 
 	hash_spill_split(spill);
 	split = spill->writing;
 	split->rows += count;
-	word_partition_rows(hashes, count, split->depth, split->bits, &rows);
-	for (int i = 0; i < 1 << split->bits; i++)
-	{
-		Partition  *partition = &split->partitions[i];
-		uint32_t	length = rows.starts[i + 1] - rows.starts[i];
-
-		if (length == 0)
-			continue;
-		if (partition->writer == NULL)
-		{
-			partition->split = split;
-			lake_array_init(&partition->blocks, split->arena);
-			partition->writer = block_writer_create(split->buffers, spill->types,
-													spill->column_count, write_block,
-													partition);
-			spill->counters->partitions++;
-		}
-		block_writer_add(partition->writer, columns, rows.rows + rows.starts[i], length);
-		partition->rows += length;
-	}
+	if (split->writer == NULL)
+		split->writer = partition_writer_create(split->buffers, spill->types, spill->column_count,
+												split->bits, write_block, split);
+	partition_choose(hashes, count, split->depth, 0, split->bits, partitions);
+	partition_writer_add(split->writer, columns, partitions, count);
 }
 
 /* ---- reading ---- */
@@ -152,11 +142,9 @@ hash_spill_next_pass(HashSpill *spill)
 {
 	if (spill->writing != NULL)
 	{
-		for (int i = 0; i < 1 << spill->writing->bits; i++)
-		{
-			if (spill->writing->partitions[i].writer != NULL)
-				block_writer_flush(spill->writing->partitions[i].writer);
-		}
+		if (spill->writing->writer != NULL)
+			spill->writing->pool = partition_writer_finish(spill->writing->writer,
+														   spill->writing->arena);
 		lake_arena_destroy(spill->writing->buffers);
 		spill->reading = spill->writing;
 		spill->writing = NULL;
@@ -185,18 +173,21 @@ hash_spill_read(HashSpill *spill, const WordColumn **columns)
 {
 	const Partition *partition = current_partition(spill);
 	BlockAddress address;
+	size_t		space;
 
 	if (spill->next_block == partition->blocks.count)
 		return 0;
 	address = partition->blocks.items[spill->next_block++];
-	if (address.size > spill->block_allocated)
+	space = partition_block_space(address.size, spill->column_count);
+	if (space > spill->block_allocated)
 	{
-		spill->block = lake_realloc(spill->arena, spill->block, 0, address.size);
-		spill->block_allocated = address.size;
+		spill->block = lake_realloc(spill->arena, spill->block, 0, space);
+		spill->block_allocated = space;
 	}
 	lake_temp_read(spill->reading->file, address.offset, spill->block, address.size);
 	*columns = spill->columns;
-	return block_decode(spill->block, spill->column_count, spill->columns);
+	return partition_block_decode(spill->block, address.size, &spill->reading->pool,
+								  spill->column_count, spill->columns);
 }
 
 void

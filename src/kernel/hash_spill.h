@@ -9,7 +9,7 @@
 #ifndef LAKE_HASH_SPILL_H
 #define LAKE_HASH_SPILL_H
 
-#include "kernel/word.h"
+#include "kernel/partition_writer.h"
 
 typedef struct HashSpill HashSpill;
 
@@ -32,7 +32,7 @@ extern void hash_spill_split(HashSpill *spill);
 
 /*
  * Like hash_spill_split(), with 2^bits partitions instead of 32.  bits is from 1 to
- * MAX_PARTITION_BITS.  Each partition has a buffer of 10 to 130 kB.
+ * MAX_PARTITION_BITS.
  */
 extern void hash_spill_split_into(HashSpill *spill, int bits);
 

@@ -194,23 +194,3 @@ word_hash_rows(const WordType *const *types, const WordColumn *columns, int key_
 								 type->hash(type, values[i]));
 	}
 }
-
-void
-word_partition_rows(const uint64_t *hashes, uint32_t count, uint64_t seed, int bits,
-					RowPartitions *result)
-{
-	uint8_t		partitions[VECTOR_ROWS];
-	uint32_t   *starts = result->starts;
-
-	memset(starts, 0, sizeof *starts << bits);
-	for (uint32_t i = 0; i < count; i++)
-	{
-		partitions[i] = (uint8_t) (word_mix(hashes[i], seed) >> (64 - bits));
-		starts[partitions[i]]++;
-	}
-	for (int i = 1; i < 1 << bits; i++)
-		starts[i] += starts[i - 1];
-	starts[1 << bits] = count;
-	for (uint32_t i = count; i-- > 0;)
-		result->rows[--starts[partitions[i]]] = i;
-}

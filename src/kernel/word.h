@@ -173,20 +173,4 @@ extern const uint32_t *word_rows_without_nulls(LakeArena *arena,
 extern void word_hash_rows(const WordType *const *types, const WordColumn *columns,
 						   int key_count, uint32_t count, uint64_t *hashes);
 
-#define MAX_PARTITION_BITS 7
-
-/* Partition i has the elements of rows from starts[i] up to starts[i + 1]. */
-typedef struct RowPartitions
-{
-	uint32_t	starts[(1 << MAX_PARTITION_BITS) + 1];
-	uint32_t	rows[VECTOR_ROWS];
-} RowPartitions;
-
-/*
- * Divides count rows among 2^bits partitions by their hashes, keeping their order.
- * The result is independent of other seeds, and of the slots of a hash table.
- */
-extern void word_partition_rows(const uint64_t *hashes, uint32_t count, uint64_t seed, int bits,
-								RowPartitions *result);
-
 #endif							/* LAKE_WORD_H */

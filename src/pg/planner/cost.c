@@ -52,20 +52,18 @@
 #define ROW_GROUP_BYTES (8.0 * 1024 * 1024)
 
 /*
- * Starting the first worker takes about 30 ms, and each additional one 20 ms,
- * ten times what the default parallel_setup_cost implies.  These factors are
+ * A worker takes about 20 ms to start, far more than the default parallel_setup_cost
+ * implies, although the leader scans in the meantime.  These factors are
  * multiples of that setting, which Gather charges once more.
  */
 #define WORKERS_START_FACTOR 2.0
-#define WORKER_START_FACTOR 7.0
+#define WORKER_START_FACTOR 2.0
 
 /* Row width to assume if the metadata lacks a row count or a size */
 #define BYTES_PER_UNKNOWN_ROW 100.0
 
 /* Row count to assume if nothing is known */
 #define UNKNOWN_ROWS 1000.0
-
-double		cost_gather_factor = 1;
 
 const Predicate *
 cost_known_predicate(PushScope *scope, const List *quals,
@@ -426,14 +424,15 @@ cost_scan(PlannerInfo *root, const RelOptInfo *baserel, LakePlan *plan,
 int
 cost_parallel_workers(RelOptInfo *baserel, const LakePlan *plan)
 {
+	/* Columns that compress well still take time to process. */
+	double		bytes = plan->read_bytes > 0 ? Max(plan->read_bytes, plan->planned_rows * sizeof(Datum)) : 0;
 	int			workers;
 	double		splits;
 
 	/* A member without a partial path could keep its Append from having one. */
 	if (plan->is_unavailable)
 		return Min(max_parallel_workers_per_gather, 1);
-	workers = compute_parallel_worker(baserel,
-									  ceil(plan->read_bytes / BLCKSZ), -1,
+	workers = compute_parallel_worker(baserel, ceil(bytes / BLCKSZ), -1,
 									  max_parallel_workers_per_gather);
 	splits = parallel_splits(plan->planned_files, plan->planned_bytes,
 							 workers + 1);
@@ -450,18 +449,10 @@ cost_parallel_divisor(int workers)
 		workers;
 }
 
-void
-cost_scale_gather(double factor)
-{
-	parallel_setup_cost *= factor / cost_gather_factor;
-	cost_gather_factor = factor;
-}
-
 Cost
 cost_start_workers(int workers)
 {
-	return parallel_setup_cost / cost_gather_factor *
-		(WORKERS_START_FACTOR + WORKER_START_FACTOR * workers);
+	return parallel_setup_cost * (WORKERS_START_FACTOR + WORKER_START_FACTOR * workers);
 }
 
 /*

@@ -72,10 +72,4 @@ extern Cost cost_start_workers(int workers);
 /* Reads the metadata that cost_estimate_size() is likely to need into the caches. */
 extern void cost_read_metadata(LakeRelation *relation);
 
-/* Makes parallel_setup_cost this multiple of its setting.  The caller must restore it. */
-extern void cost_scale_gather(double factor);
-
-/* The factor that is in effect */
-extern double cost_gather_factor;
-
 #endif							/* LAKE_COST_H */

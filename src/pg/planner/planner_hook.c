@@ -18,7 +18,6 @@
 #include "pg/config/guc.h"
 #include "pg/planner/call_owner.h"
 #include "pg/planner/changelog_query.h"
-#include "pg/planner/cost.h"
 #include "pg/planner/planner_hook.h"
 #include "pg/planner/rel_info.h"
 #include "pg/planner/time_travel.h"
@@ -100,7 +99,6 @@ typedef struct PlannerState
 	bool		is_planning;
 	bool		reads_lake;
 	int			constraint_exclusion;
-	double		gather_factor;
 } PlannerState;
 
 static void
@@ -109,7 +107,6 @@ set_state(const PlannerState *state)
 	is_planning = state->is_planning;
 	plan_reads_lake = state->reads_lake;
 	constraint_exclusion = state->constraint_exclusion;
-	cost_scale_gather(state->gather_factor);
 }
 
 /*
@@ -122,12 +119,12 @@ plan_query(planner_hook_type planner, Query *query, const char *text, int option
 		   ParamListInfo params)
 {
 	Oid			view_owner = InvalidOid;
-	PlannerState outer = {is_planning, plan_reads_lake, constraint_exclusion, cost_gather_factor};
+	PlannerState outer = {is_planning, plan_reads_lake, constraint_exclusion};
 	PlannedStmt *volatile plan;
 
 	PG_TRY();
 	{
-		set_state(&(PlannerState) {true, false, constraint_exclusion, 1});
+		set_state(&(PlannerState) {true, false, constraint_exclusion});
 		convert_calls((Node *) query, &view_owner);
 		plan = planner(query, text, options, params);
 	}

@@ -66,7 +66,7 @@ returns_each_key_in_one_pass_and_in_order(LakeArena *arena)
 		}
 	}
 	CHECK_INT(total, ROWS);
-	CHECK(counters.partitions > 100 && counters.bytes > ROWS * 2 * sizeof(Word));
+	CHECK(counters.partitions > 100 && counters.bytes > ROWS * 2 * sizeof(uint16_t));
 }
 
 static void

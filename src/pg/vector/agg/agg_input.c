@@ -47,6 +47,7 @@ find_input(VectorAgg *agg, const Aggref *aggref, const List *exprs)
 {
 	AggregateKind kind = vector_aggregate_kind(aggref->aggfnoid);
 	bool		collects = vector_collect_kind(aggref) != COLLECT_NONE;
+	bool		is_distinct = aggref->aggdistinct != NIL && !agg->combines;
 	AggInput   *input = palloc0(sizeof *input);
 	ListCell   *cell;
 
@@ -63,7 +64,7 @@ find_input(VectorAgg *agg, const Aggref *aggref, const List *exprs)
 		input->same_args = foreach_current_index(cell);
 		if (other->collector != NULL ? collector_can_share(other->collector, aggref) :
 			!collects && kind != AGGREGATE_OTHER && other->accumulator.kind == kind &&
-			(other->distinct != NULL) == (aggref->aggdistinct != NIL))
+			(other->distinct != NULL) == is_distinct)
 			return other;
 	}
 	if (collects)
@@ -76,11 +77,12 @@ find_input(VectorAgg *agg, const Aggref *aggref, const List *exprs)
 	input->arg_types = palloc(sizeof *input->arg_types * list_length(linitial(exprs)));
 	foreach(cell, (List *) linitial(exprs))
 		input->arg_types[input->arg_count++] = &vector_type_create(exprType(lfirst(cell)))->words;
-	if (input->same_args < 0)
+	/* The other input might be computed in other partitions. */
+	if (input->same_args < 0 || agg->divides_values)
 		input->args = vector_expr_compile_list(agg->scope, linitial(exprs));
-	if (input->same_filter < 0)
+	if (input->same_filter < 0 || agg->divides_values)
 		input->filter = vector_expr_compile_list(agg->scope, lsecond(exprs));
-	if (aggref->aggdistinct != NIL && !collects)
+	if (is_distinct && !collects)
 	{
 		input->distinct = create_distinct_set(aggref);
 		agg->distinct_count++;
@@ -201,9 +203,11 @@ fetch_arguments(VectorAgg *agg, const AggInput *input, CachedSource *cached, con
 	BatchAttempt *attempt = &agg->reader.attempt;
 	Arguments	result = {word_all_rows(), cached->count};
 
-	if (input->same_args >= 0)
+	if (!agg_input_is_active(agg, input))
+		return (Arguments) {word_all_rows(), 0};
+	if (input->same_args >= 0 && agg_input_is_active(agg, list_nth(agg->inputs, input->same_args)))
 		return all[input->same_args];
-	if (input->same_filter >= 0)
+	if (input->same_filter >= 0 && agg_input_is_active(agg, list_nth(agg->inputs, input->same_filter)))
 		result = all[input->same_filter];
 	else if (input->filter != NIL && result.count > 0)
 	{

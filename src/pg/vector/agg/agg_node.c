@@ -118,7 +118,9 @@ agg_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, Bat
 
 /*
  * A filter on a key removes whole groups, provided that it cannot tell apart
- * values that the key's operator considers equal.
+ * values that the key's operator considers equal.  If the filters of several processes
+ * have different false positives, such a group can be incomplete.  The join discards it,
+ * but HAVING must not see it.
  */
 static bool
 agg_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
@@ -126,7 +128,8 @@ agg_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
 	VectorAgg  *agg = vector_node_of(VectorAgg, source);
 	int			index = column < agg->input_width ? agg->stored_index[column] : -1;
 
-	return index >= 0 && index < agg->key_count && agg->shared == NULL &&
+	return index >= 0 && index < agg->key_count &&
+		(agg->exchange == NULL || vector_node_quals(&agg->node) == NIL) &&
 		intVal(vector_node_private(&agg->node, VECTOR_PRIVATE_BOUND)) == 0 &&
 		!((const VectorType *) agg->stored_types[index])->calls_operator &&
 		batch_source_add_filter(agg->input, column, filter);
@@ -209,37 +212,48 @@ set_up_bound(VectorAgg *agg)
 									columns);
 }
 
-/* A shared source partitions by its first columns. */
 static void
-set_up_sharing(VectorAgg *agg)
+set_up_group_exchange(VectorAgg *agg)
 {
-	const WordType **types = palloc(sizeof *types * (agg->key_count + agg->input_width));
-	ExprScope  *scope = expr_scope_create(&agg->node.state.ss, 0);
-	List	   *written = NIL;
-	List	   *read = NIL;
+	List	   *keys = NIL;
 
 	for (int i = 0; i < agg->key_count; i++)
-	{
-		types[i] = agg->stored_types[i];
-		written = lappend(written, vector_expr_for_column(agg->stored_columns[i]));
-	}
-	for (int i = 0; i < agg->input_width; i++)
-	{
-		int			index = agg->stored_index[i];
+		keys = lappend(keys, vector_node_var(&agg->node, agg->stored_columns[i]));
+	agg->exchange = exchange_create(&agg->node, agg->input, agg->input_width, keys, agg->stored_types);
+}
 
-		if (index < 0 || index >= agg->key_count)
-		{
-			index = list_length(written);
-			types[index] = agg->input_types[i];
-			written = lappend(written, vector_expr_for_column(i));
-		}
-		read = lappend(read, vector_expr_for_column(index));
+/*
+ * Each DISTINCT aggregate gets partitions of its own, by its argument.  Those have no value
+ * in common, so their partial states can be combined.  The other aggregates go with the first.
+ */
+static void
+set_up_value_exchange(VectorAgg *agg)
+{
+	const WordType **types = palloc(sizeof *types * agg->distinct_count);
+	Bitmapset **kept = palloc0(sizeof *kept * agg->distinct_count);
+	List	   *keys = NIL;
+
+	foreach_ptr(AggInput, input, agg->inputs)
+	{
+		if (input->distinct == NULL)
+			continue;
+		input->exchange_key = list_length(keys);
+		types[input->exchange_key] = input->distinct->types[0];
+		keys = list_concat(keys, linitial(input->exprs));
 	}
-	agg->shared = shared_source_create(types, list_length(written), agg->key_count, false);
-	agg->node.shared_sources = list_make1(agg->shared);
-	shared_source_set_partitions(agg->shared, AGG_SHARED_BITS);
-	agg->shared_input = projection_create(scope, agg->input, NIL, written);
-	agg->claimed = projection_create(scope, agg->shared, NIL, read);
+	agg->exchange = exchange_create(&agg->node, agg->input, agg->input_width, keys, types);
+	foreach_ptr(const AggInput, input, agg->inputs)
+	{
+		Bitmapset  *used = vector_node_references(input->exprs);
+
+		for (int i = 0; i < agg->input_width; i++)
+		{
+			if (agg->stored_index[i] >= 0 || bms_is_member(i, used))
+				kept[input->exchange_key] = bms_add_member(kept[input->exchange_key],
+														   agg->exchange->positions[i]);
+		}
+	}
+	shared_source_separate_keys(agg->exchange->shared, kept);
 }
 
 static void
@@ -256,11 +270,16 @@ agg_begin(CustomScanState *state, EState *estate, int eflags)
 	agg->is_grouped = intVal(vector_node_private(&agg->node, VECTOR_PRIVATE_MODE));
 	agg->combines = boolVal(vector_node_private(&agg->node, VECTOR_PRIVATE_COMBINES));
 	agg->scope = expr_scope_create(&state->ss, 0);
+	agg->divides_values = plan->scan.plan.parallel_aware && output_count(agg) > 0 &&
+		DO_AGGSPLIT_SKIPFINAL(castNode(Aggref, vector_node_attribute(&agg->node,
+																	 agg->input_width))->aggsplit);
 	set_up_columns(agg);
 	agg_input_set_up(agg, output_count(agg));
 	set_up_bound(agg);
-	if (plan->scan.plan.parallel_aware)
-		set_up_sharing(agg);
+	if (agg->divides_values)
+		set_up_value_exchange(agg);
+	else if (plan->scan.plan.parallel_aware)
+		set_up_group_exchange(agg);
 	agg->spilled = vector_node_spill_source(&agg->spill);
 	agg->run_context = AllocSetContextCreate(CurrentMemoryContext, "lake aggregation",
 											 ALLOCSET_DEFAULT_SIZES);
@@ -282,6 +301,7 @@ agg_rescan(CustomScanState *state)
 	batch_source_rewind(agg->spilled);
 	batch_source_rewind(agg->input);
 	batch_source_rewind(agg->output);
+	exchange_rewind(agg->exchange);
 	if (agg->top_groups != NULL)
 		top_groups_rewind(agg->top_groups);
 	vector_node_rescan(&agg->node);

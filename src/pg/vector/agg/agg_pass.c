@@ -417,27 +417,23 @@ begin_pass(VectorAgg *agg)
 static BatchSource *
 next_source(VectorAgg *agg)
 {
-	int			partition;
-	uint64		bytes;
-
 	while (agg->spill != NULL && hash_spill_next_pass(agg->spill))
 	{
 		if ((agg->expected_rows = hash_spill_rows(agg->spill)) > 0)
 			return agg->spilled;
 	}
-	if (agg->shared == NULL || !shared_source_is_attached(agg->shared))
+	if (!exchange_is_active(agg->exchange))
 	{
+		agg->pass_key = -1;
 		agg->expected_rows = ((PlanState *) linitial(agg->node.state.custom_ps))->plan->plan_rows;
 		return agg->groups == NULL ? agg->input : NULL;
 	}
-	if (agg->groups == NULL)
-		agg->shared_rows = shared_source_fill(agg->shared, agg->shared_input, &bytes,
-											  &agg->node.spilled);
-	if (!shared_source_claim(agg->shared, &partition))
+	if (!exchange_next(agg->exchange))
 		return NULL;
-	shared_source_select(agg->shared, partition);
-	agg->expected_rows = agg->shared_rows / (1 << AGG_SHARED_BITS);
-	return agg->claimed;
+	agg->pass_key = !agg->divides_values ? -1 :
+		shared_source_key_of(agg->exchange->shared, agg->exchange->partition);
+	agg->expected_rows = agg->exchange->partition_rows;
+	return agg->exchange->claimed;
 }
 
 bool

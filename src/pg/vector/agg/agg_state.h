@@ -8,10 +8,7 @@
 #include "pg/vector/agg/accumulator.h"
 #include "pg/vector/agg/collector.h"
 #include "pg/vector/expr/expr_node.h"
-#include "pg/vector/node/vector_node.h"
-
-/* Partitions are small, so that their groups fit in the default hash memory. */
-#define AGG_SHARED_BITS MAX_PARTITION_BITS
+#include "pg/vector/node/exchange.h"
 
 /* The pairs of a value and a group number that a DISTINCT aggregate has seen */
 typedef struct DistinctSet
@@ -39,6 +36,7 @@ typedef struct AggInput
 	/* The range of the outputs' addends, which includes 0 */
 	int64		min_addend;
 	int64		max_addend;
+	int			exchange_key;	/* in whose partitions it is computed */
 	DistinctSet *distinct;		/* NULL without DISTINCT */
 	Collector  *collector;		/* if set, it replaces the accumulator and the
 								 * set */
@@ -73,11 +71,10 @@ typedef struct VectorAgg
 	VectorExpr *top_groups;		/* NULL without ORDER BY and LIMIT */
 	uint32		enough_groups;	/* if any groups will do; otherwise 0 */
 
-	/* If the processes of a parallel query divide the groups among them */
-	BatchSource *shared;		/* NULL otherwise */
-	BatchSource *shared_input;	/* "input" with the keys first */
-	BatchSource *claimed;		/* "shared" in the order of "input" */
-	double		shared_rows;
+	/* If the node is parallel-aware */
+	Exchange   *exchange;		/* NULL otherwise */
+	bool		divides_values; /* of DISTINCT aggregates, rather than groups? */
+	int			pass_key;		/* of the claimed partition; -1 for all inputs */
 
 	/*
 	 * A group's record has the keys, and then other columns that are
@@ -109,5 +106,12 @@ typedef struct VectorAgg
 	uint32		first_group;
 	uint32		group_count;
 } VectorAgg;
+
+/* Does an aggregate get the rows of the current pass? */
+static inline bool
+agg_input_is_active(const VectorAgg *agg, const AggInput *input)
+{
+	return agg->pass_key < 0 || agg->pass_key == input->exchange_key;
+}
 
 #endif							/* LAKE_AGG_STATE_H */

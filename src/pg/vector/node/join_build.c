@@ -9,7 +9,8 @@
  * In a parallel-aware join, the processes first exchange the rows of the build side.
  * If those fit in memory, each builds the whole table and probes it with its own
  * share of the probe side.  Otherwise they exchange the probe side too, and divide
- * the partitions among them, so that no row is loaded or spilled twice.
+ * the partitions among them, so that no row is loaded or spilled twice.  They always do
+ * if the join tracks the matches of build rows, which no two processes may then share.
  */
 #include "postgres.h"
 
@@ -36,8 +37,9 @@
 static WordColumn *
 next_columns(VectorJoin *join, JoinSide *side, BatchSource *source, bool keeps_nulls, uint32 *count)
 {
+	/* Only a table keeps copies of a whole batch. */
 	WordColumn *columns = batch_reader_columns(&side->reader, source, false, side->column_count,
-											   side->types);
+											   side == &join->build ? side->types : NULL);
 	const uint32 *rows;
 
 	MemoryContextSwitchTo(join->node.memory.context);
@@ -319,7 +321,8 @@ exchange_rows(VectorJoin *join)
 	ListCell   *cell;
 
 	/* Every process must come to the same conclusion. */
-	join->is_divided = bytes + rows * TABLE_ROW_OVERHEAD > get_hash_memory_limit();
+	join->is_divided = join->rules->keeps_build || join->rules->once_per_build ||
+		bytes + rows * TABLE_ROW_OVERHEAD > get_hash_memory_limit();
 	if (!join->is_divided)
 	{
 		shared_source_select(join->build.shared, SHARED_ALL_ROWS);

@@ -26,6 +26,10 @@
 #define PROBE_CHILD 0
 #define BUILD_CHILD 1
 
+/* A partition with this many build rows from each process stays in the CPU cache. */
+#define PARTITION_ROWS 8192
+#define MIN_SHARED_BITS 5
+
 /* A semi join returns the first pair of each row, as PostgreSQL's does. */
 static const JoinRules join_rules[] = {
 	[VECTOR_JOIN_INNER] = {"Inner", .returns_pairs = true},
@@ -150,6 +154,21 @@ set_up_filters(VectorJoin *join)
 }
 
 static void
+set_up_sharing(VectorJoin *join)
+{
+	const Plan *build = lsecond(vector_node_plan(&join->node)->custom_plans);
+	int			bits = MIN_SHARED_BITS;
+
+	while (bits < MAX_PARTITION_BITS && build->plan_rows > PARTITION_ROWS << bits)
+		bits++;
+	join->build.shared = shared_source_create(join->build.types, join->build.column_count,
+											  join->key_count, bits, join->filters != NIL);
+	join->probe.shared = shared_source_create(join->probe.types, join->probe.column_count,
+											  join->key_count, bits, false);
+	join->node.shared_sources = list_make2(join->build.shared, join->probe.shared);
+}
+
+static void
 join_begin(CustomScanState *state, EState *estate, int eflags)
 {
 	VectorJoin *join = (VectorJoin *) state;
@@ -169,13 +188,7 @@ join_begin(CustomScanState *state, EState *estate, int eflags)
 		set_up_side(join, &join->build, BUILD_CHILD, probe_width, needed)->has_params;
 	set_up_filters(join);
 	if (plan->scan.plan.parallel_aware)
-	{
-		join->build.shared = shared_source_create(join->build.types, join->build.column_count,
-												  join->key_count, join->filters != NIL);
-		join->probe.shared = shared_source_create(join->probe.types, join->probe.column_count,
-												  join->key_count, false);
-		join->node.shared_sources = list_make2(join->build.shared, join->probe.shared);
-	}
+		set_up_sharing(join);
 	join->scope = expr_scope_create(&state->ss, 0);
 	join->search = join_search_create(join, search_conditions(join));
 	join->build_has_params |= join->scope->has_params;

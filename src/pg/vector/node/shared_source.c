@@ -4,7 +4,7 @@
  *
  * Each process writes its share of the rows to a file, and waits for the others.
  * It can then read all rows, or those of a partition that it has claimed.  A file
- * has the blocks of all partitions, followed by their directory and its length.
+ * has the blocks of all partitions and their pools, followed by a directory and its length.
  *
  * A process waits only for others that are writing, never for one that might be
  * blocked on a full tuple queue.  One that arrives late finds the files complete.
@@ -14,19 +14,19 @@
 #include "access/parallel.h"
 #include "nodes/pg_list.h"
 #include "port/atomics.h"
+#include "port/pg_bitutils.h"
 #include "storage/barrier.h"
 #include "storage/sharedfileset.h"
 #include "utils/memutils.h"
 #include "utils/wait_event.h"
 
 #include "base/bytes.h"
-#include "kernel/word_block.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/vector/expr/batch_attempt.h"
 #include "pg/vector/node/shared_source.h"
 
 #define PHASE_WRITING	0
-#define DEFAULT_PARTITION_BITS 5
+#define POOL_ENTRY		(-3)
 #define MAX_IO_BYTES	((Size) 16 << 20)
 
 typedef struct SharedRows
@@ -44,7 +44,7 @@ typedef struct BlockEntry
 {
 	uint64		offset;
 	uint64		size;
-	int64		partition;		/* or SHARED_ALL_KEYS */
+	int64		partition;		/* or SHARED_ALL_KEYS, or POOL_ENTRY */
 } BlockEntry;
 
 /* The file of one process */
@@ -53,15 +53,8 @@ typedef struct Share
 	File		file;
 	uint64		size;			/* while it is written */
 	LakeBuffer	directory;		/* BlockEntries */
+	ValuePool	pools[2];		/* for the rows, and for the copied keys */
 } Share;
-
-typedef struct PartitionWriter
-{
-	Share	   *share;
-	int			partition;
-	BlockWriter *blocks;		/* created on first use */
-	uint64		bytes;
-} PartitionWriter;
 
 typedef struct SharedSource
 {
@@ -70,6 +63,7 @@ typedef struct SharedSource
 	int			column_count;
 	int			key_count;
 	bool		copies_keys;
+	Bitmapset  *const *kept;	/* by key, if they are separate; else NULL */
 	int			bits;			/* there are 2^bits partitions */
 	SharedRows *shared;			/* NULL if no workers can be used */
 	BatchMemory memory;
@@ -151,51 +145,57 @@ read_bytes(const Share *share, uint64 offset, void *data, Size size)
 
 /* ---- writing ---- */
 
-/* A BlockSink for a PartitionWriter */
+/* A PartitionSink for a Share */
 static void
-write_block(void *arg, LakeBytes block)
+write_block(void *arg, int partition, LakeBytes block, uint32 count)
 {
-	PartitionWriter *writer = arg;
-	BlockEntry	entry = {writer->share->size, block.len, writer->partition};
+	Share	   *share = arg;
+	BlockEntry	entry = {share->size, block.len, partition};
 
-	append_bytes(writer->share, block.data, block.len);
-	buffer_append(&writer->share->directory, &entry, sizeof entry);
-	writer->bytes += block.len;
+	append_bytes(share, block.data, block.len);
+	buffer_append(&share->directory, &entry, sizeof entry);
 }
 
+static void
+write_keys(void *arg, int partition, LakeBytes block, uint32 count)
+{
+	write_block(arg, SHARED_ALL_KEYS, block, count);
+}
+
+/* Returns the base-2 logarithm of the number of partitions of each separate key. */
 static int
-column_count_of(const SharedSource *self, int selection)
+bits_per_key(const SharedSource *self)
 {
-	return selection == SHARED_ALL_KEYS ? self->key_count : self->column_count;
+	return self->bits - pg_ceil_log2_32(self->key_count);
 }
 
+/* Writes a batch.  The second writer is for the copied keys. */
 static void
-write_rows(SharedSource *self, PartitionWriter *writer, const WordColumn *columns,
-		   const uint32 *rows, uint32 count)
+write_batch(SharedSource *self, PartitionWriter **writers, const WordColumn *columns, uint32 count)
 {
-	if (writer->blocks == NULL)
-		writer->blocks = block_writer_create(lake_arena_of(self->context), self->types,
-											 column_count_of(self, writer->partition),
-											 write_block, writer);
-	block_writer_add(writer->blocks, columns, rows, count);
-}
-
-/* Writes a batch.  writers has one element per partition, and then that for the keys. */
-static void
-write_batch(SharedSource *self, PartitionWriter *writers, const WordColumn *columns, uint32 count)
-{
+	static const uint8 only_partition[VECTOR_ROWS];
 	MemoryContext caller = MemoryContextSwitchTo(self->memory.context);
 	uint64	   *hashes = palloc(count * sizeof *hashes);
-	RowPartitions rows;
+	WordColumn *kept = palloc(self->column_count * sizeof *kept);
+	uint8		partitions[VECTOR_ROWS];
 
-	word_hash_rows(self->types, columns, self->key_count, count, hashes);
 	/* hash_spill.c uses other seeds. */
-	word_partition_rows(hashes, count, 0, self->bits, &rows);
-	for (int i = 0; i < 1 << self->bits; i++)
-		write_rows(self, &writers[i], columns, rows.rows + rows.starts[i],
-				   rows.starts[i + 1] - rows.starts[i]);
+	if (self->kept == NULL)
+	{
+		word_hash_rows(self->types, columns, self->key_count, count, hashes);
+		partition_choose(hashes, count, 0, 0, self->bits, partitions);
+		partition_writer_add(writers[0], columns, partitions, count);
+	}
+	for (int key = 0; self->kept != NULL && key < self->key_count; key++)
+	{
+		for (int i = 0; i < self->column_count; i++)
+			kept[i] = bms_is_member(i, self->kept[key]) ? columns[i] : word_null_column();
+		word_hash_rows(self->types + key, columns + key, 1, count, hashes);
+		partition_choose(hashes, count, 0, key << bits_per_key(self), bits_per_key(self), partitions);
+		partition_writer_add(writers[0], kept, partitions, count);
+	}
 	if (self->copies_keys)
-		write_rows(self, &writers[1 << self->bits], columns, word_all_rows(), count);
+		partition_writer_add(writers[1], columns, only_partition, count);
 	MemoryContextSwitchTo(caller);
 }
 
@@ -204,34 +204,35 @@ write_share(SharedSource *self, BatchSource *input, SpillCounters *counters)
 {
 	Share	   *share = open_share(self, pg_atomic_fetch_add_u32(&self->shared->file_count, 1),
 								   true);
-	PartitionWriter writers[(1 << MAX_PARTITION_BITS) + 1];
-	int			partitions = 1 << self->bits;
+	LakeArena  *arena = lake_arena_of(self->context);
+	PartitionWriter *writers[] = {
+		partition_writer_create(arena, self->types, self->column_count, self->bits, write_block, share),
+		partition_writer_create(arena, self->types, self->key_count, 0, write_keys, share)
+	};
 	BatchReader reader = {&self->memory};
 	const WordColumn *columns;
 	uint64		rows = 0;
 
-	for (int i = 0; i <= partitions; i++)
-		writers[i] = (PartitionWriter) {share, i < partitions ? i : SHARED_ALL_KEYS};
 	while ((columns = batch_reader_columns(&reader, input, false, self->column_count,
 										   NULL)) != NULL)
 	{
 		write_batch(self, writers, columns, reader.count);
 		rows += reader.count;
 	}
-	for (int i = 0; i <= partitions; i++)
-	{
-		if (writers[i].blocks != NULL)
-			block_writer_flush(writers[i].blocks);
-		counters->partitions += i < partitions && writers[i].bytes > 0;
-	}
+	for (int i = 0; i < lengthof(writers); i++)
+		share->pools[i] = partition_writer_finish(writers[i], arena);
+	for (int i = 0; i < lengthof(writers); i++)
+		write_block(share, POOL_ENTRY, share->pools[i].bytes, 0);
 	pg_atomic_fetch_add_u64(&self->shared->rows, rows);
-	pg_atomic_fetch_add_u64(&self->shared->bytes, share->size - writers[partitions].bytes);
+	pg_atomic_fetch_add_u64(&self->shared->bytes, partition_writer_size(writers[0]));
 	append_bytes(share, share->directory.data, share->directory.len);
 	append_bytes(share, &share->directory.len, sizeof share->directory.len);
+	counters->partitions += Min(rows, 1 << self->bits);
 	counters->bytes += share->size;
 	close_shares(self);
 }
 
+/* Reads the directory, and the pools, which are its last entries. */
 static void
 read_directory(Share *share)
 {
@@ -242,6 +243,17 @@ read_directory(Share *share)
 	buffer_reserve(&share->directory, length);
 	read_bytes(share, end - length, share->directory.data, length);
 	share->directory.len = length;
+	for (int i = lengthof(share->pools); i-- > 0;)
+	{
+		const BlockEntry *entry;
+		uint8	   *bytes;
+
+		share->directory.len -= sizeof *entry;
+		entry = (const BlockEntry *) (share->directory.data + share->directory.len);
+		bytes = MemoryContextAlloc(GetMemoryChunkContext(share), entry->size);
+		read_bytes(share, entry->offset, bytes, entry->size);
+		share->pools[i] = (ValuePool) {{bytes, entry->size}, word_new_generation()};
+	}
 }
 
 uint64
@@ -268,8 +280,16 @@ shared_source_fill(BatchSource *source, BatchSource *input, uint64 *bytes, Spill
 bool
 shared_source_claim(BatchSource *source, int *partition)
 {
-	*partition = pg_atomic_fetch_add_u32(&((SharedSource *) source)->shared->next_partition, 1);
-	return *partition < 1 << ((SharedSource *) source)->bits;
+	SharedSource *self = (SharedSource *) source;
+
+	*partition = pg_atomic_fetch_add_u32(&self->shared->next_partition, 1);
+	return *partition < (self->kept == NULL ? 1 << self->bits : self->key_count << bits_per_key(self));
+}
+
+int
+shared_source_key_of(const BatchSource *source, int partition)
+{
+	return partition >> bits_per_key((const SharedSource *) source);
 }
 
 void
@@ -282,10 +302,13 @@ shared_source_select(BatchSource *source, int selection)
 	self->next_share = self->next_entry = 0;
 }
 
-/* Returns the next selected block, palloc'd, or NULL at the end. */
-static uint8 *
-read_block(SharedSource *self)
+/* Decodes the next selected block, palloc'd, and returns its number of rows, or 0 at the end. */
+static uint32
+read_block(SharedSource *self, WordColumn *columns)
 {
+	bool		reads_keys = self->selection == SHARED_ALL_KEYS;
+	int			column_count = reads_keys ? self->key_count : self->column_count;
+
 	for (; self->next_share < list_length(self->shares); self->next_share++, self->next_entry = 0)
 	{
 		const Share *share = list_nth(self->shares, self->next_share);
@@ -299,12 +322,14 @@ read_block(SharedSource *self)
 			if (self->selection == SHARED_ALL_ROWS ? entry->partition < 0 :
 				entry->partition != self->selection)
 				continue;
-			block = MemoryContextAllocHuge(CurrentMemoryContext, entry->size);
+			block = MemoryContextAllocHuge(CurrentMemoryContext,
+										   partition_block_space(entry->size, column_count));
 			read_bytes(share, entry->offset, block, entry->size);
-			return block;
+			return partition_block_decode(block, entry->size, &share->pools[reads_keys],
+										  column_count, columns);
 		}
 	}
-	return NULL;
+	return 0;
 }
 
 static uint32
@@ -312,17 +337,16 @@ load_rows(ColumnSource *source, uint32 limit, bool may_stop)
 {
 	SharedSource *self = (SharedSource *) source;
 	MemoryContext caller = batch_memory_begin(&self->memory);
-	int			column_count = column_count_of(self, self->selection);
-	WordColumn *columns = palloc(sizeof *columns * column_count);
-	uint8	   *block = read_block(self);
+	WordColumn *columns = palloc(sizeof *columns * self->column_count);
+	uint32		count = read_block(self, columns);
 
 	MemoryContextSwitchTo(caller);
 	source->columns = columns;
-	return block == NULL ? 0 : block_decode(block, column_count, columns);
+	return count;
 }
 
 BatchSource *
-shared_source_create(const WordType *const *types, int column_count, int key_count,
+shared_source_create(const WordType *const *types, int column_count, int key_count, int bits,
 					 bool copies_keys)
 {
 	SharedSource *self = palloc0(sizeof *self);
@@ -332,7 +356,7 @@ shared_source_create(const WordType *const *types, int column_count, int key_cou
 	self->column_count = column_count;
 	self->key_count = key_count;
 	self->copies_keys = copies_keys;
-	self->bits = DEFAULT_PARTITION_BITS;
+	self->bits = bits;
 	self->context = AllocSetContextCreate(CurrentMemoryContext, "lake shared rows",
 										  ALLOCSET_DEFAULT_SIZES);
 	batch_memory_init(&self->memory);
@@ -340,9 +364,9 @@ shared_source_create(const WordType *const *types, int column_count, int key_cou
 }
 
 void
-shared_source_set_partitions(BatchSource *source, int bits)
+shared_source_separate_keys(BatchSource *source, Bitmapset *const *kept)
 {
-	((SharedSource *) source)->bits = bits;
+	((SharedSource *) source)->kept = kept;
 }
 
 /* ---- shared memory ---- */

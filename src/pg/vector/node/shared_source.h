@@ -5,6 +5,7 @@
 #ifndef LAKE_SHARED_SOURCE_H
 #define LAKE_SHARED_SOURCE_H
 
+#include "nodes/bitmapset.h"
 #include "storage/dsm.h"
 
 #include "kernel/hash_spill.h"
@@ -15,15 +16,22 @@
 #define SHARED_ALL_KEYS (-2)	/* only the key columns */
 
 /*
- * Returns a palloc'd source for rows of column_count columns, of which the first
- * key_count determine the partition.  types is borrowed.  SHARED_ALL_KEYS is
- * available only if copies_keys is set.
+ * Returns a palloc'd source with 2^bits partitions, for rows of column_count columns, of
+ * which the first key_count determine the partition.  types is borrowed.  SHARED_ALL_KEYS
+ * is available only if copies_keys is set.
  */
 extern BatchSource *shared_source_create(const WordType *const *types, int column_count,
-										 int key_count, bool copies_keys);
+										 int key_count, int bits, bool copies_keys);
 
-/* Gives a new source 2^bits partitions instead of 32.  See MAX_PARTITION_BITS. */
-extern void shared_source_set_partitions(BatchSource *source, int bits);
+/*
+ * Makes a new source write each row once for each key, to partitions that belong to that key
+ * alone.  kept has the columns that are needed for each key, and is borrowed.  The others
+ * become NULL.
+ */
+extern void shared_source_separate_keys(BatchSource *source, Bitmapset *const *kept);
+
+/* Returns the key to which a partition belongs, if the keys are separate. */
+extern int	shared_source_key_of(const BatchSource *source, int partition);
 
 /* Is the source attached to shared memory?  If not, there are no workers. */
 extern bool shared_source_is_attached(const BatchSource *source);

@@ -136,18 +136,6 @@ vector_node_cast(PlanState *state)
 	return NULL;
 }
 
-/* Expression mutator that turns window functions into ordinary calls. */
-static Node *
-remove_windows(Node *node, void *arg)
-{
-	WindowFunc *call = (WindowFunc *) node;
-
-	if (node == NULL || !IsA(node, WindowFunc))
-		return expression_tree_mutator(node, remove_windows, arg);
-	return (Node *) makeFuncExpr(call->winfnoid, call->wintype, copyObject(call->args),
-								 call->wincollid, call->inputcollid, COERCE_EXPLICIT_CALL);
-}
-
 /*
  * EXPLAIN in PostgreSQL 18 fails on a window function outside a WindowAgg node.  Those in
  * the scan tuple's description are needed until the planner's last step, for which there
@@ -161,7 +149,8 @@ hide_window_functions(CustomScan *plan)
 	if (!contain_window_function((Node *) plan->custom_scan_tlist))
 		return;
 	caller = MemoryContextSwitchTo(GetMemoryChunkContext(plan));
-	plan->custom_scan_tlist = (List *) remove_windows((Node *) plan->custom_scan_tlist, NULL);
+	plan->custom_scan_tlist = (List *) vector_plan_remove_windows((Node *) plan->custom_scan_tlist,
+																  NULL);
 	MemoryContextSwitchTo(caller);
 }
 
@@ -207,6 +196,13 @@ vector_node_end(CustomScanState *state)
 	detach_sources(state);
 	foreach(cell, state->custom_ps)
 		ExecEndNode(lfirst(cell));
+}
+
+Var *
+vector_node_var(const VectorNode *node, int attribute)
+{
+	return makeVarFromTargetEntry(INDEX_VAR,
+								  list_nth(vector_node_plan(node)->custom_scan_tlist, attribute));
 }
 
 const WordType **
@@ -363,9 +359,7 @@ deparse(VectorNode *node, Node *expr, List *ancestors, ExplainState *es)
 char *
 vector_node_attribute_text(VectorNode *node, int attribute, List *ancestors, ExplainState *es)
 {
-	TargetEntry *entry = list_nth(vector_node_plan(node)->custom_scan_tlist, attribute);
-
-	return deparse(node, (Node *) makeVarFromTargetEntry(INDEX_VAR, entry), ancestors, es);
+	return deparse(node, (Node *) vector_node_var(node, attribute), ancestors, es);
 }
 
 void

@@ -92,6 +92,9 @@ vector_node_attribute(const VectorNode *node, int attribute)
 	return list_nth_node(TargetEntry, vector_node_plan(node)->custom_scan_tlist, attribute)->expr;
 }
 
+/* Returns a palloc'd Var that refers to that attribute. */
+extern Var *vector_node_var(const VectorNode *node, int attribute);
+
 /*
  * Returns a palloc'd array with the types of the scan tuple's first count attributes,
  * followed by word_type_plain for a column of the node's own.

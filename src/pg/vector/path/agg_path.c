@@ -1,15 +1,17 @@
 /*
  * Paths for vectorized aggregation and DISTINCT.
  *
- * We add a path wherever the statement reads a lake table.  There are two parallel plans.
+ * We add a path wherever the statement reads a lake table.  There are three parallel plans.
  * For few groups, each process computes partial aggregates, and a second node combines them.
- * For many, that would do most work twice, so the processes exchange their input instead,
- * and each computes a share of the groups.
+ * DISTINCT aggregates have partial states too, if the processes first divide their values.
+ * For many groups, two steps would do most work twice, so the processes exchange their input
+ * instead, and each computes a share of the groups.
  */
 #include "postgres.h"
 
 #include <math.h>
 
+#include "access/htup_details.h"
 #include "access/transam.h"
 #include "catalog/pg_aggregate.h"
 #include "catalog/pg_type.h"
@@ -24,10 +26,13 @@
 #include "optimizer/tlist.h"
 #include "utils/lsyscache.h"
 #include "utils/selfuncs.h"
+#include "utils/syscache.h"
 #include "utils/typcache.h"
 
 #include "kernel/accumulate.h"
+#include "kernel/partition_writer.h"
 #include "pg/util/compat.h"
+#include "pg/util/system_scan.h"
 #include "pg/vector/path/agg_path.h"
 #include "pg/vector/path/vector_path.h"
 
@@ -41,6 +46,9 @@
 
 /* With fewer groups, one process might get most of the rows. */
 #define MIN_SHARED_GROUPS	1000
+
+/* Each needs several partitions of an exchange. */
+#define MAX_SHARED_DISTINCTS 8
 
 /* For a larger LIMIT, it does not pay to compare the groups before they are sorted. */
 #define MAX_BOUND			100000
@@ -56,8 +64,10 @@ typedef struct Grouping
 	List	   *keys;			/* their expressions */
 	bool		is_grouped;
 	List	   *aggregates;
+	bool		is_partial;		/* does it return partial states? */
 	bool		combines;		/* does the input have their partial states? */
-	bool		shares_groups;	/* is the node parallel-aware? */
+	int			exchanges;		/* copies of each row that the processes
+								 * exchange */
 	double		groups;			/* expected; 0 to estimate that from the input */
 
 	/* See VECTOR_PRIVATE_BOUND. */
@@ -367,6 +377,31 @@ aggregates_cost(const Grouping *grouping, double rows)
 	return cost;
 }
 
+/*
+ * Returns the cost of exchanging a partial path's rows.  PostgreSQL charges nothing for the
+ * memory of DISTINCT aggregates, so neither can our serial path.  Instead, we deduct here
+ * the cache misses and the spilling that dividing their values avoids.
+ */
+static Cost
+exchange_cost(const Grouping *grouping, const Path *input)
+{
+	double		rows = Max(input->parent->rows, input->rows);
+	Cost		cost = vector_path_spill_cost(input, input->rows * grouping->exchanges);
+
+	foreach_ptr(const Aggref, aggregate, grouping->aggregates)
+	{
+		double		bytes = aggregate->aggdistinct == NIL ? 0 : vector_path_row_size(input) *
+			estimate_num_groups(grouping->root,
+							list_concat(get_tlist_exprs(aggregate->args, false), grouping->keys),
+							rows, NULL, NULL);
+
+		cost -= rows * vector_path_miss_cost(bytes);
+		if (bytes > get_hash_memory_limit())
+			cost -= vector_path_spill_cost(input, rows * (1 - get_hash_memory_limit() / bytes));
+	}
+	return Max(cost, 0);
+}
+
 /* Returns the number of groups that the node returns. */
 static double
 count_results(const Grouping *grouping, double groups)
@@ -396,18 +431,22 @@ create_vector_agg_path(const Grouping *grouping, Path *input)
 	bytes = groups * (vector_path_row_size(input) +
 					  sizeof(AggregateState) * list_length(grouping->aggregates));
 	startup = vector_path_input_cost(input) + aggregates_cost(grouping, input->rows) +
-		input->rows * (vector_path_key_cost(grouping->keys) + vector_path_miss_cost(bytes)) +
+		input->rows * (vector_path_key_cost(grouping->keys) +
+					   (grouping->exchanges > 0 ? 0 : vector_path_miss_cost(bytes))) +
 		groups * GROUP_COST * cpu_operator_cost;
-	if (grouping->shares_groups)
-		startup += vector_path_spill_cost(input, input->rows);
+	if (grouping->exchanges > 0)
+		startup += exchange_cost(grouping, input);
 	else if (bytes > get_hash_memory_limit())
 		startup += vector_path_spill_cost(input,
 										  input->rows * (1 - get_hash_memory_limit() / bytes));
+	/* Each partition can have rows of every group. */
+	if (grouping->exchanges > 0 && grouping->is_partial)
+		groups = Min(groups * (1 << MAX_PARTITION_BITS) / (input->parallel_workers + 1), input->rows);
 	path = vector_path_create(grouping->rel, grouping->target, &agg_methods, list_make1(input),
 							  count_results(grouping, groups), startup,
 							  startup + vector_path_expr_cost(grouping->root, grouping->having,
 															  groups));
-	path->path.parallel_aware = grouping->shares_groups;
+	path->path.parallel_aware = grouping->exchanges > 0;
 	path->custom_private = list_make5(private, grouping->aggregates, grouping->having,
 									  grouping->bound_keys, computed_keys(grouping));
 	return &path->path;
@@ -427,67 +466,103 @@ add_serial_paths(const Grouping *grouping, const RelOptInfo *input)
 	}
 }
 
-/* Returns a path that gathers the groups of all processes, or NULL if that is not possible. */
+/* Returns the partial path of an aggregation, or NULL if there is none. */
 static Path *
-gather_groups(const Grouping *grouping, const RelOptInfo *input, double processes)
+create_partial_path(const Grouping *grouping, const RelOptInfo *input)
 {
 	Path	   *path = create_vector_agg_path(grouping, linitial(input->partial_pathlist));
-	double		rows;
 
-	if (path == NULL || !path->parallel_safe)
-		return NULL;
-	rows = clamp_row_est(path->rows * processes);
-	return (Path *) create_gather_path(grouping->root, grouping->rel, path, grouping->target, NULL,
-									   &rows);
+	return path != NULL && path->parallel_safe ? path : NULL;
 }
 
-/* Adds both parallel paths.  "partial" is the first step of one, or NULL if there is none. */
+/* Adds the parallel paths.  "partial" is the first of two steps, or NULL if there is none. */
 static void
 add_parallel_paths(const Grouping *grouping, const Grouping *partial, const RelOptInfo *input)
 {
 	const Path *share = linitial(input->partial_pathlist);
 	double		processes = Max(input->cheapest_total_path->rows / share->rows, 1);
+	PlannerInfo *root = grouping->root;
 	Grouping	step = *grouping;
 	Path	   *path;
 
 	step.groups = count_groups(grouping, input->cheapest_total_path->rows);
 	step.combines = true;
-	if (partial != NULL && (path = gather_groups(partial, input, processes)) != NULL &&
-		(path = create_vector_agg_path(&step, path)) != NULL)
+	if (partial != NULL && (path = create_partial_path(partial, input)) != NULL &&
+		(path = create_vector_agg_path(&step, vector_path_gather(root, path,
+																 path->rows * processes))) != NULL)
 		vector_path_add(grouping->rel, path);
 	if (step.groups < MIN_SHARED_GROUPS || (grouping->bound > 0 && grouping->bound_clauses == NIL))
 		return;
 	step.groups /= processes;
 	step.combines = false;
-	step.shares_groups = true;
-	if ((path = gather_groups(&step, input, processes)) != NULL)
-		add_path(grouping->rel, path);
+	step.exchanges = 1;
+	if ((path = create_partial_path(&step, input)) == NULL)
+		return;
+	add_path(grouping->rel, vector_path_gather(root, path, path->rows * processes));
+
+	/*
+	 * The groups are final, so a window or an outer query can go on in the
+	 * same processes.
+	 */
+	if (!IS_OTHER_REL(grouping->rel) && grouping->rel->partial_pathlist == NIL)
+		add_partial_path(grouping->rel, path);
+}
+
+/* Can we combine the partial states of an aggregate? */
+static bool
+can_combine(const Aggref *aggregate)
+{
+	HeapTuple	tuple = system_cached_row(AGGFNOID, aggregate->aggfnoid);
+	Expr	   *arg;
+
+	if (vector_collect_kind(aggregate) != COLLECT_NONE)
+		return false;
+	if (vector_aggregate_kind(aggregate->aggfnoid) == AGGREGATE_OTHER)
+		return aggregate->aggtranstype != INTERNALOID &&
+			OidIsValid(((Form_pg_aggregate) GETSTRUCT(tuple))->aggcombinefn);
+	if (aggregate->aggdistinct == NIL)
+		return true;
+
+	/*
+	 * The exchange computes the argument even for the rows that a filter
+	 * rejects, so that must not fail.  The executor makes a filter of a CASE.
+	 */
+	arg = linitial_node(TargetEntry, aggregate->args)->expr;
+	if (IsA(arg, CaseExpr))
+		return aggregate->aggfilter == NULL && IsA(linitial_node(CaseWhen, ((CaseExpr *) arg)->args)->result, Var);
+	return aggregate->aggfilter == NULL || IsA(arg, Var);
 }
 
 /* Returns the aggregation that computes partial states, or NULL if we cannot combine them. */
 static Grouping *
-make_partial(const Grouping *grouping)
+make_partial(const Grouping *grouping, const Path *share)
 {
+	const PathTarget *input = share->pathtarget;
 	Grouping   *partial = palloc(sizeof *partial);
 	RelOptInfo *rel = fetch_upper_rel(grouping->root, UPPERREL_PARTIAL_GROUP_AGG,
 									  grouping->rel->relids);
+	List	   *returned = pull_var_clause((Node *) list_make2(grouping->target->exprs, grouping->having),
+										   PVC_INCLUDE_AGGREGATES | PVC_RECURSE_WINDOWFUNCS |
+										   PVC_INCLUDE_PLACEHOLDERS);
 	ListCell   *cell;
 
+	rel->consider_parallel = grouping->rel->consider_parallel;
 	*partial = (Grouping) {grouping->root, rel, create_empty_pathtarget(), NIL, grouping->clauses,
-						   grouping->keys, grouping->is_grouped};
-	foreach(cell, rel->reltarget->exprs)
+						   grouping->keys, grouping->is_grouped, .is_partial = true};
+	foreach(cell, input->exprs)
 	{
-		if (!IsA(lfirst(cell), Aggref))
-			add_column_to_pathtarget(partial->target, lfirst(cell),
-									 get_pathtarget_sortgroupref(rel->reltarget,
-																 foreach_current_index(cell)));
+		Index		ref = get_pathtarget_sortgroupref(input, foreach_current_index(cell));
+
+		if (get_sortgroupref_clause_noerr(ref, grouping->root->parse->groupClause) != NULL ||
+			list_member(returned, lfirst(cell)))
+			add_column_to_pathtarget(partial->target, lfirst(cell), ref);
 	}
-	foreach(cell, grouping->aggregates)
+	foreach_ptr(const Aggref, aggregate, grouping->aggregates)
 	{
-		if (vector_aggregate_kind(lfirst_node(Aggref, cell)->aggfnoid) == AGGREGATE_OTHER &&
-			lfirst_node(Aggref, cell)->aggtranstype == INTERNALOID)
+		partial->exchanges += aggregate->aggdistinct != NIL;
+		if (!can_combine(aggregate) || partial->exchanges > MAX_SHARED_DISTINCTS)
 			return NULL;
-		partial->aggregates = lappend(partial->aggregates, vector_agg_partial(lfirst(cell)));
+		partial->aggregates = lappend(partial->aggregates, vector_agg_partial(aggregate));
 		add_column_to_pathtarget(partial->target, llast(partial->aggregates), 0);
 	}
 	set_pathtarget_cost_width(grouping->root, partial->target);
@@ -525,8 +600,6 @@ add_aggregation_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output,
 		root, output, output->reltarget, (List *) extra->havingQual, compat_group_clause(root),
 		.is_grouped = root->parse->groupClause != NIL
 	};
-	bool		has_partial = (extra->flags & GROUPING_CAN_PARTIAL_AGG) != 0 &&
-		extra->partial_costs_set;
 
 	if (root->parse->groupingSets != NIL || !find_keys(&grouping, extra->targetList) ||
 		!find_aggregates(&grouping))
@@ -535,7 +608,7 @@ add_aggregation_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output,
 		find_bound(&grouping);
 	add_serial_paths(&grouping, input);
 	if (output->consider_parallel && input->partial_pathlist != NIL)
-		add_parallel_paths(&grouping, has_partial ? make_partial(&grouping) : NULL, input);
+		add_parallel_paths(&grouping, make_partial(&grouping, linitial(input->partial_pathlist)), input);
 }
 
 static void

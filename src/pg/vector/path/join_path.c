@@ -298,19 +298,30 @@ count_lookups(const JoinChoice *join, const Path *probe, double pairs)
 	return Min(probe->rows, pairs + probe->rows * FILTER_COST_FRACTION);
 }
 
+/* Only one process may have a build row if its matches matter. */
+static bool
+tracks_build_rows(const JoinChoice *join)
+{
+	return join->type == VECTOR_JOIN_RIGHT || join->type == VECTOR_JOIN_FULL ||
+		join->type == VECTOR_JOIN_RIGHT_SEMI || join->type == VECTOR_JOIN_RIGHT_ANTI;
+}
+
 /*
- * Creates a path.  If the build side is partial, the processes exchange its rows
- * and each builds the whole table, unless it exceeds memory.
+ * Creates a path.  If the build side is partial, the processes exchange its rows.  Each
+ * then builds the whole table, or else they exchange the probe side too and divide the join.
  */
 static Path *
 create_join_path(const JoinChoice *join, Path *probe, Path *build)
 {
+	bool		spills = table_bytes(join, build) > get_hash_memory_limit();
+	bool		is_divided = build->parallel_workers > 0 && join->hash_clauses != NIL &&
+		(spills || tracks_build_rows(join));
 	double		share = probe->parallel_workers > 0 ?
 		Min(probe->rows / Max(join->probe->rows, 1), 1) : 1;
 	double		pairs = count_pairs(join) * share;
 	double		lookups = count_lookups(join, probe, pairs);
 	List	   *quals = list_concat_copy(join->join_quals, join->other_quals);
-	Cost		startup = vector_path_input_cost(build) + build_cost(join, build);
+	Cost		startup = vector_path_input_cost(build) + build_cost(join, build) * (is_divided ? share : 1);
 	Cost		total = startup + vector_path_input_cost(probe) + lookups * lookup_cost(join,
 																						build) +
 	pairs * PAIR_COST * cpu_operator_cost + vector_path_expr_cost(join->root, quals, pairs);
@@ -325,9 +336,9 @@ create_join_path(const JoinChoice *join, Path *probe, Path *build)
 	if (join->hash_clauses == NIL)
 		total += floor(table_bytes(join, build) / get_hash_memory_limit()) * lookups *
 			(lookup_cost(join, build) + cpu_operator_cost);
-	if (table_bytes(join, build) > get_hash_memory_limit())
-		startup = total = total + vector_path_spill_cost(build, join->build->rows) +
-			vector_path_spill_cost(probe, lookups);
+	if (spills || is_divided)
+		startup = total = total + vector_path_spill_cost(probe, lookups) +
+			(is_divided ? 0 : vector_path_spill_cost(build, join->build->rows));
 	path = vector_path_create(join->joinrel, join->joinrel->reltarget, &join_methods,
 							  list_make2(probe, build), clamp_row_est(join->joinrel->rows * share),
 							  startup, total);
@@ -343,16 +354,17 @@ create_join_path(const JoinChoice *join, Path *probe, Path *build)
 /*
  * Returns a partial path of a relation, or NULL.  A small lake table has none of
  * its own.  But unless its version follows from the snapshot, only a parallel
- * scan lets the workers read the leader's version.
+ * scan lets the workers read the leader's version.  It also gets one if "workers" is
+ * positive, for a join whose other side has that many.
  */
 static Path *
-partial_path(PlannerInfo *root, RelOptInfo *rel)
+partial_path(PlannerInfo *root, RelOptInfo *rel, int workers)
 {
 	if (rel->partial_pathlist != NIL)
 		return linitial(rel->partial_pathlist);
 	if (IS_SIMPLE_REL(rel) && plan_is_lake_rel(rel) && rel->fdw_private != NULL &&
-		!rel->cheapest_total_path->parallel_safe)
-		return plan_partial_path(root, rel, 1);
+		(workers > 0 || !rel->cheapest_total_path->parallel_safe))
+		return plan_partial_path(root, rel, Max(workers, 1));
 	return NULL;
 }
 
@@ -373,27 +385,30 @@ add_shared_path(const JoinChoice *join, Path *probe, Path *build)
 	add_partial_path(join->joinrel, path);
 }
 
-/*
- * Adds the parallel paths.  Join types that track the matches of build rows have
- * none, because no process knows whether another has matched a row.
- */
 static void
 add_partial_paths(const JoinChoice *join)
 {
 	Path	   *probe;
 	Path	   *build;
+	int			build_workers = join->build->partial_pathlist == NIL ? 0 :
+		((Path *) linitial(join->build->partial_pathlist))->parallel_workers;
 
-	if (!join->joinrel->consider_parallel ||
-		(join->type != VECTOR_JOIN_INNER && join->type != VECTOR_JOIN_LEFT &&
-		 join->type != VECTOR_JOIN_SEMI && join->type != VECTOR_JOIN_ANTI) ||
-		(probe = partial_path(join->root, join->probe)) == NULL)
+	if (!join->joinrel->consider_parallel || (tracks_build_rows(join) && join->hash_clauses == NIL) ||
+		(probe = partial_path(join->root, join->probe, build_workers)) == NULL)
 		return;
-	if (vector_path_has_batches(probe))
+
+	/*
+	 * Probing with a small table is no substitute for a row-wise join that
+	 * builds on it.
+	 */
+	if (vector_path_has_batches(probe) && join->probe->partial_pathlist != NIL)
 		underestimate_drop_partial_joins(join->joinrel, join->probe);
 	build = get_cheapest_parallel_safe_total_inner(join->build->pathlist);
-	if (build != NULL && (vector_path_has_batches(probe) || vector_path_has_batches(build)))
+	if (build != NULL && !tracks_build_rows(join) &&
+		(vector_path_has_batches(probe) || vector_path_has_batches(build)))
 		add_partial_path(join->joinrel, create_join_path(join, probe, build));
-	build = enable_parallel_hash ? partial_path(join->root, join->build) : NULL;
+	build = enable_parallel_hash ? partial_path(join->root, join->build,
+												tracks_build_rows(join) ? probe->parallel_workers : 0) : NULL;
 	if (build != NULL && (vector_path_has_batches(probe) || vector_path_has_batches(build)))
 		add_shared_path(join, probe, build);
 }

@@ -320,13 +320,10 @@ static void
 add_parallel_steps(const GroupingSets *query, Path *input)
 {
 	Path	   *path = aggregate_set(query, input, query->all_keys, query->states, false);
-	double		rows;
 
-	if (path == NULL || !path->parallel_safe)
-		return;
-	rows = path->rows * (path->parallel_workers + 1);
-	add_steps(query, (Path *) create_gather_path(query->root, query->rel, path, path->pathtarget,
-												 NULL, &rows), true, false);
+	if (path != NULL && path->parallel_safe)
+		add_steps(query, vector_path_gather(query->root, path, path->rows * (path->parallel_workers + 1)),
+				  true, false);
 }
 
 void

@@ -91,6 +91,12 @@ key_expr(const List *key, const Path *input)
 	return list_nth(input->pathtarget->exprs, list_nth_oid(key, ORDER_KEY_COLUMN));
 }
 
+static bool
+exceeds_memory(const Path *input)
+{
+	return input->rows * vector_path_row_size(input) > work_mem * 1024.0;
+}
+
 Path *
 vector_sort_path_create(PlannerInfo *root, RelOptInfo *rel, Path *input, List *pathkeys)
 {
@@ -111,7 +117,7 @@ vector_sort_path_create(PlannerInfo *root, RelOptInfo *rel, Path *input, List *p
 	if (!get_typbyval(exprType(key_expr(linitial(keys), input))))
 		factor += COMPARISON_COST * log2(Max(input->rows, 2));
 	cost = vector_path_input_cost(input) + input->rows * factor * cpu_operator_cost;
-	if (input->rows * vector_path_row_size(input) > work_mem * 1024.0)
+	if (exceeds_memory(input))
 		cost += vector_path_spill_cost(input, input->rows);
 	path = vector_path_create(rel, input->pathtarget, &sort_methods, list_make1(input),
 							  input->rows, cost, cost);
@@ -123,16 +129,13 @@ vector_sort_path_create(PlannerInfo *root, RelOptInfo *rel, Path *input, List *p
 	return &path->path;
 }
 
-void
-vector_sort_path_set_bound(PlannerInfo *root, Path *sort, int group_count, int64 bound,
-						   bool is_dense)
+/* Returns the equality operators of a sort's first keys, or NIL if one is not hashable. */
+static List *
+group_operators(const CustomPath *path, int group_count)
 {
-	CustomPath *path = castNode(CustomPath, sort);
 	List	   *keys = linitial(path->custom_private);
 	List	   *operators = NIL;
 
-	if (bound < 1 || bound > MAX_BOUND || group_count >= list_length(keys))
-		return;
 	for (int i = 0; i < group_count; i++)
 	{
 		const List *key = list_nth(keys, i);
@@ -141,10 +144,41 @@ vector_sort_path_set_bound(PlannerInfo *root, Path *sort, int group_count, int64
 
 		if (!OidIsValid(equal) ||
 			!op_hashjoinable(equal, exprType(key_expr(key, linitial(path->custom_paths)))))
-			return;
+			return NIL;
 		operators = lappend_oid(operators, equal);
 	}
-	path->custom_private = list_make4(keys, makeInteger(bound), makeBoolean(is_dense), operators);
+	return operators;
+}
+
+void
+vector_sort_path_set_bound(PlannerInfo *root, Path *sort, int group_count, int64 bound,
+						   bool is_dense)
+{
+	CustomPath *path = castNode(CustomPath, sort);
+	List	   *keys = linitial(path->custom_private);
+	List	   *operators;
+
+	if (bound >= 1 && bound <= MAX_BOUND && group_count < list_length(keys) &&
+		list_length(operators = group_operators(path, group_count)) == group_count)
+		path->custom_private = list_make4(keys, makeInteger(bound), makeBoolean(is_dense), operators);
+}
+
+Path *
+vector_sort_path_create_shared(PlannerInfo *root, RelOptInfo *rel, Path *input, List *pathkeys,
+							   int group_count)
+{
+	CustomPath *path = (CustomPath *) vector_sort_path_create(root, rel, input, pathkeys);
+
+	if (path == NULL || (lfourth(path->custom_private) = group_operators(path, group_count)) == NIL)
+		return NULL;
+	path->path.parallel_aware = true;
+	/* The exchange takes the place of spilling. */
+	if (!exceeds_memory(input))
+	{
+		path->path.startup_cost += vector_path_spill_cost(input, input->rows);
+		path->path.total_cost += vector_path_spill_cost(input, input->rows);
+	}
+	return &path->path;
 }
 
 /*

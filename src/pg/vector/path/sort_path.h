@@ -28,4 +28,12 @@ extern void vector_sort_path_set_bound(PlannerInfo *root, Path *sort, int group_
 extern void vector_sort_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
 								  RelOptInfo *output);
 
+/*
+ * Like vector_sort_path_create() for a partial path, but each process gets all rows of some of
+ * the groups that the first group_count keys form.  The path claims the order of pathkeys,
+ * which holds only within a group.
+ */
+extern Path *vector_sort_path_create_shared(PlannerInfo *root, RelOptInfo *rel, Path *input,
+											List *pathkeys, int group_count);
+
 #endif							/* LAKE_SORT_PATH_H */

@@ -24,7 +24,6 @@
 #include "utils/lsyscache.h"
 
 #include "pg/config/guc.h"
-#include "pg/planner/cost.h"
 #include "pg/planner/rel_info.h"
 #include "pg/util/compat.h"
 #include "pg/vector/path/vector_path.h"
@@ -45,6 +44,15 @@
  * factor of add_path().
  */
 #define UNDERESTIMATE_RISK 0.02
+
+/*
+ * On the scale of our other costs, parallel_tuple_cost is about four times what a row adds to
+ * the elapsed time: the leader's own rows bypass the queue, and the workers do half the work.
+ */
+#define GATHER_ROW_FRACTION 0.25
+
+/* Partitioning a row and reading it back, apart from I/O; a multiple of cpu_operator_cost */
+#define SPILL_ROW_COST 1.5
 
 /* A hash table of this size no longer fits in any cache. */
 #define UNCACHED_BYTES (16.0 * 1024 * 1024)
@@ -271,7 +279,7 @@ vector_path_row_size(const Path *path)
 Cost
 vector_path_spill_cost(const Path *path, double rows)
 {
-	return rows * (cpu_tuple_cost + seq_page_cost * vector_path_row_size(path) / BLCKSZ);
+	return rows * (SPILL_ROW_COST * cpu_operator_cost + seq_page_cost * path->pathtarget->width / BLCKSZ);
 }
 
 /* ---- paths and plans ---- */
@@ -325,6 +333,17 @@ vector_path_add_last_partial(RelOptInfo *rel, Path *path)
 		vector_path_input_cost(path) < vector_path_input_cost(linitial(rel->partial_pathlist)))
 		rel->partial_pathlist = NIL;
 	add_partial_path(rel, path);
+}
+
+Path *
+vector_path_gather(PlannerInfo *root, Path *partial, double rows)
+{
+	Path	   *path;
+
+	rows = clamp_row_est(rows);
+	path = (Path *) create_gather_path(root, partial->parent, partial, partial->pathtarget, NULL, &rows);
+	path->total_cost -= rows * parallel_tuple_cost * (1 - GATHER_ROW_FRACTION);
+	return path;
 }
 
 CustomScan *
@@ -393,13 +412,6 @@ vector_path_order_quals(PlannerInfo *root, const List *quals)
 	return result;
 }
 
-/*
- * Workers use CPU time to start, and repeat some of each other's work.  A vectorized query
- * that takes less than about 0.2 s gains too little for that, so each Gather costs this
- * many times parallel_setup_cost.  A power of two lets us restore the setting exactly.
- */
-#define GATHER_FACTOR 16.0
-
 #define FEW_SUBPLAN_CALLS 10000
 
 /*
@@ -432,6 +444,4 @@ vector_path_note_relation(PlannerInfo *root, const RelOptInfo *rel)
 	if (lake_enable_vectorized && root->parse->hasSubLinks && !IS_OTHER_REL(rel) &&
 		(plan_reads_lake || plan_is_lake_rel(rel)))
 		prefer_hashed_subplans((Node *) root->parse->jointree, NULL);
-	if (lake_enable_vectorized && plan_reads_lake && plan_is_lake_rel(rel))
-		cost_scale_gather(GATHER_FACTOR);
 }

@@ -86,6 +86,9 @@ extern CustomPath *vector_path_create(RelOptInfo *rel, PathTarget *target,
 									  const CustomPathMethods *methods, List *inputs,
 									  double rows, Cost startup, Cost total);
 
+/* Returns a Gather path on a partial vector path, whose processes return this many rows in all. */
+extern Path *vector_path_gather(PlannerInfo *root, Path *partial, double rows);
+
 /*
  * Creates the plan of a vector node.  columns becomes custom_scan_tlist, and
  * "private" the members of custom_private from VECTOR_PRIVATE_MODE on.
@@ -96,7 +99,7 @@ extern CustomScan *vector_path_create_plan(PlannerInfo *root, const CustomPath *
 /* Returns quals in the order in which PostgreSQL would evaluate them, palloc'd. */
 extern List *vector_path_order_quals(PlannerInfo *root, const List *quals);
 
-/* Adjusts the costs of Gather nodes and subplans.  Call this after plan_note_relation(). */
+/* Adjusts the costs of subplans.  Call this after plan_note_relation(). */
 extern void vector_path_note_relation(PlannerInfo *root, const RelOptInfo *rel);
 
 #endif							/* LAKE_VECTOR_PATH_H */

@@ -7,6 +7,8 @@
  * A condition such as rank() <= 3 in the query above may have become a run condition, and
  * been removed there.  Once false, it stays so for the rest of the partition, so our last
  * node simply applies all run conditions as a filter.
+ *
+ * In a parallel plan, each sort gives whole partitions of its window to each process.
  */
 #include "postgres.h"
 
@@ -17,9 +19,11 @@
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
+#include "optimizer/pathnode.h"
 #include "optimizer/paths.h"
 #include "optimizer/tlist.h"
 #include "utils/fmgroids.h"
+#include "utils/selfuncs.h"
 #include "utils/syscache.h"
 
 #include "pg/util/compat.h"
@@ -32,6 +36,9 @@
 /* In multiples of cpu_operator_cost, for each row, and again for each function */
 #define WINDOW_ROW_COST 0.4
 
+/* With fewer partitions, one process might get most of the rows. */
+#define MIN_SHARED_PARTITIONS 4
+
 /* One window of the query */
 typedef struct Window
 {
@@ -41,6 +48,9 @@ typedef struct Window
 	List	   *functions;		/* WindowFuncs */
 	List	   *conditions;		/* its own run conditions */
 	bool		may_skip_rows;	/* does any window have a run condition? */
+	bool		is_parallel;
+	int			shared_keys;	/* by which the input is divided; 0 if it is
+								 * not */
 } Window;
 
 /* Indexes of the items in CustomPath.custom_private */
@@ -368,6 +378,22 @@ create_vector_window_path(const Window *window, RelOptInfo *rel, Path *input, Li
 	return &path->path;
 }
 
+/* Returns a path that sorts the input of a window, or NULL. */
+static Path *
+sort_input(Window *window, RelOptInfo *rel, Path *input, List *pathkeys, int partition_keys)
+{
+	PlannerInfo *root = window->root;
+	List	   *exprs = get_sortgrouplist_exprs(window->clause->partitionClause, root->processed_tlist);
+
+	if (!window->is_parallel)
+		return vector_sort_path_create(root, rel, input, pathkeys);
+	if (partition_keys == 0 ||
+		estimate_num_groups(root, exprs, input->rows, NULL, NULL) < MIN_SHARED_PARTITIONS)
+		return NULL;
+	window->shared_keys = partition_keys;
+	return vector_sort_path_create_shared(root, rel, input, pathkeys, partition_keys);
+}
+
 /* Returns a path that computes one window over input, or NULL if it cannot be sorted. */
 static Path *
 add_window(Window *window, RelOptInfo *rel, Path *input)
@@ -378,7 +404,10 @@ add_window(Window *window, RelOptInfo *rel, Path *input)
 														 list_concat_copy(clause->partitionClause,
 																		  clause->orderClause),
 														 root->processed_tlist);
-	bool		needs_sort = !pathkeys_contained_in(pathkeys, input->pathkeys);
+	int			partition_keys = list_length(make_pathkeys_for_sortclauses(root, clause->partitionClause,
+																		   root->processed_tlist));
+	bool		needs_sort = !pathkeys_contained_in(pathkeys, input->pathkeys) ||
+		(window->is_parallel && (window->shared_keys == 0 || window->shared_keys > partition_keys));
 	List	   *private;
 	ListCell   *cell;
 
@@ -391,7 +420,7 @@ add_window(Window *window, RelOptInfo *rel, Path *input)
 			window->functions = list_append_unique(window->functions, lfirst(cell));
 	}
 	if (!vector_sort_can_read(root, input) ||
-		(needs_sort && (input = vector_sort_path_create(root, rel, input, pathkeys)) == NULL))
+		(needs_sort && (input = sort_input(window, rel, input, pathkeys, partition_keys)) == NULL))
 		return NULL;
 	private = plan_private_for(window, input);
 	if (private == NIL)
@@ -417,29 +446,74 @@ find_windows(const Path *path)
 	return result;
 }
 
+/* Returns a path that computes all windows over a path, or NULL. */
+static Path *
+add_windows(PlannerInfo *root, const List *models, RelOptInfo *rel, Path *path, bool is_parallel)
+{
+	Window		window = {root, .is_parallel = is_parallel};
+	ListCell   *cell;
+
+	foreach(cell, models)
+		window.may_skip_rows |= compat_run_conditions(lfirst(cell)) != NIL;
+	foreach(cell, models)
+	{
+		window.model = lfirst(cell);
+		window.clause = window.model->winclause;
+		window.functions = NIL;
+		window.conditions = compat_run_conditions(window.model);
+		if ((path = add_window(&window, rel, path)) == NULL)
+			return NULL;
+	}
+	return path;
+}
+
+/*
+ * PostgreSQL keeps window functions out of workers, lest each compute other results for the
+ * same row.  In a partial path, only one process gets that row.
+ */
+static bool
+are_parallel_safe(PlannerInfo *root, const List *models)
+{
+	foreach_ptr(const WindowAggPath, model, models)
+	{
+		List	   *exprs = list_make5(model->path.pathtarget->exprs, model->qual,
+									   compat_run_conditions(model), model->winclause->startOffset,
+									   model->winclause->endOffset);
+		List	   *filters = NIL;
+
+		if (!is_parallel_safe(root, vector_plan_remove_windows((Node *) exprs, &filters)) ||
+			!is_parallel_safe(root, (Node *) filters))
+			return false;
+	}
+	return true;
+}
+
 void
 vector_window_add_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 {
-	bool		may_skip_rows = false;
 	List	   *models;
 	Path	   *path;
-	ListCell   *cell;
 
 	if (!vector_path_is_enabled(root) || output->pathlist == NIL ||
 		!IsA(linitial(output->pathlist), WindowAggPath) || !vector_rel_is_eligible(input))
 		return;
 	models = find_windows(linitial(output->pathlist));
-	foreach(cell, models)
-		may_skip_rows |= compat_run_conditions(lfirst(cell)) != NIL;
-	path = vector_path_input(input);
-	foreach(cell, models)
-	{
-		const WindowAggPath *model = lfirst(cell);
-		Window		window = {root, model, model->winclause, NIL, compat_run_conditions(model),
-		may_skip_rows};
+	if ((path = add_windows(root, models, output, vector_path_input(input), false)) == NULL)
+		return;
 
-		if ((path = add_window(&window, output, path)) == NULL)
-			return;
+	/* Adding a path can free the models. */
+	if (input->consider_parallel && input->partial_pathlist != NIL && are_parallel_safe(root, models))
+	{
+		Path	   *partial;
+
+		output->consider_parallel = true;
+		partial = add_windows(root, models, output, linitial(input->partial_pathlist), true);
+		if (partial != NULL && partial->parallel_safe)
+		{
+			partial->pathkeys = NIL;
+			add_path(output, vector_path_gather(root, partial, path->rows));
+			add_partial_path(output, partial);
+		}
 	}
 	vector_path_add(output, path);
 }

@@ -22,6 +22,8 @@ typedef enum OrderKeyItem
  *
  * A sort with a bound N may omit a row if N others of its group precede it on the first
  * key after those of the group.  If the bound is dense, they must all differ in that key.
+ *
+ * A parallel-aware sort returns whole groups, each in order, but the groups in no order.
  */
 typedef enum SortPrivate
 {

@@ -1,11 +1,14 @@
 /*
- * The aggregate functions that have kernels, and those that collect their rows.
+ * The aggregate functions that have kernels, those that collect their rows, and
+ * window functions as ordinary calls.
  */
 #include "postgres.h"
 
 #include "access/transam.h"
 #include "catalog/pg_aggregate.h"
 #include "catalog/pg_type.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
 #include "optimizer/tlist.h"
 #include "utils/array.h"
 #include "utils/fmgroids.h"
@@ -142,4 +145,17 @@ vector_collect_kind(const Aggref *aggref)
 		(aggref->aggdistinct != NIL || aggref->aggtranstype == XMLOID ||
 		 (aggref->aggtranstype == INTERNALOID && aggref->aggtype != INTERVALOID)) ?
 		COLLECT_TRANSITION : COLLECT_NONE;
+}
+
+Node *
+vector_plan_remove_windows(Node *node, void *filters)
+{
+	WindowFunc *call = (WindowFunc *) node;
+
+	if (node == NULL || !IsA(node, WindowFunc))
+		return expression_tree_mutator(node, vector_plan_remove_windows, filters);
+	if (filters != NULL)
+		*(List **) filters = lappend(*(List **) filters, call->aggfilter);
+	return (Node *) makeFuncExpr(call->winfnoid, call->wintype, copyObject(call->args),
+								 call->wincollid, call->inputcollid, COERCE_EXPLICIT_CALL);
 }

@@ -132,4 +132,10 @@ typedef enum CollectKind
 
 extern CollectKind vector_collect_kind(const Aggref *aggref);
 
+/*
+ * Expression mutator that turns window functions into ordinary calls.  Their FILTER conditions
+ * are appended to the List to which "filters" points, unless it is NULL.
+ */
+extern Node *vector_plan_remove_windows(Node *node, void *filters);
+
 #endif							/* LAKE_VECTOR_PLAN_H */

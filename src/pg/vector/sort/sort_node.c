@@ -4,6 +4,9 @@
  * Rows are collected until work_mem is used up, and are then sorted and written to a
  * temporary file as a run.  If there are too many runs to merge at once, further passes
  * merge them into longer ones.
+ *
+ * A parallel-aware sort exchanges its input with the other processes, and then sorts and
+ * returns each partition that it claims.
  */
 #include "postgres.h"
 
@@ -13,6 +16,7 @@
 #include "kernel/sort/radix_sort.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/vector/node/exchange.h"
 #include "pg/vector/node/plan_source.h"
 #include "pg/vector/plan/sort_plan.h"
 #include "pg/vector/sort/group_bound.h"
@@ -39,7 +43,9 @@ typedef struct RunFile
 typedef struct VectorSort
 {
 	VectorNode	node;
-	BatchSource *input;
+	BatchSource *plan_input;
+	Exchange   *exchange;		/* NULL unless the node is parallel-aware */
+	BatchSource *input;			/* plan_input, or a claimed partition */
 	BatchReader reader;
 	int			width;
 	const WordType **types;		/* with one more, for group numbers */
@@ -307,7 +313,6 @@ read_input(VectorSort *sort)
 	}
 	while (read_batch(sort))
 		spill_if_full(sort, limit);
-	batch_memory_release(&sort->node.memory);
 	end_input(sort);
 }
 
@@ -322,15 +327,28 @@ free_rows(VectorSort *sort)
 	sort->first = sort->end = sort->order_count = 0;
 }
 
-static uint32
-sort_next(BatchSource *source, uint32 limit, bool may_stop)
+/* Reads the input, or the next partition of it.  Returns false if there is none. */
+static bool
+next_input(VectorSort *sort)
 {
-	VectorSort *sort = vector_node_of(VectorSort, source);
-
 	if (sort->is_done)
-		return 0;
-	if (sort->buffer_context == NULL)
-		read_input(sort);
+		return false;
+	if (!exchange_is_active(sort->exchange))
+		sort->input = sort->plan_input;
+	else if (exchange_next(sort->exchange))
+		sort->input = sort->exchange->claimed;
+	else
+		return false;
+	read_input(sort);
+	if (sort->input == sort->plan_input)
+		batch_memory_release(&sort->node.memory);
+	return true;
+}
+
+/* Advances to the next batch of the rows that have been read, and frees them at their end. */
+static uint32
+next_sorted(VectorSort *sort, uint32 limit)
+{
 	if (sort->end == sort->order_count && sort->file != NULL)
 	{
 		run_merge_next(sort->merge, &sort->buffer);
@@ -338,12 +356,25 @@ sort_next(BatchSource *source, uint32 limit, bool may_stop)
 	}
 	sort->first = sort->end;
 	sort->end = Min(sort->first + limit, sort->order_count);
-	sort->is_done = sort->first == sort->end;
-	if (sort->is_done && sort->file != NULL)
+	if (sort->first < sort->end)
+		return sort->end - sort->first;
+	if (sort->file != NULL)
 		block_store_discard(sort->file->store);
-	if (sort->is_done)
-		free_rows(sort);
-	return sort->end - sort->first;
+	free_rows(sort);
+	sort->is_done = sort->input == sort->plan_input;
+	return 0;
+}
+
+static uint32
+sort_next(BatchSource *source, uint32 limit, bool may_stop)
+{
+	VectorSort *sort = vector_node_of(VectorSort, source);
+	uint32		count = 0;
+
+	while (count == 0 && (sort->buffer_context != NULL || next_input(sort)))
+		count = next_sorted(sort, limit);
+	sort->is_done = count == 0;
+	return count;
 }
 
 static WordColumn
@@ -396,10 +427,11 @@ sort_begin(CustomScanState *state, EState *estate, int eflags)
 	VectorSort *sort = (VectorSort *) state;
 	const List *private = vector_node_plan(&sort->node)->custom_private;
 	const List *operators = list_nth(private, SORT_PRIVATE_GROUP_OPERATORS);
+	List	   *group_keys = NIL;
 
 	vector_node_begin(&sort->node, eflags);
 	sort->node.source = (BatchSource) {sort_next, sort_fetch};
-	sort->input = plan_source_create(&sort->node, 0);
+	sort->plan_input = plan_source_create(&sort->node, 0);
 	sort->reader.memory = &sort->node.memory;
 	sort->memory = (Size) work_mem * 1024;
 	sort->width = list_length(vector_node_plan(&sort->node)->custom_scan_tlist);
@@ -407,14 +439,21 @@ sort_begin(CustomScanState *state, EState *estate, int eflags)
 	sort->keys = order_keys_create(&sort->node, list_nth(private, SORT_PRIVATE_KEYS));
 	sort->key_count = list_length(list_nth(private, SORT_PRIVATE_KEYS));
 	sort->group_key_count = list_length(operators);
-	if (sort->keys[sort->group_key_count].kind <= ORDER_DECIMAL)
+	if (sort->group_key_count < sort->key_count &&
+		sort->keys[sort->group_key_count].kind <= ORDER_DECIMAL)
 		sort->bound_size = intVal(list_nth(private, SORT_PRIVATE_BOUND));
 	sort->is_dense = boolVal(list_nth(private, SORT_PRIVATE_IS_DENSE));
 	sort->group_types = palloc_array(const WordType *, sort->group_key_count);
 	for (int i = 0; i < sort->group_key_count; i++)
+	{
+		group_keys = lappend(group_keys, vector_node_var(&sort->node, sort->keys[i].column));
 		sort->group_types[i] = &vector_type_create_key(sort->keys[i].type->base,
 													   list_nth_oid(operators, i),
 													   sort->keys[i].support.ssup_collation)->words;
+	}
+	if (state->ss.ps.plan->parallel_aware)
+		sort->exchange = exchange_create(&sort->node, sort->plan_input, sort->width, group_keys,
+										 sort->group_types);
 	sort->context = AllocSetContextCreate(CurrentMemoryContext, "lake sort", ALLOCSET_SMALL_SIZES);
 }
 
@@ -426,7 +465,8 @@ sort_rescan(CustomScanState *state)
 	free_rows(sort);
 	sort->is_done = false;
 	batch_reader_rewind(&sort->reader);
-	batch_source_rewind(sort->input);
+	batch_source_rewind(sort->plan_input);
+	exchange_rewind(sort->exchange);
 	vector_node_rescan(&sort->node);
 }
 
