@@ -56,6 +56,19 @@ CREATE FUNCTION unsafe(int) RETURNS bool LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RE
 ALTER TABLE t ADD CHECK (unsafe(k));
 SELECT shape('INSERT INTO t TABLE source');
 ROLLBACK;
+-- A volatile function sees the rows that have been inserted so far.
+CREATE TABLE seen (k int) USING iceberg;
+CREATE FUNCTION is_new(int) RETURNS bool LANGUAGE plpgsql PARALLEL SAFE AS
+    'BEGIN RETURN NOT EXISTS (SELECT FROM seen WHERE k = $1); END';
+INSERT INTO seen SELECT k FROM heap WHERE id < 20 AND is_new(k);
+SELECT count(*) FROM seen;
+-- No label reveals what a domain calls.  This one starts a subtransaction.
+CREATE FUNCTION is_integer(text) RETURNS bool LANGUAGE plpgsql IMMUTABLE AS
+    'BEGIN RETURN $1::int IS NOT NULL; EXCEPTION WHEN others THEN RETURN false; END';
+CREATE DOMAIN digits AS text CHECK (is_integer(VALUE));
+CREATE TYPE wrapped AS (v digits[]);
+INSERT INTO seen SELECT k FROM heap WHERE id < 20 AND format('({%s})', id)::wrapped IS NOT NULL;
+SELECT count(*) FROM seen;
 SET max_parallel_workers_per_gather = 0;
 SELECT shape('INSERT INTO t TABLE source');
 SELECT shape('INSERT INTO t TABLE heap');
@@ -119,6 +132,10 @@ CREATE FUNCTION undone_rows(bigint) RETURNS bigint LANGUAGE plpgsql STABLE PARAL
 BEGIN;
 INSERT INTO undone (id) VALUES (1);
 SELECT undone_rows(id) FROM source WHERE id = 7;
+INSERT INTO x (id) SELECT -10 - undone_rows(id) FROM source WHERE id = 7;
+SELECT id FROM x WHERE id <= -10;
+CREATE DOMAIN after_insert AS bigint CHECK (undone_rows(VALUE) = 1);
+SELECT format('{%s}', id)::after_insert[] FROM source WHERE id = 7;
 ROLLBACK;
 
 -- ---- constraints ----

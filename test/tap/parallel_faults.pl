@@ -56,6 +56,15 @@ foreach my $command ('INSERT INTO t TABLE heap;', "COPY t FROM '$csv';", $compac
 	is(rows_and_files(), $before, "$name: none of them leaves a row or a file");
 }
 
+# One process fails on the first row after the other has written the rest.
+do_sql($other, q{CREATE FUNCTION fail_late(int) RETURNS int LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE AS $$ BEGIN
+	IF $1 = 1 THEN PERFORM pg_advisory_xact_lock(1); RAISE 'bad row'; END IF; RETURN $1; END $$; SELECT pg_advisory_lock(1);});
+send_sql($session, 'BEGIN; SET LOCAL parallel_leader_participation = on; INSERT INTO t SELECT fail_late(id), v FROM heap; ROLLBACK;');
+wait_until($node, "EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'advisory') AND
+	EXISTS (SELECT FROM pg_stat_activity WHERE wait_event IN ('Extension', 'ExecuteGather') AND query ~ '^INSERT')");
+like(resume(), qr/bad row/, 'one process fails when the other has finished');
+is(rows_and_files(), $before, 'which leaves no file');
+
 # The worker's files are safe while the leader's transaction runs, and are orphans once it has crashed.
 my $orphans = "SELECT count(*) > 0 FROM lake.remove_orphan_files('t', dry_run => false); SELECT FROM lake.process_deletions();";
 do_sql($session, 'BEGIN; INSERT INTO t TABLE heap;');

@@ -299,12 +299,12 @@ write_rows(Refresh *refresh)
 		refresh->writer.tiering_attnum = get_attnum(mirror->target, refresh->boundary.column);
 
 	/*
-	 * Workers cannot hold back late rows.  A rejected row is queued in
-	 * parallel mode, when no transaction ID can be assigned.
+	 * Workers cannot hold back late rows, and would not know that they must
+	 * not run a less privileged caller's functions.  A rejected row is queued
+	 * in parallel mode, when no transaction ID can be assigned.
 	 */
 	refresh->writer.admits_workers = (refresh->copies_all || refresh->state.stale != NIL) &&
-		refresh->writer.tiering_attnum == InvalidAttrNumber &&
-		!identity_is_borrowing();
+		refresh->writer.tiering_attnum == InvalidAttrNumber && !identity_is_borrowing();
 	if (refresh->writer.admits_workers)
 		(void) GetCurrentTransactionId();
 	injection_point("mirror-refresh");

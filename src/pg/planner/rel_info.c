@@ -72,7 +72,9 @@ bool
 lakeIsForeignScanParallelSafe(PlannerInfo *root, RelOptInfo *rel,
 							  RangeTblEntry *rte)
 {
-	return !pending_scan_is_serial(rte->relid);
+	while (root->parent_root != NULL)
+		root = root->parent_root;
+	return root->parse->commandType == CMD_INSERT ? !pending_scan_is_serial(rte->relid) : !pending_has_used_log();
 }
 
 /*

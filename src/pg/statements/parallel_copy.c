@@ -14,7 +14,6 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/pg_authid.h"
-#include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "commands/progress.h"
 #include "mb/pg_wchar.h"
@@ -151,28 +150,31 @@ load_share(CopyLoad *load, SharedCopy *shared, SharedWrite *write)
 	shared_insert_finish(write, load->inserter, total);
 }
 
+/* Returns a descriptor, or -1 with errno set. */
 static int
 open_file(const char *path, struct stat *status)
 {
 	int			file = OpenTransientFile(path, O_RDONLY | PG_BINARY);
 
-	if (file < 0 || fstat(file, status) < 0)
+	if (file >= 0 && fstat(file, status) < 0)
 		ereport(ERROR,
 				errcode_for_file_access(),
-				errmsg("could not open file \"%s\" for reading: %m", path));
+				errmsg("could not stat file \"%s\": %m", path));
 	return file;
 }
 
 static void
 end_load(CopyLoad *load)
 {
-	EndCopyFrom(load->parser);
-	CloseTransientFile(load->file);
+	if (load->parser != NULL)
+		EndCopyFrom(load->parser);
+	if (load->file >= 0)
+		CloseTransientFile(load->file);
 	FreeExecutorState(load->estate);
 	table_close(load->rel, NoLock);
 }
 
-/* The main function of a worker.  It leaves the file to the others if it has been replaced. */
+/* The main function of a worker.  It leaves the file to the others if it has been moved or replaced. */
 void
 lakefdw_copy_worker(dsm_segment *segment, shm_toc *toc)
 {
@@ -185,9 +187,11 @@ lakefdw_copy_worker(dsm_segment *segment, shm_toc *toc)
 	load.file = open_file(strVal(linitial(clauses)), &status);
 	load.parser = BeginCopyFrom(NULL, load.rel, NULL, NULL, false, read_chunk, lsecond(clauses), lthird(clauses));
 	pgstat_progress_end_command();
-	load.inserter = shared_insert_attach(write.shared);
-	if (status.st_dev == shared->status.st_dev && status.st_ino == shared->status.st_ino)
+	if (load.file >= 0 && status.st_dev == shared->status.st_dev && status.st_ino == shared->status.st_ino)
+	{
+		load.inserter = shared_insert_attach(write.shared);
 		load_share(&load, shared, write.shared);
+	}
 	end_load(&load);
 }
 
@@ -214,7 +218,7 @@ load_in_parallel(CopyLoad *load, const CopyStmt *statement, const struct stat *s
 	shared->status = *status;
 	shared->relid = RelationGetRelid(load->rel);
 	strcpy(shared->clauses, clauses);
-	LaunchParallelWorkers(write.context);
+	parallel_write_launch(&write);
 	ereport(DEBUG1, errmsg_internal("COPY uses %d parallel workers", write.context->nworkers_launched));
 	load_share(load, shared, write.shared);
 	WaitForParallelWorkersToFinish(write.context);
@@ -268,56 +272,40 @@ has_plain_options(const CopyStmt *statement)
 	return statement->whereClause == NULL;
 }
 
-/* The input function of another type might check a domain's constraints, which can call anything. */
-static bool
-has_safe_columns(Relation rel, const CopyStmt *statement)
-{
-	List	   *listed = CopyGetAttnums(rel->rd_att, rel, statement->attlist);
-	List	   *defaults = NIL;
-
-	for (int i = 0; i < rel->rd_att->natts; i++)
-	{
-		Form_pg_attribute column = TupleDescAttr(rel->rd_att, i);
-
-		if (column->attisdropped)
-			continue;
-		if (column->atttypid >= FirstGenbkiObjectId && !type_is_enum(column->atttypid))
-			return false;
-		if (!list_member_int(listed, i + 1))
-			defaults = lappend(defaults, build_column_default(rel, i + 1));
-	}
-	return shared_insert_hazard(defaults) == PROPARALLEL_SAFE;
-}
-
 static bool
 is_eligible(Relation rel, const CopyStmt *statement)
 {
 	Oid			relid = RelationGetRelid(rel);
-	char		hazard;
+	List	   *listed;
+	List	   *defaults = NIL;
 
-	return is_lake_foreign_table(relid) && !replica_table.is_replica(relid) &&
-		pg_class_aclcheck(relid, GetUserId(), ACL_INSERT) == ACLCHECK_OK &&
-		lakeIsForeignRelUpdatable(rel) != 0 &&
-		shared_insert_is_possible(rel, &hazard) && hazard == PROPARALLEL_SAFE &&
-		has_safe_columns(rel, statement);
+	if (!is_lake_foreign_table(relid) || replica_table.is_replica(relid) ||
+		pg_class_aclcheck(relid, GetUserId(), ACL_INSERT) != ACLCHECK_OK ||
+		lakeIsForeignRelUpdatable(rel) == 0 || !shared_insert_is_possible(rel))
+		return false;
+	listed = CopyGetAttnums(rel->rd_att, rel, statement->attlist);
+	for (int i = 0; i < rel->rd_att->natts; i++)
+	{
+		if (!TupleDescAttr(rel->rd_att, i)->attisdropped && !list_member_int(listed, i + 1))
+			defaults = lappend(defaults, build_column_default(rel, i + 1));
+	}
+	return shared_insert_admits_table(rel, defaults);
 }
 
-/* Lets other extensions audit or refuse the command. */
-static void
-check_privileges(Relation rel)
+/* Lines are found in the bytes of the file, before they are converted to the server's encoding. */
+static bool
+can_divide(CopyFromState parser)
 {
-	Query	   *query = makeNode(Query);
-	RangeTblEntry *rte = makeNode(RangeTblEntry);
+	const CopyFormatOptions *options = &parser->opts;
 
-	rte->rtekind = RTE_RELATION;
-	rte->relid = RelationGetRelid(rel);
-	rte->relkind = RELKIND_FOREIGN_TABLE;
-	rte->rellockmode = RowExclusiveLock;
-	compat_require_privilege(query, rte, ACL_INSERT, InvalidOid);
-	compat_check_permissions(query, rte);
+	return PG_VALID_BE_ENCODING(parser->file_encoding) &&
+		(options->quote == NULL || !IS_HIGHBIT_SET(options->quote[0] | options->escape[0]));
 }
 
-/* Returns the number of workers that the file is worth, or -1 to leave it to the server. */
+/*
+ * Returns the number of workers that the file is worth, or -1 to leave it to the server.  Only the
+ * server lets other extensions audit or refuse the command.
+ */
 static int
 count_workers(const CopyStmt *statement)
 {
@@ -325,7 +313,7 @@ count_workers(const CopyStmt *statement)
 
 	if (!statement->is_from || statement->is_program || statement->filename == NULL || XactReadOnly ||
 		!IsUnderPostmaster || IsInParallelMode() || !has_plain_options(statement) ||
-		!has_privs_of_role(GetUserId(), ROLE_PG_READ_SERVER_FILES) ||
+		ExecutorCheckPerms_hook != NULL || !has_privs_of_role(GetUserId(), ROLE_PG_READ_SERVER_FILES) ||
 		stat(statement->filename, &status) < 0 || !S_ISREG(status.st_mode) || status.st_size < share_bytes())
 		return -1;
 	return Min(status.st_size / share_bytes() - 1, max_parallel_workers_per_gather);
@@ -339,26 +327,21 @@ parallel_copy_run(const UtilityCall *call)
 	ParseState *pstate = make_parsestate(NULL);
 	CopyLoad	load = {0};
 	struct stat status;
-	uint64		rows;
+	uint64		rows = 0;
 
 	if (workers < 0)
 		return false;
 	load.rel = table_openrv(statement->relation, RowExclusiveLock);
 	pstate->p_sourcetext = call->source;
+	load.estate = CreateExecutorState();
 	if (is_eligible(load.rel, statement))
 		load.parser = BeginCopyFrom(pstate, load.rel, NULL, NULL, false, read_chunk, statement->attlist, statement->options);
-	if (load.parser == NULL || !PG_VALID_BE_ENCODING(load.parser->file_encoding))
-	{
-		if (load.parser != NULL)
-			EndCopyFrom(load.parser);
-		table_close(load.rel, NoLock);
-		return false;
-	}
-	check_privileges(load.rel);
-	load.estate = CreateExecutorState();
-	load.file = open_file(statement->filename, &status);
-	rows = insert_rows(&load, statement, &status, workers);
+	load.file = load.parser != NULL && can_divide(load.parser) ? open_file(statement->filename, &status) : -1;
+	if (load.file >= 0)
+		rows = insert_rows(&load, statement, &status, workers);
 	end_load(&load);
+	if (load.file < 0)
+		return false;
 	if (call->completion != NULL)
 		SetQueryCompletion(call->completion, CMDTAG_COPY, rows);
 	return true;

@@ -58,13 +58,16 @@ lakefdw_rewrite_worker(dsm_segment *segment, shm_toc *toc)
 	RewriteJob	job = shared->job;
 	LakeSortOrder order = shared->order;
 	Size		order_size = order.field_count * sizeof *order.fields;
+	LakeSortField *fields;
 	const FileGroup *groups;
 	Rewriter	rewriter;
 	LakeBuffer	message;
 	ByteCursor	in;
 
 	cursor_init(&in, shared->data, shared->size, "file groups");
-	order.fields = memcpy(palloc(order_size), cursor_take(&in, order_size), order_size);
+	order.fields = fields = memcpy(palloc(order_size), cursor_take(&in, order_size), order_size);
+	for (int i = 0; i < order.field_count; i++)
+		fields[i].transform.text = "of the sort order"; /* for messages */
 	job.options.sort_order = order.field_count > 0 ? &order : NULL;
 	job.write = table->write;
 	rewriter = rewriter_create(arena, arena, &job, &base);
@@ -103,7 +106,7 @@ start_workers(const ParallelJob *self, const FileGroup *groups, int count)
 	shared->size = data.len;
 	memcpy(shared->data, data.data, data.len);
 	pfree(data.data);
-	LaunchParallelWorkers(write.context);
+	parallel_write_launch(&write);
 	ereport(DEBUG1, errmsg_internal("compaction uses %d parallel workers", write.context->nworkers_launched));
 	return write;
 }
@@ -121,6 +124,7 @@ rewrite_groups(const RewriteJob *job, const Rewriter *rewriter, const FileGroup 
 	write = start_workers((const ParallelJob *) job, groups, count);
 	for (uint32 number; claim_group(write.state, &number);)
 		results[number] = rewrite_group(rewriter, &groups[number]);
+	shared_write_leave(write.shared);
 	WaitForParallelWorkersToFinish(write.context);
 	while (shared_write_receive(write.shared, &message))
 	{
@@ -144,7 +148,7 @@ parallel_rewrite_prepare(RewriteJob **job, const RewritePlan **plan, const Pendi
 	int			workers = Min(shares - 1, max_parallel_maintenance_workers);
 	ParallelJob *self;
 
-	if (workers <= 0 || (*job)->options.kind != REWRITE_DATA || !IsUnderPostmaster || IsBackgroundWorker ||
+	if (workers <= 0 || (*job)->options.kind != REWRITE_DATA || MyBackendType != B_BACKEND ||
 		IsInParallelMode() || !ActiveSnapshotSet() || table->previous != NULL ||
 		strcmp(table->relation->table->metadata_location, relation->table->metadata_location) != 0)
 		return;

@@ -6,10 +6,11 @@
  *
  * Invariants:
  *
- * 1. A worker syncs its files before it reports them, so the leader can treat them like its own.
+ * 1. When a worker has finished, its files are synced, so the leader can treat them like its own.
  *
- * 2. Until then, an abort deletes them with the worker's memory.  Their names identify the leader's
- * transaction, so orphan removal knows when those that remain are no longer needed.
+ * 2. A worker's abort deletes only files that it has not synced.  It therefore syncs none while another
+ * process could still fail on a row.  After a later failure, the files' names identify the leader's
+ * transaction, so orphan removal knows that they are not needed.
  */
 #include "postgres.h"
 
@@ -17,8 +18,10 @@
 
 #include "access/xact.h"
 #include "storage/buffile.h"
+#include "storage/condition_variable.h"
 #include "storage/sharedfileset.h"
 #include "utils/memutils.h"
+#include "utils/wait_event.h"
 
 #include "compute/partition_key.h"
 #include "io/uncommitted_files.h"
@@ -39,6 +42,8 @@ struct SharedWrite
 	SharedFileSet messages;		/* named by their numbers */
 	pg_atomic_uint32 sent;
 	uint32		received;
+	pg_atomic_uint32 running;	/* processes that have joined and not left */
+	ConditionVariable all_left;
 	Oid			relid;
 	Oid			user;
 	char		format[NAMEDATALEN];
@@ -88,11 +93,27 @@ shared_write_initialize(SharedWrite *shared, dsm_segment *segment, const Pending
 	SharedFileSetInit(&shared->messages, segment);
 	pg_atomic_init_u32(&shared->sent, 0);
 	shared->received = 0;
+	pg_atomic_init_u32(&shared->running, 0);
+	ConditionVariableInit(&shared->all_left);
 	shared->relid = relation->relid;
 	shared->user = relation->server->user;
 	strlcpy(shared->format, handle.format->name, sizeof shared->format);
 	strlcpy(shared->file_prefix, pending_make_prefix(), sizeof shared->file_prefix);
 	handle_pack(&handle, shared->handle);
+}
+
+void
+shared_write_join(SharedWrite *shared)
+{
+	if (shared != NULL)
+		pg_atomic_add_fetch_u32(&shared->running, 1);
+}
+
+void
+shared_write_leave(SharedWrite *shared)
+{
+	if (shared != NULL && pg_atomic_sub_fetch_u32(&shared->running, 1) == 0)
+		ConditionVariableBroadcast(&shared->all_left);
 }
 
 /* All branches are written with the current schema, so the leader's selector does not matter. */
@@ -106,6 +127,7 @@ shared_write_attach(SharedWrite *shared, LakeRelation **relation)
 	LakeRelation *version;
 	PendingTable *table;
 
+	shared_write_join(shared);
 	SharedFileSetAttach(&shared->messages, dsm_find_mapping(shared->segment));
 	version = lake_relation_open(shared->relid, &how);
 	if (relation != NULL)
@@ -126,6 +148,11 @@ shared_write_send(SharedWrite *shared, PendingTable *table, const LakeBuffer *me
 	BufFileWrite(file, message->data, message->len);
 	BufFileClose(file);
 	injection_point("worker-written");
+	uncommitted_start_sync(pending_store(table)->uncommitted);
+	shared_write_leave(shared);
+	while (pg_atomic_read_u32(&shared->running) > 0)
+		ConditionVariableSleep(&shared->all_left, PG_WAIT_EXTENSION);
+	ConditionVariableCancelSleep();
 	uncommitted_sync(pending_store(table), pending_store(table)->uncommitted);
 }
 
@@ -169,6 +196,13 @@ parallel_write_begin(const char *function, int workers, Size state_size, const P
 	shm_toc_insert(write.context->toc, KEY_SHARED, write.shared);
 	shared_write_initialize(write.shared, write.context->seg, table, relation);
 	return write;
+}
+
+void
+parallel_write_launch(const ParallelWrite *write)
+{
+	shared_write_join(write->shared);
+	LaunchParallelWorkers(write->context);
 }
 
 ParallelWrite

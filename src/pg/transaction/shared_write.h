@@ -18,13 +18,20 @@ extern Size shared_write_size(const PendingTable *table);
 extern void shared_write_initialize(SharedWrite *shared, dsm_segment *segment, const PendingTable *table,
 									const LakeRelation *relation);
 
+/* The leader calls these before and after writing its own share.  shared may be NULL. */
+extern void shared_write_join(SharedWrite *shared);
+extern void shared_write_leave(SharedWrite *shared);
+
 /*
  * In a worker, returns a private log on the leader's version.  Unless relation is NULL, it is set to
  * that version with its columns.  Both last until the worker ends.
  */
 extern PendingTable *shared_write_attach(SharedWrite *shared, LakeRelation **relation);
 
-/* In a worker, syncs the files of its log, which must be finished, and leaves a message for the leader. */
+/*
+ * In a worker, leaves a message for the leader, waits for the other processes, and syncs the files of
+ * its log, which must be finished.
+ */
 extern void shared_write_send(SharedWrite *shared, PendingTable *table, const LakeBuffer *message);
 
 /*
@@ -44,10 +51,13 @@ typedef struct ParallelWrite
 
 /*
  * Enters parallel mode, and prepares for workers that run an exported function of this library.
- * The caller initializes state_size bytes of state, and then calls LaunchParallelWorkers().
+ * The caller initializes state_size bytes of state, and then calls parallel_write_launch().
  */
 extern ParallelWrite parallel_write_begin(const char *function, int workers, Size state_size,
 										  const PendingTable *table, const LakeRelation *relation);
+
+/* Joins the write, and starts the workers. */
+extern void parallel_write_launch(const ParallelWrite *write);
 
 /* Finds that memory in the workers' function. */
 extern ParallelWrite parallel_write_find(shm_toc *toc);

@@ -11,12 +11,16 @@
 
 #include "access/parallel.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
+#include "utils/typcache.h"
 
 #include "data/sort/packed_row.h"
 #include "data/write/written_file.h"
@@ -24,6 +28,7 @@
 #include "pg/executor/modify/shared_insert.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/spill.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
 /* Rows that take less memory than this do not get a file of their own. */
@@ -32,25 +37,98 @@
 /* Likewise, if they would be divided among partitions */
 #define MIN_PARTITIONED_BYTES ((Size) 64 << 20)
 
-/* A worker's function could read a lake table without seeing the transaction's changes. */
-char
-shared_insert_hazard(List *exprs)
+/* ---- what can run in parallel mode ---- */
+
+static bool
+has_domain(Oid type)
 {
-	char		hazard = max_parallel_hazard(&(Query) {.type = T_Query, .havingQual = (Node *) exprs});
+	char		kind = type < FirstGenbkiObjectId ? TYPTYPE_BASE : get_typtype(type);
+	bool		is_found = kind == TYPTYPE_DOMAIN;
+
+	check_stack_depth();
+	if (kind == TYPTYPE_COMPOSITE)
+	{
+		TupleDesc	desc = lookup_rowtype_tupdesc(type, -1);
+
+		for (int i = 0; i < desc->natts; i++)
+			is_found |= has_domain(TupleDescAttr(desc, i)->atttypid);
+		ReleaseTupleDesc(desc);
+	}
+	else if (kind == TYPTYPE_RANGE || kind == TYPTYPE_MULTIRANGE)
+		is_found = has_domain(kind == TYPTYPE_RANGE ? get_range_subtype(type) : get_multirange_range(type));
+	else if (kind == TYPTYPE_BASE && type >= FirstGenbkiObjectId)
+		is_found = has_domain(get_element_type(type));
+	return is_found;
+}
+
+static bool
+any_has_domain(List *types)
+{
+	foreach_oid(type, types)
+	{
+		if (has_domain(type))
+			return true;
+	}
+	return false;
+}
+
+/* A check_function_callback.  Such a function must see the rows that the statement has inserted so far. */
+static bool
+is_volatile_user_function(Oid function, void *context)
+{
+	return function >= FirstUnpinnedObjectId && func_volatile(function) == PROVOLATILE_VOLATILE;
+}
+
+/* A domain's constraints can call anything, also from an input function, and no label reveals that. */
+static bool
+has_hidden_hazard(Node *node, void *context)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, has_hidden_hazard, NULL, 0);
+	if (IsA(node, RangeTblFunction) && any_has_domain(((RangeTblFunction *) node)->funccoltypes))
+		return true;
+	if (IsA(node, TableFunc) && any_has_domain(((TableFunc *) node)->coltypes))
+		return true;
+	if (IsA(node, TargetEntry) && has_domain(exprType((Node *) ((TargetEntry *) node)->expr)))
+		return true;
+	if ((IsA(node, Var) || IsA(node, FuncExpr) || IsA(node, CoerceViaIO) || IsA(node, CoerceToDomain)) &&
+		has_domain(exprType(node)))
+		return true;
+	return check_functions_in_node(node, is_volatile_user_function, NULL) ||
+		expression_tree_walker(node, has_hidden_hazard, NULL);
+}
+
+bool
+shared_insert_admits_query(Query *query)
+{
+	return max_parallel_hazard(query) != PROPARALLEL_UNSAFE && !has_hidden_hazard((Node *) query, NULL);
+}
+
+/* A user's function could read a lake table, and would not see the transaction's changes in a worker. */
+bool
+shared_insert_admits_table(Relation rel, List *defaults)
+{
+	const TupleConstr *constraints = rel->rd_att->constr;
+	List	   *exprs = list_copy(defaults);
 	List	   *tables;
 	List	   *functions;
 	bool		has_policies;
 
+	for (int i = 0; constraints != NULL && i < constraints->num_check; i++)
+		exprs = lappend(exprs, stringToNode(constraints->check[i].ccbin));
 	extract_query_dependencies((Node *) exprs, &tables, &functions, &has_policies);
-	return hazard == PROPARALLEL_SAFE && functions != NIL ? PROPARALLEL_RESTRICTED : hazard;
+	return functions == NIL && !has_domain(rel->rd_rel->reltype) && !has_hidden_hazard((Node *) exprs, NULL) &&
+		max_parallel_hazard(&(Query) {.type = T_Query, .havingQual = (Node *) exprs}) == PROPARALLEL_SAFE;
 }
 
+/* ---- inserting rows ---- */
+
 bool
-shared_insert_is_possible(Relation rel, char *hazard)
+shared_insert_is_possible(Relation rel)
 {
 	const TriggerDesc *triggers = rel->trigdesc;
-	const TupleConstr *constraints = rel->rd_att->constr;
-	List	   *checks = NIL;
 
 	if (rel->rd_rel->relispartition ||
 		(triggers != NULL && (triggers->trig_insert_before_row || triggers->trig_insert_after_row ||
@@ -61,9 +139,6 @@ shared_insert_is_possible(Relation rel, char *hazard)
 		if (TupleDescAttr(rel->rd_att, i)->attgenerated)
 			return false;
 	}
-	for (int i = 0; constraints != NULL && i < constraints->num_check; i++)
-		checks = lappend(checks, stringToNode(constraints->check[i].ccbin));
-	*hazard = shared_insert_hazard(checks);
 	return true;
 }
 
@@ -119,7 +194,10 @@ shared_insert_finish(SharedWrite *shared, const Inserter *inserter, uint64 rows)
 	pending_spill_command(table, partition_spec_is_unpartitioned(table->write->spec) ?
 						  MIN_FILE_BYTES : MIN_PARTITIONED_BYTES);
 	if (!IsParallelWorker())
+	{
+		shared_write_leave(shared);
 		return;
+	}
 	buffer_init(&message, lake_current_arena());
 	buffer_append_varint(&message, rows);
 	buffer_append_varint(&message, table->extent.files);

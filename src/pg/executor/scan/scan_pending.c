@@ -223,13 +223,16 @@ pending_scan_set_tid(const LakeScan *scan, uint64 position,
 
 /* ---- disabling parallel workers ---- */
 
-/* A function that is not built in may read any table.  The plan lists those as its dependencies. */
+/*
+ * A function that is not built in may read any table.  The plan lists those as its dependencies, but not
+ * the ones that a domain calls.  Only a parallel INSERT is known to have no domains.
+ */
 static bool
 may_read_changes(const PlannedStmt *plan)
 {
 	if (!pending_has_used_log())
 		return false;
-	if (plan->invalItems != NIL)
+	if (plan->commandType != CMD_INSERT || plan->invalItems != NIL)
 		return true;
 	foreach_ptr(const RangeTblEntry, rte, plan->rtable)
 	{

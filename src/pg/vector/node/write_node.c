@@ -33,6 +33,7 @@ typedef struct WriteNode
 	SharedWrite *shared;		/* NULL if there are no workers */
 	uint64		rows;			/* that this process has inserted */
 	uint64		worker_files;
+	bool		has_started;
 	bool		is_done;
 } WriteNode;
 
@@ -248,6 +249,9 @@ write_exec(CustomScanState *state)
 	if (self->is_done)
 		return NULL;
 	open_target(self);
+	if (!self->has_started && !IsParallelWorker())
+		shared_write_join(self->shared);
+	self->has_started = true;
 	if (self->input != NULL)
 		insert_batches(self);
 	else if ((row = insert_rows(self)) != NULL)

@@ -12,7 +12,6 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "miscadmin.h"
-#include "optimizer/clauses.h"
 #include "optimizer/cost.h"
 #include "optimizer/tlist.h"
 #include "parser/parsetree.h"
@@ -38,9 +37,9 @@
 /* The statement being planned, if it may use parallel mode */
 static const Query *parallel_query = NULL;
 
-/* Is this an INSERT that only stores rows in a lake table?  For hazard, see shared_insert_is_possible(). */
+/* Is this an INSERT that only stores rows in a lake table, and can workers do that if they must? */
 static bool
-is_plain_insert(const Query *query, char *hazard)
+is_plain_insert(const Query *query, bool needs_workers)
 {
 	const RangeTblEntry *rte;
 	Relation	rel;
@@ -53,7 +52,7 @@ is_plain_insert(const Query *query, char *hazard)
 	if (rte->relkind != RELKIND_FOREIGN_TABLE || !is_lake_foreign_table(rte->relid))
 		return false;
 	rel = table_open(rte->relid, NoLock);
-	is_plain = shared_insert_is_possible(rel, hazard);
+	is_plain = shared_insert_is_possible(rel) && (!needs_workers || shared_insert_admits_table(rel, NIL));
 	table_close(rel, NoLock);
 	return is_plain;
 }
@@ -62,15 +61,13 @@ is_plain_insert(const Query *query, char *hazard)
 void
 write_path_prepare(Query *query, int options)
 {
-	char		hazard;
 	Oid			relid;
 
 	if (parallel_query == query)
 		parallel_query = NULL;
 	if (query->commandType != CMD_INSERT || query->jointree->fromlist == NIL ||
 		(options & CURSOR_OPT_PARALLEL_OK) == 0 || !IsUnderPostmaster || IsInParallelMode() ||
-		max_parallel_workers_per_gather == 0 || !is_plain_insert(query, &hazard) ||
-		hazard == PROPARALLEL_UNSAFE || max_parallel_hazard(query) == PROPARALLEL_UNSAFE)
+		max_parallel_workers_per_gather == 0 || !is_plain_insert(query, true) || !shared_insert_admits_query(query))
 		return;
 	relid = rt_fetch(query->resultRelation, query->rtable)->relid;
 	if (!replica_table.is_replica(relid) || replica_write.admits_workers(relid))
@@ -153,10 +150,9 @@ write_path_add(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 	ModifyTablePath *modify = NULL;
 	Path	   *best = NULL;
 	Cost		best_cost;
-	char		hazard;
 
 	if ((source->rows < MIN_BATCH_ROWS && input->partial_pathlist == NIL) || root->parent_root != NULL ||
-		!is_plain_insert(root->parse, &hazard) || !vector_path_can_read(input))
+		!is_plain_insert(root->parse, false) || !vector_path_can_read(input))
 		return;
 	foreach_node(ModifyTablePath, path, output->pathlist)
 	{
@@ -169,11 +165,12 @@ write_path_add(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 		best = create_write_path(root, output, source, bytes);
 		best_cost = best->total_cost;
 	}
-	if (input->partial_pathlist != NIL && hazard == PROPARALLEL_SAFE)
+	if (input->partial_pathlist != NIL)
 	{
 		Path	   *path = create_parallel_path(root, output, linitial(input->partial_pathlist), bytes);
 
-		best = path->total_cost < best_cost ? path : best;
+		if (path->total_cost < best_cost && compat_disabled_nodes(path) <= compat_disabled_nodes(modify->subpath))
+			best = path;
 	}
 	if (best == NULL)
 		return;
