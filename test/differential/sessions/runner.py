@@ -212,9 +212,9 @@ class Runner:
         # PostgreSQL reports a deadlock between two upgrades of a lock without waiting.
         if result.state == "40P01" and statement.kind in ("ddl", "migrate", "maintain"):
             return
-        # Two transactions that have each run CREATE INDEX upgrade their locks by writing.
+        # Two transactions that have each run CREATE INDEX upgrade their locks, this one by writing.
         if result.state == "40P01" and statement.kind == "source" and \
-                re.search(r"(waits for RowExclusiveLock on relation \d+ ).*\n.*\1", result.message):
+                re.search(r"waits for RowExclusiveLock( on relation \d+ ).*\n.*\1", result.message):
             return
         # A concurrent transaction can have added the key, but ON CONFLICT has to cope with that.
         if result.state == "23505" and " ON CONFLICT " not in statement.sql and \
