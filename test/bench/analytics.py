@@ -2,7 +2,7 @@
 
 Environment:
   SCALE     the scale factor (default 1)
-  SUITES    some of: tpch tpcds clickbench everyday single local heap parallel small cancel,
+  SUITES    some of: tpch tpcds clickbench everyday single local heap elapsed small cancel,
             or one of the first four followed by "-stock"
   CLICKBENCH_QUERIES  the file postgresql/queries.sql of ClickBench, without which that suite is left out
   QUERIES   names of the queries to run, such as "q01 q17 top_n"
@@ -26,7 +26,7 @@ import duckdb
 import psycopg2.errors
 
 import analytics_data
-from measure import CACHE, LAKE, RUNS, Duck, Server, medians, peak_memory
+from measure import CACHE, LAKE, RUNS, Duck, Server, medians, peak_memory, show
 
 SCALE = os.environ.get("SCALE") or "1"
 QUERIES = os.environ.get("QUERIES", "").split()
@@ -38,7 +38,7 @@ CLICKBENCH_QUERIES = os.environ.get("CLICKBENCH_QUERIES")
 GOALS = {"tpch": (0.8, 1.5), "tpcds": (0.7, 2), "clickbench": (0.75, 2), "everyday": (0.9, 3)}
 GOALS |= {f"{suite}-stock": (mean * 1.25, 4) for suite, (mean, _) in GOALS.items()}
 GOALS |= {"single": (1, 2), "local": (1, None), "heap": (None, None)}
-ALL_SUITES = [*GOALS, "parallel", "small", "cancel"]
+ALL_SUITES = [*GOALS, "elapsed", "small", "cancel"]
 SUITES = os.environ.get("SUITES", "").split() or [
     suite for suite in ALL_SUITES if CLICKBENCH_QUERIES or not suite.startswith("clickbench")]
 
@@ -85,9 +85,8 @@ def queries(suite):
         found = analytics_data.tpcds_queries(analytics_data.generate(CACHE, SCALE, name))
     elif name == "clickbench":
         found = analytics_data.clickbench_queries(CLICKBENCH_QUERIES, SCALE)
-    elif name in ("tpch", "heap", "parallel"):
-        found = [query for query in analytics_data.tpch_queries()
-                 if suite != "parallel" or query.name in ("q01", "q09")]
+    elif name in ("tpch", "heap", "elapsed"):
+        found = analytics_data.tpch_queries()
     else:
         found = analytics_data.own_queries(name)
     return [query for query in found if not QUERIES or query.name in QUERIES]
@@ -143,6 +142,14 @@ def without_ties(sql, columns):
             f"{', '.join(str(number + 1) for number in range(columns))}{limit}")
 
 
+def check_despite_ties(query, server, duck, rows, expected):
+    """Like check_answer(), for the many standard queries that leave the order of some rows open."""
+    if len(rows) == len(expected) and not is_same(rows, expected):
+        rows, expected = (engine.run(without_ties(sql, len(rows[0])))[1]
+                          for engine, sql in ((server, query.sql), (duck, query.duckdb_sql)))
+    check_answer(query, rows, expected)
+
+
 def node_memory(node):
     """Returns the peak memory of a plan's largest vector node, in MiB."""
     own = node.get("Peak Memory Usage", 0) / 1024 if "Custom Plan Provider" in node else 0
@@ -170,11 +177,7 @@ def compare(suite, query, duck):
             (our_ms, rows), (their_ms, expected) = server.run(query.sql), duck.run(query.duckdb_sql)
             ours.append(our_ms)
             theirs.append(their_ms)
-        # Many of the standard queries leave the order of some rows open.
-        if len(rows) == len(expected) and not is_same(rows, expected):
-            rows, expected = (engine.run(without_ties(sql, len(rows[0])))[1]
-                              for engine, sql in ((server, query.sql), (duck, query.duckdb_sql)))
-        check_answer(query, rows, expected)
+        check_despite_ties(query, server, duck, rows, expected)
     except psycopg2.errors.QueryCanceled:
         ours, theirs, timed_out = [server.cpu() - started], [duck.run(query.duckdb_sql)[0]], True
     server.connection.close()
@@ -215,25 +218,28 @@ def run_compared(suite, duck):
     return results
 
 
-def elapsed(server, sql):
+def elapsed(engine, sql):
     started = time.perf_counter()
-    server.run(sql)
+    engine.run(sql)
     return (time.perf_counter() - started) * 1000
 
 
-def run_parallel(duck):
-    """Measures elapsed time, so this needs two idle cores."""
-    serial, parallel = connect("tpch"), connect("tpch", "max_parallel_workers_per_gather = 1")
+def run_elapsed(duck):
+    """Compares the elapsed time of TPC-H, with default settings and DuckDB on all cores.  The machine must be idle."""
+    server = Server("tpch")
+    for setting in ("search_path = unanalyzed", *STOCK_SETTINGS):
+        server.run(f"SET {setting}")
+    duck.run(f"SET threads = {os.cpu_count()}")
     results = {}
-    for query in queries("parallel"):
-        check_answer(query, parallel.run(query.sql)[1], duck.run(query.duckdb_sql)[1])
-        is_parallel = "Gather" in str(parallel.run(f"EXPLAIN {query.sql}")[1])
-        one, two = medians(lambda: elapsed(serial, query.sql), lambda: elapsed(parallel, query.sql))
-        results[query.name] = {"serial_ms": round(one, 2), "parallel_ms": round(two, 2),
-                               "is_parallel": is_parallel}
-        print(f"{'one worker, ' + query.name + ', elapsed':34} {two:9.1f} ms  serial  {one:9.1f} ms"
-              f"  {one / two:6.2f}x  goal >= 1.6x at scale 10{'' if is_parallel else '  (serial plan)'}",
-              flush=True)
+    for query in queries("elapsed"):
+        check_despite_ties(query, server, duck, server.run(query.sql)[1], duck.run(query.duckdb_sql)[1])
+        ours, theirs = medians(lambda: elapsed(server, query.sql), lambda: elapsed(duck, query.duckdb_sql))
+        results[query.name] = {"elapsed_ms": round(ours, 2), "duckdb_elapsed_ms": round(theirs, 2)}
+        show(f"elapsed {query.name}", ours, "DuckDB", theirs, "none")
+    duck.run("SET threads = 1")
+    ratios = [result["elapsed_ms"] / result["duckdb_elapsed_ms"] for result in results.values()]
+    print(f"elapsed: geometric mean {statistics.geometric_mean(ratios):.2f}x, worst {max(ratios):.2f}x"
+          "  goal <= 0.9x at scale 10", flush=True)
     return results
 
 
@@ -293,7 +299,7 @@ def measure(server):
                "duckdb": duckdb.__version__, "work_mem": server.run("SHOW work_mem")[1][0][0], "suites": {}}
     print(f"scale factor {SCALE}")
     RESULTS.parent.mkdir(parents=True, exist_ok=True)
-    others = {"parallel": run_parallel, "small": run_small, "cancel": run_cancel}
+    others = {"elapsed": run_elapsed, "small": run_small, "cancel": run_cancel}
     for suite in SUITES:
         duck = load(dataset_of(suite))
         results["suites"][suite] = run_compared(suite, duck) if suite in GOALS else others[suite](duck)
