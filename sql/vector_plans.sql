@@ -132,6 +132,29 @@ SET min_parallel_table_scan_size = '128kB';
 SELECT nodes('SELECT sum(shop) FROM sales') ~ 'Gather';
 SET max_parallel_workers_per_gather = 0;
 
+-- Joins of many tables.  GEQO's order would depend on its seed.
+CREATE TABLE local_steps AS SELECT g AS id, g * 7 % 100 AS next FROM generate_series(0, 89) g;
+CREATE TABLE steps USING iceberg WITH (server = 'vector_plans') AS TABLE local_steps;
+CREATE FUNCTION chain(link text) RETURNS text LANGUAGE sql RETURN (
+    SELECT 'SELECT count(*), sum(t13.id) FROM @ t0 ' || string_agg(format(link, g, g - 1), ' ' ORDER BY g) FROM generate_series(1, 13) g);
+CREATE FUNCTION join_order(query text, seed float8) RETURNS text LANGUAGE sql AS $$
+    SELECT set_config('geqo_seed', seed::text, true);
+    SELECT properties(replace(query, '@', 'steps'), '{Alias}');
+$$;
+SET join_collapse_limit = 20;
+SET from_collapse_limit = 20;
+SELECT count(DISTINCT join_order(chain('JOIN @ t%s ON t%1$s.id = t%s.next'), seed / 4.0)) FROM generate_series(1, 4) seed;
+CREATE VIEW chains AS SELECT answer(query, 'steps'), answer(query, 'steps') = answer(query, 'local_steps') AS is_same
+FROM unnest(ARRAY['JOIN @ t%s ON t%1$s.id = t%s.next', 'LEFT JOIN @ t%s ON t%1$s.id = t%s.next',
+                  'FULL JOIN @ t%s ON t%1$s.id = t%s.next', 'JOIN @ t%s ON t%1$s.id = 1 AND t%1$s.next < 9',
+                  'LEFT JOIN LATERAL (SELECT * FROM @ WHERE id = t%2$s.next OFFSET 0) t%1$s ON true']) link, chain(link) query;
+TABLE chains;
+-- If a join is expensive, GEQO runs as well.
+SET cpu_operator_cost = 0;
+SET geqo_effort = 1;
+TABLE chains;
+RESET cpu_operator_cost;
+
 -- Only the cost of row-wise nodes counts for JIT compilation.
 SET jit = on;
 SET jit_above_cost = 100;

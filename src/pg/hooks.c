@@ -70,6 +70,7 @@
 #include "pg/vector/path/agg_path.h"
 #include "pg/vector/path/cte_path.h"
 #include "pg/vector/path/derived_stats.h"
+#include "pg/vector/path/join_order.h"
 #include "pg/vector/path/join_path.h"
 #include "pg/vector/path/sets_path.h"
 #include "pg/vector/path/sort_path.h"
@@ -435,6 +436,13 @@ hooks_install(void)
 	INSTALL_HOOK(get_relation_stats_hook, lake_column_stats, next_relation_stats, NULL);
 	INSTALL_HOOK(set_rel_pathlist_hook, lake_relation_paths, next_relation_paths, NULL);
 	INSTALL_HOOK(set_join_pathlist_hook, lake_join_paths, next_join_paths, NULL);
+
+	/*
+	 * Join searches cannot be combined, so another extension's takes
+	 * precedence.
+	 */
+	if (join_search_hook == NULL)
+		join_search_hook = join_order_search;
 	INSTALL_HOOK(create_upper_paths_hook, lake_upper_paths, next_upper_paths, NULL);
 	INSTALL_HOOK(emit_log_hook, lake_emit_log, next_emit_log, NULL);
 	INSTALL_HOOK(ExecutorStart_hook, lake_executor_start, next_executor_start,

@@ -39,6 +39,7 @@ DIRECTIONS = ["", "", " DESC", " NULLS FIRST", " DESC NULLS LAST"]
 PLANNER_SETTINGS = [
     ["enable_hashagg = off"], ["enable_material = off"],
     ["enable_partitionwise_aggregate = on", "enable_partitionwise_join = on"],
+    ["geqo_threshold = 2"], ["geqo_threshold = 2", "enable_partitionwise_join = on"],
     ["join_collapse_limit = 1"], ["TimeZone = 'America/New_York'"], ["TimeZone = 'Australia/Lord_Howe'"]]
 USE_MIRRORS = ["lakefdw.use_mirrors = on", "seq_page_cost = 1e7", "random_page_cost = 1e7"]
 LITTLE_MEMORY = ["work_mem = '64kB'", "hash_mem_multiplier = 1"]
