@@ -17,6 +17,19 @@ CALL show_kernels('_one', $$length(upper(split_part(s, '/', 2)))$$, $$md5(s || s
                   $$to_char(ts + interval '1 month', 'YYYY-MM')$$, $$extract(epoch FROM ts - ts)$$);
 RESET timezone;
 
+-- Casts to numeric, including ties and the neighbors of powers of ten
+CALL show_kernels('_one', '(id / 3::float8)::numeric(5, 2)', 'id::float4::numeric');
+CALL create_twins('_float', $$
+    SELECT row_number() OVER ()::int AS id, f FROM (
+        SELECT ((hashint8(g) / 2147483648::float8 + g * 1e-13) * 10::float8 ^ (g % 40 - 20)) FROM generate_series(1, 4000) g
+        UNION ALL SELECT 10::float8 ^ e * (1 + g * 2e-16) FROM generate_series(-18, 16) e, generate_series(-4, 4) g
+        UNION ALL SELECT base + g / 16::float8 FROM unnest('{0, 9999, 1e12, 1e13}'::float8[]) base, generate_series(-20, 20) g
+        UNION ALL SELECT unnest('{-0, NaN, NULL, 999.994, 999.995}'::float8[])) s(f)$$);
+SELECT differences('_float', 'f::numeric::text', 'f::float4::numeric::text', 'f::numeric(30, 4)::text', 'f::numeric(30, -2)::text',
+                   '(CASE WHEN abs(f) < 999.995 THEN f END)::numeric(5, 2)::text', 'least(abs(f), 999.995)::numeric(5, 2)',
+                   '(CASE WHEN abs(f) < 0.009 THEN f END)::numeric(3, 5)::text', '(f * 1e-200)::numeric::text',
+                   $$(f + 'Infinity')::numeric::text$$);
+
 -- Strings
 CALL create_twins('', $$
     SELECT g AS id, nullif(jumble('{a, b, Z, A, z, @, [, `, /, " ", é, Ж, 😀, abcdefghij}', 12), 'a') AS s,

@@ -137,6 +137,7 @@ HAZARDS = [
     ("int", "reject_three(<int>)"), ("int", "(<text>)::integer"),
     ("int", "length((<text>)::jsonb ->> 'k')"), ("int", "(<float>)::integer"),
     ("numeric", "~(<numeric> / <numeric>)"), ("numeric", "(<numeric>)::numeric([3, 2|18, 4|38, 12])"),
+    ("numeric", "~(<float> / [1|3|7e5]::float8)::[float4|float8]::numeric[|(3, 2)|(18, 4)]"),
     ("float", "(<float> * 1e308::float8)"), ("float", "(1 / <float>)")]
 
 

@@ -30,6 +30,7 @@
 #include "pg/vector/expr/batch_attempt.h"
 #include "pg/vector/expr/expr_call.h"
 #include "pg/vector/expr/vector_type.h"
+#include "pg/vector/function/cast_kernels.h"
 #include "pg/vector/function/json_kernel.h"
 #include "pg/vector/function/regex_kernels.h"
 #include "pg/vector/function/text_kernels.h"
@@ -120,7 +121,7 @@ accepts_kernel(const Call *call, const KernelSpec *kernel)
 static void
 match_function(Call *call, Oid function, Oid collation, List *args)
 {
-	static const KernelSpec *const tables[] = {text_kernels, regex_kernels, time_kernels};
+	static const KernelSpec *const tables[] = {text_kernels, regex_kernels, time_kernels, cast_kernels};
 	const FmgrBuiltin *builtin;
 
 	call->args = args;
@@ -448,7 +449,8 @@ run_kernel_row(CallState *self, int input_count, const WordColumn *columns, uint
 
 		if (word_is_null(&columns[i], row))
 			return ROW_NULL;
-		if (self->inputs[i].type->length == -1 && !is_plain_value(word))
+		if (self->inputs[i].type->length == -1 && vector_type_is_pointer(self->inputs[i].type, word) &&
+			!is_plain_value(word))
 			return ROW_DECLINED;
 		self->args[self->inputs[i].position] = word;
 	}
