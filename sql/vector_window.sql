@@ -49,9 +49,34 @@ RESET temp_file_limit;
 RESET work_mem;
 SELECT verify_window(query) FROM frames WHERE query ~ '3 PRECEDING|BY k \)';
 
+-- Offsets in RANGE mode
+SET work_mem = '64kB';
+SET timezone = 'Europe/Berlin';
+SELECT verify_window(format('SELECT id, count(*) OVER w, sum(d) OVER w, avg(n::float8) OVER w, first_value(%s) OVER w, last_value(%1$s) OVER w
+                             FROM @ WINDOW w AS (%2$s ORDER BY %1$s %3$s RANGE %4$s)', key, partition, direction, frame))
+FROM (VALUES ('n', '', '', '5 PRECEDING'), ('k', 'PARTITION BY s', 'DESC', '1 PRECEDING'),
+             ('big', 'PARTITION BY s', 'NULLS FIRST', 'BETWEEN 9000000000000000000 PRECEDING AND 1 PRECEDING'),
+             ('k', 'PARTITION BY b', '', 'BETWEEN UNBOUNDED PRECEDING AND 0 PRECEDING'),
+             ('n', 'PARTITION BY k', 'DESC', 'BETWEEN 2 PRECEDING AND 9 PRECEDING'),
+             ('f + 0', 'PARTITION BY k', 'DESC NULLS LAST', 'BETWEEN 2 PRECEDING AND UNBOUNDED FOLLOWING'),
+             ('day', 'PARTITION BY k', '', $$'6 days' PRECEDING$$),
+             ($$timestamptz '2024-03-01' + id * interval '50 min'$$, '', '', $$BETWEEN '1 month 1 day' PRECEDING AND '1 month' PRECEDING$$),
+             ('n', '', '', '-1 PRECEDING'),
+             -- These are left to PostgreSQL.
+             ('d', '', '', '1 PRECEDING'), ('n', '', '', 'BETWEEN 1 PRECEDING AND 1 FOLLOWING'),
+             ('day', '', '', $$'1 month -29 days' PRECEDING$$)) v(key, partition, direction, frame);
+RESET timezone;
+RESET work_mem;
+SELECT verify_window($$SELECT count(*) OVER (ORDER BY CASE WHEN id < 9 THEN day ELSE '300000-01-01' END RANGE '1 day' PRECEDING) FROM @ $$ || rest)
+FROM unnest(ARRAY['', 'LIMIT 3']) rest;
+
+-- Sums of floats have the same rounding, zeros and overflows.
+SELECT verify_window(format('SELECT id, sum(%s) OVER w, avg(%1$s) OVER w FROM @ WINDOW w AS (ORDER BY id ROWS %s PRECEDING)', value, width))
+FROM (VALUES ('q * k', 20), ('f', 0), ('f', 2), ('q * 1e200::float8', 1)) v(value, width);
+
 -- Several windows, some of them PostgreSQL's, and other nodes above and below
 SELECT verify_window('SELECT id, rank() OVER (ORDER BY d), d / sum(d) OVER (PARTITION BY k), max(n) OVER (PARTITION BY k ORDER BY day) FROM @');
-SELECT verify_window('SELECT id, rank() OVER (ORDER BY d), sum(d) OVER (ORDER BY n RANGE 5 PRECEDING), cardinality(array_agg(n) OVER (PARTITION BY n)) FROM @');
+SELECT verify_window('SELECT id, rank() OVER (ORDER BY d), sum(d) OVER (ORDER BY n GROUPS 5 PRECEDING), cardinality(array_agg(n) OVER (PARTITION BY n)) FROM @');
 SELECT verify_window('SELECT k, sum(sum(d)) OVER (ORDER BY k), rank() OVER (ORDER BY avg(n)) FROM @ GROUP BY k');
 SELECT verify_window('SELECT k, s, rank() OVER (PARTITION BY grouping(k, s) ORDER BY sum(d)) FROM @ GROUP BY ROLLUP (k, s)');
 SELECT verify_window('SELECT DISTINCT k, count(*) OVER (PARTITION BY k) FROM @ ORDER BY 2, 1');

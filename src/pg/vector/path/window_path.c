@@ -25,6 +25,7 @@
 #include "utils/fmgroids.h"
 #include "utils/selfuncs.h"
 #include "utils/syscache.h"
+#include "utils/timestamp.h"
 
 #include "pg/util/compat.h"
 #include "pg/util/system_scan.h"
@@ -134,9 +135,34 @@ get_constant(const Node *node, int min, int *result)
 	return value >= min && value <= INT_MAX;
 }
 
+/*
+ * Returns the WindowRangeItems for an edge at "offset PRECEDING", or NIL if it is not supported.
+ * The function can fail, so it must not see a row that a run condition would have skipped.
+ */
+static List *
+describe_range(const Window *window, int option, const Node *offset, Oid function)
+{
+	const WindowClause *clause = window->clause;
+	const Const *value = (const Const *) offset;
+	const Interval *span;
+
+	if ((clause->frameOptions & FRAMEOPTION_RANGE) == 0 || (clause->frameOptions & option) == 0 ||
+		!IsA(offset, Const) || value->constisnull || function >= FirstGenbkiObjectId ||
+		window->may_skip_rows ||
+		!get_typbyval(exprType(get_sortgroupclause_expr(linitial(clause->orderClause),
+														window->root->processed_tlist))))
+		return NIL;
+
+	/* "1 month -29 days" can lead beyond the current row's peers. */
+	span = value->consttype == INTERVALOID ? DatumGetIntervalP(value->constvalue) : NULL;
+	if (span != NULL && (span->month < 0 || span->day < 0 || span->time < 0))
+		return NIL;
+	return list_make2(copyObject(unconstify(Node *, offset)), list_make1_oid(function));
+}
+
 /* Returns the WindowFrameItems of a window, or NIL if its frame is not supported. */
 static List *
-describe_frame(const WindowClause *clause)
+describe_frame(const WindowClause *clause, const List *ranges)
 {
 	int			options = clause->frameOptions;
 	FrameEdge	current = (options & FRAMEOPTION_ROWS) != 0 ? FRAME_EDGE_ROW : FRAME_EDGE_PEERS;
@@ -144,15 +170,17 @@ describe_frame(const WindowClause *clause)
 	int			end = 0;
 
 	if ((options & FRAMEOPTION_EXCLUSION) != 0 ||
-		((options & FRAMEOPTION_START_OFFSET) != 0 &&
+		((options & FRAMEOPTION_START_OFFSET) != 0 && linitial(ranges) == NIL &&
 		 (current != FRAME_EDGE_ROW || !get_constant(clause->startOffset, 0, &start))) ||
-		((options & FRAMEOPTION_END_OFFSET) != 0 &&
+		((options & FRAMEOPTION_END_OFFSET) != 0 && lsecond(ranges) == NIL &&
 		 (current != FRAME_EDGE_ROW || !get_constant(clause->endOffset, 0, &end))))
 		return NIL;
 	return list_make4_int(options & FRAMEOPTION_START_UNBOUNDED_PRECEDING ? FRAME_EDGE_PARTITION :
-						  current, options & FRAMEOPTION_START_OFFSET_PRECEDING ? -start : start,
+						  linitial(ranges) != NIL ? FRAME_EDGE_RANGE : current,
+						  options & FRAMEOPTION_START_OFFSET_PRECEDING ? -start : start,
 						  options & FRAMEOPTION_END_UNBOUNDED_FOLLOWING ? FRAME_EDGE_PARTITION :
-						  current, options & FRAMEOPTION_END_OFFSET_PRECEDING ? -end : end);
+						  lsecond(ranges) != NIL ? FRAME_EDGE_RANGE : current,
+						  options & FRAMEOPTION_END_OFFSET_PRECEDING ? -end : end);
 }
 
 /* Finds the kind and the parameter of a built-in function that is not an aggregate. */
@@ -191,12 +219,13 @@ aggregate_kind(const WindowFunc *function)
 	Oid			type = function->winstar ? InvalidOid : getBaseType(exprType(linitial(function->args)));
 	bool		is_number = type == INT2OID || type == INT4OID || type == INT8OID ||
 		type == NUMERICOID;
+	bool		is_summed = is_number || type == FLOAT8OID;
 	bool		is_ordered = is_number || type == DATEOID || type == TIMESTAMPOID ||
 		type == TIMESTAMPTZOID;
 
 	return strcmp(name, "count") == 0 ? WINDOW_COUNT :
-		is_number && strcmp(name, "sum") == 0 ? WINDOW_SUM :
-		is_number && strcmp(name, "avg") == 0 ? WINDOW_AVG :
+		is_summed && strcmp(name, "sum") == 0 ? WINDOW_SUM :
+		is_summed && strcmp(name, "avg") == 0 ? WINDOW_AVG :
 		is_ordered && strcmp(name, "min") == 0 ? WINDOW_MIN :
 		is_ordered && strcmp(name, "max") == 0 ? WINDOW_MAX : WINDOW_OTHER_AGGREGATE;
 }
@@ -285,7 +314,11 @@ static List *
 plan_private_for(const Window *window, const Path *input)
 {
 	const WindowClause *clause = window->clause;
-	List	   *frame = describe_frame(clause);
+	List	   *ranges = list_make2(describe_range(window, FRAMEOPTION_START_OFFSET_PRECEDING,
+												   clause->startOffset, clause->startInRangeFunc),
+									describe_range(window, FRAMEOPTION_END_OFFSET_PRECEDING,
+												   clause->endOffset, clause->endInRangeFunc));
+	List	   *frame = describe_frame(clause, ranges);
 	bool		uses_frame = false;
 	List	   *keys = NIL;
 	List	   *calls = NIL;
@@ -306,9 +339,9 @@ plan_private_for(const Window *window, const Path *input)
 			return NIL;
 		uses_frame |= intVal(list_nth(llast(calls), WINDOW_CALL_KIND)) >= WINDOW_NTH_VALUE;
 	}
-	return list_make4(keys, makeInteger(list_length(clause->partitionClause)),
+	return list_make5(keys, makeInteger(list_length(clause->partitionClause)),
 					  uses_frame ? frame : list_make4_int(FRAME_EDGE_ROW, 0, FRAME_EDGE_ROW, 0),
-					  calls);
+					  calls, ranges);
 }
 
 /* ---- paths ---- */

@@ -18,7 +18,9 @@ typedef enum WindowPrivate
 	WINDOW_PRIVATE_KEYS = VECTOR_PRIVATE_MODE,	/* as for a sort */
 	WINDOW_PRIVATE_PARTITION_KEYS,	/* Integer: how many of them */
 	WINDOW_PRIVATE_FRAME,		/* integer list of WindowFrameItems */
-	WINDOW_PRIVATE_FUNCTIONS	/* for each, a list of WindowCallItems */
+	WINDOW_PRIVATE_FUNCTIONS,	/* for each, a list of WindowCallItems */
+	WINDOW_PRIVATE_RANGES		/* for the start and the end, a list of
+								 * WindowRangeItems, or NIL */
 } WindowPrivate;
 
 /* Where a frame starts or ends */
@@ -26,8 +28,15 @@ typedef enum FrameEdge
 {
 	FRAME_EDGE_PARTITION,
 	FRAME_EDGE_PEERS,
-	FRAME_EDGE_ROW				/* at an offset from the current row */
+	FRAME_EDGE_ROW,				/* at an offset from the current row */
+	FRAME_EDGE_RANGE			/* at an offset PRECEDING its sort key */
 } FrameEdge;
+
+typedef enum WindowRangeItem
+{
+	WINDOW_RANGE_OFFSET,		/* a Const that is not NULL */
+	WINDOW_RANGE_FUNCTION		/* OID list: the in_range support function */
+} WindowRangeItem;
 
 /* The offsets are those of the first and the last row of the frame. */
 typedef enum WindowFrameItem
@@ -52,7 +61,7 @@ typedef enum WindowKind
 	WINDOW_NTH_VALUE,			/* the parameter is 1 for first_value */
 	WINDOW_LAST_VALUE,
 
-	/* Aggregates with kernels, most of them only for integers and numerics */
+	/* Aggregates with kernels, most of them only for numbers */
 	WINDOW_COUNT,
 	WINDOW_SUM,
 	WINDOW_AVG,

@@ -9,7 +9,10 @@
  */
 #include "postgres.h"
 
+#include <math.h>
+
 #include "catalog/pg_aggregate.h"
+#include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/datum.h"
@@ -23,6 +26,9 @@
 
 /* Built-in aggregates have no more, apart from those with WITHIN GROUP. */
 #define MAX_ARGUMENTS 2
+
+/* With smaller values, neither a sum nor the sum of squares that avg() keeps can overflow. */
+#define MAX_FLOAT 1e100
 
 /* The arguments of consecutive rows */
 typedef struct Chunk
@@ -40,6 +46,7 @@ struct FrameAggregate
 {
 	WindowKind	kind;
 	bool		is_decimal;		/* is the argument a numeric? */
+	bool		sums_floats;
 	VectorType *arg_type;
 	VectorType *type;
 	Transition *transition;
@@ -73,6 +80,8 @@ frame_aggregate_create(ExprScope *scope, const List *call, const List *args)
 	self->kind = intVal(list_nth(call, WINDOW_CALL_KIND));
 	self->arg_type = vector_type_create(exprType(linitial(args)));
 	self->is_decimal = self->arg_type->kind == DATUM_NUMERIC;
+	self->sums_floats = self->arg_type->base == FLOAT8OID &&
+		(self->kind == WINDOW_SUM || self->kind == WINDOW_AVG);
 	self->type = vector_type_create(function->wintype);
 	for (int i = 0; i < lengthof(self->chunks); i++)
 		self->chunks[i].args = vector_expr_compile_list(scope, args);
@@ -190,10 +199,33 @@ add_decimal(FrameAggregate *self, Word value)
 	return true;
 }
 
+/* sum() begins with its first value, which can be -0, whereas avg() begins with 0. */
+static bool
+add_floats(FrameAggregate *self, const WordColumn *column, uint32 first, uint32 end)
+{
+	int64		count = self->state.count;
+	double		sum = count > 0 ? word_to_double(self->state.value) : self->kind == WINDOW_SUM ? -0.0 : 0.0;
+
+	for (uint32 i = first; i < end; i++)
+	{
+		if (word_is_null(column, i))
+			continue;
+		if (!(fabs(word_to_double(column->values[i])) < MAX_FLOAT))
+			return false;
+		sum += word_to_double(column->values[i]);
+		count++;
+	}
+	self->state.value = word_from_double(sum);
+	self->state.count = count;
+	return true;
+}
+
 /* Adds rows of a column to the state.  Returns false if it cannot hold them. */
 static inline bool
 add_words(FrameAggregate *self, const WordColumn *column, uint32 first, uint32 end)
 {
+	if (self->sums_floats)
+		return add_floats(self, column, first, end);
 	for (uint32 i = first; i < end; i++)
 	{
 		Word		value = column->values[i];
@@ -221,6 +253,9 @@ remove_word(FrameAggregate *self, Word value)
 		self->state.value = 0;
 		return true;
 	}
+	/* Subtraction would round differently from PostgreSQL, which starts over. */
+	if (self->sums_floats)
+		return false;
 	if (self->kind >= WINDOW_MIN)
 		return (!self->is_decimal || packed_align(&old, &value)) && old != value;
 	if (!self->is_decimal)
@@ -237,6 +272,8 @@ finish_word(FrameAggregate *self, bool *is_null)
 	*is_null = self->state.count == 0 && self->kind != WINDOW_COUNT;
 	if (self->state.count == 0 || self->kind == WINDOW_COUNT)
 		return self->state.count;
+	if (self->sums_floats && self->kind == WINDOW_AVG)
+		return word_from_double(word_to_double(value) / self->state.count);
 	if (self->kind != WINDOW_AVG && (self->is_decimal || self->type->kind != DATUM_NUMERIC))
 		return value;
 	if (!self->is_decimal)

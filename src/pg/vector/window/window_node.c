@@ -39,7 +39,7 @@ typedef struct VectorWindow
 	ExprScope  *scope;
 	WindowCall *calls;
 	int			call_count;
-	bool		computes_arguments; /* of an aggregate, which might fail */
+	bool		may_fail;		/* in an aggregate's argument or a RANGE edge */
 	bool		skips_rows;		/* can a row be in no frame? */
 	BatchMemory memory;			/* for the results of aggregates */
 
@@ -189,7 +189,7 @@ window_next(BatchSource *source, uint32 limit, bool may_stop)
 	 * An aggregate cannot take back rows, so an error would lose the results
 	 * before it.
 	 */
-	count = window_rows_next(window->rows, may_stop && window->computes_arguments ? 1 :
+	count = window_rows_next(window->rows, may_stop && window->may_fail ? 1 :
 							 Min(limit, window->memory.limit), may_stop);
 	for (int i = 0; i < window->call_count && count > 0; i++)
 	{
@@ -238,6 +238,27 @@ window_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
 
 /* ---- setup ---- */
 
+/* Prepares the calls of in_range(value, base, offset, sub, less) for an edge of the frame. */
+static void
+set_up_range(VectorWindow *window, const List *ranges, bool is_end)
+{
+	WindowSpec *spec = &window->spec;
+	const List *items = list_nth(ranges, is_end);
+	bool		descends = spec->keys[spec->partition_key_count].support.ssup_reverse;
+	FunctionCallInfo call = palloc0(SizeForFunctionCallInfo(5));
+	FmgrInfo   *function = palloc(sizeof *function);
+
+	fmgr_info(linitial_oid(list_nth(items, WINDOW_RANGE_FUNCTION)), function);
+	InitFunctionCallInfoData(*call, function, 5, InvalidOid, NULL, NULL);
+	call->args[2].value = list_nth_node(Const, items, WINDOW_RANGE_OFFSET)->constvalue;
+	call->args[3].value = BoolGetDatum(!descends);
+	call->args[4].value = BoolGetDatum(is_end != descends);
+	spec->in_range[is_end] = call;
+	spec->next_boundary = Max(spec->next_boundary, BOUNDARY_PEERS);
+	window->may_fail = true;
+	window->skips_rows |= is_end;
+}
+
 static void
 set_up_spec(VectorWindow *window, const List *private)
 {
@@ -260,6 +281,10 @@ set_up_spec(VectorWindow *window, const List *private)
 	spec->next_boundary = spec->end == FRAME_EDGE_PARTITION ? BOUNDARY_PARTITION :
 		spec->end == FRAME_EDGE_PEERS ? BOUNDARY_PEERS : BOUNDARY_NONE;
 	window->skips_rows = spec->start_offset > 0 || spec->end_offset < 0;
+	if (spec->start == FRAME_EDGE_RANGE)
+		set_up_range(window, list_nth(private, WINDOW_PRIVATE_RANGES), false);
+	if (spec->end == FRAME_EDGE_RANGE)
+		set_up_range(window, list_nth(private, WINDOW_PRIVATE_RANGES), true);
 	/* PostgreSQL's node compares keys with these operators. */
 	for (int i = 0; i < spec->key_count; i++)
 	{
@@ -283,7 +308,7 @@ set_up_call(VectorWindow *window, WindowCall *call, const List *items, const Lis
 	{
 		call->aggregate = frame_aggregate_create(window->scope, items, args);
 		foreach(cell, args)
-			window->computes_arguments |= !IsA(lfirst(cell), Var) && !IsA(lfirst(cell), Const);
+			window->may_fail |= !IsA(lfirst(cell), Var) && !IsA(lfirst(cell), Const);
 	}
 	else if (call->kind >= WINDOW_LEAD)
 	{

@@ -137,6 +137,35 @@ find_boundary(WindowRows *rows, Boundary kind, int64 from)
 	}
 }
 
+/*
+ * Returns the start or end of the frame for a new peer group, by searching from its previous
+ * position.  This follows update_frameheadpos() and update_frametailpos().
+ */
+static int64
+find_range_edge(WindowRows *rows, const RowPlace *place, bool is_end, int64 position)
+{
+	const OrderKey *key = &rows->spec->keys[rows->spec->partition_key_count];
+	const WordColumn *current = &rows->cursor.columns[key->column];
+	uint32		current_row = place->peers_start - rows->cursor.first;
+	BlockCursor *cursor = &rows->range_cursors[is_end];
+	FunctionCallInfo call = rows->spec->in_range[is_end];
+
+	if (word_is_null(current, current_row))
+		return is_end ? place->peers_end : place->peers_start;
+	call->args[1].value = (Datum) current->values[current_row];
+	for (position = Max(position, place->partition_start); position < place->peers_end; position++)
+	{
+		uint32		row = block_store_seek(rows->store, cursor, position);
+
+		CHECK_FOR_INTERRUPTS();
+		call->args[0].value = (Datum) cursor->columns[key->column].values[row];
+		if (!word_is_null(&cursor->columns[key->column], row) &&
+			DatumGetBool(FunctionCallInvoke(call)) != is_end)
+			break;
+	}
+	return position;
+}
+
 /* Advances a place to the next row. */
 static inline void
 advance_place(WindowRows *rows, RowPlace *place, int64 position, Boundary boundary)
@@ -155,11 +184,17 @@ advance_place(WindowRows *rows, RowPlace *place, int64 position, Boundary bounda
 		place->peers_number++;
 		if (spec->next_boundary != BOUNDARY_NONE)
 			place->peers_end = find_boundary(rows, BOUNDARY_PEERS, position + 1);
+		if (spec->start == FRAME_EDGE_RANGE)
+			place->frame_start = find_range_edge(rows, place, false, place->frame_start);
+		if (spec->end == FRAME_EDGE_RANGE)
+			place->frame_end = find_range_edge(rows, place, true, place->frame_end);
 	}
 	place->frame_start = spec->start == FRAME_EDGE_PARTITION ? place->partition_start :
+		spec->start == FRAME_EDGE_RANGE ? place->frame_start :
 		spec->start == FRAME_EDGE_PEERS ? place->peers_start :
 		Min(Max(position + spec->start_offset, place->partition_start), place->partition_end);
 	place->frame_end = spec->end == FRAME_EDGE_PARTITION ? place->partition_end :
+		spec->end == FRAME_EDGE_RANGE ? place->frame_end :
 		spec->end == FRAME_EDGE_PEERS ? place->peers_end :
 		Min(position + spec->end_offset + 1, place->partition_end);
 	place->frame_end = Max(place->frame_end, place->frame_start);

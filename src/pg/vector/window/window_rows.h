@@ -45,6 +45,7 @@ typedef struct WindowSpec
 	FrameEdge	end;
 	int64		start_offset;
 	int64		end_offset;
+	FunctionCallInfo in_range[2];	/* for each FRAME_EDGE_RANGE: start, end */
 
 	/* What the functions need around the current row, apart from the frame */
 	int64		rows_before;
@@ -66,6 +67,7 @@ typedef struct WindowRows
 
 	/* Searching for the next boundary of each kind */
 	BlockCursor searchers[BOUNDARY_PARTITION + 1];
+	BlockCursor range_cursors[2];	/* at the start and the end of the frame */
 
 	/* The batch, which lies within the cursor's block */
 	BlockCursor cursor;
