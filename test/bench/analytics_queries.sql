@@ -141,6 +141,23 @@ SELECT action, count(*), sum(id) FROM (SELECT action, id,
 	row_number() OVER (PARTITION BY account ORDER BY happened DESC, id) AS place FROM clicks) c
 WHERE place = 1 GROUP BY action ORDER BY action;
 
+-- everyday: latest_lateral
+SELECT category, sum(p.amount) FROM articles a, LATERAL (SELECT amount FROM purchases
+	WHERE article = a.article ORDER BY happened DESC, id LIMIT 1) p
+GROUP BY category ORDER BY category;
+
+-- everyday: moving_sum
+SELECT max(total) FROM (SELECT sum(amount) OVER (PARTITION BY article ORDER BY happened
+	RANGE interval '12 hours' PRECEDING) AS total FROM purchases) p;
+
+-- everyday: twelve_tables
+SELECT count(*), min(a.category), max(f.country)
+FROM articles a, articles b, articles c, articles d, articles e, articles g, articles h,
+	networks f, networks i, networks j, networks k, networks l
+WHERE a.article < 500 AND b.article = a.article AND c.article = a.article AND d.article = a.article
+	AND e.article = b.article + 1 AND g.article = c.article + 2 AND h.article = d.article + 3
+	AND f.low = e.article * 2000000::bigint AND i.low = f.low AND j.low = f.low AND k.high = i.high AND l.high = j.high;
+
 -- everyday: distinct_on
 SELECT count(*), sum(amount) FROM (SELECT DISTINCT ON (account) amount FROM purchases
 	ORDER BY account, amount DESC) p;

@@ -83,6 +83,11 @@ SELECT g, s.* FROM generate_series(0, 2) g LEFT JOIN
 WITH RECURSIVE r(id, depth) AS (SELECT id, 0 FROM {a} WHERE id < 4 UNION
     SELECT y.k::int, depth + 1 FROM r JOIN {b} y USING (id) WHERE depth < 4) TABLE r;
 
+-- Moving aggregates
+SELECT id, count(*) OVER w, sum(n12) OVER w, avg(f8) OVER w, min(i4) OVER w FROM {a} WINDOW w AS ({range});
+SELECT id, sum(f8) OVER w, max(s) OVER w FROM {a} WINDOW w AS (PARTITION BY b {range});
+SELECT id, sum(f8 / 3) OVER w, avg(f8 / 7) OVER w FROM {a} WINDOW w AS (ORDER BY id, f8 ROWS 3 PRECEDING);
+
 -- Other nodes above and below
 SELECT i2, generate_series(1, count(*) % 3), rank() OVER (ORDER BY sum(i4)) FROM {a} GROUP BY i2;
 SELECT generate_series(1, i2) AS g, count(*) FROM {a} GROUP BY g;
@@ -130,6 +135,15 @@ SELECT id, s, sum(cost) OVER (PARTITION BY b), rank() OVER (PARTITION BY b ORDER
 SELECT name, u FROM large EXCEPT SELECT name, u FROM large WHERE id % 3 = 0;
 SELECT x.id, y.name FROM {few} x {join} large y ON y.id BETWEEN x.id * 100 AND x.id * 100 + x.k AND x.key = y.i2;
 SELECT y.id, x.id FROM large y LEFT JOIN {few} x ON x.id = y.k OR x.k = y.id;
+SELECT id, count(*) OVER w, sum(cost) OVER w FROM large WINDOW w AS ({range});
+
+-- The first rows of each key, from the rescan cache
+SELECT g, y.* FROM generate_series(-9, 99) g LEFT JOIN LATERAL
+    (SELECT id, s FROM large WHERE i4 = g % 20 ORDER BY {order}, id LIMIT 2) y ON true;
+SELECT g, (SELECT id FROM large WHERE i2 = g % 4 AND qty = g % 9 AND b ORDER BY {order}, id LIMIT 1)
+    FROM generate_series(-50, 99) g;
+SELECT g, (SELECT id FROM large WHERE i2 = g % 4 AND k < g * 9 ORDER BY {order}, id LIMIT 1 OFFSET g / 70)
+    FROM generate_series(0, 99) g;
 
 -- One key exceeds it alone.  The planner builds on that side, because it expects almost no rows.
 SELECT x.id + y.id, x.k, y.name FROM {few} x {join} {skewed} y ON {match};
@@ -140,14 +154,23 @@ SELECT * FROM {skewed} y WHERE {exists} (SELECT FROM {few} x WHERE {match});
 FEW = "(SELECT id, k, nullif(id % 4, 3) AS key FROM changed)"
 SKEWED = """(SELECT id, name, s, CASE WHEN id % 10 < {} THEN 1 ELSE k END AS key FROM large
     WHERE id + 0 = id AND id * 1 = id)"""
+ORDERS = ["id", "k", "wide8", "n12", "wide38", "f4", "f8", "d", "tz", "name", "b"]
+OFFSETS = {"k": "3", "i2": "1", "wide8": "4294967297", "f8": "0.5", "f4": "1", "d": "'2 days'", "ts": "'1 month'",
+           "tz": "'1 day'", "tm": "'4 hours'"}
+RANGES = ["{0} PRECEDING", "BETWEEN {0} PRECEDING AND '0' PRECEDING", "BETWEEN UNBOUNDED PRECEDING AND {0} PRECEDING",
+          "BETWEEN {0} PRECEDING AND {0} PRECEDING"]
+DIRECTIONS = ["", " DESC", " NULLS FIRST", " DESC NULLS LAST"]
 MATCHES = ["x.key = y.key", "x.key = y.key AND y.id % 97 = x.id", "x.key = y.key AND y.id > x.id * 200"]
 
 TEMPLATES, SPILLING = (re.sub("--.*", "", text).split(";")[:-1] for text in (TEXT, SPILLING_TEXT))
 
 
 def query(random, templates, tables):
+    column, direction = random.choice(list(OFFSETS)), random.choice(DIRECTIONS)
     return " ".join(random.choice(templates).format(
         **{name: random.choice(tables) for name in "abc"}, key=random.choice(KEYS),
         join=random.choice(["JOIN"] * 3 + OUTER_JOINS), outer=random.choice(OUTER_JOINS),
+        range=f"ORDER BY {column}{direction} RANGE {random.choice(RANGES).format(OFFSETS[column])}",
+        order=random.choice(ORDERS) + direction,
         few=FEW, skewed=SKEWED.format(random.choice([7, 10])), match=random.choice(MATCHES),
         exists=random.choice(["EXISTS", "NOT EXISTS"])).split())
