@@ -69,6 +69,31 @@ SELECT cache_of('SELECT (SELECT id FROM facts WHERE k = g ORDER BY id DESC LIMIT
 SELECT sum((SELECT sum(id) FROM (SELECT id FROM facts ORDER BY id DESC LIMIT g * 30) s)) AS lake,
   sum((SELECT sum(id) FROM (SELECT id FROM heap ORDER BY id DESC LIMIT g * 30) s)) AS heap
 FROM generate_series(1, 99) g;
+-- Each search has a threshold of its own, which spares the Sort most rows.
+CREATE FUNCTION compare_first(rest text, OUT is_same bool, OUT is_cached bool, OUT is_reduced bool)
+LANGUAGE plpgsql AS $$
+DECLARE
+  query text := 'SELECT array_agg((g, id, a) ORDER BY g, id)::text
+    FROM generate_series(0, 59) g LEFT JOIN LATERAL (SELECT id, a FROM %I WHERE %s) t ON true';
+  ours text;
+  theirs text;
+  plan jsonb;
+BEGIN
+  EXECUTE format(query, 'series', rest) INTO ours;
+  EXECUTE format(query, 'heap', rest) INTO theirs;
+  EXECUTE 'EXPLAIN (ANALYZE, FORMAT json) ' || format(query, 'series', rest) INTO plan;
+  is_same := ours = theirs;
+  is_cached := plan @? '$.**."Rescan Cache Rows"';
+  is_reduced := plan @? '$.** ? (@."Node Type" == "Foreign Scan" && @."Actual Rows" < 500)';
+END $$;
+CREATE TABLE series USING iceberg WITH (server = 'rescan_server') AS TABLE heap;
+ANALYZE series;
+SELECT rest, c.* FROM unnest(ARRAY[
+  'm = g % 4 ORDER BY id DESC LIMIT 1', 'm = g % 3 ORDER BY k DESC, id LIMIT 2 OFFSET g / 9',
+  'm = g % 3 ORDER BY d FETCH FIRST ROW WITH TIES', 'm = g % 3 AND id < g * 60 ORDER BY s COLLATE "C", id LIMIT 1',
+  'm = g % 3 AND length(s) > 4 + g % 2 ORDER BY id LIMIT 3',
+  'm = g % 3 ORDER BY id LIMIT CASE WHEN g <> 50 THEN 1 END',
+  $$m = g % 3 AND s COLLATE "C" > CASE WHEN g = 50 THEN 'key 3' ELSE '' END ORDER BY id LIMIT 1$$]) rest, compare_first(rest) c;
 -- Pushed-down aggregates and members of structs
 SELECT sum((SELECT max(id) + count(*) + g FROM facts)) AS lake,
   sum((SELECT max(id) + count(*) + g FROM heap)) AS heap FROM generate_series(1, 99) g;

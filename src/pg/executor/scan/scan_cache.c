@@ -53,6 +53,9 @@
 /* Discarding a cache as unprofitable multiplies the threshold by this factor. */
 #define BACKOFF_FACTOR 4.0
 
+/* With fewer rows for each search, a threshold costs more than it saves the Sort. */
+#define MIN_TOP_N_ROWS 32
+
 /* An ID that no field has, for the column of row numbers */
 #define ROW_NUMBER_FIELD (-1)
 
@@ -457,6 +460,15 @@ create_cache_reader(LakeScan *scan)
 	}
 	options = relation_reader_options(scan->version.relation, fields, schema->field_count, NULL);
 	options.deletes = scan->version.deletes;
+	if (scan->top_n != NULL && scan->node->ss.ps.plan->plan_rows >= MIN_TOP_N_ROWS)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(scan->binding.context);
+
+		scan->top_n->read.threshold = NULL;
+		scan_top_n_create_threshold(scan);
+		options.top_n = scan->top_n->read;
+		MemoryContextSwitchTo(caller);
+	}
 	scan->binding.reader = task_reader_create(arena, &options);
 }
 
@@ -474,6 +486,7 @@ begin_search(LakeScan *scan)
 	}
 	if (scan->binding.reader == NULL)
 		create_cache_reader(scan);
+	scan_top_n_refresh(scan);
 	row_cache_search(cache->rows, cache->predicate);
 	scan->rescans->cached_passes++;
 }

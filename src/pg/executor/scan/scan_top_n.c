@@ -47,9 +47,8 @@ wanted_rows(const ScanTopN *top)
 	return rows > 0 && rows <= TOP_N_MAX_LIMIT ? rows : 0;
 }
 
-/* Creates the threshold, if the scan needs one and reads the key's column. */
-static void
-create_threshold(LakeScan *scan)
+void
+scan_top_n_create_threshold(LakeScan *scan)
 {
 	ScanTopN   *top = scan->top_n;
 	TopNOrder	order = {.descending = top->descending, .nulls_first = top->nulls_first};
@@ -106,7 +105,7 @@ scan_top_n_plan(LakeScan *scan)
 
 	top->read.threshold = NULL;
 	top->files = NULL;
-	create_threshold(scan);
+	scan_top_n_create_threshold(scan);
 	if (relation->snapshot == NULL)
 		return NULL;
 	if (top->read.threshold != NULL)

@@ -31,6 +31,9 @@ typedef struct ScanTopN
  */
 extern int	scan_top_n_column(const LakeScan *scan);
 
+/* Sets "read", in the current memory context, if the scan needs a threshold and has the key. */
+extern void scan_top_n_create_threshold(LakeScan *scan);
+
 /*
  * Plans the files like TableFormat.plan, in the current memory context.  If
  * the scan can use a threshold, creates it and puts the best files first.
