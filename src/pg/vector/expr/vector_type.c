@@ -9,6 +9,7 @@
 #include "utils/fmgroids.h"
 #include "utils/fmgrprotos.h"
 #include "utils/lsyscache.h"
+#include "utils/uuid.h"
 
 #include "base/hash.h"
 #include "pg/datum/numeric_build.h"
@@ -188,6 +189,18 @@ bytes_equal(const WordType *words, Word a, Word b)
 	return is_equal;
 }
 
+static uint64_t
+uuid_word_hash(const WordType *words, Word word)
+{
+	return hash_xxh3(word_to_pointer(word), UUID_LEN);
+}
+
+static bool
+uuid_word_equal(const WordType *words, Word a, Word b)
+{
+	return memcmp(word_to_pointer(a), word_to_pointer(b), UUID_LEN) == 0;
+}
+
 /* A numeric may be too long to pack only because of its trailing zeros. */
 static uint64_t
 decimal_hash(const WordType *words, Word word)
@@ -282,6 +295,11 @@ vector_type_create_key(Oid type_oid, Oid operator, Oid collation)
 	{
 		type->words.hash = bytes_hash;
 		type->words.equal = bytes_equal;
+	}
+	else if (function == F_UUID_EQ)
+	{
+		type->words.hash = uuid_word_hash;
+		type->words.equal = uuid_word_equal;
 	}
 	else if (type->kind == DATUM_NUMERIC && function == F_NUMERIC_EQ)
 	{
