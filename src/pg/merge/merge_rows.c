@@ -129,7 +129,9 @@ update_row(MergeRows *rows, const RowAction *action)
 	Relation	rel = result->ri_RelationDesc;
 	TupleTableSlot *slot = ExecProject(action->state->mas_proj);
 
-	ExecMaterializeSlot(slot);
+	/* The values outlive this call, so only a trigger needs a tuple. */
+	if (result->ri_TrigDesc != NULL)
+		ExecMaterializeSlot(slot);
 	check_old_row(rows, action);
 	if (result->ri_TrigDesc != NULL && result->ri_TrigDesc->trig_update_before_row &&
 		!compat_before_update_triggers(rows->node, result, &rows->old_tuple, slot))

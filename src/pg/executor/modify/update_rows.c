@@ -109,7 +109,7 @@ typedef struct FlushState
 	const LakeSchema *schema;
 	LakeArena  *arena;
 	TaskReader *reader;
-	const LakeVector **old_values;	/* the reader's vectors, by field */
+	const LakeVector **old_values;	/* by field; NULL if it is overwritten */
 	/* Vectors for the rows [first_value, end_value) of batch->values */
 	uint64		first_value;
 	uint64		end_value;
@@ -195,14 +195,17 @@ static void
 append_row(FlushState *run, RowBuffer *out, const QueuedRow *row, uint32 position)
 {
 	UpdateBatch *batch = run->batch;
+	VectorBuilder *builders = row_buffer_columns(out);
 
 	load_values(run, row->value);
 	for (int i = 0; i < run->schema->field_count; i++)
 	{
-		VectorBuilder *builder = row_buffer_column(out, i);
+		VectorBuilder *builder = &builders[i];
 		int			source = batch->columns->sources[i];
 
-		if (has_new_value(batch, row, source))
+		if (run->old_values[i] == NULL)
+			vector_append_copy(builder, run->new_values[source], (uint32) (row->value - run->first_value));
+		else if (has_new_value(batch, row, source))
 			append_new_value(run, builder, i, row, position);
 		else if (run->schema->fields[i].id == LAKE_FIELD_SEQUENCE)
 			vector_append_null(builder);

@@ -583,7 +583,8 @@ update_row(Upsert *upsert, KeyMatch *match, TupleTableSlot *proposed)
 		return NULL;
 	}
 	new = ExecProject(clause->oc_ProjInfo);
-	ExecMaterializeSlot(new);
+	if (result->ri_TrigDesc != NULL)
+		ExecMaterializeSlot(new);
 	if (result->ri_TrigDesc != NULL && result->ri_TrigDesc->trig_update_before_row &&
 		!compat_before_update_triggers(upsert->state, result, match->row, new))
 		return NULL;
