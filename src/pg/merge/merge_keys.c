@@ -3,7 +3,7 @@
  *
  * The source is read once for each key and once for the join.  It could return
  * different rows each time, even without volatile functions, so it is moved
- * into a materialized WITH query.
+ * into a WITH query, which is materialized unless it only reads a table.
  *
  * Terms of the join condition that concern only the source often guard an
  * expression that would fail on other rows.  The planner applies such guards first,
@@ -14,6 +14,8 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_class.h"
+#include "catalog/pg_inherits.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
@@ -23,7 +25,9 @@
 #include "utils/lsyscache.h"
 
 #include "pg/merge/merge_keys.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 
 #define SOURCE_NAME		"*MERGE source*"
 
@@ -110,6 +114,26 @@ choose_cte_name(const List *ctes)
 	return name;
 }
 
+/*
+ * Is the source a table that has the same rows each time that the statement reads it?  A
+ * partitioned target is joined by rows, and needs merge_keys_estimate() for that.
+ */
+static bool
+can_read_again(const Query *query, const Query *source)
+{
+	const RangeTblEntry *target = rt_fetch(query->resultRelation, query->rtable);
+	const RangeTblRef *ref = linitial(source->jointree->fromlist);
+	const RangeTblEntry *rte;
+
+	if (has_subclass(target->relid) || source->jointree->quals != NULL || !IsA(ref, RangeTblRef))
+		return false;
+	rte = rt_fetch(ref->rtindex, source->rtable);
+	return rte->rtekind == RTE_RELATION && rte->securityQuals == NIL && rte->tablesample == NULL &&
+		(rte->relkind == RELKIND_RELATION ||
+		 (rte->relkind == RELKIND_FOREIGN_TABLE && is_lake_foreign_table(rte->relid))) &&
+		!has_subclass(rte->relid) && !replica_table.is_source(rte->relid) && !replica_table.is_replica(rte->relid);
+}
+
 /* Adds source to the WITH clause, and returns a range table entry for it. */
 static RangeTblEntry *
 add_cte(Query *query, Query *source)
@@ -131,7 +155,7 @@ add_cte(Query *query, Query *source)
 		rte->colcollations = lappend_oid(rte->colcollations, var->varcollid);
 	}
 	cte->ctequery = (Node *) source;
-	cte->ctematerialized = CTEMaterializeAlways;
+	cte->ctematerialized = can_read_again(query, source) ? CTEMaterializeNever : CTEMaterializeAlways;
 	cte->cterefcount = 1;
 	cte->location = -1;
 	query->cteList = lappend(query->cteList, cte);

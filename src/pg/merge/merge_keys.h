@@ -11,7 +11,7 @@
 /*
  * Finds the terms "column = value" of the ON condition that every affected target row
  * satisfies, where the source supplies value, and records them in the query.  If there
- * may be any, the query is changed to materialize its source.
+ * may be any, the query is changed to read its source from a WITH query.
  */
 extern void merge_keys_add(Query *query);
 
