@@ -54,6 +54,7 @@
 #include "pg/planner/merge_join.h"
 #include "pg/planner/not_null.h"
 #include "pg/planner/planner_hook.h"
+#include "pg/planner/row_marks.h"
 #include "pg/planner/statistics.h"
 #include "pg/planner/whole_row.h"
 #include "pg/relation/pin.h"
@@ -166,6 +167,7 @@ lake_relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel
 	plan_note_relation(root, rel);
 	vector_path_note_relation(root, rel);
 	write_path_note_relation(root);
+	row_marks_remove(root, rel);
 	if (root->parse->commandType == CMD_MERGE)
 		whole_row_add_to_merge(root, relid, rel);
 }

@@ -39,9 +39,10 @@ MINIMIZE_SECONDS = int(os.environ.get("MINIMIZE_SECONDS") or 60)
 
 # Minimum average counts per round, which show that the scripts test something.
 REQUIRED = {
-    "transactions": {("compared", name): 10 for name in (
-        "SELECT", "INSERT", "UPDATE", "DELETE", "FETCH", "COMMIT", "concurrent changes",
-        "lake.merge")},
+    "transactions": {
+        **{("compared", name): 10 for name in (
+            "SELECT", "INSERT", "UPDATE", "DELETE", "FETCH", "COMMIT", "concurrent changes", "lake.merge")},
+        **{("vector joins", name): 1 for name in ("UPDATE", "DELETE", "MERGE")}},
     "delta": {("compared", name): 10 for name in ("SELECT", "INSERT", "UPDATE", "DELETE", "COMMIT")},
     "evolution": {("compared", "ALTER"): 30},
     "keys": {("compared", "ON CONFLICT"): 50, ("compared", "UPDATE"): 10, ("compared", "COMMIT"): 30,

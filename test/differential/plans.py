@@ -12,6 +12,7 @@ START_REPORTS = """LOAD 'auto_explain'; SET auto_explain.log_level = notice;
     SET auto_explain.log_format = json; SET auto_explain.log_analyze = on;
     SET auto_explain.log_timing = off"""
 REPORT = "auto_explain.log_min_duration = 0"
+NESTED = "auto_explain.log_nested_statements = on"
 VERBOSE = "auto_explain.log_verbose = on"
 
 JOIN_TYPES = ["Inner", "Left", "Right", "Full", "Semi", "Anti", "Right Semi", "Right Anti"]
@@ -41,6 +42,8 @@ def vector_features(node, ancestors):
     yield "vector nodes", name
     if name == "join":
         yield "join types", node["Join Type"]
+        if ancestors and ancestors[-1].get("Operation") in ("Update", "Delete", "Merge"):
+            yield "vector joins", ancestors[-1]["Operation"].upper()
     if node.get("Spilled Partitions"):
         # Without groups, only the values of DISTINCT aggregates can spill.
         yield "spilled", "DISTINCT aggregates" if name == "aggregates" else name

@@ -40,7 +40,7 @@ SETTINGS = [
     "SET LOCAL lakefdw.write_lock = on", "DISCARD PLANS",
 ]
 FAVOR_VECTORS = "; ".join(f"SET {setting}" for setting in
-                          [*plans.EXPENSIVE_ROWS, *plans.HASH_ONLY, plans.REPORT])
+                          [*plans.EXPENSIVE_ROWS, *plans.HASH_ONLY, plans.REPORT, plans.NESTED])
 
 
 def first(*statements):
@@ -161,9 +161,10 @@ class Generator:
         join = f"{self.relation()} y WHERE x.id = y.{self.pick('id', 'm')} AND {self.condition('y.')}"
         return self.pick(
             self.insert(relation), self.insert(relation), f"{update} {where}", f"{update} {where}",
-            f"{delete} {where}",
-            self.pick(f"{update} FROM {join}", f"{delete} USING {join}", update,
-                      f"{delete} WHERE EXISTS (SELECT FROM {join})"))
+            f"{delete} {where}", self.pick(f"{update} FROM {join}", update),
+            self.pick(f"{update} FROM {join}", f"{delete} USING {join}",
+                      f"{delete} WHERE EXISTS (SELECT FROM {join})",
+                      f"{delete} {where} AND NOT EXISTS (SELECT FROM {join})"))
 
     def query(self):
         one, other, where = self.relation(), self.relation(), self.condition("x.")
@@ -216,6 +217,8 @@ class Generator:
         rows = self.pick(f"sample({low}, {low + self.pick(0, 3, 12)}, {width})",
                          f"(SELECT z.* FROM (SELECT DISTINCT id FROM {self.relation()}) k, "
                          f"sample(k.id + 3, k.id + 3) z)")
+        if self.chance(0.2):
+            rows = self.table()
         if table.startswith("p"):
             rows = f"(SELECT * FROM {rows} r WHERE id {'< 15' if table == 'p_low' else '>= 20'})"
         column = self.pick(*LITERALS)

@@ -68,6 +68,8 @@ def connect(database):
         try:
             connection = psycopg2.connect(dbname=database, client_encoding="UTF8")
             connection.autocommit = True
+            # A list would keep only the last 50.
+            connection.notices = collections.deque()
             return connection
         except psycopg2.OperationalError:
             if time.monotonic() > deadline:

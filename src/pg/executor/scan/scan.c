@@ -34,6 +34,7 @@
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/executor/scan/slot.h"
+#include "pg/pending/pending_files.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/relation_reader.h"
@@ -275,18 +276,14 @@ next_cacheable_batch(LakeScan *scan)
 	return false;
 }
 
-/* Returns the position of the current row relative to its file. */
-static uint64
-row_position(const LakeScan *scan)
+void
+scan_get_tids(const LakeScan *scan, const uint32 *rows, uint32 count, ItemPointer tids)
 {
-	uint64		row = scan->cursor.row - 1;
+	RowNumber	first = pending_scan_first_row(scan) + scan->cursor.batch.first_position;
 
-	if (scan->binding.cached != NULL)
-		return scan_cache_row_number(scan,
-									 scan->cursor.batch.selection[scan->cursor.run_first + row]) -
-			pending_scan_first_row(scan);
-	return scan->cursor.batch.first_position +
-		scan->cursor.batch.selection[scan->cursor.run_first + row];
+	for (uint32 i = 0; i < count; i++)
+		row_number_to_tid(scan->binding.cached != NULL ? scan_cache_row_number(scan, rows[i]) : first + rows[i],
+						  &tids[i]);
 }
 
 /*
@@ -351,7 +348,7 @@ next_rows(LakeScan *scan)
 bool
 scan_has_batches(const LakeScan *scan)
 {
-	return !scan->returns_aggregates && !scan->wants_tid && scan->changes == NULL;
+	return !scan->returns_aggregates && scan->changes == NULL;
 }
 
 uint64
@@ -515,7 +512,8 @@ lakeIterateForeignScan(ForeignScanState *node)
 		/* Mark the slot as nonempty; its attributes are filled on demand. */
 		slot->tts_flags &= ~TTS_FLAG_EMPTY;
 		if (unlikely(scan->wants_tid))
-			pending_scan_set_tid(scan, row_position(scan), slot);
+			scan_get_tids(scan, &scan->cursor.batch.selection[scan->cursor.run_first + scan->cursor.row - 1], 1,
+						  &slot->tts_tid);
 		if (scan->binding.filters == NIL)
 			return slot;
 		if (scan_filter_passes(scan))

@@ -47,4 +47,7 @@ extern uint64 scan_next_batch(LakeScan *scan);
  */
 extern bool scan_test_row(LakeScan *scan, uint64 index, bool is_first);
 
+/* Stores the ctids of count rows of the reader's batch.  Requires wants_tid. */
+extern void scan_get_tids(const LakeScan *scan, const uint32 *rows, uint32 count, ItemPointer tids);
+
 #endif							/* LAKE_SCAN_H */

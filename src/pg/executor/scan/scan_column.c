@@ -308,6 +308,57 @@ scan_column_fetch(LakeScan *scan, const ScanColumn *column, const uint32 *rows, 
 	return converted == count;
 }
 
+/* Like scan_column_fetch(), but a single row of an unused column gets a placeholder if it must. */
+static bool
+fetch_for_whole_row(LakeScan *scan, ScanColumn *column, const uint32 *rows, uint32 count,
+					bool missing_ok, Size *max_bytes)
+{
+	if (scan_column_fetch(scan, column, rows, count, missing_ok || column->is_unused, max_bytes,
+						  column->values, column->nulls))
+		return true;
+	return column->is_unused && count == 1 &&
+		(set_placeholder(scan, column, 0) ||
+		 scan_column_fetch(scan, column, rows, 1, missing_ok, max_bytes, column->values, column->nulls));
+}
+
+bool
+scan_column_fetch_rows(LakeScan *scan, const uint32 *rows, uint32 count, bool missing_ok,
+					   Size *max_bytes, Datum *tuples)
+{
+	TupleDesc	desc = RelationGetDescr(scan->node->ss.ss_currentRelation);
+	int			column_count = scan->binding.column_count;
+	ScanColumn *columns = palloc_array(ScanColumn, column_count);
+	Datum	   *values = palloc0_array(Datum, desc->natts);
+	bool	   *nulls = memset(palloc(desc->natts), true, desc->natts);
+
+	for (int i = 0; i < column_count; i++)
+	{
+		columns[i] = scan->binding.columns[i];
+		columns[i].values = palloc_array(Datum, count);
+		columns[i].nulls = palloc(count);
+		if (!fetch_for_whole_row(scan, &columns[i], rows, count, missing_ok, max_bytes))
+			return false;
+	}
+	for (uint32 row = 0; row < count; row++)
+	{
+		HeapTuple	tuple;
+
+		for (int i = 0; i < column_count; i++)
+		{
+			values[columns[i].attribute] = columns[i].values[row];
+			nulls[columns[i].attribute] = columns[i].nulls[row];
+		}
+		tuple = heap_form_tuple(desc, values, nulls);
+
+		/* Rows can share a large value, of which each tuple has a copy. */
+		if (tuple->t_len > *max_bytes)
+			return false;
+		*max_bytes -= tuple->t_len;
+		tuples[row] = PointerGetDatum(tuple->t_data);
+	}
+	return true;
+}
+
 int
 scan_column_fetch_elements(LakeScan *scan, const ScanColumn *column, const uint32 *rows,
 						   uint32 count, uint32 **owners, Datum **values, bool **nulls)

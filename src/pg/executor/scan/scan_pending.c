@@ -214,13 +214,6 @@ pending_scan_first_row(const LakeScan *scan)
 	return scan->binding.pending->first;
 }
 
-void
-pending_scan_set_tid(const LakeScan *scan, uint64 position,
-					 TupleTableSlot *slot)
-{
-	row_number_to_tid(scan->binding.pending->first + position, &slot->tts_tid);
-}
-
 /* ---- disabling parallel workers ---- */
 
 /*

@@ -48,10 +48,6 @@ extern void pending_scan_begin_rows(LakeScan *scan, const ScanSplit *split);
 /* Returns the row number of position 0 in the last split that was begun. */
 extern uint64 pending_scan_first_row(const LakeScan *scan);
 
-/* Sets the slot's ctid for the row at a position in the current split. */
-extern void pending_scan_set_tid(const LakeScan *scan, uint64 position,
-								 TupleTableSlot *slot);
-
 /*
  * Disables the parallel workers of a query that is about to start, if the
  * transaction has changed a lake table.  Workers cannot see pending changes.

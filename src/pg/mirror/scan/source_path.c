@@ -134,8 +134,8 @@ is_plain_scan(SourceScan *scan, const RangeTblEntry *rte)
 		return false;
 	if (rte->relkind != (rte->inh ? RELKIND_PARTITIONED_TABLE : RELKIND_RELATION) ||
 		rte->tablesample != NULL || rte->securityQuals != NIL || rel->lateral_relids != NULL ||
-		root->rowMarks != NIL || bms_is_member(rel->relid, root->all_result_relids) ||
-		is_updatable_cursor(root))
+		root->rowMarks != NIL || is_updatable_cursor(root) ||
+		(root->parse->commandType != CMD_SELECT && root->parse->commandType != CMD_INSERT))
 		return false;
 	pull_varattnos((Node *) rel->reltarget->exprs, rel->relid, &scan->attnums);
 	pull_varattnos((Node *) extract_actual_clauses(rel->baserestrictinfo, false), rel->relid,

@@ -249,11 +249,12 @@ create_scan_source(ScanState *scan, bool subplans_are_stable)
 	const Plan *plan = scan->ps.plan;
 	VectorNode *node = vector_node_cast(&scan->ps);
 	List	   *quals = node != NULL ? vector_node_quals(node) : plan->qual;
+	List	   *computed = IsA(scan, ForeignScanState) ?
+		scan_source_computed_columns((ForeignScanState *) scan) : plan->targetlist;
 	BatchSource *input = NULL;
 	ExprScope  *scope;
 
-	if (!vector_expr_is_supported((Node *) list_make2(plan->targetlist, quals),
-		subplans_are_stable))
+	if (!vector_expr_is_supported((Node *) list_make2(computed, quals), subplans_are_stable))
 		return NULL;
 	if (node != NULL)
 		input = &node->source;

@@ -22,8 +22,11 @@
 #include "pg/util/runtime_pg.h"
 #include "pg/vector/node/runtime_filter.h"
 
-#define MAX_LISTED_KEYS		64
-#define MAX_LISTED_BYTES	((Size) 64 << 10)
+#define MIN_LISTED_KEYS		64
+#define MAX_LISTED_KEYS		100000
+#define ROWS_PER_LISTED_KEY 128
+#define BYTES_PER_LISTED_KEY ((Size) 1 << 10)
+#define MAX_LISTED_BYTES	((Size) 4 << 20)
 #define MAX_FILTER_BYTES	((Size) 8 << 20)
 
 RuntimeFilter *
@@ -37,9 +40,16 @@ runtime_filter_create(const VectorType *type, int key)
 	filter->type = type;
 	filter->word_type = &type->words;
 	filter->key = key;
+	filter->max_listed = MIN_LISTED_KEYS;
 	filter->context = AllocSetContextCreate(CurrentMemoryContext, "lake run-time filter",
 											ALLOCSET_DEFAULT_SIZES);
 	return filter;
+}
+
+void
+runtime_filter_list_more(RuntimeFilter *filter, double rows)
+{
+	filter->max_listed = Max(filter->max_listed, Min(rows / ROWS_PER_LISTED_KEY, MAX_LISTED_KEYS));
 }
 
 void
@@ -73,8 +83,8 @@ runtime_filter_add(RuntimeFilter *filter, const WordColumn *columns, uint32 coun
 	if (filter->values != NULL)
 	{
 		key_table_insert(filter->values, &keys, count, word_alloc_rows(arena, count));
-		if (filter->values->records.count > MAX_LISTED_KEYS ||
-			filter->values->records.value_bytes > MAX_LISTED_BYTES)
+		if (filter->values->records.count > filter->max_listed ||
+			filter->values->records.value_bytes > Min(filter->max_listed * BYTES_PER_LISTED_KEY, MAX_LISTED_BYTES))
 			filter->values = NULL;
 	}
 	if (filter->bits != NULL)
@@ -161,7 +171,7 @@ list_quals(const RuntimeFilter *filter, Expr *column)
 	const VectorType *type = filter->type;
 	const RecordArray *records = &filter->values->records;
 	ScalarArrayOpExpr *qual = makeNode(ScalarArrayOpExpr);
-	Datum		keys[MAX_LISTED_KEYS];
+	Datum	   *keys = palloc_array(Datum, records->count);
 	ArrayType  *array;
 
 	qual->opno = find_operator(filter, column, BTEqualStrategyNumber);

@@ -20,6 +20,7 @@ struct RuntimeFilter
 	const VectorType *type;		/* of the build key */
 	const WordType *word_type;	/* the same, as an array of one element */
 	int			key;			/* the column of the join's table */
+	uint32		max_listed;		/* the most keys in "values" */
 	uint64		version;		/* incremented for each build */
 	MemoryContext context;		/* for the following */
 	Word		min;			/* of integer keys; above max if there is none */
@@ -33,6 +34,12 @@ struct RuntimeFilter
  * type calls its operator, which must not see rows that a policy hides.
  */
 extern RuntimeFilter *runtime_filter_create(const VectorType *type, int key);
+
+/*
+ * Lets the filter list as many keys as costs little beside a scan of this many rows.  The keys
+ * of an UPDATE or DELETE are often in a few files, but not in a narrow range.
+ */
+extern void runtime_filter_list_more(RuntimeFilter *filter, double rows);
 
 /* Empties the filter for a new build. */
 extern void runtime_filter_reset(RuntimeFilter *filter);

@@ -25,6 +25,7 @@
 #include "pg/executor/scan/scan_filter.h"
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/scan_state.h"
+#include "pg/pushdown/plan_private.h"
 #include "pg/util/compat.h"
 #include "pg/util/epoch.h"
 #include "pg/util/runtime_pg.h"
@@ -184,6 +185,32 @@ scan_fetch_words(LakeScan *scan, int attribute, const VectorType *type, const ui
 	return result;
 }
 
+/* Likewise for the ctid or the whole row of a statement's target. */
+static WordColumn
+fetch_row_identity(LakeScan *scan, AttrNumber attnum, const uint32 *rows, uint32 count,
+				   BatchAttempt *attempt)
+{
+	Datum	   *values = palloc_array(Datum, count);
+	LakeErrorContext errctx;
+
+	if (attnum == SelfItemPointerAttributeNumber)
+	{
+		ItemPointer tids = palloc_array(ItemPointerData, count);
+
+		scan_get_tids(scan, rows, count, tids);
+		for (uint32 i = 0; i < count; i++)
+			values[i] = PointerGetDatum(&tids[i]);
+	}
+	else if (!attempt->is_abandoned)
+	{
+		lake_context_push(&errctx, "scanning", scan->version.title);
+		attempt->is_abandoned = !scan_column_fetch_rows(scan, rows, count, attempt->defers_errors,
+														&attempt->bytes_left, values);
+		lake_context_pop(&errctx);
+	}
+	return attempt->is_abandoned ? word_null_column() : (WordColumn) {(Word *) values, NULL, GENERATION_NONE};
+}
+
 /* ---- the source ---- */
 
 static TupleDesc
@@ -201,6 +228,9 @@ scan_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 co
 	/* A join can hold a batch while its cursor is rolled back to a savepoint. */
 	if (unlikely(self->scan->binding.pending != NULL))
 		pending_scan_check(self->scan);
+	rows = word_select_rows(lake_current_arena(), self->rows, rows, count);
+	if (unlikely(column < 0))
+		return fetch_row_identity(self->scan, column + 1, rows, count, attempt);
 	if (unlikely(self->types[column] == NULL))
 	{
 		MemoryContext caller = MemoryContextSwitchTo(self->memory.parent);
@@ -208,8 +238,7 @@ scan_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 co
 		self->types[column] = vector_type_create(TupleDescAttr(scan_desc(self), column)->atttypid);
 		MemoryContextSwitchTo(caller);
 	}
-	return scan_fetch_words(self->scan, column, self->types[column],
-							word_select_rows(lake_current_arena(), self->rows, rows, count), count,
+	return scan_fetch_words(self->scan, column, self->types[column], rows, count,
 							self->is_filtering || attempt->defers_errors, attempt);
 }
 
@@ -257,8 +286,18 @@ scan_source_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
 	LakeScan   *scan = self->scan;
 	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
 	Form_pg_attribute form = TupleDescAttr(scan_desc(self), column);
-	ColumnFilter *entry = palloc0(sizeof *entry);
+	const List *target = list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET);
+	ColumnFilter *entry;
 
+	/*
+	 * A MERGE has restricted its target already, and detects conflicts by
+	 * that predicate.
+	 */
+	if (target != NIL && linitial_int(target) == CMD_MERGE)
+		return false;
+	if (target != NIL)
+		runtime_filter_list_more(filter, plan->scan.plan.plan_rows);
+	entry = palloc0(sizeof *entry);
 	entry->filter = filter;
 	entry->attribute = column;
 	if (plan->fdw_scan_tlist != NIL)
@@ -504,6 +543,21 @@ scan_source_rewind(BatchSource *source)
 	self->accepted_count = self->returned_count = 0;
 	self->untested_count = self->tested_count = 0;
 	expr_scope_rewind(self->scope);
+}
+
+List *
+scan_source_computed_columns(const ForeignScanState *node)
+{
+	bool		is_target = node->fdwroutine->IterateForeignScan == lakeIterateForeignScan &&
+		((const LakeScan *) node->fdw_state)->wants_tid;
+	List	   *exprs = NIL;
+
+	foreach_ptr(const TargetEntry, entry, node->ss.ps.plan->targetlist)
+	{
+		if (!is_target || !IsA(entry->expr, Var) || ((const Var *) entry->expr)->varattno < SelfItemPointerAttributeNumber)
+			exprs = lappend(exprs, entry->expr);
+	}
+	return exprs;
 }
 
 BatchSource *

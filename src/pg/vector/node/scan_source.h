@@ -15,4 +15,10 @@
  */
 extern BatchSource *scan_source_create(ForeignScanState *node);
 
+/*
+ * Returns the expressions of a scan's target list, without the plain columns of a statement's
+ * target.  Those include its ctid and whole row, which the source has as columns -2 and -1.
+ */
+extern List *scan_source_computed_columns(const ForeignScanState *node);
+
 #endif							/* LAKE_SCAN_SOURCE_H */

@@ -25,6 +25,7 @@
 
 #include "pg/config/guc.h"
 #include "pg/planner/rel_info.h"
+#include "pg/planner/row_marks.h"
 #include "pg/util/compat.h"
 #include "pg/vector/path/vector_path.h"
 
@@ -60,11 +61,8 @@
 bool
 vector_path_is_enabled(const PlannerInfo *root)
 {
-	CmdType		command = root->parse->commandType;
-
 	/* EvalPlanQual must be able to recheck each table's row separately. */
-	return lake_enable_vectorized && (command == CMD_SELECT || command == CMD_INSERT) &&
-		root->rowMarks == NIL;
+	return lake_enable_vectorized && !row_marks_may_recheck(root);
 }
 
 /* Expression walker that finds a column whose type is an anonymous record. */
