@@ -1,4 +1,4 @@
--- INSERT, CREATE TABLE AS, compaction and mirrors with parallel workers and batches,
+-- INSERT, CREATE TABLE AS and compaction with parallel workers and batches,
 -- compared with heap tables.
 CREATE SCHEMA parallel_write;
 SET search_path = parallel_write;

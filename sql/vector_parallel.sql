@@ -88,6 +88,9 @@ CREATE TABLE divided AS SELECT planned(query) AS query FROM unnest(ARRAY[
 SELECT verify_parallel(query), parallel_nodes(query) FROM divided;
 SELECT verify_parallel(q), parallel_nodes(q), properties(q, '{Runtime Filter}') FROM concat(
     'SELECT count(*), sum(n) FROM local JOIN (SELECT id, sum(k) n FROM @ GROUP BY 1) s USING (id)') q;
+-- The planner asserts that a partial path is parallel safe, also with a set-returning function on top.
+SELECT verify_parallel('SELECT sum(r + e) FROM (SELECT generate_series(id, id + 1) e,
+    rank() OVER (PARTITION BY k ORDER BY id) r FROM @_slow) s');
 SET work_mem = '64kB';
 SELECT verify_parallel(query) FROM divided;
 RESET work_mem;

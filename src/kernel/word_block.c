@@ -218,7 +218,7 @@ block_writer_flush(BlockWriter *writer)
 	writer->size = writer->fixed_size;
 	memset(block_kinds(writer->data, &writer->header, writer->column_count, 0), CELL_WORD,
 		   capacity * (size_t) writer->column_count);
-	/* One huge value must not inflate the buffer of every partition. */
+	/* One huge value must not inflate the buffer for good. */
 	if (writer->allocated > writer->fixed_size + 3 * BLOCK_BYTES)
 	{
 		writer->data = lake_realloc(writer->arena, writer->data, writer->size, writer->size);

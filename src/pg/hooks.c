@@ -141,8 +141,7 @@ rewrite_and_plan(Query *query, const char *text, int options, ParamListInfo para
 	/* After a SET, a repeated scan could return other rows. */
 	may_scroll = may_scroll && (is_volatile || !contain_mutable_functions((Node *) query));
 	query_rewrite(query);
-	write_path_prepare(query, options);
-	plan = next_planner(query, text, options, params);
+	plan = write_path_plan(next_planner, query, text, options, params);
 	if (may_scroll)
 		scroll_cursor_plan(plan, is_volatile);
 	return plan;

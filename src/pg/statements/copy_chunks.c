@@ -29,6 +29,7 @@ void
 chunk_cursor_init(ChunkCursor *cursor, Size chunk_bytes)
 {
 	*cursor = (ChunkCursor) {.chunk_bytes = chunk_bytes, .line_end = EOL_UNKNOWN};
+	/* A tranche of our own would have to be registered in each process. */
 	LWLockInitialize(&cursor->lock, LWTRANCHE_SHARED_TUPLESTORE);
 }
 
@@ -37,7 +38,7 @@ chunk_read(int file, void *buffer, Size size, int64 offset)
 {
 	ssize_t		length;
 
-	pgstat_report_wait_start(WAIT_EVENT_COPY_FILE_READ);
+	pgstat_report_wait_start(PG_WAIT_EXTENSION);
 	length = pread(file, buffer, size, offset);
 	pgstat_report_wait_end();
 	if (length < 0)

@@ -1,7 +1,7 @@
 /*
  * Passing the keys of a hash join to the target of an UPDATE or DELETE.
  *
- * Vectorized joins have run-time filters, but are not used on a partitioned target.  Without a
+ * Only vectorized joins have run-time filters, and a partitioned target has none.  Without a
  * filter, changing a few rows through a join would convert every row of the table.  So we
  * collect the keys while the server builds its hash table, and restrict the scan to them.
  *

@@ -502,7 +502,8 @@ add_windows(PlannerInfo *root, const List *models, RelOptInfo *rel, Path *path, 
 
 /*
  * PostgreSQL keeps window functions out of workers, lest each compute other results for the
- * same row.  In a partial path, only one process gets that row.
+ * same row.  In a partial path, only one process gets that row.  The planner would put
+ * set-returning functions on top of such a path without checking them.
  */
 static bool
 are_parallel_safe(PlannerInfo *root, const List *models)
@@ -518,7 +519,7 @@ are_parallel_safe(PlannerInfo *root, const List *models)
 			!is_parallel_safe(root, (Node *) filters))
 			return false;
 	}
-	return true;
+	return !root->parse->hasTargetSRFs;
 }
 
 void

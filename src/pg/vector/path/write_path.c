@@ -58,20 +58,38 @@ is_plain_insert(const Query *query, bool needs_workers)
 }
 
 /* The other conditions are those of standard_planner(). */
-void
-write_path_prepare(Query *query, int options)
+static bool
+admits_parallel_mode(Query *query, int options)
 {
 	Oid			relid;
 
-	if (parallel_query == query)
-		parallel_query = NULL;
 	if (query->commandType != CMD_INSERT || query->jointree->fromlist == NIL ||
 		(options & CURSOR_OPT_PARALLEL_OK) == 0 || !IsUnderPostmaster || IsInParallelMode() ||
 		max_parallel_workers_per_gather == 0 || !is_plain_insert(query, true) || !shared_insert_admits_query(query))
-		return;
+		return false;
 	relid = rt_fetch(query->resultRelation, query->rtable)->relid;
-	if (!replica_table.is_replica(relid) || replica_write.admits_workers(relid))
-		parallel_query = query;
+	return !replica_table.is_replica(relid) || replica_write.admits_workers(relid);
+}
+
+PlannedStmt *
+write_path_plan(planner_hook_type planner, Query *query, const char *text, int options, ParamListInfo params)
+{
+	const Query *outer = parallel_query;
+	PlannedStmt *volatile plan;
+
+	if (!admits_parallel_mode(query, options))
+		return planner(query, text, options, params);
+	parallel_query = query;
+	PG_TRY();
+	{
+		plan = planner(query, text, options, params);
+	}
+	PG_FINALLY();
+	{
+		parallel_query = outer;
+	}
+	PG_END_TRY();
+	return plan;
 }
 
 void

@@ -4,10 +4,11 @@
 #ifndef LAKE_WRITE_PATH_H
 #define LAKE_WRITE_PATH_H
 
-#include "nodes/pathnodes.h"
+#include "optimizer/planner.h"
 
-/* Call this before planning a statement with these CURSOR_OPT_* flags. */
-extern void write_path_prepare(Query *query, int options);
+/* Calls planner, for which an INSERT into a lake table may then use parallel mode. */
+extern PlannedStmt *write_path_plan(planner_hook_type planner, Query *query, const char *text, int options,
+									ParamListInfo params);
 
 /* Call this from get_relation_info_hook.  Permits parallel paths if the statement can use them. */
 extern void write_path_note_relation(PlannerInfo *root);
