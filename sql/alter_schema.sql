@@ -196,6 +196,7 @@ SELECT FROM lake.create_branch('nn', 'dev');
 ALTER TABLE nn ALTER b SET NOT NULL;
 SELECT fields('nn');
 SELECT FROM lake.drop_branch('nn', 'dev');
+ALTER TABLE nn ALTER b TYPE int USING nullif(b, 0);
 ALTER TABLE nn ALTER b SET NOT NULL;
 SELECT fields('nn');
 

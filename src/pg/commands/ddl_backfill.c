@@ -334,6 +334,7 @@ old_rows_next(OldRows *rows)
 typedef struct Conversion
 {
 	ExprState  *state;			/* NULL if the field is copied */
+	bool		not_null;		/* its field can be optional nonetheless */
 	DatumWriter *writer;
 	Datum		value;
 	bool		is_null;
@@ -342,7 +343,7 @@ typedef struct Conversion
 static Conversion
 conversion_begin(const OldRows *rows, const ColumnDefinition *column, Node *expression)
 {
-	Conversion	conversion = {ExecPrepareExpr((Expr *) expression, rows->estate)};
+	Conversion	conversion = {ExecPrepareExpr((Expr *) expression, rows->estate), column->not_null};
 
 	conversion.writer = datum_writer_create(column->field->type, false, column->type_oid,
 											column->typmod, column->key.attribute);
@@ -428,7 +429,7 @@ write_row(const TableChange *change, PendingTable *table, const OldRows *rows,
 		if (conversions[i].state == NULL)
 			continue;
 		conversion_evaluate(&conversions[i], rows);
-		if (conversions[i].is_null && schema->fields[i].required)
+		if (conversions[i].is_null && (conversions[i].not_null || schema->fields[i].required))
 			ereport(ERROR,
 					errcode(ERRCODE_NOT_NULL_VIOLATION),
 					errmsg("column \"%s\" of relation \"%s\" contains null values",
