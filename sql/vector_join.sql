@@ -54,6 +54,10 @@ SELECT properties('SELECT count(*) FROM @ a JOIN (SELECT id FROM heap WHERE id <
 SELECT verify('SELECT count(*) FROM (SELECT b.k FROM @ a LEFT JOIN @ b ON a.id = b.id WHERE 1 / coalesce(b.id, 0) < 5 OFFSET 0) s
                JOIN local l ON l.k = s.k WHERE l.id < 100');
 SELECT verify('SELECT s.* FROM (SELECT k, count(*) FROM @ GROUP BY k) s JOIN local l ON l.k = s.k WHERE l.id < 100');
+-- Only the lake table's rows are filtered here, so the other groups are incomplete.
+SELECT verify(q), is_counted(q, 'Rows Removed By Runtime Filter') FROM concat(
+    'SELECT count(*) FROM (SELECT id FROM (SELECT id FROM @ UNION ALL SELECT id FROM heap) u GROUP BY id ',
+    'HAVING 1 / (count(*) - 1) > 0) s JOIN (SELECT id FROM heap WHERE id % 3 = 0 AND id < 300) l USING (id)') q;
 
 -- Rescans that change the probe side, the build side, a key, a qual, or a filter from above
 SELECT verify(format('SELECT g, (SELECT sum(a.id) FROM %s) FROM generate_series(1, 30) g', tables)) FROM unnest(ARRAY[

@@ -20,6 +20,7 @@
 #include "pg/vector/expr/projection.h"
 #include "pg/vector/expr/vector_expr.h"
 #include "pg/vector/node/plan_source.h"
+#include "pg/vector/node/runtime_filter.h"
 #include "pg/vector/node/shared_source.h"
 
 #define agg_of_groups(source) ((VectorAgg *) ((char *) (source) - offsetof(VectorAgg, all_groups)))
@@ -116,11 +117,21 @@ agg_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, Bat
 	return source->fetch(source, column, rows, count, attempt);
 }
 
+/* Returns a source of those groups that satisfy quals. */
+static BatchSource *
+filter_groups(VectorAgg *agg, ExprScope *scope, List *quals)
+{
+	List	   *columns = NIL;
+
+	for (int i = 0; i < list_length(vector_node_plan(&agg->node)->custom_scan_tlist); i++)
+		columns = lappend(columns, vector_expr_for_column(i));
+	return projection_create(scope, agg->output, quals, columns);
+}
+
 /*
- * A filter on a key removes whole groups, provided that it cannot tell apart
- * values that the key's operator considers equal.  If the filters of several processes
- * have different false positives, such a group can be incomplete.  The join discards it,
- * but HAVING must not see it.
+ * A filter on a key concerns whole groups, provided that it cannot tell apart values that the
+ * key's operator considers equal.  But a scan may omit only some of their rows.  The join would
+ * discard such a group, yet an expression could fail on its aggregates first, so we do that here.
  */
 static bool
 agg_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
@@ -128,11 +139,14 @@ agg_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
 	VectorAgg  *agg = vector_node_of(VectorAgg, source);
 	int			index = column < agg->input_width ? agg->stored_index[column] : -1;
 
-	return index >= 0 && index < agg->key_count &&
-		(agg->exchange == NULL || vector_node_quals(&agg->node) == NIL) &&
-		intVal(vector_node_private(&agg->node, VECTOR_PRIVATE_BOUND)) == 0 &&
-		!((const VectorType *) agg->stored_types[index])->calls_operator &&
-		batch_source_add_filter(agg->input, column, filter);
+	if (index < 0 || index >= agg->key_count ||
+		intVal(vector_node_private(&agg->node, VECTOR_PRIVATE_BOUND)) != 0 ||
+		((const VectorType *) agg->stored_types[index])->calls_operator ||
+		!batch_source_add_filter(agg->input, column, filter))
+		return false;
+	agg->output = filter_groups(agg, expr_scope_create(&agg->node.state.ss, 0),
+								list_make1(runtime_filter_as_qual(filter, column)));
+	return true;
 }
 
 /* ---- setup ---- */
@@ -194,7 +208,6 @@ set_up_bound(VectorAgg *agg)
 	int			bound = intVal(vector_node_private(&agg->node, VECTOR_PRIVATE_BOUND));
 	ExprScope  *scope;
 	List	   *quals;
-	List	   *columns = NIL;
 
 	agg->output = &agg->all_groups;
 	if (clauses == NIL)
@@ -206,10 +219,7 @@ set_up_bound(VectorAgg *agg)
 	quals = vector_expr_compile_list(scope, vector_node_quals(&agg->node));
 	agg->top_groups = top_groups_create(scope, list_nth(plan->custom_exprs, VECTOR_EXPRS_BOUND_KEYS),
 										clauses, bound);
-	for (int i = 0; i < list_length(plan->custom_scan_tlist); i++)
-		columns = lappend(columns, vector_expr_for_column(i));
-	agg->output = projection_create(scope, &agg->all_groups, lappend(quals, agg->top_groups),
-									columns);
+	agg->output = filter_groups(agg, scope, lappend(quals, agg->top_groups));
 }
 
 static void

@@ -23,8 +23,8 @@
 #include "pg/vector/node/runtime_filter.h"
 #include "pg/vector/node/shared_source.h"
 
-/* The planner has probably underestimated a build side that spills. */
-#define MIN_SPILL_GROWTH 8
+/* The planner has probably underestimated a build side that spills.  We expect this many rows for each byte of memory. */
+#define MIN_SPILLED_ROWS 0.25
 
 /* A row takes about this much more space in a table than in a file. */
 #define TABLE_ROW_OVERHEAD 28
@@ -377,9 +377,10 @@ load_input(VectorJoin *join, BatchSource *source)
 	const RecordArray *records = &join->table->keys.records;
 	ListCell   *cell;
 
+	/* All processes must build the same filters; see agg_add_filter(). */
 	foreach(cell, join->filters)
 		runtime_filter_summarize(lfirst(cell), records, is_complete ? 0 :
-								 Max(plan->plan_rows, (double) records->count * MIN_SPILL_GROWTH));
+								 Max(plan->plan_rows, get_hash_memory_limit() * MIN_SPILLED_ROWS));
 	return is_complete;
 }
 

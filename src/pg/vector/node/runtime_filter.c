@@ -20,6 +20,7 @@
 #include "utils/typcache.h"
 
 #include "pg/util/runtime_pg.h"
+#include "pg/vector/expr/batch_attempt.h"
 #include "pg/vector/node/runtime_filter.h"
 
 #define MIN_LISTED_KEYS		64
@@ -101,14 +102,14 @@ runtime_filter_allocate(RuntimeFilter *filter, uint64 key_count, bool has_range)
 }
 
 void
-runtime_filter_summarize(RuntimeFilter *filter, const RecordArray *records, double more_rows)
+runtime_filter_summarize(RuntimeFilter *filter, const RecordArray *records, double total_rows)
 {
 	MemoryContext batch = AllocSetContextCreate(CurrentMemoryContext, "lake filter keys",
 												ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(batch);
 
-	runtime_filter_allocate(filter, records->count + (uint64) Min(more_rows, MAX_FILTER_BYTES),
-							more_rows == 0);
+	runtime_filter_allocate(filter, total_rows == 0 ? records->count : (uint64) Min(total_rows, MAX_FILTER_BYTES),
+							total_rows == 0);
 	for (uint32 first = 0; filter->bits != NULL && first < records->count; first += VECTOR_ROWS)
 	{
 		uint32		count = Min(records->count - first, VECTOR_ROWS);
@@ -135,6 +136,52 @@ runtime_filter_versions(const List *filters)
 }
 
 /* ---- quals ---- */
+
+typedef struct FilterQual
+{
+	VectorExpr	expr;
+	RuntimeFilter *filter;
+	int			column;
+} FilterQual;
+
+static WordColumn
+eval_filter(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count, BatchAttempt *attempt)
+{
+	const FilterQual *self = (FilterQual *) expr;
+	RuntimeFilter *filter = self->filter;
+	WordColumn	keys = source->fetch(source, self->column, rows, count, attempt);
+	Word	   *passes = palloc0_array(Word, count);
+	uint32	   *ids = word_alloc_rows(lake_current_arena(), count);
+
+	if (attempt->is_abandoned)
+		return word_null_column();
+	if (filter->values != NULL)
+	{
+		key_table_find(filter->values, &keys, count, ids);
+		for (uint32 i = 0; i < count; i++)
+			passes[i] = ids[i] != RECORD_NONE;
+		return (WordColumn) {passes, NULL, GENERATION_PERMANENT};
+	}
+	if (filter->bits != NULL)
+		count = key_filter_test(filter->bits, &keys, word_all_rows(), count, ids);
+	for (uint32 i = 0; i < count; i++)
+	{
+		uint32		row = filter->bits != NULL ? ids[i] : i;
+
+		passes[row] = !word_is_null(&keys, row) &&
+			(filter->word_type->hash != NULL || (keys.values[row] >= filter->min && keys.values[row] <= filter->max));
+	}
+	return (WordColumn) {passes, NULL, GENERATION_PERMANENT};
+}
+
+VectorExpr *
+runtime_filter_as_qual(RuntimeFilter *filter, int column)
+{
+	FilterQual *qual = palloc(sizeof *qual);
+
+	*qual = (FilterQual) {{eval_filter}, filter, column};
+	return &qual->expr;
+}
 
 /* Returns the built-in operator that compares a column with the keys, if any. */
 static Oid

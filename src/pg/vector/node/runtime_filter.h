@@ -12,7 +12,7 @@
 
 #include "kernel/key_filter.h"
 #include "kernel/key_table.h"
-#include "pg/vector/expr/batch_source.h"
+#include "pg/vector/expr/expr_node.h"
 #include "pg/vector/expr/vector_type.h"
 
 struct RuntimeFilter
@@ -55,13 +55,16 @@ extern void runtime_filter_allocate(RuntimeFilter *filter, uint64 key_count, boo
 
 /*
  * Creates the bitmap or Bloom filter from records, which has all the rows added
- * so far.  more_rows estimates the rows that will follow, and is 0 if none do.
+ * so far.  If more will follow, total_rows estimates all of them, and otherwise it is 0.
  */
 extern void runtime_filter_summarize(RuntimeFilter *filter, const RecordArray *records,
-									 double more_rows);
+									 double total_rows);
 
 /* Returns palloc'd quals on a column that all matching rows satisfy. */
 extern List *runtime_filter_quals(const RuntimeFilter *filter, Expr *column);
+
+/* Returns a palloc'd qual on a source's column that rejects every row that a scan might omit. */
+extern VectorExpr *runtime_filter_as_qual(RuntimeFilter *filter, int column);
 
 /* Returns a number that changes whenever one of a list of filters does. */
 extern uint64 runtime_filter_versions(const List *filters);
