@@ -84,6 +84,7 @@ BY_ROLE = {"author": {
     "sync": "SELECT lake.sync_schema('t')",
     "untrack": UNTRACK,
     "track": TRACK,
+    "clean_own": AS_DUMP + "DROP TABLE IF EXISTS t",
     "write": "INSERT INTO t VALUES (0, 3, '2800-01-01'); DELETE FROM t WHERE id = 1",
     "read": "TABLE t_lake",
 }, "landlord": {
@@ -118,7 +119,7 @@ def overlooks(*commands):
 KNOWN = [
     "keyed none drop tune_parent",
     "keyed none give_source_only tune_parent",
-    "restoring none drop_by_target clean",
+    "restoring none drop_by_target clean_own",
     "lost_key none tier tune",
     "managed none drop tune_parent",
     "managed none give sync",
