@@ -42,6 +42,12 @@ SELECT differences('TABLE source', 'TABLE heap');
 -- ---- plans ----
 SELECT shape('INSERT INTO t TABLE heap');
 SELECT shape('INSERT INTO t TABLE source');
+-- Only EXPLAIN ANALYZE leaves the table.
+SELECT shape('CREATE TABLE explained USING iceberg AS TABLE source');
+SELECT to_regclass('explained'), count(*) FROM lake.tables('parallel_write') WHERE table_name = 'explained';
+SELECT count(*) FROM public.explain_lines('CREATE TABLE explained USING iceberg AS TABLE source', 'ANALYZE') l
+WHERE l ~ 'Rows Written: 20000';
+SELECT differences('TABLE explained', 'TABLE heap');
 -- The query can be parallel without the write.
 SELECT shape('INSERT INTO t (k, id) SELECT k, sum(id) FROM source GROUP BY k');
 CREATE SEQUENCE numbers;
@@ -72,6 +78,7 @@ SELECT count(*) FROM seen;
 SET max_parallel_workers_per_gather = 0;
 SELECT shape('INSERT INTO t TABLE source');
 SELECT shape('INSERT INTO t TABLE heap');
+SELECT shape('INSERT INTO t (s) SELECT id::text::digits FROM source');
 INSERT INTO t SELECT id, k, upper(s), n * 2, wide + 1, d + 1, f, a FROM source WHERE k > 0;
 SELECT differences('TABLE t', 'SELECT id, k, upper(s), n * 2, wide + 1, d + 1, f, a FROM heap WHERE k > 0');
 SET max_parallel_workers_per_gather = 2;

@@ -254,7 +254,7 @@ RESET search_path;
 PREPARE one_row AS SELECT 1;
 SELECT try(s) FROM unnest(ARRAY[
   'CREATE TABLE t USING iceberg AS EXECUTE one_row',
-  'EXPLAIN ANALYZE CREATE TABLE t USING iceberg AS SELECT 1',
+  'EXPLAIN ANALYZE CREATE TABLE t USING iceberg AS SELECT 1 WITH NO DATA',
   'CREATE TABLE t (a, b) USING iceberg AS SELECT 1',
   'CREATE TABLE t USING iceberg AS SELECT 1 AS a, 2 AS a',
   'CREATE TABLE t USING iceberg AS SELECT 1 / (3 - i) AS a FROM generate_series(1, 3) i']) s;

@@ -351,7 +351,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 					 QueryCompletion *completion)
 {
 	ErrorContextCallback watch = {error_context_stack, watch_for_cancel};
-	UtilityCall call = {statement, query, context, params, environment, completion};
+	UtilityCall call = {statement, query, context, params, environment, completion, receiver};
 	uint64		batches_before = late_rows_batches;
 	bool		is_lock = IsA(statement->utilityStmt, LockStmt);
 	const char *following = ddl_following_command;

@@ -13,9 +13,11 @@
 #include "catalog/namespace.h"
 #include "commands/createas.h"
 #include "commands/defrem.h"
+#include "commands/explain.h"
 #include "commands/extension.h"
 #include "commands/tablecmds.h"
 #include "executor/executor.h"
+#include "executor/tstoreReceiver.h"
 #include "parser/parse_utilcmd.h"
 #include "utils/json.h"
 #include "utils/syscache.h"
@@ -30,6 +32,8 @@
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/sql_text.h"
+#include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_table_handler);
 
@@ -422,14 +426,13 @@ result_columns(Query *query, List *names)
 	return castNode(CreateStmt, parsed)->tableElts;
 }
 
-static void
-create_from_query(const UtilityCall *call, CreateTableAsStmt *statement)
+/* Creates the table, and returns the INSERT that fills it. */
+static Query *
+create_for_query(const UtilityCall *call, CreateTableAsStmt *statement)
 {
 	const IntoClause *into = statement->into;
 	Query	   *query = castNode(Query, statement->query);
 	CreateStmt *create = makeNode(CreateStmt);
-	Oid			relid;
-	uint64		rows;
 
 	if (query->commandType == CMD_UTILITY)
 		utility_reject("CREATE TABLE AS EXECUTE", "Specify the query itself.");
@@ -439,10 +442,18 @@ create_from_query(const UtilityCall *call, CreateTableAsStmt *statement)
 	create->options = into->options;
 	create->oncommit = into->onCommit;
 	create->tablespacename = into->tableSpaceName;
-	relid = create_managed_table(call, create);
-	if (into->skipData)
+	return insert_of_query(create_managed_table(call, create), query);
+}
+
+static void
+create_from_query(const UtilityCall *call, CreateTableAsStmt *statement)
+{
+	Query	   *insert = create_for_query(call, statement);
+	uint64		rows;
+
+	if (statement->into->skipData)
 		return;
-	rows = insert_query_result(&(SqlText) {call->source}, relid, query, call->params);
+	rows = sql_text_run(&(SqlText) {call->source}, (Node *) insert, call->params, None_Receiver);
 	if (call->completion != NULL)
 		SetQueryCompletion(call->completion, CMDTAG_SELECT, rows);
 }
@@ -454,6 +465,62 @@ find_create_as(Node *statement)
 	if (IsA(statement, ExplainStmt))
 		statement = castNode(Query, ((ExplainStmt *) statement)->query)->utilityStmt;
 	return statement != NULL && IsA(statement, CreateTableAsStmt) ? (void *) statement : NULL;
+}
+
+typedef struct ExplainedCreation
+{
+	const UtilityCall *call;
+	ExplainStmt *statement;
+	DestReceiver *dest;
+} ExplainedCreation;
+
+static void
+explain_insert(void *arg)
+{
+	ExplainedCreation *self = arg;
+	ParseState *pstate = make_parsestate(NULL);
+	PlannedStmt wrapper = *self->call->statement;
+	UtilityCall call = *self->call;
+
+	/* Event triggers must see the command that is explained. */
+	wrapper.utilityStmt = (Node *) find_create_as((Node *) self->statement);
+	call.statement = &wrapper;
+	pstate->p_sourcetext = call.source;
+	self->statement->query = (Node *) create_for_query(&call, (CreateTableAsStmt *) wrapper.utilityStmt);
+	CommandCounterIncrement();
+	ExplainQuery(pstate, self->statement, self->call->params, self->dest);
+}
+
+/*
+ * The plan depends on the table, so it is created even without ANALYZE, but then only in a
+ * subtransaction.  SPI would discard the lines that it received there.
+ */
+static void
+explain_creation(const UtilityCall *call, ExplainStmt *statement)
+{
+	ExplainedCreation self = {call, statement, CreateDestReceiver(DestTuplestore)};
+	Tuplestorestate *lines = tuplestore_begin_heap(false, false, MAX_KILOBYTES);
+	TupOutputState *output;
+	TupleTableSlot *line;
+	ErrorData  *error;
+	bool		executes = false;
+
+	foreach_node(DefElem, option, statement->options)
+	{
+		if (strcmp(option->defname, "analyze") == 0)
+			executes = defGetBoolean(option);
+	}
+	SetTuplestoreDestReceiverParams(self.dest, lines, CurrentMemoryContext, false, NULL, NULL);
+	if (executes)
+		explain_insert(&self);
+	else if ((error = lake_try_and_undo(explain_insert, &self)) != NULL)
+		ReThrowError(error);
+	output = begin_tup_output_tupdesc(call->dest, ExplainResultDesc(statement), &TTSOpsMinimalTuple);
+	line = output->slot;
+	while (tuplestore_gettupleslot(lines, true, false, line))
+		output->dest->receiveSlot(line, output->dest);
+	end_tup_output(output);
+	tuplestore_end(lines);
 }
 
 bool
@@ -475,9 +542,15 @@ create_statement_as(UtilityCall *call)
 		return false;
 	if (statement->objtype == OBJECT_MATVIEW)
 		utility_reject("CREATE MATERIALIZED VIEW", "Use CREATE TABLE AS.");
-	if (IsA(call->statement->utilityStmt, ExplainStmt))
-		utility_reject("EXPLAIN CREATE TABLE AS", "Explain the query itself.");
-	if (!CreateTableAsRelExists(statement))
+
+	/* The server reports that, or skips the command. */
+	if (OidIsValid(get_relname_relid(into->rel->relname, RangeVarGetCreationNamespace(into->rel))))
+		return false;
+	if (!IsA(call->statement->utilityStmt, ExplainStmt))
 		create_from_query(call, utility_edit(call));
+	else if (into->skipData)
+		utility_reject("EXPLAIN CREATE TABLE AS ... WITH NO DATA", NULL);
+	else
+		explain_creation(call, utility_edit(call));
 	return true;
 }

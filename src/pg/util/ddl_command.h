@@ -41,6 +41,7 @@ typedef struct UtilityCall
 	ParamListInfo params;
 	QueryEnvironment *environment;
 	QueryCompletion *completion;	/* may be NULL */
+	DestReceiver *dest;			/* NULL for a generated command */
 } UtilityCall;
 
 /* Runs a statement that returns no rows, through all hooks. */

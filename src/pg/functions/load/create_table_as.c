@@ -51,7 +51,7 @@ lakefdw_create_table_as(PG_FUNCTION_ARGS)
 	relid = new_table_create(relation, new_table_describe(query), clauses);
 	PushActiveSnapshot(GetTransactionSnapshot());
 	if (PG_GETARG_BOOL(4))
-		(void) insert_query_result(&sql, relid, query, NULL);
+		(void) sql_text_run(&sql, (Node *) insert_of_query(relid, query), NULL, None_Receiver);
 	PopActiveSnapshot();
 	PG_RETURN_OID(relid);
 }

@@ -38,8 +38,8 @@ follow_with_list(Node *node, void *arg)
 	return expression_tree_walker(node, follow_with_list, depth);
 }
 
-uint64
-insert_query_result(const SqlText *sql, Oid relid, Query *query, ParamListInfo params)
+Query *
+insert_of_query(Oid relid, Query *query)
 {
 	ParseState *pstate = make_parsestate(NULL);
 	Relation	rel = table_open(relid, RowExclusiveLock);
@@ -76,5 +76,5 @@ insert_query_result(const SqlText *sql, Oid relid, Query *query, ParamListInfo p
 									 makeTargetEntry((Expr *) value, i + 1, NULL, false));
 	}
 	table_close(rel, NoLock);
-	return sql_text_run(sql, (Node *) insert, params, None_Receiver);
+	return insert;
 }

@@ -4,13 +4,12 @@
 #ifndef LAKE_INSERT_RESULT_H
 #define LAKE_INSERT_RESULT_H
 
-#include "pg/util/sql_text.h"
+#include "nodes/parsenodes.h"
 
 /*
- * Inserts the result of an analyzed query, which is modified, into a new table that has a
- * column for each of its own.  params may be NULL.  Returns the number of rows.
+ * Returns a palloc'd INSERT of the result of an analyzed query, which is modified, into a new
+ * table that has a column for each of its own.
  */
-extern uint64 insert_query_result(const SqlText *sql, Oid relid, Query *query,
-								  ParamListInfo params);
+extern Query *insert_of_query(Oid relid, Query *query);
 
 #endif							/* LAKE_INSERT_RESULT_H */

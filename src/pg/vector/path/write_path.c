@@ -12,6 +12,7 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
 #include "optimizer/tlist.h"
 #include "parser/parsetree.h"
@@ -116,13 +117,24 @@ create_write_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tl
 
 static const CustomPathMethods write_methods = {VECTOR_WRITE_NAME, create_write_plan};
 
+/* Expression walker.  Such a check can call a volatile function too. */
+static bool
+has_domain_check(Node *node, void *context)
+{
+	if (node == NULL || IsA(node, CoerceToDomain))
+		return node != NULL;
+	return IsA(node, Query) ? query_tree_walker((Query *) node, has_domain_check, NULL, 0) :
+		expression_tree_walker(node, has_domain_check, NULL);
+}
+
 /* A volatile function could read the table, and must then see each row that came before. */
 static bool
 reads_batches(PlannerInfo *root, const Path *input)
 {
 	return lake_enable_vectorized && vector_path_has_batches(input) &&
 		!replica_table.is_replica(planner_rt_fetch(root->parse->resultRelation, root)->relid) &&
-		!contain_volatile_functions((Node *) root->parse) && vector_path_subplans_are_stable(root);
+		!contain_volatile_functions((Node *) root->parse) && !has_domain_check((Node *) root->parse, NULL) &&
+		vector_path_subplans_are_stable(root);
 }
 
 static Cost
