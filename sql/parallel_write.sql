@@ -49,7 +49,20 @@ SELECT count(*) FROM public.explain_lines('CREATE TABLE explained USING iceberg 
 WHERE l ~ 'Rows Written: 20000';
 SELECT differences('TABLE explained', 'TABLE heap');
 -- The query can be parallel without the write.
-SELECT shape('INSERT INTO t (k, id) SELECT k, sum(id) FROM source GROUP BY k');
+SELECT shape('INSERT INTO t (id) SELECT sum(id) FROM source');
+-- The workers also write the rows of a subquery that is planned by itself, but not after a LIMIT.
+CREATE FUNCTION load(query text, OUT is_parallel bool, OUT differences bigint) LANGUAGE plpgsql AS $$
+BEGIN
+    SELECT bool_or(l ~ 'Parallel Custom Scan \(LakeWrite') INTO is_parallel
+    FROM public.explain_lines('INSERT INTO t (id, s) ' || query, 'ANALYZE') l;
+    differences := differences('SELECT id, s FROM t', '(' || replace(query, 'source', 'heap') || ')');
+    TRUNCATE t;
+END $$;
+SELECT * FROM load('SELECT id, max(s) FROM source GROUP BY id');
+SELECT * FROM load('SELECT DISTINCT id, s FROM source');
+SELECT * FROM load('SELECT * FROM (SELECT rank() OVER (PARTITION BY d ORDER BY id) r, s FROM source) x WHERE r > 3');
+SELECT * FROM load('SELECT id, s FROM source WHERE k = 1 UNION ALL SELECT -id, s FROM source WHERE k = 2');
+SELECT * FROM load('SELECT id, s FROM source WHERE k = 1 UNION ALL (SELECT id, s FROM source ORDER BY id LIMIT 9)');
 CREATE SEQUENCE numbers;
 SELECT shape('INSERT INTO t (id) SELECT nextval(''numbers'') FROM source');
 SELECT shape('INSERT INTO t TABLE source RETURNING id');

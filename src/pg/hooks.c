@@ -194,7 +194,10 @@ lake_relation_paths(PlannerInfo *root, RelOptInfo *rel, Index index, RangeTblEnt
 	else if (rte->rtekind == RTE_CTE)
 		vector_cte_add_path(root, rel, rte);
 	else if (rte->rtekind == RTE_SUBQUERY)
+	{
+		write_path_reconsider_subquery(root, rel, rte);
 		subquery_path_add(root, rel, rte);
+	}
 	else if (lake_use_mirrors && rte->rtekind == RTE_RELATION)
 		source_paths_add(root, rel, rte);
 	if (next_relation_paths != NULL)

@@ -13,6 +13,7 @@
 #include "access/xact.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/clauses.h"
 #include "optimizer/cost.h"
 #include "optimizer/tlist.h"
 #include "parser/parsetree.h"
@@ -93,13 +94,58 @@ write_path_plan(planner_hook_type planner, Query *query, const char *text, int o
 	return plan;
 }
 
-void
-write_path_note_relation(PlannerInfo *root)
+static bool
+is_in_parallel_query(const PlannerInfo *root)
 {
 	while (root->parent_root != NULL)
 		root = root->parent_root;
-	if (root->parse == parallel_query)
+	return root->parse == parallel_query;
+}
+
+void
+write_path_note_relation(PlannerInfo *root)
+{
+	if (is_in_parallel_query(root))
 		root->glob->parallelModeOK = true;
+}
+
+static void
+reconsider_append(PlannerInfo *root, RelOptInfo *rel)
+{
+	List	   *children = NIL;
+
+	foreach_ptr(const AppendRelInfo, link, root->append_rel_list)
+	{
+		RelOptInfo *child = root->simple_rel_array[link->child_relid];
+
+		if (link->parent_relid != rel->relid || IS_DUMMY_REL(child))
+			continue;
+		if (!child->consider_parallel)
+			return;
+		children = lappend(children, child);
+	}
+	rel->consider_parallel = true;
+	add_paths_to_append_rel(root, rel, children);
+}
+
+/* This follows set_rel_consider_parallel() and set_subquery_pathlist(), which are not exported. */
+void
+write_path_reconsider_subquery(PlannerInfo *root, RelOptInfo *rel, const RangeTblEntry *rte)
+{
+	if (rel->consider_parallel || !root->glob->parallelModeOK || !is_in_parallel_query(root) ||
+		IS_DUMMY_REL(rel) || rel->lateral_relids != NULL || limit_needed(rte->subquery) ||
+		!is_parallel_safe(root, (Node *) list_make2(rel->baserestrictinfo, rel->reltarget->exprs)))
+		return;
+	if (rte->inh)
+	{
+		reconsider_append(root, rel);
+		return;
+	}
+	rel->consider_parallel = true;
+	foreach_node(SubqueryScanPath, path, rel->pathlist)
+		path->path.parallel_safe = path->subpath->parallel_safe;
+	foreach_ptr(Path, path, fetch_upper_rel(rel->subroot, UPPERREL_FINAL, NULL)->partial_pathlist)
+		add_partial_path(rel, compat_subqueryscan_path(root, rel, path));
 }
 
 /* PlanCustomPath callback */

@@ -13,6 +13,12 @@ extern PlannedStmt *write_path_plan(planner_hook_type planner, Query *query, con
 /* Call this from get_relation_info_hook.  Permits parallel paths if the statement can use them. */
 extern void write_path_note_relation(PlannerInfo *root);
 
+/*
+ * Call this first from set_rel_pathlist_hook.  Adds the partial paths of a subquery that the planner
+ * has ruled out for workers only because it had not yet come across a table.
+ */
+extern void write_path_reconsider_subquery(PlannerInfo *root, RelOptInfo *rel, const RangeTblEntry *rte);
+
 /* Replaces the final paths of an INSERT if a LakeWrite node is cheaper.  input has its rows. */
 extern void write_path_add(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output);
 
