@@ -104,6 +104,8 @@ join_table_create(LakeArena *arena, const WordType *const *types, int column_cou
 
 	table->types = memcpy(lake_alloc_raw(arena, size), types, size);
 	table->shared = lake_alloc_array(arena, (size_t) column_count, sizeof *table->shared);
+	table->first_key = INT64_MAX;
+	table->last_key = INT64_MIN;
 	key_table_init(&table->keys, arena, table->types, column_count, key_count, 0);
 	return table;
 }
@@ -122,7 +124,13 @@ join_table_add(JoinTable *table, LakeArena *batch, const WordColumn *columns, ui
 			share_values(table, i, &words[i], count, batch);
 	}
 	for (uint32_t i = 0; i < count; i++)
+	{
+		Word		key = words[0].values[i];
+
 		record_array_add(records, words, i);
+		table->first_key = key < table->first_key ? key : table->first_key;
+		table->last_key = key > table->last_key ? key : table->last_key;
+	}
 	for (int i = 0; i < width; i++)
 	{
 		if (table->shared[i].column_type != NULL)
@@ -130,15 +138,28 @@ join_table_add(JoinTable *table, LakeArena *batch, const WordColumn *columns, ui
 	}
 }
 
+/* Returns the length of the array of heads, or 0 if the key does not suit one. */
+static uint64_t
+count_heads(const JoinTable *table)
+{
+	const RecordArray *records = &table->keys.records;
+	uint64_t	range = (uint64_t) table->last_key - (uint64_t) table->first_key;
+
+	if (table->keys.key_count != 1 || records->types[0]->equal != NULL ||
+		records->columns[0].has_nulls || records->count == 0)
+		return 0;
+	return range < (uint64_t) records->count * MAX_HEADS_PER_ROW + FREE_HEADS ? range + 1 : 0;
+}
+
 size_t
 join_table_size(const JoinTable *table)
 {
 	size_t		count = table->keys.records.count;
 	size_t		slots = key_table_slot_bytes(table->keys.records.count);
-	size_t		heads = count * MAX_HEADS_PER_ROW * sizeof(uint32_t);
+	size_t		heads = count_heads(table) * sizeof *table->heads;
 
 	return record_array_size(&table->keys.records) + table->shared_bytes +
-		count * sizeof *table->links + (slots > heads ? slots : heads);
+		count * sizeof *table->links + (heads > 0 ? heads : slots);
 }
 
 void
@@ -154,34 +175,6 @@ join_table_discard(JoinTable *table)
 }
 
 /* ---- indexing ---- */
-
-/* Allocates the array of heads if the key is suitable. */
-static void
-choose_heads(JoinTable *table)
-{
-	const RecordArray *records = &table->keys.records;
-	Word		min = INT64_MAX;
-	Word		max = INT64_MIN;
-
-	if (table->keys.key_count != 1 || records->types[0]->equal != NULL ||
-		records->columns[0].has_nulls || records->count == 0)
-		return;
-	for (uint32_t id = 0; id < records->count; id++)
-	{
-		Word		key = *(const Word *) record_at(records, id);
-
-		if (id % 65536 == 0)
-			lake_check_interrupts();
-		min = key < min ? key : min;
-		max = key > max ? key : max;
-	}
-	if ((uint64_t) max - (uint64_t) min >=
-		(uint64_t) records->count * MAX_HEADS_PER_ROW + FREE_HEADS)
-		return;
-	table->first_key = min;
-	table->head_count = (uint64_t) (max - min) + 1;
-	table->heads = lake_alloc_raw(records->arena, table->head_count * sizeof(uint32_t));
-}
 
 static void
 index_by_heads(JoinTable *table)
@@ -242,8 +235,8 @@ join_table_index(JoinTable *table)
 	table->chain_count = 0;
 	if (table->links == NULL)
 		table->links = word_alloc_rows(table->keys.records.arena, table->keys.records.count);
-	if (table->heads == NULL && table->keys.slots == NULL)
-		choose_heads(table);
+	if (table->heads == NULL && (table->head_count = count_heads(table)) > 0)
+		table->heads = lake_alloc_raw(table->keys.records.arena, table->head_count * sizeof *table->heads);
 	if (table->heads != NULL)
 		index_by_heads(table);
 	else

@@ -24,6 +24,7 @@ typedef struct JoinTable
 	/* A single key of dense integers is an index into this array instead. */
 	uint32_t   *heads;
 	Word		first_key;
+	Word		last_key;
 	uint64_t	head_count;
 } JoinTable;
 

@@ -8,6 +8,8 @@
  */
 #include "kernel/word_block.h"
 
+#define PREFETCH_ROWS 8
+
 #define BLOCK_BYTES		((size_t) 32 << 10)
 #define MAX_VALUE_BYTES BLOCK_BYTES /* a block ends when it has more */
 #define MIN_BLOCK_ROWS	8
@@ -118,6 +120,9 @@ add_pointers(BlockWriter *writer, const WordColumn *columns, const uint32_t *row
 
 			if (type->size == NULL)
 				continue;
+			/* The values of sorted rows are scattered in memory. */
+			if (i + PREFETCH_ROWS < count)
+				__builtin_prefetch(word_to_pointer(columns[column].values[rows[i + PREFETCH_ROWS]]));
 			if (word_is_null(&columns[column], rows[i]))
 				kind = CELL_NULL;
 			else if ((size = type->size(type, value)) > 0)

@@ -93,7 +93,7 @@ fills_filters(const VectorJoin *join, const BatchSource *source)
 static bool
 load_table(VectorJoin *join, BatchSource *source)
 {
-	Size		limit = get_hash_memory_limit();
+	Size		limit = vector_spill_threshold(get_hash_memory_limit());
 	const RecordArray *records;
 	WordColumn *columns;
 
@@ -322,7 +322,7 @@ exchange_rows(VectorJoin *join)
 
 	/* Every process must come to the same conclusion. */
 	join->is_divided = join->rules->keeps_build || join->rules->once_per_build ||
-		bytes + rows * TABLE_ROW_OVERHEAD > get_hash_memory_limit();
+		bytes + rows * TABLE_ROW_OVERHEAD > vector_spill_threshold(get_hash_memory_limit());
 	if (!join->is_divided)
 	{
 		shared_source_select(join->build.shared, SHARED_ALL_ROWS);

@@ -313,7 +313,8 @@ tracks_build_rows(const JoinChoice *join)
 static Path *
 create_join_path(const JoinChoice *join, Path *probe, Path *build)
 {
-	bool		spills = table_bytes(join, build) > get_hash_memory_limit();
+	Size		memory = vector_spill_threshold(get_hash_memory_limit());
+	bool		spills = table_bytes(join, build) > memory;
 	bool		is_divided = build->parallel_workers > 0 && join->hash_clauses != NIL &&
 		(spills || tracks_build_rows(join));
 	double		share = probe->parallel_workers > 0 ?
@@ -334,7 +335,7 @@ create_join_path(const JoinChoice *join, Path *probe, Path *build)
 	 * rows.
 	 */
 	if (join->hash_clauses == NIL)
-		total += floor(table_bytes(join, build) / get_hash_memory_limit()) * lookups *
+		total += floor(table_bytes(join, build) / memory) * lookups *
 			(lookup_cost(join, build) + cpu_operator_cost);
 	if (spills || is_divided)
 		startup = total = total + vector_path_spill_cost(probe, lookups) +

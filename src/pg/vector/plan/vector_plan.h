@@ -19,6 +19,18 @@
 #define VECTOR_UNNEST_NAME	"LakeVectorUnnest"
 #define VECTOR_WRITE_NAME	"LakeWrite"
 
+/*
+ * Returns the bytes that a join or sort may fill before it spills, given those that its setting
+ * allows.  Spilling needs buffers of its own, of up to 16 MB, so at a small limit it would cost much
+ * time and save little memory.  The result is at most 16 MB more, and the same from 24 MB on.
+ * A limit below 1 MB is meant to force spilling, and is kept too.
+ */
+static inline Size
+vector_spill_threshold(Size limit)
+{
+	return limit < (1 << 20) ? limit : Max(limit, Min(limit, (Size) 8 << 20) * 3);
+}
+
 /* Indexes of the items in custom_private */
 typedef enum VectorPrivate
 {

@@ -1,7 +1,7 @@
 /*
  * The executor node for vectorized sorting.
  *
- * Rows are collected until work_mem is used up, and are then sorted and written to a
+ * Rows are collected until memory is used up, and are then sorted and written to a
  * temporary file as a run.  If there are too many runs to merge at once, further passes
  * merge them into longer ones.
  *
@@ -433,7 +433,7 @@ sort_begin(CustomScanState *state, EState *estate, int eflags)
 	sort->node.source = (BatchSource) {sort_next, sort_fetch};
 	sort->plan_input = plan_source_create(&sort->node, 0);
 	sort->reader.memory = &sort->node.memory;
-	sort->memory = (Size) work_mem * 1024;
+	sort->memory = vector_spill_threshold((Size) work_mem * 1024);
 	sort->width = list_length(vector_node_plan(&sort->node)->custom_scan_tlist);
 	sort->types = vector_node_types(&sort->node, sort->width);
 	sort->keys = order_keys_create(&sort->node, list_nth(private, SORT_PRIVATE_KEYS));
