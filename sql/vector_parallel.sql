@@ -88,6 +88,11 @@ CREATE TABLE divided AS SELECT planned(query) AS query FROM unnest(ARRAY[
 SELECT verify_parallel(query), parallel_nodes(query) FROM divided;
 SELECT verify_parallel(q), parallel_nodes(q), properties(q, '{Runtime Filter}') FROM concat(
     'SELECT count(*), sum(n) FROM local JOIN (SELECT id, sum(k) n FROM @ GROUP BY 1) s USING (id)') q;
+-- A LIMIT bounds the sort on a computed number, unless it is only an estimate.
+SELECT verify_parallel(q), properties(q, '{Rows Per Group}') FROM unnest(ARRAY[
+    'SELECT id, s FROM @_slow ORDER BY d * k DESC NULLS LAST, id LIMIT 3 OFFSET 2',
+    'SELECT id FROM @_slow ORDER BY k * 1.5::float8 DESC FETCH FIRST 2 ROWS WITH TIES',
+    'SELECT id FROM @_slow ORDER BY k * 1.5, id LIMIT current_setting(''max_parallel_workers_per_gather'')::int']) q;
 -- The planner asserts that a partial path is parallel safe, also with a set-returning function on top.
 SELECT verify_parallel('SELECT sum(r + e) FROM (SELECT generate_series(id, id + 1) e,
     rank() OVER (PARTITION BY k ORDER BY id) r FROM @_slow) s');

@@ -94,6 +94,7 @@ SELECT generate_series(1, i2) AS g, count(*) FROM {a} GROUP BY g;
 SELECT DISTINCT count(*) OVER (PARTITION BY x.b), y.i2 FROM {a} x {join} {b} y USING ({key});
 SELECT DISTINCT count(*), max(i2) FROM {a} GROUP BY {key};
 SELECT DISTINCT generate_series(1, i2) FROM {a};
+SELECT id, s FROM {a} ORDER BY i4 * 1.5 DESC, id LIMIT 5 OFFSET 2;
 SELECT DISTINCT b, i2 FROM {a} ORDER BY i2 DESC, b LIMIT 4;
 SELECT i2 FROM {a} GROUP BY i2 ORDER BY sum(i4), i2 LIMIT 3;
 SELECT volatile_identity(x.id), y.id FROM {a} x {join} {b} y USING ({key}) ORDER BY x.id, y.id LIMIT 7;

@@ -94,7 +94,7 @@ key_expr(const List *key, const Path *input)
 static bool
 exceeds_memory(const Path *input)
 {
-	return input->rows * vector_path_row_size(input) > work_mem * 1024.0;
+	return input->rows * vector_path_row_size(input) > vector_spill_threshold((Size) work_mem * 1024);
 }
 
 Path *
@@ -200,6 +200,37 @@ add_ordered_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 	vector_path_add(output, path);
 }
 
+/*
+ * A scan can apply the threshold of a top-N sort only to a column.  For a computed number, a bound
+ * discards most rows before they are formed, and leaves the rest to PostgreSQL's Sort.
+ */
+static void
+add_top_n_path(PlannerInfo *root, RelOptInfo *output, Path *input, bool is_partial)
+{
+	const Query *query = root->parse;
+	PathTarget *target = ((Path *) linitial(output->pathlist))->pathtarget;
+	Node	   *key;
+	Path	   *path;
+
+	/* limit_tuples is only an estimate if it comes from a parameter or a stable function. */
+	if (root->limit_tuples < 1 || root->limit_tuples > MAX_BOUND || !IsA(query->limitCount, Const) ||
+		(query->limitOffset != NULL && !IsA(query->limitOffset, Const)) ||
+		!vector_path_has_batches(input) ||
+		(path = vector_sort_path_create(root, output, input, root->sort_pathkeys)) == NULL)
+		return;
+	key = key_expr(linitial(linitial(((CustomPath *) path)->custom_private)), input);
+	if (IsA(key, Var) || (exprType(key) != NUMERICOID && exprType(key) != FLOAT8OID))
+		return;
+	vector_sort_path_set_bound(root, path, 0, root->limit_tuples, false);
+	path->rows = Min(root->limit_tuples, input->rows);
+	path->startup_cost = path->total_cost = vector_path_input_cost(input) + NODE_START_COST +
+		input->rows * COMPARISON_COST * cpu_operator_cost;
+	if (is_partial)
+		path = vector_path_gather(root, path, path->rows * (input->parallel_workers + 1));
+	path = (Path *) create_sort_path(root, output, path, root->sort_pathkeys, root->limit_tuples);
+	add_path(output, (Path *) create_projection_path(root, output, path, target));
+}
+
 static void
 add_distinct_on_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 {
@@ -224,8 +255,13 @@ vector_sort_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *in
 	if ((stage != UPPERREL_ORDERED && !(stage == UPPERREL_DISTINCT && root->parse->hasDistinctOn)) ||
 		!vector_path_is_enabled(root) || output->pathlist == NIL || !vector_rel_is_eligible(input))
 		return;
-	if (stage == UPPERREL_ORDERED)
-		add_ordered_path(root, input, output);
-	else
+	if (stage == UPPERREL_DISTINCT)
+	{
 		add_distinct_on_path(root, input, output);
+		return;
+	}
+	add_ordered_path(root, input, output);
+	add_top_n_path(root, output, vector_path_input(input), false);
+	if (output->consider_parallel && input->partial_pathlist != NIL)
+		add_top_n_path(root, output, linitial(input->partial_pathlist), true);
 }

@@ -29,9 +29,6 @@
 #include "pg/util/compat.h"
 #include "pg/vector/path/vector_path.h"
 
-/* Starting a node takes about 70 microseconds, so small queries do without. */
-#define NODE_START_COST 25.0
-
 /* The cost of work in batches, relative to the same work by rows */
 #define BATCH_FRACTION 0.15
 

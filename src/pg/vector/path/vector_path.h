@@ -9,6 +9,9 @@
 
 #include "pg/vector/plan/vector_plan.h"
 
+/* Starting a node takes about 70 microseconds, so small queries do without. */
+#define NODE_START_COST 25.0
+
 /* May this query level use vector nodes? */
 extern bool vector_path_is_enabled(const PlannerInfo *root);
 
