@@ -345,6 +345,21 @@ sql('test', "CREATE TABLE new_log (LIKE log) PARTITION BY RANGE (at); CREATE TAB
 dump_database('test', '-t', 'new_2002');
 restore('test', '--clean');
 is(sql('test', "CALL lake.refresh_mirrors('new_log'); SELECT sum(id) FROM new_log_lake"), 3, 'and an old one that cannot become cold');
+foreach my $key ('', ', PRIMARY KEY (id, at)')
+{
+	sql('test', "CREATE TABLE past (id int, at date, n numeric(5, 1) $key) PARTITION BY RANGE (at);
+		CREATE TABLE past_2002 PARTITION OF past FOR VALUES FROM ('2002-01-01') TO ('2003-01-01');
+		INSERT INTO past VALUES (1, '2002-01-01', 0); SELECT lake.mirror('past'); SELECT lake.set_tiering('past', 'at')");
+	dump_database('test', '-t', 'past_2002');
+	foreach my $mistake ('at = at + 1', "n = 'NaN'")
+	{
+		sql('test', "UPDATE past SET $mistake; CALL lake.refresh_mirrors('past')");
+		restore_loosely('--clean');
+		is(sql('test', "CALL lake.refresh_mirrors('past'); TABLE past; TABLE past_lake"), "1|2002-01-01|0.0\n1|2002-01-01|0.0",
+			"restoring a partition that could become cold undoes $mistake$key");
+	}
+	sql('test', 'DROP TABLE past; DROP TABLE past_lake');
+}
 
 # ---- restore dumps that predate a migration ----
 

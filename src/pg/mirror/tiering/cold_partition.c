@@ -13,6 +13,9 @@
  *
  * 4. Only an old range of the tiering column becomes cold.  Other partitions are detached in order
  * to be split or repaired.  Their rows come back, and could raise the boundary above current rows.
+ *
+ * 5. Nor does a partition that a restore drops become cold.  Its rows would stay beside the dump's,
+ * and after a failure to write them, the restore would load its rows into the old partition.
  */
 #include "postgres.h"
 
@@ -297,15 +300,14 @@ keep_rows(Departure *self)
 
 /*
  * Takes the rows of a partition that cannot become cold out of the mirror, as TRUNCATE would.  If
- * there is a hint, refuses unless a restore is running, which would go on to load its rows into
- * the old partition.
+ * there is a hint, refuses instead.
  */
 static void
 withdraw_rows(Departure *self, const char *reason, const char *hint)
 {
 	const Mirror *mirror = self->mirror;
 
-	if (hint != NULL && !self->is_restored)
+	if (hint != NULL)
 		refuse(self, reason, hint);
 	ereport(NOTICE,
 			errmsg("rows of \"%s\" are removed from mirror \"%s\"",
@@ -325,7 +327,9 @@ withdraw_rows(Departure *self, const char *reason, const char *hint)
 static bool
 decide_departure(Departure *self, bool is_detached)
 {
-	if (!is_old_range(self))
+	if (self->is_restored)
+		withdraw_rows(self, _("A restore is replacing the partition."), NULL);
+	else if (!is_old_range(self))
 		withdraw_rows(self, self->mirror->keep_local != NULL ?
 					  _("Only a range of the tiering column that is older than keep_local can become cold.") :
 					  _("Only a range of the tiering column that lies in the past can become cold."),
