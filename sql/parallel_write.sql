@@ -48,6 +48,13 @@ SELECT to_regclass('explained'), count(*) FROM lake.tables('parallel_write') WHE
 SELECT count(*) FROM public.explain_lines('CREATE TABLE explained USING iceberg AS TABLE source', 'ANALYZE') l
 WHERE l ~ 'Rows Written: 20000';
 SELECT differences('TABLE explained', 'TABLE heap');
+-- These creations could not be undone reliably.
+\set elsewhere :warehouse '/elsewhere'
+EXPLAIN CREATE TABLE visible USING delta WITH (location = :'elsewhere') AS TABLE source;
+BEGIN;
+CREATE SERVER parallel_files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse :'elsewhere');
+EXPLAIN CREATE TABLE visible USING iceberg WITH (server = parallel_files) AS TABLE source;
+ROLLBACK;
 -- The query can be parallel without the write.
 SELECT shape('INSERT INTO t (id) SELECT sum(id) FROM source');
 -- The workers also write the rows of a subquery that is planned by itself, but not after a LIMIT.

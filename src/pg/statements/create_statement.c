@@ -492,6 +492,23 @@ explain_insert(void *arg)
 }
 
 /*
+ * Other engines see a new table at once in an external catalog or at a given Delta location, and a
+ * rollback cannot always remove it from there.
+ */
+static bool
+is_created_privately(const IntoClause *into)
+{
+	CreateForeignTableStmt *foreign = makeNode(CreateForeignTableStmt);
+	LakeServerOptions server;
+
+	convert_parameters(foreign, into->options);
+	if (registry_manages_by_path(into->accessMethod != NULL ? into->accessMethod : default_table_access_method))
+		return ddl_get_option(foreign->options, "location") == NULL;
+	options_get_server(get_foreign_server_oid(foreign->servername, false), &server);
+	return catalog_has(registry_catalog(&server, NULL, NULL), CATALOG_JOINS_TRANSACTION);
+}
+
+/*
  * The plan depends on the table, so it is created even without ANALYZE, but then only in a
  * subtransaction.  SPI would discard the lines that it received there.
  */
@@ -513,6 +530,11 @@ explain_creation(const UtilityCall *call, ExplainStmt *statement)
 	SetTuplestoreDestReceiverParams(self.dest, lines, CurrentMemoryContext, false, NULL, NULL);
 	if (executes)
 		explain_insert(&self);
+	else if (!is_created_privately(find_create_as((Node *) statement)->into))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot explain the creation of a lake table that other engines would see at once"),
+				errhint("Create the table WITH NO DATA, and explain an INSERT."));
 	else if ((error = lake_try_and_undo(explain_insert, &self)) != NULL)
 		ReThrowError(error);
 	output = begin_tup_output_tupdesc(call->dest, ExplainResultDesc(statement), &TTSOpsMinimalTuple);
