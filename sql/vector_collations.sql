@@ -23,3 +23,4 @@ SELECT verify(format('SELECT id, rank() OVER (ORDER BY s COLLATE %s), count(*) O
 FROM unnest('{loose, "\"und-x-icu\""}'::text[]) name;
 SET enable_sort = off;
 SELECT verify('SELECT l.s, count(*) FROM @ a JOIN local l ON a.s = l.s COLLATE loose GROUP BY 1');
+SELECT verify('SELECT count(DISTINCT s::name COLLATE loose) FROM @');
