@@ -20,11 +20,11 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
-#include "utils/typcache.h"
 
 #include "data/sort/packed_row.h"
 #include "data/write/written_file.h"
 #include "io/uncommitted_files.h"
+#include "pg/datum/typemap.h"
 #include "pg/executor/modify/shared_insert.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/spill.h"
@@ -42,23 +42,12 @@
 static bool
 has_domain(Oid type)
 {
-	char		kind = type < FirstGenbkiObjectId ? TYPTYPE_BASE : get_typtype(type);
-	bool		is_found = kind == TYPTYPE_DOMAIN;
-
-	check_stack_depth();
-	if (kind == TYPTYPE_COMPOSITE)
+	foreach_oid(part, type < FirstGenbkiObjectId ? NIL : typemap_contained_types(type))
 	{
-		TupleDesc	desc = lookup_rowtype_tupdesc(type, -1);
-
-		for (int i = 0; i < desc->natts; i++)
-			is_found |= has_domain(TupleDescAttr(desc, i)->atttypid);
-		ReleaseTupleDesc(desc);
+		if (get_typtype(part) == TYPTYPE_DOMAIN)
+			return true;
 	}
-	else if (kind == TYPTYPE_RANGE || kind == TYPTYPE_MULTIRANGE)
-		is_found = has_domain(kind == TYPTYPE_RANGE ? get_range_subtype(type) : get_multirange_range(type));
-	else if (kind == TYPTYPE_BASE && type >= FirstGenbkiObjectId)
-		is_found = has_domain(get_element_type(type));
-	return is_found;
+	return false;
 }
 
 static bool
