@@ -14,6 +14,7 @@
 #include <string.h>
 #include <zlib.h>
 
+#include "base/bits.h"
 #include "codec/codec_int.h"
 #include "codec/gzip.h"
 #include "codec/gzip_segments.h"
@@ -99,17 +100,10 @@ typedef struct Writer
 } Writer;
 
 static void
-append_uint32(LakeBuffer *out, uint32_t value)
-{
-	for (int shift = 0; shift < 32; shift += 8)
-		buffer_append_byte(out, (uint8_t) (value >> shift));
-}
-
-static void
 write_stored(Writer *writer, const uint8_t *text, size_t len)
 {
 	buffer_append_byte(&writer->out, 0);
-	append_uint32(&writer->out, (uint32_t) (len | ~len << 16));
+	buffer_append(&writer->out, (uint16_t[]) {(uint16_t) len, (uint16_t) ~len}, STORED_HEADER - 1);
 	buffer_append(&writer->out, text, len);
 	writer->segments->crc = libdeflate_crc32(writer->segments->crc, text, len);
 }
@@ -216,8 +210,7 @@ gzip_segments_compress(LakeArena *arena, const GzipPart *parts, size_t count,
 	for (size_t i = 0; i < count; i++)
 		write_part(&writer, &parts[i]);
 	buffer_append(&writer.out, final_block, sizeof final_block);
-	append_uint32(&writer.out, writer.segments->crc);
-	append_uint32(&writer.out, (uint32_t) total);
+	buffer_append(&writer.out, (uint32_t[]) {writer.segments->crc, (uint32_t) total}, TRAILER);
 	lake_arena_destroy(writer.scratch);
 	writer.segments->file = writer.out.data;
 	*file = (LakeBytes) {writer.out.data, writer.out.len};
@@ -238,17 +231,11 @@ typedef struct Reader
 	uint8_t		stream[SEGMENT_BOUND + sizeof final_block];
 } Reader;
 
-static uint32_t
-read_uint32(const uint8_t *data)
-{
-	return data[0] | (uint32_t) data[1] << 8 | (uint32_t) data[2] << 16 | (uint32_t) data[3] << 24;
-}
-
 /* Like read_segment(), returns the bytes of text, or 0 if the input is invalid. */
 static size_t
 read_stored(Reader *reader)
 {
-	uint32_t	lengths = read_uint32(cursor_take(&reader->in, STORED_HEADER) + 1);
+	uint32_t	lengths = bits_load_u32le(cursor_take(&reader->in, STORED_HEADER) + 1);
 	size_t		len = lengths & 0xffff;
 
 	if (len != ~lengths >> 16 || len > cursor_left(&reader->in) || len > reader->out_left)
@@ -333,7 +320,7 @@ gzip_segments_decompress(LakeArena *arena, LakeBytes file, size_t limit, const G
 	if (file.len < overhead || memcmp(file.data, header, sizeof header) != 0)
 		return NULL;
 	trailer = file.data + file.len - TRAILER;
-	size = read_uint32(trailer + 4);
+	size = bits_load_u32le(trailer + 4);
 	if (memcmp(trailer - sizeof final_block, final_block, sizeof final_block) != 0 ||
 		size > limit || size / MAX_DEFLATE_RATIO > file.len)
 		return NULL;
@@ -347,7 +334,7 @@ gzip_segments_decompress(LakeArena *arena, LakeBytes file, size_t limit, const G
 	reader->out = data = lake_alloc_raw(arena, size);
 	reader->out_left = size;
 	reader->context = codec_context_create(scratch);
-	if (read_blocks(reader) && segments->crc == read_uint32(trailer))
+	if (read_blocks(reader) && segments->crc == bits_load_u32le(trailer))
 		*text = (LakeBytes) {data, size};
 	else
 	{
