@@ -103,9 +103,9 @@ block_store_create(LakeArena *arena, const WordType *const *types, int column_co
 }
 
 void
-block_store_add(BlockStore *store, const WordColumn *columns, const uint32_t *rows, uint32_t count)
+block_store_add(BlockStore *store, const WordColumn *columns, uint32_t count)
 {
-	block_writer_add(store->writer, columns, rows, count);
+	block_writer_add(store->writer, columns, count);
 }
 
 int64_t

@@ -35,8 +35,7 @@ extern BlockStore *block_store_create(LakeArena *arena, const WordType *const *t
 									  int column_count, size_t memory, uint64_t *written);
 
 /* Appends count rows of the columns.  Throws if the file cannot be written. */
-extern void block_store_add(BlockStore *store, const WordColumn *columns, const uint32_t *rows,
-							uint32_t count);
+extern void block_store_add(BlockStore *store, const WordColumn *columns, uint32_t count);
 
 /* Ends the current block, so that all rows can be read, and returns their number. */
 extern int64_t block_store_flush(BlockStore *store);

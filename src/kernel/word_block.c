@@ -104,7 +104,7 @@ add_value(BlockWriter *writer, Word value, size_t size)
  * room for, and returns their number.
  */
 static uint32_t
-add_pointers(BlockWriter *writer, const WordColumn *columns, const uint32_t *rows, uint32_t count)
+add_pointers(BlockWriter *writer, const WordColumn *columns, uint32_t first, uint32_t count)
 {
 	const BlockHeader *header = &writer->header;
 	uint32_t	i;
@@ -114,7 +114,7 @@ add_pointers(BlockWriter *writer, const WordColumn *columns, const uint32_t *row
 		for (int column = 0; column < writer->column_count; column++)
 		{
 			const WordType *type = writer->types[column];
-			Word		value = columns[column].values[rows[i]];
+			Word		value = columns[column].values[first + i];
 			CellKind	kind = CELL_WORD;
 			size_t		size;
 
@@ -122,8 +122,8 @@ add_pointers(BlockWriter *writer, const WordColumn *columns, const uint32_t *row
 				continue;
 			/* The values of sorted rows are scattered in memory. */
 			if (i + PREFETCH_ROWS < count)
-				__builtin_prefetch(word_to_pointer(columns[column].values[rows[i + PREFETCH_ROWS]]));
-			if (word_is_null(&columns[column], rows[i]))
+				__builtin_prefetch(word_to_pointer(columns[column].values[first + i + PREFETCH_ROWS]));
+			if (word_is_null(&columns[column], first + i))
 				kind = CELL_NULL;
 			else if ((size = type->size(type, value)) > 0)
 			{
@@ -139,38 +139,36 @@ add_pointers(BlockWriter *writer, const WordColumn *columns, const uint32_t *row
 }
 
 static void
-add_words(BlockWriter *writer, int index, WordColumn column, const uint32_t *rows, uint32_t count)
+add_words(BlockWriter *writer, int index, WordColumn column, uint32_t count)
 {
 	const BlockHeader *header = &writer->header;
 	Word	   *words = block_words(writer->data, header, index) + header->count;
 	uint8_t    *kinds = block_kinds(writer->data, header, writer->column_count, index) +
 		header->count;
 
-	for (uint32_t i = 0; i < count; i++)
-		words[i] = column.values[rows[i]];
-	for (uint32_t i = 0; i < count && column.nulls != NULL; i++)
-		kinds[i] = column.nulls[rows[i]] ? CELL_NULL : CELL_WORD;
+	memcpy(words, column.values, count * sizeof *words);
+	if (column.nulls != NULL)
+		memcpy(kinds, column.nulls, count);
 }
 
 void
-block_writer_add(BlockWriter *writer, const WordColumn *columns, const uint32_t *rows,
-				 uint32_t count)
+block_writer_add(BlockWriter *writer, const WordColumn *columns, uint32_t count)
 {
 	BlockHeader *header = &writer->header;
 
-	while (count > 0)
+	for (uint32_t first = 0; count > 0;)
 	{
 		uint32_t	room = header->capacity - header->count;
 		uint32_t	length = count < room ? count : room;
 
 		if (writer->has_pointers)
-			length = add_pointers(writer, columns, rows, length);
+			length = add_pointers(writer, columns, first, length);
 		for (int i = 0; i < writer->column_count; i++)
 		{
 			if (writer->types[i]->size == NULL)
-				add_words(writer, i, columns[i], rows, length);
+				add_words(writer, i, word_column_from(columns[i], first), length);
 		}
-		rows += length;
+		first += length;
 		count -= length;
 		header->count += length;
 		if (length == room || writer->size > writer->fixed_size + MAX_VALUE_BYTES)

@@ -20,8 +20,7 @@ extern BlockWriter *block_writer_create(LakeArena *arena, const WordType *const 
 										int column_count, BlockSink sink, void *arg);
 
 /* Appends count rows of the columns, and passes each full block to the sink. */
-extern void block_writer_add(BlockWriter *writer, const WordColumn *columns,
-							 const uint32_t *rows, uint32_t count);
+extern void block_writer_add(BlockWriter *writer, const WordColumn *columns, uint32_t count);
 
 /* Passes any remaining rows to the sink. */
 extern void block_writer_flush(BlockWriter *writer);

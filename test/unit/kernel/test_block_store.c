@@ -32,7 +32,7 @@ slide(LakeArena *arena, size_t memory, uint32_t kept)
 		column_buffer_clear(&buffer);
 		column_buffer_add(&buffer, columns, 0, 7);
 		column_buffer_add(&buffer, columns, 7, BATCH - 7);
-		block_store_add(store, buffer.columns, word_all_rows(), BATCH);
+		block_store_add(store, buffer.columns, BATCH);
 		CHECK_INT(block_store_flush(store), end);
 		block_store_trim(store, first);
 		for (int i = 0; i < 50; i++)
@@ -69,8 +69,7 @@ add_rows(LakeArena *arena, BlockStore *store, const int64_t *keys, int64_t first
 	for (uint32_t i = 0; i < count; i++)
 		positions[i] = first + i;
 	block_store_add(store, (WordColumn[]) {make_column(arena, types[0], keys + first, count),
-										   make_column(arena, types[1], positions, count)},
-					word_all_rows(), count);
+										   make_column(arena, types[1], positions, count)}, count);
 }
 
 /* Checks the rows after the cursor's block, and returns where they end. */

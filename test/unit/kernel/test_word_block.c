@@ -56,7 +56,9 @@ check_shape(LakeArena *arena, int column_count, uint32_t row_count)
 	writer = block_writer_create(arena, reader.types, column_count, check_block, &reader);
 	for (uint32_t row = 0; row < row_count; row++)
 	{
-		block_writer_add(writer, columns, &row, 1);
+		block_writer_add(writer, columns, 1);
+		for (int c = 0; c < column_count; c++)
+			columns[c] = word_column_from(columns[c], 1);
 		if (pick(700) == 0)
 			block_writer_flush(writer);
 	}

@@ -75,7 +75,7 @@ save_rows(VectorSets *sets, Step *step, const WordColumn *columns, uint32 count)
 										limit - Min(sets->saved_memory, limit), &step->disk);
 		step->cursor = (BlockCursor) {0};
 	}
-	block_store_add(step->rows, columns, word_all_rows(), count);
+	block_store_add(step->rows, columns, count);
 }
 
 static void

@@ -164,7 +164,7 @@ extend_spool(SharedCte *shared, bool may_stop)
 		}
 		MemoryContextSwitchTo(caller);
 	} while (!batch_reader_end(reader));
-	block_store_add(shared->spool, columns, word_all_rows(), reader->count);
+	block_store_add(shared->spool, columns, reader->count);
 	shared->is_complete = reader->count == 0;
 	if (shared->is_complete)
 		batch_memory_release(&shared->memory);

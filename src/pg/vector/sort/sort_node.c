@@ -146,13 +146,9 @@ write_buffer(VectorSort *sort, RunFile *file)
 		MemoryContext caller = batch_memory_begin(&sort->node.memory);
 		uint32		count = Min(sort->order_count - done, VECTOR_ROWS);
 
-		/*
-		 * The cache misses of a simple loop overlap, unlike those of the
-		 * writer.
-		 */
 		block_store_add(file->store,
 						word_select_all(lake_current_arena(), sort->buffer.columns, sort->width,
-										sort->order + done, count), word_all_rows(), count);
+										sort->order + done, count), count);
 		MemoryContextSwitchTo(caller);
 	}
 	column_buffer_clear(&sort->buffer);

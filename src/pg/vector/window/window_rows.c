@@ -99,7 +99,7 @@ read_batch(WindowRows *rows, bool may_stop)
 	caller = MemoryContextSwitchTo(rows->reader.memory->context);
 	columns = repalloc(columns, (spec->width + 1) * sizeof *columns);
 	columns[spec->width] = (WordColumn) {find_boundaries(rows, columns, count)};
-	block_store_add(rows->store, columns, word_all_rows(), count);
+	block_store_add(rows->store, columns, count);
 	column_buffer_clear(&rows->previous);
 	column_buffer_add(&rows->previous, columns, count - 1, 1);
 	rows->total += count;
