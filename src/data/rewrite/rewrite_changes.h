@@ -19,7 +19,8 @@ typedef struct RewriteJob
 
 	/*
 	 * Optional: stores what rewrite_group() returns for each of count groups,
-	 * so that several processes can take part.  Only rewrite_run() calls it.
+	 * so that several processes can take part.  Only rewrite_run() calls it,
+	 * and then rewrites the groups whose results are still NULL.
 	 */
 	void		(*rewrite_groups) (const struct RewriteJob *job, const Rewriter *rewriter,
 								   const FileGroup *groups, int count, RewrittenGroup **results);

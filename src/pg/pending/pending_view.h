@@ -48,7 +48,7 @@ extern bool pending_scan_estimate(const LakeRelation *relation,
 /* Does a foreign table's version depend on a log, which parallel workers could not see? */
 extern bool pending_scan_is_serial(Oid relid);
 
-/* Is that so for any table? */
+/* Is pending_scan_is_serial() true for any table? */
 extern bool pending_has_used_log(void);
 
 #endif							/* LAKE_PENDING_VIEW_H */

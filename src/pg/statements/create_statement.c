@@ -565,7 +565,7 @@ create_statement_as(UtilityCall *call)
 	if (statement->objtype == OBJECT_MATVIEW)
 		utility_reject("CREATE MATERIALIZED VIEW", "Use CREATE TABLE AS.");
 
-	/* The server reports that, or skips the command. */
+	/* If the name is taken, the server fails or applies IF NOT EXISTS. */
 	if (OidIsValid(get_relname_relid(into->rel->relname, RangeVarGetCreationNamespace(into->rel))))
 		return false;
 	if (!IsA(call->statement->utilityStmt, ExplainStmt))

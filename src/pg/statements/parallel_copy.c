@@ -252,7 +252,7 @@ insert_rows(CopyLoad *load, const CopyStmt *statement, const struct stat *status
 	return rows;
 }
 
-/* Options of later versions, such as ON_ERROR, are handled outside the parser. */
+/* Other options, such as ON_ERROR, may need the server's CopyFrom(), which we bypass. */
 static bool
 has_plain_options(const CopyStmt *statement)
 {

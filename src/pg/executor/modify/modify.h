@@ -73,7 +73,7 @@ extern void lakeEndForeignModify(EState *estate, ResultRelInfo *result);
 extern void lakeBeginForeignInsert(ModifyTableState *state,
 								   ResultRelInfo *result);
 
-/* Returns the inserter of a table that has been opened so. */
+/* Returns the inserter of a result relation that is open for INSERT. */
 extern struct Inserter *modify_inserter(const ResultRelInfo *result);
 
 /* Releases the insert state, which remains cached for later statements. */

@@ -23,7 +23,7 @@
 #include "pg/vector/node/runtime_filter.h"
 #include "pg/vector/node/shared_source.h"
 
-/* The planner has probably underestimated a build side that spills.  We expect this many rows for each byte of memory. */
+/* Rows to assume per byte of hash memory, since a build side that spills is often underestimated */
 #define MIN_SPILLED_ROWS 0.25
 
 /* A row takes about this much more space in a table than in a file. */

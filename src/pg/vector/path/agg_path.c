@@ -47,7 +47,7 @@
 /* With fewer groups, one process might get most of the rows. */
 #define MIN_SHARED_GROUPS	1000
 
-/* Each needs several partitions of an exchange. */
+/* Each DISTINCT aggregate needs several partitions of an exchange. */
 #define MAX_SHARED_DISTINCTS 8
 
 /* For a larger LIMIT, it does not pay to compare the groups before they are sorted. */

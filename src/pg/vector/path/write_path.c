@@ -163,7 +163,7 @@ create_write_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tl
 
 static const CustomPathMethods write_methods = {VECTOR_WRITE_NAME, create_write_plan};
 
-/* Expression walker.  Such a check can call a volatile function too. */
+/* Expression walker.  contain_volatile_functions() ignores the constraints of domains. */
 static bool
 has_domain_check(Node *node, void *context)
 {
