@@ -108,6 +108,16 @@ SELECT check_values(type, ARRAY(SELECT '1999-12-31' || t || z FROM
 FROM unnest('{timestamp,timestamptz,timestamptz(2)}'::text[]) type;
 SELECT check_values(type, '{0,-0,-0.00,1.,.5,-12.3,0.1,12.345,99.99,100,007.10,1e2,+1," 1",-,1.2.3,0.123456789012345,123456789012345678,9007199254740993,1234567890.1234567891}')
 FROM unnest('{float8,numeric(4\,2),numeric(18\,0),numeric(38\,10),numeric(20\,19)}'::text[]) type;
+-- Random values, in one file for each type
+SELECT check_values(type, ARRAY[string_agg(noise('{"",-}', 1) || noise('{0,0,1,2,3,4,5,6,7,8,9,9}', 1 + i % whole) ||
+    coalesce('.' || noise('{0,0,1,2,3,4,5,6,7,8,9,9}', i % 13), ''), E'\n')])
+FROM (VALUES ('float8', 17), ('numeric(9,4)', 4), ('numeric(18,6)', 11), ('numeric(38,10)', 20)) v (type, whole),
+    generate_series(1, 1000) i GROUP BY type;
+SELECT check_values(type, ARRAY[string_agg(to_char(timestamp '0001-01-02' + random() * interval '3652000 days', pattern) ||
+    noise(endings::text[], 1), E'\n')])
+FROM (VALUES ('date', 'YYYY-MM-DD', '{""}'), ('timestamp', 'YYYY-MM-DD"T"HH24:MI:SS.FF4', '{"",1,99,995}'),
+    ('timestamptz(3)', 'YYYY-MM-DD HH24:MI:SS.FF2', '{"",Z,7+02,-00:30,+15:59,55-11}')) v (type, pattern, endings),
+    generate_series(1, 1000) GROUP BY type;
 
 -- ---- keys, constraints and privileges ----
 SET max_parallel_workers_per_gather = 2;
