@@ -2,7 +2,7 @@
  * Fuzzer for decompression.
  *
  * Data that decompresses without a known size must produce the same output
- * when that size is supplied.
+ * when that size is supplied.  So must a gzip file that is read in segments.
  *
  * Input: the codec (1 byte), an output size (2 bytes), then compressed data.
  */
@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "codec/codec.h"
+#include "codec/gzip_segments.h"
 
 #define APPEND_LIMIT	((size_t) 1 << 20)
 
@@ -50,6 +51,34 @@ append(CodecContext *context, LakeCodec codec, LakeBytes src,
 }
 
 static void
+require_gzip_of(LakeArena *arena, LakeBytes file, LakeBytes text)
+{
+	uint8_t    *dst = lake_alloc(arena, text.len + 1);
+
+	codec_decompress(codec_context_create(arena), CODEC_GZIP, file.data, file.len, dst, text.len);
+	if (memcmp(dst, text.data, text.len) != 0)
+		abort();
+}
+
+/* The segments of an accepted file must be reusable, for reading and for writing. */
+static void
+check_segments(LakeArena *arena, LakeBytes file)
+{
+	LakeBytes	text;
+	LakeBytes	again;
+	const GzipSegments *base = gzip_segments_decompress(arena, file, APPEND_LIMIT, NULL, &text);
+
+	if (base == NULL)
+		return;
+	require_gzip_of(arena, file, text);
+	(void) gzip_segments_compress(arena, &(GzipPart) {text, text}, 1, base, &file);
+	require_gzip_of(arena, file, text);
+	if (gzip_segments_decompress(arena, file, APPEND_LIMIT, base, &again) == NULL)
+		abort();
+	require_gzip_of(arena, file, again);
+}
+
+static void
 check(LakeArena *arena, LakeCodec codec, LakeBytes src, size_t dst_size)
 {
 	CodecContext *context = codec_context_create(arena);
@@ -57,6 +86,8 @@ check(LakeArena *arena, LakeCodec codec, LakeBytes src, size_t dst_size)
 	uint8_t    *dst;
 
 	decompress(context, codec, src, dst_size);
+	if (codec == CODEC_GZIP)
+		check_segments(arena, src);
 	if (codec == CODEC_LZ4_RAW || codec == CODEC_LZ4_HADOOP ||
 		codec == CODEC_BROTLI)
 		return;
