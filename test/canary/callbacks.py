@@ -130,6 +130,19 @@ def run_operations(canary):
                      set(functions) - canary.called - unsupported - operations.INTERNAL_FUNCTIONS)
 
 
+def run_parallel_writes(canary):
+    for operation in operations.WITH_WORKERS:
+        for role in operation.roles:
+            canary.read_hits()
+            with Session(role, "lake") as session:
+                notices = session.connection.notices = collections.deque()
+                error = session.attempt(f"BEGIN; SET client_min_messages = debug2; {operation.sql}", role).error
+                session.run("ROLLBACK")
+            check(f"{role}: no parallel writer: {operation.sql}",
+                  not error and any("result of a parallel writer" in notice for notice in notices), error)
+            canary.judge(operation.sql, role, lambda: execute(role, "heap", operation.twin))
+
+
 def run_maintenance(canary):
     with Session(SUPERUSER, "lake") as admin:
         if admin.connection.server_version < 170000:
@@ -199,6 +212,7 @@ def main():
     create_databases()
     with open(sys.argv[1], errors="replace") as log:
         canary = Canary(log)
+        run_parallel_writes(canary)
         run_operations(canary)
         run_maintenance(canary)
         run_dump_and_restore(canary)

@@ -99,7 +99,6 @@ CREATE TABLE loose (:columns) :by_expression;
 
 CREATE TABLE lake_table (:columns) USING :method;
 CREATE TABLE lake_keyed (:columns, PRIMARY KEY (d, id), CHECK (d > 0)) USING :method;
-CREATE TABLE loaded (id int CHECK (id > 0), e text) USING :method;
 CREATE TABLE lake_part (:columns) USING :method;
 CREATE TABLE lake_root (:columns) :by_expression;
 ALTER TABLE lake_root ATTACH PARTITION lake_part FOR VALUES FROM (0) TO (10000);
@@ -170,6 +169,16 @@ SELECT format($$CREATE TRIGGER on_row %2$s INSERT OR UPDATE OR DELETE ON %1$s
 FROM pg_class WHERE relowner = 'author'::regrole AND relkind IN ('r', 'p', 'f')
   AND relnamespace = 'app'::regnamespace AND NOT relispartition
   AND relname <> ALL ('{loose, shared, typed_lake}') \gexec
+
+-- Most callbacks rule out parallel writes, so these tables have only one that is parallel safe.
+CREATE FUNCTION in_worker(id int) RETURNS bool STABLE PARALLEL SAFE LANGUAGE plpgsql
+  AS $$ BEGIN RAISE LOG 'canary: parallel_policy of author as %', current_user; RETURN true; END $$;
+CREATE TABLE staged AS SELECT generate_series(1, 4) AS id;
+CREATE POLICY p ON staged USING (in_worker(id));
+ALTER TABLE staged ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+SELECT CASE WHEN :lake THEN $$iceberg WITH (partition_by = 'id')$$ ELSE 'heap' END AS by_id \gset
+CREATE TABLE loaded (id int CHECK (id > 0), e text) USING :by_id;
+INSERT INTO loaded TABLE staged;
 
 -- Objects that are affected when lakefdw alters a mirror
 CREATE TABLE mirror_child (LIKE keyless_lake, CHECK (id > hit('child_check')));

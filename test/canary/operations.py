@@ -113,6 +113,7 @@ MERGE = "MERGE INTO {t} t USING (SELECT) s ON t.id > 0 WHEN MATCHED THEN UPDATE 
 
 PARALLEL = "SET parallel_setup_cost = 0; SET min_parallel_table_scan_size = 0; SET parallel_leader_participation = off; "
 
+# The cast is parallel unsafe, so these loads fall back to one process.
 READS_AND_WRITES = each("plain secured typed lake_table", [
     PARALLEL + "INSERT INTO loaded SELECT id, e::text FROM {t}",
 ], SAME, EVERYONE) + each("plain late keyless typed parted tiered", [
@@ -248,6 +249,20 @@ LENT = [Operation(as_author(sql), as_author(twin), NEIGHBOR) for sql, twin, _ in
         ], "CALL add_rows('typed')")]
 
 ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS + SUPPLIED + LENT
+
+# These must use parallel workers, as each of their roles.
+WITH_WORKERS = once([
+    PARALLEL + "INSERT INTO loaded TABLE staged",
+    PARALLEL + "INSERT INTO loaded SELECT id FROM lake_table WHERE in_worker(id) UNION ALL TABLE staged",
+], SAME, EVERYONE) + once([
+    PARALLEL + as_author("INSERT INTO loaded TABLE staged"),
+], SAME, NEIGHBOR) + once([
+    PARALLEL + "CREATE TABLE created USING iceberg AS SELECT id FROM staged WHERE in_worker(id)",
+], "SELECT in_worker(0)") + once([
+    PARALLEL + """SELECT lake.rewrite_data_files('loaded', options => '{"rewrite-all": "true"}')""",
+]) + once([
+    PARALLEL + f"COPY staged TO '{WAREHOUSE}/staged'; COPY loaded (id) FROM '{WAREHOUSE}/staged'",
+], SAME, [SUPERUSER])
 
 # These cannot run in a transaction block, or do much of their work at commit.  Without a table
 # name, ANALYZE and VACUUM also reach the queues.

@@ -22,6 +22,10 @@ LARGE_TABLES = ["large", "large", "large", "large_local"]
 # Columns in which few rows have the same value, by kind.
 SELECTIVE = {"int": ["id", "k"], "text": ["name"], "uuid": ["u"]}
 
+# The columns of "loaded".  One with a domain would rule out parallel writes.
+LOADED = """id k i2 i4 i8 wide2 wide4 wide8 n5 n12 n15 wide18 wide38 whole38 free f4 f8 s name v ch icu ci
+    d ts tz tm b u bin j e absent doc tags numbers""".split()
+
 # Kinds without min and max
 UNORDERED = ("bool", "uuid", "bytea", "jsonb")
 # The kind of the elements of each kind of array
@@ -43,6 +47,7 @@ PLANNER_SETTINGS = [
     ["join_collapse_limit = 1"], ["TimeZone = 'America/New_York'"], ["TimeZone = 'Australia/Lord_Howe'"]]
 USE_MIRRORS = ["lakefdw.use_mirrors = on", "seq_page_cost = 1e7", "random_page_cost = 1e7"]
 LITTLE_MEMORY = ["work_mem = '64kB'", "hash_mem_multiplier = 1"]
+PARALLEL_WRITE = [*plans.PARALLEL, "lakefdw.write_memory = '1MB'", plans.REPORT_WRITERS]
 NESTED_LOOPS = ["enable_hashjoin = off", "enable_mergejoin = off", "enable_material = off",
                 "enable_memoize = off"]
 
@@ -503,6 +508,7 @@ class Generator(Expressions):
             self.create("split", 20000, f", {layout}"), self.insert("split", 0, 25),
             self.create("filed", 20000, server="file"), self.insert("filed", 0, 10), self.insert("filed", 5, 20),
             self.create("empty", 20000), self.create("loaded", 20000, self.pick("", f", {layout}")),
+            "ALTER TABLE loaded DROP qty, DROP cost, DROP tag",
             "CREATE TABLE local (LIKE fact, PRIMARY KEY (id))", self.insert("local", 0, 20),
             "CREATE TABLE source (LIKE fact, PRIMARY KEY (id))", self.insert("source", 0, 20),
             "CALL create_mirror('source')", self.insert("source", 21, 24), "DELETE FROM source WHERE id % 7 = 1",
@@ -535,13 +541,21 @@ class Generator(Expressions):
         self.large, self.parameters = self.chance(0.3), None
         sql, _ = self.table()
         alias = sql.split()[1]
-        settings = [*plans.PARALLEL, "lakefdw.write_memory = '1MB'"] * self.chance(0.8) + [
+        columns = ", ".join(f"{alias}.{name}" for name in LOADED)
+        settings = PARALLEL_WRITE * self.chance(0.8) + [
             f"parallel_leader_participation = {self.pick('on', 'off')}"]
         join = self.pick("", f"JOIN plain other ON other.id = {alias}.id", "LEFT JOIN local other USING (id)")
         return [f"first: {line}" for line in (
             "BEGIN", *(f"SET LOCAL {setting}" for setting in settings), *["TRUNCATE loaded"] * self.chance(0.7),
-            f"INSERT INTO loaded SELECT {alias}.* FROM {sql} {join} WHERE {alias}.id % {self.pick(2, 3, 50)} <> 1",
+            f"INSERT INTO loaded SELECT {columns} FROM {sql} {join} WHERE {alias}.id % {self.pick(2, 3, 50)} <> 1",
             self.pick("COMMIT", "COMMIT", "ROLLBACK"), "TABLE loaded")]
+
+    def large_loads(self):
+        """An INSERT and a COPY that use workers whatever the seed."""
+        return [f"first: {line}" for line in (
+            "BEGIN", *(f"SET LOCAL {setting}" for setting in PARALLEL_WRITE), "TRUNCATE loaded",
+            f"INSERT INTO loaded SELECT {', '.join(LOADED)} FROM large_local",
+            f"CALL copy_rows('loaded', '{self.pick('csv', 'text')}')", "COMMIT", checksum("TABLE loaded"))]
 
     def spilling_line(self):
         settings = plans.EXPENSIVE_ROWS + plans.HASH_ONLY + LITTLE_MEMORY
@@ -558,5 +572,5 @@ def script(random):
     generator = Generator(random)
     pending = SCRIPT_QUERIES // 4
     return (generator.schema() + generator.queries(SCRIPT_QUERIES - pending, True) +
-            [line for _ in range(3) for line in generator.load()] +
+            [line for _ in range(3) for line in generator.load()] + generator.large_loads() +
             generator.pending_writes() + generator.queries(pending, False))

@@ -96,3 +96,13 @@ BEGIN
 	END IF;
 	RETURN a;
 END $$;
+
+-- Doubles the rows of a table.  Only COPY from a file can use parallel workers.
+CREATE PROCEDURE copy_rows(target regclass, file_format text)
+LANGUAGE plpgsql SET differential.directory FROM CURRENT AS $$
+DECLARE
+	path text = current_setting('differential.directory') || '/copied';
+BEGIN
+	EXECUTE format('COPY (TABLE %s) TO %L (FORMAT %s)', target, path, file_format);
+	EXECUTE format('COPY %s FROM %L (FORMAT %s)', target, path, file_format);
+END $$;

@@ -64,6 +64,7 @@ REQUIRED = {
         **{("vector inputs", name): 4 for name in plans.INPUTS},
         ("spilled", "join"): 1, ("spilled", "groups"): 1, ("run-time filters", "removed rows"): 5,
         ("rescanned", "join in subplan"): 1, ("rescanned", "aggregates in subplan"): 4,
+        ("parallel writes", "INSERT"): 1, ("parallel writes", "COPY"): 1,
         ("parallel", "join"): 4, ("parallel", "groups"): 1, ("parallel", "shared build"): 1},
 }
 

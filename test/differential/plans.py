@@ -14,9 +14,15 @@ START_REPORTS = """LOAD 'auto_explain'; SET auto_explain.log_level = notice;
 REPORT = "auto_explain.log_min_duration = 0"
 NESTED = "auto_explain.log_nested_statements = on"
 VERBOSE = "auto_explain.log_verbose = on"
+# At this level, a write reports each parallel worker that has taken part.
+REPORT_WRITERS = "client_min_messages = debug2"
 
 JOIN_TYPES = ["Inner", "Left", "Right", "Full", "Semi", "Anti", "Right Semi", "Right Anti"]
 INPUTS = ["Append", "Subquery Scan", "Seq Scan", "LakeVectorAgg", "LakeVectorHashJoin"]
+
+
+def has_parallel_writers(notices):
+    return any("result of a parallel writer" in notice for notice in notices)
 
 
 def kind(node):

@@ -235,6 +235,8 @@ class Twins:
         self.used |= tables_in(sql)
         lake = self.on_lake("first", sql)
         self.counts.update(plans.features(self.lake["first"].notices))
+        if plans.has_parallel_writers(self.lake["first"].notices):
+            self.counts["parallel writes", "COPY" if "copy_rows" in sql else sql.split()[0]] += 1
         cursors = set(re.findall(r"^(?:FETCH|MOVE) .* (\w+)$", sql))
         if lake.state == SERIALIZATION_FAILURE and self.used & self.changed:
             limitation = "conflict"

@@ -350,7 +350,8 @@ suite_sessions()
 
 	. test/support/readers.sh &&
 		cluster_create "jit = off" "statement_timeout = 5min" "deadlock_timeout = 1h" \
-			"shared_preload_libraries = 'lakefdw_test'" "max_worker_processes = 0" \
+			"shared_preload_libraries = 'lakefdw_test'" "lakefdw.maintenance_max_workers = 0" \
+			"max_parallel_workers_per_gather = 0" \
 			"lakefdw.maintenance_lock_timeout = 5min" || return 1
 	local -x PYTHONPATH=test/differential:test/support
 	[ -n "${MATRIX:-}" ] || "$READERS_PYTHON" -m sessions || status=1

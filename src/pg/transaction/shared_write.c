@@ -165,6 +165,7 @@ shared_write_receive(SharedWrite *shared, ByteCursor *message)
 
 	if (shared == NULL || shared->received == pg_atomic_read_u32(&shared->sent))
 		return false;
+	elog(DEBUG2, "reading the result of a parallel writer");
 	file = BufFileOpenFileSet(&shared->messages.fs, psprintf("%u", shared->received++), O_RDONLY, false);
 	size = BufFileSize(file);
 	data = MemoryContextAllocHuge(CurrentMemoryContext, size);

@@ -20,6 +20,7 @@ REQUIRED = {
     **{("succeeded", kind): 5 for kind in ("ddl", "history", "maintain", "migrate")},
     ("succeeded", "DML"): 200, ("succeeded", "source"): 50, ("succeeded with", "ON CONFLICT"): 50,
     **{("succeeded after waiting", lock): 1 for lock in ("pause", "relation", "transactionid")},
+    ("parallel writes", "DML"): 5, ("parallel writes", "maintain"): 1,
     ("committed", "REPEATABLE READ"): 10, ("committed", "SERIALIZABLE"): 3,
     ("mirror compared", "with cold rows"): 20, ("other engines", "tables"): 40}
 
@@ -32,7 +33,7 @@ def scripts():
     deadline = time.monotonic() + float(os.environ.get("DURATION") or 120)
     for index in itertools.takewhile(lambda _: time.monotonic() < deadline, itertools.count()):
         name = f"sessions-{os.environ.get('SEED') or 1}-{index}"
-        yield name, list(Script(random.Random(name)).lines())
+        yield name, list(Script(random.Random(name), is_parallel=index % 4 == 3).lines())
         if index % ROUND == ROUND - 1:
             databases.administer("heap", "VACUUM")
 

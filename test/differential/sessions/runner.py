@@ -23,6 +23,7 @@ import collections
 import dataclasses
 import re
 
+import plans
 import twins
 from . import databases, readers, refusals, untiered
 from .databases import require
@@ -143,6 +144,8 @@ class Runner:
             f"({lock}) " for lock in sorted(statement.waits)) + (result.tag or refusals.summary(result)))
         twins.check_warnings(session.connection)
         twins.check_internal_error(result)
+        if plans.has_parallel_writers(session.connection.notices):
+            self.counts["parallel writes", statement.kind or "DML"] += 1
         block, recovery = self.blocks[session.name], None
         is_control = not statement.kind and statement.sql.startswith(CONTROL)
         block.may_lock |= not (is_control or is_query(statement) or

@@ -4,6 +4,7 @@ After each step, every session is idle, or pg_locks shows it waiting.  One sessi
 paused and one other may wait for a lock.  A second waiter is canceled, because a commit
 could wake both in either order.  That also resolves deadlocks.
 """
+import collections
 import select
 
 import psycopg2
@@ -16,10 +17,11 @@ POLL_SECONDS = 0.01         # affects only how soon a wait is noticed
 
 # Eviction and maintenance request some locks with a short timeout.  They are canceled
 # rather than left to race with it, unless the request is known to have none.
-WAITS = """SELECT pid, locktype,
+# The wait of a parallel worker counts as its leader's.
+WAITS = """SELECT coalesce(leader_pid, pid), locktype,
         mode = 'AccessShareLock' OR relation IN (SELECT ftrelid FROM pg_foreign_table) AS is_untimed,
         array_to_string(pg_blocking_pids(pid), ' ')
-    FROM pg_locks WHERE NOT granted"""
+    FROM pg_locks LEFT JOIN pg_stat_get_activity(NULL) USING (pid) WHERE NOT granted"""
 
 
 class Session:
@@ -30,6 +32,7 @@ class Session:
         self.connection = psycopg2.connect(dbname=database, async_=True)
         while self.connection.poll() != extensions.POLL_OK:
             select.select([self.connection], [], [], POLL_SECONDS)
+        self.connection.notices = collections.deque()
         self.pid = str(self.connection.info.backend_pid)
         self.cursor = self.connection.cursor()
         self.sql = self.result = None

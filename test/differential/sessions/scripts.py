@@ -3,6 +3,7 @@
 Each script has its own mix of statements, in which some kinds are frequent and others are
 rare.  That reaches long chains of related statements, which an even mix would break up.
 """
+import plans
 from .mirror_lines import MirrorLines
 from .table_lines import TableLines
 
@@ -10,8 +11,11 @@ STEPS = 90
 LEVELS = 4 * [""] + 2 * [" ISOLATION LEVEL REPEATABLE READ"] + [" ISOLATION LEVEL SERIALIZABLE"]
 SETTINGS = ["lakefdw.write_lock = 'table'", "lakefdw.use_mirrors = on; SET cpu_tuple_cost = 10",
             "lakefdw.enable_vectorized = off", "cpu_operator_cost = 10"]
+PARALLEL = ["max_parallel_workers_per_gather = 2", "parallel_setup_cost = 0", "min_parallel_table_scan_size = 0",
+            "parallel_leader_participation = off", plans.REPORT_WRITERS]
 # part of a statement -> probability of a pause, injection points
 POINTS = {"pause()": (0.8, ["statement"]),
+          "AS loaded": (0.3, ["worker-written"]),
           "refresh_mirrors": (0.5, ["mirror-refresh", "mirror-evict", "mirror-evict", "mirror-drop", "before-swap"]),
           "rewrite_data_files": (0.5, ["rewrite-planned", "rewrite-written", "before-put"]),
           "lake.maintain": (0.5, ["maintenance-prepared", "maintenance-locked"]),
@@ -19,16 +23,19 @@ POINTS = {"pause()": (0.8, ["statement"]),
 
 
 class Script:
-    def __init__(self, random):
+    def __init__(self, random, is_parallel):
         self.random = random
+        self.is_parallel = is_parallel
         self.is_hosted = random.random() < 0.5
         has_tables, has_mirror = random.choice([(True, False), (True, False), (False, True), (True, True)])
-        self.tables = tables = TableLines(random, self.is_hosted) if has_tables else None
+        self.tables = tables = TableLines(random, self.is_hosted, is_parallel) if has_tables else None
         self.mirror = mirror = MirrorLines(random, self.is_hosted) if has_mirror else None
         groups = []
         if tables:
             groups += [{tables.change: 8, tables.upsert: 6, tables.query: 3, tables.heap_change: 3},
                        {tables.ddl: 2, tables.history: 3, tables.branch: 1.5, tables.maintenance: 1.5}]
+            if is_parallel:
+                groups[0][tables.load] = 8
         if mirror:
             groups += [{mirror.change: 8, mirror.compare: 5, mirror.refresh: 5},
                        {mirror.cold_change: 2, mirror.maintenance: 1, mirror.policy: 1,
@@ -89,6 +96,8 @@ class Script:
                        f"restore {choice(restores)}:"])
 
     def lines(self):
+        if self.is_parallel:
+            yield from (f"{name}: SET {'; SET '.join(PARALLEL)}" for name in self.sessions)
         for part in filter(None, (self.tables, self.mirror)):
             yield from part.setup()
         sessions = {name: self.session(number) for number, name in enumerate(self.sessions)}

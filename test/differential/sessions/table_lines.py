@@ -6,12 +6,14 @@ mixes two instants when it has waited for a heap row.
 """
 from .preferences import Preferences
 
-COLUMNS = "id integer, p integer, v integer, s text, unit integer DEFAULT 1, g integer GENERATED ALWAYS AS (p * 2) STORED"
+COLUMNS = "id integer, p integer, v integer, s text, unit integer DEFAULT 1, g integer"
 
 
 class TableLines:
-    def __init__(self, random, is_hosted):
+    def __init__(self, random, is_hosted, is_parallel):
         self.random = random
+        # A generated column rules out parallel writes.
+        self.columns = COLUMNS + ("" if is_parallel else " GENERATED ALWAYS AS (p * 2) STORED")
         self.choice = Preferences(random)
         # A transaction can write only one table outside the hosted catalog.
         self.storage = {"t": "hosted" if is_hosted else self.choice("delta", "delta", "file"),
@@ -54,12 +56,12 @@ class TableLines:
     def setup(self):
         for table, storage in self.storage.items():
             if storage == "partitioned":
-                yield (f"create: CREATE TABLE u ({COLUMNS}) PARTITION BY LIST (p); "
+                yield (f"create: CREATE TABLE u ({self.columns}) PARTITION BY LIST (p); "
                        f"CREATE TABLE u_0 PARTITION OF u FOR VALUES IN (0) {self.using('hosted')}; "
                        f"CREATE TABLE u_1 PARTITION OF u DEFAULT {self.using('hosted')}")
             else:
                 key = ", PRIMARY KEY (id)" if table in self.keyed else ""
-                yield f"create: CREATE TABLE {table} ({COLUMNS}{key}) {self.using(storage)}"
+                yield f"create: CREATE TABLE {table} ({self.columns}{key}) {self.using(storage)}"
                 if storage != "delta" and self.random.random() < 0.3:
                     yield short_retention(table)
             yield f"a: INSERT INTO {table} (id, p, v, s) {self.values(3)}"
@@ -138,6 +140,13 @@ class TableLines:
             f"SELECT run($$MERGE INTO {table} z USING ({self.rows()}) o (id, p, v, s) ON z.id = o.id "
             f"WHEN MATCHED AND {self.filter()} THEN DELETE WHEN MATCHED THEN UPDATE SET v = z.v + o.v "
             "WHEN NOT MATCHED THEN INSERT (id, p, v, s) VALUES (o.id, o.p, o.v, o.s)$$)")
+
+    def load(self, _):
+        """An INSERT that parallel workers can run.  A small lake table by itself would not get any."""
+        rows = (f"SELECT id, p, v, s FROM {self.choice(*self.sources)} UNION ALL "
+                "SELECT -1, p, v, s FROM h")
+        return "", (f"INSERT INTO {self.leaf()} (id, p, v, s) SELECT id + {self.keys * self.random.randint(2, 9)}, p, "
+                    f"v + {self.value()}, s FROM ({rows}) AS loaded WHERE id < {self.keys}")
 
     def upsert(self, _):
         table = self.leaf()
