@@ -47,7 +47,7 @@ sub restore
 {
 	my (undef, $errors) = run_command([ 'pg_restore', '-v', '-d', $node->connstr(shift), @_, "$dir/dump" ]);
 
-	return is_deeply([ grep { !/cannot drop inherited constraint|"lake" already exists/ } $errors =~ /(?:ERROR|WARNING): (.*)/g ], [],
+	return is_deeply([ grep { !/cannot drop inherited constraint|"lake" already exists|are removed from mirror/ } $errors =~ /(?:ERROR|WARNING): (.*)/g ], [],
 		"pg_restore @_");
 }
 
@@ -354,10 +354,15 @@ foreach my $key ('', ', PRIMARY KEY (id, at)')
 	foreach my $mistake ('at = at + 1', "n = 'NaN'")
 	{
 		sql('test', "UPDATE past SET $mistake; CALL lake.refresh_mirrors('past')");
-		restore_loosely('--clean');
+		like(restore_loosely('--clean'), qr/WARNING: +rows of "past_2002" are removed/, 'a restore warns about an old range');
 		is(sql('test', "CALL lake.refresh_mirrors('past'); TABLE past; TABLE past_lake"), "1|2002-01-01|0.0\n1|2002-01-01|0.0",
 			"restoring a partition that could become cold undoes $mistake$key");
 	}
+	sql('test', "CREATE TABLE past_2003 PARTITION OF past FOR VALUES FROM ('2003-01-01') TO ('2004-01-01');
+		INSERT INTO past VALUES (2, '2003-01-01', 0); SET check_function_bodies = off; SET row_security = off; DROP TABLE past_2002;
+		SELECT lake.set_tiering('past', 'at', '1 year'); CALL lake.refresh_mirrors('past'); CALL lake.refresh_mirrors('past')");
+	is(sql('test', "SELECT count(*), to_regclass('past_2003') FROM past_lake"), '2|',
+		"a dump's settings do not keep eviction or another DROP from making rows cold");
 	sql('test', 'DROP TABLE past; DROP TABLE past_lake');
 }
 

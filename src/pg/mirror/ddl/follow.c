@@ -49,6 +49,7 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/refresh.h"
+#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/cold_partition.h"
@@ -154,8 +155,26 @@ forget_leaving(const Node *statement)
 static void
 source_leaves(const Node *statement, const Mirror *mirror)
 {
-	cold_partition_leave(mirror->target, mirror->source, false);
+	cold_partition_leave(mirror->target, mirror->source, DEPARTURE_DROP);
 	remember_leaving(statement, list_make1_oid(mirror->source));
+}
+
+/*
+ * A dump's settings last for the rest of its session.  A later command must not discard rows that
+ * were meant to become cold, so we also require the exact form of pg_dump's DROP.
+ */
+static DepartureKind
+departure_kind(const Node *statement, const Mirror *mirror)
+{
+	const DropStmt *drop = (const DropStmt *) statement;
+
+	if (IsA(statement, AlterTableStmt))
+		return DEPARTURE_DETACH;
+	if (IsA(statement, DropStmt) && drop->removeType == OBJECT_TABLE && drop->behavior == DROP_RESTRICT &&
+		list_length(drop->objects) == 1 && list_length(linitial(drop->objects)) == 2 &&
+		restored_rows_come_from_owner(mirror->source))
+		return DEPARTURE_RESTORE;
+	return DEPARTURE_DROP;
 }
 
 /*
@@ -187,7 +206,8 @@ partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot detach a partition of a tiered table concurrently"),
 					errhint("Omit CONCURRENTLY."));
-		cold_partition_leave(((Mirror *) lfirst(mirror))->target, relid, IsA(statement, AlterTableStmt));
+		cold_partition_leave(((Mirror *) lfirst(mirror))->target, relid,
+							 departure_kind(statement, lfirst(mirror)));
 	}
 	LockRelationOid(parent, mode);
 	tables = mirror_source_tables(relid, mode);

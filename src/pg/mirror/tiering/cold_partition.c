@@ -309,7 +309,9 @@ withdraw_rows(Departure *self, const char *reason, const char *hint)
 
 	if (hint != NULL)
 		refuse(self, reason, hint);
-	ereport(NOTICE,
+
+	/* A dump hides notices, and a script that imitates one might expect an old range to become cold. */
+	ereport(self->is_restored && is_old_range(self) ? WARNING : NOTICE,
 			errmsg("rows of \"%s\" are removed from mirror \"%s\"",
 				   get_rel_name(self->relid), get_rel_name(mirror->target)),
 			errdetail_internal("%s", reason));
@@ -344,7 +346,7 @@ decide_departure(Departure *self, bool is_detached)
 }
 
 void
-cold_partition_leave(Oid target, Oid relid, bool is_detached)
+cold_partition_leave(Oid target, Oid relid, DepartureKind kind)
 {
 	const Mirror *mirror = lock_departure(target, relid);
 	Departure	self = {mirror, relid};
@@ -355,10 +357,10 @@ cold_partition_leave(Oid target, Oid relid, bool is_detached)
 	PushCopiedSnapshot(GetLatestSnapshot());
 	self.state = mirror_state_read(mirror->target, GetActiveSnapshot());
 	self.boundary = boundary_of(mirror, &self.state);
-	self.is_restored = !is_detached && restored_rows_come_from_owner(mirror->source);
+	self.is_restored = kind == DEPARTURE_RESTORE;
 	find_span(&self);
 	becomes_cold = relid == mirror->source ||
-		(has_row(mirror, relid, "true") && decide_departure(&self, is_detached));
+		(has_row(mirror, relid, "true") && decide_departure(&self, kind == DEPARTURE_DETACH));
 	if (becomes_cold)
 	{
 		keep_rows(&self);

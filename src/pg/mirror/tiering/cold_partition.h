@@ -12,6 +12,13 @@ typedef struct RangePartition
 	TimeSpan	span;			/* MINVALUE and MAXVALUE are infinite */
 } RangePartition;
 
+typedef enum DepartureKind
+{
+	DEPARTURE_DROP,
+	DEPARTURE_DETACH,
+	DEPARTURE_RESTORE			/* a DROP after which a dump recreates the table */
+} DepartureKind;
+
 /*
  * Returns the RangePartitions directly below a locked table in ascending order, or NIL unless
  * it is partitioned by ranges of the tiering column alone.  Omits the default partition.
@@ -24,10 +31,10 @@ extern List *cold_partition_list(Oid parent, const Boundary *boundary);
  * exclusive one on the source, and does nothing unless a tiered mirror then contains the table.
  *
  * The rows of the source or of an old range become cold, with a refresh if the lake lacks any.
- * Raises 55000 if they cannot all be kept exactly once.  Other rows leave the mirror if
- * is_detached is set, and otherwise raise 55000 too.
+ * Raises 55000 if they cannot all be kept exactly once.  Other rows leave the mirror on DETACH,
+ * and raise 55000 on DROP.  A restore takes the hot rows of any partition out of the mirror.
  */
-extern void cold_partition_leave(Oid target, Oid relid, bool is_detached);
+extern void cold_partition_leave(Oid target, Oid relid, DepartureKind kind);
 
 /*
  * Raises 23505 if a table that has been attached to the source has the key of a cold row.  Without

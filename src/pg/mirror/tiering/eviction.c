@@ -351,7 +351,7 @@ drop_partition(Eviction *self, const RangePartition *partition)
 	(void) mirror_source_tables(partition->relid, AccessExclusiveLock);
 	if (!is_still_read(self, partition))
 	{
-		cold_partition_leave(self->mirror->target, partition->relid, false);
+		cold_partition_leave(self->mirror->target, partition->relid, DEPARTURE_DROP);
 		performDeletion(&address, DROP_RESTRICT, 0);
 		self->has_progress = true;
 	}
