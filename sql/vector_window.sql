@@ -109,3 +109,9 @@ PREPARE ranked AS SELECT k, rank() OVER (ORDER BY sum(n)) FROM lake GROUP BY k O
 EXECUTE ranked;
 EXECUTE ranked;
 SELECT properties('EXECUTE ranked', '{Order Key}', 'VERBOSE');
+
+-- A join's filter passes through a partition key.  Only the lake table applies it, which leaves incomplete partitions.
+SELECT verify(q), is_counted(q, 'Rows Removed By Runtime Filter') FROM unnest('{id, k}'::text[]) key, concat(
+    'SELECT sum(n) FROM (SELECT id, count(*) OVER (PARTITION BY ', key, ') AS n ',
+    'FROM (SELECT id, k FROM @ UNION ALL SELECT id, k FROM heap) u) w ',
+    'JOIN (SELECT id FROM heap WHERE id % 3 = 0 AND id < 300) l USING (id) WHERE 1 / (n - 1) >= 0') q;

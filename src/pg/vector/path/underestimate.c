@@ -142,6 +142,16 @@ can_stop_early(const PlannerInfo *root, const Path *path)
 	return root->tuple_fraction > 0 && path->startup_cost < path->total_cost / 2;
 }
 
+/* Returns the cost of a window, if a run-time filter from the other side might save most of it. */
+static Cost
+unfiltered_cost(const Path *side, const Path *other)
+{
+	const PlannerInfo *subroot = side->parent->subroot;
+
+	return subroot != NULL && subroot->parse->hasWindowFuncs && side->param_info == NULL &&
+		side->rows > other->rows * MANY_ROWS ? side->total_cost : 0;
+}
+
 /* Returns what we would pay, beyond its cost, to avoid a join path. */
 static Cost
 join_risk(const PlannerInfo *root, const JoinPath *join)
@@ -160,7 +170,7 @@ join_risk(const PlannerInfo *root, const JoinPath *join)
 	if (inner->param_info != NULL)
 		risk += (cautious_rows(root, outer->relids, outer->rows, true) - outer->rows) *
 			(inner->pathtype == T_Memoize ? 0 : inner->total_cost);
-	return risk;
+	return risk + unfiltered_cost(inner, join->outerjoinpath) + unfiltered_cost(join->outerjoinpath, inner);
 }
 
 static List *

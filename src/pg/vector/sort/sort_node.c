@@ -383,6 +383,13 @@ sort_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, Ba
 					   word_select_rows(arena, sort->order + sort->first, rows, count), count);
 }
 
+/* The groups of a bound are a window's partitions, so its filters remove whole groups. */
+static bool
+sort_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
+{
+	return batch_source_add_filter(vector_node_of(VectorSort, source)->plan_input, column, filter);
+}
+
 /* ---- sorting outside a plan ---- */
 
 WordSort *
@@ -426,7 +433,7 @@ sort_begin(CustomScanState *state, EState *estate, int eflags)
 	List	   *group_keys = NIL;
 
 	vector_node_begin(&sort->node, eflags);
-	sort->node.source = (BatchSource) {sort_next, sort_fetch};
+	sort->node.source = (BatchSource) {sort_next, sort_fetch, NULL, sort_add_filter};
 	sort->plan_input = plan_source_create(&sort->node, 0);
 	sort->reader.memory = &sort->node.memory;
 	sort->memory = vector_spill_threshold((Size) work_mem * 1024);

@@ -12,8 +12,10 @@
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/vector/expr/projection.h"
 #include "pg/vector/expr/vector_expr.h"
 #include "pg/vector/node/plan_source.h"
+#include "pg/vector/node/runtime_filter.h"
 #include "pg/vector/window/frame_aggregate.h"
 #include "pg/vector/window/window_node.h"
 
@@ -236,6 +238,33 @@ window_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
 	return (WordColumn) {values, NULL, GENERATION_PERMANENT};
 }
 
+/* Passes down a filter on a partition key.  Like agg_add_filter(), discards incomplete partitions. */
+static bool
+window_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
+{
+	WindowSpec *spec = &vector_node_of(VectorWindow, source)->spec;
+	const List *keys = list_nth(vector_node_plan(spec->node)->custom_private, WINDOW_PRIVATE_KEYS);
+	bool		is_key = false;
+	List	   *columns = NIL;
+
+	for (int i = 0; i < spec->partition_key_count; i++)
+	{
+		const OrderKey *key = &spec->keys[i];
+		const List *items = list_nth(keys, i);
+		Oid			equal = get_equality_op_for_ordering_op(list_nth_oid(items, ORDER_KEY_OPERATOR), NULL);
+
+		is_key |= key->column == column && op_hashjoinable(equal, key->type->base) &&
+			!vector_type_create_key(key->type->base, equal, key->support.ssup_collation)->calls_operator;
+	}
+	if (!is_key || !batch_source_add_filter(spec->input, column, filter))
+		return false;
+	for (int i = 0; i < spec->width; i++)
+		columns = lappend(columns, vector_expr_for_column(i));
+	spec->input = projection_create(expr_scope_create(&spec->node->state.ss, 0), spec->input,
+									list_make1(runtime_filter_as_qual(filter, column)), columns);
+	return true;
+}
+
 /* ---- setup ---- */
 
 /* Prepares the calls of in_range(value, base, offset, sub, less) for an edge of the frame. */
@@ -333,7 +362,7 @@ window_begin(CustomScanState *state, EState *estate, int eflags)
 	const List *functions = list_nth(private, WINDOW_PRIVATE_FUNCTIONS);
 
 	vector_node_begin(&window->node, eflags);
-	window->node.source = (BatchSource) {window_next, window_fetch};
+	window->node.source = (BatchSource) {window_next, window_fetch, NULL, window_add_filter};
 	window->node.is_streaming = true;
 	window->scope = expr_scope_create(&state->ss, 0);
 	window->call_count = list_length(functions);
