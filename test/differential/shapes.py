@@ -146,6 +146,12 @@ SELECT g, (SELECT id FROM large WHERE i2 = g % 4 AND qty = g % 9 AND b ORDER BY 
 SELECT g, (SELECT id FROM large WHERE i2 = g % 4 AND k < g * 9 ORDER BY {order}, id LIMIT 1 OFFSET g / 70)
     FROM generate_series(0, 99) g;
 
+-- The same from a join, whose run-time filter passes through a window
+SELECT x.id, y.* FROM large x LEFT JOIN LATERAL
+    (SELECT id, s FROM large WHERE {key} = x.{key} ORDER BY {order}, id LIMIT 1) y ON true WHERE x.id < 90;
+SELECT x.i2, sum(y.id) FROM large x, LATERAL
+    (SELECT id FROM large WHERE {key} = x.{key} AND i2 = x.i2 ORDER BY {order}, id LIMIT 3) y WHERE x.id < 90 GROUP BY 1;
+
 -- One key exceeds it alone.  The planner builds on that side, because it expects almost no rows.
 SELECT x.id + y.id, x.k, y.name FROM {few} x {join} {skewed} y ON {match};
 SELECT x.id + y.id, x.k, y.name FROM {few} x {outer} {skewed} y ON {match};

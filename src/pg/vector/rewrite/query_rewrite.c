@@ -38,6 +38,7 @@ find_candidate(Node *node, void *arg)
 	if (node == NULL || !IsA(node, Query))
 		return false;
 	return query->hasSubLinks || query->cteList != NIL || query->setOperations != NULL ||
+		(query->limitCount != NULL && query_is_correlated(query)) ||
 		range_table_walker(query->rtable, find_candidate, arg, QTW_IGNORE_JOINALIASES);
 }
 
@@ -49,5 +50,6 @@ query_rewrite(Query *statement)
 	{
 		rewrite_sublinks(statement);
 		rewrite_levels((Node *) statement, NULL);
+		rewrite_laterals(NULL, statement);
 	}
 }

@@ -576,3 +576,65 @@ rewrite_sublinks(Query *statement)
 {
 	rewrite_levels((Node *) statement, NULL);
 }
+
+/* ---- LATERAL ---- */
+
+/* Might an error arise for a key that no row asks for?  Only final, unsorted output is sure to follow the join. */
+static bool
+can_fail_before_join(const QueryLevel *level)
+{
+	Query		early = *level->query;
+
+	if (level->parent != NULL)
+		return can_fail_before_join(level->parent);
+	early.targetList = NIL;
+	foreach_ptr(TargetEntry, entry, level->query->targetList)
+	{
+		if (entry->ressortgroupref != 0 && !contain_aggs_of_level((Node *) entry, 0))
+			early.targetList = lappend(early.targetList, entry);
+	}
+	return evaluation_can_fail(NULL, (Node *) &early) || query_has_side_effects(level->query);
+}
+
+static void
+rewrite_lateral(const QueryLevel *level, const RangeTblRef *item)
+{
+	const Query *query = level->query;
+	RangeTblEntry *rte = IsA(item, RangeTblRef) ? rt_fetch(item->rtindex, query->rtable) : NULL;
+	int64		limit = rte != NULL && rte->lateral && rte->subquery != NULL ? query_constant_limit(rte->subquery) : -1;
+	Query	   *result;
+
+	/* A join would not keep the order of one key's rows. */
+	if (limit > 1 && (!is_grouped(query) || query->hasWindowFuncs ||
+					  find_ordered_aggregate((Node *) query->targetList, NULL)))
+		return;
+	if (limit >= 1 && limit <= FEW_ROWS && list_length(rte->subquery->rtable) == 1 && !rte->subquery->hasSubLinks &&
+		rt_fetch(1, rte->subquery->rtable)->rtekind == RTE_RELATION && level_lacks_indexes(level, rte->subquery) &&
+		!must_keep_order(level) && !can_fail_before_join(level) &&
+		(result = grouped_join_first_rows(level, rte->subquery)) != NULL)
+		rte->subquery = result;
+}
+
+/* A subquery in any join but the leftmost could refer to a table outside an outer join, which prevents its pull-up. */
+void
+rewrite_laterals(const QueryLevel *parent, Query *query)
+{
+	QueryLevel	level = {query, parent};
+
+	check_stack_depth();
+	if (query->limitCount != NULL || (query->commandType != CMD_SELECT && query->commandType != CMD_INSERT))
+		return;
+	foreach_ptr(Node, item, query->jointree->fromlist)
+	{
+		Node	   *left = item;
+
+		for (; item == linitial(query->jointree->fromlist) && IsA(left, JoinExpr); left = ((JoinExpr *) left)->larg)
+			rewrite_lateral(&level, (RangeTblRef *) ((JoinExpr *) left)->rarg);
+		rewrite_lateral(&level, (RangeTblRef *) item);
+	}
+	foreach_ptr(RangeTblEntry, rte, query->rtable)
+	{
+		if (rte->rtekind == RTE_SUBQUERY && !rte->lateral)
+			rewrite_laterals(&level, rte->subquery);
+	}
+}
