@@ -310,7 +310,10 @@ withdraw_rows(Departure *self, const char *reason, const char *hint)
 	if (hint != NULL)
 		refuse(self, reason, hint);
 
-	/* A dump hides notices, and a script that imitates one might expect an old range to become cold. */
+	/*
+	 * A dump hides notices, and a script that imitates one might expect an
+	 * old range to become cold.
+	 */
 	ereport(self->is_restored && is_old_range(self) ? WARNING : NOTICE,
 			errmsg("rows of \"%s\" are removed from mirror \"%s\"",
 				   get_rel_name(self->relid), get_rel_name(mirror->target)),

@@ -16,7 +16,8 @@ typedef enum DepartureKind
 {
 	DEPARTURE_DROP,
 	DEPARTURE_DETACH,
-	DEPARTURE_RESTORE			/* a DROP after which a dump recreates the table */
+	DEPARTURE_RESTORE			/* a DROP after which a dump recreates the
+								 * table */
 } DepartureKind;
 
 /*

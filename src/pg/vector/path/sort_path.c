@@ -212,7 +212,10 @@ add_top_n_path(PlannerInfo *root, RelOptInfo *output, Path *input, bool is_parti
 	Node	   *key;
 	Path	   *path;
 
-	/* limit_tuples is only an estimate if it comes from a parameter or a stable function. */
+	/*
+	 * limit_tuples is only an estimate if it comes from a parameter or a
+	 * stable function.
+	 */
 	if (root->limit_tuples < 1 || root->limit_tuples > MAX_BOUND || !IsA(query->limitCount, Const) ||
 		(query->limitOffset != NULL && !IsA(query->limitOffset, Const)) ||
 		!vector_path_has_batches(input) ||
