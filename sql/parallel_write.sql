@@ -69,6 +69,8 @@ SELECT * FROM load('SELECT id, max(s) FROM source GROUP BY id');
 SELECT * FROM load('SELECT DISTINCT id, s FROM source');
 SELECT * FROM load('SELECT * FROM (SELECT rank() OVER (PARTITION BY d ORDER BY id) r, s FROM source) x WHERE r > 3');
 SELECT * FROM load('SELECT id, s FROM source WHERE k = 1 UNION ALL SELECT -id, s FROM source WHERE k = 2');
+SELECT * FROM load('SELECT id, s FROM source WHERE k = 1 UNION ALL
+    SELECT -id, s FROM (SELECT * FROM source WHERE k = 2 UNION ALL SELECT * FROM source WHERE k = 3) x');
 SELECT * FROM load('SELECT id, s FROM source WHERE k = 1 UNION ALL (SELECT id, s FROM source ORDER BY id LIMIT 9)');
 CREATE SEQUENCE numbers;
 SELECT shape('INSERT INTO t (id) SELECT nextval(''numbers'') FROM source');

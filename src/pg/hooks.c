@@ -195,7 +195,7 @@ lake_relation_paths(PlannerInfo *root, RelOptInfo *rel, Index index, RangeTblEnt
 		vector_cte_add_path(root, rel, rte);
 	else if (rte->rtekind == RTE_SUBQUERY)
 	{
-		write_path_reconsider_subquery(root, rel, rte);
+		write_path_reconsider_subquery(root, rel);
 		subquery_path_add(root, rel, rte);
 	}
 	else if (lake_use_mirrors && rte->rtekind == RTE_RELATION)

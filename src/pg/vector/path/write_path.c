@@ -109,43 +109,50 @@ write_path_note_relation(PlannerInfo *root)
 		root->glob->parallelModeOK = true;
 }
 
-static void
-reconsider_append(PlannerInfo *root, RelOptInfo *rel)
+/* This follows set_rel_consider_parallel(), which is not exported. */
+static bool
+is_parallel_subquery(PlannerInfo *root, const RelOptInfo *rel)
 {
-	List	   *children = NIL;
+	const RangeTblEntry *rte = planner_rt_fetch(rel->relid, root);
 
-	foreach_ptr(const AppendRelInfo, link, root->append_rel_list)
-	{
-		RelOptInfo *child = root->simple_rel_array[link->child_relid];
-
-		if (link->parent_relid != rel->relid || IS_DUMMY_REL(child))
-			continue;
-		if (!child->consider_parallel)
-			return;
-		children = lappend(children, child);
-	}
-	rel->consider_parallel = true;
-	add_paths_to_append_rel(root, rel, children);
+	return rte->rtekind == RTE_SUBQUERY && rel->lateral_relids == NULL && !limit_needed(rte->subquery) &&
+		is_parallel_safe(root, (Node *) list_make2(rel->baserestrictinfo, rel->reltarget->exprs));
 }
 
-/* This follows set_rel_consider_parallel() and set_subquery_pathlist(), which are not exported. */
+/*
+ * A UNION ALL is decided as a whole when we see its first member.  If all members have partial
+ * paths, the planner appends them without checking that their parent allows it.
+ */
 void
-write_path_reconsider_subquery(PlannerInfo *root, RelOptInfo *rel, const RangeTblEntry *rte)
+write_path_reconsider_subquery(PlannerInfo *root, RelOptInfo *rel)
 {
-	if (rel->consider_parallel || !root->glob->parallelModeOK || !is_in_parallel_query(root) ||
-		IS_DUMMY_REL(rel) || rel->lateral_relids != NULL || limit_needed(rte->subquery) ||
-		!is_parallel_safe(root, (Node *) list_make2(rel->baserestrictinfo, rel->reltarget->exprs)))
+	List	   *members = NIL;
+
+	if (IS_OTHER_REL(rel))
+		rel = find_base_rel(root, bms_singleton_member(rel->top_parent_relids));
+	if (rel->consider_parallel || !root->glob->parallelModeOK || !is_in_parallel_query(root))
 		return;
-	if (rte->inh)
+	for (int i = 1; i < root->simple_rel_array_size; i++)
 	{
-		reconsider_append(root, rel);
-		return;
+		RelOptInfo *member = root->simple_rel_array[i];
+
+		if (member == NULL || IS_DUMMY_REL(member) ||
+			(member != rel && !bms_equal(member->top_parent_relids, rel->relids)))
+			continue;
+		if (!is_parallel_subquery(root, member))
+			return;
+		members = lappend(members, member);
 	}
-	rel->consider_parallel = true;
-	foreach_node(SubqueryScanPath, path, rel->pathlist)
-		path->path.parallel_safe = path->subpath->parallel_safe;
-	foreach_ptr(Path, path, fetch_upper_rel(rel->subroot, UPPERREL_FINAL, NULL)->partial_pathlist)
-		add_partial_path(rel, compat_subqueryscan_path(root, rel, path));
+	foreach_ptr(RelOptInfo, member, members)
+	{
+		member->consider_parallel = true;
+		if (member->subroot == NULL)
+			continue;
+		foreach_node(SubqueryScanPath, path, member->pathlist)
+			path->path.parallel_safe = path->subpath->parallel_safe;
+		foreach_ptr(Path, path, fetch_upper_rel(member->subroot, UPPERREL_FINAL, NULL)->partial_pathlist)
+			add_partial_path(member, compat_subqueryscan_path(root, member, path));
+	}
 }
 
 /* PlanCustomPath callback */

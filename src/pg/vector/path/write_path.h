@@ -17,7 +17,7 @@ extern void write_path_note_relation(PlannerInfo *root);
  * Call this first from set_rel_pathlist_hook.  Adds the partial paths of a subquery that the planner
  * has ruled out for workers only because it had not yet come across a table.
  */
-extern void write_path_reconsider_subquery(PlannerInfo *root, RelOptInfo *rel, const RangeTblEntry *rte);
+extern void write_path_reconsider_subquery(PlannerInfo *root, RelOptInfo *rel);
 
 /* Replaces the final paths of an INSERT if a LakeWrite node is cheaper.  input has its rows. */
 extern void write_path_add(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output);
