@@ -24,3 +24,6 @@ FROM unnest('{loose, "\"und-x-icu\""}'::text[]) name;
 SET enable_sort = off;
 SELECT verify('SELECT l.s, count(*) FROM @ a JOIN local l ON a.s = l.s COLLATE loose GROUP BY 1');
 SELECT verify('SELECT count(DISTINCT s::name COLLATE loose) FROM @');
+SELECT verify('SELECT count(DISTINCT ARRAY[s::name COLLATE loose]) FROM @');
+CREATE TYPE loose_name AS (n name COLLATE loose);
+SELECT verify('SELECT count(DISTINCT id) FROM @ GROUP BY ROW(s)::loose_name');

@@ -235,20 +235,6 @@ operator_hash(const WordType *words, Word word)
 											vector_type_datum(type, word)));
 }
 
-/*
- * hashname() ignores the collation, so it would separate names that a nondeterministic one
- * considers equal.  PostgreSQL does not hash for windows and DISTINCT aggregates, but we do.
- */
-static uint64_t
-name_hash(const WordType *words, Word word)
-{
-	Datum		string = DirectFunctionCall1(name_text, (Datum) word);
-	Datum		hash = DirectFunctionCall1Coll(hashtext, ((const VectorType *) words)->collation, string);
-
-	pfree(DatumGetPointer(string));
-	return DatumGetUInt32(hash);
-}
-
 static bool
 operator_equal(const WordType *words, Word a, Word b)
 {
@@ -328,7 +314,7 @@ vector_type_create_key(Oid type_oid, Oid operator, Oid collation)
 		fmgr_info(function, &type->equal);
 		type->calls_operator = true;
 		type->collation = collation;
-		type->words.hash = function == F_NAMEEQ ? name_hash : operator_hash;
+		type->words.hash = operator_hash;
 		type->words.equal = operator_equal;
 	}
 	return type;

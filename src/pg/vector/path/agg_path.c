@@ -24,6 +24,7 @@
 #include "optimizer/pathnode.h"
 #include "optimizer/planner.h"
 #include "optimizer/tlist.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/selfuncs.h"
 #include "utils/syscache.h"
@@ -144,6 +145,17 @@ static const CustomPathMethods agg_methods = {VECTOR_AGG_NAME, create_agg_plan};
 
 /* ---- what is supported ---- */
 
+static bool
+can_hash(List *clauses, List *tlist)
+{
+	foreach_ptr(const Node, key, get_sortgrouplist_exprs(clauses, tlist))
+	{
+		if (!vector_path_can_hash(exprType(key), exprCollation(key)))
+			return false;
+	}
+	return grouping_is_hashable(clauses);
+}
+
 /*
  * The state of a built-in aggregate without a kernel is small, unless it is internal,
  * as in array_agg or string_agg.  Those would defeat the memory limit, unless their rows
@@ -154,14 +166,16 @@ is_supported_aggregate(const Node *node)
 {
 	const Aggref *aggregate = (const Aggref *) node;
 
-	if (IsA(node, Aggref) && vector_collect_kind(aggregate) != COLLECT_NONE)
+	if (!IsA(node, Aggref) ||
+		!can_hash(aggregate->aggfnoid == F_MODE ? aggregate->aggorder : aggregate->aggdistinct, aggregate->args))
+		return false;
+	if (vector_collect_kind(aggregate) != COLLECT_NONE)
 		return true;
-	if (!IsA(node, Aggref) || aggregate->aggfnoid >= FirstGenbkiObjectId ||
+	if (aggregate->aggfnoid >= FirstGenbkiObjectId ||
 		aggregate->aggkind != AGGKIND_NORMAL || aggregate->aggorder != NIL)
 		return false;
 	if (vector_aggregate_kind(aggregate->aggfnoid) != AGGREGATE_OTHER)
-		return (aggregate->aggdistinct == NIL || list_length(aggregate->args) == 1) &&
-			grouping_is_hashable(aggregate->aggdistinct);
+		return aggregate->aggdistinct == NIL || list_length(aggregate->args) == 1;
 	return aggregate->aggdistinct == NIL && aggregate->aggtranstype != XMLOID &&
 		aggregate->aggtranstype != INTERNALOID;
 }
@@ -575,7 +589,7 @@ find_keys(Grouping *grouping, List *tlist)
 {
 	grouping->keys = get_sortgrouplist_exprs(grouping->clauses, tlist);
 	return (grouping->clauses == NIL || enable_hashagg) &&
-		grouping_is_hashable(grouping->clauses) &&
+		can_hash(grouping->clauses, tlist) &&
 		!contain_volatile_functions((Node *) grouping->keys);
 }
 

@@ -141,9 +141,10 @@ group_operators(const CustomPath *path, int group_count)
 		const List *key = list_nth(keys, i);
 		Oid			equal = get_equality_op_for_ordering_op(list_nth_oid(key, ORDER_KEY_OPERATOR),
 															NULL);
+		Oid			type = exprType(key_expr(key, linitial(path->custom_paths)));
 
-		if (!OidIsValid(equal) ||
-			!op_hashjoinable(equal, exprType(key_expr(key, linitial(path->custom_paths)))))
+		if (!OidIsValid(equal) || !op_hashjoinable(equal, type) ||
+			!vector_path_can_hash(type, list_nth_oid(key, ORDER_KEY_COLLATION)))
 			return NIL;
 		operators = lappend_oid(operators, equal);
 	}

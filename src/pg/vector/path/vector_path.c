@@ -24,6 +24,7 @@
 #include "utils/lsyscache.h"
 
 #include "pg/config/guc.h"
+#include "pg/datum/typemap.h"
 #include "pg/planner/rel_info.h"
 #include "pg/planner/row_marks.h"
 #include "pg/util/compat.h"
@@ -54,6 +55,13 @@
 
 /* A hash table of this size no longer fits in any cache. */
 #define UNCACHED_BYTES (16.0 * 1024 * 1024)
+
+bool
+vector_path_can_hash(Oid type, Oid collation)
+{
+	return (OidIsValid(collation) && get_collation_isdeterministic(collation)) ||
+		!list_member_oid(typemap_contained_types(type), NAMEOID);
+}
 
 bool
 vector_path_is_enabled(const PlannerInfo *root)

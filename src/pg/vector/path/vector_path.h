@@ -12,6 +12,12 @@
 /* Starting a node takes about 70 microseconds, so small queries do without. */
 #define NODE_START_COST 25.0
 
+/*
+ * Do equal values of a hashable type have equal hash codes?  hashname() ignores the collation, also
+ * in arrays, ranges and composite types.  That matters where PostgreSQL would sort, but we hash.
+ */
+extern bool vector_path_can_hash(Oid type, Oid collation);
+
 /* May this query level use vector nodes? */
 extern bool vector_path_is_enabled(const PlannerInfo *root);
 
