@@ -139,6 +139,7 @@ SELECT check_first(query), query FROM unnest(ARRAY[
     'SELECT sum(d) FROM (SELECT d FROM @ o, %s) s WHERE 1 / d > 0', 'SELECT d FROM @ o, %s ORDER BY o.id LIMIT 2',
     'SELECT sum(d) FROM @ o, @ a LEFT JOIN %s ON true']) query;
 SELECT check_first('SELECT array_agg(l.id) FROM @ o, %s WHERE o.id = 1', 'k = o.k ORDER BY f DESC LIMIT 3');
+SELECT check_first('SELECT (SELECT array_agg(l.id)) FROM @ o, %s WHERE o.id = 1', 'k = o.k ORDER BY f DESC LIMIT 3');
 
 -- Only the correlation makes a LEFT JOIN of this, which the planner can handle.
 SELECT check_value('(SELECT count(j.id) FROM @_items i FULL JOIN @ j ON i.id < j.id WHERE i.k = o.k)');

@@ -476,6 +476,9 @@ find_ordered_aggregate(Node *node, void *arg)
 		return false;
 	if (IsA(node, Aggref))
 		return !evaluation_ignores_order((Aggref *) node);
+	/* An aggregate of this level can be written inside a subquery. */
+	if (IsA(node, Query))
+		return contain_aggs_of_level(node, 1);
 	return expression_tree_walker(node, find_ordered_aggregate, arg);
 }
 
