@@ -5,7 +5,8 @@
  * partition, and each group is written in one call.
  *
  * With a sort order, the groups go to a sorter instead.  The files are then
- * written at the end, one partition after another.
+ * written at the end, one partition after another.  The same happens from the
+ * point where there are too many partitions to keep their files open.
  */
 #include "base/bytes.h"
 #include "base/key_set.h"
@@ -18,6 +19,9 @@
 #include "runtime/array.h"
 #include "types/batch.h"
 #include "types/type.h"
+
+/* An open file needs at least this much memory for each column. */
+#define MIN_COLUMN_BYTES ((size_t) 6 << 10)
 
 struct DataWriter
 {
@@ -66,6 +70,14 @@ create_root(LakeArena *arena, const WriteOptions *write, const LakeType *row, in
 	return root;
 }
 
+static void
+begin_sort(DataWriter *writer, const LakeSortOrder *order, size_t memory)
+{
+	LakeSchema	columns = {.field_count = writer->row.field_count, .fields = writer->row.fields};
+
+	writer->sorter = row_sorter_create(writer->arena, &columns, order, memory);
+}
+
 DataWriter *
 data_writer_create(LakeArena *arena, const DataWriterOptions *options)
 {
@@ -110,12 +122,7 @@ data_writer_create(LakeArena *arena, const DataWriterOptions *options)
 	if (!partition_spec_is_unpartitioned(write->spec))
 		writer->rows = partition_rows_create(arena, schema, write->spec);
 	if (options->sort_order != NULL)
-	{
-		LakeSchema	columns = {.field_count = count, .fields = fields};
-
-		writer->sorter = row_sorter_create(arena, &columns, options->sort_order,
-										   options->sort_memory);
-	}
+		begin_sort(writer, options->sort_order, options->sort_memory);
 	return writer;
 }
 
@@ -246,6 +253,22 @@ take_rows(WriterPartition *partition)
 	return count;
 }
 
+/*
+ * Starts to sort the remaining rows by partition if the files do not fit in memory.  Otherwise each
+ * batch could add a tiny file to every partition, and their descriptions would use unbounded memory.
+ */
+static void
+sort_if_crowded(DataWriter *writer)
+{
+	static const LakeSortOrder by_arrival;
+	size_t		limit = writer->options.memory_limit;
+
+	if (writer->sorter == NULL && writer->touched.count > 1 &&
+		(writer->files.is_crowded ||
+		 writer->touched.count * (size_t) writer->row.field_count * MIN_COLUMN_BYTES > limit))
+		begin_sort(writer, &by_arrival, writer->options.sort_memory);
+}
+
 /* Passes rows of the current batch to the sorter or the partition's file. */
 static void
 write_rows(DataWriter *writer, WriterPartition *partition,
@@ -268,6 +291,7 @@ write_piece(DataWriter *writer, const LakeVector *const *columns,
 {
 	writer->touched.count = 0;
 	number_rows(writer, columns, selection, first, count, writer->numbers);
+	sort_if_crowded(writer);
 	sort_rows(writer, writer->numbers, selection, first, count, writer->sorted);
 	for (size_t i = 0; i < writer->touched.count; i++)
 	{
@@ -503,8 +527,9 @@ data_writer_write_buffer(DataWriter *writer, RowBuffer *buffer, uint64_t first,
 		next = fill_window(writer, &window, end, without);
 		if (next == first)
 			break;
-		if (writer->touched.count * window.batch_count * MIN_ROWS >
-			window.count)
+		sort_if_crowded(writer);
+		if (writer->sorter == NULL &&
+			writer->touched.count * window.batch_count * MIN_ROWS > window.count)
 			write_window(writer, &window);
 		else
 		{

@@ -3,13 +3,7 @@
  *
  * All open files share a memory limit.  When it is exceeded, the files with
  * the most buffered data flush a row group.  If that is not enough, because
- * footers also take memory, the largest files are closed.  Writing to many
- * partitions thus produces more row groups and files rather than using more
- * memory.
- *
- * Even an empty Parquet writer takes about 40 kB.  When that overhead exceeds
- * half the limit, we raise the limit by up to MAX_EXTRA_BYTES to avoid
- * producing files of only a few rows.
+ * footers also take memory, the largest files are closed.
  */
 #include <stdlib.h>
 
@@ -19,9 +13,6 @@
 #include "data/write/parquet_fields.h"
 #include "io/uncommitted_files.h"
 #include "runtime/array.h"
-
-/* Maximum extra bytes allowed when very many files are open. */
-#define MAX_EXTRA_BYTES		((size_t) 64 << 20)
 
 /* Enables Bloom filters for the columns that are configured to have them. */
 static void
@@ -131,8 +122,6 @@ begin_file(OpenFiles *set, WriterPartition *partition)
 											  set->column_count,
 											  &set->parquet);
 	count_held(set, partition);
-	partition->empty = partition->held;
-	set->empty += partition->empty;
 }
 
 static void
@@ -145,23 +134,8 @@ end_file(OpenFiles *set, WriterPartition *partition)
 					 totals);
 	partition->writer = NULL;
 	partition->file = NULL;
-	set->empty -= partition->empty;
 	count_held(set, partition);
 	lake_arena_destroy(partition->arena);
-}
-
-/*
- * Returns the effective limit in bytes: twice the overhead of the open
- * writers, clamped between memory_limit and memory_limit + MAX_EXTRA_BYTES.
- */
-static size_t
-current_limit(const OpenFiles *set)
-{
-	size_t		limit = set->options.memory_limit;
-	size_t		most = limit < SIZE_MAX - MAX_EXTRA_BYTES ? limit + MAX_EXTRA_BYTES : limit;
-	size_t		wanted = 2 * set->empty;
-
-	return wanted <= limit ? limit : wanted < most ? wanted : most;
 }
 
 typedef struct HeldBytes
@@ -213,7 +187,7 @@ list_held(OpenFiles *set, bool rows, size_t *count)
 static void
 enforce_limit(OpenFiles *set)
 {
-	size_t		limit = current_limit(set);
+	size_t		limit = set->options.memory_limit;
 	size_t		count;
 	HeldBytes  *list;
 
@@ -228,6 +202,7 @@ enforce_limit(OpenFiles *set)
 	}
 	if (set->held <= limit / 8 * 7)
 		return;
+	set->is_crowded = true;
 	list = list_held(set, false, &count);
 	for (size_t i = 0; i < count && set->held > limit / 4 * 3; i++)
 	{

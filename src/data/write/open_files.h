@@ -28,8 +28,9 @@ typedef struct DataWriterOptions
 	bool		row_ids;		/* preserves row lineage in v3 rewrites */
 
 	/*
-	 * If sort_order is set, rows are collected until data_writer_finish(), in
-	 * sort_memory bytes (in addition to memory_limit) and temporary files.
+	 * If sort_order is set or partitions are many, rows are collected until
+	 * data_writer_finish(), in sort_memory bytes (in addition to
+	 * memory_limit) and temporary files.
 	 */
 	const LakeSortOrder *sort_order;
 	size_t		sort_memory;
@@ -47,7 +48,6 @@ typedef struct WriterPartition
 	OutputFile *output;
 	ParquetWriter *writer;
 	size_t		held;			/* bytes in arena when last measured */
-	size_t		empty;			/* bytes in arena before the first row */
 	/* this partition's slice of the sorted row numbers */
 	uint32_t	row_count;
 	uint32_t	first_row;
@@ -63,9 +63,8 @@ typedef struct OpenFiles
 	ParquetWriterOptions parquet;
 	LAKE_ARRAY(WriterPartition *) partitions;	/* by number */
 	LAKE_ARRAY(WrittenFile *) files;		/* in creation order */
-	/* sums of the partitions' held and empty bytes */
-	size_t		held;
-	size_t		empty;
+	size_t		held;			/* the sum for all partitions */
+	bool		is_crowded;		/* have files been closed to free memory? */
 } OpenFiles;
 
 /*

@@ -212,6 +212,11 @@ local_write(OutputFile *out, const void *data, size_t size)
 
 	if (output->buffer.len + size <= WRITE_BUFFER)
 	{
+		/*
+		 * The arena would keep the pieces of a growing buffer until the
+		 * commit.
+		 */
+		buffer_reserve(&output->buffer, WRITE_BUFFER - output->buffer.len);
 		buffer_append(&output->buffer, data, size);
 		return;
 	}

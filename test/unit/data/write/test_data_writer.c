@@ -560,6 +560,30 @@ many_partitions_respect_the_memory_limit(LakeArena *arena)
 	CHECK(groups > 2 * file_count);
 }
 
+static void
+too_many_partitions_are_sorted(LakeArena *arena)
+{
+	RandomRows *rows = simple_rows(arena, 40000);
+	WriterFixture *fixture = writer_fixture_create(arena, &rows->schema);
+	const LakeVector *const *columns;
+	const WrittenFile *const *files;
+	uint32_t	count;
+	DataWriter *writer;
+	int			file_count;
+
+	fixture->write.spec = simple_spec(arena, 1, "bucket[200]");
+	fixture->options.memory_limit = (size_t) 1 << 20;
+	writer = data_writer_create(arena, &fixture->options);
+	for (uint64_t at = 0; (count = row_buffer_batch(rows->store, at, &columns)) > 0; at += count)
+	{
+		data_writer_write(writer, columns, NULL, count);
+		CHECK(data_writer_held_bytes(writer) <= fixture->options.memory_limit);
+	}
+	files = data_writer_finish(writer, &file_count);
+	check_files(rows, fixture, files, file_count);
+	CHECK_INT(file_count, 200);
+}
+
 /*
  * Write buffered rows first to end - 1, except the excluded ones, and check
  * the files.  Rows outside that range are added to excluded.
@@ -876,6 +900,7 @@ static const UnitTest tests[] = {
 	UNIT(random_tables_are_read_back),
 	UNIT(files_roll_at_the_target_size),
 	UNIT(many_partitions_respect_the_memory_limit),
+	UNIT(too_many_partitions_are_sorted),
 	UNIT(buffered_rows_are_sorted_by_partition),
 	UNIT(sorted_rows_yield_one_file_per_partition),
 	UNIT(large_limit_yields_one_file_per_partition),
