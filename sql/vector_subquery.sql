@@ -141,6 +141,14 @@ SELECT check_first(query), query FROM unnest(ARRAY[
 SELECT check_first('SELECT array_agg(l.id) FROM @ o, %s WHERE o.id = 1', 'k = o.k ORDER BY f DESC LIMIT 3');
 SELECT check_first('SELECT (SELECT array_agg(l.id)) FROM @ o, %s WHERE o.id = 1', 'k = o.k ORDER BY f DESC LIMIT 3');
 
+-- A virtual column can fail for a key that no row asks for.  Earlier versions have no such columns.
+SELECT CASE WHEN current_setting('server_version_num')::int < 180000 THEN 'DEFAULT 1'
+    ELSE 'GENERATED ALWAYS AS (k / k) VIRTUAL' END AS definition \gset
+CREATE TABLE inverse (k int, g int :definition) USING iceberg WITH (server = 'vector_subquery');
+INSERT INTO inverse SELECT generate_series(0, 50);
+SELECT sum((SELECT max(g) FROM inverse WHERE k = i)) FROM generate_series(1, 50) i;
+SELECT sum(g) FROM generate_series(1, 50) i, LATERAL (SELECT g FROM inverse WHERE k = i ORDER BY g LIMIT 1) l;
+
 -- Only the correlation makes a LEFT JOIN of this, which the planner can handle.
 SELECT check_value('(SELECT count(j.id) FROM @_items i FULL JOIN @ j ON i.id < j.id WHERE i.k = o.k)');
 

@@ -11,9 +11,12 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_type.h"
 #include "nodes/nodeFuncs.h"
+#include "parser/parsetree.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
+#include "pg/util/compat.h"
 #include "pg/vector/rewrite/evaluation.h"
 
 /* These succeed for all arguments. */
@@ -166,9 +169,25 @@ is_harmless(Node *node)
 	}
 }
 
+/* The planner has yet to replace such a column with its expression. */
+static bool
+is_virtual_column(const Var *var, const QueryLevel *level)
+{
+	const RangeTblEntry *rte;
+	HeapTuple	tuple;
+
+	for (Index up = 0; up < var->varlevelsup; up++)
+		level = level->parent;
+	rte = rt_fetch(var->varno, level->query->rtable);
+	tuple = rte->rtekind == RTE_RELATION ? SearchSysCacheCopyAttNum(rte->relid, var->varattno) : NULL;
+	return tuple != NULL && compat_is_virtual_generated((Form_pg_attribute) GETSTRUCT(tuple));
+}
+
 static bool
 can_fail(Node *node, const QueryLevel *level)
 {
+	if (IsA(node, Var))
+		return is_virtual_column((Var *) node, level);
 	return !is_harmless(node) && depends_on_row(node, NULL);
 }
 
