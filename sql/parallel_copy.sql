@@ -73,8 +73,7 @@ RESET client_encoding;
 -- The second byte of this character is a backslash.
 SELECT compare($$encoding 'SJIS'$$) FROM write_file(lines(E'%s\t表\n'), 'SJIS');
 
--- Random lines.  If several are invalid, any one of them may be reported, so only one process reads.
-SET max_parallel_workers_per_gather = 0;
+-- Random lines.
 SELECT FROM setseed(0.5);
 CREATE FUNCTION noise(pieces text[], length int) RETURNS text LANGUAGE sql AS $$
     SELECT string_agg(pieces[1 + floor(random() * cardinality(pieces))], '') FROM generate_series(1, length)
@@ -87,6 +86,7 @@ SELECT options, result FROM generate_series(1, 60) i, (VALUES
     compare(options, '(s)' || write_file(noise(pieces, 500 + i) ||
         noise(ARRAY['"', E'\\', E'\r', E'\n', ',', '.', E'\t'], i % 4 + 1) || noise(pieces, 300))::text) result
 WHERE result LIKE 'DIFFERENT%';
+SET max_parallel_workers_per_gather = 0;
 
 -- The shortcuts of input functions
 CREATE FUNCTION check_values(type text, samples text[]) RETURNS SETOF text LANGUAGE plpgsql AS $$

@@ -65,6 +65,15 @@ wait_until($node, "EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'advi
 like(resume(), qr/bad row/, 'one process fails when the other has finished');
 is(rows_and_files(), $before, 'which leaves no file');
 
+# One process finds a bad line while the other has yet to read the first ones.
+do_sql($other, "COPY (SELECT id, CASE WHEN id > 2 THEN 'x' END FROM heap ORDER BY id) TO '$csv';
+	SELECT pg_advisory_lock(hashtext('copy-first-chunk'));");
+send_sql($session, "SET lakefdw.injection_point = 'copy-first-chunk'; DO \$\$ DECLARE context text; BEGIN COPY t FROM '$csv';
+	EXCEPTION WHEN data_exception THEN GET STACKED DIAGNOSTICS context = PG_EXCEPTION_CONTEXT; RAISE '%', context; END \$\$;");
+wait_until($node, "(SELECT count(DISTINCT wait_event) = 2 FROM pg_stat_activity
+	WHERE wait_event IN ('Extension', 'advisory') AND coalesce(leader_pid, pid) = " . pid_of($session) . ')');
+like(resume(), qr/COPY t, line 3,/, 'COPY reports the first bad line');
+
 # The worker's files are safe while the leader's transaction runs, and are orphans once it has crashed.
 my $orphans = "SELECT count(*) > 0 FROM lake.remove_orphan_files('t', dry_run => false); SELECT FROM lake.process_deletions();";
 do_sql($session, 'BEGIN; INSERT INTO t TABLE heap;');

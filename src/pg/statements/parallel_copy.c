@@ -18,7 +18,9 @@
 #include "commands/progress.h"
 #include "mb/pg_wchar.h"
 #include "optimizer/cost.h"
+#include "postmaster/bgworker_internals.h"
 #include "storage/fd.h"
+#include "storage/latch.h"
 #include "utils/snapmgr.h"
 
 #include "pg/executor/modify/key_check.h"
@@ -31,6 +33,7 @@
 #include "pg/statements/copy_chunks.h"
 #include "pg/statements/fast_input.h"
 #include "pg/statements/parallel_copy.h"
+#include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -41,10 +44,15 @@
 #define MIN_CHUNK_BYTES		256
 #define MAX_CHUNK_BYTES		(4 << 20)
 
+#define MAX_PROCESSES		(MAX_PARALLEL_WORKER_LIMIT + 1)
+#define NO_OFFSET			PG_UINT64_MAX
+#define ERROR_POLL_MS		5
+
 typedef struct SharedCopy
 {
 	ChunkCursor cursor;
 	pg_atomic_uint64 rows;		/* of all processes, for progress reports */
+	pg_atomic_uint64 offsets[MAX_PROCESSES];	/* of their current chunks */
 	struct stat status;			/* of the leader's file */
 	Oid			relid;
 	char		clauses[FLEXIBLE_ARRAY_MEMBER]; /* see copy_clauses() */
@@ -59,6 +67,7 @@ typedef struct CopyLoad
 	int			file;
 	CopyChunk	chunk;			/* "from" advances as it is read */
 	Inserter   *inserter;
+	bool		is_bad_line;	/* has the current line caused an error? */
 } CopyLoad;
 
 /* The server passes no argument to read_chunk(). */
@@ -93,12 +102,23 @@ copy_clauses(const CopyStmt *statement, int encoding)
 	return list_make3(makeString(statement->filename), statement->attlist, options);
 }
 
+/* An error context callback.  The leader does not call it for the errors of its workers. */
+static void
+describe_line(void *arg)
+{
+	CopyLoad   *load = arg;
+	int			category = ERRCODE_TO_CATEGORY(geterrcode());
+
+	load->is_bad_line = category == ERRCODE_DATA_EXCEPTION || category == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION;
+	CopyFromErrorCallback(load->parser);
+}
+
 /* Parses the lines of the current chunk, and returns the number of rows. */
 static uint64
 load_chunk(CopyLoad *load, ResultRelInfo *result, TupleTableSlot *row)
 {
 	CopyFromState parser = load->parser;
-	ErrorContextCallback context = {error_context_stack, CopyFromErrorCallback, parser};
+	ErrorContextCallback context = {error_context_stack, describe_line, load};
 	MemoryContext caller = CurrentMemoryContext;
 	uint64		rows;
 
@@ -111,6 +131,7 @@ load_chunk(CopyLoad *load, ResultRelInfo *result, TupleTableSlot *row)
 	{
 		bool		is_found;
 
+		load->is_bad_line = false;
 		CHECK_FOR_INTERRUPTS();
 		ResetPerTupleExprContext(load->estate);
 		MemoryContextSwitchTo(GetPerTupleMemoryContext(load->estate));
@@ -128,6 +149,47 @@ load_chunk(CopyLoad *load, ResultRelInfo *result, TupleTableSlot *row)
 	return rows;
 }
 
+/*
+ * Like load_chunk(), but reports a bad line only when all earlier chunks have been loaded.  After a
+ * stray quote, valid lines look bad too.  If an earlier chunk fails, its error interrupts the wait.
+ */
+static uint64
+load_chunk_in_order(CopyLoad *load, SharedCopy *shared, ResultRelInfo *result, TupleTableSlot *row)
+{
+	MemoryContext context = CurrentMemoryContext;
+	uint64		offset = load->chunk.from;
+	volatile uint64 rows = 0;
+
+	pg_atomic_write_u64(&shared->offsets[ParallelWorkerNumber + 1], offset);
+	if (offset == 0)
+		injection_point("copy-first-chunk");
+	PG_TRY();
+	{
+		rows = load_chunk(load, result, row);
+	}
+	PG_CATCH();
+	{
+		ErrorData  *error;
+
+		if (!load->is_bad_line)
+			PG_RE_THROW();
+		MemoryContextSwitchTo(context);
+		error = CopyErrorData();
+		FlushErrorState();
+		for (int i = 0; i < MAX_PROCESSES; i++)
+		{
+			while (pg_atomic_read_u64(&shared->offsets[i]) < offset)
+			{
+				CHECK_FOR_INTERRUPTS();
+				(void) WaitLatch(NULL, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ERROR_POLL_MS, PG_WAIT_EXTENSION);
+			}
+		}
+		ReThrowError(error);
+	}
+	PG_END_TRY();
+	return rows;
+}
+
 /* Loads chunks until none is left. */
 static void
 load_share(CopyLoad *load, SharedCopy *shared, SharedWrite *write)
@@ -139,13 +201,16 @@ load_share(CopyLoad *load, SharedCopy *shared, SharedWrite *write)
 	InitResultRelInfo(result, load->rel, 0, NULL, 0);
 	foreach_int(attnum, load->parser->attnumlist)
 		fast_input_install(&load->parser->in_functions[attnum - 1]);
+	/* A chunk must not look finished between its claim and its start. */
+	pg_atomic_write_u64(&shared->offsets[ParallelWorkerNumber + 1], 0);
 	while (chunk_cursor_next(&shared->cursor, load->file, &load->parser->opts, &load->chunk))
 	{
-		uint64		rows = load_chunk(load, result, row);
+		uint64		rows = load_chunk_in_order(load, shared, result, row);
 
 		total += rows;
 		pgstat_progress_update_param(PROGRESS_COPY_TUPLES_PROCESSED, pg_atomic_add_fetch_u64(&shared->rows, rows));
 	}
+	pg_atomic_write_u64(&shared->offsets[ParallelWorkerNumber + 1], NO_OFFSET);
 	ExecDropSingleTupleTableSlot(row);
 	shared_insert_finish(write, load->inserter, total);
 }
@@ -215,6 +280,8 @@ load_in_parallel(CopyLoad *load, const CopyStmt *statement, const struct stat *s
 
 	chunk_cursor_init(&shared->cursor, Min(Max(share_bytes() / CHUNKS_PER_SHARE, MIN_CHUNK_BYTES), MAX_CHUNK_BYTES));
 	pg_atomic_init_u64(&shared->rows, 0);
+	for (int i = 0; i < MAX_PROCESSES; i++)
+		pg_atomic_init_u64(&shared->offsets[i], NO_OFFSET);
 	shared->status = *status;
 	shared->relid = RelationGetRelid(load->rel);
 	strcpy(shared->clauses, clauses);
