@@ -60,15 +60,21 @@ typedef struct Refresh
 	RefreshResult result;
 } Refresh;
 
+Mirror *
+refresh_lock_target(Oid target)
+{
+	LockRelationOid(target, RowExclusiveLock);
+	LockDatabaseObject(ForeignTableRelationId, target, 0, ExclusiveLock);
+	return mirror_get(target);
+}
+
 /* Readers lock the tables in the same order. */
 Mirror *
 refresh_lock(Oid target)
 {
 	Mirror	   *mirror;
 
-	LockRelationOid(target, RowExclusiveLock);
-	LockDatabaseObject(ForeignTableRelationId, target, 0, ExclusiveLock);
-	if (mirror_get(target) == NULL)
+	if (refresh_lock_target(target) == NULL)
 		return NULL;
 	mirror = mirror_of_target(target);
 	(void) mirror_source_tables(mirror->source, AccessShareLock);

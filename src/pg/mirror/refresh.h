@@ -24,6 +24,9 @@ typedef struct RefreshResult
  */
 extern Mirror *refresh_lock(Oid target);
 
+/* Like refresh_lock(), but neither locks nor checks the source, for callers that need a stronger lock on it. */
+extern Mirror *refresh_lock_target(Oid target);
+
 /*
  * Like identity_borrow(), for statements that change the lake table.  They use its main branch.
  */

@@ -82,6 +82,9 @@ step add_old		{ INSERT INTO u VALUES (1, '2000-01-01'); }
 step add_d			{ INSERT INTO d VALUES (1, '2000-01-01'); }
 step add_t			{ INSERT INTO t VALUES (3, '2000-01-01', 0); }
 step lock_p			{ LOCK p IN ACCESS SHARE MODE; }
+step add_default	{ CREATE TABLE d PARTITION OF p DEFAULT; CREATE TABLE u (LIKE p); }
+step lock_parent	{ LOCK ONLY p IN SHARE UPDATE EXCLUSIVE MODE; }
+step attach_u		{ ALTER TABLE p ATTACH PARTITION u FOR VALUES FROM ('2001-01-01') TO ('2002-01-01'); }
 step drop_first		{ DROP TABLE old; }
 step rename_old		{ ALTER TABLE old RENAME TO u; }
 step rename_keyless	{ ALTER TABLE keyless RENAME TO u; }
@@ -147,3 +150,7 @@ permutation create_d begin add_d move_d(*) done commit
 
 # A role that may only insert cannot replace a row that has moved during its transaction.
 permutation mirror_u move_u begin add_new tier_u move_u add_old commit
+
+# DROP and DETACH do not deadlock with an ATTACH that has yet to lock the default partition.
+permutation add_default begin lock_parent drop_old attach_u commit read_p
+permutation add_default begin lock_parent detach attach_u commit read_p

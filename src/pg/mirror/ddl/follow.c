@@ -392,7 +392,7 @@ before_alter(AlterTableStmt *statement)
 	foreach(cell, privilege_is_owner(parent, GetUserId()) ? mirrors_containing(parent) : NIL)
 	{
 		if (is_tiered(lfirst(cell)))
-			(void) refresh_lock(((Mirror *) lfirst(cell))->target);
+			(void) refresh_lock_target(((Mirror *) lfirst(cell))->target);
 	}
 	parent = AlterTableLookupRelation(statement, mode);
 	child = RangeVarGetRelid(clause->name, NoLock, true);

@@ -260,7 +260,7 @@ write_missing_rows(Departure *self)
 static const Mirror *
 lock_departure(Oid target, Oid relid)
 {
-	const Mirror *mirror = refresh_lock(target);
+	const Mirror *mirror = refresh_lock_target(target);
 	Relation	rel;
 
 	if (mirror == NULL || mirror->tiering_column == NULL)
@@ -280,7 +280,15 @@ lock_departure(Oid target, Oid relid)
 	rel = table_open(target, NoLock);
 	CheckTableNotInUse(rel, "DROP");
 	table_close(rel, NoLock);
-	LockRelationOid(mirror->source, AccessExclusiveLock);
+
+	/*
+	 * Locking the partitions first would deadlock with an ATTACH, which has
+	 * the source and needs the default partition.
+	 */
+	if (OidIsValid(mirror->source))
+		LockRelationOid(mirror->source, AccessExclusiveLock);
+	if ((mirror = refresh_lock(target)) == NULL)
+		return NULL;
 	if (!list_member_oid(mirror_source_tables(mirror->source, NoLock), relid))
 		return NULL;
 	(void) mirror_source_tables(relid, AccessExclusiveLock);
