@@ -1328,7 +1328,8 @@ COMMENT ON FUNCTION lake.lakefdw_follow_source() IS
   'internal: makes mirrors follow DDL on their sources';
 
 CREATE EVENT TRIGGER "!lakefdw_mirror_start" ON ddl_command_start
-  WHEN TAG IN ('ALTER TABLE', 'CREATE TRIGGER', 'DROP INDEX', 'DROP TABLE', 'DROP SCHEMA', 'DROP OWNED')
+  WHEN TAG IN ('ALTER TABLE', 'CREATE TRIGGER', 'DROP TRIGGER', 'DROP INDEX', 'DROP TABLE',
+    'DROP SCHEMA', 'DROP OWNED')
   EXECUTE FUNCTION lake.lakefdw_follow_source();
 ALTER EVENT TRIGGER "!lakefdw_mirror_start" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_start" IS

@@ -60,6 +60,9 @@ step move_d			{ CALL lake.refresh_mirrors('d'); }
 step done			{ }
 step drop_old		{ DROP TABLE IF EXISTS old; }
 step drop_keyless	{ DROP TABLE IF EXISTS keyless; }
+step begin_restore	{ SET check_function_bodies = off; SET row_security = off; }
+step drop_trigger	{ DROP TRIGGER lakefdw_p_queue ON p; }
+step end_restore	{ RESET check_function_bodies; RESET row_security; ALTER TABLE p ENABLE TRIGGER USER; }
 step nest_drops
 {
 	CREATE TABLE d ();
@@ -85,6 +88,7 @@ step lock_p			{ LOCK p IN ACCESS SHARE MODE; }
 step add_default	{ CREATE TABLE d PARTITION OF p DEFAULT; CREATE TABLE u (LIKE p); }
 step lock_parent	{ LOCK ONLY p IN SHARE UPDATE EXCLUSIVE MODE; }
 step attach_u		{ ALTER TABLE p ATTACH PARTITION u FOR VALUES FROM ('2001-01-01') TO ('2002-01-01'); }
+step scan_p			{ SELECT FROM p; }
 step drop_first		{ DROP TABLE old; }
 step rename_old		{ ALTER TABLE old RENAME TO u; }
 step rename_keyless	{ ALTER TABLE keyless RENAME TO u; }
@@ -154,3 +158,6 @@ permutation mirror_u move_u begin add_new tier_u move_u add_old commit
 # DROP and DETACH do not deadlock with an ATTACH that has yet to lock the default partition.
 permutation add_default begin lock_parent drop_old attach_u commit read_p
 permutation add_default begin lock_parent detach attach_u commit read_p
+
+# A restore does not deadlock with a reader that has yet to lock the partitions.
+permutation begin_restore begin lock_parent drop_trigger scan_p commit end_restore read_p

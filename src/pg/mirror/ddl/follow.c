@@ -429,6 +429,8 @@ before_command(const Command *command)
 		foreach(cell, ((DropStmt *) statement)->objects)
 			before_drop_table(statement, makeRangeVarFromNameList(lfirst(cell)));
 	}
+	else if (command->tag == CMDTAG_DROP_TRIGGER && session_restores_dump())
+		lock_order_drop_trigger((DropStmt *) statement);
 	else if (IsA(statement, CreateTrigStmt))
 	{
 		CreateTrigStmt *create = (CreateTrigStmt *) statement;

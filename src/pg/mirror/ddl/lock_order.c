@@ -57,6 +57,19 @@ dropped_from(const DropStmt *drop)
 	return names;
 }
 
+/*
+ * DROP TRIGGER locks the partitions before their parent, and so deadlocks with a refresh or a query.
+ * A restore would go on to drop a source that still has its trigger, which ends the mirror.
+ */
+void
+lock_order_drop_trigger(const DropStmt *drop)
+{
+	Oid			relid = RangeVarGetRelid(linitial(dropped_from(drop)), NoLock, true);
+
+	if (privilege_is_owner(relid, GetUserId()) && mirror_of_source(relid) != NULL)
+		LockRelationOid(relid, AccessExclusiveLock);
+}
+
 /* Returns the RangeVars of the tables or indexes whose readers a statement blocks. */
 static List *
 blocked_relations(const Node *statement)

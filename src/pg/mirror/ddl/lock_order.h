@@ -4,13 +4,16 @@
 #ifndef LAKE_LOCK_ORDER_H
 #define LAKE_LOCK_ORDER_H
 
-#include "nodes/pg_list.h"
+#include "nodes/parsenodes.h"
 
 /*
  * If the current user owns a table, exclusively locks the foreign tables that mirror it or its
  * descendants.  Returns their Mirrors.
  */
 extern List *lock_order_lock_targets(Oid relid);
+
+/* Exclusively locks the table of a DROP TRIGGER, if it is a source that the current user owns. */
+extern void lock_order_drop_trigger(const DropStmt *drop);
 
 /* Call this before a utility statement that other statements may follow in its transaction. */
 extern void lock_order_prepare(const Node *statement);
