@@ -379,8 +379,13 @@ late_rows_remove(const Mirror *mirror, Oid relid)
 	state = mirror_state_read(mirror->target, NULL);
 	boundary = boundary_of(mirror, &state);
 
-	/* Queuing the key of a restored row could delete a cold one. */
-	may_be_cold = state.is_restored && restored_rows_are_unqueued(mirror, &boundary, GetLatestSnapshot());
+	/*
+	 * Queuing the key of a restored row could delete a cold one.  The workers
+	 * of a parallel restore truncate empty partitions, and would deadlock if
+	 * they read each other's.
+	 */
+	may_be_cold = state.is_restored && restored_rows_exist(mirror, relid, &boundary, GetLatestSnapshot()) &&
+		restored_rows_are_unqueued(mirror, &boundary, GetLatestSnapshot());
 	if (!may_be_cold)
 		mirror_queue_old_rows(mirror, relid);
 

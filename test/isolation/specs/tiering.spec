@@ -63,6 +63,7 @@ step drop_keyless	{ DROP TABLE IF EXISTS keyless; }
 step begin_restore	{ SET check_function_bodies = off; SET row_security = off; }
 step drop_trigger	{ DROP TRIGGER lakefdw_p_queue ON p; }
 step end_restore	{ RESET check_function_bodies; RESET row_security; ALTER TABLE p ENABLE TRIGGER USER; }
+step truncate_u		{ TRUNCATE u; }
 step nest_drops
 {
 	CREATE TABLE d ();
@@ -89,6 +90,7 @@ step add_default	{ CREATE TABLE d PARTITION OF p DEFAULT; CREATE TABLE u (LIKE p
 step lock_parent	{ LOCK ONLY p IN SHARE UPDATE EXCLUSIVE MODE; }
 step attach_u		{ ALTER TABLE p ATTACH PARTITION u FOR VALUES FROM ('2001-01-01') TO ('2002-01-01'); }
 step scan_p			{ SELECT FROM p; }
+step truncate_d		{ TRUNCATE d; }
 step drop_first		{ DROP TABLE old; }
 step rename_old		{ ALTER TABLE old RENAME TO u; }
 step rename_keyless	{ ALTER TABLE keyless RENAME TO u; }
@@ -161,3 +163,6 @@ permutation add_default begin lock_parent detach attach_u commit read_p
 
 # A restore does not deadlock with a reader that has yet to lock the partitions.
 permutation begin_restore begin lock_parent drop_trigger scan_p commit end_restore read_p
+
+# The workers of a parallel restore truncate their empty partitions without locking each other's.
+permutation drop_old add_default attach_u begin_restore drop_trigger end_restore begin truncate_d truncate_u commit
