@@ -2,9 +2,10 @@
 
 Environment:
   SCALE     the scale factor (default 1)
-  SUITES    some of: tpch tpcds clickbench everyday single local heap elapsed small cancel,
+  SUITES    some of: tpch tpcds clickbench everyday job single local heap elapsed small cancel,
             or one of the first four followed by "-stock"
   CLICKBENCH_QUERIES  the file postgresql/queries.sql of ClickBench, without which that suite is left out
+  JOB_QUERIES  the directory of the Join Order Benchmark's queries and schema.sql, likewise
   QUERIES   names of the queries to run, such as "q01 q17 top_n"
   TIMEOUT   seconds after which a query is canceled (default 60 times SCALE, at least 60)
   RESULTS   the JSON file to write (default results/analytics.json); see chart.py
@@ -37,10 +38,11 @@ CLICKBENCH_QUERIES = os.environ.get("CLICKBENCH_QUERIES")
 # The suites that are compared with DuckDB: goals for the geometric mean and for each query
 GOALS = {"tpch": (0.8, 1.5), "tpcds": (0.7, 2), "clickbench": (0.75, 2), "everyday": (0.9, 3)}
 GOALS |= {f"{suite}-stock": (mean * 1.25, 4) for suite, (mean, _) in GOALS.items()}
-GOALS |= {"single": (1, 2), "local": (1, None), "heap": (None, None)}
+GOALS |= {"job": (None, 2.5), "single": (1, 2), "local": (1, None), "heap": (None, None)}
 ALL_SUITES = [*GOALS, "elapsed", "small", "cancel"]
 SUITES = os.environ.get("SUITES", "").split() or [
-    suite for suite in ALL_SUITES if CLICKBENCH_QUERIES or not suite.startswith("clickbench")]
+    suite for suite in ALL_SUITES if (CLICKBENCH_QUERIES or not suite.startswith("clickbench")) and
+    (analytics_data.JOB_QUERIES or suite != "job")]
 
 # The "-stock" suites use PostgreSQL's defaults, and tables that have not been analyzed.
 STOCK_SETTINGS = "work_mem = '4MB'", "max_parallel_workers_per_gather = 2", "jit = on"
@@ -60,7 +62,7 @@ wrong_answers = []
 def dataset_of(suite):
     """Returns the name of a suite's data, which is also that of its database."""
     name = suite.removesuffix("-stock")
-    return name if name in ("tpcds", "clickbench", "everyday") else "tpch"
+    return name if name in ("tpcds", "clickbench", "everyday", "job") else "tpch"
 
 
 @functools.cache
@@ -85,6 +87,8 @@ def queries(suite):
         found = analytics_data.tpcds_queries(analytics_data.generate(CACHE, SCALE, name))
     elif name == "clickbench":
         found = analytics_data.clickbench_queries(CLICKBENCH_QUERIES, SCALE)
+    elif name == "job":
+        found = analytics_data.job_queries()
     elif name in ("tpch", "heap", "elapsed"):
         found = analytics_data.tpch_queries()
     else:

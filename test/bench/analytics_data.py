@@ -45,6 +45,8 @@ with open(sys.argv[1] + "/queries.json", "w") as file:
     json.dump(db.execute("FROM tpcds_queries()").fetchall(), file)
 """
 
+JOB_QUERIES = os.environ.get("JOB_QUERIES")
+
 Query = collections.namedtuple("Query", "name sql duckdb_sql")
 
 
@@ -82,6 +84,36 @@ def clickbench_queries(path, scale):
     return [Query(f"q{number:02}", text, text) for number, text in enumerate(texts.splitlines(), 1)]
 
 
+def job_queries():
+    """Reads the Join Order Benchmark's queries.  One of their aliases is a keyword in DuckDB."""
+    texts = {path.stem: path.read_text("utf-8") for path in sorted(pathlib.Path(JOB_QUERIES).glob("[0-9]*.sql"))}
+    return [Query(name, text, re.sub(r"\bat\b", "aka", text)) for name, text in texts.items()]
+
+
+def generate_job(directory, scale):
+    """Fills the benchmark's schema at random.  Strings come from the queries, so that their conditions match."""
+    strings = collections.defaultdict(set)
+    for query in job_queries():
+        tables = {alias: table for table, alias in re.findall(r"(\w+) AS (\w+)", query.sql)}
+        for alias, column, values in re.findall(r"(\w+)\.(\w+) *(?:=|LIKE|IN) *\(?((?:'[^']*',?\s*)+)", query.sql):
+            strings[tables[alias], column].update(re.findall("'[^']*'", values.replace("%", "")))
+    with duckdb.connect() as db:
+        db.execute(f"{MACROS % scale}; {pathlib.Path(JOB_QUERIES, 'schema.sql').read_text('utf-8')}")
+        for table, in db.execute("SHOW TABLES").fetchall():
+            columns = []
+            for seed, (column, kind, *_) in enumerate(db.execute(f"DESCRIBE {table}").fetchall()):
+                known = sorted(strings[table, column]) or ["''"]
+                position = "i" if table.endswith("_type") else f"uniform(i, {seed}, {len(known) * 10})"
+                value = ("i" if column == "id" else
+                         f"coalesce([{', '.join(known)}][1 + {position}], word(i))" if kind == "VARCHAR" else
+                         f"1950 + uniform(i, {seed}, 70)" if column.endswith("_year") else
+                         f"uniform(i, {seed}, 20)" if re.search("(type|kind|^role|status|subject)_id", column) else
+                         f"uniform(i + {len(table)} * rows(500000), {seed}, rows(100000))")
+                columns.append(f"({value})::{kind} AS {column}")
+            rows = 20 if table.endswith("_type") else f"rows({500000 if re.search('movie_|_info', table) else 100000})"
+            db.execute(f"COPY (SELECT {', '.join(columns)} FROM range({rows}) r (i)) TO '{directory}/{table}.parquet'")
+
+
 def generate_tpch(directory, scale):
     subprocess.run((pathlib.Path(sys.executable).with_name("tpchgen-cli"), "parquet",
                     "-s", scale, "-o", directory), check=True)
@@ -108,6 +140,8 @@ def generate(cache, scale, dataset="tpch"):
         partial.mkdir()
         if dataset == "tpch":
             generate_tpch(partial, scale)
+        elif dataset == "job":
+            generate_job(partial, scale)
         elif dataset == "tpcds":
             subprocess.run((os.environ["DUCKDB_ICEBERG_PYTHON"], "-c", DSDGEN, partial, scale), check=True)
         else:

@@ -35,6 +35,7 @@ import remote
 import request_counts
 import scale
 import streaming
+import transforms
 import write
 from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
                      medians, peak_memory, show)
@@ -43,7 +44,7 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "commits", "history",
                          "merge", "keys", "primary_keys", "compaction", "delta", "remote",
-                         "requests", "scale", "analytics", "mirrors", "loads"]
+                         "requests", "scale", "analytics", "mirrors", "loads", "transforms"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -492,6 +493,10 @@ def bench_loads(server, duck):
     loads.measure()
 
 
+def bench_transforms(server, duck):
+    transforms.measure()
+
+
 def bench_tpcb(server, duck):
     primary_keys.measure_tpcb(server)
 
@@ -571,7 +576,7 @@ def main():
     machine()
     server, duck = Server(), Duck()
     # Those parts have their own data.
-    if set(PARTS) - {"commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics", "mirrors", "loads"}:
+    if set(PARTS) - {"commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics", "mirrors", "loads", "transforms"}:
         write_data()
         write_sorted()
         create_tables()

@@ -17,6 +17,7 @@ DIRECTORY = LAKE + "/loads"
 CORES = os.cpu_count()
 TRIPS = ("id bigint, started timestamp, day date, rider int, fare numeric(9,2), distance float8,"
          " state text, receipt text")
+TABLES = {"trips": TRIPS, "riders": "rider int, name text, city text"}
 DATA = f"""
     COPY (SELECT i, timestamp '2025-01-01' + to_seconds(i * 5 + hash(i) % 600) AS started, started::date,
             hash(i, 1) % {ROWS // 10}, (hash(i, 2) % 9000 / 100)::numeric(9,2), hash(i, 3) % 4000 / 100,
@@ -31,6 +32,7 @@ LOADS = {
     "expressions": ("SELECT id, date_trunc('hour', started) AS hour, (fare * 1.19)::numeric(9,2) AS gross,"
                     " upper(state) || receipt AS code FROM trips WHERE state <> 'canceled'", "", ""),
     "join": ("SELECT * FROM trips JOIN riders USING (rider)", "", ""),
+    "aggregate": ("SELECT rider, state, sum(fare) AS fare, max(started) AS latest FROM trips GROUP BY 1, 2", "", ""),
     "partitioned": ("SELECT * FROM trips", "state", ", PARTITION_BY state"),
 }
 QUERIES = {
@@ -93,7 +95,7 @@ def measure():
     server = Server("loads")
     server.run(f"""SET work_mem = '4MB'; CREATE EXTENSION lakefdw;
         CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '{DIRECTORY}')""")
-    for table, columns in (("trips", TRIPS), ("riders", "rider int, name text, city text")):
+    for table, columns in TABLES.items():
         server.run(f"CREATE TABLE {table} ({columns}) USING iceberg; COPY {table} FROM '{DIRECTORY}/{table}.csv' (FORMAT csv)")
         files = [row[0].removeprefix("file://") for row in server.run(f"SELECT file_path FROM lake.data_files('{table}')")[1]]
         duck.execute(f"CREATE VIEW {table} AS FROM read_parquet({files})")

@@ -21,6 +21,9 @@ if [[ " ${*:-analytics} " =~ \ (analytics|mirrors)\  ]]; then
 	retry "$DUCKDB_ICEBERG_PYTHON" -m pip install --quiet --no-deps \
 		"duckdb-extension-tpcds==$DUCKDB_ICEBERG_VERSION"
 fi
+[[ " ${*:-transforms} " != *" transforms "* ]] ||
+	retry "$DUCKDB_ICEBERG_PYTHON" -m pip install --quiet --no-deps \
+		"duckdb-extension-ducklake==$DUCKDB_ICEBERG_VERSION"
 
 finish()
 {
