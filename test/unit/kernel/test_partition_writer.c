@@ -37,7 +37,7 @@ keep_block(void *arg, int partition, LakeBytes block, uint32_t count)
  * them back.  Returns the bytes written, and tells whether all strings were in the pool.
  */
 static size_t
-round_trip(LakeArena *arena, int64_t factor, int values, bool *is_pooled)
+round_trip(LakeArena *arena, int64_t factor, uint32_t values, bool *is_pooled)
 {
 	const int64_t *keys = random_numbers(arena, ROWS, values, true);
 	Blocks	   *blocks = lake_alloc(arena, sizeof *blocks);
