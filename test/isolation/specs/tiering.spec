@@ -95,6 +95,16 @@ step drop_first		{ DROP TABLE old; }
 step rename_old		{ ALTER TABLE old RENAME TO u; }
 step rename_keyless	{ ALTER TABLE keyless RENAME TO u; }
 step drop_mirror	{ SELECT FROM lake.drop_mirror('p'); }
+step untier_p		{ SELECT FROM lake.set_tiering('p', NULL); }
+step tier_p			{ SELECT FROM lake.set_tiering('p', 'at'); }
+step reparent_old
+{
+	CREATE TABLE u (LIKE p) PARTITION BY RANGE (at);
+	ALTER TABLE p DETACH PARTITION old;
+	ALTER TABLE u ATTACH PARTITION old FOR VALUES FROM ('2000-01-01') TO ('2001-01-01');
+	SELECT FROM lake.mirror('u', 'lake');
+	SELECT FROM lake.set_tiering('u', 'at');
+}
 step change_key		{ ALTER TABLE p DROP CONSTRAINT p_pkey, ADD PRIMARY KEY (id, at, n); }
 step commit			{ COMMIT; }
 
@@ -166,3 +176,7 @@ permutation begin_restore begin lock_parent drop_trigger scan_p commit end_resto
 
 # The workers of a parallel restore truncate their empty partitions without locking each other's.
 permutation drop_old add_default attach_u begin_restore drop_trigger end_restore begin truncate_d truncate_u commit
+
+# While a drop waits, tiering begins or the partition moves to another tiered table.
+permutation untier_p begin tier_p drop_old commit drop_old read_p
+permutation begin reparent_old drop_old commit

@@ -177,6 +177,14 @@ departure_kind(const Node *statement, const Mirror *mirror)
 	return DEPARTURE_DROP;
 }
 
+static _Noreturn void
+throw_concurrent_change(Oid relid)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+			errmsg("could not serialize access due to concurrent change of table \"%s\"", get_rel_name(relid)));
+}
+
 /*
  * Prepares for DROP or DETACH of a partition, while its rows can still be read.  Takes the locks
  * that the command will take.
@@ -185,6 +193,7 @@ static void
 partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 {
 	Oid			parent = relation_partition_parent(relid);
+	List	   *prepared = NIL;
 	List	   *tables;
 	ListCell   *mirror;
 	ListCell   *table;
@@ -208,14 +217,24 @@ partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 					errhint("Omit CONCURRENTLY."));
 		cold_partition_leave(((Mirror *) lfirst(mirror))->target, relid,
 							 departure_kind(statement, lfirst(mirror)));
+		prepared = lappend_oid(prepared, ((Mirror *) lfirst(mirror))->target);
 	}
 	LockRelationOid(parent, mode);
 	tables = mirror_source_tables(relid, mode);
 	if (!get_rel_relispartition(relid))
 		return;
 	remember_leaving(statement, tables);
+
+	/*
+	 * During a lock wait, the partition may have moved or tiering may have
+	 * begun.  Its rows would be lost, and it is too late to lock that mirror.
+	 */
+	if (relation_partition_parent(relid) != parent)
+		throw_concurrent_change(relid);
 	foreach(mirror, mirrors_containing(parent))
 	{
+		if (is_tiered(lfirst(mirror)) && !list_member_oid(prepared, ((Mirror *) lfirst(mirror))->target))
+			throw_concurrent_change(relid);
 		foreach(table, is_tiered(lfirst(mirror)) ? NIL : tables)
 			stale_mark_partition(lfirst(mirror), lfirst_oid(table), mode != AccessExclusiveLock);
 	}
@@ -828,10 +847,7 @@ check_tables_left(const Command *command)
 		foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 		{
 			if (is_tiered(mirror) && OidIsValid(relation_owner(relid)))
-				ereport(ERROR,
-						errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-						errmsg("could not serialize access due to concurrent change of table \"%s\"",
-							   get_rel_name(relid)));
+				throw_concurrent_change(relid);
 		}
 	}
 }
