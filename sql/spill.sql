@@ -135,3 +135,14 @@ SELECT setseed(0.4);
 CALL compare('v2', 80, 'id', 'id + 3, n, s', 'n = n + 1', 's = s || ''z''', 'id = id + 100');
 CALL compare('v2_merge', 80, 'id', 'id + 3, n, s', 'n = n + 1', 's = s || ''z''', 'id = id + 100');
 CALL compare('v3', 80, 'id', 'id + 3, n, s', 'n = n + 1', 's = s || ''z''', 'id = id + 100');
+\echo == updated rows keep their row ids if they change again after a spill
+CREATE FOREIGN TABLE lineage (id bigint, s text) SERVER spill_server
+  OPTIONS (namespace 'spill', "table" 'lineage', create_if_missing 'true', format_version '3');
+INSERT INTO lineage SELECT g, repeat('y', 300) FROM generate_series(0, 4999) g;
+ALTER TABLE lineage ADD _row_id bigint;
+BEGIN;
+UPDATE lineage SET s = s || 'a';
+UPDATE lineage SET s = 'b' WHERE id = 1;
+DELETE FROM lineage WHERE id = 2;
+COMMIT;
+SELECT count(*) FROM lineage WHERE _row_id = id;

@@ -46,6 +46,9 @@ typedef struct FilePartition
 	const LakeValue *values;	/* spec->field_count of them */
 } FilePartition;
 
+/* The sequence number of a file that the current transaction has written */
+#define UNCOMMITTED_SEQUENCE INT64_MAX
+
 typedef struct ScanTask
 {
 	const char *path;			/* as recorded in the manifest */

@@ -51,7 +51,8 @@ number_rows(ReaderColumn *column, int64_t first, int step)
 
 /*
  * Maps _row_id or _last_updated_sequence_number. Both are NULL if the file has
- * no first row ID.
+ * no first row ID.  An uncommitted file has none yet, but the values that it
+ * stores for updated rows must survive further changes.
  */
 static void
 map_lineage(ReaderColumn *column, LakeArena *arena, const FileSchema *schema,
@@ -59,7 +60,7 @@ map_lineage(ReaderColumn *column, LakeArena *arena, const FileSchema *schema,
 {
 	if (task->first_row_id >= 0)
 		number_rows(column, first, step);
-	if (task->first_row_id < 0 ||
+	if ((task->first_row_id < 0 && task->sequence_number != UNCOMMITTED_SEQUENCE) ||
 		!column_map_resolve(&column->map, arena, schema, column->field))
 		map_null(&column->map, column->field);
 }

@@ -355,7 +355,7 @@ pending_add_file(PendingTable *table, const WrittenFile *written, const NameMapp
 		.size = written->size,
 		.spec = written->spec,
 		.partition = written->partition,
-		.sequence_number = PG_INT64_MAX,
+		.sequence_number = UNCOMMITTED_SEQUENCE,
 		.first_row_id = -1
 	};
 	RegisteredFile *file;
