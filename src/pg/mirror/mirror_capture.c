@@ -129,6 +129,17 @@ find_old_mirror(const TriggerData *data)
 	return mirror;
 }
 
+/*
+ * A partition keeps its triggers until DETACH CONCURRENTLY has finished.  Without a key, its queued
+ * rows would appear in the mirror although the source lacks them.
+ */
+static bool
+is_being_detached(const Mirror *mirror, Oid relid)
+{
+	return OidIsValid(mirror->source) && relid != mirror->source &&
+		!list_member_oid(get_partition_ancestors(relid), mirror->source);
+}
+
 static void
 fill_capture(Capture *capture, const TriggerData *data)
 {
@@ -143,7 +154,7 @@ fill_capture(Capture *capture, const TriggerData *data)
 		return;
 	queue = try_table_open(mirror->queue, RowExclusiveLock);
 	attnums = queue == NULL ? NULL : mirror_queue_map(queue, RelationGetDescr(data->tg_relation));
-	if (attnums != NULL)
+	if (attnums != NULL && (mirror->has_key || !is_being_detached(mirror, capture->relid)))
 	{
 		Size		size = RelationGetNumberOfAttributes(queue) * sizeof *attnums;
 

@@ -101,6 +101,7 @@ step commit		{ COMMIT; }
 step in_lake	{ SELECT contents('lake.at(NULL::t_lake, ref => ''main'')') AS lake; }
 
 session control
+step write_part	{ INSERT INTO t2 VALUES (12, 12); SELECT contents('t_lake') AS mirror, contents('t') AS source; }
 step pause		{ SELECT FROM pg_advisory_lock(hashtext('mirror-refresh')); }
 step resume		{ SELECT FROM pg_advisory_unlock(hashtext('mirror-refresh')); }
 
@@ -150,3 +151,6 @@ permutation inherit begin_ddl give_mirror swap_schemas give_other commit_swap co
 # DROP OWNED decides what becomes of a mirror after it has waited for the source.
 permutation rent begin_ddl protect drop_owned commit_ddl read_as_other
 permutation rent begin_ddl move_out drop_owned commit_ddl compare
+
+# Without a key, the new rows of a partition that is being detached stay out of the mirror.
+permutation drop_key write_part snapshot compare detach refresh write_part commit

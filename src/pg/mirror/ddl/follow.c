@@ -31,6 +31,7 @@
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
@@ -237,6 +238,10 @@ partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 			throw_concurrent_change(relid);
 		foreach(table, is_tiered(lfirst(mirror)) ? NIL : tables)
 			stale_mark_partition(lfirst(mirror), lfirst_oid(table), mode != AccessExclusiveLock);
+
+		/* The triggers must notice a pending detach at any level. */
+		if (mode != AccessExclusiveLock)
+			CacheInvalidateRelcacheByRelid(((Mirror *) lfirst(mirror))->source);
 	}
 }
 
