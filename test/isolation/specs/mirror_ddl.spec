@@ -102,6 +102,8 @@ step in_lake	{ SELECT contents('lake.at(NULL::t_lake, ref => ''main'')') AS lake
 
 session control
 step write_part	{ INSERT INTO t2 VALUES (12, 12); SELECT contents('t_lake') AS mirror, contents('t') AS source; }
+step begin_write { BEGIN; INSERT INTO t VALUES (12, 12); }
+step end_write	{ SELECT inhdetachpending FROM pg_inherits WHERE inhrelid = 't2'::regclass; COMMIT; }
 step pause		{ SELECT FROM pg_advisory_lock(hashtext('mirror-refresh')); }
 step resume		{ SELECT FROM pg_advisory_unlock(hashtext('mirror-refresh')); }
 
@@ -154,3 +156,6 @@ permutation rent begin_ddl move_out drop_owned commit_ddl compare
 
 # Without a key, the new rows of a partition that is being detached stay out of the mirror.
 permutation drop_key write_part snapshot compare detach refresh write_part commit
+
+# The detach therefore becomes pending only when the partition's writers have finished.
+permutation drop_key begin_write detach refresh end_write compare

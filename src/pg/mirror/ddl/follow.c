@@ -239,9 +239,16 @@ partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 		foreach(table, is_tiered(lfirst(mirror)) ? NIL : tables)
 			stale_mark_partition(lfirst(mirror), lfirst_oid(table), mode != AccessExclusiveLock);
 
-		/* The triggers must notice a pending detach at any level. */
-		if (mode != AccessExclusiveLock)
+		/*
+		 * Without a key, a row that is committed after the next refresh would
+		 * reach the mirror.  So wait for the partition's current writers, and
+		 * make the triggers of later ones notice the pending detach.
+		 */
+		if (mode != AccessExclusiveLock && !((Mirror *) lfirst(mirror))->has_key)
+		{
 			CacheInvalidateRelcacheByRelid(((Mirror *) lfirst(mirror))->source);
+			(void) mirror_source_tables(relid, ShareLock);
+		}
 	}
 }
 
