@@ -1,8 +1,10 @@
 """Measures the elapsed time of loads and queries on all cores, against DuckDB on as many threads.
 
-Other settings are the defaults, and the tables are not analyzed.  DuckDB reads the same files and
-writes plain Parquet with zstd.  Each load is repeated with eight workers, since the leader's share
-of the CPU time then bounds the gain on a larger machine.  The machine must be idle.
+Other settings are the defaults, and the tables are not analyzed.  DuckDB reads and writes its own
+Parquet files with zstd, because our large row groups would leave some of its threads idle.
+
+Each load is repeated with eight workers, since the leader's share of the CPU time
+then bounds the gain on a larger machine.  The machine must be idle.
 """
 
 import os
@@ -97,8 +99,9 @@ def measure():
         CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '{DIRECTORY}')""")
     for table, columns in TABLES.items():
         server.run(f"CREATE TABLE {table} ({columns}) USING iceberg; COPY {table} FROM '{DIRECTORY}/{table}.csv' (FORMAT csv)")
-        files = [row[0].removeprefix("file://") for row in server.run(f"SELECT file_path FROM lake.data_files('{table}')")[1]]
-        duck.execute(f"CREATE VIEW {table} AS FROM read_parquet({files})")
+        duck.execute(f"""CREATE TABLE csv ({columns}); COPY csv FROM '{DIRECTORY}/{table}.csv' (HEADER false);
+            COPY csv TO '{DIRECTORY}/{table}.parquet' (COMPRESSION zstd); DROP TABLE csv;
+            CREATE VIEW {table} AS FROM '{DIRECTORY}/{table}.parquet'""")
 
     target = f"TO '{DIRECTORY}/duck/loaded' (FORMAT parquet, COMPRESSION zstd"
     types = dict(column.split() for column in TRIPS.split(", "))
