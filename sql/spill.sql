@@ -146,3 +146,7 @@ UPDATE lineage SET s = 'b' WHERE id = 1;
 DELETE FROM lineage WHERE id = 2;
 COMMIT;
 SELECT count(*) FROM lineage WHERE _row_id = id;
+\echo == also if an INSERT of the same statement has spilled first
+WITH updated AS (UPDATE lineage SET s = 'c' WHERE id < 10)
+INSERT INTO lineage (id, s) SELECT -g, repeat('y', 300) FROM generate_series(1, 5000) g;
+SELECT count(*) FROM lineage WHERE _row_id = id;

@@ -51,14 +51,17 @@ pending_make_prefix(void)
 					(unsigned long long) random);
 }
 
-/* Might the buffer hold updated rows, which must keep their row ids or origins? */
+/*
+ * Might a new writer receive updated rows, which must keep their row ids or origins?  With a
+ * writable CTE, an INSERT can open it before the statement's UPDATE has read anything.
+ */
 static bool
 rows_have_ids(const PendingTable *table)
 {
 	if (table->write->feed_directory != NULL)
 		return table->log.updated_fields != NULL;
 	return table->write->row_lineage &&
-		(table->extent.deletes > 0 || table->extent.reads > 0);
+		(table->extent.deletes > 0 || table->extent.reads > 0 || table->log.updated_fields != NULL);
 }
 
 void
