@@ -19,6 +19,7 @@
 #include "access/xact.h"
 #include "storage/buffile.h"
 #include "storage/condition_variable.h"
+#include "storage/lmgr.h"
 #include "storage/sharedfileset.h"
 #include "utils/memutils.h"
 #include "utils/wait_event.h"
@@ -129,6 +130,7 @@ shared_write_attach(SharedWrite *shared, LakeRelation **relation)
 
 	shared_write_join(shared);
 	SharedFileSetAttach(&shared->messages, dsm_find_mapping(shared->segment));
+	LockRelationOid(shared->relid, AccessShareLock);
 	version = lake_relation_open(shared->relid, &how);
 	if (relation != NULL)
 		*relation = version;
