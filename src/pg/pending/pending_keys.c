@@ -75,6 +75,27 @@ pending_key_search(const LakeRelation *version, KeyFields key)
 	return search;
 }
 
+/* Raises 40001 unless a version has the key's columns, with the same types. */
+static void
+check_key_columns(const PendingTable *log, const LakeTable *version, KeyFields key)
+{
+	for (int i = 0; i < key.count; i++)
+	{
+		const LakeField *field = lake_schema_find_id(version->schema, key.fields[i]->id);
+
+		if (field == NULL || !lake_primitive_equal(field->type, key.fields[i]->type))
+			conflict_throw(log->relation, log, version, SERVER_CONFLICT_COLUMNS,
+						   "A column of the primary key has changed.");
+	}
+}
+
+static _Noreturn void
+throw_added_key(const PendingTable *log, const LakeTable *head)
+{
+	conflict_throw(pending_base(log), log, head, CONFLICT_ADDED_ROWS,
+				   "A concurrent commit has added a row with a primary key that this transaction adds too.");
+}
+
 const LakeRelation *
 pending_key_version(PendingTable *table, KeyFields key, bool wants_latest)
 {
@@ -101,14 +122,7 @@ pending_key_version(PendingTable *table, KeyFields key, bool wants_latest)
 		return version;
 	version = pending_relation_at(version, latest.handle);
 	pending_check_table(table, version->table, true);
-	for (int i = 0; i < key.count; i++)
-	{
-		const LakeField *field = lake_schema_find_id(version->table->schema, key.fields[i]->id);
-
-		if (field == NULL || !lake_primitive_equal(field->type, key.fields[i]->type))
-			conflict_throw(table->relation, table, version->table, SERVER_CONFLICT_COLUMNS,
-						   "A column of the primary key has changed.");
-	}
+	check_key_columns(table, version->table, key);
 	return version;
 }
 
@@ -149,6 +163,58 @@ pending_own_sources(RowSources *sources, PendingTable *table, const PendingView 
 	rows.deleted = view->deleted_rows;
 	if (rows.from < rows.to)
 		lake_array_append(sources, rows);
+}
+
+/* Returns those of the keys that a committed version has in the log's branch. */
+static UniqueKeys *
+committed_keys(const PendingTable *table, const LakeRelation *version, UniqueKeys *keys)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakeSnapshot *head = pending_branch_head(version->table, version->store, table->branch);
+	TaskReaderOptions options = pending_key_search(version, keys->key).options;
+	UniqueKeys *found = unique_keys_create(arena, keys->key);
+	RowSources	sources = {.arena = arena};
+	KeyReader  *reader;
+
+	if (head == NULL || key_set_count(keys->encoded) == 0)
+		return found;
+	check_key_columns(table, version->table, keys->key);
+	options.predicate = unique_keys_filter(keys, arena);
+	row_sources_add_plan(&sources, table_plan(arena, version->table, version->store, head, options.predicate));
+	reader = key_reader_create(arena, &options, keys->key.count, &sources);
+	while (key_reader_next(reader))
+	{
+		if (unique_keys_find(keys, reader->values) != KEY_SET_NONE)
+			(void) unique_keys_add(found, reader->values);
+	}
+	return found;
+}
+
+void
+pending_keys_check_free(PendingTable *table, UniqueKeys *keys)
+{
+	const LakeRelation *base = pending_base(table);
+	TableHandle handle = lake_relation_handle(base);
+	const LakeRelation *latest;
+	UniqueKeys *taken;
+
+	if (key_set_count(keys->encoded) == 0 || table->extent.is_truncated ||
+		!catalog_refresh(base->catalog, lake_current_arena(), options_ident(table->relation->options), &handle) ||
+		strcmp(handle.location, base->table->metadata_location) == 0)
+		return;
+	latest = pending_relation_at(base, handle);
+	pending_check_table(table, latest->table, true);
+	/* Nobody else can add rows to a branch that we have yet to create. */
+	if (strcmp(table->branch, "main") != 0 && table_find_ref(lake_current_arena(), latest->table, table->branch) == NULL)
+		return;
+	taken = committed_keys(table, latest, keys);
+
+	/*
+	 * The keys that the base has too are free because we have deleted their
+	 * rows.
+	 */
+	if (key_set_count(committed_keys(table, base, taken)->encoded) < key_set_count(taken->encoded))
+		throw_added_key(table, latest->table);
 }
 
 /* ---- the commit ---- */
@@ -235,8 +301,7 @@ throw_duplicate(const PendingTable *log, const PendingKeys *keys, const LakeTabl
 	const char *ours = psprintf("lakefdw-%016llx-", (unsigned long long) GetSystemIdentifier());
 
 	if (keys->is_upsert || (path != NULL && strstr(path, ours) == NULL))
-		conflict_throw(pending_base(log), log, head, CONFLICT_ADDED_ROWS,
-					   "A concurrent commit has added a row with a primary key that this transaction adds too.");
+		throw_added_key(log, head);
 	ereport(ERROR,
 			errcode(ERRCODE_UNIQUE_VIOLATION),
 			errmsg("duplicate key value violates unique constraint \"%s\"", keys->constraint),

@@ -41,6 +41,12 @@ extern void pending_committed_sources(RowSources *sources, const PendingView *vi
 extern void pending_own_sources(RowSources *sources, PendingTable *table, const PendingView *view,
 								PendingPosition position, bool is_after);
 
+/*
+ * Raises 40001 if another transaction has added one of the keys since the log's base.  The keys
+ * must have no row in the log's view.  Allocates in the current memory context.
+ */
+extern void pending_keys_check_free(PendingTable *table, UniqueKeys *keys);
+
 /* Returns the head of a branch, or that of main if it has yet to be created.  NULL if empty. */
 extern const LakeSnapshot *pending_branch_head(const LakeTable *table, ObjectStore *store,
 											   const char *branch);

@@ -89,6 +89,11 @@ step tag { SELECT count(*) FROM lake.create_tag('t', 'tag'); }
 step widen { ALTER TABLE t ALTER id TYPE bigint; }
 step third { INSERT INTO t VALUES (3, 0) ON CONFLICT DO NOTHING; }
 step first { INSERT INTO t VALUES (1, 0) ON CONFLICT DO NOTHING; }
+step second { INSERT INTO t VALUES (2, 0) ON CONFLICT (id) DO UPDATE SET n = 0; }
+step branch { SELECT count(*) FROM lake.create_branch('t', 'b'); SET LOCAL lakefdw.branch = b; }
+step try_second { DO $$BEGIN INSERT INTO t VALUES (2, 0) ON CONFLICT DO NOTHING; EXCEPTION WHEN OTHERS THEN RAISE NOTICE '%', SQLSTATE; END$$; }
+step read { TABLE t; }
+step remove_third { DELETE FROM t WHERE id = 3; }
 step end { COMMIT; }
 step show { SELECT ARRAY(SELECT t FROM t ORDER BY id) AS t, ARRAY(SELECT seen FROM seen ORDER BY id) AS seen; }
 
@@ -116,6 +121,12 @@ permutation s2_table add history commit
 # ON CONFLICT notices a stale row after a change of history or schema, too.
 permutation third repeatable add commit tag third first end
 permutation repeatable add commit widen first end
+
+# It also notices a key that has been added, but may reuse one that it has deleted.
+permutation third repeatable add commit remove_third third second end
+permutation repeatable add commit widen second end
+permutation repeatable add commit branch second end
+permutation delta repeatable read add commit third try_second end
 
 # Table locks
 permutation s1_table s2_table add archive commit show

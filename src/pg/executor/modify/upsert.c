@@ -443,10 +443,19 @@ try_window(Upsert *upsert, TupleTableSlot *slot, size_t length)
 		if (!match_rows(upsert, version, filter))
 			return false;
 	}
-	/* COMMIT does not check a row that we only look at. */
-	if (IsolationUsesXactSnapshot() &&
-		key_set_count(free_keys(&upsert->window)->encoded) < key_set_count(upsert->window.keys->encoded))
-		lock_check_rows(version, filter);
+
+	/*
+	 * COMMIT checks neither a row that we only look at, nor one that we
+	 * insert and then delete.
+	 */
+	if (IsolationUsesXactSnapshot())
+	{
+		UniqueKeys *absent = free_keys(&upsert->window);
+
+		if (key_set_count(absent->encoded) < key_set_count(upsert->window.keys->encoded))
+			lock_check_rows(version, filter);
+		pending_keys_check_free(table, absent);
+	}
 	pending_keys_note(table, upsert->key, version, filter, true);
 	if (upsert->updater != NULL)
 	{
