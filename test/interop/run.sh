@@ -78,7 +78,7 @@ chmod 777 "$written"
 passed=0
 failed=0
 
-export HADOOP_USER_NAME=lake TZ=UTC HUDI_PYTHON
+export HADOOP_USER_NAME=lake TZ=UTC HUDI_PYTHON SPARK_CONF_DIR=$TOP/test/interop/spark
 mkdir -p build/log
 log=build/log/interop-engines.log
 echo "writing a lake with Spark, PyIceberg and DuckDB"

@@ -37,6 +37,7 @@ start_servers_for()
 			engines)
 				. test/interop/engines.sh || return 1
 				export ENGINES_PYTHON SPARK_ICEBERG_JAR ICEBERG_AWS_JAR POSTGRESQL_JAR
+				export SPARK_CONF_DIR=$TOP/test/interop/spark
 				;;
 			deltalake) . test/support/deltalake.sh || return 1 ;;
 			s3 | minio) store=$s3 ;;
