@@ -72,7 +72,7 @@ from_go()
 {
 	command -v go >/dev/null || from_conda go-nocgo
 	retry env PATH="$PATH:$PWD/env/bin" GOBIN="$PWD" CGO_ENABLED=0 \
-		nice -n 19 go install -gcflags='all=-N -l -dwarf=false' -ldflags='-s -w' "$@"
+		go install -gcflags='all=-N -l -dwarf=false' -ldflags='-s -w' "$@"
 }
 
 maven_dependency()
