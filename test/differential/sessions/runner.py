@@ -91,6 +91,11 @@ class Runner:
     def proceed(self):
         """Runs lines until all that remain belong to waiting sessions."""
         while True:
+            # A procedure can commit, and so make another statement fail, before it ends.
+            for session in self.scheduler.running:
+                if session.is_procedure():
+                    for name, block in self.blocks.items():
+                        block.may_conflict |= name != session.name
             for session in self.scheduler.settle():
                 self.finish(session, self.statements[session.name], session.result)
             ready = [line for line in self.postponed if line[0] not in self.scheduler.running]
@@ -208,9 +213,7 @@ class Runner:
         self.counts["errors", result.state] += 1
         if result.state == CANCELED or refusals.is_expected(statement.kind or "DML", result):
             return
-        if result.state == twins.SERIALIZATION_FAILURE and (
-                block.may_conflict or block.level == "SERIALIZABLE" or
-                any(session.is_procedure() for session in self.scheduler.running)):
+        if result.state == twins.SERIALIZATION_FAILURE and (block.may_conflict or block.level == "SERIALIZABLE"):
             return
         # PostgreSQL reports a deadlock between two upgrades of a lock without waiting.
         if result.state == "40P01" and statement.kind in ("ddl", "migrate", "maintain"):
