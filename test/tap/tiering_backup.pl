@@ -132,12 +132,24 @@ sql('test', $REFRESH);
 restore('test', '--data-only');
 has_rows('test', 28, 31, 'a refresh of the empty tables does not disturb a restore');
 
+# An empty COPY is no load.  This schema's data comes before the catalog's.
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+sql('test', "CREATE EXTENSION lakefdw; CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$dir/app');
+	CREATE SCHEMA app; CREATE TABLE app.t AS SELECT date '2999-01-01' AS at; SELECT lake.mirror('app.t');
+	SELECT lake.set_tiering('app.t', 'at', '90 days'); $REFRESH TRUNCATE app.t");
+dump_database('test', '--include-foreign-data=lake');
+sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
+restore('test', $_) foreach qw(--schema-only --data-only);
+sql('test', "$CLAIM; $REFRESH");
+is(sql('test', 'SELECT count(*) FROM app.t_lake'), 0, 'a truncated row does not return as a cold one');
+
 # ---- restore without the warehouse ----
 
 # No refresh has added the column "fresh" to its lake table.
 sql('hosted', q{ALTER TABLE keyed ADD fresh int; ALTER TABLE parts ADD due date DEFAULT 'infinity'});
 # Two columns would have the lake name "v".
 sql('hosted', for_all('ALTER TABLE % RENAME v TO old; ALTER TABLE % ADD v int') . 'ALTER TABLE plain ADD late int');
+sql('hosted', q{CREATE TABLE empty (at date); SELECT lake.mirror('empty'); SELECT lake.set_tiering('empty', 'at', '90 days')});
 foreach my $option ('--no-sync', '--inserts')
 {
 	dump_database('hosted', '--include-foreign-data=lake', $option);
@@ -150,12 +162,14 @@ foreach my $option ('--no-sync', '--inserts')
 	sql('test', $REFRESH);
 	is(sql('test', for_all('SELECT (SELECT sum(id) FROM %), sum(id) FROM %_lake')), "28|31\n12|31\n28|31",
 		'all rows are restored without the warehouse');
+	is(sql('test', 'SELECT count(*) FROM empty_lake'), 0, 'an empty mirror can be read too');
 	all_return('test', 'SELECT count(old), count(v) FROM %_lake', '5|0', 'also in renamed and new columns');
 	is(sql('test', "SELECT max(tiering_boundary) < '2000-01-05' FROM lake.mirrors; SELECT id FROM plain_lake"), "t\n1",
 		'with a boundary, and with the untiered mirror');
 	sql('test', for_all('TRUNCATE %') . $REFRESH);
 	is(sql('test', for_all('SELECT sum(id) FROM %_lake')), "3\n19\n3", 'and the same rows are cold, plus a late one without a key');
 }
+sql('hosted', q{SELECT lake.drop_mirror('empty'); DROP TABLE empty, empty_lake});
 sql('hosted', 'ALTER TABLE keyed DROP fresh; ALTER TABLE parts DROP due; ALTER TABLE parts_lake DROP due_dropped');
 sql('hosted', for_all('ALTER TABLE % DROP v; ALTER TABLE % RENAME old TO v') . 'ALTER TABLE plain DROP late');
 

@@ -25,7 +25,7 @@
 #include "pg/util/lake_objects.h"
 
 bool
-loaded_rows_begin(const LakeRelation *relation)
+loaded_rows_permit(const LakeRelation *relation)
 {
 	const Mirror *mirror = mirror_get(relation->relid);
 	MirrorState state = mirror_state_read(relation->relid, NULL);
@@ -40,12 +40,26 @@ loaded_rows_begin(const LakeRelation *relation)
 	{
 		mirror_check_not_nested();
 		LockRelationOid(mirror->target, ExclusiveLock);
-		state.tiering.boundary = DT_NOEND;
-		state.tiering.refresh = state.tiering.eviction = 0;
-		mirror_state_mark_stale(mirror->target, MIRROR_LOADED_ROWS, true);
-		mirror_state_set_tiering(mirror->target, &state.tiering);
 	}
 	return relation->snapshot == NULL;
+}
+
+bool
+loaded_rows_begin(const LakeRelation *relation)
+{
+	MirrorState state;
+
+	if (!loaded_rows_permit(relation))
+		return false;
+	state = mirror_state_read(relation->relid, NULL);
+	if (!state.is_loaded)
+	{
+		state.tiering.boundary = DT_NOEND;
+		state.tiering.refresh = state.tiering.eviction = 0;
+		mirror_state_mark_stale(relation->relid, MIRROR_LOADED_ROWS, true);
+		mirror_state_set_tiering(relation->relid, &state.tiering);
+	}
+	return true;
 }
 
 void

@@ -6,7 +6,13 @@
 
 #include "pg/mirror/boundary.h"
 
-/* If the owner is restoring a dump into the empty lake table of a mirror, prepares for it. */
+/* Is the owner restoring a dump into the empty lake table of a mirror?  If so, locks a tiered one. */
+extern bool loaded_rows_permit(const LakeRelation *relation);
+
+/*
+ * Likewise for the first row of a tiered mirror, and records the load.  An empty COPY must not:
+ * the restore could still bring back the original lake table, whose hot rows would pass for cold.
+ */
 extern bool loaded_rows_begin(const LakeRelation *relation);
 
 /* Rethrows the error for a loaded row that the lake table cannot hold, unless the source has that row. */

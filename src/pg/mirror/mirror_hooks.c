@@ -171,7 +171,7 @@ check_change(const LakeRelation *relation)
 		privilege_check_rows(relation->relid, InvalidOid);
 	if (!is_mirror(relation->relid))
 		return;
-	if (writer != NULL ? mirror_writer_is_in_trigger(writer) : !loaded_rows_begin(relation))
+	if (writer != NULL ? mirror_writer_is_in_trigger(writer) : !loaded_rows_permit(relation))
 		reject_change(relation);
 	(void) mirror_writer_check_database(relation);
 }
@@ -301,6 +301,8 @@ append_row(const Inserter *inserter, TupleTableSlot *row)
 		loader = (MirrorWriter) {mirror_get(inserter->relid), .context = context};
 		if (loader.mirror->tiering_column == NULL)
 			return false;
+		if (!pending_has_rows(inserter->table) && !loaded_rows_begin(inserter->relation))
+			reject_change(inserter->relation);
 		writer = &loader;
 	}
 	else if (mirror_writer_is_in_trigger(writer))
