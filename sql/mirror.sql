@@ -201,6 +201,11 @@ ALTER TABLE items_lake OPTIONS (DROP mirror);
 ALTER TABLE items_lake OPTIONS (SET mirror 'other');
 ALTER TABLE items_lake ALTER id SET DEFAULT gen_random_uuid();
 ALTER TABLE items_lake ADD CHECK (id IS NOT NULL);
+BEGIN;
+CREATE TABLE unfilled (day date);
+SELECT lake.mirror('unfilled', 'mirror');
+SELECT lake.add_files('unfilled_lake', '/files');
+ROLLBACK;
 RESET check_function_bodies;
 RESET row_security;
 \set VERBOSITY default

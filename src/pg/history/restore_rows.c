@@ -40,7 +40,7 @@ restore_by_copying(const LakeRelation *relation, int64 snapshot_id)
 	PendingTable *table;
 
 	privilege_check_comparison(relation);
-	replica_write.check_change(relation);
+	replica_write.check_change(relation, false);
 	branch_check(relation, "main", ENTRY_SNAPSHOT, snapshot_id);
 	table = pending_begin(current, PENDING_DELETE);
 	key = primary_key_of(current);

@@ -163,7 +163,7 @@ reject_change(const LakeRelation *relation)
 }
 
 static void
-check_change(const LakeRelation *relation)
+check_change(const LakeRelation *relation, bool is_dml)
 {
 	const MirrorWriter *writer = mirror_writer_of(relation->relid);
 
@@ -171,7 +171,7 @@ check_change(const LakeRelation *relation)
 		privilege_check_rows(relation->relid, InvalidOid);
 	if (!is_mirror(relation->relid))
 		return;
-	if (writer != NULL ? mirror_writer_is_in_trigger(writer) : !loaded_rows_permit(relation))
+	if (writer != NULL ? mirror_writer_is_in_trigger(writer) : !(is_dml && loaded_rows_permit(relation)))
 		reject_change(relation);
 	(void) mirror_writer_check_database(relation);
 }

@@ -49,8 +49,11 @@ typedef struct ReplicaTableHooks
 /* May a table be written? */
 typedef struct ReplicaWriteHooks
 {
-	/* Raises 55000 if the rows of the relation must not be changed now. */
-	void		(*check_change) (const LakeRelation *relation);
+	/*
+	 * Raises 55000 if the rows of the relation must not be changed now.
+	 * is_dml is false for a change whose rows bypass append_row.
+	 */
+	void		(*check_change) (const LakeRelation *relation, bool is_dml);
 
 	/* May set the log's replica_mark.  Each commit attempt checks the marks. */
 	void		(*mark_log) (struct PendingTable *table, Oid relid);

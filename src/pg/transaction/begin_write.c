@@ -440,7 +440,7 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 	format_require_writable(relation->table->format);
 	check_writable(relation, use);
 	if (use != PENDING_HISTORY)
-		replica_write.check_change(relation);
+		replica_write.check_change(relation, true);
 	if (use == PENDING_HISTORY || IsolationIsSerializable())
 		(void) writer_lock_share(relation->key);
 	table = pending_find(relation);

@@ -198,7 +198,7 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 
 	if (change->kind == HISTORY_CHERRYPICK ||
 		(change->ref != NULL && strcmp(change->ref, "main") == 0 && change->snapshot_id != change->seen_id))
-		replica_write.check_change(relation);
+		replica_write.check_change(relation, false);
 
 	/*
 	 * The commit may be rebuilt from the change until the transaction ends.

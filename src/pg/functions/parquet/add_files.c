@@ -286,7 +286,7 @@ lakefdw_add_files(PG_FUNCTION_ARGS)
 
 	require_iceberg(fcinfo, relation->table->format);
 	check_branch(relation);
-	replica_write.check_change(relation);
+	replica_write.check_change(relation, false);
 	pending = pending_begin(relation, PENDING_HISTORY);
 	list = list_files(relation, name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))));
 	added = describe_files(pending, relation, list, context);
