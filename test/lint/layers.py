@@ -34,6 +34,7 @@ LAYERS = """
     catalogs catalogs/aws catalogs/rest
     pg/testing pg/util pg/config | pg/stats
     pg/datum
+    pg/text
     pg/catalog
     pg/relation
     pg/cleanup | pg/pending | pg/pushdown

@@ -14,7 +14,7 @@
 
 #include "base/decimal.h"
 #include "pg/datum/numeric_build.h"
-#include "pg/statements/fast_input.h"
+#include "pg/text/fast_input.h"
 #include "pg/util/compat.h"
 
 /* A double holds such an integer exactly, and likewise the power of ten that divides it. */
