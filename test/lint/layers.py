@@ -44,7 +44,7 @@ LAYERS = """
     pg/functions
     pg/functions/inspect | pg/functions/manage
     pg/functions/load | pg/functions/cleanup | pg/functions/parquet
-    pg/maintenance
+    pg/maintenance | pg/copy
     pg/statements
     pg/history | pg/vector/plan
     pg/vector/function pg/vector/expr pg/vector/node pg/vector/sort pg/vector/agg pg/vector/window | pg/vector/rewrite pg/vector/path

@@ -32,7 +32,7 @@
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/statements/create_statement.h"
 #include "pg/statements/key_clause.h"
-#include "pg/statements/parallel_copy.h"
+#include "pg/copy/parallel_copy.h"
 #include "pg/statements/table_statements.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"

@@ -14,7 +14,7 @@
 
 #include "pgstat.h"
 
-#include "pg/statements/copy_chunks.h"
+#include "pg/copy/copy_chunks.h"
 
 typedef struct LineScan
 {
