@@ -28,11 +28,13 @@
 #include "utils/snapmgr.h"
 
 #include "pg/commands/ddl_cast.h"
+#include "pg/copy/copy_from.h"
+#include "pg/copy/copy_to.h"
+#include "pg/copy/parallel_copy.h"
 #include "pg/maintenance/maintain.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/statements/create_statement.h"
 #include "pg/statements/key_clause.h"
-#include "pg/copy/parallel_copy.h"
 #include "pg/statements/table_statements.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
@@ -449,6 +451,27 @@ run_vacuum(UtilityCall *call, const VacuumStmt *original)
 	return true;
 }
 
+static bool
+run_copy(UtilityCall *call, CopyStmt *statement)
+{
+	bool		is_lake = statement->relation != NULL && OidIsValid(utility_find_table(statement->relation));
+	const CopyTarget *target;
+
+	if (is_lake)
+	{
+		statement = utility_edit(call);
+		edit_copy(statement);
+	}
+	target = copy_target_parse(statement);
+	if (target == NULL)
+		return is_lake && parallel_copy_run(call);
+	if (statement->is_from)
+		copy_from_run(call, target);
+	else
+		copy_to_run(call, target);
+	return true;
+}
+
 /* ---- all statements ---- */
 
 static bool
@@ -500,11 +523,7 @@ table_statement_run(UtilityCall *call)
 				edit_alter(utility_edit(call), relid);
 			return false;
 		case T_CopyStmt:
-			if (((CopyStmt *) statement)->relation == NULL ||
-				!OidIsValid(utility_find_table(((CopyStmt *) statement)->relation)))
-				return false;
-			edit_copy(utility_edit(call));
-			return parallel_copy_run(call);
+			return run_copy(call, statement);
 		case T_CommentStmt:
 			if (comments_on_lake_table(statement))
 				((CommentStmt *) utility_edit(call))->objtype = OBJECT_FOREIGN_TABLE;

@@ -1,0 +1,216 @@
+/*
+ * Deciding which COPY commands lakefdw runs, and on which file, in which format.
+ */
+#include "postgres.h"
+
+#include "commands/defrem.h"
+#include "commands/extension.h"
+#include "common/string.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "utils/acl.h"
+
+#include "base/text.h"
+#include "pg/catalog/registry.h"
+#include "pg/copy/copy_target.h"
+#include "pg/functions/manage/catalog_functions.h"
+#include "pg/relation/relation.h"
+#include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+
+const char *
+copy_target_format_name(CopyFileFormat format)
+{
+	static const char *const names[] = {"text", "csv", "binary", "json", "parquet", "unknown"};
+
+	return names[format];
+}
+
+CopyFileType
+copy_target_file_type(const char *location)
+{
+	char	   *name = pstrdup(text_to_lower(lake_current_arena(), location));
+	CopyFileType type = {COPY_FILE_UNKNOWN};
+
+	type.codec = pg_str_endswith(name, ".gz") ? CODEC_GZIP : pg_str_endswith(name, ".zst") ? CODEC_ZSTD : CODEC_NONE;
+	if (type.codec != CODEC_NONE)
+		*strrchr(name, '.') = '\0';
+	type.has_tabs = pg_str_endswith(name, ".tsv");
+	if (type.has_tabs || pg_str_endswith(name, ".csv"))
+		type.format = COPY_FILE_CSV;
+	else if (pg_str_endswith(name, ".json") || pg_str_endswith(name, ".jsonl") || pg_str_endswith(name, ".ndjson"))
+		type.format = COPY_FILE_JSON;
+	else if (pg_str_endswith(name, ".parquet"))
+		type.format = COPY_FILE_PARQUET;
+	return type;
+}
+
+/* Servers of other roles are not examined, so that errors disclose nothing about their files. */
+static Oid
+find_server(const char *location)
+{
+	LakeArena  *arena = lake_current_arena();
+	Oid			found = InvalidOid;
+
+	foreach_oid(oid, lake_servers_list())
+	{
+		ForeignServer *candidate = GetForeignServerExtended(oid, FSV_MISSING_OK);
+		LakeServerOptions server;
+		ObjectStore *store;
+
+		if (candidate == NULL || !has_privs_of_role(GetUserId(), candidate->owner))
+			continue;
+		options_get_server(oid, &server);
+		store = lake_store_create(&server, NULL);
+		if (!lake_store_allows(store, arena, lake_store_canonical(store, arena, location)))
+			continue;
+		if (OidIsValid(found))
+			ereport(ERROR,
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					errmsg("servers \"%s\" and \"%s\" both allow location \"%s\"",
+						   GetForeignServer(found)->servername, candidate->servername, name_from_lake(location)),
+					errhint("Choose one with the option \"server\"."));
+		found = oid;
+	}
+	if (!OidIsValid(found))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("no server of the current user allows location \"%s\"", name_from_lake(location)),
+				errhint("Add its directory to the option allowed_locations of a server whose owner's privileges you have."));
+	return found;
+}
+
+ObjectStore *
+copy_target_server(const char *location, const char *name, LakeServerOptions *server)
+{
+	LakePathRules rules = {0};
+
+	/* This rejects a relative location. */
+	path_rules_allow(lake_current_arena(), &rules, location);
+	options_get_server(name != NULL ? get_own_server(name)->serverid : find_server(location), server);
+	return lake_server_store(server->oid, GetUserId());
+}
+
+static bool
+is_url(const char *name)
+{
+	const char *end = name;
+
+	while (isalnum((unsigned char) *end))
+		end++;
+	return end > name && strncmp(end, "://", 3) == 0;
+}
+
+static bool
+is_ours(const CopyStmt *statement)
+{
+	foreach_node(DefElem, option, statement->options)
+	{
+		const char *format = strcmp(option->defname, "format") == 0 ? defGetString(option) : "";
+
+		if (strcmp(option->defname, "server") == 0 || strcmp(option->defname, "compression") == 0 ||
+			strcmp(format, "parquet") == 0 || strcmp(format, "json") == 0)
+			return true;
+	}
+	return statement->filename != NULL && !statement->is_program && is_url(statement->filename);
+}
+
+/* Removes an option from the target's list, and returns its value, or NULL. */
+static const char *
+take_option(CopyTarget *target, const char *name)
+{
+	const char *value = NULL;
+	ListCell   *cell;
+
+	foreach(cell, target->options)
+	{
+		if (strcmp(lfirst_node(DefElem, cell)->defname, name) != 0)
+			continue;
+		if (value != NULL)
+			errorConflictingDefElem(lfirst(cell), NULL);
+		value = defGetString(lfirst(cell));
+		target->options = foreach_delete_current(target->options, cell);
+	}
+	return value;
+}
+
+static void
+add_option(CopyTarget *target, const char *name, const char *value)
+{
+	target->options = lappend(target->options, makeDefElem(pstrdup(name), (Node *) makeString(pstrdup(value)), -1));
+}
+
+static void
+choose_format(CopyTarget *target, CopyFileType type)
+{
+	const char *name = take_option(target, "format");
+
+	target->format = name == NULL ? type.format : COPY_FILE_TEXT;
+	while (name != NULL && target->format < COPY_FILE_UNKNOWN && strcmp(name, copy_target_format_name(target->format)) != 0)
+		target->format++;
+	if (target->format == COPY_FILE_UNKNOWN)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				name != NULL ? errmsg("COPY format \"%s\" not recognized", name) :
+				errmsg("could not determine the format of \"%s\" from its name", name_from_lake(target->location)),
+				errhint("Specify FORMAT parquet, csv, json, text or binary."));
+	if (target->format <= COPY_FILE_BINARY)
+		add_option(target, "format", copy_target_format_name(target->format));
+	if (target->format == COPY_FILE_CSV && type.has_tabs && options_find(target->options, "delimiter") == NULL)
+		add_option(target, "delimiter", "\t");
+}
+
+static void
+choose_codec(CopyTarget *target, CopyFileType type)
+{
+	const char *name = take_option(target, "compression");
+	bool		is_parquet = target->format == COPY_FILE_PARQUET;
+
+	target->has_compression = name != NULL;
+	if (name == NULL)
+		target->codec = is_parquet && type.codec == CODEC_NONE ? CODEC_ZSTD : type.codec;
+	else if (pg_strcasecmp(name, "gzip") == 0)
+		target->codec = CODEC_GZIP;
+	else if (pg_strcasecmp(name, "zstd") == 0)
+		target->codec = CODEC_ZSTD;
+	else if (pg_strcasecmp(name, "snappy") == 0 && is_parquet)
+		target->codec = CODEC_SNAPPY;
+	else if (pg_strcasecmp(name, "none") != 0)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("COPY compression \"%s\" not recognized", name),
+				errhint("Valid values are none, gzip and zstd, and for Parquet also snappy."));
+}
+
+CopyTarget *
+copy_target_parse(const CopyStmt *statement)
+{
+	CopyFileType type = {COPY_FILE_TEXT};
+	CopyTarget *target;
+	const char *server;
+
+	if (!is_ours(statement) || !OidIsValid(get_extension_oid("lakefdw", true)))
+		return NULL;
+	if (statement->is_program)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("COPY with PROGRAM does not support Parquet, JSON, or the options \"server\" and \"compression\""));
+	target = palloc0(sizeof *target);
+	target->options = list_copy(statement->options);
+	if (statement->filename != NULL)
+	{
+		target->location = name_to_lake(statement->filename);
+		type = copy_target_file_type(target->location);
+	}
+	choose_format(target, type);
+	choose_codec(target, type);
+	server = take_option(target, "server");
+	if (target->location != NULL)
+		target->store = copy_target_server(target->location, server, &target->server);
+	else if (server != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("COPY option \"server\" cannot be used with STDIN or STDOUT"));
+	return target;
+}

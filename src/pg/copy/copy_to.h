@@ -1,0 +1,13 @@
+/*
+ * COPY TO with a URL, or with a format or codec that PostgreSQL lacks.
+ */
+#ifndef LAKE_COPY_TO_H
+#define LAKE_COPY_TO_H
+
+#include "pg/copy/copy_target.h"
+#include "pg/util/ddl_command.h"
+
+/* Runs the call's CopyStmt, with PostgreSQL's checks of tables, and sets the command tag. */
+extern void copy_to_run(const UtilityCall *call, const CopyTarget *target);
+
+#endif							/* LAKE_COPY_TO_H */
