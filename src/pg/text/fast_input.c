@@ -206,3 +206,15 @@ fast_input_install(FmgrInfo *function)
 			function->fn_addr = shortcuts[i].shortcut;
 	}
 }
+
+bool
+fast_input_is_iso(const char *text, Oid type)
+{
+	DateADT		date;
+	int64		value;
+
+	if (type == DATEOID)
+		return read_date(&text, &date) && *text == '\0';
+	return read_timestamp(&text, -1, &value) && (type == TIMESTAMPOID || read_offset(&text, &value)) &&
+		*text == '\0';
+}

@@ -1,0 +1,32 @@
+/*
+ * Choosing a type that holds some text values without changing them.
+ */
+#ifndef LAKE_INFERRED_TYPE_H
+#define LAKE_INFERRED_TYPE_H
+
+/* What is known about the values of a column.  Zero it to begin. */
+typedef struct TypeEvidence
+{
+	bool		has_values;
+	uint32		excluded;		/* a bit for each candidate type */
+	int			integer_digits; /* the maximum among the numbers */
+	int			scale;			/* likewise */
+	bool		scale_varies;
+} TypeEvidence;
+
+/* Adds a value that is not NULL.  A JSON string is never taken for a number or a boolean. */
+extern void inferred_type_add(TypeEvidence *evidence, const char *text, bool is_json_string);
+
+/* Returns the best type for the values, which is text if no other fits, and sets *typmod. */
+extern Oid	inferred_type_choose(const TypeEvidence *evidence, int32 *typmod);
+
+/*
+ * Could a column with this value have been given this type?  If so, the type's input function
+ * accepts the value and loses nothing.  Returns true for text and for types that are never chosen.
+ */
+extern bool inferred_type_fits(const char *text, Oid type, int32 typmod);
+
+/* Raises 22P02 unless text is NULL or inferred_type_fits(). */
+extern void inferred_type_check(const char *text, Oid type, int32 typmod);
+
+#endif							/* LAKE_INFERRED_TYPE_H */
