@@ -37,4 +37,8 @@ typedef struct TextLayout
 extern TextLayout *text_infer(ObjectStore *store, FileList files, int sample_size, bool is_json,
 							  List *options);
 
+/* Likewise for a table that has columns.  Their names, as C strings, help to recognize a header. */
+extern TextLayout *text_infer_declared(ObjectStore *store, FileList files, int sample_size,
+									   bool is_json, List *options, List *declared);
+
 #endif							/* LAKE_TEXT_INFERENCE_H */
