@@ -1,18 +1,14 @@
 /*
- * Dividing the file of a COPY FROM into chunks of whole lines, which processes claim in turn.
+ * Dividing a file of a COPY FROM into chunks of whole lines.
  *
  * A newline can be quoted or escaped, so only a scan from the start of the file tells where a line
- * ends.  The process that claims a chunk makes that scan, which is much faster than parsing.
+ * ends.  That scan is much faster than parsing.
  *
  * It must agree with the server's CopyReadLineText(), but only on ordinary input.  If the first
  * line of a chunk has anything else, such as an end-of-data marker, or does not fit, the chunk
  * extends to the end of the file.  The server's parser then decides what it means.
  */
 #include "postgres.h"
-
-#include <unistd.h>
-
-#include "pgstat.h"
 
 #include "pg/copy/copy_chunks.h"
 
@@ -24,29 +20,6 @@ typedef struct LineScan
 	uint64		lines;
 	EolType		line_end;
 } LineScan;
-
-void
-chunk_cursor_init(ChunkCursor *cursor, Size chunk_bytes)
-{
-	*cursor = (ChunkCursor) {.chunk_bytes = chunk_bytes, .line_end = EOL_UNKNOWN};
-	/* A tranche of our own would have to be registered in each process. */
-	LWLockInitialize(&cursor->lock, LWTRANCHE_SHARED_TUPLESTORE);
-}
-
-Size
-chunk_read(int file, void *buffer, Size size, int64 offset)
-{
-	ssize_t		length;
-
-	pgstat_report_wait_start(PG_WAIT_EXTENSION);
-	length = pread(file, buffer, size, offset);
-	pgstat_report_wait_end();
-	if (length < 0)
-		ereport(ERROR,
-				errcode_for_file_access(),
-				errmsg("could not read from COPY file: %m"));
-	return length;
-}
 
 /* Returns the position after a quoted part of a CSV field, or the end.  Counts its lines in *lines. */
 static const char *
@@ -98,33 +71,45 @@ skip_line(LineScan *scan, const char *at)
 	return NULL;
 }
 
-bool
-chunk_cursor_next(ChunkCursor *cursor, int file, const CopyFormatOptions *options, CopyChunk *chunk)
+static const char *
+skip_json_line(LineScan *scan, const char *at)
 {
-	char	   *buffer = palloc(cursor->chunk_bytes + 1);
-	LineScan	scan = {options, "\r\n\\"};
+	if ((at = memchr(at, '\n', scan->end - at)) == NULL)
+		return NULL;
+	scan->lines++;
+	return at + 1;
+}
 
-	if (options->csv_mode)
+bool
+chunk_cursor_next(ChunkCursor *cursor, CopyChunk *chunk)
+{
+	const CopyFormatOptions *options = cursor->options;
+	char	   *buffer = cursor->buffer;
+	Size		size = cursor->chunk_bytes;
+	LineScan	scan = {options, "\r\n\\", buffer + size, cursor->lines, cursor->line_end};
+	Size		length;
+
+	if (cursor->is_done)
+		return false;
+	if (options != NULL && options->csv_mode)
 	{
 		scan.special[2] = options->quote[0];
 		scan.special[3] = options->escape[0];
 	}
-	LWLockAcquire(&cursor->lock, LW_EXCLUSIVE);
-	*chunk = (CopyChunk) {cursor->offset, PG_INT64_MAX, cursor->lines, cursor->line_end};
-	if (chunk->from != PG_INT64_MAX)
+	memmove(buffer, scan.end - cursor->left, cursor->left);
+	length = cursor->left + copy_input_read(cursor->input, buffer + cursor->left, size - cursor->left);
+	buffer[length] = '\0';
+	*chunk = (CopyChunk) {llast(cursor->input->names), buffer, length, length == size, scan.lines, scan.line_end};
+	for (const char *at = buffer; length == size && at < scan.end;)
 	{
-		Size		length = chunk_read(file, buffer, cursor->chunk_bytes, chunk->from);
-
-		buffer[length] = '\0';
-		scan.end = buffer + length;
-		scan.line_end = cursor->line_end;
-		for (const char *at = buffer; at < scan.end && (at = skip_line(&scan, at)) != NULL;)
-			chunk->to = chunk->from + (at - buffer);
-		cursor->offset = chunk->to;
-		cursor->lines += scan.lines;
-		cursor->line_end = scan.line_end;
+		if ((at = options != NULL ? skip_line(&scan, at) : skip_json_line(&scan, at)) == NULL)
+			break;
+		chunk->length = at - buffer;
+		chunk->is_open_ended = false;
 	}
-	LWLockRelease(&cursor->lock);
-	pfree(buffer);
-	return chunk->from != PG_INT64_MAX;
+	cursor->left = length - chunk->length;
+	cursor->lines = scan.lines;
+	cursor->line_end = scan.line_end;
+	cursor->is_done = length < size || chunk->is_open_ended;
+	return true;
 }

@@ -1,9 +1,9 @@
 /*
  * COPY FROM a file into a lake table, with parallel workers.
  *
- * Each process claims chunks of the file and feeds them to the server's own parser.  We take a
- * command only if the user clearly has the privileges for it, and if nothing but parsing and
- * constraints stands between a line and the table.  The server runs, or rejects, all others.
+ * The leader reads the files, and queues chunks of lines in shared memory.  Workers load these, and
+ * so does the leader whenever the queue is full.  This requires that nothing but parsing and
+ * constraints stands between a line and the table.
  */
 #include "postgres.h"
 
@@ -19,6 +19,7 @@
 #include "mb/pg_wchar.h"
 #include "optimizer/cost.h"
 #include "postmaster/bgworker_internals.h"
+#include "storage/condition_variable.h"
 #include "storage/fd.h"
 #include "storage/latch.h"
 #include "utils/snapmgr.h"
@@ -30,8 +31,6 @@
 #include "pg/pending/spill.h"
 #include "pg/pending/statement.h"
 #include "pg/relation/replica.h"
-#include "pg/copy/copy_chunks.h"
-#include "pg/text/fast_input.h"
 #include "pg/copy/parallel_copy.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
@@ -42,130 +41,123 @@
 #define SHARE_FACTOR		2
 #define CHUNKS_PER_SHARE	16
 #define MIN_CHUNK_BYTES		256
-#define MAX_CHUNK_BYTES		(4 << 20)
+#define MAX_CHUNK_BYTES		(1 << 20)
+
+/* These keep the workers busy while the leader writes. */
+#define QUEUED_CHUNKS		16
 
 #define MAX_PROCESSES		(MAX_PARALLEL_WORKER_LIMIT + 1)
-#define NO_OFFSET			PG_UINT64_MAX
+#define NO_CHUNK			PG_UINT64_MAX
 #define ERROR_POLL_MS		5
 
+typedef struct QueuedChunk
+{
+	CopyChunk	chunk;			/* its pointers are not valid */
+	char		name[MAXPGPATH];
+} QueuedChunk;
+
+/* Chunks are numbered from 0, in the order of the input. */
 typedef struct SharedCopy
 {
-	ChunkCursor cursor;
-	pg_atomic_uint64 rows;		/* of all processes, for progress reports */
-	pg_atomic_uint64 offsets[MAX_PROCESSES];	/* of their current chunks */
-	struct stat status;			/* of the leader's file */
 	Oid			relid;
-	char		clauses[FLEXIBLE_ARRAY_MEMBER]; /* see copy_clauses() */
+	CopyFileFormat format;
+	Size		chunk_bytes;
+	int			capacity;		/* of the queue */
+	pg_atomic_uint64 rows;		/* of all processes, for progress reports */
+	pg_atomic_uint64 loading[MAX_PROCESSES];	/* their current chunks */
+	ConditionVariable changed;
+	LWLock		lock;			/* protects the next three fields */
+	uint64		queued;
+	uint64		claimed;
+	bool		is_complete;
+	QueuedChunk queue[QUEUED_CHUNKS];
+	char		data[FLEXIBLE_ARRAY_MEMBER];	/* theirs, then copy_clauses() */
 } SharedCopy;
 
 /* The state of one process */
 typedef struct CopyLoad
 {
-	Relation	rel;
+	CopyReader *reader;
 	EState	   *estate;
-	CopyFromState parser;
-	int			file;
-	CopyChunk	chunk;			/* "from" advances as it is read */
 	Inserter   *inserter;
+	SharedCopy *shared;
+	ResultRelInfo *result;
+	TupleTableSlot *row;
+	char	   *buffer;			/* for a claimed chunk */
+	uint64		rows;
 	bool		is_bad_line;	/* has the current line caused an error? */
 } CopyLoad;
-
-/* The server passes no argument to read_chunk(). */
-static CopyLoad *current_load = NULL;
 
 extern PGDLLEXPORT void lakefdw_copy_worker(dsm_segment *segment, shm_toc *toc);
 
 /* ---- loading chunks ---- */
 
-/* copy_data_source_cb */
-static int
-read_chunk(void *buffer, int min_bytes, int max_bytes)
-{
-	CopyChunk  *chunk = &current_load->chunk;
-	Size		length = chunk_read(current_load->file, buffer, Min(max_bytes, chunk->to - chunk->from), chunk->from);
-
-	chunk->from += length;
-	return length;
-}
-
-/* Returns the file name, the column names and the options, which include the encoding. */
+/* Returns the column names and the options, which include the encoding. */
 static List *
-copy_clauses(const CopyStmt *statement, int encoding)
+copy_clauses(const CopyReader *reader)
 {
+	int			encoding = reader->parser->file_encoding;
 	List	   *options = list_make1(makeDefElem("encoding", (Node *) makeString(pstrdup(pg_encoding_to_char(encoding))), -1));
 
-	foreach_node(DefElem, option, statement->options)
+	foreach_node(DefElem, option, reader->options)
 	{
 		if (strcmp(option->defname, "encoding") != 0)
 			options = lappend(options, option);
 	}
-	return list_make3(makeString(statement->filename), statement->attlist, options);
+	return list_make2(reader->columns, options);
 }
 
 /* An error context callback.  The leader does not call it for the errors of its workers. */
 static void
-describe_line(void *arg)
+classify_error(void *arg)
 {
 	CopyLoad   *load = arg;
 	int			category = ERRCODE_TO_CATEGORY(geterrcode());
 
 	load->is_bad_line = category == ERRCODE_DATA_EXCEPTION || category == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION;
-	CopyFromErrorCallback(load->parser);
 }
 
-/* Parses the lines of the current chunk, and returns the number of rows. */
-static uint64
-load_chunk(CopyLoad *load, ResultRelInfo *result, TupleTableSlot *row)
+static void
+load_chunk(CopyLoad *load, const CopyChunk *chunk)
 {
-	CopyFromState parser = load->parser;
-	ErrorContextCallback context = {error_context_stack, describe_line, load};
-	MemoryContext caller = CurrentMemoryContext;
+	ErrorContextCallback classify = {error_context_stack, classify_error, load};
+	ErrorContextCallback describe = {&classify, copy_reader_describe, load->reader};
+	TupleTableSlot *row = load->row;
 	uint64		rows;
 
-	parser->raw_reached_eof = parser->input_reached_eof = false;
-	parser->cur_lineno = load->chunk.lines;
-	parser->eol_type = load->chunk.line_end;
-	parser->bytes_processed = load->chunk.from;
-	error_context_stack = &context;
+	error_context_stack = &describe;
+	copy_reader_begin(load->reader, chunk);
 	for (rows = 0;; rows++)
 	{
-		bool		is_found;
-
 		load->is_bad_line = false;
 		CHECK_FOR_INTERRUPTS();
 		ResetPerTupleExprContext(load->estate);
-		MemoryContextSwitchTo(GetPerTupleMemoryContext(load->estate));
 		ExecClearTuple(row);
-		current_load = load;
-		is_found = NextCopyFrom(parser, GetPerTupleExprContext(load->estate), row->tts_values, row->tts_isnull);
-		MemoryContextSwitchTo(caller);
-		if (!is_found)
+		if (!copy_reader_next(load->reader, row->tts_values, row->tts_isnull))
 			break;
-		shared_insert_check(result, load->estate, ExecStoreVirtualTuple(row));
+		shared_insert_check(load->result, load->estate, ExecStoreVirtualTuple(row));
 		inserter_append(load->inserter, row);
 		pending_rows_added(load->inserter->table, 1);
 	}
-	error_context_stack = context.previous;
-	return rows;
+	error_context_stack = classify.previous;
+	load->rows += rows;
+	pgstat_progress_update_param(PROGRESS_COPY_TUPLES_PROCESSED, pg_atomic_add_fetch_u64(&load->shared->rows, rows));
 }
 
 /*
  * Like load_chunk(), but reports a bad line only when all earlier chunks have been loaded.  After a
  * stray quote, valid lines look bad too.  If an earlier chunk fails, its error interrupts the wait.
  */
-static uint64
-load_chunk_in_order(CopyLoad *load, SharedCopy *shared, ResultRelInfo *result, TupleTableSlot *row)
+static void
+load_chunk_in_order(CopyLoad *load, const CopyChunk *chunk, uint64 number)
 {
 	MemoryContext context = CurrentMemoryContext;
-	uint64		offset = load->chunk.from;
-	volatile uint64 rows = 0;
 
-	pg_atomic_write_u64(&shared->offsets[ParallelWorkerNumber + 1], offset);
-	if (offset == 0)
+	if (number == 0)
 		injection_point("copy-first-chunk");
 	PG_TRY();
 	{
-		rows = load_chunk(load, result, row);
+		load_chunk(load, chunk);
 	}
 	PG_CATCH();
 	{
@@ -178,7 +170,7 @@ load_chunk_in_order(CopyLoad *load, SharedCopy *shared, ResultRelInfo *result, T
 		FlushErrorState();
 		for (int i = 0; i < MAX_PROCESSES; i++)
 		{
-			while (pg_atomic_read_u64(&shared->offsets[i]) < offset)
+			while (pg_atomic_read_u64(&load->shared->loading[i]) < number)
 			{
 				CHECK_FOR_INTERRUPTS();
 				(void) WaitLatch(NULL, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ERROR_POLL_MS, PG_WAIT_EXTENSION);
@@ -187,77 +179,125 @@ load_chunk_in_order(CopyLoad *load, SharedCopy *shared, ResultRelInfo *result, T
 		ReThrowError(error);
 	}
 	PG_END_TRY();
-	return rows;
+}
+
+/* Loads the oldest chunk in the queue, or returns false.  A worker waits for one. */
+static bool
+load_queued_chunk(CopyLoad *load)
+{
+	SharedCopy *shared = load->shared;
+	pg_atomic_uint64 *loading = &shared->loading[ParallelWorkerNumber + 1];
+	uint64		number = NO_CHUNK;
+	QueuedChunk entry;
+
+	LWLockAcquire(&shared->lock, LW_EXCLUSIVE);
+	while (shared->claimed == shared->queued && !shared->is_complete && IsParallelWorker())
+	{
+		LWLockRelease(&shared->lock);
+		ConditionVariableSleep(&shared->changed, PG_WAIT_EXTENSION);
+		LWLockAcquire(&shared->lock, LW_EXCLUSIVE);
+	}
+	if (shared->claimed < shared->queued)
+	{
+		number = shared->claimed++;
+		pg_atomic_write_u64(loading, number);
+		entry = shared->queue[number % shared->capacity];
+		memcpy(load->buffer, shared->data + number % shared->capacity * shared->chunk_bytes, entry.chunk.length);
+	}
+	LWLockRelease(&shared->lock);
+	ConditionVariableCancelSleep();
+	if (number == NO_CHUNK)
+		return false;
+	entry.chunk.name = entry.name;
+	entry.chunk.data = load->buffer;
+	load_chunk_in_order(load, &entry.chunk, number);
+	pg_atomic_write_u64(loading, NO_CHUNK);
+	return true;
+}
+
+/* Fills the next entry, which is free, and then sees to it that another one is. */
+static void
+queue_chunk(CopyLoad *load, const CopyChunk *chunk)
+{
+	SharedCopy *shared = load->shared;
+	int			index = shared->queued % shared->capacity;
+	bool		is_full;
+
+	shared->queue[index].chunk = *chunk;
+	strlcpy(shared->queue[index].name, chunk->name, pg_mbcliplen(chunk->name, strlen(chunk->name), MAXPGPATH - 1) + 1);
+	memcpy(shared->data + index * shared->chunk_bytes, chunk->data, chunk->length);
+	LWLockAcquire(&shared->lock, LW_EXCLUSIVE);
+	is_full = ++shared->queued - shared->claimed == shared->capacity;
+	LWLockRelease(&shared->lock);
+	ConditionVariableBroadcast(&shared->changed);
+	if (is_full)
+		(void) load_queued_chunk(load);
+}
+
+static void
+queue_files(CopyLoad *load)
+{
+	CopyReader *reader = load->reader;
+	SharedCopy *shared = load->shared;
+	char	   *buffer = palloc(shared->chunk_bytes + 1);
+
+	while (copy_input_next_file(reader->input))
+	{
+		ChunkCursor cursor = {reader->input, reader->json != NULL ? NULL : &reader->parser->opts, shared->chunk_bytes, buffer};
+		CopyChunk	chunk = {0};
+
+		while (chunk_cursor_next(&cursor, &chunk) && !chunk.is_open_ended)
+		{
+			CHECK_FOR_INTERRUPTS();
+			queue_chunk(load, &chunk);
+			pgstat_progress_update_param(PROGRESS_COPY_BYTES_PROCESSED, reader->input->position);
+			pgstat_progress_update_param(PROGRESS_COPY_TUPLES_PROCESSED, pg_atomic_read_u64(&shared->rows));
+		}
+		if (!chunk.is_open_ended)
+			continue;
+		while (load_queued_chunk(load))
+			continue;
+		load_chunk_in_order(load, &chunk, shared->queued);
+	}
+	LWLockAcquire(&shared->lock, LW_EXCLUSIVE);
+	shared->is_complete = true;
+	LWLockRelease(&shared->lock);
+	ConditionVariableBroadcast(&shared->changed);
 }
 
 /* Loads chunks until none is left. */
 static void
-load_share(CopyLoad *load, SharedCopy *shared, SharedWrite *write)
+load_share(CopyLoad *load, const ParallelWrite *write)
 {
-	TupleTableSlot *row = MakeSingleTupleTableSlot(RelationGetDescr(load->rel), &TTSOpsVirtual);
-	ResultRelInfo *result = makeNode(ResultRelInfo);
-	uint64		total = 0;
+	Relation	rel = load->reader->parser->rel;
 
-	InitResultRelInfo(result, load->rel, 0, NULL, 0);
-	foreach_int(attnum, load->parser->attnumlist)
-		fast_input_install(&load->parser->in_functions[attnum - 1]);
-	/* A chunk must not look finished between its claim and its start. */
-	pg_atomic_write_u64(&shared->offsets[ParallelWorkerNumber + 1], 0);
-	while (chunk_cursor_next(&shared->cursor, load->file, &load->parser->opts, &load->chunk))
-	{
-		uint64		rows = load_chunk_in_order(load, shared, result, row);
-
-		total += rows;
-		pgstat_progress_update_param(PROGRESS_COPY_TUPLES_PROCESSED, pg_atomic_add_fetch_u64(&shared->rows, rows));
-	}
-	pg_atomic_write_u64(&shared->offsets[ParallelWorkerNumber + 1], NO_OFFSET);
-	ExecDropSingleTupleTableSlot(row);
-	shared_insert_finish(write, load->inserter, total);
+	load->shared = write->state;
+	load->buffer = palloc(load->shared->chunk_bytes);
+	load->row = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
+	load->result = makeNode(ResultRelInfo);
+	InitResultRelInfo(load->result, rel, 0, NULL, 0);
+	if (!IsParallelWorker())
+		queue_files(load);
+	while (load_queued_chunk(load))
+		continue;
+	ExecDropSingleTupleTableSlot(load->row);
+	shared_insert_finish(write->shared, load->inserter, load->rows);
 }
 
-/* Returns a descriptor, or -1 with errno set. */
-static int
-open_file(const char *path, struct stat *status)
-{
-	int			file = OpenTransientFile(path, O_RDONLY | PG_BINARY);
-
-	if (file >= 0 && fstat(file, status) < 0)
-		ereport(ERROR,
-				errcode_for_file_access(),
-				errmsg("could not stat file \"%s\": %m", path));
-	return file;
-}
-
-static void
-end_load(CopyLoad *load)
-{
-	if (load->parser != NULL)
-		EndCopyFrom(load->parser);
-	if (load->file >= 0)
-		CloseTransientFile(load->file);
-	FreeExecutorState(load->estate);
-	table_close(load->rel, NoLock);
-}
-
-/* The main function of a worker.  It leaves the file to the others if it has been moved or replaced. */
 void
 lakefdw_copy_worker(dsm_segment *segment, shm_toc *toc)
 {
 	ParallelWrite write = parallel_write_find(toc);
 	SharedCopy *shared = write.state;
-	List	   *clauses = stringToNode(shared->clauses);
-	CopyLoad	load = {table_open(shared->relid, RowExclusiveLock), CreateExecutorState()};
-	struct stat status;
+	List	   *clauses = stringToNode(shared->data + shared->capacity * shared->chunk_bytes);
+	Relation	rel = table_open(shared->relid, RowExclusiveLock);
+	CopyLoad	load = {copy_reader_create(NULL, rel, shared->format, linitial(clauses), lsecond(clauses)), CreateExecutorState()};
 
-	load.file = open_file(strVal(linitial(clauses)), &status);
-	load.parser = BeginCopyFrom(NULL, load.rel, NULL, NULL, false, read_chunk, lsecond(clauses), lthird(clauses));
 	pgstat_progress_end_command();
-	if (load.file >= 0 && status.st_dev == shared->status.st_dev && status.st_ino == shared->status.st_ino)
-	{
-		load.inserter = shared_insert_attach(write.shared);
-		load_share(&load, shared, write.shared);
-	}
-	end_load(&load);
+	load.inserter = shared_insert_attach(write.shared);
+	load_share(&load, &write);
+	FreeExecutorState(load.estate);
+	table_close(rel, NoLock);
 }
 
 /* ---- the leader ---- */
@@ -269,25 +309,30 @@ share_bytes(void)
 }
 
 static uint64
-load_in_parallel(CopyLoad *load, const CopyStmt *statement, const struct stat *status, int workers)
+load_in_parallel(CopyLoad *load)
 {
-	const char *clauses = nodeToString(copy_clauses(statement, load->parser->file_encoding));
+	const CopyReader *reader = load->reader;
+	const char *clauses = nodeToString(copy_clauses(reader));
+	int			workers = Min(reader->input->expanded_bytes / share_bytes() - 1, max_parallel_workers_per_gather);
+	int			capacity = workers > 0 ? QUEUED_CHUNKS : 1;
+	Size		chunk_bytes = Min(Max(share_bytes() / CHUNKS_PER_SHARE, MIN_CHUNK_BYTES), MAX_CHUNK_BYTES);
 	ParallelWrite write = parallel_write_begin("lakefdw_copy_worker", workers,
-											   offsetof(SharedCopy, clauses) + strlen(clauses) + 1,
+											   sizeof(SharedCopy) + capacity * chunk_bytes + strlen(clauses) + 1,
 											   load->inserter->table, load->inserter->relation);
 	SharedCopy *shared = write.state;
 	uint64		rows;
 
-	chunk_cursor_init(&shared->cursor, Min(Max(share_bytes() / CHUNKS_PER_SHARE, MIN_CHUNK_BYTES), MAX_CHUNK_BYTES));
+	*shared = (SharedCopy) {RelationGetRelid(reader->parser->rel), reader->format, chunk_bytes, capacity};
 	pg_atomic_init_u64(&shared->rows, 0);
 	for (int i = 0; i < MAX_PROCESSES; i++)
-		pg_atomic_init_u64(&shared->offsets[i], NO_OFFSET);
-	shared->status = *status;
-	shared->relid = RelationGetRelid(load->rel);
-	strcpy(shared->clauses, clauses);
+		pg_atomic_init_u64(&shared->loading[i], NO_CHUNK);
+	ConditionVariableInit(&shared->changed);
+	/* A tranche of our own would have to be registered in each process. */
+	LWLockInitialize(&shared->lock, LWTRANCHE_SHARED_TUPLESTORE);
+	strcpy(shared->data + capacity * chunk_bytes, clauses);
 	parallel_write_launch(&write);
 	ereport(DEBUG1, errmsg_internal("COPY uses %d parallel workers", write.context->nworkers_launched));
-	load_share(load, shared, write.shared);
+	load_share(load, &write);
 	WaitForParallelWorkersToFinish(write.context);
 	(void) shared_insert_collect(write.shared, load->inserter);
 	rows = pg_atomic_read_u64(&shared->rows);
@@ -297,37 +342,38 @@ load_in_parallel(CopyLoad *load, const CopyStmt *statement, const struct stat *s
 
 /* Does what the server's CopyFrom() and our callbacks would. */
 static uint64
-insert_rows(CopyLoad *load, const CopyStmt *statement, const struct stat *status, int workers)
+insert_rows(CopyReader *reader)
 {
+	CopyLoad   *load = &(CopyLoad) {reader, CreateExecutorState()};
 	MemoryContext caller = MemoryContextSwitchTo(load->estate->es_query_cxt);
 	KeyCheck   *keys;
 	uint64		rows;
 
-	load->inserter = inserter_get(RelationGetRelid(load->rel), GetUserId(), GetActiveSnapshot());
+	load->inserter = inserter_get(RelationGetRelid(reader->parser->rel), GetUserId(), GetActiveSnapshot());
 	pending_hold_writer(load->inserter->table, PENDING_INSERT);
 	load->inserter->refcount++;
 	statement_register(load->estate);
 	keys = key_check_begin(load->inserter->relation, load->inserter->table);
-	pgstat_progress_update_param(PROGRESS_COPY_TYPE, PROGRESS_COPY_TYPE_FILE);
-	pgstat_progress_update_param(PROGRESS_COPY_BYTES_TOTAL, status->st_size);
-	rows = load_in_parallel(load, statement, status, workers);
+	rows = load_in_parallel(load);
 	pending_end_sort(load->inserter->table);
 	if (keys != NULL)
 		key_check_finish(keys);
 	load->inserter->refcount--;
 	MemoryContextSwitchTo(caller);
+	FreeExecutorState(load->estate);
 	return rows;
 }
 
 /* Other options, such as ON_ERROR, may need the server's CopyFrom(), which we bypass. */
 static bool
-has_plain_options(const CopyStmt *statement)
+has_plain_options(List *options)
 {
 	static const char *const plain[] = {
-		"delimiter", "encoding", "escape", "force_not_null", "force_null", "format", "freeze", "header", "null", "quote"
+		"delimiter", "encoding", "escape", "force_not_null", "force_null", "format", "freeze", "header", "null", "quote",
+		COPY_INFERRED_OPTION
 	};
 
-	foreach_node(DefElem, option, statement->options)
+	foreach_node(DefElem, option, options)
 	{
 		bool		is_plain = false;
 
@@ -336,21 +382,22 @@ has_plain_options(const CopyStmt *statement)
 		if (!is_plain || (strcmp(option->defname, "format") == 0 && strcmp(defGetString(option), "binary") == 0))
 			return false;
 	}
-	return statement->whereClause == NULL;
+	return true;
 }
 
 static bool
-is_eligible(Relation rel, const CopyStmt *statement)
+is_eligible(Relation rel, List *columns, List *options)
 {
 	Oid			relid = RelationGetRelid(rel);
 	List	   *listed;
 	List	   *defaults = NIL;
 
-	if (!is_lake_foreign_table(relid) || replica_table.is_replica(relid) ||
+	if (!IsUnderPostmaster || !has_plain_options(options) ||
+		!is_lake_foreign_table(relid) || replica_table.is_replica(relid) ||
 		pg_class_aclcheck(relid, GetUserId(), ACL_INSERT) != ACLCHECK_OK ||
 		lakeIsForeignRelUpdatable(rel) == 0 || !shared_insert_is_possible(rel))
 		return false;
-	listed = CopyGetAttnums(rel->rd_att, rel, statement->attlist);
+	listed = CopyGetAttnums(rel->rd_att, rel, columns);
 	for (int i = 0; i < rel->rd_att->natts; i++)
 	{
 		if (!TupleDescAttr(rel->rd_att, i)->attisdropped && !list_member_int(listed, i + 1))
@@ -369,47 +416,50 @@ can_divide(CopyFromState parser)
 		(options->quote == NULL || !IS_HIGHBIT_SET(options->quote[0] | options->escape[0]));
 }
 
-/*
- * Returns the number of workers that the file is worth, or -1 to leave it to the server.  Only the
- * server lets other extensions audit or refuse the command.
- */
-static int
-count_workers(const CopyStmt *statement)
+bool
+parallel_copy_load(CopyReader *reader, uint64 *rows)
 {
-	struct stat status;
-
-	if (!statement->is_from || statement->is_program || statement->filename == NULL || XactReadOnly ||
-		!IsUnderPostmaster || IsInParallelMode() || !has_plain_options(statement) ||
-		ExecutorCheckPerms_hook != NULL || !has_privs_of_role(GetUserId(), ROLE_PG_READ_SERVER_FILES) ||
-		stat(statement->filename, &status) < 0 || !S_ISREG(status.st_mode) || status.st_size < share_bytes())
-		return -1;
-	return Min(status.st_size / share_bytes() - 1, max_parallel_workers_per_gather);
+	if (reader->format == COPY_FILE_PARQUET || reader->input->expanded_bytes < share_bytes() ||
+		!can_divide(reader->parser) || !is_eligible(reader->parser->rel, reader->columns, reader->options))
+		return false;
+	*rows = insert_rows(reader);
+	return true;
 }
 
+/*
+ * Takes a command only if the user clearly has the privileges for it.  Only the server lets other
+ * extensions audit or refuse it.
+ */
 bool
 parallel_copy_run(const UtilityCall *call)
 {
 	const CopyStmt *statement = castNode(CopyStmt, call->statement->utilityStmt);
-	int			workers = count_workers(statement);
 	ParseState *pstate = make_parsestate(NULL);
-	CopyLoad	load = {0};
+	bool		is_loaded = false;
 	struct stat status;
+	Relation	rel;
+	int			file;
 	uint64		rows = 0;
 
-	if (workers < 0)
+	if (!statement->is_from || statement->is_program || statement->filename == NULL || XactReadOnly ||
+		IsInParallelMode() || statement->whereClause != NULL ||
+		ExecutorCheckPerms_hook != NULL || !has_privs_of_role(GetUserId(), ROLE_PG_READ_SERVER_FILES) ||
+		stat(statement->filename, &status) < 0 || !S_ISREG(status.st_mode) || status.st_size < share_bytes())
 		return false;
-	load.rel = table_openrv(statement->relation, RowExclusiveLock);
+	rel = table_openrv(statement->relation, RowExclusiveLock);
 	pstate->p_sourcetext = call->source;
-	load.estate = CreateExecutorState();
-	if (is_eligible(load.rel, statement))
-		load.parser = BeginCopyFrom(pstate, load.rel, NULL, NULL, false, read_chunk, statement->attlist, statement->options);
-	load.file = load.parser != NULL && can_divide(load.parser) ? open_file(statement->filename, &status) : -1;
-	if (load.file >= 0)
-		rows = insert_rows(&load, statement, &status, workers);
-	end_load(&load);
-	if (load.file < 0)
-		return false;
-	if (call->completion != NULL)
+	if (is_eligible(rel, statement->attlist, statement->options) &&
+		(file = OpenTransientFile(statement->filename, O_RDONLY | PG_BINARY)) >= 0)
+	{
+		CopyReader *reader = copy_reader_create(pstate, rel, COPY_FILE_UNKNOWN, statement->attlist, statement->options);
+
+		reader->input = copy_input_of_file(file, status.st_size);
+		is_loaded = parallel_copy_load(reader, &rows);
+		EndCopyFrom(reader->parser);
+		CloseTransientFile(file);
+	}
+	table_close(rel, NoLock);
+	if (is_loaded && call->completion != NULL)
 		SetQueryCompletion(call->completion, CMDTAG_COPY, rows);
-	return true;
+	return is_loaded;
 }

@@ -1,0 +1,141 @@
+/*
+ * Converting the rows of Parquet files for COPY FROM.
+ *
+ * A value is converted exactly if a foreign table could read it as the column's type.  Otherwise its
+ * text goes to the column's input function.  This happens row by row, so that an error names its row.
+ */
+#include "postgres.h"
+
+#include "data/read/task_reader.h"
+#include "dataset/dataset.h"
+#include "pg/config/guc.h"
+#include "pg/copy/copy_parquet.h"
+#include "pg/datum/to_datum.h"
+#include "pg/datum/typemap.h"
+#include "pg/util/compat_copy.h"
+#include "pg/util/runtime_pg.h"
+
+typedef struct CopiedColumn
+{
+	Form_pg_attribute attribute;
+	ColumnConverter *converter; /* NULL if the field has only nulls */
+	FmgrInfo	output;			/* zeros unless the value is passed as text */
+	const LakeVector *vector;
+} CopiedColumn;
+
+struct CopyParquet
+{
+	CopyFromState parser;
+	CopyInput  *input;
+	CopiedColumn *columns;
+	TaskReader *reader;
+	LakeBatch	batch;
+	uint32		row;			/* the next one in the batch's selection */
+};
+
+static void
+choose_conversion(CopiedColumn *column, const LakeField *field, bool is_exact)
+{
+	const char *declaration = typemap_declaration(lake_current_arena(), field->type);
+	Oid			type = column->attribute->atttypid;
+	int32		typmod = column->attribute->atttypmod;
+	Oid			output;
+	bool		is_varlena;
+
+	if (field->type->kind == LAKE_UNKNOWN)
+		return;
+
+	/* Unannotated strings would turn into hexadecimal digits. */
+	if (!is_exact && declaration != NULL && !typemap_is_readable(field->type, type, typmod) &&
+		strncmp(declaration, "bytea", 5) != 0)
+	{
+		parseTypeString(declaration, &type, &typmod, 0);
+		getTypeOutputInfo(type, &output, &is_varlena);
+		fmgr_info(output, &column->output);
+	}
+	column->converter = column_converter_create(CurrentMemoryContext, field->type, type, typmod,
+												NameStr(column->attribute->attname));
+
+	/* Unlike column_converter_validate(), check domains as the current user. */
+	foreach_ptr(ColumnConverter, part, column->converter->domain_parts)
+		part->validated_types = list_make1_oid(TEXTOID);
+}
+
+CopyParquet *
+copy_parquet_create(CopyFromState parser, CopyInput *input, const char **names, bool is_exact)
+{
+	const LakeSchema *schema = &input->dataset->schema;
+	LakeType	row = {.kind = LAKE_STRUCT, .field_count = schema->field_count, .fields = schema->fields};
+	int			count = list_length(parser->attnumlist);
+	const LakeField **fields = palloc_array(const LakeField *, count);
+	CopyParquet *rows = palloc(sizeof *rows);
+	TaskReaderOptions options = {
+		.store = input->store, .schema = schema, .column_count = count, .columns = fields,
+		.name_mapping = input->dataset->table.name_mapping, .truncate_nanoseconds = lake_truncate_nanoseconds
+	};
+
+	if (is_exact && count < schema->field_count)
+		ereport(ERROR,
+				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+				errmsg("the files have %d columns, but only %d were inferred", schema->field_count, count),
+				errhint("Declare the columns of the table."));
+	*rows = (CopyParquet) {parser, input, palloc0_array(CopiedColumn, count)};
+	for (int i = 0; i < count; i++)
+	{
+		int			index = struct_field_index(&row, names[i]);
+
+		if (index < 0)
+			ereport(ERROR,
+					errcode(ERRCODE_UNDEFINED_COLUMN),
+					errmsg("column \"%s\" does not exist in the Parquet data", names[i]),
+					errhint("List the columns to load after the name of the table."));
+		fields[i] = &schema->fields[index];
+		rows->columns[i].attribute = TupleDescAttr(parser->rel->rd_att, list_nth_int(parser->attnumlist, i) - 1);
+		choose_conversion(&rows->columns[i], fields[i], is_exact);
+	}
+	rows->reader = task_reader_create(lake_current_arena(), &options);
+	return rows;
+}
+
+void
+copy_parquet_begin(CopyParquet *rows)
+{
+	task_reader_begin(rows->reader, &rows->input->dataset->tasks[list_length(rows->input->names) - 1]);
+}
+
+bool
+copy_parquet_next(CopyParquet *rows, Datum *values, bool *nulls)
+{
+	CopyFromState parser = rows->parser;
+
+	parser->cur_lineno++;
+	if (rows->row == rows->batch.selected_count)
+	{
+		rows->row = rows->batch.selected_count = 0;
+		if (!task_reader_next(rows->reader, &rows->batch))
+		{
+			rows->input->position = rows->input->file_end;
+			return false;
+		}
+	}
+	for (int i = 0; i < list_length(parser->attnumlist); i++)
+	{
+		CopiedColumn *column = &rows->columns[i];
+		int			index = column->attribute->attnum - 1;
+
+		parser->cur_attname = NameStr(column->attribute->attname);
+		if (column->converter != NULL)
+		{
+			if (rows->row == 0)
+				column->vector = task_reader_column(rows->reader, i);
+			converter_convert(column->converter, column->vector, &rows->batch.selection[rows->row], 1, SIZE_MAX,
+							  CurrentMemoryContext, &values[index], &nulls[index]);
+			if (!OidIsValid(column->output.fn_oid))
+				continue;
+		}
+		parser->cur_attval = nulls[index] ? NULL : OutputFunctionCall(&column->output, values[index]);
+		(void) compat_copy_input(parser, index, column->attribute->atttypmod, &values[index]);
+	}
+	rows->row++;
+	return true;
+}

@@ -1,0 +1,280 @@
+/*
+ * Turning the input of a COPY FROM into rows of its table, in any format.
+ *
+ * The server's parser reads its own formats, and is restarted for each file or chunk.  For JSON and
+ * Parquet, it only lends its buffers, input functions and defaults.
+ */
+#include "postgres.h"
+
+#include "commands/progress.h"
+#include "mb/pg_wchar.h"
+
+#include "pg/copy/copy_parquet.h"
+#include "pg/copy/copy_reader.h"
+#include "pg/text/fast_input.h"
+#include "pg/text/inferred_type.h"
+#include "pg/text/json_fields.h"
+#include "pg/util/compat_copy.h"
+#include "pg/util/runtime_pg.h"
+
+/* A long row is held as a line, as fields, as values and as a tuple. */
+#define COPIES_OF_ROW	4
+
+/* copy_data_source_cb.  It has no argument, and a static variable would break when COPYs nest. */
+static int
+read_bytes(void *buffer, int min_bytes, int max_bytes)
+{
+	CopyReader *reader = error_context_stack->arg;
+	CopyChunk  *chunk = &reader->chunk;
+	Size		length;
+
+	Assert(error_context_stack->callback == copy_reader_describe);
+	CHECK_FOR_INTERRUPTS();
+	if ((length = Min(max_bytes, chunk->length)) > 0)
+	{
+		memcpy(buffer, chunk->data, length);
+		chunk->data += length;
+		chunk->length -= length;
+	}
+	else if (chunk->is_open_ended)
+		length = copy_input_read(reader->input, buffer, max_bytes);
+	if (reader->may_have_bom && length >= 3 && memcmp(buffer, "\xEF\xBB\xBF", 3) == 0)
+		memmove(buffer, (char *) buffer + 3, length -= 3);
+	reader->may_have_bom = false;
+	if (reader->input == NULL)
+		return length;
+	if (reader->input->target != NULL)
+		lake_arena_expect(reader->input->arena, reader->row_bytes * COPIES_OF_ROW);
+	reader->row_bytes += length;
+
+	/* The server adds the length, and reports the sum. */
+	reader->parser->bytes_processed = reader->input->position - length;
+	pgstat_progress_update_param(PROGRESS_COPY_BYTES_PROCESSED, reader->input->position);
+	return length;
+}
+
+/* Wraps the input function in fn_extra.  A scalar's I/O parameter is its type. */
+static Datum
+exact_input(PG_FUNCTION_ARGS)
+{
+	inferred_type_check(PG_GETARG_CSTRING(0), PG_GETARG_OID(1), PG_GETARG_INT32(2));
+	fcinfo->flinfo = fcinfo->flinfo->fn_extra;
+	return FunctionCallInvoke(fcinfo);
+}
+
+static void
+prepare_columns(CopyReader *reader, List *keys)
+{
+	CopyFromState parser = reader->parser;
+	int			count = list_length(parser->attnumlist);
+	Oid		   *types = palloc_array(Oid, count);
+
+	reader->keys = palloc_array(const char *, count);
+	for (int i = 0; i < count; i++)
+	{
+		Form_pg_attribute attribute = TupleDescAttr(parser->rel->rd_att, list_nth_int(parser->attnumlist, i) - 1);
+		FmgrInfo   *function = &parser->in_functions[attribute->attnum - 1];
+
+		reader->keys[i] = i < list_length(keys) ? strVal(list_nth(keys, i)) : NameStr(attribute->attname);
+		types[i] = attribute->atttypid;
+		fast_input_install(function);
+		if (reader->is_inferred && !parser->opts.binary && parser->typioparams[attribute->attnum - 1] == types[i])
+		{
+			function->fn_extra = memcpy(palloc(sizeof *function), function, sizeof *function);
+			function->fn_addr = exact_input;
+		}
+	}
+	if (reader->format == COPY_FILE_JSON)
+		reader->json = json_fields_create(count, reader->keys, types, reader->is_inferred);
+}
+
+bool
+copy_reader_is_insert_option(const DefElem *option)
+{
+	return strcmp(option->defname, "freeze") == 0 || strcmp(option->defname, "on_error") == 0 ||
+		strcmp(option->defname, "log_verbosity") == 0 || strcmp(option->defname, "reject_limit") == 0;
+}
+
+static bool
+format_has_option(CopyFileFormat format, const DefElem *option)
+{
+	if (format == COPY_FILE_JSON)
+		return copy_reader_is_insert_option(option) || strcmp(option->defname, "encoding") == 0;
+	return format != COPY_FILE_PARQUET || strcmp(option->defname, "freeze") == 0;
+}
+
+CopyReader *
+copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List *columns, List *options)
+{
+	/* The server reads a header at once, before any file is open. */
+	static const char binary_header[19] = "PGCOPY\n\377\r\n";
+	CopyReader *reader = palloc(sizeof *reader);
+	ErrorContextCallback context = {error_context_stack, copy_reader_describe, reader};
+	List	   *parser_options = NIL;
+	List	   *keys = NIL;
+
+	*reader = (CopyReader) {format, columns, options, .chunk = {.data = binary_header, .length = sizeof binary_header}};
+	foreach_node(DefElem, option, options)
+	{
+		if (strcmp(option->defname, COPY_INFERRED_OPTION) == 0 && (option->arg == NULL || IsA(option->arg, List)))
+		{
+			reader->is_inferred = true;
+			keys = (List *) option->arg;
+		}
+		else if (format_has_option(format, option))
+			parser_options = lappend(parser_options, option);
+		else
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("COPY option \"%s\" cannot be used with format %s", option->defname,
+						   copy_target_format_name(format)));
+	}
+	error_context_stack = &context;
+	reader->parser = BeginCopyFrom(pstate, rel, NULL, NULL, false, read_bytes, columns, parser_options);
+	error_context_stack = context.previous;
+	if (format == COPY_FILE_JSON && reader->parser->opts.file_encoding < 0)
+		reader->parser->file_encoding = PG_UTF8;
+
+	/* This keeps the error context from quoting a value. */
+	reader->parser->opts.binary |= format == COPY_FILE_PARQUET;
+	reader->econtext = CreateStandaloneExprContext();
+	prepare_columns(reader, keys);
+	return reader;
+}
+
+void
+copy_reader_describe(void *arg)
+{
+	const CopyReader *reader = arg;
+	CopyFromState parser = reader->parser;
+
+	if (reader->chunk.name == NULL)
+		return;
+	CopyFromErrorCallback(parser);
+	if (reader->chunk.name[0] == '\0')
+		return;
+	errcontext("file \"%s\"", reader->chunk.name);
+	if (reader->format <= COPY_FILE_CSV && parser->cur_lineno == 1 && parser->cur_attval != NULL &&
+		isalpha((unsigned char) parser->cur_attval[0]) && ERRCODE_TO_CATEGORY(geterrcode()) == ERRCODE_DATA_EXCEPTION)
+		errhint("If the first line contains the names of the columns, specify HEADER.");
+}
+
+void
+copy_reader_begin(CopyReader *reader, const CopyChunk *chunk)
+{
+	CopyFromState parser = reader->parser;
+	MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(reader));
+
+	if (reader->format == COPY_FILE_PARQUET && reader->parquet == NULL)
+		reader->parquet = copy_parquet_create(parser, reader->input, reader->keys, reader->is_inferred);
+	reader->chunk = *chunk;
+	reader->may_have_bom = chunk->lines == 0 && reader->format != COPY_FILE_UNKNOWN;
+	parser->raw_reached_eof = parser->input_reached_eof = parser->input_reached_error = parser->line_buf_valid = false;
+	parser->raw_buf_index = parser->raw_buf_len = parser->input_buf_index = parser->input_buf_len = 0;
+	parser->cur_lineno = chunk->lines;
+	parser->eol_type = chunk->line_end;
+	if (reader->format == COPY_FILE_PARQUET)
+		copy_parquet_begin(reader->parquet);
+	else if (reader->format == COPY_FILE_BINARY)
+		ReceiveCopyBinaryHeader(parser);
+	MemoryContextSwitchTo(caller);
+}
+
+/* Fills line_buf, in the database encoding, or returns false. */
+static bool
+read_json_line(CopyFromState parser)
+{
+	StringInfo	line = &parser->line_buf;
+	const char *end = NULL;
+	const char *text;
+
+	parser->cur_lineno++;
+	parser->line_buf_valid = false;
+	resetStringInfo(line);
+	while (end == NULL)
+	{
+		if (RAW_BUF_BYTES(parser) == 0)
+		{
+			parser->raw_buf_index = 0;
+			if ((parser->raw_buf_len = read_bytes(parser->raw_buf, 1, RAW_BUF_SIZE)) == 0)
+				break;
+		}
+		text = parser->raw_buf + parser->raw_buf_index;
+		end = memchr(text, '\n', RAW_BUF_BYTES(parser));
+		appendBinaryStringInfo(line, text, end != NULL ? end - text : RAW_BUF_BYTES(parser));
+		parser->raw_buf_index = end != NULL ? end + 1 - parser->raw_buf : parser->raw_buf_len;
+	}
+	if ((text = pg_any_to_server(line->data, line->len, parser->file_encoding)) != line->data)
+	{
+		resetStringInfo(line);
+		appendStringInfoString(line, text);
+	}
+	parser->line_buf_valid = true;
+	return end != NULL || line->len > 0;
+}
+
+/* Sets raw_fields from the next line that is not blank, or returns false. */
+static bool
+read_json_fields(CopyReader *reader)
+{
+	StringInfo	line = &reader->parser->line_buf;
+
+	while (read_json_line(reader->parser))
+	{
+		/* Before version 18, psql sends the line that ends inline data. */
+		bool		is_marker = reader->chunk.name[0] == '\0' &&
+			(strcmp(line->data, "\\.") == 0 || strcmp(line->data, "\\.\r") == 0);
+
+		if (!is_marker && json_fields_parse(reader->json, line->data, line->len, reader->parser->raw_fields))
+			return true;
+	}
+	return false;
+}
+
+/* NextCopyFrom() for JSON and Parquet */
+static bool
+read_named_fields(CopyReader *reader, Datum *values, bool *nulls)
+{
+	CopyFromState parser = reader->parser;
+	TupleDesc	desc = RelationGetDescr(parser->rel);
+
+	memset(nulls, true, desc->natts);
+	if (reader->json != NULL ? !read_json_fields(reader) : !copy_parquet_next(reader->parquet, values, nulls))
+		return false;
+	for (int i = 0; reader->json != NULL && i < list_length(parser->attnumlist); i++)
+	{
+		int			index = list_nth_int(parser->attnumlist, i) - 1;
+
+		parser->cur_attname = NameStr(TupleDescAttr(desc, index)->attname);
+		parser->cur_attval = parser->raw_fields[i];
+		nulls[index] = parser->cur_attval == NULL;
+		if (!compat_copy_input(parser, index, TupleDescAttr(desc, index)->atttypmod, &values[index]))
+			return true;
+	}
+	parser->cur_attname = parser->cur_attval = NULL;
+	for (int i = 0; i < parser->num_defaults; i++)
+		values[parser->defmap[i]] = ExecEvalExpr(compat_copy_default(parser, i), reader->econtext, &nulls[parser->defmap[i]]);
+	return true;
+}
+
+bool
+copy_reader_next(CopyReader *reader, Datum *values, bool *nulls)
+{
+	MemoryContext caller = MemoryContextSwitchTo(reader->econtext->ecxt_per_tuple_memory);
+	bool		is_found;
+
+	ResetExprContext(reader->econtext);
+	reader->row_bytes = 0;
+	is_found = reader->json != NULL || reader->parquet != NULL ? read_named_fields(reader, values, nulls) :
+		NextCopyFrom(reader->parser, reader->econtext, values, nulls);
+	MemoryContextSwitchTo(caller);
+
+	/* Before version 18, the server would ignore the rest of the file. */
+	if (!is_found && reader->format == COPY_FILE_CSV && !reader->parser->input_reached_eof &&
+		(reader->chunk.name[0] != '\0' || INPUT_BUF_BYTES(reader->parser) > 0 || read_bytes(&(char) {0}, 1, 1) > 0))
+		ereport(ERROR,
+				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+				errmsg("end-of-copy marker found in CSV file"),
+				errhint("Quote a value that consists of \"\\.\"."));
+	return is_found;
+}

@@ -1,0 +1,59 @@
+/*
+ * Turning the input of a COPY FROM into rows of its table, in any format.
+ */
+#ifndef LAKE_COPY_READER_H
+#define LAKE_COPY_READER_H
+
+#include "pg/copy/copy_chunks.h"
+
+/*
+ * An internal option of COPY, for a table whose columns were inferred from the files.  A value that
+ * its column would change, and a field without a column, are then errors.  The argument is NULL, or
+ * a List of Strings with each column's JSON key or Parquet field.
+ */
+#define COPY_INFERRED_OPTION "lakefdw_inferred"
+
+typedef struct CopyReader
+{
+	CopyFileFormat format;
+	List	   *columns;		/* the command's, as are the options */
+	List	   *options;
+	bool		is_inferred;
+	const char **keys;
+	CopyFromState parser;
+	ExprContext *econtext;
+	CopyInput  *input;			/* the caller sets this, except in a worker */
+	CopyChunk	chunk;			/* the part that has not been read */
+	bool		may_have_bom;
+	Size		row_bytes;		/* read since the last row */
+	struct JsonFields *json;
+	struct CopyParquet *parquet;
+} CopyReader;
+
+/*
+ * Validates the column names and the options, and starts to report progress.  pstate may be NULL.
+ * COPY_FILE_UNKNOWN stands for text or CSV that must be read exactly as PostgreSQL reads it.
+ * The result is palloc'd.  Finish with EndCopyFrom() on its parser.
+ */
+extern CopyReader *copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format,
+									  List *columns, List *options);
+
+/* Does an option concern the insertion of rows, rather than their format? */
+extern bool copy_reader_is_insert_option(const DefElem *option);
+
+/*
+ * An error context callback, which names the file, line and column.  It must be the innermost one,
+ * with the reader as its argument, when the following functions are called.
+ */
+extern void copy_reader_describe(void *arg);
+
+/* Starts to read a chunk, whose bytes and name are borrowed. */
+extern void copy_reader_begin(CopyReader *reader, const CopyChunk *chunk);
+
+/*
+ * Like NextCopyFrom(), sets all attributes, including defaults, or returns false at the end of the
+ * chunk.  The values last until the next call.
+ */
+extern bool copy_reader_next(CopyReader *reader, Datum *values, bool *nulls);
+
+#endif							/* LAKE_COPY_READER_H */
