@@ -34,6 +34,7 @@ LAYERS = """
     catalogs catalogs/aws catalogs/rest
     pg/testing pg/util pg/config | pg/stats
     pg/datum
+    pg/text
     pg/catalog
     pg/relation
     pg/cleanup | pg/pending | pg/pushdown
@@ -44,7 +45,7 @@ LAYERS = """
     pg/functions
     pg/functions/inspect | pg/functions/manage
     pg/functions/load | pg/functions/cleanup | pg/functions/parquet
-    pg/maintenance
+    pg/maintenance | pg/copy
     pg/statements
     pg/history | pg/vector/plan
     pg/vector/function pg/vector/expr pg/vector/node pg/vector/sort pg/vector/agg pg/vector/window | pg/vector/rewrite pg/vector/path

@@ -14,7 +14,7 @@
 
 #include "base/decimal.h"
 #include "pg/datum/numeric_build.h"
-#include "pg/statements/fast_input.h"
+#include "pg/text/fast_input.h"
 #include "pg/util/compat.h"
 
 /* A double holds such an integer exactly, and likewise the power of ten that divides it. */
@@ -205,4 +205,16 @@ fast_input_install(FmgrInfo *function)
 		if (function->fn_oid == shortcuts[i].oid)
 			function->fn_addr = shortcuts[i].shortcut;
 	}
+}
+
+bool
+fast_input_is_iso(const char *text, Oid type)
+{
+	DateADT		date;
+	int64		value;
+
+	if (type == DATEOID)
+		return read_date(&text, &date) && *text == '\0';
+	return read_timestamp(&text, -1, &value) && (type == TIMESTAMPOID || read_offset(&text, &value)) &&
+		*text == '\0';
 }
