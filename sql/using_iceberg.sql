@@ -48,7 +48,7 @@ SET client_min_messages = warning;
 --
 CREATE TABLE events (id bigserial, n int GENERATED ALWAYS AS IDENTITY (START 7), at date DEFAULT '2025-01-01',
   twice bigint GENERATED ALWAYS AS (id * 2) STORED, note text CHECK (note <> ''))
-  USING iceberg WITH (partition_by = 'month(at)', format_version = 3, fillfactor = 100,
+  USING iceberg WITH (partition_by = 'month(at)', format_version = 3,
     "write.parquet.compression-codec" = gzip, gc.enabled = true);
 INSERT INTO events (note) VALUES ('a'), ('b') RETURNING *;
 SELECT try($$INSERT INTO events (note) VALUES ('')$$);
@@ -89,18 +89,11 @@ SELECT try('CREATE ' || s) FROM unnest(ARRAY[
   'TABLE t (a int PRIMARY KEY INITIALLY DEFERRED) USING iceberg',
   'TABLE t (a int, PRIMARY KEY (a) DEFERRABLE) USING iceberg',
   'TABLE t (a int, b int, PRIMARY KEY (a) INCLUDE (b)) USING iceberg',
-  'TABLE t (a int PRIMARY KEY WITH (fillfactor = 50)) USING iceberg',
-  'TABLE t (a int PRIMARY KEY USING INDEX TABLESPACE pg_default) USING iceberg',
-  'TABLE t (a text COMPRESSION pglz) USING iceberg',
-  'TABLE t (a int) USING iceberg TABLESPACE pg_default',
   'TABLE t OF pair USING iceberg',
   'TABLE t PARTITION OF keyed_parent DEFAULT USING iceberg',
   'UNLOGGED TABLE t (a int) USING iceberg',
   'TEMP TABLE t (a int) USING iceberg',
   'TABLE pg_temp.t USING iceberg AS SELECT 1',
-  'TABLE t (a int) USING iceberg WITH (fillfactor = 70)',
-  'TABLE t (a int) USING iceberg WITH (autovacuum_enabled = off)',
-  'TABLE t (a int) USING iceberg WITH (toast.vacuum_truncate)',
   'MATERIALIZED VIEW t USING iceberg AS SELECT 1',
   'TABLE t (a int) USING iceberg WITH (partitioned_by = a)',
   'TABLE t (a int) USING iceberg WITH (sort_by = a, sort_by = a)',

@@ -93,7 +93,7 @@ def run_spec(tester, name, spec):
 
 
 def compare_spec(suite, tester, name, counts):
-    spec = lake_setup.without_storage_parameters((suite / "specs" / f"{name}.spec").read_text())
+    spec = (suite / "specs" / f"{name}.spec").read_text()
     # If a step is expected to fail and does not, its transaction may never end.
     spec = re.sub(r"^teardown\s*{(?=[^}]*\bdrop table\b)", r"\g<0> SET LOCAL lock_timeout = 200;", spec,
                   flags=re.M | re.I)

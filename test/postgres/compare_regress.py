@@ -106,8 +106,7 @@ def faults(results):
 
 def compare_test(path, on_lake, on_heap, counts):
     statements = list(psql_script.split(path.read_text(psql_script.ENCODING)))
-    sources = [lake_setup.without_storage_parameters(source) if text.startswith("create table") else source
-               for source, text in statements]
+    sources = [source for source, _ in statements]
     lake = psql_script.run(sources, on_lake)
     substitutes = {position: source for position, result in lake.items()
                    if (source := substitute(statements[position], result)) is not None}

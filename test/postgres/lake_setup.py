@@ -6,14 +6,6 @@ import uuid
 
 import checks
 
-STORAGE_PARAMETERS = re.compile(
-    r"\bwith\s*\((\s*(autovacuum_enabled|fillfactor|parallel_workers)\s*=\s*'?\w+'?\s*,?)+\)", re.I)
-
-
-def without_storage_parameters(sql):
-    """They change no result, but would keep many tables from being created."""
-    return STORAGE_PARAMETERS.sub("", sql)
-
 
 def scheduled(path):
     """Returns the names in a schedule file."""

@@ -29,6 +29,7 @@
 #include "pg/functions/load/new_table.h"
 #include "pg/statements/create_statement.h"
 #include "pg/statements/key_clause.h"
+#include "pg/statements/storage_clause.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -99,10 +100,6 @@ check_parameter(const char *name)
 		"server", "namespace", "table", "partition_by", "sort_by", "location", "format_version",
 		"properties", "primary_key", "enforce_key"
 	};
-	static const char *const heap_prefixes[] = {
-		"autovacuum_", "fillfactor", "log_autovacuum_", "oids", "parallel_workers", "toast",
-		"user_catalog_table", "vacuum_"
-	};
 	NearMatch	match;
 
 	near_match_init(&match, name);
@@ -111,11 +108,6 @@ check_parameter(const char *name)
 		if (strcmp(name, options[i]) == 0)
 			return;
 		near_match_consider(&match, options[i]);
-	}
-	for (int i = 0; i < lengthof(heap_prefixes); i++)
-	{
-		if (strncmp(name, heap_prefixes[i], strlen(heap_prefixes[i])) == 0)
-			utility_reject(psprintf("storage parameter \"%s\"", name), NULL);
 	}
 	ereport(ERROR,
 			errcode(ERRCODE_INVALID_PARAMETER_VALUE),
@@ -153,15 +145,9 @@ convert_parameters(CreateForeignTableStmt *foreign, List *parameters)
 		const char *name = parameter->defnamespace == NULL ? parameter->defname :
 			psprintf("%s.%s", parameter->defnamespace, parameter->defname);
 		const char *value = parameter->arg == NULL ? "true" : defGetString(parameter);
-		List	  **list = strpbrk(name, ".-") != NULL && strncmp(name, "toast.", 6) != 0 ?
-			&properties : &options;
+		List	  **list = strpbrk(name, ".-") != NULL ? &properties : &options;
 
-		/*
-		 * These are true of a lake table, and tools such as pgbench send
-		 * them.
-		 */
-		if ((strcmp(name, "fillfactor") == 0 && strcmp(value, "100") == 0) ||
-			(strcmp(name, "oids") == 0 && !defGetBoolean(parameter)))
+		if (storage_clause_is_parameter(parameter))
 			continue;
 		if (list == &options)
 			check_parameter(name);
@@ -327,24 +313,16 @@ create_statement_foreign(UtilityCall *call)
 
 /* ---- CREATE TABLE ---- */
 
-/* The server itself rejects UNIQUE, EXCLUDE and FOREIGN KEY on a foreign table. */
 static void
 check_clauses(const CreateStmt *statement)
 {
 	const char *clause = is_temporary(statement->relation) ? "TEMPORARY" :
 		statement->relation->relpersistence == RELPERSISTENCE_UNLOGGED ? "UNLOGGED" :
-		statement->tablespacename != NULL ? "TABLESPACE" :
 		statement->ofTypename != NULL ? "CREATE TABLE OF" : NULL;
 
-	foreach_ptr(const ColumnDef, column, statement->tableElts)
-	{
-		if (IsA(column, ColumnDef) && column->compression != NULL)
-			clause = "COMPRESSION";
-		if (IsA(column, ColumnDef) && compat_has_storage_clause(column))
-			clause = "STORAGE";
-	}
 	if (clause != NULL)
 		utility_reject(clause, "Omit the clause, or create the table with USING heap.");
+	key_clause_reject_others(statement->tableElts);
 }
 
 /* The server would speak of foreign partitions and indexes, which the user has not asked for. */
@@ -358,7 +336,7 @@ check_parent(const RangeVar *name)
 	if (parent->rd_rel->relkind == RELKIND_PARTITIONED_TABLE &&
 		RelationGetIndexAttrBitmap(parent, INDEX_ATTR_BITMAP_KEY) != NULL)
 		utility_reject("PARTITION OF a table with a primary key or unique constraint",
-					   "Declare a primary key on each partition instead, or use one lake table with partition_by.");
+					   "Declare a primary key on each partition instead, or use one lake table with partition_by.  To keep the constraint, create the partitions with USING heap, and call lake.mirror() on their parent.");
 	relation_close(parent, NoLock);
 }
 
@@ -373,6 +351,7 @@ create_managed_table(const UtilityCall *call, CreateStmt *statement)
 	check_clauses(statement);
 	if (statement->partbound != NULL)
 		check_parent(linitial(statement->inhRelations));
+	storage_clause_skip_in_create(statement);
 	convert_parameters(foreign, statement->options);
 	if (method == NULL)
 	{

@@ -16,6 +16,7 @@
 #include "pg/commands/ddl_definition.h"
 #include "pg/relation/primary_key.h"
 #include "pg/statements/key_clause.h"
+#include "pg/statements/storage_clause.h"
 #include "pg/statements/utility_call.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
@@ -25,13 +26,27 @@ check_constraint(const Constraint *key)
 {
 	const char *clause = key->deferrable ? "a DEFERRABLE primary key" :
 		key->including != NIL ? "INCLUDE in a primary key" :
-		key->options != NIL ? "WITH in a primary key" :
-		key->indexspace != NULL ? "USING INDEX TABLESPACE" :
 		key->indexname != NULL ? "PRIMARY KEY USING INDEX" :
 		compat_is_without_overlaps(key) ? "WITHOUT OVERLAPS" : NULL;
 
 	if (clause != NULL)
 		utility_reject(clause, NULL);
+}
+
+void
+key_clause_reject_others(List *elements)
+{
+	foreach_ptr(Node, element, elements)
+	{
+		ConstrType	type = IsA(element, Constraint) ? ((Constraint *) element)->contype : CONSTR_NULL;
+		const char *clause = type == CONSTR_UNIQUE ? "UNIQUE" : type == CONSTR_EXCLUSION ? "EXCLUDE" :
+			type == CONSTR_FOREIGN ? "FOREIGN KEY" : NULL;
+
+		if (clause != NULL)
+			utility_reject(clause, KEEP_CONSTRAINT_HINT);
+		if (IsA(element, ColumnDef))
+			key_clause_reject_others(((ColumnDef *) element)->constraints);
+	}
 }
 
 /* In a column definition, the grammar makes DEFERRABLE and the like separate constraints. */
@@ -95,7 +110,7 @@ key_of_index(const FormData_pg_index *index)
 
 	if (index->indisexclusion || (index->indisunique && !index->indisprimary))
 		utility_reject(index->indisexclusion ? "EXCLUDE" : "UNIQUE",
-					   "Add EXCLUDING INDEXES to the LIKE clause.");
+					   "Add EXCLUDING INDEXES to the LIKE clause.  " KEEP_CONSTRAINT_HINT);
 	if (!index->indisprimary)
 		utility_notice_index();
 	check_constraint(&(Constraint) {.deferrable = !index->indimmediate});
@@ -150,6 +165,7 @@ key_clause_commands(const char *table, const Constraint *key, bool *has_key)
 				errcode(ERRCODE_INVALID_TABLE_DEFINITION),
 				errmsg("multiple primary keys for table \"%s\" are not allowed", table));
 	*has_key = true;
+	storage_clause_skip_in_key(key);
 	foreach(cell, key->keys)
 	{
 		AlterTableCmd *command = makeNode(AlterTableCmd);
@@ -203,7 +219,11 @@ key_clause_alter(AlterTableStmt *statement, Oid relid)
 		Constraint *key = NULL;
 
 		if (command->subtype == AT_AddColumn || command->subtype == AT_AddConstraint)
+		{
+			if (!command->missing_ok)
+				key_clause_reject_others(list_make1(command->def));
 			key = key_clause_take(command->def);
+		}
 
 		/* ADD COLUMN IF NOT EXISTS skips the constraints too. */
 		if (key != NULL && command->missing_ok && !list_member(dropped_columns, linitial(key->keys)) &&

@@ -30,4 +30,13 @@ extern void key_clause_alter(AlterTableStmt *statement, Oid relid);
 /* Returns the statement that replaces RENAME CONSTRAINT of such a key, or else NULL. */
 extern AlterTableStmt *key_clause_rename(const RenameStmt *rename);
 
+#define KEEP_CONSTRAINT_HINT \
+	"To keep the constraint, create the table with USING heap, and call lake.mirror() for a copy in the lake."
+
+/*
+ * Raises 0A000 if a list of table elements has a unique, exclusion or foreign key constraint.  The
+ * server would too, but it speaks of foreign tables and names no alternative.
+ */
+extern void key_clause_reject_others(List *elements);
+
 #endif							/* LAKE_KEY_CLAUSE_H */

@@ -33,6 +33,7 @@
 #include "pg/statements/create_statement.h"
 #include "pg/statements/key_clause.h"
 #include "pg/statements/parallel_copy.h"
+#include "pg/statements/storage_clause.h"
 #include "pg/statements/table_statements.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
@@ -120,21 +121,14 @@ lock_altered_table(const AlterTableStmt *statement)
 	return utility_lock_table(statement->relation, AlterTableGetLockLevel(statement->cmds));
 }
 
-/* CREATE TABLE accepts WITH (...), so its users expect SET (...) too. */
-static void
+/* Returns true if no subcommand is left, which hooks and event triggers would not expect. */
+static bool
 edit_alter(AlterTableStmt *statement, Oid relid)
 {
-	ListCell   *cell;
-
-	foreach(cell, statement->cmds)
-	{
-		AlterTableType type = lfirst_node(AlterTableCmd, cell)->subtype;
-
-		if (type == AT_SetRelOptions || type == AT_ResetRelOptions)
-			utility_reject(type == AT_SetRelOptions ? "SET (...)" : "RESET (...)",
-						   "Use ALTER TABLE ... OPTIONS (...) for options, and lake.set_properties() or lake.unset_properties() for table properties.");
-	}
+	if (statement->objtype == OBJECT_TABLE || statement->objtype == OBJECT_FOREIGN_TABLE)
+		storage_clause_skip_in_alter(statement, relid);
 	key_clause_alter(statement, relid);
+	return statement->cmds == NIL;
 }
 
 /* ---- CREATE INDEX ---- */
@@ -175,7 +169,7 @@ skip_index(const UtilityCall *call, const IndexStmt *statement)
 		return false;
 	PreventCommandIfReadOnly("CREATE INDEX");
 	if (statement->unique)
-		utility_reject("CREATE UNIQUE INDEX", "Declare a primary key instead.");
+		utility_reject("CREATE UNIQUE INDEX", "Declare a primary key instead.  " KEEP_CONSTRAINT_HINT);
 	statement = transformIndexStmt(relid, copyObjectImpl(statement), call->source);
 	/* The check evaluates constant expressions. */
 	caller = identity_reduce_for_table(relid);
@@ -496,9 +490,7 @@ table_statement_run(UtilityCall *call)
 			return run_vacuum(call, statement);
 		case T_AlterTableStmt:
 			relid = lock_altered_table(statement);
-			if (OidIsValid(relid))
-				edit_alter(utility_edit(call), relid);
-			return false;
+			return OidIsValid(relid) && edit_alter(utility_edit(call), relid);
 		case T_CopyStmt:
 			if (((CopyStmt *) statement)->relation == NULL ||
 				!OidIsValid(utility_find_table(((CopyStmt *) statement)->relation)))
@@ -528,7 +520,7 @@ needs_hook(void *statement)
 	edited = copyObjectImpl(statement);
 	relid = lock_altered_table(edited);
 	if (OidIsValid(relid))
-		edit_alter(edited, relid);
+		(void) edit_alter(edited, relid);
 	return !equal(edited, statement);
 }
 
