@@ -221,7 +221,7 @@ INSERT INTO sales VALUES (1, 1, 9.50, 0.1, 1), (1, 9223372036854775807, 100.25, 
 CREATE VIEW totals AS SELECT k, sum(p) AS total FROM sales GROUP BY k;
 CREATE FUNCTION stored(query text) RETURNS text LANGUAGE plpgsql AS $$
 BEGIN
-  PERFORM lake.create_table_as('result', 'convert', query);
+  EXECUTE 'CREATE TABLE result USING iceberg WITH (server = convert) AS ' || query;
   RAISE '% %', (SELECT string_agg(type, ' ' ORDER BY field_id) FROM lake.schemas('result') WHERE is_current),
     (SELECT max(r::text COLLATE "C") FROM result r);
 EXCEPTION WHEN raise_exception OR numeric_value_out_of_range THEN RETURN SQLERRM;

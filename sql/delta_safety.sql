@@ -177,11 +177,11 @@ SELECT left(attempt(format($$SELECT lake.drop_table('delta_safety', 'delta.%I', 
 DROP FOREIGN TABLE t, hudi;
 SELECT files('t') || files('t/_delta_log') = :'before', count(*) FROM lake.deletion_queue WHERE server = 'delta_safety';
 \! diff -r "$LAKE_DIR"/hudi/cow "$HERE"/hudi
--- lake.create_table_as creates a Delta table, but does not add to an existing one.
-SELECT lake.create_table_as('made', 'delta_safety', 'SELECT 1 AS a',
-  jsonb_build_object('format', 'delta', 'location', here('made')));
-SELECT left(attempt($$SELECT lake.create_table_as('again', 'delta_safety', 'SELECT 2 AS a',
-  jsonb_build_object('format', 'delta', 'location', here('made')))$$), 5), rows_of('made');
+-- CREATE TABLE AS creates a Delta table, but does not add to an existing one.
+SELECT here('made') AS made \gset
+CREATE TABLE made USING delta WITH (server = delta_safety, location = :'made') AS SELECT 1 AS a;
+SELECT left(attempt(format('CREATE TABLE again USING delta WITH (server = delta_safety, location = %L) AS SELECT 2 AS a',
+  :'made')), 5), rows_of('made');
 DROP SCHEMA delta_safety CASCADE;
 DROP SERVER delta_safety;
 DELETE FROM lake.iceberg_tables WHERE catalog_name = 'delta_safety';

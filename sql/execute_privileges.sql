@@ -13,7 +13,7 @@ CREATE TABLE heap AS
   SELECT i, i::bigint AS b, i % 7 AS k, i::numeric(9, 2) AS n, i::float8 AS f, 'v' || i AS s,
     date '2020-01-01' + i AS d, timestamp '2020-01-01' + i * interval '1h' AS ts, (i, i)::pair AS p
   FROM generate_series(1, 2000) i;
-SELECT lake.create_table_as('lake', 'execute_server', 'TABLE heap');
+CREATE TABLE lake USING iceberg WITH (server = execute_server) AS TABLE heap;
 ANALYZE heap, lake;
 GRANT ALL ON heap, lake TO regress_caller;
 SET cpu_tuple_cost = 1;
@@ -83,7 +83,6 @@ FROM (VALUES
 RESET ALL;
 SET client_min_messages = warning;
 DROP SCHEMA executed CASCADE;
-SELECT lake.drop_table('execute_server', 'executed.lake');
 DROP SERVER execute_server;
 DELETE FROM lake.iceberg_namespace_properties WHERE namespace = 'executed';
 DROP ROLE regress_caller;

@@ -15,9 +15,9 @@ CREATE TABLE heap AS
   SELECT v::date AS d, v::timestamp AS ts, v::timestamptz AS tz, ARRAY[v::timestamp] AS list, ROW(v)::term AS term
   FROM unnest('{-infinity, 4713-01-01 BC, 0001-01-01, 2020-02-29 12:00, 9999-12-31 23:59:59.999999,
     69999-12-30, infinity}'::text[]) v;
-SELECT FROM lake.create_table_as('plain', 'infinite', 'TABLE heap');
-SELECT FROM lake.create_table_as('parted', 'infinite', 'TABLE heap', '{"partition_by": "d, hour(ts), month(tz)"}');
-SELECT FROM lake.create_table_as('sorted', 'infinite', 'TABLE plain', '{"sort_by": "ts"}');
+CREATE TABLE plain USING iceberg WITH (server = infinite) AS TABLE heap;
+CREATE TABLE parted USING iceberg WITH (server = infinite, partition_by = 'd, hour(ts), month(tz)') AS TABLE heap;
+CREATE TABLE sorted USING iceberg WITH (server = infinite, sort_by = 'ts') AS TABLE plain;
 ALTER TABLE sorted ALTER tz SET NOT NULL, OPTIONS (primary_key 'tz');
 
 CREATE FUNCTION result(query text, name text, OUT result text) LANGUAGE plpgsql AS $$

@@ -104,6 +104,23 @@ COMMENT ON EVENT TRIGGER "!lakefdw_ddl_end" IS
   'checks CREATE, ALTER and COMMENT commands, and applies them to lake tables';
 
 --
+-- Functions that duplicated others
+--
+
+DROP FUNCTION lake.create_table_as(text, name, text, jsonb, boolean);
+DROP FUNCTION lake.lock_tables(regclass[]);
+
+-- CREATE OR REPLACE cannot add an argument, and DROP would lose the function's privileges.
+UPDATE pg_catalog.pg_proc SET pronargs = 3, proargnames = proargnames || '{others}',
+  proargtypes = format('%s %s', proargtypes, 'regclass[]'::regtype::oid)::oidvector,
+  pronargdefaults = 0, proargdefaults = NULL
+WHERE oid = 'lake.lock_table(regclass, boolean)'::regprocedure;
+CREATE OR REPLACE FUNCTION lake.lock_table(rel regclass, nowait boolean = false, others regclass[] = '{}')
+  RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_lock_table'
+  LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
+
+--
 -- Managed tables
 --
 
@@ -188,6 +205,13 @@ CREATE TABLE lake.mirror_dump (
 );
 COMMENT ON TABLE lake.mirror_dump IS 'internal: stands in for the state and the queues of mirrors in dumps';
 ALTER TABLE lake.mirror_dump REPLICA IDENTITY FULL;
+
+CREATE FUNCTION lake.mirror_schema(schema regnamespace, server name = NULL, options jsonb = '{}')
+  RETURNS SETOF regclass
+  AS 'MODULE_PATHNAME', 'lakefdw_mirror_schema'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.mirror_schema(regnamespace, name, jsonb) IS
+  'mirrors the tables of a schema that have no mirror yet';
 
 CREATE FUNCTION lake.accept_cold_rows(rel regclass) RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_accept_cold_rows'

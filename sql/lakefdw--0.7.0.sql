@@ -275,13 +275,6 @@ COMMENT ON FUNCTION lake.unset_properties(regclass, text[]) IS
 -- Loading, overwriting and exporting rows
 --
 
-CREATE FUNCTION lake.create_table_as(name text, server name, query text,
-    options jsonb = '{}', with_data boolean = true) RETURNS regclass
-  AS 'MODULE_PATHNAME', 'lakefdw_create_table_as'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.create_table_as(text, name, text, jsonb, boolean) IS
-  'creates a lake table from the result of a query';
-
 CREATE FUNCTION lake.archive_partition(partition regclass, server name,
     options jsonb = '{}') RETURNS bigint
   AS 'MODULE_PATHNAME', 'lakefdw_archive_partition'
@@ -766,17 +759,12 @@ COMMENT ON FUNCTION lake.drop_tag(regclass, text, boolean) IS
 -- Locks
 --
 
-CREATE FUNCTION lake.lock_table(rel regclass, nowait boolean = false) RETURNS void
+CREATE FUNCTION lake.lock_table(rel regclass, nowait boolean = false, others regclass[] = '{}')
+  RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_lock_table'
   LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.lock_table(regclass, boolean) IS
+COMMENT ON FUNCTION lake.lock_table(regclass, boolean, regclass[]) IS
   'makes other commits to a lake table wait until the end of the transaction';
-
-CREATE FUNCTION lake.lock_tables(rels regclass[]) RETURNS void
-  AS 'MODULE_PATHNAME', 'lakefdw_lock_tables'
-  LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.lock_tables(regclass[]) IS
-  'locks several lake tables in a fixed order, to avoid deadlocks';
 
 --
 -- Commits to external catalogs, which are not atomic with PostgreSQL's commit
@@ -1356,6 +1344,13 @@ CREATE FUNCTION lake.mirror(source regclass, server name = NULL, options jsonb =
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.mirror(regclass, name, jsonb, text) IS
   'creates a lake table that follows the changes of a table';
+
+CREATE FUNCTION lake.mirror_schema(schema regnamespace, server name = NULL, options jsonb = '{}')
+  RETURNS SETOF regclass
+  AS 'MODULE_PATHNAME', 'lakefdw_mirror_schema'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.mirror_schema(regnamespace, name, jsonb) IS
+  'mirrors the tables of a schema that have no mirror yet';
 
 CREATE FUNCTION lake.drop_mirror(rel regclass) RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_drop_mirror'

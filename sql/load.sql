@@ -1,4 +1,4 @@
--- lake.create_table_as and lake.archive_partition
+-- CREATE TABLE AS and lake.archive_partition
 \getenv work LAKE_WORK
 \set here :work '/loads'
 \set files :work '/loads_files'
@@ -17,43 +17,42 @@ SET search_path = loads, loads_source;
 -- Column types, options, and a new table that hides its source
 CREATE TABLE loads_source.t (id int NOT NULL, "a b" varchar(5) COLLATE "POSIX", grid int[][], j jsonb);
 INSERT INTO t VALUES (1, 'x', '{{1,2},{3,4}}', '{"a": 1}'), (2, NULL, NULL, NULL);
-SELECT lake.create_table_as('t', 'loads', $$SELECT *, 'u' AS u FROM t ORDER BY -id$$,
-  '{"format_version": 3, "partition_by": "id", "properties": {"it''s": "so"}}');
+CREATE TABLE t USING iceberg WITH (server = loads, format_version = 3, partition_by = id,
+  properties = '{"it''s": "so"}') AS SELECT *, 'u' AS u FROM t ORDER BY -id;
 TABLE loads.t ORDER BY id;
 SELECT attname, format_type(atttypid, atttypmod), attcollation::regcollation, attnotnull
   FROM pg_attribute WHERE attrelid = 't'::regclass AND attnum > 0 ORDER BY attnum;
 SELECT count(*) FROM lake.data_files('t');
-SELECT lake.create_table_as('loads."No Data"', 'loads', 'SELECT 1 / 0 AS n', with_data => false);
+CREATE TABLE loads."No Data" USING iceberg WITH (server = loads) AS SELECT 1 / 0 AS n WITH NO DATA;
 TABLE "No Data";
-SELECT lake.create_table_as('moved', 'loads_files', 'WITH d AS (DELETE FROM loads_source.t RETURNING id) TABLE d');
+CREATE TABLE moved USING iceberg WITH (server = loads_files) AS WITH d AS (DELETE FROM loads_source.t RETURNING id) TABLE d;
 SELECT count(*), (SELECT count(*) FROM loads_source.t) FROM moved;
 -- The fast paths: decimals of every magnitude, and dictionary entries that differ in one byte
 CREATE VIEW edges AS SELECT n::numeric(18, 0) a, (n * 0.1)::numeric(18, 1) b, (n * 0.01)::numeric(18, 2) c,
   (n * 1e-7)::numeric(18, 7) d, (n * 1e-18)::numeric(18, 18) e, overlay(repeat('a', len) PLACING 'b' FROM i) s
   FROM generate_series(1, 18) len, generate_series(1, len) i, unnest('{1, -1, 0}'::int[]) sign,
     LATERAL (SELECT sign * rpad(left('987654321987654321', i), len, '0')::numeric) v(n);
-SELECT lake.create_table_as('stored', 'loads', 'TABLE edges');
+CREATE TABLE stored USING iceberg WITH (server = loads) AS TABLE edges;
 TABLE edges EXCEPT ALL TABLE stored;
 -- Errors leave nothing behind.
-SELECT try(format('SELECT lake.create_table_as(%L, %L, %L, %L)', n, 'loads', q, o)) FROM (VALUES
-  ('t', 'SELECT 1', '{}'), ('e', 'TABLE t', '{"table": "t"}'), ('pg_temp.e', 'SELECT 1', '{}'), ('e', NULL, '{}'),
-  ('e', 'SELECT 1; SELECT 2', '{}'), ('e', 'DELETE FROM t', '{}'), ('e', 'SELECT', '{}'), ('e', 'SELECT 1 a, 2 a', '{}'),
-  ('e', 'SELECT 1 / (id - 2) FROM t', '{}'), ('e', 'SELECT 1', '1'), ('e', 'SELECT 1', '{"table": null}'),
-  ('e', 'SELECT 1', '{"x) --": 1}'), ('e', 'VALUES (1), (2)', '{}')) v(n, q, o);
-SELECT try($$SELECT lake.create_table_as('e', 'loads_files', 'TABLE moved', '{"table": "moved"}')$$);
-SELECT lake.create_table_as('e', 'loads', $$SELECT "a b" || c AS v FROM t, (SELECT '' COLLATE "C" AS c) s$$);
+SELECT try(format('CREATE TABLE %s USING iceberg WITH (server = loads%s) AS %s', n, o, q)) FROM (VALUES
+  ('t', 'SELECT 1', ''), ('e', 'TABLE t', ', table = t'), ('e', 'SELECT', ''), ('e', 'SELECT 1 a, 2 a', ''),
+  ('e', 'SELECT 1 / (id - 2) FROM t', ''), ('e', 'VALUES (1), (2)', '')) v(n, q, o);
+SELECT try('CREATE TABLE e USING iceberg WITH (server = loads_files, table = moved) AS TABLE moved');
+CREATE TABLE e USING iceberg WITH (server = loads) AS SELECT "a b" || c AS v FROM t, (SELECT '' COLLATE "C" AS c) s;
 
 -- A function can use a table that it has created, changed or replaced.
 BEGIN;
 DO $$
 BEGIN
-  PERFORM lake.create_table_as('fresh', 'loads', 'SELECT 1 AS n');
+  CREATE TABLE fresh USING iceberg WITH (server = loads) AS SELECT 1 AS n;
   RAISE NOTICE '%', (TABLE fresh);
   PERFORM lake.overwrite('fresh', 'SELECT n + 1 FROM fresh', 'true');
   RAISE NOTICE '%', (TABLE fresh);
-  DROP FOREIGN TABLE "No Data";
-  PERFORM lake.drop_table('loads', 'loads.No Data');
-  PERFORM lake.create_table_as('"No Data"', 'loads', $q$SELECT 'new' AS other$q$);
+  SET LOCAL client_min_messages = warning;
+  DROP TABLE "No Data";
+  RESET client_min_messages;
+  CREATE TABLE "No Data" USING iceberg WITH (server = loads) AS SELECT 'new' AS other;
   RAISE NOTICE '%', (TABLE "No Data");
 END $$;
 ROLLBACK;
@@ -116,7 +115,9 @@ SELECT left(try(s || $$; SELECT lake.archive_partition('p1', 'loads')$$), 5), s 
   'CREATE TRIGGER x AFTER INSERT ON p REFERENCING NEW TABLE n EXECUTE FUNCTION suppress_redundant_updates_trigger()',
   'CREATE DOMAIN d AS int; ALTER TABLE p ADD d d DEFAULT 0; ALTER DOMAIN d ADD CHECK (VALUE > 0) NOT VALID',
   'DECLARE c CURSOR FOR TABLE p', $$UPDATE p1 SET grid = '{1}' WHERE k = 1$$,
-  $$SELECT lake.create_table_as('f', 'loads', 'TABLE p1', '{"table": "p1"}')$$]) s;
+  'CREATE TABLE f USING iceberg WITH (server = loads, table = p1) AS TABLE p1']) s;
+SELECT try(format('SELECT lake.archive_partition(%L, %L, %L)', 'p1', 'loads', o))
+  FROM unnest(ARRAY['1', '{"table": null}', '{"x) --": 1}']) o;
 BEGIN;
 CREATE VIEW direct AS TABLE p1;
 ALTER TABLE p1 ADD UNIQUE (id);

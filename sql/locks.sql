@@ -1,4 +1,4 @@
--- FOR UPDATE, FOR SHARE, lake.lock_table, lake.lock_tables and
+-- FOR UPDATE, FOR SHARE, lake.lock_table and
 -- lakefdw.write_lock in a single session.  See also the isolation test locks.
 \getenv work LAKE_WORK
 \set here :work '/locks'
@@ -75,10 +75,10 @@ SELECT locks FROM held;
 ROLLBACK;
 SELECT locks FROM held;
 BEGIN;
-SELECT lake.lock_tables(ARRAY['orders', 'lk.orders']::regclass[]);
+SELECT lake.lock_table('orders', others => ARRAY['lk.orders'::regclass]);
 SELECT locks FROM held;
 ROLLBACK;
-SELECT lake.lock_tables(ARRAY[NULL]::regclass[]);
+SELECT lake.lock_table('orders', others => '{NULL}');
 SELECT lake.lock_table('pg_class');
 SELECT lake.lock_table(NULL) IS NULL AS nothing;
 BEGIN READ ONLY;

@@ -15,7 +15,7 @@ CREATE TABLE h AS SELECT g AS id, g - 1500 AS dense, hashint4(g) AS sparse, hash
     md5(g::text)::uuid AS uuid, left(md5(g::text) || 'é', g % 35) AS string, 'a common prefix ' || g % 900 AS prefixed,
     substr(sha256(g::text::bytea), 1, g % 10) AS bytes
   FROM generate_series(1, 3000) g;
-SELECT FROM lake.create_table_as('l', 'lists', 'TABLE h', '{"properties": {"write.parquet.page-row-limit": "100"}}');
+CREATE TABLE l USING iceberg WITH (server = lists, "write.parquet.page-row-limit" = '100') AS TABLE h;
 CREATE FUNCTION matches(name text, negation text, OUT total bigint, OUT is_same bool) LANGUAGE plpgsql AS $$
 DECLARE
   qual text := format('%2$s %1$I = ANY (ARRAY(SELECT %1$I FROM h WHERE hashint4(id) %% 3 = 0 OR id < 4))', name, negation);

@@ -33,6 +33,7 @@
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/external_commit.h"
 #include "pg/transaction/xact.h"
+#include "pg/util/extension_objects.h"
 #include "pg/vector/agg/agg_node.h"
 #include "pg/vector/agg/sets_node.h"
 #include "pg/vector/node/cte_node.h"
@@ -169,3 +170,13 @@ lakefdw_validator(PG_FUNCTION_ARGS)
 	error_context_stack = callback.previous;
 	PG_RETURN_VOID();
 }
+
+/* ---- symbols that version 0.6.0 refers to until the extension is updated ---- */
+
+#define REMOVED_FUNCTION(name) \
+	PG_FUNCTION_INFO_V1(name); \
+	Datum name(PG_FUNCTION_ARGS) { extension_check_version(); PG_RETURN_VOID(); } \
+	extern int no_such_variable
+
+REMOVED_FUNCTION(lakefdw_create_table_as);
+REMOVED_FUNCTION(lakefdw_lock_tables);

@@ -47,9 +47,9 @@ def create(server):
     server.run("CREATE EXTENSION IF NOT EXISTS lakefdw")
     server.run("CREATE SERVER keys FOREIGN DATA WRAPPER lakefdw"
                f" OPTIONS (catalog 'file', warehouse '{DIRECTORY}')")
-    server.run(f"""SELECT lake.create_table_as('keyed', 'keys',
-        $$SELECT {ROW} FROM (SELECT generate_series(1, {ROWS}) g) s$$,
-        '{{"format_version": "3", "properties": {{"write.target-file-size-bytes": "33554432"}}}}')""")
+    server.run(f"""CREATE TABLE keyed USING iceberg
+        WITH (server = keys, format_version = 3, "write.target-file-size-bytes" = 33554432)
+        AS SELECT {ROW} FROM (SELECT generate_series(1, {ROWS}) g) s""")
     server.run("CREATE TABLE keyed_parent (LIKE keyed) PARTITION BY RANGE (id);"
                " ALTER TABLE keyed_parent ATTACH PARTITION keyed DEFAULT")
     return server.run("SELECT snapshot_id FROM lake.refs('keyed')")[1][0][0]

@@ -58,7 +58,7 @@ def size_of(server, name):
 
 
 def bench_insert(server, duck):
-    """Compares INSERT and create_table_as from a heap table with DuckDB's COPY TO."""
+    """Compares INSERT and CREATE TABLE AS from a heap table with DuckDB's COPY TO."""
     columns = columns_of_heap(server)
     for name in ("snappy", "zstd"):
         path = "%s/copy-%s.parquet" % (CACHE, name)
@@ -71,8 +71,8 @@ def bench_insert(server, duck):
 
         def create_as():
             tables.append("w%d" % next(numbers))
-            return server.run("SELECT lake.create_table_as('%s', 'hosted', 'TABLE heap',"
-                              " '{\"properties\": %s}')" % (tables[-1], codec(name)))[0]
+            return server.run("CREATE TABLE %s USING iceberg WITH (server = hosted, properties = '%s')"
+                              " AS TABLE heap" % (tables[-1], codec(name)))[0]
 
         def theirs():
             return duck.run("COPY li TO '%s' (FORMAT parquet, COMPRESSION %s)"
@@ -80,7 +80,7 @@ def bench_insert(server, duck):
 
         a, created, b = medians(ours, create_as, theirs)
         show("INSERT ... SELECT " + name, a, "DuckDB", b, "<= 1.0x")
-        show("create_table_as " + name, created, "DuckDB", b, "<= 1.0x")
+        show("CREATE TABLE AS " + name, created, "DuckDB", b, "<= 1.0x")
         size, files, rows = size_of(server, tables[-1])
         if rows != server.run("SELECT count(*) FROM heap")[1][0][0]:
             sys.exit("rows are missing")
@@ -88,9 +88,9 @@ def bench_insert(server, duck):
             size, files, os.path.getsize(path) / 1e6))
         os.unlink(path)
 
-    base, peak = peak_memory(Server(), "SELECT lake.create_table_as('w%d', 'hosted',"
-                             " 'TABLE heap')" % next(numbers))
-    line("  RssAnon of create_table_as", "%.0f MiB beyond %.0f" % (peak - base, base))
+    base, peak = peak_memory(Server(), "CREATE TABLE w%d USING iceberg WITH (server = hosted)"
+                             " AS TABLE heap" % next(numbers))
+    line("  RssAnon of CREATE TABLE AS", "%.0f MiB beyond %.0f" % (peak - base, base))
 
     def ctas():
         took = server.run("CREATE TEMP TABLE copy AS SELECT * FROM heap")[0]

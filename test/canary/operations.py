@@ -70,6 +70,7 @@ COMMANDS = each("plain keyless typed parted tiered lake_table", [
     "COMMENT ON TABLE {t} IS 'x'; COMMENT ON COLUMN {t}.d IS 'x'",
     "ALTER TABLE {t} ADD CHECK (id > hit('check'))",
     "ALTER TABLE {t} ALTER d SET NOT NULL",
+    "ALTER TABLE {t} SET (fillfactor = 50), SET TABLESPACE pg_default, ALTER a SET COMPRESSION pglz",
     "LOCK {t}",
     "CREATE INDEX ON {t} ((id + hit('check')))",
 ], SAME) + each("lake_keyed lake_root", [
@@ -134,8 +135,7 @@ READS_AND_WRITES = each("plain secured typed lake_table", [
     "at(NULL::{t}, ref => 't')",
     "changes(NULL::{t})",
     "export_parquet('TABLE {t}', 'lake', '" + WAREHOUSE + "/out.parquet')",
-    "create_table_as('n', 'lake', 'TABLE {t}')",
-), READ, EVERYONE) + each("lake_table", calls(
+) + ["CREATE TABLE n USING iceberg AS TABLE {t}"], READ, EVERYONE) + each("lake_table", calls(
     f"merge('{MERGE}')",
     f"merge_returning('{MERGE} RETURNING 1') r (n int)",
     f"overwrite('{{t}}', 'SELECT {COLUMNS} FROM {{t}}', 'true')",
@@ -162,7 +162,7 @@ FUNCTIONS = each("lake_part", calls(*(name + "('{t}')" for name in """
     metadata_log_entries partitions properties refs schemas snapshots table_health table_size
     lock_table rewrite_manifests rewrite_position_delete_files sync_schema remove_orphan_files
     expire_snapshots""".split()),
-    "lock_tables(ARRAY['{t}'::regclass])",
+    "lock_table('lake_table', others => ARRAY['{t}'::regclass])",
     f"preview_rollback('{{t}}', {FIRST})",
     "create_branch('{t}', 'x')", "replace_branch('{t}', 'b')", "drop_branch('{t}', 'b')",
     "create_tag('{t}', 'x')", "replace_tag('{t}', 't')", "drop_tag('{t}', 't')",
@@ -180,6 +180,7 @@ FUNCTIONS = each("lake_part", calls(*(name + "('{t}')" for name in """
 )) + once(calls(
     "mirror('unmirrored', 'lake')",
     "mirror('loose', 'lake')",
+    "mirror_schema('app', 'lake')",
     "archive_partition('heap_part', 'lake')",
     "pins()", "process_deletions()", "resolve_commits()", "claim_catalog()",
     "tables('lake')", "check_server('lake')",

@@ -76,8 +76,8 @@ OPERATIONS = [
      """CREATE FOREIGN TABLE sorted (id bigint) SERVER {ns} OPTIONS (namespace '{ns}',
             "table" 'sorted', create_if_missing 'true', sort_by 'id DESC NULLS LAST', format_version '3')"""),
     ("create table as", "CREATE TABLE copy AS SELECT CAST(1 AS bigint) AS id",
-     """SELECT lake.create_table_as('copy', '{ns}', 'SELECT 1::bigint AS id',
-                                    '{{"namespace": "{ns}"}}')"""),
+     """CREATE TABLE copy USING iceberg WITH (server = '{ns}', namespace = '{ns}')
+            AS SELECT 1::bigint AS id"""),
     ("list", "SHOW NAMESPACES IN {ns}_catalog; " + "; ".join(
         f"SHOW {what} IN {namespace}" for what in ("NAMESPACES", "TABLES", "VIEWS")
         for namespace in ("{ns}", "{ns}.nested")), "SELECT * FROM lake.tables('{ns}')"),

@@ -26,7 +26,7 @@ class Hosted(faults.FaultTest):
 
     def test_create_and_overwrite(self):
         self.db.run(f"""BEGIN;
-            SELECT lake.create_table_as('c', '{self.name}', 'TABLE t', {self.options()});
+            CREATE TABLE c USING iceberg WITH (server = {self.name}, namespace = {self.name}) AS TABLE t;
             SELECT lake.merge('{MERGE % 'c'}');
             SELECT lake.overwrite_partitions('c', 'SELECT id, v + 10 FROM c');
             SAVEPOINT s; SELECT lake.overwrite('c', 'TABLE t', 'true'); ROLLBACK TO s;

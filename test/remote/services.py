@@ -170,7 +170,7 @@ class S3Tables(Scenario, Managed, SingleTable, ServiceTest):
         self.assertFails(self.call("drop_table", "purge => true"), "0A000", "gc.enabled")
 
     def test_create_table_as(self):
-        self.db.run(f"SELECT lake.create_table_as('u', '{self.name}', 'TABLE t', '{{\"namespace\": \"{self.name}\"}}')")
+        self.db.run(f"CREATE TABLE u USING iceberg WITH (server = {self.name}, namespace = {self.name}) AS TABLE t")
         self.assertEqual(self.connect().value("SELECT sum(id) FROM u"), 3)
 
     def test_only_its_own_bucket_is_allowed(self):

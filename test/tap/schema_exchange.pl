@@ -116,9 +116,6 @@ check('create_changelog_view', $lake, "SELECT FROM lake.create_changelog_view('t
 	'SELECT sum(id) FROM t_changes', 3);
 check('CREATE TABLE AS', '', "CREATE TABLE tables.new USING iceberg AS SELECT 'x'::types.e",
 	"$type tables.new", 'types.e');
-check('create_table_as', '',
-	"SELECT FROM lake.create_table_as('tables.new', 'lake', 'SELECT ''x''::types.e')",
-	"$type tables.new", 'types.e');
 check('sync_schema',
 	"$lake; CREATE FOREIGN TABLE tables.new (id int) SERVER lake OPTIONS (\"table\" 't')",
 	"SELECT FROM lake.sync_schema('tables.new')", 'SELECT count(at) FROM tables.new', 2);

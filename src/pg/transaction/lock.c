@@ -293,12 +293,6 @@ lock_exclusively(const LakeRelation *relation, bool nowait)
 	check_unchanged(relation, latest_version(relation));
 }
 
-void
-lock_lake_table(Oid relid, bool nowait)
-{
-	lock_exclusively(open_at(relid, GetUserId(), GetActiveSnapshot()), nowait);
-}
-
 static int
 compare_keys(const ListCell *a, const ListCell *b)
 {
@@ -306,7 +300,7 @@ compare_keys(const ListCell *a, const ListCell *b)
 }
 
 void
-lock_lake_tables(List *relids)
+lock_lake_tables(List *relids, bool nowait)
 {
 	List	   *relations = NIL;
 	ListCell   *cell;
@@ -317,7 +311,7 @@ lock_lake_tables(List *relids)
 	/* Use the order in which commits lock, to avoid deadlocks with them. */
 	list_sort(relations, compare_keys);
 	foreach(cell, relations)
-		lock_exclusively(lfirst(cell), false);
+		lock_exclusively(lfirst(cell), nowait);
 }
 
 /* ---- statements ---- */

@@ -43,17 +43,11 @@ extern LakeRelation *lock_open_head(Oid relid, Oid function);
 extern void lock_to_write(const LakeRelation *relation);
 
 /*
- * Locks the table and its catalog entry until the end of the
- * (sub)transaction.  Throws 55P03 instead of waiting if nowait is set, 40001
- * if the table has changed since the transaction's snapshot, and 0A000 if the
- * table is not in a catalog.
+ * Locks the tables in a list of OIDs, and their catalog entries, until the end of the
+ * (sub)transaction.  The order is fixed, to avoid deadlocks.  Throws 55P03 instead of waiting if
+ * nowait is set, 40001 if a table has changed since the transaction's snapshot, and 0A000 if it is
+ * not in a catalog.
  */
-extern void lock_lake_table(Oid relid, bool nowait);
-
-/*
- * Locks each table in a list of OIDs as lock_lake_table() does, in a
- * consistent order to avoid deadlocks.
- */
-extern void lock_lake_tables(List *relids);
+extern void lock_lake_tables(List *relids, bool nowait);
 
 #endif							/* LAKE_LOCK_H */

@@ -99,20 +99,6 @@ sql_text_parse_query(SqlText *sql, const char *text, const char *argument)
 	return statement;
 }
 
-Query *
-sql_text_analyze_query(SqlText *sql, const char *text, const char *argument)
-{
-	RawStmt    *raw = makeNode(RawStmt);
-	ErrorContextCallback context;
-	Query	   *query;
-
-	raw->stmt = sql_text_parse_query(sql, text, argument);
-	sql_text_push_context(&context, sql->source);
-	query = parse_analyze_fixedparams(raw, sql->source, NULL, 0, NULL);
-	error_context_stack = context.previous;
-	return query;
-}
-
 /* A bare "*" would crash parse analysis anywhere but in a select list. */
 static bool
 is_expression(const ResTarget *target)

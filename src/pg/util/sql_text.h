@@ -24,9 +24,6 @@ extern Node *sql_text_parse_statement(SqlText *sql, const char *text, const char
 /* Parses one SELECT, TABLE or VALUES query without INTO, or raises an error. */
 extern Node *sql_text_parse_query(SqlText *sql, const char *text, const char *argument);
 
-/* Likewise, and analyzes it. */
-extern Query *sql_text_analyze_query(SqlText *sql, const char *text, const char *argument);
-
 /* Parses one expression, such as a WHERE condition, or raises an error. */
 extern Node *sql_text_parse_expression(SqlText *sql, const char *text, const char *argument);
 

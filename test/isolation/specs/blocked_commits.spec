@@ -31,7 +31,7 @@ session s1
 setup			{ RESET ALL; SET deadlock_timeout = '10ms'; }
 step s1_rr		{ SET default_transaction_isolation = 'repeatable read'; }
 step s1_ser		{ SET default_transaction_isolation = 'serializable'; }
-step s1_lock	{ BEGIN; SAVEPOINT s; DO $$ BEGIN PERFORM lake.lock_tables(ARRAY['f', 't']::regclass[]); END $$; }
+step s1_lock	{ BEGIN; SAVEPOINT s; DO $$ BEGIN PERFORM lake.lock_table('f', others => ARRAY['t'::regclass]); END $$; }
 step s1_nowait	{ SELECT FROM lake.lock_table('t', nowait => true); }
 step s1_lock_u	{ SELECT FROM lake.lock_table('u'); }
 step s1_back	{ SELECT FROM lake.set_current_snapshot('t', ref => 'good'); }
@@ -42,7 +42,7 @@ step s1_commit	{ COMMIT; }
 
 session s2
 setup			{ SET deadlock_timeout = '100s'; }
-step s2_hold	{ BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT FROM lake.lock_tables(ARRAY['f', 't']::regclass[]); }
+step s2_hold	{ BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT FROM lake.lock_table('f', others => ARRAY['t'::regclass]); }
 step s2_hold_u	{ BEGIN; SELECT FROM lake.lock_table('u'); }
 step s2_insert	{ INSERT INTO t VALUES (3); }
 step s2_insert_f	{ INSERT INTO f VALUES (3); }

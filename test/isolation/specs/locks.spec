@@ -1,5 +1,5 @@
 # Locking lake tables with lakefdw.write_lock, lake.lock_table and
-# lake.lock_tables.  FOR UPDATE alone takes no lock and is validated at commit.
+# its argument "others".  FOR UPDATE alone takes no lock and is validated at commit.
 
 setup
 {
@@ -44,7 +44,7 @@ step s1_move	{ UPDATE parted SET grp = 'a' WHERE id = 7; }
 step s1_direct	{ INSERT INTO p VALUES (9, 'a', 90); }
 step s1_t		{ SELECT lake.lock_table('t'); }
 step s1_u		{ SELECT lake.lock_table('u'); }
-step s1_both	{ SELECT lake.lock_tables(ARRAY['u', 't']::regclass[]); }
+step s1_both	{ SELECT lake.lock_table('u', others => ARRAY['t'::regclass]); }
 step s1_update	{ SELECT id FROM t WHERE id = 1 FOR UPDATE; }
 step s1_share	{ SELECT id FROM t WHERE id = 1 FOR SHARE; }
 step s1_other	{ INSERT INTO u VALUES (2, 'a', 20); }
@@ -66,7 +66,7 @@ step s2_t_now	{ SELECT lake.lock_table('t', nowait => true); }
 step s2_p_now	{ SELECT lake.lock_table('p', nowait => true); }
 step s2_u		{ SELECT lake.lock_table('u'); }
 step s2_u_now	{ SELECT lake.lock_table('u', nowait => true); }
-step s2_both	{ SELECT lake.lock_tables(ARRAY['t', 'u']::regclass[]); }
+step s2_both	{ SELECT lake.lock_table('t', others => ARRAY['u'::regclass]); }
 step s2_update	{ SELECT id FROM t WHERE id = 1 FOR UPDATE; }
 step s2_nowait	{ SELECT id FROM t WHERE id = 1 FOR UPDATE NOWAIT; }
 step s2_commit	{ COMMIT; }
@@ -124,7 +124,7 @@ permutation s1_on s1_rc s1_move s2_p_now s1_commit
 permutation s1_on s1_rr s1_read s2_add s1_copy s1_commit s4_rows
 permutation s1_on s1_rr s1_read s2_add s1_truncate s1_commit s4_rows
 
-# Locking two tables in opposite orders deadlocks.  lake.lock_tables uses a
+# Locking two tables in opposite orders deadlocks.  A single call uses a
 # fixed order, and holds no other lock while it waits for the first.
 permutation s1_rc s2_rc s1_t s2_u s1_u s2_t(s1_u) s2_commit s1_commit
 permutation s1_rc s2_rc s3_t s1_both s2_u_now s3_locks s2_commit s3_commit s1_commit

@@ -42,7 +42,7 @@ step s1_both	{ WITH a AS (UPDATE t SET val = 0 WHERE id = 1 RETURNING id), b AS 
 step s1_savepoint	{ SAVEPOINT s; }
 step s1_rollback_to	{ ROLLBACK TO s; }
 step s1_lock	{ SELECT lake.lock_table('t'); }
-step s1_lock_two	{ SELECT lake.lock_tables(ARRAY['same', 'far']::regclass[]); }
+step s1_lock_two	{ SELECT lake.lock_table('same', others => ARRAY['far'::regclass]); }
 step s1_for_update	{ SELECT id FROM same WHERE id = 1 FOR UPDATE; }
 step s1_pins	{ SELECT relation, ident, scope, staged_ops FROM lake.pins(); }
 step s1_commit	{ COMMIT; }

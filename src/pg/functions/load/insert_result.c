@@ -1,5 +1,5 @@
 /*
- * Filling the table of CREATE TABLE AS or lake.create_table_as().
+ * Filling the table of CREATE TABLE AS.
  *
  * The new table could hide one that the query refers to.  So the query is analyzed first, and
  * the INSERT is built around it by hand.

@@ -1,5 +1,5 @@
 /*
- * Filling the table of CREATE TABLE AS or lake.create_table_as().
+ * Filling the table of CREATE TABLE AS.
  */
 #ifndef LAKE_INSERT_RESULT_H
 #define LAKE_INSERT_RESULT_H

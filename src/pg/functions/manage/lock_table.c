@@ -1,6 +1,6 @@
 /*
- * lake.lock_table() and lake.lock_tables(), which block other writers in this
- * database until the end of the transaction.  See transaction/lock.c.
+ * lake.lock_table(), which blocks other writers in this database until the end of the
+ * transaction.  See transaction/lock.c.
  */
 #include "postgres.h"
 
@@ -14,9 +14,9 @@
 #include "pg/functions/arguments.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_lock_table);
-PG_FUNCTION_INFO_V1(lakefdw_lock_tables);
 
 /* Locking is allowed only where writing is. */
 static void
@@ -43,25 +43,16 @@ check_may_lock(Oid relid)
 Datum
 lakefdw_lock_table(PG_FUNCTION_ARGS)
 {
-	Oid			relid = PG_GETARG_OID(0);
-
-	check_may_run("lake.lock_table()");
-	check_may_lock(relid);
-	lock_lake_table(relid, PG_GETARG_BOOL(1));
-	PG_RETURN_VOID();
-}
-
-Datum
-lakefdw_lock_tables(PG_FUNCTION_ARGS)
-{
-	ArrayType  *array = PG_GETARG_ARRAYTYPE_P(0);
-	List	   *relids = NIL;
+	List	   *relids = list_make1_oid(PG_GETARG_OID(0));
 	Datum	   *values;
 	bool	   *nulls;
 	int			count;
 
-	check_may_run("lake.lock_tables()");
-	deconstruct_array(array, REGCLASSOID, sizeof(Oid), true, TYPALIGN_INT,
+	/* Version 0.6.0 declares only two arguments. */
+	extension_check_version();
+	check_may_run("lake.lock_table()");
+	check_may_lock(PG_GETARG_OID(0));
+	deconstruct_array(PG_GETARG_ARRAYTYPE_P(2), REGCLASSOID, sizeof(Oid), true, TYPALIGN_INT,
 					  &values, &nulls, &count);
 	for (int i = 0; i < count; i++)
 	{
@@ -72,6 +63,6 @@ lakefdw_lock_tables(PG_FUNCTION_ARGS)
 		check_may_lock(DatumGetObjectId(values[i]));
 		relids = lappend_oid(relids, DatumGetObjectId(values[i]));
 	}
-	lock_lake_tables(relids);
+	lock_lake_tables(relids, PG_GETARG_BOOL(1));
 	PG_RETURN_VOID();
 }
