@@ -49,7 +49,7 @@ choose_conversion(CopiedColumn *column, const LakeField *field, bool is_exact)
 	if (!is_exact && declaration != NULL && !typemap_is_readable(field->type, type, typmod) &&
 		strncmp(declaration, "bytea", 5) != 0)
 	{
-		parseTypeString(declaration, &type, &typmod, 0);
+		type = typemap_default_type(field->type, &typmod);
 		getTypeOutputInfo(type, &output, &is_varlena);
 		fmgr_info(output, &column->output);
 	}

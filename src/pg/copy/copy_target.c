@@ -47,29 +47,35 @@ copy_target_file_type(const char *location)
 }
 
 /* Servers of other roles are not examined, so that errors disclose nothing about their files. */
+bool
+copy_target_is_allowed(Oid server_oid, const char *location)
+{
+	LakeArena  *arena = lake_current_arena();
+	ForeignServer *candidate = GetForeignServerExtended(server_oid, FSV_MISSING_OK);
+	LakeServerOptions server;
+	ObjectStore *store;
+
+	if (candidate == NULL || !has_privs_of_role(GetUserId(), candidate->owner))
+		return false;
+	options_get_server(server_oid, &server);
+	store = lake_store_create(&server, NULL);
+	return lake_store_allows(store, arena, lake_store_canonical(store, arena, location));
+}
+
 static Oid
 find_server(const char *location)
 {
-	LakeArena  *arena = lake_current_arena();
 	Oid			found = InvalidOid;
 
 	foreach_oid(oid, lake_servers_list())
 	{
-		ForeignServer *candidate = GetForeignServerExtended(oid, FSV_MISSING_OK);
-		LakeServerOptions server;
-		ObjectStore *store;
-
-		if (candidate == NULL || !has_privs_of_role(GetUserId(), candidate->owner))
-			continue;
-		options_get_server(oid, &server);
-		store = lake_store_create(&server, NULL);
-		if (!lake_store_allows(store, arena, lake_store_canonical(store, arena, location)))
+		if (!copy_target_is_allowed(oid, location))
 			continue;
 		if (OidIsValid(found))
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					errmsg("servers \"%s\" and \"%s\" both allow location \"%s\"",
-						   GetForeignServer(found)->servername, candidate->servername, name_from_lake(location)),
+						   GetForeignServer(found)->servername, GetForeignServer(oid)->servername, name_from_lake(location)),
 					errhint("Choose one with the option \"server\"."));
 		found = oid;
 	}

@@ -59,6 +59,9 @@ extern CopyFileType copy_target_file_type(const char *location);
 /* Returns a format's name as a static string, such as "csv". */
 extern const char *copy_target_format_name(CopyFileFormat format);
 
+/* Does a server allow a location, and has the current user the privileges of its owner? */
+extern bool copy_target_is_allowed(Oid server_oid, const char *location);
+
 /*
  * Sets *server to the server with this name or, if name is NULL, to the one that allows a location
  * or pattern.  Returns a store for reading.  Raises 42501 unless the current user could map the

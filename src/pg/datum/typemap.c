@@ -14,7 +14,6 @@
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "parser/parse_coerce.h"
-#include "parser/parse_type.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -164,6 +163,17 @@ typemap_declaration(LakeArena *arena, const LakeType *type)
 	if (lake_type_is_nested(type) && is_json(type))
 		return "jsonb";
 	return NULL;
+}
+
+Oid
+typemap_default_type(const LakeType *type, int32 *typmod)
+{
+	const LakeType *element = array_element(type);
+	Oid			scalar = typemap_scalar(element != NULL ? element : type, typmod);
+
+	if (element != NULL)
+		return get_array_type(scalar);
+	return !OidIsValid(scalar) && lake_type_is_nested(type) && is_json(type) ? JSONBOID : scalar;
 }
 
 /* Can the scalar be read as the given base type? */

@@ -19,6 +19,9 @@
 extern const char *typemap_declaration(LakeArena *arena,
 									   const LakeType *type);
 
+/* Returns that type, whatever search_path is, and sets *typmod; or returns InvalidOid. */
+extern Oid	typemap_default_type(const LakeType *type, int32 *typmod);
+
 /*
  * Can the lake type be read as this PostgreSQL type?
  *

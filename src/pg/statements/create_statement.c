@@ -25,6 +25,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/commands/alter_server.h"
 #include "pg/commands/ddl_definition.h"
+#include "pg/copy/load_from.h"
 #include "pg/functions/load/insert_result.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/statements/create_statement.h"
@@ -102,7 +103,10 @@ check_parameter(const char *name)
 	};
 	NearMatch	match;
 
+	if (strcmp(name, "load_from") == 0)
+		utility_reject("CREATE TABLE AS with load_from", NULL);
 	near_match_init(&match, name);
+	near_match_consider(&match, "load_from");
 	for (int i = 0; i < lengthof(options); i++)
 	{
 		if (strcmp(name, options[i]) == 0)
@@ -381,7 +385,15 @@ create_statement_table(UtilityCall *call)
 	if (stays_heap(method, statement->relation))
 		((CreateStmt *) utility_edit(call))->accessMethod = "heap";
 	else if (extension_is_current() && !is_skipped(statement))
-		return OidIsValid(create_managed_table(call, utility_edit(call)));
+	{
+		CreateStmt *edited = utility_edit(call);
+		LoadFrom   *load = load_from_prepare(edited);
+		Oid			relid = create_managed_table(call, edited);
+
+		if (load != NULL)
+			load_from_run(call, load, relid);
+		return true;
+	}
 	return false;
 }
 
