@@ -13,6 +13,7 @@ typedef struct PathCatalog
 	TableLocator locate;
 	const char *location;
 	int			sample_size;
+	const char *prefix;
 } PathCatalog;
 
 void
@@ -36,6 +37,8 @@ path_load_table(Catalog *catalog, LakeArena *arena, TableIdent ident, void *snap
 	*handle = (TableHandle) {.format = catalog->format};
 	if (!path->locate(arena, catalog->store, path->location, path->sample_size, handle))
 		path_catalog_throw_missing(catalog, arena, path->location);
+	if (path->prefix != NULL)
+		handle->metadata = lake_printf(arena, "%s %s", path->prefix, handle->metadata);
 	return true;
 }
 
@@ -55,4 +58,10 @@ path_catalog_create(LakeArena *arena, ObjectStore *store, const TableFormat *for
 	catalog->location = lake_strdup(arena, location);
 	catalog->sample_size = sample_size;
 	return &catalog->base;
+}
+
+void
+path_catalog_set_prefix(Catalog *catalog, const char *prefix)
+{
+	((PathCatalog *) catalog)->prefix = prefix;
 }

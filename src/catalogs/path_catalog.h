@@ -22,6 +22,9 @@ extern Catalog *path_catalog_create(LakeArena *arena, ObjectStore *store,
 									const TableFormat *format, TableLocator locate,
 									const char *location, int sample_size);
 
+/* Makes the inline metadata of its handles begin with a borrowed string and a space. */
+extern void path_catalog_set_prefix(Catalog *catalog, const char *prefix);
+
 /* Throws that error for any catalog of one table. */
 extern _Noreturn void path_catalog_throw_missing(Catalog *catalog, LakeArena *arena,
 												 const char *location);

@@ -1,5 +1,5 @@
 /*
- * A dataset: plain Parquet files that are read as one table.
+ * A dataset: plain files that are read as one table.
  *
  * The list of files takes the place of a metadata file.  It is the handle's
  * inline metadata, so it is pinned, cached and passed to parallel workers like
@@ -234,10 +234,11 @@ has_type(LakeArena *scratch, const Dataset *dataset, int index, const LakeType *
 	return has_value;
 }
 
-/* Completes the partition fields, adding columns for those that no file stores. */
-static void
-add_partition_columns(LakeArena *arena, LakeArena *scratch, Dataset *dataset, int32_t last_id)
+void
+dataset_finish(Dataset *dataset, int32_t last_id)
 {
+	LakeArena  *arena = dataset->table.arena;
+	LakeArena  *scratch = lake_arena_create(arena, "dataset");
 	LakeSchema *schema = &dataset->schema;
 	size_t		size = (size_t) schema->field_count * sizeof(LakeField);
 
@@ -246,7 +247,8 @@ add_partition_columns(LakeArena *arena, LakeArena *scratch, Dataset *dataset, in
 	for (int i = 0; i < dataset->spec.field_count; i++)
 	{
 		PartitionField *partition = &dataset->spec.fields[i];
-		const LakeField *source = lake_schema_find_name(schema, partition->name);
+		const LakeField *source = partition->source_id != 0 ?
+			lake_schema_find_id(schema, partition->source_id) : lake_schema_find_name(schema, partition->name);
 
 		if (source == NULL)
 		{
@@ -263,17 +265,16 @@ add_partition_columns(LakeArena *arena, LakeArena *scratch, Dataset *dataset, in
 		partition->result_type = &string_type;
 		partition->is_text = true;
 	}
+	lake_schema_index(arena, schema);
+	lake_arena_destroy(scratch);
 }
 
-LakeTable *
-dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
+void
+dataset_begin(LakeArena *arena, Dataset *dataset, const TableHandle *handle)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "dataset");
-	Dataset    *dataset = lake_alloc(arena, sizeof *dataset);
 	LakeTable  *table = &dataset->table;
 	const char *hash = strrchr(handle->location, '#');
-	SchemaInference inference;
-	NameMapping *mapping;
 
 	format_require(handle->format, handle->metadata != NULL, "metadata files");
 	table->format = handle->format;
@@ -290,17 +291,24 @@ dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	dataset->snapshot.parent_id = dataset->snapshot.total_records = -1;
 	read_file_list(arena, dataset, handle->metadata);
 	table->source_file = dataset->tasks[0].path;
+	read_partitions(arena, scratch, dataset);
+	lake_arena_destroy(scratch);
+}
 
+LakeTable *
+dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
+{
+	Dataset    *dataset = lake_alloc(arena, sizeof *dataset);
+	SchemaInference inference;
+	NameMapping *mapping;
+
+	dataset_begin(arena, dataset, handle);
 	inference = sample_files(arena, store, dataset);
 	dataset->schema.fields = inference.row.fields;
 	dataset->schema.field_count = inference.row.field_count;
 	mapping = name_mapping_create(arena, inference.row.fields, inference.row.field_count);
 	mapping->overrides_ids = mapping->is_inferred = true;
-	table->name_mapping = mapping;
-
-	read_partitions(arena, scratch, dataset);
-	add_partition_columns(arena, scratch, dataset, inference.last_id);
-	lake_schema_index(arena, &dataset->schema);
-	lake_arena_destroy(scratch);
-	return table;
+	dataset->table.name_mapping = mapping;
+	dataset_finish(dataset, inference.last_id);
+	return &dataset->table;
 }

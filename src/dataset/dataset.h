@@ -1,5 +1,5 @@
 /*
- * A dataset: plain Parquet files that are read as one table.
+ * A dataset: plain files that are read as one table.
  */
 #ifndef LAKE_DATASET_H
 #define LAKE_DATASET_H
@@ -30,5 +30,14 @@ extern bool dataset_locate(LakeArena *arena, ObjectStore *store, const char *loc
  * INVALID for incompatible files.
  */
 extern LakeTable *dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle);
+
+/*
+ * The first and last steps of opening files of any format.  The first fills in a zeroed dataset's
+ * tasks and the names of its partition fields.  The caller then sets the schema's fields, with ids
+ * up to last_id, the row estimate, and a name mapping with the partition fields that must not
+ * prune.  The last step finds or adds a column for each partition field without a source_id.
+ */
+extern void dataset_begin(LakeArena *arena, Dataset *dataset, const TableHandle *handle);
+extern void dataset_finish(Dataset *dataset, int32_t last_id);
 
 #endif							/* LAKE_DATASET_H */

@@ -10,7 +10,7 @@
 #include "data/rewrite/rewrite_plan.h"
 #include "data/write/data_writer.h"
 #include "dataset/dataset.h"
-#include "dataset/parquet_format.h"
+#include "dataset/dataset_format.h"
 #include "delta/delta_format.h"
 #include "delta/log/log_listing.h"
 #include "delta/write/checkpoint_writer.h"

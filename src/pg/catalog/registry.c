@@ -22,7 +22,7 @@
 #include "catalogs/rest/rest_service.h"
 #include "catalogs/static_catalog.h"
 #include "dataset/dataset.h"
-#include "dataset/parquet_format.h"
+#include "dataset/dataset_format.h"
 #include "delta/delta_format.h"
 #include "hudi/write/hudi_format.h"
 #include "iceberg/iceberg_format.h"
@@ -39,6 +39,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/config/connection_option.h"
 #include "pg/stats/io_stats.h"
+#include "pg/text/text_format.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -88,7 +89,9 @@ static const FormatType formats[] = {
 	{&iceberg_format, file_catalog_locate},
 	{&delta_format, NULL, create_delta_catalog, delta_catalog_is_version},
 	{&hudi_format, NULL, create_hudi_catalog, hudi_catalog_is_version, true},
-	{&parquet_format, dataset_locate, .infers_schema = true}
+	{&parquet_format, dataset_locate, .infers_schema = true},
+	{&csv_format, dataset_locate, .infers_schema = true},
+	{&json_format, dataset_locate, .infers_schema = true}
 };
 
 const TableFormat *
@@ -155,6 +158,7 @@ registry_validate_table(List *options)
 	if (options_find(options, "sample_files") != NULL)
 		format_require(type->format, type->infers_schema, "option \"sample_files\"");
 	check_timeline_options(type, options);
+	text_format_validate(type->format, options);
 }
 
 TableHandle
@@ -556,13 +560,17 @@ registry_catalog(const LakeServerOptions *server, const LakeTableOptions *table,
 	if (table != NULL && table->location != NULL)
 	{
 		const FormatType *type = find_format(table->format);
+		Catalog    *catalog;
 
 		if (table->read_optimized)
 			format_require(type->format, type->has_timeline, "option \"read_optimized\"");
 		if (type->create_catalog != NULL)
 			return type->create_catalog(store, table);
-		return path_catalog_create(lake_current_arena(), store, type->format, type->locate,
+		catalog = path_catalog_create(lake_current_arena(), store, type->format, type->locate,
 								   table->location, table->sample_files);
+		if (format_is_text(type->format))
+			path_catalog_set_prefix(catalog, text_format_definition(table));
+		return catalog;
 	}
 	return find_type(server->catalog)->create(server, store);
 }
@@ -671,7 +679,8 @@ lake_table_key(const LakeServerOptions *server, const LakeTableOptions *table)
 		const char *location = find_format(table->format)->create_catalog != NULL ?
 			location_normalize(lake_current_arena(), table->location) : table->location;
 
-		return psprintf("path\n%u\n%s%s\n%zu:%s%s", server->oid, table->format,
+		return psprintf("path\n%u\n%s%s\n%zu:%s%s", server->oid,
+						format_is_text(registry_format(table->format)) ? text_format_definition(table) : table->format,
 						table->read_optimized ? " read_optimized" : "", strlen(location),
 						location, table->path_map == NULL ? "" : table->path_map);
 	}

@@ -181,6 +181,8 @@ table_created(Oid relid, const Node *statement, CommandId start)
 	}
 	else if (!session_skips_validation())
 		ddl_bind(change);
+	if (!imports && !session_skips_validation())
+		import_layout(relid);
 	if (constraints != NIL || (!session_skips_validation() && !imports &&
 							   ddl_get_option(change->after.options, "primary_key") != NULL))
 	{

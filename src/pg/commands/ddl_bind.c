@@ -13,6 +13,7 @@
 #include "pg/config/option.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/column_binding.h"
+#include "pg/text/text_format.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/format.h"
@@ -99,7 +100,7 @@ rebind_column(const TableChange *change, const ColumnDefinition *before,
 		 */
 		if (before->field != NULL)
 			after->key.column_name = before->field->name;
-		else if (scope.table == NULL)
+		else if (scope.table == NULL || format_is_text(scope.table->format))
 			after->key.column_name = name_to_lake(before->key.attribute);
 	}
 	bind_column(&scope, after);
@@ -134,7 +135,10 @@ ddl_bind(TableChange *change)
 							 &old->key.field_id);
 		options_parse_column(new->options, &new->key.column_name,
 							 &new->key.field_id);
-		bind_column(&before->scope, old);
+
+		/* The schema of text files already reflects the command. */
+		if (before->scope.table != NULL && !format_is_text(before->scope.table->format))
+			bind_column(&before->scope, old);
 		if (new->is_stored)
 			rebind_column(change, old, new);
 	}

@@ -30,6 +30,8 @@
 #include "pg/pending/open_relation.h"
 #include "pg/relation/lookahead.h"
 #include "pg/relation/relation.h"
+#include "pg/text/text_detection.h"
+#include "pg/text/text_format.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -625,10 +627,52 @@ add_columns_actions(Oid relid)
 	return sql.data;
 }
 
+/* ---- CSV and JSON files ---- */
+
+static bool
+has_text_format(List *options)
+{
+	const char *format = options_find(options, "format");
+
+	return format != NULL && format_is_text(registry_format(format));
+}
+
+static char *
+text_actions(Oid relid, bool adds_columns)
+{
+	const LakeSelector current = {LAKE_SELECT_CURRENT};
+	const LakeOpen how = {.selector = &current, .without_columns = true};
+	const LakeRelation *relation = lake_relation_open(relid, &how);
+	char	   *sql = text_detect(relation->table, relation->store, relation->options->sample_files,
+								  adds_columns);
+
+	return sql[0] == '\0' ? NULL : sql;
+}
+
+static void
+record_layout(void *relid)
+{
+	ddl_follow_lake(*(Oid *) relid, false, text_actions(*(Oid *) relid, false));
+}
+
+void
+import_layout(Oid relid)
+{
+	List	   *options = GetForeignTable(relid)->options;
+	bool		is_csv = strings_equal(options_find(options, "format"), csv_format.name);
+
+	if (is_csv && options_find(options, "header") == NULL)
+		record_layout(&relid);
+	else if ((is_csv && options_find(options, "delimiter") == NULL) ||
+			 (has_text_format(options) && options_find(options, "directory_columns") == NULL))
+		(void) lake_try(record_layout, &relid);
+}
+
 void
 import_columns(Oid relid)
 {
-	char	   *sql = add_columns_actions(relid);
+	char	   *sql = has_text_format(GetForeignTable(relid)->options) ? text_actions(relid, true) :
+		add_columns_actions(relid);
 
 	if (sql != NULL)
 		ddl_follow_lake(relid, false, sql);

@@ -58,6 +58,12 @@ extern void import_create(const ImportTarget *target, const char *schema);
 extern void import_columns(Oid relid);
 
 /*
+ * Detects and stores the options that a new foreign table with columns omits, if it reads CSV or
+ * JSON files.  They need not be readable yet, except that the option header has no safe default.
+ */
+extern void import_layout(Oid relid);
+
+/*
  * ImportForeignSchema callback.  Returns a list of palloc'd CREATE FOREIGN
  * TABLE statements, and may extend stmt's LIMIT TO list.  A table that cannot be
  * loaded is skipped with a warning, unless that list names it.  An outage, bad

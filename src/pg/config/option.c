@@ -276,6 +276,14 @@ static const LakeOption lake_options[] = {
 	{"location", ForeignTableRelationId, check_not_empty, NULL},
 	{"format", ForeignTableRelationId, check_not_empty, NULL},
 	{"sample_files", ForeignTableRelationId, check_positive, NULL},
+	{"header", ForeignTableRelationId, NULL, "true|false"},
+	{"delimiter", ForeignTableRelationId, NULL, NULL},
+	{"quote", ForeignTableRelationId, NULL, NULL},
+	{"escape", ForeignTableRelationId, NULL, NULL},
+	{"null", ForeignTableRelationId, NULL, NULL},
+	{"encoding", ForeignTableRelationId, NULL, NULL},
+	{"compression", ForeignTableRelationId, NULL, "none|gzip|zstd"},
+	{"directory_columns", ForeignTableRelationId, NULL, NULL},
 	{"read_optimized", ForeignTableRelationId, NULL, "true|false"},
 	{"lock_provider", ForeignTableRelationId, NULL, "filesystem|storage|none"},
 	{"lock_path", ForeignTableRelationId, check_not_empty, NULL},
@@ -285,6 +293,7 @@ static const LakeOption lake_options[] = {
 	{"column_name", AttributeRelationId, check_not_empty, NULL},
 	{"field_id", AttributeRelationId, check_field_id, NULL},
 	{"missing_value", AttributeRelationId, check_not_empty, NULL},
+	{"inferred_type", AttributeRelationId, check_not_empty, NULL},
 	{"lake_type", AttributeRelationId, NULL, "string|variant"},
 };
 

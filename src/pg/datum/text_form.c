@@ -374,12 +374,18 @@ text_form_create(Oid base, int32 typmod)
 }
 
 void
+text_form_check_input(Oid base)
+{
+	(void) text_form_create(base, -1);
+}
+
+void
 text_form_check_ranges(Oid type_oid)
 {
 	foreach_oid(part, typemap_contained_types(type_oid))
 	{
 		if (type_is_range(part))
-			(void) text_form_create(part, -1);
+			text_form_check_input(part);
 	}
 }
 
@@ -481,9 +487,8 @@ parse_key(TextForm *form, Datum string)
 	return value;
 }
 
-/* Do input functions use this SQLSTATE for a string that they do not accept? */
-static bool
-is_input_error(int sqlstate)
+bool
+text_form_is_input_error(int sqlstate)
 {
 	switch (ERRCODE_TO_CATEGORY(sqlstate))
 	{
@@ -509,7 +514,7 @@ rethrow_input_error(const TextForm *form)
 {
 	ErrorData  *error;
 
-	if (!is_input_error(geterrcode()))
+	if (!text_form_is_input_error(geterrcode()))
 		PG_RE_THROW();
 	MemoryContextSwitchTo(form->scratch);
 	error = CopyErrorData();

@@ -20,6 +20,12 @@ extern void datum_writer_init_text_form(DatumWriter *writer, Oid base);
 /* Raises 0A000, like those, if reading a range within this type could run an untrusted role's code. */
 extern void text_form_check_ranges(Oid type_oid);
 
+/* Likewise if calling the input function of a base type could. */
+extern void text_form_check_input(Oid base);
+
+/* Do input functions use this SQLSTATE for a string that they do not accept? */
+extern bool text_form_is_input_error(int sqlstate);
+
 /* Do the stored values of this type contain names of database objects or roles? */
 extern bool text_form_names_objects(Oid type_oid);
 

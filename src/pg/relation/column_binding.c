@@ -20,6 +20,7 @@
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/replica.h"
+#include "pg/text/text_format.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
@@ -219,6 +220,8 @@ static const LakeField *
 find_field(const ColumnScope *scope, const LakeSchema *schema,
 		   const ColumnKey *key, bool missing_ok)
 {
+	if (format_is_text(scope->table->format))
+		return lake_schema_find_name(schema, name_to_lake(key->attribute));
 	return uses_id(scope, key) ? find_by_id(schema, key->field_id) :
 		find_by_name(scope, schema, key, missing_ok);
 }

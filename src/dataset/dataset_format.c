@@ -1,5 +1,5 @@
 /*
- * The read-only TableFormat for plain Parquet files.
+ * The read-only TableFormat for plain files.
  *
  * A dataset has one snapshot, no history and no properties, and owns no
  * directory.  Planning prunes by partition only; the reader uses the footers.
@@ -9,9 +9,7 @@
 #include "base/bytes.h"
 #include "compute/hive_partition.h"
 #include "dataset/dataset.h"
-#include "dataset/parquet_format.h"
-#include "table/cleanup.h"
-#include "table/history.h"
+#include "dataset/dataset_format.h"
 
 /* ---- scans ---- */
 
@@ -49,8 +47,8 @@ partition_bounds(void *arg, int32_t field_id, const LakeType *type, LakeBounds *
 	return false;
 }
 
-static const ScanPlan *
-plan_scan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+const ScanPlan *
+dataset_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 		  const LakeSnapshot *snapshot, PlanRequest *request)
 {
 	const Predicate *predicate = request->predicate;
@@ -80,8 +78,8 @@ plan_scan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	return plan;
 }
 
-static void
-estimate_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+void
+dataset_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 				const LakeSnapshot *snapshot, LakeSnapshot *totals)
 {
 	(void) arena, (void) store, (void) snapshot;
@@ -98,8 +96,8 @@ find_snapshot(LakeArena *arena, const LakeTable *table, ObjectStore *store, int6
 	return table->current_snapshot;
 }
 
-static LakeVersion
-resolve(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSelector *selector)
+LakeVersion
+dataset_resolve(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSelector *selector)
 {
 	if (selector->kind == LAKE_SELECT_SNAPSHOT)
 		return (LakeVersion) {find_snapshot(arena, table, store, selector->snapshot_id), table->schema, false};
@@ -131,7 +129,7 @@ list_refs(LakeArena *arena, const LakeTable *table, size_t *count)
 	return NULL;
 }
 
-static const HistoryOps history_ops = {
+const HistoryOps dataset_history = {
 	.find_snapshot = find_snapshot,
 	.snapshots = list_snapshots,
 	.snapshot_log = snapshot_log,
@@ -148,17 +146,6 @@ list_properties(LakeArena *arena, const LakeTable *table, int *count)
 	return lake_alloc(arena, sizeof(char *));
 }
 
-static const PropertyOps property_ops = {.list = list_properties};
+const PropertyOps dataset_properties = {.list = list_properties};
 
-const TableFormat parquet_format = {
-	.name = "parquet",
-	.binds_by_name = true,
-	.history = &history_ops,
-	.cleanup = &cleanup_read_only,
-	.properties = &property_ops,
-	.open = dataset_open,
-	.resolve = resolve,
-	.plan = plan_scan,
-	.estimate = format_estimate_nothing,
-	.totals = estimate_totals
-};
+const TableFormat parquet_format = DATASET_FORMAT("parquet", dataset_open);
