@@ -115,7 +115,7 @@ SELECT count(*) > 60 FROM results;
 SELECT * FROM results WHERE result !~ '^(ok|0A000|22023)' AND (t = 'h' OR result !~ '^(42704|55000)') ORDER BY 1, 2;
 
 -- Options and privileges
-SELECT attempt(format('CREATE FOREIGN TABLE bad (id int) SERVER paths OPTIONS (%s)', o)) FROM unnest(ARRAY[$$format 'csv', location '/x'$$,
+SELECT attempt(format('CREATE FOREIGN TABLE bad (id int) SERVER paths OPTIONS (%s)', o)) FROM unnest(ARRAY[$$format 'orc', location '/x'$$,
   $$format 'parquet'$$, $$location '/x'$$, $$format 'parquet', location 'x'$$, $$format 'parquet', location '/x', "table" 't'$$,
   $$format 'iceberg', location '/x', create_if_missing 'true'$$, $$format 'parquet', location '/x', sort_by 'id'$$]) o;
 \set moved :here '/h/*-02'

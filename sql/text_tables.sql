@@ -115,9 +115,11 @@ COMMIT;
 
 -- A restore needs no files, and detects nothing.
 \setenv PGDATABASE :DBNAME
-\! pg_dump -t text_tables.sales -f "$HERE/dump" && mv "$HERE/sales" "$HERE/away"
+SELECT setting AS bin FROM pg_config WHERE name = 'BINDIR' \gset
+\setenv BIN :bin
+\! "$BIN/pg_dump" -t text_tables.sales -f "$HERE/dump" && mv "$HERE/sales" "$HERE/away"
 DROP FOREIGN TABLE sales;
-\! psql -Xq -o /dev/null -f "$HERE/dump" && mv "$HERE/away" "$HERE/sales"
+\! "$BIN/psql" -Xq -o /dev/null -f "$HERE/dump" && mv "$HERE/away" "$HERE/sales"
 SELECT attempt('SELECT * FROM sales WHERE sold IS NOT NULL'), left(attempt('TABLE sales'), 5);
 
 SET client_min_messages = warning;

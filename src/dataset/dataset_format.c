@@ -49,7 +49,7 @@ partition_bounds(void *arg, int32_t field_id, const LakeType *type, LakeBounds *
 
 const ScanPlan *
 dataset_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-		  const LakeSnapshot *snapshot, PlanRequest *request)
+			 const LakeSnapshot *snapshot, PlanRequest *request)
 {
 	const Predicate *predicate = request->predicate;
 	const Dataset *dataset = (const Dataset *) table;
@@ -80,7 +80,7 @@ dataset_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 
 void
 dataset_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-				const LakeSnapshot *snapshot, LakeSnapshot *totals)
+			   const LakeSnapshot *snapshot, LakeSnapshot *totals)
 {
 	(void) arena, (void) store, (void) snapshot;
 	totals->total_records = ((const Dataset *) table)->estimated_rows;

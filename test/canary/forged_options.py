@@ -35,7 +35,8 @@ VALUES = {
     "mirror": "true", "partition_by": "owner", "primary_key": "owner", "primary_key_name": "k",
     "properties": '{"a": "b"}', "read_optimized": "true", "ref": "main", "sample_files": "1",
     "schema_changes": "local", "sort_by": "owner", "tiering_column": "other_at",
-    "timeline_time_zone": "UTC",
+    "timeline_time_zone": "UTC", "header": "true", "delimiter": ";", "quote": "|", "escape": "|",
+    "null": "x", "encoding": "UTF8", "compression": "gzip", "directory_columns": "owner",
 }
 
 

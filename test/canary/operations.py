@@ -39,6 +39,12 @@ def calls(*texts):
     return ["SELECT * FROM lake." + text for text in texts]
 
 
+# The values of text files pass through input functions, which must not run the author's constraints.
+TEXT_TABLE = f"""
+    COPY (SELECT '{{"d": 1, "e": "ok", "r": "[0,1)", "a": [1], "p": {{"f": 1}}}}') TO '{WAREHOUSE}/typed.json';
+    CREATE FOREIGN TABLE n (d dom, e mood, r span, a element[], p pair) SERVER lake
+        OPTIONS (format 'json', location '{WAREHOUSE}/typed.json');"""
+
 NEW_RANGE = "FOR VALUES FROM ('2011-01-01') TO ('2012-01-01')"
 
 COMMANDS = each("plain keyless typed parted tiered lake_table", [
@@ -127,7 +133,10 @@ READS_AND_WRITES = each("plain secured typed lake_table", [
 ], SAME, EVERYONE) + each(
     "plain_lake secured_lake typed_lake graded_lake parted_lake tiered_lake shared_lake lake_table lake_root", [
     "TABLE {t}",
-], READ, EVERYONE) + each("lake_table", [
+], READ, EVERYONE) + once([TEXT_TABLE + "SELECT d, e, r FROM n"] + [
+    TEXT_TABLE + f"DO $$BEGIN {sql}; EXCEPTION WHEN feature_not_supported THEN END$$"
+    for sql in ("PERFORM a FROM n", "PERFORM p FROM n", "PERFORM (p).f FROM n", "ANALYZE n")
+], "CREATE TABLE n ()", [SUPERUSER]) + each("lake_table", [
     "SELECT e::text FROM {t} WHERE e = 'ok' AND r && span(0, 9)",
     "SET enable_sort = off; SELECT o FROM {t} GROUP BY o",
 ], SAME, EVERYONE) + each("lake_table", calls(

@@ -567,7 +567,7 @@ registry_catalog(const LakeServerOptions *server, const LakeTableOptions *table,
 		if (type->create_catalog != NULL)
 			return type->create_catalog(store, table);
 		catalog = path_catalog_create(lake_current_arena(), store, type->format, type->locate,
-								   table->location, table->sample_files);
+									  table->location, table->sample_files);
 		if (format_is_text(type->format))
 			path_catalog_set_prefix(catalog, text_format_definition(table));
 		return catalog;

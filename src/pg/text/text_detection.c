@@ -52,7 +52,10 @@ add_directories(StringInfo sql, const TextTable *table, const TextLayout *layout
 	StringInfo	names = makeStringInfo();
 	int			declared = 0;
 
-	/* Without a header, only their number tells that the files have all columns. */
+	/*
+	 * Without a header, only their number tells that the files have all
+	 * columns.
+	 */
 	for (int i = 0; i < table->column_count; i++)
 		declared += table->columns[i].source != SOURCE_FILE_NAME;
 	for (int i = 0; i < spec->field_count; i++)

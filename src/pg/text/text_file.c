@@ -86,7 +86,10 @@ read_data(void *buffer, int min_size, int max_size)
 		file->longest_line = copy->line_buf.len;
 	}
 
-	/* COPY adds len and reports the sum, in a counter of the enclosing command. */
+	/*
+	 * COPY adds len and reports the sum, in a counter of the enclosing
+	 * command.
+	 */
 	copy->bytes_processed = MyBEEntry->st_progress_param[PROGRESS_COPY_BYTES_PROCESSED] - len;
 	return len;
 }
