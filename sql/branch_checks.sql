@@ -38,7 +38,7 @@ CREATE DOMAIN amount AS int;
 CREATE TABLE parent (id int, k int, n int, d amount, s text) PARTITION BY RANGE (id);
 CREATE VIEW good (id, k, n, d, s) AS VALUES (1, 1, 1, 1, 'a');
 CREATE VIEW bad (id, k, n, d, s) AS VALUES (2, 1, NULL::int, -1, 'long');
-SELECT lake.export_parquet('TABLE bad', 'branch_checks', :'here' || '/loose/bad.parquet');
+SELECT public.export_parquet('TABLE bad', 'branch_checks', :'here' || '/loose/bad.parquet');
 CREATE TABLE ways (t text, call text);
 CREATE PROCEDURE prepare(t text, method text, loose text = NULL) LANGUAGE plpgsql AS $$
 DECLARE
@@ -229,7 +229,7 @@ SELECT count(*) FROM lake.rollback_to_snapshot('known_delta', :known_delta);
 -- Another spelling of a key would hide its duplicates.
 CREATE TABLE spelled (code char(3), host inet, PRIMARY KEY (code, host)) USING iceberg;
 INSERT INTO spelled VALUES ('a', '10.0.0.1');
-SELECT name, lake.export_parquet(format('SELECT %L AS code, %L AS host', code, host), 'branch_checks', path || '/f.parquet'),
+SELECT name, public.export_parquet(format('SELECT %L AS code, %L AS host', code, host), 'branch_checks', path || '/f.parquet'),
   try('spelled', '', format('add_files(@, %L)', path))
 FROM (VALUES ('padded', 'a  ', '10.0.0.1'), ('masked', 'a', '10.0.0.1/32'), ('valid', 'b', '10.0.0.1')) v (name, code, host),
   concat(:'here', '/spellings/', name) path;

@@ -58,7 +58,7 @@ CALL commit_as('widened', 5, replace(:'wider', 'decimal(22,2)', 'decimal(11,2)')
 SELECT attempt('SELECT FROM lake.changes(NULL::wider)');
 
 -- A transaction keeps its version, also in parallel workers.  The new one has an inline deletion vector of rows 3, 4, 7, 11, 18 and 29.
-SELECT lake.export_parquet('SELECT g::int8 id FROM generate_series(1000, 1029) g', 'delta', here('1'));
+SELECT public.export_parquet('SELECT g::int8 id FROM generate_series(1000, 1029) g', 'delta', here('1'));
 \! cd "$HERE" && install -D 1 vectors/more/1
 SELECT jsonb_build_object('add', jsonb_build_object('path', 'more/1', 'size', (pg_stat_file(here('vectors/more/1'))).size, 'partitionValues', '{"part": ""}'::jsonb,
   'stats', '{"numRecords": oops', 'deletionVector', '{"storageType": "i", "sizeInBytes": 44, "cardinality": 6,

@@ -117,7 +117,7 @@ CREATE TYPE add_action AS (path text, size bigint, stats_parsed stats);
 CREATE TABLE sidecar AS
   SELECT jsonb_populate_record(NULL::add_action, (a -> 'add') || jsonb_build_object('stats_parsed', (a #>> '{add, stats}')::jsonb)) AS add
   FROM generate_series(1, 2) v, actions('parsed', v) a WHERE a ? 'add';
-SELECT lake.export_parquet('TABLE sidecar', 'delta_features', here('1.parquet'));
+SELECT public.export_parquet('TABLE sidecar', 'delta_features', here('1.parquet'));
 \! cd "$HERE" && install -D 1.parquet parsed/_delta_log/_sidecars/1.parquet
 SELECT array_agg(a) || '{"sidecar": {"path": "1.parquet"}}'::jsonb AS checkpoint FROM actions('parsed', 0) a \gset
 CALL commit_as('parsed', 3, VARIADIC :'checkpoint'::jsonb[]);

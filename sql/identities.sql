@@ -283,7 +283,7 @@ SELECT attack('ALTER TABLE grown ADD ' || definition, format('SELECT lake.' || a
 FROM unnest('{n int DEFAULT fresh(), n int GENERATED ALWAYS AS (trap(k)) STORED, CHECK (trap(k) > 0)}'::text[]) definition,
   unnest(ARRAY[$$rollback_to_snapshot('grown', %s)$$, $$create_branch('grown', 'b', %s)$$]) action;
 
-SELECT lake.export_parquet('SELECT 1 AS k', 'shared', :'warehouse' || '/loose/k.parquet');
+SELECT public.export_parquet('SELECT 1 AS k', 'shared', :'warehouse' || '/loose/k.parquet');
 SELECT attack('ALTER TABLE grown ' || change, format($$SELECT lake.add_files('grown', %L)$$, :'warehouse' || '/loose'))
 FROM unnest('{ADD CHECK (trap(k) > 0), ALTER k TYPE checked}'::text[]) change;
 SELECT attack($$INSERT INTO grown VALUES (1);

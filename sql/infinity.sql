@@ -58,7 +58,7 @@ SELECT max(ts) FROM plain;
 
 -- Added files cannot bring later values either.
 CREATE FOREIGN TABLE added (d date, ts timestamp, list date[]) SERVER infinite OPTIONS (create_if_missing 'true');
-SELECT lake.export_parquet('SELECT ' || value, 'infinite', :'here' || '/files/' || name || '/f.parquet')
+SELECT public.export_parquet('SELECT ' || value, 'infinite', :'here' || '/files/' || name || '/f.parquet')
 FROM (VALUES ('d', $$date '70000-01-02' AS d$$), ('ts', $$timestamp '70000-01-01 00:00:01' AS ts$$),
   ('list', $$ARRAY[date '80000-01-01'] AS list$$), ('valid', $$date '69999-12-31' AS d$$)) v (name, value);
 SELECT FROM lake.add_files('added', :'here' || '/files/d');

@@ -57,3 +57,14 @@ BEGIN
         RETURN NEXT line;
     END LOOP;
 END $$;
+
+-- COPY TO for a query or a location that is computed.  Returns the number of rows.
+CREATE FUNCTION public.export_parquet(query text, server name, location text)
+RETURNS bigint LANGUAGE plpgsql AS $$
+DECLARE
+    copied bigint;
+BEGIN
+    EXECUTE format('COPY (%s) TO %L (FORMAT parquet, SERVER %L)', query, location, server);
+    GET DIAGNOSTICS copied = ROW_COUNT;
+    RETURN copied;
+END $$;

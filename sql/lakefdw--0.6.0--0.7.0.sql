@@ -490,5 +490,6 @@ WHERE array_to_string(ftoptions, ',') LIKE '%keep\_l%' AND ftserver IN
   (SELECT s.oid FROM pg_catalog.pg_foreign_server s JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
    WHERE w.fdwhandler = 'lake.lakefdw_handler'::regproc);
 
+DROP FUNCTION lake.export_parquet(text, name, text);
 DROP FUNCTION lake_private.lakefdw_move_queue(oid, oid);
 DROP FUNCTION lake.lakefdw_mirror_link() CASCADE;

@@ -336,12 +336,6 @@ CREATE FUNCTION lake.add_files(rel regclass, location text,
 COMMENT ON FUNCTION lake.add_files(regclass, text) IS
   'appends existing Parquet files to a table without copying them';
 
-CREATE FUNCTION lake.export_parquet(query text, server name, location text) RETURNS bigint
-  AS 'MODULE_PATHNAME', 'lakefdw_export_parquet'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.export_parquet(text, name, text) IS
-  'writes the result of a query to a new Parquet file';
-
 --
 -- Time travel and row-level changes
 --

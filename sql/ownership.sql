@@ -233,7 +233,7 @@ TABLE process;
 SELECT count(*) FROM pg_ls_dir(:'here' || '/finance/data');
 -- Our own commits can be sent elsewhere.  Not even a superuser's mapping records that.
 CALL fill('sent');
-SELECT try($$SELECT lake.export_parquet('SELECT 7 AS id', 'lake', '@/payroll/a.parquet')$$);
+SELECT try($$COPY (SELECT 7 AS id) TO '@/payroll/a.parquet' (SERVER lake)$$);
 CALL commit_outside('sent', '{"location": "@/payroll", "properties": {}}');
 INSERT INTO sent VALUES (3);
 INSERT INTO sent VALUES (4);
@@ -270,7 +270,7 @@ SELECT try($$SELECT lake.remove_orphan_files('q')$$);
 SELECT lake.drop_table('lake', 'n.guest');
 
 -- Files that lake.add_files has added stay when a table is registered around them.
-SELECT try($$SELECT lake.export_parquet('SELECT 7 AS id', 'lake', '@/loose/k=secret/a.parquet')$$),
+SELECT try($$COPY (SELECT 7 AS id) TO '@/loose/k=secret/a.parquet' (SERVER lake)$$),
   try($$SELECT lake.add_files('b', '@/loose')$$);
 SELECT replace(directory, :'here', '@'), kind FROM lake.table_directories WHERE table_name = 'b' ORDER BY 1;
 CALL shell('mkdir loose/metadata');

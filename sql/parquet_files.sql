@@ -1,4 +1,4 @@
--- lake.export_parquet and lake.add_files
+-- COPY TO with Parquet, and lake.add_files
 \getenv work LAKE_WORK
 \set here :work '/loose'
 \setenv HERE :here
@@ -15,7 +15,7 @@ SET datestyle = iso;
 \i :srcdir/sql/include/edit_metadata.psql
 \i :srcdir/sql/include/parquet_files.psql
 CREATE FUNCTION export(path text, query text) RETURNS text LANGUAGE sql
-  RETURN attempt(format('SELECT lake.export_parquet(%L, ''loose'', %L)', query, here(path)));
+  RETURN attempt(format('SELECT public.export_parquet(%L, ''loose'', %L)', query, here(path)));
 CREATE FUNCTION add(rel text, path text) RETURNS text LANGUAGE sql
   RETURN attempt(format('SELECT lake.add_files(%L, %L)', rel, here(path)));
 
@@ -27,7 +27,7 @@ SELECT export('out/matrix', $$VALUES (NULL::int[]), ('{}'), ('{{1,2},{3,4}}'), (
 SELECT export('out/nulls', 'SELECT NULL::int[] a'), peek('out/nulls'), export('out/bad', $$VALUES (ARRAY[1]), ('{{5}}')$$);
 SELECT export('out/empty', 'SELECT 1 WHERE false'), peek('out/empty') IS NULL;
 SELECT export('out/types', 'SELECT 1'), peek('out/types') ~ 'pair|row';
-SELECT export('out/bad', q) FROM unnest(ARRAY['SELECT 1; SELECT 2', 'DROP TYPE pair', 'SELECT 1 a, 2 a', 'SELECT', 'SELECT (1, 2)', NULL,
+SELECT export('out/bad', q) FROM unnest(ARRAY['SELECT 1 INTO x', 'SELECT 1 a, 2 a', 'SELECT', 'SELECT (1, 2)',
   'SELECT 1 / (9000 - g) FROM generate_series(1, 9000) g']) q;
 SELECT export('out/race', $$SELECT export('out/race', 'SELECT 1 AS first')$$), peek('out/race');
 SELECT p, left(export(p, 'SELECT 1'), 5) FROM unnest('{../x, out/, out}'::text[]) p;
@@ -36,13 +36,13 @@ SELECT p, left(export(p, 'SELECT 1'), 5) FROM unnest('{../x, out/, out}'::text[]
 -- Another engine has given a property the value null.
 CALL make('nulls', 'id int', '');
 CALL edit('nulls', '{properties, "lakefdw.maintenance.enabled"}', 'null');
-SELECT lake.export_parquet('SELECT 1 id', 'loose', here('nulls/1')) IS NULL;
+SELECT public.export_parquet('SELECT 1 id', 'loose', here('nulls/1')) IS NULL;
 SELECT count(*) FROM lake.add_files('nulls', here('nulls/1'));
 SELECT count(*) FROM lake.table_health('nulls');
 
 -- Partitions come from the path or from the footer.  Columns match by name, and may be narrower or missing.
 CALL make('t', 'id bigint NOT NULL, v text, p text, d date', $$, partition_by 'p, month(d)', format_version '3'$$);
-SELECT lake.export_parquet($$SELECT date '2024-01-01' + g % 31 d, g id, 'v' || g v FROM generate_series(1, 10000) g$$, 'loose', here('in/p=a%2Fb/1'));
+SELECT public.export_parquet($$SELECT date '2024-01-01' + g % 31 d, g id, 'v' || g v FROM generate_series(1, 10000) g$$, 'loose', here('in/p=a%2Fb/1'));
 SELECT export('in/p=a%2Fb/2', $$SELECT 0 id, date '2024-01-05' d$$), export('in/3', $$SELECT -1 id, 'c' p, NULL::date d$$);
 BEGIN;
 INSERT INTO t VALUES (-5);

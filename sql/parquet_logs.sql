@@ -14,7 +14,7 @@ SET test.here = :'here';
 \i :srcdir/sql/include/parquet_files.psql
 -- Writes files that each have one row, with the file's position in the arguments.
 CREATE PROCEDURE write(VARIADIC paths text[]) LANGUAGE sql AS $$
-  SELECT count(lake.export_parquet(format('SELECT %s AS n', n), 'logs', here(path))) FROM unnest(paths) WITH ORDINALITY p (path, n)
+  SELECT count(public.export_parquet(format('SELECT %s AS n', n), 'logs', here(path))) FROM unnest(paths) WITH ORDINALITY p (path, n)
 $$;
 CREATE PROCEDURE put(path text, content text) LANGUAGE plpgsql AS $$
 BEGIN

@@ -149,7 +149,7 @@ INSERT INTO h VALUES (7, 1);
 SELECT count(*) FROM lake.refs('h') r, lake.cherrypick_snapshot('h', r.snapshot_id) WHERE name = 'side';
 \set path :here '/exported'
 CALL twins('f', 'id int NOT NULL', 'id');
-SELECT count(*) FROM lake.export_parquet('SELECT 1 AS id', 'pk', :'path');
+SELECT count(*) FROM public.export_parquet('SELECT 1 AS id', 'pk', :'path');
 INSERT INTO f VALUES (1);
 SELECT * FROM lake.add_files('f', :'path');
 \set VERBOSITY default

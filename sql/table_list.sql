@@ -18,7 +18,7 @@ SELECT snapshot_id AS first FROM lake.create_tag('t', 'first') \gset
 DELETE FROM t WHERE id = 3;
 ALTER TABLE t OPTIONS (partition_by 'bucket(2, id), month(at), s');
 CREATE FOREIGN TABLE tagged () SERVER table_list OPTIONS (namespace 'n', "table" 't', ref 'first');
-SELECT lake.export_parquet('SELECT generate_series(1, 7) AS id', 'table_list', here('plain/a.parquet'));
+SELECT public.export_parquet('SELECT generate_series(1, 7) AS id', 'table_list', here('plain/a.parquet'));
 CALL map('plain', 'plain', format => 'parquet');
 SELECT put_file(metadata_file('broken'), '{');
 CREATE FOREIGN TABLE missing (id int) SERVER table_list OPTIONS (namespace 'n', "table" 'missing');

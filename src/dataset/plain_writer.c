@@ -3,7 +3,8 @@
  */
 #include "data/write/parquet_fields.h"
 #include "dataset/plain_writer.h"
-#include "parquet/write/parquet_writer.h"
+
+#define MAX_GROUP_BYTES ((size_t) 128 << 20)
 
 struct PlainWriter
 {
@@ -11,13 +12,13 @@ struct PlainWriter
 	LakeType	row;
 	const ParquetField *root;
 	ParquetWriter *parquet;
+	OutputFile *output;
 	size_t		memory_limit;
 };
 
-static const ParquetWriterOptions options = {
-	.codec = CODEC_ZSTD,
+static const ParquetWriterOptions defaults = {
 	.level = CODEC_DEFAULT_LEVEL,
-	.row_group_bytes = 128 << 20,
+	.row_group_bytes = UINT64_MAX,
 	.page_bytes = 1 << 20,
 	.page_rows = 20000,
 	.dictionary_bytes = 2 << 20,
@@ -46,11 +47,16 @@ identify_by_name(const ParquetField *group, const LakeType *type)
 
 PlainWriter *
 plain_writer_create(LakeArena *arena, OutputFile *output, const LakeSchema *schema,
-					size_t memory_limit)
+					LakeCodec codec, size_t memory_limit)
 {
 	PlainWriter *writer = lake_alloc(arena, sizeof *writer);
+	ParquetWriterOptions options = defaults;
 	int			leaf_count;
 
+	options.codec = codec;
+	if (output != NULL)
+		options.row_group_bytes = MAX_GROUP_BYTES;
+	writer->output = output;
 	lake_arena_exempt(arena, memory_limit);
 	writer->scratch = lake_arena_create(arena, "plain Parquet batch");
 	writer->row.kind = LAKE_STRUCT;
@@ -76,13 +82,23 @@ plain_writer_write(PlainWriter *writer, RowBuffer *rows)
 		columns = parquet_fields_narrow(writer->scratch, &writer->row, writer->root, columns);
 		parquet_writer_write(writer->parquet, columns, NULL, count);
 		lake_arena_reset(writer->scratch);
-		if (parquet_writer_held_bytes(writer->parquet) > writer->memory_limit)
+		if (writer->output != NULL && parquet_writer_held_bytes(writer->parquet) > writer->memory_limit)
 			parquet_writer_flush(writer->parquet);
 	}
 }
 
-void
-plain_writer_finish(PlainWriter *writer)
+/* A packed row group is copied several times on its way, so it gets a part of the memory. */
+bool
+plain_writer_is_full(const PlainWriter *writer)
 {
-	(void) parquet_writer_finish(writer->parquet);
+	uint64_t	size = parquet_writer_size(writer->parquet);
+
+	return size > MAX_GROUP_BYTES || size > writer->memory_limit / 6 ||
+		parquet_writer_held_bytes(writer->parquet) > writer->memory_limit;
+}
+
+ParquetWriter *
+plain_writer_parquet(const PlainWriter *writer)
+{
+	return writer->parquet;
 }

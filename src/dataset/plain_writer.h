@@ -4,7 +4,7 @@
 #ifndef LAKE_PLAIN_WRITER_H
 #define LAKE_PLAIN_WRITER_H
 
-#include "io/store.h"
+#include "parquet/write/parquet_writer.h"
 #include "types/row_buffer.h"
 
 typedef struct PlainWriter PlainWriter;
@@ -12,14 +12,18 @@ typedef struct PlainWriter PlainWriter;
 /*
  * Creates a writer in arena, borrowing output and schema.  A row group ends when
  * it takes memory_limit bytes.  Throws UNSUPPORTED for an unwritable schema.
+ * If output is NULL, the caller ends row groups with parquet_writer_pack().
  */
 extern PlainWriter *plain_writer_create(LakeArena *arena, OutputFile *output,
-										const LakeSchema *schema, size_t memory_limit);
+										const LakeSchema *schema, LakeCodec codec, size_t memory_limit);
 
 /* Writes all rows of a buffer that has the writer's schema. */
 extern void plain_writer_write(PlainWriter *writer, RowBuffer *rows);
 
-/* Writes the footer.  The caller must then finish the output. */
-extern void plain_writer_finish(PlainWriter *writer);
+/* For a writer without output: is it time to end the row group? */
+extern bool plain_writer_is_full(const PlainWriter *writer);
+
+/* Returns the underlying writer, with which the caller packs row groups or finishes the file. */
+extern ParquetWriter *plain_writer_parquet(const PlainWriter *writer);
 
 #endif							/* LAKE_PLAIN_WRITER_H */

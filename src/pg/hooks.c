@@ -71,6 +71,7 @@
 #include "pg/vector/path/agg_path.h"
 #include "pg/vector/path/cte_path.h"
 #include "pg/vector/path/derived_stats.h"
+#include "pg/vector/path/export_path.h"
 #include "pg/vector/path/join_order.h"
 #include "pg/vector/path/join_path.h"
 #include "pg/vector/path/sets_path.h"
@@ -142,6 +143,7 @@ rewrite_and_plan(Query *query, const char *text, int options, ParamListInfo para
 	may_scroll = may_scroll && (is_volatile || !contain_mutable_functions((Node *) query));
 	query_rewrite(query);
 	plan = write_path_plan(next_planner, query, text, options, params);
+	export_path_finish(query, plan);
 	if (may_scroll)
 		scroll_cursor_plan(plan, is_volatile);
 	return plan;
@@ -235,6 +237,8 @@ lake_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
 		underestimate_prune_groupings(root, input, output);
 	if (stage == UPPERREL_FINAL && root->parse->commandType == CMD_INSERT)
 		write_path_add(root, input, output);
+	if (stage == UPPERREL_FINAL)
+		export_path_choose(root, input, output);
 	if (stage == UPPERREL_FINAL && root->parse->onConflict != NULL)
 		upsert_accept_target(root);
 	if (stage == UPPERREL_FINAL && root->parse->commandType == CMD_MERGE)

@@ -33,9 +33,11 @@
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/external_commit.h"
 #include "pg/transaction/xact.h"
+#include "pg/util/extension_objects.h"
 #include "pg/vector/agg/agg_node.h"
 #include "pg/vector/agg/sets_node.h"
 #include "pg/vector/node/cte_node.h"
+#include "pg/vector/node/export_node.h"
 #include "pg/vector/node/join_node.h"
 #include "pg/vector/node/unnest_node.h"
 #include "pg/vector/node/write_node.h"
@@ -69,6 +71,7 @@ _PG_init(void)
 	window_node_init();
 	unnest_node_init();
 	write_node_init();
+	export_node_init();
 	queue_scan_init();
 	inserter_init();
 	launcher_init(&mirror_worker_task);
@@ -169,3 +172,12 @@ lakefdw_validator(PG_FUNCTION_ARGS)
 	error_context_stack = callback.previous;
 	PG_RETURN_VOID();
 }
+
+/* ---- symbols that version 0.6.0 refers to until the extension is updated ---- */
+
+#define REMOVED_FUNCTION(name) \
+	PG_FUNCTION_INFO_V1(name); \
+	Datum name(PG_FUNCTION_ARGS) { extension_check_version(); PG_RETURN_VOID(); } \
+	extern int no_such_variable
+
+REMOVED_FUNCTION(lakefdw_export_parquet);

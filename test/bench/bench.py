@@ -23,6 +23,7 @@ import analytics
 import commits
 import compaction
 import delta
+import export
 import history
 import hudi_scans
 import hudi_upsert
@@ -132,11 +133,6 @@ def bench_parquet(server, _):
         a, b = medians(lambda: server.run(query % "plain")[0],
                        lambda: server.run(query % "lake.four")[0])
         show("plain Parquet, " + name, a, "Iceberg", b, "<= 1.05x")
-    os.mkdir(LAKE + "/export")
-    os.chmod(LAKE + "/export", 0o777)
-    base, peak = peak_memory(Server(), "SELECT lake.export_parquet('TABLE lake.snappy',"
-                             " 'lake', '%s/export/li.parquet')" % LAKE)
-    print("%-34s %9.0f MB  goal <= write_memory + 64 MB" % ("export_parquet memory", peak - base))
 
 
 def bench_count(server, duck):
@@ -489,6 +485,10 @@ def bench_mirrors(server, duck):
     mirrors.measure()
 
 
+def bench_export(server, duck):
+    export.measure()
+
+
 def bench_loads(server, duck):
     loads.measure()
 
@@ -576,7 +576,7 @@ def main():
     machine()
     server, duck = Server(), Duck()
     # Those parts have their own data.
-    if set(PARTS) - {"commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics", "mirrors", "loads", "transforms"}:
+    if set(PARTS) - {"export", "commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics", "mirrors", "loads", "transforms"}:
         write_data()
         write_sorted()
         create_tables()

@@ -200,8 +200,8 @@ INSERT INTO mirror_child (id, at) VALUES (1, current_date);
   CALL add_rows('lake_table', 'lake_keyed', 'lake_part');
   RESET lakefdw.wap_id;
   RESET SESSION AUTHORIZATION;
-  SELECT lake.export_parquet('SELECT 9999 id, current_date at, 1 d, 0 v, 0 g', 'lake',
-                             :'warehouse' || '/in.parquet');
+  \set file :warehouse '/in.parquet'
+  COPY (SELECT 9999 id, current_date at, 1 d, 0 v, 0 g) TO :'file' (SERVER lake);
 \endif
 
 -- The supplier owns only types, a template and parents, which the author's tables use.

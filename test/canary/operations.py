@@ -127,13 +127,16 @@ READS_AND_WRITES = each("plain secured typed lake_table", [
 ], SAME, EVERYONE) + each(
     "plain_lake secured_lake typed_lake graded_lake parted_lake tiered_lake shared_lake lake_table lake_root", [
     "TABLE {t}",
-], READ, EVERYONE) + each("lake_table", [
+], READ, EVERYONE) + each("plain secured typed parted plain_lake lake_table", [
+    PARALLEL + "DO $$BEGIN EXECUTE format('COPY {t} TO %L (SERVER lake)', "
+    f"'{WAREHOUSE}/out/' || gen_random_uuid() || '.{extension}'); END$$"
+    for extension in ("parquet", "csv.gz", "json")
+], "SELECT to_json(t) FROM {t} t", EVERYONE) + each("lake_table", [
     "SELECT e::text FROM {t} WHERE e = 'ok' AND r && span(0, 9)",
     "SET enable_sort = off; SELECT o FROM {t} GROUP BY o",
 ], SAME, EVERYONE) + each("lake_table", calls(
     "at(NULL::{t}, ref => 't')",
     "changes(NULL::{t})",
-    "export_parquet('TABLE {t}', 'lake', '" + WAREHOUSE + "/out.parquet')",
     "create_table_as('n', 'lake', 'TABLE {t}')",
 ), READ, EVERYONE) + each("lake_table", calls(
     f"merge('{MERGE}')",

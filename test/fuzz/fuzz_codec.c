@@ -3,6 +3,7 @@
  *
  * Data that decompresses without a known size must produce the same output
  * when that size is supplied.  So must a gzip file that is read in segments.
+ * The streaming decoder must not depend on how its input is divided.
  *
  * Input: the codec (1 byte), an output size (2 bytes), then compressed data.
  */
@@ -13,6 +14,7 @@
 
 #include "base/bytes.h"
 #include "codec/codec.h"
+#include "codec/codec_stream.h"
 #include "codec/gzip_segments.h"
 
 #define APPEND_LIMIT	((size_t) 1 << 20)
@@ -78,6 +80,40 @@ check_segments(LakeArena *arena, LakeBytes file)
 	require_gzip_of(arena, file, again);
 }
 
+/* Decodes src in pieces of this size.  Returns false if it is rejected or too large. */
+static bool
+decode_stream(LakeArena *arena, LakeCodec codec, const LakeBytes *src, size_t piece, LakeBuffer *out)
+{
+	CodecStream *stream = codec_stream_decoder(arena, codec);
+	uint8_t		block[777];
+	LakeTry		try;
+
+	buffer_init(out, arena);
+	if (!lake_try_begin(&try))
+		return false;
+	for (size_t at = 0, size; at < src->len; at += piece)
+	{
+		bool		is_last = src->len - at <= piece;
+		LakeBytes	input = {src->data + at, is_last ? src->len - at : piece};
+
+		while (out->len < APPEND_LIMIT && (size = codec_stream_run(stream, &input, is_last, block, sizeof block)) > 0)
+			buffer_append(out, block, size);
+	}
+	lake_try_end(&try);
+	return out->len < APPEND_LIMIT;
+}
+
+static void
+check_stream(LakeArena *arena, LakeCodec codec, LakeBytes src, size_t piece)
+{
+	LakeBuffer	whole;
+	LakeBuffer	divided;
+
+	if (decode_stream(arena, codec, &src, piece, &divided) && decode_stream(arena, codec, &src, src.len, &whole) &&
+		(whole.len != divided.len || (whole.len > 0 && memcmp(whole.data, divided.data, whole.len) != 0)))
+		abort();
+}
+
 static void
 check(LakeArena *arena, LakeCodec codec, LakeBytes src, size_t dst_size)
 {
@@ -86,6 +122,8 @@ check(LakeArena *arena, LakeCodec codec, LakeBytes src, size_t dst_size)
 	uint8_t    *dst;
 
 	decompress(context, codec, src, dst_size);
+	if (codec == CODEC_GZIP || codec == CODEC_ZSTD)
+		check_stream(arena, codec, src, dst_size % 64 + 1);
 	if (codec == CODEC_GZIP)
 		check_segments(arena, src);
 	if (codec == CODEC_LZ4_RAW || codec == CODEC_LZ4_HADOOP ||

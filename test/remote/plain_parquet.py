@@ -1,7 +1,9 @@
-"""Parquet tables, lake.export_parquet and lake.add_files on S3.
+"""Parquet tables, COPY TO and lake.add_files on S3.
 
 Servers: s3 rest
 """
+
+import re
 
 import faults
 import harness
@@ -14,8 +16,8 @@ class FileTest(faults.FaultTest):
         options = harness.server_options(self.catalog, self.prefix)
         self.root = f"{options.get('warehouse') or options['allowed_locations']}/{self.name}/files"
 
-    def export(self, path, query="SELECT 1 id"):
-        return f"SELECT lake.export_parquet($q${query}$q$, '{self.name}', '{self.root}/{path}')"
+    def export(self, path, query="SELECT 1 id", format="parquet"):
+        return f"COPY ({query}) TO '{self.root}/{path}' (FORMAT {format}, SERVER '{self.name}')"
 
     def add(self, path):
         return f"SELECT lake.add_files('t', '{self.root}/{path}')"
@@ -68,6 +70,15 @@ class Files(FileTest):
         self.s3.inject("PUT", ignore_condition, times=None)
         self.assertFails(self.export("a"), "0A000", "conditional writes", self.connect())
         self.assertEqual(self.objects(), before)
+
+    def test_interrupted_upload_is_aborted(self):
+        before = self.objects()
+        for format, action in ("csv", "1 / (g - g) = 0"), ("json", "pg_cancel_backend(pg_backend_pid())"):
+            query = f"SELECT repeat('x', 9999), CASE WHEN g = 5000 THEN {action} END FROM generate_series(1, 6000) g"
+            self.assertFails(self.export("a", query, format), "22012|57014")
+            self.assertTrue(any(re.match("DELETE .*uploadId", entry.request) for entry in self.s3.log))
+            self.assertEqual(self.objects(), before)
+            self.s3.clear()
 
     def test_terminated_export_leaves_nothing(self):
         before = self.objects()

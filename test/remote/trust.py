@@ -305,7 +305,7 @@ class Revocation(harness.LakeTest):
     def test_parquet_dataset(self):
         root = f"{harness.server_options(self.catalog, 'tests')['warehouse']}/{self.name}/p"
         for _ in range(2):
-            self.db.run(f"SELECT lake.export_parquet('SELECT 1 id', '{self.name}', '{root}/{uuid.uuid4()}')")
+            self.db.run(f"COPY (SELECT 1 id) TO '{root}/{uuid.uuid4()}.parquet' (SERVER '{self.name}')")
         self.db.run(f"CREATE FOREIGN TABLE t () SERVER {self.name} OPTIONS (format 'parquet', location '{root}')")
         self.check_refused(READS, READ_OBJECT)
 

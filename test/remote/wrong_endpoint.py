@@ -45,8 +45,8 @@ class Hosted(Creation, harness.LakeTest):
 
     def test_export(self):
         self.misconfigure()
-        self.assertRejected(f"SELECT lake.export_parquet('SELECT 1 AS id', '{self.name}', "
-                            f"'s3://{BUCKET}/tests/{self.name}')")
+        self.assertRejected(f"COPY (SELECT 1 AS id) TO 's3://{BUCKET}/tests/{self.name}' "
+                            f"(FORMAT parquet, SERVER '{self.name}')")
 
 
 class File(Creation, harness.LakeTest):

@@ -223,7 +223,8 @@ parquet_writer_create(LakeArena *arena, OutputFile *output,
 	buffer_init(&writer->index.columns, arena);
 	buffer_init(&writer->index.offsets, arena);
 	begin_group(writer);
-	lake_output_write(output, "PAR1", 4);
+	if (output != NULL)
+		lake_output_write(output, "PAR1", 4);
 	return writer;
 }
 
@@ -276,7 +277,7 @@ parquet_writer_write(ParquetWriter *writer, const LakeVector *const *columns,
 uint64_t
 parquet_writer_size(const ParquetWriter *writer)
 {
-	return lake_output_size(writer->output) + writer->group_size;
+	return (writer->output == NULL ? 0 : lake_output_size(writer->output)) + writer->group_size;
 }
 
 size_t
@@ -351,6 +352,91 @@ parquet_writer_flush(ParquetWriter *writer)
 	writer->rows += writer->group_rows;
 	lake_arena_reset(writer->group_arena);
 	begin_group(writer);
+}
+
+/* ---- row groups for another process ---- */
+
+static void
+pack_record(LakeBuffer *out, const void *record, size_t size, const EncodedBound *bounds)
+{
+	buffer_append(out, record, size);
+	for (int side = 0; side < 2; side++)
+	{
+		if (bounds[side].bytes.data != NULL)
+			buffer_append(out, bounds[side].bytes.data, bounds[side].bytes.len);
+	}
+}
+
+/* Advances *in.  bounds is NULL or a part of record, and gets its bytes in arena. */
+static void
+unpack_record(const uint8_t **in, void *record, size_t size, EncodedBound *bounds, LakeArena *arena)
+{
+	memcpy(record, *in, size);
+	*in += size;
+	for (int side = 0; bounds != NULL && side < 2; side++)
+	{
+		LakeBytes  *bytes = &bounds[side].bytes;
+
+		if (bytes->data == NULL)
+			continue;
+		bytes->data = memcpy(lake_alloc(arena, bytes->len + 1), *in, bytes->len);
+		*in += bytes->len;
+	}
+}
+
+void
+parquet_writer_pack(ParquetWriter *writer, LakeBuffer *out)
+{
+	buffer_append(out, &writer->group_rows, sizeof writer->group_rows);
+	for (int i = 0; writer->group_rows > 0 && i < writer->leaf_count; i++)
+	{
+		LeafWriter *leaf = &writer->leaves[i];
+		ChunkRecord chunk = {0};
+
+		leaf_writer_finish(leaf, writer->group_arena, &chunk);
+		chunk.data_offset = chunk.has_dictionary ? (int64_t) leaf->blocks->size : 0;
+		pack_record(out, &chunk, sizeof chunk, chunk.bounds);
+		buffer_append(out, &leaf->pages.count, sizeof(size_t));
+		for (size_t page = 0; page < leaf->pages.count; page++)
+			pack_record(out, &leaf->pages.items[page], sizeof(PageRecord), leaf->pages.items[page].bounds);
+		for (const PageBlock *block = leaf->blocks; block != NULL; block = block->next)
+			buffer_append(out, block->bytes, block->size);
+	}
+	lake_arena_reset(writer->group_arena);
+	begin_group(writer);
+}
+
+int64_t
+parquet_writer_add_packed(ParquetWriter *writer, const uint8_t *packed)
+{
+	GroupRecord *group;
+
+	parquet_writer_flush(writer);
+	unpack_record(&packed, &writer->group_rows, sizeof writer->group_rows, NULL, NULL);
+	if (writer->group_rows == 0)
+		return 0;
+	group = add_group(writer);
+	for (int i = 0; i < writer->leaf_count; i++)
+	{
+		ChunkRecord *chunk = &group->chunks[i];
+		PageRecord *pages;
+		size_t		count;
+
+		unpack_record(&packed, chunk, sizeof *chunk, chunk->bounds, writer->arena);
+		unpack_record(&packed, &count, sizeof count, NULL, NULL);
+		pages = lake_alloc_array(writer->group_arena, count, sizeof *pages);
+		for (size_t page = 0; page < count; page++)
+			unpack_record(&packed, &pages[page], sizeof *pages, pages[page].bounds, writer->group_arena);
+		chunk->offset = (int64_t) lake_output_size(writer->output);
+		chunk->data_offset += chunk->offset;
+		page_index_add(&writer->index, writer->leaves[i].field, pages, (uint32_t) count, chunk->data_offset, chunk);
+		lake_output_write(writer->output, packed, (size_t) chunk->size);
+		packed += chunk->size;
+	}
+	writer->rows += group->rows;
+	lake_arena_reset(writer->group_arena);
+	begin_group(writer);
+	return group->rows;
 }
 
 /* ---- the end of the file ---- */

@@ -56,6 +56,18 @@ extern size_t parquet_writer_held_bytes(const ParquetWriter *writer);
 extern void parquet_writer_flush(ParquetWriter *writer);
 
 /*
+ * Like parquet_writer_flush(), but appends the row group to out, without Bloom filters, for another
+ * process of the same program.  A writer whose row groups all end in this way needs no output.
+ */
+extern void parquet_writer_pack(ParquetWriter *writer, LakeBuffer *out);
+
+/*
+ * Writes a row group that a writer with the same fields and codec has packed, and returns the
+ * number of its rows.  The bytes are trusted.  The totals of the leaves do not include them.
+ */
+extern int64_t parquet_writer_add_packed(ParquetWriter *writer, const uint8_t *packed);
+
+/*
  * Writes any buffered rows, the page index and the footer.  The caller must
  * then finish the output.  Returns totals allocated in the writer's arena.  A
  * file with no rows has no row groups.

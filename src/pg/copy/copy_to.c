@@ -1,12 +1,290 @@
 /*
  * COPY TO with a URL, or with a format or codec that PostgreSQL lacks.
+ *
+ * For PostgreSQL's own formats, we run its COPY TO STDOUT and divert the protocol messages, as
+ * parallel workers do with theirs.  The callback of BeginCopyTo() is missing in version 15, and
+ * would bypass the checks of privileges and row security in DoCopy().
  */
 #include "postgres.h"
 
+#include "access/table.h"
+#include "catalog/namespace.h"
+#include "commands/copy.h"
+#include "commands/progress.h"
+#include "funcapi.h"
+#include "mb/pg_wchar.h"
+#include "parser/analyze.h"
+#include "tcop/tcopprot.h"
+#include "utils/backend_progress.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+
+#include "pg/copy/copy_output.h"
 #include "pg/copy/copy_to.h"
+#include "pg/copy/export_parquet.h"
+#include "pg/datum/result_type.h"
+#include "pg/util/compat.h"
+
+typedef struct ExportRun
+{
+	DestReceiver receiver;
+	CopyOutput *output;
+	bool		has_client;
+	ExportRequest request;
+	Export	   *parquet;		/* NULL for JSON */
+	MemoryContext row_context;
+	uint64		rows;
+} ExportRun;
+
+ExportRequest *copy_to_request = NULL;
+
+/* The innermost export that diverts messages, and where all other messages go */
+static const ExportRun *diverting = NULL;
+static const PQcommMethods *connection;
+
+void
+copy_to_use_query(CopyStmt *statement)
+{
+	Relation	rel = table_openrv(statement->relation, AccessShareLock);
+	SelectStmt *select = makeNode(SelectStmt);
+	RangeVar   *from = copyObject(statement->relation);
+	ListCell   *cell;
+
+	from->inh = rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE;
+	select->fromClause = list_make1(from);
+	foreach(cell, CopyGetAttnums(RelationGetDescr(rel), rel, statement->attlist))
+	{
+		ColumnRef  *column = makeNode(ColumnRef);
+		ResTarget  *target = makeNode(ResTarget);
+
+		column->fields = list_make1(makeString(get_attname(RelationGetRelid(rel), lfirst_int(cell),
+														   false)));
+		column->location = target->location = -1;
+		target->val = (Node *) column;
+		select->targetList = lappend(select->targetList, target);
+	}
+	table_close(rel, NoLock);
+	statement->query = (Node *) select;
+	statement->relation = NULL;
+	statement->attlist = NIL;
+}
+
+/* ---- text, CSV and binary ---- */
+
+/* Takes CopyOutResponse, CopyData and CopyDone, and passes on notices. */
+static int
+divert_message(char type, const char *data, size_t size)
+{
+	if (type == 'H')
+		copy_output_begin(diverting->output);
+	else if (type == 'd')
+		copy_output_write(diverting->output, data, size);
+	else if (type != 'c' && diverting->has_client)
+		return connection->putmessage(type, data, size);
+	return 0;
+}
+
+static int
+divert_flush(void)
+{
+	return diverting->has_client ? connection->flush() : 0;
+}
+
+static void
+run_diverted(ExportRun *run, const UtilityCall *call, CopyStmt *statement)
+{
+	static PQcommMethods methods;
+	const ExportRun *outer = diverting;
+	CommandDest destination = whereToSendOutput;
+	ParseState *pstate = make_parsestate(NULL);
+
+	pstate->p_sourcetext = call->source;
+	pstate->p_queryEnv = call->environment;
+	statement->filename = NULL;
+	statement->options = run->output->target->options;
+	run->has_client = outer != NULL ? outer->has_client : destination == DestRemote;
+	if (outer == NULL)
+		connection = PqCommMethods;
+	methods = *connection;
+	methods.putmessage = divert_message;
+	methods.flush = divert_flush;
+	PG_TRY();
+	{
+		diverting = run;
+		PqCommMethods = &methods;
+		whereToSendOutput = DestRemote;
+		DoCopy(pstate, statement, call->statement->stmt_location, call->statement->stmt_len, &run->rows);
+	}
+	PG_FINALLY();
+	{
+		diverting = outer;
+		PqCommMethods = run->output->connection;
+		whereToSendOutput = destination;
+	}
+	PG_END_TRY();
+}
+
+/* ---- JSON and Parquet ---- */
+
+static void
+write_json(ExportRun *run, TupleTableSlot *slot)
+{
+	MemoryContext caller = MemoryContextSwitchTo(run->row_context);
+	HeapTuple	row = heap_form_tuple(run->request.desc, slot->tts_values, slot->tts_isnull);
+	char	   *line = TextDatumGetCString(DirectFunctionCall1(row_to_json, HeapTupleGetDatum(row)));
+	size_t		length;
+
+	/* A json value can have line breaks, but only between its tokens. */
+	for (char *at = line; (at = strpbrk(at, "\r\n")) != NULL;)
+		*at = ' ';
+	line = pg_server_to_any(line, strlen(line), PG_UTF8);
+	length = strlen(line);
+	line[length] = '\n';
+	MemoryContextSwitchTo(caller);
+	copy_output_write(run->output, line, length + 1);
+	MemoryContextReset(run->row_context);
+}
+
+static bool
+receive_row(TupleTableSlot *slot, DestReceiver *self)
+{
+	ExportRun  *run = (ExportRun *) self;
+	int64		rows = 1;
+
+	slot_getallattrs(slot);
+	if (run->parquet == NULL)
+		write_json(run, slot);
+	else if (!run->request.is_accepted)
+		export_parquet_row(run->parquet, slot);
+	else
+		rows = parquet_writer_add_packed(plain_writer_parquet(run->parquet->writer),
+										 (uint8 *) VARDATA_ANY(DatumGetPointer(slot->tts_values[0])));
+	run->rows += rows;
+	pgstat_progress_update_param(PROGRESS_COPY_TUPLES_PROCESSED, run->rows);
+	pgstat_progress_update_param(PROGRESS_COPY_BYTES_PROCESSED, run->output->file->size);
+	return true;
+}
+
+/* Returns the rewritten query, with the restrictions of BeginCopyTo(). */
+static Query *
+analyze_query(const UtilityCall *call, Node *statement)
+{
+	RawStmt		raw = {T_RawStmt, statement, call->statement->stmt_location, call->statement->stmt_len};
+	List	   *queries = pg_analyze_and_rewrite_fixedparams(&raw, call->source, NULL, 0, NULL);
+	Query	   *query;
+
+	if (list_length(queries) != 1)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("rules that add or remove statements are not supported for COPY"));
+	query = linitial(queries);
+	if (query->commandType != CMD_SELECT && query->returningList == NIL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("COPY query must be a SELECT without INTO, or have a RETURNING clause"));
+	return query;
+}
+
+/* Readers match columns by name, and would lose one of them. */
+static void
+check_unique_names(TupleDesc desc)
+{
+	for (int i = 0; i < desc->natts; i++)
+	{
+		const char *name = NameStr(TupleDescAttr(desc, i)->attname);
+
+		for (int j = 0; j < i; j++)
+		{
+			if (strcmp(name, NameStr(TupleDescAttr(desc, j)->attname)) == 0)
+				ereport(ERROR,
+						errcode(ERRCODE_DUPLICATE_COLUMN),
+						errmsg("column \"%s\" specified more than once", name));
+		}
+	}
+}
+
+static void
+run_query(ExportRun *run, const UtilityCall *call, Query *query, Oid relid)
+{
+	CopyOutput *output = run->output;
+	bool		is_parquet = output->target->format == COPY_FILE_PARQUET;
+	PlannedStmt *plan;
+	QueryDesc  *execution;
+
+	run->receiver = *None_Receiver;
+	run->receiver.receiveSlot = receive_row;
+	run->request = (ExportRequest) {query, BlessTupleDesc(result_type_describe_exact(query)), output->target->codec};
+	run->row_context = AllocSetContextCreate(CurrentMemoryContext, "COPY TO", ALLOCSET_DEFAULT_SIZES);
+	check_unique_names(run->request.desc);
+	copy_to_request = is_parquet ? &run->request : NULL;
+	plan = pg_plan_query(query, call->source, CURSOR_OPT_PARALLEL_OK, NULL);
+	copy_to_request = NULL;
+
+	PushCopiedSnapshot(GetActiveSnapshot());
+	UpdateActiveSnapshotCommandId();
+	execution = CreateQueryDesc(plan, call->source, GetActiveSnapshot(), InvalidSnapshot, &run->receiver, NULL, NULL, 0);
+	ExecutorStart(execution, 0);
+	pgstat_progress_start_command(PROGRESS_COMMAND_COPY, relid);
+	pgstat_progress_update_param(PROGRESS_COPY_COMMAND, PROGRESS_COPY_COMMAND_TO);
+	copy_output_begin(output);
+	if (is_parquet)
+		run->parquet = export_parquet_begin(output->context, run->request.desc, output->file, run->request.codec, 1);
+	compat_executor_run(execution);
+	ExecutorFinish(execution);
+	if (is_parquet)
+		export_parquet_finish(run->parquet);
+	ExecutorEnd(execution);
+	FreeQueryDesc(execution);
+	PopActiveSnapshot();
+	MemoryContextDelete(run->row_context);
+}
+
+/* ---- the command ---- */
+
+static void
+export_rows(ExportRun *run, const UtilityCall *call)
+{
+	const CopyTarget *target = run->output->target;
+	CopyStmt   *statement = (CopyStmt *) copyObject(call->statement->utilityStmt);
+	Oid			relid = statement->relation == NULL ? InvalidOid : RangeVarGetRelid(statement->relation, AccessShareLock, false);
+	bool		is_native = target->format <= COPY_FILE_BINARY;
+
+	if (OidIsValid(relid) && (!is_native || get_rel_relkind(relid) != RELKIND_RELATION))
+		copy_to_use_query(statement);
+	if (is_native)
+		run_diverted(run, call, statement);
+	else if (target->options == NIL)
+		run_query(run, call, analyze_query(call, statement->query), relid);
+	else
+		ereport(ERROR,
+				errcode(ERRCODE_SYNTAX_ERROR),
+				errmsg("COPY option \"%s\" cannot be used with format %s",
+					   linitial_node(DefElem, target->options)->defname, copy_target_format_name(target->format)));
+}
 
 void
 copy_to_run(const UtilityCall *call, const CopyTarget *target)
 {
-	ereport(ERROR, errcode(ERRCODE_FEATURE_NOT_SUPPORTED), errmsg("this COPY is not supported"));
+	CopyOutput *output = copy_output_create(target);
+	ExportRun	run = {.output = output};
+
+	PG_TRY();
+	{
+		export_rows(&run, call);
+		copy_output_finish(output);
+	}
+	PG_CATCH();
+	{
+		copy_to_request = NULL;
+		MemoryContextSwitchTo(output->context);
+		copy_output_discard(output);
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+	pgstat_progress_end_command();
+	MemoryContextDelete(output->context);
+	if (call->completion != NULL)
+		SetQueryCompletion(call->completion, CMDTAG_COPY, run.rows);
 }

@@ -310,3 +310,23 @@ result_type_describe(const Query *query)
 	}
 	return desc;
 }
+
+TupleDesc
+result_type_describe_exact(const Query *query)
+{
+	TupleDesc	desc = ExecCleanTypeFromTL(query->commandType == CMD_SELECT ? query->targetList : query->returningList);
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(desc, i);
+		LakeType	decimal = {.kind = LAKE_DECIMAL, .precision = DECIMAL_MAX_PRECISION};
+		Derivation	found = {0};
+
+		if (column->atttypid != NUMERICOID || column->atttypmod >= 0)
+			continue;
+		decimal.scale = column_scale(query, i + 1, NIL, &found);
+		if (decimal.scale < UNKNOWN_SCALE && !found.is_rounded)
+			(void) typemap_scalar(&decimal, &column->atttypmod);
+	}
+	return desc;
+}

@@ -449,6 +449,8 @@ set_decimal(LakeType *type, int32 typmod, const char *column_name)
 		return;
 	}
 	type->kind = LAKE_STRING;
+	if (column_name[0] == '\0')
+		return;
 	ereport(NOTICE,
 			errmsg("column \"%s\" of type %s is stored as a string",
 				   column_name, format_type_with_typemod(NUMERICOID, typmod)),
@@ -475,7 +477,7 @@ set_struct(LakeArena *arena, LakeType *type, Oid row_oid,
 		field->name = lake_strdup(arena, name_to_lake(name));
 		field->type = typemap_lake_type(arena, attribute->atttypid,
 										attribute->atttypmod, attribute->attndims,
-										psprintf("%s.%s", column_name, name));
+										column_name[0] == '\0' ? "" : psprintf("%s.%s", column_name, name));
 		type->field_count++;
 	}
 	if (type->field_count == 0)

@@ -44,8 +44,8 @@ extern const LakeField *typemap_find_unwritable(const LakeSchema *schema);
 /*
  * Returns the lake type for a column of a new table, allocated in arena.
  * dimensions is the declared number of array dimensions, or 0.  A type without
- * an exact counterpart becomes a string, with a notice if it is numeric.
- * Raises an error if the type cannot be stored.
+ * an exact counterpart becomes a string, with a notice if it is numeric and
+ * column_name is not empty.  Raises an error if the type cannot be stored.
  */
 extern const LakeType *typemap_lake_type(LakeArena *arena, Oid type_oid,
 										 int32 typmod, int dimensions,

@@ -199,32 +199,6 @@ skip_index(const UtilityCall *call, const IndexStmt *statement)
 
 /* ---- COPY ---- */
 
-/* Returns the query that COPY TO stands for.  It omits generated columns and child tables. */
-static Node *
-copy_query(const CopyStmt *statement)
-{
-	Relation	rel = table_openrv(statement->relation, AccessShareLock);
-	SelectStmt *select = makeNode(SelectStmt);
-	RangeVar   *from = copyObject(statement->relation);
-	ListCell   *cell;
-
-	from->inh = false;
-	select->fromClause = list_make1(from);
-	foreach(cell, CopyGetAttnums(RelationGetDescr(rel), rel, statement->attlist))
-	{
-		ColumnRef  *column = makeNode(ColumnRef);
-		ResTarget  *target = makeNode(ResTarget);
-
-		column->fields = list_make1(makeString(get_attname(RelationGetRelid(rel), lfirst_int(cell),
-														   false)));
-		column->location = target->location = -1;
-		target->val = (Node *) column;
-		select->targetList = lappend(select->targetList, target);
-	}
-	table_close(rel, NoLock);
-	return (Node *) select;
-}
-
 static void
 edit_copy(CopyStmt *statement)
 {
@@ -237,11 +211,6 @@ edit_copy(CopyStmt *statement)
 			defGetBoolean(lfirst(cell)))
 			lfirst_node(DefElem, cell)->arg = (Node *) makeInteger(0);
 	}
-	if (statement->is_from)
-		return;
-	statement->query = copy_query(statement);
-	statement->relation = NULL;
-	statement->attlist = NIL;
 }
 
 /* ---- LOCK TABLE ---- */
@@ -463,6 +432,8 @@ run_copy(UtilityCall *call, CopyStmt *statement)
 		edit_copy(statement);
 	}
 	target = copy_target_parse(statement);
+	if (target == NULL && is_lake && !statement->is_from)
+		copy_to_use_query(statement);
 	if (target == NULL)
 		return is_lake && parallel_copy_run(call);
 	if (statement->is_from)

@@ -50,6 +50,6 @@ DECLARE
 		FROM pg_foreign_server, pg_options_to_table(srvoptions)
 		WHERE srvname = server AND option_name = 'warehouse');
 BEGIN
-	PERFORM lake.export_parquet(query, server, directory || '/rows.parquet');
+	EXECUTE format('COPY (%s) TO %L (SERVER %L)', query, directory || '/rows.parquet', server);
 	PERFORM lake.add_files(rel, directory);
 END $$;

@@ -65,7 +65,7 @@ step s2_begin { BEGIN; }
 step s2_commit { COMMIT; }
 step s2_compact { SELECT count(*) FROM lake.rewrite_data_files('t', options => jsonb_build_object('rewrite-all', 'true')); }
 step s2_even { INSERT INTO t SELECT generate_series(10, 50000, 2); }
-step s2_file { SELECT count(*) FROM lake.export_parquet('SELECT 4 AS id, 0 AS n', 'lake', lake_work() || '/other_writer'); }
+step s2_file { DO $$BEGIN EXECUTE format('COPY (SELECT 4 AS id, 0 AS n) TO %L (FORMAT parquet, SERVER lake)', lake_work() || '/other_writer'); END$$; }
 step s2_heap { SET search_path = heap; }
 step s2_ins0 { INSERT INTO t VALUES (0, 0); }
 step s2_ins1 { INSERT INTO t VALUES (1, 5); }

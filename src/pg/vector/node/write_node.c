@@ -105,17 +105,22 @@ append_decimals(const DatumWriter *writer, const WordColumn *column, uint32 coun
 	}
 }
 
+void
+write_node_append(const DatumWriter *writer, const VectorType *type, WordColumn column, uint32 count, VectorBuilder *out)
+{
+	if (type->kind == DATUM_NUMERIC)
+		append_decimals(writer, &column, count, out);
+	else
+		datum_writer_put_column(writer, (const Datum *) column.values, column.nulls, count, out);
+}
+
 /* A ColumnAppender; arg is the WriteNode. */
 static void
 append_column(void *arg, int attribute, const DatumWriter *writer, uint32 count, VectorBuilder *out)
 {
 	const WriteNode *self = arg;
-	WordColumn	column = word_column_from(self->columns[attribute], self->first_row);
 
-	if (self->types[attribute]->kind == DATUM_NUMERIC)
-		append_decimals(writer, &column, count, out);
-	else
-		datum_writer_put_column(writer, (const Datum *) column.values, column.nulls, count, out);
+	write_node_append(writer, self->types[attribute], word_column_from(self->columns[attribute], self->first_row), count, out);
 }
 
 /* Does the batch have to be checked a row at a time? */

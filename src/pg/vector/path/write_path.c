@@ -190,8 +190,8 @@ reads_batches(PlannerInfo *root, const Path *input)
 		vector_path_subplans_are_stable(root);
 }
 
-static Cost
-write_cost(double bytes)
+Cost
+write_path_cost(double bytes)
 {
 	return bytes * WRITE_BYTE_COST * cpu_operator_cost;
 }
@@ -201,7 +201,7 @@ static Path *
 create_write_path(PlannerInfo *root, RelOptInfo *rel, Path *input, double bytes)
 {
 	bool		is_vectorized = reads_batches(root, input);
-	Cost		cost = (is_vectorized ? vector_path_input_cost(input) : input->total_cost) + write_cost(bytes);
+	Cost		cost = (is_vectorized ? vector_path_input_cost(input) : input->total_cost) + write_path_cost(bytes);
 	CustomPath *path = vector_path_create(rel, input->pathtarget, &write_methods, list_make1(input), 0, cost, cost);
 
 	path->flags = 0;
@@ -242,7 +242,7 @@ write_path_add(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 		if (modify == NULL || path->path.total_cost < modify->path.total_cost)
 			modify = path;
 	}
-	best_cost = modify->subpath->total_cost + write_cost(bytes);
+	best_cost = modify->subpath->total_cost + write_path_cost(bytes);
 	if (source->rows >= MIN_BATCH_ROWS && reads_batches(root, source))
 	{
 		best = create_write_path(root, output, source, bytes);

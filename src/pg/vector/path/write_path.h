@@ -22,4 +22,7 @@ extern void write_path_reconsider_subquery(PlannerInfo *root, RelOptInfo *rel);
 /* Replaces the final paths of an INSERT if a LakeWrite node is cheaper.  input has its rows. */
 extern void write_path_add(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output);
 
+/* Returns the cost of encoding and compressing rows of this total size. */
+extern Cost write_path_cost(double bytes);
+
 #endif							/* LAKE_WRITE_PATH_H */

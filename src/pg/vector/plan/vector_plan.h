@@ -18,6 +18,7 @@
 #define VECTOR_JOIN_NAME	"LakeVectorHashJoin"
 #define VECTOR_UNNEST_NAME	"LakeVectorUnnest"
 #define VECTOR_WRITE_NAME	"LakeWrite"
+#define VECTOR_EXPORT_NAME	"LakeExport"
 
 /*
  * Returns the bytes that a join or sort may fill before it spills, given those that its setting
@@ -104,6 +105,13 @@ typedef enum WritePrivate
 	WRITE_PRIVATE_READS_BATCHES,
 	WRITE_PRIVATE_SETS_TAG		/* do its rows count in es_processed? */
 } WritePrivate;
+
+/* Likewise for an export.  Its custom_scan_tlist has the names and types of the file's columns. */
+typedef enum ExportPrivate
+{
+	EXPORT_PRIVATE_CODEC = VECTOR_PRIVATE_MODE,
+	EXPORT_PRIVATE_ENCODERS		/* processes that share lakefdw.write_memory */
+} ExportPrivate;
 
 /*
  * The input columns of an aggregation are followed by its Aggrefs.  For each,
