@@ -37,6 +37,7 @@
 #include "pg/vector/agg/agg_node.h"
 #include "pg/vector/agg/sets_node.h"
 #include "pg/vector/node/cte_node.h"
+#include "pg/vector/node/export_node.h"
 #include "pg/vector/node/join_node.h"
 #include "pg/vector/node/unnest_node.h"
 #include "pg/vector/node/write_node.h"
@@ -70,6 +71,7 @@ _PG_init(void)
 	window_node_init();
 	unnest_node_init();
 	write_node_init();
+	export_node_init();
 	queue_scan_init();
 	inserter_init();
 	launcher_init(&mirror_worker_task);
@@ -180,3 +182,4 @@ lakefdw_validator(PG_FUNCTION_ARGS)
 
 REMOVED_FUNCTION(lakefdw_create_table_as);
 REMOVED_FUNCTION(lakefdw_lock_tables);
+REMOVED_FUNCTION(lakefdw_export_parquet);

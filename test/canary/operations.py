@@ -137,13 +137,16 @@ READS_AND_WRITES = each("plain secured typed lake_table", [
 ], READ, EVERYONE) + once([TEXT_TABLE + "SELECT d, e, r FROM n"] + [
     TEXT_TABLE + f"DO $$BEGIN {sql}; EXCEPTION WHEN feature_not_supported THEN END$$"
     for sql in ("PERFORM a FROM n", "PERFORM p FROM n", "PERFORM (p).f FROM n", "ANALYZE n")
-], "CREATE TABLE n ()", [SUPERUSER]) + each("lake_table", [
+], "CREATE TABLE n ()", [SUPERUSER]) + each("plain secured typed parted plain_lake lake_table", [
+    PARALLEL + "DO $$BEGIN EXECUTE format('COPY {t} TO %L (SERVER lake)', "
+    f"'{WAREHOUSE}/out/' || gen_random_uuid() || '.{extension}'); END$$"
+    for extension in ("parquet", "csv.gz", "json")
+], "SELECT to_json(t) FROM {t} t", EVERYONE) + each("lake_table", [
     "SELECT e::text FROM {t} WHERE e = 'ok' AND r && span(0, 9)",
     "SET enable_sort = off; SELECT o FROM {t} GROUP BY o",
 ], SAME, EVERYONE) + each("lake_table", calls(
     "at(NULL::{t}, ref => 't')",
     "changes(NULL::{t})",
-    "export_parquet('TABLE {t}', 'lake', '" + WAREHOUSE + "/out.parquet')",
 ) + ["CREATE TABLE n USING iceberg AS TABLE {t}"], READ, EVERYONE) + each("lake_table", calls(
     f"merge('{MERGE}')",
     f"merge_returning('{MERGE} RETURNING 1') r (n int)",
