@@ -129,6 +129,9 @@ PREPARE compared AS SELECT compare(q) FROM unnest(ARRAY['TABLE big', 'SELECT id 
   'SELECT rank() OVER (PARTITION BY k ORDER BY id), generate_series(1, 2) FROM big WHERE id < 999']) q;
 SET lakefdw.write_memory = '1MB';
 EXECUTE compared;
+SELECT export('(SELECT id, repeat(v, 30) v FROM big)', 'groups.parquet', 'COMPRESSION none');
+CALL map('groups', 'groups.parquet');
+SELECT count(*) FROM groups g JOIN big b ON g.id = b.id AND g.v = repeat(b.v, 30);
 RESET lakefdw.write_memory;
 SET max_parallel_workers_per_gather = 2;
 SET parallel_setup_cost = 0;

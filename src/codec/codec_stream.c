@@ -43,7 +43,7 @@ create_stream(LakeArena *arena, LakeCodec codec, bool is_encoder)
 {
 	CodecStream *stream = lake_alloc(arena, sizeof *stream);
 
-	*stream = (CodecStream) {.arena = arena,.codec = codec,.is_encoder = is_encoder};
+	*stream = (CodecStream) {.arena = arena, .codec = codec, .is_encoder = is_encoder};
 	stream->is_complete = !is_encoder || codec == CODEC_NONE;
 	lake_defer(arena, destroy_stream, stream);
 	return stream;

@@ -45,7 +45,8 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "commits", "history",
                          "merge", "keys", "primary_keys", "compaction", "delta", "remote",
-                         "requests", "scale", "analytics", "mirrors", "loads", "transforms"]
+                         "requests", "scale", "analytics", "mirrors", "loads", "transforms",
+                         "export"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}

@@ -5,9 +5,9 @@ sets the size of the exports whose memory is measured.  The machine must be idle
 """
 
 import contextlib
-import importlib.resources
 import os
 import re
+import subprocess
 from pathlib import Path
 
 import duckdb
@@ -15,10 +15,23 @@ import duckdb
 import harness
 import s3_client
 from loads import CORES, elapsed
-from measure import LAKE, ROWS, Server, equal, medians, peak_memory, show
+from measure import LAKE, ROWS, Server, medians, peak_memory, show
 
 DIRECTORY = LAKE + "/export"
 EXPORT_MB = int(os.environ.get("EXPORT_MB", "5120"))
+
+# This runs in the version of DuckDB for which httpfs is packaged.  It prints milliseconds.
+DUCKDB = """
+import duckdb, importlib.resources, os, sys, time
+duck = duckdb.connect(config={"threads": os.cpu_count()})
+httpfs = next(importlib.resources.files("duckdb_extension_httpfs").rglob("*.duckdb_extension"))
+duck.execute(f"SET enable_progress_bar = false; LOAD '{httpfs}'")
+duck.execute("CREATE SECRET (TYPE s3, KEY_ID '{S3_ACCESS_KEY_ID}', SECRET '{S3_SECRET_ACCESS_KEY}', REGION '{S3_REGION}',"
+             " ENDPOINT '{S3_ENDPOINT}', URL_STYLE 'path', USE_SSL false)".format(**os.environ).replace("http://", ""))
+start = time.perf_counter()
+duck.execute(sys.argv[1]).fetchall()
+print((time.perf_counter() - start) * 1000)
+"""
 
 
 class ParallelServer(Server):
@@ -37,13 +50,8 @@ class ParallelServer(Server):
         return total
 
 
-def connect_duckdb(credentials):
-    duck = duckdb.connect(config={"threads": CORES, "enable_external_file_cache": False})
-    httpfs = next(importlib.resources.files("duckdb_extension_httpfs").rglob("*.duckdb_extension"))
-    duck.execute(f"""SET enable_progress_bar = false; LOAD '{httpfs}';
-        CREATE SECRET (TYPE s3, KEY_ID '{credentials["access_key_id"]}', SECRET '{credentials["secret_access_key"]}',
-            ENDPOINT '{os.environ["S3_ENDPOINT"].split("//")[1]}', URL_STYLE 'path', USE_SSL false)""")
-    return duck
+def run_duckdb(sql):
+    return float(subprocess.check_output((os.environ["DUCKDB_ICEBERG_PYTHON"], "-c", DUCKDB, sql)))
 
 
 def remove(url):
@@ -54,9 +62,11 @@ def measure():
     os.makedirs(DIRECTORY)
     os.chmod(DIRECTORY, 0o777)
     options, credentials = harness.server_options("hosted", "export"), harness.s3_credentials()
-    duck = connect_duckdb(credentials)
+    duck = duckdb.connect()
+    duck.execute("SET enable_progress_bar = false")
     duck.execute(Path(__file__).with_name("lineitem.sql").read_text().replace("$orders", str(ROWS // 4)))
-    duck.execute(f"COPY li TO '{DIRECTORY}/li.parquet' (COMPRESSION zstd); DROP TABLE li; DROP TABLE lic")
+    duck.execute(f"COPY li TO '{DIRECTORY}/li.parquet' (COMPRESSION zstd)")
+    duck.close()
     Server().run("CREATE DATABASE export")
     server = ParallelServer()
     server.run(f"""CREATE EXTENSION lakefdw;
@@ -69,11 +79,12 @@ def measure():
 
     def export(run, source):
         remove(url)
-        return elapsed(run, f"COPY {source} TO '{url}' (COMPRESSION zstd)")
+        return run(f"COPY {source} TO '{url}' (COMPRESSION zstd)")
 
-    theirs, ours = medians(lambda: export(duck.execute, f"(FROM '{DIRECTORY}/li.parquet')"),
-                           lambda: export(server.run, "lineitem"))
-    equal(*(duck.execute(f"SELECT sum(hash(t)) FROM '{file}' t").fetchall() for file in (url, DIRECTORY + "/li.parquet")))
+    theirs, ours = medians(lambda: export(run_duckdb, f"(FROM '{DIRECTORY}/li.parquet')"),
+                           lambda: export(lambda sql: elapsed(server.run, sql), "lineitem"))
+    run_duckdb(f"""SELECT error('different rows: ' || h) FROM (SELECT sum(hash(t)) h FROM '{url}' t
+        EXCEPT SELECT sum(hash(t)) FROM '{DIRECTORY}/li.parquet' t)""")
     show("export Parquet to S3 (wall)", ours, "DuckDB", theirs, "<= 1.1x")
 
     query = f"SELECT repeat(md5(l_orderkey || l_comment), {EXPORT_MB * 2 ** 20 // ROWS // 32}) FROM lineitem"

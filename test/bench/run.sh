@@ -25,8 +25,8 @@ fi
 	retry "$DUCKDB_ICEBERG_PYTHON" -m pip install --quiet --no-deps \
 		"duckdb-extension-ducklake==$DUCKDB_ICEBERG_VERSION"
 [[ " ${*:-export} " != *" export "* ]] ||
-	retry "$ENGINES_PYTHON" -m pip install --quiet --no-deps \
-		"duckdb-extension-httpfs==$("$ENGINES_PYTHON" -c 'import duckdb; print(duckdb.__version__)')"
+	retry "$DUCKDB_ICEBERG_PYTHON" -m pip install --quiet --no-deps \
+		"duckdb-extension-httpfs==$DUCKDB_ICEBERG_VERSION"
 
 finish()
 {

@@ -17,6 +17,9 @@
 /* Wide rows are written before they fill a batch. */
 #define MAX_BATCH_BYTES (8 * 1024 * 1024)
 
+/* The metadata of smaller row groups would take more memory than they save. */
+#define MIN_GROUP_MEMORY (16 * 1024 * 1024)
+
 static void
 add_column(Export *export, Form_pg_attribute attribute)
 {
@@ -143,7 +146,7 @@ export_parquet_begin(MemoryContext context, TupleDesc desc, OutputFile *output, 
 	export->context = CurrentMemoryContext;
 	export->output = output;
 	export->codec = codec;
-	export->memory_limit = (Size) lake_write_memory_kb * 1024 / 2 / encoders;
+	export->memory_limit = Max((Size) lake_write_memory_kb * 1024 / 2 / encoders, MIN_GROUP_MEMORY);
 	export->row_context = AllocSetContextCreate(export->context, "lake export row",
 												ALLOCSET_DEFAULT_SIZES);
 	export->desc = CreateTupleDescCopy(desc);

@@ -19,7 +19,8 @@ typedef struct ExportNode
 	BatchSource *input;
 	BatchReader reader;
 	const WordType **types;
-	const ParallelContext *parallel;	/* set in the leader of a parallel plan */
+	const ParallelContext *parallel;	/* set in the leader of a parallel
+										 * plan */
 	Export	   *export;			/* created on first use */
 	LakeBuffer	packed;
 	bool		is_done;
@@ -58,7 +59,10 @@ export_exec(CustomScanState *state)
 	const List *private = vector_node_plan(&self->node)->custom_private;
 	TupleTableSlot *slot = ExecClearTuple(state->ss.ps.ps_ResultTupleSlot);
 
-	/* A row group exceeds the tuple queue, so a busy leader would stall the workers. */
+	/*
+	 * A row group exceeds the tuple queue, so a busy leader would stall the
+	 * workers.
+	 */
 	if (self->is_done || (self->parallel != NULL && self->parallel->nworkers_launched > 0))
 		return NULL;
 	if (self->export == NULL)
