@@ -62,7 +62,7 @@ def main():
         compare(duck, name + "_added", catalog.load_table("added." + name))
 
     path = root + "/exported.parquet"
-    run(f"COPY arrow_added TO '{path}' (SERVER lake);")
+    run(f"LOAD 'lakefdw'; COPY arrow_added TO '{path}' (SERVER lake);")
     same("export by pyarrow", arrow_rows(pyarrow.parquet.read_table(path)), arrow_rows(source))
     same("export by DuckDB", arrow_rows(duck.read_parquet(path).to_arrow_table()), arrow_rows(source))
     finish()

@@ -17,7 +17,7 @@ class FileTest(faults.FaultTest):
         self.root = f"{options.get('warehouse') or options['allowed_locations']}/{self.name}/files"
 
     def export(self, path, query="SELECT 1 id", format="parquet"):
-        return f"COPY ({query}) TO '{self.root}/{path}' (FORMAT {format}, SERVER '{self.name}')"
+        return f"LOAD 'lakefdw'; COPY ({query}) TO '{self.root}/{path}' (FORMAT {format}, SERVER '{self.name}')"
 
     def add(self, path):
         return f"SELECT lake.add_files('t', '{self.root}/{path}')"

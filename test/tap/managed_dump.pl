@@ -175,6 +175,7 @@ is( $node->safe_psql('db', qq{
 	'allowed', 'a restore adds tables to the catalog only with the privilege to do so');
 
 $node->safe_psql('db', qq{
+	LOAD 'lakefdw';
 	COPY (SELECT 1 AS n) TO '$dir/lake/exports/a.parquet' (SERVER lake);
 	CREATE FOREIGN TABLE exported () SERVER lake OPTIONS (format 'parquet', location '$dir/lake/exports');
 	CREATE SCHEMA exports AUTHORIZATION app});
