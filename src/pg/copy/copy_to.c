@@ -13,7 +13,6 @@
 #include "commands/progress.h"
 #include "funcapi.h"
 #include "mb/pg_wchar.h"
-#include "parser/analyze.h"
 #include "tcop/tcopprot.h"
 #include "utils/backend_progress.h"
 #include "utils/builtins.h"
@@ -26,6 +25,7 @@
 #include "pg/copy/export_parquet.h"
 #include "pg/datum/result_type.h"
 #include "pg/util/compat.h"
+#include "pg/util/sql_text.h"
 
 typedef struct ExportRun
 {
@@ -172,7 +172,7 @@ static Query *
 analyze_query(const UtilityCall *call, Node *statement)
 {
 	RawStmt		raw = {T_RawStmt, statement, call->statement->stmt_location, call->statement->stmt_len};
-	List	   *queries = pg_analyze_and_rewrite_fixedparams(&raw, call->source, NULL, 0, NULL);
+	List	   *queries = sql_text_rewrite(&(SqlText) {call->source}, &raw);
 	Query	   *query;
 
 	if (list_length(queries) != 1)

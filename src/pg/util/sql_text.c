@@ -143,6 +143,12 @@ sql_text_parse_expression(SqlText *sql, const char *text, const char *argument)
 
 /* ---- running ---- */
 
+List *
+sql_text_rewrite(const SqlText *sql, RawStmt *raw)
+{
+	return pg_analyze_and_rewrite_fixedparams(raw, sql->source, NULL, 0, NULL);
+}
+
 /* Plans the result of the rewriter. */
 static PlannedStmt *
 plan_statement(List *queries, const char *source, ParamListInfo params)
@@ -175,7 +181,7 @@ sql_text_run(const SqlText *sql, Node *statement, ParamListInfo params, DestRece
 	if (IsA(statement, Query))
 		queries = pg_rewrite_query((Query *) statement);
 	else if (params == NULL)
-		queries = pg_analyze_and_rewrite_fixedparams(raw, sql->source, NULL, 0, NULL);
+		queries = sql_text_rewrite(sql, raw);
 	else
 		queries = pg_analyze_and_rewrite_withcb(raw, sql->source, params->parserSetup,
 												params->parserSetupArg, NULL);

@@ -30,6 +30,9 @@ extern Query *sql_text_analyze_query(SqlText *sql, const char *text, const char 
 /* Parses one expression, such as a WHERE condition, or raises an error. */
 extern Node *sql_text_parse_expression(SqlText *sql, const char *text, const char *argument);
 
+/* Analyzes and rewrites a statement that the current user has written.  Returns a list of Query. */
+extern List *sql_text_rewrite(const SqlText *sql, RawStmt *raw);
+
 /*
  * Runs a query or DML statement, raw or analyzed, with the current user's
  * privileges and search_path.  It sees the active snapshot and all earlier changes
