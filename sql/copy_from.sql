@@ -137,7 +137,7 @@ SELECT compare('hive', ', format parquet, lakefdw_inferred');
 COPY heap FROM STDIN (FORMAT json);
 {"id": 0}
 \.
-SELECT id FROM (TABLE heap UNION ALL TABLE t UNION ALL TABLE source) s GROUP BY id, s HAVING count(*) <> 3;
+SELECT id FROM (TABLE heap UNION ALL TABLE t UNION ALL TABLE source) s GROUP BY id, s HAVING count(*) <> 3 LIMIT 5;
 TRUNCATE heap, t;
 
 -- ---- all files are one statement ----
@@ -179,10 +179,13 @@ SET ROLE regress_copy_from;
 SELECT compare('zero.json', columns => '(id)');
 \copy heap FROM 'zero.parquet' (FORMAT parquet)
 RESET ROLE;
+GRANT ALL ON lake.iceberg_tables TO regress_copy_from;
 ALTER SERVER copy_from OWNER TO regress_copy_from;
 SET ROLE regress_copy_from;
 SELECT load(target, 'zero.json') FROM unnest('{heap,t,heap (id),t (id),keyed (id)}'::text[]) target;
 RESET ROLE;
+ALTER SERVER copy_from OWNER TO CURRENT_USER;
+DROP OWNED BY regress_copy_from;
 
 SET client_min_messages = warning;
 DROP SCHEMA copy_from CASCADE;

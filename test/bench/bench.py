@@ -26,6 +26,7 @@ import delta
 import history
 import hudi_scans
 import hudi_upsert
+import imports
 import keys
 import loads
 import merge
@@ -43,7 +44,7 @@ from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
 PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "project", "temp", "analyze",
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "commits", "history",
-                         "merge", "keys", "primary_keys", "compaction", "delta", "remote",
+                         "merge", "keys", "primary_keys", "compaction", "delta", "remote", "imports",
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
@@ -489,6 +490,10 @@ def bench_mirrors(server, duck):
     mirrors.measure()
 
 
+def bench_imports(server, duck):
+    imports.measure()
+
+
 def bench_loads(server, duck):
     loads.measure()
 
@@ -576,7 +581,7 @@ def main():
     machine()
     server, duck = Server(), Duck()
     # Those parts have their own data.
-    if set(PARTS) - {"commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics", "mirrors", "loads", "transforms"}:
+    if set(PARTS) - {"imports", "commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics", "mirrors", "loads", "transforms"}:
         write_data()
         write_sorted()
         create_tables()

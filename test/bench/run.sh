@@ -24,6 +24,9 @@ fi
 [[ " ${*:-transforms} " != *" transforms "* ]] ||
 	retry "$DUCKDB_ICEBERG_PYTHON" -m pip install --quiet --no-deps \
 		"duckdb-extension-ducklake==$DUCKDB_ICEBERG_VERSION"
+[[ " ${*:-imports} " != *" imports "* ]] ||
+	retry "$DUCKDB_ICEBERG_PYTHON" -m pip install --quiet --no-deps \
+		"duckdb-extension-httpfs==$DUCKDB_ICEBERG_VERSION"
 
 finish()
 {
@@ -51,5 +54,5 @@ cluster_create "shared_buffers = 3GB" "jit = off" \
 BENCH_LAKE=$CLUSTER_DIR/bench
 mkdir "$BENCH_LAKE"
 chmod 755 "$BENCH_LAKE"
-[[ ! " ${*:-remote} " =~ \ (remote|requests)\  ]] || servers_start minio
+[[ ! " ${*:-remote} " =~ \ (remote|requests|imports)\  ]] || servers_start minio
 PYTHONPATH=test/remote:test/servers:test/interop "$ENGINES_PYTHON" test/bench/bench.py "$BENCH_DIR" "$BENCH_LAKE" "$@"

@@ -160,8 +160,13 @@ require_empty_file(const CopyInput *input, const char *location)
 {
 	CopyFileFormat format = input->target->format;
 	LakeFileStatus status;
+	LakeListEntry *entries;
+	size_t		count;
 
-	if (!lake_file_find_status(input->store, input->arena, location, &status) || status.size > 0)
+	/* The status of a local directory would be an error. */
+	if ((lake_store_maps_to_local(input->store, input->arena, location) &&
+		 lake_store_list(input->store, input->arena, location, &entries, &count)) ||
+		!lake_file_find_status(input->store, input->arena, location, &status) || status.size > 0)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_FILE),
 				errmsg("no file matches \"%s\"", name_from_lake(location)));
