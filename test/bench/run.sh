@@ -27,6 +27,9 @@ fi
 [[ " ${*:-imports} " != *" imports "* ]] ||
 	retry "$DUCKDB_ICEBERG_PYTHON" -m pip install --quiet --no-deps \
 		"duckdb-extension-httpfs==$DUCKDB_ICEBERG_VERSION"
+[[ " ${*:-export} " != *" export "* ]] ||
+	retry "$ENGINES_PYTHON" -m pip install --quiet --no-deps \
+		"duckdb-extension-httpfs==$("$ENGINES_PYTHON" -c 'import duckdb; print(duckdb.__version__)')"
 
 finish()
 {
@@ -54,5 +57,5 @@ cluster_create "shared_buffers = 3GB" "jit = off" \
 BENCH_LAKE=$CLUSTER_DIR/bench
 mkdir "$BENCH_LAKE"
 chmod 755 "$BENCH_LAKE"
-[[ ! " ${*:-remote} " =~ \ (remote|requests|imports)\  ]] || servers_start minio
+[[ ! " ${*:-remote} " =~ \ (remote|requests|export|imports)\  ]] || servers_start minio
 PYTHONPATH=test/remote:test/servers:test/interop "$ENGINES_PYTHON" test/bench/bench.py "$BENCH_DIR" "$BENCH_LAKE" "$@"
