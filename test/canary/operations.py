@@ -131,7 +131,10 @@ READS_AND_WRITES = each("plain secured typed lake_table", [
     PARALLEL + "DO $$BEGIN EXECUTE format('COPY {t} TO %L (SERVER lake)', "
     f"'{WAREHOUSE}/out/' || gen_random_uuid() || '.{extension}'); END$$"
     for extension in ("parquet", "csv.gz", "json")
-], "SELECT to_json(t) FROM {t} t", EVERYONE) + each("lake_table", [
+], "SELECT to_json(t) FROM {t} t", EVERYONE) + each("plain tiered lake_keyed lake_root", [
+    PARALLEL + f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM 'file://{WAREHOUSE}/rows.{extension}'"
+    for extension in ("csv", "json", "parquet")
+], f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM '{WAREHOUSE}/rows.csv' (FORMAT csv)", EVERYONE) + each("lake_table", [
     "SELECT e::text FROM {t} WHERE e = 'ok' AND r && span(0, 9)",
     "SET enable_sort = off; SELECT o FROM {t} GROUP BY o",
 ], SAME, EVERYONE) + each("lake_table", calls(

@@ -555,7 +555,8 @@ class Generator(Expressions):
         return [f"first: {line}" for line in (
             "BEGIN", *(f"SET LOCAL {setting}" for setting in PARALLEL_WRITE), "TRUNCATE loaded",
             f"INSERT INTO loaded SELECT {', '.join(LOADED)} FROM large_local",
-            f"CALL copy_rows('loaded', '{self.pick('csv', 'text')}')", "COMMIT", checksum("TABLE loaded"))]
+            f"CALL copy_rows('loaded', '{self.pick('csv', 'text')}')",
+            f"CALL copy_rows('loaded', '{self.pick('csv.gz', 'binary.zst', 'parquet')}')", "COMMIT", checksum("TABLE loaded"))]
 
     def spilling_line(self):
         settings = plans.EXPENSIVE_ROWS + plans.HASH_ONLY + LITTLE_MEMORY

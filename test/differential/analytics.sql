@@ -103,6 +103,12 @@ LANGUAGE plpgsql SET differential.directory FROM CURRENT AS $$
 DECLARE
 	path text = current_setting('differential.directory') || '/copied';
 BEGIN
+	IF file_format NOT IN ('csv', 'text') AND current_database() = 'heap' THEN
+		file_format = 'text';
+	ELSIF file_format NOT IN ('csv', 'text') THEN
+		path = format('file://%s/hosted/copied/%s.%s', current_setting('differential.directory'), gen_random_uuid(), file_format);
+		file_format = split_part(file_format, '.', 1);
+	END IF;
 	EXECUTE format('COPY (TABLE %s) TO %L (FORMAT %s)', target, path, file_format);
 	EXECUTE format('COPY %s FROM %L (FORMAT %s)', target, path, file_format);
 END $$;

@@ -209,6 +209,9 @@ class Twins:
     def on_lake(self, session, sql):
         connection = self.lake[session]
         connection.notices.clear()
+        # With this option, lakefdw runs the COPY instead of the server.
+        if len(sql) % 2:
+            sql = sql.replace(" FROM STDIN (", " FROM STDIN (COMPRESSION none, ")
         result = execute(connection, sql)
         check_warnings(connection)
         return result

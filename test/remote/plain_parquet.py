@@ -1,4 +1,4 @@
-"""Parquet tables, COPY TO and lake.add_files on S3.
+"""Parquet tables, COPY and lake.add_files on S3.
 
 Servers: s3 rest
 """
@@ -43,6 +43,19 @@ class Files(FileTest):
         self.db.run(self.export("a.parquet"))
         self.s3.inject("GET .*list-type", "status", status=403, times=None)
         self.assertEqual(self.read("a.parquet"), [(1,)])
+
+    def test_copy_from(self):
+        """A download is retried, and one that fails for good loads nothing."""
+        self.db.run("CREATE TEMP TABLE copied (id int)")
+        for format in "csv", "json", "parquet":
+            for i in 1, 2:
+                self.db.run(self.export(f"{format}/{i}.gz", f"SELECT {i} id", format))
+            copy = f"COPY copied FROM '{self.root}/{format}' (FORMAT {format}, SERVER '{self.name}')"
+            self.s3.inject(f"GET .*{format}/1.gz", "reset")
+            self.db.run("TRUNCATE copied;" + copy)
+            self.s3.inject(f"GET .*{format}/2.gz", "status", status=403, times=None)
+            self.assertFails(copy, "42501|28000")
+            self.assertEqual(self.db.run("TABLE copied"), [(1,), (2,)])
 
     def test_multipart_export(self):
         self.db.run(self.export("big", "SELECT sha512(int4send(g)) FROM generate_series(1, 150000) g"))

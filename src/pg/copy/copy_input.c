@@ -8,7 +8,10 @@
 
 #include <unistd.h>
 
+/* See copy_output.h. */
+#undef ENABLE_GSS
 #include "commands/progress.h"
+#include "libpq/libpq.h"
 #include "libpq/pqformat.h"
 #include "tcop/tcopprot.h"
 
@@ -83,7 +86,7 @@ receive_message(StringInfo message)
 		ereport(ERROR,
 				errcode(ERRCODE_PROTOCOL_VIOLATION),
 				errmsg("unexpected message type 0x%02X during COPY from stdin", type));
-	if (type == EOF || pq_getmessage(message, MaxAllocSize - 1) != 0)
+	if (type == EOF || pq_getmessage(message, PQ_LARGE_MESSAGE_LIMIT) != 0)
 		ereport(ERROR,
 				errcode(ERRCODE_CONNECTION_FAILURE),
 				errmsg("unexpected EOF on client connection with an open transaction"));

@@ -8,11 +8,6 @@
 
 #include "pg/util/compat.h"
 
-/* libpq/libpq.h needs the headers of Kerberos, which the server's packages do not install. */
-extern void pq_startmsgread(void);
-extern int	pq_getbyte(void);
-extern int	pq_getmessage(StringInfo s, int maxlen);
-
 #if PG_VERSION_NUM >= 160000
 #define compat_required_privileges(item) ((item)->p_perminfo->requiredPerms)
 #define compat_copy_default(copy, i) ((copy)->defexprs[(copy)->defmap[i]])
