@@ -125,6 +125,9 @@ CREATE TABLE inferred (id bigint, n numeric(18,2), at timestamp) USING iceberg;
 SELECT load('inferred', put('a.csv', lines(E'%s,1.25,2024-05-01 10:00:00\n') || line), ', lakefdw_inferred', clause)
 FROM unnest('{",,","007,,",",1.234,",",,2024-05-01 10:00:00+02"}'::text[]) line, unnest('{"",WHERE id IS NULL}'::text[]) clause;
 SELECT compare(put('a.json', content), ', lakefdw_inferred (a, "B c")') FROM unnest(ARRAY['{"a": 1, "B c": 2}', '{"d": 1}']) content;
+SELECT compare(put('a.csv', content), ', header, lakefdw_inferred')
+FROM unnest(ARRAY[E'ID,s\n1,a\n\n2,b\n\n', E's,id\n1,2\n', E'id,s\n1,5"\n2,6"\n', E'id,s\n1\n', 'id,s']) content;
+SELECT compare(put('a.csv', E'a\n\\.\nb\n'), ', lakefdw_inferred', '(s)');
 SELECT compare('hive', ', format parquet, lakefdw_inferred');
 
 -- ---- STDIN ----

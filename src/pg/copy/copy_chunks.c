@@ -87,6 +87,7 @@ chunk_cursor_next(ChunkCursor *cursor, CopyChunk *chunk)
 	char	   *buffer = cursor->buffer;
 	Size		size = cursor->chunk_bytes;
 	LineScan	scan = {options, "\r\n\\", buffer + size, cursor->lines, cursor->line_end};
+	ErrorContextCallback context = {error_context_stack, copy_input_describe, llast(cursor->input->names)};
 	Size		length;
 
 	if (cursor->is_done)
@@ -97,7 +98,9 @@ chunk_cursor_next(ChunkCursor *cursor, CopyChunk *chunk)
 		scan.special[3] = options->escape[0];
 	}
 	memmove(buffer, scan.end - cursor->left, cursor->left);
+	error_context_stack = &context;
 	length = cursor->left + copy_input_read(cursor->input, buffer + cursor->left, size - cursor->left);
+	error_context_stack = context.previous;
 	buffer[length] = '\0';
 	*chunk = (CopyChunk) {llast(cursor->input->names), buffer, length, length == size, scan.lines, scan.line_end};
 	for (const char *at = buffer; length == size && at < scan.end;)

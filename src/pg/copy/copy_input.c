@@ -17,7 +17,7 @@
 
 #include "dataset/committed_files.h"
 #include "dataset/dataset.h"
-#include "dataset/parquet_format.h"
+#include "dataset/dataset_format.h"
 #include "io/file.h"
 #include "pg/copy/copy_input.h"
 #include "pg/util/compat_copy.h"
@@ -236,6 +236,13 @@ copy_input_next_file(CopyInput *input)
 	}
 	MemoryContextSwitchTo(caller);
 	return true;
+}
+
+void
+copy_input_describe(void *name)
+{
+	if (*(char *) name != '\0')
+		errcontext("file \"%s\"", (char *) name);
 }
 
 Size

@@ -36,6 +36,9 @@ extern CopyInput *copy_input_of_file(int descriptor, int64 size);
 /* Begins the next file, or returns false.  Its name is empty unless the command has a URL. */
 extern bool copy_input_next_file(CopyInput *input);
 
+/* An error context callback for such a name. */
+extern void copy_input_describe(void *name);
+
 /* Reads decompressed bytes.  Returns less than size only at the end of the current file. */
 extern Size copy_input_read(CopyInput *input, char *buffer, Size size);
 

@@ -31,6 +31,7 @@ struct CopyParquet
 	TaskReader *reader;
 	LakeBatch	batch;
 	uint32		row;			/* the next one in the batch's selection */
+	int64		bytes_read;		/* by the store, at the last batch */
 };
 
 static void
@@ -100,6 +101,7 @@ copy_parquet_create(CopyFromState parser, CopyInput *input, const char **names, 
 void
 copy_parquet_begin(CopyParquet *rows)
 {
+	rows->bytes_read = rows->input->store->counters.bytes_read;
 	task_reader_begin(rows->reader, &rows->input->dataset->tasks[list_length(rows->input->names) - 1]);
 }
 
@@ -111,6 +113,10 @@ copy_parquet_next(CopyParquet *rows, Datum *values, bool *nulls)
 	parser->cur_lineno++;
 	if (rows->row == rows->batch.selected_count)
 	{
+		int64		bytes_read = rows->input->store->counters.bytes_read;
+
+		rows->input->position = Min(rows->input->position + bytes_read - rows->bytes_read, rows->input->file_end);
+		rows->bytes_read = bytes_read;
 		rows->row = rows->batch.selected_count = 0;
 		if (!task_reader_next(rows->reader, &rows->batch))
 		{

@@ -17,8 +17,8 @@
 #include "pg/util/compat_copy.h"
 #include "pg/util/runtime_pg.h"
 
-/* A long row is held as a line, as fields, as values and as a tuple. */
-#define COPIES_OF_ROW	4
+/* A long row is held as a line, as fields, as values and as a tuple.  Each delimiter adds a pointer. */
+#define ROW_EXPANSION(format)	(4 + ((format) <= COPY_FILE_CSV ? sizeof(char *) : 0))
 
 /* copy_data_source_cb.  It has no argument, and a static variable would break when COPYs nest. */
 static int
@@ -44,22 +44,13 @@ read_bytes(void *buffer, int min_bytes, int max_bytes)
 	if (reader->input == NULL)
 		return length;
 	if (reader->input->target != NULL)
-		lake_arena_expect(reader->input->arena, reader->row_bytes * COPIES_OF_ROW);
-	reader->row_bytes += length;
+		lake_arena_expect(reader->input->arena, reader->row_bytes * ROW_EXPANSION(reader->format));
+	reader->row_bytes = (reader->parser->opts.binary ? reader->row_bytes : reader->parser->line_buf.len) + length;
 
 	/* The server adds the length, and reports the sum. */
 	reader->parser->bytes_processed = reader->input->position - length;
 	pgstat_progress_update_param(PROGRESS_COPY_BYTES_PROCESSED, reader->input->position);
 	return length;
-}
-
-/* Wraps the input function in fn_extra.  A scalar's I/O parameter is its type. */
-static Datum
-exact_input(PG_FUNCTION_ARGS)
-{
-	inferred_type_check(PG_GETARG_CSTRING(0), PG_GETARG_OID(1), PG_GETARG_INT32(2));
-	fcinfo->flinfo = fcinfo->flinfo->fn_extra;
-	return FunctionCallInvoke(fcinfo);
 }
 
 static void
@@ -73,16 +64,16 @@ prepare_columns(CopyReader *reader, List *keys)
 	for (int i = 0; i < count; i++)
 	{
 		Form_pg_attribute attribute = TupleDescAttr(parser->rel->rd_att, list_nth_int(parser->attnumlist, i) - 1);
-		FmgrInfo   *function = &parser->in_functions[attribute->attnum - 1];
 
 		reader->keys[i] = i < list_length(keys) ? strVal(list_nth(keys, i)) : NameStr(attribute->attname);
 		types[i] = attribute->atttypid;
-		fast_input_install(function);
-		if (reader->is_inferred && !parser->opts.binary && parser->typioparams[attribute->attnum - 1] == types[i])
-		{
-			function->fn_extra = memcpy(palloc(sizeof *function), function, sizeof *function);
-			function->fn_addr = exact_input;
-		}
+		fast_input_install(&parser->in_functions[attribute->attnum - 1]);
+	}
+	if (reader->format == COPY_FILE_CSV && reader->is_inferred && count > 0)
+	{
+		reader->csv = (TextFile) {.copy = parser, .width = count};
+		reader->has_header = parser->opts.header_line != COPY_HEADER_FALSE;
+		parser->opts.header_line = COPY_HEADER_FALSE;
 	}
 	if (reader->format == COPY_FILE_JSON)
 		reader->json = json_fields_create(count, reader->keys, types, reader->is_inferred);
@@ -151,10 +142,8 @@ copy_reader_describe(void *arg)
 	if (reader->chunk.name == NULL)
 		return;
 	CopyFromErrorCallback(parser);
-	if (reader->chunk.name[0] == '\0')
-		return;
-	errcontext("file \"%s\"", reader->chunk.name);
-	if (reader->format <= COPY_FILE_CSV && parser->cur_lineno == 1 && parser->cur_attval != NULL &&
+	copy_input_describe(unconstify(char *, reader->chunk.name));
+	if (reader->format <= COPY_FILE_CSV && !reader->is_inferred && parser->cur_lineno == 1 && parser->cur_attval != NULL &&
 		isalpha((unsigned char) parser->cur_attval[0]) && ERRCODE_TO_CATEGORY(geterrcode()) == ERRCODE_DATA_EXCEPTION)
 		errhint("If the first line contains the names of the columns, specify HEADER.");
 }
@@ -208,6 +197,7 @@ read_json_line(CopyFromState parser)
 	{
 		resetStringInfo(line);
 		appendStringInfoString(line, text);
+		pfree(unconstify(char *, text));
 	}
 	parser->line_buf_valid = true;
 	return end != NULL || line->len > 0;
@@ -231,24 +221,55 @@ read_json_fields(CopyReader *reader)
 	return false;
 }
 
-/* NextCopyFrom() for JSON and Parquet */
+/* Sets raw_fields as a foreign table would read them, or returns false. */
 static bool
-read_named_fields(CopyReader *reader, Datum *values, bool *nulls)
+read_inferred_csv(CopyReader *reader)
+{
+	TextFile   *file = &reader->csv;
+
+	if (reader->has_header && reader->parser->cur_lineno == 0 && text_file_next(file))
+	{
+		char	  **names = text_file_column_names(file->fields, file->width);
+
+		/* A file beyond the sample can have its columns in another order. */
+		for (int i = 0; i < file->width; i++)
+		{
+			if (pg_strcasecmp(names[i], reader->keys[i]) != 0)
+				ereport(ERROR,
+						errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+						errmsg("header has column \"%s\" instead of \"%s\"", names[i], reader->keys[i]));
+		}
+	}
+	if (!text_file_next(file))
+		return false;
+
+	/* The line "\." is returned in another array. */
+	reader->parser->raw_fields[0] = file->fields[0];
+	return true;
+}
+
+/* NextCopyFrom() for JSON, Parquet, and CSV with inferred columns */
+static bool
+convert_fields(CopyReader *reader, Datum *values, bool *nulls)
 {
 	CopyFromState parser = reader->parser;
 	TupleDesc	desc = RelationGetDescr(parser->rel);
 
 	memset(nulls, true, desc->natts);
-	if (reader->json != NULL ? !read_json_fields(reader) : !copy_parquet_next(reader->parquet, values, nulls))
+	if (reader->parquet != NULL ? !copy_parquet_next(reader->parquet, values, nulls) :
+		reader->json != NULL ? !read_json_fields(reader) : !read_inferred_csv(reader))
 		return false;
-	for (int i = 0; reader->json != NULL && i < list_length(parser->attnumlist); i++)
+	for (int i = 0; reader->parquet == NULL && i < list_length(parser->attnumlist); i++)
 	{
 		int			index = list_nth_int(parser->attnumlist, i) - 1;
+		Form_pg_attribute attribute = TupleDescAttr(desc, index);
 
-		parser->cur_attname = NameStr(TupleDescAttr(desc, index)->attname);
+		parser->cur_attname = NameStr(attribute->attname);
 		parser->cur_attval = parser->raw_fields[i];
 		nulls[index] = parser->cur_attval == NULL;
-		if (!compat_copy_input(parser, index, TupleDescAttr(desc, index)->atttypmod, &values[index]))
+		if (reader->is_inferred)
+			inferred_type_check(parser->cur_attval, attribute->atttypid, attribute->atttypmod);
+		if (!compat_copy_input(parser, index, attribute->atttypmod, &values[index]))
 			return true;
 	}
 	parser->cur_attname = parser->cur_attval = NULL;
@@ -265,8 +286,8 @@ copy_reader_next(CopyReader *reader, Datum *values, bool *nulls)
 
 	ResetExprContext(reader->econtext);
 	reader->row_bytes = 0;
-	is_found = reader->json != NULL || reader->parquet != NULL ? read_named_fields(reader, values, nulls) :
-		NextCopyFrom(reader->parser, reader->econtext, values, nulls);
+	is_found = reader->json != NULL || reader->parquet != NULL || reader->csv.copy != NULL ?
+		convert_fields(reader, values, nulls) : NextCopyFrom(reader->parser, reader->econtext, values, nulls);
 	MemoryContextSwitchTo(caller);
 
 	/* Before version 18, the server would ignore the rest of the file. */

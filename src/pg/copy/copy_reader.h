@@ -5,11 +5,12 @@
 #define LAKE_COPY_READER_H
 
 #include "pg/copy/copy_chunks.h"
+#include "pg/text/text_file.h"
 
 /*
  * An internal option of COPY, for a table whose columns were inferred from the files.  A value that
- * its column would change, and a field without a column, are then errors.  The argument is NULL, or
- * a List of Strings with each column's JSON key or Parquet field.
+ * its column would change, and a field without a column, are then errors.  CSV is read as by a foreign
+ * table.  The argument is NULL, or a List of Strings with each column's name in the files.
  */
 #define COPY_INFERRED_OPTION "lakefdw_inferred"
 
@@ -25,7 +26,9 @@ typedef struct CopyReader
 	CopyInput  *input;			/* the caller sets this, except in a worker */
 	CopyChunk	chunk;			/* the part that has not been read */
 	bool		may_have_bom;
-	Size		row_bytes;		/* read since the last row */
+	Size		row_bytes;		/* read for the current row */
+	TextFile	csv;			/* zeros unless the columns were inferred */
+	bool		has_header;		/* likewise */
 	struct JsonFields *json;
 	struct CopyParquet *parquet;
 } CopyReader;
