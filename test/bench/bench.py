@@ -27,6 +27,7 @@ import export
 import history
 import hudi_scans
 import hudi_upsert
+import imports
 import keys
 import loads
 import merge
@@ -46,7 +47,7 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "planning", "metadata", "memory", "write", "commits", "history",
                          "merge", "keys", "primary_keys", "compaction", "delta", "remote",
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms",
-                         "export"]
+                         "imports", "export"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -486,6 +487,10 @@ def bench_mirrors(server, duck):
     mirrors.measure()
 
 
+def bench_imports(server, duck):
+    imports.measure()
+
+
 def bench_export(server, duck):
     export.measure()
 
@@ -577,7 +582,7 @@ def main():
     machine()
     server, duck = Server(), Duck()
     # Those parts have their own data.
-    if set(PARTS) - {"export", "commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics", "mirrors", "loads", "transforms"}:
+    if set(PARTS) - {"export", "imports", "commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics", "mirrors", "loads", "transforms"}:
         write_data()
         write_sorted()
         create_tables()

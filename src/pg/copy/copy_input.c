@@ -8,13 +8,16 @@
 
 #include <unistd.h>
 
+/* See copy_output.h. */
+#undef ENABLE_GSS
 #include "commands/progress.h"
+#include "libpq/libpq.h"
 #include "libpq/pqformat.h"
 #include "tcop/tcopprot.h"
 
 #include "dataset/committed_files.h"
 #include "dataset/dataset.h"
-#include "dataset/parquet_format.h"
+#include "dataset/dataset_format.h"
 #include "io/file.h"
 #include "pg/copy/copy_input.h"
 #include "pg/util/compat_copy.h"
@@ -83,7 +86,7 @@ receive_message(StringInfo message)
 		ereport(ERROR,
 				errcode(ERRCODE_PROTOCOL_VIOLATION),
 				errmsg("unexpected message type 0x%02X during COPY from stdin", type));
-	if (type == EOF || pq_getmessage(message, MaxAllocSize - 1) != 0)
+	if (type == EOF || pq_getmessage(message, PQ_LARGE_MESSAGE_LIMIT) != 0)
 		ereport(ERROR,
 				errcode(ERRCODE_CONNECTION_FAILURE),
 				errmsg("unexpected EOF on client connection with an open transaction"));
@@ -160,8 +163,13 @@ require_empty_file(const CopyInput *input, const char *location)
 {
 	CopyFileFormat format = input->target->format;
 	LakeFileStatus status;
+	LakeListEntry *entries;
+	size_t		count;
 
-	if (!lake_file_find_status(input->store, input->arena, location, &status) || status.size > 0)
+	/* The status of a local directory would be an error. */
+	if ((lake_store_maps_to_local(input->store, input->arena, location) &&
+		 lake_store_list(input->store, input->arena, location, &entries, &count)) ||
+		!lake_file_find_status(input->store, input->arena, location, &status) || status.size > 0)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_FILE),
 				errmsg("no file matches \"%s\"", name_from_lake(location)));
@@ -228,6 +236,13 @@ copy_input_next_file(CopyInput *input)
 	}
 	MemoryContextSwitchTo(caller);
 	return true;
+}
+
+void
+copy_input_describe(void *name)
+{
+	if (*(char *) name != '\0')
+		errcontext("file \"%s\"", (char *) name);
 }
 
 Size
