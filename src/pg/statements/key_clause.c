@@ -220,6 +220,7 @@ key_clause_alter(AlterTableStmt *statement, Oid relid)
 
 		if (command->subtype == AT_AddColumn || command->subtype == AT_AddConstraint)
 		{
+			/* The server knows whether IF NOT EXISTS applies. */
 			if (!command->missing_ok)
 				key_clause_reject_others(list_make1(command->def));
 			key = key_clause_take(command->def);

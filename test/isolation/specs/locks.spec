@@ -1,5 +1,5 @@
-# Locking lake tables with lakefdw.write_lock, lake.lock_table and
-# its argument "others".  FOR UPDATE alone takes no lock and is validated at commit.
+# Locking lake tables with lakefdw.write_lock and lake.lock_table.
+# FOR UPDATE alone takes no lock and is validated at commit.
 
 setup
 {
