@@ -50,6 +50,8 @@ SELECT load('a.csv.gz', '', 'n serial, code text, id int, list int[], day date, 
 SELECT load('a.csv.gz', '', 'a int, b text, c real, d date, e int[]');
 SELECT load('a.csv.gz', '', 'code text, id int, c real, d date, e int[]');
 SELECT load('a.json.zst', '', 'day date, id int CHECK (id > 1)');
+CALL export('blank.csv', $$VALUES ('a,b'), ('1,2'), ('')$$, ', FORMAT text');
+SELECT load('blank.csv', '', 'a int, b int');
 
 -- Directories and patterns
 CALL export('many/1.csv', 'SELECT 1 AS a, 2 AS b', ', HEADER');

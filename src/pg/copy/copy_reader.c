@@ -54,7 +54,7 @@ read_bytes(void *buffer, int min_bytes, int max_bytes)
 }
 
 static void
-prepare_columns(CopyReader *reader, List *keys)
+prepare_columns(CopyReader *reader, List *keys, bool is_strict)
 {
 	CopyFromState parser = reader->parser;
 	int			count = list_length(parser->attnumlist);
@@ -69,7 +69,7 @@ prepare_columns(CopyReader *reader, List *keys)
 		types[i] = attribute->atttypid;
 		fast_input_install(&parser->in_functions[attribute->attnum - 1]);
 	}
-	if (reader->format == COPY_FILE_CSV && reader->is_inferred && count > 0)
+	if (reader->format == COPY_FILE_CSV && is_strict && count > 0)
 	{
 		reader->csv = (TextFile) {.copy = parser, .width = count};
 		reader->has_header = parser->opts.header_line != COPY_HEADER_FALSE;
@@ -103,6 +103,7 @@ copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List
 	ErrorContextCallback context = {error_context_stack, copy_reader_describe, reader};
 	List	   *parser_options = NIL;
 	List	   *keys = NIL;
+	bool		is_strict = false;
 
 	*reader = (CopyReader) {format, columns, options, .chunk = {.data = binary_header, .length = sizeof binary_header}};
 	foreach_node(DefElem, option, options)
@@ -112,6 +113,8 @@ copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List
 			reader->is_inferred = true;
 			keys = (List *) option->arg;
 		}
+		else if (strcmp(option->defname, COPY_STRICT_OPTION) == 0)
+			is_strict = true;
 		else if (format_has_option(format, option))
 			parser_options = lappend(parser_options, option);
 		else
@@ -129,7 +132,7 @@ copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List
 	/* This keeps the error context from quoting a value. */
 	reader->parser->opts.binary |= format == COPY_FILE_PARQUET;
 	reader->econtext = CreateStandaloneExprContext();
-	prepare_columns(reader, keys);
+	prepare_columns(reader, keys, is_strict || reader->is_inferred);
 	return reader;
 }
 
@@ -223,11 +226,11 @@ read_json_fields(CopyReader *reader)
 
 /* Sets raw_fields as a foreign table would read them, or returns false. */
 static bool
-read_inferred_csv(CopyReader *reader)
+read_strict_csv(CopyReader *reader)
 {
 	TextFile   *file = &reader->csv;
 
-	if (reader->has_header && reader->parser->cur_lineno == 0 && text_file_next(file))
+	if (reader->has_header && reader->parser->cur_lineno == 0 && text_file_next(file) && reader->is_inferred)
 	{
 		char	  **names = text_file_column_names(file->fields, file->width);
 
@@ -248,7 +251,7 @@ read_inferred_csv(CopyReader *reader)
 	return true;
 }
 
-/* NextCopyFrom() for JSON, Parquet, and CSV with inferred columns */
+/* NextCopyFrom() for JSON, Parquet, and strict CSV */
 static bool
 convert_fields(CopyReader *reader, Datum *values, bool *nulls)
 {
@@ -257,7 +260,7 @@ convert_fields(CopyReader *reader, Datum *values, bool *nulls)
 
 	memset(nulls, true, desc->natts);
 	if (reader->parquet != NULL ? !copy_parquet_next(reader->parquet, values, nulls) :
-		reader->json != NULL ? !read_json_fields(reader) : !read_inferred_csv(reader))
+		reader->json != NULL ? !read_json_fields(reader) : !read_strict_csv(reader))
 		return false;
 	for (int i = 0; reader->parquet == NULL && i < list_length(parser->attnumlist); i++)
 	{

@@ -14,6 +14,9 @@
  */
 #define COPY_INFERRED_OPTION "lakefdw_inferred"
 
+/* Another, which the first implies: CSV is read by the rules of text_file_next(). */
+#define COPY_STRICT_OPTION "lakefdw_strict"
+
 typedef struct CopyReader
 {
 	CopyFileFormat format;

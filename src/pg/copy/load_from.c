@@ -8,8 +8,10 @@
 
 #include "access/xact.h"
 #include "commands/defrem.h"
+#include "foreign/foreign.h"
 #include "nodes/makefuncs.h"
 #include "utils/snapmgr.h"
+#include "utils/typcache.h"
 
 #include "compute/hive_partition.h"
 #include "dataset/committed_files.h"
@@ -101,8 +103,10 @@ text_layout(LoadFrom *load, List *declared)
 				errmsg("cannot infer columns from files in format %s", copy_target_format_name(load->target->format)),
 				errhint("Declare the columns of the table."));
 	layout = text_infer_declared(load->target->store, load->files, INT_MAX, is_json, load->copy->options, declared);
+	default_option(load, "encoding", "UTF8");
 	if (!is_json)
 	{
+		default_option(load, COPY_STRICT_OPTION, "true");
 		default_option(load, "header", layout->has_header ? "true" : "false");
 		default_option(load, "delimiter", psprintf("%c", layout->delimiter));
 	}
