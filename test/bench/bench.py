@@ -45,8 +45,9 @@ from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
 PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "project", "temp", "analyze",
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "commits", "history",
-                         "merge", "keys", "primary_keys", "compaction", "delta", "remote", "imports",
-                         "requests", "scale", "analytics", "mirrors", "loads", "transforms"]
+                         "merge", "keys", "primary_keys", "compaction", "delta", "remote",
+                         "requests", "scale", "analytics", "mirrors", "loads", "transforms",
+                         "export", "imports"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
