@@ -83,7 +83,7 @@ SELECT compare(put('a.csv', lines(E'%s\n') || E'\\.\nlast\n'), columns => '(s)')
 SELECT load(target, name) FROM unnest('{cut.tsv.gz,cut.jsonl.zst,cut.parquet}'::text[]) name, unnest('{heap,t}'::text[]) target;
 \! head -c 70000000 /dev/zero | tr '\0' a | gzip -1 >long.gz
 SET lakefdw.max_file_memory = '64MB';
-SELECT compare('long.gz', ', format ' || format) FROM unnest('{csv,json}'::text[]) format;
+SELECT compare('long.gz', ', format ' || quote_literal(format)) FROM unnest('{csv,json}'::text[]) format;
 RESET lakefdw.max_file_memory;
 -- The server finds this duplicate only after it has read the last file.
 CREATE TABLE keyed (id int PRIMARY KEY, s text);
@@ -132,12 +132,12 @@ SELECT compare('hive', ', format parquet, lakefdw_inferred');
 
 -- ---- STDIN ----
 \copy heap FROM 'half1.parquet' (FORMAT parquet)
-\copy heap FROM 'half2.jsonl.zst' (FORMAT json, COMPRESSION zstd)
-\copy t FROM 'half1.json' (FORMAT json)
+\copy heap FROM 'half2.jsonl.zst' (FORMAT 'json', COMPRESSION zstd)
+\copy t FROM 'half1.json' (FORMAT 'json')
 \copy t FROM 'half2.tsv.gz' (FORMAT csv, DELIMITER E'\t', COMPRESSION gzip)
-\copy t FROM '/dev/null' (FORMAT json)
+\copy t FROM '/dev/null' (FORMAT 'json')
 \copy t FROM 'cut.parquet' (FORMAT parquet)
-COPY heap FROM STDIN (FORMAT json);
+COPY heap FROM STDIN (FORMAT 'json');
 {"id": 0}
 \.
 SELECT id FROM (TABLE heap UNION ALL TABLE t UNION ALL TABLE source) s GROUP BY id, s HAVING count(*) <> 3 LIMIT 5;

@@ -17,7 +17,7 @@ class FileTest(faults.FaultTest):
         self.root = f"{options.get('warehouse') or options['allowed_locations']}/{self.name}/files"
 
     def export(self, path, query="SELECT 1 id", format="parquet"):
-        return f"LOAD 'lakefdw'; COPY ({query}) TO '{self.root}/{path}' (FORMAT {format}, SERVER '{self.name}')"
+        return f"LOAD 'lakefdw'; COPY ({query}) TO '{self.root}/{path}' (FORMAT '{format}', SERVER '{self.name}')"
 
     def add(self, path):
         return f"SELECT lake.add_files('t', '{self.root}/{path}')"
@@ -50,7 +50,7 @@ class Files(FileTest):
         for format in "csv", "json", "parquet":
             for i in 1, 2:
                 self.db.run(self.export(f"{format}/{i}.gz", f"SELECT {i} id", format))
-            copy = f"COPY copied FROM '{self.root}/{format}' (FORMAT {format}, SERVER '{self.name}')"
+            copy = f"COPY copied FROM '{self.root}/{format}' (FORMAT '{format}', SERVER '{self.name}')"
             self.s3.inject(f"GET .*{format}/1.gz", "reset")
             self.db.run("TRUNCATE copied;" + copy)
             self.s3.inject(f"GET .*{format}/2.gz", "status", status=403, times=None)

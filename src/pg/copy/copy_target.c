@@ -154,7 +154,7 @@ choose_format(CopyTarget *target, CopyFileType type)
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				name != NULL ? errmsg("COPY format \"%s\" not recognized", name) :
 				errmsg("could not determine the format of \"%s\" from its name", name_from_lake(target->location)),
-				errhint("Specify FORMAT parquet, csv, json, text or binary."));
+				errhint("Specify FORMAT parquet, csv, 'json', text or binary."));
 	if (target->format <= COPY_FILE_BINARY)
 		add_option(target, "format", copy_target_format_name(target->format));
 	if (target->format == COPY_FILE_CSV && type.has_tabs && options_find(target->options, "delimiter") == NULL)
