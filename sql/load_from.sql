@@ -17,7 +17,7 @@ BEGIN
 END $$;
 -- Returns the columns and rows of the new table, or the error.
 CREATE FUNCTION load(name text, options text = '', columns text = '', method text = 'iceberg')
-RETURNS SETOF text LANGUAGE plpgsql AS $$
+RETURNS SETOF text LANGUAGE plpgsql SET client_min_messages = warning AS $$
 BEGIN
     EXECUTE format('CREATE TABLE t (%s) USING %s WITH (load_from = %L %s)', columns, method,
                    'file://' || current_setting('test.dir') || '/' || name, options);

@@ -144,7 +144,9 @@ READS_AND_WRITES = each("plain secured typed lake_table", [
 ], "SELECT to_json(t) FROM {t} t", EVERYONE) + each("plain tiered lake_keyed lake_root", [
     PARALLEL + f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM 'file://{WAREHOUSE}/rows.{extension}'"
     for extension in ("csv", "json", "parquet")
-], f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM '{WAREHOUSE}/rows.csv' (FORMAT csv)", EVERYONE) + each("lake_table", [
+], f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM '{WAREHOUSE}/rows.csv' (FORMAT csv)", EVERYONE) + once([
+    PARALLEL + f"CREATE TABLE n (d dom, e mood, p pair) USING iceberg WITH (load_from = '{WAREHOUSE}/rows.json')",
+], f"COPY plain (id, at, d, e, o, r, a, p) FROM '{WAREHOUSE}/rows.csv' (FORMAT csv)", [SUPERUSER]) + each("lake_table", [
     "SELECT e::text FROM {t} WHERE e = 'ok' AND r && span(0, 9)",
     "SET enable_sort = off; SELECT o FROM {t} GROUP BY o",
 ], SAME, EVERYONE) + each("lake_table", calls(

@@ -22,6 +22,7 @@ nav:
       - mirrors.md
       - tiering.md
       - tables.md
+      - files.md
       - operating.md
   - Connecting:
       - catalogs.md
@@ -38,7 +39,6 @@ nav:
   - Other formats:
       - delta.md
       - hudi.md
-      - parquet.md
   - Administration:
       - privileges.md
       - backup.md

@@ -79,7 +79,7 @@ def hide_literals(text):
         head = match[0]
         done.append(text[:match.start()])
         done.append("QZ" + "q" * (len(head) - 3) + "(")
-        body = re.sub(r"\.(?=[a-z]\w* = )", "Q", text[match.end():end])
+        body = re.sub(r"\B\.(?=[a-z]\w* = )", "Q", text[match.end():end])
         LITERALS.append((head, len(head)))
         text = body + ")" + text[end + 1:]
 

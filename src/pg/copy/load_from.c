@@ -26,7 +26,7 @@
 #include "pg/util/compat_copy.h"
 #include "pg/util/runtime_pg.h"
 
-#define FILE_PARAMETERS "format|compression|header|delimiter|quote|escape|null|encoding|on_error|reject_limit"
+#define FILE_PARAMETERS "format|compression|header|delimiter|quote|escape|null|encoding"
 
 struct LoadFrom
 {
