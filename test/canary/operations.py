@@ -39,6 +39,12 @@ def calls(*texts):
     return ["SELECT * FROM lake." + text for text in texts]
 
 
+# The values of text files pass through input functions, which must not run the author's constraints.
+TEXT_TABLE = f"""
+    COPY (SELECT '{{"d": 1, "e": "ok", "r": "[0,1)", "a": [1], "p": {{"f": 1}}}}') TO '{WAREHOUSE}/typed.json';
+    CREATE FOREIGN TABLE n (d dom, e mood, r span, a element[], p pair) SERVER lake
+        OPTIONS (format 'json', location '{WAREHOUSE}/typed.json');"""
+
 NEW_RANGE = "FOR VALUES FROM ('2011-01-01') TO ('2012-01-01')"
 
 COMMANDS = each("plain keyless typed parted tiered lake_table", [
@@ -134,7 +140,10 @@ READS_AND_WRITES = each("plain secured typed lake_table", [
 ], "SELECT to_json(t) FROM {t} t", EVERYONE) + each("plain tiered lake_keyed lake_root", [
     PARALLEL + f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM 'file://{WAREHOUSE}/rows.{extension}'"
     for extension in ("csv", "json", "parquet")
-], f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM '{WAREHOUSE}/rows.csv' (FORMAT csv)", EVERYONE) + each("lake_table", [
+], f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM '{WAREHOUSE}/rows.csv' (FORMAT csv)", EVERYONE) + once([TEXT_TABLE + "SELECT d, e, r FROM n"] + [
+    TEXT_TABLE + f"DO $$BEGIN {sql}; EXCEPTION WHEN feature_not_supported THEN END$$"
+    for sql in ("PERFORM a FROM n", "PERFORM p FROM n", "PERFORM (p).f FROM n", "ANALYZE n")
+], "CREATE TABLE n ()", [SUPERUSER]) + each("lake_table", [
     "SELECT e::text FROM {t} WHERE e = 'ok' AND r && span(0, 9)",
     "SET enable_sort = off; SELECT o FROM {t} GROUP BY o",
 ], SAME, EVERYONE) + each("lake_table", calls(
