@@ -90,6 +90,6 @@ def measure():
     query = f"SELECT repeat(md5(l_orderkey || l_comment), {EXPORT_MB * 2 ** 20 // ROWS // 32}) FROM lineitem"
     for name in "parquet", "csv":
         remove(url)
-        base, peak = peak_memory(ParallelServer(), f"COPY ({query}) TO '{url}' (FORMAT {name}, COMPRESSION none)")
+        base, peak = peak_memory(ParallelServer(), f"COPY ({query}) TO '{url}' (FORMAT '{name}', COMPRESSION none)")
         print("%-34s %9d MiB  goal <= 256 + 128" % (f"memory, {EXPORT_MB} MB of {name}", peak - base), flush=True)
     remove(url)

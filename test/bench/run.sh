@@ -24,10 +24,7 @@ fi
 [[ " ${*:-transforms} " != *" transforms "* ]] ||
 	retry "$DUCKDB_ICEBERG_PYTHON" -m pip install --quiet --no-deps \
 		"duckdb-extension-ducklake==$DUCKDB_ICEBERG_VERSION"
-[[ " ${*:-imports} " != *" imports "* ]] ||
-	retry "$DUCKDB_ICEBERG_PYTHON" -m pip install --quiet --no-deps \
-		"duckdb-extension-httpfs==$DUCKDB_ICEBERG_VERSION"
-[[ " ${*:-export} " != *" export "* ]] ||
+[[ ! " ${*:-export} " =~ \ (export|imports)\  ]] ||
 	retry "$DUCKDB_ICEBERG_PYTHON" -m pip install --quiet --no-deps \
 		"duckdb-extension-httpfs==$DUCKDB_ICEBERG_VERSION"
 

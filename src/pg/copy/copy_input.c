@@ -108,7 +108,7 @@ receive_client_data(const CopyTarget *target, List *columns)
 	bool		is_binary = target->format == COPY_FILE_PARQUET || target->format == COPY_FILE_BINARY ||
 		target->codec != CODEC_NONE;
 	ClientData *data = palloc0(sizeof *data);
-	CopyFromStateData copy = {.attnumlist = columns, .opts.binary = is_binary};
+	CopyFromStateData copy = {.attnumlist = columns,.opts.binary = is_binary};
 
 	if (whereToSendOutput != DestRemote)
 		ereport(ERROR,
@@ -207,7 +207,7 @@ copy_input_of_file(int descriptor, int64 size)
 {
 	CopyInput  *input = palloc(sizeof *input);
 
-	*input = (CopyInput) {.descriptor = descriptor, .files.count = 1, .total_bytes = size, .expanded_bytes = size};
+	*input = (CopyInput) {.descriptor = descriptor, .files = {1}, .total_bytes = size, .expanded_bytes = size};
 	return input;
 }
 
