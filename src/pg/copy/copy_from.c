@@ -175,7 +175,9 @@ add_table(ParseState *pstate, Relation rel, List *columns)
 	addNSItemToQuery(pstate, item, false, true, true);
 	compat_required_privileges(item) = ACL_INSERT;
 	foreach_int(attnum, CopyGetAttnums(rel->rd_att, rel, columns))
-		* inserted = bms_add_member(*inserted, attnum - FirstLowInvalidHeapAttributeNumber);
+	{
+		*inserted = bms_add_member(*inserted, attnum - FirstLowInvalidHeapAttributeNumber);
+	}
 }
 
 static void
