@@ -207,7 +207,7 @@ copy_input_of_file(int descriptor, int64 size)
 {
 	CopyInput  *input = palloc(sizeof *input);
 
-	*input = (CopyInput) {.descriptor = descriptor,.files.count = 1, .total_bytes = size, .expanded_bytes = size};
+	*input = (CopyInput) {.descriptor = descriptor, .files = {1}, .total_bytes = size, .expanded_bytes = size};
 	return input;
 }
 
