@@ -84,6 +84,13 @@ SELECT load(target, name) FROM unnest('{cut.tsv.gz,cut.jsonl.zst,cut.parquet}'::
 \! head -c 70000000 /dev/zero | tr '\0' a | gzip -1 >long.gz
 SET lakefdw.max_file_memory = '64MB';
 SELECT compare('long.gz', ', format ' || quote_literal(format)) FROM unnest('{csv,json}'::text[]) format;
+-- Tiny elements need far more memory than their text.
+CREATE TABLE elements (j jsonb, records heap[], strings text[]);
+SELECT load('elements', put('a.json', format(line, repeat(element, 100000))))
+FROM (VALUES ('{%s"j":1}', '"\n":1,'), ('{"records":[%s{}]}', '{},'), ('{%s"j":1}', '"strings":[],')) v(line, element);
+SELECT load('elements (j)', put(name, format(line, repeat('1,', 1000000))))
+FROM (VALUES ('a.json', '{"j":[%s1]}'), ('a.csv', '"[%s1]"')) v(name, line);
+DROP TABLE elements;
 RESET lakefdw.max_file_memory;
 -- The server finds this duplicate only after it has read the last file.
 CREATE TABLE keyed (id int PRIMARY KEY, s text);

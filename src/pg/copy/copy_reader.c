@@ -20,6 +20,9 @@
 /* A long row is held as a line, as fields, as values and as a tuple.  Each delimiter adds a pointer. */
 #define ROW_EXPANSION(format)	(4 + ((format) <= COPY_FILE_CSV ? sizeof(char *) : 0))
 
+/* The assumed memory of an input function for each element of a value, such as an array or jsonb */
+#define ELEMENT_BYTES 128
+
 /* copy_data_source_cb.  It has no argument, and a static variable would break when COPYs nest. */
 static int
 read_bytes(void *buffer, int min_bytes, int max_bytes)
@@ -53,6 +56,47 @@ read_bytes(void *buffer, int min_bytes, int max_bytes)
 	return length;
 }
 
+/* Calls the function in fn_extra, unless its input has too many elements for the memory budget. */
+static Datum
+call_within_budget(FunctionCallInfo fcinfo, const char *data, Size length)
+{
+	Size		elements = 0;
+
+	for (Size i = 0; i < length; i++)
+		elements += (data[i] == ',') | (data[i] == ' ') | (data[i] == '[') | (data[i] == '{') | (data[i] == '<');
+	lake_arena_expect(lake_current_arena(), length + elements * ELEMENT_BYTES);
+	fcinfo->flinfo = fcinfo->flinfo->fn_extra;
+	return FunctionCallInvoke(fcinfo);
+}
+
+static Datum
+budgeted_input(PG_FUNCTION_ARGS)
+{
+	const char *text = PG_GETARG_CSTRING(0);
+
+	return call_within_budget(fcinfo, text, text == NULL ? 0 : strlen(text));
+}
+
+static Datum
+budgeted_receive(PG_FUNCTION_ARGS)
+{
+	StringInfo	bytes = (StringInfo) PG_GETARG_POINTER(0);
+
+	return bytes == NULL ? call_within_budget(fcinfo, NULL, 0) : call_within_budget(fcinfo, bytes->data, bytes->len);
+}
+
+/* A small archive can hold a value whose input function would allocate gigabytes. */
+static void
+apply_budget(FmgrInfo *function, Oid type, CopyFileFormat format)
+{
+	type = getBaseType(type);
+	if (format == COPY_FILE_UNKNOWN || get_typlen(type) > 0 || type == TEXTOID || type == VARCHAROID ||
+		type == BPCHAROID || type == BYTEAOID || type == NUMERICOID || type == JSONOID)
+		return;
+	function->fn_extra = memcpy(palloc(sizeof *function), function, sizeof *function);
+	function->fn_addr = format == COPY_FILE_BINARY ? budgeted_receive : budgeted_input;
+}
+
 static void
 prepare_columns(CopyReader *reader, List *keys, bool is_strict)
 {
@@ -68,6 +112,7 @@ prepare_columns(CopyReader *reader, List *keys, bool is_strict)
 		reader->keys[i] = i < list_length(keys) ? strVal(list_nth(keys, i)) : NameStr(attribute->attname);
 		types[i] = attribute->atttypid;
 		fast_input_install(&parser->in_functions[attribute->attnum - 1]);
+		apply_budget(&parser->in_functions[attribute->attnum - 1], types[i], reader->format);
 	}
 	if (reader->format == COPY_FILE_CSV && is_strict && count > 0)
 	{

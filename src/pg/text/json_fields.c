@@ -17,6 +17,9 @@
 #include "pg/util/compat_json.h"
 #include "pg/util/runtime_pg.h"
 
+/* The initial memory of a StringInfo and a lexer, for which three bytes of a line can suffice */
+#define BUFFER_BYTES 1536
+
 /* ---- members ---- */
 
 typedef struct MemberWalk
@@ -44,6 +47,7 @@ unquote(const char *string, size_t len)
 	{
 		JsonSemAction actions = {.semstate = &text, .scalar = keep_string};
 
+		lake_arena_expect(lake_current_arena(), BUFFER_BYTES + 2 * len);
 		pg_parse_json_or_ereport(compat_json_lexer((char *) string, len, true), &actions);
 	}
 	return text;
@@ -282,6 +286,7 @@ record_literal(JsonFields *attributes, LakeBytes json)
 	char	  **values = palloc_array(char *, attributes->count);
 	StringInfo	literal = makeStringInfo();
 
+	lake_arena_expect(lake_current_arena(), BUFFER_BYTES + 2 * attributes->count * sizeof *values);
 	json_fields_parse(attributes, (const char *) json.data, json.len, values);
 	appendStringInfoChar(literal, '(');
 	for (int i = 0; i < attributes->count; i++)
@@ -302,6 +307,7 @@ column_input(const JsonColumn *column, const JsonMember *member)
 	{
 		ArrayLiteral array = {.element = column->element};
 
+		lake_arena_expect(lake_current_arena(), BUFFER_BYTES);
 		initStringInfo(&array.text);
 		append_element(&array, member);
 		return array.text.data;
