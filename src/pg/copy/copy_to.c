@@ -269,6 +269,7 @@ copy_to_run(const UtilityCall *call, const CopyTarget *target)
 {
 	CopyOutput *output = copy_output_create(target);
 	ExportRun	run = {.output = output};
+	ExportRequest *outer = copy_to_request; /* the planner can call functions */
 
 	PG_TRY();
 	{
@@ -277,12 +278,13 @@ copy_to_run(const UtilityCall *call, const CopyTarget *target)
 	}
 	PG_CATCH();
 	{
-		copy_to_request = NULL;
+		copy_to_request = outer;
 		MemoryContextSwitchTo(output->context);
 		copy_output_discard(output);
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
+	copy_to_request = outer;
 	pgstat_progress_end_command();
 	MemoryContextDelete(output->context);
 	if (call->completion != NULL)
