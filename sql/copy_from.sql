@@ -70,6 +70,9 @@ SELECT FROM put('many/a.csv', U&'\FEFF' || E'id,s\r\n1,a\r\n2,b') a, put('many/b
 SELECT compare('many', ', format csv, header match');
 SELECT compare('many', ', format csv, header', clause => 'WHERE id <> 2');
 SELECT compare('many/*.csv');
+-- In the text format and in other encodings, those bytes are data.
+SELECT compare(put('a.csv', U&'\FEFF' || 'a'), options, '(s)') = format('1 rows: (,%sa)', kept)
+FROM (VALUES (', format text', U&'\FEFF'), (', encoding latin1', 'ï»¿')) v (options, kept);
 SELECT compare(put('a.csv', E'1\n'), columns => '(id)');
 SELECT compare(put('a.csv', ''));
 SELECT compare(name, ', format csv') FROM unnest('{missing.csv,*.missing,none}'::text[]) name;

@@ -160,7 +160,8 @@ copy_reader_begin(CopyReader *reader, const CopyChunk *chunk)
 	if (reader->format == COPY_FILE_PARQUET && reader->parquet == NULL)
 		reader->parquet = copy_parquet_create(parser, reader->input, reader->keys, reader->is_inferred);
 	reader->chunk = *chunk;
-	reader->may_have_bom = chunk->lines == 0 && reader->format != COPY_FILE_UNKNOWN;
+	reader->may_have_bom = chunk->lines == 0 && parser->file_encoding == PG_UTF8 &&
+		(reader->format == COPY_FILE_CSV || reader->format == COPY_FILE_JSON);
 	parser->raw_reached_eof = parser->input_reached_eof = parser->input_reached_error = parser->line_buf_valid = false;
 	parser->raw_buf_index = parser->raw_buf_len = parser->input_buf_index = parser->input_buf_len = 0;
 	parser->cur_lineno = chunk->lines;
