@@ -62,6 +62,29 @@ choose_conversion(CopiedColumn *column, const LakeField *field, bool is_exact)
 		part->validated_types = list_make1_oid(TEXTOID);
 }
 
+/* If files spell a column's name differently, the rows of some would silently get nulls. */
+static void
+check_spellings(const LakeSchema *schema, const LakeField **fields, int count)
+{
+	for (const LakeField *other = schema->fields; other < schema->fields + schema->field_count; other++)
+	{
+		const LakeField *match = NULL;
+
+		CHECK_FOR_INTERRUPTS();
+		for (int i = 0; i < count && match != other; i++)
+		{
+			if (pg_strcasecmp(fields[i]->name, other->name) == 0)
+				match = fields[i];
+		}
+		if (match != NULL && match != other)
+			ereport(ERROR,
+					errcode(ERRCODE_AMBIGUOUS_COLUMN),
+					errmsg("the files have both a column \"%s\" and a column \"%s\"",
+						   name_from_lake(match->name), name_from_lake(other->name)),
+					errhint("Load the files separately."));
+	}
+}
+
 CopyParquet *
 copy_parquet_create(CopyFromState parser, CopyInput *input, const char **names, bool is_exact)
 {
@@ -94,6 +117,8 @@ copy_parquet_create(CopyFromState parser, CopyInput *input, const char **names, 
 		rows->columns[i].attribute = TupleDescAttr(parser->rel->rd_att, list_nth_int(parser->attnumlist, i) - 1);
 		choose_conversion(&rows->columns[i], fields[i], is_exact);
 	}
+	if (input->files.count > 1)
+		check_spellings(schema, fields, count);
 	rows->reader = task_reader_create(lake_current_arena(), &options);
 	return rows;
 }
