@@ -113,6 +113,9 @@ SELECT compare('hive', ', format parquet') FROM export('hive/s=x/a.parquet', 'SE
 SELECT compare(export('types.parquet', $$SELECT date '2024-05-01' AS s, 2::float8 AS id$$));
 SELECT compare(export('range.parquet', $$SELECT 1000000000::bigint * generate_series(1, 4) AS id$$), columns => '(id)');
 SELECT compare('range.parquet');
+SET extra_float_digits = 0;
+SELECT compare(export('digits.parquet', 'SELECT 1234567::real AS s'), columns => '(s)');
+RESET extra_float_digits;
 SELECT compare('case?.parquet', columns => '(id)')
 FROM export('case1.parquet', 'SELECT 1 AS "ID", 0 AS s') a, export('case2.parquet', 'SELECT 2 AS id, 0 AS s') b;
 CREATE DOMAIN positive AS int;

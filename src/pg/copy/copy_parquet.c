@@ -6,6 +6,9 @@
  */
 #include "postgres.h"
 
+#include "utils/float.h"
+#include "utils/guc.h"
+
 #include "data/read/task_reader.h"
 #include "dataset/dataset.h"
 #include "pg/config/guc.h"
@@ -130,6 +133,22 @@ copy_parquet_begin(CopyParquet *rows)
 	task_reader_begin(rows->reader, &rows->input->dataset->tasks[list_length(rows->input->names) - 1]);
 }
 
+/* A setting for display must not round the values that are loaded. */
+static char *
+exact_text(FmgrInfo *output, Datum value)
+{
+	int			level;
+	char	   *text;
+
+	if (extra_float_digits > 0)
+		return OutputFunctionCall(output, value);
+	level = NewGUCNestLevel();
+	(void) set_config_option("extra_float_digits", "1", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	text = OutputFunctionCall(output, value);
+	AtEOXact_GUC(true, level);
+	return text;
+}
+
 bool
 copy_parquet_next(CopyParquet *rows, Datum *values, bool *nulls)
 {
@@ -164,7 +183,7 @@ copy_parquet_next(CopyParquet *rows, Datum *values, bool *nulls)
 			if (!OidIsValid(column->output.fn_oid))
 				continue;
 		}
-		parser->cur_attval = nulls[index] ? NULL : OutputFunctionCall(&column->output, values[index]);
+		parser->cur_attval = nulls[index] ? NULL : exact_text(&column->output, values[index]);
 		(void) compat_copy_input(parser, index, column->attribute->atttypmod, &values[index]);
 	}
 	rows->row++;
