@@ -40,6 +40,8 @@ SELECT load('a.csv.gz');
 SELECT load('a.json.zst', ', partition_by = ''day''', 'PRIMARY KEY (id)');
 SELECT load('a.parquet', method => 'delta');
 SELECT load('a.csv.gz', ', header = false');
+CALL export('a.tsv', $$SELECT 'Smith, Jo' AS "last, first", 1 AS n$$, ', HEADER');
+SELECT load('a.tsv');
 CALL export('a.data', 'TABLE sample', ', FORMAT text');
 SELECT load('a.data');
 SELECT load('a.data', ', format = text');

@@ -102,6 +102,8 @@ text_layout(LoadFrom *load, List *declared)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot infer columns from files in format %s", copy_target_format_name(load->target->format)),
 				errhint("Declare the columns of the table."));
+	if (!is_json && copy_target_file_type(load->files.files[0].location).has_tabs)
+		default_option(load, "delimiter", "\t");
 	layout = text_infer_declared(load->target->store, load->files, INT_MAX, is_json, load->copy->options, declared);
 	default_option(load, "encoding", "UTF8");
 	if (!is_json)
