@@ -62,6 +62,8 @@ SELECT name, compare('half?.' || name, options) FROM (VALUES ('csv', ', header')
 BEGIN;
 SET LOCAL client_min_messages = debug1;
 COPY t FROM :'url' (server copy_from);
+\set url 'file://' :dir '/half2.csv'
+COPY t FROM :'url' (server copy_from, header, lakefdw_strict);
 ROLLBACK;
 
 -- ---- each file has its own header, line ends, byte order mark and codec ----

@@ -370,7 +370,7 @@ has_plain_options(List *options)
 {
 	static const char *const plain[] = {
 		"delimiter", "encoding", "escape", "force_not_null", "force_null", "format", "freeze", "header", "null", "quote",
-		COPY_INFERRED_OPTION
+		COPY_INFERRED_OPTION, COPY_STRICT_OPTION
 	};
 
 	foreach_node(DefElem, option, options)
