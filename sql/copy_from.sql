@@ -62,6 +62,8 @@ SELECT name, compare('half?.' || name, options) FROM (VALUES ('csv', ', header')
 BEGIN;
 SET LOCAL client_min_messages = debug1;
 COPY t FROM :'url' (server copy_from);
+\set url 'file://' :dir '/half2.csv'
+COPY t FROM :'url' (server copy_from, header, lakefdw_strict);
 ROLLBACK;
 
 -- ---- each file has its own header, line ends, byte order mark and codec ----
@@ -70,6 +72,9 @@ SELECT FROM put('many/a.csv', U&'\FEFF' || E'id,s\r\n1,a\r\n2,b') a, put('many/b
 SELECT compare('many', ', format csv, header match');
 SELECT compare('many', ', format csv, header', clause => 'WHERE id <> 2');
 SELECT compare('many/*.csv');
+-- In the text format and in other encodings, those bytes are data.
+SELECT compare(put('a.csv', U&'\FEFF' || 'a'), options, '(s)') = format('1 rows: (,%sa)', kept)
+FROM (VALUES (', format text', U&'\FEFF'), (', encoding latin1', 'ï»¿')) v (options, kept);
 SELECT compare(put('a.csv', E'1\n'), columns => '(id)');
 SELECT compare(put('a.csv', ''));
 SELECT compare(name, ', format csv') FROM unnest('{missing.csv,*.missing,none}'::text[]) name;
@@ -117,6 +122,11 @@ SELECT compare('hive', ', format parquet') FROM export('hive/s=x/a.parquet', 'SE
 SELECT compare(export('types.parquet', $$SELECT date '2024-05-01' AS s, 2::float8 AS id$$));
 SELECT compare(export('range.parquet', $$SELECT 1000000000::bigint * generate_series(1, 4) AS id$$), columns => '(id)');
 SELECT compare('range.parquet');
+SET extra_float_digits = 0;
+SELECT compare(export('digits.parquet', 'SELECT 1234567::real AS s'), columns => '(s)');
+RESET extra_float_digits;
+SELECT compare('case?.parquet', columns => '(id)')
+FROM export('case1.parquet', 'SELECT 1 AS "ID", 0 AS s') a, export('case2.parquet', 'SELECT 2 AS id, 0 AS s') b;
 CREATE DOMAIN positive AS int;
 ALTER DOMAIN positive ADD CHECK (VALUE > 0) NOT VALID;
 CREATE TYPE pair AS (n positive, span interval);

@@ -6,6 +6,9 @@
  */
 #include "postgres.h"
 
+#include "utils/float.h"
+#include "utils/guc.h"
+
 #include "data/read/task_reader.h"
 #include "dataset/dataset.h"
 #include "pg/config/guc.h"
@@ -62,6 +65,29 @@ choose_conversion(CopiedColumn *column, const LakeField *field, bool is_exact)
 		part->validated_types = list_make1_oid(TEXTOID);
 }
 
+/* If files spell a column's name differently, the rows of some would silently get nulls. */
+static void
+check_spellings(const LakeSchema *schema, const LakeField **fields, int count)
+{
+	for (const LakeField *other = schema->fields; other < schema->fields + schema->field_count; other++)
+	{
+		const LakeField *match = NULL;
+
+		CHECK_FOR_INTERRUPTS();
+		for (int i = 0; i < count && match != other; i++)
+		{
+			if (pg_strcasecmp(fields[i]->name, other->name) == 0)
+				match = fields[i];
+		}
+		if (match != NULL && match != other)
+			ereport(ERROR,
+					errcode(ERRCODE_AMBIGUOUS_COLUMN),
+					errmsg("the files have both a column \"%s\" and a column \"%s\"",
+						   name_from_lake(match->name), name_from_lake(other->name)),
+					errhint("Load the files separately."));
+	}
+}
+
 CopyParquet *
 copy_parquet_create(CopyFromState parser, CopyInput *input, const char **names, bool is_exact)
 {
@@ -94,6 +120,8 @@ copy_parquet_create(CopyFromState parser, CopyInput *input, const char **names, 
 		rows->columns[i].attribute = TupleDescAttr(parser->rel->rd_att, list_nth_int(parser->attnumlist, i) - 1);
 		choose_conversion(&rows->columns[i], fields[i], is_exact);
 	}
+	if (input->files.count > 1)
+		check_spellings(schema, fields, count);
 	rows->reader = task_reader_create(lake_current_arena(), &options);
 	return rows;
 }
@@ -103,6 +131,22 @@ copy_parquet_begin(CopyParquet *rows)
 {
 	rows->bytes_read = rows->input->store->counters.bytes_read;
 	task_reader_begin(rows->reader, &rows->input->dataset->tasks[list_length(rows->input->names) - 1]);
+}
+
+/* A setting for display must not round the values that are loaded. */
+static char *
+exact_text(FmgrInfo *output, Datum value)
+{
+	int			level;
+	char	   *text;
+
+	if (extra_float_digits > 0)
+		return OutputFunctionCall(output, value);
+	level = NewGUCNestLevel();
+	(void) set_config_option("extra_float_digits", "1", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	text = OutputFunctionCall(output, value);
+	AtEOXact_GUC(true, level);
+	return text;
 }
 
 bool
@@ -139,7 +183,7 @@ copy_parquet_next(CopyParquet *rows, Datum *values, bool *nulls)
 			if (!OidIsValid(column->output.fn_oid))
 				continue;
 		}
-		parser->cur_attval = nulls[index] ? NULL : OutputFunctionCall(&column->output, values[index]);
+		parser->cur_attval = nulls[index] ? NULL : exact_text(&column->output, values[index]);
 		(void) compat_copy_input(parser, index, column->attribute->atttypmod, &values[index]);
 	}
 	rows->row++;
