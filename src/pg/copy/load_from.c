@@ -102,7 +102,7 @@ text_layout(LoadFrom *load, List *declared)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot infer columns from files in format %s", copy_target_format_name(load->target->format)),
 				errhint("Declare the columns of the table."));
-	layout = text_infer_declared(load->target->store, load->files, INT_MAX, is_json, load->copy->options, declared);
+	layout = text_infer(load->target->store, load->files, INT_MAX, is_json, load->copy->options, declared);
 	default_option(load, "encoding", "UTF8");
 	if (!is_json)
 	{
@@ -121,10 +121,6 @@ parquet_layout(const LoadFrom *load)
 	char	  **keys = palloc_array(char *, schema->field_count);
 	char	  **names;
 
-	if (schema->field_count > MaxHeapAttributeNumber)
-		ereport(ERROR,
-				errcode(ERRCODE_TOO_MANY_COLUMNS),
-				errmsg("tables can have at most %d columns", MaxHeapAttributeNumber));
 	for (int i = 0; i < schema->field_count; i++)
 		keys[i] = pstrdup(name_from_lake(schema->fields[i].name));
 	names = text_file_column_names(keys, schema->field_count);

@@ -118,7 +118,7 @@ fits_bigint(const char *text, const NumberShape *shape)
 		strcmp(text, *text == '-' ? "-9223372036854775808" : "9223372036854775807") <= 0;
 }
 
-bool
+static bool
 inferred_type_fits(const char *text, Oid type, int32 typmod)
 {
 	int			precision = (typmod - VARHDRSZ) >> 16;

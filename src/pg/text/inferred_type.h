@@ -21,12 +21,9 @@ extern void inferred_type_add(TypeEvidence *evidence, const char *text, bool is_
 extern Oid	inferred_type_choose(const TypeEvidence *evidence, int32 *typmod);
 
 /*
- * Could a column with this value have been given this type?  If so, the type's input function
- * accepts the value and loses nothing.  Returns true for text and for types that are never chosen.
+ * Raises 22P02 unless a column with this value could have been given this type, whose input function
+ * then loses nothing.  Accepts NULL, and any value for text and for types that are never chosen.
  */
-extern bool inferred_type_fits(const char *text, Oid type, int32 typmod);
-
-/* Raises 22P02 unless text is NULL or inferred_type_fits(). */
 extern void inferred_type_check(const char *text, Oid type, int32 typmod);
 
 #endif							/* LAKE_INFERRED_TYPE_H */

@@ -93,8 +93,7 @@ text_detect(const LakeTable *lake_table, ObjectStore *store, int sample_size, bo
 		files.files[i] = (MatchedFile) {dataset->tasks[i].path, dataset->tasks[i].size};
 	for (int i = 0; i < table->column_count; i++)
 		declared = lappend(declared, table->columns[i].key);
-	layout = text_infer_declared(store, files, adds_columns ? sample_size : 1, table->is_json,
-								 table->options, declared);
+	layout = text_infer(store, files, adds_columns ? sample_size : 1, table->is_json, table->options, declared);
 	if (!table->is_json)
 	{
 		add_option(sql, table, "header", layout->has_header ? "true" : "false");

@@ -277,8 +277,7 @@ make_layout(const TextSample *sample)
 }
 
 TextLayout *
-text_infer_declared(ObjectStore *store, FileList files, int sample_size, bool is_json, List *options,
-					List *declared)
+text_infer(ObjectStore *store, FileList files, int sample_size, bool is_json, List *options, List *declared)
 {
 	TextSample *sample = palloc0(sizeof *sample);
 	int			count = Min(files.count, sample_size);
@@ -306,10 +305,4 @@ text_infer_declared(ObjectStore *store, FileList files, int sample_size, bool is
 			add_fields(sample, sample->keys);
 	}
 	return make_layout(sample);
-}
-
-TextLayout *
-text_infer(ObjectStore *store, FileList files, int sample_size, bool is_json, List *options)
-{
-	return text_infer_declared(store, files, sample_size, is_json, options, NIL);
 }
