@@ -5,6 +5,7 @@
 
 #include "catalog/pg_authid.h"
 #include "commands/defrem.h"
+#include "nodes/makefuncs.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 
@@ -29,6 +30,13 @@ options_find(List *options, const char *name)
 	const char *value = options_find_local(options, name);
 
 	return value == NULL ? NULL : name_to_lake(value);
+}
+
+void
+options_set_default(List **options, const char *name, const char *value)
+{
+	if (options_find_local(*options, name) == NULL)
+		*options = lappend(*options, makeDefElem(pstrdup(name), (Node *) makeString(pstrdup(value)), -1));
 }
 
 bool

@@ -12,6 +12,9 @@ extern const char *options_find(List *options, const char *name);
 /* Likewise in the database's encoding, for an option that names a PostgreSQL object. */
 extern const char *options_find_local(List *options, const char *name);
 
+/* Appends a palloc'd DefElem with copies of the strings, unless the list has one of that name. */
+extern void options_set_default(List **options, const char *name, const char *value);
+
 /* Raises 22023 unless value is one of words, which have the form "a|b|c". */
 extern void options_check_word(const char *name, const char *value,
 							   const char *words);

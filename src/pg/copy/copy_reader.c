@@ -9,6 +9,7 @@
 #include "commands/progress.h"
 #include "mb/pg_wchar.h"
 
+#include "pg/config/option_value.h"
 #include "pg/copy/copy_parquet.h"
 #include "pg/copy/copy_reader.h"
 #include "pg/text/fast_input.h"
@@ -82,8 +83,7 @@ prepare_columns(CopyReader *reader, List *keys, bool is_strict)
 bool
 copy_reader_is_insert_option(const DefElem *option)
 {
-	return strcmp(option->defname, "freeze") == 0 || strcmp(option->defname, "on_error") == 0 ||
-		strcmp(option->defname, "log_verbosity") == 0 || strcmp(option->defname, "reject_limit") == 0;
+	return options_is_word("freeze|on_error|log_verbosity|reject_limit", option->defname);
 }
 
 static bool

@@ -7,7 +7,6 @@
 #include "commands/extension.h"
 #include "common/string.h"
 #include "miscadmin.h"
-#include "nodes/makefuncs.h"
 #include "utils/acl.h"
 
 #include "base/text.h"
@@ -142,12 +141,6 @@ take_option(CopyTarget *target, const char *name)
 }
 
 static void
-add_option(CopyTarget *target, const char *name, const char *value)
-{
-	target->options = lappend(target->options, makeDefElem(pstrdup(name), (Node *) makeString(pstrdup(value)), -1));
-}
-
-static void
 choose_format(CopyTarget *target, CopyFileType type)
 {
 	const char *name = take_option(target, "format");
@@ -162,9 +155,9 @@ choose_format(CopyTarget *target, CopyFileType type)
 				errmsg("could not determine the format of \"%s\" from its name", name_from_lake(target->location)),
 				errhint("Specify FORMAT parquet, csv, 'json', text or binary."));
 	if (target->format <= COPY_FILE_BINARY)
-		add_option(target, "format", copy_target_format_name(target->format));
-	if (target->format == COPY_FILE_CSV && type.has_tabs && options_find(target->options, "delimiter") == NULL)
-		add_option(target, "delimiter", "\t");
+		options_set_default(&target->options, "format", copy_target_format_name(target->format));
+	if (target->format == COPY_FILE_CSV && type.has_tabs)
+		options_set_default(&target->options, "delimiter", "\t");
 }
 
 static void

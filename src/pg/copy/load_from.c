@@ -36,18 +36,6 @@ struct LoadFrom
 	bool		is_inferred;
 };
 
-/* Adds an option to the COPY, unless the user has given it. */
-static void
-default_option(LoadFrom *load, char *name, const char *value)
-{
-	foreach_node(DefElem, option, load->copy->options)
-	{
-		if (strcmp(option->defname, name) == 0)
-			return;
-	}
-	load->copy->options = lappend(load->copy->options, makeDefElem(name, (Node *) makeString(pstrdup(value)), -1));
-}
-
 /* The table's own server reads the files if it can.  A directory has the format of its first file. */
 static void
 find_files(LoadFrom *load, const char *table_server)
@@ -64,8 +52,8 @@ find_files(LoadFrom *load, const char *table_server)
 				errcode(ERRCODE_UNDEFINED_FILE),
 				errmsg("no file with data matches \"%s\"", load->copy->filename));
 	if ((format = copy_target_file_type(load->files.files[0].location).format) != COPY_FILE_UNKNOWN)
-		default_option(load, "format", copy_target_format_name(format));
-	default_option(load, "server", GetForeignServer(server.oid)->servername);
+		options_set_default(&load->copy->options, "format", copy_target_format_name(format));
+	options_set_default(&load->copy->options, "server", GetForeignServer(server.oid)->servername);
 	load->target = copy_target_parse(load->copy);
 }
 
@@ -103,12 +91,12 @@ text_layout(LoadFrom *load, List *declared)
 				errmsg("cannot infer columns from files in format %s", copy_target_format_name(load->target->format)),
 				errhint("Declare the columns of the table."));
 	layout = text_infer(load->target->store, load->files, INT_MAX, is_json, load->copy->options, declared);
-	default_option(load, "encoding", "UTF8");
+	options_set_default(&load->copy->options, "encoding", "UTF8");
 	if (!is_json)
 	{
-		default_option(load, COPY_STRICT_OPTION, "true");
-		default_option(load, "header", layout->has_header ? "true" : "false");
-		default_option(load, "delimiter", psprintf("%c", layout->delimiter));
+		options_set_default(&load->copy->options, COPY_STRICT_OPTION, "true");
+		options_set_default(&load->copy->options, "header", layout->has_header ? "true" : "false");
+		options_set_default(&load->copy->options, "delimiter", psprintf("%c", layout->delimiter));
 	}
 	return layout;
 }

@@ -24,6 +24,7 @@
 #include "storage/latch.h"
 #include "utils/snapmgr.h"
 
+#include "pg/config/option_value.h"
 #include "pg/executor/modify/key_check.h"
 #include "pg/executor/modify/modify.h"
 #include "pg/executor/modify/shared_insert.h"
@@ -96,14 +97,9 @@ extern PGDLLEXPORT void lakefdw_copy_worker(dsm_segment *segment, shm_toc *toc);
 static List *
 copy_clauses(const CopyReader *reader)
 {
-	int			encoding = reader->parser->file_encoding;
-	List	   *options = list_make1(makeDefElem("encoding", (Node *) makeString(pstrdup(pg_encoding_to_char(encoding))), -1));
+	List	   *options = list_copy(reader->options);
 
-	foreach_node(DefElem, option, reader->options)
-	{
-		if (strcmp(option->defname, "encoding") != 0)
-			options = lappend(options, option);
-	}
+	options_set_default(&options, "encoding", pg_encoding_to_char(reader->parser->file_encoding));
 	return list_make2(reader->columns, options);
 }
 
@@ -368,18 +364,13 @@ insert_rows(CopyReader *reader)
 static bool
 has_plain_options(List *options)
 {
-	static const char *const plain[] = {
-		"delimiter", "encoding", "escape", "force_not_null", "force_null", "format", "freeze", "header", "null", "quote",
-		COPY_INFERRED_OPTION
-	};
+	const char *plain = "delimiter|encoding|escape|force_not_null|force_null|format|freeze|header|null|quote|"
+		COPY_INFERRED_OPTION;
 
 	foreach_node(DefElem, option, options)
 	{
-		bool		is_plain = false;
-
-		for (int i = 0; i < lengthof(plain); i++)
-			is_plain |= strcmp(option->defname, plain[i]) == 0;
-		if (!is_plain || (strcmp(option->defname, "format") == 0 && strcmp(defGetString(option), "binary") == 0))
+		if (!options_is_word(plain, option->defname) ||
+			(strcmp(option->defname, "format") == 0 && strcmp(defGetString(option), "binary") == 0))
 			return false;
 	}
 	return true;

@@ -29,24 +29,23 @@
 static TextFile *current_file;
 
 static List *
-add_option(List *options, char *name, char *value)
-{
-	return lappend(options, makeDefElem(name, (Node *) makeString(value), -1));
-}
-
-static List *
 copy_options(List *options, bool is_json)
 {
-	List	   *result = add_option(NIL, "format", "csv");
+	List	   *result = NIL;
 
 	foreach_node(DefElem, option, options)
 	{
 		if (options_is_word(is_json ? "encoding" : "delimiter|quote|escape|null|encoding", option->defname))
 			result = lappend(result, option);
 	}
-	if (options_find_local(options, "encoding") == NULL)
-		result = add_option(result, "encoding", "UTF8");
-	return is_json ? add_option(add_option(result, "delimiter", "\1"), "quote", "\2") : result;
+	options_set_default(&result, "format", "csv");
+	options_set_default(&result, "encoding", "UTF8");
+	if (is_json)
+	{
+		options_set_default(&result, "delimiter", "\1");
+		options_set_default(&result, "quote", "\2");
+	}
+	return result;
 }
 
 void
