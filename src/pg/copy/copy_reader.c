@@ -39,8 +39,8 @@ read_bytes(void *buffer, int min_bytes, int max_bytes)
 	}
 	else if (chunk->is_open_ended)
 		length = copy_input_read(reader->input, buffer, max_bytes);
-	if (reader->may_have_bom && length >= 3 && memcmp(buffer, "\xEF\xBB\xBF", 3) == 0)
-		memmove(buffer, (char *) buffer + 3, length -= 3);
+	if (reader->may_have_bom)
+		length = text_file_strip_bom(buffer, length);
 	reader->may_have_bom = false;
 	if (reader->input == NULL)
 		return length;

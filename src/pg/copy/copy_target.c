@@ -10,6 +10,7 @@
 #include "utils/acl.h"
 
 #include "base/text.h"
+#include "dataset/file_stream.h"
 #include "pg/catalog/registry.h"
 #include "pg/copy/copy_target.h"
 #include "pg/functions/manage/catalog_functions.h"
@@ -30,9 +31,8 @@ CopyFileType
 copy_target_file_type(const char *location)
 {
 	char	   *name = pstrdup(text_to_lower(lake_current_arena(), location));
-	CopyFileType type = {COPY_FILE_UNKNOWN};
+	CopyFileType type = {COPY_FILE_UNKNOWN, file_stream_codec(location)};
 
-	type.codec = pg_str_endswith(name, ".gz") ? CODEC_GZIP : pg_str_endswith(name, ".zst") ? CODEC_ZSTD : CODEC_NONE;
 	if (type.codec != CODEC_NONE)
 		*strrchr(name, '.') = '\0';
 	type.has_tabs = pg_str_endswith(name, ".tsv");

@@ -20,8 +20,6 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
-#define UTF8_BOM "\xEF\xBB\xBF"
-
 /* COPY keeps two copies of a line and up to a pointer per byte, in arrays that grow by doubling. */
 #define LINE_EXPANSION (2 * (2 + sizeof(char *)))
 
@@ -65,6 +63,14 @@ text_file_stream(LakeArena *arena, ObjectStore *store, const MatchedFile *source
 							codec_from_property("compression", name, false));
 }
 
+int
+text_file_strip_bom(char *buffer, int len)
+{
+	if (len >= 3 && memcmp(buffer, "\xEF\xBB\xBF", 3) == 0)
+		memmove(buffer, buffer + 3, len -= 3);
+	return len;
+}
+
 static int
 read_data(void *buffer, int min_size, int max_size)
 {
@@ -72,12 +78,8 @@ read_data(void *buffer, int min_size, int max_size)
 	CopyFromState copy = file->copy;
 	int			len = file_stream_read(file->stream, buffer, max_size);
 
-	if (!file->has_begun && copy->file_encoding == PG_UTF8 && len >= strlen(UTF8_BOM) &&
-		memcmp(buffer, UTF8_BOM, strlen(UTF8_BOM)) == 0)
-	{
-		len -= strlen(UTF8_BOM);
-		memmove(buffer, (char *) buffer + strlen(UTF8_BOM), len);
-	}
+	if (!file->has_begun && copy->file_encoding == PG_UTF8)
+		len = text_file_strip_bom(buffer, len);
 	file->has_begun = true;
 	if (copy->line_buf.len > file->longest_line)
 	{

@@ -40,6 +40,9 @@ extern void text_file_check_options(List *options);
 extern FileStream *text_file_stream(LakeArena *arena, ObjectStore *store, const MatchedFile *source,
 									List *options);
 
+/* Removes a UTF-8 byte order mark from the start of len bytes, and returns their new number. */
+extern int	text_file_strip_bom(char *buffer, int len);
+
 /* Opens a file until the current memory context is reset.  A header is an ordinary line. */
 extern TextFile *text_file_open(ObjectStore *store, const MatchedFile *source, bool is_json,
 								List *options);
