@@ -30,7 +30,7 @@ typedef struct CopyReader
 	CopyChunk	chunk;			/* the part that has not been read */
 	bool		may_have_bom;
 	Size		row_bytes;		/* read for the current row */
-	TextFile	csv;			/* zeros unless the columns were inferred */
+	TextFile	csv;			/* zeros unless CSV is read strictly */
 	bool		has_header;		/* likewise */
 	struct JsonFields *json;
 	struct CopyParquet *parquet;

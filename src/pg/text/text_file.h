@@ -24,7 +24,7 @@ typedef struct TextFile
 	int			width;			/* the fields that each line must have, or 0 */
 	const char *column;			/* for text_file_error_context() */
 
-	/* Private */
+	/* Private, except that a CopyReader sets copy to its own parser */
 	LakeArena  *arena;
 	FileStream *stream;
 	struct CopyFromStateData *copy;
