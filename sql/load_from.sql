@@ -85,6 +85,20 @@ SET ROLE regress_load_from;
 SELECT load('a.parquet');
 RESET ROLE;
 
+-- Declared columns do not prevent a parallel load.
+CALL export('many.csv', 'SELECT g AS b, -g AS a FROM generate_series(1, 1000) g', ', header');
+\set url 'file://' :dir '/many.csv'
+BEGIN;
+SET LOCAL min_parallel_table_scan_size = 0;
+SET LOCAL max_parallel_workers_per_gather = 1;
+CREATE TABLE many (a int, b int) USING iceberg WITH (load_from = :'url');
+-- The same COPY, without the debug messages of CREATE TABLE
+SET LOCAL client_min_messages = debug1;
+COPY many (b, a) FROM :'url' (server load_from, header, lakefdw_strict);
+RESET client_min_messages;
+SELECT count(*), sum(a) AS a, sum(b) AS b FROM many;
+ROLLBACK;
+
 SET client_min_messages = warning;
 DROP SCHEMA load_from CASCADE;
 DROP SERVER load_from;
