@@ -9,6 +9,7 @@
 #include "commands/progress.h"
 #include "mb/pg_wchar.h"
 
+#include "pg/config/option_value.h"
 #include "pg/copy/copy_parquet.h"
 #include "pg/copy/copy_reader.h"
 #include "pg/text/fast_input.h"
@@ -41,8 +42,8 @@ read_bytes(void *buffer, int min_bytes, int max_bytes)
 	}
 	else if (chunk->is_open_ended)
 		length = copy_input_read(reader->input, buffer, max_bytes);
-	if (reader->may_have_bom && length >= 3 && memcmp(buffer, "\xEF\xBB\xBF", 3) == 0)
-		memmove(buffer, (char *) buffer + 3, length -= 3);
+	if (reader->may_have_bom)
+		length = text_file_strip_bom(buffer, length);
 	reader->may_have_bom = false;
 	if (reader->input == NULL)
 		return length;
@@ -127,8 +128,7 @@ prepare_columns(CopyReader *reader, List *keys, bool is_strict)
 bool
 copy_reader_is_insert_option(const DefElem *option)
 {
-	return strcmp(option->defname, "freeze") == 0 || strcmp(option->defname, "on_error") == 0 ||
-		strcmp(option->defname, "log_verbosity") == 0 || strcmp(option->defname, "reject_limit") == 0;
+	return options_is_word("freeze|on_error|log_verbosity|reject_limit", option->defname);
 }
 
 static bool

@@ -7,10 +7,10 @@
 #include "commands/extension.h"
 #include "common/string.h"
 #include "miscadmin.h"
-#include "nodes/makefuncs.h"
 #include "utils/acl.h"
 
 #include "base/text.h"
+#include "dataset/file_stream.h"
 #include "pg/catalog/registry.h"
 #include "pg/copy/copy_target.h"
 #include "pg/functions/manage/catalog_functions.h"
@@ -31,9 +31,8 @@ CopyFileType
 copy_target_file_type(const char *location)
 {
 	char	   *name = pstrdup(text_to_lower(lake_current_arena(), location));
-	CopyFileType type = {COPY_FILE_UNKNOWN};
+	CopyFileType type = {COPY_FILE_UNKNOWN, file_stream_codec(location)};
 
-	type.codec = pg_str_endswith(name, ".gz") ? CODEC_GZIP : pg_str_endswith(name, ".zst") ? CODEC_ZSTD : CODEC_NONE;
 	if (type.codec != CODEC_NONE)
 		*strrchr(name, '.') = '\0';
 	type.has_tabs = pg_str_endswith(name, ".tsv");
@@ -142,12 +141,6 @@ take_option(CopyTarget *target, const char *name)
 }
 
 static void
-add_option(CopyTarget *target, const char *name, const char *value)
-{
-	target->options = lappend(target->options, makeDefElem(pstrdup(name), (Node *) makeString(pstrdup(value)), -1));
-}
-
-static void
 choose_format(CopyTarget *target, CopyFileType type)
 {
 	const char *name = take_option(target, "format");
@@ -162,9 +155,9 @@ choose_format(CopyTarget *target, CopyFileType type)
 				errmsg("could not determine the format of \"%s\" from its name", name_from_lake(target->location)),
 				errhint("Specify FORMAT parquet, csv, 'json', text or binary."));
 	if (target->format <= COPY_FILE_BINARY)
-		add_option(target, "format", copy_target_format_name(target->format));
-	if (target->format == COPY_FILE_CSV && type.has_tabs && options_find(target->options, "delimiter") == NULL)
-		add_option(target, "delimiter", "\t");
+		options_set_default(&target->options, "format", copy_target_format_name(target->format));
+	if (target->format == COPY_FILE_CSV && type.has_tabs)
+		options_set_default(&target->options, "delimiter", "\t");
 }
 
 static void

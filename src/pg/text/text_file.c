@@ -20,8 +20,6 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
-#define UTF8_BOM "\xEF\xBB\xBF"
-
 /* COPY keeps two copies of a line and up to a pointer per byte, in arrays that grow by doubling. */
 #define LINE_EXPANSION (2 * (2 + sizeof(char *)))
 
@@ -29,24 +27,23 @@
 static TextFile *current_file;
 
 static List *
-add_option(List *options, char *name, char *value)
-{
-	return lappend(options, makeDefElem(name, (Node *) makeString(value), -1));
-}
-
-static List *
 copy_options(List *options, bool is_json)
 {
-	List	   *result = add_option(NIL, "format", "csv");
+	List	   *result = NIL;
 
 	foreach_node(DefElem, option, options)
 	{
 		if (options_is_word(is_json ? "encoding" : "delimiter|quote|escape|null|encoding", option->defname))
 			result = lappend(result, option);
 	}
-	if (options_find_local(options, "encoding") == NULL)
-		result = add_option(result, "encoding", "UTF8");
-	return is_json ? add_option(add_option(result, "delimiter", "\1"), "quote", "\2") : result;
+	options_set_default(&result, "format", "csv");
+	options_set_default(&result, "encoding", "UTF8");
+	if (is_json)
+	{
+		options_set_default(&result, "delimiter", "\1");
+		options_set_default(&result, "quote", "\2");
+	}
+	return result;
 }
 
 void
@@ -66,6 +63,14 @@ text_file_stream(LakeArena *arena, ObjectStore *store, const MatchedFile *source
 							codec_from_property("compression", name, false));
 }
 
+int
+text_file_strip_bom(char *buffer, int len)
+{
+	if (len >= 3 && memcmp(buffer, "\xEF\xBB\xBF", 3) == 0)
+		memmove(buffer, buffer + 3, len -= 3);
+	return len;
+}
+
 static int
 read_data(void *buffer, int min_size, int max_size)
 {
@@ -73,12 +78,8 @@ read_data(void *buffer, int min_size, int max_size)
 	CopyFromState copy = file->copy;
 	int			len = file_stream_read(file->stream, buffer, max_size);
 
-	if (!file->has_begun && copy->file_encoding == PG_UTF8 && len >= strlen(UTF8_BOM) &&
-		memcmp(buffer, UTF8_BOM, strlen(UTF8_BOM)) == 0)
-	{
-		len -= strlen(UTF8_BOM);
-		memmove(buffer, (char *) buffer + strlen(UTF8_BOM), len);
-	}
+	if (!file->has_begun && copy->file_encoding == PG_UTF8)
+		len = text_file_strip_bom(buffer, len);
 	file->has_begun = true;
 	if (copy->line_buf.len > file->longest_line)
 	{

@@ -24,7 +24,7 @@ typedef struct TextFile
 	int			width;			/* the fields that each line must have, or 0 */
 	const char *column;			/* for text_file_error_context() */
 
-	/* Private */
+	/* Private, except that a CopyReader sets copy to its own parser */
 	LakeArena  *arena;
 	FileStream *stream;
 	struct CopyFromStateData *copy;
@@ -39,6 +39,9 @@ extern void text_file_check_options(List *options);
 /* Opens the bytes of a file, in arena. */
 extern FileStream *text_file_stream(LakeArena *arena, ObjectStore *store, const MatchedFile *source,
 									List *options);
+
+/* Removes a UTF-8 byte order mark from the start of len bytes, and returns their new number. */
+extern int	text_file_strip_bom(char *buffer, int len);
 
 /* Opens a file until the current memory context is reset.  A header is an ordinary line. */
 extern TextFile *text_file_open(ObjectStore *store, const MatchedFile *source, bool is_json,
