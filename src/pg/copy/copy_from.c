@@ -80,7 +80,8 @@ feed_row(void *buffer, int min_bytes, int max_bytes)
 	ErrorContextCallback reading = {inserting->previous, copy_reader_describe, feed->reader};
 	int			length;
 
-	Assert(inserting->arg == feed->inserter || inserting->arg == feed);
+	if (inserting->arg != feed->inserter && inserting->arg != feed)
+		elog(ERROR, "unexpected error context in COPY FROM");
 	*inserting = (ErrorContextCallback) {inserting->previous, describe_insertion, feed};
 	error_context_stack = &reading;
 	length = read_row(feed) ? 1 : 0;

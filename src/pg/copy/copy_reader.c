@@ -32,7 +32,8 @@ read_bytes(void *buffer, int min_bytes, int max_bytes)
 	CopyChunk  *chunk = &reader->chunk;
 	Size		length;
 
-	Assert(error_context_stack->callback == copy_reader_describe);
+	if (error_context_stack->callback != copy_reader_describe)
+		elog(ERROR, "unexpected error context in COPY FROM");
 	CHECK_FOR_INTERRUPTS();
 	if ((length = Min(max_bytes, chunk->length)) > 0)
 	{
