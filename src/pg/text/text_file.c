@@ -148,7 +148,7 @@ check_quotes(const char *line, const CopyFormatOptions *options)
 			ereport(ERROR,
 					errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
 					errmsg("quote found in the middle of a CSV field"),
-					errhint("Check the options delimiter, quote and escape. If no field is quoted, set quote to an unused character."));
+					errhint("Check the options delimiter, quote and escape. Spark's files need escape '\\'. If no field is quoted, set quote to an unused character."));
 	}
 }
 
