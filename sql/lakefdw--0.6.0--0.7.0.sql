@@ -140,6 +140,17 @@ ALTER TABLE lake_private.managed_tables ALTER table_namespace SET STORAGE MAIN,
   ALTER table_name SET STORAGE MAIN, ALTER table_uuid SET STORAGE MAIN;
 
 --
+-- The REST catalog
+--
+
+CREATE FUNCTION lake.rest_request(method text, target text, body text = NULL, server name = NULL)
+  RETURNS text
+  AS 'MODULE_PATHNAME', 'lakefdw_rest_request'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.rest_request(text, text, text, name) IS
+  'answers a request of the Iceberg REST protocol with the privileges of the current role';
+
+--
 -- Mirrors
 --
 

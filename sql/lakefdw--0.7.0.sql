@@ -226,6 +226,13 @@ CREATE FUNCTION lake.register_table(server name, ident text,
 COMMENT ON FUNCTION lake.register_table(name, text, text) IS
   'adds an existing table to a catalog, given its metadata file';
 
+CREATE FUNCTION lake.rest_request(method text, target text, body text = NULL, server name = NULL)
+  RETURNS text
+  AS 'MODULE_PATHNAME', 'lakefdw_rest_request'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.rest_request(text, text, text, name) IS
+  'answers a request of the Iceberg REST protocol with the privileges of the current role';
+
 CREATE FUNCTION lake.rename_table(server name, ident text, new_ident text)
   RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_rename_table'

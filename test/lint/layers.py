@@ -50,13 +50,14 @@ LAYERS = """
     pg/history | pg/vector/plan
     pg/vector/function pg/vector/expr pg/vector/node pg/vector/sort pg/vector/agg pg/vector/window | pg/vector/rewrite pg/vector/path
     pg/mirror pg/mirror/scan pg/mirror/tiering pg/mirror/ddl pg/mirror/worker
+    pg/rest
     pg
 """
 
 MAX_MODULES = 20
 
 # The rest of pg/ reaches table formats only through TableFormat.
-FORMAT_AWARE = ("pg/catalog/", "pg/functions/", "pg/history/")
+FORMAT_AWARE = ("pg/catalog/", "pg/functions/", "pg/history/", "pg/rest/")
 FORMATS = ("iceberg/", "delta/", "hudi/")
 
 # "delta" alone is too common a variable name to forbid, and iceberg_tables is

@@ -282,13 +282,19 @@ has_fields(const LakeBitmap *readable, const LakeField *fields, int count)
 	return true;
 }
 
-void
-privilege_check_comparison(const LakeRelation *relation)
+bool
+privilege_reads_fields(const LakeRelation *relation)
 {
 	const LakeSchema *schema = relation->table->schema;
 
-	if (!privilege_reads_table(relation->relid, GetUserId()) ||
-		!has_fields(privilege_readable_fields(relation, GetUserId()), schema->fields, schema->field_count))
+	return privilege_reads_table(relation->relid, GetUserId()) &&
+		has_fields(privilege_readable_fields(relation, GetUserId()), schema->fields, schema->field_count);
+}
+
+void
+privilege_check_comparison(const LakeRelation *relation)
+{
+	if (!privilege_reads_fields(relation))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("permission denied for foreign table %s", relation->name),

@@ -52,10 +52,12 @@ extern const LakeBitmap *privilege_readable_fields(const LakeRelation *relation,
 extern bool privilege_has_field(const LakeBitmap *readable, int32 field_id);
 
 /*
- * Must precede an operation that compares whole rows, since its outcome would confirm a guess.
- * Raises 42501 unless the current user can read every field of the current schema that the
- * format does not generate.  Only the owner can if the foreign table leaves one out.
+ * Can the current user read every field of the current schema that the format does not generate?
+ * Only the owner can if the foreign table leaves one out.
  */
+extern bool privilege_reads_fields(const LakeRelation *relation);
+
+/* Raises 42501 if not.  Must precede a comparison of whole rows, whose outcome would confirm a guess. */
 extern void privilege_check_comparison(const LakeRelation *relation);
 
 /*

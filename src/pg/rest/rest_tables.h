@@ -1,0 +1,18 @@
+/*
+ * The REST endpoints that list, load, create, rename and drop tables.
+ */
+#ifndef LAKE_REST_TABLES_H
+#define LAKE_REST_TABLES_H
+
+#include "pg/rest/rest_call.h"
+
+/* The operations of the same names in the specification */
+extern const char *rest_load_table(const RestRequest *request);
+
+/*
+ * Creates a table from a CommitTableRequest that has the requirement assert-create, with all of
+ * its updates, and returns the first version in the current memory context.
+ */
+extern const LakeTable *rest_create_staged(const RestRequest *request, RestName name, LakeJson *commit);
+
+#endif							/* LAKE_REST_TABLES_H */
