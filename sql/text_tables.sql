@@ -113,6 +113,15 @@ SELECT bool_or(l ~ 'Gather') FROM public.explain_lines('SELECT count(*), sum(i) 
 SELECT count(*), sum(i) FROM many;
 COMMIT;
 
+-- An archive of zero bytes is truncated, unlike a plain file.
+CALL put('zero/a.csv', E'a\n1\n');
+CALL put('zero/b.csv', '');
+CALL map('zero', 'zero');
+CALL put('zero/c.csv.gz', '');
+SELECT attempt('TABLE zero');
+CALL put('zero/d.csv.ZST', '');
+SELECT peek('zero/[ad]*');
+
 -- A restore needs no files, and detects nothing.
 \setenv PGDATABASE :DBNAME
 SELECT setting AS bin FROM pg_config WHERE name = 'BINDIR' \gset

@@ -51,6 +51,8 @@ file_stream_open(LakeArena *arena, ObjectStore *store, const char *location, int
 {
 	FileStream *stream = lake_alloc(arena, sizeof *stream);
 
+	if (size == 0 && codec != CODEC_NONE)
+		lake_throw(LAKE_ERROR_CORRUPT, "compressed file \"%s\" is empty", location);
 	stream->arena = arena;
 	stream->file = lake_file_open(store, arena, location, "file");
 	if (size != LAKE_SIZE_UNKNOWN && (uint64_t) size != stream->file->size)

@@ -73,6 +73,14 @@ is_hidden(const LakeListEntry *entry)
 		(entry->name[0] == '_' && !(entry->is_directory && strchr(entry->name, '=') != NULL));
 }
 
+/* An archive of no data still has a header, so its reader must get to report an empty one. */
+static bool
+may_have_data(const LakeListEntry *entry)
+{
+	return entry->size > 0 || fnmatch("*.[gG][zZ]", entry->name, 0) == 0 ||
+		fnmatch("*.[zZ][sS][tT]", entry->name, 0) == 0;
+}
+
 /* Returns the positions that are reached by matching one more name. */
 static Positions
 advance(const PatternWalk *walk, Positions positions, const LakeListEntry *entry)
@@ -130,7 +138,7 @@ walk_directory(PatternWalk *walk, const char *directory, Positions positions, in
 		walk->observe(walk->arg, directory, entry);
 		if (entry->is_directory && next != 0)
 			walk_directory(walk, location_join(scratch, directory, entry->name), next, depth + 1);
-		else if ((next & POSITION(walk->count)) != 0 && entry->size > 0 && !entry->is_temporary)
+		else if ((next & POSITION(walk->count)) != 0 && may_have_data(entry) && !entry->is_temporary)
 			add_file(walk, location_join(walk->arena, directory, entry->name), entry->size,
 					 entry->modified_ms);
 	}

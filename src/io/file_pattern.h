@@ -34,6 +34,8 @@ extern char *file_pattern_root(LakeArena *arena, const char *pattern);
  * begin with "." or "_".  Recursion does not follow symbolic links.  Throws the
  * errors of lake_store_list(), and LIMIT for too many files or levels.
  *
+ * Empty .gz and .zst files in a directory are truncated, and are not omitted.
+ *
  * observe sees all entries of each directory that is listed.
  */
 extern FileList file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern,
