@@ -13,6 +13,17 @@ SELECT peek('a.json', E'{"n": 1, "s": "1", "d": "2024-01-01", "o": {"k": [1]}, "
   '{"mixed": "1", "N": 2.5, "a\\"b": null, "_file": "f", "": 0}');
 SELECT peek('a.json', '{}');
 
+-- Later directories and JSON strings do not become numbers.
+CALL put('json/zip=1/a', '{"n": 1}');
+CALL map('later', 'json');
+CALL put('json/zip=__HIVE_DEFAULT_PARTITION__/a', '{"n": "1"}');
+SELECT attempt('SELECT zip FROM later'), attempt('SELECT n FROM later');
+CALL put('json/zip=007/a', '{"n": 1}');
+SELECT attempt('SELECT count(*) FROM later WHERE zip = 7');
+ALTER TABLE later ALTER zip TYPE text, ALTER n TYPE int;
+TABLE later;
+DROP FOREIGN TABLE later;
+
 -- Headers and delimiters
 SELECT peek('a.csv', E'a\tb\n1\tx,y\n');
 SELECT peek('a.csv', E'"a"|"b,c"\n1|"x,y"\n');

@@ -112,9 +112,9 @@ prepare_columns(CopyReader *reader, List *keys, bool is_strict)
 		Form_pg_attribute attribute = TupleDescAttr(parser->rel->rd_att, list_nth_int(parser->attnumlist, i) - 1);
 
 		reader->keys[i] = i < list_length(keys) ? strVal(list_nth(keys, i)) : NameStr(attribute->attname);
-		types[i] = attribute->atttypid;
+		types[i] = reader->is_inferred ? inferred_type_in_json(attribute->atttypid) : attribute->atttypid;
 		fast_input_install(&parser->in_functions[attribute->attnum - 1]);
-		apply_budget(&parser->in_functions[attribute->attnum - 1], types[i], reader->format);
+		apply_budget(&parser->in_functions[attribute->attnum - 1], attribute->atttypid, reader->format);
 	}
 	if (reader->format == COPY_FILE_CSV && is_strict && count > 0)
 	{

@@ -159,6 +159,17 @@ inferred_type_check(const char *text, Oid type, int32 typmod)
 				errhint("Types are inferred from a sample. Declare the columns of the table instead."));
 }
 
+Oid
+inferred_type_in_json(Oid type)
+{
+	for (int i = 0; i < AS_DATE; i++)
+	{
+		if (type == candidates[i])
+			return JSONOID;
+	}
+	return type;
+}
+
 void
 inferred_type_add(TypeEvidence *evidence, const char *text, bool is_json_string)
 {

@@ -26,4 +26,10 @@ extern Oid	inferred_type_choose(const TypeEvidence *evidence, int32 *typmod);
  */
 extern void inferred_type_check(const char *text, Oid type, int32 typmod);
 
+/*
+ * Returns the type to give json_fields_create() for an inferred column.  Where a number or a Boolean
+ * is expected, a string then keeps its quotes, and fails inferred_type_check().
+ */
+extern Oid	inferred_type_in_json(Oid type);
+
 #endif							/* LAKE_INFERRED_TYPE_H */

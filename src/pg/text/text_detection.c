@@ -39,7 +39,8 @@ add_column(StringInfo sql, const TextColumn *column, bool is_in_files)
 	appendStringInfo(sql, ", ADD COLUMN %s %s", name, ddl_column_type(column->type, column->typmod));
 	if (strcmp(column->name, column->key) != 0)
 		appendStringInfo(sql, " OPTIONS (column_name %s)", quote_literal_cstr(column->key));
-	if (is_in_files && (type->kind != LAKE_STRING || strcmp(column->key, TEXT_FILE_COLUMN) == 0))
+	if (type->kind == LAKE_LONG ||
+		(is_in_files && (type->kind != LAKE_STRING || strcmp(column->key, TEXT_FILE_COLUMN) == 0)))
 		appendStringInfo(sql, ", ALTER COLUMN %s OPTIONS (ADD inferred_type '%s')", name,
 						 typemap_declaration(lake_current_arena(), type));
 }

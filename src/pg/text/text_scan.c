@@ -33,6 +33,7 @@ typedef struct TextMerger
 	TaskMerger	base;
 	const TextTable *table;
 	MatchedFile source;
+	const LakeValue *partition;
 } TextMerger;
 
 typedef struct InputColumn
@@ -49,7 +50,7 @@ typedef struct TextScan
 {
 	TaskParts	base;
 	const TextTable *table;
-	const ScanTask *task;
+	const TextMerger *merger;
 	MemoryContext context;
 	MemoryContext line_context;
 	TextFile   *file;
@@ -77,10 +78,10 @@ add_column(TextScan *scan, int index)
 	if (declared->source != SOURCE_CONTENTS)
 	{
 		if (declared->source == SOURCE_FILE_NAME)
-			text = (LakeValue) {.bytes = text_as_bytes(scan->task->path)};
+			text = (LakeValue) {.bytes = text_as_bytes(scan->merger->base.path)};
 		else if (declared->partition >= 0)
-			text = scan->task->partition[declared->partition];
-		column->constant = hive_field_value(lake_current_arena(), field, &text, scan->task->path);
+			text = scan->merger->partition[declared->partition];
+		column->constant = hive_field_value(lake_current_arena(), field, &text, scan->merger->base.path);
 		return;
 	}
 	for (int i = 0; i < index; i++)
@@ -116,6 +117,19 @@ match_header(TextScan *scan, char *const *keys, int key_count)
 	file->width = file->field_count;
 }
 
+/* The scan need not read the column, since the directory zip=007 alone satisfies zip = 7. */
+static void
+check_directory(TextScan *scan, const DeclaredColumn *column, const LakeType *type)
+{
+	const LakeValue *text = &scan->merger->partition[column->partition];
+	LakeValue	value;
+
+	scan->file->column = column->name;
+	if (hive_parse_value(lake_current_arena(), type, text, &value) && !value.is_null)
+		inferred_type_check(pnstrdup((const char *) text->bytes.data, text->bytes.len), column->type, column->typmod);
+	scan->file->column = NULL;
+}
+
 static void
 begin_file(TextScan *scan)
 {
@@ -128,13 +142,17 @@ begin_file(TextScan *scan)
 	{
 		if (table->columns[i].source == SOURCE_CONTENTS)
 			keys[count++] = table->columns[i].key;
+		else if (table->columns[i].is_inferred && table->columns[i].partition >= 0)
+			check_directory(scan, &table->columns[i], table->dataset.schema.fields[i].type);
 	}
 	if (table->is_json)
 	{
 		for (int i = 0; i < scan->schema.field_count; i++)
 		{
-			if (scan->columns[i].declared->source == SOURCE_CONTENTS)
-				types[scan->columns[i].position] = scan->columns[i].declared->type;
+			const DeclaredColumn *column = scan->columns[i].declared;
+
+			if (column->source == SOURCE_CONTENTS)
+				types[scan->columns[i].position] = column->is_inferred ? inferred_type_in_json(column->type) : column->type;
 		}
 		scan->json = json_fields_create(count, (const char *const *) keys, types, false);
 		scan->json_values = palloc_array(char *, count);
@@ -254,6 +272,7 @@ scan_create(const TextMerger *merger, ObjectStore *store)
 
 	scan->base.next = next_part;
 	scan->table = table;
+	scan->merger = merger;
 	scan->context = CurrentMemoryContext;
 	scan->line_context = AllocSetContextCreate(scan->context, "lake line", ALLOCSET_DEFAULT_SIZES);
 	scan->file = text_file_open(store, &merger->source, table->is_json, table->options);
@@ -270,7 +289,6 @@ open_task(const ScanTask *task, LakeArena *arena, const TaskReaderOptions *optio
 	const TextTable *table = scan->table;
 	bool	   *is_added = palloc0_array(bool, table->column_count);
 
-	scan->task = task;
 	for (int i = 0; i < options->column_count; i++)
 	{
 		int			index = lake_fields_find_member(table->dataset.schema.fields, table->column_count,
@@ -307,6 +325,6 @@ text_scan_merger(const TextTable *table, const ScanTask *task)
 {
 	TextMerger *merger = palloc(sizeof *merger);
 
-	*merger = (TextMerger) {{open_task, count_rows, task->path}, table, {task->path, task->size}};
+	*merger = (TextMerger) {{open_task, count_rows, task->path}, table, {task->path, task->size}, task->partition};
 	return &merger->base;
 }
