@@ -70,6 +70,7 @@ FROM unnest('{1 / (g - g), pg_cancel_backend(pg_backend_pid())}'::text[]) a, unn
 SELECT export('h', 'bad/a.json', o) FROM unnest(ARRAY['HEADER', 'FORMAT xml', 'COMPRESSION snappy', 'SERVER x']) o;
 SELECT export(s, 'bad/a.json') FROM unnest(ARRAY['(DELETE FROM h)', '(SELECT 1 a, 2 a)', 'h (absent)']) s;
 SELECT export('h', p) FROM unnest('{a.csv.zst, bad/a.txt, bad/_delta_log/0.json, bad/.hoodie/a.csv, bad/metadata/v1.metadata.json}'::text[]) p;
+SELECT export('h', 'bad/a[1].csv'), export('h', 'bad/*/a.csv'), export('h', 'bad/version-hint.text', 'FORMAT csv');
 SELECT left(export('h', substring(file_path FROM length(here('')) + position(here('') IN file_path)) || '.csv'), 5) FROM lake.data_files('l');
 BEGIN READ ONLY;
 SELECT export('(DELETE FROM p RETURNING *)', 'bad/a.' || f), export('p', 'read_only.' || f) FROM unnest('{csv, json}'::text[]) f;

@@ -16,6 +16,7 @@
 #include "utils/memutils.h"
 
 #include "base/text.h"
+#include "catalogs/file_versions.h"
 #include "io/file.h"
 #include "io/uncommitted_files.h"
 #include "pg/copy/copy_output.h"
@@ -89,7 +90,8 @@ is_metadata_path(const char *path)
 		if (strstr(components, psprintf("/%s/", other_formats[i].mark)) != NULL)
 			return true;
 	}
-	return strstr(components, "/" SINK_LOG "/") != NULL || has_metadata_name(location_name(path));
+	return strstr(components, "/" SINK_LOG "/") != NULL || has_metadata_name(location_name(path)) ||
+		strcmp(location_name(path), VERSION_HINT_NAME) == 0;
 }
 
 static void
@@ -111,6 +113,11 @@ check_location(const CopyTarget *target)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("COPY TO must name a file, not a directory"));
+	if (strcmp(file_pattern_root(arena, location), location) != 0)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("COPY TO must name a file, not a pattern"),
+				errdetail("The characters *, ?, [ and \\ have a special meaning when files are read."));
 	loose_files_check_unowned(&target->server, store, (FileList) {1, &file});
 	if (is_metadata_path(lake_store_canonical(store, arena, location)))
 		ereport(ERROR,
