@@ -47,6 +47,14 @@ SELECT load('a.data');
 SELECT load('a.data', ', format = text');
 SELECT load('a.data', ', format = text', 'LIKE sample');
 
+-- A column of the null type, which pyarrow writes for {'n': [None]}
+SELECT lo_from_bytea(0, decode('
+UEFSMRUGFQQVBFwVAhUCFQIVABUEFQASHAAAAAIAFQQZLDUAGAZzY2hlbWEVAgAVAiUCGAFubLwA
+AAAWAhkcGRwmABwVAhklBgAZGAFuFQAWAhY0FjQmCEkcFQAVABUCADwpBhkmAgAAAAAWNBYCJggW
+NAAoIHBhcnF1ZXQtY3BwLWFycm93IHZlcnNpb24gMjcuMC4wGRwcAAAAfgAAAFBBUjE=', 'base64')) AS object \gset
+SELECT lo_export(:object, :'dir' || '/null.parquet'), lo_unlink(:object);
+SELECT load('null.parquet');
+
 -- Declared columns follow a header that names them.
 SELECT load('a.csv.gz', '', 'n serial, code text, id int, list int[], day date, amount real');
 SELECT load('a.csv.gz', '', 'a int, b text, c real, d date, e int[]');

@@ -119,8 +119,8 @@ parquet_layout(const LoadFrom *load)
 	for (int i = 0; i < schema->field_count; i++)
 	{
 		const LakeType *type = schema->fields[i].type;
-		int32		typmod;
-		Oid			oid = typemap_default_type(type, &typmod);
+		int32		typmod = -1;
+		Oid			oid = type->kind == LAKE_UNKNOWN ? TEXTOID : typemap_default_type(type, &typmod);
 
 		if (!OidIsValid(oid))
 			ereport(ERROR,
