@@ -1,8 +1,8 @@
 # lakefdw: Apache Iceberg, Delta Lake and Apache Hudi tables as PostgreSQL foreign tables
 #
-#   make, make install   build and install the extension
+#   make, make install   build and install the extension, and lakefdw-rest if its libraries exist
 #   make deps            install the Debian packages that the build needs
-#   make deb             build a Debian package in build/
+#   make deb             build Debian packages in build/
 #   make dist            build the source archive of the current commit in build/
 #   make docs            build the manual as a site in build/site
 #   make demo            install dependencies, build, and run a short demo
@@ -22,9 +22,9 @@ BUILD ?= build
 SOURCES := $(sort $(shell find src -name '*.c'))
 COMMON_CFLAGS = $(if $(filter 1,$(WERROR)),-Werror) -MMD -MP
 
-# The core is everything outside src/pg.  It is compiled without PostgreSQL's
+# The core is everything outside src/pg and src/gateway.  It is compiled without PostgreSQL's
 # include path, so it cannot come to depend on the server.
-CORE_SOURCES := $(filter-out src/pg/%,$(SOURCES))
+CORE_SOURCES := $(filter-out src/pg/% src/gateway/%,$(SOURCES))
 CORE_OBJECTS = $(CORE_SOURCES:src/%.c=$(BUILD)/core/%.o)
 CORE_LIBRARY = $(BUILD)/liblakecore.a
 CORE_LIBS = -ljson-c -lzstd -llz4 -lsnappy -lbrotlidec -lbrotlienc -ldeflate -lz \
@@ -37,12 +37,21 @@ CORE_CFLAGS = -std=c11 -D_GNU_SOURCE -O2 -g -fPIC -Isrc -Wall -Wextra -Wshadow -
 HARDENING = $(if $(findstring -fsanitize,$(CFLAGS_EXTRA)),,-fstack-protector-strong \
 	-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
 
-SERVER_SOURCES := $(filter-out $(CORE_SOURCES) src/pg/testing/%,$(SOURCES))
+SERVER_SOURCES := $(filter-out src/pg/testing/%,$(filter src/pg/%,$(SOURCES)))
 SERVER_CFLAGS = $(CFLAGS) $(CPPFLAGS) -Isrc -Wall -Wextra -Wno-unused-parameter \
 	-Wno-sign-compare -Wno-missing-field-initializers $(COMMON_CFLAGS) -fPIC $(SERVER_CFLAGS_EXTRA)
 # The server's flags and headers may have been configured for gcc.
 SERVER_CFLAGS += $(if $(findstring clang,$(CC)),-Wno-unknown-warning-option \
 	-Wno-ignored-optimization-argument -Wno-ignored-attributes)
+
+# lakefdw-rest works with any server, so it uses the system's libpq instead of PG_CONFIG's.
+PKG_CONFIG ?= pkg-config
+GATEWAY = $(BUILD)/lakefdw-rest
+GATEWAY_OBJECTS = $(patsubst src/%.c,$(BUILD)/program/%.o,$(filter src/gateway/%,$(SOURCES)))
+GATEWAY_PACKAGES = 'libmicrohttpd >= 0.9.71' 'libcrypto >= 3' libpq json-c
+GATEWAY_LIBS := $(shell $(PKG_CONFIG) --libs $(GATEWAY_PACKAGES) 2>/dev/null)
+GATEWAY_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(GATEWAY_PACKAGES) 2>/dev/null) -pthread \
+	-Wno-unused-parameter -Wno-missing-field-initializers
 
 MODULE_big = lakefdw
 OBJS = $(SERVER_SOURCES:src/%.c=$(BUILD)/server/%.o)
@@ -60,6 +69,11 @@ ifneq ($(and $(PGXS),$(SERVER_HEADER)),)
 include $(PGXS)
 install: remove-obsolete
 installcheck: check-installed
+uninstall: uninstall-gateway
+ifneq ($(GATEWAY_LIBS),)
+all: $(GATEWAY)
+install: install-gateway
+endif
 else
 all install installcheck uninstall:
 	@echo "$(PG_CONFIG) or the server's development files are missing:" \
@@ -68,7 +82,7 @@ clean:
 	rm -rf $(EXTRA_CLEAN)
 endif
 
-.PHONY: core deps deb dist docs remove-obsolete FORCE
+.PHONY: core deps deb dist docs install-gateway uninstall-gateway remove-obsolete FORCE
 
 core: $(CORE_LIBRARY)
 
@@ -79,6 +93,20 @@ $(BUILD)/core/%.o: src/%.c
 $(CORE_LIBRARY): $(CORE_OBJECTS)
 	rm -f $@
 	$(AR) rcs $@ $^
+
+$(BUILD)/program/%.o: src/%.c
+	@mkdir -p $(@D)
+	$(CC) $(CORE_CFLAGS) $(HARDENING) $(GATEWAY_CFLAGS) -c $< -o $@
+
+$(GATEWAY): $(GATEWAY_OBJECTS)
+	$(CC) $(CFLAGS_EXTRA) -pie -pthread -Wl,-z,relro,-z,now $^ $(GATEWAY_LIBS) -o $@
+
+install-gateway: $(GATEWAY)
+	$(MKDIR_P) '$(DESTDIR)$(bindir)'
+	$(INSTALL_PROGRAM) $< '$(DESTDIR)$(bindir)/'
+
+uninstall-gateway:
+	rm -f '$(DESTDIR)$(bindir)/$(notdir $(GATEWAY))'
 
 # Changes when PG_CONFIG selects another server or its flags change, which forces a rebuild.
 SERVER_IDENTITY = $(strip $(VERSION) $(includedir_server) $(SERVER_CFLAGS_EXTRA))

@@ -19,7 +19,7 @@ from pathlib import Path
 # The folders of src/, lowest first.  A folder may depend only on those listed
 # before it.  Groups separated by "|" must not depend on each other at all.
 LAYERS = """
-    runtime
+    gateway | runtime
     base base/roaring
     types
     codec | io io/local io/http io/cache io/aws io/remote io/s3 io/azure io/gcs | compute | kernel kernel/sort
@@ -77,7 +77,7 @@ IMPLEMENTS = {"pg/util/runtime_pg": "runtime/runtime",
 TEST_ONLY = "pg/testing"
 
 # Symbols that PostgreSQL or the linker looks up by name need no header.
-ENTRY_POINT = re.compile(r"_PG_init$|Pg_magic_func$|pg_finfo_|lakefdw_|__")
+ENTRY_POINT = re.compile(r"main$|_PG_init$|Pg_magic_func$|pg_finfo_|lakefdw_|__")
 
 Place = collections.namedtuple("Place", "row group index")
 PLACES = {folder: Place(row, group, index)

@@ -18,7 +18,8 @@ fi
 # The server's headers include ICU's, but its package does not depend on them.
 packages="gcc libc6-dev libicu-dev libjson-c-dev libzstd-dev liblz4-dev
 	libsnappy-dev libbrotli-dev libdeflate-dev libxxhash-dev zlib1g-dev
-	libcurl4-openssl-dev libexpat1-dev libssl-dev libpcre2-dev $*"
+	libcurl4-openssl-dev libexpat1-dev libssl-dev libpcre2-dev
+	libmicrohttpd-dev libpq-dev pkgconf $*"
 
 # Use the installed server if it is complete: client packages provide pg_config
 # and PGXS without the headers.  Otherwise install the packages of the same
