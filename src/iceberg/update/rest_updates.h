@@ -1,0 +1,32 @@
+/*
+ * Turning the requests of a REST client into validated updates.
+ *
+ * The results are in arena, and point into the request.  Nothing is read from storage, and
+ * neither privileges nor locations are checked.  A bad request throws INVALID, or CORRUPT if
+ * its JSON has the wrong shape.  UNSUPPORTED and LIMIT are possible too.
+ */
+#ifndef LAKE_REST_UPDATES_H
+#define LAKE_REST_UPDATES_H
+
+#include "base/json.h"
+#include "table/format.h"
+
+/* Does a CommitTableRequest complete a staged creation, that is, require assert-create? */
+extern bool rest_updates_creates_table(LakeJson *request);
+
+/*
+ * Returns the updates for a CreateTableRequest, like TableFormat.create.  Fields get fresh ids.
+ * The table is placed at location, whatever the request says.
+ */
+extern const TableUpdates *rest_updates_for_create(LakeArena *arena, LakeJson *request,
+												   const char *location);
+
+/*
+ * Returns the updates for a CommitTableRequest, without those that would change nothing.  base is
+ * the table's latest version, or NULL if the request creates it.  If the client must reload the
+ * table and retry, returns NULL and sets *conflict to the reason.
+ */
+extern const TableUpdates *rest_updates_for_commit(LakeArena *arena, const LakeTable *base,
+												   LakeJson *request, const char **conflict);
+
+#endif							/* LAKE_REST_UPDATES_H */
