@@ -27,6 +27,7 @@ typedef struct SnapshotEditor
 	int64_t		base_main_id;	/* main before the updates; -1 if none */
 	const TableUpdate *main;	/* the last update of main, or NULL */
 	bool		main_moved;		/* did main ever leave base_main_id? */
+	bool		is_replaced;	/* has main been removed? */
 } SnapshotEditor;
 
 static SplicedObject *
@@ -63,6 +64,18 @@ set_ref(SnapshotEditor *editor, const TableUpdate *update)
 	}
 }
 
+/* A client removes main in order to replace the table. */
+static void
+remove_ref(SnapshotEditor *editor, const char *name)
+{
+	splice_remove(open_refs(editor), name);
+	if (strcmp(name, "main") != 0)
+		return;
+	editor->main = NULL;
+	editor->is_replaced = true;
+	splice_remove(editor->metadata, "current-snapshot-id");
+}
+
 static void
 add_snapshot(SnapshotEditor *editor, LakeJson *snapshot)
 {
@@ -74,11 +87,11 @@ add_snapshot(SnapshotEditor *editor, LakeJson *snapshot)
 	{
 		int64_t		last = splice_get_int(metadata, "last-sequence-number", 0);
 
-		if (number <= last)
+		if (number <= last && !editor->is_replaced)
 			lake_throw(LAKE_ERROR_INTERNAL,
 					   "snapshot %lld has sequence number %lld, not above %lld",
 					   id, (long long) number, (long long) last);
-		splice_set_int(metadata, "last-sequence-number", number);
+		splice_set_int(metadata, "last-sequence-number", number > last ? number : last);
 	}
 	if (json_find_int64(snapshot, "first-row-id", &number))
 	{
@@ -114,6 +127,8 @@ finish_main(SnapshotEditor *editor)
 		if (json_get_int64(added[i], "snapshot-id") == id)
 			since_ms = json_get_int64(added[i], "timestamp-ms");
 	}
+	if (since_ms < editor->main->number)
+		since_ms = editor->main->number;
 	entry = json_new_object(editor->arena);
 	json_add_int(entry, "timestamp-ms", since_ms);
 	json_add_int(entry, "snapshot-id", id);
@@ -229,7 +244,7 @@ metadata_update_snapshots(SplicedObject *metadata, const TableUpdate *updates,
 		else if (update->action == UPDATE_SET_SNAPSHOT_REF)
 			set_ref(&editor, update);
 		else if (update->action == UPDATE_REMOVE_SNAPSHOT_REF)
-			splice_remove(open_refs(&editor), update->text);
+			remove_ref(&editor, update->text);
 	}
 	if (editor.added.count > 0)
 		splice_append(metadata, "snapshots", editor.added.items,

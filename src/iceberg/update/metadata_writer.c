@@ -176,6 +176,31 @@ free_partition_names(SplicedObject *metadata, LakeJson *schema_json)
 	}
 }
 
+/* Removes the element of a list that has the update's id, and appends its json, if any. */
+static void
+replace_element(SplicedObject *metadata, const char *list, const char *id_key,
+				const TableUpdate *update)
+{
+	size_t		count;
+	size_t		kept = 0;
+	LakeBytes  *elements = splice_get_elements(metadata, list, &count);
+
+	for (size_t i = 0; i < count; i++)
+	{
+		LakeBytes	text;
+		int64_t		id;
+
+		lake_check_interrupts();
+		if (!json_scan_member(elements[i], id_key, &text) || !json_scan_int64(text, &id) ||
+			id != update->number)
+			elements[kept++] = elements[i];
+	}
+	if (kept < count)
+		splice_set_elements(metadata, list, elements, kept);
+	if (update->json != NULL)
+		splice_append(metadata, list, &update->json, 1);
+}
+
 static void
 apply_update(MetadataEditor *editor, const TableUpdate *update)
 {
@@ -222,6 +247,20 @@ apply_update(MetadataEditor *editor, const TableUpdate *update)
 		case UPDATE_SET_PROPERTIES:
 		case UPDATE_REMOVE_PROPERTIES:
 			update_properties(editor, update);
+			break;
+		case UPDATE_REMOVE_SCHEMA:
+			replace_element(metadata, "schemas", "schema-id", update);
+			break;
+		case UPDATE_REMOVE_SPEC:
+			replace_element(metadata, "partition-specs", "spec-id", update);
+			break;
+		case UPDATE_SET_STATISTICS:
+		case UPDATE_REMOVE_STATISTICS:
+			replace_element(metadata, "statistics", "snapshot-id", update);
+			break;
+		case UPDATE_SET_PARTITION_STATISTICS:
+		case UPDATE_REMOVE_PARTITION_STATISTICS:
+			replace_element(metadata, "partition-statistics", "snapshot-id", update);
 			break;
 		case UPDATE_REMOVE_SNAPSHOTS:
 			editor->removes_snapshots = true;

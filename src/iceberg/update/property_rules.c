@@ -200,6 +200,12 @@ find_rule(const char *key)
 	return NULL;
 }
 
+bool
+iceberg_property_is_implemented(const char *key)
+{
+	return find_rule(key) != NULL;
+}
+
 static _Noreturn void
 throw_value(const char *key, const char *value, const char *expected)
 {

@@ -40,4 +40,7 @@ extern void iceberg_check_write_properties(const LakeTable *table);
  */
 extern bool metrics_mode_parse(const char *text, ColumnWriteOptions *column);
 
+/* Does the property have an effect here, rather than only in other engines? */
+extern bool iceberg_property_is_implemented(const char *key);
+
 #endif							/* LAKE_PROPERTY_RULES_H */

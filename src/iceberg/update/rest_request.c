@@ -31,7 +31,25 @@ static const ActionNames action_names[] = {
 	[UPDATE_REMOVE_SNAPSHOT_REF] = {"remove-snapshot-ref", "ref-name"},
 	[UPDATE_SET_PROPERTIES] = {"set-properties", "updates"},
 	[UPDATE_REMOVE_PROPERTIES] = {"remove-properties", "removals"},
+	[UPDATE_REMOVE_SCHEMA] = {"remove-schemas", "schema-ids"},
+	[UPDATE_REMOVE_SPEC] = {"remove-partition-specs", "spec-ids"},
+	[UPDATE_SET_STATISTICS] = {"set-statistics", "statistics"},
+	[UPDATE_SET_PARTITION_STATISTICS] = {"set-partition-statistics", "partition-statistics"},
+	[UPDATE_REMOVE_STATISTICS] = {"remove-statistics", "snapshot-id"},
+	[UPDATE_REMOVE_PARTITION_STATISTICS] = {"remove-partition-statistics", "snapshot-id"},
 };
+
+UpdateAction
+rest_action_parse(const char *name, const char **argument)
+{
+	for (size_t i = 0; i < sizeof action_names / sizeof *action_names; i++)
+	{
+		*argument = action_names[i].argument;
+		if (strcmp(action_names[i].action, name) == 0)
+			return (UpdateAction) i;
+	}
+	lake_throw(LAKE_ERROR_INVALID, "update \"%s\" is not supported", name);
+}
 
 static void
 add_property_keys(LakeJson *object, const char *key, const KeyValue *properties,
@@ -119,6 +137,8 @@ push_update(LakeJson *array, const TableUpdate *update)
 		case UPDATE_REMOVE_PROPERTIES:
 			add_property_keys(json, key, update->properties, update->count);
 			break;
+		default:
+			lake_throw(LAKE_ERROR_INTERNAL, "cannot forward the update of a client");
 	}
 }
 

@@ -7,7 +7,7 @@
 #define LAKE_REST_REQUEST_H
 
 #include "base/json.h"
-#include "table/changes.h"
+#include "iceberg/update/table_update.h"
 
 /*
  * Returns one CommitTableRequest for all commits in updates.  The table is
@@ -26,5 +26,8 @@ extern LakeJson *rest_commit_request(LakeArena *arena, const char *const *levels
  */
 extern LakeJson *rest_create_request(LakeArena *arena, const char *name,
 									 const TableUpdates *updates);
+
+/* Looks up an action, and the member with its main argument.  Throws INVALID if it is unknown. */
+extern UpdateAction rest_action_parse(const char *name, const char **argument);
 
 #endif							/* LAKE_REST_REQUEST_H */

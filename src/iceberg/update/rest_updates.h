@@ -1,7 +1,7 @@
 /*
  * Turning the requests of a REST client into validated updates.
  *
- * The results are in arena, and point into the request.  Nothing is read from storage, and
+ * The results are in arena, and keep the request alive.  Nothing is read from storage, and
  * neither privileges nor locations are checked.  A bad request throws INVALID, or CORRUPT if
  * its JSON has the wrong shape.  UNSUPPORTED and LIMIT are possible too.
  */
@@ -10,6 +10,10 @@
 
 #include "base/json.h"
 #include "table/format.h"
+
+/* Returns the first element of the array request[list] whose member key has a value, or NULL. */
+extern LakeJson *rest_updates_find(LakeJson *request, const char *list, const char *key,
+								   const char *value);
 
 /* Does a CommitTableRequest complete a staged creation, that is, require assert-create? */
 extern bool rest_updates_creates_table(LakeJson *request);

@@ -44,8 +44,8 @@ has_property(const TableCreation *creation, const char *key)
 	return false;
 }
 
-static void
-add_properties(TableUpdates *updates, const TableCreation *creation)
+void
+creation_add_properties(TableUpdates *updates, const TableCreation *creation)
 {
 	KeyValue	pairs[sizeof defaults / sizeof *defaults];
 	int			count = 0;
@@ -103,7 +103,7 @@ build_updates(LakeArena *arena, const TableCreation *creation)
 		updates_add(updates, location);
 	}
 	add_definition(updates, creation);
-	add_properties(updates, creation);
+	creation_add_properties(updates, creation);
 	return updates;
 }
 

@@ -15,4 +15,7 @@
 extern const TableUpdates *iceberg_create(LakeArena *arena,
 										  const TableCreation *creation);
 
+/* Adds the properties of a new table, and the defaults for its format version. */
+extern void creation_add_properties(TableUpdates *updates, const TableCreation *creation);
+
 #endif							/* LAKE_TABLE_CREATION_H */

@@ -44,8 +44,8 @@ definition_hash(LakeArena *arena, const LakeTable *table)
 /* ---- validation ---- */
 
 /* The earliest writers of format version 1 did not keep lists of versions. */
-static void
-check_metadata(LakeArena *arena, const LakeTable *table)
+void
+definition_check_metadata(LakeArena *arena, const LakeTable *table)
 {
 	const char *missing = table->uuid == NULL ? "table-uuid" : NULL;
 
@@ -210,7 +210,7 @@ iceberg_evolve(LakeArena *arena, const LakeTable *table, const TableEvolution *e
 	const char *sort_by = evolution->sort_by;
 	LakeJson   *parts[PART_COUNT] = {0};
 
-	check_metadata(scratch, table);
+	definition_check_metadata(scratch, table);
 	change->base = definition_hash(scratch, table);
 	change->depends_on_rows = evolution->depends_on_rows;
 	change->format_version = evolution->format_version != 0 ?

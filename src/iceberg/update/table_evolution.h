@@ -28,4 +28,7 @@ extern const DefinitionChange *iceberg_evolve(LakeArena *arena, const LakeTable 
 extern bool definition_change_apply(const DefinitionChange *change, LakeArena *scratch,
 									const LakeTable *head, TableUpdates *updates);
 
+/* Throws UNSUPPORTED if the metadata is too old for a change of the definition. */
+extern void definition_check_metadata(LakeArena *arena, const LakeTable *table);
+
 #endif							/* LAKE_TABLE_EVOLUTION_H */

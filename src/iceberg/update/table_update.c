@@ -61,10 +61,10 @@ static const char *const required_members[] = {
 	[ASSERT_DEFAULT_SORT_ORDER_ID] = "default-sort-order-id"
 };
 
-static const UpdateAction add_actions[PART_COUNT] = {
+const UpdateAction part_add_actions[PART_COUNT] = {
 	UPDATE_ADD_SCHEMA, UPDATE_ADD_SPEC, UPDATE_ADD_SORT_ORDER
 };
-static const UpdateAction select_actions[PART_COUNT] = {
+const UpdateAction part_select_actions[PART_COUNT] = {
 	UPDATE_SET_CURRENT_SCHEMA, UPDATE_SET_DEFAULT_SPEC, UPDATE_SET_DEFAULT_SORT_ORDER
 };
 
@@ -73,6 +73,13 @@ static void
 require_member(TableUpdates *updates, const LakeTable *head, RequirementKind kind)
 {
 	require(updates, kind, "", metadata_integer(head, required_members[kind]));
+}
+
+void
+updates_require_definition(TableUpdates *updates, const LakeTable *head)
+{
+	for (RequirementKind kind = ASSERT_CURRENT_SCHEMA_ID; kind <= ASSERT_DEFAULT_SORT_ORDER_ID; kind++)
+		require_member(updates, head, kind);
 }
 
 /*
@@ -128,8 +135,8 @@ bool
 updates_set_part(TableUpdates *updates, const LakeTable *head, DefinitionPart part,
 				 LakeJson *version, int32_t last_id)
 {
-	TableUpdate add = {.action = add_actions[part], .json = version, .number = last_id};
-	TableUpdate select = {.action = select_actions[part], .json = version, .number = LAST_ADDED};
+	TableUpdate add = {.action = part_add_actions[part], .json = version, .number = last_id};
+	TableUpdate select = {.action = part_select_actions[part], .json = version, .number = LAST_ADDED};
 
 	if (head != NULL)
 	{
@@ -152,7 +159,7 @@ update_selected_part(const TableUpdate *update)
 {
 	DefinitionPart part = 0;
 
-	while (part < PART_COUNT && select_actions[part] != update->action)
+	while (part < PART_COUNT && part_select_actions[part] != update->action)
 		part++;
 	return part;
 }
@@ -237,6 +244,14 @@ snapshot_ref_to_json(LakeJson *object, const SnapshotRef *ref)
 		json_add_int(object, "max-snapshot-age-ms", ref->max_snapshot_age_ms);
 	if (ref->min_snapshots_to_keep != -1)
 		json_add_int(object, "min-snapshots-to-keep", ref->min_snapshots_to_keep);
+}
+
+bool
+snapshot_ref_same_settings(const SnapshotRef *a, const SnapshotRef *b)
+{
+	return a->is_tag == b->is_tag && a->max_ref_age_ms == b->max_ref_age_ms &&
+		a->max_snapshot_age_ms == b->max_snapshot_age_ms &&
+		a->min_snapshots_to_keep == b->min_snapshots_to_keep;
 }
 
 void
@@ -475,6 +490,12 @@ is_met(CheckedTable *checked, const TableRequirement *requirement)
 				requirement->id;
 	}
 	return false;
+}
+
+bool
+requirement_is_met(LakeArena *arena, const TableRequirement *requirement, const LakeTable *table)
+{
+	return is_met(&(CheckedTable) {.arena = arena, .table = table}, requirement);
 }
 
 const TableRequirement *

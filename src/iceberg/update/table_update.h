@@ -55,10 +55,18 @@ typedef enum UpdateAction
 	UPDATE_SET_LOCATION,		/* text */
 	UPDATE_ADD_SNAPSHOT,		/* json */
 	UPDATE_REMOVE_SNAPSHOTS,	/* count ids */
-	UPDATE_SET_SNAPSHOT_REF,	/* ref */
+	UPDATE_SET_SNAPSHOT_REF,	/* ref; number is the earliest time to log */
 	UPDATE_REMOVE_SNAPSHOT_REF, /* text */
 	UPDATE_SET_PROPERTIES,		/* count pairs of strings: key, value */
-	UPDATE_REMOVE_PROPERTIES	/* count strings */
+	UPDATE_REMOVE_PROPERTIES,	/* count strings */
+
+	/* We only receive the following from clients, and never send them. */
+	UPDATE_REMOVE_SCHEMA,		/* number is its id */
+	UPDATE_REMOVE_SPEC,			/* likewise */
+	UPDATE_SET_STATISTICS,		/* json; number is the snapshot id */
+	UPDATE_SET_PARTITION_STATISTICS,	/* likewise */
+	UPDATE_REMOVE_STATISTICS,	/* number is the snapshot id */
+	UPDATE_REMOVE_PARTITION_STATISTICS	/* likewise */
 } UpdateAction;
 
 typedef struct TableUpdate
@@ -130,6 +138,13 @@ extern void updates_add(TableUpdates *updates, TableUpdate update);
 extern bool updates_set_part(TableUpdates *updates, const LakeTable *head,
 							 DefinitionPart part, LakeJson *version, int32_t last_id);
 
+/* Requires that the definition and its last assigned ids are still those of head. */
+extern void updates_require_definition(TableUpdates *updates, const LakeTable *head);
+
+/* The actions that add a version of each part, and that make one current */
+extern const UpdateAction part_add_actions[PART_COUNT];
+extern const UpdateAction part_select_actions[PART_COUNT];
+
 /* Returns the part of which an update selects a version, or PART_COUNT. */
 extern DefinitionPart update_selected_part(const TableUpdate *update);
 
@@ -157,7 +172,7 @@ extern void updates_set_ref(TableUpdates *updates, const LakeTable *head,
 extern void updates_move_branch(TableUpdates *updates, const LakeTable *head,
 								const char *name, int64_t snapshot_id);
 
-/* Removes one of head's refs, which must not be main. */
+/* Removes one of head's refs. */
 extern void updates_remove_ref(TableUpdates *updates, const SnapshotRef *ref);
 
 /*
@@ -187,10 +202,17 @@ extern const TableRequirement *updates_find_unmet(LakeArena *arena,
 												  const TableUpdates *updates,
 												  const LakeTable *table);
 
+/* Likewise tests one requirement. */
+extern bool requirement_is_met(LakeArena *arena, const TableRequirement *requirement,
+							   const LakeTable *table);
+
 /* Returns the REST name of a requirement, such as "assert-create". */
 extern const char *requirement_type(RequirementKind kind);
 
 /* Adds a ref's members to object.  Iceberg spec, "Snapshot References". */
 extern void snapshot_ref_to_json(LakeJson *object, const SnapshotRef *ref);
+
+/* Do two refs have the same type and retention settings? */
+extern bool snapshot_ref_same_settings(const SnapshotRef *a, const SnapshotRef *b);
 
 #endif							/* LAKE_TABLE_UPDATE_H */
