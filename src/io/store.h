@@ -36,6 +36,7 @@ typedef struct ObjectStore
 	struct LakeCache *cache;	/* of parsed files, or NULL */
 	UncommittedFiles *uncommitted;	/* NULL if read-only */
 	struct Prefetch *prefetches;	/* see prefetch.h */
+	struct Confinement *confinement;	/* the host's state, or NULL */
 
 	/* Optional: return a handle that reads an immutable file through a cache. */
 	InputFile  *(*wrap_immutable) (LakeArena *arena, InputFile *file,
