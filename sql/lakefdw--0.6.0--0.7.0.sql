@@ -507,6 +507,11 @@ BEGIN
 END
 $$;
 
+ALTER TABLE lake.table_directories DROP CONSTRAINT table_directories_kind_check,
+  ADD CHECK (kind IN ('owned', 'registered', 'borrowed', 'read', 'confined'));
+COMMENT ON COLUMN lake.table_directories.kind IS
+  'owned or registered if the table may delete files there, otherwise borrowed, read or confined';
+
 -- ALTER FOREIGN TABLE would need the names of schemas that other roles own.
 UPDATE pg_catalog.pg_foreign_table
 SET ftoptions = (SELECT array_agg(o) FROM unnest(ftoptions) o WHERE o !~ '^keep_(local|lake)=')

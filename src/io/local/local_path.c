@@ -90,7 +90,7 @@ local_is_allowed(LocalStore *local, const char *real)
 		if (path_is_below(real, rules->allowed[i]))
 			return true;
 	}
-	for (int i = 0; i < rules->allowed_count; i++)
+	for (int i = 0; i < rules->allowed_count && !rules->is_confined; i++)
 	{
 		if (rules->allowed[i][0] == '/' &&
 			realpath(rules->allowed[i], root) != NULL &&

@@ -13,6 +13,7 @@
 #include "catalogs/metadata_file.h"
 #include "iceberg/iceberg_format.h"
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/confinement.h"
 #include "pg/catalog/hosted_catalog.h"
 #include "pg/catalog/hosted_commit.h"
 #include "pg/catalog/hosted_ops.h"
@@ -145,8 +146,11 @@ static CommitResult
 hosted_commit(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
 	const char *current;
-	CommitResult result = hosted_catalog_commit(server_of(catalog), commit, &current);
+	CommitResult result;
 
+	if (commit->metadata_file != NULL)
+		confinement_check_move(server_of(catalog)->owner, commit->base.location, commit->metadata_file);
+	result = hosted_catalog_commit(server_of(catalog), commit, &current);
 	if (result == CATALOG_GONE)
 		result = commit_placeholder(server_of(catalog), commit, &current);
 	commit->current = make_handle(arena, current);

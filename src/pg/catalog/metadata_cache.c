@@ -15,6 +15,7 @@
 
 #include "base/cache.h"
 #include "io/file.h"
+#include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/util/runtime_pg.h"
 
@@ -82,6 +83,7 @@ const LakeTable *
 metadata_cache_open(ObjectStore *store, const TableHandle *handle,
 					MemoryContext holder)
 {
+	confinement_apply(store, location_parent(lake_current_arena(), handle->location));
 	if (handle->metadata != NULL)
 		return open_inline(store, handle, lake_arena_of(holder));
 	return format_open_cached(lake_arena_of(holder), store, handle);

@@ -33,6 +33,7 @@
 #include "io/remote/remote_store.h"
 #include "io/s3/s3_dialect.h"
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/confinement.h"
 #include "pg/catalog/disk_cache.h"
 #include "pg/catalog/hosted_ops.h"
 #include "pg/catalog/metadata_cache.h"
@@ -531,6 +532,8 @@ lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table
 		path_rules_allow(arena, rules,
 						 table_directory(arena, table->metadata_location));
 	store = object_store_create(arena, rules, configure_schemes(server));
+	if (table == NULL || table->location == NULL || find_format(table->format)->format == lake_format())
+		confinement_attach(store, server->owner);
 	io_stats_track(server->oid, &store->counters);
 	store->cache = metadata_cache();
 	store->current_statement = GetCurrentStatementStartTimestamp;
@@ -619,7 +622,8 @@ registry_is_path_version(TableIdent ident, const char *location)
 void
 registry_check_entry_name(TableIdent ident)
 {
-	if (find_log_format(ident.name_space) != NULL && strchr(ident.name, '/') != NULL)
+	if ((find_log_format(ident.name_space) != NULL ||
+		 strcmp(ident.name_space, CONFINEMENT_NAMESPACE) == 0) && strchr(ident.name, '/') != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_RESERVED_NAME),
 				errmsg("table names in namespace \"%s\" cannot contain a slash", ident.name_space));

@@ -33,6 +33,7 @@
 #include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/commit_intent.h"
+#include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
@@ -230,10 +231,15 @@ find_table(const QueueGroup *group, const LakeServerOptions *server)
 		return queued;
 	queued->options = options;
 
-	/* Another role's path_map must not divert the caller's own credentials. */
+	/*
+	 * Another role's path_map must not divert the caller's own credentials.
+	 * Nor may a new table of the same name confine group->store.
+	 */
 	if (options->path_map != NULL &&
 		access_diverting_option(server, options, server->owner) == NULL)
 		catalog = registry_catalog(server, NULL, lake_store_create(server, options));
+	else if (catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
+		catalog = registry_open_server(server->oid, NULL);
 	if (!catalog->ops->load_table(catalog, lake_current_arena(), options_ident(options), NULL,
 								  &handle))
 		return queued;
@@ -365,6 +371,7 @@ check_group(void *arg)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("its directory is not recorded for the table"));
 	group->directory = real_path(group, group->first->directory);
+	confinement_apply(group->store, group->first->metadata_directory);
 	group->table = group->first->is_by_path ?
 		find_table_by_path(run, group, server) : find_table(group, server);
 	if (group->table == NULL || group->table->catalog->store->is_managed)
@@ -380,7 +387,10 @@ check_group(void *arg)
 	version = group->table->version != NULL ? group->table->version :
 		open_last_version(run, group, listing);
 	if (version == NULL)
+	{
+		directories_release(group->directory);
 		return;
+	}
 
 	/* A catalog can set gc.enabled in its responses without storing it. */
 	group->is_gc_disabled = !version->format->cleanup->allows_deletion(version);

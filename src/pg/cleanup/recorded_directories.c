@@ -35,9 +35,11 @@
 #include "utils/snapmgr.h"
 
 #include "io/location.h"
+#include "pg/catalog/confinement.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/relation/access.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -64,6 +66,7 @@ static const char *const kinds[] = {
 	[DIRECTORY_OWNED] = "owned",
 	[DIRECTORY_REGISTERED] = "registered",
 	[DIRECTORY_BORROWED] = "borrowed",
+	[DIRECTORY_CONFINED] = "confined",
 	[DIRECTORY_READ] = "read"
 };
 
@@ -410,7 +413,7 @@ insert_owned(CleanupTable *table, DirectoryKind kind, bool with_proof)
 
 /* A row of DIRECTORY_READ is always renewed, as it may be being pruned. */
 static void
-add_path(CleanupTable *table, const char *path, DirectoryKind kind, bool with_proof)
+record_path(CleanupTable *table, const char *path, DirectoryKind kind, bool with_proof)
 {
 	ListCell   *cell;
 
@@ -434,7 +437,7 @@ add_path(CleanupTable *table, const char *path, DirectoryKind kind, bool with_pr
 void
 directories_add_path(CleanupTable *table, const char *path, DirectoryKind kind)
 {
-	add_path(table, path, kind, true);
+	record_path(table, path, kind, true);
 }
 
 /*
@@ -456,7 +459,7 @@ add_named(CleanupTable *table, DirectoryKind kind, bool with_proof)
 		if (kind == DIRECTORY_READ || (cleanup_table_find(table, path) == NULL &&
 									   !path_is_below(cleanup_table_path(table,
 																		 table->version->metadata_location), path)))
-			add_path(table, path, kind, with_proof);
+			record_path(table, path, kind, with_proof);
 	}
 }
 
@@ -501,6 +504,34 @@ directories_are_claimed(const CleanupTable *table)
 			return true;
 	}
 	return false;
+}
+
+void
+directories_confine(const CleanupTable *table, const char *key, List *locations)
+{
+	const char *server = GetForeignServer(table->server->oid)->servername;
+
+	foreach_ptr(const char, location, locations)
+		directory_row_insert(&(DirectoryRow) {server, {CONFINEMENT_NAMESPACE, key}, location, DIRECTORY_CONFINED});
+}
+
+void
+directories_release(const char *path)
+{
+	List	   *rows = NIL;
+
+	foreach_ptr(DirectoryRow, row, directory_rows_overlapping(path))
+	{
+		if (row->kind == DIRECTORY_CONFINED)
+			rows = list_concat(rows, directory_rows_named(row->ident));
+		else if (!row->is_deleted)
+			return;
+	}
+	foreach_ptr(DirectoryRow, row, rows)
+	{
+		if (row->is_visible)
+			directory_row_delete(row);
+	}
 }
 
 void

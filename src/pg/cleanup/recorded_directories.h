@@ -17,6 +17,7 @@ typedef enum DirectoryKind
 	DIRECTORY_OWNED,			/* the catalog entry may delete files there */
 	DIRECTORY_REGISTERED,		/* likewise, and it counts even if unmapped */
 	DIRECTORY_BORROWED,			/* the entry has files there, but deletes none */
+	DIRECTORY_CONFINED,			/* see catalog/confinement.c */
 	DIRECTORY_READ				/* a foreign table reads it by path */
 } DirectoryKind;
 
@@ -97,6 +98,12 @@ extern void directories_claim(const CleanupTable *table);
 
 /* Has this database recorded the table as its own?  A schema-only dump does not. */
 extern bool directories_are_claimed(const CleanupTable *table);
+
+/* Records the only locations that metadata with this confinement_key() may refer to. */
+extern void directories_confine(const CleanupTable *table, const char *key, List *locations);
+
+/* Deletes the confinements to a canonical path, unless a table still uses it. */
+extern void directories_release(const char *path);
 
 /* Moves the record of a catalog entry to a new name, or deletes it if to is NULL. */
 extern void directories_rename(const LakeServerOptions *server, TableIdent from,
