@@ -14,6 +14,7 @@
 #include "access/relation.h"
 #include "access/stratnum.h"
 #include "access/xact.h"
+#include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_type.h"
@@ -603,6 +604,68 @@ insert_namespace(const LakeServerOptions *options, const char *name_space)
 	hosted_heap_close(&heap);
 }
 
+static void
+open_properties(HostedHeap *heap, const LakeServerOptions *options)
+{
+	if (!heap_open_checked(heap, options, PROPERTIES))
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_TABLE),
+				 errmsg("catalog table \"%s.%s\" does not exist",
+						name_from_lake(options->catalog_schema), PROPERTIES),
+				 errhint("In this catalog, a namespace is created implicitly with its first table."));
+}
+
+List *
+hosted_catalog_properties(const LakeServerOptions *options, const char *name_space)
+{
+	const char *values[] = {options->catalog_name, name_space};
+	List	   *pairs = NIL;
+	HostedHeap	heap;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	if (!heap_open_checked(&heap, options, PROPERTIES))
+		return NIL;
+	scan = hosted_heap_scan(&heap, NULL, values, lengthof(values));
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		KeyValue	pair = {hosted_heap_text(&heap, tuple, PROPERTY_KEY), hosted_heap_text(&heap, tuple, PROPERTY_VALUE)};
+
+		if (pair.value != NULL && strcmp(pair.key, EXISTS_KEY) != 0)
+			pairs = lappend_copy(pairs, pair);
+	}
+	systable_endscan(scan);
+	hosted_heap_close(&heap);
+	return pairs;
+}
+
+bool
+hosted_catalog_set_property(const LakeServerOptions *options, const char *name_space, KeyValue pair)
+{
+	const char *values[] = {options->catalog_name, name_space, pair.key};
+	bool		existed = false;
+	HostedHeap	heap;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	open_properties(&heap, options);
+	scan = hosted_heap_scan(&heap, NULL, values, lengthof(values) - (pair.key == NULL));
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		SavedIdentity caller = hosted_heap_begin_write(&heap, options, ACL_DELETE);
+
+		CatalogTupleDelete(heap.rel, &tuple->t_self);
+		identity_restore(&caller);
+		existed = true;
+	}
+	systable_endscan(scan);
+	CommandCounterIncrement();
+	if (pair.value != NULL)
+		insert_property(&heap, options, name_space, pair.key, pair.value);
+	hosted_heap_close(&heap);
+	return existed;
+}
+
 bool
 hosted_catalog_create_namespace(const LakeServerOptions *options,
 								const char *name_space, int count,
@@ -612,12 +675,7 @@ hosted_catalog_create_namespace(const LakeServerOptions *options,
 	bool		exists;
 
 	(void) hosted_catalog_list(options, name_space, false, &exists);
-	if (!heap_open_checked(&heap, options, PROPERTIES))
-		ereport(ERROR,
-				errcode(ERRCODE_UNDEFINED_TABLE),
-				 errmsg("catalog table \"%s.%s\" does not exist",
-						name_from_lake(options->catalog_schema), PROPERTIES),
-				 errhint("In this catalog, a namespace is created implicitly with its first table."));
+	open_properties(&heap, options);
 	/* The primary key detects concurrent creation of the namespace. */
 	exists = exists ||
 		!insert_property(&heap, options, name_space, EXISTS_KEY, "true");

@@ -48,6 +48,16 @@ extern bool hosted_catalog_create_namespace(const LakeServerOptions *options,
 											const char *name_space, int count,
 											const KeyValue *properties);
 
+/* Returns the latest properties of a namespace, as a list of KeyValue. */
+extern List *hosted_catalog_properties(const LakeServerOptions *options, const char *name_space);
+
+/*
+ * Sets a property of a namespace, and returns whether it existed.  A NULL value removes it, and
+ * with a NULL key removes all.  The caller must check privileges and exclude other writers.
+ */
+extern bool hosted_catalog_set_property(const LakeServerOptions *options, const char *name_space,
+										KeyValue pair);
+
 /* Columns of iceberg_tables, starting with the primary key in key order */
 enum
 {

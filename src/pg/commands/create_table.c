@@ -35,6 +35,7 @@
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/placeholder.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
 #include "pg/commands/alter_server.h"
@@ -78,7 +79,7 @@ typedef struct CreateRequest
 	const char *location;
 	int			format_version; /* 0 if not specified */
 	int			property_count; /* number of key/value pairs */
-	KeyValue   *properties;
+	const KeyValue *properties;
 } CreateRequest;
 
 /* Options that are removed from the foreign table once applied. */
@@ -89,8 +90,9 @@ static const char *const creation_options[] = {
 
 static const KeyValue maintained[] = {{"lakefdw.maintenance.enabled", "true"}, {NULL}};
 
-/* See create_table_require_new(). */
+/* See create_table_require_new() and create_table_supply(). */
 static const RangeVar *required_new = NULL;
+static const SuppliedTable *supplied_table = NULL;
 
 /* ---- creation options ---- */
 
@@ -484,6 +486,52 @@ create_new_table(Relation rel, const CreateRequest *request,
 	return known->uuid;
 }
 
+CleanupTable *
+create_table_check_supplied(const SuppliedTable *supplied)
+{
+	const LakeServerOptions *server = &supplied->server;
+	const LakeTable *table = supplied->table;
+	ObjectStore *store = lake_writing_store(server->oid, server->owner);
+	CleanupTable *known = cleanup_table_make(server, &supplied->entry, registry_catalog(server, NULL, store), NULL);
+	CreateRequest request = {0};
+
+	if (!supplied->is_placed)
+		access_check_directory(server, store, "option", "location");
+	create_table_check_names(server->oid, GetUserId(), name_from_lake(supplied->entry.name_space),
+							 name_from_lake(supplied->entry.table));
+	request.properties = table->format->properties->list(lake_current_arena(), table, &request.property_count);
+	access_check_properties(server, store, table->format, request.property_count, request.properties);
+	table->format->properties->check_changes(lake_current_arena(), store, table, request.property_count,
+											 request.properties);
+	if (locate_table(known, &request, table->location))
+		ownership_lock(OWNERSHIP_PLACE);
+
+	/* The UUID is not set yet, so a dropped table's directory cannot be reused. */
+	placement_check_new(known, table->location, GetUserId());
+	if (!supplied->has_files)
+		placement_check_empty(known, NULL);
+	known->uuid = table->uuid;
+	return known;
+}
+
+/* Like create_new_table(), for a supplied definition. */
+static const char *
+create_supplied_table(Relation rel, const CreateRequest *request, const SuppliedTable *supplied)
+{
+	CleanupTable *known = create_table_check_supplied(supplied);
+
+	add_to_catalog(begin_creation(rel, request, &supplied->entry), request, supplied->updates);
+	placement_check_new(known, supplied->table->location, GetUserId());
+	directories_record(known, DIRECTORY_OWNED);
+	return known->uuid;
+}
+
+void
+create_table_supply(const SuppliedTable *supplied)
+{
+	supplied_table = supplied;
+}
+
 /* Does the catalog have the table, as of the active snapshot? */
 static bool
 table_exists(Catalog *catalog, const LakeTableOptions *options)
@@ -748,7 +796,11 @@ create_lake_table(Oid relid)
 	}
 	else
 	{
-		if (!has_columns)
+		bool		is_supplied = supplied_table != NULL &&
+			strcmp(lake_table_key(&supplied_table->server, &supplied_table->entry),
+				   lake_table_key(&server, &options)) == 0;
+
+		if (!has_columns && !is_supplied)
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_TABLE_DEFINITION),
 					errmsg("lake table \"%s.%s\" does not exist and cannot be created without columns",
@@ -757,7 +809,8 @@ create_lake_table(Oid relid)
 		if (request.location == NULL && options.location == NULL)
 			create_table_check_names(server.oid, rel->rd_rel->relowner,
 									 name_from_lake(options.name_space), name_from_lake(options.table));
-		uuid = create_new_table(rel, &request, &server, &options);
+		uuid = is_supplied ? create_supplied_table(rel, &request, supplied_table) :
+			create_new_table(rel, &request, &server, &options);
 		if (options.is_managed)
 		{
 			ddl_store_table_options(relid, ddl_with_option(GetForeignTable(relid)->options,
@@ -766,6 +819,8 @@ create_lake_table(Oid relid)
 			managed_record(relid, &options);
 		}
 		pin_note_creation(lake_table_key(&server, &options));
+		if (is_supplied)
+			confine_table(lake_relation_open_latest(relid));
 		/* Another session may have created it first. */
 		if (request.has_options && !catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
 			check_existing(rel, &request, &options);

@@ -6,6 +6,8 @@
 
 #include "nodes/primnodes.h"
 
+#include "pg/cleanup/recorded_directories.h"
+
 /* Is this one of the options that only CREATE FOREIGN TABLE accepts? */
 extern bool is_creation_option(List *options, const char *name);
 
@@ -31,6 +33,29 @@ extern void create_table_check_names(Oid server_oid, Oid role, const char *name_
  * which the caller must restore, even after an error.
  */
 extern const RangeVar *create_table_require_new(const RangeVar *relation);
+
+/* A new table of a hosted catalog, as another engine has defined it */
+typedef struct SuppliedTable
+{
+	LakeServerOptions server;
+	LakeTableOptions entry;		/* only the names are set */
+	const TableUpdates *updates;
+	const LakeTable *table;		/* their result */
+	bool		is_placed;		/* have we chosen its location and UUID? */
+	bool		has_files;		/* may the engine have written some already? */
+} SuppliedTable;
+
+/*
+ * Checks its names, properties and directories as CREATE TABLE would, and returns a palloc'd
+ * description.  The caller must check USAGE on the server.
+ */
+extern CleanupTable *create_table_check_supplied(const SuppliedTable *supplied);
+
+/*
+ * Makes create_lake_table() use this definition for the entry that it names, and confine the
+ * table.  The caller must then pass NULL, even after an error.
+ */
+extern void create_table_supply(const SuppliedTable *supplied);
 
 typedef enum PlaceholderCause
 {

@@ -123,3 +123,12 @@ lake_relation_open(Oid relid, const LakeOpen *how)
 	lake_relation_load(relation, how);
 	return relation;
 }
+
+LakeRelation *
+lake_relation_open_latest(Oid relid)
+{
+	static const LakeSelector current = {.kind = LAKE_SELECT_CURRENT};
+	static const LakeOpen how = {.selector = &current, .without_columns = true, .latest = true};
+
+	return lake_relation_open(relid, &how);
+}

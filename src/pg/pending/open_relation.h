@@ -25,6 +25,9 @@
  */
 extern LakeRelation *lake_relation_open(Oid relid, const LakeOpen *how);
 
+/* Opens the latest committed version in a hosted catalog, without binding columns. */
+extern LakeRelation *lake_relation_open_latest(Oid relid);
+
 /* The part of lake_relation_open() after lake_relation_create(), which does the I/O. */
 extern void lake_relation_load(LakeRelation *relation, const LakeOpen *how);
 

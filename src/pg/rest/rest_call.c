@@ -7,18 +7,24 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "catalog/catalog.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_foreign_table.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "utils/acl.h"
 #include "utils/json.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
 #include "base/text.h"
 #include "io/http/url.h"
+#include "pg/commands/ddl_definition.h"
+#include "pg/functions/load/new_table.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/privilege.h"
+#include "pg/relation/replica.h"
 #include "pg/rest/rest_call.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
@@ -30,17 +36,29 @@
 /* ---- requests ---- */
 
 static void
-blame_client(void *arg)
+replace_sqlstate(void *arg)
 {
-	if (geterrcode() == lake_error_sqlstate(LAKE_ERROR_CORRUPT))
-		errcode(ERRCODE_INVALID_PARAMETER_VALUE);
+	const int  *sqlstates = arg;
+
+	if (geterrcode() == sqlstates[0])
+		errcode(sqlstates[1]);
+}
+
+void
+rest_push_sqlstate(ErrorContextCallback *context, int from, int to)
+{
+	int		   *sqlstates = palloc_array(int, 2);
+
+	sqlstates[0] = from;
+	sqlstates[1] = to;
+	*context = (ErrorContextCallback) {error_context_stack, replace_sqlstate, sqlstates};
+	error_context_stack = context;
 }
 
 void
 rest_push_input_context(ErrorContextCallback *context)
 {
-	*context = (ErrorContextCallback) {error_context_stack, blame_client};
-	error_context_stack = context;
+	rest_push_sqlstate(context, ERRCODE_DATA_CORRUPTED, ERRCODE_INVALID_PARAMETER_VALUE);
 }
 
 LakeJson *
@@ -128,18 +146,19 @@ bool
 rest_serves_table(Oid relid)
 {
 	static const char *const excluded[] = {"metadata_location", "format", "snapshot", "as_of", "ref"};
-	ForeignTable *table;
+	HeapTuple	row = SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relid));
 	LakeServerOptions server;
+	List	   *options;
 
-	if (!is_lake_foreign_table(relid))
+	if (row == NULL || !is_lake_foreign_table(relid))
 		return false;
-	table = GetForeignTable(relid);
+	options = ddl_row_options(FOREIGNTABLEREL, row, Anum_pg_foreign_table_ftoptions);
 	for (int i = 0; i < lengthof(excluded); i++)
 	{
-		if (options_find(table->options, excluded[i]) != NULL)
+		if (options_find(options, excluded[i]) != NULL)
 			return false;
 	}
-	options_get_server(table->serverid, &server);
+	options_get_server(((Form_pg_foreign_table) GETSTRUCT(row))->ftserver, &server);
 	return strcmp(server.catalog, DEFAULT_CATALOG) == 0;
 }
 
@@ -157,23 +176,25 @@ rest_find_schema(const char *name, bool missing_ok)
 
 /* RangeVarGetRelidExtended() callback.  Even a weak lock would let any role block DDL. */
 static void
-check_may_lock(const RangeVar *name, Oid relid, Oid previous, void *arg)
+check_may_lock(const RangeVar *name, Oid relid, Oid previous, void *mode)
 {
-	if (OidIsValid(relid) && !privilege_is_owner(relid, GetUserId()) &&
-		pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
+	if (!OidIsValid(relid) || privilege_is_owner(relid, GetUserId()))
+		return;
+	if (*(LOCKMODE *) mode != AccessShareLock)
+		privilege_check_owner(relid);
+	if (pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE, name->relname);
 }
 
-Oid
-rest_find_table(RestName name, bool missing_ok)
+static Oid
+find_table(RestName name, LOCKMODE mode, bool missing_ok)
 {
 	RangeVar   *relation = makeRangeVar(pstrdup(name.schema), pstrdup(name.table), -1);
 
 	if (rest_serves_schema(name.schema) && strlen(name.table) < NAMEDATALEN &&
-		is_lake_foreign_table(RangeVarGetRelid(relation, NoLock, true)))
+		rest_serves_table(RangeVarGetRelid(relation, NoLock, true)))
 	{
-		Oid			relid = RangeVarGetRelidExtended(relation, AccessShareLock, RVR_MISSING_OK,
-													 check_may_lock, NULL);
+		Oid			relid = RangeVarGetRelidExtended(relation, mode, RVR_MISSING_OK, check_may_lock, &mode);
 
 		if (rest_serves_table(relid))
 			return relid;
@@ -185,19 +206,49 @@ rest_find_table(RestName name, bool missing_ok)
 	return InvalidOid;
 }
 
+Oid
+rest_find_table(RestName name, bool missing_ok)
+{
+	return find_table(name, AccessShareLock, missing_ok);
+}
+
+Oid
+rest_lock_own_table(RestName name)
+{
+	Oid			relid = find_table(name, AccessExclusiveLock, false);
+
+	if (replica_table.is_replica(relid))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("mirror \"%s\" is read-only", name.table));
+	return relid;
+}
+
+void
+rest_find_server(const RestRequest *request, LakeServerOptions *server)
+{
+	const char *name = new_table_server(request->server);
+
+	options_get_server(get_foreign_server_oid(name, false), server);
+	if (compat_server_usage_aclcheck(server->oid, GetUserId()) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_SERVER, name);
+	if (strcmp(server->catalog, DEFAULT_CATALOG) != 0)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("server \"%s\" does not use the hosted catalog", name));
+}
+
 /* ---- tables ---- */
 
 LakeRelation *
 rest_open_table(Oid relid)
 {
-	static const LakeSelector current = {.kind = LAKE_SELECT_CURRENT};
-	static const LakeOpen how = {.selector = &current, .without_columns = true, .latest = true};
 	LakeRelation *relation;
 
 	if (pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE, get_rel_name(relid));
 	privilege_check_rows(relid, InvalidOid);
-	relation = lake_relation_open(relid, &how);
+	relation = lake_relation_open_latest(relid);
 	if (!privilege_reads_fields(relation))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),

@@ -31,6 +31,9 @@ typedef struct RestRequest
  */
 extern void rest_push_input_context(ErrorContextCallback *context);
 
+/* Likewise replaces any SQLSTATE that would lead to the wrong HTTP status. */
+extern void rest_push_sqlstate(ErrorContextCallback *context, int from, int to);
+
 /* Returns a member, or NULL if it is absent and optional.  Raises 22023 for another kind. */
 extern LakeJson *rest_member(LakeJson *object, const char *key, JsonKind kind, bool is_required);
 
@@ -50,7 +53,7 @@ extern void rest_check_new_name(const char *name);
 /* Is the schema a namespace?  Those of the system and of the extension are not. */
 extern bool rest_serves_schema(const char *name);
 
-/* Does the locked relation map a whole table of a hosted catalog? */
+/* Does the relation map a whole table of a hosted catalog? */
 extern bool rest_serves_table(Oid relid);
 
 /* Looks up a namespace.  Raises 3F000 if it is missing, and 42501 without USAGE. */
@@ -61,6 +64,12 @@ extern Oid	rest_find_schema(const char *name, bool missing_ok);
  * USAGE on the schema, or if the user neither owns the table nor has SELECT on it.
  */
 extern Oid	rest_find_table(RestName name, bool missing_ok);
+
+/* Likewise with AccessExclusiveLock.  Raises 42501 for a mirror or another role's table. */
+extern Oid	rest_lock_own_table(RestName name);
+
+/* Finds the server for new tables, which must have a hosted catalog, and checks USAGE on it. */
+extern void rest_find_server(const RestRequest *request, LakeServerOptions *server);
 
 /*
  * Opens the latest committed version of a locked table, without binding its columns.  Raises

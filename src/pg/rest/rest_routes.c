@@ -6,14 +6,15 @@
  */
 #include "postgres.h"
 
-#include "miscadmin.h"
 #include "utils/builtins.h"
 
 #include "base/json_writer.h"
 #include "base/text.h"
 #include "io/http/url.h"
 #include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
 #include "pg/rest/rest_commits.h"
+#include "pg/rest/rest_namespaces.h"
 #include "pg/rest/rest_tables.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -29,8 +30,20 @@ static const struct
 	const char *(*answer) (const RestRequest *request);
 }			routes[] = {
 	{"GET", "config", get_config},
+	{"GET", "namespaces", rest_get_namespaces},
+	{"POST", "namespaces", rest_create_namespace},
+	{"GET", "namespaces/{namespace}", rest_load_namespace},
+	{"HEAD", "namespaces/{namespace}", rest_namespace_exists},
+	{"DELETE", "namespaces/{namespace}", rest_drop_namespace},
+	{"POST", "namespaces/{namespace}/properties", rest_update_namespace},
+	{"POST", "namespaces/{namespace}/register", rest_register_table},
+	{"GET", "namespaces/{namespace}/tables", rest_get_tables},
+	{"POST", "namespaces/{namespace}/tables", rest_create_table},
 	{"GET", "namespaces/{namespace}/tables/{table}", rest_load_table},
+	{"HEAD", "namespaces/{namespace}/tables/{table}", rest_table_exists},
 	{"POST", "namespaces/{namespace}/tables/{table}", rest_update_table},
+	{"DELETE", "namespaces/{namespace}/tables/{table}", rest_drop_table},
+	{"POST", "tables/rename", rest_rename_table},
 	{"POST", "transactions/commit", rest_commit_transaction}
 };
 
@@ -107,7 +120,7 @@ lakefdw_rest_request(PG_FUNCTION_ARGS)
 		if (strcmp(method, routes[i].method) != 0 || !match_path(routes[i].path, path + 4, &request.name))
 			continue;
 		if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0)
-			PreventCommandIfReadOnly(method);
+			change_check_command("lake.rest_request()");
 		if (strcmp(method, "POST") == 0)
 			request.body = parse_body(PG_ARGISNULL(2) ? "null" : text_to_cstring(PG_GETARG_TEXT_PP(2)));
 		response = routes[i].answer(&request);

@@ -6,8 +6,14 @@
 
 #include "pg/rest/rest_call.h"
 
-/* The operations of the same names in the specification */
+/* See RestRequest for the calling convention, and rest_routes.c for the paths. */
+extern const char *rest_get_tables(const RestRequest *request);
+extern const char *rest_table_exists(const RestRequest *request);
 extern const char *rest_load_table(const RestRequest *request);
+extern const char *rest_create_table(const RestRequest *request);
+extern const char *rest_register_table(const RestRequest *request);
+extern const char *rest_rename_table(const RestRequest *request);
+extern const char *rest_drop_table(const RestRequest *request);
 
 /*
  * Creates a table from a CommitTableRequest that has the requirement assert-create, with all of

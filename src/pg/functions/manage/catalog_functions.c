@@ -251,40 +251,22 @@ set_count(Datum *value, bool *is_null, int64 count)
 	*value = Int64GetDatum(count);
 }
 
-/*
- * Add an existing table to the catalog, given its metadata file.  Returns the
- * ID and totals of its current snapshot.
- */
-Datum
-lakefdw_register_table(PG_FUNCTION_ARGS)
+const LakeTable *
+register_lake_table(const char *server_name, TableIdent ident, const char *location)
 {
-	CatalogEntry table = {.type = "TABLE"};
-	Catalog    *catalog;
+	const CatalogEntry table = {ident, "TABLE", location};
+	const LakeTableOptions entry = {.name_space = ident.name_space, .table = ident.name};
+	ForeignServer *server = get_own_server(server_name);
+	Catalog    *catalog = registry_open_server(server->serverid, NULL);
 	LakeServerOptions options;
-	ForeignServer *server;
 	const LakeTable *metadata;
-	const LakeSnapshot *snapshot;
-	LakeTableOptions entry = {0};
 	CleanupTable *registered;
-	Datum		values[REGISTER_COLUMNS] = {0};
-	bool		nulls[REGISTER_COLUMNS] = {true, true, true};
 
-	arguments_require(fcinfo, 3);
-	change_check_command("lake.register_table()");
-	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
 	options_get_server(server->serverid, &options);
-	catalog = registry_open_server(server->serverid, NULL);
 	check_file_privilege(catalog->store);
 	catalog_require(catalog, CATALOG_CAN_MANAGE, "register tables in", server->servername, NULL);
-	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
-					 &table.ident);
-	table.location =
-		name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2)));
 	ownership_lock(OWNERSHIP_ADOPT);
 	metadata = open_metadata_file(server, table.location);
-	snapshot = metadata->current_snapshot;
-	entry.name_space = table.ident.name_space;
-	entry.table = table.ident.name;
 	registered = cleanup_table_make(&options, &entry, catalog, metadata);
 	cleanup_table_locate(registered);
 	placement_check_existing(registered);
@@ -295,6 +277,23 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 	directories_record(registered, DIRECTORY_REGISTERED);
 	if (!catalog_has(catalog, CATALOG_NEEDS_NETWORK))
 		warn_of_other_names(catalog, &table);
+	return metadata;
+}
+
+/* Returns the ID and totals of the registered table's current snapshot. */
+Datum
+lakefdw_register_table(PG_FUNCTION_ARGS)
+{
+	TableIdent	ident;
+	const LakeSnapshot *snapshot;
+	Datum		values[REGISTER_COLUMNS] = {0};
+	bool		nulls[REGISTER_COLUMNS] = {true, true, true};
+
+	arguments_require(fcinfo, 3);
+	change_check_command("lake.register_table()");
+	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))), &ident);
+	snapshot = register_lake_table(NameStr(*PG_GETARG_NAME(0)), ident,
+								   name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2))))->current_snapshot;
 	if (snapshot != NULL)
 	{
 		set_count(&values[REGISTER_SNAPSHOT_ID],

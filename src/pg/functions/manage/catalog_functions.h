@@ -32,4 +32,11 @@ extern void split_lake_ident(const char *ident, TableIdent *table);
 extern void check_entry_removable(const Catalog *catalog, const LakeServerOptions *server,
 								  TableIdent table, const char *action);
 
+/*
+ * Adds an existing table to a catalog, given its metadata file in UTF-8, after checking the
+ * current user's privileges.  Returns that version, in the current memory context.
+ */
+extern const LakeTable *register_lake_table(const char *server_name, TableIdent ident,
+											const char *location);
+
 #endif							/* LAKE_CATALOG_FUNCTIONS_H */
