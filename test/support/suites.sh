@@ -384,6 +384,7 @@ suite_canary()
 	run_canary callbacks "shared_preload_libraries = 'lakefdw'" "lakefdw.mirror_interval = 0" \
 		"lakefdw.auto_maintenance = off" "lakefdw.maintenance_naptime = 1s" || status=1
 	run_canary forged_options || status=1
+	run_canary client_files "shared_preload_libraries = 'lakefdw'" "lakefdw.maintenance_max_workers = 0" || status=1
 	run_canary races "shared_preload_libraries = 'lakefdw'" "lakefdw.mirror_interval = 0" \
 		"lakefdw.auto_maintenance = off" || status=1
 	sum_totals "$LOG/canary.log"

@@ -1,0 +1,197 @@
+"""Checks that the files of a REST client cannot lead lakefdw to those of another table.
+
+The role "client" commits to its table through REST, and then rewrites the table's files.  No
+operation may return or change anything of the table "victim", even for a superuser whose caches
+hold it.  To prove that a forgery is valid, it must succeed on a table that REST has not touched.
+"""
+
+import itertools
+import json
+import pathlib
+import shutil
+import subprocess
+
+from checks import check, check_equal, finish
+from sessions import SUPERUSER, WAREHOUSE, Session
+
+DENIED = "outside the allowed directories"
+PARALLEL = """SET LOCAL parallel_setup_cost = 0; SET LOCAL parallel_tuple_cost = 0;
+    SET LOCAL min_parallel_table_scan_size = 0; SET LOCAL parallel_leader_participation = off;"""
+OPERATIONS = [
+    "TABLE @", PARALLEL + "TABLE @", "SELECT max(v) FROM @", "SELECT * FROM lake.files('@')",
+    "SELECT * FROM lake.manifests('@')", "SELECT * FROM lake.changes(NULL::@)",
+    "ANALYZE @; SELECT most_common_vals::text FROM pg_stats WHERE tablename = '@'",
+    "SELECT lake.rewrite_manifests('@')", "UPDATE @ SET v = v RETURNING v",
+    """SELECT lake.rewrite_data_files('@', options => '{"rewrite-all": true}')""",
+    "INSERT INTO @ VALUES ('new')", "TABLE @", "TRUNCATE @",
+    "SELECT lake.expire_snapshots('@', now(), 1)", "SELECT lake.remove_orphan_files('@', dry_run => false)",
+    "SELECT lake.process_deletions()", "DROP TABLE @", "SELECT lake.process_deletions()",
+]
+
+admin = Session(SUPERUSER, "postgres")
+admin.run(f"""CREATE EXTENSION lakefdw; CREATE ROLE client LOGIN; GRANT CREATE ON SCHEMA public TO client;
+    CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '{WAREHOUSE}', path_map '/alias={WAREHOUSE}');
+    GRANT USAGE ON FOREIGN SERVER lake TO client""")
+client = Session("client", "postgres")
+numbers = itertools.count()
+
+
+def post(session, path, body):
+    return session.attempt(f"SELECT lake.rest_request('POST', '/v1/namespaces/public/{path}', $${json.dumps(body)}$$)")
+
+
+class Table:
+    def __init__(self, session=client, value="public", by_rest=False):
+        self.name = f"t{next(numbers)}"
+        if by_rest:
+            fields = [{"id": 1, "name": "v", "type": "string", "required": False}]
+            post(session, "tables", {"name": self.name, "schema": {"type": "struct", "fields": fields}})
+        else:
+            session.run(f"CREATE TABLE {self.name} (v text) USING iceberg")
+        self.root = self.metadata().parent.parent
+        # The long path leaves room for another one in the manifest.
+        properties = {"write.manifest.compression-codec": "uncompressed"}
+        if session is client:
+            properties["write.data.path"] = f"{self.root}/{'d' * 80}"
+        admin.run("SELECT lake.set_properties(%s, %s)", self.name, json.dumps(properties))
+        session.run(f"INSERT INTO {self.name} VALUES ('{value}'), ('{value}')")
+        self.data, self.manifest, self.manifest_list = map(pathlib.Path, admin.run(
+            "SELECT file_path, path, manifest_list FROM lake.files(%s), lake.manifests(%s), lake.snapshots(%s)",
+            *[self.name] * 3)[0])
+
+    def metadata(self):
+        return pathlib.Path(*admin.column("SELECT metadata_location FROM lake.iceberg_tables WHERE table_name = %s", self.name))
+
+    def commit(self, session=client):
+        updates = [{"action": "set-properties", "updates": {"comment": str(next(numbers))}}]
+        return post(session, f"tables/{self.name}", {"requirements": [], "updates": updates}).error
+
+    def contents(self):
+        return {path: path.read_bytes() for path in self.root.rglob("*") if path.is_file()}
+
+    def name_data(self, path):
+        replace(self.manifest, self.data, str(path).rjust(len(str(self.data)), "/"))
+
+
+def replace(file, old, new):
+    data = file.read_bytes()
+    file.unlink()
+    file.write_bytes(data.replace(str(old).encode(), str(new).encode()))
+
+
+def link(path, target):
+    path.unlink(missing_ok=True)
+    path.symlink_to(target)
+
+
+def link_root(table):
+    """Makes the table's directory an alias of the warehouse."""
+    table.name_data(table.root / victim.data.relative_to(WAREHOUSE))
+    shutil.copytree(table.root / "metadata", f"{WAREHOUSE}/metadata", dirs_exist_ok=True)
+    shutil.rmtree(table.root)
+    link(table.root, WAREHOUSE)
+
+
+victim = Table(admin, "secret")
+FORGERIES = {
+    "data file": lambda table: table.name_data(victim.data),
+    "dots": lambda table: table.name_data(table.root / ".." / victim.data.relative_to(victim.root.parent)),
+    "path_map": lambda table: table.name_data("/alias" / victim.data.relative_to(WAREHOUSE)),
+    "manifest list": lambda table: replace(table.metadata(), table.manifest_list, victim.manifest_list),
+    "manifest": lambda table: shutil.copy(victim.manifest_list, table.manifest_list),
+    "linked data file": lambda table: link(table.data, victim.data),
+    "linked manifest list": lambda table: link(table.manifest_list, victim.manifest_list),
+    "linked root": link_root,
+}
+
+
+def check_denied(label, sql, session=admin, message=DENIED):
+    outcome = session.attempt(sql)
+    check(label, message in str(outcome.error), outcome)
+
+
+def check_forgery(label, forge):
+    control, table = Table(), Table()
+    check_equal(f"{label}: commit", table.commit(), None)
+    forge(control)
+    forge(table)
+    check_equal(f"{label}: without REST", admin.attempt(f"TABLE {control.name}"), ([("secret",)] * 2, None))
+    check_denied(label, f"TABLE {table.name}")
+    for sql in OPERATIONS:
+        outcome = admin.attempt(sql.replace("@", table.name))
+        check(f"{label}: {sql}", "secret" not in str(outcome), outcome)
+    shutil.rmtree(f"{WAREHOUSE}/metadata", ignore_errors=True)
+
+
+def check_record_survives():
+    table = Table(by_rest=True)
+    table.name_data(victim.data)
+    location = table.metadata()
+    check_denied("created by REST", f"TABLE {table.name}")
+    check_denied("editing the record", "DELETE FROM lake.table_directories", client, "permission denied")
+    for sql in (f"ALTER TABLE {table.name} RENAME TO t",
+                "ALTER SERVER lake RENAME TO pond",
+                f"""DROP TABLE t; SELECT lake.register_table('pond', 'other.t', 'file://{location}');
+                    IMPORT FOREIGN SCHEMA other FROM SERVER pond INTO public""",
+                "SELECT lake.process_deletions()",
+                f"DROP FOREIGN TABLE t; CREATE FOREIGN TABLE t (v text) SERVER pond OPTIONS (metadata_location '{location}')"):
+        admin.run(sql)
+        check_denied(sql, "TABLE t")
+    subprocess.run("createdb restored && pg_dump postgres | psql -Xq restored", shell=True, check=True, capture_output=True)
+    check_denied("dump and restore", "TABLE t", Session(SUPERUSER, "restored"))
+
+
+def check_writes():
+    table = Table(by_rest=True)
+    insert = f"INSERT INTO {table.name} VALUES ('new')"
+    replace(table.metadata(), f'"{table.root}"', f'"{table.root}/moved"')
+    check_denied("moving the metadata", insert, message="cannot move the metadata")
+    replace(table.metadata(), f"{table.root}/moved", victim.root)
+    check_denied("writing to another table", insert)
+
+
+def check_older_transaction():
+    table = Table()
+    admin.run(f"BEGIN; INSERT INTO {table.name} VALUES ('new')")
+    table.commit()
+    FORGERIES["manifest list"](table)
+    check_denied("a transaction that began earlier", "COMMIT")
+
+
+def check_borrowed_files():
+    table = Table()
+    loose = pathlib.Path(WAREHOUSE, "loose")
+    admin.run(f"COPY (SELECT 'loose' AS v) TO '{loose}/a.parquet'")
+    admin.run(f"SELECT lake.add_files('{table.name}', '{loose}')")
+    check("borrowed files prevent a commit", "does not own" in str(table.commit()))
+    check_equal("except by the server's owner", table.commit(admin), None)
+    check_equal("and stay readable", len(client.run(f"TABLE {table.name}")), 3)
+    check_denied("borrowing later", f"SELECT lake.add_files('{Table(by_rest=True).name}', '{loose}')")
+
+
+def check_cleanup():
+    """Maintenance works, and the record ends with the files, even if the name is in use again."""
+    table = Table(by_rest=True)
+    for sql in OPERATIONS[:-1]:
+        check_equal(sql, admin.attempt(sql.replace("@", table.name)).error, None)
+    client.run(f"CREATE TABLE {table.name} (v text) USING iceberg")
+    table.commit()
+    admin.run(OPERATIONS[-1])
+    check_equal("files after DROP", list(table.contents()), [])
+    check_equal("record after DROP", admin.run(f"SELECT FROM lake.table_directories WHERE directory = '{table.root}'"), [])
+
+
+def main():
+    before = victim.contents()
+    check_cleanup()
+    check_borrowed_files()
+    check_older_transaction()
+    check_writes()
+    check_record_survives()
+    for label, forge in FORGERIES.items():
+        check_forgery(label, forge)
+    check("the victim's files are unchanged", victim.contents() == before)
+    finish()
+
+
+main()
