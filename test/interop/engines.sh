@@ -47,10 +47,10 @@ fi
 # PyPI has DuckDB's Iceberg extension only for an earlier version.
 DUCKDB_ICEBERG_VERSION=1.5.5
 export DUCKDB_ICEBERG_PYTHON=$ENGINES_DIR/duckdb-iceberg/bin/python
-if ! "$DUCKDB_ICEBERG_PYTHON" -c 'import duckdb_extension_iceberg' 2>/dev/null; then
+if ! "$DUCKDB_ICEBERG_PYTHON" -c 'import duckdb_extension_httpfs, duckdb_extension_iceberg' 2>/dev/null; then
 	python3 -m venv "$ENGINES_DIR/duckdb-iceberg"
 	retry "$DUCKDB_ICEBERG_PYTHON" -m pip install --quiet \
-		{duckdb,duckdb-extension-avro,duckdb-extension-iceberg}"==$DUCKDB_ICEBERG_VERSION"
+		duckdb{,-extension-{avro,httpfs,iceberg}}"==$DUCKDB_ICEBERG_VERSION"
 fi
 
 # fetch_jar GROUP ARTIFACT VERSION

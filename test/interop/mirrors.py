@@ -14,6 +14,7 @@ import sys
 import engines
 from checks import check_equal, finish
 from engines import run
+from rest_clients import check_rest_clients
 
 # Prints the rows of the query on its input.
 DUCKDB = """
@@ -76,6 +77,7 @@ def main():
     engines.set_up(warehouse)
     catalog = engines.pyiceberg_catalog(warehouse)
     spark = engines.Spark(warehouse, ",".join(jars)) if jars else None
+    check_rest_clients(spark)
     run("CREATE SCHEMA mirrored")
     for name, key, version in ("v2", "PRIMARY KEY", 2), ("v3", "PRIMARY KEY", 3), ("keyless", "", 2):
         source = f"mirrored.{name}"

@@ -98,7 +98,7 @@ echo "writing tables, and checking them with Spark, PyIceberg and DuckDB"
 use_database writes
 compare test/interop/writes.py "$written" "$SPARK_ICEBERG_JAR" \
 	"$POSTGRESQL_JAR"
-echo "refreshing mirrors, and checking them with Spark, PyIceberg and DuckDB"
+echo "using lakefdw-rest and reading mirrors with Spark, PyIceberg and DuckDB"
 use_database mirrors
 compare test/interop/mirrors.py "$written" "$SPARK_ICEBERG_JAR" "$POSTGRESQL_JAR"
 echo "comparing plain Parquet files"

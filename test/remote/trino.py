@@ -14,12 +14,19 @@ import unittest
 import urllib.request
 
 import harness
+import rest_scenario
 
 SERVERS = "test/servers/servers.sh"
+REST_SETTINGS = f"""connector.name=iceberg
+iceberg.catalog.type=rest
+iceberg.rest-catalog.uri=%s
+iceberg.rest-catalog.security=OAUTH2
+iceberg.rest-catalog.oauth2.credential={rest_scenario.ROLE}:{rest_scenario.PASSWORD}
+"""
 
 
-def write_catalogs(directory):
-    """Define the catalogs "files" and "objects" from the manual's settings."""
+def write_catalogs(directory, rest_uris):
+    """Define the catalogs "files" and "objects" from the manual's settings, and their REST twins."""
     manual = pathlib.Path("doc/other-engines.md").read_text("utf-8")
     common, local, s3 = re.findall(r"```\n((?:connector|iceberg)\..*?)```", manual, re.DOTALL)
     directory.mkdir(parents=True)
@@ -35,6 +42,13 @@ def write_catalogs(directory):
                 "secret-key=...": "secret-key=" + os.environ["S3_SECRET_ACCESS_KEY"]}.items():
             text = text.replace(example, actual)
         (directory / f"{name}.properties").write_text(text)
+        storage = re.sub(r"(?m)^(connector|iceberg)\..*\n", "", text)
+        (directory / f"rest_{name}.properties").write_text(REST_SETTINGS % rest_uris[name] + storage)
+
+
+class RestClient(rest_scenario.SqlEngine):
+    def __init__(self, test, catalog):
+        self.run = lambda sql: test.trino(sql, catalog)
 
 
 class Trino(unittest.TestCase):
@@ -50,26 +64,29 @@ class Trino(unittest.TestCase):
         os.chmod(os.environ["LAKE_WORK"], 0o2775)
 
         home = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        write_catalogs(home / "etc/catalog")
+        write_catalogs(home / "etc/catalog",
+                       {name: cls.enterClassContext(rest_scenario.serve(name)) for name in ("files", "objects")})
         cls.addClassCleanup(subprocess.run, [SERVERS, "stop", home])
         subprocess.run([SERVERS, "start", home, "trino"], check=True, umask=0o002)
         cls.uri = (home / "env").read_text().split("=")[1].strip()
 
-    def trino(self, sql):
+    def trino(self, sql, catalog="system"):
         """Run a statement.  Trino discovers its own node only some seconds after it has started."""
         deadline = time.monotonic() + harness.TIMEOUT
-        rows, error = self.submit(sql)
+        rows, error = self.submit(sql, catalog)
         while error and error["errorName"] == "NO_NODES_AVAILABLE" and time.monotonic() < deadline:
             time.sleep(0.5)
-            rows, error = self.submit(sql)
+            rows, error = self.submit(sql, catalog)
+        if error and re.search("ValidationException|CommitFailedException", str(error)):
+            raise rest_scenario.Conflict(error["message"])
         if error:
             self.fail(f"{sql}: {error['message']}")
         return rows
 
-    def submit(self, sql):
+    def submit(self, sql, catalog):
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         request = urllib.request.Request(f"{self.uri}/v1/statement", sql.encode(),
-                                         {"X-Trino-User": "test"})
+                                         {"X-Trino-User": "test", "X-Trino-Catalog": catalog})
         rows = []
         while request:
             with opener.open(request) as response:
@@ -107,6 +124,12 @@ class Trino(unittest.TestCase):
 
     def test_s3(self):
         self.take_turns("objects")
+
+    def test_rest(self):
+        for catalog in "rest_files", "rest_objects":
+            with self.subTest(catalog):
+                rest_scenario.play(RestClient(self, catalog), catalog,
+                                   lambda name, found, expected: self.assertEqual(found, expected, name))
 
 
 if __name__ == "__main__":
