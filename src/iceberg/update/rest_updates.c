@@ -602,7 +602,7 @@ rest_updates_creates_table(LakeJson *request)
 }
 
 const TableUpdates *
-rest_updates_for_create(LakeArena *arena, LakeJson *request, const char *location)
+rest_updates_for_create(LakeArena *arena, LakeJson *request, const char *location, const char *uuid)
 {
 	LakeJson   *properties = json_find(request, "properties");
 	const char *text = properties == NULL ? NULL : json_find_string(properties, "format-version");
@@ -613,6 +613,7 @@ rest_updates_for_create(LakeArena *arena, LakeJson *request, const char *locatio
 		lake_throw(LAKE_ERROR_INVALID, "invalid format version \"%s\"", text);
 	begin(&parser, arena, NULL, request);
 	set_format_version(&parser, (int) version);
+	assign_uuid(&parser, uuid);
 	set_location(&parser, location);
 	rest_definition_initialize(parser.definition, request, parser.format_version);
 	creation_add_properties(parser.updates, &(TableCreation) {.format_version = parser.format_version});

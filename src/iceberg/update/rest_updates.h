@@ -23,7 +23,7 @@ extern bool rest_updates_creates_table(LakeJson *request);
  * The table is placed at location, whatever the request says.
  */
 extern const TableUpdates *rest_updates_for_create(LakeArena *arena, LakeJson *request,
-												   const char *location);
+												   const char *location, const char *uuid);
 
 /*
  * Returns the updates for a CommitTableRequest, without those that would change nothing.  base is

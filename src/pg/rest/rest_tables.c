@@ -7,6 +7,7 @@
 
 #include "access/xlog.h"
 #include "catalog/namespace.h"
+#include "foreign/fdwapi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "utils/acl.h"
@@ -145,7 +146,7 @@ create_foreign_table(RestName name, const SuppliedTable *new)
 								   quote_identifier(GetForeignServer(new->server.oid)->servername),
 								   new->updates != NULL ? "create_if_missing 'true'" : "schema_changes 'lake'");
 	ErrorContextCallback context;
-	Oid			relid;
+	volatile Oid relid;
 
 	create_table_supply(new->updates != NULL ? new : NULL);
 	PG_TRY();
