@@ -500,6 +500,13 @@ typedef struct CommitOptions
 	const DefinitionChange *definition; /* another alternative, or NULL */
 
 	/*
+	 * Another alternative, for the first commit of a chain: finished updates
+	 * from a REST client, and the only metadata file that they apply to.
+	 */
+	const TableUpdates *updates;
+	const char *updates_base;
+
+	/*
 	 * Target branch, or NULL for main.  A missing branch is reported as
 	 * CONFLICT_HISTORY.
 	 */

@@ -339,12 +339,25 @@ build_history(LakeCommit *commit)
 	return history_update(commit);
 }
 
+/* Takes over a client's updates, which cannot be rebased.  Returns a conflict or NULL. */
+static const Conflict *
+adopt_updates(LakeCommit *commit)
+{
+	if (strcmp(commit->head->metadata_location, commit->options->updates_base) != 0)
+		return conflict_make(commit->arena, CONFLICT_TABLE,
+							 "The table has changed since the request was validated.");
+	*commit->updates = *commit->options->updates;
+	return NULL;
+}
+
 /* Runs one attempt. Returns a conflict or NULL. */
 static const Conflict *
 build_updates(LakeCommit *commit)
 {
 	const Conflict *conflict;
 
+	if (commit->options->updates != NULL)
+		return adopt_updates(commit);
 	discard_attempt(commit);
 	conflict = check_head(commit);
 	if (conflict == NULL && commit->options->definition != NULL)

@@ -57,9 +57,8 @@ check_is_main(Oid relid)
 			errdetail("The foreign table's options select a version other than branch \"main\", so only its owner can change the history."));
 }
 
-/* Raises an error unless the current user has the required privileges. */
-static void
-check_privilege(Oid relid, ChangePrivilege privilege)
+void
+change_check_privilege(Oid relid, ChangePrivilege privilege)
 {
 	if (privilege == CHANGE_AS_EITHER)
 		privilege = compat_may_maintain(relid, GetUserId()) ? CHANGE_AS_MAINTAINER : CHANGE_AS_WRITER;
@@ -101,7 +100,7 @@ check_call(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privil
 	check_arguments(fcinfo);
 	relid = PG_GETARG_OID(0);
 	inspect_check_lake_table(relid);
-	check_privilege(relid, privilege);
+	change_check_privilege(relid, privilege);
 	selector_check_settings(relid);
 	return relid;
 }

@@ -24,6 +24,9 @@ typedef enum ChangePrivilege
  */
 extern void change_check_command(const char *function);
 
+/* Raises an error unless the current user has the required privileges. */
+extern void change_check_privilege(Oid relid, ChangePrivilege privilege);
+
 /*
  * Locks the foreign table named by the first argument and returns its OID.
  * Raises an error if change_check_command() fails, a required argument is

@@ -178,7 +178,8 @@ add_commit(Chain *chain, CommitOptions *options)
 	chain->head = lake_table_at(chain->table->relation, location);
 
 	/* In some formats, a rollback also restores the schema. */
-	chain->is_evolved |= options->definition != NULL || rules != chain->head->write_rules ||
+	chain->is_evolved |= options->definition != NULL || options->updates != NULL ||
+		rules != chain->head->write_rules ||
 		(options->history != NULL && !lake_schema_equal(schema, chain->head->schema));
 	return true;
 }

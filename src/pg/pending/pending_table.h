@@ -228,6 +228,7 @@ typedef struct PendingLink
 {
 	bool		is_sealed;		/* has a later log replaced this one? */
 	bool		is_evolved;		/* does the chain change the definition? */
+	bool		is_announced;	/* does a client know its metadata location? */
 	CommandId	begun_cid;		/* command that began this log */
 	int			begun_level;	/* nesting level whose rollback discards it */
 	size_t		file_mark;		/* uncommitted_mark() to roll back to */

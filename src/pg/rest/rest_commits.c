@@ -1,19 +1,459 @@
 /*
  * The REST endpoints that commit to tables.
+ *
+ * A client's updates become the first commit of the table's chain (pending_chain.c), and reach the
+ * catalog when the transaction commits, like any other change.
+ *
+ * Invariants:
+ *
+ * 1. The catalog entry is locked before the requirements are checked.  The commit is therefore
+ * never rebuilt, and the response can name its metadata file.
+ *
+ * 2. Each update needs the privileges that its effect needs in SQL.  Those that decide where files
+ * are written are checked before anything is written.
+ *
+ * 3. The foreign table fits the result: its columns follow, and its constraints hold.
  */
 #include "postgres.h"
 
+#include "access/table.h"
+#include "access/xact.h"
+#include "commands/trigger.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+
+#include "base/text.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/update/column_properties.h"
+#include "iceberg/update/rest_updates.h"
+#include "iceberg/update/table_update.h"
+#include "pg/cleanup/confine_table.h"
+#include "pg/cleanup/ownership.h"
+#include "pg/cleanup/placement.h"
+#include "pg/config/selector.h"
+#include "pg/executor/modify/branch_check.h"
+#include "pg/functions/change_table.h"
+#include "pg/functions/cleanup/expire_snapshots.h"
+#include "pg/functions/manage/change_properties.h"
+#include "pg/functions/manage/sync_schema.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/relation/access.h"
+#include "pg/relation/layout_check.h"
+#include "pg/relation/replica.h"
 #include "pg/rest/rest_commits.h"
 #include "pg/rest/rest_tables.h"
+#include "pg/transaction/begin_write.h"
+#include "pg/transaction/lock.h"
+#include "pg/transaction/lock_wait.h"
+#include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+
+/* One CommitTableRequest */
+typedef struct ClientCommit
+{
+	RestName	name;
+	LakeJson   *json;
+	Oid			relid;			/* InvalidOid if it creates the table */
+	const LakeRelation *before;
+	const LakeRelation *after;
+	Bitmapset  *actions;		/* of the updates that have an effect */
+} ClientCommit;
+
+/* ---- privileges ---- */
+
+static void
+check_writer(Oid relid)
+{
+	const AclMode needed = ACL_INSERT | ACL_UPDATE | ACL_DELETE;
+
+	if (replica_table.is_replica(relid))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("mirror \"%s\" is read-only", get_rel_name(relid)));
+	if (pg_class_aclmask(relid, GetUserId(), needed, ACLMASK_ALL) != needed)
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied for foreign table %s", get_rel_name(relid)),
+				errhint("A commit requires the INSERT, UPDATE, and DELETE privileges."));
+}
+
+/* A snapshot fires no triggers, and only the owner could disable them in SQL. */
+static void
+check_triggers(Oid relid)
+{
+	Relation	rel = table_open(relid, NoLock);
+
+	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+	{
+		if (rel->trigdesc->triggers[i].tgenabled != TRIGGER_DISABLED && !privilege_is_owner(relid, GetUserId()))
+			ereport(ERROR,
+					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					errmsg("must be owner of foreign table %s to bypass its triggers",
+						   RelationGetRelationName(rel)));
+	}
+	table_close(rel, NoLock);
+}
+
+/* Does the mapping give each field its own name, and no other? */
+static bool
+is_plain_mapping(const NameMapping *mapping, const LakeField *fields, int count)
+{
+	for (int i = 0; i < count; i++)
+	{
+		const MappedName *name = name_mapping_find(mapping, fields[i].name);
+
+		if (name == NULL || name->field_id != fields[i].id ||
+			!is_plain_mapping(name->children, fields[i].type->fields, fields[i].type->field_count))
+			return false;
+	}
+	return mapping->count == count;
+}
+
+/* Clients create a name mapping along with the files that need it, as lake.add_files() does. */
+static void
+authorize_property(const LakeRelation *relation, const KeyValue *pair)
+{
+	const LakeTable *table = relation->table;
+
+	if (strcmp(pair->key, NAME_MAPPING) == 0 && table->name_mapping == NULL &&
+		is_plain_mapping(name_mapping_parse(lake_current_arena(), text_as_bytes(pair->value)),
+						 table->schema->fields, table->schema->field_count))
+		return;
+	change_check_privilege(relation->relid, CHANGE_AS_OWNER);
+	access_check_properties(relation->server, relation->store, table->format, 1, pair);
+	properties_add_directories(relation, 1, pair);
+}
+
+static void
+authorize_expiration(const LakeRelation *relation, const TableUpdate *update)
+{
+	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake snapshot");
+	int64		newest_ms = 0;
+
+	change_check_privilege(relation->relid, CHANGE_AS_MAINTAINER);
+	for (int i = 0; i < update->count; i++)
+	{
+		const LakeSnapshot *snapshot = iceberg_find_snapshot(arena, relation->table, update->ids[i]);
+
+		if (snapshot != NULL)
+			newest_ms = Max(newest_ms, snapshot->timestamp_ms);
+		lake_arena_reset(arena);
+	}
+	expire_check_client(relation, newest_ms);
+}
+
+static void
+authorize_update(const LakeRelation *relation, const TableUpdate *update)
+{
+	switch (update->action)
+	{
+		case UPDATE_ADD_SNAPSHOT:
+			check_triggers(relation->relid);
+			break;
+		case UPDATE_SET_SNAPSHOT_REF:	/* see check_ref() */
+		case UPDATE_SET_STATISTICS:
+		case UPDATE_SET_PARTITION_STATISTICS:
+		case UPDATE_REMOVE_STATISTICS:
+		case UPDATE_REMOVE_PARTITION_STATISTICS:
+			break;
+		case UPDATE_REMOVE_SNAPSHOT_REF:
+			change_check_privilege(relation->relid,
+								   strcmp(update->text, "main") == 0 ? CHANGE_AS_OWNER : CHANGE_AS_MAINTAINER);
+			break;
+		case UPDATE_REMOVE_SNAPSHOTS:
+			authorize_expiration(relation, update);
+			break;
+		case UPDATE_REMOVE_SCHEMA:
+		case UPDATE_REMOVE_SPEC:
+			change_check_privilege(relation->relid, CHANGE_AS_MAINTAINER);
+			break;
+		case UPDATE_SET_PROPERTIES:
+			for (int i = 0; i < update->count; i++)
+				authorize_property(relation, &update->properties[i]);
+			break;
+		default:
+			change_check_privilege(relation->relid, CHANGE_AS_OWNER);
+			if (update->action == UPDATE_SET_LOCATION)
+				access_check_directory(relation->server, relation->store, "option", "location");
+	}
+}
+
+/* ---- checking the result ---- */
+
+/* Returns the first of a snapshot and its ancestors that the commit has not added, or -1. */
+static int64
+known_ancestor(const ClientCommit *commit, int64 id)
+{
+	const LakeSnapshot *snapshot;
+
+	while (snapshot_find_text(commit->before->table, id).len == 0 &&
+		   (snapshot = iceberg_find_snapshot(lake_current_arena(), commit->after->table, id)) != NULL)
+		id = snapshot->parent_id;
+	return id;
+}
+
+/* Checks the privileges for the net change of a ref, and then the rows that it gains. */
+static void
+check_ref(const ClientCommit *commit, const SnapshotRef *old, const SnapshotRef *ref)
+{
+	static const SnapshotRef empty_main = {"main", false, -1, -1, -1, -1};
+	bool		is_main = strcmp(ref->name, "main") == 0;
+	int64		ancestor = known_ancestor(commit, ref->snapshot_id);
+
+	if (old == NULL && is_main)
+		old = &empty_main;
+	if (old == NULL)
+		change_check_privilege(commit->relid, ref->is_tag ? CHANGE_AS_EITHER : CHANGE_AS_MAINTAINER);
+	else if (!snapshot_ref_same_settings(old, ref) || (ref->is_tag && ref->snapshot_id != old->snapshot_id))
+		change_check_privilege(commit->relid, is_main ? CHANGE_AS_OWNER : CHANGE_AS_MAINTAINER);
+	if (ref->is_tag || (old != NULL && old->snapshot_id == ref->snapshot_id))
+		return;
+	if (old != NULL && ancestor != old->snapshot_id)
+		change_check_privilege(commit->relid, CHANGE_AS_WRITER);
+	if (ancestor == ref->snapshot_id)
+		branch_check(commit->before, ref->name, ENTRY_SNAPSHOT, ancestor);
+	else
+		branch_check(commit->before, ref->name, ENTRY_NEW_SNAPSHOT, -1);
+}
+
+static void
+check_refs(const ClientCommit *commit)
+{
+	size_t		old_count;
+	size_t		count;
+	const SnapshotRef *old = iceberg_refs(lake_current_arena(), commit->before->table, &old_count);
+	const SnapshotRef *refs = iceberg_refs(lake_current_arena(), commit->after->table, &count);
+
+	for (size_t i = 0, j = 0; i < count; i++)
+	{
+		while (j < old_count && strcmp(old[j].name, refs[i].name) < 0)
+			j++;
+		check_ref(commit, j < old_count && strcmp(old[j].name, refs[i].name) == 0 ? &old[j] : NULL, &refs[i]);
+	}
+}
+
+/* Error context callback: a file that a client has named is a part of its request. */
+static void
+blame_request(void *arg)
+{
+	if (geterrcode() == ERRCODE_UNDEFINED_FILE || geterrcode() == ERRCODE_DATA_CORRUPTED)
+		errcode(ERRCODE_INVALID_PARAMETER_VALUE);
+}
+
+/* Reads a snapshot's manifest list, which also shows that the client uses our storage. */
+static void
+check_manifests(const ClientCommit *commit, int64 snapshot_id)
+{
+	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake manifest list");
+	const LakeTable *table = commit->after->table;
+	const LakeSnapshot *snapshot = iceberg_find_snapshot(arena, table, snapshot_id);
+	size_t		count = 0;
+	const ManifestFile *manifests = snapshot == NULL ? NULL :
+		manifest_list_read(arena, commit->after->store, snapshot, &count);
+
+	for (size_t i = 0; i < count; i++)
+	{
+		if (manifests[i].spec_id != -1 && iceberg_find_spec(table, manifests[i].spec_id) == NULL)
+			lake_throw(LAKE_ERROR_CONFLICT, "snapshot %lld needs partition spec %d",
+					   (long long) snapshot_id, manifests[i].spec_id);
+	}
+	lake_arena_destroy(arena);
+}
+
+static void
+check_update(const ClientCommit *commit, const TableUpdate *update)
+{
+	const LakeTable *table = commit->after->table;
+
+	if (update->action == UPDATE_SET_PROPERTIES || update->action == UPDATE_REMOVE_PROPERTIES)
+		table->format->properties->check_changes(lake_current_arena(), commit->after->store, table,
+												 update->count, update->properties);
+	if (update->action != UPDATE_ADD_SNAPSHOT)
+		return;
+
+	/*
+	 * An old snapshot may have expired before.  Its files then leave the
+	 * deletion queue, unless a run has already found them unreferenced.
+	 */
+	if (json_get_int64(update->json, "timestamp-ms") < iceberg_last_updated_ms(commit->before->table))
+		ownership_lock(OWNERSHIP_ADOPT);
+	check_manifests(commit, json_get_int64(update->json, "snapshot-id"));
+}
+
+static void
+check_result(const ClientCommit *commit, const TableUpdates *updates)
+{
+	const LakeTable *table = commit->after->table;
+	ErrorContextCallback context = {error_context_stack, blame_request};
+
+	error_context_stack = &context;
+	for (size_t i = 0; i < updates->updates.count; i++)
+		check_update(commit, &updates->updates.items[i]);
+	if (bms_is_member(UPDATE_REMOVE_SPEC, commit->actions))
+	{
+		for (size_t i = 0; i < iceberg_table(table)->snapshot_count; i++)
+			check_manifests(commit, iceberg_table(table)->snapshot_texts[i].id);
+	}
+	if (bms_is_member(UPDATE_SET_LOCATION, commit->actions))
+		placement_check_existing(cleanup_table_of(commit->after));
+	if (bms_is_member(UPDATE_SET_CURRENT_SCHEMA, commit->actions))
+		sync_all_columns(commit->relid);
+	if (bms_is_member(UPDATE_SET_DEFAULT_SPEC, commit->actions))
+		layout_check_partitioning(commit->relid, table);
+	if (bms_is_member(UPDATE_SET_DEFAULT_SORT_ORDER, commit->actions))
+		layout_check_sort_order(commit->relid, table);
+	check_refs(commit);
+	error_context_stack = context.previous;
+}
+
+/* ---- committing ---- */
+
+/*
+ * Finds and locks the foreign table.  Its final lock must precede that of the catalog entry, which
+ * writers take last.
+ */
+static ClientCommit *
+begin_commit(RestName name, LakeJson *json)
+{
+	ClientCommit *commit = palloc0(sizeof *commit);
+	ErrorContextCallback context;
+	LakeJson   *selection;
+	int32		schema_id;
+	bool		creates;
+
+	*commit = (ClientCommit) {name, json};
+	rest_push_input_context(&context);
+	creates = rest_updates_creates_table(json);
+	selection = rest_updates_find(json, "updates", "action", "set-current-schema");
+	schema_id = selection == NULL ? LAST_ADDED : json_get_int32(selection, "schema-id");
+	error_context_stack = context.previous;
+	commit->relid = rest_find_table(name, creates);
+	if (!OidIsValid(commit->relid))
+		return commit;
+	check_writer(commit->relid);
+	commit->before = rest_open_table(commit->relid);
+	if (selection != NULL && schema_id != commit->before->table->schema->id && !creates &&
+		privilege_is_owner(commit->relid, GetUserId()))
+	{
+		/* Two requests that upgraded their locks would deadlock. */
+		UnlockRelationOid(commit->relid, AccessShareLock);
+		LockRelationOid(commit->relid, AccessExclusiveLock);
+		if (rest_find_table(name, false) != commit->relid)
+			lake_throw(LAKE_ERROR_CONFLICT, "the table has been replaced");
+	}
+	LockRelationOid(commit->relid, RowExclusiveLock);
+	return commit;
+}
+
+/* Returns the updates, which last as long as the transaction.  Raises 40001 for a conflict. */
+static const TableUpdates *
+parse_updates(const ClientCommit *commit)
+{
+	LakeArena  *arena = lake_arena_create(lake_arena_of(CurTransactionContext), "lake REST updates");
+	ErrorContextCallback context;
+	const TableUpdates *updates;
+	const char *conflict;
+
+	rest_push_input_context(&context);
+	updates = rest_updates_for_commit(arena, commit->before->table, commit->json, &conflict);
+	error_context_stack = context.previous;
+	if (updates == NULL)
+		lake_throw(LAKE_ERROR_CONFLICT, "%s", conflict);
+	return updates;
+}
+
+/* Adds a commit to the transaction, and returns the resulting version. */
+static const LakeTable *
+apply_commit(ClientCommit *commit)
+{
+	const LakeRelation *relation = commit->before = rest_open_table(commit->relid);
+	const TableUpdates *updates;
+	PendingTable *table;
+	CommitOptions *options;
+
+	if (pending_find(relation) != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot commit to foreign table \"%s\", which the transaction has already changed",
+					   relation->name));
+	updates = parse_updates(commit);
+	if (updates_are_empty(updates))
+		return relation->table;
+	lock_queue_join(relation);
+	for (size_t i = 0; i < updates->updates.count; i++)
+	{
+		authorize_update(relation, &updates->updates.items[i]);
+		commit->actions = bms_add_member(commit->actions, updates->updates.items[i].action);
+	}
+	confine_table(relation);
+	table = pending_begin(relation, PENDING_HISTORY);
+	options = pending_commit_options(table, NULL);
+	options->updates = updates;
+	options->updates_base = lake_strdup(updates->arena, relation->table->metadata_location);
+	commit->after = pending_end_log(table, relation, options, NULL)->relation;
+	check_result(commit, updates);
+
+	/* Validating a rollback can add a commit. */
+	table = pending_find(relation);
+	table->link.is_announced = true;
+	return table->relation->table;
+}
+
+/* Applies a list of ClientCommits, and returns the new version of the last table. */
+static const LakeTable *
+apply_commits(const RestRequest *request, List *commits)
+{
+	const LakeTable *result = NULL;
+	List	   *relids = NIL;
+
+	change_check_command("lake.rest_request()");
+	if (IsolationUsesXactSnapshot() || selector_has_settings())
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("a REST commit must apply to the latest version of a table"),
+				errhint("Use READ COMMITTED, and reset lakefdw.as_of, lakefdw.branch and lakefdw.wap_id."));
+	foreach_ptr(const ClientCommit, commit, commits)
+	{
+		if (OidIsValid(commit->relid))
+			relids = lappend_oid(relids, commit->relid);
+	}
+
+	/* The statement's snapshot can be older than a table that we have waited for. */
+	PushActiveSnapshot(GetTransactionSnapshot());
+	lock_lake_tables(relids, false);
+	PopActiveSnapshot();
+	foreach_ptr(ClientCommit, commit, commits)
+		result = OidIsValid(commit->relid) ? apply_commit(commit) :
+		rest_create_staged(request, commit->name, commit->json);
+	return result;
+}
 
 const char *
 rest_update_table(const RestRequest *request)
 {
-	return rest_table_result(rest_create_staged(request, request->name, request->body));
+	return rest_table_result(apply_commits(request, list_make1(begin_commit(request->name, request->body))));
 }
 
 const char *
 rest_commit_transaction(const RestRequest *request)
 {
-	elog(ERROR, "not implemented");
+	LakeJson   *changes = rest_member(request->body, "table-changes", JSON_ARRAY, true);
+	List	   *commits = NIL;
+
+	for (size_t i = 0; i < json_array_count(changes, "table-changes"); i++)
+	{
+		LakeJson   *json = json_array_at(changes, i);
+		RestName	name = rest_identifier(rest_member(json, "identifier", JSON_OBJECT, true));
+
+		commits = lappend(commits, begin_commit(name, json));
+	}
+	(void) apply_commits(request, commits);
+	return NULL;
 }

@@ -175,6 +175,15 @@ build_on(TableBuild *commit, const LakeTable *head)
 	TableCommit *change = &commit->entry->commit;
 	bool		is_moved = strcmp(location,
 								  commit->base->table->metadata_location) != 0;
+	bool		keeps_version = commit->table->link.is_announced && !is_moved && commit->attempts == 0 &&
+		commit->built_count == list_length(commit->steps);
+
+	/* A REST client has been told that the chain's last version is final. */
+	if (keeps_version)
+	{
+		change->metadata_file = llast(commit->versions);
+		commit->versions = list_delete_last(commit->versions);
+	}
 
 	/*
 	 * If the table has not changed, reuse the steps that are already built.
@@ -185,7 +194,8 @@ build_on(TableBuild *commit, const LakeTable *head)
 		change->updates = build_steps(commit, 0, head, head);
 	pending_keys_validate(commit->table, head, change->updates);
 	change->base_table = head;
-	catalog_prepare(relation->catalog, lake_current_arena(), change);
+	if (!keeps_version)
+		catalog_prepare(relation->catalog, lake_current_arena(), change);
 	if (commit->attempts++ > 0)
 		commit_stats_add(stats, COMMIT_BYTES_REWRITTEN,
 						 relation->store->counters.bytes_written - before);

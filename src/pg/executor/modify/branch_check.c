@@ -53,6 +53,18 @@ typedef struct BranchCheck
 
 /* ---- the rows that the branch gains ---- */
 
+static bool
+has_new_rows(const BranchCheck *check)
+{
+	return check->entry == ENTRY_NEW_FILES || check->entry == ENTRY_NEW_SNAPSHOT;
+}
+
+static bool
+is_move(const BranchCheck *check)
+{
+	return check->entry == ENTRY_SNAPSHOT || check->entry == ENTRY_NEW_SNAPSHOT;
+}
+
 /* Opens the branch as it is after the change. */
 static const LakeRelation *
 open_result(const BranchCheck *check, bool with_columns)
@@ -91,7 +103,7 @@ gained_rows(const BranchCheck *check, const LakeRelation *after)
 	const PendingTable *log = pending_find(check->relation);
 	const LakeRelation *earlier = is_written ? log->previous->relation : check->relation;
 	const LakeSnapshot *head = pending_branch_head(earlier->table, after->store, check->branch);
-	GainedRows	rows = {.after = after, .are_new = check->entry == ENTRY_NEW_FILES};
+	GainedRows	rows = {.after = after, .are_new = has_new_rows(check)};
 
 	/*
 	 * Delta Lake puts all commits of a transaction into one version.  Its
@@ -260,7 +272,7 @@ static List *
 list_constraints(const BranchCheck *check, const LakeRelation *after)
 {
 	TupleDesc	desc = RelationGetDescr(check->rel);
-	bool		are_new = check->entry == ENTRY_NEW_FILES;
+	bool		are_new = has_new_rows(check);
 	Bitmapset  *unvalidated = NULL;
 	List	   *checks = are_new ? trusted_enforced_constraints(after->relid) :
 		trusted_constraints(after->relid, NULL, &unvalidated);
@@ -320,12 +332,12 @@ check_rows(const BranchCheck *check)
 	/* A concurrent ALTER DOMAIN or VALIDATE CONSTRAINT would miss our rows. */
 	LockRelationOid(relid, RowExclusiveLock);
 	(void) trusted_constraints(relid, NULL, &unvalidated);
-	if (unvalidated != NULL && check->entry != ENTRY_NEW_FILES)
+	if (unvalidated != NULL && !has_new_rows(check))
 		LockRelationOid(relid, ShareUpdateExclusiveLock);
 	after = open_result(check, true);
 	bound = trusted_bound(check->rel, TRUSTED_BOUND);
 	constraints = list_concat(list_constraints(check, after), bound);
-	if (constraints == NIL && check->entry != ENTRY_NEW_FILES && !primary_key_exists(after) &&
+	if (constraints == NIL && !has_new_rows(check) && !primary_key_exists(after) &&
 		!file_constraints_limit_values(after))
 		return;
 	rows = gained_rows(check, after);
@@ -337,7 +349,7 @@ check_rows(const BranchCheck *check)
 		file_constraints_check(check->rel, &rows, constraint);
 	identity_restore(&caller);
 	if (!is_known)
-		key_check_gained(after, rows.before, check->entry == ENTRY_SNAPSHOT);
+		key_check_gained(after, rows.before, is_move(check));
 }
 
 static void
@@ -391,7 +403,7 @@ branch_check(const LakeRelation *relation, const char *branch, BranchEntry entry
 		relaxed = check_schema(&check);
 	if (entry == ENTRY_INSERTED_ROWS)
 		check_inserted_keys(&check);
-	else if (entry != ENTRY_SNAPSHOT || needs_valid_rows(relation, branch))
+	else if (!is_move(&check) || needs_valid_rows(relation, branch))
 		check_rows(&check);
 	foreach_ptr(const char, name, relaxed)
 		ereport(NOTICE,

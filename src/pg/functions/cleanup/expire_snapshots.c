@@ -149,6 +149,14 @@ check_age(const LakeRelation *relation, const ExpiryRules *rules,
 			errdetail("Only the owner of the foreign server can expire recent snapshots, because other engines might be reading them."));
 }
 
+void
+expire_check_client(const LakeRelation *relation, int64 newest_ms)
+{
+	check_table(relation);
+	check_age(relation, &(ExpiryRules) {.now_ms = change_now(), .older_than_ms = EXPIRY_BY_PROPERTY},
+			  &(Expiry) {.snapshot_count = 1, .newest_ms = newest_ms});
+}
+
 /* Chooses the snapshots and refs to expire, and checks that this is allowed. */
 static const Expiry *
 find_expired(const LakeRelation *relation, const ExpiryRules *rules)

@@ -17,4 +17,7 @@
  */
 extern int	expire_snapshots(const LakeRelation *relation, const ExpiryRules *rules);
 
+/* Only makes those checks, for a client that expires snapshots up to a time, since 1970. */
+extern void expire_check_client(const LakeRelation *relation, int64 newest_ms);
+
 #endif							/* LAKE_EXPIRE_SNAPSHOTS_H */

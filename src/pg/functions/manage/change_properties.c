@@ -15,6 +15,7 @@
 #include "pg/cleanup/placement.h"
 #include "pg/config/option.h"
 #include "pg/functions/change_table.h"
+#include "pg/functions/manage/change_properties.h"
 #include "pg/relation/access.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/metadata_change.h"
@@ -24,9 +25,8 @@
 PG_FUNCTION_INFO_V1(lakefdw_set_properties);
 PG_FUNCTION_INFO_V1(lakefdw_unset_properties);
 
-/* Checks and records the directories that the new properties name. */
-static void
-add_directories(const LakeRelation *relation, int count, const KeyValue *pairs)
+void
+properties_add_directories(const LakeRelation *relation, int count, const KeyValue *pairs)
 {
 	CleanupTable *table = cleanup_table_of(relation);
 	CleanupTable added = *table;
@@ -61,7 +61,7 @@ lakefdw_set_properties(PG_FUNCTION_ARGS)
 	access_check_properties(relation->server, relation->store,
 							relation->table->format, count, pairs);
 	properties_check(relation->table->format, count, pairs);
-	add_directories(relation, count, pairs);
+	properties_add_directories(relation, count, pairs);
 	property_change_add(relation, count, pairs);
 	PG_RETURN_VOID();
 }

@@ -36,6 +36,7 @@ typedef struct SchemaSync
 {
 	Oid			relid;
 	bool		is_trial;		/* only find out what there is to do? */
+	bool		is_strict;		/* see sync_all_columns() */
 	bool		needs_change;
 	List	   *actions;		/* ColumnActions */
 	const ColumnScope *scope;
@@ -52,6 +53,11 @@ report(SchemaSync *sync, const char *action, const char *column, const char *det
 {
 	ColumnAction row = {action, column, detail};
 
+	if (sync->is_strict && strcmp(action, "skip") == 0)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("foreign table \"%s\" cannot follow the change of column \"%s\": %s",
+					   get_rel_name(sync->relid), column, detail));
 	sync->actions = lappend_copy(sync->actions, row);
 }
 
@@ -187,6 +193,8 @@ relax_column(SchemaSync *sync, int index)
 	const char *name = get_attname(sync->relid, index + 1, false);
 	bool		was_narrower = false;
 	bool		was_required = sync->is_replaced;
+	bool		is_retyped = sync->is_replaced ||
+		(sync->is_strict && !typemap_is_readable(field->type, column->type_oid, column->typmod));
 
 	for (int i = 0; i < sync->schema_count; i++)
 	{
@@ -197,7 +205,7 @@ relax_column(SchemaSync *sync, int index)
 		was_narrower |= is_outgrown(old->type, field->type, column->type_oid, column->typmod);
 		was_required |= old->required;
 	}
-	if (was_narrower || (sync->is_replaced && is_outdated(column)))
+	if (was_narrower || (is_retyped && is_outdated(column)))
 	{
 		const char *type = typemap_declaration(lake_current_arena(), field->type);
 
@@ -324,10 +332,10 @@ sync_columns_needed(Oid relid, List **skipped)
 	return sync.needs_change;
 }
 
-List *
-sync_columns(Oid relid, bool adds, bool drops)
+static List *
+run_sync(Oid relid, bool adds, bool drops, bool is_strict)
 {
-	SchemaSync	sync = {.relid = relid};
+	SchemaSync	sync = {.relid = relid, .is_strict = is_strict};
 	SavedIdentity caller;
 
 	sync_lock_table(relid, ShareUpdateExclusiveLock);
@@ -349,6 +357,18 @@ sync_columns(Oid relid, bool adds, bool drops)
 	follow_columns(&sync, adds, drops);
 	identity_restore(&caller);
 	return sync.actions;
+}
+
+List *
+sync_columns(Oid relid, bool adds, bool drops)
+{
+	return run_sync(relid, adds, drops, false);
+}
+
+void
+sync_all_columns(Oid relid)
+{
+	(void) run_sync(relid, true, true, true);
 }
 
 Datum

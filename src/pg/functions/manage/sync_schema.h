@@ -29,4 +29,10 @@ extern List *sync_columns(Oid relid, bool adds, bool drops);
  */
 extern bool sync_columns_needed(Oid relid, List **skipped);
 
+/*
+ * Like sync_columns(relid, true, true), but also retypes the columns that cannot read their
+ * fields any more.  Raises 55000 instead of skipping a change.
+ */
+extern void sync_all_columns(Oid relid);
+
 #endif							/* LAKE_SYNC_SCHEMA_H */
