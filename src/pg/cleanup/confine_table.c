@@ -43,7 +43,7 @@ check_file(void *arg, TableFileKind kind, const char *location, int64 size)
 }
 
 void
-confine_table(const LakeRelation *relation)
+confine_table(const LakeRelation *relation, bool is_new)
 {
 	LakeArena  *arena = lake_current_arena();
 	const TableDirectories *named;
@@ -80,5 +80,6 @@ confine_table(const LakeRelation *relation)
 	if (strcmp(confinement_key(current), confinement_key(named->metadata)) != 0)
 		directories_confine(table, confinement_key(named->metadata), locations);
 	confinement_apply(relation->store, current);
-	(void) table_visit_files(arena, relation->store, relation->table, VISIT_LIVE, check_file, table);
+	if (!is_new)
+		(void) table_visit_files(arena, relation->store, relation->table, VISIT_LIVE, check_file, table);
 }

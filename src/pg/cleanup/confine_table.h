@@ -13,8 +13,8 @@
  *
  * Call it in the transaction that creates a table for a client or applies its commit, and
  * before reading any file that the client names.  relation must be open at a committed or
- * newly created version.  Raises 42501 if that version has files in other directories.
+ * newly created version.  Raises 42501 if an existing table has files in other directories.
  */
-extern void confine_table(const LakeRelation *relation);
+extern void confine_table(const LakeRelation *relation, bool is_new);
 
 #endif							/* LAKE_CONFINE_TABLE_H */

@@ -820,7 +820,7 @@ create_lake_table(Oid relid)
 		}
 		pin_note_creation(lake_table_key(&server, &options));
 		if (is_supplied)
-			confine_table(lake_relation_open_latest(relid));
+			confine_table(lake_relation_open_latest(relid), true);
 		/* Another session may have created it first. */
 		if (request.has_options && !catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
 			check_existing(rel, &request, &options);

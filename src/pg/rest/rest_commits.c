@@ -392,7 +392,7 @@ apply_commit(ClientCommit *commit)
 		authorize_update(relation, &updates->updates.items[i]);
 		commit->actions = bms_add_member(commit->actions, updates->updates.items[i].action);
 	}
-	confine_table(relation);
+	confine_table(relation, false);
 	table = pending_begin(relation, PENDING_HISTORY);
 	options = pending_commit_options(table, NULL);
 	options->updates = updates;
