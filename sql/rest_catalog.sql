@@ -23,7 +23,7 @@ BEGIN
   response := lake.rest_request(method, '/v1/' || path, body::text);
   RETURN CASE WHEN response ? 'metadata' THEN 'table' ELSE coalesce(response::text, 'ok') END;
 EXCEPTION WHEN OTHERS THEN
-  RETURN SQLSTATE || ' ' || regexp_replace(SQLERRM, '"/[^"]*"', 'PATH');
+  RETURN SQLSTATE || ' ' || regexp_replace(SQLERRM, '"/[^"]*"|/.*json', 'PATH');
 END $$;
 CREATE FUNCTION definition(name text, more jsonb = '{}') RETURNS jsonb RETURN
   jsonb_build_object('name', name) || '{"schema": {"type": "struct", "identifier-field-ids": [7], "fields": [
@@ -88,9 +88,11 @@ SET ROLE regress_rest_bob;
 SELECT rest('POST', 'namespaces/a/tables/s', completion(:'uuid', :'location'));
 SET ROLE regress_rest_ann;
 -- Its snapshots cannot have another table's files.
-SELECT rest('POST', 'namespaces/a/tables/s', jsonb_insert(completion(:'uuid', :'location'), '{updates,99}',
-  jsonb_build_object('action', 'add-snapshot', 'snapshot', r::jsonb#>'{metadata,snapshots,0}')))
-FROM lake.rest_request('GET', '/v1/namespaces/a/tables/t') r;
+SELECT rest('POST', 'namespaces/a/tables/s', jsonb_set(c, '{updates}', c->'updates' ||
+  format('[{"action": "add-snapshot", "snapshot": %s},
+    {"action": "set-snapshot-ref", "ref-name": "main", "type": "branch", "snapshot-id": %s}]',
+    r::jsonb#>'{metadata,snapshots,0}', r::jsonb#>'{metadata,current-snapshot-id}')::jsonb))
+FROM lake.rest_request('GET', '/v1/namespaces/a/tables/t') r, completion(:'uuid', :'location') c;
 SELECT rest('POST', 'namespaces/a/tables/s', completion(:'uuid', :'location')) FROM generate_series(1, 2);
 -- It keeps the client's field ids.
 SELECT attrelid::regclass, attname, attfdwoptions FROM pg_attribute
@@ -110,7 +112,7 @@ GRANT SELECT ON a.narrow, a.branch, a.heap, a.heap_lake TO regress_rest_bob;
 SELECT rest('GET', 'namespaces/a/tables/narrow');
 SET ROLE regress_rest_bob;
 SELECT n, rest('GET', 'namespaces/a/tables/' || n) FROM unnest('{t,narrow,branch,heap,heap_lake}'::text[]) n;
-SELECT rest('GET', 'namespaces/B+b/tables/t'), rest('GET', 'namespaces/a%1Ft/tables/files');
+SELECT rest('GET', 'namespaces/B+b/tables/t'), left(rest('GET', 'namespaces/a%1Ft/tables/files'), 5);
 RESET ROLE;
 -- Dropping a mere mapping leaves its lake table alone.
 SELECT rest('DELETE', 'namespaces/a/tables/narrow?purgeRequested=true'), rest('DELETE', 'namespaces/a/tables/narrow');
@@ -144,6 +146,10 @@ TABLE state;
 \! mkdir "$LAKE_WORK/rest_catalog/full" && echo x >"$LAKE_WORK/rest_catalog/full/file"
 SELECT rest('POST', 'namespaces/a/tables', definition('c', jsonb_build_object('stage-create', true, 'location', :'warehouse' || d)))
 FROM unnest('{/full,/empty}'::text[]) d;
+
+-- A lost metadata file is not a missing table.
+\! rm -r "$LAKE_WORK/rest_catalog/a"
+SELECT rest('GET', 'namespaces/a/tables/heap_lake');
 
 \c :home
 DROP DATABASE lake_rest_catalog;

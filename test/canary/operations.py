@@ -208,6 +208,32 @@ FUNCTIONS = each("lake_part", calls(*(name + "('{t}')" for name in """
     "register_table('lake', 'app.x', (SELECT max(file) FROM lake.metadata_log_entries('lake_table')))",
 ) + ["IMPORT FOREIGN SCHEMA app FROM SERVER lake INTO elsewhere"])
 
+
+def rest(method, path, body="NULL"):
+    return f"SELECT lake.rest_request('{method}', '/v1/{path}', {body});"
+
+
+# A client can name the author's domain as the type of a new column.
+REST_TABLE = """'{"name": "n", "stage-create": %s, "properties": {"lakefdw.type.1": "app.dom"},
+    "schema": {"type": "struct", "fields": [{"id": 1, "name": "d", "type": "int", "required": false}]}}'"""
+
+FUNCTIONS += once([
+    rest("GET", "config") + rest("GET", "namespaces") + rest("GET", "namespaces/app") +
+    rest("HEAD", "namespaces/app") + rest("GET", "namespaces/app/tables"),
+    rest("HEAD", "namespaces/app/tables/lake_part") + rest("GET", "namespaces/app/tables/lake_part"),
+    rest("GET", "namespaces/app/tables/tiered_lake"),
+    rest("POST", "namespaces", """'{"namespace": ["n"]}'""") +
+    rest("POST", "namespaces/n/properties", """'{"updates": {"k": "v"}}'""") + rest("DELETE", "namespaces/n"),
+    rest("POST", "namespaces/app/tables", REST_TABLE % "true") +
+    rest("POST", "namespaces/app/tables", REST_TABLE % "false") +
+    rest("DELETE", "namespaces/app/tables/n?purgeRequested=true"),
+    rest("POST", "namespaces/app/register", """json_build_object('name', 'n', 'metadata-location',
+        (SELECT max(file) FROM lake.metadata_log_entries('lake_table')))::text"""),
+    rest("POST", "tables/rename", """'{"source": {"namespace": ["app"], "name": "lake_table"},
+        "destination": {"namespace": ["elsewhere"], "name": "n"}}'"""),
+    rest("DELETE", "namespaces/app/tables/lake_keyed"),
+], roles=EVERYONE)
+
 # Here the code is the supplier's, so running it even as the table's owner needs a twin.
 VERSION_3 = "USING iceberg WITH (format_version = 3)"
 OWNER_INSERTS = "SET SESSION AUTHORIZATION author; INSERT INTO {t} (id, at) VALUES (3, '2000-01-01')"

@@ -27,6 +27,7 @@
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/pending/open_relation.h"
+#include "pg/relation/committed_version.h"
 #include "pg/relation/managed_record.h"
 #include "pg/relation/privilege.h"
 #include "pg/rest/rest_tables.h"
@@ -34,6 +35,7 @@
 #include "pg/util/ddl_command.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 
 /* ---- reading ---- */
 
@@ -70,10 +72,39 @@ rest_table_exists(const RestRequest *request)
 	return NULL;
 }
 
+typedef struct TableLoad
+{
+	Oid			relid;
+	const char *response;
+} TableLoad;
+
+/* lake_try callback */
+static void
+load_table(void *arg)
+{
+	TableLoad  *load = arg;
+
+	load->response = rest_table_result(rest_open_table(load->relid)->table);
+}
+
 const char *
 rest_load_table(const RestRequest *request)
 {
-	return rest_table_result(rest_open_table(rest_find_table(request->name, false))->table);
+	TableLoad	load = {rest_find_table(request->name, false)};
+	ErrorData  *error = lake_try(load_table, &load);
+
+	if (error == NULL)
+		return load.response;
+
+	/* Clients expect a NotFoundException for a lost metadata file. */
+	if (error->sqlerrcode == ERRCODE_UNDEFINED_FILE)
+	{
+		TableHandle lost = committed_version_load(lake_relation_create(load.relid, &(LakeOpen) {0}), NULL);
+
+		error->sqlerrcode = ERRCODE_UNDEFINED_OBJECT;
+		error->message = psprintf("Failed to open input stream for file: %s", name_from_lake(lost.location));
+	}
+	ReThrowError(error);
 }
 
 /* ---- creating ---- */
