@@ -5,6 +5,7 @@
 #       -v lake:/srv/lake lakefdw
 #
 # Keep the host name fixed, or a new container takes the database for a copy; see doc/backup.md.
+# The image also contains lakefdw-rest, which a second container can run as its command.
 
 ARG PG_MAJOR=17
 ARG DEBIAN=trixie

@@ -132,7 +132,7 @@ deps:
 	@test/support/deps.sh
 
 deb: all
-	@test/support/deps.sh dpkg-dev
+	@test/support/deps.sh dpkg-dev help2man
 	rm -rf $(BUILD)/deb
 	umask 022 && $(MAKE) -s install DESTDIR='$(abspath $(BUILD))/deb/debian/tmp'
 	test/support/mkdeb.sh $(BUILD)/deb $(firstword $(VERSION)) $(EXTENSION_VERSION)

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Builds the Debian package for "make deb".  Does not need root.
+# Builds the Debian packages for "make deb".  Does not need root.
 #
 #   mkdeb.sh DIR POSTGRESQL-VERSION VERSION
 #
 # The extension must be installed in DIR/debian/tmp, where the dpkg tools expect
-# it.  The package is written to the parent of DIR.
+# it.  The packages are written to the parent of DIR.  lakefdw-rest has its own, since it
+# serves any version of PostgreSQL, and may run on another machine.
 set -euo pipefail
 umask 022
 top=$(cd "$(dirname "$0")/../.." && pwd)
@@ -35,10 +36,18 @@ Package: $package
 Architecture: any
 Depends: postgresql-$major (>= $server_version), \${shlibs:Depends}
 Recommends: ca-certificates
+Suggests: lakefdw-rest
 Description: Iceberg, Delta Lake and Hudi tables for PostgreSQL $major
  lakefdw reads and writes Apache Iceberg, Delta Lake and Apache Hudi tables as
  foreign tables, with transactions, time travel and rollback. It also mirrors
  local tables into the lake, and moves their old rows there.
+
+Package: lakefdw-rest
+Architecture: any
+Depends: \${shlibs:Depends}
+Description: Iceberg REST catalog for PostgreSQL databases that use lakefdw
+ This program lets engines such as Spark, Trino and DuckDB use the Iceberg
+ tables of a database, with the privileges of a PostgreSQL role.
 EOF
 
 cat >debian/changelog <<EOF
@@ -49,18 +58,33 @@ lakefdw ($version-1) unstable; urgency=medium
  -- $maintainer  $(date -R ${SOURCE_DATE_EPOCH:+-d "@$SOURCE_DATE_EPOCH"})
 EOF
 
-strip --strip-unneeded --remove-section=.comment "$library"
+# build_package NAME ROOT BINARY
+build_package()
+{
+	local doc=$2/usr/share/doc/$1
+
+	strip --strip-unneeded --remove-section=.comment "$3"
+	install -D -m 644 "$top/LICENSE" "$doc/copyright"
+	gzip -9n <"$top/CHANGELOG.md" >"$doc/changelog.gz"
+	gzip -9n <debian/changelog >"$doc/changelog.Debian.gz"
+	mkdir "$2/DEBIAN"
+	(cd "$2" && find usr -type f | sort | xargs md5sum >DEBIAN/md5sums)
+	# Do not warn about the symbols that the server provides at run time.
+	dpkg-shlibdeps --warnings=0 "$3"
+	dpkg-gencontrol -p"$1" -P"$2"
+	dpkg-deb --root-owner-group --build "$2" "$(dirname "$PWD")"
+}
+
+program=debian/rest/usr/bin/lakefdw-rest
+mkdir -p debian/rest/usr/share/man/man1
+mv "debian/tmp/usr/lib/postgresql/$major/bin" debian/rest/usr
+help2man --no-info --name "Iceberg REST catalog for PostgreSQL" $program |
+	gzip -9n >debian/rest/usr/share/man/man1/lakefdw-rest.1.gz
+install -D -m 644 -t debian/rest/usr/lib/systemd/system "$top/src/gateway/lakefdw-rest@.service"
+build_package lakefdw-rest debian/rest $program
+
 chmod 644 "$library"
 install -D -m 644 -t "$doc/doc" "$top"/doc/*.md "$top"/doc/*.svg
 install -D -m 644 -t "$doc/doc/dbt" "$top"/doc/dbt/*.sql
 install -m 644 "$top/README.md" "$doc"
-install -m 644 "$top/LICENSE" "$doc/copyright"
-gzip -9n <"$top/CHANGELOG.md" >"$doc/changelog.gz"
-gzip -9n <debian/changelog >"$doc/changelog.Debian.gz"
-
-mkdir debian/tmp/DEBIAN
-(cd debian/tmp && find usr -type f | sort | xargs md5sum >DEBIAN/md5sums)
-# Do not warn about the symbols that the server provides at run time.
-dpkg-shlibdeps --warnings=0 "$library"
-dpkg-gencontrol
-dpkg-deb --root-owner-group --build debian/tmp "$(dirname "$PWD")"
+build_package "$package" debian/tmp "$library"
