@@ -171,7 +171,10 @@ token_grant(const char *authorization, char *form, Login *login, Reply *reply)
 		return;
 	}
 
-	/* Java clients refresh a token by exchanging it, with Basic once it has expired. */
+	/*
+	 * Java clients refresh a token by exchanging it, with Basic once it has
+	 * expired.
+	 */
 	if (authorization && strncasecmp(authorization, "Basic ", 6) == 0)
 		found = read_basic(authorization + 6, login);
 	else

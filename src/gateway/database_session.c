@@ -94,7 +94,10 @@ session_open(const Login *login, Reply *reply)
 
 	if (PQstatus(conn) != CONNECTION_OK)
 	{
-		/* Class 28 is invalid authorization, and 42501 a missing CONNECT privilege. */
+		/*
+		 * Class 28 is invalid authorization, and 42501 a missing CONNECT
+		 * privilege.
+		 */
 		refused = strstr(reason, ":  28") || strstr(reason, ":  42501");
 		reply_unavailable(reply, "could not connect to the database");
 	}
@@ -130,13 +133,19 @@ void
 session_run(PGconn *conn, const char *method, const char *target,
 			const char *body, size_t length, Reply *reply)
 {
-	/* In binary format, a zero byte in the body is an error instead of its end. */
+	/*
+	 * In binary format, a zero byte in the body is an error instead of its
+	 * end.
+	 */
 	const char *values[] = {method, target, body, options.server};
 	const int	lengths[] = {0, 0, (int) length, 0};
 	const int	formats[] = {0, 0, 1, 0};
 	PGresult   *result = PQexecPrepared(conn, "request", 4, values, lengths, formats, 0);
 
-	/* The row arrives before the commit, so only an idle session proves the outcome. */
+	/*
+	 * The row arrives before the commit, so only an idle session proves the
+	 * outcome.
+	 */
 	bool		finished = PQtransactionStatus(conn) == PQTRANS_IDLE;
 
 	if (finished && PQntuples(result) == 1)

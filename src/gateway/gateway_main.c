@@ -13,7 +13,7 @@
 
 #include "gateway/access_token.h"
 #include "gateway/gateway_options.h"
-#include "gateway/http_server.h"
+#include "gateway/gateway_server.h"
 #include "gateway/session_pool.h"
 
 typedef struct KeyFile
@@ -90,7 +90,10 @@ main(int argc, char **argv)
 	setvbuf(stderr, NULL, _IOLBF, 0);
 	options_parse(argc, argv);
 
-	/* A Unix socket usually has peer authentication, which checks no password. */
+	/*
+	 * A Unix socket usually has peer authentication, which checks no
+	 * password.
+	 */
 	setenv("PGHOST", "localhost", false);
 	unsetenv("PGPASSWORD");
 

@@ -95,7 +95,9 @@ options_parse(int argc, char **argv)
 
 	for (i = 0; i < OPTION_COUNT; i++)
 	{
-		known[i] = (struct option) {definitions[i].name, definitions[i].argument != NULL, NULL, i};
+		known[i].name = definitions[i].name;
+		known[i].has_arg = definitions[i].argument ? required_argument : no_argument;
+		known[i].val = i;
 		if (definitions[i].initial)
 			set_option(i, definitions[i].initial);
 	}

@@ -18,7 +18,7 @@ typedef struct PoolWaiter
 	const Login *login;
 	PoolSlot   *slot;			/* NULL until one is granted */
 	pthread_cond_t granted;
-	TAILQ_ENTRY(PoolWaiter) link;
+	TAILQ_ENTRY (PoolWaiter) link;
 } PoolWaiter;
 
 /* Protects everything except conn and expires_ms of a busy slot. */
@@ -59,7 +59,10 @@ claim_slot(const Login *login)
 			oldest = slot;
 	}
 
-	/* A role whose requests all wait for a lock leaves a quarter of the pool to others. */
+	/*
+	 * A role whose requests all wait for a lock leaves a quarter of the pool
+	 * to others.
+	 */
 	if (held >= options.pool_size - options.pool_size / 4)
 		return NULL;
 	if (!match && oldest)
@@ -82,7 +85,10 @@ await_slot(const Login *login)
 	clock_gettime(CLOCK_REALTIME, &deadline);
 	deadline.tv_sec += options.statement_timeout;
 
-	/* This overtakes nobody: a slot stays idle only if no waiter could claim it. */
+	/*
+	 * This overtakes nobody: a slot stays idle only if no waiter could claim
+	 * it.
+	 */
 	pthread_mutex_lock(&lock);
 	self.slot = claim_slot(login);
 	TAILQ_INSERT_TAIL(&waiters, &self, link);
@@ -107,8 +113,8 @@ pool_acquire(const Login *login, Reply *reply)
 	}
 
 	/*
-	 * Input on an idle connection means that the server has ended it.  Finding that out
-	 * after sending a commit would leave the outcome unknown.
+	 * Input on an idle connection means that the server has ended it. Finding
+	 * that out after sending a commit would leave the outcome unknown.
 	 */
 	input.fd = PQsocket(slot->conn);
 	if (slot->expires_ms <= monotonic_ms() || poll(&input, 1, 0) != 0)

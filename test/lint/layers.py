@@ -73,8 +73,8 @@ LABEL_AWARE = ("pg/mirror/", "pg/config/option")
 IMPLEMENTS = {"pg/util/runtime_pg": "runtime/runtime",
               "pg/util/temp_file_pg": "runtime/temp_file"}
 
-# This folder is not part of the regular build, so it may lack object files.
-TEST_ONLY = "pg/testing"
+# These folders are not part of every build, so they may lack object files.
+OPTIONAL = ("pg/testing", "gateway")
 
 # Symbols that PostgreSQL or the linker looks up by name need no header.
 ENTRY_POINT = re.compile(r"main$|_PG_init$|Pg_magic_func$|pg_finfo_|lakefdw_|__")
@@ -231,7 +231,7 @@ def check(object_directories):
         found = next(filter(Path.exists, paths), None)
         if found:
             objects[str(found)] = module
-        elif dirname(module) != TEST_ONLY:
+        elif dirname(module) not in OPTIONAL:
             yield f"src/{module}.c: no object file; run make first"
     defined, used = read_symbols(objects)
     calls = list(symbol_edges(defined, used))

@@ -29,7 +29,7 @@ typedef struct HttpTransfer
 
 	/* Maintained by the pool. */
 	TransferState state;
-				TAILQ_ENTRY(HttpTransfer) link;
+	TAILQ_ENTRY (HttpTransfer) link;
 
 	int64_t		waited_us;		/* time waited since the request began */
 	int64_t		stalled_us;		/* time waited since the last progress */

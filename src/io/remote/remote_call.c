@@ -20,7 +20,7 @@
 /* Links a call to a session.  Their arenas can be reset in either order. */
 typedef struct SessionUse
 {
-	LIST_ENTRY(SessionUse) link;
+	LIST_ENTRY	(SessionUse) link;
 	bool		is_linked;
 } SessionUse;
 

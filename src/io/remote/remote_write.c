@@ -68,7 +68,7 @@ typedef struct RemoteOutput
 /* A whole file or a part that the service has not confirmed yet. */
 typedef struct Payload
 {
-	TAILQ_ENTRY(Payload) link;
+	TAILQ_ENTRY (Payload) link;
 	LakeArena  *arena;			/* destroying it dequeues the payload */
 	RemoteOutput *output;
 	RemotePart	part;			/* number 0 is a whole file */

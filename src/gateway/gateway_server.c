@@ -15,7 +15,7 @@
 
 #include "gateway/access_token.h"
 #include "gateway/gateway_options.h"
-#include "gateway/http_server.h"
+#include "gateway/gateway_server.h"
 #include "gateway/session_pool.h"
 
 #define MAX_BODY		((size_t) options.max_request_mb << 20)
@@ -46,10 +46,10 @@ typedef struct GatewayClient
 	int			socket;
 	char		address[64];
 	atomic_llong deadline_ms;
-	atomic_bool authenticated;	/* has it ever sent valid credentials? */
+	atomic_bool authenticated;	/* has it ever sent a valid token? */
 	atomic_bool running;		/* is a complete request being answered? */
 	ClientRequest request;
-	LIST_ENTRY(GatewayClient) link;
+	LIST_ENTRY	(GatewayClient) link;
 } GatewayClient;
 
 static struct MHD_Daemon *server;
@@ -260,6 +260,22 @@ append_body(ClientRequest *request, const char *data, size_t size)
 	discard_body(request);
 }
 
+/* The caller keeps its database connection meanwhile, which limits the responses that wait. */
+static bool
+await_room(ClientRequest *request, size_t size)
+{
+	int64_t		deadline_ms = monotonic_ms() + options.lock_timeout * 1000;
+
+	while (!set_buffered(request, size))
+	{
+		set_buffered(request, 0);
+		if (monotonic_ms() >= deadline_ms)
+			return false;
+		usleep(5000);
+	}
+	return true;
+}
+
 static void
 forward_request(ClientRequest *request, const char *method)
 {
@@ -272,11 +288,8 @@ forward_request(ClientRequest *request, const char *method)
 	discard_body(request);
 
 	/* The outcome of a change is reported even if there is no room. */
-	if (reply->body && !set_buffered(request, strlen(reply->body)) && method_is_safe(method))
-	{
+	if (reply->body && !await_room(request, strlen(reply->body)) && method_is_safe(method))
 		reply_unavailable(reply, "too many large responses are in progress");
-		set_buffered(request, 0);
-	}
 	pool_release(slot);
 }
 
@@ -340,7 +353,10 @@ on_request(void *arg, struct MHD_Connection *connection, const char *path, const
 		return MHD_YES;
 	}
 
-	/* This precedes the test of "stopping", so that server_stop() cannot miss the request. */
+	/*
+	 * This precedes the test of "stopping", so that server_stop() cannot miss
+	 * the request.
+	 */
 	client->deadline_ms = NO_DEADLINE;
 	client->running = true;
 	if (reply->status == 0)

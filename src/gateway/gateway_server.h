@@ -1,8 +1,8 @@
 /*
  * Serving clients with libmicrohttpd.
  */
-#ifndef LAKE_HTTP_SERVER_H
-#define LAKE_HTTP_SERVER_H
+#ifndef LAKE_GATEWAY_SERVER_H
+#define LAKE_GATEWAY_SERVER_H
 
 #include <stdbool.h>
 
@@ -18,4 +18,4 @@ extern bool server_enforce_deadlines(void);
 /* Refuses new requests, waits until those that are running have been answered, and stops. */
 extern void server_stop(void);
 
-#endif							/* LAKE_HTTP_SERVER_H */
+#endif							/* LAKE_GATEWAY_SERVER_H */
