@@ -6,9 +6,9 @@ endif
 
 # ---- commands ----
 
-TEST_PACKAGES = curl git libipc-run-perl python3 python3-psycopg2
+TEST_PACKAGES = curl git libipc-run-perl openssl python3 python3-psycopg2
 SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential \
-	sessions canary arm64 postgres remote services flink spark4)
+	sessions canary gateway arm64 postgres remote services flink spark4)
 
 .PHONY: demo demo-shell test-deps test $(SUITE_TARGETS) check-installed check-versions \
 	assertion-deps check-assertions \

@@ -8,7 +8,7 @@ TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP" || exit 1
 . test/support/cluster.sh
 
-default=(lint unit regress docs canary isolation tap remote)
+default=(lint unit regress docs canary gateway isolation tap remote)
 case $* in
 	"") set -- "${default[@]}"; export QUICK=1 ;;
 	all) set -- "${default[@]}" fuzz corpus differential ;;

@@ -390,6 +390,23 @@ suite_canary()
 	return $status
 }
 
+suite_gateway()
+{
+	local name status=0
+
+	test/support/deps.sh openssl python3-psycopg2 || return 1
+	[ -z "${SANITIZED:-}" ] || make_sanitized build-asan/lakefdw-rest || return 1
+	for name in ${TESTS:-protocol restarts}; do
+		cluster_create "shared_preload_libraries = 'lakefdw'" "lakefdw.auto_maintenance = off" &&
+			PATH=${SANITIZED:+$TOP/build-asan:}$PATH \
+				/usr/bin/python3 -u "test/gateway/$name.py" "$CLUSTER_DIR/server.log" &&
+			check_server_log || status=1
+		cluster_destroy
+	done
+	sum_totals "$LOG/gateway.log"
+	return $status
+}
+
 # compare_regress DIRECTORY SETTING ...: the tests create roles, so the heap tables need a
 # second cluster.
 compare_regress()
