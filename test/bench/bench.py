@@ -35,6 +35,7 @@ import mirrors
 import primary_keys
 import remote
 import request_counts
+import rest_server
 import scale
 import streaming
 import transforms
@@ -47,7 +48,7 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "planning", "metadata", "memory", "write", "commits", "history",
                          "merge", "keys", "primary_keys", "compaction", "delta", "remote",
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms",
-                         "imports", "export"]
+                         "imports", "export", "rest"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -546,6 +547,10 @@ def bench_analytics(server, _duck):
     analytics.measure(server)
 
 
+def bench_rest(server, _duck):
+    rest_server.measure(server)
+
+
 def bench_commits(server, _duck):
     commits.measure(server)
 
@@ -582,7 +587,7 @@ def main():
     machine()
     server, duck = Server(), Duck()
     # Those parts have their own data.
-    if set(PARTS) - {"export", "imports", "commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics", "mirrors", "loads", "transforms"}:
+    if set(PARTS) - {"rest", "export", "imports", "commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics", "mirrors", "loads", "transforms"}:
         write_data()
         write_sorted()
         create_tables()

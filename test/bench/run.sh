@@ -11,7 +11,7 @@ cd "$TOP"
 . test/interop/engines.sh
 . test/support/deltalake.sh
 . test/interop/hudi_python.sh
-export SPARK_HUDI_JAR DELTALAKE_PYTHON HUDI_PYTHON
+export POSTGRESQL_JAR SPARK_HUDI_JAR DELTALAKE_PYTHON HUDI_PYTHON
 "$ENGINES_PYTHON" -c 'import psycopg2, fastavro' 2>/dev/null ||
 	retry "$ENGINES_PYTHON" -m pip install --quiet psycopg2-binary fastavro
 if [[ " ${*:-analytics} " =~ \ (analytics|mirrors)\  ]]; then
@@ -45,14 +45,17 @@ trap 'exit 130' INT TERM
 installation_create
 BENCH_DIR=${BENCH_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/lakefdw-bench}
 mkdir -p "$BENCH_DIR"
+# The reference REST server connects over TCP.
+port=$(unused_port)
 cluster_create "shared_buffers = 3GB" "jit = off" \
 	"max_parallel_workers_per_gather = 0" "work_mem = 64MB" \
 	"max_wal_size = 16GB" "max_worker_processes = 12" \
 	"shared_preload_libraries = lakefdw" "lakefdw.auto_maintenance = off" \
-	"lakefdw.mirror_interval = 0"
+	"lakefdw.mirror_interval = 0" "listen_addresses = '127.0.0.1'" "port = $port"
+PGPORT=$port
 # Put the tables in the cluster directory, where the server can read them.
 BENCH_LAKE=$CLUSTER_DIR/bench
 mkdir "$BENCH_LAKE"
 chmod 755 "$BENCH_LAKE"
 [[ ! " ${*:-remote} " =~ \ (remote|requests|export|imports)\  ]] || servers_start minio
-PYTHONPATH=test/remote:test/servers:test/interop "$ENGINES_PYTHON" test/bench/bench.py "$BENCH_DIR" "$BENCH_LAKE" "$@"
+PYTHONPATH=test/remote:test/servers:test/interop:test/support "$ENGINES_PYTHON" test/bench/bench.py "$BENCH_DIR" "$BENCH_LAKE" "$@"

@@ -189,6 +189,23 @@ start_rest()
 	await rest http --fail "$REST_URI/v1/config"
 }
 
+install_rest_postgres()
+{
+	install_rest
+}
+
+# For benchmarks, so the JVM keeps its optimizing compiler.
+start_rest_postgres()
+{
+	publish REST_URI="http://127.0.0.1:$port"
+	launch rest "$java" -Xmx1g -Djava.io.tmpdir="$PWD" -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \
+		-cp "$prefix/*:$POSTGRESQL_JAR" "$HERE/RestFixture.java" "$port" type=jdbc \
+		uri="jdbc:postgresql://127.0.0.1:$PGPORT/reference" jdbc.user="$PGUSER" \
+		jdbc.schema-version=V1 warehouse="$PWD/warehouse" \
+		'io-impl=org.apache.iceberg.TestTables$LocalFileIO'
+	await rest http --fail "$REST_URI/v1/config"
+}
+
 install_oauth2()
 {
 	provide oauth2 from_npm oauth2-mock-server@8.2.3
