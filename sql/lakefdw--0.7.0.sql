@@ -226,6 +226,13 @@ CREATE FUNCTION lake.register_table(server name, ident text,
 COMMENT ON FUNCTION lake.register_table(name, text, text) IS
   'adds an existing table to a catalog, given its metadata file';
 
+CREATE FUNCTION lake.rest_request(method text, target text, body text = NULL, server name = NULL)
+  RETURNS text
+  AS 'MODULE_PATHNAME', 'lakefdw_rest_request'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.rest_request(text, text, text, name) IS
+  'answers a request of the Iceberg REST protocol with the privileges of the current role';
+
 CREATE FUNCTION lake.rename_table(server name, ident text, new_ident text)
   RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_rename_table'
@@ -913,7 +920,7 @@ CREATE TABLE lake.table_directories (
   table_namespace text COLLATE "C" NOT NULL,
   table_name text COLLATE "C" NOT NULL,
   directory text COLLATE "C" NOT NULL,
-  kind text NOT NULL CHECK (kind IN ('owned', 'registered', 'borrowed', 'read')),
+  kind text NOT NULL CHECK (kind IN ('owned', 'registered', 'borrowed', 'read', 'confined')),
   path_map text,
   route text
 );
@@ -928,7 +935,7 @@ COMMENT ON COLUMN lake.table_directories.table_name IS
 COMMENT ON COLUMN lake.table_directories.directory IS
   'the directory, after applying path_map and resolving symbolic links';
 COMMENT ON COLUMN lake.table_directories.kind IS
-  'owned or registered if the table may delete files there, otherwise borrowed or read';
+  'owned or registered if the table may delete files there, otherwise borrowed, read or confined';
 COMMENT ON COLUMN lake.table_directories.path_map IS
   'option path_map of the foreign table';
 COMMENT ON COLUMN lake.table_directories.route IS
