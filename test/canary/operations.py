@@ -174,7 +174,24 @@ HISTORY = calls(
     "publish_changes('{t}', 'w')",
     "cherrypick_snapshot('{t}', (SELECT snapshot_id FROM lake.snapshots('{t}') WHERE summary ? 'wap.id'))")
 
-FUNCTIONS = each("lake_part", calls(*(name + "('{t}')" for name in """
+# A REST client's rollback, its new snapshot with staged files, and its change of a column
+REST_MAIN = """{"action": "set-snapshot-ref", "ref-name": "main", "type": "branch", "snapshot-id": %s}"""
+REST_COMMITS = [f"""SELECT lake.rest_request('POST', '/v1/{path}', format('{body % updates}', {arguments}))"""
+                for path, body in (
+    ("namespaces/app/tables/{t}", '{"requirements": [], "updates": [%s]}'),
+    ("transactions/commit", """{"table-changes": [{"identifier": {"namespace": ["app"], "name": "{t}"},
+        "requirements": [], "updates": [%s]}]}"""),
+) for updates, arguments in (
+    (REST_MAIN, FIRST),
+    ("""{"action": "add-snapshot", "snapshot": {"snapshot-id": 1, "sequence-number": 99, "timestamp-ms": 1,
+        "summary": {"operation": "append"}, "manifest-list": "%s"}}, """ + REST_MAIN,
+     "(SELECT manifest_list FROM lake.snapshots('{t}') WHERE summary ? 'wap.id'), 1"),
+    ("""{"action": "add-schema", "schema": %s}, {"action": "set-current-schema", "schema-id": -1}""",
+     """jsonb_set(lake.rest_request('GET', '/v1/namespaces/app/tables/{t}')::jsonb #> '{metadata,schemas,-1}',
+        '{fields,0,type}', '"long"')"""),
+)]
+
+FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:2], WRITE, NEIGHBOR) + each("lake_part", calls(*(name + "('{t}')" for name in """
     ancestors_of data_files delete_files entries files history history_graph manifests
     metadata_log_entries partitions properties refs schemas snapshots table_health table_size
     lock_table rewrite_manifests rewrite_position_delete_files sync_schema remove_orphan_files

@@ -239,11 +239,12 @@ check_refs(const ClientCommit *commit)
 	}
 }
 
-/* Error context callback: a file that a client has named is a part of its request. */
+/* Error context callback: these errors would pass for a failure of ours, or for a conflict. */
 static void
 blame_request(void *arg)
 {
-	if (geterrcode() == ERRCODE_UNDEFINED_FILE || geterrcode() == ERRCODE_DATA_CORRUPTED)
+	if (geterrcode() == ERRCODE_UNDEFINED_FILE || geterrcode() == ERRCODE_DATA_CORRUPTED ||
+		geterrcode() == ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
 		errcode(ERRCODE_INVALID_PARAMETER_VALUE);
 }
 
@@ -364,9 +365,10 @@ parse_updates(const ClientCommit *commit)
 	rest_push_input_context(&context);
 	updates = rest_updates_for_commit(arena, commit->before->table, commit->json, &conflict);
 	error_context_stack = context.previous;
-	if (updates == NULL)
-		lake_throw(LAKE_ERROR_CONFLICT, "%s", conflict);
-	return updates;
+	if (updates != NULL)
+		return updates;
+	commit_stats_conflict(relation_commit_stats(commit->before), CONFLICT_HISTORY);
+	lake_throw(LAKE_ERROR_CONFLICT, "%s", conflict);
 }
 
 /* Adds a commit to the transaction, and returns the resulting version. */
@@ -375,10 +377,10 @@ apply_commit(ClientCommit *commit)
 {
 	const LakeRelation *relation = commit->before = rest_open_table(commit->relid);
 	const TableUpdates *updates;
-	PendingTable *table;
+	PendingTable *table = pending_find(relation);
 	CommitOptions *options;
 
-	if (pending_find(relation) != NULL)
+	if (table != NULL && !pending_is_blank(table))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot commit to foreign table \"%s\", which the transaction has already changed",

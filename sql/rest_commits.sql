@@ -1,0 +1,172 @@
+-- Commits of REST clients.  A client's new snapshot reuses the manifest list of an earlier one.
+SELECT current_database() AS home \gset
+CREATE DATABASE lake_commits;
+ALTER DATABASE lake_commits SET session_preload_libraries = 'lakefdw';
+\c lake_commits
+\getenv work LAKE_WORK
+\! mkdir -m 777 "$LAKE_WORK/rest_commits"
+\set warehouse :work '/rest_commits'
+\set VERBOSITY terse
+\pset format unaligned
+\pset tuples_only on
+CREATE EXTENSION lakefdw;
+CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'warehouse');
+CREATE ROLE regress_rest_keeper;
+CREATE ROLE regress_rest_committer;
+GRANT USAGE ON FOREIGN SERVER lake TO regress_rest_keeper;
+GRANT CREATE ON SCHEMA public TO regress_rest_keeper;
+CREATE FUNCTION loaded() RETURNS jsonb RETURN lake.rest_request('GET', '/v1/namespaces/public/tables/t')::jsonb;
+CREATE FUNCTION meta(VARIADIC path text[]) RETURNS jsonb RETURN loaded()->'metadata' #> path;
+CREATE FUNCTION request(updates jsonb, requirements jsonb = '[]', name text = 't') RETURNS jsonb
+  RETURN jsonb_build_object('updates', '[]' || updates, 'requirements', '[]' || requirements,
+    'identifier', jsonb_build_object('namespace', ARRAY['public'], 'name', name));
+CREATE FUNCTION post(path text, body jsonb) RETURNS text LANGUAGE plpgsql AS $$
+BEGIN
+  PERFORM set_config('test.response', lake.rest_request('POST', '/v1/' || path, body::text), false);
+  RETURN 'ok';
+EXCEPTION WHEN OTHERS THEN
+  RETURN SQLSTATE || ' ' || regexp_replace(SQLERRM, '"/[^"]*"|\d{12,}', '...', 'g');
+END $$;
+CREATE FUNCTION send(updates jsonb, requirements jsonb = '[]') RETURNS text
+  RETURN post('namespaces/public/tables/t', request(updates, requirements));
+CREATE FUNCTION act(action text, key text, value jsonb) RETURNS jsonb
+  RETURN jsonb_build_object('action', action, key, value);
+CREATE FUNCTION ref(id bigint, name text = 'main', type text = 'branch') RETURNS jsonb
+  RETURN jsonb_build_object('action', 'set-snapshot-ref', 'ref-name', name, 'type', type, 'snapshot-id', id);
+CREATE FUNCTION child(id int, files int, members jsonb = '{}') RETURNS jsonb
+  RETURN act('add-snapshot', 'snapshot', meta('snapshots', files::text) || jsonb_build_object('snapshot-id', id,
+    'parent-snapshot-id', meta('current-snapshot-id'), 'sequence-number', meta('last-sequence-number')::int + 1) || members) ||
+    jsonb_build_array(ref(id));
+CREATE FUNCTION new_schema(path text[], value jsonb) RETURNS jsonb
+  RETURN act('add-schema', 'schema', jsonb_set(meta('schemas', meta('current-schema-id')::text), path, value)) ||
+    '[{"action": "set-current-schema", "schema-id": -1}]';
+CREATE FUNCTION new_spec(fields jsonb) RETURNS jsonb
+  RETURN act('add-spec', 'spec', jsonb_build_object('fields', fields)) || '[{"action": "set-default-spec", "spec-id": -1}]';
+CREATE FUNCTION props(pairs jsonb) RETURNS jsonb RETURN act('set-properties', 'updates', pairs);
+CREATE VIEW columns AS SELECT string_agg(attname || ' ' || atttypid::regtype, ', ' ORDER BY attnum)
+  FROM pg_attribute WHERE attrelid = to_regclass('t') AND attnum > 0 AND NOT attisdropped;
+
+SET ROLE regress_rest_keeper;
+CREATE TABLE t (id int, v text) USING iceberg;
+CREATE TABLE u (id int) USING iceberg;
+INSERT INTO t VALUES (1, 'a');
+INSERT INTO t VALUES (2, 'b');
+INSERT INTO t VALUES (2, NULL);
+TRUNCATE t;
+GRANT SELECT, INSERT, UPDATE ON t TO regress_rest_committer;
+
+-- A writer can extend a branch, and the response is what the catalog then has.
+SET ROLE regress_rest_committer;
+SELECT send(child(1, 0));
+RESET ROLE;
+GRANT DELETE ON t TO regress_rest_committer;
+SET ROLE regress_rest_committer;
+SELECT send(child(1, 0));
+SELECT current_setting('test.response')::jsonb = loaded(), meta('snapshots', '-1', 'summary') ? 'lakefdw.constraints',
+  meta('snapshot-log', '-1', 'timestamp-ms') >= meta('snapshot-log', '-2', 'timestamp-ms');
+\set statistics '{"action": "set-statistics", "statistics": {"snapshot-id": 2, "statistics-path": "s", "file-size-in-bytes": 9, "file-footer-size-in-bytes": 1, "blob-metadata": [{"type": "x", "snapshot-id": 2, "sequence-number": 1, "fields": [1]}]}}'
+SELECT send(props(jsonb_build_object('schema.name-mapping.default', '[{"field-id": 1, "names": ["v"]}, {"field-id": 2, "names": ["id"]}]')));
+SELECT send(child(2, 1) || :'statistics' || :'statistics' || new_schema('{schema-id}', '7') ||
+  props(jsonb_build_object('schema.name-mapping.default', '[{"field-id": 1, "names": ["id"]}, {"field-id": 2, "names": ["v"]}]')));
+SELECT count(*), jsonb_array_length(meta('statistics')) FROM t;
+
+-- Everything else needs more.
+SELECT send(u) FROM unnest(ARRAY[ref(1), child(3, 0, '{"parent-snapshot-id": 1}'), ref(2, 'x', 'tag'), ref(2, 'b'),
+  ref(2) || '{"min-snapshots-to-keep": 1}', act('remove-snapshot-ref', 'ref-name', '"main"'),
+  act('remove-snapshots', 'snapshot-ids', '[1]'), props('{"a": "b"}'), act('remove-properties', 'removals', '["write.delete.mode"]'),
+  new_schema('{fields,0,name}', '"k"'), act('upgrade-format-version', 'format-version', '3')]) u;
+RESET ROLE;
+GRANT TRUNCATE ON t TO regress_rest_committer;
+CREATE TRIGGER audit BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
+SET ROLE regress_rest_committer;
+SELECT send(child(3, 0));
+SELECT send(jsonb_build_array(ref(1), ref(2, 'x', 'tag')));
+SELECT send(ref(1, 'x', 'tag'));
+SET ROLE regress_rest_keeper;
+SELECT send(u) FROM unnest(ARRAY[act('set-location', 'location', '"/tmp"'), props('{"write.data.path": "/tmp"}'),
+  props('{"lakefdw.stands-for-uuid": "x"}'), act('remove-snapshots', 'snapshot-ids', '[]' || meta('snapshots', '3', 'snapshot-id'))]) u;
+RESET ROLE;
+CREATE TABLE heap (id int PRIMARY KEY);
+SELECT FROM lake.mirror('heap', 'lake');
+SELECT post('namespaces/public/tables/heap_lake', request(props('{"a": "b"}')));
+
+-- Conflicts
+SELECT send('[]', r) FROM jsonb_array_elements('[{"type": "assert-create"}, {"type": "assert-table-uuid", "uuid": "x"},
+  {"type": "assert-ref-snapshot-id", "ref": "main"}, {"type": "assert-last-assigned-field-id", "last-assigned-field-id": 1},
+  {"type": "assert-ref-snapshot-id", "ref": "main", "snapshot-id": 1}]') r;
+SELECT send(u) FROM unnest(ARRAY[child(3, 0, '{"sequence-number": 1}'), child(3, 0, '{"parent-snapshot-id": 99}'), ref(99),
+  child(3, 0, '{"schema-id": 9}'), act('remove-snapshots', 'snapshot-ids', '[2]'),
+  act('upgrade-format-version', 'format-version', '3') || child(3, 0, '{"first-row-id": 5, "added-rows": 1}'),
+  new_schema('{fields,0,name}', '"k"') || act('remove-schemas', 'schema-ids', '[0]'),
+  new_spec('[{"name": "v", "source-id": 2, "transform": "identity"}]') || act('remove-partition-specs', 'spec-ids', '[0]')]) u;
+
+-- Metadata that some engine could not read
+SELECT send(u) FROM unnest(ARRAY['{"action": "explode"}', '{"action": "add-snapshot"}', child(2, 0),
+  child(3, 0, '{"timestamp-ms": 99999999999999}'), child(3, 0, '{"summary": {"operation": "append", "n": 1}}'),
+  child(3, 0, jsonb_build_object('manifest-list', (meta('location') #>> '{}') || '/missing')), ref(1, 'main', 'tag'),
+  props('{"write.metadata.previous-versions-max": "x"}'), act('upgrade-format-version', 'format-version', '1'),
+  act('assign-uuid', 'uuid', '"00000000-0000-0000-0000-000000000000"'), act('set-current-schema', 'schema-id', '-1'),
+  new_schema('{fields,0,type}', '"date"'), new_schema('{fields,0,required}', 'true'), new_schema('{identifier-field-ids}', '[1]'),
+  new_spec('[{"name": "id", "source-id": 2, "transform": "identity"}]'), new_spec('[{"name": "d", "source-id": 2, "transform": "day"}]'),
+  new_spec('[{"name": "p", "source-id": 2, "transform": "identity"}]') || new_schema('{fields,1,id}', '3')]) u;
+
+-- Constraints
+ALTER TABLE t ADD CONSTRAINT small CHECK (id < 2);
+SELECT send(child(3, 1, '{"summary": {"operation": "replace"}}')), send(ref(2));
+ALTER TABLE t DROP CONSTRAINT small, ADD PRIMARY KEY (id);
+SELECT send(child(3, 2, '{"summary": {"operation": "replace"}}'));
+SELECT send(new_schema('{fields}', '[{"id": 1, "name": "id", "type": "int", "required": false}]') #- '{0,schema,identifier-field-ids}');
+SELECT send(child(3, 1));
+ALTER TABLE t DROP CONSTRAINT t_pkey;
+
+-- The columns follow, or else the commit fails.
+SELECT send(new_schema('{fields,0,type}', '"long"'));
+SELECT send(new_schema('{fields,1,name}', '"w"'));
+SELECT send(new_schema('{fields,2}', '{"id": 3, "name": "d", "type": "date", "required": false}'));
+TABLE columns;
+CREATE VIEW dependent AS SELECT d FROM t;
+SELECT send(new_schema('{fields,2,id}', '4'));
+DROP VIEW dependent;
+
+-- Several tables commit atomically.
+SELECT post('transactions/commit', jsonb_build_object('table-changes',
+  ARRAY[request(props('{"a": "b"}')), request('[]', '{"type": "assert-create"}', 'u')]));
+SELECT meta('properties', 'a');
+SELECT post('transactions/commit', jsonb_build_object('table-changes',
+  ARRAY[request(props('{"write.distribution-mode": "hash"}'), '[]', 'u'), request(props('{"a": "b"}'))]));
+SELECT meta('properties', 'a'), value FROM lake.properties('u') WHERE key = 'write.distribution-mode';
+
+-- In a transaction, a commit must be the table's first change.
+CREATE VIEW files AS SELECT count(*) FROM pg_ls_dir((meta('location') #>> '{}') || '/metadata');
+TABLE files \gset
+BEGIN;
+SELECT send(child(4, 0));
+ROLLBACK;
+SELECT count - :count FROM files;
+BEGIN;
+SELECT send(child(4, 0));
+INSERT INTO t VALUES (5);
+SELECT send(props('{"a": "c"}'));
+COMMIT;
+SELECT id FROM t ORDER BY id;
+SET lakefdw.branch = 'x';
+SELECT send('[]');
+RESET lakefdw.branch;
+
+-- An expired parent cannot return as a descendant.
+SELECT send(act('remove-snapshots', 'snapshot-ids', '[3]'));
+SELECT send(child(3, 0));
+
+-- Replacing the table can change any type, and needs no fresh sequence number.
+SELECT send(act('remove-snapshot-ref', 'ref-name', '"main"') || new_schema('{fields,1,type}', '"int"') ||
+  child(5, 3, '{"parent-snapshot-id": null, "sequence-number": 1}'));
+TABLE columns;
+SELECT send(act('remove-snapshot-ref', 'ref-name', '"main"') ||
+  new_schema('{fields}', '[{"id": 9, "name": "n", "type": "int", "required": true}]'));
+INSERT INTO t VALUES (1);
+TABLE t;
+SELECT send(act('set-location', 'location', to_jsonb(:'warehouse'::text))) LIKE '42P17%';
+
+\c :home
+DROP DATABASE lake_commits;
+DROP ROLE regress_rest_keeper, regress_rest_committer;
