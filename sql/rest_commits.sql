@@ -35,6 +35,7 @@ CREATE FUNCTION ref(id bigint, name text = 'main', type text = 'branch') RETURNS
   RETURN jsonb_build_object('action', 'set-snapshot-ref', 'ref-name', name, 'type', type, 'snapshot-id', id);
 CREATE FUNCTION child(id int, files int, members jsonb = '{}') RETURNS jsonb
   RETURN act('add-snapshot', 'snapshot', meta('snapshots', files::text) || jsonb_build_object('snapshot-id', id,
+    'timestamp-ms', meta('last-updated-ms')::bigint - 5000,
     'parent-snapshot-id', meta('current-snapshot-id'), 'sequence-number', meta('last-sequence-number')::int + 1) || members) ||
     jsonb_build_array(ref(id));
 CREATE FUNCTION new_schema(path text[], value jsonb) RETURNS jsonb
@@ -101,7 +102,7 @@ SELECT send(u) FROM unnest(ARRAY[child(3, 0, '{"sequence-number": 1}'), child(3,
   new_spec('[{"name": "v", "source-id": 2, "transform": "identity"}]') || act('remove-partition-specs', 'spec-ids', '[0]')]) u;
 
 -- Metadata that some engine could not read
-SELECT send(u) FROM unnest(ARRAY['{"action": "explode"}', '{"action": "add-snapshot"}', child(2, 0),
+SELECT send(u) FROM unnest(ARRAY['{"action": "explode"}', '{"action": "add-snapshot"}', child(2, 0), child(3, 0, '{"timestamp-ms": 1}'),
   child(3, 0, '{"timestamp-ms": 99999999999999}'), child(3, 0, '{"summary": {"operation": "append", "n": 1}}'),
   child(3, 0, jsonb_build_object('manifest-list', (meta('location') #>> '{}') || '/missing')), ref(1, 'main', 'tag'),
   props('{"write.metadata.previous-versions-max": "x"}'), act('upgrade-format-version', 'format-version', '1'),

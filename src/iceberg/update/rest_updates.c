@@ -260,6 +260,25 @@ parse_numbers(UpdateParser *parser, LakeJson *json, NewSnapshot *snapshot)
 		parser->next_row_id += snapshot->added_rows;
 }
 
+/* A snapshot that seemed old would make its ancestors expire early. */
+static void
+check_time(UpdateParser *parser, const NewSnapshot *snapshot)
+{
+	const int64_t id = snapshot->parent_id;
+	const NewSnapshot *added = bytes_map_find(&parser->added, (LakeBytes) {(const uint8_t *) &id, sizeof id});
+	const LakeSnapshot *old = parser->base == NULL ? NULL : iceberg_find_snapshot(parser->arena, parser->base, id);
+	int64_t		parent_ms = added != NULL ? added->timestamp_ms : old != NULL ? old->timestamp_ms : 0;
+
+	if (parent_ms > snapshot->timestamp_ms && parent_ms - snapshot->timestamp_ms > MAX_CLOCK_SKEW_MS)
+		lake_throw(LAKE_ERROR_INVALID, "the snapshot is more than a minute older than its parent");
+	if (snapshot->timestamp_ms > parser->updates->timestamp_ms)
+	{
+		if (snapshot->timestamp_ms > lake_now_ms() + MAX_CLOCK_SKEW_MS)
+			lake_throw(LAKE_ERROR_INVALID, "the snapshot's time is more than a minute in the future");
+		parser->updates->timestamp_ms = snapshot->timestamp_ms;
+	}
+}
+
 static void
 add_snapshot(UpdateParser *parser, LakeJson *json)
 {
@@ -279,12 +298,7 @@ add_snapshot(UpdateParser *parser, LakeJson *json)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "encrypted snapshots are not supported");
 	if (has_snapshot(parser, snapshot->id) || is_parent(parser, snapshot->id))
 		lake_throw(LAKE_ERROR_INVALID, "snapshot id %lld has already been used", (long long) snapshot->id);
-	if (snapshot->timestamp_ms > parser->updates->timestamp_ms)
-	{
-		if (snapshot->timestamp_ms > lake_now_ms() + MAX_CLOCK_SKEW_MS)
-			lake_throw(LAKE_ERROR_INVALID, "the snapshot's time is more than a minute in the future");
-		parser->updates->timestamp_ms = snapshot->timestamp_ms;
-	}
+	check_time(parser, snapshot);
 	if (snapshot->parent_id != -1)
 		require_snapshot(parser, snapshot->parent_id);
 	parse_summary(parser, json_get(json, "summary"), snapshot);
