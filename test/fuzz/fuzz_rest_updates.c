@@ -29,7 +29,8 @@ parse_request(LakeArena *arena, const LakeTable *table, LakeBytes input, size_t 
 	if (index >= json_array_count(requests, "requests"))
 		updates = NULL;
 	else if (index == 0 && json_find(json_array_at(requests, 0), "schema") != NULL)
-		updates = rest_updates_for_create(arena, json_array_at(requests, 0), "/t");
+		updates = rest_updates_for_create(arena, json_array_at(requests, 0), "/t",
+										  "00000000-0000-0000-0000-000000000000");
 	else
 		updates = rest_updates_for_commit(arena, table, json_array_at(requests, index), &conflict);
 	lake_try_end(&try);

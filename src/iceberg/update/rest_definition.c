@@ -93,9 +93,11 @@ check_types(const LakeField *fields, int count, int32_t *last_id)
 	for (const LakeField *field = fields; count-- > 0; field++)
 	{
 		if (field->type->kind == LAKE_UNSUPPORTED)
-			lake_throw(LAKE_ERROR_UNSUPPORTED, "the type of field \"%s\" is not supported", field->name);
+			lake_throw(LAKE_ERROR_UNSUPPORTED, "the type of field \"%s\" is not supported",
+					   field->name);
 		if (field->type->kind == LAKE_UNKNOWN && field->required)
-			lake_throw(LAKE_ERROR_INVALID, "field \"%s\" of type unknown must be optional", field->name);
+			lake_throw(LAKE_ERROR_INVALID, "field \"%s\" of type unknown must be optional",
+					   field->name);
 		if (value_form(field->type) == VALUE_NONE &&
 			(field->initial_default != NULL || field->write_default != NULL))
 			lake_throw(LAKE_ERROR_INVALID, "field \"%s\" cannot have a default", field->name);
@@ -141,12 +143,15 @@ check_evolution(const LakeSchema *old, const LakeField *fields, int count)
 		const LakeField *before = lake_schema_find_id(old, field->id);
 
 		lake_check_interrupts();
-		if (field->required && (before == NULL ? field->initial_default == NULL : !before->required))
+		if (field->required &&
+			(before == NULL ? field->initial_default == NULL : !before->required))
 			lake_throw_hint(LAKE_ERROR_INVALID, "Use ALTER TABLE, which checks the rows.",
-							"cannot require field \"%s\", which existing rows may lack", field->name);
+							"cannot require field \"%s\", which existing rows may lack",
+							field->name);
 		if (before == NULL || before->type->kind == LAKE_UNKNOWN)
 			continue;
-		if (!lake_primitive_equal(before->type, field->type) && !lake_type_widens(before->type, field->type))
+		if (!lake_primitive_equal(before->type, field->type) &&
+			!lake_type_widens(before->type, field->type))
 			lake_throw(LAKE_ERROR_INVALID, "the new type of field \"%s\" cannot read existing rows",
 					   field->name);
 		check_evolution(old, field->type->fields, field->type->field_count);
@@ -195,7 +200,8 @@ check_sources(const RestDefinition *definition, DefinitionPart part, LakeJson *j
 }
 
 static void
-copy_word(LakeArena *arena, LakeJson *to, LakeJson *from, const char *key, const char *a, const char *b)
+copy_word(LakeArena *arena, LakeJson *to, LakeJson *from, const char *key, const char *a,
+		  const char *b)
 {
 	const char *word = text_to_lower(arena, json_get_string(from, key));
 
@@ -254,7 +260,8 @@ check_partition_field(const LakeTable *table, const LakePartitionSpec *spec, Par
 	const LakeField *column = lake_schema_find_path(table->schema, field->name);
 	LakeBytes	key = {(const uint8_t *) &field->field_id, sizeof field->field_id};
 	const PartitionField *first = bytes_map_find(by_id, key);
-	bool		is_valid = field->name[0] != '\0' && (column == NULL || column->id == field->source_id);
+	bool		is_valid = field->name[0] != '\0' &&
+		(column == NULL || column->id == field->source_id);
 
 	lake_check_interrupts();
 	for (const PartitionField *other = spec->fields; other < field; other++)
@@ -266,7 +273,8 @@ check_partition_field(const LakeTable *table, const LakePartitionSpec *spec, Par
 			text_equal_ignore_case(first->transform.text, field->transform.text);
 	if (!is_valid)
 		lake_throw(LAKE_ERROR_INVALID,
-				   "partition field \"%s\" conflicts with a column or another partition field", field->name);
+				   "partition field \"%s\" conflicts with a column or another partition field",
+				   field->name);
 }
 
 /* ---- the updates ---- */
@@ -284,13 +292,15 @@ find_version(const PartVersions *versions, int64_t id)
 }
 
 void
-rest_definition_add(RestDefinition *definition, DefinitionPart part, LakeJson *json, int format_version)
+rest_definition_add(RestDefinition *definition, DefinitionPart part, LakeJson *json,
+					int format_version)
 {
 	PartVersions *versions = &definition->parts[part];
 	PartVersion new = {.id = part == PART_SORT_ORDER ? 1 : 0};
 	int32_t		last_id = 0;
 
-	new.json = part == PART_SCHEMA ? parse_schema(definition->arena, json, format_version, &last_id) :
+	new.json = part == PART_SCHEMA ?
+		parse_schema(definition->arena, json, format_version, &last_id) :
 		parse_layout(definition, part, json, format_version, &last_id);
 	new.signature = part_signature(definition->arena, part, new.json);
 	for (size_t i = 0; i < versions->all.count; i++)
@@ -318,7 +328,8 @@ void
 rest_definition_select(RestDefinition *definition, DefinitionPart part, int32_t id)
 {
 	PartVersions *versions = &definition->parts[part];
-	const PartVersion *version = find_version(versions, id == LAST_ADDED ? versions->last_added_id : id);
+	const PartVersion *version = find_version(versions,
+											  id == LAST_ADDED ? versions->last_added_id : id);
 
 	if (version == NULL)
 		lake_throw(LAKE_ERROR_INVALID, "the table has no %s %d", part_keys[part].id, id);
@@ -342,7 +353,10 @@ rest_definition_remove(RestDefinition *definition, DefinitionPart part, int64_t 
 	if (id == definition->parts[part].current_id)
 		lake_throw(LAKE_ERROR_INVALID, "cannot remove %s %d", part_keys[part].current, (int) id);
 
-	/* Its id stays taken, or files that use it would pass for those of another. */
+	/*
+	 * Its id stays taken, or files that use it would pass for those of
+	 * another.
+	 */
 	version->signature = "";
 	updates_add(definition->updates, (TableUpdate) {.action = action, .number = id});
 }
@@ -352,7 +366,8 @@ rest_definition_initialize(RestDefinition *definition, LakeJson *request, int fo
 {
 	LakeArena  *arena = definition->arena;
 	LakeJson   *parts[PART_COUNT] = {
-		json_get(request, "schema"), json_find(request, "partition-spec"), json_find(request, "write-order")
+		json_get(request, "schema"), json_find(request, "partition-spec"),
+		json_find(request, "write-order")
 	};
 	LakeSchema *schema = lake_schema_parse(arena, parts[PART_SCHEMA]);
 	int32_t		last_id = 0;
@@ -363,7 +378,8 @@ rest_definition_initialize(RestDefinition *definition, LakeJson *request, int fo
 		schema->fields[i].id = LAKE_NEW_FIELD;
 	schema_prepare(arena, schema, format_version, &last_id);
 	for (int i = 0; i < schema->identifier_count; i++)
-		schema->identifier_ids[i] = fresh_id(arena, definition->requested, schema, schema->identifier_ids[i]);
+		schema->identifier_ids[i] = fresh_id(arena, definition->requested, schema,
+											 schema->identifier_ids[i]);
 	parts[PART_SCHEMA] = lake_schema_to_json(arena, schema);
 	for (DefinitionPart part = 0; part < PART_COUNT; part++)
 	{
@@ -392,7 +408,8 @@ rest_definition_finish(RestDefinition *definition, const LakeSchema *old)
 	}
 	if (old != NULL)
 		check_evolution(old, schema->fields, schema->field_count);
-	table = iceberg_metadata_parse(arena, metadata_apply(arena, definition->base, definition->updates),
+	table = iceberg_metadata_parse(arena,
+								   metadata_apply(arena, definition->base, definition->updates),
 								   "of the request");
 	bytes_map_init(&by_id, arena);
 	for (int i = 0; i < table->spec_count; i++)

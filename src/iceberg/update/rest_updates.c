@@ -115,7 +115,8 @@ set_format_version(UpdateParser *parser, int version)
 		return;
 	(void) definition_of(parser);
 	parser->format_version = version;
-	updates_add(parser->updates, (TableUpdate) {.action = UPDATE_FORMAT_VERSION, .number = version});
+	updates_add(parser->updates,
+				(TableUpdate) {.action = UPDATE_FORMAT_VERSION, .number = version});
 }
 
 static void
@@ -128,7 +129,8 @@ assign_uuid(UpdateParser *parser, const char *text)
 	if (parser->base != NULL || !text_parse_uuid(text, strlen(text), uuid))
 		lake_throw(LAKE_ERROR_INVALID, "cannot assign UUID \"%s\" to the table", text);
 	parser->uuid = text_to_lower(parser->arena, text);
-	updates_add(parser->updates, (TableUpdate) {.action = UPDATE_ASSIGN_UUID, .text = parser->uuid});
+	updates_add(parser->updates,
+				(TableUpdate) {.action = UPDATE_ASSIGN_UUID, .text = parser->uuid});
 }
 
 static void
@@ -139,7 +141,8 @@ set_location(UpdateParser *parser, const char *text)
 	for (size_t len = strlen(location); len > 1 && location[len - 1] == '/'; len--)
 		location[len - 1] = '\0';
 	if (parser->location == NULL || strcmp(parser->location, location) != 0)
-		updates_add(parser->updates, (TableUpdate) {.action = UPDATE_SET_LOCATION, .text = location});
+		updates_add(parser->updates,
+					(TableUpdate) {.action = UPDATE_SET_LOCATION, .text = location});
 	parser->location = location;
 }
 
@@ -168,7 +171,8 @@ static void
 set_properties(UpdateParser *parser, LakeJson *json)
 {
 	int			count;
-	KeyValue   *pairs = get_pairs(parser->arena, json, parser->base == NULL ? is_format_version : NULL, &count);
+	KeyValue   *pairs = get_pairs(parser->arena, json,
+								  parser->base == NULL ? is_format_version : NULL, &count);
 
 	for (int i = 0; i < count; i++)
 		change_property(parser, pairs[i]);
@@ -188,7 +192,8 @@ static void
 require_snapshot(UpdateParser *parser, int64_t id)
 {
 	if (!has_snapshot(parser, id))
-		parser->conflict = lake_printf(parser->arena, "snapshot %lld does not exist", (long long) id);
+		parser->conflict = lake_printf(parser->arena, "snapshot %lld does not exist",
+									   (long long) id);
 }
 
 /* Reusing the id of an expired parent could make the history a cycle. */
@@ -248,12 +253,14 @@ parse_numbers(UpdateParser *parser, LakeJson *json, NewSnapshot *snapshot)
 	snapshot->sequence_number = number;
 	if (number > parser->last_sequence_number)
 		parser->last_sequence_number = number;
-	else if (parser->format_version > 1 && !(parser->is_replaced && snapshot->parent_id == -1 && number > 0))
+	else if (parser->format_version > 1 &&
+			 !(parser->is_replaced && snapshot->parent_id == -1 && number > 0))
 		parser->conflict = "the snapshot's sequence number is not above the table's last one";
 	if (parser->format_version < 3)
 		return;
 	snapshot->first_row_id = get_number(json, "first-row-id", false, 0, INT64_MAX - MAX_ADDED_ROWS);
-	snapshot->added_rows = get_number(json, "added-rows", snapshot->first_row_id != -1, 0, MAX_ADDED_ROWS);
+	snapshot->added_rows = get_number(json, "added-rows", snapshot->first_row_id != -1, 0,
+									  MAX_ADDED_ROWS);
 	if (snapshot->first_row_id != parser->next_row_id)
 		parser->conflict = "the snapshot's first-row-id is not the table's next-row-id";
 	else
@@ -265,16 +272,21 @@ static void
 check_time(UpdateParser *parser, const NewSnapshot *snapshot)
 {
 	const int64_t id = snapshot->parent_id;
-	const NewSnapshot *added = bytes_map_find(&parser->added, (LakeBytes) {(const uint8_t *) &id, sizeof id});
-	const LakeSnapshot *old = parser->base == NULL ? NULL : iceberg_find_snapshot(parser->arena, parser->base, id);
-	int64_t		parent_ms = added != NULL ? added->timestamp_ms : old != NULL ? old->timestamp_ms : 0;
+	const NewSnapshot *added = bytes_map_find(&parser->added,
+											  (LakeBytes) {(const uint8_t *) &id, sizeof id});
+	const LakeSnapshot *old = parser->base == NULL ? NULL :
+		iceberg_find_snapshot(parser->arena, parser->base, id);
+	int64_t		parent_ms = added != NULL ? added->timestamp_ms : old != NULL ? old->timestamp_ms :
+		0;
 
-	if (parent_ms > snapshot->timestamp_ms && parent_ms - snapshot->timestamp_ms > MAX_CLOCK_SKEW_MS)
+	if (parent_ms > snapshot->timestamp_ms &&
+		parent_ms - snapshot->timestamp_ms > MAX_CLOCK_SKEW_MS)
 		lake_throw(LAKE_ERROR_INVALID, "the snapshot is more than a minute older than its parent");
 	if (snapshot->timestamp_ms > parser->updates->timestamp_ms)
 	{
 		if (snapshot->timestamp_ms > lake_now_ms() + MAX_CLOCK_SKEW_MS)
-			lake_throw(LAKE_ERROR_INVALID, "the snapshot's time is more than a minute in the future");
+			lake_throw(LAKE_ERROR_INVALID,
+					   "the snapshot's time is more than a minute in the future");
 		parser->updates->timestamp_ms = snapshot->timestamp_ms;
 	}
 }
@@ -292,19 +304,23 @@ add_snapshot(UpdateParser *parser, LakeJson *json)
 	snapshot->manifest_list = get_name(json, "manifest-list");
 	snapshot->schema_id = schema->id;
 	/* Have finish() look for any other schema. */
-	if (json_find_int32(json, "schema-id", &snapshot->schema_id) && snapshot->schema_id != schema->id)
+	if (json_find_int32(json, "schema-id", &snapshot->schema_id) &&
+		snapshot->schema_id != schema->id)
 		(void) definition_of(parser);
 	if (json_find(json, "key-id") != NULL)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "encrypted snapshots are not supported");
 	if (has_snapshot(parser, snapshot->id) || is_parent(parser, snapshot->id))
-		lake_throw(LAKE_ERROR_INVALID, "snapshot id %lld has already been used", (long long) snapshot->id);
+		lake_throw(LAKE_ERROR_INVALID, "snapshot id %lld has already been used",
+				   (long long) snapshot->id);
 	check_time(parser, snapshot);
 	if (snapshot->parent_id != -1)
 		require_snapshot(parser, snapshot->parent_id);
 	parse_summary(parser, json_get(json, "summary"), snapshot);
 	parse_numbers(parser, json, snapshot);
-	bytes_map_add(&parser->added, (LakeBytes) {(const uint8_t *) &snapshot->id, sizeof snapshot->id}, snapshot);
-	updates_restore_snapshot(parser->updates, &(LakeTable) {.format_version = parser->format_version}, snapshot);
+	bytes_map_add(&parser->added,
+				  (LakeBytes) {(const uint8_t *) &snapshot->id, sizeof snapshot->id}, snapshot);
+	updates_restore_snapshot(parser->updates,
+							 &(LakeTable) {.format_version = parser->format_version}, snapshot);
 }
 
 /* ---- refs ---- */
@@ -338,11 +354,15 @@ set_ref(UpdateParser *parser, LakeJson *json)
 	ref->max_snapshot_age_ms = get_number(json, "max-snapshot-age-ms", false, 1, INT64_MAX);
 	ref->min_snapshots_to_keep = get_number(json, "min-snapshots-to-keep", false, 1, INT32_MAX);
 	if (!ref->is_tag ? !text_equal_ignore_case(type, "branch") :
-		strcmp(ref->name, "main") == 0 || ref->max_snapshot_age_ms != -1 || ref->min_snapshots_to_keep != -1)
+		strcmp(ref->name, "main") == 0 || ref->max_snapshot_age_ms != -1 ||
+		ref->min_snapshots_to_keep != -1)
 		lake_throw(LAKE_ERROR_INVALID, "reference \"%s\" cannot have type \"%s\"", ref->name, type);
 	require_snapshot(parser, id);
 
-	/* Some clients leave out the retention settings whenever they move a branch. */
+	/*
+	 * Some clients leave out the retention settings whenever they move a
+	 * branch.
+	 */
 	if (id != state->snapshot_id && !state->is_tag &&
 		snapshot_ref_same_settings(ref, &(SnapshotRef) {NULL, false, -1, -1, -1, -1}))
 		*ref = *state;
@@ -352,7 +372,10 @@ set_ref(UpdateParser *parser, LakeJson *json)
 	updates_require_ref(parser->updates, ref->name, state->snapshot_id);
 	*state = *ref;
 
-	/* The snapshot log must stay sorted, even if the client's clock is behind. */
+	/*
+	 * The snapshot log must stay sorted, even if the client's clock is
+	 * behind.
+	 */
 	updates_add(parser->updates,
 				(TableUpdate) {.action = UPDATE_SET_SNAPSHOT_REF, .ref = ref, .number = parser->base_ms});
 }
@@ -435,10 +458,12 @@ remove_each(UpdateParser *parser, UpdateAction action, LakeJson *json, const cha
 		{
 			LakeBytes	name = json_string(element, key);
 
-			change_property(parser, (KeyValue) {lake_strndup(parser->arena, (const char *) name.data, name.len), NULL});
+			change_property(parser,
+							(KeyValue) {lake_strndup(parser->arena, (const char *) name.data, name.len), NULL});
 		}
 		else if (action != UPDATE_REMOVE_SNAPSHOTS)
-			rest_definition_remove(definition_of(parser), action == UPDATE_REMOVE_SPEC ? PART_SPEC : PART_SCHEMA, id);
+			rest_definition_remove(definition_of(parser),
+								   action == UPDATE_REMOVE_SPEC ? PART_SPEC : PART_SCHEMA, id);
 		else if (has_snapshot(parser, id))
 			buffer_append(&parser->removed, &id, sizeof id);
 	}
@@ -455,7 +480,8 @@ parse_update(UpdateParser *parser, LakeJson *json)
 	for (DefinitionPart part = 0; part < PART_COUNT; part++)
 	{
 		if (action == part_add_actions[part])
-			rest_definition_add(definition_of(parser), part, json_get(json, key), parser->format_version);
+			rest_definition_add(definition_of(parser), part, json_get(json, key),
+								parser->format_version);
 		else if (action == part_select_actions[part])
 			rest_definition_select(definition_of(parser), part, json_get_int32(json, key));
 	}
@@ -476,7 +502,8 @@ parse_update(UpdateParser *parser, LakeJson *json)
 	else if (action == UPDATE_SET_STATISTICS || action == UPDATE_SET_PARTITION_STATISTICS)
 		set_statistics(parser, action, json_get(json, key));
 	else if (action == UPDATE_REMOVE_STATISTICS || action == UPDATE_REMOVE_PARTITION_STATISTICS)
-		updates_add(parser->updates, (TableUpdate) {.action = action, .number = json_get_int64(json, key)});
+		updates_add(parser->updates,
+					(TableUpdate) {.action = action, .number = json_get_int64(json, key)});
 	else if (action == UPDATE_REMOVE_SNAPSHOTS || action == UPDATE_REMOVE_PROPERTIES ||
 			 action == UPDATE_REMOVE_SCHEMA || action == UPDATE_REMOVE_SPEC)
 		remove_each(parser, action, json, key);
@@ -510,7 +537,8 @@ check_requirement(UpdateParser *parser, LakeJson *json)
 
 		(void) json_find_int64(json, "snapshot-id", &wanted.id);
 		return ref->snapshot_id == wanted.id ? NULL :
-			lake_printf(parser->arena, "%s %s has changed", ref->is_tag ? "tag" : "branch", ref->name);
+			lake_printf(parser->arena, "%s %s has changed", ref->is_tag ? "tag" : "branch",
+						ref->name);
 	}
 	if (wanted.kind == ASSERT_TABLE_UUID)
 		wanted.name = json_get_string(json, "uuid");
@@ -561,7 +589,8 @@ remove_snapshots(UpdateParser *parser)
 		const SnapshotRef *ref = parser->refs.entries[i].value;
 
 		if (ref != NULL && snapshot_ids_contain(&parser->removed, ref->snapshot_id))
-			parser->conflict = lake_printf(parser->arena, "cannot remove the snapshot of reference \"%s\"", ref->name);
+			parser->conflict = lake_printf(parser->arena,
+										   "cannot remove the snapshot of reference \"%s\"", ref->name);
 	}
 }
 
@@ -570,7 +599,8 @@ static void
 finish(UpdateParser *parser)
 {
 	LakeArena  *arena = parser->arena;
-	bool		keeps_rows = parser->base != NULL && parser->base->current_snapshot != NULL && !parser->is_replaced;
+	bool		keeps_rows = parser->base != NULL && parser->base->current_snapshot != NULL &&
+		!parser->is_replaced;
 	const LakeTable *table;
 	SnapshotIterator *iterator;
 	const SnapshotInfo *info;
@@ -592,7 +622,8 @@ finish(UpdateParser *parser)
 		for (int i = 0; !is_found && i < table->schema_count; i++)
 			is_found = table->schemas[i]->id == info->schema_id;
 		if (!is_found)
-			parser->conflict = lake_printf(arena, "snapshot %lld needs schema %d", (long long) info->id, info->schema_id);
+			parser->conflict = lake_printf(arena, "snapshot %lld needs schema %d",
+										   (long long) info->id, info->schema_id);
 	}
 }
 
@@ -630,14 +661,16 @@ rest_updates_for_create(LakeArena *arena, LakeJson *request, const char *locatio
 	assign_uuid(&parser, uuid);
 	set_location(&parser, location);
 	rest_definition_initialize(parser.definition, request, parser.format_version);
-	creation_add_properties(parser.updates, &(TableCreation) {.format_version = parser.format_version});
+	creation_add_properties(parser.updates,
+							&(TableCreation) {.format_version = parser.format_version});
 	set_properties(&parser, properties);
 	finish(&parser);
 	return parser.updates;
 }
 
 const TableUpdates *
-rest_updates_for_commit(LakeArena *arena, const LakeTable *base, LakeJson *request, const char **conflict)
+rest_updates_for_commit(LakeArena *arena, const LakeTable *base, LakeJson *request,
+						const char **conflict)
 {
 	LakeJson   *requirements = json_get(request, "requirements");
 	LakeJson   *list = json_get(request, "updates");
@@ -645,7 +678,8 @@ rest_updates_for_commit(LakeArena *arena, const LakeTable *base, LakeJson *reque
 	UpdateParser parser;
 
 	begin(&parser, arena, base, request);
-	for (size_t i = 0; parser.conflict == NULL && i < json_array_count(requirements, "requirements"); i++)
+	for (size_t i = 0; parser.conflict == NULL &&
+		 i < json_array_count(requirements, "requirements"); i++)
 	{
 		const char *failure = check_requirement(&parser, json_array_at(requirements, i));
 
@@ -653,7 +687,8 @@ rest_updates_for_commit(LakeArena *arena, const LakeTable *base, LakeJson *reque
 			parser.conflict = lake_printf(arena, "Requirement failed: %s", failure);
 	}
 	if (base == NULL)
-		set_format_version(&parser, upgrade == NULL ? DEFAULT_FORMAT_VERSION : json_get_int32(upgrade, "format-version"));
+		set_format_version(&parser,
+						   upgrade == NULL ? DEFAULT_FORMAT_VERSION : json_get_int32(upgrade, "format-version"));
 	for (size_t i = 0; parser.conflict == NULL && i < json_array_count(list, "updates"); i++)
 		parse_update(&parser, json_array_at(list, i));
 	if (parser.conflict == NULL && parser.removed.len > 0)

@@ -92,7 +92,8 @@ check_triggers(Oid relid)
 
 	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
 	{
-		if (rel->trigdesc->triggers[i].tgenabled != TRIGGER_DISABLED && !privilege_is_owner(relid, GetUserId()))
+		if (rel->trigdesc->triggers[i].tgenabled != TRIGGER_DISABLED &&
+			!privilege_is_owner(relid, GetUserId()))
 			ereport(ERROR,
 					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 					errmsg("must be owner of foreign table %s to bypass its triggers",
@@ -140,7 +141,8 @@ authorize_expiration(const LakeRelation *relation, const TableUpdate *update)
 	change_check_privilege(relation->relid, CHANGE_AS_MAINTAINER);
 	for (int i = 0; i < update->count; i++)
 	{
-		const LakeSnapshot *snapshot = iceberg_find_snapshot(arena, relation->table, update->ids[i]);
+		const LakeSnapshot *snapshot = iceberg_find_snapshot(arena, relation->table,
+															 update->ids[i]);
 
 		if (snapshot != NULL)
 			newest_ms = Max(newest_ms, snapshot->timestamp_ms);
@@ -165,7 +167,8 @@ authorize_update(const LakeRelation *relation, const TableUpdate *update)
 			break;
 		case UPDATE_REMOVE_SNAPSHOT_REF:
 			change_check_privilege(relation->relid,
-								   strcmp(update->text, "main") == 0 ? CHANGE_AS_OWNER : CHANGE_AS_MAINTAINER);
+								   strcmp(update->text, "main") == 0 ? CHANGE_AS_OWNER :
+								   CHANGE_AS_MAINTAINER);
 			break;
 		case UPDATE_REMOVE_SNAPSHOTS:
 			authorize_expiration(relation, update);
@@ -194,7 +197,8 @@ known_ancestor(const ClientCommit *commit, int64 id)
 	const LakeSnapshot *snapshot;
 
 	while (snapshot_find_text(commit->before->table, id).len == 0 &&
-		   (snapshot = iceberg_find_snapshot(lake_current_arena(), commit->after->table, id)) != NULL)
+		   (snapshot = iceberg_find_snapshot(lake_current_arena(), commit->after->table,
+											 id)) != NULL)
 		id = snapshot->parent_id;
 	return id;
 }
@@ -210,8 +214,10 @@ check_ref(const ClientCommit *commit, const SnapshotRef *old, const SnapshotRef 
 	if (old == NULL && is_main)
 		old = &empty_main;
 	if (old == NULL)
-		change_check_privilege(commit->relid, ref->is_tag ? CHANGE_AS_EITHER : CHANGE_AS_MAINTAINER);
-	else if (!snapshot_ref_same_settings(old, ref) || (ref->is_tag && ref->snapshot_id != old->snapshot_id))
+		change_check_privilege(commit->relid,
+							   ref->is_tag ? CHANGE_AS_EITHER : CHANGE_AS_MAINTAINER);
+	else if (!snapshot_ref_same_settings(old, ref) ||
+			 (ref->is_tag && ref->snapshot_id != old->snapshot_id))
 		change_check_privilege(commit->relid, is_main ? CHANGE_AS_OWNER : CHANGE_AS_MAINTAINER);
 	if (ref->is_tag || (old != NULL && old->snapshot_id == ref->snapshot_id))
 		return;
@@ -235,7 +241,8 @@ check_refs(const ClientCommit *commit)
 	{
 		while (j < old_count && strcmp(old[j].name, refs[i].name) < 0)
 			j++;
-		check_ref(commit, j < old_count && strcmp(old[j].name, refs[i].name) == 0 ? &old[j] : NULL, &refs[i]);
+		check_ref(commit, j < old_count && strcmp(old[j].name, refs[i].name) == 0 ? &old[j] : NULL,
+				  &refs[i]);
 	}
 }
 
@@ -283,7 +290,8 @@ check_update(const ClientCommit *commit, const TableUpdate *update)
 	 * An old snapshot may have expired before.  Its files then leave the
 	 * deletion queue, unless a run has already found them unreferenced.
 	 */
-	if (json_get_int64(update->json, "timestamp-ms") < iceberg_last_updated_ms(commit->before->table))
+	if (json_get_int64(update->json,
+					   "timestamp-ms") < iceberg_last_updated_ms(commit->before->table))
 		ownership_lock(OWNERSHIP_ADOPT);
 	check_manifests(commit, json_get_int64(update->json, "snapshot-id"));
 }
@@ -357,7 +365,8 @@ begin_commit(RestName name, LakeJson *json)
 static const TableUpdates *
 parse_updates(const ClientCommit *commit)
 {
-	LakeArena  *arena = lake_arena_create(lake_arena_of(CurTransactionContext), "lake REST updates");
+	LakeArena  *arena = lake_arena_create(lake_arena_of(CurTransactionContext),
+										  "lake REST updates");
 	ErrorContextCallback context;
 	const TableUpdates *updates;
 	const char *conflict;
@@ -427,7 +436,10 @@ apply_commits(const RestRequest *request, List *commits)
 			relids = lappend_oid(relids, commit->relid);
 	}
 
-	/* The statement's snapshot can be older than a table that we have waited for. */
+	/*
+	 * The statement's snapshot can be older than a table that we have waited
+	 * for.
+	 */
 	PushActiveSnapshot(GetTransactionSnapshot());
 	lock_lake_tables(relids, false);
 	PopActiveSnapshot();
@@ -440,7 +452,8 @@ apply_commits(const RestRequest *request, List *commits)
 const char *
 rest_update_table(const RestRequest *request)
 {
-	return rest_table_result(apply_commits(request, list_make1(begin_commit(request->name, request->body))));
+	return rest_table_result(apply_commits(request,
+										   list_make1(begin_commit(request->name, request->body))));
 }
 
 const char *
