@@ -166,7 +166,10 @@ SELECT send(act('remove-snapshot-ref', 'ref-name', '"main"') ||
   new_schema('{fields}', '[{"id": 9, "name": "n", "type": "int", "required": true}]'));
 INSERT INTO t VALUES (1);
 TABLE t;
-SELECT send(act('set-location', 'location', to_jsonb(:'warehouse'::text))) LIKE '42P17%';
+
+-- A confined table cannot move, and no table can move to where others are.
+SELECT left(post('namespaces/public/tables/' || name, request(act('set-location', 'location', to_jsonb(:'warehouse'::text)))), 5)
+  FROM unnest('{t, u}'::text[]) name;
 
 \c :home
 DROP DATABASE lake_commits;

@@ -191,7 +191,7 @@ REST_COMMITS = [f"""SELECT lake.rest_request('POST', '/v1/{path}', format('{body
         '{fields,0,type}', '"long"')"""),
 )]
 
-FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:2], WRITE, NEIGHBOR) + each("lake_part", calls(*(name + "('{t}')" for name in """
+FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:1], WRITE, NEIGHBOR) + each("lake_part", calls(*(name + "('{t}')" for name in """
     ancestors_of data_files delete_files entries files history history_graph manifests
     metadata_log_entries partitions properties refs schemas snapshots table_health table_size
     lock_table rewrite_manifests rewrite_position_delete_files sync_schema remove_orphan_files
