@@ -131,7 +131,8 @@ def check_record_survives():
     check_denied("editing the record", "DELETE FROM lake.table_directories", client, "permission denied")
     for sql in (f"ALTER TABLE {table.name} RENAME TO t",
                 "ALTER SERVER lake RENAME TO pond",
-                f"""DROP TABLE t; SELECT lake.register_table('pond', 'other.t', 'file://{location}');
+                f"""DROP TABLE t; DELETE FROM lake.deletion_queue;
+                    SELECT lake.register_table('pond', 'other.t', 'file://{location}');
                     IMPORT FOREIGN SCHEMA other FROM SERVER pond INTO public""",
                 "SELECT lake.process_deletions()",
                 f"DROP FOREIGN TABLE t; CREATE FOREIGN TABLE t (v text) SERVER pond OPTIONS (metadata_location '{location}')"):
@@ -161,11 +162,12 @@ def check_older_transaction():
 def check_borrowed_files():
     table = Table()
     loose = pathlib.Path(WAREHOUSE, "loose")
-    admin.run(f"COPY (SELECT 'loose' AS v) TO '{loose}/a.parquet'")
+    loose.mkdir()
+    shutil.copy(table.data, loose / "a.parquet")
     admin.run(f"SELECT lake.add_files('{table.name}', '{loose}')")
     check("borrowed files prevent a commit", "does not own" in str(table.commit()))
     check_equal("except by the server's owner", table.commit(admin), None)
-    check_equal("and stay readable", len(client.run(f"TABLE {table.name}")), 3)
+    check_equal("and stay readable", len(client.run(f"TABLE {table.name}")), 4)
     check_denied("borrowing later", f"SELECT lake.add_files('{Table(by_rest=True).name}', '{loose}')")
 
 
