@@ -23,7 +23,7 @@ BEGIN
   response := lake.rest_request(method, '/v1/' || path, body::text);
   RETURN CASE WHEN response ? 'metadata' THEN 'table' ELSE coalesce(response::text, 'ok') END;
 EXCEPTION WHEN OTHERS THEN
-  RETURN SQLSTATE || ' ' || regexp_replace(SQLERRM, '"/[^"]*"|/.*json', 'PATH');
+  RETURN SQLSTATE || ' ' || regexp_replace(SQLERRM, '/[^" ]*rest_catalog[^"]*', 'PATH', 'g');
 END $$;
 CREATE FUNCTION definition(name text, more jsonb = '{}') RETURNS jsonb RETURN
   jsonb_build_object('name', name) || '{"schema": {"type": "struct", "identifier-field-ids": [7], "fields": [

@@ -506,7 +506,10 @@ create_table_check_supplied(const SuppliedTable *supplied)
 	if (locate_table(known, &request, table->location))
 		ownership_lock(OWNERSHIP_PLACE);
 
-	/* The UUID is not set yet, so a dropped table's directory cannot be reused. */
+	/*
+	 * The UUID is not set yet, so a dropped table's directory cannot be
+	 * reused.
+	 */
 	placement_check_new(known, table->location, GetUserId());
 	if (!supplied->has_files)
 		placement_check_empty(known, NULL);
@@ -798,7 +801,7 @@ create_lake_table(Oid relid)
 	{
 		bool		is_supplied = supplied_table != NULL &&
 			strcmp(lake_table_key(&supplied_table->server, &supplied_table->entry),
-				   lake_table_key(&server, &options)) == 0;
+			   lake_table_key(&server, &options)) == 0;
 
 		if (!has_columns && !is_supplied)
 			ereport(ERROR,
