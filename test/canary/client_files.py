@@ -180,7 +180,7 @@ def check_cleanup():
     table.commit()
     admin.run(OPERATIONS[-1])
     check_equal("files after DROP", list(table.contents()), [])
-    check_equal("record after DROP", admin.run(f"SELECT FROM lake.table_directories WHERE directory = '{table.root}'"), [])
+    check_equal("record after DROP", admin.run(f"SELECT 1 FROM lake.table_directories WHERE directory = '{table.root}'"), [])
 
 
 def main():

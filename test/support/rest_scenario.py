@@ -35,7 +35,7 @@ def run(sql, user="postgres"):
 def serve(server):
     """Runs lakefdw-rest, with a foreign server for new tables, and yields its URI."""
     database = os.environ["PGDATABASE"]
-    if not run(f"SELECT FROM pg_roles WHERE rolname = '{ROLE}'"):
+    if not run(f"SELECT 1 FROM pg_roles WHERE rolname = '{ROLE}'"):
         rules = pathlib.Path(run("SHOW hba_file")[0][0])
         rules.write_text(f"local all {ROLE} scram-sha-256\n" + rules.read_text())
         run(f"CREATE ROLE {ROLE} LOGIN PASSWORD '{PASSWORD}'; SELECT pg_reload_conf()")
