@@ -67,6 +67,9 @@ class SqlEngine:
     def create_as(self, table, id):
         self.run(f"CREATE TABLE {table} AS SELECT {id} AS id, 0 AS n")
 
+    def replace(self, table):
+        self.run(f"CREATE OR REPLACE TABLE {table} AS SELECT 9 AS id, 0 AS other")
+
     def insert(self, table, id):
         self.run(f"INSERT INTO {table} VALUES ({id}, 0)")
 
@@ -137,5 +140,8 @@ def play(engine, schema, check_equal):
     run(f"ALTER TABLE {copy} ADD extra int; INSERT INTO {copy} VALUES (8, 1, 'a', 2)", ROLE)
     engine.rename(copy, renamed)
     expect("ALTER TABLE", renamed, (7, 0, None, None), (8, 1, "a", 2), columns="id, total, note, extra")
+    if isinstance(engine, SqlEngine):
+        engine.replace(renamed)
+        expect("REPLACE", renamed, (9, 0), columns="id, other")
     engine.drop(renamed)
     check_equal(f"{renamed} is dropped", run(f"SELECT to_regclass('{renamed}')"), [(None,)])

@@ -89,6 +89,11 @@ describe_namespace(const RestRequest *request, const char *schema)
 	{
 		foreach_ptr(const KeyValue, pair, hosted_catalog_properties(&catalog.server, name_to_lake(schema)))
 			json_add_string(properties, pair->key, pair->value);
+
+		/* Without a location, Trino cannot create tables. */
+		if (catalog.server.warehouse != NULL && json_find(properties, "location") == NULL)
+			json_add_string(properties, "location",
+							location_join(lake_current_arena(), catalog.server.warehouse, name_to_lake(schema)));
 	}
 	return json_text(response);
 }

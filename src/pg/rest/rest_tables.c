@@ -168,6 +168,23 @@ derive_location(const SuppliedTable *new, const char **uuid)
 														 new->entry.table), hash + 18);
 }
 
+/*
+ * Trino always requests a location: that of the namespace, the table's name and a random suffix.
+ * No user has chosen that, and Trino accepts the one in our response instead.
+ */
+static bool
+is_generated_location(const SuppliedTable *new, const char *location)
+{
+	const char *prefix;
+
+	if (new->server.warehouse == NULL)
+		return false;
+	prefix = location_join(lake_current_arena(), new->server.warehouse,
+						   psprintf("%s/%s-", new->entry.name_space, new->entry.table));
+	return strlen(location) == strlen(prefix) + 32 && strncmp(location, prefix, strlen(prefix)) == 0 &&
+		strspn(location + strlen(prefix), "0123456789abcdef") == 32;
+}
+
 /* Creates a managed foreign table with the lake table's columns, and also the lake table if new has updates. */
 static LakeRelation *
 create_foreign_table(RestName name, const SuppliedTable *new)
@@ -206,7 +223,7 @@ rest_create_table(const RestRequest *request)
 	const char *location;
 
 	random_uuid(nonce);
-	new.is_placed = chosen == NULL;
+	new.is_placed = chosen == NULL || is_generated_location(&new, rest_string(chosen));
 	location = new.is_placed ? derive_location(&new, &uuid) : rest_string(chosen);
 	if (location == NULL)
 		ereport(ERROR,
