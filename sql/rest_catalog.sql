@@ -21,6 +21,7 @@ DECLARE
   response jsonb;
 BEGIN
   response := lake.rest_request(method, '/v1/' || path, body::text);
+  response := response #- '{properties,location}';
   RETURN CASE WHEN response ? 'metadata' THEN 'table' ELSE coalesce(response::text, 'ok') END;
 EXCEPTION WHEN OTHERS THEN
   RETURN SQLSTATE || ' ' || regexp_replace(SQLERRM, '"/[^"]*"|/.*json', 'PATH');
@@ -65,6 +66,9 @@ SELECT rest('DELETE', 'namespaces/B+b'), rest('POST', 'namespaces', '{"namespace
 
 -- USAGE on the server is enough to create a table, but not to choose its directories.
 SELECT rest('POST', 'namespaces/' || n || '/tables', definition('t')) FROM unnest('{a,a,z,public}'::text[]) n;
+-- Trino generates a location from that of the namespace.
+SELECT rest('POST', 'namespaces/a/tables', definition('u', jsonb_build_object('stage-create', true, 'location',
+  concat(lake.rest_request('GET', '/v1/namespaces/a')::jsonb #>> '{properties,location}', '/u-', md5('')))));
 INSERT INTO a.t VALUES (1, 'one');
 SELECT t, relowner::regrole FROM a.t, pg_class c WHERE c.oid = t.tableoid;
 SELECT rest('POST', 'namespaces/a/tables', definition('u', more || jsonb_build_object('stage-create', stages)))

@@ -183,6 +183,21 @@ def check_cleanup():
     check_equal("record after DROP", admin.run(f"SELECT 1 FROM lake.table_directories WHERE directory = '{table.root}'"), [])
 
 
+def check_moved_warehouse():
+    """A confined table works behind a symbolic link, and after path_map has redirected it."""
+    real, alias, moved = (pathlib.Path(WAREHOUSE, name) for name in ("real", "link", "moved"))
+    real.mkdir()
+    real.chmod(0o777)
+    link(alias, real)
+    admin.run(f"ALTER SERVER pond OPTIONS (SET warehouse '{alias}', DROP path_map)")
+    table = Table(by_rest=True)
+    real.rename(moved)
+    admin.run(f"ALTER SERVER pond OPTIONS (SET warehouse '{moved}', ADD path_map '{alias}={moved}')")
+    check_denied("moving the data", f"""SELECT lake.set_properties('{table.name}', '{{"write.data.path": "{moved}/d"}}')""")
+    for sql in OPERATIONS:
+        check_equal(f"moved: {sql}", admin.attempt(sql.replace("@", table.name)).error, None)
+
+
 def main():
     before = victim.contents()
     check_cleanup()
@@ -192,6 +207,7 @@ def main():
     check_record_survives()
     for label, forge in FORGERIES.items():
         check_forgery(label, forge)
+    check_moved_warehouse()
     check("the victim's files are unchanged", victim.contents() == before)
     finish()
 

@@ -6,14 +6,12 @@ The database is that of libpq's environment variables.
 import concurrent.futures
 import contextlib
 import os
-import pathlib
-import socket
-import subprocess
-import tempfile
 import time
 
 import psycopg2
 import psycopg2.errors
+
+from gateway import Gateway, require_passwords
 
 ROLE, PASSWORD = "etl", "secret"
 ROUNDS = 4
@@ -36,23 +34,11 @@ def serve(server):
     """Runs lakefdw-rest, with a foreign server for new tables, and yields its URI."""
     database = os.environ["PGDATABASE"]
     if not run(f"SELECT 1 FROM pg_roles WHERE rolname = '{ROLE}'"):
-        rules = pathlib.Path(run("SHOW hba_file")[0][0])
-        rules.write_text(f"local all {ROLE} scram-sha-256\n" + rules.read_text())
-        run(f"CREATE ROLE {ROLE} LOGIN PASSWORD '{PASSWORD}'; SELECT pg_reload_conf()")
+        require_passwords(ROLE)
+        run(f"CREATE ROLE {ROLE} LOGIN PASSWORD '{PASSWORD}'")
     run(f"GRANT CREATE ON DATABASE {database} TO {ROLE}; GRANT USAGE ON FOREIGN SERVER {server} TO {ROLE}")
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        port = probe.getsockname()[1]
-    command = ["build/lakefdw-rest", f"--dbname={database}", f"--server={server}", f"--port={port}"]
-    with tempfile.NamedTemporaryFile() as log, subprocess.Popen(command, stderr=log) as process:
-        try:
-            while process.poll() is None and os.path.getsize(log.name) == 0:
-                time.sleep(0.05)
-            yield f"http://127.0.0.1:{port}"
-        except Exception:
-            subprocess.run(["tail", log.name])
-            raise
-        finally:
-            process.terminate()
+    with Gateway(f"--server={server}") as gateway:
+        yield gateway.uri
 
 
 class SqlEngine:
