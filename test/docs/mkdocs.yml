@@ -28,6 +28,7 @@ nav:
       - catalogs.md
       - services.md
       - object-stores.md
+      - rest-catalog.md
       - other-engines.md
       - clients.md
   - Using tables:
