@@ -79,6 +79,7 @@ SELECT r::json#>>'{metadata,table-uuid}' AS t_uuid, r::json#>>'{metadata,locatio
   r::json->>'metadata-location' AS t_file FROM lake.rest_request('GET', '/v1/namespaces/a/tables/t') r \gset
 SELECT r::json#>>'{metadata,table-uuid}' AS uuid, r::json#>>'{metadata,location}' AS location
 FROM lake.rest_request('POST', '/v1/namespaces/a/tables', definition('s', '{"stage-create": true}')::text) r \gset
+\! ls -A "$LAKE_WORK"/rest_catalog/a/s-*
 SELECT rest('HEAD', 'namespaces/a/tables/s');
 SELECT rest('POST', 'namespaces/a/tables/s', completion(:'t_uuid', :'location'));
 SELECT rest('POST', 'namespaces/a/tables/s', completion(overlay(:'t_uuid' PLACING left(:'uuid', 13) FROM 1), :'location'));

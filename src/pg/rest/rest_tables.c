@@ -21,6 +21,7 @@
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/update/rest_updates.h"
 #include "io/http/digest.h"
+#include "io/uncommitted_files.h"
 #include "pg/catalog/registry.h"
 #include "pg/commands/create_table.h"
 #include "pg/functions/cleanup/drop_table.h"
@@ -193,6 +194,24 @@ create_foreign_table(RestName name, const SuppliedTable *new)
 	return lake_relation_open_latest(relid);
 }
 
+/*
+ * Creates a staged table's metadata directory, if it is local.  DuckDB expects it to exist, and
+ * another client could create it with permissions that exclude the database server.
+ */
+static void
+create_directory(const CleanupTable *table)
+{
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = table->catalog->store;
+	const char *probe = location_join(arena, table->metadata_directory, "staged");
+
+	if (!lake_store_maps_to_local(store, arena, probe))
+		return;
+	store->uncommitted = uncommitted_create(arena);
+	lake_store_put(store, probe, text_as_bytes(""));
+	uncommitted_discard(store->uncommitted, probe);
+}
+
 const char *
 rest_create_table(const RestRequest *request)
 {
@@ -218,7 +237,7 @@ rest_create_table(const RestRequest *request)
 	error_context_stack = context.previous;
 	if (stages == NULL || !json_bool(stages, "stage-create"))
 		return rest_table_result(create_foreign_table(name, &new)->table);
-	(void) create_table_check_supplied(&new);
+	create_directory(create_table_check_supplied(&new));
 	return rest_table_result(new.table);
 }
 
