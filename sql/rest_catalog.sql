@@ -30,10 +30,11 @@ CREATE FUNCTION definition(name text, more jsonb = '{}') RETURNS jsonb RETURN
   jsonb_build_object('name', name) || '{"schema": {"type": "struct", "identifier-field-ids": [7], "fields": [
     {"id": 7, "name": "id", "type": "int", "required": true},
     {"id": 5, "name": "v", "type": "string", "required": false}]}}' || more;
+-- The first schema is current without being selected, as DuckDB expects.
 CREATE FUNCTION completion(uuid text, location text) RETURNS jsonb RETURN
   format('{"requirements": [{"type": "assert-create"}], "updates": [
     {"action": "assign-uuid", "uuid": "%s"}, {"action": "set-location", "location": "%s"},
-    {"action": "add-schema", "schema": %s}, {"action": "set-current-schema", "schema-id": -1},
+    {"action": "add-schema", "schema": %s},
     {"action": "add-spec", "spec": {"spec-id": 0, "fields": []}}, {"action": "set-default-spec", "spec-id": -1},
     {"action": "add-sort-order", "sort-order": {"order-id": 0, "fields": []}},
     {"action": "set-default-sort-order", "sort-order-id": -1}]}', uuid, location, definition('')->'schema')::jsonb;

@@ -322,6 +322,10 @@ rest_definition_add(RestDefinition *definition, DefinitionPart part, LakeJson *j
 	versions->last_added_id = new.id;
 	updates_add(definition->updates,
 				(TableUpdate) {.action = part_add_actions[part], .json = new.json, .number = last_id});
+
+	/* DuckDB selects a new table's schema only after adding its snapshot. */
+	if (part == PART_SCHEMA && definition->schema == NULL)
+		rest_definition_select(definition, part, LAST_ADDED);
 }
 
 void
