@@ -30,10 +30,11 @@ CREATE FUNCTION definition(name text, more jsonb = '{}') RETURNS jsonb RETURN
   jsonb_build_object('name', name) || '{"schema": {"type": "struct", "identifier-field-ids": [7], "fields": [
     {"id": 7, "name": "id", "type": "int", "required": true},
     {"id": 5, "name": "v", "type": "string", "required": false}]}}' || more;
+-- The first schema is current without being selected, as DuckDB expects.
 CREATE FUNCTION completion(uuid text, location text) RETURNS jsonb RETURN
   format('{"requirements": [{"type": "assert-create"}], "updates": [
     {"action": "assign-uuid", "uuid": "%s"}, {"action": "set-location", "location": "%s"},
-    {"action": "add-schema", "schema": %s}, {"action": "set-current-schema", "schema-id": -1},
+    {"action": "add-schema", "schema": %s},
     {"action": "add-spec", "spec": {"spec-id": 0, "fields": []}}, {"action": "set-default-spec", "spec-id": -1},
     {"action": "add-sort-order", "sort-order": {"order-id": 0, "fields": []}},
     {"action": "set-default-sort-order", "sort-order-id": -1}]}', uuid, location, definition('')->'schema')::jsonb;
@@ -83,6 +84,7 @@ SELECT r::json#>>'{metadata,table-uuid}' AS t_uuid, r::json#>>'{metadata,locatio
   r::json->>'metadata-location' AS t_file FROM lake.rest_request('GET', '/v1/namespaces/a/tables/t') r \gset
 SELECT r::json#>>'{metadata,table-uuid}' AS uuid, r::json#>>'{metadata,location}' AS location
 FROM lake.rest_request('POST', '/v1/namespaces/a/tables', definition('s', '{"stage-create": true}')::text) r \gset
+\! ls -A "$LAKE_WORK"/rest_catalog/a/s-*
 SELECT rest('HEAD', 'namespaces/a/tables/s');
 SELECT rest('POST', 'namespaces/a/tables/s', completion(:'t_uuid', :'location'));
 SELECT rest('POST', 'namespaces/a/tables/s', completion(overlay(:'t_uuid' PLACING left(:'uuid', 13) FROM 1), :'location'));
