@@ -365,7 +365,7 @@ static bool
 has_plain_options(List *options)
 {
 	const char *plain = "delimiter|encoding|escape|force_not_null|force_null|format|freeze|header|null|quote|"
-		COPY_INFERRED_OPTION "|" COPY_STRICT_OPTION;
+	COPY_INFERRED_OPTION "|" COPY_STRICT_OPTION;
 
 	foreach_node(DefElem, option, options)
 	{
