@@ -147,6 +147,8 @@ def check_writes():
     insert = f"INSERT INTO {table.name} VALUES ('new')"
     replace(table.metadata(), f'"{table.root}"', f'"{table.root}/moved"')
     check_denied("moving the metadata", insert, message="cannot move the metadata")
+    check_denied("moving it until a rollback", f"BEGIN; SELECT lake.create_tag('{table.name}', 't')", client, "cannot move")
+    client.run("ROLLBACK")
     replace(table.metadata(), f"{table.root}/moved", victim.root)
     check_denied("writing to another table", insert)
 

@@ -29,6 +29,7 @@
 
 #include "catalogs/metadata_file.h"
 #include "io/uncommitted_files.h"
+#include "pg/catalog/confinement.h"
 #include "pg/config/option.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_changes.h"
@@ -209,10 +210,14 @@ pending_write_version(const LakeRelation *base, const TableUpdates *updates)
 	 * Prefer the catalog's choice of directory and file name, if it has one.
 	 */
 	catalog_prepare(base->catalog, arena, &commit);
-	if (commit.metadata_file != NULL)
-		return commit.metadata_file;
-	return metadata_file_write(arena, base->store, base->table->format,
-							   base->table, updates);
+	if (commit.metadata_file == NULL)
+		commit.metadata_file = metadata_file_write(arena, base->store, base->table->format,
+												   base->table, updates);
+
+	/* Later commands open this version, even if it is never committed. */
+	if (base->store->rules->is_confined)
+		confinement_check_move(base->server->owner, commit.base.location, commit.metadata_file);
+	return commit.metadata_file;
 }
 
 /*
