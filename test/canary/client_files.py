@@ -153,6 +153,24 @@ def check_writes():
     check_denied("writing to another table", insert)
 
 
+def check_staged_link():
+    schema = {"type": "struct", "schema-id": 0, "fields": [{"id": 1, "name": "v", "type": "string", "required": False}]}
+    response = post(client, "tables", {"name": "staged", "schema": schema, "stage-create": True})
+    staged = json.loads(response.rows[0][0])["metadata"]
+    commit = {"requirements": [{"type": "assert-create"}], "updates": [
+        {"action": "assign-uuid", "uuid": staged["table-uuid"]}, {"action": "set-location", "location": staged["location"]},
+        {"action": "add-schema", "schema": schema}, {"action": "set-current-schema", "schema-id": -1},
+        {"action": "add-spec", "spec": staged["partition-specs"][0]}, {"action": "set-default-spec", "spec-id": -1},
+        {"action": "add-sort-order", "sort-order": staged["sort-orders"][0]},
+        {"action": "set-default-sort-order", "sort-order-id": -1}]}
+    root, exports = pathlib.Path(staged["location"]), pathlib.Path(WAREHOUSE, "exports")
+    exports.mkdir()
+    link(root, exports)
+    check("a staged location that is a link", "symbolic link" in str(post(client, "tables/staged", commit).error))
+    root.unlink()
+    check_equal("a staged location", post(client, "tables/staged", commit).error, None)
+
+
 def check_older_transaction():
     table = Table()
     admin.run(f"BEGIN; INSERT INTO {table.name} VALUES ('new')")
@@ -206,6 +224,7 @@ def main():
     check_borrowed_files()
     check_older_transaction()
     check_writes()
+    check_staged_link()
     check_record_survives()
     for label, forge in FORGERIES.items():
         check_forgery(label, forge)

@@ -15,6 +15,7 @@
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "commands/defrem.h"
+#include "common/string.h"
 #include "foreign/fdwapi.h"
 #include "miscadmin.h"
 #include "nodes/parsenodes.h"
@@ -505,6 +506,12 @@ create_table_check_supplied(const SuppliedTable *supplied)
 											 request.properties);
 	if (locate_table(known, &request, table->location))
 		ownership_lock(OWNERSHIP_PLACE);
+
+	/* After staging, a link could give the table any unused directory. */
+	if (supplied->is_placed &&
+		(known->directories == NIL ||
+		 !pg_str_endswith(linitial(known->directories), strrchr(table->location, '-'))))
+		lake_throw(LAKE_ERROR_DENIED, "the location of the new table is a symbolic link");
 
 	/*
 	 * The UUID is not set yet, so a dropped table's directory cannot be
