@@ -171,6 +171,25 @@ def check_staged_link():
     check_equal("a staged location", post(client, "tables/staged", commit).error, None)
 
 
+def check_planted_alias():
+    """Before its first commit, the client gives its directory a second name in another of its tables."""
+    for is_redirected in True, False:
+        table, host = Table(), Table()
+        alias = host.root / "links" / (victim if is_redirected else table).root.name
+        alias.parent.mkdir()
+        link(alias, table.root)
+        replace(table.metadata(), table.data.parent, alias)
+        check_equal("a commit with an alias", table.commit(), None)
+        shutil.rmtree(alias.parent)
+        if is_redirected:
+            link(alias.parent, victim.root.parent)
+        else:
+            client.run(f"DROP TABLE {host.name}")
+            admin.run("SELECT lake.process_deletions()")
+        table.name_data(victim.data)
+        check_denied("a redirected alias" if is_redirected else "a dropped alias", f"TABLE {table.name}", client)
+
+
 def check_older_transaction():
     table = Table()
     admin.run(f"BEGIN; INSERT INTO {table.name} VALUES ('new')")
@@ -225,6 +244,7 @@ def main():
     check_older_transaction()
     check_writes()
     check_staged_link()
+    check_planted_alias()
     check_record_survives()
     for label, forge in FORGERIES.items():
         check_forgery(label, forge)

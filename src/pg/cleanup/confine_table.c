@@ -72,7 +72,10 @@ confine_table(const LakeRelation *relation, bool is_new)
 
 		if (owned == NULL)
 			reject(table);
-		if (strcmp(path, owned) == 0 && strcmp(location, owned) != 0)
+
+		/* Through a link, another name could later mean another table. */
+		if (strcmp(path, owned) == 0 && strcmp(location, owned) != 0 &&
+			strcmp(location_name(location), location_name(owned)) == 0)
 			locations = lappend(locations, (void *) location);
 	}
 	current = location_parent(arena, relation->table->metadata_location);

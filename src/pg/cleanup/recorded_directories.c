@@ -527,6 +527,16 @@ directories_release(const char *path)
 		else if (!row->is_deleted)
 			return;
 	}
+
+	/* The path may hold only a link to a table that still exists. */
+	foreach_ptr(DirectoryRow, row, rows)
+	{
+		foreach_ptr(DirectoryRow, other, directory_rows_overlapping(row->directory))
+		{
+			if (other->kind != DIRECTORY_CONFINED && !other->is_deleted)
+				return;
+		}
+	}
 	foreach_ptr(DirectoryRow, row, rows)
 	{
 		if (row->is_visible)
