@@ -190,6 +190,16 @@ def check_planted_alias():
         check_denied("a redirected alias" if is_redirected else "a dropped alias", f"TABLE {table.name}", client)
 
 
+def check_other_server():
+    """The database's owner can leave such a row in a server that a superuser takes over."""
+    table = Table(by_rest=True)
+    table.name_data(victim.data)
+    check_denied("another server's record", f"""BEGIN; CREATE SERVER taken FOREIGN DATA WRAPPER lakefdw;
+        INSERT INTO lake.table_directories VALUES ('taken', '.', '{table.root}/metadata', '{victim.root}', 'confined');
+        TABLE {table.name}""", message="allowed")
+    admin.run("ROLLBACK")
+
+
 def check_older_transaction():
     table = Table()
     admin.run(f"BEGIN; INSERT INTO {table.name} VALUES ('new')")
@@ -245,6 +255,7 @@ def main():
     check_writes()
     check_staged_link()
     check_planted_alias()
+    check_other_server()
     check_record_survives()
     for label, forge in FORGERIES.items():
         check_forgery(label, forge)

@@ -58,12 +58,16 @@ confinement_key(const char *directory)
 	return url_encode_path(arena, location_normalize(arena, directory));
 }
 
-/* Returns the locations that are recorded under a key, or NIL. */
+/*
+ * Returns a list of locations for each server that has recorded some under a key.  All lists
+ * apply, so that a server's former owner cannot have widened the record of another server.
+ */
 static List *
 find_locations(Oid owner, const char *key)
 {
 	Relation	rel = extension_table_open("table_directories", AccessShareLock);
 	Oid			index = get_relname_relid("table_directories_name", RelationGetNamespace(rel));
+	List	   *servers = NIL;
 	List	   *locations = NIL;
 	ScanKeyData keys[2];
 	SysScanDesc scan;
@@ -82,11 +86,19 @@ find_locations(Oid owner, const char *key)
 		Datum		name = heap_getattr(tuple, ANUM_SERVER, rel->rd_att, &is_null);
 		Datum		location = heap_getattr(tuple, ANUM_DIRECTORY, rel->rd_att, &is_null);
 		ForeignServer *server = GetForeignServerByName(NameStr(*DatumGetName(name)), true);
+		int			i = 0;
 
 		/* The database's owner can insert any row for a server of its own. */
-		if (server != NULL && (has_privs_of_role(server->owner, owner) ||
-							   has_privs_of_role(server->owner, ROLE_PG_WRITE_SERVER_FILES)))
-			locations = lappend(locations, (void *) name_to_lake(TextDatumGetCString(location)));
+		if (server == NULL || !(has_privs_of_role(server->owner, owner) ||
+								has_privs_of_role(server->owner, ROLE_PG_WRITE_SERVER_FILES)))
+			continue;
+		servers = list_append_unique_oid(servers, server->serverid);
+		while (list_nth_oid(servers, i) != server->serverid)
+			i++;
+		if (i == list_length(locations))
+			locations = lappend(locations, NIL);
+		lfirst(list_nth_cell(locations, i)) =
+			lappend(list_nth(locations, i), (void *) name_to_lake(TextDatumGetCString(location)));
 	}
 	systable_endscan(scan);
 	PopActiveSnapshot();
@@ -154,8 +166,10 @@ confinement_apply(ObjectStore *store, const char *directory)
 	{
 		Confinement *other = dlist_container(Confinement, node, iter.cur);
 
-		if (!other->store->rules->is_confined && strcmp(other->key, own->key) == 0)
-			restrict_store(other->store, locations);
+		if (other->store->rules->is_confined || strcmp(other->key, own->key) != 0)
+			continue;
+		foreach_ptr(List, of_server, locations)
+			restrict_store(other->store, of_server);
 	}
 }
 
