@@ -221,7 +221,7 @@ def check_borrowed_files():
 
 
 def check_cleanup():
-    """Maintenance works, and the record ends with the files, even if the name is in use again."""
+    """Maintenance works, and DROP deletes the files, even if the name is in use again."""
     table = Table(by_rest=True)
     for sql in OPERATIONS[:-1]:
         check_equal(sql, admin.attempt(sql.replace("@", table.name)).error, None)
@@ -229,7 +229,8 @@ def check_cleanup():
     table.commit()
     admin.run(OPERATIONS[-1])
     check_equal("files after DROP", list(table.contents()), [])
-    check_equal("record after DROP", admin.run(f"SELECT 1 FROM lake.table_directories WHERE directory = '{table.root}'"), [])
+    check_equal("record after DROP", admin.run(f"SELECT kind FROM lake.table_directories WHERE directory = '{table.root}'"),
+                [("confined",)])
 
 
 def check_moved_warehouse():

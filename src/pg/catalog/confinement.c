@@ -9,6 +9,7 @@
  * The record is found by the directory of the metadata file, as the catalog spells it.
  * A client cannot change that, and it is the same after the table has been renamed,
  * mapped again, or dropped and recovered.  cleanup/confine_table.c writes the record.
+ * It outlives the table, since a client can hide its files from cleanup and restore them.
  */
 #include "postgres.h"
 

@@ -387,10 +387,7 @@ check_group(void *arg)
 	version = group->table->version != NULL ? group->table->version :
 		open_last_version(run, group, listing);
 	if (version == NULL)
-	{
-		directories_release(group->directory);
 		return;
-	}
 
 	/* A catalog can set gc.enabled in its responses without storing it. */
 	group->is_gc_disabled = !version->format->cleanup->allows_deletion(version);

@@ -516,35 +516,6 @@ directories_confine(const CleanupTable *table, const char *key, List *locations)
 }
 
 void
-directories_release(const char *path)
-{
-	List	   *rows = NIL;
-
-	foreach_ptr(DirectoryRow, row, directory_rows_overlapping(path))
-	{
-		if (row->kind == DIRECTORY_CONFINED)
-			rows = list_concat(rows, directory_rows_named(row->ident));
-		else if (!row->is_deleted)
-			return;
-	}
-
-	/* The path may hold only a link to a table that still exists. */
-	foreach_ptr(DirectoryRow, row, rows)
-	{
-		foreach_ptr(DirectoryRow, other, directory_rows_overlapping(row->directory))
-		{
-			if (other->kind != DIRECTORY_CONFINED && !other->is_deleted)
-				return;
-		}
-	}
-	foreach_ptr(DirectoryRow, row, rows)
-	{
-		if (row->is_visible)
-			directory_row_delete(row);
-	}
-}
-
-void
 directories_rename(const LakeServerOptions *server, TableIdent from, const TableIdent *to)
 {
 	ListCell   *cell;

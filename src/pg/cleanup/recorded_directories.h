@@ -102,9 +102,6 @@ extern bool directories_are_claimed(const CleanupTable *table);
 /* Records the only locations that metadata with this confinement_key() may refer to. */
 extern void directories_confine(const CleanupTable *table, const char *key, List *locations);
 
-/* Deletes the confinements to a canonical path, unless a table still uses it. */
-extern void directories_release(const char *path);
-
 /* Moves the record of a catalog entry to a new name, or deletes it if to is NULL. */
 extern void directories_rename(const LakeServerOptions *server, TableIdent from,
 							   const TableIdent *to);
