@@ -147,8 +147,57 @@ def check_writes():
     insert = f"INSERT INTO {table.name} VALUES ('new')"
     replace(table.metadata(), f'"{table.root}"', f'"{table.root}/moved"')
     check_denied("moving the metadata", insert, message="cannot move the metadata")
+    check_denied("moving it until a rollback", f"BEGIN; SELECT lake.create_tag('{table.name}', 't')", client, "cannot move")
+    client.run("ROLLBACK")
     replace(table.metadata(), f"{table.root}/moved", victim.root)
     check_denied("writing to another table", insert)
+
+
+def check_staged_link():
+    schema = {"type": "struct", "schema-id": 0, "fields": [{"id": 1, "name": "v", "type": "string", "required": False}]}
+    response = post(client, "tables", {"name": "staged", "schema": schema, "stage-create": True})
+    staged = json.loads(response.rows[0][0])["metadata"]
+    commit = {"requirements": [{"type": "assert-create"}], "updates": [
+        {"action": "assign-uuid", "uuid": staged["table-uuid"]}, {"action": "set-location", "location": staged["location"]},
+        {"action": "add-schema", "schema": schema}, {"action": "set-current-schema", "schema-id": -1},
+        {"action": "add-spec", "spec": staged["partition-specs"][0]}, {"action": "set-default-spec", "spec-id": -1},
+        {"action": "add-sort-order", "sort-order": staged["sort-orders"][0]},
+        {"action": "set-default-sort-order", "sort-order-id": -1}]}
+    root, exports = pathlib.Path(staged["location"]), pathlib.Path(WAREHOUSE, "exports")
+    exports.mkdir()
+    link(root, exports)
+    check("a staged location that is a link", "symbolic link" in str(post(client, "tables/staged", commit).error))
+    root.unlink()
+    check_equal("a staged location", post(client, "tables/staged", commit).error, None)
+
+
+def check_planted_alias():
+    """Before its first commit, the client gives its directory a second name in another of its tables."""
+    for is_redirected in True, False:
+        table, host = Table(), Table()
+        alias = host.root / "links" / (victim if is_redirected else table).root.name
+        alias.parent.mkdir()
+        link(alias, table.root)
+        replace(table.metadata(), table.data.parent, alias)
+        check_equal("a commit with an alias", table.commit(), None)
+        shutil.rmtree(alias.parent)
+        if is_redirected:
+            link(alias.parent, victim.root.parent)
+        else:
+            client.run(f"DROP TABLE {host.name}")
+            admin.run("SELECT lake.process_deletions()")
+        table.name_data(victim.data)
+        check_denied("a redirected alias" if is_redirected else "a dropped alias", f"TABLE {table.name}", client)
+
+
+def check_other_server():
+    """The database's owner can leave such a row in a server that a superuser takes over."""
+    table = Table(by_rest=True)
+    table.name_data(victim.data)
+    check_denied("another server's record", f"""BEGIN; CREATE SERVER taken FOREIGN DATA WRAPPER lakefdw;
+        INSERT INTO lake.table_directories VALUES ('taken', '.', '{table.root}/metadata', '{victim.root}', 'confined');
+        TABLE {table.name}""", message="allowed")
+    admin.run("ROLLBACK")
 
 
 def check_older_transaction():
@@ -172,7 +221,7 @@ def check_borrowed_files():
 
 
 def check_cleanup():
-    """Maintenance works, and the record ends with the files, even if the name is in use again."""
+    """Maintenance works, and DROP deletes the files, even if the name is in use again."""
     table = Table(by_rest=True)
     for sql in OPERATIONS[:-1]:
         check_equal(sql, admin.attempt(sql.replace("@", table.name)).error, None)
@@ -180,7 +229,8 @@ def check_cleanup():
     table.commit()
     admin.run(OPERATIONS[-1])
     check_equal("files after DROP", list(table.contents()), [])
-    check_equal("record after DROP", admin.run(f"SELECT 1 FROM lake.table_directories WHERE directory = '{table.root}'"), [])
+    check_equal("record after DROP", admin.run(f"SELECT kind FROM lake.table_directories WHERE directory = '{table.root}'"),
+                [("confined",)])
 
 
 def check_moved_warehouse():
@@ -204,6 +254,9 @@ def main():
     check_borrowed_files()
     check_older_transaction()
     check_writes()
+    check_staged_link()
+    check_planted_alias()
+    check_other_server()
     check_record_survives()
     for label, forge in FORGERIES.items():
         check_forgery(label, forge)
