@@ -171,6 +171,19 @@ TABLE t;
 SELECT left(post('namespaces/public/tables/' || name, request(act('set-location', 'location', to_jsonb(:'warehouse'::text)))), 5)
   FROM unnest('{t, u}'::text[]) name;
 
+-- Files that a client wrote before a column was made NOT NULL, or converted
+DROP TABLE t;
+CREATE TABLE t (id int, v text) USING iceberg;
+INSERT INTO t VALUES (1, NULL);
+TRUNCATE t;
+ALTER TABLE t ALTER v SET NOT NULL;
+SELECT send(child(1, 0, '{"schema-id": null}'));
+ALTER TABLE t ALTER v DROP NOT NULL, ALTER id TYPE text;
+SELECT send(child(2, 0, '{"schema-id": null}'));
+INSERT INTO t VALUES ('2');
+TRUNCATE t;
+SELECT send(child(3, -2));
+
 \c :home
 DROP DATABASE lake_commits;
 DROP ROLE regress_rest_keeper, regress_rest_committer;

@@ -225,7 +225,7 @@ relax_fields(const BranchCheck *check, const LakeSchema *old, const LakeRelation
 			continue;
 		if (rows.after == NULL)
 			rows = gained_rows(check, after);
-		if (!file_constraints_find_null(&rows, field))
+		if (!file_constraints_find(&rows, field, true))
 			continue;
 		if (check->entry != ENTRY_SNAPSHOT)
 			file_constraints_throw(check->rel, &rows,
@@ -263,6 +263,43 @@ check_schema(const BranchCheck *check)
 	if (check->entry == ENTRY_COPIED_ROWS || format_stages_rows(after->table->format))
 		return NIL;
 	return relax_fields(check, old, after);
+}
+
+/*
+ * A client may have written its files before a column was converted or made NOT NULL.  Only the
+ * files show that, because a client that retries labels its snapshot with the latest schema.
+ */
+static void
+check_client_schema(const BranchCheck *check)
+{
+	const GainedRows rows = gained_rows(check, open_result(check, false));
+	const LakeTable *table = rows.after->table;
+
+	for (int i = 0; i < table->schema->field_count; i++)
+	{
+		const LakeField *field = &table->schema->fields[i];
+		List	   *seen = NIL;
+
+		for (int j = 0; j < table->schema_count; j++)
+		{
+			const LakeField *old = lake_schema_find_id(table->schemas[j], field->id) != NULL ? NULL :
+				table_replaced_field(lake_current_arena(), table, table->schemas[j], field->id);
+
+			if (old == NULL || list_member_int(seen, old->id) ||
+				lake_schema_find_id(table->schema, old->id) != NULL)
+				continue;
+			seen = lappend_int(seen, old->id);
+			if (file_constraints_find(&rows, old, false))
+				ereport(ERROR,
+						errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("cannot add rows that were written before the change of type of column \"%s\"",
+							   name_from_lake(field->name)),
+						errhint("Load the table again, and repeat the write."));
+		}
+		if (field->required && file_constraints_find(&rows, field, true))
+			file_constraints_throw(check->rel, &rows,
+								   &(TrustedConstraint) {TRUSTED_NOT_NULL, name_from_lake(field->name)});
+	}
 }
 
 /* ---- the values ---- */
@@ -401,6 +438,8 @@ branch_check(const LakeRelation *relation, const char *branch, BranchEntry entry
 
 	if (source_id != -1 && (current == NULL || current->id != source_id))
 		relaxed = check_schema(&check);
+	if (entry == ENTRY_NEW_SNAPSHOT)
+		check_client_schema(&check);
 	if (entry == ENTRY_INSERTED_ROWS)
 		check_inserted_keys(&check);
 	else if (!is_move(&check) || needs_valid_rows(relation, branch))

@@ -329,21 +329,26 @@ file_constraints_check(Relation rel, const GainedRows *rows, const TrustedConstr
 }
 
 bool
-file_constraints_find_null(const GainedRows *rows, const LakeField *field)
+file_constraints_find(const GainedRows *rows, const LakeField *field, bool is_null)
 {
 	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake null check");
-	LakeSchema *schema = lake_schema_copy(arena, rows->after->schema);
+	const LakeSchema *current = rows->after->schema;
+	bool		is_dropped = lake_schema_find_id(current, field->id) == NULL;
+	LakeSchema *schema = lake_schema_copy(arena, is_dropped ? lake_schema_append(arena, current, field) : current);
 	LakeField  *optional = &schema->fields[binding_field_index(schema, field->id)];
-	const Predicate *is_null;
+	const Predicate *test;
 	const ChangePlan *plan;
 	TaskReaderOptions options;
 	TaskReader *reader;
 	bool		found = false;
 
 	optional->required = false;
-	is_null = predicate_normalize(arena, predicate_leaf(arena, PREDICATE_IS_NULL, optional, NULL, 0));
-	plan = plan_files(arena, rows, is_null);
-	options = relation_reader_options(rows->after, NULL, 0, is_null);
+	if (is_dropped)
+		optional->initial_default = NULL;
+	test = predicate_normalize(arena, predicate_leaf(arena, is_null ? PREDICATE_IS_NULL : PREDICATE_NOT_NULL,
+													 optional, NULL, 0));
+	plan = plan_files(arena, rows, test);
+	options = relation_reader_options(rows->after, NULL, 0, test);
 	options.schema = schema;
 	reader = task_reader_create(arena, &options);
 	for (int i = plan->file_count - plan->added_count; !found && i < plan->file_count; i++)

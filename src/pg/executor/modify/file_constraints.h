@@ -26,8 +26,11 @@ extern void file_constraints_check(Relation rel, const GainedRows *rows,
 /* Can the type of a column reject a value that its lake type allows? */
 extern bool file_constraints_limit_values(const LakeRelation *relation);
 
-/* Does a file with some of the rows contain a null, even in a deleted row? */
-extern bool file_constraints_find_null(const GainedRows *rows, const LakeField *field);
+/*
+ * Does a file with some of the rows contain a null, or a value if is_null is false, even in a
+ * deleted row?  field is a top-level field, and may have been dropped.
+ */
+extern bool file_constraints_find(const GainedRows *rows, const LakeField *field, bool is_null);
 
 /* Reports that one of the rows violates a constraint. */
 extern _Noreturn void file_constraints_throw(Relation rel, const GainedRows *rows,
