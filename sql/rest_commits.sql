@@ -184,6 +184,10 @@ INSERT INTO t VALUES ('2');
 TRUNCATE t;
 SELECT send(child(3, -2));
 
+-- A rollback cannot cross a replacement that has changed a type.
+SELECT send(act('remove-snapshot-ref', 'ref-name', '"main"') || new_schema('{fields,0,type}', '"date"'));
+SELECT send(ref(3));
+
 \c :home
 DROP DATABASE lake_commits;
 DROP ROLE regress_rest_keeper, regress_rest_committer;
