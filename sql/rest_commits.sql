@@ -188,6 +188,12 @@ SELECT send(child(3, -2));
 SELECT send(act('remove-snapshot-ref', 'ref-name', '"main"') || new_schema('{fields,0,type}', '"date"'));
 SELECT send(ref(3));
 
+-- DELETE would have no effect on files with a future sequence number.
+DROP TABLE u;
+CREATE TABLE u (id int) USING iceberg;
+SELECT post('namespaces/public/tables/u', request(child(1, -1,
+  '{"parent-snapshot-id": null, "sequence-number": 1, "schema-id": null}')));
+
 \c :home
 DROP DATABASE lake_commits;
 DROP ROLE regress_rest_keeper, regress_rest_committer;

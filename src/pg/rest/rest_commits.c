@@ -271,6 +271,10 @@ check_manifests(const ClientCommit *commit, int64 snapshot_id)
 		if (manifests[i].spec_id != -1 && iceberg_find_spec(table, manifests[i].spec_id) == NULL)
 			lake_throw(LAKE_ERROR_CONFLICT, "snapshot %lld needs partition spec %d",
 					   (long long) snapshot_id, manifests[i].spec_id);
+
+		/* Later delete files would not apply to its rows. */
+		if (manifests[i].sequence_number > iceberg_table(table)->last_sequence_number)
+			lake_throw(LAKE_ERROR_INVALID, "a manifest's sequence number is above the table's last one");
 	}
 	lake_arena_destroy(arena);
 }
