@@ -194,6 +194,9 @@ CREATE TABLE u (id int) USING iceberg;
 SELECT post('namespaces/public/tables/u', request(child(1, -1,
   '{"parent-snapshot-id": null, "sequence-number": 1, "schema-id": null}')));
 
+-- Parsing this would take 200 MB.
+SELECT lake.rest_request('POST', '/v1/namespaces', '[' || repeat('{},', 250000) || '{}]');
+
 \c :home
 DROP DATABASE lake_commits;
 DROP ROLE regress_rest_keeper, regress_rest_committer;

@@ -19,6 +19,9 @@
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 
+/* json-c needs almost a kilobyte for an object, so 8 MB of empty ones would take 2 GB. */
+#define MAX_BODY_OBJECTS 200000
+
 PG_FUNCTION_INFO_V1(lakefdw_rest_request);
 
 static const char *get_config(const RestRequest *request);
@@ -88,7 +91,12 @@ parse_body(const char *text)
 {
 	ErrorContextCallback context;
 	LakeJson   *body;
+	int			count = 0;
 
+	for (const char *c = text; *c != '\0'; c++)
+		count += *c == '{' || *c == '[';
+	if (count > MAX_BODY_OBJECTS)
+		lake_throw(LAKE_ERROR_LIMIT, "request body has more than %d objects and arrays", MAX_BODY_OBJECTS);
 	rest_push_input_context(&context);
 	body = json_parse(lake_current_arena(), text_as_bytes(name_to_lake(text)), "request body");
 	error_context_stack = context.previous;
