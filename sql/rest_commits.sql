@@ -197,6 +197,19 @@ SELECT post('namespaces/public/tables/u', request(child(1, -1,
 -- Parsing this would take 200 MB.
 SELECT lake.rest_request('POST', '/v1/namespaces', '[' || repeat('{},', 250000) || '{}]');
 
+-- A file that is listed twice violates the primary key.
+DROP TABLE t;
+CREATE TABLE t (id int) USING iceberg;
+INSERT INTO t VALUES (1);
+ALTER TABLE t ADD PRIMARY KEY (id);
+SELECT meta('snapshots', '0', 'manifest-list') #>> '{}' AS list \gset
+-- This repeats the Avro block after the first sync marker.
+SELECT lo_from_bytea(0, b || substr(b, position(substr(b, length(b) - 15) IN b) + 16)) AS twice
+  FROM pg_read_binary_file(:'list') b \gset
+SELECT lo_export(:twice, :'list' || '2');
+SELECT send(child(1, 0, jsonb_build_object('manifest-list', :'list' || '2')));
+TABLE t;
+
 \c :home
 DROP DATABASE lake_commits;
 DROP ROLE regress_rest_keeper, regress_rest_committer;

@@ -393,13 +393,18 @@ duplicate_search_snapshots(DuplicateSearch *search, const LakeTable *table,
 			continue;
 		lake_array_append(&search->added, (RowSource) {.task = task});
 		if (bytes_map_find(&new_files, text_as_bytes(task->path)) == NULL)
-			bytes_map_add(&new_files, text_as_bytes(task->path), &new_files);
+			bytes_map_add(&new_files, text_as_bytes(task->path), lake_alloc(search->arena, sizeof(bool)));
 	}
 	duplicate_search_begin(search);
 	plan = table_plan_changes(search->arena, table, store, since, after, search->filter);
 	for (int i = plan->file_count - plan->added_count; i < plan->file_count; i++)
 	{
-		if (bytes_map_find(&new_files, text_as_bytes(plan->files[i].task->path)) == NULL)
+		bool	   *is_seen = bytes_map_find(&new_files, text_as_bytes(plan->files[i].task->path));
+
+		/* A writer that repeats an append lists a file twice. */
+		if (is_seen != NULL && !*is_seen)
+			*is_seen = true;
+		else
 			lake_array_append(&old, (RowSource) {.task = plan->files[i].task});
 	}
 	key = find_duplicate(search, &old, &source);
