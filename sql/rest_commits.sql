@@ -171,6 +171,45 @@ TABLE t;
 SELECT left(post('namespaces/public/tables/' || name, request(act('set-location', 'location', to_jsonb(:'warehouse'::text)))), 5)
   FROM unnest('{t, u}'::text[]) name;
 
+-- Files that a client wrote before a column was made NOT NULL, or converted
+DROP TABLE t;
+CREATE TABLE t (id int, v text) USING iceberg;
+INSERT INTO t VALUES (1, NULL);
+TRUNCATE t;
+ALTER TABLE t ALTER v SET NOT NULL;
+SELECT send(child(1, 0, '{"schema-id": null}'));
+ALTER TABLE t ALTER v DROP NOT NULL, ALTER id TYPE text;
+SELECT send(child(2, 0, '{"schema-id": null}'));
+INSERT INTO t VALUES ('2');
+TRUNCATE t;
+SELECT send(child(3, -2));
+
+-- A rollback cannot cross a replacement that has changed a type.
+SELECT send(act('remove-snapshot-ref', 'ref-name', '"main"') || new_schema('{fields,0,type}', '"date"'));
+SELECT send(ref(3));
+
+-- DELETE would have no effect on files with a future sequence number.
+DROP TABLE u;
+CREATE TABLE u (id int) USING iceberg;
+SELECT post('namespaces/public/tables/u', request(child(1, -1,
+  '{"parent-snapshot-id": null, "sequence-number": 1, "schema-id": null}')));
+
+-- Parsing this would take 200 MB.
+SELECT lake.rest_request('POST', '/v1/namespaces', '[' || repeat('{},', 250000) || '{}]');
+
+-- A file that is listed twice violates the primary key.
+DROP TABLE t;
+CREATE TABLE t (id int) USING iceberg;
+INSERT INTO t VALUES (1);
+ALTER TABLE t ADD PRIMARY KEY (id);
+SELECT meta('snapshots', '0', 'manifest-list') #>> '{}' AS list \gset
+-- This repeats the Avro block after the first sync marker.
+SELECT lo_from_bytea(0, b || substr(b, position(substr(b, length(b) - 15) IN b) + 16)) AS twice
+  FROM pg_read_binary_file(:'list') b \gset
+SELECT lo_export(:twice, :'list' || '2');
+SELECT send(child(1, 0, jsonb_build_object('manifest-list', :'list' || '2')));
+TABLE t;
+
 \c :home
 DROP DATABASE lake_commits;
 DROP ROLE regress_rest_keeper, regress_rest_committer;
