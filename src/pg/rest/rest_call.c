@@ -55,10 +55,20 @@ rest_push_sqlstate(ErrorContextCallback *context, int from, int to)
 	error_context_stack = context;
 }
 
+/* Error context callback: these errors would pass for a failure of ours, or for a conflict. */
+static void
+blame_request(void *arg)
+{
+	if (geterrcode() == ERRCODE_UNDEFINED_FILE || geterrcode() == ERRCODE_DATA_CORRUPTED ||
+		geterrcode() == ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
+		errcode(ERRCODE_INVALID_PARAMETER_VALUE);
+}
+
 void
 rest_push_input_context(ErrorContextCallback *context)
 {
-	rest_push_sqlstate(context, ERRCODE_DATA_CORRUPTED, ERRCODE_INVALID_PARAMETER_VALUE);
+	*context = (ErrorContextCallback) {error_context_stack, blame_request};
+	error_context_stack = context;
 }
 
 LakeJson *

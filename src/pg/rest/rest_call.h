@@ -26,8 +26,8 @@ typedef struct RestRequest
 } RestRequest;
 
 /*
- * Makes CORRUPT errors, as from the functions of base/json.h, have SQLSTATE 22023, which blames
- * the client.  The caller must pop context from error_context_stack before it reads a file.
+ * Gives errors about corrupt input, missing files and dependent objects SQLSTATE 22023, which
+ * blames the client.  The caller must pop context from error_context_stack.
  */
 extern void rest_push_input_context(ErrorContextCallback *context);
 

@@ -246,15 +246,6 @@ check_refs(const ClientCommit *commit)
 	}
 }
 
-/* Error context callback: these errors would pass for a failure of ours, or for a conflict. */
-static void
-blame_request(void *arg)
-{
-	if (geterrcode() == ERRCODE_UNDEFINED_FILE || geterrcode() == ERRCODE_DATA_CORRUPTED ||
-		geterrcode() == ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
-		errcode(ERRCODE_INVALID_PARAMETER_VALUE);
-}
-
 /* Reads a snapshot's manifest list, which also shows that the client uses our storage. */
 static void
 check_manifests(const ClientCommit *commit, int64 snapshot_id)
@@ -300,9 +291,9 @@ static void
 check_result(const ClientCommit *commit, const TableUpdates *updates)
 {
 	const LakeTable *table = commit->after->table;
-	ErrorContextCallback context = {error_context_stack, blame_request};
+	ErrorContextCallback context;
 
-	error_context_stack = &context;
+	rest_push_input_context(&context);
 	for (size_t i = 0; i < updates->updates.count; i++)
 		check_update(commit, &updates->updates.items[i]);
 	if (bms_is_member(UPDATE_REMOVE_SPEC, commit->actions))
@@ -424,7 +415,6 @@ apply_commits(const RestRequest *request, List *commits)
 	const LakeTable *result = NULL;
 	List	   *relids = NIL;
 
-	change_check_command("lake.rest_request()");
 	if (IsolationUsesXactSnapshot() || selector_has_settings())
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

@@ -263,14 +263,12 @@ rest_create_staged(const RestRequest *request, RestName name, LakeJson *commit)
 {
 	SuppliedTable new = begin_table(request, name);
 	ErrorContextCallback context;
-	ErrorContextCallback missing;
 	const LakeRelation *relation;
 	const char *conflict;
 	const char *uuid;
 	size_t		count;
 
 	rest_push_input_context(&context);
-	rest_push_sqlstate(&missing, ERRCODE_UNDEFINED_FILE, ERRCODE_INVALID_PARAMETER_VALUE);
 	new.updates = rest_updates_for_commit(lake_current_arena(), NULL, commit, &conflict);
 	if (new.updates == NULL)
 		lake_throw(LAKE_ERROR_CONFLICT, "%s", conflict);
@@ -294,10 +292,8 @@ rest_register_table(const RestRequest *request)
 	RestName	name = requested_name(request);
 	SuppliedTable new = begin_table(request, name);
 	ErrorContextCallback context;
-	ErrorContextCallback missing;
 
 	rest_push_input_context(&context);
-	rest_push_sqlstate(&missing, ERRCODE_UNDEFINED_FILE, ERRCODE_INVALID_PARAMETER_VALUE);
 	(void) register_lake_table(GetForeignServer(new.server.oid)->servername, options_ident(&new.entry),
 							   rest_string(rest_member(request->body, "metadata-location", JSON_STRING, true)));
 	error_context_stack = context.previous;
