@@ -113,6 +113,18 @@ def follow_mirror(uri):
                 cursor.execute("SELECT lake.process_deletions()")
             cursor.execute("TABLE followed ORDER BY id")
             check_equal(f"DuckDB after refresh {i}", duckdb("FROM shop.public.followed_lake ORDER BY id"), cursor.fetchall())
+        write_with_duckdb(duckdb)
+
+
+def write_with_duckdb(duckdb):
+    """DuckDB sends the updates of a commit in another order than Iceberg's own libraries."""
+    for sql in ("CREATE SCHEMA shop.by_duckdb",
+                "CREATE TABLE shop.by_duckdb.t AS SELECT range AS id, 0 AS n FROM range(2)",
+                "INSERT INTO shop.by_duckdb.t VALUES (2, 0)",
+                "UPDATE shop.by_duckdb.t SET n = 1 WHERE id = 1",
+                "DELETE FROM shop.by_duckdb.t WHERE id = 0"):
+        duckdb(sql)
+    check_equal("rows that DuckDB wrote", rest_scenario.run("TABLE by_duckdb.t ORDER BY id"), [(1, 1), (2, 0)])
 
 
 def check_rest_clients(spark):
