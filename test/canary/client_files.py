@@ -165,6 +165,7 @@ def check_staged_link():
         {"action": "set-default-sort-order", "sort-order-id": -1}]}
     root, exports = pathlib.Path(staged["location"]), pathlib.Path(WAREHOUSE, "exports")
     exports.mkdir()
+    shutil.rmtree(root)
     link(root, exports)
     check("a staged location that is a link", "symbolic link" in str(post(client, "tables/staged", commit).error))
     root.unlink()
