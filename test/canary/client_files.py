@@ -69,6 +69,9 @@ class Table:
     def contents(self):
         return {path: path.read_bytes() for path in self.root.rglob("*") if path.is_file()}
 
+    def forge_property(self, key, value):
+        replace(self.metadata(), '"properties":{', f'"properties":{{"{key}":"{value}",')
+
     def name_data(self, path):
         replace(self.manifest, self.data, str(path).rjust(len(str(self.data)), "/"))
 
@@ -191,6 +194,24 @@ def check_planted_alias():
         check_denied("a redirected alias" if is_redirected else "a dropped alias", f"TABLE {table.name}", client)
 
 
+def check_linked_properties():
+    table, external = Table(), pathlib.Path(WAREHOUSE, "external")
+    admin.run("SELECT lake.set_properties(%s, %s)", table.name, json.dumps({"write.data.path": f"{external}/data"}))
+    client.run(f"INSERT INTO {table.name} VALUES ('new')")
+    link(table.root / "link", external)
+    replace(table.metadata(), external, table.root / "link")
+    check_equal("a commit with an alias of the data directory", table.commit(), None)
+    link(table.root / "link", victim.root)
+    table.name_data(victim.data)
+    check_denied("a redirected alias of the data directory", f"TABLE {table.name}", client)
+
+    table, other = Table(), Table(by_rest=True)
+    shutil.rmtree(other.root / "metadata")
+    link(other.root / "metadata", table.root / "metadata")
+    table.forge_property("write.metadata.path", other.root / "metadata")
+    check("widening another table's record", "does not own" in str(table.commit()))
+
+
 def check_other_server():
     """The database's owner can leave such a row in a server that a superuser takes over."""
     table = Table(by_rest=True)
@@ -257,6 +278,7 @@ def main():
     check_writes()
     check_staged_link()
     check_planted_alias()
+    check_linked_properties()
     check_other_server()
     check_record_survives()
     for label, forge in FORGERIES.items():

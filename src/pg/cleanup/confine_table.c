@@ -8,6 +8,7 @@
 #include "miscadmin.h"
 #include "utils/acl.h"
 
+#include "base/sort.h"
 #include "pg/catalog/confinement.h"
 #include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/other_tables.h"
@@ -42,6 +43,34 @@ check_file(void *arg, TableFileKind kind, const char *location, int64 size)
 	lake_arena_destroy(scratch);
 }
 
+/*
+ * Like cleanup_table_path(), but follows only the links that no table's writer can redirect:
+ * those that lead to an allowed directory, or to a namespace directly inside one.
+ */
+static const char *
+stable_path(ObjectStore *store, const char *location)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakePathRules *rules = store->rules;
+	const char *mapped = path_rules_map(arena, rules, location_normalize(arena, location));
+	const char *path = location_normalize(arena, mapped);
+	const char *top = location_parent(arena, path);
+
+	while (top[0] != '\0' && !names_contain(rules->allowed, rules->allowed_count, top) &&
+		   !names_contain(rules->allowed, rules->allowed_count, location_parent(arena, top)))
+		top = location_parent(arena, top);
+	return psprintf("%s%s", lake_store_real_path(store, arena, top), path + strlen(top));
+}
+
+/* Under the name of another table's directory, the rows would widen that table's record. */
+static void
+confine_directory(const CleanupTable *table, const char *directory, List *locations)
+{
+	if (cleanup_table_find(table, stable_path(table->catalog->store, directory)) == NULL)
+		reject(table);
+	directories_confine(table, confinement_key(directory), locations);
+}
+
 void
 confine_table(const LakeRelation *relation, bool is_new)
 {
@@ -74,14 +103,13 @@ confine_table(const LakeRelation *relation, bool is_new)
 			reject(table);
 
 		/* Through a link, another name could later mean another table. */
-		if (strcmp(path, owned) == 0 && strcmp(location, owned) != 0 &&
-			strcmp(location_name(location), location_name(owned)) == 0)
+		if (strcmp(location, owned) != 0 && strcmp(stable_path(relation->store, location), owned) == 0)
 			locations = lappend(locations, (void *) location);
 	}
 	current = location_parent(arena, relation->table->metadata_location);
-	directories_confine(table, confinement_key(current), locations);
+	confine_directory(table, current, locations);
 	if (strcmp(confinement_key(current), confinement_key(named->metadata)) != 0)
-		directories_confine(table, confinement_key(named->metadata), locations);
+		confine_directory(table, named->metadata, locations);
 	confinement_apply(relation->store, current);
 	if (!is_new)
 		(void) table_visit_files(arena, relation->store, relation->table, VISIT_LIVE, check_file, table);
