@@ -212,6 +212,13 @@ def check_linked_properties():
     check("widening another table's record", "does not own" in str(table.commit()))
 
 
+def check_encoded_move():
+    table, other = Table(by_rest=True), Table(by_rest=True)
+    table.forge_property("write.metadata.path", f"file://{table.root}/a%2Fb%2Fc/../../{other.root.name}/metadata")
+    for sql in f"SELECT lake.create_tag('{table.name}', 't')", f"INSERT INTO {table.name} VALUES ('new')":
+        check_denied(f"moving to another table's record: {sql}", sql, client, "cannot move")
+
+
 def check_other_server():
     """The database's owner can leave such a row in a server that a superuser takes over."""
     table = Table(by_rest=True)
@@ -279,6 +286,7 @@ def main():
     check_staged_link()
     check_planted_alias()
     check_linked_properties()
+    check_encoded_move()
     check_other_server()
     check_record_survives()
     for label, forge in FORGERIES.items():

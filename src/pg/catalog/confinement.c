@@ -174,14 +174,44 @@ confinement_apply(ObjectStore *store, const char *directory)
 	}
 }
 
+/* Does one of the lists from find_locations() have no location outside of limit? */
+static bool
+is_confined_within(List *lists, List *limit)
+{
+	foreach_ptr(List, locations, lists)
+	{
+		bool		is_within = true;
+
+		foreach_ptr(const char, location, locations)
+		{
+			bool		is_found = false;
+
+			foreach_ptr(const char, allowed, limit)
+				is_found |= strcmp(location, allowed) == 0;
+			is_within &= is_found;
+		}
+		if (is_within)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Having written the new file proves nothing.  A URI can lead to the table's own directory
+ * when it is percent-decoded, and still have the key of another table.
+ */
 void
 confinement_check_move(Oid owner, const char *from, const char *to)
 {
 	from = confinement_key(location_parent(lake_current_arena(), from));
 	to = confinement_key(location_parent(lake_current_arena(), to));
-	if (strcmp(from, to) != 0 && find_locations(owner, from) != NIL &&
-		find_locations(owner, to) == NIL)
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("cannot move the metadata of a table that REST clients write"));
+	if (strcmp(from, to) == 0)
+		return;
+	foreach_ptr(List, of_server, find_locations(owner, from))
+	{
+		if (!is_confined_within(find_locations(owner, to), of_server))
+			ereport(ERROR,
+					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					errmsg("cannot move the metadata of a table that REST clients write"));
+	}
 }

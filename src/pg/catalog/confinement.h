@@ -23,7 +23,7 @@ extern void confinement_attach(ObjectStore *store, Oid owner);
  */
 extern void confinement_apply(ObjectStore *store, const char *directory);
 
-/* Raises 42501 if replacing one metadata file by another would end a table's confinement. */
+/* Raises 42501 if replacing one metadata file by another would widen a table's confinement. */
 extern void confinement_check_move(Oid owner, const char *from, const char *to);
 
 #endif							/* LAKE_CONFINEMENT_H */
