@@ -173,6 +173,10 @@ def check_staged_link():
     check("a staged location that is a link", "symbolic link" in str(post(client, "tables/staged", commit).error))
     root.unlink()
     check_equal("a staged location", post(client, "tables/staged", commit).error, None)
+    for sql in ("INSERT INTO staged VALUES ('secret')", """SELECT lake.set_properties('staged', '{"gc.enabled": "false"}')""",
+                "DROP TABLE staged", "SELECT lake.process_deletions()"):
+        admin.run(sql)
+    check("a staged location after a purge", "dropped table" in str(post(client, "tables/staged", commit).error))
 
 
 def check_planted_alias():

@@ -107,6 +107,12 @@ find_locations(Oid owner, const char *key)
 	return locations;
 }
 
+bool
+confinement_exists(Oid owner, const char *directory)
+{
+	return find_locations(owner, confinement_key(directory)) != NIL;
+}
+
 static void
 detach(void *confinement)
 {

@@ -14,6 +14,9 @@
 /* Returns the table name under which it records that of a metadata directory. */
 extern const char *confinement_key(const char *directory);
 
+/* Is a metadata directory confined for the servers of owner, even if its table is gone? */
+extern bool confinement_exists(Oid owner, const char *directory);
+
 /* Prepares a new store for confinement_apply().  owner is that of its server. */
 extern void confinement_attach(ObjectStore *store, Oid owner);
 

@@ -33,6 +33,7 @@
 #include "io/uncommitted_files.h"
 #include "pg/catalog/catalog_error.h"
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/placeholder.h"
 #include "pg/catalog/registry.h"
@@ -518,6 +519,10 @@ create_table_check_supplied(const SuppliedTable *supplied)
 	 * reused.
 	 */
 	placement_check_new(known, table->location, GetUserId());
+
+	/* Nor can one whose purge has kept only the data files. */
+	if (supplied->is_placed && confinement_exists(server->owner, known->metadata_directory))
+		lake_throw(LAKE_ERROR_DENIED, "the location of the new table belongs to a dropped table");
 	if (!supplied->has_files)
 		placement_check_empty(known, NULL);
 	known->uuid = table->uuid;
