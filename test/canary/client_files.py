@@ -69,6 +69,9 @@ class Table:
     def contents(self):
         return {path: path.read_bytes() for path in self.root.rglob("*") if path.is_file()}
 
+    def forge_property(self, key, value):
+        replace(self.metadata(), '"properties":{', f'"properties":{{"{key}":"{value}",')
+
     def name_data(self, path):
         replace(self.manifest, self.data, str(path).rjust(len(str(self.data)), "/"))
 
@@ -165,10 +168,15 @@ def check_staged_link():
         {"action": "set-default-sort-order", "sort-order-id": -1}]}
     root, exports = pathlib.Path(staged["location"]), pathlib.Path(WAREHOUSE, "exports")
     exports.mkdir()
+    shutil.rmtree(root)
     link(root, exports)
     check("a staged location that is a link", "symbolic link" in str(post(client, "tables/staged", commit).error))
     root.unlink()
     check_equal("a staged location", post(client, "tables/staged", commit).error, None)
+    for sql in ("INSERT INTO staged VALUES ('secret')", """SELECT lake.set_properties('staged', '{"gc.enabled": "false"}')""",
+                "DROP TABLE staged", "SELECT lake.process_deletions()"):
+        admin.run(sql)
+    check("a staged location after a purge", "dropped table" in str(post(client, "tables/staged", commit).error))
 
 
 def check_planted_alias():
@@ -188,6 +196,31 @@ def check_planted_alias():
             admin.run("SELECT lake.process_deletions()")
         table.name_data(victim.data)
         check_denied("a redirected alias" if is_redirected else "a dropped alias", f"TABLE {table.name}", client)
+
+
+def check_linked_properties():
+    table, external = Table(), pathlib.Path(WAREHOUSE, "external")
+    admin.run("SELECT lake.set_properties(%s, %s)", table.name, json.dumps({"write.data.path": f"{external}/data"}))
+    client.run(f"INSERT INTO {table.name} VALUES ('new')")
+    link(table.root / "link", external)
+    replace(table.metadata(), external, table.root / "link")
+    check_equal("a commit with an alias of the data directory", table.commit(), None)
+    link(table.root / "link", victim.root)
+    table.name_data(victim.data)
+    check_denied("a redirected alias of the data directory", f"TABLE {table.name}", client)
+
+    table, other = Table(), Table(by_rest=True)
+    shutil.rmtree(other.root / "metadata")
+    link(other.root / "metadata", table.root / "metadata")
+    table.forge_property("write.metadata.path", other.root / "metadata")
+    check("widening another table's record", "does not own" in str(table.commit()))
+
+
+def check_encoded_move():
+    table, other = Table(by_rest=True), Table(by_rest=True)
+    table.forge_property("write.metadata.path", f"file://{table.root}/a%2Fb%2Fc/../../{other.root.name}/metadata")
+    for sql in f"SELECT lake.create_tag('{table.name}', 't')", f"INSERT INTO {table.name} VALUES ('new')":
+        check_denied(f"moving to another table's record: {sql}", sql, client, "cannot move")
 
 
 def check_other_server():
@@ -256,6 +289,8 @@ def main():
     check_writes()
     check_staged_link()
     check_planted_alias()
+    check_linked_properties()
+    check_encoded_move()
     check_other_server()
     check_record_survives()
     for label, forge in FORGERIES.items():

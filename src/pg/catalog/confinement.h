@@ -14,6 +14,9 @@
 /* Returns the table name under which it records that of a metadata directory. */
 extern const char *confinement_key(const char *directory);
 
+/* Is a metadata directory confined for the servers of owner, even if its table is gone? */
+extern bool confinement_exists(Oid owner, const char *directory);
+
 /* Prepares a new store for confinement_apply().  owner is that of its server. */
 extern void confinement_attach(ObjectStore *store, Oid owner);
 
@@ -23,7 +26,7 @@ extern void confinement_attach(ObjectStore *store, Oid owner);
  */
 extern void confinement_apply(ObjectStore *store, const char *directory);
 
-/* Raises 42501 if replacing one metadata file by another would end a table's confinement. */
+/* Raises 42501 if replacing one metadata file by another would widen a table's confinement. */
 extern void confinement_check_move(Oid owner, const char *from, const char *to);
 
 #endif							/* LAKE_CONFINEMENT_H */
