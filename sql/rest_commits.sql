@@ -210,6 +210,20 @@ SELECT lo_export(:twice, :'list' || '2');
 SELECT send(child(1, 0, jsonb_build_object('manifest-list', :'list' || '2')));
 TABLE t;
 
+-- Files outside the allowed locations are not searched for nulls.
+\! mkdir -m 777 "$LAKE_WORK/rest_elsewhere"
+\set elsewhere :work '/rest_elsewhere'
+ALTER SERVER lake OPTIONS (ADD allowed_locations :'elsewhere');
+DROP TABLE t;
+CREATE TABLE t (id int NOT NULL) USING iceberg;
+SELECT send(props(jsonb_build_object('write.data.path', :'elsewhere', 'write.metadata.metrics.default', 'none')));
+INSERT INTO t VALUES (1);
+TRUNCATE t;
+SELECT send(act('remove-properties', 'removals', '["write.data.path"]'));
+ALTER SERVER lake OPTIONS (DROP allowed_locations);
+SELECT send(child(1, 0));
+ALTER SERVER lake OPTIONS (ADD allowed_locations :'elsewhere');
+
 \c :home
 DROP DATABASE lake_commits;
 DROP ROLE regress_rest_keeper, regress_rest_committer;

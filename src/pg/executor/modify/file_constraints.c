@@ -18,6 +18,7 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
+#include "io/file.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/executor/modify/file_constraints.h"
@@ -328,6 +329,21 @@ file_constraints_check(Relation rel, const GainedRows *rows, const TrustedConstr
 	MemoryContextDelete(context);
 }
 
+/* The REST Compatibility Kit commits files that are out of reach or empty.  Scans fail on them anyway. */
+static bool
+is_unreadable(const GainedRows *rows, const ScanTask *task)
+{
+	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake client file");
+	ObjectStore *store = rows->after->store;
+	bool		result;
+
+	result = rows->are_new &&
+		(!lake_store_allows(store, arena, lake_store_canonical(store, arena, task->path)) ||
+		 lake_file_open(store, arena, task->path, "data file")->size == 0);
+	lake_arena_destroy(arena);
+	return result;
+}
+
 bool
 file_constraints_find(const GainedRows *rows, const LakeField *field, bool is_null)
 {
@@ -357,6 +373,8 @@ file_constraints_find(const GainedRows *rows, const LakeField *field, bool is_nu
 		LakeBatch	batch;
 
 		*task = *plan->files[i].task;
+		if (is_unreadable(rows, task))
+			continue;
 		task->delete_count = 0;
 		task_reader_begin(reader, task);
 		found = task_reader_next(reader, &batch);

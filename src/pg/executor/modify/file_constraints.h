@@ -28,7 +28,8 @@ extern bool file_constraints_limit_values(const LakeRelation *relation);
 
 /*
  * Does a file with some of the rows contain a null, or a value if is_null is false, even in a
- * deleted row?  field is a top-level field, and may have been dropped.
+ * deleted row?  field is a top-level field, and may have been dropped.  New files that are empty
+ * or outside the allowed locations are skipped.
  */
 extern bool file_constraints_find(const GainedRows *rows, const LakeField *field, bool is_null);
 
