@@ -224,6 +224,12 @@ ALTER SERVER lake OPTIONS (DROP allowed_locations);
 SELECT send(child(1, 0));
 ALTER SERVER lake OPTIONS (ADD allowed_locations :'elsewhere');
 
+-- A column follows a replaced type, even if it could still read the field.
+DROP TABLE t;
+CREATE TABLE t (n numeric(9,2)) USING iceberg;
+SELECT send(new_schema('{fields,0,type}', '"decimal(9,4)"'));
+INSERT INTO t VALUES (1.2345) RETURNING n;
+
 \c :home
 DROP DATABASE lake_commits;
 DROP ROLE regress_rest_keeper, regress_rest_committer;

@@ -415,6 +415,25 @@ lake_type_widens(const LakeType *from, const LakeType *to)
 		(from->kind == LAKE_FLOAT && to->kind == LAKE_DOUBLE);
 }
 
+bool
+lake_type_is_replaced(const LakeType *from, const LakeType *to)
+{
+	if (from->kind == LAKE_UNKNOWN || from->reads_narrower || to->reads_narrower || lake_type_widens(from, to) ||
+		(from->kind == LAKE_DATE && (to->kind == LAKE_TIMESTAMP || to->kind == LAKE_TIMESTAMP_NS)))
+		return false;
+	for (int i = 0; i < from->field_count; i++)
+	{
+		lake_check_interrupts();
+		for (int j = 0; j < to->field_count; j++)
+		{
+			if (from->fields[i].id == to->fields[j].id &&
+				lake_type_is_replaced(from->fields[i].type, to->fields[j].type))
+				return true;
+		}
+	}
+	return !lake_primitive_equal(from, to);
+}
+
 static const LakeField *
 find_path(const LakeField *fields, int count, const char *path)
 {

@@ -201,6 +201,12 @@ extern bool lake_schema_equal(const LakeSchema *a, const LakeSchema *b);
  */
 extern bool lake_type_widens(const LakeType *from, const LakeType *to);
 
+/*
+ * Has a field's type changed, at any depth, in a way that schema evolution does not allow?
+ * Another engine's REPLACE TABLE can give a field any type, and keeps its id.
+ */
+extern bool lake_type_is_replaced(const LakeType *from, const LakeType *to);
+
 /* Finds a field by its dotted path. Returns a pointer into schema, or NULL. */
 extern const LakeField *lake_schema_find_path(const LakeSchema *schema,
 											  const char *path);

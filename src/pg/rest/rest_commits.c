@@ -317,7 +317,7 @@ check_result(const ClientCommit *commit, const TableUpdates *updates)
 	if (bms_is_member(UPDATE_SET_LOCATION, commit->actions))
 		placement_check_existing(cleanup_table_of(commit->after));
 	if (bms_is_member(UPDATE_SET_CURRENT_SCHEMA, commit->actions))
-		sync_all_columns(commit->relid);
+		sync_all_columns(commit->relid, commit->before->table->schema);
 	if (bms_is_member(UPDATE_SET_DEFAULT_SPEC, commit->actions))
 		layout_check_partitioning(commit->relid, table);
 	if (bms_is_member(UPDATE_SET_DEFAULT_SORT_ORDER, commit->actions))

@@ -139,16 +139,6 @@ find_column_field(const LakeRelation *relation, const LakeTable *table, Form_pg_
 	return binding_find_field(&scope, &key, true);
 }
 
-/* Another engine's REPLACE TABLE can give a field any type, and keeps its id. */
-static bool
-is_retyped(const LakeType *old, const LakeType *new)
-{
-	bool		is_promoted = old->kind == LAKE_UNKNOWN || lake_type_widens(old, new) ||
-		(old->kind == LAKE_DATE && (new->kind == LAKE_TIMESTAMP || new->kind == LAKE_TIMESTAMP_NS));
-
-	return !is_promoted && !old->reads_narrower && !new->reads_narrower && !lake_primitive_equal(old, new);
-}
-
 /* Rows from before a conversion lack the new field, or have unconverted values in it. */
 static void
 check_conversions(const BranchCheck *check, const LakeSchema *old)
@@ -160,7 +150,8 @@ check_conversions(const BranchCheck *check, const LakeSchema *old)
 		const LakeField *field = &table->schema->fields[i];
 		const LakeField *earlier = lake_schema_find_id(old, field->id);
 
-		if (earlier != NULL ? earlier->conversions != field->conversions || is_retyped(earlier->type, field->type) :
+		if (earlier != NULL ? earlier->conversions != field->conversions ||
+			lake_type_is_replaced(earlier->type, field->type) :
 			table_replaced_field(lake_current_arena(), table, old, field->id) != NULL)
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -36,7 +36,7 @@ typedef struct SchemaSync
 {
 	Oid			relid;
 	bool		is_trial;		/* only find out what there is to do? */
-	bool		is_strict;		/* see sync_all_columns() */
+	const LakeSchema *previous; /* set only by sync_all_columns() */
 	bool		needs_change;
 	List	   *actions;		/* ColumnActions */
 	const ColumnScope *scope;
@@ -53,7 +53,7 @@ report(SchemaSync *sync, const char *action, const char *column, const char *det
 {
 	ColumnAction row = {action, column, detail};
 
-	if (sync->is_strict && strcmp(action, "skip") == 0)
+	if (sync->previous != NULL && strcmp(action, "skip") == 0)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("foreign table \"%s\" cannot follow the change of column \"%s\": %s",
@@ -184,6 +184,16 @@ is_outdated(const ColumnDefinition *column)
 		 (type != column->type_oid || typmod != column->typmod));
 }
 
+/* The column's type might still read such a field, but could round its values. */
+static bool
+has_new_type(const SchemaSync *sync, const LakeField *field)
+{
+	const LakeField *old = sync->previous == NULL ? NULL : lake_schema_find_id(sync->previous, field->id);
+
+	return old != NULL && lake_type_is_replaced(old->type, field->type) &&
+		typemap_declaration(lake_current_arena(), field->type) != NULL;
+}
+
 /* Follows a field that has been widened, replaced or made optional. */
 static void
 relax_column(SchemaSync *sync, int index)
@@ -194,7 +204,7 @@ relax_column(SchemaSync *sync, int index)
 	bool		was_narrower = false;
 	bool		was_required = sync->is_replaced;
 	bool		is_retyped = sync->is_replaced ||
-		(sync->is_strict && !typemap_is_readable(field->type, column->type_oid, column->typmod));
+		(sync->previous != NULL && !typemap_is_readable(field->type, column->type_oid, column->typmod));
 
 	for (int i = 0; i < sync->schema_count; i++)
 	{
@@ -205,7 +215,7 @@ relax_column(SchemaSync *sync, int index)
 		was_narrower |= is_outgrown(old->type, field->type, column->type_oid, column->typmod);
 		was_required |= old->required;
 	}
-	if (was_narrower || (is_retyped && is_outdated(column)))
+	if (was_narrower || has_new_type(sync, field) || (is_retyped && is_outdated(column)))
 	{
 		const char *type = typemap_declaration(lake_current_arena(), field->type);
 
@@ -333,9 +343,9 @@ sync_columns_needed(Oid relid, List **skipped)
 }
 
 static List *
-run_sync(Oid relid, bool adds, bool drops, bool is_strict)
+run_sync(Oid relid, bool adds, bool drops, const LakeSchema *previous)
 {
-	SchemaSync	sync = {.relid = relid, .is_strict = is_strict};
+	SchemaSync	sync = {.relid = relid, .previous = previous};
 	SavedIdentity caller;
 
 	sync_lock_table(relid, ShareUpdateExclusiveLock);
@@ -362,13 +372,13 @@ run_sync(Oid relid, bool adds, bool drops, bool is_strict)
 List *
 sync_columns(Oid relid, bool adds, bool drops)
 {
-	return run_sync(relid, adds, drops, false);
+	return run_sync(relid, adds, drops, NULL);
 }
 
 void
-sync_all_columns(Oid relid)
+sync_all_columns(Oid relid, const LakeSchema *previous)
 {
-	(void) run_sync(relid, true, true, true);
+	(void) run_sync(relid, true, true, previous);
 }
 
 Datum

@@ -9,6 +9,8 @@
 #include "nodes/pg_list.h"
 #include "storage/lockdefs.h"
 
+#include "types/type.h"
+
 /* A result row of lake.sync_schema() */
 typedef struct ColumnAction
 {
@@ -31,8 +33,9 @@ extern bool sync_columns_needed(Oid relid, List **skipped);
 
 /*
  * Like sync_columns(relid, true, true), but also retypes the columns that cannot read their
- * fields any more.  Raises 55000 instead of skipping a change.
+ * fields any more, or whose types have been replaced since the schema "previous".
+ * Raises 55000 instead of skipping a change.
  */
-extern void sync_all_columns(Oid relid);
+extern void sync_all_columns(Oid relid, const LakeSchema *previous);
 
 #endif							/* LAKE_SYNC_SCHEMA_H */
