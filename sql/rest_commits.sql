@@ -230,6 +230,17 @@ CREATE TABLE t (n numeric(9,2)) USING iceberg;
 SELECT send(new_schema('{fields,0,type}', '"decimal(9,4)"'));
 INSERT INTO t VALUES (1.2345) RETURNING n;
 
+-- Files from before another client replaced a type
+DROP TABLE t;
+CREATE TABLE t (a int[]) USING iceberg;
+INSERT INTO t VALUES ('{1}');
+SELECT act('remove-snapshot-ref', 'ref-name', '"main"') AS remove_main \gset
+SELECT send(:'remove_main' || new_schema('{fields,0,type,element}', '"date"'));
+SELECT send(child(1, 0, '{"schema-id": null}'));
+INSERT INTO t VALUES ('{2020-01-01}');
+TRUNCATE t;
+SELECT send(child(2, -2));
+
 \c :home
 DROP DATABASE lake_commits;
 DROP ROLE regress_rest_keeper, regress_rest_committer;

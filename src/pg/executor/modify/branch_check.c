@@ -266,39 +266,53 @@ check_schema(const BranchCheck *check)
 	return relax_fields(check, old, after);
 }
 
+/* Does a file have a field that this one has replaced, or an earlier type of this one? */
+static bool
+has_unconverted_file(const GainedRows *rows, const LakeField *field)
+{
+	const LakeTable *table = rows->after->table;
+	List	   *seen = NIL;
+	List	   *retyped = NIL;
+
+	for (int i = 0; i < table->schema_count; i++)
+	{
+		const LakeField *same = lake_schema_find_id(table->schemas[i], field->id);
+		const LakeField *old = same != NULL ? NULL :
+			table_replaced_field(lake_current_arena(), table, table->schemas[i], field->id);
+
+		if (same != NULL && lake_type_is_replaced(same->type, field->type))
+			retyped = lappend(retyped, (void *) table->schemas[i]);
+		if (old == NULL || list_member_int(seen, old->id) ||
+			lake_schema_find_id(table->schema, old->id) != NULL)
+			continue;
+		seen = lappend_int(seen, old->id);
+		if (file_constraints_find(rows, old, false))
+			return true;
+	}
+	return retyped != NIL && file_constraints_find_old_type(rows, field, retyped);
+}
+
 /*
  * A client may have written its files before a column was converted or made NOT NULL.  Only the
  * files show that, because a client that retries labels its snapshot with the latest schema.
  */
 static void
-check_client_schema(const BranchCheck *check)
+check_client_schema(Relation rel, GainedRows rows)
 {
-	const GainedRows rows = gained_rows(check, open_result(check, false));
-	const LakeTable *table = rows.after->table;
+	const LakeSchema *schema = rows.after->table->schema;
 
-	for (int i = 0; i < table->schema->field_count; i++)
+	for (int i = 0; i < schema->field_count; i++)
 	{
-		const LakeField *field = &table->schema->fields[i];
-		List	   *seen = NIL;
+		const LakeField *field = &schema->fields[i];
 
-		for (int j = 0; j < table->schema_count; j++)
-		{
-			const LakeField *old = lake_schema_find_id(table->schemas[j], field->id) != NULL ? NULL :
-				table_replaced_field(lake_current_arena(), table, table->schemas[j], field->id);
-
-			if (old == NULL || list_member_int(seen, old->id) ||
-				lake_schema_find_id(table->schema, old->id) != NULL)
-				continue;
-			seen = lappend_int(seen, old->id);
-			if (file_constraints_find(&rows, old, false))
-				ereport(ERROR,
-						errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("cannot add rows that were written before the change of type of column \"%s\"",
-							   name_from_lake(field->name)),
-						errhint("Load the table again, and repeat the write."));
-		}
+		if (has_unconverted_file(&rows, field))
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("cannot add rows that were written before the change of type of column \"%s\"",
+						   name_from_lake(field->name)),
+					errhint("Load the table again, and repeat the write."));
 		if (field->required && file_constraints_find(&rows, field, true))
-			file_constraints_throw(check->rel, &rows,
+			file_constraints_throw(rel, &rows,
 								   &(TrustedConstraint) {TRUSTED_NOT_NULL, name_from_lake(field->name)});
 	}
 }
@@ -440,7 +454,7 @@ branch_check(const LakeRelation *relation, const char *branch, BranchEntry entry
 	if (source_id != -1 && (current == NULL || current->id != source_id))
 		relaxed = check_schema(&check);
 	if (entry == ENTRY_NEW_SNAPSHOT)
-		check_client_schema(&check);
+		check_client_schema(check.rel, gained_rows(&check, open_result(&check, false)));
 	if (entry == ENTRY_INSERTED_ROWS)
 		check_inserted_keys(&check);
 	else if (!is_move(&check) || needs_valid_rows(relation, branch))

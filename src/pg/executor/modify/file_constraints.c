@@ -18,6 +18,7 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
+#include "dataset/schema_inference.h"
 #include "io/file.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
@@ -378,6 +379,52 @@ file_constraints_find(const GainedRows *rows, const LakeField *field, bool is_nu
 		task->delete_count = 0;
 		task_reader_begin(reader, task);
 		found = task_reader_next(reader, &batch);
+	}
+	lake_arena_destroy(arena);
+	return found;
+}
+
+/* Readers are lenient, and would take an integer for a date. */
+static bool
+has_old_type(const ColumnMap *map, const LakeSchema *old)
+{
+	const LakeField *field = lake_schema_find_id(old, map->field->id);
+	LakeType	stored;
+
+	if (map->source == NULL || field == NULL)
+		return false;
+	for (int i = 0; i < map->child_count; i++)
+	{
+		if (has_old_type(&map->children[i], old))
+			return true;
+	}
+	stored = inference_field_type(map->source);
+	return inference_type_fits(&stored, field->type) && !inference_type_fits(&stored, map->field->type);
+}
+
+bool
+file_constraints_find_old_type(const GainedRows *rows, const LakeField *field, const List *schemas)
+{
+	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake type check");
+	LakeArena  *scratch = lake_arena_create(arena, "lake file schema");
+	const ChangePlan *plan = plan_files(arena, rows, NULL);
+	bool		found = false;
+
+	for (int i = plan->file_count - plan->added_count; !found && i < plan->file_count; i++)
+	{
+		const ScanTask *task = plan->files[i].task;
+		const FileSchema *file;
+		ColumnMap	map;
+
+		lake_arena_reset(scratch);
+		if (is_unreadable(rows, task))
+			continue;
+		file = file_schema_open(scratch, rows->after->store, task->path, task->size, "data file",
+								rows->after->table->name_mapping, true);
+		if (!column_map_resolve(&map, scratch, file, field))
+			continue;
+		for (int j = 0; j < list_length(schemas); j++)
+			found |= has_old_type(&map, list_nth(schemas, j));
 	}
 	lake_arena_destroy(arena);
 	return found;

@@ -33,6 +33,13 @@ extern bool file_constraints_limit_values(const LakeRelation *relation);
  */
 extern bool file_constraints_find(const GainedRows *rows, const LakeField *field, bool is_null);
 
+/*
+ * Does such a file store a top-level field with the type that it has in one of a list of
+ * LakeSchemas, instead of its own?  This reads the footer of each file.
+ */
+extern bool file_constraints_find_old_type(const GainedRows *rows, const LakeField *field,
+										   const List *schemas);
+
 /* Reports that one of the rows violates a constraint. */
 extern _Noreturn void file_constraints_throw(Relation rel, const GainedRows *rows,
 											 const TrustedConstraint *constraint);
