@@ -241,6 +241,10 @@ INSERT INTO t VALUES ('{2020-01-01}');
 TRUNCATE t;
 SELECT send(child(2, -2));
 
+-- A type cannot be replaced while any branch keeps its rows.
+SELECT send(:'remove_main' || new_schema('{fields,0,type,element}', '"int"') || r)
+  FROM unnest(ARRAY[ref(2), ref(2, 'b')]) r;
+
 \c :home
 DROP DATABASE lake_commits;
 DROP ROLE regress_rest_keeper, regress_rest_committer;

@@ -594,13 +594,31 @@ remove_snapshots(UpdateParser *parser)
 	}
 }
 
+/* Can a branch still have rows from before the request?  All are read with the current schema. */
+static bool
+keeps_rows(const UpdateParser *parser)
+{
+	for (size_t i = 0; i < parser->refs.capacity; i++)
+	{
+		const SnapshotRef *ref = parser->refs.entries[i].value;
+		int64_t		id = ref == NULL || ref->is_tag ? -1 : ref->snapshot_id;
+		const LakeBytes key = {(const uint8_t *) &id, sizeof id};
+		const NewSnapshot *added;
+
+		lake_check_interrupts();
+		while ((added = bytes_map_find(&parser->added, key)) != NULL)
+			id = added->parent_id;
+		if (id != -1)
+			return true;
+	}
+	return parser->base != NULL && parser->base->current_snapshot != NULL && !parser->is_replaced;
+}
+
 /* Checks the table that results from a change of the definition. */
 static void
 finish(UpdateParser *parser)
 {
 	LakeArena  *arena = parser->arena;
-	bool		keeps_rows = parser->base != NULL && parser->base->current_snapshot != NULL &&
-		!parser->is_replaced;
 	const LakeTable *table;
 	SnapshotIterator *iterator;
 	const SnapshotInfo *info;
@@ -613,7 +631,7 @@ finish(UpdateParser *parser)
 		random_uuid(uuid);
 		assign_uuid(parser, uuid);
 	}
-	table = rest_definition_finish(parser->definition, keeps_rows ? parser->base->schema : NULL);
+	table = rest_definition_finish(parser->definition, keeps_rows(parser) ? parser->base->schema : NULL);
 	iterator = iceberg_snapshots(arena, table, NULL, false);
 	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
 	{
