@@ -245,6 +245,24 @@ SELECT send(child(2, -2));
 SELECT send(:'remove_main' || new_schema('{fields,0,type,element}', '"int"') || r)
   FROM unnest(ARRAY[ref(2), ref(2, 'b')]) r;
 
+-- Staged snapshots and staged creations are checked too.
+DROP TABLE t;
+CREATE TABLE t (id int) USING iceberg;
+INSERT INTO t VALUES (NULL);
+TRUNCATE t;
+ALTER TABLE t ALTER id SET NOT NULL;
+SELECT send(child(1, 0, '{"schema-id": null}') -> 0);
+INSERT INTO t VALUES (1);
+CREATE FUNCTION creation(files int, sequence int) RETURNS text RETURN post('namespaces/public/tables/staged',
+  request(act('set-location', 'location', to_jsonb(:'warehouse' || '/staged')) ||
+    new_schema('{schema-id}', '0') || new_spec('[]') || act('add-sort-order', 'sort-order', '{"fields": []}') ||
+    act('set-default-sort-order', 'sort-order-id', '-1') ||
+    child(1, files, '{"parent-snapshot-id": null, "schema-id": 0}' || jsonb_build_object('sequence-number', sequence)),
+    '{"type": "assert-create"}'));
+SELECT creation(0, 1);
+SELECT creation(2, 1);
+SELECT creation(2, 3);
+
 \c :home
 DROP DATABASE lake_commits;
 DROP ROLE regress_rest_keeper, regress_rest_committer;

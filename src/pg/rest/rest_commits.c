@@ -280,6 +280,20 @@ check_manifests(const ClientCommit *commit, int64 snapshot_id)
 }
 
 static void
+check_snapshot(const ClientCommit *commit, int64 id)
+{
+	const LakeTable *table = commit->after->table;
+	const LakeSnapshot *snapshot = iceberg_find_snapshot(lake_current_arena(), table, id);
+	bool		is_current = table->current_snapshot != NULL && table->current_snapshot->id == id;
+
+	check_manifests(commit, id);
+
+	/* check_refs() covers the current snapshot of an existing table. */
+	if (snapshot != NULL && (commit->before == NULL || !is_current))
+		branch_check_staged(commit->after, snapshot);
+}
+
+static void
 check_update(const ClientCommit *commit, const TableUpdate *update)
 {
 	const LakeTable *table = commit->after->table;
@@ -297,7 +311,7 @@ check_update(const ClientCommit *commit, const TableUpdate *update)
 	if (json_get_int64(update->json,
 					   "timestamp-ms") < iceberg_last_updated_ms(commit->before->table))
 		ownership_lock(OWNERSHIP_ADOPT);
-	check_manifests(commit, json_get_int64(update->json, "snapshot-id"));
+	check_snapshot(commit, json_get_int64(update->json, "snapshot-id"));
 }
 
 static void
@@ -421,6 +435,22 @@ apply_commit(ClientCommit *commit)
 	return table->relation->table;
 }
 
+/* Like apply_commit(), for one that completes a staged creation. */
+static const LakeTable *
+apply_creation(const RestRequest *request, ClientCommit *commit)
+{
+	ErrorContextCallback context = {error_context_stack, blame_request};
+	const IcebergTable *table;
+
+	commit->after = rest_create_staged(request, commit->name, commit->json);
+	table = iceberg_table(commit->after->table);
+	error_context_stack = &context;
+	for (size_t i = 0; i < table->snapshot_count; i++)
+		check_snapshot(commit, table->snapshot_texts[i].id);
+	error_context_stack = context.previous;
+	return commit->after->table;
+}
+
 /* Applies a list of ClientCommits, and returns the new version of the last table. */
 static const LakeTable *
 apply_commits(const RestRequest *request, List *commits)
@@ -448,8 +478,7 @@ apply_commits(const RestRequest *request, List *commits)
 	lock_lake_tables(relids, false);
 	PopActiveSnapshot();
 	foreach_ptr(ClientCommit, commit, commits)
-		result = OidIsValid(commit->relid) ? apply_commit(commit) :
-		rest_create_staged(request, commit->name, commit->json);
+		result = OidIsValid(commit->relid) ? apply_commit(commit) : apply_creation(request, commit);
 	return result;
 }
 

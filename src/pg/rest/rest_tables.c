@@ -18,7 +18,6 @@
 #include "base/random.h"
 #include "base/text.h"
 #include "catalogs/file_catalog.h"
-#include "iceberg/manifest/manifest_list.h"
 #include "iceberg/update/rest_updates.h"
 #include "io/http/digest.h"
 #include "io/uncommitted_files.h"
@@ -258,7 +257,7 @@ rest_create_table(const RestRequest *request)
 	return rest_table_result(new.table);
 }
 
-const LakeTable *
+const LakeRelation *
 rest_create_staged(const RestRequest *request, RestName name, LakeJson *commit)
 {
 	SuppliedTable new = begin_table(request, name);
@@ -267,7 +266,6 @@ rest_create_staged(const RestRequest *request, RestName name, LakeJson *commit)
 	const LakeRelation *relation;
 	const char *conflict;
 	const char *uuid;
-	size_t		count;
 
 	rest_push_input_context(&context);
 	rest_push_sqlstate(&missing, ERRCODE_UNDEFINED_FILE, ERRCODE_INVALID_PARAMETER_VALUE);
@@ -280,12 +278,8 @@ rest_create_staged(const RestRequest *request, RestName name, LakeJson *commit)
 		strcmp(uuid, new.table->uuid) == 0;
 	new.has_files = true;
 	relation = create_foreign_table(name, &new);
-
-	/* This fails if the client has written to other storage than ours. */
-	if (relation->snapshot != NULL)
-		(void) manifest_list_read(lake_current_arena(), relation->store, relation->snapshot, &count);
 	error_context_stack = context.previous;
-	return relation->table;
+	return relation;
 }
 
 const char *

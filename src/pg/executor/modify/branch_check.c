@@ -317,6 +317,20 @@ check_client_schema(Relation rel, GainedRows rows)
 	}
 }
 
+void
+branch_check_staged(const LakeRelation *relation, const LakeSnapshot *snapshot)
+{
+	Relation	rel = table_open(relation->relid, NoLock);
+	LakeRelation staged = *relation;
+	GainedRows	rows = {.after = &staged, .are_new = true};
+
+	staged.snapshot = snapshot;
+	if (snapshot->parent_id != -1)
+		rows.before = table_find_snapshot(lake_current_arena(), staged.table, staged.store, snapshot->parent_id);
+	check_client_schema(rel, rows);
+	table_close(rel, NoLock);
+}
+
 /* ---- the values ---- */
 
 /* Returns the CHECK and NOT NULL constraints.  Those marked NOT VALID apply only to new rows. */

@@ -29,6 +29,12 @@ extern void branch_check(const LakeRelation *relation, const char *branch, Branc
 						 int64 source_id);
 
 /*
+ * Checks the files that a REST client's snapshot adds to its parent against the current schema.
+ * Publishing the snapshot later trusts its schema id.  Raises 23502 or 55000.
+ */
+extern void branch_check_staged(const LakeRelation *relation, const LakeSnapshot *snapshot);
+
+/*
  * Raises 42501 if branch_check() could run the owner's code as the current user.  Call it first
  * in commands that need only MAINTAIN, which never has that effect on a heap table.
  */
