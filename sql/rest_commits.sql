@@ -263,6 +263,14 @@ SELECT creation(0, 1);
 SELECT creation(2, 1);
 SELECT creation(2, 3);
 
+-- A request that arrives twice succeeds, and has no further effect.
+SELECT creation(2, 3);
+SELECT child(7, 2) AS repeated \gset
+SELECT send(:'repeated');
+INSERT INTO t VALUES (2);
+SELECT send(:'repeated');
+SELECT id FROM t ORDER BY id;
+
 \c :home
 DROP DATABASE lake_commits;
 DROP ROLE regress_rest_keeper, regress_rest_committer;

@@ -645,6 +645,55 @@ finish(UpdateParser *parser)
 	}
 }
 
+/* Is a snapshot the head of a ref, or one of its ancestors? */
+static bool
+ref_contains(UpdateParser *parser, const char *name, int64_t wanted)
+{
+	int64_t		id = ref_state(parser, name)->snapshot_id;
+	LakeArena  *arena = lake_arena_create(parser->arena, "lake ancestors");
+	size_t		steps = iceberg_table(parser->base)->snapshot_count;
+	const LakeSnapshot *snapshot;
+
+	while (id != wanted && steps-- > 0 &&
+		   (snapshot = iceberg_find_snapshot(arena, parser->base, id)) != NULL)
+		id = snapshot->parent_id;
+	lake_arena_destroy(arena);
+	return id == wanted;
+}
+
+/*
+ * Has an earlier delivery of the request committed its snapshots?  After a definite failure, the
+ * client would delete their files, or add their rows again.
+ */
+static bool
+is_repeated(UpdateParser *parser, LakeJson *list)
+{
+	bool		found = false;
+
+	for (size_t i = 0; i < json_array_count(list, "updates"); i++)
+	{
+		LakeJson   *json = json_array_at(list, i);
+		const char *key;
+		UpdateAction action = rest_action_parse(json_get_string(json, "action"), &key);
+		const IcebergSnapshot *old;
+
+		lake_check_interrupts();
+		if (found && action == UPDATE_SET_SNAPSHOT_REF &&
+			!ref_contains(parser, get_name(json, "ref-name"), json_get_int64(json, "snapshot-id")))
+			return false;
+		if (action != UPDATE_ADD_SNAPSHOT)
+			continue;
+		json = json_get(json, key);
+		old = (const IcebergSnapshot *) iceberg_find_snapshot(parser->arena, parser->base,
+															  json_get_int64(json, "snapshot-id"));
+		if (old == NULL || old->manifest_list == NULL ||
+			strcmp(old->manifest_list, get_name(json, "manifest-list")) != 0)
+			return false;
+		found = true;
+	}
+	return found;
+}
+
 LakeJson *
 rest_updates_find(LakeJson *request, const char *list, const char *key, const char *value)
 {
@@ -696,6 +745,9 @@ rest_updates_for_commit(LakeArena *arena, const LakeTable *base, LakeJson *reque
 	UpdateParser parser;
 
 	begin(&parser, arena, base, request);
+	*conflict = NULL;
+	if (base != NULL && is_repeated(&parser, list))
+		return parser.updates;
 	for (size_t i = 0; parser.conflict == NULL &&
 		 i < json_array_count(requirements, "requirements"); i++)
 	{
