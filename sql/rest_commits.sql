@@ -271,6 +271,12 @@ INSERT INTO t VALUES (2);
 SELECT send(:'repeated');
 SELECT id FROM t ORDER BY id;
 
+-- A staged snapshot must have the values of generated columns.
+ALTER TABLE t ADD twice int GENERATED ALWAYS AS (id * 2) STORED;
+TRUNCATE t;
+SELECT send(child(8, 2, '{"schema-id": null}') -> 0);
+SELECT send(child(8, -2) -> 0);
+
 \c :home
 DROP DATABASE lake_commits;
 DROP ROLE regress_rest_keeper, regress_rest_committer;

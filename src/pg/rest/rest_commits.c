@@ -311,7 +311,6 @@ check_update(const ClientCommit *commit, const TableUpdate *update)
 	if (json_get_int64(update->json,
 					   "timestamp-ms") < iceberg_last_updated_ms(commit->before->table))
 		ownership_lock(OWNERSHIP_ADOPT);
-	check_snapshot(commit, json_get_int64(update->json, "snapshot-id"));
 }
 
 static void
@@ -336,6 +335,11 @@ check_result(const ClientCommit *commit, const TableUpdates *updates)
 		layout_check_partitioning(commit->relid, table);
 	if (bms_is_member(UPDATE_SET_DEFAULT_SORT_ORDER, commit->actions))
 		layout_check_sort_order(commit->relid, table);
+	for (size_t i = 0; i < updates->updates.count; i++)
+	{
+		if (updates->updates.items[i].action == UPDATE_ADD_SNAPSHOT)
+			check_snapshot(commit, json_get_int64(updates->updates.items[i].json, "snapshot-id"));
+	}
 	check_refs(commit);
 	error_context_stack = context.previous;
 }

@@ -328,6 +328,20 @@ branch_check_staged(const LakeRelation *relation, const LakeSnapshot *snapshot)
 	if (snapshot->parent_id != -1)
 		rows.before = table_find_snapshot(lake_current_arena(), staged.table, staged.store, snapshot->parent_id);
 	check_client_schema(rel, rows);
+
+	/* Publishing does not verify generated columns. */
+	if (rel->rd_att->constr != NULL && rel->rd_att->constr->has_generated_stored)
+	{
+		const TableHandle handle = lake_relation_handle(relation);
+		const LakeOpen how = {.handle = &handle, .uncommitted = relation->store->uncommitted};
+		SavedIdentity caller;
+
+		staged = *lake_relation_open(relation->relid, &how);
+		staged.snapshot = snapshot;
+		caller = identity_reduce_for_table(relation->relid);
+		file_constraints_check(rel, &rows, NULL);
+		identity_restore(&caller);
+	}
 	table_close(rel, NoLock);
 }
 

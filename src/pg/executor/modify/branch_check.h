@@ -30,7 +30,7 @@ extern void branch_check(const LakeRelation *relation, const char *branch, Branc
 
 /*
  * Checks the files that a REST client's snapshot adds to its parent against the current schema.
- * Publishing the snapshot later trusts its schema id.  Raises 23502 or 55000.
+ * Publishing the snapshot later trusts its schema id.  Raises errors like branch_check().
  */
 extern void branch_check_staged(const LakeRelation *relation, const LakeSnapshot *snapshot);
 
