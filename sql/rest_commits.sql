@@ -210,6 +210,73 @@ SELECT lo_export(:twice, :'list' || '2');
 SELECT send(child(1, 0, jsonb_build_object('manifest-list', :'list' || '2')));
 TABLE t;
 
+-- Files outside the allowed locations are not searched for nulls.
+\! mkdir -m 777 "$LAKE_WORK/rest_elsewhere"
+\set elsewhere :work '/rest_elsewhere'
+ALTER SERVER lake OPTIONS (ADD allowed_locations :'elsewhere');
+DROP TABLE t;
+CREATE TABLE t (id int NOT NULL) USING iceberg;
+SELECT send(props(jsonb_build_object('write.data.path', :'elsewhere', 'write.metadata.metrics.default', 'none')));
+INSERT INTO t VALUES (1);
+TRUNCATE t;
+SELECT send(act('remove-properties', 'removals', '["write.data.path"]'));
+ALTER SERVER lake OPTIONS (DROP allowed_locations);
+SELECT send(child(1, 0));
+ALTER SERVER lake OPTIONS (ADD allowed_locations :'elsewhere');
+
+-- A column follows a replaced type, even if it could still read the field.
+DROP TABLE t;
+CREATE TABLE t (n numeric(9,2)) USING iceberg;
+SELECT send(new_schema('{fields,0,type}', '"decimal(9,4)"'));
+INSERT INTO t VALUES (1.2345) RETURNING n;
+
+-- Files from before another client replaced a type
+DROP TABLE t;
+CREATE TABLE t (a int[]) USING iceberg;
+INSERT INTO t VALUES ('{1}');
+SELECT act('remove-snapshot-ref', 'ref-name', '"main"') AS remove_main \gset
+SELECT send(:'remove_main' || new_schema('{fields,0,type,element}', '"date"'));
+SELECT send(child(1, 0, '{"schema-id": null}'));
+INSERT INTO t VALUES ('{2020-01-01}');
+TRUNCATE t;
+SELECT send(child(2, -2));
+
+-- A type cannot be replaced while any branch keeps its rows.
+SELECT send(:'remove_main' || new_schema('{fields,0,type,element}', '"int"') || r)
+  FROM unnest(ARRAY[ref(2), ref(2, 'b')]) r;
+
+-- Staged snapshots and staged creations are checked too.
+DROP TABLE t;
+CREATE TABLE t (id int) USING iceberg;
+INSERT INTO t VALUES (NULL);
+TRUNCATE t;
+ALTER TABLE t ALTER id SET NOT NULL;
+SELECT send(child(1, 0, '{"schema-id": null}') -> 0);
+INSERT INTO t VALUES (1);
+CREATE FUNCTION creation(files int, sequence int) RETURNS text RETURN post('namespaces/public/tables/staged',
+  request(act('set-location', 'location', to_jsonb(:'warehouse' || '/staged')) ||
+    new_schema('{schema-id}', '0') || new_spec('[]') || act('add-sort-order', 'sort-order', '{"fields": []}') ||
+    act('set-default-sort-order', 'sort-order-id', '-1') ||
+    child(1, files, '{"parent-snapshot-id": null, "schema-id": 0}' || jsonb_build_object('sequence-number', sequence)),
+    '{"type": "assert-create"}'));
+SELECT creation(0, 1);
+SELECT creation(2, 1);
+SELECT creation(2, 3);
+
+-- A request that arrives twice succeeds, and has no further effect.
+SELECT creation(2, 3);
+SELECT child(7, 2) AS repeated \gset
+SELECT send(:'repeated');
+INSERT INTO t VALUES (2);
+SELECT send(:'repeated');
+SELECT id FROM t ORDER BY id;
+
+-- A staged snapshot must have the values of generated columns.
+ALTER TABLE t ADD twice int GENERATED ALWAYS AS (id * 2) STORED;
+TRUNCATE t;
+SELECT send(child(8, 2, '{"schema-id": null}') -> 0);
+SELECT send(child(8, -2) -> 0);
+
 \c :home
 DROP DATABASE lake_commits;
 DROP ROLE regress_rest_keeper, regress_rest_committer;

@@ -594,13 +594,31 @@ remove_snapshots(UpdateParser *parser)
 	}
 }
 
+/* Can a branch still have rows from before the request?  All are read with the current schema. */
+static bool
+keeps_rows(const UpdateParser *parser)
+{
+	for (size_t i = 0; i < parser->refs.capacity; i++)
+	{
+		const SnapshotRef *ref = parser->refs.entries[i].value;
+		int64_t		id = ref == NULL || ref->is_tag ? -1 : ref->snapshot_id;
+		const LakeBytes key = {(const uint8_t *) &id, sizeof id};
+		const NewSnapshot *added;
+
+		lake_check_interrupts();
+		while ((added = bytes_map_find(&parser->added, key)) != NULL)
+			id = added->parent_id;
+		if (id != -1)
+			return true;
+	}
+	return parser->base != NULL && parser->base->current_snapshot != NULL && !parser->is_replaced;
+}
+
 /* Checks the table that results from a change of the definition. */
 static void
 finish(UpdateParser *parser)
 {
 	LakeArena  *arena = parser->arena;
-	bool		keeps_rows = parser->base != NULL && parser->base->current_snapshot != NULL &&
-		!parser->is_replaced;
 	const LakeTable *table;
 	SnapshotIterator *iterator;
 	const SnapshotInfo *info;
@@ -613,7 +631,7 @@ finish(UpdateParser *parser)
 		random_uuid(uuid);
 		assign_uuid(parser, uuid);
 	}
-	table = rest_definition_finish(parser->definition, keeps_rows ? parser->base->schema : NULL);
+	table = rest_definition_finish(parser->definition, keeps_rows(parser) ? parser->base->schema : NULL);
 	iterator = iceberg_snapshots(arena, table, NULL, false);
 	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
 	{
@@ -625,6 +643,55 @@ finish(UpdateParser *parser)
 			parser->conflict = lake_printf(arena, "snapshot %lld needs schema %d",
 										   (long long) info->id, info->schema_id);
 	}
+}
+
+/* Is a snapshot the head of a ref, or one of its ancestors? */
+static bool
+ref_contains(UpdateParser *parser, const char *name, int64_t wanted)
+{
+	int64_t		id = ref_state(parser, name)->snapshot_id;
+	LakeArena  *arena = lake_arena_create(parser->arena, "lake ancestors");
+	size_t		steps = iceberg_table(parser->base)->snapshot_count;
+	const LakeSnapshot *snapshot;
+
+	while (id != wanted && steps-- > 0 &&
+		   (snapshot = iceberg_find_snapshot(arena, parser->base, id)) != NULL)
+		id = snapshot->parent_id;
+	lake_arena_destroy(arena);
+	return id == wanted;
+}
+
+/*
+ * Has an earlier delivery of the request committed its snapshots?  After a definite failure, the
+ * client would delete their files, or add their rows again.
+ */
+static bool
+is_repeated(UpdateParser *parser, LakeJson *list)
+{
+	bool		found = false;
+
+	for (size_t i = 0; i < json_array_count(list, "updates"); i++)
+	{
+		LakeJson   *json = json_array_at(list, i);
+		const char *key;
+		UpdateAction action = rest_action_parse(json_get_string(json, "action"), &key);
+		const IcebergSnapshot *old;
+
+		lake_check_interrupts();
+		if (found && action == UPDATE_SET_SNAPSHOT_REF &&
+			!ref_contains(parser, get_name(json, "ref-name"), json_get_int64(json, "snapshot-id")))
+			return false;
+		if (action != UPDATE_ADD_SNAPSHOT)
+			continue;
+		json = json_get(json, key);
+		old = (const IcebergSnapshot *) iceberg_find_snapshot(parser->arena, parser->base,
+															  json_get_int64(json, "snapshot-id"));
+		if (old == NULL || old->manifest_list == NULL ||
+			strcmp(old->manifest_list, get_name(json, "manifest-list")) != 0)
+			return false;
+		found = true;
+	}
+	return found;
 }
 
 LakeJson *
@@ -678,6 +745,9 @@ rest_updates_for_commit(LakeArena *arena, const LakeTable *base, LakeJson *reque
 	UpdateParser parser;
 
 	begin(&parser, arena, base, request);
+	*conflict = NULL;
+	if (base != NULL && is_repeated(&parser, list))
+		return parser.updates;
 	for (size_t i = 0; parser.conflict == NULL &&
 		 i < json_array_count(requirements, "requirements"); i++)
 	{

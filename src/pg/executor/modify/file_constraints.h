@@ -28,9 +28,17 @@ extern bool file_constraints_limit_values(const LakeRelation *relation);
 
 /*
  * Does a file with some of the rows contain a null, or a value if is_null is false, even in a
- * deleted row?  field is a top-level field, and may have been dropped.
+ * deleted row?  field is a top-level field, and may have been dropped.  New files that are empty
+ * or outside the allowed locations are skipped.
  */
 extern bool file_constraints_find(const GainedRows *rows, const LakeField *field, bool is_null);
+
+/*
+ * Does such a file store a top-level field with the type that it has in one of a list of
+ * LakeSchemas, instead of its own?  This reads the footer of each file.
+ */
+extern bool file_constraints_find_old_type(const GainedRows *rows, const LakeField *field,
+										   const List *schemas);
 
 /* Reports that one of the rows violates a constraint. */
 extern _Noreturn void file_constraints_throw(Relation rel, const GainedRows *rows,
