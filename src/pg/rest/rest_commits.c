@@ -434,12 +434,12 @@ apply_commit(ClientCommit *commit)
 static const LakeTable *
 apply_creation(const RestRequest *request, ClientCommit *commit)
 {
-	ErrorContextCallback context = {error_context_stack, blame_request};
+	ErrorContextCallback context;
 	const IcebergTable *table;
 
 	commit->after = rest_create_staged(request, commit->name, commit->json);
 	table = iceberg_table(commit->after->table);
-	error_context_stack = &context;
+	rest_push_input_context(&context);
 	for (size_t i = 0; i < table->snapshot_count; i++)
 		check_snapshot(commit, table->snapshot_texts[i].id);
 	error_context_stack = context.previous;
