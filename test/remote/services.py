@@ -170,6 +170,7 @@ class S3Tables(Scenario, Managed, SingleTable, ServiceTest):
         self.assertFails(self.call("drop_table", "purge => true"), "0A000", "gc.enabled")
 
     def test_create_table_as(self):
+        self.db.run("LOAD 'lakefdw'")
         self.db.run(f"CREATE TABLE u USING iceberg WITH (server = {self.name}, namespace = {self.name}) AS TABLE t")
         self.assertEqual(self.connect().value("SELECT sum(id) FROM u"), 3)
 
