@@ -126,6 +126,38 @@ def check_forgery(label, forge):
     shutil.rmtree(f"{WAREHOUSE}/metadata", ignore_errors=True)
 
 
+def check_commits():
+    """A commit cannot name other files, so the table is also safe for readers that are not confined."""
+    def commit(forge):
+        table = Table()
+        snapshot = json.loads(table.metadata().read_text())["snapshots"][0]
+        manifest, manifest_list = (path.with_name("z" + path.name[1:]) for path in (table.manifest, table.manifest_list))
+        shutil.copy(table.manifest, manifest)
+        shutil.copy(table.manifest_list, manifest_list)
+        replace(manifest_list, table.manifest, manifest)
+        table.manifest, table.manifest_list = manifest, manifest_list
+        snapshot |= {"parent-snapshot-id": snapshot["snapshot-id"], "snapshot-id": 1, "sequence-number": 2,
+                     "manifest-list": str(manifest_list)}
+        table.updates = [{"action": "add-snapshot", "snapshot": snapshot}]
+        forge(table)
+        return post(client, f"tables/{table.name}", {"requirements": [], "updates": table.updates}).error
+
+    def name_link(table):
+        link(table.root / "link", victim.data)
+        table.name_data(table.root / "link")
+
+    def name_statistics(table):
+        table.updates.append({"action": "set-partition-statistics", "partition-statistics": {
+            "snapshot-id": 1, "statistics-path": str(victim.data), "file-size-in-bytes": 1}})
+
+    check_equal("committing its own files", commit(lambda table: None), None)
+    check("committing a missing manifest", "is missing" in str(commit(lambda table: table.manifest.unlink())))
+    forgeries = {label: FORGERIES[label] for label in ("data file", "dots", "path_map", "manifest")}
+    for label, forge in (forgeries | {"link": name_link, "statistics": name_statistics}).items():
+        error = commit(forge)
+        check(f"committing {label}", DENIED in str(error), error)
+
+
 def check_record_survives():
     table = Table(by_rest=True)
     table.name_data(victim.data)
@@ -286,6 +318,7 @@ def main():
     check_cleanup()
     check_borrowed_files()
     check_older_transaction()
+    check_commits()
     check_writes()
     check_staged_link()
     check_planted_alias()

@@ -304,6 +304,33 @@ iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table
 	return state.missing;
 }
 
+size_t
+iceberg_visit_added(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+					const LakeSnapshot *snapshot, const LakeSnapshot *base,
+					FileVisitor visitor, void *arg)
+{
+	VisitState	state = {
+		.arena = lake_arena_create(arena, "lake table files"),
+		.store = store,
+		.table = table,
+		.arg = arg
+	};
+	LakeArena  *scratch = lake_arena_create(state.arena, "lake snapshot files");
+	const char *list = ((const IcebergSnapshot *) snapshot)->manifest_list;
+
+	if (base != NULL)
+		visit_manifests(&state, scratch, base);
+	state.visit = visitor;
+	state.with_contents = true;
+	lake_array_init(&state.unread, lake_arena_create(state.arena, "lake unread manifests"));
+	visit_manifests(&state, scratch, snapshot);
+	read_manifests(&state, scratch);
+	if (list != NULL)
+		visitor(arg, TABLE_FILE_MANIFEST_LIST, list, -1);
+	lake_arena_destroy(state.arena);
+	return state.missing;
+}
+
 /*
  * Counts the files in the manifests that only other snapshots have, and then subtracts
  * those that are still live.  Memory thus follows the history, not the table.

@@ -21,4 +21,12 @@ extern size_t iceberg_visit_files(LakeArena *arena, ObjectStore *store,
 extern StorageUsage iceberg_storage_usage(LakeArena *arena, ObjectStore *store,
 										  const LakeTable *table);
 
+/*
+ * Visits a snapshot's manifest list, the manifests that base lacks, and all of their entries.
+ * base may be NULL.  Returns the number of missing manifests; arena is for temporary use.
+ */
+extern size_t iceberg_visit_added(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+								  const LakeSnapshot *snapshot, const LakeSnapshot *base,
+								  FileVisitor visitor, void *arg);
+
 #endif							/* LAKE_REACHABLE_FILES_H */

@@ -1,8 +1,8 @@
 /*
  * Restricting stores to the directories of a table that REST clients write.
  *
- * A client's manifests can name any file, and the client can rewrite them after its
- * commit, so validating them would prove nothing.  Instead, a store that opens the
+ * A commit validates the locations in a client's manifests, but the client can rewrite
+ * them afterwards.  Therefore a store that opens the
  * metadata of such a table loses access to all other directories.  That also covers
  * the caches, whose keys are paths that the store has resolved.
  *

@@ -27,9 +27,11 @@
 #include "utils/snapmgr.h"
 
 #include "base/text.h"
+#include "iceberg/maintenance/reachable_files.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_history.h"
 #include "iceberg/update/column_properties.h"
 #include "iceberg/update/rest_updates.h"
 #include "iceberg/update/table_update.h"
@@ -270,6 +272,34 @@ check_manifests(const ClientCommit *commit, int64 snapshot_id)
 	lake_arena_destroy(arena);
 }
 
+/* FileVisitor: rejects a file outside the directories of a confined store. */
+static void
+check_location(void *store, TableFileKind kind, const char *location, int64 size)
+{
+	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake file path");
+
+	(void) lake_store_new_path(store, arena, location);
+	if (!lake_store_allows(store, arena, lake_store_canonical(store, arena, location)))
+		lake_throw(LAKE_ERROR_DENIED, "location \"%s\" leads outside the allowed directories", location);
+	lake_arena_destroy(arena);
+}
+
+/*
+ * Confinement alone would accept a snapshot that we cannot read.  Nor does it protect other
+ * engines, other databases, or a later mapping of the table under another path.
+ */
+static void
+check_locations(const ClientCommit *commit, const LakeSnapshot *snapshot)
+{
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = commit->after->store;
+	const LakeSnapshot *base = commit->before == NULL ? NULL :
+		iceberg_find_snapshot(arena, commit->before->table, known_ancestor(commit, snapshot->id));
+
+	if (iceberg_visit_added(arena, store, commit->after->table, snapshot, base, check_location, store) > 0)
+		lake_throw(LAKE_ERROR_INVALID, "a manifest of snapshot %lld is missing", (long long) snapshot->id);
+}
+
 static void
 check_snapshot(const ClientCommit *commit, int64 id)
 {
@@ -278,10 +308,22 @@ check_snapshot(const ClientCommit *commit, int64 id)
 	bool		is_current = table->current_snapshot != NULL && table->current_snapshot->id == id;
 
 	check_manifests(commit, id);
+	if (snapshot != NULL && commit->after->store->rules->is_confined)
+		check_locations(commit, snapshot);
 
 	/* check_refs() covers the current snapshot of an existing table. */
 	if (snapshot != NULL && (commit->before == NULL || !is_current))
 		branch_check_staged(commit->after, snapshot);
+}
+
+static void
+check_statistics(const LakeRelation *relation)
+{
+	size_t		count;
+	const IcebergStatisticsFile *files = iceberg_statistics_files(lake_current_arena(), relation->table, &count);
+
+	for (size_t i = 0; i < count && relation->store->rules->is_confined; i++)
+		check_location(relation->store, TABLE_FILE_STATISTICS, files[i].path, -1);
 }
 
 static void
@@ -318,6 +360,9 @@ check_result(const ClientCommit *commit, const TableUpdates *updates)
 		for (size_t i = 0; i < iceberg_table(table)->snapshot_count; i++)
 			check_manifests(commit, iceberg_table(table)->snapshot_texts[i].id);
 	}
+	if (bms_is_member(UPDATE_SET_STATISTICS, commit->actions) ||
+		bms_is_member(UPDATE_SET_PARTITION_STATISTICS, commit->actions))
+		check_statistics(commit->after);
 	if (bms_is_member(UPDATE_SET_LOCATION, commit->actions))
 		placement_check_existing(cleanup_table_of(commit->after));
 	if (bms_is_member(UPDATE_SET_CURRENT_SCHEMA, commit->actions))
@@ -442,6 +487,7 @@ apply_creation(const RestRequest *request, ClientCommit *commit)
 	rest_push_input_context(&context);
 	for (size_t i = 0; i < table->snapshot_count; i++)
 		check_snapshot(commit, table->snapshot_texts[i].id);
+	check_statistics(commit->after);
 	error_context_stack = context.previous;
 	return commit->after->table;
 }
