@@ -1,7 +1,8 @@
-"""Compares lakefdw-rest with Iceberg's reference REST server, in elapsed time, with fsync on.
+"""Compares lakefdw-rest with Iceberg's reference REST server, in elapsed time.
 
 The reference server has a JDBC catalog in the same PostgreSQL server.  Both write to local
-files, which only lakefdw syncs.  WARMUP rounds (default 10) let the JVM compile its code.
+files, which only lakefdw syncs, so the comparison runs with fsync on and off.
+WARMUP rounds (default 10) let the JVM compile its code.
 """
 
 import contextlib
@@ -67,19 +68,19 @@ def empty_manifest_list():
     return b"Obj\x01\x02\x16avro.schema" + bytes([2 * len(schema)]) + schema + bytes(17)
 
 
-def compare(clients):
-    for client in clients:
-        timed(client, "POST", "/v1/namespaces", {"namespace": ["served"]})
-    rounds = [[run_round(client, f"t{i}", empty_manifest_list()) for client in clients]
+def compare(server, clients, fsync):
+    server.run(f"ALTER SYSTEM SET fsync = {fsync}")
+    server.run("SELECT pg_reload_conf()")
+    rounds = [[run_round(client, f"{fsync}{i}", empty_manifest_list()) for client in clients]
               for i in range(WARMUP + RUNS)][WARMUP:]
     ours, theirs = (map(statistics.median, zip(*side)) for side in zip(*rounds))
-    for name in ("REST commit", "REST load after a commit", f"REST load, {SNAPSHOTS} snapshots"):
+    for name in (f"REST commit, fsync {fsync}", "REST load after a commit", f"REST load, {SNAPSHOTS} snapshots"):
         show(name, next(ours), "Java", next(theirs), "<= 1.0x")
 
 
 def bench_clients(gateway):
     clients = [gateway.login("engine", "secret") for _ in range(CLIENTS)]
-    load = lambda client: [timed(client, "GET", TABLES + "/t0") for _ in range(10 * RUNS)]
+    load = lambda client: [timed(client, "GET", TABLES + "/on0") for _ in range(10 * RUNS)]
     connections, start = 0, time.perf_counter()
     with ThreadPoolExecutor(CLIENTS) as threads:
         running = [threads.submit(load, client) for client in clients]
@@ -101,12 +102,15 @@ def measure(server):
         GRANT USAGE ON FOREIGN SERVER served TO engine;
         GRANT CREATE ON DATABASE postgres TO engine""")
     server.run("CREATE DATABASE reference")
-    server.run("ALTER SYSTEM SET fsync = on")
     try:
         require_passwords("engine")
         with Gateway("--server=served", PGHOST="127.0.0.1") as gateway:
             with reference_server() as reference:
-                compare([gateway.login("engine", "secret"), reference])
+                clients = [gateway.login("engine", "secret"), reference]
+                for client in clients:
+                    timed(client, "POST", "/v1/namespaces", {"namespace": ["served"]})
+                for fsync in "on", "off":
+                    compare(server, clients, fsync)
             bench_clients(gateway)
     finally:
         server.run("ALTER SYSTEM RESET fsync")

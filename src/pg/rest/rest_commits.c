@@ -405,9 +405,8 @@ begin_commit(RestName name, LakeJson *json)
 	if (!OidIsValid(commit->relid))
 		return commit;
 	check_writer(commit->relid);
-	commit->before = rest_open_table(commit->relid);
-	if (selection != NULL && schema_id != commit->before->table->schema->id && !creates &&
-		privilege_is_owner(commit->relid, GetUserId()))
+	if (selection != NULL && !creates && privilege_is_owner(commit->relid, GetUserId()) &&
+		schema_id != rest_open_table(commit->relid)->table->schema->id)
 	{
 		/* Two requests that upgraded their locks would deadlock. */
 		UnlockRelationOid(commit->relid, AccessShareLock);
