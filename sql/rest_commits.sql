@@ -66,6 +66,7 @@ SELECT send(child(1, 0));
 SELECT current_setting('test.response')::jsonb = loaded(), meta('snapshots', '-1', 'summary') ? 'lakefdw.constraints',
   meta('snapshot-log', '-1', 'timestamp-ms') >= meta('snapshot-log', '-2', 'timestamp-ms');
 \set statistics '{"action": "set-statistics", "statistics": {"snapshot-id": 2, "statistics-path": "s", "file-size-in-bytes": 9, "file-footer-size-in-bytes": 1, "blob-metadata": [{"type": "x", "snapshot-id": 2, "sequence-number": 1, "fields": [1]}]}}'
+SELECT jsonb_set(:'statistics', '{statistics,statistics-path}', to_jsonb((meta('location') #>> '{}') || '/s')) AS statistics \gset
 SELECT send(props(jsonb_build_object('schema.name-mapping.default', '[{"field-id": 1, "names": ["v"]}, {"field-id": 2, "names": ["id"]}]')));
 SELECT send(child(2, 1) || :'statistics' || :'statistics' || new_schema('{schema-id}', '7') ||
   props(jsonb_build_object('schema.name-mapping.default', '[{"field-id": 1, "names": ["id"]}, {"field-id": 2, "names": ["v"]}]')));
