@@ -37,6 +37,7 @@ typedef struct Planner
 	LakeArena  *arena;			/* owns the plan */
 	LakeArena  *scratch;		/* destroyed after planning */
 	const LakeTable *table;
+	const LakeSnapshot *snapshot;	/* NULL for an arbitrary set of manifests */
 	ObjectStore *store;
 	const Predicate *predicate; /* NULL selects all rows */
 	const LakeField *field;		/* whose bounds are wanted, or NULL */
@@ -410,6 +411,19 @@ prune_files(Planner *planner, const ManifestContents *contents,
 	}
 }
 
+/*
+ * A data file with a future sequence number would be immune to DELETE, and such a delete file
+ * would hide rows that are inserted later.  A pending snapshot can be ahead of the table.
+ */
+static inline void
+check_sequence_number(const Planner *planner, int64_t number)
+{
+	if (planner->snapshot != NULL && number > planner->snapshot->sequence_number &&
+		number > iceberg_table(planner->table)->last_sequence_number)
+		lake_throw(LAKE_ERROR_CORRUPT, "a file has sequence number %lld, above the table's last one",
+				   (long long) number);
+}
+
 /* Returns a task without deletes, which borrows the file's path and tuple. */
 static inline ScanTask
 make_task(const Planner *planner, const ManifestDataFile *file)
@@ -429,6 +443,7 @@ make_task(const Planner *planner, const ManifestDataFile *file)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "data file \"%s\" has the format %s, which is not "
 				   "supported", file->path, file->format);
+	check_sequence_number(planner, file->sequence_number);
 	return task;
 }
 
@@ -572,6 +587,7 @@ plan_deletes(Planner *planner, const ManifestContents *contents)
 											   file->tuple);
 
 		lake_check_interrupts();
+		check_sequence_number(planner, file->entry.sequence_number);
 		/* Deletes in a pruned partition cannot affect any task. */
 		if (partition->may_match)
 			delete_index_add(planner->deletes, &file->entry, partition);
@@ -786,6 +802,7 @@ iceberg_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	Planner		planner = {
 		.arena = arena,
 		.table = table,
+		.snapshot = snapshot,
 		.store = store,
 		.predicate = request->predicate,
 		.field = request->bounds_field,

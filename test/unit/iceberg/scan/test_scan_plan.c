@@ -395,6 +395,27 @@ deletes_are_attached(LakeArena *arena)
 	CHECK_INT(plan->tasks[0].deletes[1]->equality_ids[0], 4);
 }
 
+/* The table's last sequence number is 99. */
+static void
+future_sequence_numbers_are_corrupt(LakeArena *arena)
+{
+	for (int content = 0; content <= 2; content++)
+	{
+		FixtureEntry entry = {FIXTURE_DATA("/f"), .content = content, .equality_id = 4, .sequence_number = 99};
+		FixtureManifest manifest = {.content = content > 0, .live_files = 1, .entry_count = 1, .entries = &entry};
+		Case		c = make_case(arena, &manifest, 1);
+
+		CHECK_INT(fixture_plan(c.memory, c.table, NULL)->task_count, content == 0);
+		entry.sequence_number = 100;
+		c = make_case(arena, &manifest, 1);
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "sequence number 100", fixture_plan(c.memory, c.table, NULL));
+		entry.sequence_number = NONE;
+		manifest.sequence_number = 101;
+		c = make_case(arena, &manifest, 1);
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "sequence number 101", fixture_plan(c.memory, c.table, NULL));
+	}
+}
+
 /* The manifest list labels a delete manifest as data. */
 static void
 deletes_in_data_manifest_are_applied(LakeArena *arena)
@@ -571,6 +592,7 @@ static const UnitTest tests[] = {
 	UNIT(nans_are_above_the_bounds),
 	UNIT(files_without_rows_match_no_predicate),
 	UNIT(deletes_are_attached),
+	UNIT(future_sequence_numbers_are_corrupt),
 	UNIT(deletes_in_data_manifest_are_applied),
 	UNIT(delete_manifests_are_read_for_planned_files_only),
 	UNIT(unsupported_format_fails_unless_pruned),
