@@ -271,6 +271,13 @@ INSERT INTO t VALUES (2);
 SELECT send(:'repeated');
 SELECT id FROM t ORDER BY id;
 
+-- So does a transaction that adds a snapshot to only one of its tables.
+SELECT jsonb_build_object('table-changes', ARRAY[request(new_schema('{fields,0,name}', '"k"'),
+  '{"type": "assert-current-schema-id", "current-schema-id": 0}', 'u'), request(child(9, -1))]) AS repeated \gset
+SELECT post('transactions/commit', :'repeated');
+SELECT post('transactions/commit', :'repeated');
+SELECT count(k) FROM u;
+
 -- A staged snapshot must have the values of generated columns.
 ALTER TABLE t ADD twice int GENERATED ALWAYS AS (id * 2) STORED;
 TRUNCATE t;

@@ -61,8 +61,9 @@ typedef struct ClientCommit
 	RestName	name;
 	LakeJson   *json;
 	Oid			relid;			/* InvalidOid if it creates the table */
+	bool		adds_snapshot;
 	const LakeRelation *before;
-	const LakeRelation *after;
+	const LakeRelation *after;	/* NULL if it has no effect */
 	Bitmapset  *actions;		/* of the updates that have an effect */
 } ClientCommit;
 
@@ -353,6 +354,7 @@ begin_commit(RestName name, LakeJson *json)
 	*commit = (ClientCommit) {name, json};
 	rest_push_input_context(&context);
 	creates = rest_updates_creates_table(json);
+	commit->adds_snapshot = rest_updates_find(json, "updates", "action", "add-snapshot") != NULL;
 	selection = rest_updates_find(json, "updates", "action", "set-current-schema");
 	schema_id = selection == NULL ? LAST_ADDED : json_get_int32(selection, "schema-id");
 	error_context_stack = context.previous;
@@ -446,12 +448,17 @@ apply_creation(const RestRequest *request, ClientCommit *commit)
 	return commit->after->table;
 }
 
-/* Applies a list of ClientCommits, and returns the new version of the last table. */
+/*
+ * Applies a list of ClientCommits, and returns the new version of the last table.  Those that add
+ * snapshots must come first.  If none of them has an effect, the request has arrived twice, and a
+ * conflict in the rest would make the client delete the files that it has committed.
+ */
 static const LakeTable *
 apply_commits(const RestRequest *request, List *commits)
 {
 	const LakeTable *result = NULL;
 	List	   *relids = NIL;
+	bool		is_new = false;
 
 	if (IsolationUsesXactSnapshot() || selector_has_settings())
 		ereport(ERROR,
@@ -472,7 +479,12 @@ apply_commits(const RestRequest *request, List *commits)
 	lock_lake_tables(relids, false);
 	PopActiveSnapshot();
 	foreach_ptr(ClientCommit, commit, commits)
+	{
+		if (result != NULL && !is_new && !commit->adds_snapshot)
+			break;
 		result = OidIsValid(commit->relid) ? apply_commit(commit) : apply_creation(request, commit);
+		is_new |= !commit->adds_snapshot || commit->after != NULL;
+	}
 	return result;
 }
 
@@ -493,8 +505,9 @@ rest_commit_transaction(const RestRequest *request)
 	{
 		LakeJson   *json = json_array_at(changes, i);
 		RestName	name = rest_identifier(rest_member(json, "identifier", JSON_OBJECT, true));
+		ClientCommit *commit = begin_commit(name, json);
 
-		commits = lappend(commits, begin_commit(name, json));
+		commits = commit->adds_snapshot ? lcons(commit, commits) : lappend(commits, commit);
 	}
 	(void) apply_commits(request, commits);
 	return NULL;
