@@ -100,6 +100,10 @@ main(int argc, char **argv)
 #ifdef M_ARENA_MAX
 	/* By default, glibc keeps freed bodies in eight arenas per core. */
 	mallopt(M_ARENA_MAX, 1);
+
+	/* It would also raise these until large bodies fragment the heap. */
+	mallopt(M_MMAP_THRESHOLD, 1 << 20);
+	mallopt(M_TRIM_THRESHOLD, 4 << 20);
 #endif
 
 	/* The other threads inherit the mask. */

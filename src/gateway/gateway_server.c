@@ -26,6 +26,9 @@
 /* The limit for the requests and responses of all clients together */
 #define MAX_BUFFERED	(4 * MAX_BODY)
 
+/* libpq never shrinks its buffers, so a connection is closed after a larger request. */
+#define LARGE_BODY		((size_t) 512 << 10)
+
 #define NO_DEADLINE		INT64_MAX
 
 typedef struct ClientRequest
@@ -35,6 +38,7 @@ typedef struct ClientRequest
 	bool		has_headers;
 	char	   *body;
 	size_t		length;
+	size_t		declared;		/* its Content-Length, or 0 */
 	size_t		buffered;		/* its share of total_buffered */
 	Login		login;			/* empty unless authenticated */
 	Reply		reply;
@@ -240,14 +244,19 @@ discard_body(ClientRequest *request)
 	set_buffered(request, 0);
 }
 
+/*
+ * A body also needs room for libpq's copy.  Reserving its declared length at once keeps
+ * concurrent uploads from all failing halfway.
+ */
 static void
 append_body(ClientRequest *request, const char *data, size_t size)
 {
 	size_t		length = request->length + size;
+	size_t		expected = length > request->declared ? length : request->declared;
 
-	if (length > (request->login.role[0] != '\0' ? MAX_BODY : SMALL_BODY))
+	if (expected > (request->login.role[0] != '\0' ? MAX_BODY : SMALL_BODY))
 		reply_error(&request->reply, 413, "BadRequestException", "the request is too large");
-	else if (!set_buffered(request, length))
+	else if (expected > SMALL_BODY && 2 * expected > request->buffered && !set_buffered(request, 2 * expected))
 		reply_unavailable(&request->reply, "too many large requests are in progress");
 	else
 	{
@@ -285,6 +294,11 @@ forward_request(ClientRequest *request, const char *method)
 	if (slot == NULL)
 		return;
 	session_run(slot->conn, method, request->target, request->body, request->length, reply);
+	if (request->length > LARGE_BODY)
+	{
+		PQfinish(slot->conn);
+		slot->conn = NULL;
+	}
 	discard_body(request);
 
 	/* The outcome of a change is reported even if there is no room. */
@@ -335,7 +349,10 @@ on_request(void *arg, struct MHD_Connection *connection, const char *path, const
 	authorization = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Authorization");
 	if (!request->has_headers)
 	{
+		const char *length = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Content-Length");
+
 		request->has_headers = true;
+		request->declared = length ? strtoul(length, NULL, 10) : 0;
 		if (is_health || is_grant)
 			return MHD_YES;
 		if (token_authenticate(authorization, &request->login))

@@ -204,7 +204,6 @@ def test_pool():
             check_equal("another role", gateway.login("bob", PASSWORD).call("GET", "/").status, 200)
             check_equal("connections", database_connections(), 4)
         check_equal("100 clients", {request.result().status for request in waiting}, {200})
-        check("memory", gateway.peak_megabytes() < 64 or "SANITIZED" in os.environ, gateway.peak_megabytes())
 
         with holding_lock():
             running = threads.submit(gateway.client(token).call, "POST", "/lock")
@@ -224,6 +223,14 @@ def test_pool():
         roles = list(tokens) * 10
         check_equal("more roles than connections",
                     list(threads.map(lambda role: call(role, "GET", "/").body[0], roles)), roles)
+
+
+def test_memory():
+    with Gateway() as gateway:
+        token, body = gateway.login("alice", PASSWORD).token, b"x" * 2**23
+        statuses = set(threads.map(lambda _: gateway.client(token).call("POST", "/empty", body).status, range(200)))
+        check_equal("100 clients with the largest request", statuses - {503}, {204})
+        check("memory", gateway.peak_megabytes() < 64 or "SANITIZED" in os.environ, gateway.peak_megabytes())
 
 
 def trickle(connection):
