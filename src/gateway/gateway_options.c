@@ -66,7 +66,8 @@ print_help(void)
 	}
 	puts("\nA client's OAuth2 credentials are a PostgreSQL role and its password.\n"
 		 "The database is on localhost, unless DBNAME or PGHOST names another host.\n"
-		 "GET /health reports whether it accepts connections.");
+		 "GET /health reports whether that server accepts connections, like pg_isready.\n"
+		 "Only a client's login can show that the database and the extension exist.");
 }
 
 static void
