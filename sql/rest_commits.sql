@@ -284,6 +284,12 @@ TRUNCATE t;
 SELECT send(child(8, 2, '{"schema-id": null}') -> 0);
 SELECT send(child(8, -2) -> 0);
 
+-- DuckDB selects a schema after adding the spec that needs it.
+SELECT new_schema('{fields,2}', '{"id": 9, "name": "p", "type": "int", "required": false}') - 1 ||
+  new_spec('[{"name": "p", "source-id": 9, "transform": "identity"}]') AS unselected \gset
+SELECT send(:'unselected');
+SELECT send(:'unselected' || act('set-current-schema', 'schema-id', '-1'));
+
 \c :home
 DROP DATABASE lake_commits;
 DROP ROLE regress_rest_keeper, regress_rest_committer;

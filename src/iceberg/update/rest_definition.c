@@ -39,6 +39,7 @@ struct RestDefinition
 	const LakeTable *base;
 	const LakeSchema *schema;	/* the current one, or NULL */
 	const LakeSchema *requested;	/* the same before renumbering, or NULL */
+	const LakeSchema *unselected;	/* one that was added since, or NULL */
 	PartVersions parts[PART_COUNT];
 };
 
@@ -172,16 +173,14 @@ fresh_id(LakeArena *arena, const LakeSchema *requested, const LakeSchema *fresh,
 
 /* ---- partition specs and sort orders ---- */
 
-/* Checks a spec or sort order against the current schema. */
+/* Checks a spec or sort order against a schema. */
 static void
-check_sources(const RestDefinition *definition, DefinitionPart part, LakeJson *json)
+check_sources(LakeArena *arena, const LakeSchema *schema, DefinitionPart part, LakeJson *json)
 {
-	LakeArena  *arena = definition->arena;
 	LakeJson   *fields = json_get(json, "fields");
 
 	for (size_t i = 0; i < json_array_count(fields, "fields"); i++)
 	{
-		const LakeSchema *schema = rest_definition_schema(definition);
 		LakeJson   *field = json_array_at(fields, i);
 		int32_t		id = json_get_int32(field, "source-id");
 		const LakeField *source = lake_schema_find_id(schema, id);
@@ -248,7 +247,10 @@ parse_layout(const RestDefinition *definition, DefinitionPart part, LakeJson *js
 		json_add_int(to, "field-id", id);
 		*last_id = id > *last_id ? id : *last_id;
 	}
-	check_sources(definition, part, result);
+	/* DuckDB selects a schema only after adding the spec that needs it. */
+	if (count > 0)
+		check_sources(arena, definition->unselected != NULL ? definition->unselected :
+					  rest_definition_schema(definition), part, result);
 	return result;
 }
 
@@ -302,6 +304,8 @@ rest_definition_add(RestDefinition *definition, DefinitionPart part, LakeJson *j
 	new.json = part == PART_SCHEMA ?
 		parse_schema(definition->arena, json, format_version, &last_id) :
 		parse_layout(definition, part, json, format_version, &last_id);
+	if (part == PART_SCHEMA)
+		definition->unselected = lake_schema_parse(definition->arena, new.json);
 	new.signature = part_signature(definition->arena, part, new.json);
 	for (size_t i = 0; i < versions->all.count; i++)
 	{
@@ -337,6 +341,8 @@ rest_definition_select(RestDefinition *definition, DefinitionPart part, int32_t 
 
 	if (version == NULL)
 		lake_throw(LAKE_ERROR_INVALID, "the table has no %s %d", part_keys[part].id, id);
+	if (part == PART_SCHEMA)
+		definition->unselected = NULL;
 	if (version->id == versions->current_id)
 		return;
 	versions->current_id = version->id;
@@ -406,7 +412,7 @@ rest_definition_finish(RestDefinition *definition, const LakeSchema *old)
 		const PartVersion *current = find_version(versions, versions->current_id);
 
 		if (current != NULL)
-			check_sources(definition, part, current->json);
+			check_sources(arena, schema, part, current->json);
 		else if (definition->base == NULL)
 			lake_throw(LAKE_ERROR_INVALID, "the new table has no %s", part_keys[part].current);
 	}
