@@ -707,12 +707,6 @@ rest_updates_find(LakeJson *request, const char *list, const char *key, const ch
 	return NULL;
 }
 
-bool
-rest_updates_creates_table(LakeJson *request)
-{
-	return rest_updates_find(request, "requirements", "type", "assert-create") != NULL;
-}
-
 const TableUpdates *
 rest_updates_for_create(LakeArena *arena, LakeJson *request, const char *location, const char *uuid)
 {

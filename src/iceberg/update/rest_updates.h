@@ -15,9 +15,6 @@
 extern LakeJson *rest_updates_find(LakeJson *request, const char *list, const char *key,
 								   const char *value);
 
-/* Does a CommitTableRequest complete a staged creation, that is, require assert-create? */
-extern bool rest_updates_creates_table(LakeJson *request);
-
 /*
  * Returns the updates for a CreateTableRequest, like TableFormat.create.  Fields get fresh ids.
  * The table is placed at location, whatever the request says.

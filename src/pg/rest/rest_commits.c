@@ -353,7 +353,7 @@ begin_commit(RestName name, LakeJson *json)
 
 	*commit = (ClientCommit) {name, json};
 	rest_push_input_context(&context);
-	creates = rest_updates_creates_table(json);
+	creates = rest_updates_find(json, "requirements", "type", "assert-create") != NULL;
 	commit->adds_snapshot = rest_updates_find(json, "updates", "action", "add-snapshot") != NULL;
 	selection = rest_updates_find(json, "updates", "action", "set-current-schema");
 	schema_id = selection == NULL ? LAST_ADDED : json_get_int32(selection, "schema-id");
