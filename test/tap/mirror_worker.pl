@@ -268,5 +268,18 @@ $before = query("SELECT $sessions");
 await_pass() foreach 1 .. 3;
 is(query("SELECT $sessions"), $before, 'a database without mirrors is not visited again');
 
+# ---- reloads ----
+
+query('ALTER SYSTEM SET lakefdw.mirror_interval = 0');
+$node->restart;
+$control = open_session($node);
+my $launcher = "FROM pg_stat_activity WHERE backend_type = 'lakefdw maintenance launcher'";
+wait_until($node, "wait_event = 'Extension' $launcher");
+query('INSERT INTO keyless VALUES (101); ALTER SYSTEM RESET lakefdw.mirror_interval');
+
+# This has the effect of an earlier reload's signal that arrives late.
+kill 'HUP', query("SELECT pid $launcher") || die 'no launcher is running';
+ok(becomes('keyless', 'queued_rows = 0'), 'refreshes resume if the launcher reads the interval before the postmaster');
+
 $node->stop;
 done_testing();

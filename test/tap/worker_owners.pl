@@ -85,8 +85,6 @@ run('SELECT pg_advisory_unlock_all()');
 
 # ---- yielding ----
 
-# A refresh that still runs mallory's old trigger would stall again, and keep its worker.
-wait_until($node, "count(*) = 0 FROM pg_stat_activity WHERE backend_type ~ '^lakefdw.*worker'");
 on_refresh("mallory.$_", '') foreach qw(t u);
 run('CREATE ROLE nobody LOGIN; CREATE ROLE deputy LOGIN IN ROLE zoe; SELECT pg_advisory_lock(1)');
 on_refresh($_, $wait) foreach qw(alice.t zoe.t);

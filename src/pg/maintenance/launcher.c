@@ -267,6 +267,7 @@ start_visits(void)
 	process.bgw_notify_pid = MyProcPid;
 	while (OidIsValid((visit = worker_schedule_take(can_start)).database))
 	{
+		visit.interval_ms = *worker_task->interval_ms;
 		memcpy(process.bgw_extra, &visit, sizeof visit);
 		if (start_worker(&process, kind_of(&visit), visit.database, visit.owner))
 			continue;

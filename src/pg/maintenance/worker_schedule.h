@@ -16,6 +16,7 @@ typedef struct WorkerVisit
 	bool		is_slow;		/* is it for long or failing work? */
 	TimestampTz due_at;
 	Oid			culprit;		/* the table at which the last worker died */
+	int			interval_ms;	/* set by the launcher, for the worker */
 } WorkerVisit;
 
 /* For shmem_request_hook and shmem_startup_hook */

@@ -10,6 +10,7 @@
 #include "miscadmin.h"
 #include "postmaster/bgworker.h"
 #include "storage/ipc.h"
+#include "utils/guc.h"
 #include "utils/timestamp.h"
 
 #include "pg/config/guc.h"
@@ -66,6 +67,14 @@ void
 lakefdw_mirror_worker_main(Datum database)
 {
 	memcpy(&visit, MyBgworkerEntry->bgw_extra, sizeof visit);
+
+	/*
+	 * If the configuration changes during a reload, the launcher can see a
+	 * new interval before the postmaster does.  It requests only one visit
+	 * per change, so with the inherited value we would schedule the next one
+	 * late or never.  A database's own setting still takes precedence.
+	 */
+	SetConfigOption("lakefdw.mirror_interval", psprintf("%d", visit.interval_ms), PGC_SIGHUP, PGC_S_FILE);
 	worker_run(DatumGetObjectId(database), make_visit);
 }
 
