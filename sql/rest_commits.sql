@@ -272,7 +272,13 @@ INSERT INTO t VALUES (2);
 SELECT send(:'repeated');
 SELECT id FROM t ORDER BY id;
 
--- So does a transaction that adds a snapshot to only one of its tables.
+-- After a rollback, a definite failure would make the client delete files of the history.
+SELECT meta('current-snapshot-id') AS head, :'repeated'::jsonb #>> '{0,snapshot,parent-snapshot-id}' AS parent \gset
+SELECT send(ref(:parent));
+SELECT send(:'repeated');
+SELECT send(ref(:head));
+
+-- A repeated transaction is recognized even if it adds a snapshot to only one of its tables.
 SELECT jsonb_build_object('table-changes', ARRAY[request(new_schema('{fields,0,name}', '"k"'),
   '{"type": "assert-current-schema-id", "current-schema-id": 0}', 'u'), request(child(9, -1))]) AS repeated \gset
 SELECT post('transactions/commit', :'repeated');

@@ -35,6 +35,7 @@ static const struct
 	{"54", 400, "BadRequestException"},
 	{"55", 400, "BadRequestException"},
 	{"P0", 400, "BadRequestException"},
+	{"08007", 500, "CommitStateUnknownException"},
 	{"", 500, "InternalServerError"},
 };
 

@@ -680,7 +680,8 @@ is_repeated(UpdateParser *parser, LakeJson *list)
 		lake_check_interrupts();
 		if (found && action == UPDATE_SET_SNAPSHOT_REF &&
 			!ref_contains(parser, get_name(json, "ref-name"), json_get_int64(json, "snapshot-id")))
-			return false;
+			lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
+					   "the snapshot exists, and may have been committed and then rolled back");
 		if (action != UPDATE_ADD_SNAPSHOT)
 			continue;
 		json = json_get(json, key);
