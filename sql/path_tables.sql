@@ -50,6 +50,15 @@ SELECT attempt('SELECT max(day) FROM mistyped');
 -- A stored column takes precedence over the directory name.
 CALL map('stored', 'stored');
 SELECT *, pg_typeof(k) FROM stored WHERE id = 1;
+-- An inferred type does not change the value of a later directory, even to prune it.
+\! cd "$HERE" && install -D a.parquet codes/zip=1/a
+CALL map('codes', 'codes');
+\! cd "$HERE" && install -D a.parquet codes/zip=007/a
+SELECT attempt('SELECT max(zip) FROM codes');
+SELECT attempt('SELECT count(*) FROM codes WHERE zip ' || test) FROM unnest('{= 7,<> 7}'::text[]) test;
+ALTER TABLE codes ALTER zip TYPE int;
+SELECT max(zip) FROM codes;
+DROP FOREIGN TABLE codes;
 ANALYZE h;
 SELECT reltuples FROM pg_class WHERE oid = 'h'::regclass;
 

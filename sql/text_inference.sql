@@ -20,6 +20,7 @@ CALL put('json/zip=__HIVE_DEFAULT_PARTITION__/a', '{"n": "1"}');
 SELECT attempt('SELECT zip FROM later'), attempt('SELECT n FROM later');
 CALL put('json/zip=007/a', '{"n": 1}');
 SELECT attempt('SELECT count(*) FROM later WHERE zip = 7');
+SELECT attempt('SELECT zip FROM later WHERE zip <> 7');
 ALTER TABLE later ALTER zip TYPE text, ALTER n TYPE int;
 TABLE later;
 DROP FOREIGN TABLE later;

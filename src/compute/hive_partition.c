@@ -15,6 +15,8 @@
 
 #define NULL_PARTITION "__HIVE_DEFAULT_PARTITION__"
 
+const LakeType hive_inferred_long = {.kind = LAKE_LONG, .is_inferred = true};
+
 static char *
 decode(LakeArena *arena, const char *start, const char *end)
 {
@@ -79,6 +81,8 @@ parse_scalar(LakeArena *arena, const LakeType *type, char *text, LakeValue *valu
 		case LAKE_INT:
 		case LAKE_LONG:
 			value->i = strtoll(text, &end, 10);
+			if (type->is_inferred && strcmp(lake_value_text(arena, type, value), text) != 0)
+				return false;
 			return errno == 0 && *end == '\0' &&
 				(type->kind == LAKE_LONG || value->i == (int32_t) value->i);
 		case LAKE_FLOAT:
@@ -132,9 +136,13 @@ hive_field_value(LakeArena *arena, const LakeField *field, const LakeValue *text
 {
 	LakeValue	value;
 
-	if (!hive_parse_value(arena, field->type, text, &value))
-		lake_throw(LAKE_ERROR_INVALID,
-				   "partition value for column \"%s\" of file \"%s\" is not a valid %s",
-				   field->name, location, lake_type_text(arena, field->type));
-	return value;
+	if (hive_parse_value(arena, field->type, text, &value))
+		return value;
+	if (field->type->is_inferred)
+		lake_throw_hint(LAKE_ERROR_INVALID, "Change the type of the column, for example to text.",
+						"partition value for column \"%s\" of file \"%s\" does not fit the inferred type",
+						field->name, location);
+	lake_throw(LAKE_ERROR_INVALID,
+			   "partition value for column \"%s\" of file \"%s\" is not a valid %s",
+			   field->name, location, lake_type_text(arena, field->type));
 }

@@ -7,6 +7,9 @@
 
 #include "types/value.h"
 
+/* The type of a column that was inferred from directory names with integers */
+extern const LakeType hive_inferred_long;
+
 /*
  * Finds the next directory of the form key=value in a file's location, and
  * advances *position past it.  *key and the string *text, which can be NULL, are
@@ -17,7 +20,8 @@ extern bool hive_next_partition(LakeArena *arena, const char **position, const c
 
 /*
  * Converts the text of a partition value to a type.  *value borrows from text or
- * is allocated in arena.  Returns false if the text is invalid for the type.
+ * is allocated in arena.  Returns false if the text is invalid for the type, or if
+ * an inferred type would change it.
  */
 extern bool hive_parse_value(LakeArena *arena, const LakeType *type, const LakeValue *text,
 							 LakeValue *value);

@@ -27,7 +27,6 @@
 #define MAX_PARTITION_COLUMNS 64
 
 static const LakeType string_type = {.kind = LAKE_STRING};
-static const LakeType long_type = {.kind = LAKE_LONG};
 static const LakeType date_type = {.kind = LAKE_DATE};
 
 /* ---- the file list ---- */
@@ -225,9 +224,7 @@ has_type(LakeArena *scratch, const Dataset *dataset, int index, const LakeType *
 		LakeValue	value;
 
 		lake_arena_reset(scratch);
-		if (!hive_parse_value(scratch, type, text, &value) ||
-			(!value.is_null && type->kind == LAKE_LONG &&
-			 strlen(lake_value_text(scratch, type, &value)) != text->bytes.len))
+		if (!hive_parse_value(scratch, type, text, &value))
 			return false;
 		has_value |= !value.is_null;
 	}
@@ -255,7 +252,7 @@ dataset_finish(Dataset *dataset, int32_t last_id)
 			LakeField  *field = &schema->fields[schema->field_count++];
 
 			*field = (LakeField) {.id = ++last_id, .name = partition->name, .is_untyped = true};
-			field->type = has_type(scratch, dataset, i, &long_type) ? &long_type :
+			field->type = has_type(scratch, dataset, i, &hive_inferred_long) ? &hive_inferred_long :
 				has_type(scratch, dataset, i, &date_type) ? &date_type : &string_type;
 			source = field;
 		}

@@ -58,6 +58,8 @@ typedef struct LakeType
 	bool		has_infinity;
 	/* Is it a string that other engines pad with spaces to its limit? */
 	bool		is_padded;
+	/* Was it inferred from text?  Then "007" is not a valid integer. */
+	bool		is_inferred;
 
 	/*
 	 * A limit that writers enforce, or 0: the bits of a LAKE_INT, or the

@@ -175,6 +175,8 @@ append_column(StringInfo sql, const ImportColumn *column)
 
 	appendStringInfo(sql, "%s %s OPTIONS (", quote_identifier(column->name), column->type);
 	append_option(sql, "column_name", column->lake_name);
+	if (column->field->type->is_inferred)
+		appendStringInfo(sql, ", inferred_type '%s'", column->type);
 	appendStringInfo(sql, ", field_id '%d')", column->field_id);
 	if (column->not_null)
 		appendStringInfoString(sql, " NOT NULL");

@@ -16,6 +16,7 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "compute/hive_partition.h"
 #include "pg/config/option.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
@@ -314,10 +315,13 @@ declared_type(Form_pg_attribute attribute)
 static const LakeField *
 with_declared_type(const LakeField *field, Form_pg_attribute attribute)
 {
+	List	   *options = GetForeignColumnOptions(attribute->attrelid, attribute->attnum);
 	LakeField  *copy = palloc(sizeof *copy);
 
 	*copy = *field;
 	copy->type = declared_type(attribute);
+	if (copy->type->kind == LAKE_LONG && strings_equal(options_find(options, "inferred_type"), "bigint"))
+		copy->type = &hive_inferred_long;
 	return lake_type_is_nested(copy->type) ? field : copy;
 }
 

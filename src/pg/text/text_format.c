@@ -14,6 +14,7 @@
 #include "utils/varlena.h"
 
 #include "base/hash.h"
+#include "compute/hive_partition.h"
 #include "dataset/dataset_format.h"
 #include "pg/config/option_value.h"
 #include "pg/datum/typemap.h"
@@ -188,6 +189,8 @@ bind_directories(TextTable *table)
 		column->partition = text_file_find_name(column->key, keys, spec->field_count);
 		if (text_format_takes_directory(table->options, column->key, column->partition >= 0))
 			column->source = SOURCE_DIRECTORY;
+		if (column->source == SOURCE_DIRECTORY && column->is_inferred && column->type == INT8OID)
+			table->dataset.schema.fields[i].type = &hive_inferred_long;
 		if (column->source == SOURCE_DIRECTORY && column->partition >= 0)
 			spec->fields[column->partition].source_id = table->dataset.schema.fields[i].id;
 	}

@@ -117,19 +117,6 @@ match_header(TextScan *scan, char *const *keys, int key_count)
 	file->width = file->field_count;
 }
 
-/* The scan need not read the column, since the directory zip=007 alone satisfies zip = 7. */
-static void
-check_directory(TextScan *scan, const DeclaredColumn *column, const LakeType *type)
-{
-	const LakeValue *text = &scan->merger->partition[column->partition];
-	LakeValue	value;
-
-	scan->file->column = column->name;
-	if (hive_parse_value(lake_current_arena(), type, text, &value) && !value.is_null)
-		inferred_type_check(pnstrdup((const char *) text->bytes.data, text->bytes.len), column->type, column->typmod);
-	scan->file->column = NULL;
-}
-
 static void
 begin_file(TextScan *scan)
 {
@@ -142,8 +129,6 @@ begin_file(TextScan *scan)
 	{
 		if (table->columns[i].source == SOURCE_CONTENTS)
 			keys[count++] = table->columns[i].key;
-		else if (table->columns[i].is_inferred && table->columns[i].partition >= 0)
-			check_directory(scan, &table->columns[i], table->dataset.schema.fields[i].type);
 	}
 	if (table->is_json)
 	{
