@@ -9,7 +9,7 @@ use POSIX ();
 use Test::More;
 
 my $dir = lake_copy();
-my $node = lake_node('budget');
+my $node = lake_node('budget', "shared_preload_libraries = 'lakefdw'");
 my $small = "SET lakefdw.max_file_memory = '16MB';";
 
 sub exceeds_budget
@@ -79,6 +79,27 @@ exceeds_budget("SET parallel_leader_participation = off; SET parallel_setup_cost
 $node->safe_psql('postgres', "INSERT INTO strings VALUES (1, '[' || repeat('1,', 500000) || '1]');
 	CREATE FOREIGN TABLE parsed (s jsonb) SERVER hosted OPTIONS (namespace 'n', \"table\" 'strings')");
 exceeds_budget('SELECT jsonb_array_length(s) FROM parsed', 'conversion of a string to jsonb');
+
+# Input and output functions expand these values to over 1 GB, and must be stopped on the way.
+for my $case (
+	['padded', 'char(100000)[]', '{' . '1,' x 11000 . '1}'],
+	['digits', 'jsonb', '[' . '1e131000,' x 9000 . '1]'],
+	['numbers', 'numeric[]', '{' . '1e131000,' x 9000 . '1}'],
+	['ranges', 'nummultirange', '{' . join(',', map { "[${_}e131000,${_}e131000]" } 1 .. 4500) . '}'])
+{
+	my ($name, $type, $value) = @$case;
+
+	$node->safe_psql('postgres', create_table($name, "v $type"));
+	for my $format ('csv', 'parquet')
+	{
+		my $url = "file://$dir/hosted/$name.$format";
+
+		$node->safe_psql('postgres', "COPY (SELECT '$value' AS v) TO '$url' (SERVER hosted);
+			CREATE FOREIGN TABLE ${name}_$format (v $type) SERVER hosted OPTIONS (format '$format', location '$url')");
+		exceeds_budget("COPY $name FROM '$url' (SERVER hosted)", "COPY of $type from $format");
+		exceeds_budget("INSERT INTO $name TABLE ${name}_$format", "scan of $type in $format");
+	}
+}
 
 # The scan needs only one of these values of 16 MiB, but a sample keeps many.
 copy("$ENV{LAKE_DIR}/../reader/long_values.parquet", $dir) or BAIL_OUT("long_values.parquet: $!");

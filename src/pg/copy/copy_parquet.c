@@ -150,9 +150,10 @@ exact_text(FmgrInfo *output, Datum value)
 }
 
 bool
-copy_parquet_next(CopyParquet *rows, Datum *values, bool *nulls)
+copy_parquet_next(CopyParquet *rows, MemoryContext text_context, Datum *values, bool *nulls)
 {
 	CopyFromState parser = rows->parser;
+	MemoryContext caller = CurrentMemoryContext;
 
 	parser->cur_lineno++;
 	if (rows->row == rows->batch.selected_count)
@@ -183,7 +184,9 @@ copy_parquet_next(CopyParquet *rows, Datum *values, bool *nulls)
 			if (!OidIsValid(column->output.fn_oid))
 				continue;
 		}
+		MemoryContextSwitchTo(text_context);
 		parser->cur_attval = nulls[index] ? NULL : exact_text(&column->output, values[index]);
+		MemoryContextSwitchTo(caller);
 		(void) compat_copy_input(parser, index, column->attribute->atttypmod, &values[index]);
 	}
 	rows->row++;

@@ -23,7 +23,8 @@ extern void copy_parquet_begin(CopyParquet *rows);
 /*
  * Sets those columns, in arrays that have the table's layout, or returns false at the end of the
  * file.  The values last until the next call, or until the current memory context is reset.
+ * Output functions run in text_context, which the caller resets.
  */
-extern bool copy_parquet_next(CopyParquet *rows, Datum *values, bool *nulls);
+extern bool copy_parquet_next(CopyParquet *rows, MemoryContext text_context, Datum *values, bool *nulls);
 
 #endif							/* LAKE_COPY_PARQUET_H */

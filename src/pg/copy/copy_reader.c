@@ -58,17 +58,24 @@ read_bytes(void *buffer, int min_bytes, int max_bytes)
 	return length;
 }
 
-/* Calls the function in fn_extra, unless its input has too many elements for the memory budget. */
+/*
+ * Calls the function in fn_extra, in the context fn_mcxt.  The estimate covers what that context
+ * does not see, such as the memory of libxml2.
+ */
 static Datum
 call_within_budget(FunctionCallInfo fcinfo, const char *data, Size length)
 {
+	MemoryContext caller = MemoryContextSwitchTo(fcinfo->flinfo->fn_mcxt);
 	Size		elements = 0;
+	Datum		value;
 
 	for (Size i = 0; i < length; i++)
 		elements += (data[i] == ',') | (data[i] == ' ') | (data[i] == '[') | (data[i] == '{') | (data[i] == '<');
 	lake_arena_expect(lake_current_arena(), length + elements * ELEMENT_BYTES);
 	fcinfo->flinfo = fcinfo->flinfo->fn_extra;
-	return FunctionCallInvoke(fcinfo);
+	value = FunctionCallInvoke(fcinfo);
+	MemoryContextSwitchTo(caller);
+	return value;
 }
 
 static Datum
@@ -89,13 +96,14 @@ budgeted_receive(PG_FUNCTION_ARGS)
 
 /* A small archive can hold a value whose input function would allocate gigabytes. */
 static void
-apply_budget(FmgrInfo *function, Oid type, CopyFileFormat format)
+apply_budget(FmgrInfo *function, Oid type, CopyFileFormat format, MemoryContext context)
 {
 	type = getBaseType(type);
 	if (format == COPY_FILE_UNKNOWN || get_typlen(type) > 0 || type == TEXTOID || type == VARCHAROID ||
 		type == BPCHAROID || type == BYTEAOID || type == NUMERICOID || type == JSONOID)
 		return;
 	function->fn_extra = memcpy(palloc(sizeof *function), function, sizeof *function);
+	function->fn_mcxt = context;
 	function->fn_addr = format == COPY_FILE_BINARY ? budgeted_receive : budgeted_input;
 }
 
@@ -114,7 +122,8 @@ prepare_columns(CopyReader *reader, List *keys, bool is_strict)
 		reader->keys[i] = i < list_length(keys) ? strVal(list_nth(keys, i)) : NameStr(attribute->attname);
 		types[i] = reader->is_inferred ? inferred_type_in_json(attribute->atttypid) : attribute->atttypid;
 		fast_input_install(&parser->in_functions[attribute->attnum - 1]);
-		apply_budget(&parser->in_functions[attribute->attnum - 1], attribute->atttypid, reader->format);
+		apply_budget(&parser->in_functions[attribute->attnum - 1], attribute->atttypid, reader->format,
+					 reader->value_context);
 	}
 	if (reader->format == COPY_FILE_CSV && is_strict && count > 0)
 	{
@@ -178,6 +187,7 @@ copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List
 	/* This keeps the error context from quoting a value. */
 	reader->parser->opts.binary |= format == COPY_FILE_PARQUET;
 	reader->econtext = CreateStandaloneExprContext();
+	reader->value_context = budgeted_context_create();
 	prepare_columns(reader, keys, is_strict || reader->is_inferred);
 	return reader;
 }
@@ -306,7 +316,7 @@ convert_fields(CopyReader *reader, Datum *values, bool *nulls)
 	TupleDesc	desc = RelationGetDescr(parser->rel);
 
 	memset(nulls, true, desc->natts);
-	if (reader->parquet != NULL ? !copy_parquet_next(reader->parquet, values, nulls) :
+	if (reader->parquet != NULL ? !copy_parquet_next(reader->parquet, reader->value_context, values, nulls) :
 		reader->json != NULL ? !read_json_fields(reader) : !read_strict_csv(reader))
 		return false;
 	for (int i = 0; reader->parquet == NULL && i < list_length(parser->attnumlist); i++)
@@ -335,6 +345,7 @@ copy_reader_next(CopyReader *reader, Datum *values, bool *nulls)
 	bool		is_found;
 
 	ResetExprContext(reader->econtext);
+	MemoryContextReset(reader->value_context);
 	reader->row_bytes = 0;
 	is_found = reader->json != NULL || reader->parquet != NULL || reader->csv.copy != NULL ?
 		convert_fields(reader, values, nulls) : NextCopyFrom(reader->parser, reader->econtext, values, nulls);

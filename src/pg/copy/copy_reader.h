@@ -26,6 +26,7 @@ typedef struct CopyReader
 	const char **keys;
 	CopyFromState parser;
 	ExprContext *econtext;
+	MemoryContext value_context;	/* budgeted, and reset for each row */
 	CopyInput  *input;			/* the caller sets this, except in a worker */
 	CopyChunk	chunk;			/* the part that has not been read */
 	bool		may_have_bom;

@@ -55,7 +55,7 @@ struct TextForm
 	bool		has_money;		/* does it depend on lc_monetary? */
 	bool		has_domain;		/* or a composite, which can get one any time */
 	bool		has_resources;	/* can input acquire more than memory? */
-	MemoryContext scratch;		/* for reading; reset for each value */
+	MemoryContext scratch;		/* reset for each value */
 };
 
 /* ---- settings ---- */
@@ -405,16 +405,24 @@ format_value(TextForm *form, Datum value)
 static void
 write_text_form(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
-	char	   *string = DatumGetCString(call_with_settings(format_value, writer->text_form,
-		datum));
+	TextForm   *form = writer->text_form;
+	MemoryContext caller = MemoryContextSwitchTo(form->scratch);
+	char	   *string = DatumGetCString(call_with_settings(format_value, form, datum));
+	int			length = (int) strlen(string);
 
-	writer_put_text(string, (int) strlen(string), out);
+	MemoryContextSwitchTo(caller);
+	writer_put_text(string, length, out);
+	MemoryContextReset(form->scratch);
+
+	/* write_memory applies only between rows, so it cannot limit an array. */
+	lake_arena_charge(lake_arena_of(caller), length);
 }
 
 void
 datum_writer_init_text_form(DatumWriter *writer, Oid base)
 {
 	writer->text_form = text_form_create(base, -1);
+	writer->text_form->scratch = budgeted_context_create();
 	writer->write = write_text_form;
 }
 
@@ -519,6 +527,10 @@ rethrow_input_error(const TextForm *form)
 	MemoryContextSwitchTo(form->scratch);
 	error = CopyErrorData();
 	FlushErrorState();
+
+	/* Exceeding the memory budget does not make the value invalid. */
+	if (error_is_over_budget(error))
+		ReThrowError(error);
 	if (ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION)
 		error->sqlerrcode = ERRCODE_INVALID_TEXT_REPRESENTATION;
 	if (redaction_is_active())
@@ -569,14 +581,18 @@ text_form_make(const ColumnConverter *converter, const void *bytes)
 	}
 	PG_CATCH();
 	{
-		/* Exceeding the memory budget does not make the value invalid. */
+		/* A size limit does not make the value invalid. */
 		if (is_long_json && geterrcode() == ERRCODE_PROGRAM_LIMIT_EXCEEDED)
 			PG_RE_THROW();
 		rethrow_input_error(form);
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(caller);
-	return is_long_json ? value : datumCopy(value, form->by_value, form->length);
+	if (is_long_json)
+		return value;
+	if (form->length == -1)
+		lake_arena_expect(lake_arena_of(caller), VARSIZE_ANY(DatumGetPointer(value)));
+	return datumCopy(value, form->by_value, form->length);
 }
 
 /* ConvertRows function for vectors without a dictionary. */
@@ -602,8 +618,7 @@ converter_init_text_form(ColumnConverter *converter, Oid base, int32 typmod)
 {
 	TextForm   *form = text_form_create(base, typmod);
 
-	form->scratch = AllocSetContextCreate(CurrentMemoryContext, "lake input function",
-										  ALLOCSET_DEFAULT_SIZES);
+	form->scratch = budgeted_context_create();
 	converter->text_form = form;
 	converter->layout = VECTOR_BYTES;
 	converter->convert = text_form_rows;

@@ -67,6 +67,8 @@ put_double(VariantEncoder *encoder, Numeric number)
 	double		value = strtod(text, NULL);
 	JsonbValue	decoded;
 
+	/* The number is printed twice, and 1e308 has 309 digits. */
+	lake_arena_expect(lake_current_arena(), 4 * strlen(text));
 	json_set_double(&decoded, value);
 	if (decoded.type != jbvNumeric || strcmp(number_text(decoded.val.numeric), text) != 0)
 		ereport(ERROR,

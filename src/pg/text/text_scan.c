@@ -53,6 +53,7 @@ typedef struct TextScan
 	const TextMerger *merger;
 	MemoryContext context;
 	MemoryContext line_context;
+	MemoryContext value_context;	/* for converting the values of a line */
 	TextFile   *file;
 	LakeSchema	schema;			/* of the batches */
 	InputColumn *columns;		/* one for each of its fields */
@@ -182,6 +183,7 @@ append_row(TextScan *scan, RowBuffer *rows)
 	TextFile   *file = scan->file;
 	VectorBuilder *out = row_buffer_columns(rows);
 	char	  **values = scan->json != NULL ? scan->json_values : file->fields;
+	MemoryContext caller = MemoryContextSwitchTo(scan->value_context);
 
 	if (scan->json != NULL)
 		json_fields_parse(scan->json, file->line, file->line_len, values);
@@ -196,6 +198,8 @@ append_row(TextScan *scan, RowBuffer *rows)
 			vector_append_value(&out[i], scan->schema.fields[i].type, &column->constant);
 	}
 	row_buffer_end_row(rows);
+	MemoryContextSwitchTo(caller);
+	MemoryContextReset(scan->value_context);
 }
 
 static void
@@ -260,6 +264,7 @@ scan_create(const TextMerger *merger, ObjectStore *store)
 	scan->merger = merger;
 	scan->context = CurrentMemoryContext;
 	scan->line_context = AllocSetContextCreate(scan->context, "lake line", ALLOCSET_DEFAULT_SIZES);
+	scan->value_context = budgeted_context_create();
 	scan->file = text_file_open(store, &merger->source, table->is_json, table->options);
 	scan->schema.fields = palloc_array(LakeField, table->column_count);
 	scan->columns = palloc0_array(InputColumn, table->column_count);

@@ -992,4 +992,13 @@ compat_set_old_row(ExprState *state, const ExprState *copy, ExprContext *econtex
 #define compat_holds_lock(tag, mode) LockHeldByMe(tag, mode)
 #endif
 
+/* The signature of MemoryContextMethods.alloc */
+#if PG_VERSION_NUM >= 170000
+#define COMPAT_ALLOC_PARAMETERS	MemoryContext context, Size size, int flags
+#define COMPAT_ALLOC_ARGUMENTS	context, size, flags
+#else
+#define COMPAT_ALLOC_PARAMETERS	MemoryContext context, Size size
+#define COMPAT_ALLOC_ARGUMENTS	context, size
+#endif
+
 #endif							/* LAKE_COMPAT_H */

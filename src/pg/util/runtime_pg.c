@@ -20,6 +20,7 @@
 #include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
+#include "pg/util/compat.h"
 #include "pg/util/memory_budget.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
@@ -134,6 +135,8 @@ error_concerns_server(const ErrorData *error)
 
 /* ---- memory ---- */
 
+#define OVER_BUDGET "memory needed for lake files exceeds lakefdw.max_file_memory"
+
 static MemoryContext
 context_of(LakeArena *arena)
 {
@@ -145,8 +148,13 @@ throw_over_budget(void)
 {
 	lake_throw_hint(LAKE_ERROR_LIMIT,
 					"A file may be damaged or malicious. Otherwise, a superuser can increase the setting.",
-					"memory needed for lake files exceeds lakefdw.max_file_memory (%d kB)",
-					memory_budget_kb);
+					OVER_BUDGET " (%d kB)", memory_budget_kb);
+}
+
+bool
+error_is_over_budget(const ErrorData *error)
+{
+	return has_code(error, LAKE_ERROR_LIMIT) && strncmp(error->message, OVER_BUDGET, strlen(OVER_BUDGET)) == 0;
 }
 
 /*
@@ -166,6 +174,29 @@ lake_arena_expect(LakeArena *arena, size_t size)
 {
 	if (unlikely(memory_budget_is_due(size)))
 		enforce_budget(arena, size);
+}
+
+/* The methods of an AllocSet, and a copy that allocates through budgeted_alloc() */
+static const MemoryContextMethods *plain_methods;
+static MemoryContextMethods budgeted_methods;
+
+static void *
+budgeted_alloc(COMPAT_ALLOC_PARAMETERS)
+{
+	lake_arena_expect(lake_arena_of(context), size);
+	return plain_methods->alloc(COMPAT_ALLOC_ARGUMENTS);
+}
+
+MemoryContext
+budgeted_context_create(void)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake type I/O", ALLOCSET_DEFAULT_SIZES);
+
+	plain_methods = context->methods;
+	budgeted_methods = *plain_methods;
+	budgeted_methods.alloc = budgeted_alloc;
+	context->methods = &budgeted_methods;
+	return context;
 }
 
 LakeArena *

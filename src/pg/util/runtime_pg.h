@@ -28,6 +28,17 @@ lake_current_arena(void)
  */
 extern void lake_arena_expect(LakeArena *arena, size_t size);
 
+/*
+ * Creates a child of the current memory context in which palloc() itself enforces the budget and
+ * checks for interrupts.  It is for input and output functions, whose needs cannot be told from
+ * their arguments: char(n) is padded, and 1e131000 is printed in full.  What repalloc() adds is
+ * noticed only by a later palloc().  MCXT_ALLOC_NO_OOM does not prevent these errors.
+ */
+extern MemoryContext budgeted_context_create(void);
+
+/* Was this error raised because of lakefdw.max_file_memory? */
+extern bool error_is_over_budget(const ErrorData *error);
+
 /* Microseconds that lake_wait_readable() may still wait, or -1 for no limit */
 extern int64 lake_wait_allowance_us;
 
