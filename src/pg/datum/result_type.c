@@ -283,36 +283,8 @@ expression_scale(Node *node, List *queries, Derivation *found)
 	return Min(scale, UNKNOWN_SCALE);
 }
 
-TupleDesc
-result_type_describe(const Query *query)
-{
-	TupleDesc	desc = ExecCleanTypeFromTL(query->targetList);
-
-	for (int i = 0; i < desc->natts; i++)
-	{
-		Form_pg_attribute column = TupleDescAttr(desc, i);
-		LakeType	decimal = {.kind = LAKE_DECIMAL, .precision = DECIMAL_MAX_PRECISION};
-		Derivation	found = {0};
-
-		if (column->atttypid != NUMERICOID || column->atttypmod >= 0)
-			continue;
-		decimal.scale = column_scale(query, i + 1, NIL, &found);
-
-		/* A constant's scale would round the values that replace it later. */
-		if (decimal.scale >= UNKNOWN_SCALE || !found.is_computed)
-			continue;
-		(void) typemap_scalar(&decimal, &column->atttypmod);
-		if (found.is_rounded)
-			ereport(NOTICE,
-					errmsg("column \"%s\" is rounded to %d digits after the decimal point",
-						   NameStr(column->attname), decimal.scale),
-					errhint("Use round() or a cast to numeric(p, s) to choose the scale."));
-	}
-	return desc;
-}
-
-TupleDesc
-result_type_describe_exact(const Query *query)
+static TupleDesc
+describe_result(const Query *query, bool is_exact)
 {
 	TupleDesc	desc = ExecCleanTypeFromTL(query->commandType == CMD_SELECT ? query->targetList : query->returningList);
 
@@ -325,8 +297,28 @@ result_type_describe_exact(const Query *query)
 		if (column->atttypid != NUMERICOID || column->atttypmod >= 0)
 			continue;
 		decimal.scale = column_scale(query, i + 1, NIL, &found);
-		if (decimal.scale < UNKNOWN_SCALE && !found.is_rounded)
-			(void) typemap_scalar(&decimal, &column->atttypmod);
+
+		/* A constant's scale would round the values that replace it later. */
+		if (decimal.scale >= UNKNOWN_SCALE || (is_exact ? found.is_rounded : !found.is_computed))
+			continue;
+		(void) typemap_scalar(&decimal, &column->atttypmod);
+		if (found.is_rounded)
+			ereport(NOTICE,
+					errmsg("column \"%s\" is rounded to %d digits after the decimal point",
+						   NameStr(column->attname), decimal.scale),
+					errhint("Use round() or a cast to numeric(p, s) to choose the scale."));
 	}
 	return desc;
+}
+
+TupleDesc
+result_type_describe(const Query *query)
+{
+	return describe_result(query, false);
+}
+
+TupleDesc
+result_type_describe_exact(const Query *query)
+{
+	return describe_result(query, true);
 }
