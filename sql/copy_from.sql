@@ -86,6 +86,8 @@ SELECT compare('bad?.csv') FROM put('bad1.csv', '1,"a') a, put('bad2.csv', E'b"\
 SELECT compare(put('a.csv', lines(E'%s\n') || E'\\.\nlast\n'), columns => '(s)') ~ '^(1002 rows|end-of-copy marker)';
 \! head -c -4 half1.tsv.gz >cut.tsv.gz; head -c -4 half1.jsonl.zst >cut.jsonl.zst; head -c -4 half1.parquet >cut.parquet
 SELECT load(target, name) FROM unnest('{cut.tsv.gz,cut.jsonl.zst,cut.parquet}'::text[]) name, unnest('{heap,t}'::text[]) target;
+\! echo 1,a | gzip >unnamed1; touch unnamed2
+SELECT compare('unnamed?', ', format csv, compression gzip');
 \! head -c 70000000 /dev/zero | tr '\0' a | gzip -1 >long.gz
 SET lakefdw.max_file_memory = '64MB';
 SELECT compare('long.gz', ', format ' || quote_literal(format)) FROM unnest('{csv,json}'::text[]) format;

@@ -347,7 +347,7 @@ is_committed(LogSearch *search, const char *location, TableRoot *table)
 }
 
 FileList
-committed_files_list(LakeArena *arena, ObjectStore *store, const char *pattern, TableRoot *table)
+committed_files_list(LakeArena *arena, ObjectStore *store, const char *pattern, bool keeps_empty, TableRoot *table)
 {
 	LogSearch	search = {.arena = arena, .store = store};
 	TableRoot	found = {0};
@@ -355,7 +355,7 @@ committed_files_list(LakeArena *arena, ObjectStore *store, const char *pattern, 
 	int			kept = 0;
 
 	bytes_map_init(&search.logs, arena);
-	list = file_pattern_list(arena, store, pattern, observe_entry, &search);
+	list = file_pattern_list(arena, store, pattern, keeps_empty, observe_entry, &search);
 	if (search.has_listed && list.count > 0)
 		search_above(&search, file_pattern_root(arena, pattern));
 	for (int i = 0; i < list.count; i++)

@@ -17,6 +17,6 @@
  * CORRUPT, UNSUPPORTED and LIMIT for a log that cannot be read.
  */
 extern FileList committed_files_list(LakeArena *arena, ObjectStore *store, const char *pattern,
-									 TableRoot *table);
+									 bool keeps_empty, TableRoot *table);
 
 #endif							/* LAKE_COMMITTED_FILES_H */

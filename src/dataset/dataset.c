@@ -51,13 +51,13 @@ report_table(LakeArena *arena, const char *location, const TableRoot *root)
 						root->format);
 }
 
-bool
-dataset_locate(LakeArena *arena, ObjectStore *store, const char *location, int sample_size,
-			   TableHandle *handle)
+static bool
+locate_files(LakeArena *arena, ObjectStore *store, const char *location, int sample_size,
+			 bool keeps_empty, TableHandle *handle)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "dataset listing");
 	TableRoot	root;
-	FileList	list = committed_files_list(scratch, store, location, &root);
+	FileList	list = committed_files_list(scratch, store, location, keeps_empty, &root);
 	LakeBuffer	text;
 	size_t		start;
 
@@ -77,6 +77,20 @@ dataset_locate(LakeArena *arena, ObjectStore *store, const char *location, int s
 								   (hash_xxh64(text.data + start, text.len - start, 0) >> 1));
 	lake_arena_destroy(scratch);
 	return true;
+}
+
+bool
+dataset_locate(LakeArena *arena, ObjectStore *store, const char *location, int sample_size,
+			   TableHandle *handle)
+{
+	return locate_files(arena, store, location, sample_size, false, handle);
+}
+
+bool
+dataset_locate_compressed(LakeArena *arena, ObjectStore *store, const char *location, int sample_size,
+						  TableHandle *handle)
+{
+	return locate_files(arena, store, location, sample_size, true, handle);
 }
 
 /* Creates the tasks, and sets the snapshot's time and totals. */

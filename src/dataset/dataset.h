@@ -25,6 +25,10 @@ typedef struct Dataset
 extern bool dataset_locate(LakeArena *arena, ObjectStore *store, const char *location,
 						   int sample_size, TableHandle *handle);
 
+/* Likewise for files that are all compressed.  An empty one is truncated, and is not omitted. */
+extern bool dataset_locate_compressed(LakeArena *arena, ObjectStore *store, const char *location,
+									  int sample_size, TableHandle *handle);
+
 /*
  * TableFormat.open for a result of dataset_locate().  Reads some footers.  Throws
  * INVALID for incompatible files.

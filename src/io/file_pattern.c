@@ -29,6 +29,7 @@ typedef struct PatternWalk
 	int			count;
 	const char *components[MAX_LEVELS];
 	LAKE_ARRAY(MatchedFile) files;
+	bool		keeps_empty;
 	EntryObserver observe;
 	void	   *arg;
 } PatternWalk;
@@ -75,9 +76,9 @@ is_hidden(const LakeListEntry *entry)
 
 /* An archive of no data still has a header, so its reader must get to report an empty one. */
 static bool
-may_have_data(const LakeListEntry *entry)
+may_have_data(const PatternWalk *walk, const LakeListEntry *entry)
 {
-	return entry->size > 0 || fnmatch("*.[gG][zZ]", entry->name, 0) == 0 ||
+	return entry->size > 0 || walk->keeps_empty || fnmatch("*.[gG][zZ]", entry->name, 0) == 0 ||
 		fnmatch("*.[zZ][sS][tT]", entry->name, 0) == 0;
 }
 
@@ -138,7 +139,7 @@ walk_directory(PatternWalk *walk, const char *directory, Positions positions, in
 		walk->observe(walk->arg, directory, entry);
 		if (entry->is_directory && next != 0)
 			walk_directory(walk, location_join(scratch, directory, entry->name), next, depth + 1);
-		else if ((next & POSITION(walk->count)) != 0 && may_have_data(entry) && !entry->is_temporary)
+		else if ((next & POSITION(walk->count)) != 0 && may_have_data(walk, entry) && !entry->is_temporary)
 			add_file(walk, location_join(walk->arena, directory, entry->name), entry->size,
 					 entry->modified_ms);
 	}
@@ -160,11 +161,11 @@ add_single_file(PatternWalk *walk, LakeArena *scratch, const char *location)
 COMPARE_BY_STRING(compare_files, MatchedFile, location);
 
 FileList
-file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern, EntryObserver observe,
-				  void *arg)
+file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern, bool keeps_empty,
+				  EntryObserver observe, void *arg)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake file pattern");
-	PatternWalk walk = {.arena = arena, .store = store, .observe = observe, .arg = arg};
+	PatternWalk walk = {.arena = arena, .store = store, .keeps_empty = keeps_empty, .observe = observe, .arg = arg};
 	const char *root = file_pattern_root(arena, pattern);
 	bool		may_be_file = strcmp(root, pattern) == 0 &&
 		strlen(location_path(scratch, root)) > 1;

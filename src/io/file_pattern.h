@@ -35,10 +35,11 @@ extern char *file_pattern_root(LakeArena *arena, const char *pattern);
  * errors of lake_store_list(), and LIMIT for too many files or levels.
  *
  * Empty .gz and .zst files in a directory are truncated, and are not omitted.
+ * Set keeps_empty if the files are compressed whatever their names.
  *
  * observe sees all entries of each directory that is listed.
  */
 extern FileList file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern,
-								  EntryObserver observe, void *arg);
+								  bool keeps_empty, EntryObserver observe, void *arg);
 
 #endif							/* LAKE_FILE_PATTERN_H */

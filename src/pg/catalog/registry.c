@@ -569,7 +569,9 @@ registry_catalog(const LakeServerOptions *server, const LakeTableOptions *table,
 			format_require(type->format, type->has_timeline, "option \"read_optimized\"");
 		if (type->create_catalog != NULL)
 			return type->create_catalog(store, table);
-		catalog = path_catalog_create(lake_current_arena(), store, type->format, type->locate,
+		catalog = path_catalog_create(lake_current_arena(), store, type->format,
+									  format_is_text(type->format) && text_format_is_compressed(table) ?
+									  dataset_locate_compressed : type->locate,
 									  table->location, table->sample_files);
 		if (format_is_text(type->format))
 			path_catalog_set_prefix(catalog, text_format_definition(table));

@@ -189,7 +189,8 @@ copy_input_open(const CopyTarget *target, List *columns)
 	input->store = target->location != NULL ? target->store : receive_client_data(target, columns);
 	input->arena = lake_arena_create(NULL, "lake COPY file");
 	input->files = target->format == COPY_FILE_PARQUET ? open_dataset(input, location) :
-		committed_files_list(lake_current_arena(), input->store, location, NULL);
+		committed_files_list(lake_current_arena(), input->store, location,
+							 target->has_compression && target->codec != CODEC_NONE, NULL);
 	if (input->files.count == 0)
 		require_empty_file(input, location);
 	for (int i = 0; i < input->files.count; i++)

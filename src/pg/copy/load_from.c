@@ -46,7 +46,7 @@ find_files(LoadFrom *load, const char *table_server)
 	ObjectStore *store = copy_target_server(location, is_allowed ? table_server : NULL, &server);
 	CopyFileFormat format;
 
-	load->files = committed_files_list(lake_current_arena(), store, location, NULL);
+	load->files = committed_files_list(lake_current_arena(), store, location, false, NULL);
 	if (load->files.count == 0)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_FILE),

@@ -118,6 +118,14 @@ text_format_definition(const LakeTableOptions *table)
 					(unsigned long long) hash_xxh64(text->data, text->len, 0));
 }
 
+bool
+text_format_is_compressed(const LakeTableOptions *table)
+{
+	const char *codec = options_find_local(table_options(table->relid), "compression");
+
+	return codec != NULL && strcmp(codec, "none") != 0;
+}
+
 /* ---- the schema ---- */
 
 /* An array is kept as its text, which allows any dimensions. */

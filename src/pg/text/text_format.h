@@ -28,6 +28,9 @@ extern void text_format_validate(const TableFormat *format, List *options);
 /* Returns a line that identifies a foreign table, and changes with its columns and options. */
 extern char *text_format_definition(const LakeTableOptions *table);
 
+/* Does the option compression name a codec? */
+extern bool text_format_is_compressed(const LakeTableOptions *table);
+
 /* Does the option directory_columns list a key?  Returns by_default if it is not set. */
 extern bool text_format_takes_directory(List *options, const char *key, bool by_default);
 

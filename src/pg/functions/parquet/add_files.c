@@ -165,7 +165,7 @@ list_files(const LakeRelation *relation, const char *location)
 	FileList	list;
 
 	loose_files_check_location(relation->server, location);
-	list = committed_files_list(arena, relation->store, location, NULL);
+	list = committed_files_list(arena, relation->store, location, false, NULL);
 	if (list.count == 0)
 		lake_throw(LAKE_ERROR_MISSING, "no files match \"%s\"", location);
 	loose_files_check_unowned(relation->server, relation->store, list);
