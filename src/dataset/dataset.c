@@ -27,7 +27,6 @@
 #define MAX_PARTITION_COLUMNS 64
 
 static const LakeType string_type = {.kind = LAKE_STRING};
-static const LakeType long_type = {.kind = LAKE_LONG};
 static const LakeType date_type = {.kind = LAKE_DATE};
 
 /* ---- the file list ---- */
@@ -52,13 +51,13 @@ report_table(LakeArena *arena, const char *location, const TableRoot *root)
 						root->format);
 }
 
-bool
-dataset_locate(LakeArena *arena, ObjectStore *store, const char *location, int sample_size,
-			   TableHandle *handle)
+static bool
+locate_files(LakeArena *arena, ObjectStore *store, const char *location, int sample_size,
+			 bool keeps_empty, TableHandle *handle)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "dataset listing");
 	TableRoot	root;
-	FileList	list = committed_files_list(scratch, store, location, &root);
+	FileList	list = committed_files_list(scratch, store, location, keeps_empty, &root);
 	LakeBuffer	text;
 	size_t		start;
 
@@ -78,6 +77,20 @@ dataset_locate(LakeArena *arena, ObjectStore *store, const char *location, int s
 								   (hash_xxh64(text.data + start, text.len - start, 0) >> 1));
 	lake_arena_destroy(scratch);
 	return true;
+}
+
+bool
+dataset_locate(LakeArena *arena, ObjectStore *store, const char *location, int sample_size,
+			   TableHandle *handle)
+{
+	return locate_files(arena, store, location, sample_size, false, handle);
+}
+
+bool
+dataset_locate_compressed(LakeArena *arena, ObjectStore *store, const char *location, int sample_size,
+						  TableHandle *handle)
+{
+	return locate_files(arena, store, location, sample_size, true, handle);
 }
 
 /* Creates the tasks, and sets the snapshot's time and totals. */
@@ -225,9 +238,7 @@ has_type(LakeArena *scratch, const Dataset *dataset, int index, const LakeType *
 		LakeValue	value;
 
 		lake_arena_reset(scratch);
-		if (!hive_parse_value(scratch, type, text, &value) ||
-			(!value.is_null && type->kind == LAKE_LONG &&
-			 strlen(lake_value_text(scratch, type, &value)) != text->bytes.len))
+		if (!hive_parse_value(scratch, type, text, &value))
 			return false;
 		has_value |= !value.is_null;
 	}
@@ -255,7 +266,7 @@ dataset_finish(Dataset *dataset, int32_t last_id)
 			LakeField  *field = &schema->fields[schema->field_count++];
 
 			*field = (LakeField) {.id = ++last_id, .name = partition->name, .is_untyped = true};
-			field->type = has_type(scratch, dataset, i, &long_type) ? &long_type :
+			field->type = has_type(scratch, dataset, i, &hive_inferred_long) ? &hive_inferred_long :
 				has_type(scratch, dataset, i, &date_type) ? &date_type : &string_type;
 			source = field;
 		}

@@ -53,6 +53,7 @@ typedef struct TextScan
 	const TextMerger *merger;
 	MemoryContext context;
 	MemoryContext line_context;
+	MemoryContext value_context;	/* for converting the values of a line */
 	TextFile   *file;
 	LakeSchema	schema;			/* of the batches */
 	InputColumn *columns;		/* one for each of its fields */
@@ -117,19 +118,6 @@ match_header(TextScan *scan, char *const *keys, int key_count)
 	file->width = file->field_count;
 }
 
-/* The scan need not read the column, since the directory zip=007 alone satisfies zip = 7. */
-static void
-check_directory(TextScan *scan, const DeclaredColumn *column, const LakeType *type)
-{
-	const LakeValue *text = &scan->merger->partition[column->partition];
-	LakeValue	value;
-
-	scan->file->column = column->name;
-	if (hive_parse_value(lake_current_arena(), type, text, &value) && !value.is_null)
-		inferred_type_check(pnstrdup((const char *) text->bytes.data, text->bytes.len), column->type, column->typmod);
-	scan->file->column = NULL;
-}
-
 static void
 begin_file(TextScan *scan)
 {
@@ -142,8 +130,6 @@ begin_file(TextScan *scan)
 	{
 		if (table->columns[i].source == SOURCE_CONTENTS)
 			keys[count++] = table->columns[i].key;
-		else if (table->columns[i].is_inferred && table->columns[i].partition >= 0)
-			check_directory(scan, &table->columns[i], table->dataset.schema.fields[i].type);
 	}
 	if (table->is_json)
 	{
@@ -197,6 +183,7 @@ append_row(TextScan *scan, RowBuffer *rows)
 	TextFile   *file = scan->file;
 	VectorBuilder *out = row_buffer_columns(rows);
 	char	  **values = scan->json != NULL ? scan->json_values : file->fields;
+	MemoryContext caller = MemoryContextSwitchTo(scan->value_context);
 
 	if (scan->json != NULL)
 		json_fields_parse(scan->json, file->line, file->line_len, values);
@@ -211,6 +198,8 @@ append_row(TextScan *scan, RowBuffer *rows)
 			vector_append_value(&out[i], scan->schema.fields[i].type, &column->constant);
 	}
 	row_buffer_end_row(rows);
+	MemoryContextSwitchTo(caller);
+	MemoryContextReset(scan->value_context);
 }
 
 static void
@@ -275,6 +264,7 @@ scan_create(const TextMerger *merger, ObjectStore *store)
 	scan->merger = merger;
 	scan->context = CurrentMemoryContext;
 	scan->line_context = AllocSetContextCreate(scan->context, "lake line", ALLOCSET_DEFAULT_SIZES);
+	scan->value_context = budgeted_context_create();
 	scan->file = text_file_open(store, &merger->source, table->is_json, table->options);
 	scan->schema.fields = palloc_array(LakeField, table->column_count);
 	scan->columns = palloc0_array(InputColumn, table->column_count);
