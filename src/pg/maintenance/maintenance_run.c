@@ -288,13 +288,11 @@ check_table(void *arg)
 static const LakeRelation *
 open_target(const MaintenanceRun *run)
 {
-	static const LakeSelector current;
-	static const LakeOpen how = {.selector = &current, .without_columns = true, .latest = true};
 	const LakeRelation *relation;
 
 	if (!lock_target(run->target))
 		return NULL;
-	relation = lake_relation_open(run->target->relid, &how);
+	relation = lake_relation_open_latest(run->target->relid);
 	if (!is_covered(run, relation->table))
 		return NULL;
 	if (run->mode != MAINTAIN_NAMED && run->action != NULL && run->action->adds_snapshot &&

@@ -25,7 +25,7 @@
  */
 extern LakeRelation *lake_relation_open(Oid relid, const LakeOpen *how);
 
-/* Opens the latest committed version in a hosted catalog, without binding columns. */
+/* Opens the latest version, without using the transaction's snapshot or binding columns. */
 extern LakeRelation *lake_relation_open_latest(Oid relid);
 
 /* The part of lake_relation_open() after lake_relation_create(), which does the I/O. */

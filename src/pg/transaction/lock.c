@@ -249,16 +249,6 @@ open_head(Oid relid)
 	return lake_relation_open(relid, &how);
 }
 
-/* Opens the newest version without using the transaction's snapshot. */
-static LakeRelation *
-open_latest(Oid relid)
-{
-	static const LakeSelector current;
-	LakeOpen	how = {.selector = &current, .without_columns = true, .latest = true};
-
-	return lake_relation_open(relid, &how);
-}
-
 LakeRelation *
 lock_open_head(Oid relid, Oid function)
 {
@@ -266,7 +256,7 @@ lock_open_head(Oid relid, Oid function)
 
 	if (!OidIsValid(function) || IsTransactionBlock())
 		return open_head(relid);
-	relation = open_latest(relid);
+	relation = lake_relation_open_latest(relid);
 	if (!catalog_has(relation->catalog, CATALOG_CAN_COMMIT))
 		return relation;
 	block_commits(relation, false);
@@ -283,7 +273,7 @@ lock_open_head(Oid relid, Oid function)
 		(IsolationUsesXactSnapshot() &&
 		 !autocommit_calls(function, IsolationIsSerializable())))
 		return open_head(relid);
-	return open_latest(relid);
+	return lake_relation_open_latest(relid);
 }
 
 static void
