@@ -171,10 +171,7 @@ token_grant(const char *authorization, char *form, Login *login, Reply *reply)
 		return;
 	}
 
-	/*
-	 * Java clients refresh a token by exchanging it, with Basic once it has
-	 * expired.
-	 */
+	/* Java clients refresh by exchange, with Basic if the token has expired. */
 	if (authorization && strncasecmp(authorization, "Basic ", 6) == 0)
 		found = read_basic(authorization + 6, login);
 	else

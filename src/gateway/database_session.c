@@ -43,7 +43,7 @@ ignore_notice(void *arg, const char *message)
 {
 }
 
-/* Connects in steps, because only so can a failed login be made to report its SQLSTATE. */
+/* Connects asynchronously, to set the verbosity in time for a failed login to show its SQLSTATE. */
 static PGconn *
 connect_as(const Login *login)
 {
@@ -94,10 +94,7 @@ session_open(const Login *login, Reply *reply)
 
 	if (PQstatus(conn) != CONNECTION_OK)
 	{
-		/*
-		 * Class 28 is invalid authorization, and 42501 a missing CONNECT
-		 * privilege.
-		 */
+		/* Invalid authorization, or no CONNECT privilege */
 		refused = strstr(reason, ":  28") || strstr(reason, ":  42501");
 		reply_unavailable(reply, "could not connect to the database");
 	}
@@ -133,19 +130,13 @@ void
 session_run(PGconn *conn, const char *method, const char *target,
 			const char *body, size_t length, Reply *reply)
 {
-	/*
-	 * In binary format, a zero byte in the body is an error instead of its
-	 * end.
-	 */
+	/* In text format, a zero byte would silently truncate the body. */
 	const char *values[] = {method, target, body, options.server};
 	const int	lengths[] = {0, 0, (int) length, 0};
 	const int	formats[] = {0, 0, 1, 0};
 	PGresult   *result = PQexecPrepared(conn, "request", 4, values, lengths, formats, 0);
 
-	/*
-	 * The row arrives before the commit, so only an idle session proves the
-	 * outcome.
-	 */
+	/* The row precedes the commit; only an idle session proves the outcome. */
 	bool		finished = PQtransactionStatus(conn) == PQTRANS_IDLE;
 
 	if (finished && PQntuples(result) == 1)

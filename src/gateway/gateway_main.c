@@ -90,10 +90,7 @@ main(int argc, char **argv)
 	setvbuf(stderr, NULL, _IOLBF, 0);
 	options_parse(argc, argv);
 
-	/*
-	 * A Unix socket usually has peer authentication, which checks no
-	 * password.
-	 */
+	/* Unix sockets usually have peer authentication, without a password. */
 	setenv("PGHOST", "localhost", false);
 	unsetenv("PGPASSWORD");
 

@@ -332,7 +332,7 @@ send_reply(struct MHD_Connection *connection, Reply *reply)
 }
 
 /*
- * Is called after the headers, for each part of the body, and at its end.  The body of a refused
+ * Called after the headers, for each part of the body, and at its end.  The body of a refused
  * request is skipped, since closing the connection would keep the client from seeing the error.
  */
 static enum MHD_Result
@@ -370,10 +370,7 @@ on_request(void *arg, struct MHD_Connection *connection, const char *path, const
 		return MHD_YES;
 	}
 
-	/*
-	 * This precedes the test of "stopping", so that server_stop() cannot miss
-	 * the request.
-	 */
+	/* Set these before testing "stopping", or server_stop() could miss us. */
 	client->deadline_ms = NO_DEADLINE;
 	client->running = true;
 	if (reply->status == 0)

@@ -97,10 +97,7 @@ reply_sql_error(Reply *reply, const PGresult *result, bool is_post)
 				 detail ? "\nDETAIL: " : "", detail ? detail : "",
 				 hint ? "\nHINT: " : "", hint ? hint : "");
 
-	/*
-	 * For other methods, clients take 409 to mean "already exists" or "not
-	 * empty".
-	 */
+	/* Except for POST, clients read 409 as "already exists" or "not empty". */
 	if (!is_post && strcmp(errors[i].type, "CommitFailedException") == 0)
 		reply_unavailable(reply, "the request conflicted with another transaction");
 	else

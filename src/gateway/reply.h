@@ -31,7 +31,7 @@ extern void reply_error(Reply *reply, unsigned status, const char *type, const c
 /* Sets status 503.  Clients repeat such a request, so it must not have changed anything. */
 extern void reply_unavailable(Reply *reply, const char *message);
 
-/* Sets the error for a statement that is known to have been rolled back. */
+/* Sets the error for a failed statement, according to its SQLSTATE. */
 extern void reply_sql_error(Reply *reply, const PGresult *result, bool is_post);
 
 #endif							/* LAKE_REPLY_H */

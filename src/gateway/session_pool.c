@@ -59,10 +59,7 @@ claim_slot(const Login *login)
 			oldest = slot;
 	}
 
-	/*
-	 * A role whose requests all wait for a lock leaves a quarter of the pool
-	 * to others.
-	 */
+	/* Leave a quarter of the pool to others, in case this role is blocked. */
 	if (held >= options.pool_size - options.pool_size / 4)
 		return NULL;
 	if (!match && oldest)
@@ -85,10 +82,7 @@ await_slot(const Login *login)
 	clock_gettime(CLOCK_REALTIME, &deadline);
 	deadline.tv_sec += options.statement_timeout;
 
-	/*
-	 * This overtakes nobody: a slot stays idle only if no waiter could claim
-	 * it.
-	 */
+	/* This is fair: a slot stays idle only if no waiter can claim it. */
 	pthread_mutex_lock(&lock);
 	self.slot = claim_slot(login);
 	TAILQ_INSERT_TAIL(&waiters, &self, link);

@@ -363,10 +363,7 @@ rest_definition_remove(RestDefinition *definition, DefinitionPart part, int64_t 
 	if (id == definition->parts[part].current_id)
 		lake_throw(LAKE_ERROR_INVALID, "cannot remove %s %d", part_keys[part].current, (int) id);
 
-	/*
-	 * Its id stays taken, or files that use it would pass for those of
-	 * another.
-	 */
+	/* Keep its id reserved, since files may still refer to it. */
 	version->signature = "";
 	updates_add(definition->updates, (TableUpdate) {.action = action, .number = id});
 }

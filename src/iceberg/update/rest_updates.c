@@ -303,7 +303,7 @@ add_snapshot(UpdateParser *parser, LakeJson *json)
 	snapshot->timestamp_ms = get_number(json, "timestamp-ms", true, 0, INT64_MAX);
 	snapshot->manifest_list = get_name(json, "manifest-list");
 	snapshot->schema_id = schema->id;
-	/* Have finish() look for any other schema. */
+	/* For another schema, make finish() check that it exists. */
 	if (json_find_int32(json, "schema-id", &snapshot->schema_id) &&
 		snapshot->schema_id != schema->id)
 		(void) definition_of(parser);
@@ -359,10 +359,7 @@ set_ref(UpdateParser *parser, LakeJson *json)
 		lake_throw(LAKE_ERROR_INVALID, "reference \"%s\" cannot have type \"%s\"", ref->name, type);
 	require_snapshot(parser, id);
 
-	/*
-	 * Some clients leave out the retention settings whenever they move a
-	 * branch.
-	 */
+	/* Some clients omit the retention settings when they move a branch. */
 	if (id != state->snapshot_id && !state->is_tag &&
 		snapshot_ref_same_settings(ref, &(SnapshotRef) {NULL, false, -1, -1, -1, -1}))
 		*ref = *state;
@@ -372,10 +369,7 @@ set_ref(UpdateParser *parser, LakeJson *json)
 	updates_require_ref(parser->updates, ref->name, state->snapshot_id);
 	*state = *ref;
 
-	/*
-	 * The snapshot log must stay sorted, even if the client's clock is
-	 * behind.
-	 */
+	/* Keep the snapshot log sorted, even if the client's clock is behind. */
 	updates_add(parser->updates,
 				(TableUpdate) {.action = UPDATE_SET_SNAPSHOT_REF, .ref = ref, .number = parser->base_ms});
 }
@@ -555,7 +549,7 @@ begin(UpdateParser *parser, LakeArena *arena, const LakeTable *base, LakeJson *r
 
 	*parser = (UpdateParser) {.arena = arena, .base = base};
 	parser->updates = updates_create(arena, base, NULL, lake_now_ms());
-	json_push(json_new_array(arena), request);
+	json_push(json_new_array(arena), request);	/* keeps it alive */
 	bytes_map_init(&parser->refs, arena);
 	bytes_map_init(&parser->added, arena);
 	bytes_map_init(&parser->changed_keys, arena);

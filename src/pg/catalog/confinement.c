@@ -2,9 +2,8 @@
  * Restricting stores to the directories of a table that REST clients write.
  *
  * A commit validates the locations in a client's manifests, but the client can rewrite
- * them afterwards.  Therefore a store that opens the
- * metadata of such a table loses access to all other directories.  That also covers
- * the caches, whose keys are paths that the store has resolved.
+ * them afterwards.  Therefore a store that opens the metadata of such a table loses access
+ * to all other directories.  That also covers the caches, whose keys are resolved paths.
  *
  * The record is found by the directory of the metadata file, as the catalog spells it.
  * A client cannot change that, and it is the same after the table has been renamed,

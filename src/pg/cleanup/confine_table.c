@@ -12,7 +12,6 @@
 #include "pg/catalog/confinement.h"
 #include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/other_tables.h"
-#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/cleanup.h"
 

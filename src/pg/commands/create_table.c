@@ -514,13 +514,10 @@ create_table_check_supplied(const SuppliedTable *supplied)
 		 !pg_str_endswith(linitial(known->directories), strrchr(table->location, '-'))))
 		lake_throw(LAKE_ERROR_DENIED, "the location of the new table is a symbolic link");
 
-	/*
-	 * The UUID is not set yet, so a dropped table's directory cannot be
-	 * reused.
-	 */
+	/* With the UUID still unset, this rejects a dropped table's directory. */
 	placement_check_new(known, table->location, GetUserId());
 
-	/* Nor can one whose purge has kept only the data files. */
+	/* Also reject one whose purge has kept only the data files. */
 	if (supplied->is_placed && confinement_exists(server->owner, known->metadata_directory))
 		lake_throw(LAKE_ERROR_DENIED, "the location of the new table belongs to a dropped table");
 	if (!supplied->has_files)

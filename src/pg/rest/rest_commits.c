@@ -516,10 +516,7 @@ apply_commits(const RestRequest *request, List *commits)
 			relids = lappend_oid(relids, commit->relid);
 	}
 
-	/*
-	 * The statement's snapshot can be older than a table that we have waited
-	 * for.
-	 */
+	/* The statement's snapshot can predate a table that we waited for. */
 	PushActiveSnapshot(GetTransactionSnapshot());
 	lock_lake_tables(relids, false);
 	PopActiveSnapshot();

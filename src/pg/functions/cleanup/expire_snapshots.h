@@ -17,7 +17,7 @@
  */
 extern int	expire_snapshots(const LakeRelation *relation, const ExpiryRules *rules);
 
-/* Only makes those checks, for a client that expires snapshots up to a time, since 1970. */
+/* Makes the same checks for a REST client.  newest_ms is the Unix time of the newest snapshot to expire. */
 extern void expire_check_client(const LakeRelation *relation, int64 newest_ms);
 
 #endif							/* LAKE_EXPIRE_SNAPSHOTS_H */
