@@ -158,6 +158,21 @@ def check_commits():
         check(f"committing {label}", DENIED in str(error), error)
 
 
+def check_backdating():
+    """A writer cannot make history expire with snapshots that are each a minute older than their parent."""
+    table = Table(admin)
+    admin.run(f"GRANT SELECT, INSERT, UPDATE, DELETE ON {table.name} TO client")
+    snapshot = json.loads(table.metadata().read_text())["snapshots"][0]
+    body = {"requirements": [], "updates": []}
+    for i in range(2, 70):
+        snapshot = snapshot | {"parent-snapshot-id": snapshot["snapshot-id"], "snapshot-id": i, "sequence-number": i,
+                               "timestamp-ms": snapshot["timestamp-ms"] - 60000}
+        body["updates"].append({"action": "add-snapshot", "snapshot": snapshot})
+    error = post(client, f"tables/{table.name}", body).error
+    check("backdating by a writer", "older than one hour" in str(error), error)
+    check_equal("backdating by the owner", post(admin, f"tables/{table.name}", body).error, None)
+
+
 def check_record_survives():
     table = Table(by_rest=True)
     table.name_data(victim.data)
@@ -319,6 +334,7 @@ def main():
     check_borrowed_files()
     check_older_transaction()
     check_commits()
+    check_backdating()
     check_writes()
     check_staged_link()
     check_planted_alias()

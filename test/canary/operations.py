@@ -183,9 +183,9 @@ REST_COMMITS = [f"""SELECT lake.rest_request('POST', '/v1/{path}', format('{body
         "requirements": [], "updates": [%s]}]}"""),
 ) for updates, arguments in (
     (REST_MAIN, FIRST),
-    ("""{"action": "add-snapshot", "snapshot": {"snapshot-id": 1, "sequence-number": 99, "timestamp-ms": 1,
+    ("""{"action": "add-snapshot", "snapshot": {"snapshot-id": 1, "sequence-number": 99, "timestamp-ms": %s,
         "summary": {"operation": "append"}, "manifest-list": "%s"}}, """ + REST_MAIN,
-     "(SELECT manifest_list FROM lake.snapshots('{t}') WHERE summary ? 'wap.id'), 1"),
+     "floor(extract(epoch FROM now()) * 1000), (SELECT manifest_list FROM lake.snapshots('{t}') WHERE summary ? 'wap.id'), 1"),
     ("""{"action": "add-schema", "schema": %s}, {"action": "set-current-schema", "schema-id": -1}""",
      """jsonb_set(lake.rest_request('GET', '/v1/namespaces/app/tables/{t}')::jsonb #> '{metadata,schemas,-1}',
         '{fields,0,type}', '"long"')"""),

@@ -105,6 +105,21 @@ check_triggers(Oid relid)
 	table_close(rel, NoLock);
 }
 
+/*
+ * Expiration removes all ancestors of an old snapshot, so backdating one destroys history.
+ * Comparing it with its parent is not enough, since the tolerated clock skew adds up.
+ */
+static void
+check_backdating(Oid relid, int64 timestamp_ms)
+{
+	if (timestamp_ms < change_now() - MIN_EXPIRE_AGE_MS && !compat_may_maintain(relid, GetUserId()))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("must be owner of foreign table %s to add a snapshot that is older than one hour",
+					   get_rel_name(relid)),
+				errhint("Check the client's clock, and repeat the write."));
+}
+
 /* Does the mapping give each field its own name, and no other? */
 static bool
 is_plain_mapping(const NameMapping *mapping, const LakeField *fields, int count)
@@ -161,6 +176,7 @@ authorize_update(const LakeRelation *relation, const TableUpdate *update)
 	{
 		case UPDATE_ADD_SNAPSHOT:
 			check_triggers(relation->relid);
+			check_backdating(relation->relid, json_get_int64(update->json, "timestamp-ms"));
 			break;
 		case UPDATE_SET_SNAPSHOT_REF:	/* see check_ref() */
 		case UPDATE_SET_STATISTICS:
