@@ -173,6 +173,14 @@ def check_backdating():
     check_equal("backdating by the owner", post(admin, f"tables/{table.name}", body).error, None)
 
 
+def check_namespace_memory():
+    """Memory that is kept for each property would let one request take gigabytes."""
+    used, = admin.column("""SELECT (SELECT sum(total_bytes) FROM pg_backend_memory_contexts WHERE response <> '')
+        FROM (SELECT lake.rest_request('POST', '/v1/namespaces/public/properties', %s) AS response) AS request""",
+                         json.dumps({"removals": ["a"] * 20000}))
+    check("memory for many namespace properties", used < 32 << 20, used)
+
+
 def check_record_survives():
     table = Table(by_rest=True)
     table.name_data(victim.data)
@@ -335,6 +343,7 @@ def main():
     check_older_transaction()
     check_commits()
     check_backdating()
+    check_namespace_memory()
     check_writes()
     check_staged_link()
     check_planted_alias()

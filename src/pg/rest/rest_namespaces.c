@@ -13,6 +13,7 @@
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/memutils.h"
 #include "utils/syscache.h"
 
 #include "base/json_writer.h"
@@ -44,11 +45,15 @@ find_catalog(void *arg)
 	create_table_check_names(catalog->server.oid, GetUserId(), catalog->schema, "");
 }
 
-/* Sets or removes a property, and returns whether it existed. */
+/* Sets or removes a property, and returns whether it existed.  A request can have millions of them. */
 static bool
 set_property(const RestRequest *request, const char *schema, KeyValue pair)
 {
 	NamespaceCatalog catalog = {request, schema};
+	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "lake namespace property",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(scratch);
+	bool		existed;
 
 	CHECK_FOR_INTERRUPTS();
 	find_catalog(&catalog);
@@ -56,7 +61,10 @@ set_property(const RestRequest *request, const char *schema, KeyValue pair)
 	/* Engines create the tables of any role there. */
 	if (strcmp(pair.key, "location") == 0)
 		access_check_directory(&catalog.server, lake_store_create(&catalog.server, NULL), "property", pair.key);
-	return hosted_catalog_set_property(&catalog.server, name_to_lake(schema), pair);
+	existed = hosted_catalog_set_property(&catalog.server, name_to_lake(schema), pair);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(scratch);
+	return existed;
 }
 
 /* Sets the properties in an object, which may be NULL, and returns an array of their keys. */
