@@ -55,7 +55,7 @@ check_primitive(const ParquetField *field)
 
 	if (field->physical == PARQUET_FIXED_LEN_BYTE_ARRAY &&
 		field->type_length <= 0)
-		lake_throw(LAKE_ERROR_INTERNAL,
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "column \"%s\" has invalid type length %d",
 				   field->name, field->type_length);
 	element.name = field->name;

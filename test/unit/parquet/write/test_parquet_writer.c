@@ -569,7 +569,7 @@ invalid_schemas_are_rejected(LakeArena *arena)
 	decimal.physical = PARQUET_INT64;
 	CHECK_THROWS(LAKE_ERROR_INTERNAL, "is too small for 19 digits",
 				 begin_writer(arena, &decimal, &plain_options, &output));
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "\"f\" has invalid type length 0",
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"f\" has invalid type length 0",
 				 begin_writer(arena, &fixed, &plain_options, &output));
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "file without columns",
 				 parquet_writer_create(arena, &output->output, NULL, 0,
