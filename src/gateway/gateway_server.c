@@ -26,6 +26,9 @@
 /* The limit for the requests and responses of all clients together */
 #define MAX_BUFFERED	(4 * MAX_BODY)
 
+/* Only responses may use this much more, so that stalled uploads cannot block all loads. */
+#define RESPONSE_RESERVE	(MAX_BODY / 2)
+
 /* libpq never shrinks its buffers, so a connection is closed after a larger request. */
 #define LARGE_BODY		((size_t) 512 << 10)
 
@@ -231,9 +234,10 @@ static bool
 set_buffered(ClientRequest *request, size_t size)
 {
 	size_t		total = (total_buffered += size - request->buffered);
+	size_t		limit = MAX_BUFFERED + (request->reply.body ? RESPONSE_RESERVE : 0);
 
 	request->buffered = size;
-	return size <= SMALL_BODY || total <= MAX_BUFFERED || total == size;
+	return size <= SMALL_BODY || total <= limit || total == size;
 }
 
 static void

@@ -269,6 +269,7 @@ def test_slow_clients():
         uploads = [connect(gateway, upload) for _ in range(3)]
         wait_until(lambda: client.send("GET", "/large", "4000000").status == 503)
         check("small requests need no room", is_served(client, "GET", "/"))
+        check("uploads leave room for responses", is_served(client, "GET", "/large", "500000"))
         uploads.clear()
         wait_until(lambda: is_served(client, "GET", "/large", "4000000"))
 

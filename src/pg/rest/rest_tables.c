@@ -39,7 +39,7 @@
 
 /* ---- reading ---- */
 
-/* Some clients load every table of a listing, so it omits those that the role cannot read. */
+/* Some clients load every table of a listing, so it omits those on which the role lacks SELECT. */
 const char *
 rest_get_tables(const RestRequest *request)
 {
