@@ -272,7 +272,7 @@ INSERT INTO t VALUES (2);
 SELECT send(:'repeated');
 SELECT id FROM t ORDER BY id;
 
--- After a rollback, a definite failure would make the client delete files of the history.
+-- After a rollback, any failure would make DuckDB delete files of the history.
 SELECT meta('current-snapshot-id') AS head, :'repeated'::jsonb #>> '{0,snapshot,parent-snapshot-id}' AS parent \gset
 SELECT send(ref(:parent));
 SELECT send(:'repeated');

@@ -661,6 +661,17 @@ ref_contains(UpdateParser *parser, const char *name, int64_t wanted)
 	return id == wanted;
 }
 
+static bool
+was_current(const UpdateParser *parser, int64_t id)
+{
+	size_t		count;
+	const SnapshotLogEntry *log = iceberg_snapshot_log(parser->arena, parser->base, &count);
+
+	while (count > 0 && log[count - 1].snapshot_id != id)
+		count--;
+	return count > 0;
+}
+
 /*
  * Has an earlier delivery of the request committed its snapshots?  After a definite failure, the
  * client would delete their files, or add their rows again.
@@ -668,31 +679,33 @@ ref_contains(UpdateParser *parser, const char *name, int64_t wanted)
 static bool
 is_repeated(UpdateParser *parser, LakeJson *list)
 {
-	bool		found = false;
+	const IcebergSnapshot *old = NULL;
+	int64_t		id = -1;
+	bool		is_detached = false;
 
 	for (size_t i = 0; i < json_array_count(list, "updates"); i++)
 	{
 		LakeJson   *json = json_array_at(list, i);
 		const char *key;
 		UpdateAction action = rest_action_parse(json_get_string(json, "action"), &key);
-		const IcebergSnapshot *old;
 
 		lake_check_interrupts();
-		if (found && action == UPDATE_SET_SNAPSHOT_REF &&
+		if (old != NULL && action == UPDATE_SET_SNAPSHOT_REF &&
 			!ref_contains(parser, get_name(json, "ref-name"), json_get_int64(json, "snapshot-id")))
-			lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
-					   "the snapshot exists, and may have been committed and then rolled back");
+			is_detached = true;
 		if (action != UPDATE_ADD_SNAPSHOT)
 			continue;
 		json = json_get(json, key);
-		old = (const IcebergSnapshot *) iceberg_find_snapshot(parser->arena, parser->base,
-															  json_get_int64(json, "snapshot-id"));
+		id = json_get_int64(json, "snapshot-id");
+		old = (const IcebergSnapshot *) iceberg_find_snapshot(parser->arena, parser->base, id);
 		if (old == NULL || old->manifest_list == NULL ||
 			strcmp(old->manifest_list, get_name(json, "manifest-list")) != 0)
 			return false;
-		found = true;
 	}
-	return found;
+	if (is_detached && !was_current(parser, id))
+		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
+				   "the snapshot exists, and may have been committed and then rolled back");
+	return old != NULL;
 }
 
 LakeJson *

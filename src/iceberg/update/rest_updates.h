@@ -26,7 +26,7 @@ extern const TableUpdates *rest_updates_for_create(LakeArena *arena, LakeJson *r
  * Returns the updates for a CommitTableRequest, without those that would change nothing.  base is
  * the table's latest version, or NULL if the request creates it.  If the client must reload the
  * table and retry, returns NULL and sets *conflict to the reason.  A request whose snapshots have
- * already been committed has no updates, or throws UNKNOWN_OUTCOME if their branch lacks them.
+ * already been committed has no updates, or throws UNKNOWN_OUTCOME if no ref or log proves it.
  */
 extern const TableUpdates *rest_updates_for_commit(LakeArena *arena, const LakeTable *base,
 												   LakeJson *request, const char **conflict);
