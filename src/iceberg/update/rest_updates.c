@@ -708,6 +708,15 @@ is_repeated(UpdateParser *parser, LakeJson *list)
 	return old != NULL;
 }
 
+bool
+rest_updates_are_repeated(LakeArena *arena, const LakeTable *base, LakeJson *request)
+{
+	UpdateParser parser;
+
+	begin(&parser, arena, base, request);
+	return is_repeated(&parser, json_get(request, "updates"));
+}
+
 LakeJson *
 rest_updates_find(LakeJson *request, const char *list, const char *key, const char *value)
 {

@@ -31,4 +31,7 @@ extern const TableUpdates *rest_updates_for_create(LakeArena *arena, LakeJson *r
 extern const TableUpdates *rest_updates_for_commit(LakeArena *arena, const LakeTable *base,
 												   LakeJson *request, const char **conflict);
 
+/* Does a CommitTableRequest add snapshots, all of which base already has?  Throws likewise. */
+extern bool rest_updates_are_repeated(LakeArena *arena, const LakeTable *base, LakeJson *request);
+
 #endif							/* LAKE_REST_UPDATES_H */

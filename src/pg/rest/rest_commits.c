@@ -19,6 +19,7 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "commands/trigger.h"
+#include "foreign/fdwapi.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
@@ -35,6 +36,7 @@
 #include "iceberg/update/column_properties.h"
 #include "iceberg/update/rest_updates.h"
 #include "iceberg/update/table_update.h"
+#include "pg/catalog/metadata_cache.h"
 #include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
@@ -56,6 +58,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 
 /* One CommitTableRequest */
 typedef struct ClientCommit
@@ -68,6 +71,15 @@ typedef struct ClientCommit
 	const LakeRelation *after;	/* NULL if it has no effect */
 	Bitmapset  *actions;		/* of the updates that have an effect */
 } ClientCommit;
+
+/* The commits of one request */
+typedef struct CommitBatch
+{
+	const RestRequest *request;
+	List	   *commits;		/* of ClientCommit */
+	const LakeTable *result;	/* of apply_commits() */
+	bool		is_repeated;	/* has an earlier delivery committed them? */
+} CommitBatch;
 
 /* ---- privileges ---- */
 
@@ -387,16 +399,16 @@ check_result(const ClientCommit *commit, const TableUpdates *updates)
  * Finds and locks the foreign table.  Its final lock must precede that of the catalog entry, which
  * writers take last.
  */
-static ClientCommit *
-begin_commit(RestName name, LakeJson *json)
+static void
+begin_commit(ClientCommit *commit)
 {
-	ClientCommit *commit = palloc0(sizeof *commit);
+	RestName	name = commit->name;
+	LakeJson   *json = commit->json;
 	ErrorContextCallback context;
 	LakeJson   *selection;
 	int32		schema_id;
 	bool		creates;
 
-	*commit = (ClientCommit) {name, json};
 	rest_push_input_context(&context);
 	creates = rest_updates_find(json, "requirements", "type", "assert-create") != NULL;
 	commit->adds_snapshot = rest_updates_find(json, "updates", "action", "add-snapshot") != NULL;
@@ -405,7 +417,7 @@ begin_commit(RestName name, LakeJson *json)
 	error_context_stack = context.previous;
 	commit->relid = rest_find_table(name, creates);
 	if (!OidIsValid(commit->relid))
-		return commit;
+		return;
 	check_writer(commit->relid);
 	if (selection != NULL && !creates && privilege_is_owner(commit->relid, GetUserId()) &&
 		schema_id != rest_open_table(commit->relid)->table->schema->id)
@@ -417,7 +429,6 @@ begin_commit(RestName name, LakeJson *json)
 			lake_throw(LAKE_ERROR_CONFLICT, "the table has been replaced");
 	}
 	LockRelationOid(commit->relid, RowExclusiveLock);
-	return commit;
 }
 
 /* Returns the updates, which last as long as the transaction.  Raises 40001 for a conflict. */
@@ -533,11 +544,117 @@ apply_commits(const RestRequest *request, List *commits)
 	return result;
 }
 
+/* lake_try callback */
+static void
+apply_batch(void *arg)
+{
+	CommitBatch *batch = arg;
+	List	   *ordered = NIL;
+
+	foreach_ptr(ClientCommit, commit, batch->commits)
+	{
+		begin_commit(commit);
+		ordered = commit->adds_snapshot ? lcons(commit, ordered) : lappend(ordered, commit);
+	}
+	batch->result = apply_commits(batch->request, ordered);
+}
+
+/* ---- repeated requests ---- */
+
+/* Returns the latest version of a table that the role can read, or NULL.  Takes no lock on it. */
+static const LakeTable *
+peek_table(Oid relid, const char *uuid)
+{
+	LakeTableOptions options;
+	LakeRelation relation = {.options = &options};
+	TableHandle handle;
+
+	if (!rest_serves_table(relid) || pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
+		return NULL;
+	options_get_table(relid, &options);
+	if (uuid != NULL && (options.table_uuid == NULL || pg_strcasecmp(options.table_uuid, uuid) != 0))
+		return NULL;
+	relation.server_oid = GetForeignServerIdByRelId(relid);
+	lake_relation_connect(&relation, relation_owner(relid), InvalidOid);
+	if (!relation.catalog->ops->load_table(relation.catalog, lake_current_arena(), options_ident(&options), NULL, &handle))
+		return NULL;
+	return metadata_cache_open(relation.store, &handle, CurrentMemoryContext);
+}
+
+/* Like peek_table(), for the table of a commit, even if it has been renamed.  Sets commit->relid. */
+static const LakeTable *
+peek_target(ClientCommit *commit)
+{
+	LakeJson   *requirement = rest_updates_find(commit->json, "requirements", "type", "assert-table-uuid");
+	const char *uuid = requirement == NULL ? NULL : json_get_string(requirement, "uuid");
+	const LakeTable *table;
+
+	commit->relid = get_relname_relid(commit->name.table, rest_find_schema(commit->name.schema, true));
+	table = peek_table(commit->relid, NULL);
+	if (uuid == NULL || (table != NULL && strings_equal(table->uuid, uuid)))
+		return table;
+	foreach_oid(relid, foreign_tables_list(InvalidOid))
+	{
+		CHECK_FOR_INTERRUPTS();
+		commit->relid = relid;
+		if ((table = peek_table(relid, uuid)) != NULL)
+			return table;
+	}
+	return NULL;
+}
+
+/* lake_try callback: sets is_repeated. */
+static void
+detect_repetition(void *arg)
+{
+	CommitBatch *batch = arg;
+
+	foreach_ptr(ClientCommit, commit, batch->commits)
+	{
+		const LakeTable *table;
+
+		if (rest_updates_find(commit->json, "updates", "action", "add-snapshot") == NULL)
+			continue;
+		table = peek_target(commit);
+		batch->is_repeated = table != NULL && rest_updates_are_repeated(lake_current_arena(), table, commit->json);
+		if (!batch->is_repeated)
+			return;
+	}
+}
+
+/*
+ * Like apply_commits(), but returns NULL instead of failing if an earlier delivery has committed.
+ * DuckDB repeats a request whose response is lost, and deletes its data files after any error,
+ * such as a lock timeout.  The check comes last, because that delivery can commit while we wait.
+ */
+static const LakeTable *
+apply_once(const RestRequest *request, List *commits)
+{
+	CommitBatch batch = {request, commits};
+	ErrorData  *error = lake_try_all(apply_batch, &batch);
+
+	if (error != NULL && (error->sqlerrcode == ERRCODE_QUERY_CANCELED ||
+						  lake_try(detect_repetition, &batch) != NULL || !batch.is_repeated))
+		ReThrowError(error);
+	return batch.result;
+}
+
+/* ---- endpoints ---- */
+
 const char *
 rest_update_table(const RestRequest *request)
 {
-	return rest_table_result(apply_commits(request,
-										   list_make1(begin_commit(request->name, request->body))));
+	ClientCommit commit = {request->name, request->body};
+	const LakeTable *table = apply_once(request, list_make1(&commit));
+
+	if (table != NULL)
+		return rest_table_result(table);
+
+	/* The response needs the same privileges as loading the table. */
+	if (!ConditionalLockRelationOid(commit.relid, AccessShareLock) ||
+		compat_namespace_usage_aclcheck(get_rel_namespace(commit.relid), GetUserId()) != ACLCHECK_OK)
+		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME, "the snapshot has been committed, but the table cannot be loaded");
+	return rest_table_result(rest_open_table(commit.relid)->table);
 }
 
 const char *
@@ -550,10 +667,11 @@ rest_commit_transaction(const RestRequest *request)
 	{
 		LakeJson   *json = json_array_at(changes, i);
 		RestName	name = rest_identifier(rest_member(json, "identifier", JSON_OBJECT, true));
-		ClientCommit *commit = begin_commit(name, json);
+		ClientCommit *commit = palloc(sizeof *commit);
 
-		commits = commit->adds_snapshot ? lcons(commit, commits) : lappend(commits, commit);
+		*commit = (ClientCommit) {name, json};
+		commits = lappend(commits, commit);
 	}
-	(void) apply_commits(request, commits);
+	(void) apply_once(request, commits);
 	return NULL;
 }

@@ -28,6 +28,11 @@ setup
 	CREATE FUNCTION rename_column() RETURNS text RETURN (SELECT send(ARRAY[]::jsonb[],
 		jsonb_build_object('action', 'add-schema', 'schema', jsonb_set(m->'schemas'->0, ARRAY['fields', '0', 'name'], to_jsonb('k'::text))),
 		jsonb_build_object('action', 'set-current-schema', 'schema-id', -1)) FROM seen);
+	DO $$ BEGIN EXECUTE format('ALTER TABLE t OPTIONS (table_uuid %L)', m->>'table-uuid') FROM seen; END $$;
+	CREATE VIEW last_commit AS SELECT jsonb_build_object(
+		'identifier', jsonb_build_object('namespace', ARRAY['public'], 'name', 't'),
+		'requirements', ARRAY[jsonb_build_object('type', 'assert-table-uuid', 'uuid', m->'table-uuid')],
+		'updates', ARRAY[jsonb_build_object('action', 'add-snapshot', 'snapshot', m->'snapshots'->1)]) AS body FROM seen;
 }
 
 teardown
@@ -49,12 +54,20 @@ step s2_begin	{ BEGIN; }
 step s2_lock	{ SELECT FROM lake.lock_table('t'); }
 step s2_insert	{ INSERT INTO t VALUES (3); }
 step s2_expire	{ SELECT FROM lake.expire_snapshots('t', now() + '1 min', 1); }
+step s2_move	{ ALTER TABLE t RENAME TO u; }
 step s2_commit	{ COMMIT; }
 
 session s3
 step s3_back	{ SELECT roll_back(); }
 step s3_rename	{ SELECT rename_column(); }
 step s3_read	{ TABLE t ORDER BY 1; }
+
+session s4
+setup			{ SET lock_timeout = 10; }
+step s4_table	{ SELECT FROM last_commit, lake.rest_request('POST', '/v1/namespaces/public/tables/t', body::text); }
+step s4_batch	{ SELECT FROM last_commit, lake.rest_request('POST', '/v1/transactions/commit', jsonb_build_object('table-changes', ARRAY[body])::text); }
+step s4_new		{ SELECT FROM last_commit, lake.rest_request('POST', '/v1/namespaces/public/tables/t', replace(body::text, '.avro', '')); }
+step s4_wait	{ }
 
 # An insert waits and is rebased, but another client must retry.
 permutation s1_begin s1_back s2_insert s1_commit s3_read
@@ -66,3 +79,7 @@ permutation s2_begin s2_lock s2_expire s1_back s2_commit s3_read
 
 # Changes of columns wait for a writer without a deadlock.
 permutation s2_begin s2_insert s1_rename s3_rename(s1_rename) s2_commit s3_read
+
+# Neither a lock timeout nor a rename makes a repeated commit fail definitely.
+permutation s2_begin s2_lock s4_table(*) s4_batch(*) s4_new(*) s4_wait s2_commit
+permutation s2_begin s2_move s4_table(*) s4_batch(*) s4_wait s2_commit s4_table s4_batch s4_new
