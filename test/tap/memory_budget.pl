@@ -101,6 +101,13 @@ for my $case (
 	}
 }
 
+$node->safe_psql('postgres',
+	'CREATE TABLE wide (id int, ' . join(', ', map { "c$_ numeric" } 1 .. 100) . ') PARTITION BY LIST (id);' .
+	  join '', map { "CREATE FOREIGN TABLE wide_$_ PARTITION OF wide FOR VALUES IN ($_) SERVER hosted
+		OPTIONS (namespace 'n', \"table\" 'wide_$_', create_if_missing 'true');" } 1 .. 30);
+fits_budget('INSERT INTO wide SELECT g, g FROM generate_series(1, 30) g; SELECT sum(c1) FROM wide',
+	465, 'many partitions with many columns that are stored as strings');
+
 # The scan needs only one of these values of 16 MiB, but a sample keeps many.
 copy("$ENV{LAKE_DIR}/../reader/long_values.parquet", $dir) or BAIL_OUT("long_values.parquet: $!");
 $node->safe_psql('postgres', "CREATE FOREIGN TABLE long_values (s bytea) SERVER lake

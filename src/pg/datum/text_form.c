@@ -405,14 +405,15 @@ format_value(TextForm *form, Datum value)
 static void
 write_text_form(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
-	TextForm   *form = writer->text_form;
-	MemoryContext caller = MemoryContextSwitchTo(form->scratch);
-	char	   *string = DatumGetCString(call_with_settings(format_value, form, datum));
+	/* A lasting context would take 8 kB for each column of each partition. */
+	MemoryContext scratch = budgeted_context_create();
+	MemoryContext caller = MemoryContextSwitchTo(scratch);
+	char	   *string = DatumGetCString(call_with_settings(format_value, writer->text_form, datum));
 	int			length = (int) strlen(string);
 
 	MemoryContextSwitchTo(caller);
 	writer_put_text(string, length, out);
-	MemoryContextReset(form->scratch);
+	MemoryContextDelete(scratch);
 
 	/* write_memory applies only between rows, so it cannot limit an array. */
 	lake_arena_charge(lake_arena_of(caller), length);
@@ -422,7 +423,6 @@ void
 datum_writer_init_text_form(DatumWriter *writer, Oid base)
 {
 	writer->text_form = text_form_create(base, -1);
-	writer->text_form->scratch = budgeted_context_create();
 	writer->write = write_text_form;
 }
 
