@@ -23,10 +23,12 @@
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/json_writer.h"
 #include "base/text.h"
 #include "iceberg/maintenance/reachable_files.h"
 #include "iceberg/manifest/manifest_list.h"
@@ -56,6 +58,7 @@
 #include "pg/transaction/lock.h"
 #include "pg/transaction/lock_wait.h"
 #include "pg/util/compat.h"
+#include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -636,16 +639,38 @@ detect_repetition(void *arg)
 }
 
 /*
+ * Waits for other deliveries of a request that adds snapshots.  One that is stalled, for example
+ * by a synchronous standby, could commit after we have reported a lock timeout as a conflict.
+ */
+static void
+lock_request(const RestRequest *request)
+{
+	const char *body = json_text(request->body);
+
+	if (strstr(body, "\"add-snapshot\"") != NULL)
+	{
+		LOCKTAG		tag = lock_tag(psprintf("%u %s", GetUserId(), body), LAKE_LOCK_REQUEST);
+		int			nest_level = NewGUCNestLevel();
+
+		setting_override("lock_timeout", "0");
+		(void) LockAcquire(&tag, ExclusiveLock, false, false);
+		AtEOXact_GUC(true, nest_level);
+	}
+}
+
+/*
  * Like apply_commits(), but returns NULL instead of failing if an earlier delivery has committed.
  * DuckDB repeats a request whose response is lost, and deletes its data files after any error,
- * such as a lock timeout.  The check comes last, because that delivery can commit while we wait.
+ * such as a lock timeout.
  */
 static const LakeTable *
 apply_once(const RestRequest *request, List *commits)
 {
 	CommitBatch batch = {request, commits};
-	ErrorData  *error = lake_try_all(apply_batch, &batch);
+	ErrorData  *error;
 
+	lock_request(request);
+	error = lake_try_all(apply_batch, &batch);
 	if (error != NULL && (error->sqlerrcode == ERRCODE_QUERY_CANCELED ||
 						  lake_try(detect_repetition, &batch) != NULL || !batch.is_repeated))
 		ReThrowError(error);

@@ -20,7 +20,8 @@ typedef enum LakeLockClass
 	LAKE_LOCK_WRITER = 5,		/* see writer_lock.c */
 	LAKE_LOCK_MAINTENANCE = 7,	/* one lake.maintain() at a time */
 	LAKE_LOCK_QUEUE = 8,		/* see lock_queue_join() */
-	LAKE_LOCK_UPGRADE = 9		/* see row_lock.c */
+	LAKE_LOCK_UPGRADE = 9,		/* see row_lock.c */
+	LAKE_LOCK_REQUEST = 10		/* one delivery of a REST commit at a time */
 } LakeLockClass;
 
 /* Returns the tag of an advisory lock on the lake table with this key. */

@@ -33,6 +33,10 @@ setup
 		'identifier', jsonb_build_object('namespace', ARRAY['public'], 'name', 't'),
 		'requirements', ARRAY[jsonb_build_object('type', 'assert-table-uuid', 'uuid', m->'table-uuid')],
 		'updates', ARRAY[jsonb_build_object('action', 'add-snapshot', 'snapshot', m->'snapshots'->1)]) AS body FROM seen;
+	CREATE FUNCTION add_snapshot() RETURNS text RETURN (SELECT send(ARRAY[]::jsonb[],
+		jsonb_build_object('action', 'add-snapshot',
+			'snapshot', m->'snapshots'->1 || jsonb_build_object('snapshot-id', 7, 'sequence-number', 7)),
+		jsonb_build_object('action', 'set-snapshot-ref', 'ref-name', 'b', 'type', 'branch', 'snapshot-id', 7)) FROM seen);
 }
 
 teardown
@@ -47,6 +51,8 @@ session s1
 step s1_begin	{ BEGIN; }
 step s1_back	{ SELECT roll_back(); }
 step s1_rename	{ SELECT rename_column(); }
+step s1_add		{ SELECT add_snapshot(); }
+step s1_stall	{ SELECT FROM pg_sleep(0.1); }
 step s1_commit	{ COMMIT; }
 
 session s2
@@ -67,6 +73,7 @@ setup			{ SET lock_timeout = 10; }
 step s4_table	{ SELECT FROM last_commit, lake.rest_request('POST', '/v1/namespaces/public/tables/t', body::text); }
 step s4_batch	{ SELECT FROM last_commit, lake.rest_request('POST', '/v1/transactions/commit', jsonb_build_object('table-changes', ARRAY[body])::text); }
 step s4_new		{ SELECT FROM last_commit, lake.rest_request('POST', '/v1/namespaces/public/tables/t', replace(body::text, '.avro', '')); }
+step s4_add		{ SELECT add_snapshot(); }
 step s4_wait	{ }
 
 # An insert waits and is rebased, but another client must retry.
@@ -83,3 +90,6 @@ permutation s2_begin s2_insert s1_rename s3_rename(s1_rename) s2_commit s3_read
 # Neither a lock timeout nor a rename makes a repeated commit fail definitely.
 permutation s2_begin s2_lock s4_table(*) s4_batch(*) s4_new(*) s4_wait s2_commit
 permutation s2_begin s2_move s4_table(*) s4_batch(*) s4_wait s2_commit s4_table s4_batch s4_new
+
+# A repeated commit waits for the first delivery, despite lock_timeout.
+permutation s1_begin s1_add s4_add s1_stall s1_commit
