@@ -639,6 +639,22 @@ detect_repetition(void *arg)
 }
 
 /*
+ * Has an earlier delivery committed the batch that has just failed?  If the storage or the history
+ * cannot tell, raises 08007, unless the failure already says so.
+ */
+static bool
+was_committed(CommitBatch *batch, const ErrorData *failure)
+{
+	ErrorData  *error = lake_try(detect_repetition, batch);
+
+	if (error != NULL && error->sqlerrcode != failure->sqlerrcode &&
+		(ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_CONNECTION_EXCEPTION ||
+		 ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_SYSTEM_ERROR))
+		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME, "could not determine whether the snapshot has already been committed");
+	return error == NULL && batch->is_repeated;
+}
+
+/*
  * Waits for other deliveries of a request that adds snapshots.  One that is stalled, for example
  * by a synchronous standby, could commit after we have reported a lock timeout as a conflict.
  */
@@ -671,8 +687,7 @@ apply_once(const RestRequest *request, List *commits)
 
 	lock_request(request);
 	error = lake_try_all(apply_batch, &batch);
-	if (error != NULL && (error->sqlerrcode == ERRCODE_QUERY_CANCELED ||
-						  lake_try(detect_repetition, &batch) != NULL || !batch.is_repeated))
+	if (error != NULL && (error->sqlerrcode == ERRCODE_QUERY_CANCELED || !was_committed(&batch, error)))
 		ReThrowError(error);
 	return batch.result;
 }

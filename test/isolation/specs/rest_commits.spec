@@ -60,6 +60,7 @@ step s2_begin	{ BEGIN; }
 step s2_lock	{ SELECT FROM lake.lock_table('t'); }
 step s2_insert	{ INSERT INTO t VALUES (3); }
 step s2_expire	{ SELECT FROM lake.expire_snapshots('t', now() + '1 min', 1); }
+step s2_unref	{ SELECT FROM lake.drop_branch('t', 'b'); }
 step s2_move	{ ALTER TABLE t RENAME TO u; }
 step s2_commit	{ COMMIT; }
 
@@ -93,3 +94,6 @@ permutation s2_begin s2_move s4_table(*) s4_batch(*) s4_wait s2_commit s4_table 
 
 # A repeated commit waits for the first delivery, despite lock_timeout.
 permutation s1_begin s1_add s4_add s1_stall s1_commit
+
+# A lock timeout does not turn an unknown outcome into a conflict.
+permutation s1_add s2_unref s2_begin s2_lock s4_add(*) s4_wait s2_commit
