@@ -336,6 +336,20 @@ def check_moved_warehouse():
         check_equal(f"moved: {sql}", admin.attempt(sql.replace("@", table.name)).error, None)
 
 
+def check_event_trigger():
+    """A commit fails cleanly if an event trigger renames the table while its columns follow."""
+    client.run("CREATE TABLE evolving (v text) USING iceberg")
+    admin.run("""CREATE FUNCTION rename_table() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
+                     IF to_regclass('public.evolving') IS NOT NULL THEN ALTER TABLE public.evolving RENAME TO evolved; END IF;
+                 END $$;
+                 CREATE EVENT TRIGGER rename_table ON ddl_command_end EXECUTE FUNCTION rename_table()""")
+    schema = {"type": "struct", "fields": [{"id": 1, "name": "w", "type": "string", "required": False}]}
+    updates = [{"action": "add-schema", "schema": schema}, {"action": "set-current-schema", "schema-id": -1}]
+    error = post(client, "tables/evolving", {"requirements": [], "updates": updates}).error
+    check("a rename during a commit is refused", "during a commit" in str(error))
+    admin.run("DROP EVENT TRIGGER rename_table")
+
+
 def main():
     before = victim.contents()
     check_cleanup()
@@ -343,6 +357,7 @@ def main():
     check_older_transaction()
     check_commits()
     check_backdating()
+    check_event_trigger()
     check_namespace_memory()
     check_writes()
     check_staged_link()

@@ -378,6 +378,21 @@ check_update(const ClientCommit *commit, const TableUpdate *update)
 		ownership_lock(OWNERSHIP_ADOPT);
 }
 
+/* The DDL fires event triggers.  If one renames the table, its chain is no longer under our key. */
+static void
+follow_schema(const ClientCommit *commit)
+{
+	const PendingTable *table;
+
+	sync_all_columns(commit->relid, commit->before->table->schema);
+	table = pending_find(commit->before);
+	if (table == NULL || table->relation->relid != commit->relid)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_IN_USE),
+				errmsg("cannot rename or drop foreign table \"%s\" during a commit to it",
+					   commit->before->name));
+}
+
 static void
 check_result(const ClientCommit *commit, const TableUpdates *updates)
 {
@@ -398,7 +413,7 @@ check_result(const ClientCommit *commit, const TableUpdates *updates)
 	if (bms_is_member(UPDATE_SET_LOCATION, commit->actions))
 		placement_check_existing(cleanup_table_of(commit->after));
 	if (bms_is_member(UPDATE_SET_CURRENT_SCHEMA, commit->actions))
-		sync_all_columns(commit->relid, commit->before->table->schema);
+		follow_schema(commit);
 	if (bms_is_member(UPDATE_SET_DEFAULT_SPEC, commit->actions))
 		layout_check_partitioning(commit->relid, table);
 	if (bms_is_member(UPDATE_SET_DEFAULT_SORT_ORDER, commit->actions))
