@@ -122,6 +122,8 @@ SET max_parallel_workers_per_gather = 2;
 SET min_parallel_table_scan_size = 0;
 SET parallel_setup_cost = 0;
 SELECT nodes('SELECT country, sum(shop) FROM sales JOIN members USING (member) GROUP BY 1') ~ 'Gather, LakeVectorAgg, LakeVectorHashJoin';
+-- Workers do not sort what seems to be a few rows in order to group them.
+SELECT nodes('SELECT note, count(*) FROM sales WHERE member < 200 AND shop > 900 GROUP BY 1 ORDER BY 1') <> 'GroupAggregate, GroupAggregate';
 -- A small lake table does not keep a large local table from being scanned in parallel.
 CREATE TABLE local_sales WITH (parallel_workers = 2) AS SELECT day, shop FROM sales;
 ANALYZE local_sales;

@@ -223,6 +223,13 @@ underestimate_drop_partial_joins(RelOptInfo *joinrel, const RelOptInfo *side)
 	}
 }
 
+/* Does a path gather groups that the workers form from sorted rows? */
+static bool
+merges_sorted_groups(const Path *path)
+{
+	return IsA(path, GatherMergePath) && IsA(((const GatherMergePath *) path)->subpath, AggPath);
+}
+
 void
 underestimate_prune_groupings(PlannerInfo *root, const RelOptInfo *input, RelOptInfo *output)
 {
@@ -236,9 +243,14 @@ underestimate_prune_groupings(PlannerInfo *root, const RelOptInfo *input, RelOpt
 	{
 		const Path *path = lfirst(cell);
 
-		/* Workers may have done most of the work of such a path, in batches. */
+		/*
+		 * Workers may have done most of the work of such a path, in batches.
+		 * That does not excuse a sort that seems free because few rows are
+		 * expected.
+		 */
 		if (IsA(path, AggPath) && (((const AggPath *) path)->aggsplit != AGGSPLIT_SIMPLE ||
-								   vector_path_is_gather(((const AggPath *) path)->subpath)))
+								   vector_path_is_gather(((const AggPath *) path)->subpath)) &&
+			(input->rows >= MANY_ROWS || !merges_sorted_groups(((const AggPath *) path)->subpath)))
 			continue;
 		if ((path->pathtype == T_Agg || path->pathtype == T_Group || path->pathtype == T_Unique) &&
 			!can_stop_early(root, path) && path->total_cost + premium(path) > safe->total_cost)
