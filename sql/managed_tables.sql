@@ -59,6 +59,26 @@ FETCH pending;
 SELECT try('DROP TABLE m3.c');
 ROLLBACK;
 
+-- User code cannot take a lake table away from a function that is changing it.
+BEGIN;
+CREATE FUNCTION interfere() RETURNS bool LANGUAGE plpgsql AS $$
+BEGIN
+  EXECUTE current_setting('test.command');
+  RETURN true;
+END $$;
+CREATE FUNCTION interfere_in_planner() RETURNS bool IMMUTABLE RETURN interfere();
+SET LOCAL test.command = 'SELECT';
+CREATE TABLE busy (n int PRIMARY KEY);
+CREATE FOREIGN TABLE busy_too (n int NOT NULL CHECK (interfere())) SERVER managed OPTIONS (table 'busy', primary_key 'n');
+SET LOCAL test.command = 'ALTER TABLE busy RENAME TO moved';
+SELECT try($$SELECT lake.overwrite_partitions('busy', 'SELECT 1 WHERE interfere_in_planner()')$$);
+SELECT FROM lake.overwrite_partitions('busy', 'SELECT 1');
+SELECT snapshot_id AS replaced FROM lake.overwrite_partitions('busy', 'SELECT 2') \gset
+SET LOCAL test.command = 'DROP TABLE busy';
+SELECT try(format($$SELECT lake.revert_snapshot('busy_too', %s)$$, :replaced));
+SELECT try($$SELECT lake.overwrite('busy_too', 'SELECT 1 WHERE interfere_in_planner()', 'true')$$);
+ROLLBACK;
+
 --
 -- Dropping
 --

@@ -14,8 +14,10 @@
  */
 #include "postgres.h"
 
+#include "access/relation.h"
 #include "access/xact.h"
 #include "utils/memutils.h"
+#include "utils/rel.h"
 
 #include "io/uncommitted_files.h"
 #include "pg/catalog/registry.h"
@@ -98,6 +100,28 @@ make_name(const LakeServerOptions *server, TableIdent ident, bool is_path)
 	return (LogName) {lake_table_key(server, options), options_ident(options)};
 }
 
+/*
+ * Will a running command look for this chain again?  PostgreSQL's own check misses one that has
+ * another mapping of the lake table open, and an overwrite that is still planning its query.
+ */
+static bool
+is_in_use(PendingTable *table)
+{
+	bool		found = table->users.active_writes > 0 || table->users.active_overwrites > 0 ||
+		!dlist_is_empty(&table->users.view_holds);
+
+	for (; table != NULL && !found; table = table->previous)
+	{
+		Relation	rel = try_relation_open(table->relation->relid, AccessShareLock);
+
+		if (rel == NULL)
+			continue;
+		found = rel->rd_refcnt > 1;
+		relation_close(rel, AccessShareLock);
+	}
+	return found;
+}
+
 void
 pending_rename(const LakeServerOptions *server, const LakeTableOptions *from, const TableIdent *to)
 {
@@ -112,7 +136,7 @@ pending_rename(const LakeServerOptions *server, const LakeTableOptions *from, co
 		(LogName) {psprintf(DROPPED_PREFIX "%p", exchange), exchange->from.ident};
 	exchange->nest_level = GetCurrentTransactionNestLevel();
 	table = pending_find_key(exchange->from.key);
-	if (table != NULL && (table->users.active_writes > 0 || !dlist_is_empty(&table->users.view_holds)))
+	if (table != NULL && is_in_use(table))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_IN_USE),
 				errmsg("cannot drop or rename lake table \"%s.%s\" because it is being used by active queries in this session",

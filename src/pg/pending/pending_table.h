@@ -311,6 +311,7 @@ typedef struct PendingUsers
 	int			active_writes;	/* running statements that write */
 	int			active_deletes; /* those of them that update or delete */
 	uint64		started_writes; /* like active_writes, with finished ones */
+	int			active_overwrites;	/* counted from before their planning */
 	bool		defers_key_check;	/* will old rows be removed afterward? */
 	bool		mixes_tables;	/* have they used several foreign tables? */
 	bool		is_converting;	/* is ALTER TABLE replacing all rows? */

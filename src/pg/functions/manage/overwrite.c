@@ -149,6 +149,7 @@ run_insert(PendingTable *table, const SqlText *sql, InsertStmt *insert, bool by_
 	volatile int64 count = 0;
 
 	table->users.defers_key_check = by_partition;
+	table->users.active_overwrites++;
 	PG_TRY();
 	{
 		count = sql_text_run(sql, (Node *) insert, NULL, None_Receiver);
@@ -156,6 +157,7 @@ run_insert(PendingTable *table, const SqlText *sql, InsertStmt *insert, bool by_
 	PG_FINALLY();
 	{
 		table->users.defers_key_check = false;
+		table->users.active_overwrites--;
 	}
 	PG_END_TRY();
 	return count;
