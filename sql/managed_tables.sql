@@ -77,6 +77,8 @@ SELECT snapshot_id AS replaced FROM lake.overwrite_partitions('busy', 'SELECT 2'
 SET LOCAL test.command = 'DROP TABLE busy';
 SELECT try(format($$SELECT lake.revert_snapshot('busy_too', %s)$$, :replaced));
 SELECT try($$SELECT lake.overwrite('busy_too', 'SELECT 1 WHERE interfere_in_planner()', 'true')$$);
+SET LOCAL test.command = $$ALTER SERVER managed OPTIONS (SET catalog_name 'other')$$;
+SELECT try($$SELECT lake.overwrite_partitions('busy', 'SELECT 1 WHERE interfere()')$$);
 ROLLBACK;
 
 --

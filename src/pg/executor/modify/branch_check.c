@@ -80,8 +80,15 @@ open_result(const BranchCheck *check, bool with_columns)
 		.uncommitted = head->store->uncommitted,
 		.without_columns = !with_columns
 	};
+	const LakeRelation *result = lake_relation_open(check->relation->relid, &how);
 
-	return lake_relation_open(check->relation->relid, &how);
+	/* After ALTER SERVER, we would no longer find the pending changes. */
+	if (strcmp(result->key, check->relation->key) != 0)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_IN_USE),
+				errmsg("foreign table \"%s\" was mapped to another lake table while a statement was writing to it",
+					   result->name));
+	return result;
 }
 
 /* lake_try callback: compares the files of the snapshots of GainedRows. */
