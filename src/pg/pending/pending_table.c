@@ -42,6 +42,19 @@ pending_find(const LakeRelation *relation)
 }
 
 PendingTable *
+pending_get(const LakeRelation *relation)
+{
+	PendingTable *table = pending_find(relation);
+
+	if (table == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_IN_USE),
+				errmsg("foreign table \"%s\" was mapped to another lake table while a statement was writing to it",
+					   relation->name));
+	return table;
+}
+
+PendingTable *
 pending_find_key(const char *key)
 {
 	dlist_iter	iter;

@@ -84,6 +84,12 @@ typedef struct PendingTable PendingTable;
 extern PendingTable *pending_find(const LakeRelation *relation);
 
 /*
+ * Likewise, for a command that has begun a log.  Raises 55006 if user code has
+ * since changed the table's key, for example with ALTER SERVER.
+ */
+extern PendingTable *pending_get(const LakeRelation *relation);
+
+/*
  * Returns the log that command curcid must apply on top of the relation's
  * version, or NULL if there is none for the relation's branch.
  */

@@ -516,7 +516,7 @@ apply_commit(ClientCommit *commit)
 	check_result(commit, updates);
 
 	/* Validating a rollback can add a commit. */
-	table = pending_find(relation);
+	table = pending_get(relation);
 	table->link.is_announced = true;
 	return table->relation->table;
 }

@@ -152,7 +152,7 @@ static void
 check_restored_files(const LakeRelation *relation, const HistoryChange *change, int64 snapshot_id)
 {
 	RestoreCheck check = {
-		.pending = pending_find(relation)->relation,
+		.pending = pending_get(relation)->relation,
 		.trusted = relation->table->current_snapshot
 	};
 

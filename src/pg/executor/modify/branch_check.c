@@ -70,7 +70,7 @@ static const LakeRelation *
 open_result(const BranchCheck *check, bool with_columns)
 {
 	bool		is_staged = format_stages_rows(check->relation->table->format);
-	const LakeRelation *head = is_staged ? check->relation : pending_find(check->relation)->relation;
+	const LakeRelation *head = is_staged ? check->relation : pending_get(check->relation)->relation;
 	const LakeSelector source = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = check->source_id};
 	const LakeSelector branch = {.kind = LAKE_SELECT_REF, .ref = check->branch};
 	const TableHandle handle = lake_relation_handle(head);
@@ -107,7 +107,7 @@ static GainedRows
 gained_rows(const BranchCheck *check, const LakeRelation *after)
 {
 	bool		is_written = check->entry == ENTRY_COPIED_ROWS || check->entry == ENTRY_INSERTED_ROWS;
-	const PendingTable *log = pending_find(check->relation);
+	const PendingTable *log = is_written ? pending_get(check->relation) : NULL;
 	const LakeRelation *earlier = is_written ? log->previous->relation : check->relation;
 	const LakeSnapshot *head = pending_branch_head(earlier->table, after->store, check->branch);
 	GainedRows	rows = {.after = after, .are_new = has_new_rows(check)};
@@ -252,7 +252,7 @@ relax_fields(const BranchCheck *check, const LakeSchema *old, const LakeRelation
 		}
 	}
 	if (names != NIL)
-		definition_change_add(pending_find(after)->relation, &(TableEvolution) {.schema = schema});
+		definition_change_add(pending_get(after)->relation, &(TableEvolution) {.schema = schema});
 	return names;
 }
 

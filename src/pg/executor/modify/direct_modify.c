@@ -197,11 +197,11 @@ lakeIterateDirectModify(ForeignScanState *node)
 
 	if (!scan->binding.is_bound)
 		scan_bind(scan);
-	table = statement_target(estate, pending_find(scan->version.relation));
+	table = statement_target(estate, pending_get(scan->version.relation));
 	if (scan->binding.plan != NULL && !scan->binding.has_local)
 		rows += delete_files(scan, table);
 	rows += delete_rows(node, table);
-	pending_validate_stale_deletes(pending_find(scan->version.relation));
+	pending_validate_stale_deletes(pending_get(scan->version.relation));
 	if (lfourth_int(target))
 		estate->es_processed += rows;
 	if (node->ss.ps.instrument != NULL)

@@ -164,5 +164,5 @@ key_check_gained(const LakeRelation *after, const LakeSnapshot *before, bool is_
 
 	/* A move is never combined with the rows of a concurrent commit. */
 	if (!is_move)
-		pending_keys_note(pending_find(after), key, after, NULL, false);
+		pending_keys_note(pending_get(after), key, after, NULL, false);
 }
