@@ -79,6 +79,12 @@ SELECT try(format($$SELECT lake.revert_snapshot('busy_too', %s)$$, :replaced));
 SELECT try($$SELECT lake.overwrite('busy_too', 'SELECT 1 WHERE interfere_in_planner()', 'true')$$);
 SET LOCAL test.command = $$ALTER SERVER managed OPTIONS (SET catalog_name 'other')$$;
 SELECT try($$SELECT lake.overwrite_partitions('busy', 'SELECT 1 WHERE interfere()')$$);
+SELECT try($$SELECT lake.overwrite('busy', 'SELECT 1 WHERE interfere()', 'true')$$);
+CREATE TABLE idle (n int);
+CREATE FOREIGN TABLE remapped (n int) SERVER managed OPTIONS (table 'idle');
+CREATE TABLE bystander (n int);
+SET LOCAL test.command = $$ALTER FOREIGN TABLE remapped OPTIONS (SET table 'bystander')$$;
+SELECT try($$SELECT lake.overwrite_partitions('remapped', 'SELECT 1 WHERE interfere_in_planner()')$$);
 ROLLBACK;
 
 --

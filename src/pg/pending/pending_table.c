@@ -41,16 +41,22 @@ pending_find(const LakeRelation *relation)
 	return pending_find_key(relation->key);
 }
 
+static void
+throw_remapped(const LakeRelation *relation)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_IN_USE),
+			errmsg("foreign table \"%s\" was mapped to another lake table while a statement was writing to it",
+				   relation->name));
+}
+
 PendingTable *
 pending_get(const LakeRelation *relation)
 {
 	PendingTable *table = pending_find(relation);
 
 	if (table == NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_IN_USE),
-				errmsg("foreign table \"%s\" was mapped to another lake table while a statement was writing to it",
-					   relation->name));
+		throw_remapped(relation);
 	return table;
 }
 
@@ -220,6 +226,9 @@ pending_set_relation(PendingTable *table, const LakeRelation *relation,
 	};
 	LakeRelation *kept = lake_relation_create(relation->relid, &how);
 
+	/* After ALTER SERVER, the log would be committed to another catalog. */
+	if (strcmp(kept->key, table->key) != 0)
+		throw_remapped(relation);
 	lake_relation_bind(kept, &handle, &how);
 	kept->store->durable = enableFsync;
 	table->relation = kept;

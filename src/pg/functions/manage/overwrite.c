@@ -200,6 +200,13 @@ overwrite(FunctionCallInfo fcinfo, const SqlText *sql, InsertStmt *insert, bool 
 	earlier_writes = table->users.started_writes;
 	result[2] = run_insert(table, sql, insert, by_partition);
 	pending_check_unsealed(table);
+
+	/* Rows that went to another log would be added without replacing any. */
+	if (result[2] > 0 && !pending_changes_rows(table))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_IN_USE),
+				errmsg("foreign table \"%s\" was mapped to another lake table while a statement was writing to it",
+					   relation->name));
 	if (pending_changes_rows(table))
 	{
 		if (by_partition)
