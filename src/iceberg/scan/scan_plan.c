@@ -414,12 +414,13 @@ prune_files(Planner *planner, const ManifestContents *contents,
 /*
  * A data file with a future sequence number would be immune to DELETE, and such a delete file
  * would hide rows that are inserted later.  A pending snapshot can be ahead of the table.
+ * Version 1 has no delete files, so a number there does no harm.
  */
 static inline void
 check_sequence_number(const Planner *planner, int64_t number)
 {
 	if (planner->snapshot != NULL && number > planner->snapshot->sequence_number &&
-		number > iceberg_table(planner->table)->last_sequence_number)
+		number > iceberg_table(planner->table)->last_sequence_number && planner->table->format_version > 1)
 		lake_throw(LAKE_ERROR_CORRUPT, "a file has sequence number %lld, above the table's last one",
 				   (long long) number);
 }
