@@ -67,6 +67,7 @@ class Runner:
         self.locks_tables = False
         self.migrated = 0           # the instant of the last change of m that ignores snapshots
         self.trace = []
+        self.has_attached = False
 
     def close(self):
         self.scheduler.close()
@@ -147,6 +148,7 @@ class Runner:
     def finish(self, session, statement, result):
         self.trace.append(f"{session.name}: {statement.sql[:60]} -> " + "".join(
             f"({lock}) " for lock in sorted(statement.waits)) + (result.tag or refusals.summary(result)))
+        self.has_attached |= "ATTACH PARTITION" in statement.sql
         twins.check_warnings(session.connection)
         twins.check_internal_error(result)
         if plans.has_parallel_writers(session.connection.notices):
@@ -221,6 +223,9 @@ class Runner:
         # Two transactions that have each run CREATE INDEX upgrade their locks, this one by writing.
         if result.state == "40P01" and statement.kind == "source" and \
                 re.search(r"waits for RowExclusiveLock( on relation \d+ ).*\n.*\1", result.message):
+            return
+        # PostgreSQL's scan of the source omits a partition that was attached while the planner waited.
+        if "relation" in statement.waits and self.has_attached and "still in its source" in result.message:
             return
         # A concurrent transaction can have added the key, but ON CONFLICT has to cope with that.
         if result.state == "23505" and " ON CONFLICT " not in statement.sql and \
