@@ -29,7 +29,7 @@ REFUSALS = [
     ("ddl", "0A000", "without column mapping"),
     ("history", "22023", "stands for an earlier column"),
     # The transaction's snapshot predates a change to bigint, but the new file does not.
-    ("history", "22023", 'cannot add file .*column "v" is not compatible with type int\n'),
+    ("history", "22023", 'cannot add file .*column "(id|v)" is not compatible with type int\n'),
     ("source", "40001", "gets the new columns at the next refresh"),
 ]
 
