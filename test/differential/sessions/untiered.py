@@ -28,13 +28,14 @@ def check(rows, has_key, has_retention):
             young.add(row)
         if is_old == "t" and has_retention:
             expired.add(row)
-    keys = Counter((dict(row)["id"], dict(row)["at"]) for row in mirror.elements())
+    # In REPEATABLE READ, a heap table too shows a key twice if it was deleted concurrently and inserted again.
+    keys, hot_keys = (Counter((dict(row)["id"], dict(row)["at"]) for row in table.elements()) for table in (mirror, source))
     for problem, found in (
             ("the mirror has lost rows", (twin - mirror).keys() - expired),
             ("the mirror has extra rows", mirror - twin),
             ("the mirror lacks hot rows", source - mirror),
             ("recent rows have left the source", (mirror - source).keys() & young),
-            ("the mirror has a key twice", [key for key in keys if has_key and keys[key] > 1])):
+            ("the mirror has a key twice", [key for key in keys if has_key and keys[key] > max(1, hot_keys[key])])):
         if found:
             raise twins.Failure(problem, "\n".join(sorted(map(str, found))[:4]))
     return sum((mirror - source).values())
