@@ -172,14 +172,3 @@ lakefdw_validator(PG_FUNCTION_ARGS)
 	error_context_stack = callback.previous;
 	PG_RETURN_VOID();
 }
-
-/* ---- symbols that version 0.6.0 refers to until the extension is updated ---- */
-
-#define REMOVED_FUNCTION(name) \
-	PG_FUNCTION_INFO_V1(name); \
-	Datum name(PG_FUNCTION_ARGS) { extension_check_version(); PG_RETURN_VOID(); } \
-	extern int no_such_variable
-
-REMOVED_FUNCTION(lakefdw_create_table_as);
-REMOVED_FUNCTION(lakefdw_lock_tables);
-REMOVED_FUNCTION(lakefdw_export_parquet);

@@ -22,7 +22,7 @@ FILE_LINES, FUNCTION_LINES = 1500, 120
 
 # Digests of the released extension scripts, without comment lines.  A change to
 # one of these scripts would not reach existing installations.
-RELEASED_SCRIPTS = {"test/support/lakefdw--0.6.0.sql": "cd2ec15a533a72ad"}
+RELEASED_SCRIPTS = {"test/support/lakefdw--0.7.0.sql": "d8ad65b45fc5c93e"}
 
 findings = []
 

@@ -59,7 +59,7 @@ my $objects = q{
 sub objects { return [ split /\n/, sql($_[0], $objects) ]; }
 
 new_database('fresh', 'CREATE EXTENSION lakefdw');
-new_database('updated', q{CREATE EXTENSION lakefdw VERSION '0.6.0'; ALTER EXTENSION lakefdw UPDATE});
+new_database('updated', q{CREATE EXTENSION lakefdw VERSION '0.7.0'; ALTER EXTENSION lakefdw UPDATE});
 my $fresh = objects('fresh');
 cmp_ok(scalar @$fresh, '>', 250, 'the query describes the objects');
 is_deeply(objects('updated'), $fresh, 'the update gives the same objects');
@@ -101,7 +101,7 @@ my $managed = join '', (map { copy_table($_, 'app', $_) } qw(honest by_path give
   copy_table(qw(forged_path thief by_path)), copy_table(qw(vacant thief secret));
 my $entries = sql('fresh', 'COPY lake.iceberg_tables TO STDOUT');
 new_database('used', qq{
-	CREATE EXTENSION lakefdw VERSION '0.6.0';
+	CREATE EXTENSION lakefdw VERSION '0.7.0';
 	ALTER EVENT TRIGGER "!lakefdw_ddl_end" DISABLE;
 	$server
 	GRANT USAGE ON FOREIGN SERVER lake TO app, thief;
@@ -198,7 +198,7 @@ is(sql('used', q{
 	't|f', 'private state is not published');
 
 # CREATE EXTENSION suggests this to users who already have a JDBC catalog.
-new_database('own_catalog', q{CREATE EXTENSION lakefdw VERSION '0.6.0';
+new_database('own_catalog', q{CREATE EXTENSION lakefdw VERSION '0.7.0';
 	ALTER EXTENSION lakefdw DROP TABLE lake.iceberg_tables;
 	DROP TABLE lake.iceberg_tables});
 is(error_of('own_catalog', 'ALTER EXTENSION lakefdw UPDATE'), '', 'the update does not need lake.iceberg_tables');
@@ -232,7 +232,7 @@ my @attacks = (
 	[ 'SET ROLE mallory;' . $traps =~ s/here/public/gr . 'CREATE TEMP TABLE pg_class (); CREATE TEMP TABLE regclass ();
 		CREATE TEMP TABLE pg_roles (); CREATE TEMP TABLE text (); RESET ROLE', qr/^$/ ]);
 foreach my $script ([ 'CREATE SCHEMA lake', 'CREATE EXTENSION lakefdw' ],
-	[ "CREATE EXTENSION lakefdw VERSION '0.6.0'", 'ALTER EXTENSION lakefdw UPDATE' ])
+	[ "CREATE EXTENSION lakefdw VERSION '0.7.0'", 'ALTER EXTENSION lakefdw UPDATE' ])
 {
 	like(error_of('hostile', "BEGIN; $script->[0]; $_->[0]; $script->[1]; ROLLBACK"), $_->[1], $script->[1])
 	  foreach @attacks;

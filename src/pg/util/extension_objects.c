@@ -24,7 +24,7 @@
 
 #include "pg/util/extension_objects.h"
 
-#define SQL_VERSION "0.7.0"
+#define SQL_VERSION "0.8.0"
 
 static bool is_known_current = false;
 

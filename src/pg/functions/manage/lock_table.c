@@ -48,8 +48,6 @@ lakefdw_lock_table(PG_FUNCTION_ARGS)
 	bool	   *nulls;
 	int			count;
 
-	/* Version 0.6.0 declares only two arguments. */
-	extension_check_version();
 	check_may_run("lake.lock_table()");
 	check_may_lock(PG_GETARG_OID(0));
 	deconstruct_array(PG_GETARG_ARRAYTYPE_P(2), REGCLASSOID, sizeof(Oid), true, TYPALIGN_INT,

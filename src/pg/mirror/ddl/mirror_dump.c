@@ -53,8 +53,6 @@
 
 PG_FUNCTION_INFO_V1(lakefdw_dump_mirrors);
 PG_FUNCTION_INFO_V1(lakefdw_restore_mirror);
-PG_FUNCTION_INFO_V1(lakefdw_move_queue);
-PG_FUNCTION_INFO_V1(lakefdw_mirror_link);
 
 /* The memory at which the entries of a queue continue in another row */
 #define MAX_ROW_BYTES (4 << 20)
@@ -586,32 +584,5 @@ lakefdw_restore_mirror(PG_FUNCTION_ARGS)
 		throw_mismatch();
 	try_restoring(restore_row, &row, TextDatumGetCString(row.values[DUMP_MIRROR]));
 	CommandCounterIncrement();
-	PG_RETURN_POINTER(NULL);
-}
-
-/* ---- the update from 0.6.0 ---- */
-
-/*
- * Copies the entries of a former queue to a mirror.  Planning a query
- * on that table could run functions that its owner has put in an index or a constraint.
- */
-Datum
-lakefdw_move_queue(PG_FUNCTION_ARGS)
-{
-	LockRelationOid(PG_GETARG_OID(0), AccessExclusiveLock);
-	if (get_rel_relkind(PG_GETARG_OID(0)) != RELKIND_RELATION)
-		throw_mismatch();
-	PushActiveSnapshot(GetLatestSnapshot());
-	mirror_queue_visit(PG_GETARG_OID(0), GetActiveSnapshot(), mirror_queue_receive,
-					   mirror_of_target(PG_GETARG_OID(1)));
-	PopActiveSnapshot();
-	PG_RETURN_VOID();
-}
-
-/* The triggers of former queues refer to this function. */
-Datum
-lakefdw_mirror_link(PG_FUNCTION_ARGS)
-{
-	extension_check_version();
 	PG_RETURN_POINTER(NULL);
 }

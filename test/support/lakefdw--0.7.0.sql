@@ -1,4 +1,4 @@
--- The objects of version 0.6.0, which tests install to check the update script.
+-- The objects of version 0.7.0, which tests install to check the update script.
 
 -- complain if script is sourced in psql, rather than via CREATE EXTENSION
 \echo Use "CREATE EXTENSION lakefdw" to load this file. \quit
@@ -71,6 +71,48 @@ CREATE FOREIGN DATA WRAPPER lakefdw
   HANDLER lake.lakefdw_handler VALIDATOR lake.lakefdw_validator;
 COMMENT ON FOREIGN DATA WRAPPER lakefdw IS
   'reads and writes Apache Iceberg tables';
+
+--
+-- Private state
+--
+
+-- No role has USAGE, except through pg_read_all_data or pg_write_all_data.
+CREATE SCHEMA lake_private;
+COMMENT ON SCHEMA lake_private IS 'internal: state that only the library of lakefdw may change';
+
+CREATE FUNCTION lake_private.lakefdw_refuse_change() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF NOT (SELECT rolsuper FROM pg_roles WHERE rolname = current_user)
+    AND NOT EXISTS (SELECT FROM pg_class c, aclexplode(c.relacl) a
+                    WHERE TG_TABLE_SCHEMA = 'lake' AND c.oid = TG_RELID AND a.privilege_type = TG_OP
+                      AND (a.grantee = 0 OR pg_has_role(a.grantee, 'USAGE'))) THEN
+    RAISE insufficient_privilege USING MESSAGE = format('permission denied for table %s', TG_TABLE_NAME);
+  END IF;
+  RETURN NULL;
+END
+$$;
+COMMENT ON FUNCTION lake_private.lakefdw_refuse_change() IS
+  'internal: keeps pg_write_all_data from changing private state';
+
+--
+-- Managed tables
+--
+
+-- This is not dumped: a restore records each table that it creates.  There is no column for the
+-- server, which a foreign table cannot change, and whose OID pg_upgrade does not preserve.
+CREATE TABLE lake_private.managed_tables (
+  relid oid PRIMARY KEY,
+  is_by_path boolean NOT NULL,
+  table_namespace text NOT NULL,
+  table_name text NOT NULL,
+  table_uuid text NOT NULL
+);
+COMMENT ON TABLE lake_private.managed_tables IS
+  'internal: the lake table of each managed foreign table';
+-- The library reads the rows without a snapshot for TOAST.
+ALTER TABLE lake_private.managed_tables ALTER table_namespace SET STORAGE MAIN,
+  ALTER table_name SET STORAGE MAIN, ALTER table_uuid SET STORAGE MAIN;
 
 --
 -- The hosted catalog
@@ -184,6 +226,13 @@ CREATE FUNCTION lake.register_table(server name, ident text,
 COMMENT ON FUNCTION lake.register_table(name, text, text) IS
   'adds an existing table to a catalog, given its metadata file';
 
+CREATE FUNCTION lake.rest_request(method text, target text, body text = NULL, server name = NULL)
+  RETURNS text
+  AS 'MODULE_PATHNAME', 'lakefdw_rest_request'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.rest_request(text, text, text, name) IS
+  'answers a request of the Iceberg REST protocol with the privileges of the current role';
+
 CREATE FUNCTION lake.rename_table(server name, ident text, new_ident text)
   RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_rename_table'
@@ -232,13 +281,6 @@ COMMENT ON FUNCTION lake.unset_properties(regclass, text[]) IS
 --
 -- Loading, overwriting and exporting rows
 --
-
-CREATE FUNCTION lake.create_table_as(name text, server name, query text,
-    options jsonb = '{}', with_data boolean = true) RETURNS regclass
-  AS 'MODULE_PATHNAME', 'lakefdw_create_table_as'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.create_table_as(text, name, text, jsonb, boolean) IS
-  'creates a lake table from the result of a query';
 
 CREATE FUNCTION lake.archive_partition(partition regclass, server name,
     options jsonb = '{}') RETURNS bigint
@@ -293,12 +335,6 @@ CREATE FUNCTION lake.add_files(rel regclass, location text,
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.add_files(regclass, text) IS
   'appends existing Parquet files to a table without copying them';
-
-CREATE FUNCTION lake.export_parquet(query text, server name, location text) RETURNS bigint
-  AS 'MODULE_PATHNAME', 'lakefdw_export_parquet'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.export_parquet(text, name, text) IS
-  'writes the result of a query to a new Parquet file';
 
 --
 -- Time travel and row-level changes
@@ -724,17 +760,12 @@ COMMENT ON FUNCTION lake.drop_tag(regclass, text, boolean) IS
 -- Locks
 --
 
-CREATE FUNCTION lake.lock_table(rel regclass, nowait boolean = false) RETURNS void
+CREATE FUNCTION lake.lock_table(rel regclass, nowait boolean = false, others regclass[] = '{}')
+  RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_lock_table'
   LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.lock_table(regclass, boolean) IS
+COMMENT ON FUNCTION lake.lock_table(regclass, boolean, regclass[]) IS
   'makes other commits to a lake table wait until the end of the transaction';
-
-CREATE FUNCTION lake.lock_tables(rels regclass[]) RETURNS void
-  AS 'MODULE_PATHNAME', 'lakefdw_lock_tables'
-  LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.lock_tables(regclass[]) IS
-  'locks several lake tables in a fixed order, to avoid deadlocks';
 
 --
 -- Commits to external catalogs, which are not atomic with PostgreSQL's commit
@@ -841,7 +872,11 @@ ALTER TABLE lake.catalog_identity REPLICA IDENTITY FULL;
 CREATE FUNCTION lake.lakefdw_void_claim() RETURNS trigger
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
-  IF NOT has_table_privilege(TG_RELID, 'UPDATE') THEN
+  -- has_table_privilege() would also accept pg_write_all_data.
+  IF NOT EXISTS (SELECT FROM pg_class c, aclexplode(c.relacl) a
+                 WHERE c.oid = TG_RELID AND a.privilege_type = 'UPDATE'
+                   AND (a.grantee = 0 OR pg_has_role(a.grantee, 'USAGE')))
+    AND NOT (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
     NEW.claimed_by := '0';
   END IF;
   RETURN NEW;
@@ -885,7 +920,7 @@ CREATE TABLE lake.table_directories (
   table_namespace text COLLATE "C" NOT NULL,
   table_name text COLLATE "C" NOT NULL,
   directory text COLLATE "C" NOT NULL,
-  kind text NOT NULL CHECK (kind IN ('owned', 'registered', 'borrowed', 'read')),
+  kind text NOT NULL CHECK (kind IN ('owned', 'registered', 'borrowed', 'read', 'confined')),
   path_map text,
   route text
 );
@@ -900,7 +935,7 @@ COMMENT ON COLUMN lake.table_directories.table_name IS
 COMMENT ON COLUMN lake.table_directories.directory IS
   'the directory, after applying path_map and resolving symbolic links';
 COMMENT ON COLUMN lake.table_directories.kind IS
-  'owned or registered if the table may delete files there, otherwise borrowed or read';
+  'owned or registered if the table may delete files there, otherwise borrowed, read or confined';
 COMMENT ON COLUMN lake.table_directories.path_map IS
   'option path_map of the foreign table';
 COMMENT ON COLUMN lake.table_directories.route IS
@@ -1193,33 +1228,88 @@ COMMENT ON VIEW lake.stat_progress IS
 -- Mirrors
 --
 
+CREATE TABLE lake_private.mirrors (
+  target oid PRIMARY KEY,
+  source oid UNIQUE,
+  queue oid NOT NULL,
+  name name NOT NULL,
+  has_key boolean NOT NULL,
+  tiering_column name,
+  keep_local interval,
+  keep_lake interval,
+  time_zone name
+);
+COMMENT ON TABLE lake_private.mirrors IS 'internal: the tables and the tiering policy of each mirror';
+CREATE INDEX mirrors_name ON lake_private.mirrors (name);
+
 -- Rows are only added and deleted.  A mirror's state is their sum.
-CREATE TABLE lake.mirror_state (
-  mirror name NOT NULL,
+CREATE TABLE lake_private.mirror_state (
+  target oid NOT NULL,
   refresh bigint,
   stale_since timestamptz,
   changes bigint NOT NULL,
-  -- A refresh runs this SQL, so pg_write_all_data must not be enough to store it.
-  stale text CHECK (stale IS NULL OR pg_catalog.has_table_privilege(tableoid, 'TRIGGER')),
+  stale "char",
+  bounds bytea,
   boundary timestamptz,
   drops bigint,
   resume_at timestamptz,
-  expired_at timestamptz
+  expired_at timestamptz,
+  evicted_refresh bigint,
+  eviction bigint
 ) WITH (autovacuum_vacuum_scale_factor = 0);
-COMMENT ON TABLE lake.mirror_state IS
+COMMENT ON TABLE lake_private.mirror_state IS
   'internal: the last refresh of each mirror, and the rows that it must copy again';
-CREATE INDEX mirror_state_mirror ON lake.mirror_state (mirror);
-SELECT pg_extension_config_dump('lake.mirror_state', '');
+CREATE INDEX mirror_state_target ON lake_private.mirror_state (target);
+
+CREATE TABLE lake_private.mirror_trouble (
+  target oid NOT NULL,
+  failures integer NOT NULL,
+  is_slow boolean NOT NULL,
+  rejected_rows bigint NOT NULL,
+  retry_at timestamptz NOT NULL,
+  message text
+);
+COMMENT ON TABLE lake_private.mirror_trouble IS
+  'internal: the mirrors whose last refresh failed, took long or rejected rows';
+
+-- Like deletion_queue_dump, this table is always empty.
+CREATE TABLE lake.mirror_dump (
+  mirror text CONSTRAINT is_empty CHECK (false),
+  source text,
+  queue_columns text,
+  has_key boolean,
+  tiering_column name,
+  keep_local interval,
+  keep_lake interval,
+  time_zone name,
+  boundary timestamptz,
+  refresh bigint,
+  eviction bigint,
+  stale text,
+  entries text[]
+);
+COMMENT ON TABLE lake.mirror_dump IS 'internal: stands in for the state and the queues of mirrors in dumps';
+ALTER TABLE lake.mirror_dump REPLICA IDENTITY FULL;
+
+CREATE FUNCTION lake.lakefdw_dump_mirrors() RETURNS SETOF lake.mirror_dump
+  AS 'MODULE_PATHNAME' LANGUAGE C STABLE;
+COMMENT ON FUNCTION lake.lakefdw_dump_mirrors() IS
+  'internal: the mirrors that pg_dump saves for the current role';
+SELECT pg_extension_config_dump('lake.mirror_dump',
+  'UNION ALL SELECT * FROM lake.lakefdw_dump_mirrors()');
+
+CREATE FUNCTION lake_private.lakefdw_restore_mirror() RETURNS trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake_private.lakefdw_restore_mirror() IS
+  'internal: restores a mirror of the current role from a row of mirror_dump';
+CREATE TRIGGER restore_mirror BEFORE INSERT ON lake.mirror_dump
+  FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_restore_mirror();
+ALTER TABLE lake.mirror_dump ENABLE ALWAYS TRIGGER restore_mirror;
 
 CREATE FUNCTION lake.lakefdw_mirror_change() RETURNS trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
 COMMENT ON FUNCTION lake.lakefdw_mirror_change() IS
   'internal: queues a change of a mirrored table';
-
-CREATE FUNCTION lake.lakefdw_mirror_link() RETURNS trigger
-  AS 'MODULE_PATHNAME' LANGUAGE C;
-COMMENT ON FUNCTION lake.lakefdw_mirror_link() IS
-  'internal: marks the triggers that link the queue of a mirror to its tables';
 
 CREATE FUNCTION lake.lakefdw_follow_source() RETURNS event_trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
@@ -1227,7 +1317,8 @@ COMMENT ON FUNCTION lake.lakefdw_follow_source() IS
   'internal: makes mirrors follow DDL on their sources';
 
 CREATE EVENT TRIGGER "!lakefdw_mirror_start" ON ddl_command_start
-  WHEN TAG IN ('ALTER TABLE', 'CREATE TRIGGER', 'DROP TABLE', 'DROP SCHEMA', 'DROP OWNED')
+  WHEN TAG IN ('ALTER TABLE', 'CREATE TRIGGER', 'DROP TRIGGER', 'DROP INDEX', 'DROP TABLE',
+    'DROP SCHEMA', 'DROP OWNED')
   EXECUTE FUNCTION lake.lakefdw_follow_source();
 ALTER EVENT TRIGGER "!lakefdw_mirror_start" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_start" IS
@@ -1236,7 +1327,7 @@ COMMENT ON EVENT TRIGGER "!lakefdw_mirror_start" IS
 CREATE EVENT TRIGGER "!lakefdw_mirror_end" ON ddl_command_end
   WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW',
     'ALTER INDEX', 'ALTER TRIGGER', 'ALTER TYPE', 'CREATE TABLE', 'CREATE FOREIGN TABLE',
-    'CREATE SCHEMA')
+    'CREATE SCHEMA', 'CREATE TRIGGER', 'DROP TABLE', 'DROP SCHEMA', 'DROP OWNED')
   EXECUTE FUNCTION lake.lakefdw_follow_source();
 ALTER EVENT TRIGGER "!lakefdw_mirror_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_end" IS
@@ -1255,6 +1346,13 @@ CREATE FUNCTION lake.mirror(source regclass, server name = NULL, options jsonb =
 COMMENT ON FUNCTION lake.mirror(regclass, name, jsonb, text) IS
   'creates a lake table that follows the changes of a table';
 
+CREATE FUNCTION lake.mirror_schema(schema regnamespace, server name = NULL, options jsonb = '{}')
+  RETURNS SETOF regclass
+  AS 'MODULE_PATHNAME', 'lakefdw_mirror_schema'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.mirror_schema(regnamespace, name, jsonb) IS
+  'mirrors the tables of a schema that have no mirror yet';
+
 CREATE FUNCTION lake.drop_mirror(rel regclass) RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_drop_mirror'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
@@ -1262,29 +1360,22 @@ COMMENT ON FUNCTION lake.drop_mirror(regclass) IS
   'stops mirroring a table, and keeps the lake table';
 
 CREATE FUNCTION lake.set_tiering(source regclass, "column" name, keep_local interval = NULL,
-    keep_lake interval = NULL) RETURNS void
+    keep_lake interval = NULL, OUT rows_to_move bigint, OUT rows_to_delete bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_set_tiering'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.set_tiering(regclass, name, interval, interval) IS
   'sets how long the rows of a mirrored table stay in the table and in the lake';
 
+CREATE FUNCTION lake.accept_cold_rows(rel regclass) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_accept_cold_rows'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.accept_cold_rows(regclass) IS
+  'resumes a tiered mirror whose cold rows may have missed a change of its source';
+
 CREATE PROCEDURE lake.refresh_mirrors(rel regclass = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_refresh_mirrors' LANGUAGE C;
 COMMENT ON PROCEDURE lake.refresh_mirrors(regclass) IS
   'applies the queued changes of mirrored tables to their lake tables';
-
-CREATE TABLE lake.mirror_trouble (
-  queue oid NOT NULL,
-  failures integer NOT NULL,
-  is_slow boolean NOT NULL,
-  rejected_rows bigint NOT NULL,
-  retry_at timestamptz NOT NULL,
-  message text
-);
-COMMENT ON TABLE lake.mirror_trouble IS
-  'internal: the mirrors whose last refresh failed, took long or rejected rows';
--- Messages can contain values that row-level security hides from pg_read_all_data.
-ALTER TABLE lake.mirror_trouble ENABLE ROW LEVEL SECURITY;
 
 CREATE FUNCTION lake.lakefdw_mirror_list(OUT source regclass, OUT mirror regclass, OUT state text,
     OUT queued_rows bigint, OUT lag interval, OUT last_error text,
@@ -1293,7 +1384,10 @@ CREATE FUNCTION lake.lakefdw_mirror_list(OUT source regclass, OUT mirror regclas
 COMMENT ON FUNCTION lake.lakefdw_mirror_list() IS
   'internal: returns the rows of the view mirrors';
 
-CREATE VIEW lake.mirrors AS SELECT * FROM lake.lakefdw_mirror_list();
+CREATE VIEW lake.mirrors AS
+  SELECT * FROM lake.lakefdw_mirror_list() l LEFT JOIN LATERAL
+    (SELECT tiering_column, keep_local, keep_lake, time_zone
+     FROM lake_private.mirrors WHERE target = l.mirror LIMIT 1) p ON true;
 COMMENT ON VIEW lake.mirrors IS
   'mirrored tables with their state, lag and last error';
 
@@ -1315,7 +1409,7 @@ DO $$
 DECLARE
   name pg_catalog.text;
 BEGIN
-  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,mirror_state,mirror_trouble,table_directories,table_placeholders}'::text[]
+  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,table_directories,table_placeholders}'::text[]
   LOOP
     EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
       FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', name);
@@ -1348,6 +1442,47 @@ BEGIN
 END
 $$;
 
+-- The workers act on the rows of these tables, so changing them takes an explicit grant.
+DO $$
+DECLARE
+  name pg_catalog.text;
+BEGIN
+  FOREACH name IN ARRAY '{catalog_identity,commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,table_directories,table_placeholders}'::pg_catalog.text[]
+  LOOP
+    EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
+      EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', name);
+  END LOOP;
+END
+$$;
+
+-- Seal the private tables.  Neither default privileges nor the predefined roles may open them,
+-- and a subscriber must not copy their rows.
+DO $$
+DECLARE
+  rel pg_catalog.regclass;
+  grantee pg_catalog.text;
+BEGIN
+  FOR rel IN SELECT oid FROM pg_catalog.pg_class
+             WHERE relnamespace = 'lake_private'::regnamespace AND relkind = 'r'
+  LOOP
+    EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON %s
+      EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', rel);
+    EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON %s
+      FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', rel);
+    EXECUTE format('ALTER TABLE %s REPLICA IDENTITY FULL, ENABLE ROW LEVEL SECURITY,
+      ENABLE REPLICA TRIGGER discard_row', rel);
+  END LOOP;
+  FOR grantee IN
+    SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+    FROM pg_catalog.pg_default_acl d, aclexplode(d.defaclacl) a
+    WHERE pg_get_userbyid(a.grantee) <> current_user
+  LOOP
+    EXECUTE format('REVOKE ALL ON SCHEMA lake_private FROM %s', grantee);
+    EXECUTE format('REVOKE ALL ON ALL TABLES IN SCHEMA lake_private FROM %s', grantee);
+  END LOOP;
+END
+$$;
+
 GRANT SELECT ON lake.maintenance_log, lake.stat_commits, lake.stat_io, lake.stat_progress,
   lake.table_list, lake.mirrors TO PUBLIC;
 
@@ -1357,7 +1492,10 @@ GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_queue() TO PUBLIC;
 GRANT SELECT ON lake.deletion_queue_dump TO PUBLIC;
 GRANT INSERT ON lake.deletion_queue_dump TO pg_database_owner;
 GRANT SELECT, INSERT ON lake.catalog_identity, lake.table_directories TO pg_database_owner;
-GRANT SELECT ON lake.table_placeholders, lake.mirror_state TO pg_database_owner;
+GRANT SELECT ON lake.table_placeholders TO pg_database_owner;
+GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_mirrors() TO PUBLIC;
+GRANT SELECT ON lake.mirror_dump TO PUBLIC;
+GRANT INSERT ON lake.mirror_dump TO pg_database_owner;
 GRANT SELECT ON lake.iceberg_tables, lake.iceberg_namespace_properties TO pg_database_owner;
 
 --
@@ -1394,6 +1532,22 @@ ALTER EVENT TRIGGER lakefdw_alter_start ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_alter_start IS
   'takes the USING clauses that PostgreSQL rejects for foreign tables, and reports commands that need preloading';
 
+CREATE FUNCTION lake.lakefdw_collect_commands() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_collect_commands() IS
+  'makes PostgreSQL report the objects of a command to event triggers';
+
+-- This needs the tags of all our triggers on ddl_command_end.
+CREATE EVENT TRIGGER lakefdw_collect_commands ON ddl_command_start
+  WHEN TAG IN ('ALTER DOMAIN', 'ALTER FOREIGN TABLE', 'ALTER INDEX', 'ALTER MATERIALIZED VIEW',
+    'ALTER SCHEMA', 'ALTER SERVER', 'ALTER TABLE', 'ALTER TRIGGER', 'ALTER TYPE', 'ALTER VIEW',
+    'COMMENT', 'CREATE FOREIGN TABLE', 'CREATE SCHEMA', 'CREATE SERVER', 'CREATE TABLE',
+    'CREATE TABLE AS', 'CREATE TRIGGER', 'DROP OWNED', 'DROP SCHEMA', 'DROP TABLE', 'SELECT INTO')
+  EXECUTE FUNCTION lake.lakefdw_collect_commands();
+ALTER EVENT TRIGGER lakefdw_collect_commands ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_collect_commands IS
+  'keeps REFRESH MATERIALIZED VIEW from hiding the commands of its functions';
+
 -- Event triggers fire in the order of their names.  Ours must be first, because a
 -- foreign table cannot be used until they have changed its lake table to match.
 -- ALTER VIEW and ALTER MATERIALIZED VIEW can rename a column of any relation.
@@ -1401,7 +1555,7 @@ CREATE EVENT TRIGGER "!lakefdw_ddl_end" ON ddl_command_end
   WHEN TAG IN ('CREATE FOREIGN TABLE', 'CREATE TABLE', 'CREATE SCHEMA',
     'ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
     'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'COMMENT',
-    'ALTER DOMAIN', 'CREATE SERVER')
+    'ALTER DOMAIN', 'CREATE SERVER', 'CREATE TABLE AS', 'SELECT INTO')
   EXECUTE FUNCTION lake.lakefdw_ddl_end();
 ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_ddl_end" IS
