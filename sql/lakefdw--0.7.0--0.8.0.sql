@@ -48,3 +48,8 @@ BEGIN
   END IF;
 END
 $$;
+
+ALTER TABLE lake.table_directories DROP CONSTRAINT table_directories_kind_check,
+  ADD CHECK (kind IN ('owned', 'registered', 'borrowed', 'read', 'confined', 'imported'));
+COMMENT ON COLUMN lake.table_directories.kind IS
+  'owned or registered if the table may delete files there, otherwise borrowed, read, confined or imported';

@@ -920,7 +920,8 @@ CREATE TABLE lake.table_directories (
   table_namespace text COLLATE "C" NOT NULL,
   table_name text COLLATE "C" NOT NULL,
   directory text COLLATE "C" NOT NULL,
-  kind text NOT NULL CHECK (kind IN ('owned', 'registered', 'borrowed', 'read', 'confined')),
+  kind text NOT NULL
+    CHECK (kind IN ('owned', 'registered', 'borrowed', 'read', 'confined', 'imported')),
   path_map text,
   route text
 );
@@ -935,7 +936,7 @@ COMMENT ON COLUMN lake.table_directories.table_name IS
 COMMENT ON COLUMN lake.table_directories.directory IS
   'the directory, after applying path_map and resolving symbolic links';
 COMMENT ON COLUMN lake.table_directories.kind IS
-  'owned or registered if the table may delete files there, otherwise borrowed, read or confined';
+  'owned or registered if the table may delete files there, otherwise borrowed, read, confined or imported';
 COMMENT ON COLUMN lake.table_directories.path_map IS
   'option path_map of the foreign table';
 COMMENT ON COLUMN lake.table_directories.route IS

@@ -75,12 +75,6 @@ typedef struct LakePathRules
 	const char **allowed;
 	const char *hint;			/* literal to show with a denial; NULL for the
 								 * default */
-
-	/*
-	 * Are the prefixes those of a single table, whose writers could replace
-	 * them with symbolic links?  Links in them are then not followed.
-	 */
-	bool		is_confined;
 } LakePathRules;
 
 /*

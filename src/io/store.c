@@ -89,6 +89,31 @@ get_backend(ObjectStore *store, const char *path)
 	return backend;
 }
 
+/*
+ * Removes the candidates outside the store's limit, and throws DENIED if none remains.  A link
+ * can lead into the limit.  The backend rejects one that leads out of it.
+ */
+static void
+apply_limit(ObjectStore *store, LakeArena *arena, PathCandidates *candidates, PathAccess access)
+{
+	int			count = 0;
+
+	for (int i = 0; i < candidates->count; i++)
+	{
+		char	   *path = candidates->paths[i];
+
+		if (path_limit_allows(store->limit, path, access) ||
+			path_limit_allows(store->limit, lake_store_real_path(store, arena, path), access))
+			candidates->paths[count++] = path;
+	}
+	if (count == 0)
+		lake_throw_hint(LAKE_ERROR_DENIED,
+						"The table can use only its own directory.  The server's owner can add others with lake.set_properties() or lake.add_files().",
+						"location \"%s\" is outside the allowed directories of the table",
+						candidates->paths[0]);
+	candidates->count = count;
+}
+
 static StoreBackend *
 resolve_mapped(ObjectStore *store, LakeArena *arena, const char *location,
 			   const char *mapped, PathCandidates *candidates)
@@ -96,6 +121,7 @@ resolve_mapped(ObjectStore *store, LakeArena *arena, const char *location,
 	/* Report this first, since allowing the location would not help. */
 	(void) require_scheme(store, mapped);
 	path_rules_check(arena, store->rules, location, mapped, candidates);
+	apply_limit(store, arena, candidates, PATH_READ);
 	return get_backend(store, candidates->paths[0]);
 }
 
@@ -111,6 +137,7 @@ resolve_real_path(ObjectStore *store, LakeArena *arena, const char **path)
 		PathCandidates candidates;
 
 		path_rules_check(arena, store->rules, *path, *path, &candidates);
+		apply_limit(store, arena, &candidates, PATH_READ);
 		*path = candidates.paths[0];
 	}
 	return get_backend(store, *path);
@@ -123,6 +150,16 @@ lake_store_resolve(ObjectStore *store, LakeArena *arena, const char *location,
 	return resolve_mapped(store, arena, location,
 						  path_rules_map(arena, store->rules, location),
 						  candidates);
+}
+
+StoreBackend *
+lake_store_resolve_write(ObjectStore *store, LakeArena *arena, const char *location,
+						 PathCandidates *candidates)
+{
+	StoreBackend *backend = lake_store_resolve(store, arena, location, candidates);
+
+	apply_limit(store, arena, candidates, PATH_WRITE);
+	return backend;
 }
 
 bool
@@ -233,7 +270,7 @@ lake_store_allows(ObjectStore *store, LakeArena *arena, const char *path)
 	{
 		if (path_is_below(path, lake_store_real_path(store, arena,
 													 store->rules->allowed[i])))
-			return true;
+			return path_limit_allows(store->limit, path, PATH_READ);
 	}
 	return false;
 }
@@ -359,8 +396,7 @@ lake_store_check_writable(ObjectStore *store, LakeArena *arena,
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake directory check");
 	PathCandidates candidates;
-	StoreBackend *backend = lake_store_resolve(store, scratch, directory,
-											   &candidates);
+	StoreBackend *backend = lake_store_resolve_write(store, scratch, directory, &candidates);
 
 	if (backend->ops->check_writable != NULL)
 		backend->ops->check_writable(backend, scratch, candidates.paths[0]);
@@ -374,7 +410,7 @@ lake_store_check_conditional_put(ObjectStore *store, LakeArena *arena,
 								 const char *location, LakeBytes bytes)
 {
 	PathCandidates candidates;
-	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
+	StoreBackend *backend = lake_store_resolve_write(store, arena, location, &candidates);
 
 	if (backend->ops->check_put != NULL)
 		backend->ops->check_put(backend, arena, candidates.paths[0], bytes);
@@ -385,7 +421,7 @@ lake_store_try_overwrite(ObjectStore *store, LakeArena *arena,
 						 const char *location, LakeBytes bytes)
 {
 	PathCandidates candidates;
-	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
+	StoreBackend *backend = lake_store_resolve_write(store, arena, location, &candidates);
 	StoreError	error;
 
 	store->counters.bytes_written += bytes.len;
@@ -398,7 +434,7 @@ lake_store_put_if_absent(ObjectStore *store, LakeArena *arena, const char *locat
 						 LakeBytes bytes, StoreError *error)
 {
 	PathCandidates candidates;
-	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
+	StoreBackend *backend = lake_store_resolve_write(store, arena, location, &candidates);
 
 	store->counters.bytes_written += bytes.len;
 	return backend->ops->put(backend, candidates.paths[0], bytes, true, error);
@@ -419,7 +455,7 @@ lake_store_replace(ObjectStore *store, LakeArena *arena, const char *location,
 				   LakeBytes expected, LakeBytes bytes, StoreError *error)
 {
 	PathCandidates candidates;
-	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
+	StoreBackend *backend = lake_store_resolve_write(store, arena, location, &candidates);
 
 	store->counters.bytes_written += bytes.len;
 	return backend->ops->replace(backend, candidates.paths[0], expected, bytes, error);

@@ -15,6 +15,7 @@
 #include "io/backend.h"
 #include "io/io_counters.h"
 #include "io/location.h"
+#include "io/path_limit.h"
 
 typedef struct UncommittedFiles UncommittedFiles;
 
@@ -31,6 +32,7 @@ typedef struct ObjectStore
 {
 	LakeArena  *arena;			/* owns the backends */
 	const LakePathRules *rules;
+	const PathLimit *limit;		/* narrows the rules, or NULL */
 	const StoreScheme *schemes;
 	StoreBackend *backends;		/* list of those used so far */
 	struct LakeCache *cache;	/* of parsed files, or NULL */
@@ -74,12 +76,16 @@ extern ObjectStore *object_store_create(LakeArena *arena,
 
 /*
  * Applies the path rules to a location, and returns the backend that serves its
- * candidate paths.  Throws UNSUPPORTED for an unregistered scheme, and the
- * errors of path_rules_check().
+ * candidate paths.  Throws UNSUPPORTED for an unregistered scheme, DENIED for a
+ * location outside the limit, and the errors of path_rules_check().
  */
 extern StoreBackend *lake_store_resolve(ObjectStore *store, LakeArena *arena,
 										const char *location,
 										PathCandidates *candidates);
+
+/* Likewise, for a location that is to be written. */
+extern StoreBackend *lake_store_resolve_write(ObjectStore *store, LakeArena *arena,
+											  const char *location, PathCandidates *candidates);
 
 /* Is a location in an object store?  This does not check access. */
 extern bool lake_store_is_remote(ObjectStore *store, LakeArena *arena,
@@ -118,7 +124,7 @@ extern void lake_store_allow(ObjectStore *store, const char *location);
 extern bool lake_store_maps_to_local(const ObjectStore *store, LakeArena *arena,
 									 const char *location);
 
-/* Is a canonical path within the allowed prefixes? */
+/* Is a canonical path within the allowed prefixes and the limit? */
 extern bool lake_store_allows(ObjectStore *store, LakeArena *arena,
 							  const char *path);
 

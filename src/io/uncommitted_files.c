@@ -129,7 +129,7 @@ add_output(ObjectStore *store, const char *location, bool is_new)
 	entry = track_file(set, location);
 	file = entry->newest;
 	lake_context_push(&context, "writing file", location);
-	backend = lake_store_resolve(store, file->arena, location, &candidates);
+	backend = lake_store_resolve_write(store, file->arena, location, &candidates);
 	file->path = candidates.paths[0];
 	file->ops = backend->ops;
 	file->output = (is_new ? backend->ops->create : backend->ops->adopt) (backend, file->arena, file->path);

@@ -84,13 +84,16 @@ local_is_allowed(LocalStore *local, const char *real)
 	const LakePathRules *rules = local->backend.store->rules;
 	char		root[PATH_MAX];
 
+	if (!path_limit_allows(local->backend.store->limit, real, PATH_READ))
+		return false;
+
 	/* A prefix of a real path has no links, so it need not be resolved. */
 	for (int i = 0; i < rules->allowed_count; i++)
 	{
 		if (path_is_below(real, rules->allowed[i]))
 			return true;
 	}
-	for (int i = 0; i < rules->allowed_count && !rules->is_confined; i++)
+	for (int i = 0; i < rules->allowed_count; i++)
 	{
 		if (rules->allowed[i][0] == '/' &&
 			realpath(rules->allowed[i], root) != NULL &&
@@ -100,10 +103,15 @@ local_is_allowed(LocalStore *local, const char *real)
 	return false;
 }
 
-bool
-local_check_fd(LocalStore *local, int fd, const char *path, char real[PATH_MAX],
-			   StoreError *error)
+/*
+ * Sets real to the real path of fd followed by suffix, which names directories that are about
+ * to be created, and checks the access to it.  path is for messages.
+ */
+static bool
+check_real_path(LocalStore *local, int fd, const char *suffix, PathAccess access,
+				const char *path, char real[PATH_MAX], StoreError *error)
 {
+	const ObjectStore *store = local->backend.store;
 	char		proc_path[PROC_PATH_SIZE];
 	char		allowed[PATH_MAX];
 	ssize_t		len;
@@ -112,20 +120,30 @@ local_check_fd(LocalStore *local, int fd, const char *path, char real[PATH_MAX],
 	len = readlink(proc_path, real, PATH_MAX);
 	if (len < 0)
 		return local_fail(error, errno, "find the real path of", path);
-	if (len >= PATH_MAX)
+	if ((size_t) len + strlen(suffix) >= PATH_MAX)
 	{
 		store_error_set(error, LAKE_ERROR_DENIED,
 						"the real path of \"%s\" is too long", path);
 		return false;
 	}
-	real[len] = '\0';
-	if (local_is_allowed(local, real))
+	strcpy(real + len, suffix);
+	if (!path_limit_allows(store->limit, real, access))
+		store_error_set(error, LAKE_ERROR_DENIED,
+						"\"%s\" resolves to a path outside the allowed directories of the table", path);
+	else if (!local_is_allowed(local, real))
+		store_error_set(error, LAKE_ERROR_DENIED,
+						"\"%s\" resolves to \"%s\", outside the allowed directories: %s",
+						path, real, path_rules_describe(store->rules, allowed, sizeof allowed));
+	else
 		return true;
-	path_rules_describe(local->backend.store->rules, allowed, sizeof allowed);
-	store_error_set(error, LAKE_ERROR_DENIED,
-					"\"%s\" resolves to \"%s\", outside the allowed directories: %s",
-					path, real, allowed);
 	return false;
+}
+
+bool
+local_check_fd(LocalStore *local, int fd, const char *path, char real[PATH_MAX],
+			   StoreError *error)
+{
+	return check_real_path(local, fd, "", PATH_READ, path, real, error);
 }
 
 /* ---- directories ---- */
@@ -260,7 +278,7 @@ local_open_directory(LocalStore *local, const char *path, bool create,
 		*strrchr(existing, '/') = '\0';
 	}
 	if ((is_in_missing_root(store->rules, path, strlen(existing)) ||
-		 local_check_fd(local, fd, path, real, error)) &&
+		 check_real_path(local, fd, path + strlen(existing), PATH_WRITE, path, real, error)) &&
 		create_directories(store, &fd, path, existing, error))
 		return fd;
 	close(fd);

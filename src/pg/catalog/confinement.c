@@ -1,14 +1,14 @@
 /*
- * Restricting stores to the directories of a table that REST clients write.
+ * Restricting the stores of a managed table to its own directories.
  *
- * A commit validates the locations in a client's manifests, but the client can rewrite
- * them afterwards.  Therefore a store that opens the metadata of such a table loses access
- * to all other directories.  That also covers the caches, whose keys are resolved paths.
+ * Whoever can write a table's files can make its metadata name any path, which we would read or
+ * write with the server's credentials.  So a store that opens such a table loses access to all
+ * other paths.  That also covers the caches, whose keys are resolved paths.
  *
- * The record is found by the directory of the metadata file, as the catalog spells it.
- * A client cannot change that, and it is the same after the table has been renamed,
- * mapped again, or dropped and recovered.  cleanup/confine_table.c writes the record.
- * It outlives the table, since a client can hide its files from cleanup and restore them.
+ * cleanup/confine_table.c records the paths under the directory of the metadata file, as the
+ * catalog spells it.  That is the same after the table has been renamed, mapped again, or dropped
+ * and recovered.  A managed table without a record, such as one that an earlier release has
+ * created, gets the directories that cleanup knows.
  */
 #include "postgres.h"
 
@@ -31,23 +31,26 @@
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 
-#define CONFINED_HINT "A table that REST clients write can use only its own directories."
-
 /* Attribute numbers in lake.table_directories */
 enum
 {
-	ANUM_SERVER = 1, ANUM_NAMESPACE, ANUM_TABLE, ANUM_DIRECTORY
+	ANUM_SERVER = 1, ANUM_NAMESPACE, ANUM_TABLE, ANUM_DIRECTORY, ANUM_KIND
 };
 
 typedef struct Confinement
 {
 	dlist_node	node;
 	ObjectStore *store;
-	Oid			owner;
-	const char *key;			/* of the last version that it opened, or "" */
+	Oid			server;
+	Oid			owner;			/* of the server */
+	TableIdent	managed;		/* name is NULL unless the table is managed */
+	const char *directory;		/* of the metadata that it has opened, or "" */
+	int			recorded;		/* the length of that directory's record */
 } Confinement;
 
 static dlist_head stores = DLIST_STATIC_INIT(stores);
+
+/* ---- the record ---- */
 
 /* The key is ASCII, since a location need not be valid in the database's encoding. */
 const char *
@@ -58,24 +61,39 @@ confinement_key(const char *directory)
 	return url_encode_path(arena, location_normalize(arena, directory));
 }
 
+static ConfinedPath
+decode_path(Relation rel, HeapTuple tuple)
+{
+	bool		is_null;
+	Datum		location = heap_getattr(tuple, ANUM_DIRECTORY, rel->rd_att, &is_null);
+	const char *kind = TextDatumGetCString(heap_getattr(tuple, ANUM_KIND, rel->rd_att, &is_null));
+	ConfinedPath path = {name_to_lake(TextDatumGetCString(location)), PATH_WRITE};
+
+	if (strcmp(kind, "imported") == 0 || strcmp(kind, "borrowed") == 0)
+		path.access = PATH_READ;
+	return path;
+}
+
 /*
- * Returns a list of locations for each server that has recorded some under a key.  All lists
- * apply, so that a server's former owner cannot have widened the record of another server.
+ * Returns the ConfinedPaths that a server has recorded under a name, or if there are none, those
+ * of servers that "owner" trusts, unless that is InvalidOid.  The database's owner can insert any
+ * row for a server of its own.
  */
 static List *
-find_locations(Oid owner, const char *key)
+find_paths(Oid server_oid, Oid owner, const char *name_space, const char *name)
 {
 	Relation	rel = extension_table_open("table_directories", AccessShareLock);
 	Oid			index = get_relname_relid("table_directories_name", RelationGetNamespace(rel));
-	List	   *servers = NIL;
-	List	   *locations = NIL;
+	List	   *own = NIL;
+	List	   *others = NIL;
 	ScanKeyData keys[2];
 	SysScanDesc scan;
 	HeapTuple	tuple;
 
 	ScanKeyInit(&keys[0], ANUM_NAMESPACE, BTEqualStrategyNumber, F_TEXTEQ,
-				CStringGetTextDatum(CONFINEMENT_NAMESPACE));
-	ScanKeyInit(&keys[1], ANUM_TABLE, BTEqualStrategyNumber, F_TEXTEQ, CStringGetTextDatum(key));
+				CStringGetTextDatum(name_from_lake(name_space)));
+	ScanKeyInit(&keys[1], ANUM_TABLE, BTEqualStrategyNumber, F_TEXTEQ,
+				CStringGetTextDatum(name_from_lake(name)));
 
 	/* TOAST needs an MVCC snapshot, which maintenance does not have. */
 	PushActiveSnapshot(GetCatalogSnapshot(RelationRelationId));
@@ -83,119 +101,41 @@ find_locations(Oid owner, const char *key)
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
 		bool		is_null;
-		Datum		name = heap_getattr(tuple, ANUM_SERVER, rel->rd_att, &is_null);
-		Datum		location = heap_getattr(tuple, ANUM_DIRECTORY, rel->rd_att, &is_null);
-		ForeignServer *server = GetForeignServerByName(NameStr(*DatumGetName(name)), true);
-		int			i = 0;
+		Name		server = DatumGetName(heap_getattr(tuple, ANUM_SERVER, rel->rd_att, &is_null));
+		Oid			oid = get_foreign_server_oid(NameStr(*server), true);
+		ConfinedPath path = decode_path(rel, tuple);
 
-		/* The database's owner can insert any row for a server of its own. */
-		if (server == NULL || !(has_privs_of_role(server->owner, owner) ||
-								has_privs_of_role(server->owner, ROLE_PG_WRITE_SERVER_FILES)))
-			continue;
-		servers = list_append_unique_oid(servers, server->serverid);
-		while (list_nth_oid(servers, i) != server->serverid)
-			i++;
-		if (i == list_length(locations))
-			locations = lappend(locations, NIL);
-		lfirst(list_nth_cell(locations, i)) =
-			lappend(list_nth(locations, i), (void *) name_to_lake(TextDatumGetCString(location)));
+		if (oid == server_oid)
+			own = lappend_copy(own, path);
+		else if (OidIsValid(oid) && OidIsValid(owner) &&
+				 (has_privs_of_role(GetForeignServer(oid)->owner, owner) ||
+				  has_privs_of_role(GetForeignServer(oid)->owner, ROLE_PG_WRITE_SERVER_FILES)))
+			others = lappend_copy(others, path);
 	}
 	systable_endscan(scan);
 	PopActiveSnapshot();
 	table_close(rel, AccessShareLock);
-	return locations;
+	return own != NIL ? own : others;
 }
 
-bool
-confinement_exists(Oid owner, const char *directory)
+static List *
+find_record(Oid server, Oid owner, const char *directory)
 {
-	return find_locations(owner, confinement_key(directory)) != NIL;
+	return find_paths(server, owner, CONFINEMENT_NAMESPACE, confinement_key(directory));
 }
 
-static void
-detach(void *confinement)
+List *
+confinement_record(const LakeServerOptions *server, const char *directory)
 {
-	dlist_delete(&((Confinement *) confinement)->node);
+	return find_record(server->oid, server->owner, directory);
 }
 
-void
-confinement_attach(ObjectStore *store, Oid owner)
-{
-	store->confinement = lake_alloc(store->arena, sizeof(Confinement));
-	*store->confinement = (Confinement) {.store = store, .owner = owner, .key = ""};
-	lake_defer(store->arena, detach, store->confinement);
-	dlist_push_head(&stores, &store->confinement->node);
-}
-
-/* Links are followed only above each directory, where its writers cannot create them. */
-static void
-restrict_store(ObjectStore *store, List *locations)
-{
-	LakeArena  *arena = store->arena;
-	LakePathRules *rules = lake_alloc(arena, sizeof *rules);
-
-	*rules = (LakePathRules) {store->rules->map_count, store->rules->maps, .hint = CONFINED_HINT,
-							  .is_confined = true};
-	foreach_ptr(const char, location, locations)
-	{
-		const char *path = location_normalize(arena, path_rules_map(arena, rules, location));
-		const char *parent = lake_store_real_path(store, arena, location_parent(arena, path));
-		const char *real = path[0] == '/' ? location_join(arena, parent, location_name(path)) : path;
-
-		if (!lake_store_allows(store, arena, real))
-			continue;
-		path_rules_allow(arena, rules, path);
-		path_rules_allow(arena, rules, real);
-	}
-	store->rules = rules;
-}
-
-void
-confinement_apply(ObjectStore *store, const char *directory)
-{
-	Confinement *own = store->confinement;
-	List	   *locations;
-	dlist_iter	iter;
-
-	if (own == NULL || store->rules->is_confined)
-		return;
-	own->key = lake_strdup(store->arena, confinement_key(directory));
-	locations = find_locations(own->owner, own->key);
-	if (locations == NIL)
-		return;
-
-	/*
-	 * A transaction that began before a client's first commit passes the new
-	 * version to its older stores, for example to check for conflicts.
-	 */
-	dlist_foreach(iter, &stores)
-	{
-		Confinement *other = dlist_container(Confinement, node, iter.cur);
-
-		if (other->store->rules->is_confined || strcmp(other->key, own->key) != 0)
-			continue;
-		foreach_ptr(List, of_server, locations)
-			restrict_store(other->store, of_server);
-	}
-}
-
-/* Does one of the lists from find_locations() have no location outside of limit? */
 static bool
-is_confined_within(List *lists, List *limit)
+has_directory(const List *paths, const char *location)
 {
-	foreach_ptr(List, locations, lists)
+	foreach_ptr(const ConfinedPath, path, paths)
 	{
-		bool		is_within = true;
-
-		foreach_ptr(const char, location, locations)
-		{
-			bool		is_found = false;
-
-			foreach_ptr(const char, allowed, limit)
-				is_found |= strcmp(location, allowed) == 0;
-			is_within &= is_found;
-		}
-		if (is_within)
+		if (path->access == PATH_WRITE && strcmp(path->location, location) == 0)
 			return true;
 	}
 	return false;
@@ -206,17 +146,158 @@ is_confined_within(List *lists, List *limit)
  * when it is percent-decoded, and still have the key of another table.
  */
 void
-confinement_check_move(Oid owner, const char *from, const char *to)
+confinement_check_move(const LakeServerOptions *server, const char *from, const char *to)
 {
-	from = confinement_key(location_parent(lake_current_arena(), from));
-	to = confinement_key(location_parent(lake_current_arena(), to));
-	if (strcmp(from, to) == 0)
+	List	   *before;
+	List	   *after;
+	bool		is_within;
+
+	from = location_parent(lake_current_arena(), from);
+	to = location_parent(lake_current_arena(), to);
+	if (strcmp(from, to) == 0 || (before = confinement_record(server, from)) == NIL)
 		return;
-	foreach_ptr(List, of_server, find_locations(owner, from))
+	after = confinement_record(server, to);
+	is_within = after != NIL;
+	foreach_ptr(const ConfinedPath, path, after)
+		is_within &= path->access == PATH_READ || has_directory(before, path->location);
+	if (!is_within)
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("cannot move the metadata of a table that is confined to its directories"),
+				errhint("The server's owner can move it with lake.set_properties()."));
+}
+
+/* ---- stores ---- */
+
+static char *
+map_location(const ObjectStore *store, const char *location)
+{
+	LakeArena  *arena = lake_current_arena();
+
+	return location_normalize(arena, path_rules_map(arena, store->rules, location));
+}
+
+/*
+ * Links are followed only above the table's directories, where its writers cannot create them.
+ * The supplier of imported files might create them anywhere.
+ */
+PathLimit *
+confinement_limit(ObjectStore *store, const List *paths)
+{
+	LakeArena  *arena = lake_current_arena();
+	PathLimit  *limit = path_limit_create(store->arena);
+
+	foreach_ptr(const ConfinedPath, entry, paths)
 	{
-		if (!is_confined_within(find_locations(owner, to), of_server))
-			ereport(ERROR,
-					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					errmsg("cannot move the metadata of a table that REST clients write"));
+		const char *path = map_location(store, entry->location);
+		const char *parent;
+
+		path_limit_add(limit, path, entry->access);
+		if (entry->access == PATH_READ || path[0] != '/')
+			continue;
+		parent = lake_store_real_path(store, arena, location_parent(arena, path));
+		path_limit_add(limit, location_join(arena, parent, location_name(path)), PATH_WRITE);
+	}
+	return limit;
+}
+
+/* Returns the paths of a managed table, given the record of its metadata directory. */
+static List *
+managed_paths(const Confinement *self, const char *directory, List *record)
+{
+	List	   *known = find_paths(self->server, InvalidOid, self->managed.name_space,
+								   self->managed.name);
+	ConfinedPath root = {directory, PATH_WRITE};
+	bool		owns_directory = false;
+
+	foreach_ptr(const ConfinedPath, path, known)
+	{
+		/* An external catalog can be made to point into another table. */
+		if (path->access == PATH_WRITE && has_directory(record, path->location))
+			return record;
+		owns_directory |= path->access == PATH_WRITE;
+	}
+	if (owns_directory)
+		return known;
+
+	/* After a restore of only the schema, the catalog is all that we have. */
+	if (strcmp(location_name(directory), "metadata") == 0)
+		root.location = location_parent(lake_current_arena(), directory);
+	return record != NIL ? record : lappend_copy(known, root);
+}
+
+List *
+confinement_paths(ObjectStore *store, const char *directory)
+{
+	const Confinement *self = store->confinement;
+	List	   *record = find_record(self->server, self->owner, directory);
+
+	return self->managed.name != NULL ? managed_paths(self, directory, record) : record;
+}
+
+static void
+detach(void *confinement)
+{
+	dlist_delete(&((Confinement *) confinement)->node);
+}
+
+void
+confinement_attach(ObjectStore *store, const LakeServerOptions *server,
+				   const LakeTableOptions *table)
+{
+	Confinement *self = lake_alloc(store->arena, sizeof *self);
+
+	*self = (Confinement) {.store = store, .server = server->oid, .owner = server->owner};
+	self->directory = "";
+	if (table != NULL && table->is_managed && options_path(table) == NULL)
+	{
+		self->managed.name_space = lake_strdup(store->arena, table->name_space);
+		self->managed.name = lake_strdup(store->arena, table->table);
+	}
+	lake_defer(store->arena, detach, self);
+	dlist_push_head(&stores, &self->node);
+	store->confinement = self;
+}
+
+static void
+set_limit(Confinement *self, List *record)
+{
+	List	   *paths = record;
+
+	if (self->managed.name != NULL)
+		paths = managed_paths(self, self->directory, record);
+	if (paths != NIL)
+		self->store->limit = confinement_limit(self->store, paths);
+	self->recorded = list_length(record);
+}
+
+void
+confinement_apply(ObjectStore *store, const char *directory)
+{
+	Confinement *self = store->confinement;
+	List	   *record;
+	dlist_iter	iter;
+
+	if (self == NULL)
+		return;
+	if (store->limit == NULL)
+		self->directory = lake_strdup(store->arena, directory);
+	record = find_record(self->server, self->owner, self->directory);
+	if (store->limit == NULL)
+		set_limit(self, record);
+	if (record == NIL)
+		return;
+
+	/*
+	 * The record may have grown, and a transaction passes new versions to its
+	 * older stores, for example to check for conflicts.
+	 */
+	dlist_foreach(iter, &stores)
+	{
+		Confinement *other = dlist_container(Confinement, node, iter.cur);
+
+		if (other->recorded != list_length(record) && other->server == self->server &&
+			strcmp(other->directory, self->directory) == 0)
+			set_limit(other, record);
 	}
 }

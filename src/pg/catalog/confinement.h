@@ -1,5 +1,5 @@
 /*
- * Restricting stores to the directories of a table that REST clients write.
+ * Restricting the stores of a managed table to its own directories.
  *
  * Locations are UTF-8.  Results are allocated in the current memory context.
  */
@@ -7,26 +7,42 @@
 #define LAKE_CONFINEMENT_H
 
 #include "io/store.h"
+#include "pg/config/option.h"
 
 /* The namespace under which lake.table_directories records confinements */
 #define CONFINEMENT_NAMESPACE "."
 
-/* Returns the table name under which it records that of a metadata directory. */
+/* A directory or file that a confined table may use */
+typedef struct ConfinedPath
+{
+	const char *location;
+	PathAccess	access;
+} ConfinedPath;
+
+/* Returns the table name under which the confinement of a metadata directory is recorded. */
 extern const char *confinement_key(const char *directory);
 
-/* Is a metadata directory confined for the servers of owner, even if its table is gone? */
-extern bool confinement_exists(Oid owner, const char *directory);
+/* Returns the ConfinedPaths that are recorded for a metadata directory, or NIL. */
+extern List *confinement_record(const LakeServerOptions *server, const char *directory);
 
-/* Prepares a new store for confinement_apply().  owner is that of its server. */
-extern void confinement_attach(ObjectStore *store, Oid owner);
+/* Returns a limit that allows a list of ConfinedPaths, in the store's arena. */
+extern PathLimit *confinement_limit(ObjectStore *store, const List *paths);
+
+/* Prepares a new store for confinement_apply().  table is NULL if it is not known. */
+extern void confinement_attach(ObjectStore *store, const LakeServerOptions *server,
+							   const LakeTableOptions *table);
 
 /*
- * If the metadata in a directory is confined, restricts the store for the rest of its
- * life.  Call it after getting a version from the catalog, and before reading it.
+ * If the table with this metadata directory is confined, sets store->limit for the rest of the
+ * store's life.  Call it after getting a version from the catalog, and before reading it.
  */
 extern void confinement_apply(ObjectStore *store, const char *directory);
 
+/* Returns the ConfinedPaths that confinement_apply() would allow, or NIL for no limit. */
+extern List *confinement_paths(ObjectStore *store, const char *directory);
+
 /* Raises 42501 if replacing one metadata file by another would widen a table's confinement. */
-extern void confinement_check_move(Oid owner, const char *from, const char *to);
+extern void confinement_check_move(const LakeServerOptions *server, const char *from,
+								   const char *to);
 
 #endif							/* LAKE_CONFINEMENT_H */

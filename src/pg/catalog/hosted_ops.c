@@ -149,7 +149,7 @@ hosted_commit(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	CommitResult result;
 
 	if (commit->metadata_file != NULL)
-		confinement_check_move(server_of(catalog)->owner, commit->base.location, commit->metadata_file);
+		confinement_check_move(server_of(catalog), commit->base.location, commit->metadata_file);
 	result = hosted_catalog_commit(server_of(catalog), commit, &current);
 	if (result == CATALOG_GONE)
 		result = commit_placeholder(server_of(catalog), commit, &current);

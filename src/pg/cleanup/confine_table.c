@@ -1,5 +1,5 @@
 /*
- * Recording that a table may use only its own directories; see catalog/confinement.c.
+ * Recording and widening the paths that a table is confined to; see catalog/confinement.c.
  *
  * Borrowed directories are left out, since they can also hold files of other tables.
  */
@@ -12,6 +12,7 @@
 #include "pg/catalog/confinement.h"
 #include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/other_tables.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/cleanup.h"
 
@@ -61,55 +62,160 @@ stable_path(ObjectStore *store, const char *location)
 	return psprintf("%s%s", lake_store_real_path(store, arena, top), path + strlen(top));
 }
 
-/* Under the name of another table's directory, the rows would widen that table's record. */
+static List *
+add_directory(List *paths, const char *location)
+{
+	ConfinedPath path = {location_normalize(lake_current_arena(), location), PATH_WRITE};
+
+	return lappend_copy(paths, path);
+}
+
+static List *
+owned_directories(const CleanupTable *table)
+{
+	List	   *paths = NIL;
+
+	foreach_ptr(const char, directory, table->directories)
+		paths = add_directory(paths, directory);
+	return paths;
+}
+
+/* Adds those ConfinedPaths to the record of a metadata directory that it does not cover yet. */
 static void
-confine_directory(const CleanupTable *table, const char *directory, List *locations)
+record_paths(const LakeServerOptions *server, const char *directory, const List *paths)
+{
+	PathLimit  *covered = path_limit_create(lake_current_arena());
+	DirectoryRow row = {
+		.server = GetForeignServer(server->oid)->servername,
+		.ident = {CONFINEMENT_NAMESPACE, confinement_key(directory)}
+	};
+
+	/* Without an owner, the rows of other servers are ignored. */
+	LakeServerOptions own = {.oid = server->oid};
+
+	foreach_ptr(const ConfinedPath, path, confinement_record(&own, directory))
+		path_limit_add(covered, path->location, path->access);
+	foreach_ptr(const ConfinedPath, path, paths)
+	{
+		if (path_limit_allows(covered, path->location, path->access))
+			continue;
+		path_limit_add(covered, path->location, path->access);
+		row.directory = path->location;
+		row.kind = path->access == PATH_WRITE ? DIRECTORY_CONFINED : DIRECTORY_IMPORTED;
+		directory_row_insert(&row);
+	}
+}
+
+/* Under the name of another table's directory, the rows would widen that table's record. */
+static bool
+record_if_own(const CleanupTable *table, const char *directory, const List *paths)
 {
 	if (cleanup_table_find(table, stable_path(table->catalog->store, directory)) == NULL)
-		reject(table);
-	directories_confine(table, confinement_key(directory), locations);
+		return false;
+	record_paths(table->server, directory, paths);
+	return true;
 }
 
 void
-confine_table(const LakeRelation *relation, bool is_new)
+confine_forget(const LakeServerOptions *server, const char *metadata_directory)
+{
+	TableIdent	ident = {CONFINEMENT_NAMESPACE, confinement_key(metadata_directory)};
+
+	directories_rename(server, ident, NULL);
+}
+
+void
+confine_new_table(const CleanupTable *table, const LakeTable *version)
+{
+	const TableDirectories *named = table_directories(lake_current_arena(), version);
+	List	   *paths = owned_directories(table);
+
+	confine_forget(table->server, named->metadata);
+	if (!table->options->is_managed)
+		return;
+
+	/* Unlike canonical paths, these stay valid if path_map changes. */
+	paths = add_directory(paths, version->location);
+	for (int i = 0; i < named->count; i++)
+		paths = add_directory(paths, named->locations[i]);
+	record_paths(table->server, named->metadata, paths);
+}
+
+void
+confine_client_table(const LakeRelation *relation)
 {
 	LakeArena  *arena = lake_current_arena();
 	const TableDirectories *named;
 	const char *current;
 	CleanupTable *table;
-	List	   *locations;
+	List	   *paths;
 
-	if (relation->store->rules->is_confined || has_privs_of_role(GetUserId(), relation->server->owner))
+	if (relation->store->limit != NULL || has_privs_of_role(GetUserId(), relation->server->owner))
 		return;
 	table = cleanup_table_of(relation);
 	directories_ensure(table);
 	if (other_tables_find(table, OVERLAP_OWNERS) != NULL)
 		reject(table);
-
-	/*
-	 * Unlike canonical paths, the metadata's spellings stay valid if path_map
-	 * changes.
-	 */
-	locations = list_copy(table->directories);
+	paths = owned_directories(table);
 	named = table_directories(arena, relation->table);
 	for (int i = 0; i < named->count; i++)
 	{
-		const char *location = location_normalize(arena, named->locations[i]);
-		const char *path = cleanup_table_path(table, named->locations[i]);
-		const char *owned = cleanup_table_find(table, path);
+		const char *location = named->locations[i];
+		const char *owned = cleanup_table_find(table, cleanup_table_path(table, location));
 
 		if (owned == NULL)
 			reject(table);
 
 		/* Through a link, another name could later mean another table. */
-		if (strcmp(location, owned) != 0 && strcmp(stable_path(relation->store, location), owned) == 0)
-			locations = lappend(locations, (void *) location);
+		if (strcmp(stable_path(relation->store, location), owned) == 0)
+			paths = add_directory(paths, location);
 	}
 	current = location_parent(arena, relation->table->metadata_location);
-	confine_directory(table, current, locations);
-	if (strcmp(confinement_key(current), confinement_key(named->metadata)) != 0)
-		confine_directory(table, named->metadata, locations);
+	if (!record_if_own(table, current, paths) || !record_if_own(table, named->metadata, paths))
+		reject(table);
 	confinement_apply(relation->store, current);
-	if (!is_new)
-		(void) table_visit_files(arena, relation->store, relation->table, VISIT_LIVE, check_file, table);
+	(void) table_visit_files(arena, relation->store, relation->table, VISIT_LIVE, check_file, table);
+}
+
+void
+confine_widen(const LakeRelation *relation, const char *metadata_directory,
+			  List *(*choose) (const LakeRelation *relation, void *arg), void *arg)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakeTable *version = relation->table;
+	const char *current = location_parent(arena, version->metadata_location);
+	ObjectStore *store = relation->store;
+	const PathLimit *limit = store->limit;
+	struct Confinement *confinement = store->confinement;
+	List	   *volatile paths = NIL;
+
+	if (limit == NULL || confinement == NULL ||
+		!has_privs_of_role(GetUserId(), relation->server->owner))
+	{
+		(void) choose(relation, arg);
+		return;
+	}
+	paths = confinement_paths(store, current);
+	PG_TRY();
+	{
+		store->limit = NULL;
+		store->confinement = NULL;
+		paths = list_concat(paths, choose(relation, arg));
+	}
+	PG_FINALLY();
+	{
+		store->limit = limit;
+		store->confinement = confinement;
+	}
+	PG_END_TRY();
+	if (path_limit_allows(limit, stable_path(store, current), PATH_WRITE))
+		record_paths(relation->server, current, paths);
+	if (metadata_directory != NULL)
+		record_paths(relation->server, metadata_directory, paths);
+
+	/* Resetting a property can take the metadata back to this directory. */
+	(void) record_if_own(cleanup_table_of(relation),
+						 location_join(arena, version->location,
+									   version->format->cleanup->metadata_subdirectory), paths);
+	confinement_apply(store, current);
 }

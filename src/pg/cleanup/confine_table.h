@@ -1,20 +1,32 @@
 /*
- * Confining a table to its directories before it accepts a client's metadata.
+ * Recording and widening the paths that a table is confined to.
+ *
+ * Locations are UTF-8.  Memory is allocated in the current context.
  */
 #ifndef LAKE_CONFINE_TABLE_H
 #define LAKE_CONFINE_TABLE_H
 
-#include "pg/relation/relation.h"
+#include "pg/cleanup/recorded_directories.h"
+
+/* Confines a new table to the directories that its first version names, if it is managed. */
+extern void confine_new_table(const CleanupTable *table, const LakeTable *version);
 
 /*
- * Restricts relation->store, and every later reader and writer of the table, to the
- * directories that the table owns.  Does nothing if the table is already confined, or if
- * the current user may address the server's files by path anyway.
- *
- * Call it in the transaction that creates a table for a client or applies its commit, and
- * before reading any file that the client names.  relation must be open at a committed or
- * newly created version.  Raises 42501 if an existing table has files in other directories.
+ * Confines a table that is not managed before it accepts a REST client's commit, unless the
+ * current user may address the server's files by path anyway.  Call it before reading any file
+ * that the client names.  Raises 42501 if the table has files in other directories.
  */
-extern void confine_table(const LakeRelation *relation, bool is_new);
+extern void confine_client_table(const LakeRelation *relation);
+
+/*
+ * Calls choose(relation, arg) with the confinement of relation->store lifted, and lets the table
+ * use the ConfinedPaths that it returns.  metadata_directory is where the metadata is about to
+ * move, or NULL.  For a user without the privileges of the server's owner, this only calls choose.
+ */
+extern void confine_widen(const LakeRelation *relation, const char *metadata_directory,
+						  List *(*choose) (const LakeRelation *relation, void *arg), void *arg);
+
+/* Deletes the record of a metadata directory whose table is gone. */
+extern void confine_forget(const LakeServerOptions *server, const char *metadata_directory);
 
 #endif							/* LAKE_CONFINE_TABLE_H */

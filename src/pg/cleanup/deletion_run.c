@@ -36,6 +36,7 @@
 #include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
 #include "pg/cleanup/ownership.h"
@@ -238,7 +239,7 @@ find_table(const QueueGroup *group, const LakeServerOptions *server)
 	if (options->path_map != NULL &&
 		access_diverting_option(server, options, server->owner) == NULL)
 		catalog = registry_catalog(server, NULL, lake_store_create(server, options));
-	else if (catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
+	else
 		catalog = registry_open_server(server->oid, NULL);
 	if (!catalog->ops->load_table(catalog, lake_current_arena(), options_ident(options), NULL,
 								  &handle))
@@ -386,6 +387,8 @@ check_group(void *arg)
 	deletion_queue_visit(group->table->uuid, note_waiting, run);
 	version = group->table->version != NULL ? group->table->version :
 		open_last_version(run, group, listing);
+	if (version == NULL && group->has_contents)
+		confine_forget(server, group->first->metadata_directory);
 	if (version == NULL)
 		return;
 

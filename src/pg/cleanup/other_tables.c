@@ -132,7 +132,7 @@ is_in_scope(const DirectoryRow *row, const char *directory, OverlapScope scope)
 	/* Unlike a catalog entry, a dropped foreign table has no readers left. */
 	if (row->is_deleted && row->kind == DIRECTORY_READ)
 		return false;
-	return row->kind != DIRECTORY_CONFINED && (row->is_visible || scope == OVERLAP_ANY_SNAPSHOT) &&
+	return !directory_is_confinement(row) && (row->is_visible || scope == OVERLAP_ANY_SNAPSHOT) &&
 		(directory_is_owned(row) || scope <= OVERLAP_READERS) &&
 		(scope != OVERLAP_NESTED || strcmp(row->directory, directory) != 0) &&
 		(scope != OVERLAP_ENCLOSING || path_is_below(directory, row->directory)) &&
@@ -204,7 +204,7 @@ other_tables_identify(const CleanupTable *table, TableIdent fallback)
 			Claimant	claimant = {lfirst(cell)};
 			const DirectoryRow *row = claimant.row;
 
-			if (row->is_visible && row->kind != DIRECTORY_READ && row->kind != DIRECTORY_CONFINED &&
+			if (row->is_visible && row->kind != DIRECTORY_READ && !directory_is_confinement(row) &&
 				strcmp(row->directory, lfirst(own)) == 0 &&
 				has_access(table, &claimant) &&
 				servers_share_catalog(table->server, &claimant.server) &&

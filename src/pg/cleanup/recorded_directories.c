@@ -35,7 +35,6 @@
 #include "utils/snapmgr.h"
 
 #include "io/location.h"
-#include "pg/catalog/confinement.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/relation/access.h"
@@ -67,6 +66,7 @@ static const char *const kinds[] = {
 	[DIRECTORY_REGISTERED] = "registered",
 	[DIRECTORY_BORROWED] = "borrowed",
 	[DIRECTORY_CONFINED] = "confined",
+	[DIRECTORY_IMPORTED] = "imported",
 	[DIRECTORY_READ] = "read"
 };
 
@@ -166,8 +166,7 @@ directory_rows_overlapping(const char *path)
 	return rows;
 }
 
-/* The table has no unique key, so that this never waits.  Duplicates do no harm. */
-static void
+void
 directory_row_insert(const DirectoryRow *row)
 {
 	Relation	rel = extension_table_open("table_directories", RowExclusiveLock);
@@ -504,15 +503,6 @@ directories_are_claimed(const CleanupTable *table)
 			return true;
 	}
 	return false;
-}
-
-void
-directories_confine(const CleanupTable *table, const char *key, List *locations)
-{
-	const char *server = GetForeignServer(table->server->oid)->servername;
-
-	foreach_ptr(const char, location, locations)
-		directory_row_insert(&(DirectoryRow) {server, {CONFINEMENT_NAMESPACE, key}, location, DIRECTORY_CONFINED});
 }
 
 void

@@ -18,6 +18,7 @@ typedef enum DirectoryKind
 	DIRECTORY_REGISTERED,		/* likewise, and it counts even if unmapped */
 	DIRECTORY_BORROWED,			/* the entry has files there, but deletes none */
 	DIRECTORY_CONFINED,			/* see catalog/confinement.c */
+	DIRECTORY_IMPORTED,			/* likewise, but only for reading */
 	DIRECTORY_READ				/* a foreign table reads it by path */
 } DirectoryKind;
 
@@ -39,6 +40,12 @@ static inline bool
 directory_is_owned(const DirectoryRow *row)
 {
 	return row->kind == DIRECTORY_OWNED || row->kind == DIRECTORY_REGISTERED;
+}
+
+static inline bool
+directory_is_confinement(const DirectoryRow *row)
+{
+	return row->kind == DIRECTORY_CONFINED || row->kind == DIRECTORY_IMPORTED;
 }
 
 typedef struct CleanupTable
@@ -99,9 +106,6 @@ extern void directories_claim(const CleanupTable *table);
 /* Has this database recorded the table as its own?  A schema-only dump does not. */
 extern bool directories_are_claimed(const CleanupTable *table);
 
-/* Records the only locations that metadata with this confinement_key() may refer to. */
-extern void directories_confine(const CleanupTable *table, const char *key, List *locations);
-
 /* Moves the record of a catalog entry to a new name, or deletes it if to is NULL. */
 extern void directories_rename(const LakeServerOptions *server, TableIdent from,
 							   const TableIdent *to);
@@ -111,6 +115,9 @@ extern void directories_rename(const LakeServerOptions *server, TableIdent from,
  * those that are visible only to other transactions.
  */
 extern List *directory_rows_overlapping(const char *path);
+
+/* Inserts a row.  This never waits, and duplicates do no harm. */
+extern void directory_row_insert(const DirectoryRow *row);
 
 /* Deletes a visible row, unless another transaction is doing so. */
 extern void directory_row_delete(const DirectoryRow *row);

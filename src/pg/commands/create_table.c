@@ -398,6 +398,7 @@ record_placed_table(CleanupTable *table, const CreateRequest *request, const Tab
 	if (error != NULL && error->sqlerrcode == ERRCODE_INVALID_OBJECT_DEFINITION)
 		ReThrowError(error);
 	directories_record(table, DIRECTORY_OWNED);
+	confine_new_table(table, table->version);
 }
 
 /*
@@ -451,6 +452,7 @@ create_new_table(Relation rel, const CreateRequest *request,
 		.properties = request->properties
 	};
 	const TableUpdates *updates;
+	const LakeTable *version;
 	CleanupTable *known = cleanup_table_make(server, options, file->catalog, NULL);
 
 	creation.schema = make_schema(arena, rel,
@@ -473,18 +475,21 @@ create_new_table(Relation rel, const CreateRequest *request,
 	placement_check_new(known, creation.location, rel->rd_rel->relowner);
 	placement_check_empty(known, NULL);
 	updates = file->catalog->format->create(arena, &creation);
-	known->uuid = check_new_table(file->catalog, updates, request)->uuid;
+	version = check_new_table(file->catalog, updates, request);
 	add_to_catalog(file, request, updates);
 
 	/* A catalog's server assigns a UUID of its own. */
 	if (file->commit.current.metadata != NULL)
-		known->uuid = metadata_cache_open(store, &file->commit.current,
-										  CurrentMemoryContext)->uuid;
+		version = metadata_cache_open(store, &file->commit.current, CurrentMemoryContext);
+	known->uuid = version->uuid;
 
 	/* Of two concurrent creations, at least one now sees the other's file. */
 	placement_check_new(known, creation.location, rel->rd_rel->relowner);
 	if (file->is_created && options->location == NULL)
+	{
 		directories_record(known, DIRECTORY_OWNED);
+		confine_new_table(known, version);
+	}
 	return known->uuid;
 }
 
@@ -518,7 +523,7 @@ create_table_check_supplied(const SuppliedTable *supplied)
 	placement_check_new(known, table->location, GetUserId());
 
 	/* Also reject one whose purge has kept only the data files. */
-	if (supplied->is_placed && confinement_exists(server->owner, known->metadata_directory))
+	if (supplied->is_placed && confinement_record(server, known->metadata_directory) != NIL)
 		lake_throw(LAKE_ERROR_DENIED, "the location of the new table belongs to a dropped table");
 	if (!supplied->has_files)
 		placement_check_empty(known, NULL);
@@ -535,6 +540,7 @@ create_supplied_table(Relation rel, const CreateRequest *request, const Supplied
 	add_to_catalog(begin_creation(rel, request, &supplied->entry), request, supplied->updates);
 	placement_check_new(known, supplied->table->location, GetUserId());
 	directories_record(known, DIRECTORY_OWNED);
+	confine_new_table(known, supplied->table);
 	return known->uuid;
 }
 
@@ -831,8 +837,6 @@ create_lake_table(Oid relid)
 			managed_record(relid, &options);
 		}
 		pin_note_creation(lake_table_key(&server, &options));
-		if (is_supplied)
-			confine_table(lake_relation_open_latest(relid), true);
 		/* Another session may have created it first. */
 		if (request.has_options && !catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
 			check_existing(rel, &request, &options);

@@ -49,7 +49,7 @@ record_options(void *arg)
 	const char *path = NULL;
 
 	options_get_server(GetForeignServerIdByRelId(mapping->relid), server);
-	if (options->location == NULL || !managed_is_confined(options))
+	if (options->location == NULL || !managed_is_bound(options))
 		(void) lake_server_store(server->oid, relation_owner(mapping->relid));
 	access_check_location(server, options, relation_owner(mapping->relid));
 	access_check_table(server, options, relation_owner(mapping->relid));

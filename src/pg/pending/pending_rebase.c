@@ -215,8 +215,7 @@ pending_write_version(const LakeRelation *base, const TableUpdates *updates)
 												   base->table, updates);
 
 	/* Later commands open this version, even if it is never committed. */
-	if (base->store->rules->is_confined)
-		confinement_check_move(base->server->owner, commit.base.location, commit.metadata_file);
+	confinement_check_move(base->server, commit.base.location, commit.metadata_file);
 	return commit.metadata_file;
 }
 

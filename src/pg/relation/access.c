@@ -131,7 +131,7 @@ access_check_location(const LakeServerOptions *server, const LakeTableOptions *t
 					  Oid owner)
 {
 	if (table->location != NULL && !has_privs_of_role(owner, server->owner) &&
-		!managed_is_confined(table))
+		!managed_is_bound(table))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("role \"%s\" is not allowed to address tables by location",

@@ -90,7 +90,7 @@ managed_is_recorded(const LakeTableOptions *options)
 }
 
 bool
-managed_is_confined(const LakeTableOptions *options)
+managed_is_bound(const LakeTableOptions *options)
 {
 	return options->table_uuid != NULL && managed_is_recorded(options);
 }

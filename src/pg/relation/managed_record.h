@@ -10,7 +10,7 @@
 extern bool managed_is_recorded(const LakeTableOptions *options);
 
 /* Likewise, and is its UUID known, so that it cannot reach any other lake table? */
-extern bool managed_is_confined(const LakeTableOptions *options);
+extern bool managed_is_bound(const LakeTableOptions *options);
 
 /* Do the options claim to manage another lake table than this one? */
 extern bool managed_is_replaced(const LakeTableOptions *options, const LakeTable *table);

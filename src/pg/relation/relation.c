@@ -67,7 +67,7 @@ may_reach(const ForeignServer *server, const LakeServerOptions *options,
 		  const LakeTableOptions *table, Oid owner)
 {
 	return server_may_map(server, options, owner) ||
-		(managed_is_confined(table) &&
+		(managed_is_bound(table) &&
 		 compat_server_usage_aclcheck(server->serverid, owner) == ACLCHECK_OK);
 }
 
@@ -141,7 +141,7 @@ lake_relation_connect(LakeRelation *relation, Oid role, Oid user)
 	access_check_location(server, relation->options, role);
 	if (!may_reach(foreign, server, relation->options, role))
 	{
-		if (managed_is_confined(relation->options))
+		if (managed_is_bound(relation->options))
 			aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_SERVER, foreign->servername);
 		server_check_may_map(foreign, server, role);
 	}

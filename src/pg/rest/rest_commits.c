@@ -340,7 +340,7 @@ check_snapshot(const ClientCommit *commit, int64 id)
 	bool		is_current = table->current_snapshot != NULL && table->current_snapshot->id == id;
 
 	check_manifests(commit, id);
-	if (snapshot != NULL && commit->after->store->rules->is_confined)
+	if (snapshot != NULL && commit->after->store->limit != NULL)
 		check_locations(commit, snapshot);
 
 	/* check_refs() covers the current snapshot of an existing table. */
@@ -354,7 +354,7 @@ check_statistics(const LakeRelation *relation)
 	size_t		count;
 	const IcebergStatisticsFile *files = iceberg_statistics_files(lake_current_arena(), relation->table, &count);
 
-	for (size_t i = 0; i < count && relation->store->rules->is_confined; i++)
+	for (size_t i = 0; i < count && relation->store->limit != NULL; i++)
 		check_location(relation->store, TABLE_FILE_STATISTICS, files[i].path, -1);
 }
 
@@ -507,7 +507,7 @@ apply_commit(ClientCommit *commit)
 		authorize_update(relation, &updates->updates.items[i]);
 		commit->actions = bms_add_member(commit->actions, updates->updates.items[i].action);
 	}
-	confine_table(relation, false);
+	confine_client_table(relation);
 	table = pending_begin(relation, PENDING_HISTORY);
 	options = pending_commit_options(table, NULL);
 	options->updates = updates;

@@ -341,12 +341,12 @@ rest_drop_table(const RestRequest *request)
 	LakeTableOptions options;
 
 	options_get_table(relid, &options);
-	if (purges && !managed_is_confined(&options))
+	if (purges && !managed_is_bound(&options))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot purge table \"%s\", because it is not managed", request->name.table),
 				errhint("Use lake.drop_table() to drop the lake table."));
-	if (!purges && managed_is_confined(&options))
+	if (!purges && managed_is_bound(&options))
 	{
 		Catalog    *catalog = registry_open_server(GetForeignServerIdByRelId(relid), NULL);
 

@@ -11,6 +11,8 @@
 #include "utils/array.h"
 #include "utils/builtins.h"
 
+#include "pg/catalog/confinement.h"
+#include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
 #include "pg/config/option.h"
@@ -25,18 +27,18 @@
 PG_FUNCTION_INFO_V1(lakefdw_set_properties);
 PG_FUNCTION_INFO_V1(lakefdw_unset_properties);
 
-void
-properties_add_directories(const LakeRelation *relation, int count, const KeyValue *pairs)
+/* confine_widen callback: checks and records the directory of a property; arg is its KeyValue. */
+static List *
+add_directory(const LakeRelation *relation, void *arg)
 {
 	CleanupTable *table = cleanup_table_of(relation);
 	CleanupTable added = *table;
 	CleanupTable used = *table;
-	ListCell   *cell;
+	List	   *paths = NIL;
 
 	/* Ignore the current directories, so a table can leave a shared one. */
 	added.directories = NIL;
-	if (!placement_add_properties(&added, count, pairs))
-		return;
+	(void) placement_add_properties(&added, 1, arg);
 	ownership_lock(OWNERSHIP_PLACE);
 	placement_check(&added, relation->table->location, OVERLAP_OWNERS);
 
@@ -44,9 +46,27 @@ properties_add_directories(const LakeRelation *relation, int count, const KeyVal
 	used.directories = list_copy(table->directories);
 	placement_add_named(&used);
 	placement_check_empty(&added, &used);
-	directories_ensure(table);
-	foreach(cell, added.directories)
-		directories_add_path(table, lfirst(cell), DIRECTORY_OWNED);
+	foreach_ptr(const char, directory, added.directories)
+	{
+		directories_add_path(table, directory, DIRECTORY_OWNED);
+		paths = lappend_copy(paths, (ConfinedPath) {directory, PATH_WRITE});
+	}
+	return paths;
+}
+
+void
+properties_add_directories(const LakeRelation *relation, int count, const KeyValue *pairs)
+{
+	for (int i = 0; i < count; i++)
+	{
+		KeyValue	pair = pairs[i];
+		bool		moves_metadata = strcmp(pair.key, "write.metadata.path") == 0;
+
+		if (!property_is_path(relation->table->format, pair.key))
+			continue;
+		directories_ensure(cleanup_table_of(relation));
+		confine_widen(relation, moves_metadata ? pair.value : NULL, add_directory, &pair);
+	}
 }
 
 /* Set the properties given as a jsonb object of strings. */

@@ -17,6 +17,8 @@
 #include "dataset/committed_files.h"
 #include "dataset/file_import.h"
 #include "iceberg/update/column_properties.h"
+#include "pg/catalog/confinement.h"
+#include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/config/guc.h"
 #include "pg/executor/modify/branch_check.h"
@@ -26,6 +28,7 @@
 #include "pg/pending/pending_chain.h"
 #include "pg/relation/replica.h"
 #include "pg/transaction/begin_write.h"
+#include "pg/util/compat.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
@@ -196,6 +199,42 @@ record_directories(const LakeRelation *relation, FileList list)
 	}
 }
 
+typedef struct Import
+{
+	const char *location;
+	FileList	files;
+} Import;
+
+/*
+ * confine_widen callback: lists and records the files of an Import.  The table may read their
+ * whole directory, unless that contains other tables.
+ */
+static List *
+find_files(const LakeRelation *relation, void *arg)
+{
+	Import	   *import = arg;
+	LakeArena  *arena = lake_current_arena();
+	List	   *paths = NIL;
+	bool		has_tables = false;
+	const char *root;
+
+	import->files = list_files(relation, import->location);
+	root = lake_store_canonical(relation->store, arena, file_pattern_root(arena, import->location));
+	foreach_ptr(const DirectoryRow, row, directory_rows_overlapping(root))
+		has_tables |= directory_is_owned(row);
+	for (int i = 0; i < import->files.count; i++)
+	{
+		const char *path = lake_store_canonical(relation->store, arena,
+												import->files.files[i].location);
+
+		if (!has_tables && path_is_below(path, root))
+			path = root;
+		paths = lappend_copy(paths, (ConfinedPath) {path, PATH_READ});
+	}
+	record_directories(relation, import->files);
+	return paths;
+}
+
 /* Reads the footers, and describes the commit in the given context. */
 static AddedFiles *
 describe_files(const PendingTable *pending, const LakeRelation *relation, FileList list,
@@ -282,16 +321,15 @@ lakefdw_add_files(PG_FUNCTION_ARGS)
 	PendingTable *pending;
 	CommitOptions *commit;
 	AddedFiles *added;
-	FileList	list;
+	Import		import = {name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)))};
 
 	require_iceberg(fcinfo, relation->table->format);
 	check_branch(relation);
 	replica_write.check_change(relation, false);
 	pending = pending_begin(relation, PENDING_HISTORY);
-	list = list_files(relation, name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))));
-	added = describe_files(pending, relation, list, context);
+	confine_widen(relation, NULL, find_files, &import);
+	added = describe_files(pending, relation, import.files, context);
 	check_duplicates(added, pending->relation->store);
-	record_directories(relation, list);
 
 	MemoryContextSetParent(context, pending->context);
 	commit = pending_commit_options(pending, NULL);
@@ -300,5 +338,6 @@ lakefdw_add_files(PG_FUNCTION_ARGS)
 	commit->properties = added->properties;
 	(void) pending_end_log(pending, relation, commit, NULL);
 	branch_check(relation, "main", ENTRY_NEW_FILES, -1);
-	return change_result(fcinfo, (int64[]) {list.count, count_partitions(&added->changes)}, 2);
+	return change_result(fcinfo,
+						 (int64[]) {import.files.count, count_partitions(&added->changes)}, 2);
 }
