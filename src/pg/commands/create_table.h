@@ -52,8 +52,8 @@ typedef struct SuppliedTable
 extern CleanupTable *create_table_check_supplied(const SuppliedTable *supplied);
 
 /*
- * Makes create_lake_table() use this definition for the entry that it names, and confine the
- * table.  The caller must then pass NULL, even after an error.
+ * Makes create_lake_table() use this definition for the entry that it names.  The caller must
+ * then pass NULL, even after an error.
  */
 extern void create_table_supply(const SuppliedTable *supplied);
 

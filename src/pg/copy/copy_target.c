@@ -12,7 +12,9 @@
 #include "base/text.h"
 #include "dataset/file_stream.h"
 #include "pg/catalog/registry.h"
+#include "pg/config/guc.h"
 #include "pg/copy/copy_target.h"
+#include "pg/functions/load/new_table.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
@@ -64,9 +66,14 @@ copy_target_is_allowed(Oid server_oid, const char *location)
 static Oid
 find_server(const char *location)
 {
+	const ForeignServer *preferred = GetForeignServerByName(lake_default_server, true);
 	Oid			found = InvalidOid;
 
-	foreach_oid(oid, lake_servers_list())
+	if (preferred != NULL && is_lake_server(preferred->serverid) &&
+		setting_is_trusted("lakefdw.default_server", preferred) &&
+		copy_target_is_allowed(preferred->serverid, location))
+		return preferred->serverid;
+	foreach_oid(oid, trusted_servers())
 	{
 		if (!copy_target_is_allowed(oid, location))
 			continue;
@@ -82,7 +89,8 @@ find_server(const char *location)
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("no server of the current user allows location \"%s\"", name_from_lake(location)),
-				errhint("Add its directory to the option allowed_locations of a server whose owner's privileges you have."));
+				errdetail("A server is chosen implicitly only if its owner has the privileges of the current user."),
+				errhint("Add the directory to the option allowed_locations of your server, or name another with the option \"server\" or lakefdw.default_server."));
 	return found;
 }
 

@@ -63,9 +63,9 @@ extern const char *copy_target_format_name(CopyFileFormat format);
 extern bool copy_target_is_allowed(Oid server_oid, const char *location);
 
 /*
- * Sets *server to the server with this name or, if name is NULL, to the one that allows a location
- * or pattern.  Returns a store for reading.  Raises 42501 unless the current user could map the
- * location, and 22023 if it is relative or if several servers qualify.
+ * Sets *server to the server with this name or, if name is NULL, to the default or trusted one
+ * that allows a location or pattern.  Returns a store for reading.  Raises 42501 unless the current
+ * user could map the location, and 22023 if it is relative or if several servers qualify.
  */
 extern ObjectStore *copy_target_server(const char *location, const char *name,
 									   LakeServerOptions *server);

@@ -139,6 +139,7 @@ begin_table(const RestRequest *request, RestName name)
 	SuppliedTable new = {.entry = {.name_space = name_to_lake(name.schema), .table = name_to_lake(name.table)}};
 
 	check_new_table_name(name);
+	new.entry.is_managed = true;
 	registry_check_entry_name(options_ident(&new.entry));
 	rest_find_server(request, &new.server);
 	return new;

@@ -74,43 +74,53 @@ option_text(const char *name, JsonbValue *value)
 	return JsonbToCString(NULL, &JsonbValueToJsonb(value)->root, 0);
 }
 
-static bool
-has_current_privileges(Oid role, void *arg)
+/*
+ * A server's owner decides where its files go, and so can read or replace what passes through it.
+ * That gives it nothing new if it has the user's privileges anyway.
+ */
+List *
+trusted_servers(void)
 {
-	return has_privs_of_role(role, GetUserId());
+	List	   *servers = NIL;
+
+	foreach_oid(oid, lake_servers_list())
+	{
+		const ForeignServer *server = GetForeignServerExtended(oid, FSV_MISSING_OK);
+
+		if (server != NULL && has_privs_of_role(server->owner, GetUserId()))
+			servers = lappend_oid(servers, oid);
+	}
+	return servers;
 }
 
-/* Could the database's owner or the server's read a new table on this server? */
-static bool
-exposes_tables(const char *server_name, Oid database_owner)
+bool
+setting_is_trusted(const char *setting, const ForeignServer *server)
 {
-	const ForeignServer *server = get_lake_server(server_name);
+	GucSource	source = compat_setting_source(setting);
+	Oid			database_owner = GetSysCacheOid1(DATABASEOID, Anum_pg_database_datdba,
+												 ObjectIdGetDatum(MyDatabaseId));
 	LakeServerOptions options;
 
+	if (source != PGC_S_DATABASE)
+		return source < PGC_S_DATABASE || !identity_has_other_caller();
+	if (has_privs_of_role(database_owner, GetUserId()))
+		return true;
+
+	/* The database's owner may choose a server as long as it gains nothing. */
 	options_get_server(server->serverid, &options);
-	return !has_current_privileges(server->owner, NULL) || server_may_map(server, &options, database_owner);
+	return !identity_has_other_caller() && has_privs_of_role(server->owner, GetUserId()) &&
+		!server_may_map(server, &options, database_owner);
 }
 
 void
 new_table_check_default(const char *setting, const char *server)
 {
-	GucSource	source = compat_setting_source(setting);
-	Oid			owner = GetSysCacheOid1(DATABASEOID, Anum_pg_database_datdba, ObjectIdGetDatum(MyDatabaseId));
-
-	if (source < PGC_S_DATABASE || (source == PGC_S_DATABASE && has_current_privileges(owner, NULL)))
-		return;
-	if (identity_has_other_caller())
+	if (!setting_is_trusted(setting, get_lake_server(server)))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("cannot create a lake table with parameter \"%s\" within security-definer function", setting),
-				errdetail("Another role could have set it, to store the table where that role can read it."),
+				errmsg("cannot use parameter \"%s\", because another role could have set it", setting),
+				errdetail("The database's owner, or the caller of a security-definer function, could choose a server whose tables it can read."),
 				errhint("Name the access method and the server in the statement."));
-	if (source == PGC_S_DATABASE && exposes_tables(server, owner))
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("cannot create a lake table with the database's value of parameter \"%s\"", setting),
-				errdetail("The database's owner could have set it, and other roles can read all tables of server \"%s\".", server),
-				errhint("Name the access method and the server in the statement, or set the parameter with SET or ALTER ROLE."));
 }
 
 char *
@@ -118,16 +128,28 @@ new_table_server(const char *name)
 {
 	List	   *servers;
 
-	if (name == NULL && lake_default_server[0] != '\0' && list_length(lake_servers_list()) > 1)
-		new_table_check_default("lakefdw.default_server", lake_default_server);
-	if (name != NULL || lake_default_server[0] != '\0')
-		return get_lake_server(name != NULL ? name : lake_default_server)->servername;
-	servers = lake_servers_list();
-	if (servers == NIL)
+	if (name != NULL)
+		return get_lake_server(name)->servername;
+	servers = trusted_servers();
+	if (lake_default_server[0] != '\0')
+	{
+		const ForeignServer *server = get_lake_server(lake_default_server);
+
+		if (!equal(servers, list_make1_oid(server->serverid)))
+			new_table_check_default("lakefdw.default_server", lake_default_server);
+		return server->servername;
+	}
+	if (servers == NIL && lake_servers_list() == NIL)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_OBJECT),
 				errmsg("there is no server for lake tables"),
 				errhint("Create one with CREATE SERVER ... FOREIGN DATA WRAPPER lakefdw."));
+	if (servers == NIL)
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("no server for lake tables can be chosen implicitly"),
+				errdetail("A server is chosen implicitly only if its owner has the privileges of the current user."),
+				errhint("Name the server, or make it the default with ALTER ROLE ... SET lakefdw.default_server."));
 	if (list_length(servers) > 1)
 		ereport(ERROR,
 				errcode(ERRCODE_AMBIGUOUS_PARAMETER),

@@ -5,6 +5,7 @@
 #define LAKE_NEW_TABLE_H
 
 #include "access/tupdesc.h"
+#include "foreign/foreign.h"
 #include "lib/stringinfo.h"
 #include "nodes/parsenodes.h"
 #include "utils/jsonb.h"
@@ -18,16 +19,22 @@ extern void new_table_add_column(StringInfo columns, Form_pg_attribute attribute
 /* Returns the palloc'd column definitions of a table for an analyzed query's result. */
 extern char *new_table_describe(const Query *query);
 
+/* Returns the OIDs of the lake servers whose owner has the current user's privileges. */
+extern List *trusted_servers(void);
+
 /*
- * Raises 42501 if another role may have chosen a setting in order to read a new table on the named
- * server: the database's owner, or a role on whose behalf this code runs.  A function's own SET
- * clause looks like that of its caller, so it does not help.
+ * May a setting lead the current user to a server?  Not if another role could have set it in order
+ * to read the data: the database's owner, or a role on whose behalf this code runs.  A function's
+ * own SET clause looks like that of its caller, so it does not help.
  */
+extern bool setting_is_trusted(const char *setting, const ForeignServer *server);
+
+/* Raises 42501 unless that is true. */
 extern void new_table_check_default(const char *setting, const char *server);
 
 /*
  * Returns the name of the server for a new table: name unless it is NULL, else
- * lakefdw.default_server, else the only one.  Raises an error if that chooses no lake server.
+ * lakefdw.default_server, else the only trusted one.  Raises an error if that chooses none.
  */
 extern char *new_table_server(const char *name);
 
