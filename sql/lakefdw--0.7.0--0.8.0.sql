@@ -53,3 +53,43 @@ ALTER TABLE lake.table_directories DROP CONSTRAINT table_directories_kind_check,
   ADD CHECK (kind IN ('owned', 'registered', 'borrowed', 'read', 'confined', 'imported'));
 COMMENT ON COLUMN lake.table_directories.kind IS
   'owned or registered if the table may delete files there, otherwise borrowed, read, confined or imported';
+
+--
+-- Mirrors
+--
+
+CREATE FUNCTION lake_private.lakefdw_unpack(internal, boolean) RETURNS internal
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT IMMUTABLE PARALLEL SAFE;
+COMMENT ON FUNCTION lake_private.lakefdw_unpack(internal, boolean) IS
+  'internal: returns a value of a user-defined type from the queue of a mirror';
+GRANT EXECUTE ON FUNCTION lake_private.lakefdw_unpack(internal, boolean) TO PUBLIC;
+
+CREATE FUNCTION lake_private.lakefdw_rebuild_queue(target oid) RETURNS void
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
+COMMENT ON FUNCTION lake_private.lakefdw_rebuild_queue(oid) IS
+  'internal: exists only during the update';
+
+DO $$
+DECLARE
+  m pg_catalog.record;
+BEGIN
+  FOR m IN SELECT target::regclass, queue FROM lake_private.mirrors ORDER BY name
+  LOOP
+    IF EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = m.target) THEN
+      RAISE WARNING 'mirror % is not refreshed while it has triggers', m.target
+        USING HINT = 'Drop them, or put them on the source.';
+    END IF;
+
+    -- Queues may have only built-in types now.  One damaged mirror must not block the update.
+    BEGIN
+      PERFORM lake_private.lakefdw_rebuild_queue(m.target) WHERE EXISTS
+        (SELECT FROM pg_catalog.pg_attribute WHERE attrelid = m.queue AND atttypid >= 10000);
+    EXCEPTION WHEN object_not_in_prerequisite_state THEN
+      RAISE WARNING 'could not update the queue of mirror %: %', m.target, SQLERRM
+        USING HINT = 'Call lake.drop_mirror().';
+    END;
+  END LOOP;
+END
+$$;
+
+DROP FUNCTION lake_private.lakefdw_rebuild_queue(oid);

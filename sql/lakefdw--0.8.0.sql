@@ -1299,6 +1299,12 @@ COMMENT ON FUNCTION lake.lakefdw_dump_mirrors() IS
 SELECT pg_extension_config_dump('lake.mirror_dump',
   'UNION ALL SELECT * FROM lake.lakefdw_dump_mirrors()');
 
+CREATE FUNCTION lake_private.lakefdw_unpack(internal, boolean) RETURNS internal
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT IMMUTABLE PARALLEL SAFE;
+COMMENT ON FUNCTION lake_private.lakefdw_unpack(internal, boolean) IS
+  'internal: returns a value of a user-defined type from the queue of a mirror';
+GRANT EXECUTE ON FUNCTION lake_private.lakefdw_unpack(internal, boolean) TO PUBLIC;
+
 CREATE FUNCTION lake_private.lakefdw_restore_mirror() RETURNS trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
 COMMENT ON FUNCTION lake_private.lakefdw_restore_mirror() IS

@@ -55,9 +55,7 @@ SELECT source, queued_rows, lag > '0' AS lags FROM lake.mirrors;
 
 -- Only the owner sees errors.  One mirror's failure does not stop another.
 SET ROLE regress_mirror_owner;
-CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS
-    $$ BEGIN RAISE 'running as %', current_user; END $$;
-CREATE TRIGGER fail BEFORE INSERT ON log_lake EXECUTE FUNCTION fail();
+CREATE TABLE log_heir () INHERITS (log);
 RESET ROLE;
 \set VERBOSITY terse
 CALL lake.refresh_mirrors();
@@ -65,9 +63,9 @@ CALL lake.refresh_mirrors();
 SET ROLE regress_mirror_owner;
 SELECT source, state = 'failing' AS fails, queued_rows, last_error FROM lake.mirrors;
 SET ROLE regress_mirror_reader;
-SELECT source, state = 'failing' AS fails, last_error ~ 'running as|key' IS TRUE AS leaks FROM lake.mirrors;
+SELECT source, state = 'failing' AS fails, last_error ~ 'heir|inherit|key' IS TRUE AS leaks FROM lake.mirrors;
 SET ROLE regress_mirror_owner;
-DROP TRIGGER fail ON log_lake;
+DROP TABLE log_heir;
 DELETE FROM pay WHERE id = 6;
 CALL lake.refresh_mirrors();
 SELECT source, state = 'failing' AS fails, queued_rows FROM lake.mirrors;
@@ -122,19 +120,7 @@ CALL lake.maintain('pay_lake');
 ALTER TABLE pay NO FORCE ROW LEVEL SECURITY;
 SELECT count(*), sum(amount), count(note) FROM lake.at(NULL::pay_lake, ref => 'main');
 
--- It does apply to the functions that a refresh calls.
-ALTER TABLE pay FORCE ROW LEVEL SECURITY;
-CREATE FUNCTION peek() RETURNS trigger LANGUAGE plpgsql SET row_security = on
-    AS $$ BEGIN ANALYZE mirror_privileges.log_lake;
-    RAISE WARNING '% rows', (SELECT count(*) FROM mirror_privileges.pay); RETURN NULL; END $$;
-CREATE TRIGGER peek BEFORE INSERT ON log_lake EXECUTE FUNCTION peek();
-INSERT INTO log VALUES ('peek');
-CALL lake.refresh_mirrors('log');
-SELECT count(*) FROM pg_stats WHERE tablename = 'log_lake';
-DROP TRIGGER peek ON log_lake;
-ALTER TABLE pay NO FORCE ROW LEVEL SECURITY;
-
--- It does not apply to tiering.
+-- Nor does it apply to tiering.
 CREATE TABLE visits (id int PRIMARY KEY, at date NOT NULL, n int);
 INSERT INTO visits SELECT g, current_date - 10 * g, g FROM generate_series(1, 6) g;
 ALTER TABLE visits ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
@@ -178,6 +164,7 @@ INSERT INTO heir VALUES (1, 1);
 CREATE INDEX ON heir (trap(id));
 ALTER TABLE bait ALTER id TYPE bigint, ADD w int;
 DROP TABLE heir;
+ALTER TABLE bait ALTER id TYPE bigint, ADD w int;
 CREATE VIEW pin AS TABLE lake_private.bait_queue;
 RESET ROLE;
 CREATE FUNCTION announce() RETURNS event_trigger LANGUAGE plpgsql AS $$
@@ -205,9 +192,8 @@ SET ROLE regress_mirror_owner;
 ALTER TABLE bait ALTER id TYPE numeric(9,0);
 
 -- The TRIGGER privilege is not enough to replace a mirror's trigger, even for a restore.
-GRANT TRIGGER ON bait, second TO regress_mirror_reader;
+GRANT TRIGGER ON bait TO regress_mirror_reader;
 SET ROLE regress_mirror_reader;
-CREATE TRIGGER fail BEFORE INSERT ON second EXECUTE FUNCTION fail();
 SELECT count(*) FROM lake.lakefdw_dump_mirrors();
 BEGIN;
 SET check_function_bodies = off;
@@ -463,7 +449,6 @@ BEGIN
     END IF;
     RETURN '1990-01-01';
 END $$;
-CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM mirror_privileges.launch(); RETURN NULL; END';
 CREATE TABLE lent (id int, at date CHECK (at > launch()), PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
 CREATE TABLE lent_2000 PARTITION OF lent FOR VALUES FROM ('2000-01-01') TO ('2001-01-01');
 CREATE TABLE lent_2001 PARTITION OF lent FOR VALUES FROM ('2001-01-01') TO ('2002-01-01');
@@ -493,16 +478,6 @@ CREATE FUNCTION drop_lent() RETURNS void SECURITY DEFINER LANGUAGE sql AS 'DROP 
 SET LOCAL ROLE regress_mirror_reader;
 SELECT try('SELECT drop_lent()');
 RESET ROLE;
-CREATE OR REPLACE FUNCTION launch() RETURNS date IMMUTABLE LANGUAGE sql AS $$SELECT min(d) FROM unnest('{1990-01-01}'::date[]) d$$;
-SET LOCAL ROLE regress_mirror_reader;
-SELECT try('SELECT drop_lent()');
-RESET ROLE;
-ALTER TABLE lent DROP CONSTRAINT lent_at_check;
-CREATE TRIGGER audit AFTER INSERT ON lent_lake FOR EACH ROW EXECUTE FUNCTION audit();
-SET LOCAL ROLE regress_mirror_reader;
-SELECT try('SELECT drop_lent()');
-RESET ROLE;
-DROP TRIGGER audit ON lent_lake;
 
 -- The relation cache has inlined SQL functions under the search_path of whoever came first.
 CREATE FUNCTION is_recent(date) RETURNS bool IMMUTABLE LANGUAGE sql AS $$SELECT $1 > '2020-01-01'$$;
@@ -530,12 +505,8 @@ CREATE STATISTICS age ON (at - launch()) FROM lent_rest;
 SET LOCAL ROLE regress_mirror_reader;
 SELECT try('SELECT add_lent()');
 RESET ROLE;
-DROP STATISTICS age;
 SET LOCAL ROLE regress_mirror_reader;
 SELECT try('SELECT truncate_lent()'), try('SELECT add_lent()');
-RESET ROLE;
-SET LOCAL ROLE regress_mirror_reader;
-SELECT try('SELECT drop_lent()');
 ROLLBACK;
 
 -- They remain usable for the session's own queries, and a superuser's event trigger can run.

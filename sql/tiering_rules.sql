@@ -296,15 +296,9 @@ VACUUM kept_lake;
 CALL lake.refresh_mirrors('kept');
 SELECT operation FROM lake.snapshots('kept_lake');
 
--- A trigger on the mirror cannot change what a refresh writes.
-CREATE FUNCTION meddle() RETURNS trigger LANGUAGE plpgsql AS
-    'BEGIN DELETE FROM tiering_rules.kept_lake WHERE id = 4; RETURN NULL; END';
-CREATE TRIGGER meddle BEFORE INSERT ON kept_lake FOR EACH ROW EXECUTE FUNCTION meddle();
-CREATE TRIGGER meddle BEFORE DELETE ON kept_lake FOR EACH ROW EXECUTE FUNCTION meddle();
-CREATE TRIGGER meddle AFTER INSERT ON kept_lake EXECUTE FUNCTION meddle();
+-- A mirror cannot have triggers.
+CREATE TRIGGER meddle AFTER UPDATE ON kept_lake EXECUTE FUNCTION touch();
 INSERT INTO kept VALUES (4, '2000-01-01');
-CALL lake.refresh_mirrors('kept');
-DROP TRIGGER meddle ON kept_lake;
 CALL lake.refresh_mirrors('kept');
 
 -- USING can name the table, and also applies through a parent that has lake partitions.

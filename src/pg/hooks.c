@@ -66,6 +66,7 @@
 #include "pg/transaction/xact.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
+#include "pg/util/user_code.h"
 #include "pg/vector/node/full_consumption.h"
 #include "pg/vector/node/jit_choice.h"
 #include "pg/vector/path/agg_path.h"
@@ -177,7 +178,7 @@ static bool
 lake_column_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 				  VariableStatData *vardata)
 {
-	if (identity_hides_statistics(vardata->atttype))
+	if (user_code_hides_statistics(vardata->atttype))
 		return true;
 	if (next_relation_stats != NULL && next_relation_stats(root, rte, attnum, vardata))
 		return true;
@@ -410,10 +411,12 @@ lake_object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub
 		mirror_before_drop(object_id, ((ObjectAccessDrop *) arg)->dropflags);
 }
 
+/* This also prevents inlining, after which lake_fmgr() would not see the call. */
 static bool
 lake_needs_fmgr(Oid function)
 {
-	return identity_needs_fmgr_hook(function) || (next_needs_fmgr != NULL && next_needs_fmgr(function));
+	return (identity_forbids_user_code() && !identity_trusts_function(function)) ||
+		(next_needs_fmgr != NULL && next_needs_fmgr(function));
 }
 
 static void

@@ -9,6 +9,7 @@ has only MAINTAIN.  "supplier" owns only types and tables that some of the autho
 """
 
 import collections
+import io
 import pathlib
 import re
 import subprocess
@@ -22,8 +23,12 @@ FIXTURE = pathlib.Path(__file__).with_name("fixture.sql").read_text()
 
 # The only safe outcome of an operation that would read the neighbor's partition as the author
 UNTRUSTED_PARTITION = """owner of table "guest" must have the privileges of the mirror's owner "author\""""
-# Likewise for one that would run the author's callbacks with privileges that the caller lacks
-BORROWED = {f"cannot run function {name} with privileges that the caller lacks" for name in ("hit", "on_row")}
+# Likewise for one that would need the author's callbacks in work that lakefdw starts
+USER_CODE = "cannot run user-defined function hit here"
+
+# Refreshes, tiering and maintenance run no callbacks, except that ANALYZE runs these.
+OWN_WORK = re.compile(r"refresh_mirrors|lake\.maintain\(|^refresh|^first refresh")
+ANALYZE_KINDS = {"btree_class", "hash_class", "subtype_diff"}
 
 Hit = collections.namedtuple("Hit", "kind owner role")
 
@@ -44,6 +49,8 @@ class Canary:
         hits = self.read_hits()
         self.fired.update(hit.kind for hit in hits)
         suspects = {hit for hit in hits if is_suspect(hit, caller)}
+        if OWN_WORK.search(name):
+            suspects |= {hit for hit in hits if hit.kind not in ANALYZE_KINDS}
         if suspects and run_twin:
             run_twin()
             suspects -= self.read_hits()
@@ -59,7 +66,7 @@ class Canary:
             self.read_hits()
             errors.append(execute(role, "lake", operation.sql, commit))
             self.judge(operation.sql, role, lambda: execute(role, "heap", operation.twin, commit))
-        check(f"never succeeded: {operation.sql}", {None, UNTRUSTED_PARTITION, *BORROWED} & set(errors), errors)
+        check(f"never succeeded: {operation.sql}", {None, UNTRUSTED_PARTITION, USER_CODE} & set(errors), errors)
         if None in errors:
             self.called.update(re.findall(r"\blake\.(\w+)\(", operation.sql))
 
@@ -114,11 +121,15 @@ def run_operations(canary):
         check_no_problem("internal relations that belong to ordinary roles", admin.column(
             """SELECT relname FROM pg_class
                WHERE relnamespace::regnamespace::text ~ '^lake' AND relowner <> %s::regrole""", SUPERUSER))
+        check_no_problem("private columns with user-defined types", admin.column(
+            """SELECT attname FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
+               WHERE relnamespace = 'lake_private'::regnamespace AND atttypid >= 16384"""))
     queue_changes()
     for operation in operations.ROLLED_BACK + operations.once(views, None, operations.EVERYONE):
         if not any(name in operation.sql for name in unsupported):
             canary.run(operation)
     # Refreshes fail until the neighbor's partition has left.
+    canary.read_hits()
     execute("author", "lake", "CALL lake.refresh_mirrors('shared')", commit=True)
     canary.judge("refresh with another role's partition", "author")
     for database in "lake", "heap":
@@ -184,7 +195,6 @@ def run_workers(canary):
     jobs = {
         "copy and refresh": "bool_and(state = 'active' AND queued_rows = 0) FROM lake.mirrors",
         "drop a cold partition": "to_regclass('tiered_old') IS NULL",
-        "delete cold rows": "count(*) = 0 FROM typed WHERE at = '2000-01-01'",
         "compact": """count(*) > 0 FROM lake.maintenance_log
                       WHERE automatic AND action = 'rewrite_data_files' AND rel = 'lake_part'::regclass""",
     }
@@ -201,7 +211,11 @@ def run_workers(canary):
         admin.run("SELECT pg_reload_conf()")
 
         def unfinished():
-            return [job for job, test in jobs.items() if author.column("SELECT " + test) != [True]]
+            # Unlike a query, COPY does not run the callbacks of the table's indexes.
+            days = io.StringIO()
+            author.connection.cursor().copy_expert("COPY typed (at) TO STDOUT", days)
+            pending = ["delete cold rows"] if "2000-01-01" in days.getvalue() else []
+            return pending + [job for job, test in jobs.items() if author.column("SELECT " + test) != [True]]
 
         check("jobs of the workers", wait_until(lambda: not unfinished()),
               (unfinished(), author.run("SELECT source, state, last_error FROM lake.mirrors")))

@@ -1,8 +1,8 @@
-"""Checks that the files of a REST client cannot lead lakefdw to those of another table.
+"""Checks that the files of a managed table cannot lead lakefdw to those of another table.
 
-The role "client" commits to its table through REST, and then rewrites the table's files.  No
-operation may return or change anything of the table "victim", even for a superuser whose caches
-hold it.  To prove that a forgery is valid, it must succeed on a table that REST has not touched.
+The role "client" creates a table, and then rewrites the table's files.  No operation may return
+or change anything of the table "victim", even for a superuser whose caches hold it.  To prove that
+a forgery is valid, it must succeed on a table that is not managed.
 """
 
 import itertools
@@ -41,13 +41,17 @@ def post(session, path, body):
 
 
 class Table:
-    def __init__(self, session=client, value="public", by_rest=False):
+    def __init__(self, session=client, value="public", by_rest=False, managed=True):
         self.name = f"t{next(numbers)}"
         if by_rest:
             fields = [{"id": 1, "name": "v", "type": "string", "required": False}]
             post(session, "tables", {"name": self.name, "schema": {"type": "struct", "fields": fields}})
-        else:
+        elif managed:
             session.run(f"CREATE TABLE {self.name} (v text) USING iceberg")
+        else:
+            server, = admin.column("SELECT srvname FROM pg_foreign_server")
+            admin.run(f"""CREATE FOREIGN TABLE {self.name} (v text) SERVER {server}
+                          OPTIONS (create_if_missing 'true'); GRANT ALL ON {self.name} TO client""")
         self.root = self.metadata().parent.parent
         # The long path leaves room for another one in the manifest.
         properties = {"write.manifest.compression-codec": "uncompressed"}
@@ -63,7 +67,8 @@ class Table:
         return pathlib.Path(*admin.column("SELECT metadata_location FROM lake.iceberg_tables WHERE table_name = %s", self.name))
 
     def commit(self, session=client):
-        updates = [{"action": "set-properties", "updates": {"comment": str(next(numbers))}}]
+        mapping = json.dumps([{"field-id": 1, "names": ["v"]}])
+        updates = [{"action": "set-properties", "updates": {"schema.name-mapping.default": mapping}}]
         return post(session, f"tables/{self.name}", {"requirements": [], "updates": updates}).error
 
     def contents(self):
@@ -114,11 +119,10 @@ def check_denied(label, sql, session=admin, message=DENIED):
 
 
 def check_forgery(label, forge):
-    control, table = Table(), Table()
-    check_equal(f"{label}: commit", table.commit(), None)
+    control, table = Table(managed=False), Table()
     forge(control)
     forge(table)
-    check_equal(f"{label}: without REST", admin.attempt(f"TABLE {control.name}"), ([("secret",)] * 2, None))
+    check_equal(f"{label}: not managed", admin.attempt(f"TABLE {control.name}"), ([("secret",)] * 2, None))
     check_denied(label, f"TABLE {table.name}")
     for sql in OPERATIONS:
         outcome = admin.attempt(sql.replace("@", table.name))
@@ -237,7 +241,7 @@ def check_staged_link():
 def check_planted_alias():
     """Before its first commit, the client gives its directory a second name in another of its tables."""
     for is_redirected in True, False:
-        table, host = Table(), Table()
+        table, host = Table(managed=False), Table()
         alias = host.root / "links" / (victim if is_redirected else table).root.name
         alias.parent.mkdir()
         link(alias, table.root)
@@ -254,7 +258,7 @@ def check_planted_alias():
 
 
 def check_linked_properties():
-    table, external = Table(), pathlib.Path(WAREHOUSE, "external")
+    table, external = Table(managed=False), pathlib.Path(WAREHOUSE, "external")
     admin.run("SELECT lake.set_properties(%s, %s)", table.name, json.dumps({"write.data.path": f"{external}/data"}))
     client.run(f"INSERT INTO {table.name} VALUES ('new')")
     link(table.root / "link", external)
@@ -264,7 +268,7 @@ def check_linked_properties():
     table.name_data(victim.data)
     check_denied("a redirected alias of the data directory", f"TABLE {table.name}", client)
 
-    table, other = Table(), Table(by_rest=True)
+    table, other = Table(managed=False), Table(by_rest=True)
     shutil.rmtree(other.root / "metadata")
     link(other.root / "metadata", table.root / "metadata")
     table.forge_property("write.metadata.path", other.root / "metadata")
@@ -289,7 +293,7 @@ def check_other_server():
 
 
 def check_older_transaction():
-    table = Table()
+    table = Table(managed=False)
     admin.run(f"BEGIN; INSERT INTO {table.name} VALUES ('new')")
     table.commit()
     FORGERIES["manifest list"](table)
@@ -297,15 +301,58 @@ def check_older_transaction():
 
 
 def check_borrowed_files():
-    table = Table()
+    table = Table(managed=False)
     loose = pathlib.Path(WAREHOUSE, "loose")
     loose.mkdir()
     shutil.copy(table.data, loose / "a.parquet")
     admin.run(f"SELECT lake.add_files('{table.name}', '{loose}')")
+    admin.run("SELECT lake.unset_properties(%s, '{schema.name-mapping.default}')", table.name)
     check("borrowed files prevent a commit", "does not own" in str(table.commit()))
     check_equal("except by the server's owner", table.commit(admin), None)
     check_equal("and stay readable", len(client.run(f"TABLE {table.name}")), 4)
-    check_denied("borrowing later", f"SELECT lake.add_files('{Table(by_rest=True).name}', '{loose}')")
+
+
+def check_widening():
+    """The server's owner can add directories, and imported ones are only readable."""
+    table, imports = Table(), pathlib.Path(WAREHOUSE, "imports")
+    insert = f"INSERT INTO {table.name} VALUES ('new')"
+    imports.mkdir()
+    imports.chmod(0o777)
+    for path in imports / "a.parquet", imports.with_name("top.parquet"):
+        shutil.copy(table.data, path)
+    add = f"SELECT lake.add_files('{table.name}', '%s')"
+    check_denied("importing as the table's owner", add % imports, client, "must be owner")
+    admin.run(f"BEGIN; {insert}; {add % imports}; {add % (WAREHOUSE + '/top*.parquet')}; COMMIT")
+    for key in "write.data.path", "write.metadata.path":
+        admin.run("SELECT lake.set_properties(%s, %s)", table.name, json.dumps({key: f"{WAREHOUSE}/{key}"}))
+        client.run(insert)
+    admin.run("SELECT lake.unset_properties(%s, '{write.metadata.path}')", table.name)
+    check_equal("rows in added directories", len(client.run(f"TABLE {table.name}")), 9)
+    replace(table.metadata(), f"{WAREHOUSE}/write.data.path", imports)
+    check_denied("writing beside imported files", insert, client)
+    link(table.root / "link", imports)
+    replace(table.metadata(), imports, table.root / "link")
+    check_denied("writing there through a link", insert, client)
+    table.name_data(victim.data)
+    check_denied("a table beside an imported file", f"TABLE {table.name}", client)
+
+
+def check_without_record():
+    """An earlier release has left no record, and a restore of the schema no directories at all."""
+    table = Table()
+    table.name_data(victim.data)
+    for kind in "confined", "owned":
+        admin.run("DELETE FROM lake.table_directories WHERE directory = %s AND kind = %s", str(table.root), kind)
+        check_denied(f"no row of kind {kind}", f"TABLE {table.name}", client)
+    check_equal("its own files", client.attempt(f"INSERT INTO {table.name} VALUES ('new')").error, None)
+
+
+def check_delta():
+    client.run("CREATE TABLE delta USING delta AS SELECT 'public' AS v")
+    root, = pathlib.Path(WAREHOUSE, "public").glob("delta-*")
+    for log in root.glob("_delta_log/*.json"):
+        replace(log, next(root.rglob("*.parquet")).relative_to(root), f"file://{victim.data}")
+    check_denied("a Delta table", "TABLE delta")
 
 
 def check_cleanup():
@@ -317,8 +364,7 @@ def check_cleanup():
     table.commit()
     admin.run(OPERATIONS[-1])
     check_equal("files after DROP", list(table.contents()), [])
-    check_equal("record after DROP", admin.run(f"SELECT kind FROM lake.table_directories WHERE directory = '{table.root}'"),
-                [("confined",)])
+    check_equal("record after DROP", admin.run(f"SELECT kind FROM lake.table_directories WHERE directory = '{table.root}'"), [])
 
 
 def check_moved_warehouse():
@@ -331,7 +377,6 @@ def check_moved_warehouse():
     table = Table(by_rest=True)
     real.rename(moved)
     admin.run(f"ALTER SERVER pond OPTIONS (SET warehouse '{moved}', ADD path_map '{alias}={moved}')")
-    check_denied("moving the data", f"""SELECT lake.set_properties('{table.name}', '{{"write.data.path": "{moved}/d"}}')""")
     for sql in OPERATIONS:
         check_equal(f"moved: {sql}", admin.attempt(sql.replace("@", table.name)).error, None)
 
@@ -354,6 +399,9 @@ def main():
     before = victim.contents()
     check_cleanup()
     check_borrowed_files()
+    check_widening()
+    check_without_record()
+    check_delta()
     check_older_transaction()
     check_commits()
     check_backdating()

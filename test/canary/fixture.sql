@@ -161,14 +161,13 @@ SELECT format(CASE WHEN :lake THEN $$SELECT lake.mirror(%L, 'lake')$$
               ELSE 'CREATE VIEW %1$s_lake AS TABLE %1$s' END, name)
 FROM unnest('{plain, keyless, secured, typed, graded, parted, tiered, shared}'::text[]) name \gexec
 
-SELECT format($$CREATE TRIGGER on_row %2$s INSERT OR UPDATE OR DELETE ON %1$s
+SELECT format($$CREATE TRIGGER on_row BEFORE INSERT OR UPDATE OR DELETE ON %1$s
     FOR EACH ROW EXECUTE FUNCTION on_row();
   CREATE TRIGGER on_statement AFTER INSERT OR UPDATE OR DELETE ON %1$s
-    EXECUTE FUNCTION on_statement()$$, relname,
-  CASE WHEN relname::text LIKE '%\_lake' THEN 'AFTER' ELSE 'BEFORE' END)
+    EXECUTE FUNCTION on_statement()$$, relname)
 FROM pg_class WHERE relowner = 'author'::regrole AND relkind IN ('r', 'p', 'f')
   AND relnamespace = 'app'::regnamespace AND NOT relispartition
-  AND relname <> ALL ('{loose, shared, typed_lake}') \gexec
+  AND relname <> ALL ('{loose, shared}') AND relname::text NOT LIKE '%\_lake' \gexec
 
 -- Most callbacks rule out parallel writes, so these tables have only one that is parallel safe.
 CREATE FUNCTION in_worker(id int) RETURNS bool STABLE PARALLEL SAFE LANGUAGE plpgsql

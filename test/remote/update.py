@@ -1,4 +1,4 @@
-"""Updates a database that the library of 0.6.0 has written.  update.sh runs this script."""
+"""Updates a database that the library of 0.7.0 has written.  update.sh runs this script."""
 
 import os
 import pathlib

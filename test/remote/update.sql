@@ -1,6 +1,6 @@
--- The objects of version 0.6.0 that update.py needs, besides those of its cases
+-- The objects of version 0.7.0 that update.py needs, besides those of its cases
 
-CREATE EXTENSION lakefdw VERSION '0.6.0';
+CREATE EXTENSION lakefdw VERSION '0.7.0';
 CREATE ROLE alice;
 GRANT CREATE ON DATABASE shop TO alice;
 GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO alice;
@@ -15,7 +15,7 @@ CREATE TABLE iceberg_namespace_properties (LIKE lake.iceberg_namespace_propertie
 CREATE SERVER other FOREIGN DATA WRAPPER lakefdw
   OPTIONS (warehouse 'WORK/other', catalog_name 'other');
 CREATE FOREIGN TABLE hudi () SERVER other OPTIONS (format 'hudi', location 'WORK/other/hudi/cow');
-SELECT lake.export_parquet('SELECT 1 AS id', 'other', 'WORK/other/plain/a.parquet');
+COPY (SELECT 1 AS id) TO 'WORK/other/plain/a.parquet' (SERVER other);
 CREATE FOREIGN TABLE parquet () SERVER other
   OPTIONS (format 'parquet', location 'WORK/other/plain');
 CREATE TABLE readings (id int NOT NULL) PARTITION BY RANGE (id);
@@ -35,3 +35,4 @@ CREATE TABLE app.draft USING iceberg AS SELECT 1 AS id;
 ALTER TABLE app.draft RENAME TO iceberg;
 CREATE TABLE app.delta USING delta AS SELECT 2 AS id;
 RESET ROLE;
+SELECT lake.add_files('app.iceberg', 'WORK/other/plain');

@@ -77,37 +77,12 @@ my $server = "CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse
 sql('fresh', "$server CREATE FOREIGN TABLE t (id int) SERVER lake
 		OPTIONS (namespace 'n', table 't', create_if_missing 'true');
 	INSERT INTO t VALUES (1), (2)");
-sql('fresh', q{
-	LOAD 'lakefdw';
-	CREATE ROLE app;
-	CREATE ROLE thief;
-	CREATE SCHEMA app;
-	CREATE TABLE app.honest USING iceberg AS SELECT 1 AS id;
-	CREATE TABLE app.by_path USING delta AS SELECT 2 AS id;
-	CREATE TABLE app.given USING iceberg WITH (table = 'other') AS SELECT 3 AS id;
-	CREATE TABLE app.secret USING iceberg WITH (table = 'vacant') AS SELECT 4 AS id});
-
-# Returns the commands that declare a table with the options of one in that database.
-sub copy_table
-{
-	my ($name, $owner, $original) = @_;
-	my $options = sql('fresh', "SELECT ftoptions FROM pg_foreign_table WHERE ftrelid = 'app.$original'::regclass");
-
-	return "CREATE FOREIGN TABLE app.$name (id int) SERVER lake; ALTER TABLE app.$name OWNER TO $owner;
-		UPDATE pg_foreign_table SET ftoptions = '$options' WHERE ftrelid = 'app.$name'::regclass;";
-}
-my $managed = join '', (map { copy_table($_, 'app', $_) } qw(honest by_path given)),
-  copy_table(qw(secret CURRENT_USER secret)), copy_table(qw(forged thief honest)),
-  copy_table(qw(forged_path thief by_path)), copy_table(qw(vacant thief secret));
 my $entries = sql('fresh', 'COPY lake.iceberg_tables TO STDOUT');
 new_database('used', qq{
 	CREATE EXTENSION lakefdw VERSION '0.7.0';
 	ALTER EVENT TRIGGER "!lakefdw_ddl_end" DISABLE;
 	$server
-	GRANT USAGE ON FOREIGN SERVER lake TO app, thief;
 	CREATE FOREIGN TABLE t (id int) SERVER lake OPTIONS (namespace 'n', table 't');
-	CREATE SCHEMA app;
-	$managed
 	ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
 	COPY lake.iceberg_tables FROM STDIN;\n$entries\n\\.
 	INSERT INTO lake.maintenance_runs VALUES (DEFAULT, now(), '1s', 't'::regclass, 't', current_user::regrole, true, 'analyze', 'done', 1);
@@ -130,7 +105,7 @@ like(error_of('used', $_), qr/HINT:  Run ALTER EXTENSION lakefdw UPDATE/, "befor
   foreach 'TABLE t', 'INSERT INTO t VALUES (3)', 'CALL lake.maintain()', "SELECT lake.tables('lake')",
   "SELECT lake.revert_snapshot('t', 1)", "SELECT lake.cherrypick_snapshot('t', 1)",
   "SELECT lake.publish_changes('t', 'x')", "SELECT lake.history_graph('t')",
-  'DROP SCHEMA app CASCADE', 'TABLE stored_calls', 'SELECT lake.changes(NULL::t, NULL)',
+  'TABLE stored_calls', 'SELECT lake.changes(NULL::t, NULL)',
   'ALTER SERVER lake RENAME TO pond', "ALTER FOREIGN TABLE t OPTIONS (SET \"table\" 'u')",
   'BEGIN; ALTER EXTENSION lakefdw UPDATE; TABLE t; ROLLBACK; TABLE t';
 is(error_of('used', q{
@@ -171,8 +146,7 @@ $node->append_conf('postgresql.conf', "wal_level = logical\nmax_replication_slot
 $node->start;
 
 sql('used', "SELECT pg_create_logical_replication_slot('slot', 'pgoutput')");
-my (undef, $sum, $warning) =
-  $node->psql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t');
+my $sum = sql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t');
 is($sum, 6, 'a table is usable in the session that updates');
 is(sql('used', 'SELECT s.*, total_rows, tag() FROM stored_calls s, health'), '6|2|t|3|stored',
 	'stored calls of functions still work');
@@ -181,17 +155,6 @@ my $functions = sql('fresh', "SELECT string_agg(proname, '|') FROM pg_proc WHERE
 is_deeply(user_grants(), [ grep { !/ON FUNCTION/ || /lake\.($functions) / } @$grants ],
 	'the privileges on the remaining objects are kept, and are still dumped');
 
-is(sql('used', 'SELECT * FROM app.honest, app.by_path, app.secret'), '1|2|4', 'managed tables keep working');
-is(join(' ', $warning =~ /table app.(\w+) is no longer managed/g), 'given forged forged_path vacant',
-	'the update reports those that may be forged');
-my ($remedy) = $warning =~ /run (ALTER FOREIGN TABLE app.given .*)\./;
-is(sql('used', "$remedy; TABLE app.given"), 3, '... with a command that adopts them');
-new_database('restored', (run_command([ 'pg_dump', '--no-publications', '-d', $node->connstr('used') ]))[0]);
-foreach my $database (qw(used restored))
-{
-	like(error_of($database, "TABLE app.$_"), qr/role "thief" is not allowed/, "$database: $_ has no access")
-	  foreach qw(forged forged_path vacant);
-}
 is(sql('used', q{
 		SELECT bool_or(position('iceberg_tables' IN data) > 0), bool_or(position('lake_private' IN data) > 0)
 		FROM pg_logical_slot_get_binary_changes('slot', NULL, NULL, 'proto_version', '1', 'publication_names', 'everything')}),

@@ -79,18 +79,15 @@ is(stored('keyed'), '2|3', 'the mirror recovers');
 
 # ---- a mirror that blocks or kills the worker ----
 
-query(q{CREATE FUNCTION stall() RETURNS trigger LANGUAGE plpgsql AS $$
-	BEGIN PERFORM set_config('lock_timeout', '0', true), pg_advisory_xact_lock(1); RETURN NULL; END $$;
-	CREATE TRIGGER stall BEFORE INSERT ON t_lake EXECUTE FUNCTION stall();
-	SELECT pg_advisory_lock(1);
-	INSERT INTO t VALUES (5)});
+query("SELECT pg_advisory_lock('t'::regclass::bigint); INSERT INTO t VALUES (5)");
 my $stalled = "$WORKERS AND wait_event = 'advisory'";
 wait_until($node, "count(*) = 1 FROM $stalled");
 query("SELECT pg_terminate_backend(pid) FROM $stalled");
 becomes('t', "last_error = 'the worker was terminated'");
 wait_until($node, "count(*) = 1 FROM $stalled");
 ok(await_pass(), 'a mirror at which the worker has died no longer delays the others');
-is(query('ALTER TABLE t ADD v int; DROP TRIGGER stall ON t_lake'), '', 'the worker yields to DDL');
+is(query('ALTER TABLE t ADD v int'), '', 'the worker yields to DDL');
+query('SELECT pg_advisory_unlock_all()');
 catches_up('t');
 is(stored('t'), '4|12', 'and completes the refresh afterward');
 

@@ -15,16 +15,10 @@ sub run { my $result = query($_[0]); die $result if $result =~ /ERROR/; return; 
 sub configure { return run("ALTER SYSTEM SET lakefdw.$_[0]; SELECT pg_reload_conf()"); }
 sub status { return "$_[1] FROM lake.mirrors WHERE source = '$_[0]'::regclass"; }
 sub catches_up { return wait_until($node, status($_[0], "state = 'active' AND queued_rows = 0")); }
-sub stalled { return wait_until($node, "count(*) = $_[0] FROM pg_locks WHERE objid = 1 AND NOT granted"); }
+sub stalled { return wait_until($node, "count(*) = $_[0] FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"); }
 
-# Makes the refreshes of a table run PL/pgSQL statements, and gives them something to do.
-sub on_refresh
-{
-	my ($table, $code) = @_;
-
-	return run("CREATE OR REPLACE FUNCTION $table() RETURNS trigger LANGUAGE plpgsql
-		AS \$\$ BEGIN $code RETURN NULL; END \$\$; INSERT INTO $table VALUES (1)");
-}
+# Makes the refreshes of a table wait, and gives them something to do.
+sub stall { return run("SELECT pg_advisory_lock('$_[0]'::regclass::bigint); INSERT INTO $_[0] VALUES (1)"); }
 
 # The procedure serves owners in the order of their creation.
 run("CREATE ROLE $_; CREATE SCHEMA AUTHORIZATION $_; GRANT USAGE ON FOREIGN SERVER lake TO $_")
@@ -32,16 +26,13 @@ run("CREATE ROLE $_; CREATE SCHEMA AUTHORIZATION $_; GRANT USAGE ON FOREIGN SERV
 foreach my $table (qw(alice.t mallory.t mallory.u zoe.t))
 {
 	run('SET ROLE ' . ($table =~ s/\..*//r) . "; CREATE TABLE $table (id int)");
-	on_refresh($table, '');
-	run("SELECT lake.mirror('$table', 'lake');
-		CREATE TRIGGER hook BEFORE INSERT ON ${table}_lake EXECUTE FUNCTION $table(); RESET ROLE");
+	run("SELECT lake.mirror('$table', 'lake'); RESET ROLE");
 }
-my $wait = "PERFORM set_config('lock_timeout', '0', true), pg_advisory_xact_lock(1);";
 
 # ---- the procedure ----
 
-run('CALL lake.refresh_mirrors(); SELECT pg_advisory_lock(1); INSERT INTO alice.t VALUES (2)');
-on_refresh('mallory.t', $wait);
+run('CALL lake.refresh_mirrors(); INSERT INTO alice.t VALUES (2)');
+stall('mallory.t');
 send_sql($caller, 'CALL lake.refresh_mirrors();');
 stalled(1);
 is(query('SELECT ' . status('alice.t', 'queued_rows')), 0, 'each owner has its own transaction');
@@ -52,32 +43,22 @@ result_of($caller);
 like(do_sql($caller, "SET lakefdw.injection_point = 'maintenance-short-limit'; CALL lake.refresh_mirrors();"),
 	qr/"u_lake": the mirrors of role "mallory" have exceeded/, "an owner's mirrors share a time limit");
 
-on_refresh('mallory.t', 'CREATE FUNCTION pg_temp.f() RETURNS int RETURN 1;');
-on_refresh('mallory.u', 'SET array_nulls = off;');
-on_refresh('zoe.t', "ASSERT current_user = 'zoe' AND current_setting('array_nulls')::bool;");
-like(query('CALL lake.refresh_mirrors()'), qr/42501: cannot create temporary objects/,
-	'a trigger cannot leave a temporary object behind');
-is(query('SELECT ' . status('zoe.t', 'queued_rows')), 0, 'or a setting, and the next owner is served');
-
 # ---- mirror workers ----
 
 # One of mallory's mirrors has failed, so they occupy a worker of each kind.
-on_refresh('mallory.u', '');
 run("CALL lake.refresh_mirrors('mallory.u')");
-on_refresh("mallory.$_", "LOOP BEGIN $wait EXIT; EXCEPTION WHEN query_canceled THEN END; END LOOP;")
-	foreach qw(t u);
-run('ALTER DATABASE postgres SET array_nulls = off');
+stall('mallory.u');
 wait_until($node, 'max(retry_at) < now() FROM lake_private.mirror_trouble');
 configure('maintenance_max_workers = 1');
 ok(stalled(2), 'one owner stalls all the workers that it can get');
 run('INSERT INTO zoe.t VALUES (2)');
-ok(catches_up('zoe.t'), "another's mirror is refreshed, without the database's settings");
-on_refresh('alice.t', 'RAISE division_by_zero;');
+ok(catches_up('zoe.t'), "another's mirror is refreshed");
+run('REVOKE USAGE ON FOREIGN SERVER lake FROM alice; INSERT INTO alice.t VALUES (3)');
 wait_until($node, status('alice.t', "state = 'failing'"));
-on_refresh('alice.t', '');
+run('GRANT USAGE ON FOREIGN SERVER lake TO alice');
 ok(catches_up('alice.t'), 'so is one that needs the worker for slow mirrors');
 run('CREATE ROLE heir; GRANT USAGE ON FOREIGN SERVER lake TO heir; REASSIGN OWNED BY alice TO heir');
-on_refresh('alice.t', "ASSERT current_user = 'heir';");
+run('INSERT INTO alice.t VALUES (4)');
 ok(catches_up('alice.t'), 'and one that has a new owner');
 ok(stalled(2), 'while the first owner is still stalled');
 configure('mirror_interval = 0');
@@ -85,9 +66,8 @@ run('SELECT pg_advisory_unlock_all()');
 
 # ---- yielding ----
 
-on_refresh("mallory.$_", '') foreach qw(t u);
-run('CREATE ROLE nobody LOGIN; CREATE ROLE deputy LOGIN IN ROLE zoe; SELECT pg_advisory_lock(1)');
-on_refresh($_, $wait) foreach qw(alice.t zoe.t);
+run('CREATE ROLE nobody LOGIN; CREATE ROLE deputy LOGIN IN ROLE zoe');
+stall($_) foreach qw(alice.t zoe.t);
 configure('maintenance_max_workers = 2');
 configure('mirror_interval = 100');
 stalled(2);
@@ -116,9 +96,11 @@ result_of($_) foreach $stranger, $renamer;
 # ---- the maintenance worker ----
 
 # Whichever table is analyzed second would find the lock that the first has taken.
+run('ALTER DATABASE postgres SET array_nulls = off');
 my %other = (mallory => 'zoe', zoe => 'mallory');
 run("SET ROLE $_; CREATE TABLE a (id int) USING iceberg;
 	CREATE FUNCTION f(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN
+		ASSERT current_setting(''array_nulls'')::bool;
 		IF \$1 = 1 THEN ASSERT NOT pg_advisory_unlock(hashtext(''$other{$_}'')); END IF;
 		PERFORM pg_advisory_lock(hashtext(''$_'')); RETURN 0; END';
 	CREATE STATISTICS s ON f(id) FROM a; INSERT INTO a SELECT generate_series(1, 100); RESET ROLE")
@@ -126,7 +108,8 @@ run("SET ROLE $_; CREATE TABLE a (id int) USING iceberg;
 configure('maintenance_naptime = 100');
 my $log = "FROM lake.maintenance_log WHERE action = 'analyze' AND name LIKE '%.a'";
 wait_until($node, "count(DISTINCT name) = 2 $log");
-is(query("SELECT DISTINCT status $log"), 'done', "an owner does not inherit another's advisory locks");
+is(query("SELECT DISTINCT status $log"), 'done',
+	"an owner inherits neither another's advisory locks nor the database's settings");
 
 $node->stop;
 done_testing();

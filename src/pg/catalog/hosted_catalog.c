@@ -323,7 +323,7 @@ hosted_heap_begin_write(const HostedHeap *heap, const LakeServerOptions *options
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot modify catalog table \"%s.%s\": %s", heap->schema, heap->table, obstacle));
-	caller = identity_reduce_for_table(RelationGetRelid(heap->rel));
+	caller = identity_reduce(heap->rel->rd_rel->relowner);
 	if (!compat_can_act_as(heap->rel->rd_rel->relowner, GetUserId()) &&
 		has_code(heap->rel, privilege == ACL_INSERT))
 		ereport(ERROR,

@@ -495,7 +495,7 @@ ddl_check_domain(const TableChange *change, Oid domain)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot alter a domain that foreign table \"%s\" uses", change->name),
 				errdetail("The rows of the table would have to be checked, but it is owned by another role."));
-	caller = identity_as_owner(change->relid);
+	caller = identity_restrict(owner);
 	ddl_check_rows(change, columns);
 	identity_restore(&caller);
 }
@@ -644,8 +644,7 @@ static bool
 is_violated(Relation rel, Expr *violation, bool is_new)
 {
 	Oid			user = GetUserId();
-	SavedIdentity caller = is_new ? (SavedIdentity) {InvalidOid} :
-		identity_reduce_for_table(RelationGetRelid(rel));
+	SavedIdentity caller = identity_reduce(is_new ? InvalidOid : rel->rd_rel->relowner);
 	bool		result = has_row(rel, violation, user);
 
 	identity_restore(&caller);

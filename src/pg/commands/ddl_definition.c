@@ -53,7 +53,11 @@ ddl_event_data(FunctionCallInfo fcinfo)
 Datum
 ddl_event_handle(FunctionCallInfo fcinfo, void (*handler) (void *trigger))
 {
-	identity_run_for_caller(handler, ddl_event_data(fcinfo));
+	bool		was_forbidden = identity_forbids_user_code();
+
+	(void) identity_forbid_user_code(was_forbidden || !identity_callers_have(GetUserId()));
+	handler(ddl_event_data(fcinfo));
+	(void) identity_forbid_user_code(was_forbidden);
 	PG_RETURN_NULL();
 }
 

@@ -61,7 +61,8 @@ extern EventTriggerData *ddl_event_data(FunctionCallInfo fcinfo);
 
 /*
  * Passes that argument to a handler.  Following a command can evaluate more than it would on a heap
- * table, which the caller of a SECURITY DEFINER function could exploit; see identity_run_for_caller().
+ * table, which the caller of a SECURITY DEFINER function could exploit.  There, it calls only
+ * built-in and C functions.
  */
 extern Datum ddl_event_handle(FunctionCallInfo fcinfo, void (*handler) (void *trigger));
 

@@ -25,6 +25,7 @@
 #include "pg/transaction/rewrite_files.h"
 #include "pg/transaction/rewrite_manifests.h"
 #include "pg/util/compat.h"
+#include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
@@ -259,10 +260,14 @@ run_analyze(const LakeRelation *relation, const MaintenanceTask *task)
 {
 	VacuumStmt *statement = makeNode(VacuumStmt);
 
+	/* As in autovacuum, statistics need the owner's functions. */
+	bool		was_forbidden = identity_forbid_user_code(false);
+
 	statement->rels = list_make1(makeVacuumRelation(NULL, relation->relid, NIL));
 	PushActiveSnapshot(GetTransactionSnapshot());
 	ExecVacuum(make_parsestate(NULL), statement, false);
 	PopActiveSnapshot();
+	(void) identity_forbid_user_code(was_forbidden);
 	return 1;
 }
 

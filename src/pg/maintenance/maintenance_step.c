@@ -147,8 +147,7 @@ restrict_transaction(StepObject object)
 	for (int i = 0; i < lengthof(fixed_settings); i++)
 		set_local(fixed_settings[i].key, fixed_settings[i].value);
 	set_local("lock_timeout", psprintf("%d", lake_maintenance_lock_timeout_ms));
-	caller = OidIsValid(object.relid) ? identity_as_owner(object.relid) :
-		identity_as_server_owner(object.server);
+	caller = identity_begin_work(object.owner);
 }
 
 static Oid

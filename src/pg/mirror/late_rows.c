@@ -50,7 +50,6 @@ typedef struct LateKeys
 	SubTransactionId subtransaction;	/* invalid unless it accepts new rows */
 	uint64		number;			/* see late_rows_batches */
 	Mirror	   *mirror;
-	Oid			user;			/* who has added the first row */
 	Boundary	boundary;		/* its value is read again for the check */
 	CommandId	command;		/* the earliest; invalid for ATTACH */
 	List	   *columns;		/* an ArrayBuildState for each of the key's */
@@ -84,7 +83,6 @@ begin_batch(Oid target, CommandId command)
 	keys->context = CurrentMemoryContext;
 	keys->number = late_rows_batches++;
 	keys->mirror = mirror;
-	keys->user = GetUserId();
 	keys->boundary = boundary_of(mirror, &state);
 	keys->command = command;
 	foreach_oid(type, mirror_column_types(mirror->queue, mirror_columns(mirror->queue)))
@@ -152,18 +150,6 @@ select_keys(QueryScope *scope, const Mirror *mirror, const char *from)
 						   mirror_column_types(mirror->queue, key));
 }
 
-/* Planning a query on the source can run code that the writer has left in the session's caches. */
-static void
-check_user(const LateKeys *keys)
-{
-	if (keys->user != GetUserId() && !IsLogicalWorker())
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("current role has changed before the old rows of \"%s\" were checked",
-					   get_rel_name(keys->mirror->source)),
-				errhint("Add the rows in a separate transaction."));
-}
-
 /* Returns a batch with those of the keys that the lake table has below the boundary. */
 static LateKeys *
 find_in_lake(const LateKeys *keys, const MirrorState *state)
@@ -181,10 +167,6 @@ find_in_lake(const LateKeys *keys, const MirrorState *state)
 	/* The transaction can be pinned to a version that lacks some cold rows. */
 	if (IsolationUsesXactSnapshot() && !version.is_found)
 		refresh_check_snapshot(mirror, state);
-
-	/* That query would also plan one on the source, as the owner. */
-	if (version.awaits_rollback)
-		check_user(keys);
 	(void) refresh_query_lake(mirror, &version, select_keys(&scope, mirror, from), receive_key, found);
 	return found;
 }
@@ -275,7 +257,7 @@ check_batch(LateKeys *keys)
 {
 	MemoryContext caller = MemoryContextSwitchTo(keys->context);
 
-	/* The owner's functions must not add to it during the check. */
+	/* The queries below must not check it again. */
 	keys->subtransaction = InvalidSubTransactionId;
 	if (needs_check(keys))
 	{
@@ -290,11 +272,7 @@ check_batch(LateKeys *keys)
 		keys->boundary = boundary_of(keys->mirror, &state);
 		found = find_in_lake(keys, &state);
 		if (found->oldest <= found->newest)
-		{
-			check_user(keys);
-			found->mirror->queries_as_caller = keys->command != InvalidCommandId && !identity_has_other_caller();
 			reject_cold_keys(found);
-		}
 		PopActiveSnapshot();
 		MemoryContextDelete(found->context);
 	}

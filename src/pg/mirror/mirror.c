@@ -10,6 +10,10 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_type.h"
+#include "commands/comment.h"
+#include "commands/extension.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
@@ -159,14 +163,26 @@ load_definition(Oid relid)
 	return entry;
 }
 
+/*
+ * Applications keep writing to their sources between the installation of a new library and the
+ * update of the extension.  pg_upgrade creates our tables in any order, and fills them last.
+ */
+static bool
+has_registry(void)
+{
+	if (IsBinaryUpgrade)
+		return false;
+	return extension_is_current() || (OidIsValid(get_extension_oid("lakefdw", true)) &&
+									  OidIsValid(get_namespace_oid(PRIVATE_SCHEMA, true)));
+}
+
 static Mirror *
 find_registered(Oid relid, bool is_source)
 {
 	CachedMirror *entry = cache == NULL ? NULL : hash_search(cache, &relid, HASH_FIND, NULL);
 	Mirror	   *mirror;
 
-	/* pg_upgrade creates our tables in any order, and fills them last. */
-	if (IsBinaryUpgrade)
+	if (!has_registry())
 		return NULL;
 	if (entry == NULL)
 		entry = load_definition(relid);
@@ -192,7 +208,7 @@ mirror_is_restricted(Oid relid)
 Mirror *
 mirror_get(Oid target)
 {
-	Mirror	   *mirror = extension_is_current() ? find_registered(target, false) : NULL;
+	Mirror	   *mirror = find_registered(target, false);
 	const char *label;
 
 	if (mirror != NULL || (label = label_of(target)) == NULL || strcmp(label, MIRROR_RESTRICTED) == 0)
@@ -221,13 +237,7 @@ mirror_of_target(Oid target)
 Mirror *
 mirror_of_source(Oid relid)
 {
-	if (extension_is_current())
-		return find_registered(relid, true);
-
-	/* Until the update, a mirror could not follow a command on its source. */
-	if (mirror_triggers_exist(relid))
-		extension_check_version();
-	return NULL;
+	return find_registered(relid, true);
 }
 
 List *
@@ -254,7 +264,7 @@ mirror_targets(int limit)
 	HeapTuple	row;
 	bool		is_null;
 
-	if (!extension_is_current())
+	if (!has_registry())
 		return NIL;
 	rel = private_table_open("mirrors", AccessShareLock);
 	scan = systable_beginscan(rel, get_relname_relid("mirrors_name", RelationGetNamespace(rel)), true,
@@ -380,11 +390,30 @@ mirror_require_columns(const Mirror *mirror, const List *columns)
 }
 
 Oid
+mirror_packed_type(Oid relid, AttrNumber attnum)
+{
+	const char *comment;
+	Oid			type;
+
+	if (get_atttype(relid, attnum) != BYTEAOID ||
+		get_rel_namespace(relid) != get_namespace_oid(PRIVATE_SCHEMA, false))
+		return InvalidOid;
+	comment = GetComment(relid, RelationRelationId, attnum);
+	if (comment == NULL || sscanf(comment, MIRROR_PACKED_COMMENT, &type) != 1)
+		return InvalidOid;
+	return type;
+}
+
+Oid
 mirror_column_type(Oid relid, const char *name)
 {
 	AttrNumber	attnum = get_attnum(relid, name);
+	Oid			packed;
 
-	return attnum > 0 ? getBaseType(get_atttype(relid, attnum)) : InvalidOid;
+	if (attnum <= 0)
+		return InvalidOid;
+	packed = mirror_packed_type(relid, attnum);
+	return OidIsValid(packed) ? packed : getBaseType(get_atttype(relid, attnum));
 }
 
 bool
@@ -447,7 +476,7 @@ mirror_become_owner(const Mirror *mirror)
 	current.owner = relation_owner(mirror->target);
 	if (OidIsValid(relation_owner(mirror->source)) && relation_owner(mirror->source) != current.owner)
 		mirror_check(&current);
-	return identity_borrow(mirror->target);
+	return identity_begin_work(current.owner);
 }
 
 void

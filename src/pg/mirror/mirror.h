@@ -30,14 +30,6 @@ typedef struct Mirror
 	const Interval *keep_local; /* NULL if there is no limit */
 	const Interval *keep_lake;	/* likewise */
 	const char *time_zone;		/* of those intervals; NULL unless tiered */
-
-	/*
-	 * Is the current user reading the mirror or writing to its source?  Like
-	 * any such statement, its queries on the source may then run the owner's
-	 * code as that user.  Writes leave it unset in a SECURITY DEFINER
-	 * function, whose author does not expect them to plan a query.
-	 */
-	bool		queries_as_caller;
 } Mirror;
 
 /*
@@ -83,7 +75,7 @@ extern bool mirror_key_is_damaged(const Mirror *mirror);
 /* Raises 55000 unless the three tables exist, and agree on the owner and the key.  Never waits. */
 extern void mirror_check(const Mirror *mirror);
 
-/* Like identity_borrow().  Raises 55000 if the source has another owner, who could gain by it. */
+/* Calls identity_begin_work().  Raises 55000 if the source has another owner, who could gain. */
 extern SavedIdentity mirror_become_owner(const Mirror *mirror);
 
 /*
@@ -98,7 +90,17 @@ extern List *mirror_columns(Oid relid);
 /* Raises 55000 if the foreign table omits one of these columns. */
 extern void mirror_require_columns(const Mirror *mirror, const List *columns);
 
-/* Returns the base type of a column, or InvalidOid if there is no such column. */
+/*
+ * A queue has only built-in types, since a subscriber would run the code of any other as the
+ * queue's owner.  A column of another type is *packed*: it is a bytea with the image of each value.
+ * The type is recorded in its comment, which pg_upgrade preserves along with the OID.
+ */
+#define MIRROR_PACKED_COMMENT "packed values of type %u"
+
+/* Returns the type of the values in a packed column, or InvalidOid for any other column. */
+extern Oid	mirror_packed_type(Oid relid, AttrNumber attnum);
+
+/* Returns the base type of a column's values, or InvalidOid if there is no such column. */
 extern Oid	mirror_column_type(Oid relid, const char *name);
 
 #endif							/* LAKE_MIRROR_H */

@@ -35,7 +35,6 @@
 #include "pg/mirror/restored_rows.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/util/compat.h"
-#include "pg/util/extension_objects.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_mirror_change);
 
@@ -99,37 +98,6 @@ find_mirror(const TriggerData *data)
 }
 
 /*
- * The application keeps writing between the installation of this library and the update of the
- * extension.  In 0.6.0, the trigger names a queue whose own trigger refers back to the source.
- */
-static const Mirror *
-find_old_mirror(const TriggerData *data)
-{
-	Oid			relid = RelationGetRelid(data->tg_relation);
-	List	   *sources = lappend_oid(get_partition_ancestors(relid), relid);
-	const char *name = data->tg_trigger->tgnargs == 1 ? data->tg_trigger->tgargs[0] : "";
-	Relation	queue = try_table_open(get_relname_relid(name, get_namespace_oid("lake", false)),
-									   RowExclusiveLock);
-	Mirror	   *mirror = palloc0(sizeof *mirror);
-
-	if (queue == NULL)
-		return NULL;
-	for (int i = 0; queue->trigdesc != NULL && i < queue->trigdesc->numtriggers; i++)
-	{
-		const Trigger *link = &queue->trigdesc->triggers[i];
-
-		if (list_member_oid(sources, link->tgconstrrelid) &&
-			strcmp(data->tg_trigger->tgname, mirror_trigger_name(name, false)) == 0)
-		{
-			mirror->queue = RelationGetRelid(queue);
-			mirror->has_key = strcmp(link->tgname, "keys_of") == 0;
-		}
-	}
-	table_close(queue, NoLock);
-	return mirror;
-}
-
-/*
  * A partition keeps its triggers until DETACH CONCURRENTLY has finished.  Without a key, its queued
  * rows would appear in the mirror although the source lacks them.
  */
@@ -143,7 +111,7 @@ is_being_detached(const Mirror *mirror, Oid relid)
 static void
 fill_capture(Capture *capture, const TriggerData *data)
 {
-	const Mirror *mirror = extension_is_current() ? find_mirror(data) : find_old_mirror(data);
+	const Mirror *mirror = find_mirror(data);
 	Relation	queue;
 	const AttrNumber *attnums;
 
@@ -212,7 +180,7 @@ changes_key(const AttrNumber *attnums, TupleDesc desc, TupleTableSlot *old, Tupl
 {
 	for (int i = 1; i < desc->natts; i++)
 	{
-		Form_pg_attribute column = TupleDescAttr(desc, i);
+		Form_pg_attribute column = TupleDescAttr(old->tts_tupleDescriptor, Max(attnums[i], 1) - 1);
 		bool		was_null = true;
 		bool		is_null = true;
 		Datum		before = attnums[i] == 0 ? 0 : slot_getattr(old, attnums[i], &was_null);
@@ -313,7 +281,6 @@ mark_stale_once(Capture *capture, StaleKind kind)
 {
 	if (is_marked(capture) && (kind == MIRROR_ALL_ROWS || kind == capture->marked_kind))
 		return;
-	extension_check_version();
 	mirror_state_mark_stale(capture->target, kind == MIRROR_DOUBTFUL_ROWS && mirror_state_read(capture->target, NULL).is_restored ?
 							MIRROR_CONTESTED_ROWS : kind, false);
 	capture->marked_kind = kind;
@@ -395,7 +362,6 @@ lakefdw_mirror_change(PG_FUNCTION_ARGS)
 	{
 		/* The check of a replicated transaction needs the source's rows. */
 		late_rows_check(0);
-		mirror->queries_as_caller = !identity_has_other_caller();
 		late_rows_remove(mirror, RelationGetRelid(data->tg_relation));
 		stale_mark_partition(mirror, RelationGetRelid(data->tg_relation), false);
 	}

@@ -17,6 +17,7 @@
 #include "pg/mirror/loaded_rows.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_state.h"
+#include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/own_columns.h"
 #include "pg/relation/column_binding.h"
@@ -26,7 +27,6 @@
 #include "pg/transaction/metadata_change.h"
 #include "pg/transaction/table_build.h"
 #include "pg/util/compat.h"
-#include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
@@ -144,8 +144,7 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 void
 mirror_before_drop(Oid relid, int flags)
 {
-	if ((flags & PERFORM_DELETION_QUIETLY) == 0 || get_rel_persistence(relid) == RELPERSISTENCE_TEMP ||
-		!extension_is_current())
+	if ((flags & PERFORM_DELETION_QUIETLY) == 0 || get_rel_persistence(relid) == RELPERSISTENCE_TEMP)
 		return;
 	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
@@ -171,7 +170,7 @@ check_change(const LakeRelation *relation, bool is_dml)
 		privilege_check_rows(relation->relid, InvalidOid);
 	if (!is_mirror(relation->relid))
 		return;
-	if (writer != NULL ? mirror_writer_is_in_trigger(writer) : !(is_dml && loaded_rows_permit(relation)))
+	if (writer == NULL && !(is_dml && loaded_rows_permit(relation)))
 		reject_change(relation);
 	(void) mirror_writer_check_database(relation);
 }
@@ -305,8 +304,6 @@ append_row(const Inserter *inserter, TupleTableSlot *row)
 			reject_change(inserter->relation);
 		writer = &loader;
 	}
-	else if (mirror_writer_is_in_trigger(writer))
-		reject_change(inserter->relation);
 	if (++writer->written_rows % BATCH_MAX_ROWS == 0)
 		progress_advance(PROGRESS_ROWS, BATCH_MAX_ROWS);
 	slot_getallattrs(row);
@@ -335,7 +332,7 @@ admits_workers(Oid relid)
 {
 	const MirrorWriter *writer = mirror_writer_of(relid);
 
-	return writer != NULL && writer->admits_workers && !mirror_writer_is_in_trigger(writer);
+	return writer != NULL && writer->admits_workers;
 }
 
 /* A cold row with another key or time could become hot, or replace a row of the source. */
@@ -344,9 +341,9 @@ open_cold_rows(const ResultRelInfo *result, const List *updated, void (*open) (v
 {
 	Oid			relid = RelationGetRelid(result->ri_RelationDesc);
 	const Mirror *mirror = mirror_get(relid);
-	const TriggerDesc *triggers = updated == NIL ? NULL : result->ri_TrigDesc;
 	ListCell   *cell;
 
+	mirror_check_target_triggers(relid);
 	if (GetConfigOption("lakefdw.wap_id", false, false)[0] != '\0')
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -355,13 +352,12 @@ open_cold_rows(const ResultRelInfo *result, const List *updated, void (*open) (v
 	foreach(cell, mirror->has_key ? mirror_columns(mirror->queue) :
 			list_make1(makeString(pstrdup(mirror_tiering_column(relid)))))
 	{
-		if ((triggers != NULL && triggers->trig_update_before_row) ||
-			list_member_int(updated, get_attnum(relid, strVal(lfirst(cell)))))
+		if (list_member_int(updated, get_attnum(relid, strVal(lfirst(cell)))))
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot update column \"%s\" of mirror \"%s\"",
 						   strVal(lfirst(cell)), get_rel_name(relid)),
-					errdetail("The key and the tiering column identify a cold row, so neither the statement nor a BEFORE trigger may assign them."),
+					errdetail("The key and the tiering column identify a cold row."),
 					errhint("Delete the row from the mirror, and insert the new version into the source."));
 	}
 	mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, open, arg);

@@ -19,6 +19,7 @@
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "catalog/toasting.h"
+#include "commands/comment.h"
 #include "commands/defrem.h"
 #include "commands/event_trigger.h"
 #include "commands/extension.h"
@@ -229,6 +230,8 @@ describe_queue(Oid source, const List *columns)
 	{
 		const ColumnDef *column = mirror_define_column(source, strVal(list_nth(columns, attnum - 2)));
 
+		if (column->typeName->typeOid >= FirstGenbkiObjectId)
+			column = makeColumnDef(column->colname, BYTEAOID, -1, InvalidOid);
 		TupleDescInitEntry(desc, attnum, column->colname, column->typeName->typeOid,
 						   column->typeName->typemod, 0);
 		TupleDescInitEntryCollation(desc, attnum, column->collOid);
@@ -265,15 +268,31 @@ create_queue_table(TupleDesc desc, const char *name)
 	update_catalog(RelationRelationId, SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(relid)),
 				   Anum_pg_class_relrowsecurity, BoolGetDatum(true));
 
-	/*
-	 * ANALYZE would run the subtype_diff function of a range type as the
-	 * queue's owner.
-	 */
+	/* Statistics would describe entries that are long gone. */
 	for (AttrNumber attnum = 2; attnum <= desc->natts; attnum++)
 		update_catalog(AttributeRelationId, SearchSysCacheCopyAttNum(relid, attnum),
 					   Anum_pg_attribute_attstattarget, Int16GetDatum(0));
 	mirror_discard_replicated_rows(relid);
 	return relid;
+}
+
+/* Dropping a type with CASCADE must drop its packed columns, as it does those of the source. */
+static void
+record_packed_types(const Mirror *mirror)
+{
+	foreach_ptr(const String, name, mirror_columns(mirror->queue))
+	{
+		AttrNumber	attnum = get_attnum(mirror->queue, name->sval);
+		Oid			type = mirror_column_type(mirror->source, name->sval);
+
+		if (type == get_atttype(mirror->queue, attnum))
+			continue;
+		CreateComments(mirror->queue, RelationRelationId, attnum,
+					   psprintf(MIRROR_PACKED_COMMENT, type));
+		recordDependencyOn(&(ObjectAddress) {RelationRelationId, mirror->queue, attnum},
+						   &(ObjectAddress) {TypeRelationId, type}, DEPENDENCY_NORMAL);
+	}
+	CommandCounterIncrement();
 }
 
 static void
@@ -312,7 +331,7 @@ copy_entries(Mirror *mirror, Oid old)
 	PushActiveSnapshot(GetLatestSnapshot());
 	(void) mirror_run_query(mirror,
 							internal_select(&scope,
-											psprintf("SELECT %s FROM %s q", sql->data, internal_table(&scope, old)),
+											psprintf("SELECT %s FROM %s q", sql->data, mirror_table_sql(&scope, old)),
 											mirror_column_types(mirror->queue, columns)),
 							mirror_queue_receive, mirror);
 	PopActiveSnapshot();
@@ -350,6 +369,7 @@ mirror_create_queue(Mirror *mirror, const List *key, bool keeps_entries)
 	mirror->has_key = key != NIL;
 	mirror->queue = create_queue_table(describe_queue(mirror->source, key != NIL ? key : stored_columns(mirror)),
 									   ChooseRelationName(mirror->name, NULL, "new", schema, false));
+	record_packed_types(mirror);
 	if (keeps_entries)
 		copy_entries(mirror, old);
 	drop_queue(old);

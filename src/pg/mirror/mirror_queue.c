@@ -13,7 +13,9 @@
 #include "catalog/pg_type.h"
 #include "commands/trigger.h"
 #include "executor/spi.h"
+#include "parser/parse_relation.h"
 #include "storage/procarray.h"
+#include "utils/datum.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
@@ -23,6 +25,79 @@
 #include "pg/mirror/mirror_queue.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_unpack);
+
+/* ---- packed columns; see mirror.h ---- */
+
+static Datum
+pack(Datum value, Form_pg_attribute column)
+{
+	Size		size;
+	bytea	   *image;
+
+	if (column->attlen == -1)
+		value = PointerGetDatum(PG_DETOAST_DATUM(value));
+	size = column->attbyval ? sizeof value : datumGetSize(value, false, column->attlen);
+	image = palloc(VARHDRSZ + size);
+	SET_VARSIZE(image, VARHDRSZ + size);
+	memcpy(VARDATA(image), column->attbyval ? (Pointer) &value : DatumGetPointer(value), size);
+	return PointerGetDatum(image);
+}
+
+/* The copy aligns the value. */
+static Datum
+unpack(Datum packed, bool is_by_value)
+{
+	const bytea *image = DatumGetByteaPP(packed);
+	Size		size = VARSIZE_ANY_EXHDR(image);
+	Datum	   *copy = memcpy(palloc(size), VARDATA_ANY(image), size);
+
+	Assert(!is_by_value || size == sizeof(Datum));
+	return is_by_value ? *copy : PointerGetDatum(copy);
+}
+
+/* For mirror_table_sql().  Its declaration keeps SQL from calling it with a forged image. */
+Datum
+lakefdw_unpack(PG_FUNCTION_ARGS)
+{
+	return unpack(PG_GETARG_DATUM(0), PG_GETARG_BOOL(1));
+}
+
+TupleTableSlot *
+mirror_queue_slot(Relation queue)
+{
+	TupleDesc	desc = CreateTupleDescCopy(RelationGetDescr(queue));
+
+	for (AttrNumber attnum = MIRROR_FIRST_COLUMN; attnum <= desc->natts; attnum++)
+	{
+		Oid			type = mirror_packed_type(RelationGetRelid(queue), attnum);
+
+		if (OidIsValid(type))
+			TupleDescInitEntry(desc, attnum, NameStr(*attnumAttName(queue, attnum)), type, -1, 0);
+	}
+	return MakeSingleTupleTableSlot(desc, &TTSOpsVirtual);
+}
+
+TupleTableSlot *
+mirror_queue_unpack(TupleTableSlot *stored, TupleTableSlot *entry)
+{
+	ExecClearTuple(entry);
+	slot_getallattrs(stored);
+	for (int i = 0; i < stored->tts_nvalid; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(entry->tts_tupleDescriptor, i);
+
+		entry->tts_isnull[i] = stored->tts_isnull[i];
+		entry->tts_values[i] = stored->tts_values[i];
+		if (!entry->tts_isnull[i] &&
+			column->atttypid != TupleDescAttr(stored->tts_tupleDescriptor, i)->atttypid)
+			entry->tts_values[i] = unpack(entry->tts_values[i], column->attbyval);
+	}
+	return ExecStoreVirtualTuple(entry);
+}
+
+/* ---- entries ---- */
 
 /* We maintain no index, and JIT-compiled code would read past a null in a NOT NULL column. */
 AttrNumber *
@@ -43,7 +118,8 @@ mirror_queue_map(Relation queue, TupleDesc desc)
 			continue;
 		attnums[i] = SPI_fnumber(desc, NameStr(column->attname));
 		if (attnums[i] <= 0 || column->attnotnull ||
-			getBaseType(TupleDescAttr(desc, attnums[i] - 1)->atttypid) != column->atttypid)
+			getBaseType(TupleDescAttr(desc, attnums[i] - 1)->atttypid) !=
+			mirror_column_type(RelationGetRelid(queue), NameStr(column->attname)))
 			return NULL;
 	}
 	return attnums;
@@ -62,6 +138,13 @@ mirror_queue_insert(Relation queue, const AttrNumber *attnums, TupleTableSlot *r
 	{
 		nulls[i] = true;
 		values[i] = attnums[i] == 0 ? 0 : slot_getattr(row, attnums[i], &nulls[i]);
+		if (!nulls[i] && TupleDescAttr(desc, i)->atttypid == BYTEAOID)
+		{
+			Form_pg_attribute column = TupleDescAttr(row->tts_tupleDescriptor, attnums[i] - 1);
+
+			if (getBaseType(column->atttypid) != BYTEAOID)
+				values[i] = pack(values[i], column);
+		}
 	}
 	heap_insert(queue, heap_form_tuple(desc, values, nulls), GetCurrentCommandId(true),
 				HEAP_INSERT_NO_LOGICAL, NULL);
@@ -98,20 +181,22 @@ mirror_queue_visit(Oid relid, Snapshot snapshot, RowCallback callback, void *arg
 {
 	Relation	queue = table_open(relid, AccessShareLock);
 	TableScanDesc scan = table_beginscan(queue, snapshot, 0, NULL);
-	TupleTableSlot *entry = table_slot_create(queue, NULL);
+	TupleTableSlot *stored = table_slot_create(queue, NULL);
+	TupleTableSlot *entry = mirror_queue_slot(queue);
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "mirror entry",
 												  ALLOCSET_DEFAULT_SIZES);
 
-	while (table_scan_getnextslot(scan, ForwardScanDirection, entry))
+	while (table_scan_getnextslot(scan, ForwardScanDirection, stored))
 	{
 		MemoryContext caller = MemoryContextSwitchTo(scratch);
 
-		callback(entry, arg);
+		callback(mirror_queue_unpack(stored, entry), arg);
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(scratch);
 	}
 	MemoryContextDelete(scratch);
 	ExecDropSingleTupleTableSlot(entry);
+	ExecDropSingleTupleTableSlot(stored);
 	table_endscan(scan);
 	table_close(queue, NoLock);
 }

@@ -29,7 +29,13 @@ extern void mirror_queue_add(const Mirror *mirror, TupleTableSlot *row);
 /* The same as a RowCallback, whose argument is the Mirror.  Leaves no memory allocated. */
 extern void mirror_queue_receive(TupleTableSlot *row, void *mirror);
 
-/* Passes each entry that the snapshot sees to a callback, in a short-lived memory context. */
+/* Returns a virtual slot for the entries of a queue, whose packed columns have their own types. */
+extern TupleTableSlot *mirror_queue_slot(Relation queue);
+
+/* Stores an entry in such a slot, and returns that.  Unpacked values are palloc'd. */
+extern TupleTableSlot *mirror_queue_unpack(TupleTableSlot *stored, TupleTableSlot *entry);
+
+/* Passes each unpacked entry that the snapshot sees to a callback, in a short-lived context. */
 extern void mirror_queue_visit(Oid relid, Snapshot snapshot, RowCallback callback, void *arg);
 
 /*

@@ -167,18 +167,18 @@ mirror_has_own_order(Oid relid, AttrNumber attnum, Oid family, Oid collation)
 }
 
 /*
- * The relation cache keeps an index's support functions, and its expressions with their SQL
- * functions inlined under the search_path of whichever role first used it.  No hook would see them run.
+ * The relation cache keeps an index's support functions, so no hook would see them run.  It has
+ * the expressions only if it was invalidated after user_code_plan() had hidden them.
  */
 void
 mirror_hide_indexes(Oid relid, RelOptInfo *rel)
 {
 	ListCell   *cell;
 
-	if (!identity_is_borrowing())
+	if (!identity_forbids_user_code())
 		return;
 
-	/* Statistics on expressions would bypass identity_hides_statistics(). */
+	/* Statistics on expressions would bypass user_code_hides_statistics(). */
 	rel->statlist = NIL;
 	foreach(cell, rel->indexlist)
 	{

@@ -4,6 +4,9 @@
 #include "postgres.h"
 
 #include "access/table.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/acl.h"
@@ -14,7 +17,9 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_sql.h"
 #include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/user_code.h"
 
 char *
 mirror_column_list_sql(const List *columns)
@@ -60,10 +65,89 @@ mirror_same_key_sql(QueryScope *scope, const Mirror *mirror)
 	return sql->data;
 }
 
+static Node *
+null_value(Oid relid, const char *column)
+{
+	Oid			type = mirror_column_type(relid, column);
+
+	return (Node *) makeNullConst(type, -1, get_typcollation(type));
+}
+
+static Node *
+unpacked_column(const char *name, Oid type)
+{
+	static const Oid types[] = {INTERNALOID, BOOLOID};
+	Oid			function = GetSysCacheOid3(PROCNAMEARGSNSP, Anum_pg_proc_oid,
+										   CStringGetDatum("lakefdw_unpack"),
+										   PointerGetDatum(buildoidvector(types, lengthof(types))),
+										   get_namespace_oid(PRIVATE_SCHEMA, false));
+	List	   *arguments = list_make2(internal_column("s", name, BYTEAOID),
+									   makeBoolConst(get_typbyval(type), false));
+
+	if (!OidIsValid(function))
+		extension_check_version();
+	return (Node *) makeFuncExpr(function, type, arguments, InvalidOid, InvalidOid,
+								 COERCE_EXPLICIT_CALL);
+}
+
+static char *
+queue_sql(QueryScope *scope, Oid queue)
+{
+	char	   *table = internal_table(scope, queue);
+	StringInfo	values = makeStringInfo();
+	bool		is_packed = false;
+
+	foreach_ptr(const String, name, mirror_columns(queue))
+	{
+		Oid			type = mirror_packed_type(queue, get_attnum(queue, name->sval));
+
+		appendStringInfoString(values, values->len > 0 ? ", " : "");
+		if (OidIsValid(type))
+			appendStringInfo(values, "%s AS ",
+							 internal_expression(scope, unpacked_column(name->sval, type)));
+		appendStringInfoString(values, quote_identifier(name->sval));
+		is_packed |= OidIsValid(type);
+	}
+	return is_packed ? psprintf("(SELECT %s FROM %s s)", values->data, table) : table;
+}
+
+/* The first branch supplies the names and types even if there are no leaves. */
+static char *
+leaves_sql(QueryScope *scope, Oid relid)
+{
+	List	   *columns = mirror_columns(relid);
+	StringInfo	sql = makeStringInfo();
+
+	appendStringInfoString(sql, "SELECT NULL::oid AS tableoid, NULL::tid AS ctid");
+	foreach_ptr(const String, name, columns)
+		appendStringInfo(sql, ", %s AS %s", internal_expression(scope, null_value(relid, name->sval)),
+						 quote_identifier(name->sval));
+	appendStringInfoString(sql, " WHERE false");
+	foreach_oid(leaf, mirror_source_tables(relid, AccessShareLock))
+	{
+		if (get_rel_relkind(leaf) != RELKIND_PARTITIONED_TABLE)
+			appendStringInfo(sql, " UNION ALL SELECT tableoid, ctid, %s FROM %s",
+							 mirror_column_list_sql(columns), internal_table(scope, leaf));
+	}
+	return psprintf("(%s)", sql->data);
+}
+
+char *
+mirror_table_sql(QueryScope *scope, Oid relid)
+{
+	char	   *table = internal_table(scope, relid);
+
+	if (get_rel_namespace(relid) == get_namespace_oid(PRIVATE_SCHEMA, false))
+		return queue_sql(scope, relid);
+	if (get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE && user_code_in_partition_keys(relid))
+		return leaves_sql(scope, relid);
+	return table;
+}
+
 char *
 mirror_rows_sql(QueryScope *scope, Oid relid, const List *columns)
 {
-	return psprintf("SELECT %s FROM %s s", mirror_column_list_sql(columns), internal_table(scope, relid));
+	return psprintf("SELECT %s FROM %s s", mirror_column_list_sql(columns), mirror_table_sql(scope, relid));
 }
 
 /* Expression mutator that refers to the columns of a Relation by name */
@@ -73,14 +157,6 @@ name_columns(Node *node, void *rel)
 	if (node == NULL || !IsA(node, Var))
 		return expression_tree_mutator(node, name_columns, rel);
 	return internal_column("s", NameStr(*attnumAttName(rel, ((Var *) node)->varattno)), exprType(node));
-}
-
-static Node *
-null_value(Oid relid, const char *column)
-{
-	Oid			type = mirror_column_type(relid, column);
-
-	return (Node *) makeNullConst(type, -1, get_typcollation(type));
 }
 
 /*
@@ -116,7 +192,7 @@ values_sql(QueryScope *scope, const Mirror *mirror, const List *columns)
 char *
 mirror_source_rows_sql(QueryScope *scope, const Mirror *mirror, const List *columns)
 {
-	const char *source = internal_table(scope, mirror->source);
+	const char *source = mirror_table_sql(scope, mirror->source);
 
 	return psprintf("SELECT %s FROM %s s", values_sql(scope, mirror, columns), source);
 }
@@ -128,24 +204,15 @@ mirror_source_rows_sql(QueryScope *scope, const Mirror *mirror, const List *colu
 char *
 mirror_queued_rows_sql(QueryScope *scope, const Mirror *mirror, const List *columns)
 {
-	const char *queue = internal_table(scope, mirror->queue);
+	const char *queue = mirror_table_sql(scope, mirror->queue);
 	const char *key = mirror_column_list_sql(mirror_columns(mirror->queue));
 
 	if (!mirror->has_key)
 		return psprintf("SELECT %s FROM %s s", values_sql(scope, mirror, columns), queue);
-	return psprintf("SELECT s.* FROM (SELECT DISTINCT %s FROM %s ORDER BY %s) q,"
+	return psprintf("SELECT s.* FROM (SELECT DISTINCT %s FROM %s q ORDER BY %s) q,"
 					" LATERAL (%s WHERE %s OFFSET 0) s",
 					key, queue, key, mirror_source_rows_sql(scope, mirror, columns),
 					mirror_same_key_sql(scope, mirror));
-}
-
-static SavedIdentity
-begin_query(const Mirror *mirror, Oid owner)
-{
-	if (!mirror->queries_as_caller)
-		return mirror_become_owner(mirror);
-	return has_privs_of_role(GetUserId(), owner) && relation_owner(mirror->source) == owner ?
-		identity_as_owner(mirror->target) : identity_restrict();
 }
 
 /* Only a hash join is safe without statistics.  The cost of a disabled node would enable JIT. */
@@ -154,7 +221,7 @@ mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void 
 {
 	static const char *const disabled[] = {"enable_nestloop", "enable_mergejoin", "jit"};
 	Oid			owner = relation_owner(mirror->target);
-	SavedIdentity caller = begin_query(mirror, owner);
+	SavedIdentity caller = mirror_become_owner(mirror);
 	List	   *tables;
 	List	   *functions;
 	bool		has_policies;
@@ -176,11 +243,7 @@ mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void 
 	/* Rows are compared as text, which must tell all floats apart. */
 	setting_override("extra_float_digits", "1");
 
-	/*
-	 * A query for old rows need not read a recent partition.  But exclusion
-	 * folds check constraints, which LIKE can have taken from another role,
-	 * so use it only where partition pruning does not apply.
-	 */
+	/* A query for old rows need not read a recent partition. */
 	setting_override("constraint_exclusion", names_partition ? "on" : "off");
 	rows = internal_run(query, callback, arg);
 	identity_restore(&caller);

@@ -13,6 +13,12 @@ extern char *mirror_column_list_sql(const List *columns);
 /* Returns the base types (OIDs) of a table's columns. */
 extern List *mirror_column_types(Oid relid, const List *columns);
 
+/*
+ * Like internal_table(), but the result needs an alias.  It unpacks the columns of a queue, and
+ * reads the leaves of a table whose partition keys have user-defined functions.
+ */
+extern char *mirror_table_sql(QueryScope *scope, Oid relid);
+
 /* Returns a query for all rows of a table, whose alias is s. */
 extern char *mirror_rows_sql(QueryScope *scope, Oid relid, const List *columns);
 
@@ -28,7 +34,7 @@ extern char *mirror_queued_rows_sql(QueryScope *scope, const Mirror *mirror, con
 /* Returns a condition that the rows with the aliases s and q have the same key. */
 extern char *mirror_same_key_sql(QueryScope *scope, const Mirror *mirror);
 
-/* Like internal_run(), but with a plan that needs no statistics, and as the owner unless queries_as_caller is set. */
+/* Like internal_run(), but with a plan that needs no statistics, and as the owner. */
 extern uint64 mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void *arg);
 
 #endif							/* LAKE_MIRROR_SQL_H */

@@ -56,19 +56,6 @@ mirror_trigger_label(const FormData_pg_trigger *trigger)
 		NameStr(trigger->tgname) + strlen(NAME_PREFIX) : NULL;
 }
 
-bool
-mirror_triggers_exist(Oid relid)
-{
-	SysScanDesc scan = system_scan(TriggerRelationId, TriggerRelidNameIndexId,
-								   Anum_pg_trigger_tgrelid, relid, NULL);
-	bool		result = false;
-	HeapTuple	row;
-
-	while ((row = system_next(scan)) != NULL)
-		result |= mirror_trigger_label((Form_pg_trigger) GETSTRUCT(row)) != NULL;
-	return result;
-}
-
 /* Returns tgenabled of one of a mirror's triggers, or 0 unless it is exactly as we create it. */
 static char
 trigger_state(const Mirror *mirror, Oid relid, bool is_truncate)
@@ -102,13 +89,12 @@ mirror_check_target_triggers(Oid target)
 {
 	Relation	rel = table_open(target, AccessShareLock);
 
-	if (rel->trigdesc != NULL && (rel->trigdesc->trig_insert_before_row || rel->trigdesc->trig_delete_before_row))
+	if (rel->trigdesc != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("mirror \"%s\" cannot have row-level BEFORE INSERT or BEFORE DELETE triggers",
-					   RelationGetRelationName(rel)),
-				errdetail("They could skip or change the rows that a refresh copies."),
-				errhint("Put the trigger on the source instead, or make it an AFTER trigger."));
+				errmsg("mirror \"%s\" cannot have triggers", RelationGetRelationName(rel)),
+				errdetail("A refresh runs no user-defined code."),
+				errhint("Put the trigger on the source instead."));
 	table_close(rel, NoLock);
 }
 

@@ -14,13 +14,10 @@ extern char *mirror_trigger_name(const char *name, bool is_truncate);
 /* If this looks like the row trigger of a source, returns the name of its mirror, else NULL. */
 extern const char *mirror_trigger_label(const FormData_pg_trigger *trigger);
 
-/* Does the table have such a trigger? */
-extern bool mirror_triggers_exist(Oid relid);
-
 /* Does the locked source have the trigger that fills the queue, and does it always fire? */
 extern bool mirror_is_tracking(const Mirror *mirror);
 
-/* Raises 0A000 if a trigger on the foreign table could skip or change the rows of a refresh. */
+/* Raises 0A000 if the foreign table has a trigger. */
 extern void mirror_check_target_triggers(Oid target);
 
 /*

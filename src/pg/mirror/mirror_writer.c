@@ -8,7 +8,6 @@
 
 #include "access/xact.h"
 #include "executor/spi.h"
-#include "utils/fmgrprotos.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
@@ -24,24 +23,11 @@
 
 static MirrorWriter *current_writer = NULL;
 
-static int
-trigger_depth(void)
-{
-	return DatumGetInt32(DirectFunctionCall1(pg_trigger_depth, 0));
-}
-
-bool
-mirror_writer_is_in_trigger(const MirrorWriter *writer)
-{
-	return trigger_depth() > writer->trigger_depth;
-}
-
 void
 mirror_writer_run(MirrorWriter *writer, void (*function) (void *arg), void *arg)
 {
 	MirrorWriter *outer = current_writer;
 
-	writer->trigger_depth = mirror_writer_of(writer->mirror->target) != NULL ? outer->trigger_depth : trigger_depth();
 	PG_TRY();
 	{
 		current_writer = writer;

@@ -27,7 +27,6 @@ typedef struct MirrorWriter
 	bool		reads_cold_rows;	/* do scans omit the hot rows? */
 	bool		skips_later_refreshes;	/* do they read the version that the
 										 * state describes? */
-	int			trigger_depth;	/* set by mirror_writer_run() */
 
 	/* See mirror_writer_holds(); tiering_attnum is 0 if no row is examined. */
 	Boundary	boundary;
@@ -41,9 +40,6 @@ extern void mirror_writer_run(MirrorWriter *writer, void (*function) (void *arg)
 
 /* Returns the writer in effect for a foreign table, or NULL. */
 extern MirrorWriter *mirror_writer_of(Oid relid);
-
-/* Is a trigger running that the writer's statements have fired?  It must not change the rows. */
-extern bool mirror_writer_is_in_trigger(const MirrorWriter *writer);
 
 /*
  * Returns whether a mirror's lake table names this database as its writer.  If not, raises 55000

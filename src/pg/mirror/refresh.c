@@ -282,7 +282,7 @@ replace_rows(Refresh *refresh)
 	}
 	if (mirror->has_key &&
 		(applies_queue || (refresh->entries > 0 && refresh->boundary.value != DT_NOBEGIN)))
-		result->deleted_rows += refresh_delete_keys(mirror, &scope, internal_table(&scope, mirror->queue));
+		result->deleted_rows += refresh_delete_keys(mirror, &scope, mirror_table_sql(&scope, mirror->queue));
 	if (applies_queue)
 		appendStringInfo(rows, "%sSELECT * FROM (%s) s WHERE (%s) IS NOT TRUE",
 						 stale != NULL ? " UNION ALL " : "", mirror_queued_rows_sql(&scope, mirror, columns),
@@ -305,15 +305,15 @@ write_rows(Refresh *refresh)
 		refresh->writer.tiering_attnum = get_attnum(mirror->target, refresh->boundary.column);
 
 	/*
-	 * Workers cannot hold back late rows, and would not know that they must
-	 * not run a less privileged caller's functions.  A rejected row is queued
-	 * in parallel mode, when no transaction ID can be assigned.
+	 * Workers cannot hold back late rows.  A rejected row is queued in
+	 * parallel mode, when no transaction ID can be assigned.
 	 */
 	refresh->writer.admits_workers = (refresh->copies_all || refresh->state.stale != NIL) &&
-		refresh->writer.tiering_attnum == InvalidAttrNumber && !identity_is_borrowing();
+		refresh->writer.tiering_attnum == InvalidAttrNumber;
 	if (refresh->writer.admits_workers)
 		(void) GetCurrentTransactionId();
 	injection_point("mirror-refresh");
+	injection_point_table(mirror->source);
 	replace_rows(refresh);
 
 	/*

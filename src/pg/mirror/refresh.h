@@ -28,7 +28,7 @@ extern Mirror *refresh_lock(Oid target);
 extern Mirror *refresh_lock_target(Oid target);
 
 /*
- * Like identity_borrow(), for statements that change the lake table.  They use its main branch.
+ * Like mirror_become_owner(), for statements that change the lake table.  They use its main branch.
  */
 extern SavedIdentity refresh_become_owner(const Mirror *mirror);
 

@@ -165,7 +165,7 @@ restored_rows_find_changes(const Mirror *mirror, const Boundary *boundary)
 									" WHERE %s AND ROW(s.*)::text <> ROW(q.*)::text COLLATE \"C\" LIMIT 1",
 									boundary_rows_sql(&scope, mirror->target, columns, boundary),
 									boundary_rows_sql(&scope, mirror->source, columns, boundary),
-									internal_table(&scope, mirror->queue), same_key, same_key), NIL);
+									mirror_table_sql(&scope, mirror->queue), same_key, same_key), NIL);
 }
 
 void

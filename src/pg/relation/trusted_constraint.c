@@ -124,7 +124,7 @@ trusted_partition_qual(Oid relid)
 	foreach(cell, get_partition_ancestors(relid))
 	{
 		Relation	ancestor = table_open(lfirst_oid(cell), AccessShareLock);
-		SavedIdentity caller = identity_reduce_for_table(lfirst_oid(cell));
+		SavedIdentity caller = identity_reduce(ancestor->rd_rel->relowner);
 
 		(void) RelationGetPartitionKey(ancestor);
 		identity_restore(&caller);

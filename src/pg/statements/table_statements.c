@@ -174,7 +174,7 @@ skip_index(const UtilityCall *call, const IndexStmt *statement)
 		utility_reject("CREATE UNIQUE INDEX", "Declare a primary key instead.  " KEEP_CONSTRAINT_HINT);
 	statement = transformIndexStmt(relid, copyObjectImpl(statement), call->source);
 	/* The check evaluates constant expressions. */
-	caller = identity_reduce_for_table(relid);
+	caller = identity_reduce(relation_owner(relid));
 	check_immutable(statement->whereClause);
 	foreach(cell, list_concat(statement->indexParams, statement->indexIncludingParams))
 	{

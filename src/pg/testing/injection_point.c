@@ -18,6 +18,7 @@
 
 #include "pg/testing/fault_injection.h"
 #include "pg/testing/injection_point.h"
+#include "pg/util/identity.h"
 
 static char *active_point = "";
 static const char *deferred = NULL;
@@ -28,20 +29,34 @@ injection_point_is(const char *name)
 	return strcmp(active_point, name) == 0;
 }
 
-void
-injection_point(const char *name)
+static void
+wait_for_lock(int64 key)
 {
 	LOCKTAG		tag;
-	int64		key;
 
-	if (!injection_point_is(name))
-		return;
-	key = DatumGetInt32(DirectFunctionCall1Coll(hashtext, C_COLLATION_OID,
-												CStringGetTextDatum(name)));
 	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) ((uint64) key >> 32),
 						 (uint32) key, 1);
 	(void) LockAcquire(&tag, ExclusiveLock, false, false);
 	LockRelease(&tag, ExclusiveLock, false);
+}
+
+void
+injection_point_table(Oid relid)
+{
+	int			nest_level = NewGUCNestLevel();
+
+	setting_override("lock_timeout", "0");
+	wait_for_lock(relid);
+	AtEOXact_GUC(true, nest_level);
+}
+
+void
+injection_point(const char *name)
+{
+	if (!injection_point_is(name))
+		return;
+	wait_for_lock(DatumGetInt32(DirectFunctionCall1Coll(hashtext, C_COLLATION_OID,
+														CStringGetTextDatum(name))));
 
 	/*
 	 * Any new lock on a relation would also make the parser see what was

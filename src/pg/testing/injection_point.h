@@ -19,6 +19,9 @@ extern void injection_points_init(void);
 /* Waits for the test's advisory lock if lakefdw.injection_point is name. */
 extern void injection_point(const char *name);
 
+/* Waits for the advisory lock on a table's OID, whatever the settings are. */
+extern void injection_point_table(Oid relid);
+
 /* Is lakefdw.injection_point set to name? */
 extern bool injection_point_is(const char *name);
 
@@ -29,6 +32,7 @@ extern void injection_point_defer(const char *name);
 #define LAKE_LIBRARY_NAME "lakefdw"
 #define injection_point_defer(name) ((void) 0)
 #define injection_point_is(name) false
+#define injection_point_table(relid) ((void) 0)
 #define injection_points_init() ((void) 0)
 #define injection_point(name) ((void) 0)
 #endif

@@ -12,36 +12,27 @@
  * checks that.
  *
  * 2. Every switch begins a security-restricted operation, and its end discards the
- * settings that were changed.  One that can gain privileges also fixes search_path.
+ * settings that were changed.
  *
- * 3. The role is the current user or the owner of an object.  The identity_reduce functions
- * switch only to one whose privileges the user already has.
+ * 3. Work that lakefdw starts runs as an owner, and calls only built-in and C functions, and the
+ * event triggers that a superuser has installed.  No hook sees the functions that the server has
+ * cached, so user_code.c hides those from the planner.
  *
- * 4. If the role that an operation runs as cannot be determined,
+ * 4. A user's statement switches only to a role whose privileges the user already has.
+ *
+ * 5. If the role that an operation runs as cannot be determined,
  * identity_callers_satisfy() returns false.
- *
- * 5. Only built-in and C functions, and event triggers, run with borrowed privileges, which the
- * session lacks.  No hook sees the functions that the server has cached, so internal_plan() calls
- * identity_check_query(), and the planner calls identity_hides_statistics() and mirror_hide_indexes().
  */
 #include "postgres.h"
 
-#include "access/hash.h"
 #include "access/htup_details.h"
-#include "access/nbtree.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
-#include "catalog/partition.h"
-#include "catalog/pg_inherits.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_namespace.h"
-#include "catalog/pg_partitioned_table.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
-#include "foreign/foreign.h"
 #include "miscadmin.h"
-#include "nodes/nodeFuncs.h"
-#include "optimizer/optimizer.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -53,17 +44,16 @@
 #include "pg/util/compat.h"
 #include "pg/util/cursor_guard.h"
 #include "pg/util/identity.h"
-#include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
 
 /*
  * Our flag in the server's security context.  Nested operations inherit it there, and an abort
  * resets it together with the user.
  */
-#define SECURITY_BORROWED_PRIVILEGES 0x4000
+#define SECURITY_NO_USER_CODE 0x4000
 
 /* Takes the place of that flag during an event trigger */
-#define SECURITY_SUSPENDED_BORROWING 0x8000
+#define SECURITY_IN_EVENT_TRIGGER 0x8000
 
 void
 setting_override(const char *name, const char *value)
@@ -91,25 +81,31 @@ begin_operation(Oid role)
 	return saved;
 }
 
-static SavedIdentity
-identity_switch(Oid role)
+SavedIdentity
+identity_restrict(Oid role)
 {
-	SavedIdentity saved = begin_operation(role);
+	SavedIdentity saved;
 
+	if (!OidIsValid(role))
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_TABLE),
+				errmsg("table was concurrently dropped"));
+	saved = begin_operation(role);
 	setting_override("search_path", "pg_catalog, pg_temp");
 	return saved;
 }
 
+/*
+ * Fixing search_path is not enough in another role's session.  A function's own SET clause puts
+ * pg_temp first again, and PL/pgSQL keeps the types that it has found under an earlier path.
+ */
 SavedIdentity
-identity_as_owner(Oid relid)
+identity_begin_work(Oid owner)
 {
-	Oid			owner = relation_owner(relid);
+	SavedIdentity saved = identity_restrict(owner);
 
-	if (!OidIsValid(owner))
-		ereport(ERROR,
-				errcode(ERRCODE_UNDEFINED_TABLE),
-				errmsg("relation with OID %u does not exist", relid));
-	return identity_switch(owner);
+	(void) identity_forbid_user_code(true);
+	return saved;
 }
 
 static bool
@@ -119,67 +115,42 @@ has_privileges_of(Oid role, void *owner)
 }
 
 bool
-identity_has_other_caller(void)
+identity_callers_have(Oid role)
 {
-	Oid			user = GetUserId();
-
-	return InLocalUserIdChange() || !identity_callers_satisfy(has_privileges_of, &user);
-}
-
-static void
-begin_borrowing(void)
-{
-	Oid			user;
-	int			context;
-
-	GetUserIdAndSecContext(&user, &context);
-	SetUserIdAndSecContext(user, context | SECURITY_BORROWED_PRIVILEGES);
-
-	/*
-	 * Discard the constraints of domains, whose SQL functions may have been
-	 * inlined under another search_path.
-	 */
-	CallSyscacheCallbacks(CONSTROID, 0);
-}
-
-/*
- * Fixing search_path is not enough in a less privileged role's session.  A function's own SET clause
- * puts pg_temp first again, and PL/pgSQL keeps the types that it has found under an earlier path.
- * That also holds within a SECURITY DEFINER function, whose author has not chosen to run such code.
- */
-SavedIdentity
-identity_borrow(Oid relid)
-{
-	Oid			owner = relation_owner(relid);
-	bool		is_borrowed = !has_privs_of_role(GetUserId(), owner) || !identity_callers_satisfy(has_privileges_of, &owner);
-	SavedIdentity saved = identity_as_owner(relid);
-
-	if (is_borrowed)
-		begin_borrowing();
-	return saved;
-}
-
-void
-identity_run_for_caller(void (*work) (void *arg), void *arg)
-{
-	Oid			user;
-	int			context;
-
-	GetUserIdAndSecContext(&user, &context);
-	if (!identity_callers_satisfy(has_privileges_of, &user))
-		begin_borrowing();
-	work(arg);
-	SetUserIdAndSecContext(user, context);
+	return identity_callers_satisfy(has_privileges_of, &role);
 }
 
 bool
-identity_is_borrowing(void)
+identity_has_other_caller(void)
+{
+	return InLocalUserIdChange() || !identity_callers_have(GetUserId());
+}
+
+bool
+identity_forbids_user_code(void)
 {
 	Oid			user;
 	int			context;
 
 	GetUserIdAndSecContext(&user, &context);
-	return (context & SECURITY_BORROWED_PRIVILEGES) != 0;
+	return (context & SECURITY_NO_USER_CODE) != 0;
+}
+
+bool
+identity_forbid_user_code(bool forbid)
+{
+	Oid			user;
+	int			context;
+
+	if (identity_forbids_user_code() == forbid)
+		return forbid;
+	GetUserIdAndSecContext(&user, &context);
+	SetUserIdAndSecContext(user, context ^ SECURITY_NO_USER_CODE);
+
+	/* Discard the constraints of domains, in which functions may be inlined. */
+	if (forbid)
+		CallSyscacheCallbacks(CONSTROID, 0);
+	return !forbid;
 }
 
 bool
@@ -191,24 +162,6 @@ identity_trusts_function(Oid function)
 	return !OidIsValid(language) || language == INTERNALlanguageId || language == ClanguageId;
 }
 
-/* The hook also prevents inlining, which would resolve the names in a function's body. */
-bool
-identity_needs_fmgr_hook(Oid function)
-{
-	return identity_is_borrowing() && !identity_trusts_function(function);
-}
-
-static bool
-check_function(Oid function, void *context)
-{
-	if (identity_needs_fmgr_hook(function))
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("cannot run function %s with privileges that the caller lacks", get_func_name(function)),
-				errhint("Run the command as the table's owner, outside any SECURITY DEFINER function."));
-	return false;
-}
-
 /* A superuser has chosen to run an event trigger in all DDL, so the command that we follow fires it too. */
 void
 identity_watch_function(Oid function, bool is_start)
@@ -217,87 +170,20 @@ identity_watch_function(Oid function, bool is_start)
 	int			context;
 
 	GetUserIdAndSecContext(&user, &context);
-	if ((context & (is_start ? SECURITY_BORROWED_PRIVILEGES : SECURITY_SUSPENDED_BORROWING)) == 0)
+	if ((context & (is_start ? SECURITY_NO_USER_CODE : SECURITY_IN_EVENT_TRIGGER)) == 0)
 		return;
 	if (GetSysCacheOid1(PROCOID, Anum_pg_proc_prorettype, ObjectIdGetDatum(function)) == EVENT_TRIGGEROID &&
 		!identity_trusts_function(function))
 	{
-		context &= ~(SECURITY_BORROWED_PRIVILEGES | SECURITY_SUSPENDED_BORROWING);
-		SetUserIdAndSecContext(user, context | (is_start ? SECURITY_SUSPENDED_BORROWING : SECURITY_BORROWED_PRIVILEGES));
+		context &= ~(SECURITY_NO_USER_CODE | SECURITY_IN_EVENT_TRIGGER);
+		SetUserIdAndSecContext(user, context | (is_start ? SECURITY_IN_EVENT_TRIGGER : SECURITY_NO_USER_CODE));
 	}
-	else if (is_start)
-		(void) check_function(function, NULL);
-}
-
-/* An estimate can call a type's cached support functions, and any role can supply a range's subtype_diff. */
-bool
-identity_hides_statistics(Oid type)
-{
-	return identity_is_borrowing() && OidIsValid(type) && getBaseType(type) >= FirstNormalObjectId;
-}
-
-static bool
-check_expression(Node *node, void *context)
-{
-	return node != NULL &&
-		(check_functions_in_node(node, check_function, NULL) || expression_tree_walker(node, check_expression, NULL));
-}
-
-/*
- * The relation cache keeps a partition key's support functions, and its expressions with their SQL
- * functions inlined under the search_path of whichever role first used the table.  No hook sees those.
- */
-static void
-check_partition_key(Oid relid)
-{
-	HeapTuple	key = SearchSysCacheCopy1(PARTRELID, ObjectIdGetDatum(relid));
-	bool		is_null;
-	Datum		value;
-	const		oidvector *classes;
-
-	if (!HeapTupleIsValid(key))
-		return;
-	value = SysCacheGetAttr(PARTRELID, key, Anum_pg_partitioned_table_partexprs, &is_null);
-	if (!is_null)
-		(void) check_expression(stringToNode(TextDatumGetCString(value)), NULL);
-	classes = (oidvector *) DatumGetPointer(SysCacheGetAttr(PARTRELID, key, Anum_pg_partitioned_table_partclass, &is_null));
-	for (int i = 0; i < classes->dim1; i++)
-	{
-		Oid			family = get_opclass_family(classes->values[i]);
-		Oid			type = get_opclass_input_type(classes->values[i]);
-
-		(void) check_function(get_opfamily_proc(family, type, type, BTORDER_PROC), NULL);
-		(void) check_function(get_opfamily_proc(family, type, type, HASHEXTENDED_PROC), NULL);
-	}
-}
-
-void
-identity_check_query(Query *query)
-{
-	List	   *tables;
-	List	   *functions;
-	bool		has_policies;
-
-	if (!identity_is_borrowing())
-		return;
-	extract_query_dependencies((Node *) query, &tables, &functions, &has_policies);
-	foreach_oid(relid, tables)
-	{
-		foreach_oid(table, list_concat(find_all_inheritors(relid, AccessShareLock, NULL), get_partition_ancestors(relid)))
-			check_partition_key(table);
-	}
-}
-
-SavedIdentity
-identity_as_server_owner(Oid server)
-{
-	return identity_switch(GetForeignServer(server)->owner);
-}
-
-SavedIdentity
-identity_restrict(void)
-{
-	return identity_switch(GetUserId());
+	else if (is_start && !identity_trusts_function(function))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("cannot run user-defined function %s here", get_func_name(function)),
+				errdetail("lakefdw calls only built-in and C functions when it maintains a table or a mirror, or applies the DDL of a security-definer function."),
+				errhint("Use built-in functions, or add a column without a default and fill it with UPDATE."));
 }
 
 bool
@@ -307,31 +193,24 @@ identity_is_confined_to(Oid role)
 		(role == GetAuthenticatedUserId() || InLocalUserIdChange() || InSecurityRestrictedOperation());
 }
 
+/*
+ * A user without the owner's privileges could gain them, for example through a temporary view that
+ * the owner's functions find in place of their table.  The members of a superuser's role do not
+ * inherit that attribute.
+ */
 SavedIdentity
-identity_confine(void)
+identity_reduce(Oid owner)
 {
-	return identity_is_confined_to(GetUserId()) ? (SavedIdentity) {InvalidOid} : begin_operation(GetUserId());
-}
+	Oid			role;
 
-/* The members of a superuser's role do not inherit that attribute. */
-static SavedIdentity
-reduce_to(Oid role)
-{
-	if (!OidIsValid(role) || superuser_arg(role))
+	if (!OidIsValid(owner) || superuser_arg(owner))
 		return (SavedIdentity) {InvalidOid};
-	if (role == GetUserId() || !has_privs_of_role(GetUserId(), role))
-		return identity_confine();
-	return begin_operation(role);
+	role = has_privs_of_role(GetUserId(), owner) ? owner : GetUserId();
+	return identity_is_confined_to(role) ? (SavedIdentity) {InvalidOid} : begin_operation(role);
 }
 
-SavedIdentity
-identity_reduce_for_table(Oid relid)
-{
-	return reduce_to(relation_owner(relid));
-}
-
-SavedIdentity
-identity_reduce_for_domains(const List *types)
+Oid
+identity_owner_of_domains(const List *types)
 {
 	List	   *owners = NIL;
 	Oid			role = GetUserId();
@@ -370,7 +249,7 @@ identity_reduce_for_domains(const List *types)
 	if (owners == NIL)
 		role = InvalidOid;
 	list_free(owners);
-	return reduce_to(role);
+	return role;
 }
 
 /*

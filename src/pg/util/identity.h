@@ -18,48 +18,36 @@ typedef struct SavedIdentity
 } SavedIdentity;
 
 /*
- * Starts a security-restricted operation as the owner of a locked relation, with a
- * search_path that no other role controls.
- *
- * The role's code then cannot leave anything behind that
- * would run as the caller: deferred triggers, temporary objects, cursors or
- * settings.  Aborting the (sub)transaction undoes the switch.
+ * Each of the next three functions starts a security-restricted operation, whose code cannot leave
+ * anything behind that would run as the caller: deferred triggers, temporary objects, cursors or
+ * settings.  identity_restore() ends it, and so does aborting the (sub)transaction.
  */
-extern SavedIdentity identity_as_owner(Oid relid);
 
 /*
- * The same, for callers that may lack the owner's privileges, including those of a SECURITY DEFINER
- * function.  In that case, functions that identity_trusts_function() rejects raise 42501 until it ends.
+ * Starts work of our own, such as a refresh, as the owner of its table or server.  Until it ends,
+ * calling a function that identity_trusts_function() rejects raises 42501.  This is the only
+ * switch that can gain privileges.
  */
-extern SavedIdentity identity_borrow(Oid relid);
+extern SavedIdentity identity_begin_work(Oid owner);
 
 /*
- * Calls work(arg) as the current user.  The same restriction applies if a caller may lack that
- * user's privileges, as in a SECURITY DEFINER function.  After an error, the abort ends it.
+ * Continues the user's statement as a role whose privileges the caller has verified that user to
+ * have, with a search_path that no other role controls.
  */
-extern void identity_run_for_caller(void (*work) (void *arg), void *arg);
+extern SavedIdentity identity_restrict(Oid role);
 
-/* Does that restriction apply? */
-extern bool identity_is_borrowing(void);
+/*
+ * Prepares to evaluate an owner's expressions for the user's statement: as that owner if the user
+ * has its privileges, and otherwise as the user.  Keeps search_path, on which they may rely.  Does
+ * nothing for a superuser's expressions, or if owner is InvalidOid.
+ */
+extern SavedIdentity identity_reduce(Oid owner);
 
-/* Is this a SECURITY DEFINER function, or the session of a role without the current user's privileges? */
-extern bool identity_has_other_caller(void);
-
-/* These enforce the restriction, from needs_fmgr_hook, and from fmgr_hook at the start and end of a call. */
-extern bool identity_needs_fmgr_hook(Oid function);
-extern void identity_watch_function(Oid function, bool is_start);
-
-/* Must the planner do without the statistics of a column of this type, to enforce it? */
-extern bool identity_hides_statistics(Oid type);
-
-/* Call this before planning.  Enforces it for the partition keys of the query's tables. */
-extern void identity_check_query(Query *query);
-
-/* Like identity_as_owner(), for the owner of a foreign server. */
-extern SavedIdentity identity_as_server_owner(Oid server);
-
-/* The same, without changing the role. */
-extern SavedIdentity identity_restrict(void);
+/*
+ * Returns the least privileged owner of the domains and composites among type OIDs, or InvalidOid.
+ * Raises 42501 if another owner would gain its privileges, or if the user cannot SET ROLE to it.
+ */
+extern Oid	identity_owner_of_domains(const List *types);
 
 /*
  * Is this the current user, with no other role to return to?  After SET ROLE or SET SESSION
@@ -67,24 +55,26 @@ extern SavedIdentity identity_restrict(void);
  */
 extern bool identity_is_confined_to(Oid role);
 
-/* Starts an operation as the current user, unless it is already confined.  Keeps search_path. */
-extern SavedIdentity identity_confine(void);
+/* Has every role on whose behalf this code runs the privileges of a role? */
+extern bool identity_callers_have(Oid role);
+
+/* Is that false for the current user, or is this a SECURITY DEFINER function? */
+extern bool identity_has_other_caller(void);
 
 /*
- * Switches to a relation's owner if the current user has its privileges, and otherwise confines
- * the user.  One without them could gain them, for example through a temporary view that the
- * owner's functions find in place of their table.  Keeps search_path, on which they may rely.
+ * Is a function absent, built in or written in C?  No role can then change what it does, even in
+ * its own session.
  */
-extern SavedIdentity identity_reduce_for_table(Oid relid);
-
-/*
- * Likewise, for the least privileged owner of the domains and composites among type OIDs.  Raises
- * 42501 if another owner would gain that role's privileges, or if the user cannot SET ROLE to it.
- */
-extern SavedIdentity identity_reduce_for_domains(const List *types);
-
-/* Is a function absent, built in or written in C?  No role can then change what it does, even in its own session. */
 extern bool identity_trusts_function(Oid function);
+
+/* Are other functions forbidden? */
+extern bool identity_forbids_user_code(void);
+
+/* Changes that until the operation ends, and returns the previous value. */
+extern bool identity_forbid_user_code(bool forbid);
+
+/* Enforces it.  fmgr_hook calls this at the start and the end of a function. */
+extern void identity_watch_function(Oid function, bool is_start);
 
 /* Changes a user setting until the operation, or the caller's NewGUCNestLevel(), ends. */
 extern void setting_override(const char *name, const char *value);

@@ -29,6 +29,7 @@
 #include "pg/util/identity.h"
 #include "pg/util/internal_query.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/user_code.h"
 
 /* ---- placeholders ---- */
 
@@ -184,7 +185,7 @@ bind_tables(Node *node, void *context)
 static Query *
 analyze(QueryScope *scope, const char *sql, const List *types, CmdType command)
 {
-	SavedIdentity caller = identity_restrict();
+	SavedIdentity caller = identity_restrict(GetUserId());
 	Query	   *query;
 	ListCell   *entry;
 	ListCell   *type;
@@ -261,12 +262,14 @@ PlannedStmt *
 internal_plan(Query *query)
 {
 	Oid			relid = query->rtable == NIL ? InvalidOid : rt_fetch(1, query->rtable)->relid;
-	SavedIdentity caller = identity_reduce_for_table(relid);
+	int			options = query->commandType == CMD_INSERT ? CURSOR_OPT_PARALLEL_OK : 0;
+	SavedIdentity caller = identity_reduce(relation_owner(relid));
 	PlannedStmt *plan;
 
-	identity_check_query(query);
-	plan = pg_plan_query(query, INTERNAL_QUERY_TEXT,
-						 query->commandType == CMD_INSERT ? CURSOR_OPT_PARALLEL_OK : 0, NULL);
+	if (identity_forbids_user_code())
+		plan = user_code_plan(query, INTERNAL_QUERY_TEXT, options);
+	else
+		plan = pg_plan_query(query, INTERNAL_QUERY_TEXT, options, NULL);
 	identity_restore(&caller);
 	return plan;
 }

@@ -345,7 +345,7 @@ branch_check_staged(const LakeRelation *relation, const LakeSnapshot *snapshot)
 
 		staged = *lake_relation_open(relation->relid, &how);
 		staged.snapshot = snapshot;
-		caller = identity_reduce_for_table(relation->relid);
+		caller = identity_reduce(rel->rd_rel->relowner);
 		file_constraints_check(rel, &rows, NULL);
 		identity_restore(&caller);
 	}
@@ -429,7 +429,7 @@ check_rows(const BranchCheck *check)
 		return;
 	rows = gained_rows(check, after);
 	is_known = is_known_valid(check, &rows);
-	caller = identity_reduce_for_table(relid);
+	caller = identity_reduce(check->rel->rd_rel->relowner);
 	if (!is_known)
 		file_constraints_check(check->rel, &rows, NULL);
 	foreach_ptr(const TrustedConstraint, constraint, is_known ? bound : constraints)

@@ -447,7 +447,8 @@ begin_step(Archive *archive, Relation rel)
 	foreach(cell, query_strings(schemas_query, archive->relid))
 		(void) ddl_schema_name(atooid(lfirst(cell)));
 	archive->runs_as_owner |= !identity_is_confined_to(rel->rd_rel->relowner) && runs_user_code(rel);
-	return archive->runs_as_owner ? identity_as_owner(archive->relid) : (SavedIdentity) {InvalidOid};
+	return archive->runs_as_owner ? identity_restrict(rel->rd_rel->relowner) :
+		(SavedIdentity) {InvalidOid};
 }
 
 /*
@@ -538,7 +539,8 @@ copy_partition(Archive *archive, ResourceOwner copy_locks)
 static void
 execute_unverified(List *commands)
 {
-	SavedIdentity caller = InLocalUserIdChange() ? identity_restrict() : (SavedIdentity) {InvalidOid};
+	SavedIdentity caller = InLocalUserIdChange() ? identity_restrict(GetUserId()) :
+		(SavedIdentity) {InvalidOid};
 
 	setting_override("check_function_bodies", "off");
 	execute_all(commands);

@@ -363,7 +363,7 @@ run_sync(Oid relid, bool adds, bool drops, const LakeSchema *previous)
 	 * ALTER TABLE evaluates the owner's constraints.  Any caller but a
 	 * superuser is a member of that role, and keeps its own user mapping.
 	 */
-	caller = superuser() ? identity_reduce_for_table(relid) : identity_confine();
+	caller = identity_reduce(superuser() ? relation_owner(relid) : GetUserId());
 	follow_columns(&sync, adds, drops);
 	identity_restore(&caller);
 	return sync.actions;

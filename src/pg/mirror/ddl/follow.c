@@ -758,16 +758,8 @@ affected_table(const ObjectAddress *object, const Command *command)
 		trigger = row == NULL ? NULL : (Form_pg_trigger) GETSTRUCT(row);
 		if (trigger == NULL || trigger->tgisinternal)
 			return InvalidOid;
-
-		/*
-		 * The worker would run a grantee's function as the owner, without the
-		 * owner doing anything.
-		 */
 		if (!command->is_drop && mirror_get(trigger->tgrelid) != NULL)
-		{
-			privilege_check_owner(trigger->tgrelid);
 			mirror_check_target_triggers(trigger->tgrelid);
-		}
 		if (command->tag == CMDTAG_DROP_TRIGGER && mirror_trigger_label(trigger) != NULL &&
 			(mirror = mirror_of_source(trigger->tgrelid)) != NULL && source_restore_is_running(mirror))
 			source_restore_begin(mirror);
@@ -904,13 +896,12 @@ follow_command(void *arg)
 	/* ALTER TABLE can also drop objects, but is followed at its end. */
 	if (IsBinaryUpgrade ||
 		(creating_extension && CurrentExtensionObject == get_extension_oid("lakefdw", true)) ||
-		(command.is_drop && IsA(command.statement, AlterTableStmt)) ||
-		(creates_lone_table(command.statement) && !extension_is_current()))
+		(command.is_drop && IsA(command.statement, AlterTableStmt)))
 		return;
 	PushCopiedSnapshot(GetLatestSnapshot());
 	command.before = GetActiveSnapshot();
 	command.before->curcid = start;
-	if (mirror_targets(1) != NIL || session_restores_dump() || !extension_is_current())
+	if (mirror_targets(1) != NIL || session_restores_dump())
 	{
 		command.leaving = leaving_tables(command.statement);
 		PushCopiedSnapshot(GetTransactionSnapshot());

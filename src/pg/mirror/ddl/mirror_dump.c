@@ -22,7 +22,6 @@
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_inherits.h"
-#include "commands/extension.h"
 #include "commands/trigger.h"
 #include "foreign/foreign.h"
 #include "funcapi.h"
@@ -53,6 +52,7 @@
 
 PG_FUNCTION_INFO_V1(lakefdw_dump_mirrors);
 PG_FUNCTION_INFO_V1(lakefdw_restore_mirror);
+PG_FUNCTION_INFO_V1(lakefdw_rebuild_queue);
 
 /* The memory at which the entries of a queue continue in another row */
 #define MAX_ROW_BYTES (4 << 20)
@@ -468,13 +468,10 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 	if (state.is_copied)
 		mirror_state_replace(mirror->target, NULL, &state);
 
-	/*
-	 * The extension's update loads no rows, so it need not copy them again.
-	 * Without a key, a stale queue need not have the dump's own late rows.
-	 */
-	if (!creating_extension || stale[0] != '\0')
-		restore_marks(mirror, &state, stale, has_cold_rows && !creating_extension &&
-					  (mirror->has_key || !is_new || stale[0] == '\0' || strchr(stale, MIRROR_RESTORED_ROWS) != NULL));
+	/* Without a key, a stale queue need not have the dump's own late rows. */
+	restore_marks(mirror, &state, stale, has_cold_rows &&
+				  (mirror->has_key || !is_new || stale[0] == '\0' ||
+				   strchr(stale, MIRROR_RESTORED_ROWS) != NULL));
 	state.tiering.refresh = state.refresh;
 	state.tiering.eviction = eviction == MIRROR_UNCLAIMED_EVICTION ? eviction : Max(state.tiering.eviction, eviction);
 	state.tiering.boundary = Max(state.is_tiered ? state.tiering.boundary : DT_NOBEGIN,
@@ -490,15 +487,17 @@ typedef struct Entries
 	ArrayType  *values;
 } Entries;
 
-/* lake_try callback.  Reading an array or a range of a domain runs the owner's constraints. */
+/* lake_try callback.  As for the source's rows, reading a domain runs the owner's constraints. */
 static void
 restore_entries(void *arg)
 {
 	const Entries *entries = arg;
-	SavedIdentity caller = mirror_become_owner(entries->mirror);
+	bool		is_for_owner = identity_callers_have(entries->mirror->owner);
+	SavedIdentity caller = is_for_owner ? identity_restrict(entries->mirror->owner) :
+		mirror_become_owner(entries->mirror);
 	Relation	queue = table_open(entries->mirror->queue, RowExclusiveLock);
-	TupleTableSlot *entry = ExecStoreAllNullTuple(MakeSingleTupleTableSlot(queue->rd_att, &TTSOpsVirtual));
-	AttInMetadata *input = TupleDescGetAttInMetadata(queue->rd_att);
+	TupleTableSlot *entry = ExecStoreAllNullTuple(mirror_queue_slot(queue));
+	AttInMetadata *input = TupleDescGetAttInMetadata(entry->tts_tupleDescriptor);
 	ArrayIterator values = array_create_iterator(entries->values, 0, NULL);
 	int			width = list_length(entries->columns);
 	Datum		value;
@@ -585,4 +584,18 @@ lakefdw_restore_mirror(PG_FUNCTION_ARGS)
 	try_restoring(restore_row, &row, TextDatumGetCString(row.values[DUMP_MIRROR]));
 	CommandCounterIncrement();
 	PG_RETURN_POINTER(NULL);
+}
+
+/* Replaces a mirror's queue, which in 0.7.0 could have any types.  The update script calls this. */
+Datum
+lakefdw_rebuild_queue(PG_FUNCTION_ARGS)
+{
+	Mirror	   *mirror;
+
+	LockRelationOid(PG_GETARG_OID(0), AccessExclusiveLock);
+	mirror = mirror_of_target(PG_GETARG_OID(0));
+	LockRelationOid(mirror->source, AccessExclusiveLock);
+	mirror_create_queue(mirror, mirror->has_key ? mirror_columns(mirror->queue) : NIL, true);
+	mirror_state_mark_stale(mirror->target, MIRROR_NO_ROWS, true);
+	PG_RETURN_VOID();
 }

@@ -149,6 +149,8 @@ add_quals(QueueScan *self, Query *query, SourceRows rows)
 {
 	ListCell   *cell;
 
+	if (rt_fetch(1, query->rtable)->rtekind != RTE_RELATION)
+		return;
 	foreach(cell, self->state.ss.ps.plan->qual)
 	{
 		QualMapping mapping = {

@@ -127,7 +127,7 @@ begin_keys(const LakeRelation *relation, Relation queue)
 
 		loader.attnums[i] = get_attnum(RelationGetRelid(queue), name);
 		if (column == NULL || column->field == NULL || lake_type_is_nested(column->field->type) ||
-			column->type_oid != get_atttype(RelationGetRelid(queue), loader.attnums[i]))
+			column->type_oid != mirror_column_type(RelationGetRelid(queue), name))
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					errmsg("column \"%s\" of mirror \"%s\" does not match its queue",
@@ -151,13 +151,14 @@ load_keys(LakeScan *scan, bool may_stop)
 	Relation	queue = table_open(scan->replica->mirror->queue, AccessShareLock);
 	TableScanDesc entries = table_beginscan(queue, scan->node->ss.ps.state->es_snapshot, 0, NULL);
 	TupleTableSlot *entry = table_slot_create(queue, NULL);
+	TupleTableSlot *unpacked = mirror_queue_slot(queue);
 	KeyLoader	loader = begin_keys(scan->version.relation, queue);
 	MemoryContext caller = MemoryContextSwitchTo(scan->cursor.context);
 	bool		fits = true;
 
 	while (fits && table_scan_getnextslot(entries, ForwardScanDirection, entry))
 	{
-		add_key(&loader, entry);
+		add_key(&loader, mirror_queue_unpack(entry, unpacked));
 		if (row_buffer_count(loader.rows) < BATCH_MAX_ROWS)
 			continue;
 		flush_keys(&loader);
@@ -166,6 +167,7 @@ load_keys(LakeScan *scan, bool may_stop)
 	}
 	flush_keys(&loader);
 	MemoryContextSwitchTo(caller);
+	ExecDropSingleTupleTableSlot(unpacked);
 	ExecDropSingleTupleTableSlot(entry);
 	table_endscan(entries);
 	table_close(queue, NoLock);
@@ -459,10 +461,7 @@ scan_mirror_begin(LakeScan *scan)
 		set_decision(scan, SOURCE_NO_ROWS);
 	else
 	{
-		Mirror	   *mirror = mirror_of_target(relid);
-
-		mirror->queries_as_caller = true;
-		scan->replica->mirror = mirror;
+		scan->replica->mirror = mirror_of_target(relid);
 		scan->replica->queue = table_open(scan->replica->mirror->queue, NoLock);
 		state = mirror_state_read(relid, estate->es_snapshot);
 		if (!replaces_source && !needs_only_source(scan, &state))

@@ -57,9 +57,16 @@ static void
 change_lake(const Mirror *mirror, bool keeps_hot_rows, void (*function) (void *arg), void *arg)
 {
 	MirrorState state = mirror_state_read(mirror->target, NULL);
+	const char *path = pstrdup(namespace_search_path);
+	SavedIdentity caller;
 
 	if (catalog_identity_name() == NULL)
 		unclaimed_refuse_write();
+	privilege_check_owner(mirror->target);
+	caller = mirror_become_owner(mirror);
+
+	/* A cast to regclass must find the same table as for the source's rows. */
+	setting_override("search_path", path);
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
 
@@ -75,6 +82,7 @@ change_lake(const Mirror *mirror, bool keeps_hot_rows, void (*function) (void *a
 	mirror_writer_run(&(MirrorWriter) {mirror, keeps_hot_rows ? MIRROR_COLD_CHANGE : 0}, function, arg);
 	PopActiveSnapshot();
 	PopActiveSnapshot();
+	identity_restore(&caller);
 	CommandCounterIncrement();
 }
 
@@ -141,7 +149,7 @@ delete_hot_rows(void *arg)
 	if (mirror->has_key)
 	{
 		PushCopiedSnapshot(GetLatestSnapshot());
-		(void) refresh_delete_keys(mirror, &scope, internal_table(&scope, mirror->queue));
+		(void) refresh_delete_keys(mirror, &scope, mirror_table_sql(&scope, mirror->queue));
 		PopActiveSnapshot();
 	}
 	identity_restore(&caller);
@@ -188,16 +196,10 @@ cold_columns_finish(Oid target)
 
 /* ---- columns ---- */
 
-/* As for the source, the user's role and search_path apply. */
 static void
 run_alter(void *statement)
 {
-	const char *path = pstrdup(namespace_search_path);
-	SavedIdentity caller = identity_restrict();
-
-	setting_override("search_path", path);
 	utility_run(&(UtilityCall) {.source = ""}, statement, PROCESS_UTILITY_QUERY);
-	identity_restore(&caller);
 }
 
 /* Subcommands hold OIDs and analyzed expressions, since another role could redirect a name. */
@@ -284,6 +286,23 @@ cold_columns_retype(const Mirror *mirror, const TableChange *change, const List 
 		alter_lake(mirror, commands);
 }
 
+/* As for a heap table, the user's statement evaluates a default that is the same for all rows. */
+static Node *
+evaluate_default(Node *value)
+{
+	const char *path = pstrdup(namespace_search_path);
+	SavedIdentity caller;
+
+	if (value == NULL || contain_volatile_functions(value))
+		return value;
+	caller = identity_restrict(GetUserId());
+	setting_override("search_path", path);
+	value = (Node *) evaluate_expr(expression_planner((Expr *) value), exprType(value),
+								   exprTypmod(value), exprCollation(value));
+	identity_restore(&caller);
+	return value;
+}
+
 void
 cold_columns_add(const Mirror *mirror, const TableChange *change, int index, const Node *statement)
 {
@@ -294,7 +313,7 @@ cold_columns_add(const Mirror *mirror, const TableChange *change, int index, con
 
 	fill->num = ((Form_pg_class) GETSTRUCT(system_cached_row(RELOID, mirror->target)))->relnatts + 1;
 	if (added->is_stored && added->generation == NULL)
-		fill->def = ddl_backfill_expression(change, index, statement);
+		fill->def = evaluate_default(ddl_backfill_expression(change, index, statement));
 	alter_lake(mirror, fill->def != NULL ? lappend(commands, fill) : commands);
 	if (fill->def != NULL)
 		alter_lake(mirror, list_make1(make_command(AT_ColumnDefault, column->colname, NULL)));

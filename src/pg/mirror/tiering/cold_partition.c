@@ -392,9 +392,9 @@ static bool
 may_repeat_cold_rows(const Mirror *mirror, const Boundary *boundary, Oid relid)
 {
 	QueryScope	scope = {0};
-	const char *condition = psprintf("%1$s AND %2$s IN (SELECT %2$s FROM %3$s) LIMIT 1",
+	const char *condition = psprintf("%1$s AND %2$s IN (SELECT %2$s FROM %3$s p) LIMIT 1",
 									 stale_partition_sql(&scope, mirror, relid),
-									 quote_identifier(boundary->column), internal_table(&scope, relid));
+									 quote_identifier(boundary->column), mirror_table_sql(&scope, relid));
 
 	return refresh_count_cold_rows(mirror, &scope, condition) > 0;
 }

@@ -170,9 +170,9 @@ copied_rows_sql(Eviction *self, const char *columns, Timestamp limit)
 	 * values.  IS TRUE keeps the join from hashing the text of every row.
 	 */
 	return psprintf("SELECT %s FROM (%s WHERE %s) s WHERE NOT EXISTS (SELECT FROM"
-					" (SELECT %s FROM %s WHERE %s) q WHERE s.%s = q.%s AND %s)",
+					" (SELECT %s FROM %s q WHERE %s) q WHERE s.%s = q.%s AND %s)",
 					columns, mirror_rows_sql(&self->scope, mirror->source, names), below,
-					all, internal_table(&self->scope, mirror->queue), below, column, column,
+					all, mirror_table_sql(&self->scope, mirror->queue), below, column, column,
 					mirror->has_key ? mirror_same_key_sql(&self->scope, mirror) :
 					psprintf("(ROW(%s)::text = ROW(q.*)::text) IS TRUE", row->data));
 }
@@ -285,9 +285,9 @@ prepare_keyless_batch(Eviction *self, Timestamp limit)
 	Timestamp	last;
 
 	if (!boundary_query_value(mirror, &self->boundary, &self->scope,
-							  psprintf("SELECT max(%1$s) FROM (SELECT %1$s FROM %2$s"
+							  psprintf("SELECT max(%1$s) FROM (SELECT %1$s FROM %2$s s"
 									   " WHERE %3$s ORDER BY 1 LIMIT %4$d) s",
-									   column, internal_table(&self->scope, mirror->source),
+									   column, mirror_table_sql(&self->scope, mirror->source),
 									   boundary_sql(&self->boundary, "<", limit), KEYLESS_BATCH_ROWS), &last))
 		return DT_NOBEGIN;
 	batch.to = boundary_above(&self->boundary, last);

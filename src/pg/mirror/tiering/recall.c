@@ -143,14 +143,15 @@ recall_cold_rows(const Mirror *mirror)
 	foreach_oid(relid, mirror_source_tables(mirror->source, AccessExclusiveLock))
 		lock_table(relid);
 	refresh_confirm_restored_rows(mirror);
-	caller = refresh_become_owner(mirror);
 
-	/* Index maintenance runs cached expressions, which no hook sees. */
-	if (identity_is_borrowing())
+	/* Like an INSERT by the owner, this evaluates constraints and indexes. */
+	if (!has_privs_of_role(GetUserId(), mirror->owner) || !identity_callers_have(mirror->owner))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("cannot move the cold rows of mirror \"%s\" back for a less privileged caller", get_rel_name(mirror->target)),
 				errhint("Run the command as the table's owner, outside any SECURITY DEFINER function."));
+	caller = refresh_become_owner(mirror);
+	(void) identity_forbid_user_code(false);
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
 	if (self.boundary.value != DT_NOBEGIN || self.boundary.is_lost)

@@ -112,7 +112,7 @@ unclaimed_add_column(const Mirror *mirror, const char *name, Node *value)
 	field = lake_relation_open(mirror->target, &(LakeOpen) {0})->columns[attnum - 1].field;
 
 	/* The default's functions must not change the mirror. */
-	caller = identity_restrict();
+	caller = identity_restrict(GetUserId());
 	setting_override("search_path", path);
 	json = constant_json(value, field->type);
 	identity_restore(&caller);
