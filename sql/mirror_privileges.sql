@@ -478,6 +478,7 @@ CREATE FUNCTION drop_lent() RETURNS void SECURITY DEFINER LANGUAGE sql AS 'DROP 
 SET LOCAL ROLE regress_mirror_reader;
 SELECT try('SELECT drop_lent()');
 RESET ROLE;
+ALTER TABLE lent DROP CONSTRAINT lent_at_check;
 
 -- The relation cache has inlined SQL functions under the search_path of whoever came first.
 CREATE FUNCTION is_recent(date) RETURNS bool IMMUTABLE LANGUAGE sql AS $$SELECT $1 > '2020-01-01'$$;
@@ -505,6 +506,7 @@ CREATE STATISTICS age ON (at - launch()) FROM lent_rest;
 SET LOCAL ROLE regress_mirror_reader;
 SELECT try('SELECT add_lent()');
 RESET ROLE;
+DROP STATISTICS age;
 SET LOCAL ROLE regress_mirror_reader;
 SELECT try('SELECT truncate_lent()'), try('SELECT add_lent()');
 ROLLBACK;

@@ -438,7 +438,7 @@ SELECT * FROM prices_lake ORDER BY at;
 
 -- USING means the same for cold rows, and its result is checked there.
 CREATE DOMAIN cents AS int;
-CREATE FUNCTION amount(cents) RETURNS int RETURN $1 / 100;
+CREATE FUNCTION amount(cents) RETURNS int STRICT LANGUAGE internal AS 'int4um';
 CREATE FUNCTION amount(int) RETURNS int RETURN $1;
 ALTER TABLE prices ADD fee cents NOT NULL DEFAULT 300;
 ALTER TABLE prices ALTER fee TYPE int USING amount(prices.fee);

@@ -99,12 +99,9 @@ COMMANDS = each("plain keyless typed parted tiered lake_table", [
     "DROP SCHEMA app CASCADE",
     "DROP OWNED BY author CASCADE",
     "REASSIGN OWNED BY author TO heir",
-], DDL) + each("plain parted tiered lake_table lake_part shared", [
+], DDL) + each("plain typed parted tiered lake_table lake_part shared", [
     "TRUNCATE {t}",
-], SAME, EVERYONE) + each("typed", [
-    "TRUNCATE {t}",
-    # A tiered source is first searched for old rows.  Its owner's triggers could run as the caller anyway.
-], "TABLE {t}; {sql}", EVERYONE) + once([
+], SAME, EVERYONE) + once([
     "INSERT INTO guest_leaf VALUES (2, '2000-01-01')",
     "TRUNCATE guest_leaf",
     "DROP TABLE guest_leaf",

@@ -223,7 +223,7 @@ foreach (
 
 	$node->safe_psql('hosted', "ALTER DATABASE hosted SET lakefdw.default_server = $server");
 	like(($node->psql('hosted', "LOAD 'lakefdw'; BEGIN; SET ROLE $role; $sql; ROLLBACK"))[2],
-		$is_refused ? qr/with the database's value/ : qr/^$/, "$role with the default $server: $sql");
+		$is_refused ? qr/another role could have set it/ : qr/^$/, "$role with the default $server: $sql");
 }
 
 done_testing();

@@ -22,6 +22,7 @@
 #include "access/xloginsert.h"
 #include "catalog/pg_control.h"
 #include "common/pg_prng.h"
+#include "common/string.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
@@ -44,6 +45,7 @@
 #include "pg/relation/access.h"
 #include "pg/stats/progress.h"
 #include "pg/testing/injection_point.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -354,6 +356,18 @@ open_last_version(const QueueRun *run, const QueueGroup *group, MetadataListing 
 	return version;
 }
 
+/* A purge can keep the data files.  Their confinement then stops a new table from taking them. */
+static bool
+has_data_files(const QueueGroup *group)
+{
+	foreach_ptr(const QueueRow, row, group->rows)
+	{
+		if (pg_str_endswith(row->path, ".parquet"))
+			return true;
+	}
+	return false;
+}
+
 /* lake_try callback: checks privileges and ownership, and finds the obsolete rows. */
 static void
 check_group(void *arg)
@@ -387,7 +401,7 @@ check_group(void *arg)
 	deletion_queue_visit(group->table->uuid, note_waiting, run);
 	version = group->table->version != NULL ? group->table->version :
 		open_last_version(run, group, listing);
-	if (version == NULL && group->has_contents)
+	if (version == NULL && has_data_files(group))
 		confine_forget(server, group->first->metadata_directory);
 	if (version == NULL)
 		return;
