@@ -54,6 +54,34 @@ ALTER TABLE lake.table_directories DROP CONSTRAINT table_directories_kind_check,
 COMMENT ON COLUMN lake.table_directories.kind IS
   'owned or registered if the table may delete files there, otherwise borrowed, read, confined or imported';
 
+-- Managed tables are confined now.  They keep reading the directories that they have borrowed, as
+-- for lake.add_files(), unless that would expose another table.
+DO $$
+DECLARE
+  d lake.table_directories;
+BEGIN
+  FOR d IN
+    SELECT b.* FROM lake.table_directories b
+    WHERE kind = 'borrowed' AND (server, table_namespace, table_name) IN
+      (SELECT srvname, m.table_namespace, m.table_name
+       FROM lake_private.managed_tables m JOIN pg_catalog.pg_foreign_table ON ftrelid = m.relid
+         JOIN pg_catalog.pg_foreign_server s ON s.oid = ftserver)
+  LOOP
+    IF EXISTS (SELECT FROM lake.table_directories WHERE kind IN ('owned', 'registered')
+               AND (directory || '/' ^@ (d.directory || '/') OR d.directory ^@ (directory || '/')))
+    THEN
+      RAISE WARNING 'lake table "%.%" can no longer read directory "%"',
+        d.table_namespace, d.table_name, d.directory
+        USING DETAIL = 'It overlaps the directory of a table.',
+          HINT = 'If the table has files there, add them to lake.table_directories as imported.';
+    ELSE
+      d.kind := 'imported';
+      INSERT INTO lake.table_directories SELECT d.*;
+    END IF;
+  END LOOP;
+END
+$$;
+
 --
 -- Mirrors
 --

@@ -143,7 +143,8 @@ check('an idle refresh of a tiered mirror', "$changed; $tier; $refresh; $refresh
 check('a new type in a tiered table', "$changed; ALTER TABLE tables.t ADD e int; $tier; $refresh",
 	"ALTER TABLE tables.t ALTER e TYPE types.e USING 'x'", "$type mirrors.t", 'types.e');
 check('new columns in a tiered table', "$changed; $tier; $refresh; ALTER FUNCTION types.f IMMUTABLE",
-	'ALTER TABLE tables.t ADD d boolean DEFAULT types.f(), ADD g boolean GENERATED ALWAYS AS (types.f()) STORED',
-	"$mirrored WHERE d AND g", 6);
+	'ALTER TABLE tables.t ADD d boolean DEFAULT types.f(),
+		ADD g types.e GENERATED ALWAYS AS ($$x$$::types.e) STORED',
+	"$mirrored WHERE d AND g = 'x'", 6);
 
 done_testing();

@@ -7,8 +7,8 @@
  *
  * cleanup/confine_table.c records the paths under the directory of the metadata file, as the
  * catalog spells it.  That is the same after the table has been renamed, mapped again, or dropped
- * and recovered.  A managed table without a record, such as one that an earlier release has
- * created, gets the directories that cleanup knows.
+ * and recovered.  A managed table also gets the directories that are recorded under its name, so it
+ * is confined even if an earlier release has created it.
  */
 #include "postgres.h"
 
@@ -61,17 +61,20 @@ confinement_key(const char *directory)
 	return url_encode_path(arena, location_normalize(arena, directory));
 }
 
-static ConfinedPath
-decode_path(Relation rel, HeapTuple tuple)
+/* Appends a row's ConfinedPath.  Metadata alone can make a directory borrowed. */
+static List *
+append_path(List *paths, Relation rel, HeapTuple tuple)
 {
 	bool		is_null;
 	Datum		location = heap_getattr(tuple, ANUM_DIRECTORY, rel->rd_att, &is_null);
 	const char *kind = TextDatumGetCString(heap_getattr(tuple, ANUM_KIND, rel->rd_att, &is_null));
 	ConfinedPath path = {name_to_lake(TextDatumGetCString(location)), PATH_WRITE};
 
-	if (strcmp(kind, "imported") == 0 || strcmp(kind, "borrowed") == 0)
+	if (strcmp(kind, "borrowed") == 0 || strcmp(kind, "read") == 0)
+		return paths;
+	if (strcmp(kind, "imported") == 0)
 		path.access = PATH_READ;
-	return path;
+	return lappend_copy(paths, path);
 }
 
 /*
@@ -103,14 +106,13 @@ find_paths(Oid server_oid, Oid owner, const char *name_space, const char *name)
 		bool		is_null;
 		Name		server = DatumGetName(heap_getattr(tuple, ANUM_SERVER, rel->rd_att, &is_null));
 		Oid			oid = get_foreign_server_oid(NameStr(*server), true);
-		ConfinedPath path = decode_path(rel, tuple);
 
 		if (oid == server_oid)
-			own = lappend_copy(own, path);
+			own = append_path(own, rel, tuple);
 		else if (OidIsValid(oid) && OidIsValid(owner) &&
 				 (has_privs_of_role(GetForeignServer(oid)->owner, owner) ||
 				  has_privs_of_role(GetForeignServer(oid)->owner, ROLE_PG_WRITE_SERVER_FILES)))
-			others = lappend_copy(others, path);
+			others = append_path(others, rel, tuple);
 	}
 	systable_endscan(scan);
 	PopActiveSnapshot();
@@ -214,7 +216,7 @@ managed_paths(const Confinement *self, const char *directory, List *record)
 	{
 		/* An external catalog can be made to point into another table. */
 		if (path->access == PATH_WRITE && has_directory(record, path->location))
-			return record;
+			return list_concat(known, record);
 		owns_directory |= path->access == PATH_WRITE;
 	}
 	if (owns_directory)
@@ -223,7 +225,7 @@ managed_paths(const Confinement *self, const char *directory, List *record)
 	/* After a restore of only the schema, the catalog is all that we have. */
 	if (strcmp(location_name(directory), "metadata") == 0)
 		root.location = location_parent(lake_current_arena(), directory);
-	return record != NIL ? record : lappend_copy(known, root);
+	return record != NIL ? list_concat(known, record) : lappend_copy(known, root);
 }
 
 List *

@@ -236,19 +236,20 @@ find_table(const QueueGroup *group, const LakeServerOptions *server)
 
 	/*
 	 * Another role's path_map must not divert the caller's own credentials.
-	 * Nor may a new table of the same name confine group->store.
 	 */
 	if (options->path_map != NULL &&
 		access_diverting_option(server, options, server->owner) == NULL)
 		catalog = registry_catalog(server, NULL, lake_store_create(server, options));
-	else
-		catalog = registry_open_server(server->oid, NULL);
 	if (!catalog->ops->load_table(catalog, lake_current_arena(), options_ident(options), NULL,
 								  &handle))
 		return queued;
 	version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
 	if (pg_strcasecmp(version->uuid == NULL ? "" : version->uuid, group->first->uuid) != 0)
+	{
+		/* A new table of the same name must not confine the old one's files. */
+		group->store->limit = NULL;
 		return queued;
+	}
 	table = cleanup_table_make(server, options, catalog, version);
 
 	/* A table that has moved can still use the files in its former directory. */
@@ -386,9 +387,9 @@ check_group(void *arg)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("its directory is not recorded for the table"));
 	group->directory = real_path(group, group->first->directory);
-	confinement_apply(group->store, group->first->metadata_directory);
 	group->table = group->first->is_by_path ?
 		find_table_by_path(run, group, server) : find_table(group, server);
+	confinement_apply(group->store, group->first->metadata_directory);
 	if (group->table == NULL || group->table->catalog->store->is_managed)
 	{
 		foreach(cell, group->rows)

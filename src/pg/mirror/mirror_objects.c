@@ -272,7 +272,7 @@ create_queue_table(TupleDesc desc, const char *name)
 	for (AttrNumber attnum = 2; attnum <= desc->natts; attnum++)
 		update_catalog(AttributeRelationId, SearchSysCacheCopyAttNum(relid, attnum),
 					   Anum_pg_attribute_attstattarget, Int16GetDatum(0));
-	mirror_discard_replicated_rows(relid);
+	mirror_seal_queue(relid);
 	return relid;
 }
 

@@ -91,9 +91,8 @@ unpacked_column(const char *name, Oid type)
 }
 
 static char *
-queue_sql(QueryScope *scope, Oid queue)
+queue_sql(QueryScope *scope, Oid queue, char *table)
 {
-	char	   *table = internal_table(scope, queue);
 	StringInfo	values = makeStringInfo();
 	bool		is_packed = false;
 
@@ -138,7 +137,7 @@ mirror_table_sql(QueryScope *scope, Oid relid)
 	char	   *table = internal_table(scope, relid);
 
 	if (get_rel_namespace(relid) == get_namespace_oid(PRIVATE_SCHEMA, false))
-		return queue_sql(scope, relid);
+		return queue_sql(scope, relid, table);
 	if (get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE && user_code_in_partition_keys(relid))
 		return leaves_sql(scope, relid);
 	return table;

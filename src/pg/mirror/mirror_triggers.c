@@ -25,21 +25,27 @@
 
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
 
 #define NAME_PREFIX		"lakefdw_"
-#define CAPTURE_FUNCTION "lakefdw_mirror_change"
 
 #define ROW_EVENTS		(TRIGGER_TYPE_ROW | TRIGGER_TYPE_INSERT | TRIGGER_TYPE_UPDATE | TRIGGER_TYPE_DELETE)
 #define TRUNCATE_EVENT	(TRIGGER_TYPE_BEFORE | TRIGGER_TYPE_TRUNCATE)
 
 static Oid
-trigger_function(const char *name)
+trigger_function(const char *schema, const char *name)
 {
 	return GetSysCacheOid3(PROCNAMEARGSNSP, Anum_pg_proc_oid, CStringGetDatum(name),
 						   PointerGetDatum(buildoidvector(NULL, 0)),
-						   ObjectIdGetDatum(get_namespace_oid("lake", true)));
+						   ObjectIdGetDatum(get_namespace_oid(schema, true)));
+}
+
+static Oid
+capture_function(void)
+{
+	return trigger_function("lake", "lakefdw_mirror_change");
 }
 
 char *
@@ -51,7 +57,7 @@ mirror_trigger_name(const char *name, bool is_truncate)
 const char *
 mirror_trigger_label(const FormData_pg_trigger *trigger)
 {
-	return trigger->tgfoid == trigger_function(CAPTURE_FUNCTION) && trigger->tgtype == ROW_EVENTS &&
+	return trigger->tgfoid == capture_function() && trigger->tgtype == ROW_EVENTS &&
 		strncmp(NameStr(trigger->tgname), NAME_PREFIX, strlen(NAME_PREFIX)) == 0 ?
 		NameStr(trigger->tgname) + strlen(NAME_PREFIX) : NULL;
 }
@@ -60,7 +66,7 @@ mirror_trigger_label(const FormData_pg_trigger *trigger)
 static char
 trigger_state(const Mirror *mirror, Oid relid, bool is_truncate)
 {
-	Oid			function = trigger_function(CAPTURE_FUNCTION);
+	Oid			function = capture_function();
 	const char *name = mirror_trigger_name(mirror->name, is_truncate);
 	Relation	rel = table_open(relid, NoLock);
 	char		state = 0;
@@ -116,7 +122,7 @@ update_trigger(Oid oid, const char *name, char state)
 
 /* parent is the trigger that a partition inherits this one from, or InvalidOid. */
 static Oid
-create_trigger(Oid relid, int16 type, const char *function, Oid parent)
+create_trigger(Oid relid, int16 type, Oid function, Oid parent)
 {
 	CreateTrigStmt *statement = makeNode(CreateTrigStmt);
 	ObjectAddress trigger;
@@ -126,17 +132,24 @@ create_trigger(Oid relid, int16 type, const char *function, Oid parent)
 	statement->timing = type & TRIGGER_TYPE_TIMING_MASK;
 	statement->events = type & TRIGGER_TYPE_EVENT_MASK;
 	trigger = CreateTrigger(statement, NULL, relid, InvalidOid, InvalidOid, InvalidOid,
-							trigger_function(function), parent, NULL, true, OidIsValid(parent));
+							function, parent, NULL, true, OidIsValid(parent));
 	CommandCounterIncrement();
 	return trigger.objectId;
 }
 
+/* A role that bypasses row-level security could otherwise forge a packed value. */
 void
-mirror_discard_replicated_rows(Oid queue)
+mirror_seal_queue(Oid queue)
 {
-	update_trigger(create_trigger(queue, TRIGGER_TYPE_BEFORE | TRIGGER_TYPE_INSERT | TRIGGER_TYPE_ROW,
-								  "lakefdw_discard_row", InvalidOid),
+	int16		on_insert = TRIGGER_TYPE_BEFORE | TRIGGER_TYPE_INSERT;
+	int16		on_change = on_insert | TRIGGER_TYPE_UPDATE | TRIGGER_TYPE_DELETE;
+	Oid			discard = trigger_function("lake", "lakefdw_discard_row");
+	Oid			refuse = trigger_function(PRIVATE_SCHEMA, "lakefdw_refuse_change");
+
+	update_trigger(create_trigger(queue, on_insert | TRIGGER_TYPE_ROW, discard, InvalidOid),
 				   "discard_row", TRIGGER_FIRES_ON_REPLICA);
+	update_trigger(create_trigger(queue, on_change, refuse, InvalidOid),
+				   "refuse_change", TRIGGER_FIRES_ALWAYS);
 }
 
 /* Logical replication applies changes with session_replication_role set, hence ALWAYS. */
@@ -155,7 +168,7 @@ ensure_trigger(const Mirror *mirror, Oid relid, bool is_truncate)
 				errmsg("trigger name \"%s\" of table \"%s\" is reserved for its mirror",
 					   name, get_rel_name(relid)));
 	if (state == 0)
-		update_trigger(create_trigger(relid, is_truncate ? TRUNCATE_EVENT : ROW_EVENTS, CAPTURE_FUNCTION,
+		update_trigger(create_trigger(relid, is_truncate ? TRUNCATE_EVENT : ROW_EVENTS, capture_function(),
 									  is_truncate || relid == mirror->source ? InvalidOid :
 									  get_trigger_oid(get_partition_parent(relid, true), name, false)),
 					   name, TRIGGER_FIRES_ALWAYS);

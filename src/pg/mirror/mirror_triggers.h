@@ -29,8 +29,8 @@ extern void mirror_create_triggers(const Mirror *mirror, const List *tables);
 /* Drops them from the listed tables, which are locked exclusively. */
 extern void mirror_drop_triggers(const Mirror *mirror, const List *tables);
 
-/* Makes a subscription discard the rows that it would copy into a new queue. */
-extern void mirror_discard_replicated_rows(Oid queue);
+/* Makes a queue discard replicated rows, and refuse the statements of all but superusers. */
+extern void mirror_seal_queue(Oid queue);
 
 /*
  * Disables the INSERT triggers of exclusively locked tables, except those of other mirrors and of

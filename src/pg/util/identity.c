@@ -183,7 +183,7 @@ identity_watch_function(Oid function, bool is_start)
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("cannot run user-defined function %s here", get_func_name(function)),
 				errdetail("lakefdw calls only built-in and C functions when it maintains a table or a mirror, or applies the DDL of a security-definer function."),
-				errhint("Use built-in functions, or add a column without a default and fill it with UPDATE."));
+				errhint("Use built-in functions, or add a plain column and fill it with UPDATE."));
 }
 
 bool

@@ -327,7 +327,7 @@ alter_target(const Mirror *mirror, const TableChange *change, const ColumnChange
 			cold_columns_add(mirror, change, index, statement);
 		else
 			unclaimed_add_column(mirror, change->after.columns[index].key.attribute,
-								 ddl_backfill_expression(change, index, statement));
+								 cold_columns_default(change, index, statement));
 	}
 	foreach(cell, writes_lake ? columns->rewritten : NIL)
 	{

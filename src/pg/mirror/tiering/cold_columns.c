@@ -286,14 +286,15 @@ cold_columns_retype(const Mirror *mirror, const TableChange *change, const List 
 		alter_lake(mirror, commands);
 }
 
-/* As for a heap table, the user's statement evaluates a default that is the same for all rows. */
-static Node *
-evaluate_default(Node *value)
+/* The restriction keeps the default's functions from changing the mirror. */
+Node *
+cold_columns_default(const TableChange *change, int index, const Node *statement)
 {
+	Node	   *value = ddl_backfill_expression(change, index, statement);
 	const char *path = pstrdup(namespace_search_path);
 	SavedIdentity caller;
 
-	if (value == NULL || contain_volatile_functions(value))
+	if (value == NULL || contain_volatile_functions(value) || contain_var_clause(value))
 		return value;
 	caller = identity_restrict(GetUserId());
 	setting_override("search_path", path);
@@ -313,7 +314,7 @@ cold_columns_add(const Mirror *mirror, const TableChange *change, int index, con
 
 	fill->num = ((Form_pg_class) GETSTRUCT(system_cached_row(RELOID, mirror->target)))->relnatts + 1;
 	if (added->is_stored && added->generation == NULL)
-		fill->def = evaluate_default(ddl_backfill_expression(change, index, statement));
+		fill->def = cold_columns_default(change, index, statement);
 	alter_lake(mirror, fill->def != NULL ? lappend(commands, fill) : commands);
 	if (fill->def != NULL)
 		alter_lake(mirror, list_make1(make_command(AT_ColumnDefault, column->colname, NULL)));

@@ -85,7 +85,7 @@ constant_json(Node *value, const LakeType *type)
 	const char *text;
 
 	/* Spark cannot read a decimal default, but never sees this one. */
-	LakeJson   *json = contain_volatile_functions(value) ? NULL :
+	LakeJson   *json = !IsA(value, Const) ? NULL :
 		column_evaluate_default(value, is_decimal ? &string : type);
 
 	if (json == NULL)
@@ -102,20 +102,13 @@ unclaimed_add_column(const Mirror *mirror, const char *name, Node *value)
 	AttrNumber	attnum;
 	const LakeField *field;
 	const char *json;
-	SavedIdentity caller;
-	const char *path = pstrdup(namespace_search_path);
 
 	mirror_copy_column(mirror, name);
 	if (value == NULL)
 		return;
 	attnum = get_attnum(mirror->target, name);
 	field = lake_relation_open(mirror->target, &(LakeOpen) {0})->columns[attnum - 1].field;
-
-	/* The default's functions must not change the mirror. */
-	caller = identity_restrict(GetUserId());
-	setting_override("search_path", path);
 	json = constant_json(value, field->type);
-	identity_restore(&caller);
 	if (json == NULL)
 		unclaimed_refuse_write();
 	ddl_store_column_options(mirror->target, attnum, ddl_with_option(NIL, "missing_value", name_from_lake(json)));

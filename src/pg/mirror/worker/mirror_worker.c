@@ -1,8 +1,8 @@
 /*
  * The background processes that refresh mirrors.
  *
- * A refresh runs its owner's triggers, which can sleep, ignore a cancel or leave state in the
- * process.  So a process serves one owner, and the launcher never lets an owner have all of them.
+ * An owner can make its refreshes take any time, for example with a slow object store of its
+ * own.  So a process serves one owner, and the launcher never lets an owner have all of them.
  * At each interval, a worker that opens no mirror requests a visit for each owner.
  */
 #include "postgres.h"
