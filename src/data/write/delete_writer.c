@@ -13,7 +13,6 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/json.h"
-#include "base/json_splice.h"
 #include "base/json_writer.h"
 #include "base/roaring/bitmap_format.h"
 #include "base/sort.h"
@@ -328,17 +327,15 @@ format_vector(const LakeBitmap *positions, LakeBuffer *blob)
 	buffer_append(blob, checksum, sizeof checksum);
 }
 
-/*
- * Returns the footer entry of a vector, in arena.  Puffin spec,
- * "BlobMetadata".
- */
-static LakeBytes
-format_blob_metadata(LakeArena *arena, const WrittenFile *file)
+/* Builds the footer of a file with one vector.  Puffin spec, "Footer structure". */
+static void
+format_footer(const WriteOptions *write, const WrittenFile *file, LakeBuffer *footer)
 {
-	LakeArena  *scratch = lake_arena_create(arena, "Puffin blob metadata");
-	LakeJson   *blob = json_new_object(scratch);
+	uint32_t	words[2] = {0, 0};
+	LakeArena  *scratch = footer->arena;
+	LakeJson   *payload = json_new_object(scratch);
+	LakeJson   *blob = json_push_object(json_add_array(payload, "blobs"));
 	LakeJson   *properties;
-	const char *text;
 
 	json_add_string(blob, "type", "deletion-vector-v1");
 	json_push_int(json_add_array(blob, "fields"), LAKE_FIELD_POS);
@@ -350,51 +347,23 @@ format_blob_metadata(LakeArena *arena, const WrittenFile *file)
 	json_add_string(properties, "referenced-data-file", file->referenced_file);
 	json_add_string(properties, "cardinality",
 					lake_printf(scratch, "%lld", (long long) file->record_count));
-	text = json_to_cstring(arena, blob);
-	lake_arena_destroy(scratch);
-	return text_as_bytes(text);
-}
-
-/* Builds the Puffin footer: magic, JSON payload, its length, flags, magic. */
-static void
-format_footer(const WriteOptions *write, WrittenFile *const *files, int count,
-			  LakeBuffer *footer)
-{
-	uint32_t	words[2] = {0, 0};
-	LakeArena  *arena = footer->arena;
-	LakeBytes	text = {NULL, 0};
-	SplicedObject *payload = splice_open(arena, text);
-	LakeBytes  *blobs = lake_alloc_array(arena, (size_t) count, sizeof *blobs);
-	LakeJson   *properties = json_new_object(arena);
-
-	/* Serialize the entries one by one: json-c needs kilobytes for each. */
-	for (int i = 0; i < count; i++)
-		blobs[i] = format_blob_metadata(arena, files[i]);
-	splice_set_elements(payload, "blobs", blobs, (size_t) count);
-	json_add_string(properties, "created-by", write->created_by);
-	splice_set(payload, "properties", properties);
-	text = splice_text(arena, payload);
+	json_add_string(json_add_object(payload, "properties"), "created-by", write->created_by);
 
 	footer->len = 0;
 	buffer_append_text(footer, PUFFIN_MAGIC);
-	buffer_append(footer, text.data, text.len);
-	if (footer->len > INT32_MAX)
-		lake_throw(LAKE_ERROR_LIMIT, "Puffin footer of %zu bytes is too large",
-				   footer->len);
+	buffer_append_text(footer, json_text(payload));
 	words[0] = (uint32_t) footer->len - 4;
 	buffer_append(footer, words, sizeof words);
 	buffer_append_text(footer, PUFFIN_MAGIC);
 }
 
-const WrittenFile *const *
-deletion_vectors_write(LakeArena *arena, const DataWriterOptions *options,
-					   const FileDeletes *deletes, int count)
+/* Writes count vectors to one file, and describes them in files. */
+static void
+write_vectors(LakeArena *arena, const DataWriterOptions *options, const FileDeletes *deletes,
+			  int count, WrittenFile **files)
 {
-	/* The file can span partitions, so use an unpartitioned location. */
 	static const LakePartitionSpec no_partition = {0};
 	const WriteOptions *write = options->write;
-	WrittenFile **files = lake_alloc_array(arena, (size_t) count + 1,
-										   sizeof *files);
 	bool		is_puffin = write->locate_vectors == NULL;
 	const char *header = is_puffin ? PUFFIN_MAGIC : BARE_FILE_VERSION;
 	const char *path;
@@ -402,8 +371,6 @@ deletion_vectors_write(LakeArena *arena, const DataWriterOptions *options,
 	LakeArena  *scratch;
 	LakeBuffer	bytes;
 
-	if (count == 0)
-		return (const WrittenFile *const *) files;
 	scratch = lake_arena_create(arena, "lake deletion vectors");
 	buffer_init(&bytes, scratch);
 	path = !is_puffin ? write->locate_vectors(arena, write) :
@@ -431,12 +398,25 @@ deletion_vectors_write(LakeArena *arena, const DataWriterOptions *options,
 	}
 	if (is_puffin)
 	{
-		format_footer(write, files, count, &bytes);
+		format_footer(write, files[0], &bytes);
 		lake_output_write(output, bytes.data, bytes.len);
 	}
 	lake_output_finish(output);
 	for (int i = 0; i < count; i++)
 		files[i]->size = (int64_t) lake_output_size(output);
 	lake_arena_destroy(scratch);
+}
+
+const WrittenFile *const *
+deletion_vectors_write(LakeArena *arena, const DataWriterOptions *options,
+					   const FileDeletes *deletes, int count)
+{
+	WrittenFile **files = lake_alloc_array(arena, (size_t) count + 1, sizeof *files);
+
+	/* When DuckDB 1.5 replaces a vector, it drops all others of its file. */
+	int			per_file = options->write->locate_vectors == NULL ? 1 : count;
+
+	for (int i = 0; i < count; i += per_file)
+		write_vectors(arena, options, deletes + i, per_file, files + i);
 	return (const WrittenFile *const *) files;
 }

@@ -34,10 +34,10 @@ extern const WrittenFile *const *position_deletes_write(LakeArena *arena,
 														int *file_count);
 
 /*
- * Writes count deletion vectors to one file (see locate_vectors), or
- * nothing if count is 0.  Returns one WrittenFile per entry, in input order
+ * Writes count deletion vectors to a Puffin file each, or all to one bare
+ * file (see locate_vectors).  Returns one WrittenFile per entry, in input order
  * and in arena; they borrow the specs and partitions of the entries.  Throws
- * LIMIT if a vector or the footer is too large.
+ * LIMIT if a vector is too large.
  *
  * Iceberg spec, "Deletion Vectors".
  */

@@ -405,7 +405,7 @@ one_deletion_vector_per_data_file(LakeArena *arena)
 	deletion_vectors_write(arena, &all->fixture->options, all->deletes,
 						   DATA_FILES);
 
-	CHECK_INT(all->fixture->file_number, 1);
+	CHECK_INT(all->fixture->file_number, DATA_FILES);
 	for (int i = 0; i < DATA_FILES; i++)
 	{
 		DeleteFile	vector = {
@@ -437,11 +437,13 @@ puffin_footer_describes_the_blobs(LakeArena *arena)
 	uint32_t	len;
 	LakeJson   *footer;
 	LakeJson   *blobs;
+	LakeJson   *blob;
+	LakeJson   *properties;
 
 	all->deletes[2].path = "a \"quoted\"\tname";
 	files = deletion_vectors_write(arena, &all->fixture->options, all->deletes,
 								   DATA_FILES);
-	bytes = read_whole(arena, all, files[0]->path);
+	bytes = read_whole(arena, all, files[2]->path);
 	CHECK(memcmp(bytes.data, "PFA1", 4) == 0);
 	CHECK(memcmp(bytes.data + bytes.len - 8, "\0\0\0\0PFA1", 8) == 0);
 	memcpy(&len, bytes.data + bytes.len - 12, sizeof len);
@@ -453,22 +455,15 @@ puffin_footer_describes_the_blobs(LakeArena *arena)
 								 "created-by"),
 				 "lakefdw version 0.0.0");
 	blobs = json_get(footer, "blobs");
-	CHECK_INT(json_array_count(blobs, "blobs"), DATA_FILES);
-	for (int i = 0; i < DATA_FILES; i++)
-	{
-		LakeJson   *blob = json_array_at(blobs, (size_t) i);
-		LakeJson   *properties = json_get(blob, "properties");
-
-		CHECK_INT(json_get_int64(blob, "offset"),
-				  files[i]->content_offset);
-		CHECK_INT(json_get_int64(blob, "length"),
-				  files[i]->content_size);
-		CHECK_INT(json_get_int64(blob, "snapshot-id"), -1);
-		CHECK_STRING(json_get_string(properties, "referenced-data-file"), all->deletes[i].path);
-		CHECK_STRING(json_get_string(properties, "cardinality"),
-					 lake_printf(arena, "%lld",
-								 (long long) files[i]->record_count));
-	}
+	CHECK_INT(json_array_count(blobs, "blobs"), 1);
+	blob = json_array_at(blobs, 0);
+	properties = json_get(blob, "properties");
+	CHECK_INT(json_get_int64(blob, "offset"), files[2]->content_offset);
+	CHECK_INT(json_get_int64(blob, "length"), files[2]->content_size);
+	CHECK_INT(json_get_int64(blob, "snapshot-id"), -1);
+	CHECK_STRING(json_get_string(properties, "referenced-data-file"), all->deletes[2].path);
+	CHECK_STRING(json_get_string(properties, "cardinality"),
+				 lake_printf(arena, "%lld", (long long) files[2]->record_count));
 }
 
 /* The expected bytes come from Iceberg's reference implementation. */
