@@ -59,6 +59,21 @@ truncate_name(const char *name)
 	return pnstrdup(name, len);
 }
 
+/* Returns the name of a field's column.  That of a system column gets a number, as in text files. */
+static const char *
+column_name(const LakeSchema *schema, const LakeField *field)
+{
+	const char *name = truncate_name(binding_unescape_name(name_from_lake(field->name)));
+	int64		number = field->id;
+
+	if (SystemAttributeByName(name) == NULL)
+		return name;
+	do
+		name = psprintf("%s_" INT64_FORMAT, field->name, number++);
+	while (lake_schema_find_name(schema, name) != NULL);
+	return name;
+}
+
 /* Does one of the columns already have this name? */
 static bool
 is_taken(const ImportColumn *columns, int count, const char *name)
@@ -84,8 +99,6 @@ reason_to_skip(const ImportColumn *column, const ImportColumn *others,
 		return psprintf("tables can have at most %d columns", MaxHeapAttributeNumber);
 	if (column->name[0] == '\0')
 		return "its name is empty";
-	if (SystemAttributeByName(column->name) != NULL)
-		return "its name conflicts with a system column";
 	if (is_taken(others, other_count, column->name))
 		return "its truncated name conflicts with another column";
 	return NULL;
@@ -141,7 +154,7 @@ list_columns(const LakeTable *table, const LakeSchema *schema, const char *table
 
 		CHECK_FOR_INTERRUPTS();
 		column->lake_name = name_from_lake(field->name);
-		column->name = truncate_name(binding_unescape_name(column->lake_name));
+		column->name = column_name(table->schema, field);
 		column->type = column_type(table, field, table_name);
 		column->not_null = field->required;
 		column->field_id = field->id;
