@@ -1,4 +1,5 @@
--- Commits of REST clients.  A client's new snapshot reuses the manifest list of an earlier one.
+-- Commits of REST clients.  A client's new snapshot reuses the manifest list of an earlier one,
+-- which is valid only without a parent or without a change.  See also test/gateway/commits.py.
 SELECT current_database() AS home \gset
 CREATE DATABASE lake_commits;
 ALTER DATABASE lake_commits SET session_preload_libraries = 'lakefdw';
@@ -38,6 +39,8 @@ CREATE FUNCTION child(id int, files int, members jsonb = '{}') RETURNS jsonb
     'timestamp-ms', meta('last-updated-ms')::bigint - 5000,
     'parent-snapshot-id', meta('current-snapshot-id'), 'sequence-number', meta('last-sequence-number')::int + 1) || members) ||
     jsonb_build_array(ref(id));
+CREATE FUNCTION root(id int, files int, members jsonb = '{}') RETURNS jsonb
+  RETURN child(id, files, '{"parent-snapshot-id": null}' || members);
 CREATE FUNCTION new_schema(path text[], value jsonb) RETURNS jsonb
   RETURN act('add-schema', 'schema', jsonb_set(meta('schemas', meta('current-schema-id')::text), path, value)) ||
     '[{"action": "set-current-schema", "schema-id": -1}]';
@@ -54,26 +57,27 @@ INSERT INTO t VALUES (1, 'a');
 INSERT INTO t VALUES (2, 'b');
 INSERT INTO t VALUES (2, NULL);
 TRUNCATE t;
+INSERT INTO t VALUES (1, 'a');
 GRANT SELECT, INSERT, UPDATE ON t TO regress_rest_committer;
 
 -- A writer can extend a branch, and the response is what the catalog then has.
 SET ROLE regress_rest_committer;
-SELECT send(child(1, 0));
+SELECT send(child(1, -1));
 RESET ROLE;
 GRANT DELETE ON t TO regress_rest_committer;
 SET ROLE regress_rest_committer;
-SELECT send(child(1, 0));
+SELECT send(child(1, -1));
 SELECT current_setting('test.response')::jsonb = loaded(), meta('snapshots', '-1', 'summary') ? 'lakefdw.constraints',
   meta('snapshot-log', '-1', 'timestamp-ms') >= meta('snapshot-log', '-2', 'timestamp-ms');
 \set statistics '{"action": "set-statistics", "statistics": {"snapshot-id": 2, "statistics-path": "s", "file-size-in-bytes": 9, "file-footer-size-in-bytes": 1, "blob-metadata": [{"type": "x", "snapshot-id": 2, "sequence-number": 1, "fields": [1]}]}}'
 SELECT jsonb_set(:'statistics', '{statistics,statistics-path}', to_jsonb((meta('location') #>> '{}') || '/s')) AS statistics \gset
 SELECT send(props(jsonb_build_object('schema.name-mapping.default', '[{"field-id": 1, "names": ["v"]}, {"field-id": 2, "names": ["id"]}]')));
-SELECT send(child(2, 1) || :'statistics' || :'statistics' || new_schema('{schema-id}', '7') ||
+SELECT send(child(2, -1) || :'statistics' || :'statistics' || new_schema('{schema-id}', '7') ||
   props(jsonb_build_object('schema.name-mapping.default', '[{"field-id": 1, "names": ["id"]}, {"field-id": 2, "names": ["v"]}]')));
 SELECT count(*), jsonb_array_length(meta('statistics')) FROM t;
 
 -- Everything else needs more.
-SELECT send(u) FROM unnest(ARRAY[ref(1), child(3, 0, '{"parent-snapshot-id": 1}'), ref(2, 'x', 'tag'), ref(2, 'b'),
+SELECT send(u) FROM unnest(ARRAY[ref(1), child(3, -1, '{"parent-snapshot-id": 1}'), ref(2, 'x', 'tag'), ref(2, 'b'),
   ref(2) || '{"min-snapshots-to-keep": 1}', act('remove-snapshot-ref', 'ref-name', '"main"'),
   act('remove-snapshots', 'snapshot-ids', '[1]'), props('{"a": "b"}'), act('remove-properties', 'removals', '["write.delete.mode"]'),
   new_schema('{fields,0,name}', '"k"'), act('upgrade-format-version', 'format-version', '3')]) u;
@@ -98,7 +102,7 @@ SELECT send('[]', r) FROM jsonb_array_elements('[{"type": "assert-create"}, {"ty
   {"type": "assert-ref-snapshot-id", "ref": "main", "snapshot-id": 1}]') r;
 SELECT send(u) FROM unnest(ARRAY[child(3, 0, '{"sequence-number": 1}'), child(3, 0, '{"parent-snapshot-id": 99}'), ref(99),
   child(3, 0, '{"schema-id": 9}'), act('remove-snapshots', 'snapshot-ids', '[2]'),
-  act('upgrade-format-version', 'format-version', '3') || child(3, 0, '{"first-row-id": 5, "added-rows": 1}'),
+  act('upgrade-format-version', 'format-version', '3') || child(3, 0, '{"added-rows": 1}'),
   new_schema('{fields,0,name}', '"k"') || act('remove-schemas', 'schema-ids', '[0]'),
   new_spec('[{"name": "v", "source-id": 2, "transform": "identity"}]') || act('remove-partition-specs', 'spec-ids', '[0]')]) u;
 
@@ -114,11 +118,11 @@ SELECT send(u) FROM unnest(ARRAY['{"action": "explode"}', '{"action": "add-snaps
 
 -- Constraints
 ALTER TABLE t ADD CONSTRAINT small CHECK (id < 2);
-SELECT send(child(3, 1, '{"summary": {"operation": "replace"}}')), send(ref(2));
+SELECT send(root(3, 1)), send(ref(meta('snapshots', '1', 'snapshot-id')::bigint));
 ALTER TABLE t DROP CONSTRAINT small, ADD PRIMARY KEY (id);
-SELECT send(child(3, 2, '{"summary": {"operation": "replace"}}'));
+SELECT send(root(3, 2));
 SELECT send(new_schema('{fields}', '[{"id": 1, "name": "id", "type": "int", "required": false}]') #- '{0,schema,identifier-field-ids}');
-SELECT send(child(3, 1));
+SELECT send(root(3, 1));
 ALTER TABLE t DROP CONSTRAINT t_pkey;
 
 -- The columns follow, or else the commit fails.
@@ -142,11 +146,11 @@ SELECT meta('properties', 'a'), value FROM lake.properties('u') WHERE key = 'wri
 CREATE VIEW files AS SELECT count(*) FROM pg_ls_dir((meta('location') #>> '{}') || '/metadata');
 TABLE files \gset
 BEGIN;
-SELECT send(child(4, 0));
+SELECT send(child(4, -1));
 ROLLBACK;
 SELECT count - :count FROM files;
 BEGIN;
-SELECT send(child(4, 0));
+SELECT send(child(4, -1));
 INSERT INTO t VALUES (5);
 SELECT send(props('{"a": "c"}'));
 COMMIT;
@@ -178,12 +182,12 @@ CREATE TABLE t (id int, v text) USING iceberg;
 INSERT INTO t VALUES (1, NULL);
 TRUNCATE t;
 ALTER TABLE t ALTER v SET NOT NULL;
-SELECT send(child(1, 0, '{"schema-id": null}'));
+SELECT send(root(1, 0, '{"schema-id": null}'));
 ALTER TABLE t ALTER v DROP NOT NULL, ALTER id TYPE text;
-SELECT send(child(2, 0, '{"schema-id": null}'));
+SELECT send(root(2, 0, '{"schema-id": null}'));
 INSERT INTO t VALUES ('2');
 TRUNCATE t;
-SELECT send(child(3, -2));
+SELECT send(root(3, -2));
 
 -- A rollback cannot cross a replacement that has changed a type.
 SELECT send(act('remove-snapshot-ref', 'ref-name', '"main"') || new_schema('{fields,0,type}', '"date"'));
@@ -208,7 +212,7 @@ SELECT meta('snapshots', '0', 'manifest-list') #>> '{}' AS list \gset
 SELECT lo_from_bytea(0, b || substr(b, position(substr(b, length(b) - 15) IN b) + 16)) AS twice
   FROM pg_read_binary_file(:'list') b \gset
 SELECT lo_export(:twice, :'list' || '2');
-SELECT send(child(1, 0, jsonb_build_object('manifest-list', :'list' || '2')));
+SELECT send(root(1, 0, jsonb_build_object('manifest-list', :'list' || '2')));
 TABLE t;
 
 -- Files outside the allowed locations are not searched for nulls.
@@ -222,7 +226,7 @@ INSERT INTO t VALUES (1);
 TRUNCATE t;
 SELECT send(act('remove-properties', 'removals', '["write.data.path"]'));
 ALTER SERVER lake OPTIONS (DROP allowed_locations);
-SELECT send(child(1, 0));
+SELECT send(root(1, 0));
 ALTER SERVER lake OPTIONS (ADD allowed_locations :'elsewhere');
 
 -- A column follows a replaced type, even if it could still read the field.
@@ -237,10 +241,10 @@ CREATE TABLE t (a int[]) USING iceberg;
 INSERT INTO t VALUES ('{1}');
 SELECT act('remove-snapshot-ref', 'ref-name', '"main"') AS remove_main \gset
 SELECT send(:'remove_main' || new_schema('{fields,0,type,element}', '"date"'));
-SELECT send(child(1, 0, '{"schema-id": null}'));
+SELECT send(root(1, 0, '{"schema-id": null}'));
 INSERT INTO t VALUES ('{2020-01-01}');
 TRUNCATE t;
-SELECT send(child(2, -2));
+SELECT send(root(2, -2));
 
 -- A type cannot be replaced while any branch keeps its rows.
 SELECT send(:'remove_main' || new_schema('{fields,0,type,element}', '"int"') || r)
@@ -252,7 +256,7 @@ CREATE TABLE t (id int) USING iceberg;
 INSERT INTO t VALUES (NULL);
 TRUNCATE t;
 ALTER TABLE t ALTER id SET NOT NULL;
-SELECT send(child(1, 0, '{"schema-id": null}') -> 0);
+SELECT send(root(1, 0, '{"schema-id": null}') -> 0);
 INSERT INTO t VALUES (1);
 CREATE FUNCTION creation(files int, sequence int) RETURNS text RETURN post('namespaces/public/tables/staged',
   request(act('set-location', 'location', to_jsonb(:'warehouse' || '/staged')) ||
@@ -288,8 +292,8 @@ SELECT count(k) FROM u;
 -- A staged snapshot must have the values of generated columns.
 ALTER TABLE t ADD twice int GENERATED ALWAYS AS (id * 2) STORED;
 TRUNCATE t;
-SELECT send(child(8, 2, '{"schema-id": null}') -> 0);
-SELECT send(child(8, -2) -> 0);
+SELECT send(root(8, 2, '{"schema-id": null}') -> 0);
+SELECT send(root(8, -2) -> 0);
 
 -- DuckDB selects a schema after adding the spec that needs it.
 SELECT new_schema('{fields,2}', '{"id": 9, "name": "p", "type": "int", "required": false}') - 1 ||

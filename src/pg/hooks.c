@@ -34,6 +34,7 @@
 #include "pg/executor/scan/sort_link.h"
 #include "pg/functions/inspect/files_scan.h"
 #include "pg/hooks.h"
+#include "pg/maintenance/client_lease.h"
 #include "pg/maintenance/worker_schedule.h"
 #include "pg/merge/merge_execute.h"
 #include "pg/merge/merge_keys.h"
@@ -118,6 +119,7 @@ lake_shmem_request(void)
 	io_stats_request_memory();
 	key_lock_request_memory();
 	worker_schedule_request_memory();
+	client_lease_request_memory();
 }
 
 static void
@@ -129,6 +131,7 @@ lake_shmem_startup(void)
 	io_stats_attach_memory();
 	key_lock_attach_memory();
 	worker_schedule_attach_memory();
+	client_lease_attach_memory();
 }
 
 /* ---- planner ---- */

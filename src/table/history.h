@@ -27,6 +27,9 @@
 /* The summary entry with the statements' filters, which contain column values */
 #define SUMMARY_READS "lakefdw.conflict-filters"
 
+/* The role that was logged in when a snapshot was committed, in SQL or through REST */
+#define SUMMARY_USER "lakefdw.user"
+
 /* The "engine-name" in the summaries of the Iceberg snapshots that we make */
 #define SUMMARY_OWN_ENGINE "postgres-lakefdw"
 

@@ -181,7 +181,7 @@ REST_COMMITS = [f"""SELECT lake.rest_request('POST', '/v1/{path}', format('{body
 ) for updates, arguments in (
     (REST_MAIN, FIRST),
     ("""{"action": "add-snapshot", "snapshot": {"snapshot-id": 1, "sequence-number": 99, "timestamp-ms": %s,
-        "summary": {"operation": "append"}, "manifest-list": "%s"}}, """ + REST_MAIN,
+        "summary": {"operation": "overwrite"}, "manifest-list": "%s"}}, """ + REST_MAIN,
      "floor(extract(epoch FROM now()) * 1000), (SELECT manifest_list FROM lake.snapshots('{t}') WHERE summary ? 'wap.id'), 1"),
     ("""{"action": "add-schema", "schema": %s}, {"action": "set-current-schema", "schema-id": -1}""",
      """jsonb_set(lake.rest_request('GET', '/v1/namespaces/app/tables/{t}')::jsonb #> '{metadata,schemas,-1}',

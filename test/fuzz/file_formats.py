@@ -1,4 +1,4 @@
-"""Minimal writers of Avro and Parquet files for make_large.py, which needs no packages."""
+"""Minimal writers of Avro and Parquet files for tests that need no packages."""
 import json
 import struct
 

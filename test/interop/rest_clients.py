@@ -3,9 +3,12 @@
 mirrors.py calls check_rest_clients(), to save starting another Spark.
 """
 
+import contextlib
+import datetime
 import json
 import os
 import subprocess
+import unittest.mock
 
 import pyarrow
 from pyiceberg.catalog import load_catalog
@@ -14,10 +17,10 @@ from pyiceberg.types import StringType
 
 import engines
 import rest_scenario
-from checks import check_equal
+from checks import check, check_equal
 from rest_scenario import PASSWORD, ROLE
 
-# Prints the rows of each line of its input.
+# Prints the rows or the error of each line of its input.
 DUCKDB = """
 import duckdb, importlib, json, pathlib, sys
 db = duckdb.connect()
@@ -25,8 +28,18 @@ for name in "avro", "httpfs", "iceberg":
     package = importlib.import_module("duckdb_extension_" + name)
     db.load_extension(str(next(pathlib.Path(package.__path__[0]).rglob("*.duckdb_extension"))))
 for line in sys.stdin:
-    print(json.dumps(db.execute(line).fetchall()), flush=True)
+    try:
+        print(json.dumps(db.execute(line).fetchall()), flush=True)
+    except duckdb.Error as error:
+        print(json.dumps(str(error)), flush=True)
 """
+
+ZONE = "America/New_York"
+
+# Prints the directory of a new cluster, which lasts until the end of the input.
+CLUSTER = f"""TOP=$PWD; . test/support/cluster.sh; trap cluster_destroy EXIT; umask 022
+cluster_create "shared_preload_libraries = lakefdw" "lakefdw.maintenance_naptime = 1s" "timezone = '{ZONE}'"
+echo $CLUSTER_DIR; cat"""
 
 
 class Spark(rest_scenario.SqlEngine):
@@ -87,6 +100,22 @@ class PyIceberg:
         return [tuple(row.values()) for row in self.catalog.load_table(table).scan().to_arrow().to_pylist()]
 
 
+@contextlib.contextmanager
+def attach_duckdb(uri):
+    """Yields a function that runs a statement, and returns its rows or raises RuntimeError."""
+    with subprocess.Popen([os.environ["DUCKDB_ICEBERG_PYTHON"], "-c", DUCKDB], text=True,
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        def duckdb(sql):
+            print(sql.replace("\n", " "), file=process.stdin, flush=True)
+            result = json.loads(process.stdout.readline())
+            if isinstance(result, str):
+                raise RuntimeError(f"{sql}: {result}")
+            return list(map(tuple, result))
+
+        duckdb(f"ATTACH '' AS shop (TYPE iceberg, ENDPOINT '{uri}', CLIENT_ID '{ROLE}', CLIENT_SECRET '{PASSWORD}')")
+        yield duckdb
+
+
 def follow_mirror(uri):
     """One attachment sees every refresh, while old metadata files are being deleted."""
     connection = engines.connect()
@@ -94,13 +123,7 @@ def follow_mirror(uri):
     cursor = connection.cursor()
     cursor.execute(f"""CREATE TABLE followed (id int PRIMARY KEY, n int); SELECT lake.mirror('followed', 'lake');
         GRANT SELECT ON followed_lake TO {ROLE}""")
-    with subprocess.Popen([os.environ["DUCKDB_ICEBERG_PYTHON"], "-c", DUCKDB], text=True,
-                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
-        def duckdb(sql):
-            print(sql, file=process.stdin, flush=True)
-            return list(map(tuple, json.loads(process.stdout.readline())))
-
-        duckdb(f"ATTACH '' AS shop (TYPE iceberg, ENDPOINT '{uri}', CLIENT_ID '{ROLE}', CLIENT_SECRET '{PASSWORD}')")
+    with attach_duckdb(uri) as duckdb:
         for i in range(100):
             cursor.execute(f"""INSERT INTO followed VALUES ({i}, 0); UPDATE followed SET n = n + 1 WHERE id % 3 = {i % 3};
                 DELETE FROM followed WHERE id = {i - 10}""")
@@ -127,7 +150,119 @@ def write_with_duckdb(duckdb):
     check_equal("rows that DuckDB wrote", rest_scenario.run("TABLE by_duckdb.t ORDER BY id"), [(1, 1), (2, 0)])
 
 
+class SharedTable:
+    """A table that several writers change in turn, and a heap table that SQL changes likewise."""
+
+    # The label is longer than the bounds that writers keep.
+    LABEL = "a label of more than sixteen characters"
+
+    def __init__(self, version):
+        self.name, self.twin, self.next_id = f"turns.v{version}", f"turns.twin{version}", 0
+        rest_scenario.run(f"""CREATE TABLE {self.twin} (id int, n int, ts timestamptz, label text);
+            CREATE TABLE {self.name} (LIKE {self.twin}) USING iceberg
+                WITH (format_version = {version}, partition_by = 'day(ts), label')""", ROLE)
+
+    def new_rows(self):
+        """Returns rows on both sides of midnight in UTC, as tuples and as a VALUES list."""
+        start = datetime.datetime(2024, 3, 1, 12, tzinfo=datetime.timezone.utc)
+        rows = [(self.next_id + i, 0, start + datetime.timedelta(hours=i), self.LABEL) for i in range(24)]
+        self.next_id += len(rows)
+        return rows, "VALUES " + ", ".join("(%d, %d, timestamptz '%s', '%s')" % row for row in rows)
+
+    def change(self, writer, sql):
+        writer(sql.replace("@", self.name))
+        rest_scenario.run(sql.replace("@", self.twin))
+        self.compare(sql[:60])
+
+    def compare(self, step):
+        # DuckDB's directories exclude the server if that is another user.
+        subprocess.run('find "$PGHOST/work" -type d -exec chmod 777 {} +', shell=True, capture_output=True)
+        for condition in "true", "ts >= '2024-03-02 00:00+00'":
+            check_equal(f"{self.name} after {step}", *(
+                rest_scenario.run(f"SELECT * FROM {name} WHERE {condition} ORDER BY id") for name in (self.name, self.twin)))
+
+    def take_turn(self, writer, turn):
+        self.change(writer, f"INSERT INTO @ {self.new_rows()[1]}")
+        self.change(rest_scenario.run, f"DELETE FROM @ WHERE id % 12 = {turn}")
+        self.change(writer, f"DELETE FROM @ WHERE id = {self.next_id - 1}")
+        self.change(writer, "UPDATE @ SET n = n + 1 WHERE id % 24 = 10")
+        self.change(writer, f"""MERGE INTO @ t USING (SELECT 9 AS id UNION ALL SELECT -{turn}) s ON t.id = s.id
+            WHEN MATCHED THEN UPDATE SET n = t.n + 1
+            WHEN NOT MATCHED THEN INSERT (id, n, ts, label) VALUES (s.id, 0, NULL, 'short')""")
+
+    def check_refused(self, writer, sql, reason):
+        try:
+            outcome = writer(sql.replace("@", self.name))
+        except RuntimeError as error:
+            outcome = error
+        check(f"{self.name}: {reason}", reason in str(outcome), outcome)
+        self.compare("a refusal")
+
+
+def pyiceberg_turn(table, catalog):
+    loaded = catalog.load_table(table.name)
+    rows, values = table.new_rows()
+    arrow = pyarrow.table(list(map(list, zip(*rows))), schema=loaded.schema().as_arrow())
+    table.change(lambda _: loaded.append(arrow), f"INSERT INTO @ {values}")
+    table.change(lambda _: loaded.delete("id = 8"), "DELETE FROM @ WHERE id = 8")
+    table.change(lambda _: loaded.overwrite(arrow[:20], f"id >= {rows[0][0]}"), f"DELETE FROM @ WHERE id >= {rows[20][0]}")
+
+
+def spark_turn(table, spark):
+    table.take_turn(lambda sql: spark.run(sql.replace("timestamptz", "timestamp")), 3)
+    everything = ", options => map('rewrite-all', 'true')"
+    for procedure, options in ("position_delete_files", everything), ("manifests", ""), ("data_files", everything):
+        spark.run(f"CALL shop.system.rewrite_{procedure}(table => '{table.name}'{options})")
+        table.compare(f"rewrite_{procedure}")
+
+
+def take_turns(version, duckdb, catalog, spark):
+    table = SharedTable(version)
+    table.change(rest_scenario.run, f"INSERT INTO @ {table.new_rows()[1]}")
+    duckdb(f"USE shop.turns; SET TimeZone = '{ZONE}'")
+    table.check_refused(duckdb, f"INSERT INTO @ {table.new_rows()[1]}", "SET TimeZone = 'UTC'")
+    duckdb("SET TimeZone = 'UTC'")
+    table.take_turn(duckdb, 2)
+    # PyIceberg cannot write format version 3.
+    if version == 2:
+        pyiceberg_turn(table, catalog)
+    if spark:
+        spark_turn(table, spark)
+    table.take_turn(duckdb, 4)
+    if version == 3:
+        check_equal("repeated row ids", rest_scenario.run(f"""ALTER TABLE {table.name} ADD _row_id bigint;
+            SELECT _row_id FROM {table.name} GROUP BY 1 HAVING count(*) > 1"""), [])
+        rest_scenario.run(f"ALTER TABLE {table.name} DROP _row_id")
+
+    # Compaction would move the rows to the new partition spec.
+    rest_scenario.run(f"""SELECT lake.unset_properties('{table.name}', ARRAY['lakefdw.maintenance.enabled']);
+        ALTER TABLE {table.name} OPTIONS (partition_by '')""")
+    table.check_refused(duckdb, "DELETE FROM @ WHERE id = -4", "partition of its data file")
+    rest_scenario.run(f"""SELECT lake.rewrite_data_files('{table.name}', options => '{{"rewrite-all": true}}')""")
+    table.change(duckdb, "DELETE FROM @ WHERE id = -4")
+
+
+def check_turns(spark):
+    """Nobody retries, although the maintenance worker runs.  That needs a cluster of its own."""
+    with contextlib.ExitStack() as stack:
+        cluster = stack.enter_context(
+            subprocess.Popen(["bash", "-c", CLUSTER], text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        directory = cluster.stdout.readline().strip()
+        stack.enter_context(unittest.mock.patch.dict(os.environ, PGHOST=directory, PGPORT="5432", PGDATABASE="postgres"))
+        rest_scenario.run(f"""CREATE EXTENSION lakefdw;
+            CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '{directory}/work')""")
+        uri = stack.enter_context(rest_scenario.serve("lake"))
+        rest_scenario.run("CREATE SCHEMA turns", ROLE)
+        duckdb = stack.enter_context(attach_duckdb(uri))
+        if spark:
+            spark = Spark(spark.session.newSession(), uri)
+            spark.run(f"SET TIME ZONE '{ZONE}'")
+        for version in 2, 3:
+            take_turns(version, duckdb, PyIceberg(uri).catalog, spark)
+
+
 def check_rest_clients(spark):
+    check_turns(spark)
     with rest_scenario.serve("lake") as uri:
         follow_mirror(uri)
         rest_scenario.play(PyIceberg(uri), "by_pyiceberg", check_equal)

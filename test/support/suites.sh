@@ -397,7 +397,7 @@ suite_gateway()
 
 	test/support/deps.sh openssl python3-psycopg2 || return 1
 	[ -z "${SANITIZED:-}" ] || make_sanitized build-asan/lakefdw-rest || return 1
-	for name in ${TESTS:-protocol restarts}; do
+	for name in ${TESTS:-protocol commits restarts}; do
 		cluster_create "shared_preload_libraries = 'lakefdw'" "lakefdw.auto_maintenance = off" &&
 			PATH=${SANITIZED:+$TOP/build-asan:}$PATH \
 				/usr/bin/python3 -u "test/gateway/$name.py" "$CLUSTER_DIR/server.log" &&

@@ -246,6 +246,17 @@ position_file_read(LakeArena *arena, DeleteScan *scan)
 	return collector.file;
 }
 
+const char *
+position_file_path(LakeArena *arena, const PositionFile *file, uint32_t index)
+{
+	LakeBytes	path;
+
+	if (index >= file->bitmaps.count)
+		return NULL;
+	path = key_set_get(file->paths, index);
+	return lake_strndup(arena, (const char *) path.data, path.len);
+}
+
 LakeBitmap *
 position_file_read_path(LakeArena *arena, DeleteScan *scan,
 						const char *data_path)

@@ -39,6 +39,9 @@ extern uint64_t position_file_size(const PositionFile *file);
 extern LakeBitmap *position_file_find(const PositionFile *file,
 									  const char *data_path);
 
+/* Returns the comparable path of the data file at index, in arena, or NULL past the last one. */
+extern const char *position_file_path(LakeArena *arena, const PositionFile *file, uint32_t index);
+
 /*
  * Reads only the positions of data_path (from location_comparable) into a
  * bitmap in arena, which may be empty.  Throws CORRUPT for an invalid row,

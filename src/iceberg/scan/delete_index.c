@@ -211,6 +211,15 @@ single_path(LakeArena *scratch, const ManifestEntry *manifest_entry,
 	return name != NULL && strchr(name, '.') != NULL ? entry->lower_path : NULL;
 }
 
+const char *
+delete_entry_data_path(LakeArena *arena, const ManifestEntry *manifest_entry)
+{
+	DeleteEntry entry = {0};
+
+	set_path_bounds(arena, manifest_entry, &entry);
+	return single_path(arena, manifest_entry, &entry);
+}
+
 static PathDeletes *
 path_deletes(DeleteIndex *index, const char *path)
 {

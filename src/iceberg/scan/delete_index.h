@@ -52,6 +52,9 @@ extern void delete_list_init(DeleteList *list, LakeArena *scratch);
 extern void delete_index_add(DeleteIndex *index, const ManifestEntry *entry,
 							 Partition *partition);
 
+/* Returns the comparable path, in arena, of the only data file of position deletes, or NULL. */
+extern const char *delete_entry_data_path(LakeArena *arena, const ManifestEntry *manifest_entry);
+
 /* Returns all *count delete files in order of addition, in the plan's arena. */
 extern const DeleteFile *const *delete_index_files(const DeleteIndex *index, int *count);
 

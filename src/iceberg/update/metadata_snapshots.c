@@ -97,12 +97,12 @@ add_snapshot(SnapshotEditor *editor, LakeJson *snapshot)
 	{
 		int64_t		next = splice_get_int(metadata, "next-row-id", 0);
 
-		if (number != next)
+		if (number < next)
 			lake_throw(LAKE_ERROR_INTERNAL,
-					   "snapshot %lld has first-row-id %lld instead of %lld",
+					   "snapshot %lld has first-row-id %lld, below %lld",
 					   id, (long long) number, (long long) next);
 		splice_set_int(metadata, "next-row-id",
-					   next + json_get_int64(snapshot, "added-rows"));
+					   number + json_get_int64(snapshot, "added-rows"));
 	}
 	lake_array_append(&editor->added, snapshot);
 }

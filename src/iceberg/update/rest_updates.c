@@ -38,6 +38,7 @@ typedef struct UpdateParser
 	LakeArena  *arena;
 	const LakeTable *base;		/* NULL for a new table */
 	TableUpdates *updates;
+	const char *author;
 	const char *conflict;
 	RestDefinition *definition; /* NULL until it is needed */
 	int			format_version;
@@ -76,7 +77,10 @@ get_name(LakeJson *json, const char *key)
 	return json_get_string(json, key);
 }
 
-/* Returns the members of an optional object of strings, except those for which skips is true. */
+/*
+ * Returns the members of an optional object of strings, except those for which skips is true.
+ * The array has room for one more.
+ */
 static KeyValue *
 get_pairs(LakeArena *arena, LakeJson *json, bool (*skips) (const char *key), int *count)
 {
@@ -228,12 +232,15 @@ parse_summary(UpdateParser *parser, LakeJson *summary, NewSnapshot *snapshot)
 {
 	static const char *const operations[] = {"append", "replace", "overwrite", "delete"};
 	const char *source = json_find_string(summary, "source-snapshot-id");
+	KeyValue   *pairs;
 	int64_t		id;
 
 	snapshot->operation = json_get_string(summary, "operation");
 	if (!names_contain(operations, sizeof operations / sizeof *operations, snapshot->operation))
 		lake_throw(LAKE_ERROR_INVALID, "unrecognized operation \"%s\"", snapshot->operation);
-	snapshot->summary = get_pairs(parser->arena, summary, is_own_entry, &snapshot->summary_count);
+	pairs = get_pairs(parser->arena, summary, is_own_entry, &snapshot->summary_count);
+	pairs[snapshot->summary_count++] = (KeyValue) {SUMMARY_USER, parser->author};
+	snapshot->summary = pairs;
 	if (source != NULL && text_to_int64(source, &id))
 		require_snapshot(parser, id);
 }
@@ -261,10 +268,12 @@ parse_numbers(UpdateParser *parser, LakeJson *json, NewSnapshot *snapshot)
 	snapshot->first_row_id = get_number(json, "first-row-id", false, 0, INT64_MAX - MAX_ADDED_ROWS);
 	snapshot->added_rows = get_number(json, "added-rows", snapshot->first_row_id != -1, 0,
 									  MAX_ADDED_ROWS);
-	if (snapshot->first_row_id != parser->next_row_id)
-		parser->conflict = "the snapshot's first-row-id is not the table's next-row-id";
+	if (snapshot->first_row_id < parser->next_row_id)
+		parser->conflict = "the snapshot's first-row-id is below the table's next-row-id";
+	else if (snapshot->first_row_id - MAX_ADDED_ROWS > parser->next_row_id)
+		lake_throw(LAKE_ERROR_INVALID, "the snapshot's first-row-id is too high");
 	else
-		parser->next_row_id += snapshot->added_rows;
+		parser->next_row_id = snapshot->first_row_id + snapshot->added_rows;
 }
 
 /* A snapshot that seemed old would make its ancestors expire early. */
@@ -748,7 +757,7 @@ rest_updates_for_create(LakeArena *arena, LakeJson *request, const char *locatio
 
 const TableUpdates *
 rest_updates_for_commit(LakeArena *arena, const LakeTable *base, LakeJson *request,
-						const char **conflict)
+						const char *author, const char **conflict)
 {
 	LakeJson   *requirements = json_get(request, "requirements");
 	LakeJson   *list = json_get(request, "updates");
@@ -756,6 +765,7 @@ rest_updates_for_commit(LakeArena *arena, const LakeTable *base, LakeJson *reque
 	UpdateParser parser;
 
 	begin(&parser, arena, base, request);
+	parser.author = lake_strdup(arena, author);
 	*conflict = NULL;
 	if (base != NULL && is_repeated(&parser, list))
 		return parser.updates;

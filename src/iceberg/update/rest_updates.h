@@ -27,9 +27,11 @@ extern const TableUpdates *rest_updates_for_create(LakeArena *arena, LakeJson *r
  * the table's latest version, or NULL if the request creates it.  If the client must reload the
  * table and retry, returns NULL and sets *conflict to the reason.  A request whose snapshots have
  * already been committed has no updates, or throws UNKNOWN_OUTCOME if no ref or log proves it.
+ * New snapshots record author, whatever the request says.
  */
 extern const TableUpdates *rest_updates_for_commit(LakeArena *arena, const LakeTable *base,
-												   LakeJson *request, const char **conflict);
+												   LakeJson *request, const char *author,
+												   const char **conflict);
 
 /* Does a CommitTableRequest add snapshots, all of which base already has?  Throws likewise. */
 extern bool rest_updates_are_repeated(LakeArena *arena, const LakeTable *base, LakeJson *request);

@@ -22,6 +22,7 @@
 #include "pg/functions/cleanup/expire_snapshots.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/relation/replica.h"
+#include "pg/transaction/metadata_change.h"
 #include "pg/transaction/rewrite_files.h"
 #include "pg/transaction/rewrite_manifests.h"
 #include "pg/util/compat.h"
@@ -37,6 +38,10 @@
 /* A task copies one file group, which must fit in the time limit of a step. */
 #define MAX_GROUP_BYTES		(INT64CONST(2) << 30)
 #define MAX_GROUP_FILES		1000
+
+/* The most that a task copies while a client waits, and the time in which tasks may begin */
+#define BRIEF_BYTES			(INT64CONST(128) << 20)
+#define BRIEF_MS			2000
 
 /* Equality delete files can be removed only by rewriting their data files. */
 #define MAX_DELETE_FILES	100
@@ -446,6 +451,29 @@ maintenance_is_due(const MaintenanceAction *action, const LakeRelation *relation
 	options = rewrite_options(relation,
 							  action->plan == plan_data ? REWRITE_DATA : REWRITE_POSITION_DELETES);
 	return rewrite_files_has_work(relation, &options);
+}
+
+void
+maintenance_compact_briefly(Oid relid)
+{
+	TimestampTz deadline = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), BRIEF_MS);
+	const LakeRelation *relation = history_open_in_query(relid, InvalidOid);
+
+	if (!maintenance_is_enabled(relation->table) || maintenance_would_diverge(relation))
+		return;
+	for (const MaintenanceAction *action = maintenance_actions; action->adds_snapshot; action++)
+	{
+		List	   *tasks = action->plan(relation, true);
+
+		foreach_ptr(const MaintenanceTask, task, tasks)
+		{
+			if (task->bytes > BRIEF_BYTES || action->run(relation, task) == 0)
+				continue;
+			if (GetCurrentTimestamp() > deadline)
+				return;
+			relation = history_open_in_query(relid, InvalidOid);
+		}
+	}
 }
 
 /* ---- eligibility ---- */

@@ -49,6 +49,12 @@ extern const MaintenanceAction maintenance_actions[];
 /* Would the action's plan() find work for lake.maintain()?  This needs less memory. */
 extern bool maintenance_is_due(const MaintenanceAction *action, const LakeRelation *relation);
 
+/*
+ * Adds a few seconds' worth of the compaction that is due to the transaction, which the memory
+ * context must last for.  This checks no privilege, and evaluates no expression.
+ */
+extern void maintenance_compact_briefly(Oid relid);
+
 /* Is the table in a catalog, or addressed by its location in a format that we can maintain? */
 extern bool maintenance_can_commit(const LakeTableOptions *options);
 

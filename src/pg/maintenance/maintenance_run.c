@@ -28,6 +28,7 @@
 #include "pg/datum/value_from_datum.h"
 #include "pg/functions/cleanup/remove_orphans.h"
 #include "pg/functions/manage/resolve_commits.h"
+#include "pg/maintenance/client_lease.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/maintenance/maintenance_run.h"
 #include "pg/maintenance/maintenance_step.h"
@@ -301,6 +302,16 @@ open_target(const MaintenanceRun *run)
 	return relation;
 }
 
+/* Could run->action make a REST client fail?  If so, arranges to try again. */
+static bool
+yields_to_client(MaintenanceRun *run, const LakeRelation *relation)
+{
+	if (run->mode == MAINTAIN_NAMED || !run->action->adds_snapshot || !client_lease_defers(relation))
+		return false;
+	run->target->review_at = Min(run->target->review_at, time_after(naps(MAX_POLL_NAPS)));
+	return true;
+}
+
 /* Sets run->tasks to those of run->action. */
 static void
 plan_action(void *arg)
@@ -313,6 +324,8 @@ plan_action(void *arg)
 
 	if (tasks != NIL)
 		maintenance_check_execute(run->action->name);
+	if (tasks != NIL && yields_to_client(run, relation))
+		return;
 	foreach_ptr(const MaintenanceTask, task, tasks)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(run->context);
@@ -345,6 +358,10 @@ run_task(void *arg)
 	progress_phase("waiting for writers");
 	injection_point("maintenance-prepared");
 	writer_lock_exclude(relation);
+	if (yields_to_client(run, relation))
+		ereport(ERROR,
+				errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+				errmsg("a REST client depends on the current version of the table"));
 	injection_point("maintenance-locked");
 	progress_phase("committing");
 }

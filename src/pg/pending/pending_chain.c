@@ -90,7 +90,7 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 	*count = 0;
 	add_entry(pairs, count, "lakefdw.xid",
 			  psprintf(UINT64_FORMAT, U64FromFullTransactionId(GetTopFullTransactionId())));
-	add_entry(pairs, count, "lakefdw.user",
+	add_entry(pairs, count, SUMMARY_USER,
 			  name_to_lake(GetUserNameFromId(GetSessionUserId(), false)));
 	if (application_name != NULL && application_name[0] != '\0')
 		add_entry(pairs, count, "lakefdw.application-name", name_to_lake(application_name));

@@ -267,6 +267,21 @@ rest_open_table(Oid relid)
 	return relation;
 }
 
+bool
+rest_may_write(Oid relid)
+{
+	const AclMode needed = ACL_INSERT | ACL_UPDATE | ACL_DELETE;
+
+	return pg_class_aclmask(relid, GetUserId(), needed, ACLMASK_ALL) == needed &&
+		!replica_table.is_replica(relid);
+}
+
+const char *
+rest_author(void)
+{
+	return name_to_lake(GetUserNameFromId(GetSessionUserId(), false));
+}
+
 const char *
 rest_table_result(const LakeTable *table)
 {

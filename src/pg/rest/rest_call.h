@@ -77,6 +77,12 @@ extern void rest_find_server(const RestRequest *request, LakeServerOptions *serv
  */
 extern LakeRelation *rest_open_table(Oid relid);
 
+/* Does the current user have the privileges that every commit to the table needs? */
+extern bool rest_may_write(Oid relid);
+
+/* Returns the role that new snapshots record, in UTF-8.  As in SQL, it is the session's. */
+extern const char *rest_author(void);
+
 /*
  * Returns a LoadTableResult, which is also a CommitTableResponse.  The metadata_location of a
  * staged table is empty.

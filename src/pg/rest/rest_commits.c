@@ -16,26 +16,23 @@
  */
 #include "postgres.h"
 
-#include "access/table.h"
 #include "access/xact.h"
-#include "commands/trigger.h"
 #include "foreign/fdwapi.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
-#include "utils/rel.h"
 #include "utils/snapmgr.h"
 
 #include "base/json_writer.h"
 #include "base/text.h"
+#include "iceberg/inspect/client_snapshot.h"
 #include "iceberg/maintenance/reachable_files.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
-#include "iceberg/update/column_properties.h"
 #include "iceberg/update/rest_updates.h"
 #include "iceberg/update/table_update.h"
 #include "pg/catalog/metadata_cache.h"
@@ -44,15 +41,14 @@
 #include "pg/cleanup/placement.h"
 #include "pg/config/selector.h"
 #include "pg/executor/modify/branch_check.h"
-#include "pg/functions/change_table.h"
-#include "pg/functions/cleanup/expire_snapshots.h"
-#include "pg/functions/manage/change_properties.h"
 #include "pg/functions/manage/sync_schema.h"
+#include "pg/maintenance/client_lease.h"
+#include "pg/maintenance/maintenance_actions.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/relation/access.h"
 #include "pg/relation/layout_check.h"
-#include "pg/relation/replica.h"
 #include "pg/rest/rest_commits.h"
+#include "pg/rest/rest_privileges.h"
 #include "pg/rest/rest_tables.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/lock.h"
@@ -84,144 +80,6 @@ typedef struct CommitBatch
 	bool		is_repeated;	/* has an earlier delivery committed them? */
 } CommitBatch;
 
-/* ---- privileges ---- */
-
-static void
-check_writer(Oid relid)
-{
-	const AclMode needed = ACL_INSERT | ACL_UPDATE | ACL_DELETE;
-
-	if (replica_table.is_replica(relid))
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("mirror \"%s\" is read-only", get_rel_name(relid)));
-	if (pg_class_aclmask(relid, GetUserId(), needed, ACLMASK_ALL) != needed)
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("permission denied for foreign table %s", get_rel_name(relid)),
-				errhint("A commit requires the INSERT, UPDATE, and DELETE privileges."));
-}
-
-/* A snapshot fires no triggers, and only the owner could disable them in SQL. */
-static void
-check_triggers(Oid relid)
-{
-	Relation	rel = table_open(relid, NoLock);
-
-	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
-	{
-		if (rel->trigdesc->triggers[i].tgenabled != TRIGGER_DISABLED &&
-			!privilege_is_owner(relid, GetUserId()))
-			ereport(ERROR,
-					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					errmsg("must be owner of foreign table %s to bypass its triggers",
-						   RelationGetRelationName(rel)));
-	}
-	table_close(rel, NoLock);
-}
-
-/*
- * Expiration removes all ancestors of an old snapshot, so backdating one destroys history.
- * Comparing it with its parent is not enough, since the tolerated clock skew adds up.
- */
-static void
-check_backdating(Oid relid, int64 timestamp_ms)
-{
-	if (timestamp_ms < change_now() - MIN_EXPIRE_AGE_MS && !compat_may_maintain(relid, GetUserId()))
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("must be owner of foreign table %s to add a snapshot that is older than one hour",
-					   get_rel_name(relid)),
-				errhint("Check the client's clock, and repeat the write."));
-}
-
-/* Does the mapping give each field its own name, and no other? */
-static bool
-is_plain_mapping(const NameMapping *mapping, const LakeField *fields, int count)
-{
-	for (int i = 0; i < count; i++)
-	{
-		const MappedName *name = name_mapping_find(mapping, fields[i].name);
-
-		if (name == NULL || name->field_id != fields[i].id ||
-			!is_plain_mapping(name->children, fields[i].type->fields, fields[i].type->field_count))
-			return false;
-	}
-	return mapping->count == count;
-}
-
-/* Clients create a name mapping along with the files that need it, as lake.add_files() does. */
-static void
-authorize_property(const LakeRelation *relation, const KeyValue *pair)
-{
-	const LakeTable *table = relation->table;
-
-	if (strcmp(pair->key, NAME_MAPPING) == 0 && table->name_mapping == NULL &&
-		is_plain_mapping(name_mapping_parse(lake_current_arena(), text_as_bytes(pair->value)),
-						 table->schema->fields, table->schema->field_count))
-		return;
-	change_check_privilege(relation->relid, CHANGE_AS_OWNER);
-	access_check_properties(relation->server, relation->store, table->format, 1, pair);
-	properties_add_directories(relation, 1, pair);
-}
-
-static void
-authorize_expiration(const LakeRelation *relation, const TableUpdate *update)
-{
-	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake snapshot");
-	int64		newest_ms = 0;
-
-	change_check_privilege(relation->relid, CHANGE_AS_MAINTAINER);
-	for (int i = 0; i < update->count; i++)
-	{
-		const LakeSnapshot *snapshot = iceberg_find_snapshot(arena, relation->table,
-															 update->ids[i]);
-
-		if (snapshot != NULL)
-			newest_ms = Max(newest_ms, snapshot->timestamp_ms);
-		lake_arena_reset(arena);
-	}
-	expire_check_client(relation, newest_ms);
-}
-
-static void
-authorize_update(const LakeRelation *relation, const TableUpdate *update)
-{
-	switch (update->action)
-	{
-		case UPDATE_ADD_SNAPSHOT:
-			check_triggers(relation->relid);
-			check_backdating(relation->relid, json_get_int64(update->json, "timestamp-ms"));
-			break;
-		case UPDATE_SET_SNAPSHOT_REF:	/* see check_ref() */
-		case UPDATE_SET_STATISTICS:
-		case UPDATE_SET_PARTITION_STATISTICS:
-		case UPDATE_REMOVE_STATISTICS:
-		case UPDATE_REMOVE_PARTITION_STATISTICS:
-			break;
-		case UPDATE_REMOVE_SNAPSHOT_REF:
-			change_check_privilege(relation->relid,
-								   strcmp(update->text, "main") == 0 ? CHANGE_AS_OWNER :
-								   CHANGE_AS_MAINTAINER);
-			break;
-		case UPDATE_REMOVE_SNAPSHOTS:
-			authorize_expiration(relation, update);
-			break;
-		case UPDATE_REMOVE_SCHEMA:
-		case UPDATE_REMOVE_SPEC:
-			change_check_privilege(relation->relid, CHANGE_AS_MAINTAINER);
-			break;
-		case UPDATE_SET_PROPERTIES:
-			for (int i = 0; i < update->count; i++)
-				authorize_property(relation, &update->properties[i]);
-			break;
-		default:
-			change_check_privilege(relation->relid, CHANGE_AS_OWNER);
-			if (update->action == UPDATE_SET_LOCATION)
-				access_check_directory(relation->server, relation->store, "option", "location");
-	}
-}
-
 /* ---- checking the result ---- */
 
 /* Returns the first of a snapshot and its ancestors that the commit has not added, or -1. */
@@ -241,22 +99,11 @@ known_ancestor(const ClientCommit *commit, int64 id)
 static void
 check_ref(const ClientCommit *commit, const SnapshotRef *old, const SnapshotRef *ref)
 {
-	static const SnapshotRef empty_main = {"main", false, -1, -1, -1, -1};
-	bool		is_main = strcmp(ref->name, "main") == 0;
 	int64		ancestor = known_ancestor(commit, ref->snapshot_id);
 
-	if (old == NULL && is_main)
-		old = &empty_main;
-	if (old == NULL)
-		change_check_privilege(commit->relid,
-							   ref->is_tag ? CHANGE_AS_EITHER : CHANGE_AS_MAINTAINER);
-	else if (!snapshot_ref_same_settings(old, ref) ||
-			 (ref->is_tag && ref->snapshot_id != old->snapshot_id))
-		change_check_privilege(commit->relid, is_main ? CHANGE_AS_OWNER : CHANGE_AS_MAINTAINER);
+	rest_authorize_ref(commit->before, old, ref, ancestor);
 	if (ref->is_tag || (old != NULL && old->snapshot_id == ref->snapshot_id))
 		return;
-	if (old != NULL && ancestor != old->snapshot_id)
-		change_check_privilege(commit->relid, CHANGE_AS_WRITER);
 	if (ancestor == ref->snapshot_id)
 		branch_check(commit->before, ref->name, ENTRY_SNAPSHOT, ancestor);
 	else
@@ -332,6 +179,21 @@ check_locations(const ClientCommit *commit, const LakeSnapshot *snapshot)
 		lake_throw(LAKE_ERROR_INVALID, "a manifest of snapshot %lld is missing", (long long) snapshot->id);
 }
 
+/* A commit can expire the parent of its own snapshot. */
+static void
+check_contents(const ClientCommit *commit, const LakeSnapshot *snapshot)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakeTable *table = commit->after->table;
+	const LakeTable *base = commit->before == NULL ? NULL : commit->before->table;
+	const LakeSnapshot *parent = iceberg_find_snapshot(arena, table, snapshot->parent_id);
+
+	if (parent == NULL && base != NULL)
+		parent = iceberg_find_snapshot(arena, base, snapshot->parent_id);
+	client_snapshot_check(arena, commit->after->store, table, snapshot, parent,
+						  base == NULL ? 0 : iceberg_table(base)->next_row_id);
+}
+
 static void
 check_snapshot(const ClientCommit *commit, int64 id)
 {
@@ -342,6 +204,11 @@ check_snapshot(const ClientCommit *commit, int64 id)
 	check_manifests(commit, id);
 	if (snapshot != NULL && commit->after->store->limit != NULL)
 		check_locations(commit, snapshot);
+
+	if (commit->before != NULL)
+		rest_authorize_destination(commit->after, id);
+	if (snapshot != NULL)
+		check_contents(commit, snapshot);
 
 	/* check_refs() covers the current snapshot of an existing table. */
 	if (snapshot != NULL && (commit->before == NULL || !is_current))
@@ -452,7 +319,7 @@ begin_commit(ClientCommit *commit)
 	commit->relid = rest_find_table(name, creates);
 	if (!OidIsValid(commit->relid))
 		return;
-	check_writer(commit->relid);
+	rest_authorize_writer(commit->relid);
 	if (selection != NULL && !creates && privilege_is_owner(commit->relid, GetUserId()) &&
 		schema_id != rest_open_table(commit->relid)->table->schema->id)
 	{
@@ -476,12 +343,44 @@ parse_updates(const ClientCommit *commit)
 	const char *conflict;
 
 	rest_push_input_context(&context);
-	updates = rest_updates_for_commit(arena, commit->before->table, commit->json, &conflict);
+	updates = rest_updates_for_commit(arena, commit->before->table, commit->json, rest_author(),
+									  &conflict);
 	error_context_stack = context.previous;
 	if (updates != NULL)
 		return updates;
 	commit_stats_conflict(relation_commit_stats(commit->before), CONFLICT_HISTORY);
 	lake_throw(LAKE_ERROR_CONFLICT, "%s", conflict);
+}
+
+/* lake_try callback: does the compaction that the worker has deferred; see client_lease.c. */
+static void
+compact_table(void *arg)
+{
+	const ClientCommit *commit = arg;
+	MemoryContext caller = MemoryContextSwitchTo(CurTransactionContext);
+	int			nest_level = NewGUCNestLevel();
+
+	setting_override("lakefdw.truncate_nanoseconds", "off");
+	maintenance_compact_briefly(commit->relid);
+	AtEOXact_GUC(true, nest_level);
+	MemoryContextSwitchTo(caller);
+}
+
+/* A failure of the compaction must not fail the client's commit. */
+static void
+renew_lease(ClientCommit *commit)
+{
+	ErrorData  *error;
+
+	if (!client_lease_renew(commit->after, true))
+		return;
+	error = lake_try_all(compact_table, commit);
+	if (error != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)
+		ReThrowError(error);
+	if (error != NULL)
+		ereport(LOG,
+				errmsg("could not compact foreign table \"%s\": %s", commit->before->name, error->message));
+	(void) client_lease_renew(pending_get(commit->before)->relation, false);
 }
 
 /* Adds a commit to the transaction, and returns the resulting version. */
@@ -504,7 +403,7 @@ apply_commit(ClientCommit *commit)
 	lock_queue_join(relation);
 	for (size_t i = 0; i < updates->updates.count; i++)
 	{
-		authorize_update(relation, &updates->updates.items[i]);
+		rest_authorize_update(relation, &updates->updates.items[i]);
 		commit->actions = bms_add_member(commit->actions, updates->updates.items[i].action);
 	}
 	confine_client_table(relation);
@@ -514,8 +413,10 @@ apply_commit(ClientCommit *commit)
 	options->updates_base = lake_strdup(updates->arena, relation->table->metadata_location);
 	commit->after = pending_end_log(table, relation, options, NULL)->relation;
 	check_result(commit, updates);
+	if (commit->adds_snapshot)
+		renew_lease(commit);
 
-	/* Validating a rollback can add a commit. */
+	/* Compacting, or validating a rollback, can add commits. */
 	table = pending_get(relation);
 	table->link.is_announced = true;
 	return table->relation->table;
@@ -535,6 +436,7 @@ apply_creation(const RestRequest *request, ClientCommit *commit)
 		check_snapshot(commit, table->snapshot_texts[i].id);
 	check_statistics(commit->after);
 	error_context_stack = context.previous;
+	(void) client_lease_renew(commit->after, true);
 	return commit->after->table;
 }
 

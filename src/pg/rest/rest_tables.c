@@ -7,6 +7,7 @@
 
 #include "access/xlog.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_authid.h"
 #include "foreign/fdwapi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -26,16 +27,57 @@
 #include "pg/functions/cleanup/drop_table.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/manage/catalog_functions.h"
+#include "pg/maintenance/client_lease.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/committed_version.h"
 #include "pg/relation/managed_record.h"
 #include "pg/relation/privilege.h"
 #include "pg/rest/rest_tables.h"
+#include "pg/transaction/writer_lock.h"
 #include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+
+/*
+ * Creates a directory of a table, if it is local.  DuckDB expects that of the metadata to exist,
+ * and would create that of the data with permissions that exclude the database server.
+ */
+static void
+create_directory(ObjectStore *store, const char *directory)
+{
+	LakeArena  *arena = lake_current_arena();
+	UncommittedFiles *saved = store->uncommitted;
+	const char *probe = location_join(arena, directory, psprintf("staged-%d", MyProcPid));
+
+	if (!lake_store_maps_to_local(store, arena, probe))
+		return;
+	store->uncommitted = uncommitted_create(arena);
+	lake_store_put(store, probe, text_as_bytes(""));
+	uncommitted_discard(store->uncommitted, probe);
+	store->uncommitted = saved;
+}
+
+/* lake_try callback: creates the default data directory of a LakeRelation. */
+static void
+create_data_directory(void *arg)
+{
+	const LakeRelation *relation = arg;
+
+	if (has_privs_of_role(relation->server->owner, ROLE_PG_WRITE_SERVER_FILES))
+		create_directory(relation->store, psprintf("%s/data", relation->table->location));
+}
+
+/* Returns the LoadTableResult for a client that may go on to write. */
+static const char *
+result_for_writer(LakeRelation *relation)
+{
+	(void) client_lease_renew(relation, false);
+	if (relation->table->current_snapshot == NULL)
+		(void) lake_try(create_data_directory, relation);
+	return rest_table_result(relation->table);
+}
 
 /* ---- reading ---- */
 
@@ -84,7 +126,13 @@ load_table(void *arg)
 {
 	TableLoad  *load = arg;
 
-	load->response = rest_table_result(rest_open_table(load->relid)->table);
+	if (RecoveryInProgress() || !rest_may_write(load->relid))
+		load->response = rest_table_result(rest_open_table(load->relid)->table);
+	else
+	{
+		(void) writer_lock_share(lake_relation_create(load->relid, &(LakeOpen) {0})->key);
+		load->response = result_for_writer(rest_open_table(load->relid));
+	}
 }
 
 const char *
@@ -211,24 +259,6 @@ create_foreign_table(RestName name, const SuppliedTable *new)
 	return lake_relation_open_latest(relid);
 }
 
-/*
- * Creates a staged table's metadata directory, if it is local.  DuckDB expects it to exist, and
- * another client could create it with permissions that exclude the database server.
- */
-static void
-create_directory(const CleanupTable *table)
-{
-	LakeArena  *arena = lake_current_arena();
-	ObjectStore *store = table->catalog->store;
-	const char *probe = location_join(arena, table->metadata_directory, "staged");
-
-	if (!lake_store_maps_to_local(store, arena, probe))
-		return;
-	store->uncommitted = uncommitted_create(arena);
-	lake_store_put(store, probe, text_as_bytes(""));
-	uncommitted_discard(store->uncommitted, probe);
-}
-
 const char *
 rest_create_table(const RestRequest *request)
 {
@@ -239,6 +269,7 @@ rest_create_table(const RestRequest *request)
 	ErrorContextCallback context;
 	char		nonce[37];
 	const char *uuid = nonce;
+	const CleanupTable *staged;
 	const char *location;
 
 	random_uuid(nonce);
@@ -253,8 +284,10 @@ rest_create_table(const RestRequest *request)
 	new.table = lake_format()->apply(lake_current_arena(), NULL, new.updates, "");
 	error_context_stack = context.previous;
 	if (stages == NULL || !json_bool(stages, "stage-create"))
-		return rest_table_result(create_foreign_table(name, &new)->table);
-	create_directory(create_table_check_supplied(&new));
+		return result_for_writer(create_foreign_table(name, &new));
+	staged = create_table_check_supplied(&new);
+	create_directory(staged->catalog->store, staged->metadata_directory);
+	create_directory(staged->catalog->store, psprintf("%s/data", new.table->location));
 	return rest_table_result(new.table);
 }
 
@@ -268,7 +301,7 @@ rest_create_staged(const RestRequest *request, RestName name, LakeJson *commit)
 	const char *uuid;
 
 	rest_push_input_context(&context);
-	new.updates = rest_updates_for_commit(lake_current_arena(), NULL, commit, &conflict);
+	new.updates = rest_updates_for_commit(lake_current_arena(), NULL, commit, rest_author(), &conflict);
 	if (new.updates == NULL)
 		lake_throw(LAKE_ERROR_CONFLICT, "%s", conflict);
 	new.table = lake_format()->apply(lake_current_arena(), NULL, new.updates, "");

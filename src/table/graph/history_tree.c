@@ -375,7 +375,7 @@ find_summary(const SnapshotInfo *info, const char *key)
 }
 
 /* Summary keys that identify the writer, in order of preference. */
-static const char *const user_keys[] = {"lakefdw.user", "trino_user"};
+static const char *const user_keys[] = {SUMMARY_USER, "trino_user"};
 
 static const struct
 {

@@ -35,7 +35,8 @@ setup
 		'updates', ARRAY[jsonb_build_object('action', 'add-snapshot', 'snapshot', m->'snapshots'->1)]) AS body FROM seen;
 	CREATE FUNCTION add_snapshot() RETURNS text RETURN (SELECT send(ARRAY[]::jsonb[],
 		jsonb_build_object('action', 'add-snapshot',
-			'snapshot', m->'snapshots'->1 || jsonb_build_object('snapshot-id', 7, 'sequence-number', 7)),
+			'snapshot', m->'snapshots'->1 || jsonb_build_object('snapshot-id', 7, 'sequence-number', 7,
+				'parent-snapshot-id', m->'current-snapshot-id')),
 		jsonb_build_object('action', 'set-snapshot-ref', 'ref-name', 'b', 'type', 'branch', 'snapshot-id', 7)) FROM seen);
 }
 
