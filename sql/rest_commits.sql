@@ -173,6 +173,8 @@ INSERT INTO t VALUES (1);
 TABLE t;
 
 -- A confined table cannot move, and no table can move to where others are.
+DROP TABLE u;
+CREATE FOREIGN TABLE u (id int) SERVER lake OPTIONS (create_if_missing 'true');
 SELECT left(post('namespaces/public/tables/' || name, request(act('set-location', 'location', to_jsonb(:'warehouse'::text)))), 5)
   FROM unnest('{t, u}'::text[]) name;
 
@@ -194,8 +196,6 @@ SELECT send(act('remove-snapshot-ref', 'ref-name', '"main"') || new_schema('{fie
 SELECT send(ref(3));
 
 -- DELETE would have no effect on files with a future sequence number.
-DROP TABLE u;
-CREATE TABLE u (id int) USING iceberg;
 SELECT post('namespaces/public/tables/u', request(child(1, -1,
   '{"parent-snapshot-id": null, "sequence-number": 1, "schema-id": null}')));
 
@@ -215,7 +215,7 @@ SELECT lo_export(:twice, :'list' || '2');
 SELECT send(root(1, 0, jsonb_build_object('manifest-list', :'list' || '2')));
 TABLE t;
 
--- Files outside the allowed locations are not searched for nulls.
+-- Files outside the allowed locations are refused before they are searched for nulls.
 \! mkdir -m 777 "$LAKE_WORK/rest_elsewhere"
 \set elsewhere :work '/rest_elsewhere'
 ALTER SERVER lake OPTIONS (ADD allowed_locations :'elsewhere');
@@ -258,19 +258,22 @@ TRUNCATE t;
 ALTER TABLE t ALTER id SET NOT NULL;
 SELECT send(root(1, 0, '{"schema-id": null}') -> 0);
 INSERT INTO t VALUES (1);
-CREATE FUNCTION creation(files int, sequence int) RETURNS text RETURN post('namespaces/public/tables/staged',
-  request(act('set-location', 'location', to_jsonb(:'warehouse' || '/staged')) ||
+CREATE FUNCTION creation(files int, sequence int) RETURNS jsonb
+  RETURN request(act('set-location', 'location', meta('location')) ||
     new_schema('{schema-id}', '0') || new_spec('[]') || act('add-sort-order', 'sort-order', '{"fields": []}') ||
     act('set-default-sort-order', 'sort-order-id', '-1') ||
     child(1, files, '{"parent-snapshot-id": null, "schema-id": 0}' || jsonb_build_object('sequence-number', sequence)),
-    '{"type": "assert-create"}'));
-SELECT creation(0, 1);
-SELECT creation(2, 1);
-SELECT creation(2, 3);
+    '{"type": "assert-create"}');
+SELECT creation(0, 1) AS with_null, creation(2, 1) AS too_early, creation(2, 3) AS valid \gset
+SELECT FROM lake.rest_request('DELETE', '/v1/namespaces/public/tables/t');
+-- Leave only what a client would have written.
+\! rm "$LAKE_WORK"/rest_commits/public/t-*/metadata/*.json
+DELETE FROM lake.table_directories;
+SELECT post('namespaces/public/tables/t', body::jsonb) FROM unnest(ARRAY[:'with_null', :'too_early', :'valid']) body;
 
 -- A request that arrives twice succeeds, and has no further effect.
-SELECT creation(2, 3);
-SELECT child(7, 2) AS repeated \gset
+SELECT post('namespaces/public/tables/t', :'valid');
+SELECT child(7, 0) AS repeated \gset
 SELECT send(:'repeated');
 INSERT INTO t VALUES (2);
 SELECT send(:'repeated');
@@ -292,7 +295,7 @@ SELECT count(k) FROM u;
 -- A staged snapshot must have the values of generated columns.
 ALTER TABLE t ADD twice int GENERATED ALWAYS AS (id * 2) STORED;
 TRUNCATE t;
-SELECT send(root(8, 2, '{"schema-id": null}') -> 0);
+SELECT send(root(8, 0, '{"schema-id": null}') -> 0);
 SELECT send(root(8, -2) -> 0);
 
 -- DuckDB selects a schema after adding the spec that needs it.
