@@ -229,12 +229,12 @@ def check_maintenance():
     check_equal("but a mere reader only once", files_after("CALL lake.maintain()"), 1)
     accepted("a commit", table.load().commit("append"))
     sql(inserts)
-    table.load()
     check_equal("a writer defers it again", files_after("CALL lake.maintain()"), 7)
-    accepted("the commit after that", table.commit("append", client=writer))
+    accepted("the commit after that", table.load().commit("append", client=writer))
     check_equal("has compacted the table", files_after(), 1)
     accepted("and its response is current", table.commit("append"))
     check_equal("the rows", sql(f"SELECT count(*) FROM {table.name}"), "18")
+    check_equal("many other commits end a lease", files_after(inserts * 2 + "CALL lake.maintain()"), 1)
 
 
 sql(f"""CREATE EXTENSION lakefdw;

@@ -29,6 +29,12 @@
 #define RENEWED_NAPS	240
 #define TURN_NAPS		40
 
+/*
+ * The commits of others that a proven writer's lease outlasts.  DuckDB uses the snapshot from the
+ * start of its transaction, so a lease that began only with its load could come too late.
+ */
+#define OUTLASTED_COMMITS 10
+
 #define TRANCHE_NAME	"lakefdw client leases"
 
 typedef struct ClientLease
@@ -95,7 +101,7 @@ head_sequence_number(const LakeRelation *relation)
 {
 	const LakeSnapshot *head = relation->table->current_snapshot;
 
-	return head == NULL ? 0 : head->sequence_number;
+	return head == NULL ? 0 : Max(head->sequence_number, 0);
 }
 
 bool
@@ -134,7 +140,8 @@ client_lease_defers(const LakeRelation *relation)
 		return false;
 	lease = lock_lease(relation);
 	is_held = GetCurrentTimestamp() < lease->until &&
-		lease->sequence_number >= head_sequence_number(relation);
+		head_sequence_number(relation) - lease->sequence_number <=
+		(lease->has_committed ? OUTLASTED_COMMITS : 0);
 	lease->has_deferred = is_held;
 	LWLockRelease(lock);
 	return is_held;
