@@ -4,6 +4,11 @@
  * A token is a role, its password and an expiration time, encrypted with AES-256-GCM.  The
  * program thus stores no sessions, and even a forged token needs a password that PostgreSQL
  * accepts.
+ *
+ * An exchange does not extend a token's life, or a stolen one would last forever.  But Iceberg's
+ * Java client refreshes by exchange, and gives up if that fails.  It sends its password again
+ * only for a JWT whose claim "exp" has passed.  So a token has the form of a JWT (RFC 7519), and
+ * claims half of its real lifetime.
  */
 #include <err.h>
 #include <microhttpd.h>
@@ -13,19 +18,25 @@
 
 #include "gateway/access_token.h"
 #include "gateway/gateway_options.h"
+#include "gateway/login_limit.h"
 #include "gateway/session_pool.h"
 
-/* Sent in hexadecimal, without most of the password's padding */
+/* Sent in hexadecimal as the JWT's signature, without most of the password's padding */
 typedef struct AccessToken
 {
 	unsigned char nonce[16];
 	unsigned char tag[16];
 	int64_t		expires;		/* Unix time; encrypted from here on */
+	int64_t		claimed_expires;
 	Login		login;
 } AccessToken;
 
 /* Passwords are padded to a multiple of this, to hide their length. */
 #define PASSWORD_BLOCK	64
+
+/* {"typ":"JWT"} */
+#define JWT_HEADER		"eyJ0eXAiOiJKV1QifQ"
+#define PREFIX_SIZE		80
 
 static unsigned char key[32];
 
@@ -60,20 +71,34 @@ apply_cipher(AccessToken *token, size_t size, bool encrypt)
 	return ok;
 }
 
+/* Writes the JWT's header and claims.  For these, base64 and base64url are the same. */
 static void
-issue_token(const Login *login, Reply *reply)
+format_prefix(const AccessToken *token, char prefix[PREFIX_SIZE])
 {
-	AccessToken token = {.expires = time(NULL) + options.token_lifetime + 1, .login = *login};
+	char		claims[32];
+
+	snprintf(claims, sizeof(claims), "{\"exp\":%lld}", (long long) token->claimed_expires);
+	EVP_EncodeBlock((unsigned char *) stpcpy(prefix, JWT_HEADER "."), (unsigned char *) claims,
+					(int) strlen(claims));
+	strcat(prefix, ".");
+}
+
+static void
+issue_token(AccessToken token, time_t now, Reply *reply)
+{
+	char		prefix[PREFIX_SIZE];
 	char		text[2 * sizeof(token) + 1];
 	size_t		size = offsetof(AccessToken, login.password);
+	int			lifetime = (int) (token.expires - now);
 
-	size += (strlen(login->password) / PASSWORD_BLOCK + 1) * PASSWORD_BLOCK;
+	format_prefix(&token, prefix);
+	size += (strlen(token.login.password) / PASSWORD_BLOCK + 1) * PASSWORD_BLOCK;
 	if (RAND_bytes(token.nonce, sizeof(token.nonce)) == 1 && apply_cipher(&token, size, true) &&
 		OPENSSL_buf2hexstr_ex(text, sizeof(text), NULL, (unsigned char *) &token, size, '\0'))
 		reply_printf(reply, 200,
-					 "{\"access_token\":\"%s\",\"token_type\":\"bearer\",\"expires_in\":%d,"
+					 "{\"access_token\":\"%s%s\",\"token_type\":\"bearer\",\"expires_in\":%d,"
 					 "\"issued_token_type\":\"urn:ietf:params:oauth:token-type:access_token\"}",
-					 text, options.token_lifetime);
+					 prefix, text, lifetime);
 	else
 		reply_unavailable(reply, "could not encrypt the token");
 }
@@ -91,22 +116,42 @@ set_login(Login *login, const char *role, const char *password)
 	return true;
 }
 
+/* Returns whether we have issued a token, which may have expired since. */
 static bool
-read_token(const char *text, Login *login)
+read_token(const char *text, AccessToken *token)
 {
-	AccessToken token = {0};
+	const char *dot = strrchr(text, '.');
+	char		prefix[PREFIX_SIZE];
 	size_t		size;
 
-	return OPENSSL_hexstr2buf_ex((unsigned char *) &token, sizeof(token), &size, text, '\0') &&
-		size > offsetof(AccessToken, login.password) && apply_cipher(&token, size, false) &&
-		time(NULL) < token.expires && set_login(login, token.login.role, token.login.password);
+	memset(token, 0, sizeof(*token));
+	if (!dot ||
+		!OPENSSL_hexstr2buf_ex((unsigned char *) token, sizeof(*token), &size, dot + 1, '\0') ||
+		size <= offsetof(AccessToken, login.password) || !apply_cipher(token, size, false))
+		return false;
+	format_prefix(token, prefix);
+	return strlen(prefix) == (size_t) (dot + 1 - text) && memcmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static bool
+use_token(const char *text, AccessToken *token, Login *login)
+{
+	return read_token(text, token) && time(NULL) <= token->expires &&
+		set_login(login, token->login.role, token->login.password);
+}
+
+static const char *
+bearer_token(const char *authorization)
+{
+	return authorization && strncasecmp(authorization, "Bearer ", 7) == 0 ? authorization + 7 : "";
 }
 
 bool
 token_authenticate(const char *authorization, Login *login)
 {
-	return authorization && strncasecmp(authorization, "Bearer ", 7) == 0 &&
-		read_token(authorization + 7, login);
+	AccessToken token;
+
+	return use_token(bearer_token(authorization), &token, login);
 }
 
 /* RFC 7617.  Iceberg's clients omit the percent-encoding that RFC 6749 adds to it. */
@@ -138,24 +183,47 @@ match_field(char *field, const char *name, const char **result)
 	*result = field + length + 1;
 }
 
-/* RFC 6749, section 5.2 */
 static void
-oauth_error(Reply *reply, unsigned status, const char *error, const char *description)
+exchange_token(const char *subject, Login *login, Reply *reply)
 {
-	reply_printf(reply, status, "{\"error\":\"%s\",\"error_description\":\"%s\"}",
-				 error, description);
+	time_t		now = time(NULL);
+	AccessToken token;
+	PoolSlot   *slot;
+
+	if (use_token(subject, &token, login) && (slot = pool_acquire(login, reply)) != NULL)
+	{
+		pool_release(slot);
+		issue_token(token, now, reply);
+	}
+}
+
+/* An earlier token of the role, even an expired one, sets a client apart from strangers. */
+static void
+grant_for_password(const Login *login, const char *address, const char *earlier, Reply *reply)
+{
+	AccessToken token;
+	time_t		now;
+
+	if (read_token(earlier, &token) && strcmp(token.login.role, login->role) == 0)
+		address = "";
+	if (!login_check(login, address, reply))
+		return;
+	now = time(NULL);
+	token.expires = now + options.token_lifetime;
+	token.claimed_expires = now + options.token_lifetime / 2;
+	token.login = *login;
+	issue_token(token, now, reply);
 }
 
 void
-token_grant(const char *authorization, char *form, Login *login, Reply *reply)
+token_grant(const char *address, const char *authorization, char *form, Login *login, Reply *reply)
 {
 	const char *grant = "";
 	const char *role = "";
 	const char *password = "";
 	const char *subject = "";
 	bool		exchange;
-	bool		found;
-	PoolSlot   *slot;
+	bool		basic = authorization && strncasecmp(authorization, "Basic ", 6) == 0;
 
 	for (char *field; (field = strsep(&form, "&")) != NULL;)
 	{
@@ -167,24 +235,19 @@ token_grant(const char *authorization, char *form, Login *login, Reply *reply)
 	exchange = strcmp(grant, "urn:ietf:params:oauth:grant-type:token-exchange") == 0;
 	if (!exchange && strcmp(grant, "client_credentials") != 0)
 	{
-		oauth_error(reply, 400, "unsupported_grant_type", "use client_credentials");
+		reply_oauth_error(reply, 400, "unsupported_grant_type", "use client_credentials");
 		return;
 	}
 
-	/* Java clients refresh by exchange, with Basic if the token has expired. */
-	if (authorization && strncasecmp(authorization, "Basic ", 6) == 0)
-		found = read_basic(authorization + 6, login);
-	else
-		found = exchange ? read_token(subject, login) : set_login(login, role, password);
+	if (exchange && !basic)
+		exchange_token(subject, login, reply);
+	else if (basic ? read_basic(authorization + 6, login) : set_login(login, role, password))
+		grant_for_password(login, address, exchange ? subject : bearer_token(authorization), reply);
 
-	if (found && (slot = pool_acquire(login, reply)) != NULL)
-	{
-		pool_release(slot);
-		issue_token(login, reply);
-		return;
-	}
-	explicit_bzero(login, sizeof(*login));
-	if (!found || reply->status == 401)
-		oauth_error(reply, 401, "invalid_client",
-					"authentication failed; the credentials are a PostgreSQL role and its password");
+	if (reply->status != 200)
+		explicit_bzero(login, sizeof(*login));
+	if (reply->status == 0 || reply->status == 401)
+		reply_oauth_error(reply, 401, "invalid_client",
+						  "authentication failed; the credentials are a PostgreSQL role and its "
+						  "password, and a superuser requires --allow-superusers");
 }

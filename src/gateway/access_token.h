@@ -14,8 +14,10 @@ extern bool token_authenticate(const char *authorization, Login *login);
 
 /*
  * Answers a request for client credentials (RFC 6749, section 4.4) or for a token exchange
- * (RFC 8693), and sets *login if it succeeds.  Overwrites "form".  Either string may be NULL.
+ * (RFC 8693), and sets *login if it succeeds.  Overwrites "form".  That and "authorization" may
+ * be NULL.  "address" is the client's.
  */
-extern void token_grant(const char *authorization, char *form, Login *login, Reply *reply);
+extern void token_grant(const char *address, const char *authorization, char *form, Login *login,
+						Reply *reply);
 
 #endif							/* LAKE_ACCESS_TOKEN_H */

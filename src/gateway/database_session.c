@@ -15,6 +15,13 @@
 /* A path that cannot exist.  An empty one would select libpq's default. */
 #define NO_FILE				"/dev/null/none"
 
+/* A role can become a superuser while it is connected, so each request tests this. */
+#define IS_ORDINARY_ROLE \
+	"NOT EXISTS (SELECT FROM pg_catalog.pg_roles WHERE rolsuper AND" \
+	" rolname OPERATOR(pg_catalog.=) ANY (ARRAY[SESSION_USER, CURRENT_USER]))"
+
+#define SUPERUSER_REFUSAL	"the role is a superuser; use another role, or --allow-superusers"
+
 /*
  * A connection string in dbname overrides the parameters before it.  Those after it keep the
  * credentials of the operating system user from logging a client in.
@@ -66,9 +73,10 @@ connect_as(const Login *login)
 
 /* Without the extension, the schema lake and its functions could belong to anyone. */
 static bool
-prepare_session(PGconn *conn)
+prepare_session(PGconn *conn, bool *refused)
 {
-	char		sql[512];
+	const char *is_allowed = options.allow_superusers ? "true" : IS_ORDINARY_ROLE;
+	char		sql[1024];
 	PGresult   *result;
 	bool		ok;
 
@@ -76,13 +84,15 @@ prepare_session(PGconn *conn)
 			 "SET default_transaction_isolation = 'read committed';"
 			 "SET lock_timeout = '%ds'; SET statement_timeout = '%ds';"
 			 "PREPARE request (pg_catalog.text, pg_catalog.text, pg_catalog.text, pg_catalog.name)"
-			 " AS SELECT lake.rest_request($1, $2, $3, $4);"
-			 "SELECT FROM pg_catalog.pg_extension WHERE extname OPERATOR(pg_catalog.=) 'lakefdw'",
-			 options.lock_timeout, options.statement_timeout);
+			 " AS SELECT lake.rest_request($1, $2, $3, $4) WHERE %s;"
+			 "SELECT %s FROM pg_catalog.pg_extension"
+			 " WHERE extname OPERATOR(pg_catalog.=) 'lakefdw'",
+			 options.lock_timeout, options.statement_timeout, is_allowed, is_allowed);
 	result = PQexec(conn, sql);
 	ok = PQntuples(result) == 1;
+	*refused = ok && *PQgetvalue(result, 0, 0) != 't';
 	PQclear(result);
-	return ok;
+	return ok && !*refused;
 }
 
 PGconn *
@@ -103,8 +113,10 @@ session_open(const Login *login, Reply *reply)
 		refused = true;
 		reason = "PostgreSQL did not check the password; change the method in pg_hba.conf";
 	}
-	else if (prepare_session(conn))
+	else if (prepare_session(conn, &refused))
 		return conn;
+	else if (refused)
+		reason = SUPERUSER_REFUSAL;
 	else
 	{
 		reason = PQerrorMessage(conn);
@@ -145,6 +157,8 @@ session_run(PGconn *conn, const char *method, const char *target,
 		if (reply->status == 200)
 			reply->body = check_allocation(strdup(PQgetvalue(result, 0, 0)));
 	}
+	else if (finished && PQresultStatus(result) == PGRES_TUPLES_OK)
+		reply_error(reply, 401, "NotAuthorizedException", SUPERUSER_REFUSAL);
 	else if (finished && PQresultErrorField(result, PG_DIAG_SQLSTATE))
 		reply_sql_error(reply, result, strcmp(method, "POST") == 0);
 	else if (method_is_safe(method))

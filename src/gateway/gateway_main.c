@@ -14,6 +14,7 @@
 #include "gateway/access_token.h"
 #include "gateway/gateway_options.h"
 #include "gateway/gateway_server.h"
+#include "gateway/login_limit.h"
 #include "gateway/session_pool.h"
 
 typedef struct KeyFile
@@ -113,6 +114,7 @@ main(int argc, char **argv)
 	secret = read_file(options.token_key, true, &token_key);
 	token_init(secret, token_key.length);
 	pool_init();
+	login_init();
 	server_start(open_listener(), read_file(options.tls_cert, false, &tls_cert),
 				 read_file(options.tls_key, true, &tls_key));
 	fprintf(stderr, "lakefdw-rest: listening on %s, port %d\n", options.listen, options.port);

@@ -17,6 +17,7 @@ typedef struct GatewayOptions
 	const char *token_key;
 	bool		allow_http;
 	bool		allow_trust;
+	bool		allow_superusers;
 	int			port;
 	int			max_clients;
 	int			pool_size;

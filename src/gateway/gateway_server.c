@@ -382,7 +382,7 @@ on_request(void *arg, struct MHD_Connection *connection, const char *path, const
 		if (stopping)
 			reply_unavailable(reply, "the catalog is shutting down");
 		else if (is_grant)
-			token_grant(authorization, request->body, &request->login, reply);
+			token_grant(client->address, authorization, request->body, &request->login, reply);
 		else if (!is_health)
 			forward_request(request, method);
 		else if (database_is_ready())

@@ -77,6 +77,13 @@ reply_error(Reply *reply, unsigned status, const char *type, const char *message
 }
 
 void
+reply_oauth_error(Reply *reply, unsigned status, const char *error, const char *description)
+{
+	reply_printf(reply, status, "{\"error\":\"%s\",\"error_description\":\"%s\"}",
+				 error, description);
+}
+
+void
 reply_unavailable(Reply *reply, const char *message)
 {
 	reply_error(reply, 503, "ServiceUnavailableException", message);

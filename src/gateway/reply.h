@@ -28,6 +28,10 @@ extern void reply_printf(Reply *reply, unsigned status, const char *format,...)
 /* Sets an IcebergErrorResponse. */
 extern void reply_error(Reply *reply, unsigned status, const char *type, const char *message);
 
+/* Sets an error of the token endpoint (RFC 6749, section 5.2).  The strings are not escaped. */
+extern void reply_oauth_error(Reply *reply, unsigned status, const char *error,
+							  const char *description);
+
 /* Sets status 503.  Clients repeat such a request, so it must not have changed anything. */
 extern void reply_unavailable(Reply *reply, const char *message);
 

@@ -7,6 +7,7 @@ SEED and REQUESTS control the fuzzing.
 import base64
 import contextlib
 import http.client
+import json
 import os
 import random
 import re
@@ -26,7 +27,7 @@ from gateway import (NETWORK_ERRORS, Gateway, database_connections, require_pass
                      unused_port, wait_until)
 
 PASSWORD = "s3cret +&=%41:é"
-ROLES = ("alice", "bob", "changed", "disabled", "dropped", "unwelcome")
+ROLES = ("alice", "bob", "changed", "disabled", "dropped", "unwelcome", "promoted")
 TOKENS = "/v1/oauth/tokens"
 EXCHANGE = "grant_type=urn:ietf:params:oauth:grant-type:token-exchange&subject_token="
 LOG_LINE = re.compile(r'lakefdw-rest: [\w ,.]+|\S+Z 127\.0\.0\.1{0}{0}{0} \d+ \d+ms{0}?'.format(
@@ -142,7 +143,7 @@ def test_authentication():
         client.token = None
         check_equal("a connection keeps no login", client.call("POST", "/", "x" * 5000000).status, 401)
         check("no secrets in the log", "s3cret" not in gateway.log() and token[:32] not in gateway.log())
-    with Gateway("--allow-trust") as gateway:
+    with Gateway("--allow-trust", "--allow-superusers") as gateway:
         check_equal("--allow-trust", gateway.client().grant("postgres", "x").status, 200)
         check_equal("another process's token", gateway.client(token).call("GET", "/").status, 401)
 
@@ -157,6 +158,60 @@ def test_expiration():
         wait_until(lambda: {client.call("GET", "/").status for client in clients} == {401}, 20)
         for client in clients:
             check_equal("no refresh", client.call("POST", TOKENS, EXCHANGE + client.token).status, 401)
+
+
+def test_exchange():
+    with Gateway("--token-lifetime=4") as gateway:
+        client = gateway.login("alice", PASSWORD)
+        claims = json.loads(base64.urlsafe_b64decode(client.token.split(".")[1]))
+        check("Java clients see an earlier expiration", claims["exp"] <= time.time() + 2, claims)
+
+        def is_refused():
+            status, body = client.call("POST", TOKENS, EXCHANGE + client.token)
+            client.token = body.get("access_token", client.token)
+            return status == 401
+
+        wait_until(is_refused, 30)
+        check_equal("exchanges do not extend a token", client.call("GET", "/").status, 401)
+
+
+def test_superusers():
+    with Gateway() as gateway:
+        client = gateway.login("promoted", PASSWORD)
+        check_equal("an ordinary role", client.call("GET", "/").status, 200)
+        sql("ALTER ROLE promoted SUPERUSER")
+        check_equal("a new superuser's connection", client.call("GET", "/").status, 401)
+        check_equal("a superuser's password is not confirmed", client.grant("promoted", PASSWORD),
+                    client.grant("promoted", "wrong"))
+        check("the log explains it", "--allow-superusers" in gateway.log())
+        sql("ALTER ROLE promoted NOSUPERUSER")
+
+
+def test_failed_logins():
+    with Gateway() as gateway:
+        client, stranger, elsewhere = gateway.login("alice", PASSWORD), gateway.client(), gateway.client()
+        elsewhere.connection.source_address = ("127.0.0.2", 0)
+        check_equal("ten failures", {stranger.grant("alice", "x").status for _ in range(10)}, {401})
+        # The limit also applies to the right password, and to a client with another role's token.
+        for guesser in stranger, gateway.login("bob", PASSWORD):
+            wait_until(lambda: {guesser.grant("alice", word).status for word in ("x", PASSWORD)} == {429})
+        check_equal("another address", elsewhere.grant("alice", PASSWORD).status, 200)
+        check_equal("a renewal", client.grant("alice", PASSWORD).status, 200)
+        wait_until(lambda: client.grant("alice", "x").status == 429)
+        check_equal("a token", client.call("GET", "/").status, 200)
+
+
+def test_stalled_logins():
+    with Gateway("--max-clients=40", "--pool-size=1") as gateway:
+        client = gateway.login("alice", PASSWORD)
+        client.call("GET", "/")
+        with contextlib.closing(psycopg2.connect("")) as session:
+            # Every new session reads this catalog, and then "unwelcome" is refused.
+            session.cursor().execute("LOCK pg_database")
+            logins = [threads.submit(gateway.client().grant, "unwelcome", PASSWORD) for _ in range(20)]
+            wait_until(lambda: sum(login.done() for login in logins) >= 10)
+            check_equal("a token during logins", client.call("GET", "/").status, 200)
+        check_equal("a full queue", {login.result().status for login in logins}, {401, 503})
 
 
 def test_requests():
@@ -202,7 +257,7 @@ def test_pool():
             waiting = [threads.submit(gateway.client(token).call, "POST", "/lock") for _ in range(100)]
             await_waiters(3)
             check_equal("another role", gateway.login("bob", PASSWORD).call("GET", "/").status, 200)
-            check_equal("connections", database_connections(), 4)
+            wait_until(lambda: database_connections() == 4)
         check_equal("100 clients", {request.result().status for request in waiting}, {200})
 
         with holding_lock():
@@ -215,8 +270,8 @@ def test_pool():
             check_equal("SIGTERM refuses new requests", late.call("GET", "/").status, 503)
         check_equal("SIGTERM lets a request finish", running.result().status, 200)
         gateway.process.wait(20)
-    with Gateway("--pool-size=2", "--lock-timeout=1", "--allow-trust") as gateway, holding_lock():
-        tokens = {role: gateway.login(role, PASSWORD).token for role in ("alice", "bob", "postgres")}
+    with Gateway("--pool-size=2", "--lock-timeout=1") as gateway, holding_lock():
+        tokens = {role: gateway.login(role, PASSWORD).token for role in ("alice", "bob", "promoted")}
         call = lambda role, *request: gateway.client(tokens[role]).call(*request)
         check_equal("lock timeout", list(threads.map(
             lambda method: call("alice", method, "/lock").status, ("POST", "DELETE"))), [409, 503])
@@ -321,7 +376,7 @@ def test_fuzzing():
                 connection.shutdown(socket.SHUT_WR)
             read_all(connection)
             statuses.add(client.call("POST", TOKENS, mutate(rng, rng.choice(forms).encode())).status)
-        check("malformed forms", statuses <= {200, 400, 401, 413}, statuses)
+        check("malformed forms", statuses <= {200, 400, 401, 413, 429}, statuses)
         check("malformed requests", is_served(gateway.client(token), "GET", "/"))
         check_equal("log injection",
                     [line for line in gateway.log().splitlines() if not LOG_LINE.fullmatch(line)], [])
