@@ -59,6 +59,7 @@
 #include "pg/planner/whole_row.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/replica.h"
+#include "pg/statements/hook_chain.h"
 #include "pg/statements/table_statements.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/stats/io_stats.h"
@@ -388,9 +389,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	/* EXPLAIN copies its snapshot for each query that rules produce. */
 	if (IsA(statement->utilityStmt, ExplainStmt))
 		pin_share_with_copies();
-	if (!table_statement_run(&call))
-		next_process_utility(call.statement, query, is_read_only_tree, context, params,
-							 environment, receiver, completion);
+	hook_chain_run(next_process_utility, &call, is_read_only_tree);
 	late_rows_check(batches_before);
 	if (is_lock)
 		table_statement_lock_views((LockStmt *) statement->utilityStmt);
@@ -440,6 +439,7 @@ hooks_install(void)
 
 	replica_scan = mirror_scan;
 	mirror_hooks_install();
+	hook_chain_init();
 	INSTALL_HOOK(shmem_request_hook, lake_shmem_request, next_shmem_request, NULL);
 	INSTALL_HOOK(shmem_startup_hook, lake_shmem_startup, next_shmem_startup, NULL);
 	INSTALL_HOOK(planner_hook, lake_planner, next_planner, standard_planner);

@@ -263,18 +263,21 @@ tap_modules_dir()
 	return 1
 }
 
-# add_partman DIR: unpacks Debian's pg_partman, if there is one, into the private server.
-add_partman()
+# add_extension DIR NAME: unpacks Debian's package, if there is one, into the private server.
+add_extension()
 {
-	local share major
+	local share lib major
 
 	[ -n "${LAKE_INSTALLATION:-}" ] || return 0
 	share=$LAKE_INSTALLATION$("$PG_CONFIG" --sharedir)
+	lib=$LAKE_INSTALLATION$("$PG_CONFIG" --pkglibdir)
 	major=$("$PG_CONFIG" --version | sed 's/^PostgreSQL \([0-9]*\).*/\1/')
-	[ -f "$share/extension/pg_partman.control" ] ||
-		(cd "$1" && apt-get download "postgresql-$major-partman" && dpkg-deb -x ./*partman*.deb partman &&
-			cp partman/usr/share/postgresql/"$major"/extension/* "$share/extension") >/dev/null 2>&1 ||
-		echo "pg_partman is not available, so its tests are skipped"
+	[ -f "$share/extension/$2.control" ] ||
+		(cd "$1" && apt-get download "postgresql-$major-${2#pg_}" &&
+			dpkg-deb -x ./*"-${2#pg_}"_*.deb "$2" &&
+			cp "$2/usr/lib/postgresql/$major"/lib/*.so "$lib" &&
+			cp "$2/usr/share/postgresql/$major"/extension/* "$share/extension") >/dev/null 2>&1 ||
+		echo "$2 is not available, so its tests are skipped"
 }
 
 suite_tap()
@@ -289,7 +292,10 @@ suite_tap()
 		test/demo/demo.sql test/data/demo.tar.gz "$dir"
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$dir"
 	cluster_initdb "$dir/template" "$CLUSTER_USER" || return 1
-	[[ ${TESTS:-tiering} != *tiering* ]] || add_partman "$dir"
+	[[ ${TESTS:-tiering} != *tiering* ]] || add_extension "$dir" pg_partman
+	for name in pgaudit pg_cron; do
+		[[ ${TESTS:-other_extensions} != *other_extensions* ]] || add_extension "$dir" $name
+	done
 	read -ra names <<<"${TESTS:-*}"
 	for name in "${names[@]}"; do
 		# shellcheck disable=SC2206

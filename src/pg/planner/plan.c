@@ -215,15 +215,22 @@ open_changelog(PlannerInfo *root, Oid relid, Oid user, LakePlan *plan,
 static void
 check_permissions(PlannerInfo *root, Index varno)
 {
-	const AppendRelInfo *member;
+	ExecutorCheckPerms_hook_type hook = ExecutorCheckPerms_hook;
+	const AppendRelInfo *member = root->append_rel_array ? root->append_rel_array[varno] : NULL;
 
-	compat_check_permissions(root->parse, planner_rt_fetch(varno, root));
-	while (root->append_rel_array != NULL &&
-		   (member = root->append_rel_array[varno]) != NULL)
+	/* Hooks expect a running statement, and pgaudit crashes without one. */
+	PG_TRY();
 	{
-		varno = member->parent_relid;
+		ExecutorCheckPerms_hook = NULL;
 		compat_check_permissions(root->parse, planner_rt_fetch(varno, root));
 	}
+	PG_FINALLY();
+	{
+		ExecutorCheckPerms_hook = hook;
+	}
+	PG_END_TRY();
+	if (member != NULL)
+		check_permissions(root, member->parent_relid);
 }
 
 /*

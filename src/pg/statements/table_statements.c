@@ -47,6 +47,17 @@ PG_FUNCTION_INFO_V1(lakefdw_alter_start);
 /* This is false during a statement that has loaded the library. */
 static bool has_hook_run = false;
 
+/* Runs the server's part of a statement.  Other extensions must not see it a second time. */
+static void
+run_in_server(const UtilityCall *call, void *statement)
+{
+	PlannedStmt wrapper = *call->statement;
+
+	wrapper.utilityStmt = statement;
+	standard_ProcessUtility(&wrapper, call->source, false, call->context, call->params,
+							call->environment, None_Receiver, NULL);
+}
+
 /* ---- DROP TABLE ---- */
 
 /* Does DROP TABLE apply to the relation?  The server decides about its own catalogs. */
@@ -304,7 +315,7 @@ run_lock(UtilityCall *call, LockStmt *statement)
 													 statement->nowait ? RVR_NOWAIT : 0,
 													 check_lock, &request), name->inh, statement);
 		else
-			utility_run(call, &single, call->context);
+			run_in_server(call, &single);
 	}
 	return true;
 }
@@ -405,7 +416,7 @@ run_vacuum(UtilityCall *call, const VacuumStmt *original)
 		others = lappend(others, makeVacuumRelation(NULL, Template1DbOid,
 													lfirst_node(VacuumRelation, cell)->va_cols));
 	statement->rels = others;
-	utility_run(call, statement, call->context);
+	run_in_server(call, statement);
 	foreach(cell, lake)
 	{
 		maintain_for_vacuum(lfirst_node(VacuumRelation, cell)->oid);

@@ -135,7 +135,13 @@ void
 utility_run(const UtilityCall *call, void *statement, ProcessUtilityContext context)
 {
 	PlannedStmt *wrapper = makeNode(PlannedStmt);
+	MemoryContext caller = CurrentMemoryContext;
+	MemoryContext work = caller;
 
+	/* pgaudit regards a command as running until its memory is freed. */
+	Assert(context != PROCESS_UTILITY_TOPLEVEL);
+	if (context == PROCESS_UTILITY_QUERY)
+		work = AllocSetContextCreate(caller, "nested command", ALLOCSET_DEFAULT_SIZES);
 	wrapper->commandType = CMD_UTILITY;
 	wrapper->utilityStmt = statement;
 	if (call->statement != NULL)
@@ -144,8 +150,12 @@ utility_run(const UtilityCall *call, void *statement, ProcessUtilityContext cont
 		wrapper->stmt_len = call->statement->stmt_len;
 	}
 	injection_point("before-parse");
-	ProcessUtility(wrapper, call->source, false, context, call->params, call->environment,
+	MemoryContextSwitchTo(work);
+	ProcessUtility(wrapper, call->source, work != caller, context, call->params, call->environment,
 				   None_Receiver, NULL);
+	MemoryContextSwitchTo(caller);
+	if (work != caller)
+		MemoryContextDelete(work);
 }
 
 void

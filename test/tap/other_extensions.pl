@@ -1,0 +1,155 @@
+# Other extensions see every statement, whether they are loaded before or after lakefdw.
+use strict;
+use warnings;
+use Lake;
+use LakeWrite;
+use PostgreSQL::Test::Cluster;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $node = write_node('other_extensions', settings => [ 'log_statement = none',
+	'max_worker_processes = 16', 'lakefdw.mirror_interval = 50ms', 'client_min_messages = warning' ]);
+
+sub query { return $node->safe_psql('postgres', $_[0]); }
+
+my @extensions = split /\n/, query("SELECT name FROM pg_available_extensions
+	WHERE name IN ('pg_cron', 'pg_stat_statements', 'pgaudit') ORDER BY 1");
+my %has = map { $_ => 1 } @extensions;
+my $others = join ', ', 'auto_explain', @extensions;
+
+note "testing with $others";
+query('CREATE ROLE auditor; ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO auditor');
+$node->append_conf('postgresql.conf', "
+	pgaudit.log = 'all'
+	pgaudit.role = auditor
+	pgaudit.log_parameter = on
+	pg_stat_statements.track = all
+	pg_stat_statements.track_planning = on
+	auto_explain.log_min_duration = 0
+	auto_explain.log_analyze = on
+	auto_explain.log_verbose = on
+	auto_explain.log_nested_statements = on
+	cron.use_background_workers = on");
+
+# Each has a comment, by which it can be found after normalization.
+sub statements
+{
+	my ($dir) = @_;
+	my $number = 0;
+
+	return map { s{ }{' /* statement ' . ++$number . ' */ '}er } split /;\n/, <<~"SQL";
+		CREATE TABLE t (id int PRIMARY KEY, v int) USING iceberg;
+		CREATE TABLE source (id int PRIMARY KEY, v int);
+		CREATE TABLE similar_t (LIKE t) USING delta;
+		CREATE INDEX ON t (v);
+		COMMENT ON TABLE t IS 'a lake table';
+		INSERT INTO t VALUES (1, 1), (2, 2);
+		INSERT INTO t VALUES (1, 3) ON CONFLICT (id) DO UPDATE SET v = excluded.v;
+		SELECT lake.merge('MERGE INTO t USING t s ON t.id = s.id WHEN MATCHED THEN UPDATE SET v = 5');
+		SELECT v, count(*) FROM t GROUP BY v;
+		SELECT * FROM lake.at(NULL::t, ref => 'main');
+		ALTER TABLE t ALTER v TYPE bigint USING v + 1;
+		ALTER TABLE t SET (fillfactor = 50);
+		CREATE TABLE copied USING iceberg AS TABLE t;
+		EXPLAIN ANALYZE CREATE TABLE explained USING iceberg AS TABLE t;
+		COPY t TO STDOUT;
+		COPY source TO STDOUT (COMPRESSION gzip);
+		COPY t TO 'file://$dir/t.parquet';
+		COPY (SELECT id, v FROM t WHERE id > 0) TO 'file://$dir/t.json';
+		COPY t TO 'file://$dir/t.csv.gz';
+		COPY source FROM 'file://$dir/t.parquet';
+		COPY copied FROM 'file://$dir/t.json';
+		COPY copied FROM 'file://$dir/t.csv.gz';
+		CREATE TABLE loaded () USING iceberg WITH (load_from = '$dir/t.parquet');
+		START TRANSACTION;
+		LOCK t, source;
+		DELETE FROM t WHERE id = 2;
+		SELECT lake.mirror('source');
+		DECLARE c CURSOR WITH HOLD FOR TABLE source_lake;
+		FETCH c;
+		COMMIT WORK;
+		VACUUM ANALYZE t, source;
+		CALL lake.maintain('t');
+		CALL lake.refresh_mirrors();
+		ALTER TABLE source ADD note text;
+		TRUNCATE loaded;
+		DROP TABLE loaded, explained, similar_t;
+		SQL
+}
+
+sub check_statements
+{
+	my ($name) = @_;
+	my @statements = statements("$node->{warehouse}/$name-files");
+	my $start = -s $node->logfile;
+	my $missing = sub { [ grep { m{(/\*.*\*/)} && index($_[0], $1) < 0 } @statements ] };
+
+	query(join ";\n", @statements);
+	my $log = substr slurp($node->logfile), $start;
+
+	is(query('SELECT count(*), sum(v) FROM copied'), '6|36', "$name: each statement runs once");
+	like($log, qr/Query Text: MERGE INTO t/, "$name: auto_explain shows a merge");
+	is_deeply($missing->(query('SELECT query FROM pg_stat_statements WHERE toplevel AND calls = 1')),
+		[], "$name: pg_stat_statements counts each statement");
+	is(query("SELECT sum(rows) FROM pg_stat_statements WHERE toplevel AND query ~ '^COPY.*copied'"),
+		4, "$name: and the rows of COPY");
+  SKIP:
+	{
+		skip 'pgaudit is not available', 6 if !$has{pgaudit};
+		is_deeply($missing->(join "\n", $log =~ /AUDIT: SESSION.*/g), [],
+			"$name: pgaudit logs each statement");
+		ok($log =~ /AUDIT: $_/, "$name: pgaudit logs $_")
+		  foreach 'SESSION.*DDL,CREATE.*,public.copied,', 'SESSION.*DDL,DROP.*,public.loaded,',
+		  'OBJECT.*READ.*,public.t,COPY.*parquet', 'OBJECT.*WRITE.*,public.source,COPY.*parquet',
+		  'OBJECT.*WRITE.*,public.t,MERGE';
+	}
+}
+
+sub check_workers
+{
+	my ($name) = @_;
+	my $start = -s $node->logfile;
+
+	query('INSERT INTO source VALUES (3)');
+	ok(wait_until($node, 'queued_rows = 0 FROM lake.mirrors'), "$name: a worker refreshes a mirror");
+	ok(substr(slurp($node->logfile), $start) =~ /AUDIT: .*WRITE,INSERT,.*public.source_lake/,
+		"$name: pgaudit logs the refresh") if $has{pgaudit};
+}
+
+sub restart
+{
+	$node->append_conf('postgresql.conf', "shared_preload_libraries = '$_[0]'");
+	$node->restart;
+}
+
+# The job runs at each restart.  Other schedules would take up to a minute.
+restart("lakefdw, $others");
+query("CREATE EXTENSION $_") foreach @extensions;
+query("SELECT cron.schedule('\@reboot', 'CREATE TABLE scheduled USING iceberg AS SELECT 1 AS a')")
+  if $has{pg_cron};
+
+foreach ([ first => "lakefdw, $others" ], [ last => "$others, lakefdw" ], [ session => $others ])
+{
+	my ($name, $libraries) = @$_;
+
+	if ($name eq 'session')
+	{
+		query('DELETE FROM cron.job') if $has{pg_cron};
+		$node->append_conf('postgresql.conf', 'session_preload_libraries = lakefdw');
+	}
+	restart($libraries);
+	query('SELECT pg_stat_statements_reset()');
+	check_statements($name);
+	last if $name eq 'session';
+	check_workers($name);
+	ok(wait_until($node, "relkind = 'f' FROM pg_class WHERE relname = 'scheduled'"),
+		"$name: pg_cron creates a lake table") if $has{pg_cron};
+	query('DROP TABLE IF EXISTS t, copied, scheduled, source CASCADE');
+}
+
+$node->append_conf('postgresql.conf', "session_preload_libraries = ''");
+$node->restart;
+is(query('SELECT id FROM t; COPY t TO STDOUT (FORMAT json)'), qq(1\n{"id":1,"v":6}),
+	'a query loads the library');
+is_deeply([ slurp($node->logfile) =~ /(?:ERROR|WARNING|PANIC): .*/g ], [], 'no process has failed');
+done_testing();
