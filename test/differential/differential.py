@@ -14,6 +14,7 @@ import time
 import analytics
 import delta_transactions
 import evolution
+import guards
 import history
 import history_table
 import hudi_keys
@@ -33,6 +34,7 @@ SOURCES = {"transactions": (transactions.script, 20),
            "history": (history.script, 30),
            "sqlsmith": (smith.query_script, 1),
            "functions": (smith.function_script, 1),
+           "guards": (guards.script, 1),
            "analytics": (analytics.script, 1)}
 DEFAULT_ROUNDS = 4
 MINIMIZE_SECONDS = int(os.environ.get("MINIMIZE_SECONDS") or 60)
@@ -58,6 +60,7 @@ REQUIRED = {
         ("revert refused", "conflict"): 2, ("pick refused", "applied twice"): 2},
     "sqlsmith": {("compared", "SELECT"): 20, ("queries", "vectorized"): 1},
     "functions": {("lake function calls", "succeeded"): 30},
+    "guards": {("queries", "succeeded"): 110, ("queries", "vectorized"): 30},
     "analytics": {
         ("queries", "succeeded"): 650, ("queries", "returned rows"): 400, ("queries", "vectorized"): 350,
         **{("join types", name): 4 for name in plans.JOIN_TYPES},

@@ -99,9 +99,9 @@ sub check_statements
 		is_deeply($missing->(join "\n", $log =~ /AUDIT: SESSION.*/g), [],
 			"$name: pgaudit logs each statement");
 		ok($log =~ /AUDIT: $_/, "$name: pgaudit logs $_")
-		  foreach 'SESSION.*DDL,CREATE.*,public.copied,', 'SESSION.*DDL,DROP.*,public.loaded,',
-		  'OBJECT.*READ.*,public.t,COPY.*parquet', 'OBJECT.*WRITE.*,public.source,COPY.*parquet',
-		  'OBJECT.*WRITE.*,public.t,MERGE';
+		  foreach 'SESSION.*DDL,CREATE.*,\w+\.copied,', 'SESSION.*DDL,DROP.*,\w+\.loaded,',
+		  'OBJECT.*READ.*,\w+\.t,COPY.*parquet', 'OBJECT.*WRITE.*,\w+\.source,COPY.*parquet',
+		  'OBJECT.*WRITE.*,\w+\.t,MERGE';
 	}
 }
 
@@ -111,8 +111,8 @@ sub check_workers
 	my $start = -s $node->logfile;
 
 	query('INSERT INTO source VALUES (3)');
-	ok(wait_until($node, 'queued_rows = 0 FROM lake.mirrors'), "$name: a worker refreshes a mirror");
-	ok(substr(slurp($node->logfile), $start) =~ /AUDIT: .*WRITE,INSERT,.*public.source_lake/,
+	ok(wait_until($node, 'sum(queued_rows) = 0 FROM lake.mirrors'), "$name: a worker refreshes a mirror");
+	ok(substr(slurp($node->logfile), $start) =~ /AUDIT: .*WRITE,INSERT,.*\w+\.source_lake/,
 		"$name: pgaudit logs the refresh") if $has{pgaudit};
 }
 
@@ -125,8 +125,8 @@ sub restart
 # The job runs at each restart.  Other schedules would take up to a minute.
 restart("lakefdw, $others");
 query("CREATE EXTENSION $_") foreach @extensions;
-query("SELECT cron.schedule('\@reboot', 'CREATE TABLE scheduled USING iceberg AS SELECT 1 AS a')")
-  if $has{pg_cron};
+query("SELECT cron.schedule('\@reboot',
+	'CREATE TABLE IF NOT EXISTS scheduled USING iceberg AS SELECT 1 AS a')") if $has{pg_cron};
 
 foreach ([ first => "lakefdw, $others" ], [ last => "$others, lakefdw" ], [ session => $others ])
 {
@@ -137,14 +137,15 @@ foreach ([ first => "lakefdw, $others" ], [ last => "$others, lakefdw" ], [ sess
 		query('DELETE FROM cron.job') if $has{pg_cron};
 		$node->append_conf('postgresql.conf', 'session_preload_libraries = lakefdw');
 	}
+	query("CREATE SCHEMA $name");
+	$node->append_conf('postgresql.conf', "search_path = '$name, public'");
 	restart($libraries);
 	query('SELECT pg_stat_statements_reset()');
 	check_statements($name);
 	last if $name eq 'session';
 	check_workers($name);
-	ok(wait_until($node, "relkind = 'f' FROM pg_class WHERE relname = 'scheduled'"),
+	ok(wait_until($node, "relkind = 'f' FROM pg_class WHERE oid = to_regclass('scheduled')"),
 		"$name: pg_cron creates a lake table") if $has{pg_cron};
-	query('DROP TABLE IF EXISTS t, copied, scheduled, source CASCADE');
 }
 
 $node->append_conf('postgresql.conf', "session_preload_libraries = ''");

@@ -66,13 +66,13 @@ is_column(PlannerInfo *root, RelOptInfo *baserel, EquivalenceClass *class,
  * it requires to the list, avoiding duplicates.
  */
 static List *
-add_outer(List *outers, RelOptInfo *baserel, RestrictInfo *info)
+add_outer(PlannerInfo *root, List *outers, RelOptInfo *baserel, RestrictInfo *info)
 {
 	Relids		outer;
 	ListCell   *cell;
 
 	if (!join_clause_is_movable_to(info, baserel) ||
-		!plan_is_pushable(baserel, info))
+		!plan_is_pushable(root, baserel, info))
 		return outers;
 	outer = bms_difference(info->clause_relids, baserel->relids);
 	outer = bms_add_members(outer, baserel->lateral_relids);
@@ -95,7 +95,7 @@ find_outers(PlannerInfo *root, RelOptInfo *baserel)
 	ListCell   *cell;
 
 	foreach(cell, baserel->joininfo)
-		outers = add_outer(outers, baserel, lfirst(cell));
+		outers = add_outer(root, outers, baserel, lfirst(cell));
 	if (!baserel->has_eclass_joins)
 		return outers;
 	for (int i = 0; i < plan->relation->column_count; i++)
@@ -111,7 +111,7 @@ find_outers(PlannerInfo *root, RelOptInfo *baserel)
 														 is_column, &match,
 														 baserel->lateral_referencers);
 		foreach(cell, clauses)
-			outers = add_outer(outers, baserel, lfirst(cell));
+			outers = add_outer(root, outers, baserel, lfirst(cell));
 	}
 	return outers;
 }
@@ -382,7 +382,7 @@ add_param_path(PlannerInfo *root, RelOptInfo *baserel, Relids outer)
 
 	foreach_ptr(RestrictInfo, clause, info->ppi_clauses)
 	{
-		if (plan_is_pushable(baserel, clause))
+		if (plan_is_pushable(root, baserel, clause))
 			scan.pushed = lappend(scan.pushed, clause);
 		else
 			scan.local = lappend(scan.local, clause);

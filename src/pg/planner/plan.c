@@ -40,6 +40,7 @@
 #include "pg/planner/time_travel.h"
 #include "pg/planner/whole_row.h"
 #include "pg/pushdown/column_operand.h"
+#include "pg/pushdown/evaluation.h"
 #include "pg/pushdown/min_max.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/pushdown/system_columns.h"
@@ -56,14 +57,14 @@
 
 /* Divides the restriction clauses into pushed-down and local ones. */
 static void
-classify_quals(RelOptInfo *baserel, LakePlan *plan)
+classify_quals(PlannerInfo *root, RelOptInfo *baserel, LakePlan *plan)
 {
 	foreach_ptr(RestrictInfo, info, baserel->baserestrictinfo)
 	{
 		/* A gating Result node above the scan evaluates these. */
 		if (info->pseudoconstant)
 			continue;
-		if (plan_is_pushable(baserel, info))
+		if (plan_is_pushable(root, baserel, info))
 			plan->pushed = lappend(plan->pushed, info);
 		else
 			plan->local = lappend(plan->local, info);
@@ -119,7 +120,7 @@ is_probably_pruned(PlannerInfo *root, const RelOptInfo *rel)
 			Bitmapset  *kept;
 			int			i = -1;
 
-			copy.baserestrictinfo = (List *) estimate_expression_value(root, quals);
+			copy.baserestrictinfo = (List *) evaluation_estimate(root, quals);
 			kept = prune_append_rel_partitions(&copy);
 			do
 				i = bms_next_member(kept, i);
@@ -173,10 +174,7 @@ open_version(PlannerInfo *root, Oid relid, Oid user, Expr *expr)
 	if (IsA(expr, Const))
 		time_travel_value(expr, ((Const *) expr)->constvalue,
 						  ((Const *) expr)->constisnull, &selector);
-	else if (!time_travel_guess((Expr *)
-								estimate_expression_value(root,
-														  (Node *) expr),
-								&selector))
+	else if (!time_travel_guess((Expr *) evaluation_estimate(root, (Node *) expr), &selector))
 	{
 		memset(&selector, 0, sizeof selector);
 		options.any_version = true;
@@ -193,12 +191,12 @@ open_changelog(PlannerInfo *root, Oid relid, Oid user, LakePlan *plan,
 	LakeSelector selector;
 	LakeOpen	options = {.any_version = true, .user = user, .defers_checks = true};
 
-	if (time_travel_guess((Expr *) estimate_expression_value(root, (Node *) to), &selector))
+	if (time_travel_guess((Expr *) evaluation_estimate(root, (Node *) to), &selector))
 		options.selector = &selector;
 	plan->reads_changes = true;
 	plan->relation = lake_relation_open(relid, &options);
 	cache_access_finish(plan->relation->store);
-	if (!time_travel_guess((Expr *) estimate_expression_value(root, (Node *) from), &selector))
+	if (!time_travel_guess((Expr *) evaluation_estimate(root, (Node *) from), &selector))
 		return;
 	plan->before = selector.kind != LAKE_SELECT_SNAPSHOT ?
 		relation_resolve(plan->relation, &selector).snapshot :
@@ -434,7 +432,7 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	if (IS_OTHER_REL(baserel) && guc_selects_version())
 		restrict_to_bounds(root, baserel, relid);
 	whole_row_set_type(root, baserel, relid);
-	classify_quals(baserel, plan);
+	classify_quals(root, baserel, plan);
 	plan->attnums = system_columns_check_scan(root, baserel, plan->relation->name,
 											  wanted_attnums(baserel, plan->local),
 											  is_target(root, baserel));
@@ -732,7 +730,7 @@ lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 		/* A join clause of a parameterized path is in neither list. */
 		if (list_member_ptr(plan->pushed, info) ||
 			(!list_member_ptr(plan->local, info) &&
-			 plan_is_pushable(rel, info)))
+			 plan_is_pushable(root, rel, info)))
 			pushed = lappend(pushed, info->clause);
 		else
 		{

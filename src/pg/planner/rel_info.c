@@ -11,6 +11,7 @@
 #include "compute/predicate.h"
 #include "pg/pending/pending_view.h"
 #include "pg/planner/rel_info.h"
+#include "pg/pushdown/evaluation.h"
 #include "pg/pushdown/quals.h"
 #include "pg/util/runtime_pg.h"
 
@@ -40,27 +41,42 @@ scan_can_evaluate(Node *clause)
 	return !contain_volatile_functions(clause) && !contain_subplans(clause);
 }
 
+/* PushValue callback that only adds the expression to the List *arg. */
+static bool
+collect_value(void *arg, Expr *expr, Datum *value, bool *is_null)
+{
+	*(List **) arg = lappend(*(List **) arg, expr);
+	return false;
+}
+
 /*
  * Security barriers are handled as for index quals: a qual may be evaluated
  * early only if it is leakproof or no qual has a lower security level.
+ *
+ * The scan cannot postpone the error of a subquery that an earlier arm protects.
  */
 bool
-plan_is_pushable(RelOptInfo *baserel, RestrictInfo *info)
+plan_is_pushable(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info)
 {
 	const LakePlan *plan = baserel->fdw_private;
+	List	   *guarded = NIL;
 	PushScope	scope = {
 		.arena = lake_arena_of(CurrentMemoryContext),
 		.relation = plan->relation,
 		.varno = baserel->relid,
 		.value = pushdown_constant,
+		.value_arg = &guarded,
+		.guarded_value = collect_value,
 	};
 	Predicate  *predicate;
 
 	if (!restriction_is_securely_promotable(info, baserel))
 		return false;
 	if (plan->is_unavailable)
-		return scan_can_evaluate((Node *) info->clause);
-	return pushdown_qual(&scope, info->clause, &predicate) != PUSH_NO;
+		return scan_can_evaluate((Node *) info->clause) &&
+			!(IsA(info->clause, BoolExpr) && evaluation_initplan_can_fail((Node *) info->clause, root));
+	return pushdown_qual(&scope, info->clause, &predicate) != PUSH_NO &&
+		!evaluation_initplan_can_fail((Node *) guarded, root);
 }
 
 /*

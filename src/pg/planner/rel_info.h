@@ -61,7 +61,7 @@ extern bool plan_reads_lake;
 extern bool plan_try_estimate(const LakePlan *plan, void (*function) (void *arg), void *arg);
 
 /* Can the qual be pushed down, assuming that its parameters are known? */
-extern bool plan_is_pushable(RelOptInfo *baserel, RestrictInfo *info);
+extern bool plan_is_pushable(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info);
 
 /* Sets parallel_safe for a path that is not parallel-aware. */
 extern void plan_set_parallel_safety(ForeignPath *path, const LakePlan *plan);

@@ -567,13 +567,19 @@ push_literal(const PushScope *scope, Expr *expr, bool negate,
 static PushResult push_condition(const PushScope *scope, Expr *expr,
 								 bool negate, Predicate **result);
 
-/* Translates AND, OR or NOT, applying De Morgan's laws for negation. */
+/*
+ * Translates AND, OR or NOT, applying De Morgan's laws for negation.  An arm can protect the
+ * later ones, as in "$1 = '' OR a = $1::int", so nothing is evaluated after a decisive constant.
+ */
 static PushResult
 push_bool_expr(const PushScope *scope, BoolExpr *expr, bool negate,
 			   Predicate **result)
 {
 	Predicate **children;
 	int			count = 0;
+	bool		is_or = (expr->boolop == OR_EXPR) != negate;
+	bool		is_decided = false;
+	PushScope	arm = *scope;
 	PushResult	worst = PUSH_DONE;
 	ListCell   *cell;
 
@@ -583,18 +589,27 @@ push_bool_expr(const PushScope *scope, BoolExpr *expr, bool negate,
 								sizeof *children);
 	foreach(cell, expr->args)
 	{
-		PushResult	one = push_condition(scope, lfirst(cell), negate,
-										 &children[count++]);
+		PushResult	one = push_condition(&arm, lfirst(cell), negate, &children[count]);
 
 		if (one == PUSH_NO)
 			return PUSH_NO;
-		worst = Min(worst, one);
+		if (is_decided)
+			continue;
+		if (one == PUSH_LATER)
+			worst = PUSH_LATER;
+		else if (children[count]->op == (is_or ? PREDICATE_TRUE : PREDICATE_FALSE))
+			is_decided = true;
+		else if (children[count]->op != (is_or ? PREDICATE_FALSE : PREDICATE_TRUE))
+			count++;
+
+		if (is_decided)
+			arm.value = arm.guarded_value = pushdown_constant;
+		else if (arm.guarded_value != NULL && contains_column(lfirst(cell), &arm))
+			arm.value = arm.guarded_value;
 	}
 	if (worst == PUSH_DONE)
-		*result = predicate_combine(scope->arena,
-									(expr->boolop == AND_EXPR) != negate ?
-									PREDICATE_AND : PREDICATE_OR,
-									children, count);
+		*result = is_decided || count == 0 ? predicate_constant(scope->arena, is_decided == is_or) :
+			predicate_combine(scope->arena, is_or ? PREDICATE_OR : PREDICATE_AND, children, count);
 	return worst;
 }
 

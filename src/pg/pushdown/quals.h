@@ -29,6 +29,9 @@ typedef struct PushScope
 	Index		varno;			/* varno of the relation's Vars */
 	PushValue	value;
 	void	   *value_arg;
+
+	/* If set, replaces "value" in the arms of AND and OR that some rows skip. */
+	PushValue	guarded_value;
 } PushScope;
 
 /*

@@ -23,6 +23,7 @@
 #include "access/sysattr.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
+#include "executor/nodeSubplan.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
@@ -46,6 +47,8 @@
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/statement.h"
+#include "pg/pushdown/early_error.h"
+#include "pg/pushdown/evaluation.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/pushdown/quals.h"
 #include "pg/pushdown/version_args.h"
@@ -65,8 +68,8 @@
 
 /* ---- evaluating expressions in pushed-down quals ---- */
 
-/* Returns the ExprState for an expression, initializing it on first use. */
-static ExprState *
+/* Returns the state of an expression, initializing it on first use. */
+static ScanValue *
 value_state(LakeScan *scan, Expr *expr)
 {
 	ListCell   *cell;
@@ -77,7 +80,7 @@ value_state(LakeScan *scan, Expr *expr)
 	{
 		value = lfirst(cell);
 		if (value->expr == expr)
-			return value->state;
+			return value;
 	}
 	old_context = MemoryContextSwitchTo(scan->context);
 	value = palloc(sizeof *value);
@@ -85,7 +88,7 @@ value_state(LakeScan *scan, Expr *expr)
 	value->state = ExecInitExpr(expr, &scan->node->ss.ps);
 	scan->values = lappend(scan->values, value);
 	MemoryContextSwitchTo(old_context);
-	return value->state;
+	return value;
 }
 
 /*
@@ -105,18 +108,75 @@ has_unknown_param(Node *node, void *arg)
 	return expression_tree_walker(node, has_unknown_param, arg);
 }
 
-/* PushValue callback that evaluates an expression in the executor. */
-static bool
-scan_value(void *arg, Expr *expr, Datum *value, bool *is_null)
+typedef struct ValueRequest
 {
-	LakeScan   *scan = arg;
+	ExprContext *econtext;
+	ExprState  *state;
+	Datum	   *value;
+	bool	   *is_null;
+} ValueRequest;
+
+static void
+compute_value(void *arg)
+{
+	ValueRequest *request = arg;
+
+	*request->value = ExecEvalExprSwitchContext(request->state, request->econtext, request->is_null);
+}
+
+/* Tree walker that finds an initplan that has yet to run.  arg is the ExprContext. */
+static bool
+awaits_initplan(Node *node, void *arg)
+{
+	if (node != NULL && IsA(node, Param) && ((Param *) node)->paramkind == PARAM_EXEC)
+		return ((ExprContext *) arg)->ecxt_param_exec_vals[((Param *) node)->paramid].execPlan != NULL;
+	return expression_tree_walker(node, awaits_initplan, arg);
+}
+
+/*
+ * Evaluates an expression before any row needs it.  Returns false if that fails, which
+ * postpones the error until one does.
+ *
+ * A plan cannot continue after an error.  But plan_is_pushable() has made sure that guarded
+ * initplans cannot fail, and an index scan would run the others just as early.
+ */
+static bool
+evaluate_early(LakeScan *scan, Expr *expr, bool is_guarded, Datum *value, bool *is_null)
+{
+	ValueRequest request = {scan->node->ss.ps.ps_ExprContext, NULL, value, is_null};
+	Bitmapset  *parameters = NULL;
+	ScanValue  *entry;
 
 	if (scan->explain_only && has_unknown_param((Node *) expr, scan))
 		return false;
-	*value = ExecEvalExprSwitchContext(value_state(scan, expr),
-									   scan->node->ss.ps.ps_ExprContext,
-									   is_null);
-	return true;
+	entry = value_state(scan, expr);
+	if ((request.state = entry->state) == NULL)
+		return false;
+	if (awaits_initplan((Node *) expr, request.econtext) &&
+		(is_guarded || !evaluation_has_branches((Node *) expr)))
+	{
+		(void) scan_collect_parameters((Node *) expr, &parameters);
+		ExecSetParamPlanMulti(parameters, request.econtext);
+	}
+	if (IsA(expr, Param) || awaits_initplan((Node *) expr, request.econtext) ||
+		(!is_guarded && !early_can_try((Node *) expr)))
+		compute_value(&request);
+	else if (!early_try((Node *) expr, compute_value, &request))
+		entry->state = NULL;
+	return entry->state != NULL;
+}
+
+/* The PushValue callbacks of the executor */
+static bool
+scan_value(void *arg, Expr *expr, Datum *value, bool *is_null)
+{
+	return evaluate_early(arg, expr, false, value, is_null);
+}
+
+static bool
+scan_guarded_value(void *arg, Expr *expr, Datum *value, bool *is_null)
+{
+	return evaluate_early(arg, expr, true, value, is_null);
 }
 
 bool
@@ -145,6 +205,7 @@ translate_qual(LakeScan *scan, LakeArena *arena, Expr *clause, Predicate **predi
 		((Scan *) scan->node->ss.ps.plan)->scanrelid,
 		.value = scan_value,
 		.value_arg = scan,
+		.guarded_value = scan_guarded_value,
 	};
 
 	return pushdown_qual(&scope, clause, predicate);
@@ -193,7 +254,7 @@ translate_runtime_quals(LakeScan *scan, bool wants_lists, Predicate **predicates
 
 /*
  * Builds the predicate for the current parameter values.  A qual falls back
- * to row-by-row evaluation if a value cannot be converted exactly, or if a
+ * to row-by-row evaluation if a value fails or cannot be converted exactly, or if a
  * column's type has changed since planning.  An omitted qual counts as such,
  * so that its columns are read.
  */
@@ -218,7 +279,7 @@ bind_quals(LakeScan *scan)
 		qual->is_local = false;
 		if (result == PUSH_DONE)
 			count++;
-		else if (result == PUSH_LATER)
+		else if (result == PUSH_LATER && scan->explain_only)
 			scan->binding.has_unknown = true;
 		else
 			make_local(scan, qual);
@@ -829,6 +890,18 @@ scan_selector(LakeScan *scan, LakeSelector *selector)
 		*selector = scan->version.relation->selector;
 }
 
+/* The scan may be in a branch that is not taken, so such an error must wait for its first row. */
+static bool
+selector_fails(LakeScan *scan)
+{
+	Expr	   *expr = scan->selection.expr;
+	Datum		value;
+	bool		is_null;
+
+	return !scan->explain_only && !IsA(expr, Const) && !contain_volatile_functions((Node *) expr) &&
+		!scan_value(scan, expr, &value, &is_null);
+}
+
 void
 scan_begin_relation(LakeScan *scan)
 {
@@ -863,7 +936,7 @@ scan_begin_relation(LakeScan *scan)
 	MemoryContextSwitchTo(scan->context);
 	scan_collect_parameters((Node *) scan->selection.expr, &scan->selection.params);
 	scan->selection.is_deferred = is_worker || scan->selection.params != NULL ||
-		contain_subplans((Node *) scan->selection.expr);
+		contain_subplans((Node *) scan->selection.expr) || selector_fails(scan);
 	if (!scan->selection.is_deferred)
 		apply_selector(scan);
 }

@@ -32,7 +32,7 @@ typedef struct ScanQual
 typedef struct ScanValue
 {
 	Expr	   *expr;
-	ExprState  *state;
+	ExprState  *state;			/* NULL after an error */
 } ScanValue;
 
 /* An attribute that the scan returns */

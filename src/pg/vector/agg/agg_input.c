@@ -182,14 +182,15 @@ fetch_cached(BatchSource *source, int column, const uint32 *rows, uint32 count,
 
 /* Raises the error of any addition that set_up_output() has removed. */
 static void
-check_addends(const AggInput *input, const Word *values, uint32 count)
+check_addends(const AggInput *input, const WordColumn *column, uint32 count)
 {
+	const Word *values = column->values;
 	int64		min = PG_INT32_MIN - input->min_addend;
 	int64		max = PG_INT32_MAX - input->max_addend;
 	int64		excess = 0;
 
 	for (uint32 i = 0; i < count; i++)
-		excess |= (values[i] - min) | (max - values[i]);
+		excess |= word_is_null(column, i) ? 0 : (values[i] - min) | (max - values[i]);
 	if (excess < 0)
 		ereport(ERROR,
 				errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
@@ -248,7 +249,7 @@ agg_input_fetch(VectorAgg *agg, BatchSource *source, const uint32 *rows, uint32 
 		if (all[i].count == 0 || attempt->is_abandoned)
 			continue;
 		if (input->min_addend != input->max_addend)
-			check_addends(input, all[i].columns[0].values, all[i].count);
+			check_addends(input, &all[i].columns[0], all[i].count);
 		/* Each row might begin a group whose state is a copy of its value. */
 		for (int arg = 0; arg < input->arg_count; arg++)
 		{

@@ -14,9 +14,9 @@
 #include "utils/typcache.h"
 
 #include "pg/config/guc.h"
+#include "pg/pushdown/query_level.h"
 #include "pg/vector/path/subplan_cache.h"
 #include "pg/vector/path/vector_path.h"
-#include "pg/vector/rewrite/query_level.h"
 
 /* Subqueries in FROM are planned later, when their parent has its array of relations. */
 static bool

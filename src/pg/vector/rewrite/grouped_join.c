@@ -29,8 +29,8 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
+#include "pg/pushdown/evaluation.h"
 #include "pg/util/compat.h"
-#include "pg/vector/rewrite/evaluation.h"
 #include "pg/vector/rewrite/grouped_join.h"
 #include "pg/vector/rewrite/subquery_build.h"
 
@@ -416,13 +416,11 @@ grouped_join_aggregate(const QueryLevel *level, const Query *subquery, Query *ca
 	result = pull_up_target(copyObject(target), &join);
 	if (query_is_correlated(join.inner.query))
 		return NULL;
-	if (evaluation_can_fail(&join.inner, (Node *) join.inner.query->targetList) ||
-		evaluation_can_fail(level, (Node *) join.outer_keys))
-	{
-		if (callers == NULL)
-			return NULL;
+	if (callers != NULL)
 		restrict_keys(&join, callers);
-	}
+	else if (evaluation_can_fail(&join.inner, (Node *) join.inner.query->targetList) ||
+			 evaluation_can_fail(level, (Node *) join.outer_keys))
+		return NULL;
 	finish_join(&join);
 	return result;
 }

@@ -4,7 +4,7 @@
 #ifndef LAKE_GROUPED_JOIN_H
 #define LAKE_GROUPED_JOIN_H
 
-#include "pg/vector/rewrite/query_level.h"
+#include "pg/pushdown/query_level.h"
 
 /*
  * The following functions take a subquery of the level, which they leave unchanged.  They

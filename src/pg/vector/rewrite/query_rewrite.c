@@ -9,7 +9,7 @@
 #include "nodes/nodeFuncs.h"
 
 #include "pg/config/guc.h"
-#include "pg/vector/rewrite/query_level.h"
+#include "pg/pushdown/query_level.h"
 #include "pg/vector/rewrite/query_rewrite.h"
 #include "pg/vector/rewrite/set_operation.h"
 #include "pg/vector/rewrite/shared_cte.h"

@@ -24,7 +24,7 @@
 #include "rewrite/rewriteManip.h"
 #include "utils/fmgroids.h"
 
-#include "pg/vector/rewrite/query_level.h"
+#include "pg/pushdown/query_level.h"
 #include "pg/vector/rewrite/set_operation.h"
 #include "pg/vector/rewrite/subquery_build.h"
 

@@ -23,8 +23,9 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
+#include "pg/pushdown/evaluation.h"
+#include "pg/pushdown/query_level.h"
 #include "pg/util/compat.h"
-#include "pg/vector/rewrite/query_level.h"
 #include "pg/vector/rewrite/shared_cte.h"
 #include "pg/vector/rewrite/subquery_build.h"
 
@@ -172,6 +173,9 @@ find_comparisons(const Query *query, int rtindex)
 		/* Another collation could tell apart the rows of one group. */
 		if (column == NULL || column->varno != rtindex ||
 			exprInputCollation(lfirst(cell)) != column->varcollid)
+			continue;
+		/* The reference may be in a branch that is not taken. */
+		if (evaluation_needs_guard(NULL, lfirst(cell)))
 			continue;
 		comparisons = lappend(comparisons, copyObjectImpl(lfirst(cell)));
 		column = compared_column(llast(comparisons));

@@ -19,9 +19,9 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
+#include "pg/pushdown/evaluation.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
-#include "pg/vector/rewrite/evaluation.h"
 #include "pg/vector/rewrite/grouped_join.h"
 #include "pg/vector/rewrite/sublink.h"
 #include "pg/vector/rewrite/subquery_build.h"
@@ -348,12 +348,30 @@ static Node *
 rewrite_aggregate_subquery(const Place *place, const Query *subquery)
 {
 	const QueryLevel *level = &place->rewrite->level;
-	Node	   *value = grouped_join_aggregate(level, subquery, NULL);
+	QueryLevel	inner = {unconstify(Query *, subquery), level};
+	bool		needs_callers = evaluation_needs_guard(&inner, (Node *) subquery->targetList);
+	Node	   *value = grouped_join_aggregate(level, subquery,
+											   needs_callers ? copy_callers(place) : NULL);
 
-	if (value == NULL)
+	if (value == NULL && !needs_callers)
 		value = grouped_join_aggregate(level, subquery, copy_callers(place));
 	place->rewrite->joins += value != NULL;
 	return value;
+}
+
+/* The planner can move a level's output into the expressions of its ancestors. */
+static bool
+is_guarded(const Place *place)
+{
+	const QueryLevel *level = place->rewrite->filtered != NULL ? place->rewrite->level.parent : NULL;
+
+	for (; level != NULL; level = level->parent)
+	{
+		if (evaluation_has_branches((Node *) list_make3(level->query->targetList, level->query->jointree,
+														level->query->havingQual)))
+			return true;
+	}
+	return place->is_conditional;
 }
 
 /* A correlated subquery on local tables can use their indexes, so it stays. */
@@ -364,7 +382,7 @@ rewrite_sublink(const Place *place, SubLink *link)
 	Query	   *subquery = (Query *) link->subselect;
 	Node	   *result = NULL;
 
-	if (place->is_grouped)
+	if (place->is_grouped || (is_guarded(place) && evaluation_needs_guard(level, (Node *) link)))
 		return (Node *) link;
 	if (link->subLinkType == ANY_SUBLINK && level_lacks_indexes(level->parent, level->query))
 		result = rewrite_in(level, link, place->ignores_null);

@@ -4,7 +4,7 @@
 #ifndef LAKE_SUBLINK_H
 #define LAKE_SUBLINK_H
 
-#include "pg/vector/rewrite/query_level.h"
+#include "pg/pushdown/query_level.h"
 
 /* Modifies a statement in place at all levels. */
 extern void rewrite_sublinks(Query *statement);

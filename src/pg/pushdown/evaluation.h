@@ -5,13 +5,30 @@
 #ifndef LAKE_EVALUATION_H
 #define LAKE_EVALUATION_H
 
-#include "pg/vector/rewrite/query_level.h"
+#include "nodes/pathnodes.h"
+
+#include "pg/pushdown/query_level.h"
 
 /*
  * Might a subquery or expression of a level raise an error for some rows but not for others?
  * The answer is yes for every function that is not known to be harmless.
  */
 extern bool evaluation_can_fail(const QueryLevel *level, Node *node);
+
+/*
+ * Might it raise an error that does not depend on the row, as 1 / $1 does?  If so, it must not
+ * leave a branch of CASE, COALESCE, AND or OR.
+ */
+extern bool evaluation_needs_guard(const QueryLevel *level, Node *node);
+
+/* Might an initplan whose result a planned expression uses raise any error? */
+extern bool evaluation_initplan_can_fail(Node *node, PlannerInfo *root);
+
+/* Might an expression skip one of its parts? */
+extern bool evaluation_has_branches(Node *node);
+
+/* Like estimate_expression_value(), but returns the expression itself if that fails. */
+extern Node *evaluation_estimate(PlannerInfo *root, Node *expr);
 
 /* Might a condition fail if the aggregates in it get no rows, as 1 / count(*) does? */
 extern bool evaluation_needs_groups(const QueryLevel *level, Node *qual);

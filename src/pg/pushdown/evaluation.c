@@ -8,16 +8,25 @@
 #include "postgres.h"
 
 #include "access/transam.h"
+#include "access/xact.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_type.h"
+#include "common/string.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "parser/parse_coerce.h"
 #include "parser/parsetree.h"
+#include "rewrite/rewriteManip.h"
+#include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "pg/pushdown/early_error.h"
+#include "pg/pushdown/evaluation.h"
 #include "pg/util/compat.h"
-#include "pg/vector/rewrite/evaluation.h"
+#include "pg/util/try.h"
 
 /* These succeed for all arguments. */
 static const Oid total_functions[] = {
@@ -196,6 +205,210 @@ evaluation_can_fail(const QueryLevel *level, Node *node)
 {
 	return level_contains(level, node, can_fail);
 }
+
+/* ---- errors that do not depend on the row ---- */
+
+typedef struct Estimation
+{
+	PlannerInfo *root;
+	Node	   *expr;
+} Estimation;
+
+static void
+estimate(void *arg)
+{
+	Estimation *self = arg;
+
+	self->expr = estimate_expression_value(self->root, self->expr);
+}
+
+Node *
+evaluation_estimate(PlannerInfo *root, Node *expr)
+{
+	Estimation	self = {root, expr};
+
+	/* The planner holds cache entries, so this needs a subtransaction. */
+	if (expr != NULL && !IsA(expr, Const) && !IsInParallelMode())
+		(void) lake_try_in_commit(estimate, &self);
+	return self.expr;
+}
+
+/*
+ * Returns the value of a constant expression, or NULL if it fails or is not constant.  A time
+ * such as now() - interval '1 day' counts, since it will also be valid when the plan runs.
+ */
+static Const *
+try_constant(Node *expr)
+{
+	PlannerGlobal global = {T_PlannerGlobal};
+	PlannerInfo root = {T_PlannerInfo, .glob = &global};
+
+	if (checkExprHasSubLink(expr) || !early_is_builtin(expr) ||
+		(contain_mutable_functions(expr) && TypeCategory(exprType(expr)) != TYPCATEGORY_DATETIME))
+		return NULL;
+	expr = evaluation_estimate(&root, expr);
+	return IsA(expr, Const) ? (Const *) expr : NULL;
+}
+
+/* Tries a call that is_harmless_call() accepts, with a sample for the argument that varies. */
+static bool
+has_valid_constants(Oid function, const List *args)
+{
+	Oid			type = get_func_rettype(function);
+	List	   *trial = list_copy(args);
+	const Const *pattern;
+
+	if (has_oid(last_argument_functions, lengthof(last_argument_functions), function))
+	{
+		Oid			time = exprType(llast(args));
+
+		llast(trial) = makeConst(time, -1, InvalidOid, get_typlen(time), 0, false, true);
+		/* The time zone does not affect which fields exist. */
+		if (function == F_EXTRACT_TEXT_TIMESTAMPTZ)
+			function = F_EXTRACT_TEXT_TIMESTAMP;
+	}
+	else if (!has_oid(first_argument_functions, lengthof(first_argument_functions), function))
+		return true;
+	else if (type == BOOLOID)
+	{
+		/* LIKE fails only for an escape character at the end. */
+		pattern = try_constant(lsecond(args));
+		return pattern != NULL && !pattern->constisnull && !type_is_array(pattern->consttype) &&
+			!pg_str_endswith(TextDatumGetCString(pattern->constvalue), "\\");
+	}
+	else
+		linitial(trial) = makeConst(type, -1, InvalidOid, -1,
+									OidInputFunctionCall(type == TEXTOID ? F_TEXTIN : F_NUMERIC_IN,
+														 "1", type, -1), false, false);
+	return try_constant((Node *) makeFuncExpr(function, type, trial, InvalidOid, InvalidOid,
+											  COERCE_EXPLICIT_CALL)) != NULL;
+}
+
+/* Is a subquery without aggregates sure to yield one value? */
+static bool
+has_one_value(const SubLink *link)
+{
+	const Query *query = (Query *) link->subselect;
+
+	if (link->subLinkType == ARRAY_SUBLINK)
+		return !type_is_array(exprType((Node *) linitial_node(TargetEntry, query->targetList)->expr));
+	if (query->limitCount != NULL)
+		return try_constant(query->limitCount) != NULL && query_constant_limit(query) == 1;
+	return query->groupingSets == NIL &&
+		(query->rtable == NIL ||
+		 (list_length(query->rtable) == 1 && rt_fetch(1, query->rtable)->rtekind == RTE_RESULT));
+}
+
+static bool can_fail_at_all(Node *node, const QueryLevel *level);
+
+/* Covers what can_fail() leaves out, and vice versa. */
+static bool
+needs_guard(Node *node, const QueryLevel *level)
+{
+	const Query *query = (Query *) node;
+	const OpExpr *operator = (OpExpr *) node;
+	const ScalarArrayOpExpr *list = (ScalarArrayOpExpr *) node;
+
+	if (!is_harmless(node) && depends_on_row(node, NULL))
+		return false;
+	switch (nodeTag(node))
+	{
+		case T_Const:
+		case T_RangeTblRef:
+		case T_RowExpr:
+		case T_SetOperationStmt:
+		case T_SQLValueFunction:
+			return false;
+		case T_ArrayExpr:
+			return ((ArrayExpr *) node)->multidims;
+		case T_Query:
+			return query->limitOffset != NULL ||
+				(query->limitCount != NULL &&
+				 (try_constant(query->limitCount) == NULL || query_constant_limit(query) < 0));
+		case T_RangeTblEntry:
+			return ((RangeTblEntry *) node)->rtekind == RTE_CTE &&
+				level_cte_contains(level, (RangeTblEntry *) node, can_fail_at_all);
+		case T_SubLink:
+			return !is_harmless(node) && !has_one_value((SubLink *) node);
+		case T_CoerceViaIO:
+			return try_constant(node) == NULL;
+		case T_FuncExpr:
+			return !is_harmless(node) ? try_constant(node) == NULL :
+				!has_valid_constants(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args);
+		case T_OpExpr:
+			return !is_harmless(node) ? try_constant(node) == NULL :
+				!has_valid_constants(get_opcode(operator->opno), operator->args);
+		case T_ScalarArrayOpExpr:
+			return !is_harmless(node) || !has_valid_constants(get_opcode(list->opno), list->args);
+		default:
+			return !is_harmless(node);
+	}
+}
+
+static bool
+can_fail_at_all(Node *node, const QueryLevel *level)
+{
+	return can_fail(node, level) || needs_guard(node, level);
+}
+
+bool
+evaluation_needs_guard(const QueryLevel *level, Node *node)
+{
+	return level_contains(level, node, needs_guard);
+}
+
+static QueryLevel *
+level_of(const PlannerInfo *root)
+{
+	QueryLevel *level = palloc(sizeof *level);
+
+	*level = (QueryLevel) {root->parse, root->parent_root ? level_of(root->parent_root) : NULL};
+	return level;
+}
+
+/* In a planned query, a parameter can stand for another subquery. */
+static bool
+can_fail_when_planned(Node *node, const QueryLevel *level)
+{
+	return IsA(node, Param) ? ((Param *) node)->paramkind == PARAM_EXEC : can_fail_at_all(node, level);
+}
+
+bool
+evaluation_initplan_can_fail(Node *node, PlannerInfo *root)
+{
+	if (node == NULL || !IsA(node, Param) || ((Param *) node)->paramkind != PARAM_EXEC)
+		return expression_tree_walker(node, evaluation_initplan_can_fail, root);
+	for (; root != NULL; root = root->parent_root)
+	{
+		foreach_node(SubPlan, plan, root->init_plans)
+		{
+			const PlannerInfo *subroot = list_nth(root->glob->subroots, plan->plan_id - 1);
+			SubLink		link = {{T_SubLink}, plan->subLinkType, .subselect = (Node *) subroot->parse};
+
+			if (list_member_int(plan->setParam, ((Param *) node)->paramid))
+				return level_contains(level_of(root), (Node *) &link, can_fail_when_planned);
+		}
+	}
+	return false;
+}
+
+static bool
+find_branch(Node *node, void *arg)
+{
+	if (node == NULL)
+		return false;
+	return IsA(node, CaseExpr) || IsA(node, CoalesceExpr) || IsA(node, BoolExpr) ||
+		(IsA(node, Aggref) && ((Aggref *) node)->aggfilter != NULL) ||
+		expression_tree_walker(node, find_branch, arg);
+}
+
+bool
+evaluation_has_branches(Node *node)
+{
+	return find_branch(node, NULL);
+}
+
+/* ---- other effects ---- */
 
 static bool
 has_default(Node *node, const QueryLevel *level)

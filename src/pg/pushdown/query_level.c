@@ -9,8 +9,8 @@
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
 
+#include "pg/pushdown/query_level.h"
 #include "pg/util/lake_objects.h"
-#include "pg/vector/rewrite/query_level.h"
 
 typedef struct Search
 {
@@ -42,6 +42,14 @@ is_inlined(const CommonTableExpr *cte)
 			(cte->ctematerialized == CTEMaterializeDefault && cte->cterefcount == 1)) &&
 		!cte->cterecursive && castNode(Query, cte->ctequery)->commandType == CMD_SELECT &&
 		!contain_volatile_functions(cte->ctequery);
+}
+
+bool
+level_cte_contains(const QueryLevel *level, const RangeTblEntry *rte, LevelTest test)
+{
+	const CommonTableExpr *cte = find_cte(&level, rte->ctename, rte->ctelevelsup);
+
+	return !is_inlined(cte) && (cte->cterecursive || level_contains(level, cte->ctequery, test));
 }
 
 static bool

@@ -23,6 +23,9 @@ typedef bool (*LevelTest) (Node *node, const QueryLevel *level);
  */
 extern bool level_contains(const QueryLevel *level, Node *node, LevelTest test);
 
+/* Likewise for a reference to a CTE that is not inlined.  True if that is recursive. */
+extern bool level_cte_contains(const QueryLevel *level, const RangeTblEntry *rte, LevelTest test);
+
 /*
  * Does a query or expression read a lake table, at any depth?  References to CTEs that
  * are defined outside it do not count.  This reads the catalogs, so test it last.

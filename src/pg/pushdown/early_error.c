@@ -1,0 +1,53 @@
+/*
+ * Catching the errors of an expression that is evaluated before the query needs it.
+ *
+ * The caller then leaves the expression in its place, where it fails again if a row reaches it.
+ */
+#include "postgres.h"
+
+#include "access/transam.h"
+#include "access/xact.h"
+#include "catalog/pg_proc.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "utils/lsyscache.h"
+
+#include "pg/pushdown/early_error.h"
+#include "pg/util/try.h"
+
+static bool
+is_other_function(Oid function, void *arg)
+{
+	return function >= FirstNormalObjectId || func_parallel(function) != PROPARALLEL_SAFE;
+}
+
+/* The input function of a domain runs its constraints. */
+static bool
+find_other_code(Node *node, void *arg)
+{
+	if (node == NULL)
+		return false;
+	return (!IsA(node, List) && exprType(node) >= FirstNormalObjectId) ||
+		check_functions_in_node(node, is_other_function, arg) ||
+		expression_tree_walker(node, find_other_code, arg);
+}
+
+bool
+early_is_builtin(Node *expr)
+{
+	return !find_other_code(expr, NULL);
+}
+
+bool
+early_can_try(Node *expr)
+{
+	return !IsInParallelMode() || early_is_builtin(expr);
+}
+
+bool
+early_try(Node *expr, void (*function) (void *arg), void *arg)
+{
+	if (early_is_builtin(expr) && (IsInParallelMode() || !contain_mutable_functions(expr)))
+		return lake_try_data(function, arg);
+	return !IsInParallelMode() && lake_try_in_commit(function, arg) == NULL;
+}
