@@ -105,7 +105,8 @@ recorded_time(LoginRecord *table, const char *role, const char *address)
 static bool
 is_at_limit(const char *role, const char *address)
 {
-	return recorded_time(failures, role, address) - monotonic_ms() > (MAX_FAILURES - 1) * FAILURE_MS;
+	return recorded_time(failures, role, address) - monotonic_ms() >
+		(MAX_FAILURES - 1) * FAILURE_MS;
 }
 
 /* At the limit, accepting the right password would let the guessing go on. */

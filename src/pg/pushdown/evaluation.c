@@ -291,7 +291,7 @@ has_one_value(const SubLink *link)
 	const Query *query = (Query *) link->subselect;
 
 	if (link->subLinkType == ARRAY_SUBLINK)
-		return !type_is_array(exprType((Node *) linitial_node(TargetEntry, query->targetList)->expr));
+		return !type_is_array(exprType((Node *) get_tle_by_resno(query->targetList, 1)->expr));
 	if (query->limitCount != NULL)
 		return try_constant(query->limitCount) != NULL && query_constant_limit(query) == 1;
 	return query->groupingSets == NIL &&
@@ -370,7 +370,8 @@ level_of(const PlannerInfo *root)
 static bool
 can_fail_when_planned(Node *node, const QueryLevel *level)
 {
-	return IsA(node, Param) ? ((Param *) node)->paramkind == PARAM_EXEC : can_fail_at_all(node, level);
+	return IsA(node, Param) ? ((Param *) node)->paramkind == PARAM_EXEC :
+		can_fail_at_all(node, level);
 }
 
 bool
@@ -383,8 +384,9 @@ evaluation_initplan_can_fail(Node *node, PlannerInfo *root)
 		foreach_node(SubPlan, plan, root->init_plans)
 		{
 			const PlannerInfo *subroot = list_nth(root->glob->subroots, plan->plan_id - 1);
-			SubLink		link = {{T_SubLink}, plan->subLinkType, .subselect = (Node *) subroot->parse};
+			SubLink		link = {{T_SubLink}, plan->subLinkType};
 
+			link.subselect = (Node *) subroot->parse;
 			if (list_member_int(plan->setParam, ((Param *) node)->paramid))
 				return level_contains(level_of(root), (Node *) &link, can_fail_when_planned);
 		}

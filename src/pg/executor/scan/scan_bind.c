@@ -121,15 +121,18 @@ compute_value(void *arg)
 {
 	ValueRequest *request = arg;
 
-	*request->value = ExecEvalExprSwitchContext(request->state, request->econtext, request->is_null);
+	*request->value = ExecEvalExprSwitchContext(request->state, request->econtext,
+												request->is_null);
 }
 
 /* Tree walker that finds an initplan that has yet to run.  arg is the ExprContext. */
 static bool
 awaits_initplan(Node *node, void *arg)
 {
+	const ExprContext *econtext = arg;
+
 	if (node != NULL && IsA(node, Param) && ((Param *) node)->paramkind == PARAM_EXEC)
-		return ((ExprContext *) arg)->ecxt_param_exec_vals[((Param *) node)->paramid].execPlan != NULL;
+		return econtext->ecxt_param_exec_vals[((Param *) node)->paramid].execPlan != NULL;
 	return expression_tree_walker(node, awaits_initplan, arg);
 }
 

@@ -363,12 +363,14 @@ rewrite_aggregate_subquery(const Place *place, const Query *subquery)
 static bool
 is_guarded(const Place *place)
 {
-	const QueryLevel *level = place->rewrite->filtered != NULL ? place->rewrite->level.parent : NULL;
+	const QueryLevel *level = place->rewrite->filtered ? place->rewrite->level.parent : NULL;
 
 	for (; level != NULL; level = level->parent)
 	{
-		if (evaluation_has_branches((Node *) list_make3(level->query->targetList, level->query->jointree,
-														level->query->havingQual)))
+		const Query *query = level->query;
+
+		if (evaluation_has_branches((Node *) list_make3(query->targetList, query->jointree,
+														query->havingQual)))
 			return true;
 	}
 	return place->is_conditional;
