@@ -150,7 +150,7 @@ foreach ([ first => "lakefdw, $others" ], [ last => "$others, lakefdw" ], [ sess
 
 $node->append_conf('postgresql.conf', "session_preload_libraries = ''");
 $node->restart;
-is(query('SELECT id FROM t; COPY t TO STDOUT (FORMAT json)'), qq(1\n{"id":1,"v":6}),
+is(query('SELECT id FROM t; COPY t TO STDOUT (FORMAT "json")'), qq(1\n{"id":1,"v":6}),
 	'a query loads the library');
 is_deeply([ slurp($node->logfile) =~ /(?:ERROR|WARNING|PANIC): .*/g ], [], 'no process has failed');
 done_testing();
