@@ -132,7 +132,7 @@ def check_forgery(label, forge):
 
 def check_commits():
     """A commit cannot name other files, so the table is also safe for readers that are not confined."""
-    def commit(forge):
+    def commit(forge, session=client):
         table = Table()
         snapshot = json.loads(table.metadata().read_text())["snapshots"][0]
         manifest, manifest_list = (path.with_name("z" + path.name[1:]) for path in (table.manifest, table.manifest_list))
@@ -144,7 +144,12 @@ def check_commits():
                      "manifest-list": str(manifest_list)}
         table.updates = [{"action": "add-snapshot", "snapshot": snapshot}]
         forge(table)
-        return post(client, f"tables/{table.name}", {"requirements": [], "updates": table.updates}).error
+        error = post(session, f"tables/{table.name}", {"requirements": [], "updates": table.updates}).error
+        return error or client.attempt(f"SELECT * FROM lake.at(NULL::{table.name}, 1)").error
+
+    def name_loose_file(table):
+        table.name_data(shutil.copy(table.data, f"{WAREHOUSE}/loose.parquet"))
+        del table.updates[0]["snapshot"]["parent-snapshot-id"]
 
     def name_link(table):
         link(table.root / "link", victim.data)
@@ -155,6 +160,9 @@ def check_commits():
             "snapshot-id": 1, "statistics-path": str(victim.data), "file-size-in-bytes": 1}})
 
     check_equal("committing its own files", commit(lambda table: None), None)
+    check("committing a loose file", DENIED in str(commit(name_loose_file)))
+    check_equal("except as the server's owner", commit(name_loose_file, admin), None)
+    check("who cannot add another table's", "another table" in str(commit(FORGERIES["data file"], admin)))
     check("committing a missing manifest", "is missing" in str(commit(lambda table: table.manifest.unlink())))
     forgeries = {label: FORGERIES[label] for label in ("data file", "dots", "path_map", "manifest")}
     for label, forge in (forgeries | {"link": name_link, "statistics": name_statistics}).items():

@@ -186,6 +186,8 @@ def check_managed_claims():
         # These compare it with the record, or check the privilege to set it.
         "option.c", "managed_record.c", "managed_table.c", "create_table.c", "create_statement.c",
         "alter_server.c", "registry.c",
+        # Here it only takes access away.
+        "confinement.c", "confine_table.c", "rest_tables.c",
         # Here it only selects a behavior or a message.
         "committed_version.c", "ddl.c", "ddl_bind.c", "mirror_hooks.c", "table_statements.c")
     writers = ("managed_record.c", "managed_table.c", "create_table.c", "alter_server.c",

@@ -14,6 +14,8 @@
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/column_properties.h"
+#include "pg/catalog/confinement.h"
+#include "pg/cleanup/confine_table.h"
 #include "pg/config/selector.h"
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/change_table.h"
@@ -149,6 +151,23 @@ authorize_snapshot(Oid relid, LakeJson *snapshot)
 		selector_check_setting(relid, "lakefdw.wap_id", json_get_string(summary, "wap.id"));
 }
 
+/* confine_widen callback; arg is the table's new location, whose placement is checked later. */
+static List *
+new_directory(const LakeRelation *relation, void *arg)
+{
+	const char *path = lake_store_canonical(relation->store, lake_current_arena(), arg);
+
+	return lappend_copy(NIL, (ConfinedPath) {path, PATH_WRITE});
+}
+
+static void
+authorize_location(const LakeRelation *relation, const char *location)
+{
+	access_check_directory(relation->server, relation->store, "option", "location");
+	confine_widen(relation, location_join(lake_current_arena(), location, "metadata"),
+				  new_directory, unconstify(char *, location));
+}
+
 void
 rest_authorize_update(const LakeRelation *relation, const TableUpdate *update)
 {
@@ -187,7 +206,7 @@ rest_authorize_update(const LakeRelation *relation, const TableUpdate *update)
 		default:
 			change_check_privilege(relation->relid, CHANGE_AS_OWNER);
 			if (update->action == UPDATE_SET_LOCATION)
-				access_check_directory(relation->server, relation->store, "option", "location");
+				authorize_location(relation, update->text);
 	}
 }
 

@@ -18,7 +18,6 @@
 
 #include "pg/testing/fault_injection.h"
 #include "pg/testing/injection_point.h"
-#include "pg/util/identity.h"
 
 static char *active_point = "";
 static const char *deferred = NULL;
@@ -45,7 +44,8 @@ injection_point_table(Oid relid)
 {
 	int			nest_level = NewGUCNestLevel();
 
-	setting_override("lock_timeout", "0");
+	(void) set_config_option("lock_timeout", "0", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
+							 true, 0, false);
 	wait_for_lock(relid);
 	AtEOXact_GUC(true, nest_level);
 }

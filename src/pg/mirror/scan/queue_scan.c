@@ -36,6 +36,7 @@
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/mirror/scan/queue_scan.h"
 #include "pg/mirror/scan/scan_mirror.h"
+#include "pg/pushdown/evaluation.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "runtime/array.h"
@@ -159,8 +160,12 @@ add_quals(QueueScan *self, Query *query, SourceRows rows)
 		};
 		Node	   *qual = lfirst(cell);
 
-		if (contain_subplans(qual) || contain_volatile_functions(qual) ||
-			contain_leaked_vars(qual) || (rows != SOURCE_ALL_ROWS && has_executor_parameter(qual)))
+		if (contain_subplans(qual) || contain_volatile_functions(qual) || contain_leaked_vars(qual))
+			continue;
+
+		/* Fetching a parameter can run an initplan that a branch guards. */
+		if (has_executor_parameter(qual) &&
+			(rows != SOURCE_ALL_ROWS || evaluation_has_branches(qual)))
 			continue;
 		qual = map_qual(qual, &mapping);
 		if (!mapping.has_failed)
