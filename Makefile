@@ -55,8 +55,8 @@ GATEWAY_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(GATEWAY_PACKAGES) 2>/dev/null
 
 MODULE_big = lakefdw
 OBJS = $(SERVER_SOURCES:src/%.c=$(BUILD)/server/%.o)
-SHLIB_LINK = $(CORE_LIBRARY) $(CORE_LIBS) -Wl,--version-script=src/lakefdw.map
-EXTRA_CLEAN = $(BUILD) build-arm64 build-asan build-fuzz results
+SHLIB_LINK = $(CFLAGS_EXTRA) $(CORE_LIBRARY) $(CORE_LIBS) -Wl,--version-script=src/lakefdw.map
+EXTRA_CLEAN = $(BUILD) build-arm64 build-asan build-coverage build-fast build-fuzz results
 
 # Bitcode would need clang, and scans gain nothing from JIT inlining.
 override with_llvm = no
@@ -108,19 +108,25 @@ install-gateway: $(GATEWAY)
 uninstall-gateway:
 	rm -f '$(DESTDIR)$(bindir)/$(notdir $(GATEWAY))'
 
+# A recipe that writes its argument to the target, unless the target already contains it
+update_stamp = mkdir -p $(@D) && { echo '$(1)' | cmp -s - $@ || echo '$(1)' >$@; }
+
 # Changes when PG_CONFIG selects another server or its flags change, which forces a rebuild.
 SERVER_IDENTITY = $(strip $(VERSION) $(includedir_server) $(SERVER_CFLAGS_EXTRA))
 SERVER_STAMP = $(BUILD)/server.stamp
 $(SERVER_STAMP): FORCE
-	@mkdir -p $(@D)
-	@echo '$(SERVER_IDENTITY)' | cmp -s - $@ || \
-		echo '$(SERVER_IDENTITY)' >$@
+	@$(call update_stamp,$(SERVER_IDENTITY))
 
 $(BUILD)/server/%.o: src/%.c $(SERVER_STAMP)
 	@mkdir -p $(@D)
-	$(CC) $(SERVER_CFLAGS) -c $< -o $@
+	$(CC) $(SERVER_CFLAGS) $(USE_PRECOMPILED) -c $< -o $@
 
-$(MODULE_big)$(DLSUFFIX): $(CORE_LIBRARY) src/lakefdw.map
+# PGXS links the library in this directory, whatever BUILD is.  Without this stamp,
+# "make install" could install the unoptimized library that "make test" left here.
+build/library.stamp: FORCE
+	@$(call update_stamp,$(BUILD))
+
+$(MODULE_big)$(DLSUFFIX): $(CORE_LIBRARY) src/lakefdw.map build/library.stamp
 
 # The scripts of earlier releases do not match this library, and some let a role
 # become a superuser, so CREATE EXTENSION ... VERSION must not find them.

@@ -166,7 +166,7 @@ test-library: $(TEST_LIBRARY) $(TEST_DATA)
 
 $(BUILD)/injection/%.o: src/%.c $(SERVER_STAMP)
 	@mkdir -p $(@D)
-	$(CC) $(SERVER_CFLAGS) -DLAKE_INJECTION_POINTS -c $< -o $@
+	$(CC) $(SERVER_CFLAGS) $(USE_PRECOMPILED) -DLAKE_INJECTION_POINTS -c $< -o $@
 
 $(BUILD)/injection/%.o: test/conformance/%.c $(SERVER_STAMP)
 	@mkdir -p $(@D)
@@ -192,3 +192,13 @@ uninstall: uninstall-test-library
 uninstall-test-library:
 	rm -f '$(DESTDIR)$(pkglibdir)/$(notdir $(TEST_LIBRARY))' \
 		$(patsubst %,'$(DESTDIR)$(datadir)/extension/%',$(notdir $(TEST_DATA)))
+
+# ---- the precompiled header: PRECOMPILE=1, with gcc ----
+
+ifeq ($(PRECOMPILE)$(findstring clang,$(CC)),1)
+USE_PRECOMPILED = -I$(BUILD) -Itest/support -include precompiled.h
+$(OBJS) $(TEST_OBJS): $(BUILD)/precompiled.h.gch
+
+$(BUILD)/precompiled.h.gch: test/support/precompiled.h $(SERVER_STAMP)
+	$(CC) $(SERVER_CFLAGS) -c $< -o $@
+endif

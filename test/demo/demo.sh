@@ -22,6 +22,7 @@ trap 'exit 143' TERM
 
 echo "Building lakefdw for $("$PG_CONFIG" --version), and starting a temporary server."
 echo
+prefer_fast_build
 installation_create
 # The first two restore the defaults, which cluster_create changes for tests.  Maintenance
 # would add commits to the history that the demo shows.

@@ -62,7 +62,9 @@ installation_create()
 	if [[ $("$own_installation$bindir/pg_config" --sharedir) != "$(realpath "$own_installation")"/* ]]; then
 		export LAKE_INSTALLATION=
 		shared_target=$target
-		as_root make -s PG_CONFIG="$PG_CONFIG" "$target" >/dev/null || return
+		# sudo clears the environment, and make would then compile everything again.
+		as_root make -s PG_CONFIG="$PG_CONFIG" BUILD="${BUILD:-build}" \
+			SERVER_CFLAGS_EXTRA="${SERVER_CFLAGS_EXTRA:-}" "$target" >/dev/null || return
 	else
 		export LAKE_INSTALLATION=$own_installation
 		# This copy would name header directories that do not exist.

@@ -57,7 +57,7 @@ run_remote_programs()
 	for file in "$@"; do
 		name=$(basename "${file%.*}")
 		case $file in
-			*.c) commands+=("build/remote/$name") ;;
+			*.c) commands+=("$BUILD/remote/$name") ;;
 			*.py)
 				[ -n "${CLUSTER_DIR:-}" ] || cluster_create || return 1
 				createdb "$name" || return 1

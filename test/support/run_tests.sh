@@ -13,6 +13,8 @@ case $* in
 	"") set -- "${default[@]}"; export QUICK=1 ;;
 	all) set -- "${default[@]}" fuzz corpus differential ;;
 esac
+prefer_fast_build
+export BUILD=${BUILD:-build}
 
 # The lanes run concurrently, and the suites of a lane one after another.  Only
 # the core lane may run make.  The isolation and TAP suites have their own lanes
@@ -45,7 +47,7 @@ prepare()
 {
 	[ -z "$install" ] || installation_create $install || return 1
 	[ -z "${lanes[remote]:-}" ] || make -s remote-tests || return 1
-	[[ ${lanes[server]:-} != *corpus* ]] || make -s build/parquet_digest
+	[[ ${lanes[server]:-} != *corpus* ]] || make -s "$BUILD/parquet_digest"
 }
 
 # Unlike background jobs, the children of xargs respond to Ctrl-C.

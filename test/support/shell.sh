@@ -4,6 +4,16 @@
 PYTHONPATH=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 export PYTHONPATH
 
+# Makes later calls of make compile with little optimization, into a directory of their own.
+# Does nothing if OPTIMIZE is 1, or if the caller has chosen the directory or the flags.
+prefer_fast_build()
+{
+	if [[ ${OPTIMIZE:-} != 1 && -z ${BUILD:-}${CFLAGS_EXTRA:-}${SERVER_CFLAGS_EXTRA:-} ]]; then
+		export BUILD=build-fast PRECOMPILE=1 CFLAGS_EXTRA="-Og -g0 -Wno-maybe-uninitialized" \
+			SERVER_CFLAGS_EXTRA="-O0 -g0 -U_FORTIFY_SOURCE"
+	fi
+}
+
 as_root()
 {
 	if [ "$(id -u)" = 0 ]; then

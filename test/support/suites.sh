@@ -106,8 +106,8 @@ suite_unit()
 
 	names=$(select_tests unit test_) || return 1
 	mapfile -t tests <<<"$names"
-	programs=("${tests[@]/#/build/}")
-	nice make -s -j"$JOBS" BUILD=build "${programs[@]}" || return 1
+	programs=("${tests[@]/#/$BUILD/}")
+	nice make -s -j"$JOBS" "${programs[@]}" || return 1
 	if [ -z "${QUICK:-}" ]; then
 		make_sanitized "${tests[@]/#/build-asan/}" || return 1
 		programs=("${tests[@]/#/build-asan/}" "${programs[@]}")
@@ -137,9 +137,9 @@ suite_fuzz()
 	for name in $names; do
 		target=${name#fuzz/fuzz_}
 		commands+=("build-asan/$name test/fuzz/corpus/$target")
-		[ ! -d "build/large/$target" ] || large+=("build/$name build/large/$target")
+		[ ! -d "build/large/$target" ] || large+=("$BUILD/$name build/large/$target")
 	done
-	nice make -s -j"$JOBS" BUILD=build core "${large[@]%% *}" &&
+	nice make -s -j"$JOBS" core "${large[@]%% *}" &&
 		make_sanitized "${commands[@]%% *}" && run_programs "${large[@]}" "${commands[@]}"
 }
 
@@ -442,6 +442,7 @@ suite_postgres()
 
 suite_corpus()
 {
+	export PARQUET_DIGEST=$BUILD/parquet_digest
 	cluster_create && run_programs "python3 test/corpus/run_parquet.py" \
 		"python3 test/corpus/run_iceberg.py" "python3 test/corpus/run_variant.py" \
 		test/corpus/run_hudi.sh
