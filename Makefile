@@ -7,7 +7,8 @@
 #   make docs            build the manual as a site in build/site
 #   make demo            install dependencies, build, and run a short demo
 #   make demo-shell      the same, and then open psql on its database
-#   make test            install dependencies, build, and run the tests
+#   make test            install dependencies, build, and run the essential tests
+#   make coverage        the same, and then print the line coverage of each folder
 #
 # PG_CONFIG selects the server, and WERROR=1 turns warnings into errors.  The
 # demo and test targets are defined in test/Makefile.
@@ -34,7 +35,7 @@ CORE_CFLAGS = -std=c11 -D_GNU_SOURCE -O2 -g -fPIC -Isrc -Wall -Wextra -Wshadow -
 	-DLAKE_VERSION='"$(EXTENSION_VERSION)"' $(CFLAGS_EXTRA)
 # The core parses untrusted files, and does not inherit the server's hardening flags.  They
 # would hide errors from the sanitizers.
-HARDENING = $(if $(findstring -fsanitize,$(CFLAGS_EXTRA)),,-fstack-protector-strong \
+HARDENING ?= $(if $(findstring -fsanitize,$(CFLAGS_EXTRA)),,-fstack-protector-strong \
 	-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
 
 SERVER_SOURCES := $(filter-out src/pg/testing/%,$(filter src/pg/%,$(SOURCES)))

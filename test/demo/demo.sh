@@ -3,7 +3,7 @@
 # temporary cluster.  With "shell", psql then stays open.  Everything is removed at the end, even
 # after a failure or Ctrl-C.
 #
-#   [ROWS=3000000] demo.sh [shell]
+#   [ROWS=1000000] demo.sh [shell]
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP"
@@ -29,7 +29,7 @@ installation_create
 cluster_create "autovacuum = on" "lakefdw.deletion_delay = 3d" \
 	"shared_preload_libraries = lakefdw" "lakefdw.auto_maintenance = off"
 as_server tar -xz -C "$LAKE_WORK" <test/data/demo.tar.gz
-cluster_psql -v lake="$LAKE_WORK" -v rows="${ROWS:-3000000}" -f test/demo/demo.sql </dev/null
+cluster_psql -v lake="$LAKE_WORK" -v rows="${ROWS:-1000000}" -f test/demo/demo.sql </dev/null
 
 echo
 if [ "${1:-}" = shell ]; then

@@ -9,8 +9,9 @@ export PYTHONPATH
 prefer_fast_build()
 {
 	if [[ ${OPTIMIZE:-} != 1 && -z ${BUILD:-}${CFLAGS_EXTRA:-}${SERVER_CFLAGS_EXTRA:-} ]]; then
-		export BUILD=build-fast PRECOMPILE=1 CFLAGS_EXTRA="-Og -g0 -Wno-maybe-uninitialized" \
-			SERVER_CFLAGS_EXTRA="-O0 -g0 -U_FORTIFY_SOURCE"
+		export BUILD=build-fast PRECOMPILE=${PRECOMPILE:-1} HARDENING=
+		export CFLAGS_EXTRA="-Og -g0"
+		export SERVER_CFLAGS_EXTRA="-O0 -g0 -U_FORTIFY_SOURCE"
 	fi
 }
 
