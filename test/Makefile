@@ -10,9 +10,13 @@ TEST_PACKAGES = curl git libipc-run-perl openssl python3 python3-psycopg2
 SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential \
 	sessions canary gateway arm64 postgres remote services flink spark4)
 
-.PHONY: demo demo-shell test-deps test $(SUITE_TARGETS) check-installed check-versions \
+.PHONY: demo demo-shell test-deps test coverage $(SUITE_TARGETS) check-installed check-versions \
 	assertion-deps check-assertions \
 	check-engines check-clients check-hudi-versions check-update interop soak soak-mirrors soak-delta soak-sessions soak-recovery bench fuzz lint indent-deps indent check-indent typedefs
+
+# The checks before a release, and the fuzzers with their time limits, need the optimized build.
+interop check-arm64 check-fuzz: export OPTIMIZE ?= 1
+soak soak-mirrors soak-delta soak-sessions soak-recovery: export OPTIMIZE ?= 1
 
 demo: deps
 	@test/demo/demo.sh
@@ -25,6 +29,10 @@ test-deps:
 
 test: test-deps
 	@test/support/run_tests.sh $(SUITES)
+
+coverage:
+	@test/support/deps.sh $(TEST_PACKAGES) gcovr
+	@test/support/coverage.sh $(SUITES)
 
 $(SUITE_TARGETS): check-%:
 	@test/support/run_tests.sh $*

@@ -123,13 +123,15 @@ cluster_psql()
 
 cluster_destroy()
 {
-	local data
+	local data mode=immediate
 
+	# A process writes its coverage counters only if it exits normally.
+	[ -z "${COVERAGE:-}" ] || mode=fast
 	if [ -n "${CLUSTER_DIR:-}" ] && [ -d "$CLUSTER_DIR" ]; then
 		# The TAP suite has several data directories, further down the tree.
 		find "$CLUSTER_DIR" -name postmaster.pid -printf '%h\n' |
 			while IFS= read -r data; do
-				as_server "$PG_BIN/pg_ctl" -D "$data" -m immediate -w -s \
+				as_server "$PG_BIN/pg_ctl" -D "$data" -m $mode -w -s \
 					stop </dev/null || true
 			done
 		rm -rf "${CLUSTER_DIR:?}"

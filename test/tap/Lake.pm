@@ -14,6 +14,18 @@ use Test::More;
 our @EXPORT = qw(init_node lake_node lake_copy import_lake only_file slurp write_file varint
 	zigzag repeat_records);
 
+# A process writes its coverage counters only if it exits normally, but
+# PostgreSQL::Test::Cluster's END block, which runs later, uses an immediate shutdown.
+END
+{
+	local $?;
+
+	if ($ENV{COVERAGE})
+	{
+		$_->stop('fast', fail_ok => 1) foreach @PostgreSQL::Test::Cluster::all_nodes;
+	}
+}
+
 # Initializes a node, with the options of PostgreSQL::Test::Cluster's init.  The first
 # node of a test is a copy of a template, which takes a tenth of the time of initdb.
 # Later ones must have their own system identifier, by which lakefdw recognizes copies.
