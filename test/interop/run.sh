@@ -41,7 +41,7 @@ compare()
 # Runs any command that ends with "N passed, N failed", and adds up its counts.
 count()
 {
-	local line
+	local line started=$SECONDS
 
 	"$@" >"$out" 2>>"$log" || true
 	line=$(grep -E '^[0-9]+ passed, [0-9]+ failed$' "$out" | tail -1 || true)
@@ -51,6 +51,7 @@ count()
 		line="0 passed, 1 failed"
 	fi
 	grep -vE '^[0-9]+ passed, [0-9]+ failed$' "$out" || true
+	echo "  $line ($((SECONDS - started)) s)"
 	passed=$((passed + ${line%% *}))
 	line=${line#*, }
 	failed=$((failed + ${line%% *}))

@@ -137,6 +137,15 @@ def check_tests_listed():
             report("test/isolation/schedule", 1, "does not list " + name)
 
 
+def check_essential_tests():
+    """CI runs whole suites, so it would not notice an outdated name in test/essential."""
+    patterns = {"unit": "test/unit/**/test_%s.c", "regress": "sql/%s.sql", "docs": "**/%s.md"}
+    for suite, names in re.findall(r"(?m)^(\w+): (.*)", read("test/essential")):
+        for name in names.split():
+            if not files(patterns.get(suite, f"test/{suite}/**/%s.*") % name):
+                report("test/essential", 1, "lists %s, which is not a %s test" % (name, suite))
+
+
 def check_regression_tests():
     """Finds the common reasons why a test fails in a parallel group or on another server."""
     for path in files("sql/*.sql", "sql/include/*"):
@@ -258,7 +267,7 @@ def check_released_scripts():
 for check in (check_lent_privileges,
               check_size_limits, check_text, check_confined, check_tests_listed,
               check_regression_tests, check_documented, check_links, check_versions,
-              check_exports, check_transaction_control,
+              check_exports, check_transaction_control, check_essential_tests,
               check_managed_claims, check_released_scripts):
     check()
 print("\n".join(findings + ["lint: %d findings" % len(findings)]))

@@ -2,7 +2,7 @@
 # Runs the regression tests on the server that PGHOST, PGPORT and PGUSER select, with
 # the extension that is installed there.  Ends with "N passed, N failed".
 #
-#   [TESTS="a b"] regress.sh
+#   [TESTS="a b"] [SKIP="c d"] regress.sh
 #
 # The tests edit files that the server has written, so psql must run as the server's
 # operating system user.  Under root, that is taken to be postgres.
@@ -21,11 +21,14 @@ export PGOPTIONS="${PGOPTIONS:-} -c lakefdw.abort_timeout=1min -c lakefdw.deleti
 
 copy_inputs()
 {
-	local archive
+	local archive name
 
 	mkdir "$LAKE_WORK" && cp -r sql expected test/schedule test/data/lake "$out" || return
 	# shellcheck disable=SC2086
 	[ -z "${TESTS:-}" ] || printf 'test: %s\n' init $TESTS >"$out/schedule"
+	for name in ${SKIP:-}; do
+		sed -i -E "/^test:/s/ $name\b//; /^test:\$/d" "$out/schedule" || return
+	done
 	for archive in delta histories avro hudi hudi5 hudi_archived file_types; do
 		tar -xzf "test/data/$archive.tar.gz" -C "$LAKE_DIR" || return
 	done

@@ -2,22 +2,27 @@
 # Builds the extension, runs test suites concurrently in a private installation,
 # and ends with "N passed, N failed".  suites.sh defines the suites.
 #
-#   run_tests.sh [all | suite ...]     default: the quick form of most suites
+#   run_tests.sh [all | suite ...]     default: the tests in test/essential, with QUICK=1
 set -uo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP" || exit 1
 . test/support/cluster.sh
 
-default=(lint unit regress docs canary gateway isolation tap remote)
 case $* in
-	"") set -- "${default[@]}"; export QUICK=1 ;;
-	all) set -- "${default[@]}" fuzz corpus differential ;;
+	"")
+		set -- unit regress docs isolation canary gateway tap
+		export ESSENTIAL=1 QUICK=1
+		;;
+	all)
+		set -- lint unit regress docs isolation canary gateway tap remote fuzz corpus differential
+		: "${OPTIMIZE:=1}"
+		;;
 esac
 prefer_fast_build
 export BUILD=${BUILD:-build}
 
 # The lanes run concurrently, and the suites of a lane one after another.  Only
-# the core lane may run make.  The isolation and TAP suites have their own lanes
+# the core lane may run make.  The isolation and TAP suites are in separate lanes
 # because they spend much of their time waiting.
 declare -A lanes
 install=
@@ -25,6 +30,7 @@ for suite in "$@"; do
 	case $suite in
 		lint | unit | fuzz | arm64) lane=core ;;
 		isolation | tap | sessions) lane=$suite install=install-test-library ;;
+		canary | gateway) lane=isolation install=${install:-install} ;;
 		remote | services) lane=remote install=install-test-library ;;
 		*) lane=server install=${install:-install} ;;
 	esac

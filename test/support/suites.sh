@@ -6,7 +6,8 @@
 # A suite is a function suite_NAME whose output ends with "N passed, N failed".
 # The output goes to build/log/NAME.log, and that line is appended to FILE.
 # TESTS="a b" restricts a suite to those tests.  QUICK=1 leaves out the sanitizers,
-# shortens the stress tests and samples the conflict matrix.
+# shortens the stress tests and samples the conflict matrix.  ESSENTIAL=1 takes
+# TESTS from test/essential.
 set -uo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP" || exit 1
@@ -102,13 +103,16 @@ make_sanitized()
 
 suite_unit()
 {
-	local names tests programs
+	local names tests programs=() builds=${UNIT_BUILDS:-plain sanitized}
 
 	names=$(select_tests unit test_) || return 1
 	mapfile -t tests <<<"$names"
-	programs=("${tests[@]/#/$BUILD/}")
-	nice make -s -j"$JOBS" "${programs[@]}" || return 1
-	if [ -z "${QUICK:-}" ]; then
+	[ -z "${QUICK:-}" ] || builds=plain
+	if [[ $builds == *plain* ]]; then
+		programs=("${tests[@]/#/$BUILD/}")
+		nice make -s -j"$JOBS" "${programs[@]}" || return 1
+	fi
+	if [[ $builds == *sanitized* ]]; then
 		make_sanitized "${tests[@]/#/build-asan/}" || return 1
 		programs=("${tests[@]/#/build-asan/}" "${programs[@]}")
 	fi
@@ -483,6 +487,10 @@ for suite in "$@"; do
 	if [ "$suite" = corpus ] && [ -z "${LAKEFDW_CORPUS:-}" ]; then
 		echo "corpus: skipped because LAKEFDW_CORPUS is not set"
 		continue
+	fi
+	if [ -n "${ESSENTIAL:-}" ]; then
+		TESTS=$(sed -n "s/^$suite: //p" test/essential | xargs)
+		export TESTS
 	fi
 	started=$SECONDS
 	"suite_$suite" >"$LOG/$suite.log" 2>&1

@@ -61,8 +61,8 @@ if [ $# = 0 ]; then
 	set -- regress isolation
 	export QUICK=1
 fi
-# Optimizing src/pg for each version would take longer than the tests.
-export SERVER_CFLAGS_EXTRA="-O0 -U_FORTIFY_SOURCE"
+# The precompiled header would hide an #include that only some versions need.
+export PRECOMPILE=${PRECOMPILE:-0}
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 status=0
