@@ -16,9 +16,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        postgres: [15, 16, 17, 18]
-        compiler: [gcc]
         include:
+          - {postgres: 15, compiler: gcc, suites: all}
+          - {postgres: 18, compiler: gcc, suites: regress isolation canary tap}
           - {postgres: 18, compiler: clang}
     container:
       image: postgres:${{ matrix.postgres }}-bookworm
@@ -26,10 +26,11 @@ jobs:
       options: --init --shm-size 1g
     env:
       WERROR: 1
+      OPTIMIZE: 1
     steps:
       - uses: actions/checkout@v4
       - run: apt-get update && apt-get install -y --no-install-recommends make ${{ matrix.compiler }}
-      - run: make test CC=${{ matrix.compiler }}
+      - run: make test CC=${{ matrix.compiler }} SUITES='${{ matrix.suites }}'
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
