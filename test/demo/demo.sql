@@ -9,7 +9,7 @@
 \set ECHO all
 -- 1. Create an ordinary table with a year of orders.
 CREATE TABLE orders (id bigint PRIMARY KEY, at timestamptz, customer int, product int, amount numeric(8,2));
-INSERT INTO orders SELECT n, now() - interval '1 year' * (1 - n::float8 / :rows),
+INSERT INTO orders SELECT n, now() - interval '365 days' * (1 - n::float8 / :rows),
     random() * 9999, random() * 499, random() * 200 FROM generate_series(1, :rows) n;
 VACUUM ANALYZE orders;
 SELECT count(*) AS orders, pg_size_pretty(pg_table_size('orders')) AS size FROM orders;
