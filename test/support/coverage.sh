@@ -7,7 +7,8 @@ cd "$(dirname "$0")/../.."
 . test/support/shell.sh
 
 export COVERAGE=1 BUILD=build-coverage PRECOMPILE=1 HARDENING=
-export CFLAGS_EXTRA="-O0 -g0 --coverage" SERVER_CFLAGS_EXTRA="-O0 -g0 --coverage -U_FORTIFY_SOURCE"
+export CFLAGS_EXTRA="-O0 -g0 --coverage -Wno-sign-conversion"
+export SERVER_CFLAGS_EXTRA="-O0 -g0 --coverage -U_FORTIFY_SOURCE"
 make -s -j"$(nproc)" all test-library
 find $BUILD -name '*.gcda' -delete
 

@@ -19,13 +19,24 @@ trap 'exit 130' INT TERM
 export PATH=$bindir:$PATH LAKE_DIR=$out/lake LAKE_WORK=$out/work
 export PGOPTIONS="${PGOPTIONS:-} -c lakefdw.abort_timeout=1min -c lakefdw.deletion_delay=0"
 
+# schedule_of "NAME ...": keeps the order of test/schedule, because tests see what earlier
+# ones have left.  Tests that are not yet listed there come last.
+schedule_of()
+{
+	awk -v names="$1" 'BEGIN { split(names, list); for (i in list) wanted[list[i]] }
+		/^test:/ {
+			for (i = 2; i <= NF; i++)
+				if ($i in wanted) { print "test: " $i; delete wanted[$i] }
+		}
+		END { for (name in wanted) print "test: " name }' test/schedule
+}
+
 copy_inputs()
 {
 	local archive name
 
 	mkdir "$LAKE_WORK" && cp -r sql expected test/schedule test/data/lake "$out" || return
-	# shellcheck disable=SC2086
-	[ -z "${TESTS:-}" ] || printf 'test: %s\n' init $TESTS >"$out/schedule"
+	[ -z "${TESTS:-}" ] || schedule_of "init $TESTS" >"$out/schedule"
 	for name in ${SKIP:-}; do
 		sed -i -E "/^test:/s/ $name\b//; /^test:\$/d" "$out/schedule" || return
 	done
