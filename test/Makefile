@@ -18,6 +18,11 @@ SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus d
 interop check-arm64 check-fuzz: export OPTIMIZE ?= 1
 soak soak-mirrors soak-delta soak-sessions soak-recovery: export OPTIMIZE ?= 1
 
+# "make all test install" considers the library only once, so the tests must not replace it.
+ifneq ($(filter install deb,$(MAKECMDGOALS)),)
+export OPTIMIZE = 1
+endif
+
 demo: deps
 	@test/demo/demo.sh
 
