@@ -10,9 +10,18 @@ TEST_PACKAGES = curl git libipc-run-perl openssl python3 python3-psycopg2
 SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential \
 	sessions canary gateway arm64 postgres remote services flink spark4)
 
-.PHONY: demo demo-shell test-deps test $(SUITE_TARGETS) check-installed check-versions \
+.PHONY: demo demo-shell test-deps test coverage $(SUITE_TARGETS) check-installed check-versions \
 	assertion-deps check-assertions \
 	check-engines check-clients check-hudi-versions check-update interop soak soak-mirrors soak-delta soak-sessions soak-recovery bench fuzz lint indent-deps indent check-indent typedefs
+
+# The checks before a release, and the fuzzers with their time limits, need the optimized build.
+interop check-arm64 check-fuzz: export OPTIMIZE ?= 1
+soak soak-mirrors soak-delta soak-sessions soak-recovery: export OPTIMIZE ?= 1
+
+# "make all test install" considers the library only once, so the tests must not replace it.
+ifneq ($(filter install deb,$(MAKECMDGOALS)),)
+export OPTIMIZE = 1
+endif
 
 demo: deps
 	@test/demo/demo.sh
@@ -25,6 +34,10 @@ test-deps:
 
 test: test-deps
 	@test/support/run_tests.sh $(SUITES)
+
+coverage:
+	@test/support/deps.sh $(TEST_PACKAGES) gcovr
+	@test/support/coverage.sh $(SUITES)
 
 $(SUITE_TARGETS): check-%:
 	@test/support/run_tests.sh $*
@@ -166,7 +179,7 @@ test-library: $(TEST_LIBRARY) $(TEST_DATA)
 
 $(BUILD)/injection/%.o: src/%.c $(SERVER_STAMP)
 	@mkdir -p $(@D)
-	$(CC) $(SERVER_CFLAGS) -DLAKE_INJECTION_POINTS -c $< -o $@
+	$(CC) $(SERVER_CFLAGS) $(USE_PRECOMPILED) -DLAKE_INJECTION_POINTS -c $< -o $@
 
 $(BUILD)/injection/%.o: test/conformance/%.c $(SERVER_STAMP)
 	@mkdir -p $(@D)
@@ -192,3 +205,13 @@ uninstall: uninstall-test-library
 uninstall-test-library:
 	rm -f '$(DESTDIR)$(pkglibdir)/$(notdir $(TEST_LIBRARY))' \
 		$(patsubst %,'$(DESTDIR)$(datadir)/extension/%',$(notdir $(TEST_DATA)))
+
+# ---- the precompiled header: PRECOMPILE=1, with gcc ----
+
+ifeq ($(PRECOMPILE)$(findstring clang,$(CC)),1)
+USE_PRECOMPILED = -I$(BUILD) -Itest/support -include precompiled.h
+$(OBJS) $(TEST_OBJS): $(BUILD)/precompiled.h.gch
+
+$(BUILD)/precompiled.h.gch: test/support/precompiled.h $(SERVER_STAMP)
+	$(CC) $(SERVER_CFLAGS) -c $< -o $@
+endif

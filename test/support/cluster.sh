@@ -62,7 +62,9 @@ installation_create()
 	if [[ $("$own_installation$bindir/pg_config" --sharedir) != "$(realpath "$own_installation")"/* ]]; then
 		export LAKE_INSTALLATION=
 		shared_target=$target
-		as_root make -s PG_CONFIG="$PG_CONFIG" "$target" >/dev/null || return
+		# sudo clears the environment, and make would then compile everything again.
+		as_root make -s PG_CONFIG="$PG_CONFIG" BUILD="${BUILD:-build}" \
+			SERVER_CFLAGS_EXTRA="${SERVER_CFLAGS_EXTRA:-}" "$target" >/dev/null || return
 	else
 		export LAKE_INSTALLATION=$own_installation
 		# This copy would name header directories that do not exist.
@@ -121,13 +123,15 @@ cluster_psql()
 
 cluster_destroy()
 {
-	local data
+	local data mode=immediate
 
+	# A process writes its coverage counters only if it exits normally.
+	[ -z "${COVERAGE:-}" ] || mode=fast
 	if [ -n "${CLUSTER_DIR:-}" ] && [ -d "$CLUSTER_DIR" ]; then
 		# The TAP suite has several data directories, further down the tree.
 		find "$CLUSTER_DIR" -name postmaster.pid -printf '%h\n' |
 			while IFS= read -r data; do
-				as_server "$PG_BIN/pg_ctl" -D "$data" -m immediate -w -s \
+				as_server "$PG_BIN/pg_ctl" -D "$data" -m $mode -w -s \
 					stop </dev/null || true
 			done
 		rm -rf "${CLUSTER_DIR:?}"
