@@ -5,6 +5,7 @@ The client writes its own manifests.  Unless a test reads rows, its data files d
 
 import collections
 import itertools
+import json
 import os
 import struct
 import sys
@@ -183,6 +184,26 @@ def check_deletes(version, kind):
     accepted("compaction", table.commit("replace", table.manifest(File("b", rows=7), deleted=[File("a")])))
 
 
+def check_upgraded_deletes():
+    """A vector must include the positions of an older delete file that covers several data files."""
+    table = Table(version=2)
+    sql(f"""ALTER TABLE {table.name} ADD n int;
+        SELECT lake.set_properties('{table.name}', '{{"write.delete.granularity": "partition"}}');
+        INSERT INTO {table.name} SELECT 0, generate_series(1, 5);
+        INSERT INTO {table.name} SELECT 0, generate_series(1, 5);
+        DELETE FROM {table.name} WHERE n < 3;
+        ALTER TABLE {table.name} OPTIONS (format_version '3')""")
+    check_equal("one delete file", sql(f"SELECT count(*) FROM lake.delete_files('{table.name}')"), "1")
+    target = sql(f"SELECT min(split_part(file_path, '/data/', 2)) FROM lake.data_files('{table.name}')")
+    old = [Manifest(*row, 0, 0, 0, []) for row in json.loads(sql(f"""
+        SELECT json_agg(json_build_array(path, length, 0, content, n, n, added_snapshot_id, 1))
+        FROM lake.manifests('{table.name}') JOIN lake.snapshots('{table.name}')
+            WITH ORDINALITY s (at, id, parent, operation, list, summary, n) ON id = added_snapshot_id"""))]
+    table.load()
+    refused("would come back", table.commit("delete", *old, table.manifest(File("vector", rows=1, target=target))))
+    accepted("a merged vector", table.commit("delete", *old, table.manifest(File("vector", rows=3, target=target))))
+
+
 def check_privileges():
     table = Table()
     sql(f"INSERT INTO {table.name} VALUES (1)")
@@ -224,12 +245,11 @@ def check_maintenance():
     sql(inserts)
     table.load()
     check_equal("a load defers compaction", files_after("CALL lake.maintain()"), 6)
-    sql(inserts)
+    sql(inserts * 2)
     table.load()
-    check_equal("but a mere reader only once", files_after("CALL lake.maintain()"), 1)
-    accepted("a commit", table.load().commit("append"))
-    sql(inserts)
-    check_equal("a writer defers it again", files_after("CALL lake.maintain()"), 7)
+    check_equal("so does the next one", files_after("CALL lake.maintain()"), 18)
+    accepted("a client's compaction", table.commit("replace"))
+    check_equal("keeps its other input files", files_after("CALL lake.maintain()"), 18)
     accepted("the commit after that", table.load().commit("append", client=writer))
     check_equal("has compacted the table", files_after(), 1)
     accepted("and its response is current", table.commit("append"))
@@ -250,5 +270,6 @@ with Gateway() as gateway:
     check_operations()
     check_deletes(2, "positions")
     check_deletes(3, "vector")
+    check_upgraded_deletes()
     check_privileges()
 finish()

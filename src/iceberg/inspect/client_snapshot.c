@@ -70,6 +70,7 @@ typedef struct ClientCheck
 	BytesMap	by_entry;		/* see list_file() */
 	BytesMap	touched;		/* comparable path -> TouchedFile */
 	LAKE_ARRAY(FilePartition) partitions;	/* whose position deletes change */
+	BytesMap	vector_partitions;	/* keys of those whose vectors change */
 	int64_t		oldest_data;	/* lowest data sequence number in the snapshot */
 } ClientCheck;
 
@@ -188,6 +189,19 @@ check_added(const ClientCheck *check, const ManifestFile *manifest, ManifestRead
 		reject(file, "has row ids that the commit does not reserve", HINT_WRITER);
 }
 
+/* Does an entry concern only a data file that the snapshot leaves alone? */
+static bool
+is_untouched(const ClientCheck *check, const ManifestEntry *entry, LakeArena *scratch)
+{
+	const char *path = NULL;
+
+	if (entry->content == CONTENT_DATA)
+		path = comparable(scratch, entry->path);
+	else if (entry->content == CONTENT_POSITION_DELETES)
+		path = delete_entry_data_path(scratch, entry);
+	return path != NULL && find_touched(check, path) == NULL;
+}
+
 /* Lists the files of a manifest of the parent, the snapshot or both.  The parent's come first. */
 static void
 read_manifest(ClientCheck *check, const ManifestFile *manifest, bool before, bool after)
@@ -214,8 +228,7 @@ read_manifest(ClientCheck *check, const ManifestFile *manifest, bool before, boo
 
 		lake_check_interrupts();
 		lake_arena_reset(scratch);
-		if (before && after && entry.content == CONTENT_DATA &&
-			find_touched(check, comparable(scratch, entry.path)) == NULL)
+		if (before && after && is_untouched(check, &entry, scratch))
 			continue;
 		file = list_file(check, reader, &entry, scratch);
 		file->before += before;
@@ -334,7 +347,7 @@ count_deletes(TouchedFile *touched, const ListedFile *file, double rows)
 		touched->required_rows = fmax(touched->required_rows, rows);
 }
 
-/* Touches the data files of a position delete file that does not name them in its entry. */
+/* Counts the rows of a position delete file whose entry does not name its data files. */
 static void
 read_positions(ClientCheck *check, const ListedFile *file)
 {
@@ -348,8 +361,11 @@ read_positions(ClientCheck *check, const ListedFile *file)
 					 position_file_mapping());
 	positions = position_file_read(arena, &scan);
 	for (uint32_t i = 0; (path = position_file_path(arena, positions, i)) != NULL; i++)
-		count_deletes(touch(check, path), file,
-					  (double) bitmap_cardinality(position_file_find(positions, path)));
+	{
+		if (file->before != file->after || find_touched(check, path) != NULL)
+			count_deletes(touch(check, path), file,
+						  (double) bitmap_cardinality(position_file_find(positions, path)));
+	}
 	lake_arena_destroy(arena);
 }
 
@@ -360,6 +376,9 @@ note_change(ClientCheck *check, const ListedFile *file)
 	if (file->content == CONTENT_POSITION_DELETES)
 	{
 		lake_array_append(&check->partitions, file->partition);
+		if (file->is_vector &&
+			bytes_map_find(&check->vector_partitions, file->partition_key) == NULL)
+			bytes_map_add(&check->vector_partitions, file->partition_key, check);
 		if (file->data_path != NULL)
 			count_deletes(touch(check, file->data_path), file, (double) file->rows);
 		else
@@ -393,6 +412,10 @@ match_files(ClientCheck *check, size_t *next)
 		}
 		else if (touched != NULL && file->before == file->after)
 			count_deletes(touched, file, (double) file->rows);
+		else if (file->content == CONTENT_POSITION_DELETES && file->data_path == NULL &&
+				 file->before == file->after &&
+				 bytes_map_find(&check->vector_partitions, file->partition_key) != NULL)
+			read_positions(check, file);
 	}
 	return found;
 }
@@ -512,6 +535,7 @@ client_snapshot_check(LakeArena *arena, ObjectStore *store, const LakeTable *tab
 	lake_array_init(&check.partitions, check.arena);
 	bytes_map_init(&check.by_entry, check.arena);
 	bytes_map_init(&check.touched, check.arena);
+	bytes_map_init(&check.vector_partitions, check.arena);
 	compare_manifests(&check);
 	for (size_t i = 0; i < check.files.count; i++)
 	{

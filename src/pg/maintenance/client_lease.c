@@ -8,8 +8,8 @@
  * 1. The client's next commit does a bounded part of the deferred work.  That moment is safe,
  *    since the response has the resulting version.
  * 2. Loads alone renew a lease for a limited time, after which the worker gets a turn.
- * 3. Until a client commits, any other commit ends the lease.  A client that only reads therefore
- *    does not delay the compaction of a table that SQL writes.
+ * 3. Many other commits since the last load end the lease.  A client that only reads therefore
+ *    does not delay the compaction of a table that SQL keeps writing.
  */
 #include "postgres.h"
 
@@ -30,7 +30,7 @@
 #define TURN_NAPS		40
 
 /*
- * The commits of others that a proven writer's lease outlasts.  DuckDB uses the snapshot from the
+ * The commits of others that a lease outlasts.  DuckDB uses the snapshot from the
  * start of its transaction, so a lease that began only with its load could come too late.
  */
 #define OUTLASTED_COMMITS 10
@@ -44,7 +44,6 @@ typedef struct ClientLease
 	TimestampTz since;			/* the last commit, or else the first load */
 	TimestampTz until;
 	int64		sequence_number;	/* of the snapshot that the client has */
-	bool		has_committed;
 	bool		has_deferred;
 } ClientLease;
 
@@ -110,21 +109,17 @@ client_lease_renew(const LakeRelation *relation, bool is_commit)
 	TimestampTz now = GetCurrentTimestamp();
 	ClientLease *lease;
 	bool		has_deferred;
-	bool		is_new;
 
 	if (leases == NULL)
 		return false;
 	lease = lock_lease(relation);
 	has_deferred = lease->has_deferred;
-	is_new = is_commit || now > add_naps(lease->until, TURN_NAPS);
-	if (is_new)
+	if (is_commit || now > add_naps(lease->until, TURN_NAPS))
 	{
 		lease->since = now;
-		lease->has_committed = is_commit;
 		lease->has_deferred = false;
 	}
-	if (is_new || lease->has_committed)
-		lease->sequence_number = head_sequence_number(relation);
+	lease->sequence_number = head_sequence_number(relation);
 	lease->until = Min(add_naps(now, LEASE_NAPS), add_naps(lease->since, RENEWED_NAPS));
 	LWLockRelease(lock);
 	return has_deferred;
@@ -140,8 +135,7 @@ client_lease_defers(const LakeRelation *relation)
 		return false;
 	lease = lock_lease(relation);
 	is_held = GetCurrentTimestamp() < lease->until &&
-		head_sequence_number(relation) - lease->sequence_number <=
-		(lease->has_committed ? OUTLASTED_COMMITS : 0);
+		head_sequence_number(relation) - lease->sequence_number <= OUTLASTED_COMMITS;
 	lease->has_deferred = is_held;
 	LWLockRelease(lock);
 	return is_held;

@@ -458,21 +458,16 @@ maintenance_compact_briefly(Oid relid)
 {
 	TimestampTz deadline = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), BRIEF_MS);
 	const LakeRelation *relation = history_open_in_query(relid, InvalidOid);
+	List	   *tasks = NIL;
 
-	if (!maintenance_is_enabled(relation->table) || maintenance_would_diverge(relation))
-		return;
-	for (const MaintenanceAction *action = maintenance_actions; action->adds_snapshot; action++)
+	if (maintenance_is_enabled(relation->table) && !maintenance_would_diverge(relation))
+		tasks = plan_data(relation, true);
+	foreach_ptr(const MaintenanceTask, task, tasks)
 	{
-		List	   *tasks = action->plan(relation, true);
-
-		foreach_ptr(const MaintenanceTask, task, tasks)
-		{
-			if (task->bytes > BRIEF_BYTES || action->run(relation, task) == 0)
-				continue;
-			if (GetCurrentTimestamp() > deadline)
-				return;
+		if (GetCurrentTimestamp() > deadline)
+			break;
+		if (task->bytes <= BRIEF_BYTES && run_data(relation, task) > 0)
 			relation = history_open_in_query(relid, InvalidOid);
-		}
 	}
 }
 

@@ -412,9 +412,12 @@ compact_table(void *arg)
 static void
 renew_lease(ClientCommit *commit)
 {
+	const LakeSnapshot *head = commit->after->table->current_snapshot;
 	ErrorData  *error;
 
-	if (!client_lease_renew(commit->after, true))
+	/* A client that compacts in several commits still needs its input files. */
+	if (!client_lease_renew(commit->after, true) || head == NULL ||
+		strings_equal(head->operation, "replace"))
 		return;
 	error = lake_try_all(compact_table, commit);
 	if (error != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)

@@ -54,9 +54,16 @@ create_directory(ObjectStore *store, const char *directory)
 	if (!lake_store_maps_to_local(store, arena, probe))
 		return;
 	store->uncommitted = uncommitted_create(arena);
-	lake_store_put(store, probe, text_as_bytes(""));
-	uncommitted_discard(store->uncommitted, probe);
-	store->uncommitted = saved;
+	PG_TRY();
+	{
+		lake_store_put(store, probe, text_as_bytes(""));
+		uncommitted_discard(store->uncommitted, probe);
+	}
+	PG_FINALLY();
+	{
+		store->uncommitted = saved;
+	}
+	PG_END_TRY();
 }
 
 /* lake_try callback: creates the default data directory of a LakeRelation. */

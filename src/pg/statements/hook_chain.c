@@ -9,7 +9,8 @@
  * its extension.  So we put such a node in a field that is copied before utilityStmt.  Its
  * callback runs or edits the statement, and leaves the server whatever remains to be done.
  *
- * If another hook copies the PlannedStmt first, we run at that point of the chain instead.
+ * If another hook copies the PlannedStmt first, we run at that point of the chain instead.  One that
+ * cleared readOnlyTree without copying would skip us, as does one that calls no further hook.
  */
 #include "postgres.h"
 
@@ -38,12 +39,16 @@ reach_chain_end(ExtensibleNode *copy, const ExtensibleNode *original)
 	ChainEnd   *end = (ChainEnd *) original;
 	UtilityCall *call = end->call;
 	MemoryContext caller = CurrentMemoryContext;
+	const PlannedStmt *original_statement;
 
 	if (call == NULL)
 		return;
 	end->call = NULL;
-	end->passed->utilityStmt = table_statement_run(call) ? (Node *) &no_operation :
-		call->statement->utilityStmt;
+	original_statement = call->statement;
+	if (table_statement_run(call))
+		end->passed->utilityStmt = (Node *) &no_operation;
+	else if (call->statement != original_statement)
+		end->passed->utilityStmt = call->statement->utilityStmt;
 	MemoryContextSwitchTo(caller);
 }
 

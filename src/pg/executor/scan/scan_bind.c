@@ -165,8 +165,13 @@ evaluate_early(LakeScan *scan, Expr *expr, bool is_guarded, Datum *value, bool *
 		(!is_guarded && !early_can_try((Node *) expr)))
 		compute_value(&request);
 	else if (!early_try((Node *) expr, compute_value, &request))
-		entry->state = NULL;
-	return entry->state != NULL;
+	{
+		/* Another function can have left a half-finished query in its cache. */
+		if (!early_is_builtin((Node *) expr))
+			entry->state = NULL;
+		return false;
+	}
+	return true;
 }
 
 /* The PushValue callbacks of the executor */
