@@ -410,7 +410,7 @@ lake_object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub
 	alter_server_object_accessed(access, class_id, object_id);
 	call_owner_object_accessed(access, class_id, object_id);
 	if (access == OAT_DROP && class_id == RelationRelationId)
-		mirror_before_drop(object_id, ((ObjectAccessDrop *) arg)->dropflags);
+		mirror_before_drop(object_id, sub_id, ((ObjectAccessDrop *) arg)->dropflags);
 }
 
 /* This also prevents inlining, after which lake_fmgr() would not see the call. */

@@ -361,6 +361,8 @@ def check_delta():
     for log in root.glob("_delta_log/*.json"):
         replace(log, next(root.rglob("*.parquet")).relative_to(root), f"file://{victim.data}")
     check_denied("a Delta table", "TABLE delta")
+    check_denied("another mapping of it", f"""CREATE FOREIGN TABLE again (v text) SERVER lake
+        OPTIONS (format 'delta', location '{root}'); TABLE again""")
 
 
 def check_cleanup():

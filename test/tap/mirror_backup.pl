@@ -230,6 +230,14 @@ check_works('promoted', $standby, 'postgres');
 
 # ---- pg_upgrade ----
 
+$standby->safe_psql('postgres', 'CREATE DATABASE packed');
+$standby->safe_psql('packed', "CREATE EXTENSION lakefdw;
+	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/packed');
+	CREATE DOMAIN d AS int;
+	CREATE TABLE t (at date, v d[]);
+	SELECT lake.mirror('t'), lake.set_tiering('t', 'at');
+	CALL lake.refresh_mirrors();
+	INSERT INTO t VALUES (now(), '{1}')");
 my $bin = $standby->safe_psql('postgres', change_sql() . "SELECT setting FROM pg_config WHERE name = 'BINDIR'");
 $standby->stop;
 my $upgraded = PostgreSQL::Test::Cluster->new('mirror_upgraded');
@@ -245,6 +253,11 @@ like($upgraded->safe_psql('postgres', 'SELECT DISTINCT state, last_error FROM la
 	qr/^stopped\|no worker runs, because lakefdw is not in shared_preload_libraries/, 'the view says that no worker runs');
 check_tiering($upgraded, 'after pg_upgrade, without a claim');
 check_works('upgraded', $upgraded, 'postgres');
+is($upgraded->safe_psql('packed', 'SELECT v FROM t_lake'), '{1}', 'a packed value keeps its type');
+$upgraded->safe_psql('packed', "LOAD 'lakefdw'; CREATE FUNCTION pg_temp.f() RETURNS int RETURN 1;
+	ALTER DOMAIN d SET DEFAULT pg_temp.f(); DISCARD TEMP");
+command_ok([ 'pg_dump', '-f', "$temp/packed.sql", '-d', $upgraded->connstr('packed') ],
+	'and does not break dumps once that is gone');
 
 $upgraded->stop;
 done_testing();

@@ -183,8 +183,8 @@ map_location(const ObjectStore *store, const char *location)
  * Links are followed only above the table's directories, where its writers cannot create them.
  * The supplier of imported files might create them anywhere.
  */
-PathLimit *
-confinement_limit(ObjectStore *store, const List *paths)
+static PathLimit *
+make_limit(ObjectStore *store, const List *paths)
 {
 	LakeArena  *arena = lake_current_arena();
 	PathLimit  *limit = path_limit_create(store->arena);
@@ -269,7 +269,7 @@ set_limit(Confinement *self, List *record)
 	if (self->managed.name != NULL)
 		paths = managed_paths(self, self->directory, record);
 	if (paths != NIL)
-		self->store->limit = confinement_limit(self->store, paths);
+		self->store->limit = make_limit(self->store, paths);
 	self->recorded = list_length(record);
 }
 
@@ -302,4 +302,16 @@ confinement_apply(ObjectStore *store, const char *directory)
 			strcmp(other->directory, self->directory) == 0)
 			set_limit(other, record);
 	}
+}
+
+/* directories_claim() records a managed table, and thereby confines its other mappings too. */
+void
+confinement_apply_by_path(ObjectStore *store, const LakeServerOptions *server,
+						  const LakeTableOptions *table)
+{
+	List	   *paths = find_paths(server->oid, server->owner, table->name_space, table->table);
+	ConfinedPath root = {table->location, PATH_WRITE};
+
+	if (table->is_managed || paths != NIL)
+		store->limit = make_limit(store, lappend(paths, &root));
 }

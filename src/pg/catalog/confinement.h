@@ -25,9 +25,6 @@ extern const char *confinement_key(const char *directory);
 /* Returns the ConfinedPaths that are recorded for a metadata directory, or NIL. */
 extern List *confinement_record(const LakeServerOptions *server, const char *directory);
 
-/* Returns a limit that allows a list of ConfinedPaths, in the store's arena. */
-extern PathLimit *confinement_limit(ObjectStore *store, const List *paths);
-
 /* Prepares a new store for confinement_apply().  table is NULL if it is not known. */
 extern void confinement_attach(ObjectStore *store, const LakeServerOptions *server,
 							   const LakeTableOptions *table);
@@ -37,6 +34,10 @@ extern void confinement_attach(ObjectStore *store, const LakeServerOptions *serv
  * store's life.  Call it after getting a version from the catalog, and before reading it.
  */
 extern void confinement_apply(ObjectStore *store, const char *directory);
+
+/* Likewise for the new store of a table that is its own catalog. */
+extern void confinement_apply_by_path(ObjectStore *store, const LakeServerOptions *server,
+									  const LakeTableOptions *table);
 
 /* Returns the ConfinedPaths that confinement_apply() would allow, or NIL for no limit. */
 extern List *confinement_paths(ObjectStore *store, const char *directory);

@@ -534,12 +534,8 @@ lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table
 	store = object_store_create(arena, rules, configure_schemes(server));
 	if (table == NULL || table->location == NULL || find_format(table->format)->format == lake_format())
 		confinement_attach(store, server, table);
-	else if (table->is_managed)
-	{
-		ConfinedPath root = {table->location, PATH_WRITE};
-
-		store->limit = confinement_limit(store, list_make1(&root));
-	}
+	else if (registry_manages_by_path(table->format))
+		confinement_apply_by_path(store, server, table);
 	io_stats_track(server->oid, &store->counters);
 	store->cache = metadata_cache();
 	store->current_statement = GetCurrentStatementStartTimestamp;

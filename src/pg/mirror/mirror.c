@@ -401,7 +401,7 @@ mirror_packed_type(Oid relid, AttrNumber attnum)
 	comment = GetComment(relid, RelationRelationId, attnum);
 	if (comment == NULL || sscanf(comment, MIRROR_PACKED_COMMENT, &type) != 1)
 		return InvalidOid;
-	return type;
+	return get_typisdefined(type) ? type : InvalidOid;
 }
 
 Oid

@@ -4,6 +4,7 @@
 #include "postgres.h"
 
 #include "catalog/dependency.h"
+#include "commands/comment.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -142,12 +143,23 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 }
 
 void
-mirror_before_drop(Oid relid, int flags)
+mirror_before_drop(Oid relid, AttrNumber attnum, int flags)
 {
 	if ((flags & PERFORM_DELETION_QUIETLY) == 0 || get_rel_persistence(relid) == RELPERSISTENCE_TEMP)
 		return;
 	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
+	{
+		const char *column = get_attname(relid, attnum, true);
+		AttrNumber	queued = column == NULL ? 0 : get_attnum(mirror->queue, column);
+
+		/*
+		 * After pg_upgrade, a packed column does not depend on its type.  Its
+		 * values must not be taken for those of a later type with that OID.
+		 */
+		if (queued > 0 && relid == mirror->source)
+			DeleteComments(mirror->queue, RelationRelationId, queued);
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+	}
 }
 
 /* ---- writing ---- */

@@ -14,7 +14,7 @@ extern bool mirror_service_maintains(const Catalog *catalog);
  * The removal of temporary objects can cascade to a source's columns and partitions without firing
  * event triggers.  This marks the rows as stale, so that the mirror does not keep showing them.
  */
-extern void mirror_before_drop(Oid relid, int flags);
+extern void mirror_before_drop(Oid relid, AttrNumber attnum, int flags);
 
 /* Sets replica_table and replica_write. */
 extern void mirror_hooks_install(void);
