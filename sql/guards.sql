@@ -81,3 +81,8 @@ PREPARE parallel (text) AS
   SELECT count(*) FROM lake WHERE (id > 0 OR k = $1::int) AND (id > 0 OR k = checked($1));
 SELECT properties($$EXECUTE parallel ('')$$, '{Workers Planned}') IS NOT NULL;
 EXECUTE parallel ('');
+
+-- Not every rejected argument is a data exception.
+PREPARE others (int, text) AS
+  SELECT count(*) FROM lake WHERE (id > 0 OR s = chr($1)) AND (id > 0 OR s = $2::regclass::text);
+EXECUTE others (0, 'missing');

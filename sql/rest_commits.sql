@@ -172,7 +172,7 @@ SELECT send(act('remove-snapshot-ref', 'ref-name', '"main"') ||
 INSERT INTO t VALUES (1);
 TABLE t;
 
--- A confined table cannot move, and no table can move to where others are.
+-- No table can move to where others are.
 DROP TABLE u;
 CREATE FOREIGN TABLE u (id int) SERVER lake OPTIONS (create_if_missing 'true');
 SELECT left(post('namespaces/public/tables/' || name, request(act('set-location', 'location', to_jsonb(:'warehouse'::text)))), 5)

@@ -19,7 +19,7 @@ def text(value):
 def avro_value(value):
     """Encodes a tuple as a record, and a list as an array or a map."""
     if isinstance(value, int):
-        return varint(value << 1)
+        return varint((value << 1) ^ (value >> 63))
     if isinstance(value, tuple):
         return b"".join(map(avro_value, value))
     if isinstance(value, list):

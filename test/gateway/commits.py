@@ -172,7 +172,7 @@ def check_deletes(version, kind):
     sql(f"ALTER TABLE {table.name} OPTIONS (partition_by '')")
     refused("partition of its data file", table.commit("delete", data, deletes(2, partition=1)))
     refused("partition of its data file", table.commit("delete", data, deletes(2)._replace(spec=1)))
-    first = deletes(2)
+    first = deletes(2)._replace(first_row_id=-7)
     accepted(kind, table.commit("delete", data, first))
     refused("would come back", table.commit("overwrite", data))
     refused("would come back", table.commit("delete", data, deletes(1)))

@@ -156,8 +156,8 @@ class SharedTable:
     # The label is longer than the bounds that writers keep.
     LABEL = "a label of more than sixteen characters"
 
-    def __init__(self, version):
-        self.name, self.twin, self.next_id = f"turns.v{version}", f"turns.twin{version}", 0
+    def __init__(self, version, name="v"):
+        self.name, self.twin, self.next_id = f"turns.{name}{version}", f"turns.{name}{version}_twin", 0
         rest_scenario.run(f"""CREATE TABLE {self.twin} (id int, n int, ts timestamptz, label text);
             CREATE TABLE {self.name} (LIKE {self.twin}) USING iceberg
                 WITH (format_version = {version}, partition_by = 'day(ts), label')""", ROLE)
@@ -242,6 +242,22 @@ def take_turns(version, duckdb, catalog, spark):
     table.change(duckdb, "DELETE FROM @ WHERE id = -4")
 
 
+def check_duckdb_mistakes(duckdb):
+    """Mistakes that the bounds of new files do not show"""
+    table = SharedTable(2, "upgraded")
+    table.change(rest_scenario.run, f"INSERT INTO @ {table.new_rows()[1]}")
+    rest_scenario.run(f"ALTER TABLE {table.name} OPTIONS (format_version '3')")
+    table.check_refused(duckdb, "DELETE FROM @ WHERE id = 1", "row ids")
+    table.change(rest_scenario.run, "DELETE FROM @ WHERE id = 2")
+    table.change(duckdb, "DELETE FROM @ WHERE id = 1")
+    for buckets in 1, 16:
+        rest_scenario.run(f"""CREATE TABLE turns.buckets{buckets} (c uuid) USING iceberg
+                              WITH (partition_by = 'bucket({buckets}, c)')""", ROLE)
+    insert = "INSERT INTO turns.buckets%d VALUES ('f79c3e09-677c-4bbd-a479-3f349cb785e7')"
+    check_equal("the right bucket without bounds", duckdb(insert % 1), [(1,)])
+    table.check_refused(duckdb, insert % 16, "outside its partition")
+
+
 def check_turns(spark):
     """Nobody retries, although the maintenance worker runs.  That needs a cluster of its own."""
     with contextlib.ExitStack() as stack:
@@ -259,6 +275,7 @@ def check_turns(spark):
             spark.run(f"SET TIME ZONE '{ZONE}'")
         for version in 2, 3:
             take_turns(version, duckdb, PyIceberg(uri).catalog, spark)
+        check_duckdb_mistakes(duckdb)
 
 
 def check_rest_clients(spark):

@@ -6,7 +6,7 @@
  *
  * We find what has really changed by comparing the manifests that the snapshot and its parent do
  * not share.  Shared ones are read only for the partitions whose position deletes change, and for
- * the deletes that a compaction has applied.  Data files are not read.
+ * the deletes that a compaction has applied.  Data files are read only if they lack bounds.
  */
 #include <math.h>
 #include <string.h>
@@ -157,15 +157,26 @@ list_file(ClientCheck *check, const ManifestReader *reader, const ManifestEntry 
 	return file;
 }
 
+/* Ids from first on, unless it is -1, must be at least lowest, and below those of later commits. */
+static void
+check_row_ids(const ClientCheck *check, const char *path, int64_t first, int64_t rows,
+			  int64_t lowest)
+{
+	if (check->table->format_version >= 3 && first >= 0 && rows > 0 &&
+		(first < lowest || rows > iceberg_table(check->table)->next_row_id - first))
+		lake_throw_hint(LAKE_ERROR_INVALID, HINT_COMPACT,
+						"file \"%s\" has row ids that the commit does not reserve", path);
+}
+
 /* Checks the reader's current entry, which the parent lacks. */
 static void
 check_added(const ClientCheck *check, const ManifestFile *manifest, ManifestReader *reader,
-			const ManifestEntry *entry, const ListedFile *file)
+			const ManifestEntry *entry, const ListedFile *file, LakeArena *scratch)
 {
 	const LakeSnapshot *snapshot = check->snapshot;
 	bool		is_data = file->content == CONTENT_DATA;
 	const PartitionField *field = !is_data ? NULL :
-		partition_find_contradiction(reader, file->partition.values);
+		partition_find_contradiction(scratch, check->store, check->table, reader, entry);
 
 	if (field != NULL)
 		reject(file, lake_printf(check->arena, "has values outside its partition \"%s\"", field->name),
@@ -183,10 +194,8 @@ check_added(const ClientCheck *check, const ManifestFile *manifest, ManifestRead
 		(file->sequence_number <= check->parent->sequence_number &&
 		 snapshot->sequence_number > 0 && !has_operation(check, "replace")))
 		reject(file, "is new, but does not have the snapshot's sequence number", HINT_WRITER);
-	if (check->table->format_version >= 3 && entry->first_row_id >= 0 &&
-		(entry->first_row_id < check->first_row_id ||
-		 file->rows > iceberg_table(check->table)->next_row_id - entry->first_row_id))
-		reject(file, "has row ids that the commit does not reserve", HINT_WRITER);
+	if (is_data)
+		check_row_ids(check, file->path, entry->first_row_id, file->rows, check->first_row_id);
 }
 
 /* Does an entry concern only a data file that the snapshot leaves alone? */
@@ -233,9 +242,11 @@ read_manifest(ClientCheck *check, const ManifestFile *manifest, bool before, boo
 		file = list_file(check, reader, &entry, scratch);
 		file->before += before;
 		file->after += after;
+		if (!before && entry.content == CONTENT_DATA)
+			check_row_ids(check, file->path, entry.first_row_id, file->rows, 0);
 		if (before || file->after <= file->before)
 			continue;
-		check_added(check, manifest, reader, &entry, file);
+		check_added(check, manifest, reader, &entry, file, scratch);
 		if (!manifests_with_partitions(scratch, check->table, manifest, 1, &file->partition, 1)[0])
 			reject(file, "is outside the partition summary of its manifest", HINT_WRITER);
 	}
@@ -296,6 +307,10 @@ compare_manifests(ClientCheck *check)
 
 		if (same != NULL && !is_shared[same - new] && is_same_manifest(same, &old[i]))
 		{
+			/* The first commit after an upgrade gives the old rows their ids. */
+			if (same->first_row_id != old[i].first_row_id)
+				check_row_ids(check, same->path, same->first_row_id, old[i].live_rows,
+							  check->first_row_id);
 			is_shared[same - new] = true;
 			lake_array_append(&check->shared, old[i]);
 		}

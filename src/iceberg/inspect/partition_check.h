@@ -7,12 +7,15 @@
 #include "iceberg/manifest/manifest_reader.h"
 
 /*
- * Returns a partition field whose value the metrics of the reader's current entry contradict, or
- * NULL.  partition is the entry's tuple.  The reader must have the metrics of the source columns.
+ * Returns a partition field whose value the reader's current entry contradicts, or NULL.  The
+ * reader must have the metrics of the source columns.  arena is for temporary use.  Throws CORRUPT
+ * if a file without bounds is damaged.
  *
  * Iceberg spec, "Partitioning".
  */
-extern const PartitionField *partition_find_contradiction(ManifestReader *reader,
-														  const LakeValue *partition);
+extern const PartitionField *partition_find_contradiction(LakeArena *arena, ObjectStore *store,
+														  const LakeTable *table,
+														  ManifestReader *reader,
+														  const ManifestEntry *entry);
 
 #endif							/* LAKE_PARTITION_CHECK_H */

@@ -217,7 +217,9 @@ read_entry(const ListReader *list, const AvroSlot *slots,
 	manifest->min_sequence_number =
 		lenient_field(list, slots, LIST_MIN_SEQUENCE_NUMBER, 0);
 	manifest->snapshot_id = int_field(list, slots, LIST_SNAPSHOT_ID, -1);
-	manifest->first_row_id = count_field(list, slots, LIST_FIRST_ROW_ID, -1);
+	/* DuckDB 1.5 writes an arbitrary number for a delete manifest. */
+	manifest->first_row_id = manifest->has_deletes ? -1 :
+		count_field(list, slots, LIST_FIRST_ROW_ID, -1);
 	manifest->added_files = count_field(list, slots, LIST_ADDED_FILES, -1);
 	manifest->existing_files =
 		count_field(list, slots, LIST_EXISTING_FILES, -1);

@@ -44,10 +44,20 @@ early_can_try(Node *expr)
 	return !IsInParallelMode() || early_is_builtin(expr);
 }
 
+/* Is this how a built-in function rejects a value, or a name that it cannot find? */
+static bool
+is_bad_argument(int sqlstate)
+{
+	return ERRCODE_TO_CATEGORY(sqlstate) == ERRCODE_DATA_EXCEPTION ||
+		ERRCODE_TO_CATEGORY(sqlstate) == ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION ||
+		sqlstate == ERRCODE_PROGRAM_LIMIT_EXCEEDED || sqlstate == ERRCODE_FEATURE_NOT_SUPPORTED ||
+		sqlstate == ERRCODE_UNDEFINED_SCHEMA;
+}
+
 bool
 early_try(Node *expr, void (*function) (void *arg), void *arg)
 {
 	if (early_is_builtin(expr) && (IsInParallelMode() || !contain_mutable_functions(expr)))
-		return lake_try_data(function, arg);
+		return lake_try_in_place(function, arg, is_bad_argument);
 	return !IsInParallelMode() && lake_try_in_commit(function, arg) == NULL;
 }

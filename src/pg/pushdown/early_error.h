@@ -14,7 +14,7 @@ extern bool early_can_try(Node *expr);
 
 /*
  * Calls function(arg), which executes expr and must not run a subplan.  Returns false if it
- * fails, or unless early_can_try().  In parallel mode, only data exceptions are caught.
+ * fails, or unless early_can_try().  In parallel mode, only bad arguments are caught.
  */
 extern bool early_try(Node *expr, void (*function) (void *arg), void *arg);
 

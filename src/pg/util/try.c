@@ -130,7 +130,7 @@ lake_try_access(void (*function) (void *arg), void *arg)
 }
 
 bool
-lake_try_data(void (*function) (void *arg), void *arg)
+lake_try_in_place(void (*function) (void *arg), void *arg, bool (*catches) (int sqlstate))
 {
 	MemoryContext caller = CurrentMemoryContext;
 	uint32		holdoff = InterruptHoldoffCount;
@@ -145,7 +145,7 @@ lake_try_data(void (*function) (void *arg), void *arg)
 	{
 		MemoryContextSwitchTo(caller);
 		/* Only an abort would undo a switch to another role. */
-		if (ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION || GetUserId() != user)
+		if (!catches(geterrcode()) || GetUserId() != user)
 			PG_RE_THROW();
 		FlushErrorState();
 		InterruptHoldoffCount = holdoff;
@@ -153,6 +153,18 @@ lake_try_data(void (*function) (void *arg), void *arg)
 	}
 	PG_END_TRY();
 	return has_succeeded;
+}
+
+static bool
+is_data_exception(int sqlstate)
+{
+	return ERRCODE_TO_CATEGORY(sqlstate) == ERRCODE_DATA_EXCEPTION;
+}
+
+bool
+lake_try_data(void (*function) (void *arg), void *arg)
+{
+	return lake_try_in_place(function, arg, is_data_exception);
 }
 
 const char *

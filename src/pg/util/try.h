@@ -40,6 +40,10 @@ extern const char *lake_try_access(void (*function) (void *arg), void *arg);
  */
 extern bool lake_try_data(void (*function) (void *arg), void *arg);
 
+/* Likewise, for the errors that catches() accepts. */
+extern bool lake_try_in_place(void (*function) (void *arg), void *arg,
+							  bool (*catches) (int sqlstate));
+
 /* Returns an error's message and DETAIL as one string. */
 extern const char *error_text(const ErrorData *error);
 
