@@ -151,6 +151,10 @@ def check_commits():
         table.name_data(shutil.copy(table.data, f"{WAREHOUSE}/loose.parquet"))
         del table.updates[0]["snapshot"]["parent-snapshot-id"]
 
+    def name_missing_file(table):
+        table.name_data(f"{WAREHOUSE}/missing.parquet")
+        del table.updates[0]["snapshot"]["parent-snapshot-id"]
+
     def name_link(table):
         link(table.root / "link", victim.data)
         table.name_data(table.root / "link")
@@ -161,8 +165,10 @@ def check_commits():
 
     check_equal("committing its own files", commit(lambda table: None), None)
     check("committing a loose file", DENIED in str(commit(name_loose_file)))
-    check_equal("except as the server's owner", commit(name_loose_file, admin), None)
-    check("who cannot add another table's", "another table" in str(commit(FORGERIES["data file"], admin)))
+    for forge in name_loose_file, FORGERIES["data file"]:
+        check("even as the server's owner", "leads outside" in str(commit(forge, admin)))
+    error = commit(name_missing_file, admin)
+    check("who can name a missing file, without gaining access", "is outside" in str(error), error)
     check("committing a missing manifest", "is missing" in str(commit(lambda table: table.manifest.unlink())))
     forgeries = {label: FORGERIES[label] for label in ("data file", "dots", "path_map", "manifest")}
     for label, forge in (forgeries | {"link": name_link, "statistics": name_statistics}).items():

@@ -35,8 +35,9 @@
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/rest_updates.h"
 #include "iceberg/update/table_update.h"
-#include "pg/catalog/confinement.h"
+#include "io/file.h"
 #include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/registry.h"
 #include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
@@ -152,51 +153,40 @@ check_manifests(const ClientCommit *commit, int64 snapshot_id)
 	lake_arena_destroy(arena);
 }
 
-/* The files of a commit that are outside the directories of a confined table */
-typedef struct OutsideFiles
+/*
+ * Is the server's owner naming a file that is not in the server's storage?  Iceberg's compatibility
+ * kit does.  The table never gains access to it: an engine can have copied the entry from a forged
+ * manifest, so a commit does not prove that its author vouches for a file.
+ */
+static bool
+is_placeholder(const LakeRelation *relation, LakeArena *arena, const char *location)
 {
-	const LakeRelation *relation;
-	List	   *paths;			/* ConfinedPaths */
-} OutsideFiles;
+	ObjectStore *store;
+	LakeFileStatus status;
 
-/* FileVisitor; arg is an OutsideFiles.  As in SQL, only the server's owner can add such a file. */
+	if (!has_privs_of_role(GetUserId(), relation->server->owner))
+		return false;
+	store = lake_store_create(relation->server, NULL);
+	return !lake_store_allows(store, arena, location) ||
+		!lake_file_find_status(store, arena, location, &status);
+}
+
+/* FileVisitor; arg is the LakeRelation. */
 static void
 check_location(void *arg, TableFileKind kind, const char *location, int64 size)
 {
-	OutsideFiles *outside = arg;
-	ObjectStore *store = outside->relation->store;
+	const LakeRelation *relation = arg;
+	ObjectStore *store = relation->store;
 	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake file path");
-	const char *path = lake_store_canonical(store, arena, location);
 
-	if (!has_privs_of_role(GetUserId(), outside->relation->server->owner))
-	{
+	/* Imported files are only readable, so this refuses them too. */
+	if (!has_privs_of_role(GetUserId(), relation->server->owner))
 		(void) lake_store_new_path(store, arena, location);
-		if (!lake_store_allows(store, arena, path))
-			lake_throw(LAKE_ERROR_DENIED, "location \"%s\" leads outside the allowed directories",
-					   location);
-	}
-	else if (!path_limit_allows(store->limit, path, PATH_READ))
-		outside->paths = lappend_copy(outside->paths, (ConfinedPath) {pstrdup(path), PATH_READ});
+	if (!lake_store_allows(store, arena, lake_store_canonical(store, arena, location)) &&
+		!is_placeholder(relation, arena, location))
+		lake_throw(LAKE_ERROR_DENIED, "location \"%s\" leads outside the allowed directories",
+				   location);
 	lake_arena_destroy(arena);
-}
-
-/*
- * confine_widen callback; arg is a list of ConfinedPaths.  An engine can have copied a forged entry
- * from an older manifest, so the files of other tables are refused even for the server's owner.
- */
-static List *
-check_imports(const LakeRelation *relation, void *arg)
-{
-	foreach_ptr(const ConfinedPath, path, (List *) arg)
-	{
-		foreach_ptr(const DirectoryRow, row, directory_rows_overlapping(path->location))
-		{
-			if (row->is_visible && directory_is_owned(row))
-				lake_throw(LAKE_ERROR_DENIED, "location \"%s\" belongs to another table",
-						   path->location);
-		}
-	}
-	return arg;
 }
 
 /*
@@ -210,13 +200,10 @@ check_locations(const ClientCommit *commit, const LakeSnapshot *snapshot)
 	ObjectStore *store = commit->after->store;
 	const LakeSnapshot *base = commit->before == NULL ? NULL :
 		iceberg_find_snapshot(arena, commit->before->table, known_ancestor(commit, snapshot->id));
-	OutsideFiles outside = {commit->after};
 
 	if (iceberg_visit_added(arena, store, commit->after->table, snapshot, base, check_location,
-							&outside) > 0)
+							unconstify(LakeRelation *, commit->after)) > 0)
 		lake_throw(LAKE_ERROR_INVALID, "a manifest of snapshot %lld is missing", (long long) snapshot->id);
-	if (outside.paths != NIL)
-		confine_widen(commit->after, NULL, check_imports, outside.paths);
 }
 
 /* A commit can expire the parent of its own snapshot. */
@@ -262,7 +249,8 @@ check_statistics(const LakeRelation *relation)
 	const IcebergStatisticsFile *files = iceberg_statistics_files(lake_current_arena(), relation->table, &count);
 
 	for (size_t i = 0; i < count && relation->store->limit != NULL; i++)
-		check_location(&(OutsideFiles) {relation}, TABLE_FILE_STATISTICS, files[i].path, -1);
+		check_location(unconstify(LakeRelation *, relation), TABLE_FILE_STATISTICS, files[i].path,
+					   -1);
 }
 
 static void
