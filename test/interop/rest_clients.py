@@ -10,6 +10,7 @@ import os
 import subprocess
 import unittest.mock
 
+import psycopg2.errors
 import pyarrow
 from pyiceberg.catalog import load_catalog
 from pyiceberg.exceptions import CommitFailedException, ValidationException
@@ -258,6 +259,21 @@ def check_duckdb_mistakes(duckdb):
     table.check_refused(duckdb, insert % 16, "outside its partition")
 
 
+def check_wrong_row_ids(duckdb):
+    """Pairing versions by DuckDB's row ids would restore row 3 instead of row 2."""
+    for sql in ("""CREATE TABLE turns.ids (id int PRIMARY KEY, k int, v text) USING iceberg
+                   WITH (format_version = 3, partition_by = 'k')""",
+                "INSERT INTO turns.ids VALUES (1, 0, 'a'), (2, 1, 'a'), (3, 1, 'a')"):
+        rest_scenario.run(sql, ROLE)
+    duckdb("UPDATE turns.ids SET v = 'bad' WHERE k = 1")
+    (snapshot,), = rest_scenario.run("SELECT snapshot_id FROM lake.refs('turns.ids')")
+    rest_scenario.run("UPDATE turns.ids SET v = 'later' WHERE id = 3")
+    with contextlib.suppress(psycopg2.errors.ObjectNotInPrerequisiteState):
+        rest_scenario.run(f"SELECT lake.revert_snapshot('turns.ids', {snapshot}, on_conflict => 'skip')")
+    check_equal("reverting DuckDB's UPDATE", duckdb("SELECT id, v FROM turns.ids ORDER BY id"),
+                [(1, "a"), (2, "bad"), (3, "later")])
+
+
 def check_turns(spark):
     """Nobody retries, although the maintenance worker runs.  That needs a cluster of its own."""
     with contextlib.ExitStack() as stack:
@@ -276,6 +292,7 @@ def check_turns(spark):
         for version in 2, 3:
             take_turns(version, duckdb, PyIceberg(uri).catalog, spark)
         check_duckdb_mistakes(duckdb)
+        check_wrong_row_ids(duckdb)
 
 
 def check_rest_clients(spark):

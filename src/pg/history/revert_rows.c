@@ -106,13 +106,40 @@ has_row_ids(const Revert *revert, const RowSet *set)
 }
 
 /*
+ * Do the row ids tell which of the old rows the range has updated?  DuckDB 1.5 gives an updated
+ * row the id of another.  So we rely only on our own commits and those of Iceberg's Java library,
+ * and only if no earlier commit has left two of the rows with the same id.
+ */
+static bool
+can_pair_by_id(const Revert *revert, const RevertPath *path, RowSet *old)
+{
+	const RowColumns *columns = &revert->columns;
+	RowGroups  *groups;
+	int64		count;
+	bool		is_unique = true;
+
+	for (int i = path->range.first; i <= path->range.last; i++)
+	{
+		const SnapshotInfo *info = &path->commits[i].info;
+
+		if (!strings_equal(snapshot_summary_value(info, "engine-name"), SUMMARY_OWN_ENGINE) &&
+			snapshot_summary_value(info, "iceberg-version") == NULL)
+			return false;
+	}
+	groups = row_groups_begin(&old, 1, 1, &columns->fields[columns->count], 1);
+	while (row_groups_next(groups, &count))
+		is_unique &= count <= 1;
+	return is_unique;
+}
+
+/*
  * Restoring the old version of a skipped row would duplicate its key, or bring back
  * a row that has been erased since.  Finds those versions by row id, and by the
  * identifier fields unless an update may have changed them.  Returns the number of
  * skipped rows that may still have one among the rows to restore.
  */
 static int64
-withhold_old_versions(Revert *revert, RowSet *skipped, bool may_change_keys, bool is_range)
+withhold_old_versions(Revert *revert, const RevertPath *path, RowSet *skipped, bool may_change_keys)
 {
 	const RowColumns *columns = &revert->columns;
 	const LakeSchema *schema = revert->relation->table->schema;
@@ -126,10 +153,11 @@ withhold_old_versions(Revert *revert, RowSet *skipped, bool may_change_keys, boo
 	 * An update keeps the row id, so no updated row is left after this,
 	 * unless another commit of the range has replaced it.
 	 */
-	if (has_row_ids(revert, old) && has_row_ids(revert, skipped))
+	if (has_row_ids(revert, old) && has_row_ids(revert, skipped) &&
+		can_pair_by_id(revert, path, old))
 	{
 		pair_versions(revert, old, skipped, &columns->fields[columns->count], 1);
-		may_change_keys &= is_range;
+		may_change_keys &= path->range.first < path->range.last;
 	}
 	for (int i = 0; i < columns->count && !may_change_keys; i++)
 	{
@@ -175,8 +203,7 @@ plan_revert(Revert *revert, const RevertPath *path, const RowOrigins *origins,
 		result.matched = match_lost_rows(revert, origins, end, lost);
 	result.skipped = origins->written->count - result.removed - result.matched;
 	if (lost->count > 0 && revert->restorations->count > 0)
-		result.unpaired = withhold_old_versions(revert, lost, origins->may_change_keys,
-												path->range.first < path->range.last);
+		result.unpaired = withhold_old_versions(revert, path, lost, origins->may_change_keys);
 	result.restored = revert->restorations->count;
 	result.is_refused = action == REVERT_ERROR ? result.skipped + result.returned > 0 :
 		result.unpaired > 0 || result.may_skip_copies;
