@@ -29,16 +29,23 @@
 static bool
 sees_predecessor(const LakeRelation *relation, Snapshot snapshot, const TableHandle *handle)
 {
+	LakeTableOptions mapping = *relation->options;
+	ObjectStore *store;
 	HeapTuple	row;
 
 	if (!relation->options->is_managed || snapshot == NULL ||
 		!catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION))
 		return false;
 	row = SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relation->relid));
-	return HeapTupleIsValid(row) &&
-		!TransactionIdPrecedes(HeapTupleHeaderGetXmin(row->t_data), snapshot->xmin) &&
-		managed_is_replaced(relation->options,
-							metadata_cache_open(relation->store, handle, CurrentMemoryContext));
+	if (!HeapTupleIsValid(row) ||
+		TransactionIdPrecedes(HeapTupleHeaderGetXmin(row->t_data), snapshot->xmin))
+		return false;
+
+	/* The relation's own store is confined to the current table's directories. */
+	mapping.is_managed = false;
+	store = lake_store_create(relation->server, &mapping);
+	return managed_is_replaced(relation->options,
+							   metadata_cache_open(store, handle, CurrentMemoryContext));
 }
 
 /*
