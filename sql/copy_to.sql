@@ -102,10 +102,12 @@ EXECUTE unnamed;
 SELECT export('h', 'mine.' || f), export('l', 'mine.' || f), export('h (id)', 'mine.' || f) FROM unnest('{csv, json, parquet}'::text[]) f;
 RESET ROLE;
 ALTER SERVER copy_to_other OWNER TO regress_copy_to;
+RESET lakefdw.default_server;
 SET ROLE regress_copy_to;
 EXECUTE unnamed;
 RESET ROLE;
 ALTER SERVER copy_to OWNER TO CURRENT_USER;
+SET lakefdw.default_server = copy_to;
 
 -- Row groups that are encoded within the plan
 CREATE TYPE pair AS (n int, tags text[]);

@@ -178,16 +178,16 @@ SET row_security = off;
 SELECT put();
 ROLLBACK;
 
--- In a copy, a default cannot change the mirror for which it is evaluated.  The rows move back instead.
+-- In a copy, a default cannot change the mirror for which it is evaluated, in its second call.
 BEGIN;
 UPDATE lake.catalog_identity SET database_oid = 1;
+SET LOCAL regress.calls = '';
 CREATE FUNCTION unmirror() RETURNS int STABLE LANGUAGE plpgsql AS $$
 BEGIN
-  PERFORM lake.drop_mirror('q') WHERE pg_describe_object('pg_class'::regclass, 'q_lake'::regclass, 5) IS NOT NULL;
+  PERFORM lake.drop_mirror('q') WHERE set_config('regress.calls', current_setting('regress.calls') || 'x', true) = 'xx';
   RETURN 1;
 END $$;
 ALTER TABLE q ADD n int DEFAULT unmirror();
-SELECT id, n FROM q;
 ROLLBACK;
 
 -- The owner of a parent cannot bypass the trigger of another role's partition.

@@ -86,7 +86,7 @@ step compare	{ SELECT contents('t_lake') AS mirror, contents('t') AS source; }
 step lock_target { BEGIN; LOCK TABLE t_lake IN ACCESS SHARE MODE; }
 step lock_queue	{ BEGIN; LOCK TABLE lake_private.t_queue IN ACCESS SHARE MODE; }
 step swap_types	{ ALTER TYPE mood RENAME TO x; ALTER TYPE trap RENAME TO mood; ALTER TYPE x RENAME TO trap; }
-step queue_type	{ SELECT typtype FROM pg_attribute, pg_type t WHERE attrelid = 'lake_private.t_queue'::regclass AND attname = 'm' AND t.oid = atttypid; }
+step queue_type	{ SELECT typtype FROM pg_attribute, pg_type t WHERE attrelid = 'lake_private.t_queue'::regclass AND attname = 'm' AND col_description(attrelid, attnum) = 'packed values of type ' || t.oid; }
 step drop_owned	{ SET client_min_messages = warning; DROP OWNED BY regress_landlord CASCADE; DROP ROLE regress_landlord; RESET client_min_messages; }
 step clean		{ SET LOCAL ROLE regress_landlord; SET LOCAL check_function_bodies = off; SET LOCAL row_security = off; DROP TABLE IF EXISTS rented.t; }
 step tune		{ ALTER TABLE u SET (fillfactor = 90); }
