@@ -166,7 +166,8 @@ def check_commits():
     check_equal("committing its own files", commit(lambda table: None), None)
     check("committing a loose file", DENIED in str(commit(name_loose_file)))
     for forge in name_loose_file, FORGERIES["data file"]:
-        check("even as the server's owner", "leads outside" in str(commit(forge, admin)))
+        error = commit(forge, admin)
+        check("even as the server's owner", "leads outside" in str(error), error)
     error = commit(name_missing_file, admin)
     check("who can name a missing file, without gaining access", "is outside" in str(error), error)
     check("committing a missing manifest", "is missing" in str(commit(lambda table: table.manifest.unlink())))

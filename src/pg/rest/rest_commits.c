@@ -167,7 +167,7 @@ is_placeholder(const LakeRelation *relation, LakeArena *arena, const char *locat
 	if (!has_privs_of_role(GetUserId(), relation->server->owner))
 		return false;
 	store = lake_store_create(relation->server, NULL);
-	return !lake_store_allows(store, arena, location) ||
+	return !lake_store_allows(store, arena, lake_store_canonical(store, arena, location)) ||
 		!lake_file_find_status(store, arena, location, &status);
 }
 
