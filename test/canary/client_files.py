@@ -343,6 +343,15 @@ def check_widening():
         client.run(insert)
     admin.run("SELECT lake.unset_properties(%s, '{write.metadata.path}')", table.name)
     check_equal("rows in added directories", len(client.run(f"TABLE {table.name}")), 9)
+    check_denied("a new table among imported files",
+                 "CREATE SCHEMA imports; CREATE TABLE imports.t (v text) USING iceberg", message="overlaps")
+    other, empty = Table(), pathlib.Path(WAREHOUSE, "empty")
+    empty.mkdir()
+    link(other.root / "in", imports)
+    link(other.root / "out", empty)
+    for sql in (f"SELECT lake.add_files('{other.name}', '{other.root}/in/*.parquet')",
+                f"""SELECT lake.set_properties('{other.name}', '{{"write.data.path": "{other.root}/out"}}')"""):
+        check_denied(sql, sql, message="symbolic link")
     replace(table.metadata(), f"{WAREHOUSE}/write.data.path", imports)
     check_denied("writing beside imported files", insert, client)
     link(table.root / "link", imports)
@@ -350,6 +359,29 @@ def check_widening():
     check_denied("writing there through a link", insert, client)
     table.name_data(victim.data)
     check_denied("a table beside an imported file", f"TABLE {table.name}", client)
+
+
+def check_feigned_drop():
+    """A table stays confined if its files make the deletion queue take it for purged."""
+    table = Table()
+    client.run(f"TRUNCATE {table.name}")
+    current = table.metadata()
+    metadata = json.loads(current.read_text())
+    bait = current.with_name("00099" + current.name[5:])
+    shutil.copy(current, bait)
+    current.write_text(json.dumps(metadata | {"statistics": [{
+        "snapshot-id": metadata["snapshots"][0]["snapshot-id"], "statistics-path": str(bait),
+        "file-size-in-bytes": 9, "file-footer-size-in-bytes": 4, "blob-metadata": []}]}))
+    admin.run(f"SELECT lake.expire_snapshots('{table.name}', now(), 1)")
+    for path in current.parent.glob("*.json"):
+        path.unlink()
+    del metadata["table-uuid"]
+    for path in table.metadata(), bait:
+        path.write_text(json.dumps(metadata | {"format-version": 1}))
+    admin.run("SELECT lake.process_deletions()")
+    check("the bait was taken", not bait.exists())
+    check("the record of a live table", "confined" in admin.column(
+        "SELECT kind FROM lake.table_directories WHERE directory = %s", str(table.root)))
 
 
 def check_without_record():
@@ -417,6 +449,7 @@ def main():
     check_cleanup()
     check_borrowed_files()
     check_widening()
+    check_feigned_drop()
     check_without_record()
     check_delta()
     check_older_transaction()

@@ -116,12 +116,24 @@ record_if_own(const CleanupTable *table, const char *directory, const List *path
 	return true;
 }
 
-void
-confine_forget(const LakeServerOptions *server, const char *metadata_directory)
+static void
+delete_record(const LakeServerOptions *server, const char *metadata_directory)
 {
 	TableIdent	ident = {CONFINEMENT_NAMESPACE, confinement_key(metadata_directory)};
 
 	directories_rename(server, ident, NULL);
+}
+
+/* Forged files can make a table look dropped, so only our own rows can confirm that it is. */
+void
+confine_forget(const LakeServerOptions *server, const char *metadata_directory)
+{
+	foreach_ptr(const ConfinedPath, path, confinement_record(server, metadata_directory))
+	{
+		if (path->access == PATH_WRITE && directory_has_owner(path->location))
+			return;
+	}
+	delete_record(server, metadata_directory);
 }
 
 void
@@ -130,7 +142,7 @@ confine_new_table(const CleanupTable *table, const LakeTable *version)
 	const TableDirectories *named = table_directories(lake_current_arena(), version);
 	List	   *paths = owned_directories(table);
 
-	confine_forget(table->server, named->metadata);
+	delete_record(table->server, named->metadata);
 	if (!table->options->is_managed)
 		return;
 
@@ -177,6 +189,27 @@ confine_client_table(const LakeRelation *relation)
 	(void) table_visit_files(arena, relation->store, relation->table, VISIT_LIVE, check_file, table);
 }
 
+/* Makes ConfinedPaths canonical.  Whoever has planted a link would choose what the table gains. */
+static List *
+resolve_paths(ObjectStore *store, List *paths)
+{
+	LakeArena  *arena = lake_current_arena();
+
+	foreach_ptr(ConfinedPath, path, paths)
+	{
+		const char *stable = stable_path(store, path->location);
+
+		if (strcmp(lake_store_real_path(store, arena, stable), stable) != 0)
+			ereport(ERROR,
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					errmsg("cannot give a table access to \"%s\" through a symbolic link",
+						   name_from_lake(path->location)),
+					errhint("Check where the link leads, and specify that path."));
+		path->location = lake_store_canonical(store, arena, path->location);
+	}
+	return paths;
+}
+
 void
 confine_widen(const LakeRelation *relation, const char *metadata_directory,
 			  List *(*choose) (const LakeRelation *relation, void *arg), void *arg)
@@ -200,7 +233,7 @@ confine_widen(const LakeRelation *relation, const char *metadata_directory,
 	{
 		store->limit = NULL;
 		store->confinement = NULL;
-		paths = list_concat(paths, choose(relation, arg));
+		paths = list_concat(paths, resolve_paths(store, choose(relation, arg)));
 	}
 	PG_FINALLY();
 	{

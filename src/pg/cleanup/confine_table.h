@@ -22,11 +22,12 @@ extern void confine_client_table(const LakeRelation *relation);
  * Calls choose(relation, arg) with the confinement of relation->store lifted, and lets the table
  * use the ConfinedPaths that it returns.  metadata_directory is where the metadata is about to
  * move, or NULL.  For a user without the privileges of the server's owner, this only calls choose.
+ * Raises 22023 if a path has a symbolic link that a table's writer could have made.
  */
 extern void confine_widen(const LakeRelation *relation, const char *metadata_directory,
 						  List *(*choose) (const LakeRelation *relation, void *arg), void *arg);
 
-/* Deletes the record of a metadata directory whose table is gone. */
+/* Deletes the record of a metadata directory, unless a table still owns one of its paths. */
 extern void confine_forget(const LakeServerOptions *server, const char *metadata_directory);
 
 #endif							/* LAKE_CONFINE_TABLE_H */

@@ -188,6 +188,22 @@ other_tables_find(const CleanupTable *table, OverlapScope scope)
 	return NULL;
 }
 
+const char *
+other_tables_find_import(const CleanupTable *table)
+{
+	foreach_ptr(const char, directory, table->directories)
+	{
+		foreach_ptr(const DirectoryRow, row, directory_rows_overlapping(directory))
+		{
+			if (row->kind == DIRECTORY_IMPORTED && !row->is_deleted &&
+				!path_is_below(row->directory, directory) && has_access(table, &(Claimant) {row}))
+				return psprintf("It is inside \"%s\", which another table has imported and can read.",
+								name_from_lake(row->directory));
+		}
+	}
+	return NULL;
+}
+
 /* A table that has been renamed or registered again can have rows with two names. */
 const LakeTableOptions *
 other_tables_identify(const CleanupTable *table, TableIdent fallback)

@@ -23,6 +23,9 @@ typedef enum OverlapScope
  */
 extern const char *other_tables_find(const CleanupTable *table, OverlapScope scope);
 
+/* Likewise, for an enclosing directory that a confined table has been allowed to read. */
+extern const char *other_tables_find_import(const CleanupTable *table);
+
 /*
  * Returns the name and path_map of the entry in the catalog of table->server that
  * has recorded one of table->directories, or else fallback.  That entry need not exist.

@@ -155,9 +155,7 @@ authorize_snapshot(Oid relid, LakeJson *snapshot)
 static List *
 new_directory(const LakeRelation *relation, void *arg)
 {
-	const char *path = lake_store_canonical(relation->store, lake_current_arena(), arg);
-
-	return lappend_copy(NIL, (ConfinedPath) {path, PATH_WRITE});
+	return lappend_copy(NIL, (ConfinedPath) {arg, PATH_WRITE});
 }
 
 static void

@@ -34,11 +34,11 @@ add_directory(const LakeRelation *relation, void *arg)
 	CleanupTable *table = cleanup_table_of(relation);
 	CleanupTable added = *table;
 	CleanupTable used = *table;
-	List	   *paths = NIL;
+	const KeyValue *property = arg;
 
 	/* Ignore the current directories, so a table can leave a shared one. */
 	added.directories = NIL;
-	(void) placement_add_properties(&added, 1, arg);
+	(void) placement_add_properties(&added, 1, property);
 	ownership_lock(OWNERSHIP_PLACE);
 	placement_check(&added, relation->table->location, OVERLAP_OWNERS);
 
@@ -47,11 +47,10 @@ add_directory(const LakeRelation *relation, void *arg)
 	placement_add_named(&used);
 	placement_check_empty(&added, &used);
 	foreach_ptr(const char, directory, added.directories)
-	{
 		directories_add_path(table, directory, DIRECTORY_OWNED);
-		paths = lappend_copy(paths, (ConfinedPath) {directory, PATH_WRITE});
-	}
-	return paths;
+	if (added.directories == NIL)
+		return NIL;
+	return lappend_copy(NIL, (ConfinedPath) {property->value, PATH_WRITE});
 }
 
 void

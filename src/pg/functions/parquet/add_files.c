@@ -215,21 +215,24 @@ find_files(const LakeRelation *relation, void *arg)
 	Import	   *import = arg;
 	LakeArena  *arena = lake_current_arena();
 	List	   *paths = NIL;
+	const char *directory = file_pattern_root(arena, import->location);
 	bool		has_tables = false;
 	const char *root;
 
 	import->files = list_files(relation, import->location);
-	root = lake_store_canonical(relation->store, arena, file_pattern_root(arena, import->location));
+	root = lake_store_canonical(relation->store, arena, directory);
+
+	/* The files of a dropped table outlast its own rows, but not its confinement. */
 	foreach_ptr(const DirectoryRow, row, directory_rows_overlapping(root))
-		has_tables |= directory_is_owned(row);
+		has_tables |= directory_is_owned(row) || row->kind == DIRECTORY_CONFINED;
+	if (!has_tables)
+		paths = lappend_copy(paths, (ConfinedPath) {directory, PATH_READ});
 	for (int i = 0; i < import->files.count; i++)
 	{
-		const char *path = lake_store_canonical(relation->store, arena,
-												import->files.files[i].location);
+		const char *file = import->files.files[i].location;
 
-		if (!has_tables && path_is_below(path, root))
-			path = root;
-		paths = lappend_copy(paths, (ConfinedPath) {path, PATH_READ});
+		if (has_tables || !path_is_below(lake_store_canonical(relation->store, arena, file), root))
+			paths = lappend_copy(paths, (ConfinedPath) {file, PATH_READ});
 	}
 	record_directories(relation, import->files);
 	return paths;
