@@ -346,6 +346,8 @@ def check_widening():
     check_denied("a new table among imported files",
                  "CREATE SCHEMA imports; CREATE TABLE imports.t (v text) USING iceberg", message="overlaps")
     other, empty = Table(), pathlib.Path(WAREHOUSE, "empty")
+    check_denied("a data path among imported files", message="overlaps",
+                 sql=f"""SELECT lake.set_properties('{other.name}', '{{"write.data.path": "{imports}/d"}}')""")
     empty.mkdir()
     link(other.root / "in", imports)
     link(other.root / "out", empty)
@@ -382,6 +384,19 @@ def check_feigned_drop():
     check("the bait was taken", not bait.exists())
     check("the record of a live table", "confined" in admin.column(
         "SELECT kind FROM lake.table_directories WHERE directory = %s", str(table.root)))
+
+
+def check_inherited_name():
+    """If another engine renames a table, its rows stay under the old name."""
+    for is_renamed, path_map in itertools.product((True, False), (None, "/a=/b")):
+        name = f"t{next(numbers) + 1}" + "_new" * is_renamed
+        admin.run("INSERT INTO lake.table_directories VALUES ('lake', 'public', %s, %s, 'owned', %s)",
+                  name, str(victim.root), path_map)
+        table = Table()
+        if is_renamed:
+            client.run(f"ALTER TABLE {table.name} RENAME TO {name}")
+        table.name_data(victim.data)
+        check_denied(f"inheriting a name: {is_renamed}, {path_map}", f"TABLE {name}", client)
 
 
 def check_without_record():
@@ -450,6 +465,7 @@ def main():
     check_borrowed_files()
     check_widening()
     check_feigned_drop()
+    check_inherited_name()
     check_without_record()
     check_delta()
     check_older_transaction()

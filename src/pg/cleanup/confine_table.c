@@ -137,11 +137,13 @@ confine_forget(const LakeServerOptions *server, const char *metadata_directory)
 }
 
 void
-confine_new_table(const CleanupTable *table, const LakeTable *version)
+confine_new_table(CleanupTable *table, const LakeTable *version)
 {
 	const TableDirectories *named = table_directories(lake_current_arena(), version);
 	List	   *paths = owned_directories(table);
 
+	directories_rename(table->server, directory_ident(table->options), NULL);
+	directories_record(table, DIRECTORY_OWNED);
 	delete_record(table->server, named->metadata);
 	if (!table->options->is_managed)
 		return;

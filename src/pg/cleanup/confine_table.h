@@ -8,8 +8,11 @@
 
 #include "pg/cleanup/recorded_directories.h"
 
-/* Confines a new table to the directories that its first version names, if it is managed. */
-extern void confine_new_table(const CleanupTable *table, const LakeTable *version);
+/*
+ * Records a new table's directories, in place of any rows that an earlier table has left under its
+ * name.  If it is managed, confines it to those that its first version names.
+ */
+extern void confine_new_table(CleanupTable *table, const LakeTable *version);
 
 /*
  * Confines a table that is not managed before it accepts a REST client's commit, unless the

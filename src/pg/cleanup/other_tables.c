@@ -195,9 +195,12 @@ other_tables_find_import(const CleanupTable *table)
 	{
 		foreach_ptr(const DirectoryRow, row, directory_rows_overlapping(directory))
 		{
+			Claimant	claimant = {row};
+
 			if (row->kind == DIRECTORY_IMPORTED && !row->is_deleted &&
-				!path_is_below(row->directory, directory) && has_access(table, &(Claimant) {row}))
-				return psprintf("It is inside \"%s\", which another table has imported and can read.",
+				path_is_below(directory, row->directory) && has_access(table, &claimant) &&
+				!is_same_table(table, &claimant, directory))
+				return psprintf("It is inside \"%s\", which a table has imported and can read.",
 								name_from_lake(row->directory));
 		}
 	}

@@ -69,6 +69,7 @@ placement_check(const CleanupTable *table, const char *location, OverlapScope sc
 	List	   *probes = NIL;
 
 	reject(table, other_tables_find(table, scope));
+	reject(table, other_tables_find_import(table));
 	foreach_ptr(const char, directory, table->directories)
 	{
 		const char *above = directory;
@@ -125,7 +126,6 @@ placement_check_new(const CleanupTable *table, const char *location, Oid owner)
 	}
 	placement_check(table, location,
 					has_privs_of_role(owner, table->server->owner) ? OVERLAP_OWNERS : OVERLAP_READERS);
-	reject(table, other_tables_find_import(table));
 	listing = format_list_metadata(table->catalog->format, lake_current_arena(),
 								   table->catalog->store, table->metadata_directory);
 	for (const MetadataFile *file = listing.files; file < listing.files + listing.count; file++)

@@ -397,7 +397,6 @@ record_placed_table(CleanupTable *table, const CreateRequest *request, const Tab
 	/* Some services allow no listing, and therefore no orphan removal either. */
 	if (error != NULL && error->sqlerrcode == ERRCODE_INVALID_OBJECT_DEFINITION)
 		ReThrowError(error);
-	directories_record(table, DIRECTORY_OWNED);
 	confine_new_table(table, table->version);
 }
 
@@ -486,10 +485,7 @@ create_new_table(Relation rel, const CreateRequest *request,
 	/* Of two concurrent creations, at least one now sees the other's file. */
 	placement_check_new(known, creation.location, rel->rd_rel->relowner);
 	if (file->is_created && options->location == NULL)
-	{
-		directories_record(known, DIRECTORY_OWNED);
 		confine_new_table(known, version);
-	}
 	return known->uuid;
 }
 
@@ -539,7 +535,6 @@ create_supplied_table(Relation rel, const CreateRequest *request, const Supplied
 
 	add_to_catalog(begin_creation(rel, request, &supplied->entry), request, supplied->updates);
 	placement_check_new(known, supplied->table->location, GetUserId());
-	directories_record(known, DIRECTORY_OWNED);
 	confine_new_table(known, supplied->table);
 	return known->uuid;
 }
