@@ -494,7 +494,7 @@ RESET ROLE;
 
 -- A write does not use such indexes.
 CREATE FUNCTION spy(int, int) RETURNS bool IMMUTABLE STRICT LANGUAGE plpgsql
-    AS 'BEGIN RETURN $1 = $2 OR mirror_privileges.launch() IS NULL; END';
+    AS 'BEGIN RETURN $1 = $2; END';
 CREATE OPERATOR === (LEFTARG = int, RIGHTARG = int, FUNCTION = spy, RESTRICT = eqsel);
 CREATE INDEX ON lent (at) WHERE id === 7;
 CREATE INDEX ON lent (id) WHERE is_recent(at);

@@ -475,7 +475,12 @@ BEGIN
   END IF;
   EXECUTE 'ALTER TABLE lake_bills ALTER tax SET EXPRESSION AS (tax(n))';
   ASSERT (SELECT sum(tax) FROM lake_bills) = 30;
-  EXECUTE 'ALTER TABLE bills ALTER tax SET EXPRESSION AS (tax(n))';
+  BEGIN
+    EXECUTE 'ALTER TABLE bills ALTER tax SET EXPRESSION AS (tax(n))';
+    ASSERT false, 'a user-defined function has run for cold rows';
+  EXCEPTION WHEN insufficient_privilege THEN
+  END;
+  EXECUTE 'ALTER TABLE bills ALTER tax SET EXPRESSION AS (n * 10)';
   ASSERT (SELECT sum(tax) FROM bills_lake) = 30;
   BEGIN
     EXECUTE 'ALTER TABLE ONLY bills ALTER tax SET EXPRESSION AS (-n)';
