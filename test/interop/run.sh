@@ -4,7 +4,7 @@
 # Then we write, alone and concurrently with them, and they must read our rows.
 # Ends with "N passed, N failed".  Fails if an engine cannot be installed.
 #
-#   run.sh [suite ...]     also runs these suites of run_tests.sh
+#   [PART=iceberg|others] run.sh [suite ...]     also runs these suites of run_tests.sh
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP"
@@ -81,56 +81,68 @@ failed=0
 
 export HADOOP_USER_NAME=lake TZ=UTC HUDI_PYTHON SPARK_CONF_DIR=$TOP/test/interop/spark
 mkdir -p build/log
-log=build/log/interop-engines.log
-echo "writing a lake with Spark, PyIceberg and DuckDB"
-"$ENGINES_PYTHON" test/interop/write_lake.py "$warehouse" \
-	"$SPARK_ICEBERG_JAR" >"$log" 2>&1 || { tail -n 40 "$log"; exit 1; }
-echo "comparing rows"
-compare test/interop/compare.py "$warehouse" "$SPARK_ICEBERG_JAR" "$LAKE_DIR"
-echo "comparing metadata tables"
-compare test/interop/metadata_tables.py "$warehouse" "$SPARK_ICEBERG_JAR"
-echo "comparing changes between snapshots"
-compare test/interop/changes.py "$warehouse" "$SPARK_ICEBERG_JAR"
-echo "committing through the hosted catalog, and comparing every version"
-use_database hosted
-compare test/interop/hosted.py "$hosted" "$SPARK_ICEBERG_JAR" \
-	"$POSTGRESQL_JAR"
-echo "writing tables, and checking them with Spark, PyIceberg and DuckDB"
-use_database writes
-compare test/interop/writes.py "$written" "$SPARK_ICEBERG_JAR" \
-	"$POSTGRESQL_JAR"
-echo "using lakefdw-rest and reading mirrors with Spark, PyIceberg and DuckDB"
-use_database mirrors
-compare test/interop/mirrors.py "$written" "$SPARK_ICEBERG_JAR" "$POSTGRESQL_JAR"
-echo "comparing plain Parquet files"
-use_database plain_parquet
-compare test/interop/plain_parquet.py "$written"
-echo "reading a Hudi table while Spark writes it"
-use_database hudi
-compare test/interop/hudi_pins.py "$written"
-echo "writing Hudi tables, alone and beside Spark"
-use_database hudi_writes
-compare test/interop/hudi_writes.py "$written"
-echo "writing and rolling back all three formats beside Spark"
-use_database three_formats
-compare test/interop/three_formats.py "$written" "$SPARK_ICEBERG_JAR" "$POSTGRESQL_JAR"
-echo "running the recipes for dbt, Django, pandas, SQLAlchemy and PgBouncer"
-count env -u PGPORT test/interop/clients.sh
-echo "comparing variants"
-use_database variants
-compare test/interop/variants.py "$written"
-echo "writing Delta tables, and checking them with deltalake and Spark"
-use_database delta
-count "$DELTALAKE_PYTHON" test/interop/delta.py "$written" "$ENGINES_PYTHON"
-echo "reverting the commits of PyIceberg and deltalake"
-use_database reverts
-compare test/interop/reverts.py "$written" pyiceberg
-use_database delta_reverts
-count "$DELTALAKE_PYTHON" test/interop/reverts.py "$written" deltalake
-if [ -n "${LAKEFDW_CORPUS:-}" ]; then
-	echo "comparing the Delta tables of the corpus with deltalake"
-	count "$DELTALAKE_PYTHON" test/corpus/run_delta.py
-fi
+log=build/log/interop-${PART:-engines}.log
+
+check_iceberg()
+{
+	echo "writing a lake with Spark, PyIceberg and DuckDB"
+	"$ENGINES_PYTHON" test/interop/write_lake.py "$warehouse" \
+		"$SPARK_ICEBERG_JAR" >"$log" 2>&1 || { tail -n 40 "$log"; exit 1; }
+	echo "comparing rows"
+	compare test/interop/compare.py "$warehouse" "$SPARK_ICEBERG_JAR" "$LAKE_DIR"
+	echo "comparing metadata tables"
+	compare test/interop/metadata_tables.py "$warehouse" "$SPARK_ICEBERG_JAR"
+	echo "comparing changes between snapshots"
+	compare test/interop/changes.py "$warehouse" "$SPARK_ICEBERG_JAR"
+	echo "committing through the hosted catalog, and comparing every version"
+	use_database hosted
+	compare test/interop/hosted.py "$hosted" "$SPARK_ICEBERG_JAR" \
+		"$POSTGRESQL_JAR"
+	echo "writing tables, and checking them with Spark, PyIceberg and DuckDB"
+	use_database writes
+	compare test/interop/writes.py "$written" "$SPARK_ICEBERG_JAR" \
+		"$POSTGRESQL_JAR"
+	echo "using lakefdw-rest and reading mirrors with Spark, PyIceberg and DuckDB"
+	use_database mirrors
+	compare test/interop/mirrors.py "$written" "$SPARK_ICEBERG_JAR" "$POSTGRESQL_JAR"
+}
+
+check_others()
+{
+	echo "comparing plain Parquet files"
+	use_database plain_parquet
+	compare test/interop/plain_parquet.py "$written"
+	echo "reading a Hudi table while Spark writes it"
+	use_database hudi
+	compare test/interop/hudi_pins.py "$written"
+	echo "writing Hudi tables, alone and beside Spark"
+	use_database hudi_writes
+	compare test/interop/hudi_writes.py "$written"
+	echo "writing and rolling back all three formats beside Spark"
+	use_database three_formats
+	compare test/interop/three_formats.py "$written" "$SPARK_ICEBERG_JAR" "$POSTGRESQL_JAR"
+	echo "running the recipes for dbt, Django, pandas, SQLAlchemy and PgBouncer"
+	count env -u PGPORT test/interop/clients.sh
+	echo "comparing variants"
+	use_database variants
+	compare test/interop/variants.py "$written"
+	echo "writing Delta tables, and checking them with deltalake and Spark"
+	use_database delta
+	count "$DELTALAKE_PYTHON" test/interop/delta.py "$written" "$ENGINES_PYTHON"
+	echo "reverting the commits of PyIceberg and deltalake"
+	use_database reverts
+	compare test/interop/reverts.py "$written" pyiceberg
+	use_database delta_reverts
+	count "$DELTALAKE_PYTHON" test/interop/reverts.py "$written" deltalake
+	if [ -n "${LAKEFDW_CORPUS:-}" ]; then
+		echo "comparing the Delta tables of the corpus with deltalake"
+		count "$DELTALAKE_PYTHON" test/corpus/run_delta.py
+	fi
+}
+
+for part in ${PART:-iceberg others}; do
+	"check_$part"
+done
 if [ $# -gt 0 ]; then
 	echo "running the suites $*"
 	count test/support/run_tests.sh "$@"
