@@ -399,6 +399,17 @@ def check_inherited_name():
         check_denied(f"inheriting a name: {is_renamed}, {path_map}", f"TABLE {name}", client)
 
 
+def check_nested_directories():
+    """The parent of one of a table's directories can be inside another, where it can become a link."""
+    table, outer = Table(), pathlib.Path(WAREHOUSE, "outer")
+    for path in outer / "v1/data", outer:
+        admin.run("SELECT lake.set_properties(%s, %s)", table.name, json.dumps({"write.data.path": str(path)}))
+    outer.mkdir(exist_ok=True)
+    link(outer / "v1", victim.root)
+    table.name_data(victim.data)
+    check_denied("a link above a nested directory", f"TABLE {table.name}", client)
+
+
 def check_without_record():
     """An earlier release has left no record, and a restore of the schema no directories at all."""
     table = Table()
@@ -415,8 +426,9 @@ def check_delta():
     for log in root.glob("_delta_log/*.json"):
         replace(log, next(root.rglob("*.parquet")).relative_to(root), f"file://{victim.data}")
     check_denied("a Delta table", "TABLE delta")
-    check_denied("another mapping of it", f"""CREATE FOREIGN TABLE again (v text) SERVER lake
-        OPTIONS (format 'delta', location '{root}'); TABLE again""")
+    for location in root, f"{root}/", f"file://{root}":
+        check_denied(f"mapping it as {location}", f"""CREATE FOREIGN TABLE again (v text) SERVER lake
+            OPTIONS (format 'delta', location '{location}'); TABLE again""")
 
 
 def check_cleanup():
@@ -466,6 +478,7 @@ def main():
     check_widening()
     check_feigned_drop()
     check_inherited_name()
+    check_nested_directories()
     check_without_record()
     check_delta()
     check_older_transaction()

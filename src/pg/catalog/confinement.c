@@ -25,6 +25,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/sort.h"
 #include "io/http/url.h"
 #include "pg/catalog/confinement.h"
 #include "pg/util/compat.h"
@@ -179,26 +180,34 @@ map_location(const ObjectStore *store, const char *location)
 	return location_normalize(arena, path_rules_map(arena, store->rules, location));
 }
 
-/*
- * Links are followed only above the table's directories, where its writers cannot create them.
- * The supplier of imported files might create them anywhere.
- */
+const char *
+confinement_resolve(ObjectStore *store, const char *location)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakePathRules *rules = store->rules;
+	const char *mapped = path_rules_map(arena, rules, location_normalize(arena, location));
+	const char *path = location_normalize(arena, mapped);
+	const char *top = location_parent(arena, path);
+
+	while (top[0] != '\0' && !names_contain(rules->allowed, rules->allowed_count, top) &&
+		   !names_contain(rules->allowed, rules->allowed_count, location_parent(arena, top)))
+		top = location_parent(arena, top);
+	return psprintf("%s%s", lake_store_real_path(store, arena, top), path + strlen(top));
+}
+
+/* The supplier of imported files might create links anywhere, so none are followed for those. */
 static PathLimit *
 make_limit(ObjectStore *store, const List *paths)
 {
-	LakeArena  *arena = lake_current_arena();
 	PathLimit  *limit = path_limit_create(store->arena);
 
 	foreach_ptr(const ConfinedPath, entry, paths)
 	{
 		const char *path = map_location(store, entry->location);
-		const char *parent;
 
 		path_limit_add(limit, path, entry->access);
-		if (entry->access == PATH_READ || path[0] != '/')
-			continue;
-		parent = lake_store_real_path(store, arena, location_parent(arena, path));
-		path_limit_add(limit, location_join(arena, parent, location_name(path)), PATH_WRITE);
+		if (entry->access == PATH_WRITE && path[0] == '/')
+			path_limit_add(limit, confinement_resolve(store, entry->location), PATH_WRITE);
 	}
 	return limit;
 }
@@ -304,6 +313,36 @@ confinement_apply(ObjectStore *store, const char *directory)
 	}
 }
 
+/* Returns the names of the tables in a namespace that have recorded a canonical path. */
+static List *
+find_names(const char *name_space, const char *path)
+{
+	Relation	rel = extension_table_open("table_directories", AccessShareLock);
+	Oid			index = get_relname_relid("table_directories_path", RelationGetNamespace(rel));
+	List	   *names = NIL;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, ANUM_DIRECTORY, BTEqualStrategyNumber, F_TEXTEQ,
+				CStringGetTextDatum(name_from_lake(path)));
+	PushActiveSnapshot(GetCatalogSnapshot(RelationRelationId));
+	scan = systable_beginscan(rel, index, true, SnapshotSelf, 1, &key);
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		bool		is_null;
+		Datum		space = heap_getattr(tuple, ANUM_NAMESPACE, rel->rd_att, &is_null);
+		Datum		name = heap_getattr(tuple, ANUM_TABLE, rel->rd_att, &is_null);
+
+		if (strcmp(TextDatumGetCString(space), name_space) == 0)
+			names = lappend(names, pstrdup(name_to_lake(TextDatumGetCString(name))));
+	}
+	systable_endscan(scan);
+	PopActiveSnapshot();
+	table_close(rel, AccessShareLock);
+	return names;
+}
+
 /* directories_claim() records a managed table, and thereby confines its other mappings too. */
 void
 confinement_apply_by_path(ObjectStore *store, const LakeServerOptions *server,
@@ -312,6 +351,15 @@ confinement_apply_by_path(ObjectStore *store, const LakeServerOptions *server,
 	List	   *paths = find_paths(server->oid, server->owner, table->name_space, table->table);
 	ConfinedPath root = {table->location, PATH_WRITE};
 
+	/* The name is the location, which a mapping can spell differently. */
+	if (paths == NIL)
+	{
+		const char *path = lake_store_canonical(store, lake_current_arena(), table->location);
+
+		foreach_ptr(const char, name, find_names(table->name_space, path))
+			paths = list_concat(paths,
+								find_paths(server->oid, server->owner, table->name_space, name));
+	}
 	if (table->is_managed || paths != NIL)
 		store->limit = make_limit(store, lappend(paths, &root));
 }

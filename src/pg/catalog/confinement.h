@@ -25,6 +25,12 @@ extern const char *confinement_key(const char *directory);
 /* Returns the ConfinedPaths that are recorded for a metadata directory, or NIL. */
 extern List *confinement_record(const LakeServerOptions *server, const char *directory);
 
+/*
+ * Like lake_store_canonical(), but follows only the links that no table's writer can redirect:
+ * those that lead to an allowed directory, or to a namespace directly inside one.
+ */
+extern const char *confinement_resolve(ObjectStore *store, const char *location);
+
 /* Prepares a new store for confinement_apply().  table is NULL if it is not known. */
 extern void confinement_attach(ObjectStore *store, const LakeServerOptions *server,
 							   const LakeTableOptions *table);

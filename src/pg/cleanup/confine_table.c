@@ -8,7 +8,6 @@
 #include "miscadmin.h"
 #include "utils/acl.h"
 
-#include "base/sort.h"
 #include "pg/catalog/confinement.h"
 #include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/other_tables.h"
@@ -41,25 +40,6 @@ check_file(void *arg, TableFileKind kind, const char *location, int64 size)
 		(void) lake_store_new_path(store, scratch, location);
 	}
 	lake_arena_destroy(scratch);
-}
-
-/*
- * Like cleanup_table_path(), but follows only the links that no table's writer can redirect:
- * those that lead to an allowed directory, or to a namespace directly inside one.
- */
-static const char *
-stable_path(ObjectStore *store, const char *location)
-{
-	LakeArena  *arena = lake_current_arena();
-	const LakePathRules *rules = store->rules;
-	const char *mapped = path_rules_map(arena, rules, location_normalize(arena, location));
-	const char *path = location_normalize(arena, mapped);
-	const char *top = location_parent(arena, path);
-
-	while (top[0] != '\0' && !names_contain(rules->allowed, rules->allowed_count, top) &&
-		   !names_contain(rules->allowed, rules->allowed_count, location_parent(arena, top)))
-		top = location_parent(arena, top);
-	return psprintf("%s%s", lake_store_real_path(store, arena, top), path + strlen(top));
 }
 
 static List *
@@ -110,7 +90,7 @@ record_paths(const LakeServerOptions *server, const char *directory, const List 
 static bool
 record_if_own(const CleanupTable *table, const char *directory, const List *paths)
 {
-	if (cleanup_table_find(table, stable_path(table->catalog->store, directory)) == NULL)
+	if (cleanup_table_find(table, confinement_resolve(table->catalog->store, directory)) == NULL)
 		return false;
 	record_paths(table->server, directory, paths);
 	return true;
@@ -181,7 +161,7 @@ confine_client_table(const LakeRelation *relation)
 			reject(table);
 
 		/* Through a link, another name could later mean another table. */
-		if (strcmp(stable_path(relation->store, location), owned) == 0)
+		if (strcmp(confinement_resolve(relation->store, location), owned) == 0)
 			paths = add_directory(paths, location);
 	}
 	current = location_parent(arena, relation->table->metadata_location);
@@ -199,7 +179,7 @@ resolve_paths(ObjectStore *store, List *paths)
 
 	foreach_ptr(ConfinedPath, path, paths)
 	{
-		const char *stable = stable_path(store, path->location);
+		const char *stable = confinement_resolve(store, path->location);
 
 		if (strcmp(lake_store_real_path(store, arena, stable), stable) != 0)
 			ereport(ERROR,
@@ -243,7 +223,7 @@ confine_widen(const LakeRelation *relation, const char *metadata_directory,
 		store->confinement = confinement;
 	}
 	PG_END_TRY();
-	if (path_limit_allows(limit, stable_path(store, current), PATH_WRITE))
+	if (path_limit_allows(limit, confinement_resolve(store, current), PATH_WRITE))
 		record_paths(relation->server, current, paths);
 	if (metadata_directory != NULL)
 		record_paths(relation->server, metadata_directory, paths);

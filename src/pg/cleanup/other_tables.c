@@ -19,6 +19,7 @@
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
 
+#include "pg/catalog/confinement.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/other_tables.h"
 #include "pg/relation/access.h"
@@ -191,6 +192,11 @@ other_tables_find(const CleanupTable *table, OverlapScope scope)
 const char *
 other_tables_find_import(const CleanupTable *table)
 {
+	TableIdent	own_record = {CONFINEMENT_NAMESPACE};
+
+	if (table->version != NULL)
+		own_record.name = confinement_key(location_parent(lake_current_arena(),
+														  table->version->metadata_location));
 	foreach_ptr(const char, directory, table->directories)
 	{
 		foreach_ptr(const DirectoryRow, row, directory_rows_overlapping(directory))
@@ -198,9 +204,9 @@ other_tables_find_import(const CleanupTable *table)
 			Claimant	claimant = {row};
 
 			if (row->kind == DIRECTORY_IMPORTED && !row->is_deleted &&
-				path_is_below(directory, row->directory) && has_access(table, &claimant) &&
+				!is_same_name(own_record, row->ident) && has_access(table, &claimant) &&
 				!is_same_table(table, &claimant, directory))
-				return psprintf("It is inside \"%s\", which a table has imported and can read.",
+				return psprintf("It overlaps \"%s\", which a table has imported and can read.",
 								name_from_lake(row->directory));
 		}
 	}
