@@ -410,6 +410,15 @@ def check_nested_directories():
     check_denied("a link above a nested directory", f"TABLE {table.name}", client)
 
 
+def check_linked_recovery():
+    table = Table()
+    client.run(f"DROP TABLE {table.name}")
+    link(table.root / "x", victim.root.parent)
+    bait = table.root / "x" / victim.metadata().relative_to(victim.root.parent)
+    check_denied("recovering through a link", f"SELECT lake.register_table('lake', 'public.back', '{bait}')",
+                 message="leads out")
+
+
 def check_without_record():
     """An earlier release has left no record, and a restore of the schema no directories at all."""
     table = Table()
@@ -479,6 +488,7 @@ def main():
     check_feigned_drop()
     check_inherited_name()
     check_nested_directories()
+    check_linked_recovery()
     check_without_record()
     check_delta()
     check_older_transaction()

@@ -195,18 +195,20 @@ confinement_resolve(ObjectStore *store, const char *location)
 	return psprintf("%s%s", lake_store_real_path(store, arena, top), path + strlen(top));
 }
 
-/* The supplier of imported files might create links anywhere, so none are followed for those. */
+/* No links are followed where the table's writers, or the suppliers of imports, can create them. */
 static PathLimit *
 make_limit(ObjectStore *store, const List *paths)
 {
 	PathLimit  *limit = path_limit_create(store->arena);
 
 	foreach_ptr(const ConfinedPath, entry, paths)
+		path_limit_add(limit, map_location(store, entry->location), entry->access);
+	foreach_ptr(const ConfinedPath, entry, paths)
 	{
 		const char *path = map_location(store, entry->location);
 
-		path_limit_add(limit, path, entry->access);
-		if (entry->access == PATH_WRITE && path[0] == '/')
+		if (entry->access == PATH_WRITE && path[0] == '/' &&
+			!path_limit_allows(limit, location_parent(lake_current_arena(), path), PATH_WRITE))
 			path_limit_add(limit, confinement_resolve(store, entry->location), PATH_WRITE);
 	}
 	return limit;
@@ -359,6 +361,10 @@ confinement_apply_by_path(ObjectStore *store, const LakeServerOptions *server,
 		foreach_ptr(const char, name, find_names(table->name_space, path))
 			paths = list_concat(paths,
 								find_paths(server->oid, server->owner, table->name_space, name));
+
+		/* A new table has no row yet. */
+		if (paths == NIL && table->is_managed)
+			paths = lappend_copy(paths, (ConfinedPath) {path, PATH_WRITE});
 	}
 	if (table->is_managed || paths != NIL)
 		store->limit = make_limit(store, lappend(paths, &root));

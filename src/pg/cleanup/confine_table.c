@@ -171,23 +171,47 @@ confine_client_table(const LakeRelation *relation)
 	(void) table_visit_files(arena, relation->store, relation->table, VISIT_LIVE, check_file, table);
 }
 
-/* Makes ConfinedPaths canonical.  Whoever has planted a link would choose what the table gains. */
+/* Whoever has planted a link would choose what a table gains. */
+static void
+reject_link(ObjectStore *store, const char *location)
+{
+	const char *path = confinement_resolve(store, location);
+
+	if (strcmp(lake_store_real_path(store, lake_current_arena(), path), path) != 0)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("cannot give a table access to \"%s\" through a symbolic link",
+					   name_from_lake(location)),
+				errhint("Check where the link leads, and specify that path."));
+}
+
+void
+confine_check_registration(ObjectStore *store, const char *location)
+{
+	LakeArena  *arena = lake_current_arena();
+	const char *target = lake_store_canonical(store, arena, location);
+	const char *path = confinement_resolve(store, location);
+
+	foreach_ptr(const DirectoryRow, row, directory_rows_overlapping(path))
+	{
+		if (row->kind == DIRECTORY_CONFINED && !row->is_deleted &&
+			!path_is_below(target, lake_store_real_path(store, arena, row->directory)))
+			ereport(ERROR,
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					errmsg("cannot register \"%s\", because it leads out of its table's directory",
+						   name_from_lake(location)),
+					errdetail("A writer of that table may have planted a symbolic link."));
+	}
+}
+
+/* Makes ConfinedPaths canonical. */
 static List *
 resolve_paths(ObjectStore *store, List *paths)
 {
-	LakeArena  *arena = lake_current_arena();
-
 	foreach_ptr(ConfinedPath, path, paths)
 	{
-		const char *stable = confinement_resolve(store, path->location);
-
-		if (strcmp(lake_store_real_path(store, arena, stable), stable) != 0)
-			ereport(ERROR,
-					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					errmsg("cannot give a table access to \"%s\" through a symbolic link",
-						   name_from_lake(path->location)),
-					errhint("Check where the link leads, and specify that path."));
-		path->location = lake_store_canonical(store, arena, path->location);
+		reject_link(store, path->location);
+		path->location = lake_store_canonical(store, lake_current_arena(), path->location);
 	}
 	return paths;
 }

@@ -30,6 +30,12 @@ extern void confine_client_table(const LakeRelation *relation);
 extern void confine_widen(const LakeRelation *relation, const char *metadata_directory,
 						  List *(*choose) (const LakeRelation *relation, void *arg), void *arg);
 
+/*
+ * Raises 22023 if a metadata file is named inside a confined table's directory, but is elsewhere.
+ * Recovering a dropped table would otherwise give its owner another one.
+ */
+extern void confine_check_registration(ObjectStore *store, const char *location);
+
 /* Deletes the record of a metadata directory, unless a table still owns one of its paths. */
 extern void confine_forget(const LakeServerOptions *server, const char *metadata_directory);
 

@@ -15,6 +15,7 @@
 #include "io/store.h"
 #include "pg/catalog/catalog_error.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
@@ -267,6 +268,7 @@ register_lake_table(const char *server_name, TableIdent ident, const char *locat
 	catalog_require(catalog, CATALOG_CAN_MANAGE, "register tables in", server->servername, NULL);
 	ownership_lock(OWNERSHIP_ADOPT);
 	metadata = open_metadata_file(server, table.location);
+	confine_check_registration(catalog->store, table.location);
 	registered = cleanup_table_make(&options, &entry, catalog, metadata);
 	cleanup_table_locate(registered);
 	placement_check_existing(registered);
