@@ -438,6 +438,9 @@ def check_delta():
     for location in root, f"{root}/", f"file://{root}":
         check_denied(f"mapping it as {location}", f"""CREATE FOREIGN TABLE again (v text) SERVER lake
             OPTIONS (format 'delta', location '{location}'); TABLE again""")
+    client.run("DROP TABLE delta")
+    check_denied("mapping it after DROP", f"""CREATE FOREIGN TABLE again (v text) SERVER lake
+        OPTIONS (format 'delta', location '{root}'); TABLE again""")
 
 
 def check_cleanup():

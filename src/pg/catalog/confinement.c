@@ -62,14 +62,21 @@ confinement_key(const char *directory)
 	return url_encode_path(arena, location_normalize(arena, directory));
 }
 
+/* Returns a column that is not null, in UTF-8. */
+static const char *
+get_text(Relation rel, HeapTuple tuple, AttrNumber attnum)
+{
+	bool		is_null;
+
+	return name_to_lake(TextDatumGetCString(heap_getattr(tuple, attnum, rel->rd_att, &is_null)));
+}
+
 /* Appends a row's ConfinedPath.  Metadata alone can make a directory borrowed. */
 static List *
 append_path(List *paths, Relation rel, HeapTuple tuple)
 {
-	bool		is_null;
-	Datum		location = heap_getattr(tuple, ANUM_DIRECTORY, rel->rd_att, &is_null);
-	const char *kind = TextDatumGetCString(heap_getattr(tuple, ANUM_KIND, rel->rd_att, &is_null));
-	ConfinedPath path = {name_to_lake(TextDatumGetCString(location)), PATH_WRITE};
+	const char *kind = get_text(rel, tuple, ANUM_KIND);
+	ConfinedPath path = {get_text(rel, tuple, ANUM_DIRECTORY), PATH_WRITE};
 
 	if (strcmp(kind, "borrowed") == 0 || strcmp(kind, "read") == 0)
 		return paths;
@@ -315,13 +322,13 @@ confinement_apply(ObjectStore *store, const char *directory)
 	}
 }
 
-/* Returns the names of the tables in a namespace that have recorded a canonical path. */
+/* Returns the ConfinedPaths of the managed table at a canonical path, even if it has been dropped. */
 static List *
-find_names(const char *name_space, const char *path)
+find_paths_at(const LakeServerOptions *server, const char *format, const char *path)
 {
 	Relation	rel = extension_table_open("table_directories", AccessShareLock);
 	Oid			index = get_relname_relid("table_directories_path", RelationGetNamespace(rel));
-	List	   *names = NIL;
+	List	   *paths = NIL;
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple	tuple;
@@ -332,20 +339,20 @@ find_names(const char *name_space, const char *path)
 	scan = systable_beginscan(rel, index, true, SnapshotSelf, 1, &key);
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
-		bool		is_null;
-		Datum		space = heap_getattr(tuple, ANUM_NAMESPACE, rel->rd_att, &is_null);
-		Datum		name = heap_getattr(tuple, ANUM_TABLE, rel->rd_att, &is_null);
+		const char *name_space = get_text(rel, tuple, ANUM_NAMESPACE);
 
-		if (strcmp(TextDatumGetCString(space), name_space) == 0)
-			names = lappend(names, pstrdup(name_to_lake(TextDatumGetCString(name))));
+		if (strcmp(name_space, format) == 0 ||
+			strcmp(get_text(rel, tuple, ANUM_KIND), "confined") == 0)
+			paths = list_concat(paths, find_paths(server->oid, server->owner, name_space,
+												  get_text(rel, tuple, ANUM_TABLE)));
 	}
 	systable_endscan(scan);
 	PopActiveSnapshot();
 	table_close(rel, AccessShareLock);
-	return names;
+	return paths;
 }
 
-/* directories_claim() records a managed table, and thereby confines its other mappings too. */
+/* confine_path_table() records a managed table, and thereby confines its other mappings too. */
 void
 confinement_apply_by_path(ObjectStore *store, const LakeServerOptions *server,
 						  const LakeTableOptions *table)
@@ -358,9 +365,7 @@ confinement_apply_by_path(ObjectStore *store, const LakeServerOptions *server,
 	{
 		const char *path = lake_store_canonical(store, lake_current_arena(), table->location);
 
-		foreach_ptr(const char, name, find_names(table->name_space, path))
-			paths = list_concat(paths,
-								find_paths(server->oid, server->owner, table->name_space, name));
+		paths = find_paths_at(server, table->name_space, path);
 
 		/* A new table has no row yet. */
 		if (paths == NIL && table->is_managed)

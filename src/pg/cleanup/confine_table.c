@@ -136,6 +136,17 @@ confine_new_table(CleanupTable *table, const LakeTable *version)
 }
 
 void
+confine_path_table(const CleanupTable *table)
+{
+	const char *location = table->options->location;
+	const char *log = table->catalog->format->cleanup->metadata_subdirectory;
+
+	directories_claim(table);
+	record_paths(table->server, location_join(lake_current_arena(), location, log),
+				 add_directory(NIL, cleanup_table_path(table, location)));
+}
+
+void
 confine_client_table(const LakeRelation *relation)
 {
 	LakeArena  *arena = lake_current_arena();

@@ -14,6 +14,9 @@
  */
 extern void confine_new_table(CleanupTable *table, const LakeTable *version);
 
+/* Claims and confines a managed table that is addressed by its location. */
+extern void confine_path_table(const CleanupTable *table);
+
 /*
  * Confines a table that is not managed before it accepts a REST client's commit, unless the
  * current user may address the server's files by path anyway.  Call it before reading any file

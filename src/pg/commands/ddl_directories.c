@@ -11,6 +11,7 @@
 #include "io/location.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/commands/ddl_directories.h"
@@ -71,7 +72,7 @@ record_options(void *arg)
 							 lake_store_canonical(store, lake_current_arena(), path),
 							 DIRECTORY_READ);
 	if (options->location != NULL && mapping->has_version && managed_is_recorded(options))
-		directories_claim(cleanup_table_make(server, options, mapping->catalog, NULL));
+		confine_path_table(cleanup_table_make(server, options, mapping->catalog, NULL));
 }
 
 /*
