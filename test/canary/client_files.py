@@ -412,7 +412,12 @@ def check_nested_directories():
 
 def check_linked_recovery():
     table = Table()
+    (table.root / "copy").mkdir()
+    copy = shutil.copy(table.metadata(), table.root / "copy")
     client.run(f"DROP TABLE {table.name}")
+    table.name_data(victim.data)
+    check_denied("recovering from a subdirectory", f"""SELECT lake.register_table('lake', 'public.back', '{copy}');
+        CREATE FOREIGN TABLE back () SERVER lake; TABLE back""")
     link(table.root / "x", victim.root.parent)
     bait = table.root / "x" / victim.metadata().relative_to(victim.root.parent)
     check_denied("recovering through a link", f"SELECT lake.register_table('lake', 'public.back', '{bait}')",
@@ -452,7 +457,8 @@ def check_cleanup():
     table.commit()
     admin.run(OPERATIONS[-1])
     check_equal("files after DROP", list(table.contents()), [])
-    check_equal("record after DROP", admin.run(f"SELECT kind FROM lake.table_directories WHERE directory = '{table.root}'"), [])
+    check_equal("record after DROP", admin.run(f"SELECT kind FROM lake.table_directories WHERE directory = '{table.root}'"),
+                [("confined",)])
 
 
 def check_moved_warehouse():

@@ -2,6 +2,9 @@
  * Recording and widening the paths that a table is confined to; see catalog/confinement.c.
  *
  * Borrowed directories are left out, since they can also hold files of other tables.
+ *
+ * A record outlasts its table.  Only files could show that a table can no longer be recovered, and
+ * its writers can forge those.
  */
 #include "postgres.h"
 
@@ -104,18 +107,6 @@ delete_record(const LakeServerOptions *server, const char *metadata_directory)
 	directories_rename(server, ident, NULL);
 }
 
-/* Forged files can make a table look dropped, so only our own rows can confirm that it is. */
-void
-confine_forget(const LakeServerOptions *server, const char *metadata_directory)
-{
-	foreach_ptr(const ConfinedPath, path, confinement_record(server, metadata_directory))
-	{
-		if (path->access == PATH_WRITE && directory_has_owner(path->location))
-			return;
-	}
-	delete_record(server, metadata_directory);
-}
-
 void
 confine_new_table(CleanupTable *table, const LakeTable *version)
 {
@@ -197,21 +188,26 @@ reject_link(ObjectStore *store, const char *location)
 }
 
 void
-confine_check_registration(ObjectStore *store, const char *location)
+confine_registered_table(const LakeServerOptions *server, ObjectStore *store, const char *location)
 {
 	LakeArena  *arena = lake_current_arena();
+	const char *directory = location_parent(arena, location);
 	const char *target = lake_store_canonical(store, arena, location);
 	const char *path = confinement_resolve(store, location);
 
 	foreach_ptr(const DirectoryRow, row, directory_rows_overlapping(path))
 	{
-		if (row->kind == DIRECTORY_CONFINED && !row->is_deleted &&
-			!path_is_below(target, lake_store_real_path(store, arena, row->directory)))
+		if (row->kind != DIRECTORY_CONFINED || row->is_deleted)
+			continue;
+		if (!path_is_below(target, lake_store_real_path(store, arena, row->directory)))
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					errmsg("cannot register \"%s\", because it leads out of its table's directory",
 						   name_from_lake(location)),
 					errdetail("A writer of that table may have planted a symbolic link."));
+		if (get_foreign_server_oid(row->server, true) == server->oid &&
+			confinement_record(server, directory) == NIL)
+			record_paths(server, directory, add_directory(NIL, row->directory));
 	}
 }
 

@@ -34,12 +34,11 @@ extern void confine_widen(const LakeRelation *relation, const char *metadata_dir
 						  List *(*choose) (const LakeRelation *relation, void *arg), void *arg);
 
 /*
- * Raises 22023 if a metadata file is named inside a confined table's directory, but is elsewhere.
- * Recovering a dropped table would otherwise give its owner another one.
+ * Confines a table that is being registered, if its metadata file is inside the directory of a
+ * confined table.  Raises 22023 if a link leads out of that, since recovering a dropped table would
+ * then give its owner another one.
  */
-extern void confine_check_registration(ObjectStore *store, const char *location);
-
-/* Deletes the record of a metadata directory, unless a table still owns one of its paths. */
-extern void confine_forget(const LakeServerOptions *server, const char *metadata_directory);
+extern void confine_registered_table(const LakeServerOptions *server, ObjectStore *store,
+									 const char *location);
 
 #endif							/* LAKE_CONFINE_TABLE_H */

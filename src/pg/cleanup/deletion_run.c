@@ -22,7 +22,6 @@
 #include "access/xloginsert.h"
 #include "catalog/pg_control.h"
 #include "common/pg_prng.h"
-#include "common/string.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
@@ -37,7 +36,6 @@
 #include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
-#include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
 #include "pg/cleanup/ownership.h"
@@ -357,18 +355,6 @@ open_last_version(const QueueRun *run, const QueueGroup *group, MetadataListing 
 	return version;
 }
 
-/* A purge can keep the data files.  Their confinement then stops a new table from taking them. */
-static bool
-has_data_files(const QueueGroup *group)
-{
-	foreach_ptr(const QueueRow, row, group->rows)
-	{
-		if (pg_str_endswith(row->path, ".parquet"))
-			return true;
-	}
-	return false;
-}
-
 /* lake_try callback: checks privileges and ownership, and finds the obsolete rows. */
 static void
 check_group(void *arg)
@@ -402,8 +388,6 @@ check_group(void *arg)
 	deletion_queue_visit(group->table->uuid, note_waiting, run);
 	version = group->table->version != NULL ? group->table->version :
 		open_last_version(run, group, listing);
-	if (version == NULL && has_data_files(group))
-		confine_forget(server, group->first->metadata_directory);
 	if (version == NULL)
 		return;
 

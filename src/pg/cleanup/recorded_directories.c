@@ -166,17 +166,6 @@ directory_rows_overlapping(const char *path)
 	return rows;
 }
 
-bool
-directory_has_owner(const char *path)
-{
-	foreach_ptr(const DirectoryRow, row, directory_rows_overlapping(path))
-	{
-		if (directory_is_owned(row) && !row->is_deleted)
-			return true;
-	}
-	return false;
-}
-
 void
 directory_row_insert(const DirectoryRow *row)
 {

@@ -116,9 +116,6 @@ extern void directories_rename(const LakeServerOptions *server, TableIdent from,
  */
 extern List *directory_rows_overlapping(const char *path);
 
-/* Does a table own a directory at, above or below a canonical path, or is it about to? */
-extern bool directory_has_owner(const char *path);
-
 /* Inserts a row.  This never waits, and duplicates do no harm. */
 extern void directory_row_insert(const DirectoryRow *row);
 

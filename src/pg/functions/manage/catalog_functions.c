@@ -268,7 +268,7 @@ register_lake_table(const char *server_name, TableIdent ident, const char *locat
 	catalog_require(catalog, CATALOG_CAN_MANAGE, "register tables in", server->servername, NULL);
 	ownership_lock(OWNERSHIP_ADOPT);
 	metadata = open_metadata_file(server, table.location);
-	confine_check_registration(catalog->store, table.location);
+	confine_registered_table(&options, catalog->store, table.location);
 	registered = cleanup_table_make(&options, &entry, catalog, metadata);
 	cleanup_table_locate(registered);
 	placement_check_existing(registered);
