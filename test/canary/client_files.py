@@ -424,6 +424,20 @@ def check_linked_recovery():
                  message="leads out")
 
 
+def check_reused_directory():
+    """A table that is restored does not regain a directory that another one has been given."""
+    table, reused = Table(), pathlib.Path(WAREHOUSE, "reused")
+    admin.run("SELECT lake.set_properties(%s, %s)", table.name, json.dumps({"write.data.path": str(reused)}))
+    admin.run("SELECT lake.unset_properties(%s, '{write.data.path}')", table.name)
+    last = table.metadata()
+    client.run(f"DROP TABLE {table.name}")
+    admin.run("DELETE FROM lake.deletion_queue WHERE table_name = %s", table.name)
+    admin.run(f"CREATE TABLE heir USING iceberg WITH (location = '{reused}') AS SELECT 'secret' AS v")
+    table.name_data(next(reused.rglob("*.parquet")))
+    check_denied("a former directory", f"""SELECT lake.register_table('lake', 'public.back', '{last}');
+        CREATE FOREIGN TABLE back () SERVER lake; TABLE back""")
+
+
 def check_without_record():
     """An earlier release has left no record, and a restore of the schema no directories at all."""
     table = Table()
@@ -498,6 +512,7 @@ def main():
     check_inherited_name()
     check_nested_directories()
     check_linked_recovery()
+    check_reused_directory()
     check_without_record()
     check_delta()
     check_older_transaction()

@@ -107,6 +107,19 @@ delete_record(const LakeServerOptions *server, const char *metadata_directory)
 	directories_rename(server, ident, NULL);
 }
 
+/* The row that contains a record's metadata stays, since an empty record would confine nothing. */
+void
+confine_revoke(const LakeServerOptions *server, const char *directory)
+{
+	foreach_ptr(const DirectoryRow, row, directory_rows_overlapping(directory))
+	{
+		if (row->kind == DIRECTORY_CONFINED && row->is_visible &&
+			get_foreign_server_oid(row->server, true) == server->oid &&
+			!path_is_below(row->ident.name, confinement_key(row->directory)))
+			directory_row_delete(row);
+	}
+}
+
 void
 confine_new_table(CleanupTable *table, const LakeTable *version)
 {
@@ -116,6 +129,8 @@ confine_new_table(CleanupTable *table, const LakeTable *version)
 	directories_rename(table->server, directory_ident(table->options), NULL);
 	directories_record(table, DIRECTORY_OWNED);
 	delete_record(table->server, named->metadata);
+	foreach_ptr(const char, directory, table->directories)
+		confine_revoke(table->server, directory);
 	if (!table->options->is_managed)
 		return;
 
@@ -132,6 +147,8 @@ confine_path_table(const CleanupTable *table)
 	const char *location = table->options->location;
 	const char *log = table->catalog->format->cleanup->metadata_subdirectory;
 
+	if (!directories_are_claimed(table))
+		confine_revoke(table->server, cleanup_table_path(table, location));
 	directories_claim(table);
 	record_paths(table->server, location_join(lake_current_arena(), location, log),
 				 add_directory(NIL, cleanup_table_path(table, location)));
@@ -188,8 +205,10 @@ reject_link(ObjectStore *store, const char *location)
 }
 
 void
-confine_registered_table(const LakeServerOptions *server, ObjectStore *store, const char *location)
+confine_registered_table(const CleanupTable *table, const char *location)
 {
+	const LakeServerOptions *server = table->server;
+	ObjectStore *store = table->catalog->store;
 	LakeArena  *arena = lake_current_arena();
 	const char *directory = location_parent(arena, location);
 	const char *target = lake_store_canonical(store, arena, location);
@@ -207,7 +226,7 @@ confine_registered_table(const LakeServerOptions *server, ObjectStore *store, co
 					errdetail("A writer of that table may have planted a symbolic link."));
 		if (get_foreign_server_oid(row->server, true) == server->oid &&
 			confinement_record(server, directory) == NIL)
-			record_paths(server, directory, add_directory(NIL, row->directory));
+			record_paths(server, directory, owned_directories(table));
 	}
 }
 

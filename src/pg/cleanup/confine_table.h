@@ -38,7 +38,12 @@ extern void confine_widen(const LakeRelation *relation, const char *metadata_dir
  * confined table.  Raises 22023 if a link leads out of that, since recovering a dropped table would
  * then give its owner another one.
  */
-extern void confine_registered_table(const LakeServerOptions *server, ObjectStore *store,
-									 const char *location);
+extern void confine_registered_table(const CleanupTable *table, const char *location);
+
+/*
+ * Takes a canonical directory that a table is gaining out of the records of dropped tables, which
+ * might be restored.  The caller has checked that no other table owns it.
+ */
+extern void confine_revoke(const LakeServerOptions *server, const char *directory);
 
 #endif							/* LAKE_CONFINE_TABLE_H */

@@ -206,7 +206,7 @@ other_tables_find_import(const CleanupTable *table)
 			if (row->kind == DIRECTORY_IMPORTED && !row->is_deleted &&
 				!is_same_name(own_record, row->ident) && has_access(table, &claimant) &&
 				!is_same_table(table, &claimant, directory))
-				return psprintf("It overlaps \"%s\", which a table has imported and can read.",
+				return psprintf("It overlaps \"%s\", which lake.table_directories lists as imported.",
 								name_from_lake(row->directory));
 		}
 	}

@@ -268,9 +268,9 @@ register_lake_table(const char *server_name, TableIdent ident, const char *locat
 	catalog_require(catalog, CATALOG_CAN_MANAGE, "register tables in", server->servername, NULL);
 	ownership_lock(OWNERSHIP_ADOPT);
 	metadata = open_metadata_file(server, table.location);
-	confine_registered_table(&options, catalog->store, table.location);
 	registered = cleanup_table_make(&options, &entry, catalog, metadata);
 	cleanup_table_locate(registered);
+	confine_registered_table(registered, table.location);
 	placement_check_existing(registered);
 	deletion_queue_recover(registered);
 	if (!catalog->ops->create_table(catalog, lake_current_arena(),

@@ -47,7 +47,11 @@ add_directory(const LakeRelation *relation, void *arg)
 	placement_add_named(&used);
 	placement_check_empty(&added, &used);
 	foreach_ptr(const char, directory, added.directories)
+	{
+		if (cleanup_table_find(table, directory) == NULL)
+			confine_revoke(table->server, directory);
 		directories_add_path(table, directory, DIRECTORY_OWNED);
+	}
 	if (added.directories == NIL)
 		return NIL;
 	return lappend_copy(NIL, (ConfinedPath) {property->value, PATH_WRITE});
