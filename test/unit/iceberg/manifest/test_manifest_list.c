@@ -31,7 +31,7 @@ fields_are_found_by_id(LakeArena *arena)
 			.deleted_files = 2, .contains_null = true, .contains_nan = 2,
 		.lower = fixture_int_bound(arena, 7)},
 		{.spec_id = 0, .live_files = NONE, .live_rows = NONE,
-		.first_row_id = NONE},
+		.first_row_id = 200},
 	};
 	size_t		count;
 	const ManifestFile *list;
@@ -54,7 +54,8 @@ fields_are_found_by_id(LakeArena *arena)
 	CHECK_INT(list[0].min_sequence_number, 0);
 	CHECK_INT(list[0].deleted_rows, -1);
 	CHECK(list[0].key_metadata.data == NULL);
-	CHECK_INT(list[0].first_row_id, 100);
+	/* A delete manifest has no row ids, whatever its writer says. */
+	CHECK_INT(list[0].first_row_id, -1);
 	CHECK_INT(list[0].summary_count, 1);
 	CHECK(list[0].has_summaries);
 	CHECK(list[0].summaries[0].has_null);
@@ -66,7 +67,7 @@ fields_are_found_by_id(LakeArena *arena)
 	CHECK_INT(list[1].deleted_files, -1);
 	CHECK_INT(list[1].live_files, -1);
 	CHECK_INT(list[1].live_rows, -1);
-	CHECK_INT(list[1].first_row_id, -1);
+	CHECK_INT(list[1].first_row_id, 200);
 	CHECK_INT(list[1].summary_count, 0);
 	CHECK(!list[1].has_summaries);
 }
