@@ -121,3 +121,41 @@ END
 $$;
 
 DROP FUNCTION lake_private.lakefdw_rebuild_queue(oid);
+
+DROP FUNCTION lake.cherrypick_snapshot, lake.publish_changes;
+
+CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint = NULL,
+    force boolean = false,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
+    through bigint = NULL, on_conflict text = 'error',
+    through_as_of timestamptz = NULL, through_ref text = NULL,
+    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint, OUT conflicts bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_cherrypick_snapshot'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.cherrypick_snapshot(regclass, bigint, boolean,
+    bigint, timestamptz, text, bigint, text, timestamptz, text) IS
+  'applies the changes of a commit or a range of commits to a lake table';
+
+CREATE FUNCTION lake.publish_changes(rel regclass, wap_id text,
+    force boolean = false, on_conflict text = 'error',
+    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint, OUT conflicts bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_publish_changes'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.publish_changes(regclass, text, boolean, text) IS
+  'publishes the snapshot staged with a write-audit-publish ID';
+
+CREATE FUNCTION lake.merge_branch(rel regclass, branch text, "into" text = 'main',
+    on_conflict text = 'error', force boolean = false,
+    OUT previous_snapshot_id bigint, OUT current_snapshot_id bigint, OUT conflicts bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_merge_branch'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.merge_branch(regclass, text, text, text, boolean) IS
+  'applies the changes of one branch of a lake table to another';
+
+CREATE FUNCTION lake.conflicts(rel anyelement, revert bigint = NULL, cherrypick bigint = NULL,
+    through bigint = NULL, merge text = NULL, "into" text = NULL)
+  RETURNS TABLE(base anyelement, current anyelement, incoming anyelement)
+  AS 'MODULE_PATHNAME', 'lakefdw_conflicts'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.conflicts(anyelement, bigint, bigint, bigint, text, text) IS
+  'lists the conflicting rows of a revert, cherry-pick or merge';

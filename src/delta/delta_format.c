@@ -11,6 +11,7 @@
 #include "delta/write/delta_commit.h"
 #include "delta/write/delta_evolve.h"
 #include "delta/write/delta_options.h"
+#include "delta/write/delta_pick.h"
 #include "delta/write/delta_properties.h"
 
 static const KeyValue *
@@ -73,6 +74,7 @@ const TableFormat delta_format = {
 	.field_defaults_since = INT_MAX,
 	.creation_mismatch = delta_creation_mismatch,
 	.check_truncate = check_truncate,
+	.plan_pick = delta_plan_pick,
 	.write_options = delta_write_options,
 	.retry_policy = retry_policy,
 	.commit_create = delta_commit_create,

@@ -5,6 +5,7 @@
 #include "iceberg/commit/commit.h"
 #include "iceberg/commit/manifest_filter.h"
 #include "iceberg/commit/manifest_rewrite.h"
+#include "iceberg/commit/pick_planner.h"
 #include "iceberg/commit/snapshot_check.h"
 #include "iceberg/commit/write_options.h"
 #include "iceberg/iceberg_format.h"
@@ -213,6 +214,7 @@ const TableFormat iceberg_format = {
 	.evolve = iceberg_evolve,
 	.creation_mismatch = iceberg_creation_mismatch,
 	.check_truncate = iceberg_check_truncate,
+	.plan_pick = iceberg_plan_pick,
 	.write_options = iceberg_write_options,
 	.needs_manifest_rewrite = iceberg_needs_manifest_rewrite,
 	.retry_policy = iceberg_retry_policy,

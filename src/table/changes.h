@@ -122,11 +122,28 @@ typedef struct ChangeIntent
 	bool		is_inexact_revert;	/* see SUMMARY_INEXACT_REVERT */
 
 	/*
+	 * Likewise for the snapshots whose rows a cherry-pick or merge copies,
+	 * but both ids are set.  A concurrent commit that may have applied the
+	 * same changes is a conflict.
+	 */
+	const char *source_id;
+	const char *source_through_id;
+	const char *source_branch;	/* that is merged, or NULL */
+	const char *source_wap_id;	/* that is published, or NULL */
+
+	/*
 	 * Do the added files replace all data files of their partitions?  Those
 	 * are listed as removed, and a concurrently added one is a conflict.
 	 */
 	bool		replaces_partitions;
 } ChangeIntent;
+
+/* Do the changes come from the table's history, and not from statements? */
+static inline bool
+intent_replays_history(const ChangeIntent *intent)
+{
+	return intent->reverted_id != NULL || intent->source_id != NULL;
+}
 
 /* File changes to be committed as one snapshot. */
 typedef struct ChangeSet
@@ -396,7 +413,10 @@ typedef struct HistoryChange
 	 */
 	bool		may_fast_forward;
 
-	/* Cherry-pick even if lost history could hide an earlier application? */
+	/*
+	 * Cherry-pick even if lost history could hide an earlier application, or
+	 * if the recorded conditions match new rows?
+	 */
 	bool		is_forced;
 
 	/*
@@ -434,6 +454,12 @@ typedef struct RewrittenManifests
  * because its rows would be the only ones without a value.
  */
 #define PROPERTY_LAST_FILLED "lakefdw.last-filled-field-id"
+
+/*
+ * The format of the key of a table property, for the id of such a field if all rows got the
+ * same value.  The property has that value, in the JSON form of an initial-default.
+ */
+#define PROPERTY_FILL_VALUE "lakefdw.fill-value.%d"
 
 /*
  * The format of the key of a table property, for the id of a field that has replaced

@@ -30,6 +30,8 @@
 
 /* The immutable state of a table, as described by one metadata file. */
 typedef struct LakeTable LakeTable;
+struct PickPlan;
+struct PickRequest;
 
 /* The timestamp_ms of a commit whose time cannot be determined */
 #define LAKE_UNKNOWN_TIME (INT64_MIN + 1)
@@ -276,6 +278,13 @@ typedef struct TableFormat
 	void		(*check_truncate) (LakeArena *arena, ObjectStore *store,
 								   const LakeTable *table,
 								   const LakeSnapshot *snapshot);
+
+	/*
+	 * Fills the zeroed *plan, allocating in arena; see pick_plan.h.  NULL in
+	 * a format that stages its rows.
+	 */
+	void		(*plan_pick) (LakeArena *arena, const LakeTable *table, ObjectStore *store,
+							  const struct PickRequest *request, struct PickPlan *plan);
 
 	/*
 	 * Returns the settings for writing files to the table, in arena.  Throws

@@ -110,6 +110,15 @@ snapshot_is_first(const SnapshotInfo *info)
 }
 
 bool
+snapshot_keeps_row_ids(const SnapshotInfo *info)
+{
+	const char *engine = snapshot_summary_value(info, "engine-name");
+
+	return (engine != NULL && strcmp(engine, SUMMARY_OWN_ENGINE) == 0) ||
+		snapshot_summary_value(info, "iceberg-version") != NULL;
+}
+
+bool
 snapshot_summary_is_visible(const char *key, bool shows_partitions)
 {
 	static const char prefix[] = "partitions.";

@@ -24,6 +24,15 @@
 /* The summary entry in which a cherry-pick records the snapshot that it copied */
 #define SUMMARY_SOURCE_ID "source-snapshot-id"
 
+/*
+ * If a cherry-pick or merge has copied rows, the newest snapshot whose changes it applied.
+ * SUMMARY_SOURCE_ID is then the oldest.
+ */
+#define SUMMARY_SOURCE_THROUGH_ID "lakefdw.source-through-snapshot-id"
+
+/* The summary entry in which a merge records the name of the branch */
+#define SUMMARY_MERGED_BRANCH "lakefdw.merged-branch"
+
 /* The summary entry with the statements' filters, which contain column values */
 #define SUMMARY_READS "lakefdw.conflict-filters"
 
@@ -310,6 +319,12 @@ extern bool snapshot_next_reverted(const SnapshotInfo *info, int *position, Reve
  * because some engines clear the parent id when they expire the parent.
  */
 extern bool snapshot_is_first(const SnapshotInfo *info);
+
+/*
+ * Is the snapshot's writer known to preserve row ids?  We rely only on our own commits and
+ * those of Iceberg's Java library, because DuckDB 1.5 gives an updated row the id of another.
+ */
+extern bool snapshot_keeps_row_ids(const SnapshotInfo *info);
 
 /*
  * May a role see this entry of a summary?  shows_partitions says whether it can read

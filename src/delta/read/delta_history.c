@@ -57,13 +57,15 @@ commit_info_version(LakeArena *arena, LakeBytes info, const char *key, int numbe
 }
 
 bool
-commit_info_lists(LakeArena *arena, LakeBytes info, const char *key, int64_t version)
+commit_info_picks(LakeArena *arena, LakeBytes info, int64_t first, int64_t last)
 {
 	int64_t		listed;
 
-	for (int i = 1; (listed = commit_info_version(arena, info, key, i)) >= 0; i++)
+	for (int i = 1; (listed = commit_info_version(arena, info, SUMMARY_SOURCE_ID, i)) >= 0; i++)
 	{
-		if (listed == version)
+		int64_t		through = commit_info_version(arena, info, SUMMARY_SOURCE_THROUGH_ID, i);
+
+		if (listed <= last && (listed >= first || through >= first))
 			return true;
 	}
 	return false;

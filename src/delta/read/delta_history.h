@@ -37,8 +37,8 @@ extern const char *delta_summary_key(LakeArena *arena, const char *key, int numb
 /* Returns the version in such an entry of a commitInfo, or -1.  Allocates in arena. */
 extern int64_t commit_info_version(LakeArena *arena, LakeBytes info, const char *key, int number);
 
-/* Is version in any of the entries with this key? */
-extern bool commit_info_lists(LakeArena *arena, LakeBytes info, const char *key, int64_t version);
+/* Has the commit cherry-picked any of the versions from first to last? */
+extern bool commit_info_picks(LakeArena *arena, LakeBytes info, int64_t first, int64_t last);
 
 /* Has the commit reverted any of the versions from first to last? */
 extern bool commit_info_reverts(LakeArena *arena, LakeBytes info, int64_t first, int64_t last);

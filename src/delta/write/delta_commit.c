@@ -357,8 +357,8 @@ change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 			feed_actions_create(commit->arena, head->definition, head->base.location, changes);
 	updates->changes_data |= changes->rewrite == NULL;
 	/* The summary has the filters of one step, so they would be incomplete. */
-	if ((updates->has_read || removes) && reads != NULL && strcmp(reads, RECORDED_ALL_ROWS) != 0)
-		properties_set(updates->summary, SUMMARY_READS, NULL);
+	if (updates->has_read && reads != NULL && strcmp(reads, RECORDED_ALL_ROWS) != 0)
+		properties_set(updates->summary, SUMMARY_READS, RECORDED_ANY_FILTER);
 	updates->has_read |= removes || changes->read_count > 0;
 	updates->has_compacted |= changes->rewrite != NULL;
 
@@ -532,21 +532,21 @@ static void
 extend_summary(DeltaUpdates *updates, const CommitOptions *options)
 {
 	const ChangeSet *changes = options->changes;
-	int			number = 0;
+	const ChangeIntent intent = changes != NULL ? changes->intent : (ChangeIntent) {0};
 
 	for (int i = 0; i < options->summary_count; i++)
 	{
 		const char *key = options->summary[i].key;
+		const char *value = options->summary[i].value;
 
 		if (strcmp(key, SUMMARY_REVERTED_ID) == 0)
-			number = delta_updates_list(updates, key, options->summary[i].value);
-		else if (strcmp(key, SUMMARY_REVERTED_THROUGH_ID) != 0)
-			properties_set(updates->summary, key, options->summary[i].value);
+			delta_updates_list(updates, key, value, intent.reverted_through_id);
+		else if (strcmp(key, SUMMARY_SOURCE_ID) == 0)
+			delta_updates_list(updates, key, value, intent.source_through_id);
+		else if (strcmp(key, SUMMARY_REVERTED_THROUGH_ID) != 0 &&
+				 strcmp(key, SUMMARY_SOURCE_THROUGH_ID) != 0)
+			properties_set(updates->summary, key, value);
 	}
-	if (number > 0 && changes != NULL)
-		properties_set(updates->summary,
-					   delta_summary_key(updates->arena, SUMMARY_REVERTED_THROUGH_ID, number),
-					   changes->intent.reverted_through_id);
 	if (changes == NULL && (options->history == NULL || options->history->kind == HISTORY_EXPIRE))
 		return;
 	describe_copies(updates, options);
@@ -555,7 +555,7 @@ extend_summary(DeltaUpdates *updates, const CommitOptions *options)
 	properties_set(updates->summary, SUMMARY_UPDATED_FIELDS, NULL);
 	if (changes == NULL)
 		updates->has_written = options->history->kind == HISTORY_CHERRYPICK;
-	else if (changes->rewrite == NULL && (number == 0 || changes->intent.is_inexact_revert))
+	else if (changes->rewrite == NULL && (intent.reverted_id == NULL || intent.is_inexact_revert))
 		updates->has_written = true;
 	properties_set(updates->summary, SUMMARY_INEXACT_REVERT,
 				   updates->has_written &&

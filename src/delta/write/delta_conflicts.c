@@ -153,6 +153,13 @@ examine_info(ConflictFinder *finder, LakeArena *scratch, LakeBytes info)
 	int64_t		target;
 
 	finder->is_blind_append = token_is(commit_info_member(info, "isBlindAppend"), "true");
+	if (intent->source_id != NULL &&
+		(commit_info_restores(info, &target) ||
+		 commit_info_version(scratch, info, SUMMARY_REVERTED_ID, 1) >= 0 ||
+		 commit_info_picks(scratch, info, strtoll(intent->source_id, NULL, 10),
+						   strtoll(intent->source_through_id, NULL, 10))))
+		set_conflict(finder, CONFLICT_HISTORY,
+					 "A concurrent commit may have applied the same changes.");
 	if (intent->reverted_id == NULL)
 		return;
 	first = strtoll(intent->reverted_id, NULL, 10);
@@ -248,7 +255,7 @@ delta_find_conflict(LakeArena *arena, ObjectStore *store, const DeltaTable *head
 	/* A compaction adapts to what others have done to its files. */
 	if (changes == NULL || changes->rewrite != NULL ||
 		(changes->read_count == 0 && changes->removed_count == 0 &&
-		 changes->referenced_count == 0 && changes->intent.reverted_id == NULL &&
+		 changes->referenced_count == 0 && !intent_replays_history(&changes->intent) &&
 		 !changes->intent.replaces_partitions))
 		return finder.found;
 	finder.changes = changes;

@@ -5,13 +5,12 @@
  * files and adds the older ones again.  Their actions are copied from the log, with
  * their statistics and tags.
  */
-#include "base/json_token.h"
-#include "base/roaring/bitmap_build.h"
 #include "base/text.h"
 #include "data/conflict/recorded_reads.h"
 #include "delta/read/delta_history.h"
 #include "delta/write/delta_evolve.h"
 #include "delta/write/delta_options.h"
+#include "delta/write/delta_pick.h"
 #include "delta/write/delta_restore.h"
 
 void
@@ -94,30 +93,20 @@ begin_restore(FileRestorer *restorer, LakeArena *scratch, DeltaUpdates *updates,
 	updates->changes_data = updates->has_read = true;
 }
 
-/* The rows of an earlier version are known to satisfy only its own constraints. */
-static void
-check_constraints(const DeltaTable *head, const DeltaTable *source)
-{
-	const Properties *constraints = head->definition->constraints;
-
-	for (int i = 0; i < constraints->count; i++)
-	{
-		if (properties_get(source->definition->constraints, constraints->items[i].key) == NULL)
-			lake_throw_hint(LAKE_ERROR_UNSUPPORTED, "Use lake.revert_snapshot(), which checks the rows.",
-							"cannot restore files from before %s was added", constraints->items[i].value);
-	}
-}
-
 void
 delta_restore(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head, int64_t version)
 {
 	LakeArena  *scratch = lake_arena_create(updates->arena, "Delta restore");
 	const DeltaTable *target = delta_get_version(scratch, head, store, version);
+	const char *constraint = delta_newer_constraint(head, target);
 	FileRestorer restorer;
 	LogReplay	replay;
 
 	delta_check_removal(head->definition);
-	check_constraints(head, target);
+	if (constraint != NULL)
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+						"Use lake.revert_snapshot(), which checks the rows.",
+						"cannot restore files from before %s was added", constraint);
 	if (!definition_reads_files_of(scratch, head->definition, target->definition))
 		updates->metadata = metadata_for_files_of(updates->arena, head->definition,
 												  target->definition);
@@ -139,99 +128,10 @@ delta_restore(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
 	lake_arena_destroy(scratch);
 }
 
-/* Does the commit bring back rows of other versions?  Their fate is recorded under those. */
-static bool
-repeats_rows(LakeArena *scratch, const CommitSummary *commit)
-{
-	int64_t		target;
-
-	return commit_info_restores(commit->info, &target) ||
-		commit_info_version(scratch, commit->info, SUMMARY_SOURCE_ID, 1) >= 0 ||
-		commit_info_version(scratch, commit->info, SUMMARY_REVERTED_ID, 1) >= 0;
-}
-
 static CommitAttempt
 refusal(const char *reason, const char *hint)
 {
 	return (CommitAttempt) {.conflict = reason, .conflict_kind = reason == NULL ? CONFLICT_NONE : CONFLICT_HISTORY, .hint = hint};
-}
-
-/* Adds the versions after "lowest" that a commit may have reverted to a set. */
-static void
-add_reverted(LakeArena *scratch, LakeBitmap *reverted, LakeBytes info, int64_t lowest,
-			 int64_t version)
-{
-	int64_t		first = version;
-	int64_t		last = -1;
-	int64_t		other;
-
-	for (int i = 1; (other = commit_info_version(scratch, info, SUMMARY_REVERTED_ID, i)) >= 0; i++)
-	{
-		int64_t		through = commit_info_version(scratch, info, SUMMARY_REVERTED_THROUGH_ID, i);
-
-		bitmap_add(reverted, (uint64_t) other);
-		first = other < first ? other : first;
-		last = through > last ? through : last;
-	}
-	for (other = first > lowest ? first : lowest; other <= last && other < version; other++)
-	{
-		lake_check_interrupts();
-		bitmap_add(reverted, (uint64_t) other);
-	}
-}
-
-/*
- * Returns a conflict unless a restore has undone a version.  Absent files prove nothing,
- * since a compaction may have moved the rows.  This walks back from head, and follows
- * each restore to its target.
- */
-static CommitAttempt
-check_undone(LakeArena *arena, ObjectStore *store, const DeltaTable *head,
-			 const HistoryChange *change)
-{
-	LakeArena  *scratch = lake_arena_create(arena, "Delta commit");
-	LakeBitmap *reverted = bitmap_create(arena);	/* by later commits */
-	int64_t		version = change->snapshot_id;
-	int64_t		at = head->snapshot.id;
-	CommitSummary commit;
-
-	while (at > version && delta_summarize(scratch, head, store, at, &commit) &&
-		   !commit_info_lists(scratch, commit.info, SUMMARY_SOURCE_ID, version))
-	{
-		int64_t		target;
-		bool		is_restore = commit_info_restores(commit.info, &target);
-
-		if (is_restore && bitmap_contains(reverted, (uint64_t) at))
-			return refusal("A later restore has been reverted, so the version's rows might be duplicated.", NULL);
-		if (is_restore && target < 0)
-			return change->is_forced ? (CommitAttempt) {0} :
-				refusal("A later restore has an unknown target, so the version's rows might be duplicated.", HINT_PICK_FORCE);
-		add_reverted(scratch, reverted, commit.info, version, at);
-		at = is_restore && target < at ? target : at - 1;
-		lake_arena_reset(scratch);
-	}
-	return at < version ? (CommitAttempt) {0} :
-		refusal("The version has not been rolled back, so its rows would be duplicated.",
-				HINT_PICK_REVERTED);
-}
-
-/* Validates what a version's statements read.  Other engines only record whether they did. */
-static CommitAttempt
-check_reads(LakeArena *arena, ObjectStore *store, const DeltaTable *head, const DeltaTable *source,
-			LakeBytes info)
-{
-	LakeBytes	entry = commit_info_member(commit_info_member(info, DELTA_SUMMARY_MEMBER),
-										   SUMMARY_READS);
-	const char *reads = RECORDED_ANY_FILTER;
-
-	if (entry.data != NULL)
-		reads = (const char *) json_string(json_parse(arena, entry, SUMMARY_READS),
-										   SUMMARY_READS).data;
-	else if (!token_is(commit_info_member(info, "isBlindAppend"), "false") &&
-			 !token_is(commit_info_member(info, "operation"), "\"MERGE\""))
-		return (CommitAttempt) {0};
-	return refusal(recorded_reads_compare(arena, &head->base, store, &source->snapshot, reads),
-				   NULL);
 }
 
 CommitAttempt
@@ -241,22 +141,18 @@ delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *he
 	LakeArena  *scratch = lake_arena_create(updates->arena, "Delta cherry-pick");
 	int64_t		version = change->snapshot_id;
 	const DeltaTable *source = delta_get_version(scratch, head, store, version);
+	const PickRequest request = {head->snapshot.id, version, version, false, change->is_forced};
+	PickPlan	plan = {0};
 	CommitAttempt result;
 	FileRestorer restorer;
-	CommitSummary commit;
 
-	if (!delta_summarize(scratch, head, store, version, &commit) || commit.removes_rows ||
-		!commit.adds_rows)
-		result = refusal("Only an append to a Delta table can be cherry-picked.", NULL);
-	else if (repeats_rows(scratch, &commit))
-		result = refusal("The version is a restore, revert or cherry-pick, whose rows come from another version.", NULL);
-	else if (!definition_reads_files_of(scratch, head->definition, source->definition))
-		result = refusal("The table's schema or partitioning has changed since that version.",
-						 NULL);
-	else
-		result = check_undone(scratch, store, head, change);
-	if (result.conflict == NULL)
-		result = check_reads(updates->arena, store, head, source, commit.info);
+	delta_plan_pick(updates->arena, &head->base, store, &request, &plan);
+	result = refusal(plan.obstacle, plan.hint);
+	if (result.conflict == NULL && plan.method != PICK_FILES)
+		result = refusal("The files of that version cannot be added again.", NULL);
+	if (result.conflict == NULL && plan.reads.count > 0 && !change->is_forced)
+		result = refusal(recorded_reads_compare(updates->arena, &head->base, store,
+												&source->snapshot, plan.reads.items[0]), NULL);
 	if (result.conflict == NULL)
 	{
 		begin_restore(&restorer, scratch, updates, head, true);
@@ -266,13 +162,12 @@ delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *he
 			if (restorer.is_kept[i])
 				result = refusal("The table already has files of that version.", NULL);
 		}
-		check_constraints(head, source);
 	}
 	updates->operation = "WRITE";
 	updates->parameter.key = "mode";
 	updates->parameter.value = "Append";
 	delta_updates_list(updates, SUMMARY_SOURCE_ID,
-					   lake_printf(scratch, "%lld", (long long) version));
+					   lake_printf(scratch, "%lld", (long long) version), NULL);
 	lake_arena_destroy(scratch);
 	return result;
 }

@@ -76,13 +76,21 @@ list_length(const DeltaUpdates *updates, const char *key)
 	return length;
 }
 
-int
-delta_updates_list(DeltaUpdates *updates, const char *key, const char *version)
+static const char *
+through_key(const char *key)
+{
+	return strcmp(key, SUMMARY_REVERTED_ID) == 0 ? SUMMARY_REVERTED_THROUGH_ID :
+		SUMMARY_SOURCE_THROUGH_ID;
+}
+
+void
+delta_updates_list(DeltaUpdates *updates, const char *key, const char *first, const char *last)
 {
 	int			number = list_length(updates, key) + 1;
 
-	properties_set(updates->summary, delta_summary_key(updates->arena, key, number), version);
-	return number;
+	properties_set(updates->summary, delta_summary_key(updates->arena, key, number), first);
+	properties_set(updates->summary, delta_summary_key(updates->arena, through_key(key), number),
+				   last);
 }
 
 void
@@ -91,9 +99,8 @@ delta_updates_clear_list(DeltaUpdates *updates, const char *key)
 	for (int i = list_length(updates, key); i > 0; i--)
 	{
 		properties_set(updates->summary, delta_summary_key(updates->arena, key, i), NULL);
-		if (strcmp(key, SUMMARY_REVERTED_ID) == 0)
-			properties_set(updates->summary,
-						   delta_summary_key(updates->arena, SUMMARY_REVERTED_THROUGH_ID, i), NULL);
+		properties_set(updates->summary, delta_summary_key(updates->arena, through_key(key), i),
+					   NULL);
 	}
 }
 

@@ -69,12 +69,13 @@ extern DeltaAction *const *delta_updates_actions(const DeltaUpdates *updates, si
 extern void delta_updates_add(DeltaUpdates *updates, DeltaAction action);
 
 /*
- * Adds a decimal version to the summary's entries with this key, and returns the number of
- * the new entry; see delta_summary_key().
+ * Adds a range of decimal versions to the summary; see delta_summary_key().  key is
+ * SUMMARY_REVERTED_ID or SUMMARY_SOURCE_ID.  last may be NULL for a single version.
  */
-extern int	delta_updates_list(DeltaUpdates *updates, const char *key, const char *version);
+extern void delta_updates_list(DeltaUpdates *updates, const char *key, const char *first,
+							   const char *last);
 
-/* Removes all of those entries, and the ends of reverted ranges with their starts. */
+/* Removes all of those ranges. */
 extern void delta_updates_clear_list(DeltaUpdates *updates, const char *key);
 
 /* These implement the TableFormat members of the same names. */

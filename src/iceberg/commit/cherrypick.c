@@ -9,6 +9,7 @@
  * to it. Otherwise we replay it, by creating a new snapshot that adds the
  * same data files. That is safe only for appends and for overwrites of whole
  * partitions; other operations depend on files that main may not contain.
+ * For those, iceberg_plan_pick() tells the caller to copy the changed rows.
  *
  * A replay must pass the checks that the snapshot's COMMIT would have made on
  * main's head. Its summary has the filters for those.
@@ -215,17 +216,12 @@ check_live_files(LakeCommit *commit)
 	return conflict;
 }
 
-/*
- * Returns a conflict if main and the parent of a partition overwrite differ in a
- * file, of any partition spec, that may have rows of the replaced partitions.
- */
-static const Conflict *
-check_partitions(const LakeCommit *commit, const SnapshotInfo *info)
+const char *
+cherrypick_check_partitions(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+							const SnapshotInfo *info)
 {
-	LakeArena  *arena = commit->scratch;
-	ObjectStore *store = commit->options->store;
 	const LakeSnapshot *base = info->has_parent ?
-		iceberg_find_snapshot(arena, commit->head, info->parent_id) : NULL;
+		iceberg_find_snapshot(arena, table, info->parent_id) : NULL;
 	const ChangePlan *picked;
 	const ChangePlan *since;
 	const WrittenFile **added;
@@ -233,11 +229,11 @@ check_partitions(const LakeCommit *commit, const SnapshotInfo *info)
 	const PartitionOverlap *overlaps;
 
 	if (base == NULL && !snapshot_is_first(info))
-		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "Snapshot %lld replaces partitions of a snapshot that has expired.",
-							 (long long) info->id);
-	picked = table_plan_changes(arena, commit->head, store, base,
-								iceberg_find_snapshot(arena, commit->head, info->id), NULL);
+		return lake_printf(arena,
+						   "Snapshot %lld replaces partitions of a snapshot that has expired.",
+						   (long long) info->id);
+	picked = table_plan_changes(arena, table, store, base,
+								iceberg_find_snapshot(arena, table, info->id), NULL);
 	if (picked->added_count == 0)
 		return NULL;
 	added = lake_alloc_array(arena, (size_t) picked->added_count, sizeof *added);
@@ -249,11 +245,11 @@ check_partitions(const LakeCommit *commit, const SnapshotInfo *info)
 		*file = (WrittenFile) {.spec = task->spec, .partition = task->partition};
 		added[i] = file;
 		if (!partition_specs_equal(file->spec, added[0]->spec))
-			return conflict_make(commit->arena, CONFLICT_HISTORY,
-								 "Snapshot %lld replaces partitions of several partition specs.",
-								 (long long) info->id);
+			return lake_printf(arena,
+							   "Snapshot %lld replaces partitions of several partition specs.",
+							   (long long) info->id);
 	}
-	since = table_plan_changes(arena, commit->head, store, base, commit->parent, NULL);
+	since = table_plan_changes(arena, table, store, base, table->current_snapshot, NULL);
 	tasks = lake_alloc_array(arena, (size_t) since->file_count + 1, sizeof *tasks);
 	for (int i = 0; i < since->file_count; i++)
 		tasks[i] = *since->files[i].task;
@@ -262,11 +258,20 @@ check_partitions(const LakeCommit *commit, const SnapshotInfo *info)
 	for (int i = 0; i < since->file_count; i++)
 	{
 		if (overlaps[i] != OVERLAP_NONE)
-			return conflict_make(commit->arena, CONFLICT_HISTORY,
-								 "A partition that snapshot %lld replaces has changed since, in data file \"%s\".",
-								 (long long) info->id, tasks[i].path);
+			return lake_printf(arena,
+							   "A partition that snapshot %lld replaces has changed since, in data file \"%s\".",
+							   (long long) info->id, tasks[i].path);
 	}
 	return NULL;
+}
+
+static const Conflict *
+check_partitions(const LakeCommit *commit, const SnapshotInfo *info)
+{
+	const char *reason = cherrypick_check_partitions(commit->scratch, commit->head,
+													 commit->options->store, info);
+
+	return reason == NULL ? NULL : conflict_make(commit->arena, CONFLICT_HISTORY, "%s", reason);
 }
 
 /* Validates a snapshot's reads by the files in which main differs from it. */
@@ -296,10 +301,10 @@ check_reads(LakeCommit *commit, const PickHistory *history)
 
 	changes->read_count = 0;
 	changes->base_snapshot_id = source->has_parent ? source->parent_id : -1;
-	if (reads == NULL || commit->parent == NULL)
+	if (reads == NULL || commit->parent == NULL || commit->options->history->is_forced)
 		return NULL;
 	changes->base_sequence_number = base != NULL ? base->sequence_number :
-		history->main[history->count - 1]->sequence_number - 1;
+		history->target[history->count - 1]->sequence_number - 1;
 	if (strcmp(reads, RECORDED_ALL_ROWS) != 0 && pick_history_has_parent(history, source))
 	{
 		recorded_reads_decode(commit->arena, commit->head->schema, reads, changes);
@@ -310,16 +315,23 @@ check_reads(LakeCommit *commit, const PickHistory *history)
 
 /* ---- replaying a snapshot ---- */
 
+bool
+cherrypick_replaces_partitions(const SnapshotInfo *info)
+{
+	const char *replaces = snapshot_summary_value(info, "replace-partitions");
+
+	return snapshot_has_operation(info, "overwrite") && replaces != NULL &&
+		strcmp(replaces, "true") == 0;
+}
+
 /* Returns a conflict unless the snapshot is an append or a partition overwrite. */
 static const Conflict *
 check_operation(LakeCommit *commit, const SnapshotInfo *picked)
 {
 	const char *operation = picked->operation == NULL ? "unknown" : picked->operation;
-	const char *replaces = snapshot_summary_value(picked, "replace-partitions");
 	ChangeIntent *intent = &commit->pick->changes.intent;
 
-	intent->replaces_partitions = strcmp(operation, "overwrite") == 0 &&
-		replaces != NULL && strcmp(replaces, "true") == 0;
+	intent->replaces_partitions = cherrypick_replaces_partitions(picked);
 	if (intent->replaces_partitions || strcmp(operation, "append") == 0)
 		return NULL;
 	return conflict_make(commit->arena, CONFLICT_HISTORY,
@@ -339,11 +351,7 @@ set_summary_pairs(LakeCommit *commit, const PickHistory *history)
 		lake_printf(commit->scratch, "%lld", (long long) origin->id) : NULL},
 		{"published-wap-id", pick_wap_id(picked)},
 		{"replace-partitions", commit->changes->intent.replaces_partitions ? "true" : NULL},
-		{SUMMARY_READS, snapshot_summary_value(origin->source, SUMMARY_READS)},
-		{SUMMARY_REVERTED_ID, snapshot_summary_value(origin->source, SUMMARY_REVERTED_ID)},
-		{SUMMARY_REVERTED_THROUGH_ID,
-		snapshot_summary_value(origin->source, SUMMARY_REVERTED_THROUGH_ID)},
-		{SUMMARY_INEXACT_REVERT, snapshot_summary_value(origin->source, SUMMARY_INEXACT_REVERT)}
+		{SUMMARY_READS, snapshot_summary_value(origin->source, SUMMARY_READS)}
 	};
 	LakeBuffer	pairs;
 
@@ -367,8 +375,6 @@ replay_snapshot(LakeCommit *commit, const PickHistory *history)
 	const SnapshotInfo *picked = history->picked;
 	const Conflict *conflict = check_operation(commit, picked);
 
-	if (conflict == NULL)
-		conflict = pick_history_check_revert(commit, history);
 	/* A snapshot of this transaction is rebuilt by every attempt. */
 	if (conflict == NULL &&
 		(!pick->is_read || commit_is_own(commit, picked->id)))
@@ -380,7 +386,7 @@ replay_snapshot(LakeCommit *commit, const PickHistory *history)
 	if (conflict == NULL)
 		conflict = check_reads(commit, history);
 	if (conflict == NULL && !commit->options->history->is_forced)
-		conflict = pick_history_find_doubt(commit, history);
+		conflict = pick_history_find_doubt(commit->arena, history);
 	if (conflict != NULL)
 		return conflict;
 	set_summary_pairs(commit, history);
@@ -413,19 +419,21 @@ static const Conflict *
 fast_forward(LakeCommit *commit, const PickHistory *history, bool is_child)
 {
 	int64_t		id = commit->pick->snapshot_id;
-	const Conflict *conflict;
 
 	if (!is_child)
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
 							 "Snapshot %lld, to which this transaction has "
 							 "moved the branch \"main\", is no longer a child of the current snapshot.", (long long) id);
 	/* Another engine's cherry-pick was not validated on its parent. */
-	conflict = commit->options->history->is_forced ? NULL :
-		pick_history_find_doubt(commit, history);
-	if (conflict == NULL && history->origin.source != history->picked)
-		conflict = compare_reads(commit, history->origin.source);
-	if (conflict != NULL)
-		return conflict;
+	if (!commit->options->history->is_forced)
+	{
+		const Conflict *conflict = pick_history_find_doubt(commit->arena, history);
+
+		if (conflict == NULL && history->origin.source != history->picked)
+			conflict = compare_reads(commit, history->origin.source);
+		if (conflict != NULL)
+			return conflict;
+	}
 	updates_move_branch(commit->updates, commit->head, "main", id);
 	commit->result_id = id;
 	return NULL;
@@ -443,8 +451,9 @@ cherrypick_update(LakeCommit *commit)
 	/* Parse the snapshot, so that main never points to an invalid one. */
 	if (iceberg_find_snapshot(commit->scratch, commit->head, change->snapshot_id) == NULL)
 		return report_missing_snapshot(commit);
-	history = pick_history_read(commit, change->snapshot_id);
-	conflict = pick_history_find_duplicate(commit, &history);
+	history = pick_history_read(commit->scratch, commit->head, head == NULL ? -1 : head->id);
+	pick_history_add(&history, snapshot_index_find(history.index, change->snapshot_id));
+	conflict = pick_history_find_duplicate(commit->arena, &history);
 	if (conflict != NULL)
 		return conflict;
 	is_child = head == NULL ? !history.picked->has_parent :

@@ -122,9 +122,20 @@ check_target(const LakeCommit *commit)
 						 ref_kind_name(history->is_tag), history->ref);
 }
 
+static bool
+is_merge_of(const LakeCommit *commit, int64_t snapshot_id, const char *branch)
+{
+	const SnapshotInfo *info = snapshot_info_read(commit->scratch,
+												  snapshot_find_text(commit->head, snapshot_id));
+	const char *merged = snapshot_summary_value(info, SUMMARY_MERGED_BRANCH);
+
+	return merged != NULL && strcmp(merged, branch) == 0;
+}
+
 /*
  * If the target is a snapshot of this transaction, rebuilding it on a newer head
- * would publish rows that have been neither seen nor validated.
+ * would publish rows that have been neither seen nor validated.  A merged branch is
+ * meant to receive whatever the other branch has.
  */
 static const Conflict *
 check_target_base(LakeCommit *commit)
@@ -135,7 +146,7 @@ check_target_base(LakeCommit *commit)
 
 	if (commit->attempt == 1)
 		commit->seen_target_id = base_id;
-	if (commit->seen_target_id == base_id)
+	if (commit->seen_target_id == base_id || is_merge_of(commit, target.id, history->ref))
 		return NULL;
 	return conflict_make(commit->arena, CONFLICT_HISTORY,
 						 "A concurrent commit has changed the rows that branch \"%s\" was to receive.",

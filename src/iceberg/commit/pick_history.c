@@ -1,9 +1,8 @@
 /*
- * Finding an earlier application of a snapshot's change in the history of main.
+ * Finding an earlier application of a snapshot's change in the history of a branch.
  *
- * A change is identified by its origin, the snapshot that first made it.  File paths
- * would not do, because compaction replaces them.  Our cherry-picks record the origin,
- * while those of other engines name only the snapshot that they copied.
+ * A change is identified by its origin, the snapshot that first made it.  Our cherry-picks
+ * record the origin, while those of other engines name only the snapshot that they copied.
  *
  * An expired snapshot may have been anything.  We rule it out only if it is older than
  * the origin, or is also an ancestor of the snapshot being picked.
@@ -32,6 +31,11 @@ find_origin(const SnapshotIndex *index, const SnapshotInfo *info)
 		lake_check_interrupts();
 		origin.source = info;
 		origin.id = info->id;
+		if (snapshot_summary_value(info, SUMMARY_SOURCE_THROUGH_ID) != NULL)
+		{
+			origin.is_known = snapshot_summary_id(info, SUMMARY_SOURCE_ID, &origin.id);
+			return origin;
+		}
 		if (snapshot_summary_id(info, SUMMARY_ORIGIN_ID, &origin.id) ||
 			!snapshot_summary_id(info, SUMMARY_SOURCE_ID, &origin.id))
 			return origin;
@@ -47,32 +51,38 @@ find_origin(const SnapshotIndex *index, const SnapshotInfo *info)
 }
 
 PickHistory
-pick_history_read(const LakeCommit *commit, int64_t snapshot_id)
+pick_history_read(LakeArena *arena, const LakeTable *table, int64_t target_id)
 {
-	LakeArena  *arena = commit->scratch;
-	PickHistory history = {.index = snapshot_index_build(arena,
-														 iceberg_snapshot_iterator(arena, commit->head))};
+	PickHistory history = {.arena = arena};
 
-	history.main = snapshot_index_lineage(arena, history.index,
-										  commit->parent == NULL ? -1 : commit->parent->id,
-										  &history.count);
-	history.picked = snapshot_index_find(history.index, snapshot_id);
-	history.origin = find_origin(history.index, history.picked);
+	history.index = snapshot_index_build(arena, iceberg_snapshot_iterator(arena, table));
+	history.target = snapshot_index_lineage(arena, history.index, target_id, &history.count);
+	applied_changes_init(&history.applied, arena, history.index);
+	applied_changes_init(&history.incoming, arena, history.index);
+	for (size_t i = history.count; i > 0; i--)
+		applied_changes_add(&history.applied, history.target[i - 1]);
 	return history;
 }
 
-/*
- * Returns the position of a snapshot in history->main.  The expired parent of the
- * oldest has position count, and anything else count + 1.
- */
-static size_t
-position_of(const PickHistory *history, int64_t id)
+void
+pick_history_add(PickHistory *history, const SnapshotInfo *info)
+{
+	if (history->picked == NULL)
+	{
+		history->picked = info;
+		history->origin = find_origin(history->index, info);
+	}
+	applied_changes_add(&history->incoming, info);
+}
+
+size_t
+pick_history_position(const PickHistory *history, int64_t id)
 {
 	for (size_t i = 0; i < history->count; i++)
 	{
-		if (history->main[i]->id == id)
+		if (history->target[i]->id == id)
 			return i;
-		if (history->main[i]->has_parent && history->main[i]->parent_id == id)
+		if (history->target[i]->has_parent && history->target[i]->parent_id == id)
 			return i + 1;
 	}
 	return history->count + 1;
@@ -82,9 +92,9 @@ bool
 pick_history_has_parent(const PickHistory *history, const SnapshotInfo *info)
 {
 	if (info->has_parent)
-		return position_of(history, info->parent_id) <= history->count;
+		return pick_history_position(history, info->parent_id) <= history->count;
 	return snapshot_is_first(info) &&
-		(history->count == 0 || snapshot_is_first(history->main[history->count - 1]));
+		(history->count == 0 || snapshot_is_first(history->target[history->count - 1]));
 }
 
 static const Conflict *
@@ -96,103 +106,67 @@ with_hint(const char *hint, Conflict *conflict)
 
 /* ---- known duplicates ---- */
 
-const Conflict *
-pick_history_find_duplicate(const LakeCommit *commit, const PickHistory *history)
+/* The target has an incoming change through the commit "by", which may be its origin. */
+static const Conflict *
+describe_duplicate(LakeArena *arena, const AppliedChange *change, long long by)
 {
+	long long	id = change->applied_by->id;
+	Conflict   *conflict;
+
+	if (by == id)
+		conflict = conflict_make(arena, CONFLICT_HISTORY,
+								 "Snapshot %lld is the current snapshot or one of its ancestors.",
+								 id);
+	else if (by == change->id)
+		conflict = conflict_make(arena, CONFLICT_HISTORY,
+								 "Snapshot %lld is a cherry-pick of snapshot %lld, which is the "
+								 "current snapshot or one of its ancestors.", id, by);
+	else
+		conflict = conflict_make(arena, CONFLICT_HISTORY,
+								 "Snapshot %lld has already been cherry-picked as snapshot %lld.",
+								 id, by);
+	return with_hint(HINT_PICK_REVERTED, conflict);
+}
+
+const Conflict *
+pick_history_find_duplicate(LakeArena *arena, const PickHistory *history)
+{
+	const AppliedChanges *incoming = &history->incoming;
+	const AppliedChange *found = applied_changes_overlap(&history->applied, incoming);
+	const SnapshotInfo *oldest = history->count == 0 ? NULL : history->target[history->count - 1];
 	const char *wap_id = pick_wap_id(history->picked);
-	long long	id = history->picked->id;
 
-	if (position_of(history, id) <= history->count)
-		return with_hint(HINT_PICK_REVERTED, conflict_make(commit->arena, CONFLICT_HISTORY,
-														   "Snapshot %lld is the current snapshot or one of its ancestors.", id));
-	if (position_of(history, history->origin.id) <= history->count)
-		return with_hint(HINT_PICK_REVERTED, conflict_make(commit->arena, CONFLICT_HISTORY,
-														   "Snapshot %lld is a cherry-pick of snapshot %lld, which is the current snapshot or one of its ancestors.",
-														   id, (long long) history->origin.id));
-	for (size_t i = 0; i < history->count; i++)
+	if (found != NULL)
+		return describe_duplicate(arena, applied_changes_find(incoming, found->id),
+								  found->applied_by->id);
+	if (oldest != NULL && oldest->has_parent &&
+		(found = applied_changes_find(incoming, oldest->parent_id)) != NULL)
+		return describe_duplicate(arena, found, found->id);
+	for (size_t i = 0; wap_id != NULL && i < history->count; i++)
 	{
-		const SnapshotInfo *ancestor = history->main[i];
-		const char *published = pick_wap_id(ancestor);
-		int64_t		source;
+		const char *published = pick_wap_id(history->target[i]);
 
-		if (find_origin(history->index, ancestor).id == history->origin.id ||
-			(snapshot_summary_id(ancestor, SUMMARY_SOURCE_ID, &source) && source == id))
-			return with_hint(HINT_PICK_REVERTED, conflict_make(commit->arena, CONFLICT_HISTORY,
-															   "Snapshot %lld has already been cherry-picked as snapshot %lld.",
-															   id, (long long) ancestor->id));
-		if (wap_id != NULL && published != NULL && strcmp(published, wap_id) == 0)
-			return conflict_make(commit->arena, CONFLICT_HISTORY,
-								 "Changes with wap.id \"%s\" have already been published by snapshot %lld.",
-								 wap_id, (long long) ancestor->id);
+		if (published != NULL && strcmp(published, wap_id) == 0)
+			return conflict_make(arena, CONFLICT_HISTORY,
+								 "Changes with wap.id \"%s\" have already been published by "
+								 "snapshot %lld.", wap_id, (long long) history->target[i]->id);
 	}
 	return NULL;
 }
 
-/* Sets the positions of the oldest and newest snapshots that a revert undoes. */
-static bool
-find_reverted(const PickHistory *history, const SnapshotInfo *info, size_t *oldest, size_t *newest)
+const SnapshotInfo *
+pick_history_find_revert(const PickHistory *history, size_t newest, size_t oldest)
 {
-	RevertedRange range;
-	int			position = 0;
-
-	if (!snapshot_next_reverted(info, &position, &range))
-		return false;
-	*oldest = position_of(history, range.first_id);
-	*newest = position_of(history, range.last_id);
-	return true;
-}
-
-/*
- * Are the ancestors of the change that main lacks all known to keep every row?  What
- * preceded a copy of the change matters only if the original has expired.
- */
-static bool
-lacks_no_deletes(LakeArena *arena, const PickHistory *history)
-{
-	const SnapshotInfo *origin = snapshot_index_find(history->index, history->origin.id);
-	size_t		count;
-	const SnapshotInfo *const *lineage = snapshot_index_lineage(arena, history->index,
-																(origin != NULL ? origin :
-																 history->origin.source)->id, &count);
-
-	for (size_t i = 0; i < count &&
-		 (snapshot_has_operation(lineage[i], "append") || snapshot_has_operation(lineage[i], "replace")); i++)
+	for (size_t i = 0; i < oldest; i++)
 	{
-		lake_check_interrupts();
-		if (pick_history_has_parent(history, lineage[i]))
-			return true;
-	}
-	return false;
-}
+		const SnapshotInfo *info = find_origin(history->index, history->target[i]).source;
+		RevertedRange range;
+		int			position = 0;
 
-const Conflict *
-pick_history_check_revert(const LakeCommit *commit, const PickHistory *history)
-{
-	size_t		oldest[2];
-	size_t		newest[2];
-
-	if (!find_reverted(history, history->origin.source, &oldest[0], &newest[0]))
-		return NULL;
-	if (oldest[0] >= history->count || newest[0] >= history->count)
-		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "Snapshot %lld reverts a snapshot that is not a known ancestor of the current one.",
-							 (long long) history->picked->id);
-	/* It may have left rows alone because of commits that main lacks. */
-	if (!lacks_no_deletes(commit->scratch, history))
-		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "Snapshot %lld is a revert that follows updates or deletes that are not in the current history.",
-							 (long long) history->picked->id);
-	for (size_t i = 0; i < oldest[0]; i++)
-	{
-		lake_check_interrupts();
-		if (find_reverted(history, find_origin(history->index, history->main[i]).source, &oldest[1],
-						  &newest[1]) &&
-			newest[1] <= oldest[0] && newest[0] <= oldest[1])
-			return conflict_make(commit->arena, CONFLICT_HISTORY,
-								 "Snapshot %lld has already been reverted by snapshot %lld.",
-								 (long long) history->main[oldest[0] < oldest[1] ? oldest[0] :
-														   oldest[1]]->id,
-								 (long long) history->main[i]->id);
+		if (snapshot_next_reverted(info, &position, &range) &&
+			pick_history_position(history, range.last_id) <= oldest &&
+			pick_history_position(history, range.first_id) >= newest)
+			return history->target[i];
 	}
 	return NULL;
 }
@@ -233,39 +207,72 @@ may_be_copy(const SnapshotIndex *index, const ChangeOrigin *copy, const ChangeOr
 		may_have_gap(index, other->id, copy->source);
 }
 
-const Conflict *
-pick_history_find_doubt(const LakeCommit *commit, const PickHistory *history)
+/*
+ * Returns a commit of the target that has applied a partly expired range, if that may begin with
+ * an ancestor of the picked snapshot.  root is the oldest of the marked, retained ancestors.
+ */
+static const SnapshotInfo *
+find_incomplete_range(const PickHistory *history, const bool *ancestors, const SnapshotInfo *root)
 {
+	const AppliedChanges *applied = &history->applied;
+
+	for (size_t i = 0; i < applied->incomplete.count; i++)
+	{
+		const AppliedChange *first = applied_changes_find(applied, applied->incomplete.items[i]);
+
+		if (ancestors[first->applied_by - history->index->snapshots])
+			continue;
+		if (first->info != NULL ? ancestors[first->info - history->index->snapshots] :
+			!pick_history_has_parent(history, root) &&
+			history->picked->timestamp_ms <= first->applied_by->timestamp_ms)
+			return first->applied_by;
+	}
+	return NULL;
+}
+
+static const Conflict *
+report_expired_source(LakeArena *arena, const PickHistory *history, const SnapshotInfo *other)
+{
+	return with_hint(HINT_PICK_FORCE,
+					 conflict_make(arena, CONFLICT_HISTORY,
+								   "Snapshots %lld and %lld might make the same change, because "
+								   "the source of a cherry-pick has expired.",
+								   (long long) history->picked->id, (long long) other->id));
+}
+
+const Conflict *
+pick_history_find_doubt(LakeArena *arena, const PickHistory *history)
+{
+	const SnapshotIndex *index = history->index;
 	const ChangeOrigin *origin = &history->origin;
 	size_t		count;
-	const SnapshotInfo *const *source = snapshot_index_lineage(commit->scratch, history->index,
+	const SnapshotInfo *const *source = snapshot_index_lineage(history->arena, index,
 															   origin->source->id, &count);
-	const bool *is_shared = snapshot_index_ancestors(commit->scratch, history->index,
-													 origin->source->id);
+	const SnapshotInfo *root = source[count - 1];
+	const bool *is_shared = snapshot_index_ancestors(history->arena, index, origin->source->id);
+	const SnapshotInfo *range = find_incomplete_range(history, is_shared, root);
 	const SnapshotInfo *oldest;
 
+	if (range != NULL)
+		return report_expired_source(arena, history, range);
 	for (size_t i = 0; i < history->count; i++)
 	{
-		ChangeOrigin other = find_origin(history->index, history->main[i]);
+		ChangeOrigin other = find_origin(index, history->target[i]);
 
-		if (origin->is_known && is_shared[history->main[i] - history->index->snapshots])
+		if (origin->is_known && is_shared[history->target[i] - index->snapshots])
 			return NULL;
-		if (may_be_copy(history->index, &other, origin) ||
-			may_be_copy(history->index, origin, &other))
-			return with_hint(HINT_PICK_FORCE, conflict_make(commit->arena, CONFLICT_HISTORY,
-															"Snapshots %lld and %lld might make the same change, because the source of a cherry-pick has expired.",
-															(long long) history->picked->id,
-															(long long) history->main[i]->id));
+		if (may_be_copy(index, &other, origin) || may_be_copy(index, origin, &other))
+			return report_expired_source(arena, history, history->target[i]);
 	}
-	if (history->count == 0 || snapshot_is_first(oldest = history->main[history->count - 1]))
+	if (history->count == 0 || snapshot_is_first(oldest = history->target[history->count - 1]))
 		return NULL;
 	if (origin->is_known &&
-		((source[count - 1]->has_parent &&
-		  position_of(history, source[count - 1]->parent_id) == history->count) ||
-		 !may_have_gap(history->index, origin->id, oldest)))
+		((root->has_parent && pick_history_position(history, root->parent_id) == history->count) ||
+		 !may_have_gap(index, origin->id, oldest)))
 		return NULL;
-	return with_hint(HINT_PICK_FORCE, conflict_make(commit->arena, CONFLICT_HISTORY,
-													"The history before snapshot %lld has expired, so snapshot %lld might have been applied already.",
-													(long long) oldest->id,
-													(long long) history->picked->id));
+	return with_hint(HINT_PICK_FORCE,
+					 conflict_make(arena, CONFLICT_HISTORY,
+								   "The history before snapshot %lld has expired, so snapshot "
+								   "%lld might have been applied already.",
+								   (long long) oldest->id, (long long) history->picked->id));
 }

@@ -1,14 +1,12 @@
 /*
- * Deciding whether main has already received the change of a snapshot.
+ * Deciding whether a branch has already received the changes of some snapshots.
  */
 #ifndef LAKE_PICK_HISTORY_H
 #define LAKE_PICK_HISTORY_H
 
 #include "iceberg/commit/commit_state.h"
+#include "table/applied_changes.h"
 #include "table/history.h"
-
-/* The summary entry in which our cherry-picks record ChangeOrigin.id, if it is known */
-#define SUMMARY_ORIGIN_ID "lakefdw.origin-snapshot-id"
 
 /* Where a snapshot's change comes from */
 typedef struct ChangeOrigin
@@ -23,36 +21,45 @@ typedef struct ChangeOrigin
 	const SnapshotInfo *source;
 } ChangeOrigin;
 
-/* The head's snapshots, as they concern one cherry-pick */
+/* A table's snapshots, as they concern one cherry-pick or merge */
 typedef struct PickHistory
 {
+	LakeArena  *arena;			/* owns all members */
 	const SnapshotIndex *index; /* with summaries */
 	size_t		count;
-	const SnapshotInfo *const *main;	/* retained ancestors, newest first */
-	const SnapshotInfo *picked;
-	ChangeOrigin origin;
+	const SnapshotInfo *const *target;	/* retained ancestors, newest first */
+	AppliedChanges applied;		/* by those */
+
+	/* Set by pick_history_add() */
+	AppliedChanges incoming;
+	const SnapshotInfo *picked; /* the oldest commit to apply */
+	ChangeOrigin origin;		/* of that commit */
 } PickHistory;
 
-/* Reads the history for picking a snapshot of the head, into the attempt's arena. */
-extern PickHistory pick_history_read(const LakeCommit *commit, int64_t snapshot_id);
+/* Reads the history of the branch whose head is target_id (-1 for none), into arena. */
+extern PickHistory pick_history_read(LakeArena *arena, const LakeTable *table, int64_t target_id);
 
-/* Is the snapshot's parent, which may have expired, known to be in main's history? */
-extern bool pick_history_has_parent(const PickHistory *history, const SnapshotInfo *info);
-
-/* Returns a conflict if main is known to have received the change, or else NULL. */
-extern const Conflict *pick_history_find_duplicate(const LakeCommit *commit,
-												   const PickHistory *history);
-
-/* Returns a conflict if expired snapshots could hide that main has received it. */
-extern const Conflict *pick_history_find_doubt(const LakeCommit *commit,
-											   const PickHistory *history);
+/* Adds a snapshot of the index to those to be applied.  The oldest must come first. */
+extern void pick_history_add(PickHistory *history, const SnapshotInfo *info);
 
 /*
- * Returns a conflict if the snapshot is a revert of commits that main lacks, or has
- * already reverted.
+ * Returns the position of a snapshot in history->target.  The expired parent of the oldest
+ * has position count, and anything else count + 1.
  */
-extern const Conflict *pick_history_check_revert(const LakeCommit *commit,
-												 const PickHistory *history);
+extern size_t pick_history_position(const PickHistory *history, int64_t id);
+
+/* Is the snapshot's parent, which may have expired, known to be in the target's history? */
+extern bool pick_history_has_parent(const PickHistory *history, const SnapshotInfo *info);
+
+/* Returns a conflict, in arena, if the target is known to have one of the changes, or NULL. */
+extern const Conflict *pick_history_find_duplicate(LakeArena *arena, const PickHistory *history);
+
+/* Likewise if expired snapshots could hide that it has received one. */
+extern const Conflict *pick_history_find_doubt(LakeArena *arena, const PickHistory *history);
+
+/* Returns a commit of the target that has reverted one at these positions, or NULL. */
+extern const SnapshotInfo *pick_history_find_revert(const PickHistory *history, size_t newest,
+													size_t oldest);
 
 /* Returns the wap.id that a snapshot was staged with or has published, or NULL. */
 extern const char *pick_wap_id(const SnapshotInfo *info);

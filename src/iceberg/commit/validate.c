@@ -29,6 +29,7 @@
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/scan/scan_plan.h"
 #include "runtime/array.h"
+#include "table/applied_changes.h"
 #include "table/format.h"
 
 /* ---- finding the intervening snapshots ---- */
@@ -258,25 +259,39 @@ find_added_to_partitions(const ConflictCheck *check)
 						 "A concurrent commit has added a data file to a partition that this transaction overwrites.");
 }
 
-/* Two reverts that only restore rows have no file in common to conflict on. */
+/* Two reverts, cherry-picks or merges that only add rows have no file in common to conflict on. */
 static const Conflict *
-find_same_revert(const ConflictCheck *check)
+find_same_change(const ConflictCheck *check)
 {
+	LakeArena  *arena = check->scratch;
 	const ChangeIntent *intent = &check->changes->intent;
-	const SnapshotIndex *index = intent->reverted_id == NULL ? NULL :
-		iceberg_index_snapshots(check->scratch, check->head);
+	const SnapshotInfo own = {
+		.id = check->commit->snapshot_id,
+		.summary = check->commit->options->summary,
+		.summary_count = check->commit->options->summary_count
+	};
+	const SnapshotIndex *index;
+	AppliedChanges ours;
+	AppliedChanges theirs;
 
-	for (int i = 0; index != NULL && i < check->snapshot_count; i++)
+	if (!intent_replays_history(intent))
+		return NULL;
+	index = snapshot_index_build(arena, iceberg_snapshot_iterator(arena, check->head));
+	applied_changes_init(&ours, arena, index);
+	applied_changes_init(&theirs, arena, index);
+	applied_changes_add(&ours, &own);
+	for (int i = 0; i < check->snapshot_count; i++)
 	{
-		const SnapshotInfo *info =
-			snapshot_info_read(check->scratch,
-						   snapshot_find_text(check->head, check->snapshots[i]->id));
+		const SnapshotInfo *info = snapshot_index_find(index, check->snapshots[i]->id);
 
-		lake_check_interrupts();
+		applied_changes_add(&theirs, info);
 		if (snapshot_reverts_any(index, info, intent->reverted_id, intent->reverted_through_id))
 			return conflict_make(check->arena, CONFLICT_HISTORY,
 								 "A concurrent commit has reverted the same snapshot.");
 	}
+	if (applied_changes_overlap(&theirs, &ours) != NULL)
+		return conflict_make(check->arena, CONFLICT_HISTORY,
+							 "A concurrent commit has applied the same changes.");
 	return NULL;
 }
 
@@ -325,7 +340,7 @@ conflict_find(const LakeCommit *commit)
 		conflict = ancestry_conflict(&check);
 	else
 	{
-		conflict = find_same_revert(&check);
+		conflict = find_same_change(&check);
 		if (conflict == NULL && changes->intent.replaces_partitions && changes->added_count > 0)
 			conflict = find_added_to_partitions(&check);
 		if (conflict == NULL)

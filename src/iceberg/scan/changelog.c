@@ -7,7 +7,8 @@
  * describe only one commit and are lost when manifests are merged.
  *
  * If the delete manifests differ, rows may have changed in data files that
- * both snapshots share.  In that case we must plan all manifests.
+ * both snapshots share.  In that case we must also plan the shared manifests,
+ * but only for the partitions of those delete files.
  */
 #include <string.h>
 
@@ -16,7 +17,9 @@
 #include "base/text.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/scan/changelog.h"
+#include "iceberg/scan/manifest_cache.h"
 #include "iceberg/scan/scan_plan.h"
+#include "runtime/array.h"
 #include "table/change_plan.h"
 #include "table/task.h"
 
@@ -28,11 +31,19 @@ typedef struct Side
 	const LakeSnapshot *snapshot;	/* NULL for an empty table */
 	size_t		count;
 	const ManifestFile *manifests;
-	/* The manifests, excluding data manifests shared with the other side. */
-	size_t		selected_count;
-	ManifestFile *selected;
-	const ScanPlan *plan;
+	bool	   *is_shared;		/* for each, does the other side list it? */
 } Side;
+
+typedef struct Comparison
+{
+	LakeArena  *arena;			/* owns the plans */
+	LakeArena  *scratch;
+	const LakeTable *table;
+	ObjectStore *store;
+	const Predicate *predicate;
+	bool		needs_all;		/* must all manifests be planned in full? */
+	LAKE_ARRAY(FilePartition) partitions;	/* whose deletes may differ */
+} Comparison;
 
 static void
 read_side(Side *side, LakeArena *arena, ObjectStore *store,
@@ -43,7 +54,7 @@ read_side(Side *side, LakeArena *arena, ObjectStore *store,
 	if (snapshot != NULL)
 		side->manifests = manifest_list_read(arena, store, snapshot,
 											 &side->count);
-	side->selected = lake_alloc_array(arena, side->count, sizeof *side->selected);
+	side->is_shared = lake_alloc_array(arena, side->count, sizeof *side->is_shared);
 }
 
 /*
@@ -68,18 +79,35 @@ has_mislabeled_deletes(const Side *side)
 	return true;
 }
 
-/*
- * Fills side->selected.  Returns true if all manifests must be compared: the
- * side has live delete files that the other may not have, or the other lists
- * a manifest twice.
- */
-static bool
-select_manifests(Side *side, const Side *other, LakeArena *arena)
+/* Notes the partitions of a delete manifest that only one side lists. */
+static void
+add_partitions(Comparison *comparison, const ManifestFile *manifest)
+{
+	const LakeTable *table = comparison->table;
+	const LakePartitionSpec *spec;
+	const ManifestContents *contents;
+	LakeErrorContext context;
+
+	/* Deletes can apply to the files of another spec. */
+	comparison->needs_all |= table->spec_count != 1 || table->specs[0].field_count == 0;
+	if (comparison->needs_all)
+		return;
+	lake_context_push(&context, "reading manifest", manifest->path);
+	contents = manifest_contents_get(comparison->scratch, comparison->scratch, table,
+									 comparison->store, manifest, NULL, 0, &spec);
+	lake_context_pop(&context);
+	for (size_t i = 0; i < contents->delete_count; i++)
+		lake_array_append(&comparison->partitions,
+						  (FilePartition) {spec, contents->deletes[i].tuple->values});
+}
+
+/* Fills side->is_shared.  A manifest that is listed twice requires a full comparison. */
+static void
+find_shared(Comparison *comparison, Side *side, const Side *other)
 {
 	BytesMap	known;
-	bool		needs_all = false;
 
-	bytes_map_init(&known, arena);
+	bytes_map_init(&known, comparison->scratch);
 	for (size_t i = 0; i < other->count; i++)
 	{
 		LakeBytes	key = text_as_bytes(other->manifests[i].path);
@@ -87,36 +115,62 @@ select_manifests(Side *side, const Side *other, LakeArena *arena)
 		if (bytes_map_find(&known, key) == NULL)
 			bytes_map_add(&known, key, (void *) &other->manifests[i]);
 		else
-			needs_all = true;
+			comparison->needs_all = true;
 	}
 	for (size_t i = 0; i < side->count; i++)
 	{
 		const ManifestFile *manifest = &side->manifests[i];
-		const ManifestFile *same = bytes_map_find(&known,
-												  text_as_bytes(manifest->path));
-		bool		is_common = same != NULL &&
-			same->sequence_number == manifest->sequence_number;
+		const ManifestFile *same = bytes_map_find(&known, text_as_bytes(manifest->path));
 
 		lake_check_interrupts();
-		if (manifest->has_deletes)
-			needs_all = needs_all ||
-				(!is_common && manifest->live_files != 0);
-		if (manifest->has_deletes || !is_common)
-			side->selected[side->selected_count++] = *manifest;
+		side->is_shared[i] = same != NULL && same->sequence_number == manifest->sequence_number;
+		if (manifest->has_deletes && !side->is_shared[i] && manifest->live_files != 0)
+			add_partitions(comparison, manifest);
 	}
-	return needs_all;
 }
 
-static void
-plan_side(Side *side, LakeArena *arena, const LakeTable *table,
-		  ObjectStore *store, const Predicate *predicate, bool all)
+/* Plans either the shared data manifests or the others, with all delete manifests. */
+static const ScanPlan *
+plan_part(const Comparison *comparison, const Side *side, bool is_shared)
 {
-	if (all)
-		side->plan = plan_manifest_files(arena, table, store, side->manifests,
-										 side->count, predicate);
-	else
-		side->plan = plan_manifest_files(arena, table, store, side->selected,
-										 side->selected_count, predicate);
+	LAKE_ARRAY(ManifestFile) selected = {.arena = comparison->scratch};
+	PlanRequest request = {.predicate = comparison->predicate};
+
+	for (size_t i = 0; i < side->count; i++)
+	{
+		if (comparison->needs_all || side->manifests[i].has_deletes ||
+			side->is_shared[i] == is_shared)
+			lake_array_append(&selected, side->manifests[i]);
+	}
+	if (is_shared)
+	{
+		request.partitions = comparison->partitions.items;
+		request.partition_count = comparison->partitions.count;
+	}
+	return plan_manifest_files(comparison->arena, comparison->table, comparison->store,
+							   selected.items, selected.count, &request);
+}
+
+/* The result has only the members that change_plan_compare() uses. */
+static ScanPlan
+plan_side(const Comparison *comparison, const Side *side)
+{
+	ScanPlan	plan = *plan_part(comparison, side, false);
+	const ScanPlan *shared;
+	ScanTask   *tasks;
+
+	if (comparison->needs_all || comparison->partitions.count == 0)
+		return plan;
+	shared = plan_part(comparison, side, true);
+	tasks = lake_alloc_array(comparison->arena, (size_t) (plan.task_count + shared->task_count),
+							 sizeof *tasks);
+	for (int i = 0; i < plan.task_count + shared->task_count; i++)
+		tasks[i] = i < plan.task_count ? plan.tasks[i] : shared->tasks[i - plan.task_count];
+	plan.tasks = tasks;
+	plan.task_count += shared->task_count;
+	if (__builtin_add_overflow(plan.rows_deleted, shared->rows_deleted, &plan.rows_deleted))
+		plan.rows_deleted = INT64_MAX;
+	return plan;
 }
 
 const ChangePlan *
@@ -125,17 +179,19 @@ iceberg_plan_changes(LakeArena *arena, const LakeTable *table,
 					 const LakeSnapshot *after, const Predicate *predicate)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "comparison of snapshots");
+	Comparison	comparison = {arena, scratch, table, store, predicate, false, {.arena = scratch}};
 	Side		old;
 	Side		new;
-	bool		all;
+	ScanPlan	plans[2];
 
 	read_side(&old, scratch, store, before);
 	read_side(&new, scratch, store, after);
-	all = select_manifests(&old, &new, scratch);
-	all = select_manifests(&new, &old, scratch) || all ||
+	comparison.needs_all = before == NULL || after == NULL ||
 		has_mislabeled_deletes(&old) || has_mislabeled_deletes(&new);
-	plan_side(&old, arena, table, store, predicate, all);
-	plan_side(&new, arena, table, store, predicate, all);
+	find_shared(&comparison, &old, &new);
+	find_shared(&comparison, &new, &old);
+	plans[0] = plan_side(&comparison, &old);
+	plans[1] = plan_side(&comparison, &new);
 	lake_arena_destroy(scratch);
-	return change_plan_compare(arena, old.plan, new.plan);
+	return change_plan_compare(arena, &plans[0], &plans[1]);
 }

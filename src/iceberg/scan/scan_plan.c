@@ -41,7 +41,7 @@ typedef struct Planner
 	ObjectStore *store;
 	const Predicate *predicate; /* NULL selects all rows */
 	const LakeField *field;		/* whose bounds are wanted, or NULL */
-	const FilePartition *wanted;	/* instead of a predicate, or NULL */
+	const FilePartition *wanted;	/* NULL selects all partitions */
 	size_t		wanted_count;
 	TaskFilter *filter;			/* instead of a predicate, or NULL */
 	bool		bypasses_cache;
@@ -165,7 +165,8 @@ project_partitions(Planner *planner, const FilePartition *partitions, size_t cou
 		if (keeps_others && own < count)
 			continue;
 		terms = lake_alloc_array(arena, (size_t) spec->field_count + 1, sizeof *terms);
-		terms[0] = predicate_constant(arena, own > 0);
+		terms[0] = own > 0 && planner->predicate != NULL ?
+			predicate_project(arena, planner->predicate, spec) : predicate_constant(arena, own > 0);
 		for (int j = 0; own > 0 && j < spec->field_count; j++)
 			terms[j + 1] = select_values(arena, spec, j, partitions, count);
 		projection.predicate =
@@ -789,9 +790,16 @@ plan_files(Planner *planner, const ManifestFile *manifests, size_t count)
 const ScanPlan *
 plan_manifest_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 					const ManifestFile *manifests, size_t count,
-					const Predicate *predicate)
+					const PlanRequest *request)
 {
-	Planner		planner = {.arena = arena, .table = table, .store = store, .predicate = predicate};
+	Planner		planner = {
+		.arena = arena,
+		.table = table,
+		.store = store,
+		.predicate = request->predicate,
+		.wanted = request->partitions,
+		.wanted_count = request->partition_count
+	};
 
 	return plan_files(&planner, manifests, count);
 }

@@ -25,14 +25,14 @@ extern const ScanPlan *iceberg_plan(LakeArena *arena, const LakeTable *table, Ob
 
 /*
  * Like iceberg_plan(), but for an array of count manifests, which need not
- * outlive the call.
+ * outlive the call.  Uses only the request's predicate and partitions.
  */
 extern const ScanPlan *plan_manifest_files(LakeArena *arena,
 										   const LakeTable *table,
 										   ObjectStore *store,
 										   const ManifestFile *manifests,
 										   size_t count,
-										   const Predicate *predicate);
+										   const PlanRequest *request);
 
 /* Appends a BoundsColumn for each column in predicate, omitting duplicates. */
 extern void plan_collect_columns(LakeBuffer *columns,

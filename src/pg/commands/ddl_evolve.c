@@ -208,7 +208,17 @@ record_types(const TableChange *change)
 	PopActiveSnapshot();
 }
 
-/* Sets PROPERTY_LAST_FILLED and PROPERTY_REPLACES for the new fields that get values. */
+/* Returns the value of PROPERTY_FILL_VALUE for a new column, or NULL if it has none. */
+static const char *
+fill_value(const ColumnDefinition *column, Node *expression)
+{
+	LakeJson   *value = column->generation != NULL || contain_volatile_functions(expression) ?
+		NULL : column_evaluate_default(expression, column->field->type);
+
+	return value == NULL ? NULL : json_text(value);
+}
+
+/* Sets the table properties that describe the new fields that get values. */
 static void
 record_filled_fields(const TableChange *change, List *targets)
 {
@@ -219,14 +229,17 @@ record_filled_fields(const TableChange *change, List *targets)
 	{
 		const ColumnDefinition *before = &change->before.columns[i];
 		const ColumnDefinition *after = &change->after.columns[i];
+		const TargetEntry *fill = before->is_stored ? NULL : get_tle_by_resno(targets, i + 1);
+		const char *value = fill == NULL ? NULL : fill_value(after, (Node *) fill->expr);
 
-		if (after->conversion != NULL && after->field->id != before->field->id)
+		if (value != NULL)
+			pairs[count++] = (KeyValue) {psprintf(PROPERTY_FILL_VALUE, after->field->id), value};
+		else if (after->conversion != NULL && after->field->id != before->field->id)
 		{
 			pairs[count].key = psprintf(PROPERTY_REPLACES, after->field->id);
 			pairs[count++].value = psprintf("%d", before->field->id);
 		}
-		if (after->conversion != NULL ||
-			(!before->is_stored && get_tle_by_resno(targets, i + 1) != NULL))
+		if (after->conversion != NULL || fill != NULL)
 			pairs[0] = (KeyValue) {PROPERTY_LAST_FILLED, psprintf("%d", after->field->id)};
 	}
 	if (pairs[0].key == NULL)

@@ -3,28 +3,32 @@
  */
 #include "postgres.h"
 
+#include "miscadmin.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+
 #include "pg/executor/modify/branch_check.h"
 #include "pg/history/restore_rows.h"
 #include "pg/history/revert_rows.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_keys.h"
+#include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/replica.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/runtime_pg.h"
 
-/* Turns the transaction's pending changes into a snapshot, and opens a version. */
-static LakeRelation *
-open_version(Oid relid, LakeSelector selector)
+LakeRelation *
+restore_open_version(const LakeRelation *head, const LakeSelector *selector)
 {
-	const LakeRelation *head = history_open_in_query(relid, InvalidOid);
 	TableHandle handle = lake_relation_handle(head);
 	LakeOpen	how = {
 		.handle = &handle,
-		.selector = &selector,
+		.selector = selector,
 		.uncommitted = head->store->uncommitted
 	};
-	LakeRelation *relation = lake_relation_open(relid, &how);
+	LakeRelation *relation = lake_relation_open(head->relid, &how);
 
 	relation->committed = head->committed;
 	return relation;
@@ -35,7 +39,8 @@ static void
 restore_by_copying(const LakeRelation *relation, int64 snapshot_id)
 {
 	const LakeSelector target = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = snapshot_id};
-	const LakeRelation *current = open_version(relation->relid, (LakeSelector) {0});
+	const LakeRelation *head = history_open_in_query(relation->relid, InvalidOid);
+	const LakeRelation *current = restore_open_version(head, &(LakeSelector) {0});
 	const PrimaryKey *key;
 	PendingTable *table;
 
@@ -81,4 +86,81 @@ restore_change_add(const LakeRelation *relation, const HistoryChange *change)
 					 change->kind == HISTORY_CHERRYPICK ? ENTRY_PICKED_FILES : ENTRY_SNAPSHOT,
 					 change->snapshot_id);
 	return result;
+}
+
+const LakeField *
+restore_find_replaced_field(const LakeTable *table, const LakeField *fields, int count,
+							const LakeSchema *next)
+{
+	const LakeField *found = NULL;
+
+	for (int i = 0; i < count && found == NULL; i++)
+	{
+		const LakeType *type = fields[i].type;
+		const LakeField *current = lake_schema_find_id(table->schema, fields[i].id);
+
+		CHECK_FOR_INTERRUPTS();
+		if (lake_schema_find_id(next, fields[i].id) == NULL ||
+			(current != NULL && current->conversions != fields[i].conversions) ||
+			(current != NULL && !(lake_type_is_nested(type) && current->type->kind == type->kind) &&
+			 binding_misreads(table, type, current->type)))
+			found = &fields[i];
+		else if (lake_type_is_nested(type))
+			found = restore_find_replaced_field(table, type->fields, type->field_count, next);
+	}
+	return found;
+}
+
+const LakeField *
+restore_find_converted_field(const LakeRelation *relation, int64 snapshot_id)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakeTable *table = relation->table;
+	const LakeSchema *schema = table_find_snapshot(arena, table, relation->store,
+												   snapshot_id)->schema;
+	const LakeField *replaced = NULL;
+
+	if (schema != NULL)
+		replaced = restore_find_replaced_field(table, schema->fields, schema->field_count, schema);
+	else
+		schema = relation_snapshot_schema(relation, snapshot_id);
+	for (int i = 0; i < table->schema->field_count && replaced == NULL; i++)
+	{
+		int32		id = table->schema->fields[i].id;
+
+		if (lake_schema_find_id(schema, id) == NULL)
+			replaced = table_replaced_field(arena, table, schema, id);
+	}
+	return replaced;
+}
+
+const char *
+restore_conflicts_hint(const LakeRelation *relation, const char *arguments)
+{
+	return psprintf("To list the rows, run SELECT * FROM lake.conflicts(NULL::%s, %s).",
+					format_type_be(get_rel_type_id(relation->relid)), arguments);
+}
+
+const char *
+restore_range_arguments(const char *name, int64 first_id, int64 last_id)
+{
+	return first_id == last_id ? psprintf("%s => " INT64_FORMAT, name, first_id) :
+		psprintf("%s => " INT64_FORMAT ", through => " INT64_FORMAT, name, first_id, last_id);
+}
+
+int
+restore_conflict_action(FunctionCallInfo fcinfo, int argument, const char *const names[3])
+{
+	const char *name = PG_ARGISNULL(argument) ? names[0] :
+		text_to_cstring(PG_GETARG_TEXT_PP(argument));
+
+	for (int i = 0; i < 3; i++)
+	{
+		if (pg_strcasecmp(name, names[i]) == 0)
+			return i;
+	}
+	ereport(ERROR,
+			errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			errmsg("invalid value for argument \"on_conflict\": \"%s\"", name),
+			errhint("Valid values are \"%s\", \"%s\" and \"%s\".", names[0], names[1], names[2]));
 }

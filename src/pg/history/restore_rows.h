@@ -4,6 +4,8 @@
 #ifndef LAKE_RESTORE_ROWS_H
 #define LAKE_RESTORE_ROWS_H
 
+#include "fmgr.h"
+
 #include "pg/relation/relation.h"
 
 /* Calls history_change_add(), and branch_check() if a branch has moved. */
@@ -14,5 +16,39 @@ extern int64 restore_change_add(const LakeRelation *relation, const HistoryChang
  * transaction ends, as reverts and cherry-picks do.
  */
 extern void restore_require_chain(const LakeRelation *relation, const char *function);
+
+/*
+ * Opens a version of a table that history_open() has returned, with its columns, in the current
+ * memory context.  For selector, see LakeOpen.
+ */
+extern LakeRelation *restore_open_version(const LakeRelation *head, const LakeSelector *selector);
+
+/*
+ * Returns one of count fields, or of their members, that the schema "next" lacks, or that has
+ * been converted since.  Returns NULL if there is none.
+ */
+extern const LakeField *restore_find_replaced_field(const LakeTable *table,
+													const LakeField *fields, int count,
+													const LakeSchema *next);
+
+/*
+ * Returns a field of a retained snapshot whose values have been converted since, or NULL.  The
+ * current schema would read such a field as null, which makes unrelated rows equal.
+ */
+extern const LakeField *restore_find_converted_field(const LakeRelation *relation,
+													 int64 snapshot_id);
+
+/* Returns a palloc'd sentence that shows a call of lake.conflicts() with these arguments. */
+extern const char *restore_conflicts_hint(const LakeRelation *relation, const char *arguments);
+
+/* Returns such arguments for a range of snapshots; name is that of the first. */
+extern const char *restore_range_arguments(const char *name, int64 first_id, int64 last_id);
+
+/*
+ * Returns the index in names of the value of the argument on_conflict, or 0 if it is null.
+ * Raises 22023 for any other value.
+ */
+extern int	restore_conflict_action(FunctionCallInfo fcinfo, int argument,
+									const char *const names[3]);
 
 #endif							/* LAKE_RESTORE_ROWS_H */

@@ -14,9 +14,9 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/restore_rows.h"
+#include "pg/history/revert.h"
 #include "pg/history/revert_rows.h"
 #include "pg/pending/pending_chain.h"
-#include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/util/runtime_pg.h"
@@ -156,33 +156,6 @@ find_snapshot(const LakeRelation *relation, int64 id)
 }
 
 /*
- * Returns one of the fields, or of their members, that the schema "next" lacks, or that
- * has been converted since.  Returns NULL if there is none.
- */
-static const LakeField *
-find_replaced_field(const LakeTable *table, const LakeField *fields, int count,
-					const LakeSchema *next)
-{
-	const LakeField *found = NULL;
-
-	for (int i = 0; i < count && found == NULL; i++)
-	{
-		const LakeType *type = fields[i].type;
-		const LakeField *current = lake_schema_find_id(table->schema, fields[i].id);
-
-		CHECK_FOR_INTERRUPTS();
-		if (lake_schema_find_id(next, fields[i].id) == NULL ||
-			(current != NULL && current->conversions != fields[i].conversions) ||
-			(current != NULL && !(lake_type_is_nested(type) && current->type->kind == type->kind) &&
-			 binding_misreads(table, type, current->type)))
-			found = &fields[i];
-		else if (lake_type_is_nested(type))
-			found = find_replaced_field(table, type->fields, type->field_count, next);
-	}
-	return found;
-}
-
-/*
  * In some formats, one commit can replace both the rows and the schema.  A revert keeps
  * the schema, so the restored rows would lose or misread the values of some columns.
  */
@@ -207,8 +180,8 @@ check_schema_changes(const RevertRequest *request, const RevertPath *path)
 		schema = find_snapshot(request->relation, info->id)->schema;
 		if (is_rollback && !lake_schema_equal(parent->schema, schema))
 			throw_cannot_revert(request, "It is a rollback that has changed the schema.", hint);
-		replaced = find_replaced_field(request->relation->table, parent->schema->fields,
-									   parent->schema->field_count, schema);
+		replaced = restore_find_replaced_field(request->relation->table, parent->schema->fields,
+											   parent->schema->field_count, schema);
 		if (replaced != NULL)
 			throw_cannot_revert(request,
 								psprintf("The schema has been replaced, so the values of field \"%s\" cannot be restored.",
@@ -216,28 +189,12 @@ check_schema_changes(const RevertRequest *request, const RevertPath *path)
 	}
 }
 
-/*
- * The rows that the range has added are read with the current fields, too.  A conversion that
- * assigned a new field id would make them null there, and so equal to unrelated rows.
- */
+/* The rows that the range has added are read with the current fields, too. */
 static void
 check_added_types(const RevertRequest *request, int64 snapshot_id)
 {
-	const LakeTable *table = request->relation->table;
-	const LakeSchema *schema = find_snapshot(request->relation, snapshot_id)->schema;
-	const LakeField *replaced = NULL;
+	const LakeField *replaced = restore_find_converted_field(request->relation, snapshot_id);
 
-	if (schema != NULL)
-		replaced = find_replaced_field(table, schema->fields, schema->field_count, schema);
-	else
-		schema = relation_snapshot_schema(request->relation, snapshot_id);
-	for (int i = 0; i < table->schema->field_count && replaced == NULL; i++)
-	{
-		int32		id = table->schema->fields[i].id;
-
-		if (lake_schema_find_id(schema, id) == NULL)
-			replaced = table_replaced_field(lake_current_arena(), table, schema, id);
-	}
 	if (replaced != NULL)
 		throw_cannot_revert(request,
 							psprintf("The type of field \"%s\" has been replaced since.", name_from_lake(replaced->name)),
@@ -303,7 +260,28 @@ plan_first_commit(const RevertRequest *request, const PathCommit *commit)
 	return plan;
 }
 
+static const RevertPath *
+check_request(const RevertRequest *request)
+{
+	const RevertPath *path = check_history(request);
+
+	check_added_types(request, request->first_id);
+	if (request->last_id != request->first_id)
+		check_added_types(request, request->last_id);
+	check_schema_changes(request, path);
+	return path;
+}
+
 /* ---- the outcome ---- */
+
+static _Noreturn void
+throw_changed_rows(const RevertRequest *request, const char *detail, const char *advice)
+{
+	const char *range = restore_range_arguments("revert", request->first_id, request->last_id);
+	const char *listing = restore_conflicts_hint(request->relation, range);
+
+	throw_cannot_revert(request, detail, psprintf("%s %s", listing, advice));
+}
 
 static _Noreturn void
 throw_conflict(const RevertRequest *request, const RevertPath *path, const RevertResult *result)
@@ -311,27 +289,27 @@ throw_conflict(const RevertRequest *request, const RevertPath *path, const Rever
 	const char *changed;
 
 	if (result->skipped == 0)
-		throw_cannot_revert(request,
-							psprintf("Later commits have already brought back " INT64_FORMAT " of the rows to restore.",
+		throw_changed_rows(request,
+						   psprintf("Later commits have already brought back " INT64_FORMAT " of the rows to restore.",
 									 result->returned),
-							"Use on_conflict => 'skip' to restore only the others.");
+						   "Use on_conflict => 'skip' to restore only the others.");
 	changed = psprintf("Later commits have changed " INT64_FORMAT " of %s rows: %s %s.",
 					   result->skipped,
 					   request->first_id == request->last_id ? "its" : "their",
 					   list_length(result->blockers) == 1 ? "snapshot" : "snapshots",
 					   list_commits(path, result->blockers));
 	if (result->may_skip_copies)
-		throw_cannot_revert(request,
-							psprintf("%s They cannot be skipped, because a later commit may only have copied some of them.",
+		throw_changed_rows(request,
+						   psprintf("%s They cannot be skipped, because a later commit may only have copied some of them.",
 									 changed),
-							"Use on_conflict => 'match' to remove the rows that are still equal, even if that commit has written them again.");
+						   "Use on_conflict => 'match' to remove the rows that are still equal, even if that commit has written them again.");
 	if (result->unpaired > 0)
-		throw_cannot_revert(request,
-							psprintf("%s They cannot be skipped, because no row id or key shows which of the rows to restore are their old versions.",
+		throw_changed_rows(request,
+						   psprintf("%s They cannot be skipped, because no row id or key shows which of the rows to restore are their old versions.",
 									 changed),
-							"An Iceberg table's primary key can be declared now, unless the commit may have updated it. Otherwise use lake.overwrite() with a query on lake.at(), which discards later changes to those rows and brings back deleted ones unless the query excludes them.");
-	throw_cannot_revert(request, changed,
-						"Use on_conflict => 'skip' to leave those rows alone, or 'match' to also remove rows that are still equal. Reverting the later commits first would bring back all rows that they deleted.");
+						   "An Iceberg table's primary key can be declared now, unless the commit may have updated it. Otherwise use lake.overwrite() with a query on lake.at(), which discards later changes to those rows and brings back deleted ones unless the query excludes them.");
+	throw_changed_rows(request, changed,
+					   "Use on_conflict => 'skip' to leave those rows alone, or 'match' to also remove rows that are still equal. Reverting the later commits first would bring back all rows that they deleted.");
 }
 
 /* Adds the inverse of the range to the transaction, as a snapshot of its own. */
@@ -340,14 +318,10 @@ revert(const RevertRequest *request)
 {
 	const LakeRelation *relation = request->relation;
 	PendingTable *table = pending_begin(relation, PENDING_DELETE);
-	const RevertPath *path = check_history(request);
+	const RevertPath *path = check_request(request);
 	const PathCommit *first = &path->commits[path->range.first];
 	RevertResult result;
 
-	check_added_types(request, request->first_id);
-	if (request->last_id != request->first_id)
-		check_added_types(request, request->last_id);
-	check_schema_changes(request, path);
 	warn_if_partial(relation, path);
 	result = revert_rows(table, path, plan_first_commit(request, first), request->action);
 	if (result.is_refused)
@@ -362,21 +336,23 @@ revert(const RevertRequest *request)
 	return result;
 }
 
+RowConflicts
+revert_find_conflicts(const LakeRelation *relation, int64 first_id, int64 last_id)
+{
+	const RevertRequest request = {relation, first_id, last_id};
+	const RevertPath *path = check_request(&request);
+	const PathCommit *first = &path->commits[path->range.first];
+
+	return revert_rows_find_conflicts(relation, path, plan_first_commit(&request, first));
+}
+
 static RevertConflictAction
-parse_action(const char *name)
+get_action(FunctionCallInfo fcinfo, int argument)
 {
 	static const char *const names[] =
 	{[REVERT_ERROR] = "error",[REVERT_SKIP] = "skip",[REVERT_MATCH] = "match"};
 
-	for (int i = 0; i < lengthof(names); i++)
-	{
-		if (pg_strcasecmp(name, names[i]) == 0)
-			return (RevertConflictAction) i;
-	}
-	ereport(ERROR,
-			errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-			errmsg("invalid value for argument \"on_conflict\": \"%s\"", name),
-			errhint("Valid values are \"error\", \"skip\" and \"match\"."));
+	return (RevertConflictAction) restore_conflict_action(fcinfo, argument, names);
 }
 
 /* Unlike a rollback, this can be rebased, so it does not lock the table. */
@@ -391,8 +367,7 @@ lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 	restore_require_chain(request.relation, "lake.revert_snapshot()");
 	request.first_id = inspect_version(fcinfo, request.relation);
 	request.last_id = inspect_version_or(fcinfo, "through", request.relation, request.first_id);
-	request.action = PG_ARGISNULL(3) ? REVERT_ERROR :
-		parse_action(text_to_cstring(PG_GETARG_TEXT_PP(3)));
+	request.action = get_action(fcinfo, 3);
 	if (lake_wap_id[0] != '\0')
 		throw_cannot_revert(&request, "A revert cannot be staged.",
 							"Reset \"lakefdw.wap_id\", and use a branch instead.");

@@ -4,7 +4,7 @@
 #ifndef LAKE_REVERT_ROWS_H
 #define LAKE_REVERT_ROWS_H
 
-#include "pg/pending/pending_table.h"
+#include "pg/history/row_change.h"
 #include "table/revert_path.h"
 
 /* What to do about rows of the range that later commits have changed */
@@ -40,6 +40,13 @@ typedef struct RevertResult
 extern RevertResult revert_rows(PendingTable *table, const RevertPath *path,
 								const ChangePlan *first,
 								RevertConflictAction action);
+
+/*
+ * Returns the rows for which that revert would be refused, in the current memory context.  The
+ * relation is the head of the path, and must have columns.
+ */
+extern RowConflicts revert_rows_find_conflicts(const LakeRelation *relation,
+											   const RevertPath *path, const ChangePlan *first);
 
 /*
  * Adds the deletes and inserts that restore the rows of target to a log that holds no rows.

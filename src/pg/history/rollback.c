@@ -1,5 +1,5 @@
 /*
- * SQL functions that roll back, cherry-pick, publish and fast-forward.
+ * SQL functions that roll back and fast-forward.
  *
  * Their names, arguments and results follow Iceberg's Spark procedures for
  * snapshot management.  The changes are committed with the current
@@ -8,7 +8,6 @@
 #include "postgres.h"
 
 #include "utils/builtins.h"
-#include "utils/memutils.h"
 #include "utils/timestamp.h"
 
 #include "pg/config/guc.h"
@@ -16,19 +15,15 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/restore_rows.h"
-#include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "table/format.h"
 #include "table/history.h"
-#include "table/revert_path.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_rollback_to_snapshot);
 PG_FUNCTION_INFO_V1(lakefdw_rollback_to_timestamp);
 PG_FUNCTION_INFO_V1(lakefdw_set_current_snapshot);
-PG_FUNCTION_INFO_V1(lakefdw_cherrypick_snapshot);
-PG_FUNCTION_INFO_V1(lakefdw_publish_changes);
 PG_FUNCTION_INFO_V1(lakefdw_fast_forward);
 
 /* ---- snapshot lookup ---- */
@@ -164,107 +159,6 @@ lakefdw_set_current_snapshot(PG_FUNCTION_ARGS)
 	return move_main(fcinfo, relation, inspect_version(fcinfo, relation));
 }
 
-/* ---- cherry-pick ---- */
-
-/* The append that ends another engine's overwrite or upsert would duplicate its keys. */
-static void
-warn_if_partial(const LakeRelation *relation, int64 snapshot_id)
-{
-	const HistoryOps *history = relation->table->format->history;
-	const RevertPath *path;
-	const SnapshotInfo *parent;
-
-	if (history->committed_together == NULL)
-		return;
-	path = revert_path_read(lake_current_arena(), relation->table, relation->store, snapshot_id);
-	parent = path->count < 2 ? NULL : &path->commits[path->count - 2].info;
-	if (parent != NULL && !is_ancestor(relation, parent->id, inspect_current_id(relation->table)) &&
-		history->committed_together(lake_current_arena(), relation->table, parent,
-									&path->commits[path->count - 1].info))
-		ereport(WARNING,
-				errmsg("cherry-picking only part of a transaction on lake table \"%s\"",
-					   change_table_name(relation)),
-				errdetail("Snapshot %lld was committed in the same transaction.",
-						  (long long) parent->id),
-				errhint("If that transaction replaced rows, their old versions remain."));
-}
-
-/* Applies a snapshot to main; returns a row of the source and new IDs. */
-static Datum
-cherrypick(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_id)
-{
-	HistoryChange change = {
-		.kind = HISTORY_CHERRYPICK,
-		.ref = "main",
-		.snapshot_id = snapshot_id,
-		.seen_id = inspect_current_id(relation->table),
-		.may_fast_forward = true,
-		.is_forced = !PG_ARGISNULL(2) && PG_GETARG_BOOL(2)
-	};
-	int64		ids[2];
-
-	privilege_check_comparison(relation);
-	ids[0] = snapshot_id;
-	ids[1] = restore_change_add(relation, &change);
-	warn_if_partial(relation, snapshot_id);
-	return change_result(fcinfo, ids, 2);
-}
-
-Datum
-lakefdw_cherrypick_snapshot(PG_FUNCTION_ARGS)
-{
-	LakeRelation *relation = change_open_ref(fcinfo, "lake.cherrypick_snapshot()",
-											 CHANGE_AS_WRITER);
-
-	restore_require_chain(relation, "lake.cherrypick_snapshot()");
-	return cherrypick(fcinfo, relation, inspect_version(fcinfo, relation));
-}
-
-static bool
-has_wap_id(const SnapshotInfo *info, const char *wap_id)
-{
-	const char *value = snapshot_summary_value(info, "wap.id");
-
-	return value != NULL && strcmp(value, wap_id) == 0;
-}
-
-/* Cherry-pick the one snapshot staged under a write-audit-publish ID. */
-Datum
-lakefdw_publish_changes(PG_FUNCTION_ARGS)
-{
-	LakeRelation *relation = change_open_ref(fcinfo, "lake.publish_changes()",
-											 CHANGE_AS_WRITER);
-	const char *wap_id = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
-	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake snapshot");
-	SnapshotIterator *iterator = table_snapshots(lake_current_arena(),
-												 relation->table, relation->store);
-	const SnapshotInfo *info;
-	int64		snapshot_id = -1;
-
-	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
-	{
-		if (has_wap_id(info, wap_id))
-		{
-			if (snapshot_id != -1)
-				ereport(ERROR,
-						errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("lake table \"%s\" has several snapshots with wap.id \"%s\"",
-							   change_table_name(relation), name_from_lake(wap_id)),
-						errdetail("Two of them are " INT64_FORMAT " and " INT64_FORMAT ".",
-								  snapshot_id, (int64) info->id),
-						errhint("Only one of them can be published. Choose it with lake.cherrypick_snapshot()."));
-			snapshot_id = info->id;
-		}
-		MemoryContextReset((MemoryContext) arena);
-	}
-	if (snapshot_id == -1)
-		ereport(ERROR,
-				errcode(ERRCODE_UNDEFINED_OBJECT),
-				errmsg("lake table \"%s\" has no snapshot with wap.id \"%s\"",
-					   change_table_name(relation), name_from_lake(wap_id)));
-	return cherrypick(fcinfo, relation, snapshot_id);
-}
-
 /* ---- fast-forward ---- */
 
 /* Checks that the branch's head, if it has one, is an ancestor of target. */
@@ -281,7 +175,8 @@ check_fast_forward(const LakeRelation *relation, const char *branch,
 				   name_from_lake(branch), change_table_name(relation),
 				   name_from_lake(to)),
 			errdetail("The branch is at snapshot " INT64_FORMAT ", and \"%s\" is at " INT64_FORMAT ".",
-					  from, name_from_lake(to), target));
+					  from, name_from_lake(to), target),
+			errhint("Use lake.merge_branch() to combine the changes of both."));
 }
 
 /* Advance a branch to the snapshot of another ref. */

@@ -69,15 +69,6 @@ typedef struct Step
 	RowSet	   *twins;
 } Step;
 
-static RowSet *
-copy_set(const RowSet *set)
-{
-	RowSet	   *copy = row_set_create(set->source);
-
-	row_set_add(copy, set);
-	return copy;
-}
-
 static const LakeSnapshot *
 find_snapshot(const Tracker *tracker, int64 id)
 {
@@ -192,7 +183,7 @@ follow_copies(Tracker *tracker, Step *step)
 
 	for (int kind = 0; kind < ROW_KINDS; kind++)
 	{
-		sources[kind] = copy_set(step->rows[kind]);
+		sources[kind] = row_set_copy(step->rows[kind]);
 		if (kind != ADDED)
 			row_set_move(sources[kind], deleted, NULL);
 	}
@@ -414,7 +405,7 @@ end_step(Tracker *tracker, Step *step)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(tracker->context);
 
-		tracker->result.lost[step->index] = copy_set(step->rows[REMOVED_OWN]);
+		tracker->result.lost[step->index] = row_set_copy(step->rows[REMOVED_OWN]);
 		MemoryContextSwitchTo(caller);
 	}
 }
@@ -533,10 +524,10 @@ row_origins_live(const RowSet *set, SnapshotFiles *head_files)
 	snapshot_files_load(head_files, set);
 	for (const FileRows *file = set->files; file != NULL; file = file->next)
 	{
-		ChangedFile current = {.task = bytes_map_find(&head_files->tasks, file->key)};
+		const ScanTask *current = bytes_map_find(&head_files->tasks, file->key);
 
-		if (file->count > 0 && current.task != NULL)
-			row_set_add_changed(live, &current);
+		if (file->count > 0 && current != NULL)
+			row_set_add_live(live, file, current);
 	}
 	return live;
 }
@@ -545,8 +536,7 @@ row_origins_live(const RowSet *set, SnapshotFiles *head_files)
 static void
 settle_rows(Tracker *tracker, SnapshotFiles *head_files)
 {
-	row_set_move(row_origins_live(tracker->own, head_files), tracker->own,
-		tracker->result.surviving);
+	row_set_add(tracker->result.surviving, row_origins_live(tracker->own, head_files));
 	row_set_move(tracker->own, tracker->result.surviving, NULL);
 }
 

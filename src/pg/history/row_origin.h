@@ -57,7 +57,7 @@ extern RowOrigins row_origins_trace(const RowSetSource *source, const RowColumns
 									const RevertPath *path,
 									const ChangePlan *first, SnapshotFiles *head_files);
 
-/* Returns the rows of the head that are in the same files as those of a set. */
+/* Returns the rows of a set that the head has at the same positions, with the head's tasks. */
 extern RowSet *row_origins_live(const RowSet *set, SnapshotFiles *head_files);
 
 #endif							/* LAKE_ROW_ORIGIN_H */

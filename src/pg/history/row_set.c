@@ -157,24 +157,40 @@ row_set_add(RowSet *set, const RowSet *other)
 	}
 }
 
-/* Returns the positions that are live in task, and not in other unless that is NULL. */
+RowSet *
+row_set_copy(const RowSet *set)
+{
+	RowSet	   *copy = row_set_create(set->source);
+
+	row_set_add(copy, set);
+	return copy;
+}
+
+/* Returns the positions of the rows that are left in a reader's task. */
 static LakeBitmap *
-read_positions(const RowSetSource *source, const ScanTask *task, const ScanTask *other)
+collect_positions(TaskReader *reader)
 {
 	LakeBitmap *positions = bitmap_create(lake_current_arena());
 	LakeBatch	batch;
 
-	task_reader_begin(source->reader, task);
-	task_reader_check_count(source->reader);
-	if (other != NULL)
-		task_difference_apply(source->difference, source->reader, task, other);
-	while (task_reader_next(source->reader, &batch))
+	while (task_reader_next(reader, &batch))
 	{
 		CHECK_FOR_INTERRUPTS();
 		for (uint32 i = 0; i < batch.selected_count; i++)
 			bitmap_add(positions, batch.first_position + batch.selection[i]);
 	}
 	return positions;
+}
+
+/* Returns the positions that are live in task, and not in other unless that is NULL. */
+static LakeBitmap *
+read_positions(const RowSetSource *source, const ScanTask *task, const ScanTask *other)
+{
+	task_reader_begin(source->reader, task);
+	task_reader_check_count(source->reader);
+	if (other != NULL)
+		task_difference_apply(source->difference, source->reader, task, other);
+	return collect_positions(source->reader);
 }
 
 void
@@ -184,7 +200,47 @@ row_set_add_changed(RowSet *set, const ChangedFile *file)
 		file->task->record_count > 0;
 
 	row_set_add_positions(set, file->task,
-		is_whole ? NULL : read_positions(set->source, file->task, file->other));
+						  is_whole ? NULL : read_positions(set->source, file->task, file->other));
+}
+
+void
+row_set_add_difference(RowSet *removed, RowSet *added, const LakeSnapshot *before,
+					   const LakeSnapshot *after, const Predicate *filter)
+{
+	RowSetSource source = *(removed != NULL ? removed : added)->source;
+	const LakeRelation *relation = source.relation;
+	const ChangePlan *plan = table_plan_changes(source.arena, relation->table, relation->store,
+												before, after, filter);
+	LakeArena  *scratch = lake_arena_create(source.arena, "lake filtered rows");
+
+	if (filter != NULL)
+		source.reader = scan_reader_create(scratch, relation, NULL, 0, filter);
+	for (int i = 0; i < plan->file_count; i++)
+	{
+		const ChangedFile *file = &plan->files[i];
+		RowSet	   *set = file->is_added ? added : removed;
+
+		CHECK_FOR_INTERRUPTS();
+		if (set != NULL && filter == NULL)
+			row_set_add_changed(set, file);
+		else if (set != NULL)
+			row_set_add_positions(set, file->task,
+								  read_positions(&source, file->task, file->other));
+	}
+	lake_arena_destroy(scratch);
+}
+
+void
+row_set_add_live(RowSet *set, const FileRows *rows, const ScanTask *task)
+{
+	const LakeBitmap *positions = rows->positions;
+
+	if (task->delete_count > 0)
+	{
+		row_set_begin_file(set->source->reader, &(FileRows) {task, rows->positions});
+		positions = collect_positions(set->source->reader);
+	}
+	add_rows(set, task, rows->key, positions);
 }
 
 /* Keeps the rows of a file that are not in "which", and returns the others. */
@@ -403,4 +459,35 @@ row_set_match(RowSet *wanted, RowSet *set, const LakeField **fields, int field_c
 		row_groups_take(groups, 0, Min(counts[0], counts[1]), found, NULL);
 		row_groups_take(groups, 1, Min(counts[0], counts[1]), target, NULL);
 	}
+}
+
+void
+row_set_cancel(RowSet *set, RowSet *other, const LakeField **fields, int field_count,
+			   RowSet *target)
+{
+	RowSet	   *found = row_set_create(set->source);
+	RowSet	   *partners = row_set_create(set->source);
+
+	row_set_match(set, other, fields, field_count, found, partners);
+	row_set_move(set, found, NULL);
+	row_set_move(other, partners, target);
+}
+
+RowSet *
+row_set_semijoin(RowSet *set, RowSet *other, const LakeField **fields, int field_count)
+{
+	RowSet	   *result = row_set_create(set->source);
+	int			own = set->count > other->count;	/* the smaller set comes first */
+	RowSet	   *sets[2];
+	RowGroups  *groups;
+	int64		counts[2];
+
+	if (set->count == 0 || other->count == 0)
+		return result;
+	sets[own] = set;
+	sets[!own] = other;
+	groups = row_groups_begin(sets, 2, 1, fields, field_count);
+	while (row_groups_next(groups, counts))
+		row_groups_take(groups, own, counts[!own] > 0 ? counts[own] : 0, result, NULL);
+	return result;
 }

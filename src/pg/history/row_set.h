@@ -44,6 +44,9 @@ typedef struct RowSet
 extern const RowSetSource *row_set_source_create(const LakeRelation *relation);
 extern RowSet *row_set_create(const RowSetSource *source);
 
+/* Returns a copy of a set, in the current memory context. */
+extern RowSet *row_set_copy(const RowSet *set);
+
 /* Does the set have rows of this file? */
 extern bool row_set_has_file(const RowSet *set, const ScanTask *task);
 
@@ -58,6 +61,17 @@ extern LakeBytes row_set_key(const ScanTask *task);
 
 /* Adds the rows that a commit added to or removed from a file. */
 extern void row_set_add_changed(RowSet *set, const ChangedFile *file);
+
+/*
+ * Adds the rows that only "before" has to removed, and those that only "after" has to added.
+ * A row that was copied is in both.  A NULL snapshot is the empty table, and one of the sets
+ * may be NULL.  filter is a normalized predicate that the rows must match, or NULL.
+ */
+extern void row_set_add_difference(RowSet *removed, RowSet *added, const LakeSnapshot *before,
+								   const LakeSnapshot *after, const Predicate *filter);
+
+/* Adds those of the rows that are live in task, which is another version of their file. */
+extern void row_set_add_live(RowSet *set, const FileRows *rows, const ScanTask *task);
 
 /* Adds the given rows of a file, or all of them if positions is NULL. */
 extern void row_set_add_positions(RowSet *set, const ScanTask *task, const LakeBitmap *positions);
@@ -101,5 +115,19 @@ extern void row_groups_take(RowGroups *groups, int set, int64 count, RowSet *tar
  */
 extern void row_set_match(RowSet *wanted, RowSet *set, const LakeField **fields, int field_count,
 						  RowSet *found, RowSet *target);
+
+/*
+ * Removes pairs of equal rows from two sets.  Unless target is NULL, it receives the rows that
+ * "other" loses.  This is fastest if set is the smaller one.
+ */
+extern void row_set_cancel(RowSet *set, RowSet *other, const LakeField **fields, int field_count,
+						   RowSet *target);
+
+/*
+ * Returns the rows of set that equal some row of "other" in the given fields, in the current
+ * memory context.
+ */
+extern RowSet *row_set_semijoin(RowSet *set, RowSet *other, const LakeField **fields,
+								int field_count);
 
 #endif							/* LAKE_ROW_SET_H */

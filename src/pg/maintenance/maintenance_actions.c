@@ -460,7 +460,7 @@ maintenance_compact_briefly(Oid relid)
 	const LakeRelation *relation = history_open_in_query(relid, InvalidOid);
 	List	   *tasks = NIL;
 
-	if (maintenance_is_enabled(relation->table) && !maintenance_would_diverge(relation))
+	if (maintenance_is_enabled(relation->table))
 		tasks = plan_data(relation, true);
 	foreach_ptr(const MaintenanceTask, task, tasks)
 	{
@@ -497,30 +497,6 @@ maintenance_is_enabled(const LakeTable *table)
 		table_property(lake_current_arena(), table, "lakefdw.maintenance.enabled");
 
 	return value != NULL && pg_strcasecmp(value, "true") == 0;
-}
-
-bool
-maintenance_would_diverge(const LakeRelation *relation)
-{
-	const LakeTable *table = relation->table;
-	const LakeSnapshot *head = relation->snapshot;
-	const SnapshotIndex *index = table_snapshot_index(lake_current_arena(), table, relation->store);
-	size_t		count;
-	const SnapshotRef *refs = table->format->history->refs(lake_current_arena(), table, &count);
-
-	if (head == NULL)
-		return false;
-	for (size_t i = 0; i < count; i++)
-	{
-		if (!refs[i].is_tag && refs[i].snapshot_id == head->id && strcmp(refs[i].name, "main") != 0)
-			return true;
-	}
-	for (size_t i = 0; i < index->count; i++)
-	{
-		if (index->snapshots[i].has_parent && index->snapshots[i].parent_id == head->id)
-			return true;
-	}
-	return false;
 }
 
 void

@@ -64,12 +64,6 @@ extern bool maintenance_is_possible(const LakeTableOptions *options);
 /* Is the table property lakefdw.maintenance.enabled true?  Accepts any format. */
 extern bool maintenance_is_enabled(const LakeTable *table);
 
-/*
- * Could main be fast-forwarded to another branch or to a staged snapshot?  Any
- * new snapshot on main would make that impossible.
- */
-extern bool maintenance_would_diverge(const LakeRelation *relation);
-
 /* Raises 42501 unless the current user may execute lake.<name>(), if it exists. */
 extern void maintenance_check_execute(const char *name);
 

@@ -294,12 +294,7 @@ open_target(const MaintenanceRun *run)
 	if (!lock_target(run->target))
 		return NULL;
 	relation = lake_relation_open_latest(run->target->relid);
-	if (!is_covered(run, relation->table))
-		return NULL;
-	if (run->mode != MAINTAIN_NAMED && run->action != NULL && run->action->adds_snapshot &&
-		maintenance_would_diverge(relation))
-		return NULL;
-	return relation;
+	return is_covered(run, relation->table) ? relation : NULL;
 }
 
 /* Could run->action make a REST client fail?  If so, arranges to try again. */

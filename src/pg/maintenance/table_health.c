@@ -213,8 +213,6 @@ find_obstacle(const LakeRelation *relation)
 		return "table property lakefdw.maintenance.enabled is not true";
 	if (!catalog_identity_allows_deletion())
 		return "the database might be a copy; see deletion_blocked_by";
-	if (maintenance_would_diverge(relation))
-		return "compaction waits until a branch or staged snapshot is published or dropped";
 	if (maintenance_has_failed(relation->relid))
 		return "the last run is incomplete; see lake.maintenance_log";
 	return NULL;

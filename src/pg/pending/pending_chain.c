@@ -60,10 +60,13 @@ describe_reads(const PendingTable *table, const ChangeSet *changes)
 	bool		is_main = table->wap_id == NULL && strcmp(table->branch, "main") == 0;
 	bool		reads_all = pin_was_scanned(table->key);
 
-	/* Other changes can only be fast-forwarded to. */
-	if (changes == NULL || changes->added_count == 0 ||
-		((changes->removed_count > 0 || changes->referenced_count > 0) &&
-		 !changes->intent.replaces_partitions))
+	if (changes->rewrite != NULL || strings_equal(changes->copied_records, "all") ||
+		intent_replays_history(&changes->intent))
+		return NULL;
+
+	/* Such changes are picked by comparing keys. */
+	if (changes->removed_count + changes->referenced_count > 0 &&
+		table->relation->options->primary_key != NULL)
 		return NULL;
 	for (const PendingTable *log = table; log != NULL; log = log->previous)
 		reads_all |= log->extent.locks > 0;
@@ -71,12 +74,13 @@ describe_reads(const PendingTable *table, const ChangeSet *changes)
 		recorded_reads_encode(lake_current_arena(), changes, is_main ? 512 : RECORDED_MAX_SIZE);
 }
 
-#define MAX_SUMMARY_ENTRIES 15
+#define MAX_SUMMARY_ENTRIES 20
 
 /* Appends a key and value to an array of *count pairs, unless the value is NULL. */
 static void
 add_entry(KeyValue *pairs, int *count, const char *key, const char *value)
 {
+	Assert(*count < MAX_SUMMARY_ENTRIES);
 	pairs[*count] = (KeyValue) {key, value};
 	*count += value != NULL;
 }
@@ -103,6 +107,10 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 	add_entry(pairs, count, SUMMARY_REVERTED_THROUGH_ID, changes->intent.reverted_through_id);
 	add_entry(pairs, count, SUMMARY_INEXACT_REVERT,
 			  changes->intent.is_inexact_revert ? "true" : NULL);
+	add_entry(pairs, count, SUMMARY_SOURCE_ID, changes->intent.source_id);
+	add_entry(pairs, count, SUMMARY_SOURCE_THROUGH_ID, changes->intent.source_through_id);
+	add_entry(pairs, count, SUMMARY_MERGED_BRANCH, changes->intent.source_branch);
+	add_entry(pairs, count, "published-wap-id", changes->intent.source_wap_id);
 	add_entry(pairs, count, SUMMARY_COPIED_RECORDS, changes->copied_records);
 	add_entry(pairs, count, SUMMARY_DELETED_POSITIONS, changes->deleted_positions);
 	add_entry(pairs, count, SUMMARY_UPDATED_FIELDS, changes->updated_fields);

@@ -386,7 +386,7 @@ pending_describe_reads(const PendingTable *table, LakeArena *arena,
 		if (reads[i].is_truncate)
 			reads[i].isolation = CHANGE_SERIALIZABLE;
 		/* The first two choose their rows by other means than a filter. */
-		if (table->extent.intent.reverted_id != NULL ||
+		if (intent_replays_history(&table->extent.intent) ||
 			table->extent.intent.replaces_partitions || table->log.reads[i].ignores_inserts)
 			reads[i].isolation = CHANGE_SNAPSHOT;
 		reads[i].filter = table->log.reads[i].filter;
@@ -488,7 +488,7 @@ pending_changes(PendingTable *table)
 	set_files(&builder, changes);
 	describe_copies(&builder, changes);
 	if ((table->extent.rows > 0 || table->extent.files > 0) &&
-		changes->intent.reverted_id == NULL &&
+		!intent_replays_history(&changes->intent) &&
 		(changes->removed_count > 0 || changes->referenced_count > 0 || changes->removes_all))
 		changes->updated_fields = updated_fields_encode(builder.arena, table->log.updated_fields);
 	if (changes->added_count == 0 && changes->removed_count == 0 &&

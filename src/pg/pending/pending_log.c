@@ -159,14 +159,19 @@ pending_add_updated(PendingTable *table, int32 field_id)
 void
 pending_set_intent(PendingTable *table, const ChangeIntent *intent)
 {
+	ChangeIntent copy = *intent;
+	const char **texts[] = {
+		&copy.reverted_id, &copy.reverted_through_id, &copy.source_id, &copy.source_through_id,
+		&copy.source_branch, &copy.source_wap_id
+	};
+
+	for (int i = 0; i < lengthof(texts); i++)
+	{
+		if (*texts[i] != NULL)
+			*texts[i] = MemoryContextStrdup(table->context, *texts[i]);
+	}
 	pending_begin_operation(table);
-	table->extent.intent = *intent;
-	if (intent->reverted_id != NULL)
-		table->extent.intent.reverted_id =
-			MemoryContextStrdup(table->context, intent->reverted_id);
-	if (intent->reverted_through_id != NULL)
-		table->extent.intent.reverted_through_id =
-			MemoryContextStrdup(table->context, intent->reverted_through_id);
+	table->extent.intent = copy;
 }
 
 bool

@@ -103,12 +103,8 @@ pending_level(const PendingTable *table)
 		table->log.levels[table->log.level_count - 1].nest_level;
 }
 
-/*
- * Appends the row lineage columns, if needed, so that updated rows keep their
- * row ids.  Iceberg specification, "Row Lineage".
- */
-static const LakeSchema *
-make_row_schema(PendingTable *table)
+const LakeSchema *
+pending_make_row_schema(LakeArena *arena, const WriteOptions *write)
 {
 	static const LakeType type_long = {.kind = LAKE_LONG};
 	static const LakeField fields[] = {
@@ -116,12 +112,11 @@ make_row_schema(PendingTable *table)
 		{.id = LAKE_FIELD_SEQUENCE, .name = "_last_updated_sequence_number", .type = &type_long},
 		{.id = LAKE_FIELD_ORIGIN, .name = "lakefdw origin", .type = &type_long}
 	};
-	const LakeSchema *schema = table->write->schema;
-	LakeArena  *arena = lake_arena_of(table->context);
+	const LakeSchema *schema = write->schema;
 
-	if (table->write->feed_directory != NULL)
+	if (write->feed_directory != NULL)
 		return lake_schema_append(arena, schema, &fields[2]);
-	if (!table->write->row_lineage)
+	if (!write->row_lineage)
 		return schema;
 	return lake_schema_append(arena, lake_schema_append(arena, schema, &fields[0]), &fields[1]);
 }
@@ -130,7 +125,7 @@ const LakeSchema *
 pending_row_schema(PendingTable *table)
 {
 	if (table->row_schema == NULL)
-		table->row_schema = make_row_schema(table);
+		table->row_schema = pending_make_row_schema(lake_arena_of(table->context), table->write);
 	return table->row_schema;
 }
 

@@ -403,6 +403,12 @@ extern void *pending_grow(MemoryContext context, void *array, int count,
 extern const LakeSchema *pending_row_schema(PendingTable *table);
 
 /*
+ * Computes that schema, in arena.  It has the row lineage columns, if needed, so that updated
+ * rows keep their row ids.  Iceberg specification, "Row Lineage".
+ */
+extern const LakeSchema *pending_make_row_schema(LakeArena *arena, const WriteOptions *write);
+
+/*
  * Returns the nesting level of the (sub)transaction that owns the log's end.
  */
 extern int	pending_level(const PendingTable *table);

@@ -252,6 +252,8 @@ status_text(LakeArena *arena, const HistoryTree *tree, const HistoryNode *node,
 	bool		was_main = (node->marks & HISTORY_WAS_MAIN) != 0;
 	const char *status;
 
+	if ((node->marks & HISTORY_IS_MERGED) != 0)
+		return "merged";
 	if (!was_main && (node->marks & HISTORY_IS_REFERENCED) != 0)
 		return NULL;
 	if (!was_main && details->wap_id != NULL)
@@ -276,13 +278,18 @@ append_note(LakeBuffer *notes, const char *note)
 }
 
 static const char *
+range_text(LakeArena *arena, const char *action, long long first, long long last)
+{
+	return first == last ? lake_printf(arena, "%s of %lld", action, first) :
+		lake_printf(arena, "%s of %lld through %lld", action, first, last);
+}
+
+static const char *
 revert_text(LakeArena *arena, const HistoryDetails *details)
 {
 	const RevertedRange *range = details->reverted;
-	const char *text = lake_printf(arena, "revert of %lld", (long long) range->first_id);
+	const char *text = range_text(arena, "revert", range->first_id, range->last_id);
 
-	if (range->last_id != range->first_id)
-		text = lake_printf(arena, "%s through %lld", text, (long long) range->last_id);
 	return details->reverted_count == 1 ? text :
 		lake_printf(arena, "%s and %zu more", text, details->reverted_count - 1);
 }
@@ -299,14 +306,18 @@ history_notes_text(LakeArena *arena, const HistoryTree *tree,
 	buffer_init(&notes, arena);
 	if (status != NULL)
 		append_note(&notes, status);
-	if (details->published_wap_id != NULL)
+	if (details->merged_branch != NULL)
+		append_note(&notes,
+					lake_printf(arena, "merge of %s",
+								quote_name(arena, details->merged_branch, options->is_ascii)));
+	else if (details->published_wap_id != NULL)
 		append_note(&notes,
 					lake_printf(arena, "published %s",
 								quote_name(arena, details->published_wap_id,
 										   options->is_ascii)));
 	else if (details->has_source)
-		append_note(&notes, lake_printf(arena, "pick of %lld",
-										(long long) details->source_id));
+		append_note(&notes,
+					range_text(arena, "pick", details->source_id, details->source_through_id));
 	if (details->reverted_count > 0)
 		append_note(&notes, revert_text(arena, details));
 	if ((node->marks & HISTORY_IS_REVERTED) != 0)

@@ -475,7 +475,22 @@ mark_all_reverted(const NodeMap *map, HistoryTree *tree)
 	}
 }
 
-/* Extracts a summary's details, and marks the source of a cherry-pick. */
+static void
+mark_sources(const NodeMap *map, HistoryTree *tree, const HistoryDetails *details)
+{
+	unsigned	mark = details->merged_branch != NULL ? HISTORY_IS_MERGED : HISTORY_IS_CHERRYPICKED;
+
+	for (size_t at = find_node(map, details->source_through_id); at < tree->shown;
+		 at = tree->nodes[at].parent)
+	{
+		lake_check_interrupts();
+		tree->nodes[at].marks |= mark;
+		if (tree->nodes[at].info->id == details->source_id)
+			break;
+	}
+}
+
+/* Extracts a summary's details, and marks the sources of a cherry-pick or merge. */
 static const HistoryDetails *
 read_details(LakeArena *arena, const SnapshotInfo *info, const char *key,
 			 const NodeMap *map, HistoryTree *tree)
@@ -496,13 +511,11 @@ read_details(LakeArena *arena, const SnapshotInfo *info, const char *key,
 	if (snapshot_summary_id(info, SUMMARY_RESTORED_ID, &restored_id))
 		details->restored = find_node(map, restored_id);
 	details->has_source = snapshot_summary_id(info, SUMMARY_SOURCE_ID, &details->source_id);
+	if (!snapshot_summary_id(info, SUMMARY_SOURCE_THROUGH_ID, &details->source_through_id))
+		details->source_through_id = details->source_id;
+	details->merged_branch = copy_truncated(arena, find_summary(info, SUMMARY_MERGED_BRANCH));
 	if (details->has_source)
-	{
-		size_t		position = find_node(map, details->source_id);
-
-		if (position != HISTORY_NONE)
-			tree->nodes[position].marks |= HISTORY_IS_CHERRYPICKED;
-	}
+		mark_sources(map, tree, details);
 	return details;
 }
 

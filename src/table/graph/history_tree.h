@@ -70,6 +70,7 @@ typedef struct HistoryGraphOptions
 #define HISTORY_IS_CIRCULAR		0x10	/* parent link cut to break a cycle */
 #define HISTORY_IS_REVERTED		0x20	/* by a displayed revert that is in
 										 * effect */
+#define HISTORY_IS_MERGED		0x40	/* by a displayed merge */
 
 /* Values extracted from a snapshot's summary.  Any string may be NULL. */
 typedef struct HistoryDetails
@@ -83,6 +84,8 @@ typedef struct HistoryDetails
 	const char *published_wap_id;
 	bool		has_source;		/* is it a cherry-pick of source_id? */
 	int64_t		source_id;
+	int64_t		source_through_id;	/* the end of its range, or source_id */
+	const char *merged_branch;
 	size_t		restored;		/* node that a Delta restore returns to, or 0 */
 	size_t		reverted_count; /* a Delta commit can have several reverts */
 	const RevertedRange *reverted;

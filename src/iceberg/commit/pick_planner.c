@@ -1,0 +1,282 @@
+/*
+ * Planning a cherry-pick or a merge in a tree of snapshots.
+ *
+ * Files are added again only for a single commit.  Iceberg's Java library spares the files of an
+ * expired snapshot if a cherry-pick names it as its source, and a summary can name only one.
+ */
+#include "data/conflict/recorded_reads.h"
+#include "iceberg/commit/cherrypick.h"
+#include "iceberg/commit/pick_history.h"
+#include "iceberg/commit/pick_planner.h"
+
+typedef struct PickPlanner
+{
+	LakeArena  *arena;
+	const PickRequest *request;
+	PickPlan   *plan;
+	PickHistory history;
+	const SnapshotInfo *const *source;	/* retained ancestors, newest first */
+	size_t		source_count;
+
+	/* The numbers of commits on either side since the common ancestor */
+	size_t		ahead;
+	size_t		behind;
+	size_t		count;			/* of the source's commits that are applied */
+} PickPlanner;
+
+static void
+set_obstacle(PickPlan *plan, const Conflict *conflict)
+{
+	if (conflict == NULL || plan->obstacle != NULL)
+		return;
+	plan->obstacle = conflict->text;
+	plan->hint = conflict->hint;
+}
+
+/* Describes the end of a lineage, or returns NULL if it begins with the empty table. */
+static const char *
+describe_gap(LakeArena *arena, const SnapshotInfo *const *lineage, size_t count)
+{
+	const SnapshotInfo *oldest = count == 0 ? NULL : lineage[count - 1];
+
+	if (oldest == NULL || snapshot_is_first(oldest))
+		return NULL;
+	if (oldest->has_parent)
+		return lake_printf(arena, "snapshot %lld has expired", (long long) oldest->parent_id);
+	return lake_printf(arena, "the parent of snapshot %lld has expired", (long long) oldest->id);
+}
+
+/* Says why the common ancestor is unknown, or returns NULL.  It may be the empty table. */
+static const char *
+find_gap(const PickPlanner *planner)
+{
+	const char *gap;
+
+	if (planner->ahead < planner->source_count || planner->history.count == 0)
+		return NULL;
+	gap = describe_gap(planner->arena, planner->source, planner->source_count);
+	return gap != NULL ? gap :
+		describe_gap(planner->arena, planner->history.target, planner->history.count);
+}
+
+/* ---- choosing the commits ---- */
+
+static void
+select_range(PickPlanner *planner)
+{
+	const PickRequest *request = planner->request;
+	const char *gap = describe_gap(planner->arena, planner->source, planner->source_count);
+
+	while (planner->count < planner->source_count)
+	{
+		if (planner->source[planner->count++]->id == request->first_id)
+			return;
+	}
+	planner->plan->obstacle =
+		lake_printf(planner->arena, "Snapshot %lld is not a known ancestor of snapshot %lld%s%s.",
+					(long long) request->first_id, (long long) request->source_id,
+					gap == NULL ? "" : ", and ", gap == NULL ? "" : gap);
+	planner->plan->hint = HINT_PICK_RANGE;
+}
+
+/* Has the target cherry-picked or merged a commit, and not reverted that? */
+static bool
+is_in_effect(const PickHistory *history, const SnapshotInfo *info)
+{
+	const AppliedChange *change = applied_changes_find(&history->applied, info->id);
+	size_t		position;
+
+	if (change == NULL)
+		return false;
+	position = pick_history_position(history, change->applied_by->id);
+	return pick_history_find_revert(history, position, position) == NULL;
+}
+
+/*
+ * A merged commit does not become an ancestor of the target.  If a second branch began at such a
+ * commit, that is the base, or else the first branch's changes would be applied again.
+ */
+static void
+select_unmerged(PickPlanner *planner)
+{
+	const char *gap = find_gap(planner);
+
+	if (gap != NULL)
+	{
+		planner->plan->obstacle =
+			lake_printf(planner->arena, "The common ancestor is unknown, because %s.", gap);
+		planner->plan->hint = "Compare the branches with lake.changes(..., net => true).";
+		return;
+	}
+	planner->count = planner->ahead;
+	while (planner->behind > 0 && planner->count > 0 &&
+		   is_in_effect(&planner->history, planner->source[planner->count - 1]))
+		planner->count--;
+}
+
+/* ---- checking them ---- */
+
+/*
+ * The rows that a commit removed must return only once.  So the result records which of the
+ * target's commits the changes revert, and a table without a key must have those in effect.
+ */
+static void
+add_revert(PickPlanner *planner, const SnapshotInfo *info, RevertedRange range)
+{
+	const PickHistory *history = &planner->history;
+	PickPlan   *plan = planner->plan;
+	size_t		oldest = pick_history_position(history, range.first_id);
+	size_t		newest = applied_changes_find(&history->incoming, range.last_id) != NULL ?
+		planner->behind : pick_history_position(history, range.last_id);
+	const SnapshotInfo *earlier;
+	RevertedRange *all;
+
+	if (oldest >= history->count || newest > oldest)
+	{
+		if (!planner->request->has_key)
+			plan->obstacle = lake_printf(planner->arena,
+										 "Snapshot %lld reverts a snapshot that is not a known "
+										 "ancestor of the current one.", (long long) info->id);
+		return;
+	}
+	earlier = pick_history_find_revert(history, newest, oldest);
+	if (earlier != NULL && !planner->request->has_key)
+		plan->obstacle = lake_printf(planner->arena,
+									 "Snapshot %lld has already been reverted by snapshot %lld.",
+									 (long long) range.first_id, (long long) earlier->id);
+	all = lake_alloc(planner->arena, sizeof *all);
+	*all = (RevertedRange) {range.first_id, history->target[newest]->id};
+	if (plan->reverted != NULL && pick_history_position(history, plan->reverted->first_id) > oldest)
+		all->first_id = plan->reverted->first_id;
+	if (plan->reverted != NULL && pick_history_position(history, plan->reverted->last_id) < newest)
+		all->last_id = plan->reverted->last_id;
+	plan->reverted = all;
+}
+
+static void
+read_summaries(PickPlanner *planner)
+{
+	const AppliedChanges *incoming = &planner->history.incoming;
+
+	for (size_t i = 0; i < incoming->list.count && planner->plan->obstacle == NULL; i++)
+	{
+		const SnapshotInfo *info = incoming->list.items[i].info;
+		const char *reads;
+		RevertedRange range;
+		int			position = 0;
+
+		lake_check_interrupts();
+		if (info == NULL)
+			continue;
+
+		/* No filter describes the partitions that were replaced. */
+		reads = cherrypick_replaces_partitions(info) ? RECORDED_ANY_FILTER :
+			snapshot_summary_value(info, SUMMARY_READS);
+		if (reads != NULL)
+			lake_array_append(&planner->plan->reads, reads);
+		if (snapshot_next_reverted(info, &position, &range) &&
+			applied_changes_find(incoming, range.first_id) == NULL)
+			add_revert(planner, info, range);
+	}
+}
+
+static void
+check_duplicates(PickPlanner *planner)
+{
+	const PickRequest *request = planner->request;
+	PickPlan   *plan = planner->plan;
+	bool		is_merge = request->first_id == -1;
+
+	/* With a key, a merge skips the rows that have arrived already. */
+	if (is_merge && (request->has_key || planner->behind == 0))
+		return;
+	set_obstacle(plan, pick_history_find_duplicate(planner->arena, &planner->history));
+	if (is_merge && plan->obstacle != NULL)
+		plan->hint = "Cherry-pick the branch's other snapshots, or declare a primary key.";
+	if (!request->is_forced)
+		set_obstacle(plan, pick_history_find_doubt(planner->arena, &planner->history));
+}
+
+/* Cherry-picks and reverts can assign new row ids to the rows that they bring. */
+static RowIdTrust
+rate_row_ids(const PickPlanner *planner)
+{
+	RowIdTrust	trust = find_gap(planner) == NULL ? ROW_IDS_STABLE : ROW_IDS_REASSIGNED;
+
+	for (size_t i = 0; i < planner->ahead + planner->behind; i++)
+	{
+		const SnapshotInfo *info = i < planner->ahead ? planner->source[i] :
+			planner->history.target[i - planner->ahead];
+
+		if (!snapshot_keeps_row_ids(info))
+			return ROW_IDS_UNRELIABLE;
+		if (snapshot_summary_value(info, SUMMARY_SOURCE_ID) != NULL ||
+			snapshot_summary_value(info, SUMMARY_REVERTED_ID) != NULL)
+			trust = ROW_IDS_REASSIGNED;
+	}
+	return trust;
+}
+
+static bool
+can_pick_files(const PickPlanner *planner, const LakeTable *table, ObjectStore *store)
+{
+	const SnapshotInfo *info = planner->history.picked;
+	const SnapshotInfo *origin = planner->history.origin.source;
+
+	if (planner->request->first_id != planner->request->source_id ||
+		snapshot_summary_value(origin, SUMMARY_SOURCE_THROUGH_ID) != NULL ||
+		snapshot_summary_value(origin, SUMMARY_REVERTED_ID) != NULL ||
+		snapshot_summary_value(info, "added-delete-files") != NULL)
+		return false;
+	return snapshot_has_operation(info, "append") ||
+		(cherrypick_replaces_partitions(info) &&
+		 cherrypick_check_partitions(planner->arena, table, store, info) == NULL);
+}
+
+void
+iceberg_plan_pick(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				  const PickRequest *request, PickPlan *plan)
+{
+	PickPlanner planner = {.arena = arena, .request = request, .plan = plan};
+	PickHistory *history = &planner.history;
+	const SnapshotInfo *first;
+
+	*history = pick_history_read(arena, table, request->target_id);
+	planner.source = snapshot_index_lineage(arena, history->index, request->source_id,
+											&planner.source_count);
+	planner.ahead = planner.source_count;
+	planner.behind = history->count;
+	while (planner.ahead > 0 && planner.behind > 0 &&
+		   planner.source[planner.ahead - 1] == history->target[planner.behind - 1])
+	{
+		planner.ahead--;
+		planner.behind--;
+	}
+	if (request->first_id == -1)
+		select_unmerged(&planner);
+	else
+		select_range(&planner);
+	plan->first_id = plan->base_id = request->source_id;
+	plan->has_base = true;
+	if (plan->obstacle != NULL || planner.count == 0)
+		return;
+
+	for (size_t i = planner.count; i > 0; i--)
+		pick_history_add(history, planner.source[i - 1]);
+	first = history->picked;
+	plan->first_id = first->id;
+	plan->base_id = first->has_parent ? first->parent_id : -1;
+	plan->has_base = planner.count < planner.source_count || snapshot_is_first(first);
+	plan->wap_id = pick_wap_id(first);
+	plan->row_ids = rate_row_ids(&planner);
+	check_duplicates(&planner);
+	if (planner.behind == 0 && planner.count == planner.ahead &&
+		(plan->has_base || request->first_id == -1))
+	{
+		plan->method = PICK_FAST_FORWARD;
+		return;
+	}
+	lake_array_init(&plan->reads, arena);
+	read_summaries(&planner);
+	plan->method = can_pick_files(&planner, table, store) ? PICK_FILES : PICK_ROWS;
+}

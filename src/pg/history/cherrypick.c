@@ -1,0 +1,188 @@
+/*
+ * SQL functions that cherry-pick, publish and merge.  pick.c does the work.
+ *
+ * The first two extend Iceberg's Spark procedures of the same names.
+ */
+#include "postgres.h"
+
+#include "utils/builtins.h"
+#include "utils/memutils.h"
+
+#include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
+#include "pg/history/pick.h"
+#include "pg/history/restore_rows.h"
+#include "pg/transaction/metadata_change.h"
+#include "pg/util/runtime_pg.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_cherrypick_snapshot);
+PG_FUNCTION_INFO_V1(lakefdw_publish_changes);
+PG_FUNCTION_INFO_V1(lakefdw_merge_branch);
+
+static bool
+get_force(FunctionCallInfo fcinfo, int argument)
+{
+	return !PG_ARGISNULL(argument) && PG_GETARG_BOOL(argument);
+}
+
+static PickAction
+get_action(FunctionCallInfo fcinfo, int argument)
+{
+	static const char *const names[] =
+	{[PICK_ERROR] = "error",[PICK_SKIP] = "skip",[PICK_OVERWRITE] = "overwrite"};
+
+	return (PickAction) restore_conflict_action(fcinfo, argument, names);
+}
+
+/* ---- cherry-pick ---- */
+
+/* The append that ends another engine's overwrite or upsert would duplicate its keys. */
+static void
+warn_if_partial(const Pick *pick)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakeTable *table = pick->head->table;
+	const HistoryOps *history = table->format->history;
+	const SnapshotIndex *index;
+	const bool *is_current;
+
+	if (history->committed_together == NULL)
+		return;
+	index = snapshot_index_build(arena, table_snapshots(arena, table, pick->head->store));
+	is_current = snapshot_index_ancestors(arena, index, inspect_current_id(table));
+	for (const SnapshotInfo *info = index->snapshots; info < index->snapshots + index->count; info++)
+	{
+		const SnapshotInfo *parent = info->has_parent ?
+			snapshot_index_find(index, info->parent_id) : NULL;
+		bool		is_first = info->id == pick->first_id;
+
+		if (parent == NULL || is_current[parent - index->snapshots] ||
+			(!is_first && parent->id != pick->source_id) ||
+			!history->committed_together(arena, table, parent, info))
+			continue;
+		ereport(WARNING,
+				errmsg("cherry-picking only part of a transaction on lake table \"%s\"",
+					   change_table_name(pick->head)),
+				errdetail("Snapshot %lld was committed in the same transaction.",
+						  (long long) (is_first ? parent : info)->id),
+				errhint("Use \"through\" to pick all of it. Otherwise, replaced rows may be "
+						"missing or duplicated."));
+	}
+}
+
+static Datum
+cherrypick(FunctionCallInfo fcinfo, const Pick *pick)
+{
+	PickResult	result = pick_apply(pick);
+
+	warn_if_partial(pick);
+	return change_result(fcinfo, (int64[]) {pick->first_id, result.current_id, result.conflicts}, 3);
+}
+
+Datum
+lakefdw_cherrypick_snapshot(PG_FUNCTION_ARGS)
+{
+	LakeRelation *relation = change_open_ref(fcinfo, "lake.cherrypick_snapshot()",
+											 CHANGE_AS_WRITER);
+	int64		first_id;
+	Pick		pick;
+
+	restore_require_chain(relation, "lake.cherrypick_snapshot()");
+	first_id = inspect_version(fcinfo, relation);
+	pick = pick_of_range(relation, first_id,
+						 inspect_version_or(fcinfo, "through", relation, first_id));
+	pick.is_forced = get_force(fcinfo, 2);
+	pick.action = get_action(fcinfo, 7);
+	return cherrypick(fcinfo, &pick);
+}
+
+static bool
+has_wap_id(const SnapshotInfo *info, const char *wap_id)
+{
+	const char *value = snapshot_summary_value(info, "wap.id");
+
+	return value != NULL && strcmp(value, wap_id) == 0;
+}
+
+/* Cherry-pick the one snapshot staged under a write-audit-publish ID. */
+Datum
+lakefdw_publish_changes(PG_FUNCTION_ARGS)
+{
+	LakeRelation *relation = change_open_ref(fcinfo, "lake.publish_changes()",
+											 CHANGE_AS_WRITER);
+	const char *wap_id = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
+	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake snapshot");
+	SnapshotIterator *iterator = table_snapshots(lake_current_arena(),
+												 relation->table, relation->store);
+	const SnapshotInfo *info;
+	int64		snapshot_id = -1;
+	Pick		pick;
+
+	restore_require_chain(relation, "lake.publish_changes()");
+	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
+	{
+		if (has_wap_id(info, wap_id))
+		{
+			if (snapshot_id != -1)
+				ereport(ERROR,
+						errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("lake table \"%s\" has several snapshots with wap.id \"%s\"",
+							   change_table_name(relation), name_from_lake(wap_id)),
+						errdetail("Two of them are " INT64_FORMAT " and " INT64_FORMAT ".",
+								  snapshot_id, (int64) info->id),
+						errhint("Only one of them can be published. Choose it with lake.cherrypick_snapshot()."));
+			snapshot_id = info->id;
+		}
+		MemoryContextReset((MemoryContext) arena);
+	}
+	if (snapshot_id == -1)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_OBJECT),
+				errmsg("lake table \"%s\" has no snapshot with wap.id \"%s\"",
+					   change_table_name(relation), name_from_lake(wap_id)));
+	pick = pick_of_range(relation, snapshot_id, snapshot_id);
+	pick.is_forced = get_force(fcinfo, 2);
+	pick.action = get_action(fcinfo, 3);
+	return cherrypick(fcinfo, &pick);
+}
+
+/* ---- merge ---- */
+
+/* The result becomes the common ancestor, so a later merge sees only newer changes. */
+static void
+move_merged_branch(const Pick *pick, int64 result_id)
+{
+	const LakeRelation *head = history_open_in_query(pick->head->relid, InvalidOid);
+	HistoryChange change = {
+		.kind = HISTORY_MOVE_BRANCH,
+		.ref = pick->branch,
+		.snapshot_id = result_id,
+		.seen_id = pick->source_id
+	};
+
+	/* The rows of main have been validated if the foreign table shows main. */
+	if (strcmp(pick->into, "main") == 0 && head->options->selector.kind == LAKE_SELECT_CURRENT)
+		(void) history_change_add(head, &change, NULL);
+	else
+		(void) restore_change_add(head, &change);
+}
+
+Datum
+lakefdw_merge_branch(PG_FUNCTION_ARGS)
+{
+	LakeRelation *relation = change_open_ref(fcinfo, "lake.merge_branch()", CHANGE_AS_WRITER);
+	Pick		pick;
+	PickResult	result;
+
+	arguments_require(fcinfo, 3);
+	require_iceberg(fcinfo, relation->table->format);
+	pick = pick_of_branch(relation, name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
+						  name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2))));
+	pick.action = get_action(fcinfo, 3);
+	pick.is_forced = get_force(fcinfo, 4);
+	result = pick_apply(&pick);
+	if (result.current_id != pick.source_id)
+		move_merged_branch(&pick, result.current_id);
+	return change_result(fcinfo,
+						 (int64[]) {result.previous_id, result.current_id, result.conflicts}, 3);
+}

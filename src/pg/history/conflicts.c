@@ -1,0 +1,249 @@
+/*
+ * lake.conflicts(), which lists the rows that stand in the way of a revert, cherry-pick or merge.
+ *
+ * It plans the operation with the code that would carry it out.  Then it sorts the three
+ * versions of the rows by their key, to show them side by side.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "funcapi.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/typcache.h"
+
+#include "data/sort/record_sorter.h"
+#include "pg/config/selector.h"
+#include "pg/datum/to_datum.h"
+#include "pg/functions/arguments.h"
+#include "pg/history/pick.h"
+#include "pg/history/restore_rows.h"
+#include "pg/history/revert.h"
+#include "pg/planner/time_travel.h"
+#include "pg/relation/privilege.h"
+#include "pg/relation/relation_reader.h"
+#include "pg/transaction/metadata_change.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_conflicts);
+
+enum
+{
+	ARG_REVERT = 1,
+	ARG_CHERRYPICK,
+	ARG_THROUGH,
+	ARG_MERGE,
+	ARG_INTO
+};
+
+/* The result has a column for each of base, current and incoming. */
+#define VERSIONS 3
+
+typedef struct Listing
+{
+	TupleDesc	desc;			/* of the table */
+	KeyFields	key;
+	TaskReader *reader;			/* returns the key, then the stored columns */
+	int			vector_count;
+	ColumnConverter **converters;	/* by attribute; NULL if it is not stored */
+	MemoryContext row_context;
+
+	/* The payload is one byte with the version, followed by a composite value. */
+	RecordSorter *sorter;
+} Listing;
+
+static Listing
+begin_listing(const LakeRelation *relation, RowKey key)
+{
+	const LakeField **fields = palloc_array(const LakeField *, key.count + relation->column_count);
+	Listing		listing = {
+		.desc = lookup_rowtype_tupdesc_copy(get_rel_type_id(relation->relid), -1),
+		.key = {key.count, key.fields},
+		.converters = palloc0_array(ColumnConverter *, relation->column_count),
+		.sorter = record_sorter_create(lake_current_arena(), (Size) work_mem * 1024)
+	};
+
+	listing.row_context = AllocSetContextCreate(CurrentMemoryContext, "lake conflict",
+												ALLOCSET_DEFAULT_SIZES);
+	for (int i = 0; i < key.count; i++)
+		fields[listing.vector_count++] = key.fields[i];
+	for (int i = 0; i < relation->column_count; i++)
+	{
+		const LakeColumn *column = &relation->columns[i];
+		const LakeField *compared;
+		LakeField  *field;
+
+		if (column->field == NULL)
+			continue;
+		field = fields_copy_as_optional(column->field, 1);
+		compared = lake_schema_find_id(relation->schema, field->id);
+		if (compared != NULL && field->initial_default == NULL)
+			field->initial_default = compared->initial_default;
+		fields[listing.vector_count++] = field;
+		listing.converters[i] = column_converter_create(CurrentMemoryContext, field->type,
+														column->type_oid, column->typmod,
+														column->name);
+	}
+	listing.reader = scan_reader_create(lake_current_arena(), relation, fields,
+										listing.vector_count, NULL);
+	return listing;
+}
+
+/* A row that has no key gets an empty one. */
+static void
+sort_row(Listing *listing, const LakeVector *const *vectors, uint32 row, uint8 version)
+{
+	MemoryContext caller = MemoryContextSwitchTo(listing->row_context);
+	Datum	   *values = palloc0_array(Datum, listing->desc->natts);
+	bool	   *nulls = palloc_array(bool, listing->desc->natts);
+	LakeValue  *key_values = palloc_array(LakeValue, listing->key.count);
+	int			next = listing->key.count;
+	LakeBytes	key = {&version, 0};
+	LakeBuffer	key_buffer;
+	LakeBuffer	payload;
+	HeapTuple	tuple;
+
+	for (int i = 0; i < listing->desc->natts; i++)
+	{
+		nulls[i] = true;
+		if (listing->converters[i] != NULL)
+			(void) column_converter_convert(listing->converters[i], vectors[next++], &row, 1,
+											SIZE_MAX, CurrentMemoryContext, &values[i], &nulls[i]);
+	}
+	tuple = heap_form_tuple(listing->desc, values, nulls);
+	buffer_init(&payload, lake_current_arena());
+	buffer_append_byte(&payload, version);
+	buffer_append(&payload, tuple->t_data, tuple->t_len);
+	buffer_init(&key_buffer, lake_current_arena());
+	if (listing->key.count > 0 && key_from_vectors(listing->key, vectors, row, key_values))
+		key = key_encode(listing->key, key_values, &key_buffer);
+	MemoryContextSwitchTo(caller);
+	record_sorter_add(listing->sorter, key, (LakeBytes) {payload.data, payload.len});
+	MemoryContextReset(listing->row_context);
+}
+
+static void
+sort_rows(Listing *listing, const RowSet *rows, uint8 version)
+{
+	const LakeVector **vectors = palloc_array(const LakeVector *, listing->vector_count);
+	LakeBatch	batch;
+
+	for (const FileRows *file = rows->files; file != NULL; file = file->next)
+	{
+		if (file->count == 0)
+			continue;
+		row_set_begin_file(listing->reader, file);
+		while (task_reader_next(listing->reader, &batch))
+		{
+			CHECK_FOR_INTERRUPTS();
+			for (int i = 0; i < listing->vector_count; i++)
+				vectors[i] = task_reader_column(listing->reader, i);
+			for (uint32 i = 0; i < batch.selected_count; i++)
+				sort_row(listing, vectors, batch.selection[i], version);
+		}
+	}
+}
+
+static void
+return_rows(Listing *listing, ReturnSetInfo *result)
+{
+	LakeBytes	key;
+	LakeBytes	payload;
+	bool		has_row = record_sorter_next(listing->sorter, &key, &payload);
+
+	while (has_row)
+	{
+		LakeBytes	group = bytes_copy(lake_arena_of(listing->row_context), key);
+		Datum		values[VERSIONS] = {0};
+		bool		nulls[VERSIONS] = {true, true, true};
+
+		CHECK_FOR_INTERRUPTS();
+		do
+		{
+			void	   *copy = MemoryContextAlloc(listing->row_context, payload.len - 1);
+
+			memcpy(copy, payload.data + 1, payload.len - 1);
+			values[payload.data[0]] = PointerGetDatum(copy);
+			nulls[payload.data[0]] = false;
+			has_row = record_sorter_next(listing->sorter, &key, &payload);
+		} while (has_row && key.len > 0 && value_compare_bytes(key, group) == 0 &&
+				 nulls[payload.data[0]]);
+		tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
+		MemoryContextReset(listing->row_context);
+	}
+	record_sorter_destroy(listing->sorter);
+}
+
+static void
+check_arguments(FunctionCallInfo fcinfo)
+{
+	bool		is_merge = !PG_ARGISNULL(ARG_MERGE);
+
+	if (!PG_ARGISNULL(ARG_REVERT) + !PG_ARGISNULL(ARG_CHERRYPICK) + is_merge != 1)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("lake.conflicts requires exactly one of revert, cherrypick, and merge"));
+	if (!PG_ARGISNULL(is_merge ? ARG_THROUGH : ARG_INTO))
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				is_merge ? errmsg("argument \"through\" does not apply to a merge") :
+				errmsg("argument \"into\" applies only to a merge"));
+}
+
+static RowConflicts
+find_conflicts(FunctionCallInfo fcinfo, const LakeRelation *head)
+{
+	Pick		pick;
+
+	if (PG_ARGISNULL(ARG_MERGE))
+	{
+		bool		is_revert = !PG_ARGISNULL(ARG_REVERT);
+		int64		first = inspect_version_or(fcinfo, is_revert ? "revert" : "cherrypick", head, -1);
+		int64		last = inspect_version_or(fcinfo, "through", head, first);
+
+		if (is_revert)
+			return revert_find_conflicts(restore_open_version(head, NULL), first, last);
+		pick = pick_of_range(head, first, last);
+	}
+	else
+		pick = pick_of_branch(head, name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(ARG_MERGE))),
+							  PG_ARGISNULL(ARG_INTO) ? "main" :
+							  name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(ARG_INTO))));
+
+	/* A call that needs "force" can have conflicts too. */
+	pick.is_forced = true;
+	return pick_find_conflicts(&pick);
+}
+
+Datum
+lakefdw_conflicts(PG_FUNCTION_ARGS)
+{
+	Oid			relid = time_travel_relation(get_fn_expr_argtype(fcinfo->flinfo, 0),
+											 "lake.conflicts");
+	const LakeRelation *head;
+	RowConflicts conflicts;
+	Listing		listing;
+
+	check_arguments(fcinfo);
+	inspect_check_lake_table(relid);
+	if (!inspect_may_select(relid, INSPECT_EVERY_COLUMN))
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE, get_rel_name(relid));
+	privilege_check_rows(relid, GetUserId());
+	selector_check_settings(relid);
+	InitMaterializedSRF(fcinfo, 0);
+	head = history_open_in_query(relid, InvalidOid);
+	privilege_check_comparison(head);
+	format_require(head->table->format, head->table->format->plan_pick != NULL, "lake.conflicts()");
+
+	conflicts = find_conflicts(fcinfo, head);
+	listing = begin_listing(conflicts.base->source->relation, conflicts.key);
+	sort_rows(&listing, conflicts.base, 0);
+	sort_rows(&listing, conflicts.current, 1);
+	sort_rows(&listing, conflicts.incoming, 2);
+	return_rows(&listing, (ReturnSetInfo *) fcinfo->resultinfo);
+	return (Datum) 0;
+}

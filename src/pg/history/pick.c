@@ -1,0 +1,369 @@
+/*
+ * Applying the changes of other snapshots to a branch: cherry-picks and merges.
+ *
+ * The table format finds the base and checks the history (table/pick_plan.h).  If it can move
+ * the branch or add a commit's files again, no data is copied.  Otherwise three_way.c chooses
+ * the rows, which are then committed like those of a DELETE and an INSERT.
+ */
+#include "postgres.h"
+
+#include "utils/builtins.h"
+#include "utils/memutils.h"
+
+#include "base/text.h"
+#include "pg/config/guc.h"
+#include "pg/executor/modify/branch_check.h"
+#include "pg/functions/change_table.h"
+#include "pg/history/pick.h"
+#include "pg/history/restore_rows.h"
+#include "pg/history/three_way.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/pending/pending_log.h"
+#include "pg/relation/privilege.h"
+#include "pg/transaction/begin_write.h"
+#include "pg/util/runtime_pg.h"
+
+typedef struct Picker
+{
+	const Pick *pick;
+	const LakeRelation *target;
+	int64		target_id;
+	RowChange  *change;
+	RowKey		key;
+	PickPlan	plan;
+} Picker;
+
+/* hint may be NULL. */
+static _Noreturn void
+throw_cannot_pick(const Pick *pick, const char *detail, const char *hint)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			pick->branch != NULL ?
+			errmsg("cannot merge branch \"%s\" of lake table \"%s\"",
+				   name_from_lake(pick->branch), change_table_name(pick->head)) :
+			errmsg("cannot cherry-pick changes of lake table \"%s\"",
+				   change_table_name(pick->head)),
+			errdetail("%s", detail),
+			hint == NULL ? 0 : errhint("%s", hint));
+}
+
+/* ---- the request ---- */
+
+Pick
+pick_of_range(const LakeRelation *head, int64 first_id, int64 last_id)
+{
+	if (first_id == -1 || last_id == -1)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("a range must begin and end at a snapshot"));
+	return (Pick) {head, "main", NULL, first_id, last_id};
+}
+
+/* Returns the head of a branch, or -1 if it has none. */
+static int64
+find_branch(const LakeRelation *head, const char *name)
+{
+	const LakeSelector selector = {.kind = LAKE_SELECT_REF, .ref = name};
+	const LakeSnapshot *snapshot = relation_resolve(head, &selector).snapshot;
+	const SnapshotRef *ref = table_find_ref(lake_current_arena(), head->table, name);
+
+	if (ref != NULL && ref->is_tag)
+		ereport(ERROR,
+				errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				errmsg("\"%s\" is a tag of lake table \"%s\", not a branch",
+					   name_from_lake(name), change_table_name(head)));
+	return snapshot == NULL ? -1 : snapshot->id;
+}
+
+Pick
+pick_of_branch(const LakeRelation *head, const char *branch, const char *into)
+{
+	if (strcmp(branch, into) == 0)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("cannot merge branch \"%s\" into itself", name_from_lake(branch)));
+	if (strcmp(branch, "main") == 0)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("cannot merge branch \"main\" into another branch"),
+				errdetail("A merge moves both branches, so it would publish the other one."),
+				errhint("Create a new branch from \"main\", and merge the other one into it."));
+	(void) find_branch(head, into);
+	return (Pick) {head, into, branch, -1, find_branch(head, branch)};
+}
+
+/* ---- planning ---- */
+
+/*
+ * Before format version 3, ADD COLUMN writes its default into the rows of all branches.  Older
+ * snapshots must be read as if they had it too, or else every row would appear to have changed.
+ */
+static const LakeSchema *
+with_fill_values(const LakeTable *table, const LakeSchema *schema)
+{
+	LakeArena  *arena = lake_current_arena();
+	LakeSchema *copy = lake_schema_copy(arena, schema);
+
+	for (int i = 0; i < copy->field_count; i++)
+	{
+		const char *key = psprintf(PROPERTY_FILL_VALUE, copy->fields[i].id);
+		const char *value = table_property(arena, table, key);
+
+		if (value != NULL && copy->fields[i].initial_default == NULL)
+			copy->fields[i].initial_default = json_parse(arena, text_as_bytes(value), key);
+	}
+	return copy;
+}
+
+/* Must the source's rows be copied in order to get such a default? */
+static bool
+lacks_fill_value(const Picker *picker)
+{
+	const LakeTable *table = picker->target->table;
+	const LakeSchema *old = relation_snapshot_schema(picker->target, picker->pick->source_id);
+
+	for (int i = 0; i < table->schema->field_count; i++)
+	{
+		int32		id = table->schema->fields[i].id;
+
+		if (lake_schema_find_id(old, id) == NULL &&
+			table_property(lake_current_arena(), table, psprintf(PROPERTY_FILL_VALUE, id)) != NULL)
+			return true;
+	}
+	return false;
+}
+
+static Picker
+begin_pick(const Pick *pick)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakeSelector main_branch = {.kind = LAKE_SELECT_CURRENT};
+	const LakeSelector other = {.kind = LAKE_SELECT_REF, .ref = pick->into};
+	const LakeRelation *target =
+		restore_open_version(pick->head, strcmp(pick->into, "main") == 0 ? &main_branch : &other);
+	const LakeTable *table = target->table;
+	Picker		picker = {pick, target, target->snapshot == NULL ? -1 : target->snapshot->id};
+	PickRequest request = {picker.target_id, pick->first_id, pick->source_id};
+	WriteOptions write = *table->format->write_options(arena, table);
+	LakeRelation *filled = palloc(sizeof *filled);
+
+	privilege_check_comparison(target);
+	*filled = *target;
+	filled->schema = write.schema = with_fill_values(table, write.schema);
+	picker.change = row_change_create(filled, &write);
+	picker.key = row_change_key(picker.change, primary_key_of(target));
+	request.has_key = picker.key.count > 0;
+	request.is_forced = pick->is_forced;
+	table->format->plan_pick(arena, table, target->store, &request, &picker.plan);
+	if (picker.plan.obstacle != NULL)
+		throw_cannot_pick(pick, name_from_lake(picker.plan.obstacle), picker.plan.hint);
+	if (picker.plan.method == PICK_FILES && picker.plan.has_base && lacks_fill_value(&picker))
+		picker.plan.method = PICK_ROWS;
+	return picker;
+}
+
+/* Files that only add rows cannot conflict, unless the table has a key. */
+static bool
+needs_comparison(const Picker *picker)
+{
+	return picker->plan.method == PICK_ROWS ||
+		(picker->plan.method == PICK_FILES && picker->key.count > 0 && picker->plan.has_base);
+}
+
+/* Returns a snapshot whose rows are to be compared, or NULL for -1. */
+static const LakeSnapshot *
+open_snapshot(const Picker *picker, int64 id)
+{
+	const LakeRelation *target = picker->target;
+	const LakeField *converted;
+
+	if (id == -1)
+		return NULL;
+	converted = restore_find_converted_field(target, id);
+	if (converted != NULL)
+		throw_cannot_pick(picker->pick,
+						  psprintf("The type of field \"%s\" has been replaced since snapshot "
+								   INT64_FORMAT ".", name_from_lake(converted->name), id),
+						  "Run the statements that made the changes again.");
+	return table_find_snapshot(lake_current_arena(), target->table, target->store, id);
+}
+
+static ThreeWayMerge
+compare_rows(const Picker *picker)
+{
+	const PickPlan *plan = &picker->plan;
+	const LakeSnapshot *base = NULL;
+	const LakeSnapshot *source = NULL;
+
+	if (!plan->has_base)
+		throw_cannot_pick(picker->pick,
+						  psprintf("The changes of snapshot %lld are unknown, because its parent%s "
+								   "has expired.", (long long) plan->first_id,
+								   plan->base_id == -1 ? "" :
+								   psprintf(" %lld", (long long) plan->base_id)), NULL);
+	if (plan->base_id != picker->pick->source_id)
+	{
+		base = open_snapshot(picker, plan->base_id);
+		source = open_snapshot(picker, picker->pick->source_id);
+	}
+	return three_way_merge(picker->change, base, source, picker->key, plan->row_ids);
+}
+
+RowConflicts
+pick_find_conflicts(const Pick *pick)
+{
+	Picker		picker = begin_pick(pick);
+
+	return needs_comparison(&picker) ? compare_rows(&picker).conflicts :
+		row_change_no_conflicts(picker.change);
+}
+
+/* ---- conflicts ---- */
+
+static const char *
+conflicts_arguments(const Pick *pick)
+{
+	const char *branch;
+
+	if (pick->branch == NULL)
+		return restore_range_arguments("cherrypick", pick->first_id, pick->source_id);
+	branch = psprintf("merge => %s", quote_literal_cstr(name_from_lake(pick->branch)));
+	return strcmp(pick->into, "main") == 0 ? branch :
+		psprintf("%s, \"into\" => %s", branch, quote_literal_cstr(name_from_lake(pick->into)));
+}
+
+static void
+resolve_conflicts(const Pick *pick, ThreeWayMerge *merge)
+{
+	int64		count = merge->conflict_count;
+	const char *detail;
+	const char *advice = "Use on_conflict => 'skip' to keep the current rows, or 'overwrite' to "
+		"take the incoming ones.";
+
+	if (count == 0 || (pick->action == PICK_SKIP && three_way_skip(merge)) ||
+		(pick->action == PICK_OVERWRITE && three_way_overwrite(merge)))
+		return;
+	detail = psprintf(INT64_FORMAT " %s with branch \"%s\".", count,
+					  count == 1 ? "changed row conflicts" : "changed rows conflict",
+					  name_from_lake(pick->into));
+	if (pick->action != PICK_ERROR)
+	{
+		detail = psprintf("%s No key or row id shows which rows are versions of each other.",
+						  detail);
+		advice = "To resolve the conflicts, declare a primary key first.";
+	}
+	throw_cannot_pick(pick, detail,
+					  psprintf("%s %s",
+							   restore_conflicts_hint(pick->head, conflicts_arguments(pick)),
+							   advice));
+}
+
+/*
+ * Without a key, only the conditions show that both sides have inserted the same row, as two
+ * upserts do.  A DELETE that is to skip changed rows may skip new ones as well.
+ */
+static void
+check_conditions(const Picker *picker, const ThreeWayMerge *merge)
+{
+	const Pick *pick = picker->pick;
+
+	if (merge->conflicts.key.count > 0 || pick->is_forced ||
+		(pick->action == PICK_SKIP && merge->change->additions->count == 0))
+		return;
+	if (three_way_violates_reads(merge, picker->plan.reads.items, picker->plan.reads.count))
+		throw_cannot_pick(pick,
+						  psprintf("The statements that made the changes might find other rows in "
+								   "branch \"%s\", and no primary key shows whether those conflict.",
+								   name_from_lake(pick->into)),
+						  "Pass force => true to change only the rows that they changed, or run "
+						  "the statements again.");
+}
+
+/* ---- changing the branch ---- */
+
+/* These return the branch's new head. */
+static int64
+apply_files(const Picker *picker)
+{
+	const Pick *pick = picker->pick;
+	HistoryChange change = {
+		.kind = pick->first_id == pick->source_id ? HISTORY_CHERRYPICK : HISTORY_MOVE_BRANCH,
+		.ref = pick->into,
+		.snapshot_id = pick->source_id,
+		.seen_id = picker->target_id,
+		.may_fast_forward = true,
+		/* Comparing the keys takes the place of the recorded conditions. */
+		.is_forced = pick->is_forced || needs_comparison(picker)
+	};
+
+	Assert(change.kind == HISTORY_CHERRYPICK || picker->plan.method == PICK_FAST_FORWARD);
+	return restore_change_add(pick->head, &change);
+}
+
+static int64
+apply_rows(const Picker *picker)
+{
+	const Pick *pick = picker->pick;
+	const PickPlan *plan = &picker->plan;
+	ChangeIntent intent = {
+		.source_id = psprintf("%lld", (long long) plan->first_id),
+		.source_through_id = psprintf(INT64_FORMAT, pick->source_id),
+		.source_branch = pick->branch,
+		.source_wap_id = plan->wap_id
+	};
+	PendingTable *table;
+	CommitAttempt attempt;
+
+	if (picker->change->removals->count + picker->change->additions->count == 0)
+	{
+		ereport(NOTICE, errmsg("there are no changes to apply to branch \"%s\"",
+							   name_from_lake(pick->into)));
+		return picker->target_id;
+	}
+	if (lake_wap_id[0] != '\0')
+		throw_cannot_pick(pick, "The result cannot be staged.", "Reset \"lakefdw.wap_id\".");
+	if (plan->reverted != NULL)
+	{
+		intent.reverted_id = psprintf("%lld", (long long) plan->reverted->first_id);
+		intent.reverted_through_id = psprintf("%lld", (long long) plan->reverted->last_id);
+		intent.is_inexact_revert = true;
+	}
+	table = pending_begin(picker->target, PENDING_DELETE);
+	pending_set_intent(table, &intent);
+	row_change_apply(picker->change, table, true);
+	(void) pending_end_log(table, picker->target, NULL, &attempt);
+	if (picker->change->additions->count > 0)
+		branch_check(picker->target, pick->into, ENTRY_COPIED_ROWS, pick->source_id);
+	return attempt.snapshot_id;
+}
+
+PickResult
+pick_apply(const Pick *pick)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake cherry-pick",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	PickResult	result = {0};
+	Picker		picker;
+
+	/* Reject a read-only table before reading it, and hold off compaction. */
+	(void) pending_begin(pick->head, PENDING_HISTORY);
+	picker = begin_pick(pick);
+	result.previous_id = picker.target_id;
+	if (needs_comparison(&picker))
+	{
+		ThreeWayMerge merge = compare_rows(&picker);
+
+		resolve_conflicts(pick, &merge);
+		check_conditions(&picker, &merge);
+		result.conflicts = merge.conflict_count;
+		if (merge.conflict_count + merge.present > 0)
+			picker.plan.method = PICK_ROWS;
+	}
+	result.current_id = picker.plan.method == PICK_ROWS ? apply_rows(&picker) :
+		apply_files(&picker);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+	return result;
+}

@@ -1,0 +1,274 @@
+/*
+ * Removing rows from a branch, and adding copies of the rows of other snapshots.
+ *
+ * The rows are always copied to new files, because both alternatives can lose data.  If a data
+ * file were added back, an engine that expires snapshots incrementally would delete it with the
+ * snapshot that removed it (Iceberg spec, "Manifest Entry Fields").  If a delete file were
+ * dropped, a concurrent compaction that has applied it would not see a conflict.
+ */
+#include "postgres.h"
+
+#include "miscadmin.h"
+
+#include "data/write/value_limits.h"
+#include "pg/history/row_change.h"
+#include "pg/pending/pending_deletes.h"
+#include "pg/pending/pending_files.h"
+#include "pg/pending/pending_log.h"
+#include "pg/pending/spill.h"
+#include "pg/relation/relation_reader.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+
+/* ---- setup ---- */
+
+LakeField *
+fields_copy_as_optional(const LakeField *fields, int count)
+{
+	LakeField  *copies = palloc(count * sizeof *copies);
+
+	for (int i = 0; i < count; i++)
+	{
+		copies[i] = fields[i];
+		copies[i].required = false;
+		if (lake_type_is_nested(fields[i].type))
+		{
+			LakeType   *type = palloc(sizeof *type);
+
+			*type = *fields[i].type;
+			type->fields = fields_copy_as_optional(type->fields, type->field_count);
+			copies[i].type = type;
+		}
+	}
+	return copies;
+}
+
+RowChange *
+row_change_create(const LakeRelation *relation, const WriteOptions *write)
+{
+	RowChange  *change = palloc0(sizeof *change);
+	const LakeSchema *schema = pending_make_row_schema(lake_current_arena(), write);
+
+	/* Old files may predate a required field; see check_not_null(). */
+	LakeField  *fields = fields_copy_as_optional(schema->fields, schema->field_count);
+
+	change->relation = relation;
+	change->current = (SnapshotFiles) {relation, relation->snapshot};
+	change->source = row_set_source_create(relation);
+	change->columns.count = write->schema->field_count;
+	change->columns.has_lineage = write->row_lineage;
+	change->columns.fields = palloc_array(const LakeField *, schema->field_count + 1);
+	for (int i = 0; i < schema->field_count; i++)
+		change->columns.fields[i] = &fields[i];
+	change->removals = row_set_create(change->source);
+	change->additions = row_set_create(change->source);
+	return change;
+}
+
+RowConflicts
+row_change_no_conflicts(const RowChange *change)
+{
+	RowConflicts conflicts = {
+		.base = row_set_create(change->source),
+		.current = row_set_create(change->source),
+		.incoming = row_set_create(change->source)
+	};
+
+	return conflicts;
+}
+
+/* ---- identifying rows ---- */
+
+RowKey
+row_change_key(const RowChange *change, const PrimaryKey *primary)
+{
+	const LakeSchema *schema = change->relation->table->schema;
+	RowKey		key = {primary != NULL ? primary->key.count : schema->identifier_count};
+
+	key.fields = palloc0_array(const LakeField *, key.count);
+	for (int i = 0; i < key.count; i++)
+	{
+		int32		id = primary != NULL ? primary->key.fields[i]->id : schema->identifier_ids[i];
+
+		CHECK_FOR_INTERRUPTS();
+		for (int j = 0; j < change->columns.count; j++)
+		{
+			if (change->columns.fields[j]->id == id)
+				key.fields[i] = change->columns.fields[j];
+		}
+		if (key.fields[i] == NULL || value_form(key.fields[i]->type) == VALUE_NONE)
+			return (RowKey) {0};
+	}
+	return key;
+}
+
+RowKey
+row_change_id_key(const RowChange *change)
+{
+	const RowColumns *columns = &change->columns;
+
+	return (RowKey) {columns->has_lineage ? 1 : 0, &columns->fields[columns->count]};
+}
+
+/* The base's other rows are accounted for first, so that their copies are no match. */
+int64
+row_change_match(RowChange *change, const LakeSnapshot *base, const RowSet *wanted, RowSet *lost)
+{
+	RowSet	   *others = row_set_create(change->source);
+	RowSet	   *gained = row_set_create(change->source);
+	RowSet	   *found = row_set_create(change->source);
+	RowGroups  *groups;
+	int64		counts[3];
+
+	if (lost->count == 0)
+		return 0;
+	row_set_add_difference(others, gained, base, change->relation->snapshot, NULL);
+	row_set_move(others, wanted, NULL);
+	row_set_move(gained, change->removals, NULL);
+	groups = row_groups_begin((RowSet *[]) {lost, others, gained}, 3, 1,
+							  change->columns.fields, change->columns.count);
+	while (row_groups_next(groups, counts))
+	{
+		int64		matches = Min(counts[0], counts[2] - counts[1]);
+
+		row_groups_take(groups, 0, matches, found, NULL);
+		row_groups_take(groups, 2, matches, change->removals, NULL);
+	}
+	row_set_move(lost, found, NULL);
+	return found->count;
+}
+
+/* ---- changing the log ---- */
+
+/* Returns a required field that is NULL in one value or its members, if any. */
+static const LakeField *
+find_null(const LakeField *field, const LakeVector *vector, uint32 row)
+{
+	const LakeType *type = field->type;
+	const LakeField *found = NULL;
+
+	if (vector_is_null(vector, row))
+		return field->required ? field : NULL;
+	for (int i = 0; lake_type_is_nested(type) && i < type->field_count; i++)
+	{
+		uint32		first = vector->layout == VECTOR_STRUCT ? row : vector->offsets[row];
+		uint32		end = vector->layout == VECTOR_STRUCT ? row + 1 : vector->offsets[row + 1];
+
+		for (uint32 j = first; j < end && found == NULL; j++)
+			found = find_null(&type->fields[i], vector->children[i], j);
+	}
+	return found;
+}
+
+/* A field may have become required since the rows were removed. */
+static void
+check_not_null(const RowChange *change, const LakeField *field,
+			   const LakeVector *column, const LakeBatch *batch)
+{
+	if (!lake_type_is_nested(field->type) && (!field->required || column->nulls == NULL))
+		return;
+	for (uint32 i = 0; i < batch->selected_count; i++)
+	{
+		const LakeField *found = find_null(field, column, batch->selection[i]);
+
+		if (found != NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_NOT_NULL_VIOLATION),
+					errmsg("cannot restore a null value in column \"%s\" of foreign table \"%s\"",
+						   name_from_lake(field->name), change->relation->name),
+					errdetail("Field \"%s\" is now required.", name_from_lake(found->name)),
+					found != field ? 0 :
+					errhint("Drop the NOT NULL constraint, try again, fill the column with UPDATE, and set NOT NULL again."));
+	}
+}
+
+/*
+ * Copies the rows to add, using the current schema and partition spec.  The
+ * generated columns, and the lineage columns that are not copied, are NULL, so that
+ * the commit assigns them.
+ */
+static void
+copy_rows(RowChange *change, PendingTable *table)
+{
+	int			count = change->columns.count + change->keeps_ids;
+	int			total = pending_row_schema(table)->field_count;
+	const WriteOptions *write = table->write;
+	TaskReader *reader = scan_rewriter_create(lake_current_arena(), change->relation,
+											  change->columns.fields, count);
+	const LakeVector **columns = palloc((total + 1) * sizeof *columns);
+	LakeVector	unassigned = {
+		.layout = VECTOR_I64,
+		.nulls = memset(palloc(BATCH_MAX_ROWS), 1, BATCH_MAX_ROWS),
+		.values = palloc0(BATCH_MAX_ROWS * sizeof(LakeBytes))
+	};
+	LakeVector	ungenerated = unassigned;
+
+	ungenerated.layout = VECTOR_BYTES;
+	for (int i = count; i < total; i++)
+		columns[i] = &unassigned;
+	for (const FileRows *rows = change->additions->files; rows != NULL; rows = rows->next)
+	{
+		LakeBatch	batch;
+
+		if (rows->count == 0)
+			continue;
+		row_set_begin_file(reader, rows);
+		while (task_reader_next(reader, &batch))
+		{
+			CHECK_FOR_INTERRUPTS();
+			unassigned.count = ungenerated.count = batch.row_count;
+			for (int i = 0; i < count; i++)
+			{
+				const LakeField *field = &pending_row_schema(table)->fields[i];
+
+				columns[i] = field->is_generated ? &ungenerated : task_reader_column(reader, i);
+				check_not_null(change, field, columns[i], &batch);
+				for (uint32 j = 0; write->has_limits && j < batch.selected_count; j++)
+					limits_check_value(field, columns[i], batch.selection[j]);
+				for (uint32 j = 0; write->check_value != NULL && j < batch.selected_count; j++)
+					write->check_value(write, field, columns[i], batch.selection[j]);
+			}
+			pending_write_vectors(table, columns, batch.selection, batch.selected_count);
+		}
+	}
+}
+
+/* Unlike pending_delete_positions(), this lets later statements read the log. */
+static void
+delete_each_row(PendingTable *table, const ScanTask *task, const LakeBitmap *positions)
+{
+	RowNumber	first = pending_register_task(table, task);
+	uint64_t	chunk[1024];
+	uint64_t	next = 0;
+	size_t		count;
+
+	while ((count = bitmap_list(positions, next, chunk, lengthof(chunk))) > 0)
+	{
+		CHECK_FOR_INTERRUPTS();
+		for (size_t i = 0; i < count; i++)
+			(void) pending_delete_row(table, first + chunk[i]);
+		next = chunk[count - 1] + 1;
+	}
+}
+
+void
+row_change_apply(RowChange *change, PendingTable *table, bool ends_log)
+{
+	snapshot_files_load(&change->current, change->removals);
+	/* Any concurrent equality delete might match a row that we remove. */
+	pending_add_read(table, PENDING_DELETE, change->removals->count > 0 ? NULL :
+					 predicate_constant(lake_current_arena(), false));
+	for (const FileRows *rows = change->removals->files; rows != NULL; rows = rows->next)
+	{
+		const ScanTask *task = bytes_map_find(&change->current.tasks, rows->key);
+
+		if (rows->count > 0 && rows->positions == NULL)
+			(void) pending_delete_file(table, task);
+		else if (rows->count > 0 && ends_log)
+			pending_delete_positions(table, task, rows->positions);
+		else if (rows->count > 0)
+			delete_each_row(table, task, rows->positions);
+	}
+	if (change->additions->count > 0)
+		copy_rows(change, table);
+}

@@ -1,0 +1,318 @@
+/*
+ * A three-way merge of rows.
+ *
+ * The source has removed some rows of the base, the old rows, and added new ones.  A change
+ * applies if the current row equals the base row, is skipped if it equals the incoming row, and
+ * is a conflict otherwise.  Only the three snapshots are compared, so it does not matter which
+ * engines or compactions have led to them.
+ *
+ * The cost follows the changes, not the table:
+ *
+ * 1. An old row that is still at its position is unchanged, and is not read.  We call the others
+ * lost, although a compaction may only have moved them.
+ *
+ * 2. Any other current row with the key of a changed row is one that the base lacks.  So only
+ * the rows that the current version has gained are searched.
+ */
+#include "postgres.h"
+
+#include "data/conflict/recorded_reads.h"
+#include "pg/history/three_way.h"
+#include "pg/relation/relation_reader.h"
+#include "pg/util/runtime_pg.h"
+
+/* A longer list of keys costs more to test than it saves by pruning. */
+#define MAX_FILTER_KEYS 1000
+
+/* One attempt at a merge */
+typedef struct Merger
+{
+	ThreeWayMerge result;
+	RowChange  *change;
+	int			value_count;	/* fields to compare; may include _row_id */
+	RowSet	   *old;
+	RowSet	   *lost;			/* old rows that have not been found yet */
+} Merger;
+
+static void
+cancel_equal(const Merger *merger, RowSet *set, RowSet *other, RowSet *target)
+{
+	row_set_cancel(set, other, merger->change->columns.fields, merger->value_count, target);
+}
+
+static RowSet *
+with_keys_of(const Merger *merger, RowSet *set, RowSet *other)
+{
+	RowKey		key = merger->result.conflicts.key;
+
+	return row_set_semijoin(set, other, key.fields, key.count);
+}
+
+static RowSet *
+union_of(const RowSet *set, const RowSet *other)
+{
+	RowSet	   *both = row_set_copy(set);
+
+	row_set_add(both, other);
+	return both;
+}
+
+/* ---- the source's changes ---- */
+
+/* Finds the old and new rows, except those that the source has only copied. */
+static Merger
+begin_merge(RowChange *change, const LakeSnapshot *base, const ChangePlan *plan, bool uses_ids)
+{
+	Merger		merger = {
+		.result = {change, base, row_change_no_conflicts(change)},
+		.change = change,
+		.value_count = change->columns.count + uses_ids,
+		.old = row_set_create(change->source)
+	};
+	RowSet	   *rewritten = row_set_create(change->source);
+	RowSet	   *copied = row_set_create(change->source);
+
+	change->additions = row_set_create(change->source);
+	for (int i = 0; i < plan->file_count; i++)
+	{
+		const ChangedFile *file = &plan->files[i];
+
+		if (file->is_added)
+			row_set_add_changed(change->additions, file);
+		else
+			row_set_add_changed(file->other == NULL ? rewritten : merger.old, file);
+	}
+	row_set_add(merger.old, rewritten);
+	change->removals = row_origins_live(merger.old, &change->current);
+	merger.lost = row_set_copy(merger.old);
+	row_set_move(merger.lost, change->removals, NULL);
+
+	/* An update that changed nothing does no harm unless its row is lost. */
+	cancel_equal(&merger, change->additions, union_of(merger.lost, rewritten), copied);
+	row_set_move(merger.old, copied, NULL);
+	row_set_move(merger.lost, copied, NULL);
+	row_set_move(change->removals, copied, NULL);
+	return merger;
+}
+
+/* ---- rows with a key or an id ---- */
+
+/* Returns a predicate that matches at least the keys of some rows, or NULL for all rows. */
+static const Predicate *
+filter_keys(const RowSet *rows, RowKey key)
+{
+	LakeArena  *arena = lake_current_arena();
+	UniqueKeys *list = unique_keys_create(arena, (KeyFields) {key.count, key.fields});
+	const LakeVector **columns = palloc(key.count * sizeof *columns);
+	LakeValue  *values = palloc(key.count * sizeof *values);
+	TaskReader *reader;
+	LakeBatch	batch;
+
+	if (rows->count > MAX_FILTER_KEYS || key.fields[0]->id == LAKE_FIELD_ROW_ID)
+		return NULL;
+	reader = scan_rewriter_create(arena, rows->source->relation, key.fields, key.count);
+	for (const FileRows *file = rows->files; file != NULL; file = file->next)
+	{
+		row_set_begin_file(reader, file);
+		while (task_reader_next(reader, &batch))
+		{
+			for (int i = 0; i < key.count; i++)
+				columns[i] = task_reader_column(reader, i);
+			for (uint32 i = 0; i < batch.selected_count; i++)
+			{
+				if (unique_keys_are_full(list) ||
+					!key_from_vectors(list->key, columns, batch.selection[i], values))
+					return NULL;
+				(void) unique_keys_add(list, values);
+			}
+		}
+	}
+	return unique_keys_filter(list, arena);
+}
+
+/*
+ * Finds the lost rows that have only moved.  Returns the other current rows that have the key of
+ * a changed row, or NULL if the key is the row id and some file lacks it.
+ */
+static RowSet *
+find_current_rows(Merger *merger)
+{
+	RowChange  *change = merger->change;
+	RowKey		key = merger->result.conflicts.key;
+	const LakeSnapshot *head = change->relation->snapshot;
+	RowSet	   *changed = union_of(merger->lost, change->additions);
+	RowSet	   *gained = row_set_create(change->source);
+	RowSet	   *others = row_set_create(change->source);
+	const Predicate *filter;
+	RowSet	   *current;
+
+	if (changed->count == 0)
+		return gained;
+	filter = filter_keys(changed, key);
+	row_set_add_difference(NULL, gained, merger->result.base, head, filter);
+	if (key.fields[0]->id == LAKE_FIELD_ROW_ID && !row_set_has_ids(gained))
+		return NULL;
+	current = with_keys_of(merger, gained, changed);
+	cancel_equal(merger, merger->lost, current, change->removals);
+	if (current->count == 0)
+		return current;
+
+	/* If another engine has repeated a key, "overwrite" must spare its unchanged rows. */
+	row_set_add_difference(others, NULL, merger->result.base, head, filter);
+	row_set_move(others, merger->old, NULL);
+	cancel_equal(merger, current, with_keys_of(merger, others, current), NULL);
+	return current;
+}
+
+/* Compares the rows that both sides have changed. */
+static void
+find_conflicts(Merger *merger, RowSet *current)
+{
+	RowConflicts *conflicts = &merger->result.conflicts;
+	RowSet	   *additions = merger->change->additions;
+	RowSet	   *incoming = with_keys_of(merger, additions, union_of(merger->lost, current));
+	RowSet	   *present = row_set_create(additions->source);
+	RowGroups  *groups;
+	int64		counts[3];
+
+	cancel_equal(merger, current, incoming, present);
+	row_set_move(additions, present, NULL);
+	merger->result.present = present->count;
+	if (current->count + incoming->count == 0)
+		return;
+	groups = row_groups_begin((RowSet *[]) {current, incoming, merger->lost}, 3, 2,
+							  conflicts->key.fields, conflicts->key.count);
+	while (row_groups_next(groups, counts))
+	{
+		/* Both sides have deleted the row, or changed it in the same way. */
+		if (counts[0] + counts[1] == 0)
+			continue;
+		row_groups_take(groups, 0, counts[0], conflicts->current, NULL);
+		row_groups_take(groups, 1, counts[1], conflicts->incoming, NULL);
+		row_groups_take(groups, 2, counts[2], conflicts->base, NULL);
+		merger->result.conflict_count++;
+	}
+}
+
+/* Returns false if the ids turn out not to identify the rows. */
+static bool
+merge_by_id(Merger *merger, RowIdTrust trust)
+{
+	RowSet	   *current;
+	RowSet	   *absent;
+
+	merger->result.conflicts.key = row_change_id_key(merger->change);
+	current = find_current_rows(merger);
+	if (current == NULL)
+		return false;
+
+	/*
+	 * A row with a new id looks deleted, so the source's DELETE would miss it.
+	 * Branches that are older than an upgrade to format version 3 number their
+	 * rows independently, which only the values can show.
+	 */
+	absent = row_set_copy(merger->lost);
+	row_set_move(absent, with_keys_of(merger, merger->lost, current), NULL);
+	if (absent->count > 0 &&
+		(trust == ROW_IDS_REASSIGNED ||
+		 row_change_match(merger->change, merger->result.base, merger->old, absent) > 0))
+		return false;
+	find_conflicts(merger, current);
+	merger->change->keeps_ids = true;
+	return true;
+}
+
+ThreeWayMerge
+three_way_merge(RowChange *change, const LakeSnapshot *base, const LakeSnapshot *source,
+				RowKey key, RowIdTrust row_ids)
+{
+	const ChangePlan *plan = table_plan_changes(lake_current_arena(), change->relation->table,
+												change->relation->store, base, source, NULL);
+	bool		has_ids = change->columns.has_lineage && row_ids != ROW_IDS_UNRELIABLE;
+	Merger		merger;
+
+	for (int i = 0; i < plan->file_count; i++)
+		has_ids &= plan->files[i].task->first_row_id >= 0;
+	if (key.count == 0 && has_ids)
+	{
+		merger = begin_merge(change, base, plan, true);
+		if (merge_by_id(&merger, row_ids))
+			return merger.result;
+	}
+	merger = begin_merge(change, base, plan, false);
+	if (key.count > 0)
+	{
+		merger.result.conflicts.key = key;
+		find_conflicts(&merger, find_current_rows(&merger));
+
+		/* A lost row may live on under another key, with its id. */
+		change->keeps_ids = has_ids && merger.lost->count == 0;
+	}
+	else
+	{
+		(void) row_change_match(change, base, merger.old, merger.lost);
+		merger.result.conflicts.base = merger.lost;
+		merger.result.conflict_count = merger.lost->count;
+	}
+	return merger.result;
+}
+
+/* ---- the current version's changes ---- */
+
+/* Has it gained rows that match a filter (NULL for any), or with counts_removed, lost some? */
+static bool
+has_changed_rows(const ThreeWayMerge *merge, const Predicate *filter, bool counts_removed)
+{
+	const RowChange *change = merge->change;
+	RowSet	   *removed = row_set_create(change->source);
+	RowSet	   *gained = row_set_create(change->source);
+
+	row_set_add_difference(removed, gained, merge->base, change->relation->snapshot, filter);
+	if (gained->count <= removed->count)
+		row_set_cancel(gained, removed, change->columns.fields, change->columns.count, NULL);
+	return gained->count > 0 || (counts_removed && removed->count > 0);
+}
+
+bool
+three_way_skip(ThreeWayMerge *merge)
+{
+	row_set_move(merge->change->additions, merge->conflicts.incoming, NULL);
+	return merge->conflicts.key.count > 0 || merge->change->additions->count == 0;
+}
+
+bool
+three_way_overwrite(ThreeWayMerge *merge)
+{
+	row_set_add(merge->change->removals, merge->conflicts.current);
+	return merge->conflicts.key.count > 0 || !has_changed_rows(merge, NULL, false);
+}
+
+bool
+three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads, size_t count)
+{
+	LakeArena  *arena = lake_current_arena();
+	LAKE_ARRAY(Predicate *) terms = {.arena = arena};
+	const Predicate *filter;
+
+	for (size_t i = 0; i < count; i++)
+	{
+		ChangeSet	changes = {0};
+
+		if (strcmp(reads[i], RECORDED_ALL_ROWS) == 0)
+			return has_changed_rows(merge, NULL, true);
+		recorded_reads_decode(arena, merge->change->relation->schema, reads[i], &changes);
+		for (int j = 0; j < changes.read_count; j++)
+		{
+			const ChangeRead *read = &changes.reads[j];
+
+			if (read->isolation == CHANGE_SERIALIZABLE)
+				lake_array_append(&terms, read->filter == NULL ? predicate_constant(arena, true) :
+								  predicate_copy(arena, read->filter));
+		}
+	}
+	if (terms.count == 0)
+		return false;
+	filter = predicate_normalize(arena,
+								 predicate_combine(arena, PREDICATE_OR, terms.items, terms.count));
+	return has_changed_rows(merge, filter->op == PREDICATE_TRUE ? NULL : filter, false);
+}

@@ -1,0 +1,43 @@
+/*
+ * A three-way merge of rows, for cherry-picks and for merges of branches.
+ */
+#ifndef LAKE_THREE_WAY_H
+#define LAKE_THREE_WAY_H
+
+#include "pg/history/row_change.h"
+#include "table/pick_plan.h"
+
+typedef struct ThreeWayMerge
+{
+	/* Removes the rows that have no conflict, and adds all incoming ones. */
+	RowChange  *change;
+	const LakeSnapshot *base;	/* NULL for the empty table */
+	RowConflicts conflicts;
+	int64		conflict_count; /* of keys, or else of rows */
+	int64		present;		/* incoming rows that are there already */
+} ThreeWayMerge;
+
+/*
+ * Fills an empty change with the difference between base and source, either of which is NULL
+ * for the empty table.  Rows are identified by key, or else by row id as far as that is
+ * trusted, or else not at all; see conflicts.key.  Writes nothing, and allocates in the current
+ * memory context.
+ */
+extern ThreeWayMerge three_way_merge(RowChange *change, const LakeSnapshot *base,
+									 const LakeSnapshot *source, RowKey key, RowIdTrust row_ids);
+
+/*
+ * These resolve the conflicts in favor of the current rows, or of the incoming ones.  They
+ * return false if rows are not identified, so that two versions of one might remain.
+ */
+extern bool three_way_skip(ThreeWayMerge *merge);
+extern bool three_way_overwrite(ThreeWayMerge *merge);
+
+/*
+ * Would the statements that made the changes find other rows in the current version than in the
+ * base?  reads has count values of SUMMARY_READS.  Throws CORRUPT if one is malformed.
+ */
+extern bool three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads,
+									 size_t count);
+
+#endif							/* LAKE_THREE_WAY_H */
