@@ -144,7 +144,7 @@ SELECT pick('reverted', staged('reverted'));
 SELECT FROM lake.revert_snapshot('reverted', head('reverted'));
 SELECT pick('reverted', staged('reverted'), force => true);
 
--- A revert applies only on top of the updates and deletes that it saw, and only if main has reverted none of its range.
+-- A revert applies only if main has reverted none of its range.
 CALL new('undo');
 INSERT INTO undo VALUES (2, 1);
 DELETE FROM undo WHERE id = 1;
@@ -180,7 +180,7 @@ BEGIN
     COMMIT;
     EXECUTE replace(r.concurrent, '@', r.name);
     COMMIT;
-    RAISE INFO '%: %', r.name, regexp_replace(pick(r.name::regclass, staged(r.name::regclass), force => true), 'Data file.*should have seen.', 'new rows');
+    RAISE INFO '%: %', r.name, regexp_replace(pick(r.name::regclass, staged(r.name::regclass)), 'Data file.*should have seen.', 'new rows');
   END LOOP;
   DELETE FROM races;
 END $$;

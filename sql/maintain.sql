@@ -103,7 +103,7 @@ CALL lake.maintain();
 \set VERBOSITY default
 SELECT * FROM take_log();
 
-\echo == compaction waits for a branch or a staged commit to be published
+\echo == a branch or a staged commit can be published after a compaction
 DROP FOREIGN TABLE damaged;
 CALL make('audited', '{"write.wap.enabled": "true"}');
 SELECT FROM lake.create_branch('audited', 'audit');
@@ -112,7 +112,7 @@ SET lakefdw.branch = 'audit';
 DELETE FROM audited WHERE id = 1;
 RESET lakefdw.branch;
 CALL lake.maintain();
-SELECT FROM lake.fast_forward('audited', 'main', 'audit');
+SELECT FROM lake.merge_branch('audited', 'audit');
 SELECT FROM lake.drop_branch('audited', 'audit');
 SET lakefdw.wap_id = 'job';
 DELETE FROM audited WHERE id = 2;

@@ -53,7 +53,7 @@ SELECT * FROM state;
 SELECT operation, place((summary->>'source-snapshot-id')::bigint) AS source, summary->>'published-wap-id' AS published
 FROM lake.snapshots('t') WHERE place(snapshot_id) = 6;
 
-\echo == errors: already published, not an append, or unknown
+\echo == an update can be published too, but nothing twice
 SELECT try('SELECT lake.publish_changes(''t'', ''w1'')');
 SELECT try('SELECT lake.publish_changes(''t'', ''w2'')');
 SELECT try('SELECT lake.publish_changes(''t'', ''w3'')');

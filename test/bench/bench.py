@@ -32,6 +32,7 @@ import keys
 import loads
 import merge
 import mirrors
+import picks
 import primary_keys
 import remote
 import request_counts
@@ -45,7 +46,7 @@ from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
 
 PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "project", "temp", "analyze",
                          "parallel", "point", "travel", "changes",
-                         "planning", "metadata", "memory", "write", "commits", "history",
+                         "planning", "metadata", "memory", "write", "commits", "history", "picks",
                          "merge", "keys", "primary_keys", "compaction", "delta", "remote",
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms",
                          "imports", "export", "rest"]
@@ -516,6 +517,10 @@ def bench_compaction(server, duck):
     compaction.measure(server, duck)
 
 
+def bench_picks(server, _):
+    picks.measure(server)
+
+
 def bench_history(server, _):
     history.measure(server)
 
@@ -587,7 +592,8 @@ def main():
     machine()
     server, duck = Server(), Duck()
     # Those parts have their own data.
-    if set(PARTS) - {"rest", "export", "imports", "commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics", "mirrors", "loads", "transforms"}:
+    if set(PARTS) - {"rest", "export", "imports", "commits", "keys", "primary_keys", "tpcb",
+                     "requests", "scale", "analytics", "mirrors", "loads", "transforms", "picks"}:
         write_data()
         write_sorted()
         create_tables()

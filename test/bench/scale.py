@@ -79,14 +79,14 @@ class Padded:
         subprocess.run(("chmod", "-R", "a+rwX", DIRECTORY), check=True)
 
 
-def create_large(server):
-    table = Padded(server, "large", ", partition_by 'day'")
-    for first in range(0, FILES, MANIFEST_FILES):
+def create_large(server, name="large", count=FILES):
+    table = Padded(server, name, ", partition_by 'day'")
+    for first in range(0, count, MANIFEST_FILES):
         files = []
-        for i in range(first, min(first + MANIFEST_FILES, FILES)):
+        for i in range(first, min(first + MANIFEST_FILES, count)):
             day = i // PARTITION_FILES
             # The files are in the order of id, but not of v.  Only the real one has an even v.
-            v = i * 7919 % FILES * 2 - FILES | 1
+            v = i * 7919 % count * 2 - count | 1
             bounds = [{"key": key, "value": bound(value)} for key, value in ((1, i), (2, day), (3, v))]
             files.append({"file_path": "%s.%d" % (table.entry["data_file"]["file_path"], i),
                           "partition": {"day": day}, "lower_bounds": bounds, "upper_bounds": bounds})
@@ -94,7 +94,7 @@ def create_large(server):
         table.add_manifest(files + [{}] * (first == 0),
                            days=(first // PARTITION_FILES - (first == 0), day))
     del table.manifests[0]
-    table.finish({"total-data-files": FILES + 1, "total-records": 2 * FILES + 2})
+    table.finish({"total-data-files": count + 1, "total-records": 2 * count + 2})
 
 
 def create_upserted(server, name, commits, keys):
@@ -135,12 +135,16 @@ def cost(sql, goal="", server=None):
     return took
 
 
-def create_tables(server):
+def create_server(server):
     os.makedirs(DIRECTORY, exist_ok=True)
     os.chmod(DIRECTORY, 0o777)
     server.run("CREATE EXTENSION IF NOT EXISTS lakefdw")
-    server.run("CREATE SERVER scale FOREIGN DATA WRAPPER lakefdw OPTIONS"
+    server.run("CREATE SERVER IF NOT EXISTS scale FOREIGN DATA WRAPPER lakefdw OPTIONS"
                " (warehouse '%s', catalog_name 'scale')" % DIRECTORY)
+
+
+def create_tables(server):
+    create_server(server)
     create_large(server)
     for name, commits, keys in ("few_keys", 16, 75000), ("many_keys", 16, 375000), ("many_commits", 1000, 20):
         create_upserted(server, name, commits, keys)

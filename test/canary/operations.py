@@ -149,6 +149,7 @@ READS_AND_WRITES = each("plain secured typed lake_table", [
 ], SAME, EVERYONE) + each("lake_table", calls(
     "at(NULL::{t}, ref => 't')",
     "changes(NULL::{t})",
+    "conflicts(NULL::{t}, merge => 'b')",
 ) + ["CREATE TABLE n USING iceberg AS TABLE {t}"], READ, EVERYONE) + each("lake_table", calls(
     f"merge('{MERGE}')",
     f"merge_returning('{MERGE} RETURNING 1') r (n int)",
@@ -168,6 +169,7 @@ HISTORY = calls(
     f"revert_snapshot('{{t}}', {FIRST})",
     "rollback_to_timestamp('{t}', (SELECT min(committed_at) + '1 ms' FROM lake.snapshots('{t}')))",
     "fast_forward('{t}', 'main', 'b')",
+    "merge_branch('{t}', 'b')",
     "publish_changes('{t}', 'w')",
     "cherrypick_snapshot('{t}', (SELECT snapshot_id FROM lake.snapshots('{t}') WHERE summary ? 'wap.id'))")
 

@@ -87,6 +87,7 @@ foreach my $write (q{SELECT lake.register_table('hosted', 'a.b', 'file:///srv/la
 	q{INSERT INTO orders (id) VALUES (1)}, q{DELETE FROM orders},
 	(map { "SELECT lake.$_" } q{rollback_to_snapshot('orders', 1)}, q{rollback_to_timestamp('orders', now())},
 		q{set_current_snapshot('orders', 1)}, q{cherrypick_snapshot('orders', 1)}, q{publish_changes('orders', 'w')},
+		q{merge_branch('orders', 'b')},
 		q{fast_forward('orders', 'main', 'b')}, q{create_branch('orders', 'b')}, q{drop_tag('orders', 't', true)},
 		q{set_properties('orders', '{"a": "b"}')}, q{lock_table('orders')}, q{expire_snapshots('orders')},
 		q{remove_orphan_files('orders', dry_run => false)}, q{process_deletions()}, q{claim_catalog()},

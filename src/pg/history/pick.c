@@ -247,11 +247,12 @@ resolve_conflicts(const Pick *pick, ThreeWayMerge *merge)
 	detail = psprintf(INT64_FORMAT " %s with branch \"%s\".", count,
 					  count == 1 ? "changed row conflicts" : "changed rows conflict",
 					  name_from_lake(pick->into));
-	if (pick->action != PICK_ERROR)
+	if (merge->conflicts.key.count == 0 &&
+		(pick->action != PICK_ERROR || merge->change->additions->count > 0))
 	{
 		detail = psprintf("%s No key or row id shows which rows are versions of each other.",
 						  detail);
-		advice = "To resolve the conflicts, declare a primary key first.";
+		advice = "To resolve the conflicts with on_conflict, declare a primary key first.";
 	}
 	throw_cannot_pick(pick, detail,
 					  psprintf("%s %s",
@@ -281,6 +282,23 @@ check_conditions(const Picker *picker, const ThreeWayMerge *merge)
 }
 
 /* ---- changing the branch ---- */
+
+/* A revert of the result can skip rows only if it knows that the key pairs their versions. */
+static void
+note_updated_fields(const Picker *picker, PendingTable *table)
+{
+	const RowColumns *columns = &picker->change->columns;
+
+	for (int i = 0; i < columns->count; i++)
+	{
+		bool		is_key = false;
+
+		for (int j = 0; j < picker->key.count; j++)
+			is_key |= picker->key.fields[j] == columns->fields[i];
+		if (!is_key)
+			pending_add_updated(table, columns->fields[i]->id);
+	}
+}
 
 /* These return the branch's new head. */
 static int64
@@ -331,6 +349,7 @@ apply_rows(const Picker *picker)
 	}
 	table = pending_begin(picker->target, PENDING_DELETE);
 	pending_set_intent(table, &intent);
+	note_updated_fields(picker, table);
 	row_change_apply(picker->change, table, true);
 	(void) pending_end_log(table, picker->target, NULL, &attempt);
 	if (picker->change->additions->count > 0)

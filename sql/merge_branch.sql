@@ -1,0 +1,170 @@
+-- Merges, cherry-picks of changed rows, and the listing of conflicts.
+\getenv srcdir PG_ABS_SRCDIR
+\set name merge_branch
+\i :srcdir/sql/include/delta.psql
+SET client_min_messages = warning;
+CREATE FUNCTION head(rel regclass, ref text DEFAULT 'main') RETURNS bigint LANGUAGE sql
+  RETURN (SELECT snapshot_id FROM lake.refs(rel) WHERE name = ref);
+-- Creates a table with the rows 1 to 5, and its branch b.
+CREATE PROCEDURE new(name text, options text DEFAULT '') LANGUAGE plpgsql AS $$
+BEGIN
+  CALL make(name, 'id int NOT NULL, v text', options);
+  EXECUTE format('INSERT INTO %I SELECT generate_series(1, 5), ''-''', name);
+  PERFORM lake.create_branch(name::regclass, 'b');
+END $$;
+CREATE PROCEDURE on_branch(branch text, statement text) LANGUAGE plpgsql AS $$
+BEGIN
+  PERFORM set_config('lakefdw.branch', branch, true);
+  EXECUTE statement;
+  PERFORM set_config('lakefdw.branch', '', true);
+END $$;
+CREATE PROCEDURE compact(rel regclass) LANGUAGE sql
+  AS $$SELECT FROM lake.rewrite_data_files(rel, options => '{"rewrite-all": true}')$$;
+-- Calls a function and rolls it back.  Returns the table's rows after it, or the error.
+CREATE FUNCTION outcome(function text, rel text, arguments text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  result text;
+  hint text;
+BEGIN
+  EXECUTE format('SELECT lake.%s(%L, %s)', function, rel, arguments);
+  EXECUTE format('SELECT string_agg(r::text, '' '' ORDER BY r) FROM %s r', rel) INTO result;
+  RAISE 'undo';
+EXCEPTION WHEN raise_exception THEN RETURN result;
+WHEN OTHERS THEN
+  GET STACKED DIAGNOSTICS result = PG_EXCEPTION_DETAIL, hint = PG_EXCEPTION_HINT;
+  result := concat_ws(E'\n  ', SQLSTATE || ' ' || SQLERRM, nullif(result, ''), nullif(hint, ''));
+  RETURN regexp_replace(regexp_replace(result, '"/[^"]*"', 'PATH'), '\d{12,}', 'N', 'g');
+END $$;
+CREATE FUNCTION merged(rel text, action text DEFAULT 'error') RETURNS text LANGUAGE sql
+  RETURN outcome('merge_branch', rel, format('''b'', on_conflict => %L', action));
+CREATE VIEW actions AS SELECT unnest('{error, skip, overwrite}'::text[]) AS action;
+
+-- Each kind of conflict, with a key, with row ids, and with neither.
+CALL new('keyed', ', primary_key ''id''');
+CALL new('ids', ', format_version ''3''');
+CALL new('plain');
+CREATE VIEW tables AS SELECT unnest('{keyed, ids, plain}'::text[]) AS t;
+SELECT replace(statement, '@', t) FROM tables, unnest(ARRAY[
+  $$UPDATE @ SET v = 'm' WHERE id IN (1, 2); DELETE FROM @ WHERE id = 3$$,
+  $$UPDATE @ SET v = 's' WHERE id = 4; INSERT INTO @ VALUES (6, 'm')$$, $$CALL compact('@')$$,
+  $$SET lakefdw.branch = b$$,
+  $$UPDATE @ SET v = 'b' WHERE id IN (1, 3, 5); DELETE FROM @ WHERE id = 2$$,
+  $$UPDATE @ SET v = 's' WHERE id = 4; INSERT INTO @ VALUES (6, 'b')$$,
+  $$RESET lakefdw.branch$$]) WITH ORDINALITY s (statement, n) ORDER BY t, n \gexec
+SELECT t, action, merged(t, action) FROM tables, actions ORDER BY 1, 2;
+BEGIN READ ONLY;
+SELECT * FROM lake.conflicts(NULL::keyed, merge => 'b');
+SELECT * FROM lake.conflicts(NULL::ids, merge => 'b');
+SELECT * FROM lake.conflicts(NULL::plain, merge => 'b') ORDER BY 1;
+SELECT * FROM lake.conflicts(NULL::keyed, cherrypick => head('keyed', 'b'));
+COMMIT;
+
+-- A merge moves the branch, is marked in the graph, and can be reverted.
+SELECT head('keyed', 'b') AS last \gset
+SELECT conflicts FROM lake.merge_branch('keyed', 'b', on_conflict => 'overwrite');
+SELECT head('keyed') AS merge, head('keyed') = head('keyed', 'b') AS moved \gset
+\echo :moved
+SELECT m[1] FROM lake.history_graph('keyed') l, regexp_matches(l, '\[merge[^]]*\]') m;
+SELECT outcome('cherrypick_snapshot', 'keyed', :'last');
+SELECT outcome('revert_snapshot', 'keyed', :'merge');
+UPDATE keyed SET v = 'later' WHERE id = 1;
+SELECT outcome('revert_snapshot', 'keyed', :'merge');
+SELECT * FROM lake.conflicts(NULL::keyed, revert => :merge);
+
+-- Without a key, the recorded conditions are validated.  Compaction does not affect them.
+CALL new('filtered');
+CALL on_branch('b', $$UPDATE filtered SET v = 'b' WHERE id > 4$$);
+INSERT INTO filtered VALUES (0, 'm');
+CALL compact('filtered');
+SELECT merged('filtered');
+INSERT INTO filtered VALUES (9, 'm');
+SELECT merged('filtered');
+SELECT outcome('merge_branch', 'filtered', $$'b', force => true$$);
+
+-- A branch of a merged branch brings only its own changes.
+CALL new('nested');
+CALL on_branch('b', $$INSERT INTO nested VALUES (6, 'b')$$);
+SELECT FROM lake.create_branch('nested', 'c', ref => 'b');
+CALL on_branch('b', $$INSERT INTO nested VALUES (7, 'b')$$);
+CALL on_branch('c', $$INSERT INTO nested VALUES (8, 'c')$$);
+DELETE FROM nested WHERE id < 5;
+BEGIN;
+SELECT FROM lake.cherrypick_snapshot('nested', ref => 'b');
+SELECT merged('nested');
+ROLLBACK;
+BEGIN;
+SELECT FROM lake.merge_branch('nested', 'c', "into" => 'b');
+SELECT merged('nested');
+ROLLBACK;
+SELECT FROM lake.merge_branch('nested', 'b');
+SELECT outcome('merge_branch', 'nested', $$'c'$$);
+
+-- The rows of a DELETE return only once, wherever it is reverted.
+CALL new('undone');
+DELETE FROM undone WHERE id > 1;
+SELECT head('undone') AS deletion \gset
+SELECT FROM lake.merge_branch('undone', 'b');
+CALL on_branch('b', format('SELECT lake.revert_snapshot(''undone'', %s)', :deletion));
+BEGIN;
+SELECT FROM lake.revert_snapshot('undone', :deletion);
+SELECT merged('undone');
+ROLLBACK;
+CALL compact('undone');
+SELECT FROM lake.merge_branch('undone', 'b');
+SELECT outcome('revert_snapshot', 'undone', :'deletion');
+
+-- Added and renamed columns are no conflict.  Constraints apply to the incoming rows.
+CALL new('altered');
+CALL on_branch('b', $$UPDATE altered SET v = 'b' WHERE id = 1$$);
+DELETE FROM altered WHERE id > 2;
+ALTER TABLE altered RENAME v TO w;
+ALTER TABLE altered ADD a int, ADD d int NOT NULL DEFAULT 7;
+SELECT merged('altered');
+ALTER TABLE altered ADD CONSTRAINT not_b CHECK (w <> 'b');
+SELECT merged('altered');
+ALTER TABLE altered DROP CONSTRAINT not_b, ALTER id TYPE text;
+SELECT merged('altered');
+
+-- A range of Delta versions is picked after a rollback, and only once.
+\set location :here '/d'
+CREATE FOREIGN TABLE d (id int, v text) SERVER merge_branch
+  OPTIONS (format 'delta', location :'location', create_if_missing 'true');
+INSERT INTO d SELECT generate_series(1, 3), '-';
+INSERT INTO d VALUES (99, 'bad');
+UPDATE d SET v = 'good' WHERE id = 1;
+INSERT INTO d VALUES (4, 'good');
+DELETE FROM d WHERE id = 2;
+BEGIN;
+SELECT FROM lake.rollback_to_snapshot('d', 1);
+SELECT * FROM lake.cherrypick_snapshot('d', 3, through => 4);
+SELECT * FROM lake.cherrypick_snapshot('d', 5);
+COMMIT;
+TABLE d ORDER BY 1;
+SELECT outcome('cherrypick_snapshot', 'd', '4');
+SELECT merged('d');
+
+-- Bad input
+SELECT FROM lake.create_tag('plain', 'tag');
+SELECT outcome('merge_branch', 'plain', a) FROM unnest(ARRAY[$$'none'$$, $$'tag'$$, $$'b', 'b'$$,
+  $$'main', 'b'$$, $$'b', NULL$$, $$'b', on_conflict => 'match'$$]) a;
+SELECT outcome('cherrypick_snapshot', 'plain', $$ref => 'b', through_ref => 'main'$$);
+SELECT * FROM lake.conflicts(NULL::plain);
+SELECT * FROM lake.conflicts(NULL::plain, merge => 'b', through => 1);
+SELECT FROM lake.expire_snapshots('plain', now() + '1 day');
+SELECT merged('plain');
+
+-- Conflicts are shown only to a role that may read all columns.
+CREATE ROLE regress_merger;
+GRANT USAGE ON SCHEMA merge_branch TO regress_merger;
+GRANT SELECT (id), INSERT, UPDATE, DELETE, TRUNCATE ON ids TO regress_merger;
+SET ROLE regress_merger;
+SELECT * FROM lake.conflicts(NULL::ids, merge => 'b');
+SELECT merged('ids', 'skip');
+RESET ROLE;
+
+SET client_min_messages = error;
+DROP SCHEMA merge_branch CASCADE;
+DROP SERVER merge_branch;
+DROP ROLE regress_merger;
+DELETE FROM lake.iceberg_tables WHERE catalog_name = 'merge_branch';
+DELETE FROM lake.iceberg_namespace_properties WHERE catalog_name = 'merge_branch';
