@@ -123,4 +123,5 @@ KNOWN = [
     "lost_key none tier tune",
     "managed none drop tune_parent",
     "managed none give sync",
+    "tiered_keyless none tune truncate",
 ]

@@ -17,7 +17,8 @@ import re
 import psycopg2
 
 from checks import check_no_problem, finish
-from race_commands import COMMANDS, COMMON, FIXTURES, HEAP_MIRROR, KNOWN, LOCKS, SKIP_SILENTLY, TWINS, overlooks
+from race_commands import (COMMANDS, COMMON, FIXTURES, HEAP_MIRROR, KNOWN, LOCKS, SKIP_SILENTLY,
+                           TIER, TWINS, overlooks)
 from sessions import SUPERUSER, WAREHOUSE, Session, wait_until
 
 SAMPLE = 20 if os.environ.get("QUICK") else 100
@@ -92,6 +93,8 @@ class Arena:
         self.become(self.admin, "author")
         for sql in [COMMON + tables] + steps:
             self.admin.run(self.expand(sql))
+        if TIER[0] in steps:
+            assert not self.admin.run("SELECT FROM t WHERE id < 0"), "eviction has been deferred"
         self.become(self.admin, SUPERUSER)
 
     def execute(self, session, command):

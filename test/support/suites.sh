@@ -395,8 +395,9 @@ suite_canary()
 		"lakefdw.auto_maintenance = off" "lakefdw.maintenance_naptime = 1s" || status=1
 	run_canary forged_options || status=1
 	run_canary client_files "shared_preload_libraries = 'lakefdw'" "lakefdw.maintenance_max_workers = 0" || status=1
-	run_canary races "shared_preload_libraries = 'lakefdw'" "lakefdw.mirror_interval = 0" \
-		"lakefdw.auto_maintenance = off" || status=1
+	# The snapshot of a visiting worker would defer eviction, even if it had nothing to do.
+	run_canary races "shared_preload_libraries = 'lakefdw'" \
+		"lakefdw.maintenance_max_workers = 0" || status=1
 	sum_totals "$LOG/canary.log"
 	return $status
 }
