@@ -71,8 +71,7 @@ SELECT * FROM state;
 SELECT place('t', previous_snapshot_id) AS previous, place('t', current_snapshot_id) AS current
 FROM lake.rollback_to_timestamp('t', (SELECT committed_at FROM lake.snapshots('t') WHERE snapshot_id = id('t', 2)));
 SELECT try(format('SELECT lake.rollback_to_timestamp(''t'', %L)',
-  (SELECT committed_at FROM lake.snapshots('t') WHERE snapshot_id = id('t', 1)))) ~
-  '^42704 \| cannot roll back lake table "history.t": none of the current snapshot''s ancestors is older than ' AS errored;
+  '2000-01-01')) ~ '^42704 \| the table had no snapshot at ' AS errored;
 SELECT place('t', (lake.rollback_to_timestamp('t', now() + '1 h')).current_snapshot_id);
 
 \echo == set_current_snapshot accepts any snapshot or ref

@@ -122,7 +122,33 @@ $$;
 
 DROP FUNCTION lake_private.lakefdw_rebuild_queue(oid);
 
-DROP FUNCTION lake.cherrypick_snapshot, lake.publish_changes;
+--
+-- Functions with new arguments
+--
+
+-- Moves the signature of a new function to the old one of the same name, and drops the
+-- new one.  The old function keeps its OID, and thus its privileges and the views that
+-- call it.  Their stored calls stay valid as long as arguments with defaults and result
+-- columns are only appended, which CREATE OR REPLACE does not allow.
+CREATE PROCEDURE lake_private.lakefdw_replace(old_function regprocedure)
+LANGUAGE plpgsql AS $$
+DECLARE
+  f pg_catalog.pg_proc;
+BEGIN
+  SELECT p.* INTO STRICT f FROM pg_catalog.pg_proc p, pg_catalog.pg_proc o
+  WHERE o.oid = old_function AND p.oid <> o.oid
+    AND (p.pronamespace, p.proname) = (o.pronamespace, o.proname)
+    AND EXISTS (SELECT FROM pg_catalog.pg_depend
+      WHERE (classid, objid, deptype) = (p.tableoid, p.oid, 'e'));
+  EXECUTE format('DROP FUNCTION %s', f.oid::regprocedure);
+  UPDATE pg_catalog.pg_proc
+  SET (proname, pronargs, pronargdefaults, proargtypes, proallargtypes, proargmodes,
+      proargnames, proargdefaults, proparallel) =
+    (f.proname, f.pronargs, f.pronargdefaults, f.proargtypes, f.proallargtypes, f.proargmodes,
+      f.proargnames, f.proargdefaults, f.proparallel)
+  WHERE oid = old_function;
+END
+$$;
 
 CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint = NULL,
     force boolean = false,
@@ -132,6 +158,8 @@ CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint = NULL
     OUT source_snapshot_id bigint, OUT current_snapshot_id bigint, OUT conflicts bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_cherrypick_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
+CALL lake_private.lakefdw_replace('lake.cherrypick_snapshot(regclass, bigint, boolean,
+    bigint, timestamptz, text)');
 COMMENT ON FUNCTION lake.cherrypick_snapshot(regclass, bigint, boolean,
     bigint, timestamptz, text, bigint, text, timestamptz, text) IS
   'applies the changes of a commit or a range of commits to a lake table';
@@ -141,6 +169,7 @@ CREATE FUNCTION lake.publish_changes(rel regclass, wap_id text,
     OUT source_snapshot_id bigint, OUT current_snapshot_id bigint, OUT conflicts bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_publish_changes'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
+CALL lake_private.lakefdw_replace('lake.publish_changes(regclass, text, boolean)');
 COMMENT ON FUNCTION lake.publish_changes(regclass, text, boolean, text) IS
   'publishes the snapshot staged with a write-audit-publish ID';
 
@@ -159,3 +188,19 @@ CREATE FUNCTION lake.conflicts(rel anyelement, revert bigint = NULL, cherrypick 
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.conflicts(anyelement, bigint, bigint, bigint, text, text) IS
   'lists the conflicting rows of a revert, cherry-pick or merge';
+
+CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint = NULL,
+    through bigint = NULL, on_conflict text = 'error',
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
+    through_as_of timestamptz = NULL, through_ref text = NULL, cascade boolean = false,
+    OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint,
+    OUT rows_skipped bigint, OUT rows_matched bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+CALL lake_private.lakefdw_replace('lake.revert_snapshot(regclass, bigint, bigint, text,
+    bigint, timestamptz, text, timestamptz, text)');
+COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text,
+    bigint, timestamptz, text, timestamptz, text, boolean) IS
+  'undoes a commit or a range of commits to a lake table, keeping all later ones';
+
+DROP PROCEDURE lake_private.lakefdw_replace(regprocedure);

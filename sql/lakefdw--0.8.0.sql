@@ -665,13 +665,13 @@ COMMENT ON FUNCTION lake.set_current_snapshot(regclass, bigint, text, bigint, ti
 CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint = NULL,
     through bigint = NULL, on_conflict text = 'error',
     snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
-    through_as_of timestamptz = NULL, through_ref text = NULL,
+    through_as_of timestamptz = NULL, through_ref text = NULL, cascade boolean = false,
     OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint,
     OUT rows_skipped bigint, OUT rows_matched bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text,
-    bigint, timestamptz, text, timestamptz, text) IS
+    bigint, timestamptz, text, timestamptz, text, boolean) IS
   'undoes a commit or a range of commits to a lake table, keeping all later ones';
 
 CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint = NULL,

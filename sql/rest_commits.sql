@@ -141,6 +141,8 @@ SELECT meta('properties', 'a');
 SELECT post('transactions/commit', jsonb_build_object('table-changes',
   ARRAY[request(props('{"write.distribution-mode": "hash"}'), '[]', 'u'), request(props('{"a": "b"}'))]));
 SELECT meta('properties', 'a'), value FROM lake.properties('u') WHERE key = 'write.distribution-mode';
+SELECT (SELECT max(timestamp) FROM lake.metadata_log_entries('t')) =
+  (SELECT max(timestamp) FROM lake.metadata_log_entries('u')) AS same_time;
 
 -- In a transaction, a commit must be the table's first change.
 CREATE VIEW files AS SELECT count(*) FROM pg_ls_dir((meta('location') #>> '{}') || '/metadata');

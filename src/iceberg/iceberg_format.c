@@ -32,6 +32,7 @@
 #include "iceberg/update/table_creation.h"
 #include "iceberg/update/table_evolution.h"
 #include "iceberg/update/table_update.h"
+#include "iceberg/update/update_stamp.h"
 #include "io/store.h"
 #include "table/changes.h"
 #include "table/cleanup.h"
@@ -221,6 +222,9 @@ const TableFormat iceberg_format = {
 	.commit_create = iceberg_commit_create,
 	.commit_build = iceberg_commit_build,
 	.commit_updates = iceberg_commit_updates,
+	.new_snapshots = iceberg_new_snapshots,
+	.earliest_time = iceberg_earliest_time,
+	.stamp = iceberg_stamp,
 	.commit_validate = iceberg_commit_validate,
 	.commit_copy = iceberg_commit_copy,
 	.commit_discard_originals = iceberg_commit_discard_originals,

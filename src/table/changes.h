@@ -392,7 +392,8 @@ typedef struct HistoryChange
 	/*
 	 * The snapshot to move to, tag or cherry-pick.  For HISTORY_SET_REF, -1
 	 * starts the branch at a new empty snapshot, which is necessary if the
-	 * table has no snapshot yet.
+	 * table has no snapshot yet.  Moving main to -1 rolls it back to such a
+	 * snapshot.
 	 */
 	int64_t		snapshot_id;
 	int64_t		seen_id;		/* ref's expected snapshot; -1 if no such ref */

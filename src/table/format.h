@@ -327,6 +327,29 @@ typedef struct TableFormat
 	const TableUpdates *(*commit_updates) (const LakeCommit *commit);
 
 	/*
+	 * Optional.  Returns the ids of the snapshots in which updates may change
+	 * rows, in arena.
+	 */
+	const int64_t *(*new_snapshots) (LakeArena *arena, const TableUpdates *updates, size_t *count);
+
+	/*
+	 * Set by a format whose writers choose the time of a commit.  Returns the
+	 * earliest one, in Unix milliseconds, that keeps the history in order.
+	 */
+	int64_t		(*earliest_time) (LakeArena *arena, const LakeTable *base,
+								  const TableUpdates *updates);
+
+	/*
+	 * Set with new_snapshots.  Returns final updates, in arena, that borrow
+	 * from the given ones.  All of them take effect at time_ms, if the format
+	 * has earliest_time.  Unless transaction is NULL, the snapshots that
+	 * new_snapshots lists get it as their SUMMARY_TRANSACTION.
+	 */
+	const TableUpdates *(*stamp) (LakeArena *arena, const LakeTable *base,
+								  const TableUpdates *updates, int64_t time_ms,
+								  const char *transaction);
+
+	/*
 	 * Checks only the read filters of the changes against what happened
 	 * between base and head.  Writes nothing; sets only the conflict fields.
 	 */

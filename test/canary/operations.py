@@ -167,6 +167,7 @@ HISTORY = calls(
     f"rollback_to_snapshot('{{t}}', {FIRST})",
     f"set_current_snapshot('{{t}}', {FIRST})",
     f"revert_snapshot('{{t}}', {FIRST})",
+    f"revert_snapshot('{{t}}', {FIRST}, cascade => true)",
     "rollback_to_timestamp('{t}', (SELECT min(committed_at) + '1 ms' FROM lake.snapshots('{t}')))",
     "fast_forward('{t}', 'main', 'b')",
     "merge_branch('{t}', 'b')",

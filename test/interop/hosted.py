@@ -189,10 +189,10 @@ def compare_versions(history):
                             "TIMESTAMP AS OF '%s'" % text,
                             "as_of => '%s+00'" % text,
                             "as_of '%s+00'" % text)
-    early = min(row.made_current_at for row in log) - dt.timedelta(seconds=1)
+    early = min(row.made_current_at for row in log) - dt.timedelta(days=1)
     status, _, err = psql("SELECT * FROM lake.at(NULL::%s, as_of => '%s+00');"
                           % (history.name, early))
-    check(history.name + " before its first snapshot is an error",
+    check(history.name + " before its creation is an error",
           status != 0, err)
     for label in history.labels + ["main"]:
         compare_version(history, history.name, "VERSION AS OF '%s'" % label,

@@ -30,7 +30,8 @@ sub run
 sub layout
 {
 	return run($other, "
-		SELECT (SELECT operation FROM lake.snapshots('$_[0]') ORDER BY committed_at DESC LIMIT 1),
+		SELECT (SELECT operation FROM lake.snapshots('$_[0]') WITH ORDINALITY
+				ORDER BY committed_at DESC, ordinality DESC LIMIT 1),
 			count(*) FILTER (WHERE content = 0), count(*) FILTER (WHERE content > 0)
 		FROM lake.files('$_[0]');");
 }

@@ -22,11 +22,14 @@ $node->safe_psql('postgres', qq{
 	CREATE VIEW shop.first AS SELECT * FROM lake.at(NULL::shop.orders,
 		as_of => (SELECT min(made_current_at) FROM lake.history('shop.orders')));
 	CREATE MATERIALIZED VIEW shop.counted AS SELECT status, count(*) FROM shop.first GROUP BY 1;
+	CREATE FOREIGN TABLE debits (n int) SERVER hosted OPTIONS (create_if_missing 'true');
+	CREATE FOREIGN TABLE credits (n int) SERVER hosted OPTIONS (create_if_missing 'true');
+	WITH d AS (INSERT INTO debits VALUES (1)) INSERT INTO credits VALUES (1);
 });
 my $rows = q{SELECT (SELECT count(*) FROM shop.orders), (SELECT count(*) FROM shop.tagged),
 	(SELECT count(*) FROM shop.first), (SELECT count(*) FROM shop.counted),
-	(SELECT string_agg(metadata_location, ',') FROM lake.iceberg_tables),
-	(SELECT string_agg(namespace || property_key, ',') FROM lake.iceberg_namespace_properties)};
+	(SELECT string_agg(metadata_location, ',' ORDER BY table_name) FROM lake.iceberg_tables),
+	(SELECT string_agg(namespace || property_key, ',' ORDER BY namespace) FROM lake.iceberg_namespace_properties)};
 my $expected = $node->safe_psql('postgres', $rows);
 like($expected, qr/^1016\|1016\|1000\|4\|/, 'rows before the dump');
 
@@ -44,6 +47,11 @@ foreach my $format ('plain', 'custom')
 		"restore succeeds, $format");
 	is($node->safe_psql("restored_$format", $rows), $expected,
 		"rows and metadata locations are preserved, $format");
+	is($node->safe_psql("restored_$format", q{BEGIN;
+			DO $$BEGIN PERFORM lake.claim_catalog(); END$$;
+			SELECT rows_removed FROM lake.revert_snapshot('debits', ref => 'main', cascade => true);
+			ROLLBACK}),
+		2, "a transaction can still be reverted as a whole, $format");
 	# The restored catalog is independent of the original.
 	$node->safe_psql("restored_$format",
 		"UPDATE lake.iceberg_tables SET metadata_location = '$v3'");

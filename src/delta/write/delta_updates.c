@@ -7,6 +7,7 @@
 #include "base/json_token.h"
 #include "base/json_writer.h"
 #include "base/random.h"
+#include "data/conflict/transaction_record.h"
 #include "delta/read/delta_history.h"
 #include "delta/write/delta_updates.h"
 #include "io/location.h"
@@ -102,6 +103,32 @@ delta_updates_clear_list(DeltaUpdates *updates, const char *key)
 		properties_set(updates->summary, delta_summary_key(updates->arena, through_key(key), i),
 					   NULL);
 	}
+}
+
+const int64_t *
+delta_new_snapshots(LakeArena *arena, const TableUpdates *updates, size_t *count)
+{
+	(void) arena;
+	*count = delta_updates(updates)->changes_data ? 1 : 0;
+	return &delta_updates(updates)->version;
+}
+
+/* The time of a version is normally that of its log file, which the storage sets. */
+const TableUpdates *
+delta_stamp(LakeArena *arena, const LakeTable *base, const TableUpdates *updates, int64_t time_ms,
+			const char *transaction)
+{
+	DeltaUpdates *result;
+
+	(void) base;
+	(void) time_ms;
+	if (transaction == NULL || !delta_updates(updates)->changes_data)
+		return updates;
+	result = lake_alloc(arena, sizeof *result);
+	*result = *delta_updates(updates);
+	result->summary = properties_copy(arena, result->summary);
+	properties_set(result->summary, SUMMARY_TRANSACTION, transaction);
+	return updates_of_delta(result);
 }
 
 /* ---- encoding ---- */

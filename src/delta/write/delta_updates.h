@@ -79,6 +79,11 @@ extern void delta_updates_list(DeltaUpdates *updates, const char *key, const cha
 extern void delta_updates_clear_list(DeltaUpdates *updates, const char *key);
 
 /* These implement the TableFormat members of the same names. */
+extern const int64_t *delta_new_snapshots(LakeArena *arena, const TableUpdates *updates,
+										  size_t *count);
+extern const TableUpdates *delta_stamp(LakeArena *arena, const LakeTable *base,
+									   const TableUpdates *updates, int64_t time_ms,
+									   const char *transaction);
 extern EncodedMetadata delta_encode(LakeArena *arena, const LakeTable *base,
 									const TableUpdates *updates, bool may_compress);
 extern LakeTable *delta_apply(LakeArena *arena, const LakeTable *base, const TableUpdates *updates,

@@ -228,6 +228,8 @@ check_arguments(const HistoryChange *history)
 		lake_throw(LAKE_ERROR_INVALID, "\"main\" is a branch, not a tag");
 	if (is_main && history->kind == HISTORY_DROP_REF)
 		lake_throw(LAKE_ERROR_INVALID, "branch \"main\" cannot be dropped");
+	if (is_main && history->kind == HISTORY_MOVE_BRANCH && history->seen_id != -1)
+		return;
 	if (history->snapshot_id == -1 && history->kind != HISTORY_DROP_REF &&
 		(is_main || history->is_tag || history->kind != HISTORY_SET_REF))
 		lake_throw(LAKE_ERROR_INVALID, "%s \"%s\" needs a snapshot",

@@ -10,7 +10,7 @@
 /*
  * Returns the commit's timestamp in Unix milliseconds. To keep the logs in
  * order, it is later than the head's last update and the parent snapshot even
- * if clocks disagree.
+ * if clocks disagree.  It is provisional; see TableFormat.stamp.
  */
 extern int64_t commit_time(const LakeCommit *commit);
 

@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "data/conflict/transaction_record.h"
 #include "iceberg/inspect/other_writers.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/table_history.h"
@@ -106,11 +107,17 @@ iceberg_committed_together(LakeArena *arena, const LakeTable *table, const Snaps
 {
 	size_t		count;
 	const MetadataLogEntry *versions = iceberg_metadata_log(arena, table, &count);
+	const char *record = snapshot_summary_value(child, SUMMARY_TRANSACTION);
+	const char *parent_record = snapshot_summary_value(parent, SUMMARY_TRANSACTION);
 	size_t		older = 0;
 	int64_t		version_ms;
 
-	if (is_own(parent) || is_own(child) || child->timestamp_ms <= parent->timestamp_ms)
+	if (is_own(parent) || is_own(child))
 		return false;
+
+	/* Our REST service gives the snapshots of a multi-table transaction one time. */
+	if (child->timestamp_ms <= parent->timestamp_ms)
+		return record != NULL && parent_record != NULL && strcmp(record, parent_record) == 0;
 	while (older < count && versions[older].timestamp_ms < parent->timestamp_ms)
 		older++;
 	version_ms = older < count ? versions[older].timestamp_ms :

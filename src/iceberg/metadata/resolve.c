@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "iceberg/metadata/empty_period.h"
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
@@ -223,6 +224,8 @@ resolve_time(LakeArena *arena, const LakeTable *table, int64_t time_us)
 	const SnapshotLogEntry *found = timeline_entry_at(timeline, count, time_ms);
 	const LakeSnapshot *snapshot;
 
+	if (found == NULL && empty_period_contains(arena, table, time_ms))
+		return (LakeVersion) {NULL, table->schema, false};
 	if (found == NULL)
 		throw_no_time(arena, table, timeline, count, time_ms);
 	snapshot = iceberg_find_snapshot(arena, table, found->snapshot_id);

@@ -14,6 +14,7 @@
 #include "base/random.h"
 #include "base/sort.h"
 #include "base/text.h"
+#include "iceberg/metadata/empty_period.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/update/property_rules.h"
@@ -44,7 +45,7 @@ typedef struct UpdateParser
 	int			format_version;
 	const char *uuid;
 	const char *location;
-	int64_t		base_ms;		/* last-updated-ms of base */
+	int64_t		next_ms;		/* earliest time that follows base */
 	int64_t		last_sequence_number;
 	int64_t		next_row_id;
 	bool		is_replaced;	/* has main been removed? */
@@ -303,6 +304,7 @@ check_time(UpdateParser *parser, const NewSnapshot *snapshot)
 static void
 add_snapshot(UpdateParser *parser, LakeJson *json)
 {
+	const TableUpdates *updates = parser->updates;
 	NewSnapshot *snapshot = lake_alloc(parser->arena, sizeof *snapshot);
 	const LakeSchema *schema = parser->definition == NULL ? parser->base->schema :
 		rest_definition_schema(parser->definition);
@@ -330,6 +332,9 @@ add_snapshot(UpdateParser *parser, LakeJson *json)
 				  (LakeBytes) {(const uint8_t *) &snapshot->id, sizeof snapshot->id}, snapshot);
 	updates_restore_snapshot(parser->updates,
 							 &(LakeTable) {.format_version = parser->format_version}, snapshot);
+	if (parser->base != NULL)
+		empty_period_record(parser->arena, parser->base,
+							updates->updates.items[updates->updates.count - 1].json);
 }
 
 /* ---- refs ---- */
@@ -380,7 +385,7 @@ set_ref(UpdateParser *parser, LakeJson *json)
 
 	/* Keep the snapshot log sorted, even if the client's clock is behind. */
 	updates_add(parser->updates,
-				(TableUpdate) {.action = UPDATE_SET_SNAPSHOT_REF, .ref = ref, .number = parser->base_ms});
+				(TableUpdate) {.action = UPDATE_SET_SNAPSHOT_REF, .ref = ref, .number = parser->next_ms});
 }
 
 static void
@@ -568,11 +573,12 @@ begin(UpdateParser *parser, LakeArena *arena, const LakeTable *base, LakeJson *r
 	parser->format_version = base->format_version;
 	parser->uuid = base->uuid;
 	parser->location = base->location;
-	parser->base_ms = iceberg_table(base)->last_updated_ms;
+	parser->next_ms = iceberg_table(base)->last_updated_ms;
+	parser->next_ms += parser->next_ms < INT64_MAX;
 	parser->last_sequence_number = iceberg_table(base)->last_sequence_number;
 	parser->next_row_id = iceberg_table(base)->next_row_id;
-	if (parser->updates->timestamp_ms <= parser->base_ms && parser->base_ms < INT64_MAX)
-		parser->updates->timestamp_ms = parser->base_ms + 1;
+	if (parser->updates->timestamp_ms < parser->next_ms)
+		parser->updates->timestamp_ms = parser->next_ms;
 	refs = iceberg_refs(arena, base, &count);
 	for (size_t i = 0; i < count; i++)
 		*ref_state(parser, refs[i].name) = refs[i];

@@ -172,7 +172,10 @@ inspect_version_or(FunctionCallInfo fcinfo, const char *prefix, const LakeRelati
 			.without_columns = true
 		};
 
-		selector.snapshot_id = lake_relation_open(relation->relid, &how)->snapshot->id;
+		snapshot = lake_relation_open(relation->relid, &how)->snapshot;
+		if (snapshot == NULL)
+			return -1;
+		selector.snapshot_id = snapshot->id;
 		selector.kind = LAKE_SELECT_SNAPSHOT;
 	}
 	snapshot = relation_resolve(relation, &selector).snapshot;
@@ -196,6 +199,16 @@ inspect_version(FunctionCallInfo fcinfo, const LakeRelation *relation)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("foreign table \"%s\" has no snapshot", get_rel_name(relation->relid)));
 	return id;
+}
+
+int64
+inspect_rollback_target(FunctionCallInfo fcinfo, const LakeRelation *relation)
+{
+	LakeSelector selector;
+
+	if (version_from_arguments(fcinfo, NULL, &selector) && selector.kind == LAKE_SELECT_TIME)
+		return inspect_version_or(fcinfo, NULL, relation, -1);
+	return inspect_version(fcinfo, relation);
 }
 
 bool

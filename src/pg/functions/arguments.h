@@ -72,6 +72,9 @@ extern int64 inspect_version_or(FunctionCallInfo fcinfo, const char *prefix,
 /* Likewise for a function that needs a snapshot; raises 22004 if no version is given. */
 extern int64 inspect_version(FunctionCallInfo fcinfo, const LakeRelation *relation);
 
+/* Like inspect_version(), but returns -1 for a time at which the table was still empty. */
+extern int64 inspect_rollback_target(FunctionCallInfo fcinfo, const LakeRelation *relation);
+
 /* Converts milliseconds since 1970.  Returns false if out of range. */
 extern bool inspect_to_time(int64 milliseconds, TimestampTz *time);
 

@@ -123,7 +123,12 @@ change_open(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privi
 LakeRelation *
 change_open_branch(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
 {
-	Oid			relid = check_call(fcinfo, function, privilege);
+	return change_open_checked_branch(check_call(fcinfo, function, privilege));
+}
+
+LakeRelation *
+change_open_checked_branch(Oid relid)
+{
 	const LakeRelation *head = history_open_in_query(relid, InvalidOid);
 	TableHandle handle = lake_relation_handle(head);
 	LakeOpen	how = {

@@ -49,6 +49,9 @@ extern LakeRelation *change_open(FunctionCallInfo fcinfo, const char *function,
 extern LakeRelation *change_open_branch(FunctionCallInfo fcinfo,
 										const char *function, ChangePrivilege privilege);
 
+/* Likewise, for a table that the caller has locked, and whose privileges it has checked. */
+extern LakeRelation *change_open_checked_branch(Oid relid);
+
 /*
  * Like change_open, for a function that changes a branch or tag.  Outside a
  * transaction block it locks the table first, since such a change cannot always

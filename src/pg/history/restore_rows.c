@@ -17,6 +17,7 @@
 #include "pg/relation/replica.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 
 LakeRelation *
@@ -163,4 +164,32 @@ restore_conflict_action(FunctionCallInfo fcinfo, int argument, const char *const
 			errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 			errmsg("invalid value for argument \"on_conflict\": \"%s\"", name),
 			errhint("Valid values are \"%s\", \"%s\" and \"%s\".", names[0], names[1], names[2]));
+}
+
+void
+restore_report_dropped_columns(const LakeRelation *relation, int64 snapshot_id)
+{
+	/* In some formats, the rollback has restored the schema. */
+	const PendingTable *pending = pending_find(relation);
+	const LakeSchema *current = (pending != NULL ? pending->relation : relation)->table->schema;
+	const LakeSchema *old = relation_snapshot_schema(relation, snapshot_id);
+	StringInfo	names = makeStringInfo();
+
+	for (int i = 0; i < old->field_count; i++)
+	{
+		if (lake_schema_find_id(current, old->fields[i].id) == NULL)
+			appendStringInfo(names, "%s\"%s\"", names->len > 0 ? ", " : "",
+							 name_from_lake(old->fields[i].name));
+	}
+
+	/* The foreign table may never have shown those columns to other roles. */
+	if (names->len > 0)
+		ereport(NOTICE,
+				errmsg("rollback does not restore the dropped columns of foreign table \"%s\"",
+					   relation->name),
+				privilege_is_owner(relation->relid, GetUserId()) ?
+				errdetail("That version also had %s.", names->data) : 0,
+				errhint("To read them, create a foreign table for the same lake table with an "
+						"empty column list and the option snapshot '%lld'.",
+						(long long) snapshot_id));
 }

@@ -51,4 +51,7 @@ extern const char *restore_range_arguments(const char *name, int64 first_id, int
 extern int	restore_conflict_action(FunctionCallInfo fcinfo, int argument,
 									const char *const names[3]);
 
+/* After a rollback, sends a notice if the table lacks columns that the snapshot had. */
+extern void restore_report_dropped_columns(const LakeRelation *relation, int64 snapshot_id);
+
 #endif							/* LAKE_RESTORE_ROWS_H */

@@ -15,10 +15,12 @@
 #include "pg/functions/change_table.h"
 #include "pg/history/restore_rows.h"
 #include "pg/history/revert.h"
+#include "pg/history/revert_cascade.h"
 #include "pg/history/revert_rows.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/relation/privilege.h"
 #include "pg/transaction/begin_write.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/revert_path.h"
 
@@ -33,6 +35,7 @@ typedef struct RevertRequest
 	int64		first_id;
 	int64		last_id;
 	RevertConflictAction action;
+	bool		cascades;
 } RevertRequest;
 
 /* hint may be NULL. */
@@ -333,6 +336,8 @@ revert(const RevertRequest *request)
 	if (result.restored > 0)
 		branch_check(relation, relation->branch, ENTRY_COPIED_ROWS,
 					 path->range.first > 0 ? first->base_id : first->info.id);
+	if (!request->cascades)
+		cascade_report_others(relation, path);
 	return result;
 }
 
@@ -344,6 +349,33 @@ revert_find_conflicts(const LakeRelation *relation, int64 first_id, int64 last_i
 	const PathCommit *first = &path->commits[path->range.first];
 
 	return revert_rows_find_conflicts(relation, path, plan_first_commit(&request, first));
+}
+
+/* Reverts the whole transaction of a snapshot, and returns the total counts. */
+static RevertResult
+revert_transaction(RevertRequest request)
+{
+	RevertResult total = {0};
+
+	if (request.last_id != request.first_id)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot use \"cascade\" with a range of snapshots"),
+				errhint("Revert each transaction, newest first."));
+	foreach_ptr(const CascadeStep, step, cascade_plan(request.relation, request.first_id))
+	{
+		RevertResult result;
+
+		request.relation = step->relation;
+		request.first_id = step->first_id;
+		request.last_id = step->last_id;
+		result = revert(&request);
+		total.removed += result.removed;
+		total.restored += result.restored;
+		total.skipped += result.skipped;
+		total.matched += result.matched;
+	}
+	return total;
 }
 
 static RevertConflictAction
@@ -371,6 +403,7 @@ lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 	if (lake_wap_id[0] != '\0')
 		throw_cannot_revert(&request, "A revert cannot be staged.",
 							"Reset \"lakefdw.wap_id\", and use a branch instead.");
-	result = revert(&request);
+	request.cascades = !PG_ARGISNULL(PG_NARGS() - 1) && PG_GETARG_BOOL(PG_NARGS() - 1);
+	result = request.cascades ? revert_transaction(request) : revert(&request);
 	return change_result(fcinfo, (int64[]) {request.first_id, result.removed, result.restored, result.skipped, result.matched}, 5);
 }

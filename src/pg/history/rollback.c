@@ -53,7 +53,7 @@ is_ancestor(const LakeRelation *relation, int64 ancestor, int64 head)
 
 /* ---- rollback ---- */
 
-/* Points main at a snapshot; returns a row of the previous and new IDs. */
+/* Points main at a snapshot, or empties it for -1; returns a row of the previous and new IDs. */
 static Datum
 move_main(FunctionCallInfo fcinfo, const LakeRelation *relation,
 		  int64 snapshot_id)
@@ -73,7 +73,9 @@ move_main(FunctionCallInfo fcinfo, const LakeRelation *relation,
 				errmsg("cannot move branch \"main\" while \"lakefdw.branch\" selects another branch"),
 				errhint("Reset the parameter, or use lake.replace_branch() to move the selected branch."));
 	ids[0] = change.seen_id;
-	ids[1] = restore_change_add(relation, &change);
+	ids[1] = snapshot_id == -1 && change.seen_id == -1 ? -1 : restore_change_add(relation, &change);
+	if (snapshot_id != -1)
+		restore_report_dropped_columns(relation, snapshot_id);
 	return change_result(fcinfo, ids, 2);
 }
 
@@ -83,10 +85,10 @@ lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = change_open_ref(fcinfo, "lake.rollback_to_snapshot()",
 											 CHANGE_AS_WRITER);
-	int64		snapshot_id = inspect_version(fcinfo, relation);
+	int64		snapshot_id = inspect_rollback_target(fcinfo, relation);
 	int64		head = inspect_current_id(relation->table);
 
-	if (!is_ancestor(relation, snapshot_id, head))
+	if (snapshot_id != -1 && !is_ancestor(relation, snapshot_id, head))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot roll back lake table \"%s\" to snapshot " INT64_FORMAT ", which is not an ancestor of the current one",
@@ -105,25 +107,29 @@ find_before(const LakeRelation *relation, TimestampTz time)
 {
 	const SnapshotIndex *index =
 		table_snapshot_index(lake_current_arena(), relation->table, relation->store);
-	const bool *marks = snapshot_index_ancestors(lake_current_arena(), index,
-												 inspect_current_id(relation->table));
+	int64		head = inspect_current_id(relation->table);
+	size_t		count;
+	const SnapshotInfo *const *lineage =
+		snapshot_index_lineage(lake_current_arena(), index, head, &count);
 	const SnapshotInfo *best = NULL;
 	LakeSelector selector;
 
 	selector_set_time(&selector, time);
-	for (size_t i = 0; i < index->count; i++)
+
+	/* Of a transaction's snapshots, which have one time, the last must win. */
+	for (size_t i = 0; i < count; i++)
 	{
-		const SnapshotInfo *info = &index->snapshots[i];
+		const SnapshotInfo *info = lineage[i];
 
 		/* The format knows whether the answer depends on the unknown time. */
-		if (marks[i] && info->timestamp_ms == LAKE_UNKNOWN_TIME)
+		if (info->timestamp_ms == LAKE_UNKNOWN_TIME)
 		{
 			selector.time_us--;
 			return relation_resolve(relation, &selector).snapshot->id;
 		}
 
 		/* Round up, so that a fraction of a millisecond counts as later. */
-		if (marks[i] && info->timestamp_ms <
+		if (info->timestamp_ms <
 			selector.time_us / 1000 + (selector.time_us % 1000 > 0) &&
 			(best == NULL || info->timestamp_ms > best->timestamp_ms))
 			best = info;
@@ -139,8 +145,12 @@ lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 											 CHANGE_AS_WRITER);
 	TimestampTz time = PG_GETARG_TIMESTAMPTZ(1);
 	int64		snapshot_id = find_before(relation, time);
+	LakeSelector before;
 
-	if (snapshot_id == -1)
+	/* The table may still have been empty. */
+	selector_set_time(&before, time);
+	before.time_us--;
+	if (snapshot_id == -1 && relation_resolve(relation, &before).snapshot != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_OBJECT),
 				errmsg("cannot roll back lake table \"%s\": none of the current snapshot's ancestors is older than %s",
@@ -156,7 +166,7 @@ lakefdw_set_current_snapshot(PG_FUNCTION_ARGS)
 	LakeRelation *relation = change_open_ref(fcinfo, "lake.set_current_snapshot()",
 											 CHANGE_AS_WRITER);
 
-	return move_main(fcinfo, relation, inspect_version(fcinfo, relation));
+	return move_main(fcinfo, relation, inspect_rollback_target(fcinfo, relation));
 }
 
 /* ---- fast-forward ---- */

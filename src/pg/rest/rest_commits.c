@@ -416,9 +416,12 @@ renew_lease(ClientCommit *commit)
 	(void) client_lease_renew(pending_get(commit->before)->relation, false);
 }
 
-/* Adds a commit to the transaction, and returns the resulting version. */
+/*
+ * Adds a commit to the transaction, and returns the resulting version.  That is final if the commit
+ * is alone.  Several get a common timestamp later, and their response has no metadata.
+ */
 static const LakeTable *
-apply_commit(ClientCommit *commit)
+apply_commit(ClientCommit *commit, bool is_alone)
 {
 	const LakeRelation *relation = commit->before = rest_open_table(commit->relid);
 	const TableUpdates *updates;
@@ -451,7 +454,7 @@ apply_commit(ClientCommit *commit)
 
 	/* Compacting, or validating a rollback, can add commits. */
 	table = pending_get(relation);
-	table->link.is_announced = true;
+	table->link.is_announced = is_alone;
 	return table->relation->table;
 }
 
@@ -504,7 +507,8 @@ apply_commits(const RestRequest *request, List *commits)
 	{
 		if (result != NULL && !is_new && !commit->adds_snapshot)
 			break;
-		result = OidIsValid(commit->relid) ? apply_commit(commit) : apply_creation(request, commit);
+		result = OidIsValid(commit->relid) ? apply_commit(commit, list_length(commits) == 1) :
+			apply_creation(request, commit);
 		is_new |= !commit->adds_snapshot || commit->after != NULL;
 	}
 	return result;

@@ -4,11 +4,15 @@
  * A transaction's changes to a table are a series of steps: the commits of
  * its chain, followed by the rows of its last log.  Each step is built on the
  * result of the previous one, and the catalog receives them as one commit.
+ *
+ * When all tables have been built, their updates get one timestamp.  Otherwise time travel could
+ * show half of the transaction, and a rollback to that time would make it permanent.
  */
 #include "postgres.h"
 
 #include "access/xact.h"
 
+#include "data/conflict/transaction_record.h"
 #include "io/uncommitted_files.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/pending/conflict_error.h"
@@ -30,6 +34,9 @@
 #include "table/changes.h"
 #include "table/format.h"
 #include "table/history.h"
+
+/* Iceberg's Java library cannot commit to a table whose time is further ahead of its clock. */
+#define MAX_CLOCK_SKEW_MS	60000
 
 /* ---- errors ---- */
 
@@ -164,7 +171,7 @@ build_steps(TableBuild *commit, int first, const LakeTable *committed,
 	return head->format->commit_updates(llast(commit->steps));
 }
 
-/* Builds and prepares the commit on head, and updates the statistics. */
+/* Builds the commit on head, and updates the statistics. */
 static void
 build_on(TableBuild *commit, const LakeTable *head)
 {
@@ -194,8 +201,8 @@ build_on(TableBuild *commit, const LakeTable *head)
 		change->updates = build_steps(commit, 0, head, head);
 	pending_keys_validate(commit->table, head, change->updates);
 	change->base_table = head;
-	if (!keeps_version)
-		catalog_prepare(relation->catalog, lake_current_arena(), change);
+	commit->updates = keeps_version ? NULL : change->updates;
+	commit->is_prepared = keeps_version;
 	if (commit->attempts++ > 0)
 		commit_stats_add(stats, COMMIT_BYTES_REWRITTEN,
 						 relation->store->counters.bytes_written - before);
@@ -204,15 +211,16 @@ build_on(TableBuild *commit, const LakeTable *head)
 	commit->entry->snapshot_id = commit->attempt.snapshot_id;
 }
 
-void
-table_build_attempt(TableBuild *commit)
+/* Builds the commit on its entry's base.  Returns false if there was nothing to do. */
+static bool
+build_attempt(TableBuild *commit)
 {
 	const LakeTable *base = commit->base->table;
 	const char *location = commit->entry->commit.base.location;
 	const LakeTable *head;
 
 	if (commit->built_on != NULL && strcmp(commit->built_on, location) == 0)
-		return;
+		return false;
 	if (strcmp(location, base->metadata_location) != 0)
 	{
 		if (commit->is_locked &&
@@ -228,11 +236,119 @@ table_build_attempt(TableBuild *commit)
 	}
 	commit->built_on = location;
 	if (commit->steps == NIL)
-		return;
+		return false;
 	head = metadata_cache_open(commit->base->store, &commit->entry->commit.base,
 							   CurrentMemoryContext);
 	pending_check_table(commit->table, head, true);
 	replica_write.check_commit(commit, head);
 	follow_compactions(commit, head);
 	build_on(commit, head);
+	return true;
+}
+
+/* ---- the whole transaction ---- */
+
+/* Returns the earliest time that a commit can have, or 0 if we do not choose its time. */
+static int64
+earliest_time(const TableBuild *commit)
+{
+	const LakeTable *base = commit->entry->commit.base_table;
+
+	return commit->updates == NULL || base->format->earliest_time == NULL ? 0 :
+		base->format->earliest_time(lake_current_arena(), base, commit->updates);
+}
+
+/* A table that is far in the future keeps its own time, or the damage would spread. */
+static int64
+choose_time(const TableBuild *commits, int count)
+{
+	int64		now_ms = lake_now_ms();
+	int64		time_ms = now_ms;
+
+	for (int i = 0; i < count; i++)
+	{
+		int64		earliest_ms = earliest_time(&commits[i]);
+
+		if (earliest_ms <= now_ms + MAX_CLOCK_SKEW_MS)
+			time_ms = Max(time_ms, earliest_ms);
+	}
+	return time_ms;
+}
+
+/* A replica follows its source, which a revert leaves alone. */
+static bool
+is_recorded(const TableBuild *commit)
+{
+	return commit->updates != NULL && !commit->table->relation->is_replica;
+}
+
+/*
+ * Returns the value of SUMMARY_TRANSACTION, or NULL.  A table whose format cannot store it counts
+ * too, so that a revert does not take the others for the whole transaction.
+ */
+static const char *
+make_record(const TableBuild *commits, int count)
+{
+	TransactionMembers members;
+
+	transaction_members_init(&members, lake_current_arena());
+	for (const TableBuild *commit = commits; commit < commits + count; commit++)
+	{
+		const LakeTable *base = commit->entry->commit.base_table;
+		const LakeTableOptions *options = commit->table->relation->options;
+		const int64_t *ids = &commit->attempt.snapshot_id;
+		size_t		id_count = 1;
+		const char *alias = options->table_uuid;
+
+		if (!is_recorded(commit))
+			continue;
+		if (base->format->new_snapshots != NULL)
+			ids = base->format->new_snapshots(members.arena, commit->updates, &id_count);
+		if (alias == NULL)
+			alias = name_from_lake(options->location != NULL ? options->location : options->table);
+		if (id_count > 0)
+			transaction_members_add(&members, base, strings_equal(alias, base->uuid) ? NULL : alias,
+									ids, id_count);
+	}
+	return transaction_record_encode(&members);
+}
+
+/* Writes the table's new metadata.  If another table was rebuilt, the stamp has changed. */
+static void
+prepare_commit(TableBuild *commit, int64 time_ms, const char *record)
+{
+	const LakeRelation *relation = commit->table->relation;
+	const TableFormat *format = relation->table->format;
+	TableCommit *change = &commit->entry->commit;
+	uint64		before = relation->store->counters.bytes_written;
+	int64		earliest_ms = earliest_time(commit);
+
+	if (commit->updates != NULL && format->stamp != NULL)
+		change->updates = format->stamp(lake_current_arena(), change->base_table, commit->updates,
+										Max(time_ms, earliest_ms),
+										is_recorded(commit) ? record : NULL);
+	else if (commit->is_prepared || commit->attempts == 0)
+		return;
+	catalog_prepare(relation->catalog, lake_current_arena(), change);
+	if (commit->is_prepared || commit->attempts > 1)
+		commit_stats_add(commit->table->stats, COMMIT_BYTES_REWRITTEN,
+						 relation->store->counters.bytes_written - before);
+	commit->is_prepared = true;
+}
+
+void
+table_build_all(TableBuild *commits, int count)
+{
+	bool		has_built = false;
+	const char *record;
+	int64		time_ms;
+
+	for (int i = 0; i < count; i++)
+		has_built |= build_attempt(&commits[i]);
+	if (!has_built)
+		return;
+	record = make_record(commits, count);
+	time_ms = choose_time(commits, count);
+	for (int i = 0; i < count; i++)
+		prepare_commit(&commits[i], time_ms, record);
 }

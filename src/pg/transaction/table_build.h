@@ -19,6 +19,8 @@ typedef struct TableBuild
 	List	   *versions;		/* their intermediate metadata files */
 	const char *built_on;		/* base location of the last attempt, or NULL */
 	CommitAttempt attempt;		/* result of the last step */
+	const TableUpdates *updates;	/* of all steps, before they are stamped */
+	bool		is_prepared;	/* has the entry received those? */
 	bool		is_locked;		/* must base still be current at commit? */
 	int			attempts;
 	size_t		file_mark;		/* precedes the files that depend on base */
@@ -31,10 +33,10 @@ typedef struct TableBuild
 extern void table_build_begin(TableBuild *commit);
 
 /*
- * Builds and prepare the entry's commit on its base, unless that has been done.
- * The files are not synced.  Raises 40001 on a conflict.
+ * Builds and prepares the commits of all tables of the transaction on their entries' bases,
+ * unless that has been done.  The files are not synced.  Raises 40001 on a conflict.
  */
-extern void table_build_attempt(TableBuild *commit);
+extern void table_build_all(TableBuild *commits, int count);
 
 /*
  * Raises 40001 for a ConflictKind or ServerConflict, with reason as its

@@ -132,8 +132,7 @@ is_being_maintained(const LakeRelation *relation)
 static void
 build_all(Commits *commits, bool is_locked)
 {
-	for (int i = 0; i < commits->count; i++)
-		table_build_attempt(&commits->tables[i]);
+	table_build_all(commits->tables, commits->count);
 	for (int i = 0; i < commits->count; i++)
 	{
 		ObjectStore *store = commits->tables[i].table->relation->store;

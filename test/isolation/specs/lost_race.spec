@@ -46,6 +46,8 @@ step s2_update	{ UPDATE t SET val = val + 5 WHERE id = 1; }
 step s2_release	{ SELECT pg_advisory_unlock_all(); }
 step s2_t		{ SELECT id, val FROM t ORDER BY id; }
 step s2_all		{ SELECT (SELECT count(*) FROM t) AS t, (SELECT count(*) FROM u) AS u, (SELECT count(*) FROM local) AS local; }
+step s2_times	{ SELECT (SELECT max(made_current_at) FROM lake.history('t')) = (SELECT max(made_current_at) FROM lake.history('u')) AS same; }
+step s2_revert	{ SELECT rows_removed FROM lake.revert_snapshot('u', ref => 'main', cascade => true); }
 
 session s3
 step s3_insert	{ INSERT INTO t VALUES (5, 'a', 50); }
@@ -73,3 +75,6 @@ permutation s1_swap s2_swap s1_update s4_swap s2_insert s2_release s3_update s4_
 # transaction or none of it.
 permutation s1_swapped s2_swapped s1_begin s1_insert s1_both s1_commit s2_all s3_insert s2_release s2_all s2_t
 permutation s1_record s2_record s1_begin s1_insert s1_both s1_commit s2_all s3_insert s2_release s2_all s2_t
+
+# A retry also gives its new time to the table that nobody else has changed.
+permutation s1_swap s2_swap s1_begin s1_insert s1_both s1_commit s2_insert s2_release s2_times s2_revert s2_all

@@ -216,6 +216,10 @@ changelog_list_parts(const ChangeRequest *request)
 		schema_identifiers(relation);
 	List	   *rows = NIL;
 
+	if (relation->snapshot == NULL && from != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("range of changes ends before the first snapshot of %s", relation->name));
 	if (relation->snapshot == NULL)
 		return NIL;
 	lineage = table_lineage(lake_current_arena(), relation->table, relation->store, from_id,

@@ -176,7 +176,7 @@ write_version(const Repair *repair, const LakeTable *base,
 	const HistoryChange change = {
 		.kind = HISTORY_MOVE_BRANCH,
 		.ref = "main",
-		.snapshot_id = snapshot->id,
+		.snapshot_id = snapshot == NULL ? -1 : snapshot->id,
 		.seen_id = inspect_current_id(base)
 	};
 	const CommitOptions options = {
@@ -227,7 +227,7 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 		ereport(WARNING,
 				errmsg("lake table \"%s\" is restored to an earlier version than the catalog had",
 					   change_table_name(relation)));
-	if (snapshot != NULL && snapshot->id != inspect_current_id(table))
+	if ((snapshot == NULL ? -1 : snapshot->id) != inspect_current_id(table))
 		table = write_version(repair, table, snapshot);
 	return table;
 }

@@ -187,11 +187,12 @@ lakefdw_preview_rollback(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	lake_context_push(&error_context, "reading the history of", relation->name);
 	index = table_snapshot_index(arena, relation->table, relation->store);
-	target = inspect_version(fcinfo, relation);
+	target = inspect_rollback_target(fcinfo, relation);
 	lineage = snapshot_index_lineage(arena, index,
 									 inspect_current_id(relation->table),
 									 &count);
-	count = count_undone(relation->table, lineage, count, target);
+	if (target != -1)
+		count = count_undone(relation->table, lineage, count, target);
 	undone = lake_alloc_array(arena, count + 1, sizeof *undone);
 	for (size_t i = 0; i < count; i++)
 		undone[i].info = lineage[i];

@@ -308,7 +308,8 @@ out_of_range_times_are_shown_in_milliseconds(LakeArena *arena)
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "no snapshot at",
 					  "1 (9223372036854775807 ms",
-					  resolve_time(arena, table, INT64_MAX));
+					  resolve_time(arena, table, 0));
+	CHECK(resolve_time(arena, table, INT64_MAX).snapshot == NULL);
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED, "2 does not exist",
 					  "1 (9223372036854775807 ms",
 					  resolve_id(arena, table, 2));
