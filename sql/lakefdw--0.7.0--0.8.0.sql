@@ -83,6 +83,65 @@ END
 $$;
 
 --
+-- Dropped tables
+--
+
+-- This is not dumped, since it has the OIDs of roles.
+CREATE TABLE lake_private.dropped_tables (
+  schema_name name NOT NULL,
+  table_name name NOT NULL,
+  owner oid NOT NULL,
+  table_uuid text NOT NULL,
+  dropped_at timestamptz NOT NULL,
+  files bigint NOT NULL,
+  metadata_location text NOT NULL,
+  options text[] NOT NULL,
+  script text[] NOT NULL
+);
+COMMENT ON TABLE lake_private.dropped_tables IS
+  'internal: the definitions of dropped managed tables';
+
+CREATE VIEW lake.dropped_tables WITH (security_barrier) AS
+  SELECT d.schema_name, d.table_name, d.owner::regrole, q.server, d.dropped_at, q.size,
+    d.metadata_location
+  FROM lake_private.dropped_tables d,
+    LATERAL (SELECT server, count(*) AS files, sum(size)::bigint AS size FROM lake.deletion_queue
+      WHERE table_uuid = d.table_uuid COLLATE "C" AND queued_at = d.dropped_at GROUP BY server) q
+    JOIN pg_catalog.pg_foreign_server s ON s.srvname = q.server
+  WHERE q.files = d.files AND (pg_has_role(d.owner, 'USAGE') OR pg_has_role(s.srvowner, 'USAGE'));
+COMMENT ON VIEW lake.dropped_tables IS
+  'dropped tables that lake.undrop_table() can bring back';
+
+CREATE FUNCTION lake.undrop_table(name text, dropped_at timestamptz = NULL) RETURNS regclass
+  AS 'MODULE_PATHNAME', 'lakefdw_undrop_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.undrop_table(text, timestamptz) IS
+  'brings back a dropped managed table whose files have not been deleted yet';
+
+CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON lake_private.dropped_tables
+  EXECUTE FUNCTION lake_private.lakefdw_refuse_change();
+CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake_private.dropped_tables
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row();
+ALTER TABLE lake_private.dropped_tables REPLICA IDENTITY FULL, ENABLE ROW LEVEL SECURITY,
+  ENABLE REPLICA TRIGGER discard_row;
+
+-- The updating role's default privileges must not apply.
+DO $$
+DECLARE
+  grantee pg_catalog.text;
+BEGIN
+  FOR grantee IN
+    SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+    FROM pg_catalog.pg_default_acl d, aclexplode(d.defaclacl) a
+    WHERE pg_get_userbyid(a.grantee) <> current_user
+  LOOP
+    EXECUTE format('REVOKE ALL ON lake_private.dropped_tables, lake.dropped_tables FROM %s', grantee);
+  END LOOP;
+END
+$$;
+GRANT SELECT ON lake.dropped_tables TO PUBLIC;
+
+--
 -- Mirrors
 --
 

@@ -1103,6 +1103,42 @@ COMMENT ON FUNCTION lake.remove_orphan_files(regclass, timestamptz, text, boolea
   'lists unreferenced files in a table''s location and, unless dry_run, queues them for deletion';
 
 --
+-- Dropped tables
+--
+
+-- This is not dumped, since it has the OIDs of roles.
+CREATE TABLE lake_private.dropped_tables (
+  schema_name name NOT NULL,
+  table_name name NOT NULL,
+  owner oid NOT NULL,
+  table_uuid text NOT NULL,
+  dropped_at timestamptz NOT NULL,
+  files bigint NOT NULL,
+  metadata_location text NOT NULL,
+  options text[] NOT NULL,
+  script text[] NOT NULL
+);
+COMMENT ON TABLE lake_private.dropped_tables IS
+  'internal: the definitions of dropped managed tables';
+
+CREATE VIEW lake.dropped_tables WITH (security_barrier) AS
+  SELECT d.schema_name, d.table_name, d.owner::regrole, q.server, d.dropped_at, q.size,
+    d.metadata_location
+  FROM lake_private.dropped_tables d,
+    LATERAL (SELECT server, count(*) AS files, sum(size)::bigint AS size FROM lake.deletion_queue
+      WHERE table_uuid = d.table_uuid COLLATE "C" AND queued_at = d.dropped_at GROUP BY server) q
+    JOIN pg_catalog.pg_foreign_server s ON s.srvname = q.server
+  WHERE q.files = d.files AND (pg_has_role(d.owner, 'USAGE') OR pg_has_role(s.srvowner, 'USAGE'));
+COMMENT ON VIEW lake.dropped_tables IS
+  'dropped tables that lake.undrop_table() can bring back';
+
+CREATE FUNCTION lake.undrop_table(name text, dropped_at timestamptz = NULL) RETURNS regclass
+  AS 'MODULE_PATHNAME', 'lakefdw_undrop_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.undrop_table(text, timestamptz) IS
+  'brings back a dropped managed table whose files have not been deleted yet';
+
+--
 -- Compaction and automatic maintenance
 --
 
@@ -1509,7 +1545,7 @@ END
 $$;
 
 GRANT SELECT ON lake.maintenance_log, lake.stat_commits, lake.stat_io, lake.stat_progress,
-  lake.table_list, lake.mirrors TO PUBLIC;
+  lake.table_list, lake.mirrors, lake.dropped_tables TO PUBLIC;
 
 -- For pg_dump by the owner of the database.  Its restore must also add the row
 -- that identifies the result as a copy.

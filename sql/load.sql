@@ -133,10 +133,10 @@ BEGIN ISOLATION LEVEL REPEATABLE READ;
 SELECT lake.archive_partition('p1', 'loads');
 ROLLBACK;
 
--- Neither a branch setting nor the parent's policy hides rows from the copy.
-SET lakefdw.branch = 'other';
+-- Neither a time travel setting nor the parent's policy hides rows from the copy.
+SET lakefdw.as_of = '2001-01-01';
 SELECT lake.archive_partition('p2', 'loads_files');
-RESET lakefdw.branch;
+RESET lakefdw.as_of;
 SET ROLE regress_load_owner;
 SELECT lake.archive_partition('p1', 'loads');
 RESET ROLE;

@@ -83,6 +83,7 @@ SELECT * FROM state;
 BEGIN;
 SET LOCAL lakefdw.wap_id = 'w5';
 INSERT INTO t VALUES (7, 'g');
+RESET lakefdw.wap_id;
 SELECT source_snapshot_id = current_snapshot_id AS moved FROM lake.publish_changes('t', 'w5');
 COMMIT;
 SELECT * FROM state;

@@ -157,9 +157,9 @@ INSERT INTO t VALUES (5);
 SELECT send(props('{"a": "c"}'));
 COMMIT;
 SELECT id FROM t ORDER BY id;
-SET lakefdw.branch = 'x';
+SET lakefdw.as_of = '2100-01-01';
 SELECT send('[]');
-RESET lakefdw.branch;
+RESET lakefdw.as_of;
 
 -- An expired parent cannot return as a descendant.
 SELECT send(act('remove-snapshots', 'snapshot-ids', '[3]'));

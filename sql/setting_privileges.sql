@@ -27,7 +27,8 @@ GRANT SELECT, INSERT, UPDATE, DELETE ON t, parent, on_main, v, audited TO regres
 
 SET ROLE regress_app;
 CREATE MATERIALIZED VIEW m AS TABLE v;
-CREATE FUNCTION old_total() RETURNS bigint LANGUAGE sql SET lakefdw.branch = 'old' RETURN total();
+CREATE FUNCTION old_total() RETURNS bigint LANGUAGE sql SET lakefdw.branch = 'old' SET lakefdw.as_of = ''
+  RETURN total();
 PREPARE cached AS TABLE v;
 EXECUTE cached;
 SELECT total();
@@ -110,9 +111,12 @@ SET lakefdw.branch = 'old';
 SELECT lake.rollback_to_snapshot('t', min(parent_id)) FROM lake.snapshots('t');
 RESET ROLE;
 CREATE PROCEDURE gather() LANGUAGE sql SECURITY DEFINER AS 'ANALYZE t';
+RESET lakefdw.branch;
 ALTER FOREIGN TABLE t OWNER TO CURRENT_USER;
+SET lakefdw.branch = 'old';
 SET ROLE regress_app;
 CALL gather();
+RESET lakefdw.branch;
 
 RESET ROLE;
 SET client_min_messages = warning;

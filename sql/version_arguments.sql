@@ -67,6 +67,22 @@ SELECT id AS id1, at AS at1 FROM commits WHERE rel = 't'::regclass AND n = 1 \gs
 SELECT id AS id2, at AS at2 FROM commits WHERE rel = 't'::regclass AND n = 2 \gset
 SELECT at AS at3 FROM commits WHERE rel = 't'::regclass AND n = 3 \gset
 
+-- Each function that takes a version calls its id "snapshot".  None is overloaded: a variant for
+-- refs would capture quoted ids and untyped parameters, and one for times would make them ambiguous.
+SELECT proname FROM pg_proc WHERE pronamespace = 'lake'::regnamespace
+  AND proargnames[:pronargs] && '{ref,snapshot_id}' AND NOT 'snapshot' = ANY (proargnames);
+PREPARE untyped AS SELECT count(*) FROM lake.at(NULL::t, $1), lake.ancestors_of('t', :'id1');
+EXECUTE untyped (:'id2');
+
+-- doc/troubleshooting.md quotes these errors.
+\set VERBOSITY terse
+SELECT * FROM lake.at('t', 1);
+SELECT * FROM lake.at(NULL::t, 'main');
+SELECT * FROM lake.at(NULL::t, now());
+SELECT * FROM lake.at(NULL::t, snapshot_id => 5000000000);
+CALL lake.rollback_to_snapshot('t', 5000000000);
+\set VERBOSITY default
+
 -- ranges with ends of different kinds
 SELECT c."row" FROM lake.changes(NULL::t, from_ref => 'v1', to_as_of => :'at3') c ORDER BY 1;
 BEGIN;

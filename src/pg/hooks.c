@@ -60,6 +60,7 @@
 #include "pg/planner/whole_row.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/replica.h"
+#include "pg/statements/before_drop.h"
 #include "pg/statements/hook_chain.h"
 #include "pg/statements/table_statements.h"
 #include "pg/stats/commit_stats.h"
@@ -366,6 +367,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	UtilityCall call = {statement, query, context, params, environment, completion, receiver};
 	uint64		batches_before = late_rows_batches;
 	bool		is_lock = IsA(statement->utilityStmt, LockStmt);
+	bool		was_dropping = before_drop_is_active;
 	const char *following = ddl_following_command;
 
 	/* A constraint's function can run DDL, which must not skip our checks. */
@@ -392,7 +394,10 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	/* EXPLAIN copies its snapshot for each query that rules produce. */
 	if (IsA(statement->utilityStmt, ExplainStmt))
 		pin_share_with_copies();
+	before_drop_is_active = IsA(statement->utilityStmt, DropStmt) ||
+		IsA(statement->utilityStmt, DropOwnedStmt);
 	hook_chain_run(next_process_utility, &call, is_read_only_tree);
+	before_drop_is_active = was_dropping;
 	late_rows_check(batches_before);
 	if (is_lock)
 		table_statement_lock_views((LockStmt *) statement->utilityStmt);
@@ -409,6 +414,8 @@ lake_object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub
 	identity_objects_created += access == OAT_POST_CREATE;
 	alter_server_object_accessed(access, class_id, object_id);
 	call_owner_object_accessed(access, class_id, object_id);
+	if (access == OAT_DROP)
+		before_drop_object(class_id, object_id, sub_id, ((ObjectAccessDrop *) arg)->dropflags);
 	if (access == OAT_DROP && class_id == RelationRelationId)
 		mirror_before_drop(object_id, sub_id, ((ObjectAccessDrop *) arg)->dropflags);
 }

@@ -225,6 +225,12 @@ FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:1
     "register_table('lake', 'app.x', (SELECT max(file) FROM lake.metadata_log_entries('lake_table')))",
 ) + ["IMPORT FOREIGN SCHEMA app FROM SERVER lake INTO elsewhere"])
 
+# Neither saving nor restoring a definition runs its callbacks.
+FUNCTIONS += once(["""
+    CREATE TABLE n (d dom, v int DEFAULT hit('default') CHECK (v > hit('check'))) USING iceberg;
+    ALTER TABLE n OWNER TO author; DROP TABLE n; SELECT lake.undrop_table('n')""",
+    "DROP TABLE lake_keyed CASCADE; SELECT lake.undrop_table('lake_keyed')"])
+
 
 def rest(method, path, body="NULL"):
     return f"SELECT lake.rest_request('{method}', '/v1/{path}', {body});"

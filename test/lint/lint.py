@@ -199,7 +199,7 @@ def check_managed_claims():
         "confinement.c", "confine_table.c", "rest_tables.c",
         # Here it only selects a behavior or a message.
         "committed_version.c", "ddl.c", "ddl_bind.c", "mirror_hooks.c", "table_statements.c")
-    writers = ("managed_record.c", "managed_table.c", "create_table.c", "alter_server.c",
+    writers = ("managed_record.c", "managed_table.c", "create_table.c", "alter_server.c", "undrop.c",
                "ddl_definition.c")
     for path in files("src/pg/**/*.c"):
         name = os.path.basename(path)

@@ -231,7 +231,7 @@ class Glue(Scenario, SingleTable, ServiceTest):
 
         self.db.run("""SELECT lake.set_properties('t', '{"write.wap.enabled": "true"}')""")
         self.cloud.present = only_referenced
-        self.db.run("SET lakefdw.wap_id = w; INSERT INTO t VALUES (3, 0)")
+        self.db.run("SET lakefdw.wap_id = w; INSERT INTO t VALUES (3, 0); RESET lakefdw.wap_id")
         self.assertEqual(len(self.cloud.find([self.name], "t")["metadata"]["snapshots"]), 2)
 
     def test_only_the_response_disables_gc(self):

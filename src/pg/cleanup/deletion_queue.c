@@ -179,6 +179,12 @@ deletion_queue_postpone(Relation rel, const QueuedFile *file)
 														  (Datum[]) {0}, (bool[]) {true}), 0);
 }
 
+TimestampTz
+deletion_queue_time(const DeletionQueue *queue)
+{
+	return DatumGetTimestampTz(queue->values[QUEUE_QUEUED_AT]);
+}
+
 void
 deletion_queue_end(DeletionQueue *queue)
 {
@@ -458,9 +464,15 @@ cancel_purge(void *arg, const QueuedFile *file)
 {
 	Relation	queue = extension_table_open("deletion_queue", RowExclusiveLock);
 
-	if (file->queued_at == ((const Recovery *) arg)->dropped_at)
+	if (file->queued_at == *(const TimestampTz *) arg)
 		extension_table_delete(queue, &file->tuple->t_self);
 	table_close(queue, NoLock);
+}
+
+void
+deletion_queue_cancel(const char *table_uuid, TimestampTz queued_at)
+{
+	deletion_queue_visit(table_uuid, cancel_purge, &queued_at);
 }
 
 void
@@ -470,5 +482,5 @@ deletion_queue_recover(const CleanupTable *table)
 
 	deletion_queue_visit(table->version->uuid, find_purge, &recovery);
 	if (recovery.dropped_at != 0)
-		deletion_queue_visit(table->version->uuid, cancel_purge, &recovery);
+		deletion_queue_cancel(table->version->uuid, recovery.dropped_at);
 }

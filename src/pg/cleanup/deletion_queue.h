@@ -57,6 +57,9 @@ extern bool deletion_queue_add(DeletionQueue *queue, TableFileKind kind,
 extern void deletion_queue_add_metadata(DeletionQueue *queue, const MetadataLogEntry *version,
 										int64 size, bool is_redundant);
 
+/* Returns the queued_at of all the files that are added through this queue. */
+extern TimestampTz deletion_queue_time(const DeletionQueue *queue);
+
 /* Closes the queue.  Its lock is held until the end of the transaction. */
 extern void deletion_queue_end(DeletionQueue *queue);
 
@@ -78,6 +81,9 @@ extern List *deletion_queue_versions(const char *table_uuid, bool is_redundant, 
 
 /* Queues a file again as an ordinary one.  The caller must delete its old row. */
 extern void deletion_queue_postpone(Relation rel, const QueuedFile *file);
+
+/* Takes those files of a table out of the queue that were added at this time. */
+extern void deletion_queue_cancel(const char *table_uuid, TimestampTz queued_at);
 
 /*
  * Takes the files of a dropped table, which must have a version, out of the queue.  Raises

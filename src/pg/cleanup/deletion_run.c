@@ -38,6 +38,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
+#include "pg/cleanup/dropped_tables.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/relation/access.h"
@@ -631,6 +632,7 @@ process_groups(QueueRun *run, int64 max_files, int max_ms)
 	}
 	ExecDropSingleTupleTableSlot(slot);
 	CommandCounterIncrement();
+	dropped_tables_prune();
 }
 
 DeletionCounts

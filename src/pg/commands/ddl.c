@@ -501,7 +501,12 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 static bool
 lock_affected_table(Oid relid, LOCKMODE mode, bool only_own)
 {
-	if (!is_lake_foreign_table(relid) || (only_own && !privilege_is_owner(relid, GetUserId())))
+	const char *name = get_rel_name(relid);
+
+	if (name == NULL || !is_lake_foreign_table(relid))
+		return false;
+	ddl_protect_main("alter", name);
+	if (only_own && !privilege_is_owner(relid, GetUserId()))
 		return false;
 	LockRelationOid(relid, mode);
 	return is_lake_foreign_table(relid) && (!only_own || privilege_is_owner(relid, GetUserId()));
@@ -802,8 +807,10 @@ command_ended(void *arg)
 	{
 		foreach_oid(relid, command_relations(is_drop))
 		{
-			if (is_lake_foreign_table(relid))
-				table_created(relid, trigger->parsetree, start);
+			if (!is_lake_foreign_table(relid))
+				continue;
+			ddl_protect_main("create", get_rel_name(relid));
+			table_created(relid, trigger->parsetree, start);
 		}
 		partitions_created(command_relations(false), trigger->parsetree, start);
 	}

@@ -8,8 +8,11 @@
 #include "executor/executor.h"
 #include "utils/fmgroids.h"
 
+#include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/commands/ddl_event.h"
+#include "pg/config/selector.h"
+#include "pg/util/compat.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_collect_commands);
 
@@ -56,6 +59,17 @@ ddl_event_target(void)
 	List	   *objects = ddl_event_objects(EVENT_CHANGED);
 
 	return objects == NIL ? InvalidOid : ((ObjectAddress *) llast(objects))->objectId;
+}
+
+void
+ddl_protect_main(const char *action, const char *table)
+{
+	const char *setting = selector_private_setting();
+
+	/* A dump restores the defaults of roles and databases before its tables. */
+	if (setting != NULL &&
+		(!session_restores_dump() || compat_setting_source(setting) >= PGC_S_CLIENT))
+		selector_protect_main(action, table);
 }
 
 /* Could this be how REFRESH ... CONCURRENTLY makes its temporary table? */

@@ -25,4 +25,10 @@ extern List *ddl_event_objects(EventObjects kind);
  */
 extern Oid	ddl_event_target(void);
 
+/*
+ * Raises 55000 under lakefdw.branch or lakefdw.wap_id, because all branches share the definition
+ * of a lake table.  action is a verb, such as "drop".
+ */
+extern void ddl_protect_main(const char *action, const char *table);
+
 #endif							/* LAKE_DDL_EVENT_H */

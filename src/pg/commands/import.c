@@ -572,6 +572,7 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 		CHECK_FOR_INTERRUPTS();
 		if (target == NULL || !is_wanted(target, stmt))
 			continue;
+		selector_protect_main("import", name_from_lake(tables[i].ident.name));
 		target->import = &import;
 		target->version = version;
 		target->local_name = make_local_name(target->name, suffix);

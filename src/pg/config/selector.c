@@ -2,7 +2,7 @@
  * Building selectors, which identify the version of a table to read.
  *
  * The precedence, highest first, is lake.at(), the foreign table's options,
- * lakefdw.branch and lakefdw.as_of.
+ * and lakefdw.branch or lakefdw.as_of.
  */
 #include "postgres.h"
 
@@ -12,6 +12,7 @@
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 #include "utils/timestamp.h"
@@ -227,12 +228,55 @@ selector_has_settings(void)
 }
 
 bool
+selector_has_branch(void)
+{
+	return lake_branch[0] != '\0' && strcmp(lake_branch, "main") != 0;
+}
+
+const char *
+selector_private_setting(void)
+{
+	return selector_has_branch() ? "lakefdw.branch" :
+		lake_wap_id[0] != '\0' ? "lakefdw.wap_id" : NULL;
+}
+
+char *
+selector_reset_command(const char *name)
+{
+	/* RESET would return to the default of the role or the database. */
+	return GetConfigOptionResetString(name)[0] == '\0' ? psprintf("RESET %s", name) :
+		psprintf("SET %s = ''", name);
+}
+
+void
+selector_protect_main(const char *action, const char *table)
+{
+	const char *name = selector_private_setting();
+
+	if (name != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				table == NULL ? errmsg("cannot call %s while %s is set", action, name) :
+				errmsg("cannot %s lake table \"%s\" while %s is set", action, table, name),
+				errdetail("The change would be visible to the readers of branch \"main\"."),
+				errhint("Run %s first.", selector_reset_command(name)));
+}
+
+bool
 selector_of_settings(Oid relid, LakeSelector *selector)
 {
 	LakeErrorContext error_context;
 
-	selector_check_settings(relid);
-	if (lake_branch != NULL && lake_branch[0] != '\0')
+	selector_check_setting(relid, "lakefdw.as_of", lake_as_of);
+
+	/* Only main has a log of which snapshot was current at each time. */
+	if (selector_has_branch() && lake_as_of[0] != '\0')
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("lakefdw.as_of and lakefdw.branch cannot be used together"),
+				errhint("Reset one of them.  To read an earlier version of a branch, find its "
+						"snapshot with lake.ancestors_of(), and pass that to lake.at()."));
+	if (selector_has_branch())
 	{
 		selector->kind = LAKE_SELECT_REF;
 		selector->ref = pstrdup(name_to_lake(lake_branch));

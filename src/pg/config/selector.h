@@ -60,10 +60,25 @@ extern void selector_report_unused(const char *command);
 /* Is any of lakefdw.as_of, lakefdw.branch and lakefdw.wap_id set? */
 extern bool selector_has_settings(void);
 
+/* Does lakefdw.branch select anything but main? */
+extern bool selector_has_branch(void);
+
+/* Returns the name of the setting that keeps the session's changes away from main, or NULL. */
+extern const char *selector_private_setting(void);
+
+/* Returns the palloc'd command that clears such a setting, for a hint. */
+extern char *selector_reset_command(const char *name);
+
 /*
- * Calls selector_check_settings(), then fills *selector from lakefdw.branch or
- * lakefdw.as_of.  Returns false if neither is set.  A branch name is
- * palloc'd.
+ * Raises 55000 if there is such a setting.  action is a verb for the named table, such as "drop",
+ * or the name of a function if table is NULL.
+ */
+extern void selector_protect_main(const char *action, const char *table);
+
+/*
+ * Fills *selector from lakefdw.branch or lakefdw.as_of.  Returns false if neither is set, and
+ * raises 0A000 if both are.  Checks the privilege for a time.  That for a branch, whose name is
+ * palloc'd, is left to lake_relation_bind(), which knows whether the table has it.
  */
 extern bool selector_of_settings(Oid relid, LakeSelector *selector);
 

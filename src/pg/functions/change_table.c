@@ -26,12 +26,19 @@
 #include "table/format.h"
 
 void
-change_check_command(const char *function)
+change_check_writable(const char *function)
 {
 	extension_check_version();
 	PreventCommandIfReadOnly(function);
 	PreventCommandIfParallelMode(function);
 	PreventCommandDuringRecovery(function);
+}
+
+void
+change_check_command(const char *function)
+{
+	change_check_writable(function);
+	selector_protect_main(function, NULL);
 }
 
 /*
@@ -96,7 +103,7 @@ check_call(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privil
 {
 	Oid			relid;
 
-	change_check_command(function);
+	change_check_writable(function);
 	check_arguments(fcinfo);
 	relid = PG_GETARG_OID(0);
 	inspect_check_lake_table(relid);
@@ -110,6 +117,7 @@ change_check(FunctionCallInfo fcinfo, const char *function, ChangePrivilege priv
 {
 	Oid			relid = check_call(fcinfo, function, privilege);
 
+	selector_protect_main(function, NULL);
 	selector_report_unused(function);
 	return relid;
 }
@@ -145,7 +153,10 @@ change_open_checked_branch(Oid relid)
 LakeRelation *
 change_open_ref(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
 {
-	return history_open_in_query(change_check(fcinfo, function, privilege), fcinfo->flinfo->fn_oid);
+	Oid			relid = check_call(fcinfo, function, privilege);
+
+	selector_report_unused(function);
+	return history_open_in_query(relid, fcinfo->flinfo->fn_oid);
 }
 
 /* Converts to milliseconds since 1970, rounding up. */

@@ -22,6 +22,12 @@ typedef enum ChangePrivilege
  * Raises an error in a read-only transaction, in parallel mode or during
  * recovery.  function is the name to report, such as "lake.drop_tag()".
  */
+extern void change_check_writable(const char *function);
+
+/*
+ * Also raises 55000 under lakefdw.branch or lakefdw.wap_id, as change_check() and change_open()
+ * do.  A function may skip that only if it obeys these settings, or does the worker's routine work.
+ */
 extern void change_check_command(const char *function);
 
 /* Raises an error unless the current user has the required privileges. */

@@ -66,12 +66,6 @@ move_main(FunctionCallInfo fcinfo, const LakeRelation *relation,
 	};
 	int64		ids[2];
 
-	/* The caller would expect the session's branch to move. */
-	if (lake_branch[0] != '\0' && strcmp(lake_branch, "main") != 0)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot move branch \"main\" while \"lakefdw.branch\" selects another branch"),
-				errhint("Reset the parameter, or use lake.replace_branch() to move the selected branch."));
 	ids[0] = change.seen_id;
 	ids[1] = snapshot_id == -1 && change.seen_id == -1 ? -1 : restore_change_add(relation, &change);
 	if (snapshot_id != -1)

@@ -270,7 +270,7 @@ get_server(const char *name, bool writes)
 	server_check_may_map(server, &options, GetUserId());
 	if (!writes)
 		return server;
-	change_check_command("lake.check_server()");
+	change_check_writable("lake.check_server()");
 	if (!dlist_is_empty(&pending_tables))
 		ereport(ERROR,
 				errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),

@@ -198,7 +198,7 @@ maintain_for_vacuum(Oid relid)
 Datum
 lakefdw_maintain(PG_FUNCTION_ARGS)
 {
-	change_check_command("lake.maintain()");
+	change_check_writable("lake.maintain()");
 	if (fcinfo->context == NULL || castNode(CallContext, fcinfo->context)->atomic)
 		ereport(ERROR,
 				errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),

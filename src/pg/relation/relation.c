@@ -32,6 +32,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "table/history.h"
 
 /* ---- privileges and allowed paths ---- */
 
@@ -319,6 +320,21 @@ choose_selector(LakeSelector *selector, Oid relid, const LakeOpen *how,
 		selector->kind = LAKE_SELECT_CURRENT;
 }
 
+/*
+ * A table without the session's branch is read at main, so that a load can join other tables.
+ * The setting then has no effect, and needs no privilege.
+ */
+static void
+apply_session_branch(LakeRelation *relation)
+{
+	/* Plain files have no history, and listing their refs is an error. */
+	if (relation->table->format->commit_build == NULL ||
+		table_find_ref(lake_current_arena(), relation->table, relation->selector.ref) == NULL)
+		relation->selector = (LakeSelector) {LAKE_SELECT_CURRENT};
+	else
+		selector_check_setting(relation->relid, "lakefdw.branch", relation->selector.ref);
+}
+
 PinInfo
 lake_relation_pin(const LakeRelation *relation)
 {
@@ -383,6 +399,9 @@ lake_relation_bind(LakeRelation *relation, const TableHandle *handle,
 	/* The error for an unknown version describes the table's history. */
 	if (relation->selector.kind != LAKE_SELECT_CURRENT)
 		cache_access_finish(relation->store);
+	if (relation->selector.kind == LAKE_SELECT_REF && how->selector == NULL &&
+		options->selector.kind == LAKE_SELECT_CURRENT)
+		apply_session_branch(relation);
 	version = relation_resolve(relation, &relation->selector);
 	relation->snapshot = version.snapshot;
 	relation->schema = version.schema;

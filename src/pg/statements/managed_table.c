@@ -50,7 +50,9 @@
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/rename_table.h"
 #include "pg/pending/pending_names.h"
+#include "pg/pending/pending_table.h"
 #include "pg/relation/managed_record.h"
+#include "pg/statements/before_drop.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -69,6 +71,8 @@ typedef struct Followed
 	ForeignServer *server;		/* NULL if dropped, or not one of ours */
 	LakeServerOptions server_options;
 	LakeTableOptions options;
+	DroppedTable *definition;	/* NULL unless it was saved for an undrop */
+	TimestampTz queued_at;		/* set by queue_files() */
 	Catalog    *catalog;		/* this and the rest are set by open_entry() */
 	TableHandle handle;
 	const LakeTable *table;
@@ -216,16 +220,34 @@ check_external(const Followed *followed, const EventTriggerData *trigger, const 
 static void
 queue_files(void *arg)
 {
-	const Followed *followed = arg;
+	Followed   *followed = arg;
 	const LakeTableOptions *options = &followed->options;
 	const LakeTableOptions entry = {
 		.name_space = options->name_space, .table = options->table,
 		.format = options->format, .location = options->location
 	};
 
-	purge_files(followed->server, &followed->server_options, &entry, &followed->handle);
+	followed->queued_at = purge_files(followed->server, &followed->server_options, &entry,
+									  &followed->handle);
 }
 
+static void
+record_for_undrop(const Followed *followed)
+{
+	DroppedTable dropped = *followed->definition;
+
+	dropped.uuid = followed->table->uuid;
+	dropped.metadata_location = followed->handle.location;
+	dropped.dropped_at = followed->queued_at;
+	dropped_table_record(&dropped);
+	ereport(NOTICE,
+			errmsg("lake table \"%s\" can be recovered until lakefdw.deletion_delay has passed",
+				   name_from_lake(options_table_name(&followed->options))),
+			errhint("SELECT lake.undrop_table(%s);",
+					quote_literal_cstr(quote_qualified_identifier(dropped.schema, dropped.name))));
+}
+
+/* Shows how to get the rows of a table that lake.undrop_table() cannot bring back. */
 static void
 report_recovery(const Followed *followed)
 {
@@ -256,6 +278,12 @@ drop_transactional(Followed *followed)
 {
 	TableIdent	ident = options_ident(&followed->options);
 	ErrorData  *error = lake_try(queue_files, followed);
+	const PendingTable *log = pending_find_key(lake_table_key(&followed->server_options,
+															  &followed->options));
+
+	/* Uncommitted changes are lost, and the definition may depend on them. */
+	bool		can_undrop = followed->definition != NULL &&
+		(log == NULL || !pending_has_changes(log));
 
 	if (error != NULL && error->sqlerrcode != ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE)
 		ReThrowError(error);
@@ -264,7 +292,9 @@ drop_transactional(Followed *followed)
 	else
 		(void) drop_lake_table(followed->server, ident, false);
 	pending_rename(&followed->server_options, &followed->options, NULL);
-	if (error == NULL)
+	if (error == NULL && can_undrop)
+		record_for_undrop(followed);
+	else if (error == NULL)
 		report_recovery(followed);
 	else
 		ereport(WARNING,
@@ -420,6 +450,13 @@ tables_dropped(const EventTriggerData *trigger)
 	List	   *tables = find_tables(EVENT_DROPPED);
 	ListCell   *cell;
 
+	foreach_ptr(Followed, followed, tables)
+	{
+		/* The hook misses a command that has loaded the library. */
+		if (followed->server != NULL)
+			ddl_protect_main("drop", followed->name);
+		followed->definition = before_drop_find(followed->relid);
+	}
 	if (!keeps_all)
 		follow(tables, trigger, drop_entry);
 	foreach(cell, extension_is_current() ? tables : NIL)
@@ -438,12 +475,18 @@ static List *
 find_renamed(const Node *statement)
 {
 	const RenameStmt *rename = (const RenameStmt *) statement;
+	List	   *tables = NIL;
 
 	if (IsA(statement, AlterObjectSchemaStmt) ||
 		(IsA(statement, RenameStmt) &&
 		 (rename->renameType == OBJECT_SCHEMA || rename->subname == NULL)))
-		return find_tables(EVENT_CHANGED);
-	return NIL;
+		tables = find_tables(EVENT_CHANGED);
+	foreach_ptr(const Followed, followed, tables)
+	{
+		if (followed->server != NULL)
+			ddl_protect_main("rename", followed->name);
+	}
+	return tables;
 }
 
 static void

@@ -30,6 +30,7 @@
 #include "table/catalog.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/history.h"
 
 /* ---- checking that we reach the storage of a catalog's server ---- */
 
@@ -140,6 +141,24 @@ check_writable(const LakeRelation *relation, PendingUse use)
 		catalog_identity_check_write();
 	if (use == PENDING_INSERT && relation->table->current_snapshot != NULL)
 		catalog_identity_check_restore();
+}
+
+/* Under lakefdw.wap_id, log_of_branch() either stages the rows or refuses them. */
+static void
+check_private(const LakeRelation *relation)
+{
+	if (!selector_has_branch() || strcmp(relation->branch, "main") != 0)
+		return;
+	if (relation->selector.kind == LAKE_SELECT_CURRENT &&
+		table_find_ref(lake_current_arena(), relation->table, name_to_lake(lake_branch)) == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot write to lake table \"%s\" because it has no branch \"%s\"",
+					   relation->name, lake_branch),
+				errhint("Create the branch with lake.create_branch(), if the table's format has "
+						"branches.  To write to \"main\", run %s first.",
+						selector_reset_command("lakefdw.branch")));
+	selector_protect_main("change branch \"main\" of", relation->name);
 }
 
 void
@@ -441,6 +460,8 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 	check_writable(relation, use);
 	if (use != PENDING_HISTORY)
 		replica_write.check_change(relation, true);
+	if (use != PENDING_LOCK && use != PENDING_HISTORY)
+		check_private(relation);
 	if (use == PENDING_HISTORY || IsolationIsSerializable())
 		(void) writer_lock_share(relation->key);
 	table = pending_find(relation);

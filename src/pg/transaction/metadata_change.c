@@ -8,6 +8,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
+#include "pg/config/selector.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_table.h"
@@ -196,6 +197,8 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 	const char **dropped;
 	CommitAttempt attempt;
 
+	if (change->ref != NULL && strcmp(change->ref, "main") == 0)
+		selector_protect_main("change branch \"main\" of", relation->name);
 	if (change->kind == HISTORY_CHERRYPICK ||
 		(change->ref != NULL && strcmp(change->ref, "main") == 0 && change->snapshot_id != change->seen_id))
 		replica_write.check_change(relation, false);

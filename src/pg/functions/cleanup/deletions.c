@@ -62,7 +62,7 @@ lakefdw_process_deletions(PG_FUNCTION_ARGS)
 	Datum		values[2];
 	bool		nulls[2] = {false, false};
 
-	change_check_command("lake.process_deletions()");
+	change_check_writable("lake.process_deletions()");
 	server = get_server_name(fcinfo);
 	if (max_files < 0)
 		ereport(ERROR,
@@ -80,7 +80,7 @@ lakefdw_process_deletions(PG_FUNCTION_ARGS)
 Datum
 lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 {
-	change_check_command("lake.claim_catalog()");
+	change_check_writable("lake.claim_catalog()");
 	if (!superuser())
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),

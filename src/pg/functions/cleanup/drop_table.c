@@ -83,7 +83,7 @@ queue_old_versions(Purge *purge, MetadataListing listing)
 	}
 }
 
-void
+TimestampTz
 purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 			const LakeTableOptions *options, const TableHandle *last)
 {
@@ -97,6 +97,7 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 											   registry_catalog(catalog, options, store), table);
 	MetadataListing listing = ownership_check(dropped, OVERLAP_OWNERS);
 	Purge		purge = {deletion_queue_begin(dropped)};
+	TimestampTz queued_at = deletion_queue_time(purge.queue);
 	size_t		missing;
 
 	queue_old_versions(&purge, listing);
@@ -105,6 +106,7 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 								queue_file, &purge);
 	deletion_queue_end(purge.queue);
 	report_purge(&purge, with_contents, missing);
+	return queued_at;
 }
 
 static void
@@ -220,7 +222,7 @@ purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
 		return NULL;
 	}
 	handle.storage_config = NULL;
-	purge_files(server, options, &entry, &handle);
+	(void) purge_files(server, options, &entry, &handle);
 	return table;
 }
 
@@ -267,7 +269,7 @@ drop_lake_table(const ForeignServer *server, TableIdent table, bool purge)
 	last = drop_entry(catalog, table, purged);
 	if (purge && last.location != NULL &&
 		(purged == NULL || strcmp(purged->metadata_location, last.location) != 0))
-		purge_files(server, &options, &entry, &last);
+		(void) purge_files(server, &options, &entry, &last);
 	directories_rename(&options, table, NULL);
 	return false;
 }

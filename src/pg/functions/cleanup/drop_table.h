@@ -4,6 +4,7 @@
 #ifndef LAKE_DROP_TABLE_H
 #define LAKE_DROP_TABLE_H
 
+#include "datatype/timestamp.h"
 #include "foreign/foreign.h"
 
 #include "pg/config/option.h"
@@ -19,8 +20,9 @@ extern bool drop_lake_table(const ForeignServer *server, TableIdent table, bool 
 /*
  * Queues the files of every version of a dropped table for deletion.  last is its final
  * version.  Raises 55000 if they may have another owner, or if the database is a copy.
+ * Returns their queued_at.
  */
-extern void purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
-						const LakeTableOptions *options, const TableHandle *last);
+extern TimestampTz purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
+							   const LakeTableOptions *options, const TableHandle *last);
 
 #endif							/* LAKE_DROP_TABLE_H */

@@ -252,8 +252,7 @@ override_settings(void)
 	static const char *const settings[][2] = {
 		{"search_path", "pg_catalog, pg_temp"}, {"DateStyle", "ISO"},
 		{"IntervalStyle", "postgres"}, {"extra_float_digits", "3"}, {"array_nulls", "on"},
-		{"check_function_bodies", "on"},
-		{"lakefdw.as_of", ""}, {"lakefdw.branch", ""}, {"lakefdw.wap_id", ""}
+		{"check_function_bodies", "on"}, {"lakefdw.as_of", ""}
 	};
 	int			nest_level = NewGUCNestLevel();
 

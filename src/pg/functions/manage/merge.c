@@ -54,7 +54,7 @@ run_merge(FunctionCallInfo fcinfo, const char *function, DestReceiver *dest)
 	Query	   *query;
 	MergeCounts counts;
 
-	change_check_command(function);
+	change_check_writable(function);
 	arguments_require(fcinfo, 1);
 	statement = sql_text_parse_statement(&sql, text_to_cstring(PG_GETARG_TEXT_PP(0)), "statement");
 	if (!IsA(statement, MergeStmt))

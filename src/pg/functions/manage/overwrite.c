@@ -48,7 +48,7 @@ make_insert(FunctionCallInfo fcinfo, const char *function, AclMode privilege, Sq
 	InsertStmt *insert = makeNode(InsertStmt);
 	Oid			relid;
 
-	change_check_command(function);
+	change_check_writable(function);
 	arguments_require(fcinfo, PG_NARGS());
 	relid = PG_GETARG_OID(0);
 	inspect_check_lake_table(relid);

@@ -169,7 +169,7 @@ lakefdw_resolve_commits(PG_FUNCTION_ARGS)
 	MemoryContext scratch = AllocSetContextCreate(caller, "lake commit resolution",
 												  ALLOCSET_DEFAULT_SIZES);
 
-	change_check_command("lake.resolve_commits()");
+	change_check_writable("lake.resolve_commits()");
 	if (!PG_ARGISNULL(0))
 		server = get_own_server(NameStr(*PG_GETARG_NAME(0)))->servername;
 	InitMaterializedSRF(fcinfo, 0);

@@ -150,15 +150,13 @@ static void
 check_branch(const LakeRelation *relation)
 {
 	const LakeSelector *selector = &relation->options->selector;
-	const char *branch = selector->kind == LAKE_SELECT_CURRENT ? lake_branch :
-		selector->kind == LAKE_SELECT_REF ? selector->ref : NULL;
 
-	if (branch == NULL || (branch[0] != '\0' && strcmp(branch, "main") != 0) ||
-		lake_wap_id[0] != '\0')
+	if (selector->kind != LAKE_SELECT_CURRENT &&
+		(selector->kind != LAKE_SELECT_REF || strcmp(selector->ref, "main") != 0))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("files can only be added directly to branch \"main\""),
-				errhint("Reset \"lakefdw.branch\", \"lakefdw.wap_id\" and the table's time travel options."));
+				errhint("Drop the table's time travel options."));
 }
 
 static FileList

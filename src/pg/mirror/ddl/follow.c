@@ -713,6 +713,7 @@ relation_changed(Oid relid, const Command *command)
 		}
 		if ((mirror = lock_source(table)) != NULL && OidIsValid(mirror->owner))
 		{
+			ddl_protect_main("alter the source of", get_rel_name(mirror->target));
 			mirror_check_not_nested();
 			follow_privileges(mirror, start);
 			follow_columns(mirror, command->statement, start);
@@ -732,6 +733,8 @@ table_dropped(Oid relid, const Command *command)
 		mirror_drop_objects(mirror->target);
 	else if ((mirror = mirror_of_source(relid)) != NULL)
 	{
+		ddl_protect_main("drop the source of", get_rel_name(mirror->target));
+
 		/* Without cold_partition_leave(), the queued rows would be lost. */
 		if (is_tiered(mirror) && mirror_state_read(mirror->target, NULL).tiering.boundary != DT_NOEND)
 			ereport(ERROR,

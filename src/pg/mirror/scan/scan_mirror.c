@@ -42,6 +42,7 @@
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/restored_rows.h"
 #include "pg/mirror/scan/scan_mirror.h"
+#include "pg/pending/open_relation.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
@@ -443,6 +444,22 @@ begin_for_source(LakeScan *scan)
 		scan->startup.is_postponed = true;
 }
 
+/* Do the settings select another version than main, to which the queue does not apply? */
+static bool
+is_redirected(LakeScan *scan)
+{
+	LakeSelector selector;
+	const LakeOpen how = {
+		.snapshot = scan->node->ss.ps.state->es_snapshot,
+		.user = scan->mapping.oid,
+		.without_columns = true
+	};
+
+	return selector_of_settings(scan_relid(scan), &selector) &&
+		(selector.kind != LAKE_SELECT_REF ||
+		 lake_relation_open(scan_relid(scan), &how)->selector.kind == LAKE_SELECT_REF);
+}
+
 void
 scan_mirror_begin(LakeScan *scan)
 {
@@ -451,13 +468,12 @@ scan_mirror_begin(LakeScan *scan)
 								 LAKE_PRIVATE_REPLICA);
 	bool		replaces_source = lsecond_int(param);
 	Oid			relid = scan_relid(scan);
-	LakeSelector selector;
 	MirrorState state;
 
 	privilege_check_rows(relid, compat_scan_user(scan->node));
 	estate->es_param_exec_vals[linitial_int(param)].value = PointerGetDatum(scan);
 	scan->replica = palloc0(sizeof *scan->replica);
-	if (!replaces_source && selector_of_settings(relid, &selector))
+	if (!replaces_source && is_redirected(scan))
 		set_decision(scan, SOURCE_NO_ROWS);
 	else
 	{

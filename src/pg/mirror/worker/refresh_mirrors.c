@@ -614,7 +614,7 @@ lakefdw_refresh_mirrors(PG_FUNCTION_ARGS)
 {
 	ErrorData  *error = NULL;
 
-	change_check_command("lake.refresh_mirrors()");
+	change_check_writable("lake.refresh_mirrors()");
 	if (fcinfo->context == NULL || castNode(CallContext, fcinfo->context)->atomic)
 		ereport(ERROR,
 				errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),

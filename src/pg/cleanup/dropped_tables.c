@@ -1,0 +1,156 @@
+/*
+ * The record of the managed tables that lake.undrop_table() can bring back.
+ *
+ * A record counts only while the deletion queue has all the rows that its drop added.  Deleting a
+ * file, registering the table or replacing the server thus voids it, so a former owner cannot
+ * reach a table that has since been given to another role.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/rel.h"
+#include "utils/timestamp.h"
+
+#include "pg/cleanup/deletion_queue.h"
+#include "pg/cleanup/dropped_tables.h"
+#include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
+
+/* Zero-based column numbers of lake_private.dropped_tables */
+enum
+{
+	DROPPED_SCHEMA,
+	DROPPED_NAME,
+	DROPPED_OWNER,
+	DROPPED_UUID,
+	DROPPED_AT,
+	DROPPED_FILES,
+	DROPPED_LOCATION,
+	DROPPED_OPTIONS,
+	DROPPED_SCRIPT,
+	DROPPED_COLUMNS
+};
+
+/* QueueVisitor: sets the fields of a DroppedTable that come from the queue. */
+static void
+count_file(void *arg, const QueuedFile *file)
+{
+	DroppedTable *table = arg;
+
+	if (file->queued_at != table->dropped_at)
+		return;
+	if (table->files++ == 0)
+		table->server = pstrdup(file->server);
+	foreach_ptr(const char, directory, table->directories)
+	{
+		if (strcmp(directory, file->directory) == 0)
+			return;
+	}
+	table->directories = lappend(table->directories, pstrdup(file->directory));
+}
+
+void
+dropped_table_record(DroppedTable *table)
+{
+	Relation	rel = private_table_open("dropped_tables", RowExclusiveLock);
+	bool		nulls[DROPPED_COLUMNS] = {false};
+	Datum		values[DROPPED_COLUMNS] = {
+		[DROPPED_SCHEMA] = DirectFunctionCall1(namein, CStringGetDatum(table->schema)),
+		[DROPPED_NAME] = DirectFunctionCall1(namein, CStringGetDatum(table->name)),
+		[DROPPED_OWNER] = ObjectIdGetDatum(table->owner),
+		[DROPPED_UUID] = CStringGetTextDatum(name_from_lake(table->uuid)),
+		[DROPPED_AT] = TimestampTzGetDatum(table->dropped_at),
+		[DROPPED_LOCATION] = CStringGetTextDatum(name_from_lake(table->metadata_location)),
+		[DROPPED_OPTIONS] = table->options,
+		[DROPPED_SCRIPT] = table->script
+	};
+
+	CommandCounterIncrement();
+	deletion_queue_visit(table->uuid, count_file, table);
+	values[DROPPED_FILES] = Int64GetDatum(table->files);
+	extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
+	table_close(rel, NoLock);
+}
+
+/* Looks for the files of a row in the queue.  Returns false if the record is void. */
+static bool
+read_queue(const Datum *values, DroppedTable *table)
+{
+	table->uuid = name_to_lake(TextDatumGetCString(values[DROPPED_UUID]));
+	table->dropped_at = DatumGetTimestampTz(values[DROPPED_AT]);
+	deletion_queue_visit(table->uuid, count_file, table);
+	return table->files > 0 && table->files == DatumGetInt64(values[DROPPED_FILES]);
+}
+
+DroppedTable *
+dropped_table_find(const char *schema, const char *name, const TimestampTz *dropped_at)
+{
+	Relation	rel = private_table_open("dropped_tables", AccessShareLock);
+	SysScanDesc scan = system_scan_all(RelationGetRelid(rel), NULL);
+	DroppedTable *found = NULL;
+	HeapTuple	row;
+
+	while ((row = system_next(scan)) != NULL)
+	{
+		DroppedTable table = {.schema = schema, .name = name, .tid = row->t_self};
+		Datum		values[DROPPED_COLUMNS];
+		bool		nulls[DROPPED_COLUMNS];
+
+		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
+		table.owner = DatumGetObjectId(values[DROPPED_OWNER]);
+		if (namestrcmp(DatumGetName(values[DROPPED_SCHEMA]), schema) != 0 ||
+			namestrcmp(DatumGetName(values[DROPPED_NAME]), name) != 0 ||
+			!has_privs_of_role(GetUserId(), table.owner) || !read_queue(values, &table) ||
+			(dropped_at != NULL && table.dropped_at != *dropped_at) ||
+			(found != NULL && table.dropped_at < found->dropped_at))
+			continue;
+		table.metadata_location = name_to_lake(TextDatumGetCString(values[DROPPED_LOCATION]));
+		table.options = PointerGetDatum(PG_DETOAST_DATUM_COPY(values[DROPPED_OPTIONS]));
+		table.script = PointerGetDatum(PG_DETOAST_DATUM_COPY(values[DROPPED_SCRIPT]));
+		found = palloc(sizeof *found);
+		*found = table;
+	}
+	table_close(rel, NoLock);
+	return found;
+}
+
+void
+dropped_table_take(DroppedTable *table)
+{
+	Relation	rel = private_table_open("dropped_tables", RowExclusiveLock);
+
+	if (!extension_table_try_delete(rel, &table->tid))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_IN_USE),
+				errmsg("table \"%s\" is being undropped by another transaction", table->name));
+	table_close(rel, NoLock);
+	deletion_queue_cancel(table->uuid, table->dropped_at);
+	CommandCounterIncrement();
+}
+
+void
+dropped_tables_prune(void)
+{
+	Relation	rel = private_table_open("dropped_tables", RowExclusiveLock);
+	SysScanDesc scan = system_scan_all(RelationGetRelid(rel), NULL);
+	HeapTuple	row;
+
+	while ((row = system_next(scan)) != NULL)
+	{
+		Datum		values[DROPPED_COLUMNS];
+		bool		nulls[DROPPED_COLUMNS];
+
+		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
+		if (!read_queue(values, &(DroppedTable) {0}))
+			(void) extension_table_try_delete(rel, &row->t_self);
+	}
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}

@@ -1,0 +1,51 @@
+/*
+ * The record of the managed tables that lake.undrop_table() can bring back.
+ *
+ * Results are in the current memory context.  The caller must check privileges.
+ */
+#ifndef LAKE_DROPPED_TABLES_H
+#define LAKE_DROPPED_TABLES_H
+
+#include "datatype/timestamp.h"
+#include "nodes/pg_list.h"
+#include "storage/itemptr.h"
+
+/* A row of lake_private.dropped_tables */
+typedef struct DroppedTable
+{
+	const char *schema;
+	const char *name;
+	Oid			owner;
+	const char *uuid;			/* UTF-8 */
+	const char *metadata_location;	/* UTF-8 */
+	Datum		options;		/* as in pg_foreign_table */
+	Datum		script;			/* see statements/table_script.h */
+	TimestampTz dropped_at;		/* queued_at of its files */
+
+	/* The rest is set by dropped_table_find(). */
+	ItemPointerData tid;
+	int64		files;			/* that are still queued */
+	const char *server;
+	List	   *directories;	/* the recorded ones that contain those files */
+} DroppedTable;
+
+/* Records a table whose files purge_files() has just queued. */
+extern void dropped_table_record(DroppedTable *table);
+
+/*
+ * Returns the current user's most recently dropped table of this name whose files are all still
+ * queued, or NULL.  If dropped_at is not NULL, it must match too.
+ */
+extern DroppedTable *dropped_table_find(const char *schema, const char *name,
+										const TimestampTz *dropped_at);
+
+/*
+ * Deletes the record, and takes the table's files out of the queue.  The caller must have held
+ * OWNERSHIP_ADOPT since before it found the table.  Raises 55006 if another transaction is first.
+ */
+extern void dropped_table_take(DroppedTable *table);
+
+/* Deletes the records of tables that have lost files, or were recovered in another way. */
+extern void dropped_tables_prune(void);
+
+#endif							/* LAKE_DROPPED_TABLES_H */

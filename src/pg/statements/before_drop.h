@@ -1,0 +1,21 @@
+/*
+ * Saving the definitions of managed tables while a DROP command removes them.
+ */
+#ifndef LAKE_BEFORE_DROP_H
+#define LAKE_BEFORE_DROP_H
+
+#include "pg/cleanup/dropped_tables.h"
+
+/* Is the innermost utility command a DROP?  The utility hook maintains this. */
+extern bool before_drop_is_active;
+
+/* The object access hook for OAT_DROP.  flags are those of performDeletion(). */
+extern void before_drop_object(Oid class_id, Oid object_id, int sub_id, int flags);
+
+/*
+ * Returns the names, owner, options and script of a table that the current command has dropped,
+ * or NULL if they were not saved.  The result lasts until the end of the transaction.
+ */
+extern DroppedTable *before_drop_find(Oid relid);
+
+#endif							/* LAKE_BEFORE_DROP_H */
