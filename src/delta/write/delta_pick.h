@@ -4,8 +4,8 @@
 #ifndef LAKE_DELTA_PICK_H
 #define LAKE_DELTA_PICK_H
 
+#include "data/conflict/pick_plan.h"
 #include "delta/read/delta_table.h"
-#include "table/pick_plan.h"
 
 /* Implements TableFormat.plan_pick.  There are no branches, so it must not be a merge. */
 extern void delta_plan_pick(LakeArena *arena, const LakeTable *table, ObjectStore *store,

@@ -4,8 +4,8 @@
 #ifndef LAKE_PICK_HISTORY_H
 #define LAKE_PICK_HISTORY_H
 
+#include "data/conflict/applied_changes.h"
 #include "iceberg/commit/commit_state.h"
-#include "table/applied_changes.h"
 #include "table/history.h"
 
 /* Where a snapshot's change comes from */

@@ -4,7 +4,7 @@
 #ifndef LAKE_PICK_PLANNER_H
 #define LAKE_PICK_PLANNER_H
 
-#include "table/pick_plan.h"
+#include "data/conflict/pick_plan.h"
 
 /* Implements TableFormat.plan_pick.  Unless it is a merge, the target must be main. */
 extern void iceberg_plan_pick(LakeArena *arena, const LakeTable *table, ObjectStore *store,

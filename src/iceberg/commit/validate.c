@@ -17,6 +17,7 @@
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "compute/transform.h"
+#include "data/conflict/applied_changes.h"
 #include "data/write/replaced_partitions.h"
 #include "iceberg/commit/conflict_filter.h"
 #include "iceberg/commit/validate.h"
@@ -29,7 +30,6 @@
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/scan/scan_plan.h"
 #include "runtime/array.h"
-#include "table/applied_changes.h"
 #include "table/format.h"
 
 /* ---- finding the intervening snapshots ---- */

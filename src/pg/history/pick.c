@@ -1,7 +1,7 @@
 /*
  * Applying the changes of other snapshots to a branch: cherry-picks and merges.
  *
- * The table format finds the base and checks the history (table/pick_plan.h).  If it can move
+ * The table format finds the base and checks the history (pick_plan.h).  If it can move
  * the branch or add a commit's files again, no data is copied.  Otherwise three_way.c chooses
  * the rows, which are then committed like those of a DELETE and an INSERT.
  */

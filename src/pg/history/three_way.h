@@ -4,8 +4,8 @@
 #ifndef LAKE_THREE_WAY_H
 #define LAKE_THREE_WAY_H
 
+#include "data/conflict/pick_plan.h"
 #include "pg/history/row_change.h"
-#include "table/pick_plan.h"
 
 typedef struct ThreeWayMerge
 {

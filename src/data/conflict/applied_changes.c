@@ -4,7 +4,7 @@
  * A snapshot has only one parent, so its summary is the only record of a merge.  File paths
  * would not identify a change, because compaction replaces them.
  */
-#include "table/applied_changes.h"
+#include "data/conflict/applied_changes.h"
 
 static LakeBytes
 id_key(const int64_t *id)
