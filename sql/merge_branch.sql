@@ -81,6 +81,16 @@ INSERT INTO filtered VALUES (9, 'm');
 SELECT merged('filtered');
 SELECT outcome('merge_branch', 'filtered', $$'b', force => true$$);
 
+-- Rows that copy-on-write has only copied are no changes, nor are updates to the same value.
+CALL make('large', 'id int NOT NULL, v int', ', primary_key ''id''',
+  '{"write.update.mode": "copy-on-write"}');
+INSERT INTO large SELECT generate_series(1, 40000), 0;
+SELECT FROM lake.create_branch('large', 'b');
+CALL on_branch('b', 'UPDATE large SET v = id % 2 WHERE id % 5 = 0');
+UPDATE large SET v = 2 WHERE id % 2 = 0;
+SELECT conflicts FROM lake.merge_branch('large', 'b');
+SELECT v, count(*), count(DISTINCT id) FROM large GROUP BY v ORDER BY v;
+
 -- A branch of a merged branch brings only its own changes.
 CALL new('nested');
 CALL on_branch('b', $$INSERT INTO nested VALUES (6, 'b')$$);
@@ -124,6 +134,24 @@ ALTER TABLE altered ADD CONSTRAINT not_b CHECK (w <> 'b');
 SELECT merged('altered');
 ALTER TABLE altered DROP CONSTRAINT not_b, ALTER id TYPE text;
 SELECT merged('altered');
+
+-- After a rollback, the rows lack such a default, so setting it is a change.
+CALL new('refilled', ', primary_key ''id''');
+SELECT head('refilled') AS before \gset
+ALTER TABLE refilled ADD d int DEFAULT 7;
+SELECT FROM lake.rollback_to_snapshot('refilled', :before);
+SELECT FROM lake.replace_branch('refilled', 'b', :before);
+CALL on_branch('b', 'UPDATE refilled SET d = 7');
+CALL compact('refilled');
+SELECT merged('refilled');
+
+-- A single append is merged without copying it.
+CALL new('loaded', ', primary_key ''id''');
+CALL on_branch('b', $$INSERT INTO loaded VALUES (6, 'b')$$);
+SELECT head('loaded', 'b') AS load \gset
+CALL compact('loaded');
+SELECT FROM lake.merge_branch('loaded', 'b');
+SELECT f.record_count FROM lake.files('loaded') f JOIN lake.files('loaded', :load) USING (file_path);
 
 -- A range of Delta versions is picked after a rollback, and only once.
 \set location :here '/d'

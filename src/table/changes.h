@@ -419,6 +419,7 @@ typedef struct HistoryChange
 	 * if the recorded conditions match new rows?
 	 */
 	bool		is_forced;
+	const char *source_branch;	/* that a cherry-pick merges, or NULL */
 
 	/*
 	 * For HISTORY_EXPIRE, the result of iceberg_find_expired().  The commit
@@ -458,7 +459,8 @@ typedef struct RewrittenManifests
 
 /*
  * The format of the key of a table property, for the id of such a field if all rows got the
- * same value.  The property has that value, in the JSON form of an initial-default.
+ * same value.  The property is a JSON object with that "value", in the form of an
+ * initial-default, and the "xid" in the summaries of the snapshots that wrote it.
  */
 #define PROPERTY_FILL_VALUE "lakefdw.fill-value.%d"
 

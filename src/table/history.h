@@ -36,6 +36,9 @@
 /* The summary entry with the statements' filters, which contain column values */
 #define SUMMARY_READS "lakefdw.conflict-filters"
 
+/* The decimal id of the PostgreSQL transaction that made a snapshot */
+#define SUMMARY_XID "lakefdw.xid"
+
 /* The role that was logged in when a snapshot was committed, in SQL or through REST */
 #define SUMMARY_USER "lakefdw.user"
 

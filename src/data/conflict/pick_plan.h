@@ -26,7 +26,7 @@ typedef struct PickRequest
 typedef enum PickMethod
 {
 	PICK_ROWS,					/* delete and copy rows */
-	PICK_FILES,					/* add the files of one commit again */
+	PICK_FILES,					/* add one commit's files; only to main */
 	PICK_FAST_FORWARD			/* the target is the base */
 } PickMethod;
 

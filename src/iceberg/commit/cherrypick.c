@@ -349,6 +349,7 @@ set_summary_pairs(LakeCommit *commit, const PickHistory *history)
 		{SUMMARY_SOURCE_ID, lake_printf(commit->scratch, "%lld", (long long) picked->id)},
 		{SUMMARY_ORIGIN_ID, origin->is_known ?
 		lake_printf(commit->scratch, "%lld", (long long) origin->id) : NULL},
+		{SUMMARY_MERGED_BRANCH, options->history->source_branch},
 		{"published-wap-id", pick_wap_id(picked)},
 		{"replace-partitions", commit->changes->intent.replaces_partitions ? "true" : NULL},
 		{SUMMARY_READS, snapshot_summary_value(origin->source, SUMMARY_READS)}

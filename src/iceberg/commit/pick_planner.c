@@ -232,7 +232,8 @@ can_pick_files(const PickPlanner *planner, const LakeTable *table, ObjectStore *
 	const SnapshotInfo *info = planner->history.picked;
 	const SnapshotInfo *origin = planner->history.origin.source;
 
-	if (planner->request->first_id != planner->request->source_id ||
+	if (planner->count > 1 ||
+		pick_history_find_duplicate(planner->arena, &planner->history) != NULL ||
 		snapshot_summary_value(origin, SUMMARY_SOURCE_THROUGH_ID) != NULL ||
 		snapshot_summary_value(origin, SUMMARY_REVERTED_ID) != NULL ||
 		snapshot_summary_value(info, "added-delete-files") != NULL)

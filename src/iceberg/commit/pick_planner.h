@@ -6,7 +6,7 @@
 
 #include "data/conflict/pick_plan.h"
 
-/* Implements TableFormat.plan_pick.  Unless it is a merge, the target must be main. */
+/* Implements TableFormat.plan_pick. */
 extern void iceberg_plan_pick(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 							  const PickRequest *request, PickPlan *plan);
 

@@ -215,7 +215,9 @@ fill_value(const ColumnDefinition *column, Node *expression)
 	LakeJson   *value = column->generation != NULL || contain_volatile_functions(expression) ?
 		NULL : column_evaluate_default(expression, column->field->type);
 
-	return value == NULL ? NULL : json_text(value);
+	return value == NULL ? NULL :
+		psprintf("{\"value\": %s, \"xid\": \"" UINT64_FORMAT "\"}", json_text(value),
+				 U64FromFullTransactionId(GetTopFullTransactionId()));
 }
 
 /* Sets the table properties that describe the new fields that get values. */

@@ -10,10 +10,9 @@
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 
-#include "base/text.h"
-#include "pg/config/guc.h"
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/change_table.h"
+#include "pg/history/fill_values.h"
 #include "pg/history/pick.h"
 #include "pg/history/restore_rows.h"
 #include "pg/history/three_way.h"
@@ -31,6 +30,9 @@ typedef struct Picker
 	RowChange  *change;
 	RowKey		key;
 	PickPlan	plan;
+
+	/* Rows that a concurrent commit must not add; NULL for all */
+	const Predicate *condition;
 } Picker;
 
 /* hint may be NULL. */
@@ -95,71 +97,49 @@ pick_of_branch(const LakeRelation *head, const char *branch, const char *into)
 
 /* ---- planning ---- */
 
-/*
- * Before format version 3, ADD COLUMN writes its default into the rows of all branches.  Older
- * snapshots must be read as if they had it too, or else every row would appear to have changed.
- */
-static const LakeSchema *
-with_fill_values(const LakeTable *table, const LakeSchema *schema)
+/* Prepares to read rows with this version of the current schema. */
+static void
+begin_change(Picker *picker, WriteOptions write, const LakeSchema *schema)
 {
-	LakeArena  *arena = lake_current_arena();
-	LakeSchema *copy = lake_schema_copy(arena, schema);
+	LakeRelation *relation = palloc(sizeof *relation);
 
-	for (int i = 0; i < copy->field_count; i++)
-	{
-		const char *key = psprintf(PROPERTY_FILL_VALUE, copy->fields[i].id);
-		const char *value = table_property(arena, table, key);
-
-		if (value != NULL && copy->fields[i].initial_default == NULL)
-			copy->fields[i].initial_default = json_parse(arena, text_as_bytes(value), key);
-	}
-	return copy;
-}
-
-/* Must the source's rows be copied in order to get such a default? */
-static bool
-lacks_fill_value(const Picker *picker)
-{
-	const LakeTable *table = picker->target->table;
-	const LakeSchema *old = relation_snapshot_schema(picker->target, picker->pick->source_id);
-
-	for (int i = 0; i < table->schema->field_count; i++)
-	{
-		int32		id = table->schema->fields[i].id;
-
-		if (lake_schema_find_id(old, id) == NULL &&
-			table_property(lake_current_arena(), table, psprintf(PROPERTY_FILL_VALUE, id)) != NULL)
-			return true;
-	}
-	return false;
+	*relation = *picker->target;
+	relation->schema = write.schema = schema;
+	picker->change = row_change_create(relation, &write);
+	picker->key = row_change_key(picker->change, primary_key_of(picker->target));
 }
 
 static Picker
 begin_pick(const Pick *pick)
 {
 	LakeArena  *arena = lake_current_arena();
+	bool		is_main = strcmp(pick->into, "main") == 0;
 	const LakeSelector main_branch = {.kind = LAKE_SELECT_CURRENT};
 	const LakeSelector other = {.kind = LAKE_SELECT_REF, .ref = pick->into};
-	const LakeRelation *target =
-		restore_open_version(pick->head, strcmp(pick->into, "main") == 0 ? &main_branch : &other);
-	const LakeTable *table = target->table;
+	const LakeRelation *target = restore_open_version(pick->head, is_main ? &main_branch : &other);
+	const WriteOptions *write = target->table->format->write_options(arena, target->table);
+	const LakeSchema *schema = write->schema;
 	Picker		picker = {pick, target, target->snapshot == NULL ? -1 : target->snapshot->id};
 	PickRequest request = {picker.target_id, pick->first_id, pick->source_id};
-	WriteOptions write = *table->format->write_options(arena, table);
-	LakeRelation *filled = palloc(sizeof *filled);
+	PickPlan   *plan = &picker.plan;
 
 	privilege_check_comparison(target);
-	*filled = *target;
-	filled->schema = write.schema = with_fill_values(table, write.schema);
-	picker.change = row_change_create(filled, &write);
-	picker.key = row_change_key(picker.change, primary_key_of(target));
+	begin_change(&picker, *write, schema);
 	request.has_key = picker.key.count > 0;
 	request.is_forced = pick->is_forced;
-	table->format->plan_pick(arena, table, target->store, &request, &picker.plan);
-	if (picker.plan.obstacle != NULL)
-		throw_cannot_pick(pick, name_from_lake(picker.plan.obstacle), picker.plan.hint);
-	if (picker.plan.method == PICK_FILES && picker.plan.has_base && lacks_fill_value(&picker))
-		picker.plan.method = PICK_ROWS;
+	target->table->format->plan_pick(arena, target->table, target->store, &request, plan);
+	if (plan->obstacle != NULL)
+		throw_cannot_pick(pick, name_from_lake(plan->obstacle), plan->hint);
+	if (plan->method == PICK_FAST_FORWARD)
+		return picker;
+	if (plan->has_base)
+		schema = fill_values_apply(target, schema,
+								   plan->base_id != -1 ? plan->base_id : plan->first_id,
+								   pick->source_id);
+	if (schema != write->schema)
+		begin_change(&picker, *write, schema);
+	if (schema != write->schema || !is_main)
+		plan->method = PICK_ROWS;
 	return picker;
 }
 
@@ -262,21 +242,24 @@ resolve_conflicts(const Pick *pick, ThreeWayMerge *merge)
 
 /*
  * Without a key, only the conditions show that both sides have inserted the same row, as two
- * upserts do.  A DELETE that is to skip changed rows may skip new ones as well.
+ * upserts do.  Changes that add no rows cannot cause that, and "skip" would be useless for them
+ * if the updated versions of the skipped rows counted as new.
  */
 static void
-check_conditions(const Picker *picker, const ThreeWayMerge *merge)
+check_conditions(Picker *picker, const ThreeWayMerge *merge)
 {
 	const Pick *pick = picker->pick;
 
+	picker->condition = predicate_constant(lake_current_arena(), false);
 	if (merge->conflicts.key.count > 0 || pick->is_forced ||
 		(pick->action == PICK_SKIP && merge->change->additions->count == 0))
 		return;
-	if (three_way_violates_reads(merge, picker->plan.reads.items, picker->plan.reads.count))
+	if (three_way_violates_reads(merge, picker->plan.reads.items, picker->plan.reads.count,
+								 &picker->condition))
 		throw_cannot_pick(pick,
 						  psprintf("The statements that made the changes might find other rows in "
-								   "branch \"%s\", and no primary key shows whether those conflict.",
-								   name_from_lake(pick->into)),
+								   "branch \"%s\", and no primary key shows whether those "
+								   "conflict.", name_from_lake(pick->into)),
 						  "Pass force => true to change only the rows that they changed, or run "
 						  "the statements again.");
 }
@@ -305,17 +288,19 @@ static int64
 apply_files(const Picker *picker)
 {
 	const Pick *pick = picker->pick;
+	bool		is_single = picker->plan.method == PICK_FILES || pick->first_id == pick->source_id;
 	HistoryChange change = {
-		.kind = pick->first_id == pick->source_id ? HISTORY_CHERRYPICK : HISTORY_MOVE_BRANCH,
+		.kind = is_single ? HISTORY_CHERRYPICK : HISTORY_MOVE_BRANCH,
 		.ref = pick->into,
 		.snapshot_id = pick->source_id,
 		.seen_id = picker->target_id,
 		.may_fast_forward = true,
-		/* Comparing the keys takes the place of the recorded conditions. */
-		.is_forced = pick->is_forced || needs_comparison(picker)
+		.source_branch = pick->branch,
+		.is_forced = pick->is_forced
 	};
 
-	Assert(change.kind == HISTORY_CHERRYPICK || picker->plan.method == PICK_FAST_FORWARD);
+	/* A key that COMMIT enforces takes the place of the recorded conditions. */
+	change.is_forced |= needs_comparison(picker) && primary_key_is_enforced(picker->target);
 	return restore_change_add(pick->head, &change);
 }
 
@@ -330,6 +315,7 @@ apply_rows(const Picker *picker)
 		.source_branch = pick->branch,
 		.source_wap_id = plan->wap_id
 	};
+	PendingUse	use = picker->change->additions->count > 0 ? PENDING_UPDATE : PENDING_DELETE;
 	PendingTable *table;
 	CommitAttempt attempt;
 
@@ -339,18 +325,18 @@ apply_rows(const Picker *picker)
 							   name_from_lake(pick->into)));
 		return picker->target_id;
 	}
-	if (lake_wap_id[0] != '\0')
-		throw_cannot_pick(pick, "The result cannot be staged.", "Reset \"lakefdw.wap_id\".");
 	if (plan->reverted != NULL)
 	{
 		intent.reverted_id = psprintf("%lld", (long long) plan->reverted->first_id);
 		intent.reverted_through_id = psprintf("%lld", (long long) plan->reverted->last_id);
 		intent.is_inexact_revert = true;
 	}
-	table = pending_begin(picker->target, PENDING_DELETE);
+	table = pending_begin(picker->target, use);
+	Assert(table->wap_id == NULL);
 	pending_set_intent(table, &intent);
 	note_updated_fields(picker, table);
-	row_change_apply(picker->change, table, true);
+	row_change_apply(picker->change, table, use, true);
+	pending_add_read(table, use, picker->condition);
 	(void) pending_end_log(table, picker->target, NULL, &attempt);
 	if (picker->change->additions->count > 0)
 		branch_check(picker->target, pick->into, ENTRY_COPIED_ROWS, pick->source_id);

@@ -9,6 +9,7 @@
 #include "utils/memutils.h"
 
 #include "pg/history/revert_rows.h"
+#include "pg/history/row_groups.h"
 #include "pg/pending/pending_log.h"
 #include "pg/util/runtime_pg.h"
 
@@ -152,7 +153,7 @@ apply_revert(RowChange *revert, PendingTable *table, const RevertPath *path, boo
 	};
 
 	pending_set_intent(table, &intent);
-	row_change_apply(revert, table, true);
+	row_change_apply(revert, table, PENDING_DELETE, true);
 }
 
 RevertResult
@@ -247,7 +248,7 @@ revert_to_snapshot(PendingTable *table, const LakeSnapshot *target)
 	}
 	row_set_cancel(revert->additions, revert->removals, compared, count, NULL);
 	if (revert->removals->count + revert->additions->count > 0)
-		row_change_apply(revert, table, false);
+		row_change_apply(revert, table, PENDING_DELETE, false);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
 }

@@ -12,6 +12,7 @@
 
 #include "data/write/value_limits.h"
 #include "pg/history/row_change.h"
+#include "pg/history/row_groups.h"
 #include "pg/pending/pending_deletes.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_log.h"
@@ -252,12 +253,16 @@ delete_each_row(PendingTable *table, const ScanTask *task, const LakeBitmap *pos
 }
 
 void
-row_change_apply(RowChange *change, PendingTable *table, bool ends_log)
+row_change_apply(RowChange *change, PendingTable *table, PendingUse use, bool ends_log)
 {
+	PendingRead *read;
+
 	snapshot_files_load(&change->current, change->removals);
+
 	/* Any concurrent equality delete might match a row that we remove. */
-	pending_add_read(table, PENDING_DELETE, change->removals->count > 0 ? NULL :
-					 predicate_constant(lake_current_arena(), false));
+	read = pending_add_read(table, use, change->removals->count > 0 ? NULL :
+							predicate_constant(lake_current_arena(), false));
+	read->ignores_inserts = intent_replays_history(&table->extent.intent);
 	for (const FileRows *rows = change->removals->files; rows != NULL; rows = rows->next)
 	{
 		const ScanTask *task = bytes_map_find(&change->current.tasks, rows->key);

@@ -63,10 +63,12 @@ extern int64 row_change_match(RowChange *change, const LakeSnapshot *base, const
 							  RowSet *lost);
 
 /*
- * Adds the change to a log that holds no rows and has the same version.  If ends_log is set,
- * the caller must end the log at once.  Raises 23502 for a null in a required field.
+ * Adds the change to a log that holds no rows and has the same version.  use selects the table's
+ * mode for updates or for deletes.  If ends_log is set, the caller must end the log at once.
+ * Raises 23502 for a null in a required field.
  */
-extern void row_change_apply(RowChange *change, PendingTable *table, bool ends_log);
+extern void row_change_apply(RowChange *change, PendingTable *table, PendingUse use,
+							 bool ends_log);
 
 /* Returns palloc'd copies of count fields, in which they and their members are optional. */
 extern LakeField *fields_copy_as_optional(const LakeField *fields, int count);

@@ -16,6 +16,7 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
+#include "pg/history/row_groups.h"
 #include "pg/history/row_origin.h"
 #include "pg/util/runtime_pg.h"
 #include "runtime/array.h"

@@ -17,6 +17,7 @@
 #include "postgres.h"
 
 #include "data/conflict/recorded_reads.h"
+#include "pg/history/row_groups.h"
 #include "pg/history/three_way.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
@@ -70,7 +71,6 @@ begin_merge(RowChange *change, const LakeSnapshot *base, const ChangePlan *plan,
 		.old = row_set_create(change->source)
 	};
 	RowSet	   *rewritten = row_set_create(change->source);
-	RowSet	   *copied = row_set_create(change->source);
 
 	change->additions = row_set_create(change->source);
 	for (int i = 0; i < plan->file_count; i++)
@@ -82,17 +82,27 @@ begin_merge(RowChange *change, const LakeSnapshot *base, const ChangePlan *plan,
 		else
 			row_set_add_changed(file->other == NULL ? rewritten : merger.old, file);
 	}
+	cancel_equal(&merger, change->additions, rewritten, NULL);
 	row_set_add(merger.old, rewritten);
 	change->removals = row_origins_live(merger.old, &change->current);
 	merger.lost = row_set_copy(merger.old);
 	row_set_move(merger.lost, change->removals, NULL);
-
-	/* An update that changed nothing does no harm unless its row is lost. */
-	cancel_equal(&merger, change->additions, union_of(merger.lost, rewritten), copied);
-	row_set_move(merger.old, copied, NULL);
-	row_set_move(merger.lost, copied, NULL);
-	row_set_move(change->removals, copied, NULL);
 	return merger;
+}
+
+/*
+ * Drops the pairs of a lost row and an equal new row, since an update that changed no value must
+ * not conflict.  Rows that have been found can simply be replaced, which saves reading them
+ * again.  Returns true if there was such a pair.
+ */
+static bool
+ignore_idle_updates(Merger *merger)
+{
+	RowSet	   *unchanged = row_set_create(merger->change->source);
+
+	cancel_equal(merger, merger->change->additions, merger->lost, unchanged);
+	row_set_move(merger->old, unchanged, NULL);
+	return unchanged->count > 0;
 }
 
 /* ---- rows with a key or an id ---- */
@@ -154,6 +164,8 @@ find_current_rows(Merger *merger)
 		return NULL;
 	current = with_keys_of(merger, gained, changed);
 	cancel_equal(merger, merger->lost, current, change->removals);
+	if (ignore_idle_updates(merger))
+		current = with_keys_of(merger, current, union_of(merger->lost, change->additions));
 	if (current->count == 0)
 		return current;
 
@@ -251,6 +263,7 @@ three_way_merge(RowChange *change, const LakeSnapshot *base, const LakeSnapshot 
 	else
 	{
 		(void) row_change_match(change, base, merger.old, merger.lost);
+		(void) ignore_idle_updates(&merger);
 		merger.result.conflicts.base = merger.lost;
 		merger.result.conflict_count = merger.lost->count;
 	}
@@ -288,12 +301,15 @@ three_way_overwrite(ThreeWayMerge *merge)
 }
 
 bool
-three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads, size_t count)
+three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads, size_t count,
+						 const Predicate **filter)
 {
 	LakeArena  *arena = lake_current_arena();
 	LAKE_ARRAY(Predicate *) terms = {.arena = arena};
-	const Predicate *filter;
+	const Predicate *any;
 
+	*filter = NULL;
+	lake_array_append(&terms, predicate_constant(arena, false));
 	for (size_t i = 0; i < count; i++)
 	{
 		ChangeSet	changes = {0};
@@ -310,9 +326,8 @@ three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads, s
 								  predicate_copy(arena, read->filter));
 		}
 	}
-	if (terms.count == 0)
-		return false;
-	filter = predicate_normalize(arena,
-								 predicate_combine(arena, PREDICATE_OR, terms.items, terms.count));
-	return has_changed_rows(merge, filter->op == PREDICATE_TRUE ? NULL : filter, false);
+	any = predicate_normalize(arena,
+							  predicate_combine(arena, PREDICATE_OR, terms.items, terms.count));
+	*filter = any->op == PREDICATE_TRUE ? NULL : any;
+	return any->op != PREDICATE_FALSE && has_changed_rows(merge, *filter, false);
 }

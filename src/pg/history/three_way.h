@@ -35,9 +35,10 @@ extern bool three_way_overwrite(ThreeWayMerge *merge);
 
 /*
  * Would the statements that made the changes find other rows in the current version than in the
- * base?  reads has count values of SUMMARY_READS.  Throws CORRUPT if one is malformed.
+ * base?  reads has count values of SUMMARY_READS.  Sets *filter to a normalized predicate for the
+ * new rows that they would find, or to NULL for all.  Throws CORRUPT if a value is malformed.
  */
 extern bool three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads,
-									 size_t count);
+									 size_t count, const Predicate **filter);
 
 #endif							/* LAKE_THREE_WAY_H */

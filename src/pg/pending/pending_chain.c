@@ -92,7 +92,7 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 	KeyValue   *pairs = palloc_array(KeyValue, MAX_SUMMARY_ENTRIES);
 
 	*count = 0;
-	add_entry(pairs, count, "lakefdw.xid",
+	add_entry(pairs, count, SUMMARY_XID,
 			  psprintf(UINT64_FORMAT, U64FromFullTransactionId(GetTopFullTransactionId())));
 	add_entry(pairs, count, SUMMARY_USER,
 			  name_to_lake(GetUserNameFromId(GetSessionUserId(), false)));

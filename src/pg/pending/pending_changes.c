@@ -385,9 +385,8 @@ pending_describe_reads(const PendingTable *table, LakeArena *arena,
 		reads[i].is_truncate = table->log.reads[i].use == PENDING_TRUNCATE;
 		if (reads[i].is_truncate)
 			reads[i].isolation = CHANGE_SERIALIZABLE;
-		/* The first two choose their rows by other means than a filter. */
-		if (intent_replays_history(&table->extent.intent) ||
-			table->extent.intent.replaces_partitions || table->log.reads[i].ignores_inserts)
+		/* An overwrite of partitions does not choose its rows by a filter. */
+		if (table->extent.intent.replaces_partitions || table->log.reads[i].ignores_inserts)
 			reads[i].isolation = CHANGE_SNAPSHOT;
 		reads[i].filter = table->log.reads[i].filter;
 	}

@@ -208,6 +208,7 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 	 */
 	*copy = *change;
 	copy->ref = copy_text(context, change->ref);
+	copy->source_branch = copy_text(context, change->source_branch);
 	expired = MemoryContextAlloc(context, (change->expired_count + 1) *
 								 sizeof *expired);
 	dropped = MemoryContextAlloc(context, (change->dropped_count + 1) *

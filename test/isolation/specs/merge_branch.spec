@@ -36,6 +36,7 @@ step s1_read
 session s2
 step s2_other_row	{ UPDATE t SET val = 21 WHERE id = 2; }
 step s2_same_row	{ UPDATE t SET val = 12 WHERE id = 1; }
+step s2_matching	{ INSERT INTO t VALUES (1, 'a', 13); }
 step s2_branch		{ SET LOCAL lakefdw.branch = changed; INSERT INTO t VALUES (5, 'a', 50); }
 step s2_load		{ SELECT conflicts FROM lake.merge_branch('t', 'loaded'); }
 step s2_pick		{ SELECT conflicts FROM lake.cherrypick_snapshot('t', ref => 'loaded'); }
@@ -46,6 +47,9 @@ permutation s1_change s2_other_row s1_read s2_load s1_commit s1_read
 # These would lose the other commit.
 permutation s1_change s2_same_row s1_commit s1_read
 permutation s1_change s2_branch s1_commit s1_read
+
+# The branch's UPDATE has not seen this row.
+permutation s1_change s2_matching s1_commit
 
 # These would apply a change twice.
 permutation s1_load s2_load s1_commit s1_read

@@ -1,0 +1,71 @@
+/*
+ * Comparing rows across an ADD COLUMN that has written its default into them.
+ *
+ * Only Iceberg's format version 3 has initial defaults.  Elsewhere, the command rewrites the rows
+ * of all branches.  A merge must read older snapshots as if they had the value too, or else every
+ * row would appear to have changed on both sides.
+ *
+ * That would be wrong if one side has returned to an earlier snapshot since.  Its rows then
+ * really are null, and an UPDATE that fills them would be lost.
+ */
+#include "postgres.h"
+
+#include "base/text.h"
+#include "pg/history/fill_values.h"
+#include "pg/util/runtime_pg.h"
+#include "table/revert_path.h"
+
+/* Does a snapshot descend from a commit of this transaction, which has not been rolled back? */
+static bool
+descends_from(const LakeRelation *relation, int64 snapshot_id, const char *xid)
+{
+	const RevertPath *path = revert_path_read(lake_current_arena(), relation->table,
+											  relation->store, snapshot_id);
+
+	for (int i = path->count - 1; i >= 0; i--)
+	{
+		const SnapshotInfo *info = &path->commits[i].info;
+		int64_t		restored_id;
+
+		if (strings_equal(snapshot_summary_value(info, SUMMARY_XID), xid))
+			return true;
+		if (snapshot_summary_id(info, SUMMARY_RESTORED_ID, &restored_id))
+			i = Min(i, revert_path_find(path, restored_id) + 1);
+	}
+	return false;
+}
+
+static bool
+has_field(const LakeRelation *relation, int64 snapshot_id, int32 field_id)
+{
+	return lake_schema_find_id(relation_snapshot_schema(relation, snapshot_id), field_id) != NULL;
+}
+
+const LakeSchema *
+fill_values_apply(const LakeRelation *target, const LakeSchema *schema, int64 base_id,
+				  int64 source_id)
+{
+	LakeArena  *arena = lake_current_arena();
+	LakeSchema *copy = NULL;
+
+	for (int i = 0; i < schema->field_count && target->snapshot != NULL; i++)
+	{
+		int32		id = schema->fields[i].id;
+		const char *key = psprintf(PROPERTY_FILL_VALUE, id);
+		const char *text = table_property(arena, target->table, key);
+		LakeJson   *fill;
+		const char *xid;
+
+		if (text == NULL || has_field(target, base_id, id))
+			continue;
+		fill = json_parse(arena, text_as_bytes(text), key);
+		xid = json_get_string(fill, "xid");
+		if (!descends_from(target, target->snapshot->id, xid) ||
+			(has_field(target, source_id, id) && !descends_from(target, source_id, xid)))
+			continue;
+		if (copy == NULL)
+			copy = lake_schema_copy(arena, schema);
+		copy->fields[i].initial_default = json_get(fill, "value");
+	}
+	return copy != NULL ? copy : schema;
+}

@@ -1,0 +1,17 @@
+/*
+ * Comparing rows across an ADD COLUMN that has written its default into them.
+ */
+#ifndef LAKE_FILL_VALUES_H
+#define LAKE_FILL_VALUES_H
+
+#include "pg/relation/relation.h"
+
+/*
+ * Returns a copy of the target's current schema, in the current memory context, in which such
+ * fields have an initial-default if they are newer than the base.  Returns schema itself if there
+ * are none.  The snapshots must be retained.  Throws CORRUPT for a malformed table property.
+ */
+extern const LakeSchema *fill_values_apply(const LakeRelation *target, const LakeSchema *schema,
+										   int64 base_id, int64 source_id);
+
+#endif							/* LAKE_FILL_VALUES_H */
