@@ -109,6 +109,38 @@ ROLLBACK;
 SELECT FROM lake.merge_branch('nested', 'b');
 SELECT outcome('merge_branch', 'nested', $$'c'$$);
 
+-- With a key, a picked commit is skipped, unless either side has undone it since.
+CALL new('hotfix', ', primary_key ''id''');
+CALL on_branch('b', 'DELETE FROM hotfix WHERE id > 1');
+CALL on_branch('b', $$INSERT INTO hotfix VALUES (6, 'b')$$);
+SELECT FROM lake.cherrypick_snapshot('hotfix', ref => 'b');
+SELECT merged('hotfix');
+BEGIN;
+DELETE FROM hotfix WHERE id = 6;
+SELECT merged('hotfix');
+ROLLBACK;
+CALL on_branch('b', 'DELETE FROM hotfix WHERE id = 6');
+SELECT merged('hotfix');
+
+-- A key that has been inserted again conflicts with a revert.
+DELETE FROM hotfix WHERE id < 3;
+SELECT head('hotfix') AS deletion \gset
+INSERT INTO hotfix VALUES (2, 'again');
+SELECT * FROM lake.conflicts(NULL::hotfix, revert => :deletion);
+
+-- A cascade cannot undo a fast-forward, and a merge cannot be staged.
+CALL new('ahead');
+CALL on_branch('b', 'DELETE FROM ahead WHERE id = 1');
+SELECT FROM lake.create_branch('ahead', 'c');
+SET lakefdw.wap_id = w;
+SELECT outcome('merge_branch', 'ahead', $$'b', 'c'$$);
+RESET lakefdw.wap_id;
+BEGIN;
+SELECT FROM lake.merge_branch('ahead', 'b');
+INSERT INTO hotfix VALUES (7, 'm');
+COMMIT;
+SELECT outcome('revert_snapshot', 'hotfix', $$ref => 'main', cascade => true$$);
+
 -- The rows of a DELETE return only once, wherever it is reverted.
 CALL new('undone');
 DELETE FROM undone WHERE id > 1;

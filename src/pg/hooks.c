@@ -355,6 +355,25 @@ lake_executor_end(QueryDesc *query)
 	xact_end_statement();
 }
 
+/* The object access hook cannot tell which command drops an object. */
+static pg_noinline void
+run_next_utility(UtilityCall *call, bool is_read_only_tree)
+{
+	const Node *statement = call->statement->utilityStmt;
+	bool		was_dropping = before_drop_is_active;
+
+	before_drop_is_active = IsA(statement, DropStmt) || IsA(statement, DropOwnedStmt);
+	PG_TRY();
+	{
+		hook_chain_run(next_process_utility, call, is_read_only_tree);
+	}
+	PG_FINALLY();
+	{
+		before_drop_is_active = was_dropping;
+	}
+	PG_END_TRY();
+}
+
 /* ---- utility commands ---- */
 
 static void
@@ -367,7 +386,6 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	UtilityCall call = {statement, query, context, params, environment, completion, receiver};
 	uint64		batches_before = late_rows_batches;
 	bool		is_lock = IsA(statement->utilityStmt, LockStmt);
-	bool		was_dropping = before_drop_is_active;
 	const char *following = ddl_following_command;
 
 	/* A constraint's function can run DDL, which must not skip our checks. */
@@ -394,10 +412,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	/* EXPLAIN copies its snapshot for each query that rules produce. */
 	if (IsA(statement->utilityStmt, ExplainStmt))
 		pin_share_with_copies();
-	before_drop_is_active = IsA(statement->utilityStmt, DropStmt) ||
-		IsA(statement->utilityStmt, DropOwnedStmt);
-	hook_chain_run(next_process_utility, &call, is_read_only_tree);
-	before_drop_is_active = was_dropping;
+	run_next_utility(&call, is_read_only_tree);
 	late_rows_check(batches_before);
 	if (is_lock)
 		table_statement_lock_views((LockStmt *) statement->utilityStmt);

@@ -52,6 +52,9 @@ typedef struct PickPlan
 	const char *wap_id;			/* that is published, or NULL */
 	LAKE_ARRAY(const char *) reads; /* the commits' values of SUMMARY_READS */
 
+	/* In a merge with a key, the commits that the target has picked already */
+	LAKE_ARRAY(LineageStep) repeated;
+
 	/* Encloses the target's commits that these have reverted, or is NULL. */
 	const RevertedRange *reverted;
 } PickPlan;

@@ -259,7 +259,8 @@ cherrypick_check_partitions(LakeArena *arena, const LakeTable *table, ObjectStor
 	{
 		if (overlaps[i] != OVERLAP_NONE)
 			return lake_printf(arena,
-							   "A partition that snapshot %lld replaces has changed since, in data file \"%s\".",
+							   "A partition that snapshot %lld replaces has changed since, "
+							   "in data file \"%s\".",
 							   (long long) info->id, tasks[i].path);
 	}
 	return NULL;

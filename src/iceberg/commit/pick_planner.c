@@ -181,16 +181,41 @@ read_summaries(PickPlanner *planner)
 }
 
 static void
+list_repeated(PickPlanner *planner)
+{
+	const PickHistory *history = &planner->history;
+
+	lake_array_init(&planner->plan->repeated, planner->arena);
+	for (size_t i = 0; i < planner->count; i++)
+	{
+		const SnapshotInfo *info = planner->source[i];
+		LakeArena  *scratch = lake_arena_create(planner->arena, "applied changes");
+		AppliedChanges changes;
+
+		applied_changes_init(&changes, scratch, history->index);
+		applied_changes_add(&changes, info);
+		if (applied_changes_overlap(&history->applied, &changes) != NULL)
+			lake_array_append(&planner->plan->repeated,
+							  (LineageStep) {info->has_parent ? info->parent_id : -1, info->id});
+		lake_arena_destroy(scratch);
+	}
+}
+
+static void
 check_duplicates(PickPlanner *planner)
 {
 	const PickRequest *request = planner->request;
 	PickPlan   *plan = planner->plan;
 	bool		is_merge = request->first_id == -1;
 
-	/* With a key, a merge skips the rows that have arrived already. */
-	if (is_merge && (request->has_key || planner->behind == 0))
+	if (is_merge && planner->behind == 0)
 		return;
-	set_obstacle(plan, pick_history_find_duplicate(planner->arena, &planner->history));
+
+	/* With a key, a merge skips the rows that have arrived already. */
+	if (is_merge && request->has_key)
+		list_repeated(planner);
+	else
+		set_obstacle(plan, pick_history_find_duplicate(planner->arena, &planner->history));
 	if (is_merge && plan->obstacle != NULL)
 		plan->hint = "Cherry-pick the branch's other snapshots, or declare a primary key.";
 	if (!request->is_forced)

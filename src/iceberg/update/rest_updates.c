@@ -385,7 +385,8 @@ set_ref(UpdateParser *parser, LakeJson *json)
 
 	/* Keep the snapshot log sorted, even if the client's clock is behind. */
 	updates_add(parser->updates,
-				(TableUpdate) {.action = UPDATE_SET_SNAPSHOT_REF, .ref = ref, .number = parser->next_ms});
+				(TableUpdate) {.action = UPDATE_SET_SNAPSHOT_REF, .ref = ref,
+							   .number = parser->next_ms});
 }
 
 static void

@@ -28,12 +28,22 @@ iceberg_new_snapshots(LakeArena *arena, const TableUpdates *updates, size_t *cou
 	size_t		length;
 	const TableUpdate *list = updates_list(arena, updates, &length);
 	int64_t    *ids = lake_alloc_array(arena, length, sizeof *ids);
+	int64_t		added_id = -1;
 
 	*count = 0;
 	for (size_t i = 0; i < length; i++)
 	{
-		if (may_change_rows(&list[i]))
-			ids[(*count)++] = json_get_int64(list[i].json, "snapshot-id");
+		const TableUpdate *update = &list[i];
+
+		if (update->action == UPDATE_ADD_SNAPSHOT)
+			added_id = json_get_int64(update->json, "snapshot-id");
+		if (may_change_rows(update))
+			ids[(*count)++] = added_id;
+
+		/* A revert must not take the rest for the whole transaction. */
+		if (update->action == UPDATE_SET_SNAPSHOT_REF && strcmp(update->ref->name, "main") == 0 &&
+			update->ref->snapshot_id != added_id)
+			ids[(*count)++] = update->ref->snapshot_id;
 	}
 	return ids;
 }

@@ -50,8 +50,9 @@ warn_if_partial(const Pick *pick)
 		return;
 	index = snapshot_index_build(arena, table_snapshots(arena, table, pick->head->store));
 	is_current = snapshot_index_ancestors(arena, index, inspect_current_id(table));
-	for (const SnapshotInfo *info = index->snapshots; info < index->snapshots + index->count; info++)
+	for (size_t i = 0; i < index->count; i++)
 	{
+		const SnapshotInfo *info = &index->snapshots[i];
 		const SnapshotInfo *parent = info->has_parent ?
 			snapshot_index_find(index, info->parent_id) : NULL;
 		bool		is_first = info->id == pick->first_id;
@@ -76,7 +77,8 @@ cherrypick(FunctionCallInfo fcinfo, const Pick *pick)
 	PickResult	result = pick_apply(pick);
 
 	warn_if_partial(pick);
-	return change_result(fcinfo, (int64[]) {pick->first_id, result.current_id, result.conflicts}, 3);
+	return change_result(fcinfo,
+						 (int64[]) {pick->first_id, result.current_id, result.conflicts}, 3);
 }
 
 Datum
@@ -130,7 +132,8 @@ lakefdw_publish_changes(PG_FUNCTION_ARGS)
 							   change_table_name(relation), name_from_lake(wap_id)),
 						errdetail("Two of them are " INT64_FORMAT " and " INT64_FORMAT ".",
 								  snapshot_id, (int64) info->id),
-						errhint("Only one of them can be published. Choose it with lake.cherrypick_snapshot()."));
+						errhint("Only one of them can be published. Choose it with "
+								"lake.cherrypick_snapshot()."));
 			snapshot_id = info->id;
 		}
 		MemoryContextReset((MemoryContext) arena);

@@ -202,7 +202,8 @@ find_conflicts(FunctionCallInfo fcinfo, const LakeRelation *head)
 	if (PG_ARGISNULL(ARG_MERGE))
 	{
 		bool		is_revert = !PG_ARGISNULL(ARG_REVERT);
-		int64		first = inspect_version_or(fcinfo, is_revert ? "revert" : "cherrypick", head, -1);
+		const char *name = is_revert ? "revert" : "cherrypick";
+		int64		first = inspect_version_or(fcinfo, name, head, -1);
 		int64		last = inspect_version_or(fcinfo, "through", head, first);
 
 		if (is_revert)

@@ -10,11 +10,14 @@
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 
+#include "pg/config/guc.h"
+#include "pg/config/selector.h"
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/fill_values.h"
 #include "pg/history/pick.h"
 #include "pg/history/restore_rows.h"
+#include "pg/history/row_groups.h"
 #include "pg/history/three_way.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_log.h"
@@ -27,6 +30,7 @@ typedef struct Picker
 	const Pick *pick;
 	const LakeRelation *target;
 	int64		target_id;
+	WriteOptions write;			/* its schema may have fill values */
 	RowChange  *change;
 	RowKey		key;
 	PickPlan	plan;
@@ -97,15 +101,16 @@ pick_of_branch(const LakeRelation *head, const char *branch, const char *into)
 
 /* ---- planning ---- */
 
-/* Prepares to read rows with this version of the current schema. */
+/* Prepares to compare rows with those of a snapshot. */
 static void
-begin_change(Picker *picker, WriteOptions write, const LakeSchema *schema)
+begin_change(Picker *picker, const LakeSnapshot *snapshot)
 {
 	LakeRelation *relation = palloc(sizeof *relation);
 
 	*relation = *picker->target;
-	relation->schema = write.schema = schema;
-	picker->change = row_change_create(relation, &write);
+	relation->snapshot = snapshot;
+	relation->schema = picker->write.schema;
+	picker->change = row_change_create(relation, &picker->write);
 	picker->key = row_change_key(picker->change, primary_key_of(picker->target));
 }
 
@@ -118,13 +123,13 @@ begin_pick(const Pick *pick)
 	const LakeSelector other = {.kind = LAKE_SELECT_REF, .ref = pick->into};
 	const LakeRelation *target = restore_open_version(pick->head, is_main ? &main_branch : &other);
 	const WriteOptions *write = target->table->format->write_options(arena, target->table);
-	const LakeSchema *schema = write->schema;
 	Picker		picker = {pick, target, target->snapshot == NULL ? -1 : target->snapshot->id};
 	PickRequest request = {picker.target_id, pick->first_id, pick->source_id};
 	PickPlan   *plan = &picker.plan;
 
 	privilege_check_comparison(target);
-	begin_change(&picker, *write, schema);
+	picker.write = *write;
+	begin_change(&picker, target->snapshot);
 	request.has_key = picker.key.count > 0;
 	request.is_forced = pick->is_forced;
 	target->table->format->plan_pick(arena, target->table, target->store, &request, plan);
@@ -133,12 +138,13 @@ begin_pick(const Pick *pick)
 	if (plan->method == PICK_FAST_FORWARD)
 		return picker;
 	if (plan->has_base)
-		schema = fill_values_apply(target, schema,
-								   plan->base_id != -1 ? plan->base_id : plan->first_id,
-								   pick->source_id);
-	if (schema != write->schema)
-		begin_change(&picker, *write, schema);
-	if (schema != write->schema || !is_main)
+	{
+		int64		oldest_id = plan->base_id != -1 ? plan->base_id : plan->first_id;
+
+		picker.write.schema = fill_values_apply(target, write->schema, oldest_id, pick->source_id);
+		begin_change(&picker, target->snapshot);
+	}
+	if (picker.write.schema != write->schema || !is_main)
 		plan->method = PICK_ROWS;
 	return picker;
 }
@@ -177,11 +183,8 @@ compare_rows(const Picker *picker)
 	const LakeSnapshot *source = NULL;
 
 	if (!plan->has_base)
-		throw_cannot_pick(picker->pick,
-						  psprintf("The changes of snapshot %lld are unknown, because its parent%s "
-								   "has expired.", (long long) plan->first_id,
-								   plan->base_id == -1 ? "" :
-								   psprintf(" %lld", (long long) plan->base_id)), NULL);
+		throw_cannot_pick(picker->pick, restore_expired_parent(plan->first_id, plan->base_id),
+						  NULL);
 	if (plan->base_id != picker->pick->source_id)
 	{
 		base = open_snapshot(picker, plan->base_id);
@@ -232,7 +235,8 @@ resolve_conflicts(const Pick *pick, ThreeWayMerge *merge)
 	{
 		detail = psprintf("%s No key or row id shows which rows are versions of each other.",
 						  detail);
-		advice = "To resolve the conflicts with on_conflict, declare a primary key first.";
+		advice = "To use on_conflict, declare a primary key. Otherwise cherry-pick the commits "
+			"one by one, and run the statements of those that conflict again.";
 	}
 	throw_cannot_pick(pick, detail,
 					  psprintf("%s %s",
@@ -262,6 +266,50 @@ check_conditions(Picker *picker, const ThreeWayMerge *merge)
 								   "conflict.", name_from_lake(pick->into)),
 						  "Pass force => true to change only the rows that they changed, or run "
 						  "the statements again.");
+}
+
+/* Has a snapshot returned any row that a commit changed to its earlier state? */
+static bool
+has_undone(Picker picker, LineageStep commit, int64 snapshot_id)
+{
+	ThreeWayMerge merge;
+
+	begin_change(&picker, open_snapshot(&picker, snapshot_id));
+	merge = three_way_merge(picker.change, open_snapshot(&picker, commit.before_id),
+							open_snapshot(&picker, commit.after_id), picker.key,
+							ROW_IDS_UNRELIABLE);
+	(void) three_way_skip(&merge);
+	row_set_cancel(merge.change->removals, merge.change->additions, merge.change->columns.fields,
+				   merge.change->columns.count, NULL);
+	return merge.change->removals->count + merge.change->additions->count > 0;
+}
+
+/*
+ * Suppose that an INSERT of the branch has been cherry-picked, and that one side has then deleted
+ * the row.  That side equals the base again, so the merge would silently keep the row.
+ */
+static void
+check_repeated(const Picker *picker)
+{
+	const Pick *pick = picker->pick;
+
+	for (size_t i = 0; i < picker->plan.repeated.count && !pick->is_forced; i++)
+	{
+		LineageStep commit = picker->plan.repeated.items[i];
+		LakeArena  *scratch = lake_arena_create(lake_current_arena(), "lake picked commit");
+		MemoryContext caller = MemoryContextSwitchTo((MemoryContext) scratch);
+
+		if (has_undone(*picker, commit, picker->target_id) ||
+			has_undone(*picker, commit, pick->source_id))
+			throw_cannot_pick(pick,
+							  psprintf("Snapshot %lld has already been cherry-picked, but one of "
+									   "the branches lacks some of its changes.",
+									   (long long) commit.after_id),
+							  "Cherry-pick the branch's other snapshots, or pass force => true "
+							  "if those changes may come back.");
+		MemoryContextSwitchTo(caller);
+		lake_arena_destroy(scratch);
+	}
 }
 
 /* ---- changing the branch ---- */
@@ -352,6 +400,11 @@ pick_apply(const Pick *pick)
 	PickResult	result = {0};
 	Picker		picker;
 
+	if (strcmp(pick->into, "main") == 0)
+		selector_protect_main("change branch \"main\" of", pick->head->name);
+	if (lake_wap_id[0] != '\0')
+		throw_cannot_pick(pick, "The result cannot be staged.", "Reset \"lakefdw.wap_id\".");
+
 	/* Reject a read-only table before reading it, and hold off compaction. */
 	(void) pending_begin(pick->head, PENDING_HISTORY);
 	picker = begin_pick(pick);
@@ -362,6 +415,7 @@ pick_apply(const Pick *pick)
 
 		resolve_conflicts(pick, &merge);
 		check_conditions(&picker, &merge);
+		check_repeated(&picker);
 		result.conflicts = merge.conflict_count;
 		if (merge.conflict_count + merge.present > 0)
 			picker.plan.method = PICK_ROWS;

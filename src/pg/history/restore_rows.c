@@ -193,3 +193,11 @@ restore_report_dropped_columns(const LakeRelation *relation, int64 snapshot_id)
 						"empty column list and the option snapshot '%lld'.",
 						(long long) snapshot_id));
 }
+
+const char *
+restore_expired_parent(int64 snapshot_id, int64 parent_id)
+{
+	return psprintf("The changes of snapshot " INT64_FORMAT " are unknown, because its parent%s "
+					"has expired.", snapshot_id,
+					parent_id == -1 ? "" : psprintf(" " INT64_FORMAT, parent_id));
+}

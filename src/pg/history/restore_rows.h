@@ -54,4 +54,7 @@ extern int	restore_conflict_action(FunctionCallInfo fcinfo, int argument,
 /* After a rollback, sends a notice if the table lacks columns that the snapshot had. */
 extern void restore_report_dropped_columns(const LakeRelation *relation, int64 snapshot_id);
 
+/* Returns a palloc'd DETAIL about a snapshot's expired parent, which is -1 if it is unknown. */
+extern const char *restore_expired_parent(int64 snapshot_id, int64 parent_id);
+
 #endif							/* LAKE_RESTORE_ROWS_H */

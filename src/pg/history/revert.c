@@ -101,7 +101,8 @@ check_history(const RevertRequest *request)
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("snapshot " INT64_FORMAT " is older than snapshot " INT64_FORMAT,
 					   request->last_id, request->first_id),
-				errhint("Pass the oldest snapshot of the range as \"snapshot_id\", and the newest as \"through\"."));
+				errhint("Pass the oldest snapshot of the range as \"snapshot_id\", and the "
+						"newest as \"through\"."));
 	obstacle = revert_path_select(lake_current_arena(), path, range);
 	if (obstacle.detail != NULL)
 		throw_cannot_revert(request, obstacle.detail, obstacle.hint);
@@ -144,7 +145,8 @@ warn_if_partial(const LakeRelation *relation, const RevertPath *path)
 				errdetail_plural("Snapshot %s was committed in the same transaction.",
 								 "Snapshots %s were committed in the same transaction.",
 								 list_length(others), list_commits(path, others)),
-				errhint("To undo all of it, use lake.revert_snapshot(%s, %lld, through => %lld) instead.",
+				errhint("To undo all of it, use lake.revert_snapshot(%s, %lld, through => %lld) "
+						"instead.",
 						quote_literal_cstr(DatumGetCString(DirectFunctionCall1(regclassout,
 																			   ObjectIdGetDatum(relation->relid)))),
 						(long long) path->commits[whole.first].info.id,
@@ -187,7 +189,8 @@ check_schema_changes(const RevertRequest *request, const RevertPath *path)
 											   parent->schema->field_count, schema);
 		if (replaced != NULL)
 			throw_cannot_revert(request,
-								psprintf("The schema has been replaced, so the values of field \"%s\" cannot be restored.",
+								psprintf("The schema has been replaced, so the values of field "
+										 "\"%s\" cannot be restored.",
 										 name_from_lake(replaced->name)), hint);
 	}
 }
@@ -201,7 +204,8 @@ check_added_types(const RevertRequest *request, int64 snapshot_id)
 	if (replaced != NULL)
 		throw_cannot_revert(request,
 							psprintf("The type of field \"%s\" has been replaced since.", name_from_lake(replaced->name)),
-							"To read the earlier rows, create a foreign table with the option snapshot.");
+							"To read the earlier rows, create a foreign table with the option "
+							"snapshot.");
 }
 
 static bool
@@ -257,9 +261,7 @@ plan_first_commit(const RevertRequest *request, const PathCommit *commit)
 	/* The files that other operations removed have expired with the parent. */
 	plan = snapshot_has_operation(info, "append") ? find_appended_files(info, plan) : NULL;
 	if (plan == NULL)
-		throw_cannot_revert(request, request->first_id == request->last_id ?
-							"Its parent has expired, so its changes are unknown." :
-							"The parent of the first snapshot has expired, so its changes are unknown.", NULL);
+		throw_cannot_revert(request, restore_expired_parent(info->id, commit->base_id), NULL);
 	return plan;
 }
 
@@ -293,8 +295,8 @@ throw_conflict(const RevertRequest *request, const RevertPath *path, const Rever
 
 	if (result->skipped == 0)
 		throw_changed_rows(request,
-						   psprintf("Later commits have already brought back " INT64_FORMAT " of the rows to restore.",
-									 result->returned),
+						   psprintf("Later commits have already brought back " INT64_FORMAT
+									" of the rows to restore.", result->returned),
 						   "Use on_conflict => 'skip' to restore only the others.");
 	changed = psprintf("Later commits have changed " INT64_FORMAT " of %s rows: %s %s.",
 					   result->skipped,
@@ -303,16 +305,24 @@ throw_conflict(const RevertRequest *request, const RevertPath *path, const Rever
 					   list_commits(path, result->blockers));
 	if (result->may_skip_copies)
 		throw_changed_rows(request,
-						   psprintf("%s They cannot be skipped, because a later commit may only have copied some of them.",
+						   psprintf("%s They cannot be skipped, because a later commit may only "
+									"have copied some of them.",
 									 changed),
-						   "Use on_conflict => 'match' to remove the rows that are still equal, even if that commit has written them again.");
+						   "Use on_conflict => 'match' to remove the rows that are still equal, "
+						   "even if that commit has written them again.");
 	if (result->unpaired > 0)
 		throw_changed_rows(request,
-						   psprintf("%s They cannot be skipped, because no row id or key shows which of the rows to restore are their old versions.",
+						   psprintf("%s They cannot be skipped, because no row id or key shows "
+									"which of the rows to restore are their old versions.",
 									 changed),
-						   "An Iceberg table's primary key can be declared now, unless the commit may have updated it. Otherwise use lake.overwrite() with a query on lake.at(), which discards later changes to those rows and brings back deleted ones unless the query excludes them.");
+						   "Declare a primary key, if this is an Iceberg table and the commit "
+						   "did not update those columns. Otherwise use lake.overwrite() with a "
+						   "query on lake.at(), which discards later changes to those rows and "
+						   "brings back deleted ones unless the query excludes them.");
 	throw_changed_rows(request, changed,
-					   "Use on_conflict => 'skip' to leave those rows alone, or 'match' to also remove rows that are still equal. Reverting the later commits first would bring back all rows that they deleted.");
+					   "Use on_conflict => 'skip' to leave those rows alone, or 'match' to also "
+					   "remove rows that are still equal. Reverting the later commits first "
+					   "would bring back all rows that they deleted.");
 }
 
 /* Adds the inverse of the range to the transaction, as a snapshot of its own. */

@@ -228,10 +228,13 @@ check_complete(const LakeRelation *relation, const char *record, List *members)
 	if (found.table_count < transaction_record_table_count(record))
 		throw_cannot_cascade(relation,
 							 psprintf("It was found only in %s. Another table has been dropped, "
-									  "cannot be read or reverted, or has expired the snapshot.",
+									  "cannot be read, has expired the snapshot, or was changed in "
+									  "a way that cannot be reverted, such as a fast-forward.",
 									  list_names(members)));
 	if (!transaction_record_matches(record, &found))
-		throw_cannot_cascade(relation, "Some of its snapshots have expired or have been copied.");
+		throw_cannot_cascade(relation,
+							 "It includes a rollback or fast-forward, or some of its snapshots "
+							 "have expired or have been copied.");
 }
 
 static const RevertPath *

@@ -208,16 +208,21 @@ revert_rows_find_conflicts(const LakeRelation *relation, const RevertPath *path,
 	if (key.count == 0 && has_row_ids(revert, conflicts.base) &&
 		has_row_ids(revert, origins.removed) && can_pair_by_id(revert, path, origins.removed))
 		key = row_change_id_key(revert);
-	if (key.count > 0 && conflicts.base->count > 0)
+	if (key.count > 0 && conflicts.base->count + origins.removed->count > 0)
 	{
 		const LakeSnapshot *end = table_find_snapshot(arena, table, relation->store,
 													  path->commits[path->range.last].info.id);
 		RowSet	   *gained = row_set_create(revert->source);
+		RowSet	   *affected = row_set_copy(conflicts.base);
+		RowSet	   *blocked = row_set_copy(conflicts.base);
 
+		/* A later commit may also have inserted the key of a row to restore. */
+		row_set_add(affected, origins.removed);
 		row_set_add_difference(NULL, gained, end, relation->snapshot, NULL);
-		conflicts.current = row_set_semijoin(gained, conflicts.base, key.fields, key.count);
-		conflicts.incoming = row_set_semijoin(origins.removed, conflicts.base, key.fields,
-											  key.count);
+		row_set_move(gained, origins.surviving, NULL);
+		conflicts.current = row_set_semijoin(gained, affected, key.fields, key.count);
+		row_set_add(blocked, conflicts.current);
+		conflicts.incoming = row_set_semijoin(origins.removed, blocked, key.fields, key.count);
 	}
 	row_set_add(conflicts.current, returned);
 	if (key.count > 0)

@@ -179,7 +179,8 @@ check_not_null(const RowChange *change, const LakeField *field,
 						   name_from_lake(field->name), change->relation->name),
 					errdetail("Field \"%s\" is now required.", name_from_lake(found->name)),
 					found != field ? 0 :
-					errhint("Drop the NOT NULL constraint, try again, fill the column with UPDATE, and set NOT NULL again."));
+					errhint("Drop the NOT NULL constraint, try again, fill the column with "
+							"UPDATE, and set NOT NULL again."));
 	}
 }
 

@@ -34,7 +34,12 @@
 typedef struct SavedTable
 {
 	Oid			relid;
-	CommandId	command;		/* these two identify the DROP command */
+
+	/*
+	 * These identify the DROP command.  After one that dropped only a part or
+	 * was rolled back, the definition can change again.
+	 */
+	CommandId	command;
 	SubTransactionId subtransaction;
 	DroppedTable table;			/* name is NULL if it cannot be undropped */
 	MemoryContextCallback callback;
@@ -138,13 +143,16 @@ save_table(Oid relid)
 											   ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
 	SavedTable *saved = palloc(sizeof *saved);
+	const ErrorData *error;
 
 	*saved = (SavedTable) {relid, GetActiveSnapshot()->curcid, GetCurrentSubTransactionId()};
 	saved->callback.func = forget_tables;
 	MemoryContextRegisterResetCallback(TopTransactionContext, &saved->callback);
 	saved_tables = lcons(saved, saved_tables);
 	MemoryContextSwitchTo(work);
-	(void) lake_try(read_definition, saved);
+	if ((error = lake_try(read_definition, saved)) != NULL)
+		ereport(LOG, errmsg("could not save the definition of table \"%s\" for undropping: %s",
+							get_rel_name(relid), error->message));
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(work);
 }

@@ -258,7 +258,10 @@ earliest_time(const TableBuild *commit)
 		base->format->earliest_time(lake_current_arena(), base, commit->updates);
 }
 
-/* A table that is far in the future keeps its own time, or the damage would spread. */
+/*
+ * A table that is far in the future keeps its own time.  Otherwise, one client with a wrong clock
+ * would stop Java clients from writing to all other tables of the transaction.
+ */
 static int64
 choose_time(const TableBuild *commits, int count)
 {

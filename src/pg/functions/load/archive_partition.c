@@ -243,8 +243,8 @@ query_strings(const char *query, Oid relid)
 }
 
 /*
- * Makes deparsed definitions read back unchanged, and sends the rows to the main
- * branch.  Returns the nesting level for AtEOXact_GUC().
+ * Makes deparsed definitions read back unchanged.
+ * Returns the nesting level for AtEOXact_GUC().
  */
 static int
 override_settings(void)
