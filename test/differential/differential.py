@@ -19,6 +19,8 @@ import history
 import history_table
 import hudi_keys
 import keys
+import merge_table
+import merges
 import permitted
 import plans
 import smith
@@ -32,6 +34,7 @@ SOURCES = {"transactions": (transactions.script, 20),
            "keys": (keys.script, 10),
            "hudi": (hudi_keys.script, 4),
            "history": (history.script, 30),
+           "merges": (merges.script, 6),
            "sqlsmith": (smith.query_script, 1),
            "functions": (smith.function_script, 1),
            "guards": (guards.script, 1),
@@ -56,8 +59,16 @@ REQUIRED = {
         **{("succeeded", name): 2 for name in (
             "revert of append", "revert of change", "revert of revert", "revert of a range",
             "pick of append", "pick of pick", "publish", "rollback", "fast_forward")},
-        **{("reverts with rows", name): 2 for name in ("removed", "restored", "skipped", "matched", "moved")},
+        **{("reverts with rows", name): 2 for name in ("removed", "restored", "skipped", "moved")},
+        ("reverts with rows", "matched"): 1,
         ("revert refused", "conflict"): 2, ("pick refused", "applied twice"): 2},
+    "merges": {
+        **{("succeeded", name): 0.5 for name in (
+            "pick", "range", "merge", "fast-forward", "v1", "v2", "v3", "delta",
+            "key", "ids", "values")},
+        **{("resolved conflicts", f"{action} by key"): 0.25 for action in ("skip", "overwrite")},
+        **{("required refusals", name): 0.25 for name in (
+            "conflict", "applied twice", "conditions", "possible duplicate")}},
     "sqlsmith": {("compared", "SELECT"): 20, ("queries", "vectorized"): 1},
     "functions": {("lake function calls", "succeeded"): 30},
     "guards": {("queries", "succeeded"): 110, ("queries", "vectorized"): 30},
@@ -73,8 +84,11 @@ REQUIRED = {
 
 
 def run_script(script, counts):
-    is_history = callable(script) or script[0].startswith("history: ")
-    return (history_table if is_history else twins).run_script(script, counts)
+    if callable(script) or script[0].startswith("history: "):
+        return history_table.run_script(script, counts)
+    if script[0].startswith("merges: "):
+        return history_table.run_script(script, counts, merge_table.Table)
+    return twins.run_script(script, counts)
 
 
 def minimize(failure, script, run=run_script):

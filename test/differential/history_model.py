@@ -165,13 +165,35 @@ class Revert:
             raise Failure("wrong counts", f"expected {self.counts}\nreturned {counts}")
 
 
-def pick_conflict(source, head):
+def new_matches(source, head):
+    """Returns the rows that head has gained, and that the statements of source would read."""
+    return {row for row in head.rows - source.parent.rows
+            if any(satisfies(row, condition) for condition in source.reads)}
+
+
+def origins_decide_pick(source, head, has_row_ids):
+    """Whether a cherry-pick, which compares values, must agree with pick_conflict().
+
+    The other cases are left to merge_table.py.
+    """
+    if source.erased and values_of(source.erased) == values_of(source.written):
+        return False
+    if source.erased - head.rows:
+        return not has_row_ids and bool(
+            values_of(source.erased) - values_of(source.written) - values_of(head.rows))
+    if new_matches(source, head) and not source.in_effect(head):
+        return not has_row_ids and bool(
+            values_of(new_matches(source, head)) - values_of(source.parent.rows - head.rows))
+    return True
+
+
+def pick_conflict(source, head, checks_reads):
     """Returns the reason why source must not be applied to head, or None."""
     if source.in_effect(head) or lineages(source.written) & lineages(head.rows - source.erased):
         return "applied twice"
     if source.erased - head.rows:
         return "removed rows have changed"
-    if any(satisfies(row, condition) for row in head.rows - source.parent.rows for condition in source.reads):
+    if checks_reads and new_matches(source, head):
         return "new rows match its conditions"
     return None
 

@@ -60,32 +60,27 @@ class State:
         return State(*map(copy.copy, vars(self).values()))
 
 
-class Table:
-    """The table t and its model."""
+class Session:
+    """Runs steps on the table t.  A subclass defines them, and synchronize()."""
 
     def __init__(self, counts):
         twins.reset_databases()
         self.connection = twins.connect("lake")
         self.counts = counts
         self.format = None
-        self.state = State({None: Commit()}, {"main": Commit()})
-        self.saved = []         # the State at BEGIN and at each savepoint
-        self.branch = "main"
-        self.retained = []      # the ids of the table's snapshots
-        self.heads = {}         # branch or tag -> snapshot id
-        self.uncertain = set()  # lineages that the model cannot tell from equal rows
         self.number = 0
+        self.notices = ""       # of the current step
         self.transcript = []    # the script for psql
         self.variables = {}     # snapshot id -> psql variable
 
-    # Access to the database
-
     def attempt(self, sql, record=True):
         if record:
-            self.transcript.append(re.sub(r"\d{10,}", lambda id: f":{self.variables[int(id[0])]}", sql) + ";")
+            text = re.sub(r"\d{10,}", lambda id: f":{self.variables[int(id[0])]}", sql)
+            self.transcript.append(text.replace("; ", "\\; ") + ";")
         result = twins.execute(self.connection, sql)
         twins.check_internal_error(result)
         twins.check_warnings(self.connection)
+        self.notices += "".join(self.connection.notices)
         self.connection.notices.clear()
         return result
 
@@ -98,6 +93,56 @@ class Table:
     def query(self, sql, record=False):
         return [tuple(int(value) if value and value.isdigit() else value for value in row)
                 for row in self.execute(sql, record).rows]
+
+    def name_snapshot(self, id, position):
+        if self.format != "delta":
+            self.variables[id] = f"s{len(self.variables)}"
+            self.transcript.append(f"SELECT snapshot_id AS {self.variables[id]} "
+                                   f"FROM lake.snapshots('t') OFFSET {position} LIMIT 1 \\gset")
+
+    def create(self, columns, format, mode, partitioning, options="", maps_columns=False):
+        self.format = format
+        if format == "delta":
+            server, address = "delta", "format 'delta', location '%s/delta/t'"
+            properties = {f"delta.enable{name}": str(mode == "merge-on-read").lower()
+                          for name in ("DeletionVectors", "ChangeDataFeed")}
+            properties |= {"delta.columnMapping.mode": "name"} if maps_columns else {}
+        else:
+            server, address = "hosted", f"namespace 'test', table 't', format_version '{format[1]}'"
+            properties = {f"write.{name}.mode": mode for name in ("delete", "update", "merge")}
+            properties["write.wap.enabled"] = "true"
+        options += f", properties '{json.dumps(properties)}'"
+        options += f", partition_by '{partitioning}'" if partitioning else ""
+        self.execute(f"SELECT run(format($$CREATE FOREIGN TABLE t ({columns}) SERVER {server} "
+                     f"OPTIONS (create_if_missing 'true', {address}{options})$$, "
+                     "current_setting('differential.directory')))")
+
+    def run(self, line):
+        _, number, step, arguments = (line + " ").split(" ", 3)
+        self.number, self.notices = int(number), ""
+        if self.format or step == "create":
+            try:
+                getattr(self, f"step_{step}")(*ast.literal_eval(f"[{arguments}]"))
+                self.counts["steps", step] += 1
+            except Skip:
+                pass
+            self.synchronize()
+
+
+class Table(Session):
+    """The table t and its model."""
+
+    def __init__(self, counts):
+        super().__init__(counts)
+        self.state = State({None: Commit()}, {"main": Commit()})
+        self.saved = []         # the State at BEGIN and at each savepoint
+        self.branch = "main"
+        self.has_row_ids = False
+        self.retained = []      # the ids of the table's snapshots
+        self.heads = {}         # branch or tag -> snapshot id
+        self.uncertain = set()  # lineages that the model cannot tell from equal rows
+
+    # Access to the database
 
     def read(self, source="t"):
         rows = self.query(f"SELECT * FROM {source}")
@@ -177,10 +222,7 @@ class Table:
             commit = Commit("replace" if operation == "replace" else "rewrite", parent,
                             parent.rows, parent.applied, steps=(self.number,))
         state.commits[id], state.parents[id] = commit, parent_id
-        if self.format != "delta":
-            self.variables[id] = f"s{len(self.variables)}"
-            self.transcript.append(f"SELECT snapshot_id AS {self.variables[id]} FROM lake.snapshots('t') "
-                                   f"OFFSET {self.retained.index(id)} LIMIT 1 \\gset")
+        self.name_snapshot(id, self.retained.index(id))
         self.compare(f"lake.at(NULL::t, {id})", commit)
 
     def compare(self, source, commit):
@@ -210,31 +252,11 @@ class Table:
                     raise Failure("wrong snapshot", f"{name} is at {id}")
                 state.refs[name] = state.commits[id]
 
-    def run(self, line):
-        _, number, step, arguments = (line + " ").split(" ", 3)
-        self.number = int(number)
-        if self.format or step == "create":
-            try:
-                getattr(self, f"step_{step}")(*ast.literal_eval(f"[{arguments}]"))
-                self.counts["steps", step] += 1
-            except Skip:
-                pass
-            self.synchronize()
-
     # Tables and transactions
 
     def step_create(self, format, mode, partitioning):
-        self.format, self.state.partitioning = format, partitioning
-        properties = {f"write.{command}.mode": mode for command in ("delete", "update", "merge")}
-        features = dict.fromkeys(("delta.enableDeletionVectors", "delta.enableChangeDataFeed"),
-                                 str(mode == "merge-on-read").lower())
-        options = (f"format 'delta', location '%s/delta/t', properties '{json.dumps(features)}'" if format == "delta" else
-                   f"namespace 'test', \"table\" 't', format_version '{format[1]}', "
-                   f"properties '{json.dumps({**properties, 'write.wap.enabled': 'true'})}'")
-        options += f", partition_by '{partitioning}'" if partitioning else ""
-        self.execute(f"SELECT run(format($$CREATE FOREIGN TABLE t (k int, p int, v int) "
-                     f"SERVER {'delta' if format == 'delta' else 'hosted'} "
-                     f"OPTIONS (create_if_missing 'true', {options})$$, current_setting('differential.directory')))")
+        self.state.partitioning, self.has_row_ids = partitioning, format == "v3"
+        self.create("k int, p int, v int", format, mode, partitioning)
 
     def step_begin(self, branch):
         require(not self.saved and (branch in self.state.refs or branch == STAGED))
@@ -331,6 +353,7 @@ class Table:
     def step_alter(self, action):
         require(self.branch == "main")
         self.execute(f"ALTER TABLE t {action}")
+        self.has_row_ids |= "format_version" in action
 
     def step_add_column(self, default):
         # The model cannot tell the snapshot of a table rewrite from others of its transaction.
@@ -453,7 +476,8 @@ class Table:
     def pick(self, id, call, force):
         state, source, head = self.state, self.state.commits[id], self.head
         require(self.branch == "main" and not self.uncertain & model.lineages(source.written | source.erased))
-        conflict = model.pick_conflict(source, head)
+        require(model.origins_decide_pick(source, head, self.has_row_ids))
+        conflict = model.pick_conflict(source, head, checks_reads=not force)
         history, own = self.ancestors(self.heads["main"]), self.ancestors(id)
         since = [other for other in history if other not in own[1:]]
         # The history is complete if it reaches back to where the original write left it.
@@ -467,7 +491,8 @@ class Table:
         name = "publish" if call.startswith("publish") else f"pick of {source.kind}"
         result = self.call(name, call + (", force => true)" if force else ")"), must_succeed,
                            lambda _: conflict or ("unproven" if is_complete else "expired history"))
-        if self.format != "delta" and result[1] in self.retained and result[1] != id:
+        if not source.written | source.erased and "no changes to apply" in self.notices or (
+                self.format != "delta" and result[1] in self.retained and result[1] != id):
             return
         if self.format != "delta" and result[1] == id and state.parents[id] == self.heads["main"]:
             state.refs["main"] = source
@@ -481,13 +506,16 @@ class Table:
         if conflict:
             written = model.new_rows(row.values for row in written)
             self.uncertain |= model.lineages(written | source.written)
+        # Any of several equal rows may have been removed, or left in place of a new one.
+        equal = values_of(source.erased) & values_of(head.rows - source.erased | written)
+        self.uncertain |= model.lineages(row for row in head.rows | written if row.values in equal)
         self.add("pick", head.rows - source.erased | written, head.applied - source.lost | source.gained, source.reads,
                  is_undo=source.is_undo)
 
 
-def run_script(script, counts):
+def run_script(script, counts, table_class=Table):
     """Like twins.run_script.  script may also be a function that yields the lines for a Table."""
-    table, witness, lines = Table(counts), twins.connect("heap"), []
+    table, witness, lines = table_class(counts), twins.connect("heap"), []
     try:
         table.execute(f"SET differential.directory = '{twins.WORK}'", record=False)
         for line in script(table) if callable(script) else script:

@@ -177,6 +177,7 @@ class TableLines:
             self.publication = f"SELECT lake.publish_changes('{table}', '{name}')"
             return "branch", sql
         self.publication = self.choice(f"SELECT lake.fast_forward('{table}', 'main', '{name}')",
+                                       f"SELECT lake.merge_branch('{table}', '{name}')",
                                        f"SELECT lake.cherrypick_snapshot('{table}', ref => '{name}')")
         return "branch", f"SELECT lake.create_branch('{table}', '{name}'); {sql}"
 
