@@ -134,6 +134,10 @@ check_others()
 	compare test/interop/reverts.py "$written" pyiceberg
 	use_database delta_reverts
 	count "$DELTALAKE_PYTHON" test/interop/reverts.py "$written" deltalake
+	echo "picking and merging in random histories shared with PyIceberg and deltalake"
+	PYTHONPATH=$PYTHONPATH:test/differential compare test/interop/shared_merges.py pyiceberg
+	PYTHONPATH=$PYTHONPATH:test/differential \
+		count "$DELTALAKE_PYTHON" test/interop/shared_merges.py deltalake
 	if [ -n "${LAKEFDW_CORPUS:-}" ]; then
 		echo "comparing the Delta tables of the corpus with deltalake"
 		count "$DELTALAKE_PYTHON" test/corpus/run_delta.py

@@ -16,6 +16,7 @@ import written_files
 import written_history
 import written_metrics
 import written_partitions
+import written_picks
 import written_random
 import written_rewrites
 import written_together
@@ -32,6 +33,7 @@ SUBJECTS = {
     "metrics": written_metrics.compare_metrics,
     "random": written_random.compare_random,
     "history": written_history.compare_history,
+    "picks": written_picks.compare_picks,
     "files": written_files.compare_files,
     "rewrites": written_rewrites.compare_rewrites,
     "evolution": written_evolution.compare_evolution,

@@ -97,6 +97,9 @@ class Twin:
                                     [repr(a) for a in arguments])))[0]
         except Exception as error:
             return None, str(error).split("\n")[0]
+        if function in ("cherrypick_snapshot", "publish_changes"):
+            # Spark has no count of conflicts.
+            result = result[:2]
         return [value if isinstance(value, str) else self.index(value)
                 for value in result], ""
 
@@ -167,7 +170,11 @@ class Script:
         return self.both_call("set_current_snapshot", self.any_snapshot())
 
     def cherrypick(self):
-        return self.both_call("cherrypick_snapshot", self.any_snapshot())
+        """Spark can pick only appends.  written_picks.py tests the others."""
+        (index,) = self.any_snapshot()
+        if self.spark.state()["snapshots"][index][1] != "append":
+            return None
+        return self.both_call("cherrypick_snapshot", (index,))
 
     def fast_forward(self):
         return self.both_call("fast_forward", self.any_ref(), self.any_ref())

@@ -63,6 +63,10 @@ class CatalogTests:
         self.db.run("SELECT lake.process_deletions()")
         self.assertEqual(self.objects(), [])
 
+    def test_cherry_pick_and_merge(self):
+        self.create_table()
+        self.pick_and_merge()
+
     def test_commits_delete_old_versions(self):
         self.create_table()
         self.requests.clear()

@@ -142,6 +142,23 @@ class LakeTest(unittest.TestCase):
         """Return the keys of all objects of this test's tables."""
         return s3_client.list_keys(f"{'rest' if self.catalog == 'rest' else 'tests'}/{self.name}/")
 
+    def pick_and_merge(self):
+        """Pick an UPDATE and merge a diverged branch.  Table t must be empty at first."""
+        head = "SELECT snapshot_id FROM lake.refs('t') WHERE name = 'main'"
+        self.db.run("INSERT INTO t VALUES (1, 0), (2, 0), (3, 0)")
+        base = self.db.value(head)
+        self.db.run("UPDATE t SET id = 10 WHERE id = 1")
+        update = self.db.value(head)
+        for sql in (f"SELECT lake.rollback_to_snapshot('t', {base})",
+                    "SELECT lake.create_branch('t', 'b')",
+                    "SET LOCAL lakefdw.branch = b; UPDATE t SET id = 20 WHERE id = 2",
+                    "UPDATE t SET id = 4 WHERE id = 3",
+                    f"SELECT lake.cherrypick_snapshot('t', {update})",
+                    "SELECT lake.merge_branch('t', 'b')"):
+            self.db.run(sql)
+        for source in "t", "lake.at(NULL::t, ref => 'b')":
+            self.assertCountEqual(self.db.run(f"SELECT id FROM {source}"), [(4,), (10,), (20,)])
+
     def assertFails(self, sql, sqlstate, pattern=".", session=None):
         """Check an error against two regexes, and that it discloses no secret."""
         error = (session or self.db).error(sql)

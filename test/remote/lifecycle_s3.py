@@ -72,6 +72,12 @@ class Lifecycle:
         self.assertEqual(self.ids("lake.at(NULL::t, ref => 'b')"), [2, 3])
         self.assertEqual(self.orphans(), [])
 
+    def test_cherry_pick_and_merge(self):
+        self.pick_and_merge()
+        self.expire()
+        self.empty_queue()
+        self.assertEqual((self.ids(), self.orphans()), ([4, 10, 20], []))
+
     def test_creation_rolls_back(self):
         before = self.objects()
         self.db.run("BEGIN")

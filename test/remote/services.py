@@ -89,6 +89,11 @@ class Scenario:
         self.db.run(f"SELECT lake.revert_snapshot('t', {third})")
         self.db.run(f"SELECT lake.cherrypick_snapshot('t', {fourth})")
         self.assertEqual(self.ids(), [4, 5, 10])
+        before = self.change("INSERT INTO t VALUES (6, 0)")
+        updated = self.change("UPDATE t SET id = 0 WHERE id = 6")
+        self.db.run(f"SELECT lake.rollback_to_snapshot('t', {before}); INSERT INTO t VALUES (0, 0)")
+        self.db.run(f"SELECT lake.cherrypick_snapshot('t', {updated})")
+        self.assertEqual(self.ids(), [0, 0, 4, 5, 10])
 
         for _ in range(5):
             self.db.run("INSERT INTO t VALUES (0, 0)")

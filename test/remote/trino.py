@@ -31,7 +31,7 @@ def write_catalogs(directory, rest_uris):
     common, local, s3 = re.findall(r"```\n((?:connector|iceberg)\..*?)```", manual, re.DOTALL)
     directory.mkdir(parents=True)
     for name, storage in ("files", local), ("objects", s3):
-        text = common + storage
+        text = common + storage + "iceberg.expire-snapshots.min-retention=0s\n"
         for example, actual in {
                 "dbhost:5432/mydb": f"127.0.0.1:{os.environ['PGPORT']}/postgres",
                 "user=engine": "user=postgres",
@@ -114,10 +114,22 @@ class Trino(unittest.TestCase):
         saved = self.db.value(f"SELECT snapshot_id FROM lake.refs('{name}')")
         self.db.run(f"UPDATE {name} SET v = 'c' WHERE id = 2; INSERT INTO {name} VALUES (4, 'b')")
         self.trino(f"UPDATE {table} SET id = 5 WHERE id = 4")
+        self.trino(f"MERGE INTO {table} t USING (VALUES 3, 6) s (id) ON t.id = s.id WHEN MATCHED "
+                   "THEN UPDATE SET v = 'm' WHEN NOT MATCHED THEN INSERT VALUES (s.id, 'm')")
+        upsert = self.db.value(f"SELECT snapshot_id FROM lake.refs('{name}')")
         self.trino(f"ALTER TABLE {table} EXECUTE optimize")
-        expect((2, "c"), (3, "b"), (5, "b"))
+        expect((2, "c"), (3, "m"), (5, "b"), (6, "m"))
         self.db.run(f"SELECT lake.rollback_to_snapshot('{name}', {saved})")
         expect((2, "a"), (3, "b"))
+
+        self.db.run(f"SELECT lake.create_branch('{name}', 'b')")
+        self.db.run(f"SET LOCAL lakefdw.branch = b; UPDATE {name} SET v = 'd' WHERE id = 2")
+        self.db.run(f"SELECT lake.cherrypick_snapshot('{name}', {upsert})")
+        self.db.run(f"SELECT lake.merge_branch('{name}', 'b')")
+        self.db.run(f"SELECT lake.drop_branch('{name}', 'b')")
+        self.trino(f"ALTER TABLE {table} EXECUTE expire_snapshots(retention_threshold => '0s')")
+        self.assertEqual(self.db.value(f"SELECT count(*) FROM lake.snapshots('{name}')"), 1)
+        expect((2, "d"), (3, "m"), (6, "m"))
 
     def test_local_files(self):
         self.take_turns("files")
