@@ -215,7 +215,8 @@ find_conflicts(FunctionCallInfo fcinfo, const LakeRelation *head)
 							  PG_ARGISNULL(ARG_INTO) ? "main" :
 							  name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(ARG_INTO))));
 
-	/* A call that needs "force" can have conflicts too. */
+	/* List what "skip" would skip.  A call that needs "force" can have conflicts too. */
+	pick.action = PICK_SKIP;
 	pick.is_forced = true;
 	return pick_find_conflicts(&pick);
 }

@@ -149,12 +149,16 @@ begin_pick(const Pick *pick)
 	return picker;
 }
 
-/* Files that only add rows cannot conflict, unless the table has a key. */
+/*
+ * Files that only add rows cannot conflict, unless the table has a key.  If the base has expired,
+ * the check of that key still rejects conflicts, but it can neither list nor resolve them.
+ */
 static bool
 needs_comparison(const Picker *picker)
 {
 	return picker->plan.method == PICK_ROWS ||
-		(picker->plan.method == PICK_FILES && picker->key.count > 0 && picker->plan.has_base);
+		(picker->plan.method == PICK_FILES && picker->key.count > 0 &&
+		 (picker->plan.has_base || picker->pick->action != PICK_ERROR));
 }
 
 /* Returns a snapshot whose rows are to be compared, or NULL for -1. */
