@@ -102,12 +102,18 @@ check_undone(LakeArena *arena, ObjectStore *store, const DeltaTable *head,
 static const char *
 find_reads(LakeArena *arena, const CommitSummary *commit)
 {
-	LakeBytes	entry = commit_info_member(commit_info_member(commit->info, DELTA_SUMMARY_MEMBER),
-										   SUMMARY_READS);
+	LakeBytes	summary = commit_info_member(commit->info, DELTA_SUMMARY_MEMBER);
+	LakeBytes	parameters = commit_info_member(commit->info, "operationParameters");
+	LakeBytes	entry = commit_info_member(summary, SUMMARY_READS);
 
 	if (entry.data != NULL)
 		return (const char *) json_string(json_parse(arena, entry, SUMMARY_READS),
 										  SUMMARY_READS).data;
+
+	/* An overwrite would also have removed rows that have arrived since. */
+	if (commit_info_member(summary, "replace-partitions").data != NULL ||
+		token_is(commit_info_member(parameters, "mode"), "\"Overwrite\""))
+		return RECORDED_ANY_FILTER;
 	if (commit->changes_data && commit->adds_rows && !commit->removes_rows &&
 		(token_is(commit_info_member(commit->info, "isBlindAppend"), "false") ||
 		 token_is(commit_info_member(commit->info, "operation"), "\"MERGE\"")))
