@@ -203,6 +203,22 @@ TABLE d ORDER BY 1;
 SELECT outcome('cherrypick_snapshot', 'd', '4');
 SELECT merged('d');
 
+-- An overwrite would have removed the newer row too.
+SELECT FROM lake.overwrite_partitions('d', $$VALUES (5, 'new')$$);
+SELECT FROM lake.rollback_to_snapshot('d', 6);
+INSERT INTO d VALUES (5, 'newer');
+SELECT outcome('cherrypick_snapshot', 'd', '7');
+
+-- Without its parent, an append's conflicts can be neither listed nor resolved.
+CALL new('orphan', $$, primary_key 'id'$$);
+CALL on_branch('b', $$INSERT INTO orphan VALUES (6, 'b')$$);
+INSERT INTO orphan VALUES (6, 'main');
+SELECT FROM lake.expire_snapshots('orphan', now() + '1 day');
+SELECT outcome('cherrypick_snapshot', 'orphan', $$ref => 'b', on_conflict => 'skip'$$);
+\set VERBOSITY terse
+SELECT * FROM lake.conflicts(NULL::orphan, cherrypick => head('orphan', 'b'));
+\set VERBOSITY default
+
 -- Bad input
 SELECT FROM lake.create_tag('plain', 'tag');
 SELECT outcome('merge_branch', 'plain', a) FROM unnest(ARRAY[$$'none'$$, $$'tag'$$, $$'b', 'b'$$,
