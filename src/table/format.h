@@ -328,7 +328,7 @@ typedef struct TableFormat
 
 	/*
 	 * Optional.  Returns the ids of the snapshots in which updates may change
-	 * rows, in arena.
+	 * rows, and of earlier ones that they make current, in arena.
 	 */
 	const int64_t *(*new_snapshots) (LakeArena *arena, const TableUpdates *updates, size_t *count);
 
@@ -342,7 +342,7 @@ typedef struct TableFormat
 	/*
 	 * Set with new_snapshots.  Returns final updates, in arena, that borrow
 	 * from the given ones.  All of them take effect at time_ms, if the format
-	 * has earliest_time.  Unless transaction is NULL, the snapshots that
+	 * has earliest_time.  Unless transaction is NULL, the new snapshots that
 	 * new_snapshots lists get it as their SUMMARY_TRANSACTION.
 	 */
 	const TableUpdates *(*stamp) (LakeArena *arena, const LakeTable *base,

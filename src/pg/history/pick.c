@@ -150,15 +150,21 @@ begin_pick(const Pick *pick)
 }
 
 /*
- * Files that only add rows cannot conflict, unless the table has a key.  If the base has expired,
- * the check of that key still rejects conflicts, but it can neither list nor resolve them.
+ * Files that only add rows can conflict only by key or row id.  If the base has expired,
+ * the check of the key still rejects conflicts, but it can neither list nor resolve them.
  */
 static bool
 needs_comparison(const Picker *picker)
 {
-	return picker->plan.method == PICK_ROWS ||
-		(picker->plan.method == PICK_FILES && picker->key.count > 0 &&
-		 (picker->plan.has_base || picker->pick->action != PICK_ERROR));
+	const PickPlan *plan = &picker->plan;
+
+	if (plan->method != PICK_FILES)
+		return plan->method == PICK_ROWS;
+	if (picker->key.count > 0)
+		return plan->has_base || picker->pick->action != PICK_ERROR;
+
+	/* An earlier cherry-pick may have brought a later version of these rows. */
+	return plan->has_base && picker->write.row_lineage && plan->row_ids == ROW_IDS_REASSIGNED;
 }
 
 /* Returns a snapshot whose rows are to be compared, or NULL for -1. */
