@@ -122,6 +122,24 @@ ALTER DOMAIN undrop_app.d OWNER TO regress_undrop_owner;
 SELECT lake.undrop_table('undrop_app.v');
 SELECT a, relowner::regrole FROM undrop_app.v JOIN pg_class c ON c.oid = v.tableoid;
 
+-- Parsing a default must not run the constraint of a domain that has taken a name.
+CREATE DOMAIN undrop_app.tag AS int;
+CREATE TABLE undrop_app.tagged (n serial, tags undrop_app.tag[] DEFAULT '{1}') USING iceberg;
+ALTER TABLE undrop_app.tagged ALTER n DROP NOT NULL;
+DROP TABLE undrop_app.tagged;
+DROP DOMAIN undrop_app.tag;
+CREATE SEQUENCE undrop_app.leak;
+CREATE DOMAIN undrop_app.tag AS int CONSTRAINT c CHECK (setval('undrop_app.leak', 42) > 0);
+\set VERBOSITY sqlstate
+SELECT lake.undrop_table('undrop_app.tagged');
+\set VERBOSITY default
+SELECT last_value FROM undrop_app.leak;
+ALTER DOMAIN undrop_app.tag DROP CONSTRAINT c;
+SELECT lake.undrop_table('undrop_app.tagged');
+INSERT INTO undrop_app.tagged VALUES (NULL), (DEFAULT) RETURNING *;
+DROP TABLE undrop_app.tagged;
+SELECT FROM lake.process_deletions();
+
 -- A table that the server's owner has registered is no longer its former owner's.
 DROP SCHEMA undrop_app CASCADE;
 SET lakefdw.deletion_delay = '1h';

@@ -429,6 +429,8 @@ lake_object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub
 	identity_objects_created += access == OAT_POST_CREATE;
 	alter_server_object_accessed(access, class_id, object_id);
 	call_owner_object_accessed(access, class_id, object_id);
+	if (access == OAT_FUNCTION_EXECUTE)
+		identity_check_volatility(object_id);
 	if (access == OAT_DROP)
 		before_drop_object(class_id, object_id, sub_id, ((ObjectAccessDrop *) arg)->dropflags);
 	if (access == OAT_DROP && class_id == RelationRelationId)

@@ -51,8 +51,8 @@ typedef char *StepField;
 "WITH cols AS (SELECT a.*, pg_get_expr(adbin, adrelid) AS expr," \
 "  (SELECT min(objid) FROM pg_depend JOIN pg_sequence ON seqrelid = objid" \
 "   WHERE classid = 'pg_class'::regclass AND refclassid = classid AND refobjid = $1" \
-"   AND refobjsubid = attnum AND (deptype = 'i' OR attnotnull" \
-"    AND atttypid = ANY ('{int2,int4,int8}'::regtype[])" \
+"   AND refobjsubid = attnum AND (deptype = 'i'" \
+"    OR atttypid = ANY ('{int2,int4,int8}'::regtype[])" \
 "    AND pg_get_expr(adbin, adrelid) = format('nextval(%L::regclass)', objid::regclass))) AS seq" \
 "  FROM pg_attribute a LEFT JOIN pg_attrdef ON adrelid = $1 AND adnum = attnum" \
 "  WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped)," \
@@ -82,6 +82,9 @@ static const char *const alter_query = WITH_PARTS
 "SELECT ARRAY['ALTER TABLE ONLY', '', string_agg(format(' ALTER %I OPTIONS (%I %L)',"
 "   attname, option_name, option_value), ','), '', '']"
 "  FROM cols, pg_options_to_table(attfdwoptions) HAVING count(*) > 0"
+" UNION ALL SELECT ARRAY['ALTER TABLE ONLY', '',"
+"   format(' ALTER %I DROP NOT NULL', attname), '', '']"
+"  FROM cols WHERE seq IS NOT NULL AND NOT attnotnull"
 " UNION ALL SELECT ARRAY['ALTER SEQUENCE', attname::text,"
 "   format(' AS %s INCREMENT %s MINVALUE %s MAXVALUE %s START %s CACHE %s %s CYCLE',"
 "    seqtypid::regtype, seqincrement, seqmin, seqmax, seqstart, seqcache,"
@@ -267,6 +270,16 @@ table_script_save(Oid relid)
 
 /* ---- running ---- */
 
+/* check_authors() can judge the objects that a command names only after it has been parsed. */
+static void
+run_command(const char *sql)
+{
+	SavedIdentity outer = identity_begin_parsing(GetUserId());
+
+	ddl_run(sql);
+	identity_restore(&outer);
+}
+
 /* Skips a step whose role has been dropped. */
 static void
 run_step(StepField *step, Oid relid)
@@ -280,8 +293,8 @@ run_step(StepField *step, Oid relid)
 			return;
 		role = quote_identifier(role);
 	}
-	ddl_run(psprintf("%s %s%s%s%s", step[STEP_HEAD], ddl_quoted_name(step_target(step, relid)),
-					 step[STEP_TAIL], role, step[STEP_SUFFIX]));
+	run_command(psprintf("%s %s%s%s%s", step[STEP_HEAD], ddl_quoted_name(step_target(step, relid)),
+						 step[STEP_TAIL], role, step[STEP_SUFFIX]));
 }
 
 /* By taking the name of a dropped function or domain, a role could have its code run by others. */
@@ -313,9 +326,9 @@ table_script_run(Datum script, Oid schema, const char *name, const char *server,
 	List	   *authors = NIL;
 	Oid			relid;
 
-	ddl_run(psprintf("%s %s%s SERVER %s", create[STEP_HEAD],
-					 quote_qualified_identifier(ddl_schema_name(schema), name), create[STEP_TAIL],
-					 quote_identifier(server)));
+	run_command(psprintf("%s %s%s SERVER %s", create[STEP_HEAD],
+						 quote_qualified_identifier(ddl_schema_name(schema), name),
+						 create[STEP_TAIL], quote_identifier(server)));
 	relid = ddl_created_table(schema, name);
 	steps = list_concat(query_steps(revoke_query, relid), list_delete_first(steps));
 	foreach_ptr(StepField, step, steps)

@@ -55,6 +55,9 @@
 /* Takes the place of that flag during an event trigger */
 #define SECURITY_IN_EVENT_TRIGGER 0x8000
 
+/* Further restricts SECURITY_NO_USER_CODE to immutable functions */
+#define SECURITY_ONLY_IMMUTABLE 0x2000
+
 void
 setting_override(const char *name, const char *value)
 {
@@ -184,6 +187,32 @@ identity_watch_function(Oid function, bool is_start)
 				errmsg("cannot run user-defined function %s here", get_func_name(function)),
 				errdetail("lakefdw calls only built-in and C functions when it maintains a table or a mirror, or applies the DDL of a security-definer function."),
 				errhint("Use built-in functions, or add a plain column and fill it with UPDATE."));
+}
+
+SavedIdentity
+identity_begin_parsing(Oid owner)
+{
+	SavedIdentity saved = identity_begin_work(owner);
+	int			context;
+
+	GetUserIdAndSecContext(&owner, &context);
+	SetUserIdAndSecContext(owner, context | SECURITY_ONLY_IMMUTABLE);
+	return saved;
+}
+
+void
+identity_check_volatility(Oid function)
+{
+	Oid			user;
+	int			context;
+
+	GetUserIdAndSecContext(&user, &context);
+	if ((context & SECURITY_ONLY_IMMUTABLE) != 0 && (context & SECURITY_NO_USER_CODE) != 0 &&
+		func_volatile(function) != PROVOLATILE_IMMUTABLE)
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("cannot run function %s here", get_func_name(function)),
+				errdetail("lakefdw calls only immutable functions when it restores a definition."));
 }
 
 bool

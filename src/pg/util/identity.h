@@ -18,7 +18,7 @@ typedef struct SavedIdentity
 } SavedIdentity;
 
 /*
- * Each of the next three functions starts a security-restricted operation, whose code cannot leave
+ * Each of the next four functions starts a security-restricted operation, whose code cannot leave
  * anything behind that would run as the caller: deferred triggers, temporary objects, cursors or
  * settings.  identity_restore() ends it, and so does aborting the (sub)transaction.
  */
@@ -29,6 +29,12 @@ typedef struct SavedIdentity
  * switch that can gain privileges.
  */
 extern SavedIdentity identity_begin_work(Oid owner);
+
+/*
+ * Likewise for saved DDL, whose names any role may have taken since.  Parsing a literal can check
+ * that role's domain, and built-in functions can write files, so only immutable ones may run.
+ */
+extern SavedIdentity identity_begin_parsing(Oid owner);
 
 /*
  * Continues the user's statement as a role whose privileges the caller has verified that user to
@@ -75,6 +81,9 @@ extern bool identity_forbid_user_code(bool forbid);
 
 /* Enforces it.  fmgr_hook calls this at the start and the end of a function. */
 extern void identity_watch_function(Oid function, bool is_start);
+
+/* Enforces identity_begin_parsing().  The object access hook calls this for each function. */
+extern void identity_check_volatility(Oid function);
 
 /* Changes a user setting until the operation, or the caller's NewGUCNestLevel(), ends. */
 extern void setting_override(const char *name, const char *value);
