@@ -91,6 +91,22 @@ UPDATE large SET v = 2 WHERE id % 2 = 0;
 SELECT conflicts FROM lake.merge_branch('large', 'b');
 SELECT v, count(*), count(DISTINCT id) FROM large GROUP BY v ORDER BY v;
 
+-- Row ids do not show that both sides have reloaded the table, so the conditions apply too.
+CALL new('reloaded', ', format_version ''3''');
+CALL on_branch('b', 'DELETE FROM reloaded WHERE id = 1');
+SELECT FROM lake.overwrite('reloaded', $$VALUES (1, 'm')$$, 'true');
+SELECT merged('reloaded');
+CALL on_branch('b', $$TRUNCATE reloaded; INSERT INTO reloaded VALUES (1, 'b')$$);
+SELECT merged('reloaded', 'overwrite');
+
+-- Default expiration keeps the base of a new branch in an idle table.
+CALL new('idle');
+CALL edit('idle', '{snapshots, 0, timestamp-ms}', '1000');
+CALL on_branch('b', 'DELETE FROM idle WHERE id = 1');
+DELETE FROM idle WHERE id = 2;
+SELECT FROM lake.expire_snapshots('idle');
+SELECT merged('idle');
+
 -- A branch of a merged branch brings only its own changes.
 CALL new('nested');
 CALL on_branch('b', $$INSERT INTO nested VALUES (6, 'b')$$);

@@ -305,6 +305,14 @@ class Table(Session):
                 conditions=is_stale,
                 wider_conditions=not force and is_changed and kinds & {"upsert", "revert", "pick"}))
 
+    def with_conditions(self, outcome, twins, changes):
+        """Row ids do not show that both sides have inserted or reloaded the same item."""
+        base, current, incoming = ({json.loads(row)["n"] for row in
+                                    self.bag(f"SELECT twin_rows({twin})")} for twin in twins)
+        is_doubtful = base - current - incoming or (
+            incoming - base and any(commit.reads for commit in changes))
+        return outcome._replace(excuse=first_reason(conditions=is_doubtful and current - base))
+
     def outcomes(self, commits, source, head, on_conflict, force):
         """Lists what the rules that may apply demand."""
         twins = (commits[0].parent if commits else source).twin, head.twin, source.twin
@@ -313,12 +321,13 @@ class Table(Session):
         if key := {"key": "k", "ids": "n"}.get(self.identity):
             outcomes.append(self.evaluate(self.identity, f"merge_by_key{*twins, key, on_conflict}",
                                           on_conflict))
-        # Cherry-picks and reverts can assign new row ids, and ids cannot verify an upsert.
+        changes = set().union(*(commit.changes for commit in commits))
+        if self.identity == "ids" and not force:
+            outcomes[0] = self.with_conditions(outcomes[0], twins, changes)
+        # Cherry-picks and reverts can assign new row ids.
         if not key or self.identity == "ids" and (
                 self.has_expired(source.lineage + head.lineage) or
-                any(commit.kind in ("pick", "revert") for commit in apart) or
-                any(commit.kind == "upsert" for commit in commits)):
-            changes = set().union(*(commit.changes for commit in commits))
+                any(commit.kind in ("pick", "revert") for commit in apart)):
             outcomes.append(self.by_value(twins, changes, on_conflict, force))
             # If "overwrite" has brought a later version of a row, its values do not show that.
             require(not (key and repeats_id(outcomes[-1].rows) and source not in head.applied and
@@ -338,10 +347,16 @@ class Table(Session):
         is_delta = self.format == "delta"
         undoes_restore = any(commit.reverted and commit.reverted.kind == "restore"
                              for commit in apart)
+        # Does a side lack some of the changes of a commit that both have received?
+        is_undone = not force and self.identity == "key" and any(
+            self.bag(f"SELECT twin_rows({side.twin})") != self.evaluate(
+                "key", f"merge_by_key{commit.parent.twin, side.twin, commit.twin, 'k', 'skip'}",
+                "skip").rows
+            for commit in commits if commit.changes & head.applied for side in (head, source))
         return (first_reason(applied_twice=any(commit.kind != "neutral" for commit in repeated)),
                 first_reason(applied_twice=repeated, expired_history=is_incomplete,
                              repeats_a_version=is_delta and kinds & {"restore", "revert", "pick"},
-                             reverted_restore=undoes_restore,
+                             reverted_restore=undoes_restore, undone_pick=is_undone,
                              revert_without_a_key="revert" in kinds and self.identity != "key"))
 
     def apply(self, name, call, arguments, commits, source, into, on_conflict, force):
@@ -369,7 +384,8 @@ class Table(Session):
                 raise Failure("wrong conflicts", detail)
         if result.state:
             required = obstacle or outcomes[0].obstacle
-            reason = required or excuse or outcomes[-1].obstacle or outcomes[-1].excuse
+            reason = required or excuse or outcomes[-1].obstacle or next(
+                (outcome.excuse for outcome in outcomes if outcome.excuse), None)
             if not reason:
                 raise Failure(f"{name} is refused", result.message)
             self.counts["required refusals" if required else "permitted refusals", reason] += 1

@@ -4,7 +4,8 @@
  * The value is a JSON array with one [flags, filter] for each statement.  The flags are
  * "u" for an update, "m" for merge-on-read and "s" for serializable isolation.  A filter
  * is [operator, filter...] or [operator, field id, value...].  Values are hexadecimal
- * column bounds, so they survive a type promotion.
+ * column bounds, so they survive a type promotion.  Strings may have single quotes, which need
+ * no escaping in the metadata file that repeats them for every UPDATE and DELETE.
  *
  * A normalized filter has no NOT.  Replacing any part by "true" therefore only adds
  * conflicts, and we do that with whatever cannot be written or read.
@@ -36,15 +37,15 @@ static void
 append_leaf(LakeBuffer *out, const Predicate *leaf, PredicateOp op, int first, int count,
 			size_t max_size)
 {
-	buffer_printf(out, "[\"%s\",%d", op_names[op], leaf->field_id);
+	buffer_printf(out, "['%s',%d", op_names[op], leaf->field_id);
 	for (int i = first; i < first + count && out->len <= max_size; i++)
 	{
 		LakeBytes	bound = lake_value_to_bound(out->arena, leaf->type, &leaf->values[i]);
 
-		buffer_append_text(out, ",\"");
+		buffer_append_text(out, ",'");
 		for (size_t j = 0; j < bound.len && out->len <= max_size; j++)
 			buffer_printf(out, "%02x", bound.data[j]);
-		buffer_append_byte(out, '"');
+		buffer_append_byte(out, '\'');
 	}
 	buffer_append_byte(out, ']');
 }
@@ -54,10 +55,10 @@ static void
 append_filter(LakeBuffer *out, const Predicate *filter, int depth, bool as_ranges, size_t max_size)
 {
 	if (filter == NULL || depth == MAX_DEPTH || filter->op >= OP_COUNT)
-		buffer_append_text(out, "[\"true\"]");
+		buffer_append_text(out, "['true']");
 	else if (filter->op == PREDICATE_IN && as_ranges)
 	{
-		buffer_append_text(out, "[\"and\",");
+		buffer_append_text(out, "['and',");
 		append_leaf(out, filter, PREDICATE_GE, 0, 1, max_size);
 		buffer_append_byte(out, ',');
 		append_leaf(out, filter, PREDICATE_LE, filter->value_count - 1, 1, max_size);
@@ -67,7 +68,7 @@ append_filter(LakeBuffer *out, const Predicate *filter, int depth, bool as_range
 		append_leaf(out, filter, filter->op, 0, filter->value_count, max_size);
 	else
 	{
-		buffer_printf(out, "[\"%s\"", op_names[filter->op]);
+		buffer_printf(out, "['%s'", op_names[filter->op]);
 		for (int i = 0; i < filter->child_count && out->len <= max_size; i++)
 		{
 			buffer_append_byte(out, ',');
@@ -94,7 +95,7 @@ recorded_reads_encode(LakeArena *arena, const ChangeSet *changes, size_t max_siz
 
 			if (read->filter != NULL && read->filter->op == PREDICATE_FALSE)
 				continue;
-			buffer_printf(&out, "%c[\"%s%s%s\",", out.len == 0 ? '[' : ',',
+			buffer_printf(&out, "%c['%s%s%s',", out.len == 0 ? '[' : ',',
 						  read->is_update ? "u" : "",
 						  read->is_rewrite || read->is_truncate ? "" : "m",
 						  read->isolation == CHANGE_SERIALIZABLE ? "s" : "");
@@ -167,12 +168,22 @@ parse_filter(LakeArena *arena, const LakeSchema *schema, LakeJson *json)
 	return predicate_combine(arena, op, children, (int) count);
 }
 
+static LakeJson *
+parse_reads(LakeArena *arena, const char *text)
+{
+	char	   *json = lake_strdup(arena,
+								   strlen(text) > RECORDED_MAX_SIZE ? RECORDED_ANY_FILTER : text);
+
+	for (char *quote = strchr(json, '\''); quote != NULL; quote = strchr(quote, '\''))
+		*quote = '"';
+	return json_parse(arena, text_as_bytes(json), WHAT);
+}
+
 void
 recorded_reads_decode(LakeArena *arena, const LakeSchema *schema, const char *text,
 					  ChangeSet *changes)
 {
-	LakeJson   *list = json_parse(arena,
-								  text_as_bytes(strlen(text) > RECORDED_MAX_SIZE ? RECORDED_ANY_FILTER : text), WHAT);
+	LakeJson   *list = parse_reads(arena, text);
 	size_t		count = json_array_count(list, WHAT);
 	ChangeRead *reads = lake_alloc_array(arena, count + 1, sizeof *reads);
 

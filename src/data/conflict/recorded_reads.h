@@ -14,7 +14,7 @@
 #define RECORDED_ALL_ROWS "all"
 
 /* The value of SUMMARY_READS for a statement that might have read any row */
-#define RECORDED_ANY_FILTER "[[\"ums\",[\"true\"]]]"
+#define RECORDED_ANY_FILTER "[['ums',['true']]]"
 
 /* The longest value, in bytes.  Every version of the metadata repeats it. */
 #define RECORDED_MAX_SIZE 16384

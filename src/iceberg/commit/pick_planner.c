@@ -222,15 +222,6 @@ check_duplicates(PickPlanner *planner)
 		set_obstacle(plan, pick_history_find_doubt(planner->arena, &planner->history));
 }
 
-/* Has it added rows in the belief that the table had no such rows?  Ids cannot verify that. */
-static bool
-inserts_conditionally(const SnapshotInfo *info)
-{
-	return cherrypick_replaces_partitions(info) ||
-		(snapshot_has_operation(info, "append") &&
-		 snapshot_summary_value(info, SUMMARY_READS) != NULL);
-}
-
 /* Cherry-picks and reverts can assign new row ids to the rows that they bring. */
 static RowIdTrust
 rate_row_ids(const PickPlanner *planner)
@@ -242,7 +233,7 @@ rate_row_ids(const PickPlanner *planner)
 		const SnapshotInfo *info = i < planner->ahead ? planner->source[i] :
 			planner->history.target[i - planner->ahead];
 
-		if (!snapshot_keeps_row_ids(info) || (i < planner->count && inserts_conditionally(info)))
+		if (!snapshot_keeps_row_ids(info))
 			return ROW_IDS_UNRELIABLE;
 		if (snapshot_summary_value(info, SUMMARY_SOURCE_ID) != NULL ||
 			snapshot_summary_value(info, SUMMARY_REVERTED_ID) != NULL)

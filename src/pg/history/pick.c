@@ -265,8 +265,7 @@ check_conditions(Picker *picker, const ThreeWayMerge *merge)
 	const Pick *pick = picker->pick;
 
 	picker->condition = predicate_constant(lake_current_arena(), false);
-	if (merge->conflicts.key.count > 0 || pick->is_forced ||
-		(pick->action == PICK_SKIP && merge->change->additions->count == 0))
+	if (pick->is_forced || (pick->action == PICK_SKIP && merge->change->additions->count == 0))
 		return;
 	if (three_way_violates_reads(merge, picker->plan.reads.items, picker->plan.reads.count,
 								 &picker->condition))
@@ -274,8 +273,8 @@ check_conditions(Picker *picker, const ThreeWayMerge *merge)
 						  psprintf("The statements that made the changes might find other rows in "
 								   "branch \"%s\", and no primary key shows whether those "
 								   "conflict.", name_from_lake(pick->into)),
-						  "Pass force => true to change only the rows that they changed, or run "
-						  "the statements again.");
+						  "Pass force => true to change only the rows that they changed, which can "
+						  "leave two versions of an item, or run the statements again.");
 }
 
 /* Has a snapshot returned any row that a commit changed to its earlier state? */

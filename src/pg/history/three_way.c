@@ -212,6 +212,7 @@ merge_by_id(Merger *merger, RowIdTrust trust)
 {
 	RowSet	   *current;
 	RowSet	   *absent;
+	RowSet	   *additions = merger->change->additions;
 
 	merger->result.conflicts.key = row_change_id_key(merger->change);
 	current = find_current_rows(merger);
@@ -229,7 +230,10 @@ merge_by_id(Merger *merger, RowIdTrust trust)
 		(trust == ROW_IDS_REASSIGNED ||
 		 row_change_match(merger->change, merger->result.base, merger->old, absent) > 0))
 		return false;
+	merger->result.has_missing_ids = with_keys_of(merger, absent, additions)->count < absent->count;
 	find_conflicts(merger, current);
+	merger->result.has_new_ids =
+		with_keys_of(merger, additions, merger->old)->count < additions->count;
 	merger->change->keeps_ids = true;
 	return true;
 }
@@ -286,6 +290,22 @@ has_changed_rows(const ThreeWayMerge *merge, const Predicate *filter, bool count
 	return gained->count > 0 || (counts_removed && removed->count > 0);
 }
 
+/* Does it have rows that match a filter (NULL for any), with ids that the base lacks? */
+static bool
+has_inserted_rows(const ThreeWayMerge *merge, const Predicate *filter)
+{
+	const RowChange *change = merge->change;
+	RowSet	   *removed = row_set_create(change->source);
+	RowSet	   *gained = row_set_create(change->source);
+
+	row_set_add_difference(NULL, gained, merge->base, change->relation->snapshot, filter);
+	if (gained->count == 0)
+		return false;
+	row_set_add_difference(removed, NULL, merge->base, change->relation->snapshot, NULL);
+	row_set_cancel(gained, removed, merge->conflicts.key.fields, 1, NULL);
+	return gained->count > 0;
+}
+
 bool
 three_way_skip(ThreeWayMerge *merge)
 {
@@ -306,16 +326,22 @@ three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads, s
 {
 	LakeArena  *arena = lake_current_arena();
 	LAKE_ARRAY(Predicate *) terms = {.arena = arena};
+	bool		uses_ids = merge->has_new_ids || merge->has_missing_ids;
 	const Predicate *any;
 
+	*filter = predicate_constant(arena, false);
+	if (merge->conflicts.key.count > 0 && !uses_ids)
+		return false;
+
+	/* Other engines do not record which rows they meant to delete. */
+	lake_array_append(&terms, predicate_constant(arena, count == 0 && merge->has_missing_ids));
 	*filter = NULL;
-	lake_array_append(&terms, predicate_constant(arena, false));
 	for (size_t i = 0; i < count; i++)
 	{
 		ChangeSet	changes = {0};
 
 		if (strcmp(reads[i], RECORDED_ALL_ROWS) == 0)
-			return has_changed_rows(merge, NULL, true);
+			return uses_ids ? has_inserted_rows(merge, NULL) : has_changed_rows(merge, NULL, true);
 		recorded_reads_decode(arena, merge->change->relation->schema, reads[i], &changes);
 		for (int j = 0; j < changes.read_count; j++)
 		{
@@ -329,5 +355,6 @@ three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads, s
 	any = predicate_normalize(arena,
 							  predicate_combine(arena, PREDICATE_OR, terms.items, terms.count));
 	*filter = any->op == PREDICATE_TRUE ? NULL : any;
-	return any->op != PREDICATE_FALSE && has_changed_rows(merge, *filter, false);
+	return any->op != PREDICATE_FALSE &&
+		(uses_ids ? has_inserted_rows(merge, *filter) : has_changed_rows(merge, *filter, false));
 }

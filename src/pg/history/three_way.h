@@ -15,6 +15,14 @@ typedef struct ThreeWayMerge
 	RowConflicts conflicts;
 	int64		conflict_count; /* of keys, or else of rows */
 	int64		present;		/* incoming rows that are there already */
+
+	/*
+	 * Row ids relate only the versions that UPDATE makes.  They do not show
+	 * that both sides have inserted the same item, or that the current version
+	 * has reloaded one that the source deletes.
+	 */
+	bool		has_new_ids;	/* has the source inserted rows? */
+	bool		has_missing_ids;	/* has it deleted some that are gone? */
 } ThreeWayMerge;
 
 /*
@@ -35,7 +43,9 @@ extern bool three_way_overwrite(ThreeWayMerge *merge);
 
 /*
  * Would the statements that made the changes find other rows in the current version than in the
- * base?  reads has count values of SUMMARY_READS.  Sets *filter to a normalized predicate for the
+ * base, in a way that keys and row ids do not show?
+ *
+ * reads has count values of SUMMARY_READS.  Sets *filter to a normalized predicate for the
  * new rows that they would find, or to NULL for all.  Throws CORRUPT if a value is malformed.
  */
 extern bool three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads,
