@@ -113,7 +113,7 @@ SELECT lake.undrop_table('undrop_app.v');
 CREATE SCHEMA undrop_app AUTHORIZATION regress_undrop_owner;
 CREATE FUNCTION undrop_app.f() RETURNS int RETURN 2;
 CREATE DOMAIN undrop_app.d AS int;
-ALTER FUNCTION undrop_app.f OWNER TO regress_undrop_other;
+ALTER FUNCTION undrop_app.f OWNER TO pg_database_owner;
 SELECT lake.undrop_table('undrop_app.v');
 ALTER FUNCTION undrop_app.f OWNER TO regress_undrop_owner;
 ALTER DOMAIN undrop_app.d OWNER TO regress_undrop_other;

@@ -126,9 +126,6 @@ keep_branch(Retention *retention, const SnapshotRef *ref,
 	int64_t		older_than = ref->max_snapshot_age_ms <= 0 ?
 		retention->older_than_ms :
 		cutoff_time(retention->rules->now_ms, ref->max_snapshot_age_ms);
-	bool		keeps_base = strcmp(ref->name, "main") != 0 && ref->max_snapshot_age_ms <= 0 &&
-		retention->rules->older_than_ms == EXPIRY_BY_PROPERTY;
-	bool		keeps_parent = false;
 
 	/* The limit on count guards against a cycle of parents. */
 	for (size_t count = 0; info != NULL && count < retention->index->count;
@@ -137,12 +134,6 @@ keep_branch(Retention *retention, const SnapshotRef *ref,
 		size_t		i = index_of(retention, info);
 		const SnapshotRef *other = retention->kept_by[i];
 
-		/*
-		 * A merge needs the snapshot that a branch began at.  In an idle table,
-		 * that is old even if the branch is new.
-		 */
-		retention->is_kept[i] |= keeps_parent;
-		keeps_parent = keeps_base && info->timestamp_ms >= older_than;
 		if ((int64_t) count >= minimum)
 		{
 			/* A branch with the same maximum age has already done the rest. */

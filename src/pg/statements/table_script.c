@@ -8,6 +8,7 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_sequence.h"
@@ -20,6 +21,7 @@
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
@@ -34,7 +36,7 @@
 /* The array elements of one step.  Those that do not apply are empty. */
 enum
 {
-	STEP_HEAD,					/* empty in the rows of authors_query */
+	STEP_HEAD,					/* empty in the rows of dependencies_query */
 	STEP_COLUMN,				/* the target is this column's sequence */
 	STEP_TAIL,
 	STEP_ROLE,					/* an OID; the role's name follows the tail */
@@ -123,21 +125,15 @@ static const char *const revoke_query = WITH_PARTS
 "SELECT DISTINCT ARRAY['REVOKE ALL ON', col, ' FROM ', grantee::text, '']"
 " FROM acls, aclexplode(CASE WHEN cardinality(acl) > 0 THEN acl END)";
 
-/* The owners of the objects that the definition names, whose code the table's users run */
-static const char *const authors_query =
-"SELECT DISTINCT ARRAY['', '', '', owner::text, ''] FROM ("
+/* The objects that the definition names.  The column and tail are their catalog and OID. */
+static const char *const dependencies_query =
+"SELECT DISTINCT ARRAY['', refclassid::text, refobjid::text, '', ''] FROM ("
 "  SELECT 'pg_class'::regclass::oid, $1::oid"
 "  UNION ALL SELECT tableoid, oid FROM pg_attrdef WHERE adrelid = $1"
 "  UNION ALL SELECT tableoid, oid FROM pg_constraint WHERE conrelid = $1"
 "  UNION ALL SELECT tableoid, oid FROM pg_trigger WHERE tgrelid = $1) parts (class, id),"
-" LATERAL (SELECT s.refobjid FROM pg_depend d JOIN pg_shdepend s"
-"   ON (s.classid, s.objid) = (d.refclassid, d.refobjid) AND s.deptype = 'o'"
-"   AND s.dbid = (SELECT oid FROM pg_database WHERE datname = current_database())"
-"  WHERE (d.classid, d.objid) = (class, id)"
-"   AND d.refclassid <> ALL ('{pg_namespace,pg_foreign_server}'::regclass[])"
-"  UNION ALL SELECT typowner FROM pg_depend d JOIN pg_type t"
-"   ON (t.tableoid, t.oid) = (d.refclassid, d.refobjid) WHERE (d.classid, d.objid) = (class, id)"
-"  OFFSET 0) used (owner)";
+" LATERAL (SELECT refclassid, refobjid FROM pg_depend WHERE (classid, objid) = (class, id)"
+"  AND refclassid <> ALL ('{pg_namespace,pg_foreign_server}'::regclass[]) OFFSET 0) used";
 
 /* Appends the steps in a text[] to a list of StepField arrays. */
 static List *
@@ -248,7 +244,7 @@ next_value(Oid sequence)
 Datum
 table_script_save(Oid relid)
 {
-	const char *const queries[] = {create_query, grants_query, alter_query, authors_query};
+	const char *const queries[] = {create_query, grants_query, alter_query, dependencies_query};
 	ArrayBuildState *script = initArrayResult(TEXTOID, CurrentMemoryContext, false);
 	SavedIdentity caller = begin_script(relation_owner(relid));
 	List	   *steps = NIL;
@@ -270,7 +266,7 @@ table_script_save(Oid relid)
 
 /* ---- running ---- */
 
-/* check_authors() can judge the objects that a command names only after it has been parsed. */
+/* check_dependencies() can judge the objects that a command names only after parsing. */
 static void
 run_command(const char *sql)
 {
@@ -297,22 +293,51 @@ run_step(StepField *step, Oid relid)
 						 step[STEP_TAIL], role, step[STEP_SUFFIX]));
 }
 
-/* By taking the name of a dropped function or domain, a role could have its code run by others. */
-static void
-check_authors(Oid relid, const List *known)
+static ObjectAddress
+step_dependency(StepField *step)
 {
-	foreach_ptr(StepField, step, query_steps(authors_query, relid))
-	{
-		Oid			author = atooid(step[STEP_ROLE]);
+	return (ObjectAddress) {atooid(step[STEP_COLUMN]), atooid(step[STEP_TAIL]), 0};
+}
 
-		if (!list_member_oid(known, author) && !superuser_arg(author) &&
-			author != relation_owner(relid))
+/* pg_shdepend would not do, since it omits predefined roles such as pg_database_owner. */
+static Oid
+object_owner(ObjectAddress object)
+{
+	Relation	catalog = table_open(object.classId, AccessShareLock);
+	HeapTuple	row = get_catalog_object_by_oid(catalog, get_object_attnum_oid(object.classId),
+												object.objectId);
+	AttrNumber	attnum = get_object_attnum_owner(object.classId);
+	bool		is_null;
+	Oid			owner;
+
+	if (row == NULL || attnum == InvalidAttrNumber)
+		elog(ERROR, "could not find the owner of %s", getObjectDescription(&object, false));
+	owner = DatumGetObjectId(heap_getattr(row, attnum, RelationGetDescr(catalog), &is_null));
+	table_close(catalog, AccessShareLock);
+	return owner;
+}
+
+/*
+ * By taking the name of a dropped function or domain, a role could have its code run by others.
+ * So only the table's owner or a superuser can replace one of the original objects.
+ */
+static void
+check_dependencies(Oid relid, const ObjectAddresses *originals)
+{
+	foreach_ptr(StepField, step, query_steps(dependencies_query, relid))
+	{
+		ObjectAddress object = step_dependency(step);
+		Oid			owner;
+
+		if (object_address_present(&object, originals))
+			continue;
+		owner = object_owner(object);
+		if (owner != relation_owner(relid) && !superuser_arg(owner))
 			ereport(ERROR,
 					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 					errmsg("table \"%s\" would depend on an object of role \"%s\"",
-						   get_rel_name(relid), GetUserNameFromId(author, false)),
-					errdetail("A type, function or sequence that it used has been replaced, "
-							  "or has a new owner."),
+						   get_rel_name(relid), GetUserNameFromId(owner, false)),
+					errdetail("The %s has been replaced.", getObjectDescription(&object, false)),
 					errhint("Check that object, and give it to the table's owner."));
 	}
 }
@@ -323,7 +348,7 @@ table_script_run(Datum script, Oid schema, const char *name, const char *server,
 	List	   *steps = append_steps(NIL, script);
 	StepField  *create = linitial(steps);
 	SavedIdentity caller = begin_script(owner);
-	List	   *authors = NIL;
+	ObjectAddresses *originals = new_object_addresses();
 	Oid			relid;
 
 	run_command(psprintf("%s %s%s SERVER %s", create[STEP_HEAD],
@@ -334,11 +359,15 @@ table_script_run(Datum script, Oid schema, const char *name, const char *server,
 	foreach_ptr(StepField, step, steps)
 	{
 		if (step[STEP_HEAD][0] == '\0')
-			authors = lappend_oid(authors, atooid(step[STEP_ROLE]));
+		{
+			ObjectAddress object = step_dependency(step);
+
+			add_exact_object_address(&object, originals);
+		}
 		else
 			run_step(step, relid);
 	}
-	check_authors(relid, authors);
+	check_dependencies(relid, originals);
 	identity_restore(&caller);
 	return relid;
 }
