@@ -99,6 +99,12 @@ SELECT merged('reloaded');
 CALL on_branch('b', $$TRUNCATE reloaded; INSERT INTO reloaded VALUES (1, 'b')$$);
 SELECT merged('reloaded', 'overwrite');
 
+-- Nor do they show that an UPDATE has produced the item that the other side inserts.
+CALL new('renumbered', ', format_version ''3''');
+CALL on_branch('b', $$DELETE FROM renumbered WHERE id > 4; INSERT INTO renumbered VALUES (6, 'b')$$);
+UPDATE renumbered SET id = 6 WHERE id = 1;
+SELECT merged('renumbered');
+
 -- Default expiration keeps the base of a new branch in an idle table.
 CALL new('idle');
 CALL edit('idle', '{snapshots, 0, timestamp-ms}', '1000');

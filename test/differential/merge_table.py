@@ -309,9 +309,9 @@ class Table(Session):
         """Row ids do not show that both sides have inserted or reloaded the same item."""
         base, current, incoming = ({json.loads(row)["n"] for row in
                                     self.bag(f"SELECT twin_rows({twin})")} for twin in twins)
-        is_doubtful = base - current - incoming or (
-            incoming - base and any(commit.reads for commit in changes))
-        return outcome._replace(excuse=first_reason(conditions=is_doubtful and current - base))
+        is_doubtful = base - current or incoming - base and any(c.reads for c in changes)
+        has_gained = self.exists(f"gained({twins[0]}, {twins[1]})")
+        return outcome._replace(excuse=first_reason(conditions=is_doubtful and has_gained))
 
     def outcomes(self, commits, source, head, on_conflict, force):
         """Lists what the rules that may apply demand."""

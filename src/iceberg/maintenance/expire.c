@@ -196,6 +196,30 @@ keep_recent_unreachable(Retention *retention)
 	}
 }
 
+/*
+ * A merge or cherry-pick needs the snapshot of main that its changes are based on.  In an idle
+ * table, that is old even if the changes are new.  An explicit cutoff is taken literally.
+ */
+static void
+keep_recent_bases(Retention *retention)
+{
+	const SnapshotIndex *index = retention->index;
+	const LakeSnapshot *head = retention->table->current_snapshot;
+	const bool *is_main;
+
+	if (head == NULL || retention->rules->older_than_ms != EXPIRY_BY_PROPERTY)
+		return;
+	is_main = snapshot_index_ancestors(retention->arena, index, head->id);
+	for (size_t i = 0; i < index->count; i++)
+	{
+		const SnapshotInfo *parent = find_parent(retention, &index->snapshots[i]);
+
+		if (parent != NULL && is_main[index_of(retention, parent)] && !is_main[i] &&
+			retention->is_kept[i] && index->snapshots[i].timestamp_ms >= retention->older_than_ms)
+			retention->is_kept[index_of(retention, parent)] = true;
+	}
+}
+
 /* Retains the snapshots that the caller protects. */
 static void
 keep_protected(Retention *retention)
@@ -353,6 +377,7 @@ iceberg_find_expired(LakeArena *arena, const LakeTable *table,
 	find_times(&retention);
 	keep_refs(&retention);
 	keep_recent_unreachable(&retention);
+	keep_recent_bases(&retention);
 	keep_protected(&retention);
 	if (!expire_named(&retention, expiry))
 		return expiry;

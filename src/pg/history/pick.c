@@ -265,7 +265,8 @@ check_conditions(Picker *picker, const ThreeWayMerge *merge)
 	const Pick *pick = picker->pick;
 
 	picker->condition = predicate_constant(lake_current_arena(), false);
-	if (pick->is_forced || (pick->action == PICK_SKIP && merge->change->additions->count == 0))
+	if (pick->is_forced || (pick->action == PICK_SKIP && merge->conflicts.key.count == 0 &&
+							merge->conflict_count > 0 && merge->change->additions->count == 0))
 		return;
 	if (three_way_violates_reads(merge, picker->plan.reads.items, picker->plan.reads.count,
 								 &picker->condition))

@@ -65,7 +65,7 @@ static Merger
 begin_merge(RowChange *change, const LakeSnapshot *base, const ChangePlan *plan, bool uses_ids)
 {
 	Merger		merger = {
-		.result = {change, base, row_change_no_conflicts(change)},
+		.result = {change, base, row_change_no_conflicts(change), row_set_create(change->source)},
 		.change = change,
 		.value_count = change->columns.count + uses_ids,
 		.old = row_set_create(change->source)
@@ -230,7 +230,8 @@ merge_by_id(Merger *merger, RowIdTrust trust)
 		(trust == ROW_IDS_REASSIGNED ||
 		 row_change_match(merger->change, merger->result.base, merger->old, absent) > 0))
 		return false;
-	merger->result.has_missing_ids = with_keys_of(merger, absent, additions)->count < absent->count;
+	row_set_add(merger->result.settled, current);
+	merger->result.has_missing_ids = absent->count > 0;
 	find_conflicts(merger, current);
 	merger->result.has_new_ids =
 		with_keys_of(merger, additions, merger->old)->count < additions->count;
@@ -276,7 +277,10 @@ three_way_merge(RowChange *change, const LakeSnapshot *base, const LakeSnapshot 
 
 /* ---- the current version's changes ---- */
 
-/* Has it gained rows that match a filter (NULL for any), or with counts_removed, lost some? */
+/*
+ * Has it gained rows that match a filter (NULL for any), or with counts_removed, lost some?  Rows
+ * that have been related to an incoming change do not count.
+ */
 static bool
 has_changed_rows(const ThreeWayMerge *merge, const Predicate *filter, bool counts_removed)
 {
@@ -285,25 +289,10 @@ has_changed_rows(const ThreeWayMerge *merge, const Predicate *filter, bool count
 	RowSet	   *gained = row_set_create(change->source);
 
 	row_set_add_difference(removed, gained, merge->base, change->relation->snapshot, filter);
+	row_set_move(gained, merge->settled, NULL);
 	if (gained->count <= removed->count)
 		row_set_cancel(gained, removed, change->columns.fields, change->columns.count, NULL);
 	return gained->count > 0 || (counts_removed && removed->count > 0);
-}
-
-/* Does it have rows that match a filter (NULL for any), with ids that the base lacks? */
-static bool
-has_inserted_rows(const ThreeWayMerge *merge, const Predicate *filter)
-{
-	const RowChange *change = merge->change;
-	RowSet	   *removed = row_set_create(change->source);
-	RowSet	   *gained = row_set_create(change->source);
-
-	row_set_add_difference(NULL, gained, merge->base, change->relation->snapshot, filter);
-	if (gained->count == 0)
-		return false;
-	row_set_add_difference(removed, NULL, merge->base, change->relation->snapshot, NULL);
-	row_set_cancel(gained, removed, merge->conflicts.key.fields, 1, NULL);
-	return gained->count > 0;
 }
 
 bool
@@ -326,14 +315,13 @@ three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads, s
 {
 	LakeArena  *arena = lake_current_arena();
 	LAKE_ARRAY(Predicate *) terms = {.arena = arena};
-	bool		uses_ids = merge->has_new_ids || merge->has_missing_ids;
 	const Predicate *any;
 
 	*filter = predicate_constant(arena, false);
-	if (merge->conflicts.key.count > 0 && !uses_ids)
+	if (merge->conflicts.key.count > 0 && !merge->has_new_ids && !merge->has_missing_ids)
 		return false;
 
-	/* Other engines do not record which rows they meant to delete. */
+	/* Other engines do not record which rows they meant to change. */
 	lake_array_append(&terms, predicate_constant(arena, count == 0 && merge->has_missing_ids));
 	*filter = NULL;
 	for (size_t i = 0; i < count; i++)
@@ -341,7 +329,7 @@ three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads, s
 		ChangeSet	changes = {0};
 
 		if (strcmp(reads[i], RECORDED_ALL_ROWS) == 0)
-			return uses_ids ? has_inserted_rows(merge, NULL) : has_changed_rows(merge, NULL, true);
+			return has_changed_rows(merge, NULL, true);
 		recorded_reads_decode(arena, merge->change->relation->schema, reads[i], &changes);
 		for (int j = 0; j < changes.read_count; j++)
 		{
@@ -355,6 +343,5 @@ three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads, s
 	any = predicate_normalize(arena,
 							  predicate_combine(arena, PREDICATE_OR, terms.items, terms.count));
 	*filter = any->op == PREDICATE_TRUE ? NULL : any;
-	return any->op != PREDICATE_FALSE &&
-		(uses_ids ? has_inserted_rows(merge, *filter) : has_changed_rows(merge, *filter, false));
+	return any->op != PREDICATE_FALSE && has_changed_rows(merge, *filter, false);
 }

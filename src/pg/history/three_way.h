@@ -13,16 +13,17 @@ typedef struct ThreeWayMerge
 	RowChange  *change;
 	const LakeSnapshot *base;	/* NULL for the empty table */
 	RowConflicts conflicts;
+	RowSet	   *settled;		/* current rows with the id of a changed row */
 	int64		conflict_count; /* of keys, or else of rows */
 	int64		present;		/* incoming rows that are there already */
 
 	/*
 	 * Row ids relate only the versions that UPDATE makes.  They do not show
 	 * that both sides have inserted the same item, or that the current version
-	 * has reloaded one that the source deletes.
+	 * has reloaded one that the source changes.
 	 */
 	bool		has_new_ids;	/* has the source inserted rows? */
-	bool		has_missing_ids;	/* has it deleted some that are gone? */
+	bool		has_missing_ids;	/* has it changed some that are gone? */
 } ThreeWayMerge;
 
 /*
