@@ -52,6 +52,8 @@ SELECT replace(statement, '@', t) FROM tables, unnest(ARRAY[
   $$UPDATE @ SET v = 's' WHERE id = 4; INSERT INTO @ VALUES (6, 'b')$$,
   $$RESET lakefdw.branch$$]) WITH ORDINALITY s (statement, n) ORDER BY t, n \gexec
 SELECT t, action, merged(t, action) FROM tables, actions ORDER BY 1, 2;
+SELECT outcome('merge_branch', 'ids', format($$'b', on_conflict => %L, force => true$$, action))
+FROM actions WHERE action <> 'error';
 BEGIN READ ONLY;
 SELECT * FROM lake.conflicts(NULL::keyed, merge => 'b');
 SELECT * FROM lake.conflicts(NULL::ids, merge => 'b');

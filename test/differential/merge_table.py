@@ -305,13 +305,16 @@ class Table(Session):
                 conditions=is_stale,
                 wider_conditions=not force and is_changed and kinds & {"upsert", "revert", "pick"}))
 
-    def with_conditions(self, outcome, twins, changes):
+    def with_conditions(self, outcome, twins, changes, on_conflict):
         """Row ids do not show that both sides have inserted or reloaded the same item."""
         base, current, incoming = ({json.loads(row)["n"] for row in
                                     self.bag(f"SELECT twin_rows({twin})")} for twin in twins)
         is_doubtful = base - current or incoming - base and any(c.reads for c in changes)
         has_gained = self.exists(f"gained({twins[0]}, {twins[1]})")
-        return outcome._replace(excuse=first_reason(conditions=is_doubtful and has_gained))
+        loser, inserted = (2, incoming - base) if on_conflict == "skip" else (1, current - base)
+        may_reload = inserted and any(json.loads(row)[loser] is None for row in outcome.conflicts)
+        return outcome._replace(excuse=first_reason(conditions=is_doubtful and has_gained,
+                                                    possible_duplicate=may_reload))
 
     def outcomes(self, commits, source, head, on_conflict, force):
         """Lists what the rules that may apply demand."""
@@ -323,7 +326,7 @@ class Table(Session):
                                           on_conflict))
         changes = set().union(*(commit.changes for commit in commits))
         if self.identity == "ids" and not force:
-            outcomes[0] = self.with_conditions(outcomes[0], twins, changes)
+            outcomes[0] = self.with_conditions(outcomes[0], twins, changes, on_conflict)
         # Cherry-picks and reverts can assign new row ids.
         if not key or self.identity == "ids" and (
                 self.has_expired(source.lineage + head.lineage) or

@@ -237,6 +237,13 @@ resolve_conflicts(const Pick *pick, ThreeWayMerge *merge)
 	if (count == 0 || (pick->action == PICK_SKIP && three_way_skip(merge)) ||
 		(pick->action == PICK_OVERWRITE && three_way_overwrite(merge)))
 		return;
+	if (pick->action != PICK_ERROR && merge->conflicts.key.count > 0)
+	{
+		if (pick->is_forced)
+			return;
+		advice = "One side has deleted some of them and has inserted rows, so an item might be "
+			"duplicated. Declare a primary key, or pass force => true if those are other items.";
+	}
 	detail = psprintf(INT64_FORMAT " %s with branch \"%s\".", count,
 					  count == 1 ? "changed row conflicts" : "changed rows conflict",
 					  name_from_lake(pick->into));

@@ -295,18 +295,44 @@ has_changed_rows(const ThreeWayMerge *merge, const Predicate *filter, bool count
 	return gained->count > 0 || (counts_removed && removed->count > 0);
 }
 
+static bool
+has_inserted_rows(const ThreeWayMerge *merge)
+{
+	const RowChange *change = merge->change;
+	RowKey		id = row_change_id_key(change);
+	RowSet	   *removed = row_set_create(change->source);
+	RowSet	   *gained = row_set_create(change->source);
+
+	row_set_add_difference(removed, gained, merge->base, change->relation->snapshot, NULL);
+	row_set_cancel(gained, removed, id.fields, id.count, NULL);
+	return gained->count > 0;
+}
+
 bool
 three_way_skip(ThreeWayMerge *merge)
 {
-	row_set_move(merge->change->additions, merge->conflicts.incoming, NULL);
-	return merge->conflicts.key.count > 0 || merge->change->additions->count == 0;
+	const RowConflicts *conflicts = &merge->conflicts;
+
+	row_set_move(merge->change->additions, conflicts->incoming, NULL);
+	if (conflicts->key.count == 0)
+		return merge->change->additions->count == 0;
+
+	/* The source may have deleted a row and inserted it again, under a new id. */
+	return !merge->has_new_ids || conflicts->incoming->count >= merge->conflict_count;
 }
 
 bool
 three_way_overwrite(ThreeWayMerge *merge)
 {
-	row_set_add(merge->change->removals, merge->conflicts.current);
-	return merge->conflicts.key.count > 0 || !has_changed_rows(merge, NULL, false);
+	const RowConflicts *conflicts = &merge->conflicts;
+
+	row_set_add(merge->change->removals, conflicts->current);
+	if (conflicts->key.count == 0)
+		return !has_changed_rows(merge, NULL, false);
+
+	/* So may the current version. */
+	return !merge->has_missing_ids || conflicts->current->count >= merge->conflict_count ||
+		!has_inserted_rows(merge);
 }
 
 bool
@@ -335,7 +361,7 @@ three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads, s
 		{
 			const ChangeRead *read = &changes.reads[j];
 
-			if (read->isolation == CHANGE_SERIALIZABLE)
+			if (read->isolation == CHANGE_SERIALIZABLE || merge->has_missing_ids)
 				lake_array_append(&terms, read->filter == NULL ? predicate_constant(arena, true) :
 								  predicate_copy(arena, read->filter));
 		}

@@ -37,7 +37,7 @@ extern ThreeWayMerge three_way_merge(RowChange *change, const LakeSnapshot *base
 
 /*
  * These resolve the conflicts in favor of the current rows, or of the incoming ones.  They
- * return false if rows are not identified, so that two versions of one might remain.
+ * return false if two versions of a row might remain, which only a key rules out.
  */
 extern bool three_way_skip(ThreeWayMerge *merge);
 extern bool three_way_overwrite(ThreeWayMerge *merge);

@@ -125,15 +125,20 @@ static const char *const revoke_query = WITH_PARTS
 "SELECT DISTINCT ARRAY['REVOKE ALL ON', col, ' FROM ', grantee::text, '']"
 " FROM acls, aclexplode(CASE WHEN cardinality(acl) > 0 THEN acl END)";
 
-/* The objects that the definition names.  The column and tail are their catalog and OID. */
+/*
+ * The objects that the definition names, and those that they are part of: the constructor of any
+ * role's range type belongs to a superuser.  The column and tail are their catalog and OID.
+ */
 static const char *const dependencies_query =
-"SELECT DISTINCT ARRAY['', refclassid::text, refobjid::text, '', ''] FROM ("
+"SELECT DISTINCT ARRAY['', a.refclassid::text, a.refobjid::text, '', ''] FROM ("
 "  SELECT 'pg_class'::regclass::oid, $1::oid"
 "  UNION ALL SELECT tableoid, oid FROM pg_attrdef WHERE adrelid = $1"
 "  UNION ALL SELECT tableoid, oid FROM pg_constraint WHERE conrelid = $1"
 "  UNION ALL SELECT tableoid, oid FROM pg_trigger WHERE tgrelid = $1) parts (class, id),"
 " LATERAL (SELECT refclassid, refobjid FROM pg_depend WHERE (classid, objid) = (class, id)"
-"  AND refclassid <> ALL ('{pg_namespace,pg_foreign_server}'::regclass[]) OFFSET 0) used";
+"  AND refclassid <> ALL ('{pg_namespace,pg_foreign_server}'::regclass[]) OFFSET 0) used,"
+" LATERAL (SELECT used.* UNION ALL SELECT refclassid, refobjid FROM pg_depend"
+"  WHERE (classid, objid) = (used.refclassid, used.refobjid) AND deptype = 'i') a";
 
 /* Appends the steps in a text[] to a list of StepField arrays. */
 static List *
