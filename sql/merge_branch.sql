@@ -243,6 +243,11 @@ SELECT outcome('cherrypick_snapshot', 'orphan', $$ref => 'b', on_conflict => 'sk
 SELECT * FROM lake.conflicts(NULL::orphan, cherrypick => head('orphan', 'b'));
 \set VERBOSITY default
 
+-- A branch cannot restart the sequences that it shares with main.
+CALL make('counted', 'id serial');
+SELECT FROM lake.create_branch('counted', 'b');
+CALL on_branch('b', 'TRUNCATE counted RESTART IDENTITY');
+
 -- Bad input
 SELECT FROM lake.create_tag('plain', 'tag');
 SELECT outcome('merge_branch', 'plain', a) FROM unnest(ARRAY[$$'none'$$, $$'tag'$$, $$'b', 'b'$$,

@@ -445,6 +445,7 @@ struct LakeTable
 	const char *location;
 	const char *uuid;			/* may be NULL in format version 1 */
 	int			format_version;
+	int64_t		next_row_id;	/* 0 without row lineage */
 
 	/*
 	 * A hash of the constraints and other settings that pending rows must

@@ -309,10 +309,11 @@ class Table(Session):
         """Row ids do not show that both sides have inserted or reloaded the same item."""
         base, current, incoming = ({json.loads(row)["n"] for row in
                                     self.bag(f"SELECT twin_rows({twin})")} for twin in twins)
-        is_doubtful = base - current or incoming - base and any(c.reads for c in changes)
+        is_doubtful = incoming - base and any(c.reads for c in changes)
         has_gained = self.exists(f"gained({twins[0]}, {twins[1]})")
         loser, inserted = (2, incoming - base) if on_conflict == "skip" else (1, current - base)
         may_reload = inserted and any(json.loads(row)[loser] is None for row in outcome.conflicts)
+        may_reload = may_reload or base - current - incoming and (current | incoming) - base
         return outcome._replace(excuse=first_reason(conditions=is_doubtful and has_gained,
                                                     possible_duplicate=may_reload))
 

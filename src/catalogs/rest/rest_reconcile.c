@@ -132,7 +132,7 @@ restore_snapshot(const Race *race, TableUpdates *updates, const LakeTable *head,
 		snapshot.summary_count++;
 	snapshot.manifest_list = old->manifest_list;
 	snapshot.schema_id = old->schema_id != -1 ? old->schema_id : head->schema->id;
-	snapshot.first_row_id = iceberg_table(head)->next_row_id;
+	snapshot.first_row_id = head->next_row_id;
 	updates_restore_snapshot(updates, head, &snapshot);
 	return true;
 }

@@ -306,11 +306,33 @@ write_piece(DataWriter *writer, const LakeVector *const *columns,
 /* ---- writing batches ---- */
 
 static void
+clear_provisional_ids(DataWriter *writer)
+{
+	int			column = writer->root->child_count - 2;
+	LakeVector *ids = lake_alloc(writer->scratch, sizeof *ids);
+	uint8_t    *nulls;
+
+	*ids = *writer->columns[column];
+	nulls = lake_alloc(writer->scratch, ids->count);
+	for (uint32_t i = 0; i < ids->count; i++)
+	{
+		/* The code of a row that is not selected may be invalid. */
+		nulls[i] = vector_is_null(ids, i) ||
+			(ids->dict != NULL && ids->codes[i] >= ids->dict->count) ||
+			*(const int64_t *) vector_value(ids, i) >= *writer->options.first_provisional_id;
+	}
+	ids->nulls = nulls;
+	writer->columns[column] = ids;
+}
+
+static void
 begin_batch(DataWriter *writer, const LakeVector *const *columns)
 {
 	lake_arena_reset(writer->scratch);
 	writer->columns = parquet_fields_narrow(writer->scratch, &writer->row, writer->root,
 											columns);
+	if (writer->options.row_ids && writer->options.first_provisional_id != NULL)
+		clear_provisional_ids(writer);
 }
 
 void

@@ -28,6 +28,12 @@ typedef struct DataWriterOptions
 	bool		row_ids;		/* preserves row lineage in v3 rewrites */
 
 	/*
+	 * If set, ids from this one on are written as NULL, so that the commit
+	 * assigns new ones.
+	 */
+	const int64_t *first_provisional_id;
+
+	/*
 	 * If sort_order is set or partitions are many, rows are collected until
 	 * data_writer_finish(), in sort_memory bytes (in addition to
 	 * memory_limit) and temporary files.

@@ -270,7 +270,7 @@ write_snapshot(LakeCommit *commit, const LakeBuffer *rows, const char *operation
 									  commit->pairs, commit->pair_count,
 									  &snapshot->summary_count);
 	snapshot->schema_id = head->schema->id;
-	snapshot->first_row_id = iceberg_table(head)->next_row_id;
+	snapshot->first_row_id = head->next_row_id;
 	snapshot->manifest_list = list_location(commit);
 	commit->manifest_list = snapshot->manifest_list;
 	snapshot->added_rows = write_list(commit, snapshot, manifests, count) -

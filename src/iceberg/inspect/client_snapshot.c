@@ -163,7 +163,7 @@ check_row_ids(const ClientCheck *check, const char *path, int64_t first, int64_t
 			  int64_t lowest)
 {
 	if (check->table->format_version >= 3 && first >= 0 && rows > 0 &&
-		(first < lowest || rows > iceberg_table(check->table)->next_row_id - first))
+		(first < lowest || rows > check->table->next_row_id - first))
 		lake_throw_hint(LAKE_ERROR_INVALID, HINT_COMPACT,
 						"file \"%s\" has row ids that the commit does not reserve", path);
 }

@@ -53,7 +53,6 @@ struct IcebergTable
 	size_t		snapshot_count;
 	int64_t		last_updated_ms;
 	int64_t		last_sequence_number;	/* 0 in v1 */
-	int64_t		next_row_id;	/* v3 only; 0 if absent */
 	int32_t		default_spec_id;
 	int32_t		default_sort_order_id;	/* 0 means unsorted */
 	int			property_count;

@@ -533,7 +533,7 @@ parse_counters(const MetadataText *text, IcebergTable *table)
 	if (table->table.format_version > 1)
 		(void) find_int64(text, KEY_LAST_SEQUENCE_NUMBER,
 						  &table->last_sequence_number);
-	(void) find_int64(text, KEY_NEXT_ROW_ID, &table->next_row_id);
+	(void) find_int64(text, KEY_NEXT_ROW_ID, &table->table.next_row_id);
 	table->default_spec_id = get_int32(text, KEY_DEFAULT_SPEC_ID);
 	table->default_sort_order_id = get_int32(text, KEY_DEFAULT_SORT_ORDER_ID);
 }

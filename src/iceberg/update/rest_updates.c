@@ -577,7 +577,7 @@ begin(UpdateParser *parser, LakeArena *arena, const LakeTable *base, LakeJson *r
 	parser->next_ms = iceberg_table(base)->last_updated_ms;
 	parser->next_ms += parser->next_ms < INT64_MAX;
 	parser->last_sequence_number = iceberg_table(base)->last_sequence_number;
-	parser->next_row_id = iceberg_table(base)->next_row_id;
+	parser->next_row_id = base->next_row_id;
 	if (parser->updates->timestamp_ms < parser->next_ms)
 		parser->updates->timestamp_ms = parser->next_ms;
 	refs = iceberg_refs(arena, base, &count);

@@ -275,6 +275,11 @@ check_conditions(Picker *picker, const ThreeWayMerge *merge)
 	if (pick->is_forced || (pick->action == PICK_SKIP && merge->conflicts.key.count == 0 &&
 							merge->conflict_count > 0 && merge->change->additions->count == 0))
 		return;
+	if (three_way_hides_conflict(merge))
+		throw_cannot_pick(pick, "Both sides have deleted the same rows, and one of them may have "
+						  "inserted those again.",
+						  "Declare a primary key, or pass force => true if the inserted rows are "
+						  "other items.");
 	if (three_way_violates_reads(merge, picker->plan.reads.items, picker->plan.reads.count,
 								 &picker->condition))
 		throw_cannot_pick(pick,

@@ -206,6 +206,20 @@ find_conflicts(Merger *merger, RowSet *current)
 	}
 }
 
+/* Does the current version have row ids that the base lacks? */
+static bool
+has_inserted_rows(const ThreeWayMerge *merge)
+{
+	const RowChange *change = merge->change;
+	RowKey		id = row_change_id_key(change);
+	RowSet	   *removed = row_set_create(change->source);
+	RowSet	   *gained = row_set_create(change->source);
+
+	row_set_add_difference(removed, gained, merge->base, change->relation->snapshot, NULL);
+	row_set_cancel(gained, removed, id.fields, id.count, NULL);
+	return gained->count > 0;
+}
+
 /* Returns false if the ids turn out not to identify the rows. */
 static bool
 merge_by_id(Merger *merger, RowIdTrust trust)
@@ -231,9 +245,10 @@ merge_by_id(Merger *merger, RowIdTrust trust)
 		 row_change_match(merger->change, merger->result.base, merger->old, absent) > 0))
 		return false;
 	row_set_add(merger->result.settled, current);
-	merger->result.has_missing_ids = absent->count > 0;
+	merger->result.current_reloads = absent->count > 0 && has_inserted_rows(&merger->result);
+	merger->result.both_delete = with_keys_of(merger, absent, additions)->count < absent->count;
 	find_conflicts(merger, current);
-	merger->result.has_new_ids =
+	merger->result.source_inserts =
 		with_keys_of(merger, additions, merger->old)->count < additions->count;
 	merger->change->keeps_ids = true;
 	return true;
@@ -295,19 +310,6 @@ has_changed_rows(const ThreeWayMerge *merge, const Predicate *filter, bool count
 	return gained->count > 0 || (counts_removed && removed->count > 0);
 }
 
-static bool
-has_inserted_rows(const ThreeWayMerge *merge)
-{
-	const RowChange *change = merge->change;
-	RowKey		id = row_change_id_key(change);
-	RowSet	   *removed = row_set_create(change->source);
-	RowSet	   *gained = row_set_create(change->source);
-
-	row_set_add_difference(removed, gained, merge->base, change->relation->snapshot, NULL);
-	row_set_cancel(gained, removed, id.fields, id.count, NULL);
-	return gained->count > 0;
-}
-
 bool
 three_way_skip(ThreeWayMerge *merge)
 {
@@ -318,7 +320,7 @@ three_way_skip(ThreeWayMerge *merge)
 		return merge->change->additions->count == 0;
 
 	/* The source may have deleted a row and inserted it again, under a new id. */
-	return !merge->has_new_ids || conflicts->incoming->count >= merge->conflict_count;
+	return !merge->source_inserts || conflicts->incoming->count >= merge->conflict_count;
 }
 
 bool
@@ -331,8 +333,13 @@ three_way_overwrite(ThreeWayMerge *merge)
 		return !has_changed_rows(merge, NULL, false);
 
 	/* So may the current version. */
-	return !merge->has_missing_ids || conflicts->current->count >= merge->conflict_count ||
-		!has_inserted_rows(merge);
+	return !merge->current_reloads || conflicts->current->count >= merge->conflict_count;
+}
+
+bool
+three_way_hides_conflict(const ThreeWayMerge *merge)
+{
+	return merge->both_delete && (merge->source_inserts || merge->current_reloads);
 }
 
 bool
@@ -344,11 +351,9 @@ three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads, s
 	const Predicate *any;
 
 	*filter = predicate_constant(arena, false);
-	if (merge->conflicts.key.count > 0 && !merge->has_new_ids && !merge->has_missing_ids)
+	if (merge->conflicts.key.count > 0 && !merge->source_inserts)
 		return false;
-
-	/* Other engines do not record which rows they meant to change. */
-	lake_array_append(&terms, predicate_constant(arena, count == 0 && merge->has_missing_ids));
+	lake_array_append(&terms, predicate_constant(arena, false));
 	*filter = NULL;
 	for (size_t i = 0; i < count; i++)
 	{
@@ -361,7 +366,7 @@ three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads, s
 		{
 			const ChangeRead *read = &changes.reads[j];
 
-			if (read->isolation == CHANGE_SERIALIZABLE || merge->has_missing_ids)
+			if (read->isolation == CHANGE_SERIALIZABLE)
 				lake_array_append(&terms, read->filter == NULL ? predicate_constant(arena, true) :
 								  predicate_copy(arena, read->filter));
 		}

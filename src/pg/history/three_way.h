@@ -18,12 +18,13 @@ typedef struct ThreeWayMerge
 	int64		present;		/* incoming rows that are there already */
 
 	/*
-	 * Row ids relate only the versions that UPDATE makes.  They do not show
-	 * that both sides have inserted the same item, or that the current version
-	 * has reloaded one that the source changes.
+	 * Row ids relate only the versions that UPDATE makes.  A side that has
+	 * deleted a row and inserted others may have reloaded it.  These are false
+	 * unless rows are identified by id.
 	 */
-	bool		has_new_ids;	/* has the source inserted rows? */
-	bool		has_missing_ids;	/* has it changed some that are gone? */
+	bool		source_inserts;
+	bool		current_reloads;	/* deletes a changed row, and inserts */
+	bool		both_delete;	/* the same row */
 } ThreeWayMerge;
 
 /*
@@ -41,6 +42,9 @@ extern ThreeWayMerge three_way_merge(RowChange *change, const LakeSnapshot *base
  */
 extern bool three_way_skip(ThreeWayMerge *merge);
 extern bool three_way_overwrite(ThreeWayMerge *merge);
+
+/* Have both sides deleted a row that one of them may have inserted again, under a new id? */
+extern bool three_way_hides_conflict(const ThreeWayMerge *merge);
 
 /*
  * Would the statements that made the changes find other rows in the current version than in the

@@ -218,7 +218,7 @@ check_contents(const ClientCommit *commit, const LakeSnapshot *snapshot)
 	if (parent == NULL && base != NULL)
 		parent = iceberg_find_snapshot(arena, base, snapshot->parent_id);
 	client_snapshot_check(arena, commit->after->store, table, snapshot, parent,
-						  base == NULL ? 0 : iceberg_table(base)->next_row_id);
+						  base == NULL ? 0 : base->next_row_id);
 }
 
 static void

@@ -26,6 +26,11 @@ setup				{ BEGIN; }
 step s1_change		{ SELECT conflicts FROM lake.merge_branch('t', 'changed'); }
 step s1_load		{ SELECT conflicts FROM lake.merge_branch('t', 'loaded'); }
 step s1_pick		{ SELECT conflicts FROM lake.cherrypick_snapshot('t', ref => 'loaded'); }
+step s1_recent
+{
+	SET LOCAL lakefdw.branch = changed; INSERT INTO t VALUES (6, 'a', 60); RESET lakefdw.branch;
+}
+step s1_ids			{ SELECT count(*), count(DISTINCT _row_id) FROM t; }
 step s1_commit		{ COMMIT; }
 step s1_read
 {
@@ -34,6 +39,15 @@ step s1_read
 }
 
 session s2
+step s2_upgrade
+{
+	ALTER TABLE t OPTIONS (schema_changes 'lake');
+	ALTER TABLE t OPTIONS (format_version '3'), ADD _row_id bigint;
+	INSERT INTO t VALUES (7, 'a', 70);
+	DO $$BEGIN PERFORM lake.replace_branch('t', 'changed'); END$$;
+	SET LOCAL lakefdw.branch = changed; DELETE FROM t WHERE id = 7;
+}
+step s2_insert		{ INSERT INTO t VALUES (8, 'a', 80); }
 step s2_other_row	{ UPDATE t SET val = 21 WHERE id = 2; }
 step s2_same_row	{ UPDATE t SET val = 12 WHERE id = 1; }
 step s2_matching	{ INSERT INTO t VALUES (1, 'a', 13); }
@@ -55,3 +69,6 @@ permutation s1_change s2_matching s1_commit
 permutation s1_load s2_load s1_commit s1_read
 permutation s1_load s2_pick s1_commit s1_read
 permutation s1_pick s2_load s1_commit s1_read
+
+# The other commit takes the row id that the branch's new row had when it was merged.
+permutation s2_upgrade s2_insert s1_recent s1_change s2_insert s1_commit s1_ids

@@ -13,6 +13,7 @@
 #include "access/htup_details.h"
 #include "access/sysattr.h"
 #include "access/table.h"
+#include "catalog/dependency.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
@@ -731,10 +732,7 @@ lakeEndForeignInsert(EState *estate, ResultRelInfo *result)
 	end_insert(modify);
 }
 
-/*
- * The options can be ignored: PostgreSQL restarts sequences itself, and no
- * foreign key can reference a foreign table.
- */
+/* PostgreSQL restarts sequences itself, and no foreign key can reference a foreign table. */
 void
 lakeExecForeignTruncate(List *relations, DropBehavior behavior,
 						bool restart_sequences)
@@ -747,6 +745,10 @@ lakeExecForeignTruncate(List *relations, DropBehavior behavior,
 	{
 		LakeModify *modify = create_modify(lfirst(cell), GetUserId(), GetActiveSnapshot(),
 										   PENDING_TRUNCATE);
+
+		/* All branches share the sequences, so main would repeat its values. */
+		if (restart_sequences && getOwnedSequences(modify->relation->relid) != NIL)
+			selector_protect_main("restart the sequences of", modify->relation->name);
 
 		/*
 		 * PostgreSQL's lock does not stop other engines or other mappings, so

@@ -98,13 +98,13 @@ v3_commit_sequence(LakeArena *arena)
 	lake_commit(lake, changes);
 	CHECK_STRING(lake_manifests(lake),
 				 "data 1 1 2/0/0 150/0/0 0: +/A(1,1,0) +/B(1,1,100)\n");
-	CHECK_INT(iceberg_table(lake_head(lake))->next_row_id, 150);
+	CHECK_INT(lake_head(lake)->next_row_id, 150);
 
 	lake_append(lake, lake_vector(lake, "/V", 3, -1, "/A", 4));
 	CHECK_STRING(lake_manifests(lake),
 				 "data 1 1 2/0/0 150/0/0 0: +/A(1,1,0) +/B(1,1,100)\n"
 				 "deletes 2 2 1/0/0 3/0/0 -1: +/V(2,2)\n");
-	CHECK_INT(iceberg_table(lake_head(lake))->next_row_id, 150);
+	CHECK_INT(lake_head(lake)->next_row_id, 150);
 	CHECK_STRING(lake_summary(lake, "added-dvs"), "1");
 	CHECK_STRING(lake_summary(lake, "added-files-size"), "40");
 
@@ -117,7 +117,7 @@ v3_commit_sequence(LakeArena *arena)
 				 "data 3 3 1/0/0 147/0/0 150: +/C(3,3,150)\n"
 				 "data 3 3 0/0/2 0/0/150 297: -/A(1,1,0) -/B(1,1,100)\n"
 				 "deletes 3 3 0/0/1 0/0/3 -1: -/V(2,2)\n");
-	CHECK_INT(iceberg_table(lake_head(lake))->next_row_id, 297);
+	CHECK_INT(lake_head(lake)->next_row_id, 297);
 	CHECK_STRING(lake_summary(lake, "removed-dvs"), "1");
 	CHECK_STRING(lake_summary(lake, "removed-delete-files"), "1");
 	CHECK_STRING(lake_summary(lake, "removed-position-deletes"), "3");
@@ -127,7 +127,7 @@ v3_commit_sequence(LakeArena *arena)
 	CHECK_STRING(lake_manifests(lake),
 				 "data 4 4 1/0/0 10/0/0 297: +/D(4,4,297)\n"
 				 "data 3 3 1/0/0 147/0/0 150: +/C(3,3,150)\n");
-	CHECK_INT(iceberg_table(lake_head(lake))->next_row_id, 307);
+	CHECK_INT(lake_head(lake)->next_row_id, 307);
 }
 
 static void
@@ -182,7 +182,7 @@ append_is_retried_after_concurrent_append(LakeArena *arena)
 				 "-2-c1.avro") != NULL);
 	/* The manifest is reused and the list replaced; the metadata file is new. */
 	CHECK_INT(lake_metadata_files(lake), files + 1);
-	CHECK_INT(iceberg_table(lake_head(lake))->next_row_id, 12);
+	CHECK_INT(lake_head(lake)->next_row_id, 12);
 }
 
 static void
@@ -516,7 +516,7 @@ manifests_are_merged_at_minimum_count(LakeArena *arena)
 	CHECK_STRING(lake_summary(lake, "manifests-created"), "1");
 	CHECK_STRING(lake_summary(lake, "manifests-kept"), "0");
 	CHECK_STRING(lake_summary(lake, "manifests-replaced"), "2");
-	CHECK_INT(iceberg_table(lake_head(lake))->next_row_id, 90);
+	CHECK_INT(lake_head(lake)->next_row_id, 90);
 	CHECK_STRING(lake_files(lake), "/A /B /C");
 }
 

@@ -138,7 +138,7 @@ commit_equality_deletes(Lake *lake, bool adds_data)
 												 &count);
 	ManifestWriter *writer;
 
-	header.first_row_id = iceberg_table(head)->next_row_id;
+	header.first_row_id = head->next_row_id;
 	snapshot.first_row_id = header.first_row_id;
 	snapshot.timestamp_ms = iceberg_last_updated_ms(head) + 1;
 	for (size_t i = 0; i < count; i++)
