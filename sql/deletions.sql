@@ -134,7 +134,9 @@ TRUNCATE lake.catalog_identity;
 SELECT * FROM lake.process_deletions();
 SELECT * FROM files;
 INSERT INTO lake.catalog_identity VALUES (1, 2, 3, now());
+SET client_min_messages = error;  -- other tests leave broken tables
 SELECT lake.claim_catalog() FROM generate_series(1, 2);
+RESET client_min_messages;
 SELECT count(*) FROM lake.catalog_identity;
 SELECT * FROM lake.process_deletions();
 SELECT * FROM files;

@@ -96,7 +96,8 @@ DECLARE
   old text := metadata_location FROM lake.iceberg_tables WHERE table_name = name;
   new text := replace(old, '.metadata.json', '-x.metadata.json');
 BEGIN
-  EXECUTE format('COPY (SELECT %L) TO %L', jsonb_set(pg_read_file(old)::jsonb, ARRAY[member], value), new);
+  EXECUTE format('COPY (SELECT %L) TO %L (FORMAT csv, QUOTE %L, DELIMITER %L)',
+    jsonb_set(pg_read_file(old)::jsonb, ARRAY[member], value), new, chr(1), chr(2));
   UPDATE lake.iceberg_tables SET metadata_location = new WHERE table_name = name;
 END $$;
 SELECT rewrite('moved', 'metadata-log', jsonb_build_array(
@@ -194,7 +195,9 @@ BEGIN;
 SELECT lake.drop_table('trash', 't.b');
 ROLLBACK;
 RESET ROLE;
+SET client_min_messages = error;  -- other tests leave broken tables
 SELECT lake.claim_catalog();
+RESET client_min_messages;
 SET ROLE trash_user;
 SELECT lake.drop_table('trash', 't.b', true);
 SELECT deleted > 10 AS deleted, kept FROM lake.process_deletions();

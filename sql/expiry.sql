@@ -152,7 +152,9 @@ SELECT lake.set_properties('t', '{"gc.enabled": "true"}');
 \set VERBOSITY terse
 UPDATE lake.catalog_identity SET timeline = timeline + 1;
 SELECT lake.expire_snapshots('t');
+SET client_min_messages = error;  -- other tests leave broken tables
 SELECT lake.claim_catalog();
+RESET client_min_messages;
 BEGIN READ ONLY;
 SELECT lake.expire_snapshots('t');
 ROLLBACK;
@@ -299,7 +301,9 @@ SELECT lake.remove_orphan_files('litter');
 SELECT lake.set_properties('litter', '{"gc.enabled": "true"}');
 UPDATE lake.catalog_identity SET timeline = timeline + 1;
 SELECT lake.remove_orphan_files('litter');
+SET client_min_messages = error;  -- other tests leave broken tables
 SELECT lake.claim_catalog();
+RESET client_min_messages;
 GRANT SELECT, INSERT, UPDATE, DELETE, TRUNCATE ON litter TO sweeper;
 SET ROLE sweeper;
 SELECT lake.remove_orphan_files('litter');

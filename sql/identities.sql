@@ -241,7 +241,9 @@ SET LOCAL ROLE regress_tenant;
 INSERT INTO lake.catalog_identity (system_identifier, database_oid, timeline, claimed_at, copied_from, predecessors)
   SELECT system_identifier, database_oid, timeline, now(), '{NULL}', '{NULL}' FROM lake.catalog_identity;
 RESET ROLE;
+SET client_min_messages = error;  -- other tests leave broken tables
 SELECT lake.claim_catalog();
+RESET client_min_messages;
 SELECT array_position(copied_from::bigint[] || predecessors, NULL) IS NULL FROM lake.catalog_identity;
 ROLLBACK;
 ALTER DATABASE :"DBNAME" OWNER TO CURRENT_USER;

@@ -82,6 +82,9 @@ BEGIN
 END
 $$;
 
+-- lake.claim_catalog() repairs tables now.
+DROP FUNCTION lake.repair_table(name, text, timestamptz);
+
 --
 -- Dropped tables
 --

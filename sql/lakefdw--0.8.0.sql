@@ -247,14 +247,6 @@ CREATE FUNCTION lake.drop_table(server name, ident text, purge boolean = false)
 COMMENT ON FUNCTION lake.drop_table(name, text, boolean) IS
   'removes a table from a catalog and, with purge, queues its files for deletion';
 
-CREATE FUNCTION lake.repair_table(server name, ident text, as_of timestamptz = NULL,
-    OUT repaired boolean, OUT metadata_location text,
-    OUT current_snapshot_id bigint)
-  AS 'MODULE_PATHNAME', 'lakefdw_repair_table'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.repair_table(name, text, timestamptz) IS
-  'points a catalog entry whose files are gone at a surviving version of the table';
-
 --
 -- Schemas, partitioning and properties
 --

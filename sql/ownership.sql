@@ -41,15 +41,13 @@ CREATE FUNCTION pointer(name text) RETURNS text LANGUAGE sql AS $$
   SELECT metadata_location FROM lake.iceberg_tables WHERE table_name = name $$;
 -- Creates a table in @/n/NAME that has had the row 1, and now has only the row
 -- 2.
-CREATE TABLE earlier (name text, location text, at timestamptz);
+CREATE TABLE earlier (name text, location text);
 CREATE PROCEDURE fill(name text) LANGUAGE plpgsql AS $$
 BEGIN
   ASSERT make(name, format(', location ''@/n/%s''', name)) = 'ok';
   EXECUTE format('INSERT INTO %I VALUES (1)', name);
   COMMIT;
-  PERFORM pg_sleep(0.003);
-  INSERT INTO earlier VALUES (name, pointer(name), clock_timestamp());
-  PERFORM pg_sleep(0.003);
+  INSERT INTO earlier VALUES (name, pointer(name));
   EXECUTE format('TRUNCATE %I; INSERT INTO %1$I VALUES (2)', name);
 END $$;
 CREATE FUNCTION earlier(text) RETURNS text LANGUAGE sql AS $$ SELECT location FROM earlier WHERE name = $1 $$;
@@ -99,6 +97,7 @@ SELECT location, make('x', format(', location %L', location))
 FROM unnest(ARRAY['@/f', '@/f/g/unmapped', '@/f/g/unmapped/x']) location;
 
 -- Queued files are kept until the deletion delay has passed.
+DELETE FROM lake.deletion_queue;  -- the version of t before its new property
 SELECT expire('a');
 SELECT boot_val, unit, context FROM pg_settings WHERE name = 'lakefdw.deletion_delay';
 SET lakefdw.deletion_delay = '1h';
@@ -478,37 +477,6 @@ ALTER SERVER future RENAME TO lake;
 ALTER DATABASE regression_ownership OWNER TO CURRENT_USER;
 DROP OWNED BY regress_intruder;
 DROP ROLE regress_intruder;
-
--- lake.repair_table
-CALL fill('r');
-CREATE FUNCTION rewind() RETURNS void LANGUAGE sql AS $$
-  UPDATE lake.iceberg_tables SET metadata_location = earlier('r') WHERE table_name = 'r' $$;
-SELECT at FROM earlier WHERE name = 'r' \gset
-SELECT repaired FROM lake.repair_table('lake', 'n.r', :'at');
-SELECT rewind();
-CALL shell('rm ' || earlier('r'));
-SELECT try('TABLE r');
-CALL shell($$echo '{"last-updated-ms": 9000000000000,' >n/r/metadata/00003-incomplete.metadata.json$$);
-BEGIN;
-SELECT repaired FROM lake.repair_table('lake', 'n.r');
-TABLE r;
-ROLLBACK;
-SELECT repaired FROM lake.repair_table('lake', 'n.r', :'at');
-TABLE r;
-INSERT INTO r VALUES (3);
-SELECT id FROM r ORDER BY id;
--- The state of that time cannot be restored once its files are gone.
-TRUNCATE r;
-SELECT expire('r');
-TABLE process;
-SELECT rewind();
-SELECT left(try(format('SELECT lake.repair_table(''lake'', ''n.r'', %L)', :'at')), 19);
-SELECT FROM forge(pointer('t'), '/n/r/metadata/00009-other', '{}');
-SELECT try(format('SELECT lake.repair_table(%s)', arguments))
-FROM unnest(ARRAY[$$'lake', 'n.r'$$, $$'lake', 'n.none'$$, $$'files', 'both.c'$$, $$'lake', NULL$$]) arguments;
-SET ROLE pg_monitor;
-SELECT lake.repair_table('lake', 'n.r');
-RESET ROLE;
 
 \c :regression_database
 DROP DATABASE regression_ownership;

@@ -6,6 +6,8 @@
 
 #include "base/random.h"
 #include "catalogs/metadata_file.h"
+#include "codec/codec.h"
+#include "iceberg/update/metadata_rewind.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "io/uncommitted_files.h"
@@ -28,15 +30,28 @@ version_of(const char *location)
 	return name.number;
 }
 
+/* Returns the first eight digits of the UUID in the name of a version of the hosted catalog. */
+static const char *
+fingerprint_text(LakeArena *arena, const LakeTable *table, int64_t commits)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake fingerprint");
+	unsigned	fingerprint = metadata_fingerprint(scratch, table, commits);
+
+	lake_arena_destroy(scratch);
+	return lake_printf(arena, "%08x", fingerprint);
+}
+
 /* Writes the file as <prefix><uuid><suffix> and returns its location. */
 static const char *
 put_file(LakeArena *arena, ObjectStore *store, const EncodedMetadata *file,
-		 const char *prefix)
+		 const char *prefix, bool is_hosted)
 {
 	const char *location;
 	char		uuid[37];
 
 	random_uuid(uuid);
+	if (is_hosted)
+		memcpy(uuid, fingerprint_text(arena, file->table, 0), 8);
 
 	/* This lets a listing reveal that two databases write to one directory. */
 	if (store->writer_id != 0)
@@ -50,15 +65,15 @@ put_file(LakeArena *arena, ObjectStore *store, const EncodedMetadata *file,
 /* Writes the next version, and returns it in a new child of arena. */
 static LakeTable *
 write_version(LakeArena *arena, ObjectStore *store, const TableFormat *format,
-			  const LakeTable *base, const TableUpdates *updates, bool may_compress)
+			  const LakeTable *base, const TableUpdates *updates, bool is_hosted)
 {
 	LakeArena  *own = lake_arena_create(arena, "lake table");
-	EncodedMetadata file = format->encode(own, base, updates, may_compress);
+	EncodedMetadata file = format->encode(own, base, updates, is_hosted);
 	long long	version = base == NULL ? 0 : version_of(base->metadata_location) + 1;
 
 	file.table->format = format;
 	file.table->metadata_location = put_file(own, store, &file,
-											 lake_printf(own, "%05lld-", version));
+											 lake_printf(own, "%05lld-", version), is_hosted);
 	return file.table;
 }
 
@@ -87,6 +102,38 @@ metadata_file_prepare(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	commit->metadata_file = lake_strdup(arena, commit->new_table->metadata_location);
 }
 
+bool
+metadata_file_can_rebuild(LakeArena *arena, const LakeTable *later, const char *location)
+{
+	int64_t		commits = version_of(later->metadata_location) - version_of(location);
+	const char *name = location_name(location);
+
+	return commits > 0 && metadata_name_writer(name) != 0 &&
+		strncmp(strchr(name, '-') + 1, fingerprint_text(arena, later, commits), 8) == 0;
+}
+
+void
+metadata_file_rebuild(LakeArena *arena, ObjectStore *store, const LakeTable *later,
+					  const char *location)
+{
+	LakeBytes	text = metadata_rewind(arena, later,
+									   version_of(later->metadata_location) - version_of(location));
+	LakeBuffer	packed;
+	StoreError	error;
+	PutResult	result;
+
+	if (name_has_suffix(location, ".gz.metadata.json"))
+	{
+		buffer_init(&packed, arena);
+		codec_compress_append(codec_context_create(arena), CODEC_GZIP, CODEC_DEFAULT_LEVEL,
+							  text.data, text.len, &packed);
+		text = (LakeBytes) {packed.data, packed.len};
+	}
+	result = lake_store_put_if_absent(store, arena, location, text, &error);
+	if (result != PUT_OK && result != PUT_EXISTS)
+		store_error_throw(&error);
+}
+
 const char *
 metadata_file_write_hidden(LakeArena *arena, ObjectStore *store,
 						   const TableFormat *format, const LakeTable *base,
@@ -98,7 +145,7 @@ metadata_file_write_hidden(LakeArena *arena, ObjectStore *store,
 
 	if (base != NULL)
 		file.directory = location_parent(scratch, base->metadata_location);
-	location = put_file(arena, store, &file, ".");
+	location = put_file(arena, store, &file, ".", false);
 	lake_arena_destroy(scratch);
 	return location;
 }

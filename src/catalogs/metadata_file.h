@@ -22,9 +22,17 @@ extern const char *metadata_file_write(LakeArena *arena, ObjectStore *store,
 
 /*
  * Implements CatalogOps.prepare with metadata_file_write, and also sets
- * commit->new_table.
+ * commit->new_table.  In the hosted catalog, the UUID begins with the version's fingerprint.
  */
 extern void metadata_file_prepare(Catalog *catalog, LakeArena *arena, TableCommit *commit);
+
+/* Can the version that the hosted catalog wrote at location be derived from a later one? */
+extern bool metadata_file_can_rebuild(LakeArena *arena, const LakeTable *later,
+									  const char *location);
+
+/* If so, writes that file again, atomically and durably.  Throws the store's errors. */
+extern void metadata_file_rebuild(LakeArena *arena, ObjectStore *store, const LakeTable *later,
+								  const char *location);
 
 /*
  * Like metadata_file_write, but next to base's file and under a name that

@@ -173,7 +173,7 @@ static const CleanupOps cleanup_ops = {
 	.list_metadata = iceberg_list_metadata_files,
 	.mark_history = iceberg_mark_history,
 	.metadata_log = iceberg_metadata_log,
-	.preview_updates = metadata_preview_updates,
+	.log_limit = metadata_log_limit,
 	.deletes_old_metadata = deletes_old_metadata
 };
 

@@ -136,13 +136,6 @@ typedef struct StorageUsage
 	uint64_t	manifests;		/* of the snapshot in question */
 } StorageUsage;
 
-/* The effects of a commit on the table's earlier metadata files */
-typedef struct UpdatePreview
-{
-	size_t		log_limit;		/* the log's new maximum length, at least 1 */
-	bool		loses_history;	/* are snapshots or the schema replaced? */
-} UpdatePreview;
-
 /* The cleanup operations of a TableFormat. */
 typedef struct CleanupOps
 {
@@ -222,9 +215,8 @@ typedef struct CleanupOps
 											 const LakeTable *table,
 											 size_t *count);
 
-	/* Tells what updates will do to base.  Throws INVALID for a bad property. */
-	UpdatePreview (*preview_updates) (LakeArena *arena, const LakeTable *base,
-									  const TableUpdates *updates);
+	/* Returns the log's maximum length after updates.  Can throw INVALID. */
+	size_t		(*log_limit) (LakeArena *arena, const LakeTable *base, const TableUpdates *updates);
 
 	/* Should files that leave the metadata log be deleted?  Never throws. */
 	bool		(*deletes_old_metadata) (const LakeTable *table);

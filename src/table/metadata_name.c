@@ -119,7 +119,7 @@ metadata_name_set_instance(uint64_t instance)
 	current_instance = hash_xxh64(&instance, sizeof instance, 0) & 0xffff;
 }
 
-/* The result is a custom UUID (RFC 9562, version 8) with 58 random bits. */
+/* The result is a custom UUID (RFC 9562, version 8). */
 void
 metadata_name_sign(char *uuid, uint64_t writer_id)
 {

@@ -221,7 +221,6 @@ FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:1
     "create_namespace('lake', 'n')", "sync_namespace('lake', 'app')",
     "rename_table('lake', 'app.lake_table', 'app.x')",
     "drop_table('lake', 'app.lake_table')",
-    "repair_table('lake', 'app.lake_table')",
     "register_table('lake', 'app.x', (SELECT max(file) FROM lake.metadata_log_entries('lake_table')))",
 ) + ["IMPORT FOREIGN SCHEMA app FROM SERVER lake INTO elsewhere"])
 

@@ -118,7 +118,7 @@ class Retries:
         hint = "HINT.*endpoint.*bucket's name"
         # A file catalog starts with a listing, which must not appear to be empty.
         sqlstate, pattern = {"file": ("58030", f"could not list.*NoSuchKey.*{hint}"),
-                             "hosted": ("58P01", f"{hint}.*repair_table"),
+                             "hosted": ("58P01", f"{hint}.*claim_catalog"),
                              "rest": ("58P01", hint)}[self.catalog]
         self.assertFails("TABLE t", sqlstate, pattern, self.connect())
         self.alter_server(f"SET endpoint '{self.s3.url}'")

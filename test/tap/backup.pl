@@ -69,7 +69,6 @@ $primary->safe_psql('postgres', 'TRUNCATE lake.deletion_queue');
 
 # ---- backups, after which the table is rewritten and its history expires ----
 
-my $backup_time = sql($primary, 'SELECT now()');
 my $backup_metadata = metadata_location($primary, 'orders');
 $primary->command_ok([ 'pg_dump', '-Fc', '--include-foreign-data=lake', '-f', "$temp/full", 'postgres' ], 'dump with data');
 $primary->command_ok([ 'pg_dump', '-Fc', '-f', "$temp/catalog", 'postgres' ], 'dump');
@@ -85,7 +84,7 @@ is(sql($primary, $rows, 'restored'), '1', 'the copy has the rows of the dump');
 like(sql($primary, "BEGIN; $_", 'restored'), $no_write, '... and rejects ' . substr($_, 0, 26))
 	foreach 'INSERT INTO orders VALUES (0)', 'UPDATE orders SET id = 0', 'DELETE FROM orders', 'TRUNCATE orders',
 	"SELECT lake.create_tag('orders', 't')", q{SELECT lake.set_properties('orders', '{"a": "b"}')},
-	"SELECT lake.repair_table('lake', 'shop.orders')", create_table('other');
+	create_table('other');
 is(sql($primary, "$claim INSERT INTO orders VALUES (3); $rows", 'restored'), '1,3', 'it writes once claimed');
 like(sql($primary, $expire, 'restored'), qr/55000.*database "postgres" may still need/,
 	'it cannot delete files while the original exists');
@@ -149,12 +148,8 @@ $node->restart;
 is(sql($node, $rows), '1', 'point-in-time recovery finds its files');
 like(sql($node, 'INSERT INTO orders VALUES (0)'), $no_write, '... and needs a claim');
 rename $backup_metadata, "$temp/metadata" or BAIL_OUT("rename: $!");
-like(sql($node, $rows), qr/58P01.*\nHINT: .*lake\.repair_table/, 'a table whose metadata file is gone');
-is(sql($node, "$claim
-	SELECT table_name, repaired
-	FROM lake.tables('lake'), lake.repair_table('lake', namespace || '.' || table_name, '$backup_time')
-	WHERE table_type = 'TABLE';
-	INSERT INTO orders VALUES (4); $rows"), "orders|t\n1,4", '... is repaired to the time of the backup');
+like(sql($node, $rows), qr/58P01.*\nHINT: .*lake\.claim_catalog/, 'a table whose metadata file is gone');
+is(sql($node, "$claim INSERT INTO orders VALUES (4); $rows"), '1,4', '... is repaired by the claim');
 rename "$temp/metadata", $backup_metadata or BAIL_OUT("rename: $!");
 $node->stop;
 

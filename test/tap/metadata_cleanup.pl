@@ -131,14 +131,26 @@ sql('DROP SERVER remote');
 
 create('b');
 append('b', 3);
-my ($backed_up, $time) = (current('b'), sql('SELECT now()'));
+my $backed_up = current('b');
 append('b', 3);
 sql("SELECT lake.expire_snapshots('b', now())");
 append('b', 20);
 ok(!-e $backed_up, 'the version of a backup is deleted');
 sql("UPDATE lake.iceberg_tables SET metadata_location = '$backed_up' WHERE table_name = 'b';
-	SELECT lake.repair_table('lake', 'db.b', '$time')");
+	SELECT lake.claim_catalog()");
 is(sql('SELECT count(*) FROM b'), 3, '... but can be repaired, although its snapshot has expired');
+
+# ---- commits during a deletion run ----
+
+create('raced');
+append('raced', 2);
+my $retained = current('raced');
+sql("SELECT lake.expire_snapshots('raced', now())");
+my $cleaner = open_session($node,
+	"SET lakefdw.deletion_delay = 0; BEGIN; SELECT lake.process_deletions('lake');");
+append('raced', 11);
+do_sql($cleaner, "COMMIT; SELECT lake.process_deletions('lake');");
+ok(!-e $retained, 'a version that leaves the log during a deletion run is queued again');
 
 # ---- a standby without feedback ----
 

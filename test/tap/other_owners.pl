@@ -101,12 +101,13 @@ append('healthy', 1);
 expire_rows('healthy');
 
 my ($adopter, $keeper) = map { open_session($node) } 1 .. 2;
-do_sql($adopter, "BEGIN; SELECT FROM lake.repair_table('lake', 'db.healthy');");
+do_sql($adopter,
+	"BEGIN; SELECT FROM lake.register_table('lake', 'db.adopted', '${\ current('healthy')}');");
 send_sql($keeper, "SET client_min_messages = warning;
 	SET lakefdw.maintenance_lock_timeout = '10min'; CALL lake.maintain('healthy');");
 wait_blocked($node, $keeper) or die 'the check does not wait';
 do_sql($adopter, 'SELECT pg_sleep(0.3); ROLLBACK;');
-is(result_of($keeper) . data_files('healthy'), 0, 'the deletion waits for a repair');
+is(result_of($keeper) . data_files('healthy'), 0, 'the deletion waits for a registration');
 is(sql(sprintf $delay, '15s'), 't', '... and the slow check is not repeated after one naptime');
 
 # ---- open transactions ----

@@ -254,7 +254,6 @@ foreach my $catalog (qw(hosted file))
 	sql($catalog, for_all("SELECT lake.set_tiering('%', 'at'); INSERT INTO % VALUES (32, '2000-01-01')")
 		  . $REFRESH_KEYED . for_all("SELECT lake.set_tiering('%', 'at', '10 days')"));
 	dump_database($catalog);
-	my $time = sql($catalog, 'SELECT now()');
 	sql($catalog, for_all('INSERT INTO % VALUES (64, current_date - 20)') . $REFRESH);
 	sql('postgres', 'DROP DATABASE test; CREATE DATABASE test');
 	restore('test', $_) foreach $catalog eq 'file' ? ('--schema-only', '--data-only') : '-j2';
@@ -264,8 +263,6 @@ foreach my $catalog (qw(hosted file))
 	has_rows('test', 44, 63, 'or evict, but has all rows');
 	is(files(), $files, 'and writes no file');
 	sql('test', $CLAIM);
-	sql('test', "SELECT FROM lake.tables('lake'), lake.repair_table('lake', namespace || '.' || table_name, '$time')")
-	  if $catalog eq 'hosted';
 	sql('test', $REFRESH);
 	has_rows('test', 8, 63, 'tiering goes on after the claim');
 	all_return('test', 'SELECT sum(id) FROM %_lake WHERE b', 63, 'with the new column');
@@ -758,18 +755,12 @@ my $original = $node = lake_node('original', "shared_preload_libraries = 'lakefd
 	'lakefdw.auto_maintenance = off', 'wal_level = replica', 'max_wal_senders = 4', 'wal_keep_size = 1GB');
 sql('postgres', tables_sql('hosted', 'original'));
 $node->backup('base');
-my $too_early = sql('postgres', 'SELECT now()');
-my $before_update = sql('postgres', "$REFRESH SELECT now()");
+sql('postgres', $REFRESH);
 sql('postgres', for_all(q{UPDATE %_lake SET v = '8' WHERE id = 1; INSERT INTO % VALUES (32, '2000-01-01')}));
 
-# This deletion starts from an earlier version than the recovery target has, but commits after it.
-my $mistake = $node->background_psql('postgres');
-$mistake->query_safe(q{BEGIN; DELETE FROM keyed_lake WHERE id = 2; SELECT lake.create_tag('keyed_lake', 'deleted')});
-sql('postgres', q{SELECT lake.set_properties('keyed_lake', '{"comment": "a new version"}')});
 my $target = sql('postgres', 'SELECT now()');
 my @metadata = split /\n/, sql('postgres', "SELECT metadata_location FROM lake.tables('lake') WHERE table_name <> 'plain_lake'");
-$mistake->query_safe('COMMIT');
-$mistake->quit;
+sql('postgres', for_all('DELETE FROM %_lake WHERE id = 2'));
 sql('postgres', for_all("SELECT lake.set_tiering('%', 'at', '10 days', '1 year')") . $REFRESH
 	  . for_all('ALTER TABLE % ALTER v TYPE int USING 0, ALTER v DROP DEFAULT') . $REFRESH);
 has_rows('postgres', 8, 12, 'a mistaken policy deletes cold rows');
@@ -785,15 +776,9 @@ $node->append_conf('postgresql.conf', "restore_command = 'cp " . $original->data
 $node->set_recovery_mode;
 $node->start;
 $node->poll_query_until('postgres', 'SELECT NOT pg_is_in_recovery()') or die;
+like(error('postgres', "TABLE ${_}_lake"), qr/claim_catalog/, "$_: a mirror waits for its repair")
+  foreach @TABLES;
 sql('postgres', $CLAIM);
-like(error('postgres', $REFRESH), qr/lake.repair_table/, 'a recovered mirror waits for its repair');
-like(error('postgres', "SELECT lake.repair_table('lake', 'public.${_}_lake', '$too_early')"),
-	qr/too old to have all cold rows/, "$_: a repair with too early a time is refused") foreach @TABLES;
-like(error('postgres', "SELECT lake.repair_table('lake', 'public.${_}_lake', '$before_update')"),
-	qr/lacks a change of cold rows/, "$_: as is one that would undo an UPDATE") foreach @TABLES;
-like(error('postgres', "SELECT lake.repair_table('lake', 'public.keyed_lake', now())"),
-	qr/Column "v" was added, converted or dropped/, 'as is one with a time after a conversion');
-sql('postgres', "SELECT FROM lake.tables('lake'), lake.repair_table('lake', namespace || '.' || table_name, '$target')");
 has_rows('postgres', 44, 63, 'point-in-time recovery returns the hot, cold and queued rows');
 sql('postgres', $REFRESH);
 has_rows('postgres', 12, 63, 'and the former policy');

@@ -292,21 +292,18 @@ previous_versions_max(const char *text)
 	return count < 1 ? 1 : (size_t) count;
 }
 
-UpdatePreview
-metadata_preview_updates(LakeArena *arena, const LakeTable *base, const TableUpdates *updates)
+size_t
+metadata_log_limit(LakeArena *arena, const LakeTable *base, const TableUpdates *updates)
 {
 	size_t		count;
 	const TableUpdate *list = updates_list(arena, updates, &count);
 	bool		is_changed = false;
 	const char *limit = NULL;
-	bool		loses_history = false;
 
 	for (const TableUpdate *update = list; update < list + count; update++)
 	{
 		bool		sets = update->action == UPDATE_SET_PROPERTIES;
 
-		loses_history |= update->action == UPDATE_REMOVE_SNAPSHOTS ||
-			update->action == UPDATE_SET_CURRENT_SCHEMA;
 		for (int i = 0; (sets || update->action == UPDATE_REMOVE_PROPERTIES) && i < update->count; i++)
 		{
 			if (strcmp(update->properties[i].key, versions_key) != 0)
@@ -317,7 +314,7 @@ metadata_preview_updates(LakeArena *arena, const LakeTable *base, const TableUpd
 	}
 	if (!is_changed)
 		limit = iceberg_property(base, versions_key);
-	return (UpdatePreview) {previous_versions_max(limit), loses_history};
+	return previous_versions_max(limit);
 }
 
 /* Appends base to the metadata log, dropping the oldest entries if it is full. */

@@ -21,8 +21,8 @@ extern LakeBytes metadata_apply(LakeArena *arena, const LakeTable *base,
 extern EncodedMetadata metadata_encode(LakeArena *arena, const LakeTable *base,
 									   const TableUpdates *updates, bool may_compress);
 
-/* Implements CleanupOps.preview_updates. */
-extern UpdatePreview metadata_preview_updates(LakeArena *arena, const LakeTable *base,
-											  const TableUpdates *updates);
+/* Implements CleanupOps.log_limit. */
+extern size_t metadata_log_limit(LakeArena *arena, const LakeTable *base,
+								 const TableUpdates *updates);
 
 #endif							/* LAKE_METADATA_WRITER_H */

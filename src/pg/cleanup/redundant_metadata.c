@@ -2,9 +2,9 @@
  * Deleting superseded metadata files before lakefdw.deletion_delay has passed.
  *
  * Each metadata file repeats the table's whole history, so their total size
- * grows with the square of the number of commits.  A file is "redundant" if its
- * successor describes all of its snapshots, since lake.repair_table() can then
- * do without it.  Commits queue such files (catalog_commit.c), and later commits
+ * grows with the square of the number of commits.  A file is "redundant" if it
+ * can be rebuilt from its successor, as repair.c does if a restored backup points
+ * to it.  Commits queue such files (catalog_commit.c), and later commits
  * delete them here.
  *
  * Listing the directory for other owners is too slow for a commit, and such an owner

@@ -195,7 +195,7 @@ static const LakeSetting settings[] = {
 	{
 		.name = "lakefdw.metadata_deletion_delay",
 		.summary = "Sets how long redundant metadata files stay in the deletion queue.",
-		.detail = "A backup that is older than this may need lake.repair_table().",
+		.detail = "A backup that is older than this may be unreadable until it is claimed.",
 		.int_value = &lake_metadata_deletion_delay_s,
 		.max = INT_MAX,
 		.flags = GUC_UNIT_S,

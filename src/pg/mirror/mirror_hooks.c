@@ -11,7 +11,6 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
-#include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/executor/modify/inserter.h"
@@ -187,24 +186,6 @@ check_change(const LakeRelation *relation, bool is_dml)
 	(void) mirror_writer_check_database(relation);
 }
 
-/* Returns the number with which the hosted catalog begins the name of a metadata file. */
-static int64
-version_number(const char *location)
-{
-	return strtoi64(location_name(location), NULL, 10);
-}
-
-/*
- * Records in a change of cold rows which version it is committed on.  The value is overwritten,
- * because the summary of a commit that will be built again already points to it.
- */
-static void
-set_cold_base(const PendingTable *log, const LakeTable *base)
-{
-	if (strings_equal(log->replica_mark.key, SUMMARY_MIRROR_COLD))
-		pg_lltoa(version_number(base->metadata_location), unconstify(char *, log->replica_mark.value));
-}
-
 static void
 mark_log(PendingTable *table, Oid relid)
 {
@@ -215,9 +196,8 @@ mark_log(PendingTable *table, Oid relid)
 	table->replica_relid = relid;
 	table->replica_base = writer->base_id;
 	table->replica_mark = writer->number == MIRROR_COLD_CHANGE ?
-		(KeyValue) {SUMMARY_MIRROR_COLD, MemoryContextAlloc(table->context, MAXINT8LEN + 1)} :
+		(KeyValue) {SUMMARY_MIRROR_COLD, "true"} :
 		(KeyValue) {SUMMARY_MIRROR_REFRESH};
-	set_cold_base(table, pending_base(table)->table);
 	if (writer->number > 0)
 		table->replica_mark.value = MemoryContextStrdup(table->context,
 														psprintf(INT64_FORMAT, writer->number));
@@ -265,7 +245,6 @@ check_commit(const TableBuild *commit, const LakeTable *head)
 
 	for (const PendingTable *log = commit->table; log != NULL; log = log->previous)
 	{
-		set_cold_base(log, head);
 		if (strings_equal(log->replica_mark.key, SUMMARY_MIRROR_COLD))
 			check_cold_commit(commit, log, head);
 		if (log->replica_mark.value != NULL && strcmp(log->replica_mark.key, SUMMARY_MIRROR_REFRESH) == 0)
@@ -385,65 +364,6 @@ reject_source_row(const LakeRelation *relation)
 					mirror_tiering_column(relation->relid)));
 }
 
-static _Noreturn void
-reject_repair(Oid target, const char *detail)
-{
-	ereport(ERROR,
-			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			errmsg("cannot repair mirror \"%s\" with this version of its lake table", get_rel_name(target)),
-			errdetail_internal("%s", detail),
-			errhint("Pass the time of the backup as as_of.  If that version is gone, call lake.drop_mirror() first."));
-}
-
-/* Unlike a refresh, a change of cold rows that a repair has left out cannot be repeated. */
-static void
-check_cold_changes(const LakeRelation *version, const char *lost, const LakeTable *later)
-{
-	LakeArena  *arena = lake_current_arena();
-	const SnapshotIndex *index = snapshot_index_build(arena, table_snapshots(arena, later, version->store));
-	int64		id = current_id(later);
-
-	for (size_t i = 0; i < index->count && version->snapshot != NULL && id != version->snapshot->id; i++)
-	{
-		const SnapshotInfo *info = snapshot_index_find(index, id);
-		int64		base;
-
-		if (info == NULL || info->timestamp_ms < version->snapshot->timestamp_ms)
-			break;
-		if (snapshot_summary_id(info, SUMMARY_MIRROR_COLD, &base) && base < version_number(lost))
-			reject_repair(version->relid, _("It lacks a change of cold rows that was committed before the backup."));
-		id = info->has_parent ? info->parent_id : -1;
-	}
-}
-
-/* A repair cannot be repeated, since it leaves a table alone whose files exist. */
-static void
-check_repair(LakeRelation version, const char *lost, const LakeTable *later)
-{
-	foreach_oid(target, mirror_targets(INT_MAX))
-	{
-		const ForeignTable *table = GetForeignTable(target);
-		MirrorState state = mirror_state_read(target, NULL);
-
-		if (table->serverid != version.server_oid || !state.is_tiered || state.tiering.boundary == DT_NOBEGIN ||
-			binding_id_state(version.table, options_find(table->options, "table_uuid")) != FIELD_IDS_VALID)
-			continue;
-		version.relid = target;
-		if (mirror_find_version(&version, &state).lacks_cold_rows)
-			reject_repair(target, _("It is too old to have all cold rows."));
-		check_cold_changes(&version, lost, later);
-		foreach_ptr(const String, name, mirror_columns(target))
-		{
-			ColumnKey	key;
-
-			options_get_column(target, get_attnum(target, name->sval), &key.column_name, &key.field_id);
-			if (key.field_id >= 0 && binding_field_index(version.table->schema, key.field_id) < 0)
-				reject_repair(target, psprintf(_("Column \"%s\" was added, converted or dropped between that version and the backup."),
-											   name->sval));
-		}
-	}
-}
-
 /*
  * Only the history since the last refresh shows whether another writer has changed the hot rows.
  * Unless we record the answer before that expires, they have to be copied again.
@@ -485,7 +405,7 @@ mirror_hooks_install(void)
 	};
 	static const ReplicaWriteHooks write = {
 		check_change, mark_log, check_commit, append_row, admits_workers, open_cold_rows, reject_source_row,
-		check_repair, before_expiry
+		before_expiry
 	};
 
 	replica_table = table;

@@ -13,7 +13,7 @@
 /* The entry of a snapshot's summary with the number of the refresh that wrote it */
 #define SUMMARY_MIRROR_REFRESH "lakefdw.mirror-refresh"
 
-/* The entry that marks our own changes of cold rows, with the number of the previous metadata file */
+/* The entry that marks our own changes of cold rows */
 #define SUMMARY_MIRROR_COLD "lakefdw.mirror-cold-rows"
 
 /*

@@ -177,7 +177,8 @@ suggest_repair(void *arg)
 		if (backend->missing_hint != NULL)
 			other = backend->missing_hint;
 	}
-	errhint("%s%sIf this database was restored from a backup, use lake.repair_table() with the time of the backup.",
+	errhint("%s%sIf this database was restored or promoted, and replaces its original, "
+			"call lake.claim_catalog() to repair its tables.",
 			other, other[0] == '\0' ? "" : "  ");
 }
 

@@ -82,13 +82,6 @@ typedef struct ReplicaWriteHooks
 	/* Raises 55000 when such a statement reaches a row of the source. */
 	void		(*reject_source_row) (const LakeRelation *relation);
 
-	/*
-	 * Raises 55000 if a repair must not choose this version.  It has no
-	 * relid.  lost is the catalog's metadata file, and later has the history
-	 * up to that file, if any version does.
-	 */
-	void		(*check_repair) (LakeRelation version, const char *lost, const LakeTable *later);
-
 	/* Is called before snapshots of a replica expire. */
 	void		(*before_expiry) (const LakeRelation *relation);
 } ReplicaWriteHooks;

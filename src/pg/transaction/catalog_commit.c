@@ -8,6 +8,7 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/xact.h"
 #include "utils/resowner.h"
 
@@ -28,10 +29,10 @@
  * Metadata files that drop out of the metadata log are queued in the same
  * subtransaction as the catalog update, which a failed attempt rolls back
  * (see the table property write.metadata.delete-after-commit.enabled).  Most
- * are redundant (see redundant_metadata.c).  The last version before a snapshot
- * expiration or a schema change is not, because a backup of the catalog cannot
- * be repaired without it.  Only the commit that replaces that version knows
- * this, so it queues the file at once.
+ * are redundant (see redundant_metadata.c).  A version that cannot be rebuilt from
+ * its successor is not, such as the last one before an expiration, a new tag or a
+ * schema change.  Only the commit that replaces it knows this, so it queues the file
+ * at once.
  */
 
 /*
@@ -52,7 +53,11 @@ is_own_version(const LakeRelation *relation, const char *location)
 		!metadata_name_is_other_instance(name, writer_id);
 }
 
-/* Is the file among the table's last "limit" metadata files that are not redundant? */
+/*
+ * Is the file among the table's last "limit" metadata files that are not redundant?  A row
+ * that a deletion run has taken does not count: its delay is over, and the run drops the row
+ * but keeps the file, which was still in the metadata log.
+ */
 static bool
 is_retained(const char *table_uuid, const char *location, size_t limit)
 {
@@ -60,21 +65,27 @@ is_retained(const char *table_uuid, const char *location, size_t limit)
 
 	foreach(cell, table_uuid == NULL ? NIL : deletion_queue_versions(table_uuid, false, limit))
 	{
-		if (strcmp(location_name(((QueuedFile *) lfirst(cell))->path),
-				   location_name(location)) == 0)
+		const QueuedFile *file = lfirst(cell);
+
+		if (strcmp(location_name(file->path), location_name(location)) == 0 &&
+			!TransactionIdIsValid(HeapTupleHeaderGetRawXmax(file->tuple->t_data)))
 			return true;
 	}
 	return false;
 }
 
-/* Queues a file that drops out of the metadata log. */
+/*
+ * Queues a file that drops out of the metadata log.  If another engine wrote its successor,
+ * nobody has checked that it can be rebuilt.
+ */
 static void
 queue_dropped(DeletionQueue *queue, const LakeRelation *relation, const MetadataLogEntry *version,
-			  int64 size)
+			  const char *successor, int64 size)
 {
 	const LakeTable *table = relation->table;
 
-	if (is_own_version(relation, version->file) && table->format->cleanup->allows_deletion(table))
+	if (is_own_version(relation, version->file) && is_own_version(relation, successor) &&
+		table->format->cleanup->allows_deletion(table))
 		deletion_queue_add_metadata(queue, version, size, true);
 	else
 		(void) deletion_queue_add(queue, TABLE_FILE_METADATA, version->file, size);
@@ -86,8 +97,10 @@ queue_dropped(DeletionQueue *queue, const LakeRelation *relation, const Metadata
  * Reading the new metadata file would cost a request, so we predict its log.
  */
 static void
-queue_superseded_metadata(const LakeRelation *relation, const TableCommit *commit)
+queue_superseded_metadata(const EntryCommit *entry)
 {
+	const LakeRelation *relation = entry->table->relation;
+	const TableCommit *commit = &entry->commit;
 	LakeArena  *arena = lake_current_arena();
 	const LakeTable *old = commit->base_table;
 	const CleanupOps *cleanup = old->format->cleanup;
@@ -98,7 +111,7 @@ queue_superseded_metadata(const LakeRelation *relation, const TableCommit *commi
 	DeletionQueue *queue;
 	int64		size;
 	size_t		count;
-	UpdatePreview preview;
+	size_t		log_limit;
 
 	if (cleanup->deletes_old_metadata == NULL)
 		return;
@@ -110,7 +123,7 @@ queue_superseded_metadata(const LakeRelation *relation, const TableCommit *commi
 	if (!was_enabled && !(has_backups && cleanup->deletes_old_metadata(relation->table)))
 		return;
 	log = cleanup->metadata_log(arena, old, &count);
-	preview = cleanup->preview_updates(arena, old, commit->updates);
+	log_limit = cleanup->log_limit(arena, old, commit->updates);
 	queue = deletion_queue_begin(table);
 
 	/*
@@ -123,10 +136,11 @@ queue_superseded_metadata(const LakeRelation *relation, const TableCommit *commi
 		/* When deletion is turned on, any version may precede an expiration. */
 		if (!was_enabled)
 			deletion_queue_add_metadata(queue, &log[i], size, false);
-		else if (count - i >= preview.log_limit && !is_retained(table->uuid, log[i].file, count))
-			queue_dropped(queue, relation, &log[i], size);
+		else if (count - i >= log_limit && !is_retained(table->uuid, log[i].file, count))
+			queue_dropped(queue, relation, &log[i],
+						  i + 1 < count ? log[i + 1].file : old->metadata_location, size);
 	}
-	if (has_backups && preview.loses_history)
+	if (has_backups && !entry->can_rebuild_base && is_own_version(relation, old->metadata_location))
 		deletion_queue_add_metadata(queue, &(MetadataLogEntry) {0, old->metadata_location}, size, false);
 	deletion_queue_end(queue);
 }
@@ -311,7 +325,7 @@ commit_all(EntryCommit *entries, int count)
 
 		/* A catalog that writes metadata files itself also deletes them. */
 		if (commit->metadata_file != NULL)
-			queue_superseded_metadata(entries[i].table->relation, commit);
+			queue_superseded_metadata(&entries[i]);
 	}
 	for (; external < count && is_transactional(&entries[external]); external++)
 	{

@@ -21,6 +21,7 @@ typedef struct EntryCommit
 	bool		has_waited;		/* for the lock on an external entry */
 	int64		snapshot_id;	/* resulting snapshot, or -1 if none */
 	instr_time	locked_at;		/* zero if the entry is not locked */
+	bool		can_rebuild_base;	/* from the prepared metadata file? */
 } EntryCommit;
 
 /* Finds the table's latest committed version.  Returns false if it is gone. */

@@ -12,6 +12,7 @@
 
 #include "access/xact.h"
 
+#include "catalogs/metadata_file.h"
 #include "data/conflict/transaction_record.h"
 #include "io/uncommitted_files.h"
 #include "pg/catalog/metadata_cache.h"
@@ -333,6 +334,8 @@ prepare_commit(TableBuild *commit, int64 time_ms, const char *record)
 	else if (commit->is_prepared || commit->attempts == 0)
 		return;
 	catalog_prepare(relation->catalog, lake_current_arena(), change);
+	commit->entry->can_rebuild_base = change->new_table != NULL &&
+		metadata_file_can_rebuild(lake_current_arena(), change->new_table, change->base.location);
 	if (commit->is_prepared || commit->attempts > 1)
 		commit_stats_add(commit->table->stats, COMMIT_BYTES_REWRITTEN,
 						 relation->store->counters.bytes_written - before);

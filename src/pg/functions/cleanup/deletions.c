@@ -15,6 +15,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/placeholder.h"
 #include "pg/cleanup/deletion_run.h"
+#include "pg/cleanup/repair.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
@@ -22,6 +23,7 @@
 
 PG_FUNCTION_INFO_V1(lakefdw_process_deletions);
 PG_FUNCTION_INFO_V1(lakefdw_claim_catalog);
+PG_FUNCTION_INFO_V1(lakefdw_repair_table);
 
 /* Returns the server argument; NULL means all servers that the user owns. */
 static const char *
@@ -76,7 +78,7 @@ lakefdw_process_deletions(PG_FUNCTION_ARGS)
 	return inspect_row(fcinfo, values, nulls);
 }
 
-/* Declare that no other database depends on this catalog's files. */
+/* Declare that no other database depends on this catalog's files, and repair its tables. */
 Datum
 lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 {
@@ -89,5 +91,16 @@ lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 	if (!creating_extension)
 		placeholder_delete_void();
 	catalog_identity_claim();
+	if (!creating_extension)
+		repair_hosted_tables();
 	PG_RETURN_VOID();
+}
+
+/* pg_upgrade needs this symbol while a database has version 0.7.0 of the extension. */
+Datum
+lakefdw_repair_table(PG_FUNCTION_ARGS)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errmsg("lake.repair_table() has been replaced by lake.claim_catalog()"));
 }

@@ -1,0 +1,145 @@
+/*
+ * Rebuilding the metadata files that a restored catalog points to.
+ *
+ * The original may have deleted such a file soon after the backup (redundant_metadata.c).  Its
+ * name has the number and the fingerprint of its version, so we can derive that version from a
+ * later file, and cannot mistake a failed or lost commit for it.  The file gets its old name,
+ * and the catalog does not change.
+ */
+#include "postgres.h"
+
+#include "miscadmin.h"
+#include "utils/memutils.h"
+
+#include "catalogs/metadata_file.h"
+#include "io/file.h"
+#include "io/location.h"
+#include "pg/catalog/confinement.h"
+#include "pg/catalog/hosted_catalog.h"
+#include "pg/catalog/registry.h"
+#include "pg/cleanup/repair.h"
+#include "pg/relation/relation.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
+#include "table/cleanup.h"
+#include "table/history.h"
+
+typedef struct Repair
+{
+	Oid			server;
+	const CatalogEntry *entry;
+} Repair;
+
+/* Returns false if no file in the directory leads back to the lost one. */
+static bool
+rebuild_file(ObjectStore *store, const char *directory, const char *lost)
+{
+	MetadataListing listing = format_list_metadata(lake_format(), lake_current_arena(), store,
+												   directory);
+	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "lake later version",
+												  ALLOCSET_SMALL_SIZES);
+	int64		version = strtoi64(location_name(lost), NULL, 10);
+	bool		is_rebuilt = false;
+
+	for (size_t i = 0; i < listing.count && !is_rebuilt; i++)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(scratch);
+		const LakeTable *later = listing.files[i].version <= version ? NULL :
+			metadata_open_if_valid(store, listing.files[i].location);
+
+		is_rebuilt = later != NULL && metadata_file_can_rebuild(lake_current_arena(), later, lost);
+		if (is_rebuilt)
+			metadata_file_rebuild(lake_current_arena(), store, later, lost);
+		MemoryContextSwitchTo(caller);
+		MemoryContextReset(scratch);
+	}
+	return is_rebuilt;
+}
+
+/* lake_try callback.  An intact table costs one request, so that a failover stays quick. */
+static void
+repair_table(void *arg)
+{
+	const Repair *repair = arg;
+	LakeArena  *arena = lake_current_arena();
+	const char *location = repair->entry->location;
+	const char *directory = location_parent(arena, location);
+	ObjectStore *store = lake_server_store(repair->server, GetUserId());
+	const LakeTable *table;
+
+	/* Servers with different warehouses can share a catalog. */
+	if (!lake_store_allows(store, arena, lake_store_canonical(store, arena, location)) ||
+		lake_file_find(store, arena, location) != NULL)
+		return;
+	store = lake_writing_store(repair->server, GetUserId());
+	confinement_apply(store, directory);
+	if (!rebuild_file(store, directory, location))
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_FILE),
+				errmsg("metadata file \"%s\" does not exist, and no later one has its version",
+					   name_from_lake(location)),
+				errhint("Restore the table's files from a copy of the warehouse, or set its "
+						"metadata_location in iceberg_tables to another version."));
+	table = format_open_file(lake_format(), arena, store, location);
+	if (table->current_snapshot != NULL)
+		table_check_snapshot(arena, store, table, table->current_snapshot, NULL);
+}
+
+/* lake_try callback */
+static void
+repair_server(void *arg)
+{
+	Repair	   *repair = arg;
+	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "lake repair",
+												  ALLOCSET_SMALL_SIZES);
+	LakeServerOptions server;
+	ListCell   *cell;
+	bool		exists;
+
+	options_get_server(repair->server, &server);
+	if (strcmp(server.catalog, DEFAULT_CATALOG) != 0)
+		return;
+	foreach(cell, hosted_catalog_list(&server, NULL, false, &exists))
+	{
+		const CatalogEntry *entry = repair->entry = lfirst(cell);
+		MemoryContext caller = MemoryContextSwitchTo(scratch);
+		ErrorData  *error = strcmp(entry->type, "TABLE") != 0 || entry->location == NULL ? NULL :
+			lake_try(repair_table, repair);
+
+		/* Do not wait for an unreachable store again for each table. */
+		if (error != NULL && error->sqlerrcode == ERRCODE_CONNECTION_FAILURE)
+			ReThrowError(error);
+		if (error != NULL)
+			ereport(WARNING,
+					errcode(error->sqlerrcode),
+					errmsg("could not check or repair lake table \"%s.%s\" of server \"%s\"",
+						   name_from_lake(entry->ident.name_space),
+						   name_from_lake(entry->ident.name),
+						   GetForeignServer(repair->server)->servername),
+					errdetail_internal("%s", error_text(error)),
+					error->hint == NULL ? 0 : errhint("%s", error->hint));
+		MemoryContextSwitchTo(caller);
+		MemoryContextReset(scratch);
+	}
+}
+
+void
+repair_hosted_tables(void)
+{
+	ListCell   *cell;
+
+	foreach(cell, lake_servers_list())
+	{
+		Repair		repair = {lfirst_oid(cell)};
+		const ErrorData *error = lake_try(repair_server, &repair);
+
+		if (error != NULL)
+			ereport(WARNING,
+					errcode(error->sqlerrcode),
+					errmsg("could not check the lake tables of server \"%s\"",
+						   GetForeignServer(repair.server)->servername),
+					errdetail_internal("%s", error_text(error)),
+					errhint("Correct the problem, and call lake.claim_catalog() again."));
+	}
+}
