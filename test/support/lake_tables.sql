@@ -22,7 +22,8 @@ BEGIN
 	IF pg_stat_file(dir, missing_ok => true) IS NULL THEN
 		EXECUTE format('COPY (SELECT WHERE false) TO PROGRAM %L', 'mkdir -p ' || dir);
 	END IF;
-	EXECUTE format('COPY (SELECT %L) TO %L', metadata, format('%s/%s.metadata.json', dir, name));
+	EXECUTE format('COPY (SELECT %L) TO %L (FORMAT csv, QUOTE %L, DELIMITER %L)', metadata,
+		format('%s/%s.metadata.json', dir, name), chr(1), chr(2));
 	RETURN format('file://%s/%s.metadata.json', dir, name);
 END $$;
 
