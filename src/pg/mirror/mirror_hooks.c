@@ -20,7 +20,6 @@
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/own_columns.h"
-#include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/replica.h"
 #include "pg/stats/progress.h"

@@ -321,10 +321,8 @@ commit_all(EntryCommit *entries, int count)
 
 	for (int i = 0; i < count; i++)
 	{
-		const TableCommit *commit = &entries[i].commit;
-
 		/* A catalog that writes metadata files itself also deletes them. */
-		if (commit->metadata_file != NULL)
+		if (entries[i].commit.metadata_file != NULL)
 			queue_superseded_metadata(&entries[i]);
 	}
 	for (; external < count && is_transactional(&entries[external]); external++)
