@@ -112,7 +112,7 @@ is(outcome("BEGIN; SELECT FROM lake.expire_snapshots('a', now());
 	'', 'cleanup goes on after a crash');
 unlike($kept, qr/torn/, '... and transactions are whole');
 
-# The directory has higher numbers, from the old primary and from the lost commits.
+# The directory has higher numbers from the old primary.
 unlink $version or die "unlink: $!";
 like(outcome($claim), qr/WARNING: .*"public.a".*no later one has its version/s,
 	'a claim reports a table instead of repairing it from another history');

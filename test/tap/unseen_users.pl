@@ -56,16 +56,8 @@ sub diverge
 
 create($_) foreach qw(busy quiet);
 expire_rows('busy');
-my $last;
-diverge(sub { append('busy', 2); $last = current('busy') });
-is(messages("SELECT lake.expire_snapshots('busy')"), '', 'earlier commits may be left from a crash');
-
-# Let the original make its second commit after the snapshot has started.
-my $now = sql('SELECT ceil(1000 * extract(epoch FROM now()))');
-my $commit = slurp($last) =~ s/("last-updated-ms" ?: ?)\d+/$1$now/r;
-unlink $last;
-write_file($last, $commit);
-like(messages("SELECT lake.expire_snapshots('busy')"), $twin, 'a later one reveals a disk snapshot');
+diverge(sub { append('busy', 2) });
+like(messages("SELECT lake.expire_snapshots('busy')"), $twin, 'consecutive commits reveal a disk snapshot');
 append('busy', 12);
 like(process(), qr/not in the table's history/, '... even after they have become older than the metadata log');
 is(data_files('busy'), 15, "... and keep the table's files");
@@ -75,6 +67,9 @@ append('quiet', 16);
 ok(-e $version, 'commits keep the version that is current in the original');
 sql('SELECT lake.claim_catalog()');
 is(process() . data_files('busy'), 14, 'a claim resumes deletion');
+
+diverge(sub { append('quiet', 1) });
+is(messages("SELECT lake.expire_snapshots('quiet')"), '', 'a single commit may be left over from a crash');
 
 # ---- a claimed copy whose original is still in use ----
 

@@ -72,12 +72,11 @@ metadata_fingerprint(LakeArena *arena, const LakeTable *table, int64_t commits)
 	};
 	const IcebergTable *iceberg = iceberg_table(table);
 	Rewind		state = undo_commits(arena, table, commits);
-	size_t		count = state.snapshot_count;
-	const int64_t history[] = {
-		state.excess, (int64_t) count, count == 0 ? -1 : iceberg->snapshot_texts[count - 1].id
-	};
-	uint64_t	hash = hash_xxh64(history, sizeof history, 0);
+	uint64_t	hash = (uint64_t) state.excess;
 
+	/* A history that was abandoned by a restore may have expired other snapshots. */
+	for (size_t i = 0; i < state.snapshot_count; i++)
+		hash = hash_xxh64(&iceberg->snapshot_texts[i].id, sizeof(int64_t), hash);
 	for (size_t i = 0; i < sizeof members / sizeof *members; i++)
 	{
 		LakeBytes	text = splice_peek(iceberg->members, members[i]);

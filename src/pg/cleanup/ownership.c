@@ -18,7 +18,6 @@
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/memutils.h"
-#include "utils/timestamp.h"
 
 #include "base/bytes_map.h"
 #include "base/text.h"
@@ -27,7 +26,6 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
-#include "pg/datum/value_from_datum.h"
 #include "pg/util/runtime_pg.h"
 #include "table/metadata_name.h"
 
@@ -160,17 +158,6 @@ is_in_history(const ForkSearch *search, size_t index)
 	return version != NULL && !version->format->cleanup->deletes_old_metadata(version);
 }
 
-/*
- * A crash can lose any number of asynchronous commits.  Unlike the history of a disk snapshot
- * that is in use, theirs ends before this server started.
- */
-static bool
-may_be_lost_commit(const ForkSearch *search, const MetadataFile *file)
-{
-	return file->writer_id == search->store->writer_id &&
-		file->updated_ms <= timestamp_to_unix_ms(PgStartTime);
-}
-
 /* Is the file's predecessor outside the history too? */
 static bool
 continues_fork(const ForkSearch *search, const MetadataFile *file)
@@ -228,7 +215,7 @@ find_fork(const CleanupTable *table, MetadataListing listing, int64 claimed_ms)
 	for (size_t i = listing.count; i-- > 0 && files[i].updated_ms > claimed_ms;)
 	{
 		if (!files[i].is_ancestor && is_by_other_writer(&search, &files[i]) &&
-			!may_be_lost_commit(&search, &files[i]) && continues_fork(&search, &files[i]))
+			continues_fork(&search, &files[i]))
 			return &files[i];
 	}
 	return NULL;

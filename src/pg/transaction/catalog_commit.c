@@ -53,13 +53,9 @@ is_own_version(const LakeRelation *relation, const char *location)
 		!metadata_name_is_other_instance(name, writer_id);
 }
 
-/*
- * Is the file among the table's last "limit" metadata files that are not redundant?  A row
- * that a deletion run has taken does not count: its delay is over, and the run drops the row
- * but keeps the file, which was still in the metadata log.
- */
-static bool
-is_retained(const char *table_uuid, const char *location, size_t limit)
+/* Finds a file among the table's last "limit" queued versions that are not redundant. */
+static const QueuedFile *
+find_retained(const char *table_uuid, const char *location, size_t limit)
 {
 	ListCell   *cell;
 
@@ -67,11 +63,10 @@ is_retained(const char *table_uuid, const char *location, size_t limit)
 	{
 		const QueuedFile *file = lfirst(cell);
 
-		if (strcmp(location_name(file->path), location_name(location)) == 0 &&
-			!TransactionIdIsValid(HeapTupleHeaderGetRawXmax(file->tuple->t_data)))
-			return true;
+		if (strcmp(location_name(file->path), location_name(location)) == 0)
+			return file;
 	}
-	return false;
+	return NULL;
 }
 
 /*
@@ -80,12 +75,22 @@ is_retained(const char *table_uuid, const char *location, size_t limit)
  */
 static void
 queue_dropped(DeletionQueue *queue, const LakeRelation *relation, const MetadataLogEntry *version,
-			  const char *successor, int64 size)
+			  const char *successor, int64 size, size_t log_length)
 {
 	const LakeTable *table = relation->table;
+	const QueuedFile *retained = find_retained(table->uuid, version->file, 2 * log_length);
 
-	if (is_own_version(relation, version->file) && is_own_version(relation, successor) &&
-		table->format->cleanup->allows_deletion(table))
+	if (retained != NULL)
+	{
+		/*
+		 * A deletion run drops the row of a file that is still in the log.  If
+		 * one may be doing so, add a second row, or the file would stay forever.
+		 */
+		if (TransactionIdIsValid(HeapTupleHeaderGetRawXmax(retained->tuple->t_data)))
+			deletion_queue_add_metadata(queue, version, size, false);
+	}
+	else if (is_own_version(relation, version->file) && is_own_version(relation, successor) &&
+			 table->format->cleanup->allows_deletion(table))
 		deletion_queue_add_metadata(queue, version, size, true);
 	else
 		(void) deletion_queue_add(queue, TABLE_FILE_METADATA, version->file, size);
@@ -136,9 +141,9 @@ queue_superseded_metadata(const EntryCommit *entry)
 		/* When deletion is turned on, any version may precede an expiration. */
 		if (!was_enabled)
 			deletion_queue_add_metadata(queue, &log[i], size, false);
-		else if (count - i >= log_limit && !is_retained(table->uuid, log[i].file, count))
+		else if (count - i >= log_limit)
 			queue_dropped(queue, relation, &log[i],
-						  i + 1 < count ? log[i + 1].file : old->metadata_location, size);
+						  i + 1 < count ? log[i + 1].file : old->metadata_location, size, count);
 	}
 	if (has_backups && !entry->can_rebuild_base && is_own_version(relation, old->metadata_location))
 		deletion_queue_add_metadata(queue, &(MetadataLogEntry) {0, old->metadata_location}, size, false);
@@ -329,6 +334,13 @@ commit_all(EntryCommit *entries, int count)
 	{
 		if (!commit_transactional(&entries[external], &entries[external].commit))
 			return &entries[external];
+
+		/*
+		 * The files of several commits that a crash had lost would look like
+		 * the history of a disk snapshot, and stop cleanup (ownership.c).
+		 */
+		if (entries[external].commit.metadata_file != NULL)
+			ForceSyncCommit();
 	}
 	return commit_external(entries + external, count - external);
 }
