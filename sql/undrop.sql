@@ -138,7 +138,7 @@ ALTER DOMAIN undrop_app.tag DROP CONSTRAINT c;
 SELECT lake.undrop_table('undrop_app.tagged');
 INSERT INTO undrop_app.tagged VALUES (NULL), (DEFAULT) RETURNING *;
 DROP TABLE undrop_app.tagged;
-SELECT FROM lake.process_deletions();
+SELECT FROM lake.process_deletions('undrop');
 
 -- A table that the server's owner has registered is no longer its former owner's.
 DROP SCHEMA undrop_app CASCADE;
