@@ -243,10 +243,15 @@ SELECT outcome('cherrypick_snapshot', 'orphan', $$ref => 'b', on_conflict => 'sk
 SELECT * FROM lake.conflicts(NULL::orphan, cherrypick => head('orphan', 'b'));
 \set VERBOSITY default
 
--- A branch cannot restart the sequences that it shares with main.
-CALL make('counted', 'id serial');
-SELECT FROM lake.create_branch('counted', 'b');
-CALL on_branch('b', 'TRUNCATE counted RESTART IDENTITY');
+-- A branch cannot restart the sequences that it shares with main, or take rows from a heap.
+CREATE TABLE mixed (id serial) PARTITION BY LIST (id);
+CREATE TABLE hot PARTITION OF mixed DEFAULT;
+CALL make('cold', 'id int NOT NULL');
+ALTER TABLE mixed ATTACH PARTITION cold FOR VALUES IN (0);
+INSERT INTO mixed DEFAULT VALUES;
+SELECT FROM lake.create_branch('cold', 'b');
+CALL on_branch('b', 'TRUNCATE mixed RESTART IDENTITY');
+CALL on_branch('b', 'UPDATE mixed SET id = 0');
 
 -- Bad input
 SELECT FROM lake.create_tag('plain', 'tag');

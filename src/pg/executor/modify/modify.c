@@ -13,7 +13,6 @@
 #include "access/htup_details.h"
 #include "access/sysattr.h"
 #include "access/table.h"
-#include "catalog/dependency.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
@@ -508,6 +507,9 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 										estate->es_snapshot :
 										GetActiveSnapshot());
 
+	/* The row would leave its heap partition for everyone, but arrive only in the branch. */
+	if (state->operation == CMD_UPDATE)
+		selector_protect_main("move rows into", inserter->relation->name);
 	pending_hold_writer(inserter->table, PENDING_INSERT);
 	/* The planner has not seen a partition that rows are routed to. */
 	if (result->ri_RootResultRelInfo != NULL && state->ps.plan != NULL)
@@ -747,7 +749,7 @@ lakeExecForeignTruncate(List *relations, DropBehavior behavior,
 										   PENDING_TRUNCATE);
 
 		/* All branches share the sequences, so main would repeat its values. */
-		if (restart_sequences && getOwnedSequences(modify->relation->relid) != NIL)
+		if (restart_sequences)
 			selector_protect_main("restart the sequences of", modify->relation->name);
 
 		/*
