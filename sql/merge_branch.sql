@@ -252,6 +252,10 @@ INSERT INTO mixed DEFAULT VALUES;
 SELECT FROM lake.create_branch('cold', 'b');
 CALL on_branch('b', 'TRUNCATE mixed RESTART IDENTITY');
 CALL on_branch('b', 'UPDATE mixed SET id = 0');
+CALL on_branch('b', $$SELECT lake.merge(
+  'MERGE INTO mixed USING (SELECT) s ON id = 1 WHEN MATCHED THEN UPDATE SET id = 0')$$);
+CALL on_branch('b', 'ALTER TABLE mixed DETACH PARTITION cold');
+CALL on_branch('b', 'CREATE RULE r AS ON INSERT TO cold DO INSTEAD NOTHING');
 
 -- Bad input
 SELECT FROM lake.create_tag('plain', 'tag');

@@ -24,6 +24,7 @@
 #include "io/http/http.h"
 #include "pg/commands/alter_server.h"
 #include "pg/commands/ddl_definition.h"
+#include "pg/commands/ddl_event.h"
 #include "pg/config/guc.h"
 #include "pg/executor/modify/hash_join_keys.h"
 #include "pg/executor/modify/statement_start.h"
@@ -405,6 +406,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 		return;
 	}
 	error_context_stack = &watch;
+	ddl_protect_main_from(statement->utilityStmt);
 	if (IsTransactionBlock() || context == PROCESS_UTILITY_QUERY)
 		lock_order_prepare(statement->utilityStmt);
 	if (IsA(statement->utilityStmt, CopyStmt))

@@ -3,16 +3,20 @@
  */
 #include "postgres.h"
 
+#include "catalog/namespace.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_inherits.h"
 #include "commands/event_trigger.h"
 #include "executor/executor.h"
 #include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/commands/ddl_event.h"
 #include "pg/config/selector.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_collect_commands);
 
@@ -70,6 +74,30 @@ ddl_protect_main(const char *action, const char *table)
 	if (setting != NULL &&
 		(!session_restores_dump() || compat_setting_source(setting) >= PGC_S_CLIENT))
 		selector_protect_main(action, table);
+}
+
+void
+ddl_protect_main_from(const Node *statement)
+{
+	const RangeVar *target = NULL;
+	Oid			relid;
+
+	if (IsA(statement, AlterTableStmt))
+		target = ((const AlterTableStmt *) statement)->relation;
+	else if (IsA(statement, CreateTrigStmt))
+		target = ((const CreateTrigStmt *) statement)->relation;
+	else if (IsA(statement, RuleStmt))
+		target = ((const RuleStmt *) statement)->relation;
+	if (target == NULL || selector_private_setting() == NULL)
+		return;
+	relid = RangeVarGetRelid(target, NoLock, true);
+	if (!OidIsValid(relid))
+		return;
+	foreach_oid(member, find_all_inheritors(relid, NoLock, NULL))
+	{
+		if (is_lake_foreign_table(member))
+			ddl_protect_main("alter", get_rel_name(member));
+	}
 }
 
 /* Could this be how REFRESH ... CONCURRENTLY makes its temporary table? */

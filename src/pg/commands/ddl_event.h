@@ -31,4 +31,10 @@ extern Oid	ddl_event_target(void);
  */
 extern void ddl_protect_main(const char *action, const char *table);
 
+/*
+ * Calls that before a command that changes a lake table or its parent.  At its end, a detached
+ * partition would no longer be found, and DETACH CONCURRENTLY would have committed.
+ */
+extern void ddl_protect_main_from(const Node *statement);
+
 #endif							/* LAKE_DDL_EVENT_H */

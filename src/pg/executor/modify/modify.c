@@ -491,6 +491,20 @@ begin_upsert(LakeModify *modify, ModifyTableState *state, ResultRelInfo *result)
 	modify->upsert = upsert_begin(state, result, key, modify->table, modify->updater);
 }
 
+/* Might the rows that are routed to a partition come from a heap partition? */
+static bool
+updates_heap(const ModifyTableState *state)
+{
+	if (state->operation != CMD_UPDATE && (state->mt_merge_subcommands & MERGE_UPDATE) == 0)
+		return false;
+	for (int i = 0; i < state->mt_nrels; i++)
+	{
+		if (state->resultRelInfo[i].ri_RelationDesc->rd_rel->relkind == RELKIND_RELATION)
+			return true;
+	}
+	return false;
+}
+
 /*
  * A partition that rows are routed to may also be an UPDATE target, and then
  * already has an ri_FdwState.  COPY has no snapshot in its executor state.
@@ -508,7 +522,7 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 										GetActiveSnapshot());
 
 	/* The row would leave its heap partition for everyone, but arrive only in the branch. */
-	if (state->operation == CMD_UPDATE)
+	if (selector_private_setting() != NULL && updates_heap(state))
 		selector_protect_main("move rows into", inserter->relation->name);
 	pending_hold_writer(inserter->table, PENDING_INSERT);
 	/* The planner has not seen a partition that rows are routed to. */
