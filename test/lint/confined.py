@@ -34,7 +34,7 @@ RULES = [
          "SPI_execute_with_args(sql, 0, NULL, NULL, NULL, true, 0);"),
     Rule(r"ProcessUtility", ["util/ddl_command.c"], "use pg/util/ddl_command.h",
          "ProcessUtility(plan, sql, false, context, NULL, NULL, dest, NULL);"),
-    Rule(r"standard_ProcessUtility", ["hooks.c", "statements/hook_chain.c", "statements/table_statements.c"],
+    Rule(r"standard_ProcessUtility", ["hooks.c", "table_syntax/hook_chain.c", "table_syntax/table_statements.c"],
          "use pg/util/ddl_command.h",
          "next = standard_ProcessUtility;"),
     Rule(r"raw_parser|pg_parse_query|parse_analyze\w*|pg_analyze_and_rewrite\w*",

@@ -26,7 +26,7 @@ LAYERS = """
     avro | parquet/format parquet/encoding parquet/read parquet/write
     table table/graph
     data/avro data/sort data/write data/read
-    data/rewrite | data/conflict | dataset
+    data/rewrite | data/conflict | plain_files
     iceberg/metadata iceberg/manifest iceberg/update iceberg/scan
     iceberg/inspect | iceberg/maintenance iceberg/commit
     iceberg | hudi hudi/write
@@ -34,30 +34,30 @@ LAYERS = """
     catalogs catalogs/aws catalogs/rest
     pg/testing pg/util pg/config | pg/stats
     pg/datum
-    pg/text
+    pg/csv_json
     pg/catalog
     pg/relation
     pg/cleanup | pg/pending | pg/pushdown
     pg/transaction
     pg/executor/scan pg/executor/modify | pg/planner
     pg/merge
-    pg/commands
+    pg/ddl
     pg/functions
     pg/functions/inspect | pg/functions/manage
     pg/functions/load | pg/functions/cleanup | pg/functions/parquet
     pg/maintenance | pg/copy
-    pg/statements
+    pg/table_syntax
     pg/history | pg/vector/plan
     pg/vector/function pg/vector/expr pg/vector/node pg/vector/sort pg/vector/agg pg/vector/window | pg/vector/rewrite pg/vector/path
     pg/mirror pg/mirror/scan pg/mirror/tiering pg/mirror/ddl pg/mirror/worker
-    pg/rest
+    pg/rest_server
     pg
 """
 
 MAX_MODULES = 20
 
 # The rest of pg/ reaches table formats only through TableFormat.
-FORMAT_AWARE = ("pg/catalog/", "pg/functions/", "pg/history/", "pg/rest/")
+FORMAT_AWARE = ("pg/catalog/", "pg/functions/", "pg/history/", "pg/rest_server/")
 FORMATS = ("iceberg/", "delta/", "hudi/")
 
 # "delta" alone is too common a variable name to forbid, and iceberg_tables is
@@ -154,7 +154,7 @@ def is_format_neutral(module):
 
 def format_of(module):
     """Returns the top folder of a module that implements a table format, or None."""
-    return module.split("/")[0] if module.startswith((*FORMATS, "dataset/")) else None
+    return module.split("/")[0] if module.startswith((*FORMATS, "plain_files/")) else None
 
 
 def check_formats(sources, edges):

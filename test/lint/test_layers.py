@@ -49,9 +49,9 @@ INVALID = [
     ("independent", header("parquet/read/a", "avro/b") | header("avro/b")),
     ("independent", header("delta/write/a", "iceberg/update/b") | header("iceberg/update/b")),
     ("independent", module("hudi/a", "b") | module("iceberg/scan/b")),
-    *(("upward", module("pg/statements/a", "b") | module(f"pg/{feature}/b"))
+    *(("upward", module("pg/table_syntax/a", "b") | module(f"pg/{feature}/b"))
       for feature in ("history", "vector/plan", "mirror")),
-    ("label of a mirror", {"src/pg/commands/a.h": 'find(options, "tiering_column")'}),
+    ("label of a mirror", {"src/pg/ddl/a.h": 'find(options, "tiering_column")'}),
     ("cycle", module("io/a", "b") | module("io/b", "c") | module("io/c", "a")),
     ("cycle", header("io/a", "io/b") | header("io/b", "io/a")),
     ("use TableFormat", module("pg/planner/a", "b") | module("iceberg/scan/b")),

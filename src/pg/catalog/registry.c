@@ -21,8 +21,6 @@
 #include "catalogs/rest/rest_catalog.h"
 #include "catalogs/rest/rest_service.h"
 #include "catalogs/static_catalog.h"
-#include "dataset/dataset.h"
-#include "dataset/dataset_format.h"
 #include "delta/delta_format.h"
 #include "hudi/write/hudi_format.h"
 #include "iceberg/iceberg_format.h"
@@ -39,11 +37,13 @@
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/connection_option.h"
+#include "pg/csv_json/text_format.h"
 #include "pg/stats/io_stats.h"
-#include "pg/text/text_format.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "plain_files/dataset.h"
+#include "plain_files/dataset_format.h"
 #include "table/cleanup.h"
 
 /* ---- table formats ---- */

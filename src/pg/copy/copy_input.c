@@ -15,13 +15,13 @@
 #include "libpq/pqformat.h"
 #include "tcop/tcopprot.h"
 
-#include "dataset/committed_files.h"
-#include "dataset/dataset.h"
-#include "dataset/dataset_format.h"
 #include "io/file.h"
 #include "pg/copy/copy_input.h"
 #include "pg/util/compat_copy.h"
 #include "pg/util/runtime_pg.h"
+#include "plain_files/committed_files.h"
+#include "plain_files/dataset.h"
+#include "plain_files/dataset_format.h"
 #include "runtime/temp_file.h"
 
 #define CLIENT_LOCATION		"stdin://client/copy.data"

@@ -4,9 +4,9 @@
 #ifndef LAKE_COPY_INPUT_H
 #define LAKE_COPY_INPUT_H
 
-#include "dataset/file_stream.h"
 #include "io/file_pattern.h"
 #include "pg/copy/copy_target.h"
+#include "plain_files/file_stream.h"
 
 typedef struct CopyInput
 {

@@ -10,13 +10,13 @@
 #include "utils/guc.h"
 
 #include "data/read/task_reader.h"
-#include "dataset/dataset.h"
 #include "pg/config/guc.h"
 #include "pg/copy/copy_parquet.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/compat_copy.h"
 #include "pg/util/runtime_pg.h"
+#include "plain_files/dataset.h"
 
 typedef struct CopiedColumn
 {

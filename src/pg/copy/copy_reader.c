@@ -12,9 +12,9 @@
 #include "pg/config/option_value.h"
 #include "pg/copy/copy_parquet.h"
 #include "pg/copy/copy_reader.h"
-#include "pg/text/fast_input.h"
-#include "pg/text/inferred_type.h"
-#include "pg/text/json_fields.h"
+#include "pg/csv_json/fast_input.h"
+#include "pg/csv_json/inferred_type.h"
+#include "pg/csv_json/json_fields.h"
 #include "pg/util/compat_copy.h"
 #include "pg/util/runtime_pg.h"
 

@@ -5,7 +5,7 @@
 #define LAKE_COPY_READER_H
 
 #include "pg/copy/copy_chunks.h"
-#include "pg/text/text_file.h"
+#include "pg/csv_json/text_file.h"
 
 /*
  * An internal option of COPY, for a table whose columns were inferred from the files.  A value that

@@ -10,7 +10,6 @@
 #include "utils/acl.h"
 
 #include "base/text.h"
-#include "dataset/file_stream.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/guc.h"
 #include "pg/copy/copy_target.h"
@@ -20,6 +19,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "plain_files/file_stream.h"
 
 const char *
 copy_target_format_name(CopyFileFormat format)

@@ -7,8 +7,8 @@
 #include "executor/tuptable.h"
 #include "utils/tuplestore.h"
 
-#include "dataset/plain_writer.h"
 #include "pg/datum/datum_writer.h"
+#include "plain_files/plain_writer.h"
 
 typedef struct Export
 {

@@ -14,17 +14,17 @@
 #include "utils/typcache.h"
 
 #include "compute/hive_partition.h"
-#include "dataset/committed_files.h"
-#include "dataset/dataset.h"
 #include "pg/config/option_value.h"
 #include "pg/copy/copy_reader.h"
 #include "pg/copy/load_from.h"
+#include "pg/csv_json/text_file.h"
+#include "pg/csv_json/text_inference.h"
 #include "pg/datum/typemap.h"
 #include "pg/functions/load/new_table.h"
-#include "pg/text/text_file.h"
-#include "pg/text/text_inference.h"
 #include "pg/util/compat_copy.h"
 #include "pg/util/runtime_pg.h"
+#include "plain_files/committed_files.h"
+#include "plain_files/dataset.h"
 
 #define FILE_PARAMETERS "format|compression|header|delimiter|quote|escape|null|encoding"
 

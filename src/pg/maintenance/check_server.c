@@ -16,7 +16,7 @@
 
 #include "io/file.h"
 #include "pg/catalog/registry.h"
-#include "pg/commands/import.h"
+#include "pg/ddl/import.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"

@@ -20,7 +20,7 @@
 #include "utils/snapmgr.h"
 #include "utils/varlena.h"
 
-#include "pg/commands/create_table.h"
+#include "pg/ddl/create_table.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/load/new_table.h"

@@ -25,7 +25,7 @@
 #include "utils/rel.h"
 #include "utils/timestamp.h"
 
-#include "pg/commands/ddl_definition.h"
+#include "pg/ddl/ddl_definition.h"
 #include "pg/mirror/mirror.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/util/compat.h"

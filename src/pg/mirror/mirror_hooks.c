@@ -12,7 +12,7 @@
 #include "utils/rel.h"
 
 #include "pg/catalog/catalog_identity.h"
-#include "pg/commands/ddl_definition.h"
+#include "pg/ddl/ddl_definition.h"
 #include "pg/executor/modify/inserter.h"
 #include "pg/mirror/loaded_rows.h"
 #include "pg/mirror/mirror_hooks.h"

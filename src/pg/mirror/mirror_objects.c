@@ -35,9 +35,9 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
-#include "pg/commands/column_field.h"
-#include "pg/commands/ddl_definition.h"
 #include "pg/datum/text_form.h"
+#include "pg/ddl/column_field.h"
+#include "pg/ddl/ddl_definition.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"

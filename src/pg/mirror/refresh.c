@@ -24,7 +24,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/catalog/catalog_identity.h"
-#include "pg/commands/ddl_definition.h"
+#include "pg/ddl/ddl_definition.h"
 #include "pg/mirror/evolve.h"
 #include "pg/mirror/loaded_rows.h"
 #include "pg/mirror/mirror_queue.h"

@@ -13,11 +13,11 @@
 #include "utils/memutils.h"
 
 #include "base/roaring/bitmap_build.h"
-#include "dataset/footer_visit.h"
 #include "pg/datum/to_datum.h"
 #include "pg/planner/sample_rows.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
+#include "plain_files/footer_visit.h"
 
 #define ROWS_PER_WINDOW 512
 #define MAX_VALUE_BYTES 256

@@ -18,10 +18,10 @@
 
 #include "compute/hive_partition.h"
 #include "pg/config/option.h"
+#include "pg/csv_json/text_format.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/replica.h"
-#include "pg/text/text_format.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"

@@ -18,7 +18,6 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
-#include "dataset/schema_inference.h"
 #include "io/file.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
@@ -29,6 +28,7 @@
 #include "pg/relation/trusted_constraint.h"
 #include "pg/util/epoch.h"
 #include "pg/util/runtime_pg.h"
+#include "plain_files/schema_inference.h"
 #include "table/history.h"
 
 /* How pull_varattnos() represents attribute number 0 */

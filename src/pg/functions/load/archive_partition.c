@@ -34,10 +34,10 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
-#include "pg/commands/column_field.h"
-#include "pg/commands/create_table.h"
-#include "pg/commands/ddl_definition.h"
 #include "pg/datum/typemap.h"
+#include "pg/ddl/column_field.h"
+#include "pg/ddl/create_table.h"
+#include "pg/ddl/ddl_definition.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/load/archive_lock.h"

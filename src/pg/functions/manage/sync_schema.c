@@ -14,9 +14,9 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
-#include "pg/commands/ddl_bind.h"
-#include "pg/commands/import.h"
 #include "pg/datum/typemap.h"
+#include "pg/ddl/ddl_bind.h"
+#include "pg/ddl/import.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/sync_schema.h"

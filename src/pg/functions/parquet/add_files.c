@@ -14,8 +14,6 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "compute/partition_key.h"
-#include "dataset/committed_files.h"
-#include "dataset/file_import.h"
 #include "iceberg/update/column_properties.h"
 #include "pg/catalog/confinement.h"
 #include "pg/cleanup/confine_table.h"
@@ -31,6 +29,8 @@
 #include "pg/util/compat.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
+#include "plain_files/committed_files.h"
+#include "plain_files/file_import.h"
 #include "table/format.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_add_files);

@@ -38,9 +38,9 @@
 #include "utils/syscache.h"
 
 #include "pg/catalog/catalog_identity.h"
-#include "pg/commands/ddl_definition.h"
-#include "pg/commands/ddl_event.h"
-#include "pg/commands/type_users.h"
+#include "pg/ddl/ddl_definition.h"
+#include "pg/ddl/ddl_event.h"
+#include "pg/ddl/type_users.h"
 #include "pg/mirror/ddl/follow_columns.h"
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/ddl/mirror_dump.h"

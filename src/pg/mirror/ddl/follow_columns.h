@@ -4,7 +4,7 @@
 #ifndef LAKE_FOLLOW_COLUMNS_H
 #define LAKE_FOLLOW_COLUMNS_H
 
-#include "pg/commands/ddl_definition.h"
+#include "pg/ddl/ddl_definition.h"
 #include "pg/mirror/mirror.h"
 
 /*

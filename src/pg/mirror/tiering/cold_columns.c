@@ -29,10 +29,10 @@
 #include "utils/syscache.h"
 
 #include "pg/catalog/catalog_identity.h"
-#include "pg/commands/column_field.h"
-#include "pg/commands/ddl_backfill.h"
-#include "pg/commands/ddl_cast.h"
 #include "pg/datum/typemap.h"
+#include "pg/ddl/column_field.h"
+#include "pg/ddl/ddl_backfill.h"
+#include "pg/ddl/ddl_cast.h"
 #include "pg/mirror/evolve.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"

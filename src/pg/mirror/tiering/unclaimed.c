@@ -17,8 +17,8 @@
 
 #include "base/json_writer.h"
 #include "pg/catalog/catalog_identity.h"
-#include "pg/commands/column_field.h"
-#include "pg/commands/ddl_definition.h"
+#include "pg/ddl/column_field.h"
+#include "pg/ddl/ddl_definition.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/recall.h"

@@ -1,0 +1,213 @@
+/*
+ * Choosing a type that holds some text values without changing them.
+ *
+ * Input functions are too lenient to decide this: they drop leading zeros, spaces and time zones,
+ * round, and read dates according to DateStyle.  So only JSON's numbers and ISO 8601 are recognized.
+ */
+#include "postgres.h"
+
+#include <float.h>
+#include <math.h>
+
+#include "catalog/pg_type.h"
+#include "common/shortest_dec.h"
+#include "mb/pg_wchar.h"
+#include "utils/builtins.h"
+
+#include "pg/csv_json/fast_input.h"
+#include "pg/csv_json/inferred_type.h"
+
+#define INT64_DIGITS		18
+#define MAX_PRECISION		38
+#define MAX_SHOWN_BYTES		100
+
+/* The digits that a numeric reserves for values beyond the sample */
+#define SPARE_DIGITS		4
+
+/* In order of preference */
+enum
+{
+	AS_BOOLEAN, AS_BIGINT, AS_DOUBLE, AS_NUMERIC, AS_DATE
+};
+static const Oid candidates[] = {
+	BOOLOID, INT8OID, FLOAT8OID, NUMERICOID, DATEOID, TIMESTAMPOID, TIMESTAMPTZOID
+};
+
+typedef struct NumberShape
+{
+	int			integer_digits;
+	int			scale;
+	bool		has_exponent;
+} NumberShape;
+
+static inline int
+skip_digits(const char **at)
+{
+	const char *start = *at;
+
+	while (**at >= '0' && **at <= '9')
+		(*at)++;
+	return *at - start;
+}
+
+static inline bool
+is_number(const char *text, NumberShape *shape)
+{
+	const char *first = text + (*text == '-');
+	const char *at = first;
+
+	*shape = (NumberShape) {skip_digits(&at)};
+	if (shape->integer_digits == 0 || (*first == '0' && shape->integer_digits > 1))
+		return false;
+	if (*at == '.')
+	{
+		at++;
+		if ((shape->scale = skip_digits(&at)) == 0)
+			return false;
+	}
+	if (*at == 'e' || *at == 'E')
+	{
+		/* Without a point or a sign, as in 12E3, it may well be a code. */
+		if (*++at == '+' || *at == '-')
+			at++;
+		else if (shape->scale == 0)
+			return false;
+		shape->has_exponent = true;
+		return skip_digits(&at) > 0 && *at == '\0';
+	}
+	return *at == '\0';
+}
+
+/* Does the nearest double have the same digits? */
+static bool
+fits_double(const char *text, const NumberShape *shape)
+{
+	char		printed[DOUBLE_SHORTEST_DECIMAL_LEN];
+	const char *digit = printed;
+	const char *first;
+	double		value;
+
+	if (!shape->has_exponent && shape->integer_digits + shape->scale <= DBL_DIG)
+		return true;
+	first = text + strspn(text, "-0.");
+	if (*first < '1' || *first > '9')
+		return true;
+	value = fabs(strtod(text, NULL));
+	if (!isnormal(value))
+		return false;
+	double_to_shortest_decimal_buf(value, printed);
+	digit += strspn(digit, "0.");
+	for (;;)
+	{
+		first += *first == '.';
+		digit += *digit == '.';
+		if (!isdigit((unsigned char) *first) && !isdigit((unsigned char) *digit))
+			return true;
+		if ((isdigit((unsigned char) *first) ? *first++ : '0') !=
+			(isdigit((unsigned char) *digit) ? *digit++ : '0'))
+			return false;
+	}
+}
+
+static bool
+fits_bigint(const char *text, const NumberShape *shape)
+{
+	if (shape->scale > 0 || shape->has_exponent || shape->integer_digits > INT64_DIGITS + 1)
+		return false;
+	return shape->integer_digits <= INT64_DIGITS ||
+		strcmp(text, *text == '-' ? "-9223372036854775808" : "9223372036854775807") <= 0;
+}
+
+static bool
+inferred_type_fits(const char *text, Oid type, int32 typmod)
+{
+	int			precision = (typmod - VARHDRSZ) >> 16;
+	int			scale = (typmod - VARHDRSZ) & 0xffff;
+	NumberShape shape;
+
+	switch (type)
+	{
+		case BOOLOID:
+			return strcmp(text, "t") == 0 || strcmp(text, "f") == 0 ||
+				pg_strcasecmp(text, "true") == 0 || pg_strcasecmp(text, "false") == 0;
+		case INT8OID:
+			return is_number(text, &shape) && fits_bigint(text, &shape);
+		case FLOAT8OID:
+			return is_number(text, &shape) ? fits_double(text, &shape) :
+				strcmp(text, "NaN") == 0 || strcmp(text + (*text == '-'), "Infinity") == 0;
+		case NUMERICOID:
+			return is_number(text, &shape) && !shape.has_exponent &&
+				(typmod < 0 || (shape.scale <= scale && shape.integer_digits <= precision - scale));
+		case DATEOID:
+		case TIMESTAMPOID:
+		case TIMESTAMPTZOID:
+			return fast_input_is_iso(text, type);
+		default:
+			return true;
+	}
+}
+
+void
+inferred_type_check(const char *text, Oid type, int32 typmod)
+{
+	if (text != NULL && !inferred_type_fits(text, type, typmod))
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
+				errmsg("value \"%.*s\" does not fit the inferred type %s",
+					   pg_mbcliplen(text, strlen(text), MAX_SHOWN_BYTES), text,
+					   format_type_with_typemod(type, typmod)),
+				errhint("Types are inferred from a sample. Declare the columns of the table instead."));
+}
+
+Oid
+inferred_type_in_json(Oid type)
+{
+	for (int i = 0; i < AS_DATE; i++)
+	{
+		if (type == candidates[i])
+			return JSONOID;
+	}
+	return type;
+}
+
+void
+inferred_type_add(TypeEvidence *evidence, const char *text, bool is_json_string)
+{
+	NumberShape shape;
+
+	for (int i = 0; i < lengthof(candidates); i++)
+	{
+		if ((evidence->excluded & (1 << i)) == 0 &&
+			((is_json_string && i < AS_DATE) || !inferred_type_fits(text, candidates[i], -1)))
+			evidence->excluded |= 1 << i;
+	}
+	if (is_number(text, &shape))
+	{
+		evidence->scale_varies |= evidence->has_values && shape.scale != evidence->scale;
+		evidence->scale = Max(evidence->scale, shape.scale);
+		evidence->integer_digits = Max(evidence->integer_digits, shape.integer_digits);
+	}
+	evidence->has_values = true;
+}
+
+Oid
+inferred_type_choose(const TypeEvidence *evidence, int32 *typmod)
+{
+	int			digits = evidence->integer_digits + evidence->scale;
+	int			precision = digits + SPARE_DIGITS <= INT64_DIGITS ? INT64_DIGITS : MAX_PRECISION;
+	uint32		excluded = evidence->excluded | (digits > MAX_PRECISION ? 1 << AS_NUMERIC : 0);
+
+	/* A fixed scale suggests amounts, whose sums should be exact. */
+	if (!evidence->scale_varies && (excluded & (1 << AS_NUMERIC)) == 0)
+		excluded |= 1 << AS_DOUBLE;
+	*typmod = -1;
+	for (int i = 0; evidence->has_values && i < lengthof(candidates); i++)
+	{
+		if ((excluded & (1 << i)) != 0)
+			continue;
+		if (i == AS_NUMERIC)
+			*typmod = (precision << 16 | evidence->scale) + VARHDRSZ;
+		return candidates[i];
+	}
+	return TEXTOID;
+}

@@ -1,0 +1,366 @@
+/*
+ * Splitting a line of newline-delimited JSON into input for columns.
+ *
+ * The server's parser is several times faster if it does not copy keys and strings.  We therefore
+ * only note their positions, and have it decode just those that contain a backslash.
+ */
+#include "postgres.h"
+
+#include "utils/array.h"
+#include "utils/jsonfuncs.h"
+#include "utils/typcache.h"
+
+#include "base/bytes_map.h"
+#include "base/text.h"
+#include "pg/csv_json/json_fields.h"
+#include "pg/util/compat.h"
+#include "pg/util/compat_json.h"
+#include "pg/util/runtime_pg.h"
+
+/* The initial memory of a StringInfo and a lexer, for which three bytes of a line can suffice */
+#define BUFFER_BYTES 1536
+
+/* ---- members ---- */
+
+typedef struct MemberWalk
+{
+	JsonLexContext *lexer;
+	const char *previous_end;	/* the next quote after this begins a key */
+	JsonMember	member;
+	JsonMemberVisitor visit;
+	void	   *arg;
+} MemberWalk;
+
+static COMPAT_JSON_ACTION
+keep_string(void *arg, char *token, JsonTokenType type)
+{
+	*(LakeBytes *) arg = text_as_bytes(token);
+	COMPAT_JSON_RETURN();
+}
+
+static inline LakeBytes
+unquote(const char *string, size_t len)
+{
+	LakeBytes	text = {(const uint8 *) string + 1, len - 2};
+
+	if (memchr(text.data, '\\', text.len) != NULL)
+	{
+		JsonSemAction actions = {.semstate = &text, .scalar = keep_string};
+
+		lake_arena_expect(lake_current_arena(), BUFFER_BYTES + 2 * len);
+		pg_parse_json_or_ereport(compat_json_lexer((char *) string, len, true), &actions);
+	}
+	return text;
+}
+
+static COMPAT_JSON_ACTION
+begin_element(void *arg, bool is_null)
+{
+	MemberWalk *walk = arg;
+
+	if (walk->lexer->lex_level == 1)
+	{
+		walk->member.json.data = (const uint8 *) walk->lexer->token_start;
+		walk->member.token = walk->lexer->token_type;
+	}
+	COMPAT_JSON_RETURN();
+}
+
+static COMPAT_JSON_ACTION
+end_element(void *arg, bool is_null)
+{
+	MemberWalk *walk = arg;
+
+	CHECK_FOR_INTERRUPTS();
+	if (walk->lexer->lex_level == 1)
+	{
+		walk->previous_end = walk->lexer->prev_token_terminator;
+		walk->member.json.len = walk->previous_end - (const char *) walk->member.json.data;
+		walk->visit(walk->arg, &walk->member);
+	}
+	COMPAT_JSON_RETURN();
+}
+
+static COMPAT_JSON_ACTION
+begin_member(void *arg, char *name, bool is_null)
+{
+	MemberWalk *walk = arg;
+	const char *start = walk->previous_end;
+	const char *end = walk->lexer->token_start;
+
+	if (walk->lexer->lex_level == 1)
+	{
+		while (*start != '"')
+			start++;
+		while (end[-1] != '"')
+			end--;
+		walk->member.key = unquote(start, end - start);
+		begin_element(arg, is_null);
+	}
+	COMPAT_JSON_RETURN();
+}
+
+static COMPAT_JSON_ACTION
+end_member(void *arg, char *name, bool is_null)
+{
+	end_element(arg, is_null);
+	COMPAT_JSON_RETURN();
+}
+
+static void
+visit_members(const char *json, int len, JsonMemberVisitor visit, void *arg)
+{
+	MemberWalk	walk = {compat_json_lexer((char *) json, len, false), json, .visit = visit, .arg = arg};
+	JsonSemAction actions = {
+		.semstate = &walk,
+		.object_field_start = begin_member,
+		.object_field_end = end_member,
+		.array_element_start = begin_element,
+		.array_element_end = end_element
+	};
+
+	pg_parse_json_or_ereport(walk.lexer, &actions);
+	pfree(walk.lexer);
+}
+
+static inline bool
+is_json_space(char c)
+{
+	return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+}
+
+bool
+json_line_visit(const char *line, int len, JsonMemberVisitor visit, void *arg)
+{
+	for (; len > 0 && is_json_space(*line); len--)
+		line++;
+	while (len > 0 && is_json_space(line[len - 1]))
+		len--;
+	if (len == 0)
+		return false;
+	if (*line != '{' || line[len - 1] != '}')
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
+				*line == '[' ? errmsg("line contains a JSON array instead of an object") :
+				errmsg("line is not a complete JSON object"),
+				errhint("The file must be newline-delimited JSON, with one object on each line."));
+	visit_members(line, len, visit, arg);
+	return true;
+}
+
+static inline char *
+copy_text(LakeBytes text)
+{
+	return lake_strndup(lake_current_arena(), (const char *) text.data, text.len);
+}
+
+char *
+json_member_text(const JsonMember *member)
+{
+	return copy_text(member->token != JSON_TOKEN_STRING ? member->json :
+					 unquote((const char *) member->json.data, member->json.len));
+}
+
+/* ---- columns ---- */
+
+typedef struct JsonColumn
+{
+	LakeBytes	name;
+	bool		is_wanted;
+	bool		is_json;
+	struct JsonColumn *element; /* of an array type */
+	JsonFields *attributes;		/* of a composite type */
+	uint64		matched_line;	/* the last one with exactly this key */
+} JsonColumn;
+
+struct JsonFields
+{
+	int			count;
+	JsonColumn *columns;
+	BytesMap	by_name;
+	bool		rejects_unknown;
+	uint64		line;
+	int			expected;		/* the column after the last match */
+	char	  **values;
+};
+
+typedef struct ArrayLiteral
+{
+	StringInfoData text;
+	const JsonColumn *element;
+	int			depth;
+} ArrayLiteral;
+
+static char *column_input(const JsonColumn *column, const JsonMember *member);
+
+static void
+describe_type(JsonColumn *column, Oid type)
+{
+	check_stack_depth();
+	type = getBaseType(type);
+	column->is_wanted = true;
+	column->is_json = type == JSONOID || type == JSONBOID;
+	if (type_is_array(type))
+	{
+		column->element = palloc0(sizeof *column);
+		describe_type(column->element, get_element_type(type));
+	}
+	else if (get_typtype(type) == TYPTYPE_COMPOSITE)
+	{
+		TupleDesc	desc = lookup_rowtype_tupdesc_copy(type, -1);
+		const char **names = palloc_array(const char *, desc->natts);
+		Oid		   *types = palloc_array(Oid, desc->natts);
+		int			count = 0;
+
+		for (int i = 0; i < desc->natts; i++)
+		{
+			names[count] = NameStr(TupleDescAttr(desc, i)->attname);
+			types[count] = TupleDescAttr(desc, i)->atttypid;
+			count += !TupleDescAttr(desc, i)->attisdropped;
+		}
+		column->attributes = json_fields_create(count, names, types, false);
+	}
+}
+
+JsonFields *
+json_fields_create(int count, const char *const *names, const Oid *types, bool rejects_unknown)
+{
+	JsonFields *fields = palloc0(sizeof *fields);
+
+	fields->count = count;
+	fields->columns = palloc0_array(JsonColumn, count + 1);
+	fields->rejects_unknown = rejects_unknown;
+	bytes_map_init(&fields->by_name, lake_current_arena());
+	for (int i = 0; i < count; i++)
+	{
+		if (names[i] == NULL)
+			continue;
+		fields->columns[i].name = text_as_bytes(names[i]);
+		bytes_map_add(&fields->by_name, fields->columns[i].name, &fields->columns[i]);
+		if (OidIsValid(types[i]))
+			describe_type(&fields->columns[i], types[i]);
+	}
+	return fields;
+}
+
+/* Quotes an item of an array or record literal. */
+static void
+append_quoted(StringInfo literal, const char *text)
+{
+	lake_arena_expect(lake_current_arena(), 2 * strlen(text));
+	appendStringInfoChar(literal, '"');
+	for (; *text != '\0'; text++)
+	{
+		if (*text == '"' || *text == '\\')
+			appendStringInfoChar(literal, '\\');
+		appendStringInfoCharMacro(literal, *text);
+	}
+	appendStringInfoChar(literal, '"');
+}
+
+static void
+append_element(void *arg, const JsonMember *member)
+{
+	ArrayLiteral *array = arg;
+	bool		takes_arrays = array->element->is_json || array->element->element != NULL;
+
+	if (array->depth > 0 && array->text.data[array->text.len - 1] != '{')
+		appendStringInfoChar(&array->text, ',');
+	if (member->token == JSON_TOKEN_ARRAY_START && array->depth <= (takes_arrays ? 0 : MAXDIM))
+	{
+		appendStringInfoChar(&array->text, '{');
+		array->depth++;
+		visit_members((const char *) member->json.data, member->json.len, append_element, array);
+		array->depth--;
+		appendStringInfoChar(&array->text, '}');
+	}
+	else if (member->token == JSON_TOKEN_NULL)
+		appendStringInfoString(&array->text, "NULL");
+	else
+		append_quoted(&array->text, column_input(array->element, member));
+}
+
+static char *
+record_literal(JsonFields *attributes, LakeBytes json)
+{
+	char	  **values = palloc_array(char *, attributes->count);
+	StringInfo	literal = makeStringInfo();
+
+	lake_arena_expect(lake_current_arena(), BUFFER_BYTES + 2 * attributes->count * sizeof *values);
+	json_fields_parse(attributes, (const char *) json.data, json.len, values);
+	appendStringInfoChar(literal, '(');
+	for (int i = 0; i < attributes->count; i++)
+	{
+		if (i > 0)
+			appendStringInfoChar(literal, ',');
+		if (values[i] != NULL)
+			append_quoted(literal, values[i]);
+	}
+	appendStringInfoChar(literal, ')');
+	return literal->data;
+}
+
+static char *
+column_input(const JsonColumn *column, const JsonMember *member)
+{
+	if (member->token == JSON_TOKEN_ARRAY_START && column->element != NULL)
+	{
+		ArrayLiteral array = {.element = column->element};
+
+		lake_arena_expect(lake_current_arena(), BUFFER_BYTES);
+		initStringInfo(&array.text);
+		append_element(&array, member);
+		return array.text.data;
+	}
+	if (member->token == JSON_TOKEN_OBJECT_START && column->attributes != NULL)
+		return record_literal(column->attributes, member->json);
+	return column->is_json ? copy_text(member->json) : json_member_text(member);
+}
+
+static JsonColumn *
+find_folded(const JsonFields *fields, LakeBytes key)
+{
+	uint8		name[NAMEDATALEN];
+
+	if (key.len >= NAMEDATALEN)
+		key.len = pg_mbcliplen((const char *) key.data, key.len, NAMEDATALEN - 1);
+	for (size_t i = 0; i < key.len; i++)
+		name[i] = pg_ascii_tolower(key.data[i]);
+	return bytes_map_find(&fields->by_name, (LakeBytes) {name, key.len});
+}
+
+static void
+assign_member(void *arg, const JsonMember *member)
+{
+	JsonFields *fields = arg;
+	JsonColumn *column = &fields->columns[fields->expected];
+	LakeBytes	key = member->key;
+
+	if (key.len == 0 || key.len != column->name.len || memcmp(key.data, column->name.data, key.len) != 0)
+		column = bytes_map_find(&fields->by_name, key);
+	if (column != NULL)
+		column->matched_line = fields->line;
+	else if ((column = find_folded(fields, key)) == NULL || column->matched_line == fields->line)
+	{
+		if (fields->rejects_unknown && member->token != JSON_TOKEN_NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+					errmsg("key \"%s\" is not among the inferred columns", copy_text(key)),
+					errhint("Declare the columns of the table."));
+		return;
+	}
+	fields->expected = column - fields->columns + 1;
+	if (column->is_wanted)
+		fields->values[fields->expected - 1] =
+			member->token == JSON_TOKEN_NULL ? NULL : column_input(column, member);
+}
+
+bool
+json_fields_parse(JsonFields *fields, const char *line, int len, char **values)
+{
+	memset(values, 0, fields->count * sizeof *values);
+	fields->values = values;
+	fields->expected = 0;
+	fields->line++;
+	return json_line_visit(line, len, assign_member, fields);
+}

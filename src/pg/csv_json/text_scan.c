@@ -1,0 +1,320 @@
+/*
+ * Reading a CSV or JSON file of a foreign table as batches of rows.
+ *
+ * Each part of a task is one batch in memory, with the columns that the query needs.  From there
+ * on, filters and vectorized nodes treat it like a batch of any other lake table.
+ */
+#include "postgres.h"
+
+#include "mb/pg_wchar.h"
+
+#include "base/text.h"
+#include "compute/hive_partition.h"
+#include "pg/config/option_value.h"
+#include "pg/csv_json/fast_input.h"
+#include "pg/csv_json/inferred_type.h"
+#include "pg/csv_json/json_fields.h"
+#include "pg/csv_json/text_file.h"
+#include "pg/csv_json/text_scan.h"
+#include "pg/datum/from_datum.h"
+#include "pg/datum/text_form.h"
+#include "pg/util/compat.h"
+#include "pg/util/redaction.h"
+#include "pg/util/runtime_pg.h"
+
+/* A batch ends after this much input. */
+#define BATCH_BYTES (4 << 20)
+
+/* The assumed memory of an input function for a list of tiny elements, per byte */
+#define INPUT_EXPANSION 64
+
+typedef struct TextMerger
+{
+	TaskMerger	base;
+	const TextTable *table;
+	MatchedFile source;
+	const LakeValue *partition;
+} TextMerger;
+
+typedef struct InputColumn
+{
+	const DeclaredColumn *declared;
+	LakeValue	constant;		/* if the source is not SOURCE_CONTENTS */
+	int			position;		/* among the values of a line */
+	FmgrInfo	input;
+	Oid			io_param;
+	DatumWriter *writer;		/* NULL if the text is stored as it is */
+} InputColumn;
+
+typedef struct TextScan
+{
+	TaskParts	base;
+	const TextTable *table;
+	const TextMerger *merger;
+	MemoryContext context;
+	MemoryContext line_context;
+	MemoryContext value_context;	/* for converting the values of a line */
+	TextFile   *file;
+	LakeSchema	schema;			/* of the batches */
+	InputColumn *columns;		/* one for each of its fields */
+	JsonFields *json;
+	char	  **json_values;
+	bool		has_begun;
+	int64		row_count;
+} TextScan;
+
+/* ---- columns ---- */
+
+static void
+add_column(TextScan *scan, int index)
+{
+	const DeclaredColumn *declared = &scan->table->columns[index];
+	const LakeField *field = &scan->table->dataset.schema.fields[index];
+	InputColumn *column = &scan->columns[scan->schema.field_count];
+	LakeValue	text = {.is_null = true};
+	Oid			function;
+
+	scan->schema.fields[scan->schema.field_count++] = *field;
+	column->declared = declared;
+	if (declared->source != SOURCE_CONTENTS)
+	{
+		if (declared->source == SOURCE_FILE_NAME)
+			text = (LakeValue) {.bytes = text_as_bytes(scan->merger->base.path)};
+		else if (declared->partition >= 0)
+			text = scan->merger->partition[declared->partition];
+		column->constant = hive_field_value(lake_current_arena(), field, &text, scan->merger->base.path);
+		return;
+	}
+	for (int i = 0; i < index; i++)
+		column->position += scan->table->columns[i].source == SOURCE_CONTENTS;
+	if (GetDatabaseEncoding() == PG_UTF8 &&
+		(declared->type == TEXTOID || (declared->type == JSONBOID && scan->table->is_json)))
+		return;
+	text_form_check_input(declared->type);
+	getTypeInputInfo(declared->type, &function, &column->io_param);
+	fmgr_info(function, &column->input);
+	fast_input_install(&column->input);
+	column->writer = datum_writer_create(field->type, false, declared->type, declared->typmod, declared->name);
+}
+
+/* Files may order their columns differently.  A missing one suggests that this is no header. */
+static void
+match_header(TextScan *scan, char *const *keys, int key_count)
+{
+	TextFile   *file = scan->file;
+	char	  **names = text_file_column_names(file->fields, file->field_count);
+	int		   *positions = palloc_array(int, key_count);
+
+	for (int i = 0; i < key_count; i++)
+	{
+		if ((positions[i] = text_file_find_name(keys[i], names, file->field_count)) < 0)
+			ereport(ERROR,
+					errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+					errmsg("header has no column \"%s\"", keys[i]),
+					errhint("Check the table's options header and delimiter, and the column's option column_name."));
+	}
+	for (int i = 0; key_count > 0 && i < scan->schema.field_count; i++)
+		scan->columns[i].position = positions[scan->columns[i].position];
+	file->width = file->field_count;
+}
+
+static void
+begin_file(TextScan *scan)
+{
+	const TextTable *table = scan->table;
+	char	  **keys = palloc_array(char *, table->column_count);
+	Oid		   *types = palloc0_array(Oid, table->column_count);
+	int			count = 0;
+
+	for (int i = 0; i < table->column_count; i++)
+	{
+		if (table->columns[i].source == SOURCE_CONTENTS)
+			keys[count++] = table->columns[i].key;
+	}
+	if (table->is_json)
+	{
+		for (int i = 0; i < scan->schema.field_count; i++)
+		{
+			const DeclaredColumn *column = scan->columns[i].declared;
+
+			if (column->source == SOURCE_CONTENTS)
+				types[scan->columns[i].position] = column->is_inferred ? inferred_type_in_json(column->type) : column->type;
+		}
+		scan->json = json_fields_create(count, (const char *const *) keys, types, false);
+		scan->json_values = palloc_array(char *, count);
+	}
+	else if (options_find_local(table->options, "header") == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				errmsg("format \"csv\" requires option \"header\""));
+	else if (!table->has_header)
+		scan->file->width = count;
+	else if (text_file_next(scan->file))
+		match_header(scan, keys, count);
+	scan->has_begun = true;
+}
+
+/* ---- rows ---- */
+
+static inline void
+append_value(InputColumn *column, char *text, VectorBuilder *out)
+{
+	const DeclaredColumn *declared = column->declared;
+
+	if (text == NULL)
+		vector_append_null(out);
+	else if (column->writer == NULL)
+		vector_append_bytes(out, text_as_bytes(text));
+	else
+	{
+		if (declared->is_inferred)
+			inferred_type_check(text, declared->type, declared->typmod);
+		else if (column->writer->text_form != NULL || lake_type_is_nested(column->writer->type))
+			lake_arena_expect(lake_current_arena(), strlen(text) * INPUT_EXPANSION);
+		datum_writer_put(column->writer,
+						 InputFunctionCall(&column->input, text, column->io_param, declared->typmod),
+						 false, out);
+	}
+}
+
+static void
+append_row(TextScan *scan, RowBuffer *rows)
+{
+	TextFile   *file = scan->file;
+	VectorBuilder *out = row_buffer_columns(rows);
+	char	  **values = scan->json != NULL ? scan->json_values : file->fields;
+	MemoryContext caller = MemoryContextSwitchTo(scan->value_context);
+
+	if (scan->json != NULL)
+		json_fields_parse(scan->json, file->line, file->line_len, values);
+	for (int i = 0; i < scan->schema.field_count; i++)
+	{
+		InputColumn *column = &scan->columns[i];
+
+		file->column = column->declared->name;
+		if (column->declared->source == SOURCE_CONTENTS)
+			append_value(column, values[column->position], &out[i]);
+		else
+			vector_append_value(&out[i], scan->schema.fields[i].type, &column->constant);
+	}
+	row_buffer_end_row(rows);
+	MemoryContextSwitchTo(caller);
+	MemoryContextReset(scan->value_context);
+}
+
+static void
+read_batch(TextScan *scan, RowBuffer *rows)
+{
+	ErrorContextCallback callback = {error_context_stack, text_file_error_context, scan->file};
+	MemoryContext caller = MemoryContextSwitchTo(scan->context);
+	int64		bytes = 0;
+
+	error_context_stack = &callback;
+	if (!scan->has_begun)
+		begin_file(scan);
+	MemoryContextSwitchTo(scan->line_context);
+	for (int i = 0; i < BATCH_MAX_ROWS && bytes < BATCH_BYTES && text_file_next(scan->file); i++)
+	{
+		append_row(scan, rows);
+		bytes += scan->file->line_len;
+		scan->row_count++;
+		MemoryContextReset(scan->line_context);
+	}
+	error_context_stack = callback.previous;
+	MemoryContextSwitchTo(caller);
+}
+
+static bool
+next_part(TaskParts *parts, LakeArena *arena, TaskPart *part)
+{
+	TextScan   *scan = (TextScan *) parts;
+
+	part->rows = row_buffer_create(arena, &scan->schema);
+	part->first_position = scan->row_count;
+	PG_TRY();
+	{
+		read_batch(scan, part->rows);
+	}
+	PG_CATCH();
+	{
+		/* Any part of the error can quote a value, even its context. */
+		if (!redaction_is_active() || !text_form_is_input_error(geterrcode()))
+			PG_RE_THROW();
+		MemoryContextSwitchTo(scan->context);
+		FlushErrorState();
+		ereport(ERROR,
+				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+				errmsg("file contains a line that cannot be read"),
+				errdetail("The reason is shown only to roles that can read the whole table."));
+	}
+	PG_END_TRY();
+	return scan->row_count > part->first_position;
+}
+
+/* ---- tasks ---- */
+
+static TextScan *
+scan_create(const TextMerger *merger, ObjectStore *store)
+{
+	TextScan   *scan = palloc0(sizeof *scan);
+	const TextTable *table = merger->table;
+
+	scan->base.next = next_part;
+	scan->table = table;
+	scan->merger = merger;
+	scan->context = CurrentMemoryContext;
+	scan->line_context = AllocSetContextCreate(scan->context, "lake line", ALLOCSET_DEFAULT_SIZES);
+	scan->value_context = budgeted_context_create();
+	scan->file = text_file_open(store, &merger->source, table->is_json, table->options);
+	scan->schema.fields = palloc_array(LakeField, table->column_count);
+	scan->columns = palloc0_array(InputColumn, table->column_count);
+	return scan;
+}
+
+static TaskParts *
+open_task(const ScanTask *task, LakeArena *arena, const TaskReaderOptions *options)
+{
+	MemoryContext caller = MemoryContextSwitchTo((MemoryContext) arena);
+	TextScan   *scan = scan_create((const TextMerger *) task->merger, options->store);
+	const TextTable *table = scan->table;
+	bool	   *is_added = palloc0_array(bool, table->column_count);
+
+	for (int i = 0; i < options->column_count; i++)
+	{
+		int			index = lake_fields_find_member(table->dataset.schema.fields, table->column_count,
+													options->columns[i]->id);
+
+		if (index < 0 || is_added[index])
+			continue;
+		add_column(scan, index);
+		is_added[index] = true;
+	}
+	MemoryContextSwitchTo(caller);
+	return &scan->base;
+}
+
+static int64_t
+count_rows(const TaskMerger *merger, LakeArena *arena, ObjectStore *store)
+{
+	MemoryContext caller = MemoryContextSwitchTo((MemoryContext) arena);
+	TextScan   *scan = scan_create((const TextMerger *) merger, store);
+	LakeArena  *batch = lake_arena_create(arena, "lake batch");
+	LakeErrorContext error_context;
+	TaskPart	part;
+
+	lake_context_push(&error_context, "reading data file", merger->path);
+	while (next_part(&scan->base, batch, &part))
+		lake_arena_reset(batch);
+	lake_context_pop(&error_context);
+	MemoryContextSwitchTo(caller);
+	return scan->row_count;
+}
+
+const TaskMerger *
+text_scan_merger(const TextTable *table, const ScanTask *task)
+{
+	TextMerger *merger = palloc(sizeof *merger);
+
+	*merger = (TextMerger) {{open_task, count_rows, task->path}, table, {task->path, task->size}, task->partition};
+	return &merger->base;
+}

@@ -1,0 +1,325 @@
+/*
+ * A dataset: plain files that are read as one table.
+ *
+ * The list of files takes the place of a metadata file.  It is the handle's
+ * inline metadata, so it is pinned, cached and passed to parallel workers like
+ * the version of any other table.  It never leaves the server.  Its first line
+ * has the sample size and identifies the storage.  Each further one is a file:
+ *
+ *     size modified_ms length location
+ *
+ * The handle's location is the user's, followed by "#" and a hash of the files.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/hash.h"
+#include "compute/hive_partition.h"
+#include "parquet/read/footer.h"
+#include "plain_files/committed_files.h"
+#include "plain_files/dataset.h"
+#include "plain_files/footer_visit.h"
+#include "plain_files/schema_inference.h"
+#include "runtime/array.h"
+#include "table/table_root.h"
+
+#define MAX_PARTITION_COLUMNS 64
+
+static const LakeType string_type = {.kind = LAKE_STRING};
+static const LakeType date_type = {.kind = LAKE_DATE};
+
+/* ---- the file list ---- */
+
+/*
+ * The directory of a table also holds rows that were deleted or never committed.  A
+ * glob pattern is the way to read them anyway.
+ */
+static void
+report_table(LakeArena *arena, const char *location, const TableRoot *root)
+{
+	if (strlen(location) > strlen(file_pattern_root(arena, location)) + 1)
+		lake_log(LAKE_LOG_WARNING,
+				 "pattern matches files of a table in %s format, whose rows may be deleted or uncommitted",
+				 root->format);
+	else
+		lake_throw_hint(LAKE_ERROR_INVALID,
+						lake_printf(arena,
+									"%s To read its files regardless of the table's metadata, use a glob pattern.",
+									table_root_hint(arena, root->format)),
+						"\"%s\" is the directory of a table in %s format", root->path,
+						root->format);
+}
+
+static bool
+locate_files(LakeArena *arena, ObjectStore *store, const char *location, int sample_size,
+			 bool keeps_empty, TableHandle *handle)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "dataset listing");
+	TableRoot	root;
+	FileList	list = committed_files_list(scratch, store, location, keeps_empty, &root);
+	LakeBuffer	text;
+	size_t		start;
+
+	if (list.count == 0)
+		return false;
+	if (root.format != NULL)
+		report_table(scratch, location, &root);
+	buffer_init(&text, arena);
+	buffer_printf(&text, "%d %llx\n", sample_size,
+				  (unsigned long long) lake_store_identify(store, scratch, list.files[0].location));
+	start = text.len;
+	for (const MatchedFile *file = list.files; file < list.files + list.count; file++)
+		buffer_printf(&text, "%lld %lld %zu %s\n", (long long) file->size,
+					  (long long) file->modified_ms, strlen(file->location), file->location);
+	handle->metadata = buffer_cstring(&text);
+	handle->location = lake_printf(arena, "%s#%lld", location, (long long)
+								   (hash_xxh64(text.data + start, text.len - start, 0) >> 1));
+	lake_arena_destroy(scratch);
+	return true;
+}
+
+bool
+dataset_locate(LakeArena *arena, ObjectStore *store, const char *location, int sample_size,
+			   TableHandle *handle)
+{
+	return locate_files(arena, store, location, sample_size, false, handle);
+}
+
+bool
+dataset_locate_compressed(LakeArena *arena, ObjectStore *store, const char *location, int sample_size,
+						  TableHandle *handle)
+{
+	return locate_files(arena, store, location, sample_size, true, handle);
+}
+
+/* Creates the tasks, and sets the snapshot's time and totals. */
+static void
+read_file_list(LakeArena *arena, Dataset *dataset, const char *text)
+{
+	LakeSnapshot *snapshot = &dataset->snapshot;
+	LAKE_ARRAY(ScanTask) tasks;
+
+	lake_array_init(&tasks, arena);
+	for (char *next = strchr(text, '\n'); next[1] != '\0';)
+	{
+		ScanTask	task = {.record_count = -1, .first_row_id = -1, .spec = &dataset->spec};
+		int64_t		modified_ms;
+		size_t		len;
+
+		task.size = strtoll(next, &next, 10);
+		modified_ms = strtoll(next, &next, 10);
+		len = strtoull(next, &next, 10);
+		task.path = lake_strndup(arena, next + 1, len);
+		next += len + 1;
+		lake_array_append(&tasks, task);
+		if (task.size < 0 ||
+			__builtin_add_overflow(snapshot->total_size, task.size, &snapshot->total_size))
+			lake_throw(LAKE_ERROR_LIMIT, "file \"%s\" is too large", task.path);
+		if (modified_ms > snapshot->timestamp_ms)
+			snapshot->timestamp_ms = modified_ms;
+	}
+	dataset->tasks = tasks.items;
+	dataset->task_count = (int) tasks.count;
+	snapshot->total_data_files = dataset->task_count;
+}
+
+/* ---- the columns in the files ---- */
+
+typedef struct FileSample
+{
+	SchemaInference inference;
+	double		rows;
+	double		bytes;
+} FileSample;
+
+static void
+sample_file(void *arg, LakeArena *scratch, int index, const FileSchema *file)
+{
+	FileSample *sample = arg;
+
+	(void) index;
+	inference_add_file(&sample->inference, scratch, file);
+	sample->rows += (double) parquet_file_rows(file->parquet);
+	sample->bytes += (double) file->file->size;
+}
+
+/*
+ * Chooses evenly spaced files, including the first and the last.  Reading every
+ * footer could cost far more than a query on one partition.  The reader rejects
+ * a file with fields that the sample lacks.
+ */
+static FileList
+choose_sample(LakeArena *arena, const Dataset *dataset)
+{
+	int			limit = atoi(dataset->table.inline_metadata);
+	int			total = dataset->task_count;
+	FileList	list = {.count = total < limit ? total : limit};
+
+	list.files = lake_alloc_array(arena, (size_t) list.count, sizeof *list.files);
+	for (int64_t i = 0; i < list.count; i++)
+	{
+		const ScanTask *task = &dataset->tasks[i == 0 ? 0 : i * (total - 1) / (list.count - 1)];
+
+		list.files[i] = (MatchedFile) {.location = task->path, .size = task->size};
+	}
+	return list;
+}
+
+static SchemaInference
+sample_files(LakeArena *arena, ObjectStore *store, Dataset *dataset)
+{
+	FileSample	sample = {.inference.arena = arena};
+	double		rows;
+
+	footers_visit(arena, store, choose_sample(arena, dataset), NULL, sample_file, &sample);
+	rows = sample.rows * ((double) dataset->snapshot.total_size / sample.bytes);
+	dataset->estimated_rows = rows < (double) INT64_MAX ? (int64_t) rows : -1;
+	return sample.inference;
+}
+
+/* ---- the columns in directory names ---- */
+
+/* Returns the index of a partition field, which is added if it is new. */
+static int
+partition_index(LakeArena *arena, LakePartitionSpec *spec, const char *name)
+{
+	for (int i = 0; i < spec->field_count; i++)
+	{
+		if (strcmp(spec->fields[i].name, name) == 0)
+			return i;
+	}
+	if (spec->field_count == MAX_PARTITION_COLUMNS)
+		lake_throw(LAKE_ERROR_LIMIT, "files have more than %d partition columns",
+				   MAX_PARTITION_COLUMNS);
+	spec->fields[spec->field_count].name = lake_strdup(arena, name);
+	return spec->field_count++;
+}
+
+/* Names the partition fields, and sets the values of each task. */
+static void
+read_partitions(LakeArena *arena, LakeArena *scratch, Dataset *dataset)
+{
+	LakePartitionSpec *spec = &dataset->spec;
+	const char *key;
+	LakeValue	text;
+
+	spec->fields = lake_alloc_array(arena, MAX_PARTITION_COLUMNS, sizeof *spec->fields);
+	for (int i = 0; i < dataset->task_count; i++)
+	{
+		lake_check_interrupts();
+		lake_arena_reset(scratch);
+		for (const char *at = dataset->tasks[i].path; hive_next_partition(scratch, &at, &key,
+																		  &text);)
+			partition_index(arena, spec, key);
+	}
+	for (int i = 0; spec->field_count > 0 && i < dataset->task_count; i++)
+	{
+		LakeValue  *values = lake_alloc_array(arena, (size_t) spec->field_count, sizeof *values);
+
+		lake_check_interrupts();
+		for (int j = 0; j < spec->field_count; j++)
+			values[j].is_null = true;
+		for (const char *at = dataset->tasks[i].path; hive_next_partition(arena, &at, &key, &text);)
+			values[partition_index(arena, spec, key)] = text;
+		dataset->tasks[i].partition = values;
+	}
+}
+
+/* Are a partition field's values of this type?  "007" does not count as a number. */
+static bool
+has_type(LakeArena *scratch, const Dataset *dataset, int index, const LakeType *type)
+{
+	bool		has_value = false;
+
+	for (int i = 0; i < dataset->task_count; i++)
+	{
+		const LakeValue *text = &dataset->tasks[i].partition[index];
+		LakeValue	value;
+
+		lake_arena_reset(scratch);
+		if (!hive_parse_value(scratch, type, text, &value))
+			return false;
+		has_value |= !value.is_null;
+	}
+	return has_value;
+}
+
+void
+dataset_finish(Dataset *dataset, int32_t last_id)
+{
+	LakeArena  *arena = dataset->table.arena;
+	LakeArena  *scratch = lake_arena_create(arena, "dataset");
+	LakeSchema *schema = &dataset->schema;
+	size_t		size = (size_t) schema->field_count * sizeof(LakeField);
+
+	schema->fields = lake_realloc(arena, schema->fields, size,
+								  size + MAX_PARTITION_COLUMNS * sizeof(LakeField));
+	for (int i = 0; i < dataset->spec.field_count; i++)
+	{
+		PartitionField *partition = &dataset->spec.fields[i];
+		const LakeField *source = partition->source_id != 0 ?
+			lake_schema_find_id(schema, partition->source_id) : lake_schema_find_name(schema, partition->name);
+
+		if (source == NULL)
+		{
+			LakeField  *field = &schema->fields[schema->field_count++];
+
+			*field = (LakeField) {.id = ++last_id, .name = partition->name, .is_untyped = true};
+			field->type = has_type(scratch, dataset, i, &hive_inferred_long) ? &hive_inferred_long :
+				has_type(scratch, dataset, i, &date_type) ? &date_type : &string_type;
+			source = field;
+		}
+		partition->field_id = partition->source_id = source->id;
+		partition->transform = transform_parse(arena, "identity");
+		partition->source_type = source->type;
+		partition->result_type = &string_type;
+		partition->is_text = true;
+	}
+	lake_schema_index(arena, schema);
+	lake_arena_destroy(scratch);
+}
+
+void
+dataset_begin(LakeArena *arena, Dataset *dataset, const TableHandle *handle)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "dataset");
+	LakeTable  *table = &dataset->table;
+	const char *hash = strrchr(handle->location, '#');
+
+	format_require(handle->format, handle->metadata != NULL, "metadata files");
+	table->format = handle->format;
+	table->arena = arena;
+	table->metadata_location = lake_strdup(arena, handle->location);
+	table->inline_metadata = lake_strdup(arena, handle->metadata);
+	table->location = lake_strndup(arena, handle->location, (size_t) (hash - handle->location));
+	table->schema = &dataset->schema;
+	table->schemas = &table->schema;
+	table->specs = &dataset->spec;
+	table->schema_count = table->spec_count = 1;
+	table->current_snapshot = &dataset->snapshot;
+	dataset->snapshot.id = strtoll(hash + 1, NULL, 10);
+	dataset->snapshot.parent_id = dataset->snapshot.total_records = -1;
+	read_file_list(arena, dataset, handle->metadata);
+	table->source_file = dataset->tasks[0].path;
+	read_partitions(arena, scratch, dataset);
+	lake_arena_destroy(scratch);
+}
+
+LakeTable *
+dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
+{
+	Dataset    *dataset = lake_alloc(arena, sizeof *dataset);
+	SchemaInference inference;
+	NameMapping *mapping;
+
+	dataset_begin(arena, dataset, handle);
+	inference = sample_files(arena, store, dataset);
+	dataset->schema.fields = inference.row.fields;
+	dataset->schema.field_count = inference.row.field_count;
+	mapping = name_mapping_create(arena, inference.row.fields, inference.row.field_count);
+	mapping->overrides_ids = mapping->is_inferred = true;
+	dataset->table.name_mapping = mapping;
+	dataset_finish(dataset, inference.last_id);
+	return &dataset->table;
+}

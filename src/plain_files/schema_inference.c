@@ -1,0 +1,175 @@
+/*
+ * Deriving a table schema from the schemas of Parquet files.
+ *
+ * Parquet format, "Logical Type Definitions".
+ */
+#include "base/bytes_map.h"
+#include "base/text.h"
+#include "data/write/parquet_fields.h"
+#include "parquet/format/parquet_schema.h"
+#include "plain_files/schema_inference.h"
+
+#define UINT64_DIGITS 20
+
+typedef struct FileMerge
+{
+	SchemaInference *inference;
+	LakeArena  *scratch;
+	const char *location;
+} FileMerge;
+
+LakeType
+inference_field_type(const ParquetField *field)
+{
+	LakeType	type = {0};
+
+	if (field->shape == PARQUET_PRIMITIVE)
+		type.kind = parquet_fields_kind(field);
+	else if (field->shape == PARQUET_STRUCT)
+		type.kind = field->logical == PARQUET_LOGICAL_VARIANT ? LAKE_VARIANT : LAKE_STRUCT;
+	else
+		type.kind = field->shape == PARQUET_LIST ? LAKE_LIST : LAKE_MAP;
+	type.name = parquet_unsupported_type(field);
+	if (type.kind == LAKE_DECIMAL && field->logical == PARQUET_LOGICAL_INTEGER)
+	{
+		type.precision = UINT64_DIGITS;
+		type.is_unsigned = type.reads_narrower = true;
+	}
+	else if (field->shape == PARQUET_PRIMITIVE && field->logical == PARQUET_LOGICAL_DECIMAL)
+	{
+		type.precision = field->precision;
+		type.scale = field->scale;
+	}
+	return type;
+}
+
+bool
+inference_type_fits(const LakeType *from, const LakeType *to)
+{
+	/* One file with an unsupported type blocks the column, not the table. */
+	if (to->kind == LAKE_UNSUPPORTED)
+		return !lake_type_is_nested(from);
+	if (from->kind == to->kind)
+		return from->scale == to->scale && from->precision <= to->precision;
+	return from->kind == LAKE_UNKNOWN ||
+		(from->kind == LAKE_INT && to->kind == LAKE_LONG) ||
+		((from->kind == LAKE_INT || from->kind == LAKE_LONG) && to->is_unsigned) ||
+		(from->kind == LAKE_FLOAT && to->kind == LAKE_DOUBLE);
+}
+
+/* Files often differ in their time unit, and PostgreSQL has only microseconds. */
+static LakeType
+column_type(const ParquetField *field)
+{
+	LakeType	type = inference_field_type(field);
+
+	if (type.kind == LAKE_TIMESTAMP_NS)
+		type.kind = LAKE_TIMESTAMP;
+	else if (type.kind == LAKE_TIMESTAMPTZ_NS)
+		type.kind = LAKE_TIMESTAMPTZ;
+	type.has_file_calendar = true;
+	return type;
+}
+
+/* Appends a field of unknown type, for which the parent must have room. */
+static LakeField *
+add_field(SchemaInference *inference, LakeType *parent, const char *name)
+{
+	LakeField  *field = &parent->fields[parent->field_count++];
+	LakeType   *type = lake_alloc(inference->arena, sizeof *type);
+
+	if (inference->last_id == LAKE_MAX_SCHEMA_FIELDS)
+		lake_throw(LAKE_ERROR_LIMIT, "files have more than %d fields", LAKE_MAX_SCHEMA_FIELDS);
+	type->kind = LAKE_UNKNOWN;
+	*field = (LakeField) {.id = ++inference->last_id, .type = type};
+	field->name = lake_strdup(inference->arena, name);
+	return field;
+}
+
+static void merge_field(const FileMerge *merge, LakeField *field, const ParquetField *source);
+
+static void
+merge_struct(const FileMerge *merge, LakeType *type, const ParquetField *const *sources, int count)
+{
+	BytesMap	known;
+	BytesMap	seen;
+
+	type->fields = lake_realloc(merge->inference->arena, type->fields,
+								(size_t) type->field_count * sizeof *type->fields,
+								(size_t) (type->field_count + count + 1) * sizeof *type->fields);
+	bytes_map_init(&known, merge->scratch);
+	bytes_map_init(&seen, merge->scratch);
+	for (int i = 0; i < type->field_count; i++)
+		bytes_map_add(&known, text_as_bytes(type->fields[i].name), &type->fields[i]);
+	for (int i = 0; i < count; i++)
+	{
+		LakeBytes	name = text_as_bytes(sources[i]->name);
+		LakeField  *field = bytes_map_find(&known, name);
+
+		if (bytes_map_find(&seen, name) != NULL)
+			lake_throw(LAKE_ERROR_INVALID, "file \"%s\" has more than one column named \"%s\"",
+					   merge->location, sources[i]->name);
+		if (field == NULL)
+			field = add_field(merge->inference, type, sources[i]->name);
+		bytes_map_add(&seen, name, field);
+		merge_field(merge, field, sources[i]);
+	}
+}
+
+static void
+merge_repeated(const FileMerge *merge, LakeType *type, const ParquetField *source)
+{
+	if (type->fields == NULL)
+	{
+		type->fields = lake_alloc_array(merge->inference->arena, 2, sizeof *type->fields);
+		add_field(merge->inference, type, type->kind == LAKE_LIST ? "element" : "key");
+		if (type->kind == LAKE_MAP)
+			add_field(merge->inference, type, "value");
+	}
+	for (int i = 0; i < source->child_count; i++)
+		merge_field(merge, &type->fields[i], source->children[i]);
+}
+
+static const char *
+type_name(LakeArena *arena, const LakeType *type)
+{
+	return type->kind == LAKE_STRUCT ? "struct" : type->kind == LAKE_LIST ? "list" :
+		type->kind == LAKE_MAP ? "map" : lake_type_text(arena, type);
+}
+
+/* PARQUET_MAX_NESTING bounds the recursion. */
+static void
+merge_field(const FileMerge *merge, LakeField *field, const ParquetField *source)
+{
+	LakeType   *type = (LakeType *) field->type;	/* allocated by
+													 * add_field() */
+	LakeType	found = column_type(source);
+
+	if (!inference_type_fits(&found, type))
+	{
+		if (!inference_type_fits(type, &found))
+			lake_throw(LAKE_ERROR_INVALID,
+					   "column \"%s\" has type %s in file \"%s\", but type %s in other files",
+					   field->name, type_name(merge->scratch, &found), merge->location,
+					   type_name(merge->scratch, type));
+		*type = found;
+	}
+	if (found.kind == LAKE_STRUCT)
+		merge_struct(merge, type, (const ParquetField *const *) source->children,
+					 source->child_count);
+	else if (lake_type_is_nested(&found))
+		merge_repeated(merge, type, source);
+}
+
+void
+inference_add_file(SchemaInference *inference, LakeArena *scratch, const FileSchema *file)
+{
+	const FileMerge merge = {inference, scratch, file->file->location};
+	int			before = inference->row.field_count;
+
+	merge_struct(&merge, &inference->row, file->fields, file->field_count);
+	if (before > 0 && file->field_count > 0 &&
+		inference->row.field_count == before + file->field_count)
+		lake_throw(LAKE_ERROR_INVALID, "file \"%s\" has no column in common with other files",
+				   merge.location);
+}
