@@ -109,7 +109,7 @@ MOR = """'write.delete.mode'='merge-on-read',
 
 
 def shop(spark):
-    """Writes the tables for sql/tour.sql."""
+    """Writes the tables for sql/setup/tour.sql."""
     spark.run("""
         CREATE TABLE shop.orders (
             id bigint NOT NULL, customer_id int, status string,

@@ -116,19 +116,26 @@ def check_transaction_control():
 
 
 def check_tests_listed():
-    tests = {os.path.basename(p)[:-4] for p in files("sql/*.sql")
-             if not p.startswith("sql/lakefdw--")}
-    outputs = {re.sub(r"(_1)?\.out$", "", os.path.basename(p)) for p in files("expected/*.out")}
+    tests = {}
+    for path in files("sql/*/*.sql"):
+        other = tests.setdefault(os.path.basename(path)[:-4], path)
+        if other != path:
+            report(path, 1, "duplicate test name: " + other)
+    for path in files("sql/*.sql", "expected/*.out"):
+        if not path.startswith("sql/lakefdw--"):
+            report(path, 1, "belongs in a topic folder")
+    with_output = {re.sub(r"^expected(.*?)(_1)?\.out$", r"sql\1.sql", path)
+                   for path in files("expected/*/*.out")}
     listed = set()
     for line in read("test/schedule").split("\n"):
         if line.startswith("test:"):
             listed.update(line.split()[1:])
-    for name in sorted(tests - listed):
-        report("test/schedule", 1, "does not list sql/%s.sql" % name)
-    for name in sorted(listed - tests):
+    for name in sorted(tests.keys() - listed):
+        report("test/schedule", 1, "does not list " + tests[name])
+    for name in sorted(listed - tests.keys()):
         report("test/schedule", 1, "lists %s, which is not in sql/" % name)
-    for name in sorted(tests ^ outputs):
-        report("sql/%s.sql" % name, 1, "needs both sql/ and expected/")
+    for path in sorted(set(tests.values()) ^ with_output):
+        report(path, 1, "needs both sql/ and expected/")
     specs = {os.path.basename(p)[:-5]
              for p in files("test/isolation/specs/*.spec")}
     if specs:
@@ -139,7 +146,7 @@ def check_tests_listed():
 
 def check_essential_tests():
     """CI runs whole suites, so it would not notice an outdated name in test/essential."""
-    patterns = {"unit": "test/unit/**/test_%s.c", "regress": "sql/%s.sql", "docs": "**/%s.md"}
+    patterns = {"unit": "test/unit/**/test_%s.c", "regress": "sql/*/%s.sql", "docs": "**/%s.md"}
     for suite, names in re.findall(r"(?m)^(\w+): (.*)", read("test/essential")):
         for name in names.split():
             if not files(patterns.get(suite, f"test/{suite}/**/%s.*") % name):
@@ -148,12 +155,12 @@ def check_essential_tests():
 
 def check_regression_tests():
     """Finds the common reasons why a test fails in a parallel group or on another server."""
-    for path in files("sql/*.sql", "sql/include/*"):
+    for path in files("sql/*/*.sql", "sql/include/*"):
         if re.search(r"PROGRAM\s+'[^']*\$LAKE_", read(path)):
             report(path, 1, "relies on the server's environment; use \\! or a psql variable")
     for group in re.findall(r"(?m)^test: (\w+ .*)", read("test/schedule")):
         creators = {}
-        for path in files(*("sql/%s.sql" % name for name in group.split())):
+        for path in files(*("sql/*/%s.sql" % name for name in group.split())):
             text = read(path)
             if found := re.search(r"process_deletions|EVENT TRIGGER|PUBLICATION|ALTER DATABASE"
                                   r"|pg_locks|pg_ls_tmpdir|TRUNCATE lake\.", text):

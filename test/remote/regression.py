@@ -40,8 +40,9 @@ READS_LOCAL_FILE = re.compile(
     r"^SELECT [^;\\]*pg_read_binary_file[^;\\]*(\\gset|;)\n( .*\n-.*\n.*\n\(1 row\)\n\n)?", re.MULTILINE)
 
 
-def read_portable(path):
-    return READS_LOCAL_FILE.sub("", pathlib.Path(path).read_bytes().decode())
+def read_portable(pattern):
+    (path,) = pathlib.Path().glob(pattern)
+    return READS_LOCAL_FILE.sub("", path.read_bytes().decode())
 
 
 class RegressionTest(unittest.TestCase):
@@ -55,10 +56,10 @@ class RegressionTest(unittest.TestCase):
 
     def check(self, test):
         output = subprocess.run(
-            ["psql", "-Xaq", self.name], input=read_portable(f"sql/{test}.sql").encode(),
+            ["psql", "-Xaq", self.name], input=read_portable(f"sql/*/{test}.sql").encode(),
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False,
             env=os.environ | ENVIRONMENT | {"PGAPPNAME": f"pg_regress/{test}"})
-        expected = read_portable(f"expected/{test}.out")
+        expected = read_portable(f"expected/*/{test}.out")
         if diff := list(difflib.unified_diff(expected.splitlines(True),
                                              output.stdout.decode().splitlines(True), n=2)):
             self.fail("".join(diff[:100]))

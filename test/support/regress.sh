@@ -35,7 +35,9 @@ copy_inputs()
 {
 	local archive name
 
-	mkdir "$LAKE_WORK" && cp -r sql expected test/schedule test/data/lake "$out" || return
+	mkdir "$LAKE_WORK" "$out"/{sql,expected} && cp -r test/schedule test/data/lake "$out" || return
+	# Leave out the topic folders, which pg_regress would take as part of a test's name.
+	cp -r sql/*/*.sql sql/include "$out/sql" && cp expected/*/*.out "$out/expected" || return
 	[ -z "${TESTS:-}" ] || schedule_of "init $TESTS" >"$out/schedule"
 	for name in ${SKIP:-}; do
 		sed -i -E "/^test:/s/ $name\b//; /^test:\$/d" "$out/schedule" || return

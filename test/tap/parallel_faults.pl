@@ -1,4 +1,4 @@
-# A parallel write that fails in any process commits nothing.  sql/parallel_write.sql has those that succeed.
+# A parallel write that fails in any process commits nothing.  sql/write/parallel_write.sql has those that succeed.
 use strict;
 use warnings;
 use Lake;

@@ -1,5 +1,5 @@
 /*
- * Tests of searches in memory and in temporary files.  sql/rescan_cache.sql
+ * Tests of searches in memory and in temporary files.  sql/scan/rescan_cache.sql
  * covers the other key types.
  */
 #include <string.h>

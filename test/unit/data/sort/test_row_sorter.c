@@ -1,5 +1,5 @@
 /*
- * Tests for z-orders, groups and maps.  sql/sorted_writes.sql compares the
+ * Tests for z-orders, groups and maps.  sql/write/sorted_writes.sql compares the
  * order of each type with PostgreSQL's.
  */
 #include "base/bytes.h"
