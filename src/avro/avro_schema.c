@@ -133,7 +133,8 @@ enter_definition(SchemaParser *parser, LakeJson *json, const char *name_space)
 	const char *name = json_get_string(json, "name");
 	const char *declared_namespace = json_find_string(json, "namespace");
 	const char *dot = strrchr(name, '.');
-	Definition *definition = bytes_map_find(&parser->by_json, (LakeBytes) {(const uint8_t *) &json, sizeof json});
+	Definition *definition = bytes_map_find(&parser->by_json,
+											(LakeBytes) {(const uint8_t *) &json, sizeof json});
 	Definition **newest;
 
 	if (definition != NULL)
@@ -146,7 +147,8 @@ enter_definition(SchemaParser *parser, LakeJson *json, const char *name_space)
 	definition->full_name = full_name(parser, name, name_space);
 	definition->name_space = name_space;
 	definition->json = json;
-	bytes_map_add(&parser->by_json, (LakeBytes) {(const uint8_t *) &definition->json, sizeof json}, definition);
+	bytes_map_add(&parser->by_json, (LakeBytes) {(const uint8_t *) &definition->json, sizeof json},
+				  definition);
 	newest = bytes_map_find(&parser->by_name, text_as_bytes(definition->full_name));
 	if (newest == NULL)
 	{

@@ -242,7 +242,8 @@ trim(LakeCache *cache)
 		if (entry->pin_count == 0)
 		{
 			if (cache->evicted != NULL)
-				cache->evicted[entry->hash % EVICTED_SLOTS] = (Evicted) {entry->hash, entry->used_at};
+				cache->evicted[entry->hash % EVICTED_SLOTS] = (Evicted) {entry->hash,
+																		 entry->used_at};
 			destroy(cache, entry);
 		}
 		entry = newer;

@@ -231,7 +231,8 @@ undo_create(Catalog *catalog, const TableCommit *commit)
 {
 	if (commit->is_private)
 		return lake_store_try_remove(catalog->store, commit->state);
-	lake_log(LAKE_LOG_WARNING, "new Delta table \"%s\" was not removed, because other writers might be using it",
+	lake_log(LAKE_LOG_WARNING,
+			 "new Delta table \"%s\" was not removed, because other writers might be using it",
 			 ((DeltaCatalog *) catalog)->location);
 	return false;
 }

@@ -100,8 +100,8 @@ static bool
 file_list_tables(Catalog *catalog, LakeArena *arena, const char *name_space,
 				 bool with_locations, CatalogEntry **entries, size_t *count)
 {
-	if (!file_catalog_list(arena, catalog->store, warehouse_of(catalog),
-						   name_space, catalog->access_guard, catalog->lists_sample, entries, count))
+	if (!file_catalog_list(arena, catalog->store, warehouse_of(catalog), name_space,
+						   catalog->access_guard, catalog->lists_sample, entries, count))
 		return false;
 	for (size_t i = 0; with_locations && i < *count; i++)
 	{

@@ -57,7 +57,8 @@ check_writable(Catalog *catalog, LakeArena *arena, const LakeTable *table)
 	/* Unlike the simple bucket index, this one has ordinary file ids. */
 	if (((const HudiTable *) table)->config->is_merge_on_read &&
 		lake_store_list(catalog->store, arena,
-						location_join(arena, table->location, HASHING_DIRECTORY), &entries, &count) &&
+						location_join(arena, table->location, HASHING_DIRECTORY),
+						&entries, &count) &&
 		count > 0)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "cannot write to a Hudi table with a consistent hashing bucket index");

@@ -99,7 +99,8 @@ step_gzip(CodecStream *stream, ZSTD_inBuffer * in, ZSTD_outBuffer * out, bool is
 			return;
 		inflateReset(zlib);
 	}
-	result = stream->is_encoder ? deflate(zlib, is_last ? Z_FINISH : Z_NO_FLUSH) : inflate(zlib, Z_NO_FLUSH);
+	result = stream->is_encoder ?
+		deflate(zlib, is_last ? Z_FINISH : Z_NO_FLUSH) : inflate(zlib, Z_NO_FLUSH);
 	if (result == Z_MEM_ERROR)
 		codec_throw_no_state("gzip");
 	if (result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR)

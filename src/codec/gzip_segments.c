@@ -284,8 +284,8 @@ read_segment(Reader *reader)
 	if (!codec_deflate_decompress_exactly(reader->context, reader->stream, len + sizeof final_block,
 										  reader->out, GZIP_SEGMENT_SIZE))
 		return 0;
-	add_segment(reader->segments,
-				(Segment) {reader->out, offset, len, libdeflate_crc32(0, reader->out, GZIP_SEGMENT_SIZE)});
+	add_segment(reader->segments, (Segment) {reader->out, offset, len,
+											 libdeflate_crc32(0, reader->out, GZIP_SEGMENT_SIZE)});
 	return GZIP_SEGMENT_SIZE;
 }
 

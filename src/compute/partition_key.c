@@ -60,7 +60,8 @@ partition_specs_equal(const LakePartitionSpec *a, const LakePartitionSpec *b)
 		const PartitionField *y = &b->fields[i];
 
 		if (x->field_id != y->field_id || x->source_id != y->source_id ||
-			x->transform.kind != y->transform.kind || x->transform.parameter != y->transform.parameter ||
+			x->transform.kind != y->transform.kind ||
+			x->transform.parameter != y->transform.parameter ||
 			!lake_primitive_equal(x->result_type, y->result_type))
 			return false;
 	}

@@ -91,7 +91,8 @@ piece_equals(const LikePiece *piece, const uint8_t *text)
 
 	for (; i + sizeof(uint64_t) <= piece->len; i += sizeof(uint64_t))
 	{
-		if ((bits_load_u64le(text + i) | bits_load_u64le(piece->ignored + i)) != bits_load_u64le(piece->bytes + i))
+		if ((bits_load_u64le(text + i) | bits_load_u64le(piece->ignored + i)) !=
+			bits_load_u64le(piece->bytes + i))
 			return false;
 	}
 	while (i < piece->len && byte_matches(piece, i, text[i]))

@@ -43,7 +43,8 @@ static RetryPolicy
 retry_policy(const LakeTable *table)
 {
 	(void) table;
-	return (RetryPolicy) {.retries = 100, .min_wait_ms = 10, .max_wait_ms = 1000, .total_ms = 1800000};
+	return (RetryPolicy) {.retries = 100, .min_wait_ms = 10, .max_wait_ms = 1000,
+						  .total_ms = 1800000};
 }
 
 /* Building a commit writes no files. */

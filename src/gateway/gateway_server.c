@@ -214,7 +214,8 @@ on_request_line(void *arg, const char *target, struct MHD_Connection *connection
 {
 	GatewayClient *client;
 
-	client = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+	client = MHD_get_connection_info(connection,
+									 MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
 	clear_request(client);
 	client->request.target = check_allocation(strdup(target ? target : ""));
 	client->request.started_ms = monotonic_ms();
@@ -260,7 +261,8 @@ append_body(ClientRequest *request, const char *data, size_t size)
 
 	if (expected > (request->login.role[0] != '\0' ? MAX_BODY : SMALL_BODY))
 		reply_error(&request->reply, 413, "BadRequestException", "the request is too large");
-	else if (expected > SMALL_BODY && 2 * expected > request->buffered && !set_buffered(request, 2 * expected))
+	else if (expected > SMALL_BODY && 2 * expected > request->buffered &&
+			 !set_buffered(request, 2 * expected))
 		reply_unavailable(&request->reply, "too many large requests are in progress");
 	else
 	{
@@ -353,7 +355,8 @@ on_request(void *arg, struct MHD_Connection *connection, const char *path, const
 	authorization = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Authorization");
 	if (!request->has_headers)
 	{
-		const char *length = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Content-Length");
+		const char *length = MHD_lookup_connection_value(connection, MHD_HEADER_KIND,
+														 "Content-Length");
 
 		request->has_headers = true;
 		request->declared = length ? strtoul(length, NULL, 10) : 0;

@@ -242,7 +242,8 @@ hudi_archive_read_parquet(HudiArchiveReader *archive, LakeArena *arena, InputFil
 	FileSchema *schema = lake_alloc(arena, sizeof *schema);
 	DeleteScan	scan = {.arena = arena, .schema = schema};
 
-	*schema = (FileSchema) {.what = "Hudi archive file", .file = file, .parquet = parquet_file_open(arena, file)};
+	*schema = (FileSchema) {.what = "Hudi archive file", .file = file,
+							.parquet = parquet_file_open(arena, file)};
 	file_schema_init(schema, arena, name_mapping_create(arena, fields, COLUMN_COUNT));
 	delete_scan_begin(&scan, columns, COLUMN_METADATA);
 	delete_scan_all(&scan, add_rows, &reader);
@@ -520,7 +521,8 @@ create_archive(LakeArena *arena, const ArchiveFiles *files, const Archive *previ
 	Archive    *archive = lake_alloc(arena, sizeof *archive);
 
 	archive->replay = hudi_replay_create(arena, previous == NULL ? NULL : previous->replay);
-	archive->files = (ArchiveFiles) {files->count, lake_alloc_array(arena, files->count + 1, sizeof(ArchiveFile))};
+	archive->files = (ArchiveFiles) {files->count, lake_alloc_array(arena, files->count + 1,
+																	sizeof(ArchiveFile))};
 	for (size_t i = 0; i < files->count; i++)
 	{
 		archive->files.items[i] = files->items[i];
@@ -572,6 +574,7 @@ hudi_archive_read(LakeArena *holder, ObjectStore *store, const char *location,
 	}
 	if (!is_complete)
 		lake_throw_hint(LAKE_ERROR_MISSING, "Retry the query.",
-						"archived timeline of Hudi table \"%s\" changed repeatedly while it was read", location);
+						"archived timeline of Hudi table \"%s\" changed repeatedly while it was read",
+						location);
 	return archive->replay;
 }

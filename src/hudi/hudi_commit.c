@@ -39,7 +39,8 @@ static const char *
 decode_string(LakeArena *arena, LakeBytes text)
 {
 	if (memchr(text.data, '\\', text.len) != NULL)
-		text = json_string(json_parse(arena, (LakeBytes) {text.data - 1, text.len + 2}, what), what);
+		text = json_string(json_parse(arena, (LakeBytes) {text.data - 1, text.len + 2}, what),
+						   what);
 	return lake_strndup(arena, (const char *) text.data, text.len);
 }
 
@@ -372,7 +373,8 @@ hudi_archive_entry_decode(LakeArena *arena, const AvroNode *schema, LakeBytes re
 			entry.kind = string_value(arena, value);
 		else if (token_is(key, "actionState"))
 			is_completed = token_is(value, "\"COMPLETED\"");
-		else if (token_is(key, "hoodieCommitMetadata") || token_is(key, "hoodieReplaceCommitMetadata"))
+		else if (token_is(key, "hoodieCommitMetadata") ||
+				 token_is(key, "hoodieReplaceCommitMetadata"))
 			metadata = value;
 		else if (token_is(key, "hoodieRollbackMetadata"))
 			parse_rollback(value, &entry.rolled_back);

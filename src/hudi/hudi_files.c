@@ -84,7 +84,8 @@ hudi_path_parse(const char *text, HudiPath *path)
 {
 	const char *slash = strrchr(text, '/');
 
-	path->partition = (LakeBytes) {(const uint8_t *) text, slash == NULL ? 0 : (size_t) (slash - text)};
+	path->partition = (LakeBytes) {(const uint8_t *) text,
+								   slash == NULL ? 0 : (size_t) (slash - text)};
 	return parse_name(slash == NULL ? text : slash + 1, &path->file, &path->file_id);
 }
 
@@ -125,7 +126,8 @@ enter_group(HudiFiles *files, LakeBytes partition, LakeBytes id)
 		return group;
 	}
 	group = lake_alloc(files->arena, sizeof *group);
-	*group = (HudiGroup) {.partition = key, .file_id = key + partition.len + 1, .replaced_at = HUDI_NEVER};
+	*group = (HudiGroup) {.partition = key, .file_id = key + partition.len + 1,
+						  .replaced_at = HUDI_NEVER};
 	bytes_map_add(&files->by_name, name, group);
 	return group;
 }
@@ -251,7 +253,8 @@ add_log_write(HudiFiles *files, HudiGroup *group, HudiFile *log, const HudiWrite
 	{
 		HudiAppend *append = lake_alloc(files->arena, sizeof *append);
 
-		*append = (HudiAppend) {log->appends, order, (uint64_t) write->log_offset, (uint64_t) write->size};
+		*append = (HudiAppend) {log->appends, order, (uint64_t) write->log_offset,
+								(uint64_t) write->size};
 		log->appends = append;
 	}
 }
@@ -311,7 +314,8 @@ hudi_files_add_commit(HudiFiles *files, const HudiCommit *commit, int order)
 void
 hudi_files_apply_cleans(HudiFiles *files, LakeArena *scratch, const BytesMap *cleaned)
 {
-	for (const HudiOverlooked *replaced = files->overlooked; replaced != NULL; replaced = replaced->next)
+	for (const HudiOverlooked *replaced = files->overlooked; replaced != NULL;
+		 replaced = replaced->next)
 	{
 		HudiGroup  *group = replaced->group;
 		const HudiFile *newest = group->files;

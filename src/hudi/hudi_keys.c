@@ -91,12 +91,15 @@ hudi_key_columns(LakeArena *arena, const HudiConfig *config, const HudiSchema *s
 {
 	HudiKeyColumns *columns = lake_alloc(arena, sizeof *columns);
 	LakeField  *fields = lake_alloc_array(arena,
-										  (size_t) config->ordering_fields.count + COLUMN_ORDERING, sizeof *fields);
+										  (size_t) config->ordering_fields.count + COLUMN_ORDERING,
+										  sizeof *fields);
 	NameMapping *mapping;
 
 	fields[COLUMN_KEY] = key_column(config, &schema->schema);
-	fields[COLUMN_IS_DELETED] = (LakeField) {.id = LAKE_MAX_USER_FIELD_ID, .name = "_hoodie_is_deleted", .type = &boolean_type};
-	fields[COLUMN_OPERATION] = (LakeField) {.id = LAKE_MAX_USER_FIELD_ID - 1, .name = "_hoodie_operation", .type = &string_type};
+	fields[COLUMN_IS_DELETED] = (LakeField) {.id = LAKE_MAX_USER_FIELD_ID,
+											 .name = "_hoodie_is_deleted", .type = &boolean_type};
+	fields[COLUMN_OPERATION] = (LakeField) {.id = LAKE_MAX_USER_FIELD_ID - 1,
+											.name = "_hoodie_operation", .type = &string_type};
 	columns->count = COLUMN_ORDERING;
 	for (int i = 0; i < config->ordering_fields.count; i++)
 	{
@@ -361,7 +364,8 @@ take_delete(RowReader *reader, HudiDelete entry)
 		if (entry.form != value_form(field->type) || columns->count > COLUMN_ORDERING + 1 ||
 			(columns->has_millis && !entry.is_timestamp))
 			lake_throw(LAKE_ERROR_UNSUPPORTED,
-					   "Hudi delete block has a value that cannot be compared with ordering field \"%s\"", field->name);
+					   "Hudi delete block has a value that cannot be compared with ordering field \"%s\"",
+					   field->name);
 		reader->ordering.len = 0;
 		append_ordering(&reader->ordering, entry.form, &entry.ordering);
 		record.ordering = (LakeBytes) {reader->ordering.data, reader->ordering.len};
@@ -386,7 +390,8 @@ hudi_keys_read_deletes(LakeArena *arena, const HudiKeyColumns *columns, LakeByte
 	if (version == KRYO_DELETES)
 	{
 		size_t		count;
-		const HudiDelete *entries = hudi_kryo_read_deletes(arena, (LakeBytes) {input.pos, cursor_left(&input)}, &count);
+		const HudiDelete *entries =
+			hudi_kryo_read_deletes(arena, (LakeBytes) {input.pos, cursor_left(&input)}, &count);
 
 		for (size_t i = 0; i < count; i++)
 			take_delete(&reader, entries[i]);

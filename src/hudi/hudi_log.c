@@ -113,7 +113,8 @@ read_header(LogInput *input, HudiBlock *block)
 		else if (key == HEADER_BASE_INSTANT)
 			block->base = hudi_instant_parse(text, len);
 		else if (key == HEADER_SCHEMA)
-			block->schema = (LakeBytes) {(const uint8_t *) lake_strndup(input->buffer.arena, text, len), len};
+			block->schema =
+				(LakeBytes) {(const uint8_t *) lake_strndup(input->buffer.arena, text, len), len};
 		else if (key == HEADER_COMPACTED_TIMES)
 			block->is_compacted = true;
 		else if (key == HEADER_IS_PARTIAL)

@@ -106,7 +106,8 @@ sort_by_pair(RecordSorter *sorter, uint64_t first, uint64_t second, const void *
 {
 	uint64_t	key[] = {__builtin_bswap64(first), __builtin_bswap64(second)};
 
-	record_sorter_add(sorter, (LakeBytes) {(const uint8_t *) key, sizeof key}, (LakeBytes) {payload, len});
+	record_sorter_add(sorter, (LakeBytes) {(const uint8_t *) key, sizeof key},
+					  (LakeBytes) {payload, len});
 }
 
 void

@@ -99,7 +99,8 @@ hudi_partition_bounds(void *arg, int32_t field_id, const LakeType *type, LakeBou
 	{
 		if (spec->fields[i].source_id != field_id || !get_value(partition, i, type, &value))
 			continue;
-		*bounds = (LakeBounds) {.value_count = 1, .null_count = value.is_null, .lower = value, .upper = value};
+		*bounds = (LakeBounds) {.value_count = 1, .null_count = value.is_null, .lower = value,
+								.upper = value};
 		bounds->nan_count = !value.is_null && value_form(type) == VALUE_FLOAT && isnan(value.d);
 		bounds->has_lower = bounds->has_upper = !value.is_null && bounds->nan_count == 0;
 		return true;

@@ -40,7 +40,8 @@ begin_slices(LakeArena *arena, const LakeTable *table, const LakeSnapshot *snaps
 	.snapshot = (const HudiSnapshot *) snapshot};
 
 	if (snapshot != NULL)
-		scan.partition = (HudiPartition) {.arena = arena, .table = scan.table, .schema = scan.snapshot->schema};
+		scan.partition = (HudiPartition) {.arena = arena, .table = scan.table,
+										  .schema = scan.snapshot->schema};
 	return scan;
 }
 
@@ -87,7 +88,8 @@ log_version(const HudiSlice *slice)
 	{
 		uint64_t	end = 0;
 
-		for (const HudiAppend *append = slice->logs[i]->appends; append != NULL; append = append->next)
+		for (const HudiAppend *append = slice->logs[i]->appends; append != NULL;
+			 append = append->next)
 			end = append->order <= order && append->end > end ? append->end : end;
 		version += end + (slice->logs[i]->recorded_at <= order);
 	}
@@ -213,7 +215,8 @@ summarize_file(LakeArena *arena, const FileSchema *file, const ScanTask *task,
 
 		reader_bounds_unknown(field->type, rows, &bounds);
 		column_summary_add(summary, rows,
-						   reader_column_bounds(&column, arena, file, i, 0, &bounds) ? &bounds : NULL);
+						   reader_column_bounds(&column, arena, file, i, 0, &bounds) ?
+						   &bounds : NULL);
 	}
 }
 
@@ -239,7 +242,8 @@ hudi_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	{
 		is_complete &= scan.slice.log_count == 0;
 		if (scan.slice.base != NULL && scan.slice.base->size >= 0)
-			buffer_append(&bases, (ScanTask[]) {file_task(&scan, scan.slice.base)}, sizeof(ScanTask));
+			buffer_append(&bases, (ScanTask[]) {file_task(&scan, scan.slice.base)},
+						  sizeof(ScanTask));
 	}
 	tasks = (const ScanTask *) (void *) bases.data;
 	total = bases.len / sizeof *tasks;

@@ -74,7 +74,8 @@ struct HudiReplay
 static bool
 locate_instant(const HudiReplay *replay, int64_t instant, size_t *position)
 {
-	size_t		low = LOWER_BOUND(size_t, i, replay->instants.count, replay->instants.items[i].instant < instant);
+	size_t		low = LOWER_BOUND(size_t, i, replay->instants.count,
+								  replay->instants.items[i].instant < instant);
 
 	*position = low;
 	return low < replay->instants.count && replay->instants.items[low].instant == instant;
@@ -85,7 +86,8 @@ find_instant(const HudiReplay *replay, int64_t instant)
 {
 	size_t		position;
 
-	return locate_instant(replay, instant, &position) ? replay->instants.items[position] : (KnownInstant) {0};
+	return locate_instant(replay, instant, &position) ?
+		replay->instants.items[position] : (KnownInstant) {0};
 }
 
 /* Finds or adds an instant.  The result is valid until the next call. */
@@ -152,7 +154,8 @@ add_group(HudiReplay *replay, LakeBytes key)
 {
 	ArchivedGroup *group = lake_alloc(replay->groups.arena, sizeof *group + key.len);
 
-	bytes_map_add(&replay->groups, (LakeBytes) {memcpy(group + 1, key.data, key.len), key.len}, group);
+	bytes_map_add(&replay->groups, (LakeBytes) {memcpy(group + 1, key.data, key.len), key.len},
+				  group);
 	return group;
 }
 
@@ -402,7 +405,8 @@ find_last_gap(const HudiReplay *replay, const HudiFiles *files, const HudiTimeli
 		for (const HudiFile *file = group->files; file != NULL; file = file->next)
 			check_reference(replay, timeline, file->is_log ? HUDI_NO_INSTANT : file->instant,
 							&last_gap);
-		for (const HudiSuccessor *successor = group->successors; successor != NULL; successor = successor->next)
+		for (const HudiSuccessor *successor = group->successors; successor != NULL;
+			 successor = successor->next)
 			check_reference(replay, timeline, successor->previous, &last_gap);
 	}
 	return last_gap;
@@ -466,7 +470,8 @@ complete_rollbacks(const HudiReplay *replay, HudiFiles *files, const HudiTimelin
 	for (size_t i = 0; i < replay->instants.count; i++)
 	{
 		if (replay->instants.items[i].is_rolled_back)
-			buffer_append(&files->rolled_back, &replay->instants.items[i].instant, sizeof *instants);
+			buffer_append(&files->rolled_back, &replay->instants.items[i].instant,
+						  sizeof *instants);
 	}
 	instants = (int64_t *) (void *) files->rolled_back.data;
 	for (size_t i = 0; i < files->rolled_back.len / sizeof *instants; i++)

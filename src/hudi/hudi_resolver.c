@@ -106,7 +106,8 @@ lose(HudiResolver *resolver, const Version *loser, const Version *winner)
 static LakeBytes
 ordering_of(const HudiResolver *resolver, const Version *version)
 {
-	return (LakeBytes) {version->ordering_len == 0 ? NULL : resolver->orderings.data + version->ordering_offset,
+	return (LakeBytes) {version->ordering_len == 0 ?
+						NULL : resolver->orderings.data + version->ordering_offset,
 						version->ordering_len};
 }
 
@@ -170,7 +171,8 @@ add_to_sorter(HudiResolver *resolver, LakeBytes key, const Version *version, Lak
 	buffer_append(&resolver->payload, version, sizeof *version);
 	if (ordering.len > 0)
 		buffer_append(&resolver->payload, ordering.data, ordering.len);
-	record_sorter_add(resolver->sorter, key, (LakeBytes) {resolver->payload.data, resolver->payload.len});
+	record_sorter_add(resolver->sorter, key,
+					  (LakeBytes) {resolver->payload.data, resolver->payload.len});
 }
 
 static void
@@ -208,7 +210,8 @@ hudi_resolver_finish(HudiResolver *resolver)
 		if (i % KEYS_PER_CHECK == 0)
 			lake_check_interrupts();
 		memcpy(&next, payload.data, sizeof next);
-		if (!current.is_base && value_compare_bytes(key, (LakeBytes) {current_key.data, current_key.len}) == 0)
+		if (!current.is_base &&
+			value_compare_bytes(key, (LakeBytes) {current_key.data, current_key.len}) == 0)
 			merge(resolver, &current, &next, ordering);
 		else if (!next.is_base)
 		{
@@ -262,7 +265,8 @@ hudi_resolver_add_log(HudiResolver *resolver, int part, const HudiRecord *record
 		keep(resolver, &added, version, record->ordering);
 		buffer_append(&resolver->versions, &added, sizeof added);
 	}
-	if (key_set_size(resolver->keys) + resolver->versions.capacity + resolver->orderings.capacity > resolver->memory)
+	if (key_set_size(resolver->keys) + resolver->versions.capacity + resolver->orderings.capacity >
+		resolver->memory)
 		spill(resolver);
 }
 

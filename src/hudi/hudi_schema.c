@@ -86,7 +86,8 @@ check_unique(const LakeSchema *schema, const LakeField *fields, int count)
 	for (int i = 0; i < count; i++)
 	{
 		if (lake_schema_find_id(schema, fields[i].id) != &fields[i])
-			lake_throw(LAKE_ERROR_CORRUPT, "Hudi schema has two fields named \"%s\"", fields[i].name);
+			lake_throw(LAKE_ERROR_CORRUPT, "Hudi schema has two fields named \"%s\"",
+					   fields[i].name);
 		check_unique(schema, fields[i].type->fields, fields[i].type->field_count);
 	}
 }
@@ -107,11 +108,13 @@ hudi_schemas_add(HudiSchemas *schemas, const char *text)
 	schema = &result->schema;
 	schema->id = (int32_t) schemas->by_text.count;
 	schema->fields = lake_alloc_array(arena,
-									  (size_t) (HUDI_META_COUNT + result->declared->child_count + partitions->count),
+									  (size_t) (HUDI_META_COUNT + result->declared->child_count +
+												partitions->count),
 									  sizeof(LakeField));
 	for (int i = 0; schemas->config->has_meta_fields && i < HUDI_META_COUNT; i++)
 	{
-		add_column(schemas, schema, &(ParquetField) {.name = meta_fields[i], .logical = PARQUET_LOGICAL_STRING});
+		add_column(schemas, schema,
+				   &(ParquetField) {.name = meta_fields[i], .logical = PARQUET_LOGICAL_STRING});
 		schema->fields[i].is_generated = true;
 	}
 	for (int i = 0; i < result->declared->child_count; i++)
@@ -121,7 +124,8 @@ hudi_schemas_add(HudiSchemas *schemas, const char *text)
 	for (int i = 0; schemas->config->drops_partition_columns && i < partitions->count; i++)
 	{
 		if (lake_schema_find_name(schema, partitions->names[i]) == NULL)
-			add_column(schemas, schema, &(ParquetField) {.name = partitions->names[i], .logical = PARQUET_LOGICAL_STRING});
+			add_column(schemas, schema, &(ParquetField) {.name = partitions->names[i],
+														 .logical = PARQUET_LOGICAL_STRING});
 	}
 	lake_schema_index(arena, schema);
 	check_unique(schema, schema->fields, schema->field_count);

@@ -94,7 +94,8 @@ throw_cleaned(LakeArena *arena, const HudiSlice *slice, const char *name)
 	lake_throw_hint(LAKE_ERROR_MISSING,
 					"If this is an old commit, Hudi's cleaner may have deleted its files, so read a newer one. Otherwise restore the file.",
 					"files of Hudi commit %lld have been cleaned or lost, such as \"%s\"",
-					(long long) slice->snapshot->base.id, hudi_slice_location(arena, slice, &(HudiFile) {.name = name}));
+					(long long) slice->snapshot->base.id,
+					hudi_slice_location(arena, slice, &(HudiFile) {.name = name}));
 }
 
 static bool
@@ -149,7 +150,8 @@ is_cleaned(const HudiSlice *slice)
 		if (file->size >= 0 && file->instant > newest && includes(slice, file->instant))
 			newest = file->instant;
 	}
-	for (const HudiSuccessor *successor = group->successors; successor != NULL; successor = successor->next)
+	for (const HudiSuccessor *successor = group->successors; successor != NULL;
+		 successor = successor->next)
 	{
 		if (successor->previous > newest && includes(slice, successor->previous) &&
 			!is_unread_log(slice, successor->previous))

@@ -139,7 +139,8 @@ walk_directory(PatternWalk *walk, const char *directory, Positions positions, in
 		walk->observe(walk->arg, directory, entry);
 		if (entry->is_directory && next != 0)
 			walk_directory(walk, location_join(scratch, directory, entry->name), next, depth + 1);
-		else if ((next & POSITION(walk->count)) != 0 && may_have_data(walk, entry) && !entry->is_temporary)
+		else if ((next & POSITION(walk->count)) != 0 && may_have_data(walk, entry) &&
+				 !entry->is_temporary)
 			add_file(walk, location_join(walk->arena, directory, entry->name), entry->size,
 					 entry->modified_ms);
 	}
@@ -165,7 +166,9 @@ file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern, boo
 				  EntryObserver observe, void *arg)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake file pattern");
-	PatternWalk walk = {.arena = arena, .store = store, .keeps_empty = keeps_empty, .observe = observe, .arg = arg};
+	PatternWalk walk = {
+		.arena = arena, .store = store, .keeps_empty = keeps_empty, .observe = observe, .arg = arg
+	};
 	const char *root = file_pattern_root(arena, pattern);
 	bool		may_be_file = strcmp(root, pattern) == 0 &&
 		strlen(location_path(scratch, root)) > 1;

@@ -132,7 +132,8 @@ add_output(ObjectStore *store, const char *location, bool is_new)
 	backend = lake_store_resolve_write(store, file->arena, location, &candidates);
 	file->path = candidates.paths[0];
 	file->ops = backend->ops;
-	file->output = (is_new ? backend->ops->create : backend->ops->adopt) (backend, file->arena, file->path);
+	file->output = (is_new ? backend->ops->create :
+					backend->ops->adopt) (backend, file->arena, file->path);
 	file->output->backend = backend;
 	file->output->location = entry->location;
 	file->output->is_finished = file->output->is_synced = !is_new;

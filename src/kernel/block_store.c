@@ -44,7 +44,8 @@ struct BlockStore
 static void
 write_block(BlockStore *store, LakeBytes block, int64_t end)
 {
-	Extent	   *last = store->file_extents > 0 ? &store->extents.items[store->extents.count - 1] : NULL;
+	Extent	   *last = store->file_extents > 0 ?
+		&store->extents.items[store->extents.count - 1] : NULL;
 
 	if (store->file == NULL)
 		store->file = lake_temp_create(store->arena);
@@ -197,8 +198,10 @@ block_store_load(BlockStore *store, BlockCursor *cursor, int64_t position)
 	if (position < store->trimmed_rows || position >= store->row_count)
 		lake_throw(LAKE_ERROR_INTERNAL, "row %lld is not stored", (long long) position);
 	lake_check_interrupts();
-	low += LOWER_BOUND(size_t, i, store->extents.count - low, store->extents.items[low + i].end <= position);
-	cursor->first = low == store->trimmed_count ? store->trimmed_rows : store->extents.items[low - 1].end;
+	low += LOWER_BOUND(size_t, i, store->extents.count - low,
+					   store->extents.items[low + i].end <= position);
+	cursor->first = low == store->trimmed_count ?
+		store->trimmed_rows : store->extents.items[low - 1].end;
 	cursor->end = store->extents.items[low].end;
 	cursor->columns = store->extents.items[low].columns;
 	cursor->is_copy = cursor->columns == NULL;

@@ -236,7 +236,8 @@ join_table_index(JoinTable *table)
 	if (table->links == NULL)
 		table->links = word_alloc_rows(table->keys.records.arena, table->keys.records.count);
 	if (table->heads == NULL && (table->head_count = count_heads(table)) > 0)
-		table->heads = lake_alloc_raw(table->keys.records.arena, table->head_count * sizeof *table->heads);
+		table->heads = lake_alloc_raw(table->keys.records.arena,
+									  table->head_count * sizeof *table->heads);
 	if (table->heads != NULL)
 		index_by_heads(table);
 	else

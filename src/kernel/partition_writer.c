@@ -99,10 +99,12 @@ align_size(size_t size)
 static uint32_t
 block_capacity(int column_count)
 {
-	size_t		rows = BLOCK_BYTES / ((size_t) column_count * (sizeof(Word) + 1) + 1) / STRIDE * STRIDE;
+	size_t		rows = BLOCK_BYTES / ((size_t) column_count * (sizeof(Word) + 1) + 1) /
+		STRIDE * STRIDE;
 
 	/* With a power of two, the ends of all partitions would compete for one cache set. */
-	return rows < STRIDE ? STRIDE : rows > VECTOR_ROWS - STRIDE ? VECTOR_ROWS - STRIDE : (uint32_t) rows;
+	return rows < STRIDE ? STRIDE : rows > VECTOR_ROWS - STRIDE ? VECTOR_ROWS - STRIDE :
+		(uint32_t) rows;
 }
 
 PartitionWriter *
@@ -202,7 +204,8 @@ encode_column(LakeBuffer *block, Word *words, uint8_t *kinds, uint32_t count)
 		words[i] = words[0];
 	for (uint32_t i = 0; i < padded(count); i++)
 		differences |= (uint64_t) (words[i] ^ words[0]);
-	header.width = differences >> 32 != 0 ? 8 : differences >> 16 != 0 ? 4 : differences != 0 ? 2 : 0;
+	header.width = differences >> 32 != 0 ?
+		8 : differences >> 16 != 0 ? 4 : differences != 0 ? 2 : 0;
 	if (header.width < 8)
 		header.base = words[0] & -((Word) 1 << 8 * header.width);
 	if (kinds != NULL && memcmp(kinds, kinds + 1, count - 1) != 0)

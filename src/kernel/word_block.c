@@ -122,7 +122,8 @@ add_pointers(BlockWriter *writer, const WordColumn *columns, uint32_t first, uin
 				continue;
 			/* The values of sorted rows are scattered in memory. */
 			if (i + PREFETCH_ROWS < count)
-				__builtin_prefetch(word_to_pointer(columns[column].values[first + i + PREFETCH_ROWS]));
+				__builtin_prefetch(word_to_pointer(columns[column].values[first + i +
+																		  PREFETCH_ROWS]));
 			if (word_is_null(&columns[column], first + i))
 				kind = CELL_NULL;
 			else if ((size = type->size(type, value)) > 0)

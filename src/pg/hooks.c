@@ -463,7 +463,8 @@ void
 hooks_install(void)
 {
 	static const ReplicaScanHooks mirror_scan = {
-		mirror_path_prepare, mirror_path_complete, scan_mirror_begin, scan_is_bypassed, scan_mirror_end
+		mirror_path_prepare, mirror_path_complete, scan_mirror_begin, scan_is_bypassed,
+		scan_mirror_end
 	};
 
 	replica_scan = mirror_scan;

@@ -274,8 +274,8 @@ read_sink_log(LogSearch *search, DirectoryLog *log)
 		compact = is_compact && batch > compact ? batch : compact;
 	}
 	for (long long batch = compact < 0 ? 0 : compact; batch <= last; batch++)
-		read_log_file(search, log,
-					  lake_printf(arena, SINK_LOG "/%lld%s", batch, batch == compact ? ".compact" : ""),
+		read_log_file(search, log, lake_printf(arena, SINK_LOG "/%lld%s",
+											   batch, batch == compact ? ".compact" : ""),
 					  parse_batch);
 }
 
@@ -313,7 +313,8 @@ excludes(const DirectoryLog *log, const char *name, bool is_below)
 	if (job != NULL)
 	{
 		job += strlen(JOB_ID);
-		is_logged |= bytes_map_find(&log->jobs, (LakeBytes) {(const uint8_t *) job, strcspn(job, "-")}) != NULL;
+		is_logged |= bytes_map_find(&log->jobs,
+									(LakeBytes) {(const uint8_t *) job, strcspn(job, "-")}) != NULL;
 	}
 	return bytes_map_find(&log->removed, text_as_bytes(name)) != NULL ||
 		(is_logged && bytes_map_find(&log->added, text_as_bytes(name)) == NULL);
@@ -328,7 +329,8 @@ is_committed(LogSearch *search, const char *location, TableRoot *table)
 	for (const char *slash = strchr(location, '/'); slash != NULL; slash = strchr(slash + 1, '/'))
 	{
 		DirectoryLog *log = bytes_map_find(&search->logs,
-										   (LakeBytes) {(const uint8_t *) location, (size_t) (slash - location)});
+										   (LakeBytes) {(const uint8_t *) location,
+														(size_t) (slash - location)});
 
 		if (log == NULL)
 			continue;
@@ -347,7 +349,8 @@ is_committed(LogSearch *search, const char *location, TableRoot *table)
 }
 
 FileList
-committed_files_list(LakeArena *arena, ObjectStore *store, const char *pattern, bool keeps_empty, TableRoot *table)
+committed_files_list(LakeArena *arena, ObjectStore *store, const char *pattern, bool keeps_empty,
+					 TableRoot *table)
 {
 	LogSearch	search = {.arena = arena, .store = store};
 	TableRoot	found = {0};

@@ -87,8 +87,8 @@ dataset_locate(LakeArena *arena, ObjectStore *store, const char *location, int s
 }
 
 bool
-dataset_locate_compressed(LakeArena *arena, ObjectStore *store, const char *location, int sample_size,
-						  TableHandle *handle)
+dataset_locate_compressed(LakeArena *arena, ObjectStore *store, const char *location,
+						  int sample_size, TableHandle *handle)
 {
 	return locate_files(arena, store, location, sample_size, true, handle);
 }
@@ -259,7 +259,8 @@ dataset_finish(Dataset *dataset, int32_t last_id)
 	{
 		PartitionField *partition = &dataset->spec.fields[i];
 		const LakeField *source = partition->source_id != 0 ?
-			lake_schema_find_id(schema, partition->source_id) : lake_schema_find_name(schema, partition->name);
+			lake_schema_find_id(schema, partition->source_id) :
+			lake_schema_find_name(schema, partition->name);
 
 		if (source == NULL)
 		{

@@ -97,10 +97,12 @@ find_snapshot(LakeArena *arena, const LakeTable *table, ObjectStore *store, int6
 }
 
 LakeVersion
-dataset_resolve(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSelector *selector)
+dataset_resolve(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				const LakeSelector *selector)
 {
 	if (selector->kind == LAKE_SELECT_SNAPSHOT)
-		return (LakeVersion) {find_snapshot(arena, table, store, selector->snapshot_id), table->schema, false};
+		return (LakeVersion) {find_snapshot(arena, table, store, selector->snapshot_id),
+							  table->schema, false};
 	format_require(table->format, selector->kind == LAKE_SELECT_CURRENT, "time travel");
 	return (LakeVersion) {table->current_snapshot, table->schema, true};
 }

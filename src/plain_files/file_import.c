@@ -24,7 +24,8 @@
 #include "runtime/array.h"
 #include "table/cleanup.h"
 
-#define COPY_HINT "To copy the rows instead, select them from a foreign table with format 'parquet'."
+#define COPY_HINT \
+	"To copy the rows instead, select them from a foreign table with format 'parquet'."
 
 /* A field of the table that the current file stores */
 typedef struct StoredColumn
@@ -69,7 +70,8 @@ reject_null(const FileImport *import, int32_t id, const char *problem)
 {
 	const char *column = lake_schema_path(import->scratch, import->write->schema, id);
 
-	lake_throw_hint(LAKE_ERROR_NOT_NULL, COPY_HINT, "cannot add file \"%s\": column \"%s\" is required, but %s",
+	lake_throw_hint(LAKE_ERROR_NOT_NULL,
+					COPY_HINT, "cannot add file \"%s\": column \"%s\" is required, but %s",
 					import->location, column == NULL ? "?" : column, problem);
 }
 

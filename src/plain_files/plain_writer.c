@@ -82,7 +82,8 @@ plain_writer_write(PlainWriter *writer, RowBuffer *rows)
 		columns = parquet_fields_narrow(writer->scratch, &writer->row, writer->root, columns);
 		parquet_writer_write(writer->parquet, columns, NULL, count);
 		lake_arena_reset(writer->scratch);
-		if (writer->output != NULL && parquet_writer_held_bytes(writer->parquet) > writer->memory_limit)
+		if (writer->output != NULL &&
+			parquet_writer_held_bytes(writer->parquet) > writer->memory_limit)
 			parquet_writer_flush(writer->parquet);
 	}
 }

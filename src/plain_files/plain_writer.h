@@ -15,7 +15,8 @@ typedef struct PlainWriter PlainWriter;
  * If output is NULL, the caller ends row groups with parquet_writer_pack().
  */
 extern PlainWriter *plain_writer_create(LakeArena *arena, OutputFile *output,
-										const LakeSchema *schema, LakeCodec codec, size_t memory_limit);
+										const LakeSchema *schema, LakeCodec codec,
+										size_t memory_limit);
 
 /* Writes all rows of a buffer that has the writer's schema. */
 extern void plain_writer_write(PlainWriter *writer, RowBuffer *rows);

@@ -470,7 +470,10 @@ typedef struct RewrittenManifests
  */
 #define PROPERTY_REPLACES "lakefdw.replaces.%d"
 
-/* "true" if two extreme values of a table's dates and microsecond timestamps stand for infinities */
+/*
+ * "true" if two extreme values of a table's dates and microsecond timestamps
+ * stand for infinities
+ */
 #define PROPERTY_INFINITY "lakefdw.infinity"
 
 /* The id of a field that is being added; its children's ids are ignored. */
@@ -614,6 +617,7 @@ typedef struct CommitAttempt
 
 /* Hints for a cherry-pick whose change has been applied, or might have been */
 #define HINT_PICK_REVERTED "If the change has been reverted, revert that revert instead."
-#define HINT_PICK_FORCE "Check that the table lacks the snapshot's rows, and then pass force => true."
+#define HINT_PICK_FORCE \
+	"Check that the table lacks the snapshot's rows, and then pass force => true."
 
 #endif							/* LAKE_CHANGES_H */

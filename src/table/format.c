@@ -67,7 +67,8 @@ property_is_reserved(const char *key)
 bool
 property_is_path(const TableFormat *format, const char *key)
 {
-	return names_contain(format->properties->path_keys, (size_t) format->properties->path_key_count, key);
+	return names_contain(format->properties->path_keys,
+						 (size_t) format->properties->path_key_count, key);
 }
 
 const char *

@@ -324,5 +324,6 @@ orphans_match(OrphanSearch *search, const LakeTable *table)
 
 	if (missing > 0)
 		lake_throw(LAKE_ERROR_MISSING,
-				   "cannot identify orphan files because %zu manifests or manifest lists of the table are missing", missing);
+				   "cannot identify orphan files because %zu manifests or manifest lists of the table are missing",
+				   missing);
 }

@@ -90,9 +90,8 @@ revert_path_read(LakeArena *arena, const LakeTable *table, ObjectStore *store, i
 	LakeArena  *work = lake_arena_create(arena, "lake history");
 	LakeArena  *scratch = lake_arena_create(work, "lake snapshot");
 	size_t		count;
-	const SnapshotInfo *const *lineage = snapshot_index_lineage(work,
-																table_snapshot_index(work, table, store),
-																head_id, &count);
+	const SnapshotInfo *const *lineage =
+	snapshot_index_lineage(work, table_snapshot_index(work, table, store), head_id, &count);
 	SnapshotIterator *iterator = table_snapshots(work, table, store);
 	const SnapshotInfo *info;
 
@@ -302,16 +301,19 @@ check_later_commits(LakeArena *arena, const RevertPath *path)
 
 		if (is_reapplied(path, later))
 			obstacle.detail = lake_printf(arena,
-										  "It is a revert, and snapshot %lld has cherry-picked the reverted commit again.", id);
+										  "It is a revert, and snapshot %lld has cherry-picked the reverted commit again.",
+										  id);
 		else if (has_rollback && is_undo(later) && !has_reverted_range(path, later))
 		{
 			obstacle.detail = lake_printf(arena,
-										  "It is a rollback, and the later snapshot %lld is a rollback, revert or cherry-pick.", id);
+										  "It is a rollback, and the later snapshot %lld is a rollback, revert or cherry-pick.",
+										  id);
 			obstacle.hint = ROLLBACK_HINT;
 		}
 		else if (removes_rows && has_reverted_later_rollback(path, later))
 			obstacle.detail = lake_printf(arena,
-										  "Snapshot %lld has reverted a later rollback, so the state of its rows is unknown.", id);
+										  "Snapshot %lld has reverted a later rollback, so the state of its rows is unknown.",
+										  id);
 	}
 	return obstacle;
 }
@@ -361,7 +363,8 @@ follow_undos(LakeArena *arena, RevertPath *path)
 										  "It has already been reverted by snapshot %lld." :
 										  "Some of them have already been reverted by snapshot %lld.",
 										  (long long) commit->info.id);
-			obstacle.hint = "To undo a revert, revert the snapshot that it created. That brings back the rows that it removed. If that has been done, revert the newest of those reverts to undo the commit again.";
+			obstacle.hint =
+				"To undo a revert, revert the snapshot that it created. That brings back the rows that it removed. If that has been done, revert the newest of those reverts to undo the commit again.";
 		}
 		else if (target >= path->range.last && target < i)
 		{

@@ -157,7 +157,8 @@ table_root_at(LakeArena *arena, ObjectStore *store, const char *directory,
 const char *
 table_root_hint(LakeArena *arena, const char *format)
 {
-	return lake_printf(arena, "The directory holds a table in %s format. Map it by its location, with format '%s'.",
+	return lake_printf(arena,
+					   "The directory holds a table in %s format. Map it by its location, with format '%s'.",
 					   format, text_to_lower(arena, format));
 }
 

@@ -418,7 +418,8 @@ lake_type_widens(const LakeType *from, const LakeType *to)
 bool
 lake_type_is_replaced(const LakeType *from, const LakeType *to)
 {
-	if (from->kind == LAKE_UNKNOWN || from->reads_narrower || to->reads_narrower || lake_type_widens(from, to) ||
+	if (from->kind == LAKE_UNKNOWN ||
+		from->reads_narrower || to->reads_narrower || lake_type_widens(from, to) ||
 		(from->kind == LAKE_DATE && (to->kind == LAKE_TIMESTAMP || to->kind == LAKE_TIMESTAMP_NS)))
 		return false;
 	for (int i = 0; i < from->field_count; i++)

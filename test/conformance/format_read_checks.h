@@ -11,7 +11,8 @@
 
 /* Falls back on the totals if the plan has no row count. */
 static int64_t
-count_snapshot_rows(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot)
+count_snapshot_rows(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+					const LakeSnapshot *snapshot)
 {
 	const ScanPlan *plan = table_plan(arena, table, store, snapshot, NULL);
 
@@ -21,9 +22,11 @@ count_snapshot_rows(LakeArena *arena, const LakeTable *table, ObjectStore *store
 }
 
 static int64_t
-count_selected_rows(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSelector *selector)
+count_selected_rows(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+					const LakeSelector *selector)
 {
-	return count_snapshot_rows(arena, table, store, table->format->resolve(arena, table, store, selector).snapshot);
+	return count_snapshot_rows(arena, table, store,
+							   table->format->resolve(arena, table, store, selector).snapshot);
 }
 
 /* The snapshot "first" has 10 rows, and the current one 20. */
@@ -36,7 +39,8 @@ check_selectors(LakeArena *arena, const LakeTable *table, ObjectStore *store, in
 	LakeSelector by_time = {.kind = LAKE_SELECT_TIME};
 
 	/* The history separates commits whose files have the same time. */
-	by_time.time_us = snapshot_index_find(table_snapshot_index(arena, table, store), first)->timestamp_ms * 1000;
+	by_time.time_us =
+		snapshot_index_find(table_snapshot_index(arena, table, store), first)->timestamp_ms * 1000;
 	CHECK_INT(count_selected_rows(arena, table, store, &current), 20);
 	CHECK_INT(count_selected_rows(arena, table, store, &by_ref), 20);
 	CHECK_INT(count_selected_rows(arena, table, store, &by_id), 10);
@@ -46,8 +50,10 @@ check_selectors(LakeArena *arena, const LakeTable *table, ObjectStore *store, in
 	by_id.snapshot_id = 12345;
 	by_ref.ref = "absent";
 	by_time.time_us = 0;
-	CHECK_THROWS(LAKE_ERROR_UNDEFINED, "12345", table->format->resolve(arena, table, store, &by_id));
-	CHECK_THROWS(LAKE_ERROR_UNDEFINED, "absent", table->format->resolve(arena, table, store, &by_ref));
+	CHECK_THROWS(LAKE_ERROR_UNDEFINED, "12345",
+				 table->format->resolve(arena, table, store, &by_id));
+	CHECK_THROWS(LAKE_ERROR_UNDEFINED, "absent",
+				 table->format->resolve(arena, table, store, &by_ref));
 	CHECK_THROWS(LAKE_ERROR_UNDEFINED, "", table->format->resolve(arena, table, store, &by_time));
 }
 

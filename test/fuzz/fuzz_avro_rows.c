@@ -31,7 +31,8 @@ check_vector(const LakeVector *vector, const ParquetField *field, uint32_t count
 static uint64_t
 count_rows(LakeArena *arena, LakeBytes input, bool decode)
 {
-	AvroRows   *rows = avro_rows_open(arena, lake_file_from_memory(arena, "input", input), "data file");
+	AvroRows   *rows = avro_rows_open(arena, lake_file_from_memory(arena, "input", input),
+									  "data file");
 	const ParquetField *root = avro_rows_fields(rows);
 	uint64_t	total = 0;
 	uint32_t	count;

@@ -82,7 +82,8 @@ check_segments(LakeArena *arena, LakeBytes file)
 
 /* Decodes src in pieces of this size.  Returns false if it is rejected or too large. */
 static bool
-decode_stream(LakeArena *arena, LakeCodec codec, const LakeBytes *src, size_t piece, LakeBuffer *out)
+decode_stream(LakeArena *arena, LakeCodec codec, const LakeBytes *src, size_t piece,
+			  LakeBuffer *out)
 {
 	CodecStream *stream = codec_stream_decoder(arena, codec);
 	uint8_t		block[777];
@@ -96,7 +97,8 @@ decode_stream(LakeArena *arena, LakeCodec codec, const LakeBytes *src, size_t pi
 		bool		is_last = src->len - at <= piece;
 		LakeBytes	input = {src->data + at, is_last ? src->len - at : piece};
 
-		while (out->len < APPEND_LIMIT && (size = codec_stream_run(stream, &input, is_last, block, sizeof block)) > 0)
+		while (out->len < APPEND_LIMIT &&
+			   (size = codec_stream_run(stream, &input, is_last, block, sizeof block)) > 0)
 			buffer_append(out, block, size);
 	}
 	lake_try_end(&try);
@@ -109,8 +111,10 @@ check_stream(LakeArena *arena, LakeCodec codec, LakeBytes src, size_t piece)
 	LakeBuffer	whole;
 	LakeBuffer	divided;
 
-	if (decode_stream(arena, codec, &src, piece, &divided) && decode_stream(arena, codec, &src, src.len, &whole) &&
-		(whole.len != divided.len || (whole.len > 0 && memcmp(whole.data, divided.data, whole.len) != 0)))
+	if (decode_stream(arena, codec, &src, piece, &divided) &&
+		decode_stream(arena, codec, &src, src.len, &whole) &&
+		(whole.len != divided.len ||
+		 (whole.len > 0 && memcmp(whole.data, divided.data, whole.len) != 0)))
 		abort();
 }
 

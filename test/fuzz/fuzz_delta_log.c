@@ -25,8 +25,8 @@
 int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void
-ignore_file(FileListing *listing, const FileEntry *entry, int32_t spec_id, const LakePartitionSpec *type,
-			const LakeValue *partition)
+ignore_file(FileListing *listing, const FileEntry *entry, int32_t spec_id,
+			const LakePartitionSpec *type, const LakeValue *partition)
 {
 	(void) listing, (void) entry, (void) spec_id, (void) type, (void) partition;
 }
@@ -36,7 +36,8 @@ open_table(LakeArena *arena, ObjectStore *store)
 {
 	TableHandle handle = {.format = &delta_format};
 
-	return delta_locate(arena, store, TABLE, &handle) ? delta_format.open(arena, store, &handle) : NULL;
+	return delta_locate(arena, store, TABLE, &handle) ?
+		delta_format.open(arena, store, &handle) : NULL;
 }
 
 static void
@@ -84,7 +85,8 @@ run(LakeArena *arena, LakeBytes input)
 		return;
 	store->uncommitted = uncommitted_create(arena);
 	checkpoint_write(arena, store, TABLE, 0);
-	if (open_table(arena, store)->current_snapshot->total_data_files != table->current_snapshot->total_data_files)
+	if (open_table(arena, store)->current_snapshot->total_data_files !=
+		table->current_snapshot->total_data_files)
 		abort();
 }
 

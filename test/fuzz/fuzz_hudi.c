@@ -27,7 +27,8 @@ int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void
 put_names(MemoryStore *memory, LakeBytes text)
 {
-	char	   *name = strtok(lake_strndup(memory->arena, (const char *) text.data, text.len), "\n");
+	char	   *name = strtok(lake_strndup(memory->arena, (const char *) text.data, text.len),
+							  "\n");
 
 	for (int i = 0; name != NULL && i < MAX_NAMES; i++, name = strtok(NULL, "\n"))
 		hudi_put(memory, name, "");
@@ -38,12 +39,14 @@ static void
 read_archive(LakeArena *arena, int part, LakeBytes contents)
 {
 	static const char *const paths[] = {
-		"/lake/t/.hoodie/archived/.commits_.archive.1_1-0-1", HISTORY "1_2_0.parquet", HISTORY "manifest_1"
+		"/lake/t/.hoodie/archived/.commits_.archive.1_1-0-1",
+		HISTORY "1_2_0.parquet", HISTORY "manifest_1"
 	};
 	MemoryStore *memory = hudi_create(arena, 8, PROPERTIES);
 
 	hudi_put(memory, ".hoodie/timeline/99999999999999998_99999999999999999.deltacommit", "");
-	memory_store_put_text(memory, HISTORY "manifest_1", "{\"files\":[{\"fileName\":\"1_2_0.parquet\"}]}");
+	memory_store_put_text(memory, HISTORY "manifest_1",
+						  "{\"files\":[{\"fileName\":\"1_2_0.parquet\"}]}");
 	if (part < 3)
 		memory_store_put(memory, paths[part], contents);
 	else
@@ -60,7 +63,9 @@ read_archive(LakeArena *arena, int part, LakeBytes contents)
 static void
 run(LakeArena *arena, void *arg)
 {
-	static const char *const paths[] = {"/lake/t/.hoodie/hoodie.properties", COMMIT, "/lake/t/.f_1.log.1_0"};
+	static const char *const paths[] = {
+		"/lake/t/.hoodie/hoodie.properties", COMMIT, "/lake/t/.f_1.log.1_0"
+	};
 	const LakeBytes *input = arg;
 	LakeBytes	contents = {input->data + 1, input->len - 1};
 	MemoryStore *memory = hudi_create(arena, 6, PROPERTIES);

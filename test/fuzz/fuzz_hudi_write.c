@@ -44,12 +44,15 @@ stage_row(MemoryStore *memory, int *count)
 		.store = &memory->store, .write = hudi_format.write_options(memory->arena, table),
 		.file_prefix = "staged", .file_number = &(int) {0}, .memory_limit = 1 << 20
 	};
-	const LakeVector meta = {.layout = VECTOR_BYTES, .count = 1, .values = &(LakeBytes) {(const uint8_t *) "", 0}};
+	const LakeVector meta = {
+		.layout = VECTOR_BYTES, .count = 1, .values = &(LakeBytes) {(const uint8_t *) "", 0}
+	};
 	const LakeVector id = {.layout = VECTOR_I32, .count = 1, .values = &(int32_t) {1}};
 	const LakeVector ts = {.layout = VECTOR_I64, .count = 1, .values = &(int64_t) {7}};
 	DataWriter *writer = data_writer_create(memory->arena, &options);
 
-	data_writer_write(writer, (const LakeVector *[]) {&meta, &meta, &meta, &meta, &meta, &id, &ts}, NULL, 1);
+	data_writer_write(writer, (const LakeVector *[]) {&meta, &meta, &meta, &meta, &meta, &id, &ts},
+					  NULL, 1);
 	return data_writer_finish(writer, count);
 }
 

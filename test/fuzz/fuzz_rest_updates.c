@@ -32,7 +32,8 @@ parse_request(LakeArena *arena, const LakeTable *table, LakeBytes input, size_t 
 		updates = rest_updates_for_create(arena, json_array_at(requests, 0), "/t",
 										  "00000000-0000-0000-0000-000000000000");
 	else
-		updates = rest_updates_for_commit(arena, table, json_array_at(requests, index), "role", &conflict);
+		updates = rest_updates_for_commit(arena, table, json_array_at(requests, index), "role",
+										  &conflict);
 	lake_try_end(&try);
 	return updates;
 }

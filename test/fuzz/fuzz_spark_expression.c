@@ -12,7 +12,9 @@ static const LakeType types[] = {
 	{.kind = LAKE_TIMESTAMPTZ}
 };
 static LakeField fields[] = {
-	{.name = "l", .type = types}, {.name = "n", .type = types + 1}, {.name = "d", .type = types + 2},
+	{
+		.name = "l", .type = types
+	}, {.name = "n", .type = types + 1}, {.name = "d", .type = types + 2},
 	{.name = "t", .type = types + 3}
 };
 

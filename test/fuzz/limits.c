@@ -50,8 +50,10 @@ static const char valid_mark[] = "%valid\n";
 int			fuzz_one_input(const uint8_t *data, size_t size);
 
 /* These exist only with the sanitizers and with libFuzzer, respectively. */
-extern int	__sanitizer_install_malloc_and_free_hooks(void (*on_malloc) (const volatile void *, size_t),
-													  void (*on_free) (const volatile void *)) __attribute__((weak));
+extern int	__sanitizer_install_malloc_and_free_hooks(void (*on_malloc) (const volatile void *,
+																		 size_t),
+													  void (*on_free) (const volatile void *))
+			__attribute__((weak));
 extern size_t __sanitizer_get_allocated_size(const volatile void *memory) __attribute__((weak));
 extern size_t LLVMFuzzerMutate(uint8_t *data, size_t size, size_t max_size) __attribute__((weak));
 
@@ -218,7 +220,8 @@ size_t
 LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t max_size, unsigned seed)
 {
 	size_t		start = size < 3 ? 0 : (size_t) rand_r(&seed) % (size - 2);
-	const uint8_t *end = size < 3 ? NULL : memmem(data + start + 1, size - start - 1, data + start, 2);
+	const uint8_t *end = size < 3 ?
+		NULL : memmem(data + start + 1, size - start - 1, data + start, 2);
 	char	   *text;
 	size_t		len;
 	FILE	   *out;

@@ -13,7 +13,9 @@ static const char *
 store_suite_setup(LakeArena *arena, const StoreScheme **schemes)
 {
 	static RemoteOptions options;
-	static const StoreScheme azure[] = {{"abfss", &remote_store_ops, &options, &azure_dialect}, {0}};
+	static const StoreScheme azure[] = {
+		{"abfss", &remote_store_ops, &options, &azure_dialect}, {0}
+	};
 	Properties *properties = properties_create(arena);
 	uint8_t		id[8];
 

@@ -217,7 +217,8 @@ wrong_settings_are_reported(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_IO, "NoSuchBucket", contents(s->store, "s3://no-such-bucket/a"));
 	properties_set(properties, "s3.secret-access-key", "wrong");
 	/* radosgw answers a wrong signature with AccessDenied. */
-	CHECK_THROWS(is_minio() ? LAKE_ERROR_AUTH : LAKE_ERROR_FORBIDDEN, "403", contents(s->store, at(s, "a")));
+	CHECK_THROWS(is_minio() ? LAKE_ERROR_AUTH : LAKE_ERROR_FORBIDDEN, "403",
+				 contents(s->store, at(s, "a")));
 	CHECK_INT(put(s, "b", "1", true), PUT_REJECTED);
 	properties_set(properties, "s3.anonymous", "true");
 	CHECK_THROWS(LAKE_ERROR_FORBIDDEN, "AccessDenied", contents(s->store, at(s, "a")));
@@ -238,7 +239,8 @@ minio_encrypts_and_checks_the_region(LakeArena *arena)
 		properties_set(properties, "s3.sse.key", types[i][1]);
 		lake_store_put(s->store, path, random_bytes(arena, i == 0 ? 1 : 9 * MB));
 		uncommitted_sync(s->store, s->store->uncommitted);
-		CHECK_STRING(http_header_get(&raw_request(arena, "HEAD", location_path(arena, path))->headers,
+		CHECK_STRING(http_header_get(&raw_request(arena,
+												  "HEAD", location_path(arena, path))->headers,
 									 "x-amz-server-side-encryption"), types[i][2]);
 		CHECK(lake_file_find(s->store, arena, path) != NULL);
 	}

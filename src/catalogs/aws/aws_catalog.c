@@ -238,7 +238,8 @@ create_namespace(Catalog *base, LakeArena *arena, const char *name_space, int co
 
 	return !has_namespace(catalog, arena, name_space) &&
 		try_write(catalog, arena,
-				  catalog->dialect->create_namespace(catalog, arena, name_space, count, properties));
+				  catalog->dialect->create_namespace(catalog, arena, name_space, count,
+													 properties));
 }
 
 /* A record that we have asked the service to create */

@@ -298,7 +298,8 @@ parse_table(LakeJson *json)
 
 	if (table.is_iceberg)
 		table.location = json_find_string(parameters, "metadata_location");
-	else if (!table.is_view && (table.other_format = find_other_format(parameters, storage)) != NULL)
+	else if (!table.is_view &&
+			 (table.other_format = find_other_format(parameters, storage)) != NULL)
 		table.directory = find_directory(storage);
 	return table;
 }

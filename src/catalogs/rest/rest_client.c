@@ -178,7 +178,8 @@ rest_describe_error(RestClient *client, LakeArena *arena, const HttpResponse *re
 		http_error_set(error, response, detail, "could not %s \"%s\"", action, name);
 	if (client->service->name == NULL &&
 		(status == 400 || status == STATUS_UNSUPPORTED || status == 409))
-		error->hint = "If the catalog is a well-known service, name it in the server's option service.";
+		error->hint =
+			"If the catalog is a well-known service, name it in the server's option service.";
 	if (response->status == 401 || response->status == 419)
 		error->hint = client->aws != NULL || setting(client, "rest.auth.type", NULL) != NULL ?
 			"Check the credentials in the user mapping." :
@@ -186,7 +187,8 @@ rest_describe_error(RestClient *client, LakeArena *arena, const HttpResponse *re
 	if (status == 403 && rest_is_refused(arena, response))
 	{
 		error->code = LAKE_ERROR_FORBIDDEN;
-		error->hint = "In the catalog, grant the privilege to the identity that the user mapping names.";
+		error->hint =
+			"In the catalog, grant the privilege to the identity that the user mapping names.";
 	}
 }
 
@@ -425,7 +427,8 @@ open_session(RestClient *client)
 static void
 fetch_config(RestClient *client)
 {
-	const char *address_hint = "Check the server's options uri and warehouse.  The URI must end before \"/v1\".";
+	const char *address_hint =
+		"Check the server's options uri and warehouse.  The URI must end before \"/v1\".";
 	LakeArena  *scratch = lake_arena_create(client->store->arena, "REST request");
 	LakeArena  *result = lake_arena_create(scratch, "REST catalog configuration");
 	const char *uri = setting(client, "uri", "");
@@ -451,7 +454,8 @@ fetch_config(RestClient *client)
 			 * credentials are valid.
 			 */
 			error.code = LAKE_ERROR_AUTH;
-			error.hint = "Check the credentials in the user mapping, the server's option warehouse, and that the credentials may use that warehouse.";
+			error.hint =
+				"Check the credentials in the user mapping, the server's option warehouse, and that the credentials may use that warehouse.";
 		}
 		store_error_throw(&error);
 	}

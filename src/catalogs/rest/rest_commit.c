@@ -104,7 +104,8 @@ has_metadata_log(LakeArena *arena, const LakeTable *table)
 static void
 check_refs(RestClient *client, LakeArena *arena, const PlannedCommit *plan)
 {
-	bool		is_nessie = properties_get_if_valid(plan->base, "nessie.catalog.content-id") != NULL;
+	bool		is_nessie =
+		properties_get_if_valid(plan->base, "nessie.catalog.content-id") != NULL;
 	const RestService *service = is_nessie ? rest_service_find("nessie") :
 		rest_client_service(client);
 

@@ -160,7 +160,8 @@ plan_ref(const Race *race, LakeArena *arena, const LakeTable *head, const Snapsh
 		return NULL;
 	else
 	{
-#define MERGE(field) (ref->field = merge_setting(base->field, before->field, after->field, now->field))
+#define MERGE(field) \
+	(ref->field = merge_setting(base->field, before->field, after->field, now->field))
 		MERGE(max_ref_age_ms);
 		MERGE(max_snapshot_age_ms);
 		MERGE(min_snapshots_to_keep);

@@ -104,7 +104,9 @@ rest_parse_config(LakeArena *arena, LakeBytes body, const Properties *client)
 	const char *uri = properties_get(client, "uri");
 	const char *prefix = properties_get(client, "prefix");
 	const char *separator;
-	RestConfig	config = {.traits = parse_endpoints(json_find(json, "endpoints")), .storage = merged};
+	RestConfig	config = {
+		.traits = parse_endpoints(json_find(json, "endpoints")), .storage = merged
+	};
 
 	properties_overlay_json(merged, json_find(json, "defaults"));
 	properties_set(merged, "uri", uri);

@@ -206,7 +206,8 @@ append_value(AvroRows *rows, const AvroNode *node, const ParquetField *field, Ve
 			append_bytes(field, avro_read_bytes(input), out);
 			break;
 		case AVRO_TYPE_FIXED:
-			append_bytes(field, (LakeBytes) {cursor_take(input, node->fixed_size), node->fixed_size}, out);
+			append_bytes(field,
+						 (LakeBytes) {cursor_take(input, node->fixed_size), node->fixed_size}, out);
 			break;
 		case AVRO_TYPE_ENUM:
 			{

@@ -163,7 +163,8 @@ range_filter(const DuplicateSearch *search, const FieldRange *ranges)
 		terms[2 * i] = predicate_leaf(arena, PREDICATE_GE, field, &ranges[i].least.value, 1);
 		terms[2 * i + 1] = predicate_leaf(arena, PREDICATE_LE, field, &ranges[i].greatest.value, 1);
 	}
-	return predicate_normalize(arena, predicate_combine(arena, PREDICATE_AND, terms, 2 * key.count));
+	return predicate_normalize(arena,
+							   predicate_combine(arena, PREDICATE_AND, terms, 2 * key.count));
 }
 
 void
@@ -219,7 +220,8 @@ find_old_row(const DuplicateSearch *search, const RowSources *old, const RowSour
 
 	while (key == NULL && key_reader_next(pass.reader))
 	{
-		if (search->list == NULL || unique_keys_find(search->list, pass.reader->values) != KEY_SET_NONE)
+		if (search->list == NULL ||
+			unique_keys_find(search->list, pass.reader->values) != KEY_SET_NONE)
 			key = keep_key(search, &pass);
 	}
 	*source = pass.reader->source;
@@ -277,7 +279,9 @@ sort_marked_rows(const DuplicateSearch *search, KeyMarks *marks, const RowSource
 {
 	KeyPass		pass = begin_pass(search, sources);
 	bool		is_old = sources != &search->added;
-	LakeBytes	payload = {(const uint8_t *) &pass.reader->source, is_old ? sizeof(RowSource *) : 0};
+	LakeBytes	payload = {
+		(const uint8_t *) &pass.reader->source, is_old ? sizeof(RowSource *) : 0
+	};
 
 	while (next_key(&pass))
 	{
@@ -358,7 +362,8 @@ find_duplicate(DuplicateSearch *search, const RowSources *old, const RowSource *
 		return find_repeat(search);
 	if (search->list != NULL)
 		return find_old_row(search, old, source);
-	if ((search->is_ascending || search->ignores_repeats) && find_old_row(search, old, source) == NULL)
+	if ((search->is_ascending || search->ignores_repeats) &&
+		find_old_row(search, old, source) == NULL)
 		return NULL;
 	return find_by_sorting(search, old, source);
 }
@@ -393,7 +398,8 @@ duplicate_search_snapshots(DuplicateSearch *search, const LakeTable *table,
 			continue;
 		lake_array_append(&search->added, (RowSource) {.task = task});
 		if (bytes_map_find(&new_files, text_as_bytes(task->path)) == NULL)
-			bytes_map_add(&new_files, text_as_bytes(task->path), lake_alloc(search->arena, sizeof(bool)));
+			bytes_map_add(&new_files, text_as_bytes(task->path),
+						  lake_alloc(search->arena, sizeof(bool)));
 	}
 	duplicate_search_begin(search);
 	plan = table_plan_changes(search->arena, table, store, since, after, search->filter);

@@ -50,7 +50,7 @@ typedef struct PickPlan
 	bool		has_base;		/* false if the base has expired */
 	RowIdTrust	row_ids;
 	const char *wap_id;			/* that is published, or NULL */
-	LAKE_ARRAY(const char *) reads; /* the commits' values of SUMMARY_READS */
+	LAKE_ARRAY(const char *) reads;		/* the commits' values of SUMMARY_READS */
 
 	/* In a merge with a key, the commits that the target has picked already */
 	LAKE_ARRAY(LineageStep) repeated;

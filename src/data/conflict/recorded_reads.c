@@ -195,8 +195,8 @@ recorded_reads_decode(LakeArena *arena, const LakeSchema *schema, const char *te
 		reads[i].is_update = strchr(flags, 'u') != NULL;
 		reads[i].is_rewrite = strchr(flags, 'm') == NULL;
 		reads[i].isolation = strchr(flags, 's') != NULL ? CHANGE_SERIALIZABLE : CHANGE_SNAPSHOT;
-		reads[i].filter = predicate_normalize(arena,
-											  parse_filter(arena, schema, element(element(list, i), 1)));
+		reads[i].filter =
+			predicate_normalize(arena, parse_filter(arena, schema, element(element(list, i), 1)));
 		if (reads[i].filter->op == PREDICATE_TRUE)
 			reads[i].filter = NULL;
 	}
@@ -260,12 +260,14 @@ recorded_reads_compare(LakeArena *arena, const LakeTable *table, ObjectStore *st
 	if (strcmp(text, RECORDED_ALL_ROWS) != 0)
 		recorded_reads_decode(arena, table->schema, text, &changes);
 	else if (!is_unchanged(scratch, table, store, snapshot))
-		format = "Snapshot %lld depends on rows that were locked or read in a SERIALIZABLE transaction, and the table has changed since.";
+		format =
+			"Snapshot %lld depends on rows that were locked or read in a SERIALIZABLE transaction, and the table has changed since.";
 	for (int i = 0; i < changes.read_count && format == NULL; i++)
 	{
 		if (changes.reads[i].isolation == CHANGE_SERIALIZABLE &&
 			table_has_new_rows(scratch, table, store, snapshot, changes.reads[i].filter))
-			format = "The table may have rows that the statements of snapshot %lld should have seen.";
+			format =
+				"The table may have rows that the statements of snapshot %lld should have seen.";
 		lake_arena_reset(scratch);
 	}
 	lake_arena_destroy(scratch);

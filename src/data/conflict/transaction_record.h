@@ -15,7 +15,7 @@ typedef struct TransactionMembers
 	LakeArena  *arena;
 	int			table_count;
 	LAKE_ARRAY(const char *) snapshots; /* each is a table UUID and an id */
-	LAKE_ARRAY(const char *) keys;	/* by which the tables can be found */
+	LAKE_ARRAY(const char *) keys;		/* by which the tables can be found */
 } TransactionMembers;
 
 extern void transaction_members_init(TransactionMembers *members, LakeArena *arena);

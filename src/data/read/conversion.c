@@ -107,7 +107,8 @@ convert_integer_string(Conversion *conversion, const void *in, const uint8_t *nu
 		long long	number = conversion->factor == 4 ? ((const int32_t *) in)[i] :
 		((const int64_t *) in)[i];
 
-		strings[i] = (LakeBytes) {(const uint8_t *) text, (size_t) snprintf(text, MAX_DIGITS, "%lld", number)};
+		strings[i] = (LakeBytes) {(const uint8_t *) text,
+								  (size_t) snprintf(text, MAX_DIGITS, "%lld", number)};
 	}
 	return count;
 }
@@ -127,7 +128,8 @@ convert_float_string(Conversion *conversion, const void *in, const uint8_t *null
 		double		number = is_single ? (double) ((const float *) in)[i] :
 			((const double *) in)[i];
 
-		strings[i] = (LakeBytes) {(const uint8_t *) text, float_text_format(number, is_single, text)};
+		strings[i] = (LakeBytes) {(const uint8_t *) text,
+								  float_text_format(number, is_single, text)};
 	}
 	return count;
 }

@@ -96,9 +96,9 @@ delete_scan_all(DeleteScan *scan, RowsFunction take, void *arg)
 	{
 		lake_check_interrupts();
 		for (int i = 0; i < scan->column_count; i++)
-			scan->vectors[i] = vector_converter_apply(scan->converters[i],
-													  avro_rows_column(avro,
-																	   scan->maps[i].position), count);
+			scan->vectors[i] =
+				vector_converter_apply(scan->converters[i],
+									   avro_rows_column(avro, scan->maps[i].position), count);
 		take(arg, scan->vectors, count);
 	}
 }

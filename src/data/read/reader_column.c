@@ -386,7 +386,8 @@ reader_column_extract(ReaderColumn *column, const LakeField *root, const LakeVec
 static bool
 has_layout_of(const LakeVector *vector, const LakeType *type)
 {
-	if (vector->layout != lake_type_layout(type) || vector->child_count < (uint32_t) type->field_count)
+	if (vector->layout != lake_type_layout(type) ||
+		vector->child_count < (uint32_t) type->field_count)
 		return false;
 	for (int i = 0; i < type->field_count; i++)
 	{
@@ -400,7 +401,8 @@ void
 reader_column_check(const ReaderColumn *column)
 {
 	if (!has_layout_of(column->vector, column->field->type))
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "cannot read column \"%s\" of these rows, because its type has changed",
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "cannot read column \"%s\" of these rows, because its type has changed",
 				   column->field->name);
 }
 

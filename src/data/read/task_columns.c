@@ -80,7 +80,8 @@ add_predicate_columns(TaskColumns *set, const Predicate *predicate)
 {
 	for (int i = 0; i < predicate->child_count; i++)
 		add_predicate_columns(set, predicate->children[i]);
-	if (predicate->op >= PREDICATE_IS_NULL && !is_loaded_as(set, predicate->field_id, predicate->type))
+	if (predicate->op >= PREDICATE_IS_NULL &&
+		!is_loaded_as(set, predicate->field_id, predicate->type))
 		set->fixed[set->fixed_count++] = leaf_field(set, predicate);
 }
 

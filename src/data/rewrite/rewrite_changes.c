@@ -64,7 +64,8 @@ static const ChangeSet *rebase_rewrite(LakeArena *parent, const ChangeSet *chang
 									   const RewriteBase *base);
 
 Rewriter
-rewriter_create(LakeArena *arena, LakeArena *scratch, const RewriteJob *job, const RewriteBase *base)
+rewriter_create(LakeArena *arena, LakeArena *scratch, const RewriteJob *job,
+				const RewriteBase *base)
 {
 	Rewriter   *rewriter = lake_alloc(scratch, sizeof *rewriter);
 	WriteOptions *write = lake_alloc(scratch, sizeof *write);
@@ -225,8 +226,10 @@ keep_live_files(RewriteBuilder *builder, FileGroup *group)
 static void
 run_groups(RewriteBuilder *builder, const RewriteJob *job, const RewritePlan *plan)
 {
-	FileGroup  *groups = lake_alloc_array(builder->scratch, (size_t) plan->group_count, sizeof *groups);
-	RewrittenGroup **results = lake_alloc_array(builder->scratch, (size_t) plan->group_count, sizeof *results);
+	FileGroup  *groups = lake_alloc_array(builder->scratch, (size_t) plan->group_count,
+										  sizeof *groups);
+	RewrittenGroup **results = lake_alloc_array(builder->scratch, (size_t) plan->group_count,
+												sizeof *results);
 	int			count = 0;
 
 	for (int i = 0; i < plan->group_count; i++)
@@ -237,7 +240,8 @@ run_groups(RewriteBuilder *builder, const RewriteJob *job, const RewritePlan *pl
 	if (job->rewrite_groups != NULL)
 		job->rewrite_groups(job, &builder->rewriter, groups, count, results);
 	for (int i = 0; i < count; i++)
-		add_group(builder, results[i] != NULL ? results[i] : rewrite_group(&builder->rewriter, &groups[i]));
+		add_group(builder,
+				  results[i] != NULL ? results[i] : rewrite_group(&builder->rewriter, &groups[i]));
 }
 
 /* ---- completing the changes ---- */

@@ -37,7 +37,10 @@ typedef struct RewriteResult
 	int64_t		added_delete_bytes;
 } RewriteResult;
 
-/* Returns the environment for a job, whose results go to arena.  It needs scratch as long as it is used. */
+/*
+ * Returns the environment for a job, whose results go to arena.  It needs
+ * scratch as long as it is used.
+ */
 extern Rewriter rewriter_create(LakeArena *arena, LakeArena *scratch, const RewriteJob *job,
 								const RewriteBase *base);
 

@@ -11,7 +11,8 @@
 #include "runtime/array.h"
 
 const RewritePlan *
-rewrite_plan_divide(LakeArena *arena, const RewritePlan *plan, const RewriteOptions *options, int count)
+rewrite_plan_divide(LakeArena *arena, const RewritePlan *plan, const RewriteOptions *options,
+					int count)
 {
 	int64_t		files = plan->bytes / count / options->target_bytes;
 	int64_t		limit = (files > 0 ? files : 1) * options->target_bytes;
@@ -30,8 +31,9 @@ rewrite_plan_divide(LakeArena *arena, const RewritePlan *plan, const RewriteOpti
 
 			/* What remains must be worth a file of its own. */
 			while (part.task_count < rest.task_count &&
-				   (part.bytes < options->min_bytes || rest.bytes - part.bytes < options->min_bytes ||
-					part.task_count == 0 || part.tasks[part.task_count]->size <= limit - part.bytes))
+				   (part.bytes < options->min_bytes ||
+					rest.bytes - part.bytes < options->min_bytes || part.task_count == 0 ||
+					part.tasks[part.task_count]->size <= limit - part.bytes))
 				part.bytes += part.tasks[part.task_count++]->size;
 			part.file_count = part.task_count;
 			lake_array_append(&groups, part);
@@ -95,7 +97,8 @@ rewrite_groups_unpack(LakeArena *arena, ByteCursor *in, const ScanPlan *live, in
 		for (int i = 0; i < group->task_count; i++)
 		{
 			if ((tasks[i] = bytes_map_find(&by_path, unpack_bytes(in))) == NULL)
-				lake_throw(LAKE_ERROR_CORRUPT, "processes of a compaction have planned different files");
+				lake_throw(LAKE_ERROR_CORRUPT,
+						   "processes of a compaction have planned different files");
 		}
 	}
 	return groups;
@@ -127,7 +130,8 @@ rewrite_result_pack(LakeBuffer *out, const RewrittenGroup *result)
 	buffer_append(out, result, sizeof *result);
 	for (int i = 0; i < result->output_count; i++)
 		written_file_pack(out, result->outputs[i]);
-	for (const GroupInput *input = result->inputs; input < result->inputs + result->input_count; input++)
+	for (const GroupInput *input = result->inputs;
+		 input < result->inputs + result->input_count; input++)
 	{
 		buffer_append(out, input, sizeof *input);
 		pack_bitmap(out, input->deleted);
@@ -139,8 +143,10 @@ RewrittenGroup *
 rewrite_result_adopt(const Rewriter *rewriter, ByteCursor *in, const FileGroup *group)
 {
 	LakeArena  *arena = rewriter->arena;
-	RewrittenGroup *result = memcpy(lake_alloc(arena, sizeof *result), cursor_take(in, sizeof *result), sizeof *result);
-	const WrittenFile **outputs = lake_alloc_array(arena, (size_t) result->output_count, sizeof *outputs);
+	RewrittenGroup *result = memcpy(lake_alloc(arena, sizeof *result),
+									cursor_take(in, sizeof *result), sizeof *result);
+	const WrittenFile **outputs = lake_alloc_array(arena, (size_t) result->output_count,
+												   sizeof *outputs);
 	GroupInput *inputs = lake_alloc_array(arena, (size_t) result->input_count, sizeof *inputs);
 
 	for (int i = 0; i < result->output_count; i++)

@@ -17,12 +17,17 @@ extern const RewritePlan *rewrite_plan_divide(LakeArena *arena, const RewritePla
 extern void rewrite_groups_pack(LakeBuffer *out, const FileGroup *groups, int count);
 
 /* Reverses that, in arena.  The groups point to the tasks of a plan of the same snapshot. */
-extern FileGroup *rewrite_groups_unpack(LakeArena *arena, ByteCursor *in, const ScanPlan *live, int count);
+extern FileGroup *rewrite_groups_unpack(LakeArena *arena, ByteCursor *in, const ScanPlan *live,
+										int count);
 
 /* Appends a rewritten group of data files to out. */
 extern void rewrite_result_pack(LakeBuffer *out, const RewrittenGroup *result);
 
-/* Reverses that for our copy of the group, and adds the new files to the store's uncommitted ones. */
-extern RewrittenGroup *rewrite_result_adopt(const Rewriter *rewriter, ByteCursor *in, const FileGroup *group);
+/*
+ * Reverses that for our copy of the group, and adds the new files to the
+ * store's uncommitted ones.
+ */
+extern RewrittenGroup *rewrite_result_adopt(const Rewriter *rewriter, ByteCursor *in,
+											const FileGroup *group);
 
 #endif							/* LAKE_REWRITE_SHARE_H */

@@ -226,7 +226,8 @@ sort_externally(BucketSorter *sorter, const Partition *partition, size_t first)
 			uint32_t	big_endian = __builtin_bswap32(record.word);
 
 			payload = (LakeBytes) {buffer.data + at, record.size};
-			record_sorter_add(merger, (LakeBytes) {(const uint8_t *) &big_endian, sizeof big_endian},
+			record_sorter_add(merger,
+							  (LakeBytes) {(const uint8_t *) &big_endian, sizeof big_endian},
 							  payload);
 		}
 	}

@@ -254,8 +254,9 @@ take_rows(WriterPartition *partition)
 }
 
 /*
- * Starts to sort the remaining rows by partition if the files do not fit in memory.  Otherwise each
- * batch could add a tiny file to every partition, and their descriptions would use unbounded memory.
+ * Starts to sort the remaining rows by partition if the files do not fit in
+ * memory.  Otherwise each batch could add a tiny file to every partition, and
+ * their descriptions would use unbounded memory.
  */
 static void
 sort_if_crowded(DataWriter *writer)

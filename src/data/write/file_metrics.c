@@ -20,7 +20,8 @@
 const ColumnWriteOptions *
 write_options_column(const WriteOptions *write, int32_t field_id)
 {
-	int			at = LOWER_BOUND(int, i, write->column_count, write->columns[i].field_id < field_id);
+	int			at = LOWER_BOUND(int, i, write->column_count,
+								 write->columns[i].field_id < field_id);
 
 	if (at < write->column_count && write->columns[at].field_id == field_id)
 		return &write->columns[at];

@@ -71,10 +71,18 @@ static const struct
 	[LAKE_DOUBLE] = {PARQUET_DOUBLE, .logical = PARQUET_LOGICAL_NONE},
 	[LAKE_DATE] = {PARQUET_INT32, .logical = PARQUET_LOGICAL_DATE},
 	[LAKE_TIME] = {PARQUET_INT64, .logical = PARQUET_LOGICAL_TIME, .unit = PARQUET_MICROS},
-	[LAKE_TIMESTAMP] = {PARQUET_INT64, .logical = PARQUET_LOGICAL_TIMESTAMP, .unit = PARQUET_MICROS},
-	[LAKE_TIMESTAMPTZ] = {PARQUET_INT64, .logical = PARQUET_LOGICAL_TIMESTAMP, .unit = PARQUET_MICROS, .utc = true},
-	[LAKE_TIMESTAMP_NS] = {PARQUET_INT64, .logical = PARQUET_LOGICAL_TIMESTAMP, .unit = PARQUET_NANOS},
-	[LAKE_TIMESTAMPTZ_NS] = {PARQUET_INT64, .logical = PARQUET_LOGICAL_TIMESTAMP, .unit = PARQUET_NANOS, .utc = true},
+	[LAKE_TIMESTAMP] = {
+		PARQUET_INT64, .logical = PARQUET_LOGICAL_TIMESTAMP, .unit = PARQUET_MICROS
+	},
+	[LAKE_TIMESTAMPTZ] = {
+		PARQUET_INT64, .logical = PARQUET_LOGICAL_TIMESTAMP, .unit = PARQUET_MICROS, .utc = true
+	},
+	[LAKE_TIMESTAMP_NS] = {
+		PARQUET_INT64, .logical = PARQUET_LOGICAL_TIMESTAMP, .unit = PARQUET_NANOS
+	},
+	[LAKE_TIMESTAMPTZ_NS] = {
+		PARQUET_INT64, .logical = PARQUET_LOGICAL_TIMESTAMP, .unit = PARQUET_NANOS, .utc = true
+	},
 	[LAKE_STRING] = {PARQUET_BYTE_ARRAY, .logical = PARQUET_LOGICAL_STRING},
 	[LAKE_UUID] = {PARQUET_FIXED_LEN_BYTE_ARRAY, .logical = PARQUET_LOGICAL_UUID, .length = 16},
 	[LAKE_FIXED] = {PARQUET_FIXED_LEN_BYTE_ARRAY, .logical = PARQUET_LOGICAL_NONE},
@@ -212,7 +220,8 @@ build_children(LakeArena *arena, ParquetField *out, const LakeField *field,
 		if (!is_omitted(child))
 			children[out->child_count++] = build_field(arena, child, names[i], out, leaf);
 		else if (child->type->kind != LAKE_UNKNOWN &&
-				 (child->required || child->initial_default != NULL || child->write_default != NULL))
+				 (child->required || child->initial_default != NULL ||
+				  child->write_default != NULL))
 			throw_unwritable(arena, child);
 	}
 	out->children = children;

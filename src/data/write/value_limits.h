@@ -17,9 +17,11 @@ extern void limits_check_value(const LakeField *column, const LakeVector *vector
  * Throws if one of the last count rows of a buffer, which are in one batch, exceeds a limit or has
  * no valid partition.  Columns of the table that the buffer lacks are not checked.
  */
-extern void limits_check_last_rows(const WriteOptions *write, const RowBuffer *buffer, uint32_t count);
+extern void limits_check_last_rows(const WriteOptions *write, const RowBuffer *buffer,
+								   uint32_t count);
 
 /* Applies a check to such rows of a buffer that has all of the table's columns. */
-extern void constraints_check_last_rows(const RowCheck *check, const RowBuffer *buffer, uint32_t count);
+extern void constraints_check_last_rows(const RowCheck *check, const RowBuffer *buffer,
+										uint32_t count);
 
 #endif							/* LAKE_VALUE_LIMITS_H */

@@ -250,7 +250,8 @@ visit_files(LakeArena *scratch, ActionKind kind, Column parent, ActionVisitor *v
 		action.stats = has_value(stats, row) ? bytes_at(stats, row) : json_at(scratch, parsed, row);
 		action.tags = json_at(scratch, tags, row);
 		action.clustering = json_at(scratch, clustering, row);
-		action.row_ids = (RowIds) {has_value(base_id, row), integer_at(base_id, row, 0), integer_at(row_version, row, -1)};
+		action.row_ids = (RowIds) {has_value(base_id, row), integer_at(base_id, row, 0),
+								   integer_at(row_version, row, -1)};
 		/* Some writers store a struct of empty values instead of NULL. */
 		if (has_value(vector, row) && bytes_at(child_named(vector, "storageType"), row).len > 0)
 			action.vector = json_at(scratch, vector, row);

@@ -285,7 +285,8 @@ definition_parse(LakeArena *arena, LakeBytes protocol, LakeBytes metadata)
 
 		if (delta_constraint_name(item->key) != NULL)
 			properties_set(definition->constraints, item->value,
-						   lake_printf(scratch, "check constraint \"%s\"", delta_constraint_name(item->key)));
+						   lake_printf(scratch, "check constraint \"%s\"",
+									   delta_constraint_name(item->key)));
 	}
 	index_columns(arena, definition);
 	parse_partition_columns(arena, definition, json_find(json, "partitionColumns"));

@@ -86,7 +86,8 @@ delta_type_widens(const LakeType *from, const LakeType *to)
 	{
 		case LAKE_INT:
 			if (to->kind == LAKE_DECIMAL)
-				return to->precision - to->scale >= (from->limit == 8 ? 3 : from->limit == 16 ? 5 : 10);
+				return to->precision - to->scale >=
+					(from->limit == 8 ? 3 : from->limit == 16 ? 5 : 10);
 			return to->kind == LAKE_LONG || to->kind == LAKE_DOUBLE ||
 				(to->kind == LAKE_INT && delta_limit_covers(to, from));
 		case LAKE_LONG:
@@ -250,7 +251,8 @@ find_string_lengths(SchemaParser *parser, LakeJson *metadata, const LakeField *f
 	if (declared == NULL)
 		return;
 	parser->schema->has_limits = true;
-	if (!set_string_lengths((LakeType *) field->type, &text) || next_string_length(&text, &unused) >= 0)
+	if (!set_string_lengths((LakeType *) field->type, &text) ||
+		next_string_length(&text, &unused) >= 0)
 		parser->schema->write_obstacle = "char or varchar of unknown length";
 }
 
@@ -491,7 +493,8 @@ delta_schema_parse(LakeArena *arena, const char *text, ColumnMapping mode)
 	parse_struct(&parser, json_parse(parser.scratch, text_as_bytes(text), "Delta schema"), 0,
 				 &logical, &physical);
 	schema->logical = (LakeSchema) {.field_count = logical.field_count, .fields = logical.fields};
-	schema->physical = (LakeSchema) {.field_count = physical.field_count, .fields = physical.fields};
+	schema->physical = (LakeSchema) {.field_count = physical.field_count,
+									 .fields = physical.fields};
 	lake_schema_index(arena, &schema->logical);
 	lake_schema_index(arena, &schema->physical);
 	schema->mapping = map_names(&parser, &logical, &physical);

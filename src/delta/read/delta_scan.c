@@ -112,7 +112,8 @@ static const DeltaTable *
 version_of(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 		   const LakeSnapshot *snapshot)
 {
-	return delta_with_files(arena, delta_get_version(arena, delta_table(table), store, snapshot->id),
+	return delta_with_files(arena,
+							delta_get_version(arena, delta_table(table), store, snapshot->id),
 							store);
 }
 

@@ -556,7 +556,8 @@ delta_with_files(LakeArena *arena, const DeltaTable *table, ObjectStore *store)
 	if ((cached = find_files(holder, store, table)) != NULL)
 		return cached;
 	loaded = load_files(lake_arena_create(arena, "lake table"), table, store);
-	cache_add(store->cache, holder, list_kind, list_key(arena, table), 0, loaded->base.arena, loaded);
+	cache_add(store->cache, holder, list_kind, list_key(arena, table), 0,
+			  loaded->base.arena, loaded);
 	return loaded;
 }
 

@@ -138,7 +138,8 @@ partition_json(LakeArena *arena, LakeArena *scratch, const DeltaDefinition *defi
 	{
 		const char *text = partition_value_text(scratch, &definition->spec.fields[i], &values[i]);
 
-		append_key(&out, definition->schema->physical.fields[definition->partition_columns[i]].name);
+		append_key(&out,
+				   definition->schema->physical.fields[definition->partition_columns[i]].name);
 		if (text == NULL)
 			buffer_append_text(&out, "null");
 		else

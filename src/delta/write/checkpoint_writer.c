@@ -308,8 +308,10 @@ checkpoint_write(LakeArena *arena, ObjectStore *store, const char *table_locatio
 	output = lake_output_create(store, log_file_location(arena, table_location, name));
 	output->is_exclusive = true;
 	begin_file(&writer, arena, output);
-	write_action(&writer.base, NULL, &(DeltaAction) {.kind = ACTION_PROTOCOL, .body = replay.protocol});
-	write_action(&writer.base, NULL, &(DeltaAction) {.kind = ACTION_METADATA, .body = replay.metadata});
+	write_action(&writer.base, NULL,
+				 &(DeltaAction) {.kind = ACTION_PROTOCOL, .body = replay.protocol});
+	write_action(&writer.base, NULL,
+				 &(DeltaAction) {.kind = ACTION_METADATA, .body = replay.metadata});
 	replay_visit(&replay, &writer.base);
 	flush_batch(&writer);
 	(void) parquet_writer_finish(writer.parquet);

@@ -88,9 +88,11 @@ higher(int64_t a, int64_t b)
 
 /* With delta.setTransactionRetentionDuration, Spark discards an action without a time at once. */
 static const char *
-horizon_action(const DeltaUpdates *updates, const DeltaTable *head, const char *kind, int64_t version)
+horizon_action(const DeltaUpdates *updates, const DeltaTable *head, const char *kind,
+			   int64_t version)
 {
-	return lake_printf(updates->arena, "{\"txn\":{\"appId\":%s,\"version\":%lld,\"lastUpdated\":%lld}}\n",
+	return lake_printf(updates->arena,
+					   "{\"txn\":{\"appId\":%s,\"version\":%lld,\"lastUpdated\":%lld}}\n",
 					   application_id(updates->arena, head, kind), (long long) version,
 					   (long long) updates->time_ms);
 }
@@ -104,8 +106,10 @@ delta_expire(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
 
 	updates->expiration =
 		lake_printf(arena, "%s%s",
-					horizon_action(updates, head, "vacuum", higher(old.first_kept, change->first_kept)),
-					horizon_action(updates, head, "log", higher(old.first_logged, change->first_logged)));
+					horizon_action(updates,
+								   head, "vacuum", higher(old.first_kept, change->first_kept)),
+					horizon_action(updates, head, "log",
+								   higher(old.first_logged, change->first_logged)));
 	if (updates->operation == NULL)
 		updates->operation = EXPIRY_OPERATION;
 }
@@ -150,7 +154,8 @@ first_retained(LakeArena *arena, ObjectStore *store, const DeltaTable *table,
 	int64_t		period = delta_parse_interval(value != NULL ? value : fallback);
 
 	if (period < 0)
-		lake_throw(LAKE_ERROR_INVALID, "invalid value for table property \"%s\": \"%s\"", key, value);
+		lake_throw(LAKE_ERROR_INVALID, "invalid value for table property \"%s\": \"%s\"",
+				   key, value);
 	if (cutoff_ms == EXPIRY_BY_PROPERTY)
 		cutoff_ms = rules->now_ms - period;
 	if (rules->keep_since_ms != 0)
@@ -315,7 +320,8 @@ report_changes(FileReporter *reporter, unsigned kinds, int64_t after, int64_t la
 	{
 		const LogCheckpoint *checkpoint = &listing->checkpoints[i];
 
-		if (checkpoint->version > after && checkpoint->version <= last && starts_history(listing, i))
+		if (checkpoint->version > after && checkpoint->version <= last &&
+			starts_history(listing, i))
 			checkpoint_read(arena, reporter->store, root, checkpoint, &reporter->base);
 	}
 	reporter->base.kinds |= ACTION_BIT(ACTION_CDC);
@@ -428,7 +434,8 @@ visit_expired(LakeArena *arena, ObjectStore *store, const LakeTable *table, cons
 	begin_report(&reporter, arena, store, table);
 	if (expiry->snapshot_count > 0)
 	{
-		const DeltaTable *oldest = delta_find_version(arena, reporter.table, store, expiry->first_kept);
+		const DeltaTable *oldest = delta_find_version(arena, reporter.table, store,
+													  expiry->first_kept);
 
 		report_live(&reporter, reporter.table);
 		if (oldest != NULL)

@@ -116,10 +116,10 @@ row_tracking_assign(DeltaUpdates *updates, const DeltaTable *head)
 		highest += rows;
 	}
 	if (highest > before)
-		updates->row_domain =
-			text_as_bytes(lake_printf(updates->arena,
-									  "{\"domain\":\"" DELTA_ROW_DOMAIN "\",\"configuration\":\"{\\\"rowIdHighWaterMark\\\":%lld}\",\"removed\":false}",
-									  (long long) highest));
+		updates->row_domain = text_as_bytes(lake_printf(updates->arena,
+														"{\"domain\":\"" DELTA_ROW_DOMAIN
+														"\",\"configuration\":\"{\\\"rowIdHighWaterMark\\\":%lld}\",\"removed\":false}",
+														(long long) highest));
 }
 
 /* ---- building a commit ---- */
@@ -136,7 +136,10 @@ conflict(ConflictKind kind, const char *text)
 	return (CommitAttempt) {.conflict_kind = kind, .conflict = text};
 }
 
-/* Returns how often concurrent commits have altered the output of the earlier steps' compactions. */
+/*
+ * Returns how often concurrent commits have altered the output of the earlier
+ * steps' compactions.
+ */
 static int
 rewrite_revisions(const DeltaCommit *commit)
 {
@@ -306,14 +309,18 @@ add_files(const DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *he
 	return missing == NULL ? (CommitAttempt) {0} : removed_file_conflict(commit->arena, missing);
 }
 
-/* Throws if a version has expired, or returns the reason for a conflict if it has done so concurrently. */
+/*
+ * Throws if a version has expired, or returns the reason for a conflict if it
+ * has done so concurrently.
+ */
 static const char *
 check_unexpired(const DeltaCommit *commit, const DeltaTable *head, int64_t version)
 {
 	if (!delta_has_expired(commit->arena, commit->options.store, head, version))
 		return NULL;
 	if (commit->built_on == commit->read_version)
-		lake_throw(LAKE_ERROR_UNDEFINED, "version %lld of the Delta table has expired", (long long) version);
+		lake_throw(LAKE_ERROR_UNDEFINED, "version %lld of the Delta table has expired",
+				   (long long) version);
 	return lake_printf(commit->arena, "Version %lld has expired.", (long long) version);
 }
 
@@ -338,7 +345,8 @@ change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 		return conflict(CONFLICT_DELETED_ROWS,
 						"A concurrent commit has changed files that this transaction compacted before it deleted or updated rows.");
 	if (changes->intent.reverted_id != NULL &&
-		(reason = check_unexpired(commit, head, strtoll(changes->intent.reverted_id, NULL, 10))) != NULL)
+		(reason = check_unexpired(commit, head,
+								  strtoll(changes->intent.reverted_id, NULL, 10))) != NULL)
 		return conflict(CONFLICT_HISTORY, reason);
 	if (removes && changes->rewrite == NULL)
 		delta_check_removal(head->definition);

@@ -104,7 +104,10 @@ might_have_read(const ConflictFinder *finder, LakeArena *scratch, const DeltaAct
 	return false;
 }
 
-/* Is any of these versions a restore or revert?  Assume so if log cleanup has removed its commit. */
+/*
+ * Is any of these versions a restore or revert?  Assume so if log cleanup has
+ * removed its commit.
+ */
 static bool
 may_be_undo(const ConflictFinder *finder, LakeArena *arena, int64_t first, int64_t last)
 {
@@ -194,7 +197,8 @@ examine_action(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *ac
 		if (action->kind == ACTION_ADD && action->vector.data != NULL)
 			set_conflict(finder, CONFLICT_DELETED_ROWS,
 						 lake_printf(finder->arena,
-									 "A concurrent commit has deleted rows from file \"%s\".", location));
+									 "A concurrent commit has deleted rows from file \"%s\".",
+									 location));
 		else if (action->kind == ACTION_REMOVE && finder->found.conflict == NULL)
 			set_conflict(finder, CONFLICT_REMOVED_FILE,
 						 lake_printf(finder->arena, "A concurrent commit has removed file \"%s\".",

@@ -105,7 +105,8 @@ calculate(const SparkExpr *expr, LakeValue left, LakeValue right)
 	a = expr->op == SPARK_ADD ? a + b : expr->op == SPARK_SUBTRACT ? a - b :
 		expr->op == SPARK_MULTIPLY ? a * b : a % b;
 	if (expr->type.kind != LAKE_DECIMAL && (a < -limit || a >= limit))
-		lake_throw(LAKE_ERROR_OUT_OF_RANGE, "integer out of range in a constraint of the Delta table");
+		lake_throw(LAKE_ERROR_OUT_OF_RANGE,
+				   "integer out of range in a constraint of the Delta table");
 	return (LakeValue) {.decimal = a};
 }
 
@@ -198,7 +199,8 @@ delta_row_check(LakeArena *arena, const DeltaDefinition *definition, const Delta
 			continue;
 		constraint.condition = spark_parse(arena, check->schema, constraint.text, &problem);
 		if (problem != NULL)
-			check->base.unsupported = lake_printf(arena, "%s of the Delta table is not supported: %s",
+			check->base.unsupported = lake_printf(arena,
+												  "%s of the Delta table is not supported: %s",
 												  constraint.label, problem);
 		lake_array_append(&check->constraints, constraint);
 	}
@@ -217,7 +219,8 @@ find_user(LakeArena *arena, const DeltaCheck *check, int column)
 
 		lake_check_interrupts();
 		if (constraint->condition != NULL ? uses_column(constraint->condition, column) :
-			strchr(name, '`') != NULL || strstr(text_to_lower(arena, constraint->text), name) != NULL)
+			strchr(name, '`') != NULL ||
+			strstr(text_to_lower(arena, constraint->text), name) != NULL)
 			return constraint;
 	}
 	return NULL;

@@ -99,7 +99,8 @@ write_type(FieldWriter *writer, const LakeType *type, const char *name)
 				   "column \"%s\" has type %s, which Delta Lake does not support",
 				   name, lake_type_text(writer->arena, type));
 	json_add_string(json, "type",
-					type->kind == LAKE_STRUCT ? "struct" : type->kind == LAKE_LIST ? "array" : "map");
+					type->kind == LAKE_STRUCT ?
+					"struct" : type->kind == LAKE_LIST ? "array" : "map");
 	if (type->kind == LAKE_LIST)
 	{
 		json_add(json, "elementType", write_type(writer, members[0].type, name));
@@ -314,7 +315,8 @@ check_name_can_go(LakeArena *arena, const DeltaDefinition *definition, const Row
 {
 	const char *action = is_dropped ? "drop" : "rename";
 	const char *name = definition->schema->logical.fields[column].name;
-	const char *listed = properties_get(definition->configuration, "delta.dataSkippingStatsColumns");
+	const char *listed = properties_get(definition->configuration,
+										"delta.dataSkippingStatsColumns");
 
 	if (definition->mode == MAPPING_NONE)
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
@@ -465,7 +467,10 @@ delta_evolve(LakeArena *arena, const LakeTable *table, const TableEvolution *evo
 static bool reads_type(LakeArena *arena, const DeltaDefinition *definition, const LakeType *type,
 					   const LakeType *old);
 
-/* Fields are matched by id, which follows a rename.  Only nested fields are checked for NOT NULL. */
+/*
+ * Fields are matched by id, which follows a rename.  Only nested fields are
+ * checked for NOT NULL.
+ */
 static bool
 reads_fields(LakeArena *arena, const DeltaDefinition *definition, const LakeType *type,
 			 const LakeType *old, bool is_top)
@@ -475,11 +480,13 @@ reads_fields(LakeArena *arena, const DeltaDefinition *definition, const LakeType
 
 	bytes_map_init(&by_id, arena);
 	for (int i = 0; i < old->field_count; i++)
-		bytes_map_add(&by_id, (LakeBytes) {(const uint8_t *) &old->fields[i].id, sizeof(int32_t)}, &old->fields[i]);
+		bytes_map_add(&by_id, (LakeBytes) {(const uint8_t *) &old->fields[i].id, sizeof(int32_t)},
+					  &old->fields[i]);
 	for (int i = 0; i < type->field_count; i++)
 	{
 		const LakeField *field = &type->fields[i];
-		const LakeField *before = bytes_map_find(&by_id, (LakeBytes) {(const uint8_t *) &field->id, sizeof(int32_t)});
+		const LakeField *before =
+			bytes_map_find(&by_id, (LakeBytes) {(const uint8_t *) &field->id, sizeof(int32_t)});
 
 		lake_check_interrupts();
 		if ((field->required && !is_top && (before == NULL || !before->required)) ||
@@ -519,7 +526,8 @@ reads_columns(LakeArena *arena, const DeltaDefinition *definition, const DeltaDe
 	/* Files from before column mapping have no field ids. */
 	return (definition->mode == earlier->mode ||
 			(definition->mode == MAPPING_NAME && earlier->mode == MAPPING_NONE)) &&
-		reads_fields(arena, definition, &(LakeType) {.field_count = new->field_count, .fields = new->fields},
+		reads_fields(arena, definition,
+					 &(LakeType) {.field_count = new->field_count, .fields = new->fields},
 					 &(LakeType) {.field_count = old->field_count, .fields = old->fields}, true);
 }
 

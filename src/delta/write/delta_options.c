@@ -68,7 +68,8 @@ delta_check_writable(const DeltaDefinition *definition)
 			text_equal_ignore_case(name, "_commit_version") ||
 			text_equal_ignore_case(name, "_commit_timestamp"))
 			lake_throw(LAKE_ERROR_UNSUPPORTED,
-					   "column name \"%s\" is reserved in a Delta table with a change data feed", name);
+					   "column name \"%s\" is reserved in a Delta table with a change data feed",
+					   name);
 	}
 }
 

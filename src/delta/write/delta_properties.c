@@ -209,7 +209,8 @@ delta_set_properties(DeltaUpdates *updates, const DeltaDefinition *definition, i
 	for (int i = 0; i < count; i++)
 	{
 		const char *key = changes[i].key;
-		const char *feature = changes[i].value == NULL ? NULL : needed_feature(key, changes[i].value);
+		const char *feature = changes[i].value == NULL ?
+			NULL : needed_feature(key, changes[i].value);
 
 		/* The existing columns would have to be given column mapping ids. */
 		if (updates->version > 0 && strcmp(key, DELTA_MAPPING_PROPERTY) == 0)

@@ -50,8 +50,8 @@ restore_file(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *acti
 	FileRestorer *restorer = (FileRestorer *) visitor;
 	const char *location = action_location(scratch, restorer->updates->location, action->uri);
 	bool	   *is_kept = bytes_map_find(&restorer->live,
-										 logical_file_key(scratch, location,
-														  restorer->by_path ? (LakeBytes) {0} : action->vector));
+										 logical_file_key(scratch, location, restorer->by_path ?
+														  (LakeBytes) {0} : action->vector));
 
 	if (is_kept != NULL)
 		*is_kept = true;
@@ -131,7 +131,9 @@ delta_restore(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
 static CommitAttempt
 refusal(const char *reason, const char *hint)
 {
-	return (CommitAttempt) {.conflict = reason, .conflict_kind = reason == NULL ? CONFLICT_NONE : CONFLICT_HISTORY, .hint = hint};
+	return (CommitAttempt) {.conflict = reason,
+							.conflict_kind = reason == NULL ? CONFLICT_NONE : CONFLICT_HISTORY,
+							.hint = hint};
 }
 
 CommitAttempt

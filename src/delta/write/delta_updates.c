@@ -215,9 +215,9 @@ delta_apply(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque,
 {
 	const DeltaUpdates *updates = delta_updates(opaque);
 	LakeArena  *scratch = lake_arena_create(arena, "Delta commit");
-	LakeTable  *table = delta_table_apply(arena, updates->format, updates->location,
-										  delta_table(base),
-										  delta_encode(scratch, base, opaque, false).contents, location);
+	LakeTable  *table =
+		delta_table_apply(arena, updates->format, updates->location, delta_table(base),
+					  delta_encode(scratch, base, opaque, false).contents, location);
 
 	lake_arena_destroy(scratch);
 	return table;

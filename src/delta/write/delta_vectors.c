@@ -129,7 +129,8 @@ delta_add_vectors(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *h
 
 	bytes_pool_init(&writer.pool, updates->arena);
 	bytes_map_init(&writer.by_path, scratch);
-	writer.vectors = lake_alloc_array(scratch, (size_t) changes->added_count, sizeof *writer.vectors);
+	writer.vectors = lake_alloc_array(scratch, (size_t) changes->added_count,
+									  sizeof *writer.vectors);
 	for (int i = 0; i < changes->added_count; i++)
 	{
 		if (changes->added[i]->kind != WRITTEN_DELETION_VECTOR)

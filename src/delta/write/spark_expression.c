@@ -156,7 +156,8 @@ make_comparison(Parser *parser, unsigned outcomes, int count, SparkExpr *const *
 	first = &node->args[0]->type;
 	for (int i = 0; i < count; i++)
 	{
-		const LakeType *type = &(node->args[i] = convert_literal(parser, node->args[i], first))->type;
+		const LakeType *type = &(node->args[i] = convert_literal(parser, node->args[i],
+																 first))->type;
 
 		require_type(parser, spark_is_exact(first) ? spark_is_exact(type) :
 					 value_form(first) == VALUE_FLOAT ? value_form(type) == VALUE_FLOAT :
@@ -184,8 +185,9 @@ make_arithmetic(Parser *parser, SparkOp op, SparkExpr *left, SparkExpr *right)
 	{
 		type = (LakeType) {.kind = LAKE_DECIMAL};
 		type.scale = op == SPARK_MULTIPLY ? a->scale + b->scale : larger(a->scale, b->scale);
-		type.precision = type.scale + 1 + (op == SPARK_MULTIPLY ? whole_digits(a) + whole_digits(b) :
-										   larger(whole_digits(a), whole_digits(b)));
+		type.precision = type.scale + 1 +
+			(op == SPARK_MULTIPLY ? whole_digits(a) + whole_digits(b) :
+			 larger(whole_digits(a), whole_digits(b)));
 	}
 	if (type.precision > DECIMAL_MAX_PRECISION)
 		refuse(parser, "arithmetic that needs more than 38 digits");
@@ -276,7 +278,8 @@ parse_number(Parser *parser, bool is_negative)
 		return refuse_syntax(parser);
 	*number = is_negative ? -*number : *number;
 	if (length > whole || *number != (int64_t) *number)
-		node->type = (LakeType) {.kind = LAKE_DECIMAL, .precision = (int) (whole + scale), .scale = (int) scale};
+		node->type = (LakeType) {.kind = LAKE_DECIMAL, .precision = (int) (whole + scale),
+								 .scale = (int) scale};
 	else if (*number != (int32_t) *number)
 		node->type.kind = LAKE_LONG;
 	advance(parser, length);

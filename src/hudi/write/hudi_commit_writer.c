@@ -13,7 +13,8 @@
 #include "hudi/write/hudi_commit_writer.h"
 
 #define OPTIONAL(name, type) "{\"name\":\"" name "\",\"type\":[\"null\"," type "],\"default\":null}"
-#define MAP_OF_ARRAYS(items) "{\"type\":\"map\",\"values\":{\"type\":\"array\",\"items\":" items "}}"
+#define MAP_OF_ARRAYS(items) \
+	"{\"type\":\"map\",\"values\":{\"type\":\"array\",\"items\":" items "}}"
 
 #define STAT_FIELDS 14
 
@@ -165,12 +166,14 @@ avro_schema(LakeArena *arena, bool is_replace)
 					   "{\"type\":\"record\",\"name\":\"Hoodie%sCommitMetadata\","
 					   "\"namespace\":\"org.apache.hudi.avro.model\",\"fields\":["
 					   OPTIONAL("partitionToWriteStats",
-								MAP_OF_ARRAYS("{\"type\":\"record\",\"name\":\"HoodieWriteStat\",\"fields\":[%s]}")) ","
+								MAP_OF_ARRAYS("{\"type\":\"record\",\"name\":\"HoodieWriteStat\",\"fields\":[%s]}"))
+					   ","
 					   OPTIONAL("compacted", "\"boolean\"") ","
 					   OPTIONAL("extraMetadata", "{\"type\":\"map\",\"values\":\"string\"}") ","
 					   OPTIONAL("operationType", "\"string\"") "%s]}",
 					   is_replace ? "Replace" : "", buffer_cstring(&stat),
-					   is_replace ? "," OPTIONAL("partitionToReplaceFileIds", MAP_OF_ARRAYS("\"string\"")) : "");
+					   is_replace ?
+					   "," OPTIONAL("partitionToReplaceFileIds", MAP_OF_ARRAYS("\"string\"")) : "");
 }
 
 static void

@@ -49,7 +49,8 @@ describe_group(LakeArena *arena, const HudiTable *table, LakeBytes key)
 	HudiSlice	slice;
 	LakeBuffer	text;
 
-	if (group == NULL || snapshot == NULL || !hudi_slice_find(arena, table, snapshot, group, &slice))
+	if (group == NULL || snapshot == NULL ||
+		!hudi_slice_find(arena, table, snapshot, group, &slice))
 		return "";
 	buffer_init(&text, arena);
 	buffer_append_text(&text, slice.base == NULL ? "none" : slice.base->name);
@@ -63,7 +64,8 @@ describe_group(LakeArena *arena, const HudiTable *table, LakeBytes key)
 			end = 0;
 		else if (log->recorded_at > snapshot->commit->order)
 			continue;
-		for (const HudiAppend *append = log->appends; end > 0 && append != NULL; append = append->next)
+		for (const HudiAppend *append = log->appends; end > 0 && append != NULL;
+			 append = append->next)
 		{
 			if (append->order <= snapshot->commit->order && (int64_t) append->end > end)
 				end = (int64_t) append->end;
@@ -153,7 +155,8 @@ hudi_find_conflict(LakeArena *arena, const HudiTable *base, const HudiTable *hea
 		if (partition != NULL &&
 			strcmp(describe_group(arena, base, name), describe_group(arena, head, name)) != 0)
 			return conflict(CONFLICT_REMOVED_FILE,
-							lake_printf(arena, "Another commit has changed or replaced file group \"%s\".",
+							lake_printf(arena,
+										"Another commit has changed or replaced file group \"%s\".",
 										partition + strlen(partition) + 1));
 	}
 	return conflict(CONFLICT_NONE, NULL);

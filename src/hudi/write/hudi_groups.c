@@ -258,7 +258,8 @@ prepare_batches(GroupWriter *writer)
 	const LakeSchema *schema = writer->schema;
 	LakeSchema *packed = &writer->packed_schema;
 
-	writer->columns = lake_alloc_array(arena, (size_t) schema->field_count, sizeof *writer->columns);
+	writer->columns = lake_alloc_array(arena, (size_t) schema->field_count,
+									   sizeof *writer->columns);
 	packed->fields = lake_alloc_array(arena, (size_t) schema->field_count, sizeof *packed->fields);
 	for (int i = 0; i < schema->field_count; i++)
 	{

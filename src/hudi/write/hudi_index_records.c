@@ -31,9 +31,9 @@
 	"\"TimeMicrosWrapper\",\"TimestampMicrosWrapper\",\"LocalDateWrapper\""
 
 /* Hudi 1.1 adds these to the schema below. */
-static const char array_wrapper[] =
-"," RECORD("ArrayWrapper",
-		   OPTIONAL("wrappedValues", "{\"type\":\"array\",\"items\":[\"null\"," WRAPPER_NAMES "]}"));
+static const char array_wrapper[] = ","
+RECORD("ArrayWrapper", OPTIONAL("wrappedValues",
+								"{\"type\":\"array\",\"items\":[\"null\"," WRAPPER_NAMES "]}"));
 static const char value_type_field[] =
 "," OPTIONAL("valueType", RECORD("HoodieValueTypeInfo",
 								 FIELD("typeOrdinal", "\"int\"") ","
@@ -334,7 +334,8 @@ find_newest_files(RecordBuilder *builder, const BytesMap *partitions)
 			hudi_slice_find(builder->arena, head,
 							(const HudiSnapshot *) head->base.current_snapshot, group, &slice) &&
 			slice.base != NULL && slice.base->size > 0 &&
-			(partition->newest.base == NULL || partition->newest.base->instant < slice.base->instant))
+			(partition->newest.base == NULL ||
+			 partition->newest.base->instant < slice.base->instant))
 			partition->newest = slice;
 	}
 }

@@ -93,7 +93,8 @@ hudi_create_file(ObjectStore *store, LakeArena *arena, const char *location, Lak
 		store_error_throw(&error);
 	file = contents.len == 0 ? NULL : lake_file_find(store, arena, location);
 	return file != NULL && file->size == contents.len &&
-		memcmp(lake_file_read_all(file, arena, contents.len).data, contents.data, contents.len) == 0;
+		memcmp(lake_file_read_all(file, arena, contents.len).data, contents.data,
+			   contents.len) == 0;
 }
 
 static bool
@@ -204,7 +205,8 @@ find_latest(const LakeListEntry *entries, size_t count, int64_t latest)
 
 		for (size_t len; (len = strspn(next, "0123456789")) > 0; next += len + (next[len] == '_'))
 		{
-			int64_t		time = hudi_instant_parse(next, len < INSTANT_DIGITS ? len : INSTANT_DIGITS);
+			int64_t		time = hudi_instant_parse(next,
+												  len < INSTANT_DIGITS ? len : INSTANT_DIGITS);
 
 			latest = time > latest ? time : latest;
 		}
@@ -384,7 +386,8 @@ claim_id(HudiInstant *instant, LakeArena *scratch, long long id)
 	 * Without a lock, another session can have ended this instant since our
 	 * listing.
 	 */
-	if (create_file(instant, scratch, location_join(scratch, instant->timeline, instant->requested), "") ||
+	if (create_file(instant, scratch,
+					location_join(scratch, instant->timeline, instant->requested), "") ||
 		lake_file_find(instant->store, scratch,
 					   location_join(scratch, instant->timeline, instant->inflight)) == NULL)
 		return true;
@@ -402,7 +405,8 @@ request_instant(HudiInstant *instant, LakeArena *scratch)
 
 	for (; !claim_id(instant, scratch, id); id = time_after(id))
 		lake_check_interrupts();
-	(void) create_file(instant, scratch, location_join(scratch, instant->timeline, instant->inflight), "");
+	(void) create_file(instant, scratch,
+					   location_join(scratch, instant->timeline, instant->inflight), "");
 }
 
 HudiInstant *

@@ -42,7 +42,9 @@ has_known_text(const LakeType *type)
 static HudiColumns
 find_columns(LakeArena *arena, const LakeSchema *schema, const HudiNames *names, const char *role)
 {
-	HudiColumns columns = {names->count, lake_alloc_array(arena, (size_t) names->count, sizeof(int))};
+	HudiColumns columns = {
+		names->count, lake_alloc_array(arena, (size_t) names->count, sizeof(int))
+	};
 
 	for (int i = 0; i < names->count; i++)
 	{
@@ -177,7 +179,8 @@ hudi_keygen_check_key(const HudiKeygen *keygen, const LakeField *column, const L
 		(equals(value->bytes, NULL_KEY) || equals(value->bytes, EMPTY_KEY) ||
 		 has_field_separator(keygen, value->bytes)))
 		lake_throw_hint(LAKE_ERROR_INVALID,
-						"It cannot be \"" NULL_KEY "\" or \"" EMPTY_KEY "\", or contain a comma followed by a key column's name and a colon.",
+						"It cannot be \"" NULL_KEY "\" or \"" EMPTY_KEY
+						"\", or contain a comma followed by a key column's name and a colon.",
 						"value of column \"%s\" would make a Hudi record key ambiguous",
 						column->name);
 }

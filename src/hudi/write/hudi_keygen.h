@@ -45,7 +45,8 @@ extern void hudi_keygen_check_partition(const HudiKeygen *keygen, const LakeFiel
  * Throws INVALID if one of the partition paths is new since base, and lies within or contains
  * another of them or of head's.  Uses arena for temporary memory.
  */
-extern void hudi_keygen_check_nesting(LakeArena *arena, const HudiTable *base, const HudiTable *head,
+extern void hudi_keygen_check_nesting(LakeArena *arena, const HudiTable *base,
+									  const HudiTable *head,
 									  const char *const *partitions, size_t count);
 
 /*

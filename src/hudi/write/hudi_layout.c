@@ -202,8 +202,8 @@ find_ordering(ColumnBuilder *builder, HudiLayout *layout)
 	const HudiConfig *config = layout->table->config;
 	const LakeSchema *schema = &layout->schema->schema;
 
-	layout->ordering.positions = lake_alloc_array(builder->arena,
-												  (size_t) config->precombine_fields.count, sizeof(int));
+	layout->ordering.positions =
+		lake_alloc_array(builder->arena, (size_t) config->precombine_fields.count, sizeof(int));
 	for (int i = 0; i < config->precombine_fields.count; i++)
 	{
 		const char *name = config->precombine_fields.names[i];

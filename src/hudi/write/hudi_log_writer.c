@@ -222,7 +222,8 @@ hudi_log_writer_create(LakeArena *arena, OutputFile *output, int64_t instant,
 	HudiLogWriter *writer = lake_alloc(arena, sizeof *writer);
 	const AvroNode *record;
 
-	*writer = (HudiLogWriter) {.arena = arena, .output = output, .instant = instant, .write = write};
+	*writer = (HudiLogWriter) {.arena = arena, .output = output, .instant = instant,
+							   .write = write};
 	writer->schema = add_meta_fields(arena, avro_schema, write->schema);
 	record = avro_schema_parse(arena, text_as_bytes(writer->schema));
 	writer->column_count = record->child_count;

@@ -23,7 +23,9 @@
 /* Characters or bytes of a bound.  Parquet's Java library omits longer statistics too. */
 #define BOUND_WIDTH			1024
 
-static const char *const index_names[HUDI_INDEX_COUNT] = {"files", "column_stats", "partition_stats"};
+static const char *const index_names[HUDI_INDEX_COUNT] = {
+	"files", "column_stats", "partition_stats"
+};
 
 /* A file group of the metadata table. */
 typedef struct IndexGroup

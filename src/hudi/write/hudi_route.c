@@ -232,7 +232,8 @@ find_partition(Router *router, LakeBytes path)
 		partition = lake_alloc(router->arena, sizeof *partition);
 		partition->number = (uint32_t) routes->partitions.count;
 		lake_array_append(&routes->partitions, copy);
-		bytes_map_add(&router->partitions, (LakeBytes) {(const uint8_t *) copy, path.len}, partition);
+		bytes_map_add(&router->partitions, (LakeBytes) {(const uint8_t *) copy, path.len},
+					  partition);
 	}
 	return partition;
 }
@@ -277,7 +278,8 @@ check_partition(const Router *router, uint32_t row)
 	for (int i = 0; i < keygen->partition.count; i++)
 	{
 		const LakeField *field = &router->fields[keygen->partition.positions[i]];
-		LakeValue	value = hudi_value_at(field, router->columns[keygen->partition.positions[i]], row);
+		LakeValue	value = hudi_value_at(field,
+										  router->columns[keygen->partition.positions[i]], row);
 
 		if (!value.is_null)
 			hudi_keygen_check_partition(keygen, field, &value);
@@ -392,7 +394,8 @@ add_old_rows(Router *router, HudiTarget *target)
 			uint32_t	row = batch.selection[i];
 			LakeBytes	key = meta_field(router, HUDI_META_KEY, row);
 
-			begin_payload(router, (Entry) {(uint64_t) batch.first_position + row, router->target, 0},
+			begin_payload(router,
+						  (Entry) {(uint64_t) batch.first_position + row, router->target, 0},
 						  ordering, row);
 			add_entry(router, router->partition, key, ENTRY_OLD_ROW);
 			if (target->needs_base)
@@ -441,7 +444,8 @@ add_target_entries(Router *router, uint32_t number)
 {
 	HudiTarget *target = &router->routes->targets.items[number];
 	const HudiSliceTask *source = target->source;
-	const Partition *partition = find_partition(router, text_as_bytes(source->slice.group->partition));
+	const Partition *partition = find_partition(router,
+												text_as_bytes(source->slice.group->partition));
 
 	router->target = number;
 	router->partition = partition->number;
@@ -495,7 +499,9 @@ static void
 match_new_row(Router *router, const Entry *entry, LakeBytes ordering, LakeBytes row)
 {
 	HudiRoutes *routes = router->routes;
-	HudiChange	change = {(uint32_t) routes->targets.count + entry->number, entry->position, false, row};
+	HudiChange	change = {
+		(uint32_t) routes->targets.count + entry->number, entry->position, false, row
+	};
 
 	if (router->matched < router->old_rows.count)
 	{

@@ -254,7 +254,8 @@ cherrypick_check_partitions(LakeArena *arena, const LakeTable *table, ObjectStor
 	for (int i = 0; i < since->file_count; i++)
 		tasks[i] = *since->files[i].task;
 	overlaps = replaced_partitions_find(arena, added, picked->added_count,
-										&(ScanPlan) {.task_count = since->file_count, .tasks = tasks});
+										&(ScanPlan) {.task_count = since->file_count,
+													 .tasks = tasks});
 	for (int i = 0; i < since->file_count; i++)
 	{
 		if (overlaps[i] != OVERLAP_NONE)
@@ -336,7 +337,8 @@ check_operation(LakeCommit *commit, const SnapshotInfo *picked)
 	if (intent->replaces_partitions || strcmp(operation, "append") == 0)
 		return NULL;
 	return conflict_make(commit->arena, CONFLICT_HISTORY,
-						 "Snapshot %lld is not a child of the current snapshot, and its operation is %s. In that case, only appends and overwrites of whole partitions can be cherry-picked.", (long long) picked->id, operation);
+						 "Snapshot %lld is not a child of the current snapshot, and its operation is %s. In that case, only appends and overwrites of whole partitions can be cherry-picked.",
+						 (long long) picked->id, operation);
 }
 
 /* Adds the summary entries that are needed to cherry-pick the new snapshot in turn. */
@@ -425,7 +427,8 @@ fast_forward(LakeCommit *commit, const PickHistory *history, bool is_child)
 	if (!is_child)
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
 							 "Snapshot %lld, to which this transaction has "
-							 "moved the branch \"main\", is no longer a child of the current snapshot.", (long long) id);
+							 "moved the branch \"main\", is no longer a child of the current snapshot.",
+							 (long long) id);
 	/* Another engine's cherry-pick was not validated on its parent. */
 	if (!commit->options->history->is_forced)
 	{

@@ -53,8 +53,8 @@ moved_conflict(const LakeCommit *commit, const SnapshotRef *ref)
 
 	if (ref == NULL)
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "The %s \"%s\", which this transaction saw at snapshot %lld, no longer exists.", kind,
-							 history->ref, (long long) history->seen_id);
+							 "The %s \"%s\", which this transaction saw at snapshot %lld, no longer exists.",
+							 kind, history->ref, (long long) history->seen_id);
 	if (history->seen_id == -1)
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
 							 "The %s \"%s\" has been created concurrently at snapshot %lld.",
@@ -82,8 +82,8 @@ check_ref_base(LakeCommit *commit, const SnapshotRef *ref)
 	if (commit->seen_base_id == base_id)
 		return NULL;
 	return conflict_make(commit->arena, CONFLICT_HISTORY,
-						 "The %s \"%s\" is at snapshot %lld, but was at %lld when this transaction began to change it.", ref_kind_name(ref->is_tag), ref->name,
-						 (long long) base_id,
+						 "The %s \"%s\" is at snapshot %lld, but was at %lld when this transaction began to change it.",
+						 ref_kind_name(ref->is_tag), ref->name, (long long) base_id,
 						 (long long) commit->seen_base_id);
 }
 

@@ -154,7 +154,8 @@ is_mergeable(LakeCommit *commit, const Bin *bin)
 	for (size_t i = 0; i < bin->count; i++)
 	{
 		const CommitManifest *manifest = &bin->manifests[i];
-		const ManifestFile *source = manifest->source != NULL ? manifest->source : manifest->own->picked;
+		const ManifestFile *source = manifest->source != NULL ?
+			manifest->source : manifest->own->picked;
 
 		if (!partition_specs_equal(spec, source != NULL ? commit_source_spec(commit, source) :
 								   manifest->own->files[0]->spec))

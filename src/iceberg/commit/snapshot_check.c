@@ -60,7 +60,8 @@ visit_manifest(SnapshotCheck *check, const ManifestFile *manifest, bool probes)
 
 		lake_check_interrupts();
 		if (entry->status == STATUS_DELETED ||
-			key_set_add(check->known, (LakeBytes) {(const uint8_t *) &hash, sizeof hash}) != next || !probes)
+			key_set_add(check->known, (LakeBytes) {(const uint8_t *) &hash, sizeof hash}) != next ||
+			!probes)
 			continue;
 		check->kinds[check->batch_count] = entry->content == CONTENT_DATA ? "data file" :
 			"delete file";

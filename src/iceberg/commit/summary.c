@@ -374,14 +374,18 @@ put_totals(LakeBuffer *pairs, const SnapshotSummary *summary,
 	}
 }
 
-/* Are the rows of a parent, which may be NULL, known to satisfy the constraints with this digest? */
+/*
+ * Are the rows of a parent, which may be NULL, known to satisfy the
+ * constraints with this digest?
+ */
 static bool
 satisfies_constraints(const SnapshotInfo *parent, const char *digest)
 {
 	const char *files = parent == NULL ? "0" : snapshot_summary_value(parent, "total-data-files");
 	const char *known = parent == NULL ? NULL : snapshot_summary_value(parent, SUMMARY_CONSTRAINTS);
 
-	return (files != NULL && strcmp(files, "0") == 0) || (known != NULL && strcmp(known, digest) == 0);
+	return (files != NULL && strcmp(files, "0") == 0) ||
+		(known != NULL && strcmp(known, digest) == 0);
 }
 
 const KeyValue *
@@ -401,7 +405,8 @@ summary_pairs(SnapshotSummary *summary, const SnapshotInfo *parent,
 	put(&pairs, "engine-name", SUMMARY_OWN_ENGINE);
 	for (int i = 0; i < extra_count; i++)
 	{
-		if (strcmp(extra[i].key, SUMMARY_CONSTRAINTS) != 0 || satisfies_constraints(parent, extra[i].value))
+		if (strcmp(extra[i].key, SUMMARY_CONSTRAINTS) != 0 ||
+			satisfies_constraints(parent, extra[i].value))
 			put(&pairs, extra[i].key, extra[i].value);
 	}
 	*pair_count = (int) (pairs.len / sizeof(KeyValue));

@@ -476,7 +476,8 @@ iceberg_write_options(LakeArena *arena, const LakeTable *table)
 							  true);
 	/* Parquet readers look for the word "version" and a number after it */
 	options->created_by = "lakefdw version " LAKE_VERSION;
-	options->footer_entry = (KeyValue) {"iceberg.schema", lake_schema_to_text(arena, table->schema)};
+	options->footer_entry = (KeyValue) {"iceberg.schema",
+										lake_schema_to_text(arena, table->schema)};
 	options->sort_order = usable_sort_order(arena, table);
 	set_parquet(table, options);
 	set_changes(table, options);

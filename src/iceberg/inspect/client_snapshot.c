@@ -24,9 +24,12 @@
 #include "io/location.h"
 #include "runtime/array.h"
 
-#define HINT_WRITER	"Make the change in SQL or with another client. To restore an old version, roll back to it."
-#define HINT_UTC	"Partition values must be computed in UTC. In DuckDB, run SET TimeZone = 'UTC', and repeat the write."
-#define HINT_COMPACT "Make the change in SQL, or repeat it after lake.rewrite_data_files() with the option rewrite-all."
+#define HINT_WRITER \
+	"Make the change in SQL or with another client. To restore an old version, roll back to it."
+#define HINT_UTC \
+	"Partition values must be computed in UTC. In DuckDB, run SET TimeZone = 'UTC', and repeat the write."
+#define HINT_COMPACT \
+	"Make the change in SQL, or repeat it after lake.rewrite_data_files() with the option rewrite-all."
 
 /* A data file, delete file or deletion vector */
 typedef struct ListedFile
@@ -90,8 +93,10 @@ reject(const ListedFile *file, const char *problem, const char *hint)
 static _Noreturn void
 reject_operation(const ClientCheck *check, const char *effect)
 {
-	lake_throw_hint(LAKE_ERROR_INVALID, "Use the operation \"overwrite\", or make the change in SQL.",
-					"a snapshot with operation \"%s\" cannot %s", check->snapshot->operation, effect);
+	lake_throw_hint(LAKE_ERROR_INVALID,
+					"Use the operation \"overwrite\", or make the change in SQL.",
+					"a snapshot with operation \"%s\" cannot %s",
+					check->snapshot->operation, effect);
 }
 
 static const char *
@@ -179,7 +184,8 @@ check_added(const ClientCheck *check, const ManifestFile *manifest, ManifestRead
 		partition_find_contradiction(scratch, check->store, check->table, reader, entry);
 
 	if (field != NULL)
-		reject(file, lake_printf(check->arena, "has values outside its partition \"%s\"", field->name),
+		reject(file,
+			   lake_printf(check->arena, "has values outside its partition \"%s\"", field->name),
 			   field->source_type->kind == LAKE_TIMESTAMPTZ ? HINT_UTC : HINT_WRITER);
 	if (has_operation(check, is_data ? "delete" : "append"))
 		reject_operation(check, is_data ? "add data files" : "add delete files");
@@ -457,7 +463,7 @@ read_shared(ClientCheck *check)
 	size_t		count = check->shared.count;
 	const bool *may_match = check->partitions.count == 0 ? lake_alloc(check->arena, count) :
 		manifests_with_partitions(check->arena, check->table, shared, count,
-								  check->partitions.items, check->partitions.count);
+							  check->partitions.items, check->partitions.count);
 	size_t		next = 0;
 	size_t		found = match_files(check, &next);
 
@@ -492,10 +498,12 @@ check_deletes(const ClientCheck *check, const TouchedFile *touched)
 	if (touched->vectors > 1)
 		reject(data, "would have several deletion vectors", HINT_COMPACT);
 	if (touched->vectors > 0 && touched->added != NULL && !touched->added->is_vector)
-		reject(data, "has a deletion vector, which would hide the new position deletes", HINT_COMPACT);
+		reject(data, "has a deletion vector, which would hide the new position deletes",
+			   HINT_COMPACT);
 	if (touched->new_rows < touched->required_rows)
 		reject(data, "would lose deletes, so that deleted rows would come back", HINT_COMPACT);
-	if (has_operation(check, "replace") && data->before > 0 && touched->new_rows > touched->old_rows)
+	if (has_operation(check, "replace") && data->before > 0 &&
+		touched->new_rows > touched->old_rows)
 		reject_operation(check, "delete rows");
 }
 

@@ -115,7 +115,10 @@ iceberg_committed_together(LakeArena *arena, const LakeTable *table, const Snaps
 	if (is_own(parent) || is_own(child))
 		return false;
 
-	/* Our REST service gives the snapshots of a multi-table transaction one time. */
+	/*
+	 * Our REST service gives the snapshots of a multi-table transaction one
+	 * time.
+	 */
 	if (child->timestamp_ms <= parent->timestamp_ms)
 		return record != NULL && parent_record != NULL && strcmp(record, parent_record) == 0;
 	while (older < count && versions[older].timestamp_ms < parent->timestamp_ms)

@@ -655,7 +655,8 @@ extends(const SplicedObject *members, const IcebergTable *base)
 }
 
 static LakeTable *
-parse_text(LakeArena *arena, LakeBytes json, const char *metadata_location, const LakeTable *similar)
+parse_text(LakeArena *arena, LakeBytes json, const char *metadata_location,
+		   const LakeTable *similar)
 {
 	LakeErrorContext context;
 	const SplicedObject *members;

@@ -88,7 +88,8 @@ bind_specs(LakeArena *arena, const LakeTable *table, LakePartitionSpec *specs, s
 		note_types(sources, count, table->schemas[i]->fields, table->schemas[i]->field_count);
 	for (size_t i = 0; i < spec_count; i++)
 	{
-		for (PartitionField *field = specs[i].fields; field < specs[i].fields + specs[i].field_count; field++)
+		for (PartitionField *field = specs[i].fields;
+			 field < specs[i].fields + specs[i].field_count; field++)
 			bind_field(arena, table,
 					   bsearch(&field->source_id, sources, count, sizeof *sources, compare_int32),
 					   field);

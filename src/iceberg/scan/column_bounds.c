@@ -76,7 +76,8 @@ add_column_blocks(const ManifestContents *contents, const BoundsColumn *column,
 		double		rows = contents->row_count * files / (double) contents->file_count;
 
 		packed_bounds_get_block(packed, first / PACKED_BLOCK, &bounds);
-		column_summary_add(summary, rows < (double) INT64_MAX ? (int64_t) rows : INT64_MAX, &bounds);
+		column_summary_add(summary, rows < (double) INT64_MAX ? (int64_t) rows : INT64_MAX,
+						   &bounds);
 	}
 }
 

@@ -129,7 +129,8 @@ list_from(DeleteList *list, LakeArena *arena, int64_t sequence_number)
 	DeleteEntry **entries = list->entries.items;
 
 	list_sort(list, arena);
-	return LOWER_BOUND(size_t, i, list->entries.count, entries[i]->file.sequence_number < sequence_number);
+	return LOWER_BOUND(size_t, i, list->entries.count,
+					   entries[i]->file.sequence_number < sequence_number);
 }
 
 /* ---- adding ---- */
@@ -459,7 +460,8 @@ apply_equality(DeleteIndex *index, DeleteList *list, const ScanTask *task,
 		return;
 	if (task->sequence_number < 0)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "data file \"%s\" has no sequence number, which is required to apply equality deletes", task->path);
+				   "data file \"%s\" has no sequence number, which is required to apply equality deletes",
+				   task->path);
 	if (task->sequence_number < INT64_MAX)
 		apply_run(index, list,
 				  list_from(list, index->arena, task->sequence_number + 1),

@@ -504,7 +504,8 @@ get_contents(const Request *request, const LakePartitionSpec **spec)
 			return contents;
 	}
 	contents = read_contents(request, spec);
-	lake_file_cache_insert(store, request->holder, request->kind, &status, contents->arena, contents);
+	lake_file_cache_insert(store, request->holder, request->kind, &status, contents->arena,
+						   contents);
 	return contents;
 }
 

@@ -297,7 +297,8 @@ packed_bounds_finish(PackedBounds *packed)
 	packed->count = packed->facts.len;
 	for (size_t first = 0; first < packed->count; first += PACKED_BLOCK)
 	{
-		size_t		end = first + PACKED_BLOCK < packed->count ? first + PACKED_BLOCK : packed->count;
+		size_t		end = first + PACKED_BLOCK < packed->count ?
+			first + PACKED_BLOCK : packed->count;
 
 		append_block(packed, first, end);
 		append_block_counts(packed, first, end);
@@ -323,7 +324,8 @@ unpack_count(float count)
 }
 
 static void
-get_with_counts(const PackedBounds *packed, size_t i, const PackedCounts *counts, LakeBounds *bounds)
+get_with_counts(const PackedBounds *packed, size_t i, const PackedCounts *counts,
+				LakeBounds *bounds)
 {
 	uint8_t		facts = packed->facts.data[i];
 

@@ -75,7 +75,8 @@ plan_collect_columns(LakeBuffer *columns, const Predicate *predicate)
 		return;
 	for (size_t i = 0; i < count; i++)
 	{
-		if (known[i].field_id == column.field_id && lake_primitive_equal(known[i].type, column.type))
+		if (known[i].field_id == column.field_id &&
+			lake_primitive_equal(known[i].type, column.type))
 			return;
 	}
 	buffer_append(columns, &column, sizeof column);
@@ -170,8 +171,8 @@ project_partitions(Planner *planner, const FilePartition *partitions, size_t cou
 		for (int j = 0; own > 0 && j < spec->field_count; j++)
 			terms[j + 1] = select_values(arena, spec, j, partitions, count);
 		projection.predicate =
-			predicate_normalize(arena,
-								predicate_combine(arena, PREDICATE_AND, terms, own > 0 ? spec->field_count + 1 : 1));
+			predicate_normalize(arena, predicate_combine(arena, PREDICATE_AND, terms,
+														 own > 0 ? spec->field_count + 1 : 1));
 		lake_array_append(&planner->projections, projection);
 	}
 }
@@ -421,8 +422,10 @@ static inline void
 check_sequence_number(const Planner *planner, int64_t number)
 {
 	if (planner->snapshot != NULL && number > planner->snapshot->sequence_number &&
-		number > iceberg_table(planner->table)->last_sequence_number && planner->table->format_version > 1)
-		lake_throw(LAKE_ERROR_CORRUPT, "a file has sequence number %lld, above the table's last one",
+		number > iceberg_table(planner->table)->last_sequence_number &&
+		planner->table->format_version > 1)
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "a file has sequence number %lld, above the table's last one",
 				   (long long) number);
 }
 
@@ -471,7 +474,8 @@ finish_task(Planner *planner, ScanTask *task, const ManifestTuple *tuple)
 
 	lake_check_interrupts();
 	if (tuple != NULL)
-		delete_index_attach(planner->deletes, task, find_partition(planner, task->spec, tuple), plan);
+		delete_index_attach(planner->deletes, task,
+							find_partition(planner, task->spec, tuple), plan);
 
 	/* delete_index_attach() has already thrown if the number was needed. */
 	if (task->sequence_number < 0)

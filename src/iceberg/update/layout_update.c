@@ -246,7 +246,8 @@ LakeJson *
 layout_follow_sort_order(LakeArena *arena, LakeJson *order, const LakeSchema *old,
 						 const LakeSchema *schema)
 {
-	LakeJson   *copy = json_parse(arena, text_as_bytes(json_to_cstring(arena, order)), "sort order");
+	LakeJson   *copy = json_parse(arena, text_as_bytes(json_to_cstring(arena, order)),
+								  "sort order");
 	LakeJson   *fields = json_get(copy, "fields");
 	bool		is_changed = false;
 

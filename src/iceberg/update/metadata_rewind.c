@@ -74,7 +74,10 @@ metadata_fingerprint(LakeArena *arena, const LakeTable *table, int64_t commits)
 	Rewind		state = undo_commits(arena, table, commits);
 	uint64_t	hash = (uint64_t) state.excess;
 
-	/* A history that was abandoned by a restore may have expired other snapshots. */
+	/*
+	 * A history that was abandoned by a restore may have expired other
+	 * snapshots.
+	 */
 	for (size_t i = 0; i < state.snapshot_count; i++)
 		hash = hash_xxh64(&iceberg->snapshot_texts[i].id, sizeof(int64_t), hash);
 	for (size_t i = 0; i < sizeof members / sizeof *members; i++)

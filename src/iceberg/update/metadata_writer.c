@@ -304,7 +304,8 @@ metadata_log_limit(LakeArena *arena, const LakeTable *base, const TableUpdates *
 	{
 		bool		sets = update->action == UPDATE_SET_PROPERTIES;
 
-		for (int i = 0; (sets || update->action == UPDATE_REMOVE_PROPERTIES) && i < update->count; i++)
+		for (int i = 0; (sets || update->action == UPDATE_REMOVE_PROPERTIES) && i < update->count;
+			 i++)
 		{
 			if (strcmp(update->properties[i].key, versions_key) != 0)
 				continue;

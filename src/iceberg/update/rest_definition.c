@@ -324,8 +324,8 @@ rest_definition_add(RestDefinition *definition, DefinitionPart part, LakeJson *j
 	json_add_int(new.json, part_keys[part].id, new.id);
 	lake_array_append(&versions->all, new);
 	versions->last_added_id = new.id;
-	updates_add(definition->updates,
-				(TableUpdate) {.action = part_add_actions[part], .json = new.json, .number = last_id});
+	updates_add(definition->updates, (TableUpdate) {.action = part_add_actions[part],
+													.json = new.json, .number = last_id});
 
 	/* DuckDB selects a new table's schema only after adding its snapshot. */
 	if (part == PART_SCHEMA && definition->schema == NULL)
@@ -348,8 +348,8 @@ rest_definition_select(RestDefinition *definition, DefinitionPart part, int32_t 
 	versions->current_id = version->id;
 	if (part == PART_SCHEMA)
 		definition->schema = lake_schema_parse(definition->arena, version->json);
-	updates_add(definition->updates,
-				(TableUpdate) {.action = part_select_actions[part], .json = version->json, .number = id});
+	updates_add(definition->updates, (TableUpdate) {.action = part_select_actions[part],
+													.json = version->json, .number = id});
 }
 
 void

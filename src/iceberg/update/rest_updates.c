@@ -468,7 +468,8 @@ remove_each(UpdateParser *parser, UpdateAction action, LakeJson *json, const cha
 			LakeBytes	name = json_string(element, key);
 
 			change_property(parser,
-							(KeyValue) {lake_strndup(parser->arena, (const char *) name.data, name.len), NULL});
+							(KeyValue) {lake_strndup(parser->arena, (const char *) name.data,
+													 name.len), NULL});
 		}
 		else if (action != UPDATE_REMOVE_SNAPSHOTS)
 			rest_definition_remove(definition_of(parser),
@@ -589,7 +590,9 @@ begin(UpdateParser *parser, LakeArena *arena, const LakeTable *base, LakeJson *r
 static void
 remove_snapshots(UpdateParser *parser)
 {
-	TableUpdate update = {.action = UPDATE_REMOVE_SNAPSHOTS, .ids = (const void *) parser->removed.data};
+	TableUpdate update = {
+		.action = UPDATE_REMOVE_SNAPSHOTS, .ids = (const void *) parser->removed.data
+	};
 
 	update.count = (int) (parser->removed.len / sizeof(int64_t));
 	updates_add(parser->updates, update);
@@ -600,7 +603,8 @@ remove_snapshots(UpdateParser *parser)
 
 		if (ref != NULL && snapshot_ids_contain(&parser->removed, ref->snapshot_id))
 			parser->conflict = lake_printf(parser->arena,
-										   "cannot remove the snapshot of reference \"%s\"", ref->name);
+										   "cannot remove the snapshot of reference \"%s\"",
+										   ref->name);
 	}
 }
 
@@ -641,7 +645,8 @@ finish(UpdateParser *parser)
 		random_uuid(uuid);
 		assign_uuid(parser, uuid);
 	}
-	table = rest_definition_finish(parser->definition, keeps_rows(parser) ? parser->base->schema : NULL);
+	table = rest_definition_finish(parser->definition,
+								   keeps_rows(parser) ? parser->base->schema : NULL);
 	iterator = iceberg_snapshots(arena, table, NULL, false);
 	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
 	{
@@ -786,7 +791,8 @@ rest_updates_for_commit(LakeArena *arena, const LakeTable *base, LakeJson *reque
 	}
 	if (base == NULL)
 		set_format_version(&parser,
-						   upgrade == NULL ? DEFAULT_FORMAT_VERSION : json_get_int32(upgrade, "format-version"));
+						   upgrade == NULL ?
+						   DEFAULT_FORMAT_VERSION : json_get_int32(upgrade, "format-version"));
 	for (size_t i = 0; parser.conflict == NULL && i < json_array_count(list, "updates"); i++)
 		parse_update(&parser, json_array_at(list, i));
 	if (parser.conflict == NULL && parser.removed.len > 0)

@@ -78,7 +78,8 @@ require_member(TableUpdates *updates, const LakeTable *head, RequirementKind kin
 void
 updates_require_definition(TableUpdates *updates, const LakeTable *head)
 {
-	for (RequirementKind kind = ASSERT_CURRENT_SCHEMA_ID; kind <= ASSERT_DEFAULT_SORT_ORDER_ID; kind++)
+	for (RequirementKind kind = ASSERT_CURRENT_SCHEMA_ID;
+		 kind <= ASSERT_DEFAULT_SORT_ORDER_ID; kind++)
 		require_member(updates, head, kind);
 }
 
@@ -136,7 +137,9 @@ updates_set_part(TableUpdates *updates, const LakeTable *head, DefinitionPart pa
 				 LakeJson *version, int32_t last_id)
 {
 	TableUpdate add = {.action = part_add_actions[part], .json = version, .number = last_id};
-	TableUpdate select = {.action = part_select_actions[part], .json = version, .number = LAST_ADDED};
+	TableUpdate select = {
+		.action = part_select_actions[part], .json = version, .number = LAST_ADDED
+	};
 
 	if (head != NULL)
 	{

@@ -179,7 +179,8 @@ aws_json_describe(const AwsJsonResponse *response, StoreError *error)
 
 		store_error_set(error, is_forbidden ? LAKE_ERROR_FORBIDDEN : LAKE_ERROR_AUTH,
 						"%s failed: %s", response->operation, response->detail);
-		error->hint = is_forbidden ? "Allow the action in IAM, and in Lake Formation if it applies." :
+		error->hint = is_forbidden ?
+			"Allow the action in IAM, and in Lake Formation if it applies." :
 			"Check the credentials in the user mapping, and the server's option region.";
 	}
 	else

@@ -60,7 +60,8 @@ classify_error(const AzureContainer *container, LakeArena *arena, const HttpRequ
 		verdict.outcome = REMOTE_EXISTS;
 	if (container->is_named_twice && (response->status == 400 || response->status == 404))
 	{
-		verdict.hint = "Check that the server's option azure_endpoint does not include the container's name.";
+		verdict.hint =
+			"Check that the server's option azure_endpoint does not include the container's name.";
 
 		/* A request for the container has been mistaken for one for a blob. */
 		if (strstr(request->url, "?restype=container") != NULL)

@@ -469,11 +469,13 @@ describe_failure(StoreError *error, const HttpResponse *response,
 	if (response->status / 100 == 3)
 		error->hint = "Redirects are not followed. Check the address of the service.";
 	else if (code == LAKE_ERROR_CONNECTION)
-		error->hint = "Check that the service is reachable, and that its URL has the right scheme, host and port.";
+		error->hint =
+			"Check that the service is reachable, and that its URL has the right scheme, host and port.";
 	else if (code == LAKE_ERROR_UNAVAILABLE)
 		error->hint = "The service is down or overloaded. Try again later.";
 	else if (code == LAKE_ERROR_AUTH)
-		error->hint = "Check the credentials in the user mapping, and the permissions that they have.";
+		error->hint =
+			"Check the credentials in the user mapping, and the permissions that they have.";
 }
 
 void

@@ -108,7 +108,8 @@ send_early(LakeArena *scratch, const HttpOptions *options, const HttpRequest *re
 	once.counters = lookahead.counters;
 
 	early = lake_alloc(arena, sizeof *early);
-	*early = (EarlyRequest) {http_start(arena, &once, &copy), copy.max_body, NULL, lookahead.pending};
+	*early = (EarlyRequest) {http_start(arena, &once, &copy), copy.max_body, NULL,
+							 lookahead.pending};
 	bytes_map_add(&lookahead.requests, key, early);
 	lookahead.pending = early;
 	lookahead.bytes += copy.max_body + REQUEST_BYTES;

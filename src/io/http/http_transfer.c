@@ -411,6 +411,7 @@ transfer_response(HttpTransfer *transfer)
 	if (http_succeeded(&response) && transfer->request.dst != NULL)
 		response.body = (LakeBytes) {transfer->request.dst, transfer->dst_len};
 	else
-		response.body = (LakeBytes) {(uint8_t *) buffer_cstring(&transfer->body), transfer->body.len};
+		response.body = (LakeBytes) {(uint8_t *) buffer_cstring(&transfer->body),
+									 transfer->body.len};
 	return response;
 }

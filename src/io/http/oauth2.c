@@ -104,9 +104,11 @@ throw_failure(LakeArena *arena, const OAuth2Grant *grant, const HttpResponse *re
 	if (response->status == 404 || response->status == 405)
 		error.hint = grant->url_hint;
 	else if (response->status == 400)
-		error.hint = "Check the credentials in the user mapping, and the scope that they are used for.";
+		error.hint =
+			"Check the credentials in the user mapping, and the scope that they are used for.";
 	if (grant->is_metadata_service)
-		error.hint = "With use_server_credentials, the database server must run in that cloud and have an identity assigned.";
+		error.hint =
+			"With use_server_credentials, the database server must run in that cloud and have an identity assigned.";
 	store_error_throw(&error);
 }
 

@@ -43,7 +43,8 @@ local_fail_write(StoreError *error, int errnum, const char *what,
 	else if (errnum == EACCES || errnum == EPERM || errnum == EROFS)
 	{
 		error->code = LAKE_ERROR_DENIED;
-		error->hint = "The operating system user that runs the server needs write permission on the directory.";
+		error->hint =
+			"The operating system user that runs the server needs write permission on the directory.";
 	}
 	return false;
 }
@@ -129,7 +130,8 @@ check_real_path(LocalStore *local, int fd, const char *suffix, PathAccess access
 	strcpy(real + len, suffix);
 	if (!path_limit_allows(store->limit, real, access))
 		store_error_set(error, LAKE_ERROR_DENIED,
-						"\"%s\" resolves to a path outside the allowed directories of the table", path);
+						"\"%s\" resolves to a path outside the allowed directories of the table",
+						path);
 	else if (!local_is_allowed(local, real))
 		store_error_set(error, LAKE_ERROR_DENIED,
 						"\"%s\" resolves to \"%s\", outside the allowed directories: %s",

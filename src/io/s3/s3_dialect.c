@@ -155,7 +155,8 @@ classify_error(const S3Bucket *bucket, LakeArena *arena, const HttpRequest *requ
 	}
 	if (bucket->is_named_twice && strcmp(code, "NoSuchKey") == 0)
 	{
-		verdict.hint = "Check that the server's option endpoint does not include the bucket's name.";
+		verdict.hint =
+			"Check that the server's option endpoint does not include the bucket's name.";
 
 		/* The service has interpreted a listing as a request for an object. */
 		if (is_listing(request))

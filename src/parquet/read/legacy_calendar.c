@@ -57,7 +57,10 @@ find_property(const ParquetFile *file, const char *key)
 	return NULL;
 }
 
-/* Spark changed calendars in 3.0, and for INT96 in 3.1.  Its early versions record only a schema. */
+/*
+ * Spark changed calendars in 3.0, and for INT96 in 3.1.  Its early versions
+ * record only a schema.
+ */
 static bool
 is_legacy_file(const ParquetFile *file, bool is_int96)
 {

@@ -293,7 +293,8 @@ add_group(ParquetWriter *writer)
 {
 	GroupRecord group = {.rows = writer->group_rows};
 
-	group.chunks = lake_alloc_array(writer->arena, (size_t) writer->leaf_count, sizeof *group.chunks);
+	group.chunks = lake_alloc_array(writer->arena, (size_t) writer->leaf_count,
+									sizeof *group.chunks);
 	lake_array_append(&writer->groups, group);
 	return &writer->groups.items[writer->groups.count - 1];
 }
@@ -398,7 +399,8 @@ parquet_writer_pack(ParquetWriter *writer, LakeBuffer *out)
 		pack_record(out, &chunk, sizeof chunk, chunk.bounds);
 		buffer_append(out, &leaf->pages.count, sizeof(size_t));
 		for (size_t page = 0; page < leaf->pages.count; page++)
-			pack_record(out, &leaf->pages.items[page], sizeof(PageRecord), leaf->pages.items[page].bounds);
+			pack_record(out, &leaf->pages.items[page], sizeof(PageRecord),
+						leaf->pages.items[page].bounds);
 		for (const PageBlock *block = leaf->blocks; block != NULL; block = block->next)
 			buffer_append(out, block->bytes, block->size);
 	}
@@ -426,10 +428,12 @@ parquet_writer_add_packed(ParquetWriter *writer, const uint8_t *packed)
 		unpack_record(&packed, &count, sizeof count, NULL, NULL);
 		pages = lake_alloc_array(writer->group_arena, count, sizeof *pages);
 		for (size_t page = 0; page < count; page++)
-			unpack_record(&packed, &pages[page], sizeof *pages, pages[page].bounds, writer->group_arena);
+			unpack_record(&packed, &pages[page], sizeof *pages, pages[page].bounds,
+						  writer->group_arena);
 		chunk->offset = (int64_t) lake_output_size(writer->output);
 		chunk->data_offset += chunk->offset;
-		page_index_add(&writer->index, writer->leaves[i].field, pages, (uint32_t) count, chunk->data_offset, chunk);
+		page_index_add(&writer->index, writer->leaves[i].field, pages, (uint32_t) count,
+					   chunk->data_offset, chunk);
 		lake_output_write(writer->output, packed, (size_t) chunk->size);
 		packed += chunk->size;
 	}

@@ -430,7 +430,10 @@ catalog_identity_name(void)
 	return claim.may_write ? claim.name : NULL;
 }
 
-/* With ALTER DATABASE SET, its owner could make every session of other roles look like a restore. */
+/*
+ * With ALTER DATABASE SET, its owner could make every session of other roles
+ * look like a restore.
+ */
 static bool
 is_set_by_session(const char *name)
 {
@@ -441,7 +444,8 @@ is_set_by_session(const char *name)
 bool
 session_skips_validation(void)
 {
-	return !check_function_bodies && !InLocalUserIdChange() && is_set_by_session("check_function_bodies");
+	return !check_function_bodies && !InLocalUserIdChange() &&
+		is_set_by_session("check_function_bodies");
 }
 
 /* Every dump sets these, except that --enable-row-security leaves row_security on. */

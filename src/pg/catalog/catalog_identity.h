@@ -37,7 +37,10 @@ extern void catalog_identity_check_claimed(const char *action);
  */
 extern const char *catalog_identity_name(void);
 
-/* Has the session itself turned off check_function_bodies?  False in a SECURITY DEFINER function. */
+/*
+ * Has the session itself turned off check_function_bodies?  False in a
+ * SECURITY DEFINER function.
+ */
 extern bool session_skips_validation(void);
 
 /* Likewise, but does it also have the other settings of pg_dump's output? */

@@ -322,7 +322,10 @@ confinement_apply(ObjectStore *store, const char *directory)
 	}
 }
 
-/* Returns the ConfinedPaths of the managed table at a canonical path, even if it has been dropped. */
+/*
+ * Returns the ConfinedPaths of the managed table at a canonical path, even if
+ * it has been dropped.
+ */
 static List *
 find_paths_at(const LakeServerOptions *server, const char *format, const char *path)
 {

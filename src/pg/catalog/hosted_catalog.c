@@ -195,7 +195,8 @@ check_owner(const HostedHeap *heap, const LakeServerOptions *options)
 	else if (check_enable_rls(relid, options->owner, true) == RLS_ENABLED)
 	{
 		detail = "The owner is subject to row-level security on the table.";
-		hint = "Give the owner the BYPASSRLS attribute, or disable row-level security on the table.";
+		hint =
+			"Give the owner the BYPASSRLS attribute, or disable row-level security on the table.";
 	}
 	if (detail == NULL)
 		return;
@@ -287,8 +288,9 @@ find_obstacle(Relation rel)
 		if (!heap_attisnull(index->rd_indextuple, Anum_pg_index_indexprs, NULL) ||
 			!heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL) ||
 			index->rd_index->indisexclusion || !index->rd_index->indimmediate)
-			reason = psprintf("its index \"%s\" is a partial, expression, exclusion or deferrable index",
-							  RelationGetRelationName(index));
+			reason =
+				psprintf("its index \"%s\" is a partial, expression, exclusion or deferrable index",
+						 RelationGetRelationName(index));
 		index_close(index, AccessShareLock);
 	}
 	return reason;
@@ -322,13 +324,15 @@ hosted_heap_begin_write(const HostedHeap *heap, const LakeServerOptions *options
 	if (obstacle != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot modify catalog table \"%s.%s\": %s", heap->schema, heap->table, obstacle));
+				errmsg("cannot modify catalog table \"%s.%s\": %s",
+					   heap->schema, heap->table, obstacle));
 	caller = identity_reduce(heap->rel->rd_rel->relowner);
 	if (!compat_can_act_as(heap->rel->rd_rel->relowner, GetUserId()) &&
 		has_code(heap->rel, privilege == ACL_INSERT))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("permission denied to modify catalog table \"%s.%s\"", heap->schema, heap->table),
+				errmsg("permission denied to modify catalog table \"%s.%s\"",
+					   heap->schema, heap->table),
 				errdetail("It belongs to another role, and has a default, a user-defined type or forced row-level security."));
 	return caller;
 }
@@ -539,9 +543,9 @@ make_insert(Relation rel, const InsertColumn *columns, int count)
 	{
 		AttrNumber	attnum = get_attnum(RelationGetRelid(rel), columns[i].name);
 		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
-		Node	   *value = (Node *) makeConst(TEXTOID, -1, DEFAULT_COLLATION_OID, -1,
-											   CStringGetTextDatum(name_from_lake(columns[i].value)),
-											   false, false);
+		Node	   *value =
+			(Node *) makeConst(TEXTOID, -1, DEFAULT_COLLATION_OID, -1,
+							   CStringGetTextDatum(name_from_lake(columns[i].value)), false, false);
 
 		value = coerce_to_target_type(pstate, value, TEXTOID, column->atttypid, column->atttypmod,
 									  COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1);
@@ -557,7 +561,8 @@ insert_row(const HostedHeap *heap, const LakeServerOptions *options,
 		   const InsertColumn *columns, int count)
 {
 	SavedIdentity caller = hosted_heap_begin_write(heap, options, ACL_INSERT);
-	bool		is_new = sql_text_run(&(SqlText) {"INSERT"}, (Node *) make_insert(heap->rel, columns, count),
+	bool		is_new = sql_text_run(&(SqlText) {"INSERT"},
+									  (Node *) make_insert(heap->rel, columns, count),
 									  NULL, None_Receiver) > 0;
 
 	identity_restore(&caller);
@@ -629,7 +634,10 @@ hosted_catalog_properties(const LakeServerOptions *options, const char *name_spa
 	scan = hosted_heap_scan(&heap, NULL, values, lengthof(values));
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
-		KeyValue	pair = {hosted_heap_text(&heap, tuple, PROPERTY_KEY), hosted_heap_text(&heap, tuple, PROPERTY_VALUE)};
+		KeyValue	pair = {
+			hosted_heap_text(&heap, tuple, PROPERTY_KEY),
+			hosted_heap_text(&heap, tuple, PROPERTY_VALUE)
+		};
 
 		if (pair.value != NULL && strcmp(pair.key, EXISTS_KEY) != 0)
 			pairs = lappend_copy(pairs, pair);

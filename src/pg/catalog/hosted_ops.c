@@ -113,7 +113,8 @@ hosted_missing_hint(Catalog *catalog, LakeArena *arena, TableIdent ident)
 						   name_to_lake(match.best));
 	if (exists)
 		return "Use the option create_if_missing to create it, or lake.register_table() to add an existing table.";
-	return lake_printf(arena, "The catalog has no namespace \"%s\". Use the option create_if_missing to create the table and its namespace.",
+	return lake_printf(arena,
+					   "The catalog has no namespace \"%s\". Use the option create_if_missing to create the table and its namespace.",
 					   ident.name_space);
 }
 

@@ -115,8 +115,8 @@ placeholder_lock(const LakeServerOptions *server, TableIdent ident, Placeholder 
 	if (!placeholder_find(server, ident, NULL, found))
 		return false;
 	rel = extension_table_open(PLACEHOLDERS, RowExclusiveLock);
-	LockDatabaseObject(RelationGetRelid(rel), hash_bytes((const unsigned char *) name, strlen(name)),
-					   0, ExclusiveLock);
+	LockDatabaseObject(RelationGetRelid(rel),
+					   hash_bytes((const unsigned char *) name, strlen(name)), 0, ExclusiveLock);
 	table_close(rel, NoLock);
 	return placeholder_find(server, ident, NULL, found);
 }
@@ -135,7 +135,8 @@ placeholder_delete(Placeholder *placeholder)
 }
 
 void
-placeholder_insert(const LakeServerOptions *server, TableIdent ident, const Placeholder *placeholder)
+placeholder_insert(const LakeServerOptions *server, TableIdent ident,
+				   const Placeholder *placeholder)
 {
 	Relation	rel = extension_table_open(PLACEHOLDERS, RowExclusiveLock);
 	Datum		values[PLACEHOLDER_COLUMNS];

@@ -532,7 +532,8 @@ lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table
 		path_rules_allow(arena, rules,
 						 table_directory(arena, table->metadata_location));
 	store = object_store_create(arena, rules, configure_schemes(server));
-	if (table == NULL || table->location == NULL || find_format(table->format)->format == lake_format())
+	if (table == NULL || table->location == NULL ||
+		find_format(table->format)->format == lake_format())
 		confinement_attach(store, server, table);
 	else if (registry_manages_by_path(table->format))
 		confinement_apply_by_path(store, server, table);
@@ -572,7 +573,8 @@ registry_catalog(const LakeServerOptions *server, const LakeTableOptions *table,
 		if (type->create_catalog != NULL)
 			return type->create_catalog(store, table);
 		catalog = path_catalog_create(lake_current_arena(), store, type->format,
-									  format_is_text(type->format) && text_format_is_compressed(table) ?
+									  format_is_text(type->format) &&
+									  text_format_is_compressed(table) ?
 									  dataset_locate_compressed : type->locate,
 									  table->location, table->sample_files);
 		if (format_is_text(type->format))
@@ -658,7 +660,8 @@ registry_open_entry(Oid server_oid, ObjectStore *store, TableIdent ident, bool i
 {
 	if (!is_path)
 		return registry_open_server(server_oid, store);
-	return find_format(ident.name_space)->create_catalog(store, registry_entry_options(ident, true));
+	return find_format(ident.name_space)->create_catalog(store,
+														 registry_entry_options(ident, true));
 }
 
 Catalog *
@@ -688,7 +691,8 @@ lake_table_key(const LakeServerOptions *server, const LakeTableOptions *table)
 			location_normalize(lake_current_arena(), table->location) : table->location;
 
 		return psprintf("path\n%u\n%s%s\n%zu:%s%s", server->oid,
-						format_is_text(registry_format(table->format)) ? text_format_definition(table) : table->format,
+						format_is_text(registry_format(table->format)) ?
+						text_format_definition(table) : table->format,
 						table->read_optimized ? " read_optimized" : "", strlen(location),
 						location, table->path_map == NULL ? "" : table->path_map);
 	}

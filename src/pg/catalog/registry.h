@@ -49,7 +49,10 @@ extern bool registry_is_path_version(TableIdent ident, const char *location);
 /* Likewise for the metadata directory of a table that we can clean up. */
 extern bool registry_is_path_log(TableIdent ident, const char *directory);
 
-/* Raises 42939 if our records could not tell a catalog entry's name from a format and a location. */
+/*
+ * Raises 42939 if our records could not tell a catalog entry's name from a
+ * format and a location.
+ */
 extern void registry_check_entry_name(TableIdent ident);
 
 /* Returns palloc'd options that address a table. */

@@ -187,7 +187,8 @@ confine_client_table(const LakeRelation *relation)
 	if (!record_if_own(table, current, paths) || !record_if_own(table, named->metadata, paths))
 		reject(table);
 	confinement_apply(relation->store, current);
-	(void) table_visit_files(arena, relation->store, relation->table, VISIT_LIVE, check_file, table);
+	(void) table_visit_files(arena, relation->store, relation->table, VISIT_LIVE,
+							 check_file, table);
 }
 
 /* Whoever has planted a link would choose what a table gains. */

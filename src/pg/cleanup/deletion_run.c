@@ -266,7 +266,8 @@ is_due(const QueueRun *run, const QueueGroup *group, const char *location)
 {
 	for (const QueueRow *row = find_name(run, location); row != NULL; row = row->same_name)
 	{
-		if (row->group == group && strcmp(real_path(group, row->path), real_path(group, location)) == 0)
+		if (row->group == group &&
+			strcmp(real_path(group, row->path), real_path(group, location)) == 0)
 			return true;
 	}
 	return false;
@@ -285,7 +286,8 @@ find_table_by_path(const QueueRun *run, const QueueGroup *group, const LakeServe
 	const LakeTable *version;
 	TableHandle handle;
 
-	if (!catalog->ops->load_table(catalog, lake_current_arena(), group->first->ident, NULL, &handle))
+	if (!catalog->ops->load_table(catalog, lake_current_arena(), group->first->ident,
+								  NULL, &handle))
 		return NULL;
 	table->uuid = group->first->uuid;
 	table->metadata_directory = group->first->metadata_directory;

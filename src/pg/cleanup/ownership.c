@@ -272,7 +272,8 @@ static MetadataListing
 check_metadata_files(const CleanupTable *table)
 {
 	MetadataListing listing = format_list_metadata(table->catalog->format, lake_current_arena(),
-												   table->catalog->store, table->metadata_directory);
+												   table->catalog->store,
+												   table->metadata_directory);
 	int64		claimed_ms = catalog_identity_takeover_ms();
 	const MetadataFile *fork = table->version == NULL || listing.count == 0 ? NULL :
 		find_fork(table, listing, claimed_ms);
@@ -312,13 +313,16 @@ ownership_check_subdirectory(const CleanupTable *table, const char *directory)
 														directory, NULL, metadata)), NULL);
 }
 
-/* After write.metadata.path has changed, the table's old versions are not in its metadata directory. */
+/*
+ * After write.metadata.path has changed, the table's old versions are not in
+ * its metadata directory.
+ */
 static void
 check_directory(const CleanupTable *table, const char *directory)
 {
 	LakeArena  *arena = lake_current_arena();
-	const char *subdirectory = location_join(arena, directory,
-											 table->catalog->format->cleanup->metadata_subdirectory);
+	const char *subdirectory =
+		location_join(arena, directory, table->catalog->format->cleanup->metadata_subdirectory);
 	const char *log = catalog_has(table->catalog, CATALOG_IS_TABLE_LOG) ? subdirectory : NULL;
 	MetadataListing listing = {0};
 

@@ -102,11 +102,14 @@ check_unambiguous(const CleanupTable *table, const char *location)
 	if (strchr(location, '%') == NULL)
 		return;
 	path = lake_store_new_path(store, arena, location);
-	is_ambiguous = strcmp(cleanup_table_path(table, location), lake_store_real_path(store, arena, path)) != 0;
+	is_ambiguous =
+		strcmp(cleanup_table_path(table, location), lake_store_real_path(store, arena, path)) != 0;
 	for (; path[0] == '/' && strchr(path, '%') != NULL; path = location_parent(arena, path))
-		is_ambiguous |= access(text_percent_decode(arena, path), F_OK) == 0 && access(path, F_OK) != 0;
+		is_ambiguous |= access(text_percent_decode(arena, path), F_OK) == 0 &&
+			access(path, F_OK) != 0;
 	if (is_ambiguous)
-		reject(table, "With its percent signs decoded, the location names another path that exists.");
+		reject(table,
+			   "With its percent signs decoded, the location names another path that exists.");
 }
 
 void
@@ -125,7 +128,8 @@ placement_check_new(const CleanupTable *table, const char *location, Oid owner)
 								   other_formats[i].mark, other_formats[i].name));
 	}
 	placement_check(table, location,
-					has_privs_of_role(owner, table->server->owner) ? OVERLAP_OWNERS : OVERLAP_READERS);
+					has_privs_of_role(owner, table->server->owner) ?
+					OVERLAP_OWNERS : OVERLAP_READERS);
 	listing = format_list_metadata(table->catalog->format, lake_current_arena(),
 								   table->catalog->store, table->metadata_directory);
 	for (const MetadataFile *file = listing.files; file < listing.files + listing.count; file++)

@@ -244,7 +244,8 @@ static bool
 may_access(const CleanupTable *table, const char *path)
 {
 	return lake_store_allows(table->catalog->store, lake_current_arena(), path) ||
-		(catalog_has(table->catalog, CATALOG_WRITES_METADATA) && !location_has_scheme(path, "file"));
+		(catalog_has(table->catalog, CATALOG_WRITES_METADATA) &&
+		 !location_has_scheme(path, "file"));
 }
 
 /* ---- describing a table ---- */
@@ -455,9 +456,9 @@ add_named(CleanupTable *table, DirectoryKind kind, bool with_proof)
 	{
 		const char *path = cleanup_table_path(table, named->locations[i]);
 
-		if (kind == DIRECTORY_READ || (cleanup_table_find(table, path) == NULL &&
-									   !path_is_below(cleanup_table_path(table,
-																		 table->version->metadata_location), path)))
+		if (kind == DIRECTORY_READ ||
+			(cleanup_table_find(table, path) == NULL &&
+			 !path_is_below(cleanup_table_path(table, table->version->metadata_location), path)))
 			record_path(table, path, kind, with_proof);
 	}
 }
@@ -484,7 +485,8 @@ void
 directories_claim(const CleanupTable *table)
 {
 	if (!directories_are_claimed(table))
-		insert_path(table, cleanup_table_path(table, table->options->location), DIRECTORY_OWNED, true);
+		insert_path(table, cleanup_table_path(table, table->options->location),
+					DIRECTORY_OWNED, true);
 }
 
 bool

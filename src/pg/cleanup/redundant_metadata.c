@@ -73,8 +73,8 @@ find_due_rows(Batch *batch, const LakeTable *head)
 	if (list_length(rows) < MIN_FILES)
 		return;
 	log = head->format->cleanup->metadata_log(arena, head, &length);
-	directory = location_parent(arena,
-								lake_store_new_path(batch->relation->store, arena, head->metadata_location));
+	directory = location_parent(arena, lake_store_new_path(batch->relation->store, arena,
+														   head->metadata_location));
 	horizon = deletion_horizon();
 	for (int i = 0; length > 0 && i < list_length(rows) && batch->count < MAX_FILES; i++)
 	{

@@ -446,7 +446,8 @@ check_path_options(List *options)
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 				errmsg("options \"%s\" and \"%s\" are mutually exclusive", "managed", "path_map"));
 	if (options_find(options, "location") == NULL &&
-		(options_find(options, "managed") == NULL || options_find(options, "create_if_missing") == NULL))
+		(options_find(options, "managed") == NULL ||
+		 options_find(options, "create_if_missing") == NULL))
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				errmsg("option \"format\" requires option \"location\""));
@@ -589,7 +590,8 @@ options_parse_identity(List *list, LakeTableOptions *options)
 	}
 
 	/* The default names are stored only at the end of CREATE FOREIGN TABLE. */
-	if (options->metadata_location == NULL && (options->name_space == NULL || options->table == NULL))
+	if (options->metadata_location == NULL &&
+		(options->name_space == NULL || options->table == NULL))
 		options->name_space = options->table = "";
 	options->read_optimized = strings_equal(options_find(list, "read_optimized"), "true");
 	options->sample_files = options_find(list, "sample_files") == NULL ? DEFAULT_SAMPLE_FILES :

@@ -36,7 +36,8 @@ void
 options_set_default(List **options, const char *name, const char *value)
 {
 	if (options_find_local(*options, name) == NULL)
-		*options = lappend(*options, makeDefElem(pstrdup(name), (Node *) makeString(pstrdup(value)), -1));
+		*options = lappend(*options,
+						   makeDefElem(pstrdup(name), (Node *) makeString(pstrdup(value)), -1));
 }
 
 bool

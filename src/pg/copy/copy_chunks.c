@@ -21,7 +21,10 @@ typedef struct LineScan
 	EolType		line_end;
 } LineScan;
 
-/* Returns the position after a quoted part of a CSV field, or the end.  Counts its lines in *lines. */
+/*
+ * Returns the position after a quoted part of a CSV field, or the end.  Counts
+ * its lines in *lines.
+ */
 static const char *
 skip_quoted(const LineScan *scan, const char *at, uint64 *lines)
 {
@@ -87,7 +90,9 @@ chunk_cursor_next(ChunkCursor *cursor, CopyChunk *chunk)
 	char	   *buffer = cursor->buffer;
 	Size		size = cursor->chunk_bytes;
 	LineScan	scan = {options, "\r\n\\", buffer + size, cursor->lines, cursor->line_end};
-	ErrorContextCallback context = {error_context_stack, copy_input_describe, llast(cursor->input->names)};
+	ErrorContextCallback context = {
+		error_context_stack, copy_input_describe, llast(cursor->input->names)
+	};
 	Size		length;
 
 	if (cursor->is_done)
@@ -99,10 +104,12 @@ chunk_cursor_next(ChunkCursor *cursor, CopyChunk *chunk)
 	}
 	memmove(buffer, scan.end - cursor->left, cursor->left);
 	error_context_stack = &context;
-	length = cursor->left + copy_input_read(cursor->input, buffer + cursor->left, size - cursor->left);
+	length = cursor->left +
+		copy_input_read(cursor->input, buffer + cursor->left, size - cursor->left);
 	error_context_stack = context.previous;
 	buffer[length] = '\0';
-	*chunk = (CopyChunk) {llast(cursor->input->names), buffer, length, length == size, scan.lines, scan.line_end};
+	*chunk = (CopyChunk) {llast(cursor->input->names), buffer, length, length == size,
+						  scan.lines, scan.line_end};
 	for (const char *at = buffer; length == size && at < scan.end;)
 	{
 		if ((at = options != NULL ? skip_line(&scan, at) : skip_json_line(&scan, at)) == NULL)

@@ -63,9 +63,11 @@ read_row(RowFeed *feed)
 		reader->chunk.name = NULL;
 		if (!copy_input_next_file(reader->input))
 			return false;
-		copy_reader_begin(reader, &(CopyChunk) {.name = llast(reader->input->names), .is_open_ended = true});
+		copy_reader_begin(reader, &(CopyChunk) {.name = llast(reader->input->names),
+												.is_open_ended = true});
 	}
-	feed->inserter->cur_lineno = (uint64) (list_length(reader->input->names) - 1) << LINE_BITS | reader->parser->cur_lineno;
+	feed->inserter->cur_lineno = (uint64) (list_length(reader->input->names) - 1) << LINE_BITS |
+		reader->parser->cur_lineno;
 	if (compat_copy_pass_skip(reader->parser, feed->inserter))
 		memset(feed->nulls, true, feed->inserter->num_defaults);
 	return true;
@@ -100,7 +102,8 @@ feed_value(ExprState *state, ExprContext *econtext, bool *is_null)
 
 	*is_null = feed->nulls[i];
 	if (!*is_null && TupleDescAttr(feed->inserter->rel->rd_att, i)->attlen == -1)
-		feed->inserter->line_buf.len += Min(VARSIZE_ANY(DatumGetPointer(feed->values[i])), RAW_BUF_SIZE);
+		feed->inserter->line_buf.len += Min(VARSIZE_ANY(DatumGetPointer(feed->values[i])),
+											RAW_BUF_SIZE);
 	return feed->values[i];
 }
 
@@ -109,7 +112,9 @@ insert_serially(ParseState *pstate, CopyReader *reader, Node *where)
 {
 	Relation	rel = reader->parser->rel;
 	int			count = RelationGetNumberOfAttributes(rel);
-	RowFeed		feed = {reader, NULL, palloc_array(ExprState, count), palloc0_array(Datum, count), palloc(count)};
+	RowFeed		feed = {
+		reader, NULL, palloc_array(ExprState, count), palloc0_array(Datum, count), palloc(count)
+	};
 	RowFeed    *outer = current_feed;
 	List	   *options = NIL;
 	volatile uint64 rows = 0;
@@ -149,7 +154,8 @@ insert_serially(ParseState *pstate, CopyReader *reader, Node *where)
 static Node *
 analyze_where(ParseState *pstate, Relation rel, const Node *clause)
 {
-	Node	   *where = transformWhereClause(pstate, copyObjectImpl(clause), EXPR_KIND_COPY_WHERE, "WHERE");
+	Node	   *where = transformWhereClause(pstate, copyObjectImpl(clause),
+											 EXPR_KIND_COPY_WHERE, "WHERE");
 	Bitmapset  *used = NULL;
 
 	assign_expr_collations(pstate, where);
@@ -163,14 +169,17 @@ analyze_where(ParseState *pstate, Relation rel, const Node *clause)
 					errcode(ERRCODE_INVALID_COLUMN_REFERENCE),
 					errmsg("generated columns are not supported in COPY FROM WHERE conditions"));
 	}
-	return (Node *) make_ands_implicit(canonicalize_qual((Expr *) eval_const_expressions(NULL, where), false));
+	return (Node *) make_ands_implicit(canonicalize_qual((Expr *) eval_const_expressions(NULL,
+																						 where),
+														 false));
 }
 
 /* Adds the table to the range table, with the privileges that the columns require. */
 static void
 add_table(ParseState *pstate, Relation rel, List *columns)
 {
-	ParseNamespaceItem *item = addRangeTableEntryForRelation(pstate, rel, RowExclusiveLock, NULL, false, false);
+	ParseNamespaceItem *item = addRangeTableEntryForRelation(pstate, rel, RowExclusiveLock,
+															 NULL, false, false);
 	Bitmapset **inserted = compat_inserted_columns(item);
 
 	addNSItemToQuery(pstate, item, false, true, true);
@@ -201,7 +210,8 @@ void
 copy_from_run(const UtilityCall *call, const CopyTarget *target)
 {
 	const CopyStmt *statement = castNode(CopyStmt, call->statement->utilityStmt);
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "COPY FROM", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "COPY FROM",
+												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	ParseState *pstate = make_parsestate(NULL);
 	Relation	rel;

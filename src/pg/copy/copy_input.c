@@ -56,7 +56,8 @@ open_client(StoreBackend *backend, LakeArena *arena, const char *path, int64_t s
 static void
 read_client(const ReadRange *range)
 {
-	lake_temp_read(((ClientData *) range->file->backend)->file, range->offset, range->dst, range->len);
+	lake_temp_read(((ClientData *) range->file->backend)->file, range->offset, range->dst,
+				   range->len);
 }
 
 static bool
@@ -103,10 +104,11 @@ static ObjectStore *
 receive_client_data(const CopyTarget *target, List *columns)
 {
 	static const ObjectStoreOps ops = {
-		.connect = connect_client, .open = open_client, .read = read_client, .stat = stat_client, .list = list_client
+		.connect = connect_client, .open = open_client, .read = read_client, .stat = stat_client,
+		.list = list_client
 	};
-	bool		is_binary = target->format == COPY_FILE_PARQUET || target->format == COPY_FILE_BINARY ||
-		target->codec != CODEC_NONE;
+	bool		is_binary = target->format == COPY_FILE_PARQUET ||
+		target->format == COPY_FILE_BINARY || target->codec != CODEC_NONE;
 	ClientData *data = palloc0(sizeof *data);
 	CopyFromStateData copy = {.attnumlist = columns,.opts.binary = is_binary};
 
@@ -145,9 +147,11 @@ open_dataset(CopyInput *input, const char *location)
 	if (!dataset_locate(lake_current_arena(), input->store, location, INT_MAX, &handle))
 		return list;
 	input->dataset = (Dataset *) dataset_open(lake_current_arena(), input->store, &handle);
-	list = (FileList) {input->dataset->task_count, palloc_array(MatchedFile, input->dataset->task_count)};
+	list = (FileList) {input->dataset->task_count,
+					   palloc_array(MatchedFile, input->dataset->task_count)};
 	for (int i = 0; i < list.count; i++)
-		list.files[i] = (MatchedFile) {input->dataset->tasks[i].path, input->dataset->tasks[i].size};
+		list.files[i] = (MatchedFile) {input->dataset->tasks[i].path,
+									   input->dataset->tasks[i].size};
 	return list;
 }
 
@@ -173,7 +177,8 @@ require_empty_file(const CopyInput *input, const char *location)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_FILE),
 				errmsg("no file matches \"%s\"", name_from_lake(location)));
-	if (format == COPY_FILE_PARQUET || format == COPY_FILE_BINARY || file_codec(input, location) != CODEC_NONE)
+	if (format == COPY_FILE_PARQUET || format == COPY_FILE_BINARY ||
+		file_codec(input, location) != CODEC_NONE)
 		ereport(ERROR,
 				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
 				errmsg("file \"%s\" is empty", name_from_lake(location)));
@@ -198,7 +203,8 @@ copy_input_open(const CopyTarget *target, List *columns)
 		const MatchedFile *file = &input->files.files[i];
 
 		input->total_bytes += file->size;
-		input->expanded_bytes += file->size * (file_codec(input, file->location) == CODEC_NONE ? 1 : TYPICAL_COMPRESSION);
+		input->expanded_bytes += file->size *
+			(file_codec(input, file->location) == CODEC_NONE ? 1 : TYPICAL_COMPRESSION);
 	}
 	return input;
 }
@@ -208,7 +214,8 @@ copy_input_of_file(int descriptor, int64 size)
 {
 	CopyInput  *input = palloc(sizeof *input);
 
-	*input = (CopyInput) {.descriptor = descriptor, .files = {1}, .total_bytes = size, .expanded_bytes = size};
+	*input = (CopyInput) {.descriptor = descriptor, .files = {1}, .total_bytes = size,
+						  .expanded_bytes = size};
 	return input;
 }
 
@@ -221,11 +228,13 @@ copy_input_next_file(CopyInput *input)
 
 	if (list_length(input->names) == input->files.count)
 		return false;
-	pgstat_progress_update_param(PROGRESS_COPY_TYPE, is_client ? PROGRESS_COPY_TYPE_PIPE : PROGRESS_COPY_TYPE_FILE);
+	pgstat_progress_update_param(PROGRESS_COPY_TYPE,
+								 is_client ? PROGRESS_COPY_TYPE_PIPE : PROGRESS_COPY_TYPE_FILE);
 	pgstat_progress_update_param(PROGRESS_COPY_BYTES_TOTAL, input->total_bytes);
 	file = input->target == NULL ? NULL : &input->files.files[list_length(input->names)];
 	caller = MemoryContextSwitchTo(GetMemoryChunkContext(input));
-	input->names = lappend(input->names, file == NULL || is_client ? "" : pstrdup(name_from_lake(file->location)));
+	input->names = lappend(input->names, file == NULL || is_client ?
+						   "" : pstrdup(name_from_lake(file->location)));
 	if (file != NULL)
 	{
 		input->position = input->file_end;

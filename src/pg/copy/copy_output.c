@@ -1,7 +1,8 @@
 /*
  * The destination of COPY TO: a new file or the client, with optional compression.
  *
- * A file appears only when it is complete.  As with PostgreSQL's COPY, a rollback does not remove it.
+ * A file appears only when it is complete.  As with PostgreSQL's COPY, a
+ * rollback does not remove it.
  */
 #include "postgres.h"
 
@@ -122,7 +123,8 @@ check_location(const CopyTarget *target)
 	if (is_metadata_path(lake_store_canonical(store, arena, location)))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("file name \"%s\" is reserved for the metadata of lake tables", name_from_lake(location)));
+				errmsg("file name \"%s\" is reserved for the metadata of lake tables",
+					   name_from_lake(location)));
 	check_absent(target);
 }
 
@@ -134,7 +136,8 @@ send_to_client(OutputFile *file, const void *data, size_t size)
 	size_t		piece = output->target->format == COPY_FILE_PARQUET ? PIECE_BYTES : size;
 
 	for (size_t done = 0; done < size; done += piece)
-		(void) output->connection->putmessage('d', (const char *) data + done, Min(size - done, piece));
+		(void) output->connection->putmessage('d', (const char *) data + done,
+											  Min(size - done, piece));
 }
 
 CopyOutput *
@@ -143,7 +146,8 @@ copy_output_create(const CopyTarget *target)
 	static const ObjectStoreOps client_ops = {.write = send_to_client};
 	static ObjectStore client_store;
 	static StoreBackend client_backend = {.ops = &client_ops, .store = &client_store};
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake export", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake export",
+												  ALLOCSET_DEFAULT_SIZES);
 	CopyOutput *output = MemoryContextAlloc(context, sizeof *output);
 
 	*output = (CopyOutput) {{&client_backend, "STDOUT"}, PqCommMethods, target, context};
@@ -171,7 +175,8 @@ copy_output_begin(CopyOutput *output)
 	const CopyTarget *target = output->target;
 
 	pgstat_progress_update_param(PROGRESS_COPY_TYPE,
-								 target->location == NULL ? PROGRESS_COPY_TYPE_PIPE : PROGRESS_COPY_TYPE_FILE);
+								 target->location == NULL ?
+								 PROGRESS_COPY_TYPE_PIPE : PROGRESS_COPY_TYPE_FILE);
 	if (target->location == NULL)
 	{
 		bool		is_binary = output->stream != NULL || target->format == COPY_FILE_PARQUET ||
@@ -196,7 +201,8 @@ write_compressed(CopyOutput *output, LakeBytes input, bool is_last)
 	size_t		size;
 
 	while ((is_last || input.len > 0) &&
-		   (size = codec_stream_run(output->stream, &input, is_last, output->compressed, PIECE_BYTES)) > 0)
+		   (size = codec_stream_run(output->stream, &input, is_last, output->compressed,
+									PIECE_BYTES)) > 0)
 		lake_output_write(output->file, output->compressed, size);
 }
 

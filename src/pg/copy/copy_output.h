@@ -23,8 +23,9 @@ typedef struct CopyOutput
 } CopyOutput;
 
 /*
- * Checks the target's location, and returns its output, in a new child of the current memory context.
- * Raises 42501 for a missing privilege, 58P02 if the file exists, and 55000 if it could affect a table.
+ * Checks the target's location, and returns its output, in a new child of the
+ * current memory context.  Raises 42501 for a missing privilege, 58P02 if the
+ * file exists, and 55000 if it could affect a table.
  */
 extern CopyOutput *copy_output_create(const CopyTarget *target);
 

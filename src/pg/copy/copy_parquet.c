@@ -1,8 +1,9 @@
 /*
  * Converting the rows of Parquet files for COPY FROM.
  *
- * A value is converted exactly if a foreign table could read it as the column's type.  Otherwise its
- * text goes to the column's input function.  This happens row by row, so that an error names its row.
+ * A value is converted exactly if a foreign table could read it as the
+ * column's type.  Otherwise its text goes to the column's input function.
+ * This happens row by row, so that an error names its row.
  */
 #include "postgres.h"
 
@@ -69,7 +70,8 @@ choose_conversion(CopiedColumn *column, const LakeField *field, bool is_exact)
 static void
 check_spellings(const LakeSchema *schema, const LakeField **fields, int count)
 {
-	for (const LakeField *other = schema->fields; other < schema->fields + schema->field_count; other++)
+	for (const LakeField *other = schema->fields;
+		 other < schema->fields + schema->field_count; other++)
 	{
 		const LakeField *match = NULL;
 
@@ -92,19 +94,23 @@ CopyParquet *
 copy_parquet_create(CopyFromState parser, CopyInput *input, const char **names, bool is_exact)
 {
 	const LakeSchema *schema = &input->dataset->schema;
-	LakeType	row = {.kind = LAKE_STRUCT, .field_count = schema->field_count, .fields = schema->fields};
+	LakeType	row = {
+		.kind = LAKE_STRUCT, .field_count = schema->field_count, .fields = schema->fields
+	};
 	int			count = list_length(parser->attnumlist);
 	const LakeField **fields = palloc_array(const LakeField *, count);
 	CopyParquet *rows = palloc(sizeof *rows);
 	TaskReaderOptions options = {
 		.store = input->store, .schema = schema, .column_count = count, .columns = fields,
-		.name_mapping = input->dataset->table.name_mapping, .truncate_nanoseconds = lake_truncate_nanoseconds
+		.name_mapping = input->dataset->table.name_mapping,
+		.truncate_nanoseconds = lake_truncate_nanoseconds
 	};
 
 	if (is_exact && count < schema->field_count)
 		ereport(ERROR,
 				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
-				errmsg("the files have %d columns, but only %d were inferred", schema->field_count, count),
+				errmsg("the files have %d columns, but only %d were inferred",
+					   schema->field_count, count),
 				errhint("Declare the columns of the table."));
 	*rows = (CopyParquet) {parser, input, palloc0_array(CopiedColumn, count)};
 	for (int i = 0; i < count; i++)
@@ -117,7 +123,8 @@ copy_parquet_create(CopyFromState parser, CopyInput *input, const char **names, 
 					errmsg("column \"%s\" does not exist in the Parquet data", names[i]),
 					errhint("List the columns to load after the name of the table."));
 		fields[i] = &schema->fields[index];
-		rows->columns[i].attribute = TupleDescAttr(parser->rel->rd_att, list_nth_int(parser->attnumlist, i) - 1);
+		rows->columns[i].attribute = TupleDescAttr(parser->rel->rd_att,
+												   list_nth_int(parser->attnumlist, i) - 1);
 		choose_conversion(&rows->columns[i], fields[i], is_exact);
 	}
 	if (input->files.count > 1)
@@ -130,7 +137,8 @@ void
 copy_parquet_begin(CopyParquet *rows)
 {
 	rows->bytes_read = rows->input->store->counters.bytes_read;
-	task_reader_begin(rows->reader, &rows->input->dataset->tasks[list_length(rows->input->names) - 1]);
+	task_reader_begin(rows->reader,
+					  &rows->input->dataset->tasks[list_length(rows->input->names) - 1]);
 }
 
 /* A setting for display must not round the values that are loaded. */
@@ -143,7 +151,8 @@ exact_text(FmgrInfo *output, Datum value)
 	if (extra_float_digits > 0)
 		return OutputFunctionCall(output, value);
 	level = NewGUCNestLevel();
-	(void) set_config_option("extra_float_digits", "1", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	(void) set_config_option("extra_float_digits", "1", PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, 0, false);
 	text = OutputFunctionCall(output, value);
 	AtEOXact_GUC(true, level);
 	return text;
@@ -160,7 +169,8 @@ copy_parquet_next(CopyParquet *rows, MemoryContext text_context, Datum *values, 
 	{
 		int64		bytes_read = rows->input->store->counters.bytes_read;
 
-		rows->input->position = Min(rows->input->position + bytes_read - rows->bytes_read, rows->input->file_end);
+		rows->input->position = Min(rows->input->position + bytes_read - rows->bytes_read,
+									rows->input->file_end);
 		rows->bytes_read = bytes_read;
 		rows->row = rows->batch.selected_count = 0;
 		if (!task_reader_next(rows->reader, &rows->batch))
@@ -179,8 +189,8 @@ copy_parquet_next(CopyParquet *rows, MemoryContext text_context, Datum *values, 
 		{
 			if (rows->row == 0)
 				column->vector = task_reader_column(rows->reader, i);
-			converter_convert(column->converter, column->vector, &rows->batch.selection[rows->row], 1, SIZE_MAX,
-							  CurrentMemoryContext, &values[index], &nulls[index]);
+			converter_convert(column->converter, column->vector, &rows->batch.selection[rows->row],
+							  1, SIZE_MAX, CurrentMemoryContext, &values[index], &nulls[index]);
 			if (!OidIsValid(column->output.fn_oid))
 				continue;
 		}

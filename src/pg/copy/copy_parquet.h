@@ -25,6 +25,7 @@ extern void copy_parquet_begin(CopyParquet *rows);
  * file.  The values last until the next call, or until the current memory context is reset.
  * Output functions run in text_context, which the caller resets.
  */
-extern bool copy_parquet_next(CopyParquet *rows, MemoryContext text_context, Datum *values, bool *nulls);
+extern bool copy_parquet_next(CopyParquet *rows, MemoryContext text_context, Datum *values,
+							  bool *nulls);
 
 #endif							/* LAKE_COPY_PARQUET_H */

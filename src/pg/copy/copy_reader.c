@@ -18,7 +18,10 @@
 #include "pg/util/compat_copy.h"
 #include "pg/util/runtime_pg.h"
 
-/* A long row is held as a line, as fields, as values and as a tuple.  Each delimiter adds a pointer. */
+/*
+ * A long row is held as a line, as fields, as values and as a tuple.  Each
+ * delimiter adds a pointer.
+ */
 #define ROW_EXPANSION(format)	(4 + ((format) <= COPY_FILE_CSV ? sizeof(char *) : 0))
 
 /* The assumed memory of an input function for each element of a value, such as an array or jsonb */
@@ -50,7 +53,8 @@ read_bytes(void *buffer, int min_bytes, int max_bytes)
 		return length;
 	if (reader->input->target != NULL)
 		lake_arena_expect(reader->input->arena, reader->row_bytes * ROW_EXPANSION(reader->format));
-	reader->row_bytes = (reader->parser->opts.binary ? reader->row_bytes : reader->parser->line_buf.len) + length;
+	reader->row_bytes =
+		(reader->parser->opts.binary ? reader->row_bytes : reader->parser->line_buf.len) + length;
 
 	/* The server adds the length, and reports the sum. */
 	reader->parser->bytes_processed = reader->input->position - length;
@@ -70,7 +74,8 @@ call_within_budget(FunctionCallInfo fcinfo, const char *data, Size length)
 	Datum		value;
 
 	for (Size i = 0; i < length; i++)
-		elements += (data[i] == ',') | (data[i] == ' ') | (data[i] == '[') | (data[i] == '{') | (data[i] == '<');
+		elements += (data[i] == ',') | (data[i] == ' ') | (data[i] == '[') | (data[i] == '{') |
+			(data[i] == '<');
 	lake_arena_expect(lake_current_arena(), length + elements * ELEMENT_BYTES);
 	fcinfo->flinfo = fcinfo->flinfo->fn_extra;
 	value = FunctionCallInvoke(fcinfo);
@@ -91,7 +96,8 @@ budgeted_receive(PG_FUNCTION_ARGS)
 {
 	StringInfo	bytes = (StringInfo) PG_GETARG_POINTER(0);
 
-	return bytes == NULL ? call_within_budget(fcinfo, NULL, 0) : call_within_budget(fcinfo, bytes->data, bytes->len);
+	return bytes == NULL ?
+		call_within_budget(fcinfo, NULL, 0) : call_within_budget(fcinfo, bytes->data, bytes->len);
 }
 
 /* A small archive can hold a value whose input function would allocate gigabytes. */
@@ -99,7 +105,8 @@ static void
 apply_budget(FmgrInfo *function, Oid type, CopyFileFormat format, MemoryContext context)
 {
 	type = getBaseType(type);
-	if (format == COPY_FILE_UNKNOWN || get_typlen(type) > 0 || type == TEXTOID || type == VARCHAROID ||
+	if (format == COPY_FILE_UNKNOWN || get_typlen(type) > 0 ||
+		type == TEXTOID || type == VARCHAROID ||
 		type == BPCHAROID || type == BYTEAOID || type == NUMERICOID || type == JSONOID)
 		return;
 	function->fn_extra = memcpy(palloc(sizeof *function), function, sizeof *function);
@@ -117,13 +124,16 @@ prepare_columns(CopyReader *reader, List *keys, bool is_strict)
 	reader->keys = palloc_array(const char *, count);
 	for (int i = 0; i < count; i++)
 	{
-		Form_pg_attribute attribute = TupleDescAttr(parser->rel->rd_att, list_nth_int(parser->attnumlist, i) - 1);
+		Form_pg_attribute attribute = TupleDescAttr(parser->rel->rd_att,
+													list_nth_int(parser->attnumlist, i) - 1);
 
-		reader->keys[i] = i < list_length(keys) ? strVal(list_nth(keys, i)) : NameStr(attribute->attname);
-		types[i] = reader->is_inferred ? inferred_type_in_json(attribute->atttypid) : attribute->atttypid;
+		reader->keys[i] = i < list_length(keys) ?
+			strVal(list_nth(keys, i)) : NameStr(attribute->attname);
+		types[i] = reader->is_inferred ?
+			inferred_type_in_json(attribute->atttypid) : attribute->atttypid;
 		fast_input_install(&parser->in_functions[attribute->attnum - 1]);
-		apply_budget(&parser->in_functions[attribute->attnum - 1], attribute->atttypid, reader->format,
-					 reader->value_context);
+		apply_budget(&parser->in_functions[attribute->attnum - 1], attribute->atttypid,
+					 reader->format, reader->value_context);
 	}
 	if (reader->format == COPY_FILE_CSV && is_strict && count > 0)
 	{
@@ -150,7 +160,8 @@ format_has_option(CopyFileFormat format, const DefElem *option)
 }
 
 CopyReader *
-copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List *columns, List *options)
+copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List *columns,
+				   List *options)
 {
 	/* The server reads a header at once, before any file is open. */
 	static const char binary_header[19] = "PGCOPY\n\377\r\n";
@@ -160,10 +171,12 @@ copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List
 	List	   *keys = NIL;
 	bool		is_strict = false;
 
-	*reader = (CopyReader) {format, columns, options, .chunk = {.data = binary_header, .length = sizeof binary_header}};
+	*reader = (CopyReader) {format, columns, options,
+							.chunk = {.data = binary_header, .length = sizeof binary_header}};
 	foreach_node(DefElem, option, options)
 	{
-		if (strcmp(option->defname, COPY_INFERRED_OPTION) == 0 && (option->arg == NULL || IsA(option->arg, List)))
+		if (strcmp(option->defname, COPY_INFERRED_OPTION) == 0 &&
+			(option->arg == NULL || IsA(option->arg, List)))
 		{
 			reader->is_inferred = true;
 			keys = (List *) option->arg;
@@ -179,7 +192,8 @@ copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List
 						   copy_target_format_name(format)));
 	}
 	error_context_stack = &context;
-	reader->parser = BeginCopyFrom(pstate, rel, NULL, NULL, false, read_bytes, columns, parser_options);
+	reader->parser = BeginCopyFrom(pstate, rel, NULL, NULL, false, read_bytes, columns,
+								   parser_options);
 	error_context_stack = context.previous;
 	if (format == COPY_FILE_JSON && reader->parser->opts.file_encoding < 0)
 		reader->parser->file_encoding = PG_UTF8;
@@ -202,8 +216,9 @@ copy_reader_describe(void *arg)
 		return;
 	CopyFromErrorCallback(parser);
 	copy_input_describe(unconstify(char *, reader->chunk.name));
-	if (reader->format <= COPY_FILE_CSV && !reader->is_inferred && parser->cur_lineno == 1 && parser->cur_attval != NULL &&
-		isalpha((unsigned char) parser->cur_attval[0]) && ERRCODE_TO_CATEGORY(geterrcode()) == ERRCODE_DATA_EXCEPTION)
+	if (reader->format <= COPY_FILE_CSV && !reader->is_inferred && parser->cur_lineno == 1 &&
+		parser->cur_attval != NULL && isalpha((unsigned char) parser->cur_attval[0]) &&
+		ERRCODE_TO_CATEGORY(geterrcode()) == ERRCODE_DATA_EXCEPTION)
 		errhint("If the first line contains the names of the columns, specify HEADER.");
 }
 
@@ -214,12 +229,15 @@ copy_reader_begin(CopyReader *reader, const CopyChunk *chunk)
 	MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(reader));
 
 	if (reader->format == COPY_FILE_PARQUET && reader->parquet == NULL)
-		reader->parquet = copy_parquet_create(parser, reader->input, reader->keys, reader->is_inferred);
+		reader->parquet = copy_parquet_create(parser, reader->input, reader->keys,
+											  reader->is_inferred);
 	reader->chunk = *chunk;
 	reader->may_have_bom = chunk->lines == 0 && parser->file_encoding == PG_UTF8 &&
 		(reader->format == COPY_FILE_CSV || reader->format == COPY_FILE_JSON);
-	parser->raw_reached_eof = parser->input_reached_eof = parser->input_reached_error = parser->line_buf_valid = false;
-	parser->raw_buf_index = parser->raw_buf_len = parser->input_buf_index = parser->input_buf_len = 0;
+	parser->raw_reached_eof = parser->input_reached_eof = parser->input_reached_error =
+		parser->line_buf_valid = false;
+	parser->raw_buf_index = parser->raw_buf_len = parser->input_buf_index =
+		parser->input_buf_len = 0;
 	parser->cur_lineno = chunk->lines;
 	parser->eol_type = chunk->line_end;
 	if (reader->format == COPY_FILE_PARQUET)
@@ -275,7 +293,8 @@ read_json_fields(CopyReader *reader)
 		bool		is_marker = reader->chunk.name[0] == '\0' &&
 			(strcmp(line->data, "\\.") == 0 || strcmp(line->data, "\\.\r") == 0);
 
-		if (!is_marker && json_fields_parse(reader->json, line->data, line->len, reader->parser->raw_fields))
+		if (!is_marker &&
+			json_fields_parse(reader->json, line->data, line->len, reader->parser->raw_fields))
 			return true;
 	}
 	return false;
@@ -287,7 +306,8 @@ read_strict_csv(CopyReader *reader)
 {
 	TextFile   *file = &reader->csv;
 
-	if (reader->has_header && reader->parser->cur_lineno == 0 && text_file_next(file) && reader->is_inferred)
+	if (reader->has_header && reader->parser->cur_lineno == 0 && text_file_next(file) &&
+		reader->is_inferred)
 	{
 		char	  **names = text_file_column_names(file->fields, file->width);
 
@@ -297,7 +317,8 @@ read_strict_csv(CopyReader *reader)
 			if (pg_strcasecmp(names[i], reader->keys[i]) != 0)
 				ereport(ERROR,
 						errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
-						errmsg("header has column \"%s\" instead of \"%s\"", names[i], reader->keys[i]));
+						errmsg("header has column \"%s\" instead of \"%s\"",
+							   names[i], reader->keys[i]));
 		}
 	}
 	if (!text_file_next(file))
@@ -316,7 +337,8 @@ convert_fields(CopyReader *reader, Datum *values, bool *nulls)
 	TupleDesc	desc = RelationGetDescr(parser->rel);
 
 	memset(nulls, true, desc->natts);
-	if (reader->parquet != NULL ? !copy_parquet_next(reader->parquet, reader->value_context, values, nulls) :
+	if (reader->parquet != NULL ?
+		!copy_parquet_next(reader->parquet, reader->value_context, values, nulls) :
 		reader->json != NULL ? !read_json_fields(reader) : !read_strict_csv(reader))
 		return false;
 	for (int i = 0; reader->parquet == NULL && i < list_length(parser->attnumlist); i++)
@@ -334,7 +356,8 @@ convert_fields(CopyReader *reader, Datum *values, bool *nulls)
 	}
 	parser->cur_attname = parser->cur_attval = NULL;
 	for (int i = 0; i < parser->num_defaults; i++)
-		values[parser->defmap[i]] = ExecEvalExpr(compat_copy_default(parser, i), reader->econtext, &nulls[parser->defmap[i]]);
+		values[parser->defmap[i]] = ExecEvalExpr(compat_copy_default(parser, i), reader->econtext,
+												 &nulls[parser->defmap[i]]);
 	return true;
 }
 
@@ -348,12 +371,14 @@ copy_reader_next(CopyReader *reader, Datum *values, bool *nulls)
 	MemoryContextReset(reader->value_context);
 	reader->row_bytes = 0;
 	is_found = reader->json != NULL || reader->parquet != NULL || reader->csv.copy != NULL ?
-		convert_fields(reader, values, nulls) : NextCopyFrom(reader->parser, reader->econtext, values, nulls);
+		convert_fields(reader, values, nulls) :
+		NextCopyFrom(reader->parser, reader->econtext, values, nulls);
 	MemoryContextSwitchTo(caller);
 
 	/* Before version 18, the server would ignore the rest of the file. */
 	if (!is_found && reader->format == COPY_FILE_CSV && !reader->parser->input_reached_eof &&
-		(reader->chunk.name[0] != '\0' || INPUT_BUF_BYTES(reader->parser) > 0 || read_bytes(&(char) {0}, 1, 1) > 0))
+		(reader->chunk.name[0] != '\0' || INPUT_BUF_BYTES(reader->parser) > 0 ||
+		 read_bytes(&(char) {0}, 1, 1) > 0))
 		ereport(ERROR,
 				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
 				errmsg("end-of-copy marker found in CSV file"),

@@ -8,9 +8,10 @@
 #include "pg/csv_json/text_file.h"
 
 /*
- * An internal option of COPY, for a table whose columns were inferred from the files.  A value that
- * its column would change, and a field without a column, are then errors.  CSV is read as by a foreign
- * table.  The argument is NULL, or a List of Strings with each column's name in the files.
+ * An internal option of COPY, for a table whose columns were inferred from the
+ * files.  A value that its column would change, and a field without a column,
+ * are then errors.  CSV is read as by a foreign table.  The argument is NULL,
+ * or a List of Strings with each column's name in the files.
  */
 #define COPY_INFERRED_OPTION "lakefdw_inferred"
 

@@ -40,7 +40,8 @@ copy_target_file_type(const char *location)
 	type.has_tabs = pg_str_endswith(name, ".tsv");
 	if (type.has_tabs || pg_str_endswith(name, ".csv"))
 		type.format = COPY_FILE_CSV;
-	else if (pg_str_endswith(name, ".json") || pg_str_endswith(name, ".jsonl") || pg_str_endswith(name, ".ndjson"))
+	else if (pg_str_endswith(name, ".json") || pg_str_endswith(name, ".jsonl") ||
+			 pg_str_endswith(name, ".ndjson"))
 		type.format = COPY_FILE_JSON;
 	else if (pg_str_endswith(name, ".parquet"))
 		type.format = COPY_FILE_PARQUET;
@@ -81,14 +82,16 @@ find_server(const char *location)
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					errmsg("servers \"%s\" and \"%s\" both allow location \"%s\"",
-						   GetForeignServer(found)->servername, GetForeignServer(oid)->servername, name_from_lake(location)),
+						   GetForeignServer(found)->servername,
+						   GetForeignServer(oid)->servername, name_from_lake(location)),
 					errhint("Choose one with the option \"server\"."));
 		found = oid;
 	}
 	if (!OidIsValid(found))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("no server of the current user allows location \"%s\"", name_from_lake(location)),
+				errmsg("no server of the current user allows location \"%s\"",
+					   name_from_lake(location)),
 				errdetail("A server is chosen implicitly only if its owner has the privileges of the current user."),
 				errhint("Add the directory to the option allowed_locations of your server, or name another with the option \"server\" or lakefdw.default_server."));
 	return found;
@@ -101,7 +104,8 @@ copy_target_server(const char *location, const char *name, LakeServerOptions *se
 
 	/* This rejects a relative location. */
 	path_rules_allow(lake_current_arena(), &rules, location);
-	options_get_server(name != NULL ? get_own_server(name)->serverid : find_server(location), server);
+	options_get_server(name != NULL ? get_own_server(name)->serverid : find_server(location),
+					   server);
 	return lake_server_store(server->oid, GetUserId());
 }
 
@@ -154,13 +158,15 @@ choose_format(CopyTarget *target, CopyFileType type)
 	const char *name = take_option(target, "format");
 
 	target->format = name == NULL ? type.format : COPY_FILE_TEXT;
-	while (name != NULL && target->format < COPY_FILE_UNKNOWN && strcmp(name, copy_target_format_name(target->format)) != 0)
+	while (name != NULL && target->format < COPY_FILE_UNKNOWN &&
+		   strcmp(name, copy_target_format_name(target->format)) != 0)
 		target->format++;
 	if (target->format == COPY_FILE_UNKNOWN)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				name != NULL ? errmsg("COPY format \"%s\" not recognized", name) :
-				errmsg("could not determine the format of \"%s\" from its name", name_from_lake(target->location)),
+				errmsg("could not determine the format of \"%s\" from its name",
+					   name_from_lake(target->location)),
 				errhint("Specify FORMAT parquet, csv, 'json', text or binary."));
 	if (target->format <= COPY_FILE_BINARY)
 		options_set_default(&target->options, "format", copy_target_format_name(target->format));

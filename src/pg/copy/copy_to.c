@@ -115,7 +115,8 @@ run_diverted(ExportRun *run, const UtilityCall *call, CopyStmt *statement)
 		diverting = run;
 		PqCommMethods = &methods;
 		whereToSendOutput = DestRemote;
-		DoCopy(pstate, statement, call->statement->stmt_location, call->statement->stmt_len, &run->rows);
+		DoCopy(pstate, statement, call->statement->stmt_location, call->statement->stmt_len,
+			   &run->rows);
 	}
 	PG_FINALLY();
 	{
@@ -133,7 +134,8 @@ write_json(ExportRun *run, TupleTableSlot *slot)
 {
 	MemoryContext caller = MemoryContextSwitchTo(run->row_context);
 	HeapTuple	row = heap_form_tuple(run->request.desc, slot->tts_values, slot->tts_isnull);
-	char	   *line = TextDatumGetCString(DirectFunctionCall1(row_to_json, HeapTupleGetDatum(row)));
+	char	   *line = TextDatumGetCString(DirectFunctionCall1(row_to_json,
+															   HeapTupleGetDatum(row)));
 	size_t		length;
 
 	/* A json value can have line breaks, but only between its tokens. */
@@ -159,8 +161,9 @@ receive_row(TupleTableSlot *slot, DestReceiver *self)
 	else if (!run->request.is_accepted)
 		export_parquet_row(run->parquet, slot);
 	else
-		rows = parquet_writer_add_packed(plain_writer_parquet(run->parquet->writer),
-										 (uint8 *) VARDATA_ANY(DatumGetPointer(slot->tts_values[0])));
+		rows =
+			parquet_writer_add_packed(plain_writer_parquet(run->parquet->writer),
+									  (uint8 *) VARDATA_ANY(DatumGetPointer(slot->tts_values[0])));
 	run->rows += rows;
 	pgstat_progress_update_param(PROGRESS_COPY_TUPLES_PROCESSED, run->rows);
 	pgstat_progress_update_param(PROGRESS_COPY_BYTES_PROCESSED, run->output->file->size);
@@ -171,7 +174,9 @@ receive_row(TupleTableSlot *slot, DestReceiver *self)
 static Query *
 analyze_query(const UtilityCall *call, Node *statement)
 {
-	RawStmt		raw = {T_RawStmt, statement, call->statement->stmt_location, call->statement->stmt_len};
+	RawStmt		raw = {
+		T_RawStmt, statement, call->statement->stmt_location, call->statement->stmt_len
+	};
 	List	   *queries = sql_text_rewrite(&(SqlText) {call->source}, &raw);
 	Query	   *query;
 
@@ -215,8 +220,10 @@ run_query(ExportRun *run, const UtilityCall *call, Query *query, Oid relid)
 
 	run->receiver = *None_Receiver;
 	run->receiver.receiveSlot = receive_row;
-	run->request = (ExportRequest) {query, BlessTupleDesc(result_type_describe_exact(query)), output->target->codec};
-	run->row_context = AllocSetContextCreate(CurrentMemoryContext, "COPY TO", ALLOCSET_DEFAULT_SIZES);
+	run->request = (ExportRequest) {query, BlessTupleDesc(result_type_describe_exact(query)),
+									output->target->codec};
+	run->row_context = AllocSetContextCreate(CurrentMemoryContext, "COPY TO",
+											 ALLOCSET_DEFAULT_SIZES);
 	check_unique_names(run->request.desc);
 	copy_to_request = is_parquet ? &run->request : NULL;
 	plan = pg_plan_query(query, call->source, CURSOR_OPT_PARALLEL_OK, NULL);
@@ -224,13 +231,15 @@ run_query(ExportRun *run, const UtilityCall *call, Query *query, Oid relid)
 
 	PushCopiedSnapshot(GetActiveSnapshot());
 	UpdateActiveSnapshotCommandId();
-	execution = CreateQueryDesc(plan, call->source, GetActiveSnapshot(), InvalidSnapshot, &run->receiver, NULL, NULL, 0);
+	execution = CreateQueryDesc(plan, call->source, GetActiveSnapshot(), InvalidSnapshot,
+								&run->receiver, NULL, NULL, 0);
 	ExecutorStart(execution, 0);
 	pgstat_progress_start_command(PROGRESS_COMMAND_COPY, relid);
 	pgstat_progress_update_param(PROGRESS_COPY_COMMAND, PROGRESS_COPY_COMMAND_TO);
 	copy_output_begin(output);
 	if (is_parquet)
-		run->parquet = export_parquet_begin(output->context, run->request.desc, output->file, run->request.codec, 1);
+		run->parquet = export_parquet_begin(output->context, run->request.desc, output->file,
+											run->request.codec, 1);
 	compat_executor_run(execution);
 	ExecutorFinish(execution);
 	if (is_parquet)
@@ -248,7 +257,8 @@ export_rows(ExportRun *run, const UtilityCall *call)
 {
 	const CopyTarget *target = run->output->target;
 	CopyStmt   *statement = (CopyStmt *) copyObject(call->statement->utilityStmt);
-	Oid			relid = statement->relation == NULL ? InvalidOid : RangeVarGetRelid(statement->relation, AccessShareLock, false);
+	Oid			relid = statement->relation == NULL ?
+		InvalidOid : RangeVarGetRelid(statement->relation, AccessShareLock, false);
 	bool		is_native = target->format <= COPY_FILE_BINARY;
 
 	if (OidIsValid(relid) && (!is_native || get_rel_relkind(relid) != RELKIND_RELATION))
@@ -261,7 +271,8 @@ export_rows(ExportRun *run, const UtilityCall *call)
 		ereport(ERROR,
 				errcode(ERRCODE_SYNTAX_ERROR),
 				errmsg("COPY option \"%s\" cannot be used with format %s",
-					   linitial_node(DefElem, target->options)->defname, copy_target_format_name(target->format)));
+					   linitial_node(DefElem, target->options)->defname,
+					   copy_target_format_name(target->format)));
 }
 
 void

@@ -137,10 +137,12 @@ write_held_rows(Export *export)
 }
 
 Export *
-export_parquet_begin(MemoryContext context, TupleDesc desc, OutputFile *output, LakeCodec codec, int encoders)
+export_parquet_begin(MemoryContext context, TupleDesc desc, OutputFile *output, LakeCodec codec,
+					 int encoders)
 {
-	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(context, "lake export to Parquet",
-																	   ALLOCSET_DEFAULT_SIZES));
+	MemoryContext caller =
+		MemoryContextSwitchTo(AllocSetContextCreate(context, "lake export to Parquet",
+												ALLOCSET_DEFAULT_SIZES));
 	Export	   *export = palloc0(sizeof *export);
 
 	export->context = CurrentMemoryContext;

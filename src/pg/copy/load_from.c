@@ -1,8 +1,8 @@
 /*
  * CREATE TABLE ... WITH (load_from = 'url').
  *
- * The rows are loaded by a COPY.  Unlike a foreign table, it reads every file anyway, so all of them
- * take part in the inference.
+ * The rows are loaded by a COPY.  Unlike a foreign table, it reads every file
+ * anyway, so all of them take part in the inference.
  */
 #include "postgres.h"
 
@@ -36,12 +36,16 @@ struct LoadFrom
 	bool		is_inferred;
 };
 
-/* The table's own server reads the files if it can.  A directory has the format of its first file. */
+/*
+ * The table's own server reads the files if it can.  A directory has the
+ * format of its first file.
+ */
 static void
 find_files(LoadFrom *load, const char *table_server)
 {
 	const char *location = name_to_lake(load->copy->filename);
-	bool		is_allowed = copy_target_is_allowed(get_foreign_server_oid(table_server, false), location);
+	bool		is_allowed = copy_target_is_allowed(get_foreign_server_oid(table_server, false),
+													location);
 	LakeServerOptions server;
 	ObjectStore *store = copy_target_server(location, is_allowed ? table_server : NULL, &server);
 	CopyFileFormat format;
@@ -88,11 +92,13 @@ text_layout(LoadFrom *load, List *declared)
 	if (!is_json && load->target->format != COPY_FILE_CSV)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot infer columns from files in format %s", copy_target_format_name(load->target->format)),
+				errmsg("cannot infer columns from files in format %s",
+					   copy_target_format_name(load->target->format)),
 				errhint("Declare the columns of the table."));
 	if (!is_json && copy_target_file_type(load->files.files[0].location).has_tabs)
 		options_set_default(&load->copy->options, "delimiter", "\t");
-	layout = text_infer(load->target->store, load->files, INT_MAX, is_json, load->copy->options, declared);
+	layout = text_infer(load->target->store, load->files, INT_MAX, is_json, load->copy->options,
+						declared);
 	options_set_default(&load->copy->options, "encoding", "UTF8");
 	if (!is_json)
 	{
@@ -120,7 +126,8 @@ parquet_layout(const LoadFrom *load)
 	{
 		const LakeType *type = schema->fields[i].type;
 		int32		typmod = -1;
-		Oid			oid = type->kind == LAKE_UNKNOWN ? TEXTOID : typemap_default_type(type, &typmod);
+		Oid			oid = type->kind == LAKE_UNKNOWN ?
+			TEXTOID : typemap_default_type(type, &typmod);
 
 		if (!OidIsValid(oid))
 			ereport(ERROR,
@@ -138,13 +145,16 @@ add_columns(LoadFrom *load, CreateStmt *statement, const TextLayout *layout)
 {
 	List	   *keys = NIL;
 
-	for (const TextColumn *column = layout->columns; column < layout->columns + layout->column_count; column++)
+	for (const TextColumn *column = layout->columns;
+		 column < layout->columns + layout->column_count; column++)
 	{
 		statement->tableElts = lappend(statement->tableElts,
-									   makeColumnDef(column->name, column->type, column->typmod, InvalidOid));
+									   makeColumnDef(column->name, column->type, column->typmod,
+													 InvalidOid));
 		keys = lappend(keys, makeString(pstrdup(column->key)));
 	}
-	load->copy->options = lappend(load->copy->options, makeDefElem(COPY_INFERRED_OPTION, (Node *) keys, -1));
+	load->copy->options = lappend(load->copy->options,
+								  makeDefElem(COPY_INFERRED_OPTION, (Node *) keys, -1));
 }
 
 LoadFrom *
@@ -168,7 +178,9 @@ load_from_prepare(CreateStmt *statement)
 		else if (strcmp(name, "load_from") == 0)
 			load->copy->filename = value;
 		else if (options_is_word(FILE_PARAMETERS, name))
-			load->copy->options = lappend(load->copy->options, makeDefElem(parameter->defname, (Node *) makeString(value), -1));
+			load->copy->options = lappend(load->copy->options,
+										  makeDefElem(parameter->defname,
+													  (Node *) makeString(value), -1));
 		else
 			others = lappend(others, parameter);
 	}
@@ -182,7 +194,8 @@ load_from_prepare(CreateStmt *statement)
 	foreach_ptr(const Node, element, statement->tableElts)
 		load->is_inferred &= IsA(element, Constraint);
 	if (load->is_inferred)
-		add_columns(load, statement, load->target->format == COPY_FILE_PARQUET ? parquet_layout(load) : text_layout(load, NIL));
+		add_columns(load, statement, load->target->format == COPY_FILE_PARQUET ?
+					parquet_layout(load) : text_layout(load, NIL));
 	return load;
 }
 
@@ -231,8 +244,10 @@ load_from_run(const UtilityCall *call, LoadFrom *load, Oid relid)
 {
 	CommandCounterIncrement();
 	if (!load->is_inferred && load->target->format == COPY_FILE_CSV)
-		load->copy->attlist = match_header(load, lookup_rowtype_tupdesc_copy(get_rel_type_id(relid), -1));
-	load->copy->relation = makeRangeVar(ddl_schema_name(get_rel_namespace(relid)), get_rel_name(relid), -1);
+		load->copy->attlist = match_header(load,
+										   lookup_rowtype_tupdesc_copy(get_rel_type_id(relid), -1));
+	load->copy->relation = makeRangeVar(ddl_schema_name(get_rel_namespace(relid)),
+										get_rel_name(relid), -1);
 	PushCopiedSnapshot(GetActiveSnapshot());
 	UpdateActiveSnapshotCommandId();
 	utility_run(call, load->copy, PROCESS_UTILITY_SUBCOMMAND);

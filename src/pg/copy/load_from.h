@@ -9,9 +9,10 @@
 typedef struct LoadFrom LoadFrom;
 
 /*
- * Removes load_from and the parameters that describe its files from a statement, and adds the files'
- * columns unless it has its own.  Returns NULL if there is no load_from, and otherwise a palloc'd
- * result.  Raises the errors of copy_target_server() and text_infer().
+ * Removes load_from and the parameters that describe its files from a
+ * statement, and adds the files' columns unless it has its own.  Returns NULL
+ * if there is no load_from, and otherwise a palloc'd result.  Raises the
+ * errors of copy_target_server() and text_infer().
  */
 extern LoadFrom *load_from_prepare(CreateStmt *statement);
 

@@ -110,7 +110,8 @@ classify_error(void *arg)
 	CopyLoad   *load = arg;
 	int			category = ERRCODE_TO_CATEGORY(geterrcode());
 
-	load->is_bad_line = category == ERRCODE_DATA_EXCEPTION || category == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION;
+	load->is_bad_line = category == ERRCODE_DATA_EXCEPTION ||
+		category == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION;
 }
 
 static void
@@ -137,7 +138,8 @@ load_chunk(CopyLoad *load, const CopyChunk *chunk)
 	}
 	error_context_stack = classify.previous;
 	load->rows += rows;
-	pgstat_progress_update_param(PROGRESS_COPY_TUPLES_PROCESSED, pg_atomic_add_fetch_u64(&load->shared->rows, rows));
+	pgstat_progress_update_param(PROGRESS_COPY_TUPLES_PROCESSED,
+								 pg_atomic_add_fetch_u64(&load->shared->rows, rows));
 }
 
 /*
@@ -169,7 +171,8 @@ load_chunk_in_order(CopyLoad *load, const CopyChunk *chunk, uint64 number)
 			while (pg_atomic_read_u64(&load->shared->loading[i]) < number)
 			{
 				CHECK_FOR_INTERRUPTS();
-				(void) WaitLatch(NULL, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ERROR_POLL_MS, PG_WAIT_EXTENSION);
+				(void) WaitLatch(NULL, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ERROR_POLL_MS,
+								 PG_WAIT_EXTENSION);
 			}
 		}
 		ReThrowError(error);
@@ -198,7 +201,8 @@ load_queued_chunk(CopyLoad *load)
 		number = shared->claimed++;
 		pg_atomic_write_u64(loading, number);
 		entry = shared->queue[number % shared->capacity];
-		memcpy(load->buffer, shared->data + number % shared->capacity * shared->chunk_bytes, entry.chunk.length);
+		memcpy(load->buffer, shared->data + number % shared->capacity * shared->chunk_bytes,
+			   entry.chunk.length);
 	}
 	LWLockRelease(&shared->lock);
 	ConditionVariableCancelSleep();
@@ -220,7 +224,8 @@ queue_chunk(CopyLoad *load, const CopyChunk *chunk)
 	bool		is_full;
 
 	shared->queue[index].chunk = *chunk;
-	strlcpy(shared->queue[index].name, chunk->name, pg_mbcliplen(chunk->name, strlen(chunk->name), MAXPGPATH - 1) + 1);
+	strlcpy(shared->queue[index].name, chunk->name,
+			pg_mbcliplen(chunk->name, strlen(chunk->name), MAXPGPATH - 1) + 1);
 	memcpy(shared->data + index * shared->chunk_bytes, chunk->data, chunk->length);
 	LWLockAcquire(&shared->lock, LW_EXCLUSIVE);
 	is_full = ++shared->queued - shared->claimed == shared->capacity;
@@ -239,7 +244,10 @@ queue_files(CopyLoad *load)
 
 	while (copy_input_next_file(reader->input))
 	{
-		ChunkCursor cursor = {reader->input, reader->json != NULL ? NULL : &reader->parser->opts, shared->chunk_bytes, buffer};
+		ChunkCursor cursor = {
+			reader->input, reader->json != NULL ? NULL : &reader->parser->opts,
+			shared->chunk_bytes, buffer
+		};
 		CopyChunk	chunk = {0};
 
 		while (chunk_cursor_next(&cursor, &chunk) && !chunk.is_open_ended)
@@ -247,7 +255,8 @@ queue_files(CopyLoad *load)
 			CHECK_FOR_INTERRUPTS();
 			queue_chunk(load, &chunk);
 			pgstat_progress_update_param(PROGRESS_COPY_BYTES_PROCESSED, reader->input->position);
-			pgstat_progress_update_param(PROGRESS_COPY_TUPLES_PROCESSED, pg_atomic_read_u64(&shared->rows));
+			pgstat_progress_update_param(PROGRESS_COPY_TUPLES_PROCESSED,
+										 pg_atomic_read_u64(&shared->rows));
 		}
 		if (!chunk.is_open_ended)
 			continue;
@@ -287,7 +296,10 @@ lakefdw_copy_worker(dsm_segment *segment, shm_toc *toc)
 	SharedCopy *shared = write.state;
 	List	   *clauses = stringToNode(shared->data + shared->capacity * shared->chunk_bytes);
 	Relation	rel = table_open(shared->relid, RowExclusiveLock);
-	CopyLoad	load = {copy_reader_create(NULL, rel, shared->format, linitial(clauses), lsecond(clauses)), CreateExecutorState()};
+	CopyLoad	load = {
+		copy_reader_create(NULL, rel, shared->format, linitial(clauses), lsecond(clauses)),
+		CreateExecutorState()
+	};
 
 	pgstat_progress_end_command();
 	load.inserter = shared_insert_attach(write.shared);
@@ -309,16 +321,20 @@ load_in_parallel(CopyLoad *load)
 {
 	const CopyReader *reader = load->reader;
 	const char *clauses = nodeToString(copy_clauses(reader));
-	int			workers = Min(reader->input->expanded_bytes / share_bytes() - 1, max_parallel_workers_per_gather);
+	int			workers = Min(reader->input->expanded_bytes / share_bytes() - 1,
+							  max_parallel_workers_per_gather);
 	int			capacity = workers > 0 ? QUEUED_CHUNKS : 1;
-	Size		chunk_bytes = Min(Max(share_bytes() / CHUNKS_PER_SHARE, MIN_CHUNK_BYTES), MAX_CHUNK_BYTES);
+	Size		chunk_bytes = Min(Max(share_bytes() / CHUNKS_PER_SHARE, MIN_CHUNK_BYTES),
+								  MAX_CHUNK_BYTES);
 	ParallelWrite write = parallel_write_begin("lakefdw_copy_worker", workers,
-											   sizeof(SharedCopy) + capacity * chunk_bytes + strlen(clauses) + 1,
+											   sizeof(SharedCopy) +
+											   capacity * chunk_bytes + strlen(clauses) + 1,
 											   load->inserter->table, load->inserter->relation);
 	SharedCopy *shared = write.state;
 	uint64		rows;
 
-	*shared = (SharedCopy) {RelationGetRelid(reader->parser->rel), reader->format, chunk_bytes, capacity};
+	*shared = (SharedCopy) {RelationGetRelid(reader->parser->rel), reader->format, chunk_bytes,
+							capacity};
 	pg_atomic_init_u64(&shared->rows, 0);
 	for (int i = 0; i < MAX_PROCESSES; i++)
 		pg_atomic_init_u64(&shared->loading[i], NO_CHUNK);
@@ -327,7 +343,8 @@ load_in_parallel(CopyLoad *load)
 	LWLockInitialize(&shared->lock, LWTRANCHE_SHARED_TUPLESTORE);
 	strcpy(shared->data + capacity * chunk_bytes, clauses);
 	parallel_write_launch(&write);
-	ereport(DEBUG1, errmsg_internal("COPY uses %d parallel workers", write.context->nworkers_launched));
+	ereport(DEBUG1,
+			errmsg_internal("COPY uses %d parallel workers", write.context->nworkers_launched));
 	load_share(load, &write);
 	WaitForParallelWorkersToFinish(write.context);
 	(void) shared_insert_collect(write.shared, load->inserter);
@@ -345,7 +362,8 @@ insert_rows(CopyReader *reader)
 	KeyCheck   *keys;
 	uint64		rows;
 
-	load->inserter = inserter_get(RelationGetRelid(reader->parser->rel), GetUserId(), GetActiveSnapshot());
+	load->inserter = inserter_get(RelationGetRelid(reader->parser->rel), GetUserId(),
+								  GetActiveSnapshot());
 	pending_hold_writer(load->inserter->table, PENDING_INSERT);
 	load->inserter->refcount++;
 	statement_register(load->estate);
@@ -364,7 +382,8 @@ insert_rows(CopyReader *reader)
 static bool
 has_plain_options(List *options)
 {
-	const char *plain = "delimiter|encoding|escape|force_not_null|force_null|format|freeze|header|null|quote|"
+	const char *plain =
+		"delimiter|encoding|escape|force_not_null|force_null|format|freeze|header|null|quote|"
 	COPY_INFERRED_OPTION "|" COPY_STRICT_OPTION;
 
 	foreach_node(DefElem, option, options)
@@ -411,7 +430,8 @@ bool
 parallel_copy_load(CopyReader *reader, uint64 *rows)
 {
 	if (reader->format == COPY_FILE_PARQUET || reader->input->expanded_bytes < share_bytes() ||
-		!can_divide(reader->parser) || !is_eligible(reader->parser->rel, reader->columns, reader->options))
+		!can_divide(reader->parser) ||
+		!is_eligible(reader->parser->rel, reader->columns, reader->options))
 		return false;
 	*rows = insert_rows(reader);
 	return true;
@@ -432,17 +452,20 @@ parallel_copy_run(const UtilityCall *call)
 	int			file;
 	uint64		rows = 0;
 
-	if (!statement->is_from || statement->is_program || statement->filename == NULL || XactReadOnly ||
-		IsInParallelMode() || statement->whereClause != NULL ||
-		ExecutorCheckPerms_hook != NULL || !has_privs_of_role(GetUserId(), ROLE_PG_READ_SERVER_FILES) ||
-		stat(statement->filename, &status) < 0 || !S_ISREG(status.st_mode) || status.st_size < share_bytes())
+	if (!statement->is_from || statement->is_program || statement->filename == NULL ||
+		XactReadOnly || IsInParallelMode() || statement->whereClause != NULL ||
+		ExecutorCheckPerms_hook != NULL ||
+		!has_privs_of_role(GetUserId(), ROLE_PG_READ_SERVER_FILES) ||
+		stat(statement->filename, &status) < 0 || !S_ISREG(status.st_mode) ||
+		status.st_size < share_bytes())
 		return false;
 	rel = table_openrv(statement->relation, RowExclusiveLock);
 	pstate->p_sourcetext = call->source;
 	if (is_eligible(rel, statement->attlist, statement->options) &&
 		(file = OpenTransientFile(statement->filename, O_RDONLY | PG_BINARY)) >= 0)
 	{
-		CopyReader *reader = copy_reader_create(pstate, rel, COPY_FILE_UNKNOWN, statement->attlist, statement->options);
+		CopyReader *reader = copy_reader_create(pstate, rel, COPY_FILE_UNKNOWN, statement->attlist,
+												statement->options);
 
 		reader->input = copy_input_of_file(file, status.st_size);
 		is_loaded = parallel_copy_load(reader, &rows);

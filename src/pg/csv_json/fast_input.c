@@ -52,7 +52,8 @@ read_date(const char **at, DateADT *date)
 	int			month;
 	int			day;
 
-	if (read_digits(at, 4, &year) != 4 || year == 0 || (month = read_field(at, '-', MONTHS_PER_YEAR + 1)) < 1 ||
+	if (read_digits(at, 4, &year) != 4 ||
+		year == 0 || (month = read_field(at, '-', MONTHS_PER_YEAR + 1)) < 1 ||
 		(day = read_field(at, '-', day_tab[isleap(year)][month - 1] + 1)) < 1)
 		return false;
 	*date = date2j(year, month, day) - POSTGRES_EPOCH_JDATE;
@@ -70,16 +71,20 @@ read_timestamp(const char **at, int32 typmod, Timestamp *timestamp)
 	int64		fraction = 0;
 	int			digits = 0;
 
-	if (!read_date(at, &date) || (hour = read_field(at, **at == 'T' ? 'T' : ' ', HOURS_PER_DAY)) < 0 ||
-		(minute = read_field(at, ':', MINS_PER_HOUR)) < 0 || (second = read_field(at, ':', SECS_PER_MINUTE)) < 0)
+	if (!read_date(at, &date) ||
+		(hour = read_field(at, **at == 'T' ? 'T' : ' ', HOURS_PER_DAY)) < 0 ||
+		(minute = read_field(at, ':', MINS_PER_HOUR)) < 0 ||
+		(second = read_field(at, ':', SECS_PER_MINUTE)) < 0)
 		return false;
 	if (**at == '.')
 	{
 		(*at)++;
-		if ((digits = read_digits(at, typmod < 0 ? MAX_TIMESTAMP_PRECISION : typmod, &fraction)) == 0)
+		if ((digits = read_digits(at, typmod < 0 ? MAX_TIMESTAMP_PRECISION : typmod,
+								  &fraction)) == 0)
 			return false;
 	}
-	*timestamp = date * USECS_PER_DAY + hour * USECS_PER_HOUR + minute * USECS_PER_MINUTE + second * USECS_PER_SEC +
+	*timestamp = date * USECS_PER_DAY + hour * USECS_PER_HOUR +
+		minute * USECS_PER_MINUTE + second * USECS_PER_SEC +
 		fraction * (int64) decimal_power10(MAX_TIMESTAMP_PRECISION - digits);
 	return true;
 }
@@ -101,7 +106,10 @@ read_offset(const char **at, int64 *offset)
 	return true;
 }
 
-/* Reads a whole string of at most max digits, whose value is *digits / 10^*scale, apart from a minus sign. */
+/*
+ * Reads a whole string of at most max digits, whose value is *digits /
+ * 10^*scale, apart from a minus sign.
+ */
 static bool
 read_decimal(const char *at, int max, int64 *digits, int *scale)
 {
@@ -143,7 +151,8 @@ fast_timestamptz_in(PG_FUNCTION_ARGS)
 	Timestamp	timestamp;
 	int64		offset;
 
-	return read_timestamp(&at, PG_GETARG_INT32(2), &timestamp) && read_offset(&at, &offset) && *at == '\0' ?
+	return read_timestamp(&at, PG_GETARG_INT32(2), &timestamp) &&
+		read_offset(&at, &offset) && *at == '\0' ?
 		TimestampTzGetDatum(timestamp - offset) : timestamptz_in(fcinfo);
 }
 
@@ -215,6 +224,6 @@ fast_input_is_iso(const char *text, Oid type)
 
 	if (type == DATEOID)
 		return read_date(&text, &date) && *text == '\0';
-	return read_timestamp(&text, -1, &value) && (type == TIMESTAMPOID || read_offset(&text, &value)) &&
-		*text == '\0';
+	return read_timestamp(&text, -1, &value) &&
+		(type == TIMESTAMPOID || read_offset(&text, &value)) && *text == '\0';
 }

@@ -1,8 +1,9 @@
 /*
  * Choosing a type that holds some text values without changing them.
  *
- * Input functions are too lenient to decide this: they drop leading zeros, spaces and time zones,
- * round, and read dates according to DateStyle.  So only JSON's numbers and ISO 8601 are recognized.
+ * Input functions are too lenient to decide this: they drop leading zeros,
+ * spaces and time zones, round, and read dates according to DateStyle.  So
+ * only JSON's numbers and ISO 8601 are recognized.
  */
 #include "postgres.h"
 

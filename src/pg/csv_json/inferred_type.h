@@ -21,14 +21,16 @@ extern void inferred_type_add(TypeEvidence *evidence, const char *text, bool is_
 extern Oid	inferred_type_choose(const TypeEvidence *evidence, int32 *typmod);
 
 /*
- * Raises 22P02 unless a column with this value could have been given this type, whose input function
- * then loses nothing.  Accepts NULL, and any value for text and for types that are never chosen.
+ * Raises 22P02 unless a column with this value could have been given this
+ * type, whose input function then loses nothing.  Accepts NULL, and any value
+ * for text and for types that are never chosen.
  */
 extern void inferred_type_check(const char *text, Oid type, int32 typmod);
 
 /*
- * Returns the type to give json_fields_create() for an inferred column.  Where a number or a Boolean
- * is expected, a string then keeps its quotes, and fails inferred_type_check().
+ * Returns the type to give json_fields_create() for an inferred column.  Where
+ * a number or a Boolean is expected, a string then keeps its quotes, and fails
+ * inferred_type_check().
  */
 extern Oid	inferred_type_in_json(Oid type);
 

@@ -110,7 +110,9 @@ end_member(void *arg, char *name, bool is_null)
 static void
 visit_members(const char *json, int len, JsonMemberVisitor visit, void *arg)
 {
-	MemberWalk	walk = {compat_json_lexer((char *) json, len, false), json, .visit = visit, .arg = arg};
+	MemberWalk	walk = {
+		compat_json_lexer((char *) json, len, false), json, .visit = visit, .arg = arg
+	};
 	JsonSemAction actions = {
 		.semstate = &walk,
 		.object_field_start = begin_member,
@@ -336,7 +338,8 @@ assign_member(void *arg, const JsonMember *member)
 	JsonColumn *column = &fields->columns[fields->expected];
 	LakeBytes	key = member->key;
 
-	if (key.len == 0 || key.len != column->name.len || memcmp(key.data, column->name.data, key.len) != 0)
+	if (key.len == 0 || key.len != column->name.len ||
+		memcmp(key.data, column->name.data, key.len) != 0)
 		column = bytes_map_find(&fields->by_name, key);
 	if (column != NULL)
 		column->matched_line = fields->line;

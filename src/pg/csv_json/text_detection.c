@@ -29,14 +29,16 @@ static void
 add_column(StringInfo sql, const TextColumn *column, bool is_in_files)
 {
 	const char *name = quote_identifier(column->name);
-	const LakeType *type = typemap_lake_type(lake_current_arena(), column->type, column->typmod, 0, name);
+	const LakeType *type = typemap_lake_type(lake_current_arena(), column->type,
+											 column->typmod, 0, name);
 
 	if (column->key[0] == '\0')
 	{
 		ereport(NOTICE, errmsg("skipping a column whose name is empty"));
 		return;
 	}
-	appendStringInfo(sql, ", ADD COLUMN %s %s", name, ddl_column_type(column->type, column->typmod));
+	appendStringInfo(sql, ", ADD COLUMN %s %s",
+					 name, ddl_column_type(column->type, column->typmod));
 	if (strcmp(column->name, column->key) != 0)
 		appendStringInfo(sql, " OPTIONS (column_name %s)", quote_literal_cstr(column->key));
 	if (type->kind == LAKE_LONG ||
@@ -63,8 +65,8 @@ add_directories(StringInfo sql, const TextTable *table, const TextLayout *layout
 	{
 		const char *name = name_from_lake(spec->fields[i].name);
 		TextColumn	column = {name, name};
-		bool		is_in_files = !table->is_json && !layout->has_header && declared == layout->column_count &&
-			spec->fields[i].source_id <= MaxHeapAttributeNumber;
+		bool		is_in_files = !table->is_json && !layout->has_header &&
+			declared == layout->column_count && spec->fields[i].source_id <= MaxHeapAttributeNumber;
 
 		for (int j = 0; j < layout->column_count; j++)
 			is_in_files |= pg_strcasecmp(name, layout->columns[j].key) == 0;
@@ -94,7 +96,8 @@ text_detect(const LakeTable *lake_table, ObjectStore *store, int sample_size, bo
 		files.files[i] = (MatchedFile) {dataset->tasks[i].path, dataset->tasks[i].size};
 	for (int i = 0; i < table->column_count; i++)
 		declared = lappend(declared, table->columns[i].key);
-	layout = text_infer(store, files, adds_columns ? sample_size : 1, table->is_json, table->options, declared);
+	layout = text_infer(store, files, adds_columns ? sample_size : 1, table->is_json,
+						table->options, declared);
 	if (!table->is_json)
 	{
 		add_option(sql, table, "header", layout->has_header ? "true" : "false");

@@ -11,6 +11,7 @@
  * TABLE that records the result, or "" if there is nothing to record.  With adds_columns, they
  * also add the inferred columns.  Raises the errors of text_infer().
  */
-extern char *text_detect(const LakeTable *table, ObjectStore *store, int sample_size, bool adds_columns);
+extern char *text_detect(const LakeTable *table, ObjectStore *store, int sample_size,
+						 bool adds_columns);
 
 #endif							/* LAKE_TEXT_DETECTION_H */

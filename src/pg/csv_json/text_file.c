@@ -33,7 +33,8 @@ copy_options(List *options, bool is_json)
 
 	foreach_node(DefElem, option, options)
 	{
-		if (options_is_word(is_json ? "encoding" : "delimiter|quote|escape|null|encoding", option->defname))
+		if (options_is_word(is_json ? "encoding" : "delimiter|quote|escape|null|encoding",
+							option->defname))
 			result = lappend(result, option);
 	}
 	options_set_default(&result, "format", "csv");
@@ -223,13 +224,16 @@ text_file_column_names(char *const *fields, int count)
 	bytes_map_init(&taken, lake_current_arena());
 	for (int i = 0; i < count; i++)
 	{
-		const char *stem = fields[i] == NULL || fields[i][0] == '\0' ? psprintf("column%d", i + 1) : fields[i];
+		const char *stem = fields[i] == NULL || fields[i][0] == '\0' ?
+			psprintf("column%d", i + 1) : fields[i];
 		int			len = strlen(stem);
 
-		names[i] = len < NAMEDATALEN ? pstrdup(stem) : downcase_truncate_identifier(stem, len, false);
+		names[i] = len < NAMEDATALEN ?
+			pstrdup(stem) : downcase_truncate_identifier(stem, len, false);
 		for (int n = i + 1; bytes_map_find(&taken, text_as_bytes(names[i])) != NULL ||
 			 SystemAttributeByName(names[i]) != NULL; n++)
-			names[i] = psprintf("%.*s_%d", pg_mbcliplen(stem, len, NAMEDATALEN - sizeof "_9999"), stem, n);
+			names[i] = psprintf("%.*s_%d",
+								pg_mbcliplen(stem, len, NAMEDATALEN - sizeof "_9999"), stem, n);
 		bytes_map_add(&taken, text_as_bytes(names[i]), names[i]);
 	}
 	return names;

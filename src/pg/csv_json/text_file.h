@@ -56,10 +56,16 @@ extern bool text_file_next(TextFile *file);
 /* An error context callback that shows the line and column of a TextFile. */
 extern void text_file_error_context(void *file);
 
-/* Returns distinct, valid column names for a header's fields, which may be NULL.  All is palloc'd. */
+/*
+ * Returns distinct, valid column names for a header's fields, which may be
+ * NULL.  All is palloc'd.
+ */
 extern char **text_file_column_names(char *const *fields, int count);
 
-/* Returns the index of the key that equals name, or else of the only one that differs in case, or -1. */
+/*
+ * Returns the index of the key that equals name, or else of the only one that
+ * differs in case, or -1.
+ */
 extern int	text_file_find_name(const char *name, char *const *keys, int count);
 
 #endif							/* LAKE_TEXT_FILE_H */

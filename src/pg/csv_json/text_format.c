@@ -74,7 +74,9 @@ list_attributes(Oid relid)
 	List	   *attributes = NIL;
 	HeapTuple	tuple;
 
-	for (int i = 1; (tuple = SearchSysCacheCopy2(ATTNUM, ObjectIdGetDatum(relid), Int16GetDatum(i))) != NULL; i++)
+	for (int i = 1;
+		 (tuple = SearchSysCacheCopy2(ATTNUM, ObjectIdGetDatum(relid), Int16GetDatum(i))) != NULL;
+		 i++)
 	{
 		Form_pg_attribute attribute = (Form_pg_attribute) GETSTRUCT(tuple);
 
@@ -92,8 +94,9 @@ describe_attributes(StringInfo text, Oid relid)
 	{
 		Oid			type = attribute->atttypid;
 
-		appendStringInfo(text, "%d %s %u %d %s", attribute->attnum, NameStr(attribute->attname), type,
-						 attribute->atttypmod, nodeToString(GetForeignColumnOptions(relid, attribute->attnum)));
+		appendStringInfo(text, "%d %s %u %d %s",
+						 attribute->attnum, NameStr(attribute->attname), type, attribute->atttypmod,
+						 nodeToString(GetForeignColumnOptions(relid, attribute->attnum)));
 		while (OidIsValid(get_base_element_type(type)))
 			type = get_base_element_type(type);
 		if (type_is_rowtype(type))
@@ -161,7 +164,8 @@ add_column(TextTable *table, Form_pg_attribute attribute, int32 *last_id)
 	column->key = key != NULL ? pstrdup(key) : column->name;
 	column->typmod = attribute->atttypmod;
 	column->type = getBaseTypeAndTypmod(attribute->atttypid, &column->typmod);
-	*field = (LakeField) {.id = attribute->attnum, .name = name_to_lake(column->name), .type = field_type(column)};
+	*field = (LakeField) {.id = attribute->attnum, .name = name_to_lake(column->name),
+						  .type = field_type(column)};
 	number_members(field->type, last_id);
 	column->is_inferred = inferred != NULL && field->type->kind != LAKE_STRING &&
 		strings_equal(inferred, typemap_declaration(lake_current_arena(), field->type));
@@ -172,7 +176,8 @@ add_column(TextTable *table, Form_pg_attribute attribute, int32 *last_id)
 		if (strcmp(other->key, column->key) == 0)
 			ereport(ERROR,
 					errcode(ERRCODE_AMBIGUOUS_COLUMN),
-					errmsg("columns \"%s\" and \"%s\" both refer to \"%s\"", other->name, column->name, column->key));
+					errmsg("columns \"%s\" and \"%s\" both refer to \"%s\"",
+						   other->name, column->name, column->key));
 	}
 }
 

@@ -93,7 +93,8 @@ add_delimiter(ObjectStore *store, const MatchedFile *source, List *options)
 	{
 		DefElem    *option = makeDefElem("delimiter", (Node *) makeString(delimiters[i]), -1);
 		DelimiterTrial trial = {store, source, lappend(list_copy(options), option)};
-		MemoryContext caller = MemoryContextSwitchTo((MemoryContext) lake_arena_create(NULL, "lake sample"));
+		MemoryContext caller =
+			MemoryContextSwitchTo((MemoryContext) lake_arena_create(NULL, "lake sample"));
 		bool		fits = (null == NULL || strstr(null, delimiters[i]) == NULL) &&
 			lake_try_data(try_delimiter, &trial) && !trial.is_ragged && trial.width > 1;
 		int			score = fits ? DELIMITER_LINES + trial.width :
@@ -109,7 +110,8 @@ add_delimiter(ObjectStore *store, const MatchedFile *source, List *options)
 	}
 	if (fitting > 1)
 		ereport(NOTICE,
-				errmsg("assuming that the delimiter is \"%s\"", options_find_local(best, "delimiter")),
+				errmsg("assuming that the delimiter is \"%s\"",
+					   options_find_local(best, "delimiter")),
 				errhint("If that is wrong, set the option delimiter."));
 	return best;
 }
@@ -120,7 +122,8 @@ static bool
 looks_like_value(const char *text)
 {
 	return isdigit((unsigned char) text[strspn(text, " +-.$")]) ||
-		options_is_word("true|false|True|False|TRUE|FALSE|NA|N/A|n/a|NaN|null|NULL|None|\\N|-|?", text);
+		options_is_word("true|false|True|False|TRUE|FALSE|NA|N/A|n/a|NaN|null|NULL|None|\\N|-|?",
+						text);
 }
 
 /* The evidence must cover all lines but the first. */
@@ -216,8 +219,10 @@ read_first_line(TextSample *sample, const TextFile *file)
 	for (int i = 0; i < file->field_count; i++)
 	{
 		if (is_first_file)
-			add_column(sample, file->fields[i], file->fields[i] == NULL ? 0 : strlen(file->fields[i]));
-		else if (file->field_count != sample->count || !strings_equal(file->fields[i], sample->keys[i]))
+			add_column(sample, file->fields[i],
+					   file->fields[i] == NULL ? 0 : strlen(file->fields[i]));
+		else if (file->field_count != sample->count ||
+				 !strings_equal(file->fields[i], sample->keys[i]))
 			ereport(ERROR,
 					errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
 					errmsg("header differs from that of the first file"),
@@ -254,22 +259,25 @@ static TextLayout *
 make_layout(const TextSample *sample)
 {
 	TextLayout *layout = palloc0(sizeof *layout);
-	char	  **names = text_file_column_names(sample->is_json || sample->has_header ? sample->keys :
-											   palloc0_array(char *, sample->count), sample->count);
+	char	  **names = text_file_column_names(sample->is_json || sample->has_header ?
+											   sample->keys : palloc0_array(char *, sample->count),
+											   sample->count);
 
 	if (sample->count == 0)
 		ereport(ERROR,
 				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
 				errmsg("cannot infer columns from files without data"));
 	layout->has_header = sample->has_header;
-	layout->delimiter = sample->is_json ? '\0' : options_find_local(sample->options, "delimiter")[0];
+	layout->delimiter = sample->is_json ?
+		'\0' : options_find_local(sample->options, "delimiter")[0];
 	layout->column_count = sample->count;
 	layout->columns = palloc_array(TextColumn, sample->count);
 	for (int i = 0; i < sample->count; i++)
 	{
 		TextColumn *column = &layout->columns[i];
 
-		*column = (TextColumn) {names[i], sample->is_json ? sample->keys[i] : names[i], JSONBOID, -1};
+		*column = (TextColumn) {names[i], sample->is_json ? sample->keys[i] : names[i],
+								JSONBOID, -1};
 		if (!sample->columns[i].needs_jsonb)
 			column->type = inferred_type_choose(&sample->columns[i].evidence, &column->typmod);
 	}
@@ -277,7 +285,8 @@ make_layout(const TextSample *sample)
 }
 
 TextLayout *
-text_infer(ObjectStore *store, FileList files, int sample_size, bool is_json, List *options, List *declared)
+text_infer(ObjectStore *store, FileList files, int sample_size, bool is_json, List *options,
+		   List *declared)
 {
 	TextSample *sample = palloc0(sizeof *sample);
 	int			count = Min(files.count, sample_size);

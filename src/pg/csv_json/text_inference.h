@@ -26,11 +26,12 @@ typedef struct TextLayout
 } TextLayout;
 
 /*
- * Reads the first lines of up to sample_size of the files, which come from committed_files_list()
- * and must not be empty.  options are DefElems.  Of these, header, delimiter, quote, escape, null,
- * encoding and compression override what would be detected, and others are ignored.  The result is
- * palloc'd, and in the database encoding.  declared has the names of the table's columns, if any, as
- * C strings.  They help to recognize a header.
+ * Reads the first lines of up to sample_size of the files, which come from
+ * committed_files_list() and must not be empty.  options are DefElems.  Of
+ * these, header, delimiter, quote, escape, null, encoding and compression
+ * override what would be detected, and others are ignored.  The result is
+ * palloc'd, and in the database encoding.  declared has the names of the
+ * table's columns, if any, as C strings.  They help to recognize a header.
  *
  * Sends a NOTICE if it is uncertain whether there is a header.  Raises an error, with the file and
  * line as context, for malformed input and for CSV files whose headers differ.

@@ -82,7 +82,8 @@ add_column(TextScan *scan, int index)
 			text = (LakeValue) {.bytes = text_as_bytes(scan->merger->base.path)};
 		else if (declared->partition >= 0)
 			text = scan->merger->partition[declared->partition];
-		column->constant = hive_field_value(lake_current_arena(), field, &text, scan->merger->base.path);
+		column->constant = hive_field_value(lake_current_arena(), field, &text,
+											scan->merger->base.path);
 		return;
 	}
 	for (int i = 0; i < index; i++)
@@ -94,7 +95,8 @@ add_column(TextScan *scan, int index)
 	getTypeInputInfo(declared->type, &function, &column->io_param);
 	fmgr_info(function, &column->input);
 	fast_input_install(&column->input);
-	column->writer = datum_writer_create(field->type, false, declared->type, declared->typmod, declared->name);
+	column->writer = datum_writer_create(field->type, false, declared->type, declared->typmod,
+										 declared->name);
 }
 
 /* Files may order their columns differently.  A missing one suggests that this is no header. */
@@ -138,7 +140,8 @@ begin_file(TextScan *scan)
 			const DeclaredColumn *column = scan->columns[i].declared;
 
 			if (column->source == SOURCE_CONTENTS)
-				types[scan->columns[i].position] = column->is_inferred ? inferred_type_in_json(column->type) : column->type;
+				types[scan->columns[i].position] = column->is_inferred ?
+					inferred_type_in_json(column->type) : column->type;
 		}
 		scan->json = json_fields_create(count, (const char *const *) keys, types, false);
 		scan->json_values = palloc_array(char *, count);
@@ -171,8 +174,8 @@ append_value(InputColumn *column, char *text, VectorBuilder *out)
 			inferred_type_check(text, declared->type, declared->typmod);
 		else if (column->writer->text_form != NULL || lake_type_is_nested(column->writer->type))
 			lake_arena_expect(lake_current_arena(), strlen(text) * INPUT_EXPANSION);
-		datum_writer_put(column->writer,
-						 InputFunctionCall(&column->input, text, column->io_param, declared->typmod),
+		datum_writer_put(column->writer, InputFunctionCall(&column->input, text,
+														   column->io_param, declared->typmod),
 						 false, out);
 	}
 }
@@ -281,8 +284,8 @@ open_task(const ScanTask *task, LakeArena *arena, const TaskReaderOptions *optio
 
 	for (int i = 0; i < options->column_count; i++)
 	{
-		int			index = lake_fields_find_member(table->dataset.schema.fields, table->column_count,
-													options->columns[i]->id);
+		int			index = lake_fields_find_member(table->dataset.schema.fields,
+													table->column_count, options->columns[i]->id);
 
 		if (index < 0 || is_added[index])
 			continue;
@@ -315,6 +318,7 @@ text_scan_merger(const TextTable *table, const ScanTask *task)
 {
 	TextMerger *merger = palloc(sizeof *merger);
 
-	*merger = (TextMerger) {{open_task, count_rows, task->path}, table, {task->path, task->size}, task->partition};
+	*merger = (TextMerger) {{open_task, count_rows, task->path}, table, {task->path, task->size},
+							task->partition};
 	return &merger->base;
 }

@@ -37,7 +37,10 @@ typedef struct TextTable
 	DeclaredColumn *columns;	/* for the first fields of the schema */
 } TextTable;
 
-/* Returns the merger through which a task reader reads one of the table's tasks.  It is palloc'd. */
+/*
+ * Returns the merger through which a task reader reads one of the table's
+ * tasks.  It is palloc'd.
+ */
 extern const TaskMerger *text_scan_merger(const TextTable *table, const ScanTask *task);
 
 #endif							/* LAKE_TEXT_SCAN_H */

@@ -92,10 +92,12 @@ check_domain(ColumnConverter *converter, const Datum *values, const bool *nulls,
 
 	if (converter->validated_types != NIL)
 	{
-		SavedIdentity caller = identity_reduce(identity_owner_of_domains(converter->validated_types));
+		SavedIdentity caller =
+			identity_reduce(identity_owner_of_domains(converter->validated_types));
 
 		for (uint32 i = 0; i < count; i++)
-			domain_check(values[i], nulls[i], converter->type_oid, &converter->domain_cache, context);
+			domain_check(values[i], nulls[i], converter->type_oid,
+						 &converter->domain_cache, context);
 		identity_restore(&caller);
 		return;
 	}

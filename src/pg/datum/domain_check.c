@@ -51,7 +51,10 @@ is_untrusted_type(Oid type)
 	return type >= FirstUnpinnedObjectId || get_typtype(type) == TYPTYPE_PSEUDO;
 }
 
-/* Expression walker.  Operators count as well, because the planner can substitute their negators. */
+/*
+ * Expression walker.  Operators count as well, because the planner can
+ * substitute their negators.
+ */
 static bool
 is_untrusted(Node *node, void *arg)
 {
@@ -84,7 +87,8 @@ is_untrusted(Node *node, void *arg)
 			return true;
 	}
 	return operator >= FirstUnpinnedObjectId || is_untrusted_type(exprType(node)) ||
-		check_functions_in_node(node, is_untrusted_function, arg) || expression_tree_walker(node, is_untrusted, arg);
+		check_functions_in_node(node, is_untrusted_function, arg) ||
+		expression_tree_walker(node, is_untrusted, arg);
 }
 
 bool
@@ -98,8 +102,8 @@ static Form_pg_type
 add_constraints(DomainCheck *check, Oid type_oid)
 {
 	Form_pg_type type = (Form_pg_type) GETSTRUCT(system_cached_row(TYPEOID, type_oid));
-	SysScanDesc scan = system_scan(ConstraintRelationId, ConstraintTypidIndexId, Anum_pg_constraint_contypid,
-								   type_oid, NULL);
+	SysScanDesc scan = system_scan(ConstraintRelationId, ConstraintTypidIndexId,
+								   Anum_pg_constraint_contypid, type_oid, NULL);
 	HeapTuple	row;
 
 	check->not_null |= type->typnotnull;
@@ -107,7 +111,8 @@ add_constraints(DomainCheck *check, Oid type_oid)
 	{
 		DomainConstraintState *constraint = makeNode(DomainConstraintState);
 		bool		is_null;
-		Datum		tree = heap_getattr(row, Anum_pg_constraint_conbin, RelationGetDescr(scan->heap_rel), &is_null);
+		Datum		tree = heap_getattr(row, Anum_pg_constraint_conbin,
+										RelationGetDescr(scan->heap_rel), &is_null);
 
 		if (is_null)
 			continue;
@@ -125,7 +130,8 @@ add_constraints(DomainCheck *check, Oid type_oid)
 static int
 compare_names(const ListCell *a, const ListCell *b)
 {
-	return strcmp(lfirst_node(DomainConstraintState, a)->name, lfirst_node(DomainConstraintState, b)->name);
+	return strcmp(lfirst_node(DomainConstraintState, a)->name,
+				  lfirst_node(DomainConstraintState, b)->name);
 }
 
 DomainCheck *
@@ -145,7 +151,8 @@ domain_check_create(MemoryContext context, Oid domain)
 		check->constraints = list_concat(check->constraints, later);
 	}
 	foreach_ptr(DomainConstraintState, constraint, check->constraints)
-		constraint->check_exprstate = ExecInitExpr(expression_planner(constraint->check_expr), NULL);
+		constraint->check_exprstate = ExecInitExpr(expression_planner(constraint->check_expr),
+												   NULL);
 	check->domain = domain;
 	check->context = CreateStandaloneExprContext();
 	MemoryContextSwitchTo(caller);

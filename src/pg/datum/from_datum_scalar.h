@@ -51,7 +51,7 @@ extern void datum_writer_put_row(const ColumnWriter *columns, int count, const D
 								 const bool *nulls, VectorBuilder *builders);
 
 /* Likewise for count values of one column.  nulls may be NULL. */
-extern void datum_writer_put_column(const DatumWriter *writer, const Datum *values, const bool *nulls,
-									uint32 count, VectorBuilder *out);
+extern void datum_writer_put_column(const DatumWriter *writer, const Datum *values,
+									const bool *nulls, uint32 count, VectorBuilder *out);
 
 #endif							/* LAKE_FROM_DATUM_SCALAR_H */

@@ -111,7 +111,8 @@ quotient_scale(List *args, List *queries, Derivation *found)
 	int			scale = highest_scale(args, queries, found);
 
 	found->is_rounded = true;
-	if (list_length(args) == 2 && constant_argument(strip_implicit_coercions(lsecond(args))) != NULL)
+	if (list_length(args) == 2 &&
+		constant_argument(strip_implicit_coercions(lsecond(args))) != NULL)
 		scale += known_precision(lsecond(args)) - expression_scale(lsecond(args), queries, found);
 	return Max(scale, QUOTIENT_SCALE);
 }
@@ -134,12 +135,13 @@ call_scale(Oid function, List *args, List *queries, Derivation *found)
 	{
 		name = TextDatumGetCString(constant->constvalue);
 		return is_listed(name, " epoch second ") ? 6 :
-			is_listed(name, " year isoyear quarter month week day doy dow isodow hour minute ") ? 0 :
-			UNKNOWN_SCALE;
+			is_listed(name, " year isoyear quarter month week day doy dow isodow hour minute ") ?
+			0 : UNKNOWN_SCALE;
 	}
 	if (strcmp(name, "numeric_mul") == 0)
 		return product_scale(args, queries, found);
-	if (is_listed(name, " numeric_div avg stddev stddev_pop stddev_samp variance var_pop var_samp "))
+	if (is_listed(name,
+				  " numeric_div avg stddev stddev_pop stddev_samp variance var_pop var_samp "))
 		return quotient_scale(args, queries, found);
 	if (is_listed(name, " numeric numeric_add numeric_sub numeric_mod numeric_uminus numeric_uplus"
 				  " numeric_abs abs mod sum min max any_value mode percentile_disc lag lead"
@@ -172,7 +174,8 @@ static int
 column_scale(const Query *query, AttrNumber attnum, List *outer, Derivation *found)
 {
 	List	   *queries = lcons(unconstify(Query *, query), list_copy(outer));
-	List	   *targets = query->commandType == CMD_SELECT ? query->targetList : query->returningList;
+	List	   *targets = query->commandType == CMD_SELECT ?
+		query->targetList : query->returningList;
 
 	if (query->setOperations != NULL)
 		return set_operation_scale(query->setOperations, attnum, queries, found);
@@ -232,13 +235,16 @@ derived_scale(Node *node, List *queries, Derivation *found)
 		case T_Var:
 			return variable_scale((Var *) node, queries, found);
 		case T_FuncExpr:
-			return call_scale(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args, queries, found);
+			return call_scale(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args,
+							  queries, found);
 		case T_OpExpr:
-			return call_scale(get_opcode(((OpExpr *) node)->opno), ((OpExpr *) node)->args, queries, found);
+			return call_scale(get_opcode(((OpExpr *) node)->opno), ((OpExpr *) node)->args,
+							  queries, found);
 		case T_Aggref:
 			return call_scale(((Aggref *) node)->aggfnoid, ((Aggref *) node)->args, queries, found);
 		case T_WindowFunc:
-			return call_scale(((WindowFunc *) node)->winfnoid, ((WindowFunc *) node)->args, queries, found);
+			return call_scale(((WindowFunc *) node)->winfnoid, ((WindowFunc *) node)->args,
+							  queries, found);
 		case T_CaseExpr:
 			found->is_computed = true;
 			return highest_scale(lappend(list_copy(((CaseExpr *) node)->args),
@@ -286,7 +292,8 @@ expression_scale(Node *node, List *queries, Derivation *found)
 static TupleDesc
 describe_result(const Query *query, bool is_exact)
 {
-	TupleDesc	desc = ExecCleanTypeFromTL(query->commandType == CMD_SELECT ? query->targetList : query->returningList);
+	TupleDesc	desc = ExecCleanTypeFromTL(query->commandType == CMD_SELECT ?
+										   query->targetList : query->returningList);
 
 	for (int i = 0; i < desc->natts; i++)
 	{

@@ -14,7 +14,10 @@
  */
 extern TupleDesc result_type_describe(const Query *query);
 
-/* Likewise for an export, also of a RETURNING list.  Quotients keep their type, so no cast is needed. */
+/*
+ * Likewise for an export, also of a RETURNING list.  Quotients keep their
+ * type, so no cast is needed.
+ */
 extern TupleDesc result_type_describe_exact(const Query *query);
 
 #endif							/* LAKE_RESULT_TYPE_H */

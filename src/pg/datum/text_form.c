@@ -311,7 +311,8 @@ check_range_order(Oid range)
 {
 	foreach_oid(part, typemap_contained_types(range))
 	{
-		const TypeCacheEntry *entry = lookup_type_cache(part, TYPECACHE_CMP_PROC | TYPECACHE_RANGE_INFO);
+		const TypeCacheEntry *entry = lookup_type_cache(part,
+														TYPECACHE_CMP_PROC | TYPECACHE_RANGE_INFO);
 		Oid			function = entry->rng_cmp_proc_finfo.fn_oid;
 
 		if (identity_trusts_function(function))
@@ -321,7 +322,8 @@ check_range_order(Oid range)
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot use type %s in a lake table", format_type_be(range)),
 					errdetail("Every reader would run its comparison function."),
-					errhint("Function \"%s\" would have to be built in or written in C.", get_func_name(function)));
+					errhint("Function \"%s\" would have to be built in or written in C.",
+							get_func_name(function)));
 	}
 }
 
@@ -333,7 +335,8 @@ check_input_constraints(Oid type_oid, Oid part)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot use type %s for a string in a lake table", format_type_be(type_oid)),
-				errdetail("Every reader would run the constraints of type %s.", format_type_be(part)),
+				errdetail("Every reader would run the constraints of type %s.",
+						  format_type_be(part)),
 				errhint("Make a superuser the owner of that type, and use only built-in operators and immutable functions in its constraints."));
 }
 
@@ -408,7 +411,8 @@ write_text_form(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 	/* A lasting context would take 8 kB for each column of each partition. */
 	MemoryContext scratch = budgeted_context_create();
 	MemoryContext caller = MemoryContextSwitchTo(scratch);
-	char	   *string = DatumGetCString(call_with_settings(format_value, writer->text_form, datum));
+	char	   *string = DatumGetCString(call_with_settings(format_value,
+															writer->text_form, datum));
 	int			length = (int) strlen(string);
 
 	MemoryContextSwitchTo(caller);

@@ -17,7 +17,10 @@ extern void converter_init_text_form(ColumnConverter *converter, Oid base, int32
 /* Sets up the inverse of converter_init_text_form(). */
 extern void datum_writer_init_text_form(DatumWriter *writer, Oid base);
 
-/* Raises 0A000, like those, if reading a range within this type could run an untrusted role's code. */
+/*
+ * Raises 0A000, like those, if reading a range within this type could run an
+ * untrusted role's code.
+ */
 extern void text_form_check_ranges(Oid type_oid);
 
 /* Likewise if calling the input function of a base type could. */

@@ -20,7 +20,10 @@ extern ColumnConverter *column_converter_create(MemoryContext context,
 /* Returns whether conversion evaluates domain constraints, at any depth. */
 extern bool column_converter_checks_domains(const ColumnConverter *converter);
 
-/* Disables domain checks other than those of input functions, for values that no query result depends on. */
+/*
+ * Disables domain checks other than those of input functions, for values that
+ * no query result depends on.
+ */
 extern void column_converter_ignore_domains(ColumnConverter *converter);
 
 /* Also checks the constraints that scans skip (domain_check.c), like a write to a heap table. */

@@ -71,15 +71,20 @@ unsigned_as_int8_datum(LakeInt128 value)
 	return Int64GetDatum((int64) value);
 }
 
-/* Does a stored value stand for an infinity?  A later one would be out of order, and is rejected. */
+/*
+ * Does a stored value stand for an infinity?  A later one would be out of
+ * order, and is rejected.
+ */
 static inline bool
 is_infinite(const LakeType *type, int64 value, int64 units_per_day)
 {
-	if (likely(value > MINUS_INFINITY_DAY * units_per_day && value < INFINITY_DAY * units_per_day) ||
+	if (likely(value > MINUS_INFINITY_DAY * units_per_day &&
+			   value < INFINITY_DAY * units_per_day) ||
 		!type->has_infinity)
 		return false;
 	if (value > INFINITY_DAY * units_per_day)
-		lake_throw_hint(LAKE_ERROR_DATETIME, "Remove the table property lakefdw.infinity to read it.",
+		lake_throw_hint(LAKE_ERROR_DATETIME,
+						"Remove the table property lakefdw.infinity to read it.",
 						"date or timestamp is later than 70000-01-01, which stands for infinity");
 	return value >= MINUS_INFINITY_DAY * units_per_day;
 }

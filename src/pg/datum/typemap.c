@@ -341,7 +341,8 @@ typemap_has_constraints(Oid type_oid)
 	if (type->typtype != TYPTYPE_DOMAIN)
 		return false;
 	check_stack_depth();
-	scan = system_scan(ConstraintRelationId, ConstraintTypidIndexId, Anum_pg_constraint_contypid, type_oid, NULL);
+	scan = system_scan(ConstraintRelationId, ConstraintTypidIndexId, Anum_pg_constraint_contypid,
+					   type_oid, NULL);
 	while (system_next(scan) != NULL)
 		result = true;
 	return result || typemap_has_constraints(type->typbasetype);
@@ -485,9 +486,9 @@ set_struct(LakeArena *arena, LakeType *type, Oid row_oid,
 		if (attribute->attisdropped)
 			continue;
 		field->name = lake_strdup(arena, name_to_lake(name));
-		field->type = typemap_lake_type(arena, attribute->atttypid,
-										attribute->atttypmod, attribute->attndims,
-										column_name[0] == '\0' ? "" : psprintf("%s.%s", column_name, name));
+		field->type =
+			typemap_lake_type(arena, attribute->atttypid, attribute->atttypmod, attribute->attndims,
+							  column_name[0] == '\0' ? "" : psprintf("%s.%s", column_name, name));
 		type->field_count++;
 	}
 	if (type->field_count == 0)

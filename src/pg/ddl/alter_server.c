@@ -175,7 +175,9 @@ is_unnamed(const LakeTableOptions *options)
 static void
 check_table(Oid relid)
 {
-	static const char *const identity[] = {"namespace", "table", "table_uuid", "format", "location"};
+	static const char *const identity[] = {
+		"namespace", "table", "table_uuid", "format", "location"
+	};
 	List	   *options = ddl_table_options(relid, SnapshotSelf);
 	const ForeignTable *old = GetForeignTable(relid);
 	LakeTableOptions before;

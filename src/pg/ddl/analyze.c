@@ -425,7 +425,8 @@ sample_table(Sample *sample, int elevel)
 	{
 		const LakeColumn *column = &relation->columns[i];
 
-		if (column->field != NULL && !typemap_is_readable(column->field->type, column->type_oid, column->typmod))
+		if (column->field != NULL &&
+			!typemap_is_readable(column->field->type, column->type_oid, column->typmod))
 			return live;
 	}
 	sample->bytes_before = relation->store->counters.bytes_read;

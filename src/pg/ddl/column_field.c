@@ -105,7 +105,8 @@ evaluate_default(void *arg)
 									 GetPerTupleExprContext(estate), &is_null);
 
 	if (OidIsValid(request->domain))
-		domain_check_value(domain_check_create(estate->es_query_cxt, request->domain), datum, is_null);
+		domain_check_value(domain_check_create(estate->es_query_cxt, request->domain),
+						   datum, is_null);
 	if (!is_null)
 	{
 		datum_writer_put(datum_writer_create(field.type, false, exprType(expression),
@@ -165,7 +166,8 @@ column_write_default(Oid relid, AttrNumber attnum, const LakeType *type)
 		domain = exprType(expression);
 		expression = (Node *) ((CoerceToDomain *) expression)->arg;
 	}
-	return IsA(expression, Const) || expression_is_built_in(expression) ? try_default(expression, type, domain) : NULL;
+	return IsA(expression, Const) || expression_is_built_in(expression) ?
+		try_default(expression, type, domain) : NULL;
 }
 
 /* The shortest text of a float denotes another number when read as a double. */

@@ -260,7 +260,8 @@ add_recorded_types(TableCreation *creation, TupleDesc desc)
 
 /* Adds our own properties and the catalog's to those that the user has given. */
 static void
-add_properties(TableCreation *creation, Relation rel, const LakeTableOptions *options, const Catalog *catalog)
+add_properties(TableCreation *creation, Relation rel, const LakeTableOptions *options,
+			   const Catalog *catalog)
 {
 	static const KeyValue infinity[] = {{PROPERTY_INFINITY, "true"}, {NULL}};
 
@@ -273,7 +274,8 @@ add_properties(TableCreation *creation, Relation rel, const LakeTableOptions *op
 	else if (options->is_managed)
 		add_default_properties(creation, maintained);
 	add_default_properties(creation, catalog->table_defaults);
-	add_default_properties(creation, replica_table.default_properties(RelationGetRelid(rel), catalog));
+	add_default_properties(creation,
+						   replica_table.default_properties(RelationGetRelid(rel), catalog));
 }
 
 /* Returns the location for a new table, or NULL if a server will choose it. */
@@ -360,8 +362,9 @@ check_new_table(const Catalog *catalog, const TableUpdates *updates,
 static bool
 locate_table(CleanupTable *table, const CreateRequest *request, const char *location)
 {
-	table->metadata_directory = location_join(lake_current_arena(), location,
-											  table->catalog->format->cleanup->metadata_subdirectory);
+	table->metadata_directory =
+		location_join(lake_current_arena(), location,
+					  table->catalog->format->cleanup->metadata_subdirectory);
 	cleanup_table_add(table, location);
 	return placement_add_properties(table, request->property_count, request->properties);
 }
@@ -454,9 +457,9 @@ create_new_table(Relation rel, const CreateRequest *request,
 	const LakeTable *version;
 	CleanupTable *known = cleanup_table_make(server, options, file->catalog, NULL);
 
-	creation.schema = make_schema(arena, rel,
-								  creation.format_version >= file->catalog->format->field_defaults_since,
-								  true);
+	creation.schema =
+		make_schema(arena, rel,
+					creation.format_version >= file->catalog->format->field_defaults_since, true);
 	if (options->primary_key != NULL)
 		add_identifiers(creation.schema, rel, options->primary_key);
 	add_properties(&creation, rel, options, file->catalog);
@@ -495,17 +498,20 @@ create_table_check_supplied(const SuppliedTable *supplied)
 	const LakeServerOptions *server = &supplied->server;
 	const LakeTable *table = supplied->table;
 	ObjectStore *store = lake_writing_store(server->oid, server->owner);
-	CleanupTable *known = cleanup_table_make(server, &supplied->entry, registry_catalog(server, NULL, store), NULL);
+	CleanupTable *known = cleanup_table_make(server, &supplied->entry,
+											 registry_catalog(server, NULL, store), NULL);
 	CreateRequest request = {0};
 
 	if (!supplied->is_placed)
 		access_check_directory(server, store, "option", "location");
 	create_table_check_names(server->oid, GetUserId(), name_from_lake(supplied->entry.name_space),
 							 name_from_lake(supplied->entry.table));
-	request.properties = table->format->properties->list(lake_current_arena(), table, &request.property_count);
-	access_check_properties(server, store, table->format, request.property_count, request.properties);
-	table->format->properties->check_changes(lake_current_arena(), store, table, request.property_count,
-											 request.properties);
+	request.properties = table->format->properties->list(lake_current_arena(), table,
+														 &request.property_count);
+	access_check_properties(server, store, table->format, request.property_count,
+							request.properties);
+	table->format->properties->check_changes(lake_current_arena(), store, table,
+											 request.property_count, request.properties);
 	if (locate_table(known, &request, table->location))
 		ownership_lock(OWNERSHIP_PLACE);
 
@@ -739,13 +745,16 @@ check_plain_name(const char *name, const char *punctuation)
 	bool		is_plain = strstr(name, SINK_LOG) == NULL;
 
 	for (const char *c = name; *c != '\0'; c++)
-		is_plain &= IS_HIGHBIT_SET(*c) || isalnum((unsigned char) *c) || strchr(punctuation, *c) != NULL;
+		is_plain &= IS_HIGHBIT_SET(*c) || isalnum((unsigned char) *c) ||
+			strchr(punctuation, *c) != NULL;
 	if (!is_plain)
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("permission denied to use name \"%s\" in the location of a lake table", name),
+				errmsg("permission denied to use name \"%s\" in the location of a lake table",
+					   name),
 				errdetail("A name with a special meaning in paths requires the table's owner to have the privileges of the server's owner."),
-				errhint("Use letters, digits, underscores and hyphens, and avoid \"%s\".", SINK_LOG));
+				errhint("Use letters, digits, underscores and hyphens, and avoid \"%s\".",
+						SINK_LOG));
 }
 
 /*
@@ -821,7 +830,8 @@ create_lake_table(Oid relid)
 						   name_from_lake(options.table)));
 		if (request.location == NULL && options.location == NULL)
 			create_table_check_names(server.oid, rel->rd_rel->relowner,
-									 name_from_lake(options.name_space), name_from_lake(options.table));
+									 name_from_lake(options.name_space),
+									 name_from_lake(options.table));
 		uuid = is_supplied ? create_supplied_table(rel, &request, supplied_table) :
 			create_new_table(rel, &request, &server, &options);
 		if (options.is_managed)
@@ -857,7 +867,9 @@ make_placeholder(Oid relid, Catalog *catalog, const LakeTableOptions *options)
 	LakeArena  *arena = lake_current_arena();
 	const TableFormat *format = catalog->format;
 	Relation	rel = table_open(relid, AccessShareLock);
-	const KeyValue properties[] = {{PROPERTY_INFINITY, "true"}, {PROPERTY_STANDS_FOR, options->table_uuid}};
+	const KeyValue properties[] = {
+		{PROPERTY_INFINITY, "true"}, {PROPERTY_STANDS_FOR, options->table_uuid}
+	};
 	TableCreation creation = {
 		.location = default_location(catalog, placeholder_directory),
 		.format_version = format->default_version,

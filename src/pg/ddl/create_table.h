@@ -25,7 +25,8 @@ extern bool create_lake_table(Oid relid);
  * Raises 42501 if a role may not have these names turned into a location.  Whoever creates a table
  * for another role, under names that it has chosen, must call this first.
  */
-extern void create_table_check_names(Oid server_oid, Oid role, const char *name_space, const char *table);
+extern void create_table_check_names(Oid server_oid, Oid role, const char *name_space,
+									 const char *table);
 
 /*
  * Makes create_lake_table() raise 42P07 rather than map an existing lake table for

@@ -116,7 +116,8 @@ record_directories(const TableChange *change, bool may_load)
 {
 	extension_check_version();
 	directories_record_mapping(change->relid,
-							   session_skips_validation() ? NULL : change->after.scope.table, may_load);
+							   session_skips_validation() ? NULL : change->after.scope.table,
+							   may_load);
 }
 
 /* Does the command make the foreign table map another lake table? */
@@ -140,8 +141,9 @@ store_absolute_time(TableChange *change)
 
 	if (!ddl_sets_option(change->before.options, after->options, "as_of"))
 		return;
-	after->options = ddl_with_option(after->options, "as_of",
-									 selector_absolute_time(ddl_get_option(after->options, "as_of")));
+	after->options =
+		ddl_with_option(after->options, "as_of",
+						selector_absolute_time(ddl_get_option(after->options, "as_of")));
 	ddl_store_table_options(change->relid, after->options);
 }
 
@@ -158,8 +160,8 @@ table_created(Oid relid, const Node *statement, CommandId start)
 {
 	bool		is_checked = create_lake_table(relid);
 	TableChange *change = ddl_read_change(relid, start);
-	List	   *constraints = is_checked || !session_skips_validation() ? ddl_new_constraints(change) :
-		NIL;
+	List	   *constraints = is_checked || !session_skips_validation() ?
+		ddl_new_constraints(change) : NIL;
 	List	   *columns = NIL;
 	bool		imports = change->column_count == 0 && IsA(statement, CreateForeignTableStmt) &&
 		((const CreateStmt *) statement)->tableElts == NIL &&
@@ -495,8 +497,9 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 /* ---- finding the affected tables ---- */
 
 /*
- * Locks a lake table, and returns whether it still is one.  A command on its parent or on a type has not
- * locked it, so it can be dropped or get another owner while we wait.  only_own excludes those of other roles.
+ * Locks a lake table, and returns whether it still is one.  A command on its
+ * parent or on a type has not locked it, so it can be dropped or get another
+ * owner while we wait.  only_own excludes those of other roles.
  */
 static bool
 lock_affected_table(Oid relid, LOCKMODE mode, bool only_own)
@@ -518,7 +521,8 @@ command_relations(bool is_drop)
 {
 	List	   *relids = NIL;
 
-	foreach_ptr(const ObjectAddress, object, ddl_event_objects(is_drop ? EVENT_DROPPED : EVENT_CHANGED))
+	foreach_ptr(const ObjectAddress, object,
+				ddl_event_objects(is_drop ? EVENT_DROPPED : EVENT_CHANGED))
 	{
 		if (object->classId == RelationRelationId && (!is_drop || object->objectSubId > 0))
 			relids = list_append_unique_oid(relids, object->objectId);
@@ -750,7 +754,9 @@ keep_restore_trigger(const AlterTableStmt *alter)
 {
 	AlterTableType type = linitial_node(AlterTableCmd, alter->cmds)->subtype;
 	bool		is_mirrors = strcmp(alter->relation->relname, "mirror_dump") == 0;
-	AlterTableCmd enable = {T_AlterTableCmd, AT_EnableAlwaysTrig, is_mirrors ? "restore_mirror" : "restore_queue"};
+	AlterTableCmd enable = {
+		T_AlterTableCmd, AT_EnableAlwaysTrig, is_mirrors ? "restore_mirror" : "restore_queue"
+	};
 
 	if ((type != AT_DisableTrigAll && type != AT_EnableTrigAll) ||
 		alter->relation->schemaname == NULL ||
@@ -758,7 +764,8 @@ keep_restore_trigger(const AlterTableStmt *alter)
 		(!is_mirrors && strcmp(alter->relation->relname, "deletion_queue_dump") != 0))
 		return;
 	EventTriggerAlterTableStart((Node *) alter);
-	AlterTableInternal(RangeVarGetRelid(alter->relation, NoLock, false), list_make1(&enable), false);
+	AlterTableInternal(RangeVarGetRelid(alter->relation, NoLock, false),
+					   list_make1(&enable), false);
 	EventTriggerAlterTableEnd();
 }
 
@@ -800,8 +807,8 @@ command_ended(void *arg)
 		check_enum_change((AlterEnumStmt *) trigger->parsetree);
 	else if (IsA(trigger->parsetree, CreateSchemaStmt))
 		partitions_created(command_relations(false), trigger->parsetree, start);
-	else if (!IsA(trigger->parsetree, CreateForeignTableStmt) && !IsA(trigger->parsetree, CreateStmt) &&
-			 !IsA(trigger->parsetree, CreateTableAsStmt))
+	else if (!IsA(trigger->parsetree, CreateForeignTableStmt) &&
+			 !IsA(trigger->parsetree, CreateStmt) && !IsA(trigger->parsetree, CreateTableAsStmt))
 		relations_altered(command_relations(is_drop), trigger->parsetree, start, is_drop);
 	else
 	{

@@ -179,7 +179,8 @@ column_options(const TableChange *change, int index)
 	 * By name, an older snapshot would find the field that a conversion has
 	 * replaced.
 	 */
-	bool		wants_id = ddl_get_option(options, "field_id") != NULL || column->conversion != NULL ||
+	bool		wants_id = ddl_get_option(options, "field_id") != NULL ||
+		column->conversion != NULL ||
 		(!change->before.columns[index].is_stored &&
 	 (after->parsed.table_uuid != NULL || after->parsed.shares_schema));
 

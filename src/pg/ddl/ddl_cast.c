@@ -406,7 +406,8 @@ ddl_only_relabels(Node *expression)
 	Expr	   *node = expression_planner((Expr *) expression);
 
 	while (IsA(node, RelabelType) || IsA(node, CoerceToDomain))
-		node = IsA(node, RelabelType) ? ((RelabelType *) node)->arg : ((CoerceToDomain *) node)->arg;
+		node = IsA(node, RelabelType) ?
+			((RelabelType *) node)->arg : ((CoerceToDomain *) node)->arg;
 	return IsA(node, Var);
 }
 

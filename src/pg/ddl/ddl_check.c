@@ -401,14 +401,16 @@ needs_all_constraints(const TableChange *change, const ColumnDefinition *column)
 
 		if (get_typtype(part) != TYPTYPE_DOMAIN && !type_is_rowtype(part))
 			continue;
-		is_unrelated |= !has_privs_of_role(GetUserId(), owner) && !compat_can_act_as(owner, GetUserId());
+		is_unrelated |= !has_privs_of_role(GetUserId(), owner) &&
+			!compat_can_act_as(owner, GetUserId());
 		is_partial |= domain_check_is_partial(part);
 	}
 	if (is_unrelated && is_partial)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot alter a type that foreign table \"%s\" uses", change->name),
-				errdetail("Checking column \"%s\" could run another role's domain constraints.", column->key.attribute),
+				errdetail("Checking column \"%s\" could run another role's domain constraints.",
+						  column->key.attribute),
 				errhint("Give the table and the types in that column the same owner."));
 	return !is_unrelated;
 }
@@ -536,7 +538,8 @@ ddl_new_constraints(TableChange *change)
 		const Node *before = change->before.columns[i].virtual_value;
 		const Node *after = change->after.columns[i].virtual_value;
 
-		is_redefined |= change->before.columns[i].key.attribute != NULL && after != NULL && !equal(before, after);
+		is_redefined |= change->before.columns[i].key.attribute != NULL && after != NULL &&
+			!equal(before, after);
 	}
 	foreach(cell, change->after.constraints)
 	{
@@ -652,8 +655,9 @@ is_violated(Relation rel, Expr *violation, bool is_new)
 }
 
 /*
- * Has the command created the foreign table, over a lake table without rows?  Planning a check would then
- * run code that a new heap table does not, and that a parent or LIKE can have taken from another role.
+ * Has the command created the foreign table, over a lake table without rows?
+ * Planning a check would then run code that a new heap table does not, and
+ * that a parent or LIKE can have taken from another role.
  */
 static bool
 is_new_and_empty(const TableChange *change)
@@ -665,15 +669,18 @@ is_new_and_empty(const TableChange *change)
 		return false;
 	lock_check_snapshot(change->relid);
 	ddl_push_snapshot();
-	relation = lake_relation_open(change->relid, &(LakeOpen) {.snapshot = GetActiveSnapshot(), .without_columns = true});
+	relation = lake_relation_open(change->relid, &(LakeOpen) {.snapshot = GetActiveSnapshot(),
+															  .without_columns = true});
 	PopActiveSnapshot();
 	table = pending_find_visible(relation, InvalidCommandId);
-	return relation->snapshot == NULL && (table == NULL || pending_view(table, InvalidCommandId) == NULL);
+	return relation->snapshot == NULL &&
+		(table == NULL || pending_view(table, InvalidCommandId) == NULL);
 }
 
 /*
- * Returns the table's constraints, with its existing partition bound if the command may have changed
- * any value.  Loading the bound runs the code in the keys of its ancestors, which other roles can own.
+ * Returns the table's constraints, with its existing partition bound if the
+ * command may have changed any value.  Loading the bound runs the code in the
+ * keys of its ancestors, which other roles can own.
  */
 static List *
 constraints_to_consider(const TableChange *change, Relation rel, List *targets)

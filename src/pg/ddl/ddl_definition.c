@@ -276,10 +276,13 @@ ddl_read_statement(Oid relid, const Node *statement, CommandId start)
 
 	foreach_ptr(const AlterTableCmd, command, IsA(statement, AlterTableStmt) ? alter->cmds : NIL)
 	{
-		AttrNumber	attnum = compat_is_set_expression(command) ? get_attnum(relid, command->name) : 0;
+		AttrNumber	attnum = compat_is_set_expression(command) ?
+			get_attnum(relid, command->name) : 0;
 
-		if (attnum > 0 && (alter->relation->inh || RangeVarGetRelid(alter->relation, NoLock, true) == relid))
-			change->before.columns[attnum - 1].generation = change->before.columns[attnum - 1].virtual_value = NULL;
+		if (attnum > 0 &&
+			(alter->relation->inh || RangeVarGetRelid(alter->relation, NoLock, true) == relid))
+			change->before.columns[attnum - 1].generation =
+				change->before.columns[attnum - 1].virtual_value = NULL;
 	}
 	return change;
 }

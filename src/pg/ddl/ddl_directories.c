@@ -76,8 +76,9 @@ record_options(void *arg)
 }
 
 /*
- * lake_try callback: records the directories that only the lake table can tell.  A table that is
- * its own catalog has none, but managing it again undoes DROP TABLE, as registering does for others.
+ * lake_try callback: records the directories that only the lake table can
+ * tell.  A table that is its own catalog has none, but managing it again
+ * undoes DROP TABLE, as registering does for others.
  */
 static void
 record_version(void *arg)

@@ -48,7 +48,8 @@ ddl_event_objects(EventObjects kind)
 			continue;
 		object = palloc(sizeof *object);
 		ObjectAddressSubSet(*object, DatumGetObjectId(row->tts_values[0]),
-							DatumGetObjectId(row->tts_values[1]), DatumGetInt32(row->tts_values[2]));
+							DatumGetObjectId(row->tts_values[1]),
+							DatumGetInt32(row->tts_values[2]));
 		objects = lappend(objects, object);
 	}
 	ExecDropSingleTupleTableSlot(row);
@@ -110,7 +111,8 @@ is_refresh_step(const Node *statement)
 		return ((const CreateStmt *) statement)->relation->relpersistence == RELPERSISTENCE_TEMP &&
 			((const CreateStmt *) statement)->inhRelations == NIL;
 	if (IsA(statement, CreateTableAsStmt))
-		return ((const CreateTableAsStmt *) statement)->into->rel->relpersistence == RELPERSISTENCE_TEMP;
+		return ((const CreateTableAsStmt *) statement)->into->rel->relpersistence ==
+			RELPERSISTENCE_TEMP;
 	return IsA(statement, AlterTableStmt) && list_length(alter->cmds) == 1 &&
 		linitial_node(AlterTableCmd, alter->cmds)->subtype == AT_AddColumn &&
 		alter->relation->schemaname != NULL &&

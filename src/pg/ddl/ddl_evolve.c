@@ -120,7 +120,10 @@ take_options(TableChange *change, TableEvolution *evolution)
 	return true;
 }
 
-/* A cascade can leave a field behind, whose values must not return in a managed table's new column. */
+/*
+ * A cascade can leave a field behind, whose values must not return in a
+ * managed table's new column.
+ */
 static void
 report_existing_field(const TableChange *change, const LakeField *field, bool is_generated)
 {
@@ -133,7 +136,8 @@ report_existing_field(const TableChange *change, const LakeField *field, bool is
 			errcode(ERRCODE_DUPLICATE_COLUMN),
 			errmsg("column \"%s\" already exists in the lake table of foreign table \"%s\"",
 				   name_from_lake(field->name), change->name),
-			is_managed ? errhint("Call lake.sync_schema() to show it, and then use or drop it.") : 0);
+			is_managed ?
+			errhint("Call lake.sync_schema() to show it, and then use or drop it.") : 0);
 }
 
 /*

@@ -57,7 +57,8 @@ declares_key(const Node *statement)
 		return false;
 	foreach_node(AlterTableCmd, command, ((const AlterTableStmt *) statement)->cmds)
 	{
-		foreach_node(DefElem, option, command->subtype == AT_GenericOptions ? (List *) command->def : NIL)
+		foreach_node(DefElem, option,
+					 command->subtype == AT_GenericOptions ? (List *) command->def : NIL)
 		{
 			if (strcmp(option->defname, "primary_key") == 0)
 				return true;
@@ -157,7 +158,8 @@ ddl_check_primary_key(const TableChange *change)
 		(was_enforced != NULL && strcmp(was_enforced, "false") == 0);
 	ListCell   *cell;
 
-	if (after->parsed.primary_key == NULL || (session_skips_validation() && change->before.options == NIL))
+	if (after->parsed.primary_key == NULL ||
+		(session_skips_validation() && change->before.options == NIL))
 		return;
 	foreach(cell, primary_key_parse(change->relid, after->parsed.primary_key))
 	{

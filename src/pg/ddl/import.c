@@ -59,7 +59,10 @@ truncate_name(const char *name)
 	return pnstrdup(name, len);
 }
 
-/* Returns the name of a field's column.  That of a system column gets a number, as in text files. */
+/*
+ * Returns the name of a field's column.  That of a system column gets a
+ * number, as in text files.
+ */
 static const char *
 column_name(const LakeSchema *schema, const LakeField *field)
 {
@@ -369,7 +372,8 @@ read_options(ImportForeignSchemaStmt *stmt, List **version)
 		if (strcmp(option->defname, "suffix") == 0)
 			suffix = defGetString(option);
 		else if (strcmp(option->defname, "as_of") == 0)
-			*version = ddl_with_option(*version, "as_of", selector_absolute_time(defGetString(option)));
+			*version = ddl_with_option(*version, "as_of",
+									   selector_absolute_time(defGetString(option)));
 		else if (selector_find_option(list_make1(option), &value) != LAKE_SELECT_CURRENT)
 			*version = lappend(*version, option);
 		else

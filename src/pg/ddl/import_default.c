@@ -40,8 +40,9 @@ typedef struct DefaultValue
 } DefaultValue;
 
 /*
- * Parsing the literal of an array or a row runs the constraints of the domains in it, which declaring
- * a heap column would not.  The owner of a domain or composite type could also add one after this check.
+ * Parsing the literal of an array or a row runs the constraints of the domains
+ * in it, which declaring a heap column would not.  The owner of a domain or
+ * composite type could also add one after this check.
  */
 static void
 check_literal_type(Oid type_oid)

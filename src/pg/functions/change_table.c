@@ -68,7 +68,8 @@ void
 change_check_privilege(Oid relid, ChangePrivilege privilege)
 {
 	if (privilege == CHANGE_AS_EITHER)
-		privilege = compat_may_maintain(relid, GetUserId()) ? CHANGE_AS_MAINTAINER : CHANGE_AS_WRITER;
+		privilege = compat_may_maintain(relid, GetUserId()) ?
+			CHANGE_AS_MAINTAINER : CHANGE_AS_WRITER;
 	if ((privilege == CHANGE_AS_MAINTAINER && !compat_may_maintain(relid, GetUserId())) ||
 		(privilege == CHANGE_AS_OWNER && !privilege_is_owner(relid, GetUserId())))
 		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_FOREIGN_TABLE,

@@ -156,8 +156,10 @@ static Datum
 set_branch(FunctionCallInfo fcinfo, const char *function, bool replaces)
 {
 	/* Setting main changes the table's rows, which MAINTAIN does not allow. */
-	bool		is_main = !PG_ARGISNULL(1) && strcmp(text_to_cstring(PG_GETARG_TEXT_PP(1)), "main") == 0;
-	LakeRelation *relation = change_open_ref(fcinfo, function, is_main ? CHANGE_AS_OWNER : CHANGE_AS_MAINTAINER);
+	bool		is_main = !PG_ARGISNULL(1) &&
+		strcmp(text_to_cstring(PG_GETARG_TEXT_PP(1)), "main") == 0;
+	LakeRelation *relation = change_open_ref(fcinfo, function,
+											 is_main ? CHANGE_AS_OWNER : CHANGE_AS_MAINTAINER);
 	HistoryChange change = {
 		.ref = get_name(fcinfo, false),
 		.max_ref_age_ms = get_age_ms(fcinfo, 3, "max_ref_age"),

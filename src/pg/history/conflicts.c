@@ -52,7 +52,10 @@ typedef struct Listing
 	ColumnConverter **converters;	/* by attribute; NULL if it is not stored */
 	MemoryContext row_context;
 
-	/* The payload is one byte with the version, followed by a composite value. */
+	/*
+	 * The payload is one byte with the version, followed by a composite
+	 * value.
+	 */
 	RecordSorter *sorter;
 } Listing;
 
@@ -215,7 +218,10 @@ find_conflicts(FunctionCallInfo fcinfo, const LakeRelation *head)
 							  PG_ARGISNULL(ARG_INTO) ? "main" :
 							  name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(ARG_INTO))));
 
-	/* List what "skip" would skip.  A call that needs "force" can have conflicts too. */
+	/*
+	 * List what "skip" would skip.  A call that needs "force" can have
+	 * conflicts too.
+	 */
 	pick.action = PICK_SKIP;
 	pick.is_forced = true;
 	return pick_find_conflicts(&pick);

@@ -232,7 +232,7 @@ resolve_conflicts(const Pick *pick, ThreeWayMerge *merge)
 	int64		count = merge->conflict_count;
 	const char *detail;
 	const char *advice = "Use on_conflict => 'skip' to keep the current rows, or 'overwrite' to "
-		"take the incoming ones.";
+	"take the incoming ones.";
 
 	if (count == 0 || (pick->action == PICK_SKIP && three_way_skip(merge)) ||
 		(pick->action == PICK_OVERWRITE && three_way_overwrite(merge)))

@@ -147,8 +147,7 @@ warn_if_partial(const LakeRelation *relation, const RevertPath *path)
 								 list_length(others), list_commits(path, others)),
 				errhint("To undo all of it, use lake.revert_snapshot(%s, %lld, through => %lld) "
 						"instead.",
-						quote_literal_cstr(DatumGetCString(DirectFunctionCall1(regclassout,
-																			   ObjectIdGetDatum(relation->relid)))),
+						quote_literal_cstr(DatumGetCString(DirectFunctionCall1(regclassout, ObjectIdGetDatum(relation->relid)))),
 						(long long) path->commits[whole.first].info.id,
 						(long long) path->commits[whole.last].info.id));
 }
@@ -202,8 +201,8 @@ check_added_types(const RevertRequest *request, int64 snapshot_id)
 	const LakeField *replaced = restore_find_converted_field(request->relation, snapshot_id);
 
 	if (replaced != NULL)
-		throw_cannot_revert(request,
-							psprintf("The type of field \"%s\" has been replaced since.", name_from_lake(replaced->name)),
+		throw_cannot_revert(request, psprintf("The type of field \"%s\" has been replaced since.",
+											  name_from_lake(replaced->name)),
 							"To read the earlier rows, create a foreign table with the option "
 							"snapshot.");
 }
@@ -307,14 +306,14 @@ throw_conflict(const RevertRequest *request, const RevertPath *path, const Rever
 		throw_changed_rows(request,
 						   psprintf("%s They cannot be skipped, because a later commit may only "
 									"have copied some of them.",
-									 changed),
+									changed),
 						   "Use on_conflict => 'match' to remove the rows that are still equal, "
 						   "even if that commit has written them again.");
 	if (result->unpaired > 0)
 		throw_changed_rows(request,
 						   psprintf("%s They cannot be skipped, because no row id or key shows "
 									"which of the rows to restore are their old versions.",
-									 changed),
+									changed),
 						   "Declare a primary key, if this is an Iceberg table and the commit "
 						   "did not update those columns. Otherwise use lake.overwrite() with a "
 						   "query on lake.at(), which discards later changes to those rows and "
@@ -415,5 +414,6 @@ lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 							"Reset \"lakefdw.wap_id\", and use a branch instead.");
 	request.cascades = !PG_ARGISNULL(PG_NARGS() - 1) && PG_GETARG_BOOL(PG_NARGS() - 1);
 	result = request.cascades ? revert_transaction(request) : revert(&request);
-	return change_result(fcinfo, (int64[]) {request.first_id, result.removed, result.restored, result.skipped, result.matched}, 5);
+	return change_result(fcinfo, (int64[]) {request.first_id, result.removed, result.restored,
+											result.skipped, result.matched}, 5);
 }

@@ -104,7 +104,7 @@ find_before(const LakeRelation *relation, TimestampTz time)
 	int64		head = inspect_current_id(relation->table);
 	size_t		count;
 	const SnapshotInfo *const *lineage =
-		snapshot_index_lineage(lake_current_arena(), index, head, &count);
+	snapshot_index_lineage(lake_current_arena(), index, head, &count);
 	const SnapshotInfo *best = NULL;
 	LakeSelector selector;
 

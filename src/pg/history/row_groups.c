@@ -336,7 +336,8 @@ void
 row_set_match(RowSet *wanted, RowSet *set, const LakeField **fields, int field_count,
 			  RowSet *found, RowSet *target)
 {
-	bool		is_swapped = wanted->count > set->count;	/* the smaller comes first */
+	bool		is_swapped = wanted->count > set->count;	/* the smaller comes
+															 * first */
 	RowSet	   *sets[2] = {is_swapped ? set : wanted, is_swapped ? wanted : set};
 	RowSet	   *paired[2] = {is_swapped ? target : found, is_swapped ? found : target};
 	RowGroups  *groups;
@@ -376,7 +377,8 @@ RowSet *
 row_set_semijoin(RowSet *set, RowSet *other, const LakeField **fields, int field_count)
 {
 	RowSet	   *result = row_set_create(set->source);
-	int			own = set->count > other->count;	/* the smaller set comes first */
+	int			own = set->count > other->count;	/* the smaller set comes
+													 * first */
 	RowSet	   *sets[2];
 	RowGroups  *groups;
 	int64		counts[2];

@@ -383,10 +383,11 @@ end_step(Tracker *tracker, Step *step)
 	if (step->is_in_range)
 	{
 		if (step->rows[ADDED]->count > 0 &&
-			step->rows[REMOVED_OWN]->count + step->rows[REMOVED_TWIN]->count + step->rows[REMOVED_OTHER]->count > 0)
-			tracker->result.may_change_keys |= updated_fields_include_key(lake_current_arena(),
-				&step->commit->info,
-																		  tracker->source->relation->table->schema);
+			step->rows[REMOVED_OWN]->count + step->rows[REMOVED_TWIN]->count +
+			step->rows[REMOVED_OTHER]->count > 0)
+			tracker->result.may_change_keys |=
+				updated_fields_include_key(lake_current_arena(), &step->commit->info,
+										   tracker->source->relation->table->schema);
 		row_set_add(step->own, step->rows[ADDED]);
 		row_set_add(tracker->result.removed, step->rows[REMOVED_TWIN]);
 		row_set_add(tracker->result.removed, step->rows[REMOVED_OTHER]);
@@ -503,7 +504,8 @@ snapshot_files_load(SnapshotFiles *files, const RowSet *set)
 	if (!is_lacking || files->is_complete)
 		return;
 	if (set != NULL && (table->spec_count != 1 || table->specs[0].field_count > 0))
-		request = (PlanRequest) {.partitions = partitions.items, .partition_count = partitions.count};
+		request = (PlanRequest) {.partitions = partitions.items,
+								 .partition_count = partitions.count};
 	plan = table->format->plan(arena, table, files->relation->store, files->snapshot, &request);
 	files->is_complete = !request.is_narrowed;
 	bytes_map_init(&files->tasks, arena);

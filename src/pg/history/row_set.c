@@ -17,7 +17,7 @@
 const RowSetSource *
 row_set_source_create(const LakeRelation *relation)
 {
-	RowSetSource  *source = palloc(sizeof *source);
+	RowSetSource *source = palloc(sizeof *source);
 
 	source->arena = lake_current_arena();
 	source->relation = relation;
@@ -134,7 +134,7 @@ add_rows(RowSet *set, const ScanTask *task, LakeBytes key, const LakeBitmap *pos
 	else if (file->positions != NULL)
 		bitmap_union(file->positions, positions);
 	set_count(set, file, file->positions == NULL ? task->record_count :
-		bitmap_cardinality(file->positions));
+			  bitmap_cardinality(file->positions));
 }
 
 void
@@ -252,7 +252,7 @@ split_file(RowSet *set, FileRows *file, const LakeBitmap *which)
 
 	file->positions = bitmap_create(set->arena);
 	for (uint64_t next = 0; (count = bitmap_list(all, next, chunk,
-		lengthof(chunk))) > 0; next = chunk[count - 1] + 1)
+												 lengthof(chunk))) > 0; next = chunk[count - 1] + 1)
 	{
 		CHECK_FOR_INTERRUPTS();
 		for (size_t i = 0; i < count; i++)

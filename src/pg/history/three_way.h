@@ -19,8 +19,8 @@ typedef struct ThreeWayMerge
 
 	/*
 	 * Row ids relate only the versions that UPDATE makes.  A side that has
-	 * deleted a row and inserted others may have reloaded it.  These are false
-	 * unless rows are identified by id.
+	 * deleted a row and inserted others may have reloaded it.  These are
+	 * false unless rows are identified by id.
 	 */
 	bool		source_inserts;
 	bool		current_reloads;	/* deletes a changed row, and inserts */

@@ -89,7 +89,8 @@ describe_process(const char *name, const char *function, int restart_seconds)
 void
 launcher_init(const WorkerTask *task)
 {
-	BackgroundWorker launcher = describe_process(LAUNCHER_NAME, "lakefdw_launcher_main", RESTART_SECONDS);
+	BackgroundWorker launcher = describe_process(LAUNCHER_NAME, "lakefdw_launcher_main",
+												 RESTART_SECONDS);
 
 	worker_task = task;
 
@@ -378,7 +379,8 @@ check_locks(Form_pg_database database)
 			const LockInstanceData *lock = &locks->locks[i];
 
 			if (needs_idle_database(lock, database->oid) &&
-				(database->datistemplate || is_member_of_role(role_of(locks, lock->pid), database->datdba)))
+				(database->datistemplate ||
+				 is_member_of_role(role_of(locks, lock->pid), database->datdba)))
 				TerminateBackgroundWorker(worker->handle);
 			else if (is_blocked_by(locks, lock, worker->pid) &&
 					 (lock->waitLockMode <= RowExclusiveLock ||

@@ -172,7 +172,8 @@ maintain_targets(Oid relid)
 			 */
 			server = target->server;
 			name = target->name;
-			result = run_in_context(target, may_maintain(target) ? MAINTAIN_NAMED : MAINTAIN_ENABLED);
+			result = run_in_context(target,
+									may_maintain(target) ? MAINTAIN_NAMED : MAINTAIN_ENABLED);
 			failure = result.failure;
 		}
 		else if ((!is_named || (!OidIsValid(target->relid) && target->server == server)) &&

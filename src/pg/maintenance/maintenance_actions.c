@@ -434,7 +434,10 @@ run_expiry(const LakeRelation *relation, const MaintenanceTask *task)
 /* ANALYZE is planned from the snapshots, so it precedes their expiration. */
 const MaintenanceAction maintenance_actions[] = {
 	{"rewrite_data_files", "file", true, plan_data, run_data, .adds_snapshot = true},
-	{"rewrite_position_delete_files", "file", true, plan_deletes, run_deletes, .adds_snapshot = true},
+	{
+		"rewrite_position_delete_files", "file", true, plan_deletes, run_deletes,
+		.adds_snapshot = true
+	},
 	{"rewrite_manifests", "manifest", true, plan_manifests, run_manifests, .adds_snapshot = true},
 	{"analyze", "table", false, plan_analyze, run_analyze},
 	{"expire_snapshots", "snapshot", true, plan_expiry, run_expiry},

@@ -224,7 +224,8 @@ void
 maintenance_log(const MaintenanceEntry *entry)
 {
 	Relation	rel = open_for_writing("maintenance_runs");
-	int64		id = nextval_internal(linitial_oid(getOwnedSequences(RelationGetRelid(rel))), false);
+	int64		id = nextval_internal(linitial_oid(getOwnedSequences(RelationGetRelid(rel))),
+									  false);
 	const ErrorData *error = entry->error;
 	const char *message = error != NULL ? error_text(error) : entry->message;
 	int			length = message == NULL ? 0 :
@@ -240,9 +241,11 @@ maintenance_log(const MaintenanceEntry *entry)
 		[RUN_AUTOMATIC] = BoolGetDatum(entry->is_automatic),
 		[RUN_ACTION] = CStringGetTextDatum(entry->action),
 		[RUN_STATUS] = CStringGetTextDatum(error == NULL ? "done" :
-										   maintenance_is_postponed(error) ? "postponed" : "failed"),
+										   maintenance_is_postponed(error) ?
+										   "postponed" : "failed"),
 		[RUN_PROCESSED] = Int64GetDatum(entry->processed),
-		[RUN_SQLSTATE] = error == NULL ? 0 : CStringGetTextDatum(unpack_sql_state(error->sqlerrcode)),
+		[RUN_SQLSTATE] = error == NULL ?
+		0 : CStringGetTextDatum(unpack_sql_state(error->sqlerrcode)),
 		[RUN_MESSAGE] = length == 0 ? 0 : PointerGetDatum(cstring_to_text_with_len(message, length))
 	};
 	bool		nulls[RUN_COLUMNS] = {

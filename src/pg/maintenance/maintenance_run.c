@@ -301,7 +301,8 @@ open_target(const MaintenanceRun *run)
 static bool
 yields_to_client(MaintenanceRun *run, const LakeRelation *relation)
 {
-	if (run->mode == MAINTAIN_NAMED || !run->action->adds_snapshot || !client_lease_defers(relation))
+	if (run->mode == MAINTAIN_NAMED || !run->action->adds_snapshot ||
+		!client_lease_defers(relation))
 		return false;
 	run->target->review_at = Min(run->target->review_at, time_after(naps(MAX_POLL_NAPS)));
 	return true;
@@ -545,8 +546,8 @@ run_server(MaintenanceRun *run)
 	end_entry(run, &entry);
 	interval_ms = deletion_interval(run);
 	run->target->poll_at = time_after(interval_ms);
-	run->is_unchanged = entry.error == NULL && run->result.failure == 0 && run->target->failures == 0 &&
-		interval_ms == 0;
+	run->is_unchanged = entry.error == NULL && run->result.failure == 0 &&
+		run->target->failures == 0 && interval_ms == 0;
 
 	/* Files that must be kept are no reason to repeat the check sooner. */
 	if (entry.error == &kept)

@@ -74,7 +74,9 @@ count_files(const LakeRelation *relation, int64 *counts)
 {
 	LakeArena  *arena = lake_current_arena();
 	const LakeTable *table = relation->table;
-	SmallFiles	small = {{count_if_small}, rewrite_files_defaults(relation, REWRITE_DATA).min_bytes};
+	SmallFiles	small = {
+		{count_if_small}, rewrite_files_defaults(relation, REWRITE_DATA).min_bytes
+	};
 	const ScanPlan *plan = table_plan_filtered(arena, table, relation->store, relation->snapshot,
 											   &small.filter);
 
@@ -233,7 +235,8 @@ lakefdw_table_health(PG_FUNCTION_ARGS)
 	require_cleanup(fcinfo, table->format);
 	if (relation->snapshot != NULL)
 		count_files(relation, counts);
-	usage = table->format->cleanup->storage_usage(arena, relation->store, table, relation->snapshot);
+	usage = table->format->cleanup->storage_usage(arena, relation->store, table,
+												  relation->snapshot);
 	counts[HEALTH_MANIFESTS] = (int64) usage.manifests;
 	counts[HEALTH_SNAPSHOTS] = (int64) table_snapshot_index(arena, table, relation->store)->count;
 	counts[HEALTH_METADATA_BYTES] = (int64) usage.metadata_bytes;

@@ -91,7 +91,8 @@ worker_run(Oid database, void (*work) (void))
 static void
 maintain_database(void)
 {
-	TimestampTz due_at = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), *worker_task->interval_ms);
+	TimestampTz due_at = TimestampTzPlusMilliseconds(GetCurrentTimestamp(),
+													 *worker_task->interval_ms);
 
 	if (*worker_task->interval_ms > 0 && worker_task->is_needed())
 		worker_schedule_add((WorkerVisit) {MyDatabaseId, .due_at = due_at}, false);

@@ -131,7 +131,8 @@ can_read_again(const Query *query, const Query *source)
 	return rte->rtekind == RTE_RELATION && rte->securityQuals == NIL && rte->tablesample == NULL &&
 		(rte->relkind == RELKIND_RELATION ||
 		 (rte->relkind == RELKIND_FOREIGN_TABLE && is_lake_foreign_table(rte->relid))) &&
-		!has_subclass(rte->relid) && !replica_table.is_source(rte->relid) && !replica_table.is_replica(rte->relid);
+		!has_subclass(rte->relid) && !replica_table.is_source(rte->relid) &&
+		!replica_table.is_replica(rte->relid);
 }
 
 /* Adds source to the WITH clause, and returns a range table entry for it. */
@@ -155,7 +156,8 @@ add_cte(Query *query, Query *source)
 		rte->colcollations = lappend_oid(rte->colcollations, var->varcollid);
 	}
 	cte->ctequery = (Node *) source;
-	cte->ctematerialized = can_read_again(query, source) ? CTEMaterializeNever : CTEMaterializeAlways;
+	cte->ctematerialized = can_read_again(query, source) ?
+		CTEMaterializeNever : CTEMaterializeAlways;
 	cte->cterefcount = 1;
 	cte->location = -1;
 	query->cteList = lappend(query->cteList, cte);

@@ -16,7 +16,9 @@
 
 #define RETRY "The transaction might succeed if retried."
 
-#define RETRY_LOCKED RETRY " To make other commits wait, call lake.lock_table() first, in a READ COMMITTED transaction."
+#define RETRY_LOCKED \
+	RETRY \
+		" To make other commits wait, call lake.lock_table() first, in a READ COMMITTED transaction."
 
 /* Hints that recommend a lock, by conflict kind */
 static const char *const lock_hints[SERVER_CONFLICT_KINDS] = {
@@ -24,8 +26,8 @@ static const char *const lock_hints[SERVER_CONFLICT_KINDS] = {
 	[CONFLICT_REMOVED_FILE] = RETRY " Set lakefdw.write_lock to \"table\" to make writers wait.",
 	[CONFLICT_DELETED_ROWS] = RETRY " Set lakefdw.write_lock to \"table\" to make writers wait.",
 	[SERVER_CONFLICT_LOCKED_ROWS] = RETRY " lake.lock_table() makes other commits wait instead.",
-	[SERVER_CONFLICT_RETRIES] =
-	RETRY " Increase the table property commit.retry.num-retries, or set lakefdw.write_lock to \"table\" to make writers wait.",
+	[SERVER_CONFLICT_RETRIES] = RETRY
+	" Increase the table property commit.retry.num-retries, or set lakefdw.write_lock to \"table\" to make writers wait.",
 };
 
 /* Other hints by conflict kind; RETRY is the default. */

@@ -203,7 +203,8 @@ throw_invalid_change(const LakeRelation *relation, const HistoryChange *change,
 	const char *hint = attempt->hint;
 
 	if (hint == NULL && change != NULL && change->kind == HISTORY_CHERRYPICK)
-		hint = "If the table lacks the change, run the statements that made it again, on the current version.";
+		hint =
+			"If the table lacks the change, run the statements that made it again, on the current version.";
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			errmsg("cannot change the history of lake table \"%s.%s\"",

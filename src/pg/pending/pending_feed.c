@@ -92,8 +92,8 @@ write_deleted_rows(FeedWriter *feed, const RegisteredFile *file)
 		{
 			RowNumber	number = file->file.first + batch.first_position + batch.selection[i];
 
-			feed->kinds[batch.selection[i]] =
-				text_as_bytes(bitmap_contains(feed->origins, number) ? "update_preimage" : "delete");
+			feed->kinds[batch.selection[i]] = text_as_bytes(bitmap_contains(feed->origins, number) ?
+															"update_preimage" : "delete");
 		}
 		write_batch(feed, &batch);
 	}

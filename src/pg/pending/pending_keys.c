@@ -155,7 +155,8 @@ pending_own_sources(RowSources *sources, PendingTable *table, const PendingView 
 
 		if ((view->file_end - view->file_count + i >= position.files) == is_after)
 			lake_array_append(sources,
-							  (RowSource) {task, .deleted = pending_view_deletes(view, task->path)});
+							  (RowSource) {task,
+										   .deleted = pending_view_deletes(view, task->path)});
 	}
 	boundary = Min(Max(position.rows, view->first_row), view->row_end);
 	rows.from = is_after ? boundary : view->first_row;
@@ -180,7 +181,8 @@ committed_keys(const PendingTable *table, const LakeRelation *version, UniqueKey
 		return found;
 	check_key_columns(table, version->table, keys->key);
 	options.predicate = unique_keys_filter(keys, arena);
-	row_sources_add_plan(&sources, table_plan(arena, version->table, version->store, head, options.predicate));
+	row_sources_add_plan(&sources, table_plan(arena, version->table, version->store, head,
+											  options.predicate));
 	reader = key_reader_create(arena, &options, keys->key.count, &sources);
 	while (key_reader_next(reader))
 	{
@@ -199,13 +201,15 @@ pending_keys_check_free(PendingTable *table, UniqueKeys *keys)
 	UniqueKeys *taken;
 
 	if (key_set_count(keys->encoded) == 0 || table->extent.is_truncated ||
-		!catalog_refresh(base->catalog, lake_current_arena(), options_ident(table->relation->options), &handle) ||
+		!catalog_refresh(base->catalog, lake_current_arena(),
+						 options_ident(table->relation->options), &handle) ||
 		strcmp(handle.location, base->table->metadata_location) == 0)
 		return;
 	latest = pending_relation_at(base, handle);
 	pending_check_table(table, latest->table, true);
 	/* Nobody else can add rows to a branch that we have yet to create. */
-	if (strcmp(table->branch, "main") != 0 && table_find_ref(lake_current_arena(), latest->table, table->branch) == NULL)
+	if (strcmp(table->branch, "main") != 0 &&
+		table_find_ref(lake_current_arena(), latest->table, table->branch) == NULL)
 		return;
 	taken = committed_keys(table, latest, keys);
 
@@ -225,7 +229,8 @@ find_keys(const PendingTable *table, KeyFields key, const char *branch)
 {
 	for (PendingKeys *keys = table->keys; keys != NULL; keys = keys->next)
 	{
-		bool		is_same = strcmp(keys->branch, branch) == 0 && key.count == list_length(keys->field_ids);
+		bool		is_same = strcmp(keys->branch, branch) == 0 &&
+			key.count == list_length(keys->field_ids);
 
 		for (int i = 0; is_same && i < key.count; i++)
 			is_same = list_member_int(keys->field_ids, key.fields[i]->id);
@@ -285,7 +290,8 @@ pending_keys_end_log(PendingTable *table, const LakeTable *version)
 {
 	for (PendingKeys *keys = table->keys; keys != NULL; keys = keys->next)
 	{
-		const LakeSnapshot *last = pending_branch_head(version, table->relation->store, keys->branch);
+		const LakeSnapshot *last = pending_branch_head(version, table->relation->store,
+													   keys->branch);
 
 		keys->last_id = last == NULL ? -1 : last->id;
 	}
@@ -296,7 +302,8 @@ pending_keys_end_log(PendingTable *table, const LakeTable *version)
  * DETAIL omits the key, since the role that commits may not be the one that wrote it.
  */
 static _Noreturn void
-throw_duplicate(const PendingTable *log, const PendingKeys *keys, const LakeTable *head, const char *path)
+throw_duplicate(const PendingTable *log, const PendingKeys *keys, const LakeTable *head,
+				const char *path)
 {
 	const char *ours = psprintf("lakefdw-%016llx-", (unsigned long long) GetSystemIdentifier());
 
@@ -318,7 +325,8 @@ begin_search(DuplicateSearch *search, const PendingKeys *keys, const LakeRelatio
 
 	foreach(cell, keys->field_ids)
 	{
-		fields[foreach_current_index(cell)] = lake_schema_find_id(version->schema, lfirst_int(cell));
+		fields[foreach_current_index(cell)] = lake_schema_find_id(version->schema,
+																  lfirst_int(cell));
 		/* Dropping a column drops the key. */
 		if (fields[foreach_current_index(cell)] == NULL)
 			return false;
@@ -339,10 +347,12 @@ pending_keys_check_staged(PendingTable *log)
 	{
 		DuplicateSearch search;
 
-		if (strcmp(base->metadata_location, keys->base) == 0 || !begin_search(&search, keys, log->relation))
+		if (strcmp(base->metadata_location, keys->base) == 0 ||
+			!begin_search(&search, keys, log->relation))
 			continue;
 		search.ignores_repeats = false;
-		pending_own_sources(&search.added, log, pending_view(log, InvalidCommandId), (PendingPosition) {0}, true);
+		pending_own_sources(&search.added, log, pending_view(log, InvalidCommandId),
+							(PendingPosition) {0}, true);
 		duplicate_search_begin(&search);
 		if (duplicate_search_finish(&search, &(RowSources) {0}) != NULL)
 			throw_duplicate(log, keys, base, NULL);
@@ -351,7 +361,8 @@ pending_keys_check_staged(PendingTable *log)
 
 /* Compares the keys that staged rows add with the files that head has gained since the base. */
 static void
-compare_inserted(PendingTable *log, const PendingKeys *keys, const LakeTable *head, const TableUpdates *updates)
+compare_inserted(PendingTable *log, const PendingKeys *keys, const LakeTable *head,
+				 const TableUpdates *updates)
 {
 	LakeArena  *arena = lake_current_arena();
 	const LakeTable *base = keys->base_table;
@@ -442,7 +453,8 @@ compare_keys(const PendingTable *log, const PendingKeys *keys, const LakeTable *
 			if (path == NULL && !keys->is_upsert)
 				ereport(ERROR,
 						errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-						errmsg("could not verify primary key \"%s\" due to a concurrent commit", keys->constraint),
+						errmsg("could not verify primary key \"%s\" due to a concurrent commit",
+							   keys->constraint),
 						errdetail("The rows that this transaction writes repeat a key, which that commit may have added."),
 						errhint("The transaction might succeed if retried."));
 			throw_duplicate(log, keys, head, path);
@@ -471,8 +483,8 @@ needs_comparison(const PendingTable *log, const PendingKeys *keys, const LakeTab
 		*since = table_find_snapshot(arena, head, store, keys->checked_id);
 	if (*since == NULL && keys->filter == NULL)
 		return true;
-	return table_plan_changes(arena, head, store, *since, latest,
-							  log->write != NULL && lake_schema_equal(head->schema, log->write->schema) ?
+	return table_plan_changes(arena, head, store, *since, latest, log->write != NULL &&
+							  lake_schema_equal(head->schema, log->write->schema) ?
 							  keys->filter : NULL)->added_count > 0;
 }
 
@@ -501,7 +513,8 @@ pending_keys_validate(PendingTable *table, const LakeTable *head, const TableUpd
 					result.schema = result.table->schema;
 				}
 				compare_keys(log, keys, head, since, &result,
-							 pending_branch_head(result.table, result.store, keys->branch), &compared);
+							 pending_branch_head(result.table, result.store, keys->branch),
+							 &compared);
 				/* The branch may since have moved, or got another schema. */
 				compare_keys(log, keys, head, since, &result,
 							 find_new_snapshot(&result, head, keys->last_id), &compared);

@@ -190,7 +190,8 @@ pending_is_only_maintained(const LakeRelation *seen, const LakeTable *head)
 static bool
 removes_match(LakeArena *arena, const LakeRelation *head, LineageStep step, const Predicate *filter)
 {
-	const LakeSnapshot *before = table_find_snapshot(arena, head->table, head->store, step.before_id);
+	const LakeSnapshot *before = table_find_snapshot(arena, head->table, head->store,
+													 step.before_id);
 	const LakeSnapshot *after = table_find_snapshot(arena, head->table, head->store, step.after_id);
 	TaskReader *reader = scan_reader_create(arena, head, NULL, 0, filter);
 	TaskDifference *difference = scan_difference_create(arena, head);

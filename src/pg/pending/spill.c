@@ -85,8 +85,9 @@ pending_writer_options(PendingTable *table, DataWriterOptions *options)
 	options->sort_memory = (Size) lake_write_memory_kb * 1024 / 4;
 
 	/*
-	 * A concurrent commit can take the row ids that the chain's snapshots have
-	 * assigned.  Those are then renumbered, but copies in our files would not be.
+	 * A concurrent commit can take the row ids that the chain's snapshots
+	 * have assigned.  Those are then renumbered, but copies in our files
+	 * would not be.
 	 */
 	for (const PendingTable *log = table->previous; log != NULL; log = log->previous)
 		options->first_provisional_id = &log->relation->table->next_row_id;

@@ -425,7 +425,8 @@ int
 cost_parallel_workers(RelOptInfo *baserel, const LakePlan *plan)
 {
 	/* Columns that compress well still take time to process. */
-	double		bytes = plan->read_bytes > 0 ? Max(plan->read_bytes, plan->planned_rows * sizeof(Datum)) : 0;
+	double		bytes = plan->read_bytes > 0 ?
+		Max(plan->read_bytes, plan->planned_rows * sizeof(Datum)) : 0;
 	int			workers;
 	double		splits;
 

@@ -95,7 +95,8 @@ find_overlap(PlannerInfo *root, const EquivalenceClass *eclass, Var *foreign_key
 	if (references == 0 || references > keys * MAX_OVERLAP)
 		return 1;
 	/* Without a histogram, there are only a few values. */
-	if (!find_slot(root, (Node *) foreign_key, STATISTIC_KIND_HISTOGRAM, ATTSTATSSLOT_VALUES, &slot))
+	if (!find_slot(root, (Node *) foreign_key, STATISTIC_KIND_HISTOGRAM,
+				   ATTSTATSSLOT_VALUES, &slot))
 		return references / keys;
 	operator = get_opfamily_member(linitial_oid(eclass->ec_opfamilies), key->vartype,
 								   slot.valuetype, BTLessEqualStrategyNumber);

@@ -318,7 +318,8 @@ plan_open_for_source(PlannerInfo *root, RelOptInfo *baserel, Oid relid, MappingR
 	};
 	LakePlan   *plan = palloc0(sizeof *plan);
 
-	plan->hides_values = must_hide_values(root, root->append_rel_array[baserel->relid]->parent_reloid);
+	plan->hides_values = must_hide_values(root,
+										  root->append_rel_array[baserel->relid]->parent_reloid);
 	plan->relation = lake_relation_open(relid, &options);
 	plan->replaces_source = true;
 	replica_scan.prepare_plan(root, baserel, plan);
@@ -746,7 +747,8 @@ lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 					 attnums != NIL ? copyObject(tlist) : NIL,
 					 modify_target_info(root, rel, local), outer_plan);
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_LEVELS)) = levels;
-	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_BARRIER)) = barrier_info(root, relid, levels);
+	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_BARRIER)) =
+		barrier_info(root, relid, levels);
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_READS_ALL)) =
 		root->tuple_fraction <= 0 ? list_make1_int(true) : NIL;
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_UNUSED)) = unused;

@@ -91,7 +91,8 @@ lakeIsForeignScanParallelSafe(PlannerInfo *root, RelOptInfo *rel,
 {
 	while (root->parent_root != NULL)
 		root = root->parent_root;
-	return root->parse->commandType == CMD_INSERT ? !pending_scan_is_serial(rte->relid) : !pending_has_used_log();
+	return root->parse->commandType == CMD_INSERT ?
+		!pending_scan_is_serial(rte->relid) : !pending_has_used_log();
 }
 
 /*

@@ -134,12 +134,13 @@ time_travel_relation(Oid type, const char *function)
 	if (!is_lake_foreign_table(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				errmsg("\"%s\" is not a lake table",
-					   RelationGetRelationName(rel)),
+				errmsg("\"%s\" is not a lake table", RelationGetRelationName(rel)),
 				rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ?
-				errdetail("It is partitioned. Each lake partition has a history of its own, and heap partitions have none.") : 0,
+				errdetail("It is partitioned. Each lake partition has a history of its own, and heap partitions have none.") :
+				0,
 				rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ?
-				errhint("Call %s for each lake partition, and combine the results with UNION ALL.", function) :
+				errhint("Call %s for each lake partition, and combine the results with UNION ALL.",
+						function) :
 				errhint("Write %s(NULL::table_name, ...).", function));
 	relation_close(rel, NoLock);
 	return relid;

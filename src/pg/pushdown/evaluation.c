@@ -188,7 +188,8 @@ is_virtual_column(const Var *var, const QueryLevel *level)
 	for (Index up = 0; up < var->varlevelsup; up++)
 		level = level->parent;
 	rte = rt_fetch(var->varno, level->query->rtable);
-	tuple = rte->rtekind == RTE_RELATION ? SearchSysCacheCopyAttNum(rte->relid, var->varattno) : NULL;
+	tuple = rte->rtekind == RTE_RELATION ?
+		SearchSysCacheCopyAttNum(rte->relid, var->varattno) : NULL;
 	return tuple != NULL && compat_is_virtual_generated((Form_pg_attribute) GETSTRUCT(tuple));
 }
 

@@ -189,7 +189,8 @@ access_check_properties(const LakeServerOptions *server, const ObjectStore *stor
 			access_check_directory(server, store, "property", pairs[i].key);
 
 		/* Another role's managed table would accept this table as its own. */
-		if (strcmp(pairs[i].key, PROPERTY_STANDS_FOR) == 0 && !has_privs_of_role(GetUserId(), server->owner))
+		if (strcmp(pairs[i].key, PROPERTY_STANDS_FOR) == 0 &&
+			!has_privs_of_role(GetUserId(), server->owner))
 			ereport(ERROR,
 					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 					errmsg("permission denied to set property \"%s\"", PROPERTY_STANDS_FOR),

@@ -50,7 +50,10 @@ extern void access_check_directory(const LakeServerOptions *server,
 								   const ObjectStore *store,
 								   const char *kind, const char *name);
 
-/* Raises an error if the current user may not set a property, such as one that names a directory. */
+/*
+ * Raises an error if the current user may not set a property, such as one that
+ * names a directory.
+ */
 extern void access_check_properties(const LakeServerOptions *server,
 									const ObjectStore *store,
 									const TableFormat *format,

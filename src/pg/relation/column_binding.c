@@ -320,7 +320,8 @@ with_declared_type(const LakeField *field, Form_pg_attribute attribute)
 
 	*copy = *field;
 	copy->type = declared_type(attribute);
-	if (copy->type->kind == LAKE_LONG && strings_equal(options_find(options, "inferred_type"), "bigint"))
+	if (copy->type->kind == LAKE_LONG &&
+		strings_equal(options_find(options, "inferred_type"), "bigint"))
 		copy->type = &hive_inferred_long;
 	return lake_type_is_nested(copy->type) ? field : copy;
 }
@@ -514,7 +515,8 @@ is_altered_concurrently(Oid relid, AttrNumber attnum, bool since_first_snapshot)
 	TransactionId xmin = HeapTupleHeaderGetXmin(tuple->t_data);
 
 	return ActiveSnapshotSet() && !TransactionIdIsCurrentTransactionId(xmin) &&
-		XidInMVCCSnapshot(xmin, since_first_snapshot ? GetTransactionSnapshot() : GetActiveSnapshot());
+		XidInMVCCSnapshot(xmin,
+						  since_first_snapshot ? GetTransactionSnapshot() : GetActiveSnapshot());
 }
 
 void
@@ -534,12 +536,14 @@ static const LakeField *
 absent_field(const LakeTable *table, Form_pg_attribute attribute)
 {
 	LakeField  *field = palloc0(sizeof *field);
-	const char *value = options_find(GetForeignColumnOptions(attribute->attrelid, attribute->attnum),
+	const char *value = options_find(GetForeignColumnOptions(attribute->attrelid,
+															 attribute->attnum),
 									 "missing_value");
 
 	if (value != NULL)
 		field->initial_default = json_parse(lake_current_arena(),
-											(LakeBytes) {(const uint8 *) value, strlen(value)}, "missing_value");
+											(LakeBytes) {(const uint8 *) value, strlen(value)},
+											"missing_value");
 	field->id = LAKE_MAX_USER_FIELD_ID - attribute->attnum;
 
 	/* The values of a real field would be taken for ones of this type. */
@@ -599,10 +603,12 @@ bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attr
 		return absent_field(scope->table, attribute);
 	if (field == NULL)
 		binding_check_unaltered(scope, relation->relid, attribute->attnum);
-	if (field == NULL && relation->is_replica && uses_id(scope, &key) && replica_table.has_own_rows(relation->relid))
+	if (field == NULL && relation->is_replica && uses_id(scope, &key) &&
+		replica_table.has_own_rows(relation->relid))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("lake table of mirror \"%s\" no longer has column \"%s\"", scope->relation_name, key.attribute),
+				errmsg("lake table of mirror \"%s\" no longer has column \"%s\"",
+					   scope->relation_name, key.attribute),
 				errdetail("The column was dropped or converted by another engine, or after the backup that this database was restored from."),
 				errhint("Call lake.drop_mirror(), and read the cold rows through a new foreign table.  With the option as_of, it has the former columns."));
 	if (field == NULL)

@@ -41,7 +41,10 @@ sees_predecessor(const LakeRelation *relation, Snapshot snapshot, const TableHan
 		TransactionIdPrecedes(HeapTupleHeaderGetXmin(row->t_data), snapshot->xmin))
 		return false;
 
-	/* The relation's own store is confined to the current table's directories. */
+	/*
+	 * The relation's own store is confined to the current table's
+	 * directories.
+	 */
 	mapping.is_managed = false;
 	store = lake_store_create(relation->server, &mapping);
 	return managed_is_replaced(relation->options,
@@ -58,7 +61,8 @@ load_new_table(const LakeRelation *relation, Snapshot snapshot, TableHandle *han
 {
 	Catalog    *catalog = relation->catalog;
 
-	if (snapshot == NULL || !catalog_has(catalog, CATALOG_JOINS_TRANSACTION) || IsInParallelMode() ||
+	if (snapshot == NULL ||
+		!catalog_has(catalog, CATALOG_JOINS_TRANSACTION) || IsInParallelMode() ||
 		!(relation->options->is_managed || get_rel_relispartition(relation->relid)) ||
 		!catalog->ops->load_table(catalog, lake_current_arena(),
 								  options_ident(relation->options), NULL, handle))

@@ -50,7 +50,8 @@ describe_attributes(StringInfo out, Oid relid)
 	List	   *types = NIL;
 	HeapTuple	tuple;
 
-	for (int i = 1; (tuple = SearchSysCache2(ATTNUM, ObjectIdGetDatum(relid), Int16GetDatum(i))); i++)
+	for (int i = 1; (tuple = SearchSysCache2(ATTNUM, ObjectIdGetDatum(relid), Int16GetDatum(i)));
+		 i++)
 	{
 		Form_pg_attribute column = (Form_pg_attribute) GETSTRUCT(tuple);
 
@@ -95,7 +96,8 @@ constraint_digest_matches(const LakeRelation *relation, const char *branch, int6
 	const SnapshotInfo *info;
 
 	/* Not every format numbers its schemas. */
-	if (!lake_schema_equal(relation_snapshot_schema(relation, snapshot_id), relation->table->schema))
+	if (!lake_schema_equal(relation_snapshot_schema(relation, snapshot_id),
+						   relation->table->schema))
 		return false;
 	iterator = table_snapshots(arena, relation->table, relation->store);
 	if (iterator->seek != NULL)
@@ -104,5 +106,6 @@ constraint_digest_matches(const LakeRelation *relation, const char *branch, int6
 		iterator->skip_to(iterator, snapshot_id);
 	info = snapshot_iterator_next(iterator, arena);
 	return info != NULL && info->id == snapshot_id &&
-		strings_equal(snapshot_summary_value(info, SUMMARY_CONSTRAINTS), constraint_digest(relation, branch));
+		strings_equal(snapshot_summary_value(info, SUMMARY_CONSTRAINTS),
+					  constraint_digest(relation, branch));
 }

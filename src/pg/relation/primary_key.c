@@ -287,7 +287,8 @@ describe_key(const PrimaryKey *key, const LakeValue *values)
 }
 
 void
-primary_key_throw(const PrimaryKey *key, const LakeValue *values, bool is_existing, const char *hint)
+primary_key_throw(const PrimaryKey *key, const LakeValue *values, bool is_existing,
+				  const char *hint)
 {
 	Oid			relid = key->relation->relid;
 	const char *name = primary_key_name(relid);

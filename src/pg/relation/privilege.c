@@ -91,7 +91,8 @@ privilege_protected_source(Oid relid)
 {
 	Oid			source = replica_table.source(relid);
 
-	return source == relid || check_enable_rls(source, InvalidOid, true) != RLS_NONE ? source : InvalidOid;
+	return source == relid || check_enable_rls(source, InvalidOid, true) != RLS_NONE ?
+		source : InvalidOid;
 }
 
 static bool
@@ -125,9 +126,11 @@ privilege_check_rows(Oid relid, Oid role)
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("permission denied for mirror %s", get_rel_name(relid)),
-				source == relid ? errdetail("Its source is gone, and may have had row-level security.") :
+				source == relid ?
+				errdetail("Its source is gone, and may have had row-level security.") :
 				errdetail("Row-level security applies to its source \"%s\".", get_rel_name(source)),
-				source == relid ? errhint("Its owner can turn it into an ordinary lake table with lake.drop_mirror().") :
+				source == relid ?
+				errhint("Its owner can turn it into an ordinary lake table with lake.drop_mirror().") :
 				errhint("Query the source instead."));
 }
 
@@ -288,7 +291,8 @@ privilege_reads_fields(const LakeRelation *relation)
 	const LakeSchema *schema = relation->table->schema;
 
 	return privilege_reads_table(relation->relid, GetUserId()) &&
-		has_fields(privilege_readable_fields(relation, GetUserId()), schema->fields, schema->field_count);
+		has_fields(privilege_readable_fields(relation, GetUserId()), schema->fields,
+				   schema->field_count);
 }
 
 void
@@ -339,7 +343,8 @@ may_see_errors(Oid role, void *arg)
 {
 	const LakeRelation *relation = arg;
 
-	return privilege_reads_table(relation->relid, role) && privilege_reads_partitions(relation, role);
+	return privilege_reads_table(relation->relid, role) &&
+		privilege_reads_partitions(relation, role);
 }
 
 void

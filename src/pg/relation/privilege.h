@@ -57,7 +57,10 @@ extern bool privilege_has_field(const LakeBitmap *readable, int32 field_id);
  */
 extern bool privilege_reads_fields(const LakeRelation *relation);
 
-/* Raises 42501 if not.  Must precede a comparison of whole rows, whose outcome would confirm a guess. */
+/*
+ * Raises 42501 if not.  Must precede a comparison of whole rows, whose outcome
+ * would confirm a guess.
+ */
 extern void privilege_check_comparison(const LakeRelation *relation);
 
 /*

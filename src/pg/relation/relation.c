@@ -172,7 +172,8 @@ suggest_repair(void *arg)
 		return;
 
 	/* errhint() replaces the store's hint, and either one can be right. */
-	for (const StoreBackend *backend = catalog->store->backends; backend != NULL; backend = backend->next)
+	for (const StoreBackend *backend = catalog->store->backends; backend != NULL;
+		 backend = backend->next)
 	{
 		if (backend->missing_hint != NULL)
 			other = backend->missing_hint;

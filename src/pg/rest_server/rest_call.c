@@ -102,7 +102,8 @@ rest_parameter(const RestRequest *request, const char *name)
 	if (value == NULL)
 		return NULL;
 	value += strlen(key);
-	return name_from_lake(url_decode_form(lake_current_arena(), pnstrdup(value, strcspn(value, "&"))));
+	return name_from_lake(url_decode_form(lake_current_arena(),
+										  pnstrdup(value, strcspn(value, "&"))));
 }
 
 const char *
@@ -155,7 +156,9 @@ rest_serves_schema(const char *name)
 bool
 rest_serves_table(Oid relid)
 {
-	static const char *const excluded[] = {"metadata_location", "format", "snapshot", "as_of", "ref"};
+	static const char *const excluded[] = {
+		"metadata_location", "format", "snapshot", "as_of", "ref"
+	};
 	HeapTuple	row = SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relid));
 	LakeServerOptions server;
 	List	   *options;
@@ -175,7 +178,8 @@ rest_serves_table(Oid relid)
 Oid
 rest_find_schema(const char *name, bool missing_ok)
 {
-	Oid			schema = rest_serves_schema(name) ? LookupExplicitNamespace(name, true) : InvalidOid;
+	Oid			schema = rest_serves_schema(name) ?
+		LookupExplicitNamespace(name, true) : InvalidOid;
 
 	if (!OidIsValid(schema) && !missing_ok)
 		ereport(ERROR,
@@ -204,7 +208,8 @@ find_table(RestName name, LOCKMODE mode, bool missing_ok)
 	if (rest_serves_schema(name.schema) && strlen(name.table) < NAMEDATALEN &&
 		rest_serves_table(RangeVarGetRelid(relation, NoLock, true)))
 	{
-		Oid			relid = RangeVarGetRelidExtended(relation, mode, RVR_MISSING_OK, check_may_lock, &mode);
+		Oid			relid = RangeVarGetRelidExtended(relation, mode, RVR_MISSING_OK,
+													 check_may_lock, &mode);
 
 		if (rest_serves_table(relid))
 			return relid;

@@ -148,7 +148,8 @@ check_manifests(const ClientCommit *commit, int64 snapshot_id)
 
 		/* Later delete files would not apply to its rows. */
 		if (manifests[i].sequence_number > iceberg_table(table)->last_sequence_number)
-			lake_throw(LAKE_ERROR_INVALID, "a manifest's sequence number is above the table's last one");
+			lake_throw(LAKE_ERROR_INVALID,
+					   "a manifest's sequence number is above the table's last one");
 	}
 	lake_arena_destroy(arena);
 }
@@ -203,7 +204,8 @@ check_locations(const ClientCommit *commit, const LakeSnapshot *snapshot)
 
 	if (iceberg_visit_added(arena, store, commit->after->table, snapshot, base, check_location,
 							unconstify(LakeRelation *, commit->after)) > 0)
-		lake_throw(LAKE_ERROR_INVALID, "a manifest of snapshot %lld is missing", (long long) snapshot->id);
+		lake_throw(LAKE_ERROR_INVALID, "a manifest of snapshot %lld is missing",
+				   (long long) snapshot->id);
 }
 
 /* A commit can expire the parent of its own snapshot. */
@@ -246,7 +248,8 @@ static void
 check_statistics(const LakeRelation *relation)
 {
 	size_t		count;
-	const IcebergStatisticsFile *files = iceberg_statistics_files(lake_current_arena(), relation->table, &count);
+	const IcebergStatisticsFile *files = iceberg_statistics_files(lake_current_arena(),
+																  relation->table, &count);
 
 	for (size_t i = 0; i < count && relation->store->limit != NULL; i++)
 		check_location(unconstify(LakeRelation *, relation), TABLE_FILE_STATISTICS, files[i].path,
@@ -412,7 +415,8 @@ renew_lease(ClientCommit *commit)
 		ReThrowError(error);
 	if (error != NULL)
 		ereport(LOG,
-				errmsg("could not compact foreign table \"%s\": %s", commit->before->name, error->message));
+				errmsg("could not compact foreign table \"%s\": %s",
+					   commit->before->name, error->message));
 	(void) client_lease_renew(pending_get(commit->before)->relation, false);
 }
 
@@ -539,27 +543,35 @@ peek_table(Oid relid, const char *uuid)
 	LakeRelation relation = {.options = &options};
 	TableHandle handle;
 
-	if (!rest_serves_table(relid) || pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
+	if (!rest_serves_table(relid) ||
+		pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
 		return NULL;
 	options_get_table(relid, &options);
-	if (uuid != NULL && (options.table_uuid == NULL || pg_strcasecmp(options.table_uuid, uuid) != 0))
+	if (uuid != NULL &&
+		(options.table_uuid == NULL || pg_strcasecmp(options.table_uuid, uuid) != 0))
 		return NULL;
 	relation.server_oid = GetForeignServerIdByRelId(relid);
 	lake_relation_connect(&relation, relation_owner(relid), InvalidOid);
-	if (!relation.catalog->ops->load_table(relation.catalog, lake_current_arena(), options_ident(&options), NULL, &handle))
+	if (!relation.catalog->ops->load_table(relation.catalog, lake_current_arena(),
+										   options_ident(&options), NULL, &handle))
 		return NULL;
 	return metadata_cache_open(relation.store, &handle, CurrentMemoryContext);
 }
 
-/* Like peek_table(), for the table of a commit, even if it has been renamed.  Sets commit->relid. */
+/*
+ * Like peek_table(), for the table of a commit, even if it has been renamed.
+ * Sets commit->relid.
+ */
 static const LakeTable *
 peek_target(ClientCommit *commit)
 {
-	LakeJson   *requirement = rest_updates_find(commit->json, "requirements", "type", "assert-table-uuid");
+	LakeJson   *requirement = rest_updates_find(commit->json, "requirements", "type",
+												"assert-table-uuid");
 	const char *uuid = requirement == NULL ? NULL : json_get_string(requirement, "uuid");
 	const LakeTable *table;
 
-	commit->relid = get_relname_relid(commit->name.table, rest_find_schema(commit->name.schema, true));
+	commit->relid = get_relname_relid(commit->name.table,
+									  rest_find_schema(commit->name.schema, true));
 	table = peek_table(commit->relid, NULL);
 	if (uuid == NULL || (table != NULL && strings_equal(table->uuid, uuid)))
 		return table;
@@ -586,7 +598,8 @@ detect_repetition(void *arg)
 		if (rest_updates_find(commit->json, "updates", "action", "add-snapshot") == NULL)
 			continue;
 		table = peek_target(commit);
-		batch->is_repeated = table != NULL && rest_updates_are_repeated(lake_current_arena(), table, commit->json);
+		batch->is_repeated = table != NULL &&
+			rest_updates_are_repeated(lake_current_arena(), table, commit->json);
 		if (!batch->is_repeated)
 			return;
 	}
@@ -604,7 +617,8 @@ was_committed(CommitBatch *batch, const ErrorData *failure)
 	if (error != NULL && error->sqlerrcode != failure->sqlerrcode &&
 		(ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_CONNECTION_EXCEPTION ||
 		 ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_SYSTEM_ERROR))
-		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME, "could not determine whether the snapshot has already been committed");
+		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
+				   "could not determine whether the snapshot has already been committed");
 	return error == NULL && batch->is_repeated;
 }
 
@@ -641,7 +655,8 @@ apply_once(const RestRequest *request, List *commits)
 
 	lock_request(request);
 	error = lake_try_all(apply_batch, &batch);
-	if (error != NULL && (error->sqlerrcode == ERRCODE_QUERY_CANCELED || !was_committed(&batch, error)))
+	if (error != NULL &&
+		(error->sqlerrcode == ERRCODE_QUERY_CANCELED || !was_committed(&batch, error)))
 		ReThrowError(error);
 	return batch.result;
 }
@@ -659,8 +674,10 @@ rest_update_table(const RestRequest *request)
 
 	/* The response needs the same privileges as loading the table. */
 	if (!ConditionalLockRelationOid(commit.relid, AccessShareLock) ||
-		compat_namespace_usage_aclcheck(get_rel_namespace(commit.relid), GetUserId()) != ACLCHECK_OK)
-		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME, "the snapshot has been committed, but the table cannot be loaded");
+		compat_namespace_usage_aclcheck(get_rel_namespace(commit.relid), GetUserId()) !=
+		ACLCHECK_OK)
+		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
+				   "the snapshot has been committed, but the table cannot be loaded");
 	return rest_table_result(rest_open_table(commit.relid)->table);
 }
 

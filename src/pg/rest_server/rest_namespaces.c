@@ -35,7 +35,10 @@ typedef struct NamespaceCatalog
 	LakeServerOptions server;
 } NamespaceCatalog;
 
-/* lake_try callback.  A schema "a.b" must not reach a namespace that is nested in another role's. */
+/*
+ * lake_try callback.  A schema "a.b" must not reach a namespace that is nested
+ * in another role's.
+ */
 static void
 find_catalog(void *arg)
 {
@@ -45,7 +48,10 @@ find_catalog(void *arg)
 	create_table_check_names(catalog->server.oid, GetUserId(), catalog->schema, "");
 }
 
-/* Sets or removes a property, and returns whether it existed.  A request can have millions of them. */
+/*
+ * Sets or removes a property, and returns whether it existed.  A request can
+ * have millions of them.
+ */
 static bool
 set_property(const RestRequest *request, const char *schema, KeyValue pair)
 {
@@ -60,7 +66,8 @@ set_property(const RestRequest *request, const char *schema, KeyValue pair)
 
 	/* Engines create the tables of any role there. */
 	if (strcmp(pair.key, "location") == 0)
-		access_check_directory(&catalog.server, lake_store_create(&catalog.server, NULL), "property", pair.key);
+		access_check_directory(&catalog.server, lake_store_create(&catalog.server, NULL),
+							   "property", pair.key);
 	existed = hosted_catalog_set_property(&catalog.server, name_to_lake(schema), pair);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(scratch);
@@ -73,7 +80,8 @@ set_properties(const RestRequest *request, const char *schema, LakeJson *object)
 {
 	const char *text = object == NULL ? "{}" : name_from_lake(json_text(object));
 	int			count;
-	KeyValue   *pairs = properties_from_json(DirectFunctionCall1(jsonb_in, CStringGetDatum(text)), &count);
+	KeyValue   *pairs = properties_from_json(DirectFunctionCall1(jsonb_in, CStringGetDatum(text)),
+											 &count);
 	LakeJson   *keys = json_new_array(lake_current_arena());
 
 	for (int i = 0; i < count; i++)
@@ -95,13 +103,15 @@ describe_namespace(const RestRequest *request, const char *schema)
 	properties = json_add_object(response, "properties");
 	if (lake_try(find_catalog, &catalog) == NULL)
 	{
-		foreach_ptr(const KeyValue, pair, hosted_catalog_properties(&catalog.server, name_to_lake(schema)))
+		foreach_ptr(const KeyValue, pair,
+					hosted_catalog_properties(&catalog.server, name_to_lake(schema)))
 			json_add_string(properties, pair->key, pair->value);
 
 		/* Without a location, Trino cannot create tables. */
 		if (catalog.server.warehouse != NULL && json_find(properties, "location") == NULL)
 			json_add_string(properties, "location",
-							location_join(lake_current_arena(), catalog.server.warehouse, name_to_lake(schema)));
+							location_join(lake_current_arena(), catalog.server.warehouse,
+										  name_to_lake(schema)));
 	}
 	return json_text(response);
 }
@@ -181,7 +191,8 @@ rest_create_namespace(const RestRequest *request)
 	rest_push_sqlstate(&context, ERRCODE_UNIQUE_VIOLATION, ERRCODE_DUPLICATE_SCHEMA);
 	ddl_run(psprintf("CREATE SCHEMA %s", quote_identifier(name)));
 	error_context_stack = context.previous;
-	(void) set_properties(request, name, rest_member(request->body, "properties", JSON_OBJECT, false));
+	(void) set_properties(request, name,
+						  rest_member(request->body, "properties", JSON_OBJECT, false));
 	return describe_namespace(request, name);
 }
 
@@ -203,7 +214,8 @@ rest_update_namespace(const RestRequest *request)
 			ereport(ERROR,
 					errcode(ERRCODE_DUPLICATE_JSON_OBJECT_KEY_VALUE),
 					errmsg("cannot both set and remove property \"%s\"", name_from_lake(pair.key)));
-		json_push_string(set_property(request, request->name.schema, pair) ? removed : missing, pair.key);
+		json_push_string(set_property(request, request->name.schema, pair) ? removed : missing,
+						 pair.key);
 	}
 	json_add(response, "updated", set_properties(request, request->name.schema, updates));
 	return json_text(response);

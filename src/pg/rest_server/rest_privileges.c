@@ -134,7 +134,10 @@ authorize_expiration(const LakeRelation *relation, const TableUpdate *update)
 	expire_check_client(relation, newest_ms);
 }
 
-/* Only a maintainer may claim that new files have the same rows, which hides them from changelogs. */
+/*
+ * Only a maintainer may claim that new files have the same rows, which hides
+ * them from changelogs.
+ */
 static void
 authorize_snapshot(Oid relid, LakeJson *snapshot)
 {
@@ -185,7 +188,8 @@ rest_authorize_update(const LakeRelation *relation, const TableUpdate *update)
 		case UPDATE_REMOVE_SNAPSHOT_REF:
 			ref = table_find_ref(lake_current_arena(), relation->table, update->text);
 			check_function(relation->relid, ref != NULL && ref->is_tag ? "drop_tag" : "drop_branch",
-						   strcmp(update->text, "main") == 0 ? CHANGE_AS_OWNER : CHANGE_AS_MAINTAINER);
+						   strcmp(update->text, "main") == 0 ?
+						   CHANGE_AS_OWNER : CHANGE_AS_MAINTAINER);
 			break;
 		case UPDATE_REMOVE_SNAPSHOTS:
 			authorize_expiration(relation, update);

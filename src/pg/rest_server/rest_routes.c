@@ -60,7 +60,8 @@ get_config(const RestRequest *request)
 	json_add_object(config, "overrides");
 	endpoints = json_add_array(config, "endpoints");
 	for (int i = 1; i < lengthof(routes); i++)
-		json_push_string(endpoints, psprintf("%s /v1/{prefix}/%s", routes[i].method, routes[i].path));
+		json_push_string(endpoints,
+						 psprintf("%s /v1/{prefix}/%s", routes[i].method, routes[i].path));
 	return json_text(config);
 }
 
@@ -96,7 +97,8 @@ parse_body(const char *text)
 	for (const char *c = text; *c != '\0'; c++)
 		count += *c == '{' || *c == '[';
 	if (count > MAX_BODY_OBJECTS)
-		lake_throw(LAKE_ERROR_LIMIT, "request body has more than %d objects and arrays", MAX_BODY_OBJECTS);
+		lake_throw(LAKE_ERROR_LIMIT, "request body has more than %d objects and arrays",
+				   MAX_BODY_OBJECTS);
 	rest_push_input_context(&context);
 	body = json_parse(lake_current_arena(), text_as_bytes(name_to_lake(text)), "request body");
 	error_context_stack = context.previous;
@@ -125,12 +127,14 @@ lakefdw_rest_request(PG_FUNCTION_ARGS)
 	{
 		const char *response;
 
-		if (strcmp(method, routes[i].method) != 0 || !match_path(routes[i].path, path + 4, &request.name))
+		if (strcmp(method, routes[i].method) != 0 ||
+			!match_path(routes[i].path, path + 4, &request.name))
 			continue;
 		if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0)
 			change_check_command("lake.rest_request()");
 		if (strcmp(method, "POST") == 0)
-			request.body = parse_body(PG_ARGISNULL(2) ? "null" : text_to_cstring(PG_GETARG_TEXT_PP(2)));
+			request.body = parse_body(PG_ARGISNULL(2) ?
+									  "null" : text_to_cstring(PG_GETARG_TEXT_PP(2)));
 		response = routes[i].answer(&request);
 		if (response == NULL)
 			PG_RETURN_NULL();

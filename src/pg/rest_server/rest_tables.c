@@ -108,7 +108,8 @@ rest_get_tables(const RestRequest *request)
 			privilege_hides_rows(relid, InvalidOid))
 			continue;
 		identifier = json_push_object(list);
-		json_push_string(json_add_array(identifier, "namespace"), name_to_lake(request->name.schema));
+		json_push_string(json_add_array(identifier, "namespace"),
+						 name_to_lake(request->name.schema));
 		json_add_string(identifier, "name", name_to_lake(name));
 	}
 	return json_text(response);
@@ -154,10 +155,12 @@ rest_load_table(const RestRequest *request)
 	/* Clients expect a NotFoundException for a lost metadata file. */
 	if (error->sqlerrcode == ERRCODE_UNDEFINED_FILE)
 	{
-		TableHandle lost = committed_version_load(lake_relation_create(load.relid, &(LakeOpen) {0}), NULL);
+		TableHandle lost = committed_version_load(lake_relation_create(load.relid, &(LakeOpen) {0}),
+												  NULL);
 
 		error->sqlerrcode = ERRCODE_UNDEFINED_OBJECT;
-		error->message = psprintf("Failed to open input stream for file: %s", name_from_lake(lost.location));
+		error->message = psprintf("Failed to open input stream for file: %s",
+								  name_from_lake(lost.location));
 	}
 	ReThrowError(error);
 }
@@ -191,7 +194,11 @@ requested_name(const RestRequest *request)
 static SuppliedTable
 begin_table(const RestRequest *request, RestName name)
 {
-	SuppliedTable new = {.entry = {.name_space = name_to_lake(name.schema), .table = name_to_lake(name.table)}};
+	SuppliedTable new = {
+		.entry = {
+			.name_space = name_to_lake(name.schema), .table = name_to_lake(name.table)
+		}
+	};
 
 	check_new_table_name(name);
 	new.entry.is_managed = true;
@@ -213,15 +220,18 @@ static const char *
 derive_location(const SuppliedTable *new, const char **uuid)
 {
 	LakeArena  *arena = lake_current_arena();
-	const char *seed = psprintf("%.13s " UINT64_FORMAT " %u %u %u %s", *uuid, GetSystemIdentifier(), MyDatabaseId,
-								GetUserId(), new->server.oid, lake_table_key(&new->server, &new->entry));
+	const char *seed = psprintf("%.13s " UINT64_FORMAT " %u %u %u %s",
+								*uuid, GetSystemIdentifier(), MyDatabaseId, GetUserId(),
+								new->server.oid, lake_table_key(&new->server, &new->entry));
 	const char *hash = digest_to_hex(arena, digest_sha256(arena, text_as_bytes(seed)));
 
 	*uuid = psprintf("%.13s-4%.3s-8%.3s-%.12s", *uuid, hash, hash + 3, hash + 6);
 	if (new->server.warehouse == NULL)
 		return NULL;
-	return psprintf("%s-%.24s", catalog_default_location(arena, new->server.warehouse, new->entry.name_space,
-														 new->entry.table), hash + 18);
+	return psprintf("%s-%.24s",
+					catalog_default_location(arena, new->server.warehouse, new->entry.name_space,
+											 new->entry.table),
+					hash + 18);
 }
 
 /*
@@ -237,18 +247,23 @@ is_generated_location(const SuppliedTable *new, const char *location)
 		return false;
 	prefix = location_join(lake_current_arena(), new->server.warehouse,
 						   psprintf("%s/%s-", new->entry.name_space, new->entry.table));
-	return strlen(location) == strlen(prefix) + 32 && strncmp(location, prefix, strlen(prefix)) == 0 &&
+	return strlen(location) == strlen(prefix) + 32 &&
+		strncmp(location, prefix, strlen(prefix)) == 0 &&
 		strspn(location + strlen(prefix), "0123456789abcdef") == 32;
 }
 
-/* Creates a managed foreign table with the lake table's columns, and also the lake table if new has updates. */
+/*
+ * Creates a managed foreign table with the lake table's columns, and also the
+ * lake table if new has updates.
+ */
 static LakeRelation *
 create_foreign_table(RestName name, const SuppliedTable *new)
 {
 	RangeVar   *relation = makeRangeVar(pstrdup(name.schema), pstrdup(name.table), -1);
 	const char *clauses = psprintf("SERVER %s OPTIONS (managed 'true', %s)",
 								   quote_identifier(GetForeignServer(new->server.oid)->servername),
-								   new->updates != NULL ? "create_if_missing 'true'" : "schema_changes 'lake'");
+								   new->updates != NULL ?
+								   "create_if_missing 'true'" : "schema_changes 'lake'");
 	ErrorContextCallback context;
 	volatile Oid relid;
 
@@ -308,7 +323,8 @@ rest_create_staged(const RestRequest *request, RestName name, LakeJson *commit)
 	const char *uuid;
 
 	rest_push_input_context(&context);
-	new.updates = rest_updates_for_commit(lake_current_arena(), NULL, commit, rest_author(), &conflict);
+	new.updates = rest_updates_for_commit(lake_current_arena(), NULL, commit, rest_author(),
+										  &conflict);
 	if (new.updates == NULL)
 		lake_throw(LAKE_ERROR_CONFLICT, "%s", conflict);
 	new.table = lake_format()->apply(lake_current_arena(), NULL, new.updates, "");
@@ -329,8 +345,10 @@ rest_register_table(const RestRequest *request)
 	ErrorContextCallback context;
 
 	rest_push_input_context(&context);
-	(void) register_lake_table(GetForeignServer(new.server.oid)->servername, options_ident(&new.entry),
-							   rest_string(rest_member(request->body, "metadata-location", JSON_STRING, true)));
+	(void) register_lake_table(GetForeignServer(new.server.oid)->servername,
+							   options_ident(&new.entry),
+							   rest_string(rest_member(request->body, "metadata-location",
+													   JSON_STRING, true)));
 	error_context_stack = context.previous;
 	return rest_table_result(create_foreign_table(name, &new)->table);
 }
@@ -340,7 +358,8 @@ rest_register_table(const RestRequest *request)
 static void
 alter_table(Oid relid, const char *action, const char *name)
 {
-	ddl_run(psprintf("ALTER TABLE %s %s %s", ddl_quoted_name(relid), action, quote_identifier(name)));
+	ddl_run(psprintf("ALTER TABLE %s %s %s",
+					 ddl_quoted_name(relid), action, quote_identifier(name)));
 }
 
 const char *
@@ -375,7 +394,8 @@ const char *
 rest_drop_table(const RestRequest *request)
 {
 	const char *parameter = rest_parameter(request, "purgeRequested");
-	bool		purges = parameter != NULL && DatumGetBool(DirectFunctionCall1(boolin, CStringGetDatum(parameter)));
+	bool		purges = parameter != NULL &&
+		DatumGetBool(DirectFunctionCall1(boolin, CStringGetDatum(parameter)));
 	Oid			relid = rest_lock_own_table(request->name);
 	const LakeRelation *kept = NULL;
 	ErrorContextCallback context;

@@ -19,6 +19,7 @@ extern const char *rest_drop_table(const RestRequest *request);
  * Creates a table from a CommitTableRequest that has the requirement assert-create, with all of
  * its updates, and returns the first version in the current memory context.
  */
-extern const LakeRelation *rest_create_staged(const RestRequest *request, RestName name, LakeJson *commit);
+extern const LakeRelation *rest_create_staged(const RestRequest *request, RestName name,
+											  LakeJson *commit);
 
 #endif							/* LAKE_REST_TABLES_H */

@@ -477,7 +477,8 @@ explain_insert(void *arg)
 	wrapper.utilityStmt = (Node *) find_create_as((Node *) self->statement);
 	call.statement = &wrapper;
 	pstate->p_sourcetext = call.source;
-	self->statement->query = (Node *) create_for_query(&call, (CreateTableAsStmt *) wrapper.utilityStmt);
+	self->statement->query = (Node *) create_for_query(&call,
+													   (CreateTableAsStmt *) wrapper.utilityStmt);
 	CommandCounterIncrement();
 	ExplainQuery(pstate, self->statement, self->call->params, self->dest);
 }
@@ -493,7 +494,8 @@ is_created_privately(const IntoClause *into)
 	LakeServerOptions server;
 
 	convert_parameters(foreign, into->options);
-	if (registry_manages_by_path(into->accessMethod != NULL ? into->accessMethod : default_table_access_method))
+	if (registry_manages_by_path(into->accessMethod != NULL ?
+								 into->accessMethod : default_table_access_method))
 		return ddl_get_option(foreign->options, "location") == NULL;
 	options_get_server(get_foreign_server_oid(foreign->servername, false), &server);
 	return catalog_has(registry_catalog(&server, NULL, NULL), CATALOG_JOINS_TRANSACTION);
@@ -528,7 +530,8 @@ explain_creation(const UtilityCall *call, ExplainStmt *statement)
 				errhint("Create the table WITH NO DATA, and explain an INSERT."));
 	else if ((error = lake_try_and_undo(explain_insert, &self)) != NULL)
 		ReThrowError(error);
-	output = begin_tup_output_tupdesc(call->dest, ExplainResultDesc(statement), &TTSOpsMinimalTuple);
+	output = begin_tup_output_tupdesc(call->dest, ExplainResultDesc(statement),
+									  &TTSOpsMinimalTuple);
 	line = output->slot;
 	while (tuplestore_gettupleslot(lines, true, false, line))
 		output->dest->receiveSlot(line, output->dest);

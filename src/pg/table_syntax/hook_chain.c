@@ -9,8 +9,9 @@
  * its extension.  So we put such a node in a field that is copied before utilityStmt.  Its
  * callback runs or edits the statement, and leaves the server whatever remains to be done.
  *
- * If another hook copies the PlannedStmt first, we run at that point of the chain instead.  One that
- * cleared readOnlyTree without copying would skip us, as does one that calls no further hook.
+ * If another hook copies the PlannedStmt first, we run at that point of the
+ * chain instead.  One that cleared readOnlyTree without copying would skip us,
+ * as does one that calls no further hook.
  */
 #include "postgres.h"
 
@@ -29,7 +30,8 @@ typedef struct ChainEnd
 } ChainEnd;
 
 /* Without options, this does nothing.  Any role can run it, even on a standby. */
-static VariableSetStmt no_operation = {
+static VariableSetStmt no_operation =
+{
 	.type = T_VariableSetStmt, .kind = VAR_SET_MULTI, .name = "SESSION CHARACTERISTICS"
 };
 

@@ -38,9 +38,10 @@ key_clause_reject_others(List *elements)
 {
 	foreach_ptr(Node, element, elements)
 	{
-		ConstrType	type = IsA(element, Constraint) ? ((Constraint *) element)->contype : CONSTR_NULL;
-		const char *clause = type == CONSTR_UNIQUE ? "UNIQUE" : type == CONSTR_EXCLUSION ? "EXCLUDE" :
-			type == CONSTR_FOREIGN ? "FOREIGN KEY" : NULL;
+		ConstrType	type = IsA(element, Constraint) ?
+			((Constraint *) element)->contype : CONSTR_NULL;
+		const char *clause = type == CONSTR_UNIQUE ? "UNIQUE" :
+			type == CONSTR_EXCLUSION ? "EXCLUDE" : type == CONSTR_FOREIGN ? "FOREIGN KEY" : NULL;
 
 		if (clause != NULL)
 			utility_reject(clause, KEEP_CONSTRAINT_HINT);
@@ -146,7 +147,8 @@ option_command(DefElemAction action, char *name, char *value)
 
 	command->subtype = AT_GenericOptions;
 	command->def = (Node *)
-		list_make1(makeDefElemExtended(NULL, name, value == NULL ? NULL : (Node *) makeString(value),
+		list_make1(makeDefElemExtended(NULL,
+									   name, value == NULL ? NULL : (Node *) makeString(value),
 									   action, -1));
 	return command;
 }
@@ -227,7 +229,8 @@ key_clause_alter(AlterTableStmt *statement, Oid relid)
 		}
 
 		/* ADD COLUMN IF NOT EXISTS skips the constraints too. */
-		if (key != NULL && command->missing_ok && !list_member(dropped_columns, linitial(key->keys)) &&
+		if (key != NULL &&
+			command->missing_ok && !list_member(dropped_columns, linitial(key->keys)) &&
 			get_attnum(relid, strVal(linitial(key->keys))) != InvalidAttrNumber)
 			key = NULL;
 		if (is_dropped && key != NULL)

@@ -8,7 +8,8 @@
  * Invariants:
  *
  * 1. A table is recorded as managed (relation/managed_record.c) only by the command that creates
- * its lake table, or by a role that could call lake.drop_table().  So owning it is privilege enough.
+ * its lake table, or by a role that could call lake.drop_table().  So owning it is privilege
+ * enough.
  *
  * 2. A lake table with another UUID than the option table_uuid is never read, renamed or dropped.
  *
@@ -103,7 +104,10 @@ read_table(Oid relid, Snapshot snapshot)
 	return followed;
 }
 
-/* Returns the OIDs of the relations among the command's objects, and in the schemas that it alters. */
+/*
+ * Returns the OIDs of the relations among the command's objects, and in the
+ * schemas that it alters.
+ */
 static List *
 find_relations(EventObjects kind)
 {
@@ -262,7 +266,8 @@ report_recovery(const Followed *followed)
 			 quote_literal_cstr(name_from_lake(followed->handle.location)));
 
 	ereport(NOTICE,
-			errmsg("lake table \"%s\" can be recovered until lakefdw.deletion_delay has passed", name),
+			errmsg("lake table \"%s\" can be recovered until lakefdw.deletion_delay has passed",
+				   name),
 			errhint("%sCREATE FOREIGN TABLE %s () SERVER %s OPTIONS (%s %s, %s %s, schema_changes 'lake', managed 'true'%s);",
 					registration, quote_qualified_identifier(followed->schema, followed->name),
 					quote_identifier(followed->server->servername),
@@ -313,7 +318,9 @@ drop_error_context(void *name)
 static void
 drop_entry(Followed *followed, const EventTriggerData *trigger)
 {
-	ErrorContextCallback context = {error_context_stack, drop_error_context, (void *) followed->name};
+	ErrorContextCallback context = {
+		error_context_stack, drop_error_context, (void *) followed->name
+	};
 	const char *obstacle;
 
 	error_context_stack = &context;
@@ -356,7 +363,8 @@ static void
 rename_entry(Followed *followed, const EventTriggerData *trigger)
 {
 	const RenameStmt *rename = (const RenameStmt *) trigger->parsetree;
-	const char *old_schema = trigger->tag == CMDTAG_ALTER_SCHEMA ? rename->subname : followed->schema;
+	const char *old_schema = trigger->tag == CMDTAG_ALTER_SCHEMA ?
+		rename->subname : followed->schema;
 	TableIdent	from;
 	TableIdent	to;
 	const char *obstacle;
@@ -376,7 +384,8 @@ rename_entry(Followed *followed, const EventTriggerData *trigger)
 	if (strcmp(from.name_space, to.name_space) == 0 && strcmp(from.name, to.name) == 0)
 		return;
 	create_table_check_names(GetForeignServerIdByRelId(followed->relid), GetUserId(),
-							 strcmp(from.name_space, to.name_space) == 0 ? "" : name_from_lake(to.name_space),
+							 strcmp(from.name_space, to.name_space) == 0 ?
+							 "" : name_from_lake(to.name_space),
 							 strcmp(from.name, to.name) == 0 ? "" : name_from_lake(to.name));
 	obstacle = open_entry(followed, CATALOG_CAN_RENAME);
 	if (obstacle != NULL)

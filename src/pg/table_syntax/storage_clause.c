@@ -66,7 +66,8 @@ skip_parameters(List *parameters, bool is_create, bool is_reset)
 	/* The declared type of this argument differs between versions. */
 	void	   *namespaces = (char *[]) HEAP_RELOPT_NAMESPACES;
 	Datum		heap = transformRelOptions(0, parameters, NULL, namespaces, is_create, is_reset);
-	Datum		toast = transformRelOptions(0, parameters, "toast", namespaces, is_create, is_reset);
+	Datum		toast = transformRelOptions(0, parameters, "toast", namespaces, is_create,
+											is_reset);
 
 	(void) heap_reloptions(RELKIND_RELATION, heap, true);
 	(void) heap_reloptions(RELKIND_TOASTVALUE, toast, true);
@@ -80,7 +81,8 @@ skip_altered_parameters(List *parameters, bool is_reset)
 	foreach_node(DefElem, parameter, parameters)
 	{
 		if (!storage_clause_is_parameter(parameter))
-			utility_reject(psprintf("%s (%s)", is_reset ? "RESET" : "SET", parameter_name(parameter)),
+			utility_reject(psprintf("%s (%s)",
+									is_reset ? "RESET" : "SET", parameter_name(parameter)),
 						   "Use ALTER TABLE ... OPTIONS (...) for options, and lake.set_properties() or lake.unset_properties() for table properties.");
 	}
 	skip_parameters(parameters, false, is_reset);
@@ -147,7 +149,8 @@ column_type(Oid relid, const char *name)
 	if (attnum <= 0)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_COLUMN),
-				errmsg("column \"%s\" of relation \"%s\" does not exist", name, get_rel_name(relid)));
+				errmsg("column \"%s\" of relation \"%s\" does not exist",
+					   name, get_rel_name(relid)));
 	return get_atttype(relid, attnum);
 }
 

@@ -182,7 +182,8 @@ skip_index(const UtilityCall *call, const IndexStmt *statement)
 		return false;
 	PreventCommandIfReadOnly("CREATE INDEX");
 	if (statement->unique)
-		utility_reject("CREATE UNIQUE INDEX", "Declare a primary key instead.  " KEEP_CONSTRAINT_HINT);
+		utility_reject("CREATE UNIQUE INDEX",
+					   "Declare a primary key instead.  " KEEP_CONSTRAINT_HINT);
 	statement = transformIndexStmt(relid, copyObjectImpl(statement), call->source);
 	/* The check evaluates constant expressions. */
 	caller = identity_reduce(relation_owner(relid));
@@ -324,7 +325,8 @@ void
 table_statement_lock_views(const LockStmt *statement)
 {
 	foreach_node(RangeVar, name, statement->relations)
-		lock_view_tables(RangeVarGetRelid(name, NoLock, true), (LockRequest) {statement, GetUserId()});
+		lock_view_tables(RangeVarGetRelid(name, NoLock, true),
+						 (LockRequest) {statement, GetUserId()});
 }
 
 /* ---- VACUUM ---- */
@@ -428,7 +430,8 @@ run_vacuum(UtilityCall *call, const VacuumStmt *original)
 static bool
 run_copy(UtilityCall *call, CopyStmt *statement)
 {
-	bool		is_lake = statement->relation != NULL && OidIsValid(utility_find_table(statement->relation));
+	bool		is_lake = statement->relation != NULL &&
+		OidIsValid(utility_find_table(statement->relation));
 	const CopyTarget *target;
 
 	if (is_lake)

@@ -71,7 +71,8 @@ is_missing(ObjectStore *store, const char *location)
 	/* A write would only wait for the same timeout again. */
 	if (error.code == LAKE_ERROR_CONNECTION)
 	{
-		error.hint = "Check that the object store is reachable, and that its endpoint has the right scheme, host and port.";
+		error.hint =
+			"Check that the object store is reachable, and that its endpoint has the right scheme, host and port.";
 		store_error_throw(&error);
 	}
 	return false;

@@ -83,8 +83,9 @@ queue_dropped(DeletionQueue *queue, const LakeRelation *relation, const Metadata
 	if (retained != NULL)
 	{
 		/*
-		 * A deletion run drops the row of a file that is still in the log.  If
-		 * one may be doing so, add a second row, or the file would stay forever.
+		 * A deletion run drops the row of a file that is still in the log. If
+		 * one may be doing so, add a second row, or the file would stay
+		 * forever.
 		 */
 		if (TransactionIdIsValid(HeapTupleHeaderGetRawXmax(retained->tuple->t_data)))
 			deletion_queue_add_metadata(queue, version, size, false);
@@ -146,7 +147,8 @@ queue_superseded_metadata(const EntryCommit *entry)
 						  i + 1 < count ? log[i + 1].file : old->metadata_location, size, count);
 	}
 	if (has_backups && !entry->can_rebuild_base && is_own_version(relation, old->metadata_location))
-		deletion_queue_add_metadata(queue, &(MetadataLogEntry) {0, old->metadata_location}, size, false);
+		deletion_queue_add_metadata(queue, &(MetadataLogEntry) {0, old->metadata_location},
+									size, false);
 	deletion_queue_end(queue);
 }
 

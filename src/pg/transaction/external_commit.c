@@ -283,7 +283,8 @@ static void
 report_unconfirmed_refusal(ErrorData *error)
 {
 	committed_table = NULL;
-	error->detail = pstrdup("In case a proxy has repeated the request, the commit's files have been kept until lake.resolve_commits() finds its outcome.");
+	error->detail =
+		pstrdup("In case a proxy has repeated the request, the commit's files have been kept until lake.resolve_commits() finds its outcome.");
 	ReThrowError(error);
 }
 

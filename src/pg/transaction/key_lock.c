@@ -191,7 +191,8 @@ key_lock_await_writer(uint64 hash)
 	LWLockAcquire(slots_lock, LW_SHARED);
 	for (const KeySlot *slot = bucket; slot < bucket + BUCKET_SLOTS; slot++)
 	{
-		if (TransactionIdIsValid(slot->holder) && slot->hash == hash && slot->mode == KEY_LOCK_WRITE)
+		if (TransactionIdIsValid(slot->holder) && slot->hash == hash &&
+			slot->mode == KEY_LOCK_WRITE)
 			writer = slot->holder;
 	}
 	LWLockRelease(slots_lock);

@@ -200,7 +200,8 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 	if (change->ref != NULL && strcmp(change->ref, "main") == 0)
 		selector_protect_main("change branch \"main\" of", relation->name);
 	if (change->kind == HISTORY_CHERRYPICK ||
-		(change->ref != NULL && strcmp(change->ref, "main") == 0 && change->snapshot_id != change->seen_id))
+		(change->ref != NULL && strcmp(change->ref, "main") == 0 &&
+		 change->snapshot_id != change->seen_id))
 		replica_write.check_change(relation, false);
 
 	/*

@@ -53,7 +53,9 @@ lakefdw_rewrite_worker(dsm_segment *segment, shm_toc *toc)
 	SharedRewrite *shared = write.state;
 	PendingTable *table = shared_write_attach(write.shared, NULL);
 	const LakeTable *version = table->relation->table;
-	RewriteBase base = {pending_store(table), version, version->current_snapshot, table->file_prefix};
+	RewriteBase base = {
+		pending_store(table), version, version->current_snapshot, table->file_prefix
+	};
 	LakeArena  *arena = lake_arena_of(table->context);
 	RewriteJob	job = shared->job;
 	LakeSortOrder order = shared->order;
@@ -71,7 +73,8 @@ lakefdw_rewrite_worker(dsm_segment *segment, shm_toc *toc)
 	job.options.sort_order = order.field_count > 0 ? &order : NULL;
 	job.write = table->write;
 	rewriter = rewriter_create(arena, arena, &job, &base);
-	groups = rewrite_groups_unpack(arena, &in, table_plan(arena, version, base.store, base.snapshot, NULL),
+	groups = rewrite_groups_unpack(arena, &in,
+								   table_plan(arena, version, base.store, base.snapshot, NULL),
 								   shared->group_count);
 	buffer_init(&message, arena);
 	for (uint32 number; claim_group(shared, &number);)
@@ -94,10 +97,12 @@ start_workers(const ParallelJob *self, const FileGroup *groups, int count)
 	if (order != NULL)
 		buffer_append(&data, order->fields, order->field_count * sizeof *order->fields);
 	rewrite_groups_pack(&data, groups, count);
-	write = parallel_write_begin("lakefdw_rewrite_worker", self->workers, offsetof(SharedRewrite, data) + data.len,
+	write = parallel_write_begin("lakefdw_rewrite_worker",
+								 self->workers, offsetof(SharedRewrite, data) + data.len,
 								 self->table, self->relation);
 	shared = write.state;
-	shared->job = (RewriteJob) {self->job.options, NULL, self->job.write_memory, self->job.sort_memory};
+	shared->job = (RewriteJob) {self->job.options, NULL, self->job.write_memory,
+								self->job.sort_memory};
 	shared->job.options.filter = NULL;
 	shared->job.options.partition = (LakeBytes) {0};
 	shared->order = order != NULL ? *order : (LakeSortOrder) {0};
@@ -107,7 +112,9 @@ start_workers(const ParallelJob *self, const FileGroup *groups, int count)
 	memcpy(shared->data, data.data, data.len);
 	pfree(data.data);
 	parallel_write_launch(&write);
-	ereport(DEBUG1, errmsg_internal("compaction uses %d parallel workers", write.context->nworkers_launched));
+	ereport(DEBUG1,
+			errmsg_internal("compaction uses %d parallel workers",
+							write.context->nworkers_launched));
 	return write;
 }
 
@@ -133,7 +140,8 @@ rewrite_groups(const RewriteJob *job, const Rewriter *rewriter, const FileGroup 
 			uint64		number = cursor_varint(&message);
 
 			results[number] = rewrite_result_adopt(rewriter, &message, &groups[number]);
-			job->progress(groups[number].task_count, groups[number].bytes, results[number]->row_count);
+			job->progress(groups[number].task_count, groups[number].bytes,
+						  results[number]->row_count);
 		}
 	}
 	parallel_write_end(&write);

@@ -41,7 +41,8 @@ static const RowLockMode for_write = {KEY_LOCK_WRITE};
 bool
 row_lock_applies(const LakeRelation *relation)
 {
-	return primary_key_exists(relation) && lake_write_lock == WRITE_LOCK_KEY && key_lock_is_available() &&
+	return primary_key_exists(relation) &&
+		lake_write_lock == WRITE_LOCK_KEY && key_lock_is_available() &&
 		relation->branch != NULL && catalog_has(relation->catalog, CATALOG_CAN_COMMIT);
 }
 
@@ -64,7 +65,10 @@ compare_hashes(const void *a, const void *b)
 	return (left > right) - (left < right);
 }
 
-/* Returns the keys' hashes in an order that all sessions share, so that statements cannot deadlock. */
+/*
+ * Returns the keys' hashes in an order that all sessions share, so that
+ * statements cannot deadlock.
+ */
 static uint64 *
 hash_keys(const LakeRelation *relation, const UniqueKeys *keys)
 {
@@ -120,7 +124,8 @@ row_lock_await_writers(const LakeRelation *relation, const UniqueKeys *keys)
 void
 row_lock_new_keys(const LakeRelation *relation, const UniqueKeys *keys)
 {
-	if (row_lock_applies(relation) && keys != NULL && key_set_count(keys->encoded) <= key_lock_room())
+	if (row_lock_applies(relation) && keys != NULL &&
+		key_set_count(keys->encoded) <= key_lock_room())
 		(void) lock_keys(relation, keys, for_write);
 }
 

@@ -8,9 +8,9 @@
  *
  * 1. When a worker has finished, its files are synced, so the leader can treat them like its own.
  *
- * 2. A worker's abort deletes only files that it has not synced.  It therefore syncs none while another
- * process could still fail on a row.  After a later failure, the files' names identify the leader's
- * transaction, so orphan removal knows that they are not needed.
+ * 2. A worker's abort deletes only files that it has not synced.  It therefore syncs none while
+ * another process could still fail on a row.  After a later failure, the files' names identify the
+ * leader's transaction, so orphan removal knows that they are not needed.
  */
 #include "postgres.h"
 
@@ -60,7 +60,8 @@ version_handle(const PendingTable *table)
 
 	if (table->previous != NULL)
 	{
-		LakeBytes	text = handle.format->metadata_text(lake_current_arena(), table->relation->table);
+		LakeBytes	text = handle.format->metadata_text(lake_current_arena(),
+														table->relation->table);
 
 		handle.metadata = pnstrdup((const char *) text.data, text.len);
 	}
@@ -78,7 +79,8 @@ shared_write_size(const PendingTable *table)
 
 	/* A log can keep its partition spec when it moves to a newer version. */
 	if (table->write != NULL &&
-		!partition_specs_equal(table->write->spec, version->format->write_options(lake_current_arena(), version)->spec))
+		!partition_specs_equal(table->write->spec,
+							   version->format->write_options(lake_current_arena(), version)->spec))
 		return 0;
 	handle = version_handle(table);
 	return MAXALIGN(offsetof(SharedWrite, handle) + handle_packed_size(&handle));
@@ -124,7 +126,10 @@ shared_write_attach(SharedWrite *shared, LakeRelation **relation)
 	static const LakeSelector current = {.kind = LAKE_SELECT_CURRENT};
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
 	TableHandle handle = handle_unpack(registry_format(shared->format), shared->handle);
-	LakeOpen	how = {.selector = &current, .handle = &handle, .user = shared->user, .without_columns = relation == NULL};
+	LakeOpen	how = {
+		.selector = &current, .handle = &handle, .user = shared->user,
+		.without_columns = relation == NULL
+	};
 	LakeRelation *version;
 	PendingTable *table;
 
@@ -135,7 +140,8 @@ shared_write_attach(SharedWrite *shared, LakeRelation **relation)
 	if (relation != NULL)
 		*relation = version;
 	table = pending_create(version, NULL);
-	table->write = handle.format->write_options(lake_arena_of(table->context), table->relation->table);
+	table->write = handle.format->write_options(lake_arena_of(table->context),
+												table->relation->table);
 	table->file_prefix = psprintf("%s-%d", shared->file_prefix, ParallelWorkerNumber);
 	MemoryContextSwitchTo(caller);
 	return table;
@@ -145,7 +151,8 @@ void
 shared_write_send(SharedWrite *shared, PendingTable *table, const LakeBuffer *message)
 {
 	BufFile    *file = BufFileCreateFileSet(&shared->messages.fs,
-											psprintf("%u", pg_atomic_fetch_add_u32(&shared->sent, 1)));
+											psprintf("%u",
+													 pg_atomic_fetch_add_u32(&shared->sent, 1)));
 
 	BufFileWrite(file, message->data, message->len);
 	BufFileClose(file);
@@ -168,7 +175,8 @@ shared_write_receive(SharedWrite *shared, ByteCursor *message)
 	if (shared == NULL || shared->received == pg_atomic_read_u32(&shared->sent))
 		return false;
 	elog(DEBUG2, "reading the result of a parallel writer");
-	file = BufFileOpenFileSet(&shared->messages.fs, psprintf("%u", shared->received++), O_RDONLY, false);
+	file = BufFileOpenFileSet(&shared->messages.fs, psprintf("%u", shared->received++),
+							  O_RDONLY, false);
 	size = BufFileSize(file);
 	data = MemoryContextAllocHuge(CurrentMemoryContext, size);
 	cursor_init(message, data, BufFileRead(file, data, size), "message of a parallel worker");
@@ -211,7 +219,8 @@ parallel_write_launch(const ParallelWrite *write)
 ParallelWrite
 parallel_write_find(shm_toc *toc)
 {
-	return (ParallelWrite) {NULL, shm_toc_lookup(toc, KEY_SHARED, false), shm_toc_lookup(toc, KEY_STATE, false)};
+	return (ParallelWrite) {NULL, shm_toc_lookup(toc, KEY_SHARED, false),
+							shm_toc_lookup(toc, KEY_STATE, false)};
 }
 
 void

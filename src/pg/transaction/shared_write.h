@@ -11,32 +11,40 @@
 
 typedef struct SharedWrite SharedWrite;
 
-/* Returns the bytes of shared memory for writing to a log, or 0 if workers cannot open its version. */
+/*
+ * Returns the bytes of shared memory for writing to a log, or 0 if workers
+ * cannot open its version.
+ */
 extern Size shared_write_size(const PendingTable *table);
 
-/* Initializes that memory, which is in segment.  Workers will open the same foreign table as relation. */
-extern void shared_write_initialize(SharedWrite *shared, dsm_segment *segment, const PendingTable *table,
-									const LakeRelation *relation);
+/*
+ * Initializes that memory, which is in segment.  Workers will open the same
+ * foreign table as relation.
+ */
+extern void shared_write_initialize(SharedWrite *shared, dsm_segment *segment,
+									const PendingTable *table, const LakeRelation *relation);
 
 /* The leader calls these before and after writing its own share.  shared may be NULL. */
 extern void shared_write_join(SharedWrite *shared);
 extern void shared_write_leave(SharedWrite *shared);
 
 /*
- * In a worker, returns a private log on the leader's version.  Unless relation is NULL, it is set to
- * that version with its columns.  Both last until the worker ends.
+ * In a worker, returns a private log on the leader's version.  Unless relation
+ * is NULL, it is set to that version with its columns.  Both last until the
+ * worker ends.
  */
 extern PendingTable *shared_write_attach(SharedWrite *shared, LakeRelation **relation);
 
 /*
- * In a worker, leaves a message for the leader, waits for the other processes, and syncs the files of
- * its log, which must be finished.
+ * In a worker, leaves a message for the leader, waits for the other processes,
+ * and syncs the files of its log, which must be finished.
  */
 extern void shared_write_send(SharedWrite *shared, PendingTable *table, const LakeBuffer *message);
 
 /*
- * Once all workers have finished, reads their next message into the current memory context, or
- * returns false.  shared may be NULL.  The caller must pass each of its files to uncommitted_adopt().
+ * Once all workers have finished, reads their next message into the current
+ * memory context, or returns false.  shared may be NULL.  The caller must pass
+ * each of its files to uncommitted_adopt().
  */
 extern bool shared_write_receive(SharedWrite *shared, ByteCursor *message);
 

@@ -183,8 +183,8 @@ build_on(TableBuild *commit, const LakeTable *head)
 	TableCommit *change = &commit->entry->commit;
 	bool		is_moved = strcmp(location,
 								  commit->base->table->metadata_location) != 0;
-	bool		keeps_version = commit->table->link.is_announced && !is_moved && commit->attempts == 0 &&
-		commit->built_count == list_length(commit->steps);
+	bool		keeps_version = commit->table->link.is_announced && !is_moved &&
+		commit->attempts == 0 && commit->built_count == list_length(commit->steps);
 
 	/* A REST client has been told that the chain's last version is final. */
 	if (keeps_version)

@@ -97,7 +97,8 @@ compat_foreignscan_path(PlannerInfo *root, RelOptInfo *rel, double rows, Cost st
 						Cost total_cost, Relids required_outer)
 {
 	return create_foreignscan_path(root, rel, NULL, rows, COMPAT_NO_DISABLED_NODES startup_cost,
-								   total_cost, NIL, required_outer, NULL, COMPAT_NO_RESTRICTINFO NIL);
+								   total_cost, NIL, required_outer, NULL,
+								   COMPAT_NO_RESTRICTINFO NIL);
 }
 
 /* Creates an unsorted, unparameterized foreign join path. */
@@ -116,7 +117,8 @@ static inline ForeignPath *
 compat_foreign_upper_path(PlannerInfo *root, RelOptInfo *rel, Cost startup_cost, Cost total_cost,
 						  List *fdw_private)
 {
-	return create_foreign_upper_path(root, rel, rel->reltarget, 1, COMPAT_NO_DISABLED_NODES startup_cost,
+	return create_foreign_upper_path(root, rel,
+									 rel->reltarget, 1, COMPAT_NO_DISABLED_NODES startup_cost,
 									 total_cost, NIL, NULL, COMPAT_NO_RESTRICTINFO fdw_private);
 }
 
@@ -598,7 +600,8 @@ compat_executor_run(QueryDesc *query)
 #define COMPAT_EXECUTOR_RUN_PARAMETERS QueryDesc *query, ScanDirection direction, uint64 count
 #define COMPAT_EXECUTOR_RUN_ARGUMENTS query, direction, count
 #else
-#define COMPAT_EXECUTOR_RUN_PARAMETERS QueryDesc *query, ScanDirection direction, uint64 count, bool once
+#define COMPAT_EXECUTOR_RUN_PARAMETERS \
+	QueryDesc *query, ScanDirection direction, uint64 count, bool once
 #define COMPAT_EXECUTOR_RUN_ARGUMENTS query, direction, count, once
 #endif
 

@@ -37,7 +37,8 @@ idle_portal(MemoryContext context)
 static void
 release_cursors(int mark, SubTransactionId since)
 {
-	while (list_length(guarded) > mark && ((GuardedCursor *) llast(guarded))->subtransaction >= since)
+	while (list_length(guarded) > mark &&
+		   ((GuardedCursor *) llast(guarded))->subtransaction >= since)
 	{
 		GuardedCursor *cursor = llast(guarded);
 
@@ -54,7 +55,8 @@ release_cursors(int mark, SubTransactionId since)
 static void
 end_transaction(XactEvent event, void *arg)
 {
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PARALLEL_ABORT)
+	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT ||
+		event == XACT_EVENT_PARALLEL_ABORT)
 		release_cursors(0, InvalidSubTransactionId);
 }
 
@@ -75,7 +77,8 @@ cursor_guard_begin(void)
 	{
 		RegisterXactCallback(end_transaction, NULL);
 		RegisterSubXactCallback(end_subtransaction, NULL);
-		for (portals = TopMemoryContext->firstchild; strcmp(portals->name, "TopPortalContext") != 0;)
+		for (portals = TopMemoryContext->firstchild;
+			 strcmp(portals->name, "TopPortalContext") != 0;)
 			portals = portals->nextchild;
 	}
 	for (MemoryContext context = portals->firstchild; context != NULL; context = context->nextchild)
@@ -85,7 +88,8 @@ cursor_guard_begin(void)
 		if (portal == NULL)
 			continue;
 		guarded = lappend(guarded, palloc(sizeof(GuardedCursor)));
-		*(GuardedCursor *) llast(guarded) = (GuardedCursor) {portal, *portal, GetCurrentSubTransactionId()};
+		*(GuardedCursor *) llast(guarded) = (GuardedCursor) {portal, *portal,
+															 GetCurrentSubTransactionId()};
 		portal->status = PORTAL_FAILED;
 		portal->portalPinned = true;
 

@@ -92,7 +92,8 @@ ddl_schema_name(Oid schema)
 char *
 ddl_quoted_name(Oid relid)
 {
-	return quote_qualified_identifier(ddl_schema_name(get_rel_namespace(relid)), get_rel_name(relid));
+	return quote_qualified_identifier(ddl_schema_name(get_rel_namespace(relid)),
+									  get_rel_name(relid));
 }
 
 char *
@@ -114,7 +115,8 @@ bind_types(List *elements)
 			node = ((AlterTableCmd *) node)->def;
 		type = node != NULL && IsA(node, ColumnDef) ? ((ColumnDef *) node)->typeName : NULL;
 		if (type != NULL && strcmp(strVal(linitial(type->names)), "pg_catalog") == 0 &&
-			sscanf(strVal(llast(type->names)), TYPE_PLACEHOLDER, &type->typeOid, &type->typemod) == 2)
+			sscanf(strVal(llast(type->names)), TYPE_PLACEHOLDER, &type->typeOid, &type->typemod) ==
+			2)
 			type->names = NIL;
 	}
 }
@@ -183,7 +185,8 @@ ddl_created_table(Oid schema, const char *name)
 	Oid			relid = get_relname_relid(name, schema);
 	Relation	rel = try_table_open(relid, AccessShareLock);
 
-	if (rel == NULL || rel->rd_createSubid == InvalidSubTransactionId || !is_lake_foreign_table(relid))
+	if (rel == NULL || rel->rd_createSubid == InvalidSubTransactionId ||
+		!is_lake_foreign_table(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("table \"%s\" was renamed during its creation", name));

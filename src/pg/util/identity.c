@@ -61,7 +61,8 @@
 void
 setting_override(const char *name, const char *value)
 {
-	(void) set_config_option(name, value, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	(void) set_config_option(name, value, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true,
+							 0, false);
 }
 
 uint64		identity_objects_created = 0;
@@ -69,7 +70,9 @@ uint64		identity_objects_created = 0;
 static SavedIdentity
 begin_operation(Oid role)
 {
-	SavedIdentity saved = {.command = GetCurrentCommandId(false), .objects_created = identity_objects_created};
+	SavedIdentity saved = {
+		.command = GetCurrentCommandId(false), .objects_created = identity_objects_created
+	};
 
 	GetUserIdAndSecContext(&saved.user, &saved.security_context);
 
@@ -165,7 +168,10 @@ identity_trusts_function(Oid function)
 	return !OidIsValid(language) || language == INTERNALlanguageId || language == ClanguageId;
 }
 
-/* A superuser has chosen to run an event trigger in all DDL, so the command that we follow fires it too. */
+/*
+ * A superuser has chosen to run an event trigger in all DDL, so the command
+ * that we follow fires it too.
+ */
 void
 identity_watch_function(Oid function, bool is_start)
 {
@@ -175,11 +181,13 @@ identity_watch_function(Oid function, bool is_start)
 	GetUserIdAndSecContext(&user, &context);
 	if ((context & (is_start ? SECURITY_NO_USER_CODE : SECURITY_IN_EVENT_TRIGGER)) == 0)
 		return;
-	if (GetSysCacheOid1(PROCOID, Anum_pg_proc_prorettype, ObjectIdGetDatum(function)) == EVENT_TRIGGEROID &&
+	if (GetSysCacheOid1(PROCOID, Anum_pg_proc_prorettype, ObjectIdGetDatum(function)) ==
+		EVENT_TRIGGEROID &&
 		!identity_trusts_function(function))
 	{
 		context &= ~(SECURITY_NO_USER_CODE | SECURITY_IN_EVENT_TRIGGER);
-		SetUserIdAndSecContext(user, context | (is_start ? SECURITY_IN_EVENT_TRIGGER : SECURITY_NO_USER_CODE));
+		SetUserIdAndSecContext(user, context |
+							   (is_start ? SECURITY_IN_EVENT_TRIGGER : SECURITY_NO_USER_CODE));
 	}
 	else if (is_start && !identity_trusts_function(function))
 		ereport(ERROR,
@@ -219,7 +227,8 @@ bool
 identity_is_confined_to(Oid role)
 {
 	return role == GetUserId() &&
-		(role == GetAuthenticatedUserId() || InLocalUserIdChange() || InSecurityRestrictedOperation());
+		(role == GetAuthenticatedUserId() || InLocalUserIdChange() ||
+		 InSecurityRestrictedOperation());
 }
 
 /*
@@ -247,9 +256,11 @@ identity_owner_of_domains(const List *types)
 
 	foreach(cell, types)
 	{
-		Oid			owner = GetSysCacheOid1(TYPEOID, Anum_pg_type_typowner, ObjectIdGetDatum(lfirst_oid(cell)));
+		Oid			owner = GetSysCacheOid1(TYPEOID, Anum_pg_type_typowner,
+											ObjectIdGetDatum(lfirst_oid(cell)));
 
-		if ((get_typtype(lfirst_oid(cell)) != TYPTYPE_DOMAIN && !type_is_rowtype(lfirst_oid(cell))) ||
+		if ((get_typtype(lfirst_oid(cell)) != TYPTYPE_DOMAIN &&
+			 !type_is_rowtype(lfirst_oid(cell))) ||
 			superuser_arg(owner))
 			continue;
 		owners = lappend_oid(owners, owner);
@@ -258,7 +269,8 @@ identity_owner_of_domains(const List *types)
 		else if (has_privs_of_role(role, owner))
 			ereport(ERROR,
 					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					errmsg("role \"%s\" must be able to SET ROLE \"%s\" to check type %s", GetUserNameFromId(role, false),
+					errmsg("role \"%s\" must be able to SET ROLE \"%s\" to check type %s",
+						   GetUserNameFromId(role, false),
 						   GetUserNameFromId(owner, false), format_type_be(lfirst_oid(cell))));
 	}
 
@@ -288,8 +300,8 @@ identity_owner_of_domains(const List *types)
 void
 identity_check_temporary_objects(CommandId start)
 {
-	SysScanDesc scan = system_scan_dependents(NamespaceRelationId, LookupNamespaceNoError("pg_temp"),
-											  SnapshotSelf);
+	SysScanDesc scan = system_scan_dependents(NamespaceRelationId,
+											  LookupNamespaceNoError("pg_temp"), SnapshotSelf);
 	HeapTuple	row;
 
 	while ((row = system_next(scan)) != NULL)

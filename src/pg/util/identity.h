@@ -91,7 +91,10 @@ extern void setting_override(const char *name, const char *value);
 /* The object access hook counts here, so that most operations can skip the next function. */
 extern uint64 identity_objects_created;
 
-/* Raises 42501 if this command of the transaction, or a later one, has created a temporary object. */
+/*
+ * Raises 42501 if this command of the transaction, or a later one, has created
+ * a temporary object.
+ */
 extern void identity_check_temporary_objects(CommandId start);
 
 /* Ends the operation with that check, and discards the settings that were changed during it. */

@@ -88,8 +88,9 @@ internal_compare(QueryScope *scope, Node *left, StrategyNumber strategy, Node *r
 		left = relabel(left, input);
 		right = relabel(right, input);
 	}
-	return internal_expression(scope, (Node *) make_opclause(operator, BOOLOID, false, (Expr *) left,
-															 (Expr *) right, InvalidOid, InvalidOid));
+	return internal_expression(scope,
+							   (Node *) make_opclause(operator, BOOLOID, false, (Expr *) left,
+													  (Expr *) right, InvalidOid, InvalidOid));
 }
 
 /* ---- analysis ---- */
@@ -175,7 +176,8 @@ bind_tables(Node *node, void *context)
 		if (rte->rtekind == RTE_RELATION && !IsCatalogRelationOid(rte->relid))
 			elog(ERROR, "internal query names relation \"%s\"", get_rel_name(rte->relid));
 		if (rte->rtekind == RTE_NAMEDTUPLESTORE)
-			bind_table(query, rte, foreach_current_index(rte) + 1 != query->resultRelation ? ACL_SELECT :
+			bind_table(query, rte,
+					   foreach_current_index(rte) + 1 != query->resultRelation ? ACL_SELECT :
 					   query->commandType == CMD_INSERT ? ACL_INSERT : ACL_DELETE);
 	}
 	return query_tree_walker(query, bind_tables, NULL, 0);
@@ -216,7 +218,8 @@ internal_select(QueryScope *scope, const char *sql, const List *types)
 Query *
 internal_delete(QueryScope *scope, Oid relid, const char *condition)
 {
-	return analyze(scope, psprintf("SELECT FROM %s s WHERE %s", internal_table(scope, relid), condition),
+	return analyze(scope,
+				   psprintf("SELECT FROM %s s WHERE %s", internal_table(scope, relid), condition),
 				   NIL, CMD_DELETE);
 }
 
@@ -234,7 +237,8 @@ internal_insert(QueryScope *scope, Oid relid, const char *sql)
 		if (!column->attisdropped && !column->attgenerated)
 			types = lappend_oid(types, column->atttypid);
 	}
-	query = analyze(scope, psprintf("SELECT r.* FROM %s, (%s) r", internal_table(scope, relid), sql),
+	query = analyze(scope,
+					psprintf("SELECT r.* FROM %s, (%s) r", internal_table(scope, relid), sql),
 					types, CMD_INSERT);
 	query->jointree->fromlist = list_delete_first(query->jointree->fromlist);
 	for (int i = 0, next = 0; i < rel->rd_att->natts; i++)
@@ -290,7 +294,8 @@ receive_row(TupleTableSlot *row, DestReceiver *receiver)
 	MemoryContext executor = MemoryContextSwitchTo(self->context);
 
 	/* An Append returns the slots of its children, which can lack the names. */
-	if (row->tts_tupleDescriptor->natts > 0 && *NameStr(TupleDescAttr(row->tts_tupleDescriptor, 0)->attname) == '\0')
+	if (row->tts_tupleDescriptor->natts > 0 &&
+		*NameStr(TupleDescAttr(row->tts_tupleDescriptor, 0)->attname) == '\0')
 		row = ExecCopySlot(self->named, row);
 	if (self->callback != NULL)
 		self->callback(row, self->arg);
@@ -305,7 +310,8 @@ internal_run(Query *query, RowCallback callback, void *arg)
 	MemoryContext context = AllocSetContextCreate(CurTransactionContext, "internal query",
 												  ALLOCSET_DEFAULT_SIZES);
 	bool		writes = query->commandType != CMD_SELECT;
-	const char *source = query->querySource == QSRC_VALIDATION ? VALIDATION_QUERY_TEXT : INTERNAL_QUERY_TEXT;
+	const char *source = query->querySource == QSRC_VALIDATION ?
+		VALIDATION_QUERY_TEXT : INTERNAL_QUERY_TEXT;
 	QueryDesc  *run;
 	uint64		rows;
 

@@ -22,7 +22,10 @@ typedef struct QueryScope
 	List	   *expressions;
 } QueryScope;
 
-/* Locks a table, and returns a FROM item that includes its children unless it is a foreign table. */
+/*
+ * Locks a table, and returns a FROM item that includes its children unless it
+ * is a foreign table.
+ */
 extern char *internal_table(QueryScope *scope, Oid relid);
 
 /*
@@ -46,7 +49,10 @@ extern Query *internal_select(QueryScope *scope, const char *sql, const List *ty
 /* Returns a DELETE of a table's rows that satisfy a condition, in which the table's alias is s. */
 extern Query *internal_delete(QueryScope *scope, Oid relid, const char *condition);
 
-/* Returns an INSERT of the rows of a SELECT, which supplies all but generated columns.  Raises 42804. */
+/*
+ * Returns an INSERT of the rows of a SELECT, which supplies all but generated
+ * columns.  Raises 42804.
+ */
 extern Query *internal_insert(QueryScope *scope, Oid relid, const char *sql);
 
 #define INTERNAL_QUERY_TEXT "<internal query of lakefdw>"
@@ -58,7 +64,10 @@ extern Query *internal_insert(QueryScope *scope, Oid relid, const char *sql);
 /* Plans a query, as the owner of its first table if that gains no privilege. */
 extern PlannedStmt *internal_plan(Query *query);
 
-/* Called for each row of a query, in the memory context of internal_run()'s caller, which it may reset */
+/*
+ * Called for each row of a query, in the memory context of internal_run()'s
+ * caller, which it may reset
+ */
 typedef void (*RowCallback) (TupleTableSlot *row, void *arg);
 
 /*

@@ -111,7 +111,8 @@ measure(MemoryContext context, bool for_budget)
 	Size		requested = 0;
 	Size		exempt = 0;
 
-	for (MemoryContextCallback *callback = context->reset_cbs; callback != NULL; callback = callback->next)
+	for (MemoryContextCallback *callback = context->reset_cbs; callback != NULL;
+		 callback = callback->next)
 	{
 		const Adjustment *adjustment = as_adjustment(callback);
 
@@ -138,7 +139,8 @@ measure_statement(void)
 	Size		lasting = 0;
 
 	contexts_visited = 0;
-	for (MemoryContext child = TopMemoryContext->firstchild; child != NULL; child = child->nextchild)
+	for (MemoryContext child = TopMemoryContext->firstchild; child != NULL;
+		 child = child->nextchild)
 	{
 		if (child == MessageContext || strcmp(child->name, "TopPortalContext") == 0)
 			own += measure(child, true);
@@ -159,7 +161,8 @@ exempt_headroom(MemoryContext context)
 
 	for (; context != NULL; context = context->parent)
 	{
-		for (MemoryContextCallback *callback = context->reset_cbs; callback != NULL; callback = callback->next)
+		for (MemoryContextCallback *callback = context->reset_cbs; callback != NULL;
+			 callback = callback->next)
 		{
 			const Adjustment *adjustment = as_adjustment(callback);
 			Size		used;

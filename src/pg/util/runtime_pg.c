@@ -154,7 +154,8 @@ throw_over_budget(void)
 bool
 error_is_over_budget(const ErrorData *error)
 {
-	return has_code(error, LAKE_ERROR_LIMIT) && strncmp(error->message, OVER_BUDGET, strlen(OVER_BUDGET)) == 0;
+	return has_code(error, LAKE_ERROR_LIMIT) &&
+		strncmp(error->message, OVER_BUDGET, strlen(OVER_BUDGET)) == 0;
 }
 
 /*
@@ -190,7 +191,8 @@ budgeted_alloc(COMPAT_ALLOC_PARAMETERS)
 MemoryContext
 budgeted_context_create(void)
 {
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake type I/O", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake type I/O",
+												  ALLOCSET_DEFAULT_SIZES);
 
 	plain_methods = context->methods;
 	budgeted_methods = *plain_methods;

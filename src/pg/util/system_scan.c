@@ -16,7 +16,8 @@
 SysScanDesc
 system_scan_all(Oid catalog, Snapshot snapshot)
 {
-	return systable_beginscan(table_open(catalog, AccessShareLock), InvalidOid, false, snapshot, 0, NULL);
+	return systable_beginscan(table_open(catalog, AccessShareLock), InvalidOid, false,
+							  snapshot, 0, NULL);
 }
 
 SysScanDesc

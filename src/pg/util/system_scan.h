@@ -11,7 +11,8 @@
 extern SysScanDesc system_scan_all(Oid catalog, Snapshot snapshot);
 
 /* Likewise, for the rows that have an OID in a column, with which the index must begin. */
-extern SysScanDesc system_scan(Oid catalog, Oid index, AttrNumber column, Oid oid, Snapshot snapshot);
+extern SysScanDesc system_scan(Oid catalog, Oid index, AttrNumber column, Oid oid,
+							   Snapshot snapshot);
 
 /* Likewise, for the rows of pg_depend that refer to an object. */
 extern SysScanDesc system_scan_dependents(Oid class_id, Oid object_id, Snapshot snapshot);
@@ -29,7 +30,10 @@ extern HeapTuple system_cached_row(int cache, Oid oid);
 extern List *relation_parents(Oid relid, Snapshot snapshot);
 extern List *relation_children(Oid relid, Snapshot snapshot);
 
-/* Returns the parent of a partition, or InvalidOid.  Unlike get_partition_parent(), needs no lock. */
+/*
+ * Returns the parent of a partition, or InvalidOid.  Unlike
+ * get_partition_parent(), needs no lock.
+ */
 extern Oid	relation_partition_parent(Oid relid);
 
 #endif							/* LAKE_SYSTEM_SCAN_H */

@@ -11,14 +11,15 @@
 
 #include <stdlib.h>
 
-static const char scalars[] = RECORD(FIELD("b", 1, "\"boolean\"") ","
-									 FIELD("l", 2, "\"long\"") ","
-									 FIELD("f", 3, "\"float\"") ","
-									 FIELD("d", 4, "\"double\"") ","
-									 FIELD("s", 5, "\"bytes\"") ","
-									 FIELD("x", 6, "{\"type\":\"fixed\",\"name\":\"f3\",\"size\":3}") ","
-									 FIELD("o", 7, OPTIONAL("\"int\"")) ","
-									 FIELD("a", 8, ARRAY("\"long\"")));
+static const char scalars[] =
+RECORD(FIELD("b", 1, "\"boolean\"") ","
+	   FIELD("l", 2, "\"long\"") ","
+	   FIELD("f", 3, "\"float\"") ","
+	   FIELD("d", 4, "\"double\"") ","
+	   FIELD("s", 5, "\"bytes\"") ","
+	   FIELD("x", 6, "{\"type\":\"fixed\",\"name\":\"f3\",\"size\":3}") ","
+	   FIELD("o", 7, OPTIONAL("\"int\"")) ","
+	   FIELD("a", 8, ARRAY("\"long\"")));
 
 static LakeBytes
 text(const char *data)

@@ -68,7 +68,8 @@ cancel_at(LakeArena *arena, int check)
 	Item	   *items = make_items(arena, 1000);
 
 	checks_left = check;
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "canceled", lake_sort(items, 1000, sizeof *items, compare_keys));
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "canceled",
+				 lake_sort(items, 1000, sizeof *items, compare_keys));
 	check_permutation(arena, items, 1000);
 }
 

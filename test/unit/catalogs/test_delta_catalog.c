@@ -107,7 +107,8 @@ commit_and_clean_up(void)
 static bool
 has_commit(int version)
 {
-	return lake_file_find(store, test_arena, log_commit_location(test_arena, TABLE, version)) != NULL;
+	return lake_file_find(store, test_arena,
+						  log_commit_location(test_arena, TABLE, version)) != NULL;
 }
 
 static void

@@ -755,7 +755,8 @@ large_pages_can_be_canceled(LakeArena *arena)
 
 	/* Add long literals, and long matches that overlap their copy. */
 	for (uint32_t i = 0, state = 1; i < 200000; i++)
-		((uint8_t *) text.data)[i + 100] = i < 100000 ? (uint8_t) ((state = state * 1664525 + 1013904223) >> 24) : (uint8_t) (i % 3);
+		((uint8_t *) text.data)[i + 100] = i < 100000 ?
+			(uint8_t) ((state = state * 1664525 + 1013904223) >> 24) : (uint8_t) (i % 3);
 	check_large_page(arena, CODEC_SNAPPY, text, out);
 	check_large_page(arena, CODEC_LZ4_RAW, text, out);
 }
@@ -788,10 +789,12 @@ large_blocks_stay_within_bounds(LakeArena *arena)
 
 	for (size_t i = 0; i < sizeof blocks / sizeof *blocks; i++)
 	{
-		void	   *src = memcpy(lake_alloc_raw(arena, blocks[i].len), blocks[i].bytes, blocks[i].len);
+		void	   *src = memcpy(lake_alloc_raw(arena, blocks[i].len), blocks[i].bytes,
+								 blocks[i].len);
 
 		CHECK_THROWS(LAKE_ERROR_CORRUPT, "corrupt",
-					 codec_decompress(codec_context_create(arena), blocks[i].codec, src, blocks[i].len, out, size));
+					 codec_decompress(codec_context_create(arena), blocks[i].codec, src,
+									  blocks[i].len, out, size));
 	}
 }
 

@@ -55,7 +55,8 @@ members_are_concatenated(LakeArena *arena)
 			}
 			if (codecs[i] == CODEC_GZIP)
 				buffer_append(&file, "\0\0", 3);
-			out = convert(arena, codec_stream_decoder(arena, codecs[i]), (LakeBytes) {file.data, file.len}, piece);
+			out = convert(arena, codec_stream_decoder(arena, codecs[i]),
+						  (LakeBytes) {file.data, file.len}, piece);
 			CHECK(out.len == len && memcmp(out.data, text, len) == 0);
 		}
 	}
@@ -64,7 +65,8 @@ members_are_concatenated(LakeArena *arena)
 static void
 check_truncated(LakeArena *arena, LakeCodec codec, const LakeBytes *file)
 {
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "truncated", convert(arena, codec_stream_decoder(arena, codec), *file, 5));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "truncated",
+				 convert(arena, codec_stream_decoder(arena, codec), *file, 5));
 }
 
 static void
@@ -72,7 +74,8 @@ truncation_is_detected(LakeArena *arena)
 {
 	for (int i = 0; i < 2; i++)
 	{
-		LakeBytes	file = convert(arena, codec_stream_encoder(arena, codecs[i]), text_as_bytes("some text"), 99);
+		LakeBytes	file = convert(arena, codec_stream_encoder(arena, codecs[i]),
+								   text_as_bytes("some text"), 99);
 
 		while (--file.len > 0)
 			check_truncated(arena, codecs[i], &file);
@@ -85,7 +88,8 @@ window_is_limited(LakeArena *arena)
 	static const uint8_t header[] = {0x28, 0xb5, 0x2f, 0xfd, 0, 20 << 3};
 	const LakeBytes file = {header, sizeof header};
 
-	CHECK_THROWS(LAKE_ERROR_LIMIT, "window", convert(arena, codec_stream_decoder(arena, CODEC_ZSTD), file, 99));
+	CHECK_THROWS(LAKE_ERROR_LIMIT, "window",
+				 convert(arena, codec_stream_decoder(arena, CODEC_ZSTD), file, 99));
 }
 
 static const UnitTest tests[] = {

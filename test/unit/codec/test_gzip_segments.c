@@ -129,7 +129,8 @@ other_files_are_declined(LakeArena *arena)
 
 	buffer_init(&plain, arena);
 	codec_compress_append(codec_context_create(arena), CODEC_GZIP, 1, text, SEGMENT, &plain);
-	CHECK(gzip_segments_decompress(arena, (LakeBytes) {plain.data, plain.len}, SIZE_MAX, NULL, &out) == NULL);
+	CHECK(gzip_segments_decompress(arena, (LakeBytes) {plain.data, plain.len}, SIZE_MAX, NULL,
+								   &out) == NULL);
 	(void) gzip_segments_compress(arena, &part, 1, NULL, &file);
 	CHECK(gzip_segments_decompress(arena, file, SEGMENT + 8, NULL, &out) == NULL);
 
@@ -139,10 +140,11 @@ other_files_are_declined(LakeArena *arena)
 		LakeArena  *scratch = lake_arena_create(arena, "damaged");
 		uint8_t    *copy = memcpy(lake_alloc_raw(scratch, file.len), file.data, file.len);
 
-		CHECK(gzip_segments_decompress(scratch, (LakeBytes) {copy, i}, SIZE_MAX, NULL, &out) == NULL);
+		CHECK(gzip_segments_decompress(scratch, (LakeBytes) {copy, i}, SIZE_MAX, NULL,
+									   &out) == NULL);
 		copy[i] ^= 1;
-		CHECK(gzip_segments_decompress(scratch, (LakeBytes) {copy, file.len}, SIZE_MAX, NULL, &out) == NULL ||
-			  equals(out, text, part.text.len));
+		CHECK(gzip_segments_decompress(scratch, (LakeBytes) {copy, file.len}, SIZE_MAX, NULL,
+									   &out) == NULL || equals(out, text, part.text.len));
 		lake_arena_destroy(scratch);
 	}
 }

@@ -311,7 +311,8 @@ compiled_patterns_agree_with_naive_matcher(LakeArena *arena)
 		CHECK(like_matches(like_compile(scope, TEXT(pattern).bytes, false),
 						   TEXT(text).bytes) == expected);
 		for (char *c = text; *c != '\0'; c++)
-			*c = (*c == 'a' || *c == 'b') && choose(&choices, 2) == 0 ? (char) (*c - 'a' + 'A') : *c;
+			*c = (*c == 'a' || *c == 'b') && choose(&choices, 2) == 0 ?
+				(char) (*c - 'a' + 'A') : *c;
 		CHECK(like_matches(like_compile(scope, TEXT(pattern).bytes, true),
 						   TEXT(text).bytes) == expected);
 		if (unit_failed)

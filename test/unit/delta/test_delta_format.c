@@ -8,7 +8,8 @@
 #include "format_suite.h"
 
 static const LakeTable *
-commit_to_log(LakeArena *arena, ObjectStore *store, const LakeTable *base, const TableUpdates *updates)
+commit_to_log(LakeArena *arena, ObjectStore *store, const LakeTable *base,
+			  const TableUpdates *updates)
 {
 	Catalog    *catalog = delta_catalog_create(arena, store, delta_updates(updates)->location);
 	TableCommit commit = {.base_table = base, .updates = updates};

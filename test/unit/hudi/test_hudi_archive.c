@@ -12,11 +12,14 @@
 #define RECORD(name, fields) "{\"type\":\"record\",\"name\":\"" name "\",\"fields\":[" fields "]}"
 #define MAP_OF_ARRAYS(type) "{\"type\":\"map\",\"values\":{\"type\":\"array\",\"items\":" type "}}"
 #define STRING "\"string\""
-#define WRITE RECORD("w", FIELD("path", STRING) "," FIELD("prevCommit", STRING) "," FIELD("numWrites", "\"long\""))
+#define WRITE \
+	RECORD("w", \
+		   FIELD("path", STRING) "," FIELD("prevCommit", STRING) "," FIELD("numWrites", "\"long\""))
 #define COMMIT RECORD("c", FIELD("partitionToWriteStats", MAP_OF_ARRAYS(WRITE)) "," \
 					  FIELD("partitionToReplaceFileIds", MAP_OF_ARRAYS(STRING)))
-#define ENTRY RECORD("e", FIELD("commitTime", STRING) "," FIELD("ignored", STRING) "," FIELD("actionType", STRING) "," \
-					 FIELD("actionState", STRING) "," FIELD("hoodieCommitMetadata", COMMIT))
+#define ENTRY RECORD("e", FIELD("commitTime", STRING) "," FIELD("ignored", STRING) "," \
+					 FIELD("actionType", STRING) "," FIELD("actionState", STRING) "," \
+					 FIELD("hoodieCommitMetadata", COMMIT))
 
 static void
 append_string(LakeBuffer *out, const char *text)
@@ -39,8 +42,8 @@ begin_map(LakeBuffer *out, const char *partition, const char *text)
 
 /* Writes an archive file with a commit that wrote a file, replaced a [partition:]group, or both. */
 static void
-put_archived(MemoryStore *memory, int number, const char *instant, const char *path, const char *previous,
-			 const char *replaced)
+put_archived(MemoryStore *memory, int number, const char *instant, const char *path,
+			 const char *previous, const char *replaced)
 {
 	const char *colon = replaced == NULL ? NULL : strchr(replaced, ':');
 	LakeBuffer	record;
@@ -62,7 +65,8 @@ put_archived(MemoryStore *memory, int number, const char *instant, const char *p
 	if (colon == NULL)
 		begin_map(&record, "", replaced);
 	else
-		begin_map(&record, lake_strndup(memory->arena, replaced, (size_t) (colon - replaced)), colon + 1);
+		begin_map(&record, lake_strndup(memory->arena, replaced, (size_t) (colon - replaced)),
+				  colon + 1);
 	buffer_append(&record, "\0", replaced == NULL ? 1 : 2);
 
 	buffer_init(&content, memory->arena);
@@ -72,7 +76,9 @@ put_archived(MemoryStore *memory, int number, const char *instant, const char *p
 	buffer_append(&content, record.data, record.len);
 	buffer_init(&log, memory->arena);
 	append_encoded_block(&log, HUDI_BLOCK_AVRO, "", ENTRY, 99, "", content);
-	memory_store_put(memory, lake_printf(memory->arena, "/lake/t/.hoodie/archived/.commits_.archive.%d_1-0-1", number),
+	memory_store_put(memory,
+					 lake_printf(memory->arena,
+								 "/lake/t/.hoodie/archived/.commits_.archive.%d_1-0-1", number),
 					 (LakeBytes) {log.data, log.len});
 }
 
@@ -93,7 +99,8 @@ count_slices(MemoryStore *memory)
 	TableHandle handle = hudi_pin(memory);
 	const LakeTable *table = hudi_format.open(memory->arena, &memory->store, &handle);
 
-	return table_plan(memory->arena, table, &memory->store, table->current_snapshot, NULL)->task_count;
+	return table_plan(memory->arena, table, &memory->store, table->current_snapshot,
+					  NULL)->task_count;
 }
 
 static int
@@ -176,7 +183,8 @@ a_write_can_follow_the_replacement_of_its_group(LakeArena *arena)
 static void
 a_replaced_partition_can_have_extra_slashes(LakeArena *arena)
 {
-	const char *text = "{\"partitionToWriteStats\":{},\"partitionToReplaceFileIds\":{\"/p//q/\":[\"f\"]}}";
+	const char *text =
+		"{\"partitionToWriteStats\":{},\"partitionToReplaceFileIds\":{\"/p//q/\":[\"f\"]}}";
 	MemoryStore *memory = create_table(arena);
 
 	put_archived(memory, 1, "10", "p/q/f_0_10.parquet", "null", NULL);
@@ -230,7 +238,8 @@ count_files_after_compaction(LakeArena *arena, int64_t completed)
 	bytes_map_init(&files.by_name, arena);
 	bytes_map_init(&cleaned, arena);
 	buffer_init(&files.rolled_back, arena);
-	hudi_replay_apply(replay, &files, hudi_timeline_create(arena, &(LakeListEntry) {.name = "90_91.commit"}, 1), 0,
+	hudi_replay_apply(replay, &files,
+					  hudi_timeline_create(arena, &(LakeListEntry) {.name = "90_91.commit"}, 1), 0,
 					  &cleaned);
 	hudi_files_sort(&files);
 	for (const HudiFile *file = files.groups[0]->files; file != NULL; file = file->next)
@@ -248,8 +257,11 @@ a_log_that_completes_during_compaction_is_kept(LakeArena *arena)
 static void
 a_clean_of_the_last_slice_reveals_a_gap(LakeArena *arena)
 {
-	const HudiWrite writes[] = {{.path = "p/f_0_10.parquet", .previous = HUDI_NO_INSTANT},
-	{.path = "p/g_0_10.parquet", .previous = HUDI_NO_INSTANT}, {.path = "p/h_0_10.parquet", .previous = HUDI_NO_INSTANT}};
+	const HudiWrite writes[] = {
+		{.path = "p/f_0_10.parquet", .previous = HUDI_NO_INSTANT},
+		{.path = "p/g_0_10.parquet", .previous = HUDI_NO_INSTANT},
+		{.path = "p/h_0_10.parquet", .previous = HUDI_NO_INSTANT}
+	};
 	const char *archived[] = {"p/f_0_10.parquet", "p/h_0_5.parquet"};
 	HudiReplay *replay = hudi_replay_create(arena, NULL);
 	HudiFiles	files = {.arena = arena};
@@ -264,13 +276,16 @@ a_clean_of_the_last_slice_reveals_a_gap(LakeArena *arena)
 	hudi_replay_add_clean(replay, &paths);
 	bytes_map_init(&files.by_name, arena);
 	buffer_init(&files.rolled_back, arena);
-	hudi_replay_apply(replay, &files, hudi_timeline_create(arena, &(LakeListEntry) {.name = "90.commit"}, 1), 0, &active);
+	hudi_replay_apply(replay, &files,
+					  hudi_timeline_create(arena, &(LakeListEntry) {.name = "90.commit"}, 1),
+					  0, &active);
 	hudi_files_sort(&files);
 	CHECK(files.count == 1);
 	CHECK_STRING(files.groups[0]->file_id, "h");
 }
 
-#define PARTITION RECORD("p", FIELD("deletePathPatterns", "{\"type\":\"array\",\"items\":" STRING "}"))
+#define PARTITION \
+	RECORD("p", FIELD("deletePathPatterns", "{\"type\":\"array\",\"items\":" STRING "}"))
 #define CLEAN RECORD("c", FIELD("partitionMetadata", "{\"type\":\"map\",\"values\":" PARTITION "}"))
 
 static void
@@ -278,8 +293,9 @@ a_clean_has_names_or_locations(LakeArena *arena)
 {
 	static const char record[] = "\2\4p/\4\2f\10/p/g\0";
 	const char *schema = RECORD("e", FIELD("hoodieCleanMetadata", CLEAN));
-	HudiArchiveEntry entry = hudi_archive_entry_decode(arena, hudi_archive_entry_schema(arena, text_as_bytes(schema)),
-													   (LakeBytes) {(const uint8_t *) record, sizeof record});
+	HudiArchiveEntry entry =
+		hudi_archive_entry_decode(arena, hudi_archive_entry_schema(arena, text_as_bytes(schema)),
+							  (LakeBytes) {(const uint8_t *) record, sizeof record});
 	const char **paths = (const char **) (void *) entry.cleaned.data;
 
 	CHECK(entry.cleaned.len == 2 * sizeof *paths);
@@ -316,8 +332,10 @@ a_clean_completes_an_overlooked_replacement(LakeArena *arena)
 {
 	MemoryStore *memory = create_table(arena);
 
-	hudi_put(memory, ".hoodie/91.commit", "{\"partitionToWriteStats\":{\"p//q\":[{\"path\":\"p/q/f_0_91.parquet\"}]}}");
-	hudi_put(memory, ".hoodie/92.commit", "{\"partitionToWriteStats\":{\"p//q\":[{\"path\":\"p/q/f_0_92.parquet\"}]}}");
+	hudi_put(memory, ".hoodie/91.commit",
+			 "{\"partitionToWriteStats\":{\"p//q\":[{\"path\":\"p/q/f_0_91.parquet\"}]}}");
+	hudi_put(memory, ".hoodie/92.commit",
+			 "{\"partitionToWriteStats\":{\"p//q\":[{\"path\":\"p/q/f_0_92.parquet\"}]}}");
 	hudi_put(memory, ".hoodie/93.replacecommit",
 			 "{\"partitionToWriteStats\":{},\"partitionToReplaceFileIds\":{\"p//q\":[\"f\"]}}");
 	put_clean(memory, "/lake/t/.hoodie/94.clean", "f_0_91.parquet");
@@ -335,11 +353,14 @@ replaced_groups_are_freed(LakeArena *arena)
 
 	for (int i = 1; i <= count; i++)
 	{
-		HudiWrite	write = {.path = lake_printf(arena, "f%d_0_%d.parquet", i, i), .previous = HUDI_NO_INSTANT};
+		HudiWrite	write = {
+			.path = lake_printf(arena, "f%d_0_%d.parquet", i, i), .previous = HUDI_NO_INSTANT
+		};
 		HudiReplacement replaced = {.partition = "", .file_id = lake_printf(arena, "f%d", i - 1)};
 
 		hudi_replay_add(replay, i, true,
-						&(HudiCommit) {.write_count = 1, .writes = &write, .replacement_count = 1, .replacements = &replaced});
+						&(HudiCommit) {.write_count = 1, .writes = &write, .replacement_count = 1,
+									   .replacements = &replaced});
 	}
 	CHECK(lake_arena_size(owner) < (size_t) count * 64);
 }

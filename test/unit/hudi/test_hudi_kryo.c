@@ -14,7 +14,9 @@ static const char *
 decode(LakeArena *arena, const char *hex, size_t omitted)
 {
 	static const LakeType types[] = {
-		[VALUE_INTEGER] = {.kind = LAKE_LONG},[VALUE_FLOAT] = {.kind = LAKE_DOUBLE},[VALUE_BYTES] = {.kind = LAKE_STRING}
+		[VALUE_INTEGER] = {
+			.kind = LAKE_LONG
+		},[VALUE_FLOAT] = {.kind = LAKE_DOUBLE},[VALUE_BYTES] = {.kind = LAKE_STRING}
 	};
 	const HudiDelete *deletes;
 	LakeBytes	bytes;
@@ -26,14 +28,16 @@ decode(LakeArena *arena, const char *hex, size_t omitted)
 	buffer_init(&out, arena);
 	for (const HudiDelete *d = deletes; d < deletes + count; d++)
 		buffer_printf(&out, "%.4s=%s;", (const char *) d->key.data,
-					  d->form == VALUE_NONE ? "" : lake_value_text(arena, &types[d->form], &d->ordering));
+					  d->form == VALUE_NONE ?
+					  "" : lake_value_text(arena, &types[d->form], &d->ordering));
 	return buffer_cstring(&out);
 }
 
 static void
 decodes_integers_and_all_forms_of_strings(LakeArena *arena)
 {
-	const char *hex = "01005b4c6f72672e6170616368652e687564692e636f6d6d6f6e2e6d6f64656c2e44656c6574655265636f7264bb01060101"
+	const char *hex =
+		"01005b4c6f72672e6170616368652e687564692e636f6d6d6f6e2e6d6f64656c2e44656c6574655265636f7264bb01060101"
 	"6f72672e6170616368652e687564692e636f6d6d6f6e2e6d6f64656c2e44656c6574655265636f72e40101026f72672e6170"
 	"616368652e687564692e636f6d6d6f6e2e6d6f64656c2e486f6f6469654b65f9010182700182320916010101010201018101"
 	"8233091a010101010201090182340200010101010201050135b509d00f010101010201000182c3a909d00f";
@@ -45,13 +49,15 @@ decodes_integers_and_all_forms_of_strings(LakeArena *arena)
 static void
 decodes_other_ordering_values(LakeArena *arena)
 {
-	const char *mixed = "01005b4c6f72672e6170616368652e687564692e636f6d6d6f6e2e6d6f64656c2e44656c6574655265636f7264bb01070101"
+	const char *mixed =
+		"01005b4c6f72672e6170616368652e687564692e636f6d6d6f6e2e6d6f64656c2e44656c6574655265636f7264bb01070101"
 	"6f72672e6170616368652e687564692e636f6d6d6f6e2e6d6f64656c2e44656c6574655265636f72e40101026f72672e6170"
 	"616368652e687564692e636f6d6d6f6e2e6d6f64656c2e486f6f6469654b65f9010182700161e103016f72e4010101010201"
 	"050162e20307010101010201050163e30a3ff8000000000000010101010201050164e4043fc00000010101010201050165e5"
 	"000101010102010501c701787878787878787878787878787878787878787878787878787878787878787878787878787878"
 	"787878787878787878787878787878787878787878787878787878787878780205";
-	const char *utf8 = "01005b4c6f72672e6170616368652e687564692e636f6d6d6f6e2e6d6f64656c2e44656c6574655265636f7264bb01030101"
+	const char *utf8 =
+		"01005b4c6f72672e6170616368652e687564692e636f6d6d6f6e2e6d6f64656c2e44656c6574655265636f7264bb01030101"
 	"6f72672e6170616368652e687564692e636f6d6d6f6e2e6d6f64656c2e44656c6574655265636f72e40101026f72672e6170"
 	"616368652e687564692e636f6d6d6f6e2e6d6f64656c2e486f6f6469654b65f9010182700161e11d01046f72640101010102"
 	"0105061d01046f7278";
@@ -91,7 +97,8 @@ cancel_is_noticed_between_deletes(LakeArena *arena)
 
 	CHECK(text_parse_hex(arena, hex, strlen(hex), &bytes));
 	lake_cancel_hook = cancel_after_visit;
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "", hudi_keys_read_deletes(arena, &columns, bytes, count_visit, NULL));
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "",
+				 hudi_keys_read_deletes(arena, &columns, bytes, count_visit, NULL));
 	lake_cancel_hook = NULL;
 	CHECK_INT(visits, 1);
 }

@@ -36,14 +36,16 @@ merge_records(Record old, Record new, bool by_event_time)
 
 	if (winner.a == 0 && winner.b == 0)
 		return winner;
-	return (Record) {winner.ts, winner.a != 0 ? winner.a : loser.a, winner.b != 0 ? winner.b : loser.b};
+	return (Record) {winner.ts, winner.a != 0 ? winner.a : loser.a,
+					 winner.b != 0 ? winner.b : loser.b};
 }
 
 static void
 append_random_block(LakeBuffer *log, BlockKind kind, Record *model, bool by_event_time)
 {
 	static const char *const schemas[] = {
-		HUDI_SCHEMA(HUDI_FIELDS FIELD("a")), HUDI_SCHEMA(HUDI_FIELDS FIELD("b")), FULL_SCHEMA, FULL_SCHEMA
+		HUDI_SCHEMA(HUDI_FIELDS FIELD("a")), HUDI_SCHEMA(HUDI_FIELDS FIELD("b")), FULL_SCHEMA,
+		FULL_SCHEMA
 	};
 	LakeBuffer	text;
 
@@ -60,14 +62,16 @@ append_random_block(LakeBuffer *log, BlockKind kind, Record *model, bool by_even
 			buffer_printf(&text, ":%d", record.b = 1 + rand() % 1000000);
 		model[key] = merge_records(model[key], record, by_event_time);
 	}
-	append_block_with_schema(log, kind == DELETES ? HUDI_BLOCK_DELETE : HUDI_BLOCK_AVRO, "10", schemas[kind],
+	append_block_with_schema(log, kind == DELETES ? HUDI_BLOCK_DELETE : HUDI_BLOCK_AVRO,
+							 "10", schemas[kind],
 							 7, kind < SETS_BOTH ? "true" : "false", buffer_cstring(&text));
 }
 
 static void
 check_random_log(LakeArena *arena, bool by_event_time)
 {
-	const char *properties = lake_printf(arena, "hoodie.table.create.schema=%s\nhoodie.record.merge.mode=%s_TIME_ORDERING",
+	const char *properties = lake_printf(arena,
+										 "hoodie.table.create.schema=%s\nhoodie.record.merge.mode=%s_TIME_ORDERING",
 										 FULL_SCHEMA, by_event_time ? "EVENT" : "COMMIT");
 	Record	   *model = lake_alloc_array(arena, KEYS, sizeof *model);
 	const char *rows;
@@ -89,7 +93,8 @@ check_random_log(LakeArena *arena, bool by_event_time)
 		if (record->a == 0 && record->b == 0)
 			continue;
 		extra--;
-		missing += strstr(rows, lake_printf(arena, " %d:%.0d:%.0d ", record->ts, record->a, record->b)) == NULL;
+		missing += strstr(rows, lake_printf(arena, " %d:%.0d:%.0d ",
+											record->ts, record->a, record->b)) == NULL;
 	}
 	CHECK_INT(missing, 0);
 	CHECK_INT(extra, 0);
@@ -113,7 +118,8 @@ the_ordering_field_is_required(LakeArena *arena)
 	LakeBuffer	log;
 
 	buffer_init(&log, arena);
-	append_block_with_schema(&log, HUDI_BLOCK_AVRO, "10", HUDI_SCHEMA("{\"name\":\"id\",\"type\":\"int\"}"), 7, "true", "1");
+	append_block_with_schema(&log, HUDI_BLOCK_AVRO, "10",
+							 HUDI_SCHEMA("{\"name\":\"id\",\"type\":\"int\"}"), 7, "true", "1");
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "without ordering field \"ts\"", read_log(&log, "", 0));
 }
 

@@ -41,7 +41,9 @@ check_with_memory(LakeArena *arena, size_t memory)
 	{
 		int			key = rand() % KEYS;
 		uint8_t		ordering = (uint8_t) (rand() % 8);
-		HudiRecord	record = make_record(&key, &ordering, rand() % 4 == 0 ? HUDI_RECORD_DELETE : HUDI_RECORD_ROW, row);
+		HudiRecord	record = make_record(&key, &ordering,
+										 rand() % 4 == 0 ? HUDI_RECORD_DELETE : HUDI_RECORD_ROW,
+										 row);
 
 		hudi_resolver_add_log(resolver, 1, &record);
 		if (ordering >= model[key].ordering)

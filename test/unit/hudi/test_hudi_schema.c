@@ -11,7 +11,9 @@
 static const char *
 schema_with(LakeArena *arena, const char *type)
 {
-	return lake_printf(arena, HUDI_SCHEMA("{\"name\":\"id\",\"type\":\"int\"},{\"name\":\"ts\",\"type\":%s}"), type);
+	return lake_printf(arena,
+					   HUDI_SCHEMA("{\"name\":\"id\",\"type\":\"int\"},{\"name\":\"ts\",\"type\":%s}"),
+					   type);
 }
 
 /* Reads log blocks of two types, in a table that has the second.  ts orders the rows. */
@@ -22,7 +24,8 @@ read_blocks(LakeArena *arena, const char *old_type, const char *table_type)
 	LakeBuffer	log;
 
 	buffer_init(&log, arena);
-	append_block_with_schema(&log, HUDI_BLOCK_AVRO, "10", schema_with(arena, old_type), 99, "", "1:7");
+	append_block_with_schema(&log, HUDI_BLOCK_AVRO, "10", schema_with(arena, old_type), 99,
+							 "", "1:7");
 	append_block_with_schema(&log, HUDI_BLOCK_AVRO, "20", schema, 99, "", "1:5");
 	return read_log(&log, lake_printf(arena, "hoodie.table.create.schema=%s\n"
 									  "hoodie.record.merge.mode=EVENT_TIME_ORDERING\n", schema), 0);
@@ -31,15 +34,18 @@ read_blocks(LakeArena *arena, const char *old_type, const char *table_type)
 static void
 the_table_corrects_the_unit(LakeArena *arena)
 {
-	CHECK_STRING(read_blocks(arena, LABELED("timestamp-micros"), LABELED("timestamp-millis")), "7000");
+	CHECK_STRING(read_blocks(arena, LABELED("timestamp-micros"), LABELED("timestamp-millis")),
+				 "7000");
 	CHECK_STRING(read_blocks(arena, PLAIN, LABELED("local-timestamp-millis")), "7000");
 }
 
 static void
 other_labels_are_believed(LakeArena *arena)
 {
-	CHECK_STRING(read_blocks(arena, LABELED("timestamp-millis"), LABELED("timestamp-micros")), "7000");
-	CHECK_STRING(read_blocks(arena, LABELED("local-timestamp-micros"), LABELED("local-timestamp-millis")), "5000");
+	CHECK_STRING(read_blocks(arena, LABELED("timestamp-millis"), LABELED("timestamp-micros")),
+				 "7000");
+	CHECK_STRING(read_blocks(arena, LABELED("local-timestamp-micros"),
+							 LABELED("local-timestamp-millis")), "5000");
 	CHECK_STRING(read_blocks(arena, PLAIN, LABELED("local-timestamp-micros")), "7");
 }
 
@@ -59,10 +65,12 @@ reads_millis(LakeArena *arena, const char *const units[3], int64_t instant)
 		(void) json_add_object(commit, "partitionToWriteStats");
 		json_add_string(json_add_object(commit, "extraMetadata"), "schema",
 						schema_with(arena, lake_printf(arena, LABELED("timestamp-%s"), units[i])));
-		hudi_put(memory, lake_printf(arena, ".hoodie/%d0.deltacommit", i + 1), json_to_cstring(arena, commit));
+		hudi_put(memory, lake_printf(arena, ".hoodie/%d0.deltacommit", i + 1),
+				 json_to_cstring(arena, commit));
 	}
 	handle = hudi_pin(memory);
-	version = hudi_format.resolve(arena, hudi_format.open(arena, &memory->store, &handle), &memory->store, &selector);
+	version = hudi_format.resolve(arena, hudi_format.open(arena, &memory->store, &handle),
+								  &memory->store, &selector);
 	return lake_schema_find_name(version.schema, "ts")->type->is_in_millis;
 }
 

@@ -14,8 +14,9 @@
 static int64_t
 middle_time(LakeArena *arena, const char *zone, const int64_t delays[3])
 {
-	const HudiConfig *config = hudi_config_parse(arena, lake_printf(arena, "hoodie.table.name=t\nhoodie.table.version=6\n"
-																	"hoodie.table.timeline.timezone=%s", zone));
+	const HudiConfig *config =
+		hudi_config_parse(arena, lake_printf(arena, "hoodie.table.name=t\nhoodie.table.version=6\n"
+										 "hoodie.table.timeline.timezone=%s", zone));
 	LakeListEntry entries[6];
 
 	for (int i = 0; i < 3; i++)
@@ -23,8 +24,10 @@ middle_time(LakeArena *arena, const char *zone, const int64_t delays[3])
 		const char *instant = lake_printf(arena, "19700102120%d00000", i);
 		int64_t		requested = NOON + i * MINUTE + delays[i];
 
-		entries[i] = (LakeListEntry) {.name = lake_printf(arena, "%s.commit.requested", instant), .modified_ms = requested};
-		entries[i + 3] = (LakeListEntry) {.name = lake_printf(arena, "%s.commit", instant), .modified_ms = requested + HOUR};
+		entries[i] = (LakeListEntry) {.name = lake_printf(arena, "%s.commit.requested", instant),
+									  .modified_ms = requested};
+		entries[i + 3] = (LakeListEntry) {.name = lake_printf(arena, "%s.commit", instant),
+										  .modified_ms = requested + HOUR};
 	}
 	return hudi_commit_time(config, hudi_timeline_create(arena, entries, 6), 1);
 }

@@ -276,7 +276,8 @@ static void
 orc_data_files_are_unsupported(LakeArena *arena)
 {
 	Lake	   *lake = open_lake(arena);
-	const char *location = file_catalog_find(arena, lake->store, lake->directory, "cases", "orc_files");
+	const char *location = file_catalog_find(arena, lake->store, lake->directory, "cases",
+											 "orc_files");
 	const LakeTable *table = format_open_file(&iceberg_format, arena, lake->store, location);
 
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "ORC",

@@ -21,7 +21,8 @@ check_group(Accumulate kernel, const Word *values, uint32_t count, uint32_t done
 		AggregateState state = {0};
 		uint8_t    *groups[] = {(uint8_t *) &state, (uint8_t *) &state, (uint8_t *) &state};
 
-		CHECK_INT(kernel(&(AccumulateRows) {groups, 0, is_one_group, values, values, count}, 0), done);
+		CHECK_INT(kernel(&(AccumulateRows) {groups, 0, is_one_group, values, values, count}, 0),
+				  done);
 		CHECK_INT(state.count, done);
 		CHECK_INT(state.value, expected);
 	}
@@ -44,8 +45,8 @@ keeps_groups_and_states_apart(LakeArena *arena)
 		values[i] = pick(1000) + (ids[i] - 3) * 2000;
 	}
 	for (size_t k = 0; k < LENGTH(kernels); k++)
-		CHECK_INT(kernels[k] (&(AccumulateRows) {groups, k * sizeof(AggregateState), false, values, values, VECTOR_ROWS}, 0),
-				  VECTOR_ROWS);
+		CHECK_INT(kernels[k] (&(AccumulateRows) {groups, k * sizeof(AggregateState), false,
+												 values, values, VECTOR_ROWS}, 0), VECTOR_ROWS);
 	for (int group = 0; group < GROUPS; group++)
 	{
 		Word		expected[] = {0, 0, INT64_MAX, INT64_MIN};
@@ -73,7 +74,8 @@ sums_stop_before_an_overflow(LakeArena *arena)
 	Word		longest = packed_make(PACKED_MAX_VALUE, 0);
 
 	(void) arena;
-	check_group(accumulate_float_sum, (Word[]) {word_from_double(FLT_MAX), word_from_double(FLT_MAX)}, 2, 1,
+	check_group(accumulate_float_sum,
+				(Word[]) {word_from_double(FLT_MAX), word_from_double(FLT_MAX)}, 2, 1,
 				word_from_double(FLT_MAX));
 	check_group(accumulate_double_sum, (Word[]) {large, large}, 2, 1, large);
 	check_group(accumulate_double_sum, (Word[]) {large, infinite, large}, 3, 3, infinite);
@@ -116,14 +118,18 @@ moments_stop_where_they_would_be_inexact(LakeArena *arena)
 	(void) arena;
 	CHECK_INT(add_to(&sum, accumulate_wide_sum, (Word[]) {INT64_MIN, INT64_MIN, 1}, 3), 3);
 	CHECK(sum.sum == (LakeInt128) INT64_MIN * 2 + 1);
-	CHECK_INT(add_to(&integers, accumulate_integer_moments, (Word[]) {-3, INT64_MAX, INT64_MAX}, 3), 2);
-	CHECK(integers.sum == INT64_MAX - 3 && integers.squares == (LakeInt128) INT64_MAX * INT64_MAX + 9);
+	CHECK_INT(add_to(&integers, accumulate_integer_moments, (Word[]) {-3, INT64_MAX, INT64_MAX}, 3),
+			  2);
+	CHECK(integers.sum == INT64_MAX - 3 &&
+		  integers.squares == (LakeInt128) INT64_MAX * INT64_MAX + 9);
 	CHECK_INT(add_to(&decimals, accumulate_decimal_moments,
 					 (Word[]) {packed_make(15, 1), packed_make(-5, 1), packed_make(1, 0)}, 3), 2);
 	CHECK(decimals.scale == 1 && decimals.sum == 10 && decimals.squares == 250);
-	CHECK_INT(add_to(&doubles, accumulate_regression, (Word[]) {word_from_double(1), word_from_double(5)}, 2), 2);
+	CHECK_INT(add_to(&doubles, accumulate_regression,
+					 (Word[]) {word_from_double(1), word_from_double(5)}, 2), 2);
 	CHECK(doubles.sum_x == 6 && doubles.squares_y == 8 && doubles.products == 8);
-	CHECK_INT(add_to(&doubles, accumulate_double_moments, (Word[]) {word_from_double(1e200)}, 1), 0);
+	CHECK_INT(add_to(&doubles, accumulate_double_moments, (Word[]) {word_from_double(1e200)}, 1),
+			  0);
 }
 
 static const UnitTest tests[] = {

@@ -41,7 +41,8 @@ check_integers(KernelDomain domain, KernelOp op, __int128 a, __int128 b)
 		return;
 	}
 	expected = op == KERNEL_MODULO ? a % b : REFERENCE(op, a, b);
-	CHECK(is_done == (expected == (domain == KERNEL_INT32 ? (int32_t) expected : (int64_t) expected)));
+	CHECK(is_done ==
+		  (expected == (domain == KERNEL_INT32 ? (int32_t) expected : (int64_t) expected)));
 	CHECK(!is_done || result == expected);
 }
 
@@ -67,7 +68,8 @@ static void
 check_doubles(KernelOp op, double a, double b)
 {
 	Word		result;
-	bool		is_done = apply(KERNEL_DOUBLE, op, word_from_double(a), word_from_double(b), &result);
+	bool		is_done = apply(KERNEL_DOUBLE, op, word_from_double(a),
+								word_from_double(b), &result);
 	double		expected = op == KERNEL_DIVIDE && b == 0 ? NAN : REFERENCE(op, a, b);
 	bool		underflows = expected == 0 && a != 0 &&
 		(op == KERNEL_DIVIDE || (op == KERNEL_MULTIPLY && b != 0));
@@ -111,7 +113,8 @@ decimals_have_the_scale_of_sql(LakeArena *arena)
 	for (KernelOp op = KERNEL_EQUAL; op <= KERNEL_GREATER_EQUAL; op++)
 	{
 		for (int64_t other = -151; other <= -149; other++)
-			CHECK(apply(KERNEL_DECIMAL, op, a, packed_make(other, 2), &r) && r == REFERENCE(op, -150, other));
+			CHECK(apply(KERNEL_DECIMAL, op, a, packed_make(other, 2), &r) &&
+				  r == REFERENCE(op, -150, other));
 	}
 	CHECK(apply(KERNEL_DECIMAL, KERNEL_FROM_INTEGER, -7, 0, &r) && r == packed_make(-7, 0));
 	CHECK(!apply(KERNEL_DECIMAL, KERNEL_FROM_INTEGER, PACKED_MAX_VALUE + 1, 0, &r));
@@ -122,8 +125,8 @@ returns_the_first_row_that_is_not_done(LakeArena *arena)
 {
 	Word	   *result = word_alloc(arena, 4);
 
-	CHECK_INT(kernel_find(KERNEL_INT64, KERNEL_DIVIDE) ((Word[]) {8, 9, 1, 1}, (Word[]) {2, 3, 0, 1},
-														result, 4), 2);
+	CHECK_INT(kernel_find(KERNEL_INT64, KERNEL_DIVIDE) ((Word[]) {8, 9, 1, 1},
+														(Word[]) {2, 3, 0, 1}, result, 4), 2);
 	CHECK(result[0] == 4 && result[1] == 3);
 }
 

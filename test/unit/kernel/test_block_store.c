@@ -41,7 +41,8 @@ slide(LakeArena *arena, size_t memory, uint32_t kept)
 			uint32_t	row = block_store_seek(store, &cursor, position);
 
 			for (int column = 0; column < 2; column++)
-				CHECK(has_value(arena, types[column], &cursor.columns[column], row, numbers[position]));
+				CHECK(has_value(arena, types[column], &cursor.columns[column], row,
+								numbers[position]));
 		}
 	}
 	return written;

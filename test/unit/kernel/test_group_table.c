@@ -24,12 +24,14 @@ check_limit(LakeArena *arena, const WordType *type, size_t limit, size_t other_b
 		/* The second lookup can use the cache. */
 		for (int repeat = 0; repeat < 2; repeat++)
 		{
-			const uint32_t *ids = group_table_lookup(table, batch, &column, VECTOR_ROWS, other_bytes);
+			const uint32_t *ids = group_table_lookup(table, batch, &column, VECTOR_ROWS,
+													 other_bytes);
 
 			for (uint32_t i = 0; i < VECTOR_ROWS; i++)
 			{
 				/* Large values can fill the table in the middle of a batch. */
-				if (model[numbers[i]] == 0 && (!table->is_full || known < table->keys.records.count))
+				if (model[numbers[i]] == 0 &&
+					(!table->is_full || known < table->keys.records.count))
 					model[numbers[i]] = ++known;
 				CHECK_INT(ids[i], model[numbers[i]] == 0 ? RECORD_NONE : model[numbers[i]] - 1);
 			}
@@ -37,7 +39,8 @@ check_limit(LakeArena *arena, const WordType *type, size_t limit, size_t other_b
 		lake_arena_reset(batch);
 	}
 	CHECK(known > 0 && table->is_full == fills);
-	CHECK(known <= VECTOR_ROWS || known * table->keys.records.width + key_table_slot_bytes(known) <= limit);
+	CHECK(known <= VECTOR_ROWS ||
+		  known * table->keys.records.width + key_table_slot_bytes(known) <= limit);
 }
 
 static void

@@ -59,7 +59,8 @@ returns_each_key_in_one_pass_and_in_order(LakeArena *arena)
 				Word		row = columns[1].values[i];
 
 				CHECK(has_value(arena, types[0], &columns[0], i, keys[row]));
-				CHECK(row >= next_row[keys[row]] && (pass_of[keys[row]] == 0 || pass_of[keys[row]] == pass));
+				CHECK(row >= next_row[keys[row]] &&
+					  (pass_of[keys[row]] == 0 || pass_of[keys[row]] == pass));
 				next_row[keys[row]] = row + 1;
 				pass_of[keys[row]] = pass;
 			}

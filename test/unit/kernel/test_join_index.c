@@ -65,7 +65,8 @@ check_index(LakeArena *arena, JoinIndexKind kind, int width, uint32_t limit)
 
 		while (candidates[row] != RECORD_NONE)
 		{
-			for (uint32_t i = join_index_walk(index, row, &candidates[row], pick(5) + 1, ids); i-- > 0;)
+			for (uint32_t i = join_index_walk(index, row, &candidates[row], pick(5) + 1, ids);
+				 i-- > 0;)
 				seen[ids[i]]++;
 		}
 		for (uint32_t id = 0; id < RECORDS; id++)

@@ -27,7 +27,8 @@ qualifies(uint32_t row, uint32_t id)
 static bool
 matches(const Join *join, uint32_t row, uint32_t id)
 {
-	return join->probe[row] != NO_VALUE && join->probe[row] == join->build[id] && qualifies(row, id);
+	return join->probe[row] != NO_VALUE && join->probe[row] == join->build[id] &&
+		qualifies(row, id);
 }
 
 /* Counts the accepted pairs of each probe row and each build record. */
@@ -111,7 +112,8 @@ check_keys(LakeArena *arena, const WordType *type, uint32_t limit, uint64_t base
 	Join		join = {numbers, numbers + BUILD_ROWS, join_table_create(arena, &type, 1, 1), {0}};
 
 	for (int i = 0; i < BUILD_ROWS + PROBE_ROWS; i++)
-		numbers[i] = numbers[i] == NO_VALUE ? NO_VALUE : (int64_t) (base + (uint64_t) numbers[i] * step);
+		numbers[i] = numbers[i] == NO_VALUE ?
+			NO_VALUE : (int64_t) (base + (uint64_t) numbers[i] * step);
 	numbers[BUILD_ROWS] = NO_VALUE;
 	numbers[BUILD_ROWS + 1] = INT64_MIN;
 	numbers[BUILD_ROWS + 2] = INT64_MAX;
@@ -166,15 +168,17 @@ rows_share_values_unless_there_are_many(LakeArena *arena)
 	Word		copies[5] = {0};
 
 	for (int first = 0; first < 5000; first += 500)
-		join_table_add(table, arena, (WordColumn[]) {make_column(arena, types[0], few + first, 500),
-													 make_column(arena, types[1], few + first, 500),
-													 make_column(arena, types[2], many + first, 500)}, 500);
+		join_table_add(table, arena,
+					   (WordColumn[]) {make_column(arena, types[0], few + first, 500),
+									   make_column(arena, types[1], few + first, 500),
+									   make_column(arena, types[2], many + first, 500)}, 500);
 	CHECK(table->keys.records.value_bytes > 0);
 	for (uint32_t id = 0; id < 5000; id++)
 	{
 		const WordColumn *row = record_array_range(arena, &table->keys.records, 3, id, 1);
 
-		CHECK(has_value(arena, types[1], &row[1], 0, few[id]) && has_value(arena, types[2], &row[2], 0, many[id]));
+		CHECK(has_value(arena, types[1], &row[1], 0, few[id]) &&
+			  has_value(arena, types[2], &row[2], 0, many[id]));
 		CHECK(row[1].generation != GENERATION_PERMANENT);
 		if (few[id] == NO_VALUE)
 			continue;

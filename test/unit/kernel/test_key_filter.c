@@ -8,7 +8,8 @@
 
 /* Adds every other key of a sequence. At most max_wrong of the others may pass. */
 static void
-check_filter(LakeArena *arena, const WordType *type, int64_t first, int64_t step, uint32_t max_wrong)
+check_filter(LakeArena *arena, const WordType *type, int64_t first, int64_t step,
+			 uint32_t max_wrong)
 {
 	int64_t		added[VECTOR_ROWS];
 	int64_t		absent[VECTOR_ROWS];

@@ -13,7 +13,8 @@ static void
 check_keys(LakeArena *arena, const WordType *first_type, int key_count, bool has_nulls)
 {
 	const WordType *types[] = {first_type, &word_type_plain, &word_type_plain};
-	uint32_t   *model = lake_alloc_array(arena, (DIGITS + 1) * (DIGITS + 1) * (DIGITS + 1), sizeof *model);
+	uint32_t   *model = lake_alloc_array(arena, (DIGITS + 1) * (DIGITS + 1) * (DIGITS + 1),
+										 sizeof *model);
 	uint32_t	known = 0;
 	KeyTable	table;
 
@@ -29,7 +30,8 @@ check_keys(LakeArena *arena, const WordType *first_type, int key_count, bool has
 		for (int c = 0; c < key_count; c++)
 		{
 			/* A batch without NULLs must not take a stored NULL for zero. */
-			const int64_t *numbers = random_numbers(arena, count, DIGITS, has_nulls && batch % 2 == 1);
+			const int64_t *numbers = random_numbers(arena, count, DIGITS,
+													has_nulls && batch % 2 == 1);
 
 			columns[c] = make_column(arena, types[c], numbers, count);
 			for (uint32_t i = 0; i < count; i++)
@@ -61,7 +63,8 @@ static void
 indexes_the_first_of_equal_records(LakeArena *arena)
 {
 	const WordType *type = &word_type_plain;
-	WordColumn	keys = make_column(arena, type, (int64_t[]) {INT64_MIN, 0, INT64_MIN, INT64_MAX}, 4);
+	WordColumn	keys = make_column(arena, type,
+								   (int64_t[]) {INT64_MIN, 0, INT64_MIN, INT64_MAX}, 4);
 	uint32_t	ids[4];
 	KeyTable	table;
 
@@ -102,7 +105,8 @@ finds_runs_and_rare_keys(LakeArena *arena)
 		column = make_column(arena, type, keys, VECTOR_ROWS);
 		key_table_find(&table, &column, VECTOR_ROWS, ids);
 		for (int i = 0; i < VECTOR_ROWS; i++)
-			CHECK_INT(ids[i], keys[i] % 10 == 0 && keys[i] < 100 * round ? keys[i] / 10 : RECORD_NONE);
+			CHECK_INT(ids[i],
+					  keys[i] % 10 == 0 && keys[i] < 100 * round ? keys[i] / 10 : RECORD_NONE);
 	}
 	CHECK(table.bitmap != NULL);
 }

@@ -45,7 +45,8 @@ check_pair(Word a, Word b)
 		  !aligns || !fits(x + y));
 	CHECK(packed_subtract(a, b, &r) ? fits(x - y) && r == packed_make((int64_t) (x - y), scale) :
 		  !aligns || !fits(x - y));
-	CHECK(packed_multiply(a, b, &r) ? packed_value(r) == product && packed_scale(r) == product_scale :
+	CHECK(packed_multiply(a, b, &r) ?
+		  packed_value(r) == product && packed_scale(r) == product_scale :
 		  !fits(product) || product_scale > PACKED_MAX_SCALE);
 	CHECK((packed_normalize(a) == packed_normalize(b)) == (x == y));
 	CHECK(packed_align(&a, &b) ? (a < b) == (x < y) && (a == b) == (x == y) : !aligns);

@@ -26,7 +26,8 @@ keep_block(void *arg, int partition, LakeBytes block, uint32_t count)
 	Blocks	   *blocks = arg;
 
 	CHECK(partition < 1 << BITS && count > 0 && count <= VECTOR_ROWS);
-	blocks->data[blocks->count] = memcpy(lake_alloc(blocks->arena, partition_block_space(block.len, 3)),
+	blocks->data[blocks->count] = memcpy(lake_alloc(blocks->arena,
+													partition_block_space(block.len, 3)),
 										 block.data, block.len);
 	blocks->sizes[blocks->count++] = block.len;
 	blocks->bytes += block.len;
@@ -68,8 +69,8 @@ round_trip(LakeArena *arena, int64_t factor, uint32_t values, bool *is_pooled)
 	for (int block = 0; block < blocks->count; block++)
 	{
 		WordColumn	columns[3];
-		uint32_t	count = partition_block_decode(blocks->data[block], blocks->sizes[block], &pool, 3,
-												   columns);
+		uint32_t	count = partition_block_decode(blocks->data[block], blocks->sizes[block],
+												   &pool, 3, columns);
 
 		for (uint32_t i = 0; i < count; i++, total++)
 		{

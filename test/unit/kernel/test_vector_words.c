@@ -26,15 +26,18 @@ maps_each_layout(LakeArena *arena)
 		LakeDictionary dict = {1, layouts[i / 4], 4, arrays[i / 4]};
 		const uint32_t codes[] = {2, has_nulls ? UINT32_MAX : 1, 0, 3};
 		LakeVector	vector = {
-			.layout = layouts[i / 4], .count = 4, .nulls = has_nulls ? (uint8_t[]) {0, 1, 0, 0} : NULL,
-			.values = has_dictionary ? NULL : arrays[i / 4], .dict = has_dictionary ? &dict : NULL, .codes = codes
+			.layout = layouts[i / 4], .count = 4,
+			.nulls = has_nulls ? (uint8_t[]) {0, 1, 0, 0} : NULL,
+			.values = has_dictionary ? NULL : arrays[i / 4], .dict = has_dictionary ? &dict : NULL,
+			.codes = codes
 		};
 		WordColumn	column;
 
 		CHECK(!vector_words_load(arena, &vector, &mapping, rows, 5, &column));
 		CHECK(vector_words_load(arena, &vector, &mapping, rows, 4, &column));
 		for (uint32_t row = 0; row < 4; row++)
-			CHECK(has_value(arena, &word_type_plain, &column, row, has_nulls && rows[row] == 1 ? NO_VALUE :
+			CHECK(has_value(arena, &word_type_plain, &column, row,
+							has_nulls && rows[row] == 1 ? NO_VALUE :
 							medium[has_dictionary ? codes[rows[row]] : rows[row]] * 256 + 3));
 	}
 }
@@ -42,7 +45,9 @@ maps_each_layout(LakeArena *arena)
 static void
 rejects_values_beyond_64_bits(LakeArena *arena)
 {
-	const LakeInt128 values[] = {INT64_MIN, INT64_MAX, (LakeInt128) 1 << 64, (LakeInt128) INT64_MIN - 1};
+	const LakeInt128 values[] = {
+		INT64_MIN, INT64_MAX, (LakeInt128) 1 << 64, (LakeInt128) INT64_MIN - 1
+	};
 	LakeVector	vector = {.layout = VECTOR_I128, .count = 4, .values = values};
 	WordColumn	column;
 

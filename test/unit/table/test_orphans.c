@@ -96,7 +96,8 @@ hidden_files_are_skipped(LakeArena *arena)
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 
 	append(lake, "data/a");
-	run(lake, "mkdir -p _tmp .cache data/part=1 && touch _tmp/x .cache/x _SUCCESS .a.crc data/part=1/x");
+	run(lake,
+		"mkdir -p _tmp .cache data/part=1 && touch _tmp/x .cache/x _SUCCESS .a.crc data/part=1/x");
 	CHECK_STRING(orphans(lake, NULL), "data/part=1/x");
 	/* Temporary files left behind by a writer are orphans, although hidden. */
 	run(lake, "touch data/.a.parquet.0123456789abcdef.tmp metadata/.x.metadata.json");
@@ -112,7 +113,8 @@ partition_directories_with_underscore_are_searched(LakeArena *arena)
 
 	lake_edit(lake, "\"name\":\"part\",\"transform\"",
 			  "\"name\":\"_part\",\"transform\"");
-	run(lake, "rm metadata/00000-a.metadata.json && mkdir -p data/_part=1 data/_parts=1 data/_part && touch data/_part=1/x data/_parts=1/x data/_part/x");
+	run(lake,
+		"rm metadata/00000-a.metadata.json && mkdir -p data/_part=1 data/_parts=1 data/_part && touch data/_part=1/x data/_parts=1/x data/_part/x");
 	CHECK_STRING(orphans(lake, NULL), "data/_part=1/x");
 }
 

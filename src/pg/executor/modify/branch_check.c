@@ -106,7 +106,8 @@ compare_snapshots(void *arg)
 static GainedRows
 gained_rows(const BranchCheck *check, const LakeRelation *after)
 {
-	bool		is_written = check->entry == ENTRY_COPIED_ROWS || check->entry == ENTRY_INSERTED_ROWS;
+	bool		is_written = check->entry == ENTRY_COPIED_ROWS ||
+		check->entry == ENTRY_INSERTED_ROWS;
 	const PendingTable *log = is_written ? pending_get(check->relation) : NULL;
 	const LakeRelation *earlier = is_written ? log->previous->relation : check->relation;
 	const LakeSnapshot *head = pending_branch_head(earlier->table, after->store, check->branch);
@@ -116,10 +117,12 @@ gained_rows(const BranchCheck *check, const LakeRelation *after)
 	 * Delta Lake puts all commits of a transaction into one version.  Its
 	 * parent can stand in only if none of the parent's files can return.
 	 */
-	if (head != NULL && head->id == after->snapshot->id && !format_stages_rows(after->table->format))
+	if (head != NULL && head->id == after->snapshot->id &&
+		!format_stages_rows(after->table->format))
 		head = is_written ? pending_base(log)->table->current_snapshot : NULL;
 	if (head != NULL)
-		rows.before = table_find_snapshot(lake_current_arena(), after->table, after->store, head->id);
+		rows.before = table_find_snapshot(lake_current_arena(), after->table, after->store,
+										  head->id);
 
 	/* Damage to the snapshot being replaced must not prevent a rollback. */
 	if (check->entry == ENTRY_SNAPSHOT && lake_try(compare_snapshots, &rows) != NULL)
@@ -237,7 +240,8 @@ relax_fields(const BranchCheck *check, const LakeSchema *old, const LakeRelation
 			continue;
 		if (check->entry != ENTRY_SNAPSHOT)
 			file_constraints_throw(check->rel, &rows,
-								   &(TrustedConstraint) {TRUSTED_NOT_NULL, name_from_lake(field->name)});
+								   &(TrustedConstraint) {TRUSTED_NOT_NULL,
+														 name_from_lake(field->name)});
 		field->required = false;
 		names = lappend(names, pstrdup(name_from_lake(field->name)));
 
@@ -320,7 +324,8 @@ check_client_schema(Relation rel, GainedRows rows)
 					errhint("Load the table again, and repeat the write."));
 		if (field->required && file_constraints_find(&rows, field, true))
 			file_constraints_throw(rel, &rows,
-								   &(TrustedConstraint) {TRUSTED_NOT_NULL, name_from_lake(field->name)});
+								   &(TrustedConstraint) {TRUSTED_NOT_NULL,
+														 name_from_lake(field->name)});
 	}
 }
 
@@ -333,7 +338,8 @@ branch_check_staged(const LakeRelation *relation, const LakeSnapshot *snapshot)
 
 	staged.snapshot = snapshot;
 	if (snapshot->parent_id != -1)
-		rows.before = table_find_snapshot(lake_current_arena(), staged.table, staged.store, snapshot->parent_id);
+		rows.before = table_find_snapshot(lake_current_arena(), staged.table, staged.store,
+										  snapshot->parent_id);
 	check_client_schema(rel, rows);
 
 	/* Publishing does not verify generated columns. */
@@ -401,7 +407,8 @@ is_known_valid(const BranchCheck *check, const GainedRows *rows)
 	count = table_plan_changes(arena, after->table, after->store, rows->before, after->snapshot,
 							   NULL)->rows;
 	lake_arena_destroy(arena);
-	return count > ROWS_PER_SUMMARY && constraint_digest_matches(check->relation, branch, check->source_id);
+	return count > ROWS_PER_SUMMARY &&
+		constraint_digest_matches(check->relation, branch, check->source_id);
 }
 
 static void
@@ -470,7 +477,8 @@ branch_check_maintainer(const LakeRelation *relation, const char *branch)
 
 		has_code |= column->atttypid >= FirstNormalObjectId || column->attgenerated != '\0';
 	}
-	if (has_code && !has_privs_of_role(GetUserId(), rel->rd_rel->relowner) && needs_valid_rows(relation, branch))
+	if (has_code && !has_privs_of_role(GetUserId(), rel->rd_rel->relowner) &&
+		needs_valid_rows(relation, branch))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("must be owner of foreign table \"%s\" to set branch \"%s\"",
@@ -482,7 +490,9 @@ branch_check_maintainer(const LakeRelation *relation, const char *branch)
 void
 branch_check(const LakeRelation *relation, const char *branch, BranchEntry entry, int64 source_id)
 {
-	const BranchCheck check = {table_open(relation->relid, NoLock), relation, branch, entry, source_id};
+	const BranchCheck check = {
+		table_open(relation->relid, NoLock), relation, branch, entry, source_id
+	};
 	const LakeSnapshot *current = relation->table->current_snapshot;
 	List	   *relaxed = NIL;
 

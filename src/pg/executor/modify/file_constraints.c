@@ -291,7 +291,8 @@ check_late_dates(Relation rel, const GainedRows *rows, int index)
 	{
 		const LakeValue limit = {.i = INFINITY_DAY * UNITS_PER_DAY(field->type)};
 
-		predicate = predicate_normalize(arena, predicate_leaf(arena, PREDICATE_GT, field, &limit, 1));
+		predicate = predicate_normalize(arena,
+										predicate_leaf(arena, PREDICATE_GT, field, &limit, 1));
 	}
 	check = begin_check(rel, rows, bms_make_singleton(WHOLE_ROW + index + 1), predicate);
 	check_files(&check, plan_files(arena, rows, predicate));
@@ -311,7 +312,8 @@ file_constraints_check(Relation rel, const GainedRows *rows, const TrustedConstr
 
 	if (constraint != NULL)
 		pull_varattnos((Node *) terms, 1, &columns);
-	else if (rows->are_new && rel->rd_att->constr != NULL && rel->rd_att->constr->has_generated_stored)
+	else if (rows->are_new && rel->rd_att->constr != NULL &&
+			 rel->rd_att->constr->has_generated_stored)
 		columns = bms_make_singleton(WHOLE_ROW);
 	else
 		columns = narrower_columns(rows->after);
@@ -330,7 +332,10 @@ file_constraints_check(Relation rel, const GainedRows *rows, const TrustedConstr
 	MemoryContextDelete(context);
 }
 
-/* The REST Compatibility Kit commits files that are out of reach or empty.  Scans fail on them anyway. */
+/*
+ * The REST Compatibility Kit commits files that are out of reach or empty.
+ * Scans fail on them anyway.
+ */
 static bool
 is_unreadable(const GainedRows *rows, const ScanTask *task)
 {
@@ -351,7 +356,8 @@ file_constraints_find(const GainedRows *rows, const LakeField *field, bool is_nu
 	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake null check");
 	const LakeSchema *current = rows->after->schema;
 	bool		is_dropped = lake_schema_find_id(current, field->id) == NULL;
-	LakeSchema *schema = lake_schema_copy(arena, is_dropped ? lake_schema_append(arena, current, field) : current);
+	LakeSchema *schema =
+		lake_schema_copy(arena, is_dropped ? lake_schema_append(arena, current, field) : current);
 	LakeField  *optional = &schema->fields[binding_field_index(schema, field->id)];
 	const Predicate *test;
 	const ChangePlan *plan;
@@ -362,8 +368,8 @@ file_constraints_find(const GainedRows *rows, const LakeField *field, bool is_nu
 	optional->required = false;
 	if (is_dropped)
 		optional->initial_default = NULL;
-	test = predicate_normalize(arena, predicate_leaf(arena, is_null ? PREDICATE_IS_NULL : PREDICATE_NOT_NULL,
-													 optional, NULL, 0));
+	test = predicate_normalize(arena, predicate_leaf(arena, is_null ? PREDICATE_IS_NULL :
+													 PREDICATE_NOT_NULL, optional, NULL, 0));
 	plan = plan_files(arena, rows, test);
 	options = relation_reader_options(rows->after, NULL, 0, test);
 	options.schema = schema;
@@ -399,7 +405,8 @@ has_old_type(const ColumnMap *map, const LakeSchema *old)
 			return true;
 	}
 	stored = inference_field_type(map->source);
-	return inference_type_fits(&stored, field->type) && !inference_type_fits(&stored, map->field->type);
+	return inference_type_fits(&stored, field->type) &&
+		!inference_type_fits(&stored, map->field->type);
 }
 
 bool

@@ -72,7 +72,8 @@ key_check_finish(const KeyCheck *check)
 		 * cannot follow a compaction while an UPDATE is running.
 		 */
 		version = pending_key_version(table, check->key->key,
-									  !IsolationIsSerializable() && table->users.active_deletes == 0);
+									  !IsolationIsSerializable() &&
+									  table->users.active_deletes == 0);
 		search.options = pending_key_search(version, check->key->key).options;
 		view = pending_view(table, InvalidCommandId);
 		pending_committed_sources(&old, view, version, search.filter);
@@ -99,7 +100,8 @@ check_spelling(const PrimaryKey *key, int index, const DuplicateSearch *search)
 
 	if (!text_form_has_spellings(column->field->type, type))
 		return;
-	converter = column_converter_create(CurrentMemoryContext, column->field->type, type, typmod, column->name);
+	converter = column_converter_create(CurrentMemoryContext, column->field->type, type, typmod,
+										column->name);
 	text_form_require_canonical(converter);
 	reader = key_reader_create(search->arena, &search->options, key->key.count, &search->added);
 	context = AllocSetContextCreate(CurrentMemoryContext, "lake key value", ALLOCSET_SMALL_SIZES);
@@ -155,7 +157,8 @@ key_check_gained(const LakeRelation *after, const LakeSnapshot *before, bool is_
 	key = primary_key_of(after);
 	search = pending_key_search(after, key->key);
 	search.may_undelete = is_move;
-	duplicate = duplicate_search_snapshots(&search, after->table, NULL, before, after->snapshot, &path);
+	duplicate = duplicate_search_snapshots(&search, after->table, NULL, before,
+										   after->snapshot, &path);
 	if (duplicate != NULL)
 		primary_key_throw(key, duplicate, false, primary_key_is_required(after) ? NULL :
 						  "To accept the rows, drop the primary key first, and add it again after deleting the duplicates.");

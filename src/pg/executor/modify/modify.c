@@ -258,7 +258,8 @@ begin_key_update(LakeModify *modify, const ResultRelInfo *result, const List *up
 		list_length(list_difference_int(key->attnums, updated)) < list_length(key->attnums);
 
 	if (key == NULL ||
-		(!is_assigned && (result->ri_TrigDesc == NULL || !result->ri_TrigDesc->trig_update_before_row)))
+		(!is_assigned &&
+		 (result->ri_TrigDesc == NULL || !result->ri_TrigDesc->trig_update_before_row)))
 		return;
 	modify->update_check = key_check_begin(modify->relation, modify->table);
 	modify->watched_key = is_assigned ? NIL : key->attnums;
@@ -403,7 +404,8 @@ open_target(void *arg)
 	if (!AttributeNumberIsValid(modify->tid_attribute))
 		elog(ERROR, "could not find junk %s column", TID_NAME);
 	if (state->operation != CMD_DELETE)
-		modify->scanned = row_updater_scanned_columns(modify->relation, ((ModifyStart *) arg)->scan);
+		modify->scanned = row_updater_scanned_columns(modify->relation,
+													  ((ModifyStart *) arg)->scan);
 	/* For a MERGE, modify_begin_merge_action() does the rest. */
 	if (state->operation != CMD_MERGE)
 		begin_operation(modify, state, result, fdw_private);
@@ -470,7 +472,9 @@ begin_upsert(LakeModify *modify, ModifyTableState *state, ResultRelInfo *result)
 {
 	const ModifyTable *plan = (const ModifyTable *) state->ps.plan;
 	TupleDesc	desc = RelationGetDescr(result->ri_RelationDesc);
-	LakeOpen	how = {.snapshot = state->ps.state->es_snapshot, .user = modify->relation->server->user};
+	LakeOpen	how = {
+		.snapshot = state->ps.state->es_snapshot, .user = modify->relation->server->user
+	};
 	List	   *updated = list_copy(plan->onConflictCols);
 	const PrimaryKey *key;
 
@@ -521,7 +525,10 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 										estate->es_snapshot :
 										GetActiveSnapshot());
 
-	/* The row would leave its heap partition for everyone, but arrive only in the branch. */
+	/*
+	 * The row would leave its heap partition for everyone, but arrive only in
+	 * the branch.
+	 */
 	if (selector_private_setting() != NULL && updates_heap(state))
 		selector_protect_main("move rows into", inserter->relation->name);
 	pending_hold_writer(inserter->table, PENDING_INSERT);
@@ -644,7 +651,8 @@ columns_differ(const List *attnums, TupleTableSlot *new, TupleTableSlot *old)
 		Form_pg_attribute column = TupleDescAttr(new->tts_tupleDescriptor, i);
 
 		if (old->tts_isnull[i] ||
-			!datum_image_eq(new->tts_values[i], old->tts_values[i], column->attbyval, column->attlen))
+			!datum_image_eq(new->tts_values[i], old->tts_values[i], column->attbyval,
+							column->attlen))
 			return true;
 	}
 	return false;

@@ -89,7 +89,8 @@ row_check_update(EState *estate, ResultRelInfo *result, TupleTableSlot *slot)
 		!ExecPartitionCheck(result, slot, estate, result->ri_RootResultRelInfo == NULL))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot move a row out of lake partition \"%s\"", RelationGetRelationName(rel)),
+				errmsg("cannot move a row out of lake partition \"%s\"",
+					   RelationGetRelationName(rel)),
 				errhint("Delete the row, and insert it with the new partition key."));
 	if (result->ri_WithCheckOptions != NIL)
 		ExecWithCheckOptions(WCO_RLS_UPDATE_CHECK, result, slot, estate);

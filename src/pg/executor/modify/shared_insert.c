@@ -61,14 +61,20 @@ any_has_domain(List *types)
 	return false;
 }
 
-/* A check_function_callback.  Such a function must see the rows that the statement has inserted so far. */
+/*
+ * A check_function_callback.  Such a function must see the rows that the
+ * statement has inserted so far.
+ */
 static bool
 is_volatile_user_function(Oid function, void *context)
 {
 	return function >= FirstUnpinnedObjectId && func_volatile(function) == PROVOLATILE_VOLATILE;
 }
 
-/* A domain's constraints can call anything, also from an input function, and no label reveals that. */
+/*
+ * A domain's constraints can call anything, also from an input function, and
+ * no label reveals that.
+ */
 static bool
 has_hidden_hazard(Node *node, void *context)
 {
@@ -82,7 +88,8 @@ has_hidden_hazard(Node *node, void *context)
 		return true;
 	if (IsA(node, TargetEntry) && has_domain(exprType((Node *) ((TargetEntry *) node)->expr)))
 		return true;
-	if ((IsA(node, Var) || IsA(node, FuncExpr) || IsA(node, CoerceViaIO) || IsA(node, CoerceToDomain)) &&
+	if ((IsA(node, Var) || IsA(node, FuncExpr) ||
+		 IsA(node, CoerceViaIO) || IsA(node, CoerceToDomain)) &&
 		has_domain(exprType(node)))
 		return true;
 	return check_functions_in_node(node, is_volatile_user_function, NULL) ||
@@ -92,10 +99,14 @@ has_hidden_hazard(Node *node, void *context)
 bool
 shared_insert_admits_query(Query *query)
 {
-	return max_parallel_hazard(query) != PROPARALLEL_UNSAFE && !has_hidden_hazard((Node *) query, NULL);
+	return max_parallel_hazard(query) != PROPARALLEL_UNSAFE &&
+		!has_hidden_hazard((Node *) query, NULL);
 }
 
-/* A user's function could read a lake table, and would not see the transaction's changes in a worker. */
+/*
+ * A user's function could read a lake table, and would not see the
+ * transaction's changes in a worker.
+ */
 bool
 shared_insert_admits_table(Relation rel, List *defaults)
 {
@@ -108,8 +119,10 @@ shared_insert_admits_table(Relation rel, List *defaults)
 	for (int i = 0; constraints != NULL && i < constraints->num_check; i++)
 		exprs = lappend(exprs, stringToNode(constraints->check[i].ccbin));
 	extract_query_dependencies((Node *) exprs, &tables, &functions, &has_policies);
-	return functions == NIL && !has_domain(rel->rd_rel->reltype) && !has_hidden_hazard((Node *) exprs, NULL) &&
-		max_parallel_hazard(&(Query) {.type = T_Query, .havingQual = (Node *) exprs}) == PROPARALLEL_SAFE;
+	return functions == NIL &&
+		!has_domain(rel->rd_rel->reltype) && !has_hidden_hazard((Node *) exprs, NULL) &&
+		max_parallel_hazard(&(Query) {.type = T_Query, .havingQual = (Node *) exprs}) ==
+		PROPARALLEL_SAFE;
 }
 
 /* ---- inserting rows ---- */
@@ -120,8 +133,9 @@ shared_insert_is_possible(Relation rel)
 	const TriggerDesc *triggers = rel->trigdesc;
 
 	if (rel->rd_rel->relispartition ||
-		(triggers != NULL && (triggers->trig_insert_before_row || triggers->trig_insert_after_row ||
-							  triggers->trig_insert_before_statement || triggers->trig_insert_after_statement)))
+		(triggers != NULL &&
+		 (triggers->trig_insert_before_row || triggers->trig_insert_after_row ||
+		  triggers->trig_insert_before_statement || triggers->trig_insert_after_statement)))
 		return false;
 	for (int i = 0; i < rel->rd_att->natts; i++)
 	{
@@ -204,7 +218,8 @@ add_files(PendingTable *table, ByteCursor *message, uint64 count)
 		pending_end_writer(table);
 	while (count-- > 0)
 	{
-		const WrittenFile *file = written_file_unpack(lake_arena_of(table->context), message, table->write->spec);
+		const WrittenFile *file = written_file_unpack(lake_arena_of(table->context), message,
+													  table->write->spec);
 
 		uncommitted_adopt(pending_store(table), file->path);
 		pending_add_file(table, file, NULL);
@@ -214,7 +229,8 @@ add_files(PendingTable *table, ByteCursor *message, uint64 count)
 WorkerTotals
 shared_insert_collect(SharedWrite *shared, const Inserter *inserter)
 {
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "worker's rows", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "worker's rows",
+												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	PendingTable *table = inserter->table;
 	WorkerTotals totals = {0};

@@ -12,12 +12,15 @@
 /* Can an INSERT run in parallel mode, as far as its own expressions are concerned? */
 extern bool shared_insert_admits_query(Query *query);
 
-/* Can workers convert the columns of a table, check its constraints, and evaluate these defaults? */
+/*
+ * Can workers convert the columns of a table, check its constraints, and
+ * evaluate these defaults?
+ */
 extern bool shared_insert_admits_table(Relation rel, List *defaults);
 
 /*
- * Can the rows of a lake table bypass the server's ExecInsert()?  Not if it has triggers or generated
- * columns, or is a partition.
+ * Can the rows of a lake table bypass the server's ExecInsert()?  Not if it
+ * has triggers or generated columns, or is a partition.
  */
 extern bool shared_insert_is_possible(Relation rel);
 
@@ -27,7 +30,10 @@ extern void shared_insert_check(ResultRelInfo *result, EState *estate, TupleTabl
 /* In a worker, returns a palloc'd inserter for a log of its own. */
 extern Inserter *shared_insert_attach(SharedWrite *shared);
 
-/* Each process calls this after the last of its rows, and so leaves the write.  A worker passes their number. */
+/*
+ * Each process calls this after the last of its rows, and so leaves the write.
+ * A worker passes their number.
+ */
 extern void shared_insert_finish(SharedWrite *shared, const Inserter *inserter, uint64 rows);
 
 /* What the workers have inserted */
@@ -37,7 +43,10 @@ typedef struct WorkerTotals
 	uint64		files;
 } WorkerTotals;
 
-/* Once the workers have finished, adds their rows and files to the leader's log.  shared may be NULL. */
+/*
+ * Once the workers have finished, adds their rows and files to the leader's
+ * log.  shared may be NULL.
+ */
 extern WorkerTotals shared_insert_collect(SharedWrite *shared, const Inserter *inserter);
 
 #endif							/* LAKE_SHARED_INSERT_H */

@@ -170,7 +170,8 @@ lock_rows(const QueryDesc *query, int restarts)
 void
 statement_start(QueryDesc *query, int eflags, ExecutorStart_hook_type start)
 {
-	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && lock_start_query(query) && !shares_snapshot(query))
+	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && lock_start_query(query) &&
+		!shares_snapshot(query))
 		renew_snapshot(query);
 	for (int restarts = 0;; restarts++)
 	{

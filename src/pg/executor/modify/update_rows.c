@@ -204,7 +204,8 @@ append_row(FlushState *run, RowBuffer *out, const QueuedRow *row, uint32 positio
 		int			source = batch->columns->sources[i];
 
 		if (run->old_values[i] == NULL)
-			vector_append_copy(builder, run->new_values[source], (uint32) (row->value - run->first_value));
+			vector_append_copy(builder, run->new_values[source],
+							   (uint32) (row->value - run->first_value));
 		else if (has_new_value(batch, row, source))
 			append_new_value(run, builder, i, row, position);
 		else if (run->schema->fields[i].id == LAKE_FIELD_SEQUENCE)

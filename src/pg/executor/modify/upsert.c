@@ -176,8 +176,9 @@ upsert_accept_target(PlannerInfo *root)
 }
 
 /*
- * The only element of the result says whether we may read ahead.  A serial column must not make a bulk
- * upsert look up each row separately, unless a trigger or another function might observe the sequence.
+ * The only element of the result says whether we may read ahead.  A serial
+ * column must not make a bulk upsert look up each row separately, unless a
+ * trigger or another function might observe the sequence.
  */
 List *
 upsert_plan(const PlannerInfo *root, Relation rel)
@@ -276,7 +277,8 @@ list_keys(Upsert *upsert, TupleTableSlot *slot, size_t length)
 	window->length = 1;
 	window->used = 0;
 	for (size_t i = queue->next;
-		 i < queue->rows.count && window->length < length && !unique_keys_are_full(window->keys); i++)
+		 i < queue->rows.count && window->length < length && !unique_keys_are_full(window->keys);
+		 i++)
 	{
 		const LakeValue *values =
 			key_of(upsert, ExecStoreMinimalTuple(queue->rows.items[i], queue->peek_slot, false));
@@ -299,7 +301,8 @@ form_row(Upsert *upsert, const KeyReader *reader)
 
 	memset(slot->tts_isnull, true, slot->tts_tupleDescriptor->natts);
 	for (int i = 0; i < upsert->field_count; i++)
-		(void) column_converter_convert(upsert->converters[i], task_reader_column(reader->reader, i),
+		(void) column_converter_convert(upsert->converters[i],
+										task_reader_column(reader->reader, i),
 										&reader->row, 1, MaxAllocSize, scratch,
 										&slot->tts_values[upsert->attnums[i] - 1],
 										&slot->tts_isnull[upsert->attnums[i] - 1]);
@@ -409,7 +412,8 @@ match_and_lock_free_keys(Upsert *upsert, const Predicate *filter)
 		(void) match_rows(upsert, version, filter);
 		for (uint32 i = 0; is_settled && i < key_set_count(upsert->window.keys->encoded); i++)
 		{
-			const LakeValue *key = &upsert->window.keys->values.items[(size_t) i * upsert->key->key.count];
+			const LakeValue *key =
+				&upsert->window.keys->values.items[(size_t) i * upsert->key->key.count];
 
 			is_settled = (upsert->window.matches[i].state == KEY_IS_FREE) ==
 				(locked != NULL && unique_keys_find(locked, key) != KEY_SET_NONE);
@@ -490,7 +494,8 @@ window_is_current(const Upsert *upsert)
 	const PendingExtent *seen = &upsert->window.extent;
 	const PendingExtent *now = &upsert->table->extent;
 
-	return seen->operations == now->operations && seen->rows == now->rows && seen->files == now->files &&
+	return seen->operations == now->operations &&
+		seen->rows == now->rows && seen->files == now->files &&
 		seen->deletes == now->deletes && seen->set_rows == now->set_rows;
 }
 
@@ -608,7 +613,8 @@ update_row(Upsert *upsert, KeyMatch *match, TupleTableSlot *proposed)
 		return NULL;
 	row_updater_add(upsert->updater, match->number, new, old);
 	match->state = KEY_HAS_OWN_ROW;
-	if (unique_keys_find(upsert->window.keys, key_of(upsert, new)) != match - upsert->window.matches)
+	if (unique_keys_find(upsert->window.keys, key_of(upsert, new)) !=
+		match - upsert->window.matches)
 	{
 		upsert->changes_keys = true;
 		upsert->window.keys = NULL;

@@ -171,7 +171,8 @@ find_snapshot(const LakeRelation *relation, int64 id)
 static const LakeSchema *
 schema_of(const LakeRelation *relation, const LakeSnapshot *snapshot)
 {
-	return snapshot->schema != NULL ? snapshot->schema : relation_snapshot_schema(relation, snapshot->id);
+	return snapshot->schema != NULL ?
+		snapshot->schema : relation_snapshot_schema(relation, snapshot->id);
 }
 
 /* Does a change of type separate the field from the files of a version with this schema? */
@@ -184,7 +185,8 @@ is_converted(const LakeRelation *relation, const LakeField *field, const LakeSch
 	/* Other engines do not count their conversions, so compare the types too. */
 	if (stored != NULL)
 	{
-		const LakeField *last = lake_schema_find_id(schema_of(relation, relation->snapshot), field->id);
+		const LakeField *last = lake_schema_find_id(schema_of(relation, relation->snapshot),
+													field->id);
 
 		return stored->conversions != (last != NULL ? last : field)->conversions ||
 			binding_misreads(relation->table, stored->type, field->type);
@@ -213,7 +215,8 @@ find_converted(const LakeRelation *relation, const LakeSnapshot *snapshot)
 		return NULL;
 	for (int i = 0; i < relation->column_count; i++)
 	{
-		if (relation->columns[i].field != NULL && is_converted(relation, relation->columns[i].field, schema))
+		if (relation->columns[i].field != NULL &&
+			is_converted(relation, relation->columns[i].field, schema))
 			return &relation->columns[i];
 	}
 	return NULL;
@@ -232,13 +235,17 @@ check_types(const LakeRelation *relation, const LakeSnapshot *snapshot, const La
 	int64		start = -1;
 
 	if (column == NULL ||
-		table_plan_changes(arena, relation->table, relation->store, other, snapshot, NULL)->added_count == 0)
+		table_plan_changes(arena, relation->table, relation->store, other, snapshot,
+						   NULL)->added_count == 0)
 		return;
-	later = table_lineage(arena, relation->table, relation->store, snapshot->id, relation->snapshot->id);
+	later = table_lineage(arena, relation->table, relation->store, snapshot->id,
+						  relation->snapshot->id);
 	if (later.is_complete)
 	{
-		size_t		first = LOWER_BOUND(size_t, i, later.count,
-										find_converted(relation, find_snapshot(relation, later.steps[i].after_id)) != NULL);
+		size_t		first =
+			LOWER_BOUND(size_t, i, later.count,
+					find_converted(relation,
+								   find_snapshot(relation, later.steps[i].after_id)) != NULL);
 
 		start = first < later.count ? later.steps[first].after_id : relation->snapshot->id;
 	}
@@ -247,8 +254,10 @@ check_types(const LakeRelation *relation, const LakeSnapshot *snapshot, const La
 			errmsg("cannot list changes of foreign table \"%s\" across the change of type of column \"%s\"",
 				   relation->name, column->name),
 			errdetail("Snapshot " INT64_FORMAT " stores the column differently.", snapshot->id),
-			start == -1 ? errhint("Choose from_snapshot and to_snapshot on the same side of that change.") :
-			errhint("Read snapshot " INT64_FORMAT " with lake.at(), and use it as from_snapshot.", start));
+			start == -1 ?
+			errhint("Choose from_snapshot and to_snapshot on the same side of that change.") :
+			errhint("Read snapshot " INT64_FORMAT " with lake.at(), and use it as from_snapshot.",
+					start));
 }
 
 /* Plans the files that differ between the current part's snapshots. */

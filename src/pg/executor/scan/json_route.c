@@ -157,7 +157,8 @@ parse_container(Parser *parser, const uint8 *pos, int depth, int step)
 	uint8		closer = is_object ? '}' : ']';
 	bool		has_selected = false;
 
-	if (depth == JSON_ROUTE_MAX_DEPTH || (wanted != NULL && !is_object && wanted->index == UNKNOWN_INDEX))
+	if (depth == JSON_ROUTE_MAX_DEPTH ||
+		(wanted != NULL && !is_object && wanted->index == UNKNOWN_INDEX))
 		return NULL;
 	pos = skip_space(parser, pos + 1);
 	if (peek(parser, pos) == closer)

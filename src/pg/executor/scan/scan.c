@@ -282,7 +282,8 @@ scan_get_tids(const LakeScan *scan, const uint32 *rows, uint32 count, ItemPointe
 	RowNumber	first = pending_scan_first_row(scan) + scan->cursor.batch.first_position;
 
 	for (uint32 i = 0; i < count; i++)
-		row_number_to_tid(scan->binding.cached != NULL ? scan_cache_row_number(scan, rows[i]) : first + rows[i],
+		row_number_to_tid(scan->binding.cached != NULL ?
+						  scan_cache_row_number(scan, rows[i]) : first + rows[i],
 						  &tids[i]);
 }
 
@@ -413,8 +414,9 @@ hold_relations(const ForeignScan *plan, EState *estate)
 }
 
 /*
- * Tree walker that checks the plan's columns; arg is the EState.  The executor does so only in
- * expressions that it evaluates.  Elsewhere, we could take a retyped column's integer for a pointer.
+ * Tree walker that checks the plan's columns; arg is the EState.  The executor
+ * does so only in expressions that it evaluates.  Elsewhere, we could take a
+ * retyped column's integer for a pointer.
  */
 static bool
 check_columns(Node *node, void *arg)
@@ -465,7 +467,8 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 		hold_relations(plan, node->ss.ps.state);
 	for (int i = 0; scan->returns_aggregates && i < list_length(plan->fdw_scan_tlist); i++)
 		privilege_check_execute(castNode(Aggref,
-										 list_nth_node(TargetEntry, plan->fdw_scan_tlist, i)->expr)->aggfnoid);
+										 list_nth_node(TargetEntry, plan->fdw_scan_tlist,
+													   i)->expr)->aggfnoid);
 	if (list_nth(plan->fdw_private, LAKE_PRIVATE_REPLICA) != NIL)
 		replica_scan.begin(scan);
 	else
@@ -512,8 +515,9 @@ lakeIterateForeignScan(ForeignScanState *node)
 		/* Mark the slot as nonempty; its attributes are filled on demand. */
 		slot->tts_flags &= ~TTS_FLAG_EMPTY;
 		if (unlikely(scan->wants_tid))
-			scan_get_tids(scan, &scan->cursor.batch.selection[scan->cursor.run_first + scan->cursor.row - 1], 1,
-						  &slot->tts_tid);
+			scan_get_tids(scan,
+						  &scan->cursor.batch.selection[scan->cursor.run_first + scan->cursor.row -
+														1], 1, &slot->tts_tid);
 		if (scan->binding.filters == NIL)
 			return slot;
 		if (scan_filter_passes(scan))

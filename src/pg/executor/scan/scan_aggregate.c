@@ -130,7 +130,8 @@ void
 scan_aggregate(LakeScan *scan, NextRows next_rows)
 {
 	List	   *tlist = ((ForeignScan *) scan->node->ss.ps.plan)->fdw_scan_tlist;
-	MemoryContext caller = MemoryContextSwitchTo(scan->node->ss.ps.ps_ExprContext->ecxt_per_tuple_memory);
+	MemoryContext caller =
+		MemoryContextSwitchTo(scan->node->ss.ps.ps_ExprContext->ecxt_per_tuple_memory);
 	NullableDatum *results = palloc0(list_length(tlist) * sizeof *results);
 	ListCell   *cell;
 

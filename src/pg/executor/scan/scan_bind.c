@@ -350,7 +350,8 @@ converter(LakeScan *scan, const LakeColumn *column)
 										 column->name);
 
 		/* Earlier versions may be older than the key. */
-		if (relation->branch != NULL && scan->changes == NULL && primary_key_is_enforced(relation) &&
+		if (relation->branch != NULL &&
+			scan->changes == NULL && primary_key_is_enforced(relation) &&
 			text_form_has_spellings(column->field->type, column->type_oid) &&
 			primary_key_has_column(relation, column))
 			text_form_require_canonical(*entry);
@@ -790,7 +791,8 @@ scan_lock_rows(LakeScan *scan)
 		is_complete = false;
 	}
 	is_new = row_lock_matching(scan->version.relation, &filter, mode);
-	scan->startup.locked_rows = filter != NULL ? filter : predicate_constant(lake_current_arena(), true);
+	scan->startup.locked_rows = filter != NULL ?
+		filter : predicate_constant(lake_current_arena(), true);
 	scan->startup.needs_locked_rows = target == NIL || (lsecond_int(target) && is_complete);
 	MemoryContextSwitchTo(caller);
 	return is_new;

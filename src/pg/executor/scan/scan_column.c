@@ -304,7 +304,8 @@ scan_column_fetch(LakeScan *scan, const ScanColumn *column, const uint32 *rows, 
 	CHECK_FOR_INTERRUPTS();
 	converted = missing_ok ? try_convert(&target, &input, 0, count) :
 		convert(&target, &input, 0, count);
-	*max_bytes -= Min(*max_bytes, Max(MemoryContextMemAllocated(input.context, false), before) - before);
+	*max_bytes -= Min(*max_bytes,
+					  Max(MemoryContextMemAllocated(input.context, false), before) - before);
 	return converted == count;
 }
 
@@ -318,7 +319,8 @@ fetch_for_whole_row(LakeScan *scan, ScanColumn *column, const uint32 *rows, uint
 		return true;
 	return column->is_unused && count == 1 &&
 		(set_placeholder(scan, column, 0) ||
-		 scan_column_fetch(scan, column, rows, 1, missing_ok, max_bytes, column->values, column->nulls));
+		 scan_column_fetch(scan, column, rows, 1, missing_ok, max_bytes, column->values,
+						   column->nulls));
 }
 
 bool

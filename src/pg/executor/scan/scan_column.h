@@ -32,8 +32,8 @@ extern bool scan_column_fetch(LakeScan *scan, const ScanColumn *column, const ui
 							  bool *nulls);
 
 /* Likewise for the whole rows of a table, in which the columns that are not read are null. */
-extern bool scan_column_fetch_rows(LakeScan *scan, const uint32 *rows, uint32 count, bool missing_ok,
-								   Size *max_bytes, Datum *tuples);
+extern bool scan_column_fetch_rows(LakeScan *scan, const uint32 *rows, uint32 count,
+								   bool missing_ok, Size *max_bytes, Datum *tuples);
 
 /*
  * Converts the elements of count rows of a list column, and returns their number.  Sets

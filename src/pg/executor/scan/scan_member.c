@@ -165,7 +165,8 @@ search_document(ScanColumn *column, uint32 index, const LakeVector *vector, uint
 		!json_route_find(column->json_route, document, &field, &column->nulls[index]))
 	{
 		column_converter_convert(column->converter, vector, &row, 1, MaxAllocSize,
-								 CurrentMemoryContext, &column->values[index], &column->nulls[index]);
+								 CurrentMemoryContext, &column->values[index],
+								 &column->nulls[index]);
 		scan_member_extract(column, index, 1);
 	}
 	else if (!column->nulls[index])
@@ -193,14 +194,16 @@ scan_member_search(ScanColumn *column, const LakeVector *vector, const uint32 *s
 		if (vector_is_null(vector, row))
 			continue;
 		earlier = vector->dict == NULL ? NULL : &seen[vector->codes[row] % REMEMBERED_ENTRIES];
-		if (earlier != NULL && *earlier < i && vector->codes[selection[*earlier]] == vector->codes[row])
+		if (earlier != NULL && *earlier < i &&
+			vector->codes[selection[*earlier]] == vector->codes[row])
 		{
 			column->values[first + i] = column->values[first + *earlier];
 			column->nulls[first + i] = column->nulls[first + *earlier];
 			continue;
 		}
 		search_document(column, first + i, vector, row);
-		if (earlier != NULL && ((const LakeBytes *) vector_value(vector, row))->len <= REMEMBERED_BYTES)
+		if (earlier != NULL &&
+			((const LakeBytes *) vector_value(vector, row))->len <= REMEMBERED_BYTES)
 			*earlier = i;
 	}
 	return i;

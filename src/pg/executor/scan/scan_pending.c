@@ -74,9 +74,9 @@ record_read(LakeScan *scan, PendingTable *table)
 						 scan->value_params == NULL ? scan->binding.predicate : scan->key_filter);
 	else
 	{
-		PendingRead *read = pending_add_read(table,
-											 command == CMD_UPDATE ? PENDING_UPDATE : PENDING_DELETE,
-											 fully_pushed && !hides_rows ? scan->binding.predicate : NULL);
+		PendingRead *read =
+			pending_add_read(table, command == CMD_UPDATE ? PENDING_UPDATE : PENDING_DELETE,
+						 fully_pushed && !hides_rows ? scan->binding.predicate : NULL);
 
 		/*
 		 * With row locks, concurrent inserts are ignored as in a heap table.
@@ -217,8 +217,9 @@ pending_scan_first_row(const LakeScan *scan)
 /* ---- disabling parallel workers ---- */
 
 /*
- * A function that is not built in may read any table.  The plan lists those as its dependencies, but not
- * the ones that a domain calls.  Only a parallel INSERT is known to have no domains.
+ * A function that is not built in may read any table.  The plan lists those as
+ * its dependencies, but not the ones that a domain calls.  Only a parallel
+ * INSERT is known to have no domains.
  */
 static bool
 may_read_changes(const PlannedStmt *plan)

@@ -19,7 +19,10 @@
 /* Marks a Material whose input can be repeated.  Only parallel plans use plan_node_id. */
 #define REPEATABLE_NODE_ID (-1)
 
-/* Like ExecSupportsBackwardScan(), but accepts scans of lake tables and rejects those of heap tables. */
+/*
+ * Like ExecSupportsBackwardScan(), but accepts scans of lake tables and
+ * rejects those of heap tables.
+ */
 static bool
 scrolls_on_heap(Plan *plan)
 {
@@ -80,7 +83,8 @@ void
 scroll_cursor_start(QueryDesc *query)
 {
 	if (IsA(query->planstate, MaterialState) &&
-		query->planstate->plan->plan_node_id == REPEATABLE_NODE_ID && dlist_is_empty(&pending_tables))
+		query->planstate->plan->plan_node_id == REPEATABLE_NODE_ID &&
+		dlist_is_empty(&pending_tables))
 		((MaterialState *) query->planstate)->eflags = 0;
 }
 

@@ -153,7 +153,8 @@ void
 expire_check_client(const LakeRelation *relation, int64 newest_ms)
 {
 	check_table(relation);
-	check_age(relation, &(ExpiryRules) {.now_ms = change_now(), .older_than_ms = EXPIRY_BY_PROPERTY},
+	check_age(relation,
+			  &(ExpiryRules) {.now_ms = change_now(), .older_than_ms = EXPIRY_BY_PROPERTY},
 			  &(Expiry) {.snapshot_count = 1, .newest_ms = newest_ms});
 }
 

@@ -17,7 +17,10 @@
  */
 extern int	expire_snapshots(const LakeRelation *relation, const ExpiryRules *rules);
 
-/* Makes the same checks for a REST client.  newest_ms is the Unix time of the newest snapshot to expire. */
+/*
+ * Makes the same checks for a REST client.  newest_ms is the Unix time of the
+ * newest snapshot to expire.
+ */
 extern void expire_check_client(const LakeRelation *relation, int64 newest_ms);
 
 #endif							/* LAKE_EXPIRE_SNAPSHOTS_H */

@@ -49,7 +49,8 @@ lakefdw_changes(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	for (int i = 0; i < lengthof(types); i++)
 		planned_call_add(&scope, fcinfo, i, types[i]);
-	planned_call_run(&scope, "SELECT * FROM lake.changes($1, $2, $3, $4, $5, $6, $7, $8, $9)", result);
+	planned_call_run(&scope, "SELECT * FROM lake.changes($1, $2, $3, $4, $5, $6, $7, $8, $9)",
+					 result);
 	return (Datum) 0;
 }
 

@@ -259,7 +259,8 @@ put_row(FileListing *listing, const FileEntry *entry, int32 spec_id,
 	memset(row->nulls, true, sizeof row->nulls);
 	call->fill(row);
 	MemoryContextSwitchTo(call->tuple_context);
-	call->tuples = lappend(call->tuples, heap_form_tuple(call->descriptor, row->values, row->nulls));
+	call->tuples = lappend(call->tuples,
+						   heap_form_tuple(call->descriptor, row->values, row->nulls));
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(call->row_context);
 }
@@ -279,7 +280,8 @@ begin_call(FunctionCallInfo fcinfo, FillRow fill, FileListing listing)
 	call->listing.visit = put_row;
 	call->fill = fill;
 	call->relation = rel;
-	call->row.wanted = PG_NARGS() > FILES_ARGUMENT_COUNT ? PG_GETARG_INT32(FILES_ARGUMENT_COUNT) : -1;
+	call->row.wanted = PG_NARGS() > FILES_ARGUMENT_COUNT ?
+		PG_GETARG_INT32(FILES_ARGUMENT_COUNT) : -1;
 	call->readable = privilege_readable_fields(rel, GetUserId());
 	call->row_context = AllocSetContextCreate(CurrentMemoryContext, "lake file row",
 											  ALLOCSET_DEFAULT_SIZES);

@@ -194,7 +194,8 @@ files_scan_add_path(RelOptInfo *rel, const RangeTblEntry *rte)
 	Node	   *call;
 	CustomPath *path;
 
-	if (list_length(rte->functions) != 1 || rte->funcordinality || !bms_is_empty(rel->lateral_relids))
+	if (list_length(rte->functions) != 1 || rte->funcordinality ||
+		!bms_is_empty(rel->lateral_relids))
 		return;
 	call = linitial_node(RangeTblFunction, rte->functions)->funcexpr;
 	if (!is_files_call(call) || IS_DUMMY_REL(rel) || used_columns(rel) == -1)

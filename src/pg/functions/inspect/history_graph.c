@@ -110,8 +110,8 @@ get_summary_key(FunctionCallInfo fcinfo, const LakeRelation *relation)
 {
 	const char *key = PG_ARGISNULL(3) ? NULL : name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(3)));
 
-	return key != NULL && snapshot_summary_is_visible(key,
-													  privilege_reads_partitions(relation, GetUserId())) ?
+	return key != NULL &&
+		snapshot_summary_is_visible(key, privilege_reads_partitions(relation, GetUserId())) ?
 		key : NULL;
 }
 

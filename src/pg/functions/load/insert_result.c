@@ -64,7 +64,8 @@ insert_of_query(Oid relid, Query *query)
 	insert->commandType = CMD_INSERT;
 	insert->canSetTag = true;
 	insert->jointree = makeFromExpr(list_make1(from), NULL);
-	for (int i = 0; i < RelationGetNumberOfAttributes(rel) && i < list_length(query->targetList); i++)
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel) && i < list_length(query->targetList);
+		 i++)
 	{
 		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
 		Var		   *var = makeVarFromTargetEntry(from->rtindex, list_nth(query->targetList, i));

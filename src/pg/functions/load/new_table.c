@@ -118,7 +118,8 @@ new_table_check_default(const char *setting, const char *server)
 	if (!setting_is_trusted(setting, get_lake_server(server)))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("cannot use parameter \"%s\", because another role could have set it", setting),
+				errmsg("cannot use parameter \"%s\", because another role could have set it",
+					   setting),
 				errdetail("The database's owner, or the caller of a security-definer function, could choose a server whose tables it can read."),
 				errhint("Name the access method and the server in the statement."));
 }

@@ -294,8 +294,9 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 	arguments_require(fcinfo, 3);
 	change_check_command("lake.register_table()");
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))), &ident);
-	snapshot = register_lake_table(NameStr(*PG_GETARG_NAME(0)), ident,
-								   name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2))))->current_snapshot;
+	snapshot =
+		register_lake_table(NameStr(*PG_GETARG_NAME(0)), ident,
+							name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2))))->current_snapshot;
 	if (snapshot != NULL)
 	{
 		set_count(&values[REGISTER_SNAPSHOT_ID],

@@ -7,6 +7,7 @@
 #include "pg/relation/relation.h"
 
 /* Records the directories that count new properties name.  Raises 42P17 if one is in use. */
-extern void properties_add_directories(const LakeRelation *relation, int count, const KeyValue *pairs);
+extern void properties_add_directories(const LakeRelation *relation, int count,
+									   const KeyValue *pairs);
 
 #endif							/* LAKE_CHANGE_PROPERTIES_H */

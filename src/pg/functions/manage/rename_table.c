@@ -96,7 +96,10 @@ rename_lake_table(Catalog *catalog, const LakeServerOptions *server, TableIdent 
 	/* A remote catalog cannot roll back, so it comes last. */
 	update_mappings(server->oid, from, to);
 
-	/* Rows that another table has left under the new name would give us its directories. */
+	/*
+	 * Rows that another table has left under the new name would give us its
+	 * directories.
+	 */
 	if (strcmp(from.name_space, to.name_space) != 0 || strcmp(from.name, to.name) != 0)
 		directories_rename(server, to, NULL);
 	directories_rename(server, from, &to);

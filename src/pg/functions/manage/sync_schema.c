@@ -110,8 +110,9 @@ new_name(const SchemaSync *sync, const ColumnDefinition *column)
 		return NULL;
 	for (int i = 0; i < sync->schema_count; i++)
 	{
-		const LakeField *old = lake_schema_find_name(sync->schemas[i],
-													 binding_escape_name(name_to_lake(column->key.attribute)));
+		const LakeField *old =
+			lake_schema_find_name(sync->schemas[i],
+							  binding_escape_name(name_to_lake(column->key.attribute)));
 
 		if (old != NULL && old->id == column->field->id)
 			return name;
@@ -188,7 +189,8 @@ is_outdated(const ColumnDefinition *column)
 static bool
 has_new_type(const SchemaSync *sync, const LakeField *field)
 {
-	const LakeField *old = sync->previous == NULL ? NULL : lake_schema_find_id(sync->previous, field->id);
+	const LakeField *old = sync->previous == NULL ?
+		NULL : lake_schema_find_id(sync->previous, field->id);
 
 	return old != NULL && lake_type_is_replaced(old->type, field->type) &&
 		typemap_declaration(lake_current_arena(), field->type) != NULL;
@@ -204,7 +206,8 @@ relax_column(SchemaSync *sync, int index)
 	bool		was_narrower = false;
 	bool		was_required = sync->is_replaced;
 	bool		is_retyped = sync->is_replaced ||
-		(sync->previous != NULL && !typemap_is_readable(field->type, column->type_oid, column->typmod));
+		(sync->previous != NULL &&
+	 !typemap_is_readable(field->type, column->type_oid, column->typmod));
 
 	for (int i = 0; i < sync->schema_count; i++)
 	{
@@ -334,7 +337,8 @@ bool
 sync_columns_needed(Oid relid, List **skipped)
 {
 	SchemaSync	sync = {.relid = relid, .is_trial = true};
-	ErrorData  *error = replica_table.is_replica(relid) ? NULL : lake_try_and_undo(run_trial, &sync);
+	ErrorData  *error = replica_table.is_replica(relid) ?
+		NULL : lake_try_and_undo(run_trial, &sync);
 
 	if (error != NULL)
 		ReThrowError(error);

@@ -113,7 +113,8 @@ import_log_find(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 		value = text_as_bytes(pairs[i].value);
 		for (Size at = 0; at + FINGERPRINT_LENGTH <= value.len; at += FINGERPRINT_LENGTH)
 		{
-			const char *path = bytes_map_find(&paths, (LakeBytes) {value.data + at, FINGERPRINT_LENGTH});
+			const char *path = bytes_map_find(&paths,
+											  (LakeBytes) {value.data + at, FINGERPRINT_LENGTH});
 
 			if (path != NULL)
 				return path;
@@ -220,7 +221,10 @@ find_files(const LakeRelation *relation, void *arg)
 	import->files = list_files(relation, import->location);
 	root = lake_store_canonical(relation->store, arena, directory);
 
-	/* The files of a dropped table outlast its own rows, but not its confinement. */
+	/*
+	 * The files of a dropped table outlast its own rows, but not its
+	 * confinement.
+	 */
 	foreach_ptr(const DirectoryRow, row, directory_rows_overlapping(root))
 		has_tables |= directory_is_owned(row) || row->kind == DIRECTORY_CONFINED;
 	if (!has_tables)

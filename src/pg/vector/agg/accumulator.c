@@ -219,7 +219,8 @@ accumulator_add(const Accumulator *accumulator, uint8 *const *groups, bool is_on
 	}
 	if (kind != AGGREGATE_COUNT || accumulator->combines)
 	{
-		rows.values = word_select(arena, &(WordColumn) {args[0].values}, present, rows.count).values;
+		rows.values = word_select(arena, &(WordColumn) {args[0].values}, present,
+								  rows.count).values;
 		rows.others = arg_count == 1 ? rows.values :
 			word_select(arena, &args[1], present, rows.count).values;
 	}

@@ -106,7 +106,8 @@ match_addition(Node *expr, int64 *addend)
 		lsecond_node(Const, op->args)->constisnull)
 		return NULL;
 	privilege_check_execute(op->opfuncid);
-	*addend = DatumGetInt32(lsecond_node(Const, op->args)->constvalue) * (int64) (subtracts ? -1 : 1);
+	*addend = DatumGetInt32(lsecond_node(Const, op->args)->constvalue) *
+		(int64) (subtracts ? -1 : 1);
 	return linitial(op->args);
 }
 
@@ -146,7 +147,8 @@ set_up_output(VectorAgg *agg, AggOutput *output, const Aggref *aggref, const Lis
 	output->result = (AggregateResult) {aggref, vector_type_create(aggref->aggtype), addend};
 	output->input = find_input(agg, aggref, exprs);
 	if (output->input->collector != NULL)
-		output->collected = collector_add_output(output->input->collector, aggref, &agg->state_size);
+		output->collected = collector_add_output(output->input->collector, aggref,
+												 &agg->state_size);
 	output->input->min_addend = Min(output->input->min_addend, addend);
 	output->input->max_addend = Max(output->input->max_addend, addend);
 }
@@ -208,7 +210,8 @@ fetch_arguments(VectorAgg *agg, const AggInput *input, CachedSource *cached, con
 		return (Arguments) {word_all_rows(), 0};
 	if (input->same_args >= 0 && agg_input_is_active(agg, list_nth(agg->inputs, input->same_args)))
 		return all[input->same_args];
-	if (input->same_filter >= 0 && agg_input_is_active(agg, list_nth(agg->inputs, input->same_filter)))
+	if (input->same_filter >= 0 &&
+		agg_input_is_active(agg, list_nth(agg->inputs, input->same_filter)))
 		result = all[input->same_filter];
 	else if (input->filter != NIL && result.count > 0)
 	{
@@ -225,7 +228,8 @@ fetch_arguments(VectorAgg *agg, const AggInput *input, CachedSource *cached, con
 	{
 		VectorExpr *arg = list_nth(input->args, i);
 
-		result.columns[i] = arg->eval(arg, &cached->source, result.positions, result.count, attempt);
+		result.columns[i] = arg->eval(arg, &cached->source, result.positions,
+									  result.count, attempt);
 	}
 	return result;
 }

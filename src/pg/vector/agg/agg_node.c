@@ -217,7 +217,8 @@ set_up_bound(VectorAgg *agg)
 	}
 	scope = expr_scope_create(&agg->node.state.ss, 0);
 	quals = vector_expr_compile_list(scope, vector_node_quals(&agg->node));
-	agg->top_groups = top_groups_create(scope, list_nth(plan->custom_exprs, VECTOR_EXPRS_BOUND_KEYS),
+	agg->top_groups = top_groups_create(scope,
+										list_nth(plan->custom_exprs, VECTOR_EXPRS_BOUND_KEYS),
 										clauses, bound);
 	agg->output = filter_groups(agg, scope, lappend(quals, agg->top_groups));
 }
@@ -229,7 +230,8 @@ set_up_group_exchange(VectorAgg *agg)
 
 	for (int i = 0; i < agg->key_count; i++)
 		keys = lappend(keys, vector_node_var(&agg->node, agg->stored_columns[i]));
-	agg->exchange = exchange_create(&agg->node, agg->input, agg->input_width, keys, agg->stored_types);
+	agg->exchange = exchange_create(&agg->node, agg->input, agg->input_width, keys,
+									agg->stored_types);
 }
 
 /*

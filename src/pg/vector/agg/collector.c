@@ -193,7 +193,8 @@ collector_begin(Collector *self, const RecordArray *groups, MemoryContext contex
 	self->file = NULL;
 	self->file_size = 0;
 	self->group = RECORD_NONE;
-	self->results = AllocSetContextCreate(context, "lake collected results", ALLOCSET_DEFAULT_SIZES);
+	self->results = AllocSetContextCreate(context, "lake collected results",
+										  ALLOCSET_DEFAULT_SIZES);
 	self->group_context = AllocSetContextCreate(context, "lake group", ALLOCSET_DEFAULT_SIZES);
 
 	/*
@@ -563,7 +564,8 @@ collector_fetch(Collector *self, int index, uint32 first, const uint32 *rows, ui
 		if (!nulls[i] && result->file_size > 0)
 		{
 			values[i] = word_from_pointer(palloc(result->file_size));
-			lake_temp_read(self->file, result->value, word_to_pointer(values[i]), result->file_size);
+			lake_temp_read(self->file, result->value, word_to_pointer(values[i]),
+						   result->file_size);
 		}
 		else if (!nulls[i])
 			values[i] = result->value;

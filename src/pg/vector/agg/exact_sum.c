@@ -206,7 +206,8 @@ exact_variance(const ExactMoments *state, bool is_sample, bool is_deviation)
 	total = transition_call(numeric_deserialize, exact_moments_serialize(state), 0,
 							CurrentMemoryContext);
 	return packed_from_datum(DirectFunctionCall1(is_deviation ?
-												 (is_sample ? numeric_stddev_samp : numeric_stddev_pop) :
+												 (is_sample ?
+												  numeric_stddev_samp : numeric_stddev_pop) :
 												 (is_sample ? numeric_var_samp : numeric_var_pop),
 												 total));
 }

@@ -64,7 +64,8 @@ position_of(const Call *call, int index, uint64 count)
 static int
 compare_ranks(const void *a, const void *b)
 {
-	return (*(const uint64 *) a > *(const uint64 *) b) - (*(const uint64 *) a < *(const uint64 *) b);
+	return (*(const uint64 *) a > *(const uint64 *) b) -
+		(*(const uint64 *) a < *(const uint64 *) b);
 }
 
 void

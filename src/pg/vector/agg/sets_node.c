@@ -57,7 +57,8 @@ typedef struct VectorSets
 	BatchReader reader;			/* of the current step */
 } VectorSets;
 
-#define loading_node_of(source) ((LoadingNode *) ((char *) (source) - offsetof(LoadingNode, columns)))
+#define loading_node_of(source) \
+	((LoadingNode *) ((char *) (source) - offsetof(LoadingNode, columns)))
 
 /* ---- saving rows ---- */
 

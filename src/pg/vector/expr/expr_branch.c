@@ -214,7 +214,8 @@ create(BranchExpr branch)
 VectorExpr *
 branch_boolean_create(BoolExprType op, List *args)
 {
-	return create((BranchExpr) {{op == NOT_EXPR ? eval_not : eval_and_or}, args, NIL, op == OR_EXPR});
+	return create((BranchExpr) {{op == NOT_EXPR ? eval_not : eval_and_or}, args, NIL,
+								op == OR_EXPR});
 }
 
 VectorExpr *

@@ -121,7 +121,9 @@ accepts_kernel(const Call *call, const KernelSpec *kernel)
 static void
 match_function(Call *call, Oid function, Oid collation, List *args)
 {
-	static const KernelSpec *const tables[] = {text_kernels, regex_kernels, time_kernels, cast_kernels};
+	static const KernelSpec *const tables[] = {
+		text_kernels, regex_kernels, time_kernels, cast_kernels
+	};
 	const FmgrBuiltin *builtin;
 
 	call->args = args;
@@ -449,8 +451,8 @@ run_kernel_row(CallState *self, int input_count, const WordColumn *columns, uint
 
 		if (word_is_null(&columns[i], row))
 			return ROW_NULL;
-		if (self->inputs[i].type->length == -1 && vector_type_is_pointer(self->inputs[i].type, word) &&
-			!is_plain_value(word))
+		if (self->inputs[i].type->length == -1 &&
+			vector_type_is_pointer(self->inputs[i].type, word) && !is_plain_value(word))
 			return ROW_DECLINED;
 		self->args[self->inputs[i].position] = word;
 	}

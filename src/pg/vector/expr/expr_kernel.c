@@ -373,7 +373,8 @@ finish_rows(void *arg)
 	{
 		uint32		i = rows->done++;
 		uint32		ahead = Min(i + PREFETCH_ROWS, rows->count - 1);
-		Word		next = packed_is_valid(rows->left[ahead]) ? rows->right[ahead] : rows->left[ahead];
+		Word		next = packed_is_valid(rows->left[ahead]) ?
+			rows->right[ahead] : rows->left[ahead];
 
 		/* Values from a hash table are scattered. */
 		if (is_wide_numeric(rows->expr->arg_types[0], next))

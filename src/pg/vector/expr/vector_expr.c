@@ -206,7 +206,8 @@ compile_nullif(ExprScope *scope, const NullIfExpr *expr)
 	if (condition == NULL)
 		return NULL;
 	return branch_case_create(list_make1(condition),
-							  list_make2(compile_constant(makeNullConst(expr->opresulttype, -1, InvalidOid)),
+							  list_make2(compile_constant(makeNullConst(expr->opresulttype,
+																		-1, InvalidOid)),
 										 vector_expr_compile(scope, value)));
 }
 

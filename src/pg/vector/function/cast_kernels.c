@@ -29,7 +29,8 @@ static RowResult
 compute_from_float(FunctionKernel *kernel, const Word *args, Word *result)
 {
 	int			digits = kernel->variant;
-	double		value = digits == FLT_DIG ? DatumGetFloat4((Datum) args[0]) : word_to_double(args[0]);
+	double		value = digits == FLT_DIG ?
+		DatumGetFloat4((Datum) args[0]) : word_to_double(args[0]);
 	int			exponent;
 	int64		mantissa;
 	int			shift;
@@ -54,7 +55,8 @@ compute_from_float(FunctionKernel *kernel, const Word *args, Word *result)
 	rounded = (exact + ((LakeInt128) 1 << (shift - 1)) - 1 + ((exact >> shift) & 1)) >> shift;
 	for (; scale >= 4 && rounded % 10000 == 0; scale -= 4)
 		rounded /= 10000;
-	return kernel_return(packed_normalize(packed_make(value < 0 ? -rounded : rounded, scale)), result);
+	return kernel_return(packed_normalize(packed_make(value < 0 ? -rounded : rounded, scale)),
+						 result);
 }
 
 /* Applies the type modifier of numeric(precision, scale).  A negative scale looks too large. */

@@ -41,7 +41,8 @@ add_path_steps(JsonRoute *route, ArrayType *path)
 		size_t		digits = strspn(key, "0123456789");
 
 		if (*key == '\0' ||
-			!json_route_add(route, key, key[digits] == '\0' && digits < 9 ? atoi(key) : UNKNOWN_INDEX))
+			!json_route_add(route, key,
+							key[digits] == '\0' && digits < 9 ? atoi(key) : UNKNOWN_INDEX))
 			return false;
 	}
 	return ARR_NDIM(path) == 1;

@@ -28,7 +28,8 @@ exchange_create(VectorNode *node, BatchSource *input, int width, const List *key
 	{
 		int			position = 0;
 
-		while (position < list_length(written) && vector_expr_column(list_nth(written, position)) != i)
+		while (position < list_length(written) &&
+			   vector_expr_column(list_nth(written, position)) != i)
 			position++;
 		if (position == list_length(written))
 		{

@@ -31,7 +31,8 @@ static bool
 encode_batch(ExportNode *self)
 {
 	Export	   *export = self->export;
-	const WordColumn *columns = batch_reader_columns(&self->reader, self->input, false, export->desc->natts, self->types);
+	const WordColumn *columns = batch_reader_columns(&self->reader, self->input, false,
+													 export->desc->natts, self->types);
 
 	for (uint32 first = 0, count; columns != NULL && first < self->reader.count; first += count)
 	{
@@ -67,7 +68,8 @@ export_exec(CustomScanState *state)
 		return NULL;
 	if (self->export == NULL)
 	{
-		self->export = export_parquet_begin(state->ss.ps.state->es_query_cxt, state->ss.ss_ScanTupleSlot->tts_tupleDescriptor,
+		self->export = export_parquet_begin(state->ss.ps.state->es_query_cxt,
+											state->ss.ss_ScanTupleSlot->tts_tupleDescriptor,
 											NULL, intVal(list_nth(private, EXPORT_PRIVATE_CODEC)),
 											intVal(list_nth(private, EXPORT_PRIVATE_ENCODERS)));
 		buffer_init(&self->packed, lake_arena_of(self->export->context));
@@ -80,7 +82,9 @@ export_exec(CustomScanState *state)
 	self->packed.len = VARHDRSZ;
 	parquet_writer_pack(plain_writer_parquet(self->export->writer), &self->packed);
 	if (!AllocSizeIsValid(self->packed.len))
-		ereport(ERROR, errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED), errmsg("row is too large to export"));
+		ereport(ERROR,
+				errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+				errmsg("row is too large to export"));
 	SET_VARSIZE(self->packed.data, self->packed.len);
 	slot->tts_values[0] = PointerGetDatum(self->packed.data);
 	slot->tts_isnull[0] = false;
@@ -103,7 +107,8 @@ export_begin(CustomScanState *state, EState *estate, int eflags)
 	vector_node_begin(&self->node, eflags);
 	self->input = plan_source_create(&self->node, 0);
 	self->reader.memory = &self->node.memory;
-	self->types = vector_node_types(&self->node, list_length(vector_node_plan(&self->node)->custom_scan_tlist));
+	self->types = vector_node_types(&self->node,
+									list_length(vector_node_plan(&self->node)->custom_scan_tlist));
 }
 
 /* The node is at the top of its plan, and is never rescanned. */

@@ -131,7 +131,8 @@ set_up_side(VectorJoin *join, JoinSide *side, int child, int first_attribute,
 		side->columns[i] = list_length(exprs);
 		side->types[list_length(exprs)] =
 			&vector_type_create(exprType((Node *) vector_node_attribute(&join->node,
-																		first_attribute + i)))->words;
+																		first_attribute +
+																		i)))->words;
 		exprs = lappend(exprs, vector_expr_for_column(i));
 	}
 	side->column_count = list_length(exprs);

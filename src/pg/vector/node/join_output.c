@@ -234,6 +234,7 @@ join_output_next(BatchSource *source, uint32 limit, bool may_stop)
 	 * That is usual in a join on a foreign key, and saves each column some
 	 * copying.
 	 */
-	join->has_all_probe_rows = memcmp(join->probe_rows, word_all_rows(), count * sizeof(uint32)) == 0;
+	join->has_all_probe_rows =
+		memcmp(join->probe_rows, word_all_rows(), count * sizeof(uint32)) == 0;
 	return count;
 }

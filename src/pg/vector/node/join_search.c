@@ -71,7 +71,8 @@ set_up_bound(Operand *operand, const OpExpr *clause, int side, int column)
 
 	operand->factor = type == DATEOID && other != DATEOID ? USECS_PER_DAY : 1;
 	if (other == TIMESTAMPTZOID && type != other)
-		operand->addend = probe_is_less == (side == PROBE_OPERAND) ? -MAX_ZONE_USECS : MAX_ZONE_USECS;
+		operand->addend = probe_is_less == (side == PROBE_OPERAND) ?
+			-MAX_ZONE_USECS : MAX_ZONE_USECS;
 	operand->mask = probe_is_less == (column == 0) ? -1 : 0;
 }
 
@@ -190,7 +191,8 @@ compute_column(JoinSearch *self, const List *operands, uint32 count, BatchAttemp
 		types[i] = &operand->type->words;
 		values[i] = operand->expr->eval(operand->expr, &self->source, word_all_rows(), count,
 										attempt);
-		for (uint32 row = 0; values[i].nulls != NULL && !operand->matches_null && row < count; row++)
+		for (uint32 row = 0; values[i].nulls != NULL && !operand->matches_null && row < count;
+			 row++)
 			nulls[row] |= values[i].nulls[row];
 	}
 	if (attempt->is_abandoned)
@@ -251,7 +253,8 @@ wants_index(const JoinSearch *self)
 {
 	const VectorJoin *join = self->join;
 	uint64		records = join->table->keys.records.count;
-	uint64		pairs = join->rejected_pairs + join->matches.count * records / join->table->chain_count;
+	uint64		pairs = join->rejected_pairs +
+		join->matches.count * records / join->table->chain_count;
 
 	return pairs > records * PAIRS_PER_RECORD + self->probed_rows * PAIRS_PER_SEARCH;
 }

@@ -85,7 +85,8 @@ runtime_filter_add(RuntimeFilter *filter, const WordColumn *columns, uint32 coun
 	{
 		key_table_insert(filter->values, &keys, count, word_alloc_rows(arena, count));
 		if (filter->values->records.count > filter->max_listed ||
-			filter->values->records.value_bytes > Min(filter->max_listed * BYTES_PER_LISTED_KEY, MAX_LISTED_BYTES))
+			filter->values->records.value_bytes >
+			Min(filter->max_listed * BYTES_PER_LISTED_KEY, MAX_LISTED_BYTES))
 			filter->values = NULL;
 	}
 	if (filter->bits != NULL)
@@ -108,7 +109,8 @@ runtime_filter_summarize(RuntimeFilter *filter, const RecordArray *records, doub
 												ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(batch);
 
-	runtime_filter_allocate(filter, total_rows == 0 ? records->count : (uint64) Min(total_rows, MAX_FILTER_BYTES),
+	runtime_filter_allocate(filter, total_rows == 0 ?
+							records->count : (uint64) Min(total_rows, MAX_FILTER_BYTES),
 							total_rows == 0);
 	for (uint32 first = 0; filter->bits != NULL && first < records->count; first += VECTOR_ROWS)
 	{
@@ -145,7 +147,8 @@ typedef struct FilterQual
 } FilterQual;
 
 static WordColumn
-eval_filter(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count, BatchAttempt *attempt)
+eval_filter(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
+			BatchAttempt *attempt)
 {
 	const FilterQual *self = (FilterQual *) expr;
 	RuntimeFilter *filter = self->filter;
@@ -169,7 +172,8 @@ eval_filter(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 co
 		uint32		row = filter->bits != NULL ? ids[i] : i;
 
 		passes[row] = !word_is_null(&keys, row) &&
-			(filter->word_type->hash != NULL || (keys.values[row] >= filter->min && keys.values[row] <= filter->max));
+			(filter->word_type->hash != NULL ||
+			 (keys.values[row] >= filter->min && keys.values[row] <= filter->max));
 	}
 	return (WordColumn) {passes, NULL, GENERATION_PERMANENT};
 }

@@ -119,7 +119,8 @@ find_mapping(const ColumnConverter *converter, const VectorType *type, WordMappi
 		case LAKE_DECIMAL:
 			max = converter->layout == VECTOR_I64 ?
 				Min(converter->decimal_limit - 1, PACKED_MAX_VALUE) : PACKED_MAX_VALUE;
-			*mapping = (WordMapping) {-max, max, PACKED_TAG_BITS, packed_make(0, converter->type->scale)};
+			*mapping = (WordMapping) {-max, max, PACKED_TAG_BITS,
+									  packed_make(0, converter->type->scale)};
 			return type->base == NUMERICOID;
 		case LAKE_DATE:
 			*mapping = (WordMapping) {DATETIME_MIN_JULIAN - UNIX_EPOCH_JDATE,
@@ -128,8 +129,8 @@ find_mapping(const ColumnConverter *converter, const VectorType *type, WordMappi
 			return type->base == DATEOID;
 		case LAKE_TIMESTAMP:
 		case LAKE_TIMESTAMPTZ:
-			*mapping = (WordMapping) {MIN_TIMESTAMP + USECS_1970_TO_2000, INFINITY_DAY * USECS_PER_DAY - 1, 0,
-									  -USECS_1970_TO_2000};
+			*mapping = (WordMapping) {MIN_TIMESTAMP + USECS_1970_TO_2000,
+									  INFINITY_DAY * USECS_PER_DAY - 1, 0, -USECS_1970_TO_2000};
 			return type->base == TIMESTAMPOID || type->base == TIMESTAMPTZOID;
 		default:
 			return false;
@@ -177,7 +178,8 @@ scan_fetch_words(LakeScan *scan, int attribute, const VectorType *type, const ui
 	lake_context_push(&errctx, "scanning", scan->version.title);
 	if (!find_mapping(scan->binding.columns[index].converter, type, &mapping) ||
 		!vector_words_load(lake_current_arena(),
-						   task_reader_column_rows(scan->binding.reader, scan->binding.columns[index].input, rows, count),
+						   task_reader_column_rows(scan->binding.reader,
+												   scan->binding.columns[index].input, rows, count),
 						   &mapping, rows, count, &result))
 		result = fetch_datums(scan, &scan->binding.columns[index], type, rows, count, missing_ok,
 							  attempt);
@@ -208,7 +210,8 @@ fetch_row_identity(LakeScan *scan, AttrNumber attnum, const uint32 *rows, uint32
 														&attempt->bytes_left, values);
 		lake_context_pop(&errctx);
 	}
-	return attempt->is_abandoned ? word_null_column() : (WordColumn) {(Word *) values, NULL, GENERATION_NONE};
+	return attempt->is_abandoned ?
+		word_null_column() : (WordColumn) {(Word *) values, NULL, GENERATION_NONE};
 }
 
 /* ---- the source ---- */
@@ -554,7 +557,8 @@ scan_source_computed_columns(const ForeignScanState *node)
 
 	foreach_ptr(const TargetEntry, entry, node->ss.ps.plan->targetlist)
 	{
-		if (!is_target || !IsA(entry->expr, Var) || ((const Var *) entry->expr)->varattno < SelfItemPointerAttributeNumber)
+		if (!is_target || !IsA(entry->expr, Var) ||
+			((const Var *) entry->expr)->varattno < SelfItemPointerAttributeNumber)
 			exprs = lappend(exprs, entry->expr);
 	}
 	return exprs;

@@ -191,7 +191,8 @@ write_batch(SharedSource *self, PartitionWriter **writers, const WordColumn *col
 		for (int i = 0; i < self->column_count; i++)
 			kept[i] = bms_is_member(i, self->kept[key]) ? columns[i] : word_null_column();
 		word_hash_rows(self->types + key, columns + key, 1, count, hashes);
-		partition_choose(hashes, count, 0, key << bits_per_key(self), bits_per_key(self), partitions);
+		partition_choose(hashes, count, 0, key << bits_per_key(self), bits_per_key(self),
+						 partitions);
 		partition_writer_add(writers[0], kept, partitions, count);
 	}
 	if (self->copies_keys)
@@ -206,7 +207,8 @@ write_share(SharedSource *self, BatchSource *input, SpillCounters *counters)
 								   true);
 	LakeArena  *arena = lake_arena_of(self->context);
 	PartitionWriter *writers[] = {
-		partition_writer_create(arena, self->types, self->column_count, self->bits, write_block, share),
+		partition_writer_create(arena, self->types, self->column_count, self->bits,
+								write_block, share),
 		partition_writer_create(arena, self->types, self->key_count, 0, write_keys, share)
 	};
 	BatchReader reader = {&self->memory};
@@ -283,7 +285,8 @@ shared_source_claim(BatchSource *source, int *partition)
 	SharedSource *self = (SharedSource *) source;
 
 	*partition = pg_atomic_fetch_add_u32(&self->shared->next_partition, 1);
-	return *partition < (self->kept == NULL ? 1 << self->bits : self->key_count << bits_per_key(self));
+	return *partition <
+		(self->kept == NULL ? 1 << self->bits : self->key_count << bits_per_key(self));
 }
 
 int

@@ -79,7 +79,8 @@ initialize_dsm(CustomScanState *state, ParallelContext *context, void *address)
 
 	foreach(cell, ((VectorNode *) state)->shared_sources)
 		shared_source_initialize(lfirst(cell), context->seg,
-								 (char *) address + foreach_current_index(cell) * shared_source_size());
+								 (char *) address +
+								 foreach_current_index(cell) * shared_source_size());
 }
 
 static void

@@ -59,7 +59,8 @@ open_target(WriteNode *self)
 		return;
 	}
 	self->result = makeNode(ResultRelInfo);
-	InitResultRelInfo(self->result, table_open(exec_rt_fetch(target, estate)->relid, RowExclusiveLock),
+	InitResultRelInfo(self->result,
+					  table_open(exec_rt_fetch(target, estate)->relid, RowExclusiveLock),
 					  target, NULL, 0);
 	self->inserter = shared_insert_attach(self->shared);
 }
@@ -91,7 +92,8 @@ insert_row(WriteNode *self, TupleTableSlot *row)
 /* ---- batches ---- */
 
 static void
-append_decimals(const DatumWriter *writer, const WordColumn *column, uint32 count, VectorBuilder *out)
+append_decimals(const DatumWriter *writer, const WordColumn *column, uint32 count,
+				VectorBuilder *out)
 {
 	for (uint32 i = 0; i < count; i++)
 	{
@@ -106,7 +108,8 @@ append_decimals(const DatumWriter *writer, const WordColumn *column, uint32 coun
 }
 
 void
-write_node_append(const DatumWriter *writer, const VectorType *type, WordColumn column, uint32 count, VectorBuilder *out)
+write_node_append(const DatumWriter *writer, const VectorType *type, WordColumn column,
+				  uint32 count, VectorBuilder *out)
 {
 	if (type->kind == DATUM_NUMERIC)
 		append_decimals(writer, &column, count, out);
@@ -120,7 +123,8 @@ append_column(void *arg, int attribute, const DatumWriter *writer, uint32 count,
 {
 	const WriteNode *self = arg;
 
-	write_node_append(writer, self->types[attribute], word_column_from(self->columns[attribute], self->first_row), count, out);
+	write_node_append(writer, self->types[attribute],
+					  word_column_from(self->columns[attribute], self->first_row), count, out);
 }
 
 /* Does the batch have to be checked a row at a time? */
@@ -133,7 +137,8 @@ needs_rows(const WriteNode *self, uint32 count)
 	{
 		const bool *nulls = self->columns[i].nulls;
 
-		if (TupleDescAttr(desc, i)->attnotnull && nulls != NULL && memchr(nulls, true, count) != NULL)
+		if (TupleDescAttr(desc, i)->attnotnull && nulls != NULL &&
+			memchr(nulls, true, count) != NULL)
 			return true;
 	}
 	return (desc->constr != NULL && desc->constr->num_check > 0) ||
@@ -147,7 +152,8 @@ insert_by_rows(WriteNode *self, uint32 count)
 
 	for (uint32 row = 0; row < count; row++)
 	{
-		MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(self->node.state.ss.ps.state));
+		MemoryContext caller =
+			MemoryContextSwitchTo(GetPerTupleMemoryContext(self->node.state.ss.ps.state));
 
 		CHECK_FOR_INTERRUPTS();
 		ExecClearTuple(slot);
@@ -290,7 +296,8 @@ write_initialize(CustomScanState *state, ParallelContext *context, void *address
 	if (context->seg == NULL || context->nworkers == 0)
 		return;
 	self->shared = address;
-	shared_write_initialize(self->shared, context->seg, self->inserter->table, self->inserter->relation);
+	shared_write_initialize(self->shared, context->seg, self->inserter->table,
+							self->inserter->relation);
 }
 
 static void
@@ -330,7 +337,8 @@ write_begin(CustomScanState *state, EState *estate, int eflags)
 		return;
 	self->input = plan_source_create(&self->node, 0);
 	self->types = (const VectorType **)
-		vector_node_types(&self->node, list_length(vector_node_plan(&self->node)->custom_scan_tlist));
+		vector_node_types(&self->node,
+						  list_length(vector_node_plan(&self->node)->custom_scan_tlist));
 }
 
 static void

@@ -127,7 +127,8 @@ create_agg_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlis
 		Node	   *column = lfirst(cell);
 
 		if (list_member(list_nth(path->custom_private, AGG_PATH_COMPUTED_KEYS), column))
-			lfirst(cell) = makeNullConst(exprType(column), exprTypmod(column), exprCollation(column));
+			lfirst(cell) = makeNullConst(exprType(column), exprTypmod(column),
+										 exprCollation(column));
 	}
 	scan = vector_path_create_plan(root, path, tlist, plans, list_concat(columns, aggregates),
 								   list_copy(list_nth(path->custom_private,
@@ -167,7 +168,8 @@ is_supported_aggregate(const Node *node)
 	const Aggref *aggregate = (const Aggref *) node;
 
 	if (!IsA(node, Aggref) ||
-		!can_hash(aggregate->aggfnoid == F_MODE ? aggregate->aggorder : aggregate->aggdistinct, aggregate->args))
+		!can_hash(aggregate->aggfnoid == F_MODE ? aggregate->aggorder : aggregate->aggdistinct,
+				  aggregate->args))
 		return false;
 	if (vector_collect_kind(aggregate) != COLLECT_NONE)
 		return true;
@@ -455,7 +457,8 @@ create_vector_agg_path(const Grouping *grouping, Path *input)
 										  input->rows * (1 - get_hash_memory_limit() / bytes));
 	/* Each partition can have rows of every group. */
 	if (grouping->exchanges > 0 && grouping->is_partial)
-		groups = Min(groups * (1 << MAX_PARTITION_BITS) / (input->parallel_workers + 1), input->rows);
+		groups = Min(groups * (1 << MAX_PARTITION_BITS) / (input->parallel_workers + 1),
+					 input->rows);
 	path = vector_path_create(grouping->rel, grouping->target, &agg_methods, list_make1(input),
 							  count_results(grouping, groups), startup,
 							  startup + vector_path_expr_cost(grouping->root, grouping->having,
@@ -543,7 +546,8 @@ can_combine(const Aggref *aggregate)
 	 */
 	arg = linitial_node(TargetEntry, aggregate->args)->expr;
 	if (IsA(arg, CaseExpr))
-		return aggregate->aggfilter == NULL && IsA(linitial_node(CaseWhen, ((CaseExpr *) arg)->args)->result, Var);
+		return aggregate->aggfilter == NULL &&
+			IsA(linitial_node(CaseWhen, ((CaseExpr *) arg)->args)->result, Var);
 	return aggregate->aggfilter == NULL || IsA(arg, Var);
 }
 
@@ -555,7 +559,8 @@ make_partial(const Grouping *grouping, const Path *share)
 	Grouping   *partial = palloc(sizeof *partial);
 	RelOptInfo *rel = fetch_upper_rel(grouping->root, UPPERREL_PARTIAL_GROUP_AGG,
 									  grouping->rel->relids);
-	List	   *returned = pull_var_clause((Node *) list_make2(grouping->target->exprs, grouping->having),
+	List	   *returned = pull_var_clause((Node *) list_make2(grouping->target->exprs,
+															   grouping->having),
 										   PVC_INCLUDE_AGGREGATES | PVC_RECURSE_WINDOWFUNCS |
 										   PVC_INCLUDE_PLACEHOLDERS);
 	ListCell   *cell;
@@ -622,7 +627,8 @@ add_aggregation_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output,
 		find_bound(&grouping);
 	add_serial_paths(&grouping, input);
 	if (output->consider_parallel && input->partial_pathlist != NIL)
-		add_parallel_paths(&grouping, make_partial(&grouping, linitial(input->partial_pathlist)), input);
+		add_parallel_paths(&grouping, make_partial(&grouping, linitial(input->partial_pathlist)),
+						   input);
 }
 
 static void

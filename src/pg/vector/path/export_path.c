@@ -45,11 +45,13 @@ export_path_choose(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 {
 	ExportRequest *request = copy_to_request;
 	Query	   *query = root->parse;
-	int			workers = Min(max_parallel_workers_per_gather, lake_write_memory_kb / MIN_WORKER_KB);
+	int			workers = Min(max_parallel_workers_per_gather,
+							  lake_write_memory_kb / MIN_WORKER_KB);
 	Path	   *best;
 
 	if (request == NULL || request->query != query || query->commandType != CMD_SELECT ||
-		!vector_path_is_enabled(root) || !has_plain_types(request->desc) || !vector_path_can_read(input))
+		!vector_path_is_enabled(root) || !has_plain_types(request->desc) ||
+		!vector_path_can_read(input))
 		return;
 	set_cheapest(output);
 	best = vector_path_input(output);
@@ -57,13 +59,16 @@ export_path_choose(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 		query->sortClause == NIL && !limit_needed(query))
 	{
 		Path	   *partial = linitial(input->partial_pathlist);
-		Cost		saving = write_path_cost(best->rows * best->pathtarget->width) * (workers - 1) / workers;
+		Cost		saving = write_path_cost(best->rows * best->pathtarget->width) *
+			(workers - 1) / workers;
 		double		rows = 0;
 
-		if (vector_path_input_cost(partial) + parallel_setup_cost < vector_path_input_cost(best) + saving &&
+		if (vector_path_input_cost(partial) + parallel_setup_cost <
+			vector_path_input_cost(best) + saving &&
 			compat_disabled_nodes(partial) <= compat_disabled_nodes(best))
 		{
-			best = (Path *) create_gather_path(root, output, partial, partial->pathtarget, NULL, &rows);
+			best = (Path *) create_gather_path(root, output, partial, partial->pathtarget,
+											   NULL, &rows);
 			((GatherPath *) best)->num_workers = request->workers = workers;
 		}
 	}
@@ -87,7 +92,9 @@ export_path_finish(const Query *query, PlannedStmt *plan)
 	{
 		Plan	   *gather = &castNode(Gather, plan->planTree)->plan;
 
-		gather->targetlist = list_make1(makeTargetEntry((Expr *) makeVarFromTargetEntry(OUTER_VAR, packed), 1, NULL, false));
+		gather->targetlist =
+			list_make1(makeTargetEntry((Expr *) makeVarFromTargetEntry(OUTER_VAR, packed), 1,
+									   NULL, false));
 		input = &gather->lefttree;
 
 		/* The ID has to be unique only below the Gather. */
@@ -97,15 +104,18 @@ export_path_finish(const Query *query, PlannedStmt *plan)
 	for (int i = 0; i < request->desc->natts; i++)
 	{
 		Form_pg_attribute column = TupleDescAttr(request->desc, i);
-		Const	   *value = makeNullConst(column->atttypid, column->atttypmod, column->attcollation);
+		Const	   *value = makeNullConst(column->atttypid, column->atttypmod,
+										  column->attcollation);
 
 		scan->custom_scan_tlist = lappend(scan->custom_scan_tlist,
-										  makeTargetEntry((Expr *) value, i + 1, NameStr(column->attname), false));
+										  makeTargetEntry((Expr *) value, i + 1,
+														  NameStr(column->attname), false));
 	}
 	scan->scan.plan.targetlist = list_make1(packed);
 	scan->methods = GetCustomScanMethods(VECTOR_EXPORT_NAME, false);
 	scan->custom_plans = list_make1(*input);
 	scan->custom_exprs = list_make2(NIL, NIL);
-	scan->custom_private = list_make3(makeBoolean(false), makeInteger(request->codec), makeInteger(Max(request->workers, 1)));
+	scan->custom_private = list_make3(makeBoolean(false), makeInteger(request->codec),
+									  makeInteger(Max(request->workers, 1)));
 	*input = &scan->scan.plan;
 }

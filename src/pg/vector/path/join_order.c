@@ -60,8 +60,8 @@ all_candidates(PlannerInfo *root, const List *rels, bool allows_products)
 	List	   *candidates = NIL;
 
 	for (int i = 1; i < list_length(rels); i++)
-		candidates = add_candidates(root, candidates, list_nth(rels, i - 1), list_copy_tail(rels, i),
-									allows_products);
+		candidates = add_candidates(root, candidates, list_nth(rels, i - 1),
+									list_copy_tail(rels, i), allows_products);
 	return candidates;
 }
 
@@ -164,7 +164,8 @@ join_order_search(PlannerInfo *root, int count, List *inputs)
 	join_rels = swap_join_rels(root, join_rels);
 	genetic = geqo(root, count, inputs);
 	if (greedy == NULL ||
-		compare_path_costs(genetic->cheapest_total_path, greedy->cheapest_total_path, TOTAL_COST) <= 0)
+		compare_path_costs(genetic->cheapest_total_path, greedy->cheapest_total_path,
+						   TOTAL_COST) <= 0)
 		return genetic;
 	swap_join_rels(root, join_rels);
 	return greedy;

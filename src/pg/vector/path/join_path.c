@@ -143,7 +143,8 @@ plan_hash_clauses(const CustomPath *path, List *columns)
 	Relids		probe = ((Path *) linitial(path->custom_paths))->parent->relids;
 	List	   *clauses = NIL;
 
-	foreach_ptr(const RestrictInfo, info, (List *) list_nth(path->custom_private, JOIN_PATH_HASH_CLAUSES))
+	foreach_ptr(const RestrictInfo, info,
+				(List *) list_nth(path->custom_private, JOIN_PATH_HASH_CLAUSES))
 	{
 		OpExpr	   *clause = (OpExpr *) replace_columns((Node *) info->clause, columns);
 
@@ -217,8 +218,8 @@ count_candidates(const JoinChoice *join)
 	 * row is in a few ranges, and that guess would hide all other costs.
 	 */
 	if (searches_range(join))
-		return list_length(join->search_conditions) > 1 ? Max(join->probe->rows, join->build->rows) :
-			pairs * DEFAULT_INEQ_SEL;
+		return list_length(join->search_conditions) > 1 ?
+			Max(join->probe->rows, join->build->rows) : pairs * DEFAULT_INEQ_SEL;
 	inner.jointype = JOIN_INNER;
 	foreach(cell, join->search_conditions)
 		fraction += clauselist_selectivity(join->root, lfirst(cell), 0, JOIN_INNER, &inner);
@@ -280,7 +281,8 @@ lookup_cost(const JoinChoice *join, const Path *build)
 static Cost
 build_cost(const JoinChoice *join, const Path *build)
 {
-	double		per_row = BUILD_ROW_COST + BUILD_COLUMN_COST * list_length(build->pathtarget->exprs) +
+	double		per_row = BUILD_ROW_COST +
+		BUILD_COLUMN_COST * list_length(build->pathtarget->exprs) +
 		SORT_STEP_COST * search_steps(join);
 
 	return join->build->rows * (IS_JOIN_REL(join->build) ? JOIN_BUILD_RISK : 1) *
@@ -322,7 +324,8 @@ create_join_path(const JoinChoice *join, Path *probe, Path *build)
 	double		pairs = count_pairs(join) * share;
 	double		lookups = count_lookups(join, probe, pairs);
 	List	   *quals = list_concat_copy(join->join_quals, join->other_quals);
-	Cost		startup = vector_path_input_cost(build) + build_cost(join, build) * (is_divided ? share : 1);
+	Cost		startup = vector_path_input_cost(build) +
+		build_cost(join, build) * (is_divided ? share : 1);
 	Cost		total = startup + vector_path_input_cost(probe) + lookups * lookup_cost(join,
 																						build) +
 	pairs * PAIR_COST * cpu_operator_cost + vector_path_expr_cost(join->root, quals, pairs);
@@ -394,7 +397,8 @@ add_partial_paths(const JoinChoice *join)
 	int			build_workers = join->build->partial_pathlist == NIL ? 0 :
 		((Path *) linitial(join->build->partial_pathlist))->parallel_workers;
 
-	if (!join->joinrel->consider_parallel || (tracks_build_rows(join) && join->hash_clauses == NIL) ||
+	if (!join->joinrel->consider_parallel ||
+		(tracks_build_rows(join) && join->hash_clauses == NIL) ||
 		(probe = partial_path(join->root, join->probe, build_workers)) == NULL)
 		return;
 
@@ -408,8 +412,8 @@ add_partial_paths(const JoinChoice *join)
 	if (build != NULL && !tracks_build_rows(join) &&
 		(vector_path_has_batches(probe) || vector_path_has_batches(build)))
 		add_partial_path(join->joinrel, create_join_path(join, probe, build));
-	build = enable_parallel_hash ? partial_path(join->root, join->build,
-												tracks_build_rows(join) ? probe->parallel_workers : 0) : NULL;
+	build = enable_parallel_hash ? partial_path(join->root, join->build, tracks_build_rows(join) ?
+												probe->parallel_workers : 0) : NULL;
 	if (build != NULL && (vector_path_has_batches(probe) || vector_path_has_batches(build)))
 		add_shared_path(join, probe, build);
 }
@@ -474,8 +478,8 @@ can_read_ahead(PlannerInfo *root, const RelOptInfo *rel)
 
 		if (base == NULL)
 			continue;
-		if (!vector_path_is_stable(root,
-								   (Node *) extract_actual_clauses(base->baserestrictinfo, false)) ||
+		if (!vector_path_is_stable(root, (Node *) extract_actual_clauses(base->baserestrictinfo,
+																		 false)) ||
 			(rte->rtekind == RTE_CTE && !vector_path_subplans_are_stable(root)) ||
 			(rte->rtekind == RTE_SUBQUERY && rte->subquery != NULL &&
 			 (rte->subquery->rowMarks != NIL ||

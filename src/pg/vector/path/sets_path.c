@@ -306,8 +306,9 @@ add_steps(const GroupingSets *query, Path *first, bool are_groups, bool is_set)
 		if (are_groups)
 			combine_groups(query, steps, step);
 		else
-			step->path = aggregate_set(query, read_saved_rows(query, first, first->pathtarget->exprs,
-															  first->pathtarget),
+			step->path = aggregate_set(query,
+									   read_saved_rows(query, first, first->pathtarget->exprs,
+													   first->pathtarget),
 									   step->keys, query->aggregates, false);
 		if (step->path == NULL)
 			return;
@@ -322,7 +323,8 @@ add_parallel_steps(const GroupingSets *query, Path *input)
 	Path	   *path = aggregate_set(query, input, query->all_keys, query->states, false);
 
 	if (path != NULL && path->parallel_safe)
-		add_steps(query, vector_path_gather(query->root, path, path->rows * (path->parallel_workers + 1)),
+		add_steps(query,
+				  vector_path_gather(query->root, path, path->rows * (path->parallel_workers + 1)),
 				  true, false);
 }
 

@@ -94,7 +94,8 @@ key_expr(const List *key, const Path *input)
 static bool
 exceeds_memory(const Path *input)
 {
-	return input->rows * vector_path_row_size(input) > vector_spill_threshold((Size) work_mem * 1024);
+	return input->rows * vector_path_row_size(input) >
+		vector_spill_threshold((Size) work_mem * 1024);
 }
 
 Path *
@@ -161,7 +162,8 @@ vector_sort_path_set_bound(PlannerInfo *root, Path *sort, int group_count, int64
 
 	if (bound >= 1 && bound <= MAX_BOUND && group_count < list_length(keys) &&
 		list_length(operators = group_operators(path, group_count)) == group_count)
-		path->custom_private = list_make4(keys, makeInteger(bound), makeBoolean(is_dense), operators);
+		path->custom_private = list_make4(keys, makeInteger(bound), makeBoolean(is_dense),
+										  operators);
 }
 
 Path *
@@ -217,7 +219,8 @@ add_top_n_path(PlannerInfo *root, RelOptInfo *output, Path *input, bool is_parti
 	 * limit_tuples is only an estimate if it comes from a parameter or a
 	 * stable function.
 	 */
-	if (root->limit_tuples < 1 || root->limit_tuples > MAX_BOUND || !IsA(query->limitCount, Const) ||
+	if (root->limit_tuples < 1 ||
+		root->limit_tuples > MAX_BOUND || !IsA(query->limitCount, Const) ||
 		(query->limitOffset != NULL && !IsA(query->limitOffset, Const)) ||
 		!vector_path_has_batches(input) ||
 		(path = vector_sort_path_create(root, output, input, root->sort_pathkeys)) == NULL)
@@ -256,7 +259,8 @@ void
 vector_sort_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
 					  RelOptInfo *output)
 {
-	if ((stage != UPPERREL_ORDERED && !(stage == UPPERREL_DISTINCT && root->parse->hasDistinctOn)) ||
+	if ((stage != UPPERREL_ORDERED &&
+		 !(stage == UPPERREL_DISTINCT && root->parse->hasDistinctOn)) ||
 		!vector_path_is_enabled(root) || output->pathlist == NIL || !vector_rel_is_eligible(input))
 		return;
 	if (stage == UPPERREL_DISTINCT)

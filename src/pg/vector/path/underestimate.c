@@ -170,7 +170,8 @@ join_risk(const PlannerInfo *root, const JoinPath *join)
 	if (inner->param_info != NULL)
 		risk += (cautious_rows(root, outer->relids, outer->rows, true) - outer->rows) *
 			(inner->pathtype == T_Memoize ? 0 : inner->total_cost);
-	return risk + unfiltered_cost(inner, join->outerjoinpath) + unfiltered_cost(join->outerjoinpath, inner);
+	return risk + unfiltered_cost(inner, join->outerjoinpath) +
+		unfiltered_cost(join->outerjoinpath, inner);
 }
 
 static List *

@@ -206,7 +206,8 @@ batch_saving(const Path *path)
 		return -path->rows * cpu_tuple_cost * ROW_COPY_FRACTION;
 	if (IsA(path, ForeignPath))
 		by_row -= path->startup_cost +
-			((const LakePlan *) path->parent->fdw_private)->read_cost * path->rows / path->parent->rows;
+			((const LakePlan *) path->parent->fdw_private)->read_cost * path->rows /
+			path->parent->rows;
 	else if (IsA(path, CustomPath) && path->parallel_workers > 0)
 		return 0;
 	else if (IsA(path, CustomPath))
@@ -282,7 +283,8 @@ vector_path_row_size(const Path *path)
 Cost
 vector_path_spill_cost(const Path *path, double rows)
 {
-	return rows * (SPILL_ROW_COST * cpu_operator_cost + seq_page_cost * path->pathtarget->width / BLCKSZ);
+	return rows *
+		(SPILL_ROW_COST * cpu_operator_cost + seq_page_cost * path->pathtarget->width / BLCKSZ);
 }
 
 /* ---- paths and plans ---- */
@@ -344,7 +346,8 @@ vector_path_gather(PlannerInfo *root, Path *partial, double rows)
 	Path	   *path;
 
 	rows = clamp_row_est(rows);
-	path = (Path *) create_gather_path(root, partial->parent, partial, partial->pathtarget, NULL, &rows);
+	path = (Path *) create_gather_path(root, partial->parent, partial, partial->pathtarget,
+									   NULL, &rows);
 	path->total_cost -= rows * parallel_tuple_cost * (1 - GATHER_ROW_FRACTION);
 	return path;
 }

@@ -216,7 +216,8 @@ static WindowKind
 aggregate_kind(const WindowFunc *function)
 {
 	const char *name = get_func_name(function->winfnoid);
-	Oid			type = function->winstar ? InvalidOid : getBaseType(exprType(linitial(function->args)));
+	Oid			type = function->winstar ?
+		InvalidOid : getBaseType(exprType(linitial(function->args)));
 	bool		is_number = type == INT2OID || type == INT4OID || type == INT8OID ||
 		type == NUMERICOID;
 	bool		is_summed = is_number || type == FLOAT8OID;
@@ -288,7 +289,8 @@ describe_call(const Window *window, WindowFunc *function, const List *frame, con
 	 */
 	foreach(cell, call_arguments(function))
 	{
-		if (function->winagg && window->may_skip_rows && !is_column_or_constant(lfirst(cell), input))
+		if (function->winagg && window->may_skip_rows &&
+			!is_column_or_constant(lfirst(cell), input))
 			return NIL;
 	}
 	bare->args = NIL;
@@ -401,7 +403,8 @@ create_vector_window_path(const Window *window, RelOptInfo *rel, Path *input, Li
 	CustomPath *path;
 	ListCell   *cell;
 
-	total += input->rows * cpu_operator_cost * WINDOW_ROW_COST * (1 + list_length(window->functions));
+	total += input->rows * cpu_operator_cost * WINDOW_ROW_COST *
+		(1 + list_length(window->functions));
 	foreach(cell, window->functions)
 		total += vector_path_expr_cost(window->root, call_arguments(lfirst(cell)), input->rows);
 	path = vector_path_create(rel, model->path.pathtarget, &window_methods, list_make1(input),
@@ -416,7 +419,8 @@ static Path *
 sort_input(Window *window, RelOptInfo *rel, Path *input, List *pathkeys, int partition_keys)
 {
 	PlannerInfo *root = window->root;
-	List	   *exprs = get_sortgrouplist_exprs(window->clause->partitionClause, root->processed_tlist);
+	List	   *exprs = get_sortgrouplist_exprs(window->clause->partitionClause,
+												root->processed_tlist);
 
 	if (!window->is_parallel)
 		return vector_sort_path_create(root, rel, input, pathkeys);
@@ -437,8 +441,9 @@ add_window(Window *window, RelOptInfo *rel, Path *input)
 														 list_concat_copy(clause->partitionClause,
 																		  clause->orderClause),
 														 root->processed_tlist);
-	int			partition_keys = list_length(make_pathkeys_for_sortclauses(root, clause->partitionClause,
-																		   root->processed_tlist));
+	int			partition_keys =
+		list_length(make_pathkeys_for_sortclauses(root, clause->partitionClause,
+											  root->processed_tlist));
 	bool		needs_sort = !pathkeys_contained_in(pathkeys, input->pathkeys) ||
 		(window->is_parallel && (window->shared_keys == 0 || window->shared_keys > partition_keys));
 	List	   *private;
@@ -449,7 +454,8 @@ add_window(Window *window, RelOptInfo *rel, Path *input)
 								  PVC_INCLUDE_WINDOWFUNCS | PVC_INCLUDE_AGGREGATES |
 								  PVC_INCLUDE_PLACEHOLDERS))
 	{
-		if (IsA(lfirst(cell), WindowFunc) && lfirst_node(WindowFunc, cell)->winref == clause->winref)
+		if (IsA(lfirst(cell), WindowFunc) &&
+			lfirst_node(WindowFunc, cell)->winref == clause->winref)
 			window->functions = list_append_unique(window->functions, lfirst(cell));
 	}
 	if (!vector_sort_can_read(root, input) ||
@@ -536,7 +542,8 @@ vector_window_add_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 		return;
 
 	/* Adding a path can free the models. */
-	if (input->consider_parallel && input->partial_pathlist != NIL && are_parallel_safe(root, models))
+	if (input->consider_parallel && input->partial_pathlist != NIL &&
+		are_parallel_safe(root, models))
 	{
 		Path	   *partial;
 

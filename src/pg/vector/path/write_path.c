@@ -47,14 +47,15 @@ is_plain_insert(const Query *query, bool needs_workers)
 	Relation	rel;
 	bool		is_plain;
 
-	if (query->commandType != CMD_INSERT || query->onConflict != NULL || query->returningList != NIL ||
-		query->withCheckOptions != NIL || query->hasModifyingCTE)
+	if (query->commandType != CMD_INSERT || query->onConflict != NULL ||
+		query->returningList != NIL || query->withCheckOptions != NIL || query->hasModifyingCTE)
 		return false;
 	rte = rt_fetch(query->resultRelation, query->rtable);
 	if (rte->relkind != RELKIND_FOREIGN_TABLE || !is_lake_foreign_table(rte->relid))
 		return false;
 	rel = table_open(rte->relid, NoLock);
-	is_plain = shared_insert_is_possible(rel) && (!needs_workers || shared_insert_admits_table(rel, NIL));
+	is_plain = shared_insert_is_possible(rel) &&
+		(!needs_workers || shared_insert_admits_table(rel, NIL));
 	table_close(rel, NoLock);
 	return is_plain;
 }
@@ -67,14 +68,16 @@ admits_parallel_mode(Query *query, int options)
 
 	if (query->commandType != CMD_INSERT || query->jointree->fromlist == NIL ||
 		(options & CURSOR_OPT_PARALLEL_OK) == 0 || !IsUnderPostmaster || IsInParallelMode() ||
-		max_parallel_workers_per_gather == 0 || !is_plain_insert(query, true) || !shared_insert_admits_query(query))
+		max_parallel_workers_per_gather == 0 || !is_plain_insert(query, true) ||
+		!shared_insert_admits_query(query))
 		return false;
 	relid = rt_fetch(query->resultRelation, query->rtable)->relid;
 	return !replica_table.is_replica(relid) || replica_write.admits_workers(relid);
 }
 
 PlannedStmt *
-write_path_plan(planner_hook_type planner, Query *query, const char *text, int options, ParamListInfo params)
+write_path_plan(planner_hook_type planner, Query *query, const char *text, int options,
+				ParamListInfo params)
 {
 	const Query *outer = parallel_query;
 	PlannedStmt *volatile plan;
@@ -115,7 +118,8 @@ is_parallel_subquery(PlannerInfo *root, const RelOptInfo *rel)
 {
 	const RangeTblEntry *rte = planner_rt_fetch(rel->relid, root);
 
-	return rte->rtekind == RTE_SUBQUERY && rel->lateral_relids == NULL && !limit_needed(rte->subquery) &&
+	return rte->rtekind == RTE_SUBQUERY &&
+		rel->lateral_relids == NULL && !limit_needed(rte->subquery) &&
 		is_parallel_safe(root, (Node *) list_make2(rel->baserestrictinfo, rel->reltarget->exprs));
 }
 
@@ -150,7 +154,8 @@ write_path_reconsider_subquery(PlannerInfo *root, RelOptInfo *rel)
 			continue;
 		foreach_node(SubqueryScanPath, path, member->pathlist)
 			path->path.parallel_safe = path->subpath->parallel_safe;
-		foreach_ptr(Path, path, fetch_upper_rel(member->subroot, UPPERREL_FINAL, NULL)->partial_pathlist)
+		foreach_ptr(Path, path,
+					fetch_upper_rel(member->subroot, UPPERREL_FINAL, NULL)->partial_pathlist)
 			add_partial_path(member, compat_subqueryscan_path(root, member, path));
 	}
 }
@@ -160,9 +165,10 @@ static Plan *
 create_write_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist, List *clauses,
 				  List *plans)
 {
-	CustomScan *scan = vector_path_create_plan(root, path, tlist, plans,
-											   get_tlist_exprs(((Plan *) linitial(plans))->targetlist, true),
-											   path->custom_private);
+	CustomScan *scan =
+		vector_path_create_plan(root, path, tlist, plans,
+							get_tlist_exprs(((Plan *) linitial(plans))->targetlist, true),
+							path->custom_private);
 
 	scan->custom_exprs = list_make2(NIL, NIL);
 	return &scan->scan.plan;
@@ -186,8 +192,8 @@ reads_batches(PlannerInfo *root, const Path *input)
 {
 	return lake_enable_vectorized && vector_path_has_batches(input) &&
 		!replica_table.is_replica(planner_rt_fetch(root->parse->resultRelation, root)->relid) &&
-		!contain_volatile_functions((Node *) root->parse) && !has_domain_check((Node *) root->parse, NULL) &&
-		vector_path_subplans_are_stable(root);
+		!contain_volatile_functions((Node *) root->parse) &&
+		!has_domain_check((Node *) root->parse, NULL) && vector_path_subplans_are_stable(root);
 }
 
 Cost
@@ -201,11 +207,14 @@ static Path *
 create_write_path(PlannerInfo *root, RelOptInfo *rel, Path *input, double bytes)
 {
 	bool		is_vectorized = reads_batches(root, input);
-	Cost		cost = (is_vectorized ? vector_path_input_cost(input) : input->total_cost) + write_path_cost(bytes);
-	CustomPath *path = vector_path_create(rel, input->pathtarget, &write_methods, list_make1(input), 0, cost, cost);
+	Cost		cost = (is_vectorized ? vector_path_input_cost(input) : input->total_cost) +
+		write_path_cost(bytes);
+	CustomPath *path = vector_path_create(rel, input->pathtarget, &write_methods,
+										  list_make1(input), 0, cost, cost);
 
 	path->flags = 0;
-	path->custom_private = list_make3(makeInteger(root->parse->resultRelation), makeInteger(is_vectorized),
+	path->custom_private = list_make3(makeInteger(root->parse->resultRelation),
+									  makeInteger(is_vectorized),
 									  makeInteger(root->parse->canSetTag));
 	return &path->path;
 }
@@ -214,8 +223,10 @@ create_write_path(PlannerInfo *root, RelOptInfo *rel, Path *input, double bytes)
 static Path *
 create_parallel_path(PlannerInfo *root, RelOptInfo *rel, Path *input, double bytes)
 {
-	double		shares = bytes / Max((double) min_parallel_table_scan_size * BLCKSZ * SHARE_FACTOR, 1);
-	int			workers = Max(input->parallel_workers, Min(shares - 1, max_parallel_workers_per_gather));
+	double		shares = bytes /
+		Max((double) min_parallel_table_scan_size * BLCKSZ * SHARE_FACTOR, 1);
+	int			workers = Max(input->parallel_workers,
+							  Min(shares - 1, max_parallel_workers_per_gather));
 	double		writers = Max(Min(workers + parallel_leader_participation, shares), 1);
 	Path	   *path = create_write_path(root, rel, input, bytes / writers);
 	double		rows = 0;
@@ -234,7 +245,8 @@ write_path_add(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 	Path	   *best = NULL;
 	Cost		best_cost;
 
-	if ((source->rows < MIN_BATCH_ROWS && input->partial_pathlist == NIL) || root->parent_root != NULL ||
+	if ((source->rows < MIN_BATCH_ROWS && input->partial_pathlist == NIL) ||
+		root->parent_root != NULL ||
 		!is_plain_insert(root->parse, false) || !vector_path_can_read(input))
 		return;
 	foreach_node(ModifyTablePath, path, output->pathlist)
@@ -250,9 +262,11 @@ write_path_add(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 	}
 	if (input->partial_pathlist != NIL)
 	{
-		Path	   *path = create_parallel_path(root, output, linitial(input->partial_pathlist), bytes);
+		Path	   *path = create_parallel_path(root, output,
+												linitial(input->partial_pathlist), bytes);
 
-		if (path->total_cost < best_cost && compat_disabled_nodes(path) <= compat_disabled_nodes(modify->subpath))
+		if (path->total_cost < best_cost &&
+			compat_disabled_nodes(path) <= compat_disabled_nodes(modify->subpath))
 			best = path;
 	}
 	if (best == NULL)

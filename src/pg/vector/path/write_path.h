@@ -7,15 +7,16 @@
 #include "optimizer/planner.h"
 
 /* Calls planner, for which an INSERT into a lake table may then use parallel mode. */
-extern PlannedStmt *write_path_plan(planner_hook_type planner, Query *query, const char *text, int options,
-									ParamListInfo params);
+extern PlannedStmt *write_path_plan(planner_hook_type planner, Query *query, const char *text,
+									int options, ParamListInfo params);
 
 /* Call this from get_relation_info_hook.  Permits parallel paths if the statement can use them. */
 extern void write_path_note_relation(PlannerInfo *root);
 
 /*
- * Call this first from set_rel_pathlist_hook.  Adds the partial paths of a subquery that the planner
- * has ruled out for workers only because it had not yet come across a table.
+ * Call this first from set_rel_pathlist_hook.  Adds the partial paths of a
+ * subquery that the planner has ruled out for workers only because it had not
+ * yet come across a table.
  */
 extern void write_path_reconsider_subquery(PlannerInfo *root, RelOptInfo *rel);
 

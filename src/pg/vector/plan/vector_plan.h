@@ -21,10 +21,11 @@
 #define VECTOR_EXPORT_NAME	"LakeExport"
 
 /*
- * Returns the bytes that a join or sort may fill before it spills, given those that its setting
- * allows.  Spilling needs buffers of its own, of up to 16 MB, so at a small limit it would cost much
- * time and save little memory.  The result is at most 16 MB more, and the same from 24 MB on.
- * A limit below 1 MB is meant to force spilling, and is kept too.
+ * Returns the bytes that a join or sort may fill before it spills, given those
+ * that its setting allows.  Spilling needs buffers of its own, of up to 16 MB,
+ * so at a small limit it would cost much time and save little memory.  The
+ * result is at most 16 MB more, and the same from 24 MB on.  A limit below 1
+ * MB is meant to force spilling, and is kept too.
  */
 static inline Size
 vector_spill_threshold(Size limit)

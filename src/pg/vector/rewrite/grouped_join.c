@@ -133,7 +133,8 @@ begin_join(GroupedJoin *join, const QueryLevel *level, const Query *subquery)
 	query->hasDistinctOn = false;
 	query->limitCount = NULL;
 	/* This extracts a correlation that each arm of an OR repeats. */
-	foreach(cell, qual_conjuncts((Node *) canonicalize_qual((Expr *) query->jointree->quals, false)))
+	foreach(cell,
+			qual_conjuncts((Node *) canonicalize_qual((Expr *) query->jointree->quals, false)))
 	{
 		if (!contain_vars_of_level(lfirst(cell), 1))
 			quals = lappend(quals, lfirst(cell));
@@ -177,7 +178,8 @@ join_condition(GroupedJoin *join, Index varno)
 
 	foreach(cell, join->clauses)
 		lsecond(lfirst_node(OpExpr, cell)->args) =
-			makeVarFromTargetEntry(varno, list_nth(join->inner.query->targetList, foreach_current_index(cell)));
+			makeVarFromTargetEntry(varno, list_nth(join->inner.query->targetList,
+												   foreach_current_index(cell)));
 	return (Node *) make_ands_explicit(join->clauses);
 }
 
@@ -234,15 +236,17 @@ grouped_join_first_rows(const QueryLevel *level, const Query *subquery)
 		Oid			type = exprType(key);
 
 		if (!IsA(IsA(key, RelabelType) ? (Node *) ((RelabelType *) key)->arg : key, Var) ||
-			!(type == INT2OID || type == INT4OID || type == INT8OID || type == NUMERICOID || type == DATEOID ||
-			  type == UUIDOID || (type == TEXTOID && OidIsValid(clause->inputcollid) &&
-								  get_collation_isdeterministic(clause->inputcollid))))
+			!(type == INT2OID || type == INT4OID || type == INT8OID ||
+			  type == NUMERICOID || type == DATEOID || type == UUIDOID ||
+			  (type == TEXTOID && OidIsValid(clause->inputcollid) &&
+			   get_collation_isdeterministic(clause->inputcollid))))
 			return NULL;
 	}
 	query = join.inner.query;
 	foreach_ptr(const TargetEntry, entry, subquery->targetList)
 	{
-		Var		   *column = makeVarFromTargetEntry(1, query_add_column(query, (Node *) copyObject(entry->expr)));
+		Var		   *column =
+			makeVarFromTargetEntry(1, query_add_column(query, (Node *) copyObject(entry->expr)));
 
 		if (!entry->resjunk)
 			query_add_column(result, (Node *) column)->resname = entry->resname;
@@ -251,7 +255,8 @@ grouped_join_first_rows(const QueryLevel *level, const Query *subquery)
 	window->orderClause = copyObject(subquery->sortClause);
 	foreach_ptr(SortGroupClause, key, window->orderClause)
 	{
-		int			index = list_length(join.clauses) + get_sortgroupclause_tle(key, subquery->targetList)->resno - 1;
+		int			index = list_length(join.clauses) +
+			get_sortgroupclause_tle(key, subquery->targetList)->resno - 1;
 		TargetEntry *entry = list_nth(query->targetList, index);
 		Oid			type = exprType((Node *) entry->expr);
 
@@ -261,7 +266,8 @@ grouped_join_first_rows(const QueryLevel *level, const Query *subquery)
 		key->tleSortGroupRef = assignSortGroupRef(entry, query->targetList);
 	}
 	/* The comparisons of arrays, for example, can fail. */
-	foreach_ptr(const SortGroupClause, key, list_concat_copy(window->partitionClause, window->orderClause))
+	foreach_ptr(const SortGroupClause, key,
+				list_concat_copy(window->partitionClause, window->orderClause))
 	{
 		if (!OidIsValid(key->sortop) ||
 			(get_opcode(key->eqop) != F_NUMERIC_EQ && !get_func_leakproof(get_opcode(key->sortop))))
@@ -275,9 +281,10 @@ grouped_join_first_rows(const QueryLevel *level, const Query *subquery)
 	query->groupClause = NIL;
 	query->windowClause = list_make1(window);
 	query->hasWindowFuncs = true;
-	is_first = make_opclause(get_negator(get_commutator(Int8LessOperator)), BOOLOID, false,
-							 (Expr *) makeVarFromTargetEntry(1, query_add_column(query, (Node *) number)),
-							 (Expr *) subquery->limitCount, InvalidOid, InvalidOid);
+	is_first =
+		make_opclause(get_negator(get_commutator(Int8LessOperator)), BOOLOID, false,
+					  (Expr *) makeVarFromTargetEntry(1, query_add_column(query, (Node *) number)),
+					  (Expr *) subquery->limitCount, InvalidOid, InvalidOid);
 	IncrementVarSublevelsUp((Node *) join.outer_keys, 1, 0);
 	IncrementVarSublevelsUp((Node *) query, 1, 1);
 	result->jointree = makeFromExpr(list_make1(subquery_add(result, query, "subquery")),

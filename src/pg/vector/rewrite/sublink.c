@@ -314,7 +314,8 @@ rewrite_not_in(const QueryLevel *level, const SubLink *link)
 	no_match = make_notclause((Expr *) make_exists(level, link, link->testexpr));
 	if (IsA(link->testexpr, OpExpr) && !query_is_correlated((Query *) link->subselect))
 		return (Node *) make_andclause(list_make2(no_match,
-												  make_notclause((Expr *) make_unknown(level, link))));
+												  make_notclause((Expr *) make_unknown(level,
+																					   link))));
 
 	/*
 	 * With several columns, the others can still tell two rows apart.  As in
@@ -453,10 +454,12 @@ rewrite_expr(Node *node, void *arg)
 						 ((Aggref *) node)->aggfilter != NULL};
 	else if (IsA(node, CoalesceExpr))
 		below.is_conditional |= checkExprHasSubLink((Node *)
-													list_copy_tail(((CoalesceExpr *) node)->args, 1));
+													list_copy_tail(((CoalesceExpr *) node)->args,
+																   1));
 	else
 		below.is_conditional |= !(IsA(node, List) || IsA(node, TargetEntry) || IsA(node, OpExpr) ||
-								  IsA(node, FuncExpr) || IsA(node, RelabelType) || IsA(node, NullTest));
+								  IsA(node, FuncExpr) || IsA(node, RelabelType) ||
+								  IsA(node, NullTest));
 	below.ignores_null &= IsA(node, List) || is_andclause(node) || is_orclause(node);
 	return expression_tree_mutator(node, rewrite_expr, &below);
 }
@@ -602,7 +605,10 @@ rewrite_sublinks(Query *statement)
 
 /* ---- LATERAL ---- */
 
-/* Might an error arise for a key that no row asks for?  Only final, unsorted output is sure to follow the join. */
+/*
+ * Might an error arise for a key that no row asks for?  Only final, unsorted
+ * output is sure to follow the join.
+ */
 static bool
 can_fail_before_join(const QueryLevel *level)
 {
@@ -624,34 +630,42 @@ rewrite_lateral(const QueryLevel *level, const RangeTblRef *item)
 {
 	const Query *query = level->query;
 	RangeTblEntry *rte = IsA(item, RangeTblRef) ? rt_fetch(item->rtindex, query->rtable) : NULL;
-	int64		limit = rte != NULL && rte->lateral && rte->subquery != NULL ? query_constant_limit(rte->subquery) : -1;
+	int64		limit = rte != NULL && rte->lateral && rte->subquery != NULL ?
+		query_constant_limit(rte->subquery) : -1;
 	Query	   *result;
 
 	/* A join would not keep the order of one key's rows. */
 	if (limit > 1 && (!is_grouped(query) || query->hasWindowFuncs ||
 					  find_ordered_aggregate((Node *) query->targetList, NULL)))
 		return;
-	if (limit >= 1 && limit <= FEW_ROWS && list_length(rte->subquery->rtable) == 1 && !rte->subquery->hasSubLinks &&
-		rt_fetch(1, rte->subquery->rtable)->rtekind == RTE_RELATION && level_lacks_indexes(level, rte->subquery) &&
+	if (limit >= 1 && limit <= FEW_ROWS &&
+		list_length(rte->subquery->rtable) == 1 && !rte->subquery->hasSubLinks &&
+		rt_fetch(1, rte->subquery->rtable)->rtekind == RTE_RELATION &&
+		level_lacks_indexes(level, rte->subquery) &&
 		!must_keep_order(level) && !can_fail_before_join(level) &&
 		(result = grouped_join_first_rows(level, rte->subquery)) != NULL)
 		rte->subquery = result;
 }
 
-/* A subquery in any join but the leftmost could refer to a table outside an outer join, which prevents its pull-up. */
+/*
+ * A subquery in any join but the leftmost could refer to a table outside an
+ * outer join, which prevents its pull-up.
+ */
 void
 rewrite_laterals(const QueryLevel *parent, Query *query)
 {
 	QueryLevel	level = {query, parent};
 
 	check_stack_depth();
-	if (query->limitCount != NULL || (query->commandType != CMD_SELECT && query->commandType != CMD_INSERT))
+	if (query->limitCount != NULL ||
+		(query->commandType != CMD_SELECT && query->commandType != CMD_INSERT))
 		return;
 	foreach_ptr(Node, item, query->jointree->fromlist)
 	{
 		Node	   *left = item;
 
-		for (; item == linitial(query->jointree->fromlist) && IsA(left, JoinExpr); left = ((JoinExpr *) left)->larg)
+		for (; item == linitial(query->jointree->fromlist) && IsA(left, JoinExpr);
+			 left = ((JoinExpr *) left)->larg)
 			rewrite_lateral(&level, (RangeTblRef *) ((JoinExpr *) left)->rarg);
 		rewrite_lateral(&level, (RangeTblRef *) item);
 	}

@@ -110,7 +110,8 @@ order_key_compare(OrderKey *key, Word a, Word b)
 	NumericSpace left;
 	NumericSpace right;
 
-	if (key->kind == ORDER_INTEGER || a == b || (key->kind == ORDER_DECIMAL && packed_align(&a, &b)))
+	if (key->kind == ORDER_INTEGER || a == b ||
+		(key->kind == ORDER_DECIMAL && packed_align(&a, &b)))
 		return (a > b) - (a < b);
 	CHECK_FOR_INTERRUPTS();
 	return (support->abbrev_converter != NULL ? support->abbrev_full_comparator :

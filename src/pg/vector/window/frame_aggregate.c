@@ -204,7 +204,8 @@ static bool
 add_floats(FrameAggregate *self, const WordColumn *column, uint32 first, uint32 end)
 {
 	int64		count = self->state.count;
-	double		sum = count > 0 ? word_to_double(self->state.value) : self->kind == WINDOW_SUM ? -0.0 : 0.0;
+	double		sum = count > 0 ?
+		word_to_double(self->state.value) : self->kind == WINDOW_SUM ? -0.0 : 0.0;
 
 	for (uint32 i = first; i < end; i++)
 	{

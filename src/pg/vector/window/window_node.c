@@ -93,7 +93,8 @@ find_source_row(const WindowCall *call, const RowPlace *place, int64 position)
 	if (call->kind == WINDOW_LEAD)
 	{
 		position += call->parameter;
-		return position >= place->partition_start && position < place->partition_end ? position : -1;
+		return position >= place->partition_start && position < place->partition_end ?
+			position : -1;
 	}
 	position = call->kind == WINDOW_LAST_VALUE ? place->frame_end - 1 :
 		place->frame_start + call->parameter - 1;
@@ -201,7 +202,8 @@ window_next(BatchSource *source, uint32 limit, bool may_stop)
 	}
 	MemoryContextSwitchTo(caller);
 	if (node->state.ss.ps.instrument != NULL)
-		node->peak_memory = Max(node->peak_memory, MemoryContextMemAllocated(window->context, true));
+		node->peak_memory = Max(node->peak_memory,
+								MemoryContextMemAllocated(window->context, true));
 	node->spilled.partitions = node->spilled.bytes > 0;
 	window->is_done = count == 0;
 	if (window->is_done)
@@ -238,7 +240,10 @@ window_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
 	return (WordColumn) {values, NULL, GENERATION_PERMANENT};
 }
 
-/* Passes down a filter on a partition key.  Like agg_add_filter(), discards incomplete partitions. */
+/*
+ * Passes down a filter on a partition key.  Like agg_add_filter(), discards
+ * incomplete partitions.
+ */
 static bool
 window_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
 {
@@ -251,10 +256,12 @@ window_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
 	{
 		const OrderKey *key = &spec->keys[i];
 		const List *items = list_nth(keys, i);
-		Oid			equal = get_equality_op_for_ordering_op(list_nth_oid(items, ORDER_KEY_OPERATOR), NULL);
+		Oid			equal = get_equality_op_for_ordering_op(list_nth_oid(items, ORDER_KEY_OPERATOR),
+															NULL);
 
 		is_key |= key->column == column && op_hashjoinable(equal, key->type->base) &&
-			!vector_type_create_key(key->type->base, equal, key->support.ssup_collation)->calls_operator;
+			!vector_type_create_key(key->type->base, equal,
+									key->support.ssup_collation)->calls_operator;
 	}
 	if (!is_key || !batch_source_add_filter(spec->input, column, filter))
 		return false;

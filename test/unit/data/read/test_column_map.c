@@ -207,7 +207,8 @@ list_defaults_are_repeated(LakeArena *arena)
 	converter = vector_converter_create(arena, &map, false);
 	for (uint32_t count = 0; count < 3; count++)
 		CHECK_INT(vector_converter_apply(converter, NULL, count)->children[0]->count, count);
-	CHECK_INT(*(const int32_t *) vector_value(vector_converter_apply(converter, NULL, 2)->children[0], 1), 1);
+	CHECK_INT(*(const int32_t *) vector_value(vector_converter_apply(converter, NULL,
+																	 2)->children[0], 1), 1);
 	CHECK_THROWS(LAKE_ERROR_LIMIT, "too large", vector_converter_apply(converter, NULL, 1 << 30));
 }
 

@@ -103,8 +103,8 @@ blob_can_start_at_any_offset(LakeArena *arena)
 
 	memcpy(data + 9, blob.data, blob.len);
 	CHECK_INT(bitmap_cardinality(deletes_read_vector(arena,
-													 lake_file_from_memory(arena,
-																		   "vector", whole), &deletes)), 5);
+													 lake_file_from_memory(arena, "vector", whole),
+													 &deletes)), 5);
 }
 
 static void

@@ -131,7 +131,8 @@ times_use_the_file_unit(LakeArena *arena)
 									   .unit = PARQUET_MICROS);
 	const ParquetField nanos = SOURCE(INT64, LOGICAL(TIMESTAMP),
 									  .unit = PARQUET_NANOS);
-	const ParquetField micros_in_utc = SOURCE(INT64, LOGICAL(TIMESTAMP), .unit = PARQUET_MICROS, .utc = true);
+	const ParquetField micros_in_utc = SOURCE(INT64, LOGICAL(TIMESTAMP), .unit = PARQUET_MICROS,
+											  .utc = true);
 	const LakeType declared_millis = {.kind = LAKE_TIMESTAMPTZ, .is_in_millis = true};
 	const ParquetField time_millis = SOURCE(INT32, LOGICAL(TIME),
 											.unit = PARQUET_MILLIS);
@@ -176,7 +177,8 @@ floats_are_known_except_zero_and_nan(LakeArena *arena)
 		CHECK_INT(form_of(*source, &double_type, real(NAN)), PHYSICAL_UNKNOWN);
 	}
 	CHECK_INT(form_of(narrow, &double_type, real(0.1)), PHYSICAL_ABSENT);
-	CHECK_INT(form_of(narrow, &(LakeType) {.kind = LAKE_DOUBLE, .reads_float_text = true}, real(0.1)), PHYSICAL_UNKNOWN);
+	CHECK_INT(form_of(narrow, &(LakeType) {.kind = LAKE_DOUBLE, .reads_float_text = true},
+					  real(0.1)), PHYSICAL_UNKNOWN);
 	CHECK_INT(form_of(narrow, &double_type, real(1e300)), PHYSICAL_ABSENT);
 	CHECK_INT(form_of(half, &float_type, real(1)), PHYSICAL_UNKNOWN);
 }

@@ -685,7 +685,8 @@ avro_files_are_read_with_deletes_and_predicates(LakeArena *arena)
 
 	add_delete(s, DELETE_EQUALITY, "eq_id.avro", 1, &key);
 	set_predicate(s, PREDICATE_GT, 1, 0);
-	CHECK_STRING(rows(s), "2|NULL|1970-01-01 00:00:00.002|-0.50 4|green|1970-01-01 00:00:00.004|-1.00");
+	CHECK_STRING(rows(s),
+				 "2|NULL|1970-01-01 00:00:00.002|-0.50 4|green|1970-01-01 00:00:00.004|-1.00");
 
 	/* Only the first byte range has rows. */
 	task_reader_begin_range(s->reader, &s->task, 1, INT64_MAX);

@@ -56,7 +56,8 @@ check_sort(LakeArena *arena, uint32_t count, uint32_t common_every)
 
 			memcpy(&number, record.row, sizeof number);
 			next = &next_number[number % common_every == 0 ? 5000 : number % 5000];
-			CHECK(record.word == hash_of(number, common_every) && hash_bucket(record.word, bits) == bucket);
+			CHECK(record.word == hash_of(number, common_every) &&
+				  hash_bucket(record.word, bits) == bucket);
 			CHECK(number >= *next);
 			*next = number + 1;
 			at += record.size;

@@ -34,7 +34,8 @@ key_of(int64_t number)
 static size_t
 length_of(int64_t number)
 {
-	return number % 9973 == 0 ? 200000 : (size_t) (number % 7 == 0 ? 230 + number % 30 : number % 5);
+	return number % 9973 == 0 ?
+		200000 : (size_t) (number % 7 == 0 ? 230 + number % 30 : number % 5);
 }
 
 static const Predicate *
@@ -44,8 +45,9 @@ keys_of(LakeArena *arena, const int64_t *numbers, int count)
 
 	for (int i = 0; i < count; i++)
 		values[i].i = key_of(numbers[i]);
-	return predicate_normalize(arena, predicate_leaf(arena, count == 1 ? PREDICATE_EQ : PREDICATE_IN,
-													 &fields[0], values, count));
+	return predicate_normalize(arena,
+							   predicate_leaf(arena, count == 1 ? PREDICATE_EQ : PREDICATE_IN,
+											  &fields[0], values, count));
 }
 
 static RowCache *
@@ -69,7 +71,8 @@ fill(LakeArena *arena, const Predicate *example, size_t memory, int64_t count)
 		vector_append_i64(row_buffer_column(rows, 1), i);
 		row_buffer_end_row(rows);
 	}
-	for (uint64_t i = 0; (batch.selected_count = row_buffer_batch(rows, i, &columns)) > 0; i += BATCH_MAX_ROWS)
+	for (uint64_t i = 0; (batch.selected_count = row_buffer_batch(rows, i, &columns)) > 0;
+		 i += BATCH_MAX_ROWS)
 		row_cache_add(cache, columns, &batch);
 	row_cache_finish(cache);
 	return cache;
@@ -176,7 +179,8 @@ static void
 long_keys_are_hashed_interruptibly(LakeArena *arena)
 {
 	LakeValue	key = {.bytes = {(const uint8_t *) "x", 1}};
-	const Predicate *example = predicate_normalize(arena, predicate_leaf(arena, PREDICATE_EQ, &fields[2], &key, 1));
+	const Predicate *example =
+		predicate_normalize(arena, predicate_leaf(arena, PREDICATE_EQ, &fields[2], &key, 1));
 	RowCache   *cache = row_cache_create(arena, &schema, example, LARGE);
 	RowBuffer  *rows = row_buffer_create(arena, &schema);
 	uint32_t	selection[100] = {0};

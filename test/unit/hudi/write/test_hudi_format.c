@@ -41,7 +41,8 @@ read_appended(const LakeBuffer *log, size_t offset, size_t end, int records)
 
 	hudi_put(memory, ".hoodie/30.deltacommit", "");
 	hudi_put(memory, ".hoodie/50.deltacommit",
-			 lake_printf(log->arena, "{\"partitionToWriteStats\":{\"\":[{\"path\":\".f_10.log.1_0\",\"numWrites\":%d,"
+			 lake_printf(log->arena,
+						 "{\"partitionToWriteStats\":{\"\":[{\"path\":\".f_10.log.1_0\",\"numWrites\":%d,"
 						 "\"logOffset\":%zu,\"totalWriteBytes\":%zu,\"fileSizeInBytes\":%zu}]}}",
 						 records, offset, end - offset, end));
 	memory_store_put(memory, "/lake/t/.f_10.log.1_0", (LakeBytes) {log->data, log->len});
@@ -97,21 +98,24 @@ the_merge_mode_decides(LakeArena *arena)
 	CHECK_STRING(read_log(&log, "", 0), "11 12 -4");
 	CHECK_STRING(read_log(&log, "", 1), "11 12 -4");
 	CHECK_STRING(read_log(&log, "hoodie.record.merge.mode=COMMIT_TIME_ORDERING", 0), "-1 -4 19");
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "my.Payload", read_log(&log, "hoodie.compaction.payload.class=my.Payload", 0));
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "my.Payload",
+				 read_log(&log, "hoodie.compaction.payload.class=my.Payload", 0));
 }
 
 /* Returns the files of the current slices. */
 static const char *
 slice_files(MemoryStore *memory, TableHandle handle)
 {
-	const HudiTable *table = (const HudiTable *) hudi_format.open(memory->arena, &memory->store, &handle);
+	const HudiTable *table = (const HudiTable *) hudi_format.open(memory->arena,
+																  &memory->store, &handle);
 	LakeBuffer	out;
 	HudiSlice	slice;
 
 	buffer_init(&out, memory->arena);
 	for (size_t i = 0; i < table->files.count; i++)
 	{
-		if (!hudi_slice_find(memory->arena, table, (const HudiSnapshot *) table->base.current_snapshot,
+		if (!hudi_slice_find(memory->arena,
+							 table, (const HudiSnapshot *) table->base.current_snapshot,
 							 table->files.groups[i], &slice))
 			continue;
 		hudi_slice_check(memory->arena, &slice);
@@ -179,7 +183,9 @@ static void
 only_writes_change_the_schema(LakeArena *arena)
 {
 	static const char *const commits[][2] = {
-		{"UPSERT", "{'name':'added','type':'int'}"}, {"COMPACT", "{'name':'old','type':'int'}"}, {"DELETE_PARTITION", ""}
+		{
+			"UPSERT", "{'name':'added','type':'int'}"
+		}, {"COMPACT", "{'name':'old','type':'int'}"}, {"DELETE_PARTITION", ""}
 	};
 	MemoryStore *memory = hudi_create(arena, 6, KEYED);
 	TableHandle pin;
@@ -189,14 +195,19 @@ only_writes_change_the_schema(LakeArena *arena)
 		LakeBuffer	text;
 
 		buffer_init(&text, arena);
-		buffer_printf(&text, "{\"partitionToWriteStats\":{},\"operationType\":\"%s\",\"extraMetadata\":{\"schema\":\"", commits[i][0]);
-		for (const char *c = lake_printf(arena, "{'type':'record','name':'r','fields':[%s]}", commits[i][1]); *c; c++)
+		buffer_printf(&text,
+					  "{\"partitionToWriteStats\":{},\"operationType\":\"%s\",\"extraMetadata\":{\"schema\":\"",
+					  commits[i][0]);
+		for (const char *c = lake_printf(arena, "{'type':'record','name':'r','fields':[%s]}",
+										 commits[i][1]);
+			 *c; c++)
 			buffer_printf(&text, *c == '\'' ? "\\\"%.0s" : "%.1s", c);
 		buffer_append_text(&text, "\"}}");
 		hudi_put(memory, lake_printf(arena, ".hoodie/%d.commit", i + 1), buffer_cstring(&text));
 	}
 	pin = hudi_pin(memory);
-	CHECK(lake_schema_find_name(hudi_format.open(arena, &memory->store, &pin)->schema, "added") != NULL);
+	CHECK(lake_schema_find_name(hudi_format.open(arena, &memory->store, &pin)->schema,
+								"added") != NULL);
 }
 
 /* Commits a base file on a day of January 2024, and opens the table. */
@@ -209,7 +220,8 @@ commit_file(MemoryStore *memory, int day, const char *file_id, const char *count
 
 	hudi_put(memory, name, "rows");
 	hudi_put(memory, lake_printf(memory->arena, ".hoodie/%s.commit", instant),
-			 lake_printf(memory->arena, "{\"partitionToWriteStats\":{\"\":[{\"path\":\"%s\",%s}]}}", name, counts));
+			 lake_printf(memory->arena, "{\"partitionToWriteStats\":{\"\":[{\"path\":\"%s\",%s}]}}",
+						 name, counts));
 	pin = hudi_pin(memory);
 	return hudi_format.open(memory->arena, &memory->store, &pin);
 }
@@ -229,10 +241,12 @@ passes_the_conformance_checks(LakeArena *arena)
 static const char *
 partition_text(LakeArena *arena, const char *properties, const char *path)
 {
-	MemoryStore *memory = hudi_create(arena, 6, lake_printf(arena, "hoodie.table.keygenerator.type=COMPLEX\n"
-															"hoodie.table.partition.fields=a,b\nhoodie.table.create.schema=%s\n%s",
-															HUDI_SCHEMA("{\"name\":\"a\",\"type\":\"string\"},"
-																		"{\"name\":\"b\",\"type\":\"string\"}"), properties));
+	MemoryStore *memory =
+		hudi_create(arena, 6, lake_printf(arena, "hoodie.table.keygenerator.type=COMPLEX\n"
+									  "hoodie.table.partition.fields=a,b\nhoodie.table.create.schema=%s\n%s",
+									  HUDI_SCHEMA("{\"name\":\"a\",\"type\":\"string\"},"
+												  "{\"name\":\"b\",\"type\":\"string\"}"),
+									  properties));
 	const LakeTable *table = commit_file(memory, 1, "f", "\"numWrites\":1");
 	HudiPartition partition = {.arena = arena, .table = (const HudiTable *) table};
 	const char *texts[2];
@@ -256,7 +270,8 @@ directories_can_be_ambiguous(LakeArena *arena)
 	CHECK_STRING(partition_text(arena, hive, "a=x/b=y/b=z"), "? ?");
 	CHECK_STRING(partition_text(arena, hive, "x/y"), "? ?");
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "dropped partition column \"a\"",
-				 partition_text(arena, "hoodie.datasource.write.drop.partition.columns=true", "x/y/z"));
+				 partition_text(arena, "hoodie.datasource.write.drop.partition.columns=true",
+								"x/y/z"));
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "key generator",
 				 partition_text(arena, "hoodie.datasource.write.drop.partition.columns=true\n"
 								"hoodie.table.keygenerator.type=TIMESTAMP", "x/y"));
@@ -265,10 +280,12 @@ directories_can_be_ambiguous(LakeArena *arena)
 static void
 properties_have_the_syntax_of_java(LakeArena *arena)
 {
-	const HudiConfig *config = hudi_config_parse(arena, "! note\r\n hoodie.table.name : a\\:\\\r\n  \\u00e9\\uD83D\\uDE00\n"
+	const HudiConfig *config = hudi_config_parse(arena,
+												 "! note\r\n hoodie.table.name : a\\:\\\r\n  \\u00e9\\uD83D\\uDE00\n"
 												 "hoodie.table.version 9");
 
-	CHECK_STRING(properties_get(config->properties, "hoodie.table.name"), "a:\xc3\xa9\xf0\x9f\x98\x80");
+	CHECK_STRING(properties_get(config->properties, "hoodie.table.name"),
+				 "a:\xc3\xa9\xf0\x9f\x98\x80");
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "escape", hudi_config_parse(arena, "a=\\u12"));
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "table name", hudi_config_parse(arena, ""));
 	CHECK(hudi_instant_time(hudi_instant_parse("19700102030405", 14)) == 97445000);

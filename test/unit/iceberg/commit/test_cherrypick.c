@@ -210,11 +210,12 @@ duplicate_cherrypick_is_rejected(LakeArena *arena)
 	CHECK(strstr(conflict_of(lake, b), "is the current snapshot") != NULL);
 	picked = cherrypick(lake, first);
 	CHECK_STRING(conflict_of(lake, first),
-				 lake_printf(arena, "Snapshot %lld has already been cherry-picked as snapshot %lld.", (long long) first,
-							 (long long) picked));
-	CHECK_STRING(conflict_of(lake, second),
-				 lake_printf(arena, "Changes with wap.id \"w1\" have already been published by snapshot %lld.",
-							 (long long) picked));
+				 lake_printf(arena,
+							 "Snapshot %lld has already been cherry-picked as snapshot %lld.",
+							 (long long) first, (long long) picked));
+	CHECK_STRING(conflict_of(lake, second), lake_printf(arena,
+														"Changes with wap.id \"w1\" have already been published by snapshot %lld.",
+														(long long) picked));
 	/* After a rollback, the snapshot can be cherry-picked again. */
 	lake_roll_back(lake, b);
 	CHECK_STRING(lake_files(lake), "/a /b");
@@ -242,7 +243,8 @@ live_files_are_not_added_again(LakeArena *arena)
 								(long long) picked),
 			  "\"parent-snapshot-id\":4711");
 	CHECK_STRING(conflict_of(lake, staged),
-				 lake_printf(arena, "Data file \"/w\", added by snapshot %lld, is already in the table.",
+				 lake_printf(arena,
+							 "Data file \"/w\", added by snapshot %lld, is already in the table.",
 							 (long long) staged));
 }
 
@@ -257,13 +259,14 @@ other_operations_require_fast_forward(LakeArena *arena)
 	changes = lake_drop(insert(lake, "/w", 1), "/a");
 	staged = stage(lake, changes, "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
-	CHECK_STRING(conflict_of(lake, staged),
-				 lake_printf(arena, "Snapshot %lld is not a child of the current snapshot, and its operation is overwrite. In that case, only appends and overwrites of whole partitions can be cherry-picked.", (long long) staged));
+	CHECK_STRING(conflict_of(lake, staged), lake_printf(arena,
+														"Snapshot %lld is not a child of the current snapshot, and its operation is overwrite. In that case, only appends and overwrites of whole partitions can be cherry-picked.",
+														(long long) staged));
 	/* Mislabeling the snapshot as an append does not bypass the check. */
 	lake_edit(lake, "\"operation\":\"overwrite\"", "\"operation\":\"append\"");
-	CHECK_STRING(conflict_of(lake, staged),
-				 lake_printf(arena, "Snapshot %lld also deletes rows (file \"/a\"), so it can be cherry-picked only if it is a child of the current snapshot.",
-							 (long long) staged));
+	CHECK_STRING(conflict_of(lake, staged), lake_printf(arena,
+														"Snapshot %lld also deletes rows (file \"/a\"), so it can be cherry-picked only if it is a child of the current snapshot.",
+														(long long) staged));
 	CHECK_THROWS(LAKE_ERROR_UNDEFINED, "snapshot 4711 does not exist",
 				 conflict_of(lake, 4711));
 }
@@ -309,7 +312,8 @@ replaced_partitions_must_be_unchanged(LakeArena *arena)
 				break;
 		}
 		CHECK_STRING(conflict_of(lake, staged),
-					 lake_printf(arena, "A partition that snapshot %lld replaces has changed since, in data file \"%s\".",
+					 lake_printf(arena,
+								 "A partition that snapshot %lld replaces has changed since, in data file \"%s\".",
 								 (long long) staged, files[i]));
 	}
 }
@@ -386,9 +390,9 @@ concurrent_cherrypick_or_expiration_conflicts(LakeArena *arena)
 	lake->metadata = saved_location;
 	lake_edit(lake, lake_printf(arena, "\"snapshot-id\":%lld",
 								(long long) staged), "\"snapshot-id\":4711");
-	CHECK_STRING(lake_steps_rebuild(steps),
-				 lake_printf(arena, "Snapshot %lld, which this transaction has cherry-picked, has been removed by a concurrent commit.",
-							 (long long) staged));
+	CHECK_STRING(lake_steps_rebuild(steps), lake_printf(arena,
+														"Snapshot %lld, which this transaction has cherry-picked, has been removed by a concurrent commit.",
+														(long long) staged));
 }
 
 /*

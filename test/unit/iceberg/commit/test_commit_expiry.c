@@ -144,9 +144,12 @@ referenced_snapshots_cannot_expire(LakeArena *arena)
 	History		h = make_history(arena);
 
 	CHECK_STRING(attempt(&h, expiry(&h, "AS", NULL)).conflict,
-				 lake_printf(arena, "Snapshot %lld cannot expire: the branch \"b\" points to it.", (long long) h.ids[4]));
+				 lake_printf(arena, "Snapshot %lld cannot expire: the branch \"b\" points to it.",
+							 (long long) h.ids[4]));
 	CHECK_STRING(attempt(&h, expiry(&h, "D", "b")).conflict,
-				 lake_printf(arena, "Snapshot %lld cannot expire: the branch \"main\" points to it.", (long long) h.ids[3]));
+				 lake_printf(arena,
+							 "Snapshot %lld cannot expire: the branch \"main\" points to it.",
+							 (long long) h.ids[3]));
 	CHECK_THROWS(LAKE_ERROR_INVALID, "cannot be dropped",
 				 attempt(&h, expiry(&h, "A", "main")));
 	h.ids[0] = 4711;
@@ -241,15 +244,16 @@ concurrent_use_of_snapshot_conflicts(LakeArena *arena)
 	lake_change_history(h.lake, lake_history(h.lake, HISTORY_SET_REF, "t",
 											 h.ids[0]));
 	CHECK_STRING(lake_steps_rebuild(steps),
-				 lake_printf(arena, "Snapshot %lld cannot expire: the branch \"t\" points to it.", (long long) h.ids[0]));
+				 lake_printf(arena, "Snapshot %lld cannot expire: the branch \"t\" points to it.",
+							 (long long) h.ids[0]));
 	/* Main was rolled back to A, and a new child of A needs its files. */
 	h.lake->metadata = saved_location;
 	lake_roll_back(h.lake, h.ids[0]);
 	id = append(h.lake, "/e");
 	CHECK_STRING(lake_steps_rebuild(steps),
 				 lake_printf(arena, "Snapshot %lld cannot expire: snapshot "
-							 "%lld has been built on it since this transaction read the table.", (long long) h.ids[0],
-							 (long long) id));
+							 "%lld has been built on it since this transaction read the table.",
+							 (long long) h.ids[0], (long long) id));
 	/* The conflict remains even if A has since been expired. */
 	lake_change_history(h.lake, expiry(&h, "A", NULL));
 	CHECK(strstr(lake_steps_rebuild(steps), "has been built on it") != NULL);
@@ -262,7 +266,8 @@ concurrent_use_of_snapshot_conflicts(LakeArena *arena)
 	id = lake_step(steps, &options)->snapshot_id;
 	lake_steps_commit(steps);
 	CHECK_STRING(lake_steps_rebuild(branch),
-				 lake_printf(arena, "The branch \"b\", which this transaction has expired, has moved to snapshot %lld.",
+				 lake_printf(arena,
+							 "The branch \"b\", which this transaction has expired, has moved to snapshot %lld.",
 							 (long long) id));
 	CHECK_INT(branch->attempts[0].conflict_kind, CONFLICT_HISTORY);
 }

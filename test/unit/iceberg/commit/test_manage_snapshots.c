@@ -115,8 +115,8 @@ rollback_after_insert_conflicts_with_concurrent_commit(LakeArena *arena)
 	h.ids[3] = lake_append(h.lake, lake_data(h.lake, "/d", 10, 1, 1, 10));
 	CHECK_STRING(lake_steps_rebuild(steps),
 				 lake_printf(arena, "The branch \"main\" is at snapshot %lld, "
-							 "but was at %lld when this transaction began to change it.", (long long) h.ids[3],
-							 (long long) h.ids[2]));
+							 "but was at %lld when this transaction began to change it.",
+							 (long long) h.ids[3], (long long) h.ids[2]));
 }
 
 static void
@@ -132,9 +132,9 @@ missing_snapshot_is_an_error_or_a_conflict_on_retry(LakeArena *arena)
 										  h.ids[0]));
 	lake_edit(h.lake, lake_printf(arena, "\"snapshot-id\":%lld",
 								  (long long) h.ids[0]), "\"snapshot-id\":4711");
-	CHECK_STRING(lake_steps_rebuild(steps),
-				 lake_printf(arena, "Snapshot %lld, the target of branch \"t\", has been removed by a concurrent "
-							 "commit.", (long long) h.ids[0]));
+	CHECK_STRING(lake_steps_rebuild(steps), lake_printf(arena,
+														"Snapshot %lld, the target of branch \"t\", has been removed by a concurrent "
+														"commit.", (long long) h.ids[0]));
 }
 
 static void
@@ -292,10 +292,13 @@ ref_changes_conflict_only_on_same_ref(LakeArena *arena)
 	CHECK_STRING(lake_files(h.lake), "/a /b /c /d");
 	CHECK(strstr(lake_member(h.lake, "refs"), "\"old\"") == NULL);
 	CHECK_STRING(lake_steps_rebuild(same),
-				 lake_printf(arena, "The branch \"new\" has been created concurrently at snapshot %lld.", (long long) h.ids[0]));
+				 lake_printf(arena,
+							 "The branch \"new\" has been created concurrently at snapshot %lld.",
+							 (long long) h.ids[0]));
 	CHECK_STRING(lake_steps_rebuild(moved),
 				 lake_printf(arena, "The branch \"old\", which this "
-							 "transaction saw at snapshot %lld, no longer exists.", (long long) h.ids[0]));
+							 "transaction saw at snapshot %lld, no longer exists.",
+							 (long long) h.ids[0]));
 }
 
 static void

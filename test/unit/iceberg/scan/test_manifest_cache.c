@@ -805,7 +805,8 @@ keeps_none(TaskFilter *filter, const ScanTask *task)
 static const char *
 tasks_of(LakeArena *arena, const char *text)
 {
-	return is_plan(text) ? lake_strndup(arena, text, (size_t) (strstr(text, "total ") - text)) : text;
+	return is_plan(text) ?
+		lake_strndup(arena, text, (size_t) (strstr(text, "total ") - text)) : text;
 }
 
 static void

@@ -401,18 +401,24 @@ future_sequence_numbers_are_corrupt(LakeArena *arena)
 {
 	for (int content = 0; content <= 2; content++)
 	{
-		FixtureEntry entry = {FIXTURE_DATA("/f"), .content = content, .equality_id = 4, .sequence_number = 99};
-		FixtureManifest manifest = {.content = content > 0, .live_files = 1, .entry_count = 1, .entries = &entry};
+		FixtureEntry entry = {
+			FIXTURE_DATA("/f"), .content = content, .equality_id = 4, .sequence_number = 99
+		};
+		FixtureManifest manifest = {
+			.content = content > 0, .live_files = 1, .entry_count = 1, .entries = &entry
+		};
 		Case		c = make_case(arena, &manifest, 1);
 
 		CHECK_INT(fixture_plan(c.memory, c.table, NULL)->task_count, content == 0);
 		entry.sequence_number = 100;
 		c = make_case(arena, &manifest, 1);
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "sequence number 100", fixture_plan(c.memory, c.table, NULL));
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "sequence number 100",
+					 fixture_plan(c.memory, c.table, NULL));
 		entry.sequence_number = NONE;
 		manifest.sequence_number = 101;
 		c = make_case(arena, &manifest, 1);
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "sequence number 101", fixture_plan(c.memory, c.table, NULL));
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "sequence number 101",
+					 fixture_plan(c.memory, c.table, NULL));
 	}
 }
 

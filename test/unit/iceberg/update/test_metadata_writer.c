@@ -418,7 +418,8 @@ large_files_are_compressed_if_allowed(LakeArena *arena)
 static const LakeTable *
 encode_large(LakeArena *arena, const LakeTable *base, const TableUpdates *updates)
 {
-	EncodedMetadata file = metadata_encode(lake_arena_create(arena, "version"), base, updates, true);
+	EncodedMetadata file = metadata_encode(lake_arena_create(arena, "version"), base,
+										   updates, true);
 	LakeBytes	expected = metadata_apply(arena, base, updates);
 	LakeBuffer	text;
 

@@ -82,7 +82,8 @@ sts_reply(LakeArena *arena, const char *action, const char *id, int seconds)
 static const char *
 key_id(LakeArena *arena, const Properties *map)
 {
-	return aws_credentials_get(aws_credentials_create(arena, map, "s3.", NULL), arena).access_key_id;
+	return aws_credentials_get(aws_credentials_create(arena, map, "s3.", NULL),
+							   arena).access_key_id;
 }
 
 static const char *
@@ -104,7 +105,8 @@ with_role(Properties *map)
 static void
 roles_are_cached_by_identity(LakeArena *arena)
 {
-	TestServer *sts = TEST_SERVER(arena, sts_reply(arena, "AssumeRole", "a", HOUR), {.status = 403});
+	TestServer *sts = TEST_SERVER(arena, sts_reply(arena, "AssumeRole", "a", HOUR),
+								  {.status = 403});
 	Properties *map = with_role(isolate(arena, sts));
 	const char *const keys[] = {
 		"client.secret-access-key", "client.assume-role.arn", "client.assume-role.external-id"

@@ -71,14 +71,17 @@ agrees_with_botocore(LakeArena *arena)
 {
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
 	{
-		AwsCredentials keys = {"AKIDEXAMPLE", "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", cases[i].token, 0};
+		AwsCredentials keys = {
+			"AKIDEXAMPLE", "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", cases[i].token, 0
+		};
 		HttpRequest request = {.method = cases[i].method, .url = cases[i].url};
 
 		request.headers = http_headers_parse(arena, text_as_bytes(cases[i].headers));
 		request.body = text_as_bytes(cases[i].body);
 		sigv4_sign(arena, &request, &keys, "us-east-1", cases[i].service, SIGNING_TIME);
 		CHECK_STRING(http_header_get(&request.headers, "Authorization"),
-					 lake_printf(arena, "AWS4-HMAC-SHA256 Credential=AKIDEXAMPLE/20150830/us-east-1/"
+					 lake_printf(arena,
+								 "AWS4-HMAC-SHA256 Credential=AKIDEXAMPLE/20150830/us-east-1/"
 								 "%s/aws4_request, SignedHeaders=%s, Signature=%s",
 								 cases[i].service, cases[i].signed_headers, cases[i].signature));
 	}

@@ -104,7 +104,8 @@ directories_are_not_listed_as_files(LakeArena *arena)
 	"<Blob><Name Encoded='true'>f%41</Name><Properties><Content-Length>0</Content-Length>"
 	"<Last-Modified>Thu, 01 Jan 1970 00:00:01 GMT</Last-Modified></Properties></Blob>"
 	"</Blobs><NextMarker/></EnumerationResults>";
-	ListPage	page = azure_dialect.parse_list(arena, &(HttpResponse) {.body = text_as_bytes(xml)});
+	ListPage	page = azure_dialect.parse_list(arena,
+												&(HttpResponse) {.body = text_as_bytes(xml)});
 
 	CHECK_INT(page.count, 2);
 	CHECK(page.entries[0].is_directory && page.next_token == NULL);
@@ -123,14 +124,21 @@ classify(LakeArena *arena, int status, const char *body)
 static void
 errors_are_distinguished(LakeArena *arena)
 {
-	CHECK_INT(classify(arena, 404, "<Error><Code>BlobNotFound</Code></Error>").outcome, REMOTE_ABSENT);
-	CHECK_INT(classify(arena, 404, "<Error><Code>ContainerNotFound</Code></Error>").outcome, REMOTE_FAILED);
-	CHECK_INT(classify(arena, 412, "<Error><Code>LeaseIdMissing</Code></Error>").outcome, REMOTE_FAILED);
-	CHECK_INT(classify(arena, 403, "<Error><Code>AuthenticationFailed</Code></Error>").outcome, REMOTE_DENIED);
-	CHECK_INT(classify(arena, 403, "<Error><Code>AuthorizationPermissionMismatch</Code></Error>").outcome,
+	CHECK_INT(classify(arena, 404, "<Error><Code>BlobNotFound</Code></Error>").outcome,
+			  REMOTE_ABSENT);
+	CHECK_INT(classify(arena, 404, "<Error><Code>ContainerNotFound</Code></Error>").outcome,
+			  REMOTE_FAILED);
+	CHECK_INT(classify(arena, 412, "<Error><Code>LeaseIdMissing</Code></Error>").outcome,
+			  REMOTE_FAILED);
+	CHECK_INT(classify(arena, 403, "<Error><Code>AuthenticationFailed</Code></Error>").outcome,
+			  REMOTE_DENIED);
+	CHECK_INT(classify(arena, 403,
+					   "<Error><Code>AuthorizationPermissionMismatch</Code></Error>").outcome,
 			  REMOTE_FORBIDDEN);
-	CHECK_STRING(classify(arena, 403, "<Error><AuthenticationErrorDetail>Request date header too old"
-						  "</AuthenticationErrorDetail></Error>").detail, "clock skew is too large");
+	CHECK_STRING(classify(arena, 403,
+						  "<Error><AuthenticationErrorDetail>Request date header too old"
+						  "</AuthenticationErrorDetail></Error>").detail,
+				 "clock skew is too large");
 }
 
 static const UnitTest tests[] = {

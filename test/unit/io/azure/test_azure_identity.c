@@ -82,7 +82,8 @@ workload_identity_rereads_its_file(LakeArena *arena)
 	TestServer *server = TEST_SERVER(arena, TOKEN("one"), TOKEN("two"));
 	Properties *properties = isolate(arena, server);
 	const char *directory = getenv("TMPDIR");
-	char	   *path = lake_printf(arena, "%s/lakefdw-azure-XXXXXX", directory ? directory : "/tmp");
+	char	   *path = lake_printf(arena, "%s/lakefdw-azure-XXXXXX",
+								   directory ? directory : "/tmp");
 
 	close(mkstemp(path));
 	setenv("AZURE_FEDERATED_TOKEN_FILE", path, true);

@@ -180,7 +180,8 @@ static void
 honors_retry_after(LakeArena *arena)
 {
 	TestServer *server = TEST_SERVER(arena, {.status = 429, .headers = "Retry-After: 1\r\n"},
-									 {.status = 503, .headers = "Retry-After: Fri, 01 Jan 2500 00:00:00 GMT\r\n"});
+									 {.status = 503,
+									  .headers = "Retry-After: Fri, 01 Jan 2500 00:00:00 GMT\r\n"});
 	int64_t		start = http_monotonic_us();
 
 	/* The second delay exceeds the deadline. */
@@ -220,7 +221,8 @@ static void
 fetch_token(void *url, LakeArena *arena, HttpRequest *copy)
 {
 	CHECK_INT(copy->headers.count, 0);
-	http_header_set(arena, &copy->headers, "Token", (const char *) get(arena, NULL, url)->body.data);
+	http_header_set(arena, &copy->headers, "Token",
+					(const char *) get(arena, NULL, url)->body.data);
 }
 
 static bool
@@ -241,7 +243,8 @@ authorizes_each_attempt(LakeArena *arena)
 		.authorize = fetch_token, .should_retry = is_first_attempt, .arg = (void *) issuer->url,
 	};
 
-	CHECK_THROWS(LAKE_ERROR_AUTH, "403", http_throw(http_perform(arena, &quick, &request), NULL, "x"));
+	CHECK_THROWS(LAKE_ERROR_AUTH, "403",
+				 http_throw(http_perform(arena, &quick, &request), NULL, "x"));
 	CHECK(server_saw(server, 0, "Token: old") && server_saw(server, 1, "Token: new"));
 	CHECK(http_perform(arena, &quick, &request)->is_ambiguous);
 	CHECK_INT(server->request_count, 3);
@@ -283,8 +286,9 @@ static void
 bounds_responses(LakeArena *arena)
 {
 	const char *big = filler(arena, 2000000);
-	TestServer *server = TEST_SERVER(arena, {.body = big}, {.body = big}, {.status = 404, .body = big},
-									 {.headers = lake_printf(arena, "a: %.70000s\r\nb: %.70000s\r\n", big, big)});
+	TestServer *server =
+		TEST_SERVER(arena, {.body = big}, {.body = big}, {.status = 404, .body = big},
+					{.headers = lake_printf(arena, "a: %.70000s\r\nb: %.70000s\r\n", big, big)});
 	HttpRequest request = {.method = "GET", .url = server->url, .max_body = 2000000};
 	const HttpResponse *response = http_perform(arena, NULL, &request);
 

@@ -16,7 +16,8 @@ parses_urls(LakeArena *arena)
 	static const char *const invalid[] = {
 		"", "host", "ftp://h", "http://", "http:///p", "http://u@h", "http://h:80@i",
 		"http://h\\i", "http://h#i", "http://h:", "http://h:0", "http://h:65536",
-		"http://[::1", "http://[]", "http://h/a b", "http://h/\n", "http://%68", "http://h/\xc3\xa9",
+		"http://[::1", "http://[]", "http://h/a b", "http://h/\n", "http://%68",
+		"http://h/\xc3\xa9",
 	};
 	Url			url = url_require(arena, "HTTPS://Host:443/A%2F?b=/?", "x");
 	Url			other = url_require(arena, "https://host?q", "x");
@@ -46,7 +47,8 @@ builds_urls(LakeArena *arena)
 static void
 parses_ranges(LakeArena *arena)
 {
-	HttpHeaders headers = http_headers_parse(arena, text_as_bytes("content-range: bytes 2-5/6\r\n"));
+	HttpHeaders headers = http_headers_parse(arena,
+											 text_as_bytes("content-range: bytes 2-5/6\r\n"));
 	HttpHeaders copy = headers;
 	int64_t		first,
 				last,
@@ -105,7 +107,8 @@ rejects_hostile_xml(LakeArena *arena)
 
 	CHECK(xml_tree_try_parse(arena, text_as_bytes("")) == NULL);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "listing", parse(arena, "<a><b/>"));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "DOCTYPE", parse(arena, "<!DOCTYPE a [<!ENTITY e 'x'>]><a>&e;</a>"));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "DOCTYPE",
+				 parse(arena, "<!DOCTYPE a [<!ENTITY e 'x'>]><a>&e;</a>"));
 	buffer_init(&out, arena);
 	for (int i = 0; i <= XML_TREE_MAX_DEPTH; i++)
 		buffer_append_text(&out, "<a>");
@@ -131,7 +134,8 @@ computes_digests(LakeArena *arena)
 	CHECK_STRING(digest_to_base64url(arena, text_as_bytes("\xfb\xff")), "-_8");
 	CHECK(digest_from_base64(arena, "Zm9vYg==", &bytes));
 	CHECK(bytes.len == 4 && memcmp(bytes.data, "foob", 4) == 0);
-	CHECK(!digest_from_base64(arena, "Zm9vYg=", &bytes) && !digest_from_base64(arena, "Z=9v", &bytes));
+	CHECK(!digest_from_base64(arena, "Zm9vYg=", &bytes) &&
+		  !digest_from_base64(arena, "Z=9v", &bytes));
 }
 
 static const UnitTest tests[] = {

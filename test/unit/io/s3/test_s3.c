@@ -97,7 +97,9 @@ addressing_style_fits_the_bucket(LakeArena *arena)
 static void
 names_cannot_alter_the_host(LakeArena *arena)
 {
-	const char *roots[] = {"s3://x#", "s3://x?", "s3://a@x", "s3://x:1", "s3://..", "s3://x\\", "s3://%2e"};
+	const char *roots[] = {
+		"s3://x#", "s3://x?", "s3://a@x", "s3://x:1", "s3://..", "s3://x\\", "s3://%2e"
+	};
 	const char *regions[] = {"x.com/", "s3", "s3-us-west-2", "compute-1", ""};
 
 	for (size_t i = 0; i < sizeof roots / sizeof *roots; i++)
@@ -111,7 +113,8 @@ directory_buckets_are_refused(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "S3 Express",
 				 url_of(arena, "s3://b--use1-az4--x-s3", NULL, NULL, NULL));
-	CHECK_STRING(url_of(arena, "s3://b--x-s3-c", NULL, "http://h", NULL), "http://h/b--x-s3-c//k%2B");
+	CHECK_STRING(url_of(arena, "s3://b--x-s3-c", NULL, "http://h", NULL),
+				 "http://h/b--x-s3-c//k%2B");
 }
 
 /* A remote signer bypasses the authorize operation, so the builders must add the header. */
@@ -180,7 +183,8 @@ read_range(Client *c)
 static void
 ranges_are_verified(LakeArena *arena)
 {
-	CHECK_STRING(read_range(CLIENT(FAILURE(200, "InternalError"), RANGE("2-4/10", "1", "abc"))), "abc");
+	CHECK_STRING(read_range(CLIENT(FAILURE(200, "InternalError"), RANGE("2-4/10", "1", "abc"))),
+				 "abc");
 	CHECK_THROWS(LAKE_ERROR_IO, "range", read_range(CLIENT(RANGE("3-5/10", "1", "abc"))));
 	CHECK_THROWS(LAKE_ERROR_IO, "range", read_range(CLIENT(RANGE("2-3/10", "1", "ab"))));
 	CHECK_THROWS(LAKE_ERROR_IO, "range", read_range(CLIENT(RANGE("2-4/10", "1", "ab"))));
@@ -204,9 +208,11 @@ errors_name_their_cause(LakeArena *arena)
 	CHECK_INT(c->server->request_count, 1);
 	server_stop(c->server);
 	CHECK_THROWS(LAKE_ERROR_CONNECTION, "could not connect", read_range(c));
-	CHECK_THROWS(LAKE_ERROR_AUTH, "clock skew", read_range(CLIENT(FAILURE(403, "RequestTimeTooSkewed"))));
+	CHECK_THROWS(LAKE_ERROR_AUTH, "clock skew",
+				 read_range(CLIENT(FAILURE(403, "RequestTimeTooSkewed"))));
 	CHECK_THROWS(LAKE_ERROR_IO, "region eu-west-1, not us-east-1",
-				 read_range(CLIENT({.status = 301, .headers = "x-amz-bucket-region: eu-west-1\r\n"})));
+				 read_range(CLIENT({.status = 301,
+									.headers = "x-amz-bucket-region: eu-west-1\r\n"})));
 	CHECK_THROWS(LAKE_ERROR_IO, "404", read_range(CLIENT({.status = 404, .body = "<html/>"})));
 }
 
@@ -268,15 +274,16 @@ conditional_put_resolves_lost_responses(LakeArena *arena)
 static void
 write_large(Client *c)
 {
-	lake_store_put(c->store, PATH, (LakeBytes) {lake_alloc(c->store->arena, LARGE_SIZE), LARGE_SIZE});
+	lake_store_put(c->store, PATH,
+				   (LakeBytes) {lake_alloc(c->store->arena, LARGE_SIZE), LARGE_SIZE});
 	uncommitted_sync(c->store, c->store->uncommitted);
 }
 
 static void
 completion_must_be_confirmed(LakeArena *arena)
 {
-	Client	   *c = CLIENT(UPLOAD_STARTED, STORED, STORED, {.body = "  "}, FAILURE(200, "InvalidPart"),
-						   FAILURE(404, "NoSuchKey"));
+	Client	   *c = CLIENT(UPLOAD_STARTED, STORED, STORED, {.body = "  "},
+						   FAILURE(200, "InvalidPart"), FAILURE(404, "NoSuchKey"));
 
 	CHECK_THROWS(LAKE_ERROR_IO, "InvalidPart", write_large(c));
 	uncommitted_discard(c->store->uncommitted, PATH);

@@ -13,7 +13,8 @@
 static int
 compare_items(const void *a, const void *b)
 {
-	return (*(const uint64_t *) a > *(const uint64_t *) b) - (*(const uint64_t *) a < *(const uint64_t *) b);
+	return (*(const uint64_t *) a > *(const uint64_t *) b) -
+		(*(const uint64_t *) a < *(const uint64_t *) b);
 }
 
 /* The payload is the original position, so a stable sort orders whole items. */

@@ -401,7 +401,8 @@ decimals_beyond_their_precision_are_rejected(LakeArena *arena)
 	bounds.values[1].i32 = 999;
 	bounds_check(&field, &bounds);
 	bounds.values[1].i32 = 1000;
-	CHECK_THROWS(LAKE_ERROR_OUT_OF_RANGE, "\"n\" has a value that is out of range for type decimal(3,1)",
+	CHECK_THROWS(LAKE_ERROR_OUT_OF_RANGE,
+				 "\"n\" has a value that is out of range for type decimal(3,1)",
 				 bounds_check(&field, &bounds));
 	bounds.values[0].i32 = -1000;
 	bounds.values[1].i32 = 0;

@@ -587,12 +587,14 @@ the_integer_mode_is_used_only_if_smaller(LakeArena *arena)
 
 	for (uint32_t i = 0; i < count; i++)
 		values[i] = (int64_t) i * i % 1500007 * i % 1500007;
-	CHECK(zstd_size(arena, values, count, CODEC_DEFAULT_LEVEL) < zstd_size(arena, values, count, 3));
+	CHECK(zstd_size(arena, values, count, CODEC_DEFAULT_LEVEL) <
+		  zstd_size(arena, values, count, 3));
 
 	/* Only the standard mode finds distant repetitions. */
 	for (uint32_t i = 3000; i < count; i++)
 		values[i] = values[i - 3000];
-	CHECK(zstd_size(arena, values, count, CODEC_DEFAULT_LEVEL) == zstd_size(arena, values, count, 3));
+	CHECK(zstd_size(arena, values, count, CODEC_DEFAULT_LEVEL) ==
+		  zstd_size(arena, values, count, 3));
 }
 
 static const UnitTest tests[] = {
