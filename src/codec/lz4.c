@@ -20,7 +20,9 @@
 static bool
 extend_length(BlockDecoder *block, size_t *len)
 {
-	for (size_t extra = *len == 15 ? 255 : 0; extra == 255; *len += extra)
+	if (*len != 15)
+		return true;
+	for (size_t extra = 255; extra == 255; *len += extra)
 	{
 		if (!codec_block_integer(block, 1, &extra))
 			return false;

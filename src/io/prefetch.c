@@ -174,7 +174,9 @@ prefetch_open(StoreBackend *backend, LakeArena *arena, const char *path, int64_t
 {
 	Prefetch   *head = backend->store->prefetches;
 
-	for (Prefetch *at = head == NULL ? NULL : head->next; at != head; at = at->next)
+	if (head == NULL)
+		return backend->ops->open(backend, arena, path, size);
+	for (Prefetch *at = head->next; at != head; at = at->next)
 	{
 		InputFile  *file;
 

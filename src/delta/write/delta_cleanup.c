@@ -344,8 +344,9 @@ file_version(const char *name)
 {
 	int64_t		version = log_name_version(name);
 
-	for (const char *dot = name[0] == '.' ? name : NULL; version < 0 && dot != NULL;
-		 dot = strchr(dot + 1, '.'))
+	if (name[0] != '.')
+		return version;
+	for (const char *dot = name; version < 0 && dot != NULL; dot = strchr(dot + 1, '.'))
 		version = log_name_version(dot + 1);
 	return version;
 }

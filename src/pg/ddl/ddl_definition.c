@@ -274,7 +274,9 @@ ddl_read_statement(Oid relid, const Node *statement, CommandId start)
 	TableChange *change = ddl_read_change(relid, start);
 	const AlterTableStmt *alter = (const AlterTableStmt *) statement;
 
-	foreach_ptr(const AlterTableCmd, command, IsA(statement, AlterTableStmt) ? alter->cmds : NIL)
+	if (!IsA(statement, AlterTableStmt))
+		return change;
+	foreach_ptr(const AlterTableCmd, command, alter->cmds)
 	{
 		AttrNumber	attnum = compat_is_set_expression(command) ?
 			get_attnum(relid, command->name) : 0;

@@ -57,8 +57,9 @@ declares_key(const Node *statement)
 		return false;
 	foreach_node(AlterTableCmd, command, ((const AlterTableStmt *) statement)->cmds)
 	{
-		foreach_node(DefElem, option,
-					 command->subtype == AT_GenericOptions ? (List *) command->def : NIL)
+		if (command->subtype != AT_GenericOptions)
+			continue;
+		foreach_node(DefElem, option, (List *) command->def)
 		{
 			if (strcmp(option->defname, "primary_key") == 0)
 				return true;

@@ -494,12 +494,15 @@ snapshot_files_load(SnapshotFiles *files, const RowSet *set)
 	if (files->tasks.arena == NULL)
 		bytes_map_init(&files->tasks, arena);
 	lake_array_init(&partitions, arena);
-	for (const FileRows *file = set == NULL ? NULL : set->files; file != NULL; file = file->next)
+	if (set != NULL)
 	{
-		FilePartition partition = {file->task->spec, file->task->partition};
+		for (const FileRows *file = set->files; file != NULL; file = file->next)
+		{
+			FilePartition partition = {file->task->spec, file->task->partition};
 
-		lake_array_append(&partitions, partition);
-		is_lacking |= file->count > 0 && bytes_map_find(&files->tasks, file->key) == NULL;
+			lake_array_append(&partitions, partition);
+			is_lacking |= file->count > 0 && bytes_map_find(&files->tasks, file->key) == NULL;
+		}
 	}
 	if (!is_lacking || files->is_complete)
 		return;

@@ -49,10 +49,13 @@ find_table(FunctionCallInfo fcinfo)
 	DeconstructQualifiedName(names, &schema, &name);
 	if (schema != NULL)
 		table = dropped_table_find(schema, name, dropped_at);
-	foreach_oid(member, schema == NULL ? fetch_search_path(false) : NIL)
+	else
 	{
-		if (table == NULL)
-			table = dropped_table_find(get_namespace_name(member), name, dropped_at);
+		foreach_oid(member, fetch_search_path(false))
+		{
+			if (table == NULL)
+				table = dropped_table_find(get_namespace_name(member), name, dropped_at);
+		}
 	}
 	if (table == NULL)
 		ereport(ERROR,

@@ -468,8 +468,11 @@ tables_dropped(const EventTriggerData *trigger)
 	}
 	if (!keeps_all)
 		follow(tables, trigger, drop_entry);
-	foreach(cell, extension_is_current() ? tables : NIL)
-		managed_record(((const Followed *) lfirst(cell))->relid, NULL);
+	if (extension_is_current())
+	{
+		foreach(cell, tables)
+			managed_record(((const Followed *) lfirst(cell))->relid, NULL);
+	}
 	if (trigger->tag != CMDTAG_DROP_FOREIGN_TABLE && trigger->tag != CMDTAG_DROP_TABLE)
 		return;
 	foreach_ptr(const Followed, followed, find_tables(EVENT_DROPPED_DIRECTLY))

@@ -118,7 +118,9 @@ drops_lake_table(const DropStmt *statement)
 {
 	ListCell   *cell;
 
-	foreach(cell, statement->removeType == OBJECT_TABLE ? statement->objects : NIL)
+	if (statement->removeType != OBJECT_TABLE)
+		return false;
+	foreach(cell, statement->objects)
 	{
 		if (OidIsValid(utility_find_table(makeRangeVarFromNameList(lfirst(cell)))))
 			return true;
@@ -253,7 +255,9 @@ lock_lake_table(Oid relid, bool with_children, const LockStmt *statement)
 		ereport(ERROR,
 				errcode(ERRCODE_LOCK_NOT_AVAILABLE),
 				errmsg("could not obtain lock on relation \"%s\"", get_rel_name(relid)));
-	foreach_oid(member, with_children ? find_all_inheritors(relid, NoLock, NULL) : NIL)
+	if (!with_children)
+		return;
+	foreach_oid(member, find_all_inheritors(relid, NoLock, NULL))
 		lock_lake_table(member, false, statement);
 }
 

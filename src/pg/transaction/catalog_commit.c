@@ -59,7 +59,9 @@ find_retained(const char *table_uuid, const char *location, size_t limit)
 {
 	ListCell   *cell;
 
-	foreach(cell, table_uuid == NULL ? NIL : deletion_queue_versions(table_uuid, false, limit))
+	if (table_uuid == NULL)
+		return NULL;
+	foreach(cell, deletion_queue_versions(table_uuid, false, limit))
 	{
 		const QueuedFile *file = lfirst(cell);
 

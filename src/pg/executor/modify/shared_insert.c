@@ -42,7 +42,9 @@
 static bool
 has_domain(Oid type)
 {
-	foreach_oid(part, type < FirstGenbkiObjectId ? NIL : typemap_contained_types(type))
+	if (type < FirstGenbkiObjectId)
+		return false;
+	foreach_oid(part, typemap_contained_types(type))
 	{
 		if (get_typtype(part) == TYPTYPE_DOMAIN)
 			return true;

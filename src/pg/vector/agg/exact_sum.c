@@ -185,11 +185,15 @@ integer_variance(const ExactMoments *state, bool is_sample, bool is_deviation, W
 								 packed_make(state->count * (state->count - is_sample), 0),
 								 &value, &scale))
 		return false;
-	for (int zeros = is_deviation ? scale : 0; zeros > 0; zeros -= PACKED_MAX_DIGITS)
+	if (is_deviation)
 	{
-		if (__builtin_mul_overflow(value, packed_power(Min(zeros, PACKED_MAX_DIGITS)), &value) ||
-			value >> 126 != 0)
-			return false;
+		for (int zeros = scale; zeros > 0; zeros -= PACKED_MAX_DIGITS)
+		{
+			if (__builtin_mul_overflow(value,
+									   packed_power(Min(zeros, PACKED_MAX_DIGITS)), &value) ||
+				value >> 126 != 0)
+				return false;
+		}
 	}
 	*result = kernel_make_decimal(is_deviation ? rounded_root(value) : value, scale);
 	return true;
