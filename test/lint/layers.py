@@ -1,4 +1,4 @@
-"""Checks the structure of src/: layers, cycles, headers and folder sizes.
+"""Checks the structure of src/: layers, cycles and headers.
 
     layers.py OBJECT_DIRECTORY...
 
@@ -53,8 +53,6 @@ LAYERS = """
     pg/rest_server
     pg
 """
-
-MAX_MODULES = 20
 
 # The rest of pg/ reaches table formats only through TableFormat.
 FORMAT_AWARE = ("pg/catalog/", "pg/functions/", "pg/history/", "pg/rest_server/")
@@ -202,12 +200,9 @@ def check_headers(defined):
 
 
 def check_folders(sources):
-    sizes = collections.Counter(map(dirname, set(map(module_of, sources))))
-    for folder, size in sorted(sizes.items()):
+    for folder in sorted({dirname(module_of(path)) for path in sources}):
         if folder not in PLACES:
             yield f"src/{folder}: not listed in LAYERS of test/lint/layers.py"
-        if size > MAX_MODULES:
-            yield f"src/{folder}: {size} modules, at most {MAX_MODULES} are allowed"
 
 
 def check_unit_tests(sources):

@@ -19,6 +19,14 @@ TOP = os.path.dirname(os.path.dirname(os.path.dirname(
 os.chdir(TOP)
 
 FILE_LINES, FUNCTION_LINES = 1500, 120
+LINE_COLUMNS, TAB_COLUMNS = 100, 4
+
+# A message that is split cannot be found with grep, so a line may be longer if it has
+# only one string literal, with a prefix such as "errmsg(" and closing punctuation.
+STRING = r'"(?:\\.|[^"\\])*"'
+LONE_LITERAL = re.compile(r"\s*(return |\.\w+ = )?(\w+\()?"
+                          rf"{STRING}( U?INT64_FORMAT( {STRING})?)*"
+                          r"[)},;]*( [:\\])?")
 
 # Digests of the released extension scripts, without comment lines.  A change to
 # one of these scripts would not reach existing installations.
@@ -93,6 +101,9 @@ def check_text():
                 report(path, number, "marker for unfinished work")
             if line != line.rstrip():
                 report(path, number, "trailing whitespace")
+            width = len(line.expandtabs(TAB_COLUMNS))
+            if width > LINE_COLUMNS and not LONE_LITERAL.fullmatch(line):
+                report(path, number, "%d columns, the limit is %d" % (width, LINE_COLUMNS))
     for name, paths in names.items():
         if len(paths) > 1 and not name.endswith("_int.h"):
             report(paths[0], 1, "duplicate file name: %s"

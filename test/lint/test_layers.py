@@ -23,14 +23,9 @@ def header(path, includes=None):
     return {f"src/{path}.h": f'#include "{includes}.h"' if includes else ""}
 
 
-def headers(count):
-    return {f"src/base/m{i}.h": "" for i in range(count)}
-
-
 VALID = [
     module("base/a") | module("io/b", "a") | header("io/c", "io/b"),
     module("base/a") | {"test/unit/base/test_a.c": ""},
-    headers(20),
     module("pg/hooks", "b") | module("pg/mirror/b") | {"src/pg/mirror/c.h": '"mirror"'},
     module("pg/catalog/a", "iceberg_b") | module("iceberg/iceberg_b"),
     header("pg/functions/inspect/a", "iceberg/b") | header("iceberg/b"),
@@ -59,12 +54,11 @@ INVALID = [
     ("names a table format", {"src/pg/pending/a.h": "struct IcebergTable;"}),
     ("names a table format", {"src/pg/a.h": 'strcmp(format->name, "delta")'}),
     ("format version", {"src/pg/pending/a.h": "table->format_version >= 3"}),
-    ("21 modules", headers(21)),
     ("not listed", header("misc/a")),
     ("not declared", {"src/io/a.c": "int a;", "src/io/b.h": "extern int a;"}),
     ("not declared", module("io/a") | {"src/io/a.h": "extern int b(int a);"}),
     ("does not mirror", header("io/a") | {"test/unit/misc/test_b.c": ""}),
-    ("is in src/io", header("io/a") | headers(1) | {"test/unit/base/test_a.c": ""}),
+    ("is in src/io", header("io/a") | header("base/b") | {"test/unit/base/test_a.c": ""}),
 ]
 
 

@@ -107,7 +107,11 @@ take_rows(Batch *batch)
 	/* An asynchronous commit is visible before it is durable. */
 	for (; taken < batch->count &&
 		 extension_table_try_delete(batch->rel, &batch->files[taken]->tuple->t_self); taken++)
-		XLogFlush(TransactionIdGetCommitLSN(HeapTupleHeaderGetXmin(batch->files[taken]->tuple->t_data)));
+	{
+		TransactionId xmin = HeapTupleHeaderGetXmin(batch->files[taken]->tuple->t_data);
+
+		XLogFlush(TransactionIdGetCommitLSN(xmin));
+	}
 	batch->count = taken;
 }
 

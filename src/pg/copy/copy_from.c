@@ -169,9 +169,8 @@ analyze_where(ParseState *pstate, Relation rel, const Node *clause)
 					errcode(ERRCODE_INVALID_COLUMN_REFERENCE),
 					errmsg("generated columns are not supported in COPY FROM WHERE conditions"));
 	}
-	return (Node *) make_ands_implicit(canonicalize_qual((Expr *) eval_const_expressions(NULL,
-																						 where),
-														 false));
+	where = eval_const_expressions(NULL, where);
+	return (Node *) make_ands_implicit(canonicalize_qual((Expr *) where, false));
 }
 
 /* Adds the table to the range table, with the privileges that the columns require. */

@@ -270,14 +270,15 @@ static Datum
 make_json_text(const ColumnConverter *converter, const void *value)
 {
 	JsonbValue	json;
+	Datum		digits;
 
 	set_scalar(converter->type, converter->layout, value, &json);
 	if (json.type == jbvString)
 		return PointerGetDatum(cstring_to_text_with_len(json.val.string.val, json.val.string.len));
 	if (json.type == jbvBool)
 		return CStringGetTextDatum(json.val.boolean ? "true" : "false");
-	return CStringGetTextDatum(DatumGetCString(DirectFunctionCall1(numeric_out,
-																   NumericGetDatum(json.val.numeric))));
+	digits = DirectFunctionCall1(numeric_out, NumericGetDatum(json.val.numeric));
+	return CStringGetTextDatum(DatumGetCString(digits));
 }
 
 ColumnConverter *

@@ -133,23 +133,26 @@ warn_if_partial(const LakeRelation *relation, const RevertPath *path)
 {
 	CommitSpan	whole = path->range;
 	List	   *others = NIL;
+	Datum		name;
 
 	while (continues_parent(relation->table, path, whole.first))
 		others = lcons_int(--whole.first, others);
 	while (continues_parent(relation->table, path, whole.last + 1))
 		others = lappend_int(others, ++whole.last);
-	if (others != NIL)
-		ereport(WARNING,
-				errmsg("reverting only part of a transaction on lake table \"%s\"",
-					   change_table_name(relation)),
-				errdetail_plural("Snapshot %s was committed in the same transaction.",
-								 "Snapshots %s were committed in the same transaction.",
-								 list_length(others), list_commits(path, others)),
-				errhint("To undo all of it, use lake.revert_snapshot(%s, %lld, through => %lld) "
-						"instead.",
-						quote_literal_cstr(DatumGetCString(DirectFunctionCall1(regclassout, ObjectIdGetDatum(relation->relid)))),
-						(long long) path->commits[whole.first].info.id,
-						(long long) path->commits[whole.last].info.id));
+	if (others == NIL)
+		return;
+	name = DirectFunctionCall1(regclassout, ObjectIdGetDatum(relation->relid));
+	ereport(WARNING,
+			errmsg("reverting only part of a transaction on lake table \"%s\"",
+				   change_table_name(relation)),
+			errdetail_plural("Snapshot %s was committed in the same transaction.",
+							 "Snapshots %s were committed in the same transaction.",
+							 list_length(others), list_commits(path, others)),
+			errhint("To undo all of it, use lake.revert_snapshot(%s, %lld, through => %lld) "
+					"instead.",
+					quote_literal_cstr(DatumGetCString(name)),
+					(long long) path->commits[whole.first].info.id,
+					(long long) path->commits[whole.last].info.id));
 }
 
 static const LakeSnapshot *

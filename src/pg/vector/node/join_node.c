@@ -130,9 +130,9 @@ set_up_side(VectorJoin *join, JoinSide *side, int child, int first_attribute,
 			continue;
 		side->columns[i] = list_length(exprs);
 		side->types[list_length(exprs)] =
-			&vector_type_create(exprType((Node *) vector_node_attribute(&join->node,
-																		first_attribute +
-																		i)))->words;
+			&vector_type_create(exprType((Node *)
+										 vector_node_attribute(&join->node,
+															   first_attribute + i)))->words;
 		exprs = lappend(exprs, vector_expr_for_column(i));
 	}
 	side->column_count = list_length(exprs);

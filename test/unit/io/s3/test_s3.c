@@ -21,7 +21,8 @@
 	{.status = 206, .headers = "ETag: " etag "\r\nContent-Range: bytes " range "\r\n", .body = text}
 #define LISTING(xml) {.body = "<ListBucketResult>" xml "</ListBucketResult>"}
 #define UPLOAD_STARTED \
-	{.body = "<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>"}
+	{.body = "<InitiateMultipartUploadResult><UploadId>u</UploadId>" \
+	 "</InitiateMultipartUploadResult>"}
 
 typedef struct Client
 {
@@ -226,7 +227,8 @@ list_directory(Client *c)
 }
 
 #define ONE_PREFIX(name) \
-	LISTING("<IsTruncated>false</IsTruncated><CommonPrefixes><Prefix>" name "</Prefix></CommonPrefixes>")
+	LISTING("<IsTruncated>false</IsTruncated>" \
+			"<CommonPrefixes><Prefix>" name "</Prefix></CommonPrefixes>")
 
 static void
 bad_listings_are_errors(LakeArena *arena)
