@@ -53,6 +53,10 @@ describe_insertion(void *arg)
 	copy_reader_describe(&reader);
 }
 
+/*
+ * Reads the next row of any file.  CopyFrom() remembers only the line number
+ * of a buffered row, so that number also encodes the file, for error messages.
+ */
 static bool
 read_row(RowFeed *feed)
 {
@@ -107,6 +111,11 @@ feed_value(ExprState *state, ExprContext *econtext, bool *is_null)
 	return feed->values[i];
 }
 
+/*
+ * Runs CopyFrom() on the reader's rows.  Its data callback has no argument, so
+ * the feed is a global variable.  We restore that afterwards, because a
+ * trigger can run another COPY.
+ */
 static uint64
 insert_serially(ParseState *pstate, CopyReader *reader, Node *where)
 {
@@ -151,6 +160,10 @@ insert_serially(ParseState *pstate, CopyReader *reader, Node *where)
 
 /* ---- the checks of the server's DoCopy() ---- */
 
+/*
+ * Prepares the WHERE clause.  It is evaluated before generated columns are
+ * computed, so it must not refer to them.
+ */
 static Node *
 analyze_where(ParseState *pstate, Relation rel, const Node *clause)
 {
@@ -189,6 +202,10 @@ add_table(ParseState *pstate, Relation rel, List *columns)
 	}
 }
 
+/*
+ * Repeats the checks of DoCopy(), which we bypass.  CopyFrom() itself would
+ * ignore row-level security policies.
+ */
 static void
 check_privileges(ParseState *pstate, Relation rel)
 {

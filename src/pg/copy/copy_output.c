@@ -95,6 +95,10 @@ is_metadata_path(const char *path)
 		strcmp(location_name(path), VERSION_HINT_NAME) == 0;
 }
 
+/*
+ * Rejects a file that the user may not write, that could not be read back by
+ * the same name, or that could be taken for part of a lake table.
+ */
 static void
 check_location(const CopyTarget *target)
 {

@@ -38,6 +38,11 @@ struct CopyParquet
 	int64		bytes_read;		/* by the store, at the last batch */
 };
 
+/*
+ * Converts a field directly to the column's type if possible, and otherwise
+ * through the text of its default type.  is_exact rules out the latter,
+ * because an input function may round.
+ */
 static void
 choose_conversion(CopiedColumn *column, const LakeField *field, bool is_exact)
 {

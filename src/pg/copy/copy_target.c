@@ -64,6 +64,11 @@ copy_target_is_allowed(Oid server_oid, const char *location)
 	return lake_store_allows(store, arena, lake_store_canonical(store, arena, location));
 }
 
+/*
+ * Chooses the server for a command that names none.  Only trusted servers
+ * count, because another role could otherwise divert the data to an endpoint
+ * of its own by creating a server.
+ */
 static Oid
 find_server(const char *location)
 {
@@ -119,6 +124,10 @@ is_url(const char *name)
 	return end > name && strncmp(end, "://", 3) == 0;
 }
 
+/*
+ * Does the command need lakefdw?  All others are left to PostgreSQL, so that
+ * loading the library does not change their behavior.
+ */
 static bool
 is_ours(const CopyStmt *statement)
 {
@@ -152,6 +161,11 @@ take_option(CopyTarget *target, const char *name)
 	return value;
 }
 
+/*
+ * Takes the format from the option, or else from the file's name.  Only
+ * PostgreSQL's own formats remain in the options, because it would reject
+ * ours.
+ */
 static void
 choose_format(CopyTarget *target, CopyFileType type)
 {

@@ -92,6 +92,11 @@ divert_flush(void)
 	return diverting->has_client ? connection->flush() : 0;
 }
 
+/*
+ * Runs PostgreSQL's COPY TO STDOUT into our output.  whereToSendOutput must be
+ * DestRemote even without a client, or COPY would write to the process's
+ * standard output.  Calls can nest, because the query may run another COPY.
+ */
 static void
 run_diverted(ExportRun *run, const UtilityCall *call, CopyStmt *statement)
 {
@@ -149,6 +154,10 @@ write_json(ExportRun *run, TupleTableSlot *slot)
 	MemoryContextReset(run->row_context);
 }
 
+/*
+ * Writes one tuple of the plan.  If the planner has accepted the export
+ * request, the tuple holds many rows that are already encoded.
+ */
 static bool
 receive_row(TupleTableSlot *slot, DestReceiver *self)
 {
@@ -210,6 +219,10 @@ check_unique_names(TupleDesc desc)
 	}
 }
 
+/*
+ * Exports a query as Parquet or JSON.  For Parquet, the planner sees our
+ * request, so that it can move the encoding into the plan and its workers.
+ */
 static void
 run_query(ExportRun *run, const UtilityCall *call, Query *query, Oid relid)
 {
@@ -252,6 +265,10 @@ run_query(ExportRun *run, const UtilityCall *call, Query *query, Oid relid)
 
 /* ---- the command ---- */
 
+/*
+ * PostgreSQL's COPY TO reads only plain tables, and our own formats need a
+ * plan, so every other case is turned into a query.
+ */
 static void
 export_rows(ExportRun *run, const UtilityCall *call)
 {

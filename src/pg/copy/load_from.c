@@ -140,6 +140,10 @@ parquet_layout(const LoadFrom *load)
 	return layout;
 }
 
+/*
+ * Adds the inferred columns to the statement.  COPY is also given their names
+ * in the files, which need not be valid column names.
+ */
 static void
 add_columns(LoadFrom *load, CreateStmt *statement, const TextLayout *layout)
 {

@@ -235,6 +235,11 @@ queue_chunk(CopyLoad *load, const CopyChunk *chunk)
 		(void) load_queued_chunk(load);
 }
 
+/*
+ * Divides the files into chunks, in the leader.  Workers cannot read the
+ * input, so the leader itself loads a chunk that extends to the end of its
+ * file.
+ */
 static void
 queue_files(CopyLoad *load)
 {
@@ -395,6 +400,10 @@ has_plain_options(List *options)
 	return true;
 }
 
+/*
+ * Can the rows bypass CopyFrom()?  The defaults of omitted columns matter too,
+ * because workers would evaluate them.
+ */
 static bool
 is_eligible(Relation rel, List *columns, List *options)
 {

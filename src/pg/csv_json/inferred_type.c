@@ -51,6 +51,10 @@ skip_digits(const char **at)
 	return *at - start;
 }
 
+/*
+ * Recognizes a number and counts its digits.  Leading zeros are rejected,
+ * because a postal code such as 01234 would lose them.
+ */
 static inline bool
 is_number(const char *text, NumberShape *shape)
 {

@@ -38,6 +38,10 @@ keep_string(void *arg, char *token, JsonTokenType type)
 	COMPAT_JSON_RETURN();
 }
 
+/*
+ * Returns the contents of a JSON string.  Most have no escapes, and then the
+ * result points into the input.
+ */
 static inline LakeBytes
 unquote(const char *string, size_t len)
 {
@@ -81,6 +85,10 @@ end_element(void *arg, bool is_null)
 	COMPAT_JSON_RETURN();
 }
 
+/*
+ * The lexer does not copy keys, so name is not set.  Find the key between the
+ * end of the previous value and the start of this one.
+ */
 static COMPAT_JSON_ACTION
 begin_member(void *arg, char *name, bool is_null)
 {
@@ -260,6 +268,10 @@ append_quoted(StringInfo literal, const char *text)
 	appendStringInfoChar(literal, '"');
 }
 
+/*
+ * Appends a JSON value to an array literal.  A nested array becomes another
+ * dimension, unless the element type can itself hold an array.
+ */
 static void
 append_element(void *arg, const JsonMember *member)
 {
@@ -302,6 +314,11 @@ record_literal(JsonFields *attributes, LakeBytes json)
 	return literal->data;
 }
 
+/*
+ * Returns the text for a column's input function.  Those of arrays and
+ * composite types do not accept JSON, so their values are rewritten as
+ * literals.
+ */
 static char *
 column_input(const JsonColumn *column, const JsonMember *member)
 {
@@ -331,6 +348,11 @@ find_folded(const JsonFields *fields, LakeBytes key)
 	return bytes_map_find(&fields->by_name, (LakeBytes) {name, key.len});
 }
 
+/*
+ * Stores a member in its column.  Keys usually come in the order of the
+ * columns, so trying the next column first saves a hash lookup.  An exact
+ * match takes precedence over a key that differs in case.
+ */
 static void
 assign_member(void *arg, const JsonMember *member)
 {

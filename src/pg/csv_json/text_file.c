@@ -26,6 +26,10 @@
 /* COPY's callback has no argument. */
 static TextFile *current_file;
 
+/*
+ * Selects the options for COPY's parser, which rejects unknown ones.  The
+ * encoding is always given, or the result would depend on client_encoding.
+ */
 static List *
 copy_options(List *options, bool is_json)
 {
@@ -72,6 +76,11 @@ text_file_strip_bom(char *buffer, int len)
 	return len;
 }
 
+/*
+ * COPY's data source callback.  The parser's buffers grow with the longest
+ * line, so charge for them here, before a file without newlines can exhaust
+ * memory.
+ */
 static int
 read_data(void *buffer, int min_size, int max_size)
 {

@@ -86,6 +86,10 @@ list_attributes(Oid relid)
 	return attributes;
 }
 
+/*
+ * Appends a description of the columns.  It includes the attributes of
+ * composite types, because ALTER TYPE changes the schema too.
+ */
 static void
 describe_attributes(StringInfo text, Oid relid)
 {
@@ -217,6 +221,11 @@ bind_directories(TextTable *table)
 
 /* ---- versions ---- */
 
+/*
+ * Extrapolates from the start of the first file, because these files record no
+ * row count.  Quoted newlines are counted too, which is good enough for
+ * planning.
+ */
 static int64
 estimate_rows(const TextTable *table, ObjectStore *store)
 {

@@ -211,6 +211,10 @@ add_fields(TextSample *sample, char *const *fields)
 	}
 }
 
+/*
+ * Takes the columns from the first file.  Later headers must be the same,
+ * because values are sampled by position.
+ */
 static void
 read_first_line(TextSample *sample, const TextFile *file)
 {
@@ -230,6 +234,10 @@ read_first_line(TextSample *sample, const TextFile *file)
 	}
 }
 
+/*
+ * Samples the start of one file.  Each file gets a share of the limits, so
+ * that the first cannot use them up.
+ */
 static void
 sample_lines(TextSample *sample, TextFile *file)
 {

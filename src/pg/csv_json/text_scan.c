@@ -65,6 +65,10 @@ typedef struct TextScan
 
 /* ---- columns ---- */
 
+/*
+ * Prepares to read a column.  Lake strings are in UTF-8, so in a UTF8
+ * database, text needs no input function and gets no writer.
+ */
 static void
 add_column(TextScan *scan, int index)
 {
@@ -159,6 +163,10 @@ begin_file(TextScan *scan)
 
 /* ---- rows ---- */
 
+/*
+ * Converts one field.  An inferred type was chosen from a sample, so check
+ * that the input function will not silently change this value.
+ */
 static inline void
 append_value(InputColumn *column, char *text, VectorBuilder *out)
 {
@@ -205,6 +213,10 @@ append_row(TextScan *scan, RowBuffer *rows)
 	MemoryContextReset(scan->value_context);
 }
 
+/*
+ * Reads the next lines.  Their bytes are limited as well as their number, so
+ * that long lines do not exhaust the memory budget.
+ */
 static void
 read_batch(TextScan *scan, RowBuffer *rows)
 {
@@ -296,6 +308,7 @@ open_task(const ScanTask *task, LakeArena *arena, const TaskReaderOptions *optio
 	return &scan->base;
 }
 
+/* These files record no row count, so scan the whole file without any columns. */
 static int64_t
 count_rows(const TaskMerger *merger, LakeArena *arena, ObjectStore *store)
 {
