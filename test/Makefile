@@ -1,4 +1,4 @@
-# The demo, the tests and the development tools; see DEVELOPING.md.
+# The demo, the tests and the development tools; see test/README.md.
 
 ifndef EXTENSION
 $(error test/Makefile is included by the top-level Makefile; run make there)

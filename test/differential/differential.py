@@ -1,4 +1,4 @@
-"""Compares lake tables with heap tables; see "Differential tests" in DEVELOPING.md.
+"""Compares lake tables with heap tables; see "Differential tests" in test/README.md.
 
 Needs an empty cluster.  Reads SEED, DURATION, QUERIES, TESTS and REPLAY from the environment.
 """

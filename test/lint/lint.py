@@ -1,4 +1,4 @@
-"""Checks the conventions of DEVELOPING.md that the compiler cannot enforce.
+"""Checks the rules of test/lint/README.md that the compiler cannot enforce.
 
 Prints one line per finding, and exits 1 if there are any.
 """

@@ -1,4 +1,4 @@
-"""Tests concurrent sessions; see "Concurrent sessions" in DEVELOPING.md.
+"""Tests concurrent sessions; see "Concurrent sessions" in test/README.md.
 
 Needs an empty cluster that preloads the test library.  Reads SEED, DURATION and REPLAY from
 the environment.

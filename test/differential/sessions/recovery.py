@@ -1,4 +1,4 @@
-"""Tests tiered mirrors whose lake table is ahead of the database; see DEVELOPING.md.
+"""Tests tiered mirrors whose lake table is ahead of the database; see test/README.md.
 
 A case is a shape of the source, its pending changes, a fault that loses their refresh, an action
 of another writer, and a command.  It has its own schema, with these tables:
