@@ -49,7 +49,8 @@ LAYERS = """
     pg/table_syntax
     pg/history | pg/vector/plan
     pg/vector/function pg/vector/expr pg/vector/node pg/vector/sort pg/vector/agg pg/vector/window | pg/vector/rewrite pg/vector/path
-    pg/mirror pg/mirror/scan pg/mirror/tiering pg/mirror/ddl pg/mirror/worker
+    pg/mirror pg/mirror/tiering
+    pg/mirror/capture | pg/mirror/scan | pg/mirror/ddl | pg/mirror/worker
     pg/rest_server
     pg
 """

@@ -19,7 +19,7 @@ typedef struct DroppedTable
 	const char *uuid;			/* UTF-8 */
 	const char *metadata_location;	/* UTF-8 */
 	Datum		options;		/* as in pg_foreign_table */
-	Datum		script;			/* see statements/table_script.h */
+	Datum		script;			/* see table_syntax/table_script.h */
 	TimestampTz dropped_at;		/* queued_at of its files */
 
 	/* The rest is set by dropped_table_find(). */

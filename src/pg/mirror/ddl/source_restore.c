@@ -14,13 +14,13 @@
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/ddl/source_restore.h"
-#include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/restored_rows.h"
+#include "pg/mirror/tiering/late_rows.h"
 #include "pg/util/compat.h"
 #include "pg/util/try.h"
 

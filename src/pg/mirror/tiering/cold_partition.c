@@ -31,7 +31,6 @@
 #include "utils/timestamp.h"
 
 #include "pg/catalog/catalog_identity.h"
-#include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
@@ -39,6 +38,7 @@
 #include "pg/mirror/restored_rows.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_partition.h"
+#include "pg/mirror/tiering/late_rows.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"

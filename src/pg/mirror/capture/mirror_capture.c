@@ -26,7 +26,6 @@
 #include "utils/timestamp.h"
 
 #include "pg/catalog/catalog_identity.h"
-#include "pg/mirror/late_rows.h"
 #include "pg/mirror/loaded_rows.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
@@ -34,6 +33,7 @@
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/restored_rows.h"
 #include "pg/mirror/stale_rows.h"
+#include "pg/mirror/tiering/late_rows.h"
 #include "pg/util/compat.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_mirror_change);

@@ -27,7 +27,7 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
-#include "pg/functions/load/archive_lock.h"
+#include "pg/mirror/tiering/archive_lock.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
 

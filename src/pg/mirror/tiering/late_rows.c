@@ -31,11 +31,11 @@
 #include "utils/snapmgr.h"
 
 #include "pg/catalog/catalog_identity.h"
-#include "pg/mirror/late_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/restored_rows.h"
+#include "pg/mirror/tiering/late_rows.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 
