@@ -154,6 +154,45 @@ COMMENT ON FUNCTION lake_private.lakefdw_unpack(internal, boolean) IS
   'internal: returns a value of a user-defined type from the queue of a mirror';
 GRANT EXECUTE ON FUNCTION lake_private.lakefdw_unpack(internal, boolean) TO PUBLIC;
 
+DROP FUNCTION lake.accept_cold_rows(regclass);
+
+CREATE FUNCTION lake.attach_mirror(source regclass, mirror regclass, "column" name,
+    boundary timestamptz) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_attach_mirror'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.attach_mirror(regclass, regclass, name, timestamptz) IS
+  'makes a lake table the tiered mirror of a table, and keeps its rows below a boundary';
+
+-- The values are those of MirrorPhase: plain, tiered, schema only, restored and detached.
+ALTER TABLE lake_private.mirrors ADD phase smallint;
+UPDATE lake_private.mirrors m SET phase = CASE
+  WHEN source IS NULL THEN 5
+  WHEN tiering_column IS NULL THEN 1
+  WHEN EXISTS (SELECT FROM lake_private.mirror_state s
+               WHERE s.target = m.target AND stale IN ('r', 'l', 'c')) THEN 4
+  WHEN EXISTS (SELECT FROM lake_private.mirror_state s
+               WHERE s.target = m.target AND boundary IS NOT NULL) THEN 2
+  ELSE 3 END;
+ALTER TABLE lake_private.mirrors ALTER phase SET NOT NULL;
+UPDATE lake_private.mirror_state SET stale = 'a' WHERE stale IN ('r', 'l', 'c', 'd');
+
+CREATE FUNCTION lake_private.lakefdw_detach_mirror(target oid, reason text) RETURNS void
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
+COMMENT ON FUNCTION lake_private.lakefdw_detach_mirror(oid, text) IS
+  'internal: exists only during the update';
+
+SELECT lake_private.lakefdw_detach_mirror(target, reason)
+FROM lake_private.mirrors JOIN pg_catalog.pg_foreign_table ON ftrelid = target
+  JOIN pg_catalog.pg_foreign_server s ON s.oid = ftserver,
+  LATERAL (SELECT CASE
+    WHEN EXISTS (SELECT FROM pg_catalog.pg_options_to_table(srvoptions)
+                 WHERE option_name = 'catalog' AND lower(option_value) <> 'hosted')
+      THEN 'Tiering now needs the hosted catalog.  Copy the rows to a table there, and attach that.'
+    WHEN phase = 4 THEN 'It has not been refreshed since a restore.' END) r (reason)
+WHERE phase IN (2, 3, 4) AND reason IS NOT NULL;
+
+DROP FUNCTION lake_private.lakefdw_detach_mirror(oid, text);
+
 CREATE FUNCTION lake_private.lakefdw_rebuild_queue(target oid) RETURNS void
   AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
 COMMENT ON FUNCTION lake_private.lakefdw_rebuild_queue(oid) IS

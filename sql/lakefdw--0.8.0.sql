@@ -1284,7 +1284,8 @@ CREATE TABLE lake_private.mirrors (
   tiering_column name,
   keep_local interval,
   keep_lake interval,
-  time_zone name
+  time_zone name,
+  phase smallint NOT NULL
 );
 COMMENT ON TABLE lake_private.mirrors IS 'internal: the tables and the tiering policy of each mirror';
 CREATE INDEX mirrors_name ON lake_private.mirrors (name);
@@ -1419,11 +1420,12 @@ CREATE FUNCTION lake.set_tiering(source regclass, "column" name, keep_local inte
 COMMENT ON FUNCTION lake.set_tiering(regclass, name, interval, interval) IS
   'sets how long the rows of a mirrored table stay in the table and in the lake';
 
-CREATE FUNCTION lake.accept_cold_rows(rel regclass) RETURNS void
-  AS 'MODULE_PATHNAME', 'lakefdw_accept_cold_rows'
+CREATE FUNCTION lake.attach_mirror(source regclass, mirror regclass, "column" name,
+    boundary timestamptz) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_attach_mirror'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.accept_cold_rows(regclass) IS
-  'resumes a tiered mirror whose cold rows may have missed a change of its source';
+COMMENT ON FUNCTION lake.attach_mirror(regclass, regclass, name, timestamptz) IS
+  'makes a lake table the tiered mirror of a table, and keeps its rows below a boundary';
 
 CREATE PROCEDURE lake.refresh_mirrors(rel regclass = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_refresh_mirrors' LANGUAGE C;

@@ -407,12 +407,6 @@ catalog_identity_check_write(void)
 		throw_copy("write to lake tables", claim.mismatch);
 }
 
-bool
-catalog_identity_is_claimed(void)
-{
-	return !RecoveryInProgress() && read_claim().mismatch == NULL;
-}
-
 void
 catalog_identity_check_claimed(const char *action)
 {

@@ -24,10 +24,10 @@ extern bool catalog_identity_allows_deletion(void);
  */
 extern void catalog_identity_check_write(void);
 
-/* Has this very database claimed the catalog?  False during recovery, and after a promotion. */
-extern bool catalog_identity_is_claimed(void);
-
-/* Throws 55000, with the message "cannot <action>", if not.  Must not be called during recovery. */
+/*
+ * Throws 55000, with the message "cannot <action>", unless this very database has claimed the
+ * catalog.  Must not be called during recovery.
+ */
 extern void catalog_identity_check_claimed(const char *action);
 
 /*

@@ -7,7 +7,7 @@
  *
  * 1. No cold row is at or above the boundary, or has a NULL in the tiering column.  The boundary
  * rises in the transaction that removes rows from the source, and falls only when they move back
- * (tiering/recall.c) or after a restore (loaded_rows.c).
+ * (tiering/recall.c).
  *
  * 2. Below the boundary, a refresh deletes only the rows whose keys are queued or in the source.
  * The key includes the tiering column.
@@ -48,8 +48,6 @@ boundary_of(const Mirror *mirror, const MirrorState *state)
 					   get_rel_name(mirror->target)));
 	if (state->is_tiered)
 		boundary.value = state->tiering.boundary;
-	else
-		boundary.is_lost = !mirror_state_read(mirror->target, NULL).is_tiered;
 	return boundary;
 }
 
@@ -70,13 +68,26 @@ mirror_has_cold_rows(const Mirror *mirror)
 }
 
 void
-boundary_check(const Boundary *boundary, const LakeRelation *relation)
+boundary_check(const Mirror *mirror, const LakeRelation *relation)
 {
-	if (boundary->is_lost && relation->snapshot != NULL)
+	if (mirror->phase == MIRROR_SCHEMA_ONLY && relation->snapshot != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("tiering boundary of mirror \"%s\" is unknown", relation->name),
-				errhint("Restore the rows of lake.mirror_dump, or use lake.drop_mirror() to turn the mirror into an ordinary lake table."));
+				errdetail("Only part of a database has been restored."),
+				mirror_attach_hint(mirror->target));
+}
+
+void
+boundary_check_claimed(const Mirror *mirror)
+{
+	if (mirror->phase == MIRROR_RESTORED)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("mirror \"%s\" has been restored, and this database might be a copy",
+					   get_rel_name(mirror->target)),
+				errdetail("Its lake table, and the source's rows below its tiering boundary, cannot be changed yet."),
+				errhint("If the original database is no longer in use, call lake.claim_catalog() as a superuser.  In a test copy, call lake.drop_mirror()."));
 }
 
 /* ---- values ---- */

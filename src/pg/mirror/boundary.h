@@ -18,7 +18,6 @@ typedef struct Boundary
 	const char *column;			/* NULL unless the mirror is tiered */
 	Oid			type;			/* date, timestamp or timestamptz */
 	Timestamp	value;			/* DT_NOBEGIN if no row is cold */
-	bool		is_lost;		/* see boundary_check() */
 } Boundary;
 
 /* The values from "from" up to, but not including, "to" */
@@ -40,8 +39,11 @@ extern Boundary mirror_latest_boundary(const Mirror *mirror);
 /* Has any row left the source for the lake, according to the latest state? */
 extern bool mirror_has_cold_rows(const Mirror *mirror);
 
-/* Raises 55000 if the lake table may have cold rows, but the state does not say which. */
-extern void boundary_check(const Boundary *boundary, const LakeRelation *relation);
+/* Raises 55000 if a restore has brought back the rows of the lake table, but not the boundary. */
+extern void boundary_check(const Mirror *mirror, const LakeRelation *relation);
+
+/* Raises 55000 in MIRROR_RESTORED.  Call this before an irreversible use of the boundary. */
+extern void boundary_check_claimed(const Mirror *mirror);
 
 /* Converts a non-null value of the tiering column.  A date that is too large becomes DT_NOEND. */
 extern Timestamp boundary_from_datum(const Boundary *boundary, Datum value);

@@ -53,8 +53,8 @@ mirror_lock_own_table(Oid relid, LOCKMODE mode)
 	privilege_lock_own_table(relid, mode);
 }
 
-static void
-check_source(Oid source)
+void
+mirror_check_new_source(Oid source)
 {
 	if (mirror_of_source(source) != NULL)
 		ereport(ERROR,
@@ -139,7 +139,7 @@ create_mirror(Oid source, const char *server, Datum options, text * table_name)
 	Mirror		mirror;
 
 	mirror_lock_own_table(source, ShareRowExclusiveLock);
-	check_source(source);
+	mirror_check_new_source(source);
 	name = mirror_choose_name(source);
 	relation = target_name(source, table_name);
 	create_table_check_names(get_lake_server(server)->serverid, relation_owner(source),
@@ -149,7 +149,7 @@ create_mirror(Oid source, const char *server, Datum options, text * table_name)
 	if (relation_owner(source) != GetUserId())
 		ATExecChangeOwner(target, relation_owner(source), false, AccessExclusiveLock);
 	CommandCounterIncrement();
-	mirror = (Mirror) {target, relation_owner(source), name, source};
+	mirror = (Mirror) {target, relation_owner(source), name, source, .phase = MIRROR_PLAIN};
 	mirror_create_queue(&mirror, mirror_choose_key(&mirror), false);
 	/* For mirror_state_was_stale() */
 	mirror_state_mark_stale(target, MIRROR_ALL_ROWS, false);
@@ -265,36 +265,11 @@ mirror_of_argument(Oid relid)
 	return mirror;
 }
 
-typedef struct LastRefresh
-{
-	Oid			target;
-	int64		rollback_id;	/* the snapshot that it must return to, or -1 */
-} LastRefresh;
-
 static void
-warn_of_lag(const ErrorData *error, int64 rollback_id)
+warn_of_lag(const ErrorData *error)
 {
 	ereport(WARNING,
-			errmsg("the lake table lacks some changes of its source: %s", error_text(error)),
-			rollback_id == -1 ? 0 :
-			errhint("It may also lack cold rows.  Roll it back to snapshot %lld before that expires.",
-					(long long) rollback_id));
-}
-
-/* After a crash or a restore, the current snapshot can lack rows. */
-static int64
-find_rollback(const Mirror *mirror)
-{
-	MirrorState state = mirror_state_read(mirror->target, NULL);
-	MirrorVersion version;
-
-	if (!state.is_tiered)
-		return -1;
-	PushActiveSnapshot(GetLatestSnapshot());
-	version = refresh_find_version(mirror, &state);
-	PopActiveSnapshot();
-	return version.is_found && version.last_refresh > state.refresh && version.snapshot != NULL ?
-		version.snapshot->id : -1;
+			errmsg("the lake table lacks some changes of its source: %s", error_text(error)));
 }
 
 /*
@@ -304,23 +279,22 @@ find_rollback(const Mirror *mirror)
 static void
 catch_up(void *arg)
 {
-	LastRefresh *last = arg;
-	const Mirror *mirror = refresh_lock(last->target);
+	const Mirror *mirror = refresh_lock(((const Mirror *) arg)->target);
 	const MirrorStatus *status;
 	const char *obstacle = NULL;
 	RefreshResult result;
 
 	if (mirror == NULL)
 		return;
-	last->rollback_id = find_rollback(mirror);
 	LockRelationOid(mirror->target, AccessExclusiveLock);
 	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
 	PushActiveSnapshot(GetLatestSnapshot());
 	status = mirror_status_read(mirror->target, GetActiveSnapshot(), true);
 	PopActiveSnapshot();
-	if (status->queued_rows == 0 && status->state.stale == NIL && last->rollback_id == -1)
+	boundary_check_claimed(mirror);
+	if (status->queued_rows == 0 && status->state.stale == NIL)
 		return;
-	if (status->trouble.failures > 0 && last->rollback_id == -1)
+	if (status->trouble.failures > 0)
 		obstacle = _("the last refresh has failed");
 	else if (status->copy_bytes > MIRROR_LONG_COPY_BYTES || status->queued_rows > MAX_LAST_ENTRIES)
 		obstacle = _("a refresh would lock the source for too long");
@@ -330,7 +304,7 @@ catch_up(void *arg)
 		ereport(ERROR, errmsg_internal("%s", obstacle));
 	result = refresh_final(mirror, GetTransactionSnapshot());
 	if (result.rejection != NULL)
-		warn_of_lag(result.rejection, -1);
+		warn_of_lag(result.rejection);
 }
 
 /* Stop mirroring.  The foreign table remains, and is brought up to date if possible. */
@@ -338,7 +312,6 @@ Datum
 lakefdw_drop_mirror(PG_FUNCTION_ARGS)
 {
 	Mirror	   *mirror;
-	LastRefresh last = {.rollback_id = -1};
 	const ErrorData *error;
 
 	change_check_command("lake.drop_mirror()");
@@ -347,13 +320,12 @@ lakefdw_drop_mirror(PG_FUNCTION_ARGS)
 	if (mirror_is_restricted(PG_GETARG_OID(0)))
 	{
 		mirror_lock_own_table(PG_GETARG_OID(0), AccessExclusiveLock);
-		mirror_store(&(Mirror) {PG_GETARG_OID(0)});
+		mirror_store(&(Mirror) {PG_GETARG_OID(0), .phase = MIRROR_ENDED});
 		PG_RETURN_VOID();
 	}
 	mirror = mirror_of_argument(PG_GETARG_OID(0));
-	last.target = mirror->target;
-	if (OidIsValid(mirror->queue) && (error = lake_try(catch_up, &last)) != NULL)
-		warn_of_lag(error, last.rollback_id);
+	if (OidIsValid(mirror->queue) && (error = lake_try(catch_up, mirror)) != NULL)
+		warn_of_lag(error);
 	mirror_drop_objects(mirror->target);
 	PG_RETURN_VOID();
 }

@@ -241,7 +241,7 @@ record_columns(const TableChange *change, const List *columns)
 	PopActiveSnapshot();
 }
 
-/* ---- columns that a copy of the database has added; see unclaimed.c ---- */
+/* ---- columns that a copy of the database has added; see cold_columns.c ---- */
 
 typedef struct MissingValues
 {
@@ -296,31 +296,6 @@ with_dimensions(const LakeType *wanted, const LakeType *stored)
 	return list;
 }
 
-/* The fields of an external table must still fit the columns if a crash undoes this transaction. */
-static void
-check_committed_columns(const Mirror *mirror, const LakeSchema *old)
-{
-	const TableChange *change = ddl_read_change(mirror->target, FirstCommandId);
-	const LakeRelation *head = open_head(mirror->target);
-
-	if (catalog_has(head->catalog, CATALOG_JOINS_TRANSACTION))
-		return;
-	for (int i = 0; i < change->column_count; i++)
-	{
-		const ColumnDefinition *column = &change->before.columns[i];
-		const char *id = options_find(column->options, "field_id");
-		const LakeField *before = id == NULL ? NULL : lake_schema_find_id(old, atoi(id));
-		const LakeField *after = before == NULL ? NULL : lake_schema_find_id(head->table->schema, before->id);
-
-		if (before != NULL &&
-			(after == NULL || (ddl_retypes_column(change, i) && !lake_primitive_equal(before->type, after->type))))
-			mirror_refuse_external(mirror->target,
-								   psprintf(_("A crash could leave column \"%s\" dropped or widened only in the lake."),
-											column->key.attribute),
-								   _("Change that column in a separate transaction."));
-	}
-}
-
 bool
 mirror_evolve(const Mirror *mirror)
 {
@@ -368,9 +343,7 @@ mirror_evolve(const Mirror *mirror)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot give the cold rows of mirror \"%s\" the new type of a column",
 					   get_rel_name(mirror->target)),
-				errhint("Change the column back to its previous type.  After a restore, repeat any later change of its type instead."));
-	if (has_cold_rows)
-		check_committed_columns(mirror, change->after.scope.table->schema);
+				errhint("Change the column back to its previous type."));
 	if (missing.targets != NIL)
 		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, write_missing_values, &missing);
 	AtEOXact_GUC(true, nest_level);

@@ -46,7 +46,34 @@ enum
 	MIRROR_KEEP_LOCAL,
 	MIRROR_KEEP_LAKE,
 	MIRROR_TIME_ZONE,
+	MIRROR_PHASE,
 	MIRROR_COLUMNS
+};
+
+/*
+ * All changes of phase, except that any mirror can end.  A foreign table gets its label before its
+ * definition is stored, so every mirror begins as a detached one.
+ */
+static const struct
+{
+	MirrorPhase from;
+	MirrorPhase to;
+}			transitions[] = {
+	{MIRROR_DETACHED, MIRROR_PLAIN},	/* lake.mirror(); a dump's trigger */
+	{MIRROR_DETACHED, MIRROR_TIERED},	/* lake.attach_mirror() */
+	{MIRROR_DETACHED, MIRROR_SCHEMA_ONLY},	/* a dump's trigger */
+	{MIRROR_DETACHED, MIRROR_RESTORED}, /* a dump's boundary */
+	{MIRROR_PLAIN, MIRROR_TIERED},	/* tiering begins */
+	{MIRROR_PLAIN, MIRROR_DETACHED},	/* a dump drops the trigger */
+	{MIRROR_TIERED, MIRROR_PLAIN},	/* tiering ends */
+	{MIRROR_TIERED, MIRROR_DETACHED},	/* a dump drops the trigger */
+	{MIRROR_SCHEMA_ONLY, MIRROR_PLAIN}, /* tiering ends */
+	{MIRROR_SCHEMA_ONLY, MIRROR_TIERED},	/* a refresh finds the lake empty */
+	{MIRROR_SCHEMA_ONLY, MIRROR_RESTORED},	/* a dump's boundary */
+	{MIRROR_SCHEMA_ONLY, MIRROR_DETACHED},	/* rows arrive without a boundary */
+	{MIRROR_RESTORED, MIRROR_PLAIN},	/* tiering ends */
+	{MIRROR_RESTORED, MIRROR_TIERED},	/* the claim finds a match */
+	{MIRROR_RESTORED, MIRROR_DETACHED}	/* it finds none */
 };
 
 /* Every query on a lake table asks whether it is a mirror. */
@@ -107,8 +134,14 @@ read_definition(Oid relid)
 	if (row != NULL || (row = find_row(rel, MIRROR_SOURCE, relid)) != NULL)
 		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
 	table_close(rel, AccessShareLock);
+
+	/* Version 0.7.0 of the extension has no such column; see has_registry(). */
+	if (row != NULL && values[MIRROR_PHASE] == 0)
+		values[MIRROR_PHASE] = nulls[MIRROR_SOURCE] ? MIRROR_DETACHED :
+			nulls[MIRROR_TIERING_COLUMN] ? MIRROR_PLAIN : MIRROR_TIERED;
 	return (Mirror)
 	{
+		.phase = DatumGetInt16(values[MIRROR_PHASE]),
 		.target = DatumGetObjectId(values[MIRROR_TARGET]),
 			.source = DatumGetObjectId(values[MIRROR_SOURCE]),
 			.queue = DatumGetObjectId(values[MIRROR_QUEUE]),
@@ -214,7 +247,8 @@ mirror_get(Oid target)
 	if (mirror != NULL || (label = label_of(target)) == NULL || strcmp(label, MIRROR_RESTRICTED) == 0)
 		return mirror;
 	mirror = palloc(sizeof *mirror);
-	*mirror = (Mirror) {target, relation_owner(target), label};
+	*mirror = (Mirror) {target, relation_owner(target), label, .phase = MIRROR_DETACHED};
+	mirror->tiering_column = options_find_local(GetForeignTable(target)->options, "tiering_column");
 	return mirror;
 }
 
@@ -277,12 +311,29 @@ mirror_targets(int limit)
 	return targets;
 }
 
+bool
+mirror_name_is_used(const char *name)
+{
+	Relation	rel = private_table_open("mirrors", AccessShareLock);
+	Oid			index = get_relname_relid("mirrors_name", RelationGetNamespace(rel));
+	ScanKeyData key;
+	SysScanDesc scan;
+	bool		result;
+
+	ScanKeyInit(&key, MIRROR_NAME + 1, BTEqualStrategyNumber, F_NAMEEQ, CStringGetDatum(name));
+	scan = systable_beginscan(rel, index, true, NULL, 1, &key);
+	result = systable_getnext(scan) != NULL;
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return result;
+}
+
 const char *
 mirror_tiering_column(Oid target)
 {
 	const Mirror *mirror = mirror_get(target);
 
-	return mirror == NULL ? NULL : mirror->tiering_column;
+	return mirror == NULL || mirror->phase == MIRROR_DETACHED ? NULL : mirror->tiering_column;
 }
 
 /* ---- writing ---- */
@@ -302,7 +353,7 @@ mirror_lock_definition(const Mirror *mirror)
 	latest = mirror_get(mirror->target);
 
 	/* Another source or key comes with another queue. */
-	if (latest == NULL || latest->queue != mirror->queue ||
+	if (latest == NULL || latest->queue != mirror->queue || latest->phase != mirror->phase ||
 		!strings_equal(latest->tiering_column, mirror->tiering_column) ||
 		!strings_equal(latest->time_zone, mirror->time_zone) ||
 		!limits_equal(latest->keep_local, mirror->keep_local) || !limits_equal(latest->keep_lake, mirror->keep_lake))
@@ -315,6 +366,29 @@ static Datum
 name_datum(const char *name)
 {
 	return name == NULL ? 0 : DirectFunctionCall1(namein, CStringGetDatum(name));
+}
+
+/* A wrong phase could make a refresh delete cold rows, so all builds check this. */
+static void
+check_transition(const Mirror *mirror)
+{
+	const Mirror *old = find_registered(mirror->target, false);
+	MirrorPhase from = old == NULL ? MIRROR_DETACHED : old->phase;
+
+	if (mirror->phase == MIRROR_ENDED)
+		return;
+	Assert((mirror->phase == MIRROR_DETACHED) == !OidIsValid(mirror->source));
+	Assert((mirror->phase == MIRROR_DETACHED) == !OidIsValid(mirror->queue));
+	Assert(mirror->phase == MIRROR_DETACHED ||
+		   (mirror->phase == MIRROR_PLAIN) == (mirror->tiering_column == NULL));
+	for (int i = 0; i < lengthof(transitions); i++)
+	{
+		if (transitions[i].from == from && transitions[i].to == mirror->phase)
+			return;
+	}
+	if (from != mirror->phase)
+		elog(ERROR, "invalid transition of mirror \"%s\" from phase %d to %d",
+			 mirror->name, from, mirror->phase);
 }
 
 void
@@ -331,7 +405,8 @@ mirror_store(const Mirror *mirror)
 		[MIRROR_TIERING_COLUMN] = name_datum(mirror->tiering_column),
 		[MIRROR_KEEP_LOCAL] = PointerGetDatum(mirror->keep_local),
 		[MIRROR_KEEP_LAKE] = PointerGetDatum(mirror->keep_lake),
-		[MIRROR_TIME_ZONE] = name_datum(mirror->time_zone)
+		[MIRROR_TIME_ZONE] = name_datum(mirror->time_zone),
+		[MIRROR_PHASE] = Int16GetDatum(mirror->phase)
 	};
 	bool		nulls[MIRROR_COLUMNS] = {
 		[MIRROR_SOURCE] = !OidIsValid(mirror->source),
@@ -341,9 +416,10 @@ mirror_store(const Mirror *mirror)
 		[MIRROR_TIME_ZONE] = mirror->time_zone == NULL
 	};
 
+	check_transition(mirror);
 	if (old != NULL)
 		extension_table_delete(rel, &old->t_self);
-	if (mirror->name != NULL && strcmp(mirror->name, MIRROR_RESTRICTED) != 0)
+	if (mirror->phase != MIRROR_ENDED)
 		extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
 	table_close(rel, NoLock);
 
@@ -452,10 +528,23 @@ find_damage(const Mirror *mirror)
 	return NULL;
 }
 
+int
+mirror_attach_hint(Oid target)
+{
+	return errhint("Its lake table keeps all of its rows.  Resume tiering with lake.attach_mirror(source, %1$s, column, boundary), or make it an ordinary lake table with lake.drop_mirror(%1$s).",
+				   quote_literal_cstr(ddl_quoted_name(target)));
+}
+
 void
 mirror_check(const Mirror *mirror)
 {
 	const char *damage = find_damage(mirror);
+
+	if (mirror->phase == MIRROR_DETACHED && OidIsValid(relation_owner(mirror->target)))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("mirror \"%s\" is detached from its source", get_rel_name(mirror->target)),
+				mirror_attach_hint(mirror->target));
 
 	if (damage != NULL)
 		ereport(ERROR,
@@ -465,7 +554,7 @@ mirror_check(const Mirror *mirror)
 				errdetail_internal("%s", damage),
 				OidIsValid(relation_owner(mirror->source)) && relation_owner(mirror->source) != mirror->owner ?
 				errhint("Give both the same owner with ALTER TABLE.") :
-				errhint("Finish or repeat any restore of its source, or use lake.drop_mirror() to turn it into an ordinary lake table."));
+				errhint("Use lake.drop_mirror() to turn it into an ordinary lake table."));
 }
 
 SavedIdentity

@@ -18,23 +18,35 @@
 /* The label of a former mirror whose source was dropped with row-level security */
 #define MIRROR_RESTRICTED	"dropped"
 
+/* README.md explains the phases, and mirror.c lists the transitions.  These values are stored. */
+typedef enum MirrorPhase
+{
+	MIRROR_ENDED,				/* the table is an ordinary lake table again */
+	MIRROR_PLAIN,				/* the source has every row */
+	MIRROR_TIERED,				/* rows below the boundary may be cold */
+	MIRROR_SCHEMA_ONLY,			/* a dump has yet to supply the boundary */
+	MIRROR_RESTORED,			/* it has, and the claim has yet to check it */
+	MIRROR_DETACHED				/* there is no source */
+} MirrorPhase;
+
 typedef struct Mirror
 {
 	Oid			target;			/* the foreign table, which identifies it */
 	Oid			owner;			/* of the foreign table */
 	const char *name;			/* labels the table and triggers in a dump */
-	Oid			source;			/* InvalidOid until a restore supplies it */
+	Oid			source;			/* InvalidOid if it is detached */
 	Oid			queue;			/* likewise */
 	bool		has_key;		/* if not, the queue holds whole inserted rows */
 	const char *tiering_column; /* NULL unless it is tiered */
 	const Interval *keep_local; /* NULL if there is no limit */
 	const Interval *keep_lake;	/* likewise */
 	const char *time_zone;		/* of those intervals; NULL unless tiered */
+	MirrorPhase phase;
 } Mirror;
 
 /*
  * Returns the mirror whose foreign table this is, or NULL.  Takes no lock.  A table that only has
- * the option "mirror", as during a restore, counts as an incomplete one; see mirror_check().
+ * the option "mirror", as during a restore, counts as a detached one.
  */
 extern Mirror *mirror_get(Oid target);
 
@@ -53,15 +65,28 @@ extern List *mirrors_containing(Oid relid);
 /* Returns the OIDs of the foreign tables of at most "limit" mirrors, ordered by name. */
 extern List *mirror_targets(int limit);
 
+/* Does a stored definition have this name? */
+extern bool mirror_name_is_used(const char *name);
+
 /* Returns the tiering column of a foreign table, or NULL unless it is a tiered mirror. */
 extern const char *mirror_tiering_column(Oid target);
 
 /*
- * Records a definition, and labels the foreign table for dumps.  One without a name is removed.
- * So is one named MIRROR_RESTRICTED, except for that label.
- * The caller must have checked privileges, and must exclude refreshes.
+ * Records a definition, and labels the foreign table for dumps.  A change of phase must be a
+ * listed transition.  MIRROR_ENDED removes the definition, and leaves only the name, if any, as a
+ * label.  The caller must have checked privileges, and must exclude refreshes.
  */
 extern void mirror_store(const Mirror *mirror);
+
+/* Is this a tiered mirror whose source a dump may still be loading? */
+static inline bool
+mirror_is_being_restored(const Mirror *mirror)
+{
+	return mirror->phase == MIRROR_SCHEMA_ONLY || mirror->phase == MIRROR_RESTORED;
+}
+
+/* For ereport(): says what is safe in a mirror without a usable source, and how to go on. */
+extern int	mirror_attach_hint(Oid target);
 
 /*
  * Locks the foreign table exclusively, and raises 40001 if the definition has changed since it was

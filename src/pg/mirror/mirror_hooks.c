@@ -9,17 +9,19 @@
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/ddl/ddl_definition.h"
 #include "pg/executor/modify/inserter.h"
-#include "pg/mirror/loaded_rows.h"
 #include "pg/mirror/mirror_hooks.h"
+#include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/own_columns.h"
+#include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/replica.h"
 #include "pg/stats/progress.h"
@@ -64,8 +66,8 @@ is_tiered(Oid relid)
 	return mirror_tiering_column(relid) != NULL;
 }
 
-bool
-mirror_service_maintains(const Catalog *catalog)
+static bool
+service_maintains(const Catalog *catalog)
 {
 	for (const KeyValue *pair = catalog->table_defaults; pair != NULL && pair->key != NULL; pair++)
 	{
@@ -87,7 +89,7 @@ default_properties(Oid relid, const Catalog *catalog)
 	if (!is_mirror(relid))
 		return NULL;
 	pairs[0] = (KeyValue) {PROPERTY_MIRROR_WRITER, catalog_identity_name()};
-	if (!mirror_service_maintains(catalog))
+	if (!service_maintains(catalog))
 		pairs[1] = (KeyValue) {"history.expire.max-snapshot-age-ms", "21600000"};
 	return pairs;
 }
@@ -171,16 +173,36 @@ reject_change(const LakeRelation *relation)
 			errhint("Change its source instead.  lake.at() can read the rows that the source used to have."));
 }
 
+/*
+ * A dump that includes foreign data loads the rows of each mirror into its placeholder.  Any other
+ * session that inserts into a mirror is mistaken.
+ */
+static bool
+may_load(const Mirror *mirror, const LakeRelation *relation)
+{
+	return relation->snapshot == NULL && !mirror_state_read(mirror->target, NULL).is_copied &&
+		privilege_is_owner(mirror->target, GetUserId()) && session_restores_dump();
+}
+
 static void
 check_change(const LakeRelation *relation, bool is_dml)
 {
-	const MirrorWriter *writer = mirror_writer_of(relation->relid);
+	const Mirror *mirror = mirror_get(relation->relid);
 
 	if (mirror_is_restricted(relation->relid))
 		privilege_check_rows(relation->relid, InvalidOid);
-	if (!is_mirror(relation->relid))
+	if (mirror == NULL)
 		return;
-	if (writer == NULL && !(is_dml && loaded_rows_permit(relation)))
+	if (mirror->phase == MIRROR_DETACHED)
+	{
+		privilege_check_rows(relation->relid, InvalidOid);
+
+		/* The values of a column that no refresh has added yet would be lost. */
+		if (is_dml && binding_lacks_fields(relation))
+			mirror_check(mirror);
+		return;
+	}
+	if (mirror_writer_of(relation->relid) == NULL && !(is_dml && may_load(mirror, relation)))
 		reject_change(relation);
 	(void) mirror_writer_check_database(relation);
 }
@@ -192,7 +214,6 @@ mark_log(PendingTable *table, Oid relid)
 
 	if (writer == NULL)
 		return;
-	table->replica_relid = relid;
 	table->replica_base = writer->base_id;
 	table->replica_mark = writer->number == MIRROR_COLD_CHANGE ?
 		(KeyValue) {SUMMARY_MIRROR_COLD, "true"} :
@@ -206,27 +227,6 @@ static int64
 current_id(const LakeTable *table)
 {
 	return table->current_snapshot == NULL ? -1 : table->current_snapshot->id;
-}
-
-/*
- * A change of cold rows must not be rebased onto a refresh that PostgreSQL has rolled back.  Queries
- * would miss it, and after a failover it would be undone with that refresh.
- */
-static void
-check_cold_commit(const TableBuild *commit, const PendingTable *log, const LakeTable *head)
-{
-	LakeRelation relation = *pending_base(commit->table);
-	MirrorState state;
-
-	if (current_id(head) == current_id(relation.table) || catalog_has(relation.catalog, CATALOG_JOINS_TRANSACTION))
-		return;
-	relation.relid = log->replica_relid;
-	relation.table = head;
-	relation.snapshot = head->current_snapshot;
-	state = mirror_state_read(relation.relid, NULL);
-	if (mirror_find_version(&relation, &state).awaits_rollback)
-		table_build_throw_conflict(commit->entry, SERVER_CONFLICT_LOCKED_ROWS,
-								   "The mirror has a refresh that this database has not committed.");
 }
 
 /*
@@ -244,8 +244,6 @@ check_commit(const TableBuild *commit, const LakeTable *head)
 
 	for (const PendingTable *log = commit->table; log != NULL; log = log->previous)
 	{
-		if (strings_equal(log->replica_mark.key, SUMMARY_MIRROR_COLD))
-			check_cold_commit(commit, log, head);
 		if (log->replica_mark.value != NULL && strcmp(log->replica_mark.key, SUMMARY_MIRROR_REFRESH) == 0)
 			base = log->replica_base;
 	}
@@ -270,29 +268,41 @@ check_commit(const TableBuild *commit, const LakeTable *head)
 	}
 }
 
+/* Handles a row that does not come from a refresh.  Returns false if it is not needed. */
+static bool
+load_row(const Inserter *inserter, TupleTableSlot *row)
+{
+	Mirror	   *mirror = mirror_get(inserter->relid);
+	MirrorPhase phase = mirror == NULL ? MIRROR_ENDED : mirror->phase;
+
+	/* An inserter is cached, and can outlast the refresh that opened it. */
+	if (phase == MIRROR_ENDED ||
+		(phase != MIRROR_DETACHED && !may_load(mirror, inserter->relation)))
+		reject_change(inserter->relation);
+
+	/* The first refresh would replace it with the source's row. */
+	if (phase == MIRROR_PLAIN)
+		return false;
+	if (phase != MIRROR_DETACHED)
+		mirror_detach(mirror, _("Its hot and cold rows are being loaded together."));
+	inserter_append(inserter, row);
+	return true;
+}
+
 /* One value that the lake table cannot hold must not stop a mirror. */
 static bool
 append_row(const Inserter *inserter, TupleTableSlot *row)
 {
-	MirrorWriter *volatile writer = mirror_writer_of(inserter->relid);
-	MirrorWriter loader;
+	MirrorWriter *writer = mirror_writer_of(inserter->relid);
 	MemoryContext context = CurrentMemoryContext;
 	volatile bool is_added = true;
 
 	if (writer == NULL)
 	{
-		/* An inserter is cached, and can outlast the refresh that opened it. */
-		if (!session_restores_dump() || !is_mirror(inserter->relid) ||
-			!privilege_is_owner(inserter->relid, GetUserId()))
-			reject_change(inserter->relation);
-
-		/* The dump has all rows of an untiered mirror in its source too. */
-		loader = (MirrorWriter) {mirror_get(inserter->relid), .context = context};
-		if (loader.mirror->tiering_column == NULL)
-			return false;
-		if (!pending_has_rows(inserter->table) && !loaded_rows_begin(inserter->relation))
-			reject_change(inserter->relation);
-		writer = &loader;
+		MemoryContextSwitchTo(AllocSetContextCreate(context, "mirror row", ALLOCSET_SMALL_SIZES));
+		is_added = load_row(inserter, row);
+		MemoryContextDelete(MemoryContextSwitchTo(context));
+		return is_added;
 	}
 	if (++writer->written_rows % BATCH_MAX_ROWS == 0)
 		progress_advance(PROGRESS_ROWS, BATCH_MAX_ROWS);
@@ -312,8 +322,6 @@ append_row(const Inserter *inserter, TupleTableSlot *row)
 		is_added = false;
 	}
 	PG_END_TRY();
-	if (!is_added && writer == &loader)
-		loaded_rows_check_skipped(writer->mirror, row, writer->rejection);
 	return is_added;
 }
 
@@ -374,19 +382,13 @@ before_expiry(const LakeRelation *relation)
 	MirrorVersion version = mirror_find_version(relation, &state);
 	KeyValue	verified = {PROPERTY_MIRROR_VERIFIED};
 
-	if (version.awaits_rollback)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot expire snapshots of mirror \"%s\" before it is refreshed", relation->name),
-				errdetail("Its lake table has a refresh that this database has not committed, so its cold rows are in an earlier snapshot."),
-				errhint("Call lake.refresh_mirrors()."));
 	if (!state.is_copied || relation->snapshot == NULL || version.last_refresh != state.refresh)
 		return;
 
 	/* A refresh can have committed since the table was opened. */
-	if (!version.is_found && !version.is_assumed)
+	if (version_is_missing(&version))
 		return;
-	if (!version.is_found || version.is_changed || version.snapshot == NULL ||
+	if (version.match != VERSION_MATCHES || version.snapshot == NULL ||
 		version.snapshot->id != relation->snapshot->id)
 		mirror_state_mark_stale(relation->relid, MIRROR_ALL_ROWS, false);
 	else

@@ -6,9 +6,6 @@
 
 #include "table/catalog.h"
 
-/* Does the service of a catalog expire snapshots itself? */
-extern bool mirror_service_maintains(const Catalog *catalog);
-
 /*
  * Called before a relation or one of its columns is dropped, with the flags of performDeletion().
  * The removal of temporary objects can cascade to a source's columns and partitions without firing

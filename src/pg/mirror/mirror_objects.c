@@ -106,7 +106,7 @@ mirror_unusable_key(const Mirror *mirror, bool only_if_new)
 	Relation	rel = table_open(mirror->source, AccessShareLock);
 	Oid			found = InvalidOid;
 
-	foreach_oid(oid, mirror_choose_key(mirror) != NIL ? NIL : RelationGetIndexList(rel))
+	foreach_oid(oid, RelationGetIndexList(rel))
 	{
 		HeapTuple	index = system_cached_row(INDEXRELID, oid);
 		Form_pg_index form = (Form_pg_index) GETSTRUCT(index);
@@ -116,7 +116,7 @@ mirror_unusable_key(const Mirror *mirror, bool only_if_new)
 			found = oid;
 	}
 	table_close(rel, NoLock);
-	return found;
+	return mirror_choose_key(mirror) == NIL ? found : InvalidOid;
 }
 
 void
@@ -164,9 +164,17 @@ char *
 mirror_choose_name(Oid source)
 {
 	char	   *prefix = get_rel_name(source);
+	Oid			schema = get_namespace_oid(PRIVATE_SCHEMA, false);
 
 	prefix[pg_mbcliplen(prefix, strlen(prefix), MAX_NAME_PREFIX)] = '\0';
-	return ChooseRelationName(prefix, NULL, "queue", get_namespace_oid(PRIVATE_SCHEMA, false), false);
+	for (int i = 0;; i++)
+	{
+		char	   *name = makeObjectName(prefix, NULL, i == 0 ? "queue" : psprintf("queue%d", i));
+
+		/* A detached mirror has no queue, but keeps its name. */
+		if (!OidIsValid(get_relname_relid(name, schema)) && !mirror_name_is_used(name))
+			return name;
+	}
 }
 
 ColumnDef *
@@ -508,12 +516,62 @@ unbind_new_columns(Oid target)
 }
 
 void
-mirror_release_source(Mirror *mirror)
+mirror_detach(Mirror *mirror, const char *reason)
 {
+	mirror_check_not_nested();
+	mirror_lock_definition(mirror);
 	drop_queue(mirror->queue);
-	CacheInvalidateRelcacheByRelid(mirror->source);
+	if (OidIsValid(relation_owner(mirror->source)))
+		CacheInvalidateRelcacheByRelid(mirror->source);
+
+	/* The boundary of a dump that has not been checked may be too low. */
+	if (mirror->phase == MIRROR_RESTORED)
+		mirror_state_replace(mirror->target, NULL, NULL);
+	mirror->phase = MIRROR_DETACHED;
 	mirror->source = mirror->queue = InvalidOid;
 	mirror_store(mirror);
+	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+	CommandCounterIncrement();
+	if (reason != NULL)
+		ereport(WARNING,
+				errmsg("mirror \"%s\" is detached from its source", get_rel_name(mirror->target)),
+				errdetail_internal("%s", reason),
+				mirror_attach_hint(mirror->target));
+}
+
+const char *
+mirror_find_difference(Oid target, Oid source, bool is_tiered)
+{
+	static const char *const options[] = {"format", "primary_key", "snapshot", "as_of", "ref"};
+	Relation	rel = table_open(target, NoLock);
+	bool		has_constraints = rel->rd_att->constr != NULL;
+
+	table_close(rel, NoLock);
+	if (relation_owner(target) != relation_owner(source))
+		return _("The tables have different owners.");
+
+	/* The rows that a scan takes from the source are not checked. */
+	if (has_constraints || has_superclass(target))
+		return _("A mirror cannot have constraints, defaults or parents.");
+	for (int i = 0; i < lengthof(options); i++)
+	{
+		if (options_find(GetForeignTable(target)->options, options[i]) != NULL)
+			return psprintf(_("A mirror cannot have the option \"%s\"."), options[i]);
+	}
+
+	/* See own_columns.c.  With another type modifier, a refresh could round the values. */
+	foreach_ptr(const String, column, mirror_columns(is_tiered ? source : target))
+	{
+		const char *name = column->sval;
+
+		if (get_atttype(target, get_attnum(target, name)) != mirror_column_type(source, name) ||
+			mirror_define_column(target, name)->typeName->typemod !=
+			mirror_define_column(source, name)->typeName->typemod ||
+			mirror_define_column(target, name)->collOid !=
+			mirror_define_column(source, name)->collOid)
+			return psprintf(_("Column \"%s\" differs between the tables."), name);
+	}
+	return NULL;
 }
 
 void
@@ -531,5 +589,5 @@ mirror_drop_objects(Oid target)
 	mirror_state_replace(target, NULL, NULL);
 	(void) lake_try(drop_new_columns, mirror);
 	unbind_new_columns(target);
-	mirror_store(&(Mirror) {target, .source = mirror->source});
+	mirror_store(&(Mirror) {target, .source = mirror->source, .phase = MIRROR_ENDED});
 }

@@ -57,10 +57,13 @@ extern void mirror_drop_column(const Mirror *mirror, const char *name, DropBehav
 extern void mirror_rename_column(const Mirror *mirror, const char *from, const char *to);
 
 /*
- * Leaves a mirror incomplete, with its policy and state, for a restore that recreates its source.
- * Both tables must be locked exclusively.
+ * Locks a mirror exclusively, and detaches it.  Neither its lake table nor its source is touched;
+ * the triggers of the source then do nothing.  Warns unless reason, a sentence, is NULL.
  */
-extern void mirror_release_source(Mirror *mirror);
+extern void mirror_detach(Mirror *mirror, const char *reason);
+
+/* Returns why a locked foreign table cannot mirror a locked source, as a sentence, or NULL. */
+extern const char *mirror_find_difference(Oid target, Oid source, bool is_tiered);
 
 /* Drops what is left of a mirror, except for its two tables. */
 extern void mirror_drop_objects(Oid target);

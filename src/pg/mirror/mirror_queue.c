@@ -220,10 +220,18 @@ mirror_visit_old_keys(const Mirror *mirror, Oid relid, RowCallback callback)
 	PopActiveSnapshot();
 }
 
+/* RowCallback.  A restored row may be a copy of a cold one, which its queued key would delete. */
+static void
+receive_old_key(TupleTableSlot *row, void *mirror)
+{
+	boundary_check_claimed(mirror);
+	mirror_queue_receive(row, mirror);
+}
+
 void
 mirror_queue_old_rows(const Mirror *mirror, Oid relid)
 {
-	mirror_visit_old_keys(mirror, relid, mirror_queue_receive);
+	mirror_visit_old_keys(mirror, relid, receive_old_key);
 }
 
 int64

@@ -50,7 +50,7 @@ enum
 	STATE_RESUME_AT,
 	STATE_EXPIRED_AT,
 	STATE_EVICTED_REFRESH,
-	STATE_EVICTION,
+	STATE_OBSOLETE,				/* only version 0.7.0 uses this */
 	STATE_COLUMNS
 };
 
@@ -71,10 +71,6 @@ add_stale_rows(MirrorState *state, StaleKind kind, Datum bounds)
 {
 	StaleRows	rows = {kind, bounds == 0 ? NULL : DatumGetByteaPCopy(bounds)};
 
-	state->is_restored |= kind == MIRROR_RESTORED_ROWS;
-	state->is_loaded |= kind == MIRROR_LOADED_ROWS;
-	state->is_contested |= kind == MIRROR_CONTESTED_ROWS;
-	state->is_doubtful |= kind == MIRROR_DOUBTFUL_ROWS || state->is_contested;
 	if (rows.bounds != NULL || state->stale == NIL || ((StaleRows *) llast(state->stale))->kind != kind)
 		state->stale = lappend_copy(state->stale, rows);
 }
@@ -107,7 +103,6 @@ mirror_state_read(Oid target, Snapshot snapshot)
 			state.tiering.resume_at = DatumGetTimestampTz(values[STATE_RESUME_AT]);
 			state.tiering.expired_at = DatumGetTimestampTz(values[STATE_EXPIRED_AT]);
 			state.tiering.refresh = DatumGetInt64(values[STATE_EVICTED_REFRESH]);
-			state.tiering.eviction = DatumGetInt64(values[STATE_EVICTION]);
 		}
 		if (nulls[STATE_REFRESH])
 			continue;
@@ -135,8 +130,7 @@ insert_row(Relation rel, Oid target, const MirrorState *state, StaleRows stale)
 		[STATE_DROPS] = Int64GetDatum(state->tiering.drops),
 		[STATE_RESUME_AT] = TimestampTzGetDatum(state->tiering.resume_at),
 		[STATE_EXPIRED_AT] = TimestampTzGetDatum(state->tiering.expired_at),
-		[STATE_EVICTED_REFRESH] = Int64GetDatum(state->tiering.refresh),
-		[STATE_EVICTION] = Int64GetDatum(state->tiering.eviction)
+		[STATE_EVICTED_REFRESH] = Int64GetDatum(state->tiering.refresh)
 	};
 	bool		is_tiering = state->is_tiered && !state->is_copied;
 	bool		nulls[STATE_COLUMNS] = {
@@ -214,10 +208,6 @@ void
 mirror_state_mark_stale(Oid target, StaleKind kind, bool ignores_snapshots)
 {
 	mark_stale(target, (StaleRows) {kind}, ignores_snapshots);
-
-	/* The triggers cache whether they must check old rows. */
-	if (kind == MIRROR_LOADED_ROWS)
-		CacheInvalidateRelcacheByRelid(mirror_get(target)->source);
 }
 
 void
@@ -227,35 +217,8 @@ mirror_state_mark_bounds(Oid target, bytea *bounds)
 }
 
 void
-mirror_state_clear(Oid target, StaleKind kind)
-{
-	Relation	rel = private_table_open("mirror_state", RowExclusiveLock);
-	SysScanDesc scan = begin_scan(rel, target, NULL);
-	HeapTuple	tuple;
-
-	mirror_state_generation++;
-	while ((tuple = systable_getnext(scan)) != NULL)
-	{
-		Datum		values[STATE_COLUMNS];
-		bool		nulls[STATE_COLUMNS];
-
-		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
-		if (DatumGetChar(values[STATE_STALE]) != kind)
-			continue;
-		values[STATE_STALE] = CharGetDatum(MIRROR_ALL_ROWS);
-		extension_table_delete(rel, &tuple->t_self);
-		extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
-	}
-	systable_endscan(scan);
-	table_close(rel, NoLock);
-	CommandCounterIncrement();
-}
-
-void
 mirror_state_set_tiering(Oid target, const TieringState *tiering)
 {
-	const Mirror *mirror = mirror_get(target);
-	bool		was_known = mirror_state_read(target, NULL).is_tiered;
 	Relation	rel = private_table_open("mirror_state", RowExclusiveLock);
 	SysScanDesc scan = begin_scan(rel, target, NULL);
 	HeapTuple	tuple;
@@ -268,13 +231,6 @@ mirror_state_set_tiering(Oid target, const TieringState *tiering)
 	systable_endscan(scan);
 	insert_row(rel, target, &(MirrorState) {.is_tiered = true, .tiering = *tiering}, (StaleRows) {0});
 	table_close(rel, NoLock);
-
-	/*
-	 * The triggers cache whether the boundary is known and, without a key,
-	 * its value.
-	 */
-	if (mirror != NULL && (!mirror->has_key || !was_known) && get_rel_relkind(mirror->queue) != '\0')
-		CacheInvalidateRelcacheByRelid(mirror->queue);
 	CommandCounterIncrement();
 }
 
@@ -300,15 +256,6 @@ mirror_state_was_stale(Oid target)
 
 /* ---- the matching version ---- */
 
-/* See mirror_writer_check_database(). */
-static bool
-needs_claim(const LakeRelation *relation)
-{
-	if (!catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION))
-		return !catalog_identity_is_claimed();
-	return RecoveryInProgress() || catalog_identity_name() == NULL;
-}
-
 /* If a snapshot is known to have the hot rows of a refresh, sets *number to that refresh. */
 static bool
 find_refresh(const SnapshotInfo *info, const char *verified, const MirrorState *state, int64 *number)
@@ -329,158 +276,65 @@ find_refresh(const SnapshotInfo *info, const char *verified, const MirrorState *
 	return true;
 }
 
-static MirrorVersion
-search_ancestors(const LakeRelation *relation, const MirrorState *state)
+MirrorVersion
+mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 {
 	LakeArena  *arena = lake_current_arena();
 	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
 	KeySet	   *visited = key_set_create(arena);
 	const char *verified = table_property(arena, relation->table, PROPERTY_MIRROR_VERIFIED);
-	MirrorVersion version = {.last_refresh = state->refresh, .needs_claim = needs_claim(relation)};
+	MirrorVersion version = {VERSION_MATCHES, relation->snapshot, state->refresh};
 	int64		id = relation->snapshot == NULL ? -1 : relation->snapshot->id;
 	int64		candidate = id;
-	bool		reaches_start = id == -1;
+	int64		reached = id == -1 ? 0 : -1;	/* the refresh where the search ends */
 	bool		is_tiered = mirror_tiering_column(relation->relid) != NULL;
-	bool		has_commits = false;
-	int64		needed = state->tiering.boundary == DT_NOBEGIN ? 0 : state->tiering.refresh;
 
-	version.has_other_writer = version.needs_claim ||
-		!strings_equal(catalog_identity_name(), table_property(arena, relation->table, PROPERTY_MIRROR_WRITER));
 	for (uint32 i = 0; id != -1 && iterator->seek != NULL && iterator->seek(iterator, id); i++)
 	{
 		const SnapshotInfo *info = snapshot_iterator_next(iterator, arena);
 		int64		number = 0;
 		bool		is_refresh = find_refresh(info, verified, state, &number);
 
-		/* A later refresh may have begun with a rollback to an older backup. */
-		if (number >= needed && number <= state->refresh)
-			needed = 0;
-		version.lacks_cold_rows = is_refresh && needed > 0;
-
 		/* Hostile metadata can make the parents form a cycle. */
-		if (key_set_add(visited, (LakeBytes) {(const uint8 *) &id, sizeof id}) != i ||
-			(is_refresh && number < state->refresh))
-			return version;
-		version.is_found = is_refresh && number == state->refresh;
-		if (version.is_found)
+		if (key_set_add(visited, (LakeBytes) {(const uint8 *) &id, sizeof id}) != i)
 			break;
+		if (is_refresh && number <= state->refresh)
+		{
+			reached = Max(number, 0);
+			break;
+		}
 		version.last_refresh = Max(version.last_refresh, Min(number, PG_INT64_MAX / 2));
-		reaches_start = snapshot_is_first(info);
+		reached = snapshot_is_first(info) ? 0 : -1;
 		id = info->has_parent ? info->parent_id : -1;
 		if (snapshot_has_operation(info, "replace"))
 			continue;
 		if (is_refresh || !is_tiered)
 		{
 			candidate = id;
-			version.is_changed = false;
-			version.omits_commits = has_commits;
+			version.match = VERSION_MATCHES;
 		}
-		else
-		{
-			bool		is_foreign = snapshot_summary_value(info, SUMMARY_MIRROR_COLD) == NULL;
-
-			/*
-			 * To keep the original's later changes of cold rows, a restored
-			 * database would also have to keep its refreshes, which can have
-			 * removed or converted rows that are cold in the backup.
-			 */
-			has_commits |= is_foreign || !version.has_other_writer;
-			version.is_changed |= is_foreign;
-		}
+		else if (snapshot_summary_value(info, SUMMARY_MIRROR_COLD) == NULL)
+			version.match = VERSION_CHANGED;
 	}
-	if (candidate != -1)
-		version.snapshot = table_find_snapshot(arena, relation->table, relation->store, candidate);
-	if (!version.is_found)
-	{
-		/* Any writer may have made the snapshots that have expired. */
-		version.is_assumed = !reaches_start;
-		version.is_changed |= version.is_assumed;
-		version.is_found = reaches_start ? state->refresh == 0 : is_tiered && version.snapshot != NULL;
-		version.lacks_cold_rows = reaches_start && needed > 0;
-	}
-	return version;
-}
-
-/*
- * Each writer takes its numbers from a range of this size.  If that of an undone refresh were reused,
- * a backup that includes that refresh would take the new snapshot for its own.
- */
-#define REFRESHES_PER_WRITER INT64CONST(1000000000000)
-
-/* Returns the start of the current writer's range, and tells whether a takeover has undone a number. */
-static int64
-read_takeovers(const LakeRelation *relation, int64 number, bool *is_undone)
-{
-	const char *next = table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_TAKEOVERS);
-	int64		start = 0;
-
-	*is_undone = false;
-	for (; next != NULL && start < PG_INT64_MAX / 4; next = strchr(next, ','))
-	{
-		next += *next == ',';
-		start += REFRESHES_PER_WRITER;
-		*is_undone |= number < start && number > strtoi64(next, NULL, 10);
-	}
-	return start;
-}
-
-static int64
-number_property(const LakeRelation *relation, const char *name)
-{
-	const char *value = table_property(lake_current_arena(), relation->table, name);
-
-	return value == NULL ? 0 : Min(strtoi64(value, NULL, 10), PG_INT64_MAX / 2);
-}
-
-MirrorVersion
-mirror_find_version(const LakeRelation *relation, const MirrorState *state)
-{
-	MirrorVersion version = search_ancestors(relation, state);
-	int64		eviction = Max(state->tiering.eviction, state->tiering.refresh);
-	int64		start = read_takeovers(relation, eviction, &version.is_undone);
-	int64		late_rows = number_property(relation, PROPERTY_MIRROR_LATE_ROWS);
-
-	version.is_undone |= state->tiering.eviction == MIRROR_UNCLAIMED_EVICTION;
-	version.next_number = Max(Max(version.last_refresh, late_rows), Max(eviction, start)) + 1;
-	version.precedes_recall = number_property(relation, PROPERTY_MIRROR_RECALL) > state->refresh;
-	if (!state->is_tiered || state->tiering.boundary == DT_NOBEGIN)
-		return version;
-
-	/* A crashed refresh can have late rows that are uncommitted or still hot. */
-	version.awaits_rollback = version.is_found && version.last_refresh > state->refresh;
-	version.precedes_late_rows = late_rows > state->refresh;
-
-	/*
-	 * Rows that have been hot since a backup can have been converted, or have
-	 * become recent.  Only a rollback makes them its cold rows again.
-	 */
-	if (version.precedes_recall || version.is_undone)
-		version.omits_commits = false;
-	if (!version.is_found || version.is_assumed)
-	{
-		version.has_other_rows = version.precedes_recall;
-		version.lacks_cold_rows |= version.is_undone;
-		version.is_ahead = version.precedes_late_rows;
-		version.last_refresh = Max(version.last_refresh, late_rows);
-	}
+	if (reached == -1)
+		version.match = VERSION_EXPIRED;
+	else if (reached < state->tiering.refresh && state->tiering.boundary != DT_NOBEGIN)
+		version.match = VERSION_LACKS_COLD_ROWS;
+	else if (reached < state->refresh)
+		version.match = VERSION_MISSING;
+	else
+		version.snapshot = candidate == -1 ? NULL :
+			table_find_snapshot(arena, relation->table, relation->store, candidate);
 	return version;
 }
 
 void
 mirror_check_version(const LakeRelation *relation, const MirrorVersion *version)
 {
-	if (version->has_other_rows)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cold rows of mirror \"%s\" were moved back after this database was backed up", relation->name),
-				errdetail("The snapshot with their values at that time has expired."),
-				errhint("Restore a later backup, or call lake.drop_mirror() to read the lake table as it is now."));
-	if (version->lacks_cold_rows)
+	if (version->match == VERSION_LACKS_COLD_ROWS)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("lake table of mirror \"%s\" is older than its cold rows", relation->name),
-				version->is_undone ?
-				errdetail("It has been refreshed by a database in which some of those rows were not cold.") :
 				errdetail("It lacks a refresh after which rows were removed from the source."),
 				errhint("If the later snapshot still exists, return to it by calling lake.set_current_snapshot() on another foreign table for the same lake table.  Otherwise accept the loss with lake.drop_mirror()."));
 }

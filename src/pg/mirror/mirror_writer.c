@@ -8,15 +8,18 @@
 
 #include "access/xact.h"
 #include "executor/spi.h"
+#include "foreign/fdwapi.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/registry.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/pending/open_relation.h"
+#include "pg/relation/column_binding.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -54,19 +57,20 @@ mirror_writer_check_database(const LakeRelation *relation)
 	MirrorState state;
 
 	catalog_identity_check_write();
+	boundary_check_claimed(mirror_get(relation->relid));
 
 	/*
 	 * A promoted standby has the name of its primary.  If both were running,
-	 * each would undo the other's refreshes, and lose its cold rows.
+	 * each would undo the other's refreshes.
 	 */
 	if (!catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION))
 		catalog_identity_check_claimed("write to a mirror in an external catalog");
 	if (strings_equal(recorded, catalog_identity_name()))
 		return true;
 
-	/* Neither a table of 0.6.0 nor a placeholder has the property. */
+	/* Neither a placeholder nor a newly attached table has the property. */
 	state = mirror_state_read(relation->relid, NULL);
-	if (recorded == NULL && (state.is_copied || state.is_loaded || relation->snapshot == NULL))
+	if (recorded == NULL && (state.is_copied || relation->snapshot == NULL))
 		return false;
 
 	/* A claim that was made before the mirror was restored does not cover it. */
@@ -81,40 +85,41 @@ mirror_writer_check_database(const LakeRelation *relation)
 }
 
 void
-mirror_writer_claim(const LakeRelation *relation)
+mirror_writer_claim(const Mirror *mirror, const LakeRelation *relation)
 {
-	KeyValue	pairs[] = {{PROPERTY_MIRROR_WRITER}, {PROPERTY_MIRROR_TAKEOVERS}};
-	const char *earlier;
-	MirrorState state;
+	KeyValue	pairs[] = {
+		{PROPERTY_MIRROR_WRITER, catalog_identity_name()},
+		{PROPERTY_MIRROR_TIERED, mirror->tiering_column != NULL ? "true" : NULL}
+	};
+	const char *tiered = table_property(lake_current_arena(), relation->table, pairs[1].key);
+	bool		keeps_tiered = strings_equal(tiered, pairs[1].value);
 
 	/* A commit to a placeholder would keep the catalog from being restored. */
-	if (mirror_writer_check_database(relation) ||
-		(relation->snapshot == NULL && catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION)))
+	if ((mirror_writer_check_database(relation) && keeps_tiered) || mirror_awaits_data(relation))
 		return;
-	earlier = table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_TAKEOVERS);
-	state = mirror_state_read(relation->relid, NULL);
-	pairs[0].value = catalog_identity_name();
-	pairs[1].value = psprintf("%s%s" INT64_FORMAT, earlier != NULL ? earlier : "", earlier != NULL ? "," : "",
-							  Max(state.refresh, state.tiering.eviction));
-	property_change_add(relation, lengthof(pairs), pairs);
+	property_change_add(relation, keeps_tiered ? 1 : 2, pairs);
+}
+
+bool
+mirror_may_write(const Mirror *mirror)
+{
+	return mirror->phase != MIRROR_RESTORED && catalog_identity_name() != NULL;
+}
+
+bool
+mirror_awaits_data(const LakeRelation *relation)
+{
+	return relation->snapshot == NULL &&
+		binding_id_state(relation->table, relation->options->table_uuid) == FIELD_IDS_STALE;
 }
 
 bool
 mirror_is_external(const Mirror *mirror)
 {
-	LakeOpen	how = {.snapshot = GetActiveSnapshot(), .without_columns = true};
+	LakeServerOptions server;
 
-	return !catalog_has(lake_relation_open(mirror->target, &how)->catalog, CATALOG_JOINS_TRANSACTION);
-}
-
-void
-mirror_refuse_external(Oid target, const char *detail, const char *hint)
-{
-	ereport(ERROR,
-			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			errmsg("cannot safely change the cold rows of mirror \"%s\" in an external catalog", get_rel_name(target)),
-			errdetail_internal("%s", detail),
-			errhint("%s", hint));
+	options_get_server(GetForeignServerIdByRelId(mirror->target), &server);
+	return !catalog_has(registry_catalog(&server, NULL, NULL), CATALOG_JOINS_TRANSACTION);
 }
 
 bool
@@ -123,14 +128,9 @@ mirror_writer_holds(MirrorWriter *writer, TupleTableSlot *row)
 	TimeSpan	cold = {DT_NOBEGIN, writer->boundary.value};
 
 	if (writer->tiering_attnum == InvalidAttrNumber ||
-		!boundary_row_is_in(&writer->boundary, row, writer->tiering_attnum, cold))
-		return false;
-	if (writer->mirror->has_key ||
+		!boundary_row_is_in(&writer->boundary, row, writer->tiering_attnum, cold) ||
 		boundary_row_is_in(&writer->boundary, row, writer->tiering_attnum, writer->released))
-	{
-		writer->has_late_rows = true;
 		return false;
-	}
 	mirror_queue_add(writer->mirror, row);
 	return true;
 }
@@ -165,58 +165,4 @@ mirror_writer_reject(MirrorWriter *writer, TupleTableSlot *row)
 		writer->rejection->detail = mirror_describe_key(writer->mirror, row);
 	MemoryContextSwitchTo(caller);
 	mirror_queue_add(writer->mirror, row);
-}
-
-/* ---- uncommitted late rows ---- */
-
-/* A subtransaction that may have added late rows to a mirror's source */
-typedef struct MirrorEvent
-{
-	Oid			target;
-	TransactionId xid;
-	Timestamp	oldest;			/* of the rows' times */
-} MirrorEvent;
-
-static List *additions = NIL;	/* in TopMemoryContext */
-
-/* Also frees the events of ended transactions. */
-bool
-mirror_writer_added_rows(Oid target, Timestamp limit)
-{
-	foreach_ptr(MirrorEvent, event, list_copy(additions))
-	{
-		if (!TransactionIdIsCurrentTransactionId(event->xid))
-		{
-			additions = list_delete_ptr(additions, event);
-			pfree(event);
-		}
-		else if (event->target == target && event->oldest < limit)
-			return true;
-	}
-	return false;
-}
-
-void
-mirror_writer_note_late_rows(Oid target, Timestamp time)
-{
-	MirrorEvent event = {target, GetCurrentTransactionId(), time};
-	MemoryContext caller;
-
-	if (mirror_writer_added_rows(target, time + 1))
-		return;
-
-	/*
-	 * Later subtransactions share the event, so that the list stays short. If
-	 * they roll back, it only errs on the safe side.
-	 */
-	foreach_ptr(MirrorEvent, earlier, additions)
-	{
-		if (earlier->target != target)
-			continue;
-		earlier->oldest = time;
-		return;
-	}
-	caller = MemoryContextSwitchTo(TopMemoryContext);
-	additions = lappend_copy(additions, event);
-	MemoryContextSwitchTo(caller);
 }

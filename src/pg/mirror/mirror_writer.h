@@ -25,14 +25,11 @@ typedef struct MirrorWriter
 	ErrorData  *rejection;		/* the error for the first of them, or NULL */
 	MemoryContext context;		/* for rejection */
 	bool		reads_cold_rows;	/* do scans omit the hot rows? */
-	bool		skips_later_refreshes;	/* do they read the version that the
-										 * state describes? */
 
 	/* See mirror_writer_holds(); tiering_attnum is 0 if no row is examined. */
 	Boundary	boundary;
 	AttrNumber	tiering_attnum; /* in the foreign table */
 	TimeSpan	released;		/* rows that this transaction will evict */
-	bool		has_late_rows;	/* was a row written below the boundary? */
 } MirrorWriter;
 
 /* Calls function(arg) with the writer in effect. */
@@ -47,18 +44,24 @@ extern MirrorWriter *mirror_writer_of(Oid relid);
  */
 extern bool mirror_writer_check_database(const LakeRelation *relation);
 
-/* Likewise, but takes over a table that was opened with history_open(). */
-extern void mirror_writer_claim(const LakeRelation *relation);
+/*
+ * Likewise, but takes over a table that was opened with history_open(), and brings
+ * PROPERTY_MIRROR_TIERED up to date.
+ */
+extern void mirror_writer_claim(const Mirror *mirror, const LakeRelation *relation);
 
-/* Can a commit to the lake table survive a crash that undoes the transaction?  Opens that table. */
+/* May this database write to the lake table of a tiered mirror?  Does not open it. */
+extern bool mirror_may_write(const Mirror *mirror);
+
+/* Is the lake table the empty placeholder that the schema of a dump creates? */
+extern bool mirror_awaits_data(const LakeRelation *relation);
+
+/* Can a commit to the lake table survive a crash that undoes the transaction?  Does no I/O. */
 extern bool mirror_is_external(const Mirror *mirror);
-
-/* Raises 0A000 for a change of cold rows that would be wrong after such a crash. */
-extern _Noreturn void mirror_refuse_external(Oid target, const char *detail, const char *hint);
 
 /*
  * Queues a row again and returns true if it must not be written yet, because it has no key and
- * is below the boundary.  Otherwise may set has_late_rows.  The row has the foreign table's columns.
+ * is below the boundary.  The row has the foreign table's columns.
  */
 extern bool mirror_writer_holds(MirrorWriter *writer, TupleTableSlot *row);
 
@@ -70,11 +73,5 @@ extern char *mirror_describe_key(const Mirror *mirror, TupleTableSlot *row);
  * clears the error.
  */
 extern void mirror_writer_reject(MirrorWriter *writer, TupleTableSlot *row);
-
-/* Records that this subtransaction has added a row to the source whose time may be below the boundary. */
-extern void mirror_writer_note_late_rows(Oid target, Timestamp time);
-
-/* May this transaction have added such a row with a time below the limit? */
-extern bool mirror_writer_added_rows(Oid target, Timestamp limit);
 
 #endif							/* LAKE_MIRROR_WRITER_H */

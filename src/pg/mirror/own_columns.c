@@ -63,7 +63,7 @@ check_column(const Mirror *mirror, const TableChange *change, int index)
 		reject(change, NULL, NULL);
 	if (strings_equal(ddl_get_option(before->options, "lake_type"), lake_type))
 		return old_name == NULL;
-	if (is_identifying(mirror, name) || refresh_decide_cold_rows(mirror))
+	if (is_identifying(mirror, name) || mirror_has_cold_rows(mirror))
 		reject(change, _("Column \"%s\" must keep its lake type, because it is in the key or has cold values."), name);
 	if (lake_type != NULL && (strcmp(lake_type, "string") != 0 || !typemap_has_text_form(after->type_oid)))
 		reject(change, _("Column \"%s\" cannot be stored as that type."), name);

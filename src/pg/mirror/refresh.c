@@ -26,13 +26,11 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/ddl/ddl_definition.h"
 #include "pg/mirror/evolve.h"
-#include "pg/mirror/loaded_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
-#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/column_binding.h"
@@ -40,6 +38,7 @@
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
 /* With more entries than this, and than a quarter of the rows, a copy is cheaper. */
@@ -53,7 +52,6 @@ typedef struct Refresh
 	Boundary	boundary;
 	int64		entries;
 	bool		copies_all;		/* whatever the state says? */
-	bool		may_repeat_rows;	/* see restored_rows_may_be_cold() */
 	bool		is_embedded;	/* will the transaction do more with the
 								 * mirror? */
 	MirrorWriter writer;
@@ -134,10 +132,10 @@ query_as_writer(LakeQuery run, MirrorWriter writer)
 }
 
 uint64
-refresh_query_lake(const Mirror *mirror, const MirrorVersion *version, Query *query, RowCallback callback, void *arg)
+refresh_query_lake(const Mirror *mirror, Query *query, RowCallback callback, void *arg)
 {
 	return query_as_writer((LakeQuery) {mirror, query, callback, arg},
-						   (MirrorWriter) {mirror, MIRROR_COLD_CHANGE, .skips_later_refreshes = version->awaits_rollback});
+						   (MirrorWriter) {mirror, MIRROR_COLD_CHANGE});
 }
 
 uint64
@@ -154,80 +152,64 @@ refresh_count_cold_rows(const Mirror *mirror, QueryScope *scope, const char *con
 	return rows;
 }
 
-/* Unlike the summary of a snapshot, a table property does not expire. */
+/* Raises 55000 if the lake table may have cold rows that the state does not know of. */
 static void
-record_number(const Refresh *refresh, const char *property)
+check_cold_rows(const Refresh *refresh, const LakeRelation *relation, const MirrorVersion *version)
 {
-	property_change_add(history_open(refresh->mirror->target, InvalidOid), 1,
-						&(KeyValue) {property, psprintf(INT64_FORMAT, refresh->state.refresh)});
+	const Mirror *mirror = refresh->mirror;
+	bool		is_newer = version->last_refresh > refresh->state.refresh;
+
+	boundary_check(mirror, relation);
+	mirror_check_version(relation, version);
+
+	/* The hosted catalog commits with the state, so only a partial restore gets here. */
+	if (is_newer && (mirror->phase == MIRROR_TIERED ||
+					 table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_TIERED)))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("lake table of mirror \"%s\" is newer than its last refresh",
+					   relation->name),
+				mirror_attach_hint(mirror->target));
 }
 
-/* Returns the lake table to the version that the state describes, or marks all of it as stale. */
+/* Invariant 2.  Also chooses the number of this refresh. */
 static void
 restore_version(Refresh *refresh)
 {
-	LakeRelation *relation = history_open(refresh->mirror->target, InvalidOid);
+	const Mirror *mirror = refresh->mirror;
+	LakeRelation *relation = history_open(mirror->target, InvalidOid);
 	MirrorVersion version = mirror_find_version(relation, &refresh->state);
 	int64		head = relation->snapshot == NULL ? -1 : relation->snapshot->id;
 	int64		wanted = version.snapshot == NULL ? -1 : version.snapshot->id;
+	bool		is_takeover = !mirror_writer_check_database(relation);
 
-	mirror_writer_claim(relation);
-
-	/* The rollback undoes the recall, but not its record. */
-	if (version.precedes_recall)
-		record_number(refresh, PROPERTY_MIRROR_RECALL);
-
-	/* The claim may have started a new range of numbers. */
-	relation = history_open(relation->relid, InvalidOid);
-	refresh->writer.number = mirror_find_version(relation, &refresh->state).next_number;
+	check_cold_rows(refresh, relation, &version);
+	mirror_writer_claim(mirror, relation);
+	refresh->writer.number = version.last_refresh + 1;
 	refresh->writer.base_id = head;
-	boundary_check(&refresh->boundary, relation);
-	mirror_check_version(relation, &version);
-	if (refresh->boundary.is_lost)
-		mirror_state_set_tiering(refresh->mirror->target, &(TieringState) {DT_NOBEGIN});
-	else if (refresh->state.is_tiered && (version.has_other_writer || version.is_undone || version.is_ahead))
-	{
-		/* From now on, earlier takeovers do not affect these cold rows. */
-		refresh->state.tiering.eviction = refresh->writer.number;
-		mirror_state_set_tiering(refresh->mirror->target, &refresh->state.tiering);
-	}
 
 	/*
-	 * A rollback would not bring back the fields that a backup's cold rows
-	 * need.
+	 * A branch cannot return to the empty table.  Nor do we roll back the refreshes of another
+	 * database, because its backups would mistake our next refreshes for theirs.
 	 */
-	if (version.last_refresh > refresh->state.refresh && refresh->boundary.value != DT_NOBEGIN)
-		refresh_check_fields(refresh->mirror);
-
-	/* A rollback would discard the later changes of cold rows. */
-	if (version.omits_commits)
+	if (wanted != head && (wanted == -1 || is_takeover))
 	{
-		version.is_found = false;
-		version.is_ahead = version.precedes_late_rows;
-	}
-
-	/*
-	 * Even if this refresh writes nothing, late rows must not remain in
-	 * doubt, nor may readers return to a version that lacks the queue's
-	 * changes.
-	 */
-	refresh->may_repeat_rows = restored_rows_may_be_cold(refresh->mirror, &refresh->state, version.is_ahead, refresh->snapshot);
-	if (version.is_ahead || version.omits_commits)
-		refresh->state.refresh = version.last_refresh;
-	if (!version.is_found || version.is_changed || (wanted == -1 && head != -1) ||
-		(refresh->mirror->has_key && version.snapshot != NULL &&
-		 refresh->entries > Max(MIN_ENTRIES_FOR_COPY, version.snapshot->total_records / 4)))
 		refresh->copies_all = true;
-	if (version.is_found && wanted == -1)
-		refresh->boundary.value = DT_NOBEGIN;
-	else if (version.is_found && wanted != head)
+		refresh->state.refresh = version.last_refresh;
+	}
+	else if (wanted != head)
 	{
 		HistoryChange change = {
 			.kind = HISTORY_MOVE_BRANCH, .ref = "main", .snapshot_id = wanted, .seen_id = head
 		};
 
-		(void) history_change_add(relation, &change, NULL);
+		Assert(mirror->phase == MIRROR_PLAIN);
+		(void) history_change_add(history_open(mirror->target, InvalidOid), &change, NULL);
 	}
+	if (version.match != VERSION_MATCHES ||
+		(mirror->has_key && version.snapshot != NULL &&
+		 refresh->entries > Max(MIN_ENTRIES_FOR_COPY, version.snapshot->total_records / 4)))
+		refresh->copies_all = true;
 }
 
 uint64
@@ -291,17 +273,13 @@ replace_rows(Refresh *refresh)
 		result->inserted_rows = internal_run(internal_insert(&scope, mirror->target, rows->data), NULL, NULL);
 }
 
-/* Calls replace_rows(), and watches for late rows where that matters. */
+/* Calls replace_rows(), but holds back late rows that have no key; see boundary.c. */
 static void
 write_rows(Refresh *refresh)
 {
 	const Mirror *mirror = refresh->mirror;
-	bool		has_own_rows = mirror_writer_added_rows(mirror->target, refresh->writer.boundary.value) &&
-		mirror_is_external(mirror);
 
-	/* Stale rows may have just been given a key, which a backup lacks. */
-	if ((!mirror->has_key || refresh->state.stale != NIL || has_own_rows) &&
-		refresh->writer.boundary.value != DT_NOBEGIN)
+	if (!mirror->has_key && refresh->boundary.value != DT_NOBEGIN)
 		refresh->writer.tiering_attnum = get_attnum(mirror->target, refresh->boundary.column);
 
 	/*
@@ -315,14 +293,6 @@ write_rows(Refresh *refresh)
 	injection_point("mirror-refresh");
 	injection_point_table(mirror->source);
 	replace_rows(refresh);
-
-	/*
-	 * A crashed refresh cannot always be rolled back, and uncommitted late
-	 * rows would then pass for cold rows.
-	 */
-	if (has_own_rows && refresh->writer.has_late_rows)
-		mirror_refuse_external(mirror->target, _("A crash could keep the old rows that this transaction has added."),
-							   _("Add those rows in a separate transaction."));
 }
 
 /*
@@ -333,32 +303,23 @@ static bool
 may_await_data(const Refresh *refresh)
 {
 	const Mirror *mirror = refresh->mirror;
-	const LakeRelation *relation;
 	QueryScope	scope = {0};
 	const char *sql;
 
-	if (refresh->state.is_copied || refresh->is_embedded || refresh->entries > 0)
-		return false;
-	relation = history_open(mirror->target, InvalidOid);
-	if (relation->snapshot != NULL ||
-		binding_id_state(relation->table, relation->options->table_uuid) != FIELD_IDS_STALE)
+	if (refresh->state.is_copied || refresh->is_embedded || refresh->entries > 0 ||
+		!mirror_awaits_data(history_open(mirror->target, InvalidOid)))
 		return false;
 	sql = psprintf("%s LIMIT 1", mirror_rows_sql(&scope, mirror->source, NIL));
 	return mirror_run_query(mirror, internal_select(&scope, sql, NIL), NULL, NULL) == 0;
 }
 
+/* The lake table was empty (boundary_check), so no row is cold. */
 static void
-check_restored_rows(const Refresh *refresh)
+resume_tiering(Mirror mirror)
 {
-	const Mirror *mirror = refresh->mirror;
-	Query	   *changes;
-
-	if (refresh->may_repeat_rows)
-		restored_rows_check_times(mirror, &refresh->boundary);
-	if (mirror->has_key && refresh->state.is_restored && !refresh->state.is_loaded &&
-		(changes = restored_rows_find_changes(mirror, &refresh->boundary)) != NULL &&
-		mirror_run_query(mirror, changes, NULL, NULL) > 0)
-		restored_rows_throw_changed(mirror);
+	mirror.phase = MIRROR_TIERED;
+	mirror_store(&mirror);
+	mirror_state_set_tiering(mirror.target, &(TieringState) {DT_NOBEGIN});
 }
 
 static void
@@ -375,8 +336,6 @@ run_refresh(void *arg)
 	 */
 	if (refresh->state.stale != NIL)
 		mirror_check_source(mirror->source);
-	if (refresh->is_embedded)
-		loaded_rows_check(mirror, &refresh->state);
 	refresh->entries = mirror_queue_count(mirror, refresh->snapshot, PG_INT64_MAX);
 	if (may_await_data(refresh))
 		return;
@@ -384,29 +343,17 @@ run_refresh(void *arg)
 	restore_version(refresh);
 	if (refresh->entries == 0 && refresh->state.stale == NIL && !refresh->copies_all)
 		return;
-
-	/* Our snapshot would not see the fields that are added below. */
-	check_restored_rows(refresh);
 	if (mirror_evolve(mirror))
 		refresh->copies_all = true;
-	if (refresh->state.is_loaded)
-	{
-		refresh->result.deleted_rows = loaded_rows_settle(mirror, &refresh->writer.boundary);
-		refresh->boundary = refresh->writer.boundary;
-	}
 	write_rows(refresh);
 	mirror_queue_clear(mirror, refresh->snapshot);
 	if (refresh->result.deleted_rows + refresh->result.inserted_rows > 0)
 		refresh->state.refresh = refresh->writer.number;
 	refresh->state.is_copied = true;
 	mirror_state_replace(mirror->target, refresh->snapshot, &refresh->state);
+	if (mirror->phase == MIRROR_SCHEMA_ONLY)
+		resume_tiering(*mirror);
 	ddl_push_snapshot();
-
-	/* Rows may have moved back. */
-	if (refresh->state.stale != NIL && refresh->state.tiering.drops > 0 && refresh->boundary.value == DT_NOBEGIN)
-		record_number(refresh, PROPERTY_MIRROR_RECALL);
-	if (refresh->writer.has_late_rows)
-		record_number(refresh, PROPERTY_MIRROR_LATE_ROWS);
 
 	/* The rest of the transaction must find a snapshot with this number. */
 	if (refresh->is_embedded)
@@ -465,85 +412,6 @@ refresh_find_version(const Mirror *mirror, const MirrorState *state)
 }
 
 void
-refresh_confirm_restored_rows(const Mirror *mirror)
-{
-	MirrorState state = mirror_state_read(mirror->target, NULL);
-	Boundary	boundary;
-	Query	   *changes;
-
-	if (!state.is_restored || state.is_loaded)
-		return;
-	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
-	boundary = mirror_latest_boundary(mirror);
-	PushActiveSnapshot(GetLatestSnapshot());
-	if (mirror->has_key && (changes = restored_rows_find_changes(mirror, &boundary)) != NULL)
-	{
-		MirrorVersion version = refresh_find_version(mirror, &state);
-
-		if (refresh_query_lake(mirror, &version, changes, NULL, NULL) > 0)
-			restored_rows_throw_changed(mirror);
-	}
-	if (mirror_is_tracking(mirror) &&
-		(mirror->has_key || !restored_rows_are_unqueued(mirror, &boundary, GetActiveSnapshot())))
-		mirror_state_clear(mirror->target, MIRROR_RESTORED_ROWS);
-	PopActiveSnapshot();
-}
-
-typedef struct OwnTable
-{
-	const Mirror *mirror;
-	bool		is_ours;		/* does this database refresh it? */
-} OwnTable;
-
-/* lake_try callback */
-static void
-check_own_table(void *arg)
-{
-	OwnTable   *table = arg;
-	SavedIdentity caller = refresh_become_owner(table->mirror);
-	const LakeRelation *relation;
-
-	LockRelationOid(table->mirror->target, AccessShareLock);
-	ddl_push_snapshot();
-	relation = lake_relation_open(table->mirror->target,
-								  &(LakeOpen) {.snapshot = GetActiveSnapshot(), .without_columns = true});
-	table->is_ours = !mirror_find_version(relation, &(MirrorState) {0}).has_other_writer;
-	if (table->is_ours)
-		boundary_check(&(Boundary) {.is_lost = true}, relation);
-	PopActiveSnapshot();
-	identity_restore(&caller);
-}
-
-/* A copy of the schema has no boundary either, but must run migrations, even without the lake. */
-bool
-refresh_decide_cold_rows(const Mirror *mirror)
-{
-	OwnTable	table = {mirror};
-	MirrorState state = mirror_state_read(mirror->target, NULL);
-	ErrorData  *error;
-
-	if (state.is_tiered || mirror->tiering_column == NULL)
-		return state.is_tiered && state.tiering.boundary != DT_NOBEGIN;
-	if (catalog_identity_name() != NULL && (error = lake_try(check_own_table, &table)) != NULL && table.is_ours)
-		ReThrowError(error);
-	if (!state.is_doubtful)
-		mirror_state_mark_stale(mirror->target, MIRROR_DOUBTFUL_ROWS, false);
-	return false;
-}
-
-void
-refresh_note_eviction(const Mirror *mirror, TieringState *tiering)
-{
-	MirrorState state = mirror_state_read(mirror->target, NULL);
-	MirrorVersion version = refresh_find_version(mirror, &state);
-
-	/* The original can give the same number to another eviction. */
-	tiering->eviction = version.has_other_writer ? state.tiering.eviction : version.next_number;
-	if (version.needs_claim)
-		tiering->eviction = MIRROR_UNCLAIMED_EVICTION;
-}
-
-void
 refresh_check_snapshot(const Mirror *mirror, const MirrorState *state)
 {
 	if (IsolationUsesXactSnapshot() &&
@@ -574,7 +442,7 @@ find_latest(const Mirror *mirror, const MirrorState *state, MirrorVersion *versi
 	 */
 	(void) mirror_writer_check_database(relation);
 	*version = mirror_find_version(relation, state);
-	return version->is_found && version->last_refresh == state->refresh;
+	return !version_is_missing(version) && version->last_refresh == state->refresh;
 }
 
 bool
@@ -590,8 +458,7 @@ refresh_is_in_lake(const Mirror *mirror, const MirrorState *state)
 {
 	MirrorVersion version;
 
-	if (!find_latest(mirror, state, &version) || version.is_changed ||
-		(version.has_other_writer && mirror_is_external(mirror)))
+	if (!find_latest(mirror, state, &version) || version.match != VERSION_MATCHES)
 		return false;
 	refresh_check_fields(mirror);
 	return true;

@@ -42,12 +42,9 @@ extern uint64 refresh_delete_keys(const Mirror *mirror, QueryScope *scope, const
 extern uint64 refresh_delete_hot_rows(const Mirror *mirror, const Boundary *boundary,
 									  QueryScope *scope, const char *condition);
 
-/*
- * Like mirror_run_query(), but the foreign table has just the rows of the lake table's main branch,
- * without any refresh that awaits a rollback.  version comes from refresh_find_version().
- */
-extern uint64 refresh_query_lake(const Mirror *mirror, const MirrorVersion *version, Query *query,
-								 RowCallback callback, void *arg);
+/* Like mirror_run_query(), but the foreign table has just the rows of the lake's main branch. */
+extern uint64 refresh_query_lake(const Mirror *mirror, Query *query, RowCallback callback,
+								 void *arg);
 
 /* Counts the cold rows that satisfy a condition, which LIMIT may follow, under the latest snapshot. */
 extern uint64 refresh_count_cold_rows(const Mirror *mirror, QueryScope *scope, const char *condition);
@@ -72,35 +69,16 @@ extern RefreshResult refresh_embedded(const Mirror *mirror, Snapshot snapshot, T
 /* Calls mirror_find_version() for the main branch under the active snapshot, as the owner. */
 extern MirrorVersion refresh_find_version(const Mirror *mirror, const MirrorState *state);
 
-/*
- * Clears MIRROR_RESTORED_ROWS if no cold row is at risk, and raises 55000 if one would be overwritten.
- * Call this before a command changes the queue or the rows that show it.  Locks the source exclusively.
- */
-extern void refresh_confirm_restored_rows(const Mirror *mirror);
-
-/*
- * Sets tiering->eviction for rows that have just become cold.  Two backups with the same refresh could
- * otherwise not be told apart, although restoring the earlier one makes those rows hot again.
- */
-extern void refresh_note_eviction(const Mirror *mirror, TieringState *tiering);
-
 /* Raises 40001 if the transaction has a single snapshot, which does not see the state's refresh. */
 extern void refresh_check_snapshot(const Mirror *mirror, const MirrorState *state);
 
 /* Raises 42703 if the lake table has lost the field of a column, which its snapshots do not show. */
 extern void refresh_check_fields(const Mirror *mirror);
 
-/* Is the state's refresh the last one in the lake table?  If not, the next one rolls changes back. */
+/* Is the state's refresh the last one in the lake table? */
 extern bool refresh_is_latest(const Mirror *mirror, const MirrorState *state);
 
-/* Is the lake table also ours, with the rows that the state describes?  If so, checks its fields. */
+/* Does it also have just the rows that the state describes?  If so, checks its fields. */
 extern bool refresh_is_in_lake(const Mirror *mirror, const MirrorState *state);
-
-/*
- * Like mirror_has_cold_rows(), for commands that must not skip them.  Raises 55000 if a partial restore
- * has lost the boundary of a lake table that this database has written.  Any other unknown boundary
- * sets MirrorState.is_doubtful.
- */
-extern bool refresh_decide_cold_rows(const Mirror *mirror);
 
 #endif							/* LAKE_REFRESH_H */

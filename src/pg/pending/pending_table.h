@@ -341,7 +341,6 @@ struct PendingTable
 	const char *branch;			/* branch that the log changes */
 	const char *wap_id;			/* write-audit-publish id, or NULL */
 	KeyValue	replica_mark;	/* summary entry; see ReplicaWriteHooks */
-	Oid			replica_relid;	/* the foreign table that it was set for */
 	int64		replica_base;	/* snapshot id for their check_commit */
 	bool		is_checked;		/* has the catalog's check_writable passed? */
 	bool		is_storage_checked; /* has storage_check_metadata() passed? */

@@ -1,6 +1,5 @@
 /*
- * lake.process_deletions(), which deletes queued files, and
- * lake.claim_catalog(), which allows a copied or restored database to do so.
+ * lake.process_deletions(), which deletes queued files.
  */
 #include "postgres.h"
 
@@ -8,22 +7,16 @@
 #include "access/htup_details.h"
 #include "access/xact.h"
 #include "catalog/pg_foreign_table.h"
-#include "commands/extension.h"
 #include "miscadmin.h"
 #include "utils/snapmgr.h"
 
-#include "pg/catalog/catalog_identity.h"
-#include "pg/catalog/placeholder.h"
 #include "pg/cleanup/deletion_run.h"
-#include "pg/cleanup/repair.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/util/system_scan.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_process_deletions);
-PG_FUNCTION_INFO_V1(lakefdw_claim_catalog);
-PG_FUNCTION_INFO_V1(lakefdw_repair_table);
 
 /* Returns the server argument; NULL means all servers that the user owns. */
 static const char *
@@ -76,31 +69,4 @@ lakefdw_process_deletions(PG_FUNCTION_ARGS)
 	values[0] = Int64GetDatum(counts.deleted);
 	values[1] = Int64GetDatum(counts.kept);
 	return inspect_row(fcinfo, values, nulls);
-}
-
-/* Declare that no other database depends on this catalog's files, and repair its tables. */
-Datum
-lakefdw_claim_catalog(PG_FUNCTION_ARGS)
-{
-	change_check_writable("lake.claim_catalog()");
-	if (!superuser())
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("permission denied to claim the catalog"),
-				errdetail("Only superusers can claim the catalog."));
-	if (!creating_extension)
-		placeholder_delete_void();
-	catalog_identity_claim();
-	if (!creating_extension)
-		repair_hosted_tables();
-	PG_RETURN_VOID();
-}
-
-/* pg_upgrade needs this symbol while a database has version 0.7.0 of the extension. */
-Datum
-lakefdw_repair_table(PG_FUNCTION_ARGS)
-{
-	ereport(ERROR,
-			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			errmsg("lake.repair_table() has been replaced by lake.claim_catalog()"));
 }

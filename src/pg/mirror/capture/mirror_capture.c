@@ -26,12 +26,10 @@
 #include "utils/timestamp.h"
 
 #include "pg/catalog/catalog_identity.h"
-#include "pg/mirror/loaded_rows.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
-#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/late_rows.h"
 #include "pg/util/compat.h"
@@ -47,6 +45,7 @@ typedef struct Capture
 	Oid			queue;			/* InvalidOid unless the trigger is a mirror's */
 	Oid			source;			/* relid, or its ancestor */
 	Oid			target;
+	MirrorPhase phase;
 	bool		has_key;
 	AttrNumber *attnums;		/* see mirror_queue_map(); in
 								 * CacheMemoryContext */
@@ -55,13 +54,11 @@ typedef struct Capture
 	AttrNumber	tiering_attnum;
 	Boundary	ceiling;		/* has only a type and a value */
 	TimestampTz ceiling_expires;
-	Timestamp	doubt_limit;	/* see may_have_cold_copy() */
 	bool		accepts_old_rows;	/* see check_without_key() */
 
 	/* The subtransaction that has last marked the mirror as stale, and when */
 	TransactionId marked_by;
 	uint64		marked_generation;
-	StaleKind	marked_kind;
 } Capture;
 
 static HTAB * captures = NULL;
@@ -131,6 +128,7 @@ fill_capture(Capture *capture, const TriggerData *data)
 	capture->queue = mirror->queue;
 	capture->source = mirror->source;
 	capture->target = mirror->target;
+	capture->phase = mirror->phase;
 	capture->has_key = mirror->has_key;
 	if (mirror->tiering_column != NULL && !mirror_key_is_damaged(mirror))
 		capture->tiering_attnum = get_attnum(capture->relid, mirror->tiering_column);
@@ -194,27 +192,6 @@ changes_key(const AttrNumber *attnums, TupleDesc desc, TupleTableSlot *old, Tupl
 }
 
 /*
- * A cascade or a concurrent DROP INDEX can leave a source with only a key that cold rows cannot be
- * found by.  Any row as old as they are could then duplicate one.  After a load of the mirror, such a
- * row would be taken for the copy of an equal cold row.
- */
-static void
-check_without_key(Capture *capture, TupleTableSlot *row)
-{
-	const Mirror *mirror = mirror_get(capture->target);
-	MirrorState state = mirror_state_read(mirror->target, NULL);
-	Boundary	boundary = boundary_of(mirror, &state);
-
-	if (!state.is_loaded && !OidIsValid(mirror_unusable_key(mirror, false)))
-		capture->accepts_old_rows = true;
-	else if (boundary_row_is_in(&boundary, row, capture->tiering_attnum, (TimeSpan) {DT_NOBEGIN, boundary.value}))
-	{
-		loaded_rows_check(mirror, &state);
-		mirror_check_tiering_key(mirror, false);
-	}
-}
-
-/*
  * Reading the boundary for each statement would slow down ordinary writes, so we cache a value that
  * it cannot exceed for an hour.  Eviction leaves at least a day of rows, and whatever else raises
  * the boundary invalidates the cache.
@@ -236,11 +213,37 @@ may_be_late(Capture *capture, TupleTableSlot *row)
 
 		capture->ceiling = (Boundary) {.type = boundary.type, .value = Max(boundary.value, cutoff)};
 		capture->ceiling_expires = now + USECS_PER_HOUR;
-		capture->doubt_limit = boundary.is_lost && !IsLogicalWorker() ? DT_NOEND :
-			capture->has_key ? DT_NOBEGIN : boundary.value;
 	}
 	return boundary_row_is_in(&capture->ceiling, row, capture->tiering_attnum,
 							  (TimeSpan) {DT_NOBEGIN, capture->ceiling.value});
+}
+
+/* Is a row below the latest boundary? */
+static bool
+is_old(Capture *capture, TupleTableSlot *row)
+{
+	Boundary	boundary;
+
+	if (!may_be_late(capture, row))
+		return false;
+	boundary = mirror_latest_boundary(mirror_get(capture->target));
+	return boundary_row_is_in(&boundary, row, capture->tiering_attnum,
+							  (TimeSpan) {DT_NOBEGIN, boundary.value});
+}
+
+/*
+ * A cascade or a concurrent DROP INDEX can leave a source with only a key that cold rows cannot be
+ * found by.  Any row as old as they are could then duplicate one.
+ */
+static void
+check_without_key(Capture *capture, TupleTableSlot *row)
+{
+	const Mirror *mirror = mirror_get(capture->target);
+
+	if (!OidIsValid(mirror_unusable_key(mirror, false)))
+		capture->accepts_old_rows = true;
+	else if (is_old(capture, row))
+		mirror_check_tiering_key(mirror, false);
 }
 
 static void
@@ -248,8 +251,6 @@ note_new_key(Capture *capture, TupleTableSlot *row, HeapTuple tuple)
 {
 	if (!may_be_late(capture, row))
 		return;
-	mirror_writer_note_late_rows(capture->target,
-								 boundary_from_datum(&capture->ceiling, row->tts_values[capture->tiering_attnum - 1]));
 	if (capture->has_key)
 		late_rows_add(capture->target, capture->queue, row, &capture->attnums[MIRROR_FIRST_COLUMN - 1],
 					  HeapTupleHeaderGetCmin(tuple->t_data));
@@ -258,53 +259,64 @@ note_new_key(Capture *capture, TupleTableSlot *row, HeapTuple tuple)
 }
 
 /*
- * Could the lake have a copy of this row that would pass for a cold one?  A queued key prevents
- * that, but restoring the boundary replaces the queue.  A subscriber relies on this, because its
- * publisher's evictions arrive as deletions.
+ * Examines a row that is inserted with the settings of a dump.  Returns true if the comparison with
+ * the cold rows must be left to tiering/attach.c, because the lake table may not be readable yet.
+ * Such a row is not queued, since a queued key would replace the cold row.
  */
 static bool
-may_have_cold_copy(Capture *capture, TupleTableSlot *row)
+defers_loaded_row(Capture *capture, TupleTableSlot *row)
 {
-	return may_be_late(capture, row) &&
-		boundary_row_is_in(&capture->ceiling, row, capture->tiering_attnum,
-						   (TimeSpan) {DT_NOBEGIN, capture->doubt_limit});
-}
-
-static bool
-is_marked(const Capture *capture)
-{
-	return capture->marked_by == GetCurrentTransactionId() && capture->marked_generation == mirror_state_generation;
+	if (capture->phase == MIRROR_TIERED && !capture->has_key && is_old(capture, row))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot restore old rows into tiered table \"%s\"",
+					   get_rel_name(capture->source)),
+				errdetail("Without a key, they cannot be told from the cold rows in \"%s\", which are unchanged.",
+						  get_rel_name(capture->target)),
+				errhint("Restore them into another table.  Then insert those that the mirror lacks, in a session without the settings of a dump."));
+	return capture->phase == MIRROR_SCHEMA_ONLY || capture->phase == MIRROR_RESTORED;
 }
 
 static void
-mark_stale_once(Capture *capture, StaleKind kind)
+mark_stale_once(Capture *capture)
 {
-	if (is_marked(capture) && (kind == MIRROR_ALL_ROWS || kind == capture->marked_kind))
+	if (capture->marked_by == GetCurrentTransactionId() &&
+		capture->marked_generation == mirror_state_generation)
 		return;
-	mirror_state_mark_stale(capture->target, kind == MIRROR_DOUBTFUL_ROWS && mirror_state_read(capture->target, NULL).is_restored ?
-							MIRROR_CONTESTED_ROWS : kind, false);
-	capture->marked_kind = kind;
+	mirror_state_mark_stale(capture->target, MIRROR_ALL_ROWS, false);
 	capture->marked_by = GetCurrentTransactionId();
 	capture->marked_generation = mirror_state_generation;
 }
 
-/* The lake may already have a restored row.  If the boundary is not known, restoring it sets the mark. */
 static void
-note_restored_row(Capture *capture, TupleTableSlot *row)
+queue_change(Capture *capture, Relation queue, const TriggerData *data)
 {
-	bool		may_be_cold = may_have_cold_copy(capture, row) && capture->doubt_limit != DT_NOEND &&
-		restored_rows_come_from_owner(capture->target);
+	bool		is_insert = TRIGGER_FIRED_BY_INSERT(data->tg_event);
+	bool		is_update = TRIGGER_FIRED_BY_UPDATE(data->tg_event);
 
-	mark_stale_once(capture, may_be_cold ? MIRROR_RESTORED_ROWS : MIRROR_ALL_ROWS);
-}
+	if (is_insert && session_restores_dump() && defers_loaded_row(capture, data->tg_trigslot))
+		return;
 
-/* Queuing the key of such a row would let it replace or delete a cold row without a comparison. */
-static bool
-continues_restore(Capture *capture, TupleTableSlot *row)
-{
-	return may_be_late(capture, row) && restored_rows_come_from_owner(capture->target) &&
-		(is_marked(capture) ? capture->marked_kind == MIRROR_RESTORED_ROWS :
-		 mirror_state_read(capture->target, NULL).is_restored);
+	/* A restored row may be a copy of a cold one, which its queued key would delete. */
+	if (!is_insert && capture->phase == MIRROR_RESTORED && capture->has_key &&
+		is_old(capture, data->tg_trigslot))
+		boundary_check_claimed(mirror_get(capture->target));
+	if (is_update && !capture->has_key)
+		note_new_key(capture, data->tg_newslot, data->tg_newtuple);
+	if (capture->attnums == NULL || (!is_insert && !capture->has_key))
+	{
+		mark_stale_once(capture);
+		return;
+	}
+	mirror_queue_insert(queue, capture->attnums, data->tg_trigslot);
+	if (is_insert)
+		note_new_key(capture, data->tg_trigslot, data->tg_trigtuple);
+	else if (is_update && changes_key(capture->attnums, RelationGetDescr(queue),
+									  data->tg_trigslot, data->tg_newslot))
+	{
+		mirror_queue_insert(queue, capture->attnums, data->tg_newslot);
+		note_new_key(capture, data->tg_newslot, data->tg_newtuple);
+	}
 }
 
 static void
@@ -312,33 +324,10 @@ capture_row(const TriggerData *data)
 {
 	Relation	queue;
 	Capture    *capture = open_capture(data, &queue);
-	bool		is_load = TRIGGER_FIRED_BY_INSERT(data->tg_event) && session_restores_dump();
 
 	if (queue == NULL)
 		return;
-	if (!TRIGGER_FIRED_BY_INSERT(data->tg_event) && may_have_cold_copy(capture, data->tg_trigslot))
-		mark_stale_once(capture, MIRROR_DOUBTFUL_ROWS);
-	if (!capture->has_key && TRIGGER_FIRED_BY_UPDATE(data->tg_event))
-		note_new_key(capture, data->tg_newslot, data->tg_newtuple);
-	if (is_load && !capture->has_key)
-		note_restored_row(capture, data->tg_trigslot);
-	else if (is_load && continues_restore(capture, data->tg_trigslot))
-		mark_stale_once(capture, MIRROR_RESTORED_ROWS);
-	else if (capture->attnums == NULL || (!capture->has_key && !TRIGGER_FIRED_BY_INSERT(data->tg_event)))
-		mark_stale_once(capture, MIRROR_ALL_ROWS);
-	else
-	{
-		mirror_queue_insert(queue, capture->attnums, data->tg_trigslot);
-		if (TRIGGER_FIRED_BY_INSERT(data->tg_event))
-			note_new_key(capture, data->tg_trigslot, data->tg_trigtuple);
-		else if (TRIGGER_FIRED_BY_UPDATE(data->tg_event) &&
-				 changes_key(capture->attnums, RelationGetDescr(queue), data->tg_trigslot,
-							 data->tg_newslot))
-		{
-			mirror_queue_insert(queue, capture->attnums, data->tg_newslot);
-			note_new_key(capture, data->tg_newslot, data->tg_newtuple);
-		}
-	}
+	queue_change(capture, queue, data);
 	table_close(queue, NoLock);
 }
 
@@ -362,7 +351,7 @@ lakefdw_mirror_change(PG_FUNCTION_ARGS)
 	{
 		/* The check of a replicated transaction needs the source's rows. */
 		late_rows_check(0);
-		late_rows_remove(mirror, RelationGetRelid(data->tg_relation));
+		mirror_queue_old_rows(mirror, RelationGetRelid(data->tg_relation));
 		stale_mark_partition(mirror, RelationGetRelid(data->tg_relation), false);
 	}
 	PG_RETURN_POINTER(NULL);

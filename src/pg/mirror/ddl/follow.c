@@ -11,8 +11,8 @@
  * 2. Rows that join or leave the source are marked as stale in the same transaction.  Those that
  * leave a tiered source can become cold instead (cold_partition.c).
  *
- * 3. A trigger that is disabled or dropped is restored before the command ends, except during the
- * restore of a dump (source_restore.c).
+ * 3. A trigger that is disabled or dropped is restored before the command ends.  But a dump
+ * that drops the row trigger is about to replace the source, so the mirror is detached instead.
  *
  * 4. If the source gets a part whose changes cannot be queued, all rows are marked as stale.
  * They stay so, because refresh_lock() refuses such a source.
@@ -44,12 +44,10 @@
 #include "pg/mirror/ddl/follow_columns.h"
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/ddl/mirror_dump.h"
-#include "pg/mirror/ddl/source_restore.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/refresh.h"
-#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/cold_partition.h"
@@ -111,8 +109,7 @@ partition_clause(const Node *statement)
 static bool
 is_tiered(const Mirror *mirror)
 {
-	return mirror != NULL && mirror->tiering_column != NULL && OidIsValid(mirror->owner) &&
-		!source_restore_is_running(mirror);
+	return mirror != NULL && mirror->tiering_column != NULL && OidIsValid(mirror->owner);
 }
 
 static void
@@ -160,24 +157,6 @@ source_leaves(const Node *statement, const Mirror *mirror)
 	remember_leaving(statement, list_make1_oid(mirror->source));
 }
 
-/*
- * A dump's settings last for the rest of its session.  A later command must not discard rows that
- * were meant to become cold, so we also require the exact form of pg_dump's DROP.
- */
-static DepartureKind
-departure_kind(const Node *statement, const Mirror *mirror)
-{
-	const DropStmt *drop = (const DropStmt *) statement;
-
-	if (IsA(statement, AlterTableStmt))
-		return DEPARTURE_DETACH;
-	if (IsA(statement, DropStmt) && drop->removeType == OBJECT_TABLE && drop->behavior == DROP_RESTRICT &&
-		list_length(drop->objects) == 1 && list_length(linitial(drop->objects)) == 2 &&
-		restored_rows_come_from_owner(mirror->source))
-		return DEPARTURE_RESTORE;
-	return DEPARTURE_DROP;
-}
-
 static _Noreturn void
 throw_concurrent_change(Oid relid)
 {
@@ -217,7 +196,7 @@ partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 					errmsg("cannot detach a partition of a tiered table concurrently"),
 					errhint("Omit CONCURRENTLY."));
 		cold_partition_leave(((Mirror *) lfirst(mirror))->target, relid,
-							 departure_kind(statement, lfirst(mirror)));
+							 IsA(statement, AlterTableStmt) ? DEPARTURE_DETACH : DEPARTURE_DROP);
 		prepared = lappend_oid(prepared, ((Mirror *) lfirst(mirror))->target);
 	}
 	LockRelationOid(parent, mode);
@@ -236,7 +215,9 @@ partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 	{
 		if (is_tiered(lfirst(mirror)) && !list_member_oid(prepared, ((Mirror *) lfirst(mirror))->target))
 			throw_concurrent_change(relid);
-		foreach(table, is_tiered(lfirst(mirror)) ? NIL : tables)
+		if (is_tiered(lfirst(mirror)))
+			continue;
+		foreach(table, tables)
 			stale_mark_partition(lfirst(mirror), lfirst_oid(table), mode != AccessExclusiveLock);
 
 		/*
@@ -293,7 +274,7 @@ end_with_source(Mirror *mirror, Snapshot snapshot)
 
 	mirror_drop_objects(mirror->target);
 	if (OidIsValid(relation_owner(mirror->target)) && (source == NULL || ((Form_pg_class) GETSTRUCT(source))->relrowsecurity))
-		mirror_store(&(Mirror) {mirror->target, .name = MIRROR_RESTRICTED});
+		mirror_store(&(Mirror) {mirror->target, .name = MIRROR_RESTRICTED, .phase = MIRROR_ENDED});
 }
 
 /*
@@ -346,22 +327,6 @@ may_drop(Oid relid)
 }
 
 static void
-lock_restored_source(Mirror *mirror, Oid dropped)
-{
-	mirror_check_not_nested();
-	mirror_lock_definition(mirror);
-	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
-	if (!source_restore_is_running(mirror) || !OidIsValid(relation_owner(dropped)) || !may_drop(dropped))
-		ereport(ERROR,
-				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				errmsg("could not serialize access due to concurrent change of a mirror"));
-
-	/* The owner of a schema can drop tables, but cannot save their old rows. */
-	if (mirror->tiering_column != NULL)
-		privilege_check_owner(mirror->target);
-}
-
-static void
 before_drop_table(const Node *statement, const RangeVar *name)
 {
 	Oid			previous = InvalidOid;
@@ -377,21 +342,8 @@ before_drop_table(const Node *statement, const RangeVar *name)
 		{
 			Mirror	   *mirror = mirror_of_source(lfirst_oid(cell));
 
-			if (mirror != NULL && source_restore_is_running(mirror))
-			{
-				lock_restored_source(mirror, relid);
-				source_restore_release(mirror);
-			}
-			else if (is_tiered(mirror))
+			if (is_tiered(mirror))
 				source_leaves(statement, mirror);
-		}
-		foreach_ptr(Mirror, mirror, mirrors_containing(relation_partition_parent(relid)))
-		{
-			if (mirror->tiering_column != NULL && source_restore_is_running(mirror))
-			{
-				lock_restored_source(mirror, relid);
-				source_restore_drop_partition(mirror, relid);
-			}
 		}
 		partition_leaves(statement, relid, AccessExclusiveLock);
 		previous = relid;
@@ -420,9 +372,9 @@ before_alter(AlterTableStmt *statement)
 
 	/* A refresh that waits for the source already has the mirror's lock. */
 	parent = RangeVarGetRelid(statement->relation, NoLock, true);
-	foreach(cell, privilege_is_owner(parent, GetUserId()) ? mirrors_containing(parent) : NIL)
+	foreach(cell, mirrors_containing(parent))
 	{
-		if (is_tiered(lfirst(cell)))
+		if (is_tiered(lfirst(cell)) && privilege_is_owner(parent, GetUserId()))
 			(void) refresh_lock_target(((Mirror *) lfirst(cell))->target);
 	}
 	parent = AlterTableLookupRelation(statement, mode);
@@ -510,15 +462,17 @@ check_tables(Oid relid, const Command *command)
 {
 	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 	{
-		bool		is_restore = source_restore_is_running(mirror) && command->tag != CMDTAG_ALTER_TRIGGER;
+		/* A dump creates the triggers after it has loaded the rows. */
+		bool		awaits_triggers = mirror->phase == MIRROR_RESTORED && session_restores_dump() &&
+			!OidIsValid(get_trigger_oid(mirror->source, mirror_trigger_name(mirror->name, false), true));
 
 		/*
 		 * A cascade spares our triggers, and must not fail for those of
 		 * another owner.
 		 */
-		if (!is_restore && (!command->is_drop || command->tag == CMDTAG_DROP_TRIGGER))
+		if (!awaits_triggers && (!command->is_drop || command->tag == CMDTAG_DROP_TRIGGER))
 			mirror_create_triggers(mirror, mirror_source_tables(relid, AccessShareLock));
-		if ((is_restore && command->is_drop) || mirror_find_obstacle(relid) != NULL)
+		if (mirror_find_obstacle(relid) != NULL)
 			mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	}
 }
@@ -529,7 +483,9 @@ needs_check(const Node *statement)
 {
 	ListCell   *cell;
 
-	foreach(cell, IsA(statement, AlterTableStmt) ? ((AlterTableStmt *) statement)->cmds : NIL)
+	if (!IsA(statement, AlterTableStmt))
+		return true;
+	foreach(cell, ((AlterTableStmt *) statement)->cmds)
 	{
 		AlterTableType type = lfirst_node(AlterTableCmd, cell)->subtype;
 
@@ -538,7 +494,7 @@ needs_check(const Node *statement)
 			type == AT_DisableTrigUser || type == AT_SetUnLogged || type == AT_DropColumn)
 			return true;
 	}
-	return !IsA(statement, AlterTableStmt);
+	return false;
 }
 
 /* A cascade, as from an extension or a function in a partition key, has dropped a child of these. */
@@ -658,7 +614,9 @@ follow_set_expression(Oid relid, const AlterTableStmt *statement)
 
 	foreach_ptr(const AlterTableCmd, subcommand, statement->cmds)
 		is_set |= compat_is_set_expression(subcommand);
-	foreach_ptr(const Mirror, mirror, is_set ? mirrors_containing(relid) : NIL)
+	if (!is_set)
+		return;
+	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 	{
 		if (mirror->source == relid && !skips_partitions)
 			continue;
@@ -682,8 +640,11 @@ relation_changed(Oid relid, const Command *command)
 
 	if (IsA(command->statement, AlterTableStmt))
 		follow_set_expression(relid, (AlterTableStmt *) command->statement);
-	foreach_oid(parent, get_rel_relispartition(relid) ? NIL : relation_parents(relid, NULL))
+	foreach_oid(parent, relation_parents(relid, NULL))
 	{
+		if (get_rel_relispartition(relid))
+			break;
+
 		/* A child's keys are not checked, and would replace cold rows. */
 		if (!command->is_drop && is_tiered(mirror_of_source(parent)))
 			ereport(ERROR,
@@ -745,6 +706,21 @@ table_dropped(Oid relid, const Command *command)
 	}
 }
 
+/* A dump drops the row trigger before it replaces a source, and creates it after the load. */
+static void
+follow_dumped_trigger(const FormData_pg_trigger *trigger, CommandTag tag)
+{
+	Mirror	   *mirror = mirror_of_source(trigger->tgrelid);
+	const char *label = mirror_trigger_label(trigger);
+
+	if (tag == CMDTAG_CREATE_TRIGGER && mirror == NULL)
+		mirror_adopt(trigger->tgrelid, label);
+	if (tag != CMDTAG_DROP_TRIGGER || mirror == NULL || strcmp(mirror->name, label) != 0)
+		return;
+	ddl_protect_main("alter the source of", get_rel_name(mirror->target));
+	mirror_detach(mirror, _("Its trigger has been dropped.  If it has no cold rows, it resumes when the restore recreates that."));
+}
+
 /* Returns the table whose mirror an object of the command can affect, or InvalidOid. */
 static Oid
 affected_table(const ObjectAddress *object, const Command *command)
@@ -755,7 +731,6 @@ affected_table(const ObjectAddress *object, const Command *command)
 	if (object->classId == TriggerRelationId)
 	{
 		Form_pg_trigger trigger;
-		const Mirror *mirror;
 
 		row = system_row(TriggerRelationId, TriggerOidIndexId, object->objectId, snapshot);
 		trigger = row == NULL ? NULL : (Form_pg_trigger) GETSTRUCT(row);
@@ -763,12 +738,8 @@ affected_table(const ObjectAddress *object, const Command *command)
 			return InvalidOid;
 		if (!command->is_drop && mirror_get(trigger->tgrelid) != NULL)
 			mirror_check_target_triggers(trigger->tgrelid);
-		if (command->tag == CMDTAG_DROP_TRIGGER && mirror_trigger_label(trigger) != NULL &&
-			(mirror = mirror_of_source(trigger->tgrelid)) != NULL && source_restore_is_running(mirror))
-			source_restore_begin(mirror);
-		if (command->tag == CMDTAG_CREATE_TRIGGER && session_restores_dump() &&
-			mirror_trigger_label(trigger) != NULL)
-			mirror_adopt(trigger->tgrelid, mirror_trigger_label(trigger));
+		if (mirror_trigger_label(trigger) != NULL && session_restores_dump())
+			follow_dumped_trigger(trigger, command->tag);
 		return trigger->tgrelid;
 	}
 	if (object->classId != RelationRelationId)
@@ -798,7 +769,7 @@ check_dropped_column(const ObjectAddress *object)
 	const Mirror *mirror = object->classId == RelationRelationId && object->objectSubId > 0 ?
 		mirror_get(object->objectId) : NULL;
 
-	if (mirror != NULL && OidIsValid(mirror->owner) && refresh_decide_cold_rows(mirror))
+	if (mirror != NULL && OidIsValid(mirror->owner) && mirror_has_cold_rows(mirror))
 		ereport(ERROR,
 				errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
 				errmsg("cannot drop a column of mirror \"%s\" indirectly", get_rel_name(mirror->target)),
@@ -814,8 +785,11 @@ objects_changed(const Command *command)
 	ListCell   *cell;
 
 	/* This comes first, because a mirror ends if its source is among them. */
-	foreach(cell, command->is_drop ? objects : NIL)
-		check_dropped_column(lfirst(cell));
+	if (command->is_drop)
+	{
+		foreach(cell, objects)
+			check_dropped_column(lfirst(cell));
+	}
 	foreach(cell, objects)
 		relids = lappend_oid(relids, affected_table(lfirst(cell), command));
 	list_sort(relids, list_oid_cmp);

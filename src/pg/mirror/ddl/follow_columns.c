@@ -35,7 +35,6 @@
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/late_rows.h"
-#include "pg/mirror/tiering/unclaimed.h"
 #include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
 #include "pg/util/lake_objects.h"
@@ -215,7 +214,8 @@ find_changes(const Mirror *mirror, const TableChange *change, const Node *statem
 			 * A copy of the database keeps its queued keys when it adds a
 			 * column, since giving them up can require a write to the lake.
 			 */
-			result.spoils_queue |= old_name != NULL || !mirror->has_key || catalog_identity_name() != NULL;
+			result.spoils_queue |= old_name != NULL || mirror->tiering_column == NULL ||
+				mirror_may_write(mirror);
 		}
 	}
 	return result;
@@ -228,7 +228,9 @@ follow_tiering_column(Mirror *mirror, const TableChange *change, const ColumnCha
 	const char *column = mirror->tiering_column;
 	ListCell   *cell;
 
-	foreach(cell, column == NULL ? NIL : columns->changed)
+	if (column == NULL)
+		return;
+	foreach(cell, columns->changed)
 	{
 		const char *old_name = change->before.columns[lfirst_int(cell)].key.attribute;
 		const char *name = change->after.columns[lfirst_int(cell)].key.attribute;
@@ -256,14 +258,16 @@ set_columns_aside(const Mirror *mirror, const TableChange *change, const ColumnC
 {
 	List	   *names = NIL;
 
-	foreach_int(index, mirror->tiering_column == NULL ? NIL : columns->changed)
+	if (mirror->tiering_column == NULL)
+		return NIL;
+	foreach_int(index, columns->changed)
 	{
 		const char *old_name = change->before.columns[index].key.attribute;
 		const char *name = change->after.columns[index].key.attribute;
 		const char *taken = name != NULL ? name : old_name;
 
 		LockRelationOid(mirror->target, AccessExclusiveLock);
-		if (!strings_equal(old_name, name) && get_attnum(mirror->target, taken) > 0 && refresh_decide_cold_rows(mirror))
+		if (!strings_equal(old_name, name) && get_attnum(mirror->target, taken) > 0 && mirror_has_cold_rows(mirror))
 			names = lappend(names, cold_columns_set_aside(mirror, taken));
 	}
 	return names;
@@ -299,7 +303,7 @@ static List *
 alter_target(const Mirror *mirror, const TableChange *change, const ColumnChanges *columns,
 			 const Node *statement)
 {
-	bool		writes_lake = columns->rewritten != NIL && refresh_decide_cold_rows(mirror);
+	bool		writes_lake = columns->rewritten != NIL && mirror_has_cold_rows(mirror);
 	List	   *kept;
 	ListCell   *cell;
 
@@ -323,13 +327,12 @@ alter_target(const Mirror *mirror, const TableChange *change, const ColumnChange
 
 		if (!writes_lake || change->before.columns[index].key.attribute != NULL)
 			alter_column(mirror, change, index, statement);
-		else if (catalog_identity_name() != NULL)
-			cold_columns_add(mirror, change, index, statement);
 		else
-			unclaimed_add_column(mirror, change->after.columns[index].key.attribute,
-								 cold_columns_default(change, index, statement));
+			cold_columns_add(mirror, change, index, statement);
 	}
-	foreach(cell, writes_lake ? columns->rewritten : NIL)
+	if (!writes_lake)
+		return kept;
+	foreach(cell, columns->rewritten)
 	{
 		const ColumnDefinition *column = &change->after.columns[lfirst_int(cell)];
 
@@ -349,7 +352,7 @@ check_not_null(const Mirror *mirror, const TableChange *change, const List *rewr
 	for (int i = 0; i < change->column_count; i++)
 	{
 		if (change->after.columns[i].not_null &&
-			(!change->before.columns[i].not_null || list_member_int(rewritten, i)) && refresh_decide_cold_rows(mirror))
+			(!change->before.columns[i].not_null || list_member_int(rewritten, i)) && mirror_has_cold_rows(mirror))
 			cold_columns_check_not_null(mirror, change->after.columns[i].key.attribute);
 	}
 }
@@ -367,12 +370,15 @@ give_up_queue(const Mirror *mirror, const ColumnChanges *columns, const Node *st
 	mirror_lock_definition(mirror);
 	LockRelationOid(mirror->source, AccessExclusiveLock);
 	LockRelationOid(mirror->queue, AccessExclusiveLock);
-	has_cold_rows = session_restores_dump() ? mirror_has_cold_rows(mirror) : refresh_decide_cold_rows(mirror);
+	has_cold_rows = mirror_has_cold_rows(mirror);
 	PushActiveSnapshot(GetLatestSnapshot());
 	is_stale = columns->rewritten != NIL || has_cold_rows ||
 		mirror_queue_count(mirror, GetActiveSnapshot(), 1) > 0;
 	PopActiveSnapshot();
-	mirror_state_mark_stale(mirror->target, is_stale ? MIRROR_ALL_ROWS : MIRROR_NO_ROWS, true);
+
+	/* A mark would keep the dump that adds the key from restoring the boundary. */
+	if (is_stale || mirror->phase != MIRROR_SCHEMA_ONLY)
+		mirror_state_mark_stale(mirror->target, is_stale ? MIRROR_ALL_ROWS : MIRROR_NO_ROWS, true);
 
 	/* DROP ... CASCADE has already taken a column of the key from the queue. */
 	if (columns->changed != NIL && !IsA(statement, AlterTableStmt))
@@ -383,7 +389,7 @@ give_up_queue(const Mirror *mirror, const ColumnChanges *columns, const Node *st
 void
 follow_check_no_cold_rows(const Mirror *mirror)
 {
-	if (refresh_decide_cold_rows(mirror))
+	if (mirror_has_cold_rows(mirror))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot convert the cold rows of mirror \"%s\"", get_rel_name(mirror->target)),
@@ -393,7 +399,7 @@ follow_check_no_cold_rows(const Mirror *mirror)
 
 /*
  * Cold values cannot be kept for a dropped attribute, and the text of a range would lack a new one.
- * A rename must reach the lake atomically, and that of an unrelated role never does (commands/ddl.c).
+ * A rename must reach the lake at once, and that of an unrelated role does not (ddl/ddl.c).
  */
 void
 follow_attributes(const Mirror *mirror, const TableChange *type)
@@ -407,34 +413,12 @@ follow_attributes(const Mirror *mirror, const TableChange *type)
 		const char *old_name = type->before.columns[i].key.attribute;
 		const char *name = type->after.columns[i].key.attribute;
 
-		if (strings_equal(old_name, name) || !refresh_decide_cold_rows(mirror))
+		if (strings_equal(old_name, name) || !mirror_has_cold_rows(mirror))
 			continue;
 		if (old_name == NULL ? list_member_oid(range_users(get_rel_type_id(type->relid)), mirror->target) :
-			name == NULL || !is_related || mirror_is_external(mirror))
+			name == NULL || !is_related)
 			follow_check_no_cold_rows(mirror);
 	}
-}
-
-/*
- * Migrations can have the settings of a dump.  But a dump drops our triggers before any key, defines
- * keys with ALTER TABLE ONLY, and neither adds nor converts columns.
- */
-static bool
-may_be_restore(const Mirror *mirror, const Node *statement)
-{
-	const AlterTableStmt *alter = (const AlterTableStmt *) statement;
-	bool		may_change_key = IsA(statement, DropStmt);
-
-	foreach_ptr(const AlterTableCmd, command, IsA(statement, AlterTableStmt) ? alter->cmds : NIL)
-	{
-		AlterTableType type = command->subtype;
-		bool		defines_key = type == AT_ReplicaIdentity ||
-			(type == AT_AddConstraint && castNode(Constraint, command->def)->contype == CONSTR_PRIMARY);
-
-		may_change_key |= type == AT_DropConstraint || type == AT_AddColumn || type == AT_AlterColumnType ||
-			(defines_key && alter->relation->inh);
-	}
-	return session_restores_dump() && !(may_change_key && mirror_is_tracking(mirror));
 }
 
 void
@@ -452,16 +436,14 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 		mirror_check_source(mirror->source);
 	follow_tiering_column(mirror, change, &columns);
 	key = mirror_choose_key(mirror);
-	if (!may_be_restore(mirror, statement))
+	if (mirror->phase == MIRROR_TIERED)
 		mirror_check_tiering_key(mirror, true);
 
 	/*
-	 * A restore registers the mirror with its key, and then creates the
-	 * indexes in any order.
+	 * A dump restores the queue with its key, and then creates the indexes in any order.  The
+	 * claim compares the result.
 	 */
-	if (!IsA(statement, RenameStmt) &&
-		(columns.changed != NIL || !may_be_restore(mirror, statement) || !mirror->has_key ||
-		 (key != NIL && !mirror_state_read(mirror->target, NULL).is_copied)))
+	if (!IsA(statement, RenameStmt) && (columns.changed != NIL || mirror->phase != MIRROR_RESTORED))
 		columns.spoils_queue |= !mirror_has_key(mirror, key);
 	if (columns.spoils_queue)
 		needs_refresh = give_up_queue(mirror, &columns, statement);

@@ -67,7 +67,10 @@ lock_order_drop_trigger(const DropStmt *drop)
 	Oid			relid = RangeVarGetRelid(linitial(dropped_from(drop)), NoLock, true);
 
 	if (privilege_is_owner(relid, GetUserId()) && mirror_of_source(relid) != NULL)
+	{
+		(void) lock_order_lock_targets(relid);
 		LockRelationOid(relid, AccessExclusiveLock);
+	}
 }
 
 /* Returns the RangeVars of the tables or indexes whose readers a statement blocks. */
@@ -110,7 +113,9 @@ lock_order_prepare(const Node *statement)
 	ListCell   *name;
 
 	/* Our own scripts may not have created the table of mirrors yet. */
-	foreach(name, creating_extension ? NIL : blocked_relations(statement))
+	if (creating_extension)
+		return;
+	foreach(name, blocked_relations(statement))
 	{
 		Oid			relid = lfirst(name) == NULL ? InvalidOid : RangeVarGetRelid(lfirst(name), NoLock, true);
 		Oid			table = IndexGetRelation(relid, true);

@@ -5,16 +5,14 @@
  * forge those.  They are granted only to the owner of both tables, and affect only that mirror.
  *
  * 1. The schema has a label on the foreign table and in the name of the source's trigger.  That
- * is enough for a mirror without state.
+ * is enough for a mirror without cold rows, which is simply copied again.
  *
  * 2. The data has the rows of lake.mirror_dump, which a function supplies and a trigger consumes:
- * one with the state of each mirror, followed by others with the queue of a tiered one.
+ * one with the policy and the boundary of each tiered mirror, followed by others with its queue.
+ * A parallel restore, or one in several steps, can deliver them before or after the trigger.
  *
- * A parallel restore, or one in several steps, can deliver the two in either order.  A dump
- * of only the source has just the trigger, which finds the mirror that DROP TABLE has left waiting.
- *
- * A source is loaded before it has triggers, and can lose or change rows unnoticed.  The first
- * refresh therefore copies its hot rows again.
+ * 3. Nothing shows whether a restore is complete, or whether its parts come from one dump.  So the
+ * lake table of a tiered mirror is not written until the claim has compared it with the source.
  */
 #include "postgres.h"
 
@@ -26,16 +24,20 @@
 #include "foreign/foreign.h"
 #include "funcapi.h"
 #include "miscadmin.h"
+#include "pg/mirror/tiering/attach.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rls.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 #include "utils/varlena.h"
 
+#include "pg/catalog/catalog_identity.h"
+#include "pg/ddl/ddl_definition.h"
 #include "pg/mirror/create_mirror.h"
 #include "pg/mirror/ddl/mirror_dump.h"
 #include "pg/mirror/mirror_objects.h"
@@ -43,16 +45,20 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_sql.h"
 #include "pg/mirror/mirror_triggers.h"
-#include "pg/mirror/restored_rows.h"
+#include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/set_tiering.h"
+#include "pg/pending/open_relation.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_dump_mirrors);
 PG_FUNCTION_INFO_V1(lakefdw_restore_mirror);
 PG_FUNCTION_INFO_V1(lakefdw_rebuild_queue);
+PG_FUNCTION_INFO_V1(lakefdw_detach_mirror);
 
 /* The memory at which the entries of a queue continue in another row */
 #define MAX_ROW_BYTES (4 << 20)
@@ -70,7 +76,7 @@ enum
 	DUMP_TIME_ZONE,
 	DUMP_BOUNDARY,
 	DUMP_REFRESH,
-	DUMP_EVICTION,
+	DUMP_OBSOLETE,				/* only in dumps of version 0.7.0 */
 	DUMP_STALE,					/* see stale_kinds() */
 	DUMP_ENTRIES,
 	DUMP_COLUMNS
@@ -172,16 +178,14 @@ dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 		.values[DUMP_TIME_ZONE] = PointerGetDatum(mirror->time_zone),
 		.values[DUMP_BOUNDARY] = TimestampGetDatum(state.tiering.boundary),
 		.values[DUMP_REFRESH] = Int64GetDatum(state.refresh),
-		.values[DUMP_EVICTION] = Int64GetDatum(state.tiering.eviction),
-		.nulls[DUMP_TIERING_COLUMN] = mirror->tiering_column == NULL,
 		.nulls[DUMP_KEEP_LOCAL] = mirror->keep_local == NULL,
 		.nulls[DUMP_KEEP_LAKE] = mirror->keep_lake == NULL,
-		.nulls[DUMP_TIME_ZONE] = mirror->time_zone == NULL,
-		.nulls[DUMP_BOUNDARY] = !state.is_tiered,
-		.nulls[DUMP_REFRESH] = !state.is_copied,
+		.nulls[DUMP_OBSOLETE] = true,
 		.nulls[DUMP_ENTRIES] = true
 	};
 
+	if (!state.is_tiered || mirror->tiering_column == NULL)
+		return;
 	if (check_enable_rls(mirror->source, InvalidOid, true) == RLS_ENABLED ||
 		state.changes != mirror_state_read(mirror->target, NULL).changes)
 		state.stale = lappend(state.stale, &all);
@@ -189,7 +193,7 @@ dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 	tuplestore_putvalues(result->setResult, result->setDesc, row.values, row.nulls);
 
 	/* Only the queue tells late rows and deleted ones from cold rows. */
-	if (state.is_tiered && sees_rows)
+	if (sees_rows)
 		mirror_queue_visit(mirror->queue, GetActiveSnapshot(), dump_entry, &row);
 	flush_entries(&row);
 }
@@ -237,30 +241,7 @@ throw_mismatch(void)
 			errmsg("the dump does not match the tables of the mirror"));
 }
 
-/* Could lake.mirror() have created the foreign table?  Scans of the source check no constraint. */
-static bool
-is_plain_copy(Oid target, Oid source)
-{
-	Relation	rel = table_open(target, NoLock);
-	List	   *options = GetForeignTable(target)->options;
-	bool		result = rel->rd_att->constr == NULL && !has_superclass(target) &&
-		options_find(options, "format") == NULL && options_find(options, "primary_key") == NULL;
-	ListCell   *cell;
-
-	table_close(rel, NoLock);
-	/* See own_columns.c. */
-	foreach(cell, mirror_columns(options_find(options, "tiering_column") != NULL ? source : target))
-	{
-		const char *name = strVal(lfirst(cell));
-
-		/* With another type modifier, a refresh could round the values. */
-		result = result && get_atttype(target, get_attnum(target, name)) == mirror_column_type(source, name) &&
-			mirror_define_column(target, name)->typeName->typemod == mirror_define_column(source, name)->typeName->typemod;
-	}
-	return result;
-}
-
-/* Checks the privileges for a request, and returns the locked mirror.  It may lack a queue. */
+/* Checks the privileges for a request, and returns the locked mirror.  It may be detached. */
 static Mirror *
 lock_requested(Oid target, Oid source)
 {
@@ -270,9 +251,10 @@ lock_requested(Oid target, Oid source)
 	mirror_lock_own_table(target, AccessExclusiveLock);
 	mirror_lock_own_table(source, AccessShareLock);
 	mirror = mirror_get(target);
-	if (mirror == NULL || mirror->owner != relation_owner(source) ||
+	if (mirror == NULL ||
 		(OidIsValid(mirror->source) ? mirror->source != source : mirror_of_source(source) != NULL) ||
-		strlen(mirror_trigger_name(mirror->name, true)) >= NAMEDATALEN || !is_plain_copy(target, source))
+		strlen(mirror_trigger_name(mirror->name, true)) >= NAMEDATALEN ||
+		mirror_find_difference(target, source, mirror->tiering_column != NULL) != NULL)
 		throw_mismatch();
 	/* Other obstacles may be temporary, and only suspend refreshes. */
 	if ((get_rel_relkind(source) != RELKIND_RELATION && get_rel_relkind(source) != RELKIND_PARTITIONED_TABLE) ||
@@ -284,22 +266,70 @@ lock_requested(Oid target, Oid source)
 		if (((Mirror *) lfirst(cell))->target != target && strcmp(((Mirror *) lfirst(cell))->name, mirror->name) == 0)
 			throw_mismatch();
 	}
-	mirror->source = source;
 	return mirror;
+}
+
+/* Opens the lake table as its owner.  Before the claim, its metadata file may be missing. */
+static const LakeRelation *
+open_lake_table(const Mirror *mirror)
+{
+	SavedIdentity caller = refresh_become_owner(mirror);
+	LakeOpen	how = {.snapshot = GetActiveSnapshot(), .without_columns = true};
+	const LakeRelation *relation = lake_relation_open(mirror->target, &how);
+
+	identity_restore(&caller);
+	return relation;
+}
+
+/* lake_try callback: corrects the phase of a Mirror from its lake table. */
+static void
+examine_lake_table(void *arg)
+{
+	Mirror	   *mirror = arg;
+	const LakeRelation *relation = open_lake_table(mirror);
+
+	if (relation->snapshot == NULL && mirror->tiering_column != NULL)
+		mirror->phase = MIRROR_SCHEMA_ONLY;
+	if (relation->snapshot != NULL &&
+		table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_TIERED) != NULL)
+		mirror->phase = MIRROR_DETACHED;
 }
 
 /* lake_try callback; arg is a Mirror with only the two tables. */
 static void
 adopt(void *arg)
 {
-	Mirror	   *mirror = lock_requested(((Mirror *) arg)->target, ((Mirror *) arg)->source);
+	const Mirror *request = arg;
+	Mirror	   *mirror = lock_requested(request->target, request->source);
+	MirrorState state = mirror_state_read(mirror->target, NULL);
 
-	if (OidIsValid(mirror->queue))
+	if (mirror->phase != MIRROR_DETACHED)
 		return;
-	tiering_set_policy(mirror, options_find_local(GetForeignTable(mirror->target)->options, "tiering_column"),
-					   mirror->keep_local, mirror->keep_lake, mirror->time_zone);
+	if (mirror->tiering_column == NULL)
+		mirror->phase = MIRROR_PLAIN;
+	if (state.is_tiered && state.tiering.boundary == DT_NOBEGIN)
+		mirror->phase = MIRROR_TIERED;
+	else if (!state.is_tiered && !mirror_is_external(mirror))
+		(void) lake_try(examine_lake_table, mirror);
+	if (mirror->phase == MIRROR_DETACHED)
+	{
+		/* The boundary may still follow.  If not, lake.mirrors must show the table. */
+		mirror_store(mirror);
+		if (!catalog_identity_has_dump())
+			ereport(WARNING,
+					errmsg("mirror \"%s\" is detached from its source",
+						   get_rel_name(mirror->target)),
+					errdetail("A mirror with cold rows resumes only after a restore of the whole database."),
+					mirror_attach_hint(mirror->target));
+		return;
+	}
+	mirror->source = request->source;
+	if (mirror->phase != MIRROR_PLAIN)
+		tiering_set_policy(mirror, mirror->tiering_column, mirror->keep_local, mirror->keep_lake,
+						   mirror->time_zone);
 	mirror_create_queue(mirror, mirror_choose_key(mirror), false);
-	restored_rows_mark(mirror);
+	if (mirror->phase != MIRROR_SCHEMA_ONLY)
+		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 }
 
 /* One owner's mirror must not keep the others from being restored. */
@@ -321,13 +351,11 @@ mirror_adopt(Oid source, const char *name)
 	List	   *targets = NIL;
 	ListCell   *cell;
 
-	if (mirror_of_source(source) != NULL)
-		return;
 	foreach(cell, foreign_tables_list(InvalidOid))
 	{
 		const Mirror *mirror = mirror_get(lfirst_oid(cell));
 
-		if (mirror != NULL && !OidIsValid(mirror->source) && strcmp(mirror->name, name) == 0 &&
+		if (mirror != NULL && mirror->phase == MIRROR_DETACHED && strcmp(mirror->name, name) == 0 &&
 			mirror->owner == relation_owner(source))
 			targets = lappend_oid(targets, mirror->target);
 	}
@@ -341,101 +369,43 @@ mirror_adopt(Oid source, const char *name)
 }
 
 /*
- * A copy moves its cold rows back without writing to the lake (see unclaimed.c), so even the dump
- * that it came from seems newer.  That boundary would show the lake's versions of those rows too.
- */
-static void
-check_recalled_source(const Mirror *mirror, const MirrorState *state, const DumpRow *row)
-{
-	Boundary	boundary = boundary_of(mirror, state);
-
-	if (!state->is_tiered || boundary.value != DT_NOBEGIN || state->refresh == 0 || state->tiering.drops == 0 ||
-		row->nulls[DUMP_BOUNDARY])
-		return;
-	boundary.value = DatumGetTimestamp(row->values[DUMP_BOUNDARY]);
-
-	/* A key does not help, since deleted rows would return. */
-	boundary.is_lost = true;
-	if (restored_rows_may_repeat(mirror, mirror->source, &boundary, GetActiveSnapshot()))
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cold rows of the dump may have been moved back to \"%s\"", get_rel_name(mirror->source)),
-				errhint("If the mirror lacks rows, move the source's rows with %s to another table, restore lake.mirror_dump again, and reconcile the mirror with that table.",
-						boundary_sql(&boundary, "<", boundary.value)));
-}
-
-/* Returns a positive number if the dump is newer than the state, and a negative one if it is older. */
-static int
-compare_with_state(const DumpRow *row, const MirrorState *state)
-{
-	int64		refresh = DatumGetInt64(row->values[DUMP_REFRESH]);
-	int64		eviction = DatumGetInt64(row->values[DUMP_EVICTION]);
-	Timestamp	boundary = DatumGetTimestamp(row->values[DUMP_BOUNDARY]);
-
-	if (refresh != state->refresh)
-		return refresh > state->refresh ? 1 : -1;
-	if (!state->is_tiered || row->nulls[DUMP_BOUNDARY])
-		return -1;
-	if (boundary != state->tiering.boundary)
-		return boundary > state->tiering.boundary ? 1 : -1;
-	return (eviction > state->tiering.eviction) - (eviction < state->tiering.eviction);
-}
-
-/*
- * Returns true if tiering is involved and the dump has nothing new, as when it is restored again for
- * another mirror's sake.  It would discard queued deletions, and bring back a former policy.
+ * A boundary describes the tables as they were dumped.  Once they have been used, it could be too
+ * low, or the cold rows could have missed a change of the source.  Every use leaves a queue entry,
+ * a mark of stale rows or a refresh.
  */
 static bool
-skip_known_state(const Mirror *mirror, const MirrorState *state, const DumpRow *row)
-{
-	int			order = compare_with_state(row, state);
-
-	if (order > 0 || state->refresh == 0 || (!state->is_tiered && row->nulls[DUMP_BOUNDARY]))
-		return false;
-	if (order < 0)
-		ereport(WARNING,
-				errmsg("mirror \"%s\" is newer than the dump", get_rel_name(mirror->target)),
-				errdetail("It keeps its tiering policy and its cold rows."));
-	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
-	return true;
-}
-
-/* Marks all rows as stale, and keeps what the former state and the dump's say about the cold rows. */
-static void
-restore_marks(const Mirror *mirror, const MirrorState *state, const char *dumped, bool checks_old_rows)
-{
-	static const StaleKind lasting[] = {MIRROR_LOADED_ROWS, MIRROR_DOUBTFUL_ROWS, MIRROR_CONTESTED_ROWS};
-	const char *kinds = psprintf("%s%s", stale_kinds(state), mirror->tiering_column != NULL ? dumped : "");
-
-	mirror_state_mark_stale(mirror->target, checks_old_rows ? MIRROR_RESTORED_ROWS : MIRROR_ALL_ROWS, true);
-	for (int i = 0; i < lengthof(lasting); i++)
-	{
-		if (strchr(kinds, lasting[i]) != NULL)
-			mirror_state_mark_stale(mirror->target, lasting[i], true);
-	}
-}
-
-/* A registered mirror may have seen changes since, so its state and the dump's are merged. */
-static void
-restore_state(Mirror *mirror, const DumpRow *row, const List *key)
+is_unused(const Mirror *mirror)
 {
 	MirrorState state = mirror_state_read(mirror->target, NULL);
-	bool		is_new = !OidIsValid(mirror->queue);
-	bool		keeps_queue = !is_new && mirror_has_key(mirror, key);
-	int64		refresh = DatumGetInt64(row->values[DUMP_REFRESH]);
-	int64		eviction = DatumGetInt64(row->values[DUMP_EVICTION]);
-	bool		has_cold_rows = !row->nulls[DUMP_BOUNDARY] && DatumGetTimestamp(row->values[DUMP_BOUNDARY]) != DT_NOBEGIN;
-	const char *stale = row->nulls[DUMP_STALE] ? "" : TextDatumGetCString(row->values[DUMP_STALE]);
 
-	if (!is_new && skip_known_state(mirror, &state, row))
-		return;
+	if (state.is_copied || state.is_tiered || state.stale_since != DT_NOEND)
+		return false;
+	return mirror->phase == MIRROR_DETACHED ||
+		(mirror->phase == MIRROR_SCHEMA_ONLY && mirror_queue_count(mirror, SnapshotSelf, 1) == 0);
+}
+
+static void
+restore_state(Mirror *mirror, Oid source, const DumpRow *row, const List *key)
+{
+	const char *stale = row->nulls[DUMP_STALE] ? "" : TextDatumGetCString(row->values[DUMP_STALE]);
+	MirrorState state = {.is_copied = true, .refresh = DatumGetInt64(row->values[DUMP_REFRESH])};
+	bool		keeps_queue = mirror->phase == MIRROR_SCHEMA_ONLY && mirror_has_key(mirror, key);
+
+	if (!is_unused(mirror))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("it has already been used in this database"),
+				errhint("Its cold rows are unchanged.  Restore the whole dump into a new database."));
+
+	/* With these letters, version 0.7.0 marked a restore that it had not yet repaired. */
+	if (state.refresh > PG_INT64_MAX / 2 || strpbrk(stale, "lc") != NULL)
+		throw_mismatch();
+	mirror->phase = MIRROR_RESTORED;
+	mirror->source = source;
 	tiering_set_policy(mirror, DatumGetCString(row->values[DUMP_TIERING_COLUMN]),
 					   DatumGetIntervalP(row->values[DUMP_KEEP_LOCAL]),
 					   DatumGetIntervalP(row->values[DUMP_KEEP_LAKE]),
 					   DatumGetCString(row->values[DUMP_TIME_ZONE]));
-	if (Max(refresh, eviction) > PG_INT64_MAX / 2 || (!keeps_queue && state.refresh > 0) ||
-		(mirror->tiering_column == NULL && !row->nulls[DUMP_BOUNDARY]))
-		throw_mismatch();
 	if (keeps_queue)
 		mirror_store(mirror);
 	else
@@ -447,37 +417,12 @@ restore_state(Mirror *mirror, const DumpRow *row, const List *key)
 		if (!mirror_is_key_type(mirror_column_type(mirror->queue, name->sval)))
 			throw_mismatch();
 	}
-
-	/* The source may have been changed while its boundary was unknown. */
-	if (!is_new && !state.is_tiered && has_cold_rows)
-		restored_rows_check_doubt(mirror, &state);
-	check_recalled_source(mirror, &state, row);
-
-	/*
-	 * A subscriber has queued the publisher's evictions as deletions, which
-	 * would remove those rows from the lake.  The dump has the right entries.
-	 */
-	if (keeps_queue && !row->nulls[DUMP_BOUNDARY] && refresh >= state.refresh)
-		mirror_queue_clear(mirror, GetActiveSnapshot());
-	state.is_copied |= !row->nulls[DUMP_REFRESH];
-	state.refresh = Max(state.refresh, refresh);
-
-	/* Rows may have moved back, which the next refresh must then record. */
-	if (refresh > 0 && stale[0] != '\0')
-		state.tiering.drops++;
-	if (state.is_copied)
-		mirror_state_replace(mirror->target, NULL, &state);
-
-	/* Without a key, a stale queue need not have the dump's own late rows. */
-	restore_marks(mirror, &state, stale, has_cold_rows &&
-				  (mirror->has_key || !is_new || stale[0] == '\0' ||
-				   strchr(stale, MIRROR_RESTORED_ROWS) != NULL));
+	mirror_state_replace(mirror->target, NULL, &state);
+	if (stale[0] != '\0')
+		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	state.tiering.refresh = state.refresh;
-	state.tiering.eviction = eviction == MIRROR_UNCLAIMED_EVICTION ? eviction : Max(state.tiering.eviction, eviction);
-	state.tiering.boundary = Max(state.is_tiered ? state.tiering.boundary : DT_NOBEGIN,
-								 DatumGetTimestamp(row->values[DUMP_BOUNDARY]));
-	if (!row->nulls[DUMP_BOUNDARY])
-		mirror_state_set_tiering(mirror->target, &state.tiering);
+	state.tiering.boundary = DatumGetTimestamp(row->values[DUMP_BOUNDARY]);
+	mirror_state_set_tiering(mirror->target, &state.tiering);
 }
 
 typedef struct Entries
@@ -533,36 +478,32 @@ static void
 restore_row(void *arg)
 {
 	const DumpRow *row = arg;
-	Mirror	   *mirror = lock_requested(find_table(row->values[DUMP_MIRROR]),
-										find_table(row->values[DUMP_SOURCE]));
+	Oid			source = find_table(row->values[DUMP_SOURCE]);
+	Mirror	   *mirror = lock_requested(find_table(row->values[DUMP_MIRROR]), source);
 	List	   *columns;
 	const ErrorData *error;
 	ListCell   *cell;
 
-	if (!SplitIdentifierString(TextDatumGetCString(row->values[DUMP_QUEUE_COLUMNS]), ',', &columns) ||
+	if (mirror->tiering_column == NULL ||
+		!SplitIdentifierString(TextDatumGetCString(row->values[DUMP_QUEUE_COLUMNS]), ',', &columns) ||
 		list_length(columns) > MaxHeapAttributeNumber)
 		throw_mismatch();
 	foreach(cell, columns)
 		lfirst(cell) = makeString(lfirst(cell));
 	if (row->nulls[DUMP_ENTRIES])
 	{
-		restore_state(mirror, row, DatumGetBool(row->values[DUMP_HAS_KEY]) ? columns : NIL);
+		restore_state(mirror, source, row, DatumGetBool(row->values[DUMP_HAS_KEY]) ? columns : NIL);
 		return;
 	}
-	mirror_check(mirror);
 
-	/* A key that has become cold since would be taken for a deletion. */
-	if (DatumGetInt64(row->values[DUMP_REFRESH]) != mirror_state_read(mirror->target, NULL).refresh)
-	{
-		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+	/* If the state was refused, a key that has become cold since would be taken for a deletion. */
+	if (mirror->phase != MIRROR_RESTORED ||
+		DatumGetInt64(row->values[DUMP_REFRESH]) != mirror_state_read(mirror->target, NULL).refresh)
 		return;
-	}
+	mirror_check(mirror);
 	error = lake_try(restore_entries, &(Entries) {mirror, columns, DatumGetArrayTypeP(row->values[DUMP_ENTRIES])});
-	if (error == NULL)
-		return;
-	ereport(WARNING,
-			errmsg("mirror \"%s\" will be copied again: %s", get_rel_name(mirror->target), error_text(error)));
-	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+	if (error != NULL)
+		mirror_detach(mirror, error_text(error));
 }
 
 /* The trigger of lake.mirror_dump */
@@ -581,12 +522,67 @@ lakefdw_restore_mirror(PG_FUNCTION_ARGS)
 	heap_deform_tuple(data->tg_trigtuple, RelationGetDescr(data->tg_relation), row.values, row.nulls);
 	if (row.nulls[DUMP_MIRROR] || row.nulls[DUMP_SOURCE] || row.nulls[DUMP_QUEUE_COLUMNS])
 		throw_mismatch();
-	try_restoring(restore_row, &row, TextDatumGetCString(row.values[DUMP_MIRROR]));
+
+	/* Version 0.7.0 also dumped the mirrors without a boundary. */
+	if (!row.nulls[DUMP_BOUNDARY] && !row.nulls[DUMP_TIERING_COLUMN])
+		try_restoring(restore_row, &row, TextDatumGetCString(row.values[DUMP_MIRROR]));
 	CommandCounterIncrement();
 	PG_RETURN_POINTER(NULL);
 }
 
-/* Replaces a mirror's queue, which in 0.7.0 could have any types.  The update script calls this. */
+/* ---- the claim ---- */
+
+/* lake_try callback; arg is the OID of a foreign table.  An error leaves it to the next claim. */
+static void
+finish_restore(void *arg)
+{
+	Mirror	   *mirror = refresh_lock_target(*(Oid *) arg);
+
+	if (mirror == NULL)
+		return;
+	if (mirror->phase == MIRROR_RESTORED)
+		attach_resume(refresh_lock(mirror->target));
+	else if (mirror->phase == MIRROR_DETACHED)
+	{
+		mirror_store(mirror);
+		ereport(WARNING,
+				errmsg("mirror \"%s\" is detached from its source", get_rel_name(mirror->target)),
+				mirror_attach_hint(mirror->target));
+	}
+	else if (mirror->phase == MIRROR_SCHEMA_ONLY && open_lake_table(mirror)->snapshot != NULL)
+		attach_release_source(mirror, _("Its tiering boundary has not been restored."));
+}
+
+void
+mirror_finish_restore(void)
+{
+	foreach_oid(relid, foreign_tables_list(InvalidOid))
+	{
+		const Mirror *mirror = mirror_get(relid);
+
+		if (mirror == NULL || mirror->phase == MIRROR_PLAIN || mirror->phase == MIRROR_TIERED)
+			continue;
+		ddl_push_snapshot();
+		try_restoring(finish_restore, &relid, get_rel_name(relid));
+		PopActiveSnapshot();
+	}
+}
+
+/* ---- the update from 0.7.0 ---- */
+
+/* Detaches a mirror, with the second argument as the reason. */
+Datum
+lakefdw_detach_mirror(PG_FUNCTION_ARGS)
+{
+	/* The script has changed the definition, which may be cached. */
+	CacheInvalidateRelcacheByRelid(PG_GETARG_OID(0));
+	CommandCounterIncrement();
+	attach_release_source(refresh_lock_target(PG_GETARG_OID(0)),
+						  text_to_cstring(PG_GETARG_TEXT_PP(1)));
+	PG_RETURN_VOID();
+}
+
+/* Replaces a mirror's queue, which in 0.7.0 could have any types. */
 Datum
 lakefdw_rebuild_queue(PG_FUNCTION_ARGS)
 {

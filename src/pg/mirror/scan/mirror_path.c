@@ -49,7 +49,8 @@ mirror_path_prepare(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan)
 	if (!plan->relation->is_replica || options->selector.kind != LAKE_SELECT_CURRENT ||
 		(bms_is_member(rel->relid, root->all_result_relids) &&
 		 (mirror_tiering_column(plan->relation->relid) == NULL || root->parse->mergeActionList != NIL)) ||
-		(writer != NULL && !writer->reads_cold_rows && !writer->skips_later_refreshes))
+		(writer != NULL && !writer->reads_cold_rows) ||
+		mirror_get(plan->relation->relid)->phase == MIRROR_DETACHED)
 		return;
 	mirror = mirror_of_target(plan->relation->relid);
 	plan->replica = palloc(sizeof *plan->replica);

@@ -25,6 +25,7 @@
 #include "access/parallel.h"
 #include "access/table.h"
 #include "access/tableam.h"
+#include "pg/mirror/tiering/attach.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -35,12 +36,10 @@
 #include "pg/config/selector.h"
 #include "pg/datum/from_datum.h"
 #include "pg/executor/scan/scan_bind.h"
-#include "pg/mirror/loaded_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
-#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pushdown/plan_private.h"
@@ -230,7 +229,8 @@ queue_is_complete(const Mirror *mirror, Snapshot snapshot)
 {
 	MirrorState state = mirror_state_read(mirror->target, snapshot);
 
-	return state.stale == NIL && mirror_is_tracking(mirror) && !mirror_queue_lags(mirror) &&
+	return state.stale == NIL && !mirror_is_being_restored(mirror) &&
+		mirror_is_tracking(mirror) && !mirror_queue_lags(mirror) &&
 		state.changes == mirror_state_read(mirror->target, NULL).changes;
 }
 
@@ -246,7 +246,7 @@ choose_version(LakeScan *scan)
 	 * A refresh adds fields without a lock, so our caches can lag behind the
 	 * snapshot.
 	 */
-	if (!version.is_found || binding_lacks_fields(scan->version.relation))
+	if (version.match != VERSION_MATCHES || binding_lacks_fields(scan->version.relation))
 		return false;
 	scan->version.relation->snapshot = version.snapshot;
 	return true;
@@ -325,25 +325,9 @@ needs_only_source(const LakeScan *scan, const MirrorState *state)
 {
 	Oid			target = scan->replica->mirror->target;
 
-	return state->is_tiered && state->tiering.boundary == DT_NOBEGIN && state->stale != NIL &&
+	return scan->replica->mirror->phase != MIRROR_RESTORED &&
+		state->is_tiered && state->tiering.boundary == DT_NOBEGIN && state->stale != NIL &&
 		!is_target_scan(scan) && state->tiering.drops == mirror_state_read(target, NULL).tiering.drops;
-}
-
-/*
- * Changes that have followed an uncommitted refresh appear only with the next one.  A command that
- * acted on the cold rows without them could drop a column that has values, or replace a row.
- * A restored copy cannot refresh, and is entitled to the rows of its backup.
- */
-static void
-check_omitted_commits(const Mirror *mirror, const MirrorVersion *version)
-{
-	if (version->awaits_rollback && version->omits_commits && catalog_identity_name() != NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot use the cold rows of mirror \"%s\" before it is refreshed",
-					   get_rel_name(mirror->target)),
-				errdetail("Its lake table has changed since a refresh that this database has not committed."),
-				errhint("Call lake.refresh_mirrors()."));
 }
 
 /* Replaces divide_rows() for a tiered mirror, which cannot do without its lake table. */
@@ -363,27 +347,22 @@ divide_tiered_rows(LakeScan *scan)
 
 	scan_open(scan);
 	relation = scan->version.relation;
-	boundary_check(&self->boundary, relation);
+	boundary_check(mirror, relation);
+	if (mirror->phase == MIRROR_RESTORED)
+		attach_check_restored(mirror, snapshot);
 	version = mirror_find_version(relation, &state);
-	if ((!version.is_found || (version.is_assumed && !relation_pins_by_snapshot(relation))) &&
+	if ((version_is_missing(&version) ||
+		 (version.match == VERSION_EXPIRED && version.last_refresh != state.refresh)) &&
 		!follows_leader(scan) && mirror_state_read(mirror->target, NULL).refresh != state.refresh)
 		throw_outdated(mirror, _("The version of its lake table that the snapshot needs has expired."));
 	mirror_check_version(relation, &version);
-	if (writer != NULL && !is_target)
-		check_omitted_commits(mirror, &version);
-	if (restored_rows_may_be_cold(mirror, &state, version.is_ahead, snapshot))
-		restored_rows_throw_unrefreshed(mirror);
-	loaded_rows_check(mirror, &state);
-	if (is_target && version.is_found && version.last_refresh != state.refresh)
+	if (is_target && version.last_refresh != state.refresh)
 		throw_outdated(mirror, _("A refresh has changed its lake table, and is not visible to the snapshot."));
 	if (is_target && binding_lacks_fields(relation))
 		throw_outdated(mirror, _("Its lake table gets the new columns at the next refresh."));
-	if (version.is_found)
-		relation->snapshot = version.snapshot;
-	if (writer != NULL && writer->skips_later_refreshes)
-		return SOURCE_NO_ROWS;
+	relation->snapshot = version.snapshot;
 	if (follows_leader(scan) ||
-		(!is_target && !is_cold_only && version.is_found && !version.is_changed &&
+		(!is_target && !is_cold_only && version.match == VERSION_MATCHES &&
 		 !binding_lacks_fields(relation) && queue_is_complete(mirror, snapshot)))
 		rows = !scan->explain_only && mirror_queue_count(mirror, snapshot, 1) == 0 ?
 			SOURCE_NO_ROWS : SOURCE_QUEUED_ROWS;

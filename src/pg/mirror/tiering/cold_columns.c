@@ -28,6 +28,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "base/json_writer.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/datum/typemap.h"
 #include "pg/ddl/column_field.h"
@@ -40,28 +41,34 @@
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/cold_columns.h"
-#include "pg/mirror/tiering/unclaimed.h"
+#include "pg/pending/open_relation.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 
-/*
- * Calls function(arg) as the mirror's writer, once the lake table has the present columns.
- *
- * A commit to an external catalog can survive a crash that undoes our marks of stale rows.  Unless
- * it keeps the hot rows, it must therefore look like another engine's, after which they are copied.
- */
+static _Noreturn void
+refuse_in_copy(const Mirror *mirror)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot change the cold rows of mirror \"%s\" because this database might be a copy",
+				   get_rel_name(mirror->target)),
+			errhint("In a test copy, call lake.drop_mirror() to alter only the source.  If the original database is no longer in use, call lake.claim_catalog() as a superuser."));
+}
+
+/* Calls function(arg) as the mirror's writer, once the lake table has the present columns. */
 static void
-change_lake(const Mirror *mirror, bool keeps_hot_rows, void (*function) (void *arg), void *arg)
+change_lake(const Mirror *mirror, void (*function) (void *arg), void *arg)
 {
 	MirrorState state = mirror_state_read(mirror->target, NULL);
 	const char *path = pstrdup(namespace_search_path);
 	SavedIdentity caller;
 
-	if (catalog_identity_name() == NULL)
-		unclaimed_refuse_write();
+	if (!mirror_may_write(mirror))
+		refuse_in_copy(mirror);
 	privilege_check_owner(mirror->target);
 	caller = mirror_become_owner(mirror);
 
@@ -70,7 +77,7 @@ change_lake(const Mirror *mirror, bool keeps_hot_rows, void (*function) (void *a
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
 
-	/* The next refresh would roll the change back. */
+	/* After a rollback by another engine, some cold rows could miss the change. */
 	if (!refresh_is_latest(mirror, &state))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -79,7 +86,7 @@ change_lake(const Mirror *mirror, bool keeps_hot_rows, void (*function) (void *a
 				errhint("Call lake.refresh_mirrors(), and retry the transaction."));
 	(void) mirror_evolve(mirror);
 	ddl_push_snapshot();
-	mirror_writer_run(&(MirrorWriter) {mirror, keeps_hot_rows ? MIRROR_COLD_CHANGE : 0}, function, arg);
+	mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, function, arg);
 	PopActiveSnapshot();
 	PopActiveSnapshot();
 	identity_restore(&caller);
@@ -108,26 +115,11 @@ alters_key(const Mirror *mirror, const Node *statement)
 	return result;
 }
 
-/* A restore that has created the triggers goes on with commands that must not fail, but adds no column. */
-static bool
-names_object(const AlterTableStmt *statement)
-{
-	foreach_ptr(const AlterTableCmd, command, statement->cmds)
-	{
-		if (command->name != NULL || command->subtype == AT_AddColumn)
-			return true;
-	}
-	return false;
-}
-
 /* Old keys are queued now, since the statement may change them in the source but not in the lake. */
 void
 cold_columns_prepare(const Mirror *mirror, const Node *statement)
 {
-	if (!mirror->has_key || names_object((const AlterTableStmt *) statement))
-		refresh_confirm_restored_rows(mirror);
 	ddl_analyze_using((AlterTableStmt *) statement);
-	unclaimed_prepare_alter(mirror, statement);
 	if (!mirror->has_key || !alters_key(mirror, statement))
 		return;
 	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
@@ -161,16 +153,9 @@ cold_columns_isolate(const Mirror *mirror, const Node *statement, bool converts)
 	Boundary	boundary = mirror_latest_boundary(mirror);
 	bool		is_needed;
 
-	/* A copy of the database moves the rows back instead. */
-	if (converts && catalog_identity_name() != NULL && mirror_is_external(mirror))
-		mirror_refuse_external(mirror->target, _("A crash could leave the column converted only in the lake."),
-							   _("Add a new column, fill it in the source and the mirror, and drop the old one.  Or move the cold rows back first, with lake.set_tiering(source, NULL)."));
-
 	/* What is left of the key would match other cold rows. */
 	if (mirror_key_is_damaged(mirror))
 		mirror_check(mirror);
-	if (mirror->has_key)
-		refresh_confirm_restored_rows(mirror);
 	if (!alters_key(mirror, statement))
 		mirror_queue_old_rows(mirror, mirror->source);
 	CommandCounterIncrement();
@@ -181,7 +166,7 @@ cold_columns_isolate(const Mirror *mirror, const Node *statement, bool converts)
 							   GetActiveSnapshot()));
 	PopActiveSnapshot();
 	if (is_needed)
-		change_lake(mirror, false, delete_hot_rows, unconstify(Mirror *, mirror));
+		change_lake(mirror, delete_hot_rows, unconstify(Mirror *, mirror));
 	return is_needed;
 }
 
@@ -209,7 +194,7 @@ alter_lake(const Mirror *mirror, List *commands)
 	RangeVar   *name = makeRangeVar(ddl_schema_name(get_rel_namespace(mirror->target)),
 									get_rel_name(mirror->target), -1);
 
-	change_lake(mirror, true, run_alter,
+	change_lake(mirror, run_alter,
 				copyObjectImpl(&(AlterTableStmt) {T_AlterTableStmt, name, commands, OBJECT_TABLE}));
 }
 
@@ -286,9 +271,13 @@ cold_columns_retype(const Mirror *mirror, const TableChange *change, const List 
 		alter_lake(mirror, commands);
 }
 
-/* The restriction keeps the default's functions from changing the mirror. */
-Node *
-cold_columns_default(const TableChange *change, int index, const Node *statement)
+/*
+ * Returns the expression that fills a new column, or NULL.  If it is the same for all rows, the
+ * user's statement evaluates it to a Const, as it does for a heap table.  The restriction keeps its
+ * functions from changing the mirror.
+ */
+static Node *
+new_column_value(const TableChange *change, int index, const Node *statement)
 {
 	Node	   *value = ddl_backfill_expression(change, index, statement);
 	const char *path = pstrdup(namespace_search_path);
@@ -304,6 +293,51 @@ cold_columns_default(const TableChange *change, int index, const Node *statement
 	return value;
 }
 
+/* Returns an expression's value as the JSON of an Iceberg default, or NULL if it has no such form. */
+static const char *
+constant_json(Node *value, const LakeType *type)
+{
+	static const LakeType string = {.kind = LAKE_STRING};
+	static const LakeType wide = {.kind = LAKE_DOUBLE};
+	bool		is_decimal = type->kind == LAKE_DECIMAL;
+	const char *text;
+
+	/* Spark cannot read a decimal default, but never sees this one. */
+	LakeJson   *json = !IsA(value, Const) ? NULL :
+		column_evaluate_default(value, is_decimal ? &string : type);
+
+	if (json == NULL)
+		return NULL;
+
+	/* A real must keep its value if the column is widened later. */
+	text = json_to_cstring(lake_current_arena(), column_widen_default(json, type, &wide));
+	return is_decimal && strstr(text, "NaN") != NULL ? NULL : text;
+}
+
+/*
+ * A copy of the database may not write to the lake, but migrations are rehearsed there, and most
+ * only add a column.  Its constant value becomes the option missing_value.  Scans return that,
+ * until the first refresh writes it (evolve.c).
+ */
+static void
+add_in_copy(const Mirror *mirror, const char *name, Node *value)
+{
+	AttrNumber	attnum;
+	const LakeField *field;
+	const char *json;
+
+	mirror_copy_column(mirror, name);
+	if (value == NULL)
+		return;
+	attnum = get_attnum(mirror->target, name);
+	field = lake_relation_open(mirror->target, &(LakeOpen) {0})->columns[attnum - 1].field;
+	json = constant_json(value, field->type);
+	if (json == NULL)
+		refuse_in_copy(mirror);
+	ddl_store_column_options(mirror->target, attnum,
+							 ddl_with_option(NIL, "missing_value", name_from_lake(json)));
+}
+
 void
 cold_columns_add(const Mirror *mirror, const TableChange *change, int index, const Node *statement)
 {
@@ -312,9 +346,14 @@ cold_columns_add(const Mirror *mirror, const TableChange *change, int index, con
 	List	   *commands = list_make1(make_command(AT_AddColumn, NULL, column));
 	AlterTableCmd *fill = make_command(AT_CookedColumnDefault, NULL, NULL);
 
+	if (!mirror_may_write(mirror))
+	{
+		add_in_copy(mirror, column->colname, new_column_value(change, index, statement));
+		return;
+	}
 	fill->num = ((Form_pg_class) GETSTRUCT(system_cached_row(RELOID, mirror->target)))->relnatts + 1;
 	if (added->is_stored && added->generation == NULL)
-		fill->def = cold_columns_default(change, index, statement);
+		fill->def = new_column_value(change, index, statement);
 	alter_lake(mirror, fill->def != NULL ? lappend(commands, fill) : commands);
 	if (fill->def != NULL)
 		alter_lake(mirror, list_make1(make_command(AT_ColumnDefault, column->colname, NULL)));
@@ -348,14 +387,15 @@ add_new_fields(Oid target)
 	SavedIdentity caller;
 
 	if (XactReadOnly || !is_lake_foreign_table(target) || mirror_writer_of(target) != NULL ||
-		(mirror = mirror_get(target)) == NULL || (mirror->tiering_column == NULL && !session_restores_dump()) ||
+		(mirror = mirror_get(target)) == NULL || mirror->phase == MIRROR_DETACHED ||
+		(mirror->phase == MIRROR_PLAIN && mirror_state_read(target, NULL).is_copied) ||
 		!privilege_is_owner(target, GetUserId()))
 		return false;
 	foreach_ptr(const String, name, mirror_columns(target))
 		lacks_fields |= !has_option(target, name->sval, "field_id");
 
 	/* Every change of a type leaves this mark. */
-	foreach_ptr(const StaleRows, stale, session_restores_dump() ? NIL : mirror_state_read(target, NULL).stale)
+	foreach_ptr(const StaleRows, stale, mirror_state_read(target, NULL).stale)
 		lacks_fields |= stale->kind == MIRROR_NO_ROWS;
 	if (!lacks_fields || (mirror = refresh_lock(target)) == NULL)
 		return false;

@@ -54,10 +54,4 @@ extern void cold_columns_check_not_null(const Mirror *mirror, const char *name);
 /* Copies the source's rows again, so that other engines do not miss them. */
 extern void cold_columns_finish(Oid target);
 
-/*
- * Returns the expression that fills a new column, or NULL.  If it is the same for all rows, the
- * user's statement evaluates it to a Const, as it does for a heap table.
- */
-extern Node *cold_columns_default(const TableChange *change, int index, const Node *statement);
-
 #endif							/* LAKE_COLD_COLUMNS_H */

@@ -13,9 +13,6 @@
  *
  * 4. Only an old range of the tiering column becomes cold.  Other partitions are detached in order
  * to be split or repaired.  Their rows come back, and could raise the boundary above current rows.
- *
- * 5. Nor does a partition that a restore drops become cold.  Its rows would stay beside the dump's,
- * and after a failure to write them, the restore would load its rows into the old partition.
  */
 #include "postgres.h"
 
@@ -35,7 +32,6 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
-#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/late_rows.h"
@@ -55,7 +51,6 @@ typedef struct Departure
 								 * span? */
 	TimeSpan	span;			/* contains its rows */
 	bool		is_changed;		/* has another writer changed the lake? */
-	bool		is_restored;	/* is a restore about to replace the table? */
 } Departure;
 
 static Timestamp
@@ -200,22 +195,9 @@ examine_lake(void *arg)
 	Departure  *self = arg;
 	MirrorVersion version = refresh_find_version(self->mirror, &self->state);
 
-	self->is_changed = !version.is_found || version.is_changed;
-	if (self->is_changed)
-		return;
-	refresh_check_fields(self->mirror);
-
-	/*
-	 * After a crash or a restore, the rows may be only in a snapshot that has
-	 * yet to become current again.  An unclaimed copy cannot return to it.
-	 */
-	if ((version.has_other_writer || version.last_refresh > self->state.refresh) && !version.needs_claim)
-	{
-		SavedIdentity caller = refresh_become_owner(self->mirror);
-
-		self->is_changed = !refresh_is_in_lake(self->mirror, &self->state);
-		identity_restore(&caller);
-	}
+	self->is_changed = version.match != VERSION_MATCHES;
+	if (!self->is_changed)
+		refresh_check_fields(self->mirror);
 }
 
 /* Another writer may have deleted hot rows.  A source can be dropped even if its lake is gone. */
@@ -238,9 +220,10 @@ write_missing_rows(Departure *self)
 	/* The queue ends with the source, so its deletions cannot wait either. */
 	bool		ends_queue = self->relid == mirror->source && mirror_queue_count(mirror, GetActiveSnapshot(), 1) > 0;
 
+	boundary_check_claimed(mirror);
 	if (self->state.stale == NIL && !ends_queue && !has_queued_rows(self) && !lake_has_changed(self))
 		return;
-	if (catalog_identity_name() == NULL)
+	if (!mirror_may_write(mirror))
 		refuse(self, _("The lake may lack some of them, and a copy of the database cannot write to it."),
 			   _("To discard them in a test copy, TRUNCATE the partition or call lake.drop_mirror() first."));
 
@@ -295,64 +278,36 @@ lock_departure(Oid target, Oid relid)
 	return mirror;
 }
 
-/* Writes the rows that the lake lacks, and records that only the lake will have them. */
-static void
-keep_rows(Departure *self)
-{
-	write_missing_rows(self);
-	self->state = mirror_state_read(self->mirror->target, NULL);
-	if (self->relid != self->mirror->source)
-		refresh_note_eviction(self->mirror, &self->state.tiering);
-	self->state.tiering.refresh = self->state.refresh;
-}
-
 /*
- * Takes the rows of a partition that cannot become cold out of the mirror, as TRUNCATE would.  If
- * there is a hint, refuses instead.
+ * Returns true if the rows of a partition can become cold.  Otherwise DETACH takes them out of the
+ * mirror, as TRUNCATE would, and DROP fails.
  */
-static void
-withdraw_rows(Departure *self, const char *reason, const char *hint)
+static bool
+decide_departure(Departure *self, DepartureKind kind)
 {
 	const Mirror *mirror = self->mirror;
+	const char *reason = mirror->keep_local != NULL ?
+		_("Only a range of the tiering column that is older than keep_local can become cold.") :
+		_("Only a range of the tiering column that lies in the past can become cold.");
 
-	if (hint != NULL)
-		refuse(self, reason, hint);
-
-	/*
-	 * A dump hides notices, and a script that imitates one might expect an
-	 * old range to become cold.
-	 */
-	ereport(self->is_restored && is_old_range(self) ? WARNING : NOTICE,
+	if (is_old_range(self))
+	{
+		if (has_other_old_rows(self))
+			refuse(self,
+				   _("The source has no key, and other partitions have rows that are as old."),
+				   _("Remove the oldest partition first, or let keep_local move those rows."));
+		return true;
+	}
+	if (kind == DEPARTURE_DROP)
+		refuse(self, reason,
+			   _("To discard its rows, TRUNCATE the partition first.  To keep them in a separate table, use DETACH PARTITION."));
+	ereport(NOTICE,
 			errmsg("rows of \"%s\" are removed from mirror \"%s\"",
 				   get_rel_name(self->relid), get_rel_name(mirror->target)),
 			errdetail_internal("%s", reason));
-
-	/* The dump lacks the old rows that were cold when it was taken. */
-	if (!self->is_restored || !mirror->has_key)
-		late_rows_remove(mirror, self->relid);
-	else if (restored_rows_exist(mirror, self->relid, &self->boundary, GetActiveSnapshot()))
-		keep_rows(self);
+	mirror_queue_old_rows(mirror, self->relid);
 	foreach_oid(relid, mirror_source_tables(self->relid, NoLock))
 		stale_mark_partition(mirror, relid, false);
-}
-
-/* Returns true if the rows of a partition can become cold.  Otherwise withdraws them, or fails. */
-static bool
-decide_departure(Departure *self, bool is_detached)
-{
-	if (self->is_restored)
-		withdraw_rows(self, _("A restore is replacing the partition."), NULL);
-	else if (!is_old_range(self))
-		withdraw_rows(self, self->mirror->keep_local != NULL ?
-					  _("Only a range of the tiering column that is older than keep_local can become cold.") :
-					  _("Only a range of the tiering column that lies in the past can become cold."),
-					  is_detached ? NULL :
-					  _("To discard its rows, TRUNCATE the partition first.  To keep them in a separate table, use DETACH PARTITION."));
-	else if (has_other_old_rows(self))
-		withdraw_rows(self, _("The source has no key, and other partitions have rows that are as old."),
-					  _("Remove the oldest partition first, or let keep_local move those rows."));
-	else
-		return true;
 	return false;
 }
 
@@ -368,22 +323,19 @@ cold_partition_leave(Oid target, Oid relid, DepartureKind kind)
 	PushCopiedSnapshot(GetLatestSnapshot());
 	self.state = mirror_state_read(mirror->target, GetActiveSnapshot());
 	self.boundary = boundary_of(mirror, &self.state);
-	self.is_restored = kind == DEPARTURE_RESTORE;
 	find_span(&self);
 	becomes_cold = relid == mirror->source ||
-		(has_row(mirror, relid, "true") && decide_departure(&self, kind == DEPARTURE_DETACH));
+		(has_row(mirror, relid, "true") && decide_departure(&self, kind));
 	if (becomes_cold)
 	{
-		keep_rows(&self);
+		write_missing_rows(&self);
+		self.state = mirror_state_read(mirror->target, NULL);
+		self.state.tiering.refresh = self.state.refresh;
 		self.state.tiering.boundary = Max(self.boundary.value, self.span.to);
 	}
 	self.state.tiering.drops++;
 	if (self.state.is_tiered || becomes_cold)
 		mirror_state_set_tiering(mirror->target, &self.state.tiering);
-
-	/* The dump can have rows that have become cold since. */
-	if (self.is_restored && relid != mirror->source && mirror->has_key && mirror_has_cold_rows(mirror))
-		restored_rows_mark(mirror);
 	PopActiveSnapshot();
 }
 
@@ -403,21 +355,13 @@ void
 cold_partition_check_attach(const Mirror *mirror, Oid relid)
 {
 	Boundary	boundary = mirror_latest_boundary(mirror);
-	bool		has_late_rows;
 
-	/* An unknown boundary must not let its rows replace or repeat cold ones. */
-	PushActiveSnapshot(GetLatestSnapshot());
-	if (boundary.is_lost && has_row(mirror, relid, "true"))
-		(void) refresh_decide_cold_rows(mirror);
-	PopActiveSnapshot();
 	late_rows_check_attached(mirror, relid);
 	if (mirror->has_key || boundary.value == DT_NOBEGIN)
 		return;
 	PushActiveSnapshot(GetLatestSnapshot());
-	has_late_rows = has_row(mirror, relid, boundary_sql(&boundary, "<", boundary.value));
-	if (has_late_rows)
-		mirror_writer_note_late_rows(mirror->target, DT_NOBEGIN);
-	if (has_late_rows && may_repeat_cold_rows(mirror, &boundary, relid))
+	if (has_row(mirror, relid, boundary_sql(&boundary, "<", boundary.value)) &&
+		may_repeat_cold_rows(mirror, &boundary, relid))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot attach \"%s\" to the source of mirror \"%s\"",

@@ -15,9 +15,7 @@ typedef struct RangePartition
 typedef enum DepartureKind
 {
 	DEPARTURE_DROP,
-	DEPARTURE_DETACH,
-	DEPARTURE_RESTORE			/* a DROP after which a dump recreates the
-								 * table */
+	DEPARTURE_DETACH
 } DepartureKind;
 
 /*
@@ -33,7 +31,7 @@ extern List *cold_partition_list(Oid parent, const Boundary *boundary);
  *
  * The rows of the source or of an old range become cold, with a refresh if the lake lacks any.
  * Raises 55000 if they cannot all be kept exactly once.  Other rows leave the mirror on DETACH,
- * and raise 55000 on DROP.  A restore takes the hot rows of any partition out of the mirror.
+ * and raise 55000 on DROP.
  */
 extern void cold_partition_leave(Oid target, Oid relid, DepartureKind kind);
 

@@ -39,7 +39,6 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
-#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/eviction.h"
 #include "pg/pending/open_relation.h"
@@ -122,7 +121,7 @@ eviction_check_new_references(Oid relid, Snapshot before)
 	{
 		foreach_ptr(const Mirror, mirror, mirrors_containing(key->confrelid))
 		{
-			if (mirror->tiering_column != NULL && !restored_rows_come_from_owner(mirror->source) &&
+			if (mirror->phase == MIRROR_TIERED &&
 				system_row(ConstraintRelationId, ConstraintOidIndexId, key->conoid, before) == NULL)
 				ereport(ERROR,
 						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -321,7 +320,6 @@ evict_rows(Eviction *self, Timestamp limit)
 	if (mirror_run_query(mirror, query, collect_row, self) == 0 ||
 		(mirror->has_key && !lake_is_intact(self)))
 		return;
-	refresh_note_eviction(mirror, &self->state.tiering);
 	delete_collected_rows(self);
 	self->state.tiering.refresh = self->state.refresh;
 	if (self->has_progress)
@@ -430,22 +428,6 @@ evict(void *arg)
 
 /* ---- the lake ---- */
 
-/* Recovery needs a tag, which a service can refuse, or which can stop its snapshot expiration. */
-void
-eviction_check_keep_lake(const Mirror *mirror)
-{
-	SavedIdentity caller = refresh_become_owner(mirror);
-	LakeOpen	how = {.snapshot = GetActiveSnapshot(), .without_columns = true};
-
-	if (mirror_service_maintains(lake_relation_open(mirror->target, &how)->catalog))
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot use keep_lake for mirror \"%s\"", get_rel_name(mirror->target)),
-				errdetail("The catalog's service expires snapshots itself, so deleted rows could not be recovered for seven days."),
-				errhint("Call lake.set_tiering() without keep_lake, and remove old rows with DELETE on the mirror."));
-	identity_restore(&caller);
-}
-
 /*
  * Deletes the lake's rows below self->expiry; arg is the Eviction.  A mirror keeps only hours of
  * history, so a tag retains the previous version.  Its name tells which rows to recover.
@@ -462,8 +444,6 @@ delete_expired_rows(void *arg)
 		.kind = HISTORY_SET_REF, .is_tag = true, .seen_id = -1, .max_snapshot_age_ms = -1, .min_snapshots_to_keep = -1
 	};
 
-	/* The policy can come from a dump, or predate a change of the server. */
-	eviction_check_keep_lake(self->mirror);
 	if (before == NULL || internal_run(query, NULL, NULL) == 0)
 		return;
 	tag.ref = psprintf("keep_lake_" INT64_FORMAT "_%s", (int64) before->id, boundary_text(&self->boundary, self->expiry));
@@ -569,7 +549,7 @@ eviction_step(Oid target, bool is_automatic)
 
 	if (!state.is_tiered || !state.is_copied ||
 		(is_automatic && state.tiering.resume_at > GetCurrentTimestamp()) ||
-		(mirror = refresh_lock(target)) == NULL || mirror->tiering_column == NULL)
+		(mirror = refresh_lock(target)) == NULL || mirror->phase != MIRROR_TIERED)
 		return false;
 	start = GetCurrentTimestamp();
 	caller = refresh_become_owner(mirror);

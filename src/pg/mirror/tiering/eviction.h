@@ -14,9 +14,6 @@ extern void eviction_check(const Mirror *mirror);
 /* Raises 0A000 if a relation has gained a foreign key to a tiered table since the snapshot. */
 extern void eviction_check_new_references(Oid relid, Snapshot before);
 
-/* Raises 0A000 if the rows that keep_lake deletes could not be recovered.  Opens the lake table. */
-extern void eviction_check_keep_lake(const Mirror *mirror);
-
 typedef struct EvictionForecast
 {
 	int64		moved;			/* rows that will leave the source */

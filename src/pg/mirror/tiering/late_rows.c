@@ -34,7 +34,6 @@
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
-#include "pg/mirror/restored_rows.h"
 #include "pg/mirror/tiering/late_rows.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
@@ -165,9 +164,9 @@ find_in_lake(const LateKeys *keys, const MirrorState *state)
 								batch_sql(&scope, keys), mirror_same_key_sql(&scope, mirror));
 
 	/* The transaction can be pinned to a version that lacks some cold rows. */
-	if (IsolationUsesXactSnapshot() && !version.is_found)
+	if (IsolationUsesXactSnapshot() && version_is_missing(&version))
 		refresh_check_snapshot(mirror, state);
-	(void) refresh_query_lake(mirror, &version, select_keys(&scope, mirror, from), receive_key, found);
+	(void) refresh_query_lake(mirror, select_keys(&scope, mirror, from), receive_key, found);
 	return found;
 }
 
@@ -226,12 +225,11 @@ reject_cold_keys(const LateKeys *found)
 					get_rel_name(mirror->target)));
 }
 
-/* The rows of a data-only restore are exempt, because the lake's rows with their keys are their copies. */
+/* Is any of the keys below the boundary? */
 static bool
 needs_check(const LateKeys *keys)
 {
 	Mirror	   *mirror = mirror_get(keys->mirror->target);
-	MirrorState state;
 
 	/* That change may already have replaced a cold row. */
 	if (mirror == NULL || mirror->queue != keys->mirror->queue)
@@ -239,17 +237,7 @@ needs_check(const LateKeys *keys)
 				errcode(ERRCODE_OBJECT_IN_USE),
 				errmsg("a tiered mirror was changed before the keys of its new rows were checked"),
 				errhint("Add the rows in a separate transaction."));
-
-	/*
-	 * An unknown boundary must not let a row replace a cold one.  A publisher
-	 * has checked its rows.
-	 */
-	if (!IsLogicalWorker() && !restored_rows_come_from_owner(mirror->source) && !refresh_decide_cold_rows(mirror))
-		return false;
-	state = mirror_state_read(mirror->target, NULL);
-	return keys->oldest < boundary_of(mirror, &state).value &&
-		!(restored_rows_come_from_owner(mirror->source) &&
-		  (catalog_identity_has_dump() || state.is_restored || state.is_loaded));
+	return keys->oldest < mirror_latest_boundary(mirror).value;
 }
 
 static void
@@ -337,45 +325,7 @@ late_rows_check_attached(const Mirror *mirror, Oid relid)
 	uint64		since = late_rows_batches;
 
 	mirror_visit_old_keys(mirror, relid, receive_attached_key);
-	if (relid != mirror->source && late_rows_batches > since)
-		mirror_writer_note_late_rows(mirror->target, DT_NOBEGIN);
 	late_rows_check(since);
-}
-
-void
-late_rows_remove(const Mirror *mirror, Oid relid)
-{
-	Boundary	boundary;
-	MirrorState state;
-	bool		may_be_cold;
-
-	if (mirror->tiering_column == NULL || mirror_key_is_damaged(mirror))
-	{
-		mirror_queue_old_rows(mirror, relid);
-		return;
-	}
-	state = mirror_state_read(mirror->target, NULL);
-	boundary = boundary_of(mirror, &state);
-
-	/*
-	 * Queuing the key of a restored row could delete a cold one.  The workers
-	 * of a parallel restore truncate empty partitions, and would deadlock if
-	 * they read each other's.
-	 */
-	may_be_cold = state.is_restored && restored_rows_exist(mirror, relid, &boundary, GetLatestSnapshot()) &&
-		restored_rows_are_unqueued(mirror, &boundary, GetLatestSnapshot());
-	if (!may_be_cold)
-		mirror_queue_old_rows(mirror, relid);
-
-	/*
-	 * See may_have_cold_copy().  A restore truncates tables before it loads
-	 * them.
-	 */
-	if (boundary.is_lost && !IsLogicalWorker() && !restored_rows_come_from_owner(mirror->source))
-		boundary.value = DT_NOEND;
-	boundary.is_lost |= may_be_cold;
-	if (restored_rows_may_repeat(mirror, relid, &boundary, GetLatestSnapshot()))
-		mirror_state_mark_stale(mirror->target, may_be_cold ? MIRROR_CONTESTED_ROWS : MIRROR_DOUBTFUL_ROWS, true);
 }
 
 static void

@@ -30,7 +30,4 @@ extern void late_rows_check(uint64 since);
 /* Likewise for the rows of a newly attached table, or of the source after a change of its key. */
 extern void late_rows_check_attached(const Mirror *mirror, Oid relid);
 
-/* Call this before the source or a partition loses all of its rows.  Those below the boundary cannot be stale. */
-extern void late_rows_remove(const Mirror *mirror, Oid relid);
-
 #endif							/* LAKE_LATE_ROWS_H */

@@ -2,7 +2,7 @@
  * Moving the cold rows of a tiered mirror back into its source.
  *
  * 1. One transaction inserts the rows, removes the boundary and marks all rows as stale.  It does
- * not write to the lake, so it is atomic in every catalog, and works in a copy of the database.
+ * not write to the lake, so it works in a copy of the database.
  *
  * 2. Constraints are checked, since they have not covered the cold rows.  Triggers do not fire,
  * since they saw each row arrive and never saw it leave.
@@ -142,7 +142,6 @@ recall_cold_rows(const Mirror *mirror)
 	lock_table(mirror->target);
 	foreach_oid(relid, mirror_source_tables(mirror->source, AccessExclusiveLock))
 		lock_table(relid);
-	refresh_confirm_restored_rows(mirror);
 
 	/* Like an INSERT by the owner, this evaluates constraints and indexes. */
 	if (!has_privs_of_role(GetUserId(), mirror->owner) || !identity_callers_have(mirror->owner))
@@ -154,7 +153,7 @@ recall_cold_rows(const Mirror *mirror)
 	(void) identity_forbid_user_code(false);
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
-	if (self.boundary.value != DT_NOBEGIN || self.boundary.is_lost)
+	if (self.boundary.value != DT_NOBEGIN || mirror_is_being_restored(mirror))
 		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE, .reads_cold_rows = true}, insert_rows, &self);
 	PopActiveSnapshot();
 	identity_restore(&caller);

@@ -11,6 +11,7 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "pg/ddl/ddl_definition.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/mirror/create_mirror.h"
@@ -25,7 +26,6 @@
 #include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_set_tiering);
-PG_FUNCTION_INFO_V1(lakefdw_accept_cold_rows);
 
 /* With more entries, a list of their keys might not be hashed. */
 #define MAX_LISTED_ENTRIES 20000
@@ -77,8 +77,13 @@ void
 tiering_set_policy(Mirror *mirror, const char *column, const Interval *keep_local,
 				   const Interval *keep_lake, const char *time_zone)
 {
-	if (column == NULL)
-		return;
+	/* A crash could otherwise part the boundary from the rows that it describes. */
+	if (mirror_is_external(mirror))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot tier table \"%s\" into an external catalog",
+					   get_rel_name(mirror->source)),
+				errhint("Use a mirror in the hosted catalog.  Other engines can read it through lakefdw-rest."));
 	mirror_require_columns(mirror, mirror_columns(mirror->source));
 	check_column(mirror, column);
 	check_interval(keep_local, "keep_local");
@@ -119,6 +124,18 @@ extend_key(Mirror *mirror)
 							entries < MAX_LISTED_ENTRIES ? MIRROR_SHORT_KEYS : MIRROR_ALL_ROWS, true);
 }
 
+/* Sets or removes PROPERTY_MIRROR_TIERED, which the refresh of an idle mirror would not do. */
+static void
+record_tiering(const Mirror *mirror)
+{
+	SavedIdentity caller = refresh_become_owner(mirror);
+
+	ddl_push_snapshot();
+	mirror_writer_claim(mirror, history_open(mirror->target, InvalidOid));
+	PopActiveSnapshot();
+	identity_restore(&caller);
+}
+
 /* Monthly partitions keep compaction from mixing hot rows with cold ones. */
 static void
 begin_tiering(Mirror *mirror)
@@ -135,6 +152,8 @@ begin_tiering(Mirror *mirror)
 	if (table->format->write_options(lake_current_arena(), table)->spec->field_count == 0)
 		definition_change_add(relation, &evolution);
 	LockRelationOid(mirror->target, AccessExclusiveLock);
+	mirror->phase = MIRROR_TIERED;
+	record_tiering(mirror);
 	if (get_attnum(mirror->queue, column) == InvalidAttrNumber)
 		extend_key(mirror);
 
@@ -148,6 +167,7 @@ begin_tiering(Mirror *mirror)
 static uint64
 end_tiering(Mirror *mirror)
 {
+	bool		may_write = mirror_may_write(mirror);
 	uint64		rows = recall_cold_rows(mirror);
 	MirrorState state = mirror_state_read(mirror->target, NULL);
 
@@ -162,7 +182,10 @@ end_tiering(Mirror *mirror)
 	mirror_state_replace(mirror->target, NULL, &state);
 	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	*mirror = (Mirror) {mirror->target, mirror->owner, mirror->name, mirror->source, mirror->queue};
+	mirror->phase = MIRROR_PLAIN;
 	mirror_create_queue(mirror, mirror_choose_key(mirror), false);
+	if (may_write)
+		record_tiering(mirror);
 	return rows;
 }
 
@@ -191,8 +214,6 @@ lakefdw_set_tiering(PG_FUNCTION_ARGS)
 		mirror_check_tiering_key(mirror, false);
 	if (mirror->keep_local != NULL || !was_tiered)
 		eviction_check(mirror);
-	if (mirror->keep_lake != NULL)
-		eviction_check_keep_lake(mirror);
 	/* Counting can be slow, so it precedes the locks that block writers. */
 	rows = eviction_forecast(mirror);
 	if (!was_tiered)
@@ -204,24 +225,4 @@ lakefdw_set_tiering(PG_FUNCTION_ARGS)
 		mirror_state_set_tiering(mirror->target, &state.tiering);
 	return inspect_row(fcinfo, (Datum[]) {Int64GetDatum(rows.moved), Int64GetDatum(rows.deleted)},
 					   (bool[]) {false, false});
-}
-
-/* Clear MirrorState.is_doubtful, which no command can do for the owner without risking a wrong row. */
-Datum
-lakefdw_accept_cold_rows(PG_FUNCTION_ARGS)
-{
-	const Mirror *mirror;
-
-	change_check_command("lake.accept_cold_rows()");
-	arguments_require(fcinfo, 1);
-	mirror = refresh_lock(mirror_of_argument(PG_GETARG_OID(0))->target);
-	if (mirror == NULL)
-		PG_RETURN_VOID();
-	mirror_state_clear(mirror->target, MIRROR_DOUBTFUL_ROWS);
-	mirror_state_clear(mirror->target, MIRROR_CONTESTED_ROWS);
-
-	/* The restored rows must not be compared again. */
-	if (mirror->has_key)
-		mirror_state_clear(mirror->target, MIRROR_RESTORED_ROWS);
-	PG_RETURN_VOID();
 }

@@ -8,7 +8,7 @@
 
 /*
  * Checks a policy as lake.set_tiering() does, and puts it in *mirror without copying or storing
- * it.  Does nothing if column is NULL.  Either interval may be NULL.  A NULL time zone stands for
+ * it.  Either interval may be NULL.  A NULL time zone stands for
  * the session's.
  */
 extern void tiering_set_policy(Mirror *mirror, const char *column, const Interval *keep_local,

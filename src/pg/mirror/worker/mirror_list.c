@@ -65,13 +65,26 @@ lag_of(const MirrorStatus *status)
 	};
 }
 
+static const char *
+state_name(const MirrorStatus *status, bool is_damaged, const char *obstacle)
+{
+	if (status->mirror.phase == MIRROR_DETACHED)
+		return "detached";
+	if (status->mirror.phase == MIRROR_RESTORED)
+		return "restored";
+	if (is_damaged || status->trouble.failures > 0)
+		return "failing";
+	if (obstacle != NULL)
+		return "stopped";
+	return status->state.stale != NIL ? "copying" : "active";
+}
+
 static void
 add_row(ReturnSetInfo *result, MirrorStatus *status, const char *obstacle)
 {
 	const ErrorData *damage = lake_try(check_mirror, &status->mirror);
 	const char *error = damage != NULL ? error_text(damage) : status->trouble.message;
-	const char *state = damage != NULL || status->trouble.failures > 0 ? "failing" :
-		obstacle != NULL ? "stopped" : status->state.stale != NIL ? "copying" : "active";
+	const char *state = state_name(status, damage != NULL, obstacle);
 	NullableDatum lag = lag_of(status);
 	bool		sees_values = has_privs_of_role(GetUserId(), status->mirror.owner) &&
 		!privilege_hides_rows(status->mirror.target, GetUserId());
@@ -84,6 +97,7 @@ add_row(ReturnSetInfo *result, MirrorStatus *status, const char *obstacle)
 		[LIST_BOUNDARY] = TimestampTzGetDatum(status->state.tiering.boundary)
 	};
 	bool		nulls[LIST_COLUMNS] = {
+		[LIST_SOURCE] = !OidIsValid(status->mirror.source),
 		[LIST_QUEUED_ROWS] = status->queued_rows < 0,
 		[LIST_LAG] = lag.isnull,
 		[LIST_BOUNDARY] = !status->state.is_tiered || !sees_values

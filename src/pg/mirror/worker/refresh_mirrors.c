@@ -40,6 +40,7 @@
 #include "pg/mirror/create_mirror.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_status.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/eviction.h"
 #include "pg/mirror/worker/refresh_mirrors.h"
@@ -124,11 +125,8 @@ static void
 examine_catalog(void *arg)
 {
 	MirrorJob  *job = arg;
-	LakeServerOptions server;
 
-	options_get_server(GetForeignServerIdByRelId(job->mirror->target), &server);
-	job->is_transactional = catalog_has(registry_catalog(&server, NULL, NULL),
-										CATALOG_JOINS_TRANSACTION);
+	job->is_transactional = !mirror_is_external(job->mirror);
 }
 
 /* Reads a status between steps, where the session's isolation level must not matter. */
@@ -469,7 +467,7 @@ run_jobs(MirrorPass *pass, const List *jobs)
 	}
 }
 
-/* Returns all Mirrors, without locking or examining their tables. */
+/* Returns all Mirrors that have a source, without locking or examining their tables. */
 static List *
 list_mirrors(void)
 {
@@ -480,7 +478,7 @@ list_mirrors(void)
 	{
 		Mirror	   *mirror = mirror_get(lfirst_oid(cell));
 
-		if (mirror != NULL && OidIsValid(mirror->owner))
+		if (mirror != NULL && OidIsValid(mirror->owner) && mirror->phase != MIRROR_DETACHED)
 			mirrors = lappend(mirrors, mirror);
 	}
 	return mirrors;

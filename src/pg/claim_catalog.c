@@ -1,0 +1,55 @@
+/*
+ * lake.claim_catalog(), with which a restored or promoted database takes the place of its original.
+ */
+#include "postgres.h"
+
+#include "commands/extension.h"
+#include "miscadmin.h"
+
+#include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/placeholder.h"
+#include "pg/cleanup/repair.h"
+#include "pg/functions/change_table.h"
+#include "pg/mirror/ddl/mirror_dump.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_claim_catalog);
+PG_FUNCTION_INFO_V1(lakefdw_repair_table);
+PG_FUNCTION_INFO_V1(lakefdw_accept_cold_rows);
+
+/* Declare that no other database depends on this catalog's files, and repair its tables. */
+Datum
+lakefdw_claim_catalog(PG_FUNCTION_ARGS)
+{
+	change_check_writable("lake.claim_catalog()");
+	if (!superuser())
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied to claim the catalog"),
+				errdetail("Only superusers can claim the catalog."));
+	if (!creating_extension)
+		placeholder_delete_void();
+	catalog_identity_claim();
+	if (!creating_extension)
+	{
+		repair_hosted_tables();
+		mirror_finish_restore();
+	}
+	PG_RETURN_VOID();
+}
+
+/* pg_upgrade needs these two symbols while a database has version 0.7.0 of the extension. */
+Datum
+lakefdw_repair_table(PG_FUNCTION_ARGS)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errmsg("lake.repair_table() has been replaced by lake.claim_catalog()"));
+}
+
+Datum
+lakefdw_accept_cold_rows(PG_FUNCTION_ARGS)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errmsg("lake.accept_cold_rows() has been replaced by lake.attach_mirror()"));
+}
