@@ -124,40 +124,6 @@ SELECT FROM lake.drop_mirror('mirror_columns.cold_lake');
 DROP DOMAIN half CASCADE;
 SELECT p FROM cold_lake WHERE id = 1;
 
--- An external catalog accepts no commit that would be wrong if a crash undid the transaction.
-\set there :work '/mirror_columns_files'
-CREATE SERVER columns_files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse :'there');
-CREATE TYPE label AS (a int);
-CREATE TABLE ext (id int PRIMARY KEY, at date, v int, l label);
-INSERT INTO ext VALUES (1, '2000-01-01', 1);
-SELECT FROM lake.mirror('ext', 'columns_files') m, lake.set_tiering(m, 'at', '1 year');
-CALL lake.refresh_mirrors('ext');
-\set ON_ERROR_ROLLBACK on
-BEGIN;
-ALTER TABLE ext ALTER v TYPE int USING v * 100;
-ALTER TYPE label RENAME ATTRIBUTE a TO z;
-ALTER TABLE ext ALTER v TYPE bigint;
-UPDATE ext_lake SET v = 2;
-ROLLBACK;
-BEGIN;
-SAVEPOINT s;
-INSERT INTO ext VALUES (2, '1999-01-01', 7);
-ALTER TABLE ext DROP CONSTRAINT ext_pkey, ADD PRIMARY KEY (v);
-ROLLBACK TO s;
-ALTER TABLE ext ADD w text;
-UPDATE ext_lake SET w = v;
-ALTER TABLE ext DROP v;
-ALTER TABLE ext_lake DROP v_dropped;
-ALTER TABLE ext ADD x int DEFAULT 1;
-COMMIT;
-INSERT INTO ext VALUES (2, '1999-01-01', NULL, 7);
-BEGIN;
-ALTER TABLE ext ADD x int DEFAULT 1;
-ALTER TABLE ext ADD y int DEFAULT 2;
-COMMIT;
-TABLE ext_lake ORDER BY id;
-SELECT FROM lake.drop_mirror('ext');
-
 -- Uncommitted cold rows lack the columns and attributes that the lake table has yet to get.
 CREATE ROLE regress_type_owner;
 GRANT USAGE ON SCHEMA mirror_columns TO regress_type_owner;

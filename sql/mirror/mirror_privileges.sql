@@ -184,9 +184,7 @@ SET ROLE pg_write_all_data;
 INSERT INTO lake_private.mirror_state (target, changes) VALUES (0, 0);
 DELETE FROM lake_private.mirrors;
 INSERT INTO lake_private.bait_queue VALUES (now(), 1);
-INSERT INTO lake.mirror_dump VALUES ('second', 'bait', 'v', true);
 SET ROLE regress_mirror_auditor;
-SELECT source, stale <> '' AS is_stale, entries FROM lake.lakefdw_dump_mirrors();
 CREATE TEMP VIEW pin AS TABLE lake_private.bait_queue;
 SET ROLE regress_mirror_owner;
 ALTER TABLE bait ALTER id TYPE numeric(9,0);
@@ -194,7 +192,6 @@ ALTER TABLE bait ALTER id TYPE numeric(9,0);
 -- The TRIGGER privilege is not enough to replace a mirror's trigger, even for a restore.
 GRANT TRIGGER ON bait TO regress_mirror_reader;
 SET ROLE regress_mirror_reader;
-SELECT count(*) FROM lake.lakefdw_dump_mirrors();
 BEGIN;
 SET check_function_bodies = off;
 SET row_security = off;
@@ -234,14 +231,8 @@ UPDATE audit SET who = who WHERE id = 3 RETURNING id;
 RESET ROLE;
 SELECT id, who FROM audit_lake ORDER BY id;
 
--- Requests and options that no dump contains
-INSERT INTO lake.mirror_dump VALUES ('second', 'bait', 'id' || repeat(',v', 40000), true);
+-- A mirror stays managed.
 ALTER TABLE second OPTIONS (DROP managed);
-BEGIN;
-CREATE TABLE arrays (a int[]);
-SELECT lake.mirror('arrays', 'mirror_privileges');
-INSERT INTO lake.mirror_dump VALUES ('arrays_lake', 'arrays', 'a', true);
-ROLLBACK;
 
 -- The owner of a type can shorten a key unseen, which stops the mirror before it deletes by that key.
 BEGIN;

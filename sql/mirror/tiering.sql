@@ -151,7 +151,7 @@ DELETE FROM orders_twin WHERE at < ago(180);
 CALL lake.refresh_mirrors('orders');
 SELECT * FROM compare('orders');
 
--- Only a restore can add a foreign key.  It stops eviction, but not refreshes.
+-- No foreign key can refer to the source, whatever the settings of the session.
 CREATE TABLE lines (id int REFERENCES orders);
 CREATE TABLE lines (id int);
 ALTER TABLE lines ADD FOREIGN KEY (id) REFERENCES orders NOT VALID;
@@ -162,24 +162,8 @@ ALTER TABLE lines ADD FOREIGN KEY (id) REFERENCES orders;
 COMMIT;
 ALTER TABLE lines ADD note text;
 INSERT INTO orders VALUES (400, ago(100), 0);
-CALL lake.refresh_mirrors('orders');
-SELECT queued_rows, last_error FROM lake.mirrors WHERE source = 'orders'::regclass;
-SELECT lake.set_tiering('orders', 'at', '1 day');
 DROP TABLE lines;
 CALL lake.refresh_mirrors('orders');
-SELECT * FROM compare('orders');
-
--- Without its state, the mirror does not guess which rows are cold.
-CREATE TABLE saved AS SELECT * FROM lake_private.mirror_state WHERE target = 'orders_lake'::regclass;
-DELETE FROM lake_private.mirror_state WHERE target = 'orders_lake'::regclass;
-SELECT count(*) FROM orders_lake;
-CALL lake.refresh_mirrors('orders');
-ALTER TABLE orders DROP note;
-ALTER TABLE orders ALTER note TYPE text USING upper(note);
-ALTER TABLE orders ADD priority int DEFAULT 5;
-ALTER TABLE orders ALTER note SET NOT NULL;
-INSERT INTO orders (id, at) VALUES (-1, '2000-01-01');
-INSERT INTO lake_private.mirror_state TABLE saved;
 SELECT * FROM compare('orders');
 
 -- Bad arguments

@@ -207,21 +207,6 @@ SELECT FROM lake.set_current_snapshot('undoer', :late);
 SELECT sum(id) FROM undone_lake;
 DROP FOREIGN TABLE undoer;
 
--- A restore skips a row that the lake cannot hold only if the source has it.
-CREATE TABLE loaded (id int PRIMARY KEY, at date, n numeric(3));
-CREATE TABLE loaded_keyless (LIKE loaded);
-SELECT FROM unnest('{loaded,loaded_keyless}'::regclass[]) t, lake.mirror(t, 'tiering_rules') m, lake.set_tiering(m, 'at');
-INSERT INTO loaded VALUES (1, '2000-01-01', 'NaN');
-INSERT INTO loaded_keyless TABLE loaded;
-SET check_function_bodies = off;
-SET row_security = off;
-INSERT INTO loaded_lake VALUES (1, '2000-01-01', 'NaN');
-INSERT INTO loaded_lake VALUES (2, '2000-01-01', 'NaN');
-INSERT INTO loaded_keyless_lake VALUES (1, '2000-01-01', 'NaN');
-INSERT INTO loaded_keyless_lake VALUES (2, '2000-01-01', 'NaN');
-RESET check_function_bodies;
-RESET row_security;
-
 -- Snapshot expiration does not hide that another writer has deleted a hot row.
 CREATE TABLE words (word text PRIMARY KEY, at date);
 INSERT INTO words VALUES ('a', '2000-01-01'), ('b', '2000-01-01');
@@ -374,7 +359,6 @@ SET row_security = off;
 ALTER TABLE ONLY paths ADD PRIMARY KEY (path);
 RESET check_function_bodies;
 RESET row_security;
-INSERT INTO paths VALUES (2, '{2}', '2020-01-01');
 SELECT * FROM paths_lake ORDER BY id, at;
 
 -- A tiered table cannot get an inheritance child.

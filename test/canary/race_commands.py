@@ -74,7 +74,7 @@ BY_ROLE = {"author": {
     "remirror": "SELECT lake.drop_mirror('t'); SELECT lake.mirror('t', '{s}', name => 'second')",
     "tier": "SELECT lake.set_tiering('t', 'at', '2 years')",
     "untier": "SELECT lake.set_tiering('t_lake', NULL)",
-    "accept": "SELECT lake.accept_cold_rows('t')",
+    "attach_mirror": "SELECT lake.attach_mirror('t', 't_lake', 'at', '2010-01-01 UTC')",
     "refresh": "CALL lake.refresh_mirrors('t')",
     "archive": "SELECT lake.archive_partition('old', '{s}')",
     "maintain": "CALL lake.maintain()",
@@ -112,7 +112,7 @@ SKIP_SILENTLY = {"refresh", "maintain"}
 
 def overlooks(*commands):
     """Does one command create a table that the other's search misses, as it would a heap table?"""
-    return {"mirror", "remirror", "untier", "archive"} & set(commands) and {"reassign", "drop_owned"} & set(commands)
+    return {"mirror", "remirror", "untier", "attach_mirror", "archive"} & set(commands) and {"reassign", "drop_owned"} & set(commands)
 
 
 # Races that once failed, as "fixture lock first second".  Every run includes them.

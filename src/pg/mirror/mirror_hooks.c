@@ -180,7 +180,8 @@ reject_change(const LakeRelation *relation)
 static bool
 may_load(const Mirror *mirror, const LakeRelation *relation)
 {
-	return relation->snapshot == NULL && !mirror_state_read(mirror->target, NULL).is_copied &&
+	return (mirror->phase == MIRROR_PLAIN || mirror->phase == MIRROR_SCHEMA_ONLY) &&
+		relation->snapshot == NULL && !mirror_state_read(mirror->target, NULL).is_copied &&
 		privilege_is_owner(mirror->target, GetUserId()) && session_restores_dump();
 }
 

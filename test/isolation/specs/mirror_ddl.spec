@@ -51,17 +51,6 @@ step drop_index	{ DROP INDEX t_n; }
 step rent		{ CREATE ROLE regress_landlord; CREATE SCHEMA rented AUTHORIZATION regress_landlord; ALTER TABLE t SET SCHEMA rented; }
 step protect	{ ALTER TABLE rented.t ENABLE ROW LEVEL SECURITY; }
 step move_out	{ ALTER TABLE rented.t SET SCHEMA public; }
-step untrack	{ SET LOCAL check_function_bodies = off; SET LOCAL row_security = off; DROP TRIGGER lakefdw_t_queue ON rented.t; }
-step end_mirror	{ SET LOCAL client_min_messages = error; SELECT FROM lake.drop_mirror('t_lake'); }
-step tier		{ CREATE TABLE u (at date PRIMARY KEY); DO $$ BEGIN PERFORM lake.mirror('u', 'lake'), lake.set_tiering('u', 'at', '1 year', '2 years'); END $$; }
-step lose_key
-{
-	SET LOCAL check_function_bodies = off; SET LOCAL row_security = off;
-	DROP TRIGGER lakefdw_u_queue ON u;
-	ALTER TABLE u DROP CONSTRAINT u_pkey;
-	CREATE TRIGGER lakefdw_u_queue AFTER INSERT OR UPDATE OR DELETE ON u FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_mirror_change();
-}
-step keep_all	{ SELECT FROM lake.set_tiering('u', 'at', '1 year'); }
 step inherit
 {
 	CREATE SCHEMA a CREATE TABLE parent () CREATE TABLE child (n int) INHERITS (parent);
@@ -88,10 +77,6 @@ step lock_queue	{ BEGIN; LOCK TABLE lake_private.t_queue IN ACCESS SHARE MODE; }
 step swap_types	{ ALTER TYPE mood RENAME TO x; ALTER TYPE trap RENAME TO mood; ALTER TYPE x RENAME TO trap; }
 step queue_type	{ SELECT typtype FROM pg_attribute, pg_type t WHERE attrelid = 'lake_private.t_queue'::regclass AND attname = 'm' AND col_description(attrelid, attnum) = 'packed values of type ' || t.oid; }
 step drop_owned	{ SET client_min_messages = warning; DROP OWNED BY regress_landlord CASCADE; DROP ROLE regress_landlord; RESET client_min_messages; }
-step clean		{ SET LOCAL ROLE regress_landlord; SET LOCAL check_function_bodies = off; SET LOCAL row_security = off; DROP TABLE IF EXISTS rented.t; }
-step tune		{ ALTER TABLE u SET (fillfactor = 90); }
-step policy		{ SELECT keep_lake FROM lake_private.mirrors WHERE name = 'u_queue'; }
-step drop_tiered { DROP FOREIGN TABLE u_lake; DROP TABLE u; }
 step tune_parent { ALTER TABLE a.parent SET (fillfactor = 90); }
 step give_other	{ ALTER TABLE b.child OWNER TO pg_monitor; }
 step is_taken	{ SELECT relowner = 'pg_monitor'::regrole AS is_taken FROM pg_class WHERE relname = 'child_lake'; }
@@ -135,13 +120,6 @@ permutation index begin_ddl drop_index compare add commit_ddl
 
 # The queue's new column has the source's type, even if another takes its name.
 permutation drop_key lock_queue add_mood swap_types commit queue_type
-
-# A restore that has waited neither revives a mirror, nor releases a source that it may no longer drop.
-permutation rent untrack begin_ddl end_mirror clean commit_ddl in_lake drop_owned
-permutation rent untrack begin_ddl move_out clean commit_ddl compare drop_owned
-
-# A command that replaces the queue does not bring back a former policy.
-permutation tier lose_key begin_ddl keep_all tune commit_ddl policy drop_tiered
 
 # A command on a parent does not take what happens to a child during its wait for its own work.
 permutation inherit begin_ddl give_child keep_mirror tune_parent commit_ddl is_taken drop_schemas

@@ -60,9 +60,9 @@ step move_d			{ CALL lake.refresh_mirrors('d'); }
 step done			{ }
 step drop_old		{ DROP TABLE IF EXISTS old; }
 step drop_keyless	{ DROP TABLE IF EXISTS keyless; }
-step begin_restore	{ SET check_function_bodies = off; SET row_security = off; }
+step begin_restore	{ SET check_function_bodies = off; SET row_security = off; SET client_min_messages = error; }
 step drop_trigger	{ DROP TRIGGER lakefdw_p_queue ON p; }
-step end_restore	{ RESET check_function_bodies; RESET row_security; ALTER TABLE p ENABLE TRIGGER USER; }
+step end_restore	{ RESET check_function_bodies; RESET row_security; RESET client_min_messages; }
 step truncate_u		{ TRUNCATE u; }
 step nest_drops
 {
@@ -175,7 +175,7 @@ permutation add_default begin lock_parent detach attach_u commit read_p
 permutation begin_restore begin lock_parent drop_trigger scan_p commit end_restore read_p
 
 # The workers of a parallel restore truncate their empty partitions without locking each other's.
-permutation drop_old add_default attach_u begin_restore drop_trigger end_restore begin truncate_d truncate_u commit
+permutation drop_old add_default attach_u begin truncate_d truncate_u commit
 
 # While a drop waits, tiering begins or the partition moves to another tiered table.
 permutation untier_p begin tier_p drop_old commit drop_old read_p

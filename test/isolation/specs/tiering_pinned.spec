@@ -1,23 +1,23 @@
-# DDL does not judge cold rows by the version of an external table that its transaction has pinned.
+# DDL does not judge cold rows by the version of the lake table that its transaction has pinned.
 
 setup
 {
 	CREATE EXTENSION lakefdw VERSION 'test';
 	DO $$ BEGIN
-		EXECUTE format('CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog ''file'', warehouse %L)',
+		EXECUTE format('CREATE SERVER hosted FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse %L)',
 			lake_work() || '/tiering_pinned_' || txid_current());
 	END $$;
 	CREATE TABLE t (at date, a int, b int) PARTITION BY RANGE (at);
 	CREATE TABLE t0 PARTITION OF t FOR VALUES FROM ('2000-01-01') TO ('2001-01-01');
 	CREATE TABLE t1 PARTITION OF t FOR VALUES FROM ('2001-01-01') TO ('2002-01-01');
 	INSERT INTO t VALUES ('2000-01-01', 1, NULL);
-	SELECT FROM lake.mirror('t', 'files') m, lake.set_tiering(m, 'at');
+	SELECT FROM lake.mirror('t', 'hosted') m, lake.set_tiering(m, 'at');
 }
 setup { DROP TABLE t0; }
 
 teardown
 {
-	DROP SERVER files CASCADE;
+	DROP SERVER hosted CASCADE;
 	DROP TABLE IF EXISTS t, t1;
 	DROP EXTENSION lakefdw;
 }
@@ -44,5 +44,5 @@ permutation pin update drop commit read
 permutation pin update require commit
 permutation pin insert detach attach commit read
 
-# The pinned version lacks the new column's field, which a retry will find.
+# A late row is checked against the latest version, which has the new column's field.
 permutation key refresh extend pin refresh late commit
