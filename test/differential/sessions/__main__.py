@@ -22,6 +22,7 @@ REQUIRED = {
     **{("succeeded after waiting", lock): 1 for lock in ("pause", "relation", "transactionid")},
     ("parallel writes", "DML"): 5, ("parallel writes", "maintain"): 1,
     ("committed", "REPEATABLE READ"): 10, ("committed", "SERIALIZABLE"): 3,
+    ("succeeded with", "swap_source"): 3,
     ("mirror compared", "with cold rows"): 20, ("other engines", "tables"): 40}
 
 

@@ -105,10 +105,14 @@ def restore(method):
     """Replaces the database with a copy."""
     copy(method)
     replace_with_copy()
+    claim()
 
 
 def replace_with_copy():
     drop("lake")
     disconnect("copy")
     administer("postgres", "ALTER DATABASE copy RENAME TO lake")
+
+
+def claim():
     administer("lake", "SELECT lake.claim_catalog()")

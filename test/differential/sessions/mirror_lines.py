@@ -17,7 +17,7 @@ class MirrorLines:
     def __init__(self, random, is_hosted):
         self.random = random
         self.choice = Preferences(random)
-        self.server = "hosted" if is_hosted else self.choice("hosted", "file")
+        self.server = "hosted" if is_hosted else self.choice("hosted", "hosted", "file")
         self.layout = self.choice(None, "RANGE (at)", "RANGE (at)", "HASH (id)")
         self.key = self.choice(None, "id, at", *2 * ["id, at" if self.layout == "RANGE (at)" else "id"])
         self.id_type = self.choice("integer", "integer", "numeric")
@@ -46,7 +46,7 @@ class MirrorLines:
         if self.random.random() < 0.7:
             yield short_retention("m_lake")
         yield f"a source: {self.insert('m', 6)}"
-        if self.random.random() < 0.85:
+        if self.server == "hosted" and self.random.random() < 0.9:
             yield f"a migrate: SELECT lake.set_tiering('m', 'at', keep_local => '{self.choice(*KEEP_LOCAL)} days')"
         if self.random.random() < 0.6:
             yield "a maintain: CALL lake.refresh_mirrors()"
@@ -94,6 +94,9 @@ class MirrorLines:
         unit = self.choice(*5 * [" days"], "", "m", " days ago")
         local, lake = f", keep_local => '{self.choice(*KEEP_LOCAL)}{unit}'", f", keep_lake => '{KEPT_DAYS}{unit}'"
         return "migrate", f"SELECT lake.set_tiering('m', 'at'{self.choice('', local, local, local + lake)})"
+
+    def swap(self, _):
+        return "migrate", "CALL swap_source()"
 
     def alter_column(self, _):
         column = self.choice("c0", "c1")

@@ -8,6 +8,7 @@ REFUSALS = [
     # Scripts are written in advance, and do not know which commands will succeed.
     ("source migrate", "42P01 42P07 42701 42703", r'"(m_\w|c\d)'),
     ("source migrate", "23502 23505 23514 21000", ""),
+    ("migrate", "P0001", "m is not tiered"),
     ("migrate", "42809 42804 42P17", "partition|child table"),
     ("branch", "23502 23505 23514 21000 42P10", ""),
     ("history", "23502 23505 23514 55000", ""),
@@ -21,7 +22,7 @@ REFUSALS = [
     ("source", "55000", "cannot change mirror"),
     # Limitations
     ("DML ddl history branch maintain source migrate", "0A000", "cannot change lake tables .* in one transaction"),
-    ("source migrate maintain", "0A000", "cannot safely change the cold rows"),
+    ("migrate", "0A000", "cannot tier table .* into an external catalog"),
     ("ddl", "23502 23514", "applying the change to branch"),
     ("branch", "55000", "does not allow staged writes"),
     ("history", "0A000", "an uncommitted version"),

@@ -196,9 +196,7 @@ class Runner:
                 other.may_conflict = True
 
     def check_success(self, block, statement, result):
-        # In an external catalog, cold rows have the version that the transaction first reads.
-        block.has_migrated |= statement.kind == "migrate" or (
-            statement.kind == "source" and "m_lake" in statement.sql and "'file'" in self.mirror)
+        block.has_migrated |= statement.kind == "migrate"
         if statement.kind in ("", "ddl", "history"):
             self.model.check(statement, result)
         elif statement.kind == "compare":
@@ -209,7 +207,8 @@ class Runner:
         self.counts["succeeded", statement.kind or ("query" if is_query(statement) else "DML")] += 1
         self.counts.update(("succeeded after waiting", lock) for lock in statement.waits)
         self.counts.update(("succeeded with", name) for name in set(re.findall(
-            r"(?<=lake\.)\w+(?=\()|add_file|ON CONFLICT|MERGE|ATTACH|DETACH", statement.sql)))
+            r"(?<=lake\.)\w+(?=\()|add_file|swap_source|ON CONFLICT|MERGE|ATTACH|DETACH",
+            statement.sql)))
 
     def check_error(self, block, statement, result):
         self.counts["errors", result.state] += 1
@@ -284,40 +283,37 @@ class Runner:
                     sql = re.sub(r"; CALL record_dropped_column\(.*?\)", "", sql)
                 result = twins.execute(connection, sql)
                 twins.check_internal_error(result)
-                if result.state and method == "dump" and "may have missed a change" in result.message:
-                    break
-                # A copy may refuse much, but a migration of columns can be rehearsed there.
-                if result.state and re.match("ALTER TABLE m (?!..TACH)", sql) and not refusals.is_expected("migrate", result):
+                # A copy may refuse much, but must say how to rehearse a migration of columns.
+                if result.state and re.match("ALTER TABLE m (?!..TACH)", sql) and not (
+                        "lake.drop_mirror" in result.message or
+                        refusals.is_expected("migrate", result)):
                     raise refusals.unexpected(result, sql)
         databases.drop("copy")
         if readers.read_all(self.scheduler.monitor) != before:
             raise twins.Failure("a copy has changed the original's lake tables", method)
         self.check_rows(self.scheduler.monitor)
 
-    def reinsert_late_rows(self):
-        """Follows the hint if restored rows without a key have the times of cold rows.  None is a copy here."""
-        connection = self.scheduler.monitor
-        result = twins.execute(connection, "CALL lake.refresh_mirrors()")
-        if result.state and (old := re.search("Move the source's rows with (.*) to another table", result.message)):
-            for sql in (f"CREATE TEMP TABLE old AS SELECT * FROM m WHERE {old[1]}; DELETE FROM m WHERE {old[1]}",
-                        "SELECT lake.accept_cold_rows('m')", "CALL lake.refresh_mirrors()",
-                        "INSERT INTO m TABLE old; DROP TABLE old"):
-                require(connection, sql)
-
     def restore(self, method):
+        attachment = self.prepare_attachment() if method in ("source", "rows") else []
         if method == "source":
             databases.restore_source()
         else:
             databases.restore(method)
         self.reconnect()
-        if method == "source":
-            self.reinsert_late_rows()
-        if method not in ("source", "rows"):
-            self.check_rows(self.scheduler.monitor)
-        # Until a refresh, removing restored rows can stop the mirror.  recovery.py covers that interval.
-        if method != "template":
-            require(self.scheduler.monitor, "CALL lake.refresh_mirrors()")
-            self.check_rows(self.scheduler.monitor)
+        for sql, in attachment:
+            require(self.scheduler.monitor, sql)
+        self.check_rows(self.scheduler.monitor)
+
+    def prepare_attachment(self):
+        """Returns the commands that resume tiering after a restore has detached the mirror."""
+        # A detached mirror loses its queue, so the twin could not predict its old rows.
+        require(self.scheduler.monitor, "CALL lake.refresh_mirrors()")
+        return require(self.scheduler.monitor, """
+            SELECT format($$SELECT lake.attach_mirror('m', mirror, 'at', %L)
+                            FROM lake.mirrors WHERE state = 'detached';
+                            SELECT lake.set_tiering('m', 'at', %L, %L)$$,
+                          tiering_boundary, keep_local, keep_lake)
+            FROM lake.mirrors WHERE tiering_column IS NOT NULL""")
 
 
 def run_script(script, counts):

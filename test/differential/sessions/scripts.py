@@ -39,7 +39,7 @@ class Script:
         if mirror:
             groups += [{mirror.change: 8, mirror.compare: 5, mirror.refresh: 5},
                        {mirror.cold_change: 2, mirror.maintenance: 1, mirror.policy: 1,
-                        mirror.alter_column: 2, mirror.alter_partition: 3}]
+                        mirror.alter_column: 2, mirror.alter_partition: 3, mirror.swap: 1}]
         self.weights = {}
         for group in groups:
             emphasis = random.choice([1, 3, 10])

@@ -71,6 +71,32 @@ BEGIN
 	EXECUTE format('ALTER TABLE m_twin DROP %I', name);
 END $$;
 
+-- The migration of doc/tiering.md that replaces m with a copy.  It changes no row of the mirror.
+CREATE PROCEDURE swap_source() LANGUAGE plpgsql AS $$
+DECLARE
+	part record;
+BEGIN
+	LOCK m;
+	IF (SELECT tiering_column IS NULL FROM lake.mirrors WHERE source = 'm'::regclass) THEN
+		RAISE 'm is not tiered';
+	END IF;
+	ALTER TABLE m RENAME TO old_m;
+	EXECUTE concat('CREATE TABLE m (LIKE old_m INCLUDING ALL)',
+		' PARTITION BY ' || pg_get_partkeydef(to_regclass('old_m')));
+	FOR part IN SELECT relname, pg_get_expr(relpartbound, oid) AS bound
+		FROM pg_class JOIN pg_inherits ON inhrelid = oid WHERE inhparent = to_regclass('old_m')
+	LOOP
+		EXECUTE format('ALTER TABLE %s RENAME TO old_%1$s; CREATE TABLE %1$s PARTITION OF m %s',
+			part.relname, part.bound);
+	END LOOP;
+	INSERT INTO m TABLE old_m;
+	CREATE TRIGGER record_change AFTER INSERT OR UPDATE OR DELETE ON m
+		FOR EACH ROW EXECUTE FUNCTION record_change();
+	PERFORM lake.attach_mirror('m', mirror, 'at', tiering_boundary)
+	FROM lake.mirrors WHERE mirror = 'm_lake'::regclass;
+	DROP TABLE old_m;
+END $$;
+
 CREATE PROCEDURE check_all_hot() LANGUAGE plpgsql AS $$
 BEGIN
 	ASSERT (SELECT count(*) FROM m) = (SELECT count(*) FROM m_lake), 'cold rows have not moved back';
