@@ -123,6 +123,25 @@ CALL lake.refresh_mirrors('recent');
 SELECT * FROM lake.at(NULL::archive, ref => 'main') ORDER BY at;
 TABLE phases;
 
+-- A row without a time would be deleted too, and a column that the source lacks would be emptied.
+CREATE TABLE notes_lake (id int, at date, note text) USING iceberg;
+INSERT INTO notes_lake VALUES (1, NULL, NULL), (2, '2020-01-01', 'only here');
+CREATE TABLE notes (id int PRIMARY KEY, at date);
+SELECT lake.attach_mirror('notes', 'notes_lake', 'at', '2021-01-01');
+INSERT INTO notes SELECT id, at FROM notes_lake;
+SELECT lake.attach_mirror('notes', 'notes_lake', 'at', '2021-01-01');
+DELETE FROM notes WHERE id = 2;
+SELECT lake.attach_mirror('notes', 'notes_lake', 'at', '2021-01-01');
+
+-- The queue of an untiered mirror is applied first, or its deleted rows would become cold.
+CREATE TABLE plain (at date PRIMARY KEY);
+INSERT INTO plain VALUES ('2020-01-01');
+SELECT FROM lake.mirror('plain');
+CALL lake.refresh_mirrors('plain');
+UPDATE plain SET at = '2020-01-02';
+SELECT lake.attach_mirror('plain', 'plain_lake', 'at', '2021-01-01');
+TABLE plain_lake;
+
 -- Tiering needs the hosted catalog.
 \set there :work '/tiering_attach_files'
 CREATE SERVER attach_files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse :'there');

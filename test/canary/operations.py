@@ -208,7 +208,8 @@ FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:1
     "add_files('{t}', '" + WAREHOUSE + "/in.parquet')",
 )) + each("lake_part", HISTORY, WRITE, NEIGHBOR) + each("plain typed parted tiered shared", calls(
     "drop_mirror('{t}')",
-    "attach_mirror('{t}', '{t}_lake', 'at', '2010-01-01 UTC')",
+    """attach_mirror('{t}', '{t}_lake', 'at', (SELECT coalesce(max(tiering_boundary), '-infinity')
+                     FROM lake.mirrors WHERE source = '{t}'::regclass))""",
     "set_tiering('{t}', 'at', '1 day')",
     "set_tiering('{t}', NULL)",
 )) + once(calls(

@@ -224,7 +224,7 @@ record_columns(const TableChange *change, const List *columns)
 	foreach(cell, columns)
 		record_column(change, lfirst(cell), &properties);
 
-	/* The mirrors of version 0.6.0 lack this. */
+	/* An attached table, or one from an early version, can lack this. */
 	if (table_property(lake_current_arena(), change->after.scope.table, infinity.key) == NULL)
 		properties = lappend(properties, &infinity);
 

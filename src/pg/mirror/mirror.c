@@ -51,7 +51,8 @@ enum
 };
 
 /*
- * All changes of phase, except that any mirror can end.  A foreign table gets its label before its
+ * All changes of phase, except that any mirror can end.  README.md gives their causes.
+ * A foreign table gets its label before its
  * definition is stored, so every mirror begins as a detached one.
  */
 static const struct
@@ -59,21 +60,21 @@ static const struct
 	MirrorPhase from;
 	MirrorPhase to;
 }			transitions[] = {
-	{MIRROR_DETACHED, MIRROR_PLAIN},	/* lake.mirror(); a dump's trigger */
-	{MIRROR_DETACHED, MIRROR_TIERED},	/* lake.attach_mirror() */
-	{MIRROR_DETACHED, MIRROR_SCHEMA_ONLY},	/* a dump's trigger */
-	{MIRROR_DETACHED, MIRROR_RESTORED}, /* a dump's boundary */
-	{MIRROR_PLAIN, MIRROR_TIERED},	/* tiering begins */
-	{MIRROR_PLAIN, MIRROR_DETACHED},	/* a dump drops the trigger */
-	{MIRROR_TIERED, MIRROR_PLAIN},	/* tiering ends */
-	{MIRROR_TIERED, MIRROR_DETACHED},	/* a dump drops the trigger */
-	{MIRROR_SCHEMA_ONLY, MIRROR_PLAIN}, /* tiering ends */
-	{MIRROR_SCHEMA_ONLY, MIRROR_TIERED},	/* a refresh finds the lake empty */
-	{MIRROR_SCHEMA_ONLY, MIRROR_RESTORED},	/* a dump's boundary */
-	{MIRROR_SCHEMA_ONLY, MIRROR_DETACHED},	/* rows arrive without a boundary */
-	{MIRROR_RESTORED, MIRROR_PLAIN},	/* tiering ends */
-	{MIRROR_RESTORED, MIRROR_TIERED},	/* the claim finds a match */
-	{MIRROR_RESTORED, MIRROR_DETACHED}	/* it finds none */
+	{MIRROR_DETACHED, MIRROR_PLAIN},
+	{MIRROR_DETACHED, MIRROR_TIERED},
+	{MIRROR_DETACHED, MIRROR_SCHEMA_ONLY},
+	{MIRROR_DETACHED, MIRROR_RESTORED},
+	{MIRROR_PLAIN, MIRROR_TIERED},
+	{MIRROR_PLAIN, MIRROR_DETACHED},
+	{MIRROR_TIERED, MIRROR_PLAIN},
+	{MIRROR_TIERED, MIRROR_DETACHED},
+	{MIRROR_SCHEMA_ONLY, MIRROR_PLAIN},
+	{MIRROR_SCHEMA_ONLY, MIRROR_TIERED},
+	{MIRROR_SCHEMA_ONLY, MIRROR_RESTORED},
+	{MIRROR_SCHEMA_ONLY, MIRROR_DETACHED},
+	{MIRROR_RESTORED, MIRROR_PLAIN},
+	{MIRROR_RESTORED, MIRROR_TIERED},
+	{MIRROR_RESTORED, MIRROR_DETACHED}
 };
 
 /* Every query on a lake table asks whether it is a mirror. */

@@ -107,9 +107,8 @@ check_label(const TableChange *change, const char *option, const char *hint)
 }
 
 /*
- * What comes from the source or its types is left to the next refresh, which could not change the
- * attributes in cold rows, however.  There is no exception for a restore, which any role can pose
- * as: a real one has defined the columns before the table becomes a mirror.
+ * Changes that come from the source wait for the next refresh.  But a tiered mirror applies those
+ * of a composite type at once, since its cold rows are never copied again.
  */
 static bool
 check_alter(const TableChange *change, const Node *statement, bool adds_constraints,

@@ -516,6 +516,15 @@ unbind_new_columns(Oid target)
 }
 
 void
+mirror_warn_detached(const Mirror *mirror, const char *reason)
+{
+	ereport(WARNING,
+			errmsg("mirror \"%s\" is detached from its source", get_rel_name(mirror->target)),
+			errdetail_internal("%s", reason),
+			mirror_attach_hint(mirror->target));
+}
+
+void
 mirror_detach(Mirror *mirror, const char *reason)
 {
 	mirror_check_not_nested();
@@ -533,10 +542,7 @@ mirror_detach(Mirror *mirror, const char *reason)
 	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	CommandCounterIncrement();
 	if (reason != NULL)
-		ereport(WARNING,
-				errmsg("mirror \"%s\" is detached from its source", get_rel_name(mirror->target)),
-				errdetail_internal("%s", reason),
-				mirror_attach_hint(mirror->target));
+		mirror_warn_detached(mirror, reason);
 }
 
 const char *

@@ -62,6 +62,9 @@ extern void mirror_rename_column(const Mirror *mirror, const char *from, const c
  */
 extern void mirror_detach(Mirror *mirror, const char *reason);
 
+/* Gives that warning for a mirror that is already detached. */
+extern void mirror_warn_detached(const Mirror *mirror, const char *reason);
+
 /* Returns why a locked foreign table cannot mirror a locked source, as a sentence, or NULL. */
 extern const char *mirror_find_difference(Oid target, Oid source, bool is_tiered);
 

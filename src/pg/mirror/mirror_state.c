@@ -18,20 +18,15 @@
 #include "access/relation.h"
 #include "access/table.h"
 #include "access/xact.h"
-#include "access/xlog.h"
 #include "storage/lmgr.h"
 #include "storage/procarray.h"
 #include "utils/fmgroids.h"
-#include "utils/inval.h"
-#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
 #include "base/key_set.h"
-#include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/mirror_state.h"
-#include "pg/mirror/mirror_writer.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
@@ -137,8 +132,7 @@ insert_row(Relation rel, Oid target, const MirrorState *state, StaleRows stale)
 		[STATE_REFRESH] = !state->is_copied,
 
 		/*
-		 * A mirror without a copy keeps its age, or a claim would no longer
-		 * cover it.
+		 * Until the first copy, mirror_writer_check_database() compares this with the claim.
 		 */
 		[STATE_STALE_SINCE] = stale.kind == 0 && (state->is_copied || is_tiering),
 		[STATE_STALE] = stale.kind == 0,
@@ -268,7 +262,7 @@ find_refresh(const SnapshotInfo *info, const char *verified, const MirrorState *
 	if (verified == NULL)
 		return false;
 
-	/* A change of cold rows must not be rolled back as a later refresh. */
+	/* The property says nothing about a refresh before the one that it names. */
 	expired = strtoi64(verified, &id, 10);
 	if (expired > state->refresh || strtoi64(id, NULL, 10) != info->id)
 		return false;

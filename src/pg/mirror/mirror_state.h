@@ -61,7 +61,7 @@ typedef struct MirrorState
 {
 	bool		is_copied;		/* has any refresh completed? */
 	int64		refresh;		/* the last one that wrote to the lake, or 0 */
-	int64		changes;		/* commands so far that ignored snapshots */
+	int64		changes;		/* counts the commands, such as TRUNCATE, that older snapshots see too */
 	List	   *stale;			/* StaleRows */
 	TimestampTz stale_since;	/* when the first was recorded, or DT_NOEND */
 

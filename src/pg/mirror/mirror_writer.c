@@ -6,19 +6,15 @@
  */
 #include "postgres.h"
 
-#include "access/xact.h"
 #include "executor/spi.h"
 #include "foreign/fdwapi.h"
 #include "utils/lsyscache.h"
-#include "utils/memutils.h"
-#include "utils/snapmgr.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/registry.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_writer.h"
-#include "pg/pending/open_relation.h"
 #include "pg/relation/column_binding.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"

@@ -4,10 +4,10 @@
  * An entry that was removed without being applied would hide a change forever.
  *
  * 1. One snapshot decides which entries are applied, which rows are copied, and which entries
- * are removed.  All of that commits together with the lake table.
+ * are removed.  In the hosted catalog, all of that commits together with the lake table.
  *
- * 2. A refresh starts from the version that the previous one has left (mirror_state.c).  It
- * rolls back any later change of the rows, or copies everything if it cannot.
+ * 2. A refresh starts from the version that the previous one has left (mirror_state.c).  A
+ * plain mirror rolls back any later change of the rows, or copies everything if it cannot.
  *
  * 3. A row that the lake table cannot hold is queued again, and its old version is deleted.
  *
@@ -23,7 +23,6 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
-#include "pg/catalog/catalog_identity.h"
 #include "pg/ddl/ddl_definition.h"
 #include "pg/mirror/evolve.h"
 #include "pg/mirror/mirror_queue.h"
@@ -33,13 +32,11 @@
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/pending/open_relation.h"
-#include "pg/relation/column_binding.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
-#include "pg/util/try.h"
 
 /* With more entries than this, and than a quarter of the rows, a copy is cheaper. */
 #define MIN_ENTRIES_FOR_COPY 100000
@@ -169,7 +166,7 @@ check_cold_rows(const Refresh *refresh, const LakeRelation *relation, const Mirr
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("lake table of mirror \"%s\" is newer than its last refresh",
 					   relation->name),
-				mirror_attach_hint(mirror->target));
+				errhint("It keeps all of its rows.  Call lake.drop_mirror(), and then lake.attach_mirror()."));
 }
 
 /* Invariant 2.  Also chooses the number of this refresh. */

@@ -51,6 +51,17 @@ step drop_index	{ DROP INDEX t_n; }
 step rent		{ CREATE ROLE regress_landlord; CREATE SCHEMA rented AUTHORIZATION regress_landlord; ALTER TABLE t SET SCHEMA rented; }
 step protect	{ ALTER TABLE rented.t ENABLE ROW LEVEL SECURITY; }
 step move_out	{ ALTER TABLE rented.t SET SCHEMA public; }
+step restore_schema
+{
+	CREATE TABLE u (at date PRIMARY KEY);
+	CREATE FOREIGN TABLE u_lake (at date) SERVER lake
+		OPTIONS (create_if_missing 'true', mirror 'u_queue', tiering_column 'at');
+	SET LOCAL check_function_bodies = off; SET LOCAL row_security = off;
+	CREATE TRIGGER lakefdw_u_queue AFTER INSERT OR UPDATE OR DELETE ON u
+		FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_mirror_change();
+	INSERT INTO u VALUES ('2000-01-01');
+}
+step load		{ SET LOCAL check_function_bodies = off; SET LOCAL row_security = off; INSERT INTO u VALUES ('2000-01-02'); }
 step inherit
 {
 	CREATE SCHEMA a CREATE TABLE parent () CREATE TABLE child (n int) INHERITS (parent);
@@ -76,6 +87,8 @@ step lock_target { BEGIN; LOCK TABLE t_lake IN ACCESS SHARE MODE; }
 step lock_queue	{ BEGIN; LOCK TABLE lake_private.t_queue IN ACCESS SHARE MODE; }
 step swap_types	{ ALTER TYPE mood RENAME TO x; ALTER TYPE trap RENAME TO mood; ALTER TYPE x RENAME TO trap; }
 step queue_type	{ SELECT typtype FROM pg_attribute, pg_type t WHERE attrelid = 'lake_private.t_queue'::regclass AND attname = 'm' AND col_description(attrelid, attnum) = 'packed values of type ' || t.oid; }
+step refresh_u	{ CALL lake.refresh_mirrors('u'); }
+step count_u	{ SELECT count(*) FROM u_lake; DROP FOREIGN TABLE u_lake; DROP TABLE u; }
 step drop_owned	{ SET client_min_messages = warning; DROP OWNED BY regress_landlord CASCADE; DROP ROLE regress_landlord; RESET client_min_messages; }
 step tune_parent { ALTER TABLE a.parent SET (fillfactor = 90); }
 step give_other	{ ALTER TABLE b.child OWNER TO pg_monitor; }
@@ -120,6 +133,9 @@ permutation index begin_ddl drop_index compare add commit_ddl
 
 # The queue's new column has the source's type, even if another takes its name.
 permutation drop_key lock_queue add_mood swap_types commit queue_type
+
+# The first refresh after a restore of the schema does not miss the rows of a load in progress.
+permutation restore_schema begin_ddl load refresh_u commit_ddl refresh_u count_u
 
 # A command on a parent does not take what happens to a child during its wait for its own work.
 permutation inherit begin_ddl give_child keep_mirror tune_parent commit_ddl is_taken drop_schemas

@@ -16,7 +16,6 @@
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
 #include "commands/trigger.h"
-#include "replication/logicalworker.h"
 #include "utils/datum.h"
 #include "utils/hsearch.h"
 #include "utils/inval.h"
@@ -29,7 +28,6 @@
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_triggers.h"
-#include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/late_rows.h"
 #include "pg/util/compat.h"
@@ -295,7 +293,12 @@ queue_change(Capture *capture, Relation queue, const TriggerData *data)
 	bool		is_update = TRIGGER_FIRED_BY_UPDATE(data->tg_event);
 
 	if (is_insert && session_restores_dump() && defers_loaded_row(capture, data->tg_trigslot))
+	{
+		/* Unlike the claim, the first refresh does not wait for a load that is in progress. */
+		if (capture->phase == MIRROR_SCHEMA_ONLY)
+			mark_stale_once(capture);
 		return;
+	}
 
 	/* A restored row may be a copy of a cold one, which its queued key would delete. */
 	if (!is_insert && capture->phase == MIRROR_RESTORED && capture->has_key &&

@@ -419,8 +419,7 @@ before_command(const Command *command)
 		CreateTrigStmt *create = (CreateTrigStmt *) statement;
 
 		/*
-		 * Invariant 3 may have been quicker than a dump.  Nothing else may
-		 * replace our triggers.
+		 * check_tables() may already have created this trigger, so let a dump replace it.
 		 */
 		if (strncmp(create->trigname, "lakefdw_", strlen("lakefdw_")) == 0)
 			create->replace = session_restores_dump();

@@ -18,7 +18,6 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
-#include "pg/catalog/catalog_identity.h"
 #include "pg/datum/typemap.h"
 #include "pg/ddl/column_field.h"
 #include "pg/ddl/ddl_backfill.h"
@@ -30,9 +29,7 @@
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
-#include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
-#include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/late_rows.h"
 #include "pg/util/compat.h"

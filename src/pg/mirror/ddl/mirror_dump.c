@@ -24,7 +24,6 @@
 #include "foreign/foreign.h"
 #include "funcapi.h"
 #include "miscadmin.h"
-#include "pg/mirror/tiering/attach.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/array.h"
@@ -47,6 +46,7 @@
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
+#include "pg/mirror/tiering/attach.h"
 #include "pg/mirror/tiering/set_tiering.h"
 #include "pg/pending/open_relation.h"
 #include "pg/util/compat.h"
@@ -316,11 +316,8 @@ adopt(void *arg)
 		/* The boundary may still follow.  If not, lake.mirrors must show the table. */
 		mirror_store(mirror);
 		if (!catalog_identity_has_dump())
-			ereport(WARNING,
-					errmsg("mirror \"%s\" is detached from its source",
-						   get_rel_name(mirror->target)),
-					errdetail("A mirror with cold rows resumes only after a restore of the whole database."),
-					mirror_attach_hint(mirror->target));
+			mirror_warn_detached(mirror,
+								 _("A mirror with cold rows resumes only after a restore of the whole database."));
 		return;
 	}
 	mirror->source = request->source;
@@ -370,15 +367,15 @@ mirror_adopt(Oid source, const char *name)
 
 /*
  * A boundary describes the tables as they were dumped.  Once they have been used, it could be too
- * low, or the cold rows could have missed a change of the source.  Every use leaves a queue entry,
- * a mark of stale rows or a refresh.
+ * low, or the cold rows could have missed a change of the source.  DDL and detaching count as changes
+ * in the state, but loading rows does not.
  */
 static bool
 is_unused(const Mirror *mirror)
 {
 	MirrorState state = mirror_state_read(mirror->target, NULL);
 
-	if (state.is_copied || state.is_tiered || state.stale_since != DT_NOEND)
+	if (state.is_copied || state.is_tiered || state.changes > 0)
 		return false;
 	return mirror->phase == MIRROR_DETACHED ||
 		(mirror->phase == MIRROR_SCHEMA_ONLY && mirror_queue_count(mirror, SnapshotSelf, 1) == 0);
@@ -418,7 +415,9 @@ restore_state(Mirror *mirror, Oid source, const DumpRow *row, const List *key)
 			throw_mismatch();
 	}
 	mirror_state_replace(mirror->target, NULL, &state);
-	if (stale[0] != '\0')
+
+	/* MIRROR_NO_ROWS must not exempt the source from the comparison. */
+	if (strspn(stale, "n") < strlen(stale))
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	state.tiering.refresh = state.refresh;
 	state.tiering.boundary = DatumGetTimestamp(row->values[DUMP_BOUNDARY]);
@@ -545,9 +544,7 @@ finish_restore(void *arg)
 	else if (mirror->phase == MIRROR_DETACHED)
 	{
 		mirror_store(mirror);
-		ereport(WARNING,
-				errmsg("mirror \"%s\" is detached from its source", get_rel_name(mirror->target)),
-				mirror_attach_hint(mirror->target));
+		mirror_warn_detached(mirror, _("It has not been restored together with a source."));
 	}
 	else if (mirror->phase == MIRROR_SCHEMA_ONLY && open_lake_table(mirror)->snapshot != NULL)
 		attach_release_source(mirror, _("Its tiering boundary has not been restored."));

@@ -13,7 +13,8 @@ extern void mirror_adopt(Oid source, const char *name);
 
 /*
  * Ends a restore, once the catalog is claimed.  Resumes each restored mirror whose source matches
- * its lake table, and detaches the others with a warning.
+ * its lake table, and detaches the others with a warning.  After an error, such as an outage, a
+ * mirror stays restored until the next claim.
  */
 extern void mirror_finish_restore(void);
 

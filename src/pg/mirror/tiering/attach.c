@@ -25,14 +25,12 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "pg/ddl/ddl_definition.h"
 #include "pg/ddl/ddl_event.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/maintenance/worker_schedule.h"
 #include "pg/mirror/create_mirror.h"
 #include "pg/mirror/mirror_objects.h"
-#include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
@@ -70,17 +68,14 @@ static char *
 recent_rows_sql(QueryScope *scope, Oid relid, const List *columns, const Boundary *boundary,
 				Timestamp limit)
 {
-	return psprintf("%s WHERE %s AND %s", mirror_rows_sql(scope, relid, columns),
-					boundary_sql(boundary, ">=", boundary->value),
-					boundary_sql(boundary, "<", limit));
-}
+	const char *rows = mirror_rows_sql(scope, relid, columns);
+	const char *recent = boundary_sql(boundary, ">=", boundary->value);
 
-/* Returns a query for the rows of another one whose keys a table lacks. */
-static char *
-without_keys_sql(QueryScope *scope, const Mirror *mirror, const char *rows, const char *keys)
-{
-	return psprintf("SELECT * FROM (%s) s WHERE NOT EXISTS (SELECT FROM (%s) q WHERE %s)",
-					rows, keys, mirror_same_key_sql(scope, mirror));
+	/* A refresh also replaces the rows whose time is null or infinite. */
+	if (limit == DT_NOEND)
+		return psprintf("%s WHERE %s OR %s IS NULL", rows, recent,
+						quote_identifier(boundary->column));
+	return psprintf("%s WHERE %s AND %s", rows, recent, boundary_sql(boundary, "<", limit));
 }
 
 /* Does a row below the limit break rule 1?  Rows without a key are counted by their times. */
@@ -92,10 +87,9 @@ source_lacks_rows(const Mirror *mirror, const Boundary *boundary, Timestamp limi
 	const char *lake = recent_rows_sql(&scope, mirror->target, columns, boundary, limit);
 	const char *local = recent_rows_sql(&scope, mirror->source, columns, boundary, limit);
 
-	if (!mirror->has_key)
-		return returns_row(mirror, &scope, psprintf("%s EXCEPT ALL %s", lake, local));
-	local = psprintf("%s UNION ALL %s", local, mirror_rows_sql(&scope, mirror->queue, columns));
-	return returns_row(mirror, &scope, without_keys_sql(&scope, mirror, lake, local));
+	if (mirror->has_key)
+		local = psprintf("%s UNION ALL %s", local, mirror_rows_sql(&scope, mirror->queue, columns));
+	return returns_row(mirror, &scope, psprintf("%s EXCEPT ALL (%s)", lake, local));
 }
 
 /*
@@ -116,21 +110,23 @@ oldest_recent_row(const Mirror *mirror, const Boundary *boundary)
 	return oldest;
 }
 
-/* Does a row break rule 2? */
+/* Does a row break rule 2?  With a key, the columns of the table "compared" must be equal. */
 static bool
-source_repeats_rows(const Mirror *mirror, const Boundary *boundary)
+source_repeats_rows(const Mirror *mirror, const Boundary *boundary, Oid compared)
 {
-	List	   *columns = mirror->has_key ? mirror_columns(mirror->source) : time_column(boundary);
+	List	   *columns = mirror->has_key ? mirror_columns(compared) : time_column(boundary);
 	QueryScope	scope = {0};
 	const char *lake = boundary_rows_sql(&scope, mirror->target, columns, boundary);
-	const char *local = boundary_rows_sql(&scope, mirror->source, columns, boundary);
+	const char *local = psprintf("%s WHERE %s", mirror_source_rows_sql(&scope, mirror, columns),
+								 boundary_sql(boundary, "<", boundary->value));
 	const char *queued = mirror_rows_sql(&scope, mirror->queue,
 										 mirror->has_key ? mirror_columns(mirror->queue) : columns);
 	const char *conflict;
 
 	if (mirror->has_key)
 	{
-		local = without_keys_sql(&scope, mirror, local, queued);
+		local = psprintf("SELECT * FROM (%s) s WHERE NOT EXISTS (SELECT FROM (%s) q WHERE %s)",
+						 local, queued, mirror_same_key_sql(&scope, mirror));
 		conflict = psprintf("%s AND ROW(s.*)::text <> ROW(q.*)::text COLLATE \"C\"",
 							mirror_same_key_sql(&scope, mirror));
 	}
@@ -163,7 +159,9 @@ find_mismatch(const Mirror *mirror, Timestamp limit)
 	if (stale_rows_sql(&(QueryScope) {0}, mirror, &state) == NULL &&
 		source_lacks_rows(mirror, &boundary, limit))
 		return _("Its source lacks rows that were hot when the tiering boundary was dumped.");
-	if (source_repeats_rows(mirror, &boundary))
+
+	/* Until a refresh, the copies of hot rows keep the values of a dropped column. */
+	if (source_repeats_rows(mirror, &boundary, mirror->source))
 		return _("Its source has old rows that conflict with cold rows.");
 	return NULL;
 }
@@ -250,7 +248,7 @@ take_target(Oid target, Oid source)
 		mirror_store(&(Mirror) {target, .name = mirror_choose_name(source), .phase = MIRROR_DETACHED});
 		return mirror_get(target);
 	}
-	if (mirror->phase == MIRROR_TIERED)
+	if (mirror->phase == MIRROR_PLAIN || mirror->phase == MIRROR_TIERED)
 	{
 		(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
 		mirror = refresh_lock(target);
@@ -328,9 +326,9 @@ check_rows(const Mirror *mirror, const Boundary *boundary, const MirrorState *fo
 	 */
 	if (source_lacks_rows(mirror, boundary,
 						  former->is_tiered ? oldest_recent_row(mirror, boundary) : DT_NOEND))
-		refuse(mirror, psprintf(_("It has rows with %s that the source lacks."), recent),
+		refuse(mirror, psprintf(_("The source lacks some of its rows with %s or without a time."), recent),
 			   _("To keep them as cold rows, choose a later boundary.  To discard them, delete them from the mirror."));
-	if (source_repeats_rows(mirror, boundary))
+	if (source_repeats_rows(mirror, boundary, mirror->target))
 		refuse(mirror, mirror->has_key ?
 			   _("Below the boundary, the tables have different rows with the same key.") :
 			   _("Below the boundary, the tables have rows with the same time, and no key tells whether they are copies."),

@@ -27,7 +27,6 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"

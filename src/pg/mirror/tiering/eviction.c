@@ -34,14 +34,12 @@
 #include "utils/timestamp.h"
 
 #include "pg/ddl/ddl_definition.h"
-#include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/eviction.h"
-#include "pg/pending/open_relation.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
@@ -357,8 +355,9 @@ drop_partition(Eviction *self, const RangePartition *partition)
 }
 
 /*
- * A partition that will be dropped keeps all of its rows until then.  But one without a lower
- * bound may be most of the table, and stale rows without a key may never give it a chance.
+ * Returns the limit for evicting single rows: the start of the first partition that will be dropped
+ * whole.  We do not wait for an unbounded partition to become due, since it may hold most of the
+ * table, nor for one that is due while stale rows prevent the drop.
  */
 static Timestamp
 row_limit(const List *partitions, Timestamp cutoff, bool awaits_drops)

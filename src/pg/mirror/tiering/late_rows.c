@@ -20,7 +20,6 @@
 #include "lib/ilist.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
-#include "replication/logicalworker.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/array.h"
@@ -30,13 +29,11 @@
 #include "utils/rls.h"
 #include "utils/snapmgr.h"
 
-#include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/late_rows.h"
 #include "pg/util/compat.h"
-#include "pg/util/lake_objects.h"
 
 /* A batch is checked early at this size, which is about a million keys. */
 #define MAX_BATCH_BYTES (32 << 20)

@@ -1,8 +1,8 @@
 /*
  * Moving the cold rows of a tiered mirror back into its source.
  *
- * 1. One transaction inserts the rows, removes the boundary and marks all rows as stale.  It does
- * not write to the lake, so it works in a copy of the database.
+ * 1. One transaction inserts the rows, removes the boundary and marks all rows as stale
+ * (set_tiering.c).  It changes no row of the lake, so it works in a copy of the database.
  *
  * 2. Constraints are checked, since they have not covered the cold rows.  Triggers do not fire,
  * since they saw each row arrive and never saw it leave.
@@ -157,9 +157,5 @@ recall_cold_rows(const Mirror *mirror)
 		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE, .reads_cold_rows = true}, insert_rows, &self);
 	PopActiveSnapshot();
 	identity_restore(&caller);
-	state.tiering.boundary = DT_NOBEGIN;
-	state.tiering.drops++;
-	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
-	mirror_state_set_tiering(mirror->target, &state.tiering);
 	return self.rows;
 }

@@ -143,12 +143,20 @@ begin_tiering(Mirror *mirror)
 	const char *column = mirror->tiering_column;
 	SavedIdentity caller = mirror_become_owner(mirror);
 	LakeRelation *relation = history_open(mirror->target, InvalidOid);
+	MirrorState state = mirror_state_read(mirror->target, NULL);
 	const LakeTable *table = relation->table;
 	TableEvolution evolution = {
 		.partition_by = name_to_lake(psprintf("month(%s)", quote_identifier(column)))
 	};
 
 	(void) mirror_writer_check_database(relation);
+
+	/* A tiered mirror would take the refreshes from before a restore for unknown cold rows. */
+	if (mirror_find_version(relation, &state).last_refresh > state.refresh)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("mirror \"%s\" has not been refreshed since it was restored", relation->name),
+				errhint("Call lake.refresh_mirrors() first."));
 	if (table->format->write_options(lake_current_arena(), table)->spec->field_count == 0)
 		definition_change_add(relation, &evolution);
 	LockRelationOid(mirror->target, AccessExclusiveLock);
@@ -176,6 +184,7 @@ end_tiering(Mirror *mirror)
 	 * back our changes of cold rows, which may have replaced a field.
 	 */
 	state.refresh++;
+	state.tiering.drops++;
 	state.is_tiered = false;
 	mirror_state_replace(mirror->target, NULL, NULL);
 	CommandCounterIncrement();

@@ -32,7 +32,6 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "pg/catalog/registry.h"
 #include "pg/config/guc.h"
 #include "pg/functions/change_table.h"
 #include "pg/maintenance/maintenance_records.h"
