@@ -224,6 +224,19 @@ $$;
 DROP FUNCTION lake_private.lakefdw_rebuild_queue(oid);
 
 --
+-- Functions with fewer arguments
+--
+
+DROP FUNCTION lake.resolve_commits(name, interval, boolean);
+CREATE FUNCTION lake.resolve_commits(server name = NULL, min_age interval = '1 hour')
+  RETURNS TABLE (server_name name, ident text, xid xid8, snapshot_id bigint,
+    outcome text)
+  AS 'MODULE_PATHNAME', 'lakefdw_resolve_commits'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.resolve_commits(name, interval) IS
+  'determines the outcome of the commits in lake.external_commits';
+
+--
 -- Functions with new arguments
 --
 

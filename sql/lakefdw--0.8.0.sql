@@ -824,13 +824,12 @@ CREATE VIEW lake.external_commits AS
 COMMENT ON VIEW lake.external_commits IS
   'commits to external catalogs that lake.resolve_commits() has yet to resolve';
 
-CREATE FUNCTION lake.resolve_commits(server name = NULL, min_age interval = '1 hour',
-    force boolean = false)
+CREATE FUNCTION lake.resolve_commits(server name = NULL, min_age interval = '1 hour')
   RETURNS TABLE (server_name name, ident text, xid xid8, snapshot_id bigint,
     outcome text)
   AS 'MODULE_PATHNAME', 'lakefdw_resolve_commits'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.resolve_commits(name, interval, boolean) IS
+COMMENT ON FUNCTION lake.resolve_commits(name, interval) IS
   'determines the outcome of the commits in lake.external_commits';
 
 --

@@ -160,27 +160,24 @@ typedef enum CatalogCapability
 	 */
 	CATALOG_NEEDS_NETWORK = 1 << 6,
 
-	/* The host calls reconcile after each commit. */
-	CATALOG_NEEDS_RECONCILE = 1 << 7,
-
 	/*
 	 * The host leaves it to the catalog's server to place tables, and to
 	 * write and delete metadata files.  The server checks only the
 	 * requirements of a commit, and not its base.
 	 */
-	CATALOG_WRITES_METADATA = 1 << 8,
+	CATALOG_WRITES_METADATA = 1 << 7,
 
 	/*
 	 * A table's directory is its entry, so the host must accept no other
 	 * location.  The catalog's own metadata files are named v<N>.
 	 */
-	CATALOG_DICTATES_LOCATION = 1 << 9,
+	CATALOG_DICTATES_LOCATION = 1 << 8,
 
 	/*
 	 * The catalog is one table's own log.  Messages name that table by the
 	 * catalog's description, and it cannot be registered in another catalog.
 	 */
-	CATALOG_IS_TABLE_LOG = 1 << 10
+	CATALOG_IS_TABLE_LOG = 1 << 9
 } CatalogCapability;
 
 typedef struct CatalogOps
@@ -269,18 +266,6 @@ typedef struct CatalogOps
 	 * linked by "next", and all have updates.  This may ask the server.
 	 */
 	bool		(*can_commit_tables) (Catalog *catalog, LakeArena *arena);
-
-	/*
-	 * For a catalog that can apply a commit to a version newer than its base:
-	 * restore the concurrent changes that a successful commit has
-	 * overwritten.  evidence is from TableFormat.commit_evidence, and current
-	 * is any version that includes the commit.  base is NULL if its file has
-	 * been deleted.  Can be repeated after an error, and no file of the table
-	 * may be deleted until it has succeeded.
-	 */
-	void		(*reconcile) (Catalog *catalog, LakeArena *arena, TableIdent ident,
-							  const LakeTable *base, const LakeTable *current,
-							  const char *evidence);
 
 	/*
 	 * Block other writers until the (sub)transaction ends.  Return false if

@@ -204,7 +204,6 @@ operations_match_capabilities(const Suite *s)
 	EXPECT((s->ops->undo_create == NULL) == is_transactional);
 	EXPECT((s->ops->drop_table != NULL) == can_manage);
 	EXPECT((s->ops->create_namespace != NULL) == can_manage);
-	EXPECT((s->ops->reconcile != NULL) == catalog_has(s->reader, CATALOG_NEEDS_RECONCILE));
 	EXPECT((s->ops->prepare == NULL) == catalog_has(s->reader, CATALOG_WRITES_METADATA));
 	EXPECT(s->ops->rename_table != NULL || !catalog_has(s->reader, CATALOG_CAN_RENAME));
 }

@@ -150,72 +150,19 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.assertEqual([update["ref-name"] for body in bodies for update in body["updates"]
                           if "ref-name" in update], ["main"] * 2)
 
-    def set_ref(self, name, kind, snapshot, **retention):
-        self.request("t", {"action": "set-snapshot-ref", "ref-name": name, "type": kind, "snapshot-id": snapshot}
-                     | {key.replace("_", "-"): value for key, value in retention.items()})
-
-    def assertTagSurvives(self):
-        self.orphans()
-        self.empty_queue()
-        self.assertEqual((self.ids("lake.at(NULL::t, ref => 'keep')"), len(self.data_files())), ([1], 1))
+    def set_ref(self, name, kind, snapshot):
+        self.request("t", {"action": "set-snapshot-ref", "ref-name": name, "type": kind, "snapshot-id": snapshot})
 
     def test_expiry_races_with_new_tag(self):
-        for version in 1, 2, 3:
-            self.drop()
-            self.create_table(format_version=version)
-            first, _ = map(self.insert, (1, 2))
-            self.db.run("TRUNCATE t")
-            self.before_commit(lambda: (self.set_ref("keep", "tag", first), self.set_ref("b", "branch", first)))
-            self.expire()
-            self.assertCountEqual(self.request("t")["refs"], ["main", "keep", "b"])
-            self.assertTagSurvives()
-            self.insert(3)
-            self.assertEqual(self.ids(), [3])
-
-    def test_tag_is_restored_later(self):
+        """The protocol cannot require that there is no new tag, so the catalog drops it."""
         first = self.insert(1)
         self.db.run("TRUNCATE t")
-        self.before_commit(lambda: (self.set_ref("keep", "tag", first), self.inject_commit("status", status=403)))
+        self.before_commit(lambda: self.set_ref("late", "tag", first))
         self.expire()
-        self.assertIn("might have overwritten", self.db.connection.notices[-1])
-        self.assertGreater(self.process_deletions(), 0)
-        self.assertEqual(self.resolve(), ["committed"])
-        self.assertTagSurvives()
-
-    def test_response_has_no_metadata_log(self):
-        def fault(handler):
-            self.set_ref("keep", "tag", first)
-            del handler.headers["Accept-Encoding"]
-            status, headers, body = handler.forward()
-            handler.respond(status, headers, body.replace(b'"metadata-log"', b'"unrelated-id"'))
-
-        first = self.insert(1)
-        self.db.run("TRUNCATE t")
-        self.inject_commit(fault)
-        self.expire()
-        self.assertTagSurvives()
-
-    def test_dropped_tag_keeps_files_without_log(self):
-        first = self.insert(1)
-        self.db.run("TRUNCATE t")
-        self.before_commit(lambda: (self.set_ref("keep", "tag", first), self.inject_commit("status", status=403)))
-        self.expire()
-        for i in range(12):
-            self.request("t", {"action": "set-properties", "updates": {"n": str(i)}})
-        self.assertEqual(self.resolve("0"), ["pending"])
-        self.assertKept("force => true")
-        self.assertEqual(self.db.value(f"SELECT outcome FROM lake.resolve_commits('{self.name}', force => true)"),
-                         "committed")
-        self.empty_queue()
-
-    def test_write_races_with_retention_change(self):
-        head = self.insert(1)
-        for retention in {"min_snapshots_to_keep": 7}, {}:
-            self.before_commit(lambda: self.set_ref("main", "branch", head, **retention))
-            head = self.insert(2)
-            self.assertEqual(self.request("t")["refs"]["main"].get("min-snapshots-to-keep"),
-                             retention.get("min_snapshots_to_keep"))
-        self.assertEqual(self.ids(), [1, 2, 2])
+        self.assertCountEqual(self.request("t")["refs"], ["main"])
+        self.assertEqual(self.resolve(), [])
+        self.insert(2)
+        self.assertEqual(self.ids(), [2])
 
     def test_history_change_repeated_by_proxy(self):
         first, second, third = map(self.insert, (1, 2, 3))

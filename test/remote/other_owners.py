@@ -9,7 +9,7 @@ import os
 
 import harness
 import s3_client
-from rest_client import COMMIT, RestTest
+from rest_client import RestTest
 
 BUCKET = f"s3://{os.environ['S3_BUCKET']}/"
 EXPIRE = "SELECT lake.expire_snapshots('%s', clock_timestamp(), 1)"
@@ -144,15 +144,13 @@ class OtherOwners(RestTest):
 
     def test_expiration_without_metadata_log(self):
         self.db.run("TRUNCATE t")
-        self.rest.clear()
-        self.assertFails(EXPIRE % "t", "0A000", "no metadata log")
-        self.assertEqual(self.requests(COMMIT), [])
+        self.db.run(EXPIRE % "t")
+        self.assertEqual(len(self.metadata()["snapshots"]), 1)
 
     def test_cherry_pick_after_expiration(self):
         """Another engine has read the snapshot before it expired."""
         picked = copy.deepcopy(self.metadata()["snapshots"][0]) | {"snapshot-id": 42}
         self.db.run("TRUNCATE t")
-        self.log_current_version()
         self.db.run(EXPIRE % "t")
         self.assertIn(("data",), self.db.run(f"SELECT kind FROM lake.deletion_queue WHERE server = '{self.name}'"))
         table = self.rest.find([self.name], "t")

@@ -12,7 +12,6 @@
 #include "catalogs/rest/rest_commit.h"
 #include "catalogs/rest/rest_entry.h"
 #include "catalogs/rest/rest_listing.h"
-#include "catalogs/rest/rest_reconcile.h"
 #include "catalogs/rest/rest_route.h"
 #include "iceberg/iceberg_format.h"
 #include "iceberg/update/commit_evidence.h"
@@ -94,13 +93,6 @@ can_commit_tables(Catalog *catalog, LakeArena *arena)
 {
 	(void) arena;
 	return !rest_client_has(access_of(catalog)->client, REST_NO_TRANSACTIONS);
-}
-
-static void
-reconcile(Catalog *catalog, LakeArena *arena, TableIdent ident, const LakeTable *base,
-		  const LakeTable *current, const char *evidence)
-{
-	rest_reconcile(access_of(catalog), arena, ident, base, current, evidence);
 }
 
 /* ---- creating and dropping ---- */
@@ -439,7 +431,7 @@ rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableIdent to)
 static const CatalogOps rest_ops = {
 	.name = "rest",
 	.capabilities = CATALOG_CAN_COMMIT | CATALOG_CAN_MANAGE | CATALOG_CAN_RENAME |
-	CATALOG_CAN_PURGE | CATALOG_NEEDS_NETWORK | CATALOG_NEEDS_RECONCILE | CATALOG_WRITES_METADATA,
+	CATALOG_CAN_PURGE | CATALOG_NEEDS_NETWORK | CATALOG_WRITES_METADATA,
 	.load_table = load_table,
 	.attach = attach,
 	.list_tables = list_tables,
@@ -447,7 +439,6 @@ static const CatalogOps rest_ops = {
 	.check_commit = check_commit,
 	.commit = commit_table,
 	.can_commit_tables = can_commit_tables,
-	.reconcile = reconcile,
 	.create_table = create_table,
 	.undo_create = undo_create,
 	.drop_table = drop_table,

@@ -10,7 +10,6 @@
 #include "catalogs/rest/rest_commit.h"
 #include "catalogs/rest/rest_route.h"
 #include "iceberg/metadata/properties.h"
-#include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/commit_evidence.h"
 #include "iceberg/update/rest_request.h"
@@ -70,33 +69,6 @@ only_advances_main(LakeArena *arena, const TableUpdates *updates)
 	return staged_id == -1;
 }
 
-/* Do the updates remove a snapshot that others can see, and could tag? */
-static bool
-removes_snapshots(LakeArena *arena, const TableUpdates *updates, const LakeTable *base)
-{
-	size_t		count;
-	const TableUpdate *list = updates_list(arena, updates, &count);
-
-	for (size_t i = 0; i < count; i++)
-	{
-		for (int j = 0; list[i].action == UPDATE_REMOVE_SNAPSHOTS && j < list[i].count; j++)
-		{
-			if (iceberg_find_snapshot(arena, base, list[i].ids[j]) != NULL)
-				return true;
-		}
-	}
-	return false;
-}
-
-static bool
-has_metadata_log(LakeArena *arena, const LakeTable *table)
-{
-	size_t		count;
-
-	(void) iceberg_metadata_log(arena, table, &count);
-	return count > 0;
-}
-
 /*
  * Nessie accepts these changes, but ignores some and publishes every new snapshot.  We
  * recognize its tables even without the preset.
@@ -135,14 +107,6 @@ rest_check_commit(RestAccess *access, LakeArena *arena, const PlannedCommit *pla
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 						"Set the table properties write.delete.mode, write.update.mode and write.merge.mode to copy-on-write.",
 						"%s does not support position delete files", service->title);
-
-	/* Without a log, rest_reconcile() could not tell that a ref was dropped. */
-	if (removes_snapshots(arena, plan->updates, plan->base) &&
-		!has_metadata_log(arena, plan->base) &&
-		!has_metadata_log(arena, format_open_complete(arena, access->store, plan->base)))
-		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
-						"A branch or tag that is created at the same time could not be restored. Use the catalog's own maintenance.",
-						"snapshot expiration is not supported for a table that has no metadata log");
 }
 
 /* ---- sending ---- */

@@ -5,9 +5,8 @@
  * for a catalog to accept the commit, and "after" holds once it has.  A fact
  * gives the state of one snapshot, ref, property or part of the definition,
  * which is "" if it is absent.  An optional third list, "slot", names the owner of
- * a sequence number.  The member "expires" marks a commit that removes snapshots, and
- * "follows" is the parent of a commit's only snapshot, if that becomes current.
- * Evidence is stored, so later releases must be able to read it.
+ * a sequence number.  The member "follows" is the parent of a commit's only snapshot,
+ * if that becomes current.  Evidence is stored, so later releases must be able to read it.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -166,20 +165,6 @@ list_slots(LakeArena *arena, const TableUpdates *updates)
 	return facts.json;
 }
 
-static bool
-removes_snapshots(LakeArena *arena, const TableUpdates *updates)
-{
-	size_t		count;
-	const TableUpdate *list = updates_list(arena, updates, &count);
-
-	for (size_t i = 0; i < count; i++)
-	{
-		if (list[i].action == UPDATE_REMOVE_SNAPSHOTS)
-			return true;
-	}
-	return false;
-}
-
 /* Returns the value of "follows", or -1 if the commit has none. */
 static int64_t
 find_followed(LakeArena *arena, const TableUpdates *updates)
@@ -264,17 +249,7 @@ iceberg_commit_evidence(LakeArena *arena, const TableUpdates *updates)
 	json_add(evidence, "before", list_conditions(arena, updates));
 	json_add(evidence, "after", list_effects(arena, updates, false));
 	json_add(evidence, "slot", list_slots(arena, updates));
-	if (removes_snapshots(arena, updates))
-		json_add_bool(evidence, "expires", true);
 	return json_to_cstring(arena, evidence);
-}
-
-bool
-iceberg_evidence_expires(LakeArena *arena, const char *evidence)
-{
-	LakeBytes	text = text_as_bytes(evidence);
-
-	return json_find(json_parse(arena, text, "commit evidence"), "expires") != NULL;
 }
 
 /* ---- examining a version ---- */

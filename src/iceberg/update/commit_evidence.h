@@ -28,7 +28,4 @@ extern EvidenceMatch iceberg_search_manifests(LakeArena *arena, const LakeTable 
 extern const char *iceberg_find_ignored(LakeArena *arena, const TableUpdates *updates,
 										const LakeTable *base, const LakeTable *result);
 
-/* Does the commit that the evidence describes remove snapshots? */
-extern bool iceberg_evidence_expires(LakeArena *arena, const char *evidence);
-
 #endif							/* LAKE_COMMIT_EVIDENCE_H */

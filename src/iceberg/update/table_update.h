@@ -152,7 +152,7 @@ extern DefinitionPart update_selected_part(const TableUpdate *update);
 extern void updates_add_snapshot(TableUpdates *updates, const LakeTable *head,
 								 const NewSnapshot *snapshot);
 
-/* Adds a snapshot that the table had before, whose schema need not be current. */
+/* Adds a snapshot that another writer has built, whose schema need not be current. */
 extern void updates_restore_snapshot(TableUpdates *updates, const LakeTable *head,
 									 const NewSnapshot *snapshot);
 

@@ -305,18 +305,6 @@ commit_intent_record(CommitIntent *intents, int count)
 	XLogFlush(XactLastRecEnd);
 }
 
-void
-commit_intent_keep(CommitIntent *intents, int count)
-{
-	Relation	rel = open_intents(RowExclusiveLock);
-
-	PushActiveSnapshot(GetLatestSnapshot());
-	for (int i = 0; i < count; i++)
-		add_row(rel, &intents[i], 0);
-	PopActiveSnapshot();
-	table_close(rel, NoLock);
-}
-
 /* If a crash loses a retraction, lake.resolve_commits() removes the intent. */
 void
 commit_intent_retract(const CommitIntent *intents, int count)

@@ -44,9 +44,6 @@ extern void commit_intent_record(CommitIntent *intents, int count);
 /* Records that commits have certainly failed, even if the transaction aborts. */
 extern void commit_intent_retract(const CommitIntent *intents, int count);
 
-/* Leaves recorded commits unresolved even if the transaction commits. */
-extern void commit_intent_keep(CommitIntent *intents, int count);
-
 /* Deletes the rows of retracted commits.  Needs an active snapshot. */
 extern void commit_intent_prune(void);
 

@@ -34,8 +34,6 @@
 #include "io/uncommitted_files.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/catalog/external_reads.h"
-#include "pg/catalog/metadata_cache.h"
-#include "pg/relation/committed_version.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/commit_retry.h"
 #include "pg/transaction/external_commit.h"
@@ -334,44 +332,7 @@ decide_outcome(Attempt *attempt, ErrorData *error)
 	return attempt->outcome;
 }
 
-static void
-reconcile_tables(Attempt *attempt)
-{
-	for (int i = 0; i < attempt->count; i++)
-	{
-		const LakeRelation *relation = attempt->changes[i].relation;
-		TableCommit *commit = attempt->changes[i].commit;
-		Catalog    *catalog = relation->catalog;
-
-		if (commit->current.location == NULL)
-			commit->current = committed_version_load(relation, NULL);
-		catalog->ops->reconcile(catalog, lake_current_arena(), commit->ident, commit->base_table,
-								metadata_cache_open(relation->store, &commit->current,
-													CurrentMemoryContext),
-								attempt->intents[i].evidence);
-	}
-}
-
-/*
- * Restores what a successful commit has overwritten.  If that fails, leave the
- * commit unresolved, which prevents the deletion of the tables' files.
- */
-static void
-reconcile_commit(Attempt *attempt)
-{
-	ErrorData  *error = run_step(reconcile_tables, attempt);
-
-	if (error == NULL)
-		return;
-	commit_intent_keep(attempt->intents, attempt->count);
-	ereport(WARNING,
-			errcode(error->sqlerrcode),
-			errmsg("commit to lake table \"%s\" might have overwritten a concurrent change to a branch or tag: %s",
-				   committed_table, error->message),
-			errhint("Call lake.resolve_commits() to restore it."));
-}
-
-/* Copies an attempt, with the parts of its TableCommits that reconciliation needs. */
+/* Copies an attempt.  It gets new TableCommits, since find_outcome() overwrites them. */
 static Attempt *
 copy_attempt(const Attempt *attempt)
 {
@@ -382,8 +343,6 @@ copy_attempt(const Attempt *attempt)
 	{
 		changes[i] = attempt->changes[i];
 		changes[i].commit = palloc0(sizeof(TableCommit));
-		changes[i].commit->ident = attempt->changes[i].commit->ident;
-		changes[i].commit->base_table = attempt->changes[i].commit->base_table;
 	}
 	*copy = *attempt;
 	copy->changes = changes;
@@ -424,8 +383,6 @@ external_commit(const ExternalChange *changes, int count)
 	error = run_step(is_remote ? send_commit : send_local_commit, &attempt);
 	outcome = decide_outcome(&attempt, error);
 	set_files(&attempt, outcome == OUTCOME_FAILED ? FILES_DISPOSABLE : FILES_PERMANENT);
-	if (outcome == OUTCOME_COMMITTED && catalog_has(catalog, CATALOG_NEEDS_RECONCILE))
-		reconcile_commit(&attempt);
 	commit_timer_end_request();
 	is_uncertain = false;
 	if (outcome == OUTCOME_COMMITTED)
@@ -483,8 +440,6 @@ close_attempt(Attempt *attempt)
 										  table_name(attempt->intents[0].ident));
 	is_uncertain = true;
 	commit_intent_delete_own();
-	if (catalog_has(attempt->catalog, CATALOG_NEEDS_RECONCILE))
-		reconcile_commit(attempt);
 }
 
 /* Other wrappers commit next.  That can take long, so allow cancels again. */

@@ -2,9 +2,8 @@
  * lake.resolve_commits(), which determines what became of the external commits
  * of failed transactions, and removes their rows from lake.external_commits.
  *
- * It deletes no file, and changes a lake table only to restore a branch or tag
- * that the commit has overwritten.  Once its row is gone, the
- * files of a failed commit are ordinary orphan files.
+ * It changes no lake table and deletes no file.  Once its row is gone, the files of a
+ * failed commit are ordinary orphan files.
  */
 #include "postgres.h"
 
@@ -16,10 +15,7 @@
 #include "utils/timestamp.h"
 #include "utils/xid8.h"
 
-#include "io/file.h"
-#include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
-#include "pg/cleanup/ownership.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
@@ -45,22 +41,6 @@ typedef struct Resolution
 	CommitOutcome outcome;
 } Resolution;
 
-/* Restores what a commit has overwritten. */
-static void
-reconcile_commit(const CommitIntent *intent, Catalog *catalog, const TableHandle *current)
-{
-	LakeArena  *arena = lake_current_arena();
-	ObjectStore *store = catalog->store;
-	const LakeTable *base = NULL;
-
-	if (lake_file_find(store, arena, intent->base_location) != NULL)
-		base = format_open_file(current->format, arena, store, intent->base_location);
-	ownership_lock(OWNERSHIP_ADOPT);
-	catalog->ops->reconcile(catalog, arena, intent->ident, base,
-							metadata_cache_open(store, current, CurrentMemoryContext),
-							intent->evidence);
-}
-
 /* Returns the catalog that a commit was sent to. */
 static Catalog *
 open_catalog(Oid server_oid, const CommitIntent *intent)
@@ -84,30 +64,23 @@ find_outcome(void *arg)
 		return;
 	catalog = open_catalog(server_oid, resolution->intent);
 	resolution->outcome = commit_intent_outcome(resolution->intent, catalog, &current);
-	if (resolution->outcome == OUTCOME_COMMITTED && catalog_has(catalog, CATALOG_NEEDS_RECONCILE))
-		reconcile_commit(resolution->intent, catalog, &current);
 }
 
-/*
- * Returns a commit's outcome, assuming that requests before cutoff have ended.  With
- * force, give up on what it has overwritten if that cannot be restored.
- */
+/* Returns a commit's outcome, assuming that requests before cutoff have ended. */
 static CommitOutcome
-resolve_commit(const CommitIntent *intent, TimestampTz cutoff, bool force)
+resolve_commit(const CommitIntent *intent, TimestampTz cutoff)
 {
 	Resolution	resolution = {intent, OUTCOME_UNKNOWN};
 	ErrorData  *error = lake_try(find_outcome, &resolution);
 	bool		may_arrive = intent->is_remote && intent->started_at > cutoff;
 
-	if (error != NULL && !(force && resolution.outcome == OUTCOME_COMMITTED))
+	if (error != NULL)
 	{
 		ereport(WARNING,
 				errcode(error->sqlerrcode),
 				errmsg("could not resolve the commit to lake table \"%s.%s\": %s",
 					   name_from_lake(intent->ident.name_space),
-					   name_from_lake(intent->ident.name), error->message),
-				resolution.outcome != OUTCOME_COMMITTED ? 0 :
-				errhint("The commit succeeded. If no branch or tag is missing, call lake.resolve_commits(force => true)."));
+					   name_from_lake(intent->ident.name), error->message));
 		return OUTCOME_PENDING;
 	}
 	if (resolution.outcome == OUTCOME_UNKNOWN && may_arrive)
@@ -120,7 +93,7 @@ resolve_commit(const CommitIntent *intent, TimestampTz cutoff, bool force)
 char *
 resolve_and_describe(CommitIntent *intent)
 {
-	CommitOutcome outcome = resolve_commit(intent, GetCurrentTimestamp() - RESOLVE_MIN_AGE, false);
+	CommitOutcome outcome = resolve_commit(intent, GetCurrentTimestamp() - RESOLVE_MIN_AGE);
 
 	if (outcome == OUTCOME_PENDING || !commit_intent_delete(intent))
 		return NULL;
@@ -163,7 +136,6 @@ Datum
 lakefdw_resolve_commits(PG_FUNCTION_ARGS)
 {
 	TimestampTz cutoff = get_cutoff(fcinfo);
-	bool		force = !PG_ARGISNULL(2) && PG_GETARG_BOOL(2);
 	const char *server = NULL;
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext scratch = AllocSetContextCreate(caller, "lake commit resolution",
@@ -180,7 +152,7 @@ lakefdw_resolve_commits(PG_FUNCTION_ARGS)
 		if (!server_is_selected(server, intent->server))
 			continue;
 		MemoryContextSwitchTo(scratch);
-		outcome = resolve_commit(intent, cutoff, force);
+		outcome = resolve_commit(intent, cutoff);
 		if (outcome == OUTCOME_PENDING || commit_intent_delete(intent))
 			put_outcome((ReturnSetInfo *) fcinfo->resultinfo, intent, outcome);
 		MemoryContextSwitchTo(caller);
