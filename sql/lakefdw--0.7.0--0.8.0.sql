@@ -236,6 +236,13 @@ CREATE FUNCTION lake.resolve_commits(server name = NULL, min_age interval = '1 h
 COMMENT ON FUNCTION lake.resolve_commits(name, interval) IS
   'determines the outcome of the commits in lake.external_commits';
 
+DROP FUNCTION lake.check_server(name, boolean, text);
+CREATE FUNCTION lake.check_server(server name, namespace text = NULL)
+  RETURNS TABLE (step text, result text, detail text, remedy text)
+  AS 'MODULE_PATHNAME', 'lakefdw_check_server' LANGUAGE C ROWS 5;
+COMMENT ON FUNCTION lake.check_server(name, text) IS
+  'reads from a server''s catalog and storage, and explains failures';
+
 --
 -- Functions with new arguments
 --

@@ -199,11 +199,11 @@ CREATE FUNCTION lake.tables(server name, namespace text = NULL,
 COMMENT ON FUNCTION lake.tables(name, text) IS
   'lists the tables and views in a server''s catalog';
 
-CREATE FUNCTION lake.check_server(server name, write boolean = false, namespace text = NULL)
+CREATE FUNCTION lake.check_server(server name, namespace text = NULL)
   RETURNS TABLE (step text, result text, detail text, remedy text)
-  AS 'MODULE_PATHNAME', 'lakefdw_check_server' LANGUAGE C ROWS 9;
-COMMENT ON FUNCTION lake.check_server(name, boolean, text) IS
-  'tries the operations of a server''s catalog and storage, and explains failures';
+  AS 'MODULE_PATHNAME', 'lakefdw_check_server' LANGUAGE C ROWS 5;
+COMMENT ON FUNCTION lake.check_server(name, text) IS
+  'reads from a server''s catalog and storage, and explains failures';
 
 CREATE FUNCTION lake.sync_namespace(server name, namespace text, local_schema name = NULL)
   RETURNS TABLE (table_name text, action text, column_name text, detail text)

@@ -36,13 +36,8 @@ class CatalogTests:
     def test_check_server(self):
         self.create_table()
         self.db.run("INSERT INTO t VALUES (1)")
-        before = self.objects()
-        self.db.connection.notices.clear()
-        steps = self.db.run(f"SELECT * FROM lake.check_server('{self.name}', true)")
-        self.assertEqual([step[1] for step in steps], ["ok"] * 9, steps)
-        self.assertEqual(self.db.run(f"SELECT table_name FROM lake.tables('{self.name}')"), [("t",)])
-        self.assertEqual(self.objects(), before)
-        self.assertEqual(self.db.connection.notices, [])
+        steps = self.db.run(f"SELECT * FROM lake.check_server('{self.name}')")
+        self.assertEqual([step[1] for step in steps], ["ok"] * 5, steps)
 
     def test_life_cycle(self):
         name = self.name

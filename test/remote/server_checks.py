@@ -8,8 +8,7 @@ import copy
 import harness
 from rest_client import KEYS, RestTest
 
-STEPS = ["reach", "authenticate", "list", "load", "read", "create", "commit", "roll back", "drop"]
-SCRATCH = r".*/tables/lakefdw_check_\w+"
+STEPS = ["reach", "authenticate", "list", "load", "read"]
 
 
 class CatalogTest(RestTest):
@@ -25,8 +24,7 @@ class CatalogTest(RestTest):
 class Check(CatalogTest):
     def setUp(self):
         super().setUp()
-        self.query = f"SELECT * FROM lake.check_server('{self.name}', true)"
-        self.original = self.objects()
+        self.query = f"SELECT * FROM lake.check_server('{self.name}')"
 
     def check(self, failed=(), skipped=()):
         """Run all steps, verify their results, and return (detail, remedy) by step."""
@@ -38,16 +36,14 @@ class Check(CatalogTest):
         self.assertTrue(all(row[3] for row in rows if row[1] == "failed"), rows)
         return {row[0]: row[2:] for row in rows}
 
-    def assertNothingLeft(self):
-        self.assertEqual([name for _, name in self.rest.tables if "check" in name], [])
-        self.assertEqual(self.objects(), self.original)
-        for table in "deletion_queue", "external_commits":
-            self.assertEqual(self.db.run(f"SELECT * FROM lake.{table} WHERE server = '{self.name}'"), [])
-
-    def test_commits_are_real(self):
-        self.check()
-        self.assertEqual(len(self.requests("POST " + SCRATCH)), 3)
-        self.assertNothingLeft()
+    def test_catalog_and_storage_are_read_each_time(self):
+        for _ in range(2):
+            self.rest.clear()
+            self.s3.clear()
+            self.check()
+            self.assertTrue(self.requests("GET .*/tables/t"))
+            self.assertTrue(self.s3.log)
+            self.assertEqual(self.requests("POST|DELETE"), [])
 
     def test_outage(self):
         self.refuse("GET", 503)
@@ -78,7 +74,7 @@ class Check(CatalogTest):
     def test_listing_is_denied(self):
         self.refuse("GET .*/namespaces$", 403)
         self.check(failed=STEPS[2:3], skipped=STEPS[3:])
-        self.query = self.query.replace("true", f"true, '{self.name}'")
+        self.query = self.query.replace(")", f", '{self.name}')")
         self.check()
 
     def test_storage_is_denied(self):
@@ -87,8 +83,7 @@ class Check(CatalogTest):
 
     def test_storage_is_unreachable(self):
         self.alter("SET endpoint 'http://127.0.0.1:1'")
-        steps = self.check(failed=["read", "commit"], skipped=["roll back"])
-        self.assertIn("dropped the table", steps["drop"][0])
+        self.check(failed=["read"])
 
     def test_odd_namespaces_and_tables_are_passed_over(self):
         self.rest.namespaces.insert(0, ("closed",))
@@ -111,53 +106,6 @@ class Check(CatalogTest):
         self.rest.clear()
         self.check()
         self.assertEqual(len(self.rest.log), requests)
-
-    def test_creation_is_denied(self):
-        self.refuse("POST .*/tables$", 403)
-        self.check(failed=["create"], skipped=STEPS[6:])
-        self.assertNothingLeft()
-
-    def test_response_to_creation_is_lost(self):
-        self.rest.inject("POST .*/tables$", "reset", applied=True)
-        self.check(failed=["create"], skipped=["commit", "roll back"])
-        self.assertNothingLeft()
-
-    def test_commit_fails(self):
-        for fault, arguments in ("status", {"status": 403}), ("reset", {}):
-            self.rest.inject("POST " + SCRATCH, fault, skip=2, **arguments)
-            self.check(failed=["roll back"])
-            self.assertNothingLeft()
-
-    def test_drop_is_denied(self):
-        self.refuse("DELETE", 403)
-        _, remedy = self.check(failed=["drop"])["drop"]
-        [name] = [name for _, name in self.rest.tables if "check" in name]
-        self.assertIn(name, remedy)
-
-    def test_purge_is_refused_and_credentials_are_vended(self):
-        self.rest.extra = {"config": KEYS}
-        self.alter("DROP allowed_locations")
-        rule = self.refuse("DELETE .*purgeRequested=true", 403)
-        self.check()
-        self.assertEqual(rule.hits, 1)
-        self.assertNothingLeft()
-
-    def test_files_cannot_be_deleted(self):
-        self.s3.inject("DELETE|POST .*delete", "status", times=None, status=403, code="AccessDenied")
-        detail, remedy = self.check()["drop"]
-        self.assertIn("files remain", detail)
-        self.assertIn(self.rest.location, remedy)
-
-    def test_cancel(self):
-        for pattern, skip in ("POST .*/tables$", 0), ("POST " + SCRATCH, 1), ("DELETE", 0):
-            self.rest.clear()
-            self.rest.inject(pattern, "hang", skip=skip, applied=pattern != "DELETE")
-            call = self.db.start(self.query)
-            self.assertTrue(self.rest.stalled.wait(harness.TIMEOUT))
-            self.db.connection.cancel()
-            self.assertEqual(call.result().pgcode, "57014")
-            self.assertNotIn("could not remove", str(self.db.connection.notices))
-            self.assertNothingLeft()
 
 
 class Sync(CatalogTest):

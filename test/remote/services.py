@@ -111,9 +111,8 @@ class Scenario:
         self.assertEqual(self.catalog_refusals(), [])
 
     def test_check_server(self):
-        steps = self.db.run(f"SELECT * FROM lake.check_server('{self.name}', true)")
-        self.assertEqual([step[1] for step in steps], ["ok"] * 9, steps)
-        self.assertEqual([name for _, name in self.cloud.tables], ["t"])
+        steps = self.db.run(f"SELECT * FROM lake.check_server('{self.name}')")
+        self.assertEqual([step[1] for step in steps], ["ok"] * 5, steps)
 
     def test_creation_rolls_back(self):
         self.db.run("BEGIN")

@@ -412,18 +412,6 @@ commit_intent_delete_own(void)
 }
 
 void
-commit_intent_retract_own(void)
-{
-	foreach_ptr(CommitIntent, intent, commit_intent_list_unresolved())
-	{
-		if (FullTransactionIdEquals(intent->xid, GetTopFullTransactionIdIfAny()))
-			commit_intent_retract(intent, 1);
-	}
-	if (has_retracted)
-		commit_intent_prune();
-}
-
-void
 commit_intent_rename_server(const char *from, const char *to)
 {
 	Relation	rel = open_intents(RowExclusiveLock);

@@ -62,9 +62,6 @@ extern bool commit_intent_delete(CommitIntent *intent);
 /* Deletes the rows of this transaction's attempts that have not been retracted. */
 extern void commit_intent_delete_own(void);
 
-/* Retracts those rows instead, which outlasts an abort.  Needs an active snapshot. */
-extern void commit_intent_retract_own(void);
-
 /* Updates the unresolved rows of a server after ALTER SERVER ... RENAME. */
 extern void commit_intent_rename_server(const char *from, const char *to);
 

@@ -86,18 +86,6 @@ external_reads_add(Catalog *catalog, const LakeTableOptions *table,
 }
 
 void
-external_reads_forget(const LakeTableOptions *table)
-{
-	ListCell   *cell;
-
-	foreach(cell, reads)
-	{
-		if (strcmp(((ExternalRead *) lfirst(cell))->name, options_table_name(table)) == 0)
-			reads = foreach_delete_current(reads, cell);
-	}
-}
-
-void
 external_reads_validate(void)
 {
 	/* A pure reader of one table is ordered before any later commit to it. */

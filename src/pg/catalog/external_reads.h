@@ -17,9 +17,6 @@
 extern void external_reads_add(Catalog *catalog, const LakeTableOptions *table,
 							   const char *location, Snapshot snapshot);
 
-/* Removes the recorded reads of tables with this name. */
-extern void external_reads_forget(const LakeTableOptions *table);
-
 /* Called before commit.  Throws 40001 if a recorded table has changed. */
 extern void external_reads_validate(void);
 

@@ -1,5 +1,5 @@
 /*
- * lake.check_server(), which tries the operations of a server and explains failures.
+ * lake.check_server(), which reads from a server's catalog and storage, and explains failures.
  *
  * The steps call the interfaces that statements use, with the same privilege checks and
  * user mapping.  A failure is described by the message and hint of its error, so it
@@ -18,10 +18,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/ddl/import.h"
 #include "pg/functions/arguments.h"
-#include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
-#include "pg/maintenance/scratch_table.h"
-#include "pg/pending/pending_table.h"
 #include "pg/relation/committed_version.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -31,6 +28,17 @@ PG_FUNCTION_INFO_V1(lakefdw_check_server);
 
 #define MAX_NAMESPACES	8
 #define MAX_TABLES		16
+
+/* The outcome of a step.  It is all zero if the step was not tried. */
+typedef struct StepResult
+{
+	enum
+	{
+		STEP_SKIPPED, STEP_OK, STEP_FAILED
+	}			status;
+	const char *detail;
+	const char *remedy;			/* may be NULL */
+} StepResult;
 
 typedef struct ServerCheck
 {
@@ -53,6 +61,19 @@ typedef struct ServerCheck
 	StepResult	load;
 	StepResult	read;
 } ServerCheck;
+
+static StepResult
+step_failure(const ErrorData *error)
+{
+	return (StepResult) {STEP_FAILED, error_text(error), error->hint};
+}
+
+static void
+step_add_remedy(StepResult *result, const char *sentence)
+{
+	result->remedy = result->remedy == NULL ? sentence :
+		psprintf("%s  %s", result->remedy, sentence);
+}
 
 /* Keeps the first failure of a step, unless it has succeeded. */
 static void
@@ -259,40 +280,29 @@ add_step(FunctionCallInfo fcinfo, const char *step, StepResult result)
 	result_add_texts(fcinfo, texts);
 }
 
-/* Returns the server, after checking that the user may do what is requested. */
+/* Returns the server, after checking that the user may map its tables. */
 static const ForeignServer *
-get_server(const char *name, bool writes)
+get_server(const char *name)
 {
 	ForeignServer *server = get_lake_server(name);
 	LakeServerOptions options;
 
 	options_get_server(server->serverid, &options);
 	server_check_may_map(server, &options, GetUserId());
-	if (!writes)
-		return server;
-	change_check_writable("lake.check_server()");
-	if (!dlist_is_empty(&pending_tables))
-		ereport(ERROR,
-				errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
-				errmsg("cannot check writes in a transaction that has changed or locked lake tables"),
-				errhint("Call the function in a separate transaction."));
-
-	/* Other roles may be able to create a table, but could not drop it. */
-	return get_own_server(name);
+	return server;
 }
 
 Datum
 lakefdw_check_server(PG_FUNCTION_ARGS)
 {
 	ServerCheck check = {0};
-	WriteResults writes = {0};
 
 	extension_check_version();
-	arguments_require(fcinfo, 2);
+	arguments_require(fcinfo, 1);
 	InitMaterializedSRF(fcinfo, 0);
-	check.server = get_server(NameStr(*PG_GETARG_NAME(0)), PG_GETARG_BOOL(1));
-	if (!PG_ARGISNULL(2))
-		check.requested = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2)));
+	check.server = get_server(NameStr(*PG_GETARG_NAME(0)));
+	if (!PG_ARGISNULL(1))
+		check.requested = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	if (check_contact(&check) && check.requested == NULL)
 		check_listing(&check);
 	if (check.list.status == STEP_OK)
@@ -304,13 +314,5 @@ lakefdw_check_server(PG_FUNCTION_ARGS)
 	add_step(fcinfo, "list", check.list);
 	add_step(fcinfo, "load", check.load);
 	add_step(fcinfo, "read", check.read);
-	if (!PG_GETARG_BOOL(1))
-		return (Datum) 0;
-	if (check.list.status == STEP_OK)
-		writes = scratch_table_check(check.server, check.namespaces);
-	add_step(fcinfo, "create", writes.create);
-	add_step(fcinfo, "commit", writes.commit);
-	add_step(fcinfo, "roll back", writes.roll_back);
-	add_step(fcinfo, "drop", writes.drop);
 	return (Datum) 0;
 }

@@ -423,21 +423,6 @@ pin_find(const char *key, Snapshot snapshot)
 	return &pin->handle;
 }
 
-/* Portals may still hold the pins, so they are freed only with the transaction. */
-void
-pin_forget(const char *key)
-{
-	dlist_mutable_iter iter;
-
-	while (pin_is_kept(key))
-		pin_release(key);
-	dlist_foreach_modify(iter, &pins)
-	{
-		if (strcmp(dlist_container(SnapshotPin, node, iter.cur)->key, key) == 0)
-			dlist_delete(iter.cur);
-	}
-}
-
 PinTime
 pin_time(const char *key, Snapshot snapshot)
 {

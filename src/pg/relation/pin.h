@@ -88,9 +88,6 @@ extern void pin_exchange(const char *a, const char *b);
 /* Makes the future copies of the active snapshot read the same versions. */
 extern void pin_share_with_copies(void);
 
-/* Removes all pins of a table, so that its next use looks it up again. */
-extern void pin_forget(const char *key);
-
 /*
  * Returns the version that pin_add() or pin_advance() recorded for the table
  * under snapshot, or NULL.  The result is valid until the next pin is added.

@@ -454,14 +454,6 @@ external_commit_finish(void)
 		external_reads_validate();	/* external_commit has not done it */
 }
 
-void
-external_commit_forget(void)
-{
-	committed_table = NULL;
-	is_uncertain = false;
-	open_attempt = NULL;
-}
-
 /*
  * Transaction callback.  It is registered first, so it runs last.  After an
  * external commit, hold interrupts while PostgreSQL commits, and warn if it
@@ -496,7 +488,9 @@ end_transaction(XactEvent event, void *arg)
 		default:
 			return;
 	}
-	external_commit_forget();
+	committed_table = NULL;
+	is_uncertain = false;
+	open_attempt = NULL;
 }
 
 void

@@ -48,7 +48,4 @@ extern void external_commit_check_failure(void);
  */
 extern void external_commit_finish(void);
 
-/* Makes the end of the transaction independent of the commits so far. */
-extern void external_commit_forget(void);
-
 #endif							/* LAKE_EXTERNAL_COMMIT_H */

@@ -43,7 +43,6 @@
 #include "pg/pending/pending_names.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/savepoint.h"
-#include "pg/relation/pin.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/catalog_commit.h"
@@ -76,7 +75,6 @@ typedef struct Commits
 	EntryCommit *entries;		/* in the same order */
 	const EntryCommit *stale;	/* entry that failed the last attempt */
 	bool		is_optimistic;	/* was the first refresh skipped? */
-	CommitStats *stats;			/* replaces those of the tables, or NULL */
 	MemoryContext context;
 } Commits;
 
@@ -392,8 +390,7 @@ begin_commits(Commits *commits)
 		table_build_begin(commit);
 		if (commit->steps != NIL || commit->is_locked)
 		{
-			commit->table->stats = commits->stats != NULL ? commits->stats :
-				relation_commit_stats(commit->table->relation);
+			commit->table->stats = relation_commit_stats(commit->table->relation);
 			commits->count++;
 		}
 	}
@@ -419,11 +416,11 @@ commit_error_context(void *arg)
 	errcontext("committing lake tables");
 }
 
-/* Commits the pending changes.  An error here aborts the transaction.  For stats, see Commits. */
+/* Commits the pending changes.  An error here aborts the transaction. */
 static void
-pre_commit(CommitStats *stats)
+pre_commit(void)
 {
-	Commits		commits = {.stats = stats};
+	Commits		commits = {0};
 	MemoryContext caller;
 	ErrorContextCallback context = {
 		.previous = error_context_stack,
@@ -507,7 +504,7 @@ end_transaction(XactEvent event, void *arg)
 	{
 		case XACT_EVENT_PRE_COMMIT:
 			pending_discard_dropped();
-			pre_commit(NULL);
+			pre_commit();
 			break;
 		case XACT_EVENT_PRE_PREPARE:
 			if (!dlist_is_empty(&pending_tables))
@@ -539,37 +536,6 @@ end_subtransaction(SubXactEvent event, SubTransactionId id,
 		pending_end_subtransaction(false, GetCurrentTransactionNestLevel());
 	else if (event == SUBXACT_EVENT_COMMIT_SUB)
 		pending_end_subtransaction(true, GetCurrentTransactionNestLevel());
-}
-
-/* Entries of the statistics are never freed, so all scratch tables share one. */
-void
-xact_commit_scratch(const LakeRelation *relation)
-{
-	dlist_iter	iter;
-
-	/* A trigger's change would be committed again with each step. */
-	dlist_foreach(iter, &pending_tables)
-	{
-		if (dlist_container(PendingTable, node, iter.cur) != pending_find(relation))
-			ereport(ERROR,
-					errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
-					errmsg("cannot check writes because a trigger has changed or locked another lake table"));
-	}
-	pre_commit(commit_stats_of("scratch", "lakefdw_check"));
-	xact_forget_scratch(relation);
-}
-
-void
-xact_forget_scratch(const LakeRelation *relation)
-{
-	PendingTable *table = pending_find(relation);
-
-	if (table != NULL)
-		dlist_delete(&table->node);
-	pin_forget(relation->key);
-	external_reads_forget(relation->options);
-	external_commit_forget();
-	commit_intent_retract_own();
 }
 
 /* Callbacks run in reverse order of registration. */
