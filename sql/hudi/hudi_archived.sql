@@ -56,17 +56,18 @@ SELECT name, outcome(name) FROM tables ORDER BY 1;
 -- The files of archived commits have row counts too.
 SELECT bool_or(record_count IS NULL) FROM lake.files('replaced8') WHERE file_path LIKE '%.parquet';
 
--- Deleting a data file is an error if the table needs it.  Before version 8, lake.files also lists rolled-back logs.
+-- Deleting a file that no query reads is harmless.  The loss of a committed log is an error.
 CREATE TABLE live AS SELECT name, file_path AS path FROM tables, lake.files(name::regclass);
-SELECT name, path IN (SELECT path FROM live) AS is_live, outcome(name, path, 'rm "$f"'), count(*) > 0
-  FROM files WHERE path !~ '/\.hoodie' GROUP BY 1, 2, 3 ORDER BY 1, 2, 3;
+SELECT DISTINCT outcome(name, path, 'rm "$f"')
+  FROM files WHERE path !~ '/\.hoodie' AND path NOT IN (SELECT path FROM live);
+SELECT DISTINCT outcome(name, path, 'rm "$f"') FROM live WHERE name = 'logs8' AND path ~ '\.log\.';
 
--- So is deleting a partition, unless the query skips it.
-SELECT outcome(name, here(name || '/a'), 'rm -r "$f"'), count(*) FROM tables GROUP BY 1;
-\! mv "$HERE"/replaced8/a "$HERE"/a
+-- The files of active commits must exist, unless the query skips their partition.
+\! mv "$HERE"/replaced8/z "$HERE"/z
 SELECT id FROM replaced8 WHERE part = 'b';
-SELECT left(attempt($$SELECT FROM replaced8 WHERE part = 'a'$$), 5), left(attempt($$SELECT FROM lake.files('replaced8')$$), 5);
-\! mv "$HERE"/a "$HERE"/replaced8
+SELECT left(attempt($$SELECT FROM replaced8 WHERE part = 'z'$$), 5),
+  left(attempt($$SELECT FROM lake.files('replaced8')$$), 5);
+\! mv "$HERE"/z "$HERE"/replaced8
 
 -- Log files that are truncated, or whose blocks have the instant of no commit
 SELECT name, outcome(name, path, 'truncate -s 0 "$f"'),

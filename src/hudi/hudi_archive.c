@@ -20,7 +20,6 @@
 #include "hudi/hudi_archive.h"
 #include "hudi/hudi_log.h"
 #include "io/file.h"
-#include "io/file_slice.h"
 #include "io/file_window.h"
 #include "parquet/read/footer.h"
 
@@ -80,15 +79,10 @@ typedef struct HudiArchiveReader
 } HudiArchiveReader;
 
 static bool
-is_replace(LakeBytes kind)
-{
-	return token_is(kind, "replacecommit") || token_is(kind, "clustering");
-}
-
-static bool
 is_commit(LakeBytes kind)
 {
-	return token_is(kind, "commit") || token_is(kind, "deltacommit") || is_replace(kind);
+	return token_is(kind, "commit") || token_is(kind, "deltacommit") ||
+		token_is(kind, "replacecommit") || token_is(kind, "clustering");
 }
 
 /* ---- log files ---- */
@@ -102,12 +96,7 @@ add_entry(void *arg, LakeBytes record)
 
 	if (entry.kind != NULL && entry.instant != HUDI_NO_INSTANT &&
 		is_commit(text_as_bytes(entry.kind)))
-		hudi_replay_add(reader->replay, entry.instant, is_replace(text_as_bytes(entry.kind)),
-						entry.commit);
-	for (size_t i = 0; entry.kind != NULL && i < entry.rolled_back.len / sizeof(int64_t); i++)
-		hudi_replay_add_rollback(reader->replay,
-								 ((const int64_t *) (const void *) entry.rolled_back.data)[i]);
-	hudi_replay_add_clean(reader->replay, &entry.cleaned);
+		hudi_replay_add(reader->replay, entry.instant, entry.commit);
 	lake_arena_reset(reader->action_arena);
 }
 
@@ -124,7 +113,7 @@ set_schema(HudiArchiveReader *reader, LakeBytes text)
 											   text_as_bytes(reader->schema_text));
 }
 
-/* Replays a log file.  A block that is damaged, or still being written, is a gap. */
+/* Replays a log file.  A block that is damaged, or still being written, is skipped. */
 static void
 hudi_archive_read_log(HudiArchiveReader *reader, LakeArena *arena, InputFile *file)
 {
@@ -136,10 +125,7 @@ hudi_archive_read_log(HudiArchiveReader *reader, LakeArena *arena, InputFile *fi
 	{
 		lake_check_interrupts();
 		if (block.type != HUDI_BLOCK_AVRO || block.schema.data == NULL)
-		{
-			hudi_replay_add_gap(reader->replay, HUDI_NO_INSTANT);
 			continue;
-		}
 		set_schema(reader, block.schema);
 		hudi_log_read_records(scratch, file, &block, add_entry, reader);
 	}
@@ -184,23 +170,6 @@ instant_at(const LakeVector *vector, uint32_t row)
 }
 
 static void
-add_row(HistoryReader *reader, int64_t instant, LakeBytes kind, LakeBytes metadata)
-{
-	LakeArena  *arena = reader->row_arena;
-	LakeBuffer	cleaned;
-
-	hudi_replay_add(reader->replay, instant, is_replace(kind),
-					is_commit(kind) ? hudi_commit_read_archived(arena, metadata) : NULL);
-	if (!is_commit(kind))
-	{
-		buffer_init(&cleaned, arena);
-		hudi_clean_read(arena, file_slice_of_bytes(arena, metadata, "metadata"), &cleaned);
-		hudi_replay_add_clean(reader->replay, &cleaned);
-	}
-	lake_arena_reset(arena);
-}
-
-static void
 add_rows(void *arg, const LakeVector *const *columns, uint32_t count)
 {
 	HistoryReader *reader = arg;
@@ -211,20 +180,26 @@ add_rows(void *arg, const LakeVector *const *columns, uint32_t count)
 		LakeBytes	kind = bytes_at(columns[COLUMN_ACTION], i);
 
 		lake_check_interrupts();
-		if (instant == HUDI_NO_INSTANT || !(is_commit(kind) || token_is(kind, "clean")))
+		if (instant == HUDI_NO_INSTANT || !is_commit(kind))
 			continue;
 		reader->action_count += !reader->reads_metadata;
 		if (!hudi_replay_complete(reader->replay, instant,
 								  instant_at(columns[COLUMN_COMPLETION], i)))
 			continue;
 		reader->has_new_actions = true;
-		if (reader->reads_metadata)
-			add_row(reader, instant, kind, bytes_at(columns[COLUMN_METADATA], i));
+		if (!reader->reads_metadata)
+			continue;
+		hudi_replay_add(reader->replay, instant,
+						hudi_commit_read_archived(reader->row_arena,
+												  bytes_at(columns[COLUMN_METADATA], i)));
+		lake_arena_reset(reader->row_arena);
 	}
 }
 
-/* Replays a Parquet file of the LSM archive.  Returns the number of its commits and cleans. */
-/* A file that merges earlier ones has no new actions, so its metadata is not read. */
+/*
+ * Replays a Parquet file of the LSM archive, and returns the number of its commits.  A file
+ * that merges earlier ones has no new commits, so its metadata is not read.
+ */
 static size_t
 hudi_archive_read_parquet(HudiArchiveReader *archive, LakeArena *arena, InputFile *file)
 {
@@ -461,11 +436,9 @@ read_file(HudiArchiveReader *reader, ObjectStore *store, ArchiveFile *file)
 	LakeErrorContext context;
 
 	lake_context_push(&context, "reading Hudi archive file", file->location);
-	if (input == NULL)
-		hudi_replay_add_gap(reader->replay, file->is_log ? HUDI_NO_INSTANT : file->last);
-	else if (file->is_log)
+	if (input != NULL && file->is_log)
 		hudi_archive_read_log(reader, arena, input);
-	else
+	else if (input != NULL)
 		file->action_count = hudi_archive_read_parquet(reader, arena, input);
 	lake_context_pop(&context);
 	lake_arena_destroy(arena);
@@ -474,8 +447,7 @@ read_file(HudiArchiveReader *reader, ObjectStore *store, ArchiveFile *file)
 
 /* Replays the files that the earlier listing did not have.  Returns false if one is missing. */
 static bool
-read_new_files(LakeArena *arena, ObjectStore *store, const HudiConfig *config, Archive *archive,
-			   const ArchiveFiles *before)
+read_new_files(LakeArena *arena, ObjectStore *store, Archive *archive, const ArchiveFiles *before)
 {
 	HudiArchiveReader reader = {.arena = lake_arena_create(arena, "Hudi archive reader"),
 	.replay = archive->replay};
@@ -499,16 +471,12 @@ read_new_files(LakeArena *arena, ObjectStore *store, const HudiConfig *config, A
 			file->action_count = old->action_count;
 			continue;
 		}
-		if (file->is_log && i > 0 && file->first > file[-1].last + 1)
-			hudi_replay_add_gap(archive->replay, HUDI_NO_INSTANT);
 		file_window_advance(window, file->location);
 		if (!read_file(&reader, store, file))
 		{
 			file->size = -1;
 			is_complete = false;
 		}
-		if (file->is_log && config->history_path != NULL)
-			hudi_replay_expect_history(archive->replay);
 	}
 	lake_arena_destroy(reader.arena);
 	return is_complete;
@@ -561,13 +529,13 @@ hudi_archive_read(LakeArena *holder, ObjectStore *store, const char *location,
 			archive = NULL;
 		entry = lake_arena_create(holder, "Hudi archive");
 		next = create_archive(entry, &files, archive);
-		is_complete = read_new_files(holder, store, config, next,
+		is_complete = read_new_files(holder, store, next,
 									 archive == NULL ? &no_files : &archive->files);
 		if (archive != NULL && has_stale_actions(next))
 		{
 			lake_arena_reset(entry);
 			next = create_archive(entry, &files, NULL);
-			is_complete = read_new_files(holder, store, config, next, &no_files);
+			is_complete = read_new_files(holder, store, next, &no_files);
 		}
 		lake_file_cache_insert(store, holder, cache_kind, &key, entry, next);
 		archive = next;

@@ -1,5 +1,5 @@
 /*
- * The metadata of completed Hudi commits, rollbacks and cleans.
+ * The metadata of completed Hudi commits and cleans.
  *
  * A commit is JSON before table version 8, and an Avro file with the same structure
  * from then on.  A commit can describe very many files, so the text is scanned,
@@ -27,12 +27,9 @@ static const char *const active_fields[] = {FILE_FIELDS, "numUpdateWrites", "ext
 "operationType", NULL};
 static const char *const archived_fields[] = {
 	FILE_FIELDS, "commitTime", "actionType", "actionState", "hoodieCommitMetadata",
-	"hoodieReplaceCommitMetadata",
-	"hoodieRollbackMetadata", "commitsRollback", "hoodieCleanMetadata", "partitionMetadata",
-	"deletePathPatterns", NULL
+	"hoodieReplaceCommitMetadata", NULL
 };
 static const char *const clean_fields[] = {"partitionMetadata", "deletePathPatterns", NULL};
-static const char *const rollback_fields[] = {"commitsRollback", "instantsToRollback", NULL};
 
 /* Decodes the text between the quotes of a string. */
 static const char *
@@ -235,46 +232,6 @@ hudi_commit_read(LakeArena *arena, InputFile *file)
 	return commit;
 }
 
-/* ---- rollbacks ---- */
-
-static void
-parse_rollback(LakeBytes text, LakeBuffer *instants)
-{
-	LakeBytes	key;
-	LakeBytes	value;
-	JsonScan	members;
-	JsonScan	elements;
-
-	for (json_scan_begin_object(&members, text); json_scan_next_member(&members, &key, &value);)
-	{
-		if (json_scan_is_null(value) ||
-			!(token_is(key, "commitsRollback") || token_is(key, "instantsToRollback")))
-			continue;
-		for (json_scan_begin(&elements, value); json_scan_next(&elements, &value);)
-		{
-			int64_t		instant = instant_value(value);
-
-			if (instant != HUDI_NO_INSTANT)
-				buffer_append(instants, &instant, sizeof instant);
-		}
-	}
-}
-
-void
-hudi_rollback_read(LakeArena *arena, InputFile *file, LakeBuffer *instants)
-{
-	LakeErrorContext context;
-	LakeBytes	text;
-
-	if (file->size == 0)
-		return;
-	lake_context_push(&context, "reading Hudi rollback", file->location);
-	text = avro_file_to_json(arena, file, rollback_fields, "Hudi rollback", HUDI_MAX_COMMIT_BYTES);
-	if (text.len > 0)
-		parse_rollback(text, instants);
-	lake_context_pop(&context);
-}
-
 /* ---- cleans ---- */
 
 /* A deleted file is recorded by its name or, in old versions, by its location. */
@@ -359,8 +316,6 @@ hudi_archive_entry_decode(LakeArena *arena, const AvroNode *schema, LakeBytes re
 	LakeBytes	value;
 	JsonScan	scan;
 
-	buffer_init(&entry.rolled_back, arena);
-	buffer_init(&entry.cleaned, arena);
 	json_scan_begin_object(&scan,
 						   avro_record_to_json(arena, schema, record, what, HUDI_MAX_COMMIT_BYTES));
 	while (json_scan_next_member(&scan, &key, &value))
@@ -376,10 +331,6 @@ hudi_archive_entry_decode(LakeArena *arena, const AvroNode *schema, LakeBytes re
 		else if (token_is(key, "hoodieCommitMetadata") ||
 				 token_is(key, "hoodieReplaceCommitMetadata"))
 			metadata = value;
-		else if (token_is(key, "hoodieRollbackMetadata"))
-			parse_rollback(value, &entry.rolled_back);
-		else if (token_is(key, "hoodieCleanMetadata"))
-			parse_clean(value, &entry.cleaned);
 	}
 	if (!is_completed)
 		entry.kind = NULL;

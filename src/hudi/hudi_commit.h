@@ -1,5 +1,5 @@
 /*
- * The metadata of completed Hudi commits, rollbacks and cleans.
+ * The metadata of completed Hudi commits and cleans.
  */
 #ifndef LAKE_HUDI_COMMIT_H
 #define LAKE_HUDI_COMMIT_H
@@ -51,15 +51,9 @@ typedef struct HudiCommit
 extern const HudiCommit *hudi_commit_read(LakeArena *arena, InputFile *file);
 
 /*
- * Reads a completed rollback or restore, and appends the instants that it undid to a
- * buffer of int64_t.  Uses arena for temporary memory.  Throws CORRUPT or LIMIT.
- */
-extern void hudi_rollback_read(LakeArena *arena, InputFile *file, LakeBuffer *instants);
-
-/*
  * Reads a completed clean, and appends the paths that it deleted, relative to the table,
- * to a buffer of string pointers.  They are allocated in its arena.  Other arguments and
- * errors are as above.  A file that does not begin like an Avro file is ignored.
+ * to a buffer of string pointers.  They are allocated in its arena.  Uses arena for temporary
+ * memory.  Throws CORRUPT or LIMIT.  A file that does not begin like an Avro file is ignored.
  */
 extern void hudi_clean_read(LakeArena *arena, InputFile *file, LakeBuffer *paths);
 
@@ -75,8 +69,6 @@ typedef struct HudiArchiveEntry
 	int64_t		instant;
 	const char *kind;			/* such as "deltacommit"; NULL if pending */
 	const HudiCommit *commit;	/* without the schema; NULL if there is none */
-	LakeBuffer	rolled_back;	/* as for hudi_rollback_read() */
-	LakeBuffer	cleaned;		/* as for hudi_clean_read() */
 } HudiArchiveEntry;
 
 /* Parses the Avro schema of such records into arena.  Throws like avro_schema_parse(). */

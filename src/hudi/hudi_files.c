@@ -196,7 +196,6 @@ hudi_files_list(HudiFiles *files, LakeArena *arena, ObjectStore *store, const ch
 
 	files->arena = arena;
 	bytes_map_init(&files->by_name, arena);
-	buffer_init(&files->rolled_back, arena);
 	list_directory(files, tree_listing_create(scratch, store, location), location, "", 0);
 	lake_arena_destroy(scratch);
 }
@@ -352,15 +351,4 @@ hudi_files_sort(HudiFiles *files)
 			files->groups[files->count++] = files->by_name.entries[i].value;
 	}
 	lake_sort(files->groups, files->count, sizeof *files->groups, compare_groups);
-	lake_sort(files->rolled_back.data, files->rolled_back.len / sizeof(int64_t), sizeof(int64_t),
-			  compare_int64);
-}
-
-bool
-hudi_files_is_rolled_back(const HudiFiles *files, int64_t instant)
-{
-	size_t		count = files->rolled_back.len / sizeof instant;
-
-	return count > 0 && bsearch(&instant, files->rolled_back.data, count, sizeof instant,
-								compare_int64) != NULL;
 }

@@ -76,7 +76,6 @@ typedef struct HudiFiles
 {
 	LakeArena  *arena;			/* owns the groups */
 	BytesMap	by_name;
-	LakeBuffer	rolled_back;	/* int64_t instants that never completed */
 	HudiOverlooked *overlooked;
 	size_t		count;			/* these are set by hudi_files_sort() */
 	HudiGroup **groups;
@@ -117,9 +116,6 @@ extern void hudi_files_apply_cleans(HudiFiles *files, LakeArena *scratch, const 
 
 /* Fills in the array of groups, in an order that every process agrees on. */
 extern void hudi_files_sort(HudiFiles *files);
-
-/* After sorting, tells whether log blocks with this instant have been rolled back. */
-extern bool hudi_files_is_rolled_back(const HudiFiles *files, int64_t instant);
 
 /* Returns the location of a file of the table at location, in arena. */
 extern const char *hudi_file_location(LakeArena *arena, const char *location,

@@ -113,8 +113,7 @@ is_committed(const Merge *merge, const Part *part)
 		return slice->table->config->has_completion_times ||
 			part->file->recorded_at <= slice->snapshot->commit->order;
 	return hudi_timeline_includes(slice->table->timeline, slice->snapshot->commit,
-		part->block.instant) &&
-		!hudi_files_is_rolled_back(&slice->table->files, part->block.instant);
+								  part->block.instant);
 }
 
 /*

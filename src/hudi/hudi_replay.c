@@ -1,18 +1,16 @@
 /*
  * What the archived commits of a Hudi table say about its current files.
  *
- * For each file group that has not been replaced, we keep the writes that make up
- * its last slice.  They are then checked like those of active commits.  Other
- * actions do not affect them.  The cleaner deletes only superseded slices and
- * replaced groups, and a rollback or restore undoes only active commits.
+ * For each file group that has not been replaced, we keep the writes that make up its last
+ * slice, and treat them like those of active commits.  A listing cannot take their place:
  *
- * Hudi does not need its archive, so operators delete parts of it.  A missing commit
- * that wrote files does no harm, because the listing has those files, and they
- * supersede the ones that we know.  But a missing replace commit would make a cleaned
- * group look lost.  If the archive may have a gap after a group's last write, the group
- * is therefore checked only if a file or an active commit shows that it still exists.
- * The same applies if a clean has deleted the group's last slice, since that may be the
- * only evidence of a gap.
+ * - A slice is identified by the commits to its logs (hudi_plan.c, hudi_conflicts.c).  If
+ *   archival hid one, a writer would overlook a conflict and lose an update.
+ * - From table version 8, only its completion time tells whether a compaction includes a log.
+ * - A commit whose outcome is unknown may have been archived before it is resolved.
+ *
+ * Hudi does not need its archive, so operators delete parts of it.  A group that has neither
+ * a file nor an active commit is ignored, since a missing commit may have replaced it.
  */
 #include <string.h>
 
@@ -25,7 +23,7 @@
 /* Replaced groups are freed when they outnumber the others by this much. */
 #define MAX_EXTRA_REPLACED 1024
 
-/* An instant that the archive has, or that one of its commits refers to. */
+/* A commit that the archive has */
 typedef struct KnownInstant
 {
 	int64_t		instant;
@@ -33,7 +31,6 @@ typedef struct KnownInstant
 	bool		is_archived;
 	bool		is_in_history;	/* does the LSM archive have it? */
 	bool		is_replayed;	/* have we seen its metadata? */
-	bool		is_rolled_back;
 } KnownInstant;
 
 typedef struct ArchivedWrite
@@ -44,7 +41,6 @@ typedef struct ArchivedWrite
 	int64_t		named;			/* instant in the file's name */
 	int64_t		included_after; /* base files after this instant supersede it */
 	bool		is_log;
-	bool		is_cleaned;
 	char		text[];			/* holds the strings of write */
 } ArchivedWrite;
 
@@ -52,8 +48,6 @@ typedef struct ArchivedGroup
 {
 	ArchivedWrite *writes;		/* NULL if it has been replaced */
 	int64_t		base;			/* instant of the newest base file */
-	int64_t		last_commit;
-	bool		may_be_replaced;
 } ArchivedGroup;
 
 struct HudiReplay
@@ -62,10 +56,6 @@ struct HudiReplay
 	BytesMap	groups;			/* in an arena of its own, with the groups */
 	size_t		replaced_count;
 	LAKE_ARRAY(KnownInstant) instants;	/* in order */
-	int64_t		last_commit;
-	int64_t		last_replace;
-	int64_t		last_gap;		/* commits up to here may be missing */
-	int64_t		last_upgraded;	/* the LSM archive must begin by this commit */
 };
 
 /* ---- instants ---- */
@@ -203,7 +193,7 @@ hudi_replay_create(LakeArena *arena, const HudiReplay *previous)
  * archival or if it ran concurrently.
  */
 static ArchivedGroup *
-enter_group(HudiReplay *replay, LakeBytes key, const ArchivedWrite *write)
+enter_group(HudiReplay *replay, LakeBytes key)
 {
 	ArchivedGroup *group = bytes_map_find(&replay->groups, key);
 
@@ -214,8 +204,6 @@ enter_group(HudiReplay *replay, LakeBytes key, const ArchivedWrite *write)
 	else
 		replay->replaced_count--;
 	*group = (ArchivedGroup) {0};
-	group->may_be_replaced = write->commit < replay->last_replace ||
-		find_instant(replay, write->write.previous).is_replayed;
 	return group;
 }
 
@@ -234,10 +222,7 @@ add_write(HudiReplay *replay, LakeArena *scratch, const HudiWrite *source, Known
 	write.included_after = write.named = path.file.instant;
 	if (write.is_log && write.named == commit.instant)
 		advance(&write.included_after, commit.completed - 1);
-	group = enter_group(replay, hudi_group_key(scratch, path.partition, path.file_id), &write);
-	advance(&group->last_commit, commit.instant);
-	if (!write.is_log && source->previous != HUDI_NO_INSTANT)
-		(void) enter_instant(replay, source->previous);
+	group = enter_group(replay, hudi_group_key(scratch, path.partition, path.file_id));
 	if (write.included_after < group->base)
 		return;
 	if (!write.is_log)
@@ -272,7 +257,7 @@ add_replacement(HudiReplay *replay, LakeArena *scratch, const HudiReplacement *r
 }
 
 void
-hudi_replay_add(HudiReplay *replay, int64_t instant, bool is_replace, const HudiCommit *commit)
+hudi_replay_add(HudiReplay *replay, int64_t instant, const HudiCommit *commit)
 {
 	KnownInstant known = *enter_instant(replay, instant);
 	LakeArena  *scratch;
@@ -280,13 +265,8 @@ hudi_replay_add(HudiReplay *replay, int64_t instant, bool is_replace, const Hudi
 	if (known.is_replayed)
 		return;
 	enter_instant(replay, instant)->is_archived = true;
-	advance(&replay->last_commit, instant);
 	if (commit == NULL)
-	{
-		if (is_replace)
-			hudi_replay_add_gap(replay, instant);
 		return;
-	}
 	scratch = lake_arena_create(replay->arena, "Hudi archived commit");
 	for (size_t i = 0; i < commit->write_count; i++)
 	{
@@ -295,36 +275,8 @@ hudi_replay_add(HudiReplay *replay, int64_t instant, bool is_replace, const Hudi
 	}
 	for (size_t i = 0; i < commit->replacement_count; i++)
 		add_replacement(replay, scratch, &commit->replacements[i]);
-	if (commit->replacement_count > 0)
-		advance(&replay->last_replace, instant);
 	enter_instant(replay, instant)->is_replayed = true;
 	lake_arena_destroy(scratch);
-}
-
-void
-hudi_replay_add_clean(HudiReplay *replay, const LakeBuffer *paths)
-{
-	for (size_t i = 0; i < paths->len / sizeof(char *); i++)
-	{
-		const char *text = ((const char *const *) (const void *) paths->data)[i];
-		const ArchivedGroup *group;
-		HudiPath	path;
-
-		lake_check_interrupts();
-		if (!hudi_path_parse(text, &path))
-			continue;
-		group = bytes_map_find(&replay->groups,
-							   hudi_group_key(paths->arena, path.partition, path.file_id));
-		for (ArchivedWrite *write = group == NULL ? NULL :
-			 group->writes; write != NULL; write = write->next)
-			write->is_cleaned |= strcmp(write->write.path, text) == 0;
-	}
-}
-
-void
-hudi_replay_add_rollback(HudiReplay *replay, int64_t instant)
-{
-	enter_instant(replay, instant)->is_rolled_back = true;
 }
 
 bool
@@ -347,18 +299,6 @@ hudi_replay_count_history(const HudiReplay *replay)
 	return count;
 }
 
-void
-hudi_replay_add_gap(HudiReplay *replay, int64_t instant)
-{
-	advance(&replay->last_gap, instant == HUDI_NO_INSTANT ? replay->last_commit : instant);
-}
-
-void
-hudi_replay_expect_history(HudiReplay *replay)
-{
-	replay->last_upgraded = replay->last_commit;
-}
-
 /* ---- applying the result ---- */
 
 static bool
@@ -366,50 +306,6 @@ is_known_commit(const HudiReplay *replay, const HudiTimeline *timeline, int64_t 
 {
 	return find_instant(replay, instant).is_archived ||
 		hudi_timeline_find(timeline, instant) != NULL;
-}
-
-/* A reference to a commit that neither timeline has reveals a gap. */
-static void
-check_reference(const HudiReplay *replay, const HudiTimeline *timeline, int64_t instant,
-				int64_t *last_gap)
-{
-	if (instant > *last_gap && instant < timeline->first_active &&
-		!is_known_commit(replay, timeline, instant))
-		*last_gap = instant;
-}
-
-static int64_t
-find_last_gap(const HudiReplay *replay, const HudiFiles *files, const HudiTimeline *timeline,
-			  int archived_count)
-{
-	int64_t		last_gap = replay->last_gap;
-
-	for (int i = 0; i < archived_count; i++)
-	{
-		if (!find_instant(replay, timeline->commits[i]->instant).is_archived)
-			advance(&last_gap, timeline->commits[i]->instant);
-	}
-	for (size_t i = 0; i < replay->instants.count; i++)
-	{
-		if (!replay->instants.items[i].is_archived && !replay->instants.items[i].is_rolled_back)
-			check_reference(replay, timeline, replay->instants.items[i].instant, &last_gap);
-	}
-	if (!find_instant(replay, replay->last_upgraded).is_in_history)
-		advance(&last_gap, replay->last_upgraded);
-	for (size_t i = 0; i < files->by_name.capacity; i++)
-	{
-		const HudiGroup *group = files->by_name.entries[i].value;
-
-		if (group == NULL)
-			continue;
-		for (const HudiFile *file = group->files; file != NULL; file = file->next)
-			check_reference(replay, timeline, file->is_log ? HUDI_NO_INSTANT : file->instant,
-							&last_gap);
-		for (const HudiSuccessor *successor = group->successors; successor != NULL;
-			 successor = successor->next)
-			check_reference(replay, timeline, successor->previous, &last_gap);
-	}
-	return last_gap;
 }
 
 /*
@@ -423,8 +319,7 @@ may_be_renamed(const HudiReplay *replay, const HudiTimeline *timeline, const Hud
 	if (!write->is_log || is_known_commit(replay, timeline, write->named))
 		return false;
 	lake_check_interrupts();
-	for (const HudiFile *file = listed == NULL ? NULL :
-		 listed->files; file != NULL; file = file->next)
+	for (const HudiFile *file = listed->files; file != NULL; file = file->next)
 	{
 		if (file->instant == write->named)
 			return false;
@@ -456,64 +351,9 @@ set_completion_times(const HudiReplay *replay, HudiFiles *files)
 	}
 }
 
-/*
- * Adds the archived rollbacks to files->rolled_back, and then removes the instants of
- * completed commits from it.  An action that was rolled back can be retried with the
- * same instant.
- */
-static void
-complete_rollbacks(const HudiReplay *replay, HudiFiles *files, const HudiTimeline *timeline)
-{
-	size_t		kept = 0;
-	int64_t    *instants;
-
-	for (size_t i = 0; i < replay->instants.count; i++)
-	{
-		if (replay->instants.items[i].is_rolled_back)
-			buffer_append(&files->rolled_back, &replay->instants.items[i].instant,
-						  sizeof *instants);
-	}
-	instants = (int64_t *) (void *) files->rolled_back.data;
-	for (size_t i = 0; i < files->rolled_back.len / sizeof *instants; i++)
-	{
-		if (!is_known_commit(replay, timeline, instants[i]))
-			instants[kept++] = instants[i];
-	}
-	files->rolled_back.len = kept * sizeof *instants;
-}
-
-static bool
-is_cleaned(const ArchivedGroup *group, const BytesMap *cleaned)
-{
-	for (const ArchivedWrite *write = group->writes; write != NULL; write = write->next)
-	{
-		if (write->is_cleaned || bytes_map_find(cleaned, text_as_bytes(write->write.path)) != NULL)
-			return true;
-	}
-	return false;
-}
-
-bool
-hudi_replay_has_absent_group(const HudiReplay *replay, const HudiFiles *files)
-{
-	for (size_t i = 0; i < replay->groups.capacity; i++)
-	{
-		const ArchivedGroup *group = replay->groups.entries[i].value;
-
-		if (group != NULL && group->writes != NULL &&
-			bytes_map_find(&files->by_name, replay->groups.entries[i].key) == NULL)
-			return true;
-	}
-	return false;
-}
-
 void
-hudi_replay_apply(const HudiReplay *replay, HudiFiles *files, const HudiTimeline *timeline,
-				  int archived_count,
-				  const BytesMap *cleaned)
+hudi_replay_apply(const HudiReplay *replay, HudiFiles *files, const HudiTimeline *timeline)
 {
-	int64_t		last_gap = find_last_gap(replay, files, timeline, archived_count);
-
 	for (size_t i = 0; i < replay->groups.capacity; i++)
 	{
 		const ArchivedGroup *group = replay->groups.entries[i].value;
@@ -523,8 +363,7 @@ hudi_replay_apply(const HudiReplay *replay, HudiFiles *files, const HudiTimeline
 			continue;
 		lake_check_interrupts();
 		listed = bytes_map_find(&files->by_name, replay->groups.entries[i].key);
-		if (listed == NULL && (group->may_be_replaced || group->last_commit <= last_gap ||
-							   is_cleaned(group, cleaned)))
+		if (listed == NULL)
 			continue;
 		for (const ArchivedWrite *write = group->writes; write != NULL; write = write->next)
 		{
@@ -535,5 +374,4 @@ hudi_replay_apply(const HudiReplay *replay, HudiFiles *files, const HudiTimeline
 		}
 	}
 	set_completion_times(replay, files);
-	complete_rollbacks(replay, files, timeline);
 }

@@ -259,10 +259,9 @@ load_commits(Loader *loader)
 	}
 }
 
-/* Calls read for the completed actions of one kind, unless they have been archived since. */
+/* Appends the paths that completed cleans have deleted, unless those have been archived since. */
 static void
-load_actions(Loader *loader, const char *kind,
-			 void (*read) (LakeArena *, InputFile *, LakeBuffer *), LakeBuffer *out)
+read_cleans(Loader *loader, LakeBuffer *paths)
 {
 	const HudiTimeline *timeline = loader->table->timeline;
 	const char **locations = lake_alloc_array(loader->scratch, (size_t) timeline->action_count,
@@ -273,7 +272,7 @@ load_actions(Loader *loader, const char *kind,
 
 	for (int i = 0; i < timeline->action_count; i++)
 	{
-		if (timeline->actions[i].kind == NULL || strcmp(timeline->actions[i].kind, kind) != 0)
+		if (timeline->actions[i].kind == NULL || strcmp(timeline->actions[i].kind, "clean") != 0)
 			continue;
 		locations[count] = action_location(loader->scratch, loader->table, &timeline->actions[i]);
 		file_window_add(window, locations[count++], LAKE_SIZE_UNKNOWN);
@@ -286,37 +285,20 @@ load_actions(Loader *loader, const char *kind,
 		file_window_advance(window, locations[i]);
 		file = lake_file_find(loader->store, arena, locations[i]);
 		if (file != NULL)
-			read(arena, file, out);
+			hudi_clean_read(arena, file, paths);
 		lake_arena_destroy(arena);
 	}
 }
 
-/*
- * Before table version 8, a rollback leaves log blocks in place, and cancels them with
- * a block in another file.  If that file were lost, the blocks would be mistaken for
- * those of archived commits.  So we also collect the rolled-back instants from the timeline.
- */
 static void
-load_rollbacks(Loader *loader)
+load_cleans(Loader *loader)
 {
-	load_actions(loader, "rollback", hudi_rollback_read, &loader->table->files.rolled_back);
-	load_actions(loader, "restore", hudi_rollback_read, &loader->table->files.rolled_back);
-}
-
-/* Call this after reading the active actions, since some may have been archived meanwhile. */
-static void
-load_archive(Loader *loader)
-{
-	HudiTable  *table = loader->table;
-	const HudiReplay *replay = hudi_archive_read(loader->scratch, loader->store,
-												 table->base.location, table->config);
 	LakeBuffer	paths;
 	BytesMap	cleaned;
 
 	buffer_init(&paths, loader->scratch);
 	bytes_map_init(&cleaned, loader->scratch);
-	if (table->files.overlooked != NULL || hudi_replay_has_absent_group(replay, &table->files))
-		load_actions(loader, "clean", hudi_clean_read, &paths);
+	read_cleans(loader, &paths);
 	for (size_t i = 0; i < paths.len / sizeof(char *); i++)
 	{
 		char	   *path = ((char **) (void *) paths.data)[i];
@@ -324,8 +306,7 @@ load_archive(Loader *loader)
 		if (bytes_map_find(&cleaned, text_as_bytes(path)) == NULL)
 			bytes_map_add(&cleaned, text_as_bytes(path), path);
 	}
-	hudi_replay_apply(replay, &table->files, table->timeline, table->first_snapshot, &cleaned);
-	hudi_files_apply_cleans(&table->files, loader->scratch, &cleaned);
+	hudi_files_apply_cleans(&loader->table->files, loader->scratch, &cleaned);
 }
 
 /* ---- opening ---- */
@@ -486,9 +467,12 @@ hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 
 	hudi_files_list(&table->files, arena, store, base->location);
 	load_commits(&loader);
-	if (table->reads_logs && !table->config->has_completion_times)
-		load_rollbacks(&loader);
-	load_archive(&loader);
+
+	/* The archive comes second, since commits can move there meanwhile. */
+	hudi_replay_apply(hudi_archive_read(loader.scratch, store, base->location, table->config),
+					  &table->files, table->timeline);
+	if (table->files.overlooked != NULL)
+		load_cleans(&loader);
 	hudi_files_sort(&table->files);
 	link_snapshots(&loader);
 	correct_units(&loader);

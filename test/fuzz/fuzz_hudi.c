@@ -77,9 +77,7 @@ run(LakeArena *arena, void *arg)
 		return;
 	}
 	memory_store_put_text(memory, COMMIT, "");
-	if (input->data[0] >= 64)
-		memory_store_put(memory, "/lake/t/.hoodie/2.rollback", contents);
-	else if (part < 3)
+	if (part < 3)
 		memory_store_put(memory, paths[part], contents);
 	else
 		put_names(memory, contents);

@@ -136,26 +136,42 @@ only_new_files_are_read(LakeArena *arena)
 }
 
 static void
-a_gap_can_hide_a_replace_commit(LakeArena *arena)
+an_absent_group_may_have_been_replaced(LakeArena *arena)
 {
 	MemoryStore *memory = create_table(arena);
 
 	put_archived(memory, 1, "10", "f_0_10.parquet", "null", NULL);
-	CHECK_THROWS(LAKE_ERROR_MISSING, "f_0_10.parquet", count_slices(memory));
-
-	/* The gap shows in the name of a data file, or in the archive's numbers. */
-	hudi_put(memory, "g_0_20.parquet", "x");
-	CHECK(count_slices(memory) == 1);
-	memory_store_delete(memory, "/lake/t/g_0_20.parquet");
-	put_archived(memory, 3, "30", NULL, NULL, NULL);
 	CHECK(count_slices(memory) == 0);
 
-	/* A group is still checked if it has a file or a later commit. */
+	/* An older file must not pass for the group's last one. */
 	hudi_put(memory, "f_0_5.parquet", "x");
 	CHECK_THROWS(LAKE_ERROR_MISSING, "f_0_10.parquet", count_slices(memory));
-	memory_store_delete(memory, "/lake/t/f_0_5.parquet");
-	put_archived(memory, 4, "40", "f_0_40.parquet", "10", NULL);
-	CHECK_THROWS(LAKE_ERROR_MISSING, "f_0_40.parquet", count_slices(memory));
+}
+
+static const char *
+slice_name(MemoryStore *memory)
+{
+	TableHandle handle = hudi_pin(memory);
+	const LakeTable *table = hudi_format.open(memory->arena, &memory->store, &handle);
+	const ScanPlan *plan = table_plan(memory->arena, table, &memory->store,
+									  table->current_snapshot, NULL);
+
+	return plan->tasks[0].path;
+}
+
+/* A writer detects conflicts by this name.  The listing also has the logs of pending writes. */
+static void
+an_archived_commit_changes_the_name_of_its_slice(LakeArena *arena)
+{
+	MemoryStore *memory = create_table(arena);
+	const char *before;
+
+	hudi_put(memory, "f_0_10.parquet", "x");
+	before = slice_name(memory);
+	hudi_put(memory, ".f_10.log.1_0", "x");
+	CHECK_STRING(slice_name(memory), before);
+	put_archived(memory, 1, "20", ".f_10.log.1_0", "10", NULL);
+	CHECK(strcmp(slice_name(memory), before) != 0);
 }
 
 static void
@@ -174,6 +190,7 @@ a_write_can_follow_the_replacement_of_its_group(LakeArena *arena)
 	/* Or the id was used again. */
 	put_archived(memory, 6, "50", NULL, NULL, "f");
 	put_archived(memory, 7, "60", "f_0_60.parquet", "null", NULL);
+	hudi_put(memory, "f_0_40.parquet", "x");
 	CHECK_THROWS(LAKE_ERROR_MISSING, "f_0_60.parquet", count_slices(memory));
 	hudi_put(memory, "f_0_60.parquet", "x");
 	CHECK(count_slices(memory) == 1);
@@ -229,18 +246,15 @@ count_files_after_compaction(LakeArena *arena, int64_t completed)
 	const HudiWrite base = {.path = "f_0_30.parquet", .previous = 10};
 	HudiReplay *replay = hudi_replay_create(arena, NULL);
 	HudiFiles	files = {.arena = arena};
-	BytesMap	cleaned;
 	int			count = 0;
 
 	CHECK(hudi_replay_complete(replay, 20, completed));
-	hudi_replay_add(replay, 20, false, &(HudiCommit) {.write_count = 1, .writes = &log});
-	hudi_replay_add(replay, 30, false, &(HudiCommit) {.write_count = 1, .writes = &base});
+	hudi_replay_add(replay, 20, &(HudiCommit) {.write_count = 1, .writes = &log});
+	hudi_replay_add(replay, 30, &(HudiCommit) {.write_count = 1, .writes = &base});
 	bytes_map_init(&files.by_name, arena);
-	bytes_map_init(&cleaned, arena);
-	buffer_init(&files.rolled_back, arena);
+	hudi_files_add_write(&files, &base, 0);
 	hudi_replay_apply(replay, &files,
-					  hudi_timeline_create(arena, &(LakeListEntry) {.name = "90_91.commit"}, 1), 0,
-					  &cleaned);
+					  hudi_timeline_create(arena, &(LakeListEntry) {.name = "90_91.commit"}, 1));
 	hudi_files_sort(&files);
 	for (const HudiFile *file = files.groups[0]->files; file != NULL; file = file->next)
 		count++;
@@ -254,54 +268,9 @@ a_log_that_completes_during_compaction_is_kept(LakeArena *arena)
 	CHECK(count_files_after_compaction(arena, 35) == 2);
 }
 
-static void
-a_clean_of_the_last_slice_reveals_a_gap(LakeArena *arena)
-{
-	const HudiWrite writes[] = {
-		{.path = "p/f_0_10.parquet", .previous = HUDI_NO_INSTANT},
-		{.path = "p/g_0_10.parquet", .previous = HUDI_NO_INSTANT},
-		{.path = "p/h_0_10.parquet", .previous = HUDI_NO_INSTANT}
-	};
-	const char *archived[] = {"p/f_0_10.parquet", "p/h_0_5.parquet"};
-	HudiReplay *replay = hudi_replay_create(arena, NULL);
-	HudiFiles	files = {.arena = arena};
-	LakeBuffer	paths;
-	BytesMap	active;
-
-	buffer_init(&paths, arena);
-	buffer_append(&paths, archived, sizeof archived);
-	bytes_map_init(&active, arena);
-	bytes_map_add(&active, text_as_bytes("p/g_0_10.parquet"), arena);
-	hudi_replay_add(replay, 10, false, &(HudiCommit) {.write_count = 3, .writes = writes});
-	hudi_replay_add_clean(replay, &paths);
-	bytes_map_init(&files.by_name, arena);
-	buffer_init(&files.rolled_back, arena);
-	hudi_replay_apply(replay, &files,
-					  hudi_timeline_create(arena, &(LakeListEntry) {.name = "90.commit"}, 1),
-					  0, &active);
-	hudi_files_sort(&files);
-	CHECK(files.count == 1);
-	CHECK_STRING(files.groups[0]->file_id, "h");
-}
-
 #define PARTITION \
 	RECORD("p", FIELD("deletePathPatterns", "{\"type\":\"array\",\"items\":" STRING "}"))
 #define CLEAN RECORD("c", FIELD("partitionMetadata", "{\"type\":\"map\",\"values\":" PARTITION "}"))
-
-static void
-a_clean_has_names_or_locations(LakeArena *arena)
-{
-	static const char record[] = "\2\4p/\4\2f\10/p/g\0";
-	const char *schema = RECORD("e", FIELD("hoodieCleanMetadata", CLEAN));
-	HudiArchiveEntry entry =
-		hudi_archive_entry_decode(arena, hudi_archive_entry_schema(arena, text_as_bytes(schema)),
-							  (LakeBytes) {(const uint8_t *) record, sizeof record});
-	const char **paths = (const char **) (void *) entry.cleaned.data;
-
-	CHECK(entry.cleaned.len == 2 * sizeof *paths);
-	CHECK_STRING(paths[0], "p/f");
-	CHECK_STRING(paths[1], "p/g");
-}
 
 /* Writes an Avro file that says that a file of the partition "p//q" was cleaned. */
 static void
@@ -340,7 +309,7 @@ a_clean_completes_an_overlooked_replacement(LakeArena *arena)
 			 "{\"partitionToWriteStats\":{},\"partitionToReplaceFileIds\":{\"p//q\":[\"f\"]}}");
 	put_clean(memory, "/lake/t/.hoodie/94.clean", "f_0_91.parquet");
 	CHECK_THROWS(LAKE_ERROR_MISSING, "f_0_92.parquet", count_slices(memory));
-	put_clean(memory, "/lake/t/.hoodie/95.clean", "f_0_92.parquet");
+	put_clean(memory, "/lake/t/.hoodie/95.clean", "/lake/t/p/q/f_0_92.parquet");
 	CHECK(count_slices(memory) == 0);
 }
 
@@ -358,23 +327,22 @@ replaced_groups_are_freed(LakeArena *arena)
 		};
 		HudiReplacement replaced = {.partition = "", .file_id = lake_printf(arena, "f%d", i - 1)};
 
-		hudi_replay_add(replay, i, true,
-						&(HudiCommit) {.write_count = 1, .writes = &write, .replacement_count = 1,
-									   .replacements = &replaced});
+		hudi_replay_add(replay, i,
+						&(HudiCommit) {.write_count = 1, .writes = &write,
+						.replacement_count = 1, .replacements = &replaced});
 	}
 	CHECK(lake_arena_size(owner) < (size_t) count * 64);
 }
 
 static const UnitTest tests[] = {
 	UNIT(only_new_files_are_read),
-	UNIT(a_gap_can_hide_a_replace_commit),
+	UNIT(an_absent_group_may_have_been_replaced),
+	UNIT(an_archived_commit_changes_the_name_of_its_slice),
 	UNIT(a_write_can_follow_the_replacement_of_its_group),
 	UNIT(a_replaced_partition_can_have_extra_slashes),
 	UNIT(unscheduling_a_compaction_renames_logs),
 	UNIT(a_failed_task_does_not_replace_a_lost_file),
 	UNIT(a_log_that_completes_during_compaction_is_kept),
-	UNIT(a_clean_of_the_last_slice_reveals_a_gap),
-	UNIT(a_clean_has_names_or_locations),
 	UNIT(a_clean_completes_an_overlooked_replacement),
 	UNIT(replaced_groups_are_freed),
 };
