@@ -251,6 +251,17 @@ def check_links():
                     report(path, number, "broken link to %s#%s" % (target, anchor))
 
 
+def check_walks():
+    """Each step of the walks in src/README.md names a file, and functions that it defines."""
+    text = read("src/README.md")
+    for step in re.finditer(r"(?m)^ *(?:\d+\.|-) `([\w/]+\.c)`:(.*(?:\n +[^- ].*)*)", text):
+        source = read("src/" + step[1]) if os.path.exists("src/" + step[1]) else ""
+        for name in re.findall(r"`(\w+)\(\)`", step[2]):
+            if "\n%s(" % name not in source:
+                report("src/README.md", text.count("\n", 0, step.start()) + 1,
+                       "%s does not define %s()" % (step[1], name))
+
+
 def check_versions():
     """The version is repeated in the PGXN metadata and the changelog."""
     version = re.search(r"default_version = '(.*)'", read("lakefdw.control"))[1]
@@ -288,7 +299,7 @@ for check in (check_lent_privileges,
               check_size_limits, check_text, check_confined, check_tests_listed,
               check_regression_tests, check_documented, check_links, check_versions,
               check_exports, check_transaction_control, check_essential_tests,
-              check_managed_claims, check_released_scripts):
+              check_managed_claims, check_released_scripts, check_walks):
     check()
 print("\n".join(findings + ["lint: %d findings" % len(findings)]))
 sys.exit(1 if findings else 0)
