@@ -282,6 +282,19 @@ uncommitted_sync(ObjectStore *store, UncommittedFiles *set)
 	lake_arena_destroy(scratch);
 }
 
+bool
+uncommitted_is_synced(const UncommittedFiles *set)
+{
+	for (size_t i = 0; i < set->files.count; i++)
+	{
+		const TrackedFile *file = set->files.items[i];
+
+		if (file->output != NULL && !file->output->is_synced)
+			return false;
+	}
+	return true;
+}
+
 void
 uncommitted_set_state(UncommittedFiles *set, FilesState state)
 {

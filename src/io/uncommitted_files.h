@@ -54,6 +54,9 @@ extern void lake_store_put(ObjectStore *store, const char *location,
  */
 extern void uncommitted_sync(ObjectStore *store, UncommittedFiles *set);
 
+/* Are all files of the set durable?  This is for assertions. */
+extern bool uncommitted_is_synced(const UncommittedFiles *set);
+
 /* Begins the uploads of uncommitted_sync(), so that other requests overlap them. */
 extern void uncommitted_start_sync(UncommittedFiles *set);
 

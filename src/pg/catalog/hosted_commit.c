@@ -7,6 +7,14 @@
  * REPEATABLE READ an UPDATE would fail even where the changes can be rebased.
  * A tuple lock follows the row to its newest version at any isolation level,
  * and the caller decides whether that version is a conflict.
+ *
+ * Invariants:
+ *
+ * 1. A row is updated only if, once locked, it still has the table's name and the location
+ * that the commit was built on.
+ *
+ * 2. Each update sets a new location, or a concurrent commit could not tell that it is
+ * stale.
  */
 #include "postgres.h"
 
@@ -155,6 +163,10 @@ update_location(LockedRow *row, const char *expected, const char *replacement)
 	HeapTuple	old = ExecFetchSlotHeapTuple(row->slot, false, &should_free);
 	HeapTuple	tuple;
 
+	/* Invariants 1 and 2 */
+	Assert(has_key(row));
+	Assert(strings_equal(slot_text(row, HOSTED_METADATA_LOCATION), expected));
+	Assert(strcmp(expected, replacement) != 0);
 	replaces[location] = replaces[previous] = true;
 	values[location] = location_datum(&row->heap, HOSTED_METADATA_LOCATION,
 									  replacement);

@@ -4,6 +4,15 @@
  * The table format finds the base and checks the history (pick_plan.h).  If it can move
  * the branch or add a commit's files again, no data is copied.  Otherwise three_way.c chooses
  * the rows, which are then committed like those of a DELETE and an INSERT.
+ *
+ * Invariants:
+ *
+ * 1. Rows are copied only after a comparison with the base, which finds the conflicts.
+ *
+ * 2. A commit's files are added again only to main.  Another branch is fast-forwarded, or
+ * gets copies of the rows.
+ *
+ * 3. The result is never staged, since the caller is told that it is the branch's head.
  */
 #include "postgres.h"
 
@@ -369,6 +378,9 @@ apply_files(const Picker *picker)
 		.is_forced = pick->is_forced
 	};
 
+	/* Invariant 2 */
+	Assert(picker->plan.method == PICK_FAST_FORWARD || strcmp(pick->into, "main") == 0);
+
 	/* A key that COMMIT enforces takes the place of the recorded conditions. */
 	change.is_forced |= needs_comparison(picker) && primary_key_is_enforced(picker->target);
 	return restore_change_add(pick->head, &change);
@@ -389,6 +401,8 @@ apply_rows(const Picker *picker)
 	PendingTable *table;
 	CommitAttempt attempt;
 
+	/* Invariant 1 */
+	Assert(plan->has_base);
 	if (picker->change->removals->count + picker->change->additions->count == 0)
 	{
 		ereport(NOTICE, errmsg("there are no changes to apply to branch \"%s\"",
@@ -402,6 +416,8 @@ apply_rows(const Picker *picker)
 		intent.is_inexact_revert = true;
 	}
 	table = pending_begin(picker->target, use);
+
+	/* Invariant 3 */
 	Assert(table->wap_id == NULL);
 	pending_set_intent(table, &intent);
 	note_updated_fields(picker, table);

@@ -1,6 +1,14 @@
 /*
  * Opening a table at the version that a statement must see: the committed
  * one, or a private one that includes this transaction's history changes.
+ *
+ * Invariants:
+ *
+ * 1. A caller that passes a handle gets that version.  Parallel workers thus read their
+ * leader's.
+ *
+ * 2. A table with a kept pin has a log of pending changes, which chooses the version.
+ * Otherwise a statement would miss its own transaction's rollback or schema change.
  */
 #include "postgres.h"
 
@@ -49,6 +57,9 @@ find_metadata(LakeRelation *relation, const LakeOpen *how)
 	server_check_catalog(GetForeignServer(relation->server_oid), relation->server);
 	if (how->latest && load_latest(relation, &found.handle))
 		return found.handle;
+
+	/* Invariant 2 */
+	Assert(!pin_is_kept(key) || pending_find_key(key) != NULL);
 	if (pin_is_kept(key) &&
 		(IsolationUsesXactSnapshot() ||
 		 (how->snapshot == NULL && !ActiveSnapshotSet())))

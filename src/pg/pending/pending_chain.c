@@ -19,6 +19,8 @@
  * pending_rebase.c and pg/transaction/table_build.c).
  *
  * 5. Rolling back a subtransaction discards its commits and their files.
+ *
+ * 6. Every log but the last is sealed, and only the last is in pending_tables.
  */
 #include "postgres.h"
 
@@ -272,6 +274,9 @@ begin_next_log(const Chain *chain, const LakeRelation *relation, size_t mark)
 	next->link.file_mark = mark;
 	next->link.begun_cid = GetCurrentCommandId(true);
 	next->link.begun_level = GetCurrentTransactionNestLevel();
+
+	/* Invariant 2 */
+	Assert(table->previous == NULL || table->link.begun_cid <= next->link.begun_cid);
 	pin = lake_relation_pin(next->relation);
 	pin_replace(&pin);
 	table->link.is_sealed = true;
@@ -290,6 +295,8 @@ pending_end_log(PendingTable *table, const LakeRelation *relation,
 	bool		only_copies = pending_changes_rows(table) && pending_only_copies(table);
 	size_t		mark;
 
+	/* Invariant 6 */
+	Assert(!table->link.is_sealed && pending_find_key(table->key) == table);
 	format_require(chain.head->format, !format_stages_rows(chain.head->format), "this operation");
 
 	/* Ending the log counts as an operation, but not as one that writes rows. */
@@ -333,6 +340,8 @@ pending_resume_log(PendingTable *table)
 {
 	PendingTable *previous = table->previous;
 
+	/* Invariant 6 */
+	Assert(previous->link.is_sealed && !table->link.is_sealed);
 	pending_cancel_writer(table);
 	uncommitted_discard_since(table->relation->store->uncommitted, table->link.file_mark);
 	pin_release(table->key);

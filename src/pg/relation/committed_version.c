@@ -1,5 +1,13 @@
 /*
  * Looking up the committed version of a table that a snapshot sees.
+ *
+ * Invariants:
+ *
+ * 1. A transactional catalog is read under the snapshot itself, so its tables agree with
+ * local ones.  It gets a pin only from pin_advance(), and that pin takes precedence.
+ *
+ * 2. An external catalog is asked once for each table and snapshot, and its answer is
+ * pinned.  A lookup without a snapshot, as for planning, pins nothing in such a catalog.
  */
 #include "postgres.h"
 
@@ -123,12 +131,16 @@ committed_version_load(const LakeRelation *relation, Snapshot snapshot)
 	return handle;
 }
 
-/* Asks an external catalog, and pin its answer for the snapshot. */
+/* Asks an external catalog, and pins its answer for the snapshot. */
 static TableHandle
 load_and_pin(const LakeRelation *relation, Snapshot snapshot)
 {
 	const LakeTableOptions *options = relation->options;
 	TableHandle handle;
+
+	/* Invariants 1 and 2 */
+	Assert(!catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION));
+	Assert(snapshot != NULL);
 
 	/* A worker cannot see the leader's pins, and might pin another version. */
 	if (IsParallelWorker())

@@ -283,6 +283,8 @@ pin_keep(const PinInfo *pin, Snapshot snapshot)
 void
 pin_replace(const PinInfo *pin)
 {
+	/* Invariant 4: an earlier pin holds the snapshot. */
+	Assert(pin_is_kept(pin->key));
 	(void) keep_pin(pin);
 }
 
@@ -511,6 +513,8 @@ pin_add(const char *key, Snapshot snapshot, const TableHandle *handle)
 {
 	uint32		mark = mark_snapshot(snapshot);
 
+	/* Invariant 1 */
+	Assert(find_pin(key, snapshot) == NULL);
 	if (!extend_pin(key, mark, handle))
 		create_pin(key, mark, handle, (PinTime) {.step = ++lookups});
 }

@@ -1,10 +1,18 @@
 /*
  * Committing the catalog entries of all tables of a transaction, or of none.
  *
- * Transactional catalogs go first, because their changes can be rolled back.
- * External catalogs have no locks, so an advisory lock keeps the sessions of
- * this database from racing each other.  All locks are held until the
- * transaction is durable.
+ * External catalogs have no locks, so an advisory lock keeps the sessions of this database
+ * from racing each other.
+ *
+ * Invariants:
+ *
+ * 1. Entries are locked in the order of entry_compare().  Transactional catalogs go first,
+ * because their changes can be rolled back.
+ *
+ * 2. An attempt runs in a subtransaction.  If an entry is stale, its rollback undoes the
+ * other updates.  Otherwise the locks are held until the transaction is durable.
+ *
+ * 3. An entry that is only verified has no updates, since its lock is shared.
  */
 #include "postgres.h"
 
@@ -328,8 +336,15 @@ commit_all(EntryCommit *entries, int count)
 {
 	int			external = 0;
 
+	/* Invariant 2 */
+	Assert(IsSubTransaction());
 	for (int i = 0; i < count; i++)
 	{
+		/* Invariants 1 and 3 */
+		Assert(i == 0 ||
+			   entry_compare(entries[i - 1].table->relation, entries[i].table->relation) < 0);
+		Assert(entries[i].may_update || entries[i].commit.updates == NULL);
+
 		/* A catalog that writes metadata files itself also deletes them. */
 		if (entries[i].commit.metadata_file != NULL)
 			queue_superseded_metadata(&entries[i]);

@@ -2,6 +2,17 @@
  * Adding changes of history, properties and definition to the transaction.
  *
  * Each change ends the table's current log; see pg/pending/pending_chain.c.
+ *
+ * Invariants:
+ *
+ * 1. history_open() turns pending rows into a snapshot, so that a change is checked against
+ * a history that includes them.
+ *
+ * 2. A change lives until the transaction ends, because it is built again after a
+ * concurrent commit.
+ *
+ * 3. A ref moves only to a snapshot whose files exist.  Those that main had are not
+ * checked.
  */
 #include "postgres.h"
 
@@ -41,6 +52,9 @@ history_open(Oid relid, Oid function)
 	if (pending_changes_rows(table))
 		table = pending_end_log(pending_begin(relation, PENDING_HISTORY),
 								relation, NULL, NULL);
+
+	/* Invariant 1 */
+	Assert(!pending_changes_rows(table));
 	if (!table->extent.is_pinned)
 		return relation;
 	handle = lake_relation_handle(table->relation);
@@ -68,6 +82,8 @@ add_change(const LakeRelation *relation, const HistoryChange *history,
 	CommitOptions *options = pending_commit_options(table, NULL);
 	CommitAttempt attempt;
 
+	/* Invariant 2 */
+	Assert(history == NULL || GetMemoryChunkContext((void *) history) == TopTransactionContext);
 	options->history = history;
 	options->property_count = property_count;
 	options->properties = properties;
@@ -204,9 +220,7 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 		 change->snapshot_id != change->seen_id))
 		replica_write.check_change(relation, false);
 
-	/*
-	 * The commit may be rebuilt from the change until the transaction ends.
-	 */
+	/* Copy the change, for invariant 2. */
 	*copy = *change;
 	copy->ref = copy_text(context, change->ref);
 	copy->source_branch = copy_text(context, change->source_branch);

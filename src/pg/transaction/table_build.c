@@ -5,8 +5,18 @@
  * its chain, followed by the rows of its last log.  Each step is built on the
  * result of the previous one, and the catalog receives them as one commit.
  *
- * When all tables have been built, their updates get one timestamp.  Otherwise time travel could
- * show half of the transaction, and a rollback to that time would make it permanent.
+ * Invariants:
+ *
+ * 1. The updates are built on the version that the catalog will compare its entry with.
+ *
+ * 2. A SERIALIZABLE transaction commits only on the version that it has read.
+ *
+ * 3. The metadata files between the steps are discarded before the commit, since nothing
+ * will refer to them.
+ *
+ * 4. When all tables have been built, their updates get one timestamp.  Otherwise time
+ * travel could show half of the transaction, and a rollback to that time would make it
+ * permanent.
  */
 #include "postgres.h"
 
@@ -186,6 +196,9 @@ build_on(TableBuild *commit, const LakeTable *head)
 	bool		keeps_version = commit->table->link.is_announced && !is_moved &&
 		commit->attempts == 0 && commit->built_count == list_length(commit->steps);
 
+	/* Invariant 2 */
+	Assert(!is_moved || !IsolationIsSerializable());
+
 	/* A REST client has been told that the chain's last version is final. */
 	if (keeps_version)
 	{
@@ -333,6 +346,10 @@ prepare_commit(TableBuild *commit, int64 time_ms, const char *record)
 										is_recorded(commit) ? record : NULL);
 	else if (commit->is_prepared || commit->attempts == 0)
 		return;
+
+	/* Invariants 1 and 3 */
+	Assert(strcmp(change->base_table->metadata_location, change->base.location) == 0);
+	Assert(commit->versions == NIL);
 	catalog_prepare(relation->catalog, lake_current_arena(), change);
 	commit->entry->can_rebuild_base = change->new_table != NULL &&
 		metadata_file_can_rebuild(lake_current_arena(), change->new_table, change->base.location);

@@ -184,6 +184,12 @@ try_commit(Commits *commits)
 {
 	const EntryCommit *stale;
 
+	/* Invariants 1 and 2 */
+	for (int i = 0; i < commits->count; i++)
+	{
+		Assert(uncommitted_is_synced(commits->tables[i].table->relation->store->uncommitted));
+		Assert(strcmp(commits->tables[i].built_on, commits->entries[i].commit.base.location) == 0);
+	}
 	injection_point("before-swap");
 	join_queues(commits);
 	stale = entries_commit(commits->entries, commits->count);

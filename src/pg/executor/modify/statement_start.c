@@ -116,6 +116,8 @@ renew_snapshot(QueryDesc *query)
 {
 	Snapshot	old = query->snapshot;
 
+	/* Invariant 3 */
+	Assert(query->estate == NULL);
 	query->snapshot = RegisterSnapshot(GetTransactionSnapshot());
 	query->snapshot->curcid = old->curcid;
 	UnregisterSnapshot(old);
@@ -125,6 +127,8 @@ renew_snapshot(QueryDesc *query)
 static void
 abandon(QueryDesc *query)
 {
+	/* Invariant 1 */
+	Assert(query->estate->es_processed == 0);
 	query->estate->es_auxmodifytables = NIL;
 	query->totaltime = NULL;
 	standard_ExecutorFinish(query);

@@ -618,6 +618,8 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 	MemoryContext old_context = MemoryContextSwitchTo(scan->version.context);
 	LakeRelation *relation;
 
+	/* Invariant 2 */
+	Assert(!scan->binding.is_bound);
 	relation = lake_relation_open(scan_relid(scan), &options);
 	privilege_check_rows(relation->relid, compat_scan_user(scan->node));
 	pin_note_scan(relation->key);
