@@ -224,26 +224,6 @@ $$;
 DROP FUNCTION lake_private.lakefdw_rebuild_queue(oid);
 
 --
--- Functions with fewer arguments
---
-
-DROP FUNCTION lake.resolve_commits(name, interval, boolean);
-CREATE FUNCTION lake.resolve_commits(server name = NULL, min_age interval = '1 hour')
-  RETURNS TABLE (server_name name, ident text, xid xid8, snapshot_id bigint,
-    outcome text)
-  AS 'MODULE_PATHNAME', 'lakefdw_resolve_commits'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.resolve_commits(name, interval) IS
-  'determines the outcome of the commits in lake.external_commits';
-
-DROP FUNCTION lake.check_server(name, boolean, text);
-CREATE FUNCTION lake.check_server(server name, namespace text = NULL)
-  RETURNS TABLE (step text, result text, detail text, remedy text)
-  AS 'MODULE_PATHNAME', 'lakefdw_check_server' LANGUAGE C ROWS 5;
-COMMENT ON FUNCTION lake.check_server(name, text) IS
-  'reads from a server''s catalog and storage, and explains failures';
-
---
 -- Functions with new arguments
 --
 
@@ -264,9 +244,9 @@ BEGIN
   EXECUTE format('DROP FUNCTION %s', f.oid::regprocedure);
   UPDATE pg_catalog.pg_proc
   SET (proname, pronargs, pronargdefaults, proargtypes, proallargtypes, proargmodes,
-      proargnames, proargdefaults, proparallel) =
+      proargnames, proargdefaults, proparallel, prorows) =
     (f.proname, f.pronargs, f.pronargdefaults, f.proargtypes, f.proallargtypes, f.proargmodes,
-      f.proargnames, f.proargdefaults, f.proparallel)
+      f.proargnames, f.proargdefaults, f.proparallel, f.prorows)
   WHERE oid = old_function;
 END
 $$;
@@ -323,5 +303,36 @@ CALL lake_private.lakefdw_replace('lake.revert_snapshot(regclass, bigint, bigint
 COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text,
     bigint, timestamptz, text, timestamptz, text, boolean) IS
   'undoes a commit or a range of commits to a lake table, keeping all later ones';
+
+--
+-- Functions with fewer arguments
+--
+
+-- A stored call would still pass the old arguments, so raise the error of DROP if there is one.
+DO $$
+BEGIN
+  DROP FUNCTION lake.resolve_commits(name, interval, boolean),
+    lake.check_server(name, boolean, text);
+  RAISE 'undo';
+EXCEPTION WHEN raise_exception THEN
+  NULL;
+END
+$$;
+
+CREATE FUNCTION lake.resolve_commits(server name = NULL, min_age interval = '1 hour')
+  RETURNS TABLE (server_name name, ident text, xid xid8, snapshot_id bigint,
+    outcome text)
+  AS 'MODULE_PATHNAME', 'lakefdw_resolve_commits'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+CALL lake_private.lakefdw_replace('lake.resolve_commits(name, interval, boolean)');
+COMMENT ON FUNCTION lake.resolve_commits(name, interval) IS
+  'determines the outcome of the commits in lake.external_commits';
+
+CREATE FUNCTION lake.check_server(server name, namespace text = NULL)
+  RETURNS TABLE (step text, result text, detail text, remedy text)
+  AS 'MODULE_PATHNAME', 'lakefdw_check_server' LANGUAGE C ROWS 5;
+CALL lake_private.lakefdw_replace('lake.check_server(name, boolean, text)');
+COMMENT ON FUNCTION lake.check_server(name, text) IS
+  'reads from a server''s catalog and storage, and explains failures';
 
 DROP PROCEDURE lake_private.lakefdw_replace(regprocedure);

@@ -145,6 +145,11 @@ command_ok([ 'pg_upgrade', '--no-sync', '-b', $bin, '-B', $bin, '-d', $old->data
 $node->append_conf('postgresql.conf', "wal_level = logical\nmax_replication_slots = 1");
 $node->start;
 
+like(error_of('used', "BEGIN; CREATE VIEW v AS SELECT * FROM lake.$_('lake');
+		ALTER EXTENSION lakefdw UPDATE"),
+	qr/view public.v depends on function lake.$_/, "a stored call of $_ prevents the update")
+  foreach 'check_server', 'resolve_commits';
+
 sql('used', "SELECT pg_create_logical_replication_slot('slot', 'pgoutput')");
 my $sum = sql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t');
 is($sum, 6, 'a table is usable in the session that updates');
