@@ -24,6 +24,7 @@
 #include "foreign/foreign.h"
 #include "funcapi.h"
 #include "miscadmin.h"
+#include "storage/bufmgr.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/array.h"
@@ -295,6 +296,22 @@ examine_lake_table(void *arg)
 		mirror->phase = MIRROR_DETACHED;
 }
 
+/* Have rows been loaded into a table or its partitions? */
+static bool
+has_data(Oid source)
+{
+	bool		found = false;
+
+	foreach_oid(relid, mirror_source_tables(source, AccessShareLock))
+	{
+		Relation	rel = table_open(relid, NoLock);
+
+		found |= rel->rd_rel->relkind == RELKIND_RELATION && RelationGetNumberOfBlocks(rel) > 0;
+		table_close(rel, NoLock);
+	}
+	return found;
+}
+
 /* lake_try callback; arg is a Mirror with only the two tables. */
 static void
 adopt(void *arg)
@@ -311,6 +328,10 @@ adopt(void *arg)
 		mirror->phase = MIRROR_TIERED;
 	else if (!state.is_tiered && !mirror_is_external(mirror))
 		(void) lake_try(examine_lake_table, mirror);
+
+	/* Hot rows without the catalog would silently pass for all of the mirror's rows. */
+	if (mirror->phase == MIRROR_SCHEMA_ONLY && has_data(request->source))
+		mirror->phase = MIRROR_DETACHED;
 	if (mirror->phase == MIRROR_DETACHED)
 	{
 		/* The boundary may still follow.  If not, lake.mirrors must show the table. */
