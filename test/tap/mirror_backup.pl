@@ -77,7 +77,8 @@ sub restore
 
 sql('postgres', "CREATE DATABASE $_") foreach qw(complete concurrent empty steps);
 restore('complete');
-is(sql('complete', 'SELECT count(lag) FROM lake.mirrors'), 3, 'the restored mirrors await a refresh');
+is(sql('complete', 'SELECT count(source), count(lag) FROM lake.mirrors'), '3|0',
+	'the restored mirrors await their first copy');
 like(($node->psql('complete', 'CALL lake.refresh_mirrors()'))[2], qr/claim_catalog/,
 	'a restored database does not write before it is claimed');
 check_works('restored', $node, 'complete');
@@ -101,8 +102,9 @@ sub owned_database
 {
 	sql('postgres', "CREATE DATABASE $_[0] OWNER app");
 	sql($_[0], "CREATE EXTENSION lakefdw;
-		CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$temp/files');
-		ALTER SERVER files OWNER TO app");
+		CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/owned');
+		ALTER SERVER lake OWNER TO app;
+		GRANT ALL ON lake.iceberg_tables, lake.iceberg_namespace_properties TO app");
 	return;
 }
 
@@ -130,17 +132,29 @@ my $contents = q{SELECT string_agg("the key", ' ' ORDER BY "the key") FROM t_lak
 owned_database('by_owner');
 run_command([ 'pg_restore', @as_app, '-d', 'by_owner', "$temp/tiered" ]);
 is(sql('by_owner', $contents), "1 3 4\nat|400 years|500 years|Asia/Tokyo", "the owner's restore has the cold rows, queue and policy");
-is(sql('by_owner', "DELETE FROM t; SELECT count(*) FROM t_lake"), 1, 'and follows changes');
+is(sql('by_owner', 'SELECT FROM lake.claim_catalog(); DELETE FROM t; SELECT count(*) FROM t_lake'),
+	1, 'and follows changes');
+sql('postgres', "DROP DATABASE $_") foreach qw(tiered by_owner);
 
-sql('postgres', 'CREATE DATABASE later');
-system_or_bail('pg_restore', '--schema-only', '-d', $node->connstr('later'), "$temp/tiered");
-like(($node->psql('later', 'CALL lake.refresh_mirrors()'))[2], qr/another database refreshes it/,
-	'a schema-only restore does not replace the cold rows');
-like(($node->psql('later', 'SELECT lake.claim_catalog(); CALL lake.refresh_mirrors()'))[2],
-	qr/tiering boundary of mirror .* is unknown/, 'not even after a claim');
-system_or_bail('pg_restore', '--data-only', '--disable-triggers', '-d', $node->connstr('later'), "$temp/tiered");
-is(sql('later', $contents), "1 3 4\nat|400 years|500 years|Asia/Tokyo", 'the data completes it, even with --disable-triggers');
-sql('postgres', "DROP DATABASE $_") foreach qw(tiered by_owner later);
+# ---- a test database, whose mirror in an external catalog maps the original's lake table ----
+
+my $refresh = 'CALL lake.refresh_mirrors();';
+my $not_ours = qr/another database refreshes it/;
+sql('postgres', "CREATE DATABASE $_") foreach qw(external test);
+sql('external', "CREATE EXTENSION lakefdw;
+	CREATE SERVER files FOREIGN DATA WRAPPER lakefdw
+		OPTIONS (catalog 'file', warehouse '$temp/files');
+	CREATE TABLE t AS SELECT 1 AS id; SELECT lake.mirror('t'); $refresh");
+sql('test', (run_command([ 'pg_dump', '--schema-only', $node->connstr('external') ]))[0]);
+like(($node->psql('test', $refresh))[2], $not_ours, 'a test database does not empty the lake table');
+sql('external', "SELECT lake.unset_properties('t_lake', '{lakefdw.mirror-writer}')");
+like(($node->psql('test', $refresh))[2], $not_ours, 'not even if that names no writer');
+sql('test', "SELECT lake.claim_catalog(); $refresh");
+like(($node->psql('external', $refresh))[2], $not_ours, 'a claim stops the previous writer');
+sql('external', "SELECT lake.claim_catalog(); $refresh");
+is(sql('external', "SELECT id FROM lake.at(NULL::t_lake, ref => 'main')"), 1,
+	'which can take the mirror back');
+sql('postgres', "DROP DATABASE $_") foreach qw(external test);
 
 # ---- logical replication, to a subscriber with a lake of its own ----
 
@@ -206,7 +220,7 @@ sql('postgres', "CREATE TABLE visits (id int PRIMARY KEY, at date);
 check_tiering($node, 'on the primary');
 sql('postgres', "CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$temp');
 	CREATE TABLE shared AS SELECT 1 AS id, date '2000-01-01' AS at;
-	SELECT lake.mirror('shared', 'files'), lake.set_tiering('shared', 'at', '1 day'); CALL lake.refresh_mirrors('shared')");
+	SELECT lake.mirror('shared', 'files'); CALL lake.refresh_mirrors('shared')");
 $node->backup('backup');
 my $standby = PostgreSQL::Test::Cluster->new('mirror_standby');
 $standby->init_from_backup($node, 'backup', has_streaming => 1);
@@ -223,7 +237,8 @@ $standby->promote;
 my $add = "CALL lake.refresh_mirrors('shared'); INSERT INTO shared VALUES (%d, '2001-01-01'); CALL lake.refresh_mirrors('shared')";
 sql('postgres', sprintf $add, 2);
 like(($standby->psql('postgres', sprintf $add, 4))[2], qr/might be a copy/, 'a mirror in an external catalog needs a claim');
-is(sql('postgres', 'SELECT sum(id) FROM shared_lake'), 3, 'so the old primary keeps its cold rows');
+is(sql('postgres', "SELECT sum(id) FROM lake.at(NULL::shared_lake, ref => 'main')"), 3,
+	"so the old primary's refresh is not undone");
 $node->stop;
 check_tiering($standby, 'after a promotion, without a claim');
 check_works('promoted', $standby, 'postgres');

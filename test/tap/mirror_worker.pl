@@ -132,10 +132,10 @@ foreach my $case ([ 'keyless', 'before-name' ], [ 'keyless', 'before-commit-reco
 
 sub crash_in_refresh
 {
-	my $command = shift // "CALL lake.refresh_mirrors('late');";
-	my $victim = open_session($node, "SET lakefdw.injection_point = 'after-swap';");
+	my $command = shift;
+	my $victim = open_session($node, "SET lakefdw.injection_point = 'before-commit-record';");
 
-	query("SELECT pg_advisory_lock(hashtext('after-swap'))");
+	query("SELECT pg_advisory_lock(hashtext('before-commit-record'))");
 	send_sql($victim, $command);
 	wait_blocked($node, $victim) or die 'not paused';
 	kill_backends($node, pid_of($victim));
@@ -146,99 +146,25 @@ sub crash_in_refresh
 # The refresh that precedes the removal of a partition also writes uncommitted changes.
 query(q{CREATE TABLE years (id int, at date, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);}
 	  . join('', map { "CREATE TABLE year$_ PARTITION OF years FOR VALUES FROM ('200$_-01-01') TO ('200$_-12-31');" } 1, 2)
-	  . q{INSERT INTO years VALUES (1, '2001-01-01'), (2, '2002-01-01'); SELECT lake.mirror('years', 'files');
+	  . q{INSERT INTO years VALUES (1, '2001-01-01'), (2, '2002-01-01'); SELECT lake.mirror('years', 'lake');
 	SELECT lake.set_tiering('years', 'at'); CALL lake.refresh_mirrors('years')});
 my $uncommitted = "BEGIN; DELETE FROM years; INSERT INTO years VALUES (4, '2001-01-01'); DROP TABLE year1; COMMIT;";
 crash_in_refresh($uncommitted);
 query('DROP TABLE year2');
-is(stored('years'), '2|3', 'a crashed refresh is rolled back before a partition becomes cold');
-like(($node->psql('postgres', $uncommitted))[2], qr/A crash could keep/, 'uncommitted late rows are not written');
-query("INSERT INTO years VALUES (8, '2001-01-01')");
-crash_in_refresh(q{BEGIN; DELETE FROM years WHERE id = 1; CREATE TABLE year3 PARTITION OF years DEFAULT;
-	INSERT INTO years VALUES (16, '2003-06-01'); DROP TABLE year1; COMMIT;});
-like(($node->psql('postgres', "SELECT lake.expire_snapshots('years_lake', '2999-01-01', 1)"))[2],
-	qr/before it is refreshed/, 'before snapshots expire');
-query("SELECT lake.drop_mirror('years')");
-is(stored('years'), '3|11', 'it is rolled back before the mirror ends');
+is(stored('years'), '2|3', 'a crash keeps none of those changes');
 
-query(q{CREATE TABLE late AS SELECT 1 AS id, date '2000-01-01' AS at; SELECT lake.mirror('late', 'files');
-	SELECT lake.set_tiering('late', 'at', '1 year'); CALL lake.refresh_mirrors('late');
-	INSERT INTO late VALUES (2, '1999-01-01')});
-crash_in_refresh();
-query(q{SELECT lake.rewrite_data_files('late_lake', options => '{"rewrite-all": true}')});
-like(($node->psql('postgres', "SELECT lake.expire_snapshots('late_lake', '2999-01-01', 1)"))[2],
-	qr/before it is refreshed/, 'expiry does not hide a crashed refresh of late rows');
+query(q{CREATE TABLE late AS SELECT 1 AS id, date '2000-01-01' AS at;
+	SELECT lake.mirror('late', 'lake'); SELECT lake.set_tiering('late', 'at', '1 year');
+	CALL lake.refresh_mirrors('late'); INSERT INTO late VALUES (2, '1999-01-01')});
+crash_in_refresh("CALL lake.refresh_mirrors('late');");
+query("CALL lake.refresh_mirrors('late')");
+is(stored('late'), '2|3', 'a crash does not repeat a late row without a key');
 
-# Another engine's does.
-$node->safe_psql('postgres', q{
-	CREATE FOREIGN TABLE original () SERVER files OPTIONS (namespace 'public', "table" 'late_lake');
-	SELECT lake.expire_snapshots('original', '2999-01-01', 1)});
-like(($node->psql('postgres', "CALL lake.refresh_mirrors('late')"))[2], qr/cannot match the old rows/,
-	'late rows are not written twice');
-query(q{DELETE FROM late; SELECT lake.accept_cold_rows('late'); CALL lake.refresh_mirrors('late');
-	INSERT INTO late VALUES (4, '1999-01-01'); CALL lake.refresh_mirrors('late')});
-is(stored('late'), '3|7', 'and the hint works without hot rows');
-
-# Another engine changes a cold row between a crashed refresh and the next one.
-query("INSERT INTO late VALUES (8, '1999-01-01')");
-crash_in_refresh();
-query('DELETE FROM original WHERE id = 1');
-like(($node->psql('postgres', "CALL lake.refresh_mirrors('late')"))[2], qr/cannot match the old rows/,
-	'late rows are not written twice after a change of cold rows');
-like(($node->psql('postgres', "ALTER TABLE late ADD extra int; CALL lake.refresh_mirrors('late')"))[2],
-	qr/cannot match the old rows/, 'and a new column is not reported as lost');
-foreach my $key ('', 'PRIMARY KEY')
-{
-	my $table = $key ? 'changed_keyed' : 'changed_keyless';
-	my $refresh = "CALL lake.refresh_mirrors('$table');";
-
-	query(qq{CREATE TABLE $table (id int $key, at date);
-		INSERT INTO $table VALUES (1, '2000-01-01'), (2, '2000-01-01'), (4, '2999-01-01');
-		SELECT lake.mirror('$table', 'files'); SELECT lake.set_tiering('$table', 'at', '1 year'); $refresh
-		CREATE FOREIGN TABLE ${table}_other () SERVER files OPTIONS (namespace 'public', "table" '${table}_lake');
-		DELETE FROM $table});
-	crash_in_refresh($refresh);
-	query("DELETE FROM ${table}_other WHERE id = 1");
-	like(($node->psql('postgres', "BEGIN; SELECT lake.set_tiering('$table', NULL)"))[2], qr/has not committed/,
-		"$table: cold rows do not move back without a change that has followed a crash");
-	is(query("$refresh SELECT id FROM ${table}_lake"), 2, 'and a refresh keeps it, even if it writes nothing');
-}
-
-# No command acts on cold rows that lack such a change.
-query(q{CREATE TABLE unseen (id int PRIMARY KEY, at date, note text, amount int);
-	INSERT INTO unseen VALUES (1, '2000-01-01', NULL, 0); SELECT lake.mirror('unseen', 'files');
-	SELECT lake.set_tiering('unseen', 'at', '1 year'); CALL lake.refresh_mirrors('unseen');
-	CREATE FOREIGN TABLE unseen_other () SERVER files OPTIONS (namespace 'public', "table" 'unseen_lake');
-	INSERT INTO unseen VALUES (2, '2999-01-01', NULL, 0)});
-crash_in_refresh("CALL lake.refresh_mirrors('unseen');");
-query("INSERT INTO unseen_other VALUES (4, '1999-01-01', 'kept', NULL)");
-foreach my $command ("INSERT INTO unseen VALUES (4, '1999-01-01')", 'ALTER TABLE unseen ALTER amount SET NOT NULL')
-{
-	like(($node->psql('postgres', "BEGIN; $command"))[2], qr/has not committed/, "$command needs a refresh");
-}
-$node->safe_psql('postgres', "ALTER TABLE unseen DROP note; CALL lake.refresh_mirrors('unseen')");
-is(($node->psql('postgres', 'SELECT note_dropped FROM unseen_lake WHERE id = 4'))[1], 'kept',
-	'DROP COLUMN keeps values that have followed a crash');
-
-# Our own change of cold rows does not commit on top of a refresh that was terminated.
-{
-	my $changer = open_session($node, 'BEGIN; DELETE FROM changed_keyed_lake WHERE id = 2;');
-	my $victim = open_session($node, "SET lakefdw.injection_point = 'before-commit-record';");
-
-	query("INSERT INTO changed_keyed VALUES (8, '2999-01-01'); SELECT pg_advisory_lock(hashtext('before-commit-record'))");
-	send_sql($victim, "CALL lake.refresh_mirrors('changed_keyed');");
-	wait_blocked($node, $victim) or die 'not paused';
-	query('SELECT pg_terminate_backend(' . pid_of($victim) . ', 180000); SELECT pg_advisory_unlock_all()');
-	send_sql($changer, 'COMMIT;');
-	like(result_of($changer), qr/40001/, 'a change of cold rows conflicts with an uncommitted refresh');
-}
-
-query(q{CREATE TABLE attached (at date) PARTITION BY RANGE (at); CREATE TABLE attached_rest PARTITION OF attached DEFAULT;
-	INSERT INTO attached VALUES ('2000-01-01'); SELECT lake.mirror('attached', 'files');
-	SELECT lake.set_tiering('attached', 'at', '1 year'); CALL lake.refresh_mirrors('attached')});
-like(($node->psql('postgres', q{BEGIN; CREATE TABLE attached_old AS SELECT date '1999-01-01' AS at;
-	ALTER TABLE attached ATTACH PARTITION attached_old FOR VALUES FROM ('1999-01-01') TO ('2000-01-01');
-	DROP TABLE attached_old}))[2], qr/A crash could keep/, 'attached rows without a key are not written before they commit');
+query(q{CREATE TABLE ended AS SELECT 1 AS id; SELECT lake.mirror('ended', 'files');
+	CALL lake.refresh_mirrors('ended'); INSERT INTO ended VALUES (2)});
+crash_in_refresh("CALL lake.refresh_mirrors('ended');");
+query("SELECT lake.drop_mirror('ended')");
+is(stored('ended'), '2|3', 'a crashed refresh is rolled back before the mirror ends');
 
 # A commit that arrives during a refresh, as a delayed request would.
 my $refresher = open_session($node, "SET lakefdw.injection_point = 'before-put';");

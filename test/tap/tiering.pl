@@ -1,4 +1,4 @@
-# Tiering by the worker, beside pg_partman, with dumps and replication, and after a lost commit with an external catalog.
+# Tiering by the worker, beside pg_partman, and with replication.
 use strict;
 use warnings;
 use Lake;
@@ -14,11 +14,9 @@ my $node = lake_node('tiering', "shared_preload_libraries = 'lakefdw'",
 sub sql { return $node->safe_psql('postgres', shift); }
 sub counts { return sql("SELECT (SELECT count(*) FROM $_[0]), count(*), sum(id) FROM $_[0]_lake"); }
 
-mkdir "$dir/$_" foreach qw(hosted file);
 sql(qq{
 	CREATE EXTENSION lakefdw;
 	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$dir/hosted');
-	CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$dir/file');
 	CREATE ROLE app;
 	GRANT USAGE ON FOREIGN SERVER lake TO app;
 	GRANT CREATE ON SCHEMA public TO app;
@@ -42,7 +40,7 @@ is(sql('SELECT count(*) FROM big_lake'), 25010, 'a hot row that another writer h
 sql('ALTER SYSTEM SET lakefdw.mirror_interval = 0');
 $node->restart;
 
-# ---- publications, standbys and dumps ----
+# ---- publications and standbys ----
 
 sql(q{
 	CREATE TABLE p (id int, at date, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
@@ -75,17 +73,7 @@ is(sql(q{SELECT string_agg(chr(get_byte(data, 0)), '') FROM pg_logical_slot_get_
 		NULL, NULL, 'proto_version', '1', 'publication_names', 'everything')
 	WHERE chr(get_byte(data, 0)) IN ('D', 'T')}), 'D', 'only the deleted row is published');
 
-sql(q{
-	SELECT pg_drop_replication_slot('slot');
-	DROP PUBLICATION everything;
-	INSERT INTO p VALUES (8, '1999-01-01');
-	CREATE DATABASE copy;
-});
-system_or_bail('pg_dump', '-Fc', '-f', "$dir/dump", $node->connstr('postgres'));
-system_or_bail('pg_restore', '-j2', '-d', $node->connstr('copy'), "$dir/dump");
-is($node->safe_psql('copy', 'SELECT sum(id) FROM p_lake'), 15, 'a restored mirror has its cold rows');
-is($node->safe_psql('copy', "SET client_min_messages = error; TRUNCATE p; SELECT sum(id) FROM p_lake"), 3,
-	'and knows which they are');
+sql("SELECT pg_drop_replication_slot('slot'); DROP PUBLICATION everything");
 
 # ---- late rows from a subscription ----
 
@@ -97,16 +85,16 @@ my $origin = $node->connstr('origin');
 sql(qq{
 	$table;
 	INSERT INTO replica VALUES (1, '2000-01-01', 1000);
-	SELECT lake.mirror('replica', 'files'), lake.set_tiering('replica', 'at', '1 day', '100 years');
+	SELECT lake.mirror('replica', 'lake'), lake.set_tiering('replica', 'at', '1 day', '100 years');
 	CALL lake.refresh_mirrors('replica');
 	CREATE SUBSCRIPTION late CONNECTION \$\$$origin\$\$ PUBLICATION late
 		WITH (create_slot = false, copy_data = false, disable_on_error = true);
 });
-rename "$dir/file", "$dir/away" or die;
+rename "$dir/hosted", "$dir/away" or die;
 is($node->psql('postgres', "INSERT INTO replica VALUES (8, current_date, 0), (9, '2001-01-01', 0)"), 0,
 	'rows above the boundary do not need the lake');
 isnt(scalar $node->psql('postgres', "INSERT INTO replica VALUES (1, '2000-01-01', 0)"), 0, 'but late rows do');
-rename "$dir/away", "$dir/file" or die;
+rename "$dir/away", "$dir/hosted" or die;
 $node->safe_psql('origin', q{
 	INSERT INTO replica VALUES (2, '2000-01-01', 10), (3, '1900-01-01', 20);
 	INSERT INTO replica VALUES (4, '2000-01-01', 100), (1, '2000-01-01', 1);
@@ -116,7 +104,7 @@ is(sql('SELECT sum(n) FROM replica_lake'), 1030, 'a subscription adds late rows,
 sql("DROP SUBSCRIPTION late; CALL lake.refresh_mirrors('replica')");
 my $tag = sql("SELECT name FROM lake.refs('replica_lake') WHERE name LIKE 'keep_lake%'");
 is(sql("SELECT sum(n) - (SELECT sum(n) FROM replica_lake) FROM lake.at(NULL::replica_lake, ref => '$tag')"),
-	20, 'keep_lake leaves a tag in an external catalog');
+	20, 'keep_lake leaves a tag');
 
 # ---- pg_partman ----
 
@@ -152,55 +140,6 @@ SKIP:
 		is(counts($name), '5|22|253', 'and it goes on working');
 	}
 }
-
-# ---- a refresh that only the external catalog knows of ----
-
-sql(q{
-	CREATE TABLE log (id int, at date);
-	INSERT INTO log VALUES (1, '2000-01-02'), (2, '2000-01-02'), (4, current_date);
-	SELECT lake.mirror('log', 'files'), lake.set_tiering('log', 'at', '1 day');
-	CALL lake.refresh_mirrors('log');
-	DELETE FROM log_lake WHERE id = 2;
-	INSERT INTO log VALUES (8, '2000-01-01'), (16, current_date);
-	CREATE TABLE rekeyed (id int PRIMARY KEY, at date, n int);
-	INSERT INTO rekeyed VALUES (1, '2000-01-02', 1), (2, current_date - 5, 2);
-	CREATE TABLE narrowed (LIKE rekeyed, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
-	CREATE TABLE narrowed_old PARTITION OF narrowed FOR VALUES FROM (MINVALUE) TO (current_date - 3);
-	INSERT INTO narrowed TABLE rekeyed;
-	SELECT lake.mirror('rekeyed', 'files'), lake.set_tiering('rekeyed', 'at', '1 year');
-	SELECT lake.mirror('narrowed', 'files'), lake.set_tiering('narrowed', 'at', '1 year');
-	CALL lake.refresh_mirrors('rekeyed');
-	CALL lake.refresh_mirrors('narrowed');
-	INSERT INTO rekeyed VALUES (4, '2000-01-01', 4);
-});
-$node->stop;
-system_or_bail('cp', '-a', $node->data_dir, "$dir/before");
-$node->start;
-sql("CALL lake.refresh_mirrors('log')");
-is(counts('log'), '2|4|29', 'a late row without a key is moved');
-sql(q{
-	ALTER TABLE rekeyed DROP CONSTRAINT rekeyed_pkey, ADD PRIMARY KEY (n);
-	ALTER TABLE narrowed DROP n;
-	ALTER TABLE narrowed_lake DROP n_dropped;
-	ALTER TABLE narrowed ADD m int DEFAULT 1;
-});
-$node->stop;
-
-system_or_bail('rm', '-r', $node->data_dir);
-system_or_bail('mv', "$dir/before", $node->data_dir);
-$node->start;
-sql('SELECT lake.claim_catalog()');
-is(counts('log'), '3|4|29', 'a scan ignores the refreshes that the database has lost');
-like(($node->psql('postgres', 'DELETE FROM log_lake WHERE id = 1'))[2], qr/could not serialize/,
-	'cold rows cannot be changed in a version that will be undone');
-sql("CALL lake.refresh_mirrors('log')");
-is(counts('log'), '2|4|29', 'the next refresh undoes them, but not the earlier DELETE');
-is(counts('rekeyed'), '2|3|7', 'a lost change of the key hides no hot row');
-sql("SELECT lake.set_tiering('rekeyed', 'at', '1 day'); CALL lake.refresh_mirrors('rekeyed')");
-is(counts('rekeyed'), '0|3|7', 'and they are copied again before they leave');
-$node->psql('postgres', "SELECT lake.set_tiering('narrowed', 'at', '1 day'); CALL lake.refresh_mirrors('narrowed')");
-like(($node->psql('postgres', 'DROP TABLE narrowed_old'))[2], qr/no longer has column/, 'a partition needs all fields');
-is(sql('SELECT n FROM narrowed'), 2, 'no row leaves for a lake table that has lost a field');
 
 # ---- a key with a nondeterministic collation ----
 
