@@ -144,6 +144,9 @@ END
 $$;
 GRANT SELECT ON lake.dropped_tables TO PUBLIC;
 
+CREATE INDEX managed_tables_name ON lake_private.managed_tables
+  (table_namespace COLLATE "C", table_name COLLATE "C", table_uuid COLLATE "C");
+
 --
 -- Mirrors
 --

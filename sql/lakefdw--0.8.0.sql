@@ -110,6 +110,8 @@ CREATE TABLE lake_private.managed_tables (
 );
 COMMENT ON TABLE lake_private.managed_tables IS
   'internal: the lake table of each managed foreign table';
+CREATE INDEX managed_tables_name ON lake_private.managed_tables
+  (table_namespace COLLATE "C", table_name COLLATE "C", table_uuid COLLATE "C");
 -- The library reads the rows without a snapshot for TOAST.
 ALTER TABLE lake_private.managed_tables ALTER table_namespace SET STORAGE MAIN,
   ALTER table_name SET STORAGE MAIN, ALTER table_uuid SET STORAGE MAIN;

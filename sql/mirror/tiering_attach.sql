@@ -69,7 +69,9 @@ SELECT lake.attach_mirror('t', 't_lake', 'at', '2020-02-02');
 TABLE t_lake;
 RESET ROLE;
 
--- No cold row is deleted or overwritten.  An equal one is accepted.
+-- No row is deleted silently, and no cold row is overwritten.  An equal one is accepted.
+SELECT lake.attach_mirror('t', 't_lake', 'at', '2020-02-02');
+DELETE FROM t_lake WHERE at >= '2020-02-02';
 SELECT lake.attach_mirror('t', 't_lake', 'at', '2020-01-15');
 SELECT lake.attach_mirror('t', 't_lake', 'at', '2020-02-02');
 DELETE FROM t WHERE id = 2;
@@ -171,6 +173,22 @@ SET ROLE pg_read_all_data;
 SET ROLE pg_monitor;
 :dumped
 RESET ROLE;
+
+-- A new source does not lift row-level security.
+CREATE TABLE exposed (LIKE wider INCLUDING ALL);
+SELECT lake.attach_mirror('exposed', 't_lake', 'at', '2021-01-01');
+
+-- A second foreign table, as from an edited dump, cannot take the lake table with it.
+SELECT option_value AS uuid FROM pg_foreign_table, pg_options_to_table(ftoptions)
+WHERE ftrelid = 't_lake'::regclass AND option_name = 'table_uuid' \gset
+CREATE FOREIGN TABLE twin (id bigint) SERVER tiering_attach
+    OPTIONS (managed 'true', "table" 't_lake', table_uuid :'uuid');
+
+-- Without a key, a dump shows that an UPDATE has made a row old.
+UPDATE log SET at = '2020-01-01';
+SELECT entries FROM lake.lakefdw_dump_mirrors() WHERE source = 'tiering_attach.log';
+CALL lake.refresh_mirrors('log');
+TABLE log_lake ORDER BY note;
 
 SET client_min_messages = warning;
 DROP SERVER attach_files CASCADE;

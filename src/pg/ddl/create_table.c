@@ -719,7 +719,11 @@ store_options(CreateRequest *request, LakeTableOptions *options)
 	ddl_store_table_options(relid, stored);
 	options_parse_table(stored, options);
 	if (options->is_managed && !request->create_if_missing)
+	{
+		if (options->table_uuid != NULL)
+			managed_check_unique(relid, options);
 		managed_record(relid, options);
+	}
 }
 
 /*

@@ -14,8 +14,10 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "foreign/fdwapi.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
@@ -49,13 +51,13 @@ form_values(Datum *values, Oid relid, const LakeTableOptions *options)
 static HeapTuple
 find_row(Relation rel, Oid relid)
 {
+	Oid			index = get_relname_relid("managed_tables_pkey", RelationGetNamespace(rel));
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple	row;
 
 	ScanKeyInit(&key, MANAGED_RELID + 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
-	scan = systable_beginscan(rel, linitial_oid(RelationGetIndexList(rel)), true, SnapshotSelf,
-							  1, &key);
+	scan = systable_beginscan(rel, index, true, SnapshotSelf, 1, &key);
 	row = heap_copytuple(systable_getnext(scan));
 	systable_endscan(scan);
 	return row;
@@ -105,6 +107,42 @@ managed_is_replaced(const LakeTableOptions *options, const LakeTable *table)
 		return false;
 	original = table_property(lake_current_arena(), table, PROPERTY_STANDS_FOR);
 	return original == NULL || strcmp(options->table_uuid, original) != 0;
+}
+
+void
+managed_check_unique(Oid relid, const LakeTableOptions *options)
+{
+	Datum		wanted[MANAGED_COLUMNS];
+	ScanKeyData keys[3];
+	Relation	rel;
+	Oid			index;
+	SysScanDesc scan;
+	HeapTuple	row;
+
+	form_values(wanted, relid, options);
+	for (int i = MANAGED_NAMESPACE; i <= MANAGED_UUID; i++)
+		ScanKeyInit(&keys[i - MANAGED_NAMESPACE], i + 1, BTEqualStrategyNumber, F_TEXTEQ, wanted[i]);
+	rel = private_table_open("managed_tables", AccessShareLock);
+	index = get_relname_relid("managed_tables_name", RelationGetNamespace(rel));
+	scan = systable_beginscan(rel, index, true, SnapshotSelf, lengthof(keys), keys);
+	while ((row = systable_getnext(scan)) != NULL)
+	{
+		bool		is_null;
+		Oid			other = DatumGetObjectId(heap_getattr(row, MANAGED_RELID + 1,
+														  RelationGetDescr(rel), &is_null));
+
+		if (get_rel_relkind(other) == RELKIND_FOREIGN_TABLE &&
+			GetForeignServerIdByRelId(other) == GetForeignServerIdByRelId(relid))
+			ereport(ERROR,
+					errcode(ERRCODE_DUPLICATE_OBJECT),
+					errmsg("lake table of \"%s\" already belongs to foreign table \"%s.%s\"",
+						   get_rel_name(relid), get_namespace_name(get_rel_namespace(other)),
+						   get_rel_name(other)),
+					errdetail("Dropping either would drop the rows of both."),
+					errhint("Restore the dump into another database, or omit the option \"managed\"."));
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
 }
 
 void

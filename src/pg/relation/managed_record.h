@@ -21,4 +21,7 @@ extern bool managed_is_replaced(const LakeTableOptions *options, const LakeTable
  */
 extern void managed_record(Oid relid, const LakeTableOptions *options);
 
+/* Raises 42710 if another foreign table manages the lake table that these options identify. */
+extern void managed_check_unique(Oid relid, const LakeTableOptions *options);
+
 #endif							/* LAKE_MANAGED_RECORD_H */

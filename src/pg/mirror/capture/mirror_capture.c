@@ -286,6 +286,17 @@ mark_stale_once(Capture *capture)
 	capture->marked_generation = mirror_state_generation;
 }
 
+/* Has an UPDATE changed the tiering column, whose type is passed by value? */
+static bool
+moves_in_time(const Capture *capture, const TriggerData *data)
+{
+	bool		is_null;
+
+	return capture->tiering_attnum != InvalidAttrNumber &&
+		slot_getattr(data->tg_trigslot, capture->tiering_attnum, &is_null) !=
+		slot_getattr(data->tg_newslot, capture->tiering_attnum, &is_null);
+}
+
 static void
 queue_change(Capture *capture, Relation queue, const TriggerData *data)
 {
@@ -305,7 +316,14 @@ queue_change(Capture *capture, Relation queue, const TriggerData *data)
 		is_old(capture, data->tg_trigslot))
 		boundary_check_claimed(mirror_get(capture->target));
 	if (is_update && !capture->has_key)
+	{
 		note_new_key(capture, data->tg_newslot, data->tg_newtuple);
+
+		/* After a restore, only the queue tells an old row from the copy of a cold one. */
+		if (capture->attnums != NULL && moves_in_time(capture, data) &&
+			is_old(capture, data->tg_newslot))
+			mirror_queue_insert(queue, capture->attnums, data->tg_newslot);
+	}
 	if (capture->attnums == NULL || (!is_insert && !capture->has_key))
 	{
 		mark_stale_once(capture);

@@ -717,7 +717,7 @@ follow_dumped_trigger(const FormData_pg_trigger *trigger, CommandTag tag)
 	if (tag != CMDTAG_DROP_TRIGGER || mirror == NULL || strcmp(mirror->name, label) != 0)
 		return;
 	ddl_protect_main("alter the source of", get_rel_name(mirror->target));
-	mirror_detach(mirror, _("Its trigger has been dropped.  If it has no cold rows, it resumes when the restore recreates that."));
+	mirror_detach(mirror, _("Its trigger has been dropped.  Unless it is tiered, it resumes when the restore recreates that."));
 }
 
 /* Returns the table whose mirror an object of the command can affect, or InvalidOid. */

@@ -324,9 +324,7 @@ adopt(void *arg)
 		return;
 	if (mirror->tiering_column == NULL)
 		mirror->phase = MIRROR_PLAIN;
-	if (state.is_tiered && state.tiering.boundary == DT_NOBEGIN)
-		mirror->phase = MIRROR_TIERED;
-	else if (!state.is_tiered && !mirror_is_external(mirror))
+	if (!state.is_tiered && !mirror_is_external(mirror))
 		(void) lake_try(examine_lake_table, mirror);
 
 	/* Hot rows without the catalog would silently pass for all of the mirror's rows. */
@@ -338,7 +336,7 @@ adopt(void *arg)
 		mirror_store(mirror);
 		if (!catalog_identity_has_dump())
 			mirror_warn_detached(mirror,
-								 _("A mirror with cold rows resumes only after a restore of the whole database."));
+								 _("A tiered mirror resumes only after a restore of the whole database."));
 		return;
 	}
 	mirror->source = request->source;

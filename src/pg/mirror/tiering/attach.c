@@ -22,6 +22,7 @@
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/rls.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
@@ -252,6 +253,13 @@ take_target(Oid target, Oid source)
 	{
 		(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
 		mirror = refresh_lock(target);
+
+		/* LIKE copies no policies, and the mirror's readers would see the rows that they hide. */
+		if (check_enable_rls(mirror->source, InvalidOid, true) != RLS_NONE &&
+			check_enable_rls(source, InvalidOid, true) == RLS_NONE)
+			refuse(&(Mirror) {target, .source = source},
+				   _("Only its present source has row-level security."),
+				   _("Enable row-level security on the new source first."));
 		(void) refresh_embedded(mirror, GetLatestSnapshot(), (TimeSpan) {DT_NOBEGIN, DT_NOBEGIN});
 		CommandCounterIncrement();
 	}
@@ -319,15 +327,9 @@ check_rows(const Mirror *mirror, const Boundary *boundary, const MirrorState *fo
 													former->tiering.boundary)))
 		refuse(mirror, psprintf(_("Its cold rows with %s would be deleted."), recent),
 			   _("Use the tiering_boundary that lake.mirrors shows."));
-
-	/*
-	 * Above the former boundary, the lake has only copies of hot rows, which the source may have
-	 * lost on purpose.  But a partition that was dropped for its age was meant to become cold.
-	 */
-	if (source_lacks_rows(mirror, boundary,
-						  former->is_tiered ? oldest_recent_row(mirror, boundary) : DT_NOEND))
+	if (source_lacks_rows(mirror, boundary, DT_NOEND))
 		refuse(mirror, psprintf(_("The source lacks some of its rows with %s or without a time."), recent),
-			   _("To keep them as cold rows, choose a later boundary.  To discard them, delete them from the mirror."));
+			   _("To keep them as cold rows, choose a later boundary.  To discard them, delete them from the mirror, or from its source if it still has one."));
 	if (source_repeats_rows(mirror, boundary, mirror->target))
 		refuse(mirror, mirror->has_key ?
 			   _("Below the boundary, the tables have different rows with the same key.") :
