@@ -41,7 +41,8 @@ boundary_of(const Mirror *mirror, const MirrorState *state)
 				errmsg("could not serialize access to mirror \"%s\"", get_rel_name(mirror->target)),
 				errdetail("Its cold rows have been moved back since the snapshot was taken."));
 	boundary.type = mirror_column_type(mirror->queue, boundary.column);
-	if (boundary.type != DATEOID && boundary.type != TIMESTAMPOID && boundary.type != TIMESTAMPTZOID)
+	if (boundary.type != DATEOID && boundary.type != TIMESTAMPOID &&
+		boundary.type != TIMESTAMPTZOID)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("tiering column of mirror \"%s\" does not match its queue",
@@ -122,7 +123,8 @@ boundary_above(const Boundary *boundary, Timestamp value)
 }
 
 Timestamp
-boundary_cutoff(const Mirror *mirror, const Boundary *boundary, TimestampTz now, const Interval *age)
+boundary_cutoff(const Mirror *mirror, const Boundary *boundary, TimestampTz now,
+				const Interval *age)
 {
 	int			nest_level;
 	Datum		time;
@@ -131,9 +133,11 @@ boundary_cutoff(const Mirror *mirror, const Boundary *boundary, TimestampTz now,
 		return DT_NOBEGIN;
 	nest_level = NewGUCNestLevel();
 	setting_override("timezone", mirror->time_zone);
-	time = DirectFunctionCall2(timestamptz_mi_interval, TimestampTzGetDatum(now), PointerGetDatum(age));
+	time = DirectFunctionCall2(timestamptz_mi_interval, TimestampTzGetDatum(now),
+							   PointerGetDatum(age));
 	if (boundary->type != TIMESTAMPTZOID)
-		time = DirectFunctionCall1(boundary->type == DATEOID ? timestamptz_date : timestamptz_timestamp, time);
+		time = DirectFunctionCall1(boundary->type == DATEOID ?
+								   timestamptz_date : timestamptz_timestamp, time);
 	AtEOXact_GUC(true, nest_level);
 	return boundary_from_datum(boundary, time);
 }
@@ -160,7 +164,8 @@ boundary_text(const Boundary *boundary, Timestamp value)
 char *
 boundary_sql(const Boundary *boundary, const char *operator, Timestamp value)
 {
-	return psprintf("%s %s '%s'", quote_identifier(boundary->column), operator, boundary_text(boundary, value));
+	return psprintf("%s %s '%s'",
+					quote_identifier(boundary->column), operator, boundary_text(boundary, value));
 }
 
 char *
@@ -190,7 +195,8 @@ boundary_predicate(const Boundary *boundary, const LakeRelation *relation)
 		return predicate_constant(arena, false);
 	if (fit == VALUE_ABOVE)
 		return predicate_leaf(arena, PREDICATE_NOT_NULL, field, NULL, 0);
-	return predicate_leaf(arena, fit == VALUE_EXACT ? PREDICATE_LT : PREDICATE_LE, field, &value, 1);
+	return predicate_leaf(arena, fit == VALUE_EXACT ? PREDICATE_LT : PREDICATE_LE, field,
+						  &value, 1);
 }
 
 /* ---- queries ---- */

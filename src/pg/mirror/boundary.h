@@ -69,7 +69,8 @@ extern char *boundary_text(const Boundary *boundary, Timestamp value);
 extern char *boundary_sql(const Boundary *boundary, const char *operator, Timestamp value);
 
 /* Returns a query for a table's rows below the boundary; see mirror_rows_sql(). */
-extern char *boundary_rows_sql(QueryScope *scope, Oid relid, const List *columns, const Boundary *boundary);
+extern char *boundary_rows_sql(QueryScope *scope, Oid relid, const List *columns,
+							   const Boundary *boundary);
 
 /* Returns the predicate for the lake table's rows below the boundary. */
 extern Predicate *boundary_predicate(const Boundary *boundary, const LakeRelation *relation);

@@ -113,7 +113,8 @@ target_options(Datum options, const char *queue)
 	escape_json(ours, queue);
 	appendStringInfoChar(ours, '}');
 	return DatumGetJsonbP(DirectFunctionCall2(jsonb_concat, options,
-											  DirectFunctionCall1(jsonb_in, CStringGetDatum(ours->data))));
+											  DirectFunctionCall1(jsonb_in,
+																  CStringGetDatum(ours->data))));
 }
 
 /* Checks a call whose arguments begin with a source, a server and options.  Returns the server. */

@@ -201,8 +201,11 @@ record_column(const TableChange *change, const Column *column, List **properties
 		recorded_type_key(field->id),
 		recorded_type_value(field->type, definition->type_oid, definition->typmod)
 	};
-	KeyValue	replaces = {psprintf(PROPERTY_REPLACES, field->id), psprintf("%d", column->replaced_id)};
-	List	   *options = ddl_with_option(ddl_with_option(definition->options, "missing_value", NULL),
+	KeyValue	replaces = {
+		psprintf(PROPERTY_REPLACES, field->id), psprintf("%d", column->replaced_id)
+	};
+	List	   *options = ddl_with_option(ddl_with_option(definition->options,
+														  "missing_value", NULL),
 										  "column_name", name_from_lake(field->name));
 
 	ddl_store_column_options(change->relid, column->attnum,
@@ -257,19 +260,28 @@ add_missing_value(MissingValues *missing, const Column *column)
 	const char *json = options_find(definition->options, "missing_value");
 	char	   *name = pstrdup(definition->key.attribute);
 	LakeField	field = column->wanted;
-	Const	   *value = makeNullConst(definition->type_oid, definition->typmod, definition->collation);
+	Const	   *value = makeNullConst(definition->type_oid, definition->typmod,
+									  definition->collation);
 	ColumnConverter *converter;
 
 	if (json == NULL)
 		return;
-	field.initial_default = json_parse(lake_current_arena(), (LakeBytes) {(const uint8 *) json, strlen(json)}, name);
-	converter = column_converter_create(CurrentMemoryContext, field.type, value->consttype, value->consttypmod, name);
-	(void) column_converter_convert(converter, initial_default_vector(lake_current_arena(), &field, 1), &(uint32) {0}, 1,
-									MaxAllocSize, CurrentMemoryContext, &value->constvalue, &value->constisnull);
-	missing->targets = lappend(missing->targets, makeTargetEntry((Expr *) value, column->attnum, name, false));
+	field.initial_default = json_parse(lake_current_arena(),
+									   (LakeBytes) {(const uint8 *) json, strlen(json)}, name);
+	converter = column_converter_create(CurrentMemoryContext, field.type, value->consttype,
+										value->consttypmod, name);
+	(void) column_converter_convert(converter,
+									initial_default_vector(lake_current_arena(), &field, 1),
+									&(uint32) {0}, 1, MaxAllocSize, CurrentMemoryContext,
+									&value->constvalue, &value->constisnull);
+	missing->targets = lappend(missing->targets,
+							   makeTargetEntry((Expr *) value, column->attnum, name, false));
 }
 
-/* This needs a snapshot of its own, or it would be rolled back with a refresh that writes no row. */
+/*
+ * This needs a snapshot of its own, or it would be rolled back with a refresh
+ * that writes no row.
+ */
 static void
 write_missing_values(void *arg)
 {
@@ -345,7 +357,8 @@ mirror_evolve(const Mirror *mirror)
 					   get_rel_name(mirror->target)),
 				errhint("Change the column back to its previous type."));
 	if (missing.targets != NIL)
-		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, write_missing_values, &missing);
+		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, write_missing_values,
+						  &missing);
 	AtEOXact_GUC(true, nest_level);
 	return has_lost_values;
 }

@@ -110,7 +110,8 @@ forget_mirror(Datum arg, Oid relid)
 static HeapTuple
 find_row(Relation rel, int column, Oid relid)
 {
-	Oid			index = get_relname_relid(column == MIRROR_TARGET ? "mirrors_pkey" : "mirrors_source_key",
+	Oid			index = get_relname_relid(column == MIRROR_TARGET ?
+										  "mirrors_pkey" : "mirrors_source_key",
 										  RelationGetNamespace(rel));
 	ScanKeyData key;
 	SysScanDesc scan;
@@ -143,7 +144,7 @@ read_definition(Oid relid)
 	return (Mirror)
 	{
 		.phase = DatumGetInt16(values[MIRROR_PHASE]),
-		.target = DatumGetObjectId(values[MIRROR_TARGET]),
+			.target = DatumGetObjectId(values[MIRROR_TARGET]),
 			.source = DatumGetObjectId(values[MIRROR_SOURCE]),
 			.queue = DatumGetObjectId(values[MIRROR_QUEUE]),
 			.name = DatumGetCString(values[MIRROR_NAME]),
@@ -230,7 +231,8 @@ find_registered(Oid relid, bool is_source)
 static const char *
 label_of(Oid relid)
 {
-	return is_lake_foreign_table(relid) ? options_find_local(GetForeignTable(relid)->options, "mirror") : NULL;
+	return is_lake_foreign_table(relid) ?
+		options_find_local(GetForeignTable(relid)->options, "mirror") : NULL;
 }
 
 bool
@@ -245,7 +247,8 @@ mirror_get(Oid target)
 	Mirror	   *mirror = find_registered(target, false);
 	const char *label;
 
-	if (mirror != NULL || (label = label_of(target)) == NULL || strcmp(label, MIRROR_RESTRICTED) == 0)
+	if (mirror != NULL || (label = label_of(target)) == NULL ||
+		strcmp(label, MIRROR_RESTRICTED) == 0)
 		return mirror;
 	mirror = palloc(sizeof *mirror);
 	*mirror = (Mirror) {target, relation_owner(target), label, .phase = MIRROR_DETACHED};
@@ -302,11 +305,12 @@ mirror_targets(int limit)
 	if (!has_registry())
 		return NIL;
 	rel = private_table_open("mirrors", AccessShareLock);
-	scan = systable_beginscan(rel, get_relname_relid("mirrors_name", RelationGetNamespace(rel)), true,
-							  NULL, 0, NULL);
+	scan = systable_beginscan(rel, get_relname_relid("mirrors_name", RelationGetNamespace(rel)),
+							  true, NULL, 0, NULL);
 	while (list_length(targets) < limit && (row = systable_getnext(scan)) != NULL)
-		targets = lappend_oid(targets, DatumGetObjectId(heap_getattr(row, MIRROR_TARGET + 1,
-																	 RelationGetDescr(rel), &is_null)));
+		targets = lappend_oid(targets,
+							  DatumGetObjectId(heap_getattr(row, MIRROR_TARGET + 1,
+															RelationGetDescr(rel), &is_null)));
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
 	return targets;
@@ -357,7 +361,8 @@ mirror_lock_definition(const Mirror *mirror)
 	if (latest == NULL || latest->queue != mirror->queue || latest->phase != mirror->phase ||
 		!strings_equal(latest->tiering_column, mirror->tiering_column) ||
 		!strings_equal(latest->time_zone, mirror->time_zone) ||
-		!limits_equal(latest->keep_local, mirror->keep_local) || !limits_equal(latest->keep_lake, mirror->keep_lake))
+		!limits_equal(latest->keep_local, mirror->keep_local) ||
+		!limits_equal(latest->keep_lake, mirror->keep_lake))
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				errmsg("could not serialize access due to concurrent change of a mirror"));
@@ -430,7 +435,8 @@ mirror_store(const Mirror *mirror)
 		CacheInvalidateRelcacheByRelid(mirror->source);
 	if (OidIsValid(relation_owner(mirror->target)))
 	{
-		List	   *options = ddl_with_option(GetForeignTable(mirror->target)->options, "mirror", mirror->name);
+		List	   *options = ddl_with_option(GetForeignTable(mirror->target)->options, "mirror",
+											  mirror->name);
 
 		CacheInvalidateRelcacheByRelid(mirror->target);
 		ddl_store_table_options(mirror->target,
@@ -461,7 +467,8 @@ mirror_require_columns(const Mirror *mirror, const List *columns)
 	foreach_node(String, name, list_difference(columns, mirror_columns(mirror->target)))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("mirror \"%s\" omits column \"%s\"", get_rel_name(mirror->target), strVal(name)),
+				errmsg("mirror \"%s\" omits column \"%s\"",
+					   get_rel_name(mirror->target), strVal(name)),
 				errdetail("A mirror needs the columns of the key, and a tiered one needs all columns."),
 				errhint("Add it to the mirror with ALTER TABLE."));
 }
@@ -553,7 +560,8 @@ mirror_check(const Mirror *mirror)
 				errmsg("mirror \"%s\" is incomplete",
 					   OidIsValid(mirror->owner) ? get_rel_name(mirror->target) : mirror->name),
 				errdetail_internal("%s", damage),
-				OidIsValid(relation_owner(mirror->source)) && relation_owner(mirror->source) != mirror->owner ?
+				OidIsValid(relation_owner(mirror->source)) &&
+				relation_owner(mirror->source) != mirror->owner ?
 				errhint("Give both the same owner with ALTER TABLE.") :
 				errhint("Use lake.drop_mirror() to turn it into an ordinary lake table."));
 }
@@ -564,7 +572,8 @@ mirror_become_owner(const Mirror *mirror)
 	Mirror		current = *mirror;
 
 	current.owner = relation_owner(mirror->target);
-	if (OidIsValid(relation_owner(mirror->source)) && relation_owner(mirror->source) != current.owner)
+	if (OidIsValid(relation_owner(mirror->source)) &&
+		relation_owner(mirror->source) != current.owner)
 		mirror_check(&current);
 	return identity_begin_work(current.owner);
 }

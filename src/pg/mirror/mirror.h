@@ -53,7 +53,10 @@ extern Mirror *mirror_get(Oid target);
 /* Likewise for a locked mirror, but checks it, and locks its other tables in ACCESS SHARE mode. */
 extern Mirror *mirror_of_target(Oid target);
 
-/* Is the table labeled MIRROR_RESTRICTED, and not a registered mirror?  See privilege_hides_rows(). */
+/*
+ * Is the table labeled MIRROR_RESTRICTED, and not a registered mirror?  See
+ * privilege_hides_rows().
+ */
 extern bool mirror_is_restricted(Oid relid);
 
 /* Returns the mirror whose source is this very table, or NULL.  Takes no lock. */

@@ -116,7 +116,8 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 {
 	static const char *const selectors[] = {"snapshot", "as_of", "ref"};
 	const Mirror *mirror = mirror_get(change->relid);
-	bool		is_guarded = mirror != NULL && OidIsValid(mirror->source) && mirror_writer_of(change->relid) == NULL;
+	bool		is_guarded = mirror != NULL && OidIsValid(mirror->source) &&
+		mirror_writer_of(change->relid) == NULL;
 
 	if (in_column_type)
 		return !is_guarded || is_tiered(change->relid);
@@ -134,7 +135,8 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 		for (int i = 0; i < lengthof(selectors); i++)
 		{
 			if (ddl_get_option(change->after.options, selectors[i]) != NULL)
-				check_label(change, selectors[i], _("Use lake.at() to read another version of a mirror."));
+				check_label(change, selectors[i],
+							_("Use lake.at() to read another version of a mirror."));
 		}
 		return !own_columns_alter(change, adds_constraints);
 	}
@@ -144,7 +146,8 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 void
 mirror_before_drop(Oid relid, AttrNumber attnum, int flags)
 {
-	if ((flags & PERFORM_DELETION_QUIETLY) == 0 || get_rel_persistence(relid) == RELPERSISTENCE_TEMP)
+	if ((flags & PERFORM_DELETION_QUIETLY) == 0 ||
+		get_rel_persistence(relid) == RELPERSISTENCE_TEMP)
 		return;
 	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 	{
@@ -244,7 +247,8 @@ check_commit(const TableBuild *commit, const LakeTable *head)
 
 	for (const PendingTable *log = commit->table; log != NULL; log = log->previous)
 	{
-		if (log->replica_mark.value != NULL && strcmp(log->replica_mark.key, SUMMARY_MIRROR_REFRESH) == 0)
+		if (log->replica_mark.value != NULL &&
+			strcmp(log->replica_mark.key, SUMMARY_MIRROR_REFRESH) == 0)
 			base = log->replica_base;
 	}
 	if (id == base)
@@ -335,7 +339,8 @@ admits_workers(Oid relid)
 
 /* A cold row with another key or time could become hot, or replace a row of the source. */
 static void
-open_cold_rows(const ResultRelInfo *result, const List *updated, void (*open) (void *arg), void *arg)
+open_cold_rows(const ResultRelInfo *result, const List *updated, void (*open) (void *arg),
+			   void *arg)
 {
 	Oid			relid = RelationGetRelid(result->ri_RelationDesc);
 	const Mirror *mirror = mirror_get(relid);
@@ -345,7 +350,8 @@ open_cold_rows(const ResultRelInfo *result, const List *updated, void (*open) (v
 	if (GetConfigOption("lakefdw.wap_id", false, false)[0] != '\0')
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot stage a change of the cold rows of mirror \"%s\"", get_rel_name(relid)),
+				errmsg("cannot stage a change of the cold rows of mirror \"%s\"",
+					   get_rel_name(relid)),
 				errhint("Reset lakefdw.wap_id."));
 	foreach(cell, mirror->has_key ? mirror_columns(mirror->queue) :
 			list_make1(makeString(pstrdup(mirror_tiering_column(relid)))))
@@ -366,7 +372,8 @@ reject_source_row(const LakeRelation *relation)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			errmsg("cannot change a row of mirror \"%s\" that is still in its source", relation->name),
+			errmsg("cannot change a row of mirror \"%s\" that is still in its source",
+				   relation->name),
 			errhint("Change such rows in the source first, or exclude them with a condition on column \"%s\".",
 					mirror_tiering_column(relation->relid)));
 }
@@ -393,7 +400,8 @@ before_expiry(const LakeRelation *relation)
 		mirror_state_mark_stale(relation->relid, MIRROR_ALL_ROWS, false);
 	else
 	{
-		verified.value = psprintf(INT64_FORMAT " " INT64_FORMAT, state.refresh, (int64) version.snapshot->id);
+		verified.value = psprintf(INT64_FORMAT " " INT64_FORMAT, state.refresh,
+								  (int64) version.snapshot->id);
 		property_change_add(relation, 1, &verified);
 	}
 }
@@ -405,7 +413,8 @@ mirror_hooks_install(void)
 		is_mirror, is_source, source_of, is_tiered, default_properties, check_alter
 	};
 	static const ReplicaWriteHooks write = {
-		check_change, mark_log, check_commit, append_row, admits_workers, open_cold_rows, reject_source_row,
+		check_change, mark_log, check_commit, append_row, admits_workers, open_cold_rows,
+		reject_source_row,
 		before_expiry
 	};
 

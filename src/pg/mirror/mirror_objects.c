@@ -60,7 +60,8 @@ is_usable_key_column(Relation source, Relation index, int position)
 	Form_pg_attribute column = TupleDescAttr(RelationGetDescr(source), attnum - 1);
 
 	/* Some servers claim that equal values of this type have equal images. */
-	if (getBaseType(column->atttypid) == BPCHAROID && column->atttypmod < 0 && !index->rd_index->indimmediate)
+	if (getBaseType(column->atttypid) == BPCHAROID && column->atttypmod < 0 &&
+		!index->rd_index->indimmediate)
 		return false;
 	return mirror_has_own_order(RelationGetRelid(source), attnum, index->rd_opfamily[position],
 								index->rd_indcollation[position]);
@@ -89,7 +90,8 @@ mirror_choose_key(const Mirror *mirror)
 		for (int i = 0; is_usable && i < form->indnkeyatts; i++)
 		{
 			is_usable = is_usable_key_column(rel, index, i);
-			names = lappend(names, makeString(get_attname(mirror->source, form->indkey.values[i], false)));
+			names = lappend(names,
+							makeString(get_attname(mirror->source, form->indkey.values[i], false)));
 		}
 		if (is_usable)
 			key = names;
@@ -112,7 +114,8 @@ mirror_unusable_key(const Mirror *mirror, bool only_if_new)
 		Form_pg_index form = (Form_pg_index) GETSTRUCT(index);
 
 		if (form->indisvalid && (form->indisprimary || form->indisreplident) &&
-			(!only_if_new || TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(index->t_data))))
+			(!only_if_new ||
+			 TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(index->t_data))))
 			found = oid;
 	}
 	table_close(rel, NoLock);
@@ -122,12 +125,14 @@ mirror_unusable_key(const Mirror *mirror, bool only_if_new)
 void
 mirror_check_tiering_key(const Mirror *mirror, bool only_if_new)
 {
-	Oid			index = mirror->tiering_column == NULL ? InvalidOid : mirror_unusable_key(mirror, only_if_new);
+	Oid			index = mirror->tiering_column == NULL ?
+		InvalidOid : mirror_unusable_key(mirror, only_if_new);
 
 	if (OidIsValid(index))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot tier table \"%s\" with key \"%s\"", get_rel_name(mirror->source), get_rel_name(index)),
+				errmsg("cannot tier table \"%s\" with key \"%s\"",
+					   get_rel_name(mirror->source), get_rel_name(index)),
 				errdetail("Cold rows cannot be found by this key, so a new row could duplicate one."),
 				errhint("Use a key that is not deferrable, on scalar columns with their default ordering."));
 }
@@ -188,11 +193,13 @@ mirror_define_column(Oid source, const char *name)
 	if (get_attnum(source, name) <= 0)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_COLUMN),
-				errmsg("column \"%s\" of relation \"%s\" does not exist", name, get_rel_name(source)));
+				errmsg("column \"%s\" of relation \"%s\" does not exist",
+					   name, get_rel_name(source)));
 	get_atttypetypmodcoll(source, get_attnum(source, name), &type, &typmod, &collation);
 	type = getBaseTypeAndTypmod(type, &typmod);
 	column = makeColumnDef(name, type, typmod, collation);
-	for (int i = type_is_array(type) ? Max(column_declared_dimensions(source, name), 1) : 0; i > 0; i--)
+	for (int i = type_is_array(type) ? Max(column_declared_dimensions(source, name), 1) : 0;
+		 i > 0; i--)
 		column->typeName->arrayBounds = lappend(column->typeName->arrayBounds, makeInteger(-1));
 	return column;
 }
@@ -205,7 +212,8 @@ update_catalog(Oid relid, HeapTuple row, int attnum, Datum value)
 	bool		is_null = false;
 
 	CatalogTupleUpdate(catalog, &row->t_self,
-					   heap_modify_tuple_by_cols(row, RelationGetDescr(catalog), 1, &attnum, &value, &is_null));
+					   heap_modify_tuple_by_cols(row, RelationGetDescr(catalog), 1, &attnum,
+												 &value, &is_null));
 	table_close(catalog, RowExclusiveLock);
 	CommandCounterIncrement();
 }
@@ -215,7 +223,8 @@ update_catalog(Oid relid, HeapTuple row, int attnum, Datum value)
 static List *
 stored_columns(const Mirror *mirror)
 {
-	List	   *names = list_intersection(mirror_columns(mirror->source), mirror_columns(mirror->target));
+	List	   *names = list_intersection(mirror_columns(mirror->source),
+										  mirror_columns(mirror->target));
 	ListCell   *cell;
 
 	foreach(cell, names)
@@ -236,7 +245,8 @@ describe_queue(Oid source, const List *columns)
 	TupleDescInitEntry(desc, 1, MIRROR_TIME_COLUMN, TIMESTAMPTZOID, -1, 0);
 	for (AttrNumber attnum = 2; attnum <= desc->natts; attnum++)
 	{
-		const ColumnDef *column = mirror_define_column(source, strVal(list_nth(columns, attnum - 2)));
+		const ColumnDef *column = mirror_define_column(source,
+													   strVal(list_nth(columns, attnum - 2)));
 
 		if (column->typeName->typeOid >= FirstGenbkiObjectId)
 			column = makeColumnDef(column->colname, BYTEAOID, -1, InvalidOid);
@@ -252,7 +262,8 @@ create_queue_table(TupleDesc desc, const char *name)
 {
 	Oid			schema = get_namespace_oid(PRIVATE_SCHEMA, false);
 	Datum		options[] = {
-		CStringGetTextDatum("autovacuum_vacuum_scale_factor=0"), CStringGetTextDatum("vacuum_truncate=on")
+		CStringGetTextDatum("autovacuum_vacuum_scale_factor=0"),
+		CStringGetTextDatum("vacuum_truncate=on")
 	};
 	ObjectAddress extension = {ExtensionRelationId, get_extension_oid("lakefdw", false)};
 	Oid			relid;
@@ -261,13 +272,15 @@ create_queue_table(TupleDesc desc, const char *name)
 									 relation_owner(get_relname_relid("mirrors", schema)),
 									 HEAP_TABLE_AM_OID, desc, NIL, RELKIND_RELATION,
 									 RELPERSISTENCE_PERMANENT, false, false, ONCOMMIT_NOOP,
-									 PointerGetDatum(construct_array(options, lengthof(options), TEXTOID,
+									 PointerGetDatum(construct_array(options,
+																	 lengthof(options), TEXTOID,
 																	 -1, false, TYPALIGN_INT)),
 									 false, false, true, InvalidOid, NULL);
 	CommandCounterIncrement();
 	NewRelationCreateToastTable(relid, 0);
 	if (!creating_extension)
-		recordDependencyOn(&(ObjectAddress) {RelationRelationId, relid}, &extension, DEPENDENCY_EXTENSION);
+		recordDependencyOn(&(ObjectAddress) {RelationRelationId, relid}, &extension,
+						   DEPENDENCY_EXTENSION);
 
 	/*
 	 * Without this, pg_read_all_data would see what the source's policies
@@ -308,7 +321,8 @@ throw_damaged_queue(const Mirror *mirror)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			errmsg("queue of mirror \"%s\" has been altered or dropped", get_rel_name(mirror->target)),
+			errmsg("queue of mirror \"%s\" has been altered or dropped",
+				   get_rel_name(mirror->target)),
 			errhint("Use lake.drop_mirror() to turn the mirror into an ordinary lake table."));
 }
 
@@ -333,13 +347,13 @@ copy_entries(Mirror *mirror, Oid old)
 
 		if (value == NULL)
 			throw_damaged_queue(mirror);
-		appendStringInfo(sql, "%s%s AS %s", sql->len > 0 ? ", " : "", internal_expression(&scope, value),
-						 quote_identifier(name));
+		appendStringInfo(sql, "%s%s AS %s", sql->len > 0 ? ", " : "",
+						 internal_expression(&scope, value), quote_identifier(name));
 	}
 	PushActiveSnapshot(GetLatestSnapshot());
 	(void) mirror_run_query(mirror,
-							internal_select(&scope,
-											psprintf("SELECT %s FROM %s q", sql->data, mirror_table_sql(&scope, old)),
+							internal_select(&scope, psprintf("SELECT %s FROM %s q", sql->data,
+															 mirror_table_sql(&scope, old)),
 											mirror_column_types(mirror->queue, columns)),
 							mirror_queue_receive, mirror);
 	PopActiveSnapshot();
@@ -355,7 +369,10 @@ drop_queue(Oid relid)
 						PERFORM_DELETION_SKIP_EXTENSIONS);
 }
 
-/* The queue keeps the mirror's name if possible, since subscribers to all tables match it by name. */
+/*
+ * The queue keeps the mirror's name if possible, since subscribers to all
+ * tables match it by name.
+ */
 void
 mirror_create_queue(Mirror *mirror, const List *key, bool keeps_entries)
 {
@@ -375,8 +392,10 @@ mirror_create_queue(Mirror *mirror, const List *key, bool keeps_entries)
 		mirror_state_set_tiering(mirror->target, &tiering);
 	mirror_require_columns(mirror, key);
 	mirror->has_key = key != NIL;
-	mirror->queue = create_queue_table(describe_queue(mirror->source, key != NIL ? key : stored_columns(mirror)),
-									   ChooseRelationName(mirror->name, NULL, "new", schema, false));
+	mirror->queue = create_queue_table(describe_queue(mirror->source,
+													  key != NIL ? key : stored_columns(mirror)),
+									   ChooseRelationName(mirror->name, NULL, "new",
+														  schema, false));
 	record_packed_types(mirror);
 	if (keeps_entries)
 		copy_entries(mirror, old);
@@ -386,7 +405,8 @@ mirror_create_queue(Mirror *mirror, const List *key, bool keeps_entries)
 	 * A label can be forged, and must not take the name of a future table of
 	 * ours.
 	 */
-	if (strstr(mirror->name, "_queue") != NULL && !OidIsValid(get_relname_relid(mirror->name, schema)))
+	if (strstr(mirror->name, "_queue") != NULL &&
+		!OidIsValid(get_relname_relid(mirror->name, schema)))
 		RenameRelationInternal(mirror->queue, mirror->name, true, false);
 	mirror_store(mirror);
 }
@@ -430,7 +450,9 @@ void
 mirror_copy_column(const Mirror *mirror, const char *name)
 {
 	ColumnDef  *column = mirror_define_column(mirror->source, name);
-	AlterTableCmd command = {T_AlterTableCmd, AT_AlterColumnType, column->colname, .def = (Node *) column};
+	AlterTableCmd command = {
+		T_AlterTableCmd, AT_AlterColumnType, column->colname, .def = (Node *) column
+	};
 
 	if (get_attnum(mirror->target, name) == InvalidAttrNumber)
 		command.subtype = AT_AddColumn;
@@ -453,8 +475,10 @@ mirror_drop_column(const Mirror *mirror, const char *name, DropBehavior behavior
 	 * queued values.
 	 */
 	if (queued.objectSubId > 0)
-		performDeletion(&queued, DROP_CASCADE, PERFORM_DELETION_INTERNAL | PERFORM_DELETION_QUIETLY);
-	alter_target(mirror, (AlterTableCmd) {T_AlterTableCmd, AT_DropColumn, pstrdup(name), .behavior = behavior});
+		performDeletion(&queued, DROP_CASCADE,
+						PERFORM_DELETION_INTERNAL | PERFORM_DELETION_QUIETLY);
+	alter_target(mirror, (AlterTableCmd) {T_AlterTableCmd, AT_DropColumn, pstrdup(name),
+										  .behavior = behavior});
 }
 
 /* The server could rename a column only through the name of its table. */
@@ -493,7 +517,8 @@ drop_new_columns(void *arg)
 	foreach(cell, mirror_columns(mirror->target))
 	{
 		const char *name = strVal(lfirst(cell));
-		List	   *options = GetForeignColumnOptions(mirror->target, get_attnum(mirror->target, name));
+		List	   *options = GetForeignColumnOptions(mirror->target,
+													  get_attnum(mirror->target, name));
 
 		if (options == NIL || options_find(options, "missing_value") != NULL)
 			mirror_drop_column(mirror, name, DROP_RESTRICT);
@@ -509,9 +534,12 @@ unbind_new_columns(Oid target)
 		AttrNumber	attnum = get_attnum(target, name->sval);
 		List	   *options = GetForeignColumnOptions(target, attnum);
 
-		if (options_find(options, "field_id") == NULL && options_find(options, "column_name") == NULL)
+		if (options_find(options, "field_id") == NULL &&
+			options_find(options, "column_name") == NULL)
 			ddl_store_column_options(target, attnum,
-									 ddl_with_option(options, "field_id", psprintf("%d", LAKE_MAX_USER_FIELD_ID - attnum)));
+									 ddl_with_option(options, "field_id",
+													 psprintf("%d",
+															  LAKE_MAX_USER_FIELD_ID - attnum)));
 	}
 }
 
@@ -565,7 +593,10 @@ mirror_find_difference(Oid target, Oid source, bool is_tiered)
 			return psprintf(_("A mirror cannot have the option \"%s\"."), options[i]);
 	}
 
-	/* See own_columns.c.  With another type modifier, a refresh could round the values. */
+	/*
+	 * See own_columns.c.  With another type modifier, a refresh could round
+	 * the values.
+	 */
 	foreach_ptr(const String, column, mirror_columns(is_tiered ? source : target))
 	{
 		const char *name = column->sval;

@@ -41,7 +41,7 @@ pack(Datum value, Form_pg_attribute column)
 	size = column->attbyval ? sizeof value : datumGetSize(value, false, column->attlen);
 	image = palloc(VARHDRSZ + size);
 	SET_VARSIZE(image, VARHDRSZ + size);
-	memcpy(VARDATA(image), column->attbyval ? (Pointer) &value : DatumGetPointer(value), size);
+	memcpy(VARDATA(image), column->attbyval ? (Pointer) & value : DatumGetPointer(value), size);
 	return PointerGetDatum(image);
 }
 
@@ -215,7 +215,8 @@ mirror_visit_old_keys(const Mirror *mirror, Oid relid, RowCallback callback)
 	boundary = boundary_of(mirror, &state);
 	sql = boundary_rows_sql(&scope, relid, key, &boundary);
 	PushActiveSnapshot(GetLatestSnapshot());
-	(void) mirror_run_query(mirror, internal_select(&scope, sql, mirror_column_types(mirror->queue, key)),
+	(void) mirror_run_query(mirror,
+							internal_select(&scope, sql, mirror_column_types(mirror->queue, key)),
 							callback, unconstify(Mirror *, mirror));
 	PopActiveSnapshot();
 }

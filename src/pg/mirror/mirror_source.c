@@ -64,10 +64,12 @@ mirror_find_obstacle(Oid relid)
 			return psprintf(_("\"%s\" is not an ordinary or partitioned table."),
 							get_rel_name(table));
 		if (get_rel_persistence(table) != RELPERSISTENCE_PERMANENT)
-			return psprintf(_("\"%s\" is temporary or unlogged, so a crash would empty it unnoticed."),
-							get_rel_name(table));
+			return
+				psprintf(_("\"%s\" is temporary or unlogged, so a crash would empty it unnoticed."),
+						 get_rel_name(table));
 		if (shares_name(table))
-			return psprintf(_("\"%s\" belongs to two mirrors with the same name."), get_rel_name(table));
+			return psprintf(_("\"%s\" belongs to two mirrors with the same name."),
+							get_rel_name(table));
 		if (kind == RELKIND_RELATION && find_inheritance_children(table, NoLock) != NIL)
 			return psprintf(_("\"%s\" has inheritance children."), get_rel_name(table));
 	}
@@ -112,18 +114,21 @@ first_oid(HeapTuple key, AttrNumber attnum)
 {
 	bool		is_null;
 
-	return ((oidvector *) DatumGetPointer(SysCacheGetAttr(PARTRELID, key, attnum, &is_null)))->values[0];
+	return ((oidvector *) DatumGetPointer(SysCacheGetAttr(PARTRELID, key, attnum,
+														  &is_null)))->values[0];
 }
 
 char *
 mirror_partition_column(Oid relid)
 {
 	HeapTuple	key = SearchSysCacheCopy1(PARTRELID, ObjectIdGetDatum(relid));
-	AttrNumber	attnum = key == NULL ? 0 : ((Form_pg_partitioned_table) GETSTRUCT(key))->partattrs.values[0];
+	AttrNumber	attnum = key == NULL ?
+		0 : ((Form_pg_partitioned_table) GETSTRUCT(key))->partattrs.values[0];
 
 	return attnum > 0 &&
 		mirror_has_own_order(relid, attnum,
-							 get_opclass_family(first_oid(key, Anum_pg_partitioned_table_partclass)),
+							 get_opclass_family(first_oid(key,
+														  Anum_pg_partitioned_table_partclass)),
 							 first_oid(key, Anum_pg_partitioned_table_partcollation)) ?
 		get_attname(relid, attnum, false) : NULL;
 }
@@ -133,7 +138,8 @@ mirror_partition_bound(Oid relid)
 {
 	HeapTuple	row = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(relid));
 	bool		is_null = true;
-	Datum		bound = row == NULL ? 0 : SysCacheGetAttr(RELOID, row, Anum_pg_class_relpartbound, &is_null);
+	Datum		bound = row == NULL ?
+		0 : SysCacheGetAttr(RELOID, row, Anum_pg_class_relpartbound, &is_null);
 
 	return is_null ? makeNode(PartitionBoundSpec) : stringToNode(TextDatumGetCString(bound));
 }
@@ -141,25 +147,28 @@ mirror_partition_bound(Oid relid)
 bool
 mirror_is_key_type(Oid type)
 {
-	const TypeCacheEntry *entry =
-		lookup_type_cache(getBaseType(type), TYPECACHE_EQ_OPR | TYPECACHE_CMP_PROC | TYPECACHE_HASH_PROC |
-					  TYPECACHE_RANGE_INFO | TYPECACHE_MULTIRANGE_INFO);
+	const TypeCacheEntry *entry = lookup_type_cache(getBaseType(type),
+													TYPECACHE_EQ_OPR | TYPECACHE_CMP_PROC |
+													TYPECACHE_HASH_PROC | TYPECACHE_RANGE_INFO |
+													TYPECACHE_MULTIRANGE_INFO);
 
 	check_stack_depth();
 	if (entry->rngtype != NULL)
 		return mirror_is_key_type(entry->rngtype->type_id);
 	if (entry->rngelemtype != NULL &&
-		!(identity_trusts_function(entry->rng_cmp_proc_finfo.fn_oid) && mirror_is_key_type(entry->rngelemtype->type_id)))
+		!(identity_trusts_function(entry->rng_cmp_proc_finfo.fn_oid) &&
+		  mirror_is_key_type(entry->rngelemtype->type_id)))
 		return false;
 	return !type_is_array(entry->type_id) && !type_is_rowtype(entry->type_id) &&
-		identity_trusts_function(get_opcode(entry->eq_opr)) && identity_trusts_function(entry->cmp_proc) &&
-		identity_trusts_function(entry->hash_proc);
+		identity_trusts_function(get_opcode(entry->eq_opr)) &&
+		identity_trusts_function(entry->cmp_proc) && identity_trusts_function(entry->hash_proc);
 }
 
 bool
 mirror_has_own_order(Oid relid, AttrNumber attnum, Oid family, Oid collation)
 {
-	Form_pg_attribute column = (Form_pg_attribute) GETSTRUCT(SearchSysCacheCopyAttNum(relid, attnum));
+	Form_pg_attribute column =
+		(Form_pg_attribute) GETSTRUCT(SearchSysCacheCopyAttNum(relid, attnum));
 	Oid			type = getBaseType(column->atttypid);
 
 	return mirror_is_key_type(type) && collation == column->attcollation &&
@@ -192,7 +201,8 @@ mirror_hide_indexes(Oid relid, RelOptInfo *rel)
 		if (!is_plain)
 			RelationCacheInvalidateEntry(index->indexoid);
 		for (int i = 0; is_plain && i < index->nkeycolumns; i++)
-			is_plain = mirror_has_own_order(relid, index->indexkeys[i], index->opfamily[i], index->indexcollations[i]);
+			is_plain = mirror_has_own_order(relid, index->indexkeys[i], index->opfamily[i],
+											index->indexcollations[i]);
 		if (!is_plain)
 			rel->indexlist = foreach_delete_current(rel->indexlist, cell);
 	}

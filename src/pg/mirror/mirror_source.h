@@ -42,7 +42,10 @@ extern PartitionBoundSpec *mirror_partition_bound(Oid relid);
  */
 extern bool mirror_is_key_type(Oid type);
 
-/* Does a column have such a type, which an operator family and a collation sort as it does by default? */
+/*
+ * Does a column have such a type, which an operator family and a collation
+ * sort as it does by default?
+ */
 extern bool mirror_has_own_order(Oid relid, AttrNumber attnum, Oid family, Oid collation);
 
 /*

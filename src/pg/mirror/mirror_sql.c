@@ -28,7 +28,8 @@ mirror_column_list_sql(const List *columns)
 	ListCell   *cell;
 
 	foreach(cell, columns)
-		appendStringInfo(sql, "%s%s", sql->len > 0 ? ", " : "", quote_identifier(strVal(lfirst(cell))));
+		appendStringInfo(sql, "%s%s",
+						 sql->len > 0 ? ", " : "", quote_identifier(strVal(lfirst(cell))));
 	return sql->data;
 }
 
@@ -56,8 +57,8 @@ mirror_same_key_sql(QueryScope *scope, const Mirror *mirror)
 		HeapTuple	column = SearchSysCacheCopyAttName(mirror->source, name);
 
 		appendStringInfo(sql, "%s(%s", sql->len > 0 ? " AND " : "",
-						 internal_compare(scope, internal_column("s", name, type), BTEqualStrategyNumber,
-										  internal_column("q", name, type)));
+						 internal_compare(scope, internal_column("s", name, type),
+										  BTEqualStrategyNumber, internal_column("q", name, type)));
 		if (HeapTupleIsValid(column) && !((Form_pg_attribute) GETSTRUCT(column))->attnotnull)
 			appendStringInfo(sql, " OR s.%1$s IS NULL AND q.%1$s IS NULL", quote_identifier(name));
 		appendStringInfoChar(sql, ')');
@@ -119,7 +120,8 @@ leaves_sql(QueryScope *scope, Oid relid)
 
 	appendStringInfoString(sql, "SELECT NULL::oid AS tableoid, NULL::tid AS ctid");
 	foreach_ptr(const String, name, columns)
-		appendStringInfo(sql, ", %s AS %s", internal_expression(scope, null_value(relid, name->sval)),
+		appendStringInfo(sql, ", %s AS %s",
+						 internal_expression(scope, null_value(relid, name->sval)),
 						 quote_identifier(name->sval));
 	appendStringInfoString(sql, " WHERE false");
 	foreach_oid(leaf, mirror_source_tables(relid, AccessShareLock))
@@ -146,7 +148,8 @@ mirror_table_sql(QueryScope *scope, Oid relid)
 char *
 mirror_rows_sql(QueryScope *scope, Oid relid, const List *columns)
 {
-	return psprintf("SELECT %s FROM %s s", mirror_column_list_sql(columns), mirror_table_sql(scope, relid));
+	return psprintf("SELECT %s FROM %s s",
+					mirror_column_list_sql(columns), mirror_table_sql(scope, relid));
 }
 
 /* Expression mutator that refers to the columns of a Relation by name */
@@ -155,7 +158,8 @@ name_columns(Node *node, void *rel)
 {
 	if (node == NULL || !IsA(node, Var))
 		return expression_tree_mutator(node, name_columns, rel);
-	return internal_column("s", NameStr(*attnumAttName(rel, ((Var *) node)->varattno)), exprType(node));
+	return internal_column("s", NameStr(*attnumAttName(rel, ((Var *) node)->varattno)),
+						   exprType(node));
 }
 
 /*
@@ -176,12 +180,14 @@ values_sql(QueryScope *scope, const Mirror *mirror, const List *columns)
 
 		appendStringInfoString(sql, sql->len > 0 ? ", " : "");
 		if (attnum == InvalidAttrNumber && mirror->tiering_column != NULL)
-			appendStringInfo(sql, "%s AS ", internal_expression(scope, null_value(mirror->target, name)));
+			appendStringInfo(sql, "%s AS ",
+							 internal_expression(scope, null_value(mirror->target, name)));
 		if (attnum > 0 &&
 			compat_is_virtual_generated(TupleDescAttr(RelationGetDescr(source), attnum - 1)))
 			appendStringInfo(sql, "%s AS ",
-							 internal_expression(scope, name_columns(build_column_default(source, attnum),
-																	 source)));
+							 internal_expression(scope,
+												 name_columns(build_column_default(source, attnum),
+															  source)));
 		appendStringInfoString(sql, quote_identifier(name));
 	}
 	table_close(source, NoLock);
@@ -234,7 +240,8 @@ mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void 
 		if (lfirst_oid(cell) != mirror->target &&
 			get_rel_namespace(lfirst_oid(cell)) != get_rel_namespace(mirror->queue))
 			mirror_check_owners(lfirst_oid(cell), owner);
-		names_partition |= lfirst_oid(cell) != mirror->source && get_rel_relispartition(lfirst_oid(cell));
+		names_partition |= lfirst_oid(cell) != mirror->source &&
+			get_rel_relispartition(lfirst_oid(cell));
 	}
 	for (int i = 0; i < lengthof(disabled); i++)
 		setting_override(disabled[i], "off");

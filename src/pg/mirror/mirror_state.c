@@ -57,7 +57,8 @@ begin_scan(Relation rel, Oid target, Snapshot snapshot)
 	ScanKeyData key;
 
 	ScanKeyInit(&key, STATE_TARGET + 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(target));
-	return systable_beginscan(rel, linitial_oid(RelationGetIndexList(rel)), true, snapshot, 1, &key);
+	return systable_beginscan(rel, linitial_oid(RelationGetIndexList(rel)), true,
+							  snapshot, 1, &key);
 }
 
 /* Busy writers of a table without a key add the same kind many times. */
@@ -66,7 +67,8 @@ add_stale_rows(MirrorState *state, StaleKind kind, Datum bounds)
 {
 	StaleRows	rows = {kind, bounds == 0 ? NULL : DatumGetByteaPCopy(bounds)};
 
-	if (rows.bounds != NULL || state->stale == NIL || ((StaleRows *) llast(state->stale))->kind != kind)
+	if (rows.bounds != NULL || state->stale == NIL ||
+		((StaleRows *) llast(state->stale))->kind != kind)
 		state->stale = lappend_copy(state->stale, rows);
 }
 
@@ -117,7 +119,8 @@ insert_row(Relation rel, Oid target, const MirrorState *state, StaleRows stale)
 	Datum		values[STATE_COLUMNS] = {
 		[STATE_TARGET] = ObjectIdGetDatum(target),
 		[STATE_REFRESH] = Int64GetDatum(state->refresh),
-		[STATE_STALE_SINCE] = TimestampTzGetDatum(stale.kind != 0 ? GetCurrentTimestamp() : state->stale_since),
+		[STATE_STALE_SINCE] = TimestampTzGetDatum(stale.kind != 0 ?
+												  GetCurrentTimestamp() : state->stale_since),
 		[STATE_CHANGES] = Int64GetDatum(state->changes),
 		[STATE_STALE] = CharGetDatum(stale.kind),
 		[STATE_BOUNDS] = PointerGetDatum(stale.bounds),
@@ -132,7 +135,8 @@ insert_row(Relation rel, Oid target, const MirrorState *state, StaleRows stale)
 		[STATE_REFRESH] = !state->is_copied,
 
 		/*
-		 * Until the first copy, mirror_writer_check_database() compares this with the claim.
+		 * Until the first copy, mirror_writer_check_database() compares this
+		 * with the claim.
 		 */
 		[STATE_STALE_SINCE] = stale.kind == 0 && (state->is_copied || is_tiering),
 		[STATE_STALE] = stale.kind == 0,
@@ -223,7 +227,8 @@ mirror_state_set_tiering(Oid target, const TieringState *tiering)
 			extension_table_delete(rel, &tuple->t_self);
 	}
 	systable_endscan(scan);
-	insert_row(rel, target, &(MirrorState) {.is_tiered = true, .tiering = *tiering}, (StaleRows) {0});
+	insert_row(rel, target, &(MirrorState) {.is_tiered = true, .tiering = *tiering},
+			   (StaleRows) {0});
 	table_close(rel, NoLock);
 	CommandCounterIncrement();
 }
@@ -252,7 +257,8 @@ mirror_state_was_stale(Oid target)
 
 /* If a snapshot is known to have the hot rows of a refresh, sets *number to that refresh. */
 static bool
-find_refresh(const SnapshotInfo *info, const char *verified, const MirrorState *state, int64 *number)
+find_refresh(const SnapshotInfo *info, const char *verified, const MirrorState *state,
+			 int64 *number)
 {
 	char	   *id;
 	int64		expired;
@@ -280,7 +286,8 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 	MirrorVersion version = {VERSION_MATCHES, relation->snapshot, state->refresh};
 	int64		id = relation->snapshot == NULL ? -1 : relation->snapshot->id;
 	int64		candidate = id;
-	int64		reached = id == -1 ? 0 : -1;	/* the refresh where the search ends */
+	int64		reached = id == -1 ? 0 : -1;	/* the refresh where the
+												 * search ends */
 	bool		is_tiered = mirror_tiering_column(relation->relid) != NULL;
 
 	for (uint32 i = 0; id != -1 && iterator->seek != NULL && iterator->seek(iterator, id); i++)

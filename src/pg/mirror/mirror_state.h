@@ -61,7 +61,8 @@ typedef struct MirrorState
 {
 	bool		is_copied;		/* has any refresh completed? */
 	int64		refresh;		/* the last one that wrote to the lake, or 0 */
-	int64		changes;		/* counts the commands, such as TRUNCATE, that older snapshots see too */
+	/* counts the commands, such as TRUNCATE, that older snapshots see too */
+	int64		changes;
 	List	   *stale;			/* StaleRows */
 	TimestampTz stale_since;	/* when the first was recorded, or DT_NOEND */
 

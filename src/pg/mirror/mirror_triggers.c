@@ -31,7 +31,8 @@
 
 #define NAME_PREFIX		"lakefdw_"
 
-#define ROW_EVENTS		(TRIGGER_TYPE_ROW | TRIGGER_TYPE_INSERT | TRIGGER_TYPE_UPDATE | TRIGGER_TYPE_DELETE)
+#define ROW_EVENTS \
+	(TRIGGER_TYPE_ROW | TRIGGER_TYPE_INSERT | TRIGGER_TYPE_UPDATE | TRIGGER_TYPE_DELETE)
 #define TRUNCATE_EVENT	(TRIGGER_TYPE_BEFORE | TRIGGER_TYPE_TRUNCATE)
 
 static Oid
@@ -168,9 +169,11 @@ ensure_trigger(const Mirror *mirror, Oid relid, bool is_truncate)
 				errmsg("trigger name \"%s\" of table \"%s\" is reserved for its mirror",
 					   name, get_rel_name(relid)));
 	if (state == 0)
-		update_trigger(create_trigger(relid, is_truncate ? TRUNCATE_EVENT : ROW_EVENTS, capture_function(),
+		update_trigger(create_trigger(relid, is_truncate ? TRUNCATE_EVENT : ROW_EVENTS,
+									  capture_function(),
 									  is_truncate || relid == mirror->source ? InvalidOid :
-									  get_trigger_oid(get_partition_parent(relid, true), name, false)),
+									  get_trigger_oid(get_partition_parent(relid, true),
+													  name, false)),
 					   name, TRIGGER_FIRES_ALWAYS);
 	else
 		update_trigger(get_trigger_oid(relid, name, false), name, TRIGGER_FIRES_ALWAYS);
@@ -243,7 +246,8 @@ mirror_suspend_triggers(const Mirror *mirror, const List *tables)
 			Form_pg_trigger trigger = (Form_pg_trigger) GETSTRUCT(row);
 			const char *label = mirror_trigger_label(trigger);
 
-			if (TRIGGER_FOR_INSERT(trigger->tgtype) && (label == NULL || strcmp(label, mirror->name) == 0))
+			if (TRIGGER_FOR_INSERT(trigger->tgtype) &&
+				(label == NULL || strcmp(label, mirror->name) == 0))
 				triggers = lappend(triggers, GETSTRUCT(heap_copytuple(row)));
 		}
 	}
@@ -251,7 +255,8 @@ mirror_suspend_triggers(const Mirror *mirror, const List *tables)
 	{
 		if (!trigger->tgisinternal && !OidIsValid(trigger->tgparentid))
 			privilege_check_owner(trigger->tgrelid);
-		set_firing(trigger->oid, trigger->tgisinternal ? trigger->tgenabled : TRIGGER_DISABLED, false);
+		set_firing(trigger->oid, trigger->tgisinternal ? trigger->tgenabled : TRIGGER_DISABLED,
+				   false);
 	}
 	return triggers;
 }

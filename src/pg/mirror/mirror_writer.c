@@ -42,13 +42,15 @@ mirror_writer_run(MirrorWriter *writer, void (*function) (void *arg), void *arg)
 MirrorWriter *
 mirror_writer_of(Oid relid)
 {
-	return current_writer != NULL && current_writer->mirror->target == relid ? current_writer : NULL;
+	return current_writer != NULL && current_writer->mirror->target == relid ?
+		current_writer : NULL;
 }
 
 bool
 mirror_writer_check_database(const LakeRelation *relation)
 {
-	const char *recorded = table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_WRITER);
+	const char *recorded = table_property(lake_current_arena(), relation->table,
+										  PROPERTY_MIRROR_WRITER);
 	int64		claimed_ms;
 	MirrorState state;
 
@@ -75,7 +77,8 @@ mirror_writer_check_database(const LakeRelation *relation)
 		(!state.is_copied && claimed_ms < timestamp_to_unix_ms(state.stale_since)))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot write to mirror \"%s\" because another database refreshes it", relation->name),
+				errmsg("cannot write to mirror \"%s\" because another database refreshes it",
+					   relation->name),
 				errhint("If that database is no longer in use, call lake.claim_catalog() as a superuser."));
 	return false;
 }
@@ -144,9 +147,11 @@ mirror_describe_key(const Mirror *mirror, TupleTableSlot *row)
 		const char *value = SPI_getvalue(ExecCopySlotHeapTuple(row), desc,
 										 SPI_fnumber(desc, strVal(lfirst(cell))));
 
-		appendStringInfo(values, "%s%s", values->len > 0 ? ", " : "", value == NULL ? "null" : value);
+		appendStringInfo(values, "%s%s",
+						 values->len > 0 ? ", " : "", value == NULL ? "null" : value);
 	}
-	return psprintf(_("The row has the key (%s)=(%s)."), mirror_column_list_sql(columns), values->data);
+	return psprintf(_("The row has the key (%s)=(%s)."), mirror_column_list_sql(columns),
+					values->data);
 }
 
 void

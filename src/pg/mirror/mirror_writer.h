@@ -13,7 +13,10 @@
 /* The table property with catalog_identity_name() of the database that refreshes a mirror */
 #define PROPERTY_MIRROR_WRITER "lakefdw.mirror-writer"
 
-/* A refresh or an access to cold rows.  To its statements, the foreign table is an ordinary lake table. */
+/*
+ * A refresh or an access to cold rows.  To its statements, the foreign table
+ * is an ordinary lake table.
+ */
 typedef struct MirrorWriter
 {
 	const Mirror *mirror;

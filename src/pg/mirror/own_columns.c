@@ -22,14 +22,17 @@ reject(const TableChange *change, const char *detail, const char *column)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			errmsg("cannot change the columns, constraints or parents of mirror \"%s\"", change->name),
-			detail != NULL ? errdetail_internal(detail, column) : errhint("Change its source instead."));
+			errmsg("cannot change the columns, constraints or parents of mirror \"%s\"",
+				   change->name),
+			detail != NULL ?
+			errdetail_internal(detail, column) : errhint("Change its source instead."));
 }
 
 static bool
 is_identifying(const Mirror *mirror, const char *name)
 {
-	return (mirror->has_key && get_attnum(mirror->queue, name) > 0) || strings_equal(mirror->tiering_column, name);
+	return (mirror->has_key && get_attnum(mirror->queue, name) > 0) ||
+		strings_equal(mirror->tiering_column, name);
 }
 
 /* Checks the column at this index, and returns whether the command has changed it. */
@@ -45,27 +48,38 @@ check_column(const Mirror *mirror, const TableChange *change, int index)
 	if (name == NULL && old_name != NULL && get_attnum(mirror->source, old_name) > 0)
 	{
 		if (mirror->tiering_column != NULL)
-			reject(change, _("Column \"%s\" cannot be omitted, because cold rows would lose its values."), old_name);
+			reject(change,
+				   _("Column \"%s\" cannot be omitted, because cold rows would lose its values."),
+				   old_name);
 		if (is_identifying(mirror, old_name))
-			reject(change, _("Column \"%s\" cannot be omitted, because it is in the key."), old_name);
+			reject(change, _("Column \"%s\" cannot be omitted, because it is in the key."),
+				   old_name);
 	}
 	if (name == NULL)
 		return old_name != NULL;
-	if (after->not_null || after->default_value != NULL || after->generation != NULL || !after->is_stored ||
-		!equal(ddl_with_option(before->options, "lake_type", NULL), ddl_with_option(after->options, "lake_type", NULL)))
+	if (after->not_null ||
+		after->default_value != NULL || after->generation != NULL || !after->is_stored ||
+		!equal(ddl_with_option(before->options, "lake_type", NULL),
+			   ddl_with_option(after->options, "lake_type", NULL)))
 		reject(change, NULL, NULL);
 
 	/* An old column must stay as it is, and a new one must match the source. */
 	if (old_name != NULL ?
-		strcmp(old_name, name) != 0 || ddl_retypes_column(change, index) || before->collation != after->collation :
-		get_attnum(mirror->source, name) <= 0 || after->type_oid != mirror_column_type(mirror->source, name) ||
-		!equal(mirror_define_column(mirror->source, name), mirror_define_column(mirror->target, name)))
+		strcmp(old_name, name) != 0 ||
+		ddl_retypes_column(change, index) || before->collation != after->collation :
+		get_attnum(mirror->source, name) <= 0 ||
+		after->type_oid != mirror_column_type(mirror->source, name) ||
+		!equal(mirror_define_column(mirror->source, name),
+			   mirror_define_column(mirror->target, name)))
 		reject(change, NULL, NULL);
 	if (strings_equal(ddl_get_option(before->options, "lake_type"), lake_type))
 		return old_name == NULL;
 	if (is_identifying(mirror, name) || mirror_has_cold_rows(mirror))
-		reject(change, _("Column \"%s\" must keep its lake type, because it is in the key or has cold values."), name);
-	if (lake_type != NULL && (strcmp(lake_type, "string") != 0 || !typemap_has_text_form(after->type_oid)))
+		reject(change,
+			   _("Column \"%s\" must keep its lake type, because it is in the key or has cold values."),
+			   name);
+	if (lake_type != NULL &&
+		(strcmp(lake_type, "string") != 0 || !typemap_has_text_form(after->type_oid)))
 		reject(change, _("Column \"%s\" cannot be stored as that type."), name);
 	return true;
 }
@@ -85,7 +99,8 @@ own_columns_alter(const TableChange *change, bool adds_constraints)
 		return false;
 	mirror_check_not_nested();
 	mirror = mirror_of_target(change->relid);
-	mirror_state_mark_stale(mirror->target, mirror_has_cold_rows(mirror) ? MIRROR_NO_ROWS : MIRROR_ALL_ROWS, true);
+	mirror_state_mark_stale(mirror->target,
+							mirror_has_cold_rows(mirror) ? MIRROR_NO_ROWS : MIRROR_ALL_ROWS, true);
 	if (!mirror->has_key && mirror->tiering_column == NULL)
 	{
 		(void) mirror_source_tables(mirror->source, AccessExclusiveLock);

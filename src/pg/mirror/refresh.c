@@ -138,7 +138,8 @@ refresh_query_lake(const Mirror *mirror, Query *query, RowCallback callback, voi
 uint64
 refresh_count_cold_rows(const Mirror *mirror, QueryScope *scope, const char *condition)
 {
-	const char *sql = psprintf("%s WHERE %s", mirror_rows_sql(scope, mirror->target, NIL), condition);
+	const char *sql = psprintf("%s WHERE %s",
+							   mirror_rows_sql(scope, mirror->target, NIL), condition);
 	uint64		rows;
 
 	CommandCounterIncrement();
@@ -159,7 +160,10 @@ check_cold_rows(const Refresh *refresh, const LakeRelation *relation, const Mirr
 	boundary_check(mirror, relation);
 	mirror_check_version(relation, version);
 
-	/* The hosted catalog commits with the state, so only a partial restore gets here. */
+	/*
+	 * The hosted catalog commits with the state, so only a partial restore
+	 * gets here.
+	 */
 	if (is_newer && (mirror->phase == MIRROR_TIERED ||
 					 table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_TIERED)))
 		ereport(ERROR,
@@ -186,8 +190,9 @@ restore_version(Refresh *refresh)
 	refresh->writer.base_id = head;
 
 	/*
-	 * A branch cannot return to the empty table.  Nor do we roll back the refreshes of another
-	 * database, because its backups would mistake our next refreshes for theirs.
+	 * A branch cannot return to the empty table.  Nor do we roll back the
+	 * refreshes of another database, because its backups would mistake our
+	 * next refreshes for theirs.
 	 */
 	if (wanted != head && (wanted == -1 || is_takeover))
 	{
@@ -224,20 +229,23 @@ refresh_delete_hot_rows(const Mirror *mirror, const Boundary *boundary, QuerySco
 {
 	if (boundary->value != DT_NOBEGIN)
 		condition = psprintf("(%s) AND (%s OR %s IS NULL)", condition,
-							 boundary_sql(boundary, ">=", boundary->value), quote_identifier(boundary->column));
+							 boundary_sql(boundary, ">=", boundary->value),
+							 quote_identifier(boundary->column));
 	return internal_run(internal_delete(scope, mirror->target, condition), NULL, NULL);
 }
 
 /* Below the boundary, only the rows that the source has are replaced. */
 static uint64
-delete_stale_rows(const Mirror *mirror, const Boundary *boundary, QueryScope *scope, const char *stale)
+delete_stale_rows(const Mirror *mirror, const Boundary *boundary, QueryScope *scope,
+				  const char *stale)
 {
 	uint64		rows = refresh_delete_hot_rows(mirror, boundary, scope, stale);
 
 	if (boundary->value != DT_NOBEGIN && mirror->has_key)
 		rows += refresh_delete_keys(mirror, scope,
 									psprintf("(%s WHERE (%s) AND %s)",
-											 mirror_rows_sql(scope, mirror->source, mirror_columns(mirror->queue)),
+											 mirror_rows_sql(scope, mirror->source,
+															 mirror_columns(mirror->queue)),
 											 stale, boundary_sql(boundary, "<", boundary->value)));
 	return rows;
 }
@@ -249,25 +257,31 @@ replace_rows(Refresh *refresh)
 	const Mirror *mirror = refresh->mirror;
 	RefreshResult *result = &refresh->result;
 	QueryScope	scope = {0};
-	const char *stale = refresh->copies_all ? "true" : stale_rows_sql(&scope, mirror, &refresh->state);
+	const char *stale = refresh->copies_all ?
+		"true" : stale_rows_sql(&scope, mirror, &refresh->state);
 	List	   *columns = mirror_columns(mirror->target);
-	bool		applies_queue = refresh->entries > 0 && (stale == NULL || strcmp(stale, "true") != 0);
+	bool		applies_queue = refresh->entries > 0 &&
+		(stale == NULL || strcmp(stale, "true") != 0);
 	StringInfo	rows = makeStringInfo();
 
 	if (stale != NULL)
 	{
 		result->deleted_rows += delete_stale_rows(mirror, &refresh->boundary, &scope, stale);
-		appendStringInfo(rows, "%s WHERE %s", mirror_source_rows_sql(&scope, mirror, columns), stale);
+		appendStringInfo(rows, "%s WHERE %s",
+						 mirror_source_rows_sql(&scope, mirror, columns), stale);
 	}
 	if (mirror->has_key &&
 		(applies_queue || (refresh->entries > 0 && refresh->boundary.value != DT_NOBEGIN)))
-		result->deleted_rows += refresh_delete_keys(mirror, &scope, mirror_table_sql(&scope, mirror->queue));
+		result->deleted_rows += refresh_delete_keys(mirror, &scope,
+													mirror_table_sql(&scope, mirror->queue));
 	if (applies_queue)
 		appendStringInfo(rows, "%sSELECT * FROM (%s) s WHERE (%s) IS NOT TRUE",
-						 stale != NULL ? " UNION ALL " : "", mirror_queued_rows_sql(&scope, mirror, columns),
+						 stale != NULL ? " UNION ALL " : "",
+						 mirror_queued_rows_sql(&scope, mirror, columns),
 						 stale != NULL ? stale : "false");
 	if (rows->len > 0)
-		result->inserted_rows = internal_run(internal_insert(&scope, mirror->target, rows->data), NULL, NULL);
+		result->inserted_rows = internal_run(internal_insert(&scope, mirror->target, rows->data),
+											 NULL, NULL);
 }
 
 /* Calls replace_rows(), but holds back late rows that have no key; see boundary.c. */

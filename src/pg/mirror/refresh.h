@@ -24,7 +24,10 @@ typedef struct RefreshResult
  */
 extern Mirror *refresh_lock(Oid target);
 
-/* Like refresh_lock(), but neither locks nor checks the source, for callers that need a stronger lock on it. */
+/*
+ * Like refresh_lock(), but neither locks nor checks the source, for callers
+ * that need a stronger lock on it.
+ */
 extern Mirror *refresh_lock_target(Oid target);
 
 /*
@@ -46,8 +49,12 @@ extern uint64 refresh_delete_hot_rows(const Mirror *mirror, const Boundary *boun
 extern uint64 refresh_query_lake(const Mirror *mirror, Query *query, RowCallback callback,
 								 void *arg);
 
-/* Counts the cold rows that satisfy a condition, which LIMIT may follow, under the latest snapshot. */
-extern uint64 refresh_count_cold_rows(const Mirror *mirror, QueryScope *scope, const char *condition);
+/*
+ * Counts the cold rows that satisfy a condition, which LIMIT may follow, under
+ * the latest snapshot.
+ */
+extern uint64 refresh_count_cold_rows(const Mirror *mirror, QueryScope *scope,
+									  const char *condition);
 
 /*
  * Makes the lake table equal to the source under a snapshot, as part of the current transaction
@@ -72,7 +79,10 @@ extern MirrorVersion refresh_find_version(const Mirror *mirror, const MirrorStat
 /* Raises 40001 if the transaction has a single snapshot, which does not see the state's refresh. */
 extern void refresh_check_snapshot(const Mirror *mirror, const MirrorState *state);
 
-/* Raises 42703 if the lake table has lost the field of a column, which its snapshots do not show. */
+/*
+ * Raises 42703 if the lake table has lost the field of a column, which its
+ * snapshots do not show.
+ */
 extern void refresh_check_fields(const Mirror *mirror);
 
 /* Is the state's refresh the last one in the lake table? */

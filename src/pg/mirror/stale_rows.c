@@ -30,7 +30,8 @@ typedef struct Comparison
 } Comparison;
 
 static void
-append_comparison(StringInfo bounds, Comparison comparison, StrategyNumber strategy, const Const *value)
+append_comparison(StringInfo bounds, Comparison comparison, StrategyNumber strategy,
+				  const Const *value)
 {
 	Size		size;
 	char	   *end;
@@ -40,7 +41,8 @@ append_comparison(StringInfo bounds, Comparison comparison, StrategyNumber strat
 		return;
 	comparison.strategy = strategy;
 	appendBinaryStringInfo(bounds, (char *) &comparison, sizeof comparison);
-	size = datumEstimateSpace(value->constvalue, value->constisnull, value->constbyval, value->constlen);
+	size = datumEstimateSpace(value->constvalue, value->constisnull, value->constbyval,
+							  value->constlen);
 	enlargeStringInfo(bounds, size);
 	end = bounds->data + bounds->len;
 	datumSerialize(value->constvalue, value->constisnull, value->constbyval, value->constlen, &end);
@@ -82,7 +84,8 @@ append_default(StringInfo bounds, Comparison comparison, Oid parent)
 								 BTGreaterStrategyNumber, lfirst(cell));
 		}
 		if (list_length(bound->lowerdatums) == 1)
-			append_exclusion(bounds, comparison, BTLessStrategyNumber, first_value(bound->lowerdatums),
+			append_exclusion(bounds,
+							 comparison, BTLessStrategyNumber, first_value(bound->lowerdatums),
 							 BTGreaterEqualStrategyNumber, first_value(bound->upperdatums));
 	}
 }
@@ -100,7 +103,8 @@ append_bound(StringInfo bounds, Oid source, Oid relid)
 	if (column == NULL)
 		return;
 	comparison.attnum = get_attnum(source, column);
-	get_atttypetypmodcoll(source, comparison.attnum, &comparison.type, &typmod, &comparison.collation);
+	get_atttypetypmodcoll(source, comparison.attnum, &comparison.type, &typmod,
+						  &comparison.collation);
 	if (bound->is_default)
 		append_default(bounds, comparison, get_partition_parent(relid, true));
 	foreach(cell, bound->listdatums)
@@ -110,9 +114,11 @@ append_bound(StringInfo bounds, Oid source, Oid relid)
 	}
 	if (bound->lowerdatums == NIL)
 		return;
-	append_comparison(bounds, comparison, BTGreaterEqualStrategyNumber, first_value(bound->lowerdatums));
+	append_comparison(bounds, comparison, BTGreaterEqualStrategyNumber,
+					  first_value(bound->lowerdatums));
 	append_comparison(bounds, comparison,
-					  list_length(bound->upperdatums) > 1 ? BTLessEqualStrategyNumber : BTLessStrategyNumber,
+					  list_length(bound->upperdatums) > 1 ?
+					  BTLessEqualStrategyNumber : BTLessStrategyNumber,
 					  first_value(bound->upperdatums));
 }
 
@@ -146,7 +152,10 @@ stale_mark_partition(const Mirror *mirror, Oid relid, bool may_grow)
 		mirror_state_mark_bounds(mirror->target, bounds);
 }
 
-/* Returns NULL if a column is omitted, or has been dropped or retyped since the bounds were recorded. */
+/*
+ * Returns NULL if a column is omitted, or has been dropped or retyped since
+ * the bounds were recorded.
+ */
 static char *
 bounds_sql(QueryScope *scope, const Mirror *mirror, bytea *bounds)
 {
@@ -167,13 +176,17 @@ bounds_sql(QueryScope *scope, const Mirror *mirror, bytea *bounds)
 		next += sizeof comparison;
 		get_atttypetypmodcoll(mirror->source, comparison.attnum, &type, &typmod, &collation);
 		column = get_attname(mirror->source, comparison.attnum, false);
-		if (type != comparison.type || collation != comparison.collation || get_attnum(mirror->target, column) <= 0)
+		if (type != comparison.type || collation != comparison.collation ||
+			get_attnum(mirror->target, column) <= 0)
 			return NULL;
 		value = makeNullConst(getBaseType(type), -1, collation);
 		value->constvalue = datumRestore(&next, &value->constisnull);
-		appendStringInfoString(sql, sql->len == 0 ? "(" : comparison.is_alternative ? " OR " : ") AND (");
-		appendStringInfoString(sql, value->constisnull ? psprintf("s.%s IS NULL", quote_identifier(column)) :
-							   internal_compare(scope, internal_column("s", column, value->consttype),
+		appendStringInfoString(sql, sql->len == 0 ? "(" : comparison.is_alternative ?
+							   " OR " : ") AND (");
+		appendStringInfoString(sql, value->constisnull ?
+							   psprintf("s.%s IS NULL", quote_identifier(column)) :
+							   internal_compare(scope,
+												internal_column("s", column, value->consttype),
 												comparison.strategy, (Node *) value));
 	}
 	return psprintf("%s)", sql->data);
@@ -192,7 +205,8 @@ stale_partition_sql(QueryScope *scope, const Mirror *mirror, Oid relid)
 static char *
 short_keys_sql(QueryScope *scope, const Mirror *mirror)
 {
-	List	   *key = list_delete(mirror_columns(mirror->queue), makeString(pstrdup(mirror->tiering_column)));
+	List	   *key = list_delete(mirror_columns(mirror->queue),
+								  makeString(pstrdup(mirror->tiering_column)));
 	ListCell   *cell;
 
 	foreach(cell, mirror_column_types(mirror->queue, key))
@@ -201,7 +215,8 @@ short_keys_sql(QueryScope *scope, const Mirror *mirror)
 			return NULL;
 	}
 	return psprintf("(%s) IN (%s WHERE %s IS NULL)", mirror_column_list_sql(key),
-					mirror_rows_sql(scope, mirror->queue, key), quote_identifier(mirror->tiering_column));
+					mirror_rows_sql(scope, mirror->queue, key),
+					quote_identifier(mirror->tiering_column));
 }
 
 const char *
@@ -212,7 +227,8 @@ stale_rows_sql(QueryScope *scope, const Mirror *mirror, const MirrorState *state
 	/* The other marks can refer to a former source or tiering column. */
 	foreach_ptr(const StaleRows, rows, state->stale)
 	{
-		if (rows->kind != MIRROR_NO_ROWS && rows->kind != MIRROR_BOUNDED_ROWS && rows->kind != MIRROR_SHORT_KEYS)
+		if (rows->kind != MIRROR_NO_ROWS && rows->kind != MIRROR_BOUNDED_ROWS &&
+			rows->kind != MIRROR_SHORT_KEYS)
 			return "true";
 	}
 	foreach_ptr(const StaleRows, rows, state->stale)

@@ -18,7 +18,8 @@ extern void stale_mark_partition(const Mirror *mirror, Oid relid, bool may_grow)
  * Returns a condition on the alias s for the stale rows of a state: NULL if there are none, and
  * "true" if all are.  It is in the current memory context.
  */
-extern const char *stale_rows_sql(QueryScope *scope, const Mirror *mirror, const MirrorState *state);
+extern const char *stale_rows_sql(QueryScope *scope, const Mirror *mirror,
+								  const MirrorState *state);
 
 /* Likewise for the rows that stale_mark_partition() would mark.  Never returns NULL. */
 extern const char *stale_partition_sql(QueryScope *scope, const Mirror *mirror, Oid relid);

@@ -121,7 +121,8 @@ managed_check_unique(Oid relid, const LakeTableOptions *options)
 
 	form_values(wanted, relid, options);
 	for (int i = MANAGED_NAMESPACE; i <= MANAGED_UUID; i++)
-		ScanKeyInit(&keys[i - MANAGED_NAMESPACE], i + 1, BTEqualStrategyNumber, F_TEXTEQ, wanted[i]);
+		ScanKeyInit(&keys[i - MANAGED_NAMESPACE], i + 1, BTEqualStrategyNumber, F_TEXTEQ,
+					wanted[i]);
 	rel = private_table_open("managed_tables", AccessShareLock);
 	index = get_relname_relid("managed_tables_name", RelationGetNamespace(rel));
 	scan = systable_beginscan(rel, index, true, SnapshotSelf, lengthof(keys), keys);

@@ -86,7 +86,8 @@ find_mirror(const TriggerData *data)
 	foreach_ptr(Mirror, mirror, mirrors_containing(RelationGetRelid(data->tg_relation)))
 	{
 		if (strcmp(data->tg_trigger->tgname,
-				   mirror_trigger_name(mirror->name, TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))) == 0)
+				   mirror_trigger_name(mirror->name,
+									   TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))) == 0)
 			return mirror;
 	}
 	return NULL;
@@ -162,7 +163,8 @@ open_capture(const TriggerData *data, Relation *queue)
 			fill_capture(capture, data);
 			capture->is_valid = before == invalidations;
 		}
-		*queue = OidIsValid(capture->queue) ? try_table_open(capture->queue, RowExclusiveLock) : NULL;
+		*queue = OidIsValid(capture->queue) ?
+			try_table_open(capture->queue, RowExclusiveLock) : NULL;
 		if (capture->is_valid)
 			return capture;
 		if (*queue != NULL)
@@ -250,7 +252,8 @@ note_new_key(Capture *capture, TupleTableSlot *row, HeapTuple tuple)
 	if (!may_be_late(capture, row))
 		return;
 	if (capture->has_key)
-		late_rows_add(capture->target, capture->queue, row, &capture->attnums[MIRROR_FIRST_COLUMN - 1],
+		late_rows_add(capture->target,
+					  capture->queue, row, &capture->attnums[MIRROR_FIRST_COLUMN - 1],
 					  HeapTupleHeaderGetCmin(tuple->t_data));
 	else if (!capture->accepts_old_rows)
 		check_without_key(capture, row);
@@ -305,13 +308,19 @@ queue_change(Capture *capture, Relation queue, const TriggerData *data)
 
 	if (is_insert && session_restores_dump() && defers_loaded_row(capture, data->tg_trigslot))
 	{
-		/* Unlike the claim, the first refresh does not wait for a load that is in progress. */
+		/*
+		 * Unlike the claim, the first refresh does not wait for a load that
+		 * is in progress.
+		 */
 		if (capture->phase == MIRROR_SCHEMA_ONLY)
 			mark_stale_once(capture);
 		return;
 	}
 
-	/* A restored row may be a copy of a cold one, which its queued key would delete. */
+	/*
+	 * A restored row may be a copy of a cold one, which its queued key would
+	 * delete.
+	 */
 	if (!is_insert && capture->phase == MIRROR_RESTORED && capture->has_key &&
 		is_old(capture, data->tg_trigslot))
 		boundary_check_claimed(mirror_get(capture->target));
@@ -319,7 +328,10 @@ queue_change(Capture *capture, Relation queue, const TriggerData *data)
 	{
 		note_new_key(capture, data->tg_newslot, data->tg_newtuple);
 
-		/* After a restore, only the queue tells an old row from the copy of a cold one. */
+		/*
+		 * After a restore, only the queue tells an old row from the copy of a
+		 * cold one.
+		 */
 		if (capture->attnums != NULL && moves_in_time(capture, data) &&
 			is_old(capture, data->tg_newslot))
 			mirror_queue_insert(queue, capture->attnums, data->tg_newslot);

@@ -71,7 +71,10 @@ typedef struct Command
 	List	   *leaving;		/* after a DROP or DETACH; see Leaving */
 } Command;
 
-/* The tables that a DROP or DETACH has been prepared for.  Event triggers can nest such commands. */
+/*
+ * The tables that a DROP or DETACH has been prepared for.  Event triggers can
+ * nest such commands.
+ */
 typedef struct Leaving
 {
 	const Node *statement;		/* only compared, since it may have failed */
@@ -142,7 +145,8 @@ forget_leaving(const Node *statement)
 	{
 		Leaving    *leaving = lfirst(cell);
 
-		if (leaving->statement != statement && leaving->start == GetCurrentStatementStartTimestamp())
+		if (leaving->statement != statement &&
+			leaving->start == GetCurrentStatementStartTimestamp())
 			continue;
 		list_free(leaving->tables);
 		pfree(leaving);
@@ -162,7 +166,8 @@ throw_concurrent_change(Oid relid)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-			errmsg("could not serialize access due to concurrent change of table \"%s\"", get_rel_name(relid)));
+			errmsg("could not serialize access due to concurrent change of table \"%s\"",
+				   get_rel_name(relid)));
 }
 
 /*
@@ -213,7 +218,8 @@ partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 		throw_concurrent_change(relid);
 	foreach(mirror, mirrors_containing(parent))
 	{
-		if (is_tiered(lfirst(mirror)) && !list_member_oid(prepared, ((Mirror *) lfirst(mirror))->target))
+		if (is_tiered(lfirst(mirror)) &&
+			!list_member_oid(prepared, ((Mirror *) lfirst(mirror))->target))
 			throw_concurrent_change(relid);
 		if (is_tiered(lfirst(mirror)))
 			continue;
@@ -273,7 +279,8 @@ end_with_source(Mirror *mirror, Snapshot snapshot)
 	HeapTuple	source = system_row(RelationRelationId, ClassOidIndexId, mirror->source, snapshot);
 
 	mirror_drop_objects(mirror->target);
-	if (OidIsValid(relation_owner(mirror->target)) && (source == NULL || ((Form_pg_class) GETSTRUCT(source))->relrowsecurity))
+	if (OidIsValid(relation_owner(mirror->target)) &&
+		(source == NULL || ((Form_pg_class) GETSTRUCT(source))->relrowsecurity))
 		mirror_store(&(Mirror) {mirror->target, .name = MIRROR_RESTRICTED, .phase = MIRROR_ENDED});
 }
 
@@ -323,7 +330,8 @@ before_drop_many(const Node *statement)
 static bool
 may_drop(Oid relid)
 {
-	return privilege_is_owner(relid, GetUserId()) || compat_owns_namespace(get_rel_namespace(relid), GetUserId());
+	return privilege_is_owner(relid, GetUserId()) ||
+		compat_owns_namespace(get_rel_namespace(relid), GetUserId());
 }
 
 static void
@@ -333,7 +341,8 @@ before_drop_table(const Node *statement, const RangeVar *name)
 	Oid			relid;
 
 	/* While we wait for the locks, the name can pass to another table. */
-	while (OidIsValid(relid = RangeVarGetRelid(name, NoLock, true)) && relid != previous && may_drop(relid))
+	while (OidIsValid(relid = RangeVarGetRelid(name, NoLock, true)) && relid != previous &&
+		   may_drop(relid))
 	{
 		ListCell   *cell;
 
@@ -404,7 +413,8 @@ before_command(const Command *command)
 	if (IsA(statement, AlterTableStmt))
 		before_alter((AlterTableStmt *) statement);
 	else if (IsA(statement, RenameStmt) && ((RenameStmt *) statement)->renameType == OBJECT_COLUMN)
-		lock_order_lock_targets(RangeVarGetRelid(((RenameStmt *) statement)->relation, NoLock, true));
+		lock_order_lock_targets(RangeVarGetRelid(((RenameStmt *) statement)->relation,
+												 NoLock, true));
 	else if (command->tag == CMDTAG_DROP_SCHEMA || command->tag == CMDTAG_DROP_OWNED)
 		before_drop_many(statement);
 	else if (command->tag == CMDTAG_DROP_TABLE)
@@ -419,7 +429,8 @@ before_command(const Command *command)
 		CreateTrigStmt *create = (CreateTrigStmt *) statement;
 
 		/*
-		 * check_tables() may already have created this trigger, so let a dump replace it.
+		 * check_tables() may already have created this trigger, so let a dump
+		 * replace it.
 		 */
 		if (strncmp(create->trigname, "lakefdw_", strlen("lakefdw_")) == 0)
 			create->replace = session_restores_dump();
@@ -443,8 +454,9 @@ mark_all_rows(List *relids)
 }
 
 /*
- * Returns the mirror whose source this is, or NULL.  A command need not have locked the relatives of
- * its table, so they can be dropped or lose their mirrors while we wait.
+ * Returns the mirror whose source this is, or NULL.  A command need not have
+ * locked the relatives of its table, so they can be dropped or lose their
+ * mirrors while we wait.
  */
 static Mirror *
 lock_source(Oid relid)
@@ -463,7 +475,8 @@ check_tables(Oid relid, const Command *command)
 	{
 		/* A dump creates the triggers after it has loaded the rows. */
 		bool		awaits_triggers = mirror->phase == MIRROR_RESTORED && session_restores_dump() &&
-			!OidIsValid(get_trigger_oid(mirror->source, mirror_trigger_name(mirror->name, false), true));
+			!OidIsValid(get_trigger_oid(mirror->source,
+									mirror_trigger_name(mirror->name, false), true));
 
 		/*
 		 * A cascade spares our triggers, and must not fail for those of
@@ -496,7 +509,10 @@ needs_check(const Node *statement)
 	return false;
 }
 
-/* A cascade, as from an extension or a function in a partition key, has dropped a child of these. */
+/*
+ * A cascade, as from an extension or a function in a partition key, has
+ * dropped a child of these.
+ */
 static void
 child_vanished(List *parents)
 {
@@ -506,7 +522,8 @@ child_vanished(List *parents)
 	{
 		foreach_ptr(const Mirror, mirror, mirrors_containing(lfirst_oid(parent)))
 		{
-			if (is_tiered(mirror) && get_rel_relkind(lfirst_oid(parent)) == RELKIND_PARTITIONED_TABLE)
+			if (is_tiered(mirror) &&
+				get_rel_relkind(lfirst_oid(parent)) == RELKIND_PARTITIONED_TABLE)
 				ereport(ERROR,
 						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("cannot drop a partition of tiered table \"%s\" indirectly",
@@ -543,7 +560,8 @@ partition_moved(const Command *command, Oid parent, Oid child)
 		 * rows of the partition after a refresh had dealt with it.
 		 */
 		if (!mirror->has_key &&
-			(partition_clause(command->statement)->concurrent || type == AT_DetachPartitionFinalize))
+			(partition_clause(command->statement)->concurrent ||
+			 type == AT_DetachPartitionFinalize))
 			mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	}
 	if (type == AT_AttachPartition)
@@ -609,7 +627,8 @@ static void
 follow_set_expression(Oid relid, const AlterTableStmt *statement)
 {
 	bool		is_set = false;
-	bool		skips_partitions = !statement->relation->inh && get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE;
+	bool		skips_partitions = !statement->relation->inh &&
+		get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE;
 
 	foreach_ptr(const AlterTableCmd, subcommand, statement->cmds)
 		is_set |= compat_is_set_expression(subcommand);
@@ -696,10 +715,12 @@ table_dropped(Oid relid, const Command *command)
 		ddl_protect_main("drop the source of", get_rel_name(mirror->target));
 
 		/* Without cold_partition_leave(), the queued rows would be lost. */
-		if (is_tiered(mirror) && mirror_state_read(mirror->target, NULL).tiering.boundary != DT_NOEND)
+		if (is_tiered(mirror) &&
+			mirror_state_read(mirror->target, NULL).tiering.boundary != DT_NOEND)
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot drop the source of tiered mirror \"%s\" indirectly", get_rel_name(mirror->target)),
+					errmsg("cannot drop the source of tiered mirror \"%s\" indirectly",
+						   get_rel_name(mirror->target)),
 					errhint("Drop the source with DROP TABLE first, or call lake.drop_mirror()."));
 		end_with_source(mirror, command->before);
 	}
@@ -717,7 +738,8 @@ follow_dumped_trigger(const FormData_pg_trigger *trigger, CommandTag tag)
 	if (tag != CMDTAG_DROP_TRIGGER || mirror == NULL || strcmp(mirror->name, label) != 0)
 		return;
 	ddl_protect_main("alter the source of", get_rel_name(mirror->target));
-	mirror_detach(mirror, _("Its trigger has been dropped.  Unless it is tiered, it resumes when the restore recreates that."));
+	mirror_detach(mirror,
+				  _("Its trigger has been dropped.  Unless it is tiered, it resumes when the restore recreates that."));
 }
 
 /* Returns the table whose mirror an object of the command can affect, or InvalidOid. */
@@ -771,7 +793,8 @@ check_dropped_column(const ObjectAddress *object)
 	if (mirror != NULL && OidIsValid(mirror->owner) && mirror_has_cold_rows(mirror))
 		ereport(ERROR,
 				errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-				errmsg("cannot drop a column of mirror \"%s\" indirectly", get_rel_name(mirror->target)),
+				errmsg("cannot drop a column of mirror \"%s\" indirectly",
+					   get_rel_name(mirror->target)),
 				errdetail("Its cold rows would lose their values."),
 				errhint("First change the column's type or collation, or drop it from the source and then from the mirror."));
 }
@@ -861,7 +884,9 @@ static void
 follow_command(void *arg)
 {
 	const EventTriggerData *trigger = arg;
-	Command		command = {trigger->parsetree, trigger->tag, strcmp(trigger->event, "sql_drop") == 0};
+	Command		command = {
+		trigger->parsetree, trigger->tag, strcmp(trigger->event, "sql_drop") == 0
+	};
 
 	/*
 	 * CONCURRENTLY commands end without a snapshot, in a transaction of their

@@ -85,7 +85,8 @@ is_plain_cast(const ColumnDef *clause, const ColumnDefinition *column)
 		value = ((const TypeCast *) value)->arg;
 	}
 	return IsA(value, ColumnRef) &&
-		equal(llast(((const ColumnRef *) value)->fields), makeString(pstrdup(column->key.attribute)));
+		equal(llast(((const ColumnRef *) value)->fields),
+			  makeString(pstrdup(column->key.attribute)));
 }
 
 /* Has the command given existing rows new values in the column at this index? */
@@ -142,7 +143,8 @@ alter_column(const Mirror *mirror, const TableChange *change, int index, const N
 	if (name != NULL && !strings_equal(old_name, name) && get_attnum(mirror->target, name) > 0)
 		ereport(ERROR,
 				errcode(ERRCODE_DUPLICATE_COLUMN),
-				errmsg("column \"%s\" of mirror \"%s\" already exists", name, get_rel_name(mirror->target)),
+				errmsg("column \"%s\" of mirror \"%s\" already exists",
+					   name, get_rel_name(mirror->target)),
 				errhint("Drop the mirror's column first."));
 	if (old_name != NULL && get_attnum(mirror->target, old_name) == InvalidAttrNumber)
 		return;					/* it is omitted, or has been set aside */
@@ -190,7 +192,8 @@ find_changes(const Mirror *mirror, const TableChange *change, const Node *statem
 	{
 		const char *old_name = change->before.columns[i].key.attribute;
 		const char *name = change->after.columns[i].key.attribute;
-		bool		is_key = mirror->has_key && old_name != NULL && get_attnum(mirror->queue, old_name) > 0;
+		bool		is_key = mirror->has_key && old_name != NULL &&
+			get_attnum(mirror->queue, old_name) > 0;
 
 		if (!is_changed(change, i, statement))
 			continue;
@@ -247,8 +250,9 @@ follow_tiering_column(Mirror *mirror, const TableChange *change, const ColumnCha
 }
 
 /*
- * Keeps the cold values of dropped columns, and returns their new names as C strings.  A column that
- * was kept earlier must not lend its values to a new one of the same name.
+ * Keeps the cold values of dropped columns, and returns their new names as C
+ * strings.  A column that was kept earlier must not lend its values to a new
+ * one of the same name.
  */
 static List *
 set_columns_aside(const Mirror *mirror, const TableChange *change, const ColumnChanges *columns)
@@ -264,16 +268,18 @@ set_columns_aside(const Mirror *mirror, const TableChange *change, const ColumnC
 		const char *taken = name != NULL ? name : old_name;
 
 		LockRelationOid(mirror->target, AccessExclusiveLock);
-		if (!strings_equal(old_name, name) && get_attnum(mirror->target, taken) > 0 && mirror_has_cold_rows(mirror))
+		if (!strings_equal(old_name, name) && get_attnum(mirror->target, taken) > 0 &&
+			mirror_has_cold_rows(mirror))
 			names = lappend(names, cold_columns_set_aside(mirror, taken));
 	}
 	return names;
 }
 
 /*
- * A change of the foreign table fires no event trigger.  The lake tables and mirrors of its children,
- * and of the users of its row type, would keep their old values.  Any role can use that type, so
- * another owner's table prevents only the changes after which it could show them.
+ * A change of the foreign table fires no event trigger.  The lake tables and
+ * mirrors of its children, and of the users of its row type, would keep their
+ * old values.  Any role can use that type, so another owner's table prevents
+ * only the changes after which it could show them.
  */
 static void
 check_dependents(const Mirror *mirror, CommandId start)
@@ -285,8 +291,10 @@ check_dependents(const Mirror *mirror, CommandId start)
 	{
 		foreach_oid(relid, lcons_oid(member, type_users(get_rel_type_id(member))))
 		{
-			if (relid != mirror->target && (is_lake_foreign_table(relid) || mirror_of_source(relid) != NULL))
-				ereport(is_unsafe || relid == member || relation_owner(relid) == mirror->owner ? ERROR : WARNING,
+			if (relid != mirror->target &&
+				(is_lake_foreign_table(relid) || mirror_of_source(relid) != NULL))
+				ereport(is_unsafe || relid == member || relation_owner(relid) == mirror->owner ?
+						ERROR : WARNING,
 						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("lake table of \"%s\" cannot follow a change of the columns of mirror \"%s\"",
 							   get_rel_name(relid), get_rel_name(mirror->target)),
@@ -311,11 +319,14 @@ alter_target(const Mirror *mirror, const TableChange *change, const ColumnChange
 	foreach_int(index, columns->changed)
 	{
 		const ColumnDefinition *column = &change->after.columns[index];
-		AttrNumber	attnum = ddl_retypes_column(change, index) ? get_attnum(mirror->target, column->key.attribute) : 0;
+		AttrNumber	attnum = ddl_retypes_column(change, index) ?
+			get_attnum(mirror->target, column->key.attribute) : 0;
 
 		if (attnum > 0 && !typemap_has_text_form(column->type_oid))
 			ddl_store_column_options(mirror->target, attnum,
-									 ddl_with_option(GetForeignColumnOptions(mirror->target, attnum), "lake_type", NULL));
+									 ddl_with_option(GetForeignColumnOptions(mirror->target,
+																			 attnum),
+													 "lake_type", NULL));
 	}
 	kept = set_columns_aside(mirror, change, columns);
 	foreach(cell, columns->changed)
@@ -349,7 +360,8 @@ check_not_null(const Mirror *mirror, const TableChange *change, const List *rewr
 	for (int i = 0; i < change->column_count; i++)
 	{
 		if (change->after.columns[i].not_null &&
-			(!change->before.columns[i].not_null || list_member_int(rewritten, i)) && mirror_has_cold_rows(mirror))
+			(!change->before.columns[i].not_null || list_member_int(rewritten, i)) &&
+			mirror_has_cold_rows(mirror))
 			cold_columns_check_not_null(mirror, change->after.columns[i].key.attribute);
 	}
 }
@@ -373,7 +385,10 @@ give_up_queue(const Mirror *mirror, const ColumnChanges *columns, const Node *st
 		mirror_queue_count(mirror, GetActiveSnapshot(), 1) > 0;
 	PopActiveSnapshot();
 
-	/* A mark would keep the dump that adds the key from restoring the boundary. */
+	/*
+	 * A mark would keep the dump that adds the key from restoring the
+	 * boundary.
+	 */
 	if (is_stale || mirror->phase != MIRROR_SCHEMA_ONLY)
 		mirror_state_mark_stale(mirror->target, is_stale ? MIRROR_ALL_ROWS : MIRROR_NO_ROWS, true);
 
@@ -389,7 +404,8 @@ follow_check_no_cold_rows(const Mirror *mirror)
 	if (mirror_has_cold_rows(mirror))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot convert the cold rows of mirror \"%s\"", get_rel_name(mirror->target)),
+				errmsg("cannot convert the cold rows of mirror \"%s\"",
+					   get_rel_name(mirror->target)),
 				errhint("Its owner or a superuser can replace the column with one of a new type, move the cold rows back with lake.set_tiering(%1$s, NULL), or stop protecting them with lake.drop_mirror(%1$s).",
 						quote_literal_cstr(ddl_quoted_name(mirror->target))));
 }
@@ -412,7 +428,8 @@ follow_attributes(const Mirror *mirror, const TableChange *type)
 
 		if (strings_equal(old_name, name) || !mirror_has_cold_rows(mirror))
 			continue;
-		if (old_name == NULL ? list_member_oid(range_users(get_rel_type_id(type->relid)), mirror->target) :
+		if (old_name == NULL ?
+			list_member_oid(range_users(get_rel_type_id(type->relid)), mirror->target) :
 			name == NULL || !is_related)
 			follow_check_no_cold_rows(mirror);
 	}
@@ -437,8 +454,8 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 		mirror_check_tiering_key(mirror, true);
 
 	/*
-	 * A dump restores the queue with its key, and then creates the indexes in any order.  The
-	 * claim compares the result.
+	 * A dump restores the queue with its key, and then creates the indexes in
+	 * any order.  The claim compares the result.
 	 */
 	if (!IsA(statement, RenameStmt) && (columns.changed != NIL || mirror->phase != MIRROR_RESTORED))
 		columns.spoils_queue |= !mirror_has_key(mirror, key);

@@ -49,17 +49,20 @@ dropped_from(const DropStmt *drop)
 	List	   *names = NIL;
 	ListCell   *cell;
 
-	if (drop->concurrent || !(is_part || drop->removeType == OBJECT_INDEX || drop->removeType == OBJECT_TABLE))
+	if (drop->concurrent ||
+		!(is_part || drop->removeType == OBJECT_INDEX || drop->removeType == OBJECT_TABLE))
 		return NIL;
 	foreach(cell, drop->objects)
-		names = lappend(names, makeRangeVarFromNameList(is_part ? list_delete_last(list_copy(lfirst(cell))) :
+		names = lappend(names, makeRangeVarFromNameList(is_part ?
+														list_delete_last(list_copy(lfirst(cell))) :
 														lfirst(cell)));
 	return names;
 }
 
 /*
- * DROP TRIGGER locks the partitions before their parent, and so deadlocks with a refresh or a query.
- * A restore would go on to drop a source that still has its trigger, which ends the mirror.
+ * DROP TRIGGER locks the partitions before their parent, and so deadlocks with
+ * a refresh or a query.  A restore would go on to drop a source that still has
+ * its trigger, which ends the mirror.
  */
 void
 lock_order_drop_trigger(const DropStmt *drop)
@@ -82,8 +85,9 @@ blocked_relations(const Node *statement)
 		case T_AlterPolicyStmt:
 			return list_make1(((AlterPolicyStmt *) statement)->table);
 		case T_AlterTableStmt:
-			return AlterTableGetLockLevel(((AlterTableStmt *) statement)->cmds) < AccessExclusiveLock ? NIL :
-				list_make1(((AlterTableStmt *) statement)->relation);
+			return AlterTableGetLockLevel(((AlterTableStmt *) statement)->cmds) <
+				AccessExclusiveLock ?
+				NIL : list_make1(((AlterTableStmt *) statement)->relation);
 		case T_ClusterStmt:
 			return list_make1(((ClusterStmt *) statement)->relation);
 		case T_CreatePolicyStmt:
@@ -93,7 +97,8 @@ blocked_relations(const Node *statement)
 		case T_DropStmt:
 			return dropped_from((DropStmt *) statement);
 		case T_LockStmt:
-			return ((LockStmt *) statement)->mode < AccessExclusiveLock || ((LockStmt *) statement)->nowait ?
+			return ((LockStmt *) statement)->mode < AccessExclusiveLock ||
+				((LockStmt *) statement)->nowait ?
 				NIL : ((LockStmt *) statement)->relations;
 		case T_ReindexStmt:
 			return list_make1(((ReindexStmt *) statement)->relation);
@@ -117,7 +122,8 @@ lock_order_prepare(const Node *statement)
 		return;
 	foreach(name, blocked_relations(statement))
 	{
-		Oid			relid = lfirst(name) == NULL ? InvalidOid : RangeVarGetRelid(lfirst(name), NoLock, true);
+		Oid			relid = lfirst(name) == NULL ?
+			InvalidOid : RangeVarGetRelid(lfirst(name), NoLock, true);
 		Oid			table = IndexGetRelation(relid, true);
 
 		foreach_ptr(const Mirror, mirror, mirrors_containing(OidIsValid(table) ? table : relid))

@@ -121,10 +121,12 @@ dump_entry(TupleTableSlot *entry, void *arg)
 		if (column->attisdropped)
 			continue;
 		getTypeOutputInfo(column->atttypid, &function, &is_varlena);
-		row->entries = accumArrayResult(row->entries, entry->tts_isnull[i] ? 0 :
-										CStringGetTextDatum(OidOutputFunctionCall(function, entry->tts_values[i])),
-										entry->tts_isnull[i], TEXTOID,
-										row->result->econtext->ecxt_per_query_memory);
+		row->entries =
+			accumArrayResult(row->entries, entry->tts_isnull[i] ? 0 :
+							 CStringGetTextDatum(OidOutputFunctionCall(function,
+																	   entry->tts_values[i])),
+							 entry->tts_isnull[i], TEXTOID,
+							 row->result->econtext->ecxt_per_query_memory);
 	}
 	if (row->entries != NULL && row->entries->mcontext->mem_allocated > MAX_ROW_BYTES)
 		flush_entries(row);
@@ -134,8 +136,9 @@ dump_entry(TupleTableSlot *entry, void *arg)
 static Datum
 table_text(Oid relid)
 {
-	return CStringGetTextDatum(quote_qualified_identifier(get_namespace_name(get_rel_namespace(relid)),
-														  get_rel_name(relid)));
+	const char *schema = get_namespace_name(get_rel_namespace(relid));
+
+	return CStringGetTextDatum(quote_qualified_identifier(schema, get_rel_name(relid)));
 }
 
 static bool
@@ -171,7 +174,8 @@ dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 		.result = result,
 		.values[DUMP_MIRROR] = table_text(mirror->target),
 		.values[DUMP_SOURCE] = table_text(mirror->source),
-		.values[DUMP_QUEUE_COLUMNS] = CStringGetTextDatum(mirror_column_list_sql(mirror_columns(mirror->queue))),
+		.values[DUMP_QUEUE_COLUMNS] =
+		CStringGetTextDatum(mirror_column_list_sql(mirror_columns(mirror->queue))),
 		.values[DUMP_HAS_KEY] = BoolGetDatum(mirror->has_key),
 		.values[DUMP_TIERING_COLUMN] = PointerGetDatum(mirror->tiering_column),
 		.values[DUMP_KEEP_LOCAL] = PointerGetDatum(mirror->keep_local),
@@ -253,18 +257,21 @@ lock_requested(Oid target, Oid source)
 	mirror_lock_own_table(source, AccessShareLock);
 	mirror = mirror_get(target);
 	if (mirror == NULL ||
-		(OidIsValid(mirror->source) ? mirror->source != source : mirror_of_source(source) != NULL) ||
+		(OidIsValid(mirror->source) ?
+		 mirror->source != source : mirror_of_source(source) != NULL) ||
 		strlen(mirror_trigger_name(mirror->name, true)) >= NAMEDATALEN ||
 		mirror_find_difference(target, source, mirror->tiering_column != NULL) != NULL)
 		throw_mismatch();
 	/* Other obstacles may be temporary, and only suspend refreshes. */
-	if ((get_rel_relkind(source) != RELKIND_RELATION && get_rel_relkind(source) != RELKIND_PARTITIONED_TABLE) ||
+	if ((get_rel_relkind(source) != RELKIND_RELATION &&
+		 get_rel_relkind(source) != RELKIND_PARTITIONED_TABLE) ||
 		get_rel_persistence(source) == RELPERSISTENCE_TEMP)
 		mirror_check_source(source);
 	/* The triggers of an ancestor's mirror must not be diverted. */
 	foreach(cell, mirrors_containing(source))
 	{
-		if (((Mirror *) lfirst(cell))->target != target && strcmp(((Mirror *) lfirst(cell))->name, mirror->name) == 0)
+		if (((Mirror *) lfirst(cell))->target != target &&
+			strcmp(((Mirror *) lfirst(cell))->name, mirror->name) == 0)
 			throw_mismatch();
 	}
 	return mirror;
@@ -327,12 +334,18 @@ adopt(void *arg)
 	if (!state.is_tiered && !mirror_is_external(mirror))
 		(void) lake_try(examine_lake_table, mirror);
 
-	/* Hot rows without the catalog would silently pass for all of the mirror's rows. */
+	/*
+	 * Hot rows without the catalog would silently pass for all of the
+	 * mirror's rows.
+	 */
 	if (mirror->phase == MIRROR_SCHEMA_ONLY && has_data(request->source))
 		mirror->phase = MIRROR_DETACHED;
 	if (mirror->phase == MIRROR_DETACHED)
 	{
-		/* The boundary may still follow.  If not, lake.mirrors must show the table. */
+		/*
+		 * The boundary may still follow.  If not, lake.mirrors must show the
+		 * table.
+		 */
 		mirror_store(mirror);
 		if (!catalog_identity_has_dump())
 			mirror_warn_detached(mirror,
@@ -385,9 +398,10 @@ mirror_adopt(Oid source, const char *name)
 }
 
 /*
- * A boundary describes the tables as they were dumped.  Once they have been used, it could be too
- * low, or the cold rows could have missed a change of the source.  DDL and detaching count as changes
- * in the state, but loading rows does not.
+ * A boundary describes the tables as they were dumped.  Once they have been
+ * used, it could be too low, or the cold rows could have missed a change of
+ * the source.  DDL and detaching count as changes in the state, but loading
+ * rows does not.
  */
 static bool
 is_unused(const Mirror *mirror)
@@ -413,7 +427,10 @@ restore_state(Mirror *mirror, Oid source, const DumpRow *row, const List *key)
 				errmsg("it has already been used in this database"),
 				errhint("Its cold rows are unchanged.  Restore the whole dump into a new database."));
 
-	/* With these letters, version 0.7.0 marked a restore that it had not yet repaired. */
+	/*
+	 * With these letters, version 0.7.0 marked a restore that it had not yet
+	 * repaired.
+	 */
 	if (state.refresh > PG_INT64_MAX / 2 || strpbrk(stale, "lc") != NULL)
 		throw_mismatch();
 	mirror->phase = MIRROR_RESTORED;
@@ -468,7 +485,8 @@ restore_entries(void *arg)
 
 	for (int i = 0; width > 0 && array_iterate(values, &value, &is_null); i = (i + 1) % width)
 	{
-		int			column = get_attnum(RelationGetRelid(queue), strVal(list_nth(entries->columns, i))) - 1;
+		int			column =
+			get_attnum(RelationGetRelid(queue), strVal(list_nth(entries->columns, i))) - 1;
 
 		CHECK_FOR_INTERRUPTS();
 		if (column < 1)
@@ -488,7 +506,8 @@ restore_entries(void *arg)
 static Oid
 find_table(Datum name)
 {
-	return DatumGetObjectId(DirectFunctionCall1(regclassin, CStringGetDatum(TextDatumGetCString(name))));
+	return DatumGetObjectId(DirectFunctionCall1(regclassin,
+												CStringGetDatum(TextDatumGetCString(name))));
 }
 
 /* lake_try callback; arg is a DumpRow. */
@@ -503,7 +522,8 @@ restore_row(void *arg)
 	ListCell   *cell;
 
 	if (mirror->tiering_column == NULL ||
-		!SplitIdentifierString(TextDatumGetCString(row->values[DUMP_QUEUE_COLUMNS]), ',', &columns) ||
+		!SplitIdentifierString(TextDatumGetCString(row->values[DUMP_QUEUE_COLUMNS]),
+							   ',', &columns) ||
 		list_length(columns) > MaxHeapAttributeNumber)
 		throw_mismatch();
 	foreach(cell, columns)
@@ -514,12 +534,16 @@ restore_row(void *arg)
 		return;
 	}
 
-	/* If the state was refused, a key that has become cold since would be taken for a deletion. */
+	/*
+	 * If the state was refused, a key that has become cold since would be
+	 * taken for a deletion.
+	 */
 	if (mirror->phase != MIRROR_RESTORED ||
 		DatumGetInt64(row->values[DUMP_REFRESH]) != mirror_state_read(mirror->target, NULL).refresh)
 		return;
 	mirror_check(mirror);
-	error = lake_try(restore_entries, &(Entries) {mirror, columns, DatumGetArrayTypeP(row->values[DUMP_ENTRIES])});
+	error = lake_try(restore_entries,
+					 &(Entries) {mirror, columns, DatumGetArrayTypeP(row->values[DUMP_ENTRIES])});
 	if (error != NULL)
 		mirror_detach(mirror, error_text(error));
 }
@@ -532,12 +556,14 @@ lakefdw_restore_mirror(PG_FUNCTION_ARGS)
 	DumpRow		row;
 
 	if (!CALLED_AS_TRIGGER(fcinfo) ||
-		RelationGetRelid(data->tg_relation) != get_relname_relid("mirror_dump", get_namespace_oid("lake", false)))
+		RelationGetRelid(data->tg_relation) !=
+		get_relname_relid("mirror_dump", get_namespace_oid("lake", false)))
 		ereport(ERROR,
 				errcode(ERRCODE_E_R_I_E_TRIGGER_PROTOCOL_VIOLATED),
 				errmsg("function \"%s\" was not called by a trigger of a mirror",
 					   "lakefdw_restore_mirror"));
-	heap_deform_tuple(data->tg_trigtuple, RelationGetDescr(data->tg_relation), row.values, row.nulls);
+	heap_deform_tuple(data->tg_trigtuple, RelationGetDescr(data->tg_relation), row.values,
+					  row.nulls);
 	if (row.nulls[DUMP_MIRROR] || row.nulls[DUMP_SOURCE] || row.nulls[DUMP_QUEUE_COLUMNS])
 		throw_mismatch();
 

@@ -48,7 +48,8 @@ mirror_path_prepare(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan)
 	/* A change of cold rows fails if the source's half returns a row to it. */
 	if (!plan->relation->is_replica || options->selector.kind != LAKE_SELECT_CURRENT ||
 		(bms_is_member(rel->relid, root->all_result_relids) &&
-		 (mirror_tiering_column(plan->relation->relid) == NULL || root->parse->mergeActionList != NIL)) ||
+		 (mirror_tiering_column(plan->relation->relid) == NULL ||
+		  root->parse->mergeActionList != NIL)) ||
 		(writer != NULL && !writer->reads_cold_rows) ||
 		mirror_get(plan->relation->relid)->phase == MIRROR_DETACHED)
 		return;
@@ -122,7 +123,8 @@ create_queue_path(const Path *lake)
 	path->path.pathtarget = rel->reltarget;
 	path->path.param_info = lake->param_info;
 	path->path.parallel_safe = rel->consider_parallel;
-	path->path.rows = Min(plan->replica->queued_rows * lake->rows / Max(rel->tuples, 1), lake->rows);
+	path->path.rows = Min(plan->replica->queued_rows * lake->rows / Max(rel->tuples, 1),
+						  lake->rows);
 	path->path.total_cost = plan->replica->queued_rows * per_row;
 	if (plan->replica->queued_rows > 0 && plan->replica->has_key)
 		path->path.total_cost += PROBE_COST * cpu_operator_cost *

@@ -475,7 +475,8 @@ queue_explain(CustomScanState *node, List *ancestors, ExplainState *es)
 	if (decision->mirror == NULL)
 		return;
 	ExplainPropertyText("Source", get_rel_name(decision->mirror->source), es);
-	ExplainPropertyText("Source Rows", decision->source_rows == SOURCE_ALL_ROWS ? "all" : "queued", es);
+	ExplainPropertyText("Source Rows",
+						decision->source_rows == SOURCE_ALL_ROWS ? "all" : "queued", es);
 }
 
 static Node *

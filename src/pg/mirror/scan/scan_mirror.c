@@ -200,7 +200,8 @@ load_old_keys(LakeScan *scan)
 	const char *sql = psprintf("SELECT * FROM (%s UNION ALL %s) k WHERE %s",
 							   mirror_rows_sql(&scope, mirror->queue, key),
 							   mirror_rows_sql(&scope, mirror->source, key),
-							   boundary_sql(&scan->replica->boundary, "<", scan->replica->boundary.value));
+							   boundary_sql(&scan->replica->boundary, "<",
+											scan->replica->boundary.value));
 	Query	   *query = internal_select(&scope, sql, mirror_column_types(mirror->queue, key));
 	Relation	queue = table_open(mirror->queue, AccessShareLock);
 	KeyLoader	loader = begin_keys(scan->version.relation, queue);
@@ -309,13 +310,15 @@ check_drops(const LakeScan *scan, const MirrorState *state, SourceRows rows)
 		(rows == SOURCE_ALL_ROWS ||
 		 (mirror->has_key && mirror_queue_has_span(mirror, &scan->replica->boundary, dropped,
 												   scan->node->ss.ps.state->es_snapshot))))
-		throw_outdated(mirror, _("A partition of its source has been dropped or detached since the snapshot was taken."));
+		throw_outdated(mirror,
+					   _("A partition of its source has been dropped or detached since the snapshot was taken."));
 }
 
 static bool
 is_target_scan(const LakeScan *scan)
 {
-	return list_nth(((ForeignScan *) scan->node->ss.ps.plan)->fdw_private, LAKE_PRIVATE_TARGET) != NIL;
+	return list_nth(((ForeignScan *) scan->node->ss.ps.plan)->fdw_private, LAKE_PRIVATE_TARGET) !=
+		NIL;
 }
 
 /* Is a tiered mirror stale, and without cold rows?  Its lake table may then have outdated types. */
@@ -324,9 +327,9 @@ needs_only_source(const LakeScan *scan, const MirrorState *state)
 {
 	Oid			target = scan->replica->mirror->target;
 
-	return scan->replica->mirror->phase != MIRROR_RESTORED &&
-		state->is_tiered && state->tiering.boundary == DT_NOBEGIN && state->stale != NIL &&
-		!is_target_scan(scan) && state->tiering.drops == mirror_state_read(target, NULL).tiering.drops;
+	return scan->replica->mirror->phase != MIRROR_RESTORED && state->is_tiered &&
+		state->tiering.boundary == DT_NOBEGIN && state->stale != NIL && !is_target_scan(scan) &&
+		state->tiering.drops == mirror_state_read(target, NULL).tiering.drops;
 }
 
 /* Replaces divide_rows() for a tiered mirror, which cannot do without its lake table. */
@@ -353,10 +356,12 @@ divide_tiered_rows(LakeScan *scan)
 	if ((version_is_missing(&version) ||
 		 (version.match == VERSION_EXPIRED && version.last_refresh != state.refresh)) &&
 		!follows_leader(scan) && mirror_state_read(mirror->target, NULL).refresh != state.refresh)
-		throw_outdated(mirror, _("The version of its lake table that the snapshot needs has expired."));
+		throw_outdated(mirror,
+					   _("The version of its lake table that the snapshot needs has expired."));
 	mirror_check_version(relation, &version);
 	if (is_target && version.last_refresh != state.refresh)
-		throw_outdated(mirror, _("A refresh has changed its lake table, and is not visible to the snapshot."));
+		throw_outdated(mirror,
+					   _("A refresh has changed its lake table, and is not visible to the snapshot."));
 	if (is_target && binding_lacks_fields(relation))
 		throw_outdated(mirror, _("Its lake table gets the new columns at the next refresh."));
 	relation->snapshot = version.snapshot;
@@ -460,7 +465,8 @@ scan_mirror_begin(LakeScan *scan)
 		state = mirror_state_read(relid, estate->es_snapshot);
 		if (!replaces_source && !needs_only_source(scan, &state))
 			scan->replica->boundary = boundary_of(scan->replica->mirror, &state);
-		scan->startup.is_postponed = !IsParallelWorker() && scan->replica->boundary.column == NULL &&
+		scan->startup.is_postponed = !IsParallelWorker() &&
+			scan->replica->boundary.column == NULL &&
 			!queue_is_complete(scan->replica->mirror, estate->es_snapshot);
 	}
 	if (replaces_source)

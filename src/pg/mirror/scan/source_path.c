@@ -251,7 +251,8 @@ plan_mirror(void *arg)
 		mirror_state_read(scan->mirror->target, NULL).stale != NIL)
 		return;
 	child = add_child(scan, info);
-	plan = plan_open_for_source(root, child, scan->mirror->target, (MappingRole) {scan->mirror->owner});
+	plan = plan_open_for_source(root, child, scan->mirror->target,
+								(MappingRole) {scan->mirror->owner});
 	if (plan->replica == NULL || IS_DUMMY_REL(child))
 		return;
 

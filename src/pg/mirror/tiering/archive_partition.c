@@ -445,7 +445,8 @@ begin_step(Archive *archive, Relation rel)
 	CheckTableNotInUse(rel, "archive");
 	foreach(cell, query_strings(schemas_query, archive->relid))
 		(void) ddl_schema_name(atooid(lfirst(cell)));
-	archive->runs_as_owner |= !identity_is_confined_to(rel->rd_rel->relowner) && runs_user_code(rel);
+	archive->runs_as_owner |= !identity_is_confined_to(rel->rd_rel->relowner) &&
+		runs_user_code(rel);
 	return archive->runs_as_owner ? identity_restrict(rel->rd_rel->relowner) :
 		(SavedIdentity) {InvalidOid};
 }
@@ -462,7 +463,8 @@ copy_clauses(const Archive *archive, Relation rel)
 	Datum		options;
 
 	create_table_check_names(server->serverid, rel->rd_rel->relowner,
-							 ddl_schema_name(RelationGetNamespace(rel)), RelationGetRelationName(rel));
+							 ddl_schema_name(RelationGetNamespace(rel)),
+							 RelationGetRelationName(rel));
 	options_get_server(server->serverid, &server_options);
 	if (server_may_map(server, &server_options, rel->rd_rel->relowner))
 		return new_table_clauses(archive->server, archive->options, RelationGetRelationName(rel));
@@ -479,10 +481,10 @@ create_copy(Archive *archive, Relation rel, const char *definitions)
 	Oid			schema = RelationGetNamespace(rel);
 	const char *clauses = copy_clauses(archive, rel);
 
-	archive->new_relid =
-		new_table_create(makeRangeVar(ddl_schema_name(schema),
-									  ChooseRelationName(name, NULL, "archived", schema, false), -1),
-						 definitions, clauses);
+	archive->new_relid = new_table_create(makeRangeVar(ddl_schema_name(schema),
+													   ChooseRelationName(name, NULL, "archived",
+																		  schema, false), -1),
+										  definitions, clauses);
 	ddl_run(psprintf("ALTER TABLE %s OWNER TO %s", ddl_quoted_name(archive->new_relid),
 					 quote_identifier(GetUserNameFromId(rel->rd_rel->relowner, false))));
 }
@@ -492,11 +494,13 @@ static void
 insert_rows(Archive *archive, const char *columns)
 {
 	QueryScope	scope = {0};
-	const char *sql = psprintf("SELECT %s FROM %s", columns, internal_table(&scope, archive->relid));
+	const char *sql = psprintf("SELECT %s FROM %s",
+							   columns, internal_table(&scope, archive->relid));
 	LakeOpen	how = {.snapshot = archive->snapshot, .without_columns = true};
 	PendingTable *table;
 
-	archive->rows = run_on_copy(internal_insert(&scope, archive->new_relid, sql), archive->snapshot);
+	archive->rows = run_on_copy(internal_insert(&scope, archive->new_relid, sql),
+								archive->snapshot);
 	table = pending_find(lake_relation_open(archive->new_relid, &how));
 	if (table != NULL)
 		pending_end_writer(table);

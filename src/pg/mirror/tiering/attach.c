@@ -137,7 +137,10 @@ source_repeats_rows(const Mirror *mirror, const Boundary *boundary, Oid compared
 		conflict = psprintf("s.%1$s = q.%1$s", quote_identifier(boundary->column));
 	}
 
-	/* Usually the source has no such rows, and the cold rows need not be read. */
+	/*
+	 * Usually the source has no such rows, and the cold rows need not be
+	 * read.
+	 */
 	return returns_row(mirror, &scope, local) &&
 		returns_row(mirror, &scope,
 					psprintf("SELECT FROM (%s) s, (%s) q WHERE %s", lake, local, conflict));
@@ -161,7 +164,10 @@ find_mismatch(const Mirror *mirror, Timestamp limit)
 		source_lacks_rows(mirror, &boundary, limit))
 		return _("Its source lacks rows that were hot when the tiering boundary was dumped.");
 
-	/* Until a refresh, the copies of hot rows keep the values of a dropped column. */
+	/*
+	 * Until a refresh, the copies of hot rows keep the values of a dropped
+	 * column.
+	 */
 	if (source_repeats_rows(mirror, &boundary, mirror->source))
 		return _("Its source has old rows that conflict with cold rows.");
 	return NULL;
@@ -246,7 +252,8 @@ take_target(Oid target, Oid source)
 			ereport(ERROR,
 					errcode(ERRCODE_WRONG_OBJECT_TYPE),
 					errmsg("\"%s\" is not a mirror or a managed lake table", get_rel_name(target)));
-		mirror_store(&(Mirror) {target, .name = mirror_choose_name(source), .phase = MIRROR_DETACHED});
+		mirror_store(&(Mirror) {target, .name = mirror_choose_name(source),
+								.phase = MIRROR_DETACHED});
 		return mirror_get(target);
 	}
 	if (mirror->phase == MIRROR_PLAIN || mirror->phase == MIRROR_TIERED)
@@ -254,7 +261,10 @@ take_target(Oid target, Oid source)
 		(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
 		mirror = refresh_lock(target);
 
-		/* LIKE copies no policies, and the mirror's readers would see the rows that they hide. */
+		/*
+		 * LIKE copies no policies, and the mirror's readers would see the
+		 * rows that they hide.
+		 */
 		if (check_enable_rls(mirror->source, InvalidOid, true) != RLS_NONE &&
 			check_enable_rls(source, InvalidOid, true) == RLS_NONE)
 			refuse(&(Mirror) {target, .source = source},
@@ -281,7 +291,10 @@ register_source(Mirror *mirror, Oid source, const char *column)
 	tiering_set_policy(mirror, column, mirror->keep_local, mirror->keep_lake, mirror->time_zone);
 	mirror_check_tiering_key(mirror, false);
 
-	/* A restore can have left triggers, and the label of a detached mirror can be forged. */
+	/*
+	 * A restore can have left triggers, and the label of a detached mirror
+	 * can be forged.
+	 */
 	mirror_drop_triggers(mirror, mirror_source_tables(source, NoLock));
 	mirror->name = mirror_choose_name(source);
 	mirror->phase = MIRROR_TIERED;
@@ -328,13 +341,14 @@ check_rows(const Mirror *mirror, const Boundary *boundary, const MirrorState *fo
 		refuse(mirror, psprintf(_("Its cold rows with %s would be deleted."), recent),
 			   _("Use the tiering_boundary that lake.mirrors shows."));
 	if (source_lacks_rows(mirror, boundary, DT_NOEND))
-		refuse(mirror, psprintf(_("The source lacks some of its rows with %s or without a time."), recent),
+		refuse(mirror,
+			   psprintf(_("The source lacks some of its rows with %s or without a time."), recent),
 			   _("To keep them as cold rows, choose a later boundary.  To discard them, delete them from the mirror, or from its source if it still has one."));
 	if (source_repeats_rows(mirror, boundary, mirror->target))
 		refuse(mirror, mirror->has_key ?
 			   _("Below the boundary, the tables have different rows with the same key.") :
 			   _("Below the boundary, the tables have rows with the same time, and no key tells whether they are copies."),
-			   psprintf(_("Compare the rows with %s, and delete those that you do not want from either table."),
+			   psprintf(_("Compare the rows with %s, and delete unwanted ones from either table."),
 						boundary_sql(boundary, "<", boundary->value)));
 }
 
@@ -393,7 +407,8 @@ lakefdw_attach_mirror(PG_FUNCTION_ARGS)
 	caller = refresh_become_owner(mirror);
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
-	check_fields(mirror, lake_relation_open(mirror->target, &(LakeOpen) {.snapshot = GetActiveSnapshot()}));
+	check_fields(mirror,
+				 lake_relation_open(mirror->target, &(LakeOpen) {.snapshot = GetActiveSnapshot()}));
 	check_rows(mirror, &boundary, &former);
 	store_state(mirror, former, boundary.value);
 	mirror_writer_claim(mirror, history_open(mirror->target, InvalidOid));

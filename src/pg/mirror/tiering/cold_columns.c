@@ -77,11 +77,15 @@ change_lake(const Mirror *mirror, void (*function) (void *arg), void *arg)
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
 
-	/* After a rollback by another engine, some cold rows could miss the change. */
+	/*
+	 * After a rollback by another engine, some cold rows could miss the
+	 * change.
+	 */
 	if (!refresh_is_latest(mirror, &state))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot change the cold rows of mirror \"%s\"", get_rel_name(mirror->target)),
+				errmsg("cannot change the cold rows of mirror \"%s\"",
+					   get_rel_name(mirror->target)),
 				errdetail("Its lake table does not match its last refresh."),
 				errhint("Call lake.refresh_mirrors(), and retry the transaction."));
 	(void) mirror_evolve(mirror);
@@ -115,7 +119,10 @@ alters_key(const Mirror *mirror, const Node *statement)
 	return result;
 }
 
-/* Old keys are queued now, since the statement may change them in the source but not in the lake. */
+/*
+ * Old keys are queued now, since the statement may change them in the source
+ * but not in the lake.
+ */
 void
 cold_columns_prepare(const Mirror *mirror, const Node *statement)
 {
@@ -226,8 +233,8 @@ relabel_columns(Node *node, void *arg)
 	column->vartype = getBaseTypeAndTypmod(column->vartype, &column->vartypmod);
 	if (column->vartype == exprType(node))
 		return (Node *) column;
-	return (Node *) makeRelabelType((Expr *) column, exprType(node), exprTypmod(node), column->varcollid,
-									COERCE_IMPLICIT_CAST);
+	return (Node *) makeRelabelType((Expr *) column, exprType(node), exprTypmod(node),
+									column->varcollid, COERCE_IMPLICIT_CAST);
 }
 
 /* In the foreign table, the text of the clause could resolve to other functions. */
@@ -240,7 +247,8 @@ copy_using(ColumnDef *column, const ColumnDef *original, Oid target)
 	else if (original->raw_default != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				errmsg("could not serialize access due to concurrent change of table \"%s\"", get_rel_name(target)));
+				errmsg("could not serialize access due to concurrent change of table \"%s\"",
+					   get_rel_name(target)));
 }
 
 /* One command changes them all, because each USING clause reads the old row. */
@@ -252,8 +260,10 @@ cold_columns_retype(const Mirror *mirror, const TableChange *change, const List 
 
 	foreach_int(index, indexes)
 	{
-		ColumnDef  *column = mirror_define_column(mirror->source, change->after.columns[index].key.attribute);
-		const AlterTableCmd *original = ddl_find_subcommand(statement, AT_AlterColumnType, column->colname);
+		ColumnDef  *column = mirror_define_column(mirror->source,
+												  change->after.columns[index].key.attribute);
+		const AlterTableCmd *original = ddl_find_subcommand(statement, AT_AlterColumnType,
+															column->colname);
 
 		if (original == NULL)
 			continue;
@@ -264,7 +274,8 @@ cold_columns_retype(const Mirror *mirror, const TableChange *change, const List 
 		{
 			DefElem    *option = makeDefElemExtended(NULL, "lake_type", NULL, DEFELEM_DROP, -1);
 
-			commands = lappend(commands, make_command(AT_AlterColumnGenericOptions, column->colname, list_make1(option)));
+			commands = lappend(commands, make_command(AT_AlterColumnGenericOptions,
+													  column->colname, list_make1(option)));
 		}
 	}
 	if (commands != NIL)
@@ -293,7 +304,10 @@ new_column_value(const TableChange *change, int index, const Node *statement)
 	return value;
 }
 
-/* Returns an expression's value as the JSON of an Iceberg default, or NULL if it has no such form. */
+/*
+ * Returns an expression's value as the JSON of an Iceberg default, or NULL if
+ * it has no such form.
+ */
 static const char *
 constant_json(Node *value, const LakeType *type)
 {
@@ -351,7 +365,8 @@ cold_columns_add(const Mirror *mirror, const TableChange *change, int index, con
 		add_in_copy(mirror, column->colname, new_column_value(change, index, statement));
 		return;
 	}
-	fill->num = ((Form_pg_class) GETSTRUCT(system_cached_row(RELOID, mirror->target)))->relnatts + 1;
+	fill->num = ((Form_pg_class) GETSTRUCT(system_cached_row(RELOID, mirror->target)))->relnatts +
+		1;
 	if (added->is_stored && added->generation == NULL)
 		fill->def = new_column_value(change, index, statement);
 	alter_lake(mirror, fill->def != NULL ? lappend(commands, fill) : commands);
@@ -362,7 +377,8 @@ cold_columns_add(const Mirror *mirror, const TableChange *change, int index, con
 void
 cold_columns_generate(const Mirror *mirror, const TableChange *change, int index)
 {
-	ColumnDef  *column = mirror_define_column(mirror->source, change->after.columns[index].key.attribute);
+	ColumnDef  *column = mirror_define_column(mirror->source,
+											  change->after.columns[index].key.attribute);
 	Node	   *expression = column_default_expression(mirror->source, index + 1);
 	List	   *names = NIL;
 
@@ -375,8 +391,9 @@ cold_columns_generate(const Mirror *mirror, const TableChange *change, int index
 /* ---- writing to new columns ---- */
 
 /*
- * If a table is a mirror whose rows the user can write, adds or widens the fields that DDL has left to
- * the next refresh, and returns whether it may have.  The server has not checked privileges yet.
+ * If a table is a mirror whose rows the user can write, adds or widens the
+ * fields that DDL has left to the next refresh, and returns whether it may
+ * have.  The server has not checked privileges yet.
  */
 static bool
 add_new_fields(Oid target)
@@ -443,7 +460,8 @@ cold_columns_start_query(QueryDesc *query)
 static bool
 has_cold_row(const Mirror *mirror, const char *name, const char *test)
 {
-	return refresh_count_cold_rows(mirror, &(QueryScope) {0}, psprintf("%s %s LIMIT 1", quote_identifier(name), test)) > 0;
+	return refresh_count_cold_rows(mirror, &(QueryScope) {0},
+								   psprintf("%s %s LIMIT 1", quote_identifier(name), test)) > 0;
 }
 
 char *
@@ -451,7 +469,8 @@ cold_columns_set_aside(const Mirror *mirror, const char *name)
 {
 	char	   *unused = makeObjectName(name, NULL, "dropped");
 
-	for (int i = 1; get_attnum(mirror->target, unused) != 0 || get_attnum(mirror->source, unused) != 0; i++)
+	for (int i = 1;
+		 get_attnum(mirror->target, unused) != 0 || get_attnum(mirror->source, unused) != 0; i++)
 		unused = makeObjectName(name, NULL, psprintf("dropped%d", i));
 	mirror_rename_column(mirror, name, unused);
 	return unused;
@@ -495,7 +514,8 @@ cold_columns_check_not_null(const Mirror *mirror, const char *name)
 	if (has_cold_row(mirror, name, "IS NOT DISTINCT FROM NULL"))
 		ereport(ERROR,
 				errcode(ERRCODE_NOT_NULL_VIOLATION),
-				errmsg("column \"%s\" of relation \"%s\" contains null values", name, get_rel_name(mirror->source)),
+				errmsg("column \"%s\" of relation \"%s\" contains null values",
+					   name, get_rel_name(mirror->source)),
 				errdetail("They are in cold rows, which an UPDATE of the source does not reach."),
 				errhint("Fill them with UPDATE %1$s SET %2$s = ... WHERE %2$s IS NULL.",
 						ddl_quoted_name(mirror->target), quote_identifier(name)));

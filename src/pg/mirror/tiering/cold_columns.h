@@ -13,15 +13,19 @@
 #include "pg/mirror/mirror.h"
 
 /*
- * Call this before the executor starts.  It lets a mirror's owner fill a new column of the cold rows
- * without a refresh, for which a migration cannot wait.  May advance the command id of query->snapshot.
+ * Call this before the executor starts.  It lets a mirror's owner fill a new
+ * column of the cold rows without a refresh, for which a migration cannot
+ * wait.  May advance the command id of query->snapshot.
  */
 extern void cold_columns_start_query(QueryDesc *query);
 
 /* Does the same for a COPY that restores the rows of a mirror, and for the active snapshot. */
 extern void cold_columns_start_copy(const CopyStmt *statement);
 
-/* Call this before ALTER TABLE changes the source.  May lock it exclusively, and annotates USING. */
+/*
+ * Call this before ALTER TABLE changes the source.  May lock it exclusively,
+ * and annotates USING.
+ */
 extern void cold_columns_prepare(const Mirror *mirror, const Node *statement);
 
 /*
@@ -42,10 +46,16 @@ extern void cold_columns_add(const Mirror *mirror, const TableChange *change, in
 /* Computes the generated column at this index, once the foreign table has all columns. */
 extern void cold_columns_generate(const Mirror *mirror, const TableChange *change, int index);
 
-/* Gives a column of the foreign table that the source has dropped an unused name, and returns it. */
+/*
+ * Gives a column of the foreign table that the source has dropped an unused
+ * name, and returns it.
+ */
 extern char *cold_columns_set_aside(const Mirror *mirror, const char *name);
 
-/* Once the mirror has followed the statement, drops such a column unless it may have cold values. */
+/*
+ * Once the mirror has followed the statement, drops such a column unless it
+ * may have cold values.
+ */
 extern void cold_columns_release(const Mirror *mirror, const char *name);
 
 /* At the same point, raises 23502 if a column is null in a cold row. */

@@ -95,7 +95,8 @@ cold_partition_list(Oid parent, const Boundary *boundary)
 static bool
 returns_row(const Mirror *mirror, QueryScope *scope, const char *sql)
 {
-	return mirror_run_query(mirror, internal_select(scope, psprintf("%s LIMIT 1", sql), NIL), NULL, NULL) > 0;
+	return mirror_run_query(mirror, internal_select(scope, psprintf("%s LIMIT 1", sql), NIL),
+							NULL, NULL) > 0;
 }
 
 /* Does the source or one of its partitions have a row that satisfies a condition? */
@@ -104,7 +105,8 @@ has_row(const Mirror *mirror, Oid relid, const char *condition)
 {
 	QueryScope	scope = {0};
 
-	return returns_row(mirror, &scope, psprintf("%s WHERE %s", mirror_rows_sql(&scope, relid, NIL), condition));
+	return returns_row(mirror, &scope,
+					   psprintf("%s WHERE %s", mirror_rows_sql(&scope, relid, NIL), condition));
 }
 
 static _Noreturn void
@@ -132,7 +134,8 @@ find_span(Departure *self)
 		const PartitionBoundSpec *bound = mirror_partition_bound(relid);
 		Timestamp	end;
 
-		if (column == NULL || strcmp(column, self->boundary.column) != 0 || bound->upperdatums == NIL)
+		if (column == NULL || strcmp(column, self->boundary.column) != 0 ||
+			bound->upperdatums == NIL)
 			continue;
 		end = range_bound(&self->boundary, linitial(bound->upperdatums));
 		if (list_length(bound->upperdatums) > 1)
@@ -152,8 +155,9 @@ is_old_range(const Departure *self)
 	static const Interval zero;
 	const Interval *age = self->mirror->keep_local;
 
-	return self->span.to <= boundary_cutoff(self->mirror, &self->boundary, GetCurrentTransactionStartTimestamp(),
-											age != NULL ? age : &zero);
+	return self->span.to <=
+		boundary_cutoff(self->mirror, &self->boundary, GetCurrentTransactionStartTimestamp(),
+						age != NULL ? age : &zero);
 }
 
 /* Without a key, the other partitions' rows must not end up below the boundary in both tables. */
@@ -169,8 +173,10 @@ has_other_old_rows(const Departure *self)
 	return !self->mirror->has_key &&
 		has_row(self->mirror, self->mirror->source,
 				psprintf("%s AND %s AND tableoid <> ALL ('{%s}')",
-						 boundary_sql(boundary, ">=", self->is_range ? boundary->value : DT_NOBEGIN),
-						 boundary_sql(boundary, "<", self->is_range ? self->span.from : self->span.to),
+						 boundary_sql(boundary,
+									  ">=", self->is_range ? boundary->value : DT_NOBEGIN),
+						 boundary_sql(boundary,
+									  "<", self->is_range ? self->span.from : self->span.to),
 						 leaving->data));
 }
 
@@ -182,7 +188,8 @@ has_queued_rows(const Departure *self)
 	QueryScope	scope = {0};
 
 	if (self->is_range || (!part.has_key && self->span.to != DT_NOEND))
-		return mirror_queue_has_span(self->mirror, &self->boundary, self->span, GetActiveSnapshot());
+		return mirror_queue_has_span(self->mirror, &self->boundary, self->span,
+									 GetActiveSnapshot());
 	part.source = self->relid;
 	return returns_row(self->mirror, &scope, mirror_queued_rows_sql(&scope, &part, NIL));
 }
@@ -217,13 +224,16 @@ write_missing_rows(Departure *self)
 	RefreshResult result;
 
 	/* The queue ends with the source, so its deletions cannot wait either. */
-	bool		ends_queue = self->relid == mirror->source && mirror_queue_count(mirror, GetActiveSnapshot(), 1) > 0;
+	bool		ends_queue = self->relid == mirror->source &&
+		mirror_queue_count(mirror, GetActiveSnapshot(), 1) > 0;
 
 	boundary_check_claimed(mirror);
-	if (self->state.stale == NIL && !ends_queue && !has_queued_rows(self) && !lake_has_changed(self))
+	if (self->state.stale == NIL && !ends_queue && !has_queued_rows(self) &&
+		!lake_has_changed(self))
 		return;
 	if (!mirror_may_write(mirror))
-		refuse(self, _("The lake may lack some of them, and a copy of the database cannot write to it."),
+		refuse(self,
+			   _("The lake may lack some of them, and a copy of the database cannot write to it."),
 			   _("To discard them in a test copy, TRUNCATE the partition or call lake.drop_mirror() first."));
 
 	/*
@@ -255,7 +265,8 @@ lock_departure(Oid target, Oid relid)
 	if (!privilege_is_owner(target, GetUserId()))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("must be owner of tiered mirror \"%s\" to remove \"%s\"", get_rel_name(target), get_rel_name(relid)),
+				errmsg("must be owner of tiered mirror \"%s\" to remove \"%s\"",
+					   get_rel_name(target), get_rel_name(relid)),
 				errdetail("Its rows may first have to be written to the mirror."));
 
 	/* A cursor on the mirror may not have begun to read the source. */
@@ -345,7 +356,8 @@ may_repeat_cold_rows(const Mirror *mirror, const Boundary *boundary, Oid relid)
 	QueryScope	scope = {0};
 	const char *condition = psprintf("%1$s AND %2$s IN (SELECT %2$s FROM %3$s p) LIMIT 1",
 									 stale_partition_sql(&scope, mirror, relid),
-									 quote_identifier(boundary->column), mirror_table_sql(&scope, relid));
+									 quote_identifier(boundary->column),
+									 mirror_table_sql(&scope, relid));
 
 	return refresh_count_cold_rows(mirror, &scope, condition) > 0;
 }

@@ -123,7 +123,8 @@ eviction_check_new_references(Oid relid, Snapshot before)
 				system_row(ConstraintRelationId, ConstraintOidIndexId, key->conoid, before) == NULL)
 				ereport(ERROR,
 						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("foreign key cannot refer to tiered table \"%s\"", get_rel_name(mirror->source)),
+						errmsg("foreign key cannot refer to tiered table \"%s\"",
+							   get_rel_name(mirror->source)),
 						errhint("End tiering first, by calling lake.set_tiering() with a null column."));
 		}
 	}
@@ -133,7 +134,8 @@ eviction_check_new_references(Oid relid, Snapshot before)
 static Timestamp
 cutoff_of(const Eviction *self, const Interval *age)
 {
-	return boundary_cutoff(self->mirror, &self->boundary, GetCurrentTransactionStartTimestamp(), age);
+	return boundary_cutoff(self->mirror, &self->boundary,
+						   GetCurrentTransactionStartTimestamp(), age);
 }
 
 /* Takes a snapshot, which the caller must pop, and reads the state under it. */
@@ -159,7 +161,8 @@ copied_rows_sql(Eviction *self, const char *columns, Timestamp limit)
 	ListCell   *cell;
 
 	for_each_from(cell, names, 2)
-		appendStringInfo(row, "%ss.%s", row->len > 0 ? ", " : "", quote_identifier(strVal(lfirst(cell))));
+		appendStringInfo(row, "%ss.%s",
+						 row->len > 0 ? ", " : "", quote_identifier(strVal(lfirst(cell))));
 
 	/*
 	 * Without a key, the caller has refreshed the mirror.  Only rows that the
@@ -272,7 +275,10 @@ collect_row(TupleTableSlot *row, void *arg)
 	self->values[self->count++] = boundary_from_datum(&self->boundary, row->tts_values[2]);
 }
 
-/* Chooses a batch of rows without a key, and has those that are queued written.  Returns its end. */
+/*
+ * Chooses a batch of rows without a key, and has those that are queued
+ * written.  Returns its end.
+ */
 static Timestamp
 prepare_keyless_batch(Eviction *self, Timestamp limit)
 {
@@ -285,7 +291,8 @@ prepare_keyless_batch(Eviction *self, Timestamp limit)
 							  psprintf("SELECT max(%1$s) FROM (SELECT %1$s FROM %2$s s"
 									   " WHERE %3$s ORDER BY 1 LIMIT %4$d) s",
 									   column, mirror_table_sql(&self->scope, mirror->source),
-									   boundary_sql(&self->boundary, "<", limit), KEYLESS_BATCH_ROWS), &last))
+									   boundary_sql(&self->boundary, "<", limit),
+									   KEYLESS_BATCH_ROWS), &last))
 		return DT_NOBEGIN;
 	batch.to = boundary_above(&self->boundary, last);
 	if (self->state.stale != NIL || !refresh_is_in_lake(mirror, &self->state) ||
@@ -394,7 +401,8 @@ may_have_due_rows(const Eviction *self)
 	TimeSpan	late = {DT_NOBEGIN, with_late_rows(self->mirror, DT_NOBEGIN)};
 
 	return cutoff_of(self, self->mirror->keep_local) != DT_NOBEGIN ||
-		(late.to != DT_NOBEGIN && mirror_queue_has_span(self->mirror, &self->boundary, late, SnapshotSelf));
+		(late.to != DT_NOBEGIN &&
+		 mirror_queue_has_span(self->mirror, &self->boundary, late, SnapshotSelf));
 }
 
 /* lake_try_all callback: removes one partition or one batch of rows from the source. */
@@ -414,7 +422,8 @@ evict(void *arg)
 	read_state(self);
 	injection_point("mirror-search");
 	partitions = cutoff == DT_NOBEGIN ? NIL : cold_partition_list(mirror->source, &self->boundary);
-	evict_rows(self, with_late_rows(mirror, row_limit(partitions, cutoff, self->state.stale == NIL)));
+	evict_rows(self,
+			   with_late_rows(mirror, row_limit(partitions, cutoff, self->state.stale == NIL)));
 	foreach_ptr(const RangePartition, partition, partitions)
 	{
 		if (self->has_progress || partition->span.to > cutoff ||
@@ -438,14 +447,17 @@ delete_expired_rows(void *arg)
 	Oid			target = self->mirror->target;
 	const LakeRelation *relation = history_open(target, InvalidOid);
 	const LakeSnapshot *before = relation->snapshot;
-	Query	   *query = internal_delete(&self->scope, target, boundary_sql(&self->boundary, "<", self->expiry));
+	Query	   *query = internal_delete(&self->scope, target,
+										boundary_sql(&self->boundary, "<", self->expiry));
 	HistoryChange tag = {
-		.kind = HISTORY_SET_REF, .is_tag = true, .seen_id = -1, .max_snapshot_age_ms = -1, .min_snapshots_to_keep = -1
+		.kind = HISTORY_SET_REF, .is_tag = true, .seen_id = -1, .max_snapshot_age_ms = -1,
+		.min_snapshots_to_keep = -1
 	};
 
 	if (before == NULL || internal_run(query, NULL, NULL) == 0)
 		return;
-	tag.ref = psprintf("keep_lake_" INT64_FORMAT "_%s", (int64) before->id, boundary_text(&self->boundary, self->expiry));
+	tag.ref = psprintf("keep_lake_" INT64_FORMAT "_%s",
+					   (int64) before->id, boundary_text(&self->boundary, self->expiry));
 	tag.snapshot_id = before->id;
 	/* The age of a tag is that of its snapshot. */
 	tag.max_ref_age_ms = RECOVERY_MS + Max(lake_now_ms() - Max(before->timestamp_ms, 0), 0);
@@ -482,9 +494,12 @@ expire_cold_rows(Eviction *self, bool is_automatic)
 		}
 	}
 	if (limit != DT_NOBEGIN && mirror->has_key)
+	{
+		const char *oldest = psprintf("min(s.%s)", quote_identifier(self->boundary.column));
+
 		(void) boundary_query_value(mirror, &self->boundary, &self->scope,
-									copied_rows_sql(self, psprintf("min(s.%s)", quote_identifier(self->boundary.column)),
-													limit), &limit);
+									copied_rows_sql(self, oldest, limit), &limit);
+	}
 	self->expiry = limit;
 	if (limit != DT_NOBEGIN)
 		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, delete_expired_rows, self);
@@ -499,17 +514,21 @@ count_hot_rows(const Mirror *mirror, const Boundary *boundary, Timestamp limit)
 	const char *sql = psprintf("%s WHERE %s", mirror_rows_sql(&scope, mirror->source, NIL),
 							   boundary_sql(boundary, "<", limit));
 
-	return limit == DT_NOBEGIN ? 0 : mirror_run_query(mirror, internal_select(&scope, sql, NIL), NULL, NULL);
+	return limit == DT_NOBEGIN ?
+		0 : mirror_run_query(mirror, internal_select(&scope, sql, NIL), NULL, NULL);
 }
 
 EvictionForecast
 eviction_forecast(const Mirror *mirror)
 {
 	/* The queue may not have the column yet, which boundary_of() requires. */
-	Boundary	boundary = {mirror->tiering_column, mirror_column_type(mirror->source, mirror->tiering_column)};
+	Boundary	boundary = {
+		mirror->tiering_column, mirror_column_type(mirror->source, mirror->tiering_column)
+	};
 	TimestampTz now = GetCurrentTransactionStartTimestamp();
 	Timestamp	local = row_limit(cold_partition_list(mirror->source, &boundary),
-								  boundary_cutoff(mirror, &boundary, now, mirror->keep_local), false);
+								  boundary_cutoff(mirror, &boundary, now, mirror->keep_local),
+								  false);
 	Timestamp	lake = boundary_cutoff(mirror, &boundary, now, mirror->keep_lake);
 	EvictionForecast rows;
 
@@ -519,7 +538,8 @@ eviction_forecast(const Mirror *mirror)
 	rows.deleted = count_hot_rows(mirror, &boundary, Min(local, lake));
 	PopActiveSnapshot();
 	if (lake != DT_NOBEGIN && mirror_has_cold_rows(mirror))
-		rows.deleted += refresh_count_cold_rows(mirror, &(QueryScope) {0}, boundary_sql(&boundary, "<", lake));
+		rows.deleted += refresh_count_cold_rows(mirror, &(QueryScope) {0},
+												boundary_sql(&boundary, "<", lake));
 	return rows;
 }
 

@@ -20,7 +20,10 @@ typedef struct EvictionForecast
 	int64		deleted;		/* rows that will leave the mirror */
 } EvictionForecast;
 
-/* Counts the rows that are due under a policy, which need not be stored.  Requires refresh_lock(). */
+/*
+ * Counts the rows that are due under a policy, which need not be stored.
+ * Requires refresh_lock().
+ */
 extern EvictionForecast eviction_forecast(const Mirror *mirror);
 
 /*

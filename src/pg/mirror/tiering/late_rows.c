@@ -70,8 +70,9 @@ unlink_batch(void *node)
 static LateKeys *
 begin_batch(Oid target, CommandId command)
 {
-	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "late keys",
-																	   ALLOCSET_DEFAULT_SIZES));
+	MemoryContext caller =
+		MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "late keys",
+												ALLOCSET_DEFAULT_SIZES));
 	LateKeys   *keys = palloc0(sizeof *keys);
 	Mirror	   *mirror = mirror_get(target);
 	MirrorState state = {.is_tiered = true};
@@ -127,12 +128,15 @@ batch_sql(QueryScope *scope, const LateKeys *keys)
 	foreach_ptr(ArrayBuildState, column, keys->columns)
 	{
 		Const	   *array = makeConst(get_array_type(column->element_type), -1,
-									  type_is_collatable(column->element_type) ? DEFAULT_COLLATION_OID : InvalidOid, -1,
+									  type_is_collatable(column->element_type) ?
+									  DEFAULT_COLLATION_OID : InvalidOid, -1,
 									  makeArrayResult(column, CurrentMemoryContext), false, false);
 
-		appendStringInfo(arrays, "%s%s", arrays->len > 0 ? ", " : "", internal_expression(scope, (Node *) array));
+		appendStringInfo(arrays, "%s%s",
+						 arrays->len > 0 ? ", " : "", internal_expression(scope, (Node *) array));
 	}
-	return psprintf("unnest(%s) q (%s)", arrays->data, mirror_column_list_sql(mirror_columns(keys->mirror->queue)));
+	return psprintf("unnest(%s) q (%s)",
+					arrays->data, mirror_column_list_sql(mirror_columns(keys->mirror->queue)));
 }
 
 /* ---- the check ---- */
@@ -155,10 +159,12 @@ find_in_lake(const LateKeys *keys, const MirrorState *state)
 	LateKeys   *found = begin_batch(mirror->target, keys->command);
 	MirrorVersion version = refresh_find_version(mirror, state);
 	QueryScope	scope = {0};
-	const char *from = psprintf("%s s WHERE %s AND %s AND EXISTS (SELECT FROM %s WHERE %s)",
-								internal_table(&scope, mirror->target), boundary_sql(boundary, ">=", keys->oldest),
-								boundary_sql(boundary, "<", Min(boundary->value, boundary_above(boundary, keys->newest))),
-								batch_sql(&scope, keys), mirror_same_key_sql(&scope, mirror));
+	const char *from =
+		psprintf("%s s WHERE %s AND %s AND EXISTS (SELECT FROM %s WHERE %s)",
+			 internal_table(&scope, mirror->target), boundary_sql(boundary, ">=", keys->oldest),
+			 boundary_sql(boundary, "<",
+						  Min(boundary->value, boundary_above(boundary, keys->newest))),
+			 batch_sql(&scope, keys), mirror_same_key_sql(&scope, mirror));
 
 	/* The transaction can be pinned to a version that lacks some cold rows. */
 	if (IsolationUsesXactSnapshot() && version_is_missing(&version))
@@ -209,14 +215,16 @@ reject_cold_keys(const LateKeys *found)
 
 	if (!is_attach)
 		GetActiveSnapshot()->curcid = found->command;
-	if (mirror_run_query(mirror, select_keys(&scope, mirror, from), describe_conflict, &report) == 0)
+	if (mirror_run_query(mirror, select_keys(&scope, mirror, from), describe_conflict,
+						 &report) == 0)
 		return;
 	if (pg_class_aclcheck(mirror->source, GetUserId(), ACL_SELECT) != ACLCHECK_OK ||
 		check_enable_rls(mirror->source, InvalidOid, true) == RLS_ENABLED)
 		report.detail = NULL;
 	ereport(ERROR,
 			errcode(ERRCODE_UNIQUE_VIOLATION),
-			errmsg("duplicate key value conflicts with a cold row of table \"%s\"", get_rel_name(mirror->source)),
+			errmsg("duplicate key value conflicts with a cold row of table \"%s\"",
+				   get_rel_name(mirror->source)),
 			report.detail != NULL ? errdetail_internal("%s", report.detail) : 0,
 			errhint("Change the cold row with UPDATE on \"%s\", or DELETE it there first.",
 					get_rel_name(mirror->target)));
@@ -282,7 +290,8 @@ late_rows_check(uint64 since)
 /* ---- entry points ---- */
 
 void
-late_rows_add(Oid target, Oid queue, TupleTableSlot *row, const AttrNumber *attnums, CommandId command)
+late_rows_add(Oid target, Oid queue, TupleTableSlot *row, const AttrNumber *attnums,
+			  CommandId command)
 {
 	LateKeys   *keys = NULL;
 	dlist_iter	iter;
@@ -293,7 +302,8 @@ late_rows_add(Oid target, Oid queue, TupleTableSlot *row, const AttrNumber *attn
 
 		if (batch->subtransaction != GetCurrentSubTransactionId())
 			break;
-		if (batch->mirror->queue == queue && (batch->command == InvalidCommandId) == (command == InvalidCommandId))
+		if (batch->mirror->queue == queue &&
+			(batch->command == InvalidCommandId) == (command == InvalidCommandId))
 			keys = batch;
 	}
 	if (keys == NULL)

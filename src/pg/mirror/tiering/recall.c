@@ -52,8 +52,10 @@ fill_gap(const Recall *self, Oid parent, TimeSpan gap)
 		return;
 	name = ChooseRelationName(get_rel_name(parent), NULL, "cold", schema, false);
 	ddl_run(psprintf("CREATE TABLE %s PARTITION OF %s FOR VALUES FROM (%s) TO (%s) USING heap",
-					 quote_qualified_identifier(ddl_schema_name(schema), name), ddl_quoted_name(parent),
-					 gap.from == DT_NOBEGIN ? "MINVALUE" : quote_literal_cstr(boundary_text(boundary, gap.from)),
+					 quote_qualified_identifier(ddl_schema_name(schema), name),
+					 ddl_quoted_name(parent),
+					 gap.from == DT_NOBEGIN ?
+					 "MINVALUE" : quote_literal_cstr(boundary_text(boundary, gap.from)),
 					 quote_literal_cstr(boundary_text(boundary, gap.to))));
 }
 
@@ -66,8 +68,10 @@ create_partitions(const Recall *self, Oid parent)
 
 	if (!strings_equal(mirror_partition_column(parent), self->boundary.column))
 		return;
-	key = (Form_pg_partitioned_table) GETSTRUCT(SearchSysCacheCopy1(PARTRELID, ObjectIdGetDatum(parent)));
-	if (key->partstrat != PARTITION_STRATEGY_RANGE || key->partnatts != 1 || OidIsValid(key->partdefid))
+	key = (Form_pg_partitioned_table) GETSTRUCT(SearchSysCacheCopy1(PARTRELID,
+																	ObjectIdGetDatum(parent)));
+	if (key->partstrat != PARTITION_STRATEGY_RANGE || key->partnatts != 1 ||
+		OidIsValid(key->partdefid))
 		return;
 	foreach_ptr(const RangePartition, partition, cold_partition_list(parent, &self->boundary))
 	{
@@ -92,7 +96,9 @@ insert_rows(void *arg)
 {
 	Recall	   *self = arg;
 	const Mirror *mirror = self->mirror;
-	ErrorContextCallback context = {error_context_stack, explain_error, get_rel_name(mirror->target)};
+	ErrorContextCallback context = {
+		error_context_stack, explain_error, get_rel_name(mirror->target)
+	};
 	QueryScope	scope = {0};
 	List	   *columns = NIL;
 	List	   *triggers;
@@ -107,7 +113,8 @@ insert_rows(void *arg)
 		create_partitions(self, relid);
 	triggers = mirror_suspend_triggers(mirror, mirror_source_tables(mirror->source, NoLock));
 	self->rows = internal_run(internal_insert(&scope, mirror->source,
-											  mirror_rows_sql(&scope, mirror->target, columns)), NULL, NULL);
+											  mirror_rows_sql(&scope, mirror->target, columns)),
+							  NULL, NULL);
 	mirror_resume_triggers(triggers);
 	error_context_stack = context.previous;
 }
@@ -126,7 +133,8 @@ recall_cold_rows(const Mirror *mirror)
 {
 	MirrorState state = mirror_state_read(mirror->target, NULL);
 	Recall		self = {mirror, boundary_of(mirror, &state)};
-	List	   *dropped = list_difference(mirror_columns(mirror->target), mirror_columns(mirror->source));
+	List	   *dropped = list_difference(mirror_columns(mirror->target),
+										  mirror_columns(mirror->source));
 	SavedIdentity caller;
 
 	if (IsolationUsesXactSnapshot())
@@ -136,8 +144,10 @@ recall_cold_rows(const Mirror *mirror)
 	if (dropped != NIL)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot move the cold rows of mirror \"%s\" back", get_rel_name(mirror->target)),
-				errdetail("They have values in column \"%s\", which the source lacks.", strVal(linitial(dropped))),
+				errmsg("cannot move the cold rows of mirror \"%s\" back",
+					   get_rel_name(mirror->target)),
+				errdetail("They have values in column \"%s\", which the source lacks.",
+						  strVal(linitial(dropped))),
 				errhint("Copy the values that you need, and drop that column from the mirror with ALTER TABLE."));
 	lock_table(mirror->target);
 	foreach_oid(relid, mirror_source_tables(mirror->source, AccessExclusiveLock))
@@ -147,14 +157,16 @@ recall_cold_rows(const Mirror *mirror)
 	if (!has_privs_of_role(GetUserId(), mirror->owner) || !identity_callers_have(mirror->owner))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("cannot move the cold rows of mirror \"%s\" back for a less privileged caller", get_rel_name(mirror->target)),
+				errmsg("cannot move the cold rows of mirror \"%s\" back for a less privileged caller",
+					   get_rel_name(mirror->target)),
 				errhint("Run the command as the table's owner, outside any SECURITY DEFINER function."));
 	caller = refresh_become_owner(mirror);
 	(void) identity_forbid_user_code(false);
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
 	if (self.boundary.value != DT_NOBEGIN || mirror_is_being_restored(mirror))
-		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE, .reads_cold_rows = true}, insert_rows, &self);
+		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE, .reads_cold_rows = true},
+						  insert_rows, &self);
 	PopActiveSnapshot();
 	identity_restore(&caller);
 	return self.rows;

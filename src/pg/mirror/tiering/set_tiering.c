@@ -43,10 +43,12 @@ check_column(const Mirror *mirror, const char *column)
 				errmsg("column \"%s\" of relation \"%s\" does not exist",
 					   column, get_rel_name(mirror->source)));
 	if ((type != DATEOID && type != TIMESTAMPOID && type != TIMESTAMPTZOID) ||
-		options_find(GetForeignColumnOptions(mirror->target, get_attnum(mirror->target, column)), "lake_type") != NULL)
+		options_find(GetForeignColumnOptions(mirror->target, get_attnum(mirror->target, column)),
+					 "lake_type") != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_DATATYPE_MISMATCH),
-				errmsg("tiering column \"%s\" must have type date, timestamp or timestamptz", column));
+				errmsg("tiering column \"%s\" must have type date, timestamp or timestamptz",
+					   column));
 	if (get_attgenerated(mirror->source, attnum) == 'v')
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -77,7 +79,10 @@ void
 tiering_set_policy(Mirror *mirror, const char *column, const Interval *keep_local,
 				   const Interval *keep_lake, const char *time_zone)
 {
-	/* A crash could otherwise part the boundary from the rows that it describes. */
+	/*
+	 * A crash could otherwise part the boundary from the rows that it
+	 * describes.
+	 */
 	if (mirror_is_external(mirror))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -89,7 +94,8 @@ tiering_set_policy(Mirror *mirror, const char *column, const Interval *keep_loca
 	check_interval(keep_local, "keep_local");
 	check_interval(keep_lake, "keep_lake");
 	if (keep_local != NULL && keep_lake != NULL &&
-		DatumGetBool(DirectFunctionCall2(interval_lt, PointerGetDatum(keep_lake), PointerGetDatum(keep_local))))
+		DatumGetBool(DirectFunctionCall2(interval_lt, PointerGetDatum(keep_lake),
+										 PointerGetDatum(keep_local))))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("keep_lake must not be shorter than keep_local"));
@@ -112,7 +118,8 @@ tiering_set_policy(Mirror *mirror, const char *column, const Interval *keep_loca
 static void
 extend_key(Mirror *mirror)
 {
-	List	   *key = lappend(mirror_columns(mirror->queue), makeString(pstrdup(mirror->tiering_column)));
+	List	   *key = lappend(mirror_columns(mirror->queue),
+							  makeString(pstrdup(mirror->tiering_column)));
 	int64		entries;
 
 	LockRelationOid(mirror->queue, AccessExclusiveLock);
@@ -121,7 +128,8 @@ extend_key(Mirror *mirror)
 	PopActiveSnapshot();
 	mirror_create_queue(mirror, key, entries < MAX_LISTED_ENTRIES);
 	mirror_state_mark_stale(mirror->target, entries == 0 ? MIRROR_NO_ROWS :
-							entries < MAX_LISTED_ENTRIES ? MIRROR_SHORT_KEYS : MIRROR_ALL_ROWS, true);
+							entries < MAX_LISTED_ENTRIES ? MIRROR_SHORT_KEYS : MIRROR_ALL_ROWS,
+							true);
 }
 
 /* Sets or removes PROPERTY_MIRROR_TIERED, which the refresh of an idle mirror would not do. */
@@ -151,11 +159,15 @@ begin_tiering(Mirror *mirror)
 
 	(void) mirror_writer_check_database(relation);
 
-	/* A tiered mirror would take the refreshes from before a restore for unknown cold rows. */
+	/*
+	 * A tiered mirror would take the refreshes from before a restore for
+	 * unknown cold rows.
+	 */
 	if (mirror_find_version(relation, &state).last_refresh > state.refresh)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("mirror \"%s\" has not been refreshed since it was restored", relation->name),
+				errmsg("mirror \"%s\" has not been refreshed since it was restored",
+					   relation->name),
 				errhint("Call lake.refresh_mirrors() first."));
 	if (table->format->write_options(lake_current_arena(), table)->spec->field_count == 0)
 		definition_change_add(relation, &evolution);
@@ -167,7 +179,8 @@ begin_tiering(Mirror *mirror)
 
 	/* A snapshot from an earlier period of tiering must notice that it ended. */
 	mirror_state_set_tiering(mirror->target,
-							 &(TieringState) {DT_NOBEGIN, mirror_state_read(mirror->target, NULL).tiering.drops});
+							 &(TieringState) {DT_NOBEGIN, mirror_state_read(mirror->target,
+																			NULL).tiering.drops});
 	identity_restore(&caller);
 }
 
@@ -214,7 +227,8 @@ lakefdw_set_tiering(PG_FUNCTION_ARGS)
 	while (mirror == NULL);
 	was_tiered = mirror->tiering_column != NULL;
 	if (PG_ARGISNULL(1))
-		return inspect_row(fcinfo, (Datum[]) {Int64GetDatum(was_tiered ? end_tiering(mirror) : 0), 0},
+		return inspect_row(fcinfo,
+						   (Datum[]) {Int64GetDatum(was_tiered ? end_tiering(mirror) : 0), 0},
 						   (bool[]) {false, false});
 	tiering_set_policy(mirror, NameStr(*PG_GETARG_NAME(1)),
 					   PG_ARGISNULL(2) ? NULL : PG_GETARG_INTERVAL_P(2),

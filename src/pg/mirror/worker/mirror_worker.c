@@ -27,7 +27,8 @@ request_visits(void)
 	ListCell   *cell;
 
 	foreach(cell, owners)
-		worker_schedule_add((WorkerVisit) {MyDatabaseId, lfirst_oid(cell), false, visit.due_at}, false);
+		worker_schedule_add((WorkerVisit) {MyDatabaseId, lfirst_oid(cell), false, visit.due_at},
+							false);
 	visit.due_at = TimestampTzPlusMilliseconds(visit.due_at, lake_mirror_interval_ms);
 	if (owners != NIL)
 		worker_schedule_add(visit, false);
@@ -74,7 +75,8 @@ lakefdw_mirror_worker_main(Datum database)
 	 * per change, so with the inherited value we would schedule the next one
 	 * late or never.  A database's own setting still takes precedence.
 	 */
-	SetConfigOption("lakefdw.mirror_interval", psprintf("%d", visit.interval_ms), PGC_SIGHUP, PGC_S_FILE);
+	SetConfigOption("lakefdw.mirror_interval", psprintf("%d", visit.interval_ms), PGC_SIGHUP,
+					PGC_S_FILE);
 	worker_run(DatumGetObjectId(database), make_visit);
 }
 

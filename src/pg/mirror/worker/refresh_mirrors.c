@@ -277,7 +277,8 @@ vacuum_queue(void *arg)
 	pages = RelationGetNumberOfBlocks(queue);
 	PushActiveSnapshot(GetTransactionSnapshot());
 	params.truncate = pages >= BUSY_TRUNCATE_PAGES ||
-		(pages >= QUIET_TRUNCATE_PAGES && mirror_queue_count(job->mirror, GetActiveSnapshot(), 1) == 0) ?
+		(pages >= QUIET_TRUNCATE_PAGES &&
+		 mirror_queue_count(job->mirror, GetActiveSnapshot(), 1) == 0) ?
 		VACOPTVALUE_ENABLED : VACOPTVALUE_DISABLED;
 	progress_end();
 	if (pages >= VACUUM_PAGES)
@@ -305,7 +306,8 @@ run_step(const MirrorPass *pass, const MirrorJob *job, int64 patience,
 		 void (*function) (void *arg), void *arg)
 {
 	return maintenance_step((StepObject) {pass->owner, job->mirror->target},
-							pass->is_limited ? (int) Min(patience, MAX_PATIENCE) : 0, function, arg);
+							pass->is_limited ? (int) Min(patience, MAX_PATIENCE) : 0,
+							function, arg);
 }
 
 static void
@@ -336,9 +338,11 @@ static void
 record_failure(const MirrorJob *job, const char *message, int64 min_wait_ms)
 {
 	int			failures = Min(job->status->trouble.failures, 20);
-	int64		wait_ms = Min((1 << failures) - 1, MAX_RETRY_INTERVALS) * (int64) lake_mirror_interval_ms;
+	int64		wait_ms = Min((1 << failures) - 1, MAX_RETRY_INTERVALS) *
+		(int64) lake_mirror_interval_ms;
 	MirrorTrouble trouble = {
-		.failures = failures + 1, .retry_at = time_after(Max(wait_ms, min_wait_ms)), .message = message
+		.failures = failures + 1, .retry_at = time_after(Max(wait_ms, min_wait_ms)),
+		.message = message
 	};
 
 	commit_trouble(job, &trouble);
@@ -565,7 +569,8 @@ refresh_automatically(WorkerVisit *visit)
 	else
 	{
 		if (slow != NIL)
-			worker_schedule_add((WorkerVisit) {MyDatabaseId, pass.owner, true, time_after(0)}, false);
+			worker_schedule_add((WorkerVisit) {MyDatabaseId, pass.owner, true, time_after(0)},
+								false);
 		run_jobs(&pass, quick);
 	}
 	foreach_ptr(const MirrorJob, job, pass.jobs)
