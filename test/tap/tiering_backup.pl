@@ -268,7 +268,10 @@ foreach my $dump (qw(schemas untiered))
 {
 	start_over($REFRESH);
 	like(restore($dump, '--clean'), $DETACHED, "$dump in place: the mirrors are detached");
-	sql("$REFRESH SELECT lake.process_deletions()");
+
+	# The restore has dropped the foreign tables, but their files must never be deleted.
+	sql("$REFRESH UPDATE lake.deletion_queue SET queued_at = '2000-01-01';
+		SELECT lake.process_deletions()");
 	all_return('SELECT count(*), sum(id) FROM %_lake', '5|15', 'and keep their rows');
 	sql(for_all('DELETE FROM % WHERE id <> 3; INSERT INTO % VALUES (4, current_date)'));
 	sql(attach_sql());
