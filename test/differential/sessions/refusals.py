@@ -15,6 +15,8 @@ REFUSALS = [
     ("history", "42704", "branch or tag|wap.id|has expired|has no snapshots"),
     # Delta's log lists versions whose files VACUUM has deleted.  Iceberg's files are under data/.
     ("history", "58P01", r'data file "(?!.*/data/)'),
+    # A regclass argument names the table that swap_source() drops while the function waits.
+    ("maintain migrate", "42P01", "relation with OID"),
     # Commands that would lose rows, and changes of an untiered mirror
     ("migrate", "22023", "keep_local|keep_lake"),
     ("migrate", "55000", "They have values in column .*_dropped"),
