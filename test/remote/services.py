@@ -148,17 +148,11 @@ class SingleTable:
 class S3Tables(Scenario, Managed, SingleTable, ServiceTest):
     service = hosted_services.S3Tables
 
-    def test_keep_lake_is_refused(self):
+    def test_tiering_is_refused(self):
         self.db.run(f"""CREATE TABLE visits (id int PRIMARY KEY, at date);
                         SELECT lake.mirror('visits', '{self.name}', '{{"partition_by": "month(at)"}}')""")
-        self.assertFails("SELECT lake.set_tiering('visits', 'at', '1 day', '1 year')", "0A000", "keep_lake")
-        self.db.run("SELECT lake.set_tiering('visits', 'at', '1 day'); INSERT INTO visits VALUES (1, '2000-01-01')")
-
-        # A restore does not open the lake table, and so can bring such a policy.
-        self.db.run("UPDATE lake_private.mirrors SET keep_lake = '1 year' WHERE source = 'visits'::regclass")
-        self.db = self.connect()
-        self.assertFails("CALL lake.refresh_mirrors('visits')", "0A000", "keep_lake")
-        self.assertEqual(self.db.run("SELECT id FROM visits_lake"), [(1,)])
+        self.assertFails("SELECT lake.set_tiering('visits', 'at', '1 day')",
+                         "0A000", "external catalog")
 
     def test_second_table_in_a_transaction(self):
         self.create_table("u")
