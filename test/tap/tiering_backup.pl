@@ -211,16 +211,17 @@ start_over($REFRESH . for_all('UPDATE %_lake SET v = 8 WHERE id = 5'));
 like(restore('sources', '--clean'), $DETACHED, 'restoring a source detaches its mirror');
 sql($REFRESH);
 has_rows($DUMPED, 'which keeps its rows');
-like(messages(attach_sql($_)), qr/cannot attach.*delete those that you do not want/s,
+like(messages(attach_sql($_)), qr/cannot attach.*delete unwanted ones/s,
 	"the old row of $_ neither replaces nor repeats the cold one") foreach @TABLES;
 sql(for_all('DELETE FROM % WHERE id = 5') . attach_sql());
 resumes('sources');
 all_return('SELECT v FROM %_lake WHERE id = 5', 8, 'with the chosen version');
 
-# The queue ends with the trigger, so the deleted old row 6 cannot be told from a cold row.
+# The queue ends with the trigger, so the deleted rows 6 and 7 remain in the mirrors.
 start_over('');
 restore('sources', '--clean');
-sql(attach_sql() . for_all('DELETE FROM %_lake WHERE id = 6'));
+like(messages(attach_sql('app.keyed')), qr/source lacks some/, 'a hot row is not deleted silently');
+sql(for_all('DELETE FROM %_lake WHERE id IN (6, 7)') . attach_sql());
 resumes('sources with queued changes');
 
 # pg_restore --table omits the triggers and the keys, so the mirrors end as with DROP TABLE.
@@ -239,8 +240,8 @@ append_to_file("$dir/list", $list =~ s/.*(_lake|SCHEMA) .*//gr);
 like(restore('untiered', '--clean', "--use-list=$dir/list"), $DETACHED, 'untiered sources');
 sql($REFRESH);
 has_rows('1 2 3|1 2 3 4 5', 'do not replace the cold rows');
-sql(for_all('DELETE FROM % WHERE id < 3', 'keyless') . attach_sql());
-sql(for_all('INSERT INTO % VALUES (4, current_date)'));
+sql(for_all('DELETE FROM % WHERE id < 3', 'keyless'));
+sql(for_all('INSERT INTO % SELECT * FROM %_lake WHERE id = 4') . attach_sql());
 resumes('untiered sources');
 
 # ---- one partition ----
@@ -273,7 +274,7 @@ foreach my $dump (qw(schemas untiered))
 	sql("$REFRESH UPDATE lake.deletion_queue SET queued_at = '2000-01-01';
 		SELECT lake.process_deletions()");
 	all_return('SELECT count(*), sum(id) FROM %_lake', '5|15', 'and keep their rows');
-	sql(for_all('DELETE FROM % WHERE id <> 3; INSERT INTO % VALUES (4, current_date)'));
+	sql(for_all('DELETE FROM % WHERE id <> 3; INSERT INTO % SELECT * FROM %_lake WHERE id = 4'));
 	sql(attach_sql());
 	resumes("$dump in place");
 }
