@@ -177,6 +177,8 @@ RESET ROLE;
 -- A new source does not lift row-level security.
 CREATE TABLE exposed (LIKE wider INCLUDING ALL);
 SELECT lake.attach_mirror('exposed', 't_lake', 'at', '2021-01-01');
+DROP TABLE wider;
+SELECT lake.attach_mirror('exposed', 't_lake', 'at', '2021-01-01');
 
 -- A second foreign table, as from an edited dump, cannot take the lake table with it.
 SELECT option_value AS uuid FROM pg_foreign_table, pg_options_to_table(ftoptions)
@@ -186,6 +188,8 @@ CREATE FOREIGN TABLE twin (id bigint) SERVER tiering_attach
 
 -- Without a key, a dump shows that an UPDATE has made a row old.
 UPDATE log SET at = '2020-01-01';
+SELECT entries FROM lake.lakefdw_dump_mirrors() WHERE source = 'tiering_attach.log';
+ALTER TABLE log ADD n int DEFAULT 1;
 SELECT entries FROM lake.lakefdw_dump_mirrors() WHERE source = 'tiering_attach.log';
 CALL lake.refresh_mirrors('log');
 TABLE log_lake ORDER BY note;

@@ -224,12 +224,11 @@ like(messages(attach_sql('app.keyed')), qr/source lacks some/, 'a hot row is not
 sql(for_all('DELETE FROM %_lake WHERE id IN (6, 7)') . attach_sql());
 resumes('sources with queued changes');
 
-# pg_restore --table omits the triggers and the keys, so the mirrors end as with DROP TABLE.
+# pg_restore --table omits the triggers and the keys, and drops the sources directly.
 start_over($REFRESH);
-restore('whole', qw(--clean -t keyed -t keyless));
-sql(for_all("DELETE FROM % WHERE id = 5;
-	SELECT lake.attach_mirror('%', '%_lake', 'at', '2001-01-01');
-	SELECT lake.set_tiering('%', 'at', '90 days')", 'key'));
+like(restore('whole', qw(--clean -t keyed -t keyless)), $DETACHED, 'sources without triggers');
+is(sql('SELECT count(tiering_boundary) FROM lake.mirrors'), 6, 'keep their boundaries');
+sql(for_all('DELETE FROM % WHERE id = 5', 'key') . attach_sql('key'));
 resumes('sources without triggers');
 
 # ---- sources from before tiering began, which have all cold rows ----
@@ -287,6 +286,7 @@ dump_to('schemas', qw(-n app -n shop));
 new_database();
 sql($SERVER);
 like(restore('schemas'), $DETACHED, 'mirrors without the catalog are detached');
+like(messages(attach_sql('app.keyed')), qr/not in the catalog/, 'and cannot be attached yet');
 sql($REFRESH);
 restore('refreshed', qw(--data-only -n lake -t iceberg_tables -t catalog_identity));
 like(messages($CLAIM), $DETACHED, 'and stay so without a boundary');

@@ -201,8 +201,8 @@ mirror_queue_visit(Oid relid, Snapshot snapshot, RowCallback callback, void *arg
 	table_close(queue, NoLock);
 }
 
-void
-mirror_visit_old_keys(const Mirror *mirror, Oid relid, RowCallback callback)
+static void
+visit_old_rows(const Mirror *mirror, Oid relid, RowCallback callback)
 {
 	MirrorState state = mirror_state_read(mirror->target, NULL);
 	List	   *key = mirror_columns(mirror->queue);
@@ -210,7 +210,7 @@ mirror_visit_old_keys(const Mirror *mirror, Oid relid, RowCallback callback)
 	Boundary	boundary;
 	const char *sql;
 
-	if (!mirror->has_key || !state.is_tiered || state.tiering.boundary == DT_NOBEGIN)
+	if (!state.is_tiered || state.tiering.boundary == DT_NOBEGIN)
 		return;
 	boundary = boundary_of(mirror, &state);
 	sql = boundary_rows_sql(&scope, relid, key, &boundary);
@@ -219,6 +219,20 @@ mirror_visit_old_keys(const Mirror *mirror, Oid relid, RowCallback callback)
 							internal_select(&scope, sql, mirror_column_types(mirror->queue, key)),
 							callback, unconstify(Mirror *, mirror));
 	PopActiveSnapshot();
+}
+
+void
+mirror_visit_old_keys(const Mirror *mirror, Oid relid, RowCallback callback)
+{
+	if (mirror->has_key)
+		visit_old_rows(mirror, relid, callback);
+}
+
+void
+mirror_queue_late_rows(const Mirror *mirror)
+{
+	if (!mirror->has_key && mirror->phase == MIRROR_TIERED)
+		visit_old_rows(mirror, mirror->source, mirror_queue_receive);
 }
 
 /* RowCallback.  A restored row may be a copy of a cold one, which its queued key would delete. */

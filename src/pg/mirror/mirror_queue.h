@@ -48,6 +48,9 @@ extern void mirror_queue_old_rows(const Mirror *mirror, Oid relid);
 /* Passes those keys to a callback instead, whose argument is the Mirror. */
 extern void mirror_visit_old_keys(const Mirror *mirror, Oid relid, RowCallback callback);
 
+/* Refills the new queue of a tiered mirror without a key; see invariant 3 of boundary.c. */
+extern void mirror_queue_late_rows(const Mirror *mirror);
+
 /* Returns the number of entries that the snapshot sees, but stops counting at limit. */
 extern int64 mirror_queue_count(const Mirror *mirror, Snapshot snapshot, int64 limit);
 

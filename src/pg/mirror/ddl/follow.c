@@ -161,6 +161,25 @@ source_leaves(const Node *statement, const Mirror *mirror)
 	remember_leaving(statement, list_make1_oid(mirror->source));
 }
 
+/*
+ * pg_restore --table drops a source without dropping its triggers first.  If the mirror ended, it
+ * would forget the boundary that protects its cold rows from the older ones in the dump.
+ */
+static void
+source_is_replaced(const Node *statement, const Mirror *mirror)
+{
+	Timestamp	boundary = mirror_latest_boundary(mirror).value;
+	TieringState tiering;
+
+	ddl_protect_main("drop the source of", get_rel_name(mirror->target));
+	privilege_check_owner(mirror->source);
+	source_leaves(statement, mirror);
+	tiering = mirror_state_read(mirror->target, NULL).tiering;
+	tiering.boundary = boundary;
+	mirror_state_set_tiering(mirror->target, &tiering);
+	mirror_detach(mirror_of_target(mirror->target), _("A restore has dropped its source."));
+}
+
 static _Noreturn void
 throw_concurrent_change(Oid relid)
 {
@@ -351,7 +370,9 @@ before_drop_table(const Node *statement, const RangeVar *name)
 		{
 			Mirror	   *mirror = mirror_of_source(lfirst_oid(cell));
 
-			if (is_tiered(mirror))
+			if (is_tiered(mirror) && session_restores_dump())
+				source_is_replaced(statement, mirror);
+			else if (is_tiered(mirror))
 				source_leaves(statement, mirror);
 		}
 		partition_leaves(statement, relid, AccessExclusiveLock);

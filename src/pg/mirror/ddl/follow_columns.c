@@ -476,6 +476,8 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 		late_rows_check_attached(mirror, mirror->source);
 	if (needs_refresh)
 		cold_columns_finish(mirror->target);
+	else if (columns.spoils_queue)
+		mirror_queue_late_rows(mirror);
 	check_not_null(mirror, change, columns.rewritten);
 	foreach_ptr(const char, name, kept)
 		cold_columns_release(mirror, name);

@@ -238,12 +238,37 @@ refuse(const Mirror *mirror, const char *detail, const char *hint)
 			errhint("%s", hint));
 }
 
+/* LIKE copies no policies, and the mirror's readers would see the rows that they hid. */
+static void
+require_row_security(Oid target, Oid source)
+{
+	if (check_enable_rls(source, InvalidOid, true) == RLS_NONE)
+		refuse(&(Mirror) {target, .source = source},
+			   _("Its former source had row-level security."),
+			   _("Enable row-level security on the new source first."));
+}
+
+/* The empty table that a dump leaves without the catalog must not pass for the archive. */
+static void
+require_lake_table(const Mirror *mirror, Oid source)
+{
+	SavedIdentity caller = refresh_become_owner(mirror);
+
+	if (mirror_awaits_data(history_open(mirror->target, InvalidOid)))
+		refuse(&(Mirror) {mirror->target, .source = source},
+			   _("Its lake table is not in the catalog, so any cold rows are missing."),
+			   _("Restore the whole database.  If the lake table has been dropped, recover it with lake.register_table() within lakefdw.deletion_delay.  To do without it, drop the foreign table and call lake.mirror()."));
+	identity_restore(&caller);
+}
+
 /* Returns the locked table as a detached mirror.  The last changes of a source reach it first. */
 static Mirror *
 take_target(Oid target, Oid source)
 {
 	Mirror	   *mirror = mirror_get(target);
 
+	if (mirror_is_restricted(target))
+		require_row_security(target, source);
 	if (mirror == NULL)
 	{
 		/* Any other foreign table could map the lake table of another mirror. */
@@ -256,20 +281,14 @@ take_target(Oid target, Oid source)
 								.phase = MIRROR_DETACHED});
 		return mirror_get(target);
 	}
+	if (mirror->phase == MIRROR_DETACHED || mirror->phase == MIRROR_RESTORED)
+		require_lake_table(mirror, source);
 	if (mirror->phase == MIRROR_PLAIN || mirror->phase == MIRROR_TIERED)
 	{
 		(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
 		mirror = refresh_lock(target);
-
-		/*
-		 * LIKE copies no policies, and the mirror's readers would see the
-		 * rows that they hide.
-		 */
-		if (check_enable_rls(mirror->source, InvalidOid, true) != RLS_NONE &&
-			check_enable_rls(source, InvalidOid, true) == RLS_NONE)
-			refuse(&(Mirror) {target, .source = source},
-				   _("Only its present source has row-level security."),
-				   _("Enable row-level security on the new source first."));
+		if (check_enable_rls(mirror->source, InvalidOid, true) != RLS_NONE)
+			require_row_security(target, source);
 		(void) refresh_embedded(mirror, GetLatestSnapshot(), (TimeSpan) {DT_NOBEGIN, DT_NOBEGIN});
 		CommandCounterIncrement();
 	}
@@ -287,7 +306,8 @@ register_source(Mirror *mirror, Oid source, const char *column)
 	mirror_check_target_triggers(mirror->target);
 	mirror->source = source;
 	if (difference != NULL)
-		refuse(mirror, difference, _("Alter one of the tables so that they match."));
+		refuse(mirror, difference,
+			   _("Alter one of the tables so that they match.  Before you alter a mirror that has a source, call lake.drop_mirror()."));
 	tiering_set_policy(mirror, column, mirror->keep_local, mirror->keep_lake, mirror->time_zone);
 	mirror_check_tiering_key(mirror, false);
 
@@ -343,7 +363,7 @@ check_rows(const Mirror *mirror, const Boundary *boundary, const MirrorState *fo
 	if (source_lacks_rows(mirror, boundary, DT_NOEND))
 		refuse(mirror,
 			   psprintf(_("The source lacks some of its rows with %s or without a time."), recent),
-			   _("To keep them as cold rows, choose a later boundary.  To discard them, delete them from the mirror, or from its source if it still has one."));
+			   _("To keep them, insert them into the source, or choose a later boundary.  To discard them, delete them from the mirror, or from its source if it still has one."));
 	if (source_repeats_rows(mirror, boundary, mirror->target))
 		refuse(mirror, mirror->has_key ?
 			   _("Below the boundary, the tables have different rows with the same key.") :

@@ -242,6 +242,10 @@ lakefdw_set_tiering(PG_FUNCTION_ARGS)
 	if (!was_tiered)
 		begin_tiering(mirror);
 	mirror_store(mirror);
+
+	/* A dump has the policy only once there is a boundary. */
+	if (mirror->phase == MIRROR_SCHEMA_ONLY && mirror_may_write(mirror))
+		(void) refresh_embedded(mirror, GetLatestSnapshot(), (TimeSpan) {DT_NOBEGIN, DT_NOBEGIN});
 	state = mirror_state_read(mirror->target, NULL);
 	state.tiering.resume_at = state.tiering.expired_at = 0;
 	if (state.is_tiered)
