@@ -172,7 +172,7 @@ lake_relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel
 	mirror_hide_indexes(relid, rel);
 	not_null_mask(root, relid, rel);
 	member_placeholders_add(root, relid, is_parent, rel);
-	plan_note_relation(root, rel);
+	plan_note_relation(rel);
 	vector_path_note_relation(root, rel);
 	write_path_note_relation(root);
 	row_marks_remove(root, rel);

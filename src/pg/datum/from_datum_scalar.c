@@ -49,7 +49,8 @@ type_text(const LakeType *type)
 	return name_from_lake(lake_type_text(arena, type));
 }
 
-pg_noinline void
+/* Reports that a number, given as text, does not fit the lake type. */
+static _Noreturn void
 writer_throw_range(const char *name, const LakeType *type, const char *value)
 {
 	ereport(ERROR,

@@ -19,10 +19,6 @@
  */
 extern void datum_writer_init_scalar(DatumWriter *writer, Oid base);
 
-/* Reports that a number, given as text, does not fit the lake type. */
-extern _Noreturn void writer_throw_range(const char *name, const LakeType *type,
-										 const char *value);
-
 /* Appends a numeric as a decimal, int or long. */
 extern void writer_put_numeric(const char *name, const LakeType *type,
 							   Numeric numeric, VectorBuilder *out);

@@ -139,7 +139,7 @@ plan_query(planner_hook_type planner, Query *query, const char *text, int option
 }
 
 void
-plan_note_relation(PlannerInfo *root, RelOptInfo *rel)
+plan_note_relation(RelOptInfo *rel)
 {
 	if (!is_planning || !plan_is_lake_rel(rel))
 		return;

@@ -15,6 +15,6 @@ extern PlannedStmt *plan_query(planner_hook_type planner, Query *query, const ch
  * If it is a lake table, also sets plan_reads_lake.
  * Called from get_relation_info_hook, before any relation of the query level is excluded.
  */
-extern void plan_note_relation(PlannerInfo *root, RelOptInfo *rel);
+extern void plan_note_relation(RelOptInfo *rel);
 
 #endif							/* LAKE_PLANNER_HOOK_H */

@@ -251,8 +251,7 @@ is_bound(MetricKind kind)
 }
 
 Datum
-entry_json_metrics(EntryJson *json, const FileEntry *entry,
-				   MetricKind kind)
+entry_json_metrics(const FileEntry *entry, MetricKind kind)
 {
 	JsonbValue	object;
 

@@ -26,8 +26,7 @@ extern Datum entry_json_partition(EntryJson *json, const LakeValue *values);
  * Returns an object that maps field IDs to counts, or to bounds in hex.  The
  * entry must have this kind of metric.
  */
-extern Datum entry_json_metrics(EntryJson *json, const FileEntry *entry,
-								MetricKind kind);
+extern Datum entry_json_metrics(const FileEntry *entry, MetricKind kind);
 
 /* Returns the data_file column of lake.entries(). */
 extern Datum entry_json_data_file(EntryJson *json, const FileEntry *entry,

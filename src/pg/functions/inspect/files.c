@@ -173,7 +173,7 @@ fill_file_row(EntryRow *row)
 	{
 		if (entry->metrics[i].fields != NULL && is_wanted(row, FILES_COLUMN_SIZES + i))
 			set_column(row, FILES_COLUMN_SIZES + i,
-					   entry_json_metrics(row->json, entry, (MetricKind) i));
+					   entry_json_metrics(entry, (MetricKind) i));
 	}
 	set_bytes(row, FILES_KEY_METADATA, entry->key_metadata);
 	set_list(row, FILES_SPLIT_OFFSETS, &entry->split_offsets, INT8OID);

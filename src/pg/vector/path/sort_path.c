@@ -153,8 +153,7 @@ group_operators(const CustomPath *path, int group_count)
 }
 
 void
-vector_sort_path_set_bound(PlannerInfo *root, Path *sort, int group_count, int64 bound,
-						   bool is_dense)
+vector_sort_path_set_bound(Path *sort, int group_count, int64 bound, bool is_dense)
 {
 	CustomPath *path = castNode(CustomPath, sort);
 	List	   *keys = linitial(path->custom_private);
@@ -228,7 +227,7 @@ add_top_n_path(PlannerInfo *root, RelOptInfo *output, Path *input, bool is_parti
 	key = key_expr(linitial(linitial(((CustomPath *) path)->custom_private)), input);
 	if (IsA(key, Var) || (exprType(key) != NUMERICOID && exprType(key) != FLOAT8OID))
 		return;
-	vector_sort_path_set_bound(root, path, 0, root->limit_tuples, false);
+	vector_sort_path_set_bound(path, 0, root->limit_tuples, false);
 	path->rows = Min(root->limit_tuples, input->rows);
 	path->startup_cost = path->total_cost = vector_path_input_cost(input) + NODE_START_COST +
 		input->rows * COMPARISON_COST * cpu_operator_cost;
@@ -249,7 +248,7 @@ add_distinct_on_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 	if (count == 0 || !pathkeys_contained_in(root->distinct_pathkeys, pathkeys) ||
 		(path = vector_sort_path_create(root, output, vector_path_input(input), pathkeys)) == NULL)
 		return;
-	vector_sort_path_set_bound(root, path, count, 1, false);
+	vector_sort_path_set_bound(path, count, 1, false);
 	vector_path_add(output, (Path *)
 					create_upper_unique_path(root, output, path, count,
 											 ((Path *) linitial(output->pathlist))->rows));

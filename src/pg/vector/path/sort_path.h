@@ -21,8 +21,7 @@ extern Path *vector_sort_path_create(PlannerInfo *root, RelOptInfo *rel, Path *i
  * of each group that ties on group_count pathkeys.  If is_dense, rows that tie on all
  * pathkeys count as one.  The sort may still return other rows.
  */
-extern void vector_sort_path_set_bound(PlannerInfo *root, Path *sort, int group_count, int64 bound,
-									   bool is_dense);
+extern void vector_sort_path_set_bound(Path *sort, int group_count, int64 bound, bool is_dense);
 
 /* Adds paths to output.  The arguments are those of create_upper_paths_hook. */
 extern void vector_sort_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,

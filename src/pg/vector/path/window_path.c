@@ -388,7 +388,7 @@ set_bound(const Window *window, const List *private, Path *sort)
 			(function->winfnoid == F_ROW_NUMBER || function->winfnoid == F_RANK_ ||
 			 function->winfnoid == F_DENSE_RANK_) &&
 			get_constant(is_left ? lsecond(args) : linitial(args), 1, &bound))
-			vector_sort_path_set_bound(root, sort, list_length(partition), bound,
+			vector_sort_path_set_bound(sort, list_length(partition), bound,
 									   function->winfnoid == F_DENSE_RANK_);
 	}
 }
