@@ -38,12 +38,6 @@ free_tokener(void *tokener)
 	json_tokener_free(tokener);
 }
 
-static bool
-is_space(char c)
-{
-	return c == ' ' || c == '\t' || c == '\n' || c == '\r';
-}
-
 /*
  * Estimates, on the high side, the bytes that json-c will allocate for text.
  * It needs about 760 per object, 130 per array, 140 per member with its key,
@@ -161,7 +155,7 @@ tokenize(json_tokener *tokener, LakeBytes text, const char *what)
 		end = text.len;
 	}
 	while (error == json_tokener_success && end < text.len &&
-		   is_space((char) text.data[end]))
+		   json_is_space(text.data[end]))
 		end++;
 	if (error == json_tokener_success && end < text.len)
 	{

@@ -26,12 +26,6 @@ typedef struct StringState
 	bool		is_escaped;		/* the next byte follows a backslash */
 } StringState;
 
-static bool
-is_space(uint8_t c)
-{
-	return c == ' ' || c == '\t' || c == '\n' || c == '\r';
-}
-
 /* Returns true if c is accepted in an unquoted value (number or keyword). */
 static bool
 is_word(uint8_t c)
@@ -49,7 +43,7 @@ throw_truncated(void)
 static const uint8_t *
 skip_space(const uint8_t *pos, const uint8_t *end)
 {
-	for (; pos < end && is_space(*pos); pos++)
+	for (; pos < end && json_is_space(*pos); pos++)
 		lake_poll_interrupts();
 	return pos;
 }

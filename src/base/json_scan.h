@@ -63,4 +63,11 @@ extern bool json_scan_is_null(LakeBytes value);
  */
 extern bool json_scan_int64(LakeBytes value, int64_t *result);
 
+/* Is this byte white space in JSON? */
+static inline bool
+json_is_space(uint8_t c)
+{
+	return c == ' ' || c == '\t' || c == '\n' || c == '\r';
+}
+
 #endif							/* LAKE_JSON_SCAN_H */

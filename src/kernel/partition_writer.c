@@ -90,12 +90,6 @@ struct PartitionWriter
 	uint64_t	size;
 };
 
-static size_t
-align_size(size_t size)
-{
-	return (size + sizeof(Word) - 1) / sizeof(Word) * sizeof(Word);
-}
-
 static uint32_t
 block_capacity(int column_count)
 {
@@ -147,7 +141,7 @@ partition_choose(const uint64_t *hashes, uint32_t count, uint64_t seed, int firs
 static inline void *
 extend(LakeBuffer *buffer, size_t size)
 {
-	size = align_size(size);
+	size = word_align(size);
 	if (size > buffer->capacity - buffer->len)
 		buffer_reserve(buffer, size);
 	buffer->len += size;
@@ -396,7 +390,7 @@ classify_cells(PartitionWriter *writer, WriterColumn *column, WordColumn input, 
 		else
 		{
 			kind = CELL_POINTER;
-			row_bytes[i] += align_size(size);
+			row_bytes[i] += word_align(size);
 		}
 		words[i] = word;
 		kinds[i] = (uint8_t) kind;

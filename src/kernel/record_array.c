@@ -18,18 +18,12 @@
 #define MEDIUM_ARRAY_BYTES	((size_t) 12 << 20)
 #define MEDIUM_SLAB_BYTES	((size_t) 8 << 20)
 
-static size_t
-align_size(size_t size)
-{
-	return (size + sizeof(Word) - 1) / sizeof(Word) * sizeof(Word);
-}
-
 void
 record_array_init(RecordArray *array, LakeArena *arena, const WordType *const *types,
 				  int column_count, size_t state_size)
 {
 	size_t		columns = (size_t) column_count;
-	size_t		width = align_size(columns * sizeof(Word) + (columns + 7) / 8 + state_size);
+	size_t		width = word_align(columns * sizeof(Word) + (columns + 7) / 8 + state_size);
 
 	*array = (RecordArray)
 	{
@@ -101,7 +95,7 @@ record_array_grow(RecordArray *array)
 static Word
 copy_value(RecordArray *array, Word value, size_t size)
 {
-	size_t		space = align_size(size);
+	size_t		space = word_align(size);
 	uint8_t    *copy;
 
 	if (space > VALUE_BLOCK_BYTES / 8)

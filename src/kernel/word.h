@@ -173,4 +173,11 @@ extern const uint32_t *word_rows_without_nulls(LakeArena *arena,
 extern void word_hash_rows(const WordType *const *types, const WordColumn *columns,
 						   int key_count, uint32_t count, uint64_t *hashes);
 
+/* Rounds a size in bytes up to a whole number of words. */
+static inline size_t
+word_align(size_t size)
+{
+	return (size + sizeof(Word) - 1) / sizeof(Word) * sizeof(Word);
+}
+
 #endif							/* LAKE_WORD_H */

@@ -74,20 +74,6 @@ has_same_keys(const ScanTask *a, const ScanTask *b)
 	return true;
 }
 
-/* Collects the positions of the rows that survive the other task's deletes. */
-static const LakeBitmap *
-find_live(TaskDifference *difference)
-{
-	LakeBitmap *live = bitmap_create(difference->bitmaps);
-	LakeBatch	batch;
-
-	while (task_reader_next(difference->other, &batch))
-		for (uint32_t i = 0; i < batch.selected_count; i++)
-			bitmap_add(live, (uint64_t) batch.first_position +
-					   batch.selection[i]);
-	return live;
-}
-
 void
 task_difference_apply(TaskDifference *difference, TaskReader *reader,
 					  const ScanTask *task, const ScanTask *other)
@@ -98,7 +84,7 @@ task_difference_apply(TaskDifference *difference, TaskReader *reader,
 	task_reader_begin(difference->other, other);
 	if (!has_same_keys(task, other))
 	{
-		task_reader_delete(reader, find_live(difference));
+		task_reader_delete(reader, task_reader_drain(difference->bitmaps, difference->other));
 		return;
 	}
 	removed = task_reader_positions(difference->other);

@@ -15,6 +15,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/roaring/bitmap_build.h"
 #include "compute/predicate_eval.h"
 #include "data/read/column_map.h"
 #include "data/read/delete_keys.h"
@@ -845,6 +846,20 @@ task_reader_next(TaskReader *reader, LakeBatch *batch)
 	if (!found && !reader->has_more)
 		end_task(reader);
 	return found;
+}
+
+LakeBitmap *
+task_reader_drain(LakeArena *arena, TaskReader *reader)
+{
+	LakeBitmap *positions = bitmap_create(arena);
+	LakeBatch	batch;
+
+	while (task_reader_next(reader, &batch))
+	{
+		for (uint32_t i = 0; i < batch.selected_count; i++)
+			bitmap_add(positions, (uint64_t) batch.first_position + batch.selection[i]);
+	}
+	return positions;
 }
 
 const LakeVector *

@@ -164,6 +164,9 @@ extern void task_reader_check_count(const TaskReader *reader);
  */
 extern bool task_reader_next(TaskReader *reader, LakeBatch *batch);
 
+/* Reads the remaining rows of the task, and returns their positions in arena. */
+extern LakeBitmap *task_reader_drain(LakeArena *arena, TaskReader *reader);
+
 /*
  * Returns a column (an index into options.columns) of the current batch,
  * decoding it on first use. The vector has the layout defined in batch.h and

@@ -119,13 +119,6 @@ collect_action(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *ac
 		lake_array_append(&state->files, copy);
 }
 
-static void
-add_count(int64_t *total, int64_t amount)
-{
-	if (*total >= 0 && (amount < 0 || __builtin_add_overflow(*total, amount, total)))
-		*total = -1;
-}
-
 static int64_t
 deleted_rows(const Summarizer *state, const DeltaAction *action)
 {
@@ -162,8 +155,8 @@ count_files(const Summarizer *state, const DeltaAction *actions, size_t count)
 			summary->adds_rows |= is_add;
 			summary->removes_rows |= !is_add;
 			summary->files[action->kind]++;
-			add_count(&summary->bytes[action->kind], action->size);
-			add_count(&summary->records[action->kind], stats_row_count(action->stats));
+			delta_add_total(&summary->bytes[action->kind], action->size);
+			delta_add_total(&summary->records[action->kind], stats_row_count(action->stats));
 		}
 		else if (is_add)
 		{
@@ -171,7 +164,7 @@ count_files(const Summarizer *state, const DeltaAction *actions, size_t count)
 
 			summary->removes_rows = true;
 			summary->adds_rows |= more < 0;
-			add_count(&summary->deleted_positions, more < 0 ? 0 : more);
+			delta_add_total(&summary->deleted_positions, more < 0 ? 0 : more);
 		}
 	}
 }

@@ -198,13 +198,6 @@ compare_files(const void *a, const void *b)
 	return order != 0 ? order : value_compare_bytes(vector_json(left), vector_json(right));
 }
 
-static void
-add_total(int64_t *total, int64_t amount)
-{
-	if (*total >= 0 && (amount < 0 || __builtin_add_overflow(*total, amount, total)))
-		*total = -1;
-}
-
 /* ---- building a version ---- */
 
 static void
@@ -287,10 +280,10 @@ set_snapshot(DeltaTable *table, LakeBytes commit_info)
 	}
 	for (const DeltaFile *file = table->files; file != table->files + table->file_count; file++)
 	{
-		add_total(&snapshot->total_size, file->size);
-		add_total(&snapshot->total_records, file->record_count);
+		delta_add_total(&snapshot->total_size, file->size);
+		delta_add_total(&snapshot->total_records, file->record_count);
 		if (file->vector != NULL)
-			add_total(&snapshot->total_position_deletes, file->vector->file->record_count);
+			delta_add_total(&snapshot->total_position_deletes, file->vector->file->record_count);
 	}
 	if (snapshot->total_size < 0 || snapshot->total_position_deletes < 0)
 		lake_throw(LAKE_ERROR_CORRUPT, "Delta log has impossibly large files");

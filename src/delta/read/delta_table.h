@@ -119,4 +119,12 @@ extern LakeBytes delta_file_key(LakeArena *arena, const DeltaFile *file);
 /* Returns a member of a commitInfo, which may be absent; data is NULL if there is none. */
 extern LakeBytes commit_info_member(LakeBytes info, const char *key);
 
+/* Adds to a total, which becomes -1 if either number is unknown or the sum overflows. */
+static inline void
+delta_add_total(int64_t *total, int64_t amount)
+{
+	if (*total >= 0 && (amount < 0 || __builtin_add_overflow(*total, amount, total)))
+		*total = -1;
+}
+
 #endif							/* LAKE_DELTA_TABLE_H */

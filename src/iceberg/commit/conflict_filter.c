@@ -188,21 +188,6 @@ conflict_match_added(const ConflictCheck *check, LakeArena *arena,
 	return NULL;
 }
 
-/* Returns the positions of all remaining rows of the reader's task. */
-static LakeBitmap *
-read_positions(LakeArena *arena, TaskReader *reader)
-{
-	LakeBitmap *positions = bitmap_create(arena);
-	LakeBatch	batch;
-
-	while (task_reader_next(reader, &batch))
-	{
-		for (uint32_t i = 0; i < batch.selected_count; i++)
-			bitmap_add(positions, (uint64_t) batch.first_position + batch.selection[i]);
-	}
-	return positions;
-}
-
 /* Returns the positions of the matching rows that the task's deletes remove. */
 static const LakeBitmap *
 read_deleted(LakeArena *arena, TaskReader *reader, const ScanTask *task)
@@ -218,7 +203,7 @@ read_deleted(LakeArena *arena, TaskReader *reader, const ScanTask *task)
 	task_reader_begin(reader, task);
 	if (has_keys)
 	{
-		positions = read_positions(arena, reader);
+		positions = task_reader_drain(arena, reader);
 		task_reader_begin(reader, whole);
 		task_reader_delete(reader, positions);
 	}
@@ -230,7 +215,7 @@ read_deleted(LakeArena *arena, TaskReader *reader, const ScanTask *task)
 		task_reader_begin(reader, whole);
 		task_reader_select(reader, positions);
 	}
-	return read_positions(arena, reader);
+	return task_reader_drain(arena, reader);
 }
 
 static const ScanTask *

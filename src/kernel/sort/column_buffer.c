@@ -77,7 +77,7 @@ add_nulls(ColumnBuffer *buffer, int column, const bool *nulls, uint32_t count)
 static Word
 copy_value(ColumnBuffer *buffer, Word value, size_t size)
 {
-	size_t		space = (size + sizeof(Word) - 1) / sizeof(Word) * sizeof(Word);
+	size_t		space = word_align(size);
 	uint8_t    *copy;
 
 	if (space > VALUE_BLOCK_BYTES / 8)

@@ -11,6 +11,7 @@
 #include "utils/typcache.h"
 
 #include "base/bytes_map.h"
+#include "base/json_scan.h"
 #include "base/text.h"
 #include "pg/csv_json/json_fields.h"
 #include "pg/util/compat.h"
@@ -133,18 +134,12 @@ visit_members(const char *json, int len, JsonMemberVisitor visit, void *arg)
 	pfree(walk.lexer);
 }
 
-static inline bool
-is_json_space(char c)
-{
-	return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
 bool
 json_line_visit(const char *line, int len, JsonMemberVisitor visit, void *arg)
 {
-	for (; len > 0 && is_json_space(*line); len--)
+	for (; len > 0 && json_is_space(*line); len--)
 		line++;
-	while (len > 0 && is_json_space(line[len - 1]))
+	while (len > 0 && json_is_space(line[len - 1]))
 		len--;
 	if (len == 0)
 		return false;
