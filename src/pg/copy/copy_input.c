@@ -8,7 +8,7 @@
 
 #include <unistd.h>
 
-/* See copy_output.h. */
+/* See copy_to.c. */
 #undef ENABLE_GSS
 #include "commands/progress.h"
 #include "libpq/libpq.h"

@@ -1,5 +1,5 @@
 /*
- * Encoding of jsonb values as variants; the inverse of variant.c.
+ * Encoding of jsonb values as variants; to_jsonb.c decodes them.
  *
  * A number becomes the smallest integer or decimal that keeps its digits and
  * scale.  Beyond 38 digits it becomes a double, but only if that is read back
