@@ -19,6 +19,7 @@ REFUSALS = [
     ("maintain migrate", "42P01", "relation with OID"),
     # Commands that would lose rows, and changes of an untiered mirror
     ("migrate", "22023", "keep_local|keep_lake"),
+    ("migrate", "55000", "no key tells whether they are copies"),
     ("migrate", "55000", "They have values in column .*_dropped"),
     ("migrate", "55000", "cannot keep the rows of|Without a key, they cannot be told apart"),
     ("source", "55000", "cannot change mirror"),
