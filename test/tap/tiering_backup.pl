@@ -390,6 +390,15 @@ is(sql("SELECT FROM lake.drop_mirror('t'); DELETE FROM t;
 	INSERT INTO t VALUES (2, current_date); $REFRESH SELECT id FROM archive ORDER BY id"),
 	"1\n2", 'its rows can be copied to a hosted archive');
 
+# ---- tiering that begins before the first refresh after a restore ----
+
+sql("CREATE TABLE u AS TABLE archive; SELECT lake.mirror('u', 'lake'); $REFRESH");
+dump_to('plain_mirror');
+new_database();
+restore('plain_mirror');
+is(sql("$CLAIM SELECT FROM lake.set_tiering('u', 'at', '1 year'); CALL lake.refresh_mirrors('u');
+	SELECT (SELECT count(*) FROM u), count(*) FROM u_lake"), '1|2', 'a restored mirror can be tiered');
+
 # ---- a base backup, recovered to a point before a mistaken policy ----
 
 start_over($REFRESH . for_all("INSERT INTO % VALUES (8, '2000-01-01')"));

@@ -539,7 +539,7 @@ find_damage(const Mirror *mirror)
 int
 mirror_attach_hint(Oid target)
 {
-	return errhint("Detaching deletes no rows.  Resume tiering with lake.attach_mirror(source, %1$s, column, boundary), or make it an ordinary lake table with lake.drop_mirror(%1$s).  If it has never been tiered, drop it and call lake.mirror() again.",
+	return errhint("Detaching deletes no rows.  Resume tiering with lake.attach_mirror(source, %1$s, column, boundary), or make it an ordinary lake table with lake.drop_mirror(%1$s).  If it has never been tiered, use DROP TABLE on it and call lake.mirror() again.",
 				   quote_literal_cstr(ddl_quoted_name(target)));
 }
 

@@ -194,7 +194,7 @@ restore_version(Refresh *refresh)
 	 * refreshes of another database, because its backups would mistake our
 	 * next refreshes for theirs.
 	 */
-	if (wanted != head && (wanted == -1 || is_takeover))
+	if (version.match != VERSION_MATCHES || (wanted != head && (wanted == -1 || is_takeover)))
 	{
 		refresh->copies_all = true;
 		refresh->state.refresh = version.last_refresh;
@@ -208,9 +208,8 @@ restore_version(Refresh *refresh)
 		Assert(mirror->phase == MIRROR_PLAIN);
 		(void) history_change_add(history_open(mirror->target, InvalidOid), &change, NULL);
 	}
-	if (version.match != VERSION_MATCHES ||
-		(mirror->has_key && version.snapshot != NULL &&
-		 refresh->entries > Max(MIN_ENTRIES_FOR_COPY, version.snapshot->total_records / 4)))
+	if (mirror->has_key && version.snapshot != NULL &&
+		refresh->entries > Max(MIN_ENTRIES_FOR_COPY, version.snapshot->total_records / 4))
 		refresh->copies_all = true;
 }
 

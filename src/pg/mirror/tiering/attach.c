@@ -257,7 +257,7 @@ require_lake_table(const Mirror *mirror, Oid source)
 	if (mirror_awaits_data(history_open(mirror->target, InvalidOid)))
 		refuse(&(Mirror) {mirror->target, .source = source},
 			   _("Its lake table is not in the catalog, so any cold rows are missing."),
-			   _("Restore the whole database.  If the lake table has been dropped, recover it with lake.register_table() within lakefdw.deletion_delay.  To do without it, drop the foreign table and call lake.mirror()."));
+			   _("Restore the whole database.  If the lake table has been dropped, the server's owner can recover it with lake.register_table() within lakefdw.deletion_delay.  To do without it, use DROP TABLE on the mirror and call lake.mirror()."));
 	identity_restore(&caller);
 }
 
@@ -279,7 +279,7 @@ take_target(Oid target, Oid source)
 					errmsg("\"%s\" is not a mirror or a managed lake table", get_rel_name(target)));
 		mirror_store(&(Mirror) {target, .name = mirror_choose_name(source),
 								.phase = MIRROR_DETACHED});
-		return mirror_get(target);
+		mirror = mirror_get(target);
 	}
 	if (mirror->phase == MIRROR_DETACHED || mirror->phase == MIRROR_RESTORED)
 		require_lake_table(mirror, source);

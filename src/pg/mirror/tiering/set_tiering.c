@@ -151,24 +151,12 @@ begin_tiering(Mirror *mirror)
 	const char *column = mirror->tiering_column;
 	SavedIdentity caller = mirror_become_owner(mirror);
 	LakeRelation *relation = history_open(mirror->target, InvalidOid);
-	MirrorState state = mirror_state_read(mirror->target, NULL);
 	const LakeTable *table = relation->table;
 	TableEvolution evolution = {
 		.partition_by = name_to_lake(psprintf("month(%s)", quote_identifier(column)))
 	};
 
 	(void) mirror_writer_check_database(relation);
-
-	/*
-	 * A tiered mirror would take the refreshes from before a restore for
-	 * unknown cold rows.
-	 */
-	if (mirror_find_version(relation, &state).last_refresh > state.refresh)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("mirror \"%s\" has not been refreshed since it was restored",
-					   relation->name),
-				errhint("Call lake.refresh_mirrors() first."));
 	if (table->format->write_options(lake_current_arena(), table)->spec->field_count == 0)
 		definition_change_add(relation, &evolution);
 	LockRelationOid(mirror->target, AccessExclusiveLock);
@@ -211,6 +199,25 @@ end_tiering(Mirror *mirror)
 	return rows;
 }
 
+/*
+ * Gives a mirror that a dump has recreated its first refresh, and returns its new definition.
+ * Tiering would otherwise take the refreshes from before the restore for unknown cold rows, and a
+ * policy without a boundary would be missing from the next dump.
+ */
+static Mirror *
+finish_restore(Mirror *mirror)
+{
+	MirrorState state = mirror_state_read(mirror->target, NULL);
+
+	if (state.is_copied || !mirror_may_write(mirror) ||
+		(mirror->phase != MIRROR_SCHEMA_ONLY &&
+		 refresh_find_version(mirror, &state).last_refresh == 0))
+		return mirror;
+	(void) refresh_embedded(mirror, GetLatestSnapshot(), (TimeSpan) {DT_NOBEGIN, DT_NOBEGIN});
+	CommandCounterIncrement();
+	return mirror_get(mirror->target);
+}
+
 /* Set, change, suspend or undo the tiering of a mirrored table.  Refreshes then move the rows. */
 Datum
 lakefdw_set_tiering(PG_FUNCTION_ARGS)
@@ -230,6 +237,7 @@ lakefdw_set_tiering(PG_FUNCTION_ARGS)
 		return inspect_row(fcinfo,
 						   (Datum[]) {Int64GetDatum(was_tiered ? end_tiering(mirror) : 0), 0},
 						   (bool[]) {false, false});
+	mirror = finish_restore(mirror);
 	tiering_set_policy(mirror, NameStr(*PG_GETARG_NAME(1)),
 					   PG_ARGISNULL(2) ? NULL : PG_GETARG_INTERVAL_P(2),
 					   PG_ARGISNULL(3) ? NULL : PG_GETARG_INTERVAL_P(3), NULL);
@@ -240,12 +248,12 @@ lakefdw_set_tiering(PG_FUNCTION_ARGS)
 	/* Counting can be slow, so it precedes the locks that block writers. */
 	rows = eviction_forecast(mirror);
 	if (!was_tiered)
+	{
+		ddl_push_snapshot();
 		begin_tiering(mirror);
+		PopActiveSnapshot();
+	}
 	mirror_store(mirror);
-
-	/* A dump has the policy only once there is a boundary. */
-	if (mirror->phase == MIRROR_SCHEMA_ONLY && mirror_may_write(mirror))
-		(void) refresh_embedded(mirror, GetLatestSnapshot(), (TimeSpan) {DT_NOBEGIN, DT_NOBEGIN});
 	state = mirror_state_read(mirror->target, NULL);
 	state.tiering.resume_at = state.tiering.expired_at = 0;
 	if (state.is_tiered)
