@@ -416,6 +416,6 @@ SELECT count(*) FROM lake.at(NULL::empty, as_of => '2100-01-01');
 
 -- function attributes
 SELECT proname, provolatile, proparallel, prosecdef FROM pg_proc
-WHERE pronamespace = 'lake'::regnamespace AND proname LIKE 'at%' ORDER BY 1;
+WHERE pronamespace = 'lake'::regnamespace AND proname IN ('at', 'at_pin') ORDER BY 1;
 
 DROP SCHEMA travel CASCADE;
