@@ -110,6 +110,7 @@ CREATE TABLE lake_private.managed_tables (
 );
 COMMENT ON TABLE lake_private.managed_tables IS
   'internal: the lake table of each managed foreign table';
+CREATE INDEX managed_tables_uuid ON lake_private.managed_tables (table_uuid COLLATE "C");
 CREATE INDEX managed_tables_name ON lake_private.managed_tables
   (table_namespace COLLATE "C", table_name COLLATE "C", table_uuid COLLATE "C");
 -- The library reads the rows without a snapshot for TOAST.
@@ -1132,6 +1133,113 @@ COMMENT ON FUNCTION lake.undrop_table(text, timestamptz) IS
   'brings back a dropped managed table whose files have not been deleted yet';
 
 --
+-- Clones
+--
+
+CREATE TABLE lake.snapshot_holds (
+  holder_uuid text COLLATE "C" PRIMARY KEY,
+  source_uuid text COLLATE "C" NOT NULL,
+  snapshot_id bigint NOT NULL,
+  size bigint NOT NULL,
+  holder_name text NOT NULL,
+  source_name text NOT NULL,
+  definition bigint NOT NULL,
+  catalog text NOT NULL,
+  created_at timestamptz NOT NULL
+);
+COMMENT ON TABLE lake.snapshot_holds IS 'internal: the snapshots whose files clones share';
+CREATE INDEX snapshot_holds_source ON lake.snapshot_holds (source_uuid);
+SELECT pg_extension_config_dump('lake.snapshot_holds', '');
+
+-- The row for the schema itself has an empty table_name.
+CREATE TABLE lake.schema_origins (
+  schema_name text COLLATE "C" NOT NULL,
+  source_schema text COLLATE "C" NOT NULL,
+  table_name text NOT NULL,
+  source_uuid text NOT NULL,
+  snapshot_id bigint NOT NULL
+);
+COMMENT ON TABLE lake.schema_origins IS 'internal: the versions that cloned schemas are based on';
+CREATE INDEX schema_origins_clone ON lake.schema_origins (schema_name);
+CREATE INDEX schema_origins_source ON lake.schema_origins (source_schema);
+SELECT pg_extension_config_dump('lake.schema_origins', '');
+
+-- The owner of the database must be able to restore a dump, but not to divert another role's merge.
+CREATE FUNCTION lake.lakefdw_check_origin() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF EXISTS (SELECT FROM pg_namespace
+             WHERE nspname = NEW.schema_name AND pg_has_role(nspowner, 'USAGE')) THEN
+    RETURN NEW;
+  END IF;
+  RETURN NULL;
+END
+$$;
+COMMENT ON FUNCTION lake.lakefdw_check_origin() IS
+  'internal: discards rows of schema_origins for the schemas of other roles';
+CREATE TRIGGER check_origin BEFORE INSERT ON lake.schema_origins
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_check_origin();
+
+CREATE VIEW lake.clones WITH (security_barrier) AS
+  WITH RECURSIVE chain AS (
+    SELECT holder_uuid, holder_name, source_uuid, source_name, snapshot_id, size, created_at,
+      1 AS depth
+    FROM lake.snapshot_holds
+    UNION ALL
+    SELECT h.holder_uuid, h.holder_name, c.source_uuid, c.source_name, c.snapshot_id, c.size,
+      c.created_at, c.depth + 1
+    FROM chain c JOIN lake.snapshot_holds h ON h.source_uuid = c.holder_uuid
+    WHERE h.holder_uuid <> c.source_uuid
+  ), tables AS (
+    SELECT format('%I.%I', nspname, relname) AS name, relowner AS owner, m.table_uuid
+    FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace
+      LEFT JOIN lake_private.managed_tables m ON m.relid = c.oid
+    WHERE relkind = 'f'
+  )
+  SELECT coalesce(t.name, c.holder_name) AS clone, t.owner::regrole, t.name IS NULL AS is_dropped,
+    coalesce(s.name, c.source_name) AS source, c.depth, nullif(c.snapshot_id, -1) AS snapshot_id,
+    nullif(c.size, -1) AS size, now() - c.created_at AS age
+  FROM chain c
+    LEFT JOIN tables t ON t.table_uuid = c.holder_uuid
+    LEFT JOIN tables s ON s.table_uuid = c.source_uuid
+    LEFT JOIN tables named ON named.name = c.source_name
+  WHERE pg_has_role(t.owner, 'USAGE') OR pg_has_role('pg_database_owner', 'USAGE')
+    OR pg_has_role(coalesce(s.owner, (SELECT max(owner) FROM lake_private.dropped_tables
+                                      WHERE table_uuid = c.source_uuid), named.owner), 'USAGE');
+COMMENT ON VIEW lake.clones IS 'clones, and the snapshots of their sources that they retain';
+
+CREATE FUNCTION lake.clone_table(rel regclass, name text,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL) RETURNS regclass
+  AS 'MODULE_PATHNAME', 'lakefdw_clone_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.clone_table(regclass, text, bigint, timestamptz, text) IS
+  'creates a table that shares the files of a lake table';
+
+CREATE FUNCTION lake.clone_schema(schema regnamespace, name text, as_of timestamptz = NULL)
+  RETURNS TABLE (table_name text, action text, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_clone_schema'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.clone_schema(regnamespace, text, timestamptz) IS
+  'creates a schema with clones of the lake tables and views of another one';
+
+CREATE FUNCTION lake.merge_table(rel regclass, on_conflict text = 'error', force boolean = false)
+  RETURNS TABLE (table_name text, action text, removed_rows bigint, added_rows bigint,
+    conflicts bigint, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_merge_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 1;
+COMMENT ON FUNCTION lake.merge_table(regclass, text, boolean) IS
+  'applies the changes of a clone to its source';
+
+CREATE FUNCTION lake.merge_schema(schema regnamespace, on_conflict text = 'error',
+    force boolean = false)
+  RETURNS TABLE (table_name text, action text, removed_rows bigint, added_rows bigint,
+    conflicts bigint, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_merge_schema'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.merge_schema(regnamespace, text, boolean) IS
+  'applies the changes of a cloned schema to its source';
+
+--
 -- Compaction and automatic maintenance
 --
 
@@ -1465,7 +1573,7 @@ DO $$
 DECLARE
   name pg_catalog.text;
 BEGIN
-  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,table_directories,table_placeholders}'::text[]
+  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,schema_origins,snapshot_holds,table_directories,table_placeholders}'::text[]
   LOOP
     EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
       FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', name);
@@ -1503,7 +1611,7 @@ DO $$
 DECLARE
   name pg_catalog.text;
 BEGIN
-  FOREACH name IN ARRAY '{catalog_identity,commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,table_directories,table_placeholders}'::pg_catalog.text[]
+  FOREACH name IN ARRAY '{catalog_identity,commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,schema_origins,snapshot_holds,table_directories,table_placeholders}'::pg_catalog.text[]
   LOOP
     EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
       EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', name);
@@ -1540,7 +1648,7 @@ END
 $$;
 
 GRANT SELECT ON lake.maintenance_log, lake.stat_commits, lake.stat_io, lake.stat_progress,
-  lake.table_list, lake.mirrors, lake.dropped_tables TO PUBLIC;
+  lake.table_list, lake.mirrors, lake.dropped_tables, lake.clones TO PUBLIC;
 
 -- For pg_dump by the owner of the database.  Its restore must also add the row
 -- that identifies the result as a copy.
@@ -1548,6 +1656,7 @@ GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_queue() TO PUBLIC;
 GRANT SELECT ON lake.deletion_queue_dump TO PUBLIC;
 GRANT INSERT ON lake.deletion_queue_dump TO pg_database_owner;
 GRANT SELECT, INSERT ON lake.catalog_identity, lake.table_directories TO pg_database_owner;
+GRANT SELECT, INSERT ON lake.schema_origins, lake.snapshot_holds TO pg_database_owner;
 GRANT SELECT ON lake.table_placeholders TO pg_database_owner;
 GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_mirrors() TO PUBLIC;
 GRANT SELECT ON lake.mirror_dump TO PUBLIC;
@@ -1641,6 +1750,23 @@ CREATE EVENT TRIGGER "!lakefdw_follow_drop" ON sql_drop
 ALTER EVENT TRIGGER "!lakefdw_follow_drop" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_follow_drop" IS
   'drops the lake tables of managed foreign tables';
+
+CREATE FUNCTION lake.lakefdw_follow_schema() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_follow_schema() IS
+  'keeps track of cloned schemas and their sources';
+
+CREATE EVENT TRIGGER "!lakefdw_schema_rename" ON ddl_command_end WHEN TAG IN ('ALTER SCHEMA')
+  EXECUTE FUNCTION lake.lakefdw_follow_schema();
+ALTER EVENT TRIGGER "!lakefdw_schema_rename" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_schema_rename" IS
+  'follows the names of cloned schemas and their sources';
+
+CREATE EVENT TRIGGER "!lakefdw_schema_drop" ON sql_drop WHEN TAG IN ('DROP SCHEMA', 'DROP OWNED')
+  EXECUTE FUNCTION lake.lakefdw_follow_schema();
+ALTER EVENT TRIGGER "!lakefdw_schema_drop" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_schema_drop" IS
+  'forgets the origin of a cloned schema when it or its source is dropped';
 
 --
 -- CREATE TABLE ... USING iceberg

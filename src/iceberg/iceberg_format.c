@@ -29,6 +29,7 @@
 #include "iceberg/update/creation_match.h"
 #include "iceberg/update/metadata_writer.h"
 #include "iceberg/update/property_rules.h"
+#include "iceberg/update/table_copy.h"
 #include "iceberg/update/table_creation.h"
 #include "iceberg/update/table_evolution.h"
 #include "iceberg/update/table_update.h"
@@ -229,6 +230,7 @@ const TableFormat iceberg_format = {
 	.commit_copy = iceberg_commit_copy,
 	.commit_discard_originals = iceberg_commit_discard_originals,
 	.create = iceberg_create,
+	.copy = iceberg_copy,
 	.encode = metadata_encode,
 	.apply = iceberg_apply,
 	.commit_evidence = iceberg_commit_evidence,

@@ -12,6 +12,7 @@
 #include "pg/catalog/disk_cache.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/clone/merge_table.h"
 #include "pg/config/guc.h"
 #include "pg/config/option.h"
 #include "pg/ddl/analyze.h"
@@ -22,6 +23,7 @@
 #include "pg/executor/scan/explain.h"
 #include "pg/executor/scan/parallel.h"
 #include "pg/executor/scan/scan.h"
+#include "pg/history/conflicts.h"
 #include "pg/hooks.h"
 #include "pg/maintenance/launcher.h"
 #include "pg/mirror/scan/queue_scan.h"
@@ -75,6 +77,7 @@ _PG_init(void)
 	queue_scan_init();
 	inserter_init();
 	launcher_init(&mirror_worker_task);
+	conflicts_with_source = merge_find_conflicts;
 	hooks_install();
 }
 

@@ -476,6 +476,12 @@ typedef struct RewrittenManifests
  */
 #define PROPERTY_INFINITY "lakefdw.infinity"
 
+/* The UUID of the table whose files this one was created with */
+#define PROPERTY_CLONE_OF "lakefdw.clone-of"
+
+/* How many row ids a clone skips, so that it never assigns the same one as its source */
+#define CLONE_ROW_ID_GAP ((int64_t) 1 << 48)
+
 /* The id of a field that is being added; its children's ids are ignored. */
 #define LAKE_NEW_FIELD	(-1)
 

@@ -34,7 +34,9 @@ typedef enum VisitScope
 {
 	VISIT_METADATA,				/* everything but data and delete files */
 	VISIT_LIVE,					/* files that a retained snapshot reads */
-	VISIT_ALL					/* files that are only recorded as removed */
+	VISIT_ALL,					/* files that are only recorded as removed */
+	VISIT_UNSHARED				/* likewise, except in the manifests that a
+								 * clone shares with its source */
 } VisitScope;
 
 #define TABLE_MAX_DIRECTORIES 8
@@ -97,6 +99,9 @@ typedef struct ExpiryRules
 	int64_t		keep_since_ms;	/* those of this time or later; 0 for none */
 	int			kept_count;
 	const int64_t *kept;		/* ids, which need not exist */
+	/* names of refs to expire regardless of their age */
+	size_t		expired_ref_count;
+	const char *const *expired_refs;
 } ExpiryRules;
 
 /* The snapshots and refs that have expired. */

@@ -385,6 +385,15 @@ typedef struct TableFormat
 	const TableUpdates *(*create) (LakeArena *arena, const TableCreation *creation);
 
 	/*
+	 * Optional.  Returns the updates, in arena, that create a table at location with the
+	 * definition and the files of a version of this one.  Its first snapshot has that version's
+	 * id.  If version is NULL, the new table is empty and independent.  Performs no I/O.  Throws
+	 * UNSUPPORTED for obsolete forms of metadata.
+	 */
+	const TableUpdates *(*copy) (LakeArena *arena, const LakeTable *table,
+								 const LakeVersion *version, const char *location);
+
+	/*
 	 * Validates a change of the table's definition.  The result is in arena
 	 * and does not reference the arguments.  Throws INVALID or UNDEFINED for
 	 * a bad request, and UNSUPPORTED if the format does not allow the change.

@@ -49,14 +49,14 @@ LAYERS = """
     pg/table_syntax
     pg/history | pg/vector/plan
     pg/vector/function pg/vector/expr pg/vector/node pg/vector/sort pg/vector/agg pg/vector/window | pg/vector/rewrite pg/vector/path
-    pg/mirror pg/mirror/tiering
+    pg/clone | pg/mirror pg/mirror/tiering
     pg/mirror/capture | pg/mirror/scan | pg/mirror/ddl | pg/mirror/worker
     pg/rest_server
     pg
 """
 
 # The rest of pg/ reaches table formats only through TableFormat.
-FORMAT_AWARE = ("pg/catalog/", "pg/functions/", "pg/history/", "pg/rest_server/")
+FORMAT_AWARE = ("pg/catalog/", "pg/clone/", "pg/functions/", "pg/history/", "pg/rest_server/")
 FORMATS = ("iceberg/", "delta/", "hudi/")
 
 # "delta" alone is too common a variable name to forbid, and iceberg_tables is

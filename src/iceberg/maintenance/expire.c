@@ -16,6 +16,7 @@
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/table_history.h"
+#include "iceberg/update/table_copy.h"
 #include "table/format.h"
 #include "table/history.h"
 
@@ -109,6 +110,9 @@ is_ref_retained(const Retention *retention, const SnapshotRef *ref,
 	int64_t		max_age = ref_setting(ref->max_ref_age_ms,
 									  retention->max_ref_age_ms);
 
+	if (names_contain(retention->rules->expired_refs, retention->rules->expired_ref_count,
+					  ref->name))
+		return false;
 	return strcmp(ref->name, "main") == 0 ||
 		head->timestamp_ms >= cutoff_time(retention->rules->now_ms, max_age);
 }
@@ -389,5 +393,6 @@ iceberg_find_expired(LakeArena *arena, const LakeTable *table,
 bool
 iceberg_allows_deletion(const LakeTable *table)
 {
-	return iceberg_property_bool(table, "gc.enabled", true);
+	/* A clone has the property for other engines.  We delete only in a table's own directory. */
+	return iceberg_is_clone(table) || iceberg_property_bool(table, "gc.enabled", true);
 }

@@ -15,6 +15,7 @@
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
+#include "iceberg/update/table_copy.h"
 #include "io/file.h"
 #include "runtime/array.h"
 
@@ -46,6 +47,7 @@ typedef struct VisitState
 	const LakeTable *table;
 	bool		with_contents;
 	bool		only_live;		/* skip entries with status DELETED */
+	bool		skips_shared;	/* see VISIT_UNSHARED */
 	bool		discounts;		/* call discount() instead of visit()? */
 	FileVisitor visit;
 	void	   *arg;
@@ -177,6 +179,11 @@ visit_manifests(VisitState *state, LakeArena *scratch,
 		if (!visit(state, TABLE_FILE_MANIFEST, manifest.path, manifest.length) ||
 			!state->with_contents)
 			continue;
+		if (state->skips_shared &&
+			!path_limit_allows(state->store->limit,
+							   lake_store_canonical(state->store, scratch, manifest.path),
+							   PATH_WRITE))
+			continue;
 		if (manifest.length > 0)
 			state->manifest_bytes += (uint64_t) manifest.length;
 		/* The copy outlives the list. */
@@ -291,7 +298,8 @@ iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table
 		.store = store,
 		.table = table,
 		.with_contents = scope != VISIT_METADATA,
-		.only_live = scope != VISIT_ALL,
+		.only_live = scope < VISIT_ALL,
+		.skips_shared = scope == VISIT_UNSHARED,
 		.visit = visitor,
 		.arg = arg
 	};
@@ -302,6 +310,29 @@ iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table
 	visit_metadata(&state, scratch);
 	lake_arena_destroy(state.arena);
 	return state.missing;
+}
+
+/* FileVisitor: makes a VisitState skip the file. */
+static void
+mark_seen(void *state, TableFileKind kind, const char *location, int64_t size)
+{
+	(void) visit(state, kind, location, size);
+}
+
+/* Marks the live files of those manifests of base that a snapshot has replaced. */
+static void
+skip_carried_files(VisitState *state, LakeArena *scratch, const LakeSnapshot *snapshot,
+				   const LakeSnapshot *base)
+{
+	VisitState	replaced = {.arena = state->arena, .store = state->store, .table = state->table};
+
+	visit_manifests(&replaced, scratch, snapshot);
+	replaced.visit = mark_seen;
+	replaced.arg = state;
+	replaced.with_contents = replaced.only_live = true;
+	lake_array_init(&replaced.unread, lake_arena_create(state->arena, "lake unread manifests"));
+	visit_manifests(&replaced, scratch, base);
+	read_manifests(&replaced, scratch);
 }
 
 size_t
@@ -320,6 +351,8 @@ iceberg_visit_added(LakeArena *arena, ObjectStore *store, const LakeTable *table
 
 	if (base != NULL)
 		visit_manifests(&state, scratch, base);
+	if (base != NULL && iceberg_is_clone(table))
+		skip_carried_files(&state, scratch, snapshot, base);
 	state.visit = visitor;
 	state.with_contents = true;
 	lake_array_init(&state.unread, lake_arena_create(state.arena, "lake unread manifests"));

@@ -23,6 +23,7 @@ extern StorageUsage iceberg_storage_usage(LakeArena *arena, ObjectStore *store,
 
 /*
  * Visits a snapshot's manifest list, the manifests that base lacks, and all of their entries.
+ * In a clone, it omits the entries that were carried over from base, which can be the source's.
  * base may be NULL.  Returns the number of missing manifests; arena is for temporary use.
  */
 extern size_t iceberg_visit_added(LakeArena *arena, ObjectStore *store, const LakeTable *table,

@@ -11,6 +11,7 @@
 #include "codec/codec.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/update/property_rules.h"
+#include "iceberg/update/table_copy.h"
 #include "table/name_mapping.h"
 #include "types/type.h"
 
@@ -366,6 +367,11 @@ check_applies(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 {
 	const PropertyRule *rule = find_rule(key);
 
+	if (strcmp(key, PROPERTY_CLONE_OF) == 0 ||
+		(strcmp(key, "gc.enabled") == 0 && iceberg_is_clone(table)))
+		lake_throw(LAKE_ERROR_INVALID,
+				   "cannot change table property \"%s\", which protects the source of a clone",
+				   key);
 	if (rule == NULL || value == NULL)
 		return;
 	if (is_per_column(rule) &&

@@ -141,6 +141,47 @@ confine_new_table(CleanupTable *table, const LakeTable *version)
 	record_paths(table->server, named->metadata, paths);
 }
 
+static bool
+is_row_of(const DirectoryRow *row, const CleanupTable *table, DirectoryKind kind)
+{
+	return row->is_visible && row->kind == kind &&
+		get_foreign_server_oid(row->server, true) == table->server->oid;
+}
+
+void
+confine_share(CleanupTable *table, const LakeRelation *source)
+{
+	const char *directory = location_parent(lake_current_arena(), source->table->metadata_location);
+	List	   *paths = confinement_paths(source->store, directory);
+	bool		is_confined = paths != NIL;
+
+	if (!is_confined)
+		paths = owned_directories(cleanup_table_of(source));
+	foreach_ptr(const DirectoryRow, row, directory_rows_named(directory_ident(source->options)))
+	{
+		if (!is_row_of(row, table, DIRECTORY_BORROWED))
+			continue;
+		directories_add_path(table, row->directory, DIRECTORY_BORROWED);
+		if (!is_confined && has_privs_of_role(GetUserId(), table->server->owner))
+			paths = add_directory(paths, row->directory);
+	}
+	foreach_ptr(ConfinedPath, path, paths)
+		path->access = PATH_READ;
+	record_paths(table->server, table->metadata_directory, paths);
+}
+
+void
+confine_unshare(const CleanupTable *table)
+{
+	TableIdent	ident = {CONFINEMENT_NAMESPACE, confinement_key(table->metadata_directory)};
+
+	foreach_ptr(const DirectoryRow, row, directory_rows_named(ident))
+	{
+		if (is_row_of(row, table, DIRECTORY_IMPORTED))
+			directory_row_delete(row);
+	}
+}
+
 void
 confine_path_table(const CleanupTable *table)
 {

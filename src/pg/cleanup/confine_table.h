@@ -14,6 +14,12 @@
  */
 extern void confine_new_table(CleanupTable *table, const LakeTable *version);
 
+/* Lets a new managed table read whatever the source of its files can. */
+extern void confine_share(CleanupTable *table, const LakeRelation *source);
+
+/* Undoes that for a dropped table, so that the rows for the source's directory do not pile up. */
+extern void confine_unshare(const CleanupTable *table);
+
 /* Claims and confines a managed table that is addressed by its location. */
 extern void confine_path_table(const CleanupTable *table);
 

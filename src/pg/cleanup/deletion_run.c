@@ -8,7 +8,7 @@
  *    After a failure, only the affected rows remain in the queue.
  * 2. A file is deleted only if it is due (deletion_queue.c), its table has no other
  *    owner (ownership.c) and does not refer to it, and it is really inside the
- *    recorded directory that its row names.
+ *    recorded directory that its row names.  A dropped table waits for its clones (holds.c).
  * 3. A row is deleted after its file.  A crash in between leaves a row without a
  *    file, which the next run deletes.
  */
@@ -39,6 +39,7 @@
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
 #include "pg/cleanup/dropped_tables.h"
+#include "pg/cleanup/holds.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/relation/access.h"
@@ -385,6 +386,12 @@ check_group(void *arg)
 			((QueueRow *) lfirst(cell))->is_obsolete = true;
 		return;
 	}
+	if (group->table->version == NULL && holds_on(group->table->uuid) != NIL)
+	{
+		run->counts.kept += list_length(group->rows);
+		group->rows = NIL;
+		return;
+	}
 	/* An unresolved commit may yet bring files back into use. */
 	commit_intent_check_resolved(group->table->uuid, group->table->description);
 	listing = ownership_check(group->table, OVERLAP_ANY_SNAPSHOT);
@@ -392,7 +399,10 @@ check_group(void *arg)
 	version = group->table->version != NULL ? group->table->version :
 		open_last_version(run, group, listing);
 	if (version == NULL)
+	{
+		hold_release(group->table);
 		return;
+	}
 
 	/* A catalog can set gc.enabled in its responses without storing it. */
 	group->is_gc_disabled = !version->format->cleanup->allows_deletion(version);

@@ -89,35 +89,54 @@ read_queue(const Datum *values, DroppedTable *table)
 	return table->files > 0 && table->files == DatumGetInt64(values[DROPPED_FILES]);
 }
 
-DroppedTable *
-dropped_table_find(const char *schema, const char *name, const TimestampTz *dropped_at)
+static int
+compare_times(const ListCell *a, const ListCell *b)
+{
+	return timestamptz_cmp_internal(((const DroppedTable *) lfirst(a))->dropped_at,
+									((const DroppedTable *) lfirst(b))->dropped_at);
+}
+
+List *
+dropped_tables_list(const char *schema, const char *name)
 {
 	Relation	rel = private_table_open("dropped_tables", AccessShareLock);
 	SysScanDesc scan = system_scan_all(RelationGetRelid(rel), NULL);
-	DroppedTable *found = NULL;
+	List	   *tables = NIL;
 	HeapTuple	row;
 
 	while ((row = system_next(scan)) != NULL)
 	{
-		DroppedTable table = {.schema = schema, .name = name, .tid = row->t_self};
+		DroppedTable table = {.schema = schema, .tid = row->t_self};
 		Datum		values[DROPPED_COLUMNS];
 		bool		nulls[DROPPED_COLUMNS];
 
 		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
+		table.name = pstrdup(NameStr(*DatumGetName(values[DROPPED_NAME])));
 		table.owner = DatumGetObjectId(values[DROPPED_OWNER]);
 		if (namestrcmp(DatumGetName(values[DROPPED_SCHEMA]), schema) != 0 ||
-			namestrcmp(DatumGetName(values[DROPPED_NAME]), name) != 0 ||
-			!has_privs_of_role(GetUserId(), table.owner) || !read_queue(values, &table) ||
-			(dropped_at != NULL && table.dropped_at != *dropped_at) ||
-			(found != NULL && table.dropped_at < found->dropped_at))
+			(name != NULL && strcmp(table.name, name) != 0) ||
+			!has_privs_of_role(GetUserId(), table.owner) || !read_queue(values, &table))
 			continue;
 		table.metadata_location = name_to_lake(TextDatumGetCString(values[DROPPED_LOCATION]));
 		table.options = PointerGetDatum(PG_DETOAST_DATUM_COPY(values[DROPPED_OPTIONS]));
 		table.script = PointerGetDatum(PG_DETOAST_DATUM_COPY(values[DROPPED_SCRIPT]));
-		found = palloc(sizeof *found);
-		*found = table;
+		tables = lappend_copy(tables, table);
 	}
 	table_close(rel, NoLock);
+	list_sort(tables, compare_times);
+	return tables;
+}
+
+DroppedTable *
+dropped_table_find(const char *schema, const char *name, const TimestampTz *dropped_at)
+{
+	DroppedTable *found = NULL;
+
+	foreach_ptr(DroppedTable, table, dropped_tables_list(schema, name))
+	{
+		if (dropped_at == NULL || table->dropped_at == *dropped_at)
+			found = table;
+	}
 	return found;
 }
 

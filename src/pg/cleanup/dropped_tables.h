@@ -39,6 +39,9 @@ extern void dropped_table_record(DroppedTable *table);
 extern DroppedTable *dropped_table_find(const char *schema, const char *name,
 										const TimestampTz *dropped_at);
 
+/* Returns all such DroppedTables, oldest first.  A NULL name matches every table. */
+extern List *dropped_tables_list(const char *schema, const char *name);
+
 /*
  * Deletes the record, and takes the table's files out of the queue.  The caller must have held
  * OWNERSHIP_ADOPT since before it found the table.  Raises 55006 if another transaction is first.

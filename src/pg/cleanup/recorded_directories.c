@@ -129,8 +129,7 @@ scan_index(List *rows, Relation rel, const char *name, int key_count, ScanKey ke
 	return rows;
 }
 
-/* Returns the DirectoryRows with this table name, on any server. */
-static List *
+List *
 directory_rows_named(TableIdent ident)
 {
 	Relation	rel = extension_table_open("table_directories", AccessShareLock);

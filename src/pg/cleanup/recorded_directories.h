@@ -116,6 +116,9 @@ extern void directories_rename(const LakeServerOptions *server, TableIdent from,
  */
 extern List *directory_rows_overlapping(const char *path);
 
+/* Likewise, for those with this table name, on any server. */
+extern List *directory_rows_named(TableIdent ident);
+
 /* Inserts a row.  This never waits, and duplicates do no harm. */
 extern void directory_row_insert(const DirectoryRow *row);
 

@@ -545,6 +545,43 @@ create_supplied_table(Relation rel, const CreateRequest *request, const Supplied
 	return known->uuid;
 }
 
+const char *
+create_table_copy(Oid relid, List *stored, const LakeRelation *source, const LakeVersion *version)
+{
+	LakeArena  *arena = lake_current_arena();
+	const TableFormat *format = source->table->format;
+	CreateRequest request = {.relid = relid, .role = source->server->owner};
+	Relation	rel = table_open(relid, NoLock);
+	LakeTableOptions options;
+	CreatedFile *file;
+	CleanupTable *known;
+	const TableUpdates *updates;
+	const LakeTable *table;
+
+	options_parse_table(stored, &options);
+	table_check_may_manage(relid);
+	registry_check_entry_name(options_ident(&options));
+	create_table_check_names(source->server_oid, rel->rd_rel->relowner,
+							 name_from_lake(options.name_space), name_from_lake(options.table));
+	file = begin_creation(rel, &request, &options);
+	updates = format->copy(arena, source->table, version,
+						   default_location(file->catalog, file->commit.ident));
+	table = format->apply(arena, NULL, updates, "");
+	known = cleanup_table_make(source->server, &options, file->catalog, NULL);
+	(void) locate_table(known, &request, table->location);
+	placement_check_new(known, table->location, rel->rd_rel->relowner);
+	add_to_catalog(file, &request, updates);
+	confine_new_table(known, table);
+	if (version != NULL)
+		confine_share(known, source);
+	options.table_uuid = table->uuid;
+	ddl_store_table_options(relid, ddl_with_option(stored, "table_uuid", table->uuid));
+	managed_record(relid, &options);
+	pin_note_creation(lake_table_key(source->server, &options));
+	table_close(rel, NoLock);
+	return table->uuid;
+}
+
 void
 create_table_supply(const SuppliedTable *supplied)
 {

@@ -594,6 +594,20 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 
 /* ---- columns of an existing foreign table ---- */
 
+const char *
+import_column_type(const LakeTable *table, const LakeField *field, const char *table_name,
+				   const char **name)
+{
+	const LakeSchema schema = {.field_count = 1, .fields = unconstify(LakeField *, field)};
+	int			count;
+	const ImportColumn *column = list_columns(table, &schema, table_name, &count);
+
+	if (count == 0)
+		return NULL;
+	*name = column->name;
+	return column->type;
+}
+
 char *
 import_column_definition(const LakeTable *table, const LakeField *field,
 						 const char *table_name, const char **name)

@@ -79,4 +79,8 @@ extern List *lakeImportForeignSchema(ImportForeignSchemaStmt *stmt,
 extern char *import_column_definition(const LakeTable *table, const LakeField *field,
 									  const char *table_name, const char **name);
 
+/* Likewise, but returns only the column's type. */
+extern const char *import_column_type(const LakeTable *table, const LakeField *field,
+									  const char *table_name, const char **name);
+
 #endif							/* LAKE_IMPORT_H */

@@ -19,17 +19,19 @@
 #include "pg/config/selector.h"
 #include "pg/datum/to_datum.h"
 #include "pg/functions/arguments.h"
+#include "pg/history/conflicts.h"
 #include "pg/history/pick.h"
 #include "pg/history/restore_rows.h"
 #include "pg/history/revert.h"
 #include "pg/planner/time_travel.h"
 #include "pg/relation/privilege.h"
-#include "pg/relation/relation_reader.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_conflicts);
+
+RowConflicts (*conflicts_with_source) (Oid relid) = NULL;
 
 enum
 {
@@ -47,7 +49,7 @@ typedef struct Listing
 {
 	TupleDesc	desc;			/* of the table */
 	KeyFields	key;
-	TaskReader *reader;			/* returns the key, then the stored columns */
+	RowReader	reader;			/* returns the key, then the stored columns */
 	int			vector_count;
 	ColumnConverter **converters;	/* by attribute; NULL if it is not stored */
 	MemoryContext row_context;
@@ -91,8 +93,7 @@ begin_listing(const LakeRelation *relation, RowKey key)
 														column->type_oid, column->typmod,
 														column->name);
 	}
-	listing.reader = scan_reader_create(lake_current_arena(), relation, fields,
-										listing.vector_count, NULL);
+	listing.reader = (RowReader) {lake_current_arena(), fields, listing.vector_count};
 	return listing;
 }
 
@@ -137,14 +138,16 @@ sort_rows(Listing *listing, const RowSet *rows, uint8 version)
 
 	for (const FileRows *file = rows->files; file != NULL; file = file->next)
 	{
+		TaskReader *reader;
+
 		if (file->count == 0)
 			continue;
-		row_set_begin_file(listing->reader, file);
-		while (task_reader_next(listing->reader, &batch))
+		reader = row_reader_begin(&listing->reader, file);
+		while (task_reader_next(reader, &batch))
 		{
 			CHECK_FOR_INTERRUPTS();
 			for (int i = 0; i < listing->vector_count; i++)
-				vectors[i] = task_reader_column(listing->reader, i);
+				vectors[i] = task_reader_column(reader, i);
 			for (uint32 i = 0; i < batch.selected_count; i++)
 				sort_row(listing, vectors, batch.selection[i], version);
 		}
@@ -179,6 +182,17 @@ return_rows(Listing *listing, ReturnSetInfo *result)
 		MemoryContextReset(listing->row_context);
 	}
 	record_sorter_destroy(listing->sorter);
+}
+
+static bool
+has_arguments(FunctionCallInfo fcinfo)
+{
+	for (int i = ARG_REVERT; i <= ARG_INTO; i++)
+	{
+		if (!PG_ARGISNULL(i))
+			return true;
+	}
+	return false;
 }
 
 static void
@@ -236,7 +250,8 @@ lakefdw_conflicts(PG_FUNCTION_ARGS)
 	RowConflicts conflicts;
 	Listing		listing;
 
-	check_arguments(fcinfo);
+	if (has_arguments(fcinfo))
+		check_arguments(fcinfo);
 	inspect_check_lake_table(relid);
 	if (!inspect_may_select(relid, INSPECT_EVERY_COLUMN))
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE, get_rel_name(relid));
@@ -247,7 +262,8 @@ lakefdw_conflicts(PG_FUNCTION_ARGS)
 	privilege_check_comparison(head);
 	format_require(head->table->format, head->table->format->plan_pick != NULL, "lake.conflicts()");
 
-	conflicts = find_conflicts(fcinfo, head);
+	conflicts = has_arguments(fcinfo) ? find_conflicts(fcinfo, head) :
+		conflicts_with_source(relid);
 	listing = begin_listing(conflicts.base->source->relation, conflicts.key);
 	sort_rows(&listing, conflicts.base, 0);
 	sort_rows(&listing, conflicts.current, 1);

@@ -41,6 +41,27 @@ has_field(const LakeRelation *relation, int64 snapshot_id, int32 field_id)
 	return lake_schema_find_id(relation_snapshot_schema(relation, snapshot_id), field_id) != NULL;
 }
 
+static LakeJson *
+find_fill(const LakeRelation *relation, int32 field_id)
+{
+	const char *key = psprintf(PROPERTY_FILL_VALUE, field_id);
+	const char *text = table_property(lake_current_arena(), relation->table, key);
+
+	return text == NULL ? NULL : json_parse(lake_current_arena(), text_as_bytes(text), key);
+}
+
+LakeJson *
+fill_value_of(const LakeRelation *relation, const LakeField *field, bool has_history)
+{
+	LakeJson   *fill = find_fill(relation, field->id);
+
+	if (fill == NULL ||
+		(has_history && relation->snapshot != NULL &&
+		 !descends_from(relation, relation->snapshot->id, json_get_string(fill, "xid"))))
+		return field->initial_default;
+	return json_get(fill, "value");
+}
+
 const LakeSchema *
 fill_values_apply(const LakeRelation *target, const LakeSchema *schema, int64 base_id,
 				  int64 source_id)
@@ -51,14 +72,11 @@ fill_values_apply(const LakeRelation *target, const LakeSchema *schema, int64 ba
 	for (int i = 0; i < schema->field_count && target->snapshot != NULL; i++)
 	{
 		int32		id = schema->fields[i].id;
-		const char *key = psprintf(PROPERTY_FILL_VALUE, id);
-		const char *text = table_property(arena, target->table, key);
-		LakeJson   *fill;
+		LakeJson   *fill = find_fill(target, id);
 		const char *xid;
 
-		if (text == NULL || has_field(target, base_id, id))
+		if (fill == NULL || has_field(target, base_id, id))
 			continue;
-		fill = json_parse(arena, text_as_bytes(text), key);
 		xid = json_get_string(fill, "xid");
 		if (!descends_from(target, target->snapshot->id, xid) ||
 			(has_field(target, source_id, id) && !descends_from(target, source_id, xid)))

@@ -14,4 +14,11 @@
 extern const LakeSchema *fill_values_apply(const LakeRelation *target, const LakeSchema *schema,
 										   int64 base_id, int64 source_id);
 
+/*
+ * Returns the value that rows older than a field have in the relation's snapshot, in the form of an
+ * initial-default, or NULL.  If has_history is false, the snapshot is assumed to have been filled.
+ */
+extern LakeJson *fill_value_of(const LakeRelation *relation, const LakeField *field,
+							   bool has_history);
+
 #endif							/* LAKE_FILL_VALUES_H */

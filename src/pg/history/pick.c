@@ -65,6 +65,15 @@ throw_cannot_pick(const Pick *pick, const char *detail, const char *hint)
 
 /* ---- the request ---- */
 
+PickAction
+pick_get_action(FunctionCallInfo fcinfo, int argument)
+{
+	static const char *const names[] =
+	{[PICK_ERROR] = "error",[PICK_SKIP] = "skip",[PICK_OVERWRITE] = "overwrite"};
+
+	return (PickAction) restore_conflict_action(fcinfo, argument, names);
+}
+
 Pick
 pick_of_range(const LakeRelation *head, int64 first_id, int64 last_id)
 {
@@ -235,34 +244,47 @@ conflicts_arguments(const Pick *pick)
 		psprintf("%s, \"into\" => %s", branch, quote_literal_cstr(name_from_lake(pick->into)));
 }
 
+static bool
+needs_key(const ThreeWayMerge *merge, PickAction action)
+{
+	return merge->conflicts.key.count == 0 &&
+		(action != PICK_ERROR || merge->change->additions->count > 0);
+}
+
+const char *
+pick_resolve_conflicts(ThreeWayMerge *merge, PickAction action, bool is_forced)
+{
+	if (merge->conflict_count == 0 || (action == PICK_SKIP && three_way_skip(merge)) ||
+		(action == PICK_OVERWRITE && three_way_overwrite(merge)))
+		return NULL;
+	if (needs_key(merge, action))
+		return "To use on_conflict, declare a primary key.";
+	if (action == PICK_ERROR)
+		return "Use on_conflict => 'skip' to keep the current rows, or 'overwrite' to take the "
+			"incoming ones.";
+	return is_forced ? NULL :
+		"One side has deleted some of them and has inserted rows, so an item might be "
+		"duplicated. Declare a primary key, or pass force => true if those are other items.";
+}
+
 static void
 resolve_conflicts(const Pick *pick, ThreeWayMerge *merge)
 {
 	int64		count = merge->conflict_count;
+	const char *advice = pick_resolve_conflicts(merge, pick->action, pick->is_forced);
 	const char *detail;
-	const char *advice = "Use on_conflict => 'skip' to keep the current rows, or 'overwrite' to "
-	"take the incoming ones.";
 
-	if (count == 0 || (pick->action == PICK_SKIP && three_way_skip(merge)) ||
-		(pick->action == PICK_OVERWRITE && three_way_overwrite(merge)))
+	if (advice == NULL)
 		return;
-	if (pick->action != PICK_ERROR && merge->conflicts.key.count > 0)
-	{
-		if (pick->is_forced)
-			return;
-		advice = "One side has deleted some of them and has inserted rows, so an item might be "
-			"duplicated. Declare a primary key, or pass force => true if those are other items.";
-	}
 	detail = psprintf(INT64_FORMAT " %s with branch \"%s\".", count,
 					  count == 1 ? "changed row conflicts" : "changed rows conflict",
 					  name_from_lake(pick->into));
-	if (merge->conflicts.key.count == 0 &&
-		(pick->action != PICK_ERROR || merge->change->additions->count > 0))
+	if (needs_key(merge, pick->action))
 	{
 		detail = psprintf("%s No key or row id shows which rows are versions of each other.",
 						  detail);
-		advice = "To use on_conflict, declare a primary key. Otherwise cherry-pick the commits "
-			"one by one, and run the statements of those that conflict again.";
+		advice = psprintf("%s Otherwise cherry-pick the commits one by one, and run the "
+						  "statements of those that conflict again.", advice);
 	}
 	throw_cannot_pick(pick, detail,
 					  psprintf("%s %s",
@@ -275,14 +297,20 @@ resolve_conflicts(const Pick *pick, ThreeWayMerge *merge)
  * upserts do.  Changes that add no rows cannot cause that, and "skip" would be useless for them
  * if the updated versions of the skipped rows counted as new.
  */
+bool
+pick_needs_conditions(const ThreeWayMerge *merge, PickAction action, bool is_forced)
+{
+	return !is_forced && !(action == PICK_SKIP && merge->conflicts.key.count == 0 &&
+						   merge->conflict_count > 0 && merge->change->additions->count == 0);
+}
+
 static void
 check_conditions(Picker *picker, const ThreeWayMerge *merge)
 {
 	const Pick *pick = picker->pick;
 
 	picker->condition = predicate_constant(lake_current_arena(), false);
-	if (pick->is_forced || (pick->action == PICK_SKIP && merge->conflicts.key.count == 0 &&
-							merge->conflict_count > 0 && merge->change->additions->count == 0))
+	if (!pick_needs_conditions(merge, pick->action, pick->is_forced))
 		return;
 	if (three_way_hides_conflict(merge))
 		throw_cannot_pick(pick, "Both sides have deleted the same rows, and one of them may have "
@@ -345,23 +373,6 @@ check_repeated(const Picker *picker)
 
 /* ---- changing the branch ---- */
 
-/* A revert of the result can skip rows only if it knows that the key pairs their versions. */
-static void
-note_updated_fields(const Picker *picker, PendingTable *table)
-{
-	const RowColumns *columns = &picker->change->columns;
-
-	for (int i = 0; i < columns->count; i++)
-	{
-		bool		is_key = false;
-
-		for (int j = 0; j < picker->key.count; j++)
-			is_key |= picker->key.fields[j] == columns->fields[i];
-		if (!is_key)
-			pending_add_updated(table, columns->fields[i]->id);
-	}
-}
-
 /* These return the branch's new head. */
 static int64
 apply_files(const Picker *picker)
@@ -420,7 +431,7 @@ apply_rows(const Picker *picker)
 	/* Invariant 3 */
 	Assert(table->wap_id == NULL);
 	pending_set_intent(table, &intent);
-	note_updated_fields(picker, table);
+	row_change_note_key(picker->change, picker->key, table);
 	row_change_apply(picker->change, table, use, true);
 	pending_add_read(table, use, picker->condition);
 	(void) pending_end_log(table, picker->target, NULL, &attempt);

@@ -4,7 +4,9 @@
 #ifndef LAKE_PICK_H
 #define LAKE_PICK_H
 
-#include "pg/history/row_change.h"
+#include "fmgr.h"
+
+#include "pg/history/three_way.h"
 
 /* What to do about a row that both sides have changed */
 typedef enum PickAction
@@ -32,6 +34,9 @@ typedef struct PickResult
 	int64		conflicts;		/* that were skipped or overwritten */
 } PickResult;
 
+/* Decodes the argument on_conflict.  Raises 22023 for an unknown value. */
+extern PickAction pick_get_action(FunctionCallInfo fcinfo, int argument);
+
 /* Describes a cherry-pick of retained snapshots to main. */
 extern Pick pick_of_range(const LakeRelation *head, int64 first_id, int64 last_id);
 
@@ -47,5 +52,11 @@ extern PickResult pick_apply(const Pick *pick);
 
 /* Returns the rows that conflict, in the current memory context.  Changes nothing. */
 extern RowConflicts pick_find_conflicts(const Pick *pick);
+
+/* Resolves the conflicts of a merge.  Returns NULL, or static advice if it has to be refused. */
+extern const char *pick_resolve_conflicts(ThreeWayMerge *merge, PickAction action, bool is_forced);
+
+/* After that, must the conditions of the incoming statements be validated? */
+extern bool pick_needs_conditions(const ThreeWayMerge *merge, PickAction action, bool is_forced);
 
 #endif							/* LAKE_PICK_H */

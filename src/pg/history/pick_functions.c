@@ -25,15 +25,6 @@ get_force(FunctionCallInfo fcinfo, int argument)
 	return !PG_ARGISNULL(argument) && PG_GETARG_BOOL(argument);
 }
 
-static PickAction
-get_action(FunctionCallInfo fcinfo, int argument)
-{
-	static const char *const names[] =
-	{[PICK_ERROR] = "error",[PICK_SKIP] = "skip",[PICK_OVERWRITE] = "overwrite"};
-
-	return (PickAction) restore_conflict_action(fcinfo, argument, names);
-}
-
 /* ---- cherry-pick ---- */
 
 /* The append that ends another engine's overwrite or upsert would duplicate its keys. */
@@ -94,7 +85,7 @@ lakefdw_cherrypick_snapshot(PG_FUNCTION_ARGS)
 	pick = pick_of_range(relation, first_id,
 						 inspect_version_or(fcinfo, "through", relation, first_id));
 	pick.is_forced = get_force(fcinfo, 2);
-	pick.action = get_action(fcinfo, 7);
+	pick.action = pick_get_action(fcinfo, 7);
 	return cherrypick(fcinfo, &pick);
 }
 
@@ -145,7 +136,7 @@ lakefdw_publish_changes(PG_FUNCTION_ARGS)
 					   change_table_name(relation), name_from_lake(wap_id)));
 	pick = pick_of_range(relation, snapshot_id, snapshot_id);
 	pick.is_forced = get_force(fcinfo, 2);
-	pick.action = get_action(fcinfo, 3);
+	pick.action = pick_get_action(fcinfo, 3);
 	return cherrypick(fcinfo, &pick);
 }
 
@@ -181,7 +172,7 @@ lakefdw_merge_branch(PG_FUNCTION_ARGS)
 	require_iceberg(fcinfo, relation->table->format);
 	pick = pick_of_branch(relation, name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
 						  name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2))));
-	pick.action = get_action(fcinfo, 3);
+	pick.action = pick_get_action(fcinfo, 3);
 	pick.is_forced = get_force(fcinfo, 4);
 	result = pick_apply(&pick);
 	if (result.current_id != pick.source_id)

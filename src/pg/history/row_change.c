@@ -17,7 +17,6 @@
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/spill.h"
-#include "pg/relation/relation_reader.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
@@ -55,7 +54,7 @@ row_change_create(const LakeRelation *relation, const WriteOptions *write)
 
 	change->relation = relation;
 	change->current = (SnapshotFiles) {relation, relation->snapshot};
-	change->source = row_set_source_create(relation);
+	change->source = change->incoming = row_set_source_create(relation);
 	change->columns.count = write->schema->field_count;
 	change->columns.has_lineage = write->row_lineage;
 	change->columns.fields = palloc_array(const LakeField *, schema->field_count + 1);
@@ -184,6 +183,25 @@ check_not_null(const RowChange *change, const LakeField *field,
 	}
 }
 
+/* The rows that a clone has inserted need ids of this table.  The result borrows nulls. */
+static LakeVector
+without_foreign_ids(const RowChange *change, const LakeVector *ids, const LakeBatch *batch,
+					uint8 *nulls)
+{
+	LakeVector	result = *ids;
+
+	memset(nulls, 1, batch->row_count);
+	for (uint32 i = 0; i < batch->selected_count; i++)
+	{
+		uint32		row = batch->selection[i];
+
+		nulls[row] = vector_is_null(ids, row) ||
+			*(const int64 *) vector_value(ids, row) >= change->relation->table->next_row_id;
+	}
+	result.nulls = nulls;
+	return result;
+}
+
 /*
  * Copies the rows to add, using the current schema and partition spec.  The
  * generated columns, and the lineage columns that are not copied, are NULL, so that
@@ -195,8 +213,7 @@ copy_rows(RowChange *change, PendingTable *table)
 	int			count = change->columns.count + change->keeps_ids;
 	int			total = pending_row_schema(table)->field_count;
 	const WriteOptions *write = table->write;
-	TaskReader *reader = scan_rewriter_create(lake_current_arena(), change->relation,
-											  change->columns.fields, count);
+	RowReader	input = {lake_current_arena(), change->columns.fields, count, true};
 	const LakeVector **columns = palloc((total + 1) * sizeof *columns);
 	LakeVector	unassigned = {
 		.layout = VECTOR_I64,
@@ -204,17 +221,20 @@ copy_rows(RowChange *change, PendingTable *table)
 		.values = palloc0(BATCH_MAX_ROWS * sizeof(LakeBytes))
 	};
 	LakeVector	ungenerated = unassigned;
+	LakeVector	ids;
+	uint8	   *id_nulls = palloc0(BATCH_MAX_ROWS);
 
 	ungenerated.layout = VECTOR_BYTES;
 	for (int i = count; i < total; i++)
 		columns[i] = &unassigned;
 	for (const FileRows *rows = change->additions->files; rows != NULL; rows = rows->next)
 	{
+		TaskReader *reader;
 		LakeBatch	batch;
 
 		if (rows->count == 0)
 			continue;
-		row_set_begin_file(reader, rows);
+		reader = row_reader_begin(&input, rows);
 		while (task_reader_next(reader, &batch))
 		{
 			CHECK_FOR_INTERRUPTS();
@@ -229,6 +249,11 @@ copy_rows(RowChange *change, PendingTable *table)
 					limits_check_value(field, columns[i], batch.selection[j]);
 				for (uint32 j = 0; write->check_value != NULL && j < batch.selected_count; j++)
 					write->check_value(write, field, columns[i], batch.selection[j]);
+			}
+			if (change->keeps_ids && rows->source != change->source)
+			{
+				ids = without_foreign_ids(change, columns[count - 1], &batch, id_nulls);
+				columns[count - 1] = &ids;
 			}
 			pending_write_vectors(table, columns, batch.selection, batch.selected_count);
 		}
@@ -250,6 +275,22 @@ delete_each_row(PendingTable *table, const ScanTask *task, const LakeBitmap *pos
 		for (size_t i = 0; i < count; i++)
 			(void) pending_delete_row(table, first + chunk[i]);
 		next = chunk[count - 1] + 1;
+	}
+}
+
+void
+row_change_note_key(const RowChange *change, RowKey key, PendingTable *table)
+{
+	const RowColumns *columns = &change->columns;
+
+	for (int i = 0; i < columns->count; i++)
+	{
+		bool		is_key = false;
+
+		for (int j = 0; j < key.count; j++)
+			is_key |= key.fields[j] == columns->fields[i];
+		if (!is_key)
+			pending_add_updated(table, columns->fields[i]->id);
 	}
 }
 

@@ -21,6 +21,7 @@ typedef struct RowChange
 	const LakeRelation *relation;	/* the current version */
 	SnapshotFiles current;		/* of that version */
 	const RowSetSource *source;
+	const RowSetSource *incoming;	/* of the additions; by default the same */
 	RowColumns	columns;
 	bool		keeps_ids;		/* copy _row_id too? */
 	RowSet	   *removals;		/* rows of the current version */
@@ -69,6 +70,12 @@ extern int64 row_change_match(RowChange *change, const LakeSnapshot *base, const
  */
 extern void row_change_apply(RowChange *change, PendingTable *table, PendingUse use,
 							 bool ends_log);
+
+/*
+ * Records that a change has kept the key of the rows that it updates.  A revert of the result can
+ * skip rows only if it knows that the key pairs their versions.
+ */
+extern void row_change_note_key(const RowChange *change, RowKey key, PendingTable *table);
 
 /* Returns palloc'd copies of count fields, in which they and their members are optional. */
 extern LakeField *fields_copy_as_optional(const LakeField *fields, int count);

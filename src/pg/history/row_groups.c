@@ -15,7 +15,6 @@
 #include "compute/row_digest.h"
 #include "data/sort/record_sorter.h"
 #include "pg/history/row_groups.h"
-#include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
 
 /* Memory for the sort, and at most for the filter */
@@ -44,7 +43,6 @@ struct RowGroups
 	MemoryContext context;
 	int			set_count;
 	int			file_count;
-	const LakeRelation *relation;
 	GroupFile  *files;			/* in the order of their sets */
 	const LakeField **fields;
 	int			field_count;
@@ -71,7 +69,7 @@ typedef struct DigestCursor
 	int			next_file;
 	int			end_file;
 	bool		is_open;
-	TaskReader *reader;
+	RowReader	reader;
 	const LakeVector **vectors;
 	LakeBatch	batch;
 	RowDigest  *digests;		/* of its selected rows */
@@ -87,8 +85,7 @@ begin_cursor(RowGroups *groups, int first_set, int end_set)
 {
 	DigestCursor cursor = {
 		.groups = groups,
-		.reader = scan_reader_create(lake_current_arena(), groups->relation, groups->fields,
-									 groups->field_count, NULL),
+		.reader = {lake_current_arena(), groups->fields, groups->field_count},
 		.vectors = palloc((groups->field_count + 1) * sizeof(LakeVector *)),
 		.digests = palloc(BATCH_MAX_ROWS * sizeof(RowDigest))
 	};
@@ -108,16 +105,16 @@ next_batch(DigestCursor *cursor)
 
 	CHECK_FOR_INTERRUPTS();
 	cursor->next_row = 0;
-	while (!cursor->is_open || !task_reader_next(cursor->reader, &cursor->batch))
+	while (!cursor->is_open || !task_reader_next(cursor->reader.task_reader, &cursor->batch))
 	{
 		cursor->batch.selected_count = 0;
 		cursor->is_open = cursor->next_file < cursor->end_file;
 		if (!cursor->is_open)
 			return false;
-		row_set_begin_file(cursor->reader, groups->files[cursor->next_file++].rows);
+		(void) row_reader_begin(&cursor->reader, groups->files[cursor->next_file++].rows);
 	}
 	for (int i = 0; i < groups->field_count; i++)
-		cursor->vectors[i] = task_reader_column(cursor->reader, i);
+		cursor->vectors[i] = task_reader_column(cursor->reader.task_reader, i);
 	row_digester_apply(groups->digester, cursor->vectors, cursor->batch.selection,
 					   cursor->batch.selected_count, cursor->digests);
 	return true;
@@ -151,7 +148,6 @@ create_groups(RowSet *const *sets, int count, const LakeField **fields, int fiel
 
 	groups->context = context;
 	groups->set_count = count;
-	groups->relation = sets[0]->source->relation;
 	groups->fields = fields;
 	groups->field_count = field_count;
 	groups->digester = row_digester_create(arena, field_count);

@@ -11,13 +11,14 @@
 #include "base/text.h"
 #include "io/location.h"
 #include "pg/history/row_set.h"
+#include "pg/relation/column_binding.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
 
-const RowSetSource *
+RowSetSource *
 row_set_source_create(const LakeRelation *relation)
 {
-	RowSetSource *source = palloc(sizeof *source);
+	RowSetSource *source = palloc0(sizeof *source);
 
 	source->arena = lake_current_arena();
 	source->relation = relation;
@@ -63,8 +64,8 @@ row_set_has_ids(const RowSet *set)
 	return true;
 }
 
-void
-row_set_begin_file(TaskReader *reader, const FileRows *rows)
+static void
+begin_file(TaskReader *reader, const FileRows *rows)
 {
 	task_reader_begin(reader, rows->task);
 	task_reader_check_count(reader);
@@ -72,9 +73,36 @@ row_set_begin_file(TaskReader *reader, const FileRows *rows)
 		task_reader_select(reader, rows->positions);
 }
 
+static TaskReader *
+create_reader(const RowReader *reader, const RowSetSource *source)
+{
+	const LakeField **fields = lake_alloc_array(reader->arena, reader->count + 1, sizeof *fields);
+
+	for (int i = 0; i < reader->count; i++)
+	{
+		int			index = source->target_schema == NULL ? -1 :
+			binding_field_index(source->target_schema, reader->fields[i]->id);
+
+		fields[i] = index < 0 ? reader->fields[i] : &source->counterparts[index];
+	}
+	if (reader->is_exact)
+		return scan_rewriter_create(reader->arena, source->relation, fields, reader->count);
+	return scan_reader_create(reader->arena, source->relation, fields, reader->count, NULL);
+}
+
+TaskReader *
+row_reader_begin(RowReader *reader, const FileRows *rows)
+{
+	if (reader->source != rows->source)
+		reader->task_reader = create_reader(reader, rows->source);
+	reader->source = rows->source;
+	begin_file(reader->task_reader, rows);
+	return reader->task_reader;
+}
+
 /* Returns the entry for adding rows of a task, whose row_set_key() is key. */
 static FileRows *
-enter_file(RowSet *set, const ScanTask *task, LakeBytes key)
+enter_file(RowSet *set, const RowSetSource *source, const ScanTask *task, LakeBytes key)
 {
 	FileRows   *file = bytes_map_find(&set->by_path, key);
 
@@ -88,6 +116,7 @@ enter_file(RowSet *set, const ScanTask *task, LakeBytes key)
 	if (file->count == 0)
 	{
 		file->task = task;
+		file->source = source;
 		file->positions = bitmap_create(set->arena);
 	}
 
@@ -116,7 +145,7 @@ row_set_add_row(RowSet *set, const FileRows *rows, uint64 position)
 	FileRows   *file = set->recent;
 
 	if (file == NULL || file->task != rows->task || file->count == 0)
-		file = set->recent = enter_file(set, rows->task, rows->key);
+		file = set->recent = enter_file(set, rows->source, rows->task, rows->key);
 	if (file->positions == NULL || bitmap_contains(file->positions, position))
 		return;
 	bitmap_add(file->positions, position);
@@ -125,9 +154,10 @@ row_set_add_row(RowSet *set, const FileRows *rows, uint64 position)
 
 /* positions is NULL for the whole file. */
 static void
-add_rows(RowSet *set, const ScanTask *task, LakeBytes key, const LakeBitmap *positions)
+add_rows(RowSet *set, const RowSetSource *source, const ScanTask *task, LakeBytes key,
+		 const LakeBitmap *positions)
 {
-	FileRows   *file = enter_file(set, task, key);
+	FileRows   *file = enter_file(set, source, task, key);
 
 	if (positions == NULL)
 		file->positions = NULL;
@@ -140,7 +170,7 @@ add_rows(RowSet *set, const ScanTask *task, LakeBytes key, const LakeBitmap *pos
 void
 row_set_add_positions(RowSet *set, const ScanTask *task, const LakeBitmap *positions)
 {
-	add_rows(set, task, row_set_key(task), positions);
+	add_rows(set, set->source, task, row_set_key(task), positions);
 }
 
 void
@@ -150,7 +180,7 @@ row_set_add(RowSet *set, const RowSet *other)
 	{
 		CHECK_FOR_INTERRUPTS();
 		if (file->count > 0)
-			add_rows(set, file->task, file->key, file->positions);
+			add_rows(set, file->source, file->task, file->key, file->positions);
 	}
 }
 
@@ -193,11 +223,17 @@ read_positions(const RowSetSource *source, const ScanTask *task, const ScanTask 
 void
 row_set_add_changed(RowSet *set, const ChangedFile *file)
 {
+	row_set_add_changed_in(set, file, set->source);
+}
+
+void
+row_set_add_changed_in(RowSet *set, const ChangedFile *file, const RowSetSource *source)
+{
 	bool		is_whole = file->other == NULL && file->task->delete_count == 0 &&
 		file->task->record_count > 0;
 
 	row_set_add_positions(set, file->task,
-						  is_whole ? NULL : read_positions(set->source, file->task, file->other));
+						  is_whole ? NULL : read_positions(source, file->task, file->other));
 }
 
 void
@@ -234,10 +270,10 @@ row_set_add_live(RowSet *set, const FileRows *rows, const ScanTask *task)
 
 	if (task->delete_count > 0)
 	{
-		row_set_begin_file(set->source->reader, &(FileRows) {task, rows->positions});
+		begin_file(set->source->reader, &(FileRows) {task, rows->positions});
 		positions = collect_positions(set->source->reader);
 	}
-	add_rows(set, task, rows->key, positions);
+	add_rows(set, set->source, task, rows->key, positions);
 }
 
 /* Keeps the rows of a file that are not in "which", and returns the others. */
@@ -245,7 +281,7 @@ static LakeBitmap *
 split_file(RowSet *set, FileRows *file, const LakeBitmap *which)
 {
 	const LakeBitmap *all = file->positions != NULL ? file->positions :
-		read_positions(set->source, file->task, NULL);
+		read_positions(file->source, file->task, NULL);
 	LakeBitmap *moved = bitmap_create(lake_current_arena());
 	uint64_t	chunk[1024];
 	size_t		count;
@@ -276,6 +312,6 @@ row_set_move(RowSet *set, const RowSet *which, RowSet *target)
 			split_file(set, file, other->positions);
 		set_count(set, file, other->positions == NULL ? 0 : bitmap_cardinality(file->positions));
 		if (target != NULL)
-			add_rows(target, file->task, file->key, moved);
+			add_rows(target, file->source, file->task, file->key, moved);
 	}
 }

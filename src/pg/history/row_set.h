@@ -17,6 +17,7 @@ typedef struct FileRows
 	LakeBitmap *positions;		/* NULL for the whole file */
 	int64		count;			/* may be zero */
 	LakeBytes	key;			/* comparable path */
+	const struct RowSetSource *source;	/* that can read the file */
 	struct FileRows *next;
 } FileRows;
 
@@ -27,6 +28,13 @@ typedef struct RowSetSource
 	const LakeRelation *relation;
 	TaskReader *reader;			/* returns only positions */
 	TaskDifference *difference;
+
+	/*
+	 * If this is not the table that is being changed, the schema of that, and the counterparts
+	 * of its fields in this one.  Otherwise NULL.
+	 */
+	const LakeSchema *target_schema;
+	const LakeField *counterparts;
 } RowSetSource;
 
 /* A row is identified by its path and position.  Sets share no bitmaps. */
@@ -42,7 +50,7 @@ typedef struct RowSet
 } RowSet;
 
 /* These create a source and an empty set in the current memory context. */
-extern const RowSetSource *row_set_source_create(const LakeRelation *relation);
+extern RowSetSource *row_set_source_create(const LakeRelation *relation);
 extern RowSet *row_set_create(const RowSetSource *source);
 
 /* Returns a copy of a set, in the current memory context. */
@@ -54,14 +62,29 @@ extern bool row_set_has_file(const RowSet *set, const ScanTask *task);
 /* Do all files of the set have row ids? */
 extern bool row_set_has_ids(const RowSet *set);
 
-/* Begins to read the rows of one file of a set. */
-extern void row_set_begin_file(TaskReader *reader, const FileRows *rows);
+/* Reads some top-level fields of the files of sets.  Set the first four members. */
+typedef struct RowReader
+{
+	LakeArena  *arena;
+	const LakeField *const *fields;
+	int			count;
+	bool		is_exact;		/* see scan_rewriter_create() */
+	const RowSetSource *source; /* for which task_reader was created */
+	TaskReader *task_reader;
+} RowReader;
+
+/* Begins to read the rows of one file of a set, and returns reader->task_reader. */
+extern TaskReader *row_reader_begin(RowReader *reader, const FileRows *rows);
 
 /* Returns the FileRows.key of a task's file, in the current memory context. */
 extern LakeBytes row_set_key(const ScanTask *task);
 
 /* Adds the rows that a commit added to or removed from a file. */
 extern void row_set_add_changed(RowSet *set, const ChangedFile *file);
+
+/* Likewise, for a commit to the table of another source. */
+extern void row_set_add_changed_in(RowSet *set, const ChangedFile *file,
+								   const RowSetSource *source);
 
 /*
  * Adds the rows that only "before" has to removed, and those that only "after" has to added.

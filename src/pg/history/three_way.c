@@ -19,7 +19,6 @@
 #include "data/conflict/recorded_reads.h"
 #include "pg/history/row_groups.h"
 #include "pg/history/three_way.h"
-#include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
 
 /* A longer list of keys costs more to test than it saves by pruning. */
@@ -72,7 +71,7 @@ begin_merge(RowChange *change, const LakeSnapshot *base, const ChangePlan *plan,
 	};
 	RowSet	   *rewritten = row_set_create(change->source);
 
-	change->additions = row_set_create(change->source);
+	change->additions = row_set_create(change->incoming);
 	for (int i = 0; i < plan->file_count; i++)
 	{
 		const ChangedFile *file = &plan->files[i];
@@ -80,7 +79,8 @@ begin_merge(RowChange *change, const LakeSnapshot *base, const ChangePlan *plan,
 		if (file->is_added)
 			row_set_add_changed(change->additions, file);
 		else
-			row_set_add_changed(file->other == NULL ? rewritten : merger.old, file);
+			row_set_add_changed_in(file->other == NULL ? rewritten : merger.old, file,
+								   change->incoming);
 	}
 	cancel_equal(&merger, change->additions, rewritten, NULL);
 	row_set_add(merger.old, rewritten);
@@ -115,15 +115,15 @@ filter_keys(const RowSet *rows, RowKey key)
 	UniqueKeys *list = unique_keys_create(arena, (KeyFields) {key.count, key.fields});
 	const LakeVector **columns = palloc(key.count * sizeof *columns);
 	LakeValue  *values = palloc(key.count * sizeof *values);
-	TaskReader *reader;
+	RowReader	keys = {arena, key.fields, key.count, true};
 	LakeBatch	batch;
 
 	if (rows->count > MAX_FILTER_KEYS || key.fields[0]->id == LAKE_FIELD_ROW_ID)
 		return NULL;
-	reader = scan_rewriter_create(arena, rows->source->relation, key.fields, key.count);
 	for (const FileRows *file = rows->files; file != NULL; file = file->next)
 	{
-		row_set_begin_file(reader, file);
+		TaskReader *reader = row_reader_begin(&keys, file);
+
 		while (task_reader_next(reader, &batch))
 		{
 			for (int i = 0; i < key.count; i++)
@@ -258,8 +258,9 @@ ThreeWayMerge
 three_way_merge(RowChange *change, const LakeSnapshot *base, const LakeSnapshot *source,
 				RowKey key, RowIdTrust row_ids)
 {
-	const ChangePlan *plan = table_plan_changes(lake_current_arena(), change->relation->table,
-												change->relation->store, base, source, NULL);
+	const LakeRelation *incoming = change->incoming->relation;
+	const ChangePlan *plan = table_plan_changes(lake_current_arena(), incoming->table,
+												incoming->store, base, source, NULL);
 	bool		has_ids = change->columns.has_lineage && row_ids != ROW_IDS_UNRELIABLE;
 	Merger		merger;
 

@@ -17,6 +17,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/holds.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/cleanup/expire_snapshots.h"
@@ -390,9 +391,10 @@ owner_rules(const LakeRelation *relation)
 static int
 count_expired(const LakeRelation *relation, const ExpiryRules *rules)
 {
-	const Expiry *expiry = relation->table->format->cleanup->find_expired(lake_current_arena(),
-																		  relation->store,
-																		  relation->table, rules);
+	const CleanupOps *cleanup = relation->table->format->cleanup;
+	const Expiry *expiry = cleanup->find_expired(lake_current_arena(), relation->store,
+												 relation->table,
+												 holds_extend_rules(relation, rules));
 
 	return expiry->snapshot_count + expiry->ref_count + expiry->unlogged_count;
 }

@@ -23,6 +23,7 @@
 
 #include "pg/catalog/placeholder.h"
 #include "pg/relation/managed_record.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 
@@ -144,6 +145,27 @@ managed_check_unique(Oid relid, const LakeTableOptions *options)
 	}
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
+}
+
+Oid
+managed_find(Oid server_oid, const char *uuid)
+{
+	Relation	rel = private_table_open("managed_tables", AccessShareLock);
+	Oid			found = InvalidOid;
+
+	foreach_ptr(HeapTupleData, row,
+				extension_table_find(rel, "managed_tables_uuid", name_from_lake(uuid)))
+	{
+		bool		is_null;
+		Oid			relid = DatumGetObjectId(heap_getattr(row, MANAGED_RELID + 1,
+														  RelationGetDescr(rel), &is_null));
+
+		if (get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE &&
+			GetForeignServerIdByRelId(relid) == server_oid)
+			found = relid;
+	}
+	table_close(rel, AccessShareLock);
+	return found;
 }
 
 void

@@ -24,4 +24,7 @@ extern void managed_record(Oid relid, const LakeTableOptions *options);
 /* Raises 42710 if another foreign table manages the lake table that these options identify. */
 extern void managed_check_unique(Oid relid, const LakeTableOptions *options);
 
+/* Returns the server's managed table with this UUID, without locking it, or InvalidOid. */
+extern Oid	managed_find(Oid server_oid, const char *uuid);
+
 #endif							/* LAKE_MANAGED_RECORD_H */

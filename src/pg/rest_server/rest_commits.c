@@ -39,6 +39,7 @@
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/confine_table.h"
+#include "pg/cleanup/holds.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
 #include "pg/config/selector.h"
@@ -322,6 +323,7 @@ check_result(const ClientCommit *commit, const TableUpdates *updates)
 			check_snapshot(commit, json_get_int64(updates->updates.items[i].json, "snapshot-id"));
 	}
 	check_refs(commit);
+	holds_check_change(commit->before, table);
 	error_context_stack = context.previous;
 }
 

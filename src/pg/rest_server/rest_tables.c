@@ -23,6 +23,7 @@
 #include "io/http/digest.h"
 #include "io/uncommitted_files.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/holds.h"
 #include "pg/ddl/create_table.h"
 #include "pg/functions/cleanup/drop_table.h"
 #include "pg/functions/load/new_table.h"
@@ -386,9 +387,23 @@ rest_rename_table(const RestRequest *request)
 	return NULL;
 }
 
+static void
+check_no_clones(Oid relid, const LakeTableOptions *options)
+{
+	if (holds_on(options->table_uuid) != NIL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_IN_USE),
+				errmsg("cannot drop table \"%s\" without a purge, because a clone shares its files",
+					   get_rel_name(relid)),
+				errhint("Use DROP TABLE in PostgreSQL, which keeps the files for the clone."));
+}
+
 /*
  * Without a purge, the client may be moving the table to another catalog, so the files must stay.
  * That needs no further privilege, since DROP FOREIGN TABLE keeps them too.
+ *
+ * But Spark's DROP TABLE PURGE sends the same request, and then deletes the files itself, so it is
+ * refused for the source of a clone.  A clone is always purged, or its hold would never end.
  */
 const char *
 rest_drop_table(const RestRequest *request)
@@ -407,6 +422,8 @@ rest_drop_table(const RestRequest *request)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot purge table \"%s\", because it is not managed", request->name.table),
 				errhint("Use lake.drop_table() to drop the lake table."));
+	if (!purges)
+		check_no_clones(relid, &options);
 	if (!purges && managed_is_bound(&options))
 	{
 		Catalog    *catalog = registry_open_server(GetForeignServerIdByRelId(relid), NULL);
@@ -415,11 +432,12 @@ rest_drop_table(const RestRequest *request)
 		(void) catalog->ops->lock(catalog, options_ident(&options), false);
 		kept = lake_relation_open_latest(relid);
 		check_entry_removable(catalog, kept->server, options_ident(&options), "drop");
+		purges = hold_of(kept->table) != NULL;
 	}
 	rest_push_sqlstate(&context, ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST, ERRCODE_OBJECT_IN_USE);
 	ddl_run(psprintf("DROP %s %s", purges ? "TABLE" : "FOREIGN TABLE", ddl_quoted_name(relid)));
 	error_context_stack = context.previous;
-	if (kept != NULL)
+	if (kept != NULL && !purges)
 		(void) drop_lake_table(GetForeignServer(kept->server_oid), options_ident(&options), false);
 	return NULL;
 }

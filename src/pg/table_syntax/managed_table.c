@@ -42,6 +42,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/holds.h"
 #include "pg/cleanup/other_tables.h"
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/ddl/create_table.h"
@@ -292,6 +293,8 @@ drop_transactional(Followed *followed)
 
 	if (error != NULL && error->sqlerrcode != ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE)
 		ReThrowError(error);
+	if (log != NULL)
+		holds_check_committed(pending_base(log), log->relation->table);
 	if (followed->options.location != NULL)
 		directories_rename(&followed->server_options, ident, NULL);
 	else

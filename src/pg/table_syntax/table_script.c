@@ -184,12 +184,9 @@ query_steps(const char *query, Oid relid)
 	return steps;
 }
 
-/*
- * Becomes the owner, with settings under which expressions read back unchanged, and commands
- * skip the lake as those of a dump do.  With row_security off, they would create a placeholder.
- */
-static SavedIdentity
-begin_script(Oid owner)
+/* With row_security off, the commands would create a placeholder. */
+SavedIdentity
+table_script_begin(Oid owner)
 {
 	static const char *const settings[][2] = {
 		{"DateStyle", "ISO"}, {"IntervalStyle", "postgres"}, {"extra_float_digits", "3"},
@@ -226,8 +223,8 @@ step_target(StepField *step, Oid relid)
 /* ---- saving ---- */
 
 /* No SQL function shows the position of a sequence that has been restarted but not used. */
-static int64
-next_value(Oid sequence)
+int64
+sequence_next_value(Oid sequence)
 {
 	Form_pg_sequence limits = (Form_pg_sequence) GETSTRUCT(system_cached_row(SEQRELID, sequence));
 	SysScanDesc scan = system_scan_all(sequence, NULL);
@@ -251,7 +248,7 @@ table_script_save(Oid relid)
 {
 	const char *const queries[] = {create_query, grants_query, alter_query, dependencies_query};
 	ArrayBuildState *script = initArrayResult(TEXTOID, CurrentMemoryContext, false);
-	SavedIdentity caller = begin_script(relation_owner(relid));
+	SavedIdentity caller = table_script_begin(relation_owner(relid));
 	List	   *steps = NIL;
 
 	for (int i = 0; i < lengthof(queries); i++)
@@ -261,7 +258,7 @@ table_script_save(Oid relid)
 	{
 		if (strcmp(step[STEP_HEAD], "ALTER SEQUENCE") == 0)
 			step[STEP_SUFFIX] = psprintf(" RESTART " INT64_FORMAT,
-										 next_value(step_target(step, relid)));
+										 sequence_next_value(step_target(step, relid)));
 		for (int i = 0; i < STEP_FIELDS; i++)
 			(void) accumArrayResult(script, CStringGetTextDatum(step[i]), false, TEXTOID,
 									CurrentMemoryContext);
@@ -272,8 +269,8 @@ table_script_save(Oid relid)
 /* ---- running ---- */
 
 /* check_dependencies() can judge the objects that a command names only after parsing. */
-static void
-run_command(const char *sql)
+void
+table_script_command(const char *sql)
 {
 	SavedIdentity outer = identity_begin_parsing(GetUserId());
 
@@ -294,8 +291,9 @@ run_step(StepField *step, Oid relid)
 			return;
 		role = quote_identifier(role);
 	}
-	run_command(psprintf("%s %s%s%s%s", step[STEP_HEAD], ddl_quoted_name(step_target(step, relid)),
-						 step[STEP_TAIL], role, step[STEP_SUFFIX]));
+	table_script_command(psprintf("%s %s%s%s%s", step[STEP_HEAD],
+								  ddl_quoted_name(step_target(step, relid)),
+								  step[STEP_TAIL], role, step[STEP_SUFFIX]));
 }
 
 static ObjectAddress
@@ -352,11 +350,11 @@ table_script_run(Datum script, Oid schema, const char *name, const char *server,
 {
 	List	   *steps = append_steps(NIL, script);
 	StepField  *create = linitial(steps);
-	SavedIdentity caller = begin_script(owner);
+	SavedIdentity caller = table_script_begin(owner);
 	ObjectAddresses *originals = new_object_addresses();
 	Oid			relid;
 
-	run_command(psprintf("%s %s%s SERVER %s", create[STEP_HEAD],
+	table_script_command(psprintf("%s %s%s SERVER %s", create[STEP_HEAD],
 						 quote_qualified_identifier(ddl_schema_name(schema), name),
 						 create[STEP_TAIL], quote_identifier(server)));
 	relid = ddl_created_table(schema, name);

@@ -4,6 +4,8 @@
 #ifndef LAKE_TABLE_SCRIPT_H
 #define LAKE_TABLE_SCRIPT_H
 
+#include "pg/util/identity.h"
+
 /*
  * Returns a palloc'd text[] that describes a locked table's columns and their options, defaults,
  * sequences, constraints, triggers, comments and grants, but not its name, parents or table
@@ -19,5 +21,17 @@ extern Datum table_script_save(Oid relid);
  */
 extern Oid	table_script_run(Datum script, Oid schema, const char *name, const char *server,
 							 Oid owner);
+
+/*
+ * Becomes the owner until identity_restore(), with settings under which expressions read back
+ * unchanged, and commands skip the lake as those of a dump do.
+ */
+extern SavedIdentity table_script_begin(Oid owner);
+
+/* Runs DDL that contains the expressions of any role; see identity_begin_parsing(). */
+extern void table_script_command(const char *sql);
+
+/* Returns what nextval() would, without changing the sequence or checking privileges. */
+extern int64 sequence_next_value(Oid sequence);
 
 #endif							/* LAKE_TABLE_SCRIPT_H */

@@ -19,6 +19,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
+#include "pg/cleanup/holds.h"
 #include "pg/config/selector.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_chain.h"
@@ -235,6 +236,7 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 	copy->expired = expired;
 	copy->dropped = dropped;
 	attempt = add_change(relation, copy, 0, NULL);
+	holds_check_change(relation, pending_get(relation)->relation->table);
 	if (has_moved != NULL)
 		*has_moved = moves_ref(change, &attempt);
 	if (moves_ref(change, &attempt))

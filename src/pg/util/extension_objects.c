@@ -5,6 +5,7 @@
 
 #include "access/genam.h"
 #include "access/heapam.h"
+#include "access/heaptoast.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
@@ -108,6 +109,28 @@ Relation
 private_table_open(const char *name, LOCKMODE mode)
 {
 	return open_member(PRIVATE_SCHEMA, name, mode);
+}
+
+List *
+extension_table_find(Relation rel, const char *index_name, const char *value)
+{
+	Relation	index = index_open(get_relname_relid(index_name, RelationGetNamespace(rel)),
+								   AccessShareLock);
+	List	   *rows = NIL;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	row;
+
+	ScanKeyInit(&key, index->rd_index->indkey.values[0], BTEqualStrategyNumber, F_TEXTEQ,
+				CStringGetTextDatum(value));
+	PushActiveSnapshot(GetCatalogSnapshot(RelationRelationId));
+	scan = systable_beginscan_ordered(rel, index, SnapshotSelf, 1, &key);
+	while ((row = systable_getnext_ordered(scan, ForwardScanDirection)) != NULL)
+		rows = lappend(rows, toast_flatten_tuple(row, RelationGetDescr(rel)));
+	systable_endscan_ordered(scan);
+	PopActiveSnapshot();
+	index_close(index, AccessShareLock);
+	return rows;
 }
 
 void

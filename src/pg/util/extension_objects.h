@@ -31,6 +31,12 @@ extern Relation extension_table_open(const char *name, LOCKMODE mode);
 extern Relation private_table_open(const char *name, LOCKMODE mode);
 
 /*
+ * Returns palloc'd copies of the current rows that have a text value in the first column of the
+ * named index.  Needs no snapshot, and takes no predicate locks.
+ */
+extern List *extension_table_find(Relation rel, const char *index, const char *value);
+
+/*
  * Inserts a row that is meaningful only in this database, with the options of
  * heap_insert(), and indexes it.  Logical decoding does not see the row, so a
  * publication of all tables cannot stall on it.  Updates would be published:

@@ -98,13 +98,17 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 	MetadataListing listing = ownership_check(dropped, OVERLAP_OWNERS);
 	Purge		purge = {deletion_queue_begin(dropped)};
 	TimestampTz queued_at = deletion_queue_time(purge.queue);
+	bool		is_clone = table_property(arena, table, PROPERTY_CLONE_OF) != NULL;
 	size_t		missing;
 
 	queue_old_versions(&purge, listing);
 	missing = table_visit_files(arena, store, table,
+								is_clone ? VISIT_UNSHARED :
 								with_contents ? VISIT_ALL : VISIT_METADATA,
 								queue_file, &purge);
 	deletion_queue_end(purge.queue);
+	if (is_clone)
+		purge.foreign_files = 0;
 	report_purge(&purge, with_contents, missing);
 	return queued_at;
 }

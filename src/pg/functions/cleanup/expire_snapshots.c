@@ -18,6 +18,7 @@
 #include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/cleanup/deletion_queue.h"
+#include "pg/cleanup/holds.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
@@ -152,6 +153,12 @@ check_age(const LakeRelation *relation, const ExpiryRules *rules,
 void
 expire_check_client(const LakeRelation *relation, int64 newest_ms)
 {
+	if (hold_of(relation->table) != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("another engine cannot expire snapshots of clone \"%s\"", relation->name),
+				errdetail("It might go on to delete files of the source."),
+				errhint("Use lake.expire_snapshots()."));
 	check_table(relation);
 	check_age(relation,
 			  &(ExpiryRules) {.now_ms = change_now(), .older_than_ms = EXPIRY_BY_PROPERTY},
@@ -288,7 +295,7 @@ expire(Expiration *expiration, const ExpiryRules *rules)
 	HistoryChange change = {.kind = HISTORY_EXPIRE};
 
 	check_table(expiration->relation);
-	expiry = find_expired(expiration->relation, rules);
+	expiry = find_expired(expiration->relation, holds_extend_rules(expiration->relation, rules));
 	if (expiry->snapshot_count + expiry->unlogged_count > 0 &&
 		!expiration->relation->store->is_managed)
 		queue_files(expiration, expiry);

@@ -1,0 +1,137 @@
+-- lake.clone_table() and lake.clone_schema(): definitions, versions and privileges
+\getenv work LAKE_WORK
+\! mkdir -m 777 "$LAKE_WORK/clone"
+\set warehouse :work '/clone'
+\set SHOW_CONTEXT never
+\pset format unaligned
+\pset tuples_only on
+SET client_min_messages = warning;
+CREATE SERVER clone FOREIGN DATA WRAPPER lakefdw
+  OPTIONS (warehouse :'warehouse', catalog_name 'clone');
+CREATE SCHEMA clone;
+SET search_path = clone;
+SET lakefdw.default_server = clone;
+CREATE FUNCTION definition(rel regclass) RETURNS SETOF text LANGUAGE sql AS $$
+  SELECT (attname, format_type(atttypid, atttypmod), attcollation, attnotnull, attidentity,
+      attgenerated, pg_get_expr(adbin, rel), col_description(rel, attnum))::text
+    FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = rel AND adnum = attnum
+    WHERE attrelid = rel AND attnum > 0 AND NOT attisdropped
+  UNION ALL SELECT (conname, pg_get_constraintdef(oid), obj_description(oid))::text
+    FROM pg_constraint WHERE conrelid = rel AND contype = 'c'
+  UNION ALL SELECT o FROM pg_foreign_table, unnest(ftoptions) o
+    WHERE ftrelid = rel AND o LIKE 'primary_key=%'
+  UNION ALL SELECT obj_description(rel) $$;
+
+-- A clone has the definition and the files, but its own sequences.
+CREATE DOMAIN positive AS int CHECK (VALUE > 0);
+CREATE TABLE t (id serial PRIMARY KEY, gone int,
+  n bigint GENERATED ALWAYS AS IDENTITY (START 100 INCREMENT 5), grid int[][],
+  "a ""b" varchar(9) COLLATE "C" NOT NULL DEFAULT 'it''s %s', day date DEFAULT '2026-02-01',
+  p positive CHECK (p < 10), twice int GENERATED ALWAYS AS (p * 2) STORED)
+  USING iceberg WITH (partition_by = 'month(day)', sort_by = 'p DESC');
+COMMENT ON FOREIGN TABLE t IS 'table';
+COMMENT ON COLUMN t.p IS 'column';
+INSERT INTO t (gone, p, grid) VALUES (7, 1, '{{1}}'), (8, 2, NULL), (9, 3, NULL);
+SELECT FROM lake.create_tag('t', 'first');
+DELETE FROM t WHERE p = 2;
+ALTER TABLE t DROP gone, ADD CONSTRAINT not_two CHECK (p <> 2);
+SELECT lake.clone_table('t', 'c');
+SELECT definition('c') EXCEPT SELECT definition('t');
+SELECT file_path FROM lake.files('c') EXCEPT SELECT file_path FROM lake.files('t');
+INSERT INTO c (p) VALUES (4);
+INSERT INTO c (id) VALUES (1);
+UPDATE t SET p = 5 WHERE id = 1;
+SELECT id, n, grid, twice FROM c ORDER BY id;
+SELECT * FROM lake.merge_table('c');
+INSERT INTO t (p) VALUES (6);
+SELECT id, n, twice FROM t ORDER BY id;
+
+-- An earlier version has its own columns, and the constraints that its rows satisfy.
+RESET client_min_messages;
+SELECT lake.clone_table('t', 'old', ref => 'first');
+SET client_min_messages = warning;
+SELECT definition('old');
+SELECT id, gone, twice FROM old ORDER BY id;
+
+-- Uncommitted rows are cloned too, and everything rolls back.
+BEGIN;
+CREATE TABLE fresh USING iceberg AS SELECT 1 AS n;
+SAVEPOINT s;
+SELECT lake.clone_table('fresh', 'fresh2');
+DROP TABLE fresh;
+ROLLBACK TO s;
+INSERT INTO fresh VALUES (2);
+SELECT lake.clone_table('fresh', 'fresh2');
+DELETE FROM fresh;
+SELECT sum(n) FROM fresh2;
+COMMIT;
+SELECT sum(n), (SELECT count(*) FROM lake.refs('fresh')) FROM fresh2;
+
+-- Bad input
+CREATE SCHEMA clone_a;
+CREATE TABLE clone_a.heap (n int PRIMARY KEY);
+CREATE TABLE clone_a.delta (n int) USING delta;
+SELECT lake.clone_table('clone_a.heap', 'x');
+SELECT lake.clone_table('clone_a.delta', 'x');
+SELECT lake.clone_table('t', 'c');
+SELECT lake.clone_table('t', NULL);
+SELECT lake.clone_table('t', 'pg_temp.x');
+SELECT lake.clone_schema('clone_a', 'clone');
+SELECT lake.merge_table('t');
+SELECT lake.merge_schema('clone');
+SELECT lake.set_properties('c', '{"gc.enabled": "true"}');
+SELECT lake.unset_properties('c', '{lakefdw.clone-of}');
+
+-- Views read the clones, and other tables in place.  A mirror is cloned as of its last refresh.
+INSERT INTO clone_a.heap VALUES (100);
+SELECT lake.mirror('clone_a.heap');
+CALL lake.refresh_mirrors();
+INSERT INTO clone_a.heap VALUES (200);
+CREATE TABLE clone_a.t USING iceberg AS SELECT 1 AS n;
+CREATE TABLE clone_a.doomed (n int PRIMARY KEY, v varchar(3)) USING iceberg;
+INSERT INTO clone_a.doomed VALUES (1, 'one');
+CREATE VIEW clone_a.z WITH (check_option = local) AS SELECT n FROM clone_a.t WHERE n < 10;
+CREATE VIEW clone_a.a AS SELECT sum(n) + (SELECT sum(n) FROM clone_a.heap) FROM clone_a.z;
+SELECT max(committed_at) AS before FROM lake.snapshots('clone_a.doomed') \gset
+SELECT * FROM lake.clone_schema('clone_a', 'clone_b');
+INSERT INTO clone_b.z VALUES (2);
+INSERT INTO clone_b.z VALUES (20);
+SELECT * FROM clone_a.a, clone_b.a b, clone_b.heap_lake;
+DELETE FROM clone_b.heap_lake;
+SELECT lake.merge_schema('clone_b');
+
+-- A schema at an earlier time has the tables that were dropped since.
+DROP TABLE clone_a.doomed;
+INSERT INTO clone_a.t VALUES (5);
+SELECT table_name, action FROM lake.clone_schema('clone_a', 'clone_c', :'before');
+SELECT * FROM clone_c.doomed, clone_c.t;
+SELECT definition('clone_c.doomed');
+
+-- Cloning needs the right to tag, and to read all that the files may contain.
+CREATE ROLE regress_clone;
+GRANT ALL ON SCHEMA clone TO regress_clone;
+GRANT USAGE ON FOREIGN SERVER clone TO regress_clone;
+ALTER DEFAULT PRIVILEGES FOR ROLE regress_clone GRANT SELECT ON TABLES TO PUBLIC;
+GRANT SELECT ON fresh TO regress_clone;
+GRANT INSERT, UPDATE, DELETE, TRUNCATE, SELECT (id) ON c TO regress_clone;
+GRANT ALL ON t, fresh2 TO regress_clone;
+SET ROLE regress_clone;
+SELECT lake.clone_table('fresh', 'mine');
+SELECT lake.clone_table('c', 'mine');
+SELECT lake.clone_table('t', 'mine');
+SELECT lake.clone_table('fresh2', 'mine');
+SELECT sum(n), has_table_privilege('public', 'mine', 'SELECT') FROM mine;
+SELECT clone, source, depth FROM lake.clones ORDER BY depth;
+INSERT INTO mine VALUES (3);
+SELECT * FROM lake.merge_table('mine');
+RESET ROLE;
+
+-- Not even a superuser's merge gives the owner of a clone rows that it may not read.
+REVOKE SELECT ON fresh2 FROM regress_clone;
+INSERT INTO fresh2 VALUES (4);
+SELECT lake.merge_table('mine');
+
+DROP OWNED BY regress_clone;
+DROP ROLE regress_clone;
+DROP SCHEMA clone, clone_a, clone_b, clone_c CASCADE;
+DROP SERVER clone;

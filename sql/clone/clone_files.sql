@@ -1,0 +1,80 @@
+-- Cleanup keeps the files of clones, and frees them afterwards.
+\getenv work LAKE_WORK
+\! mkdir -m 777 "$LAKE_WORK/clone_files"
+\set warehouse :work '/clone_files'
+\set SHOW_CONTEXT never
+\pset format unaligned
+\pset tuples_only on
+SET client_min_messages = warning;
+CREATE SERVER clone_files FOREIGN DATA WRAPPER lakefdw
+  OPTIONS (warehouse :'warehouse', catalog_name 'clone_files');
+CREATE SCHEMA clone_files;
+SET search_path = clone_files;
+SET lakefdw.default_server = clone_files;
+\set files '\\! find "$LAKE_WORK/clone_files" -name \'*.parquet\' | wc -l'
+\set delete 'SELECT FROM lake.process_deletions(\'clone_files\');'
+CREATE FUNCTION expire(rel regclass) RETURNS bigint LANGUAGE sql AS $$
+  SELECT deleted_data_files_count FROM lake.expire_snapshots(rel, now() + '1 hour') $$;
+
+CREATE TABLE a USING iceberg AS SELECT 1 AS n;
+SELECT lake.set_properties('a', '{"history.expire.max-ref-age-ms": "1"}');
+SELECT lake.clone_table('a', 'b');
+INSERT INTO b VALUES (20);
+SELECT lake.clone_table('b', 'c');
+TRUNCATE a, b;
+SELECT expire('a'), expire('b'), expire('c');
+SELECT name AS tag FROM lake.refs('a') WHERE name <> 'main' \gset
+\set VERBOSITY sqlstate
+SELECT lake.drop_tag('a', :'tag');
+SELECT lake.replace_tag('a', :'tag');
+SELECT lake.rest_request('POST', '/v1/namespaces/clone_files/tables/a', json_build_object(
+  'requirements', '[]'::json, 'updates',
+  ARRAY[json_build_object('action', 'remove-snapshot-ref', 'ref-name', :'tag')])::text);
+SELECT lake.rest_request('DELETE', '/v1/namespaces/clone_files/tables/a');
+\set VERBOSITY default
+
+-- A dropped link of the chain waits for the next one.
+DROP TABLE b;
+:delete
+SELECT expire('a');
+:delete
+SELECT clone, is_dropped, source, depth, size > 0 FROM lake.clones
+  WHERE clone LIKE 'clone\_files.%' ORDER BY 1, 3;
+DROP TABLE c;
+SELECT expire('a');
+SELECT lake.undrop_table('c');
+:delete
+SELECT sum(n) FROM c;
+:files
+
+-- Each run frees at least one link.
+DROP TABLE c;
+:delete
+:delete
+SELECT expire('a');
+:delete
+SELECT name FROM lake.refs('a');
+:files
+SELECT count(*) FROM lake.table_directories WHERE server = 'clone_files' AND kind = 'imported';
+
+-- A clone cleans up its own files only, and a merge releases its old base.
+INSERT INTO a VALUES (1);
+SELECT lake.clone_table('a', 'b');
+INSERT INTO b VALUES (2);
+TRUNCATE b;
+SELECT expire('b');
+:delete
+TABLE a;
+INSERT INTO b VALUES (3);
+SELECT * FROM lake.merge_table('b');
+:delete
+SELECT expire('a');
+DROP TABLE a;
+:delete
+TABLE b;
+SELECT lake.merge_table('b');
+DROP SCHEMA clone_files CASCADE;
+:delete
+:delete
+\! find "$LAKE_WORK/clone_files" -type f | wc -l
+DROP SERVER clone_files;

@@ -1,0 +1,244 @@
+/*
+ * Holds, by which one table keeps a snapshot of another one whose files it shares.
+ *
+ * Invariants:
+ *
+ * 1. A held snapshot does not expire.  Its tag tells that to other engines.
+ *
+ * 2. The files of a dropped table are not deleted while there is a hold on it.
+ *
+ * 3. A hold ends only when the holder's own files are deleted.  Until then, a query, a backup or
+ * lake.undrop_table() could need the shared ones.  Together with the previous rule, this keeps the
+ * files of a whole chain of clones, and no step looks further than one link.
+ *
+ * The rows name tables by UUID, so they are not affected by renaming, dumping or replacing a
+ * foreign table or its server.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "utils/builtins.h"
+#include "utils/rel.h"
+#include "utils/timestamp.h"
+
+#include "pg/catalog/registry.h"
+#include "pg/cleanup/confine_table.h"
+#include "pg/cleanup/holds.h"
+#include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "runtime/array.h"
+#include "table/history.h"
+
+#define TAG_PREFIX "lakefdw-clone-"
+
+/* Zero-based column numbers of lake.snapshot_holds */
+enum
+{
+	HOLD_HOLDER_UUID,
+	HOLD_SOURCE_UUID,
+	HOLD_SNAPSHOT_ID,
+	HOLD_SIZE,
+	HOLD_HOLDER_NAME,
+	HOLD_SOURCE_NAME,
+	HOLD_DEFINITION,
+	HOLD_CATALOG,
+	HOLD_CREATED_AT,
+	HOLD_COLUMNS
+};
+
+/* ---- the record ---- */
+
+static const char *
+catalog_key(const LakeServerOptions *server)
+{
+	return lake_table_key(server, &(LakeTableOptions) {.name_space = "", .table = ""});
+}
+
+void
+hold_record(const Hold *hold, const LakeServerOptions *server)
+{
+	Relation	rel = extension_table_open("snapshot_holds", RowExclusiveLock);
+	bool		nulls[HOLD_COLUMNS] = {false};
+	Datum		values[HOLD_COLUMNS] = {
+		[HOLD_HOLDER_UUID] = CStringGetTextDatum(name_from_lake(hold->holder_uuid)),
+		[HOLD_SOURCE_UUID] = CStringGetTextDatum(name_from_lake(hold->source_uuid)),
+		[HOLD_SNAPSHOT_ID] = Int64GetDatum(hold->snapshot_id),
+		[HOLD_SIZE] = Int64GetDatum(hold->size),
+		[HOLD_HOLDER_NAME] = CStringGetTextDatum(hold->holder_name),
+		[HOLD_SOURCE_NAME] = CStringGetTextDatum(hold->source_name),
+		[HOLD_DEFINITION] = Int64GetDatum(hold->definition),
+		[HOLD_CATALOG] = CStringGetTextDatum(catalog_key(server)),
+		[HOLD_CREATED_AT] = TimestampTzGetDatum(GetCurrentTimestamp())
+	};
+
+	extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}
+
+static List *
+find_holds(const char *index, const char *uuid)
+{
+	Relation	rel;
+	List	   *holds = NIL;
+
+	if (uuid == NULL)
+		return NIL;
+	rel = extension_table_open("snapshot_holds", AccessShareLock);
+	foreach_ptr(HeapTupleData, row, extension_table_find(rel, index, name_from_lake(uuid)))
+	{
+		Hold	   *hold = palloc(sizeof *hold);
+		Datum		values[HOLD_COLUMNS];
+		bool		nulls[HOLD_COLUMNS];
+
+		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
+		hold->holder_uuid = name_to_lake(TextDatumGetCString(values[HOLD_HOLDER_UUID]));
+		hold->source_uuid = name_to_lake(TextDatumGetCString(values[HOLD_SOURCE_UUID]));
+		hold->snapshot_id = DatumGetInt64(values[HOLD_SNAPSHOT_ID]);
+		hold->size = DatumGetInt64(values[HOLD_SIZE]);
+		hold->holder_name = TextDatumGetCString(values[HOLD_HOLDER_NAME]);
+		hold->source_name = TextDatumGetCString(values[HOLD_SOURCE_NAME]);
+		hold->definition = DatumGetInt64(values[HOLD_DEFINITION]);
+		hold->catalog = TextDatumGetCString(values[HOLD_CATALOG]);
+		hold->tid = row->t_self;
+		holds = lappend(holds, hold);
+	}
+	table_close(rel, AccessShareLock);
+	return holds;
+}
+
+/* The database's owner can add rows, but must not be able to give a table another source. */
+Hold *
+hold_of(const LakeTable *holder)
+{
+	const char *source_uuid = table_property(lake_current_arena(), holder, PROPERTY_CLONE_OF);
+
+	foreach_ptr(Hold, hold, find_holds("snapshot_holds_pkey", holder->uuid))
+	{
+		if (strings_equal(hold->source_uuid, source_uuid))
+			return hold;
+	}
+	return NULL;
+}
+
+List *
+holds_on(const char *source_uuid)
+{
+	return find_holds("snapshot_holds_source", source_uuid);
+}
+
+char *
+hold_tag(const Hold *hold)
+{
+	return psprintf(TAG_PREFIX "%s", hold->holder_uuid);
+}
+
+bool
+hold_is_tag(const SnapshotRef *ref)
+{
+	return ref->is_tag && strncmp(ref->name, TAG_PREFIX, strlen(TAG_PREFIX)) == 0;
+}
+
+/* ---- the source ---- */
+
+const ExpiryRules *
+holds_extend_rules(const LakeRelation *relation, const ExpiryRules *rules)
+{
+	LakeArena  *arena = lake_current_arena();
+	ExpiryRules *result = palloc(sizeof *result);
+	LAKE_ARRAY(int64_t) kept = {.arena = arena};
+	LAKE_ARRAY(const char *) released = {.arena = arena};
+	const SnapshotRef *refs;
+	size_t		count;
+
+	/* The tags of an external catalog's table belong to the database that hosts it. */
+	if (!catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION))
+		return rules;
+	for (int i = 0; i < rules->kept_count; i++)
+		lake_array_append(&kept, rules->kept[i]);
+	foreach_ptr(const Hold, hold, holds_on(relation->table->uuid))
+		lake_array_append(&kept, hold->snapshot_id);
+	refs = relation->table->format->history->refs(arena, relation->table, &count);
+	for (size_t i = 0; i < count; i++)
+	{
+		if (hold_is_tag(&refs[i]) &&
+			find_holds("snapshot_holds_pkey", refs[i].name + strlen(TAG_PREFIX)) == NIL)
+			lake_array_append(&released, refs[i].name);
+	}
+	*result = *rules;
+	result->kept = kept.items;
+	result->kept_count = (int) kept.count;
+	result->expired_refs = released.items;
+	result->expired_ref_count = released.count;
+	return result;
+}
+
+static bool
+loses_snapshot(ObjectStore *store, const LakeTable *before, const LakeTable *after, int64 id)
+{
+	return table_find_snapshot(lake_current_arena(), after, store, id) == NULL &&
+		table_find_snapshot(lake_current_arena(), before, store, id) != NULL;
+}
+
+static bool
+changes_tag(const LakeTable *before, const LakeTable *after, const char *name)
+{
+	const SnapshotRef *old = table_find_ref(lake_current_arena(), before, name);
+	const SnapshotRef *new = table_find_ref(lake_current_arena(), after, name);
+
+	return old != NULL &&
+		(new == NULL || !new->is_tag || new->snapshot_id != old->snapshot_id ||
+		 new->max_ref_age_ms != old->max_ref_age_ms);
+}
+
+void
+holds_check_change(const LakeRelation *relation, const LakeTable *after)
+{
+	foreach_ptr(const Hold, hold, holds_on(relation->table->uuid))
+	{
+		if (changes_tag(relation->table, after, hold_tag(hold)) ||
+			loses_snapshot(relation->store, relation->table, after, hold->snapshot_id))
+			ereport(ERROR,
+					errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+					errmsg("cannot release snapshot %lld of lake table \"%s\" because a clone needs it",
+						   (long long) hold->snapshot_id, relation->name),
+					errhint("Its tag expires when the clone has been dropped and "
+							"lakefdw.deletion_delay has passed. See the view lake.clones."));
+	}
+}
+
+void
+holds_check_committed(const LakeRelation *committed, const LakeTable *pending)
+{
+	foreach_ptr(const Hold, hold, holds_on(pending->uuid))
+	{
+		if (loses_snapshot(committed->store, pending, committed->table, hold->snapshot_id))
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_IN_USE),
+					errmsg("cannot drop or merge lake table \"%s\" because a clone shares its uncommitted changes",
+						   committed->name),
+					errhint("Commit the transaction first."));
+	}
+}
+
+/* ---- the holder ---- */
+
+/* The owner of another catalog could give a table the UUID of a holder, and drop that. */
+void
+hold_release(const CleanupTable *holder)
+{
+	foreach_ptr(Hold, hold, find_holds("snapshot_holds_pkey", holder->uuid))
+	{
+		Relation	rel;
+
+		if (strcmp(hold->catalog, catalog_key(holder->server)) != 0)
+			continue;
+		rel = extension_table_open("snapshot_holds", RowExclusiveLock);
+		(void) extension_table_try_delete(rel, &hold->tid);
+		table_close(rel, NoLock);
+		confine_unshare(holder);
+	}
+}

@@ -1,0 +1,58 @@
+/*
+ * Holds, by which one table keeps a snapshot of another one whose files it shares.
+ *
+ * UUIDs are UTF-8.  Results are in the current memory context, and show the latest committed
+ * state.  The caller must check privileges.
+ */
+#ifndef LAKE_HOLDS_H
+#define LAKE_HOLDS_H
+
+#include "pg/cleanup/recorded_directories.h"
+#include "table/cleanup.h"
+#include "table/history.h"
+
+/* A row of lake.snapshot_holds */
+typedef struct Hold
+{
+	const char *holder_uuid;
+	const char *source_uuid;
+	int64		snapshot_id;	/* -1 if the source was empty */
+	int64		size;			/* of its files in bytes, or -1 */
+	const char *holder_name;	/* qualified and quoted, as they were */
+	const char *source_name;
+	int64		definition;		/* a digest of the holder's first definition */
+
+	/* hold_record() ignores the rest. */
+	const char *catalog;
+	ItemPointerData tid;
+} Hold;
+
+/* Records a hold, which lasts until the holder's files are deleted. */
+extern void hold_record(const Hold *hold, const LakeServerOptions *server);
+
+/* Returns the hold of a table on its source, or NULL. */
+extern Hold *hold_of(const LakeTable *holder);
+
+/* Returns the Holds on the table with this UUID, which may be NULL. */
+extern List *holds_on(const char *source_uuid);
+
+/* Returns the name of the tag that shows a hold to other engines. */
+extern char *hold_tag(const Hold *hold);
+
+/* Is this such a tag?  Its hold may have ended. */
+extern bool hold_is_tag(const SnapshotRef *ref);
+
+/* Ends the hold, if any, of a dropped table whose files are about to be deleted. */
+extern void hold_release(const CleanupTable *holder);
+
+/* Returns rules that also keep the held snapshots, and expire the tags of released holds. */
+extern const ExpiryRules *holds_extend_rules(const LakeRelation *relation,
+											 const ExpiryRules *rules);
+
+/* Raises 2BP01 if a later version of a table has lost a held snapshot, or has changed its tag. */
+extern void holds_check_change(const LakeRelation *relation, const LakeTable *after);
+
+/* Raises 55006 if a hold needs a snapshot that this committed version of a table lacks. */
+extern void holds_check_committed(const LakeRelation *committed, const LakeTable *pending);
+
+#endif							/* LAKE_HOLDS_H */

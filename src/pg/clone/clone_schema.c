@@ -1,0 +1,242 @@
+/*
+ * lake.clone_schema(), which clones the lake tables of a schema and recreates its views.
+ */
+#include "postgres.h"
+
+#include "catalog/namespace.h"
+#include "catalog/pg_rewrite.h"
+#include "commands/comment.h"
+#include "funcapi.h"
+#include "miscadmin.h"
+#include "rewrite/rewriteSupport.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+#include "utils/timestamp.h"
+#include "utils/varlena.h"
+
+#include "pg/cleanup/ownership.h"
+#include "pg/clone/clone_table.h"
+#include "pg/clone/definition_ddl.h"
+#include "pg/clone/schema_origin.h"
+#include "pg/config/selector.h"
+#include "pg/ddl/ddl_definition.h"
+#include "pg/functions/arguments.h"
+#include "pg/table_syntax/table_script.h"
+#include "pg/testing/injection_point.h"
+#include "pg/util/compat.h"
+#include "pg/util/system_scan.h"
+#include "pg/util/try.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_clone_schema);
+
+typedef struct SchemaCloner
+{
+	FunctionCallInfo fcinfo;
+	const SchemaOrigin *origin;
+	LakeSelector selector;
+	List	   *views;			/* OIDs of those that have not been begun */
+
+	/* arguments and results of the functions that lake_try calls */
+	Oid			relid;
+	const DroppedTable *dropped;
+	CloneSource source;
+} SchemaCloner;
+
+/* omission is why the relation was left out, or NULL. */
+static void
+report(const SchemaCloner *cloner, const char *name, const char *omission)
+{
+	result_add_texts(cloner->fcinfo,
+					 (const char *[]) {name, omission != NULL ? "omitted" : "cloned", omission});
+}
+
+/* Returns why a relation must be left out, or NULL.  An outage must not yield half of a schema. */
+static const char *
+try_step(void (*step) (void *cloner), SchemaCloner *cloner)
+{
+	ErrorData  *error = lake_try(step, cloner);
+
+	if (error != NULL && error->sqlerrcode != ERRCODE_FEATURE_NOT_SUPPORTED &&
+		ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION)
+		ReThrowError(error);
+	return error == NULL ? NULL : error_text(error);
+}
+
+static bool
+has_clone(const SchemaCloner *cloner, const char *name)
+{
+	return OidIsValid(get_relname_relid(name, cloner->origin->schema));
+}
+
+/* ---- tables ---- */
+
+static void
+open_source(void *arg)
+{
+	SchemaCloner *cloner = arg;
+
+	if (cloner->dropped != NULL)
+		cloner->source = clone_open_dropped(cloner->dropped, &cloner->selector);
+	else
+		cloner->source = clone_open_source(cloner->relid, &cloner->selector);
+}
+
+static void
+clone_member(SchemaCloner *cloner, const char *name)
+{
+	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext, "lake clone",
+											   ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(work);
+	const char *omission = cloner->dropped != NULL ? NULL : clone_find_obstacle(cloner->relid);
+
+	if (omission == NULL)
+		omission = try_step(open_source, cloner);
+	if (omission == NULL)
+	{
+		const LakeSnapshot *snapshot = cloner->source.version.snapshot;
+		const char *uuid = cloner->source.definition->relation->table->uuid;
+
+		(void) clone_create(&cloner->source, cloner->origin->schema, name);
+		origin_store(cloner->origin,
+					 &(TableOrigin) {name, uuid, snapshot == NULL ? -1 : snapshot->id});
+		injection_point("cloned-table");
+	}
+	report(cloner, name, omission);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(work);
+}
+
+/* Clones the current user's tables that have been dropped since a time, if their names are free. */
+static void
+clone_dropped_tables(SchemaCloner *cloner, TimestampTz time)
+{
+	ownership_lock(OWNERSHIP_ADOPT);
+	foreach_ptr(const DroppedTable, dropped,
+				dropped_tables_list(get_namespace_name(cloner->origin->source), NULL))
+	{
+		cloner->dropped = dropped;
+		if (dropped->dropped_at > time && !has_clone(cloner, dropped->name))
+			clone_member(cloner, dropped->name);
+	}
+}
+
+/* ---- views ---- */
+
+static char *
+view_options(Oid relid)
+{
+	StringInfo	sql = makeStringInfo();
+
+	foreach_ptr(const DefElem, option,
+				ddl_row_options(RELOID, system_cached_row(RELOID, relid), Anum_pg_class_reloptions))
+		appendStringInfo(sql, "%s%s = %s", sql->len > 0 ? ", " : "",
+						 quote_identifier(option->defname),
+						 quote_literal_cstr(strVal(option->arg)));
+	return sql->len > 0 ? psprintf("WITH (%s)", sql->data) : sql->data;
+}
+
+/* The names in the source schema are printed without it, and then find their clones first. */
+static void
+create_view(void *arg)
+{
+	const SchemaCloner *cloner = arg;
+	const char *source = quote_identifier(ddl_schema_name(cloner->origin->source));
+	const char *schema = quote_identifier(ddl_schema_name(cloner->origin->schema));
+	const char *name = get_rel_name(cloner->relid);
+	SavedIdentity caller = table_script_begin(GetUserId());
+	SavedIdentity script = identity_begin_parsing(GetUserId());
+	const char *query;
+	Oid			view;
+
+	setting_override("search_path", psprintf("%s, pg_temp", source));
+	PushActiveSnapshot(GetLatestSnapshot());
+	query = TextDatumGetCString(DirectFunctionCall1(pg_get_viewdef, cloner->relid));
+	PopActiveSnapshot();
+	setting_override("search_path", psprintf("%s, %s, pg_temp", schema, source));
+	ddl_run(psprintf("CREATE VIEW %s.%s %s AS %s", schema, quote_identifier(name),
+					 view_options(cloner->relid), query));
+	identity_restore(&script);
+	identity_restore(&caller);
+	view = get_relname_relid(name, cloner->origin->schema);
+	CreateComments(view, RelationRelationId, 0, GetComment(cloner->relid, RelationRelationId, 0));
+	relation_revoke_defaults(view);
+}
+
+/*
+ * Clones a view after the views that it reads.  If one of those, or a table of a kind that can be
+ * cloned, has been left out, the view would read and write the source without showing it.
+ */
+static void
+clone_view(SchemaCloner *cloner, Oid relid)
+{
+	const char *omission = NULL;
+
+	check_stack_depth();
+	cloner->views = list_delete_oid(cloner->views, relid);
+	foreach_ptr(const ObjectAddress, object,
+				object_dependencies(RewriteRelationId,
+									get_rewrite_oid(relid, ViewSelectRuleName, false)))
+	{
+		Oid			used = object->objectId;
+
+		if (object->classId != RelationRelationId || used == relid ||
+			get_rel_namespace(used) != cloner->origin->source)
+			continue;
+		if (list_member_oid(cloner->views, used))
+			clone_view(cloner, used);
+		if (!has_clone(cloner, get_rel_name(used)) &&
+			(get_rel_relkind(used) == RELKIND_VIEW || clone_find_obstacle(used) == NULL))
+			omission = psprintf("It depends on \"%s\", which is omitted.", get_rel_name(used));
+	}
+	cloner->relid = relid;
+	report(cloner, get_rel_name(relid),
+		   omission != NULL ? omission : try_step(create_view, cloner));
+}
+
+/* ---- the schema ---- */
+
+static const SchemaOrigin *
+create_schema(Oid source, text *argument)
+{
+	List	   *names = textToQualifiedNameList(argument);
+	const char *name = strVal(linitial(names));
+
+	(void) LookupExplicitNamespace(ddl_schema_name(source), false);
+	if (list_length(names) != 1)
+		ereport(ERROR, errcode(ERRCODE_INVALID_NAME), errmsg("invalid name syntax"));
+	ddl_run(psprintf("CREATE SCHEMA %s", quote_identifier(name)));
+	return origin_create(get_namespace_oid(name, false), source);
+}
+
+Datum
+lakefdw_clone_schema(PG_FUNCTION_ARGS)
+{
+	SchemaCloner cloner = {fcinfo};
+	List	   *relids;
+
+	clone_check_command("lake.clone_schema()");
+	arguments_require(fcinfo, 2);
+	if (!PG_ARGISNULL(2))
+		selector_set_time(&cloner.selector, PG_GETARG_TIMESTAMPTZ(2));
+	InitMaterializedSRF(fcinfo, 0);
+	cloner.origin = create_schema(PG_GETARG_OID(0), PG_GETARG_TEXT_PP(1));
+	relids = schema_lock_relations(cloner.origin->source, AccessShareLock);
+	clone_push_snapshot(relids);
+	foreach_oid(relid, relids)
+	{
+		cloner.relid = relid;
+		if (get_rel_relkind(relid) == RELKIND_VIEW)
+			cloner.views = lappend_oid(cloner.views, relid);
+		else
+			clone_member(&cloner, get_rel_name(relid));
+	}
+	if (!PG_ARGISNULL(2))
+		clone_dropped_tables(&cloner, PG_GETARG_TIMESTAMPTZ(2));
+	PopActiveSnapshot();
+	while (cloner.views != NIL)
+		clone_view(&cloner, linitial_oid(cloner.views));
+	return (Datum) 0;
+}

@@ -1,0 +1,334 @@
+/*
+ * Creating a table that shares the files of another one, and lake.clone_table().
+ */
+#include "postgres.h"
+
+#include "access/reloptions.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "foreign/fdwapi.h"
+#include "miscadmin.h"
+#include "utils/builtins.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+#include "utils/varlena.h"
+
+#include "iceberg/update/definition_part.h"
+#include "io/uncommitted_files.h"
+#include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/registry.h"
+#include "pg/cleanup/holds.h"
+#include "pg/clone/clone_table.h"
+#include "pg/clone/definition_ddl.h"
+#include "pg/config/selector.h"
+#include "pg/ddl/create_table.h"
+#include "pg/ddl/ddl_definition.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
+#include "pg/functions/cleanup/drop_table.h"
+#include "pg/history/restore_rows.h"
+#include "pg/maintenance/maintenance_actions.h"
+#include "pg/pending/open_relation.h"
+#include "pg/pending/pending_names.h"
+#include "pg/pending/pending_table.h"
+#include "pg/pushdown/version_args.h"
+#include "pg/relation/constraint_digest.h"
+#include "pg/relation/privilege.h"
+#include "pg/relation/replica.h"
+#include "pg/transaction/catalog_commit.h"
+#include "pg/transaction/lock.h"
+#include "pg/transaction/metadata_change.h"
+#include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "table/history.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_clone_table);
+
+/* A thousand years.  Without an age of its own, a tag expires by a table property. */
+#define TAG_AGE_MS (INT64CONST(1000) * SECS_PER_YEAR * 1000)
+
+static const LakeSelector main_head = {.kind = LAKE_SELECT_CURRENT};
+
+/* ---- checks ---- */
+
+void
+clone_check_command(const char *function)
+{
+	change_check_command(function);
+	catalog_identity_check_write();
+	if (selector_has_settings())
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot call %s while a setting selects a version", function),
+				errhint("Reset lakefdw.as_of and lakefdw.branch."));
+}
+
+static const char *
+find_obstacle(Oid server_oid, const LakeTableOptions *options)
+{
+	LakeServerOptions server;
+
+	options_get_server(server_oid, &server);
+	if (options->format != NULL)
+		return psprintf("It is addressed by its location, and has the format \"%s\".",
+						options->format);
+	if (options->metadata_location != NULL ||
+		!catalog_has(registry_catalog(&server, NULL, NULL), CATALOG_JOINS_TRANSACTION))
+		return "It is not in the hosted catalog.";
+	if (options->selector.kind != LAKE_SELECT_CURRENT || options->path_map != NULL)
+		return "It has one of the options snapshot, as_of, ref and path_map.";
+	return NULL;
+}
+
+const char *
+clone_find_obstacle(Oid relid)
+{
+	LakeTableOptions options;
+
+	if (!is_lake_foreign_table(relid))
+		return "It is not a lake table.";
+	options_get_table(relid, &options);
+	return find_obstacle(GetForeignServerIdByRelId(relid), &options);
+}
+
+static void
+reject_obstacle(const char *name, const char *obstacle)
+{
+	if (obstacle != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot clone table \"%s\"", name),
+				errdetail_internal("%s", obstacle),
+				errhint("Copy its rows with CREATE TABLE AS."));
+}
+
+/* The owner of a clone can declare any field, and can give a name mapping any column of a file. */
+void
+clone_check_reader(const LakeRelation *source, Oid role)
+{
+	const LakeBitmap *readable = privilege_readable_fields(source, role);
+	int64		id = metadata_integer(source->table, "last-column-id");
+
+	if (!privilege_reads_table(source->relid, role) || privilege_hides_rows(source->relid, role) ||
+		compat_namespace_usage_aclcheck(get_rel_namespace(source->relid), role) != ACLCHECK_OK)
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied for foreign table %s", source->name),
+				errdetail("Role \"%s\" can have a clone of it only if it may read all rows and columns.",
+						  GetUserNameFromId(role, false)));
+	if (readable == NULL)
+		return;
+	while (id > 0 && id <= LAKE_MAX_USER_FIELD_ID && privilege_has_field(readable, id))
+		id--;
+	if (id != 0 || source->table->name_mapping != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("must be owner of foreign table %s to have a clone of it", source->name),
+				errdetail("Its files may contain dropped or undeclared columns."),
+				errhint("The table's owner can clone it, and grant privileges on the clone."));
+}
+
+/* ---- the source ---- */
+
+LakeRelation *
+clone_open_head(Oid relid)
+{
+	CommandCounterIncrement();
+	return restore_open_version(history_open_in_query(relid, InvalidOid), &main_head);
+}
+
+bool
+clone_has_pending_changes(Oid relid)
+{
+	const char *key = clone_find_obstacle(relid) == NULL ? lake_relation_key(relid) : NULL;
+	const PendingTable *log = key == NULL ? NULL : pending_find_key(key);
+
+	return log != NULL && pending_has_changes(log);
+}
+
+void
+clone_push_snapshot(List *relids)
+{
+	List	   *changed = NIL;
+
+	foreach_oid(relid, relids)
+	{
+		if (clone_has_pending_changes(relid))
+			changed = lappend_oid(changed, relid);
+	}
+	CommandCounterIncrement();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	lock_lake_tables(changed, false);
+	PopActiveSnapshot();
+	PushActiveSnapshot(GetTransactionSnapshot());
+}
+
+CloneSource
+clone_open_source(Oid relid, const LakeSelector *selector)
+{
+	const LakeOpen how = {.snapshot = GetActiveSnapshot(), .selector = &main_head};
+	const LakeRelation *relation;
+
+	reject_obstacle(get_rel_name(relid), clone_find_obstacle(relid));
+	change_check_privilege(relid, CHANGE_AS_EITHER);
+	maintenance_check_execute("create_tag");
+	relation = clone_has_pending_changes(relid) ? clone_open_head(relid) :
+		lake_relation_open(relid, &how);
+	clone_check_reader(relation, GetUserId());
+	return (CloneSource) {definition_read(relation), relation_resolve(relation, selector)};
+}
+
+CloneSource
+clone_open_dropped(const DroppedTable *dropped, const LakeSelector *selector)
+{
+	const ForeignServer *server = GetForeignServerByName(dropped->server, false);
+	LakeTableOptions *options = palloc(sizeof *options);
+	LakeRelation *relation = palloc0(sizeof *relation);
+	Definition *definition = palloc0(sizeof *definition);
+	TableHandle handle = {.format = lake_format(), .location = dropped->metadata_location};
+
+	options_parse_table(untransformRelOptions(dropped->options), options);
+	reject_obstacle(dropped->name, find_obstacle(server->serverid, options));
+
+	/* Its name can belong to another table by now, so only its directory confines it. */
+	*options = (LakeTableOptions) {"", "", .enforces_key = options->enforces_key};
+	relation->name = quote_qualified_identifier(dropped->schema, dropped->name);
+	relation->server_oid = server->serverid;
+	relation->options = options;
+	lake_relation_connect(relation, server->owner, InvalidOid);
+	lake_relation_move(relation, &handle);
+	if (relation->store->limit == NULL || !strings_equal(relation->table->uuid, dropped->uuid))
+		reject_obstacle(dropped->name, "Its directory is not recorded.");
+	definition->relation = relation;
+	return (CloneSource) {definition, relation_resolve(relation, selector)};
+}
+
+/*
+ * A snapshot of this transaction would get other files if it were rebased, so the table must have
+ * been locked.  Until COMMIT, only the table's own store could read the files.
+ */
+static void
+publish_pending_files(const LakeRelation *source, int64 snapshot_id)
+{
+	const PendingTable *log = pending_get(source);
+	const LakeTable *base = pending_base(log)->table;
+	TableHandle latest;
+
+	if (table_find_snapshot(lake_current_arena(), base, source->store, snapshot_id) != NULL)
+		return;
+	if (!entry_latest(source, &latest) || strcmp(latest.location, base->metadata_location) != 0)
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not serialize access due to concurrent update"));
+	uncommitted_sync(log->relation->store, log->relation->store->uncommitted);
+}
+
+/* If the snapshot expires or the source is dropped concurrently, committing the tag fails. */
+static void
+hold_source(const CloneSource *source, Oid clone, const char *uuid, int64 digest)
+{
+	const LakeRelation *relation = source->definition->relation;
+	const LakeSnapshot *snapshot = source->version.snapshot;
+	bool		is_dropped = !OidIsValid(relation->relid);
+	Hold		hold = {
+		.holder_uuid = uuid,
+		.source_uuid = relation->table->uuid,
+		.snapshot_id = snapshot == NULL ? -1 : snapshot->id,
+		.size = snapshot == NULL ? 0 : snapshot->total_size,
+		.holder_name = ddl_quoted_name(clone),
+		.source_name = is_dropped ? relation->name : ddl_quoted_name(relation->relid),
+		.definition = digest
+	};
+	HistoryChange tag = {
+		HISTORY_SET_REF, hold_tag(&hold), .is_tag = true, .snapshot_id = hold.snapshot_id,
+		.seen_id = -1, .max_ref_age_ms = TAG_AGE_MS, .max_snapshot_age_ms = -1,
+		.min_snapshots_to_keep = -1
+	};
+
+	if (snapshot != NULL && !is_dropped)
+	{
+		(void) history_change_add(history_open_in_query(relation->relid, InvalidOid), &tag, NULL);
+		publish_pending_files(relation, snapshot->id);
+	}
+	hold_record(&hold, relation->server);
+}
+
+/* ---- the clone ---- */
+
+/* Are the version's rows known to fit the table's present definition? */
+static bool
+fits_definition(const CloneSource *source)
+{
+	const LakeRelation *relation = source->definition->relation;
+	const LakeSnapshot *snapshot = source->version.snapshot;
+
+	if (!OidIsValid(relation->relid) || relation->is_replica ||
+		source->version.schema->id != relation->table->schema->id)
+		return false;
+	return snapshot == NULL || snapshot->id == inspect_current_id(relation->table) ||
+		constraint_digest_matches(relation, "main", snapshot->id);
+}
+
+Oid
+clone_create(const CloneSource *source, Oid schema, const char *name)
+{
+	bool		fits = fits_definition(source);
+	const Definition *wanted = fits ? source->definition :
+		definition_rewind(source->definition, source->version.schema);
+	Definition	certain = fits ? *wanted : (Definition) {wanted->relation, wanted->columns};
+	Oid			relid = definition_create(&certain, schema, name);
+	const char *uuid = create_table_copy(relid, definition_options(&certain, relid),
+										 wanted->relation, &source->version);
+
+	relation_revoke_defaults(relid);
+	if (!fits)
+	{
+		definition_try_constraints(wanted, relid);
+		wanted = definition_read(clone_open_head(relid));
+	}
+	hold_source(source, relid, uuid, definition_digest(wanted));
+	return relid;
+}
+
+void
+clone_reset(const Definition *clone, const Definition *source)
+{
+	const LakeRelation *old = clone->relation;
+	const PendingTable *log = pending_find(old);
+	CloneSource head = {source, relation_resolve(source->relation, &main_head)};
+	const char *uuid;
+
+	if (log != NULL)
+		holds_check_committed(pending_base(log), log->relation->table);
+	(void) drop_lake_table(GetForeignServer(old->server_oid), options_ident(old->options), true);
+	pending_rename(old->server, old->options, NULL);
+	CommandCounterIncrement();
+	definition_bind(source, old->relid);
+	uuid = create_table_copy(old->relid, GetForeignTable(old->relid)->options, source->relation,
+							 &head.version);
+	CacheInvalidateRelcacheByRelid(old->relid);
+	hold_source(&head, old->relid, uuid, definition_digest(source));
+	definition_advance_sequences(clone, source);
+}
+
+Datum
+lakefdw_clone_table(PG_FUNCTION_ARGS)
+{
+	LakeSelector selector = main_head;
+	CloneSource source;
+	RangeVar   *name;
+	Oid			relid;
+
+	clone_check_command("lake.clone_table()");
+	arguments_require(fcinfo, 2);
+	name = makeRangeVarFromNameList(textToQualifiedNameList(PG_GETARG_TEXT_PP(1)));
+	(void) version_from_arguments(fcinfo, NULL, &selector);
+	inspect_check_lake_table(PG_GETARG_OID(0));
+	clone_push_snapshot(list_make1_oid(PG_GETARG_OID(0)));
+	source = clone_open_source(PG_GETARG_OID(0), &selector);
+	relid = clone_create(&source, RangeVarGetCreationNamespace(name), name->relname);
+	PopActiveSnapshot();
+	PG_RETURN_OID(relid);
+}

@@ -1,0 +1,58 @@
+/*
+ * Creating a table that shares the files of another one.
+ *
+ * Results are in the current memory context.  Foreign tables must be locked.
+ */
+#ifndef LAKE_CLONE_TABLE_H
+#define LAKE_CLONE_TABLE_H
+
+#include "pg/cleanup/dropped_tables.h"
+#include "pg/clone/definition.h"
+
+/* A version that the current user may clone */
+typedef struct CloneSource
+{
+	const Definition *definition;	/* the table's present one */
+	LakeVersion version;
+} CloneSource;
+
+/* Raises an error unless the named SQL function can change the head of main. */
+extern void clone_check_command(const char *function);
+
+/* Returns a DETAIL if a relation is of a kind that cannot be cloned, or NULL.  Reads no file. */
+extern const char *clone_find_obstacle(Oid relid);
+
+/* Raises 42501 unless the role may read all that the table's files contain. */
+extern void clone_check_reader(const LakeRelation *source, Oid role);
+
+/* Opens main with its columns, under a new snapshot and with all changes of the transaction. */
+extern LakeRelation *clone_open_head(Oid relid);
+
+/* Has the transaction changed the table?  It must then be locked with lock_lake_tables(). */
+extern bool clone_has_pending_changes(Oid relid);
+
+/*
+ * Pushes the snapshot under which a list of tables is to be cloned, after locking those that the
+ * transaction has changed.
+ */
+extern void clone_push_snapshot(List *relids);
+
+/*
+ * Selects a version under that snapshot.  Raises 0A000 for an obstacle, 42501 for a missing
+ * privilege, and 42704 if the version does not exist.
+ */
+extern CloneSource clone_open_source(Oid relid, const LakeSelector *selector);
+
+/* Likewise for a dropped table.  See dropped_table_take() for the lock that this needs. */
+extern CloneSource clone_open_dropped(const DroppedTable *dropped, const LakeSelector *selector);
+
+/* Creates a clone that the current user owns, and returns its OID. */
+extern Oid	clone_create(const CloneSource *source, Oid schema, const char *name);
+
+/*
+ * Drops the lake table of a managed table, and makes that a new clone of the source's head.  The
+ * two definitions must be equal.  The caller must check privileges, and hold AccessExclusiveLock.
+ */
+extern void clone_reset(const Definition *clone, const Definition *source);
+
+#endif							/* LAKE_CLONE_TABLE_H */

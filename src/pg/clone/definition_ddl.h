@@ -1,0 +1,38 @@
+/*
+ * The DDL that carries a definition from one table to another.
+ *
+ * Commands run as the current user, with the usual privilege checks, but call no user-defined code.
+ */
+#ifndef LAKE_DEFINITION_DDL_H
+#define LAKE_DEFINITION_DDL_H
+
+#include "pg/clone/definition.h"
+
+/*
+ * Creates a foreign table that has no options and no lake table yet.  Its constraints are not
+ * validated.  Raises 42P07 if the name is taken.
+ */
+extern Oid	definition_create(const Definition *definition, Oid schema, const char *name);
+
+/* Returns the palloc'd options for such a table, including its key; see create_table_copy(). */
+extern List *definition_options(const Definition *definition, Oid relid);
+
+/* Binds a table's columns to the fields of the definition's columns of the same names. */
+extern void definition_bind(const Definition *definition, Oid relid);
+
+/* Adds the key and those constraints that a table's rows satisfy, with a notice for the others. */
+extern void definition_try_constraints(const Definition *definition, Oid relid);
+
+/* Adds a nullable column.  Existing rows get fill, which is an initial-default or NULL. */
+extern void definition_add_column(Oid relid, const CloneColumn *column, LakeJson *fill);
+
+/* Gives such a column its default, NOT NULL constraint and comment. */
+extern void definition_complete_column(Oid relid, const CloneColumn *column);
+
+/* Moves the sequences of a table forward to those of the other table's columns. */
+extern void definition_advance_sequences(const Definition *table, const Definition *other);
+
+/* Revokes what default privileges have granted on a new table or view, and its sequences. */
+extern void relation_revoke_defaults(Oid relid);
+
+#endif							/* LAKE_DEFINITION_DDL_H */

@@ -1,0 +1,374 @@
+/*
+ * Carrying the rows of a clone over to its source.
+ *
+ * This is the three-way merge of branches, except that the incoming rows are read through the
+ * clone: with its store, which cannot reach a third table, and with its field ids.
+ */
+#include "postgres.h"
+
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+
+#include "base/json_writer.h"
+#include "data/conflict/recorded_reads.h"
+#include "pg/clone/merge_rows.h"
+#include "pg/functions/arguments.h"
+#include "pg/history/fill_values.h"
+#include "pg/history/restore_rows.h"
+#include "pg/history/three_way.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/pending/pending_log.h"
+#include "pg/transaction/begin_write.h"
+#include "pg/util/compat.h"
+#include "pg/util/ddl_command.h"
+#include "pg/util/runtime_pg.h"
+
+void
+merge_refuse(const LakeRelation *clone, const char *detail, const char *hint)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot merge table \"%s\"", clone->name),
+			errdetail_internal("%s", detail),
+			hint == NULL ? 0 : errhint("%s", hint));
+}
+
+/* ---- history ---- */
+
+/* The commits of one side since the base */
+typedef struct Lineage
+{
+	List	   *commits;		/* SnapshotInfos */
+	bool		is_complete;	/* false after an expiration or a rollback */
+} Lineage;
+
+static Lineage
+read_lineage(const LakeRelation *relation, int64 base_id)
+{
+	int64		head_id = inspect_current_id(relation->table);
+	Lineage		lineage = {NIL, head_id == base_id};
+	const RevertPath *path;
+
+	if (lineage.is_complete)
+		return lineage;
+	path = revert_path_read(lake_current_arena(), relation->table, relation->store, head_id);
+	for (int i = path->count - 1; i >= 0 && !lineage.is_complete; i--)
+	{
+		SnapshotInfo *info = &path->commits[i].info;
+
+		lineage.commits = lappend(lineage.commits, info);
+		lineage.is_complete = info->has_parent ? info->parent_id == base_id :
+			base_id == -1 && snapshot_is_first(info);
+	}
+	return lineage;
+}
+
+bool
+merge_rows_changed(const LakeRelation *relation, int64 base_id)
+{
+	Lineage		lineage = read_lineage(relation, base_id);
+
+	foreach_ptr(const SnapshotInfo, info, lineage.commits)
+	{
+		if (!snapshot_has_operation(info, "replace"))
+			return true;
+	}
+	return !lineage.is_complete;
+}
+
+/* If both sides got row ids only after the cloning, they have assigned the same ones. */
+static RowIdTrust
+rate_row_ids(const RowMerge *merge)
+{
+	Lineage		ahead = read_lineage(merge->clone, merge->base_id);
+	Lineage		behind = read_lineage(merge->source, merge->base_id);
+	RowIdTrust	trust = ROW_IDS_STABLE;
+
+	if (!ahead.is_complete || !behind.is_complete ||
+		merge->clone->table->next_row_id - merge->source->table->next_row_id < CLONE_ROW_ID_GAP / 2)
+		return ROW_IDS_UNRELIABLE;
+	foreach_ptr(const SnapshotInfo, info, list_concat(ahead.commits, behind.commits))
+	{
+		if (!snapshot_keeps_row_ids(info))
+			return ROW_IDS_UNRELIABLE;
+		if (snapshot_summary_value(info, SUMMARY_SOURCE_ID) != NULL ||
+			snapshot_summary_value(info, SUMMARY_MERGED_BRANCH) != NULL ||
+			snapshot_summary_value(info, SUMMARY_REVERTED_ID) != NULL)
+			trust = ROW_IDS_REASSIGNED;
+	}
+	return trust;
+}
+
+/* ---- fields ---- */
+
+LakeJson *
+merge_rows_fill(const LakeRelation *relation, int64 base_id, const LakeField *field)
+{
+	return fill_value_of(relation, field, read_lineage(relation, base_id).is_complete);
+}
+
+/* The layout of their vectors must agree, and with compares_ids, their history too. */
+static bool
+is_same_field(const LakeField *a, const LakeField *b, bool compares_ids)
+{
+	bool		is_same = (!compares_ids || a->id == b->id) && a->type->kind == b->type->kind &&
+		lake_primitive_equal(a->type, b->type) && a->type->field_count == b->type->field_count;
+
+	for (int i = 0; is_same && i < a->type->field_count; i++)
+		is_same = is_same_field(&a->type->fields[i], &b->type->fields[i], compares_ids);
+	return is_same;
+}
+
+static const LakeSchema *
+base_schema(const RowMerge *merge)
+{
+	static const LakeSchema no_fields;
+
+	return merge->base_id == -1 ? &no_fields :
+		relation_snapshot_schema(merge->source, merge->base_id);
+}
+
+static const char *
+fill_text(const LakeRelation *relation, int64 base_id, const LakeField *field)
+{
+	LakeJson   *fill = base_id == -1 ? NULL : merge_rows_fill(relation, base_id, field);
+
+	return fill == NULL ? "" : json_to_cstring(lake_current_arena(), fill);
+}
+
+static bool
+has_had_field(const LakeTable *table, const LakeField *field)
+{
+	for (int i = 0; i < table->schema_count; i++)
+	{
+		const LakeField *old = lake_schema_find_id(table->schemas[i], field->id);
+
+		if (old != NULL && strcmp(old->name, field->name) == 0)
+			return true;
+	}
+	return false;
+}
+
+void
+merge_rows_check_fields(const RowMerge *merge)
+{
+	const LakeSchema *base = base_schema(merge);
+	const LakeSchema *schema = merge->clone->table->schema;
+	const char *hint = "Make the changes again in a new clone.";
+
+	for (const LakeField *own = schema->fields; own < schema->fields + schema->field_count; own++)
+	{
+		const LakeField *other = lake_schema_find_name(merge->source->table->schema, own->name);
+		const char *name = name_from_lake(own->name);
+		bool		is_old = lake_schema_find_id(base, own->id) != NULL ||
+			(other != NULL && lake_schema_find_id(base, other->id) != NULL);
+
+		if (other == NULL && (is_old || has_had_field(merge->source->table, own)))
+			merge_refuse(merge->clone, psprintf("The source has dropped column \"%s\".", name),
+						 "Drop it in the clone too.");
+		if (other == NULL)
+			continue;
+		if (!is_same_field(own, other, is_old) ||
+			(!is_old && table_replaced_field(lake_current_arena(), merge->source->table, base,
+											 other->id) != NULL))
+			merge_refuse(merge->clone,
+						 psprintf("Column \"%s\" has been replaced or converted.", name), hint);
+		if (!is_old && strcmp(fill_text(merge->clone, merge->base_id, own),
+							  fill_text(merge->source, merge->base_id, other)) != 0)
+			merge_refuse(merge->clone,
+						 psprintf("Both sides have added column \"%s\", with different defaults.",
+								  name), hint);
+	}
+}
+
+/*
+ * Returns the schema with which the rows of the base and the source are read.  They appear as if
+ * they had the clone's new columns already; see fill_values.c.
+ */
+static LakeSchema *
+comparison_schema(const RowMerge *merge)
+{
+	const LakeSchema *base = base_schema(merge);
+	const LakeSchema *incoming = merge->clone->table->schema;
+	LakeSchema *schema = lake_schema_copy(lake_current_arena(), merge->source->table->schema);
+
+	for (int i = 0; i < incoming->field_count; i++)
+	{
+		LakeField	absent = incoming->fields[i];
+		LakeField  *field;
+
+		absent.id = LAKE_MAX_USER_FIELD_ID - i;
+		if (lake_schema_find_name(schema, absent.name) == NULL)
+			schema = lake_schema_append(lake_current_arena(), schema, &absent);
+		field = unconstify(LakeField *, lake_schema_find_name(schema, absent.name));
+		if (merge->base_id != -1 && lake_schema_find_id(base, field->id) == NULL)
+			field->initial_default = merge_rows_fill(merge->clone, merge->base_id,
+													 &incoming->fields[i]);
+	}
+	return schema;
+}
+
+/* Returns an empty change of the source.  Its relation is a copy that has the given schema. */
+static RowChange *
+begin_change(const RowMerge *merge, LakeRelation *relation, const LakeSchema *schema)
+{
+	const LakeTable *table = merge->source->table;
+	WriteOptions write = *table->format->write_options(lake_current_arena(), table);
+	RowSetSource *incoming = row_set_source_create(merge->clone);
+	LakeField  *fields = palloc_array(LakeField, schema->field_count);
+	RowChange  *change;
+
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		const LakeField *field = lake_schema_find_name(merge->clone->table->schema,
+													   schema->fields[i].name);
+
+		if (field == NULL || !is_same_field(field, &schema->fields[i], false))
+			merge_refuse(merge->clone, psprintf("Lake column \"%s\" differs.",
+												name_from_lake(schema->fields[i].name)), NULL);
+		fields[i] = *field;
+	}
+	incoming->target_schema = schema;
+	incoming->counterparts = fields_copy_as_optional(fields, schema->field_count);
+	*relation = *merge->source;
+	relation->schema = write.schema = schema;
+	change = row_change_create(relation, &write);
+	change->incoming = incoming;
+	return change;
+}
+
+/* ---- comparing ---- */
+
+static ThreeWayMerge
+compare_rows(const RowMerge *merge, LakeRelation *relation)
+{
+	RowChange  *change = begin_change(merge, relation, comparison_schema(merge));
+	const LakeSelector base = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = merge->base_id};
+
+	return three_way_merge(change,
+						   merge->base_id == -1 ? NULL : relation_resolve(relation, &base).snapshot,
+						   merge->clone->snapshot,
+						   row_change_key(change, primary_key_of(merge->source)),
+						   rate_row_ids(merge));
+}
+
+RowConflicts
+merge_rows_find_conflicts(const RowMerge *merge)
+{
+	LakeRelation *listed = palloc(sizeof *listed);
+	RowConflicts conflicts = compare_rows(merge, listed).conflicts;
+
+	listed->relid = merge->clone->relid;
+	listed->column_count = merge->clone->column_count;
+	listed->columns = palloc_array(LakeColumn, listed->column_count);
+	for (int i = 0; i < listed->column_count; i++)
+	{
+		LakeColumn *column = &listed->columns[i];
+
+		*column = merge->clone->columns[i];
+		if (column->field != NULL)
+			column->field = lake_schema_find_name(listed->schema, column->field->name);
+	}
+	return conflicts;
+}
+
+static void
+resolve_conflicts(const RowMerge *merge, ThreeWayMerge *rows)
+{
+	const char *advice = pick_resolve_conflicts(rows, merge->action, merge->is_forced);
+
+	if (advice != NULL)
+		merge_refuse(merge->clone,
+					 psprintf(INT64_FORMAT " %s with table \"%s\".", rows->conflict_count,
+							  rows->conflict_count == 1 ?
+							  "changed row conflicts" : "changed rows conflict",
+							  merge->source->name),
+					 psprintf("List them with SELECT * FROM lake.conflicts(NULL::%s). %s",
+							  ddl_quoted_name(merge->clone->relid), advice));
+}
+
+/* A condition that has expired, or whose field ids may mean other columns, can match any row. */
+static bool
+violates_reads(const RowMerge *merge, const ThreeWayMerge *rows)
+{
+	const RowSetSource *incoming = rows->change->incoming;
+	Lineage		lineage = read_lineage(merge->clone, merge->base_id);
+	LAKE_ARRAY(const char *) reads = {.arena = lake_current_arena()};
+	bool		is_unknown = !lineage.is_complete;
+	const Predicate *filter;
+
+	foreach_ptr(const SnapshotInfo, info, lineage.commits)
+	{
+		if (snapshot_summary_value(info, SUMMARY_READS) != NULL)
+			lake_array_append(&reads, snapshot_summary_value(info, SUMMARY_READS));
+		is_unknown |= snapshot_summary_value(info, "replace-partitions") != NULL ||
+			snapshot_summary_value(info, SUMMARY_SOURCE_THROUGH_ID) != NULL;
+	}
+	for (int i = 0; reads.count > 0 && i < incoming->target_schema->field_count; i++)
+		is_unknown |= incoming->counterparts[i].id != incoming->target_schema->fields[i].id;
+	if (is_unknown)
+		lake_array_append(&reads, RECORDED_ANY_FILTER);
+	return three_way_violates_reads(rows, reads.items, reads.count, &filter);
+}
+
+/* ---- changing the source ---- */
+
+static MergeCounts
+apply_change(const RowMerge *merge, RowChange *change, RowKey key)
+{
+	MergeCounts counts = {change->removals->count, change->additions->count};
+	PendingUse	use = counts.added > 0 ? PENDING_UPDATE : PENDING_DELETE;
+	PendingTable *table;
+
+	if (counts.removed + counts.added == 0)
+		return counts;
+	table = pending_begin(merge->source, use);
+	pending_set_intent(table, &(ChangeIntent) {.source_branch = name_to_lake(merge->clone->name)});
+	row_change_note_key(change, key, table);
+	row_change_apply(change, table, use, true);
+	(void) pending_end_log(table, merge->source, NULL, NULL);
+	return counts;
+}
+
+MergeCounts
+merge_rows(const RowMerge *merge)
+{
+	LakeRelation relation;
+	ThreeWayMerge rows = compare_rows(merge, &relation);
+	MergeCounts counts;
+
+	resolve_conflicts(merge, &rows);
+	if (pick_needs_conditions(&rows, merge->action, merge->is_forced) &&
+		(three_way_hides_conflict(&rows) || violates_reads(merge, &rows)))
+		merge_refuse(merge->clone,
+					 psprintf("The statements that changed it might find other rows in table "
+							  "\"%s\", and no primary key shows whether those conflict.",
+							  merge->source->name),
+					 "Pass force => true to change only the rows that they changed, which can "
+					 "leave two versions of an item, or give both tables a primary key.");
+	counts = apply_change(merge, rows.change,
+						  row_change_key(rows.change, primary_key_of(merge->source)));
+	counts.conflicts = rows.conflict_count;
+	return counts;
+}
+
+MergeCounts
+merge_rows_overwrite(const RowMerge *merge)
+{
+	LakeRelation relation;
+	RowChange  *change = begin_change(merge, &relation, merge->source->table->schema);
+	int64		removed;
+	MergeCounts counts;
+
+	change->additions = row_set_create(change->incoming);
+	row_set_add_difference(NULL, change->additions, NULL, merge->clone->snapshot, NULL);
+	row_set_add_difference(NULL, change->removals, NULL, relation.snapshot, NULL);
+	removed = change->removals->count;
+
+	/* Drop whole files, instead of adding to their deletes. */
+	for (const FileRows *file = change->removals->files; file != NULL; file = file->next)
+		row_set_add_positions(change->removals, file->task, NULL);
+	counts = apply_change(merge, change, (RowKey) {0});
+	counts.removed = removed;
+	return counts;
+}

@@ -1,0 +1,53 @@
+/*
+ * Carrying the rows of a clone over to its source.
+ *
+ * Both relations come from clone_open_head(), and their lake columns match by name.  base_id is the
+ * snapshot of the source that was cloned, or -1.  Memory is left in the current context.
+ */
+#ifndef LAKE_MERGE_ROWS_H
+#define LAKE_MERGE_ROWS_H
+
+#include "pg/history/pick.h"
+
+typedef struct RowMerge
+{
+	const LakeRelation *clone;
+	const LakeRelation *source;
+	int64		base_id;
+	PickAction	action;
+	bool		is_forced;
+} RowMerge;
+
+typedef struct MergeCounts
+{
+	int64		removed;
+	int64		added;
+	int64		conflicts;
+} MergeCounts;
+
+/* Raises 55000 for a clone that cannot be merged.  hint may be NULL. */
+extern _Noreturn void merge_refuse(const LakeRelation *clone, const char *detail, const char *hint);
+
+/* May the rows of a table differ from those of one of its snapshots?  Reads no file. */
+extern bool merge_rows_changed(const LakeRelation *relation, int64 base_id);
+
+/* Returns the initial-default that describes the base's rows in a newer field, or NULL. */
+extern LakeJson *merge_rows_fill(const LakeRelation *relation, int64 base_id,
+								 const LakeField *field);
+
+/* Refuses the merge if two fields of the same name have different values in the base's rows. */
+extern void merge_rows_check_fields(const RowMerge *merge);
+
+/* Returns the conflicts, with the clone's columns.  The source may still lack some of those. */
+extern RowConflicts merge_rows_find_conflicts(const RowMerge *merge);
+
+/*
+ * Adds the clone's changes since the base to the transaction, as at most one snapshot of the locked
+ * source.  Raises 55000 for conflicts.  The caller must validate the added rows.
+ */
+extern MergeCounts merge_rows(const RowMerge *merge);
+
+/* Likewise, but replaces all rows of the source. */
+extern MergeCounts merge_rows_overwrite(const RowMerge *merge);
+
+#endif							/* LAKE_MERGE_ROWS_H */

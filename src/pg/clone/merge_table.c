@@ -1,0 +1,487 @@
+/*
+ * lake.merge_table() and lake.merge_schema().
+ *
+ * A merge has three steps.  It pairs the tables and takes PostgreSQL's locks.  Then it locks the
+ * catalog entries of the sources; a writer takes that lock last, so any other order would deadlock.
+ * Finally it changes each source, and clones it again.
+ */
+#include "postgres.h"
+
+#include "access/table.h"
+#include "access/xact.h"
+#include "commands/tablecmds.h"
+#include "funcapi.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/snapmgr.h"
+
+#include "pg/cleanup/holds.h"
+#include "pg/clone/clone_table.h"
+#include "pg/clone/definition_ddl.h"
+#include "pg/clone/merge_rows.h"
+#include "pg/clone/merge_table.h"
+#include "pg/clone/merge_target.h"
+#include "pg/ddl/create_table.h"
+#include "pg/executor/modify/branch_check.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
+#include "pg/maintenance/maintenance_actions.h"
+#include "pg/relation/managed_record.h"
+#include "pg/relation/privilege.h"
+#include "pg/relation/replica.h"
+#include "pg/testing/injection_point.h"
+#include "pg/transaction/lock.h"
+#include "pg/util/compat.h"
+#include "pg/util/ddl_command.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_merge_table);
+PG_FUNCTION_INFO_V1(lakefdw_merge_schema);
+
+typedef struct TableMerge
+{
+	const Definition *clone;
+	MergeTarget target;
+	RowMerge	rows;			/* its source is set by open_source() */
+} TableMerge;
+
+/* A row of the result */
+typedef struct MergeOutcome
+{
+	const char *action;
+	MergeCounts counts;
+	const char *detail;			/* may be NULL */
+} MergeOutcome;
+
+static void
+report(FunctionCallInfo fcinfo, const char *name, MergeOutcome outcome)
+{
+	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
+	Datum		values[] = {
+		CStringGetTextDatum(name), CStringGetTextDatum(outcome.action),
+		Int64GetDatum(outcome.counts.removed), Int64GetDatum(outcome.counts.added),
+		Int64GetDatum(outcome.counts.conflicts),
+		CStringGetTextDatum(outcome.detail == NULL ? "" : outcome.detail)
+	};
+	bool		nulls[lengthof(values)] = {[lengthof(values) - 1] = outcome.detail == NULL};
+
+	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
+}
+
+static const Definition *
+open_source(TableMerge *merge)
+{
+	merge->rows.source = clone_open_head(merge->target.relid);
+	return definition_read(merge->rows.source);
+}
+
+/* ---- checks ---- */
+
+static const char *
+find_obstacle(Oid relid)
+{
+	const char *obstacle = clone_find_obstacle(relid);
+	LakeTableOptions options;
+
+	if (obstacle != NULL)
+		return get_rel_relkind(relid) == RELKIND_VIEW ? "Views are not merged." : obstacle;
+	options_get_table(relid, &options);
+	if (replica_table.is_replica(relid))
+		return "It is a mirror.";
+	return managed_is_bound(&options) ? NULL : "It is not a managed table.";
+}
+
+static void
+check_table(Oid relid)
+{
+	const char *obstacle = find_obstacle(relid);
+
+	if (obstacle != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				errmsg("table \"%s\" is not a clone", get_rel_name(relid)),
+				errdetail_internal("%s", obstacle));
+}
+
+/* Returns a DETAIL if the clone has a branch or tag that cloning it again would discard. */
+static const char *
+find_other_ref(const LakeTable *table)
+{
+	size_t		count;
+	const SnapshotRef *refs = table->format->history->refs(lake_current_arena(), table, &count);
+
+	for (size_t i = 0; i < count; i++)
+	{
+		if (strcmp(refs[i].name, "main") != 0 && !hold_is_tag(&refs[i]))
+			return psprintf("The clone would lose its %s \"%s\".",
+							refs[i].is_tag ? "tag" : "branch", name_from_lake(refs[i].name));
+	}
+	return NULL;
+}
+
+/* Otherwise, DROP SCHEMA CASCADE of the clone would drop columns of the source. */
+static void
+check_dependencies(const TableMerge *merge, const Definition *copied)
+{
+	Oid			schema = get_rel_namespace(merge->rows.clone->relid);
+	const char *object = origin_read(schema) == NULL ? NULL :
+		definition_find_dependency(copied, schema);
+
+	if (object != NULL)
+		merge_refuse(merge->rows.clone,
+					 psprintf("It depends on %s, which is in the cloned schema.", object),
+					 "Move that object to the source schema first.");
+}
+
+/* Refuses all differences but added columns, and returns those. */
+static List *
+check_definitions(const TableMerge *merge, const Definition *source)
+{
+	const char *difference = definition_compare(merge->clone, source);
+	List	   *added = definition_added_columns(merge->clone, source);
+	const LakeRelation *clone = merge->rows.clone;
+
+	if (source->relation->is_replica)
+		merge_refuse(clone, "Its source is a mirror.",
+					 "Change the mirrored table instead, and drop the clone.");
+	if (difference != NULL)
+		merge_refuse(clone, difference,
+					 "Only added columns are merged. Alter one of the tables to match the other.");
+	if (merge->target.kind == TARGET_CLONED)
+		merge_rows_check_fields(&merge->rows);
+	foreach_ptr(const CloneColumn, column, added)
+	{
+		if (column->attribute.attgenerated || OidIsValid(column->sequence))
+			merge_refuse(clone, psprintf("The new column \"%s\" is generated.", column->name),
+						 "Add it to the source first.");
+	}
+	if (added != NIL)
+		check_dependencies(merge, &(Definition) {clone, added});
+	return added;
+}
+
+/* Returns a DETAIL if the table conflicts as a whole, or NULL. */
+static const char *
+find_table_conflict(const TableMerge *merge)
+{
+	const MergeTarget *target = &merge->target;
+
+	if (target->kind == TARGET_UNRELATED)
+		return OidIsValid(target->relid) ?
+			"The source schema has created or replaced its table of this name." :
+			"The source has been dropped or renamed.";
+	if (target->kind == TARGET_REPLACED && merge_rows_changed(merge->rows.source, target->base_id))
+		return "It has been replaced in the clone, and changed in the source.";
+	return NULL;
+}
+
+static _Noreturn void
+throw_table_conflict(const TableMerge *merge, const char *conflict)
+{
+	merge_refuse(merge->rows.clone, conflict,
+				 "Use on_conflict => 'skip' to keep the source as it is, or 'overwrite' to give it "
+				 "the rows of this table.");
+}
+
+/* ---- planning ---- */
+
+/* origin is NULL unless the tables are paired by name. */
+static TableMerge *
+begin_merge(Oid relid, const SchemaOrigin *origin)
+{
+	TableMerge *merge = palloc0(sizeof *merge);
+
+	merge->rows.clone = clone_open_head(relid);
+	merge->clone = definition_read(merge->rows.clone);
+	merge->target = origin != NULL ? merge_target_by_name(merge->clone, origin) :
+		merge_target_of(merge->clone);
+	merge->rows.base_id = merge->target.base_id;
+	return merge;
+}
+
+/* Checks the privileges to change the source, and takes the locks that its DDL needs. */
+static void
+prepare_source(TableMerge *merge)
+{
+	Oid			relid = merge->target.relid;
+	const Definition *source;
+
+	change_check_privilege(relid, CHANGE_AS_WRITER);
+	maintenance_check_execute("cherrypick_snapshot");
+	LockRelationOid(relid, RowExclusiveLock);
+	source = open_source(merge);
+	privilege_check_comparison(source->relation);
+	clone_check_reader(source->relation, relation_owner(merge->rows.clone->relid));
+	if (definition_added_columns(merge->clone, source) != NIL)
+		privilege_lock_own_table(relid, AccessExclusiveLock);
+	definition_advance_sequences(source, merge->clone);
+}
+
+/* ---- merging one table ---- */
+
+/* Makes the table a new clone of the source.  Returns a DETAIL if that is not possible. */
+static const char *
+clone_again(TableMerge *merge)
+{
+	const Definition *source = open_source(merge);
+	const LakeTable *table = source->relation->table;
+	const char *obstacle = definition_compare(merge->clone, source);
+	TableOrigin base = {
+		get_rel_name(merge->rows.clone->relid), table->uuid, inspect_current_id(table)
+	};
+
+	if (obstacle == NULL && definition_added_columns(merge->clone, source) != NIL)
+		obstacle = "The clone has columns that the source lacks.";
+	if (obstacle == NULL)
+		obstacle = find_other_ref(merge->rows.clone->table);
+	if (obstacle != NULL)
+		return obstacle;
+	clone_reset(merge->clone, source);
+	if (merge->target.origin != NULL)
+		origin_store(merge->target.origin, &base);
+	return NULL;
+}
+
+/* Handles a table of which the source takes nothing. */
+static MergeOutcome
+follow_source(TableMerge *merge, const char *action)
+{
+	const MergeTarget *target = &merge->target;
+	MergeOutcome outcome = {action, {.conflicts = target->has_changes}};
+	const char *obstacle = "The source has been dropped or renamed.";
+
+	if (OidIsValid(target->relid))
+	{
+		const Definition *source = open_source(merge);
+
+		change_check_privilege(target->relid, CHANGE_AS_EITHER);
+		clone_check_reader(source->relation, relation_owner(merge->rows.clone->relid));
+		if (target->kind == TARGET_CLONED &&
+			!merge_rows_changed(source->relation, target->base_id) &&
+			definition_digest(source) == definition_digest(merge->clone))
+			return outcome;
+		obstacle = source->relation->is_replica ? "Its source is a mirror." : clone_again(merge);
+	}
+	if (obstacle != NULL)
+		outcome.detail = psprintf("The clone is not updated. %s", obstacle);
+	return outcome;
+}
+
+/* The copy has the constraints of the original, so its rows need no validation. */
+static MergeOutcome
+create_source(TableMerge *merge)
+{
+	const LakeRelation *original = merge->rows.clone;
+	Oid			relid;
+
+	check_dependencies(merge, merge->clone);
+	relid = definition_create(merge->clone, merge->target.origin->source,
+							  get_rel_name(original->relid));
+	(void) create_table_copy(relid, definition_options(merge->clone, relid), original, NULL);
+	merge->target.relid = relid;
+	(void) open_source(merge);
+	return (MergeOutcome) {"created", merge_rows_overwrite(&merge->rows)};
+}
+
+static MergeOutcome
+change_source(TableMerge *merge, const Definition *source)
+{
+	const RowMerge *rows = &merge->rows;
+	bool		is_clone = merge->target.kind == TARGET_CLONED;
+	List	   *added = check_definitions(merge, source);
+	MergeOutcome outcome = {is_clone ? "merged" : "overwritten"};
+	StringInfo	names = makeStringInfo();
+
+	foreach_ptr(const CloneColumn, column, added)
+	{
+		definition_add_column(merge->target.relid, column, !is_clone ? NULL :
+							  merge_rows_fill(rows->clone, rows->base_id, column->field));
+		appendStringInfo(names, "%s%s", names->len > 0 ? ", " : "", quote_identifier(column->name));
+	}
+	if (added != NIL)
+	{
+		(void) open_source(merge);
+		outcome.detail = psprintf("Added columns: %s.", names->data);
+	}
+	outcome.counts = is_clone ? merge_rows(rows) : merge_rows_overwrite(rows);
+	if (outcome.counts.added > 0)
+		branch_check(rows->source, "main", ENTRY_NEW_FILES, -1);
+	foreach_ptr(const CloneColumn, column, added)
+		definition_complete_column(merge->target.relid, column);
+	return outcome;
+}
+
+static MergeOutcome
+run_merge(TableMerge *merge)
+{
+	const Definition *source;
+	const char *conflict;
+	const char *obstacle;
+	MergeOutcome outcome;
+
+	if (!merge->target.has_changes)
+		return follow_source(merge, "unchanged");
+	source = OidIsValid(merge->target.relid) ? open_source(merge) : NULL;
+	conflict = find_table_conflict(merge);
+	if (conflict != NULL && merge->rows.action == PICK_ERROR)
+		throw_table_conflict(merge, conflict);
+	if (conflict != NULL && merge->rows.action == PICK_SKIP)
+		return follow_source(merge, "skipped");
+	if ((obstacle = find_other_ref(merge->rows.clone->table)) != NULL)
+		merge_refuse(merge->rows.clone, obstacle, "Drop it first.");
+	outcome = source != NULL ? change_source(merge, source) : create_source(merge);
+	outcome.counts.conflicts += conflict != NULL;
+
+	/* With its old base, the clone's changes would be merged a second time. */
+	if ((obstacle = clone_again(merge)) != NULL)
+		merge_refuse(merge->rows.clone, obstacle, "Add the new columns to the source first.");
+	return outcome;
+}
+
+/* ---- the SQL functions ---- */
+
+/* Each step needs a snapshot from after the locks that precede it. */
+static void
+renew_snapshot(void)
+{
+	CommandCounterIncrement();
+	PopActiveSnapshot();
+	PushActiveSnapshot(GetTransactionSnapshot());
+}
+
+static void
+lock_clone(Oid relid)
+{
+	Relation	rel;
+
+	privilege_lock_own_table(relid, AccessExclusiveLock);
+	check_table(relid);
+	rel = table_open(relid, NoLock);
+	CheckTableNotInUse(rel, "merge");
+	table_close(rel, NoLock);
+}
+
+static void
+merge_tables(FunctionCallInfo fcinfo, List *relids, const SchemaOrigin *origin)
+{
+	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext, "lake merge",
+											   ALLOCSET_DEFAULT_SIZES);
+	PickAction	action = pick_get_action(fcinfo, 1);
+	List	   *merges = NIL;
+	List	   *sources = NIL;
+
+	PushActiveSnapshot(GetTransactionSnapshot());
+	lock_lake_tables(relids, false);
+	foreach_oid(relid, relids)
+	{
+		TableMerge *merge = begin_merge(relid, origin);
+
+		merge->rows.action = action;
+		merge->rows.is_forced = !PG_ARGISNULL(2) && PG_GETARG_BOOL(2);
+		merges = lappend(merges, merge);
+		if (!OidIsValid(merge->target.relid))
+			continue;
+		if (merge->target.has_changes)
+			prepare_source(merge);
+		if (merge->target.has_changes || clone_has_pending_changes(merge->target.relid))
+			sources = lappend_oid(sources, merge->target.relid);
+	}
+	renew_snapshot();
+	lock_lake_tables(sources, false);
+	foreach_ptr(TableMerge, merge, merges)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(work);
+
+		renew_snapshot();
+		report(fcinfo, get_rel_name(merge->rows.clone->relid), run_merge(merge));
+		injection_point("merged-table");
+		MemoryContextSwitchTo(caller);
+		MemoryContextReset(work);
+	}
+	PopActiveSnapshot();
+	MemoryContextDelete(work);
+}
+
+Datum
+lakefdw_merge_table(PG_FUNCTION_ARGS)
+{
+	clone_check_command("lake.merge_table()");
+	arguments_require(fcinfo, 1);
+	InitMaterializedSRF(fcinfo, 0);
+	lock_clone(PG_GETARG_OID(0));
+	merge_tables(fcinfo, list_make1_oid(PG_GETARG_OID(0)), NULL);
+	return (Datum) 0;
+}
+
+static const SchemaOrigin *
+require_origin(Oid schema)
+{
+	const SchemaOrigin *origin = origin_read(schema);
+
+	if (origin == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				errmsg("schema \"%s\" is not a clone of an existing schema",
+					   get_namespace_name(schema)));
+	return origin;
+}
+
+Datum
+lakefdw_merge_schema(PG_FUNCTION_ARGS)
+{
+	Oid			schema = PG_GETARG_OID(0);
+	List	   *all;
+	List	   *tables = NIL;
+
+	clone_check_command("lake.merge_schema()");
+	arguments_require(fcinfo, 1);
+	InitMaterializedSRF(fcinfo, 0);
+	(void) require_origin(schema);
+	if (!compat_owns_namespace(schema, GetUserId()))
+		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_SCHEMA, get_namespace_name(schema));
+	all = schema_lock_relations(schema, AccessExclusiveLock);
+	foreach_oid(relid, all)
+	{
+		if (find_obstacle(relid) != NULL)
+			continue;
+		lock_clone(relid);
+		tables = lappend_oid(tables, relid);
+	}
+
+	/* A merge that we have waited for has changed the origin. */
+	merge_tables(fcinfo, tables, require_origin(schema));
+	foreach_oid(relid, list_difference_oid(all, tables))
+		report(fcinfo, get_rel_name(relid), (MergeOutcome) {"omitted", {0}, find_obstacle(relid)});
+	return (Datum) 0;
+}
+
+RowConflicts
+merge_find_conflicts(Oid relid)
+{
+	TableMerge *merge;
+	const Definition *source = NULL;
+	const char *conflict;
+	const LakeTable *table;
+	const WriteOptions *write;
+
+	check_table(relid);
+	merge = begin_merge(relid, NULL);
+	if (OidIsValid(merge->target.relid))
+	{
+		source = open_source(merge);
+		clone_check_reader(source->relation, GetUserId());
+	}
+	if (merge->target.has_changes && (conflict = find_table_conflict(merge)) != NULL)
+		throw_table_conflict(merge, conflict);
+	if (merge->target.has_changes && source != NULL)
+		(void) check_definitions(merge, source);
+	if (merge->target.has_changes && merge->target.kind == TARGET_CLONED)
+		return merge_rows_find_conflicts(&merge->rows);
+	table = merge->rows.clone->table;
+	write = table->format->write_options(lake_current_arena(), table);
+	return row_change_no_conflicts(row_change_create(merge->rows.clone, write));
+}

@@ -1,0 +1,126 @@
+/*
+ * Finding the table into which a clone is merged, and how the two are related.
+ */
+#include "postgres.h"
+
+#include "catalog/namespace.h"
+#include "foreign/fdwapi.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/varlena.h"
+
+#include "pg/cleanup/holds.h"
+#include "pg/clone/clone_table.h"
+#include "pg/clone/merge_rows.h"
+#include "pg/clone/merge_target.h"
+#include "pg/pending/open_relation.h"
+#include "pg/relation/managed_record.h"
+#include "pg/util/compat.h"
+#include "pg/util/ddl_command.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+
+static const char *
+find_obstacle(const LakeRelation *clone, Oid relid)
+{
+	const char *obstacle = clone_find_obstacle(relid);
+
+	if (obstacle == NULL && GetForeignServerIdByRelId(relid) != clone->server_oid)
+		return "It belongs to another server.";
+	return obstacle;
+}
+
+static bool
+has_uuid(Oid relid, const char *uuid)
+{
+	return strings_equal(lake_relation_open_latest(relid)->table->uuid, uuid);
+}
+
+static bool
+has_changes(const Definition *clone, const Hold *hold)
+{
+	return merge_rows_changed(clone->relation, hold->snapshot_id) ||
+		definition_digest(clone) != hold->definition;
+}
+
+MergeTarget
+merge_target_by_name(const Definition *table, const SchemaOrigin *origin)
+{
+	const LakeRelation *relation = table->relation;
+	RangeVar   *name = makeRangeVar(ddl_schema_name(origin->source),
+									get_rel_name(relation->relid), -1);
+	const TableOrigin *base = origin_find(origin, name->relname);
+	const Hold *hold = hold_of(relation->table);
+	Oid			relid = RangeVarGetRelid(name, AccessShareLock, true);
+	const char *obstacle = OidIsValid(relid) ? find_obstacle(relation, relid) : NULL;
+	MergeTarget target = {TARGET_UNRELATED, relid, -1, true, origin};
+
+	/* A clone of another version has been put there to replace the table. */
+	if (hold != NULL && base != NULL &&
+		(strcmp(hold->source_uuid, base->uuid) != 0 || hold->snapshot_id != base->snapshot_id))
+		hold = NULL;
+	if (hold != NULL && base != NULL)
+		target.has_changes = has_changes(table, hold);
+	if (obstacle != NULL && target.has_changes)
+		merge_refuse(relation, psprintf("\"%s.%s\" cannot take its rows. %s", name->schemaname,
+										name->relname, obstacle),
+					 "Drop or rename one of the two.");
+	if (obstacle != NULL)
+		target.relid = InvalidOid;
+	else if (!OidIsValid(relid))
+		target.kind = base == NULL ? TARGET_NEW : TARGET_UNRELATED;
+	else if (hold != NULL && has_uuid(relid, hold->source_uuid))
+		return (MergeTarget) {TARGET_CLONED, relid, hold->snapshot_id, target.has_changes, origin};
+	else if (base != NULL && has_uuid(relid, base->uuid))
+		return (MergeTarget) {TARGET_REPLACED, relid, base->snapshot_id, true, origin};
+	return target;
+}
+
+static bool
+is_source(const LakeRelation *clone, const Hold *hold, Oid relid)
+{
+	return OidIsValid(relid) && find_obstacle(clone, relid) == NULL &&
+		has_uuid(relid, hold->source_uuid);
+}
+
+/* Returns the locked source, or InvalidOid.  Only a managed one is found after a rename. */
+static Oid
+find_source(const LakeRelation *clone, const Hold *hold)
+{
+	List	   *names = textToQualifiedNameList(cstring_to_text(hold->source_name));
+	Oid			relid = RangeVarGetRelid(makeRangeVarFromNameList(names), AccessShareLock, true);
+
+	if (is_source(clone, hold, relid))
+		return relid;
+	relid = managed_find(clone->server_oid, hold->source_uuid);
+	if (OidIsValid(relid))
+		LockRelationOid(relid, AccessShareLock);
+	return is_source(clone, hold, relid) ? relid : InvalidOid;
+}
+
+MergeTarget
+merge_target_of(const Definition *table)
+{
+	const LakeRelation *relation = table->relation;
+	const SchemaOrigin *origin = origin_read(get_rel_namespace(relation->relid));
+	const Hold *hold = hold_of(relation->table);
+	Oid			source = hold == NULL ? InvalidOid : find_source(relation, hold);
+
+	if (origin != NULL &&
+		(!OidIsValid(source) ||
+		 source == get_relname_relid(get_rel_name(relation->relid), origin->source)))
+		return merge_target_by_name(table, origin);
+	if (hold == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				errmsg("table \"%s\" is not a clone", relation->name));
+	if (!OidIsValid(source))
+		merge_refuse(relation,
+					 psprintf("Its source %s has been dropped or replaced, or was itself a clone "
+							  "and has been merged.", hold->source_name),
+					 "Bring the source back with lake.undrop_table(), or copy the rows yourself.");
+	return (MergeTarget) {TARGET_CLONED, source, hold->snapshot_id, has_changes(table, hold)};
+}

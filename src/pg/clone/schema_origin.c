@@ -1,0 +1,222 @@
+/*
+ * The record of what each cloned schema is based on.
+ *
+ * A tool such as dbt replaces the tables of a clone.  Their holds end, but a merge must still
+ * know whether the source has changed.  The rows have names, so that they can be dumped, and an
+ * event trigger keeps those current.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_namespace.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+
+#include "pg/clone/schema_origin.h"
+#include "pg/ddl/ddl_definition.h"
+#include "pg/ddl/ddl_event.h"
+#include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_follow_schema);
+
+/* Zero-based column numbers of lake.schema_origins */
+enum
+{
+	ORIGIN_SCHEMA,
+	ORIGIN_SOURCE,
+	ORIGIN_TABLE,
+	ORIGIN_UUID,
+	ORIGIN_SNAPSHOT_ID,
+	ORIGIN_COLUMNS
+};
+
+static const char *const indexes[] = {
+	[ORIGIN_SCHEMA] = "schema_origins_clone",
+	[ORIGIN_SOURCE] = "schema_origins_source"
+};
+
+/* Replaces a schema's name in all rows, or deletes them if "to" is NULL. */
+static void
+rename_schema(const char *from, const char *to)
+{
+	Relation	rel = extension_table_open("schema_origins", RowExclusiveLock);
+
+	for (int column = ORIGIN_SCHEMA; column <= ORIGIN_SOURCE; column++)
+	{
+		foreach_ptr(HeapTupleData, row, extension_table_find(rel, indexes[column], from))
+		{
+			extension_table_delete(rel, &row->t_self);
+			if (to == NULL)
+				continue;
+			extension_table_insert(rel,
+								   heap_modify_tuple_by_cols(row, RelationGetDescr(rel), 1,
+															 (int[]) {column + 1},
+															 (Datum[]) {CStringGetTextDatum(to)},
+															 (bool[]) {false}), 0);
+		}
+		CommandCounterIncrement();
+	}
+	table_close(rel, NoLock);
+}
+
+SchemaOrigin *
+origin_create(Oid schema, Oid source)
+{
+	SchemaOrigin *origin = palloc(sizeof *origin);
+
+	*origin = (SchemaOrigin) {schema, source};
+	rename_schema(get_namespace_name(schema), NULL);
+	origin_store(origin, &(TableOrigin) {"", "", -1});
+	return origin;
+}
+
+SchemaOrigin *
+origin_read(Oid schema)
+{
+	const char *name = ddl_schema_name(schema);
+	Relation	rel = extension_table_open("schema_origins", AccessShareLock);
+	SchemaOrigin *origin = palloc0(sizeof *origin);
+
+	origin->schema = schema;
+	foreach_ptr(HeapTupleData, row, extension_table_find(rel, indexes[ORIGIN_SCHEMA], name))
+	{
+		TableOrigin table = {.tid = row->t_self};
+		Datum		values[ORIGIN_COLUMNS];
+		bool		nulls[ORIGIN_COLUMNS];
+
+		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
+		origin->source = get_namespace_oid(TextDatumGetCString(values[ORIGIN_SOURCE]), true);
+		table.name = TextDatumGetCString(values[ORIGIN_TABLE]);
+		table.uuid = name_to_lake(TextDatumGetCString(values[ORIGIN_UUID]));
+		table.snapshot_id = DatumGetInt64(values[ORIGIN_SNAPSHOT_ID]);
+		origin->tables = lappend_copy(origin->tables, table);
+	}
+	table_close(rel, AccessShareLock);
+	return OidIsValid(origin->source) && origin->source != schema ? origin : NULL;
+}
+
+const TableOrigin *
+origin_find(const SchemaOrigin *origin, const char *name)
+{
+	foreach_ptr(const TableOrigin, table, origin->tables)
+	{
+		if (strcmp(table->name, name) == 0)
+			return table;
+	}
+	return NULL;
+}
+
+void
+origin_store(const SchemaOrigin *origin, const TableOrigin *table)
+{
+	Relation	rel = extension_table_open("schema_origins", RowExclusiveLock);
+	const TableOrigin *old = origin_find(origin, table->name);
+	bool		nulls[ORIGIN_COLUMNS] = {false};
+	Datum		values[ORIGIN_COLUMNS] = {
+		[ORIGIN_SCHEMA] = CStringGetTextDatum(ddl_schema_name(origin->schema)),
+		[ORIGIN_SOURCE] = CStringGetTextDatum(ddl_schema_name(origin->source)),
+		[ORIGIN_TABLE] = CStringGetTextDatum(table->name),
+		[ORIGIN_UUID] = CStringGetTextDatum(name_from_lake(table->uuid)),
+		[ORIGIN_SNAPSHOT_ID] = Int64GetDatum(table->snapshot_id)
+	};
+
+	if (old != NULL)
+		extension_table_delete(rel, unconstify(ItemPointerData *, &old->tid));
+	extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}
+
+static int
+compare_names(const ListCell *a, const ListCell *b)
+{
+	return strcmp(NameStr(((Form_pg_class) lfirst(a))->relname),
+				  NameStr(((Form_pg_class) lfirst(b))->relname));
+}
+
+static List *
+list_relations(Oid schema)
+{
+	SysScanDesc scan = system_scan_dependents(NamespaceRelationId, schema, NULL);
+	List	   *forms = NIL;
+	List	   *relids = NIL;
+	HeapTuple	row;
+
+	while ((row = system_next(scan)) != NULL)
+	{
+		Form_pg_depend member = (Form_pg_depend) GETSTRUCT(row);
+
+		if (member->classid == RelationRelationId &&
+			(row = system_row(RelationRelationId, ClassOidIndexId, member->objid, NULL)) != NULL)
+			forms = lappend(forms, GETSTRUCT(row));
+	}
+	list_sort(forms, compare_names);
+	foreach_ptr(FormData_pg_class, form, forms)
+	{
+		if (form->relkind != RELKIND_SEQUENCE && form->relnamespace == schema)
+			relids = lappend_oid(relids, form->oid);
+	}
+	return relids;
+}
+
+/* While we wait, a table can be replaced by one that is not on the list. */
+List *
+schema_lock_relations(Oid schema, LOCKMODE mode)
+{
+	List	   *locked = NIL;
+	List	   *relids;
+
+	while (!equal(relids = list_relations(schema), locked))
+	{
+		foreach_oid(relid, relids)
+			LockRelationOid(relid, is_lake_foreign_table(relid) ? mode : AccessShareLock);
+		locked = relids;
+	}
+	return locked;
+}
+
+static void
+forget_dropped_schemas(void)
+{
+	CommandId	start = GetActiveSnapshot()->curcid;
+
+	PushCopiedSnapshot(GetLatestSnapshot());
+	GetActiveSnapshot()->curcid = start;
+	foreach_ptr(const ObjectAddress, object, ddl_event_objects(EVENT_DROPPED))
+	{
+		HeapTuple	row = object->classId != NamespaceRelationId ? NULL :
+			system_row(NamespaceRelationId, NamespaceOidIndexId, object->objectId,
+					   GetActiveSnapshot());
+
+		if (row != NULL)
+			rename_schema(NameStr(((Form_pg_namespace) GETSTRUCT(row))->nspname), NULL);
+	}
+	PopActiveSnapshot();
+}
+
+Datum
+lakefdw_follow_schema(PG_FUNCTION_ARGS)
+{
+	const EventTriggerData *trigger = ddl_event_data(fcinfo);
+	const RenameStmt *rename = (const RenameStmt *) trigger->parsetree;
+
+	if (IsBinaryUpgrade || !extension_is_current())
+		PG_RETURN_NULL();
+	if (strcmp(trigger->event, "sql_drop") == 0)
+		forget_dropped_schemas();
+	else if (IsA(rename, RenameStmt))
+		rename_schema(rename->subname, rename->newname);
+	PG_RETURN_NULL();
+}
