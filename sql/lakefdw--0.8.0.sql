@@ -1143,7 +1143,7 @@ CREATE TABLE lake.snapshot_holds (
   size bigint NOT NULL,
   holder_name text NOT NULL,
   source_name text NOT NULL,
-  definition bigint NOT NULL,
+  digest bigint NOT NULL,
   catalog text NOT NULL,
   created_at timestamptz NOT NULL
 );

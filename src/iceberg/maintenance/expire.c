@@ -393,6 +393,6 @@ iceberg_find_expired(LakeArena *arena, const LakeTable *table,
 bool
 iceberg_allows_deletion(const LakeTable *table)
 {
-	/* A clone has the property for other engines.  We delete only in a table's own directory. */
+	/* A clone sets gc.enabled to false only to restrain other engines. */
 	return iceberg_is_clone(table) || iceberg_property_bool(table, "gc.enabled", true);
 }

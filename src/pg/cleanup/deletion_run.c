@@ -70,6 +70,7 @@ typedef struct QueueGroup
 	CleanupTable *table;
 	ObjectStore *store;			/* for deleting */
 	const char *directory;		/* location, with links resolved */
+	bool		is_purged;		/* is the table's last version due? */
 	bool		is_gc_disabled;
 	bool		keeps_log;		/* see note_skipped() */
 	const char *problem;		/* why no file may be deleted, or NULL */
@@ -398,11 +399,9 @@ check_group(void *arg)
 	deletion_queue_visit(group->table->uuid, note_waiting, run);
 	version = group->table->version != NULL ? group->table->version :
 		open_last_version(run, group, listing);
-	if (version == NULL)
-	{
-		hold_release(group->table);
+	group->is_purged = version == NULL;
+	if (group->is_purged)
 		return;
-	}
 
 	/* A catalog can set gc.enabled in its responses without storing it. */
 	group->is_gc_disabled = !version->format->cleanup->allows_deletion(version);
@@ -592,6 +591,7 @@ process_group(QueueRun *run, QueueGroup *group, int64 max_files, TupleTableSlot 
 	MemoryContext context = AllocSetContextCreate(run->context, "lake table deletions",
 												  ALLOCSET_DEFAULT_SIZES);
 	TimestampTz start = GetCurrentTimestamp();
+	DeletionCounts before = run->counts;
 	ListCell   *cell;
 
 	MemoryContextSwitchTo(context);
@@ -616,6 +616,8 @@ process_group(QueueRun *run, QueueGroup *group, int64 max_files, TupleTableSlot 
 		MemoryContextReset(run->scratch);
 	}
 	flush_batch(run);
+	if (group->is_purged && run->counts.deleted > before.deleted && run->counts.kept == before.kept)
+		hold_release(group->table);
 	MemoryContextSwitchTo(run->context);
 	MemoryContextDelete(context);
 }

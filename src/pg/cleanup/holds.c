@@ -43,7 +43,7 @@ enum
 	HOLD_SIZE,
 	HOLD_HOLDER_NAME,
 	HOLD_SOURCE_NAME,
-	HOLD_DEFINITION,
+	HOLD_DIGEST,
 	HOLD_CATALOG,
 	HOLD_CREATED_AT,
 	HOLD_COLUMNS
@@ -69,7 +69,7 @@ hold_record(const Hold *hold, const LakeServerOptions *server)
 		[HOLD_SIZE] = Int64GetDatum(hold->size),
 		[HOLD_HOLDER_NAME] = CStringGetTextDatum(hold->holder_name),
 		[HOLD_SOURCE_NAME] = CStringGetTextDatum(hold->source_name),
-		[HOLD_DEFINITION] = Int64GetDatum(hold->definition),
+		[HOLD_DIGEST] = Int64GetDatum(hold->digest),
 		[HOLD_CATALOG] = CStringGetTextDatum(catalog_key(server)),
 		[HOLD_CREATED_AT] = TimestampTzGetDatum(GetCurrentTimestamp())
 	};
@@ -101,7 +101,7 @@ find_holds(const char *index, const char *uuid)
 		hold->size = DatumGetInt64(values[HOLD_SIZE]);
 		hold->holder_name = TextDatumGetCString(values[HOLD_HOLDER_NAME]);
 		hold->source_name = TextDatumGetCString(values[HOLD_SOURCE_NAME]);
-		hold->definition = DatumGetInt64(values[HOLD_DEFINITION]);
+		hold->digest = DatumGetInt64(values[HOLD_DIGEST]);
 		hold->catalog = TextDatumGetCString(values[HOLD_CATALOG]);
 		hold->tid = row->t_self;
 		holds = lappend(holds, hold);

@@ -20,7 +20,7 @@ typedef struct Hold
 	int64		size;			/* of its files in bytes, or -1 */
 	const char *holder_name;	/* qualified and quoted, as they were */
 	const char *source_name;
-	int64		definition;		/* a digest of the holder's first definition */
+	int64		digest;			/* of the holder's first definition */
 
 	/* hold_record() ignores the rest. */
 	const char *catalog;
@@ -42,7 +42,7 @@ extern char *hold_tag(const Hold *hold);
 /* Is this such a tag?  Its hold may have ended. */
 extern bool hold_is_tag(const SnapshotRef *ref);
 
-/* Ends the hold, if any, of a dropped table whose files are about to be deleted. */
+/* Ends the hold, if any, of a dropped table whose files have been deleted. */
 extern void hold_release(const CleanupTable *holder);
 
 /* Returns rules that also keep the held snapshots, and expire the tags of released holds. */

@@ -28,7 +28,6 @@
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
 #include "pg/util/system_scan.h"
-#include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_clone_schema);
 
@@ -39,7 +38,7 @@ typedef struct SchemaCloner
 	LakeSelector selector;
 	List	   *views;			/* OIDs of those that have not been begun */
 
-	/* arguments and results of the functions that lake_try calls */
+	/* arguments and results of the functions that clone_try calls */
 	Oid			relid;
 	const DroppedTable *dropped;
 	CloneSource source;
@@ -51,18 +50,6 @@ report(const SchemaCloner *cloner, const char *name, const char *omission)
 {
 	result_add_texts(cloner->fcinfo,
 					 (const char *[]) {name, omission != NULL ? "omitted" : "cloned", omission});
-}
-
-/* Returns why a relation must be left out, or NULL.  An outage must not yield half of a schema. */
-static const char *
-try_step(void (*step) (void *cloner), SchemaCloner *cloner)
-{
-	ErrorData  *error = lake_try(step, cloner);
-
-	if (error != NULL && error->sqlerrcode != ERRCODE_FEATURE_NOT_SUPPORTED &&
-		ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION)
-		ReThrowError(error);
-	return error == NULL ? NULL : error_text(error);
 }
 
 static bool
@@ -93,7 +80,7 @@ clone_member(SchemaCloner *cloner, const char *name)
 	const char *omission = cloner->dropped != NULL ? NULL : clone_find_obstacle(cloner->relid);
 
 	if (omission == NULL)
-		omission = try_step(open_source, cloner);
+		omission = clone_try(open_source, cloner);
 	if (omission == NULL)
 	{
 		const LakeSnapshot *snapshot = cloner->source.version.snapshot;
@@ -153,7 +140,8 @@ create_view(void *arg)
 
 	setting_override("search_path", psprintf("%s, pg_temp", source));
 	PushActiveSnapshot(GetLatestSnapshot());
-	query = TextDatumGetCString(DirectFunctionCall1(pg_get_viewdef, cloner->relid));
+	query = TextDatumGetCString(DirectFunctionCall1(pg_get_viewdef,
+													ObjectIdGetDatum(cloner->relid)));
 	PopActiveSnapshot();
 	setting_override("search_path", psprintf("%s, %s, pg_temp", schema, source));
 	ddl_run(psprintf("CREATE VIEW %s.%s %s AS %s", schema, quote_identifier(name),
@@ -193,7 +181,7 @@ clone_view(SchemaCloner *cloner, Oid relid)
 	}
 	cloner->relid = relid;
 	report(cloner, get_rel_name(relid),
-		   omission != NULL ? omission : try_step(create_view, cloner));
+		   omission != NULL ? omission : clone_try(create_view, cloner));
 }
 
 /* ---- the schema ---- */

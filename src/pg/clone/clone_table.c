@@ -66,7 +66,7 @@ clone_check_command(const char *function)
 }
 
 static const char *
-find_obstacle(Oid server_oid, const LakeTableOptions *options)
+options_obstacle(Oid server_oid, const LakeTableOptions *options)
 {
 	LakeServerOptions server;
 
@@ -90,7 +90,7 @@ clone_find_obstacle(Oid relid)
 	if (!is_lake_foreign_table(relid))
 		return "It is not a lake table.";
 	options_get_table(relid, &options);
-	return find_obstacle(GetForeignServerIdByRelId(relid), &options);
+	return options_obstacle(GetForeignServerIdByRelId(relid), &options);
 }
 
 static void
@@ -120,6 +120,8 @@ clone_check_reader(const LakeRelation *source, Oid role)
 						  GetUserNameFromId(role, false)));
 	if (readable == NULL)
 		return;
+
+	/* Check every id that was ever assigned, because old schemas can be removed. */
 	while (id > 0 && id <= LAKE_MAX_USER_FIELD_ID && privilege_has_field(readable, id))
 		id--;
 	if (id != 0 || source->table->name_mapping != NULL)
@@ -139,8 +141,8 @@ clone_open_head(Oid relid)
 	return restore_open_version(history_open_in_query(relid, InvalidOid), &main_head);
 }
 
-bool
-clone_has_pending_changes(Oid relid)
+static bool
+has_pending_changes(Oid relid)
 {
 	const char *key = clone_find_obstacle(relid) == NULL ? lake_relation_key(relid) : NULL;
 	const PendingTable *log = key == NULL ? NULL : pending_find_key(key);
@@ -155,7 +157,7 @@ clone_push_snapshot(List *relids)
 
 	foreach_oid(relid, relids)
 	{
-		if (clone_has_pending_changes(relid))
+		if (has_pending_changes(relid))
 			changed = lappend_oid(changed, relid);
 	}
 	CommandCounterIncrement();
@@ -174,7 +176,7 @@ clone_open_source(Oid relid, const LakeSelector *selector)
 	reject_obstacle(get_rel_name(relid), clone_find_obstacle(relid));
 	change_check_privilege(relid, CHANGE_AS_EITHER);
 	maintenance_check_execute("create_tag");
-	relation = clone_has_pending_changes(relid) ? clone_open_head(relid) :
+	relation = has_pending_changes(relid) ? clone_open_head(relid) :
 		lake_relation_open(relid, &how);
 	clone_check_reader(relation, GetUserId());
 	return (CloneSource) {definition_read(relation), relation_resolve(relation, selector)};
@@ -190,7 +192,7 @@ clone_open_dropped(const DroppedTable *dropped, const LakeSelector *selector)
 	TableHandle handle = {.format = lake_format(), .location = dropped->metadata_location};
 
 	options_parse_table(untransformRelOptions(dropped->options), options);
-	reject_obstacle(dropped->name, find_obstacle(server->serverid, options));
+	reject_obstacle(dropped->name, options_obstacle(server->serverid, options));
 
 	/* Its name can belong to another table by now, so only its directory confines it. */
 	*options = (LakeTableOptions) {"", "", .enforces_key = options->enforces_key};
@@ -239,7 +241,7 @@ hold_source(const CloneSource *source, Oid clone, const char *uuid, int64 digest
 		.size = snapshot == NULL ? 0 : snapshot->total_size,
 		.holder_name = ddl_quoted_name(clone),
 		.source_name = is_dropped ? relation->name : ddl_quoted_name(relation->relid),
-		.definition = digest
+		.digest = digest
 	};
 	HistoryChange tag = {
 		HISTORY_SET_REF, hold_tag(&hold), .is_tag = true, .snapshot_id = hold.snapshot_id,

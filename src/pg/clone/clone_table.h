@@ -28,9 +28,6 @@ extern void clone_check_reader(const LakeRelation *source, Oid role);
 /* Opens main with its columns, under a new snapshot and with all changes of the transaction. */
 extern LakeRelation *clone_open_head(Oid relid);
 
-/* Has the transaction changed the table?  It must then be locked with lock_lake_tables(). */
-extern bool clone_has_pending_changes(Oid relid);
-
 /*
  * Pushes the snapshot under which a list of tables is to be cloned, after locking those that the
  * transaction has changed.

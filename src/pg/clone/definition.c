@@ -12,13 +12,11 @@
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_constraint.h"
-#include "catalog/pg_depend.h"
 #include "commands/comment.h"
 #include "miscadmin.h"
 #include "parser/parse_type.h"
 #include "rewrite/rewriteHandler.h"
 #include "utils/builtins.h"
-#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/ruleutils.h"
@@ -36,6 +34,17 @@
 #include "pg/util/system_scan.h"
 
 /* ---- reading ---- */
+
+/* The text must be the same in every session, for definition_digest(). */
+static SavedIdentity
+begin_deparsing(void)
+{
+	SavedIdentity caller = table_script_begin(GetUserId());
+
+	setting_override("quote_all_identifiers", "off");
+	setting_override("TimeZone", "UTC");
+	return caller;
+}
 
 static CloneColumn *
 read_column(Relation rel, const LakeColumn *bound)
@@ -67,7 +76,8 @@ static bool
 is_serial(const CloneColumn *column, Oid sequence)
 {
 	Oid			type = column->attribute.atttypid;
-	char	   *name = DatumGetCString(DirectFunctionCall1(regclassout, sequence));
+	char	   *name = DatumGetCString(DirectFunctionCall1(regclassout,
+														   ObjectIdGetDatum(sequence)));
 
 	return (type == INT2OID || type == INT4OID || type == INT8OID) &&
 		strings_equal(column->expression,
@@ -113,8 +123,11 @@ read_constraints(Definition *definition)
 		if (IsolationUsesXactSnapshot() &&
 			system_row(ConstraintRelationId, ConstraintOidIndexId, form->oid,
 					   GetActiveSnapshot()) == NULL)
-			lake_throw(LAKE_ERROR_CONFLICT, "a constraint has been added concurrently");
-		constraint.text = TextDatumGetCString(DirectFunctionCall1(pg_get_constraintdef, form->oid));
+			ereport(ERROR,
+					errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					errmsg("constraint \"%s\" was added concurrently", constraint.name));
+		constraint.text = TextDatumGetCString(DirectFunctionCall1(pg_get_constraintdef,
+																  ObjectIdGetDatum(form->oid)));
 		definition->constraints = lappend_copy(definition->constraints, constraint);
 	}
 }
@@ -137,12 +150,10 @@ definition_read(const LakeRelation *relation)
 {
 	Definition *definition = palloc0(sizeof *definition);
 	Relation	rel = table_open(relation->relid, NoLock);
-	SavedIdentity caller = table_script_begin(GetUserId());
+	SavedIdentity caller = begin_deparsing();
 	const char *key = relation->options->primary_key;
 	List	   *key_names = NIL;
 
-	setting_override("quote_all_identifiers", "off");
-	setting_override("TimeZone", "UTC");
 	definition->relation = relation;
 	for (int i = 0; i < relation->column_count; i++)
 	{
@@ -267,10 +278,7 @@ add_column_traits(List *traits, const CloneColumn *column)
 {
 	const FormData_pg_attribute *attribute = &column->attribute;
 	const char *label = psprintf("column \"%s\"", column->name);
-	const char *type = format_type_extended(attribute->atttypid, attribute->atttypmod,
-											FORMAT_TYPE_TYPEMOD_GIVEN |
-											(attribute->atttypid < FirstNormalObjectId ? 0 :
-											 FORMAT_TYPE_FORCE_QUALIFY));
+	const char *type = format_type_with_typemod(attribute->atttypid, attribute->atttypmod);
 
 	traits = lappend(traits, psprintf("%s of type %s", label, type));
 	if (attribute->attcollation != get_typcollation(attribute->atttypid))
@@ -329,6 +337,7 @@ static List *
 list_traits(const Definition *definition, const List *ignored)
 {
 	const LakeTable *table = definition->relation->table;
+	SavedIdentity caller = begin_deparsing();
 	List	   *traits = NIL;
 
 	foreach_ptr(const CloneColumn, column, list_difference_ptr(definition->columns, ignored))
@@ -346,6 +355,7 @@ list_traits(const Definition *definition, const List *ignored)
 		traits = lappend(traits, psprintf("the constraint %s", constraint->text));
 	foreach_ptr(const DefElem, option, definition->key_options)
 		traits = lappend(traits, psprintf("%s (%s)", option->defname, strVal(option->arg)));
+	identity_restore(&caller);
 	return add_layout_traits(traits, table);
 }
 
@@ -406,29 +416,6 @@ definition_digest(const Definition *definition)
 }
 
 /* ---- dependencies ---- */
-
-List *
-object_dependencies(Oid class_id, Oid object_id)
-{
-	Relation	rel = table_open(DependRelationId, AccessShareLock);
-	List	   *objects = NIL;
-	ScanKeyData keys[2];
-	SysScanDesc scan;
-	HeapTuple	row;
-
-	ScanKeyInit(&keys[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ, class_id);
-	ScanKeyInit(&keys[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ, object_id);
-	scan = systable_beginscan(rel, DependDependerIndexId, true, NULL, lengthof(keys), keys);
-	while ((row = systable_getnext(scan)) != NULL)
-	{
-		Form_pg_depend form = (Form_pg_depend) GETSTRUCT(row);
-
-		objects = lappend_copy(objects, (ObjectAddress) {form->refclassid, form->refobjid});
-	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return objects;
-}
 
 const char *
 definition_find_dependency(const Definition *definition, Oid schema)

@@ -57,13 +57,10 @@ extern List *definition_added_columns(const Definition *clone, const Definition 
  */
 extern const char *definition_compare(const Definition *clone, const Definition *source);
 
-/* Returns a hash of all that would be compared, and of the field ids. */
+/* Returns a hash of all that would be compared, and of the lake schema's id. */
 extern int64 definition_digest(const Definition *definition);
 
 /* Returns the description of an object in a schema that the columns or constraints use, or NULL. */
 extern const char *definition_find_dependency(const Definition *definition, Oid schema);
-
-/* Returns the ObjectAddresses on which an object depends. */
-extern List *object_dependencies(Oid class_id, Oid object_id);
 
 #endif							/* LAKE_CLONE_DEFINITION_H */

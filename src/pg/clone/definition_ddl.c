@@ -14,6 +14,7 @@
 #include "commands/comment.h"
 #include "commands/defrem.h"
 #include "miscadmin.h"
+#include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -31,6 +32,25 @@
 #include "pg/util/try.h"
 
 /* ---- commands ---- */
+
+const char *
+clone_try(void (*step) (void *arg), void *arg)
+{
+	ErrorData  *error = lake_try(step, arg);
+
+	if (error == NULL)
+		return NULL;
+	switch (ERRCODE_TO_CATEGORY(error->sqlerrcode))
+	{
+		case ERRCODE_DATA_EXCEPTION:
+		case ERRCODE_FEATURE_NOT_SUPPORTED:
+		case ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION:
+		case ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION:
+			return error_text(error);
+		default:
+			ReThrowError(error);
+	}
+}
 
 static char *
 alter_command(Oid relid, const char *action)
@@ -123,6 +143,7 @@ definition_advance_sequences(const Definition *table, const Definition *other)
 	foreach_ptr(const CloneColumn, column, table->columns)
 	{
 		const CloneColumn *twin = definition_column(other, column->name);
+		SavedIdentity caller;
 		int64		value;
 
 		if (!OidIsValid(column->sequence) || twin == NULL || !OidIsValid(twin->sequence))
@@ -130,10 +151,17 @@ definition_advance_sequences(const Definition *table, const Definition *other)
 		value = sequence_next_value(twin->sequence);
 		if (!is_behind(column->sequence, value))
 			continue;
-		privilege_lock_own_table(column->sequence, ShareRowExclusiveLock);
+		if (pg_class_aclcheck(column->sequence, GetUserId(), ACL_UPDATE) != ACLCHECK_OK)
+			ereport(ERROR,
+					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					errmsg("permission denied for sequence %s", get_rel_name(column->sequence)),
+					errdetail("A merge needs UPDATE on it, to skip the values that the clone has used."));
+		LockRelationOid(column->sequence, ShareRowExclusiveLock);
+		caller = identity_begin_work(relation_owner(column->sequence));
 		if (is_behind(column->sequence, value))
-			run_checked(psprintf("ALTER SEQUENCE %s RESTART %lld",
-								 ddl_quoted_name(column->sequence), (long long) value));
+			ddl_run(psprintf("ALTER SEQUENCE %s RESTART %lld",
+							 ddl_quoted_name(column->sequence), (long long) value));
+		identity_restore(&caller);
 	}
 }
 
@@ -178,7 +206,9 @@ definition_create(const Definition *definition, Oid schema, const char *name)
 								  columns->data, quote_identifier(server)));
 	relid = ddl_created_table(schema, name);
 	if (GetForeignTable(relid)->serverid != original->server_oid)
-		lake_throw(LAKE_ERROR_CONFLICT, "the server has been renamed concurrently");
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("server \"%s\" was renamed concurrently", server));
 	copy_sequences(definition, relid);
 	foreach_ptr(const CloneConstraint, constraint, definition->constraints)
 	{
@@ -228,12 +258,12 @@ definition_bind(const Definition *definition, Oid relid)
 static void
 try_constraint(Oid relid, const char *description, char *sql)
 {
-	const ErrorData *error = lake_try(run_checked, sql);
+	const char *problem = clone_try(run_checked, sql);
 
-	if (error != NULL)
+	if (problem != NULL)
 		ereport(NOTICE,
 				errmsg("clone \"%s\" does not have %s", get_rel_name(relid), description),
-				errdetail("It could not be added to that version: %s.", error->message));
+				errdetail_internal("%s", problem));
 }
 
 void

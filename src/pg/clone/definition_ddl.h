@@ -9,6 +9,12 @@
 #include "pg/clone/definition.h"
 
 /*
+ * Runs a step that may be left out, and returns its error as text, or NULL.  Rethrows errors that
+ * are not due to the object or its rows, so that an outage cannot yield half of a clone.
+ */
+extern const char *clone_try(void (*step) (void *arg), void *arg);
+
+/*
  * Creates a foreign table that has no options and no lake table yet.  Its constraints are not
  * validated.  Raises 42P07 if the name is taken.
  */

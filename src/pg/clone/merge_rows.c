@@ -76,7 +76,10 @@ merge_rows_changed(const LakeRelation *relation, int64 base_id)
 	return !lineage.is_complete;
 }
 
-/* If both sides got row ids only after the cloning, they have assigned the same ones. */
+/*
+ * Without the gap between their ids, both sides have been upgraded after the cloning, and have
+ * assigned the same ones.  The source may have used a part of the gap.
+ */
 static RowIdTrust
 rate_row_ids(const RowMerge *merge)
 {
@@ -197,6 +200,7 @@ comparison_schema(const RowMerge *merge)
 		LakeField	absent = incoming->fields[i];
 		LakeField  *field;
 
+		/* If the source lacks the field, it needs an id that no file has. */
 		absent.id = LAKE_MAX_USER_FIELD_ID - i;
 		if (lake_schema_find_name(schema, absent.name) == NULL)
 			schema = lake_schema_append(lake_current_arena(), schema, &absent);

@@ -3,7 +3,8 @@
  *
  * A merge has three steps.  It pairs the tables and takes PostgreSQL's locks.  Then it locks the
  * catalog entries of the sources; a writer takes that lock last, so any other order would deadlock.
- * Finally it changes each source, and clones it again.
+ * That includes the sources that only get a new tag.  Finally it changes each source, and clones it
+ * again.
  */
 #include "postgres.h"
 
@@ -18,6 +19,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
+#include "pg/catalog/catalog_identity.h"
 #include "pg/cleanup/holds.h"
 #include "pg/clone/clone_table.h"
 #include "pg/clone/definition_ddl.h"
@@ -82,7 +84,7 @@ open_source(TableMerge *merge)
 /* ---- checks ---- */
 
 static const char *
-find_obstacle(Oid relid)
+merge_obstacle(Oid relid)
 {
 	const char *obstacle = clone_find_obstacle(relid);
 	LakeTableOptions options;
@@ -98,7 +100,7 @@ find_obstacle(Oid relid)
 static void
 check_table(Oid relid)
 {
-	const char *obstacle = find_obstacle(relid);
+	const char *obstacle = merge_obstacle(relid);
 
 	if (obstacle != NULL)
 		ereport(ERROR,
@@ -210,6 +212,9 @@ prepare_source(TableMerge *merge)
 	Oid			relid = merge->target.relid;
 	const Definition *source;
 
+	change_check_privilege(relid, CHANGE_AS_EITHER);
+	if (!merge->target.has_changes)
+		return;
 	change_check_privilege(relid, CHANGE_AS_WRITER);
 	maintenance_check_execute("cherrypick_snapshot");
 	LockRelationOid(relid, RowExclusiveLock);
@@ -258,7 +263,6 @@ follow_source(TableMerge *merge, const char *action)
 	{
 		const Definition *source = open_source(merge);
 
-		change_check_privilege(target->relid, CHANGE_AS_EITHER);
 		clone_check_reader(source->relation, relation_owner(merge->rows.clone->relid));
 		if (target->kind == TARGET_CLONED &&
 			!merge_rows_changed(source->relation, target->base_id) &&
@@ -374,6 +378,8 @@ merge_tables(FunctionCallInfo fcinfo, List *relids, const SchemaOrigin *origin)
 	List	   *merges = NIL;
 	List	   *sources = NIL;
 
+	/* A copy of the database could not purge the clones' old lake tables. */
+	catalog_identity_check();
 	PushActiveSnapshot(GetTransactionSnapshot());
 	lock_lake_tables(relids, false);
 	foreach_oid(relid, relids)
@@ -385,9 +391,8 @@ merge_tables(FunctionCallInfo fcinfo, List *relids, const SchemaOrigin *origin)
 		merges = lappend(merges, merge);
 		if (!OidIsValid(merge->target.relid))
 			continue;
-		if (merge->target.has_changes)
-			prepare_source(merge);
-		if (merge->target.has_changes || clone_has_pending_changes(merge->target.relid))
+		prepare_source(merge);
+		if (!replica_table.is_replica(merge->target.relid))
 			sources = lappend_oid(sources, merge->target.relid);
 	}
 	renew_snapshot();
@@ -446,7 +451,7 @@ lakefdw_merge_schema(PG_FUNCTION_ARGS)
 	all = schema_lock_relations(schema, AccessExclusiveLock);
 	foreach_oid(relid, all)
 	{
-		if (find_obstacle(relid) != NULL)
+		if (merge_obstacle(relid) != NULL)
 			continue;
 		lock_clone(relid);
 		tables = lappend_oid(tables, relid);
@@ -455,7 +460,8 @@ lakefdw_merge_schema(PG_FUNCTION_ARGS)
 	/* A merge that we have waited for has changed the origin. */
 	merge_tables(fcinfo, tables, require_origin(schema));
 	foreach_oid(relid, list_difference_oid(all, tables))
-		report(fcinfo, get_rel_name(relid), (MergeOutcome) {"omitted", {0}, find_obstacle(relid)});
+		report(fcinfo, get_rel_name(relid),
+			   (MergeOutcome) {"omitted", {0}, merge_obstacle(relid)});
 	return (Datum) 0;
 }
 
@@ -468,7 +474,13 @@ merge_find_conflicts(Oid relid)
 	const LakeTable *table;
 	const WriteOptions *write;
 
-	check_table(relid);
+	if (merge_obstacle(relid) != NULL ||
+		(hold_of(clone_open_head(relid)->table) == NULL &&
+		 origin_read(get_rel_namespace(relid)) == NULL))
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("lake.conflicts requires exactly one of revert, cherrypick, and merge"),
+				errdetail("Only a clone needs none of them."));
 	merge = begin_merge(relid, NULL);
 	if (OidIsValid(merge->target.relid))
 	{

@@ -24,7 +24,7 @@
 #include "pg/util/runtime_pg.h"
 
 static const char *
-find_obstacle(const LakeRelation *clone, Oid relid)
+target_obstacle(const LakeRelation *clone, Oid relid)
 {
 	const char *obstacle = clone_find_obstacle(relid);
 
@@ -39,11 +39,13 @@ has_uuid(Oid relid, const char *uuid)
 	return strings_equal(lake_relation_open_latest(relid)->table->uuid, uuid);
 }
 
-static bool
-has_changes(const Definition *clone, const Hold *hold)
+static MergeTarget
+cloned_target(const Definition *clone, const Hold *hold, Oid source, const SchemaOrigin *origin)
 {
-	return merge_rows_changed(clone->relation, hold->snapshot_id) ||
-		definition_digest(clone) != hold->definition;
+	bool		has_changes = merge_rows_changed(clone->relation, hold->snapshot_id) ||
+		definition_digest(clone) != hold->digest;
+
+	return (MergeTarget) {TARGET_CLONED, source, hold->snapshot_id, has_changes, origin};
 }
 
 MergeTarget
@@ -55,15 +57,19 @@ merge_target_by_name(const Definition *table, const SchemaOrigin *origin)
 	const TableOrigin *base = origin_find(origin, name->relname);
 	const Hold *hold = hold_of(relation->table);
 	Oid			relid = RangeVarGetRelid(name, AccessShareLock, true);
-	const char *obstacle = OidIsValid(relid) ? find_obstacle(relation, relid) : NULL;
+	const char *obstacle = OidIsValid(relid) ? target_obstacle(relation, relid) : NULL;
 	MergeTarget target = {TARGET_UNRELATED, relid, -1, true, origin};
 
 	/* A clone of another version has been put there to replace the table. */
 	if (hold != NULL && base != NULL &&
 		(strcmp(hold->source_uuid, base->uuid) != 0 || hold->snapshot_id != base->snapshot_id))
 		hold = NULL;
+	if (hold != NULL && OidIsValid(relid) && obstacle == NULL && has_uuid(relid, hold->source_uuid))
+		return cloned_target(table, hold, relid, origin);
+
+	/* The digest can differ after an upgrade, so it must never cause an overwrite. */
 	if (hold != NULL && base != NULL)
-		target.has_changes = has_changes(table, hold);
+		target.has_changes = merge_rows_changed(relation, hold->snapshot_id);
 	if (obstacle != NULL && target.has_changes)
 		merge_refuse(relation, psprintf("\"%s.%s\" cannot take its rows. %s", name->schemaname,
 										name->relname, obstacle),
@@ -72,8 +78,6 @@ merge_target_by_name(const Definition *table, const SchemaOrigin *origin)
 		target.relid = InvalidOid;
 	else if (!OidIsValid(relid))
 		target.kind = base == NULL ? TARGET_NEW : TARGET_UNRELATED;
-	else if (hold != NULL && has_uuid(relid, hold->source_uuid))
-		return (MergeTarget) {TARGET_CLONED, relid, hold->snapshot_id, target.has_changes, origin};
 	else if (base != NULL && has_uuid(relid, base->uuid))
 		return (MergeTarget) {TARGET_REPLACED, relid, base->snapshot_id, true, origin};
 	return target;
@@ -82,7 +86,7 @@ merge_target_by_name(const Definition *table, const SchemaOrigin *origin)
 static bool
 is_source(const LakeRelation *clone, const Hold *hold, Oid relid)
 {
-	return OidIsValid(relid) && find_obstacle(clone, relid) == NULL &&
+	return OidIsValid(relid) && target_obstacle(clone, relid) == NULL &&
 		has_uuid(relid, hold->source_uuid);
 }
 
@@ -108,10 +112,11 @@ merge_target_of(const Definition *table)
 	const SchemaOrigin *origin = origin_read(get_rel_namespace(relation->relid));
 	const Hold *hold = hold_of(relation->table);
 	Oid			source = hold == NULL ? InvalidOid : find_source(relation, hold);
+	const char *name = get_rel_name(relation->relid);
 
 	if (origin != NULL &&
-		(!OidIsValid(source) ||
-		 source == get_relname_relid(get_rel_name(relation->relid), origin->source)))
+		(OidIsValid(source) ? source == get_relname_relid(name, origin->source) :
+		 hold == NULL || origin_find(origin, name) != NULL))
 		return merge_target_by_name(table, origin);
 	if (hold == NULL)
 		ereport(ERROR,
@@ -121,6 +126,6 @@ merge_target_of(const Definition *table)
 		merge_refuse(relation,
 					 psprintf("Its source %s has been dropped or replaced, or was itself a clone "
 							  "and has been merged.", hold->source_name),
-					 "Bring the source back with lake.undrop_table(), or copy the rows yourself.");
-	return (MergeTarget) {TARGET_CLONED, source, hold->snapshot_id, has_changes(table, hold)};
+					 "Copy the rows yourself, unless lake.dropped_tables lists the source.");
+	return cloned_target(table, hold, source, NULL);
 }

@@ -355,8 +355,8 @@ table_script_run(Datum script, Oid schema, const char *name, const char *server,
 	Oid			relid;
 
 	table_script_command(psprintf("%s %s%s SERVER %s", create[STEP_HEAD],
-						 quote_qualified_identifier(ddl_schema_name(schema), name),
-						 create[STEP_TAIL], quote_identifier(server)));
+								  quote_qualified_identifier(ddl_schema_name(schema), name),
+								  create[STEP_TAIL], quote_identifier(server)));
 	relid = ddl_created_table(schema, name);
 	steps = list_concat(query_steps(revoke_query, relid), list_delete_first(steps));
 	foreach_ptr(StepField, step, steps)

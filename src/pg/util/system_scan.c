@@ -5,12 +5,14 @@
 
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "catalog/objectaddress.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_inherits.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 
 SysScanDesc
@@ -111,4 +113,29 @@ relation_children(Oid relid, Snapshot snapshot)
 		children = lappend_oid(children, ((Form_pg_inherits) GETSTRUCT(tuple))->inhrelid);
 	list_sort(children, list_oid_cmp);
 	return children;
+}
+
+List *
+object_dependencies(Oid class_id, Oid object_id)
+{
+	Relation	rel = table_open(DependRelationId, AccessShareLock);
+	List	   *objects = NIL;
+	ScanKeyData keys[2];
+	SysScanDesc scan;
+	HeapTuple	row;
+
+	ScanKeyInit(&keys[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(class_id));
+	ScanKeyInit(&keys[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(object_id));
+	scan = systable_beginscan(rel, DependDependerIndexId, true, NULL, lengthof(keys), keys);
+	while ((row = systable_getnext(scan)) != NULL)
+	{
+		Form_pg_depend form = (Form_pg_depend) GETSTRUCT(row);
+
+		objects = lappend_copy(objects, (ObjectAddress) {form->refclassid, form->refobjid});
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return objects;
 }

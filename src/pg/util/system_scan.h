@@ -36,4 +36,7 @@ extern List *relation_children(Oid relid, Snapshot snapshot);
  */
 extern Oid	relation_partition_parent(Oid relid);
 
+/* Returns the ObjectAddresses on which an object depends. */
+extern List *object_dependencies(Oid class_id, Oid object_id);
+
 #endif							/* LAKE_SYSTEM_SCAN_H */

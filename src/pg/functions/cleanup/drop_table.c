@@ -107,6 +107,8 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 								with_contents ? VISIT_ALL : VISIT_METADATA,
 								queue_file, &purge);
 	deletion_queue_end(purge.queue);
+
+	/* Nobody expects the files of a clone's source to be deleted. */
 	if (is_clone)
 		purge.foreign_files = 0;
 	report_purge(&purge, with_contents, missing);
