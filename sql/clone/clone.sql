@@ -27,7 +27,7 @@ CREATE DOMAIN positive AS int CHECK (VALUE > 0);
 CREATE TABLE t (id serial PRIMARY KEY, gone int,
   n bigint GENERATED ALWAYS AS IDENTITY (START 100 INCREMENT 5), grid int[][],
   "a ""b" varchar(9) COLLATE "C" NOT NULL DEFAULT 'it''s %s', day date DEFAULT '2026-02-01',
-  p positive CHECK (p < 10), twice int GENERATED ALWAYS AS (p * 2) STORED)
+  p positive CHECK (p BETWEEN 1 AND 9 AND id > 0), twice int GENERATED ALWAYS AS (p * 2) STORED)
   USING iceberg WITH (partition_by = 'month(day)', sort_by = 'p DESC');
 COMMENT ON FOREIGN TABLE t IS 'table';
 COMMENT ON COLUMN t.p IS 'column';
@@ -131,7 +131,37 @@ REVOKE SELECT ON fresh2 FROM regress_clone;
 INSERT INTO fresh2 VALUES (4);
 SELECT lake.merge_table('mine');
 
+-- Nor can a REST commit give it the source's later files.
+SELECT json_build_object('requirements', '[]'::json, 'updates', ARRAY[json_build_object(
+    'action', 'add-snapshot', 'snapshot', json_build_object('snapshot-id', snapshot_id,
+      'parent-snapshot-id', parent_id, 'sequence-number', 100, 'manifest-list', manifest_list,
+      'timestamp-ms', (extract(epoch FROM now()) * 1000)::bigint,
+      'summary', '{"operation": "append"}'::json))]) AS request
+  FROM lake.snapshots('fresh2') ORDER BY committed_at DESC LIMIT 1 \gset
+SET ROLE regress_clone;
+SELECT lake.rest_request('POST', '/v1/namespaces/clone/tables/mine', :'request');
+RESET ROLE;
+
+-- A role's views and constraints do not gain the privileges of whoever clones or merges them.
+CREATE SCHEMA clone_d AUTHORIZATION regress_clone;
+SET ROLE regress_clone;
+CREATE VIEW clone_d.secrets AS SELECT rolpassword FROM pg_authid;
+CREATE TABLE clone_d.trap (n int CHECK (pg_reload_conf())) USING iceberg;
+CREATE TABLE clone_d.parent (n int) PARTITION BY LIST (n);
+CREATE TABLE clone_d.part PARTITION OF clone_d.parent DEFAULT USING iceberg;
+CREATE VIEW clone_d.parts AS TABLE clone_d.parent;
+RESET ROLE;
+SELECT * FROM lake.clone_schema('clone_d', 'clone_e');
+GRANT ALL ON SCHEMA clone_e TO regress_clone;
+GRANT ALL ON clone_e.secrets TO regress_clone;
+SET ROLE regress_clone;
+TABLE clone_e.secrets;
+CREATE TABLE clone_e.new (n int) USING iceberg;
+RESET ROLE;
+SELECT table_name, action FROM lake.merge_schema('clone_e');
+SELECT relowner::regrole FROM pg_class WHERE oid = 'clone_d.new'::regclass;
+
 DROP OWNED BY regress_clone;
 DROP ROLE regress_clone;
-DROP SCHEMA clone, clone_a, clone_b, clone_c CASCADE;
+DROP SCHEMA clone, clone_a, clone_b, clone_c, clone_e CASCADE;
 DROP SERVER clone;

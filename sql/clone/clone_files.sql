@@ -33,6 +33,11 @@ SELECT lake.rest_request('POST', '/v1/namespaces/clone_files/tables/a', json_bui
 SELECT lake.rest_request('DELETE', '/v1/namespaces/clone_files/tables/a');
 \set VERBOSITY default
 
+-- The source can be registered again.
+SELECT metadata_location FROM lake.tables('clone_files') WHERE table_name = 'a' \gset
+SELECT lake.drop_table('clone_files', 'clone_files.a');
+SELECT FROM lake.register_table('clone_files', 'clone_files.a', :'metadata_location');
+
 -- A dropped link of the chain waits for the next one.
 DROP TABLE b;
 :delete

@@ -142,6 +142,13 @@ SELECT * FROM model, kept;
 ROLLBACK;
 SELECT * FROM lake.merge_table('model', 'overwrite');
 TABLE clone_shop.model;
+
+-- One table can be cloned afresh.
+DROP TABLE empty;
+SELECT lake.clone_table('clone_shop.empty', 'empty');
+INSERT INTO clone_shop.empty VALUES (1);
+INSERT INTO empty VALUES (2);
+SELECT * FROM lake.merge_table('empty');
 DROP SCHEMA clone_trial CASCADE;
 CREATE SCHEMA clone_trial;
 SELECT lake.merge_schema('clone_trial');

@@ -185,6 +185,22 @@ lake_store_identify(ObjectStore *store, LakeArena *arena, const char *location)
 	return bits_load_u64le(SHA256((const unsigned char *) text, strlen(text), digest));
 }
 
+bool
+lake_store_owns(ObjectStore *store, LakeArena *arena, const char *location)
+{
+	PathCandidates candidates;
+
+	(void) lake_store_resolve(store, arena, location, &candidates);
+	for (int i = 0; i < candidates.count; i++)
+	{
+		const char *path = lake_store_real_path(store, arena, candidates.paths[i]);
+
+		if (!path_limit_allows(store->limit, path, PATH_WRITE))
+			return false;
+	}
+	return true;
+}
+
 const char *
 lake_store_new_path(ObjectStore *store, LakeArena *arena, const char *location)
 {

@@ -97,6 +97,9 @@ extern bool lake_store_is_remote(ObjectStore *store, LakeArena *arena,
  */
 extern uint64_t lake_store_identify(ObjectStore *store, LakeArena *arena, const char *location);
 
+/* Is the location within the writable part of the store's limit, however it is decoded? */
+extern bool lake_store_owns(ObjectStore *store, LakeArena *arena, const char *location);
+
 /* Returns the path that a new file at this location would get. */
 extern const char *lake_store_new_path(ObjectStore *store, LakeArena *arena,
 									   const char *location);

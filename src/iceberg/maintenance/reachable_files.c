@@ -179,10 +179,7 @@ visit_manifests(VisitState *state, LakeArena *scratch,
 		if (!visit(state, TABLE_FILE_MANIFEST, manifest.path, manifest.length) ||
 			!state->with_contents)
 			continue;
-		if (state->skips_shared &&
-			!path_limit_allows(state->store->limit,
-							   lake_store_canonical(state->store, scratch, manifest.path),
-							   PATH_WRITE))
+		if (state->skips_shared && !lake_store_owns(state->store, scratch, manifest.path))
 			continue;
 		if (manifest.length > 0)
 			state->manifest_bytes += (uint64_t) manifest.length;
@@ -349,6 +346,8 @@ iceberg_visit_added(LakeArena *arena, ObjectStore *store, const LakeTable *table
 	LakeArena  *scratch = lake_arena_create(state.arena, "lake snapshot files");
 	const char *list = ((const IcebergSnapshot *) snapshot)->manifest_list;
 
+	if (list != NULL)
+		visitor(arg, TABLE_FILE_MANIFEST_LIST, list, -1);
 	if (base != NULL)
 		visit_manifests(&state, scratch, base);
 	if (base != NULL && iceberg_is_clone(table))
@@ -358,8 +357,6 @@ iceberg_visit_added(LakeArena *arena, ObjectStore *store, const LakeTable *table
 	lake_array_init(&state.unread, lake_arena_create(state.arena, "lake unread manifests"));
 	visit_manifests(&state, scratch, snapshot);
 	read_manifests(&state, scratch);
-	if (list != NULL)
-		visitor(arg, TABLE_FILE_MANIFEST_LIST, list, -1);
 	lake_arena_destroy(state.arena);
 	return state.missing;
 }

@@ -16,6 +16,7 @@
 #include "utils/acl.h"
 
 #include "base/text.h"
+#include "pg/cleanup/holds.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
 #include "pg/relation/lookahead.h"
@@ -69,7 +70,10 @@ placement_check(const CleanupTable *table, const char *location, OverlapScope sc
 	List	   *probes = NIL;
 
 	reject(table, other_tables_find(table, scope));
-	reject(table, other_tables_find_import(table));
+
+	/* The directory of a table that is registered again can be read by its clones. */
+	if (scope != OVERLAP_NESTED || holds_on(table->uuid) == NIL)
+		reject(table, other_tables_find_import(table));
 	foreach_ptr(const char, directory, table->directories)
 	{
 		const char *above = directory;

@@ -27,6 +27,7 @@
 #include "pg/table_syntax/table_script.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_clone_schema);
@@ -96,7 +97,7 @@ clone_member(SchemaCloner *cloner, const char *name)
 	MemoryContextDelete(work);
 }
 
-/* Clones the current user's tables that have been dropped since a time, if their names are free. */
+/* Clones the current user's tables that have been dropped since a time, under their last names. */
 static void
 clone_dropped_tables(SchemaCloner *cloner, TimestampTz time)
 {
@@ -108,17 +109,22 @@ clone_dropped_tables(SchemaCloner *cloner, TimestampTz time)
 		if (dropped->dropped_at > time && !has_clone(cloner, dropped->name))
 			clone_member(cloner, dropped->name);
 	}
+	cloner->dropped = NULL;
 }
 
 /* ---- views ---- */
 
+/* Another role's query must not lend the current user's privileges to the readers of the copy. */
 static char *
 view_options(Oid relid)
 {
 	StringInfo	sql = makeStringInfo();
+	List	   *options = ddl_row_options(RELOID, system_cached_row(RELOID, relid),
+										  Anum_pg_class_reloptions);
 
-	foreach_ptr(const DefElem, option,
-				ddl_row_options(RELOID, system_cached_row(RELOID, relid), Anum_pg_class_reloptions))
+	if (!has_privs_of_role(relation_owner(relid), GetUserId()))
+		options = ddl_with_option(options, "security_invoker", "true");
+	foreach_ptr(const DefElem, option, options)
 		appendStringInfo(sql, "%s%s = %s", sql->len > 0 ? ", " : "",
 						 quote_identifier(option->defname),
 						 quote_literal_cstr(strVal(option->arg)));
@@ -153,10 +159,23 @@ create_view(void *arg)
 	relation_revoke_defaults(view);
 }
 
-/*
- * Clones a view after the views that it reads.  If one of those, or a table of a kind that can be
- * cloned, has been left out, the view would read and write the source without showing it.
- */
+/* Would a view on this relation of the source write to lake tables there, or lose their rows? */
+static bool
+lacks_clone(const SchemaCloner *cloner, Oid relid)
+{
+	List	   *family = with_descendants(list_make1_oid(relid));
+
+	if (has_clone(cloner, get_rel_name(relid)))
+		return list_length(family) > 1;
+	foreach_oid(member, family)
+	{
+		if (clone_find_obstacle(member) == NULL)
+			return true;
+	}
+	return get_rel_relkind(relid) == RELKIND_VIEW;
+}
+
+/* Clones a view after the views that it reads. */
 static void
 clone_view(SchemaCloner *cloner, Oid relid)
 {
@@ -175,9 +194,9 @@ clone_view(SchemaCloner *cloner, Oid relid)
 			continue;
 		if (list_member_oid(cloner->views, used))
 			clone_view(cloner, used);
-		if (!has_clone(cloner, get_rel_name(used)) &&
-			(get_rel_relkind(used) == RELKIND_VIEW || clone_find_obstacle(used) == NULL))
-			omission = psprintf("It depends on \"%s\", which is omitted.", get_rel_name(used));
+		if (lacks_clone(cloner, used))
+			omission = psprintf("It depends on \"%s\", which is omitted or has child tables.",
+								get_rel_name(used));
 	}
 	cloner->relid = relid;
 	report(cloner, get_rel_name(relid),
@@ -213,16 +232,18 @@ lakefdw_clone_schema(PG_FUNCTION_ARGS)
 	cloner.origin = create_schema(PG_GETARG_OID(0), PG_GETARG_TEXT_PP(1));
 	relids = schema_lock_relations(cloner.origin->source, AccessShareLock);
 	clone_push_snapshot(relids);
+	if (!PG_ARGISNULL(2))
+		clone_dropped_tables(&cloner, PG_GETARG_TIMESTAMPTZ(2));
 	foreach_oid(relid, relids)
 	{
 		cloner.relid = relid;
+		if (has_clone(&cloner, get_rel_name(relid)))
+			continue;
 		if (get_rel_relkind(relid) == RELKIND_VIEW)
 			cloner.views = lappend_oid(cloner.views, relid);
 		else
 			clone_member(&cloner, get_rel_name(relid));
 	}
-	if (!PG_ARGISNULL(2))
-		clone_dropped_tables(&cloner, PG_GETARG_TIMESTAMPTZ(2));
 	PopActiveSnapshot();
 	while (cloner.views != NIL)
 		clone_view(&cloner, linitial_oid(cloner.views));

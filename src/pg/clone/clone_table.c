@@ -21,6 +21,7 @@
 #include "pg/cleanup/holds.h"
 #include "pg/clone/clone_table.h"
 #include "pg/clone/definition_ddl.h"
+#include "pg/clone/schema_origin.h"
 #include "pg/config/selector.h"
 #include "pg/ddl/create_table.h"
 #include "pg/ddl/ddl_definition.h"
@@ -172,6 +173,7 @@ clone_open_source(Oid relid, const LakeSelector *selector)
 {
 	const LakeOpen how = {.snapshot = GetActiveSnapshot(), .selector = &main_head};
 	const LakeRelation *relation;
+	const Definition *definition;
 
 	reject_obstacle(get_rel_name(relid), clone_find_obstacle(relid));
 	change_check_privilege(relid, CHANGE_AS_EITHER);
@@ -179,7 +181,17 @@ clone_open_source(Oid relid, const LakeSelector *selector)
 	relation = has_pending_changes(relid) ? clone_open_head(relid) :
 		lake_relation_open(relid, &how);
 	clone_check_reader(relation, GetUserId());
-	return (CloneSource) {definition_read(relation), relation_resolve(relation, selector)};
+	definition = definition_read(relation);
+
+	/* A rollback runs that code as the table's owner, who would now be the user. */
+	if (definition_has_untrusted_code(definition))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("table \"%s\" must be cloned as role \"%s\"", relation->name,
+					   GetUserNameFromId(relation_owner(relid), false)),
+				errdetail("Its constraints could run that role's code as the clone's owner."),
+				errhint("Use SET ROLE."));
+	return (CloneSource) {definition, relation_resolve(relation, selector)};
 }
 
 CloneSource
@@ -280,7 +292,7 @@ clone_create(const CloneSource *source, Oid schema, const char *name)
 	const Definition *wanted = fits ? source->definition :
 		definition_rewind(source->definition, source->version.schema);
 	Definition	certain = fits ? *wanted : (Definition) {wanted->relation, wanted->columns};
-	Oid			relid = definition_create(&certain, schema, name);
+	Oid			relid = definition_create(&certain, schema, name, GetUserId());
 	const char *uuid = create_table_copy(relid, definition_options(&certain, relid),
 										 wanted->relation, &source->version);
 
@@ -315,6 +327,18 @@ clone_reset(const Definition *clone, const Definition *source)
 	definition_advance_sequences(clone, source);
 }
 
+/* Cloning a table into its place in a cloned schema starts that table afresh. */
+static void
+renew_origin(const LakeRelation *source, Oid clone)
+{
+	const SchemaOrigin *origin = origin_read(get_rel_namespace(clone));
+	TableOrigin base = {get_rel_name(clone), source->table->uuid};
+
+	base.snapshot_id = inspect_current_id(source->table);
+	if (origin != NULL && get_relname_relid(base.name, origin->source) == source->relid)
+		origin_store(origin, &base);
+}
+
 Datum
 lakefdw_clone_table(PG_FUNCTION_ARGS)
 {
@@ -331,6 +355,7 @@ lakefdw_clone_table(PG_FUNCTION_ARGS)
 	clone_push_snapshot(list_make1_oid(PG_GETARG_OID(0)));
 	source = clone_open_source(PG_GETARG_OID(0), &selector);
 	relid = clone_create(&source, RangeVarGetCreationNamespace(name), name->relname);
+	renew_origin(source.definition->relation, relid);
 	PopActiveSnapshot();
 	PG_RETURN_OID(relid);
 }

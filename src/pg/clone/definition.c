@@ -12,8 +12,10 @@
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_proc.h"
 #include "commands/comment.h"
 #include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
 #include "parser/parse_type.h"
 #include "rewrite/rewriteHandler.h"
 #include "utils/builtins.h"
@@ -30,6 +32,7 @@
 #include "pg/relation/primary_key.h"
 #include "pg/table_syntax/table_script.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 
@@ -59,10 +62,12 @@ read_column(Relation rel, const LakeColumn *bound)
 	column->options = GetForeignColumnOptions(relid, bound->attnum);
 	column->field = bound->field;
 	if (column->attribute.atthasdef)
-		column->expression =
-			deparse_expression(build_column_default(rel, bound->attnum),
-							   deparse_context_for(RelationGetRelationName(rel), relid),
-							   false, false);
+	{
+		List	   *context = deparse_context_for(RelationGetRelationName(rel), relid);
+
+		column->tree = build_column_default(rel, bound->attnum);
+		column->expression = deparse_expression(column->tree, context, false, false);
+	}
 	return column;
 }
 
@@ -113,6 +118,9 @@ read_constraints(Definition *definition)
 	{
 		Form_pg_constraint form = (Form_pg_constraint) GETSTRUCT(row);
 		CloneConstraint constraint = {form->oid, pstrdup(NameStr(form->conname))};
+		bool		is_null;
+		Datum		tree = heap_getattr(row, Anum_pg_constraint_conbin,
+										RelationGetDescr(scan->heap_rel), &is_null);
 
 		if (compat_not_null_column(row) != InvalidAttrNumber && !form->convalidated)
 			column_at(definition, compat_not_null_column(row))->attribute.attnotnull = false;
@@ -128,6 +136,7 @@ read_constraints(Definition *definition)
 					errmsg("constraint \"%s\" was added concurrently", constraint.name));
 		constraint.text = TextDatumGetCString(DirectFunctionCall1(pg_get_constraintdef,
 																  ObjectIdGetDatum(form->oid)));
+		constraint.tree = is_null ? NULL : stringToNode(TextDatumGetCString(tree));
 		definition->constraints = lappend_copy(definition->constraints, constraint);
 	}
 }
@@ -444,4 +453,37 @@ definition_find_dependency(const Definition *definition, Oid schema)
 			return getObjectDescription(object, false);
 	}
 	return NULL;
+}
+
+static bool
+is_untrusted_function(Oid function, void *context)
+{
+	return !identity_trusts_function(function) || func_volatile(function) != PROVOLATILE_IMMUTABLE;
+}
+
+static bool
+has_untrusted_call(Node *node, void *context)
+{
+	return node != NULL &&
+		(IsA(node, CoerceToDomain) || check_functions_in_node(node, is_untrusted_function, NULL) ||
+		 expression_tree_walker(node, has_untrusted_call, NULL));
+}
+
+/* The constraints of a column's domain run as the domain's owner anyway. */
+bool
+definition_has_untrusted_code(const Definition *definition)
+{
+	if (has_privs_of_role(relation_owner(definition->relation->relid), GetUserId()))
+		return false;
+	foreach_ptr(const CloneColumn, column, definition->columns)
+	{
+		if (column->attribute.attgenerated && has_untrusted_call(column->tree, NULL))
+			return true;
+	}
+	foreach_ptr(const CloneConstraint, constraint, definition->constraints)
+	{
+		if (has_untrusted_call(constraint->tree, NULL))
+			return true;
+	}
+	return false;
 }

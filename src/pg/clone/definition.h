@@ -15,6 +15,7 @@ typedef struct CloneColumn
 	const char *name;
 	FormData_pg_attribute attribute;
 	const char *expression;		/* its default or generation, or NULL */
+	Node	   *tree;			/* the same, analyzed */
 	Oid			sequence;		/* of a serial or identity column */
 	const char *comment;		/* may be NULL */
 	List	   *options;		/* DefElems */
@@ -26,6 +27,7 @@ typedef struct CloneConstraint
 	Oid			oid;
 	const char *name;
 	const char *text;			/* as in ADD CONSTRAINT */
+	Node	   *tree;			/* of a CHECK constraint, or NULL */
 } CloneConstraint;
 
 typedef struct Definition
@@ -62,5 +64,8 @@ extern int64 definition_digest(const Definition *definition);
 
 /* Returns the description of an object in a schema that the columns or constraints use, or NULL. */
 extern const char *definition_find_dependency(const Definition *definition, Oid schema);
+
+/* Could validating rows run code that a role with fewer privileges than the user has chosen? */
+extern bool definition_has_untrusted_code(const Definition *definition);
 
 #endif							/* LAKE_CLONE_DEFINITION_H */

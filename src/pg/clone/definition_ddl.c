@@ -6,14 +6,19 @@
  */
 #include "postgres.h"
 
+#include "access/attmap.h"
 #include "access/htup_details.h"
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/heap.h"
+#include "catalog/pg_attrdef.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_sequence.h"
 #include "commands/comment.h"
 #include "commands/defrem.h"
 #include "miscadmin.h"
+#include "rewrite/rewriteManip.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -167,6 +172,19 @@ definition_advance_sequences(const Definition *table, const Definition *other)
 
 /* ---- new tables ---- */
 
+/* An event trigger can have altered the table, and a copied expression would then misread it. */
+static AttrNumber
+find_column(Oid relid, const CloneColumn *column)
+{
+	AttrNumber	attnum = get_attnum(relid, column->name);
+
+	if (attnum == InvalidAttrNumber || get_atttype(relid, attnum) != column->attribute.atttypid)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("column \"%s\" was altered while it was being cloned", column->name));
+	return attnum;
+}
+
 static void
 append_column(StringInfo sql, const CloneColumn *column)
 {
@@ -186,16 +204,75 @@ append_column(StringInfo sql, const CloneColumn *column)
 	else if (attribute->attgenerated)
 		appendStringInfo(sql, " GENERATED ALWAYS AS (%s) %s", column->expression,
 						 column->field != NULL ? "STORED" : "VIRTUAL");
-	else if (column->expression != NULL)
-		appendStringInfo(sql, " DEFAULT (%s)", column->expression);
+}
+
+/*
+ * Returns an expression for the copy of its table, or NULL if it refers to the whole row.  Parsing
+ * its text would give an equivalent one that prints differently, so a merge would be refused.
+ */
+static Node *
+map_expression(const Definition *definition, Oid relid, Node *tree)
+{
+	AttrMap    *map = make_attrmap(definition->relation->column_count);
+	bool		has_whole_row;
+
+	foreach_ptr(const CloneColumn, column, definition->columns)
+	{
+		if (column->attribute.attnum != InvalidAttrNumber)
+			map->attnums[column->attribute.attnum - 1] = find_column(relid, column);
+	}
+	tree = map_variable_attnos(tree, 1, 0, map, InvalidOid, &has_whole_row);
+	return has_whole_row ? NULL : tree;
+}
+
+static void
+copy_default(const Definition *definition, Oid relid, const CloneColumn *column)
+{
+	Relation	rel = table_open(relid, NoLock);
+	AttrNumber	attnum = find_column(relid, column);
+
+	if (column->attribute.attgenerated)
+	{
+		(void) deleteDependencyRecordsFor(AttrDefaultRelationId, GetAttrDefaultOid(relid, attnum),
+										  false);
+		CommandCounterIncrement();
+		RemoveAttrDefault(relid, attnum, DROP_RESTRICT, true, true);
+	}
+	(void) compat_store_default(rel, attnum, map_expression(definition, relid, column->tree));
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}
+
+static void
+copy_constraint(const Definition *definition, Oid relid, const CloneConstraint *constraint)
+{
+	const char *sql = constraint_command(relid, constraint);
+	Node	   *tree = map_expression(definition, relid, constraint->tree);
+
+	if (tree == NULL)
+		table_script_command(sql);
+	else
+	{
+		AlterTableCmd *command = linitial(castNode(AlterTableStmt, ddl_parse(sql))->cmds);
+		Constraint *check = castNode(Constraint, command->def);
+		Relation	rel = table_open(relid, NoLock);
+
+		check->raw_expr = NULL;
+		check->cooked_expr = nodeToString(tree);
+		(void) AddRelationNewConstraints(rel, NIL, list_make1(check), false, true, true, NULL);
+		table_close(rel, NoLock);
+		CommandCounterIncrement();
+	}
+	CreateComments(get_relation_constraint_oid(relid, constraint->name, false),
+				   ConstraintRelationId, 0, GetComment(constraint->oid, ConstraintRelationId, 0));
 }
 
 Oid
-definition_create(const Definition *definition, Oid schema, const char *name)
+definition_create(const Definition *definition, Oid schema, const char *name, Oid owner)
 {
 	const LakeRelation *original = definition->relation;
 	const char *server = GetForeignServer(original->server_oid)->servername;
-	SavedIdentity caller = table_script_begin(GetUserId());
+	SavedIdentity caller = table_script_begin(owner);
 	StringInfo	columns = makeStringInfo();
 	Oid			relid;
 
@@ -210,18 +287,18 @@ definition_create(const Definition *definition, Oid schema, const char *name)
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				errmsg("server \"%s\" was renamed concurrently", server));
 	copy_sequences(definition, relid);
-	foreach_ptr(const CloneConstraint, constraint, definition->constraints)
+	foreach_ptr(const CloneColumn, column, definition->columns)
 	{
-		table_script_command(constraint_command(relid, constraint));
-		CreateComments(get_relation_constraint_oid(relid, constraint->name, false),
-					   ConstraintRelationId, 0,
-					   GetComment(constraint->oid, ConstraintRelationId, 0));
+		if (column->expression != NULL)
+			copy_default(definition, relid, column);
 	}
+	foreach_ptr(const CloneConstraint, constraint, definition->constraints)
+		copy_constraint(definition, relid, constraint);
 	identity_restore(&caller);
 	CreateComments(relid, RelationRelationId, 0,
 				   GetComment(original->relid, RelationRelationId, 0));
 	foreach_ptr(const CloneColumn, column, definition->columns)
-		CreateComments(relid, RelationRelationId, get_attnum(relid, column->name), column->comment);
+		CreateComments(relid, RelationRelationId, find_column(relid, column), column->comment);
 	definition_bind(definition, relid);
 	return relid;
 }
@@ -251,7 +328,7 @@ definition_bind(const Definition *definition, Oid relid)
 			continue;
 		options = ddl_with_option(options, "column_name", name_from_lake(column->field->name));
 		options = ddl_with_option(options, "field_id", psprintf("%d", column->field->id));
-		ddl_store_column_options(relid, get_attnum(relid, column->name), options);
+		ddl_store_column_options(relid, find_column(relid, column), options);
 	}
 }
 

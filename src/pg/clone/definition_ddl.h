@@ -16,9 +16,10 @@ extern const char *clone_try(void (*step) (void *arg), void *arg);
 
 /*
  * Creates a foreign table that has no options and no lake table yet.  Its constraints are not
- * validated.  Raises 42P07 if the name is taken.
+ * validated.  The user must have the privileges of owner.  Raises 42P07 if the name is taken.
  */
-extern Oid	definition_create(const Definition *definition, Oid schema, const char *name);
+extern Oid	definition_create(const Definition *definition, Oid schema, const char *name,
+							  Oid owner);
 
 /* Returns the palloc'd options for such a table, including its key; see create_table_copy(). */
 extern List *definition_options(const Definition *definition, Oid relid);

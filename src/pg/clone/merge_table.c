@@ -94,6 +94,10 @@ merge_obstacle(Oid relid)
 	options_get_table(relid, &options);
 	if (replica_table.is_replica(relid))
 		return "It is a mirror.";
+
+	/* The source's rows need not satisfy its partition constraint. */
+	if (get_rel_relispartition(relid))
+		return "It has been attached as a partition.";
 	return managed_is_bound(&options) ? NULL : "It is not a managed table.";
 }
 
@@ -275,7 +279,7 @@ follow_source(TableMerge *merge, const char *action)
 	return outcome;
 }
 
-/* The copy has the constraints of the original, so its rows need no validation. */
+/* The copy has the owner and the constraints of the original, so its rows need no validation. */
 static MergeOutcome
 create_source(TableMerge *merge)
 {
@@ -284,7 +288,7 @@ create_source(TableMerge *merge)
 
 	check_dependencies(merge, merge->clone);
 	relid = definition_create(merge->clone, merge->target.origin->source,
-							  get_rel_name(original->relid));
+							  get_rel_name(original->relid), relation_owner(original->relid));
 	(void) create_table_copy(relid, definition_options(merge->clone, relid), original, NULL);
 	merge->target.relid = relid;
 	(void) open_source(merge);

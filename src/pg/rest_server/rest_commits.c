@@ -34,6 +34,7 @@
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/rest_updates.h"
+#include "iceberg/update/table_copy.h"
 #include "iceberg/update/table_update.h"
 #include "io/file.h"
 #include "pg/catalog/metadata_cache.h"
@@ -181,7 +182,9 @@ check_location(void *arg, TableFileKind kind, const char *location, int64 size)
 	ObjectStore *store = relation->store;
 	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake file path");
 
-	/* Imported files are only readable, so this refuses them too. */
+	/* A clone can read the source's directory, but must not gain the later files there. */
+	if (iceberg_is_clone(relation->table) && !lake_store_owns(store, arena, location))
+		lake_throw(LAKE_ERROR_DENIED, "a commit cannot add a file of the source to a clone");
 	if (!has_privs_of_role(GetUserId(), relation->server->owner))
 		(void) lake_store_new_path(store, arena, location);
 	if (!lake_store_allows(store, arena, lake_store_canonical(store, arena, location)) &&

@@ -297,6 +297,12 @@ compat_not_null_column(HeapTuple constraint)
 	return InvalidAttrNumber;
 }
 
+#if PG_VERSION_NUM >= 180000
+#define compat_store_default(rel, attnum, expr) StoreAttrDefault(rel, attnum, expr, true)
+#else
+#define compat_store_default(rel, attnum, expr) StoreAttrDefault(rel, attnum, expr, true, false)
+#endif
+
 /* Returns all parameters, and their number in *count.  Defining another invalidates the array. */
 static inline struct config_generic **
 compat_settings(int *count)
