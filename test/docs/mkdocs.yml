@@ -19,6 +19,7 @@ nav:
   - Guides:
       - existing-lake.md
       - rollback.md
+      - clones.md
       - mirrors.md
       - tiering.md
       - tables.md

@@ -20,6 +20,8 @@ HTML comments, which readers do not see, control the test:
                                     state that PAGE's examples leave
     <!-- test: sql COMMANDS -->     run psql commands, to prepare or to check
     <!-- test: skip REASON -->      do not run the next block
+    <!-- test: output -->           the next block is psql's table for the last
+                                    statement, whose rows are checked
     <!-- test: excerpt FILE -->     the next block shows output, which must
                                     appear in FILE, another test's expected file
 """
@@ -54,6 +56,13 @@ def check_excerpt(where, shown, path):
         raise Failure(f"{where}: this output is not in {path}")
 
 
+def claim_output(block, table):
+    """Returns the block with a comment that claims the rows of psql's table."""
+    rows = [", ".join(value.strip() or "NULL" for value in line.split("|"))
+            for line in table.strip().splitlines()[2:]]
+    return block._replace(text=f"{block.text.rstrip()} -- returns ({'), ('.join(rows)})")
+
+
 def read_sessions(page):
     """Returns a list of Blocks for each database that the page uses."""
     install = Path("doc/install.md")
@@ -70,11 +79,13 @@ def read_sessions(page):
                     read_sessions(page.parent / argument)[0] if argument else [])
             elif directive == "sql":
                 sessions[-1].append(Block(page, line, match["argument"]))
-            elif directive not in ("skip", "excerpt") or not argument:
+            elif directive not in (("skip", "excerpt") if argument else ("output",)):
                 raise Failure(f"{page}:{line}: invalid test directive")
             continue
         if directive == "excerpt":
             check_excerpt(f"{page}:{line}", match["code"], argument)
+        elif directive == "output":
+            sessions[-1][-1] = claim_output(sessions[-1][-1], match["code"])
         elif directive == "skip":
             print(f"{page}:{line}: skipped: {argument}")
         elif match["language"].lower() == "sql":
