@@ -53,3 +53,8 @@ BEGIN;
 SELECT rows_removed FROM lake.revert_snapshot('sales', :bad);
 SELECT day, sum(amount) FROM sales WHERE day >= current_date - 3 GROUP BY day ORDER BY day;
 COMMIT;
+-- 9. Try the corrected load on a clone, which copies no data.  Check it, and then merge it.
+SELECT lake.clone_table('sales', 'trial');
+INSERT INTO trial SELECT at, product, amount FROM orders WHERE at::date = current_date - 2;
+SELECT (SELECT count(*) FROM sales) AS in_sales, (SELECT count(*) FROM trial) AS in_the_clone;
+SELECT action, added_rows, conflicts FROM lake.merge_table('trial');

@@ -20,6 +20,8 @@ is($node->safe_psql('postgres', 'SELECT count(*), (SELECT count(*) < 5000 FROM o
 	'20001|t', 'old orders are only in the lake');
 is($node->safe_psql('postgres', 'SELECT max(amount) <= 200, count(DISTINCT day) > 360 FROM sales WHERE product <> 1'),
 	't|t', 'only the bad load is reverted');
+is($node->safe_psql('postgres', 'SELECT count(DISTINCT day) = max(day) - min(day) + 1 FROM sales'),
+	't', 'the merge fills the gap');
 
 $node->stop;
 done_testing();
