@@ -20,6 +20,7 @@ import duckdb
 import fastavro
 
 import analytics
+import clones
 import commits
 import compaction
 import delta
@@ -49,7 +50,7 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "planning", "metadata", "memory", "write", "commits", "history", "picks",
                          "merge", "keys", "primary_keys", "compaction", "delta", "remote",
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms",
-                         "imports", "export", "rest"]
+                         "imports", "export", "rest", "clones"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -556,6 +557,10 @@ def bench_rest(server, _duck):
     rest_server.measure(server)
 
 
+def bench_clones(server, _duck):
+    clones.measure(server)
+
+
 def bench_commits(server, _duck):
     commits.measure(server)
 
@@ -592,7 +597,7 @@ def main():
     machine()
     server, duck = Server(), Duck()
     # Those parts have their own data.
-    if set(PARTS) - {"rest", "export", "imports", "commits", "keys", "primary_keys", "tpcb",
+    if set(PARTS) - {"rest", "export", "imports", "commits", "keys", "primary_keys", "tpcb", "clones",
                      "requests", "scale", "analytics", "mirrors", "loads", "transforms", "picks"}:
         write_data()
         write_sorted()
