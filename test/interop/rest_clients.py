@@ -17,6 +17,7 @@ from pyiceberg.exceptions import CommitFailedException, ValidationException
 from pyiceberg.types import StringType
 
 import engines
+import rest_clones
 import rest_scenario
 from checks import check, check_equal
 from rest_scenario import PASSWORD, ROLE
@@ -56,7 +57,7 @@ class Spark(rest_scenario.SqlEngine):
             return [tuple(row) for row in self.session.sql(sql).collect()]
         except Exception as error:
             if "ValidationException" in str(error) or "CommitFailedException" in str(error):
-                raise rest_scenario.Conflict from error
+                raise rest_scenario.Conflict(str(error)) from error
             raise
 
 
@@ -92,6 +93,9 @@ class PyIceberg:
             loaded.overwrite(self.row(0, n + 1), "id = 0")
         except (CommitFailedException, ValidationException) as error:
             raise rest_scenario.Conflict from error
+
+    def delete(self, table, id):
+        self.catalog.load_table(table).delete(f"id = {id}")
 
     def alter(self, table):
         with self.catalog.load_table(table).update_schema() as update:
@@ -295,6 +299,14 @@ def check_turns(spark):
         check_wrong_row_ids(duckdb)
 
 
+def check_clones(uri, spark):
+    rest_clones.check_pyiceberg(PyIceberg(uri))
+    with attach_duckdb(uri) as duckdb:
+        rest_clones.check_duckdb(duckdb)
+    if spark:
+        rest_clones.check_spark(Spark(spark.session.newSession(), uri))
+
+
 def check_rest_clients(spark):
     check_turns(spark)
     with rest_scenario.serve("lake") as uri:
@@ -302,3 +314,4 @@ def check_rest_clients(spark):
         rest_scenario.play(PyIceberg(uri), "by_pyiceberg", check_equal)
         if spark:
             rest_scenario.play(Spark(spark.session.newSession(), uri), "by_spark", check_equal)
+        check_clones(uri, spark)

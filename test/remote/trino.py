@@ -15,6 +15,7 @@ import urllib.request
 
 import harness
 import rest_scenario
+from shared_clone import SharedClone
 
 SERVERS = "test/servers/servers.sh"
 REST_SETTINGS = f"""connector.name=iceberg
@@ -43,6 +44,8 @@ def write_catalogs(directory, rest_uris):
             text = text.replace(example, actual)
         (directory / f"{name}.properties").write_text(text)
         storage = re.sub(r"(?m)^(connector|iceberg)\..*\n", "", text)
+        for procedure in "expire-snapshots", "remove-orphan-files":
+            storage += f"iceberg.{procedure}.min-retention=0s\n"
         (directory / f"rest_{name}.properties").write_text(REST_SETTINGS % rest_uris[name] + storage)
 
 
@@ -97,6 +100,9 @@ class Trino(unittest.TestCase):
             request = page.get("nextUri")
         return rows, None
 
+    def check_equal(self, name, found, expected):
+        self.assertEqual(found, expected, name)
+
     def take_turns(self, catalog):
         name = harness.unique_name()
         table = f"{catalog}.{name}.{name}"
@@ -140,8 +146,26 @@ class Trino(unittest.TestCase):
     def test_rest(self):
         for catalog in "rest_files", "rest_objects":
             with self.subTest(catalog):
-                rest_scenario.play(RestClient(self, catalog), catalog,
-                                   lambda name, found, expected: self.assertEqual(found, expected, name))
+                rest_scenario.play(RestClient(self, catalog), catalog, self.check_equal)
+
+    def test_clones(self):
+        trino = RestClient(self, "rest_objects")
+        expire = "ALTER TABLE %s EXECUTE expire_snapshots(retention_threshold => '0s')"
+        remove_orphans = "ALTER TABLE %s EXECUTE remove_orphan_files(retention_threshold => '0s')"
+        pair = SharedClone(trino, "trino_clone", self.check_equal, server="objects")
+        pair.change_and_merge("ALTER TABLE @ EXECUTE optimize_manifests",
+                              "ALTER TABLE @ EXECUTE optimize")
+        with pair.cleaning(pair.clone):
+            pair.expect_refusal("GC is disabled", trino.run, expire % pair.clone)
+            trino.run(remove_orphans % pair.clone)
+            trino.drop(pair.clone)
+
+        pair = SharedClone(trino, "trino_source", self.check_equal, server="objects")
+        with pair.cleaning(pair.source):
+            trino.run(expire % pair.source)
+            pair.expect_expired_source()
+            trino.run(remove_orphans % pair.source)
+            trino.drop(pair.source)
 
 
 if __name__ == "__main__":

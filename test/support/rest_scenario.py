@@ -62,6 +62,9 @@ class SqlEngine:
     def increment(self, table):
         self.run(f"UPDATE {table} SET n = n + 1 WHERE id = 0")
 
+    def delete(self, table, id):
+        self.run(f"DELETE FROM {table} WHERE id = {id}")
+
     def alter(self, table):
         self.run(f"ALTER TABLE {table} ADD COLUMN note varchar(9)")
         self.run(f"ALTER TABLE {table} RENAME COLUMN n TO total")
