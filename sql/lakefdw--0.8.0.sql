@@ -1180,6 +1180,13 @@ COMMENT ON FUNCTION lake.lakefdw_check_origin() IS
 CREATE TRIGGER check_origin BEFORE INSERT ON lake.schema_origins
   FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_check_origin();
 
+CREATE FUNCTION lake.lakefdw_guard_entry() RETURNS trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_guard_entry() IS
+  'internal: keeps JDBC clients from dropping a clone or its source';
+CREATE TRIGGER lakefdw_guard_entry BEFORE DELETE ON lake.iceberg_tables
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_guard_entry();
+
 CREATE VIEW lake.clones WITH (security_barrier) AS
   WITH RECURSIVE chain AS (
     SELECT holder_uuid, holder_name, source_uuid, source_name, snapshot_id, size, created_at,

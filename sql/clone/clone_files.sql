@@ -33,6 +33,10 @@ SELECT lake.rest_request('POST', '/v1/namespaces/clone_files/tables/a', json_bui
 SELECT lake.rest_request('DELETE', '/v1/namespaces/clone_files/tables/a');
 \set VERBOSITY default
 
+-- A JDBC client would go on to delete the shared files.
+DELETE FROM lake.iceberg_tables WHERE catalog_name = 'clone_files' AND table_name = 'a';
+DELETE FROM lake.iceberg_tables WHERE catalog_name = 'clone_files' AND table_name = 'c';
+
 -- The source can be registered again.
 SELECT metadata_location FROM lake.tables('clone_files') WHERE table_name = 'a' \gset
 SELECT lake.drop_table('clone_files', 'clone_files.a');

@@ -17,6 +17,7 @@
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_collation.h"
+#include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -273,8 +274,15 @@ find_obstacle(Relation rel)
 	const char *reason = NULL;
 	ListCell   *cell;
 
-	if (rel->trigdesc != NULL)
-		return "it has triggers";
+	/* Our own trigger is meant only for other engines, and our deletions fire none. */
+	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+	{
+		const Trigger *trigger = &rel->trigdesc->triggers[i];
+
+		if (strcmp(trigger->tgname, "lakefdw_guard_entry") != 0 ||
+			(trigger->tgtype & TRIGGER_TYPE_EVENT_MASK) != TRIGGER_TYPE_DELETE)
+			return "it has triggers";
+	}
 	if (rel->rd_rules != NULL)
 		return "it has rules";
 	if (rel->rd_rel->relispartition)

@@ -130,6 +130,12 @@ holds_on(const char *source_uuid)
 	return find_holds("snapshot_holds_source", source_uuid);
 }
 
+bool
+holds_involve(const char *uuid)
+{
+	return holds_on(uuid) != NIL || find_holds("snapshot_holds_pkey", uuid) != NIL;
+}
+
 char *
 hold_tag(const Hold *hold)
 {
