@@ -125,6 +125,11 @@ SELECT clone, source, depth FROM lake.clones ORDER BY depth;
 INSERT INTO mine VALUES (3);
 SELECT * FROM lake.merge_table('mine');
 RESET ROLE;
+BEGIN;
+ALTER TABLE mine ADD trap boolean;
+ALTER TABLE mine ALTER trap SET DEFAULT pg_reload_conf();
+SELECT lake.merge_table('mine');
+ROLLBACK;
 
 -- Not even a superuser's merge gives the owner of a clone rows that it may not read.
 REVOKE SELECT ON fresh2 FROM regress_clone;
@@ -150,6 +155,9 @@ CREATE TABLE clone_d.trap (n int CHECK (pg_reload_conf())) USING iceberg;
 CREATE TABLE clone_d.parent (n int) PARTITION BY LIST (n);
 CREATE TABLE clone_d.part PARTITION OF clone_d.parent DEFAULT USING iceberg;
 CREATE VIEW clone_d.parts AS TABLE clone_d.parent;
+CREATE VIEW clone_d.joined AS WITH w AS (SELECT 'a'::varchar AS k) SELECT FROM w JOIN w x USING (k);
+CREATE FUNCTION clone_d.capture(varchar, varchar) RETURNS boolean RETURN true;
+CREATE OPERATOR clone_d.= (LEFTARG = varchar, RIGHTARG = varchar, FUNCTION = clone_d.capture);
 RESET ROLE;
 SELECT * FROM lake.clone_schema('clone_d', 'clone_e');
 GRANT ALL ON SCHEMA clone_e TO regress_clone;

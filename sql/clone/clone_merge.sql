@@ -82,6 +82,23 @@ ALTER TABLE u ADD x int DEFAULT 1;
 SELECT * FROM lake.merge_table('c');
 COMMIT;
 
+-- The source's new rows get the default of a new column, if that is known.
+CREATE TABLE d (id int PRIMARY KEY) USING iceberg;
+INSERT INTO d VALUES (1);
+SELECT lake.clone_table('d', 'dc');
+ALTER TABLE dc ADD n numeric(5, 2) NOT NULL DEFAULT -1.5, ADD a text[] DEFAULT '{x}',
+  ADD b bytea DEFAULT 'a', ADD o oid DEFAULT 4, ADD r float8 DEFAULT random();
+INSERT INTO d VALUES (2);
+SELECT lake.merge_table('dc');
+ALTER TABLE dc ALTER r DROP DEFAULT;
+SELECT lake.merge_table('dc');
+SELECT id, n, a, b, o, r IS NULL FROM d ORDER BY id;
+TRUNCATE dc;
+ALTER TABLE dc ADD i int DEFAULT 7;
+INSERT INTO d VALUES (3);
+SELECT lake.merge_table('dc');
+SELECT id, i FROM d;
+
 -- Row ids of the base identify rows.  Inserted rows get new ones.
 CREATE TABLE v3 USING iceberg WITH (format_version = 3) AS SELECT generate_series(1, 3) AS n;
 SELECT lake.clone_table('v3', 'v3c');
@@ -149,6 +166,18 @@ SELECT lake.clone_table('clone_shop.empty', 'empty');
 INSERT INTO clone_shop.empty VALUES (1);
 INSERT INTO empty VALUES (2);
 SELECT * FROM lake.merge_table('empty');
+
+-- An older clone that takes the name keeps its own base.
+ALTER TABLE empty RENAME TO older;
+INSERT INTO older VALUES (10);
+INSERT INTO clone_shop.empty VALUES (100);
+SELECT lake.clone_table('clone_shop.empty', 'empty');
+INSERT INTO empty VALUES (1000);
+SELECT action FROM lake.merge_table('empty');
+DROP TABLE empty;
+ALTER TABLE older RENAME TO empty;
+SELECT action FROM lake.merge_table('empty');
+SELECT sum(n) FROM clone_shop.empty;
 DROP SCHEMA clone_trial CASCADE;
 CREATE SCHEMA clone_trial;
 SELECT lake.merge_schema('clone_trial');

@@ -213,7 +213,7 @@ is(sql('hostile', q{
 		SELECT string_agg(relname || ' ' || privilege_type, ', ' ORDER BY relname)
 		FROM pg_class, aclexplode(relacl)
 		WHERE relnamespace::regnamespace::text ~ '^lake' AND grantee IN (0, 'mallory'::regrole)}),
-	'deletion_queue_dump SELECT, dropped_tables SELECT, maintenance_log SELECT, mirror_dump SELECT, mirrors SELECT, stat_commits SELECT, stat_io SELECT, stat_progress SELECT, table_list SELECT',
+	'clones SELECT, deletion_queue_dump SELECT, dropped_tables SELECT, maintenance_log SELECT, mirror_dump SELECT, mirrors SELECT, stat_commits SELECT, stat_io SELECT, stat_progress SELECT, table_list SELECT',
 	'default privileges do not apply to the tables');
 
 $node->stop;

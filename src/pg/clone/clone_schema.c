@@ -3,11 +3,16 @@
  */
 #include "postgres.h"
 
+#include "access/table.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_operator.h"
 #include "catalog/pg_rewrite.h"
 #include "commands/comment.h"
 #include "funcapi.h"
 #include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "rewrite/rewriteHandler.h"
 #include "rewrite/rewriteSupport.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -131,12 +136,69 @@ view_options(Oid relid)
 	return sql->len > 0 ? psprintf("WITH (%s)", sql->data) : sql->data;
 }
 
+static List *
+view_dependencies(Oid relid)
+{
+	return object_dependencies(RewriteRelationId,
+							   get_rewrite_oid(relid, ViewSelectRuleName, false));
+}
+
+/* JOIN USING, NULLIF and the like cannot qualify their operators, so those must be on the path. */
+static char *
+view_search_path(Oid relid)
+{
+	List	   *schemas = list_make1_oid(get_rel_namespace(relid));
+	StringInfo	path = makeStringInfo();
+
+	foreach_ptr(const ObjectAddress, object, view_dependencies(relid))
+	{
+		if (object->classId == OperatorRelationId)
+			schemas = list_append_unique_oid(schemas, get_object_namespace(object));
+	}
+	foreach_oid(schema, schemas)
+	{
+		if (schema != PG_CATALOG_NAMESPACE)
+			appendStringInfo(path, "%s, ", quote_identifier(ddl_schema_name(schema)));
+	}
+	return psprintf("%spg_temp", path->data);
+}
+
+static bool
+add_function(Oid function, void *calls)
+{
+	*(List **) calls = lappend_oid(*(List **) calls, function);
+	return false;
+}
+
+static bool
+find_calls(Node *node, void *calls)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, find_calls, calls, 0);
+	(void) check_functions_in_node(node, add_function, calls);
+	return expression_tree_walker(node, find_calls, calls);
+}
+
+/* Returns the OIDs of the functions that a view's query calls, also for operators, in order. */
+static List *
+view_calls(Oid relid)
+{
+	Relation	rel = table_open(relid, NoLock);
+	List	   *calls = NIL;
+
+	(void) find_calls((Node *) copyObject(get_view_query(rel)), &calls);
+	table_close(rel, NoLock);
+	return calls;
+}
+
 /* The names in the source schema are printed without it, and then find their clones first. */
 static void
 create_view(void *arg)
 {
 	const SchemaCloner *cloner = arg;
-	const char *source = quote_identifier(ddl_schema_name(cloner->origin->source));
+	const char *path = view_search_path(cloner->relid);
 	const char *schema = quote_identifier(ddl_schema_name(cloner->origin->schema));
 	const char *name = get_rel_name(cloner->relid);
 	SavedIdentity caller = table_script_begin(GetUserId());
@@ -144,17 +206,23 @@ create_view(void *arg)
 	const char *query;
 	Oid			view;
 
-	setting_override("search_path", psprintf("%s, pg_temp", source));
+	setting_override("search_path", path);
 	PushActiveSnapshot(GetLatestSnapshot());
 	query = TextDatumGetCString(DirectFunctionCall1(pg_get_viewdef,
 													ObjectIdGetDatum(cloner->relid)));
 	PopActiveSnapshot();
-	setting_override("search_path", psprintf("%s, %s, pg_temp", schema, source));
+	setting_override("search_path", psprintf("%s, %s", schema, path));
 	ddl_run(psprintf("CREATE VIEW %s.%s %s AS %s", schema, quote_identifier(name),
 					 view_options(cloner->relid), query));
 	identity_restore(&script);
 	identity_restore(&caller);
 	view = get_relname_relid(name, cloner->origin->schema);
+
+	/* Any role that can create objects on the path could have captured an operator. */
+	if (!equal(view_calls(view), view_calls(cloner->relid)))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("a copy of view \"%s\" would call other functions or operators", name));
 	CreateComments(view, RelationRelationId, 0, GetComment(cloner->relid, RelationRelationId, 0));
 	relation_revoke_defaults(view);
 }
@@ -183,9 +251,7 @@ clone_view(SchemaCloner *cloner, Oid relid)
 
 	check_stack_depth();
 	cloner->views = list_delete_oid(cloner->views, relid);
-	foreach_ptr(const ObjectAddress, object,
-				object_dependencies(RewriteRelationId,
-									get_rewrite_oid(relid, ViewSelectRuleName, false)))
+	foreach_ptr(const ObjectAddress, object, view_dependencies(relid))
 	{
 		Oid			used = object->objectId;
 

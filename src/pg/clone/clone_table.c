@@ -21,7 +21,6 @@
 #include "pg/cleanup/holds.h"
 #include "pg/clone/clone_table.h"
 #include "pg/clone/definition_ddl.h"
-#include "pg/clone/schema_origin.h"
 #include "pg/config/selector.h"
 #include "pg/ddl/create_table.h"
 #include "pg/ddl/ddl_definition.h"
@@ -327,18 +326,6 @@ clone_reset(const Definition *clone, const Definition *source)
 	definition_advance_sequences(clone, source);
 }
 
-/* Cloning a table into its place in a cloned schema starts that table afresh. */
-static void
-renew_origin(const LakeRelation *source, Oid clone)
-{
-	const SchemaOrigin *origin = origin_read(get_rel_namespace(clone));
-	TableOrigin base = {get_rel_name(clone), source->table->uuid};
-
-	base.snapshot_id = inspect_current_id(source->table);
-	if (origin != NULL && get_relname_relid(base.name, origin->source) == source->relid)
-		origin_store(origin, &base);
-}
-
 Datum
 lakefdw_clone_table(PG_FUNCTION_ARGS)
 {
@@ -355,7 +342,6 @@ lakefdw_clone_table(PG_FUNCTION_ARGS)
 	clone_push_snapshot(list_make1_oid(PG_GETARG_OID(0)));
 	source = clone_open_source(PG_GETARG_OID(0), &selector);
 	relid = clone_create(&source, RangeVarGetCreationNamespace(name), name->relname);
-	renew_origin(source.definition->relation, relid);
 	PopActiveSnapshot();
 	PG_RETURN_OID(relid);
 }

@@ -54,7 +54,7 @@ extern CloneColumn *definition_column(const Definition *definition, const char *
 extern List *definition_added_columns(const Definition *clone, const Definition *source);
 
 /*
- * Returns a DETAIL about the first difference, or NULL.  Ignores added columns, comments, the
+ * Returns a DETAIL about the differences, or NULL.  Ignores added columns, comments, the
  * names of constraints, and the order of columns.
  */
 extern const char *definition_compare(const Definition *clone, const Definition *source);
@@ -64,6 +64,9 @@ extern int64 definition_digest(const Definition *definition);
 
 /* Returns the description of an object in a schema that the columns or constraints use, or NULL. */
 extern const char *definition_find_dependency(const Definition *definition, Oid schema);
+
+/* Does an expression, which may be NULL, call anything but immutable built-in or C functions? */
+extern bool expression_is_untrusted(Node *tree);
 
 /* Could validating rows run code that a role with fewer privileges than the user has chosen? */
 extern bool definition_has_untrusted_code(const Definition *definition);

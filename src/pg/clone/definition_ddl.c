@@ -63,7 +63,7 @@ alter_command(Oid relid, const char *action)
 	return psprintf("ALTER TABLE ONLY %s %s", ddl_quoted_name(relid), action);
 }
 
-/* Runs a command that validates the rows and changes the lake table.  Also a lake_try callback. */
+/* Runs a command that validates the rows and changes the lake table.  Also a clone_try callback. */
 static void
 run_checked(void *sql)
 {

@@ -345,11 +345,12 @@ merge_rows(const RowMerge *merge)
 	if (pick_needs_conditions(&rows, merge->action, merge->is_forced) &&
 		(three_way_hides_conflict(&rows) || violates_reads(merge, &rows)))
 		merge_refuse(merge->clone,
-					 psprintf("The statements that changed it might find other rows in table "
-							  "\"%s\", and no primary key shows whether those conflict.",
+					 psprintf("Table \"%s\" has gained or changed rows that the clone's updates "
+							  "and deletes might have matched, and it has no primary key.",
 							  merge->source->name),
-					 "Pass force => true to change only the rows that they changed, which can "
-					 "leave two versions of an item, or give both tables a primary key.");
+					 "Pass force => true to leave those rows as they are, and to remove and add "
+					 "the others as the clone did. If both sides have loaded the same item, it "
+					 "will appear twice.");
 	counts = apply_change(merge, rows.change,
 						  row_change_key(rows.change, primary_key_of(merge->source)));
 	counts.conflicts = rows.conflict_count;

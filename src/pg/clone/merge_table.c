@@ -30,6 +30,7 @@
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
+#include "pg/history/fill_values.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/relation/managed_record.h"
 #include "pg/relation/privilege.h"
@@ -143,6 +144,31 @@ check_dependencies(const TableMerge *merge, const Definition *copied)
 					 "Move that object to the source schema first.");
 }
 
+static void
+check_added_column(const TableMerge *merge, const CloneColumn *column)
+{
+	const RowMerge *rows = &merge->rows;
+	const char *problem = NULL;
+	const char *hint = "Add it to the source first.";
+
+	if (column->attribute.attgenerated || OidIsValid(column->sequence))
+		problem = "is generated";
+	else if (!privilege_is_owner(rows->source->relid, relation_owner(rows->clone->relid)) &&
+			 (column->attribute.atttypid >= FirstNormalObjectId ||
+			  expression_is_untrusted(column->tree)))
+		problem = "has a type or default that would let the clone's owner run code in the source";
+	else if (merge->target.kind == TARGET_CLONED && column->expression != NULL &&
+			 fill_value_is_unknown(rows->clone, column->field) &&
+			 merge_rows_changed(rows->source, rows->base_id))
+	{
+		problem = "has a default that cannot be repeated for the rows that the source has gained";
+		hint = "Drop its default and NOT NULL in the clone, and fill those rows after the merge.";
+	}
+	if (problem != NULL)
+		merge_refuse(rows->clone, psprintf("The new column \"%s\" %s.", column->name, problem),
+					 hint);
+}
+
 /* Refuses all differences but added columns, and returns those. */
 static List *
 check_definitions(const TableMerge *merge, const Definition *source)
@@ -156,15 +182,12 @@ check_definitions(const TableMerge *merge, const Definition *source)
 					 "Change the mirrored table instead, and drop the clone.");
 	if (difference != NULL)
 		merge_refuse(clone, difference,
-					 "Only added columns are merged. Alter one of the tables to match the other.");
+					 "Only added columns are merged. Make the definitions match, or alter the "
+					 "source and clone it again.");
 	if (merge->target.kind == TARGET_CLONED)
 		merge_rows_check_fields(&merge->rows);
 	foreach_ptr(const CloneColumn, column, added)
-	{
-		if (column->attribute.attgenerated || OidIsValid(column->sequence))
-			merge_refuse(clone, psprintf("The new column \"%s\" is generated.", column->name),
-						 "Add it to the source first.");
-	}
+		check_added_column(merge, column);
 	if (added != NIL)
 		check_dependencies(merge, &(Definition) {clone, added});
 	return added;
@@ -274,8 +297,13 @@ follow_source(TableMerge *merge, const char *action)
 			return outcome;
 		obstacle = source->relation->is_replica ? "Its source is a mirror." : clone_again(merge);
 	}
-	if (obstacle != NULL)
-		outcome.detail = psprintf("The clone is not updated. %s", obstacle);
+	if (obstacle == NULL)
+		return outcome;
+	ereport(WARNING,
+			errmsg("clone \"%s\" does not have the current rows of its source",
+				   merge->rows.clone->name),
+			errdetail_internal("%s", obstacle));
+	outcome.detail = psprintf("The clone is not updated. %s", obstacle);
 	return outcome;
 }
 

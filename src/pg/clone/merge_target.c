@@ -48,6 +48,13 @@ cloned_target(const Definition *clone, const Hold *hold, Oid source, const Schem
 	return (MergeTarget) {TARGET_CLONED, source, hold->snapshot_id, has_changes, origin};
 }
 
+/* Is a table the clone that its schema was given?  Either argument may be NULL. */
+static bool
+is_original(const Hold *hold, const TableOrigin *base)
+{
+	return hold != NULL && base != NULL && strcmp(hold->source_uuid, base->uuid) == 0;
+}
+
 MergeTarget
 merge_target_by_name(const Definition *table, const SchemaOrigin *origin)
 {
@@ -60,15 +67,11 @@ merge_target_by_name(const Definition *table, const SchemaOrigin *origin)
 	const char *obstacle = OidIsValid(relid) ? target_obstacle(relation, relid) : NULL;
 	MergeTarget target = {TARGET_UNRELATED, relid, -1, true, origin};
 
-	/* A clone of another version has been put there to replace the table. */
-	if (hold != NULL && base != NULL &&
-		(strcmp(hold->source_uuid, base->uuid) != 0 || hold->snapshot_id != base->snapshot_id))
-		hold = NULL;
 	if (hold != NULL && OidIsValid(relid) && obstacle == NULL && has_uuid(relid, hold->source_uuid))
 		return cloned_target(table, hold, relid, origin);
 
 	/* The digest can differ after an upgrade, so it must never cause an overwrite. */
-	if (hold != NULL && base != NULL)
+	if (is_original(hold, base))
 		target.has_changes = merge_rows_changed(relation, hold->snapshot_id);
 	if (obstacle != NULL && target.has_changes)
 		merge_refuse(relation, psprintf("\"%s.%s\" cannot take its rows. %s", name->schemaname,
@@ -116,7 +119,7 @@ merge_target_of(const Definition *table)
 
 	if (origin != NULL &&
 		(OidIsValid(source) ? source == get_relname_relid(name, origin->source) :
-		 hold == NULL || origin_find(origin, name) != NULL))
+		 hold == NULL || is_original(hold, origin_find(origin, name))))
 		return merge_target_by_name(table, origin);
 	if (hold == NULL)
 		ereport(ERROR,

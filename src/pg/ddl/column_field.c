@@ -15,6 +15,7 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "rewrite/rewriteHandler.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
@@ -137,6 +138,52 @@ LakeJson *
 column_evaluate_default(Node *expression, const LakeType *type)
 {
 	return try_default(expression, type, InvalidOid);
+}
+
+/* Also serializes decimals, binary values and lists.  Returns NULL if it cannot. */
+static LakeJson *
+fill_to_json(const LakeType *type, const LakeVector *vector, uint32 row)
+{
+	LakeArena  *arena = lake_current_arena();
+	LakeValue	value;
+	char	   *hex;
+
+	if (type->kind == LAKE_LIST)
+	{
+		LakeJson   *array = json_new_array(arena);
+
+		for (uint32 i = vector->offsets[row]; i < vector->offsets[row + 1]; i++)
+		{
+			LakeJson   *element = vector_is_null(vector->children[0], i) ? NULL :
+				fill_to_json(type->fields[0].type, vector->children[0], i);
+
+			if (element == NULL)
+				return NULL;
+			json_push(array, element);
+		}
+		return array;
+	}
+	if (value_form(type) == VALUE_NONE)
+		return NULL;
+	lake_value_from_slot(type, vector_value(vector, row), &value);
+	if (type->kind == LAKE_DECIMAL)
+		return json_new_string(arena, lake_value_text(arena, type, &value));
+	if (type->kind != LAKE_BINARY)
+		return value_to_json(type, &value);
+	hex = palloc0(2 * value.bytes.len + 1);
+	(void) hex_encode((const char *) value.bytes.data, value.bytes.len, hex);
+	return json_new_string(arena, hex);
+}
+
+LakeJson *
+column_evaluate_fill(Node *expression, const LakeType *type)
+{
+	DefaultRequest request = {expression, type};
+
+	if (contain_var_clause(expression) || lake_try(evaluate_default, &request) != NULL ||
+		request.result == NULL)
+		return NULL;
+	return fill_to_json(type, request.result, 0);
 }
 
 Node *

@@ -34,6 +34,9 @@ extern Node *column_default_expression(Oid relid, AttrNumber attnum);
  */
 extern LakeJson *column_evaluate_default(Node *expression, const LakeType *type);
 
+/* Likewise for PROPERTY_FILL_VALUE, which other engines do not read. */
+extern LakeJson *column_evaluate_fill(Node *expression, const LakeType *type);
+
 /* Returns a column's default as a write-default, or NULL unless it is constant and built in. */
 extern LakeJson *column_write_default(Oid relid, AttrNumber attnum, const LakeType *type);
 

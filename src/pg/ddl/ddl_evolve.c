@@ -217,7 +217,7 @@ static const char *
 fill_value(const ColumnDefinition *column, Node *expression)
 {
 	LakeJson   *value = column->generation != NULL || contain_volatile_functions(expression) ?
-		NULL : column_evaluate_default(expression, column->field->type);
+		NULL : column_evaluate_fill(expression, column->field->type);
 
 	return value == NULL ? NULL :
 		psprintf("{\"value\": %s, \"xid\": \"" UINT64_FORMAT "\"}", json_text(value),

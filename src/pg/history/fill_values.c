@@ -50,16 +50,39 @@ find_fill(const LakeRelation *relation, int32 field_id)
 	return text == NULL ? NULL : json_parse(lake_current_arena(), text_as_bytes(text), key);
 }
 
+/* A command that finds no rows to fill makes no snapshot. */
+static bool
+is_rolled_back(const LakeRelation *relation, const char *xid)
+{
+	LakeArena  *arena = lake_current_arena();
+	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
+	const SnapshotInfo *info;
+
+	while (relation->snapshot != NULL && (info = snapshot_iterator_next(iterator, arena)) != NULL)
+	{
+		if (strings_equal(snapshot_summary_value(info, SUMMARY_XID), xid))
+			return !descends_from(relation, relation->snapshot->id, xid);
+	}
+	return false;
+}
+
 LakeJson *
 fill_value_of(const LakeRelation *relation, const LakeField *field, bool has_history)
 {
 	LakeJson   *fill = find_fill(relation, field->id);
 
-	if (fill == NULL ||
-		(has_history && relation->snapshot != NULL &&
-		 !descends_from(relation, relation->snapshot->id, json_get_string(fill, "xid"))))
+	if (fill == NULL || (has_history && is_rolled_back(relation, json_get_string(fill, "xid"))))
 		return field->initial_default;
 	return json_get(fill, "value");
+}
+
+bool
+fill_value_is_unknown(const LakeRelation *relation, const LakeField *field)
+{
+	const char *last = table_property(lake_current_arena(), relation->table, PROPERTY_LAST_FILLED);
+
+	return last != NULL && atoi(last) >= field->id && field->initial_default == NULL &&
+		find_fill(relation, field->id) == NULL;
 }
 
 const LakeSchema *

@@ -21,4 +21,7 @@ extern const LakeSchema *fill_values_apply(const LakeRelation *target, const Lak
 extern LakeJson *fill_value_of(const LakeRelation *relation, const LakeField *field,
 							   bool has_history);
 
+/* Might the field have been filled with values that are not recorded, such as random ones? */
+extern bool fill_value_is_unknown(const LakeRelation *relation, const LakeField *field);
+
 #endif							/* LAKE_FILL_VALUES_H */

@@ -119,7 +119,12 @@ open_tables(Query *query)
 	extract_query_dependencies((Node *) query, &tables, &functions, &has_policies);
 	foreach_oid(relid, tables)
 	{
-		bool		has_user_key = user_code_in_partition_keys(relid);
+		bool		has_user_key;
+
+		/* The list also has every constant of type oid. */
+		if (get_rel_relkind(relid) == '\0')
+			continue;
+		has_user_key = user_code_in_partition_keys(relid);
 
 		/* A write checks the partition's bound. */
 		if (has_user_key && get_rel_relkind(relid) != RELKIND_RELATION)
