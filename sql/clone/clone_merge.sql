@@ -96,6 +96,16 @@ ALTER TABLE v3 OPTIONS (SET schema_changes 'local');
 ALTER TABLE v3 ADD _row_id bigint;
 SELECT n, d, CASE WHEN _row_id < 3 THEN _row_id END, _row_id < 10 FROM v3 ORDER BY n;
 
+-- A column that was added to an empty clone gives its default to the rows of the source.
+CREATE TABLE loaded (id int PRIMARY KEY) USING iceberg;
+INSERT INTO loaded VALUES (1);
+SELECT FROM lake.clone_table('loaded', 'emptied');
+DELETE FROM emptied;
+ALTER TABLE emptied ADD d int DEFAULT 7;
+INSERT INTO loaded VALUES (2);
+SELECT FROM lake.merge_table('emptied');
+TABLE loaded;
+
 -- Without a key, two reloads would duplicate a row.
 CREATE TABLE keyless USING iceberg AS SELECT 1 AS n;
 SELECT lake.clone_table('keyless', 'kc');

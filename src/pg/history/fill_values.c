@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "pg/history/fill_values.h"
+#include "pg/history/row_set.h"
 #include "pg/util/runtime_pg.h"
 #include "table/revert_path.h"
 
@@ -50,6 +51,27 @@ find_fill(const LakeRelation *relation, int32 field_id)
 	return text == NULL ? NULL : json_parse(lake_current_arena(), text_as_bytes(text), key);
 }
 
+/* Was the table empty when it got a field?  Filling that has then left no commit. */
+static bool
+was_empty_before(const LakeRelation *relation, int32 field_id)
+{
+	const RevertPath *path = revert_path_read(lake_current_arena(), relation->table,
+											  relation->store, relation->snapshot->id);
+
+	for (int i = path->count - 1; i >= 0; i--)
+	{
+		LakeSelector old = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = path->commits[i].info.id};
+		RowSet	   *rows;
+
+		if (has_field(relation, old.snapshot_id, field_id))
+			continue;
+		rows = row_set_create(row_set_source_create(relation));
+		row_set_add_difference(NULL, rows, NULL, relation_resolve(relation, &old).snapshot, NULL);
+		return rows->count == 0;
+	}
+	return true;
+}
+
 LakeJson *
 fill_value_of(const LakeRelation *relation, const LakeField *field, bool has_history)
 {
@@ -57,7 +79,8 @@ fill_value_of(const LakeRelation *relation, const LakeField *field, bool has_his
 
 	if (fill == NULL ||
 		(has_history && relation->snapshot != NULL &&
-		 !descends_from(relation, relation->snapshot->id, json_get_string(fill, "xid"))))
+		 !descends_from(relation, relation->snapshot->id, json_get_string(fill, "xid")) &&
+		 !was_empty_before(relation, field->id)))
 		return field->initial_default;
 	return json_get(fill, "value");
 }
