@@ -12,6 +12,8 @@ import sys
 import time
 
 import analytics
+import clone_family
+import clones
 import delta_transactions
 import evolution
 import guards
@@ -35,6 +37,7 @@ SOURCES = {"transactions": (transactions.script, 20),
            "hudi": (hudi_keys.script, 4),
            "history": (history.script, 30),
            "merges": (merges.script, 6),
+           "clones": (clones.script, 4),
            "sqlsmith": (smith.query_script, 1),
            "functions": (smith.function_script, 1),
            "guards": (guards.script, 1),
@@ -69,6 +72,12 @@ REQUIRED = {
         **{("resolved conflicts", f"{action} by key"): 0.25 for action in ("skip", "overwrite")},
         **{("required refusals", name): 0.25 for name in (
             "conflict", "applied twice", "conditions", "possible duplicate")}},
+    "clones": {
+        **{("merged", name): 0.5 for name in (
+            "v2", "v3", "key", "ids", "values", "added column", "into a clone")},
+        **{("resolved conflicts", action): 0.25 for action in ("skip", "overwrite")},
+        **{("required refusals", name): 0.25 for name in ("conflict", "source is gone")},
+        ("undropped", "after cleanup"): 0.25, ("cloned", "clone"): 4},
     "sqlsmith": {("compared", "SELECT"): 20, ("queries", "vectorized"): 1},
     "functions": {("lake function calls", "succeeded"): 30},
     "guards": {("queries", "succeeded"): 110, ("queries", "vectorized"): 30},
@@ -88,6 +97,8 @@ def run_script(script, counts):
         return history_table.run_script(script, counts)
     if script[0].startswith("merges: "):
         return history_table.run_script(script, counts, merge_table.Table)
+    if script[0].startswith("clones: "):
+        return history_table.run_script(script, counts, clone_family.Family)
     return twins.run_script(script, counts)
 
 
