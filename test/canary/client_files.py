@@ -307,6 +307,25 @@ def check_other_server():
     admin.run("ROLLBACK")
 
 
+def check_clones():
+    """A clone may read the directory of its source, but neither of them leads to a third table."""
+    source = Table()
+    client.run(f"SELECT lake.clone_table('{source.name}', 'copy'); INSERT INTO copy VALUES ('new')")
+    data, = admin.column("SELECT file_path FROM lake.files('copy') WHERE file_path ~ '/copy-'")
+    link(pathlib.Path(data), victim.data)
+    for sql in "TABLE copy", "SELECT lake.merge_table('copy')":
+        check_denied(f"forged clone: {sql}", sql)
+    source = Table()
+    source.name_data(victim.data)
+    check_denied("forged source", f"SELECT lake.clone_table('{source.name}', 'n'); TABLE n")
+    for name in "lake.snapshot_holds", "lake.schema_origins":
+        for sql in f"TABLE {name}", f"DELETE FROM {name}", f"INSERT INTO {name} DEFAULT VALUES":
+            check_denied(sql, sql, client, "permission denied")
+    admin.run(f"SELECT lake.clone_table('{Table(admin).name}', 'hidden')")
+    check_equal("visible clones", client.column("SELECT clone FROM lake.clones"), ["public.copy"])
+    admin.run("DROP TABLE copy, hidden")
+
+
 def check_older_transaction():
     table = Table(managed=False)
     admin.run(f"BEGIN; INSERT INTO {table.name} VALUES ('new')")
@@ -526,6 +545,7 @@ def main():
     check_linked_properties()
     check_encoded_move()
     check_other_server()
+    check_clones()
     check_record_survives()
     for label, forge in FORGERIES.items():
         check_forgery(label, forge)

@@ -234,6 +234,42 @@ FROM unnest('{lake, part, source, root}'::text[]) name, (VALUES (1, '2000-01-01'
   CALL lake.refresh_mirrors('like_source');
 \endif
 
+-- Clones with each kind of change that a merge applies.  One of them is the neighbor's.
+\if :lake
+  RESET SESSION AUTHORIZATION;
+  GRANT CREATE ON DATABASE lake TO author, neighbor;
+  SET SESSION AUTHORIZATION author;
+  CREATE SCHEMA origin;
+  -- Copying a generated column would evaluate a call with constant arguments, and is refused.
+  SELECT replace(:'columns', $$'generated'$$, $$'generated' || repeat('', v)$$) AS clonable \gset
+  SELECT format('CREATE TABLE origin.%s (%s, PRIMARY KEY (d, id)) USING iceberg', name, :'clonable')
+  FROM unnest('{changed, widened, replaced}'::text[]) name \gexec
+  CALL add_rows('origin.changed', 'origin.widened', 'origin.replaced');
+  -- A clone of the first version has to validate this.
+  ALTER TABLE origin.changed ADD CHECK (id > hit('check'));
+  CREATE VIEW origin.shown AS SELECT id + hit('check') AS id FROM origin.changed;
+  CREATE VIEW origin.literal AS SELECT '(1)'::pair;
+  SELECT lake.clone_schema('origin', 'trial');
+  DROP TABLE trial.replaced;
+  CREATE TABLE trial.replaced (:clonable, PRIMARY KEY (d, id)) USING iceberg;
+  CREATE TABLE trial.added (:clonable) USING iceberg;
+  ALTER TABLE trial.widened ADD n int DEFAULT hit('default');
+  UPDATE origin.changed SET v = 1;
+  UPDATE trial.changed SET v = 2;
+  CALL add_rows('trial.changed', 'trial.widened', 'trial.replaced', 'trial.added');
+  GRANT USAGE ON SCHEMA origin, trial TO neighbor;
+  GRANT ALL ON ALL TABLES IN SCHEMA origin, trial TO neighbor;
+  CREATE TABLE supplied (LIKE template INCLUDING CONSTRAINTS) USING iceberg;
+  SELECT lake.clone_table('supplied', 'like_clone'), lake.clone_table('supplied', 'like_widened');
+  ALTER TABLE like_widened ADD n their_dom;
+  INSERT INTO like_clone (id, at) VALUES (4, current_date);
+  -- A column of the neighbor's would prevent changes to the type "pair".
+  SELECT format('CREATE TABLE lent (%s) USING iceberg', replace(:'clonable', 'pair', 'text')) \gexec
+  SET SESSION AUTHORIZATION neighbor;
+  SELECT lake.clone_table('lent', 'borrowed');
+  CALL add_rows('borrowed');
+\endif
+
 RESET SESSION AUTHORIZATION;
 ALTER TABLE their_root ATTACH PARTITION like_part FOR VALUES FROM (0) TO (10000);
 REVOKE author FROM neighbor;

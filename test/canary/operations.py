@@ -315,7 +315,30 @@ LENT = [Operation(as_author(sql), as_author(twin), NEIGHBOR) for sql, twin, _ in
             " ASSERT false; EXCEPTION WHEN unique_violation THEN END$$",
         ], "CALL add_rows('typed')")]
 
-ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS + SUPPLIED + LENT
+# Copying a definition runs no callbacks, and neither does a merge without changes.
+CLONES = each("origin.changed supplied lake_part typed_lake like_lake", [
+    "SELECT lake.clone_table('{t}', 'n'); SELECT lake.merge_table('n'); TABLE lake.clones",
+], None, EVERYONE) + each("origin.changed lake_keyed like_lake", calls(
+    f"clone_table('{{t}}', 'n', {FIRST})",
+), None, EVERYONE) + once(calls(
+    "clone_schema('origin', 'n')",
+    "clone_schema('origin', 'n', (SELECT min(committed_at) FROM lake.snapshots('origin.changed')))",
+    "merge_schema('trial', 'overwrite')",
+), None, EVERYONE) + each("changed widened replaced added", calls(
+    "merge_table('trial.{t}', 'skip')",
+)) + each("changed widened", calls(
+    "conflicts(NULL::trial.{t})",
+), "TABLE lake_keyed", EVERYONE) + once(calls(
+    "merge_table('borrowed')",
+), WRITE.format(t="lake_keyed"), NEIGHBOR) + once(calls(
+    "merge_table('borrowed')",
+), None, [SUPERUSER]) + once(calls(
+    "merge_table('like_clone')", "merge_table('like_widened')",
+), OWNER_INSERTS.format(t="like_lake"), DIRECT) + once([
+    "ALTER SCHEMA trial RENAME TO n; DROP SCHEMA origin, n CASCADE",
+])
+
+ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS + SUPPLIED + LENT + CLONES
 
 # These must use parallel workers, as each of their roles.
 WITH_WORKERS = once([
