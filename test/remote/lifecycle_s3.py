@@ -414,6 +414,33 @@ class Outcomes:
 
 
 class HostedCatalog(Lifecycle, Entries, harness.LakeTest):
+    def test_clones(self):
+        self.db.run(f"""CREATE TABLE a (id int PRIMARY KEY) USING iceberg
+            WITH (server = {self.name}, format_version = 3, "write.delete.mode" = 'merge-on-read');
+            INSERT INTO a VALUES (1), (2), (3)""")
+        self.s3.clear()
+        self.db.run("SELECT lake.clone_table('a', 'b')")
+        self.assertEqual([entry for entry in self.s3.log if ".parquet" in entry.request], [])
+        self.db.run("DELETE FROM b WHERE id = 1; INSERT INTO b VALUES (4); "
+                    "SELECT lake.clone_table('b', 'c'); DELETE FROM a WHERE id = 2")
+        self.db.run("SELECT lake.merge_table('b')")
+        self.assertEqual(self.ids("a"), [3, 4])
+        self.db.run("TRUNCATE a")
+        for table in "abc":
+            self.expire(table)
+            self.db.run(f"SELECT lake.remove_orphan_files('{table}', dry_run => false)")
+        self.db.run("DROP TABLE a")
+        self.process_deletions()
+        # A new session has not cached the files.
+        self.assertEqual(self.connect().run("SELECT sum(id), (SELECT sum(id) FROM c) FROM b"),
+                         [(7, 9)])
+        self.db.run("DROP TABLE b, c;" + self.call("drop_table", "t", extra=", purge => true"))
+        # Each run frees at least one link of the chain.
+        self.process_deletions()
+        self.process_deletions()
+        self.empty_queue()
+        self.assertEqual(self.objects(), [])
+
     def test_fixed_version_keeps_files(self):
         self.insert(1)
         location = self.db.value(f"SELECT metadata_location FROM lake.tables('{self.name}', '{self.name}')")
