@@ -265,9 +265,10 @@ FROM unnest('{lake, part, source, root}'::text[]) name, (VALUES (1, '2000-01-01'
   INSERT INTO like_clone (id, at) VALUES (4, current_date);
   -- A column of the neighbor's would prevent changes to the type "pair".
   SELECT format('CREATE TABLE lent (%s) USING iceberg', replace(:'clonable', 'pair', 'text')) \gexec
-  SET SESSION AUTHORIZATION neighbor;
   SELECT lake.clone_table('lent', 'borrowed');
   CALL add_rows('borrowed');
+  RESET SESSION AUTHORIZATION;
+  ALTER TABLE borrowed OWNER TO neighbor;
 \endif
 
 RESET SESSION AUTHORIZATION;

@@ -119,8 +119,8 @@ like(($node->psql('discarded',
 	qr/claim_catalog/, '... even after dropping its clones');
 is(files(), $files, '... and deletes nothing');
 
-# The worker must not run in the original too.
-query('ALTER DATABASE postgres ALLOW_CONNECTIONS false');
+wait_unused($node, $_) foreach 'discarded', 'postgres';
+query('DROP DATABASE discarded; DROP DATABASE postgres');
 query('SELECT lake.claim_catalog()');
 clean_up();
 ok(!-e $spare_file, 'after the claim, the files of a dropped clone are deleted');
