@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "pg/history/fill_values.h"
+#include "pg/history/row_set.h"
 #include "pg/util/runtime_pg.h"
 #include "table/revert_path.h"
 
@@ -50,20 +51,25 @@ find_fill(const LakeRelation *relation, int32 field_id)
 	return text == NULL ? NULL : json_parse(lake_current_arena(), text_as_bytes(text), key);
 }
 
-/* A command that finds no rows to fill makes no snapshot. */
+/* Was the table empty when it got a field?  Filling that has then left no commit. */
 static bool
-is_rolled_back(const LakeRelation *relation, const char *xid)
+was_empty_before(const LakeRelation *relation, int32 field_id)
 {
-	LakeArena  *arena = lake_current_arena();
-	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
-	const SnapshotInfo *info;
+	const RevertPath *path = revert_path_read(lake_current_arena(), relation->table,
+											  relation->store, relation->snapshot->id);
 
-	while (relation->snapshot != NULL && (info = snapshot_iterator_next(iterator, arena)) != NULL)
+	for (int i = path->count - 1; i >= 0; i--)
 	{
-		if (strings_equal(snapshot_summary_value(info, SUMMARY_XID), xid))
-			return !descends_from(relation, relation->snapshot->id, xid);
+		LakeSelector old = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = path->commits[i].info.id};
+		RowSet	   *rows;
+
+		if (has_field(relation, old.snapshot_id, field_id))
+			continue;
+		rows = row_set_create(row_set_source_create(relation));
+		row_set_add_difference(NULL, rows, NULL, relation_resolve(relation, &old).snapshot, NULL);
+		return rows->count == 0;
 	}
-	return false;
+	return true;
 }
 
 LakeJson *
@@ -71,7 +77,10 @@ fill_value_of(const LakeRelation *relation, const LakeField *field, bool has_his
 {
 	LakeJson   *fill = find_fill(relation, field->id);
 
-	if (fill == NULL || (has_history && is_rolled_back(relation, json_get_string(fill, "xid"))))
+	if (fill == NULL ||
+		(has_history && relation->snapshot != NULL &&
+		 !descends_from(relation, relation->snapshot->id, json_get_string(fill, "xid")) &&
+		 !was_empty_before(relation, field->id)))
 		return field->initial_default;
 	return json_get(fill, "value");
 }
