@@ -53,6 +53,12 @@ SET client_min_messages = warning;
 SELECT definition('old');
 SELECT id, gone, twice FROM old ORDER BY id;
 
+-- Copying a definition calls none of its functions.
+CREATE FUNCTION one() RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN 1; END';
+CREATE TABLE g (n int, next positive GENERATED ALWAYS AS (n + one()) STORED) USING iceberg;
+SELECT lake.clone_table('g', 'gc');
+INSERT INTO gc VALUES (1) RETURNING *;
+
 -- Uncommitted rows are cloned too, and everything rolls back.
 BEGIN;
 CREATE TABLE fresh USING iceberg AS SELECT 1 AS n;
@@ -156,6 +162,7 @@ CREATE TABLE clone_d.parent (n int) PARTITION BY LIST (n);
 CREATE TABLE clone_d.part PARTITION OF clone_d.parent DEFAULT USING iceberg;
 CREATE VIEW clone_d.parts AS TABLE clone_d.parent;
 CREATE VIEW clone_d.joined AS WITH w AS (SELECT 'a'::varchar AS k) SELECT FROM w JOIN w x USING (k);
+CREATE VIEW clone_d.listed AS SELECT 1.5 = ANY (ARRAY[1, 2]);
 CREATE FUNCTION clone_d.capture(varchar, varchar) RETURNS boolean RETURN true;
 CREATE OPERATOR clone_d.= (LEFTARG = varchar, RIGHTARG = varchar, FUNCTION = clone_d.capture);
 RESET ROLE;

@@ -4,6 +4,7 @@
 #include "postgres.h"
 
 #include "access/table.h"
+#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
@@ -166,7 +167,8 @@ view_search_path(Oid relid)
 static bool
 add_function(Oid function, void *calls)
 {
-	*(List **) calls = lappend_oid(*(List **) calls, function);
+	if (function >= FirstNormalObjectId)
+		*(List **) calls = lappend_oid(*(List **) calls, function);
 	return false;
 }
 
@@ -181,7 +183,7 @@ find_calls(Node *node, void *calls)
 	return expression_tree_walker(node, find_calls, calls);
 }
 
-/* Returns the OIDs of the functions that a view's query calls, also for operators, in order. */
+/* Returns the OIDs of the user-defined functions that a view calls, also for operators. */
 static List *
 view_calls(Oid relid)
 {
@@ -191,6 +193,28 @@ view_calls(Oid relid)
 	(void) find_calls((Node *) copyObject(get_view_query(rel)), &calls);
 	table_close(rel, NoLock);
 	return calls;
+}
+
+/*
+ * Any role that can create objects on the path could have captured a name, so a copy may depend
+ * only on clones and on what the original does.  Built-in objects have no dependencies, so only the
+ * calls show that one has taken the place of another operator.
+ */
+static bool
+is_faithful_copy(Oid copy, Oid original)
+{
+	ObjectAddresses *allowed = new_object_addresses();
+
+	foreach_ptr(const ObjectAddress, object, view_dependencies(original))
+		add_exact_object_address(object, allowed);
+	foreach_ptr(const ObjectAddress, object, view_dependencies(copy))
+	{
+		if (!object_address_present(object, allowed) &&
+			(!is_objectclass_supported(object->classId) ||
+			 get_object_namespace(object) != get_rel_namespace(copy)))
+			return false;
+	}
+	return equal(view_calls(copy), view_calls(original));
 }
 
 /* The names in the source schema are printed without it, and then find their clones first. */
@@ -217,9 +241,7 @@ create_view(void *arg)
 	identity_restore(&script);
 	identity_restore(&caller);
 	view = get_relname_relid(name, cloner->origin->schema);
-
-	/* Any role that can create objects on the path could have captured an operator. */
-	if (!equal(view_calls(view), view_calls(cloner->relid)))
+	if (!is_faithful_copy(view, cloner->relid))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("a copy of view \"%s\" would call other functions or operators", name));

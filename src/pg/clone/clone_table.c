@@ -162,7 +162,7 @@ clone_push_snapshot(List *relids)
 	}
 	CommandCounterIncrement();
 	PushActiveSnapshot(GetTransactionSnapshot());
-	lock_lake_tables(changed, false);
+	lock_catalog_entries(changed);
 	PopActiveSnapshot();
 	PushActiveSnapshot(GetTransactionSnapshot());
 }

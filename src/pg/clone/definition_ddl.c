@@ -31,7 +31,6 @@
 #include "pg/functions/load/new_table.h"
 #include "pg/table_syntax/table_script.h"
 #include "pg/util/compat.h"
-#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 #include "pg/util/try.h"
@@ -141,14 +140,16 @@ is_behind(Oid sequence, int64 value)
 	return sequence_limits(sequence)->seqincrement > 0 ? next < value : next > value;
 }
 
-/* Unlike setval(), this rolls back, and cannot undo a concurrent nextval(). */
+/*
+ * Without the lock, setval() could undo a concurrent nextval().  Keeping it, as ALTER SEQUENCE
+ * would, deadlocks with a writer that inserts into two tables.
+ */
 void
 definition_advance_sequences(const Definition *table, const Definition *other)
 {
 	foreach_ptr(const CloneColumn, column, table->columns)
 	{
 		const CloneColumn *twin = definition_column(other, column->name);
-		SavedIdentity caller;
 		int64		value;
 
 		if (!OidIsValid(column->sequence) || twin == NULL || !OidIsValid(twin->sequence))
@@ -162,11 +163,10 @@ definition_advance_sequences(const Definition *table, const Definition *other)
 					errmsg("permission denied for sequence %s", get_rel_name(column->sequence)),
 					errdetail("A merge needs UPDATE on it, to skip the values that the clone has used."));
 		LockRelationOid(column->sequence, ShareRowExclusiveLock);
-		caller = identity_begin_work(relation_owner(column->sequence));
 		if (is_behind(column->sequence, value))
-			ddl_run(psprintf("ALTER SEQUENCE %s RESTART %lld",
-							 ddl_quoted_name(column->sequence), (long long) value));
-		identity_restore(&caller);
+			(void) DirectFunctionCall3(setval3_oid, ObjectIdGetDatum(column->sequence),
+									   Int64GetDatum(value), BoolGetDatum(false));
+		UnlockRelationOid(column->sequence, ShareRowExclusiveLock);
 	}
 }
 
@@ -185,6 +185,7 @@ find_column(Oid relid, const CloneColumn *column)
 	return attnum;
 }
 
+/* copy_default() supplies the expression. */
 static void
 append_column(StringInfo sql, const CloneColumn *column)
 {
@@ -202,7 +203,7 @@ append_column(StringInfo sql, const CloneColumn *column)
 						 attribute->attidentity == ATTRIBUTE_IDENTITY_ALWAYS ?
 						 "ALWAYS" : "BY DEFAULT");
 	else if (attribute->attgenerated)
-		appendStringInfo(sql, " GENERATED ALWAYS AS (%s) %s", column->expression,
+		appendStringInfo(sql, " GENERATED ALWAYS AS (NULL) %s",
 						 column->field != NULL ? "STORED" : "VIRTUAL");
 }
 

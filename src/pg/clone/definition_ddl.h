@@ -36,7 +36,7 @@ extern void definition_add_column(Oid relid, const CloneColumn *column, LakeJson
 /* Gives such a column its default, NOT NULL constraint and comment. */
 extern void definition_complete_column(Oid relid, const CloneColumn *column);
 
-/* Moves the sequences of a table forward to those of the other table's columns. */
+/* Moves the sequences of a table forward to those of the other's columns, as setval() does. */
 extern void definition_advance_sequences(const Definition *table, const Definition *other);
 
 /* Revokes what default privileges have granted on a new table or view, and its sequences. */

@@ -201,7 +201,7 @@ find_table_conflict(const TableMerge *merge)
 
 	if (target->kind == TARGET_UNRELATED)
 		return OidIsValid(target->relid) ?
-			"The source schema has created or replaced its table of this name." :
+			"It does not descend from the table that has its name in the source schema." :
 			"The source has been dropped or renamed.";
 	if (target->kind == TARGET_REPLACED && merge_rows_changed(merge->rows.source, target->base_id))
 		return "It has been replaced in the clone, and changed in the source.";
@@ -413,7 +413,7 @@ merge_tables(FunctionCallInfo fcinfo, List *relids, const SchemaOrigin *origin)
 	/* A copy of the database could not purge the clones' old lake tables. */
 	catalog_identity_check();
 	PushActiveSnapshot(GetTransactionSnapshot());
-	lock_lake_tables(relids, false);
+	lock_catalog_entries(relids);
 	foreach_oid(relid, relids)
 	{
 		TableMerge *merge = begin_merge(relid, origin);
@@ -428,7 +428,7 @@ merge_tables(FunctionCallInfo fcinfo, List *relids, const SchemaOrigin *origin)
 			sources = lappend_oid(sources, merge->target.relid);
 	}
 	renew_snapshot();
-	lock_lake_tables(sources, false);
+	lock_catalog_entries(sources);
 	foreach_ptr(TableMerge, merge, merges)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(work);

@@ -81,7 +81,7 @@ merge_target_by_name(const Definition *table, const SchemaOrigin *origin)
 		target.relid = InvalidOid;
 	else if (!OidIsValid(relid))
 		target.kind = base == NULL ? TARGET_NEW : TARGET_UNRELATED;
-	else if (base != NULL && has_uuid(relid, base->uuid))
+	else if (hold == NULL && base != NULL && has_uuid(relid, base->uuid))
 		return (MergeTarget) {TARGET_REPLACED, relid, base->snapshot_id, true, origin};
 	return target;
 }

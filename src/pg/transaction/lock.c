@@ -289,8 +289,8 @@ compare_keys(const ListCell *a, const ListCell *b)
 	return entry_compare(lfirst(a), lfirst(b));
 }
 
-void
-lock_lake_tables(List *relids, bool nowait)
+static List *
+open_in_lock_order(List *relids)
 {
 	List	   *relations = NIL;
 	ListCell   *cell;
@@ -300,8 +300,32 @@ lock_lake_tables(List *relids, bool nowait)
 											   GetActiveSnapshot()));
 	/* Use the order in which commits lock, to avoid deadlocks with them. */
 	list_sort(relations, compare_keys);
-	foreach(cell, relations)
-		lock_exclusively(lfirst(cell), nowait);
+	return relations;
+}
+
+void
+lock_lake_tables(List *relids, bool nowait)
+{
+	foreach_ptr(const LakeRelation, relation, open_in_lock_order(relids))
+		lock_exclusively(relation, nowait);
+}
+
+void
+lock_catalog_entries(List *relids)
+{
+	List	   *relations = open_in_lock_order(relids);
+
+	foreach_ptr(const LakeRelation, relation, relations)
+	{
+		(void) writer_lock_share(relation->key);
+		lock_to_write(relation);
+	}
+	foreach_ptr(const LakeRelation, relation, relations)
+	{
+		if (!lock_wait_entry(relation, false, relation_commit_stats(relation)))
+			throw_unavailable(relation);
+		check_unchanged(relation, latest_version(relation));
+	}
 }
 
 /* ---- statements ---- */

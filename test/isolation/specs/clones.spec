@@ -33,6 +33,7 @@ session s2
 setup				{ SELECT FROM lake.pins(); SET client_min_messages = warning; }
 step s2_begin		{ BEGIN; }
 step s2_same_row	{ UPDATE t SET v = v + 20 WHERE id = 1; }
+step s2_lock_row	{ SET LOCAL lakefdw.write_lock = key; UPDATE t SET v = 5 WHERE id = 2; }
 step s2_insert		{ INSERT INTO t VALUES (3, 0); }
 step s2_in_clone	{ INSERT INTO a VALUES (4, 0); }
 step s2_expire
@@ -74,3 +75,6 @@ permutation s1_clone s1_change s1_snapshot s2_in_clone s1_merge s1_commit s3_clo
 # A second merge waits, and sees the result of the first.
 permutation s1_clone s1_change s1_begin s1_merge s2_merge_a s1_commit s3_source
 permutation s1_clone s1_change s2_sibling s1_begin s1_merge s2_merge_b s1_commit s3_source
+
+# Waiting for an open writer would deadlock if that went on to another table of the merge.
+permutation s1_clone s1_change s2_begin s2_lock_row s1_merge s2_commit s3_source
