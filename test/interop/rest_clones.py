@@ -72,6 +72,10 @@ def check_duckdb(run):
     duckdb.run("USE shop.public")
     for version in 2, 3:
         pair = SharedClone(duckdb, f"duckdb_clone{version}", check_equal, version)
+        # It would put its delete file in the source's directory, beside the data file.
+        pair.expect_refusal("rewrite-all", duckdb.increment, pair.clone)
+        rest_scenario.run(f"""SELECT lake.rewrite_data_files('{pair.clone}',
+                              options => '{{"rewrite-all": true}}')""")
         pair.change_and_merge()
         pair.expect_refusal("a clone shares its files", duckdb.drop, pair.source)
         with pair.cleaning(pair.clone):

@@ -182,9 +182,14 @@ check_location(void *arg, TableFileKind kind, const char *location, int64 size)
 	ObjectStore *store = relation->store;
 	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake file path");
 
-	/* A clone can read the source's directory, but must not gain the later files there. */
+	/*
+	 * A clone can read the source's directory, but must not gain the later files there.  DuckDB
+	 * puts a delete file beside its data file, where the source would remove it as an orphan.
+	 */
 	if (iceberg_is_clone(relation->table) && !lake_store_owns(store, arena, location))
-		lake_throw(LAKE_ERROR_DENIED, "a commit cannot add a file of the source to a clone");
+		lake_throw_hint(LAKE_ERROR_DENIED,
+						"Make the change in SQL, or repeat it after lake.rewrite_data_files() with the option rewrite-all.",
+						"a commit to a clone cannot add a file in the directory of its source");
 	if (!has_privs_of_role(GetUserId(), relation->server->owner))
 		(void) lake_store_new_path(store, arena, location);
 	if (!lake_store_allows(store, arena, lake_store_canonical(store, arena, location)) &&
