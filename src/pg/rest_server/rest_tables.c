@@ -20,6 +20,7 @@
 #include "base/text.h"
 #include "catalogs/file_catalog.h"
 #include "iceberg/update/rest_updates.h"
+#include "iceberg/update/table_copy.h"
 #include "io/http/digest.h"
 #include "io/uncommitted_files.h"
 #include "pg/catalog/registry.h"
@@ -82,7 +83,7 @@ static const char *
 result_for_writer(LakeRelation *relation)
 {
 	(void) client_lease_renew(relation, false);
-	if (relation->table->current_snapshot == NULL)
+	if (relation->table->current_snapshot == NULL || iceberg_is_clone(relation->table))
 		(void) lake_try(create_data_directory, relation);
 	return rest_table_result(relation->table);
 }
