@@ -385,10 +385,11 @@ typedef struct TableFormat
 	const TableUpdates *(*create) (LakeArena *arena, const TableCreation *creation);
 
 	/*
-	 * Optional.  Returns the updates, in arena, that create a table at location with the
-	 * definition and the files of a version of this one.  Its first snapshot has that version's
-	 * id.  If version is NULL, the new table is empty and independent.  Performs no I/O.  Throws
-	 * UNSUPPORTED for obsolete forms of metadata.
+	 * Optional.  Returns the updates, in arena, that create a table at
+	 * location with the definition and the files of a version of this one.
+	 * Its first snapshot has that version's id.  If version is NULL, the new
+	 * table is empty and independent.  Performs no I/O.  Throws UNSUPPORTED
+	 * for obsolete forms of metadata.
 	 */
 	const TableUpdates *(*copy) (LakeArena *arena, const LakeTable *table,
 								 const LakeVersion *version, const char *location);

@@ -71,7 +71,10 @@ placement_check(const CleanupTable *table, const char *location, OverlapScope sc
 
 	reject(table, other_tables_find(table, scope));
 
-	/* The directory of a table that is registered again can be read by its clones. */
+	/*
+	 * The directory of a table that is registered again can be read by its
+	 * clones.
+	 */
 	if (scope != OVERLAP_NESTED || holds_on(table->uuid) == NIL)
 		reject(table, other_tables_find_import(table));
 	foreach_ptr(const char, directory, table->directories)

@@ -127,7 +127,10 @@ read_constraints(Definition *definition)
 		else if (form->contype != CONSTRAINT_CHECK)
 			continue;
 
-		/* pg_get_constraintdef() uses the transaction's snapshot, and could return null. */
+		/*
+		 * pg_get_constraintdef() uses the transaction's snapshot, and could
+		 * return null.
+		 */
 		if (IsolationUsesXactSnapshot() &&
 			system_row(ConstraintRelationId, ConstraintOidIndexId, form->oid,
 					   GetActiveSnapshot()) == NULL)

@@ -70,7 +70,10 @@ merge_target_by_name(const Definition *table, const SchemaOrigin *origin)
 	if (hold != NULL && OidIsValid(relid) && obstacle == NULL && has_uuid(relid, hold->source_uuid))
 		return cloned_target(table, hold, relid, origin);
 
-	/* The digest can differ after an upgrade, so it must never cause an overwrite. */
+	/*
+	 * The digest can differ after an upgrade, so it must never cause an
+	 * overwrite.
+	 */
 	if (is_original(hold, base))
 		target.has_changes = merge_rows_changed(relation, hold->snapshot_id);
 	if (obstacle != NULL && target.has_changes)

@@ -198,7 +198,7 @@ forget_dropped_schemas(void)
 	{
 		HeapTuple	row = object->classId != NamespaceRelationId ? NULL :
 			system_row(NamespaceRelationId, NamespaceOidIndexId, object->objectId,
-					   GetActiveSnapshot());
+				   GetActiveSnapshot());
 
 		if (row != NULL)
 			rename_schema(NameStr(((Form_pg_namespace) GETSTRUCT(row))->nspname), NULL);

@@ -30,8 +30,8 @@ typedef struct RowSetSource
 	TaskDifference *difference;
 
 	/*
-	 * If this is not the table that is being changed, the schema of that, and the counterparts
-	 * of its fields in this one.  Otherwise NULL.
+	 * If this is not the table that is being changed, the schema of that, and
+	 * the counterparts of its fields in this one.  Otherwise NULL.
 	 */
 	const LakeSchema *target_schema;
 	const LakeField *counterparts;

@@ -183,8 +183,9 @@ check_location(void *arg, TableFileKind kind, const char *location, int64 size)
 	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake file path");
 
 	/*
-	 * A clone can read the source's directory, but must not gain the later files there.  DuckDB
-	 * puts a delete file beside its data file, where the source would remove it as an orphan.
+	 * A clone can read the source's directory, but must not gain the later
+	 * files there.  DuckDB puts a delete file beside its data file, where the
+	 * source would remove it as an orphan.
 	 */
 	if (iceberg_is_clone(relation->table) && !lake_store_owns(store, arena, location))
 		lake_throw_hint(LAKE_ERROR_DENIED,

@@ -329,7 +329,7 @@ replaced_groups_are_freed(LakeArena *arena)
 
 		hudi_replay_add(replay, i,
 						&(HudiCommit) {.write_count = 1, .writes = &write,
-						.replacement_count = 1, .replacements = &replaced});
+									   .replacement_count = 1, .replacements = &replaced});
 	}
 	CHECK(lake_arena_size(owner) < (size_t) count * 64);
 }

@@ -139,7 +139,11 @@ main_retains_snapshots_by_age_and_count(LakeArena *arena)
 		{MAIN, "", 9000, 5, "6 7 8 |"},
 		{MAIN, "", 9000, 1000000, "6 7 8 |"},
 		{MAIN, "", 7000, 2, "1 2 3 6 |"},
-		/* A cherry-pick of the recent snapshot 8 needs 2, but an explicit cutoff is literal. */
+
+		/*
+		 * A cherry-pick of the recent snapshot 8 needs 2, but an explicit
+		 * cutoff is literal.
+		 */
 		{MAIN, "\"history.expire.max-snapshot-age-ms\":\"7000\"", 0, 0, "1 |"},
 		{MAIN, "", 3000, 0, "1 2 |"},
 		{MAIN, "\"history.expire.max-snapshot-age-ms\":\"0\"", 0, 0,
