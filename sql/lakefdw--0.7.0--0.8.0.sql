@@ -50,7 +50,10 @@ END
 $$;
 
 ALTER TABLE lake.table_directories DROP CONSTRAINT table_directories_kind_check,
-  ADD CHECK (kind IN ('owned', 'registered', 'borrowed', 'read', 'confined', 'imported'));
+  ADD CHECK (kind IN ('owned', 'registered', 'borrowed', 'read', 'confined', 'imported')),
+  ADD manifest_list text;
+COMMENT ON COLUMN lake.table_directories.manifest_list IS
+  'for a directory of a clone''s source, the snapshot whose files the clone may read';
 COMMENT ON COLUMN lake.table_directories.kind IS
   'owned or registered if the table may delete files there, otherwise borrowed, read, confined or imported';
 

@@ -935,7 +935,8 @@ CREATE TABLE lake.table_directories (
   kind text NOT NULL
     CHECK (kind IN ('owned', 'registered', 'borrowed', 'read', 'confined', 'imported')),
   path_map text,
-  route text
+  route text,
+  manifest_list text
 );
 COMMENT ON TABLE lake.table_directories IS
   'directories in which each lake table may delete files, or which it reads';
@@ -953,6 +954,8 @@ COMMENT ON COLUMN lake.table_directories.path_map IS
   'option path_map of the foreign table';
 COMMENT ON COLUMN lake.table_directories.route IS
   'digest of the endpoints through which the server has listed the directory';
+COMMENT ON COLUMN lake.table_directories.manifest_list IS
+  'for a directory of a clone''s source, the snapshot whose files the clone may read';
 CREATE INDEX table_directories_path ON lake.table_directories (directory);
 CREATE INDEX table_directories_name ON lake.table_directories (table_namespace, table_name);
 SELECT pg_extension_config_dump('lake.table_directories', '');

@@ -150,7 +150,9 @@ SELECT json_build_object('requirements', '[]'::json, 'updates', ARRAY[json_build
       'summary', '{"operation": "append"}'::json))]) AS request
   FROM lake.snapshots('fresh2') ORDER BY committed_at DESC LIMIT 1 \gset
 SET ROLE regress_clone;
+\set VERBOSITY sqlstate
 SELECT lake.rest_request('POST', '/v1/namespaces/clone/tables/mine', :'request');
+\set VERBOSITY default
 RESET ROLE;
 
 -- A role's views and constraints do not gain the privileges of whoever clones or merges them.

@@ -82,6 +82,18 @@ DROP TABLE a;
 :delete
 TABLE b;
 SELECT lake.merge_table('b');
+
+-- Clients cannot drop a source that is not managed either.
+CREATE FOREIGN TABLE mapped (n int) SERVER clone_files OPTIONS (create_if_missing 'true');
+INSERT INTO mapped VALUES (1);
+SELECT lake.clone_table('mapped', 'of_mapped');
+SELECT lake.rest_request('DELETE', '/v1/namespaces/clone_files/tables/mapped');
+DROP FOREIGN TABLE mapped;
+DELETE FROM lake.iceberg_tables WHERE catalog_name = 'clone_files' AND table_name = 'mapped';
+SELECT FROM lake.drop_table('clone_files', 'clone_files.mapped', purge => true);
+:delete
+TABLE of_mapped;
+
 DROP SCHEMA clone_files CASCADE;
 :delete
 :delete

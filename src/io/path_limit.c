@@ -11,6 +11,8 @@ struct PathLimit
 {
 	BytesMap	readable;
 	BytesMap	writable;
+	BytesMap	shared;			/* PathShares by path */
+	BytesMap	shares;			/* and by root */
 };
 
 PathLimit *
@@ -20,7 +22,32 @@ path_limit_create(LakeArena *arena)
 
 	bytes_map_init(&limit->readable, arena);
 	bytes_map_init(&limit->writable, arena);
+	bytes_map_init(&limit->shared, arena);
+	bytes_map_init(&limit->shares, arena);
 	return limit;
+}
+
+/* Returns the value of a path or of its nearest parent, or NULL. */
+static void *
+find_prefix(const BytesMap *paths, const char *path)
+{
+	void	   *value = NULL;
+
+	if (paths->count == 0)
+		return NULL;
+	for (LakeBytes prefix = text_as_bytes(path); prefix.len > 0 && value == NULL; prefix.len--)
+	{
+		if (path[prefix.len] == '/' || path[prefix.len] == '\0')
+			value = bytes_map_find(paths, prefix);
+	}
+	return value;
+}
+
+static bool
+allows_unshared(const PathLimit *limit, const char *path, PathAccess access)
+{
+	return find_prefix(&limit->writable, path) != NULL ||
+		(access == PATH_READ && find_prefix(&limit->readable, path) != NULL);
 }
 
 void
@@ -28,22 +55,43 @@ path_limit_add(PathLimit *limit, const char *path, PathAccess access)
 {
 	BytesMap   *paths = access == PATH_WRITE ? &limit->writable : &limit->readable;
 
-	if (!path_limit_allows(limit, path, access))
+	if (!allows_unshared(limit, path, access))
 		bytes_map_add(paths, text_as_bytes(lake_strdup(paths->arena, path)), limit);
+}
+
+void
+path_limit_share(PathLimit *limit, const char *path, const char *root)
+{
+	LakeArena  *arena = limit->shares.arena;
+	PathShare  *share = bytes_map_find(&limit->shares, text_as_bytes(root));
+
+	if (share == NULL)
+	{
+		share = lake_alloc(arena, sizeof *share);
+		share->root = lake_strdup(arena, root);
+		bytes_map_add(&limit->shares, text_as_bytes(share->root), share);
+	}
+	if (bytes_map_find(&limit->shared, text_as_bytes(path)) == NULL)
+		bytes_map_add(&limit->shared, text_as_bytes(lake_strdup(arena, path)), share);
+}
+
+size_t
+path_limit_share_count(const PathLimit *limit)
+{
+	return limit == NULL ? 0 : limit->shares.count;
+}
+
+PathShare *
+path_limit_find_share(const PathLimit *limit, const char *path)
+{
+	PathShare  *share = limit == NULL ? NULL : find_prefix(&limit->shared, path);
+
+	return share == NULL || allows_unshared(limit, path, PATH_READ) ? NULL : share;
 }
 
 bool
 path_limit_allows(const PathLimit *limit, const char *path, PathAccess access)
 {
-	if (limit == NULL)
-		return true;
-	for (LakeBytes prefix = text_as_bytes(path); prefix.len > 0; prefix.len--)
-	{
-		if (path[prefix.len] != '/' && path[prefix.len] != '\0')
-			continue;
-		if (bytes_map_find(&limit->writable, prefix) != NULL ||
-			(access == PATH_READ && bytes_map_find(&limit->readable, prefix) != NULL))
-			return true;
-	}
-	return false;
+	return limit == NULL || (access == PATH_READ && find_prefix(&limit->shared, path) != NULL) ||
+		allows_unshared(limit, path, access);
 }

@@ -291,6 +291,70 @@ lake_store_allows(ObjectStore *store, LakeArena *arena, const char *path)
 	return false;
 }
 
+char *
+lake_store_trusted_path(ObjectStore *store, LakeArena *arena, const char *path)
+{
+	const LakePathRules *rules = store->rules;
+	size_t		count = (size_t) rules->allowed_count;
+	const char *top = location_parent(arena, path);
+
+	while (top[0] != '\0' && !names_contain(rules->allowed, count, top) &&
+		   !names_contain(rules->allowed, count, location_parent(arena, top)))
+		top = location_parent(arena, top);
+	return lake_printf(arena, "%s%s", lake_store_real_path(store, arena, top), path + strlen(top));
+}
+
+/* ---- shares ---- */
+
+static PathShare *
+find_share(ObjectStore *store, LakeArena *arena, const char *path)
+{
+	if (!path_limit_allows(store->limit, path, PATH_READ))
+		path = lake_store_trusted_path(store, arena, path);
+	return path_limit_find_share(store->limit, path);
+}
+
+static _Noreturn void
+reject_alias(const char *path)
+{
+	lake_throw(LAKE_ERROR_DENIED,
+			   "\"%s\" resolves to a path outside the allowed directories of the table", path);
+}
+
+PathShare *
+lake_store_find_share(ObjectStore *store, LakeArena *arena, const char *location)
+{
+	PathCandidates candidates;
+	PathShare  *share;
+
+	if (path_limit_share_count(store->limit) == 0)
+		return NULL;
+	(void) lake_store_resolve(store, arena, location, &candidates);
+	share = find_share(store, arena, candidates.paths[0]);
+
+	/* Percent-decoding must not lead into a share, nor out of it. */
+	for (int i = 1; i < candidates.count; i++)
+	{
+		if (find_share(store, arena, candidates.paths[i]) != share)
+			reject_alias(location);
+	}
+	return share;
+}
+
+void
+lake_store_check_link(ObjectStore *store, const char *path, const char *real)
+{
+	const PathShare *share;
+	LakeArena  *scratch;
+
+	if (strcmp(path, real) == 0 || (share = path_limit_find_share(store->limit, real)) == NULL)
+		return;
+	scratch = lake_arena_create(store->arena, "lake file path");
+	if (find_share(store, scratch, path) != share)
+		reject_alias(path);
+	lake_arena_destroy(scratch);
+}
+
 /* ---- directories ---- */
 
 COMPARE_BY_STRING(compare_entries, LakeListEntry, name);

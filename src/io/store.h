@@ -100,6 +100,19 @@ extern uint64_t lake_store_identify(ObjectStore *store, LakeArena *arena, const 
 /* Is the location within the writable part of the store's limit, however it is decoded? */
 extern bool lake_store_owns(ObjectStore *store, LakeArena *arena, const char *location);
 
+/*
+ * Like lake_store_real_path(), but follows only the links that no table's writer can redirect:
+ * those that lead to an allowed directory, or to a namespace directly inside one.
+ */
+extern char *lake_store_trusted_path(ObjectStore *store, LakeArena *arena, const char *path);
+
+/* Returns the share of the store's limit that contains a location, or NULL.  Throws DENIED. */
+extern PathShare *lake_store_find_share(ObjectStore *store, LakeArena *arena,
+										const char *location);
+
+/* For backends: throws DENIED if a link has led from outside a share to a real path within it. */
+extern void lake_store_check_link(ObjectStore *store, const char *path, const char *real);
+
 /* Returns the path that a new file at this location would get. */
 extern const char *lake_store_new_path(ObjectStore *store, LakeArena *arena,
 									   const char *location);

@@ -74,18 +74,26 @@ def bench_merge(server, clone):
 def bench_files(server):
     clone_sql, drop = "SELECT lake.clone_table('many_files', 'many_clone')", "DROP TABLE many_clone"
     create_sql = "CREATE TABLE many_clone (LIKE many_files) USING iceberg"
-    scale.create_large(server, "many_files", 100000)
+    scale.create_large(server, "many_files")
 
     # The old connection has cached the metadata from before the files were added.
     server = Server()
     server.run("SET lakefdw.default_server = scale")
     clone, create = medians(lambda: time_and_undo(server, clone_sql, drop),
                             lambda: time_and_undo(server, create_sql, drop))
-    show("clone, 100,000 files", clone, "CREATE", create, "<= 3")
+    show(f"clone, {scale.FILES:,} files", clone, "CREATE", create, "<= 3")
     server.run(clone_sql)
     update, merge = time_merge(server, "UPDATE many_clone SET v = v + 2 WHERE day = -1 AND id = -1",
                                "merge_table('many_clone')")
-    show("merge one row, 100,000 files", merge, "budget", clone + 2 * update, "none")
+    show(f"merge one row, {scale.FILES:,} files", merge, "budget", clone + 2 * update, "none")
+
+    # A manifest that the clone has rewritten is checked against the source's, once in a session.
+    lookup = "SELECT * FROM %s WHERE day = -1"
+    for table in "many_clone", "many_files":
+        server.run(f"DELETE FROM {table} WHERE day = 1")
+    clone, source = medians(lambda: Server().run(lookup % "many_clone")[0],
+                            lambda: Server().run(lookup % "many_files")[0])
+    show("first lookup after a DELETE on a clone", clone, "source", source, "none")
 
 
 def measure(server):

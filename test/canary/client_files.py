@@ -52,6 +52,9 @@ class Table:
             server, = admin.column("SELECT srvname FROM pg_foreign_server")
             admin.run(f"""CREATE FOREIGN TABLE {self.name} (v text) SERVER {server}
                           OPTIONS (create_if_missing 'true'); GRANT ALL ON {self.name} TO client""")
+        self.fill(session, value)
+
+    def fill(self, session, value):
         self.root = self.metadata().parent.parent
         # The long path leaves room for another one in the manifest.
         properties = {"write.manifest.compression-codec": "uncompressed"}
@@ -60,8 +63,10 @@ class Table:
         admin.run("SELECT lake.set_properties(%s, %s)", self.name, json.dumps(properties))
         session.run(f"INSERT INTO {self.name} VALUES ('{value}'), ('{value}')")
         self.data, self.manifest, self.manifest_list = map(pathlib.Path, admin.run(
-            "SELECT file_path, path, manifest_list FROM lake.files(%s), lake.manifests(%s), lake.snapshots(%s)",
-            *[self.name] * 3)[0])
+            """SELECT data_file ->> 'file_path', path, manifest_list
+               FROM lake.entries(%s) e JOIN lake.snapshots(%s) s USING (snapshot_id)
+               JOIN lake.manifests(%s) ON added_snapshot_id = snapshot_id
+               ORDER BY e.sequence_number DESC""", *[self.name] * 3)[0])
 
     def metadata(self):
         return pathlib.Path(*admin.column("SELECT metadata_location FROM lake.iceberg_tables WHERE table_name = %s", self.name))
@@ -79,6 +84,13 @@ class Table:
 
     def name_data(self, path):
         replace(self.manifest, self.data, str(path).rjust(len(str(self.data)), "/"))
+
+
+class Clone(Table):
+    def __init__(self, source):
+        self.name = f"t{next(numbers)}"
+        client.run(f"SELECT lake.clone_table('{source.name}', '{self.name}')")
+        self.fill(client, "public")
 
 
 def replace(file, old, new):
@@ -305,6 +317,40 @@ def check_other_server():
         INSERT INTO lake.table_directories VALUES ('taken', '.', '{table.root}/metadata', '{victim.root}', 'confined');
         TABLE {table.name}""", message="allowed")
     admin.run("ROLLBACK")
+
+
+def link_directory(clone, source):
+    link(clone.root / "alias", source.manifest_list.parent)
+    replace(clone.metadata(), clone.manifest_list, clone.root / "alias" / source.manifest_list.name)
+
+
+LATER_FILES = {
+    "data file": lambda clone, source: clone.name_data(source.data),
+    "path_map": lambda clone, source: clone.name_data("/alias" / source.data.relative_to(WAREHOUSE)),
+    "manifest list": lambda clone, source: replace(clone.metadata(), clone.manifest_list, source.manifest_list),
+    "manifest": lambda clone, source: shutil.copy(source.manifest_list, clone.manifest_list),
+    "linked data file": lambda clone, source: link(clone.data, source.data),
+    "linked list": lambda clone, source: link(clone.manifest_list, source.manifest_list),
+    "linked metadata": lambda clone, source: link(clone.metadata(), source.metadata()),
+    "linked directory": link_directory,
+}
+
+
+def check_later_files(label, forge):
+    """Neither a forged clone nor a clone of that reads what the source has gained since."""
+    source = Table(admin)
+    admin.run(f"GRANT ALL ON {source.name} TO client")
+    clone = Clone(source)
+    inner = Clone(clone)
+    admin.run(f"REVOKE ALL ON {source.name} FROM client")
+    source.fill(admin, "secret")
+    admin.run(f"TABLE {source.name}")
+    forge(clone, source)
+    outcome = admin.attempt(f"TABLE {clone.name}")
+    check(f"later {label}", any(text in str(outcome.error) for text in (DENIED, "cloned snapshot")), outcome)
+    for table, sql in itertools.product((inner, clone), OPERATIONS):
+        outcome = admin.attempt(sql.replace("@", table.name))
+        check(f"later {label}: {sql}", "secret" not in str(outcome), outcome)
 
 
 def check_clones():
@@ -546,6 +592,8 @@ def main():
     check_encoded_move()
     check_other_server()
     check_clones()
+    for label, forge in LATER_FILES.items():
+        check_later_files(label, forge)
     check_record_survives()
     for label, forge in FORGERIES.items():
         check_forgery(label, forge)

@@ -326,7 +326,7 @@ read_manifest(ExpiredFiles *search, const char *path, bool is_expired)
 		lake_context_pop(&errctx);
 		return false;
 	}
-	entries = entry_iterator_create(search->scratch, avro, &manifest,
+	entries = entry_iterator_create(search->scratch, search->store, avro, &manifest,
 									is_expired ? ENTRIES_FILE : 0);
 	while ((entry = entry_iterator_next(entries)) != NULL)
 	{

@@ -14,6 +14,7 @@
 #include "iceberg/manifest/manifest_entries.h"
 #include "iceberg/manifest/manifest_spec.h"
 #include "iceberg/manifest/partition_tuple.h"
+#include "iceberg/manifest/shared_files.h"
 #include "iceberg/metadata/iceberg_table.h"
 
 #define DATA_FILE_ID 2
@@ -104,6 +105,7 @@ struct EntryIterator
 	int		   *type_fields;
 	ManifestSpec spec;
 	AvroReader *avro;
+	ReferenceCheck *check;		/* or NULL */
 	const AvroSlot *slots;		/* values of the current entry */
 	int64_t		next_row_id;	/* -1 if the manifest has no row IDs */
 	int			flags;
@@ -141,15 +143,16 @@ bind_type(EntryIterator *iter, LakeArena *arena)
 }
 
 EntryIterator *
-entry_iterator_create(LakeArena *arena, AvroReader *avro,
+entry_iterator_create(LakeArena *arena, ObjectStore *store, AvroReader *avro,
 					  const ManifestFile *manifest, int flags)
 {
 	EntryIterator *iter = lake_alloc(arena, sizeof *iter);
 
 	iter->manifest = manifest;
 	iter->avro = avro;
+	iter->check = shared_check_begin(store, arena, manifest->path);
 	iter->flags = flags;
-	iter->next_row_id = manifest == NULL ? -1 : manifest->first_row_id;
+	iter->next_row_id = manifest->first_row_id;
 	for (int i = 0; i < FIELD_COUNT; i++)
 	{
 		if ((flags & field_info[i].flag) == field_info[i].flag)
@@ -194,7 +197,7 @@ entry_iterator_open(LakeArena *arena, const LakeTable *table, ObjectStore *store
 									   manifest->length, AVRO_MANIFEST);
 	int			flags = ENTRIES_DELETED | ENTRIES_FILE |
 		(metrics ? ENTRIES_DELETE_SCOPE | ENTRIES_METRICS : 0);
-	EntryIterator *iter = entry_iterator_create(arena, avro, manifest, flags);
+	EntryIterator *iter = entry_iterator_create(arena, store, avro, manifest, flags);
 
 	(void) entry_iterator_project_partition(iter, arena, arena, table);
 	iter->type = type;
@@ -440,6 +443,7 @@ read_entry(EntryIterator *iter)
 		return false;
 	entry->path = avro_field_location(&iter->slots[iter->fields[FIELD_PATH]],
 									  field_info[FIELD_PATH].name);
+	shared_check_file(iter->check, entry->path);
 	if (status < STATUS_EXISTING || status > STATUS_DELETED)
 		entry_throw(entry, field_info[FIELD_STATUS].name,
 					"is not existing, added or deleted");

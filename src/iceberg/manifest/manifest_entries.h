@@ -29,10 +29,9 @@ typedef struct EntryIterator EntryIterator;
 
 /*
  * Creates an iterator in arena over a manifest from avro_field_open().
- * manifest is its borrowed manifest list entry; it may be NULL unless
- * ENTRIES_FILE or partitions are read.  The caller supplies the error context.
+ * manifest is its borrowed manifest list entry.  The caller supplies the error context.
  */
-extern EntryIterator *entry_iterator_create(LakeArena *arena, AvroReader *avro,
+extern EntryIterator *entry_iterator_create(LakeArena *arena, ObjectStore *store, AvroReader *avro,
 											const ManifestFile *manifest,
 											int flags);
 

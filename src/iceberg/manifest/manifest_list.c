@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/shared_files.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "io/backend.h"
 #include "io/file.h"
@@ -256,6 +257,7 @@ parse_list(LakeArena *arena, LakeArena *scratch, ObjectStore *store,
 		   const char *path)
 {
 	ManifestList *result = lake_alloc(arena, sizeof *result);
+	ReferenceCheck *check = shared_check_begin(store, scratch, path);
 	ListReader	list;
 	LakeBuffer	manifests;
 	const AvroSlot *slots;
@@ -277,6 +279,7 @@ parse_list(LakeArena *arena, LakeArena *scratch, ObjectStore *store,
 					   ICEBERG_MAX_MANIFEST_LIST_ENTRIES);
 		memset(&manifest, 0, sizeof manifest);
 		read_entry(&list, slots, &manifest);
+		shared_check_manifest(check, manifest.path);
 		buffer_append(&manifests, &manifest, sizeof manifest);
 	}
 	lake_context_pop(&context);
@@ -311,7 +314,7 @@ read_list(LakeArena *arena, ObjectStore *store, const char *path,
  * later.
  */
 static const ManifestFile *
-inline_list(LakeArena *arena, const IcebergSnapshot *snapshot, size_t *count)
+inline_list(LakeArena *arena, ObjectStore *store, const IcebergSnapshot *snapshot, size_t *count)
 {
 	ManifestFile *manifests;
 
@@ -319,6 +322,7 @@ inline_list(LakeArena *arena, const IcebergSnapshot *snapshot, size_t *count)
 	manifests = lake_alloc_array(arena, *count, sizeof *manifests);
 	for (size_t i = 0; i < *count; i++)
 	{
+		shared_check_root(store, arena, snapshot->manifests[i]);
 		manifests[i].path = snapshot->manifests[i];
 		manifests[i].length = -1;
 		manifests[i].spec_id = -1;
@@ -346,7 +350,8 @@ manifest_list_read(LakeArena *arena, ObjectStore *store,
 	LakeErrorContext context;
 
 	if (iceberg->manifest_list == NULL)
-		return inline_list(arena, iceberg, count);
+		return inline_list(arena, store, iceberg, count);
+	shared_check_root(store, arena, iceberg->manifest_list);
 	/* An old snapshot's list may have been deleted, so report its ID. */
 	snprintf(id, sizeof id, "%lld", (long long) snapshot->id);
 	lake_context_push(&context, "reading snapshot", id);

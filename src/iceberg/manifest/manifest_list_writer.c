@@ -117,10 +117,9 @@ count_of(const ManifestFile *row, int column)
 
 /* Sums the record counts of a manifest's live files. */
 static int64_t
-read_live_rows(LakeArena *arena, AvroReader *avro, const ManifestFile *row)
+read_live_rows(LakeArena *arena, ObjectStore *store, AvroReader *avro, const ManifestFile *row)
 {
-	EntryIterator *entries = entry_iterator_create(arena, avro, row,
-												   ENTRIES_FILE);
+	EntryIterator *entries = entry_iterator_create(arena, store, avro, row, ENTRIES_FILE);
 	const IcebergEntry *entry;
 	int64_t		total = 0;
 
@@ -165,7 +164,7 @@ complete_row(const ListWriter *list, ManifestFile *row)
 	if (row->spec_id == -1)
 		row->spec_id = manifest_spec_header_id(avro);
 	if (count_rows)
-		row->live_rows = read_live_rows(scratch, avro, row);
+		row->live_rows = read_live_rows(scratch, list->store, avro, row);
 	lake_context_pop(&context);
 	lake_arena_destroy(scratch);
 }

@@ -59,7 +59,7 @@ manifest_reader_open(LakeArena *arena, LakeArena *spec_arena,
 	AvroReader *avro = avro_field_open(arena, store, manifest->path,
 									   manifest->length, AVRO_MANIFEST);
 
-	reader->entries = entry_iterator_create(arena, avro, manifest,
+	reader->entries = entry_iterator_create(arena, store, avro, manifest,
 											ENTRIES_FILE | ENTRIES_DELETE_SCOPE);
 	reader->spec = entry_iterator_project_partition(reader->entries, arena,
 													spec_arena, table);

@@ -575,6 +575,8 @@ read_file(LakeArena *arena, ObjectStore *store, const char *location, bool missi
 	MetadataFile file = {0};
 
 	lake_context_push(&context, "reading table metadata", location);
+	if (lake_store_find_share(store, scratch, location) != NULL)
+		lake_throw(LAKE_ERROR_DENIED, "a clone cannot use the metadata files of its source");
 	input = missing_ok ? lake_file_find(store, scratch, location) :
 		lake_file_open(store, scratch, location, "metadata file");
 	if (input != NULL)

@@ -13,6 +13,7 @@
 #include "compute/transform.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_reader.h"
+#include "iceberg/manifest/shared_files.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/scan/column_bounds.h"
 #include "iceberg/scan/manifest_cache.h"
@@ -197,7 +198,10 @@ get_cache_entry(LakeArena *arena, ObjectStore *store, const LakeSnapshot *snapsh
 	LakeArena  *entry;
 
 	if (location != NULL)
+	{
+		shared_check_root(store, arena, location);
 		cached = lake_file_cache_lookup(store, arena, location, what, &status);
+	}
 	if (cached != NULL)
 		return cached;
 	entry = lake_arena_create(arena, "column estimates");

@@ -79,14 +79,11 @@ local_proc_path(char out[PROC_PATH_SIZE], int fd)
  * The allowed prefixes may themselves lead through symbolic links, which can
  * appear or change at any time.  This allocates nothing, so it cannot throw.
  */
-bool
-local_is_allowed(LocalStore *local, const char *real)
+static bool
+is_allowed(LocalStore *local, const char *real)
 {
 	const LakePathRules *rules = local->backend.store->rules;
 	char		root[PATH_MAX];
-
-	if (!path_limit_allows(local->backend.store->limit, real, PATH_READ))
-		return false;
 
 	/* A prefix of a real path has no links, so it need not be resolved. */
 	for (int i = 0; i < rules->allowed_count; i++)
@@ -132,7 +129,7 @@ check_real_path(LocalStore *local, int fd, const char *suffix, PathAccess access
 		store_error_set(error, LAKE_ERROR_DENIED,
 						"\"%s\" resolves to a path outside the allowed directories of the table",
 						path);
-	else if (!local_is_allowed(local, real))
+	else if (!is_allowed(local, real))
 		store_error_set(error, LAKE_ERROR_DENIED,
 						"\"%s\" resolves to \"%s\", outside the allowed directories: %s",
 						path, real, path_rules_describe(store->rules, allowed, sizeof allowed));

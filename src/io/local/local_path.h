@@ -46,9 +46,6 @@ extern _Noreturn void local_throw_write(int errnum, const char *what,
 /* Formats the path in /proc that refers to a file descriptor. */
 extern void local_proc_path(char out[PROC_PATH_SIZE], int fd);
 
-/* Is a real path below the real path of an allowed prefix? */
-extern bool local_is_allowed(LocalStore *local, const char *real);
-
 /* Gets the real path of fd, opened as path, and checks that it is allowed. */
 extern bool local_check_fd(LocalStore *local, int fd, const char *path,
 						   char real[PATH_MAX], StoreError *error);

@@ -100,6 +100,7 @@ resolve_path(LocalStore *local, Handle *handle,
 	}
 	if (!local_check_fd(local, handle->path_fd, path, real, &error))
 		store_error_throw(&error);
+	lake_store_check_link(local->backend.store, path, real);
 	if (fstat(handle->path_fd, status) < 0)
 		local_throw_errno(errno, "stat", path);
 	return true;
@@ -213,6 +214,9 @@ static const char *
 resolve_directory(LocalStore *local, const char *path, size_t len)
 {
 	ResolvedDirectory *cached = local->last_directory;
+	StoreError	error;
+	int			fd;
+	bool		is_allowed;
 
 	if (cached == NULL)
 		cached = lake_alloc(local->arena, sizeof *cached);
@@ -221,8 +225,13 @@ resolve_directory(LocalStore *local, const char *path, size_t len)
 	local->last_directory = cached;
 	memcpy(cached->path, path, len);
 	cached->path[len] = '\0';
-	if (realpath(cached->path, cached->real) != NULL &&
-		local_is_allowed(local, cached->real))
+
+	/* realpath() would make a system call for each component. */
+	fd = local_open_path(cached->path);
+	is_allowed = fd >= 0 && local_check_fd(local, fd, cached->path, cached->real, &error);
+	if (fd >= 0)
+		close(fd);
+	if (is_allowed)
 		return cached->real;
 	cached->path[0] = '\0';
 	return NULL;
@@ -251,6 +260,7 @@ local_stat(StoreBackend *backend, LakeArena *arena, const char *path,
 		return stat_resolved(local, arena, path, status);
 	backend->store->counters.requests++;
 	status->path = lake_printf(arena, "%s%s", directory, slash);
+	lake_store_check_link(backend->store, path, status->path);
 	status->size = (uint64_t) found.st_size;
 	status->version = file_version(&found);
 	status->identity = file_identity(&found);

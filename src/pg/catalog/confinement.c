@@ -25,7 +25,6 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "base/sort.h"
 #include "io/http/url.h"
 #include "pg/catalog/confinement.h"
 #include "pg/util/compat.h"
@@ -35,7 +34,7 @@
 /* Attribute numbers in lake.table_directories */
 enum
 {
-	ANUM_SERVER = 1, ANUM_NAMESPACE, ANUM_TABLE, ANUM_DIRECTORY, ANUM_KIND
+	ANUM_SERVER = 1, ANUM_NAMESPACE, ANUM_TABLE, ANUM_DIRECTORY, ANUM_KIND, ANUM_MANIFEST_LIST = 8
 };
 
 typedef struct Confinement
@@ -82,6 +81,8 @@ append_path(List *paths, Relation rel, HeapTuple tuple)
 		return paths;
 	if (strcmp(kind, "imported") == 0)
 		path.access = PATH_READ;
+	if (!heap_attisnull(tuple, ANUM_MANIFEST_LIST, rel->rd_att))
+		path.manifest_list = get_text(rel, tuple, ANUM_MANIFEST_LIST);
 	return lappend_copy(paths, path);
 }
 
@@ -191,15 +192,9 @@ const char *
 confinement_resolve(ObjectStore *store, const char *location)
 {
 	LakeArena  *arena = lake_current_arena();
-	const LakePathRules *rules = store->rules;
-	const char *mapped = path_rules_map(arena, rules, location_normalize(arena, location));
-	const char *path = location_normalize(arena, mapped);
-	const char *top = location_parent(arena, path);
 
-	while (top[0] != '\0' && !names_contain(rules->allowed, rules->allowed_count, top) &&
-		   !names_contain(rules->allowed, rules->allowed_count, location_parent(arena, top)))
-		top = location_parent(arena, top);
-	return psprintf("%s%s", lake_store_real_path(store, arena, top), path + strlen(top));
+	return lake_store_trusted_path(store, arena,
+								   map_location(store, location_normalize(arena, location)));
 }
 
 /* No links are followed where the table's writers, or the suppliers of imports, can create them. */
@@ -209,7 +204,12 @@ make_limit(ObjectStore *store, const List *paths)
 	PathLimit  *limit = path_limit_create(store->arena);
 
 	foreach_ptr(const ConfinedPath, entry, paths)
-		path_limit_add(limit, map_location(store, entry->location), entry->access);
+	{
+		if (entry->manifest_list != NULL)
+			path_limit_share(limit, map_location(store, entry->location), entry->manifest_list);
+		else
+			path_limit_add(limit, map_location(store, entry->location), entry->access);
+	}
 	foreach_ptr(const ConfinedPath, entry, paths)
 	{
 		const char *path = map_location(store, entry->location);

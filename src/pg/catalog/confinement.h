@@ -17,6 +17,7 @@ typedef struct ConfinedPath
 {
 	const char *location;
 	PathAccess	access;
+	const char *manifest_list;	/* root of its PathShare, or NULL */
 } ConfinedPath;
 
 /* Returns the table name under which the confinement of a metadata directory is recorded. */
@@ -25,10 +26,7 @@ extern const char *confinement_key(const char *directory);
 /* Returns the ConfinedPaths that are recorded for a metadata directory, or NIL. */
 extern List *confinement_record(const LakeServerOptions *server, const char *directory);
 
-/*
- * Like lake_store_canonical(), but follows only the links that no table's writer can redirect:
- * those that lead to an allowed directory, or to a namespace directly inside one.
- */
+/* Like lake_store_canonical(), but follows only the links of lake_store_trusted_path(). */
 extern const char *confinement_resolve(ObjectStore *store, const char *location);
 
 /* Prepares a new store for confinement_apply().  table is NULL if it is not known. */

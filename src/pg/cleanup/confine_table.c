@@ -63,6 +63,22 @@ owned_directories(const CleanupTable *table)
 	return paths;
 }
 
+/* Adds a path to a limit.  Returns false if that would allow nothing new. */
+static bool
+cover_path(PathLimit *limit, const ConfinedPath *path)
+{
+	const PathShare *share = path_limit_find_share(limit, path->location);
+
+	if (share != NULL ? strings_equal(share->root, path->manifest_list) :
+		path_limit_allows(limit, path->location, path->access))
+		return false;
+	if (path->manifest_list != NULL)
+		path_limit_share(limit, path->location, path->manifest_list);
+	else
+		path_limit_add(limit, path->location, path->access);
+	return true;
+}
+
 /* Adds those ConfinedPaths to the record of a metadata directory that it does not cover yet. */
 static void
 record_paths(const LakeServerOptions *server, const char *directory, const List *paths)
@@ -77,13 +93,13 @@ record_paths(const LakeServerOptions *server, const char *directory, const List 
 	LakeServerOptions own = {.oid = server->oid};
 
 	foreach_ptr(const ConfinedPath, path, confinement_record(&own, directory))
-		path_limit_add(covered, path->location, path->access);
+		(void) cover_path(covered, path);
 	foreach_ptr(const ConfinedPath, path, paths)
 	{
-		if (path_limit_allows(covered, path->location, path->access))
+		if (!cover_path(covered, path))
 			continue;
-		path_limit_add(covered, path->location, path->access);
 		row.directory = path->location;
+		row.manifest_list = path->manifest_list;
 		row.kind = path->access == PATH_WRITE ? DIRECTORY_CONFINED : DIRECTORY_IMPORTED;
 		directory_row_insert(&row);
 	}
@@ -148,15 +164,41 @@ is_row_of(const DirectoryRow *row, const CleanupTable *table, DirectoryKind kind
 		get_foreign_server_oid(row->server, true) == table->server->oid;
 }
 
+/* Returns the ConfinedPaths of a clone, given those of its source, which may be a clone too. */
+static List *
+share_paths(const LakeRelation *source, const List *paths, const char *manifest_list)
+{
+	List	   *shared = NIL;
+
+	foreach_ptr(const ConfinedPath, path, paths)
+	{
+		ConfinedPath copy = {path->location, PATH_READ, path->manifest_list};
+		const char *resolved = confinement_resolve(source->store, path->location);
+		const PathLimit *limit = source->store->limit;
+
+		/* The source may have imported a directory that it also shares. */
+		if (copy.manifest_list == NULL || (path_limit_allows(limit, resolved, PATH_READ) &&
+										   path_limit_find_share(limit, resolved) == NULL))
+			copy.manifest_list = manifest_list;
+		shared = lappend_copy(shared, copy);
+	}
+	return shared;
+}
+
 void
-confine_share(CleanupTable *table, const LakeRelation *source)
+confine_share(CleanupTable *table, const LakeRelation *source, const char *manifest_list)
 {
 	const char *directory = location_parent(lake_current_arena(), source->table->metadata_location);
 	List	   *paths = confinement_paths(source->store, directory);
+	const CleanupTable *original = cleanup_table_of(source);
 	bool		is_confined = paths != NIL;
 
 	if (!is_confined)
-		paths = owned_directories(cleanup_table_of(source));
+		paths = owned_directories(original);
+
+	/* confine_is_shared() is also given this spelling. */
+	if (cleanup_table_find(original, confinement_resolve(source->store, directory)) != NULL)
+		paths = add_directory(paths, directory);
 	foreach_ptr(const DirectoryRow, row, directory_rows_named(directory_ident(source->options)))
 	{
 		if (!is_row_of(row, table, DIRECTORY_BORROWED))
@@ -165,9 +207,24 @@ confine_share(CleanupTable *table, const LakeRelation *source)
 		if (!is_confined && has_privs_of_role(GetUserId(), table->server->owner))
 			paths = add_directory(paths, row->directory);
 	}
-	foreach_ptr(ConfinedPath, path, paths)
-		path->access = PATH_READ;
-	record_paths(table->server, table->metadata_directory, paths);
+	record_paths(table->server, table->metadata_directory,
+				 share_paths(source, paths, manifest_list));
+}
+
+bool
+confine_is_shared(const char *metadata_location)
+{
+	const char *directory = location_parent(lake_current_arena(), metadata_location);
+	TableIdent	record = {CONFINEMENT_NAMESPACE, confinement_key(directory)};
+	const char *path = location_normalize(lake_current_arena(), metadata_location);
+
+	foreach_ptr(const DirectoryRow, row,
+				list_concat(directory_rows_named(record), directory_rows_overlapping(path)))
+	{
+		if (row->manifest_list != NULL && !row->is_deleted)
+			return true;
+	}
+	return false;
 }
 
 void

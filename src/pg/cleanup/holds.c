@@ -130,12 +130,6 @@ holds_on(const char *source_uuid)
 	return find_holds("snapshot_holds_source", source_uuid);
 }
 
-bool
-holds_involve(const char *uuid)
-{
-	return holds_on(uuid) != NIL || find_holds("snapshot_holds_pkey", uuid) != NIL;
-}
-
 char *
 hold_tag(const Hold *hold)
 {
@@ -160,7 +154,10 @@ holds_extend_rules(const LakeRelation *relation, const ExpiryRules *rules)
 	const SnapshotRef *refs;
 	size_t		count;
 
-	/* The tags of an external catalog's table belong to the database that hosts it. */
+	/*
+	 * The tags of an external catalog's table belong to the database that
+	 * hosts it.
+	 */
 	if (!catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION))
 		return rules;
 	for (int i = 0; i < rules->kept_count; i++)

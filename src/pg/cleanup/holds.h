@@ -36,9 +36,6 @@ extern Hold *hold_of(const LakeTable *holder);
 /* Returns the Holds on the table with this UUID, which may be NULL. */
 extern List *holds_on(const char *source_uuid);
 
-/* Is that table a holder or a source? */
-extern bool holds_involve(const char *uuid);
-
 /* Returns the name of the tag that shows a hold to other engines. */
 extern char *hold_tag(const Hold *hold);
 

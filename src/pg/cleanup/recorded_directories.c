@@ -58,6 +58,7 @@ enum
 	COLUMN_KIND,
 	COLUMN_PATH_MAP,
 	COLUMN_ROUTE,
+	COLUMN_MANIFEST_LIST,
 	COLUMNS
 };
 
@@ -88,6 +89,7 @@ decode_row(Relation rel, HeapTuple tuple)
 		row->kind++;
 	row->path_map = texts[COLUMN_PATH_MAP];
 	row->route = texts[COLUMN_ROUTE];
+	row->manifest_list = texts[COLUMN_MANIFEST_LIST];
 	row->tid = tuple->t_self;
 	return row;
 }
@@ -173,7 +175,7 @@ directory_row_insert(const DirectoryRow *row)
 	bool		nulls[COLUMNS] = {false};
 	const char *texts[COLUMNS] = {
 		NULL, row->ident.name_space, row->ident.name, row->directory, kinds[row->kind],
-		row->path_map, row->route
+		row->path_map, row->route, row->manifest_list
 	};
 
 	for (int i = COLUMN_NAMESPACE; i < COLUMNS; i++)

@@ -31,6 +31,7 @@ typedef struct DirectoryRow
 	const char *path_map;		/* option of the foreign table, or NULL */
 	const char *route;			/* access_digest_destination(), if access was
 								 * proven */
+	const char *manifest_list;	/* as in ConfinedPath */
 	ItemPointerData tid;
 	bool		is_visible;		/* false if uncommitted, or recently deleted */
 	bool		is_deleted;

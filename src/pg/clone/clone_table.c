@@ -77,6 +77,9 @@ options_obstacle(Oid server_oid, const LakeTableOptions *options)
 	if (options->metadata_location != NULL ||
 		!catalog_has(registry_catalog(&server, NULL, NULL), CATALOG_JOINS_TRANSACTION))
 		return "It is not in the hosted catalog.";
+	/* Only our own catalog table has the trigger of entry_guard.c. */
+	if (strcmp(server.catalog_schema, "lake") != 0)
+		return "Its server has the option catalog_schema.";
 	if (options->selector.kind != LAKE_SELECT_CURRENT || options->path_map != NULL)
 		return "It has one of the options snapshot, as_of, ref and path_map.";
 	return NULL;
@@ -121,7 +124,10 @@ clone_check_reader(const LakeRelation *source, Oid role)
 	if (readable == NULL)
 		return;
 
-	/* Check every id that was ever assigned, because old schemas can be removed. */
+	/*
+	 * Check every id that was ever assigned, because old schemas can be
+	 * removed.
+	 */
 	while (id > 0 && id <= LAKE_MAX_USER_FIELD_ID && privilege_has_field(readable, id))
 		id--;
 	if (id != 0 || source->table->name_mapping != NULL)
@@ -182,7 +188,10 @@ clone_open_source(Oid relid, const LakeSelector *selector)
 	clone_check_reader(relation, GetUserId());
 	definition = definition_read(relation);
 
-	/* A rollback runs that code as the table's owner, who would now be the user. */
+	/*
+	 * A rollback runs that code as the table's owner, who would now be the
+	 * user.
+	 */
 	if (definition_has_untrusted_code(definition))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -205,7 +214,10 @@ clone_open_dropped(const DroppedTable *dropped, const LakeSelector *selector)
 	options_parse_table(untransformRelOptions(dropped->options), options);
 	reject_obstacle(dropped->name, options_obstacle(server->serverid, options));
 
-	/* Its name can belong to another table by now, so only its directory confines it. */
+	/*
+	 * Its name can belong to another table by now, so only its directory
+	 * confines it.
+	 */
 	*options = (LakeTableOptions) {"", "", .enforces_key = options->enforces_key};
 	relation->name = quote_qualified_identifier(dropped->schema, dropped->name);
 	relation->server_oid = server->serverid;

@@ -9,23 +9,20 @@
 
 #include "commands/trigger.h"
 #include "executor/spi.h"
-#include "foreign/fdwapi.h"
-#include "utils/lsyscache.h"
 #include "utils/rel.h"
 
-#include "pg/cleanup/holds.h"
-#include "pg/relation/managed_record.h"
-#include "pg/util/compat.h"
+#include "pg/cleanup/confine_table.h"
 #include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_guard_entry);
 
 static const char *
-key_column(const TriggerData *trigger, AttrNumber attnum)
+get_column(const TriggerData *trigger, const char *name)
 {
-	char	   *value = SPI_getvalue(trigger->tg_trigtuple, trigger->tg_relation->rd_att, attnum);
+	TupleDesc	columns = RelationGetDescr(trigger->tg_relation);
+	char	   *value = SPI_getvalue(trigger->tg_trigtuple, columns, SPI_fnumber(columns, name));
 
-	return value == NULL ? "" : name_to_lake(value);
+	return value == NULL ? "" : value;
 }
 
 Datum
@@ -37,20 +34,11 @@ lakefdw_guard_entry(PG_FUNCTION_ARGS)
 		ereport(ERROR,
 				errcode(ERRCODE_E_R_I_E_TRIGGER_PROTOCOL_VIOLATED),
 				errmsg("lakefdw_guard_entry() must be called as a row-level trigger"));
-	foreach_oid(relid, managed_find_named(key_column(trigger, 2), key_column(trigger, 3)))
-	{
-		LakeServerOptions server;
-		LakeTableOptions options;
-
-		options_get_server(GetForeignServerIdByRelId(relid), &server);
-		options_get_table(relid, &options);
-		if (strings_equal(server.catalog_name, key_column(trigger, 1)) &&
-			holds_involve(options.table_uuid))
-			ereport(ERROR,
-					errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-					errmsg("cannot drop table \"%s\" from another engine, because it is a clone or has one",
-						   get_rel_name(relid)),
-					errhint("Use DROP TABLE in PostgreSQL, which keeps the shared files."));
-	}
+	if (confine_is_shared(name_to_lake(get_column(trigger, "metadata_location"))))
+		ereport(ERROR,
+				errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+				errmsg("cannot drop table \"%s\" from another engine, because it is a clone or has one",
+					   get_column(trigger, "table_name")),
+				errhint("Use DROP TABLE or lake.drop_table() in PostgreSQL, which keep the shared files."));
 	return PointerGetDatum(trigger->tg_trigtuple);
 }

@@ -64,6 +64,7 @@
 #include "table/changes.h"
 #include "table/format.h"
 #include "table/handle.h"
+#include "table/history.h"
 #include "table/table_root.h"
 #include "types/type.h"
 
@@ -572,8 +573,12 @@ create_table_copy(Oid relid, List *stored, const LakeRelation *source, const Lak
 	placement_check_new(known, table->location, rel->rd_rel->relowner);
 	add_to_catalog(file, &request, updates);
 	confine_new_table(known, table);
-	if (version != NULL)
-		confine_share(known, source);
+	if (table->current_snapshot != NULL)
+	{
+		SnapshotIterator *only = table_snapshots(arena, table, source->store);
+
+		confine_share(known, source, snapshot_iterator_next(only, arena)->manifest_list);
+	}
 	options.table_uuid = table->uuid;
 	ddl_store_table_options(relid, ddl_with_option(stored, "table_uuid", table->uuid));
 	managed_record(relid, &options);

@@ -168,27 +168,6 @@ managed_find(Oid server_oid, const char *uuid)
 	return found;
 }
 
-List *
-managed_find_named(const char *name_space, const char *name)
-{
-	Relation	rel = private_table_open("managed_tables", AccessShareLock);
-	List	   *relids = NIL;
-
-	foreach_ptr(HeapTupleData, row,
-				extension_table_find(rel, "managed_tables_name", name_from_lake(name_space)))
-	{
-		Datum		values[MANAGED_COLUMNS];
-		bool		nulls[MANAGED_COLUMNS];
-
-		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
-		if (strcmp(TextDatumGetCString(values[MANAGED_NAME]), name_from_lake(name)) == 0 &&
-			get_rel_relkind(DatumGetObjectId(values[MANAGED_RELID])) == RELKIND_FOREIGN_TABLE)
-			relids = lappend_oid(relids, DatumGetObjectId(values[MANAGED_RELID]));
-	}
-	table_close(rel, AccessShareLock);
-	return relids;
-}
-
 void
 managed_record(Oid relid, const LakeTableOptions *options)
 {

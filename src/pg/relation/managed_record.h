@@ -27,7 +27,4 @@ extern void managed_check_unique(Oid relid, const LakeTableOptions *options);
 /* Returns the server's managed table with this UUID, without locking it, or InvalidOid. */
 extern Oid	managed_find(Oid server_oid, const char *uuid);
 
-/* Likewise, returns the OIDs of those on any server whose lake table has this UTF-8 name. */
-extern List *managed_find_named(const char *name_space, const char *name);
-
 #endif							/* LAKE_MANAGED_RECORD_H */

@@ -24,6 +24,7 @@
 #include "io/http/digest.h"
 #include "io/uncommitted_files.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/holds.h"
 #include "pg/ddl/create_table.h"
 #include "pg/functions/cleanup/drop_table.h"
@@ -388,15 +389,27 @@ rest_rename_table(const RestRequest *request)
 	return NULL;
 }
 
+/* Reads no file, so that the mapping of a damaged table can be dropped. */
+static bool
+maps_shared_table(Oid relid, const LakeTableOptions *options)
+{
+	Catalog    *catalog = registry_open_server(GetForeignServerIdByRelId(relid), NULL);
+	TableHandle handle;
+
+	return catalog->ops->load_table(catalog, lake_current_arena(), options_ident(options), NULL,
+									&handle) && confine_is_shared(handle.location);
+}
+
 static void
 check_no_clones(Oid relid, const LakeTableOptions *options)
 {
-	if (holds_on(options->table_uuid) != NIL)
+	if (managed_is_bound(options) ? holds_on(options->table_uuid) != NIL :
+		maps_shared_table(relid, options))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_IN_USE),
 				errmsg("cannot drop table \"%s\" without a purge, because a clone shares its files",
 					   get_rel_name(relid)),
-				errhint("Use DROP TABLE in PostgreSQL, which keeps the files for the clone."));
+				errhint("Use DROP TABLE or lake.drop_table() in PostgreSQL, which keep the shared files."));
 }
 
 /*
