@@ -39,6 +39,9 @@ extern void path_limit_share(PathLimit *limit, const char *path, const char *roo
 /* Returns the number of shares.  limit can be NULL. */
 extern size_t path_limit_share_count(const PathLimit *limit);
 
+/* Is this the root of the only share? */
+extern bool path_limit_shares_only(const PathLimit *limit, const char *root);
+
 /* Returns the share that contains a path, unless path_limit_add() has covered that, or NULL. */
 extern PathShare *path_limit_find_share(const PathLimit *limit, const char *path);
 

@@ -22,6 +22,7 @@
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/manifest/manifest_entries.h"
 #include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/shared_files.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
@@ -205,7 +206,10 @@ visit_inline_manifests(ExpiredFiles *search, const LakeTable *table, int64_t id,
 	iceberg_find_snapshot(search->scratch, table, id);
 
 	for (int i = 0; i < snapshot->manifest_count; i++)
+	{
+		shared_check_root(search->store, search->scratch, snapshot->manifests[i]);
 		visit(search, snapshot->manifests[i]);
+	}
 }
 
 /*
@@ -231,6 +235,7 @@ visit_manifests(ExpiredFiles *search, const LakeTable *table,
 		return false;
 	}
 	lake_context_push(&errctx, "reading manifest list", list);
+	shared_check_root(search->store, search->scratch, list);
 	avro = missing_ok ?
 		avro_field_find(search->scratch, search->store, list,
 						AVRO_MANIFEST_LIST) :
@@ -238,12 +243,17 @@ visit_manifests(ExpiredFiles *search, const LakeTable *table,
 						LAKE_SIZE_UNKNOWN, AVRO_MANIFEST_LIST);
 	if (avro != NULL)
 	{
+		ReferenceCheck *check = shared_check_begin(search->store, search->scratch, list);
+
 		slot = avro_reader_project(avro, &path_id, 1);
 		while ((slots = avro_reader_next(avro)) != NULL)
-			visit(search,
-				  borrow_path(search,
-							  avro_field_location(&slots[slot],
-												  "manifest_path")));
+		{
+			const char *path = borrow_path(search,
+										   avro_field_location(&slots[slot], "manifest_path"));
+
+			shared_check_manifest(check, path);
+			visit(search, path);
+		}
 	}
 	lake_context_pop(&errctx);
 	return avro != NULL;

@@ -6,7 +6,10 @@
  * from outside must also occur in the cloned snapshot.  References within them were written by the
  * source's writers, and need no check.
  *
- * An unchanged clone thus costs one comparison.  Checking a manifest that the clone has rewritten
+ * Files are checked when they are parsed, and not on a cache hit.  That is safe because every
+ * confined store that reaches a clone's files also has its shares.
+ *
+ * An unchanged clone costs one comparison.  Checking a manifest that the clone has rewritten
  * reads the snapshot's manifests only until the files are found, and begins with those that the
  * clone has replaced.
  */
@@ -31,7 +34,7 @@ typedef struct SharedManifest
 {
 	const char *location;
 	uint64_t	listed_at;		/* when a clone's list last named it, or 0 */
-	bool		is_read;
+	bool		is_done;		/* has it been read, or must it not be? */
 } SharedManifest;
 
 /* What is known so far about a cloned snapshot */
@@ -181,6 +184,9 @@ get_snapshot(const ReferenceCheck *check, PathShare *share)
 	{
 		SharedManifest *manifest = &snapshot->manifests.items[i];
 
+		/* The writers of the source's own source must not vouch for its files. */
+		manifest->is_done = lake_store_find_share(store, check->scratch,
+												  manifest->location) != share;
 		if (bytes_map_find(&snapshot->by_location, text_as_bytes(manifest->location)) == NULL)
 			bytes_map_add(&snapshot->by_location, text_as_bytes(manifest->location), manifest);
 	}
@@ -199,7 +205,7 @@ choose_manifest(SharedSnapshot *snapshot)
 	{
 		SharedManifest *manifest = &snapshot->manifests.items[i];
 
-		if (!manifest->is_read && (best == NULL || manifest->listed_at < best->listed_at))
+		if (!manifest->is_done && (best == NULL || manifest->listed_at < best->listed_at))
 			best = manifest;
 	}
 	return best;
@@ -218,7 +224,8 @@ reject(const char *location)
 void
 shared_check_root(ObjectStore *store, LakeArena *arena, const char *location)
 {
-	const PathShare *share = lake_store_find_share(store, arena, location);
+	const PathShare *share = path_limit_shares_only(store->limit, location) ? NULL :
+		lake_store_find_share(store, arena, location);
 
 	if (share != NULL && strcmp(share->root, location) != 0)
 		reject(location);
@@ -286,7 +293,7 @@ shared_check_file(ReferenceCheck *check, LakeBytes location)
 		if (manifest == NULL)
 			reject(text);
 		read_locations(check, snapshot, manifest->location, AVRO_MANIFEST);
-		manifest->is_read = true;
+		manifest->is_done = true;
 		if (check->store->cache != NULL)
 			cache_measure(check->store->cache, snapshot);
 	}

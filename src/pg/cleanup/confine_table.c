@@ -168,6 +168,8 @@ is_row_of(const DirectoryRow *row, const CleanupTable *table, DirectoryKind kind
 static List *
 share_paths(const LakeRelation *source, const List *paths, const char *manifest_list)
 {
+	bool		is_inherited = lake_store_find_share(source->store, lake_current_arena(),
+													 manifest_list) != NULL;
 	List	   *shared = NIL;
 
 	foreach_ptr(const ConfinedPath, path, paths)
@@ -176,9 +178,14 @@ share_paths(const LakeRelation *source, const List *paths, const char *manifest_
 		const char *resolved = confinement_resolve(source->store, path->location);
 		const PathLimit *limit = source->store->limit;
 
+		/* A snapshot that the source has cloned has none of the source's own files. */
+		if (is_inherited && path->manifest_list == NULL)
+			continue;
+
 		/* The source may have imported a directory that it also shares. */
-		if (copy.manifest_list == NULL || (path_limit_allows(limit, resolved, PATH_READ) &&
-										   path_limit_find_share(limit, resolved) == NULL))
+		if (copy.manifest_list == NULL ||
+			(!is_inherited && path_limit_allows(limit, resolved, PATH_READ) &&
+			 path_limit_find_share(limit, resolved) == NULL))
 			copy.manifest_list = manifest_list;
 		shared = lappend_copy(shared, copy);
 	}
@@ -196,9 +203,10 @@ confine_share(CleanupTable *table, const LakeRelation *source, const char *manif
 	if (!is_confined)
 		paths = owned_directories(original);
 
-	/* confine_is_shared() is also given this spelling. */
-	if (cleanup_table_find(original, confinement_resolve(source->store, directory)) != NULL)
-		paths = add_directory(paths, directory);
+	/* An unconfined table can be reached through a link, which a share would reject. */
+	if (!is_confined &&
+		cleanup_table_find(original, cleanup_table_path(original, source->table->location)) != NULL)
+		paths = add_directory(paths, source->table->location);
 	foreach_ptr(const DirectoryRow, row, directory_rows_named(directory_ident(source->options)))
 	{
 		if (!is_row_of(row, table, DIRECTORY_BORROWED))
@@ -209,22 +217,6 @@ confine_share(CleanupTable *table, const LakeRelation *source, const char *manif
 	}
 	record_paths(table->server, table->metadata_directory,
 				 share_paths(source, paths, manifest_list));
-}
-
-bool
-confine_is_shared(const char *metadata_location)
-{
-	const char *directory = location_parent(lake_current_arena(), metadata_location);
-	TableIdent	record = {CONFINEMENT_NAMESPACE, confinement_key(directory)};
-	const char *path = location_normalize(lake_current_arena(), metadata_location);
-
-	foreach_ptr(const DirectoryRow, row,
-				list_concat(directory_rows_named(record), directory_rows_overlapping(path)))
-	{
-		if (row->manifest_list != NULL && !row->is_deleted)
-			return true;
-	}
-	return false;
 }
 
 void

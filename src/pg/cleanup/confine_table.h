@@ -14,9 +14,6 @@
  */
 extern void confine_new_table(CleanupTable *table, const LakeTable *version);
 
-/* Is the table with this metadata file a clone that shares files, or the source of one? */
-extern bool confine_is_shared(const char *metadata_location);
-
 /* Lets a new managed table read the files of the source's snapshot with this manifest list. */
 extern void confine_share(CleanupTable *table, const LakeRelation *source,
 						  const char *manifest_list);

@@ -16,19 +16,24 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "utils/builtins.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/holds.h"
+#include "pg/relation/access.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 #include "runtime/array.h"
 #include "table/history.h"
 
@@ -128,6 +133,64 @@ List *
 holds_on(const char *source_uuid)
 {
 	return find_holds("snapshot_holds_source", source_uuid);
+}
+
+static bool
+catalog_has_holds(const LakeServerOptions *server)
+{
+	Relation	rel = extension_table_open("snapshot_holds", AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, SnapshotSelf, 0, NULL);
+	const char *key = catalog_key(server);
+	bool		found = false;
+	HeapTuple	row;
+
+	while (!found && (row = systable_getnext(scan)) != NULL)
+	{
+		bool		is_null;
+		Datum		catalog = heap_getattr(row, HOLD_CATALOG + 1, rel->rd_att, &is_null);
+
+		found = strcmp(TextDatumGetCString(catalog), key) == 0;
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return found;
+}
+
+typedef struct UuidLookup
+{
+	LakeServerOptions server;
+	TableHandle handle;
+	const char *uuid;
+} UuidLookup;
+
+/* lake_try callback */
+static void
+read_uuid(void *arg)
+{
+	UuidLookup *lookup = arg;
+	ObjectStore *store = lake_store_create(&lookup->server, NULL);
+
+	access_check_store(&lookup->server, store);
+	lookup->uuid = metadata_cache_open(store, &lookup->handle, CurrentMemoryContext)->uuid;
+}
+
+bool
+holds_involve(const LakeServerOptions *server, const char *metadata_location)
+{
+	UuidLookup	lookup = {*server, registry_file_handle(metadata_location)};
+	ErrorData  *error;
+
+	if (!catalog_has_holds(server))
+		return false;
+	lookup.server.user = server->owner;
+	error = lake_try(read_uuid, &lookup);
+
+	/* It must be possible to drop a table that is damaged, or beyond the server's reach. */
+	if (error != NULL && error->sqlerrcode != ERRCODE_UNDEFINED_FILE &&
+		error->sqlerrcode != ERRCODE_DATA_CORRUPTED &&
+		error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE)
+		ReThrowError(error);
+	return holds_on(lookup.uuid) != NIL || find_holds("snapshot_holds_pkey", lookup.uuid) != NIL;
 }
 
 char *

@@ -36,6 +36,12 @@ extern Hold *hold_of(const LakeTable *holder);
 /* Returns the Holds on the table with this UUID, which may be NULL. */
 extern List *holds_on(const char *source_uuid);
 
+/*
+ * Is the table with this metadata file a holder or a source?  If the catalog has any holds, this
+ * reads the file as the server's owner, and raises an error if the storage is unavailable.
+ */
+extern bool holds_involve(const LakeServerOptions *server, const char *metadata_location);
+
 /* Returns the name of the tag that shows a hold to other engines. */
 extern char *hold_tag(const Hold *hold);
 

@@ -11,7 +11,9 @@
 #include "executor/spi.h"
 #include "utils/rel.h"
 
-#include "pg/cleanup/confine_table.h"
+#include "pg/cleanup/holds.h"
+#include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_guard_entry);
@@ -25,6 +27,21 @@ get_column(const TriggerData *trigger, const char *name)
 	return value == NULL ? "" : value;
 }
 
+static bool
+is_shared(const char *catalog_name, const char *metadata_location)
+{
+	foreach_oid(oid, lake_servers_list())
+	{
+		LakeServerOptions server;
+
+		options_get_server(oid, &server);
+		if (strings_equal(server.catalog_name, catalog_name) &&
+			holds_involve(&server, metadata_location))
+			return true;
+	}
+	return false;
+}
+
 Datum
 lakefdw_guard_entry(PG_FUNCTION_ARGS)
 {
@@ -34,7 +51,8 @@ lakefdw_guard_entry(PG_FUNCTION_ARGS)
 		ereport(ERROR,
 				errcode(ERRCODE_E_R_I_E_TRIGGER_PROTOCOL_VIOLATED),
 				errmsg("lakefdw_guard_entry() must be called as a row-level trigger"));
-	if (confine_is_shared(name_to_lake(get_column(trigger, "metadata_location"))))
+	if (is_shared(name_to_lake(get_column(trigger, "catalog_name")),
+				  name_to_lake(get_column(trigger, "metadata_location"))))
 		ereport(ERROR,
 				errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
 				errmsg("cannot drop table \"%s\" from another engine, because it is a clone or has one",

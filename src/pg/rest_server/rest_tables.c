@@ -389,15 +389,16 @@ rest_rename_table(const RestRequest *request)
 	return NULL;
 }
 
-/* Reads no file, so that the mapping of a damaged table can be dropped. */
 static bool
 maps_shared_table(Oid relid, const LakeTableOptions *options)
 {
 	Catalog    *catalog = registry_open_server(GetForeignServerIdByRelId(relid), NULL);
+	LakeServerOptions server;
 	TableHandle handle;
 
+	options_get_server(GetForeignServerIdByRelId(relid), &server);
 	return catalog->ops->load_table(catalog, lake_current_arena(), options_ident(options), NULL,
-									&handle) && confine_is_shared(handle.location);
+									&handle) && holds_involve(&server, handle.location);
 }
 
 static void
