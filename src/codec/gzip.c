@@ -122,6 +122,17 @@ inflate_chunks(CodecContext *context, Wrapper wrapper, const uint8_t *src, size_
 	return result == Z_STREAM_END;
 }
 
+size_t
+codec_gzip_peek(CodecContext *context, const uint8_t *src, size_t src_size,
+				uint8_t *dst, size_t dst_size)
+{
+	size_t		used;
+	size_t		produced;
+
+	(void) inflate_chunks(context, WRAPPER_GZIP, src, src_size, dst, dst_size, &used, &produced);
+	return produced;
+}
+
 /*
  * Decompresses one raw stream, or concatenated gzip or zlib streams.  Returns
  * true if they yield exactly dst_size bytes.

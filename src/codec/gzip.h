@@ -18,6 +18,13 @@ extern bool codec_gzip_append(CodecContext *context,
 							  const uint8_t *src, size_t src_size,
 							  LakeBuffer *dst, size_t limit);
 
+/*
+ * Decompresses the beginning of a gzip stream, until either buffer ends or the data is invalid.
+ * Returns the number of bytes produced.  They have not been verified by the checksum.
+ */
+extern size_t codec_gzip_peek(CodecContext *context, const uint8_t *src, size_t src_size,
+							  uint8_t *dst, size_t dst_size);
+
 /* Decompresses one raw deflate stream (RFC 1951), ignoring trailing bytes. */
 extern bool codec_deflate_decompress(CodecContext *context,
 									 const uint8_t *src, size_t src_size,

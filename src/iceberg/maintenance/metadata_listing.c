@@ -8,6 +8,7 @@
 #include "base/bytes_map.h"
 #include "base/sort.h"
 #include "base/text.h"
+#include "codec/gzip.h"
 #include "iceberg/maintenance/metadata_listing.h"
 #include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/table_history.h"
@@ -52,14 +53,20 @@ read_contents(LakeArena *arena, LakeArena *scratch, ObjectStore *store,
 {
 	InputFile  *input = lake_file_find(store, scratch, file->location);
 	char		head[HEAD_BYTES + 1] = {0};
+	char		inflated[HEAD_BYTES + 1] = {0};
+	size_t		size;
 	LakeBytes	text;
 
 	file->updated_ms = -1;
 	if (input == NULL || input->size == 0)
 		return false;
-	lake_file_read(input, 0, input->size < HEAD_BYTES ? input->size : HEAD_BYTES,
-				   head);
+	size = input->size < HEAD_BYTES ? input->size : HEAD_BYTES;
+	lake_file_read(input, 0, size, head);
 	if (scan_text(arena, head, file))
+		return true;
+	if (codec_gzip_peek(codec_context_create(scratch), (const uint8_t *) head, size,
+						(uint8_t *) inflated, HEAD_BYTES) > 0 &&
+		scan_text(arena, inflated, file))
 		return true;
 	text = iceberg_read_metadata_text(scratch, store, file->location);
 	(void) scan_text(arena,

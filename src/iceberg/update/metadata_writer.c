@@ -31,10 +31,10 @@
 #define PREVIOUS_VERSIONS	100
 
 /*
- * From this many bytes of text, or about 1,200 snapshots, copying and writing them
- * would begin to dominate a small commit.  Smaller files stay easy to inspect.
+ * From this many bytes of text, or about 300 snapshots, they would be nearly all that a
+ * small commit writes.  Smaller files stay easy to inspect.
  */
-#define LARGE_METADATA		((size_t) 1 << 20)
+#define LARGE_METADATA		((size_t) 256 << 10)
 
 typedef struct MetadataEditor
 {
