@@ -85,6 +85,16 @@ class Check(CatalogTest):
         self.alter("SET endpoint 'http://127.0.0.1:1'")
         self.check(failed=["read"])
 
+    def test_warehouse_of_an_empty_hosted_catalog(self):
+        self.db.run("""CREATE SERVER unreachable FOREIGN DATA WRAPPER lakefdw OPTIONS
+            (warehouse 's3://bucket/lake', endpoint 'http://127.0.0.1:1', catalog_name 'unreachable')""")
+        self.addCleanup(self.db.run, "DROP SERVER unreachable CASCADE")
+        self.query = "SELECT * FROM lake.check_server('unreachable')"
+        self.check(failed=STEPS[1:2], skipped=STEPS)
+        self.db.run("""CREATE USER MAPPING FOR CURRENT_USER SERVER unreachable
+            OPTIONS (access_key_id 'key', secret_access_key 'test-secret')""")
+        self.check(failed=STEPS[:1], skipped=STEPS)
+
     def test_odd_namespaces_and_tables_are_passed_over(self):
         self.rest.namespaces.insert(0, ("closed",))
         self.add_tables("delta")

@@ -121,6 +121,20 @@ list_tables(void *arg)
 	check->list = (StepResult) {STEP_OK, psprintf("listed namespace \"%s\"", name_space)};
 }
 
+/* The prefix keeps the listing short, whatever the warehouse contains. */
+static void
+contact_warehouse(const ServerCheck *check)
+{
+	LakeServerOptions options;
+	LakeListEntry *entries;
+	size_t		count;
+
+	options_get_server(check->server->serverid, &options);
+	if (options.warehouse != NULL)
+		(void) lake_store_list_matching(check->catalog->store, lake_current_arena(),
+										options.warehouse, "lakefdw-check", NULL, &entries, &count);
+}
+
 /* lake_try callback: makes the first request. */
 static void
 contact_catalog(void *arg)
@@ -131,6 +145,9 @@ contact_catalog(void *arg)
 	check->catalog = registry_open_server(server, lake_server_store(server, GetUserId()));
 	check->catalog->lists_sample = true;
 	check->catalog->access_guard = lake_try_access;
+	/* A catalog in this database answers even if the server is unusable. */
+	if (catalog_has(check->catalog, CATALOG_JOINS_TRANSACTION))
+		contact_warehouse(check);
 	check->name_space = check->requested;
 	if (check->requested == NULL)
 		list_namespaces(check);
