@@ -399,8 +399,8 @@ DECLARE
   f pg_catalog.pg_proc;
 BEGIN
   SELECT p.* INTO STRICT f FROM pg_catalog.pg_proc p, pg_catalog.pg_proc o
-  WHERE o.oid = old_function AND p.oid <> o.oid
-    AND (p.pronamespace, p.proname) = (o.pronamespace, o.proname)
+  WHERE o.oid = old_function AND p.oid <> o.oid AND p.proname = o.proname
+    AND p.pronamespace IN (o.pronamespace, 'lake_private'::regnamespace)
     AND EXISTS (SELECT FROM pg_catalog.pg_depend
       WHERE (classid, objid, deptype) = (p.tableoid, p.oid, 'e'));
   EXECUTE format('DROP FUNCTION %s', f.oid::regprocedure);
@@ -466,6 +466,20 @@ COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text,
     bigint, timestamptz, text, timestamptz, text, boolean) IS
   'undoes a commit or a range of commits to a lake table, keeping all later ones';
 
+-- Only a result column is new, so the two functions cannot be in one schema.
+CREATE FUNCTION lake_private.table_health(rel regclass, OUT data_files bigint,
+    OUT small_files bigint, OUT data_bytes bigint, OUT total_rows bigint,
+    OUT delete_files bigint, OUT deleted_rows bigint, OUT equality_deletes bigint,
+    OUT manifests bigint, OUT snapshots bigint, OUT metadata_bytes bigint,
+    OUT history_bytes bigint, OUT maintenance_enabled boolean,
+    OUT recommended_actions text[], OUT queued_files bigint, OUT queued_bytes bigint,
+    OUT oldest_queued timestamptz, OUT deletion_blocked_by text,
+    OUT maintenance_blocked_by text, OUT history_since timestamptz)
+  AS 'MODULE_PATHNAME', 'lakefdw_table_health'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+CALL lake_private.lakefdw_replace('lake.table_health(regclass)');
+ALTER FUNCTION lake.table_health(regclass) SUPPORT lake.lakefdw_files_support;
+
 --
 -- Functions with fewer arguments
 --
@@ -498,3 +512,47 @@ COMMENT ON FUNCTION lake.check_server(name, text) IS
   'reads from a server''s catalog and storage, and explains failures';
 
 DROP PROCEDURE lake_private.lakefdw_replace(regprocedure);
+
+--
+-- Compatibility with tools
+--
+
+CREATE SCHEMA lake_compat;
+COMMENT ON SCHEMA lake_compat IS
+  'put this before pg_catalog in search_path to let tools find lake tables';
+
+-- Only managed tables are added, because tools drop and recreate what they find here.
+CREATE VIEW lake_compat.pg_tables AS
+  SELECT schemaname, tablename, tableowner, tablespace, hasindexes, hasrules, hastriggers,
+    rowsecurity
+  FROM pg_catalog.pg_tables
+  UNION ALL
+  SELECT n.nspname, c.relname, pg_get_userbyid(c.relowner), NULL, false, c.relhasrules,
+    c.relhastriggers, false
+  FROM pg_catalog.pg_foreign_table f
+    JOIN pg_catalog.pg_class c ON c.oid = f.ftrelid
+    JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+    JOIN pg_catalog.pg_foreign_server s ON s.oid = f.ftserver
+    JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
+  WHERE CASE WHEN w.fdwhandler = 'lake.lakefdw_handler'::regproc THEN
+    (SELECT option_value::boolean FROM pg_options_to_table(f.ftoptions)
+     WHERE option_name = 'managed') END;
+COMMENT ON VIEW lake_compat.pg_tables IS 'pg_catalog.pg_tables with the managed lake tables';
+
+-- Default privileges must not let a role create objects that hide those of pg_catalog.
+DO $$
+DECLARE
+  grantee pg_catalog.text;
+BEGIN
+  FOR grantee IN
+    SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+    FROM pg_catalog.pg_default_acl d, aclexplode(d.defaclacl) a
+    WHERE pg_get_userbyid(a.grantee) <> current_user
+  LOOP
+    EXECUTE format('REVOKE ALL ON SCHEMA lake_compat FROM %s', grantee);
+    EXECUTE format('REVOKE ALL ON lake_compat.pg_tables FROM %s', grantee);
+  END LOOP;
+END
+$$;
+GRANT USAGE ON SCHEMA lake_compat TO PUBLIC;
+GRANT SELECT ON lake_compat.pg_tables TO PUBLIC;

@@ -1294,9 +1294,10 @@ CREATE FUNCTION lake.table_health(rel regclass, OUT data_files bigint,
     OUT history_bytes bigint, OUT maintenance_enabled boolean,
     OUT recommended_actions text[], OUT queued_files bigint, OUT queued_bytes bigint,
     OUT oldest_queued timestamptz, OUT deletion_blocked_by text,
-    OUT maintenance_blocked_by text)
+    OUT maintenance_blocked_by text, OUT history_since timestamptz)
   AS 'MODULE_PATHNAME', 'lakefdw_table_health'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+  LANGUAGE C VOLATILE PARALLEL UNSAFE
+  SUPPORT lake.lakefdw_files_support;
 COMMENT ON FUNCTION lake.table_health(regclass) IS
   'reports the files of a lake table and the maintenance that it needs';
 
@@ -1793,3 +1794,47 @@ COMMENT ON ACCESS METHOD iceberg IS 'creates a lakefdw foreign table and its Ice
 
 CREATE ACCESS METHOD delta TYPE TABLE HANDLER lake.lakefdw_table_handler;
 COMMENT ON ACCESS METHOD delta IS 'creates a lakefdw foreign table and its Delta table';
+
+--
+-- Compatibility with tools
+--
+
+CREATE SCHEMA lake_compat;
+COMMENT ON SCHEMA lake_compat IS
+  'put this before pg_catalog in search_path to let tools find lake tables';
+
+-- Only managed tables are added, because tools drop and recreate what they find here.
+CREATE VIEW lake_compat.pg_tables AS
+  SELECT schemaname, tablename, tableowner, tablespace, hasindexes, hasrules, hastriggers,
+    rowsecurity
+  FROM pg_catalog.pg_tables
+  UNION ALL
+  SELECT n.nspname, c.relname, pg_get_userbyid(c.relowner), NULL, false, c.relhasrules,
+    c.relhastriggers, false
+  FROM pg_catalog.pg_foreign_table f
+    JOIN pg_catalog.pg_class c ON c.oid = f.ftrelid
+    JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+    JOIN pg_catalog.pg_foreign_server s ON s.oid = f.ftserver
+    JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
+  WHERE CASE WHEN w.fdwhandler = 'lake.lakefdw_handler'::regproc THEN
+    (SELECT option_value::boolean FROM pg_options_to_table(f.ftoptions)
+     WHERE option_name = 'managed') END;
+COMMENT ON VIEW lake_compat.pg_tables IS 'pg_catalog.pg_tables with the managed lake tables';
+
+-- Default privileges must not let a role create objects that hide those of pg_catalog.
+DO $$
+DECLARE
+  grantee pg_catalog.text;
+BEGIN
+  FOR grantee IN
+    SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+    FROM pg_catalog.pg_default_acl d, aclexplode(d.defaclacl) a
+    WHERE pg_get_userbyid(a.grantee) <> current_user
+  LOOP
+    EXECUTE format('REVOKE ALL ON SCHEMA lake_compat FROM %s', grantee);
+    EXECUTE format('REVOKE ALL ON lake_compat.pg_tables FROM %s', grantee);
+  END LOOP;
+END
+$$;
+GRANT USAGE ON SCHEMA lake_compat TO PUBLIC;
+GRANT SELECT ON lake_compat.pg_tables TO PUBLIC;

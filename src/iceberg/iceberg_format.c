@@ -152,9 +152,9 @@ find_expired(LakeArena *arena, ObjectStore *store, const LakeTable *table, const
 
 static StorageUsage
 storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *table,
-			  const LakeSnapshot *snapshot)
+			  const LakeSnapshot *snapshot, bool with_history)
 {
-	StorageUsage usage = iceberg_storage_usage(arena, store, table);
+	StorageUsage usage = iceberg_storage_usage(arena, store, table, with_history);
 	size_t		manifests = 0;
 
 	if (snapshot != NULL)
@@ -171,6 +171,7 @@ static const CleanupOps cleanup_ops = {
 	.find_expired = find_expired,
 	.visit_expired = iceberg_visit_expired,
 	.storage_usage = storage_usage,
+	.limit_cutoff = iceberg_limit_cutoff,
 	.list_metadata = iceberg_list_metadata_files,
 	.mark_history = iceberg_mark_history,
 	.metadata_log = iceberg_metadata_log,

@@ -92,6 +92,8 @@ typedef struct ExpiryRules
 	int64_t		retain_last;	/* per branch; 0 to use the table property */
 	/* Measure age from when a snapshot was superseded, not from its commit? */
 	bool		ages_when_superseded;
+	/* the result of CleanupOps.limit_cutoff, or 0 to keep any number */
+	int64_t		excess_before_ms;
 	/* ids of snapshots to expire regardless of their age */
 	int			named_count;
 	const int64_t *named;
@@ -139,6 +141,7 @@ typedef struct StorageUsage
 	uint64_t	metadata_bytes; /* the table's JSON and current manifests */
 	uint64_t	history_bytes;	/* files that only other snapshots need */
 	uint64_t	manifests;		/* of the snapshot in question */
+	int64_t		first_kept;		/* see Expiry; 0 for other formats */
 } StorageUsage;
 
 /* The cleanup operations of a TableFormat. */
@@ -189,9 +192,23 @@ typedef struct CleanupOps
 								  const Expiry *expiry, DamageGuard guard,
 								  FileVisitor visitor, void *arg);
 
-	/* Measures the table.  snapshot may be NULL; arena is for temporary use. */
+	/*
+	 * Measures the table.  snapshot may be NULL; arena is for temporary use.
+	 * history_bytes takes reads for every snapshot, and is 0 unless
+	 * with_history.
+	 */
 	StorageUsage (*storage_usage) (LakeArena *arena, ObjectStore *store,
-								   const LakeTable *table, const LakeSnapshot *snapshot);
+								   const LakeTable *table, const LakeSnapshot *snapshot,
+								   bool with_history);
+
+	/*
+	 * Optional; for a format whose commits cost more with every snapshot.
+	 * Returns the Unix time in milliseconds before which the snapshots of
+	 * main must expire to leave "limit" of them, or more if a merge needs
+	 * them.  Returns 0 if there is no excess, or if the table has a retention
+	 * of its own.  arena is for temporary use.
+	 */
+	int64_t		(*limit_cutoff) (LakeArena *arena, const LakeTable *table, size_t limit);
 
 	/*
 	 * The remaining operations apply to formats in which a catalog chooses

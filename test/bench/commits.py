@@ -55,11 +55,13 @@ def run_appenders(server, table, writers):
 def bench_growth(server):
     """Compares the CPU time of the last commits of a long history with the first.
 
-    Retention is the default, so nothing expires.  lake.maintain() stands in for
+    The table has a retention, so nothing expires.  lake.maintain() stands in for
     the worker, and its time is not counted.
     """
     server.run("CREATE FOREIGN TABLE growing (id int, note text) SERVER commits OPTIONS"
                " (namespace 'commits', \"table\" 'growing', create_if_missing 'true')")
+    server.run("""SELECT lake.set_properties('growing',
+                  '{"history.expire.max-snapshot-age-ms": "432000000"}')""")
     writer, times = Server(), []
     for _ in range(HISTORY // ROUND):
         times.append(writer.run("DO $$BEGIN FOR i IN 1..%d LOOP INSERT INTO growing VALUES (i, 'x');"

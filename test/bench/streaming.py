@@ -1,8 +1,8 @@
 """Measures whether the maintenance worker keeps a streamed table fast.
 
-COMMITS (default 50,000) one-row commits go to a table that retains one minute of
-history.  RATE limits the commits per second.  Without a limit, one minute of
-history can be far more snapshots than the table has at the baseline.
+COMMITS (default 50,000) one-row commits go to a table with default settings.
+RATE limits the commits per second.  Without a limit, the time between two runs of
+the worker can add far more snapshots than the table has at the baseline.
 """
 
 import os
@@ -53,8 +53,7 @@ def measure(server):
     server.run("CREATE SERVER streamed FOREIGN DATA WRAPPER lakefdw OPTIONS"
                " (warehouse '%s', catalog_name 'streamed')" % DIRECTORY)
     server.run("""CREATE FOREIGN TABLE streamed (id bigint, v text) SERVER streamed OPTIONS
-        (namespace 'b', "table" 'streamed', create_if_missing 'true',
-         properties '{"history.expire.max-snapshot-age-ms": "60000"}')""")
+        (namespace 'b', "table" 'streamed', create_if_missing 'true')""")
     # Test clusters delete files at once, which is not the default.
     server.run("ALTER SYSTEM SET lakefdw.deletion_delay = '3d'")
     set_worker(server, "on")

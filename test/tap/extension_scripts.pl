@@ -66,7 +66,7 @@ is_deeply(objects('updated'), $fresh, 'the update gives the same objects');
 is(sql('fresh', q{
 		SELECT count(*) FROM pg_depend d JOIN pg_extension e ON e.oid = refobjid,
 			pg_identify_object(classid, objid, 0)
-		WHERE extname = 'lakefdw' AND deptype = 'e' AND schema NOT IN ('lake', 'lake_private')}),
+		WHERE extname = 'lakefdw' AND deptype = 'e' AND schema NOT IN ('lake', 'lake_compat', 'lake_private')}),
 	0, 'all objects are in our schemas');
 
 # ---- an installation that is in use ----
@@ -209,12 +209,16 @@ is(sql('hostile', 'SELECT is_called FROM sprung'), 'f', 'no code of another role
 is(sql('hostile', q{
 		ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO mallory, PUBLIC;
 		ALTER DEFAULT PRIVILEGES GRANT ALL ON SEQUENCES TO mallory;
+		CREATE SCHEMA IF NOT EXISTS lake;
+		ALTER DEFAULT PRIVILEGES GRANT ALL ON SCHEMAS TO mallory;
 		CREATE EXTENSION lakefdw;
 		SELECT string_agg(relname || ' ' || privilege_type, ', ' ORDER BY relname)
 		FROM pg_class, aclexplode(relacl)
 		WHERE relnamespace::regnamespace::text ~ '^lake' AND grantee IN (0, 'mallory'::regrole)}),
-	'clones SELECT, deletion_queue_dump SELECT, dropped_tables SELECT, maintenance_log SELECT, mirror_dump SELECT, mirrors SELECT, stat_commits SELECT, stat_io SELECT, stat_progress SELECT, table_list SELECT',
+	'clones SELECT, deletion_queue_dump SELECT, dropped_tables SELECT, maintenance_log SELECT, mirror_dump SELECT, mirrors SELECT, pg_tables SELECT, stat_commits SELECT, stat_io SELECT, stat_progress SELECT, table_list SELECT',
 	'default privileges do not apply to the tables');
+is(sql('hostile', "SELECT has_schema_privilege('mallory', 'lake_compat', 'CREATE')"),
+	'f', '... or to the schema that precedes pg_catalog');
 
 $node->stop;
 done_testing();

@@ -461,7 +461,7 @@ add_size(void *total, TableFileKind kind, const char *location, int64_t size)
 
 static StorageUsage
 storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *table,
-			  const LakeSnapshot *snapshot)
+			  const LakeSnapshot *snapshot, bool with_history)
 {
 	StorageUsage usage = {0};
 	FileReporter reporter;
@@ -472,9 +472,11 @@ storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	reporter.visitor = add_size;
 	reporter.arg = &usage.metadata_bytes;
 	report_log(&reporter, 0, INT64_MAX);
+	usage.first_kept = read_horizon(arena, store, reporter.table).first_kept;
+	if (!with_history)
+		return usage;
 	reporter.arg = &usage.history_bytes;
-	(void) report_changes(&reporter, ACTION_BIT(ACTION_REMOVE),
-						  read_horizon(arena, store, reporter.table).first_kept, INT64_MAX);
+	(void) report_changes(&reporter, ACTION_BIT(ACTION_REMOVE), usage.first_kept, INT64_MAX);
 	return usage;
 }
 

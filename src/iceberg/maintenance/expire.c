@@ -6,6 +6,9 @@
  * settings. Snapshots that no ref reaches, such as staged or rolled-back
  * ones, are retained by age alone.
  *
+ * The caller can also limit the number of snapshots, which shortens the default
+ * age for those of main.  Others may hold rows that have yet to be published.
+ *
  * Iceberg spec, "Snapshot Retention Policy".
  */
 #include <string.h>
@@ -19,6 +22,9 @@
 #include "iceberg/update/table_copy.h"
 #include "table/format.h"
 #include "table/history.h"
+
+#define PROPERTY_MAX_AGE	"history.expire.max-snapshot-age-ms"
+#define PROPERTY_MIN_COUNT	"history.expire.min-snapshots-to-keep"
 
 #define MAX_SNAPSHOT_AGE_MS ((int64_t) 5 * 24 * 60 * 60 * 1000)
 
@@ -34,7 +40,8 @@ typedef struct Retention
 	/* arrays parallel to index->snapshots */
 	int64_t    *times_ms;		/* the time from which age is measured */
 	bool	   *is_kept;
-	bool	   *is_reachable;	/* reachable from a retained ref? */
+	const bool *is_main;		/* the current snapshot or its ancestor? */
+	bool	   *is_reachable;	/* reachable from a retained branch? */
 	const SnapshotRef **kept_by;	/* a branch that retains it for its age */
 	size_t		ref_count;
 	const SnapshotRef *refs;
@@ -101,6 +108,80 @@ find_times(Retention *retention)
 						log[i].timestamp_ms);
 }
 
+/* ---- the limit on the number of snapshots ---- */
+
+/*
+ * Returns how many of main's newest snapshots are needed to merge all branches.  A merge must
+ * find the common ancestor, and every commit of main since.  The ancestor can be the empty table.
+ */
+static size_t
+count_needed_by_merges(LakeArena *arena, const LakeTable *table, const SnapshotIndex *index,
+					   const SnapshotInfo *const *lineage, size_t length)
+{
+	size_t	   *depths = lake_alloc_array(arena, index->count, sizeof *depths);
+	size_t		ref_count;
+	const SnapshotRef *refs = iceberg_refs(arena, table, &ref_count);
+	size_t		needed = 0;
+
+	for (size_t i = 0; i < length; i++)
+		depths[lineage[i] - index->snapshots] = i + 1;
+	for (size_t i = 0; i < ref_count; i++)
+	{
+		const SnapshotInfo *info = refs[i].is_tag ? NULL :
+			snapshot_index_find(index, refs[i].snapshot_id);
+
+		lake_check_interrupts();
+		while (info != NULL && depths[info - index->snapshots] == 0)
+		{
+			if (!info->has_parent && !lineage[length - 1]->has_parent)
+				return length;
+			/* Mark it as visited, with a depth that main needs anyway. */
+			depths[info - index->snapshots] = 1;
+			info = info->has_parent ? snapshot_index_find(index, info->parent_id) : NULL;
+		}
+		if (info != NULL && depths[info - index->snapshots] > needed)
+			needed = depths[info - index->snapshots];
+	}
+	return needed;
+}
+
+int64_t
+iceberg_limit_cutoff(LakeArena *arena, const LakeTable *table, size_t limit)
+{
+	const SnapshotIndex *index;
+	const SnapshotInfo *const *lineage;
+	size_t		length;
+	size_t		needed;
+	int64_t		cutoff = INT64_MAX;
+
+	/* A clone is merged like a branch, which needs all of its commits. */
+	if (table->current_snapshot == NULL || iceberg_table(table)->snapshot_count <= limit ||
+		iceberg_is_clone(table) || table_property(arena, table, PROPERTY_MAX_AGE) != NULL ||
+		table_property(arena, table, PROPERTY_MIN_COUNT) != NULL)
+		return 0;
+	index = iceberg_index_snapshots(arena, table);
+	lineage = snapshot_index_lineage(arena, index, table->current_snapshot->id, &length);
+	if (length <= limit)
+		return 0;
+	needed = count_needed_by_merges(arena, table, index, lineage, length);
+
+	/* The clocks of several engines need not agree. */
+	for (size_t i = 0; i < limit || i < needed; i++)
+	{
+		if (lineage[i]->timestamp_ms < cutoff)
+			cutoff = lineage[i]->timestamp_ms;
+	}
+	return cutoff;
+}
+
+/* Does the limit keep a branch from retaining index->snapshots[i] for its age? */
+static bool
+is_excess(const Retention *retention, const SnapshotRef *ref, size_t i)
+{
+	return retention->rules->excess_before_ms != 0 && ref->max_snapshot_age_ms <= 0 &&
+		retention->is_main[i] && retention->times_ms[i] < retention->rules->excess_before_ms;
+}
+
 /* ---- refs ---- */
 
 static bool
@@ -141,7 +222,7 @@ keep_branch(Retention *retention, const SnapshotRef *ref,
 		if ((int64_t) count >= minimum)
 		{
 			/* A branch with the same maximum age has already done the rest. */
-			if (retention->times_ms[i] < older_than ||
+			if (retention->times_ms[i] < older_than || is_excess(retention, ref, i) ||
 				(other != NULL && other->max_snapshot_age_ms == ref->max_snapshot_age_ms))
 				break;
 			retention->kept_by[i] = ref;
@@ -179,9 +260,7 @@ keep_refs(Retention *retention)
 		if (retention->is_ref_expired[i])
 			continue;
 		retention->is_kept[index_of(retention, head)] = true;
-		if (ref->is_tag)
-			retention->is_reachable[index_of(retention, head)] = true;
-		else
+		if (!ref->is_tag)
 		{
 			keep_branch(retention, ref, head);
 			mark_ancestors(retention, head);
@@ -208,12 +287,10 @@ static void
 keep_recent_bases(Retention *retention)
 {
 	const SnapshotIndex *index = retention->index;
-	const LakeSnapshot *head = retention->table->current_snapshot;
-	const bool *is_main;
+	const bool *is_main = retention->is_main;
 
-	if (head == NULL || retention->rules->older_than_ms != EXPIRY_BY_PROPERTY)
+	if (retention->rules->older_than_ms != EXPIRY_BY_PROPERTY)
 		return;
-	is_main = snapshot_index_ancestors(retention->arena, index, head->id);
 	for (size_t i = 0; i < index->count; i++)
 	{
 		const SnapshotInfo *parent = find_parent(retention, &index->snapshots[i]);
@@ -356,12 +433,9 @@ iceberg_find_expired(LakeArena *arena, const LakeTable *table,
 {
 	Retention	retention = {.arena = arena, .table = table, .rules = rules};
 	Expiry	   *expiry = lake_alloc(arena, sizeof *expiry);
-	int64_t		max_age =
-		iceberg_property_int64(table, "history.expire.max-snapshot-age-ms", 0,
-						   MAX_SNAPSHOT_AGE_MS);
-	int64_t		minimum =
-		iceberg_property_int64(table, "history.expire.min-snapshots-to-keep",
-						   0, 1);
+	const LakeSnapshot *head = table->current_snapshot;
+	int64_t		max_age = iceberg_property_int64(table, PROPERTY_MAX_AGE, 0, MAX_SNAPSHOT_AGE_MS);
+	int64_t		minimum = iceberg_property_int64(table, PROPERTY_MIN_COUNT, 0, 1);
 
 	retention.older_than_ms = rules->older_than_ms != EXPIRY_BY_PROPERTY ?
 		rules->older_than_ms : cutoff_time(rules->now_ms, max_age);
@@ -378,6 +452,8 @@ iceberg_find_expired(LakeArena *arena, const LakeTable *table,
 											  sizeof(bool));
 	retention.is_ref_expired = lake_alloc_array(arena, retention.ref_count + 1,
 												sizeof(bool));
+	retention.is_main = snapshot_index_ancestors(arena, retention.index,
+												 head == NULL ? -1 : head->id);
 	find_times(&retention);
 	keep_refs(&retention);
 	keep_recent_unreachable(&retention);

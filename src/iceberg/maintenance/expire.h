@@ -11,6 +11,9 @@ extern const Expiry *iceberg_find_expired(LakeArena *arena,
 										  const LakeTable *table,
 										  const ExpiryRules *rules);
 
+/* Implements CleanupOps.limit_cutoff. */
+extern int64_t iceberg_limit_cutoff(LakeArena *arena, const LakeTable *table, size_t limit);
+
 /* Returns gc.enabled, which is false if other tables may share the files. */
 extern bool iceberg_allows_deletion(const LakeTable *table);
 

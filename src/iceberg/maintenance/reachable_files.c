@@ -366,7 +366,8 @@ iceberg_visit_added(LakeArena *arena, ObjectStore *store, const LakeTable *table
  * those that are still live.  Memory thus follows the history, not the table.
  */
 StorageUsage
-iceberg_storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *table)
+iceberg_storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+					  bool with_history)
 {
 	VisitState	state = {
 		.arena = lake_arena_create(arena, "lake table files"),
@@ -385,7 +386,8 @@ iceberg_storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *tab
 	current = state.unread;
 	usage.metadata_bytes = table->metadata_size + state.manifest_bytes;
 	state.manifest_bytes = 0;
-	visit_snapshots(&state, scratch);
+	if (with_history)
+		visit_snapshots(&state, scratch);
 	state.unread = current;
 	state.discounts = true;
 	if (state.content_bytes > 0)

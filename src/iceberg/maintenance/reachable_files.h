@@ -17,9 +17,9 @@ extern size_t iceberg_visit_files(LakeArena *arena, ObjectStore *store,
 								  const LakeTable *table, VisitScope scope,
 								  FileVisitor visitor, void *arg);
 
-/* Reads the manifests of all snapshots.  arena is for temporary use. */
+/* Implements CleanupOps.storage_usage, except for the number of manifests. */
 extern StorageUsage iceberg_storage_usage(LakeArena *arena, ObjectStore *store,
-										  const LakeTable *table);
+										  const LakeTable *table, bool with_history);
 
 /*
  * Visits a snapshot's manifest list, the manifests that base lacks, and all of their entries.

@@ -51,6 +51,13 @@
 #define EXPIRY_FRACTION		0.1
 #define EXPIRY_DELAY_MS		(SECS_PER_HOUR * 1000)
 
+/*
+ * The snapshots that our own tables keep by default, and the number at which the worker expires
+ * the rest.  Each adds about 100 bytes to every commit.
+ */
+#define SNAPSHOT_LIMIT		1000
+#define SNAPSHOT_THRESHOLD	1500
+
 /* Returns one task for the whole table, or NIL. */
 static List *
 whole_table_if(bool is_due)
@@ -369,22 +376,36 @@ keep_selected_versions(ExpiryRules *rules, const LakeRelation *relation)
 	}
 }
 
+/* Other engines expect the tables that they have created to have the standard retention. */
+static bool
+limits_snapshots(const LakeRelation *relation)
+{
+	return relation->table->format->cleanup->limit_cutoff != NULL &&
+		(relation->options->is_managed ||
+		 (catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION) &&
+		  maintenance_is_enabled(relation->table)));
+}
+
 /*
  * Returns the table's retention, limited to what its owner could expire by hand.
  * If snapshots aged from their commit, a mistake in a table that had been idle
  * would lose its parent within seconds, and could not be undone.
  */
 static ExpiryRules
-owner_rules(const LakeRelation *relation)
+owner_rules(const LakeRelation *relation, size_t limit)
 {
+	const CleanupOps *cleanup = relation->table->format->cleanup;
 	ExpiryRules rules = {
 		.now_ms = change_now(),
 		.older_than_ms = EXPIRY_BY_PROPERTY,
 		.ages_when_superseded = true
 	};
 
+	if (limits_snapshots(relation))
+		rules.excess_before_ms = cleanup->limit_cutoff(lake_current_arena(), relation->table,
+													   limit);
 	if (!has_privs_of_role(class_row(relation->relid).relowner, relation->server->owner))
-		keep_since(&rules, rules.now_ms - MIN_EXPIRE_AGE_MS);
+		keep_since(&rules, expire_protected_since(&rules));
 	return rules;
 }
 
@@ -403,7 +424,7 @@ count_expired(const LakeRelation *relation, const ExpiryRules *rules)
 static List *
 plan_expiry(const LakeRelation *relation, bool is_automatic)
 {
-	ExpiryRules rules = owner_rules(relation);
+	ExpiryRules rules = owner_rules(relation, is_automatic ? SNAPSHOT_THRESHOLD : SNAPSHOT_LIMIT);
 	int			count;
 
 	if (relation->store->is_managed ||
@@ -426,7 +447,7 @@ plan_expiry(const LakeRelation *relation, bool is_automatic)
 static int64
 run_expiry(const LakeRelation *relation, const MaintenanceTask *task)
 {
-	ExpiryRules rules = owner_rules(relation);
+	ExpiryRules rules = owner_rules(relation, SNAPSHOT_LIMIT);
 
 	keep_selected_versions(&rules, relation);
 	keep_open_transactions(&rules, relation);

@@ -1,5 +1,8 @@
 /*
  * lake.table_health(), which shows what lake.maintain() would do, and why.
+ *
+ * Monitors call it often, so the columns whose cost grows with the table's history are computed
+ * only if the query uses them.
  */
 #include "postgres.h"
 
@@ -17,9 +20,11 @@
 #include "pg/cleanup/ownership.h"
 #include "pg/config/guc.h"
 #include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
 #include "pg/maintenance/launcher.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/maintenance/maintenance_records.h"
+#include "pg/relation/replica.h"
 #include "pg/transaction/rewrite_files.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -27,6 +32,9 @@
 #include "table/history.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_table_health);
+
+/* From this rate on, commits write far more metadata than the refreshes of a mirror would. */
+#define BUSY_COMMITS_PER_HOUR 500
 
 /* result columns; those before HEALTH_ENABLED are counts */
 enum
@@ -49,6 +57,7 @@ enum
 	HEALTH_OLDEST_QUEUED,
 	HEALTH_DELETION_BLOCKED_BY,
 	HEALTH_MAINTENANCE_BLOCKED_BY,
+	HEALTH_HISTORY_SINCE,
 	HEALTH_COLUMNS
 };
 
@@ -58,6 +67,13 @@ typedef struct SmallFiles
 	int64		limit;			/* bytes */
 	int64		count;
 } SmallFiles;
+
+/* Might the query use a column?  lakefdw_files_support() tells us in an extra argument. */
+static bool
+is_used(FunctionCallInfo fcinfo, int column)
+{
+	return PG_NARGS() == 1 || (PG_GETARG_INT32(1) & (1 << column)) != 0;
+}
 
 static bool
 count_if_small(TaskFilter *filter, const ScanTask *task)
@@ -90,9 +106,20 @@ count_files(const LakeRelation *relation, int64 *counts)
 		counts[HEALTH_EQUALITY_DELETES] = relation->snapshot->total_equality_deletes;
 }
 
+/* Would a heap table with a mirror serve this table's writers better? */
+static bool
+needs_mirror(const LakeRelation *relation, const SnapshotLogEntry *timeline, size_t length)
+{
+	return maintenance_is_possible(relation->options) && length >= BUSY_COMMITS_PER_HOUR &&
+		timeline[length - BUSY_COMMITS_PER_HOUR].timestamp_ms >
+		change_now() - SECS_PER_HOUR * 1000 &&
+		(relation->options->is_managed || maintenance_is_enabled(relation->table)) &&
+		!replica_table.is_replica(relation->relid);
+}
+
 /* Returns the names of the actions that are due, as text[]. */
 static Datum
-recommend(const LakeRelation *relation)
+recommend(const LakeRelation *relation, bool with_mirror)
 {
 	ArrayBuildState *names = initArrayResult(TEXTOID, CurrentMemoryContext, false);
 
@@ -102,6 +129,9 @@ recommend(const LakeRelation *relation)
 			accumArrayResult(names, CStringGetTextDatum(action->name), false, TEXTOID,
 							 CurrentMemoryContext);
 	}
+	if (with_mirror)
+		accumArrayResult(names, CStringGetTextDatum("use_mirror"), false, TEXTOID,
+						 CurrentMemoryContext);
 	return makeArrayResult(names, CurrentMemoryContext);
 }
 
@@ -163,15 +193,19 @@ check_deletion(void *arg)
 }
 
 static void
-describe_deletions(const LakeRelation *relation, Datum *values, bool *nulls)
+describe_deletions(FunctionCallInfo fcinfo, const LakeRelation *relation, Datum *values,
+				   bool *nulls)
 {
 	DeletionStatus status = {relation, .oldest = DT_NOEND};
 	bool		is_in_catalog = maintenance_can_commit(relation->options);
+	bool		checks = is_used(fcinfo, HEALTH_DELETION_BLOCKED_BY);
+	bool		counts = checks || is_used(fcinfo, HEALTH_QUEUED_FILES) ||
+		is_used(fcinfo, HEALTH_QUEUED_BYTES) || is_used(fcinfo, HEALTH_OLDEST_QUEUED);
 	const ErrorData *error;
 
-	if (is_in_catalog && relation->table->uuid != NULL)
+	if (counts && is_in_catalog && relation->table->uuid != NULL)
 		deletion_queue_visit(relation->table->uuid, count_row, &status);
-	if (is_in_catalog && (error = lake_try(check_deletion, &status)) != NULL)
+	if (checks && is_in_catalog && (error = lake_try(check_deletion, &status)) != NULL)
 		status.blocked_by = error_text(error);
 	values[HEALTH_QUEUED_FILES] = Int64GetDatum(status.files);
 	values[HEALTH_QUEUED_BYTES] = Int64GetDatum(status.bytes);
@@ -231,12 +265,15 @@ lakefdw_table_health(PG_FUNCTION_ARGS)
 	bool		nulls[HEALTH_COLUMNS] = {false};
 	StorageUsage usage;
 	const char *obstacle;
+	const SnapshotLogEntry *timeline;
+	size_t		length;
 
 	require_cleanup(fcinfo, table->format);
 	if (relation->snapshot != NULL)
 		count_files(relation, counts);
 	usage = table->format->cleanup->storage_usage(arena, relation->store, table,
-												  relation->snapshot);
+												  relation->snapshot,
+												  is_used(fcinfo, HEALTH_HISTORY_BYTES));
 	counts[HEALTH_MANIFESTS] = (int64) usage.manifests;
 	counts[HEALTH_SNAPSHOTS] = (int64) table_snapshot_index(arena, table, relation->store)->count;
 	counts[HEALTH_METADATA_BYTES] = (int64) usage.metadata_bytes;
@@ -248,8 +285,15 @@ lakefdw_table_health(PG_FUNCTION_ARGS)
 	}
 	values[HEALTH_ENABLED] = BoolGetDatum(maintenance_is_possible(relation->options) &&
 										  maintenance_is_enabled(table));
-	values[HEALTH_ACTIONS] = recommend(relation);
-	describe_deletions(relation, values, nulls);
+	timeline = table_timeline(arena, table, relation->store, &length);
+	values[HEALTH_ACTIONS] = recommend(relation, needs_mirror(relation, timeline, length));
+	for (; length > 0 && timeline->snapshot_id < usage.first_kept; length--)
+		timeline++;
+	nulls[HEALTH_HISTORY_SINCE] = length == 0;
+	if (length > 0)
+		values[HEALTH_HISTORY_SINCE] = inspect_snapshot_time(timeline->timestamp_ms,
+															 timeline->snapshot_id);
+	describe_deletions(fcinfo, relation, values, nulls);
 	obstacle = find_obstacle(relation);
 	nulls[HEALTH_MAINTENANCE_BLOCKED_BY] = obstacle == NULL;
 	if (obstacle != NULL)

@@ -143,7 +143,11 @@ lake_relation_connect(LakeRelation *relation, Oid role, Oid user)
 	if (!may_reach(foreign, server, relation->options, role))
 	{
 		if (managed_is_bound(relation->options))
-			aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_SERVER, foreign->servername);
+			ereport(ERROR,
+					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					errmsg("permission denied for foreign server %s", foreign->servername),
+					errhint("Grant USAGE on the server to role \"%s\", which owns the table.",
+							GetUserNameFromId(role, false)));
 		server_check_may_map(foreign, server, role);
 	}
 	if (OidIsValid(user))

@@ -150,7 +150,8 @@ rest_serves_schema(const char *name)
 {
 	return strlen(name) < NAMEDATALEN && strchr(name, LEVEL_SEPARATOR) == NULL &&
 		!IsReservedName(name) && strcmp(name, "information_schema") != 0 &&
-		strcmp(name, "lake") != 0 && strcmp(name, PRIVATE_SCHEMA) != 0;
+		strcmp(name, "lake") != 0 && strcmp(name, PRIVATE_SCHEMA) != 0 &&
+		strcmp(name, "lake_compat") != 0;
 }
 
 bool

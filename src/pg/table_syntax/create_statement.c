@@ -11,6 +11,7 @@
 #include "access/relation.h"
 #include "access/tableam.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_namespace.h"
 #include "commands/createas.h"
 #include "commands/defrem.h"
 #include "commands/explain.h"
@@ -539,6 +540,35 @@ explain_creation(const UtilityCall *call, ExplainStmt *statement)
 	tuplestore_end(lines);
 }
 
+/*
+ * A tool that does not find its table in pg_tables, such as SQLMesh, loads it with CREATE TABLE
+ * IF NOT EXISTS ... AS.  Skipping that would lose every load but the first.  A statement with
+ * USING was written by someone who knows what kind of table it is.
+ */
+static void
+check_overlooked_table(const CreateTableAsStmt *statement)
+{
+	const IntoClause *into = statement->into;
+	LakeTableOptions options;
+	Oid			relid;
+
+	if (!statement->if_not_exists || statement->objtype != OBJECT_TABLE || into->skipData ||
+		into->accessMethod != NULL || is_temporary(into->rel))
+		return;
+	relid = get_relname_relid(into->rel->relname, RangeVarGetCreationNamespace(into->rel));
+	if (!OidIsValid(relid) || !is_lake_foreign_table(relid) ||
+		get_rel_namespace(RelnameGetRelid("pg_tables")) != PG_CATALOG_NAMESPACE)
+		return;
+	options_get_table(relid, &options);
+	if (options.is_managed)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot skip CREATE TABLE AS for existing lake table \"%s\"",
+					   into->rel->relname),
+				errdetail("The table is not listed in pg_tables, so a tool might assume that this statement has loaded it."),
+				errhint("Append \"lake_compat, pg_catalog\" to search_path, or add a USING clause to the statement."));
+}
+
 bool
 create_statement_as(UtilityCall *call)
 {
@@ -546,6 +576,8 @@ create_statement_as(UtilityCall *call)
 	const IntoClause *into = statement == NULL ? NULL : statement->into;
 
 	is_hook_active = true;
+	if (into != NULL)
+		check_overlooked_table(statement);
 	if (into == NULL || !is_lake_method(into->accessMethod))
 		return false;
 	if (stays_heap(into->accessMethod, into->rel) ||

@@ -126,6 +126,13 @@ check_table(const LakeRelation *relation)
 	(void) ownership_check(cleanup_table_of(relation), OVERLAP_OWNERS);
 }
 
+/* The limit on the number of snapshots is not a role's choice, so it applies to all tables. */
+int64
+expire_protected_since(const ExpiryRules *rules)
+{
+	return Max(rules->now_ms - MIN_EXPIRE_AGE_MS, rules->excess_before_ms);
+}
+
 /*
  * Other engines and standbys without hot_standby_feedback can read snapshots
  * without our knowledge.  Only the foreign server's owner can therefore
@@ -135,7 +142,7 @@ static void
 check_age(const LakeRelation *relation, const ExpiryRules *rules,
 		  const Expiry *expiry)
 {
-	int64		limit = rules->now_ms - MIN_EXPIRE_AGE_MS;
+	int64		limit = expire_protected_since(rules);
 
 	if ((rules->older_than_ms == EXPIRY_BY_PROPERTY ||
 		 rules->older_than_ms <= limit) &&

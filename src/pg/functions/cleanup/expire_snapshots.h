@@ -10,6 +10,9 @@
 /* Only the owner of the foreign server can expire younger snapshots. */
 #define MIN_EXPIRE_AGE_MS INT64CONST(3600000)
 
+/* Returns the Unix time in milliseconds from which that restriction protects snapshots. */
+extern int64 expire_protected_since(const ExpiryRules *rules);
+
 /*
  * Expires snapshots of a table that is open at the head of main, and returns
  * their number.  Makes the checks of the SQL function, except that of the foreign

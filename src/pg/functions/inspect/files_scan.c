@@ -136,13 +136,14 @@ used_columns(const RelOptInfo *rel)
 
 /*
  * Appends the used columns to the arguments of a call that is alone in its FROM item.
- * The planner asks for its number of rows once the target lists and quals are known.
+ * The planner asks for its cost once the target lists and quals are known.
+ * lake.table_health() uses this too, to skip its expensive columns.
  */
 Datum
 lakefdw_files_support(PG_FUNCTION_ARGS)
 {
-	const SupportRequestRows *request = (SupportRequestRows *) PG_GETARG_POINTER(0);
-	const PlannerInfo *root = IsA(request, SupportRequestRows) ? request->root : NULL;
+	const		SupportRequestCost *request = (SupportRequestCost *) PG_GETARG_POINTER(0);
+	const PlannerInfo *root = IsA(request, SupportRequestCost) ? request->root : NULL;
 
 	for (int i = 1; root != NULL && i < root->simple_rel_array_size; i++)
 	{
@@ -152,7 +153,7 @@ lakefdw_files_support(PG_FUNCTION_ARGS)
 
 		if (list_length(functions) == 1 &&
 			linitial_node(RangeTblFunction, functions)->funcexpr == request->node)
-			call->args = lappend(list_truncate(list_copy(call->args), FILES_ARGUMENT_COUNT),
+			call->args = lappend(list_truncate(list_copy(call->args), get_func_nargs(call->funcid)),
 								 makeConst(INT4OID, -1, InvalidOid, sizeof(int32),
 										   Int32GetDatum(used_columns(rel)), false, true));
 	}
@@ -177,7 +178,7 @@ plan_scan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *target_lis
 static bool
 is_files_call(const Node *call)
 {
-	Oid			support = IsA(call, FuncExpr) ?
+	Oid			support = IsA(call, FuncExpr) && ((const FuncExpr *) call)->funcretset ?
 		get_func_support(((const FuncExpr *) call)->funcid) : InvalidOid;
 	FmgrInfo	function;
 

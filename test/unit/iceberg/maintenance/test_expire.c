@@ -318,6 +318,46 @@ cyclic_and_incomplete_histories_terminate(LakeArena *arena)
 }
 
 static void
+the_limit_spares_what_merges_need(LakeArena *arena)
+{
+	/*
+	 * main is 1 to 5; 6 forks from it, 7 from the empty table, and 8 from
+	 * expired history.
+	 */
+	static const TestNode nodes[] = {
+		{1, 0, 1000}, {2, 1, 2000}, {3, 2, 3000}, {4, 3, 4000}, {5, 4, 5000},
+		{6, 3, 3500}, {7, 0, 500}, {8, 99, 500}, {0}
+	};
+	static const struct
+	{
+		const char *ref;
+		const char *properties;
+		const char *expected;
+	}			cases[] = {
+		{"5,\"type\":\"branch\"", "", "1 2 4 |"},
+		{"6,\"type\":\"branch\"", "", "1 2 |"},
+		{"7,\"type\":\"branch\"", "", "|"},
+		{"8,\"type\":\"branch\"", "", "1 2 4 |"},
+		{"2,\"type\":\"tag\"", "", "1 4 |"},
+		{"5,\"type\":\"branch\",\"max-snapshot-age-ms\":9000", "", "|"},
+		{"5,\"type\":\"tag\"", "\"history.expire.max-snapshot-age-ms\":\"9000\"", "|"},
+		{"5,\"type\":\"tag\"", "\"history.expire.min-snapshots-to-keep\":\"1\"", "|"},
+	};
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+	{
+		const char *refs = lake_printf(arena, MAIN ",\"a\":{\"snapshot-id\":%s}", cases[i].ref);
+		const LakeTable *table = open_table(arena, nodes, refs, cases[i].properties, 5);
+		ExpiryRules rules = {.now_ms = 6000, .older_than_ms = EXPIRY_BY_PROPERTY,
+			.excess_before_ms = iceberg_limit_cutoff(arena, table, 1)
+		};
+
+		CHECK_STRING(describe(arena, iceberg_find_expired(arena, table, &rules)),
+					 cases[i].expected);
+	}
+}
+
+static void
 properties_must_be_numbers(LakeArena *arena)
 {
 	static const char *const keys[] = {
@@ -364,6 +404,7 @@ static const UnitTest tests[] = {
 	UNIT(unknown_snapshots_are_undefined),
 	UNIT(cyclic_and_incomplete_histories_terminate),
 	UNIT(properties_must_be_numbers),
+	UNIT(the_limit_spares_what_merges_need),
 	UNIT(gc_enabled_controls_file_deletion),
 };
 
