@@ -43,7 +43,7 @@ def write_dbt_project(project):
     model, = blocks("clients.md", "jinja")
     output = {"type": "postgres", "host": os.environ["PGHOST"], "port": int(run("SHOW port")[0]),
               "user": "postgres", "password": "", "dbname": "shop", "schema": "marts"}
-    shutil.copytree("doc/dbt", project / "macros")
+    shutil.copytree("doc/dbt/macros", project / "macros")
     (project / "models").mkdir()
     for name, text in {
         "dbt_project.yml": "{name: shop, profile: shop, models: {+grants: {select: [pg_monitor]}}}",
@@ -117,7 +117,7 @@ def test_python():
 def test_pgbouncer():
     run("CREATE TABLE orders USING iceberg AS SELECT 0 AS id", **POOL)
     with psycopg.connect(dbname="shop", autocommit=True, **POOL) as connection:
-        for statement in blocks("clients.md", "sql")[0].splitlines():
+        for statement in blocks("clients.md", "sql")[-1].splitlines():
             connection.execute(statement)
         with ThreadPoolExecutor(6) as clients:
             pids = set(clients.map(

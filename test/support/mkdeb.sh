@@ -85,6 +85,8 @@ build_package lakefdw-rest debian/rest $program
 
 chmod 644 "$library"
 install -D -m 644 -t "$doc/doc" "$top"/doc/*.md "$top"/doc/*.svg
-install -D -m 644 -t "$doc/doc/dbt" "$top"/doc/dbt/*.sql
+install -D -m 644 -t "$doc/doc/dbt" "$top"/doc/dbt/*.yml
+install -D -m 644 -t "$doc/doc/dbt/macros" "$top"/doc/dbt/macros/*.sql
+install -D -m 644 -t "$doc/doc/prometheus" "$top"/doc/prometheus/*.yml
 install -m 644 "$top/README.md" "$doc"
 build_package "$package" debian/tmp "$library"

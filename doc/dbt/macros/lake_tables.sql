@@ -1,4 +1,4 @@
-{# Lets dbt-postgres build lakefdw tables.  Copy this file to your project's macros directory. #}
+{# Lets dbt-postgres build lakefdw tables. #}
 
 {# dbt-postgres does not list foreign tables, and so would create a model's table again on every run. #}
 {% macro postgres__list_relations_without_caching(schema_relation) %}
@@ -14,7 +14,7 @@
 {% endmacro %}
 
 {# Creates a lake table if the model's meta has the key "iceberg". #}
-{% macro get_create_table_as_sql(temporary, relation, sql) %}
+{% macro postgres__get_create_table_as_sql(temporary, relation, sql) %}
   {% set parameters = config.get('meta', {}).get('iceberg') %}
   {% if temporary or parameters is none %}
     {{ create_table_as(temporary, relation, sql) }}
@@ -29,5 +29,20 @@
     AS (
       {{ sql }}
     );
+  {% endif %}
+{% endmacro %}
+
+{# PostgreSQL rejects MERGE on a foreign table.  The strategies merge and microbatch use this. #}
+{% macro postgres__get_merge_sql(target, source, unique_key, dest_columns, incremental_predicates=none) %}
+  {% set merge = dbt.default__get_merge_sql(target, source, unique_key, dest_columns, incremental_predicates) %}
+  {% set header = config.get('sql_header') or '' %}
+  {% set lookup %}
+    SELECT 1 FROM pg_foreign_table WHERE ftrelid = to_regclass($lakefdw${{ target }}$lakefdw$)
+  {% endset %}
+  {% if execute and run_query(lookup).rows | length > 0 %}
+    {{ header }}
+    SELECT lake.merge($lakefdw${{ merge | replace(header, '', 1) }}$lakefdw$);
+  {% else %}
+    {{ merge }}
   {% endif %}
 {% endmacro %}
