@@ -22,6 +22,7 @@
 #include "pg/functions/change_table.h"
 #include "pg/functions/cleanup/expire_snapshots.h"
 #include "pg/maintenance/maintenance_actions.h"
+#include "pg/relation/managed_record.h"
 #include "pg/relation/replica.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/transaction/rewrite_files.h"
@@ -381,7 +382,7 @@ static bool
 limits_snapshots(const LakeRelation *relation)
 {
 	return relation->table->format->cleanup->limit_cutoff != NULL &&
-		(relation->options->is_managed ||
+		(managed_is_recorded(relation->options) ||
 		 (catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION) &&
 		  maintenance_is_enabled(relation->table)));
 }

@@ -24,6 +24,7 @@
 #include "pg/maintenance/launcher.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/maintenance/maintenance_records.h"
+#include "pg/relation/managed_record.h"
 #include "pg/relation/replica.h"
 #include "pg/transaction/rewrite_files.h"
 #include "pg/util/runtime_pg.h"
@@ -113,7 +114,7 @@ needs_mirror(const LakeRelation *relation, const SnapshotLogEntry *timeline, siz
 	return maintenance_is_possible(relation->options) && length >= BUSY_COMMITS_PER_HOUR &&
 		timeline[length - BUSY_COMMITS_PER_HOUR].timestamp_ms >
 		change_now() - SECS_PER_HOUR * 1000 &&
-		(relation->options->is_managed || maintenance_is_enabled(relation->table)) &&
+		(managed_is_recorded(relation->options) || maintenance_is_enabled(relation->table)) &&
 		!replica_table.is_replica(relation->relid);
 }
 

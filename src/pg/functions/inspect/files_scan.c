@@ -142,7 +142,7 @@ used_columns(const RelOptInfo *rel)
 Datum
 lakefdw_files_support(PG_FUNCTION_ARGS)
 {
-	const		SupportRequestCost *request = (SupportRequestCost *) PG_GETARG_POINTER(0);
+	const SupportRequestCost *request = (SupportRequestCost *) PG_GETARG_POINTER(0);
 	const PlannerInfo *root = IsA(request, SupportRequestCost) ? request->root : NULL;
 
 	for (int i = 1; root != NULL && i < root->simple_rel_array_size; i++)
