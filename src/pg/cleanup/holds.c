@@ -178,18 +178,14 @@ bool
 holds_involve(const LakeServerOptions *server, const char *metadata_location)
 {
 	UuidLookup	lookup = {*server, registry_file_handle(metadata_location)};
-	ErrorData  *error;
 
 	if (!catalog_has_holds(server))
 		return false;
 	lookup.server.user = server->owner;
-	error = lake_try(read_uuid, &lookup);
 
-	/* It must be possible to drop a table that is damaged, or beyond the server's reach. */
-	if (error != NULL && error->sqlerrcode != ERRCODE_UNDEFINED_FILE &&
-		error->sqlerrcode != ERRCODE_DATA_CORRUPTED &&
-		error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE)
-		ReThrowError(error);
+	/* An unrelated table must not become undroppable because we cannot read it. */
+	if (lake_try(read_uuid, &lookup) != NULL)
+		return confine_is_shared(metadata_location);
 	return holds_on(lookup.uuid) != NIL || find_holds("snapshot_holds_pkey", lookup.uuid) != NIL;
 }
 

@@ -38,7 +38,7 @@ extern List *holds_on(const char *source_uuid);
 
 /*
  * Is the table with this metadata file a holder or a source?  If the catalog has any holds, this
- * reads the file as the server's owner, and raises an error if the storage is unavailable.
+ * reads the file as the server's owner, and if that fails, judges by its directory.
  */
 extern bool holds_involve(const LakeServerOptions *server, const char *metadata_location);
 
