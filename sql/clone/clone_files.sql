@@ -99,3 +99,22 @@ DROP SCHEMA clone_files CASCADE;
 :delete
 \! find "$LAKE_WORK/clone_files" -type f | wc -l
 DROP SERVER clone_files;
+
+-- The warehouse is a symbolic link, and the source has a second directory.
+\! ln -s clone_files "$LAKE_WORK/clone_link"
+\set warehouse :work '/clone_link'
+CREATE SERVER clone_files FOREIGN DATA WRAPPER lakefdw
+  OPTIONS (warehouse :'warehouse', catalog_name 'clone_files');
+CREATE SCHEMA clone_files;
+CREATE TABLE a (n int) USING iceberg;
+SELECT FROM lake.set_properties('a', jsonb_build_object('write.data.path', :'warehouse' || '/x'));
+INSERT INTO a VALUES (1);
+SELECT lake.clone_table('a', 'b');
+DROP TABLE a;
+:delete
+TABLE b;
+DROP SCHEMA clone_files CASCADE;
+:delete
+:delete
+:files
+DROP SERVER clone_files;

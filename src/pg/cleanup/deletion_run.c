@@ -225,7 +225,7 @@ find_table(const QueueGroup *group, const LakeServerOptions *server)
 	TableHandle handle;
 
 	queued->uuid = group->first->uuid[0] == '\0' ? NULL : group->first->uuid;
-	queued->metadata_directory = group->first->metadata_directory;
+	queued->metadata_directory = cleanup_table_location(queued, group->first->metadata_directory);
 	queued->directories = list_make1((void *) group->directory);
 	if (cleanup_table_find(queued, real_path(group, group->first->metadata_directory)) == NULL)
 		queued->directories = lappend(queued->directories,
@@ -292,7 +292,7 @@ find_table_by_path(const QueueRun *run, const QueueGroup *group, const LakeServe
 								  NULL, &handle))
 		return NULL;
 	table->uuid = group->first->uuid;
-	table->metadata_directory = group->first->metadata_directory;
+	table->metadata_directory = cleanup_table_location(table, group->first->metadata_directory);
 	table->directories = list_make1((void *) group->directory);
 	if (is_due(run, group, handle.location) && other_tables_find(table, OVERLAP_READERS) == NULL)
 		return table;
@@ -380,13 +380,14 @@ check_group(void *arg)
 	group->directory = real_path(group, group->first->directory);
 	group->table = group->first->is_by_path ?
 		find_table_by_path(run, group, server) : find_table(group, server);
-	confinement_apply(group->store, group->first->metadata_directory);
 	if (group->table == NULL || group->table->catalog->store->is_managed)
 	{
 		foreach(cell, group->rows)
 			((QueueRow *) lfirst(cell))->is_obsolete = true;
 		return;
 	}
+	confinement_apply(group->store,
+					  cleanup_table_location(group->table, group->first->metadata_directory));
 	if (group->table->version == NULL && holds_on(group->table->uuid) != NIL)
 	{
 		run->counts.kept += list_length(group->rows);

@@ -331,7 +331,7 @@ check_directory(const CleanupTable *table, const char *directory)
 	if (strcmp(cleanup_table_path(table, subdirectory),
 			   cleanup_table_path(table, table->metadata_directory)) != 0)
 		listing = format_list_metadata(table->catalog->format, arena, table->catalog->store,
-									   subdirectory);
+									   cleanup_table_location(table, subdirectory));
 	for (size_t i = 0; i < listing.count; i++)
 		reject(table, ownership_find_other_uuid(table->uuid, &listing.files[i]), DELETE_HINT);
 }

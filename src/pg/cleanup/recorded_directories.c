@@ -258,6 +258,25 @@ cleanup_table_path(const CleanupTable *table, const char *location)
 }
 
 const char *
+cleanup_table_location(const CleanupTable *table, const char *path)
+{
+	ObjectStore *store = table->catalog->store;
+	const char *location = path;
+
+	for (int i = 0; i < store->rules->allowed_count; i++)
+	{
+		const char *allowed = store->rules->allowed[i];
+		const char *real = lake_store_real_path(store, lake_current_arena(), allowed);
+
+		if (path_is_below(path, allowed))
+			return path;
+		if (path_is_below(path, real))
+			location = psprintf("%s%s", allowed, path + strlen(real));
+	}
+	return location;
+}
+
+const char *
 cleanup_table_find(const CleanupTable *table, const char *path)
 {
 	ListCell   *cell;

@@ -77,6 +77,9 @@ extern CleanupTable *cleanup_table_of(const LakeRelation *relation);
 /* Returns the canonical path of a location, as the table's store resolves it. */
 extern char *cleanup_table_path(const CleanupTable *table, const char *location);
 
+/* Does the opposite.  The store rejects a canonical path if its allowed directory is a link. */
+extern const char *cleanup_table_location(const CleanupTable *table, const char *path);
+
 /* Returns the directory of the table that contains a canonical path, or NULL. */
 extern const char *cleanup_table_find(const CleanupTable *table, const char *path);
 
