@@ -57,6 +57,12 @@ def server_sql(name, options):
         CREATE USER MAPPING FOR PUBLIC SERVER {name} OPTIONS ({option_list(s3_credentials())})"""
 
 
+def vending_server_sql(name, options):
+    """Only the owner has a user mapping.  MinIO ignores the role's ARN."""
+    options = options | {"vend_role_arn": "arn:aws:iam::123456789012:role/lake"}
+    return server_sql(name, options).replace("FOR PUBLIC", "FOR CURRENT_USER")
+
+
 class Session:
     """An autocommit connection."""
 

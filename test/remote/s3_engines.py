@@ -25,11 +25,11 @@ def setUpModule():
     harness.use_private_cluster(tcp=True)
 
 
-def spark_session(catalog, properties):
+def start_spark():
     os.environ["SPARK_LOCAL_IP"] = "127.0.0.1"
     jars = ":".join(os.environ[name]
                     for name in ("SPARK_ICEBERG_JAR", "ICEBERG_AWS_JAR", "POSTGRESQL_JAR"))
-    spark = SparkSession.builder.master("local[1]").config(map={
+    return SparkSession.builder.master("local[1]").config(map={
         "spark.driver.extraClassPath": jars,
         "spark.driver.extraJavaOptions": "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC",
         "spark.log.level": "FATAL",
@@ -38,6 +38,10 @@ def spark_session(catalog, properties):
         "spark.sql.shuffle.partitions": 1,
         "spark.sql.extensions": "org.apache.iceberg.spark.extensions.IcebergSparkSessionExtensions",
     }).getOrCreate()
+
+
+def spark_session(catalog, properties):
+    spark = start_spark()
     spark.conf.set(f"spark.sql.catalog.{catalog}", "org.apache.iceberg.spark.SparkCatalog")
     properties |= {"io-impl": "org.apache.iceberg.aws.s3.S3FileIO", "cache-enabled": "false"}
     for key, value in (STORAGE | properties).items():

@@ -47,6 +47,10 @@ def write_catalogs(directory, rest_uris):
         for procedure in "expire-snapshots", "remove-orphan-files":
             storage += f"iceberg.{procedure}.min-retention=0s\n"
         (directory / f"rest_{name}.properties").write_text(REST_SETTINGS % rest_uris[name] + storage)
+    manual = pathlib.Path("doc/rest-catalog.md").read_text("utf-8")
+    [storage] = re.findall(r"```\n(iceberg.rest-catalog.vended.*?)```", manual, re.DOTALL)
+    (directory / "vending.properties").write_text(
+        REST_SETTINGS % rest_uris["vending"] + storage.replace("https://s3.example.com", os.environ["S3_ENDPOINT"]))
 
 
 class RestClient(rest_scenario.SqlEngine):
@@ -61,6 +65,7 @@ class Trino(unittest.TestCase):
         cls.db = harness.Session()
         options = harness.server_options("hosted", "trino") | {"catalog_name": "lake"}
         cls.db.run(harness.server_sql("objects", options))
+        cls.db.run(harness.vending_server_sql("vending", options | {"catalog_name": "vending"}))
         cls.db.run("CREATE SERVER files FOREIGN DATA WRAPPER lakefdw "
                    f"OPTIONS (warehouse 'file://{os.environ['LAKE_WORK']}', catalog_name 'lake')")
         os.chown(os.environ["LAKE_WORK"], -1, os.stat(cls.db.value("SHOW data_directory")).st_gid)
@@ -68,7 +73,8 @@ class Trino(unittest.TestCase):
 
         home = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         write_catalogs(home / "etc/catalog",
-                       {name: cls.enterClassContext(rest_scenario.serve(name)) for name in ("files", "objects")})
+                       {name: cls.enterClassContext(rest_scenario.serve(name))
+                        for name in ("files", "objects", "vending")})
         cls.addClassCleanup(subprocess.run, [SERVERS, "stop", home])
         subprocess.run([SERVERS, "start", home, "trino"], check=True, umask=0o002)
         cls.uri = (home / "env").read_text().split("=")[1].strip()
@@ -147,6 +153,9 @@ class Trino(unittest.TestCase):
         for catalog in "rest_files", "rest_objects":
             with self.subTest(catalog):
                 rest_scenario.play(RestClient(self, catalog), catalog, self.check_equal)
+
+    def test_vended_credentials(self):
+        rest_scenario.play_without_keys(RestClient(self, "vending"), "vending", self.assertCountEqual)
 
     def test_clones(self):
         trino = RestClient(self, "rest_objects")

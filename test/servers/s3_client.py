@@ -4,6 +4,7 @@
 As a program, it uploads a directory: s3_client.py DIRECTORY PREFIX
 """
 
+import base64
 import concurrent.futures
 import hashlib
 import hmac
@@ -16,29 +17,30 @@ import urllib.parse
 from xml.etree import ElementTree
 
 
-def authorization(method, path, query, headers):
+def authorization(method, path, query, headers, keys=None):
     """Return the Signature Version 4 header.  Query and headers must be sorted."""
+    key_id, secret = keys or (os.environ["S3_ACCESS_KEY_ID"], os.environ["S3_SECRET_ACCESS_KEY"])
     now = headers["x-amz-date"]
     scope = f"{now[:8]}/{os.environ['S3_REGION']}/s3/aws4_request"
     names = ";".join(headers)
     canonical = "\n".join([method, path, query, *(f"{k}:{v}" for k, v in headers.items()),
                            "", names, headers["x-amz-content-sha256"]])
     text = f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"
-    digest = ("AWS4" + os.environ["S3_SECRET_ACCESS_KEY"]).encode()
+    digest = ("AWS4" + secret).encode()
     for part in *scope.split("/"), text:
         digest = hmac.digest(digest, part.encode(), "sha256")
-    return (f"AWS4-HMAC-SHA256 Credential={os.environ['S3_ACCESS_KEY_ID']}/{scope}, "
+    return (f"AWS4-HMAC-SHA256 Credential={key_id}/{scope}, "
             f"SignedHeaders={names}, Signature={digest.hex()}")
 
 
-def request(method, key="", body=b"", bucket=None, **parameters):
+def request(method, key="", body=b"", bucket=None, keys=None, headers={}, **parameters):
     """Return the response body, or raise OSError for an error status."""
     path = urllib.parse.quote(f"/{bucket or os.environ['S3_BUCKET']}/{key}")
     query = urllib.parse.urlencode(sorted(parameters.items()), quote_via=urllib.parse.quote)
     headers = {"host": urllib.parse.urlsplit(os.environ["S3_ENDPOINT"]).netloc,
                "x-amz-content-sha256": hashlib.sha256(body).hexdigest(),
-               "x-amz-date": time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())}
-    headers["authorization"] = authorization(method, path, query, headers)
+               "x-amz-date": time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())} | headers
+    headers["authorization"] = authorization(method, path, query, dict(sorted(headers.items())), keys)
     connection = http.client.HTTPConnection(headers["host"])
     try:
         connection.request(method, f"{path}?{query}", body, headers)
@@ -48,6 +50,10 @@ def request(method, key="", body=b"", bucket=None, **parameters):
         return response.read()
     finally:
         connection.close()
+
+
+def md5_header(body):
+    return {"content-md5": base64.b64encode(hashlib.md5(body).digest()).decode()}
 
 
 def keys_in(listing):

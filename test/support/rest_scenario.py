@@ -134,3 +134,20 @@ def play(engine, schema, check_equal):
         expect("REPLACE", renamed, (9, 0), columns="id, other")
     engine.drop(renamed)
     check_equal(f"{renamed} is dropped", run(f"SELECT to_regclass('{renamed}')"), [(None,)])
+
+
+def play_without_keys(engine, schema, assert_same_rows):
+    """Uses each kind of vended credential: for a new table, a staged one, a load and a clone."""
+    table, copy, clone = (f"{schema}.{name}" for name in ("t", "copy", "clone"))
+    engine.create_schema(schema)
+    engine.create(table)
+    engine.insert(table, 0)
+    run(f"INSERT INTO {table} VALUES (1, 0), (2, 0)", ROLE)
+    engine.increment(table)
+    engine.delete(table, 1)
+    engine.create_as(copy, 7)
+    run(f"SELECT lake.clone_table('{table}', '{clone}')", ROLE)
+    engine.insert(clone, 3)
+    for name, rows in (table, [(0, 1), (2, 0)]), (copy, [(7, 0)]), (clone, [(0, 1), (2, 0), (3, 0)]):
+        assert_same_rows(engine.rows(name), rows)
+        assert_same_rows(run(f"TABLE {name}", ROLE), rows)

@@ -81,6 +81,7 @@ assume_role(LakeArena *arena, const StsClient *sts, const StsRole *role,
 	form = url_add_form(arena, form, "RoleSessionName",
 						role->session_name != NULL ? role->session_name : "lakefdw");
 	form = url_add_form(arena, form, "ExternalId", token != NULL ? NULL : role->external_id);
+	form = url_add_form(arena, form, "Policy", role->policy);
 	request.body = text_as_bytes(url_add_form(arena, form, "WebIdentityToken", token));
 	http_header_set(arena, &request.headers, "Content-Type", "application/x-www-form-urlencoded");
 	sigv4_sign(arena, &request, &source, region, "sts", lake_now_ms());

@@ -22,6 +22,7 @@ typedef struct StsRole
 	const char *arn;
 	const char *session_name;	/* default: "lakefdw" */
 	const char *external_id;	/* or NULL */
+	const char *policy;			/* JSON that narrows its access, or NULL */
 } StsRole;
 
 /* Calls AssumeRole, signed with the credentials of source. */

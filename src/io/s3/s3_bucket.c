@@ -31,8 +31,8 @@ s3_region_is_valid(const char *text)
 	return text != NULL && consists_of(text, NAME_CHARS, 63);
 }
 
-static const char *
-configured_region(const Properties *properties)
+const char *
+s3_configured_region(const Properties *properties)
 {
 	const char *region = properties_get(properties, "s3.region");
 
@@ -149,7 +149,7 @@ s3_bucket_open(LakeArena *arena, const char *root, const Properties *properties,
 	bucket->arena = arena;
 	bucket->properties = properties;
 	bucket->http = http;
-	bucket->region = configured_region(properties);
+	bucket->region = s3_configured_region(properties);
 	bucket->url = bucket_url(arena, properties, bucket->region, name);
 	bucket->is_named_twice = endpoint_has_name(arena, properties, name);
 	bucket->sends_md5 = properties_get_bool(properties, "s3.checksum-enabled", false);

@@ -42,6 +42,9 @@ extern void s3_bucket_authorize(RemoteBucket *remote, LakeArena *arena,
 /* Discards cached credentials.  Returns false if they cannot be renewed. */
 extern bool s3_bucket_invalidate(RemoteBucket *remote);
 
+/* Returns the region that the properties name, or the default.  Throws INVALID. */
+extern const char *s3_configured_region(const Properties *properties);
+
 /* Does text have the form of a region name?  It may be NULL. */
 extern bool s3_region_is_valid(const char *text);
 

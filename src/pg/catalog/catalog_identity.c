@@ -407,6 +407,12 @@ catalog_identity_check_write(void)
 		throw_copy("write to lake tables", claim.mismatch);
 }
 
+bool
+catalog_identity_may_write(void)
+{
+	return !RecoveryInProgress() && read_claim().may_write;
+}
+
 void
 catalog_identity_check_claimed(const char *action)
 {

@@ -24,6 +24,9 @@ extern bool catalog_identity_allows_deletion(void);
  */
 extern void catalog_identity_check_write(void);
 
+/* Would that check pass? */
+extern bool catalog_identity_may_write(void);
+
 /*
  * Throws 55000, with the message "cannot <action>", unless this very database has claimed the
  * catalog.  Must not be called during recovery.

@@ -21,6 +21,7 @@
 #include "base/text.h"
 #include "catalogs/rest/rest_service.h"
 #include "io/http/url.h"
+#include "io/s3/s3_vending.h"
 #include "pg/config/connection_option.h"
 #include "pg/config/guc.h"
 #include "pg/config/option_value.h"
@@ -72,6 +73,8 @@ const ConnectionOption connection_options[] = {
 	{"sse_type", SERVER, "s3.sse.type", OPTION_WORD, "none|s3|kms|dsse-kms|custom"},
 	{"sse_kms_key_id", SERVER, "s3.sse.key"},
 	{"sse_customer_key", MAPPING, "s3.sse.key"},
+	{"vend_role_arn", SERVER, S3_VEND_ROLE, .catalogs = "hosted",
+	.excludes = "sse_type|requester_pays"},
 
 	/* Azure */
 	{"azure_account", SERVER, "adls.account-name", OPTION_HOST_LABEL},
@@ -524,13 +527,26 @@ has_user_mapping(Oid server_oid, Oid role)
 								 ObjectIdGetDatum(server_oid));
 }
 
+bool
+connection_vends(List *options)
+{
+	return options_find(options, "vend_role_arn") != NULL;
+}
+
 /* Returns the options of the user mapping that applies to a role, if any. */
 static List *
 mapping_options(Oid server_oid, Oid role)
 {
-	if (!has_user_mapping(server_oid, role) && !has_user_mapping(server_oid, InvalidOid))
-		return NIL;
-	return GetUserMapping(role, server_oid)->options;
+	const ForeignServer *server;
+
+	if (has_user_mapping(server_oid, role) || has_user_mapping(server_oid, InvalidOid))
+		return GetUserMapping(role, server_oid)->options;
+
+	/* By vending its credentials, the owner has left the access to GRANT. */
+	server = GetForeignServer(server_oid);
+	if (connection_vends(server->options) && has_user_mapping(server_oid, server->owner))
+		return GetUserMapping(server->owner, server_oid)->options;
+	return NIL;
 }
 
 const char *

@@ -74,6 +74,9 @@ extern void connection_check_mapping(Oid server_oid, Oid role, const char *catal
  */
 extern Properties *connection_properties(Oid server_oid, Oid role);
 
+/* Do a server's options enable credential vending?  Its owner's mapping then acts as PUBLIC's. */
+extern bool connection_vends(List *options);
+
 /* Returns the URL of a REST catalog, given its server's options, or NULL if they imply none. */
 extern const char *connection_catalog_uri(List *options);
 

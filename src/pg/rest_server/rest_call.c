@@ -18,6 +18,7 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "base/json_writer.h"
 #include "base/text.h"
 #include "io/http/url.h"
 #include "pg/ddl/ddl_definition.h"
@@ -289,7 +290,7 @@ rest_author(void)
 }
 
 const char *
-rest_table_result(const LakeTable *table)
+rest_table_result(const LakeTable *table, LakeJson *members)
 {
 	LakeBytes	metadata = table->format->metadata_text(lake_current_arena(), table);
 	StringInfo	json = makeStringInfo();
@@ -303,6 +304,9 @@ rest_table_result(const LakeTable *table)
 	}
 	appendStringInfoString(json, "\"metadata\":");
 	appendBinaryStringInfo(json, (const char *) metadata.data, metadata.len);
-	appendStringInfoChar(json, '}');
+	if (members != NULL)
+		appendStringInfo(json, ",%s", json_text(members) + 1);
+	else
+		appendStringInfoChar(json, '}');
 	return json->data;
 }

@@ -85,8 +85,8 @@ extern const char *rest_author(void);
 
 /*
  * Returns a LoadTableResult, which is also a CommitTableResponse.  The metadata_location of a
- * staged table is empty.
+ * staged table is empty.  members is NULL, or a nonempty object whose members are included.
  */
-extern const char *rest_table_result(const LakeTable *table);
+extern const char *rest_table_result(const LakeTable *table, LakeJson *members);
 
 #endif							/* LAKE_REST_CALL_H */

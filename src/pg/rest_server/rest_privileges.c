@@ -53,21 +53,16 @@ check_function(Oid relid, const char *function, ChangePrivilege privilege)
 }
 
 /* A snapshot fires no triggers, and only the owner could disable them in SQL. */
-static void
-check_triggers(Oid relid)
+bool
+rest_may_skip_triggers(Oid relid)
 {
 	Relation	rel = table_open(relid, NoLock);
+	bool		has_triggers = false;
 
 	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
-	{
-		if (rel->trigdesc->triggers[i].tgenabled != TRIGGER_DISABLED &&
-			!privilege_is_owner(relid, GetUserId()))
-			ereport(ERROR,
-					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					errmsg("must be owner of foreign table %s to bypass its triggers",
-						   RelationGetRelationName(rel)));
-	}
+		has_triggers |= rel->trigdesc->triggers[i].tgenabled != TRIGGER_DISABLED;
 	table_close(rel, NoLock);
+	return !has_triggers || privilege_is_owner(relid, GetUserId());
 }
 
 /*
@@ -143,7 +138,11 @@ authorize_snapshot(Oid relid, LakeJson *snapshot)
 {
 	LakeJson   *summary = json_get(snapshot, "summary");
 
-	check_triggers(relid);
+	if (!rest_may_skip_triggers(relid))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("must be owner of foreign table %s to bypass its triggers",
+					   get_rel_name(relid)));
 	check_backdating(relid, json_get_int64(snapshot, "timestamp-ms"));
 	if (strcmp(json_get_string(summary, "operation"), "replace") == 0)
 		check_function(relid, "rewrite_data_files", CHANGE_AS_MAINTAINER);

@@ -12,6 +12,9 @@
 /* Checks what every commit needs. */
 extern void rest_authorize_writer(Oid relid);
 
+/* May the current user add rows without firing the triggers of a locked table?  Raises nothing. */
+extern bool rest_may_skip_triggers(Oid relid);
+
 /* Checks an update before it is applied, and records the directories that it names. */
 extern void rest_authorize_update(const LakeRelation *relation, const TableUpdate *update);
 

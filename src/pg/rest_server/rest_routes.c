@@ -16,6 +16,7 @@
 #include "pg/rest_server/rest_commits.h"
 #include "pg/rest_server/rest_namespaces.h"
 #include "pg/rest_server/rest_tables.h"
+#include "pg/rest_server/rest_vending.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 
@@ -46,6 +47,7 @@ static const struct
 	{"HEAD", "namespaces/{namespace}/tables/{table}", rest_table_exists},
 	{"POST", "namespaces/{namespace}/tables/{table}", rest_update_table},
 	{"DELETE", "namespaces/{namespace}/tables/{table}", rest_drop_table},
+	{"GET", "namespaces/{namespace}/tables/{table}/credentials", rest_load_credentials},
 	{"POST", "tables/rename", rest_rename_table},
 	{"POST", "transactions/commit", rest_commit_transaction}
 };

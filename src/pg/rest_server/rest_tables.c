@@ -36,6 +36,7 @@
 #include "pg/relation/managed_record.h"
 #include "pg/relation/privilege.h"
 #include "pg/rest_server/rest_tables.h"
+#include "pg/rest_server/rest_vending.h"
 #include "pg/transaction/writer_lock.h"
 #include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
@@ -86,7 +87,7 @@ result_for_writer(LakeRelation *relation)
 	(void) client_lease_renew(relation, false);
 	if (relation->table->current_snapshot == NULL || iceberg_is_clone(relation->table))
 		(void) lake_try(create_data_directory, relation);
-	return rest_table_result(relation->table);
+	return rest_load_result(relation);
 }
 
 /* ---- reading ---- */
@@ -138,7 +139,7 @@ load_table(void *arg)
 	TableLoad  *load = arg;
 
 	if (RecoveryInProgress() || !rest_may_write(load->relid))
-		load->response = rest_table_result(rest_open_table(load->relid)->table);
+		load->response = rest_load_result(rest_open_table(load->relid));
 	else
 	{
 		(void) writer_lock_share(lake_relation_create(load->relid, &(LakeOpen) {0})->key);
@@ -313,7 +314,7 @@ rest_create_table(const RestRequest *request)
 	staged = create_table_check_supplied(&new);
 	create_directory(staged->catalog->store, staged->metadata_directory);
 	create_directory(staged->catalog->store, psprintf("%s/data", new.table->location));
-	return rest_table_result(new.table);
+	return rest_staged_result(staged, new.table);
 }
 
 const LakeRelation *
@@ -353,7 +354,7 @@ rest_register_table(const RestRequest *request)
 							   rest_string(rest_member(request->body, "metadata-location",
 													   JSON_STRING, true)));
 	error_context_stack = context.previous;
-	return rest_table_result(create_foreign_table(name, &new)->table);
+	return rest_load_result(create_foreign_table(name, &new));
 }
 
 /* ---- renaming and dropping ---- */
