@@ -14,6 +14,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 
+import harness
 from gateway import Client, Gateway, database_connections, require_passwords
 from measure import LAKE, RUNS, show
 
@@ -92,6 +93,19 @@ def bench_clients(gateway):
         gateway.peak_megabytes()), flush=True)
 
 
+def bench_vending(server, client):
+    options = harness.server_options("hosted", "served")
+    for name, create in ("vending", harness.vending_server_sql), ("with_keys", harness.server_sql):
+        server.run(create(name, options | {"catalog_name": name}))
+        server.run(f"""SET LOCAL lakefdw.default_server = {name};
+            CREATE TABLE served.{name} USING iceberg AS SELECT 1 AS id; GRANT ALL ON served.{name} TO engine""")
+    assert "config" in client.call("GET", TABLES + "/vending")[1]
+    times = [[timed(client, "GET", f"{TABLES}/{name}") for name in ("vending", "with_keys")]
+             for _ in range(200 * RUNS)]
+    vending, plain = map(statistics.median, zip(*times))
+    show("REST load with vending", vending, "without", plain, "<= 1.2x")
+
+
 def measure(server):
     directory = LAKE + "/served"
     os.makedirs(directory)
@@ -112,6 +126,7 @@ def measure(server):
                 for fsync in "on", "off":
                     compare(server, clients, fsync)
             bench_clients(gateway)
+            bench_vending(server, gateway.login("engine", "secret"))
     finally:
         server.run("ALTER SYSTEM RESET fsync")
         server.run("SELECT pg_reload_conf()")
