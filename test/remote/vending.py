@@ -145,6 +145,12 @@ class Policies(unittest.TestCase):
         db.run("DROP TABLE source")
         self.assertRefused("42501 .* has been dropped", "writer", "tables/clone")
 
+    def test_only_managed_tables(self):
+        db.run("""CREATE FOREIGN TABLE mapped (id int) SERVER lake OPTIONS (create_if_missing 'true');
+            GRANT ALL ON mapped TO writer""")
+        self.assertCountEqual(request("writer", "tables/mapped"), ["metadata", "metadata-location"])
+        self.assertEqual(request("writer", "tables/mapped/credentials"), {"storage-credentials": []})
+
     def test_wildcards(self):
         for name in "a*", "a?", "${aws:username}":
             create(name)

@@ -16,7 +16,6 @@
 #include "io/http/url.h"
 #include "io/s3/s3_vending.h"
 #include "pg/catalog/catalog_identity.h"
-#include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/holds.h"
 #include "pg/cleanup/other_tables.h"
 #include "pg/config/connection_option.h"
@@ -73,7 +72,7 @@ open_source(const LakeRelation *clone)
 	if (name.schema == NULL || name.table == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("cannot vend credentials for clone \"%s\", because its source has been dropped or is not managed",
+				errmsg("cannot vend credentials for clone \"%s\", because its source has been dropped or merged, or is not managed",
 					   clone->name),
 				errhint("Copy its rows to a new table."));
 	error_context_stack = &context;
@@ -103,15 +102,12 @@ find_grants(const LakeRelation *relation)
 	S3Grants	grants = {.arena = lake_current_arena()};
 	bool		writes;
 
-	if (!connection_vends(relation->server->all))
+	/* Other engines give several tables one directory, and rename them without telling us. */
+	if (!connection_vends(relation->server->all) || !managed_is_bound(relation->options))
 		return grants;
 	writes = !XactReadOnly && rest_may_write(relation->relid) &&
 		rest_may_skip_triggers(relation->relid) && catalog_identity_may_write();
 	grant_table(&grants, relation, writes ? PATH_WRITE : PATH_READ);
-
-	/* Even without a commit, a writer could make a manifest name any file. */
-	if (writes && grants.count > 0)
-		confine_client_table(relation);
 	return grants;
 }
 
