@@ -77,7 +77,7 @@ SELECT load('parts/*/*.parquet');
 SELECT load('parts/*/*.json');
 SELECT load('parts/k=2/a.json');
 
--- A value after the sample is not changed to fit.
+-- A late value takes part in the inference.
 CALL export('late.csv', 'SELECT i::text AS n FROM generate_series(1, 40000) i UNION ALL SELECT ''007''', ', HEADER');
 SELECT load('late.csv');
 

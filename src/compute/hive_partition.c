@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/decimal.h"
 #include "base/text.h"
 #include "compute/hive_partition.h"
@@ -39,11 +40,42 @@ hive_next_partition(LakeArena *arena, const char **position, const char **key, L
 			continue;
 		*key = decode(arena, start, equals);
 		value = decode(arena, equals + 1, end);
-		text->is_null = strcmp(value, NULL_PARTITION) == 0;
+		text->is_null = strncmp(equals + 1, NULL_PARTITION "/", sizeof NULL_PARTITION) == 0;
 		text->bytes = text_as_bytes(value);
 		return true;
 	}
 	return false;
+}
+
+static void
+encode(LakeBuffer *out, const char *text, bool escapes_first)
+{
+	for (const char *at = text; *at != '\0'; at++)
+	{
+		uint8_t		c = (uint8_t) *at;
+
+		if (c <= ' ' || strchr("\"#%'*+/:<=>?[\\]^{|}\x7F", c) != NULL ||
+			(at == text && escapes_first))
+			buffer_printf(out, "%%%02X", c);
+		else
+			buffer_append_byte(out, c);
+	}
+}
+
+char *
+hive_directory_name(LakeArena *arena, const char *key, const char *value)
+{
+	LakeBuffer	name;
+
+	/* Readers ignore names that begin with these characters. */
+	buffer_init(&name, arena);
+	encode(&name, key, key[0] == '.' || key[0] == '_');
+	buffer_append_byte(&name, '=');
+	if (value == NULL)
+		buffer_append_text(&name, NULL_PARTITION);
+	else
+		encode(&name, value, strcmp(value, NULL_PARTITION) == 0);
+	return buffer_cstring(&name);
 }
 
 /* A space may precede the time.  A zone can lack minutes, and defaults to UTC. */

@@ -18,6 +18,9 @@ extern const LakeType hive_inferred_long;
 extern bool hive_next_partition(LakeArena *arena, const char **position, const char **key,
 								LakeValue *text);
 
+/* The inverse: returns key=value in arena, with percent-encoding.  value may be NULL. */
+extern char *hive_directory_name(LakeArena *arena, const char *key, const char *value);
+
 /*
  * Converts the text of a partition value to a type.  *value borrows from text or
  * is allocated in arena.  Returns false if the text is invalid for the type, or if

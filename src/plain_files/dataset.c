@@ -22,6 +22,7 @@
 #include "plain_files/footer_visit.h"
 #include "plain_files/schema_inference.h"
 #include "runtime/array.h"
+#include "table/changes.h"
 #include "table/table_root.h"
 
 #define MAX_PARTITION_COLUMNS 64
@@ -51,6 +52,14 @@ report_table(LakeArena *arena, const char *location, const TableRoot *root)
 						root->format);
 }
 
+static void
+write_file_list(LakeBuffer *text, FileList list)
+{
+	for (const MatchedFile *file = list.files; file < list.files + list.count; file++)
+		buffer_printf(text, "%lld %lld %zu %s\n", (long long) file->size,
+					  (long long) file->modified_ms, strlen(file->location), file->location);
+}
+
 static bool
 locate_files(LakeArena *arena, ObjectStore *store, const char *location, int sample_size,
 			 bool keeps_empty, TableHandle *handle)
@@ -69,9 +78,7 @@ locate_files(LakeArena *arena, ObjectStore *store, const char *location, int sam
 	buffer_printf(&text, "%d %llx\n", sample_size,
 				  (unsigned long long) lake_store_identify(store, scratch, list.files[0].location));
 	start = text.len;
-	for (const MatchedFile *file = list.files; file < list.files + list.count; file++)
-		buffer_printf(&text, "%lld %lld %zu %s\n", (long long) file->size,
-					  (long long) file->modified_ms, strlen(file->location), file->location);
+	write_file_list(&text, list);
 	handle->metadata = buffer_cstring(&text);
 	handle->location = lake_printf(arena, "%s#%lld", location, (long long)
 								   (hash_xxh64(text.data + start, text.len - start, 0) >> 1));
@@ -131,6 +138,7 @@ typedef struct FileSample
 	SchemaInference inference;
 	double		rows;
 	double		bytes;
+	bool		has_infinity;	/* has any file PROPERTY_INFINITY? */
 } FileSample;
 
 static void
@@ -140,6 +148,7 @@ sample_file(void *arg, LakeArena *scratch, int index, const FileSchema *file)
 
 	(void) index;
 	inference_add_file(&sample->inference, scratch, file);
+	sample->has_infinity |= parquet_file_property(file->parquet, PROPERTY_INFINITY) != NULL;
 	sample->rows += (double) parquet_file_rows(file->parquet);
 	sample->bytes += (double) file->file->size;
 }
@@ -173,6 +182,8 @@ sample_files(LakeArena *arena, ObjectStore *store, Dataset *dataset)
 	double		rows;
 
 	footers_visit(arena, store, choose_sample(arena, dataset), NULL, sample_file, &sample);
+	if (sample.has_infinity)
+		lake_fields_mark_infinity(sample.inference.row.fields, sample.inference.row.field_count);
 	rows = sample.rows * ((double) dataset->snapshot.total_size / sample.bytes);
 	dataset->estimated_rows = rows < (double) INT64_MAX ? (int64_t) rows : -1;
 	return sample.inference;
@@ -318,9 +329,41 @@ dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	inference = sample_files(arena, store, dataset);
 	dataset->schema.fields = inference.row.fields;
 	dataset->schema.field_count = inference.row.field_count;
+	dataset->has_mixed_types = inference.has_mixed_types;
 	mapping = name_mapping_create(arena, inference.row.fields, inference.row.field_count);
 	mapping->overrides_ids = mapping->is_inferred = true;
 	dataset->table.name_mapping = mapping;
 	dataset_finish(dataset, inference.last_id);
 	return &dataset->table;
+}
+
+/* Returns a handle for a dataset that is never cached or planned, and so has no format. */
+static TableHandle
+private_handle(LakeArena *arena, FileList list)
+{
+	LakeBuffer	text;
+
+	buffer_init(&text, arena);
+	buffer_printf(&text, "%d\n", list.count);
+	write_file_list(&text, list);
+	return (TableHandle) {.location = "#0", .metadata = buffer_cstring(&text)};
+}
+
+Dataset *
+dataset_of_file(LakeArena *arena, ObjectStore *store, MatchedFile file)
+{
+	TableHandle handle = private_handle(arena, (FileList) {1, &file});
+
+	return (Dataset *) dataset_open(arena, store, &handle);
+}
+
+Dataset *
+dataset_of_directories(LakeArena *arena, FileList list)
+{
+	TableHandle handle = private_handle(arena, list);
+	Dataset    *dataset = lake_alloc(arena, sizeof *dataset);
+
+	dataset_begin(arena, dataset, &handle);
+	dataset_finish(dataset, 0);
+	return dataset;
 }

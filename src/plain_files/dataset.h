@@ -4,6 +4,7 @@
 #ifndef LAKE_DATASET_H
 #define LAKE_DATASET_H
 
+#include "io/file_pattern.h"
 #include "table/format.h"
 
 typedef struct Dataset
@@ -15,6 +16,7 @@ typedef struct Dataset
 	int			task_count;
 	ScanTask   *tasks;			/* one for each file */
 	int64_t		estimated_rows;
+	bool		has_mixed_types;	/* see SchemaInference */
 } Dataset;
 
 /*
@@ -34,6 +36,12 @@ extern bool dataset_locate_compressed(LakeArena *arena, ObjectStore *store, cons
  * INVALID for incompatible files.
  */
 extern LakeTable *dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle);
+
+/* Likewise for one Parquet file, with its own types.  The result is in arena. */
+extern Dataset *dataset_of_file(LakeArena *arena, ObjectStore *store, MatchedFile file);
+
+/* Returns a dataset in arena whose schema has only the columns that directories supply. */
+extern Dataset *dataset_of_directories(LakeArena *arena, FileList list);
 
 /*
  * The first and last steps of opening files of any format.  The first fills in a zeroed dataset's

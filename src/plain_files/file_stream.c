@@ -34,6 +34,8 @@ struct FileStream
 	uint64_t	bytes_received;
 	LakeBytes	input;			/* the rest of the last block received */
 	bool		is_finished;
+	bool		has_lookahead;
+	char		lookahead;		/* the byte after a skipped CR */
 };
 
 LakeCodec
@@ -101,6 +103,11 @@ file_stream_read(FileStream *stream, void *buffer, size_t size)
 
 	if (stream->blocks_started > stream->blocks_received)
 		http_pool_poll();
+	if (stream->has_lookahead && size > 0)
+	{
+		((char *) buffer)[done++] = stream->lookahead;
+		stream->has_lookahead = false;
+	}
 	while (done < size && !stream->is_finished)
 	{
 		bool		is_last = stream->bytes_received == stream->file->size;
@@ -114,6 +121,19 @@ file_stream_read(FileStream *stream, void *buffer, size_t size)
 			receive_block(stream);
 	}
 	return done;
+}
+
+void
+file_stream_skip_lines(FileStream *stream, int count)
+{
+	char		c;
+
+	while (count > 0 && file_stream_read(stream, &c, 1) == 1)
+	{
+		count -= c == '\n' || c == '\r';
+		if (c == '\r' && file_stream_read(stream, &stream->lookahead, 1) == 1)
+			stream->has_lookahead = stream->lookahead != '\n';
+	}
 }
 
 int64_t

@@ -25,6 +25,9 @@ extern FileStream *file_stream_open(LakeArena *arena, ObjectStore *store, const 
  */
 extern size_t file_stream_read(FileStream *stream, void *buffer, size_t size);
 
+/* Discards up to count lines, which end with LF, CRLF or CR. */
+extern void file_stream_skip_lines(FileStream *stream, int count);
+
 /* Returns how many of the stored bytes have been consumed. */
 extern int64_t file_stream_position(const FileStream *stream);
 

@@ -3,6 +3,7 @@
  */
 #include "data/write/parquet_fields.h"
 #include "plain_files/plain_writer.h"
+#include "table/changes.h"
 
 #define MAX_GROUP_BYTES ((size_t) 128 << 20)
 
@@ -16,13 +17,17 @@ struct PlainWriter
 	size_t		memory_limit;
 };
 
+static const KeyValue infinity = {PROPERTY_INFINITY, "true"};
+
 static const ParquetWriterOptions defaults = {
 	.level = CODEC_DEFAULT_LEVEL,
 	.row_group_bytes = UINT64_MAX,
 	.page_bytes = 1 << 20,
 	.page_rows = 20000,
 	.dictionary_bytes = 2 << 20,
-	.created_by = "lakefdw version " LAKE_VERSION
+	.created_by = "lakefdw version " LAKE_VERSION,
+	.metadata_count = 1,
+	.metadata = &infinity
 };
 
 /*

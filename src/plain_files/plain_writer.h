@@ -13,6 +13,7 @@ typedef struct PlainWriter PlainWriter;
  * Creates a writer in arena, borrowing output and schema.  A row group ends when
  * it takes memory_limit bytes.  Throws UNSUPPORTED for an unwritable schema.
  * If output is NULL, the caller ends row groups with parquet_writer_pack().
+ * The footer has PROPERTY_INFINITY, so the schema must reserve those values.
  */
 extern PlainWriter *plain_writer_create(LakeArena *arena, OutputFile *output,
 										const LakeSchema *schema, LakeCodec codec,

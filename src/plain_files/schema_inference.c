@@ -137,6 +137,34 @@ type_name(LakeArena *arena, const LakeType *type)
 		type->kind == LAKE_MAP ? "map" : lake_type_text(arena, type);
 }
 
+static bool
+is_plain_number(const LakeType *type)
+{
+	return type->kind == LAKE_INT || type->kind == LAKE_LONG || type->kind == LAKE_FLOAT ||
+		type->kind == LAKE_DOUBLE;
+}
+
+/*
+ * Combines types of which neither holds the other.  pandas writes integers as doubles in each file
+ * in which they have a null.  Any other conflict blocks the column, but not the table.
+ */
+static LakeType
+mixed_type(const FileMerge *merge, const LakeType *a, const LakeType *b)
+{
+	LakeType	type = {.kind = LAKE_DOUBLE, .is_mixed = true};
+
+	merge->inference->has_mixed_types = true;
+	if (is_plain_number(a) && is_plain_number(b))
+		type.reads_narrower = true;
+	else
+	{
+		type.kind = LAKE_UNSUPPORTED;
+		type.name = lake_printf(merge->inference->arena, "%s (%s in other files)",
+								type_name(merge->scratch, a), type_name(merge->scratch, b));
+	}
+	return type;
+}
+
 /* PARQUET_MAX_NESTING bounds the recursion. */
 static void
 merge_field(const FileMerge *merge, LakeField *field, const ParquetField *source)
@@ -145,15 +173,10 @@ merge_field(const FileMerge *merge, LakeField *field, const ParquetField *source
 													 * add_field() */
 	LakeType	found = column_type(source);
 
-	if (!inference_type_fits(&found, type))
-	{
-		if (!inference_type_fits(type, &found))
-			lake_throw(LAKE_ERROR_INVALID,
-					   "column \"%s\" has type %s in file \"%s\", but type %s in other files",
-					   field->name, type_name(merge->scratch, &found), merge->location,
-					   type_name(merge->scratch, type));
-		*type = found;
-	}
+	if (type->kind != LAKE_UNSUPPORTED && !inference_type_fits(&found, type))
+		*type = inference_type_fits(type, &found) ? found : mixed_type(merge, type, &found);
+	if (type->kind == LAKE_UNSUPPORTED)
+		return;
 	if (found.kind == LAKE_STRUCT)
 		merge_struct(merge, type, (const ParquetField *const *) source->children,
 					 source->child_count);

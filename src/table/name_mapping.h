@@ -21,6 +21,7 @@ typedef struct MappedName
 	int32_t		field_id;		/* -1 if the name maps to no field */
 	const NameMapping *children;	/* never NULL */
 	int32_t		stored_id;		/* see translates_ids */
+	bool		is_opaque;		/* is its type unsupported, with any members? */
 } MappedName;
 
 /* One nesting level of a name mapping, sorted by name. */

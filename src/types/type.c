@@ -495,3 +495,16 @@ lake_schema_guarantees(const LakeSchema *schema, const LakeField *field)
 
 	return own != NULL ? own->required : field->initial_default != NULL;
 }
+
+void
+lake_fields_mark_infinity(const LakeField *fields, int count)
+{
+	for (int i = 0; i < count; i++)
+	{
+		LakeType   *type = (LakeType *) fields[i].type;
+
+		type->has_infinity = type->kind == LAKE_DATE || type->kind == LAKE_TIMESTAMP ||
+			type->kind == LAKE_TIMESTAMPTZ;
+		lake_fields_mark_infinity(type->fields, type->field_count);
+	}
+}

@@ -62,6 +62,12 @@ typedef struct LakeType
 	bool		is_inferred;
 
 	/*
+	 * Do plain files disagree on it?  A double then takes only exact
+	 * integers.
+	 */
+	bool		is_mixed;
+
+	/*
 	 * A limit that writers enforce, or 0: the bits of a LAKE_INT, or the
 	 * characters of a LAKE_STRING.
 	 */
@@ -222,5 +228,8 @@ extern LakeSchema *lake_schema_append(LakeArena *arena, const LakeSchema *schema
 
 /* Do all rows written with schema have a value for a field of another schema? */
 extern bool lake_schema_guarantees(const LakeSchema *schema, const LakeField *field);
+
+/* Sets has_infinity wherever it can apply, at all depths.  The types must not be shared. */
+extern void lake_fields_mark_infinity(const LakeField *fields, int count);
 
 #endif							/* LAKE_TYPE_H */

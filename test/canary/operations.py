@@ -138,6 +138,9 @@ READS_AND_WRITES = each("plain secured typed lake_table", [
     PARALLEL + "DO $$BEGIN EXECUTE format('COPY {t} TO %L (SERVER lake)', "
     f"'{WAREHOUSE}/out/' || gen_random_uuid() || '.{extension}'); END$$"
     for extension in ("parquet", "csv.gz", "json")
+] + [
+    "DO $$BEGIN EXECUTE format('COPY {t} TO %L (SERVER lake, FORMAT csv, PARTITION_BY (e))', "
+    f"'{WAREHOUSE}/out/' || gen_random_uuid()); END$$"
 ], "SELECT to_json(t) FROM {t} t", EVERYONE) + each("plain tiered lake_keyed lake_root", [
     PARALLEL + f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM 'file://{WAREHOUSE}/rows.{extension}'"
     for extension in ("csv", "json", "parquet")

@@ -99,6 +99,18 @@ class Files(FileTest):
         self.assertIsNotNone(self.connect().start(self.export("a", query)).result())
         self.assertEqual(self.objects(), before)
 
+    def test_split_export(self):
+        copy = f"""LOAD 'lakefdw'; COPY (VALUES (1, 'a b'), (2, 'z')) TO '{self.root}/d'
+            (FORMAT parquet, PARTITION_BY (column2), SERVER '{self.name}')"""
+        before = self.objects()
+        self.s3.inject("PUT .*z/part", "status", status=403, times=None)
+        self.assertFails(copy, "42501|28000")
+        self.assertEqual(self.objects(), before)
+        self.s3.clear()
+        self.db.run(copy)
+        self.assertFails(copy, "58P02")
+        self.assertEqual(self.read("d"), [(1, "a b"), (2, "z")])
+
     def test_failed_export_leaves_nothing(self):
         before = self.objects()
         self.assertFails(self.export("a", "SELECT 1 / g FROM generate_series(-1, 0) g"), "22012")

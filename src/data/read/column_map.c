@@ -117,7 +117,9 @@ check_inferred(const FileSchema *schema, const NameMapping *level, const char *n
 		lake_throw_hint(LAKE_ERROR_INVALID, "Increase the table option sample_files.",
 						"file \"%s\" has field \"%s\", which the files sampled for the schema lack",
 						schema->file->location, name);
-	for (int i = 0; field->logical != PARQUET_LOGICAL_VARIANT && i < field->child_count; i++)
+	if (mapped->is_opaque || field->logical == PARQUET_LOGICAL_VARIANT)
+		return;
+	for (int i = 0; i < field->child_count; i++)
 		check_inferred(schema, mapped->children,
 					   field->shape == PARQUET_STRUCT ? field->children[i]->name :
 					   field->shape == PARQUET_LIST ? "element" : i == 0 ? "key" : "value",

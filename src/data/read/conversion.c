@@ -86,6 +86,14 @@ name(Conversion *conversion, const void *in, const uint8_t *nulls, \
 	(*(out) = (__typeof__(*(out))) (in), (ConversionFailure) CONVERSION_OK)
 
 static inline ConversionFailure
+exact_double(const Conversion *conversion, int64_t in, double *out)
+{
+	(void) conversion;
+	*out = (double) in;
+	return *out < 0x1p63 && (int64_t) *out == in ? CONVERSION_OK : CONVERSION_OUT_OF_RANGE;
+}
+
+static inline ConversionFailure
 narrow_decimal(const Conversion *conversion, LakeInt128 in, int64_t *out)
 {
 	(void) conversion;
@@ -268,6 +276,7 @@ CONVERT_FUNCTION(convert_int_double, int32_t, double, CAST_VALUE)
 CONVERT_FUNCTION(convert_int_float, int32_t, float, CAST_VALUE)
 CONVERT_FUNCTION(convert_long_float, int64_t, float, CAST_VALUE)
 CONVERT_FUNCTION(convert_long_double, int64_t, double, CAST_VALUE)
+CONVERT_FUNCTION(convert_exact_double, int64_t, double, exact_double)
 CONVERT_FUNCTION(rescale_32_64, int32_t, int64_t, rescale_narrow)
 CONVERT_FUNCTION(rescale_32_128, int32_t, LakeInt128, rescale_wide)
 CONVERT_FUNCTION(rescale_64_64, int64_t, int64_t, rescale_narrow)
@@ -479,7 +488,9 @@ find_integer_rule(Conversion *conversion, const ParquetField *source, const Lake
 {
 	bool		is_long = source->physical == PARQUET_INT64;
 
-	if (type->kind == LAKE_DOUBLE)
+	if (type->kind == LAKE_DOUBLE && type->is_mixed && is_long)
+		conversion->convert = convert_exact_double;
+	else if (type->kind == LAKE_DOUBLE)
 		conversion->convert = is_long ? convert_long_double : convert_int_double;
 	else if (type->kind == LAKE_FLOAT)
 		conversion->convert = is_long ? convert_long_float : convert_int_float;

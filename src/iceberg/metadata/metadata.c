@@ -347,20 +347,6 @@ parse_specs(LakeArena *arena, LakeArena *scratch, const MetadataText *text,
 				   "default-spec-id %lld", (long long) default_id);
 }
 
-/* Each parsed field has a type of its own. */
-static void
-mark_infinity(const LakeField *fields, int count)
-{
-	for (int i = 0; i < count; i++)
-	{
-		LakeType   *type = (LakeType *) fields[i].type;
-
-		type->has_infinity = type->kind == LAKE_DATE || type->kind == LAKE_TIMESTAMP ||
-			type->kind == LAKE_TIMESTAMPTZ;
-		mark_infinity(type->fields, type->field_count);
-	}
-}
-
 static void
 parse_properties(LakeArena *arena, const MetadataText *text,
 				 IcebergTable *table)
@@ -379,9 +365,10 @@ parse_properties(LakeArena *arena, const MetadataText *text,
 	}
 	if (!properties_have_value(&table->table, PROPERTY_INFINITY, "true"))
 		return;
-	mark_infinity(table->table.schema->fields, table->table.schema->field_count);
+	lake_fields_mark_infinity(table->table.schema->fields, table->table.schema->field_count);
 	for (int i = 0; i < table->table.schema_count; i++)
-		mark_infinity(table->table.schemas[i]->fields, table->table.schemas[i]->field_count);
+		lake_fields_mark_infinity(table->table.schemas[i]->fields,
+								  table->table.schemas[i]->field_count);
 }
 
 /*

@@ -406,6 +406,7 @@ remote_finish(OutputFile *file)
 		(void) enqueue_buffer(output, 0, true);
 		if (file->is_exclusive)
 			await_output(output);
+		output->has_object |= file->is_exclusive && !file->is_preempted;
 		limit_queue(output->owner);
 		return;
 	}
@@ -414,6 +415,7 @@ remote_finish(OutputFile *file)
 	if (file->backend->dialect->complete_upload != NULL && !file->is_preempted)
 		complete_upload(output);
 	output->has_upload = file->is_preempted;
+	output->has_object |= file->is_exclusive && !file->is_preempted;
 }
 
 void

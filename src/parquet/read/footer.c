@@ -639,6 +639,17 @@ parquet_chunk_check(const ParquetFile *file, int row_group,
 			*end + OLD_WRITER_PADDING : file->data_end;
 }
 
+const char *
+parquet_file_property(const ParquetFile *file, const char *key)
+{
+	for (uint32_t i = 0; i < file->property_count; i++)
+	{
+		if (strcmp(file->properties[i].key, key) == 0)
+			return file->properties[i].value;
+	}
+	return NULL;
+}
+
 int64_t
 parquet_file_rows(const ParquetFile *file)
 {

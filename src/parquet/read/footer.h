@@ -31,6 +31,9 @@ extern ParquetFile *parquet_file_attach(LakeArena *arena,
 										const ParquetFile *parsed,
 										InputFile *file);
 
+/* Returns a value of the key-value metadata, which the file owns, or NULL. */
+extern const char *parquet_file_property(const ParquetFile *file, const char *key);
+
 /* Returns the total number of rows in all row groups. */
 extern int64_t parquet_file_rows(const ParquetFile *file);
 

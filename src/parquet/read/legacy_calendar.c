@@ -23,6 +23,7 @@
 
 #include "base/bits.h"
 #include "parquet/format/file_metadata.h"
+#include "parquet/read/footer.h"
 #include "parquet/read/legacy_calendar.h"
 #include "parquet/read/legacy_zones.h"
 
@@ -46,17 +47,6 @@ struct LegacyCalendar
 	int64_t		ends[LEGACY_MAX_PERIODS];
 };
 
-static const char *
-find_property(const ParquetFile *file, const char *key)
-{
-	for (uint32_t i = 0; i < file->property_count; i++)
-	{
-		if (strcmp(file->properties[i].key, key) == 0)
-			return file->properties[i].value;
-	}
-	return NULL;
-}
-
 /*
  * Spark changed calendars in 3.0, and for INT96 in 3.1.  Its early versions
  * record only a schema.
@@ -64,13 +54,13 @@ find_property(const ParquetFile *file, const char *key)
 static bool
 is_legacy_file(const ParquetFile *file, bool is_int96)
 {
-	const char *version = find_property(file, "org.apache.spark.version");
+	const char *version = parquet_file_property(file, "org.apache.spark.version");
 
-	if (find_property(file, is_int96 ? "org.apache.spark.legacyINT96" :
-					  "org.apache.spark.legacyDateTime") != NULL)
+	if (parquet_file_property(file, is_int96 ? "org.apache.spark.legacyINT96" :
+							  "org.apache.spark.legacyDateTime") != NULL)
 		return true;
 	if (version == NULL)
-		return find_property(file, "org.apache.spark.sql.parquet.row.metadata") != NULL;
+		return parquet_file_property(file, "org.apache.spark.sql.parquet.row.metadata") != NULL;
 	return strncmp(version, "1.", 2) == 0 || strncmp(version, "2.", 2) == 0 ||
 		(is_int96 && strncmp(version, "3.0.", 4) == 0);
 }
@@ -92,7 +82,7 @@ legacy_calendar_find(LakeArena *arena, const ParquetFile *file, const ParquetFie
 	calendar = lake_alloc(arena, sizeof *calendar);
 	calendar->is_date = type->kind == LAKE_DATE;
 	if (is_instant)
-		calendar->zone = find_property(file, "org.apache.spark.timeZone");
+		calendar->zone = parquet_file_property(file, "org.apache.spark.timeZone");
 
 	/*
 	 * Older files record no zone, and Spark then uses that of its machine.

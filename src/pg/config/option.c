@@ -281,6 +281,8 @@ static const LakeOption lake_options[] = {
 	{"quote", ForeignTableRelationId, NULL, NULL},
 	{"escape", ForeignTableRelationId, NULL, NULL},
 	{"null", ForeignTableRelationId, NULL, NULL},
+	{"skip", ForeignTableRelationId, NULL, NULL},
+	{"null_padding", ForeignTableRelationId, NULL, "true|false"},
 	{"encoding", ForeignTableRelationId, NULL, NULL},
 	{"compression", ForeignTableRelationId, NULL, "none|gzip|zstd"},
 	{"directory_columns", ForeignTableRelationId, NULL, NULL},

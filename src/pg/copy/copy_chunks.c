@@ -11,6 +11,7 @@
 #include "postgres.h"
 
 #include "pg/copy/copy_chunks.h"
+#include "pg/csv_json/text_file.h"
 
 typedef struct LineScan
 {
@@ -19,6 +20,7 @@ typedef struct LineScan
 	const char *end;			/* points to a terminating zero */
 	uint64		lines;
 	EolType		line_end;
+	JsonStream *json;
 } LineScan;
 
 /*
@@ -74,13 +76,22 @@ skip_line(LineScan *scan, const char *at)
 	return NULL;
 }
 
+/* Likewise for a JSON record. */
 static const char *
-skip_json_line(LineScan *scan, const char *at)
+skip_record(LineScan *scan, const char *at)
 {
-	if ((at = memchr(at, '\n', scan->end - at)) == NULL)
+	LakeBytes	input = {(const uint8 *) at, scan->end - at};
+	JsonStream	json = *scan->json;
+	LakeBytes	record;
+
+	if (json.line == 0 && strncmp(at, UTF8_BOM, strlen(UTF8_BOM)) == 0)
+		input = (LakeBytes) {input.data + strlen(UTF8_BOM), input.len - strlen(UTF8_BOM)};
+
+	/* At the end of a chunk, other records would look unfinished. */
+	if (!json_stream_next(&json, &input, &record) || record.data[0] != '{' || json.depth > 0)
 		return NULL;
-	scan->lines++;
-	return at + 1;
+	*scan->json = json;
+	return (const char *) input.data;
 }
 
 bool
@@ -89,7 +100,9 @@ chunk_cursor_next(ChunkCursor *cursor, CopyChunk *chunk)
 	const CopyFormatOptions *options = cursor->options;
 	char	   *buffer = cursor->buffer;
 	Size		size = cursor->chunk_bytes;
-	LineScan	scan = {options, "\r\n\\", buffer + size, cursor->lines, cursor->line_end};
+	LineScan	scan = {
+		options, "\r\n\\", buffer + size, cursor->lines, cursor->line_end, &cursor->json
+	};
 	ErrorContextCallback context = {
 		error_context_stack, copy_input_describe, llast(cursor->input->names)
 	};
@@ -109,10 +122,10 @@ chunk_cursor_next(ChunkCursor *cursor, CopyChunk *chunk)
 	error_context_stack = context.previous;
 	buffer[length] = '\0';
 	*chunk = (CopyChunk) {llast(cursor->input->names), buffer, length, length == size,
-						  scan.lines, scan.line_end};
+						  scan.lines, scan.line_end, cursor->json, cursor->has_begun};
 	for (const char *at = buffer; length == size && at < scan.end;)
 	{
-		if ((at = options != NULL ? skip_line(&scan, at) : skip_json_line(&scan, at)) == NULL)
+		if ((at = options != NULL ? skip_line(&scan, at) : skip_record(&scan, at)) == NULL)
 			break;
 		chunk->length = at - buffer;
 		chunk->is_open_ended = false;
@@ -121,5 +134,7 @@ chunk_cursor_next(ChunkCursor *cursor, CopyChunk *chunk)
 	cursor->lines = scan.lines;
 	cursor->line_end = scan.line_end;
 	cursor->is_done = length < size || chunk->is_open_ended;
+	cursor->has_begun = true;
+	chunk->is_partial = !cursor->is_done;
 	return true;
 }

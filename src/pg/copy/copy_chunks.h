@@ -7,6 +7,7 @@
 #include "commands/copyfrom_internal.h"
 
 #include "pg/copy/copy_input.h"
+#include "plain_files/json_stream.h"
 
 typedef struct CopyChunk
 {
@@ -16,18 +17,23 @@ typedef struct CopyChunk
 	bool		is_open_ended;	/* does the unread rest of the file follow? */
 	uint64		lines;			/* before it, as COPY counts them */
 	EolType		line_end;		/* that of the file's first line, if known */
+	JsonStream	json;			/* the state before it */
+	bool		is_continuation;	/* does a chunk of the file precede it? */
+	bool		is_partial;		/* does one follow? */
 } CopyChunk;
 
-/* For each file, set the first four fields, and zero the others. */
+/* For each file, set the first four fields and any of the next two, and zero the others. */
 typedef struct ChunkCursor
 {
 	CopyInput  *input;
 	const CopyFormatOptions *options;	/* NULL for JSON */
 	Size		chunk_bytes;
 	char	   *buffer;			/* has one byte more */
-	Size		left;			/* bytes at its end that no chunk has yet */
 	uint64		lines;
 	EolType		line_end;
+	Size		left;			/* bytes at its end that no chunk has yet */
+	JsonStream	json;
+	bool		has_begun;
 	bool		is_done;
 } ChunkCursor;
 

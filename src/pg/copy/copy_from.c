@@ -68,7 +68,8 @@ read_row(RowFeed *feed)
 		if (!copy_input_next_file(reader->input))
 			return false;
 		copy_reader_begin(reader, &(CopyChunk) {.name = llast(reader->input->names),
-												.is_open_ended = true});
+												.lines = reader->input->skipped_lines,
+												.is_open_ended = true}, NULL);
 	}
 	feed->inserter->cur_lineno = (uint64) (list_length(reader->input->names) - 1) << LINE_BITS |
 		reader->parser->cur_lineno;
@@ -244,7 +245,7 @@ copy_from_run(const UtilityCall *call, const CopyTarget *target)
 	where = analyze_where(pstate, rel, statement->whereClause);
 	check_privileges(pstate, rel);
 	reader = copy_reader_create(pstate, rel, target->format, statement->attlist, target->options);
-	reader->input = copy_input_open(target, reader->parser->attnumlist);
+	copy_reader_open(reader, target);
 	if (where != NULL || !parallel_copy_load(reader, &rows))
 		rows = insert_serially(pstate, reader, where);
 	FreeExprContext(reader->econtext, true);

@@ -17,6 +17,7 @@
 
 #include "io/file.h"
 #include "pg/copy/copy_input.h"
+#include "pg/csv_json/text_file.h"
 #include "pg/util/compat_copy.h"
 #include "pg/util/runtime_pg.h"
 #include "plain_files/committed_files.h"
@@ -191,6 +192,7 @@ copy_input_open(const CopyTarget *target, List *columns)
 	CopyInput  *input = palloc0(sizeof *input);
 
 	input->target = target;
+	input->skipped_lines = text_file_skipped_lines(target->options);
 	input->store = target->location != NULL ? target->store : receive_client_data(target, columns);
 	input->arena = lake_arena_create(NULL, "lake COPY file");
 	input->files = target->format == COPY_FILE_PARQUET ? open_dataset(input, location) :
@@ -241,8 +243,12 @@ copy_input_next_file(CopyInput *input)
 		input->file_end += file->size;
 		lake_arena_reset(input->arena);
 		if (input->dataset == NULL)
+		{
 			input->stream = file_stream_open(input->arena, input->store, file->location, file->size,
 											 file_codec(input, file->location));
+			file_stream_skip_lines(input->stream, input->skipped_lines);
+			input->position += file_stream_position(input->stream);
+		}
 	}
 	MemoryContextSwitchTo(caller);
 	return true;

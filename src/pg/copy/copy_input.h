@@ -15,6 +15,7 @@ typedef struct CopyInput
 	ObjectStore *store;
 	const struct Dataset *dataset;	/* for Parquet */
 	FileList	files;
+	int			skipped_lines;	/* at the start of each file */
 	List	   *names;			/* of those begun so far, for messages */
 	int64		total_bytes;	/* as stored */
 	int64		expanded_bytes; /* an estimate, after decompression */

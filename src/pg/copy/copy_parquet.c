@@ -13,6 +13,7 @@
 #include "data/read/task_reader.h"
 #include "pg/config/guc.h"
 #include "pg/copy/copy_parquet.h"
+#include "pg/csv_json/column_names.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/compat_copy.h"
@@ -22,7 +23,8 @@
 typedef struct CopiedColumn
 {
 	Form_pg_attribute attribute;
-	ColumnConverter *converter; /* NULL if the field has only nulls */
+	ColumnConverter *converter; /* NULL if the field is absent or null */
+	int			position;		/* among the columns of the task reader */
 	FmgrInfo	output;			/* zeros unless the value is passed as text */
 	const LakeVector *vector;
 } CopiedColumn;
@@ -31,6 +33,9 @@ struct CopyParquet
 {
 	CopyFromState parser;
 	CopyInput  *input;
+	char	   *const *names;
+	bool		is_exact;
+	bool		binds_each_file;
 	CopiedColumn *columns;
 	TaskReader *reader;
 	LakeBatch	batch;
@@ -71,45 +76,70 @@ choose_conversion(CopiedColumn *column, const LakeField *field, bool is_exact)
 		part->validated_types = list_make1_oid(TEXTOID);
 }
 
-/* If files spell a column's name differently, the rows of some would silently get nulls. */
-static void
-check_spellings(const LakeSchema *schema, const LakeField **fields, int count)
+/* Returns the index of each column's field, or -1. */
+static int *
+match_fields(const CopyParquet *rows, const LakeSchema *schema)
 {
-	for (const LakeField *other = schema->fields;
-		 other < schema->fields + schema->field_count; other++)
-	{
-		const LakeField *match = NULL;
+	char	  **keys = palloc_array(char *, schema->field_count);
 
-		CHECK_FOR_INTERRUPTS();
-		for (int i = 0; i < count && match != other; i++)
-		{
-			if (pg_strcasecmp(fields[i]->name, other->name) == 0)
-				match = fields[i];
-		}
-		if (match != NULL && match != other)
-			ereport(ERROR,
-					errcode(ERRCODE_AMBIGUOUS_COLUMN),
-					errmsg("the files have both a column \"%s\" and a column \"%s\"",
-						   name_from_lake(match->name), name_from_lake(other->name)),
-					errhint("Load the files separately."));
+	for (int i = 0; i < schema->field_count; i++)
+		keys[i] = pstrdup(name_from_lake(schema->fields[i].name));
+	return column_names_match(rows->names, list_length(rows->parser->attnumlist), keys,
+							  schema->field_count);
+}
+
+/* Sets up the columns and the reader for the files of a dataset, in the current memory context. */
+static void
+bind_dataset(CopyParquet *rows, const Dataset *dataset)
+{
+	CopyFromState parser = rows->parser;
+	int			count = list_length(parser->attnumlist);
+	const int  *matches = match_fields(rows, &dataset->schema);
+	const LakeField **fields = palloc_array(const LakeField *, count);
+	TaskReaderOptions options = {
+		.store = rows->input->store, .schema = &dataset->schema, .columns = fields,
+		.name_mapping = dataset->table.name_mapping,
+		.truncate_nanoseconds = lake_truncate_nanoseconds
+	};
+
+	rows->columns = palloc0_array(CopiedColumn, count);
+	for (int i = 0; i < count; i++)
+	{
+		CopiedColumn *column = &rows->columns[i];
+
+		column->attribute = TupleDescAttr(parser->rel->rd_att,
+										  list_nth_int(parser->attnumlist, i) - 1);
+		if (matches[i] < 0)
+			continue;
+		column->position = options.column_count++;
+		fields[column->position] = &dataset->schema.fields[matches[i]];
+		choose_conversion(column, fields[column->position], rows->is_exact);
 	}
+	rows->reader = task_reader_create(lake_current_arena(), &options);
+}
+
+/* Returns the number of fields that a column could match. */
+static int
+count_spellings(const LakeSchema *schema, const char *column)
+{
+	const char *name = name_to_lake(column);
+	const char *original = column_names_original(name);
+	int			count = 0;
+
+	CHECK_FOR_INTERRUPTS();
+	for (int i = 0; i < schema->field_count; i++)
+		count += pg_strcasecmp(original, column_names_original(schema->fields[i].name)) == 0;
+	return count;
 }
 
 CopyParquet *
-copy_parquet_create(CopyFromState parser, CopyInput *input, const char **names, bool is_exact)
+copy_parquet_create(CopyFromState parser, CopyInput *input, char *const *names, bool is_exact)
 {
 	const LakeSchema *schema = &input->dataset->schema;
-	LakeType	row = {
-		.kind = LAKE_STRUCT, .field_count = schema->field_count, .fields = schema->fields
-	};
 	int			count = list_length(parser->attnumlist);
-	const LakeField **fields = palloc_array(const LakeField *, count);
 	CopyParquet *rows = palloc(sizeof *rows);
-	TaskReaderOptions options = {
-		.store = input->store, .schema = schema, .column_count = count, .columns = fields,
-		.name_mapping = input->dataset->table.name_mapping,
-		.truncate_nanoseconds = lake_truncate_nanoseconds
-	};
+	bool		files_differ = input->dataset->has_mixed_types;
+	List	   *missing = NIL;
 
 	if (is_exact && count < schema->field_count)
 		ereport(ERROR,
@@ -117,33 +147,47 @@ copy_parquet_create(CopyFromState parser, CopyInput *input, const char **names, 
 				errmsg("the files have %d columns, but only %d were inferred",
 					   schema->field_count, count),
 				errhint("Declare the columns of the table."));
-	*rows = (CopyParquet) {parser, input, palloc0_array(CopiedColumn, count)};
 	for (int i = 0; i < count; i++)
 	{
-		int			index = struct_field_index(&row, names[i]);
+		int			spellings = count_spellings(schema, names[i]);
 
-		if (index < 0)
-			ereport(ERROR,
-					errcode(ERRCODE_UNDEFINED_COLUMN),
-					errmsg("column \"%s\" does not exist in the Parquet data", names[i]),
-					errhint("List the columns to load after the name of the table."));
-		fields[i] = &schema->fields[index];
-		rows->columns[i].attribute = TupleDescAttr(parser->rel->rd_att,
-												   list_nth_int(parser->attnumlist, i) - 1);
-		choose_conversion(&rows->columns[i], fields[i], is_exact);
+		files_differ |= spellings > 1;
+		if (spellings == 0)
+			missing = lappend(missing, names[i]);
 	}
-	if (input->files.count > 1)
-		check_spellings(schema, fields, count);
-	rows->reader = task_reader_create(lake_current_arena(), &options);
+	foreach_ptr(char, name, missing)
+	{
+		ereport(list_length(missing) == count ? ERROR : WARNING,
+				errcode(ERRCODE_UNDEFINED_COLUMN),
+				errmsg("column \"%s\" does not exist in the Parquet data", name),
+				errhint("List the columns to load after the name of the table."));
+	}
+
+	/* Binding each file reads its footer once more. */
+	*rows = (CopyParquet) {parser, input, names, is_exact, files_differ && !is_exact};
+	if (!rows->binds_each_file)
+		bind_dataset(rows, input->dataset);
 	return rows;
 }
 
 void
 copy_parquet_begin(CopyParquet *rows)
 {
-	rows->bytes_read = rows->input->store->counters.bytes_read;
-	task_reader_begin(rows->reader,
-					  &rows->input->dataset->tasks[list_length(rows->input->names) - 1]);
+	CopyInput  *input = rows->input;
+	int			index = list_length(input->names) - 1;
+	const ScanTask *task = &input->dataset->tasks[index];
+
+	if (rows->binds_each_file)
+	{
+		MemoryContext caller = MemoryContextSwitchTo((MemoryContext) input->arena);
+		Dataset    *own = dataset_of_file(input->arena, input->store, input->files.files[index]);
+
+		bind_dataset(rows, own);
+		task = own->tasks;
+		MemoryContextSwitchTo(caller);
+	}
+	rows->bytes_read = input->store->counters.bytes_read;
+	task_reader_begin(rows->reader, task);
 }
 
 /* A setting for display must not round the values that are loaded. */
@@ -193,7 +237,7 @@ copy_parquet_next(CopyParquet *rows, MemoryContext text_context, Datum *values, 
 		if (column->converter != NULL)
 		{
 			if (rows->row == 0)
-				column->vector = task_reader_column(rows->reader, i);
+				column->vector = task_reader_column(rows->reader, column->position);
 			converter_convert(column->converter, column->vector, &rows->batch.selection[rows->row],
 							  1, SIZE_MAX, CurrentMemoryContext, &values[index], &nulls[index]);
 			if (!OidIsValid(column->output.fn_oid))

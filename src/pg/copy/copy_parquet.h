@@ -11,10 +11,11 @@
 typedef struct CopyParquet CopyParquet;
 
 /*
- * Binds each column of a COPY to the field in names[], or raises 42703.  With is_exact, all fields
- * must be used, and no value is rounded.  The result is palloc'd, and borrows the arguments.
+ * Binds each column of a COPY to the field in names[], and warns if no file has it.  Raises 42703
+ * if that is so for all.  With is_exact, all fields must be used, and no value is rounded.  The
+ * result is palloc'd, and borrows the arguments.
  */
-extern CopyParquet *copy_parquet_create(CopyFromState parser, CopyInput *input, const char **names,
+extern CopyParquet *copy_parquet_create(CopyFromState parser, CopyInput *input, char *const *names,
 										bool is_exact);
 
 /* Starts to read the input's current file. */

@@ -14,7 +14,6 @@
 #include "pg/copy/copy_reader.h"
 #include "pg/csv_json/fast_input.h"
 #include "pg/csv_json/inferred_type.h"
-#include "pg/csv_json/json_fields.h"
 #include "pg/util/compat_copy.h"
 #include "pg/util/runtime_pg.h"
 
@@ -115,13 +114,12 @@ apply_budget(FmgrInfo *function, Oid type, CopyFileFormat format, MemoryContext 
 }
 
 static void
-prepare_columns(CopyReader *reader, List *keys, bool is_strict)
+prepare_columns(CopyReader *reader, List *keys)
 {
 	CopyFromState parser = reader->parser;
 	int			count = list_length(parser->attnumlist);
-	Oid		   *types = palloc_array(Oid, count);
 
-	reader->keys = palloc_array(const char *, count);
+	reader->keys = palloc_array(char *, count);
 	for (int i = 0; i < count; i++)
 	{
 		Form_pg_attribute attribute = TupleDescAttr(parser->rel->rd_att,
@@ -129,20 +127,84 @@ prepare_columns(CopyReader *reader, List *keys, bool is_strict)
 
 		reader->keys[i] = i < list_length(keys) ?
 			strVal(list_nth(keys, i)) : NameStr(attribute->attname);
-		types[i] = reader->is_inferred ?
-			inferred_type_in_json(attribute->atttypid) : attribute->atttypid;
 		fast_input_install(&parser->in_functions[attribute->attnum - 1]);
 		apply_budget(&parser->in_functions[attribute->attnum - 1], attribute->atttypid,
 					 reader->format, reader->value_context);
 	}
-	if (reader->format == COPY_FILE_CSV && is_strict && count > 0)
+}
+
+static TextRows *
+create_text_rows(CopyReader *reader)
+{
+	CopyFromState parser = reader->parser;
+	int			count = list_length(parser->attnumlist);
+	TextRows   *rows = text_rows_create(&reader->file, count, reader->keys);
+
+	text_file_attach(&reader->file, parser, reader->format == COPY_FILE_JSON, reader->options);
+	rows->has_header = parser->opts.header_line != COPY_HEADER_FALSE;
+	rows->rejects_unknown = reader->is_inferred;
+	for (int i = 0; i < count; i++)
 	{
-		reader->csv = (TextFile) {.copy = parser, .width = count};
-		reader->has_header = parser->opts.header_line != COPY_HEADER_FALSE;
-		parser->opts.header_line = COPY_HEADER_FALSE;
+		int			index = list_nth_int(parser->attnumlist, i) - 1;
+
+		text_rows_request(rows, i, TupleDescAttr(parser->rel->rd_att, index)->atttypid,
+						  reader->is_inferred);
 	}
-	if (reader->format == COPY_FILE_JSON)
-		reader->json = json_fields_create(count, reader->keys, types, reader->is_inferred);
+	return rows;
+}
+
+/* Does the command need the server's own assignment of fields to columns? */
+static bool
+is_positional(const CopyReader *reader)
+{
+	return reader->parser->opts.header_line == COPY_HEADER_MATCH ||
+		options_find_local(reader->options, "default") != NULL || reader->parser->attnumlist == NIL;
+}
+
+static void
+use_text_rows(CopyReader *reader)
+{
+	if (reader->format != COPY_FILE_JSON && is_positional(reader))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("HEADER MATCH and DEFAULT cannot be used with load_from, SKIP or NULL_PADDING"));
+	reader->text = create_text_rows(reader);
+	reader->parser->opts.header_line = COPY_HEADER_FALSE;
+}
+
+/*
+ * A command that names one self-contained file means what it does in PostgreSQL.  With a directory
+ * or a pattern, nobody sees each file, so a header must not be ignored.
+ */
+void
+copy_reader_open(CopyReader *reader, const CopyTarget *target)
+{
+	CopyFormatOptions *options = &reader->parser->opts;
+	FileList	files;
+	bool		is_one_file;
+	TextRows   *trial;
+
+	reader->input = copy_input_open(target, reader->parser->attnumlist);
+	files = reader->input->files;
+	if (reader->format > COPY_FILE_CSV || reader->text != NULL || target->location == NULL ||
+		files.count == 0)
+		return;
+	is_one_file = strcmp(files.files[0].location, target->location) == 0;
+	if (is_positional(reader))
+	{
+		if (!is_one_file && options->header_line != COPY_HEADER_FALSE)
+			options->header_line = COPY_HEADER_MATCH;
+		return;
+	}
+	trial = create_text_rows(reader);
+	text_rows_begin(trial, files.files[0].location);
+	if (is_one_file && !text_rows_uses_directories(trial))
+		return;
+	use_text_rows(reader);
+
+	/* Parallel workers must do the same. */
+	reader->options = lappend(list_copy(reader->options),
+		makeDefElem(COPY_STRICT_OPTION, NULL, -1));
 }
 
 bool
@@ -175,13 +237,14 @@ copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List
 							.chunk = {.data = binary_header, .length = sizeof binary_header}};
 	foreach_node(DefElem, option, options)
 	{
-		if (strcmp(option->defname, COPY_INFERRED_OPTION) == 0 &&
+		if (options_is_word(COPY_INFERRED_OPTION "|" COPY_STRICT_OPTION, option->defname) &&
 			(option->arg == NULL || IsA(option->arg, List)))
 		{
-			reader->is_inferred = true;
+			is_strict = true;
+			reader->is_inferred |= strcmp(option->defname, COPY_INFERRED_OPTION) == 0;
 			keys = (List *) option->arg;
 		}
-		else if (strcmp(option->defname, COPY_STRICT_OPTION) == 0)
+		else if (format <= COPY_FILE_CSV && options_is_word("skip|null_padding", option->defname))
 			is_strict = true;
 		else if (format_has_option(format, option))
 			parser_options = lappend(parser_options, option);
@@ -202,7 +265,9 @@ copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List
 	reader->parser->opts.binary |= format == COPY_FILE_PARQUET;
 	reader->econtext = CreateStandaloneExprContext();
 	reader->value_context = budgeted_context_create();
-	prepare_columns(reader, keys, is_strict || reader->is_inferred);
+	prepare_columns(reader, keys);
+	if (format == COPY_FILE_JSON || (format <= COPY_FILE_CSV && is_strict))
+		use_text_rows(reader);
 	return reader;
 }
 
@@ -216,6 +281,12 @@ copy_reader_describe(void *arg)
 		return;
 	CopyFromErrorCallback(parser);
 	copy_input_describe(unconstify(char *, reader->chunk.name));
+	if (reader->format <= COPY_FILE_CSV || reader->format == COPY_FILE_JSON)
+		text_file_hint_encoding();
+	if (reader->format <= COPY_FILE_CSV && reader->text == NULL && parser->line_buf_valid &&
+		parser->opts.header_line != COPY_HEADER_MATCH &&
+		geterrcode() == ERRCODE_BAD_COPY_FILE_FORMAT)
+		errhint("The option SKIP omits leading lines, and NULL_PADDING accepts short ones.");
 	if (reader->format <= COPY_FILE_CSV && !reader->is_inferred && parser->cur_lineno == 1 &&
 		parser->cur_attval != NULL && isalpha((unsigned char) parser->cur_attval[0]) &&
 		ERRCODE_TO_CATEGORY(geterrcode()) == ERRCODE_DATA_EXCEPTION)
@@ -223,7 +294,7 @@ copy_reader_describe(void *arg)
 }
 
 void
-copy_reader_begin(CopyReader *reader, const CopyChunk *chunk)
+copy_reader_begin(CopyReader *reader, const CopyChunk *chunk, const FieldMap *map)
 {
 	CopyFromState parser = reader->parser;
 	MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(reader));
@@ -232,104 +303,76 @@ copy_reader_begin(CopyReader *reader, const CopyChunk *chunk)
 		reader->parquet = copy_parquet_create(parser, reader->input, reader->keys,
 											  reader->is_inferred);
 	reader->chunk = *chunk;
-	reader->may_have_bom = chunk->lines == 0 && parser->file_encoding == PG_UTF8 &&
+	reader->may_have_bom = !chunk->is_continuation && parser->file_encoding == PG_UTF8 &&
 		(reader->format == COPY_FILE_CSV || reader->format == COPY_FILE_JSON);
 	parser->raw_reached_eof = parser->input_reached_eof = parser->input_reached_error =
 		parser->line_buf_valid = false;
 	parser->raw_buf_index = parser->raw_buf_len = parser->input_buf_index =
 		parser->input_buf_len = 0;
+	parser->cur_attname = parser->cur_attval = NULL;
 	parser->cur_lineno = chunk->lines;
 	parser->eol_type = chunk->line_end;
-	if (reader->format == COPY_FILE_PARQUET)
+	if (reader->text != NULL)
+	{
+		reader->file.json = chunk->json;
+		reader->file.is_partial = chunk->is_partial;
+		reader->file.is_inline = chunk->name[0] == '\0';
+		text_rows_begin(reader->text, name_to_lake(chunk->name));
+		if (chunk->is_continuation)
+			reader->text->map = *map;
+	}
+	else if (reader->format == COPY_FILE_PARQUET)
 		copy_parquet_begin(reader->parquet);
 	else if (reader->format == COPY_FILE_BINARY)
 		ReceiveCopyBinaryHeader(parser);
 	MemoryContextSwitchTo(caller);
 }
 
-/* Fills line_buf, in the database encoding, or returns false. */
-static bool
-read_json_line(CopyFromState parser)
+bool
+copy_reader_map_fields(CopyReader *reader, const CopyChunk *chunk, FieldMap *map)
 {
-	StringInfo	line = &parser->line_buf;
-	const char *end = NULL;
-	const char *text;
+	MemoryContext caller;
 
-	parser->cur_lineno++;
-	parser->line_buf_valid = false;
-	resetStringInfo(line);
-	while (end == NULL)
-	{
-		if (RAW_BUF_BYTES(parser) == 0)
-		{
-			parser->raw_buf_index = 0;
-			if ((parser->raw_buf_len = read_bytes(parser->raw_buf, 1, RAW_BUF_SIZE)) == 0)
-				break;
-		}
-		text = parser->raw_buf + parser->raw_buf_index;
-		end = memchr(text, '\n', RAW_BUF_BYTES(parser));
-		appendBinaryStringInfo(line, text, end != NULL ? end - text : RAW_BUF_BYTES(parser));
-		parser->raw_buf_index = end != NULL ? end + 1 - parser->raw_buf : parser->raw_buf_len;
-	}
-	if ((text = pg_any_to_server(line->data, line->len, parser->file_encoding)) != line->data)
-	{
-		resetStringInfo(line);
-		appendStringInfoString(line, text);
-		pfree(unconstify(char *, text));
-	}
-	parser->line_buf_valid = true;
-	return end != NULL || line->len > 0;
+	if (reader->text == NULL)
+		return true;
+	copy_reader_begin(reader, chunk, NULL);
+	caller = MemoryContextSwitchTo(reader->econtext->ecxt_per_tuple_memory);
+	if (!reader->text->map.is_known)
+		(void) text_rows_next(reader->text);
+	MemoryContextSwitchTo(caller);
+	ResetExprContext(reader->econtext);
+	reader->text->unmatched = NULL;
+	*map = reader->text->map;
+	return map->is_known;
 }
 
-/* Sets raw_fields from the next line that is not blank, or returns false. */
-static bool
-read_json_fields(CopyReader *reader)
+/* A header that spells a name differently must not lose the column's values silently. */
+static void
+warn_of_unmatched(CopyReader *reader)
 {
-	StringInfo	line = &reader->parser->line_buf;
-
-	while (read_json_line(reader->parser))
-	{
-		/* Before version 18, psql sends the line that ends inline data. */
-		bool		is_marker = reader->chunk.name[0] == '\0' &&
-			(strcmp(line->data, "\\.") == 0 || strcmp(line->data, "\\.\r") == 0);
-
-		if (!is_marker &&
-			json_fields_parse(reader->json, line->data, line->len, reader->parser->raw_fields))
-			return true;
-	}
-	return false;
+	if (reader->text->unmatched == NULL || reader->has_warned)
+		return;
+	reader->has_warned = true;
+	ereport(WARNING,
+			errmsg("column \"%s\" is null for files whose header lacks it",
+		reader->text->unmatched),
+			errdetail("The header has other columns, which are not loaded."),
+			errhint("To match columns by position, set header to false and skip to 1."));
 }
 
-/* Sets raw_fields as a foreign table would read them, or returns false. */
-static bool
-read_strict_csv(CopyReader *reader)
+/* Returns the input for the i'th column of the command, after FORCE_NULL and FORCE_NOT_NULL. */
+static inline const char *
+forced_input(const CopyReader *reader, int i, int index)
 {
-	TextFile   *file = &reader->csv;
+	const CopyFormatOptions *options = &reader->parser->opts;
+	const char *text = reader->text->values[i];
 
-	if (reader->has_header && reader->parser->cur_lineno == 0 && text_file_next(file) &&
-		reader->is_inferred)
-	{
-		char	  **names = text_file_column_names(file->fields, file->width);
-
-		/* A file beyond the sample can have its columns in another order. */
-		for (int i = 0; i < file->width; i++)
-		{
-			if (pg_strcasecmp(names[i], reader->keys[i]) != 0)
-				ereport(ERROR,
-						errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
-						errmsg("header has column \"%s\" instead of \"%s\"",
-							   names[i], reader->keys[i]));
-		}
-	}
-	if (!text_file_next(file))
-		return false;
-
-	/* The line "\." is returned in another array. */
-	reader->parser->raw_fields[0] = file->fields[0];
-	return true;
+	if (text == NULL)
+		return options->force_notnull_flags[index] ? options->null_print : NULL;
+	return options->force_null_flags[index] && strcmp(text, options->null_print) == 0 ? NULL : text;
 }
 
-/* NextCopyFrom() for JSON, Parquet, and strict CSV */
+/* NextCopyFrom() for Parquet and TextRows */
 static bool
 convert_fields(CopyReader *reader, Datum *values, bool *nulls)
 {
@@ -339,15 +382,17 @@ convert_fields(CopyReader *reader, Datum *values, bool *nulls)
 	memset(nulls, true, desc->natts);
 	if (reader->parquet != NULL ?
 		!copy_parquet_next(reader->parquet, reader->value_context, values, nulls) :
-		reader->json != NULL ? !read_json_fields(reader) : !read_strict_csv(reader))
+		!text_rows_next(reader->text))
 		return false;
+	if (reader->text != NULL)
+		warn_of_unmatched(reader);
 	for (int i = 0; reader->parquet == NULL && i < list_length(parser->attnumlist); i++)
 	{
 		int			index = list_nth_int(parser->attnumlist, i) - 1;
 		Form_pg_attribute attribute = TupleDescAttr(desc, index);
 
 		parser->cur_attname = NameStr(attribute->attname);
-		parser->cur_attval = parser->raw_fields[i];
+		parser->cur_attval = forced_input(reader, i, index);
 		nulls[index] = parser->cur_attval == NULL;
 		if (reader->is_inferred)
 			inferred_type_check(parser->cur_attval, attribute->atttypid, attribute->atttypmod);
@@ -370,7 +415,7 @@ copy_reader_next(CopyReader *reader, Datum *values, bool *nulls)
 	ResetExprContext(reader->econtext);
 	MemoryContextReset(reader->value_context);
 	reader->row_bytes = 0;
-	is_found = reader->json != NULL || reader->parquet != NULL || reader->csv.copy != NULL ?
+	is_found = reader->text != NULL || reader->parquet != NULL ?
 		convert_fields(reader, values, nulls) :
 		NextCopyFrom(reader->parser, reader->econtext, values, nulls);
 	MemoryContextSwitchTo(caller);

@@ -5,7 +5,7 @@
 #define LAKE_COPY_READER_H
 
 #include "pg/copy/copy_chunks.h"
-#include "pg/csv_json/text_file.h"
+#include "pg/csv_json/text_rows.h"
 
 /*
  * An internal option of COPY, for a table whose columns were inferred from the
@@ -15,7 +15,7 @@
  */
 #define COPY_INFERRED_OPTION "lakefdw_inferred"
 
-/* Another, which the first implies: CSV is read by the rules of text_file_next(). */
+/* Another, which the first implies: the rules of text_rows.h apply.  It has the same argument. */
 #define COPY_STRICT_OPTION "lakefdw_strict"
 
 typedef struct CopyReader
@@ -24,17 +24,17 @@ typedef struct CopyReader
 	List	   *columns;		/* the command's, as are the options */
 	List	   *options;
 	bool		is_inferred;
-	const char **keys;
+	char	  **keys;
 	CopyFromState parser;
 	ExprContext *econtext;
 	MemoryContext value_context;	/* budgeted, and reset for each row */
-	CopyInput  *input;			/* the caller sets this, except in a worker */
+	CopyInput  *input;			/* NULL in a worker */
 	CopyChunk	chunk;			/* the part that has not been read */
 	bool		may_have_bom;
 	Size		row_bytes;		/* read for the current row */
-	TextFile	csv;			/* zeros unless CSV is read strictly */
-	bool		has_header;		/* likewise */
-	struct JsonFields *json;
+	TextFile	file;
+	TextRows   *text;			/* NULL unless its rules apply */
+	bool		has_warned;		/* of a column that a header lacks? */
 	struct CopyParquet *parquet;
 } CopyReader;
 
@@ -46,6 +46,9 @@ typedef struct CopyReader
 extern CopyReader *copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format,
 									  List *columns, List *options);
 
+/* Sets input to the files of a target.  Raises the errors of copy_input_open(). */
+extern void copy_reader_open(CopyReader *reader, const CopyTarget *target);
+
 /* Does an option concern the insertion of rows, rather than their format? */
 extern bool copy_reader_is_insert_option(const DefElem *option);
 
@@ -55,8 +58,11 @@ extern bool copy_reader_is_insert_option(const DefElem *option);
  */
 extern void copy_reader_describe(void *arg);
 
-/* Starts to read a chunk, whose bytes and name are borrowed. */
-extern void copy_reader_begin(CopyReader *reader, const CopyChunk *chunk);
+/* Starts to read a chunk, whose bytes and name are borrowed.  A continuation needs a map. */
+extern void copy_reader_begin(CopyReader *reader, const CopyChunk *chunk, const FieldMap *map);
+
+/* Sets *map from the first chunk of a file.  Returns false if the chunk is too short for that. */
+extern bool copy_reader_map_fields(CopyReader *reader, const CopyChunk *chunk, FieldMap *map);
 
 /*
  * Like NextCopyFrom(), sets all attributes, including defaults, or returns false at the end of the

@@ -8,10 +8,13 @@
 #include "common/string.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/varlena.h"
 
 #include "base/text.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/guc.h"
+#include "pg/config/option_value.h"
 #include "pg/copy/copy_target.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/manage/catalog_functions.h"
@@ -135,30 +138,40 @@ is_ours(const CopyStmt *statement)
 	{
 		const char *format = strcmp(option->defname, "format") == 0 ? defGetString(option) : "";
 
-		if (strcmp(option->defname, "server") == 0 || strcmp(option->defname, "compression") == 0 ||
+		if (options_is_word("server|compression|skip|null_padding|partition_by|file_size_bytes",
+							option->defname) ||
 			strcmp(format, "parquet") == 0 || strcmp(format, "json") == 0)
 			return true;
 	}
 	return statement->filename != NULL && !statement->is_program && is_url(statement->filename);
 }
 
-/* Removes an option from the target's list, and returns its value, or NULL. */
-static const char *
-take_option(CopyTarget *target, const char *name)
+/* Removes an option from the target's list, and returns it, or NULL. */
+static DefElem *
+remove_option(CopyTarget *target, const char *name)
 {
-	const char *value = NULL;
+	DefElem    *option = NULL;
 	ListCell   *cell;
 
 	foreach(cell, target->options)
 	{
 		if (strcmp(lfirst_node(DefElem, cell)->defname, name) != 0)
 			continue;
-		if (value != NULL)
+		if (option != NULL)
 			errorConflictingDefElem(lfirst(cell), NULL);
-		value = defGetString(lfirst(cell));
+		option = lfirst(cell);
 		target->options = foreach_delete_current(target->options, cell);
 	}
-	return value;
+	return option;
+}
+
+/* Likewise, but returns its value. */
+static const char *
+take_option(CopyTarget *target, const char *name)
+{
+	DefElem    *option = remove_option(target, name);
+
+	return option != NULL ? defGetString(option) : NULL;
 }
 
 /*
@@ -210,6 +223,48 @@ choose_codec(CopyTarget *target, CopyFileType type)
 				errhint("Valid values are none, gzip and zstd, and for Parquet also snappy."));
 }
 
+/* Accepts (a, b) like FORCE_QUOTE, and 'a, b' like the parameter of CREATE TABLE. */
+static List *
+column_list(DefElem *option)
+{
+	List	   *names;
+	List	   *columns = NIL;
+
+	if (option->arg != NULL && IsA(option->arg, List))
+		return (List *) option->arg;
+	if (!SplitIdentifierString(pstrdup(defGetString(option)), ',', &names) || names == NIL)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("argument to option \"%s\" must be a list of column names",
+					   option->defname));
+	foreach_ptr(char, name, names)
+		columns = lappend(columns, makeString(name));
+	return columns;
+}
+
+static void
+choose_split(CopyTarget *target, bool is_from)
+{
+	DefElem    *columns = remove_option(target, "partition_by");
+	const char *size = take_option(target, "file_size_bytes");
+
+	if (columns != NULL)
+		target->partition_by = column_list(columns);
+	if (size != NULL)
+		target->file_size = DatumGetInt64(DirectFunctionCall1(pg_size_bytes,
+															  CStringGetTextDatum(size)));
+	if (size != NULL && target->file_size <= 0)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("option \"%s\" must be greater than zero", "file_size_bytes"));
+	if (copy_target_is_split(target) &&
+		(is_from || target->location == NULL || target->format == COPY_FILE_TEXT ||
+		 target->format == COPY_FILE_BINARY))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("PARTITION_BY and FILE_SIZE_BYTES require COPY TO a directory, in Parquet, CSV or JSON format"));
+}
+
 CopyTarget *
 copy_target_parse(const CopyStmt *statement)
 {
@@ -222,7 +277,7 @@ copy_target_parse(const CopyStmt *statement)
 	if (statement->is_program)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("COPY with PROGRAM does not support Parquet, JSON, or the options \"server\" and \"compression\""));
+				errmsg("COPY with PROGRAM does not support Parquet, JSON, or the options of lakefdw"));
 	target = palloc0(sizeof *target);
 	target->options = list_copy(statement->options);
 	if (statement->filename != NULL)
@@ -232,6 +287,7 @@ copy_target_parse(const CopyStmt *statement)
 	}
 	choose_format(target, type);
 	choose_codec(target, type);
+	choose_split(target, statement->is_from);
 	server = take_option(target, "server");
 	if (target->location != NULL)
 		target->store = copy_target_server(target->location, server, &target->server);

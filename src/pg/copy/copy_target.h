@@ -39,6 +39,8 @@ typedef struct CopyTarget
 	const char *location;		/* NULL for STDIN and STDOUT */
 	LakeServerOptions server;	/* this and store are set only with location */
 	ObjectStore *store;
+	List	   *partition_by;	/* of an export: column names, as Strings */
+	int64		file_size;		/* of an export: bytes, or 0 for no limit */
 
 	/*
 	 * The other options, not yet validated.  For PostgreSQL's formats, they
@@ -46,6 +48,13 @@ typedef struct CopyTarget
 	 */
 	List	   *options;
 } CopyTarget;
+
+/* Is it an export into a directory? */
+static inline bool
+copy_target_is_split(const CopyTarget *target)
+{
+	return target->partition_by != NIL || target->file_size > 0;
+}
 
 /*
  * Returns NULL for a statement that is left to PostgreSQL.  Otherwise checks the privileges on the

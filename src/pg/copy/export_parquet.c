@@ -31,6 +31,7 @@ add_column(Export *export, Form_pg_attribute attribute)
 	field->type = typemap_lake_type(lake_current_arena(), attribute->atttypid,
 									attribute->atttypmod, Max(attribute->attndims, 0),
 									export->output != NULL ? name : "");
+	lake_fields_mark_infinity(field, 1);
 	export->columns[schema->field_count++] =
 		datum_writer_create(field->type, false, attribute->atttypid, attribute->atttypmod, name);
 }

@@ -2,7 +2,8 @@
  * CREATE TABLE ... WITH (load_from = 'url').
  *
  * The rows are loaded by a COPY.  Unlike a foreign table, it reads every file
- * anyway, so all of them take part in the inference.
+ * anyway, so all records take part in the inference.  Starting again after a
+ * misfit would save that pass, but not every catalog can undo the creation.
  */
 #include "postgres.h"
 
@@ -13,11 +14,10 @@
 #include "utils/snapmgr.h"
 #include "utils/typcache.h"
 
-#include "compute/hive_partition.h"
 #include "pg/config/option_value.h"
 #include "pg/copy/copy_reader.h"
 #include "pg/copy/load_from.h"
-#include "pg/csv_json/text_file.h"
+#include "pg/csv_json/column_names.h"
 #include "pg/csv_json/text_inference.h"
 #include "pg/datum/typemap.h"
 #include "pg/functions/load/new_table.h"
@@ -26,7 +26,8 @@
 #include "plain_files/committed_files.h"
 #include "plain_files/dataset.h"
 
-#define FILE_PARAMETERS "format|compression|header|delimiter|quote|escape|null|encoding"
+#define FILE_PARAMETERS \
+	"format|compression|header|delimiter|quote|escape|null|encoding|skip|null_padding"
 
 struct LoadFrom
 {
@@ -61,67 +62,32 @@ find_files(LoadFrom *load, const char *table_server)
 	load->target = copy_target_parse(load->copy);
 }
 
-/* Only the reader of Parquet files passes these values to COPY, and they must not be lost. */
+static char **
+layout_keys(const TextLayout *layout)
+{
+	char	  **keys = palloc_array(char *, layout->column_count);
+
+	for (int i = 0; i < layout->column_count; i++)
+		keys[i] = pstrdup(layout->columns[i].key);
+	return keys;
+}
+
+/* Appends columns for the fields of a schema that a layout lacks. */
 static void
-reject_directory_columns(const LoadFrom *load)
+add_fields(TextLayout *layout, const LakeSchema *schema)
 {
-	size_t		root = strlen(file_pattern_root(lake_current_arena(), load->target->location));
-
-	for (int i = 0; i < load->files.count; i++)
-	{
-		const char *path = load->files.files[i].location;
-		const char *key;
-
-		path += Min(root, strlen(path));
-		if (hive_next_partition(lake_current_arena(), &path, &key, &(LakeValue) {0}))
-			ereport(ERROR,
-					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("load_from cannot take column \"%s\" from the directories of %s files",
-						   name_from_lake(key), copy_target_format_name(load->target->format)),
-					errhint("Create a foreign table for the files, and use CREATE TABLE AS."));
-	}
-}
-
-/* Samples CSV or JSON files, and passes what was detected on to the COPY. */
-static const TextLayout *
-text_layout(LoadFrom *load, List *declared)
-{
-	bool		is_json = load->target->format == COPY_FILE_JSON;
-	const TextLayout *layout;
-
-	if (!is_json && load->target->format != COPY_FILE_CSV)
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot infer columns from files in format %s",
-					   copy_target_format_name(load->target->format)),
-				errhint("Declare the columns of the table."));
-	if (!is_json && copy_target_file_type(load->files.files[0].location).has_tabs)
-		options_set_default(&load->copy->options, "delimiter", "\t");
-	layout = text_infer(load->target->store, load->files, INT_MAX, is_json, load->copy->options,
-						declared);
-	options_set_default(&load->copy->options, "encoding", "UTF8");
-	if (!is_json)
-	{
-		options_set_default(&load->copy->options, COPY_STRICT_OPTION, "true");
-		options_set_default(&load->copy->options, "header", layout->has_header ? "true" : "false");
-		options_set_default(&load->copy->options, "delimiter", psprintf("%c", layout->delimiter));
-	}
-	return layout;
-}
-
-static const TextLayout *
-parquet_layout(const LoadFrom *load)
-{
-	const LakeSchema *schema = &copy_input_open(load->target, NIL)->dataset->schema;
-	TextLayout *layout = palloc0(sizeof *layout);
+	TextColumn *columns = palloc_array(TextColumn, layout->column_count + schema->field_count);
 	char	  **keys = palloc_array(char *, schema->field_count);
 	char	  **names;
+	int		   *known;
 
+	for (int i = 0; i < layout->column_count; i++)
+		columns[i] = layout->columns[i];
+	layout->columns = columns;
 	for (int i = 0; i < schema->field_count; i++)
 		keys[i] = pstrdup(name_from_lake(schema->fields[i].name));
-	names = text_file_column_names(keys, schema->field_count);
-	layout->column_count = schema->field_count;
-	layout->columns = palloc_array(TextColumn, schema->field_count);
+	known = column_names_match(keys, schema->field_count,
+							   layout_keys(layout), layout->column_count);
 	for (int i = 0; i < schema->field_count; i++)
 	{
 		const LakeType *type = schema->fields[i].type;
@@ -135,17 +101,52 @@ parquet_layout(const LoadFrom *load)
 					errmsg("type %s of column \"%s\" is not supported",
 						   name_from_lake(lake_type_text(lake_current_arena(), type)), keys[i]),
 					errhint("Declare the other columns of the table."));
-		layout->columns[i] = (TextColumn) {names[i], keys[i], oid, typmod};
+		if (known[i] < 0)
+			columns[layout->column_count++] = (TextColumn) {NULL, keys[i], oid, typmod};
 	}
+	names = column_names_choose(layout_keys(layout), layout->column_count);
+	for (int i = 0; i < layout->column_count; i++)
+		columns[i].name = names[i];
+}
+
+/* Samples CSV or JSON files, and passes what was detected on to the COPY. */
+static const TextLayout *
+text_layout(LoadFrom *load, int sample_size, List *declared)
+{
+	bool		is_json = load->target->format == COPY_FILE_JSON;
+	TextLayout *layout;
+
+	if (!is_json && load->target->format != COPY_FILE_CSV)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot infer columns from files in format %s",
+					   copy_target_format_name(load->target->format)),
+				errhint("Declare the columns of the table."));
+	if (!is_json && copy_target_file_type(load->files.files[0].location).has_tabs)
+		options_set_default(&load->copy->options, "delimiter", "\t");
+	layout = text_infer(load->target->store, load->files, sample_size, is_json, load->copy->options,
+						declared);
+	load->copy->options = layout->options;
+	options_set_default(&load->copy->options, "encoding", "UTF8");
+	add_fields(layout, &dataset_of_directories(lake_current_arena(), load->files)->schema);
+	return layout;
+}
+
+static const TextLayout *
+parquet_layout(const LoadFrom *load)
+{
+	TextLayout *layout = palloc0(sizeof *layout);
+
+	add_fields(layout, &copy_input_open(load->target, NIL)->dataset->schema);
 	return layout;
 }
 
 /*
- * Adds the inferred columns to the statement.  COPY is also given their names
- * in the files, which need not be valid column names.
+ * Adds the inferred columns to the statement.  Returns the option that gives
+ * COPY their names in the files, which need not be valid column names.
  */
-static void
-add_columns(LoadFrom *load, CreateStmt *statement, const TextLayout *layout)
+static DefElem *
+add_columns(CreateStmt *statement, const TextLayout *layout)
 {
 	List	   *keys = NIL;
 
@@ -157,8 +158,7 @@ add_columns(LoadFrom *load, CreateStmt *statement, const TextLayout *layout)
 													 InvalidOid));
 		keys = lappend(keys, makeString(pstrdup(column->key)));
 	}
-	load->copy->options = lappend(load->copy->options,
-								  makeDefElem(COPY_INFERRED_OPTION, (Node *) keys, -1));
+	return makeDefElem(COPY_INFERRED_OPTION, (Node *) keys, -1);
 }
 
 LoadFrom *
@@ -192,55 +192,62 @@ load_from_prepare(CreateStmt *statement)
 		return NULL;
 	statement->options = others;
 	find_files(load, new_table_server(server));
-	if (load->target->format != COPY_FILE_PARQUET)
-		reject_directory_columns(load);
 	load->is_inferred = statement->inhRelations == NIL;
 	foreach_ptr(const Node, element, statement->tableElts)
 		load->is_inferred &= IsA(element, Constraint);
 	if (load->is_inferred)
-		add_columns(load, statement, load->target->format == COPY_FILE_PARQUET ?
-					parquet_layout(load) : text_layout(load, NIL));
+	{
+		const TextLayout *layout = load->target->format == COPY_FILE_PARQUET ?
+			parquet_layout(load) : text_layout(load, TEXT_SAMPLE_ALL, NIL);
+
+		text_layout_advise(layout);
+		load->copy->options = lappend(load->copy->options, add_columns(statement, layout));
+	}
 	return load;
 }
 
 /*
- * Returns the declared columns in the order of a header that names only those.  Otherwise returns
- * NIL, which matches them by position, provided that the header does not contradict that.
+ * Limits the COPY to the declared columns that the files have, so that the others get their
+ * defaults.  A table with as many columns as the files may rename them instead, provided that the
+ * header does not contradict that.  Returns the option that gives COPY their names in the files.
  */
-static List *
-match_header(LoadFrom *load, TupleDesc desc)
+static DefElem *
+choose_columns(LoadFrom *load, TupleDesc desc)
 {
+	char	  **names = palloc_array(char *, desc->natts);
 	List	   *declared = NIL;
-	List	   *matched = NIL;
-	const char *moved = NULL;
+	List	   *keys = NIL;
 	const TextLayout *layout;
+	int		   *positions;
+	int			count = 0;
 
 	foreach_int(attnum, CopyGetAttnums(desc, NULL, NIL))
-		declared = lappend(declared, NameStr(TupleDescAttr(desc, attnum - 1)->attname));
-	layout = text_layout(load, declared);
-	for (int i = 0; layout->has_header && i < layout->column_count; i++)
 	{
-		char	   *match = NULL;
-
-		foreach_ptr(char, name, declared)
-		{
-			if ((match == NULL ? pg_strcasecmp : strcmp) (name, layout->columns[i].name) == 0)
-				match = name;
-		}
-		if (match == NULL)
-			continue;
-		matched = lappend(matched, makeString(match));
-		if (i >= list_length(declared) || match != list_nth(declared, i))
-			moved = match;
+		names[count] = NameStr(TupleDescAttr(desc, attnum - 1)->attname);
+		declared = lappend(declared, names[count++]);
 	}
-	if (list_length(matched) == layout->column_count)
-		return matched;
-	if (moved != NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
-				errmsg("column \"%s\" has another position in the header", moved),
-				errhint("Declare all columns of the file, either with their names or in their order."));
-	return NIL;
+	layout = text_layout(load, INT_MAX, declared);
+	positions = column_names_match(names, count, layout_keys(layout), layout->column_count);
+	for (int i = 0; layout->has_header && i < count; i++)
+	{
+		if (positions[i] >= 0)
+			load->copy->attlist = lappend(load->copy->attlist, makeString(names[i]));
+	}
+	if (!layout->has_header || list_length(load->copy->attlist) == Min(count, layout->column_count))
+		return makeDefElem(COPY_STRICT_OPTION, NULL, -1);
+
+	/* Both sides have names left.  Unless these are renamed, COPY warns. */
+	load->copy->attlist = NIL;
+	for (int i = 0; count == layout->column_count && i < count; i++)
+	{
+		if (positions[i] >= 0 && positions[i] != i)
+			ereport(ERROR,
+					errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+					errmsg("column \"%s\" has another position in the header", names[i]),
+					errhint("Declare the columns either with the names or in the order of the file."));
+		keys = lappend(keys, makeString(pstrdup(layout->columns[i].key)));
+	}
+	return makeDefElem(COPY_STRICT_OPTION, (Node *) keys, -1);
 }
 
 void
@@ -248,8 +255,12 @@ load_from_run(const UtilityCall *call, LoadFrom *load, Oid relid)
 {
 	CommandCounterIncrement();
 	if (!load->is_inferred && load->target->format == COPY_FILE_CSV)
-		load->copy->attlist = match_header(load,
-										   lookup_rowtype_tupdesc_copy(get_rel_type_id(relid), -1));
+	{
+		TupleDesc	desc = lookup_rowtype_tupdesc_copy(get_rel_type_id(relid), -1);
+		DefElem    *keys = choose_columns(load, desc);
+
+		load->copy->options = lappend(load->copy->options, keys);
+	}
 	load->copy->relation = makeRangeVar(ddl_schema_name(get_rel_namespace(relid)),
 										get_rel_name(relid), -1);
 	PushCopiedSnapshot(GetActiveSnapshot());

@@ -55,6 +55,7 @@ typedef struct QueuedChunk
 {
 	CopyChunk	chunk;			/* its pointers are not valid */
 	char		name[MAXPGPATH];
+	FieldMap	map;
 } QueuedChunk;
 
 /* Chunks are numbered from 0, in the order of the input. */
@@ -115,7 +116,7 @@ classify_error(void *arg)
 }
 
 static void
-load_chunk(CopyLoad *load, const CopyChunk *chunk)
+load_chunk(CopyLoad *load, const CopyChunk *chunk, const FieldMap *map)
 {
 	ErrorContextCallback classify = {error_context_stack, classify_error, load};
 	ErrorContextCallback describe = {&classify, copy_reader_describe, load->reader};
@@ -123,7 +124,7 @@ load_chunk(CopyLoad *load, const CopyChunk *chunk)
 	uint64		rows;
 
 	error_context_stack = &describe;
-	copy_reader_begin(load->reader, chunk);
+	copy_reader_begin(load->reader, chunk, map);
 	for (rows = 0;; rows++)
 	{
 		load->is_bad_line = false;
@@ -147,7 +148,7 @@ load_chunk(CopyLoad *load, const CopyChunk *chunk)
  * stray quote, valid lines look bad too.  If an earlier chunk fails, its error interrupts the wait.
  */
 static void
-load_chunk_in_order(CopyLoad *load, const CopyChunk *chunk, uint64 number)
+load_chunk_in_order(CopyLoad *load, const CopyChunk *chunk, const FieldMap *map, uint64 number)
 {
 	MemoryContext context = CurrentMemoryContext;
 
@@ -155,7 +156,7 @@ load_chunk_in_order(CopyLoad *load, const CopyChunk *chunk, uint64 number)
 		injection_point("copy-first-chunk");
 	PG_TRY();
 	{
-		load_chunk(load, chunk);
+		load_chunk(load, chunk, map);
 	}
 	PG_CATCH();
 	{
@@ -210,22 +211,22 @@ load_queued_chunk(CopyLoad *load)
 		return false;
 	entry.chunk.name = entry.name;
 	entry.chunk.data = load->buffer;
-	load_chunk_in_order(load, &entry.chunk, number);
+	load_chunk_in_order(load, &entry.chunk, &entry.map, number);
 	pg_atomic_write_u64(loading, NO_CHUNK);
 	return true;
 }
 
 /* Fills the next entry, which is free, and then sees to it that another one is. */
 static void
-queue_chunk(CopyLoad *load, const CopyChunk *chunk)
+queue_chunk(CopyLoad *load, const CopyChunk *chunk, const FieldMap *map)
 {
 	SharedCopy *shared = load->shared;
 	int			index = shared->queued % shared->capacity;
 	bool		is_full;
 
 	shared->queue[index].chunk = *chunk;
-	strlcpy(shared->queue[index].name, chunk->name,
-			pg_mbcliplen(chunk->name, strlen(chunk->name), MAXPGPATH - 1) + 1);
+	shared->queue[index].map = *map;
+	strlcpy(shared->queue[index].name, chunk->name, MAXPGPATH);
 	memcpy(shared->data + index * shared->chunk_bytes, chunk->data, chunk->length);
 	LWLockAcquire(&shared->lock, LW_EXCLUSIVE);
 	is_full = ++shared->queued - shared->claimed == shared->capacity;
@@ -233,6 +234,26 @@ queue_chunk(CopyLoad *load, const CopyChunk *chunk)
 	ConditionVariableBroadcast(&shared->changed);
 	if (is_full)
 		(void) load_queued_chunk(load);
+}
+
+/*
+ * Sets *map from the first chunk of a file.  If workers would lack the file's header or the
+ * directories in its name, extends the chunk to the end of the file instead.
+ */
+static void
+examine_first_chunk(CopyReader *reader, const ChunkCursor *cursor, CopyChunk *chunk, FieldMap *map)
+{
+	ErrorContextCallback describe = {error_context_stack, copy_reader_describe, reader};
+
+	error_context_stack = &describe;
+	if (strlen(chunk->name) >= MAXPGPATH ||
+		(chunk->is_partial && !copy_reader_map_fields(reader, chunk, map)))
+	{
+		chunk->length += cursor->left;
+		chunk->is_open_ended = true;
+		chunk->is_partial = false;
+	}
+	error_context_stack = describe.previous;
 }
 
 /*
@@ -250,15 +271,23 @@ queue_files(CopyLoad *load)
 	while (copy_input_next_file(reader->input))
 	{
 		ChunkCursor cursor = {
-			reader->input, reader->json != NULL ? NULL : &reader->parser->opts,
-			shared->chunk_bytes, buffer
+			reader->input, reader->format == COPY_FILE_JSON ? NULL : &reader->parser->opts,
+			shared->chunk_bytes, buffer, reader->input->skipped_lines
 		};
 		CopyChunk	chunk = {0};
+		FieldMap	map = {0};
 
-		while (chunk_cursor_next(&cursor, &chunk) && !chunk.is_open_ended)
+		/* Count quoted newlines as text_file_next() does. */
+		if (reader->text != NULL && reader->format == COPY_FILE_CSV)
+			cursor.line_end = EOL_NL;
+		while (chunk_cursor_next(&cursor, &chunk))
 		{
 			CHECK_FOR_INTERRUPTS();
-			queue_chunk(load, &chunk);
+			if (!chunk.is_continuation)
+				examine_first_chunk(reader, &cursor, &chunk, &map);
+			if (chunk.is_open_ended)
+				break;
+			queue_chunk(load, &chunk, &map);
 			pgstat_progress_update_param(PROGRESS_COPY_BYTES_PROCESSED, reader->input->position);
 			pgstat_progress_update_param(PROGRESS_COPY_TUPLES_PROCESSED,
 										 pg_atomic_read_u64(&shared->rows));
@@ -267,7 +296,7 @@ queue_files(CopyLoad *load)
 			continue;
 		while (load_queued_chunk(load))
 			continue;
-		load_chunk_in_order(load, &chunk, shared->queued);
+		load_chunk_in_order(load, &chunk, &map, shared->queued);
 	}
 	LWLockAcquire(&shared->lock, LW_EXCLUSIVE);
 	shared->is_complete = true;
@@ -389,7 +418,7 @@ has_plain_options(List *options)
 {
 	const char *plain =
 		"delimiter|encoding|escape|force_not_null|force_null|format|freeze|header|null|quote|"
-	COPY_INFERRED_OPTION "|" COPY_STRICT_OPTION;
+	"null_padding|skip|" COPY_INFERRED_OPTION "|" COPY_STRICT_OPTION;
 
 	foreach_node(DefElem, option, options)
 	{

@@ -44,37 +44,40 @@ read_field(const char **at, char separator, int limit)
 	return read_digits(at, 2, &value) == 2 && value < limit ? value : -1;
 }
 
-/* YYYY-MM-DD */
+/* YYYY-MM-DD or YYYY/MM/DD */
 static bool
 read_date(const char **at, DateADT *date)
 {
 	int64		year = 0;
 	int			month;
 	int			day;
+	char		separator;
 
-	if (read_digits(at, 4, &year) != 4 ||
-		year == 0 || (month = read_field(at, '-', MONTHS_PER_YEAR + 1)) < 1 ||
-		(day = read_field(at, '-', day_tab[isleap(year)][month - 1] + 1)) < 1)
+	if (read_digits(at, 4, &year) != 4 || year == 0)
+		return false;
+	separator = **at == '/' ? '/' : '-';
+	if ((month = read_field(at, separator, MONTHS_PER_YEAR + 1)) < 1 ||
+		(day = read_field(at, separator, day_tab[isleap(year)][month - 1] + 1)) < 1)
 		return false;
 	*date = date2j(year, month, day) - POSTGRES_EPOCH_JDATE;
 	return true;
 }
 
-/* A date, a space or T, and HH:MM:SS with a fraction that typmod permits */
+/* A date, a space or T, and HH:MM, or HH:MM:SS with a fraction that typmod permits */
 static bool
 read_timestamp(const char **at, int32 typmod, Timestamp *timestamp)
 {
 	DateADT		date;
 	int			hour;
 	int			minute;
-	int			second;
+	int			second = 0;
 	int64		fraction = 0;
 	int			digits = 0;
 
 	if (!read_date(at, &date) ||
 		(hour = read_field(at, **at == 'T' ? 'T' : ' ', HOURS_PER_DAY)) < 0 ||
-		(minute = read_field(at, ':', MINS_PER_HOUR)) < 0 ||
-		(second = read_field(at, ':', SECS_PER_MINUTE)) < 0)
+		(minute = read_field(at, ':', MINS_PER_HOUR)) < 0 || **at == '.' ||
+		(**at == ':' && (second = read_field(at, ':', SECS_PER_MINUTE)) < 0))
 		return false;
 	if (**at == '.')
 	{
@@ -89,7 +92,7 @@ read_timestamp(const char **at, int32 typmod, Timestamp *timestamp)
 	return true;
 }
 
-/* Z, or a sign and HH or HH:MM, as microseconds east of Greenwich */
+/* Z, " UTC", or a sign and HH or HH:MM, as microseconds east of Greenwich */
 static bool
 read_offset(const char **at, int64 *offset)
 {
@@ -99,6 +102,8 @@ read_offset(const char **at, int64 *offset)
 
 	if (**at == 'Z')
 		(*at)++;
+	else if (strcmp(*at, " UTC") == 0)
+		*at += strlen(" UTC");
 	else if ((hour = read_field(at, sign, MAX_TZDISP_HOUR + 1)) < 0 ||
 			 (**at == ':' && (minute = read_field(at, ':', MINS_PER_HOUR)) < 0))
 		return false;

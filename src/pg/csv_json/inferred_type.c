@@ -3,7 +3,7 @@
  *
  * Input functions are too lenient to decide this: they drop leading zeros,
  * spaces and time zones, round, and read dates according to DateStyle.  So
- * only JSON's numbers and ISO 8601 are recognized.
+ * only plain numbers, and dates that begin with the year, are recognized.
  */
 #include "postgres.h"
 
@@ -62,7 +62,7 @@ is_number(const char *text, NumberShape *shape)
 	const char *at = first;
 
 	*shape = (NumberShape) {skip_digits(&at)};
-	if (shape->integer_digits == 0 || (*first == '0' && shape->integer_digits > 1))
+	if ((shape->integer_digits == 0 && *at != '.') || (*first == '0' && shape->integer_digits > 1))
 		return false;
 	if (*at == '.')
 	{
@@ -175,19 +175,67 @@ inferred_type_in_json(Oid type)
 	return type;
 }
 
+/* Returns a static copy of a common spelling of null, or NULL for other text. */
+static const char *
+find_null_marker(const char *text)
+{
+	static const char *const markers[] = {
+		"NA", "N/A", "n/a", "#N/A", "nan", "null", "NULL", "None", "\\N", "-", "--", "?", ".", ".."
+	};
+
+	if (text[0] >= '0' && text[0] <= '9')
+		return NULL;
+	for (int i = 0; i < lengthof(markers); i++)
+	{
+		if (text[0] == markers[i][0] && strcmp(text, markers[i]) == 0)
+			return markers[i];
+	}
+	return NULL;
+}
+
+/* Does text begin with a date whose meaning depends on DateStyle? */
+static bool
+is_local_date(const char *text)
+{
+	int			digits;
+
+	for (int i = 0; i < 2; i++)
+	{
+		if ((digits = skip_digits(&text)) < 1 || digits > 2 || (*text != '/' && *text != '-'))
+			return false;
+		text++;
+	}
+	digits = skip_digits(&text);
+	return digits == 2 || digits == 4;
+}
+
 void
 inferred_type_add(TypeEvidence *evidence, const char *text, bool is_json_string)
 {
+	const char *marker = is_json_string ? NULL : find_null_marker(text);
 	NumberShape shape;
 
-	for (int i = 0; i < lengthof(candidates); i++)
+	if (marker != NULL)
+		evidence->null_marker = marker;
+	if (marker != NULL || (text[0] == '\0' && !is_json_string))
+		return;
+	evidence->has_non_dates = evidence->has_non_dates || !is_local_date(text);
+	if (is_json_string)
+		evidence->excluded |= (1 << AS_DATE) - 1;
+	if (is_json_string || !is_number(text, &shape))
 	{
-		if ((evidence->excluded & (1 << i)) == 0 &&
-			((is_json_string && i < AS_DATE) || !inferred_type_fits(text, candidates[i], -1)))
-			evidence->excluded |= 1 << i;
+		for (int i = 0; i < lengthof(candidates); i++)
+		{
+			if ((evidence->excluded & (1 << i)) == 0 &&
+				!inferred_type_fits(text, candidates[i], -1))
+				evidence->excluded |= 1 << i;
+		}
 	}
-	if (is_number(text, &shape))
+	else
 	{
+		evidence->excluded |= ~(fits_bigint(text, &shape) << AS_BIGINT |
+								fits_double(text, &shape) << AS_DOUBLE |
+								!shape.has_exponent << AS_NUMERIC);
 		evidence->scale_varies |= evidence->has_values && shape.scale != evidence->scale;
 		evidence->scale = Max(evidence->scale, shape.scale);
 		evidence->integer_digits = Max(evidence->integer_digits, shape.integer_digits);
@@ -206,7 +254,9 @@ inferred_type_choose(const TypeEvidence *evidence, int32 *typmod)
 	if (!evidence->scale_varies && (excluded & (1 << AS_NUMERIC)) == 0)
 		excluded |= 1 << AS_DOUBLE;
 	*typmod = -1;
-	for (int i = 0; evidence->has_values && i < lengthof(candidates); i++)
+	if (!evidence->has_values || evidence->null_marker != NULL)
+		return TEXTOID;
+	for (int i = 0; i < lengthof(candidates); i++)
 	{
 		if ((excluded & (1 << i)) != 0)
 			continue;
@@ -215,4 +265,14 @@ inferred_type_choose(const TypeEvidence *evidence, int32 *typmod)
 		return candidates[i];
 	}
 	return TEXTOID;
+}
+
+Oid
+inferred_type_of_values(const TypeEvidence *evidence)
+{
+	TypeEvidence values = *evidence;
+	int32		typmod;
+
+	values.null_marker = NULL;
+	return inferred_type_choose(&values, &typmod);
 }

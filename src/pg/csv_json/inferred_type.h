@@ -12,13 +12,22 @@ typedef struct TypeEvidence
 	int			integer_digits; /* the maximum among the numbers */
 	int			scale;			/* likewise */
 	bool		scale_varies;
+	const char *null_marker;	/* a value such as NA, which the other fields
+								 * do not cover, or NULL */
+	bool		has_non_dates;	/* is any value unlike 1/2/2024? */
 } TypeEvidence;
 
-/* Adds a value that is not NULL.  A JSON string is never taken for a number or a boolean. */
+/*
+ * Adds a value that is not NULL.  A JSON string is never taken for a number or a boolean.  Any
+ * other empty string is ignored, because it is read as null unless its column is text.
+ */
 extern void inferred_type_add(TypeEvidence *evidence, const char *text, bool is_json_string);
 
 /* Returns the best type for the values, which is text if no other fits, and sets *typmod. */
 extern Oid	inferred_type_choose(const TypeEvidence *evidence, int32 *typmod);
+
+/* Like inferred_type_choose(), but as if the null markers were nulls. */
+extern Oid	inferred_type_of_values(const TypeEvidence *evidence);
 
 /*
  * Raises 22P02 unless a column with this value could have been given this

@@ -1,5 +1,5 @@
 /*
- * Splitting a line of newline-delimited JSON into input for columns.
+ * Splitting a JSON record into input for columns.
  *
  * The server's parser is several times faster if it does not copy keys and strings.  We therefore
  * only note their positions, and have it decode just those that contain a backslash.
@@ -11,8 +11,8 @@
 #include "utils/typcache.h"
 
 #include "base/bytes_map.h"
-#include "base/json_scan.h"
 #include "base/text.h"
+#include "pg/csv_json/column_names.h"
 #include "pg/csv_json/json_fields.h"
 #include "pg/util/compat.h"
 #include "pg/util/compat_json.h"
@@ -20,6 +20,9 @@
 
 /* The initial memory of a StringInfo and a lexer, for which three bytes of a line can suffice */
 #define BUFFER_BYTES 1536
+
+/* The column for records that are not objects, as in json_array_elements() */
+#define VALUE_KEY "value"
 
 /* ---- members ---- */
 
@@ -134,23 +137,15 @@ visit_members(const char *json, int len, JsonMemberVisitor visit, void *arg)
 	pfree(walk.lexer);
 }
 
-bool
-json_line_visit(const char *line, int len, JsonMemberVisitor visit, void *arg)
+void
+json_record_visit(const char *line, int len, JsonMemberVisitor visit, void *arg)
 {
-	for (; len > 0 && json_is_space(*line); len--)
-		line++;
-	while (len > 0 && json_is_space(line[len - 1]))
-		len--;
-	if (len == 0)
-		return false;
-	if (*line != '{' || line[len - 1] != '}')
-		ereport(ERROR,
-				errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
-				*line == '[' ? errmsg("line contains a JSON array instead of an object") :
-				errmsg("line is not a complete JSON object"),
-				errhint("The file must be newline-delimited JSON, with one object on each line."));
+	if (*line != '{')
+	{
+		line = psprintf("{\"" VALUE_KEY "\": %.*s}", len, line);
+		len = strlen(line);
+	}
 	visit_members(line, len, visit, arg);
-	return true;
 }
 
 static inline char *
@@ -173,6 +168,7 @@ typedef struct JsonColumn
 	LakeBytes	name;
 	bool		is_wanted;
 	bool		is_json;
+	bool		is_hstore;
 	struct JsonColumn *element; /* of an array type */
 	JsonFields *attributes;		/* of a composite type */
 	uint64		matched_line;	/* the last one with exactly this key */
@@ -198,6 +194,17 @@ typedef struct ArrayLiteral
 
 static char *column_input(const JsonColumn *column, const JsonMember *member);
 
+/* The types of extensions have no fixed OIDs. */
+static bool
+is_hstore(Oid type)
+{
+	Oid			function;
+	Oid			parameter;
+
+	getTypeInputInfo(type, &function, &parameter);
+	return strings_equal(get_func_name(function), "hstore_in");
+}
+
 static void
 describe_type(JsonColumn *column, Oid type)
 {
@@ -205,6 +212,7 @@ describe_type(JsonColumn *column, Oid type)
 	type = getBaseType(type);
 	column->is_wanted = true;
 	column->is_json = type == JSONOID || type == JSONBOID;
+	column->is_hstore = is_hstore(type);
 	if (type_is_array(type))
 	{
 		column->element = palloc0(sizeof *column);
@@ -238,12 +246,17 @@ json_fields_create(int count, const char *const *names, const Oid *types, bool r
 	bytes_map_init(&fields->by_name, lake_current_arena());
 	for (int i = 0; i < count; i++)
 	{
-		if (names[i] == NULL)
-			continue;
 		fields->columns[i].name = text_as_bytes(names[i]);
 		bytes_map_add(&fields->by_name, fields->columns[i].name, &fields->columns[i]);
 		if (OidIsValid(types[i]))
 			describe_type(&fields->columns[i], types[i]);
+	}
+	for (int i = 0; i < count; i++)
+	{
+		LakeBytes	original = text_as_bytes(column_names_original(names[i]));
+
+		if (!rejects_unknown && bytes_map_find(&fields->by_name, original) == NULL)
+			bytes_map_add(&fields->by_name, original, &fields->columns[i]);
 	}
 	return fields;
 }
@@ -292,7 +305,7 @@ append_element(void *arg, const JsonMember *member)
 static char *
 record_literal(JsonFields *attributes, LakeBytes json)
 {
-	char	  **values = palloc_array(char *, attributes->count);
+	char	  **values = palloc0_array(char *, attributes->count);
 	StringInfo	literal = makeStringInfo();
 
 	lake_arena_expect(lake_current_arena(), BUFFER_BYTES + 2 * attributes->count * sizeof *values);
@@ -307,6 +320,22 @@ record_literal(JsonFields *attributes, LakeBytes json)
 	}
 	appendStringInfoChar(literal, ')');
 	return literal->data;
+}
+
+/* Appends a member to an hstore literal.  to_json() writes that type as an object. */
+static void
+append_pair(void *arg, const JsonMember *member)
+{
+	StringInfo	literal = arg;
+
+	if (literal->len > 0)
+		appendStringInfoChar(literal, ',');
+	append_quoted(literal, copy_text(member->key));
+	appendStringInfoString(literal, "=>");
+	if (member->token == JSON_TOKEN_NULL)
+		appendStringInfoString(literal, "NULL");
+	else
+		append_quoted(literal, json_member_text(member));
 }
 
 /*
@@ -328,6 +357,14 @@ column_input(const JsonColumn *column, const JsonMember *member)
 	}
 	if (member->token == JSON_TOKEN_OBJECT_START && column->attributes != NULL)
 		return record_literal(column->attributes, member->json);
+	if (member->token == JSON_TOKEN_OBJECT_START && column->is_hstore)
+	{
+		StringInfo	literal = makeStringInfo();
+
+		lake_arena_expect(lake_current_arena(), BUFFER_BYTES);
+		visit_members((const char *) member->json.data, member->json.len, append_pair, literal);
+		return literal->data;
+	}
 	return column->is_json ? copy_text(member->json) : json_member_text(member);
 }
 
@@ -375,12 +412,16 @@ assign_member(void *arg, const JsonMember *member)
 			member->token == JSON_TOKEN_NULL ? NULL : column_input(column, member);
 }
 
-bool
+void
 json_fields_parse(JsonFields *fields, const char *line, int len, char **values)
 {
-	memset(values, 0, fields->count * sizeof *values);
+	if (*line != '{' && bytes_map_find(&fields->by_name, text_as_bytes(VALUE_KEY)) == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
+				errmsg("record is not a JSON object"),
+				errhint("Other JSON values need a column named \"%s\".", VALUE_KEY));
 	fields->values = values;
 	fields->expected = 0;
 	fields->line++;
-	return json_line_visit(line, len, assign_member, fields);
+	json_record_visit(line, len, assign_member, fields);
 }

@@ -1,5 +1,5 @@
 /*
- * Splitting a line of newline-delimited JSON into input for columns.
+ * Splitting a JSON record into input for columns.
  *
  * All text is in the database encoding, and the caller must have verified it.  Results are
  * allocated in the current memory context, which should be reset after each line or batch.
@@ -22,10 +22,10 @@ typedef struct JsonMember
 typedef void (*JsonMemberVisitor) (void *arg, const JsonMember *member);
 
 /*
- * Visits the members of the object on a line of len bytes, which a NUL or a newline must follow.
- * Returns false for a blank line.  Raises 22P02 for anything else that is not one JSON object.
+ * Visits the members of a record of len bytes, without white space around it.  A record that is
+ * not an object has itself as its only member, named "value".  Raises 22P02 for invalid JSON.
  */
-extern bool json_line_visit(const char *line, int len, JsonMemberVisitor visit, void *arg);
+extern void json_record_visit(const char *line, int len, JsonMemberVisitor visit, void *arg);
 
 /* Returns the contents of a string, or the JSON text of another value. */
 extern char *json_member_text(const JsonMember *member);
@@ -33,7 +33,7 @@ extern char *json_member_text(const JsonMember *member);
 typedef struct JsonFields JsonFields;
 
 /*
- * Prepares to extract count columns.  The names are borrowed, and a NULL one matches nothing.  A
+ * Prepares to extract count columns.  The names are borrowed.  A
  * column without an exact match takes a key that equals its name as an unquoted identifier.  A
  * column of type InvalidOid is matched, but stays NULL.  With rejects_unknown, a key that matches
  * no column raises 22P04, unless its value is null.
@@ -42,10 +42,10 @@ extern JsonFields *json_fields_create(int count, const char *const *names, const
 									  bool rejects_unknown);
 
 /*
- * Sets each of values[] to a string for its column's input function, or to NULL if the key is
- * missing or null.  The conversions are those of json_populate_record(), including arrays and
- * composite types.  Otherwise like json_line_visit().
+ * For each key of a record, sets its element of values[] to a string for the column's input
+ * function, or to NULL.  The conversions are those of json_populate_record(), including arrays and
+ * composite types.  Otherwise like json_record_visit().
  */
-extern bool json_fields_parse(JsonFields *fields, const char *line, int len, char **values);
+extern void json_fields_parse(JsonFields *fields, const char *line, int len, char **values);
 
 #endif							/* LAKE_JSON_FIELDS_H */

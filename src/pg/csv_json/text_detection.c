@@ -8,8 +8,8 @@
 #include "utils/builtins.h"
 
 #include "pg/config/option_value.h"
+#include "pg/csv_json/column_names.h"
 #include "pg/csv_json/text_detection.h"
-#include "pg/csv_json/text_file.h"
 #include "pg/csv_json/text_format.h"
 #include "pg/csv_json/text_inference.h"
 #include "pg/csv_json/text_scan.h"
@@ -21,7 +21,7 @@
 static void
 add_option(StringInfo sql, const TextTable *table, const char *name, const char *value)
 {
-	if (options_find_local(table->options, name) == NULL)
+	if (value != NULL && options_find_local(table->options, name) == NULL)
 		appendStringInfo(sql, ", OPTIONS (ADD %s %s)", name, quote_literal_cstr(value));
 }
 
@@ -75,7 +75,7 @@ add_directories(StringInfo sql, const TextTable *table, const TextLayout *layout
 		appendStringInfo(names, "%s%s", names->len > 0 ? ", " : "", quote_identifier(name));
 		if (!adds_columns)
 			continue;
-		column.name = text_file_column_names((char *const *) &name, 1)[0];
+		column.name = column_names_choose((char *const *) &name, 1)[0];
 		column.type = typemap_scalar(spec->fields[i].source_type, &column.typmod);
 		add_column(sql, &column, false);
 	}
@@ -98,11 +98,11 @@ text_detect(const LakeTable *lake_table, ObjectStore *store, int sample_size, bo
 		declared = lappend(declared, table->columns[i].key);
 	layout = text_infer(store, files, adds_columns ? sample_size : 1, table->is_json,
 						table->options, declared);
-	if (!table->is_json)
-	{
-		add_option(sql, table, "header", layout->has_header ? "true" : "false");
-		add_option(sql, table, "delimiter", psprintf("%c", layout->delimiter));
-	}
+	add_option(sql, table, "header", options_find_local(layout->options, "header"));
+	add_option(sql, table, "delimiter", options_find_local(layout->options, "delimiter"));
+	add_option(sql, table, "skip", options_find_local(layout->options, "skip"));
+	if (adds_columns)
+		text_layout_advise(layout);
 	for (int i = 0; adds_columns && i < layout->column_count; i++)
 		add_column(sql, &layout->columns[i], true);
 	add_directories(sql, table, layout, adds_columns);

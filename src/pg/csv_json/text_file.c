@@ -1,20 +1,17 @@
 /*
- * Reading the lines and fields of a CSV or newline-delimited JSON file.
+ * Reading the records of a CSV or JSON file.
  *
- * COPY's parser does the work.  It also finds the lines of JSON and converts their encoding, with
- * a delimiter and a quote that cannot occur there.
+ * COPY's parser reads CSV.  For JSON, it only lends its buffers and its data source.
  */
 #include "postgres.h"
 
-#include "catalog/heap.h"
 #include "commands/copy.h"
 #include "commands/copyfrom_internal.h"
+#include "commands/defrem.h"
 #include "commands/progress.h"
 #include "mb/pg_wchar.h"
-#include "parser/scansup.h"
+#include "utils/builtins.h"
 
-#include "base/bytes_map.h"
-#include "base/text.h"
 #include "pg/config/option_value.h"
 #include "pg/csv_json/text_file.h"
 #include "pg/util/compat.h"
@@ -31,30 +28,38 @@ static TextFile *current_file;
  * encoding is always given, or the result would depend on client_encoding.
  */
 static List *
-copy_options(List *options, bool is_json)
+copy_options(List *options)
 {
 	List	   *result = NIL;
 
 	foreach_node(DefElem, option, options)
 	{
-		if (options_is_word(is_json ? "encoding" : "delimiter|quote|escape|null|encoding",
-							option->defname))
+		if (options_is_word("delimiter|quote|escape|null|encoding", option->defname))
 			result = lappend(result, option);
 	}
 	options_set_default(&result, "format", "csv");
 	options_set_default(&result, "encoding", "UTF8");
-	if (is_json)
-	{
-		options_set_default(&result, "delimiter", "\1");
-		options_set_default(&result, "quote", "\2");
-	}
 	return result;
 }
 
 void
 text_file_check_options(List *options)
 {
-	ProcessCopyOptions(NULL, NULL, true, copy_options(options, false));
+	ProcessCopyOptions(NULL, NULL, true, copy_options(options));
+	(void) text_file_skipped_lines(options);
+}
+
+int
+text_file_skipped_lines(List *options)
+{
+	const char *value = options_find_local(options, "skip");
+	int			count = value == NULL ? 0 : pg_strtoint32(value);
+
+	if (count < 0)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("option \"%s\" must not be negative", "skip"));
+	return count;
 }
 
 FileStream *
@@ -71,7 +76,7 @@ text_file_stream(LakeArena *arena, ObjectStore *store, const MatchedFile *source
 int
 text_file_strip_bom(char *buffer, int len)
 {
-	if (len >= 3 && memcmp(buffer, "\xEF\xBB\xBF", 3) == 0)
+	if (len >= 3 && memcmp(buffer, UTF8_BOM, 3) == 0)
 		memmove(buffer, buffer + 3, len -= 3);
 	return len;
 }
@@ -105,6 +110,26 @@ read_data(void *buffer, int min_size, int max_size)
 	return len;
 }
 
+void
+text_file_attach(TextFile *file, CopyFromState copy, bool is_json, List *options)
+{
+	file->copy = copy;
+	file->is_json = is_json;
+	foreach_node(DefElem, option, options)
+	{
+		if (strcmp(option->defname, "null_padding") == 0)
+			file->pads_lines = defGetBoolean(option);
+	}
+
+	/* A part of a character could be mistaken for a backslash. */
+	if (is_json && !PG_VALID_BE_ENCODING(copy->file_encoding))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("encoding \"%s\" is not supported for JSON files",
+					   pg_encoding_to_char(copy->file_encoding)),
+				errhint("Convert the files to UTF-8."));
+}
+
 TextFile *
 text_file_open(ObjectStore *store, const MatchedFile *source, bool is_json, List *options)
 {
@@ -113,7 +138,6 @@ text_file_open(ObjectStore *store, const MatchedFile *source, bool is_json, List
 	bool		tracks_activities = pgstat_track_activities;
 
 	file->arena = lake_current_arena();
-	file->is_json = is_json;
 	file->stream = text_file_stream(file->arena, store, source, options);
 	stand_in->rd_rel = palloc0(sizeof *stand_in->rd_rel);
 	stand_in->rd_att = CreateTemplateTupleDesc(1);
@@ -124,13 +148,16 @@ text_file_open(ObjectStore *store, const MatchedFile *source, bool is_json, List
 	{
 		pgstat_track_activities = false;
 		file->copy = BeginCopyFrom(NULL, stand_in, NULL, NULL, false, read_data, NIL,
-								   copy_options(options, is_json));
+								   copy_options(options));
 	}
 	PG_FINALLY();
 	{
 		pgstat_track_activities = tracks_activities;
 	}
 	PG_END_TRY();
+	text_file_attach(file, file->copy, is_json, options);
+	file->copy->cur_lineno = text_file_skipped_lines(options);
+	file_stream_skip_lines(file->stream, file->copy->cur_lineno);
 	return file;
 }
 
@@ -163,48 +190,140 @@ check_quotes(const char *line, const CopyFormatOptions *options)
 	}
 }
 
+/* Before PostgreSQL 18, COPY takes the line "\." of a CSV file for the end of the data. */
+static void
+restore_end_marker(TextFile *file)
+{
+	CopyFromState copy = file->copy;
+
+	if (strncmp(copy->input_buf + copy->input_buf_index - 1, "\r\n", 2) == 0)
+		copy->input_buf_index++;
+	appendStringInfoString(&copy->line_buf, "\\.");
+	file->fields = &copy->line_buf.data;
+	file->field_count = 1;
+}
+
+/*
+ * Reads a line of CSV or of COPY's text format.  Files that were concatenated
+ * or edited mix their line ends, so the parser must forget the previous one.
+ * It then cannot count quoted newlines, and we do.
+ */
 static bool
 read_line(TextFile *file)
 {
 	CopyFromState copy = file->copy;
+	uint64		line = copy->cur_lineno + 1;
 
-	CHECK_FOR_INTERRUPTS();
-	current_file = file;
+	if (!copy->opts.csv_mode)
+		return NextCopyFromRawFields(copy, &file->fields, &file->field_count);
+	copy->eol_type = EOL_UNKNOWN;
 	if (!NextCopyFromRawFields(copy, &file->fields, &file->field_count))
 	{
 		if (copy->input_reached_eof)
 			return false;
-
-		/* Before PostgreSQL 18, COPY takes this line for the end of the data. */
-		appendStringInfoString(&copy->line_buf, "\\.");
-		file->fields = &copy->line_buf.data;
-		file->field_count = 1;
+		restore_end_marker(file);
 	}
-	file->line = copy->line_buf.data;
-	file->line_len = copy->line_buf.len;
+	for (const char *at = copy->line_buf.data; (at = strchr(at, '\n')) != NULL; at++)
+		line++;
+	copy->cur_lineno = line;
+	check_quotes(copy->line_buf.data, &copy->opts);
 	return true;
 }
 
+/* Appends the next JSON record to line_buf, as the file encodes it, or returns false. */
+static bool
+collect_json(TextFile *file)
+{
+	CopyFromState copy = file->copy;
+	bool		is_complete = false;
+
+	copy->cur_lineno = file->json.newlines + 1;
+	while (!is_complete && file->json.error == NULL)
+	{
+		LakeBytes	input;
+		LakeBytes	piece;
+
+		if (RAW_BUF_BYTES(copy) == 0)
+		{
+			copy->raw_buf_index = 0;
+			if ((copy->raw_buf_len = copy->data_source_cb(copy->raw_buf, 1, RAW_BUF_SIZE)) == 0)
+				return !file->is_partial && json_stream_finish(&file->json);
+		}
+		input = (LakeBytes) {(uint8 *) copy->raw_buf + copy->raw_buf_index, RAW_BUF_BYTES(copy)};
+		is_complete = json_stream_next(&file->json, &input, &piece);
+		copy->raw_buf_index = copy->raw_buf_len - input.len;
+		copy->cur_lineno = file->json.line;
+		appendBinaryStringInfo(&copy->line_buf, (const char *) piece.data, piece.len);
+	}
+	return is_complete;
+}
+
+static bool
+read_json(TextFile *file)
+{
+	CopyFromState copy = file->copy;
+	StringInfo	line = &copy->line_buf;
+	bool		is_found;
+	char	   *text;
+
+	copy->line_buf_valid = false;
+	resetStringInfo(line);
+	is_found = collect_json(file);
+	if (file->json.error != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
+				errmsg("invalid input syntax for type %s", "json"),
+				errdetail_internal("%s", file->json.error));
+	if ((text = pg_any_to_server(line->data, line->len, copy->file_encoding)) != line->data)
+	{
+		resetStringInfo(line);
+		appendStringInfoString(line, text);
+		pfree(text);
+	}
+	copy->line_buf_valid = true;
+	return is_found;
+}
+
 bool
-text_file_next(TextFile *file)
+text_file_next(TextFile *file, bool skips_blank)
 {
 	file->column = NULL;
 	do
 	{
-		if (!read_line(file))
+		CHECK_FOR_INTERRUPTS();
+		current_file = file;
+		if (!(file->is_json ? read_json(file) : read_line(file)))
 			return false;
-	} while (file->is_json ? strspn(file->line, " \t") == file->line_len :
-			 file->line_len == 0 && file->width > 1);
-	if (file->is_json)
-		return true;
-	check_quotes(file->line, &file->copy->opts);
-	if (file->width > 0 && file->field_count != file->width)
+		file->line = file->copy->line_buf.data;
+		file->line_len = file->copy->line_buf.len;
+	} while ((skips_blank && file->line_len == 0) ||
+			 (file->is_inline && file->line_len == 2 && strcmp(file->line, "\\.") == 0));
+	return true;
+}
+
+void
+text_file_check_width(const TextFile *file, int width)
+{
+	int			used = file->field_count;
+
+	while (used > width && (file->fields[used - 1] == NULL || file->fields[used - 1][0] == '\0'))
+		used--;
+	if (file->pads_lines ? used > width : file->field_count != width)
 		ereport(ERROR,
 				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
 				errmsg_plural("line has %d field instead of %d", "line has %d fields instead of %d",
-							  file->field_count, file->field_count, file->width),
-				errdetail("The delimiter is \"%s\".", file->copy->opts.delim));
-	return true;
+							  file->field_count, file->field_count, width),
+				errdetail("The delimiter is \"%s\".", file->copy->opts.delim),
+				used <= width ?
+				errhint("To accept short lines and trailing delimiters, set the option null_padding.") :
+				errhint("If the file begins with a title, set the option skip to the number of its lines. Otherwise check the options delimiter and quote."));
+}
+
+void
+text_file_hint_encoding(void)
+{
+	if (geterrcode() == ERRCODE_CHARACTER_NOT_IN_REPERTOIRE)
+		errhint("Set the option encoding to that of the file, such as WIN1252 or LATIN1.");
 }
 
 void
@@ -213,53 +332,9 @@ text_file_error_context(void *arg)
 	const TextFile *file = arg;
 	unsigned long long line = file->copy->cur_lineno;
 
+	text_file_hint_encoding();
 	if (file->column == NULL)
 		errcontext("line %llu", line);
 	else
 		errcontext("line %llu, column %s", line, file->column);
-}
-
-char	  **
-text_file_column_names(char *const *fields, int count)
-{
-	char	  **names;
-	BytesMap	taken;
-
-	if (count > MaxHeapAttributeNumber)
-		ereport(ERROR,
-				errcode(ERRCODE_TOO_MANY_COLUMNS),
-				errmsg("files can have at most %d columns", MaxHeapAttributeNumber));
-	names = palloc_array(char *, count);
-	bytes_map_init(&taken, lake_current_arena());
-	for (int i = 0; i < count; i++)
-	{
-		const char *stem = fields[i] == NULL || fields[i][0] == '\0' ?
-			psprintf("column%d", i + 1) : fields[i];
-		int			len = strlen(stem);
-
-		names[i] = len < NAMEDATALEN ?
-			pstrdup(stem) : downcase_truncate_identifier(stem, len, false);
-		for (int n = i + 1; bytes_map_find(&taken, text_as_bytes(names[i])) != NULL ||
-			 SystemAttributeByName(names[i]) != NULL; n++)
-			names[i] = psprintf("%.*s_%d",
-								pg_mbcliplen(stem, len, NAMEDATALEN - sizeof "_9999"), stem, n);
-		bytes_map_add(&taken, text_as_bytes(names[i]), names[i]);
-	}
-	return names;
-}
-
-int
-text_file_find_name(const char *name, char *const *keys, int count)
-{
-	int			found = -1;
-
-	CHECK_FOR_INTERRUPTS();
-	for (int i = 0; i < count; i++)
-	{
-		if (strcmp(name, keys[i]) == 0)
-			return i;
-		if (pg_strcasecmp(name, keys[i]) == 0)
-			found = found == -1 ? i : -2;
-	}
-	return Max(found, -1);
 }

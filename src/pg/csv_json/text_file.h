@@ -1,8 +1,9 @@
 /*
- * Reading the lines and fields of a CSV or newline-delimited JSON file.
+ * Reading the records of a CSV or JSON file.
  *
  * Options are DefElems.  delimiter, quote, escape and null mean what they do for COPY, encoding
- * defaults to UTF8, and compression to what the file's name implies.  Others are ignored.
+ * defaults to UTF8, and compression to what the file's name implies.  skip is a number of leading
+ * lines to discard, and null_padding accepts short lines.  Others are ignored.
  */
 #ifndef LAKE_TEXT_FILE_H
 #define LAKE_TEXT_FILE_H
@@ -11,30 +12,41 @@
 
 #include "io/file_pattern.h"
 #include "plain_files/file_stream.h"
+#include "plain_files/json_stream.h"
+
+#define UTF8_BOM "\xEF\xBB\xBF"
 
 typedef struct TextFile
 {
-	/* The current line, in the database encoding */
+	/* The current line or JSON record, in the database encoding */
 	const char *line;
 	int			line_len;
 	char	  **fields;			/* CSV only; an element can be NULL */
 	int			field_count;
 
 	/* The caller may set these at any time. */
-	int			width;			/* the fields that each line must have, or 0 */
 	const char *column;			/* for text_file_error_context() */
+	JsonStream	json;
+	bool		is_partial;		/* does the input end before the file does? */
+	bool		is_inline;		/* may psql have added the line "\."? */
 
-	/* Private, except that a CopyReader sets copy to its own parser */
+	/* Read-only */
+	bool		is_json;
+	bool		pads_lines;
+
+	/* Private */
 	LakeArena  *arena;
 	FileStream *stream;
 	struct CopyFromStateData *copy;
-	bool		is_json;
 	bool		has_begun;
 	int			longest_line;
 } TextFile;
 
 /* Raises COPY's errors for invalid options. */
 extern void text_file_check_options(List *options);
+
+/* Returns the value of the option skip, or 0. */
+extern int	text_file_skipped_lines(List *options);
 
 /* Opens the bytes of a file, in arena. */
 extern FileStream *text_file_stream(LakeArena *arena, ObjectStore *store, const MatchedFile *source,
@@ -47,25 +59,23 @@ extern int	text_file_strip_bom(char *buffer, int len);
 extern TextFile *text_file_open(ObjectStore *store, const MatchedFile *source, bool is_json,
 								List *options);
 
+/* Makes a zeroed TextFile read from the parser of a COPY, whose source must apply skip. */
+extern void text_file_attach(TextFile *file, struct CopyFromStateData *copy, bool is_json,
+							 List *options);
+
 /*
- * Advances to the next line, or returns false at the end.  Skips blank lines in JSON, and if width
- * exceeds 1.  Raises 22P04 for malformed CSV, and 54000 for a line that needs too much memory.
+ * Advances to the next record, or returns false at the end.  Raises 22P04 for malformed CSV, 22P02
+ * for malformed text between JSON records, and 54000 for a record that needs too much memory.
  */
-extern bool text_file_next(TextFile *file);
+extern bool text_file_next(TextFile *file, bool skips_blank);
+
+/* Raises 22P04 unless the line has width fields, or null_padding makes up for the difference. */
+extern void text_file_check_width(const TextFile *file, int width);
+
+/* For error context callbacks: names the option encoding if the error is about an invalid byte. */
+extern void text_file_hint_encoding(void);
 
 /* An error context callback that shows the line and column of a TextFile. */
 extern void text_file_error_context(void *file);
-
-/*
- * Returns distinct, valid column names for a header's fields, which may be
- * NULL.  All is palloc'd.
- */
-extern char **text_file_column_names(char *const *fields, int count);
-
-/*
- * Returns the index of the key that equals name, or else of the only one that
- * differs in case, or -1.
- */
-extern int	text_file_find_name(const char *name, char *const *keys, int count);
 
 #endif							/* LAKE_TEXT_FILE_H */

@@ -1,5 +1,5 @@
 /*
- * The read-only TableFormats for CSV and newline-delimited JSON files.
+ * The read-only TableFormats for CSV and JSON files.
  *
  * These files have no schema, and one that was inferred for each query would change with the
  * data.  So the schema is that of the foreign table.  A handle is a dataset's, except that its
@@ -16,6 +16,7 @@
 #include "base/hash.h"
 #include "compute/hive_partition.h"
 #include "pg/config/option_value.h"
+#include "pg/csv_json/column_names.h"
 #include "pg/csv_json/text_file.h"
 #include "pg/csv_json/text_format.h"
 #include "pg/csv_json/text_scan.h"
@@ -58,7 +59,7 @@ text_format_validate(const TableFormat *format, List *options)
 	{
 		const char *name = option->defname;
 
-		if (options_is_word("header|delimiter|quote|escape|null", name))
+		if (options_is_word("header|delimiter|quote|escape|null|skip|null_padding", name))
 			format_require(format, format == &csv_format, psprintf("option \"%s\"", name));
 		if (options_is_word("encoding|compression|directory_columns", name))
 			format_require(format, format_is_text(format), psprintf("option \"%s\"", name));
@@ -203,7 +204,7 @@ bind_directories(TextTable *table)
 	{
 		DeclaredColumn *column = &table->columns[i];
 
-		column->partition = text_file_find_name(column->key, keys, spec->field_count);
+		column->partition = column_names_match(&column->key, 1, keys, spec->field_count)[0];
 		if (text_format_takes_directory(table->options, column->key, column->partition >= 0))
 			column->source = SOURCE_DIRECTORY;
 		if (column->source == SOURCE_DIRECTORY && column->is_inferred && column->type == INT8OID)
@@ -221,6 +222,20 @@ bind_directories(TextTable *table)
 
 /* ---- versions ---- */
 
+static int
+count_records(LakeBytes text, bool is_json)
+{
+	JsonStream	json = {0};
+	LakeBytes	record;
+	int			count = 0;
+
+	while (is_json && json_stream_next(&json, &text, &record))
+		count++;
+	for (size_t i = 0; !is_json && i < text.len; i++)
+		count += text.data[i] == '\n';
+	return count;
+}
+
 /*
  * Extrapolates from the start of the first file, because these files record no
  * row count.  Quoted newlines are counted too, which is good enough for
@@ -234,12 +249,13 @@ estimate_rows(const TextTable *table, ObjectStore *store)
 	LakeArena  *arena = lake_arena_create(NULL, "lake sample");
 	char	   *text = lake_alloc_raw(arena, ESTIMATE_BYTES);
 	FileStream *stream = text_file_stream(arena, store, &first, table->options);
+	LakeBytes	start = {(uint8 *) text};
 	double		rows = -table->has_header;
 	LakeErrorContext error_context;
 
 	lake_context_push(&error_context, "sampling file", first.location);
-	for (size_t i = file_stream_read(stream, text, ESTIMATE_BYTES); i > 0; i--)
-		rows += text[i - 1] == '\n';
+	start.len = file_stream_read(stream, text, ESTIMATE_BYTES);
+	rows += count_records(start, table->is_json);
 	lake_context_pop(&error_context);
 	rows = Max(rows, 1) * dataset->snapshot.total_size / Max(file_stream_position(stream), 1);
 	lake_arena_destroy(arena);

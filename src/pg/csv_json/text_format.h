@@ -1,5 +1,5 @@
 /*
- * The read-only TableFormats for CSV and newline-delimited JSON files.
+ * The read-only TableFormats for CSV and JSON files.
  *
  * Results are allocated in the current memory context.
  */

@@ -1,5 +1,5 @@
 /*
- * Inferring the layout and the columns of CSV and newline-delimited JSON files.
+ * Inferring the layout and the columns of CSV and JSON files.
  *
  * The first file decides the delimiter and whether there is a header.  The types come from the
  * first lines of evenly spaced files.
@@ -7,28 +7,27 @@
 #include "postgres.h"
 
 #include "commands/defrem.h"
+#include "utils/builtins.h"
 
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "pg/config/option_value.h"
+#include "pg/csv_json/column_names.h"
+#include "pg/csv_json/csv_dialect.h"
 #include "pg/csv_json/json_fields.h"
 #include "pg/csv_json/text_file.h"
 #include "pg/csv_json/text_inference.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
-#include "pg/util/try.h"
 
 /* The files share these limits, but each gets at least 1/MAX_SHARES of them. */
 #define SAMPLE_LINES	32000
 #define SAMPLE_BYTES	(32 << 20)
 #define MAX_SHARES		32
 
-#define DELIMITER_LINES 100
-
 typedef struct ColumnSample
 {
 	TypeEvidence evidence;
-	bool		repeats_first;	/* CSV: does the first line's value recur? */
 	JsonTokenType token;		/* JSON: the kind of its values */
 	bool		needs_jsonb;
 } ColumnSample;
@@ -38,132 +37,14 @@ typedef struct TextSample
 	LakeArena  *arena;
 	bool		is_json;
 	List	   *options;
-	int			shares;
+	int64		max_lines;		/* for each file */
+	int64		max_bytes;
 	bool		has_header;
 	int			count;
-	char	   *keys[MaxHeapAttributeNumber];	/* for CSV, the first line */
+	char	   *keys[MaxHeapAttributeNumber];	/* NULL without a header */
 	ColumnSample columns[MaxHeapAttributeNumber];
 	BytesMap	by_key;
 } TextSample;
-
-/* ---- the delimiter ---- */
-
-typedef struct DelimiterTrial
-{
-	ObjectStore *store;
-	const MatchedFile *source;
-	List	   *options;
-	int			width;			/* of the first line */
-	int			lines;
-	int			split_lines;	/* those with several fields */
-	bool		is_ragged;
-} DelimiterTrial;
-
-static void
-try_delimiter(void *arg)
-{
-	DelimiterTrial *trial = arg;
-	TextFile   *file = text_file_open(trial->store, trial->source, false, trial->options);
-
-	for (int i = 0; i < DELIMITER_LINES && text_file_next(file); i++)
-	{
-		if (file->line_len == 0)
-			continue;
-		if (trial->lines++ == 0)
-			trial->width = file->field_count;
-		trial->split_lines += file->field_count > 1;
-		trial->is_ragged |= file->field_count != trial->width;
-	}
-}
-
-/*
- * Returns the options with the delimiter that yields the most columns.  Failing that, one that
- * splits most lines is chosen, so that a malformed file is not read as a single column.
- */
-static List *
-add_delimiter(ObjectStore *store, const MatchedFile *source, List *options)
-{
-	static char *const delimiters[] = {",", "\t", ";", "|"};
-	const char *null = options_find_local(options, "null");
-	List	   *best = NIL;
-	int			best_score = -1;
-	int			fitting = 0;
-
-	for (int i = 0; i < lengthof(delimiters); i++)
-	{
-		DefElem    *option = makeDefElem("delimiter", (Node *) makeString(delimiters[i]), -1);
-		DelimiterTrial trial = {store, source, lappend(list_copy(options), option)};
-		MemoryContext caller =
-			MemoryContextSwitchTo((MemoryContext) lake_arena_create(NULL, "lake sample"));
-		bool		fits = (null == NULL || strstr(null, delimiters[i]) == NULL) &&
-			lake_try_data(try_delimiter, &trial) && !trial.is_ragged && trial.width > 1;
-		int			score = fits ? DELIMITER_LINES + trial.width :
-			trial.width > 1 || trial.split_lines > trial.lines / 2 ? trial.split_lines : 0;
-
-		MemoryContextDelete(MemoryContextSwitchTo(caller));
-		fitting += fits;
-		if (score > best_score)
-		{
-			best = trial.options;
-			best_score = score;
-		}
-	}
-	if (fitting > 1)
-		ereport(NOTICE,
-				errmsg("assuming that the delimiter is \"%s\"",
-					   options_find_local(best, "delimiter")),
-				errhint("If that is wrong, set the option delimiter."));
-	return best;
-}
-
-/* ---- the header ---- */
-
-static bool
-looks_like_value(const char *text)
-{
-	return isdigit((unsigned char) text[strspn(text, " +-.$")]) ||
-		options_is_word("true|false|True|False|TRUE|FALSE|NA|N/A|n/a|NaN|null|NULL|None|\\N|-|?",
-						text);
-}
-
-/* The evidence must cover all lines but the first. */
-static bool
-detect_header(const TextSample *sample, List *declared)
-{
-	int			names = 0;
-	int			values = 0;
-	int			matches = 0;
-	int32		typmod;
-	bool		has_header;
-
-	foreach_node(DefElem, option, sample->options)
-	{
-		if (strcmp(option->defname, "header") == 0)
-			return (option->arg != NULL && pg_strcasecmp(defGetString(option), "match") == 0) ||
-				defGetBoolean(option);
-	}
-	for (int i = 0; i < sample->count; i++)
-	{
-		if (sample->keys[i] == NULL || sample->keys[i][0] == '\0')
-			continue;
-		foreach_ptr(char, name, declared)
-			matches += pg_strcasecmp(name, sample->keys[i]) == 0;
-		if (sample->columns[i].repeats_first || looks_like_value(sample->keys[i]))
-			values++;
-		else if (inferred_type_choose(&sample->columns[i].evidence, &typmod) != TEXTOID)
-			names++;
-	}
-	if (matches >= sample->count || (names > 0 && values == 0))
-		return true;
-	has_header = names + matches >= Max(values, declared != NIL);
-	ereport(NOTICE,
-			has_header ? errmsg("assuming that the first line is a header") :
-			errmsg("assuming that the first line is data"),
-			errhint("If that is wrong, set the option header."));
-	return has_header;
-}
-
-/* ---- the columns ---- */
 
 static ColumnSample *
 add_column(TextSample *sample, const void *key, size_t len)
@@ -199,38 +80,45 @@ add_member(void *arg, const JsonMember *member)
 		inferred_type_add(&column->evidence, json_member_text(member), token == JSON_TOKEN_STRING);
 }
 
-static void
-add_fields(TextSample *sample, char *const *fields)
+/* Returns the column of each field of a header, and adds those that are new. */
+static int *
+add_header(TextSample *sample, const TextFile *file)
 {
-	for (int i = 0; i < sample->count; i++)
-	{
-		if (fields[i] == NULL)
-			continue;
-		inferred_type_add(&sample->columns[i].evidence, fields[i], false);
-		sample->columns[i].repeats_first |= strings_equal(fields[i], sample->keys[i]);
-	}
-}
-
-/*
- * Takes the columns from the first file.  Later headers must be the same,
- * because values are sampled by position.
- */
-static void
-read_first_line(TextSample *sample, const TextFile *file)
-{
-	bool		is_first_file = sample->count == 0;
+	int			known = sample->count;
+	char	  **names = column_names_choose(file->fields, file->field_count);
+	int		   *columns = column_names_match(names, file->field_count, sample->keys, known);
 
 	for (int i = 0; i < file->field_count; i++)
 	{
-		if (is_first_file)
-			add_column(sample, file->fields[i],
-					   file->fields[i] == NULL ? 0 : strlen(file->fields[i]));
-		else if (file->field_count != sample->count ||
-				 !strings_equal(file->fields[i], sample->keys[i]))
-			ereport(ERROR,
-					errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
-					errmsg("header differs from that of the first file"),
-					errhint("To read the columns that the files share, declare them in a foreign table with the option header."));
+		if (columns[i] < 0)
+			columns[i] = add_column(sample, names[i], strlen(names[i])) - sample->columns;
+	}
+	if (known > 0 && sample->count == known + file->field_count)
+		ereport(ERROR,
+				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+				errmsg("header has no column in common with other files"),
+				errhint("Check the options header, delimiter and skip."));
+	return columns;
+}
+
+/* Adds a line.  columns is the result of add_header() for width fields, or NULL. */
+static void
+add_fields(TextSample *sample, const TextFile *file, const int *columns, int width)
+{
+	if (columns == NULL)
+	{
+		bool		may_widen = sample->count == 0 || file->pads_lines;
+
+		while (may_widen && sample->count < file->field_count)
+			add_column(sample, NULL, 0);
+		width = sample->count;
+	}
+	text_file_check_width(file, width);
+	for (int i = 0; i < Min(width, file->field_count); i++)
+	{
+		if (file->fields[i] != NULL)
+			inferred_type_add(&sample->columns[columns != NULL ? columns[i] : i].evidence,
+							  file->fields[i], false);
 	}
 }
 
@@ -243,19 +131,25 @@ sample_lines(TextSample *sample, TextFile *file)
 {
 	ErrorContextCallback callback = {error_context_stack, text_file_error_context, file};
 	MemoryContext line_context = (MemoryContext) lake_arena_create(NULL, "lake line");
-	MemoryContext caller = MemoryContextSwitchTo(line_context);
-	int64		bytes = SAMPLE_BYTES / sample->shares;
+	MemoryContext caller = CurrentMemoryContext;
+	int64		lines = sample->max_lines;
+	int64		bytes = sample->max_bytes;
+	int		   *columns = NULL;
+	int			width = 0;
 
 	error_context_stack = &callback;
-	if (!sample->is_json && (sample->count == 0 || sample->has_header) && text_file_next(file))
-		read_first_line(sample, file);
-	file->width = sample->count;
-	for (int i = 0; i < SAMPLE_LINES / sample->shares && bytes > 0 && text_file_next(file); i++)
+	if (sample->has_header && text_file_next(file, true))
+	{
+		columns = add_header(sample, file);
+		width = file->field_count;
+	}
+	MemoryContextSwitchTo(line_context);
+	for (; lines > 0 && bytes > 0 && text_file_next(file, true); lines--)
 	{
 		if (sample->is_json)
-			json_line_visit(file->line, file->line_len, add_member, sample);
+			json_record_visit(file->line, file->line_len, add_member, sample);
 		else
-			add_fields(sample, file->fields);
+			add_fields(sample, file, columns, width);
 		bytes -= file->line_len;
 		MemoryContextReset(line_context);
 	}
@@ -267,17 +161,14 @@ static TextLayout *
 make_layout(const TextSample *sample)
 {
 	TextLayout *layout = palloc0(sizeof *layout);
-	char	  **names = text_file_column_names(sample->is_json || sample->has_header ?
-											   sample->keys : palloc0_array(char *, sample->count),
-											   sample->count);
+	char	  **names = column_names_choose(sample->keys, sample->count);
 
 	if (sample->count == 0)
 		ereport(ERROR,
 				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
 				errmsg("cannot infer columns from files without data"));
 	layout->has_header = sample->has_header;
-	layout->delimiter = sample->is_json ?
-		'\0' : options_find_local(sample->options, "delimiter")[0];
+	layout->options = sample->options;
 	layout->column_count = sample->count;
 	layout->columns = palloc_array(TextColumn, sample->count);
 	for (int i = 0; i < sample->count; i++)
@@ -285,11 +176,22 @@ make_layout(const TextSample *sample)
 		TextColumn *column = &layout->columns[i];
 
 		*column = (TextColumn) {names[i], sample->is_json ? sample->keys[i] : names[i],
-								JSONBOID, -1};
+								JSONBOID, -1, sample->columns[i].evidence};
 		if (!sample->columns[i].needs_jsonb)
 			column->type = inferred_type_choose(&sample->columns[i].evidence, &column->typmod);
 	}
 	return layout;
+}
+
+static bool
+has_header(List *options)
+{
+	foreach_node(DefElem, option, options)
+	{
+		if (strcmp(option->defname, "header") == 0)
+			return defGetBoolean(option);
+	}
+	return false;
 }
 
 TextLayout *
@@ -297,29 +199,70 @@ text_infer(ObjectStore *store, FileList files, int sample_size, bool is_json, Li
 		   List *declared)
 {
 	TextSample *sample = palloc0(sizeof *sample);
-	int			count = Min(files.count, sample_size);
+	bool		reads_all = sample_size == TEXT_SAMPLE_ALL;
+	int			count = reads_all ? files.count : Min(files.count, sample_size);
 
 	sample->arena = lake_current_arena();
 	sample->is_json = is_json;
 	sample->options = options;
-	sample->shares = Min(count, MAX_SHARES);
+	sample->max_lines = reads_all ? PG_INT64_MAX : SAMPLE_LINES / Min(count, MAX_SHARES);
+	sample->max_bytes = reads_all ? PG_INT64_MAX : SAMPLE_BYTES / Min(count, MAX_SHARES);
 	bytes_map_init(&sample->by_key, sample->arena);
 	for (int64 i = 0; i < count; i++)
 	{
 		const MatchedFile *source = &files.files[i == 0 ? 0 : i * (files.count - 1) / (count - 1)];
-		bool		decides_layout = !is_json && sample->count == 0;
 		LakeErrorContext error_context;
 		MemoryContext caller;
 
 		lake_context_push(&error_context, "sampling file", source->location);
-		if (decides_layout && options_find_local(options, "delimiter") == NULL)
-			sample->options = add_delimiter(store, source, options);
+		if (!is_json && sample->count == 0)
+		{
+			sample->options = csv_dialect_detect(store, source, options, declared);
+			sample->has_header = has_header(sample->options);
+		}
 		caller = MemoryContextSwitchTo((MemoryContext) lake_arena_create(NULL, "lake sample"));
 		sample_lines(sample, text_file_open(store, source, is_json, sample->options));
 		MemoryContextDelete(MemoryContextSwitchTo(caller));
 		lake_context_pop(&error_context);
-		if (decides_layout && !(sample->has_header = detect_header(sample, declared)))
-			add_fields(sample, sample->keys);
 	}
 	return make_layout(sample);
+}
+
+static void
+append_name(StringInfo list, const char *name)
+{
+	appendStringInfo(list, "%s%s", list->len > 0 ? ", " : "", quote_identifier(name));
+}
+
+void
+text_layout_advise(const TextLayout *layout)
+{
+	StringInfo	marked = makeStringInfo();
+	StringInfo	dates = makeStringInfo();
+	const char *marker = NULL;
+
+	for (int i = 0; i < layout->column_count; i++)
+	{
+		const TextColumn *column = &layout->columns[i];
+
+		if (column->type != TEXTOID || !column->evidence.has_values)
+			continue;
+		if (!column->evidence.has_non_dates)
+			append_name(dates, column->name);
+		else if (inferred_type_of_values(&column->evidence) != TEXTOID)
+		{
+			append_name(marked, column->name);
+			marker = column->evidence.null_marker;
+		}
+	}
+	if (marker != NULL)
+		ereport(NOTICE,
+				errmsg("using type text because of values such as \"%s\" in: %s",
+					   marker, marked->data),
+				errhint("If that marks a missing value, set the option null to '%s'.", marker));
+	if (dates->len > 0)
+		ereport(NOTICE,
+				errmsg("using type text for dates that do not begin with the year in: %s",
+					   dates->data),
+				errhint("Set DateStyle to the order of their fields, and declare the columns."));
 }

@@ -1,5 +1,5 @@
 /*
- * Inferring the layout and the columns of CSV and newline-delimited JSON files.
+ * Inferring the layout and the columns of CSV and JSON files.
  */
 #ifndef LAKE_TEXT_INFERENCE_H
 #define LAKE_TEXT_INFERENCE_H
@@ -15,28 +15,30 @@ typedef struct TextColumn
 	const char *key;			/* the JSON key, or for CSV the same as name */
 	Oid			type;			/* one that every table format can store */
 	int32		typmod;
+	TypeEvidence evidence;
 } TextColumn;
 
 typedef struct TextLayout
 {
 	bool		has_header;		/* CSV only */
-	char		delimiter;		/* CSV only */
+	List	   *options;		/* those given, and those detected */
 	int			column_count;
 	TextColumn *columns;		/* in the order of the file */
 } TextLayout;
 
+/* A sample_size that stands for all records of all files */
+#define TEXT_SAMPLE_ALL (-1)
+
 /*
- * Reads the first lines of up to sample_size of the files, which come from
- * committed_files_list() and must not be empty.  options are DefElems.  Of
- * these, header, delimiter, quote, escape, null, encoding and compression
- * override what would be detected, and others are ignored.  The result is
- * palloc'd, and in the database encoding.  declared has the names of the
- * table's columns, if any, as C strings.  They help to recognize a header.
- *
- * Sends a NOTICE if it is uncertain whether there is a header.  Raises an error, with the file and
- * line as context, for malformed input and for CSV files whose headers differ.
+ * Reads the first records of up to sample_size of the files, which come from
+ * committed_files_list() and must not be empty.  See csv_dialect_detect() for
+ * options and declared.  The result is palloc'd, and in the database encoding.
+ * Raises an error, with the file and line as context, for malformed input.
  */
 extern TextLayout *text_infer(ObjectStore *store, FileList files, int sample_size, bool is_json,
 							  List *options, List *declared);
+
+/* Sends NOTICEs about the text columns that an option or a declaration would improve. */
+extern void text_layout_advise(const TextLayout *layout);
 
 #endif							/* LAKE_TEXT_INFERENCE_H */

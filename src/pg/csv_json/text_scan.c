@@ -13,8 +13,7 @@
 #include "pg/config/option_value.h"
 #include "pg/csv_json/fast_input.h"
 #include "pg/csv_json/inferred_type.h"
-#include "pg/csv_json/json_fields.h"
-#include "pg/csv_json/text_file.h"
+#include "pg/csv_json/text_rows.h"
 #include "pg/csv_json/text_scan.h"
 #include "pg/datum/from_datum.h"
 #include "pg/datum/text_form.h"
@@ -52,14 +51,11 @@ typedef struct TextScan
 	const TextTable *table;
 	const TextMerger *merger;
 	MemoryContext context;
-	MemoryContext line_context;
 	MemoryContext value_context;	/* for converting the values of a line */
 	TextFile   *file;
 	LakeSchema	schema;			/* of the batches */
 	InputColumn *columns;		/* one for each of its fields */
-	JsonFields *json;
-	char	  **json_values;
-	bool		has_begun;
+	TextRows   *text;			/* NULL before the first batch */
 	int64		row_count;
 } TextScan;
 
@@ -103,33 +99,11 @@ add_column(TextScan *scan, int index)
 										 declared->name);
 }
 
-/* Files may order their columns differently.  A missing one suggests that this is no header. */
-static void
-match_header(TextScan *scan, char *const *keys, int key_count)
-{
-	TextFile   *file = scan->file;
-	char	  **names = text_file_column_names(file->fields, file->field_count);
-	int		   *positions = palloc_array(int, key_count);
-
-	for (int i = 0; i < key_count; i++)
-	{
-		if ((positions[i] = text_file_find_name(keys[i], names, file->field_count)) < 0)
-			ereport(ERROR,
-					errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
-					errmsg("header has no column \"%s\"", keys[i]),
-					errhint("Check the table's options header and delimiter, and the column's option column_name."));
-	}
-	for (int i = 0; key_count > 0 && i < scan->schema.field_count; i++)
-		scan->columns[i].position = positions[scan->columns[i].position];
-	file->width = file->field_count;
-}
-
 static void
 begin_file(TextScan *scan)
 {
 	const TextTable *table = scan->table;
 	char	  **keys = palloc_array(char *, table->column_count);
-	Oid		   *types = palloc0_array(Oid, table->column_count);
 	int			count = 0;
 
 	for (int i = 0; i < table->column_count; i++)
@@ -137,28 +111,21 @@ begin_file(TextScan *scan)
 		if (table->columns[i].source == SOURCE_CONTENTS)
 			keys[count++] = table->columns[i].key;
 	}
-	if (table->is_json)
-	{
-		for (int i = 0; i < scan->schema.field_count; i++)
-		{
-			const DeclaredColumn *column = scan->columns[i].declared;
-
-			if (column->source == SOURCE_CONTENTS)
-				types[scan->columns[i].position] = column->is_inferred ?
-					inferred_type_in_json(column->type) : column->type;
-		}
-		scan->json = json_fields_create(count, (const char *const *) keys, types, false);
-		scan->json_values = palloc_array(char *, count);
-	}
-	else if (options_find_local(table->options, "header") == NULL)
+	if (!table->is_json && options_find_local(table->options, "header") == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				errmsg("format \"csv\" requires option \"header\""));
-	else if (!table->has_header)
-		scan->file->width = count;
-	else if (text_file_next(scan->file))
-		match_header(scan, keys, count);
-	scan->has_begun = true;
+	scan->text = text_rows_create(scan->file, count, keys);
+	scan->text->has_header = table->has_header;
+	for (int i = 0; i < scan->schema.field_count; i++)
+	{
+		const DeclaredColumn *column = scan->columns[i].declared;
+
+		if (column->source == SOURCE_CONTENTS)
+			text_rows_request(scan->text, scan->columns[i].position, column->type,
+							  column->is_inferred);
+	}
+	text_rows_begin(scan->text, scan->merger->source.location);
 }
 
 /* ---- rows ---- */
@@ -193,11 +160,8 @@ append_row(TextScan *scan, RowBuffer *rows)
 {
 	TextFile   *file = scan->file;
 	VectorBuilder *out = row_buffer_columns(rows);
-	char	  **values = scan->json != NULL ? scan->json_values : file->fields;
-	MemoryContext caller = MemoryContextSwitchTo(scan->value_context);
+	char	  **values = scan->text->values;
 
-	if (scan->json != NULL)
-		json_fields_parse(scan->json, file->line, file->line_len, values);
 	for (int i = 0; i < scan->schema.field_count; i++)
 	{
 		InputColumn *column = &scan->columns[i];
@@ -209,8 +173,6 @@ append_row(TextScan *scan, RowBuffer *rows)
 			vector_append_value(&out[i], scan->schema.fields[i].type, &column->constant);
 	}
 	row_buffer_end_row(rows);
-	MemoryContextSwitchTo(caller);
-	MemoryContextReset(scan->value_context);
 }
 
 /*
@@ -225,15 +187,15 @@ read_batch(TextScan *scan, RowBuffer *rows)
 	int64		bytes = 0;
 
 	error_context_stack = &callback;
-	if (!scan->has_begun)
+	if (scan->text == NULL)
 		begin_file(scan);
-	MemoryContextSwitchTo(scan->line_context);
-	for (int i = 0; i < BATCH_MAX_ROWS && bytes < BATCH_BYTES && text_file_next(scan->file); i++)
+	MemoryContextSwitchTo(scan->value_context);
+	for (int i = 0; i < BATCH_MAX_ROWS && bytes < BATCH_BYTES && text_rows_next(scan->text); i++)
 	{
 		append_row(scan, rows);
 		bytes += scan->file->line_len;
 		scan->row_count++;
-		MemoryContextReset(scan->line_context);
+		MemoryContextReset(scan->value_context);
 	}
 	error_context_stack = callback.previous;
 	MemoryContextSwitchTo(caller);
@@ -278,7 +240,6 @@ scan_create(const TextMerger *merger, ObjectStore *store)
 	scan->table = table;
 	scan->merger = merger;
 	scan->context = CurrentMemoryContext;
-	scan->line_context = AllocSetContextCreate(scan->context, "lake line", ALLOCSET_DEFAULT_SIZES);
 	scan->value_context = budgeted_context_create();
 	scan->file = text_file_open(store, &merger->source, table->is_json, table->options);
 	scan->schema.fields = palloc_array(LakeField, table->column_count);

@@ -1,0 +1,115 @@
+-- COPY, load_from and foreign tables read the same rows from the same files.
+\set name file_readers
+\getenv srcdir PG_ABS_SRCDIR
+\i :srcdir/sql/include/text_files.psql
+\set warehouse :here '/warehouse'
+\! mkdir -m 777 "$HERE/warehouse"
+ALTER SERVER file_readers OPTIONS (warehouse :'warehouse', catalog_name 'file_readers');
+SET lakefdw.default_server = file_readers;
+SET client_min_messages = warning;
+
+-- Lake tables are then loaded in parallel, in chunks of 256 bytes.
+SET min_parallel_table_scan_size = 0;
+SET max_parallel_workers_per_gather = 1;
+
+-- Runs commands that create t, and returns its columns and rows, or the error.  Nothing is kept.
+CREATE FUNCTION outcome(commands text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE result text; context text; hint text;
+BEGIN
+  EXECUTE commands;
+  EXECUTE $q$SELECT CASE WHEN count(*) > 9 THEN count(*) || ' rows, ' || sum(hashtext(t::text))
+    ELSE string_agg(t::text, ' ' ORDER BY t::text COLLATE "C") END FROM t$q$ INTO result;
+  RAISE '%: %', columns(to_regclass('t')), result;
+EXCEPTION WHEN OTHERS THEN
+  GET STACKED DIAGNOSTICS context = PG_EXCEPTION_CONTEXT, hint = PG_EXCEPTION_HINT;
+  RETURN concat_ws('; ', SQLERRM, substring(context, '(?n)^(?:COPY t, )?(line \d+)'), substring(hint, 'option \w+'));
+END $$;
+
+-- Returns the distinct outcomes of all readers.  COPY gets the columns, and the others infer them.
+CREATE FUNCTION readers(path text, columns text, options text = '', copy_options text = '') RETURNS SETOF text
+LANGUAGE sql AS $$
+  SELECT DISTINCT outcome(format(command, here(path), coalesce(substring(path, 'json|parquet'), 'csv'), columns, options,
+                                 replace(options, $q$ '$q$, $q$ = '$q$), copy_options))
+  FROM unnest(ARRAY[
+    'CREATE FOREIGN TABLE t () SERVER file_readers OPTIONS (location %1$L, format %2$L %4$s)',
+    'CREATE TABLE t () USING iceberg WITH (load_from = %1$L, format = %2$L %5$s)',
+    'CREATE TABLE t (%3$s); COPY t FROM ''file://%1$s'' (format %2$L %4$s %6$s)',
+    'CREATE TABLE t (%3$s) USING iceberg; COPY t FROM ''file://%1$s'' (format %2$L %4$s %6$s)']) command
+  ORDER BY 1
+$$;
+CREATE FUNCTION file(path text, contents text) RETURNS text
+  LANGUAGE sql AS $$ CALL put(path || '/a', contents); SELECT path $$;
+CREATE FUNCTION lines(pattern text, count int = 100) RETURNS text
+  RETURN (SELECT string_agg(format(pattern, i), '' ORDER BY i) FROM generate_series(1, count) i);
+
+-- Names, directories, missing columns and reserved names
+CALL put('names/k=1/a', E'a,xmin\n1,2\n');
+CALL put('names/k=2/a', E'xmin,more,A\n4,x,3\n');
+CALL put('names/k=__HIVE_DEFAULT_PARTITION__/a', E'a\n5\n');
+SELECT readers('names', 'a bigint, xmin_2 bigint, more text, k bigint', '', ', header');
+CALL put('names/k=3/a', E'more,a\n' || lines(E'"x\ny",%s\r\n'));
+CALL put('names/k=4/a', repeat(E'\n', 300) || E'xmin,a\n' || lines(E'0,%s\n'));
+SELECT readers('names', 'a bigint, xmin_2 bigint, more text, k bigint', '', ', header');
+CALL put('names_json/k=a%2Fb/a', '{"xmin": 1}');
+SELECT readers('names_json', 'xmin_1 bigint, k text');
+CALL put('bare/k=1/a', E'1,2\n3,4\n');
+SELECT readers('bare', 'column1 bigint, column2 bigint, k bigint');
+
+-- COPY reads a single file by position, as PostgreSQL does.
+CALL put('one/a', E'b,a\n1,""\n2,\n');
+SELECT outcome(format($$CREATE TABLE t (%s); COPY t FROM 'file://%s' (format csv, %s)$$, columns, here(path), options))
+FROM (VALUES ('one/a', 'a int, b text', 'header'), ('one', 'a int, b text', 'header'), ('one', 'b int', 'header'),
+             ('one', 'a text', 'header, force_null (a), force_not_null (a)'), ('one', 'b int, c int', 'header'),
+             ('one', 'c int, d text', 'header'), ('one', 'c int, d text', 'skip 1'), ('one', 'c int', 'skip -1'),
+             ('one', 'a int, b text', 'header match')) v (path, columns, options);
+
+-- Titles, short lines, line ends and encodings
+SELECT readers(file('c', E'Title\r\n\r\na,b\n1,2\r\n3,""\r5,6'), 'a bigint, b bigint', '', ', header, skip 2');
+SELECT readers(file('c', E'5" pipes\ra,b\n' || lines(E'%s,"\n"\r\n') || '1'), 'a bigint, b text', $$, skip '1'$$, ', header');
+SELECT readers(file('c', E'a,b\n1\n2,3,\n' || line), 'a bigint, b bigint', $$, null_padding 'true'$$, ', header')
+FROM unnest(ARRAY['', '4,5,6']) line;
+CALL put('c/a', E'a,b\n1,X\n', $$tr X '\351'$$);
+SELECT readers('c', 'a bigint, b text', '', ', header');
+
+-- JSON
+SELECT readers(file('json', contents), 'a bigint, s text') FROM unnest(ARRAY[
+  E'[\n {"a": 1,\n  "s": "]\\"}\\\\"},\n {}\n]\n[] {"a": 2}{"a": 3}',
+  E'\uFEFF[' || lines(E'{"a": %s,\n"s": "{"},') || '{}]',
+  '[' || lines(E'{"a": %s},\n') || '{}', '[' || lines(E'{"a": %s},\n') || ']', E'[{}\n{}]', E'{}\n{"s": "\n{}']) contents;
+SELECT readers(file('json', contents), 'value jsonb')
+FROM unnest(ARRAY['[1, "a", [2], null]', '[' || lines('%s, ') || '[]]', E'[1, 2]\n[3, 4]']) contents;
+
+-- An array need not fit into memory.
+CALL put('json/a', '', $$(echo [; yes "{\"a\": 1}$(printf %7000s)," | head -10000; echo {}]) | gzip -1$$);
+SET lakefdw.max_file_memory = '64MB';
+CALL map('long', 'json', 'a int', $$compression 'gzip'$$);
+SELECT sum(a) FROM long;
+RESET lakefdw.max_file_memory;
+
+-- Parquet files that disagree on a type
+CREATE PROCEDURE export(path text, query text) LANGUAGE plpgsql
+  AS $$ BEGIN EXECUTE format('COPY (%s) TO %L (format parquet)', query, here(path)); END $$;
+CALL export('parquet/a', 'SELECT 1 AS xmin, 1::bigint AS n');
+CALL export('parquet/b', 'SELECT 2.5::float8 AS n, 2 AS xmin');
+SELECT readers('parquet', 'xmin_1 int, n float8');
+CALL export('parquet/c', 'SELECT 9007199254740993 AS n');
+SELECT readers('parquet', 'n numeric(20,1)');
+CALL export('parquet/d', 'SELECT 4 AS xmin, ARRAY[1] AS n');
+SELECT readers('parquet', 'xmin_1 int, n text');
+
+-- Late values and keys
+RESET min_parallel_table_scan_size;
+CALL put('json/a', '{"s": 12}', $$(yes '{"s": "12"}' | head -33000; cat)$$);
+CALL put('json/b', '{"s": 1, "late": 1}', $$(yes '{"s": 1}' | head -33000; cat)$$);
+SELECT outcome(format($$CREATE TABLE t () USING iceberg WITH (load_from = %L, format = 'json')$$, here(path)))
+FROM unnest('{json/a,json/b}'::text[]) path;
+
+-- Inference and its notices
+RESET client_min_messages;
+SELECT peek('a.csv', contents) FROM unnest(ARRAY[
+  E'a,b,c,d\n2024-01-02 03:04:05 UTC,2024-01-02 03:04,2024/01/02,-.5\n', E'name,2023 votes,Winner\nAnn,3,Winner\n',
+  E'n,day\n1,1/2/2024\nNA,\n', E'007,a\n1,b\n', E'Title,\n# a, b, c\na,b\n1,2\n', E'a,\nb,1\nc,2\n']) contents;
+
+SET client_min_messages = warning;
+DROP SCHEMA file_readers CASCADE;
+DROP SERVER file_readers;

@@ -1,0 +1,23 @@
+/*
+ * Naming columns after the fields of files, and matching the two.
+ *
+ * Names are in the database encoding, and results are palloc'd.
+ */
+#ifndef LAKE_COLUMN_NAMES_H
+#define LAKE_COLUMN_NAMES_H
+
+/* Returns distinct, valid column names for count fields, which may be NULL. */
+extern char **column_names_choose(char *const *fields, int count);
+
+/* Returns the reserved name that a name such as xmin_3 replaces, or else name itself. */
+extern const char *column_names_original(const char *name);
+
+/*
+ * Returns the index of each column's field, or -1.  A column takes the field of the same name.
+ * Failing that, it takes a remaining one whose original name differs at most in case.  Raises
+ * 42702 if there are several.
+ */
+extern int *column_names_match(char *const *columns, int column_count, char *const *fields,
+							   int field_count);
+
+#endif							/* LAKE_COLUMN_NAMES_H */
