@@ -1,8 +1,12 @@
 /*
  * Finding the records of a JSON file, in constant memory.
  */
+#include <string.h>
+
 #include "base/json_scan.h"
 #include "plain_files/json_stream.h"
+
+typedef uint8_t ByteBlock __attribute__((vector_size(16)));
 
 enum
 {
@@ -64,7 +68,24 @@ static inline const uint8_t *
 skip_text(JsonStream *stream, const uint8_t *at, const uint8_t *end)
 {
 	unsigned	in_string = stream->in_string;
+	ByteBlock	quotes = {0};
+	uint64_t	words[2];
 
+	for (; (size_t) (end - at) >= sizeof(ByteBlock); at += sizeof(ByteBlock))
+	{
+		ByteBlock	block;
+		ByteBlock	special;
+
+		/* The characters [\] and {|} are adjacent, and differ in one bit. */
+		memcpy(&block, at, sizeof block);
+		special = (ByteBlock) (((block | 0x20) - '{' < 3) | (block == '\n'));
+		memcpy(words, &special, sizeof words);
+		if ((words[0] | words[1]) != 0)
+			break;
+		quotes ^= (ByteBlock) (block == '"') & 1;
+	}
+	memcpy(words, &quotes, sizeof words);
+	in_string ^= (unsigned) __builtin_parityll(words[0] ^ words[1]);
 	for (; at < end && classes[*at] <= QUOTE; at++)
 		in_string ^= classes[*at];
 	stream->in_string = in_string;

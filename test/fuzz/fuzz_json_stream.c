@@ -73,6 +73,9 @@ compare_elements(LakeArena *arena, void *arg)
 	LakeBytes	element;
 	JsonScan	scan;
 
+	/* That scanner tolerates newlines in strings. */
+	if (file->len == 0 || memchr(file->data, '\n', file->len) != NULL)
+		return;
 	buffer_init(&expected, arena);
 	json_scan_begin(&scan, *file);
 	while (json_scan_next(&scan, &element))

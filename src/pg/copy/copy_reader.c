@@ -13,6 +13,7 @@
 #include "pg/copy/copy_parquet.h"
 #include "pg/copy/copy_reader.h"
 #include "pg/csv_json/fast_input.h"
+#include "pg/csv_json/fast_line.h"
 #include "pg/csv_json/inferred_type.h"
 #include "pg/util/compat_copy.h"
 #include "pg/util/runtime_pg.h"
@@ -266,6 +267,10 @@ copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List
 	reader->econtext = CreateStandaloneExprContext();
 	reader->value_context = budgeted_context_create();
 	prepare_columns(reader, keys);
+	reader->uses_fast_line = reader->parser->opts.csv_mode &&
+		!reader->parser->opts.convert_selectively &&
+		options_find_local(options, "default") == NULL &&
+		options_find_local(options, "log_verbosity") == NULL;
 	if (format == COPY_FILE_JSON || (format <= COPY_FILE_CSV && is_strict))
 		use_text_rows(reader);
 	return reader;
@@ -360,49 +365,72 @@ warn_of_unmatched(CopyReader *reader)
 			errhint("To match columns by position, set header to false and skip to 1."));
 }
 
-/* Returns the input for the i'th column of the command, after FORCE_NULL and FORCE_NOT_NULL. */
+/* Applies FORCE_NULL and FORCE_NOT_NULL to the input for an attribute. */
 static inline const char *
-forced_input(const CopyReader *reader, int i, int index)
+forced_input(const CopyFormatOptions *options, int index, const char *text)
 {
-	const CopyFormatOptions *options = &reader->parser->opts;
-	const char *text = reader->text->values[i];
-
 	if (text == NULL)
 		return options->force_notnull_flags[index] ? options->null_print : NULL;
 	return options->force_null_flags[index] && strcmp(text, options->null_print) == 0 ? NULL : text;
 }
 
-/* NextCopyFrom() for Parquet and TextRows */
-static bool
-convert_fields(CopyReader *reader, Datum *values, bool *nulls)
+static void
+evaluate_defaults(CopyReader *reader, Datum *values, bool *nulls)
+{
+	CopyFromState parser = reader->parser;
+
+	parser->cur_attname = parser->cur_attval = NULL;
+	for (int i = 0; i < parser->num_defaults; i++)
+		values[parser->defmap[i]] = ExecEvalExpr(compat_copy_default(parser, i), reader->econtext,
+												 &nulls[parser->defmap[i]]);
+}
+
+/* Does what NextCopyFrom() does with the fields of a line. */
+static void
+convert_fields(CopyReader *reader, char *const *fields, Datum *values, bool *nulls)
 {
 	CopyFromState parser = reader->parser;
 	TupleDesc	desc = RelationGetDescr(parser->rel);
 
-	memset(nulls, true, desc->natts);
-	if (reader->parquet != NULL ?
-		!copy_parquet_next(reader->parquet, reader->value_context, values, nulls) :
-		!text_rows_next(reader->text))
-		return false;
-	if (reader->text != NULL)
-		warn_of_unmatched(reader);
-	for (int i = 0; reader->parquet == NULL && i < list_length(parser->attnumlist); i++)
+	for (int i = 0; i < list_length(parser->attnumlist); i++)
 	{
 		int			index = list_nth_int(parser->attnumlist, i) - 1;
 		Form_pg_attribute attribute = TupleDescAttr(desc, index);
 
 		parser->cur_attname = NameStr(attribute->attname);
-		parser->cur_attval = forced_input(reader, i, index);
+		parser->cur_attval = forced_input(&parser->opts, index, fields[i]);
 		nulls[index] = parser->cur_attval == NULL;
 		if (reader->is_inferred)
 			inferred_type_check(parser->cur_attval, attribute->atttypid, attribute->atttypmod);
 		if (!compat_copy_input(parser, index, attribute->atttypmod, &values[index]))
-			return true;
+			return;
 	}
-	parser->cur_attname = parser->cur_attval = NULL;
-	for (int i = 0; i < parser->num_defaults; i++)
-		values[parser->defmap[i]] = ExecEvalExpr(compat_copy_default(parser, i), reader->econtext,
-												 &nulls[parser->defmap[i]]);
+	evaluate_defaults(reader, values, nulls);
+}
+
+static bool
+read_row(CopyReader *reader, Datum *values, bool *nulls)
+{
+	CopyFromState parser = reader->parser;
+
+	memset(nulls, true, RelationGetNumberOfAttributes(parser->rel));
+	if (reader->parquet != NULL)
+	{
+		if (!copy_parquet_next(reader->parquet, reader->value_context, values, nulls))
+			return false;
+		evaluate_defaults(reader, values, nulls);
+	}
+	else if (reader->text != NULL)
+	{
+		if (!text_rows_next(reader->text))
+			return false;
+		warn_of_unmatched(reader);
+		convert_fields(reader, reader->text->values, values, nulls);
+	}
+	else if (reader->uses_fast_line && fast_line_read(parser, list_length(parser->attnumlist)))
+		convert_fields(reader, parser->raw_fields, values, nulls);
+	else
+		return NextCopyFrom(parser, reader->econtext, values, nulls);
 	return true;
 }
 
@@ -415,9 +443,7 @@ copy_reader_next(CopyReader *reader, Datum *values, bool *nulls)
 	ResetExprContext(reader->econtext);
 	MemoryContextReset(reader->value_context);
 	reader->row_bytes = 0;
-	is_found = reader->text != NULL || reader->parquet != NULL ?
-		convert_fields(reader, values, nulls) :
-		NextCopyFrom(reader->parser, reader->econtext, values, nulls);
+	is_found = read_row(reader, values, nulls);
 	MemoryContextSwitchTo(caller);
 
 	/* Before version 18, the server would ignore the rest of the file. */

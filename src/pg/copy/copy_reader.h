@@ -30,6 +30,7 @@ typedef struct CopyReader
 	MemoryContext value_context;	/* budgeted, and reset for each row */
 	CopyInput  *input;			/* NULL in a worker */
 	CopyChunk	chunk;			/* the part that has not been read */
+	bool		uses_fast_line; /* do the options permit fast_line_read()? */
 	bool		may_have_bom;
 	Size		row_bytes;		/* read for the current row */
 	TextFile	file;

@@ -13,6 +13,7 @@
 #include "utils/builtins.h"
 
 #include "pg/config/option_value.h"
+#include "pg/csv_json/fast_line.h"
 #include "pg/csv_json/text_file.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -216,6 +217,11 @@ read_line(TextFile *file)
 
 	if (!copy->opts.csv_mode)
 		return NextCopyFromRawFields(copy, &file->fields, &file->field_count);
+	if (fast_line_read(copy, file->field_count))
+	{
+		file->fields = copy->raw_fields;
+		return true;
+	}
 	copy->eol_type = EOL_UNKNOWN;
 	if (!NextCopyFromRawFields(copy, &file->fields, &file->field_count))
 	{
