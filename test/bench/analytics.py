@@ -2,8 +2,8 @@
 
 Environment:
   SCALE     the scale factor (default 1)
-  SUITES    some of: tpch tpcds clickbench everyday job single local heap elapsed small cancel,
-            or one of the first four followed by "-stock"
+  SUITES    some of: tpch tpcds clickbench everyday dashboard job single local heap elapsed small cancel,
+            or one of the first five followed by "-stock"
   CLICKBENCH_QUERIES  the file postgresql/queries.sql of ClickBench, without which that suite is left out
   JOB_QUERIES  the directory of the Join Order Benchmark's queries and schema.sql, likewise
   QUERIES   names of the queries to run, such as "q01 q17 top_n"
@@ -38,6 +38,7 @@ CLICKBENCH_QUERIES = os.environ.get("CLICKBENCH_QUERIES")
 # The suites that are compared with DuckDB: goals for the geometric mean and for each query
 GOALS = {"tpch": (0.8, 1.5), "tpcds": (0.7, 2), "clickbench": (0.75, 2), "everyday": (0.9, 3)}
 GOALS |= {f"{suite}-stock": (mean * 1.25, 4) for suite, (mean, _) in GOALS.items()}
+GOALS |= {"dashboard": (0.85, 3), "dashboard-stock": (1, 4)}
 GOALS |= {"job": (None, 2.5), "single": (1, 2), "local": (1, None), "heap": (None, None)}
 ALL_SUITES = [*GOALS, "elapsed", "small", "cancel"]
 SUITES = os.environ.get("SUITES", "").split() or [
@@ -62,6 +63,8 @@ wrong_answers = []
 def dataset_of(suite):
     """Returns the name of a suite's data, which is also that of its database."""
     name = suite.removesuffix("-stock")
+    if name == "dashboard":
+        return "everyday"
     return name if name in ("tpcds", "clickbench", "everyday", "job") else "tpch"
 
 

@@ -32,3 +32,8 @@ SELECT i::integer AS article, word(skewed(i, 24, 60, 3)) AS category FROM range(
 CREATE TABLE networks AS
 SELECT i * 2000000 AS low, i * 2000000 + uniform(i, 25, 2000000) AS high, word(uniform(i, 26, 40)) AS country
 FROM range(2000) t(i);
+
+CREATE TABLE reviews AS
+SELECT i AS id, 1 + uniform(i, 27, 5)::integer AS stars,
+	replace(upper(word(uniform(i, 28, 5000))) || ' ' || phrase(i, 29, 8, ' '), 'es', 'és') AS title
+FROM range(rows(500000)) t(i);

@@ -236,3 +236,119 @@ WHERE amount > 1.41421 * (SELECT avg(amount) FROM purchases o WHERE o.account = 
 -- everyday: string_agg
 SELECT count(*), max(history) FROM (SELECT string_agg(status, ',' ORDER BY id) AS history FROM purchases
 	GROUP BY account) p;
+
+-- dashboard: time_bucket
+SELECT floor(extract(epoch FROM happened) / 7200) * 7200 AS time, count(*), avg(latency) FROM clicks
+GROUP BY 1 ORDER BY 1;
+
+-- dashboard: time_series
+SELECT floor(extract(epoch FROM happened) / 300) * 300 AS time, status AS metric, sum(amount) FROM purchases
+WHERE happened BETWEEN '2024-03-01T00:00:00Z' AND '2024-03-08T00:00:00Z' GROUP BY 1, 2 ORDER BY 1, 2;
+
+-- dashboard: date_bin
+-- duckdb: date_bin => time_bucket
+SELECT date_bin(interval '6 hours', happened, timestamptz '2024-01-01')::timestamp, max(latency) FROM clicks
+GROUP BY 1 ORDER BY 1;
+
+-- dashboard: epoch_to_timestamp
+SELECT to_timestamp(floor(extract(epoch FROM happened) / 86400) * 86400)::timestamp, count(*) FROM clicks
+GROUP BY 1 ORDER BY 1;
+
+-- dashboard: percentile_series
+SELECT date_trunc('day', happened)::date, percentile_cont(0.95) WITHIN GROUP (ORDER BY latency) FROM clicks
+WHERE happened >= '2024-10-01' GROUP BY 1 ORDER BY 1;
+
+-- dashboard: weekly
+SELECT (date_trunc('week', happened + interval '1 day') - interval '1 day')::date, count(DISTINCT account)
+FROM purchases GROUP BY 1 ORDER BY 1;
+
+-- dashboard: heat_map
+SELECT extract(dow FROM happened)::integer + 1, extract(hour FROM happened)::integer, count(*) FROM clicks
+GROUP BY 1, 2 ORDER BY 1, 2;
+
+-- dashboard: histogram
+SELECT floor(amount / 25) * 25, count(*) FROM purchases GROUP BY 1 ORDER BY 1;
+
+-- dashboard: binned
+SELECT floor((article - 100.0) / 2500.0) * 2500.0 + 100.0, count(*) FROM clicks GROUP BY 1 ORDER BY 1;
+
+-- dashboard: width_bucket
+-- duckdb: width_bucket(amount, 0, 600, 12) => floor(amount / 50) + 1
+SELECT width_bucket(amount, 0, 600, 12), count(*) FROM purchases GROUP BY 1 ORDER BY 1;
+
+-- dashboard: remainder
+SELECT amount - amount % 50, count(*) FROM purchases GROUP BY 1 ORDER BY 1;
+
+-- dashboard: unit_price
+SELECT status, avg(amount / (1 + article % 7)) FROM purchases GROUP BY 1 ORDER BY 1;
+
+-- dashboard: net_amount
+SELECT status, sum(round(amount / 1.19, 2)) FROM purchases GROUP BY 1 ORDER BY 1;
+
+-- dashboard: ratio_filter
+SELECT count(*) FROM purchases WHERE amount / nullif(article, 0) > 1.50001;
+
+-- dashboard: percentage
+SELECT status, sum(amount / nullif(article, 0) * 100), max(amount / nullif(article, 0)) FROM purchases
+GROUP BY 1 ORDER BY 1;
+
+-- dashboard: conversion
+SELECT happened::date, 100.0 * sum(CASE WHEN action IN ('buy', 'cart') THEN 1 ELSE 0 END) / count(*) FROM clicks
+GROUP BY 1 ORDER BY 1;
+
+-- dashboard: clamped
+SELECT status, sum(least(greatest(amount, 10), 400)) FROM purchases GROUP BY 1 ORDER BY 1;
+
+-- dashboard: contains
+SELECT count(*) FROM clicks WHERE lower(url) LIKE '%mao%';
+
+-- dashboard: contains_accented
+SELECT count(*) FROM reviews WHERE lower(title) LIKE '%mao%';
+
+-- dashboard: search
+SELECT stars, count(*) FROM reviews WHERE title ILIKE '%kés%' OR title ILIKE 'tom%' GROUP BY 1 ORDER BY 1;
+
+-- dashboard: filter_values
+SELECT DISTINCT action FROM clicks ORDER BY 1 LIMIT 1000;
+
+-- dashboard: filter_pairs
+SELECT DISTINCT status, article % 3 FROM purchases ORDER BY 1, 2;
+
+-- dashboard: next_page
+SELECT id, account, amount FROM purchases WHERE (happened, id) > (timestamptz '2024-07-01', 497000)
+ORDER BY happened, id LIMIT 50;
+
+-- dashboard: next_page_unsorted
+SELECT account, id, amount FROM purchases WHERE (account, id) > (50000, 1000) ORDER BY account, id LIMIT 50;
+
+-- dashboard: largest
+SELECT id, amount, country, category FROM purchases JOIN accounts USING (account) JOIN articles USING (article)
+ORDER BY amount DESC, id LIMIT 20;
+
+-- dashboard: latest
+SELECT id, url, country, category FROM clicks LEFT JOIN accounts USING (account) LEFT JOIN articles USING (article)
+ORDER BY happened DESC LIMIT 2000;
+
+-- dashboard: by_name
+SELECT category, id, amount FROM purchases JOIN articles USING (article) ORDER BY category, id LIMIT 100;
+
+-- dashboard: top_series
+SELECT date_trunc('month', happened)::date, article, sum(amount) FROM purchases
+JOIN (SELECT article FROM purchases GROUP BY 1 ORDER BY sum(amount) DESC LIMIT 5) top USING (article)
+GROUP BY 1, 2 ORDER BY 1, 2;
+
+-- dashboard: unique
+SELECT count(*) FROM (SELECT id FROM purchases WHERE id IS NOT NULL GROUP BY id HAVING count(*) > 1) failures;
+
+-- dashboard: accepted_values
+SELECT count(*) FROM (SELECT status, count(*) FROM purchases GROUP BY status) found
+WHERE status NOT IN ('delivered', 'shipped', 'new');
+
+-- dashboard: relationships
+SELECT count(*) FROM purchases p LEFT JOIN accounts a USING (account) WHERE p.account IS NOT NULL AND a.account IS NULL;
+
+-- dashboard: surrogate_key
+SELECT count(DISTINCT md5(coalesce(id::text, '_null_') || '-' || coalesce(status, '_null_'))) FROM purchases;
+
+-- dashboard: row_hash
+SELECT max(md5(concat_ws('|', id, account, status, amount, happened::date))) FROM purchases;
