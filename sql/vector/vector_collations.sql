@@ -27,3 +27,9 @@ SELECT verify('SELECT count(DISTINCT s::name COLLATE loose) FROM @');
 SELECT verify('SELECT count(DISTINCT ARRAY[s::name COLLATE loose]) FROM @');
 CREATE TYPE loose_name AS (n name COLLATE loose);
 SELECT verify('SELECT count(DISTINCT id) FROM @ GROUP BY ROW(s)::loose_name');
+
+-- lower() before LIKE follows its own collation.
+CALL create_twins('_case', $$SELECT unnest('{I, i, İ, ı, ΟΔΟΣ, K, k, NULL}'::text[]) AS s$$);
+SELECT verify(format('SELECT s FROM @_case WHERE %s', c)) FROM unnest(ARRAY[
+    $$lower(s COLLATE "tr-x-icu") LIKE 'i%'$$, $$lower(s COLLATE "und-x-icu") LIKE 'i%'$$, $$lower(s COLLATE "und-x-icu") LIKE '%ς'$$,
+    $$lower(s COLLATE "tr-x-icu") COLLATE "C" LIKE 'i%'$$]) c;

@@ -74,7 +74,7 @@ plan_is_pushable(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info)
 		return false;
 	if (plan->is_unavailable)
 		return scan_can_evaluate((Node *) info->clause) &&
-			!(IsA(info->clause, BoolExpr) &&
+			!((IsA(info->clause, BoolExpr) || IsA(info->clause, RowCompareExpr)) &&
 			  evaluation_initplan_can_fail((Node *) info->clause, root));
 	return pushdown_qual(&scope, info->clause, &predicate) != PUSH_NO &&
 		!evaluation_initplan_can_fail((Node *) guarded, root);

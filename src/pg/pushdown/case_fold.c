@@ -7,6 +7,8 @@
  */
 #include "postgres.h"
 
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/formatting.h"
 
 #include "base/text.h"
@@ -22,6 +24,24 @@ case_fold_is_supported(Oid collation)
 		ascii[i] = (char) (i + 1);
 	return strcmp(str_tolower(ascii, sizeof ascii, collation),
 				  asc_tolower(ascii, sizeof ascii)) == 0;
+}
+
+Node *
+case_fold_argument(Node *expr, Oid collation)
+{
+	const FuncExpr *call = (const FuncExpr *) expr;
+
+	if (!IsA(expr, FuncExpr) || call->funcid != F_LOWER_TEXT || call->inputcollid != collation)
+		return NULL;
+	return linitial(call->args);
+}
+
+bool
+case_fold_is_lower(Datum value, Oid collation)
+{
+	char	   *string = TextDatumGetCString(value);
+
+	return strcmp(str_tolower(string, strlen(string), collation), string) == 0;
 }
 
 /* CaseFolding.matches callback. */

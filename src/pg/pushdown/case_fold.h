@@ -4,6 +4,8 @@
 #ifndef LAKE_CASE_FOLD_H
 #define LAKE_CASE_FOLD_H
 
+#include "nodes/primnodes.h"
+
 #include "compute/predicate.h"
 
 /*
@@ -11,6 +13,12 @@
  * alone?  Turkish does not.  The collation must be valid and deterministic.
  */
 extern bool case_fold_is_supported(Oid collation);
+
+/* Returns x if the expression is lower(x) under the given collation, and otherwise NULL. */
+extern Node *case_fold_argument(Node *expr, Oid collation);
+
+/* Does lower() leave a non-null text Datum unchanged? */
+extern bool case_fold_is_lower(Datum value, Oid collation);
 
 /*
  * Returns a leaf, in arena, for "field [NOT] ILIKE pattern" under a supported

@@ -17,6 +17,7 @@
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
@@ -28,6 +29,7 @@
 #include "pg/pushdown/case_fold.h"
 #include "pg/pushdown/column_operand.h"
 #include "pg/pushdown/quals.h"
+#include "pg/pushdown/row_comparison.h"
 #include "pg/pushdown/time_range.h"
 #include "pg/util/compat.h"
 #include "types/type.h"
@@ -352,6 +354,25 @@ push_time_array(const PushScope *scope, ScalarArrayOpExpr *expr, bool negate,
 	return PUSH_DONE;
 }
 
+/* Translates "lower(column) [NOT] LIKE pattern", which is ILIKE if the pattern is in lower case. */
+static PushResult
+push_lower_like(const PushScope *scope, OpExpr *expr, const LakeField *field, bool negate,
+				Predicate **result)
+{
+	bool		is_like = expr->opno == OID_TEXT_LIKE_OP;
+	PredicateOp op = is_like != negate ? PREDICATE_ILIKE : PREDICATE_NOT_ILIKE;
+	Const	   *pattern = makeNullConst(TEXTOID, -1, expr->inputcollid);
+
+	if ((!is_like && get_negator(expr->opno) != OID_TEXT_LIKE_OP) ||
+		!is_exact_collation(field->type, op, expr->inputcollid))
+		return PUSH_NO;
+	if (!literal_value(scope, lsecond(expr->args), &pattern->constvalue, &pattern->constisnull))
+		return PUSH_LATER;
+	if (!pattern->constisnull && !case_fold_is_lower(pattern->constvalue, expr->inputcollid))
+		return PUSH_NO;
+	return push_comparison(scope, op, field, (Expr *) pattern, expr->inputcollid, result);
+}
+
 /* Translates a binary operator between a column and a literal. */
 static PushResult
 push_operator(const PushScope *scope, OpExpr *expr, bool negate,
@@ -359,6 +380,7 @@ push_operator(const PushScope *scope, OpExpr *expr, bool negate,
 {
 	Node	   *left = linitial(expr->args);
 	Node	   *right = lsecond(expr->args);
+	Node	   *folded = case_fold_argument(left, expr->inputcollid);
 	Operand		operand;
 	bool		commuted = false;
 	PredicateOp op;
@@ -370,6 +392,8 @@ push_operator(const PushScope *scope, OpExpr *expr, bool negate,
 		op = commuted_op(comparison_op(expr->opno, operand.type_oid));
 		commuted = true;
 	}
+	else if (folded != NULL && match_operand(scope, folded, &operand) && is_literal(scope, right))
+		return push_lower_like(scope, expr, operand.field, negate, result);
 	else
 		return push_time_comparison(scope, expr, negate, result);
 
@@ -634,6 +658,9 @@ push_condition(const PushScope *scope, Expr *expr, bool negate,
 		case T_ScalarArrayOpExpr:
 			return push_array(scope, (ScalarArrayOpExpr *) expr, negate,
 							  result);
+		case T_RowCompareExpr:
+			expr = row_comparison_expand((RowCompareExpr *) expr);
+			return expr == NULL ? PUSH_NO : push_condition(scope, expr, negate, result);
 		case T_NullTest:
 			return push_null_test(scope, (NullTest *) expr, negate, result);
 		case T_BooleanTest:
