@@ -44,3 +44,32 @@ CALL create_twins('_dates', $$SELECT g AS id, nullif(date '2000-01-01' + g * 999
 SELECT verify(format('SELECT min(%s), max(%1$s), count(%1$s) FROM @_dates', e)) FROM unnest(ARRAY[
     'd + id', 'd - id', 'd - (d + id)', 'd + 2147483647', 'd - 2460000', $$CASE WHEN id = 2 THEN 'infinity' ELSE d END - id$$,
     $$d - CASE WHEN id = 2 THEN '-infinity' ELSE d END$$]) e;
+
+-- Quotients and other long numerics.  x and y have random lengths and scales, and many nines and zeros.
+\i :srcdir/sql/include/functions.psql
+CREATE FUNCTION random_numeric(parts int) RETURNS text LANGUAGE sql VOLATILE
+    RETURN pick('{"", -}') || '0' || jumble('{0, 0000, 1, 1, 2, 37, 5, 64, 8, 9, 9999}', parts) || '.' ||
+           jumble('{0, 0000, 1, 25, 3, 4999, 5, 76, 9999}', parts);
+CALL create_twins('_long', $$
+    SELECT g AS id, g % 45 - 3 AS n, CASE WHEN g % 7 > 0 THEN random_numeric(2 + g / 150) END AS xt, random_numeric(1 + g % 5 * g / 500) AS yt
+    FROM generate_series(1, 1800) g
+    -- Close to where the rounding changes.  After each NULL, the fastest kernel gets another try.
+    UNION ALL SELECT 2000 + row_number() OVER (ORDER BY y, k, d), 0, CASE WHEN d % 2 = 0 THEN y * k + d / 2 END::text, y::text
+    FROM unnest('{3, 20001, 999999999, 2000000000000001, 20000000000000001}'::numeric[]) y,
+         unnest('{1, -1.5, 4, 900000000, 9000000000001}'::numeric[]) k, generate_series(-3, 2) d
+    UNION ALL VALUES (3001, 1, 'NaN', '1'), (3002, 1, 'inf', '2'), (3003, 1, '1', '-inf'), (3004, 1, '1e-39', '1e39')$$);
+CALL on_both('CREATE VIEW @_xy AS SELECT id, n, xt::numeric AS x, nullif(yt::numeric, 0) AS y FROM @_long');
+SELECT differences('_xy', 'x / y', 'x + y', 'x - y', 'x * y', 'x % y', 'mod(x, 0.7)', 'x / y * 100', '1 - x / y', 'x / y / y', '-(x / y)',
+                   'abs(x / y)', 'x / y % 3', 'x / y * y = x', 'x / 3 < y / 7', 'floor(x / y)', 'ceil(x / y)', 'round(x / y)',
+                   'round(x / y, 2)', 'trunc(x / y, 5)', 'round(x / y, 18)', 'round(x / y, -1)', 'round(x / y, n)', 'trunc(x, n)',
+                   'floor(x)', 'ceil(x)', 'floor(x / 300) * 300', 'x / y > 1', 'x / y >= -1.5', 'x / y < 4', 'x / y <= 0.00',
+                   $$x / y < 'NaN'$$, '(x / y)::float8', 'CASE WHEN id < 3000 THEN (x / y)::numeric(90, 3) END',
+                   'CASE WHEN abs(x) < 1e18 THEN (x / 2)::int8 END', 'greatest(x, y, 0.0)', 'least(x / 3, y)', 'x::text', 'nullif(x / y, 1)',
+                   'CASE WHEN id < 3000 THEN width_bucket(x, -0.5, y - 0.5, n + 4) END', 'width_bucket(x, 0, 1, n)', 'floor(x / n)', 'x % n');
+SELECT differences('', 'floor(a / 25) * 25', 'round(b / nullif(a, 0), 2)', '(a / 100)::numeric(9, 1)', '(a / 100)::numeric(3, 1)',
+                   'l / nullif(i, 0)', 'mod(l, id)', 'l % -1000000007', 'greatest(i, l)', 'least(f, r, NULL)', 'least(i, NULL)');
+SELECT differences('_edge', 'greatest(f, -f)', 'least(f, 0)');
+SELECT verify(format('SELECT %s FROM @_xy GROUP BY %s', aggregates, keys))
+FROM unnest(ARRAY['sum(x), avg(x), stddev(x)', 'sum(x / y), avg(x / y), trim_scale(min(x / y)), trim_scale(max(x / y)), sum(x)',
+                  'sum(x / 3), variance(x / 3), count(DISTINCT x / 3), sum(x * y) FILTER (WHERE n > 5)']) aggregates,
+     unnest(ARRAY['id / 5', 'id / 500']) keys;

@@ -127,3 +127,19 @@ SELECT differences('_time', $$date_trunc('epoch', ts)$$, $$date_trunc('dow', ts)
 SELECT differences('_time', $$date_trunc('day', ts, zone)$$, $$(ts - '2020-01-01')::text$$, $$extract(epoch FROM ts - '2020-01-01')::text$$,
                    $$date_part('epoch', '2020-01-01' - ts)$$, 'extract(epoch FROM span::interval)', 'extract(day FROM span::interval)',
                    $$(CASE WHEN id > 9 THEN ts ELSE 'infinity' END)::date$$);
+SELECT differences('_time', $$date_bin('5 min', ts, '2001-01-01 00:00:07')$$, $$date_bin('2 days -1.5 s', local, '1900-01-01')$$,
+                   $$date_bin('-1 s', ts, '1900-01-01')$$, $$date_bin('1 mon', ts, '1900-01-01')$$);
+
+-- Hashes of rows
+CALL show_kernels('_one', $$md5(concat_ws('-', id, s, id * 1.5))$$, 'width_bucket(id * 1.5, 0, 9, 3)', $$date_bin('1 hour', ts, '2000-01-01')$$);
+SELECT differences('', $$concat_ws(t, s, n, n > 0, n * 0.01, 'x', 7, t::char(3), ARRAY[n], n / 3::float8)$$, 'concat_ws(s, n, t)', 'concat_ws(t, n)',
+                   'concat(n, s::varchar)', 'concat(VARIADIC ARRAY[s, t])', 'concat(t, ROW(n, t))', $$md5(convert_to(s, 'UTF8'))$$,
+                   'n::varchar', '(n * 4294967298)::text', 'id::int2::text', 'n::name', 'textin(int4out(n))');
+
+-- Conditions that a scan evaluates in another form
+SELECT c, properties(q, '{Pushed Filter}') IS NOT NULL AS is_pushed, verify(q), verify(replace(q, 'WHERE', 'WHERE NOT'))
+FROM unnest(ARRAY[$$lower(s) LIKE '%za%'$$, $$lower(s) NOT LIKE '_é%'$$, $$lower(s) LIKE '%Z%'$$,
+                  $$lower(s) LIKE (SELECT 'A%')$$, $$lower(s) LIKE (SELECT 'a%')$$, $$lower(s) LIKE (SELECT NULL)$$, $$lower(s) ~ 'a'$$,
+                  '(n, id) > (2, 197)', '(n, id) <= (2::int8, 197)', $$(t COLLATE "C", n, id) >= ('a', 0, 100)$$, $$('a', 3) > (t COLLATE "C", n)$$,
+                  '(n, id) < (2, NULL)', '(n, id) > ((SELECT NULL::int), 1)', '(n, 9) < (id, n)', '(id, n) > (0, 1 / (SELECT 0))']) c,
+     format('SELECT count(*), sum(id) FROM @ WHERE %s', c) q;

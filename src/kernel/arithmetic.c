@@ -17,7 +17,7 @@ name(const Word *left, const Word *right, Word *result, uint32_t count) \
 	{ \
 		Word		a = left[i]; \
 		Word		b = right[i]; \
-		Word		r; \
+		Word		r = 0; \
 \
 		(void) b; \
 		if (__builtin_expect(!(step), 0)) \
@@ -71,34 +71,95 @@ float_value(Word word)
 	return value;
 }
 
-typedef enum Rounding
-{
-	ROUND_HALF_AWAY,
-	ROUND_TO_ZERO,
-	ROUND_DOWN,
-	ROUND_UP
-} Rounding;
-
 static inline bool
+is_short(int64_t value)
+{
+	return value < EXACT_DOUBLE_LIMIT && value > -EXACT_DOUBLE_LIMIT;
+}
+
+/* The divisor must not be 0, nor the quotient overflow. */
+static inline int64_t
+divide(int64_t a, int64_t b)
+{
+	return is_short(a) ? divide_short(a, b) : a / b;
+}
+
+/* Divides a value of up to 62 bits by a positive one. */
+static inline int64_t
+divide_rounded(int64_t value, int64_t unit, Rounding mode)
+{
+	int64_t		quotient = divide(value, unit);
+	int64_t		rest = value - quotient * unit;
+
+	if (mode == ROUND_HALF_AWAY)
+		return quotient + (2 * rest >= unit) - (2 * rest <= -unit);
+	return quotient + (mode == ROUND_UP && rest > 0) - (mode == ROUND_DOWN && rest < 0);
+}
+
+static inline __attribute__((always_inline))
+bool
 set_rounded(Word *result, Word word, Word scale, Rounding mode)
 {
-	int64_t		value = packed_value(word);
 	int64_t		unit;
-	int64_t		rest;
 
 	if (!packed_is_valid(word) || scale < 0 || scale > PACKED_MAX_SCALE ||
 		packed_scale(word) - scale > PACKED_MAX_DIGITS)
 		return false;
-	if (scale >= packed_scale(word))
+	if (scale == packed_scale(word))
+		return set(result, word);
+	if (scale > packed_scale(word))
 		return packed_rescale(&word, (int) scale) && set(result, word);
 	unit = packed_power(packed_scale(word) - (int) scale);
-	rest = value % unit;
-	value /= unit;
-	if (mode == ROUND_HALF_AWAY)
-		value += (2 * rest >= unit) - (2 * rest <= -unit);
-	else
-		value += (mode == ROUND_UP && rest > 0) - (mode == ROUND_DOWN && rest < 0);
-	return set(result, packed_make(value, (int) scale));
+	return set(result, packed_make(divide_rounded(packed_value(word), unit, mode), (int) scale));
+}
+
+static inline bool
+set_remainder(Word *result, Word a, Word b)
+{
+	int64_t		divisor;
+
+	if (!packed_align(&a, &b) || (divisor = packed_value(b)) == 0)
+		return false;
+	return set(result, packed_make(packed_value(a) - divide(packed_value(a), divisor) * divisor,
+								   packed_scale(a)));
+}
+
+/*
+ * In units of the result's last digit, the quotient is a fraction n / d.  Unless that is a multiple
+ * of 1/2, it is at least 1 / 2d away from one.  PostgreSQL's division has a relative error of at
+ * most 10^-16 / 2, which cannot bridge that distance if n < 10^16, so we need to round only once.
+ */
+uint32_t
+kernel_divide_rounded(const Word *a, const Word *b, int scale, Rounding mode, Word *result,
+					  uint32_t count)
+{
+	uint32_t	i = 0;
+
+	while (i < count && packed_is_valid(a[i] & b[i]))
+	{
+		Word		first_a = a[i];
+		Word		first_b = b[i];
+		int			zeros = scale - packed_scale(first_a) + packed_scale(first_b);
+		int64_t		a_factor;
+		int64_t		b_factor;
+
+		if (abs(zeros) > PACKED_MAX_DIGITS)
+			break;
+		a_factor = packed_power(zeros > 0 ? zeros : 0);
+		b_factor = packed_power(zeros < 0 ? -zeros : 0);
+		for (; i < count && (((a[i] ^ first_a) | (b[i] ^ first_b)) & PACKED_TAG_MASK) == 0; i++)
+		{
+			int64_t		n;
+			int64_t		d;
+
+			if (__builtin_mul_overflow(packed_value(a[i]), b[i] < 0 ? -a_factor : a_factor, &n) ||
+				__builtin_mul_overflow(llabs(packed_value(b[i])), b_factor, &d) ||
+				!is_short(n) || d == 0)
+				return i;
+			result[i] = packed_make(divide_rounded(n, d, mode), scale);
+		}
+	}
+	return i;
 }
 
 /* A quotient of two exact doubles is correctly rounded, like the result of strtod(). */
@@ -126,8 +187,8 @@ DEFINE_KERNEL(int32_abs, a > INT32_MIN && set(&r, llabs(a)))
 DEFINE_KERNEL(int64_add, !__builtin_add_overflow(a, b, &r))
 DEFINE_KERNEL(int64_subtract, !__builtin_sub_overflow(a, b, &r))
 DEFINE_KERNEL(int64_multiply, !__builtin_mul_overflow(a, b, &r))
-DEFINE_KERNEL(int64_divide, b != 0 && b != -1 && set(&r, a / b))
-DEFINE_KERNEL(int64_modulo, b != 0 && b != -1 && set(&r, a % b))
+DEFINE_KERNEL(int64_divide, b != 0 && b != -1 && set(&r, divide(a, b)))
+DEFINE_KERNEL(int64_modulo, b != 0 && b != -1 && set(&r, a - divide(a, b) * b))
 DEFINE_KERNEL(int64_from_integer, set(&r, a))
 DEFINE_KERNEL(int64_from_double, fabs(word_to_double(a)) < 0x1p63 &&
 			  set(&r, llrint(word_to_double(a))))
@@ -206,6 +267,7 @@ compute_uniform(KernelOp op, const Word *left, const Word *right, Word *result, 
 DEFINE_DECIMAL_KERNEL(add, KERNEL_ADD)
 DEFINE_DECIMAL_KERNEL(subtract, KERNEL_SUBTRACT)
 DEFINE_DECIMAL_KERNEL(multiply, KERNEL_MULTIPLY)
+DEFINE_KERNEL(decimal_modulo, set_remainder(&r, a, b))
 DEFINE_KERNEL(decimal_from_integer, a >= -PACKED_MAX_VALUE && a <= PACKED_MAX_VALUE &&
 			  set(&r, packed_make(a, 0)))
 DEFINE_KERNEL(decimal_negate, packed_subtract(packed_make(0, 0), a, &r))
@@ -229,7 +291,7 @@ static const Kernel kernels[KERNEL_OP_COUNT][KERNEL_DECIMAL + 1] = {
 	[KERNEL_SUBTRACT] = {int32_subtract, int64_subtract, double_subtract, decimal_subtract},
 	[KERNEL_MULTIPLY] = {int32_multiply, int64_multiply, double_multiply, decimal_multiply},
 	[KERNEL_DIVIDE] = {int32_divide, int64_divide, double_divide, NULL},
-	[KERNEL_MODULO] = {int32_modulo, int64_modulo, NULL, NULL},
+	[KERNEL_MODULO] = {int32_modulo, int64_modulo, NULL, decimal_modulo},
 	[KERNEL_EQUAL] = {integer_equal, integer_equal, double_equal, decimal_equal},
 	[KERNEL_NOT_EQUAL] =
 	{integer_not_equal, integer_not_equal, double_not_equal, decimal_not_equal},

@@ -8,7 +8,7 @@
 #ifndef LAKE_ARITHMETIC_H
 #define LAKE_ARITHMETIC_H
 
-#include "kernel/word.h"
+#include "kernel/packed_decimal.h"
 
 /*
  * Computes result[i] from a[i] and b[i] for up to count rows, and returns the
@@ -57,5 +57,12 @@ typedef enum KernelOp
 
 /* Returns the kernel for an operation, or NULL if there is none. */
 extern Kernel kernel_find(KernelDomain domain, KernelOp op);
+
+/*
+ * Like a Kernel, divides packed decimals and rounds the quotients to a scale from 0 to
+ * PACKED_MAX_SCALE.  The results are those of PostgreSQL, which rounds twice.
+ */
+extern uint32_t kernel_divide_rounded(const Word *a, const Word *b, int scale, Rounding mode,
+									  Word *result, uint32_t count);
 
 #endif							/* LAKE_ARITHMETIC_H */

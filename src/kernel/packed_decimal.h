@@ -21,6 +21,27 @@
 #define PACKED_TAG_BITS		8
 #define PACKED_TAG_MASK		INT64_C(0xff)
 
+/* Doubles represent all integers below this. */
+#define EXACT_DOUBLE_LIMIT	(INT64_C(1) << 53)
+
+typedef enum Rounding
+{
+	ROUND_HALF_AWAY,
+	ROUND_TO_ZERO,
+	ROUND_DOWN,
+	ROUND_UP
+} Rounding;
+
+/*
+ * Returns a / b, for a dividend below EXACT_DOUBLE_LIMIT in magnitude.  Many processors divide
+ * doubles several times faster than integers, and the rounding cannot reach the next integer.
+ */
+static inline int64_t
+divide_short(int64_t a, int64_t b)
+{
+	return (int64_t) ((double) a / (double) b);
+}
+
 static inline bool
 packed_is_valid(Word word)
 {

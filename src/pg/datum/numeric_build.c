@@ -33,6 +33,8 @@
 /* Enough base-10000 digits for 39 decimal digits at any alignment */
 #define MAX_GROUPS			12
 
+#define MAX_UNPACKED_DIGITS 36
+
 #define POWER_1E16			UINT64CONST(10000000000000000)
 
 /* base-10000 digits, least significant first */
@@ -162,14 +164,20 @@ numeric_build128(void *dst, LakeInt128 value, int scale)
 	/* 128-bit division is slow, so extract four groups at a time. */
 	while (magnitude > PG_UINT64_MAX)
 	{
-		uint64		low = (uint64) (magnitude % POWER_1E16);
+		/*
+		 * 10^16 is a multiple of 2^16, so 80 bits need only a 64-bit
+		 * division.
+		 */
+		uint128		high = magnitude >> 80 == 0 ?
+			(uint64) (magnitude >> 16) / (POWER_1E16 >> 16) : magnitude / POWER_1E16;
+		uint64		low = (uint64) (magnitude - high * POWER_1E16);
 
 		for (int i = 0; i < 4; i++)
 		{
 			groups.digits[groups.count++] = (uint16) (low % 10000);
 			low /= 10000;
 		}
-		magnitude /= POWER_1E16;
+		magnitude = high;
 	}
 	split64(&groups, (uint64) magnitude);
 	size = write_numeric(dst, &groups, value < 0, scale);
@@ -311,6 +319,36 @@ static inline uint32
 drop_places(uint32 digit, int places)
 {
 	return places == 2 ? digit / 100 : places == 1 ? digit / 10 : digit / 1000;
+}
+
+bool
+numeric_unpack(const struct varlena *numeric, LakeInt128 *value, int *scale)
+{
+	NumericParts parts;
+	uint16		header;
+	uint128		magnitude = 0;
+	int			places;			/* decimal places that remain to be read */
+
+	if (!numeric_parts(numeric, &header, &parts))
+		return false;
+	*scale = numeric_display_scale(numeric);
+	places = 4 * (parts.weight + 1) + *scale;
+	if (places > MAX_UNPACKED_DIGITS || *scale > DECIMAL_MAX_PRECISION)
+		return false;
+	for (int i = 0; i < parts.count && places > 0; i++, places -= 4)
+	{
+		uint16		digit;
+
+		memcpy(&digit, parts.digits + i, sizeof digit);
+		if (places >= 4)
+			magnitude = magnitude * 10000 + digit;
+		else
+			magnitude = magnitude * power10[places] + drop_places(digit, 4 - places);
+	}
+	if (places > 0)
+		magnitude *= decimal_power10(places);
+	*value = parts.negative ? -(LakeInt128) magnitude : (LakeInt128) magnitude;
+	return true;
 }
 
 bool

@@ -38,6 +38,12 @@ extern bool numeric_to_scaled64(const struct varlena *numeric, int scale,
 								int64 *value);
 
 /*
+ * Sets *scale to a numeric's display scale, and *value to numeric * 10^scale.  Returns false if
+ * it is not finite, or might have more than 36 digits.  It can have a short varlena header.
+ */
+extern bool numeric_unpack(const struct varlena *numeric, LakeInt128 *value, int *scale);
+
+/*
  * Returns the number of fractional digits that a numeric is displayed with, or -1
  * for NaN and the infinities.  The numeric can have a short varlena header.
  */

@@ -236,6 +236,34 @@ accumulator_add(const Accumulator *accumulator, uint8 *const *groups, bool is_on
 	add_rows(kind, &rows, context);
 }
 
+/* Adds a value without counting it.  Returns false if that needs a numeric. */
+static inline bool
+add_wide(AggregateKind kind, AggregateState *state, const WideDecimal *value, MemoryContext context)
+{
+	WideDecimal margin;
+
+	if (kind == AGGREGATE_DECIMAL_SUM)
+		return exact_sum_add_wide(state, value, context);
+	return state->count > 0 && decimal_from_word(state->value, &margin) &&
+		wide_subtract(&margin, value, &margin) &&
+		(kind == AGGREGATE_DECIMAL_MAX ? margin.value > 0 : margin.value < 0);
+}
+
+void
+accumulator_add_decimals(const Accumulator *accumulator, uint8 *const *groups, bool is_one_group,
+						 const DecimalOperand *arg, uint32 count, MemoryContext context)
+{
+	for (uint32 i = 0; i < count; i++)
+	{
+		AggregateState *state = (void *) (groups[is_one_group ? 0 : i] + accumulator->offset);
+
+		if (decimal_is_wide(arg, i) && add_wide(accumulator->kind, state, &arg->wide[i], context))
+			state->count++;
+		else if (arg->words[i] != 0)
+			add_value(accumulator->kind, state, decimal_operand_word(arg, i), context);
+	}
+}
+
 /* ---- results ---- */
 
 /* How the results of one call of accumulator_finish() are computed */

@@ -6,6 +6,7 @@
 
 #include "kernel/record_array.h"
 #include "pg/vector/agg/transition.h"
+#include "pg/vector/expr/decimal_rows.h"
 #include "pg/vector/expr/vector_type.h"
 #include "pg/vector/plan/vector_plan.h"
 
@@ -41,6 +42,11 @@ extern void accumulator_init(Accumulator *accumulator, const Aggref *aggref, Siz
 extern void accumulator_add(const Accumulator *accumulator, uint8 *const *groups,
 							bool is_one_group, const WordColumn *args, int arg_count,
 							uint32 count, MemoryContext context);
+
+/* Likewise for the sum, minimum or maximum of numerics. */
+extern void accumulator_add_decimals(const Accumulator *accumulator, uint8 *const *groups,
+									 bool is_one_group, const DecimalOperand *arg, uint32 count,
+									 MemoryContext context);
 
 /*
  * Returns the results for count groups, given by the states of their records, or partial

@@ -12,6 +12,7 @@
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/vector/agg/agg_input.h"
+#include "pg/vector/expr/expr_kernel.h"
 #include "pg/vector/expr/vector_expr.h"
 
 /* Some rows of another source, whose columns are fetched only once */
@@ -52,6 +53,9 @@ find_input(VectorAgg *agg, const Aggref *aggref, const List *exprs)
 	ListCell   *cell;
 
 	input->same_filter = input->same_args = -1;
+	input->takes_wide = !collects && !is_distinct && !agg->combines &&
+		(kind == AGGREGATE_DECIMAL_SUM || kind == AGGREGATE_DECIMAL_MIN ||
+		 kind == AGGREGATE_DECIMAL_MAX);
 	foreach(cell, agg->inputs)
 	{
 		AggInput   *other = lfirst(cell);
@@ -62,6 +66,7 @@ find_input(VectorAgg *agg, const Aggref *aggref, const List *exprs)
 		if (!equal(linitial(other->exprs), linitial(exprs)))
 			continue;
 		input->same_args = foreach_current_index(cell);
+		input->takes_wide = other->takes_wide = input->takes_wide && other->takes_wide;
 		if (other->collector != NULL ? collector_can_share(other->collector, aggref) :
 			!collects && kind != AGGREGATE_OTHER && other->accumulator.kind == kind &&
 			(other->distinct != NULL) == is_distinct)
@@ -223,13 +228,18 @@ fetch_arguments(VectorAgg *agg, const AggInput *input, CachedSource *cached, con
 		result.count = word_true_rows(&passes, word_all_rows(), result.count, passed);
 		result.positions = passed;
 	}
+	result.decimals.wide = NULL;
 	result.columns = palloc(sizeof *result.columns * input->arg_count);
 	for (int i = 0; i < input->arg_count && result.count > 0; i++)
 	{
 		VectorExpr *arg = list_nth(input->args, i);
 
-		result.columns[i] = arg->eval(arg, &cached->source, result.positions,
-									  result.count, attempt);
+		if (input->takes_wide)
+			result.columns[i] = kernel_eval_operand(arg, &cached->source, result.positions,
+													result.count, attempt, &result.decimals);
+		else
+			result.columns[i] = arg->eval(arg, &cached->source, result.positions, result.count,
+										  attempt);
 	}
 	return result;
 }
@@ -250,7 +260,8 @@ agg_input_fetch(VectorAgg *agg, BatchSource *source, const uint32 *rows, uint32 
 		const AggInput *input = list_nth(agg->inputs, i);
 
 		all[i] = fetch_arguments(agg, input, &cached, all);
-		if (all[i].count == 0 || attempt->is_abandoned)
+		/* A kernel has accounted for its results, and its rows share none. */
+		if (all[i].count == 0 || attempt->is_abandoned || all[i].decimals.wide != NULL)
 			continue;
 		if (input->min_addend != input->max_addend)
 			check_addends(input, &all[i].columns[0], all[i].count);

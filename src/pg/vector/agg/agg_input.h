@@ -12,6 +12,7 @@ typedef struct Arguments
 	const uint32 *positions;	/* of the batch's rows that pass its filter */
 	uint32		count;
 	WordColumn *columns;
+	DecimalOperand decimals;	/* replaces them if its "wide" is set */
 } Arguments;
 
 /* Creates agg->inputs and agg->outputs, of which there are output_count. */

@@ -334,6 +334,7 @@ apply_batch(VectorAgg *agg, const InputBatch *batch)
 		uint32		count = arguments->count;
 		const uint32 *ids = !agg->is_grouped ? batch->ids :
 			word_select_rows(lake_current_arena(), batch->ids, arguments->positions, count);
+		uint8	  **states;
 
 		if (count == 0)
 			continue;
@@ -349,10 +350,13 @@ apply_batch(VectorAgg *agg, const InputBatch *batch)
 		}
 		if (all_states == NULL && ids == batch->ids)
 			all_states = find_states(agg, ids, batch->count);
-		accumulator_add(&input->accumulator,
-						ids == batch->ids ? all_states : find_states(agg, ids, count),
-						!agg->is_grouped, arguments->columns, input->arg_count, count,
-						agg->value_context);
+		states = ids == batch->ids ? all_states : find_states(agg, ids, count);
+		if (arguments->decimals.wide != NULL)
+			accumulator_add_decimals(&input->accumulator, states, !agg->is_grouped,
+									 &arguments->decimals, count, agg->value_context);
+		else
+			accumulator_add(&input->accumulator, states, !agg->is_grouped, arguments->columns,
+							input->arg_count, count, agg->value_context);
 	}
 }
 

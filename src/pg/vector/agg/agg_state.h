@@ -26,6 +26,7 @@ typedef struct AggInput
 	const List *exprs;			/* the plan's arguments and filter */
 	int			arg_count;
 	const WordType **arg_types;
+	bool		takes_wide;		/* can its argument be a DecimalOperand? */
 
 	/* These are compiled, unless an earlier input has the same ones. */
 	List	   *args;

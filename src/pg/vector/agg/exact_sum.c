@@ -14,7 +14,7 @@
 #include "pg/datum/numeric_build.h"
 #include "pg/vector/agg/exact_sum.h"
 #include "pg/vector/agg/transition.h"
-#include "pg/vector/expr/expr_kernel.h"
+#include "pg/vector/expr/decimal_rows.h"
 #include "pg/vector/expr/vector_type.h"
 
 static Datum
@@ -36,23 +36,56 @@ exact_from_integer(LakeInt128 value)
 Word
 exact_average(Word sum, int64 count)
 {
-	Word		average;
+	WideDecimal value;
+	WideDecimal divisor = {count, 0};
 
-	if (kernel_divide_decimals(sum, exact_from_integer(count), &average))
-		return average;
+	if (decimal_from_word(sum, &value) && wide_divide(&value, &divisor, &value))
+		return decimal_to_word(&value);
 	return packed_from_datum(DirectFunctionCall2(numeric_div, numeric_word_to_datum(sum),
 												 make_numeric(count, 0)));
 }
 
 /* ---- sums ---- */
 
-/* The host's part of the state is that of PostgreSQL's own sum(numeric). */
+/* The host's part of the state */
+typedef struct LongSum
+{
+	WideDecimal subtotal;
+	Datum		rest;			/* the state of PostgreSQL's sum(), or 0 */
+} LongSum;
+
 static void
+add_to_rest(LongSum *sum, Word value, MemoryContext context)
+{
+	sum->rest = transition_call(numeric_avg_accum, sum->rest, numeric_word_to_datum(value),
+								context);
+}
+
+static inline LongSum *
+long_sum(AggregateState *state, MemoryContext context)
+{
+	if (state->host == 0)
+		state->host = word_from_pointer(MemoryContextAllocZero(context, sizeof(LongSum)));
+	return word_to_pointer(state->host);
+}
+
+bool
+exact_sum_add_wide(AggregateState *state, const WideDecimal *value, MemoryContext context)
+{
+	LongSum    *sum = long_sum(state, context);
+
+	return wide_add(&sum->subtotal, value, &sum->subtotal);
+}
+
+static inline void
 add_to_host(AggregateState *state, Word value, MemoryContext context)
 {
-	if (value != 0)
-		state->host = (Word) transition_call(numeric_avg_accum, (Datum) state->host,
-											 numeric_word_to_datum(value), context);
+	WideDecimal addend;
+
+	if (value == 0)
+		return;
+	if (!decimal_from_word(value, &addend) || !exact_sum_add_wide(state, &addend, context))
+		add_to_rest(long_sum(state, context), value, context);
 }
 
 void
@@ -66,10 +99,16 @@ exact_sum_add(AggregateState *state, Word value, MemoryContext context)
 Word
 exact_sum_total(AggregateState *state, MemoryContext context)
 {
-	if (state->host == 0)
+	LongSum    *sum = word_to_pointer(state->host);
+
+	if (sum == NULL)
 		return state->value;
 	exact_sum_add(state, 0, context);
-	return packed_from_datum(transition_call(numeric_sum, (Datum) state->host, 0, context));
+	if (sum->rest == 0)
+		return decimal_to_word(&sum->subtotal);
+	add_to_rest(sum, decimal_to_word(&sum->subtotal), context);
+	sum->subtotal.value = 0;
+	return packed_from_datum(transition_call(numeric_sum, sum->rest, 0, context));
 }
 
 /* ---- variances ---- */
@@ -171,7 +210,8 @@ static bool
 integer_variance(const ExactMoments *state, bool is_sample, bool is_deviation, Word *result)
 {
 	LakeInt128	value;
-	int			scale;
+	WideDecimal variance;
+	WideDecimal divisor;
 
 	if (state->host != 0 || state->squares >> 94 != 0 || state->count >> 27 != 0 ||
 		state->scale * 2 > PACKED_MAX_DIGITS)
@@ -180,22 +220,23 @@ integer_variance(const ExactMoments *state, bool is_sample, bool is_deviation, W
 	*result = packed_make(0, 0);
 	if (value == 0)
 		return true;
-	if (value > PACKED_MAX_VALUE ||
-		!kernel_decimal_quotient(packed_make(value, state->scale * 2),
-								 packed_make(state->count * (state->count - is_sample), 0),
-								 &value, &scale))
+	variance = (WideDecimal) {value, state->scale * 2};
+	divisor = (WideDecimal) {state->count * (state->count - is_sample), 0};
+	if (!wide_divide(&variance, &divisor, &variance))
 		return false;
 	if (is_deviation)
 	{
-		for (int zeros = scale; zeros > 0; zeros -= PACKED_MAX_DIGITS)
+		value = variance.value;
+		for (int zeros = variance.scale; zeros > 0; zeros -= PACKED_MAX_DIGITS)
 		{
 			if (__builtin_mul_overflow(value,
 									   packed_power(Min(zeros, PACKED_MAX_DIGITS)), &value) ||
 				value >> 126 != 0)
 				return false;
 		}
+		variance.value = rounded_root(value);
 	}
-	*result = kernel_make_decimal(is_deviation ? rounded_root(value) : value, scale);
+	*result = decimal_to_word(&variance);
 	return true;
 }
 

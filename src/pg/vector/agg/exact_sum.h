@@ -8,6 +8,7 @@
 #define LAKE_EXACT_SUM_H
 
 #include "kernel/accumulate.h"
+#include "kernel/wide_decimal.h"
 
 /* Returns a word of type numeric for an integer. */
 extern Word exact_from_integer(LakeInt128 value);
@@ -17,6 +18,10 @@ extern Word exact_average(Word sum, int64 count);
 
 /* Adds a numeric word to a state of accumulate_decimal_sum(), without counting it. */
 extern void exact_sum_add(AggregateState *state, Word value, MemoryContext context);
+
+/* Likewise, but returns false instead if the subtotal would get too long. */
+extern bool exact_sum_add_wide(AggregateState *state, const WideDecimal *value,
+							   MemoryContext context);
 
 /* Returns the sum in such a state, as a numeric word. */
 extern Word exact_sum_total(AggregateState *state, MemoryContext context);

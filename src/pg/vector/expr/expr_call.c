@@ -19,9 +19,7 @@
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
-#include "optimizer/optimizer.h"
 #include "utils/datum.h"
-#include "utils/fmgrtab.h"
 #include "utils/memutils.h"
 
 #include "kernel/word_cache.h"
@@ -30,11 +28,6 @@
 #include "pg/vector/expr/batch_attempt.h"
 #include "pg/vector/expr/expr_call.h"
 #include "pg/vector/expr/vector_type.h"
-#include "pg/vector/function/cast_kernels.h"
-#include "pg/vector/function/json_kernel.h"
-#include "pg/vector/function/regex_kernels.h"
-#include "pg/vector/function/text_kernels.h"
-#include "pg/vector/function/time_kernels.h"
 
 /* Temporary memory is freed when it exceeds this size, rather than after each row. */
 #define MAX_SCRATCH_BYTES ((Size) 32 << 10)
@@ -87,146 +80,6 @@ typedef struct CallRows
 	Size		bytes;			/* that the values point to */
 	Size		max_bytes;
 } CallRows;
-
-/* ---- recognizing calls ---- */
-
-/* Can a kernel read this varlena? */
-static inline bool
-is_plain_value(Word word)
-{
-	const void *value = word_to_pointer(word);
-
-	return VARATT_IS_4B_U(value) ? VARSIZE(value) <= KERNEL_MAX_BYTES :
-		VARATT_IS_SHORT(value) && !VARATT_IS_EXTERNAL(value);
-}
-
-static bool
-accepts_kernel(const Call *call, const KernelSpec *kernel)
-{
-	if (list_length(call->args) > KERNEL_MAX_ARGS)
-		return false;
-	for (int i = 0; i < list_length(call->args); i++)
-	{
-		Const	   *arg = list_nth(call->args, i);
-
-		if (!IsA(arg, Const) ?
-			(kernel->flags & KERNEL_FIXED(i)) && contain_var_clause((Node *) arg) :
-			arg->constisnull || (arg->constlen == -1 && !is_plain_value(arg->constvalue)))
-			return false;
-	}
-	return kernel_is_usable(kernel->flags, call->collation);
-}
-
-/* Kernels are found by their function's C name, which its SQL aliases share. */
-static void
-match_function(Call *call, Oid function, Oid collation, List *args)
-{
-	static const KernelSpec *const tables[] = {
-		text_kernels, regex_kernels, time_kernels, cast_kernels
-	};
-	const FmgrBuiltin *builtin;
-
-	call->args = args;
-	call->collation = collation;
-	if (function > fmgr_last_builtin_oid ||
-		fmgr_builtin_oid_index[function] == InvalidOidBuiltinMapping)
-		return;
-	call->function = function;
-	builtin = &fmgr_builtins[fmgr_builtin_oid_index[function]];
-	for (int i = 0; i < lengthof(tables); i++)
-	{
-		for (const KernelSpec *kernel = tables[i]; kernel->function != NULL; kernel++)
-		{
-			if (strcmp(kernel->function, builtin->funcName) == 0)
-				call->kernel = kernel;
-		}
-	}
-}
-
-/* Sets all but the inputs.  The arguments remain NIL if the expression is not a call. */
-static void
-match_node(Call *call, Expr *expr)
-{
-	switch (nodeTag(expr))
-	{
-		case T_FuncExpr:
-			match_function(call, ((FuncExpr *) expr)->funcid, ((FuncExpr *) expr)->inputcollid,
-						   ((FuncExpr *) expr)->args);
-			break;
-		case T_OpExpr:
-			match_function(call, ((OpExpr *) expr)->opfuncid, ((OpExpr *) expr)->inputcollid,
-						   ((OpExpr *) expr)->args);
-			break;
-		case T_ScalarArrayOpExpr:
-			call->args = ((ScalarArrayOpExpr *) expr)->args;
-			break;
-		case T_DistinctExpr:
-		case T_NullIfExpr:
-			call->args = ((OpExpr *) expr)->args;
-			break;
-		case T_MinMaxExpr:
-			call->args = ((MinMaxExpr *) expr)->args;
-			break;
-		case T_ArrayExpr:
-			call->args = ((ArrayExpr *) expr)->elements;
-			break;
-		case T_BooleanTest:
-			call->args = list_make1(((BooleanTest *) expr)->arg);
-			break;
-		case T_CoerceViaIO:
-			call->args = list_make1(((CoerceViaIO *) expr)->arg);
-			break;
-		case T_SubscriptingRef:
-			/* Subscripts are not evaluated if the container is NULL. */
-			if (((SubscriptingRef *) expr)->refassgnexpr != NULL ||
-				((SubscriptingRef *) expr)->reflowerindexpr != NIL ||
-				list_length(((SubscriptingRef *) expr)->refupperindexpr) != 1 ||
-				!IsA(linitial(((SubscriptingRef *) expr)->refupperindexpr), Const))
-				break;
-			call->args = list_make1(((SubscriptingRef *) expr)->refexpr);
-			break;
-		default:
-			break;
-	}
-}
-
-/* Tree walker that adds the distinct Vars to the list *arg. */
-static bool
-find_vars(Node *node, void *arg)
-{
-	if (node != NULL && IsA(node, Var))
-		*(List **) arg = list_append_unique(*(List **) arg, node);
-	return expression_tree_walker(node, find_vars, arg);
-}
-
-Call
-call_analyze(Expr *expr)
-{
-	Call		call = {expr};
-	Expr	   *document = json_kernel_match(expr, &call.detail);
-	ListCell   *cell;
-
-	if (document != NULL)
-	{
-		call.args = list_make1(document);
-		call.kernel = &json_kernel;
-	}
-	else
-		match_node(&call, expr);
-	if (!contain_var_clause((Node *) call.args))
-	{
-		call = (Call) {expr, .is_opaque = true};
-		find_vars((Node *) expr, &call.args);
-	}
-	if (call.kernel != NULL && !accepts_kernel(&call, call.kernel))
-		call.kernel = NULL;
-	foreach(cell, call.args)
-	{
-		if (!IsA(lfirst(cell), Const))
-			call.inputs = lappend(call.inputs, lfirst(cell));
-	}
-	return call;
-}
 
 /* ---- PostgreSQL's code ---- */
 
@@ -414,7 +267,7 @@ prepare_kernel(CallState *self, const WordColumn *columns)
 	{
 		if ((spec->flags & KERNEL_FIXED(self->inputs[i].position)) == 0)
 			continue;
-		if (word_is_null(&columns[i], 0) || !is_plain_value(columns[i].values[0]))
+		if (word_is_null(&columns[i], 0) || !kernel_can_read(columns[i].values[0]))
 			return false;
 		is_stale = is_stale ||
 			!datumIsEqual(self->inputs[i].fixed_value, columns[i].values[0], false, -1);
@@ -450,9 +303,13 @@ run_kernel_row(CallState *self, int input_count, const WordColumn *columns, uint
 		Word		word = columns[i].values[row];
 
 		if (word_is_null(&columns[i], row))
-			return ROW_NULL;
-		if (self->inputs[i].type->length == -1 &&
-			vector_type_is_pointer(self->inputs[i].type, word) && !is_plain_value(word))
+		{
+			if ((self->call.kernel->flags & KERNEL_PRINTS) == 0)
+				return ROW_NULL;
+			word = 0;
+		}
+		else if (self->inputs[i].type->length == -1 &&
+				 vector_type_is_pointer(self->inputs[i].type, word) && !kernel_can_read(word))
 			return ROW_DECLINED;
 		self->args[self->inputs[i].position] = word;
 	}

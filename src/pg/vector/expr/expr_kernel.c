@@ -2,7 +2,8 @@
  * Vector expressions for the operators and casts that have a kernel.
  *
  * For a row that the kernel leaves undone, we call the operator's own function,
- * which either raises the usual error or returns an unusual value.
+ * which either raises the usual error or returns an unusual value.  Long numerics
+ * first get a second chance in decimal_rows.c.
  */
 #include "postgres.h"
 
@@ -17,10 +18,9 @@
 #include "pg/datum/numeric_build.h"
 #include "pg/util/lake_objects.h"
 #include "pg/vector/expr/batch_attempt.h"
+#include "pg/vector/expr/decimal_rows.h"
 #include "pg/vector/expr/expr_kernel.h"
 #include "pg/vector/expr/vector_type.h"
-
-#define PREFETCH_ROWS 8
 
 typedef struct KernelExpr
 {
@@ -31,19 +31,21 @@ typedef struct KernelExpr
 	FmgrInfo	function;
 	VectorType *arg_types[2];
 	VectorType *result_type;
+	KernelOp	op;
+	bool		takes_wide;		/* does decimal_rows.c implement it? */
+	bool		may_round;		/* see kernel_call_round_early() */
+	Rounding	rounding;
+	int			rounded_scale;
 } KernelExpr;
 
 /* The evaluation of a KernelExpr on one batch */
 typedef struct KernelRows
 {
 	KernelExpr *expr;
-	const Word *left;
-	const Word *right;
-	const Word *operands[2];	/* the same, with floats widened to doubles */
-	Word	   *values;
+	DecimalRows words;			/* the arguments and results, of any type */
+	const Word *operands[2];	/* the arguments, with floats as doubles */
 	WordColumn	result;
 	uint32		done;
-	uint32		count;
 	Size		bytes;			/* that the values point to */
 	Size		max_bytes;
 } KernelRows;
@@ -86,6 +88,8 @@ static const struct
 	{F_FLOOR_FLOAT8, KERNEL_FLOOR}, {F_FLOOR_NUMERIC, KERNEL_FLOOR},
 	{F_CEIL_FLOAT8, KERNEL_CEILING}, {F_CEIL_NUMERIC, KERNEL_CEILING},
 	{F_CEILING_FLOAT8, KERNEL_CEILING}, {F_CEILING_NUMERIC, KERNEL_CEILING},
+	{F_MOD_INT4_INT4, KERNEL_MODULO}, {F_MOD_INT8_INT8, KERNEL_MODULO},
+	{F_MOD_NUMERIC_NUMERIC, KERNEL_MODULO},
 	{F_SQRT_FLOAT8, KERNEL_SQRT}, {F_LN_FLOAT8, KERNEL_LN}, {F_EXP_FLOAT8, KERNEL_EXP},
 	{F_DPOW, KERNEL_POWER}, {F_POW_FLOAT8_FLOAT8, KERNEL_POWER},
 	{F_POWER_FLOAT8_FLOAT8, KERNEL_POWER}
@@ -165,7 +169,7 @@ match_operator(const OpExpr *expr, KernelCall *call)
 		op++;
 	if (op == lengthof(operator_names))
 		return false;
-	*call = (KernelCall) {NULL, get_opcode(expr->opno), {left, right}, expr->opresulttype};
+	*call = (KernelCall) {NULL, get_opcode(expr->opno), {left, right}, expr->opresulttype, op};
 	if (op >= KERNEL_EQUAL)
 		call->kernel = kernel_for_type(vector_type_kind(left) <= DATUM_INT64 ? INT8OID :
 									   left == FLOAT4OID ? FLOAT8OID : left, op);
@@ -191,6 +195,7 @@ match_function(Oid function, const List *args, Oid result_type, KernelCall *call
 		if (functions[i].function != function)
 			continue;
 		call->kernel = kernel_for_type(result_type, functions[i].op);
+		call->op = functions[i].op;
 		call->arg_types[0] = exprType(linitial(args));
 		call->arg_types[1] = exprType(llast(args));
 	}
@@ -222,142 +227,50 @@ merge_nulls(const bool *a, const bool *b, uint32 count)
 	return nulls;
 }
 
-/* Returns the first digit of a decimal in base 10000, and sets *weight to its exponent. */
-static int64
-leading_digit(Word word, int *weight)
-{
-	int			padding = -packed_scale(word) & 3;
-	int64		value = llabs(packed_value(word));
-
-	if (value == 0)
-		return *weight = 0;
-	*weight = -(packed_scale(word) + padding) / 4;
-	/* The padding only affects the last digit, and could overflow a long value. */
-	if (value < packed_power(4 - padding))
-		return value * packed_power(padding);
-	value /= packed_power(4 - padding);
-	for (++*weight; value >= 10000; value /= 10000)
-		++*weight;
-	return value;
-}
-
-bool
-kernel_decimal_quotient(Word a, Word b, LakeInt128 *quotient, int *scale)
-{
-	LakeInt128	value = llabs(packed_value(a));
-	int64		divisor = llabs(packed_value(b));
-	int			a_weight;
-	int			b_weight;
-
-	if (!packed_is_valid(a & b) || divisor == 0)
-		return false;
-	*scale = leading_digit(a, &a_weight) <= leading_digit(b, &b_weight) ? 20 : 16;
-	*scale = Max(*scale - 4 * (a_weight - b_weight), Max(packed_scale(a), packed_scale(b)));
-	for (int zeros = *scale - packed_scale(a) + packed_scale(b); zeros > 0;
-		 zeros -= PACKED_MAX_DIGITS)
-	{
-		if (__builtin_mul_overflow(value, packed_power(Min(zeros, PACKED_MAX_DIGITS)), &value))
-			return false;
-	}
-	if (*scale > PACKED_MAX_SCALE || value >> 126 != 0)
-		return false;
-	value = (value + divisor / 2) / divisor;
-	*quotient = (a < 0) != (b < 0) ? -value : value;
-	return true;
-}
-
-Word
-kernel_make_decimal(LakeInt128 value, int scale)
-{
-	void	   *numeric = palloc(NUMERIC_BUILD128_SIZE);
-
-	numeric_build128(numeric, value, scale);
-	return value > PACKED_MAX_VALUE || value < -PACKED_MAX_VALUE ? word_from_pointer(numeric) :
-		packed_from_datum(PointerGetDatum(numeric));
-}
-
-bool
-kernel_divide_decimals(Word a, Word b, Word *result)
-{
-	LakeInt128	quotient;
-	int			scale;
-
-	if (!kernel_decimal_quotient(a, b, &quotient, &scale))
-		return false;
-	*result = kernel_make_decimal(quotient, scale);
-	return true;
-}
-
-/* Compares a packed decimal with any numeric, which need not be built for the purpose. */
-static int
-compare_with_wide(Word packed, Word wide)
-{
-	LakeInt128	rounded;
-	ValueFit	fit = numeric_to_scaled((Numeric) PG_DETOAST_DATUM_PACKED((Datum) wide),
-										packed_scale(packed), &rounded);
-
-	if (fit == VALUE_BELOW || fit == VALUE_ABOVE)
-		return fit == VALUE_BELOW ? 1 : -1;
-	if (packed_value(packed) == rounded)
-		return fit == VALUE_EXACT ? 0 : -1;
-	return packed_value(packed) > rounded ? 1 : -1;
-}
-
 static Word
 call_function(KernelExpr *self, Word left, Word right)
 {
-	Datum		first;
+	Datum		first = vector_type_datum(self->arg_types[0], left);
 	Datum		result;
-	Word		word;
 
-	if (self->kernel == leave_all_rows && kernel_divide_decimals(left, right, &word))
-		return word;
-	if (self->result_type->kind == DATUM_BOOL && self->arg_types[0]->kind == DATUM_NUMERIC &&
-		packed_is_valid(left ^ right))
-	{
-		Word		zero = packed_make(0, 0);
-		Word		order = packed_make(packed_is_valid(left) ? compare_with_wide(left, right) :
-										-compare_with_wide(right, left), 0);
-
-		self->kernel(&order, &zero, &word, 1);
-		return word;
-	}
-	first = vector_type_datum(self->arg_types[0], left);
 	CHECK_FOR_INTERRUPTS();
 	result = self->right == NULL ? FunctionCall1(&self->function, first) :
 		FunctionCall2(&self->function, first, vector_type_datum(self->arg_types[1], right));
 	return vector_type_word(self->result_type, result, NULL);
 }
 
-static inline bool
-is_wide_numeric(const VectorType *type, Word word)
+/* Computes as many of the next rows as the kernels can. */
+static void
+advance(KernelRows *rows)
 {
-	return type->kind == DATUM_NUMERIC && word != 0 && !packed_is_valid(word);
+	const KernelExpr *self = rows->expr;
+	const Word *left = rows->operands[0] + rows->done;
+	const Word *right = rows->operands[1] + rows->done;
+	Word	   *results = rows->words.results + rows->done;
+	uint32		count = rows->words.count - rows->done;
+
+	if (self->may_round)
+		rows->done += kernel_divide_rounded(left, right, self->rounded_scale, self->rounding,
+											results, count);
+	else
+		rows->done += self->kernel(left, right, results, count);
+	if (self->takes_wide && rows->done < rows->words.count &&
+		!word_is_null(&rows->result, rows->done))
+		rows->done = decimal_rows_compute(&rows->words, rows->done);
 }
 
-/*
- * Advances to a row that needs the function.  Returns false at the end.
- *
- * Such rows often come in large numbers, as averages and quotients do, and a kernel would
- * try a whole block of rows again after each.  So it is offered only a few at first.
- */
+/* Advances to a row that needs the function.  Returns false at the end. */
 static bool
 run_kernel(KernelRows *rows)
 {
-	uint32		limit = rows->done == 0 ? VECTOR_ROWS : 1;
+	uint32		count = rows->words.count;
 
-	while (rows->done < rows->count)
+	while (rows->done < count)
 	{
-		uint32		i = rows->done;
-		uint32		offered = Min(limit, rows->count - i);
-
-		rows->done += rows->expr->kernel(rows->operands[0] + i, rows->operands[1] + i,
-										 rows->values + i, offered);
-		if (rows->done == i + offered)
-			limit *= 8;
-		else if (!word_is_null(&rows->result, rows->done))
+		advance(rows);
+		if (rows->done < count && !word_is_null(&rows->result, rows->done))
 			return true;
-		while (rows->done < rows->count && word_is_null(&rows->result, rows->done))
+		while (rows->done < count && word_is_null(&rows->result, rows->done))
 			rows->done++;
 	}
 	return false;
@@ -368,19 +281,15 @@ static void
 finish_rows(void *arg)
 {
 	KernelRows *rows = arg;
+	DecimalRows *words = &rows->words;
 
 	do
 	{
 		uint32		i = rows->done++;
-		uint32		ahead = Min(i + PREFETCH_ROWS, rows->count - 1);
-		Word		next = packed_is_valid(rows->left[ahead]) ?
-			rows->right[ahead] : rows->left[ahead];
 
-		/* Values from a hash table are scattered. */
-		if (is_wide_numeric(rows->expr->arg_types[0], next))
-			__builtin_prefetch(word_to_pointer(next));
-		rows->values[i] = call_function(rows->expr, rows->left[i], rows->right[i]);
-		rows->bytes += vector_type_size(rows->expr->result_type, rows->values[i]);
+		words->results[i] = call_function(rows->expr, decimal_operand_word(&words->left, i),
+										  decimal_operand_word(&words->right, i));
+		rows->bytes += vector_type_size(rows->expr->result_type, words->results[i]);
 	} while (rows->bytes <= rows->max_bytes && run_kernel(rows));
 }
 
@@ -396,24 +305,52 @@ widen_floats(const VectorType *type, const Word *words, uint32 count)
 	return doubles;
 }
 
+static WordColumn evaluate(KernelExpr *self, BatchSource *source, const uint32 *rows, uint32 count,
+						   BatchAttempt *attempt, const WideDecimal **wide);
+
 static WordColumn
 eval_kernel(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
 			BatchAttempt *attempt)
 {
-	KernelExpr *self = (KernelExpr *) expr;
+	return evaluate((KernelExpr *) expr, source, rows, count, attempt, NULL);
+}
+
+WordColumn
+kernel_eval_operand(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
+					BatchAttempt *attempt, DecimalOperand *operand)
+{
+	WordColumn	column;
+
+	operand->wide = NULL;
+	if (expr->eval == eval_kernel)
+		column = evaluate((KernelExpr *) expr, source, rows, count, attempt, &operand->wide);
+	else
+		column = expr->eval(expr, source, rows, count, attempt);
+	operand->words = column.values;
+	return column;
+}
+
+/* Unless "wide" is NULL, the result's words and *wide form a DecimalOperand. */
+static WordColumn
+evaluate(KernelExpr *self, BatchSource *source, const uint32 *rows, uint32 count,
+		 BatchAttempt *attempt, const WideDecimal **wide)
+{
 	WordColumn	left;
 	WordColumn	right;
 	Word	   *values = palloc(count * sizeof *values);
-	KernelRows	work = {self, .values = values, .count = count};
+	KernelRows	work = {self, {self->op, .results = values, .count = count}};
 	const bool *nulls;
 
 	check_stack_depth();
-	left = self->left->eval(self->left, source, rows, count, attempt);
-	right = self->right == NULL ? left :
-		self->right->eval(self->right, source, rows, count, attempt);
+	work.words.keeps_wide = wide != NULL;
+	right = left = kernel_eval_operand(self->left, source, rows, count, attempt, &work.words.left);
+	if (self->right != NULL)
+		right = kernel_eval_operand(self->right, source, rows, count, attempt, &work.words.right);
+	else
+		work.words.right = work.words.left;
+	if (attempt->is_abandoned)
+		return word_null_column();
 	nulls = merge_nulls(left.nulls, right.nulls, count);
-	work.left = left.values;
-	work.right = right.values;
 	work.operands[0] = widen_floats(self->arg_types[0], left.values, count);
 	work.operands[1] = self->right == NULL ? work.operands[0] :
 		widen_floats(self->arg_types[1], right.values, count);
@@ -425,9 +362,11 @@ eval_kernel(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 co
 		batch_attempt_charge(attempt, work.bytes);
 		if (attempt->is_abandoned)
 			return word_null_column();
-		if (work.bytes > 0)
-			work.result.generation = GENERATION_NONE;
 	}
+	if (work.bytes > 0 || work.words.numerics != NULL)
+		work.result.generation = GENERATION_NONE;
+	if (wide != NULL)
+		*wide = work.words.wide;
 	for (uint32 i = 0; nulls != NULL && i < count; i++)
 		values[i] &= (Word) nulls[i] - 1;
 	return work.result;
@@ -444,6 +383,8 @@ kernel_call_create(const KernelCall *call, const List *args)
 	self = palloc0(sizeof *self);
 	self->expr.eval = eval_kernel;
 	self->kernel = call->kernel;
+	self->op = call->op;
+	self->takes_wide = call->arg_types[0] == NUMERICOID && decimal_rows_supports(call->op);
 	self->left = linitial(args);
 	self->right = list_length(args) > 1 ? lsecond(args) : NULL;
 	fmgr_info(call->function, &self->function);
@@ -451,4 +392,72 @@ kernel_call_create(const KernelCall *call, const List *args)
 		self->arg_types[i] = vector_type_create(call->arg_types[i]);
 	self->result_type = vector_type_create(call->result_type);
 	return &self->expr;
+}
+
+/* Returns the constant scale to which a function rounds its first argument, or else -1. */
+static int
+rounded_scale(const FuncExpr *call, Rounding *mode)
+{
+	const Const *last = llast(call->args);
+	int32		constant = IsA(last, Const) && last->consttype == INT4OID && !last->constisnull ?
+		DatumGetInt32(last->constvalue) : -1;
+
+	*mode = ROUND_HALF_AWAY;
+	switch (call->funcid)
+	{
+		case F_INT4_NUMERIC:
+		case F_INT8_NUMERIC:
+			return 0;
+		case F_NUMERIC_NUMERIC_INT4:
+			/* In a type modifier, a negative scale looks too large. */
+			return constant >= VARHDRSZ ? (constant - VARHDRSZ) & 0xffff : -1;
+		case F_ROUND_NUMERIC_INT4:
+			return constant;
+		case F_TRUNC_NUMERIC_INT4:
+			*mode = ROUND_TO_ZERO;
+			return constant;
+		case F_FLOOR_NUMERIC:
+			*mode = ROUND_DOWN;
+			return 0;
+		case F_CEIL_NUMERIC:
+		case F_CEILING_NUMERIC:
+			*mode = ROUND_UP;
+			return 0;
+		default:
+			return -1;
+	}
+}
+
+/* Likewise for a comparison with a constant: x > 5 is ceil(x) > 5, and x >= 5 is floor(x) >= 5. */
+static int
+compared_scale(const OpExpr *test, Rounding *mode)
+{
+	const Const *limit = llast(test->args);
+
+	if (test->opfuncid == F_NUMERIC_GT || test->opfuncid == F_NUMERIC_LE)
+		*mode = ROUND_UP;
+	else if (test->opfuncid == F_NUMERIC_GE || test->opfuncid == F_NUMERIC_LT)
+		*mode = ROUND_DOWN;
+	else
+		return -1;
+	if (!IsA(limit, Const) || limit->constisnull)
+		return -1;
+	return numeric_display_scale(PG_DETOAST_DATUM_PACKED(limit->constvalue));
+}
+
+/* The consumer is unchanged, so the division may leave any row unrounded. */
+void
+kernel_call_round_early(const Expr *consumer, VectorExpr *arg)
+{
+	KernelExpr *self = (KernelExpr *) arg;
+
+	if (arg->eval != eval_kernel || self->function.fn_oid != F_NUMERIC_DIV)
+		return;
+	if (IsA(consumer, FuncExpr))
+		self->rounded_scale = rounded_scale((const FuncExpr *) consumer, &self->rounding);
+	else if (IsA(consumer, OpExpr))
+		self->rounded_scale = compared_scale((const OpExpr *) consumer, &self->rounding);
+	else
+		return;
+	self->may_round = self->rounded_scale >= 0 && self->rounded_scale <= PACKED_MAX_SCALE;
 }

@@ -4,7 +4,7 @@
 #ifndef LAKE_EXPR_KERNEL_H
 #define LAKE_EXPR_KERNEL_H
 
-#include "kernel/arithmetic.h"
+#include "pg/vector/expr/decimal_rows.h"
 #include "pg/vector/expr/expr_node.h"
 
 /* A call of a strict, built-in function with one or two arguments */
@@ -14,6 +14,7 @@ typedef struct KernelCall
 	Oid			function;		/* computes the rows that the kernel cannot */
 	Oid			arg_types[2];
 	Oid			result_type;
+	KernelOp	op;				/* valid if the first argument is a numeric */
 } KernelCall;
 
 /* Fills *call and returns true if an OpExpr or FuncExpr has a kernel. */
@@ -25,16 +26,14 @@ extern bool kernel_call_match(const Expr *expr, KernelCall *call);
  */
 extern VectorExpr *kernel_call_create(const KernelCall *call, const List *args);
 
+/* Evaluates any expression.  The words of the result are valid only as part of *operand. */
+extern WordColumn kernel_eval_operand(VectorExpr *expr, BatchSource *source, const uint32 *rows,
+									  uint32 count, BatchAttempt *attempt, DecimalOperand *operand);
+
 /*
- * Divides like numeric_div(), with the scale of its select_div_scale(), unless the
- * divisor is zero or a value is too long.  The result may be palloc'd.
+ * Takes an expression and its compiled first argument.  If that is a division, and the expression
+ * needs only some of its digits, lets it return rounded quotients, which are much cheaper.
  */
-extern bool kernel_divide_decimals(Word a, Word b, Word *result);
-
-/* Likewise, but returns the quotient's unscaled value and its scale. */
-extern bool kernel_decimal_quotient(Word a, Word b, LakeInt128 *quotient, int *scale);
-
-/* Returns the word for value / 10 ^ scale, which may be palloc'd. */
-extern Word kernel_make_decimal(LakeInt128 value, int scale);
+extern void kernel_call_round_early(const Expr *consumer, VectorExpr *arg);
 
 #endif							/* LAKE_EXPR_KERNEL_H */

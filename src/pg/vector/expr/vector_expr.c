@@ -19,6 +19,7 @@
 #include "pg/util/runtime_pg.h"
 #include "pg/vector/expr/batch_attempt.h"
 #include "pg/vector/expr/expr_call.h"
+#include "pg/vector/expr/expr_choice.h"
 #include "pg/vector/expr/expr_kernel.h"
 #include "pg/vector/expr/expr_node.h"
 #include "pg/vector/expr/vector_expr.h"
@@ -422,6 +423,16 @@ compile_case(ExprScope *scope, CaseExpr *expr)
 							  vector_expr_compile_list(scope, results));
 }
 
+static List *
+compile_arguments(ExprScope *scope, const Expr *call, const List *args)
+{
+	List	   *compiled = vector_expr_compile_list(scope, args);
+
+	if (compiled != NIL)
+		kernel_call_round_early(call, linitial(compiled));
+	return compiled;
+}
+
 static VectorExpr *
 compile_call(ExprScope *scope, Expr *expr, const List *args)
 {
@@ -429,24 +440,19 @@ compile_call(ExprScope *scope, Expr *expr, const List *args)
 
 	if (!kernel_call_match(expr, &call))
 		return NULL;
-	return kernel_call_create(&call, vector_expr_compile_list(scope, args));
+	return kernel_call_create(&call, compile_arguments(scope, expr, args));
 }
 
-/* NULLIF becomes a CASE, which evaluates the first argument twice, so that must be a column. */
 static VectorExpr *
 compile_nullif(ExprScope *scope, const NullIfExpr *expr)
 {
-	Expr	   *value = linitial(expr->args);
-	Expr	   *test = make_opclause(expr->opno, BOOLOID, false, value, lsecond(expr->args),
-									 InvalidOid, expr->inputcollid);
-	VectorExpr *condition = IsA(value, Var) ? compile_call(scope, test, expr->args) : NULL;
+	Expr	   *test = make_opclause(expr->opno, BOOLOID, false, linitial(expr->args),
+									 lsecond(expr->args), InvalidOid, expr->inputcollid);
+	KernelCall	call;
 
-	if (condition == NULL)
+	if (!kernel_call_match(test, &call))
 		return NULL;
-	return branch_case_create(list_make1(condition),
-							  list_make2(compile_constant(makeNullConst(expr->opresulttype,
-																		-1, InvalidOid)),
-										 vector_expr_compile(scope, value)));
+	return nullif_create(&call, vector_expr_compile_list(scope, expr->args));
 }
 
 /* Returns NULL if the expression must be left to expr_call.c. */
@@ -481,6 +487,11 @@ compile_natively(ExprScope *scope, Expr *expr)
 			return compile_case(scope, (CaseExpr *) expr);
 		case T_NullIfExpr:
 			return compile_nullif(scope, (NullIfExpr *) expr);
+		case T_MinMaxExpr:
+			if (vector_type_kind(exprType((Node *) expr)) == DATUM_OTHER)
+				return NULL;
+			return extreme_create((MinMaxExpr *) expr,
+								  vector_expr_compile_list(scope, ((MinMaxExpr *) expr)->args));
 		case T_CoalesceExpr:
 			return branch_coalesce_create(vector_expr_compile_list(scope,
 																   ((CoalesceExpr *) expr)->args));
@@ -500,7 +511,7 @@ vector_expr_compile(ExprScope *scope, Expr *expr)
 	if (result != NULL)
 		return result;
 	call = call_analyze(expr);
-	return call_create(scope, &call, vector_expr_compile_list(scope, call.inputs));
+	return call_create(scope, &call, compile_arguments(scope, expr, call.inputs));
 }
 
 List *

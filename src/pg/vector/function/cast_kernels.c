@@ -1,11 +1,14 @@
 /*
- * Kernels for casts to numeric.
+ * Kernels for casts of numbers, and for width_bucket().
  */
 #include "postgres.h"
 
 #include <float.h>
 #include <math.h>
 
+#include "utils/builtins.h"
+
+#include "base/decimal.h"
 #include "kernel/arithmetic.h"
 #include "kernel/packed_decimal.h"
 #include "pg/vector/function/cast_kernels.h"
@@ -13,6 +16,9 @@
 
 /* The mantissa of a double, times ten to this power, fits in 127 bits. */
 #define MAX_FLOAT_SCALE 22
+
+/* The longest result of decimal_format() */
+#define MAX_NUMBER_BYTES 48
 
 /* Returns mantissa * 10^scale, for a scale up to MAX_FLOAT_SCALE. */
 static inline LakeInt128
@@ -72,9 +78,58 @@ compute_typmod(FunctionKernel *kernel, const Word *args, Word *result)
 	return ROW_VALUE;
 }
 
+/* The kernels of output functions return a text, and serve casts to that type. */
+static RowResult
+compute_integer_text(FunctionKernel *kernel, const Word *args, Word *result)
+{
+	char	   *digits = kernel->buffer.data;
+
+	Assert(kernel->buffer.maxlen >= MAX_NUMBER_BYTES);
+	return kernel_return_text(kernel, digits, pg_lltoa(args[0], digits), result);
+}
+
+static RowResult
+compute_decimal_text(FunctionKernel *kernel, const Word *args, Word *result)
+{
+	char	   *digits = kernel->buffer.data;
+	size_t		len;
+
+	Assert(kernel->buffer.maxlen >= MAX_NUMBER_BYTES);
+	if (!packed_is_valid(args[0]))
+		return ROW_DECLINED;
+	len = decimal_format(packed_value(args[0]), packed_scale(args[0]), digits);
+	return kernel_return_text(kernel, digits, len, result);
+}
+
+/* Computes width_bucket(value, low, high, count) for ascending bounds. */
+static RowResult
+compute_bucket(FunctionKernel *kernel, const Word *args, Word *result)
+{
+	Word		offset;
+	Word		width;
+	int64		product;
+
+	if (args[3] <= 0 || args[3] == PG_INT32_MAX || !packed_subtract(args[0], args[1], &offset) ||
+		!packed_subtract(args[2], args[1], &width) || !packed_align(&offset, &width) ||
+		packed_value(width) <= 0)
+		return ROW_DECLINED;
+	if (offset < 0 || offset >= width)
+		return kernel_return(offset < 0 ? 0 : args[3] + 1, result);
+	/* Some servers round the quotient; see kernel_divide_rounded(). */
+	if (__builtin_mul_overflow(packed_value(offset), args[3], &product) ||
+		product >= EXACT_DOUBLE_LIMIT)
+		return ROW_DECLINED;
+	return kernel_return(divide_short(product, packed_value(width)) + 1, result);
+}
+
 const KernelSpec cast_kernels[] = {
 	{"float4_numeric", compute_from_float, FLT_DIG},
 	{"float8_numeric", compute_from_float, DBL_DIG},
 	{"numeric", compute_typmod},
+	{"int2out", compute_integer_text},
+	{"int4out", compute_integer_text},
+	{"int8out", compute_integer_text},
+	{"numeric_out", compute_decimal_text},
+	{"width_bucket_numeric", compute_bucket, 0, KERNEL_CHEAP},
 	{NULL}
 };

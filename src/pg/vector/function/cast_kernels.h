@@ -1,5 +1,5 @@
 /*
- * Kernels for casts to numeric.
+ * Kernels for casts of numbers, and for width_bucket().
  */
 #ifndef LAKE_CAST_KERNELS_H
 #define LAKE_CAST_KERNELS_H

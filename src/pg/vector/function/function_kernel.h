@@ -17,7 +17,7 @@
 /* Kernels see no longer values, so they need not check for interrupts within one. */
 #define KERNEL_MAX_BYTES	(256 * 1024)
 
-#define KERNEL_MAX_ARGS		4
+#define KERNEL_MAX_ARGS		20
 
 typedef enum RowResult
 {
@@ -33,13 +33,15 @@ typedef struct FunctionKernel FunctionKernel;
 #define KERNEL_BYTEWISE		0x03	/* also needs a deterministic collation */
 #define KERNEL_CHEAP		0x04	/* is faster than a cache lookup */
 
+/* The function is not strict, and prints its arguments.  The kernel gets texts, and 0 for NULL. */
+#define KERNEL_PRINTS		0x08
+
 /* The argument with this index must not depend on the row. */
 #define KERNEL_FIXED(index) (0x100 << (index))
 
 typedef struct KernelSpec
 {
-	const char *function;		/* the C name of a strict function; NULL ends
-								 * a table */
+	const char *function;		/* its C name; NULL ends a table */
 
 	/* Computes a row whose arguments are not NULL, toasted or compressed. */
 	RowResult	(*compute) (FunctionKernel *kernel, const Word *args, Word *result);
@@ -83,6 +85,16 @@ kernel_alloc(FunctionKernel *kernel, Size size)
 	kernel->free += size;
 	kernel->free_bytes -= size;
 	return kernel->free - size;
+}
+
+/* Can a kernel read this varlena? */
+static inline bool
+kernel_can_read(Word word)
+{
+	const void *value = word_to_pointer(word);
+
+	return VARATT_IS_4B_U(value) ? VARSIZE(value) <= KERNEL_MAX_BYTES :
+		VARATT_IS_SHORT(value) && !VARATT_IS_EXTERNAL(value);
 }
 
 /* Returns the contents of a varlena argument. */

@@ -184,6 +184,37 @@ compute_concatenation(FunctionKernel *kernel, const Word *args, Word *result)
 	return ROW_VALUE;
 }
 
+/* Computes concat(), or if the variant is 1, concat_ws(). */
+static RowResult
+compute_concat(FunctionKernel *kernel, const Word *args, Word *result)
+{
+	LakeBytes	parts[2 * KERNEL_MAX_ARGS];
+	bool		has_separator = kernel->variant == 1;
+	int			count = 0;
+	Size		len = 0;
+	uint8	   *out;
+
+	if (has_separator && args[0] == 0)
+		return ROW_NULL;
+	for (int i = kernel->variant; i < kernel->arg_count; i++)
+	{
+		if (args[i] == 0)
+			continue;
+		if (has_separator && count > 0)
+			parts[count++] = kernel_bytes(args[0]);
+		parts[count++] = kernel_bytes(args[i]);
+	}
+	for (int i = 0; i < count; i++)
+		len += parts[i].len;
+	out = kernel_alloc_text(kernel, len, result);
+	for (int i = 0; i < count; i++)
+	{
+		short_copy(out, parts[i].data, parts[i].len);
+		out += parts[i].len;
+	}
+	return ROW_VALUE;
+}
+
 static RowResult
 compute_replace(FunctionKernel *kernel, const Word *args, Word *result)
 {
@@ -301,6 +332,8 @@ const KernelSpec text_kernels[] = {
 	{"rtrim", compute_trim, TRIM_RIGHT, FIXED_SET, prepare_trim},
 	{"rtrim1", compute_trim, TRIM_RIGHT, KERNEL_TEXT, prepare_trim},
 	{"textcat", compute_concatenation},
+	{"text_concat", compute_concat, 0, KERNEL_PRINTS},
+	{"text_concat_ws", compute_concat, 1, KERNEL_PRINTS},
 	{"replace_text", compute_replace, 0, KERNEL_BYTEWISE},
 	{"lower", compute_case, 'A', KERNEL_BYTEWISE, prepare_case},
 	{"upper", compute_case, 'a', KERNEL_BYTEWISE, prepare_case},

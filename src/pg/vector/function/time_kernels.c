@@ -412,6 +412,22 @@ compute_difference(FunctionKernel *kernel, const Word *args, Word *result)
 	return kernel_return(word_from_pointer(span), result);
 }
 
+/* Computes date_bin(stride, time, origin).  Servers differ for a time before the origin. */
+static RowResult
+compute_bin(FunctionKernel *kernel, const Word *args, Word *result)
+{
+	const Interval *span = word_to_pointer(args[0]);
+	int64		stride;
+
+	if (!is_ordinary_interval(span) || span->month != 0 || !is_ordinary(args[1]) ||
+		!is_ordinary(args[2]) || args[1] < args[2])
+		return ROW_DECLINED;
+	stride = span->day * USECS_PER_DAY + span->time;
+	if (stride <= 0)
+		return ROW_DECLINED;
+	return kernel_return(args[1] - (args[1] - args[2]) % stride, result);
+}
+
 static RowResult
 compute_interval_field(FunctionKernel *kernel, const Word *args, Word *result)
 {
@@ -446,6 +462,8 @@ const KernelSpec time_kernels[] = {
 	{"timestamptz_pl_interval", compute_addition, ZONED, KERNEL_CHEAP, prepare_zones},
 	{"timestamptz_mi_interval", compute_addition, ZONED | SUBTRACTS, KERNEL_CHEAP, prepare_zones},
 	{"timestamp_mi", compute_difference, 0, KERNEL_CHEAP},
+	{"timestamp_bin", compute_bin, 0, KERNEL_CHEAP},
+	{"timestamptz_bin", compute_bin, 0, KERNEL_CHEAP},
 	{"extract_interval", compute_interval_field, 0, FIXED_UNIT, prepare_unit},
 	{"interval_part", compute_interval_field, AS_FLOAT, FIXED_UNIT, prepare_unit},
 	{NULL}
