@@ -67,3 +67,30 @@ SET work_mem = '64kB';
 SELECT verify_order('SELECT DISTINCT ON (url) * FROM @ ORDER BY url, ts DESC, id');
 SET temp_file_limit = '64kB';
 SELECT answer('SELECT * FROM @ ORDER BY url', 'lake') ~ '^53400';
+RESET temp_file_limit;
+RESET work_mem;
+
+-- A join drops the rows that a Sort with a LIMIT would, and its probe side skips them.
+CALL create_twins('_groups', 'SELECT * FROM heap', $$, partition_by 'truncate(500, id)'$$);
+CREATE TABLE names AS SELECT g * 3 AS n, 'name ' || g % 50 AS name FROM generate_series(1, 900) g;
+ANALYZE names;
+SELECT keys, kind, bound, result
+FROM (TABLE orders UNION ALL VALUES ('id DESC'), ('name DESC')) o,
+     (VALUES ('', 'LIMIT 30 OFFSET 9'), ('LEFT', 'LIMIT 1100'), ('FULL', 'LIMIT 1')) v(kind, bound),
+     verify_order(format('SELECT id, name FROM @_groups %s JOIN names ON n = id ORDER BY %s, id %s', kind, keys, bound)) result
+WHERE result !~ '^(sort: )?(same|.*[{])';
+SELECT is_counted(q, 'Rows Removed by Top-N'), is_counted(q, 'Files Skipped By Threshold'), is_counted(q, 'Rows Removed by Filter')
+FROM format('SELECT id, name FROM @_groups LEFT JOIN names ON n = id ORDER BY id DESC LIMIT 5') q;
+SELECT verify_order('SELECT k FROM @_groups JOIN names ON n = id ORDER BY k LIMIT 150');
+SELECT verify('SELECT id FROM @_groups JOIN names ON n = id ORDER BY k FETCH FIRST 5 ROWS WITH TIES');
+SELECT verify_order($$SELECT ARRAY(SELECT id FROM @_groups JOIN names ON n = id WHERE id + n > g * 300 ORDER BY id LIMIT nullif(g % 4, 2))
+                      FROM generate_series(1, 15) g$$);
+CREATE SEQUENCE calls;
+SELECT id FROM lake_groups JOIN names ON n = id ORDER BY id, nextval('calls') LIMIT 1;
+SELECT currval('calls');
+SET max_parallel_workers_per_gather = 2;
+SET min_parallel_table_scan_size = '8kB';
+SET parallel_setup_cost = 0;
+SELECT properties(q, '{Workers Planned, Top-N Key}'), verify_order(q)
+FROM unnest('{id DESC, big DESC, ts}'::text[]) keys,
+     format('SELECT id, name FROM @_groups LEFT JOIN names ON n = id ORDER BY %s, id LIMIT 40', keys) q;

@@ -89,6 +89,7 @@
 #include "pg/vector/path/window_path.h"
 #include "pg/vector/path/write_path.h"
 #include "pg/vector/rewrite/query_rewrite.h"
+#include "pg/vector/sort/sort_cutoff.h"
 
 /* What was installed before us, or else the server's standard function */
 static planner_hook_type next_planner;
@@ -289,7 +290,7 @@ start_plan(QueryDesc *query, int eflags)
 
 	next_executor_start(query, eflags);
 	if (scans_begun != scans_before)
-		sort_link_scans(query);
+		sort_link_scans(query, sort_cutoff_link);
 }
 
 static void

@@ -95,6 +95,8 @@ SELECT DISTINCT count(*) OVER (PARTITION BY x.b), y.i2 FROM {a} x {join} {b} y U
 SELECT DISTINCT count(*), max(i2) FROM {a} GROUP BY {key};
 SELECT DISTINCT generate_series(1, i2) FROM {a};
 SELECT id, s FROM {a} ORDER BY i4 * 1.5 DESC, id LIMIT 5 OFFSET 2;
+SELECT x.id, y.id FROM large x {join} {b} y ON x.k = y.id ORDER BY x.{key} DESC, x.id, y.id LIMIT 9;
+SELECT x.id, y.id FROM {a} x {join} {b} y USING ({key}) ORDER BY x.i4, y.s, x.id, y.id LIMIT 2;
 SELECT DISTINCT b, i2 FROM {a} ORDER BY i2 DESC, b LIMIT 4;
 SELECT i2 FROM {a} GROUP BY i2 ORDER BY sum(i4), i2 LIMIT 3;
 SELECT volatile_identity(x.id), y.id FROM {a} x {join} {b} y USING ({key}) ORDER BY x.id, y.id LIMIT 7;

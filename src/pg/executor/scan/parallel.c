@@ -20,6 +20,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/executor/scan/parallel.h"
 #include "pg/executor/scan/scan_bind.h"
+#include "pg/executor/scan/scan_top_n.h"
 #include "pg/pushdown/split_size.h"
 #include "pg/relation/relation.h"
 #include "pg/stats/io_stats.h"
@@ -45,6 +46,8 @@ struct ParallelScan
 	Oid			server_oid;
 	int			process_count;
 	int64		min_split_size;
+	bool		reads_backwards;	/* does each file begin with its last
+									 * split? */
 	LakeSelector selector;		/* the ref name is stored in texts */
 	Size		ref_offset;		/* offset of the ref name in texts */
 	Size		ref_capacity;	/* bytes reserved, including the terminator */
@@ -140,6 +143,8 @@ find_split(LakeScan *scan, uint64 number, ScanSplit *split)
 		part = number - scan->sharing.task_split;
 		if (part < count)
 		{
+			if (scan->sharing.shared->reads_backwards)
+				part = count - 1 - part;
 			split->task = task;
 			split->from = step * part;
 			split->to = part + 1 == count ? PG_INT64_MAX : step * (part + 1);
@@ -332,6 +337,8 @@ lakeInitializeDSMForeignScan(ForeignScanState *node, ParallelContext *context,
 	parallel->server_oid = scan->version.relation->server_oid;
 	parallel->process_count = context->nworkers + 1;
 	parallel->min_split_size = split_min_bytes();
+	/* Times and IDs usually ascend, so that finds the latest rows first. */
+	parallel->reads_backwards = scan->top_n != NULL && scan->top_n->descending;
 	put_handle(parallel, scan);
 	scan_selector(scan, &selector);
 	parallel->ref_offset = handle_size(scan);

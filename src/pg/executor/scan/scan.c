@@ -73,8 +73,10 @@ static bool
 reads_all_files(const LakeScan *scan)
 {
 	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
+	const ScanTopN *top = scan->top_n;
 
-	return list_nth(plan->fdw_private, LAKE_PRIVATE_READS_ALL) != NIL && scan->top_n == NULL;
+	return list_nth(plan->fdw_private, LAKE_PRIVATE_READS_ALL) != NIL &&
+		(top == NULL || (top->cutoff != NULL && !top->sort->bounded));
 }
 
 /*
@@ -323,6 +325,8 @@ next_rows(LakeScan *scan)
 		scan_bind(scan);
 	lake_context_push(&errctx, "scanning", scan->version.title);
 	MemoryContextReset(scan->cursor.context);
+	if (scan->cursor.in_task)
+		scan_top_n_follow_cutoff(scan);
 	if (!scan->cursor.in_task || !next_run(scan, scan->cursor.run_first + scan->cursor.row_count))
 	{
 		scan->cursor.row = scan->cursor.row_count = 0;

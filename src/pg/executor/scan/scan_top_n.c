@@ -6,11 +6,15 @@
  * them.  It returns all ties, so the Sort still decides on the result.  Each
  * partition and each parallel worker has a threshold of its own.
  *
+ * Below a join, the scan's own rows prove nothing, since they might have no match.
+ * Its threshold is then the best of the cutoffs that it is given.
+ *
  * min and max use the same mechanism with N = 1; see scan_aggregate.c.
  */
 #include "postgres.h"
 
 #include "data/read/task_reader.h"
+#include "pg/datum/value_from_datum.h"
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/pushdown/column_operand.h"
 #include "pg/util/runtime_pg.h"
@@ -39,6 +43,8 @@ wanted_rows(const ScanTopN *top)
 
 	if (top->sort == NULL)
 		return 1;
+	if (top->cutoff != NULL)
+		return top->sort->bounded ? 1 : 0;
 	if (top->sort->bounded)
 		rows = top->sort->bound;
 	else if (top->with_ties != NULL && !top->with_ties->noCount &&
@@ -68,7 +74,7 @@ scan_top_n_create_threshold(LakeScan *scan)
 	top->read.threshold = top_n_create(lake_current_arena(), &order, wanted_rows(top),
 									   top->sort != NULL);
 	top->read.use = top->sort == NULL ? TOP_N_AGGREGATE :
-		scan->binding.filters != NIL ? TOP_N_FILTER : TOP_N_UPDATE;
+		scan->binding.filters != NIL || top->cutoff != NULL ? TOP_N_FILTER : TOP_N_UPDATE;
 }
 
 /* Returns a copy of the plan with the best files first, and sets top->files. */
@@ -147,8 +153,24 @@ scan_top_n_add_row(LakeScan *scan)
 	const uint32 *row = &scan->cursor.batch.selection[scan->cursor.run_first + scan->cursor.row -
 													  1];
 
-	if (read->threshold != NULL && read->use == TOP_N_FILTER)
+	if (read->threshold != NULL && read->use == TOP_N_FILTER && scan->top_n->cutoff == NULL)
 		top_n_add_rows(read->threshold,
 					   task_reader_column_rows(scan->binding.reader, read->column, row, 1),
 					   row, 1);
+}
+
+void
+scan_top_n_follow_cutoff(LakeScan *scan)
+{
+	const ScanTopN *top = scan->top_n;
+	LakeValue	value = {0};
+
+	if (top == NULL || top->cutoff == NULL || !top->cutoff->is_known || top->read.threshold == NULL)
+		return;
+	value.is_null = top->cutoff->is_null;
+	if (value.is_null ||
+		value_from_datum(lake_arena_of(scan->cursor.context),
+						 top_n_order(top->read.threshold)->type, top->cutoff->type,
+						 top->cutoff->value, &value) == VALUE_EXACT)
+		top_n_add(top->read.threshold, &value);
 }

@@ -8,6 +8,15 @@
 #include "data/read/read_options.h"
 #include "pg/executor/scan/scan_state.h"
 
+/* The first sort key of a row after which the Sort needs no others */
+typedef struct TopNCutoff
+{
+	bool		is_known;
+	bool		is_null;
+	Datum		value;
+	Oid			type;
+} TopNCutoff;
+
 /* LakeScan.top_n: the order in which the scan's consumer wants rows */
 typedef struct ScanTopN
 {
@@ -17,7 +26,8 @@ typedef struct ScanTopN
 	bool		nulls_first;
 	const SortState *sort;		/* NULL for min and max */
 	const LimitState *with_ties;	/* supplies N instead of the Sort, or NULL */
-	bool		is_limited;		/* is there a Limit?  For EXPLAIN only */
+	bool		is_limited;		/* is there a Limit? */
+	const TopNCutoff *cutoff;	/* if rows may not reach the Sort, else NULL */
 
 	/* Set by scan_top_n_plan(), in bind_context */
 	ReadTopN	read;			/* the threshold is NULL if there is none */
@@ -51,5 +61,8 @@ extern bool scan_top_n_skips(LakeScan *scan, const ScanSplit *split);
 
 /* Adds the current row, which has passed the scan's filters, to the threshold. */
 extern void scan_top_n_add_row(LakeScan *scan);
+
+/* Tightens the threshold to the cutoff, if any.  The scan must be within a task. */
+extern void scan_top_n_follow_cutoff(LakeScan *scan);
 
 #endif							/* LAKE_SCAN_TOP_N_H */

@@ -25,6 +25,11 @@
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/executor/scan/sort_link.h"
 
+typedef struct SortSearch
+{
+	SortLinker	link_others;
+	const LimitState *limit;	/* whose bound reaches the node, or NULL */
+} SortSearch;
 
 static bool
 is_lake_scan(const PlanState *node)
@@ -70,6 +75,7 @@ is_noticeable(Node *node, void *arg)
 		case T_OpExpr:
 		case T_DistinctExpr:
 		case T_NullIfExpr:
+		case T_RowCompareExpr:
 		case T_ScalarArrayOpExpr:
 		case T_BoolExpr:
 		case T_BooleanTest:
@@ -101,12 +107,8 @@ link_scan(LakeScan *scan, Expr *key, const ScanTopN *order)
 	scan->top_n->key = scan_table_expression(scan, key);
 }
 
-/*
- * Links the scans that supply an output column of node.  The nodes in between
- * must pass on every row.
- */
-static void
-link_scans(PlanState *node, AttrNumber column, const ScanTopN *order)
+void
+sort_link_column(PlanState *node, AttrNumber column, const ScanTopN *order)
 {
 	Expr	   *key = get_tle_by_resno(node->plan->targetlist, column)->expr;
 
@@ -123,14 +125,14 @@ link_scans(PlanState *node, AttrNumber column, const ScanTopN *order)
 	else if (IsA(node, AppendState))
 	{
 		for (int i = 0; i < ((AppendState *) node)->as_nplans; i++)
-			link_scans(((AppendState *) node)->appendplans[i], column, order);
+			sort_link_column(((AppendState *) node)->appendplans[i], column, order);
 	}
 	else if (node->plan->qual != NIL || !IsA(key, Var) || ((Var *) key)->varattno <= 0)
 		return;
 	else if (IsA(node, SubqueryScanState))
-		link_scans(((SubqueryScanState *) node)->subplan, ((Var *) key)->varattno, order);
+		sort_link_column(((SubqueryScanState *) node)->subplan, ((Var *) key)->varattno, order);
 	else if (IsA(node, ResultState) && outerPlanState(node) != NULL)
-		link_scans(outerPlanState(node), ((Var *) key)->varattno, order);
+		sort_link_column(outerPlanState(node), ((Var *) key)->varattno, order);
 }
 
 /*
@@ -150,7 +152,7 @@ has_fixed_count(const LimitState *limit)
 
 /* limit is the nearest Limit above the Sort, or NULL. */
 static void
-link_sort(SortState *sort, const LimitState *limit)
+link_sort(SortState *sort, const LimitState *limit, SortLinker link_others)
 {
 	const Sort *plan = (Sort *) sort->ss.ps.plan;
 	Node	   *key = (Node *) get_tle_by_resno(plan->plan.targetlist, plan->sortColIdx[0])->expr;
@@ -173,30 +175,35 @@ link_sort(SortState *sort, const LimitState *limit)
 		else
 			order.is_limited = false;
 	}
-	if (order.descending || plan->sortOperators[0] == type->lt_opr)
-		link_scans(outerPlanState(sort), plan->sortColIdx[0], &order);
+	if (!order.descending && plan->sortOperators[0] != type->lt_opr)
+		return;
+	sort_link_column(outerPlanState(sort), plan->sortColIdx[0], &order);
+	link_others(&order);
 }
 
-/* Tree walker.  arg is the Limit whose bound reaches node, or NULL. */
+/* Tree walker.  arg is a SortSearch. */
 static bool
 find_sorts(PlanState *node, void *arg)
 {
+	SortSearch	search = *(SortSearch *) arg;
+
 	if (IsA(node, SortState))
-		link_sort((SortState *) node, arg);
+		link_sort((SortState *) node, search.limit, search.link_others);
 	if (IsA(node, LimitState))
-		arg = node;
+		search.limit = (LimitState *) node;
 	else if (!IsA(node, GatherState) && !IsA(node, GatherMergeState) &&
 			 !IsA(node, AppendState) && !IsA(node, MergeAppendState) && !IsA(node, ResultState) &&
 			 !(IsA(node, SubqueryScanState) && node->qual == NULL))
-		arg = NULL;
-	return planstate_tree_walker(node, find_sorts, arg);
+		search.limit = NULL;
+	return planstate_tree_walker(node, find_sorts, &search);
 }
 
 void
-sort_link_scans(QueryDesc *query)
+sort_link_scans(QueryDesc *query, SortLinker link_others)
 {
+	SortSearch	search = {link_others};
 	MemoryContext caller = MemoryContextSwitchTo(query->estate->es_query_cxt);
 
-	find_sorts(query->planstate, NULL);
+	find_sorts(query->planstate, &search);
 	MemoryContextSwitchTo(caller);
 }

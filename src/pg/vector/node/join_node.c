@@ -311,6 +311,23 @@ key_clauses(const VectorJoin *join)
 									InvalidOid));
 }
 
+static bool
+can_filter_probe(const VectorJoin *join)
+{
+	return !join->rules->once_per_build && !join->rules->keeps_build;
+}
+
+PlanState *
+join_node_probe_plan(const VectorNode *node, int column)
+{
+	const VectorJoin *join = (const VectorJoin *) node;
+
+	if (node->source.next != join_output_next || column >= join->build.first_attribute ||
+		!can_filter_probe(join))
+		return NULL;
+	return list_nth(node->state.custom_ps, PROBE_CHILD);
+}
+
 /*
  * Passes a filter of a join above us to the side that has the column. The side of
  * a semi or anti join that is only tested for matches must stay complete. So must
@@ -323,7 +340,7 @@ join_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
 	VectorJoin *join = vector_node_of(VectorJoin, source);
 
 	if (column < join->build.first_attribute)
-		return !join->rules->once_per_build && !join->rules->keeps_build &&
+		return can_filter_probe(join) &&
 			batch_source_add_filter(join->probe.input, join->probe.columns[column], filter);
 	if (join->rules->once_per_probe || join->rules->keeps_probe ||
 		!batch_source_add_filter(join->build.input,

@@ -173,6 +173,8 @@ vector_node_begin(VectorNode *node, int eflags)
 void
 vector_node_rescan(VectorNode *node)
 {
+	if (node->row_filter != NULL)
+		node->row_filter->rewind(node->row_filter);
 	if (node->rows != NULL)
 	{
 		node->rows->reader.count = node->rows->next_row = 0;
@@ -268,8 +270,11 @@ create_row_output(VectorNode *node)
 																				 i)->atttypid);
 		columns = lappend(columns, vector_expr_for_column(i));
 	}
-	output->source = projection_create(scope, &node->source,
-									   vector_expr_compile_list(scope, quals), columns);
+	quals = vector_expr_compile_list(scope, quals);
+	Assert(node->row_filter == NULL || output->qual == NULL);
+	if (node->row_filter != NULL)
+		quals = lappend(quals, &node->row_filter->qual);
+	output->source = projection_create(scope, &node->source, quals, columns);
 	batch_memory_init(&output->memory);
 	output->reader.memory = &output->memory;
 	memset(scan->ss_ScanTupleSlot->tts_isnull, true, desc->natts);
@@ -385,6 +390,9 @@ vector_node_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 		(vector_node_quals(node) != NIL && es->format != EXPLAIN_FORMAT_TEXT))
 		ExplainPropertyFloat("Rows Removed by Filter", NULL,
 							 instrument->nfiltered1 / Max(instrument->nloops, 1), 0, es);
+	if (node->row_filter != NULL && node->row_filter->removed > 0)
+		ExplainPropertyFloat("Rows Removed by Top-N", NULL,
+							 node->row_filter->removed / Max(instrument->nloops, 1), 0, es);
 	if (node->peak_memory == 0)
 		return;
 	ExplainPropertyInteger("Peak Memory Usage", "kB",

@@ -9,9 +9,22 @@
 
 #include "kernel/hash_spill.h"
 #include "pg/vector/expr/batch_attempt.h"
+#include "pg/vector/expr/expr_node.h"
 #include "pg/vector/plan/vector_plan.h"
 
 typedef struct RowOutput RowOutput;
+
+/*
+ * Omits rows that the parent does not need.  It is the node's last qual, so each row that it
+ * accepts in a successful attempt is returned.
+ */
+typedef struct RowFilter RowFilter;
+struct RowFilter
+{
+	VectorExpr	qual;
+	void		(*rewind) (RowFilter *filter);
+	uint64		removed;		/* rows, for EXPLAIN ANALYZE */
+};
 
 typedef struct VectorNode
 {
@@ -24,6 +37,7 @@ typedef struct VectorNode
 	BatchSource source;
 	RowOutput  *rows;			/* if the parent reads rows; created on first
 								 * use */
+	RowFilter  *row_filter;		/* for those rows, or NULL */
 	bool		is_read_to_end; /* will that parent read every row? */
 	bool		is_streaming;	/* can it return rows before its last input
 								 * ends? */
