@@ -15,7 +15,7 @@ LEFT, RIGHT, TOP, BOTTOM = 210, 150, 84, 44
 TICKS = [1 / 16, 1 / 8, 1 / 4, 1 / 2, 1, 2, 4]
 FASTER, SLOWER = "#0072b2", "#d55e00"
 SUITES = {"tpch": "TPC-H", "tpcds": "TPC-DS", "clickbench": "ClickBench", "everyday": "Everyday queries",
-          "single": "Single table", "local": "Joins with local tables"}
+          "dashboard": "Dashboard queries", "single": "Single table", "local": "Joins with local tables"}
 
 
 def text(x, y, content, anchor="start", style=""):
