@@ -13,7 +13,8 @@ struct PathLimit
 	BytesMap	writable;
 	BytesMap	shared;			/* PathShares by path */
 	BytesMap	shares;			/* and by root */
-	uint64_t	lengths;		/* bit n is set if a path's length is n modulo 64 */
+	uint64_t	lengths;		/* bit n is set if a path's length is n modulo
+								 * 64 */
 };
 
 PathLimit *

@@ -184,7 +184,10 @@ get_snapshot(const ReferenceCheck *check, PathShare *share)
 	{
 		SharedManifest *manifest = &snapshot->manifests.items[i];
 
-		/* The writers of the source's own source must not vouch for its files. */
+		/*
+		 * The writers of the source's own source must not vouch for its
+		 * files.
+		 */
 		manifest->is_done = lake_store_find_share(store, check->scratch,
 												  manifest->location) != share;
 		if (bytes_map_find(&snapshot->by_location, text_as_bytes(manifest->location)) == NULL)

@@ -178,7 +178,10 @@ share_paths(const LakeRelation *source, const List *paths, const char *manifest_
 		const char *resolved = confinement_resolve(source->store, path->location);
 		const PathLimit *limit = source->store->limit;
 
-		/* A snapshot that the source has cloned has none of the source's own files. */
+		/*
+		 * A snapshot that the source has cloned has none of the source's own
+		 * files.
+		 */
 		if (is_inherited && path->manifest_list == NULL)
 			continue;
 
@@ -203,7 +206,10 @@ confine_share(CleanupTable *table, const LakeRelation *source, const char *manif
 	if (!is_confined)
 		paths = owned_directories(original);
 
-	/* An unconfined table can be reached through a link, which a share would reject. */
+	/*
+	 * An unconfined table can be reached through a link, which a share would
+	 * reject.
+	 */
 	if (!is_confined &&
 		cleanup_table_find(original, cleanup_table_path(original, source->table->location)) != NULL)
 		paths = add_directory(paths, source->table->location);

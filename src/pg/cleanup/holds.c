@@ -183,7 +183,10 @@ holds_involve(const LakeServerOptions *server, const char *metadata_location)
 		return false;
 	lookup.server.user = server->owner;
 
-	/* An unrelated table must not become undroppable because we cannot read it. */
+	/*
+	 * An unrelated table must not become undroppable because we cannot read
+	 * it.
+	 */
 	if (lake_try(read_uuid, &lookup) != NULL)
 		return confine_is_shared(metadata_location);
 	return holds_on(lookup.uuid) != NIL || find_holds("snapshot_holds_pkey", lookup.uuid) != NIL;

@@ -26,7 +26,8 @@
 #include "pg/util/runtime_pg.h"
 #include "runtime/array.h"
 
-typedef LAKE_ARRAY(S3Grant) S3Grants;
+typedef LAKE_ARRAY(S3Grant)
+S3Grants;
 
 /* ---- directories ---- */
 
@@ -102,7 +103,10 @@ find_grants(const LakeRelation *relation)
 	S3Grants	grants = {.arena = lake_current_arena()};
 	bool		writes;
 
-	/* Other engines give several tables one directory, and rename them without telling us. */
+	/*
+	 * Other engines give several tables one directory, and rename them
+	 * without telling us.
+	 */
 	if (!connection_vends(relation->server->all) || !managed_is_bound(relation->options))
 		return grants;
 	writes = !XactReadOnly && rest_may_write(relation->relid) &&
