@@ -151,6 +151,9 @@ class Policies(unittest.TestCase):
         self.assertCountEqual(request("writer", "tables/mapped"), ["metadata", "metadata-location"])
         self.assertEqual(request("writer", "tables/mapped/credentials"), {"storage-credentials": []})
 
+    def test_usage_cannot_map_tables(self):
+        self.assertIn("cannot be used with", str(db.error("ALTER SERVER lake OPTIONS (ADD mapping 'usage')")))
+
     def test_wildcards(self):
         for name in "a*", "a?", "${aws:username}":
             create(name)

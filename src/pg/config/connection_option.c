@@ -477,6 +477,16 @@ check_service_uri(List *options)
 				errhint("A superuser can add it to that parameter, or grant SET on the parameter to allow any URL."));
 }
 
+/* Any role with USAGE could map every table, and read it with the owner's credentials. */
+static void
+check_vending(List *options)
+{
+	if (connection_vends(options) && strings_equal(options_find(options, "mapping"), "usage"))
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("option \"%s\" cannot be used with mapping 'usage'", "vend_role_arn"));
+}
+
 void
 connection_options_validate(List *options, Oid object)
 {
@@ -496,6 +506,7 @@ connection_options_validate(List *options, Oid object)
 	check_sse_key(options, "sse_kms_key_id", options, "kms|dsse-kms");
 	check_virtual_hosts(options);
 	check_service_uri(options);
+	check_vending(options);
 }
 
 void

@@ -377,7 +377,7 @@ keep_selected_versions(ExpiryRules *rules, const LakeRelation *relation)
 	}
 }
 
-/* Other engines expect the tables that they have created to have the standard retention. */
+/* A table that another system maintains must keep the standard retention. */
 static bool
 limits_snapshots(const LakeRelation *relation)
 {

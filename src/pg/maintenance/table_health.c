@@ -288,7 +288,7 @@ lakefdw_table_health(PG_FUNCTION_ARGS)
 										  maintenance_is_enabled(table));
 	timeline = table_timeline(arena, table, relation->store, &length);
 	values[HEALTH_ACTIONS] = recommend(relation, needs_mirror(relation, timeline, length));
-	for (; length > 0 && timeline->snapshot_id < usage.first_kept; length--)
+	for (; length > 0 && usage.first_kept > 0 && timeline->snapshot_id < usage.first_kept; length--)
 		timeline++;
 	nulls[HEALTH_HISTORY_SINCE] = length == 0;
 	if (length > 0)

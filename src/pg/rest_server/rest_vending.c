@@ -1,7 +1,7 @@
 /*
  * Credential vending, which gives a client the access to S3 that its role has to a table.
  *
- * The directories come from the database's record, and never from the table's metadata.  Those that
+ * The directories are those that the table owns, whatever its metadata file names.  Those that
  * lake.add_files() has imported are left out, since they can hold files of other tables.
  */
 #include "postgres.h"
@@ -53,7 +53,8 @@ grant_directories(S3Grants *grants, const CleanupTable *table, PathAccess access
 static void
 explain_source(void *arg)
 {
-	errhint("The credentials for a clone also reach the files of its source, so they require SELECT on both.");
+	if (geterrcode() == ERRCODE_INSUFFICIENT_PRIVILEGE)
+		errhint("The credentials for a clone also reach the files of its source, so they require SELECT on both.");
 }
 
 /* Opens the table whose files a clone shares, as if the user had asked for it, or returns NULL. */
@@ -124,7 +125,7 @@ blame_server(void *arg)
 	if (ERRCODE_TO_CATEGORY(geterrcode()) == ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION ||
 		geterrcode() == ERRCODE_INSUFFICIENT_PRIVILEGE)
 		errcode(ERRCODE_SYSTEM_ERROR);
-	if (geterrcode() != ERRCODE_FEATURE_NOT_SUPPORTED)
+	if (geterrcode() != ERRCODE_FEATURE_NOT_SUPPORTED && geterrcode() != ERRCODE_QUERY_CANCELED)
 		errhint("The server could not get temporary credentials from STS.  Check its options vend_role_arn and sts_endpoint, and the user mapping of its owner.");
 }
 
