@@ -225,22 +225,6 @@ confine_share(CleanupTable *table, const LakeRelation *source, const char *manif
 				 share_paths(source, paths, manifest_list));
 }
 
-bool
-confine_is_shared(const char *metadata_location)
-{
-	const char *directory = location_parent(lake_current_arena(), metadata_location);
-	TableIdent	record = {CONFINEMENT_NAMESPACE, confinement_key(directory)};
-	const char *path = location_normalize(lake_current_arena(), metadata_location);
-
-	foreach_ptr(const DirectoryRow, row,
-				list_concat(directory_rows_named(record), directory_rows_overlapping(path)))
-	{
-		if (row->manifest_list != NULL && !row->is_deleted)
-			return true;
-	}
-	return false;
-}
-
 void
 confine_unshare(const CleanupTable *table)
 {

@@ -14,9 +14,6 @@
  */
 extern void confine_new_table(CleanupTable *table, const LakeTable *version);
 
-/* Is a metadata file in the directory of a clone, or in one that a clone shares? */
-extern bool confine_is_shared(const char *metadata_location);
-
 /* Lets a new managed table read the files of the source's snapshot with this manifest list. */
 extern void confine_share(CleanupTable *table, const LakeRelation *source,
 						  const char *manifest_list);

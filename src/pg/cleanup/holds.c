@@ -169,26 +169,33 @@ read_uuid(void *arg)
 {
 	UuidLookup *lookup = arg;
 	ObjectStore *store = lake_store_create(&lookup->server, NULL);
+	LakeArena  *arena = lake_current_arena();
+	const char *path = lake_store_canonical(store, arena, lookup->handle.location);
 
 	access_check_store(&lookup->server, store);
-	lookup->uuid = metadata_cache_open(store, &lookup->handle, CurrentMemoryContext)->uuid;
+	if (lake_store_allows(store, arena, path))
+		lookup->uuid = metadata_cache_open(store, &lookup->handle, CurrentMemoryContext)->uuid;
 }
 
 bool
 holds_involve(const LakeServerOptions *server, const char *metadata_location)
 {
 	UuidLookup	lookup = {*server, registry_file_handle(metadata_location)};
+	ErrorData  *error;
 
 	if (!catalog_has_holds(server))
 		return false;
 	lookup.server.user = server->owner;
+	error = lake_try(read_uuid, &lookup);
 
-	/*
-	 * An unrelated table must not become undroppable because we cannot read
-	 * it.
-	 */
-	if (lake_try(read_uuid, &lookup) != NULL)
-		return confine_is_shared(metadata_location);
+	/* It must be possible to drop a damaged table. */
+	if (error != NULL && error->sqlerrcode != ERRCODE_UNDEFINED_FILE &&
+		error->sqlerrcode != ERRCODE_DATA_CORRUPTED)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("could not check whether a clone shares the files of the table"),
+				errdetail_internal("%s", error->message),
+				errhint("Drop the table in PostgreSQL, or check the user mapping of the server's owner."));
 	return holds_on(lookup.uuid) != NIL || find_holds("snapshot_holds_pkey", lookup.uuid) != NIL;
 }
 

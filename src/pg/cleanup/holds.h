@@ -38,7 +38,7 @@ extern List *holds_on(const char *source_uuid);
 
 /*
  * Is the table with this metadata file a holder or a source?  If the catalog has any holds, this
- * reads the file as the server's owner, and if that fails, judges by its directory.
+ * reads the file as the server's owner, and raises 55000 if the storage is inaccessible.
  */
 extern bool holds_involve(const LakeServerOptions *server, const char *metadata_location);
 
