@@ -97,6 +97,39 @@ SELECT readers('parquet', 'n numeric(20,1)');
 CALL export('parquet/d', 'SELECT 4 AS xmin, ARRAY[1] AS n');
 SELECT readers('parquet', 'xmin_1 int, n text');
 
+-- The second of three files is not sampled.  Only the columns that would lose values fail.
+CREATE TYPE narrow AS (a int);
+CREATE TYPE wide AS (a int, b int);
+CALL export('sample/k=1/a', 'SELECT 1 AS id, 1 AS n, ROW(1)::narrow AS s');
+CALL export('sample/k=1/b', 'SELECT 2 AS id, 2 AS "N", ROW(2, 2)::wide AS s, 2 AS k, 2 AS extra');
+CALL export('sample/k=1/c', 'SELECT 3 AS id');
+CREATE FUNCTION sampled(path text, columns text, condition text = 'true') RETURNS text
+  RETURN replace(outcome(format($$CREATE FOREIGN TABLE f (%s) SERVER file_readers
+    OPTIONS (location %L, format 'parquet', sample_files '2'); CREATE VIEW t AS SELECT * FROM f WHERE %s$$,
+    columns, here(path), condition)), here(''), '');
+SELECT sampled('sample', c) FROM unnest('{id int,n int,s jsonb,k bigint,extra int}'::text[]) c;
+CALL export('sample/k=1/bb', 'SELECT 4 AS unrelated');
+SELECT sampled('sample', 'id int');
+
+-- A text column keeps the values of directories that would be null among numbers.
+CALL export('strings/k=1/a', 'SELECT 1 AS id');
+CALL export('strings/k=/a', 'SELECT 2 AS id');
+CALL export('strings/k=null/a', 'SELECT 3 AS id');
+SELECT outcome(format($$CREATE TABLE t (id int, k %s); COPY t FROM %L (format parquet)$$, type, here('strings')))
+FROM unnest('{text,varchar(4),int}'::text[]) type;
+
+-- An export among files that lack its property
+CALL export('infinite/a', $$SELECT NULL::date AS d$$);
+CALL export('infinite/b', $$SELECT unnest('{infinity,-infinity}'::date[]) AS d$$);
+\! cd "$HERE/infinite" && LC_ALL=C sed -i s/lakefdw.infinity/another.property/ a && cp -p a c
+SELECT sampled('infinite', '', c) FROM unnest(ARRAY['true', $$d = 'infinity'$$]) c;
+
+-- JSON warns if no key matches.  Case does not matter, but an exact match takes precedence.
+SELECT outcome(format(command, here(file('json', contents))))
+FROM unnest(ARRAY['{"data": [{"Id": 1}]} {}', '{"x": 1} {"id": 2} {"Id": 3, "id": 4}', '{}']) contents,
+  unnest(ARRAY[$$CREATE TABLE t ("Id" int); COPY t FROM 'file://%s' (format 'json')$$,
+    $$CREATE FOREIGN TABLE t ("Id" int) SERVER file_readers OPTIONS (location %L, format 'json')$$]) command;
+
 -- Late values and keys
 RESET min_parallel_table_scan_size;
 CALL put('json/a', '{"s": 12}', $$(yes '{"s": "12"}' | head -33000; cat)$$);

@@ -156,7 +156,7 @@ sample_file(void *arg, LakeArena *scratch, int index, const FileSchema *file)
 /*
  * Chooses evenly spaced files, including the first and the last.  Reading every
  * footer could cost far more than a query on one partition.  The reader rejects
- * a file with fields that the sample lacks.
+ * a field that the sample lacks if a requested column would lose its values.
  */
 static FileList
 choose_sample(LakeArena *arena, const Dataset *dataset)
@@ -179,10 +179,13 @@ static SchemaInference
 sample_files(LakeArena *arena, ObjectStore *store, Dataset *dataset)
 {
 	FileSample	sample = {.inference.arena = arena};
+	FileList	chosen = choose_sample(arena, dataset);
 	double		rows;
 
-	footers_visit(arena, store, choose_sample(arena, dataset), NULL, sample_file, &sample);
-	if (sample.has_infinity)
+	footers_visit(arena, store, chosen, NULL, sample_file, &sample);
+
+	/* Any other file may be an export, which pruning must not miss. */
+	if (sample.has_infinity || chosen.count < dataset->task_count)
 		lake_fields_mark_infinity(sample.inference.row.fields, sample.inference.row.field_count);
 	rows = sample.rows * ((double) dataset->snapshot.total_size / sample.bytes);
 	dataset->estimated_rows = rows < (double) INT64_MAX ? (int64_t) rows : -1;

@@ -126,6 +126,23 @@ check_inferred(const FileSchema *schema, const NameMapping *level, const char *n
 					   field->children[i]);
 }
 
+/*
+ * Checks the fields that could belong to a requested column.  These include one that spells the
+ * name in another case, or has the name of a partition directory.
+ */
+static void
+check_requested(const FileSchema *schema, const LakeField *column, int position)
+{
+	if (position >= 0)
+		check_inferred(schema, schema->mapping, schema->fields[position]->name,
+					   schema->fields[position]);
+	for (int i = 0; position < 0 && i < schema->field_count; i++)
+	{
+		if (text_equal_ignore_case(schema->fields[i]->name, column->name))
+			check_inferred(schema, schema->mapping, schema->fields[i]->name, schema->fields[i]);
+	}
+}
+
 FileSchema *
 file_schema_open(LakeArena *arena, ObjectStore *store, const char *path,
 				 int64_t size, const char *what, const NameMapping *mapping, bool keep)
@@ -176,12 +193,16 @@ file_schema_init(FileSchema *schema, LakeArena *arena, const NameMapping *mappin
 	{
 		schema->ids = FILE_IDS_MAPPED;
 		schema->mapping = mapping;
-		for (int i = 0; mapping->is_inferred && i < schema->field_count; i++)
-			check_inferred(schema, mapping, schema->fields[i]->name, schema->fields[i]);
 	}
 	else
 		schema->ids = FILE_IDS_POSITION;
 	index_fields(schema, arena);
+
+	/* An unrelated file would add rows of nulls. */
+	if (schema->ids == FILE_IDS_MAPPED && schema->mapping->is_inferred &&
+		schema->index_count == 0 && schema->field_count > 0)
+		lake_throw(LAKE_ERROR_INVALID, "file \"%s\" has no column in common with other files",
+				   schema->file->location);
 }
 
 /* Returns the position of the first top-level field with this ID, or -1. */
@@ -450,6 +471,8 @@ column_map_resolve(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 	int			position = find_top_level(schema, field->id);
 	const ParquetField *source;
 
+	if (schema->ids == FILE_IDS_MAPPED && schema->mapping->is_inferred)
+		check_requested(schema, field, position);
 	if (position < 0)
 		return false;
 	check_supported(arena, field);

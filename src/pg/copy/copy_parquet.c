@@ -7,6 +7,7 @@
  */
 #include "postgres.h"
 
+#include "parser/parse_coerce.h"
 #include "utils/float.h"
 #include "utils/guc.h"
 
@@ -88,6 +89,24 @@ match_fields(const CopyParquet *rows, const LakeSchema *schema)
 							  schema->field_count);
 }
 
+/*
+ * Returns the field to read for a column.  A string takes a directory's value as it is, since ""
+ * and "null" are null in the number or date type that the other directories may suggest.
+ */
+static const LakeField *
+field_for_column(const LakeField *field, Form_pg_attribute attribute)
+{
+	static const LakeType string_type = {.kind = LAKE_STRING};
+	LakeField  *copy;
+
+	if (!field->is_untyped || TypeCategory(attribute->atttypid) != TYPCATEGORY_STRING)
+		return field;
+	copy = palloc(sizeof *copy);
+	*copy = *field;
+	copy->type = &string_type;
+	return copy;
+}
+
 /* Sets up the columns and the reader for the files of a dataset, in the current memory context. */
 static void
 bind_dataset(CopyParquet *rows, const Dataset *dataset)
@@ -112,7 +131,8 @@ bind_dataset(CopyParquet *rows, const Dataset *dataset)
 		if (matches[i] < 0)
 			continue;
 		column->position = options.column_count++;
-		fields[column->position] = &dataset->schema.fields[matches[i]];
+		fields[column->position] =
+			field_for_column(&dataset->schema.fields[matches[i]], column->attribute);
 		choose_conversion(column, fields[column->position], rows->is_exact);
 	}
 	rows->reader = task_reader_create(lake_current_arena(), &options);

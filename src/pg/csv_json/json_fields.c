@@ -179,9 +179,11 @@ struct JsonFields
 	int			count;
 	JsonColumn *columns;
 	BytesMap	by_name;
+	BytesMap	by_folded_name; /* for names with capital letters */
 	bool		rejects_unknown;
 	uint64		line;
 	int			expected;		/* the column after the last match */
+	bool		has_ignored;	/* has the record a key without a column? */
 	char	  **values;
 };
 
@@ -244,6 +246,7 @@ json_fields_create(int count, const char *const *names, const Oid *types, bool r
 	fields->columns = palloc0_array(JsonColumn, count + 1);
 	fields->rejects_unknown = rejects_unknown;
 	bytes_map_init(&fields->by_name, lake_current_arena());
+	bytes_map_init(&fields->by_folded_name, lake_current_arena());
 	for (int i = 0; i < count; i++)
 	{
 		fields->columns[i].name = text_as_bytes(names[i]);
@@ -254,7 +257,10 @@ json_fields_create(int count, const char *const *names, const Oid *types, bool r
 	for (int i = 0; i < count; i++)
 	{
 		LakeBytes	original = text_as_bytes(column_names_original(names[i]));
+		LakeBytes	folded = text_as_bytes(text_to_lower(lake_current_arena(), names[i]));
 
+		if (!rejects_unknown && bytes_map_find(&fields->by_folded_name, folded) == NULL)
+			bytes_map_add(&fields->by_folded_name, folded, &fields->columns[i]);
 		if (!rejects_unknown && bytes_map_find(&fields->by_name, original) == NULL)
 			bytes_map_add(&fields->by_name, original, &fields->columns[i]);
 	}
@@ -372,12 +378,15 @@ static JsonColumn *
 find_folded(const JsonFields *fields, LakeBytes key)
 {
 	uint8		name[NAMEDATALEN];
+	JsonColumn *column;
 
 	if (key.len >= NAMEDATALEN)
 		key.len = pg_mbcliplen((const char *) key.data, key.len, NAMEDATALEN - 1);
 	for (size_t i = 0; i < key.len; i++)
 		name[i] = pg_ascii_tolower(key.data[i]);
-	return bytes_map_find(&fields->by_name, (LakeBytes) {name, key.len});
+	key.data = name;
+	column = bytes_map_find(&fields->by_name, key);
+	return column != NULL ? column : bytes_map_find(&fields->by_folded_name, key);
 }
 
 /*
@@ -404,6 +413,7 @@ assign_member(void *arg, const JsonMember *member)
 					errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
 					errmsg("key \"%s\" is not among the inferred columns", copy_text(key)),
 					errhint("Declare the columns of the table."));
+		fields->has_ignored = true;
 		return;
 	}
 	fields->expected = column - fields->columns + 1;
@@ -412,7 +422,7 @@ assign_member(void *arg, const JsonMember *member)
 			member->token == JSON_TOKEN_NULL ? NULL : column_input(column, member);
 }
 
-void
+JsonMatch
 json_fields_parse(JsonFields *fields, const char *line, int len, char **values)
 {
 	if (*line != '{' && bytes_map_find(&fields->by_name, text_as_bytes(VALUE_KEY)) == NULL)
@@ -423,5 +433,9 @@ json_fields_parse(JsonFields *fields, const char *line, int len, char **values)
 	fields->values = values;
 	fields->expected = 0;
 	fields->line++;
+	fields->has_ignored = false;
 	json_record_visit(line, len, assign_member, fields);
+	if (fields->expected > 0)
+		return JSON_MATCH_SOME;
+	return fields->has_ignored ? JSON_MATCH_NONE : JSON_MATCH_NO_KEYS;
 }

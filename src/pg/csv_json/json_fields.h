@@ -32,9 +32,17 @@ extern char *json_member_text(const JsonMember *member);
 
 typedef struct JsonFields JsonFields;
 
+/* How many keys have a column.  The maximum over several records describes them all. */
+typedef enum JsonMatch
+{
+	JSON_MATCH_NO_KEYS,
+	JSON_MATCH_NONE,
+	JSON_MATCH_SOME
+} JsonMatch;
+
 /*
  * Prepares to extract count columns.  The names are borrowed.  A
- * column without an exact match takes a key that equals its name as an unquoted identifier.  A
+ * column without an exact match takes a key that differs from its name only in case.  A
  * column of type InvalidOid is matched, but stays NULL.  With rejects_unknown, a key that matches
  * no column raises 22P04, unless its value is null.
  */
@@ -46,6 +54,6 @@ extern JsonFields *json_fields_create(int count, const char *const *names, const
  * function, or to NULL.  The conversions are those of json_populate_record(), including arrays and
  * composite types.  Otherwise like json_record_visit().
  */
-extern void json_fields_parse(JsonFields *fields, const char *line, int len, char **values);
+extern JsonMatch json_fields_parse(JsonFields *fields, const char *line, int len, char **values);
 
 #endif							/* LAKE_JSON_FIELDS_H */

@@ -118,6 +118,7 @@ text_rows_begin(TextRows *rows, const char *location)
 	if (rows->file->is_json && rows->json == NULL)
 		rows->json = describe_json(rows);
 	rows->map.is_known = rows->file->is_json;
+	rows->json_match = JSON_MATCH_NO_KEYS;
 	MemoryContextReset(rows->file_context);
 	MemoryContextSwitchTo(rows->file_context);
 	read_directories(rows, location);
@@ -213,20 +214,40 @@ next_line(TextRows *rows)
 	return true;
 }
 
+/*
+ * Reads a JSON record.  A lack of matching keys is not an error, because keys can be rare, and a
+ * parallel worker sees only a part of the file.
+ */
+static bool
+next_record(TextRows *rows)
+{
+	TextFile   *file = rows->file;
+	JsonMatch	match;
+
+	if (!text_file_next(file, false))
+	{
+		if (rows->json_match == JSON_MATCH_NONE && count_stored(rows) > 0)
+			ereport(WARNING,
+					errmsg("JSON records have none of the columns of the table"),
+					errdetail("They are read as rows of nulls."),
+					errhint("Name the columns after the top-level keys."));
+		rows->json_match = JSON_MATCH_NO_KEYS;
+		return false;
+	}
+	for (int i = 0; i < rows->count; i++)
+		rows->values[i] = rows->columns[i].fallback;
+	match = json_fields_parse(rows->json, file->line, file->line_len, rows->values);
+	rows->json_match = Max(rows->json_match, match);
+	return true;
+}
+
 bool
 text_rows_next(TextRows *rows)
 {
 	TextFile   *file = rows->file;
 
 	if (file->is_json)
-	{
-		if (!text_file_next(file, false))
-			return false;
-		for (int i = 0; i < rows->count; i++)
-			rows->values[i] = rows->columns[i].fallback;
-		json_fields_parse(rows->json, file->line, file->line_len, rows->values);
-		return true;
-	}
+		return next_record(rows);
 	if (!next_line(rows))
 		return false;
 	for (int i = 0; i < rows->count; i++)

@@ -10,6 +10,7 @@
 
 #include "access/htup_details.h"
 
+#include "pg/csv_json/json_fields.h"
 #include "pg/csv_json/text_file.h"
 
 /* Where the lines of one file have the columns.  It can be copied to another process. */
@@ -37,7 +38,8 @@ typedef struct TextRows
 	int			count;
 	char	   *const *keys;
 	struct RowColumn *columns;
-	struct JsonFields *json;
+	JsonFields *json;
+	JsonMatch	json_match;		/* since text_rows_begin() */
 	MemoryContext file_context;
 } TextRows;
 
@@ -56,7 +58,7 @@ extern bool text_rows_uses_directories(const TextRows *rows);
 /*
  * Sets values, which last until the next call or a reset of the current memory context, or returns
  * false at the end.  Raises the errors of text_file_next(), and 22P04 for a line of the wrong width
- * or a header without any of the columns.
+ * or a header without any of the columns.  Warns at the end of JSON without any of them.
  */
 extern bool text_rows_next(TextRows *rows);
 

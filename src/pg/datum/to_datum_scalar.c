@@ -84,7 +84,7 @@ is_infinite(const LakeType *type, int64 value, int64 units_per_day)
 		return false;
 	if (value > INFINITY_DAY * units_per_day)
 		lake_throw_hint(LAKE_ERROR_DATETIME,
-						"Remove the table property lakefdw.infinity to read it.",
+						"Remove the table property lakefdw.infinity to read it. For plain Parquet files, increase sample_files to cover them all, and leave out those that lakefdw exported.",
 						"date or timestamp is later than 70000-01-01, which stands for infinity");
 	return value >= MINUS_INFINITY_DAY * units_per_day;
 }
