@@ -83,8 +83,11 @@ SELECT is_counted(q, 'Rows Removed by Top-N'), is_counted(q, 'Files Skipped By T
 FROM format('SELECT id, name FROM @_groups LEFT JOIN names ON n = id ORDER BY id DESC LIMIT 5') q;
 SELECT verify_order('SELECT k FROM @_groups JOIN names ON n = id ORDER BY k LIMIT 150');
 SELECT verify('SELECT id FROM @_groups JOIN names ON n = id ORDER BY k FETCH FIRST 5 ROWS WITH TIES');
-SELECT verify_order($$SELECT ARRAY(SELECT id FROM @_groups JOIN names ON n = id WHERE id + n > g * 300 ORDER BY id LIMIT nullif(g % 4, 2))
-                      FROM generate_series(1, 15) g$$);
+SELECT verify_order($$SELECT ARRAY(SELECT id FROM @_groups JOIN names ON n = id WHERE n > g ORDER BY id LIMIT nullif(g % 4, 2))
+                      FROM generate_series(151, 2265, 151) g$$);
+-- The errors of those rows are not lost.
+SELECT verify('SELECT id, 1 / (id - 2400) FROM @_groups JOIN names ON n = id ORDER BY id LIMIT 2');
+SELECT verify('SELECT id FROM @_groups JOIN names ON n = id AND 1 / (id + n - 4800) < 5 ORDER BY id LIMIT 2');
 CREATE SEQUENCE calls;
 SELECT id FROM lake_groups JOIN names ON n = id ORDER BY id, nextval('calls') LIMIT 1;
 SELECT currval('calls');

@@ -97,6 +97,12 @@ is_noticeable(Node *node, void *arg)
 	}
 }
 
+bool
+sort_link_can_skip(List *exprs, Expr *key)
+{
+	return !is_noticeable((Node *) exprs, key);
+}
+
 static void
 link_scan(LakeScan *scan, Expr *key, const ScanTopN *order)
 {
@@ -118,7 +124,7 @@ sort_link_column(PlanState *node, AttrNumber column, const ScanTopN *order)
 	 * The key itself needs no check, because the scan skips rows only if it
 	 * is a column, with casts that cannot fail.
 	 */
-	if (is_noticeable((Node *) list_make2(node->plan->targetlist, node->plan->qual), key))
+	if (!sort_link_can_skip(list_make2(node->plan->targetlist, node->plan->qual), key))
 		return;
 	if (is_lake_scan(node))
 		link_scan(((ForeignScanState *) node)->fdw_state, key, order);

@@ -237,9 +237,9 @@ output_expr(const VectorNode *node, AttrNumber column)
 	return get_tle_by_resno(node->state.ss.ps.plan->targetlist, column)->expr;
 }
 
-/* Can the node omit a row without losing a side effect? */
+/* Does the node compute its quals and target list in batches? */
 static bool
-can_omit_rows(const VectorNode *node)
+is_vectorized(const VectorNode *node)
 {
 	List	   *exprs = list_make2(node->state.ss.ps.plan->targetlist, vector_node_quals(node));
 	Node	   *is_stable = vector_node_private(node, VECTOR_PRIVATE_STABLE_SUBPLANS);
@@ -256,8 +256,10 @@ link_probe_scans(PlanState *plan, AttrNumber column, const ScanTopN *order)
 	while ((node = vector_node_cast(plan)) != NULL)
 	{
 		const Var  *key = (const Var *) output_expr(node, column);
+		List	   *exprs = list_make2(plan->plan->targetlist,
+									   vector_node_plan(node)->custom_exprs);
 
-		if (!IsA(key, Var) || !can_omit_rows(node))
+		if (!IsA(key, Var) || !sort_link_can_skip(exprs, NULL))
 			return;
 		column = key->varattno;
 		if ((plan = join_node_probe_plan(node, column - 1)) == NULL)
@@ -279,7 +281,7 @@ sort_cutoff_link(const ScanTopN *order)
 	 * A worker does not see the Limit.  Its leader must link the same scans,
 	 * since that changes the order of their files.
 	 */
-	if (node == NULL || !can_omit_rows(node) ||
+	if (node == NULL || !is_vectorized(node) ||
 		!(order->is_limited || IsParallelWorker() ||
 		  node->state.ss.ps.state->es_plannedstmt->parallelModeNeeded))
 		return;
@@ -287,6 +289,9 @@ sort_cutoff_link(const ScanTopN *order)
 		exprs = lappend(exprs, output_expr(node, plan->sortColIdx[i]));
 	/* A subplan must not be run through two expression states. */
 	if (!vector_expr_is_supported((Node *) exprs, false))
+		return;
+	/* The quals and the first key are still computed for every row. */
+	if (!sort_link_can_skip(node->state.ss.ps.plan->targetlist, linitial(exprs)))
 		return;
 	self = create_cutoff(order->sort, node, exprs);
 	node->row_filter = &self->filter;
