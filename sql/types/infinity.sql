@@ -58,9 +58,16 @@ SELECT max(ts) FROM plain;
 
 -- Added files cannot bring later values either.
 CREATE FOREIGN TABLE added (d date, ts timestamp, list date[]) SERVER infinite OPTIONS (create_if_missing 'true');
-SELECT public.export_parquet('SELECT ' || value, 'infinite', :'here' || '/files/' || name || '/f.parquet')
-FROM (VALUES ('d', $$date '70000-01-02' AS d$$), ('ts', $$timestamp '70000-01-01 00:00:01' AS ts$$),
-  ('list', $$ARRAY[date '80000-01-01'] AS list$$), ('valid', $$date '69999-12-31' AS d$$)) v (name, value);
+CREATE FOREIGN TABLE late (d date, ts timestamp, list date[]) SERVER infinite OPTIONS (create_if_missing 'true');
+SELECT FROM lake.set_properties('late', '{"lakefdw.infinity": "false"}');
+SELECT format('SELECT FROM lake.set_properties(''late'', %L); INSERT INTO late (%s) VALUES (%L)',
+  jsonb_build_object('write.data.path', :'here' || '/written/' || name), col, value)
+FROM (VALUES ('d', 'd', '70000-01-02'), ('ts', 'ts', '70000-01-01 00:00:01'),
+  ('list', 'list', '{80000-01-01}'), ('valid', 'd', '69999-12-31')) v (name, col, value)
+\set ECHO none
+\gexec
+\set ECHO all
+\! cp -a "$LAKE_WORK/infinity/written" "$LAKE_WORK/infinity/files"
 SELECT FROM lake.add_files('added', :'here' || '/files/d');
 SELECT FROM lake.add_files('added', :'here' || '/files/ts');
 SELECT FROM lake.add_files('added', :'here' || '/files/list');

@@ -441,6 +441,13 @@ class HostedCatalog(Lifecycle, Entries, harness.LakeTest):
         self.empty_queue()
         self.assertEqual(self.objects(), [])
 
+    def test_unreadable_source_is_not_dropped(self):
+        self.insert(1)
+        self.db.run("SELECT lake.clone_table('t', 'copy')")
+        drop = f"DELETE FROM lake.iceberg_tables WHERE catalog_name = '{self.name}' AND table_name = 't'"
+        self.assertFails(drop, "2BP01")
+        self.assertFails(f"DROP USER MAPPING FOR PUBLIC SERVER {self.name}; {drop}", "55000", "could not check")
+
     def test_fixed_version_keeps_files(self):
         self.insert(1)
         location = self.db.value(f"SELECT metadata_location FROM lake.tables('{self.name}', '{self.name}')")
