@@ -12,6 +12,7 @@
 #include "utils/fmgrprotos.h"
 
 #include "pg/datum/numeric_build.h"
+#include "pg/util/compat.h"
 #include "pg/vector/agg/exact_sum.h"
 #include "pg/vector/agg/transition.h"
 #include "pg/vector/expr/decimal_rows.h"
