@@ -219,9 +219,11 @@ choose_manifest(SharedSnapshot *snapshot)
 static _Noreturn void
 reject(const char *location)
 {
-	lake_throw(LAKE_ERROR_DENIED,
-			   "file \"%s\" belongs to the source of the clone, but not to the cloned snapshot",
-			   location);
+	/* The usual cause is that DuckDB puts a delete file beside its data file. */
+	lake_throw_hint(LAKE_ERROR_DENIED,
+					"If a client's commit has failed, make the change in SQL, or repeat it after lake.rewrite_data_files() with the option rewrite-all.",
+					"file \"%s\" belongs to the source of the clone, but not to the cloned snapshot",
+					location);
 }
 
 void
