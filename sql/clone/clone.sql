@@ -12,10 +12,10 @@ CREATE SCHEMA clone;
 SET search_path = clone;
 SET lakefdw.default_server = clone;
 CREATE FUNCTION definition(rel regclass) RETURNS SETOF text LANGUAGE sql AS $$
-  SELECT (attname, format_type(atttypid, atttypmod), attcollation, attnotnull, attidentity,
+  (SELECT (attname, format_type(atttypid, atttypmod), attcollation, attnotnull, attidentity,
       attgenerated, pg_get_expr(adbin, rel), col_description(rel, attnum))::text
     FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = rel AND adnum = attnum
-    WHERE attrelid = rel AND attnum > 0 AND NOT attisdropped
+    WHERE attrelid = rel AND attnum > 0 AND NOT attisdropped ORDER BY attnum)
   UNION ALL SELECT (conname, pg_get_constraintdef(oid), obj_description(oid))::text
     FROM pg_constraint WHERE conrelid = rel AND contype = 'c'
   UNION ALL SELECT o FROM pg_foreign_table, unnest(ftoptions) o
