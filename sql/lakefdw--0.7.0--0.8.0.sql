@@ -284,6 +284,28 @@ ALTER EVENT TRIGGER "!lakefdw_schema_drop" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_schema_drop" IS
   'forgets the origin of a cloned schema when it or its source is dropped';
 
+CREATE SCHEMA lake_compat;
+COMMENT ON SCHEMA lake_compat IS
+  'put this before pg_catalog in search_path to let tools find lake tables';
+
+-- Only managed tables are added, because tools drop and recreate what they find here.
+CREATE VIEW lake_compat.pg_tables AS
+  SELECT schemaname, tablename, tableowner, tablespace, hasindexes, hasrules, hastriggers,
+    rowsecurity
+  FROM pg_catalog.pg_tables
+  UNION ALL
+  SELECT n.nspname, c.relname, pg_get_userbyid(c.relowner), NULL, false, c.relhasrules,
+    c.relhastriggers, false
+  FROM pg_catalog.pg_foreign_table f
+    JOIN pg_catalog.pg_class c ON c.oid = f.ftrelid
+    JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+    JOIN pg_catalog.pg_foreign_server s ON s.oid = f.ftserver
+    JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
+  WHERE CASE WHEN w.fdwhandler = 'lake.lakefdw_handler'::regproc THEN
+    (SELECT option_value::boolean FROM pg_options_to_table(f.ftoptions)
+     WHERE option_name = 'managed') END;
+COMMENT ON VIEW lake_compat.pg_tables IS 'pg_catalog.pg_tables with the managed lake tables';
+
 -- The updating role's default privileges must not apply.
 DO $$
 DECLARE
@@ -295,11 +317,13 @@ BEGIN
     WHERE pg_get_userbyid(a.grantee) <> current_user
   LOOP
     EXECUTE format('REVOKE ALL ON lake_private.dropped_tables, lake.dropped_tables, lake.clones,
-      lake.schema_origins, lake.snapshot_holds FROM %s', grantee);
+      lake.schema_origins, lake.snapshot_holds, lake_compat.pg_tables FROM %s', grantee);
+    EXECUTE format('REVOKE ALL ON SCHEMA lake_compat FROM %s', grantee);
   END LOOP;
 END
 $$;
-GRANT SELECT ON lake.dropped_tables, lake.clones TO PUBLIC;
+GRANT SELECT ON lake.dropped_tables, lake.clones, lake_compat.pg_tables TO PUBLIC;
+GRANT USAGE ON SCHEMA lake_compat TO PUBLIC;
 GRANT SELECT, INSERT ON lake.schema_origins, lake.snapshot_holds TO pg_database_owner;
 
 CREATE INDEX managed_tables_uuid ON lake_private.managed_tables (table_uuid COLLATE "C");
@@ -512,47 +536,3 @@ COMMENT ON FUNCTION lake.check_server(name, text) IS
   'reads from a server''s catalog and storage, and explains failures';
 
 DROP PROCEDURE lake_private.lakefdw_replace(regprocedure);
-
---
--- Compatibility with tools
---
-
-CREATE SCHEMA lake_compat;
-COMMENT ON SCHEMA lake_compat IS
-  'put this before pg_catalog in search_path to let tools find lake tables';
-
--- Only managed tables are added, because tools drop and recreate what they find here.
-CREATE VIEW lake_compat.pg_tables AS
-  SELECT schemaname, tablename, tableowner, tablespace, hasindexes, hasrules, hastriggers,
-    rowsecurity
-  FROM pg_catalog.pg_tables
-  UNION ALL
-  SELECT n.nspname, c.relname, pg_get_userbyid(c.relowner), NULL, false, c.relhasrules,
-    c.relhastriggers, false
-  FROM pg_catalog.pg_foreign_table f
-    JOIN pg_catalog.pg_class c ON c.oid = f.ftrelid
-    JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-    JOIN pg_catalog.pg_foreign_server s ON s.oid = f.ftserver
-    JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
-  WHERE CASE WHEN w.fdwhandler = 'lake.lakefdw_handler'::regproc THEN
-    (SELECT option_value::boolean FROM pg_options_to_table(f.ftoptions)
-     WHERE option_name = 'managed') END;
-COMMENT ON VIEW lake_compat.pg_tables IS 'pg_catalog.pg_tables with the managed lake tables';
-
--- Default privileges must not let a role create objects that hide those of pg_catalog.
-DO $$
-DECLARE
-  grantee pg_catalog.text;
-BEGIN
-  FOR grantee IN
-    SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
-    FROM pg_catalog.pg_default_acl d, aclexplode(d.defaclacl) a
-    WHERE pg_get_userbyid(a.grantee) <> current_user
-  LOOP
-    EXECUTE format('REVOKE ALL ON SCHEMA lake_compat FROM %s', grantee);
-    EXECUTE format('REVOKE ALL ON lake_compat.pg_tables FROM %s', grantee);
-  END LOOP;
-END
-$$;
-GRANT USAGE ON SCHEMA lake_compat TO PUBLIC;
-GRANT SELECT ON lake_compat.pg_tables TO PUBLIC;

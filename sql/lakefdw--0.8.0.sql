@@ -1594,6 +1594,32 @@ END
 $$;
 
 --
+-- Compatibility with tools
+--
+
+CREATE SCHEMA lake_compat;
+COMMENT ON SCHEMA lake_compat IS
+  'put this before pg_catalog in search_path to let tools find lake tables';
+
+-- Only managed tables are added, because tools drop and recreate what they find here.
+CREATE VIEW lake_compat.pg_tables AS
+  SELECT schemaname, tablename, tableowner, tablespace, hasindexes, hasrules, hastriggers,
+    rowsecurity
+  FROM pg_catalog.pg_tables
+  UNION ALL
+  SELECT n.nspname, c.relname, pg_get_userbyid(c.relowner), NULL, false, c.relhasrules,
+    c.relhastriggers, false
+  FROM pg_catalog.pg_foreign_table f
+    JOIN pg_catalog.pg_class c ON c.oid = f.ftrelid
+    JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+    JOIN pg_catalog.pg_foreign_server s ON s.oid = f.ftserver
+    JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
+  WHERE CASE WHEN w.fdwhandler = 'lake.lakefdw_handler'::regproc THEN
+    (SELECT option_value::boolean FROM pg_options_to_table(f.ftoptions)
+     WHERE option_name = 'managed') END;
+COMMENT ON VIEW lake_compat.pg_tables IS 'pg_catalog.pg_tables with the managed lake tables';
+
+--
 -- Privileges on tables and views
 --
 
@@ -1652,14 +1678,15 @@ BEGIN
     FROM pg_catalog.pg_default_acl d, aclexplode(d.defaclacl) a
     WHERE pg_get_userbyid(a.grantee) <> current_user
   LOOP
-    EXECUTE format('REVOKE ALL ON SCHEMA lake_private FROM %s', grantee);
+    EXECUTE format('REVOKE ALL ON SCHEMA lake_private, lake_compat FROM %s', grantee);
     EXECUTE format('REVOKE ALL ON ALL TABLES IN SCHEMA lake_private FROM %s', grantee);
   END LOOP;
 END
 $$;
 
 GRANT SELECT ON lake.maintenance_log, lake.stat_commits, lake.stat_io, lake.stat_progress,
-  lake.table_list, lake.mirrors, lake.dropped_tables, lake.clones TO PUBLIC;
+  lake.table_list, lake.mirrors, lake.dropped_tables, lake.clones, lake_compat.pg_tables TO PUBLIC;
+GRANT USAGE ON SCHEMA lake_compat TO PUBLIC;
 
 -- For pg_dump by the owner of the database.  Its restore must also add the row
 -- that identifies the result as a copy.
@@ -1794,47 +1821,3 @@ COMMENT ON ACCESS METHOD iceberg IS 'creates a lakefdw foreign table and its Ice
 
 CREATE ACCESS METHOD delta TYPE TABLE HANDLER lake.lakefdw_table_handler;
 COMMENT ON ACCESS METHOD delta IS 'creates a lakefdw foreign table and its Delta table';
-
---
--- Compatibility with tools
---
-
-CREATE SCHEMA lake_compat;
-COMMENT ON SCHEMA lake_compat IS
-  'put this before pg_catalog in search_path to let tools find lake tables';
-
--- Only managed tables are added, because tools drop and recreate what they find here.
-CREATE VIEW lake_compat.pg_tables AS
-  SELECT schemaname, tablename, tableowner, tablespace, hasindexes, hasrules, hastriggers,
-    rowsecurity
-  FROM pg_catalog.pg_tables
-  UNION ALL
-  SELECT n.nspname, c.relname, pg_get_userbyid(c.relowner), NULL, false, c.relhasrules,
-    c.relhastriggers, false
-  FROM pg_catalog.pg_foreign_table f
-    JOIN pg_catalog.pg_class c ON c.oid = f.ftrelid
-    JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-    JOIN pg_catalog.pg_foreign_server s ON s.oid = f.ftserver
-    JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
-  WHERE CASE WHEN w.fdwhandler = 'lake.lakefdw_handler'::regproc THEN
-    (SELECT option_value::boolean FROM pg_options_to_table(f.ftoptions)
-     WHERE option_name = 'managed') END;
-COMMENT ON VIEW lake_compat.pg_tables IS 'pg_catalog.pg_tables with the managed lake tables';
-
--- Default privileges must not let a role create objects that hide those of pg_catalog.
-DO $$
-DECLARE
-  grantee pg_catalog.text;
-BEGIN
-  FOR grantee IN
-    SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
-    FROM pg_catalog.pg_default_acl d, aclexplode(d.defaclacl) a
-    WHERE pg_get_userbyid(a.grantee) <> current_user
-  LOOP
-    EXECUTE format('REVOKE ALL ON SCHEMA lake_compat FROM %s', grantee);
-    EXECUTE format('REVOKE ALL ON lake_compat.pg_tables FROM %s', grantee);
-  END LOOP;
-END
-$$;
-GRANT USAGE ON SCHEMA lake_compat TO PUBLIC;
-GRANT SELECT ON lake_compat.pg_tables TO PUBLIC;
