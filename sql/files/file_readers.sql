@@ -130,6 +130,12 @@ FROM unnest(ARRAY['{"data": [{"Id": 1}]} {}', '{"x": 1} {"id": 2} {"Id": 3, "id"
   unnest(ARRAY[$$CREATE TABLE t ("Id" int); COPY t FROM 'file://%s' (format 'json')$$,
     $$CREATE FOREIGN TABLE t ("Id" int) SERVER file_readers OPTIONS (location %L, format 'json')$$]) command;
 
+-- A misspelled column gets a warning.  One that is only missing, or in a directory, does not.
+CALL put('spelling/day=1/a.csv', E'id,amount\n1,2\n');
+SELECT outcome(format($$CREATE FOREIGN TABLE t (%s) SERVER file_readers OPTIONS (location %L, format 'csv')$$,
+  columns, here('spelling')))
+FROM unnest(ARRAY['id int, amuont int', 'id int, amount int, extra int', 'id int, day int']) columns;
+
 -- Late values and keys
 RESET min_parallel_table_scan_size;
 CALL put('json/a', '{"s": 12}', $$(yes '{"s": "12"}' | head -33000; cat)$$);

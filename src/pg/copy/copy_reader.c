@@ -12,6 +12,7 @@
 #include "pg/config/option_value.h"
 #include "pg/copy/copy_parquet.h"
 #include "pg/copy/copy_reader.h"
+#include "pg/csv_json/column_names.h"
 #include "pg/csv_json/fast_input.h"
 #include "pg/csv_json/fast_line.h"
 #include "pg/csv_json/inferred_type.h"
@@ -351,18 +352,14 @@ copy_reader_map_fields(CopyReader *reader, const CopyChunk *chunk, FieldMap *map
 	return map->is_known;
 }
 
-/* A header that spells a name differently must not lose the column's values silently. */
+/* One warning is enough for any number of files. */
 static void
 warn_of_unmatched(CopyReader *reader)
 {
 	if (reader->text->unmatched == NULL || reader->has_warned)
 		return;
 	reader->has_warned = true;
-	ereport(WARNING,
-			errmsg("column \"%s\" is null for files whose header lacks it",
-		reader->text->unmatched),
-			errdetail("The header has other columns, which are not loaded."),
-			errhint("To match columns by position, set header to false and skip to 1."));
+	column_names_warn_unmatched(reader->text->unmatched);
 }
 
 /* Applies FORCE_NULL and FORCE_NOT_NULL to the input for an attribute. */

@@ -103,3 +103,12 @@ column_names_match(char *const *columns, int column_count, char *const *fields, 
 	pfree(remaining);
 	return positions;
 }
+
+void
+column_names_warn_unmatched(const char *column)
+{
+	ereport(WARNING,
+			errmsg("column \"%s\" is null for files whose header lacks it", column),
+			errdetail("The header has other columns, which are not loaded."),
+			errhint("To match columns by position, set header to false and skip to 1."));
+}

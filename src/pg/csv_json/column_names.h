@@ -20,4 +20,10 @@ extern const char *column_names_original(const char *name);
 extern int *column_names_match(char *const *columns, int column_count, char *const *fields,
 							   int field_count);
 
+/*
+ * Warns of a column that has no field, in a header with a field that has no column.  If the two
+ * only differ in spelling, the values would otherwise be lost silently.
+ */
+extern void column_names_warn_unmatched(const char *column);
+
 #endif							/* LAKE_COLUMN_NAMES_H */

@@ -82,6 +82,32 @@ add_directories(StringInfo sql, const TextTable *table, const TextLayout *layout
 	add_option(sql, table, "directory_columns", names->data);
 }
 
+/* Warns of a misspelled column once, when the table is created, rather than in every query. */
+static void
+check_declared_columns(const TextTable *table, const TextLayout *layout)
+{
+	char	  **keys = palloc_array(char *, table->column_count);
+	char	  **fields = palloc_array(char *, layout->column_count);
+	const char *missing = NULL;
+	int			matched = 0;
+	int		   *positions;
+
+	for (int i = 0; i < table->column_count; i++)
+		keys[i] = table->columns[i].key;
+	for (int i = 0; i < layout->column_count; i++)
+		fields[i] = pstrdup(layout->columns[i].key);
+	positions = column_names_match(keys, table->column_count, fields, layout->column_count);
+	for (int i = 0; i < table->column_count; i++)
+	{
+		if (positions[i] >= 0)
+			matched++;
+		else if (missing == NULL && table->columns[i].source == SOURCE_CONTENTS)
+			missing = keys[i];
+	}
+	if (missing != NULL && matched < layout->column_count)
+		column_names_warn_unmatched(missing);
+}
+
 char *
 text_detect(const LakeTable *lake_table, ObjectStore *store, int sample_size, bool adds_columns)
 {
@@ -103,6 +129,8 @@ text_detect(const LakeTable *lake_table, ObjectStore *store, int sample_size, bo
 	add_option(sql, table, "skip", options_find_local(layout->options, "skip"));
 	if (adds_columns)
 		text_layout_advise(layout);
+	else if (layout->has_header)
+		check_declared_columns(table, layout);
 	for (int i = 0; adds_columns && i < layout->column_count; i++)
 		add_column(sql, &layout->columns[i], true);
 	add_directories(sql, table, layout, adds_columns);
