@@ -556,7 +556,7 @@ check_overlooked_table(const CreateTableAsStmt *statement)
 		into->accessMethod != NULL || is_temporary(into->rel))
 		return;
 	relid = get_relname_relid(into->rel->relname, RangeVarGetCreationNamespace(into->rel));
-	if (!OidIsValid(relid) || !is_lake_foreign_table(relid) ||
+	if (!OidIsValid(relid) || !is_lake_foreign_table(relid) || !extension_is_current() ||
 		get_rel_namespace(RelnameGetRelid("pg_tables")) != PG_CATALOG_NAMESPACE)
 		return;
 	options_get_table(relid, &options);
