@@ -97,6 +97,29 @@ SELECT readers('parquet', 'n numeric(20,1)');
 CALL export('parquet/d', 'SELECT 4 AS xmin, ARRAY[1] AS n');
 SELECT readers('parquet', 'xmin_1 int, n text');
 
+-- Names that differ in case are one column, unless a file or a path has both.
+CREATE TYPE upper_fee AS ("Fee" int);
+CREATE TYPE lower_fee AS (fee int);
+CALL export('case_parquet/1/day=1/a', 'SELECT 1 AS fee, ROW(1)::lower_fee AS s, 1 AS x, 10 AS "X"');
+CALL export('case_parquet/2/Day=2/a', 'SELECT 2 AS "Fee", ROW(2)::upper_fee AS s, 20 AS "X"');
+SELECT readers('case_parquet', 'fee int, s jsonb, x int, "X" int, day bigint');
+CALL export('case_parquet/3/a', 'SELECT 3 AS "FEE", 4 AS "Fee"');
+SELECT DISTINCT substring(r, 'field "\w+"'), r ~ 'is ambiguous' FROM readers('case_parquet', 'fee int') r;
+CALL put('case/1/day=1/m=1/M=2/a', E'a\n1\n');
+CALL put('case/2/Day=2/m=3/M=4/a', E'a\n2\n');
+SELECT readers('case', 'a bigint, day bigint, m bigint, "M" bigint', '', ', header');
+
+-- Repeated and long names keep their values if the headers differ.  An abbreviation must be unique.
+CALL put('repeated/a', E'v,v,v\n1,2,3\n');
+CALL put('repeated/b', E'n,v,v,v\n0,1,2,3\n');
+SELECT readers('repeated', columns, '', ', header')
+FROM unnest(ARRAY['v bigint, v__2 bigint, v__3 bigint, n bigint', 'v int, v_3 int']) columns;
+SELECT repeat('q', 63) AS q \gset
+CALL put('survey/a', format(E'%s speed\n20\n', :'q'));
+SELECT readers('survey', :'q' || ' bigint', '', ', header');
+CALL put('survey/b', format(E'%s price,%1$s speed\n10,20\n', :'q'));
+SELECT readers('survey', :'q' || ' bigint', '', ', header');
+
 -- The second of three files is not sampled.  Only the columns that would lose values fail.
 CREATE TYPE narrow AS (a int);
 CREATE TYPE wide AS (a int, b int);

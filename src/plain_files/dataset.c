@@ -15,6 +15,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "compute/hive_partition.h"
 #include "parquet/read/footer.h"
 #include "plain_files/committed_files.h"
@@ -240,6 +241,49 @@ read_partitions(LakeArena *arena, LakeArena *scratch, Dataset *dataset)
 	}
 }
 
+/* Moves the values of a partition field to another one, unless a file has values for both. */
+static bool
+combine_partitions(Dataset *dataset, int to, int from)
+{
+	LakePartitionSpec *spec = &dataset->spec;
+	size_t		later = (size_t) (spec->field_count - from - 1);
+
+	lake_check_interrupts();
+	for (int i = 0; i < dataset->task_count; i++)
+	{
+		if (!dataset->tasks[i].partition[to].is_null && !dataset->tasks[i].partition[from].is_null)
+			return false;
+	}
+	for (int i = 0; i < dataset->task_count; i++)
+	{
+		LakeValue  *values = (LakeValue *) dataset->tasks[i].partition;
+
+		if (values[to].is_null)
+			values[to] = values[from];
+		memmove(&values[from], &values[from + 1], later * sizeof *values);
+	}
+	memmove(&spec->fields[from], &spec->fields[from + 1], later * sizeof *spec->fields);
+	spec->field_count--;
+	return true;
+}
+
+/* Like the fields of files, keys that differ only in case are one, unless a path has both. */
+static void
+combine_spellings(Dataset *dataset)
+{
+	const PartitionField *fields = dataset->spec.fields;
+
+	for (int from = dataset->spec.field_count - 1; from > 0; from--)
+	{
+		for (int to = 0; to < from; to++)
+		{
+			if (text_equal_ignore_case(fields[to].name, fields[from].name) &&
+				combine_partitions(dataset, to, from))
+				break;
+		}
+	}
+}
+
 /* Are a partition field's values of this type?  "007" does not count as a number. */
 static bool
 has_type(LakeArena *scratch, const Dataset *dataset, int index, const LakeType *type)
@@ -318,6 +362,7 @@ dataset_begin(LakeArena *arena, Dataset *dataset, const TableHandle *handle)
 	read_file_list(arena, dataset, handle->metadata);
 	table->source_file = dataset->tasks[0].path;
 	read_partitions(arena, scratch, dataset);
+	combine_spellings(dataset);
 	lake_arena_destroy(scratch);
 }
 
@@ -335,6 +380,7 @@ dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	dataset->has_mixed_types = inference.has_mixed_types;
 	mapping = name_mapping_create(arena, inference.row.fields, inference.row.field_count);
 	mapping->overrides_ids = mapping->is_inferred = true;
+	name_mapping_ignore_case(mapping);
 	dataset->table.name_mapping = mapping;
 	dataset_finish(dataset, inference.last_id);
 	return &dataset->table;

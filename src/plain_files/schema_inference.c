@@ -88,30 +88,59 @@ add_field(SchemaInference *inference, LakeType *parent, const char *name)
 
 static void merge_field(const FileMerge *merge, LakeField *field, const ParquetField *source);
 
+/* Indexes the names of a file's fields, in the scratch arena. */
+static void
+index_sources(const FileMerge *merge, BytesMap *names, const ParquetField *const *sources,
+			  int count)
+{
+	bytes_map_init(names, merge->scratch);
+	for (int i = 0; i < count; i++)
+	{
+		if (bytes_map_find(names, text_as_bytes(sources[i]->name)) != NULL)
+			lake_throw(LAKE_ERROR_INVALID, "file \"%s\" has more than one column named \"%s\"",
+					   merge->location, sources[i]->name);
+		bytes_map_add(names, text_as_bytes(sources[i]->name), names);
+	}
+}
+
+static LakeBytes
+folded_name(const FileMerge *merge, const char *name)
+{
+	return text_as_bytes(text_to_lower(merge->scratch, name));
+}
+
+/*
+ * Names that differ only in case are one field, unless a file has both.  As two fields, each would
+ * be null in the files that have the other.
+ */
 static void
 merge_struct(const FileMerge *merge, LakeType *type, const ParquetField *const *sources, int count)
 {
-	BytesMap	known;
-	BytesMap	seen;
+	BytesMap	in_file;
+	BytesMap	exact;
+	BytesMap	others;
 
 	type->fields = lake_realloc(merge->inference->arena, type->fields,
 								(size_t) type->field_count * sizeof *type->fields,
 								(size_t) (type->field_count + count + 1) * sizeof *type->fields);
-	bytes_map_init(&known, merge->scratch);
-	bytes_map_init(&seen, merge->scratch);
-	for (int i = 0; i < type->field_count; i++)
-		bytes_map_add(&known, text_as_bytes(type->fields[i].name), &type->fields[i]);
+	index_sources(merge, &in_file, sources, count);
+	bytes_map_init(&exact, merge->scratch);
+	bytes_map_init(&others, merge->scratch);
+	for (LakeField *field = type->fields; field < type->fields + type->field_count; field++)
+	{
+		if (bytes_map_find(&in_file, text_as_bytes(field->name)) != NULL)
+			bytes_map_add(&exact, text_as_bytes(field->name), field);
+		else if (bytes_map_find(&others, folded_name(merge, field->name)) == NULL)
+			bytes_map_add(&others, folded_name(merge, field->name), field);
+	}
 	for (int i = 0; i < count; i++)
 	{
-		LakeBytes	name = text_as_bytes(sources[i]->name);
-		LakeField  *field = bytes_map_find(&known, name);
+		LakeField  *field = bytes_map_find(&exact, text_as_bytes(sources[i]->name));
 
-		if (bytes_map_find(&seen, name) != NULL)
-			lake_throw(LAKE_ERROR_INVALID, "file \"%s\" has more than one column named \"%s\"",
-					   merge->location, sources[i]->name);
+		if (field == NULL)
+			field = bytes_map_find(&others, folded_name(merge, sources[i]->name));
 		if (field == NULL)
 			field = add_field(merge->inference, type, sources[i]->name);
-		bytes_map_add(&seen, name, field);
 		merge_field(merge, field, sources[i]);
 	}
 }

@@ -103,6 +103,26 @@ file_schema_is_cached(LakeArena *holder, const InputFile *file)
 								footer_kind) != NULL;
 }
 
+/* Rejects a field that matches only in another case, if either side has a second such name. */
+static void
+check_spelling(const FileSchema *schema, const NameMapping *level, const char *name,
+			   const ParquetField *const *siblings, int count)
+{
+	int			spellings = 0;
+
+	if (name_mapping_find(level, name) != NULL)
+		return;
+	lake_check_interrupts();
+	for (int i = 0; i < count; i++)
+		spellings += text_equal_ignore_case(siblings[i]->name, name);
+	for (int i = 0; i < level->count; i++)
+		spellings += text_equal_ignore_case(level->names[i].name, name);
+	if (spellings > 2)
+		lake_throw_hint(LAKE_ERROR_INVALID,
+						"Several names differ only in case.  Read this file separately.",
+						"field \"%s\" of file \"%s\" is ambiguous", name, schema->file->location);
+}
+
 /*
  * Rejects a field that is missing from a schema inferred from other files, since
  * its values would silently be left out.  PARQUET_MAX_NESTING bounds the recursion.
@@ -111,7 +131,7 @@ static void
 check_inferred(const FileSchema *schema, const NameMapping *level, const char *name,
 			   const ParquetField *field)
 {
-	const MappedName *mapped = name_mapping_find(level, name);
+	const MappedName *mapped = name_mapping_match(level, name, -1);
 
 	if (mapped == NULL)
 		lake_throw_hint(LAKE_ERROR_INVALID, "Increase the table option sample_files.",
@@ -120,26 +140,36 @@ check_inferred(const FileSchema *schema, const NameMapping *level, const char *n
 	if (mapped->is_opaque || field->logical == PARQUET_LOGICAL_VARIANT)
 		return;
 	for (int i = 0; i < field->child_count; i++)
-		check_inferred(schema, mapped->children,
-					   field->shape == PARQUET_STRUCT ? field->children[i]->name :
-					   field->shape == PARQUET_LIST ? "element" : i == 0 ? "key" : "value",
-					   field->children[i]);
+	{
+		const char *child = field->shape == PARQUET_STRUCT ? field->children[i]->name :
+			field->shape == PARQUET_LIST ? "element" : i == 0 ? "key" : "value";
+
+		check_inferred(schema, mapped->children, child, field->children[i]);
+		check_spelling(schema, mapped->children, child,
+					   (const ParquetField *const *) field->children, field->child_count);
+	}
+}
+
+static void
+check_top_level(const FileSchema *schema, const ParquetField *field)
+{
+	check_inferred(schema, schema->mapping, field->name, field);
+	check_spelling(schema, schema->mapping, field->name, schema->fields, schema->field_count);
 }
 
 /*
- * Checks the fields that could belong to a requested column.  These include one that spells the
- * name in another case, or has the name of a partition directory.
+ * Checks the fields that could belong to a requested column.  These include one that has the name
+ * of a partition directory.
  */
 static void
 check_requested(const FileSchema *schema, const LakeField *column, int position)
 {
 	if (position >= 0)
-		check_inferred(schema, schema->mapping, schema->fields[position]->name,
-					   schema->fields[position]);
+		check_top_level(schema, schema->fields[position]);
 	for (int i = 0; position < 0 && i < schema->field_count; i++)
 	{
 		if (text_equal_ignore_case(schema->fields[i]->name, column->name))
-			check_inferred(schema, schema->mapping, schema->fields[i]->name, schema->fields[i]);
+			check_top_level(schema, schema->fields[i]);
 	}
 }
 

@@ -97,9 +97,10 @@ static const LakeField *
 field_for_column(const LakeField *field, Form_pg_attribute attribute)
 {
 	static const LakeType string_type = {.kind = LAKE_STRING};
+	TYPCATEGORY category = TypeCategory(attribute->atttypid);
 	LakeField  *copy;
 
-	if (!field->is_untyped || TypeCategory(attribute->atttypid) != TYPCATEGORY_STRING)
+	if (!field->is_untyped || (category != TYPCATEGORY_STRING && category != TYPCATEGORY_ENUM))
 		return field;
 	copy = palloc(sizeof *copy);
 	*copy = *field;

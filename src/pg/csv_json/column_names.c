@@ -13,30 +13,70 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
-char	  **
-column_names_choose(char *const *fields, int count)
-{
-	char	  **names;
-	BytesMap	taken;
+/* Separates a repeated field's name from the number of its occurrence. */
+#define REPEAT_MARK "__"
 
+static char **
+allocate_names(int count)
+{
 	if (count > MaxHeapAttributeNumber)
 		ereport(ERROR,
 				errcode(ERRCODE_TOO_MANY_COLUMNS),
 				errmsg("files can have at most %d columns", MaxHeapAttributeNumber));
-	names = palloc_array(char *, count);
+	return palloc_array(char *, count);
+}
+
+static char *
+name_or_position(const char *field, int index)
+{
+	return field == NULL || field[0] == '\0' ? psprintf("column%d", index + 1) : pstrdup(field);
+}
+
+/* Returns how many bytes of a name leave room for a number in an identifier. */
+static int
+stem_length(const char *name)
+{
+	return pg_mbcliplen(name, strlen(name), NAMEDATALEN - sizeof "_9999");
+}
+
+char	  **
+column_names_of_header(char *const *fields, int count)
+{
+	char	  **keys = allocate_names(count);
+	int		   *occurrences = palloc0_array(int, count);
+	BytesMap	taken;
+
 	bytes_map_init(&taken, lake_current_arena());
 	for (int i = 0; i < count; i++)
 	{
-		const char *stem = fields[i] == NULL || fields[i][0] == '\0' ?
-			psprintf("column%d", i + 1) : fields[i];
+		int		   *earlier;
+
+		CHECK_FOR_INTERRUPTS();
+		keys[i] = name_or_position(fields[i], i);
+		while ((earlier = bytes_map_find(&taken, text_as_bytes(keys[i]))) != NULL)
+			keys[i] = psprintf("%s" REPEAT_MARK "%d", keys[i], ++*earlier);
+		occurrences[i] = 1;
+		bytes_map_add(&taken, text_as_bytes(keys[i]), &occurrences[i]);
+	}
+	return keys;
+}
+
+char	  **
+column_names_choose(char *const *fields, int count)
+{
+	char	  **names = allocate_names(count);
+	BytesMap	taken;
+
+	bytes_map_init(&taken, lake_current_arena());
+	for (int i = 0; i < count; i++)
+	{
+		char	   *stem = name_or_position(fields[i], i);
 		int			len = strlen(stem);
 
-		names[i] = len < NAMEDATALEN ?
-			pstrdup(stem) : downcase_truncate_identifier(stem, len, false);
+		names[i] = len < NAMEDATALEN ? stem : downcase_truncate_identifier(stem, len, false);
 		for (int n = i + 1; bytes_map_find(&taken, text_as_bytes(names[i])) != NULL ||
 			 SystemAttributeByName(names[i]) != NULL; n++)
-			names[i] = psprintf("%.*s_%d",
-								pg_mbcliplen(stem, len, NAMEDATALEN - sizeof "_9999"), stem, n);
+			names[i] = psprintf("%.*s_%d", stem_length(stem), stem, n);
 		bytes_map_add(&taken, text_as_bytes(names[i]), names[i]);
 	}
 	return names;
@@ -101,6 +141,67 @@ column_names_match(char *const *columns, int column_count, char *const *fields, 
 			remaining[positions[i]] = NULL;
 	}
 	pfree(remaining);
+	return positions;
+}
+
+/* Is a column's name the truncation of a key that is too long for an identifier? */
+static bool
+is_truncation(const char *column, const char *key)
+{
+	int			len = strlen(column);
+
+	return strnlen(key, NAMEDATALEN) == NAMEDATALEN &&
+		len == pg_mbcliplen(key, NAMEDATALEN, NAMEDATALEN - 1) &&
+		pg_strncasecmp(column, key, len) == 0;
+}
+
+/* Could a name such as v_3 have been made for a long or repeated key, from its position? */
+static bool
+is_numbered(const char *column, const char *key)
+{
+	const char *suffix = strrchr(column, '_');
+
+	if (suffix == NULL || !isdigit((unsigned char) suffix[1]) || strlen(column) >= NAMEDATALEN ||
+		pg_strncasecmp(column, key, suffix - column) != 0)
+		return false;
+	return strcmp(key + (suffix - column), REPEAT_MARK "2") == 0 ||
+		(strlen(key) >= NAMEDATALEN && suffix - column == stem_length(key));
+}
+
+/* Returns the index of the key that a column's name abbreviates, or -1. */
+static int
+find_abbreviated(const char *column, char *const *keys, int count)
+{
+	int			found = -1;
+
+	for (int i = 0; i < count; i++)
+	{
+		bool		matches = is_truncation(column, keys[i]);
+
+		/* A guess would move values to another column if the headers differ. */
+		CHECK_FOR_INTERRUPTS();
+		if (matches ? found >= 0 : is_numbered(column, keys[i]))
+			ereport(ERROR,
+					errcode(ERRCODE_AMBIGUOUS_COLUMN),
+					errmsg("column \"%s\" could refer to several fields of the header", column),
+					errdetail("One of them is \"%s\".", keys[i]),
+					errhint("To match columns by position, set header to false and skip to 1.  A foreign table can also use the column option column_name."));
+		if (matches)
+			found = i;
+	}
+	return found;
+}
+
+int *
+column_names_match_header(char *const *columns, int column_count, char *const *keys, int key_count)
+{
+	int		   *positions = column_names_match(columns, column_count, keys, key_count);
+
+	for (int i = 0; i < column_count; i++)
+	{
+		if (positions[i] < 0)
+			positions[i] = find_abbreviated(columns[i], keys, key_count);
+	}
 	return positions;
 }
 

@@ -6,6 +6,12 @@
 #ifndef LAKE_COLUMN_NAMES_H
 #define LAKE_COLUMN_NAMES_H
 
+/*
+ * Returns distinct keys for the count fields of a CSV header, which may be NULL.  A key is the
+ * whole name, and "v__2" for the second "v", so that it means the same in every file.
+ */
+extern char **column_names_of_header(char *const *fields, int count);
+
 /* Returns distinct, valid column names for count fields, which may be NULL. */
 extern char **column_names_choose(char *const *fields, int count);
 
@@ -19,6 +25,10 @@ extern const char *column_names_original(const char *name);
  */
 extern int *column_names_match(char *const *columns, int column_count, char *const *fields,
 							   int field_count);
+
+/* Likewise for the keys of a header.  A long key also matches its truncation, if that is unique. */
+extern int *column_names_match_header(char *const *columns, int column_count, char *const *keys,
+									  int key_count);
 
 /*
  * Warns of a column that has no field, in a header with a field that has no column.  If the two

@@ -96,7 +96,7 @@ check_declared_columns(const TextTable *table, const TextLayout *layout)
 		keys[i] = table->columns[i].key;
 	for (int i = 0; i < layout->column_count; i++)
 		fields[i] = pstrdup(layout->columns[i].key);
-	positions = column_names_match(keys, table->column_count, fields, layout->column_count);
+	positions = column_names_match_header(keys, table->column_count, fields, layout->column_count);
 	for (int i = 0; i < table->column_count; i++)
 	{
 		if (positions[i] >= 0)

@@ -85,7 +85,7 @@ static int *
 add_header(TextSample *sample, const TextFile *file)
 {
 	int			known = sample->count;
-	char	  **names = column_names_choose(file->fields, file->field_count);
+	char	  **names = column_names_of_header(file->fields, file->field_count);
 	int		   *columns = column_names_match(names, file->field_count, sample->keys, known);
 
 	for (int i = 0; i < file->field_count; i++)
@@ -175,7 +175,7 @@ make_layout(const TextSample *sample)
 	{
 		TextColumn *column = &layout->columns[i];
 
-		*column = (TextColumn) {names[i], sample->is_json ? sample->keys[i] : names[i],
+		*column = (TextColumn) {names[i], sample->keys[i] != NULL ? sample->keys[i] : names[i],
 								JSONBOID, -1, sample->columns[i].evidence};
 		if (!sample->columns[i].needs_jsonb)
 			column->type = inferred_type_choose(&sample->columns[i].evidence, &column->typmod);

@@ -142,8 +142,8 @@ static void
 map_by_name(TextRows *rows)
 {
 	int			width = rows->file->field_count;
-	char	  **names = column_names_choose(rows->file->fields, width);
-	int		   *positions = column_names_match(rows->keys, rows->count, names, width);
+	char	  **names = column_names_of_header(rows->file->fields, width);
+	int		   *positions = column_names_match_header(rows->keys, rows->count, names, width);
 	const char *missing = NULL;
 	int			matched = 0;
 

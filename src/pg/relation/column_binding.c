@@ -25,6 +25,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
+#include "table/name_mapping.h"
 
 #define ESCAPE_PREFIX "lakefdw"
 
@@ -190,10 +191,11 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 				   scope->relation_name, name_from_lake(match.wanted)),
 			scope->ids != FIELD_IDS_STALE || scope->table->format->binds_by_name ? 0 :
 			errdetail("The lake table was replaced, so columns are matched by name."),
-			match.best == NULL ?
-			errhint("Use lake.sync_schema() with drop_columns => true to update the foreign table.") :
-			errhint("Perhaps you meant the lake column \"%s\".",
-					name_from_lake(match.best)));
+			match.best != NULL ?
+			errhint("Perhaps you meant the lake column \"%s\".", name_from_lake(match.best)) :
+			scope->table->name_mapping != NULL && scope->table->name_mapping->is_inferred ?
+			errhint("If only some files have the column, increase the table option sample_files.") :
+			errhint("Use lake.sync_schema() with drop_columns => true to update the foreign table."));
 }
 
 /*
