@@ -548,7 +548,14 @@ class Generator(Expressions):
         return [f"first: {line}" for line in (
             "BEGIN", *(f"SET LOCAL {setting}" for setting in settings), *["TRUNCATE loaded"] * self.chance(0.7),
             f"INSERT INTO loaded SELECT {columns} FROM {sql} {join} WHERE {alias}.id % {self.pick(2, 3, 50)} <> 1",
+            *self.split_export() * (not self.large),
             self.pick("COMMIT", "COMMIT", "ROLLBACK"), "TABLE loaded")]
+
+    def split_export(self):
+        """Reloads some rows, from directories.  There must be a row, or else there is no file."""
+        column = self.pick(*"i2 wide8 n12 f8 s ch d ts tz b u e absent".split())
+        return ["DELETE FROM loaded WHERE id > 200", "INSERT INTO loaded (id) VALUES (0)",
+                f"CALL copy_split_rows('loaded', '{self.pick('parquet', 'csv, HEADER')}', '{column}')"]
 
     def large_loads(self):
         """An INSERT and a COPY that use workers whatever the seed."""

@@ -112,3 +112,21 @@ BEGIN
 	EXECUTE format('COPY (TABLE %s) TO %L (FORMAT %s)', target, path, file_format);
 	EXECUTE format('COPY %s FROM %L (FORMAT %s)', target, path, file_format);
 END $$;
+
+-- Doubles the rows of a table through an export that is split by one column.  The load lists the
+-- columns in the opposite order, so it must match them by name.
+CREATE PROCEDURE copy_split_rows(target regclass, file_format text, directory_column text)
+LANGUAGE plpgsql SET differential.directory FROM CURRENT AS $$
+DECLARE
+	url text = format('file://%s/hosted/copied/%s', current_setting('differential.directory'), gen_random_uuid());
+	columns text = string_agg(quote_ident(attname), ', ' ORDER BY attnum DESC)
+		FROM pg_attribute WHERE attrelid = target AND attnum > 0 AND NOT attisdropped;
+BEGIN
+	IF current_database() = 'heap' THEN
+		EXECUTE format('INSERT INTO %1$s TABLE %1$s', target);
+		RETURN;
+	END IF;
+	EXECUTE format('COPY %s TO %L (FORMAT %s, PARTITION_BY (%I), FILE_SIZE_BYTES %L)',
+		target, url, file_format, directory_column, '64kB');
+	EXECUTE format('COPY %s (%s) FROM %L (FORMAT %s)', target, columns, url, file_format);
+END $$;

@@ -160,9 +160,12 @@ END $$;
 CREATE PROCEDURE upgrade_table(name text) LANGUAGE plpgsql AS $$
 DECLARE
 	old_file text := metadata_location FROM lake.iceberg_tables WHERE table_name = name;
-	new_file text := replace(old_file, '.metadata.json', '3.metadata.json');
-	metadata jsonb := pg_read_file(old_file);
+	new_file text := regexp_replace(old_file, '(\.gz)?\.metadata\.json', '3.metadata.json');
+	scratch text := old_file || '.plain';
+	metadata jsonb;
 BEGIN
+	EXECUTE format('COPY (SELECT WHERE false) TO PROGRAM %L', format('zcat -f %s >%s', old_file, scratch));
+	metadata = pg_read_file(scratch);
 	IF metadata->>'format-version' = '2' THEN
 		UPDATE lake.iceberg_tables SET metadata_location = new_file WHERE table_name = name;
 		EXECUTE format('COPY (SELECT %L) TO %L (FORMAT csv, QUOTE %L, DELIMITER %L)',
