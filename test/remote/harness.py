@@ -58,8 +58,8 @@ def server_sql(name, options):
 
 
 def vending_server_sql(name, options):
-    """Only the owner has a user mapping.  MinIO ignores the role's ARN."""
-    options = options | {"vend_role_arn": "arn:aws:iam::123456789012:role/lake"}
+    """Only the owner has a user mapping.  The role is Ceph's, and MinIO ignores it."""
+    options = options | {"vend_role_arn": "arn:aws:iam:::role/lake"}
     return server_sql(name, options).replace("FOR PUBLIC", "FOR CURRENT_USER")
 
 
