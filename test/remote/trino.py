@@ -3,6 +3,8 @@
 Servers: minio
 """
 
+import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -53,6 +55,45 @@ def write_catalogs(directory, rest_uris):
         REST_SETTINGS % rest_uris["vending"] + storage.replace("https://s3.example.com", os.environ["S3_ENDPOINT"]))
 
 
+def run(uri, sql, catalog="system"):
+    """Run a statement.  Trino discovers its own node only some seconds after it has started."""
+    deadline = time.monotonic() + harness.TIMEOUT
+    rows, error = submit(uri, sql, catalog)
+    while error and error["errorName"] == "NO_NODES_AVAILABLE" and time.monotonic() < deadline:
+        time.sleep(0.5)
+        rows, error = submit(uri, sql, catalog)
+    if error and re.search("ValidationException|CommitFailedException", str(error)):
+        raise rest_scenario.Conflict(error["message"])
+    if error:
+        raise AssertionError(f"{sql}: {error['message']}")
+    return rows
+
+
+def submit(uri, sql, catalog):
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    request = urllib.request.Request(f"{uri}/v1/statement", sql.encode(),
+                                     {"X-Trino-User": "test", "X-Trino-Catalog": catalog})
+    rows = []
+    while request:
+        with opener.open(request) as response:
+            page = json.load(response)
+        if "error" in page:
+            return None, page["error"]
+        rows += map(tuple, page.get("data", []))
+        request = page.get("nextUri")
+    return rows, None
+
+
+@contextlib.contextmanager
+def serve(home):
+    """Start Trino with the catalogs in home, and yield a function that runs a statement."""
+    try:
+        subprocess.run([SERVERS, "start", home, "trino"], check=True, umask=0o002)
+        yield functools.partial(run, (home / "env").read_text().split("=")[1].strip())
+    finally:
+        subprocess.run([SERVERS, "stop", home])
+
+
 class RestClient(rest_scenario.SqlEngine):
     def __init__(self, test, catalog):
         self.run = lambda sql: test.trino(sql, catalog)
@@ -75,36 +116,7 @@ class Trino(unittest.TestCase):
         write_catalogs(home / "etc/catalog",
                        {name: cls.enterClassContext(rest_scenario.serve(name))
                         for name in ("files", "objects", "vending")})
-        cls.addClassCleanup(subprocess.run, [SERVERS, "stop", home])
-        subprocess.run([SERVERS, "start", home, "trino"], check=True, umask=0o002)
-        cls.uri = (home / "env").read_text().split("=")[1].strip()
-
-    def trino(self, sql, catalog="system"):
-        """Run a statement.  Trino discovers its own node only some seconds after it has started."""
-        deadline = time.monotonic() + harness.TIMEOUT
-        rows, error = self.submit(sql, catalog)
-        while error and error["errorName"] == "NO_NODES_AVAILABLE" and time.monotonic() < deadline:
-            time.sleep(0.5)
-            rows, error = self.submit(sql, catalog)
-        if error and re.search("ValidationException|CommitFailedException", str(error)):
-            raise rest_scenario.Conflict(error["message"])
-        if error:
-            self.fail(f"{sql}: {error['message']}")
-        return rows
-
-    def submit(self, sql, catalog):
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        request = urllib.request.Request(f"{self.uri}/v1/statement", sql.encode(),
-                                         {"X-Trino-User": "test", "X-Trino-Catalog": catalog})
-        rows = []
-        while request:
-            with opener.open(request) as response:
-                page = json.load(response)
-            if "error" in page:
-                return None, page["error"]
-            rows += map(tuple, page.get("data", []))
-            request = page.get("nextUri")
-        return rows, None
+        cls.trino = staticmethod(cls.enterClassContext(serve(home)))
 
     def check_equal(self, name, found, expected):
         self.assertEqual(found, expected, name)
