@@ -7,54 +7,54 @@
 \set customers :lake '/demo/customers'
 \set products :lake '/demo/products'
 \set ECHO all
--- 1. Create an ordinary table with a year of orders.
-CREATE TABLE orders (id bigint PRIMARY KEY, at timestamptz, customer int, product int, amount numeric(8,2));
-INSERT INTO orders SELECT n, now() - interval '365 days' * (1 - n::float8 / :rows),
-    random() * 9999, random() * 499, random() * 200 FROM generate_series(1, :rows) n;
-VACUUM ANALYZE orders;
-SELECT count(*) AS orders, pg_size_pretty(pg_table_size('orders')) AS size FROM orders;
--- 2. Mirror it into an Iceberg table.  The lake is a directory here, and usually a bucket.
+-- 1. Create an Iceberg table from a year of orders.  The lake is a directory, or usually a bucket.
 CREATE EXTENSION lakefdw;
 CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'lake');
-SELECT lake.mirror('orders', options => '{"partition_by": "month(at)"}');
-CALL lake.refresh_mirrors();  -- or wait for the background worker
-SELECT count(*) AS orders, pg_size_pretty(lake.table_size('orders_lake')) AS size FROM orders_lake;
--- 3. Compare the speed.  The mirror has no lag, so it includes the order that has just arrived.
-INSERT INTO orders VALUES (0, now(), 42, 1, 99999);
-\timing on
-SELECT customer, sum(amount) FROM orders GROUP BY customer ORDER BY 2 DESC LIMIT 2;
-SELECT customer, sum(amount) FROM orders_lake GROUP BY customer ORDER BY 2 DESC LIMIT 2;
-\timing off
+CREATE TABLE orders (id bigint PRIMARY KEY, day date, customer int, product int, amount numeric(8,2));
+INSERT INTO orders SELECT n, current_date - (365 - 365.0 * n / :rows)::int,
+    random() * 9999, random() * 499, random() * 200 FROM generate_series(1, :rows) n;
+CREATE TABLE sales USING iceberg AS SELECT * FROM orders WHERE day < current_date - 2;
 --
--- 4. Keep 90 days in PostgreSQL, and older orders only in the lake.
-CREATE INDEX ON orders (at);
-SELECT lake.set_tiering('orders', 'at', keep_local => '90 days');
-CALL lake.refresh_mirrors();
-SELECT (SELECT count(*) FROM orders) AS in_postgresql, (SELECT count(*) FROM orders_lake) AS in_the_lake;
--- 5. Join the local table with a Delta Lake table and a Hudi table that Spark wrote.
+-- 2. Join it with a local table, and with Delta Lake and Hudi tables that Spark wrote.
 CREATE FOREIGN TABLE customers () SERVER lake OPTIONS (format 'delta', location :'customers');
 CREATE FOREIGN TABLE products () SERVER lake OPTIONS (format 'hudi', location :'products');
-SELECT region, category, sum(amount) AS revenue
-FROM orders JOIN customers c ON c.id = customer JOIN products p ON p.id = product
+CREATE TABLE promotions AS SELECT generate_series(1, 50) AS product;
+SELECT region, category, sum(amount) AS revenue FROM sales JOIN promotions USING (product)
+  JOIN customers c ON c.id = customer JOIN products p ON p.id = product
 GROUP BY 1, 2 ORDER BY 3 DESC LIMIT 3;
--- 6. Load a table in the lake.  The second of three loads has cents instead of dollars.
-CREATE TABLE sales (day date, product int, amount numeric(10,2)) USING iceberg;
-INSERT INTO sales SELECT at, product, amount FROM orders_lake WHERE at::date < current_date - 2;
-INSERT INTO sales SELECT at, product, amount * 100 FROM orders WHERE at::date = current_date - 2;
-INSERT INTO sales SELECT at, product, amount FROM orders WHERE at::date = current_date - 1;
-SELECT day, sum(amount) FROM sales WHERE day >= current_date - 3 GROUP BY day ORDER BY day;
--- 7. Find the commit that wrote the bad rows.
-SELECT lake.history_graph('sales');
-SELECT _commit_snapshot_id AS bad, count(*) FROM lake.changes(NULL::sales, NULL) c
-WHERE (c."row").amount > 1000 GROUP BY 1 ORDER BY 2 DESC LIMIT 1 \gset
-SELECT :bad AS bad_commit, :count AS suspicious_rows;
--- 8. Roll back only that commit, and check the result before COMMIT.  The later load stays.
+-- 3. A load has cents instead of dollars.  Before anyone notices, a good UPDATE follows it.
+SELECT now() AS before_the_load \gset
+INSERT INTO sales SELECT id, day, customer, product, amount * 100 FROM orders WHERE day = current_date - 2;
+UPDATE sales SET amount = 0 WHERE id = 42;
+SELECT snapshot_id AS refund FROM lake.refs('sales') \gset
+--
+-- 4. Look at the past.
+SELECT (SELECT max(amount) FROM sales) AS now,
+  (SELECT max(amount) FROM lake.at(NULL::sales, as_of => :'before_the_load')) AS before_the_load;
+-- 5. Roll back, and cherry-pick the good commit.  Check the result before COMMIT.
 BEGIN;
-SELECT rows_removed FROM lake.revert_snapshot('sales', :bad);
-SELECT day, sum(amount) FROM sales WHERE day >= current_date - 3 GROUP BY day ORDER BY day;
+SELECT * FROM lake.rollback_to_snapshot('sales', as_of => :'before_the_load');
+SELECT * FROM lake.cherrypick_snapshot('sales', :refund);
+SELECT max(amount), sum(amount) FILTER (WHERE id = 42) AS order_42 FROM sales;
 COMMIT;
--- 9. Try the corrected load on a clone, which copies no data.  Check it, and then merge it.
+SELECT lake.history_graph('sales');
+-- 6. Try the corrected load on a clone, which copies no data.  Then merge it.
 SELECT lake.clone_table('sales', 'trial');
-INSERT INTO trial SELECT at, product, amount FROM orders WHERE at::date = current_date - 2;
+INSERT INTO trial SELECT * FROM orders WHERE day = current_date - 2;
 SELECT (SELECT count(*) FROM sales) AS in_sales, (SELECT count(*) FROM trial) AS in_the_clone;
 SELECT action, added_rows, conflicts FROM lake.merge_table('trial');
+-- 7. A mirror needs no loads.  It has no lag, so it includes the order that has just arrived.
+SELECT lake.mirror('orders');
+CALL lake.refresh_mirrors();  -- or wait for the background worker
+VACUUM ANALYZE orders;
+INSERT INTO orders VALUES (0, current_date, 42, 1, 99999);
+\timing on
+SELECT customer, sum(amount) FROM orders GROUP BY customer ORDER BY 2 DESC LIMIT 1;
+SELECT customer, sum(amount) FROM orders_lake GROUP BY customer ORDER BY 2 DESC LIMIT 1;
+\timing off
+--
+-- 8. Keep 90 days in PostgreSQL, and older orders only in the lake.
+CREATE INDEX ON orders (day);
+SELECT * FROM lake.set_tiering('orders', 'day', keep_local => '90 days');
+CALL lake.refresh_mirrors();
+SELECT (SELECT count(*) FROM orders) AS in_postgresql, (SELECT count(*) FROM orders_lake) AS in_the_lake;
