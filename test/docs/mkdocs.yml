@@ -38,6 +38,8 @@ nav:
       - transactions.md
       - analytics.md
       - heap-differences.md
+      - mirror-reference.md
+      - file-reference.md
   - Other formats:
       - delta.md
       - hudi.md
@@ -49,6 +51,7 @@ nav:
       - benchmarks.md
   - Reference:
       - sql-reference.md
+      - views.md
       - options.md
       - table-properties.md
       - types.md

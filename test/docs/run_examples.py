@@ -20,28 +20,35 @@ HTML comments, which readers do not see, control the test:
                                     state that PAGE's examples leave
     <!-- test: sql COMMANDS -->     run psql commands, to prepare or to check
     <!-- test: skip REASON -->      do not run the next block
-    <!-- test: output -->           the next block is psql's table for the last
-                                    statement, whose rows are checked
+    <!-- test: output -->           the next block is all that "psql --quiet" prints
+                                    for the previous one, including notices and errors
     <!-- test: excerpt FILE -->     the next block shows output, which must
                                     appear in FILE, another test's expected file
+
+Output is compared in order, apart from spacing, times, sizes and the values of
+snapshot ids.  With ACCEPT=1 in the environment, a page whose output differs is
+rewritten.  Begin with an empty block, or with "ERROR:" if you expect one.
 """
 import collections
 import os
 import re
+import subprocess
 import sys
 import tempfile
 import textwrap
 from pathlib import Path
 
-from checks import check, finish, psql
+import outputs
+from checks import check, finish
+from view_columns import check_view_columns
 
 ELEMENT = re.compile(
     r"<!-- test: (?P<directive>\w+)(?P<argument>.*?)-->"
     r"|^ *```(?P<language>\w*)(?P<code>.*?)^ *```", re.S | re.M)
 CLAIM = re.compile(r"(.*?)-- (returns|fails with) (.*)")
 
-# SQL text, and the page and line at which it begins
-Block = collections.namedtuple("Block", "page line text")
+# SQL text, the page and line at which it begins, and the ELEMENT that shows its output
+Block = collections.namedtuple("Block", "page line text output", defaults=[None])
 
 
 class Failure(Exception):
@@ -54,13 +61,6 @@ def check_excerpt(where, shown, path):
 
     if trim(shown) not in trim(Path(path).read_text("utf-8")):
         raise Failure(f"{where}: this output is not in {path}")
-
-
-def claim_output(block, table):
-    """Returns the block with a comment that claims the rows of psql's table."""
-    rows = [", ".join(value.strip() or "NULL" for value in line.split("|"))
-            for line in table.strip().splitlines()[2:]]
-    return block._replace(text=f"{block.text.rstrip()} -- returns ({'), ('.join(rows)})")
 
 
 def read_sessions(page):
@@ -85,7 +85,7 @@ def read_sessions(page):
         if directive == "excerpt":
             check_excerpt(f"{page}:{line}", match["code"], argument)
         elif directive == "output":
-            sessions[-1][-1] = claim_output(sessions[-1][-1], match["code"])
+            sessions[-1][-1] = sessions[-1][-1]._replace(output=match)
         elif directive == "skip":
             print(f"{page}:{line}: skipped: {argument}")
         elif match["language"].lower() == "sql":
@@ -129,24 +129,62 @@ def write_script(block, directory, claims):
     return script
 
 
-def run_scripts(database, *scripts):
-    status, _, err = psql("", "-d", database, "-F", ", ", "-P", "null=NULL",
-                          *(f"--file={script}" for script in scripts))
-    if status != 0 or "WARNING:" in err:
-        raise Failure(re.sub(r"(?m)^psql:\S*/\d+/", "", err).rstrip())
+def psql_arguments(block, script):
+    """Returns the arguments that run a block's script, and mark the output that is shown."""
+    if not block.output:
+        return [f"--file={script}"]
+    stops = "ERROR:" not in block.output["code"]
+    before = (r"\pset format aligned", r"\t off", r"\pset null ''",
+              rf"\set ON_ERROR_STOP {stops}", r"\echo <output>")
+    after = (r"\echo </output>", r"\set ON_ERROR_STOP on",
+             r"\pset format unaligned", r"\t on", r"\pset null NULL")
+    return [*(f"--command={command}" for command in before), f"--file={script}",
+            *(f"--command={command}" for command in after)]
+
+
+def run_psql(database, *arguments):
+    """Returns the results and messages, in the order in which a terminal would show them."""
+    run = subprocess.run(["psql", "-XqAt", "-v", "ON_ERROR_STOP=1", "-d", database,
+                          "-F", ", ", "-P", "null=NULL", *arguments], encoding="utf-8",
+                         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    if run.returncode != 0 or "WARNING:" in run.stdout:
+        messages = re.findall(r"(?m)^(?:psql:(?:\S*/\d+/)?|(?=[A-Z]+:  ))(.*)", run.stdout)
+        raise Failure("\n".join(messages))
+    return re.sub(r"(?m)^psql:\S+ ", "", run.stdout)
 
 
 def run_session(blocks):
+    """Checks the blocks' comments, and returns (Block, printed text) for those with output."""
     directory = Path(tempfile.mkdtemp(dir=os.environ["LAKE_WORK"]))
     directory.chmod(0o777)  # the server may run as another user
     claims = []
-    scripts = [write_script(block, directory, claims) for block in blocks]
-    run_scripts("postgres", "test/docs/reset.sql")
-    run_scripts("examples", *scripts)
+    arguments = [argument for block in blocks
+                 for argument in psql_arguments(block, write_script(block, directory, claims))]
+    run_psql("postgres", "--file=test/docs/reset.sql")
+    printed = run_psql("examples", *arguments).replace(f"{directory}/", "/srv/")
     for where, expected, output in claims:
         actual = output.read_text("utf-8").splitlines()
         if sorted(actual) != sorted(expected):
             raise Failure(f"{where}: expected {expected}, got {actual}")
+    texts = re.findall(r"(?s)<output>(.*?)</output>", printed)
+    return list(zip((block for block in blocks if block.output), map(outputs.for_page, texts),
+                    strict=True))
+
+
+def check_page(page):
+    results = [(block, printed) for blocks in read_sessions(page)
+               for block, printed in run_session(blocks) if block.page == page]
+    difference = outputs.first_difference(results)
+    if difference and os.environ.get("ACCEPT") == "1":
+        outputs.accept(page, results)
+    elif difference:
+        block, printed = difference
+        raise Failure(f"{page}:{block.line}: psql prints something else:{printed}")
+    for block, _ in results:
+        if max(map(len, block.output["code"].splitlines())) > outputs.MAX_WIDTH:
+            raise Failure(f"{page}:{block.line}: output is over {outputs.MAX_WIDTH} columns wide")
+    if page.stem == "views":
+        check_view_columns(page)
 
 
 def main():
@@ -154,9 +192,8 @@ def main():
              for page in [Path("README.md"), *sorted(Path("doc").glob("*.md"))]}
     for page in [pages[name] for name in sys.argv[1:] or pages]:
         try:
-            for blocks in read_sessions(page):
-                run_session(blocks)
-                check(page, True)
+            check_page(page)
+            check(page, True)
         except Failure as failure:
             check(page, False, "\n" + textwrap.indent(str(failure), "  "))
     finish()
