@@ -25,6 +25,7 @@ nav:
       - tables.md
       - files.md
       - operating.md
+      - scale-out.md
   - Connecting:
       - catalogs.md
       - services.md

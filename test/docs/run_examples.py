@@ -180,7 +180,8 @@ def check_page(page):
     elif difference:
         block, printed = difference
         raise Failure(f"{page}:{block.line}: psql prints something else:{printed}")
-    for block, _ in results:
+    # The manual's site would clip wider output.  The README is not part of it.
+    for block, _ in results if page.stem != "README" else []:
         if max(map(len, block.output["code"].splitlines())) > outputs.MAX_WIDTH:
             raise Failure(f"{page}:{block.line}: output is over {outputs.MAX_WIDTH} columns wide")
     if page.stem == "views":
