@@ -20,6 +20,12 @@ CREATE TABLE IF NOT EXISTS model (id int);
 CREATE TABLE IF NOT EXISTS model AS SELECT 2 AS id WITH NO DATA;
 CREATE TABLE IF NOT EXISTS model USING iceberg AS SELECT 2 AS id;
 
+-- Without USING, computed numbers keep all their digits, also in later loads.
+CREATE TABLE computed AS SELECT id / 7.0 AS quotient, id * 1.5 AS product FROM heap;
+INSERT INTO computed SELECT id / 7.0, id * 1.55 FROM heap;
+SELECT quotient = 1 / 7.0, product FROM computed ORDER BY 2;
+DROP TABLE computed;
+
 -- pg_catalog comes first unless it is listed.
 RESET default_table_access_method;
 SET search_path = tools, lake_compat;

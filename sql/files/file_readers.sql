@@ -61,7 +61,7 @@ SELECT outcome(format($$CREATE TABLE t (%s); COPY t FROM 'file://%s' (format csv
 FROM (VALUES ('one/a', 'a int, b text', 'header'), ('one', 'a int, b text', 'header'), ('one', 'b int', 'header'),
              ('one', 'a text', 'header, force_null (a), force_not_null (a)'), ('one', 'b int, c int', 'header'),
              ('one', 'c int, d text', 'header'), ('one', 'c int, d text', 'skip 1'), ('one', 'c int', 'skip -1'),
-             ('one', 'a int, b text', 'header match')) v (path, columns, options);
+             ('one', 'a int, b text', 'header match'), ('one/a', 'a int, b text', 'header, skip 0')) v (path, columns, options);
 
 -- Titles, short lines, line ends and encodings
 SELECT readers(file('c', E'Title\r\n\r\na,b\n1,2\r\n3,""\r5,6'), 'a bigint, b bigint', '', ', header, skip 2');

@@ -57,7 +57,7 @@ class Dbt:
         self.directory = directory
         packages, dispatch = blocks("yaml")
         output = {"type": "postgres", "schema": "marts", **connection()}
-        query = "SELECT * FROM public.source"
+        query = "SELECT *, id / 7.0 AS share FROM public.source"
         files = {
             "dbt_project.yml": "name: shop\nprofile: shop\n" + (dispatch if is_set_up else ""),
             "profiles.yml": json.dumps({"shop": {"target": "test", "outputs": {"test": output}}}),
@@ -86,10 +86,10 @@ class Dbt:
 
     def load(self, kind, day):
         name = "by_" + kind.replace("+", "_")
-        write_files(self.directory, {"seeds/by_seed.csv": f"id,day\n1,{day}\n"})
+        write_files(self.directory, {"seeds/by_seed.csv": f"id,day,share\n1,{day},0.5\n"})
         self.invoke("build", "--select", name, "--event-time-start", f"2025-01-0{day}",
                     "--event-time-end", f"2025-01-0{day + 1}")
-        return f"SELECT id, day{', dbt_valid_to IS NULL' * (kind == 'snapshot')} FROM marts.{name}"
+        return f"SELECT id, day, share{', dbt_valid_to IS NULL' * (kind == 'snapshot')} FROM marts.{name}"
 
 
 class SqlMesh:

@@ -100,7 +100,7 @@ find_server(const char *location)
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("no server of the current user allows location \"%s\"",
 					   name_from_lake(location)),
-				errdetail("A server is chosen implicitly only if its owner has the privileges of the current user."),
+				errdetail("Access to files requires the privileges of the server's owner.  A server is chosen implicitly only if its owner also has those of the current user."),
 				errhint("Add the directory to the option allowed_locations of your server, or name another with the option \"server\" or lakefdw.default_server."));
 	return found;
 }

@@ -25,6 +25,7 @@
 
 #include "pg/catalog/registry.h"
 #include "pg/copy/load_from.h"
+#include "pg/datum/result_type.h"
 #include "pg/ddl/alter_server.h"
 #include "pg/ddl/ddl_definition.h"
 #include "pg/functions/load/insert_result.h"
@@ -400,10 +401,17 @@ create_statement_table(UtilityCall *call)
 
 /* ---- CREATE TABLE AS ---- */
 
-/* Returns the ColumnDefs for a query's result, after applying a list of column names. */
+/*
+ * Returns the ColumnDefs for a query's result, after applying the list of column names.
+ *
+ * A statement without USING was written for a heap table, and gets the same types.  Tools compare
+ * stored values with newly computed ones, and would take a rounded number for a change.
+ */
 static List *
-result_columns(Query *query, List *names)
+result_columns(Query *query, const IntoClause *into)
 {
+	const List *names = into->colNames;
+	TupleDesc	desc;
 	Node	   *parsed;
 	ListCell   *cell;
 
@@ -414,7 +422,9 @@ result_columns(Query *query, List *names)
 	foreach(cell, names)
 		list_nth_node(TargetEntry, query->targetList, foreach_current_index(cell))->resname =
 		strVal(lfirst(cell));
-	parsed = ddl_parse(psprintf("CREATE TABLE t (%s)", new_table_describe(query)));
+	desc = into->accessMethod != NULL ?
+		result_type_describe(query) : ExecCleanTypeFromTL(query->targetList);
+	parsed = ddl_parse(psprintf("CREATE TABLE t (%s)", new_table_describe(query, desc)));
 	return castNode(CreateStmt, parsed)->tableElts;
 }
 
@@ -429,7 +439,7 @@ create_for_query(const UtilityCall *call, CreateTableAsStmt *statement)
 	if (query->commandType == CMD_UTILITY)
 		utility_reject("CREATE TABLE AS EXECUTE", "Specify the query itself.");
 	create->relation = into->rel;
-	create->tableElts = result_columns(query, into->colNames);
+	create->tableElts = result_columns(query, into);
 	create->accessMethod = into->accessMethod;
 	create->options = into->options;
 	create->oncommit = into->onCommit;

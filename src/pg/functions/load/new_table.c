@@ -19,7 +19,6 @@
 #include "utils/syscache.h"
 
 #include "pg/config/guc.h"
-#include "pg/datum/result_type.h"
 #include "pg/ddl/column_field.h"
 #include "pg/ddl/create_table.h"
 #include "pg/ddl/ddl_definition.h"
@@ -45,10 +44,9 @@ new_table_add_column(StringInfo columns, Form_pg_attribute attribute, int dimens
 }
 
 char *
-new_table_describe(const Query *query)
+new_table_describe(const Query *query, TupleDesc desc)
 {
 	StringInfo	columns = makeStringInfo();
-	TupleDesc	desc = result_type_describe(query);
 
 	for (int i = 0; i < desc->natts; i++)
 	{

@@ -16,8 +16,8 @@
  */
 extern void new_table_add_column(StringInfo columns, Form_pg_attribute attribute, int dimensions);
 
-/* Returns the palloc'd column definitions of a table for an analyzed query's result. */
-extern char *new_table_describe(const Query *query);
+/* Returns the palloc'd column definitions for an analyzed query's result, whose types are in desc. */
+extern char *new_table_describe(const Query *query, TupleDesc desc);
 
 /* Returns the OIDs of the lake servers whose owner has the current user's privileges. */
 extern List *trusted_servers(void);
