@@ -98,16 +98,26 @@ CALL export('parquet/d', 'SELECT 4 AS xmin, ARRAY[1] AS n');
 SELECT readers('parquet', 'xmin_1 int, n text');
 
 -- Names that differ in case are one column, unless a file or a path has both.
-CREATE TYPE upper_fee AS ("Fee" int);
-CREATE TYPE lower_fee AS (fee int);
-CALL export('case_parquet/1/day=1/a', 'SELECT 1 AS fee, ROW(1)::lower_fee AS s, 1 AS x, 10 AS "X"');
-CALL export('case_parquet/2/Day=2/a', 'SELECT 2 AS "Fee", ROW(2)::upper_fee AS s, 20 AS "X"');
-SELECT readers('case_parquet', 'fee int, s jsonb, x int, "X" int, day bigint');
+CALL export('case_parquet/1/day=1/a', 'SELECT 1 AS fee, 1 AS x, 10 AS "X"');
+CALL export('case_parquet/2/Day=2/a', 'SELECT 2 AS "Fee", 20 AS "X"');
+CALL export('case_parquet/2/FEE=3/a', 'SELECT 3 AS x');
+CALL export('case_parquet/2/FEE=3/b', 'SELECT 4 AS fee');
+SELECT readers('case_parquet', 'fee int, x int, "X" int, day bigint');
+SELECT outcome(format($$CREATE FOREIGN TABLE f (fee int) SERVER file_readers OPTIONS (location %L, format 'parquet');
+  CREATE VIEW t AS SELECT * FROM f WHERE fee = %s$$, here('case_parquet'), n)) FROM generate_series(2, 4) n;
 CALL export('case_parquet/3/a', 'SELECT 3 AS "FEE", 4 AS "Fee"');
 SELECT DISTINCT substring(r, 'field "\w+"'), r ~ 'is ambiguous' FROM readers('case_parquet', 'fee int') r;
 CALL put('case/1/day=1/m=1/M=2/a', E'a\n1\n');
 CALL put('case/2/Day=2/m=3/M=4/a', E'a\n2\n');
 SELECT readers('case', 'a bigint, day bigint, m bigint, "M" bigint', '', ', header');
+
+-- Members of a struct are never respelled, and a column takes only one key of a record.
+CREATE TYPE upper_fee AS ("Fee" int);
+CREATE TYPE lower_fee AS (fee int);
+CALL export('member_parquet/a', 'SELECT 1 AS id, ROW(1)::lower_fee AS s');
+CALL export('member_parquet/b', 'SELECT 2 AS id, ROW(2)::upper_fee AS s');
+SELECT readers('member_parquet', 'id int, s jsonb');
+SELECT readers(file('case_json', '{"Id": 1, "ID": 2}'), 'id int');
 
 -- Repeated and long names keep their values if the headers differ.  An abbreviation must be unique.
 CALL put('repeated/a', E'v,v,v\n1,2,3\n');

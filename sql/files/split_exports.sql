@@ -63,6 +63,7 @@ SELECT copy('(SELECT 1 AS a, 1::real AS b) TO', 'bad', options)
 FROM unnest(ARRAY['format csv, partition_by (c)', 'format csv, partition_by (b)', 'format csv, partition_by (a, a)',
                   'format csv, file_size_bytes 0', 'format binary, partition_by (a)']) options;
 SELECT copy('(SELECT 1 AS a) TO', path, 'format csv, partition_by (a)') FROM unnest('{bad,b*,_delta_log}'::text[]) path;
+SELECT copy('(SELECT 1 AS a, 2 AS "A") TO', 'bad', 'format csv, partition_by (a)');
 COPY source TO STDOUT (format csv, partition_by (i));
 
 SET client_min_messages = warning;

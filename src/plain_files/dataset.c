@@ -379,9 +379,15 @@ dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	dataset->schema.field_count = inference.row.field_count;
 	dataset->has_mixed_types = inference.has_mixed_types;
 	mapping = name_mapping_create(arena, inference.row.fields, inference.row.field_count);
-	mapping->overrides_ids = mapping->is_inferred = true;
-	name_mapping_ignore_case(mapping);
+	mapping->overrides_ids = mapping->is_inferred = mapping->ignores_case = true;
 	dataset->table.name_mapping = mapping;
+	for (int i = 0; i < dataset->spec.field_count; i++)
+	{
+		const MappedName *stored = name_mapping_match(mapping, dataset->spec.fields[i].name, -1);
+
+		if (stored != NULL)
+			dataset->spec.fields[i].source_id = stored->field_id;
+	}
 	dataset_finish(dataset, inference.last_id);
 	return &dataset->table;
 }

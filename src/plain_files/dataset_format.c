@@ -29,12 +29,13 @@ partition_bounds(void *arg, int32_t field_id, const LakeType *type, LakeBounds *
 {
 	const TaskBounds *lookup = arg;
 	const LakePartitionSpec *spec = &lookup->dataset->spec;
+	const NameMapping *stored = lookup->dataset->table.name_mapping;
 	LakeValue	value;
 
 	for (int i = 0; i < spec->field_count; i++)
 	{
 		if (spec->fields[i].source_id != field_id ||
-			name_mapping_find(lookup->dataset->table.name_mapping, spec->fields[i].name) != NULL ||
+			name_mapping_match(stored, spec->fields[i].name, -1) != NULL ||
 			!hive_parse_value(lookup->scratch, type, &lookup->task->partition[i], &value))
 			continue;
 		bounds->value_count = 1;

@@ -109,6 +109,16 @@ folded_name(const FileMerge *merge, const char *name)
 	return text_as_bytes(text_to_lower(merge->scratch, name));
 }
 
+/* As jsonb, a struct shows the names of its members, so choosing one would change values. */
+static void
+block_struct(const FileMerge *merge, LakeType *type, const char *member, const char *other)
+{
+	merge->inference->has_mixed_types = true;
+	*type = (LakeType) {.kind = LAKE_UNSUPPORTED, .is_mixed = true};
+	type->name = lake_printf(merge->inference->arena, "struct with member %s (%s in other files)",
+							 member, other);
+}
+
 /*
  * Names that differ only in case are one field, unless a file has both.  As two fields, each would
  * be null in the files that have the other.
@@ -141,6 +151,11 @@ merge_struct(const FileMerge *merge, LakeType *type, const ParquetField *const *
 			field = bytes_map_find(&others, folded_name(merge, sources[i]->name));
 		if (field == NULL)
 			field = add_field(merge->inference, type, sources[i]->name);
+		if (type != &merge->inference->row && strcmp(field->name, sources[i]->name) != 0)
+		{
+			block_struct(merge, type, field->name, sources[i]->name);
+			return;
+		}
 		merge_field(merge, field, sources[i]);
 	}
 }

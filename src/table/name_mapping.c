@@ -167,14 +167,6 @@ name_mapping_create(LakeArena *arena, const LakeField *fields, int count)
 	return mapping;
 }
 
-void
-name_mapping_ignore_case(NameMapping *mapping)
-{
-	mapping->ignores_case = true;
-	for (int i = 0; i < mapping->count; i++)
-		name_mapping_ignore_case((NameMapping *) mapping->names[i].children);
-}
-
 NameMapping *
 name_mapping_append(LakeArena *arena, const NameMapping *mapping, const LakeField *field)
 {

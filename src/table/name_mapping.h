@@ -54,7 +54,4 @@ extern NameMapping *name_mapping_append(LakeArena *arena, const NameMapping *map
 /* Maps the names of count fields and their descendants, borrowing the names. */
 extern NameMapping *name_mapping_create(LakeArena *arena, const LakeField *fields, int count);
 
-/* Sets ignores_case at all levels of a result of name_mapping_create(). */
-extern void name_mapping_ignore_case(NameMapping *mapping);
-
 #endif							/* LAKE_NAME_MAPPING_H */

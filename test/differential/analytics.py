@@ -553,7 +553,7 @@ class Generator(Expressions):
 
     def split_export(self):
         """Reloads some rows, from directories.  There must be a row, or else there is no file."""
-        column = self.pick(*"i2 wide8 n12 f8 s ch d ts tz b u e absent".split())
+        column = self.pick(*"i2 wide8 n12 s ch d ts tz b u e absent".split())
         return ["DELETE FROM loaded WHERE id > 200", "INSERT INTO loaded (id) VALUES (0)",
                 f"CALL copy_split_rows('loaded', '{self.pick('parquet', 'csv, HEADER')}', '{column}')"]
 

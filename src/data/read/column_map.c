@@ -103,26 +103,6 @@ file_schema_is_cached(LakeArena *holder, const InputFile *file)
 								footer_kind) != NULL;
 }
 
-/* Rejects a field that matches only in another case, if either side has a second such name. */
-static void
-check_spelling(const FileSchema *schema, const NameMapping *level, const char *name,
-			   const ParquetField *const *siblings, int count)
-{
-	int			spellings = 0;
-
-	if (name_mapping_find(level, name) != NULL)
-		return;
-	lake_check_interrupts();
-	for (int i = 0; i < count; i++)
-		spellings += text_equal_ignore_case(siblings[i]->name, name);
-	for (int i = 0; i < level->count; i++)
-		spellings += text_equal_ignore_case(level->names[i].name, name);
-	if (spellings > 2)
-		lake_throw_hint(LAKE_ERROR_INVALID,
-						"Several names differ only in case.  Read this file separately.",
-						"field \"%s\" of file \"%s\" is ambiguous", name, schema->file->location);
-}
-
 /*
  * Rejects a field that is missing from a schema inferred from other files, since
  * its values would silently be left out.  PARQUET_MAX_NESTING bounds the recursion.
@@ -140,21 +120,30 @@ check_inferred(const FileSchema *schema, const NameMapping *level, const char *n
 	if (mapped->is_opaque || field->logical == PARQUET_LOGICAL_VARIANT)
 		return;
 	for (int i = 0; i < field->child_count; i++)
-	{
-		const char *child = field->shape == PARQUET_STRUCT ? field->children[i]->name :
-			field->shape == PARQUET_LIST ? "element" : i == 0 ? "key" : "value";
-
-		check_inferred(schema, mapped->children, child, field->children[i]);
-		check_spelling(schema, mapped->children, child,
-					   (const ParquetField *const *) field->children, field->child_count);
-	}
+		check_inferred(schema, mapped->children,
+					   field->shape == PARQUET_STRUCT ? field->children[i]->name :
+					   field->shape == PARQUET_LIST ? "element" : i == 0 ? "key" : "value",
+					   field->children[i]);
 }
 
+/* A name that matches only in another case must be the only such name on both sides. */
 static void
 check_top_level(const FileSchema *schema, const ParquetField *field)
 {
+	int			spellings = 0;
+
 	check_inferred(schema, schema->mapping, field->name, field);
-	check_spelling(schema, schema->mapping, field->name, schema->fields, schema->field_count);
+	if (name_mapping_find(schema->mapping, field->name) != NULL)
+		return;
+	for (int i = 0; i < schema->field_count; i++)
+		spellings += text_equal_ignore_case(schema->fields[i]->name, field->name);
+	for (int i = 0; i < schema->mapping->count; i++)
+		spellings += text_equal_ignore_case(schema->mapping->names[i].name, field->name);
+	if (spellings > 2)
+		lake_throw_hint(LAKE_ERROR_INVALID,
+						"Several names differ only in case.  Read this file separately.",
+						"field \"%s\" of file \"%s\" is ambiguous",
+						field->name, schema->file->location);
 }
 
 /*

@@ -71,6 +71,18 @@ describe_key(TupleDesc desc, int index)
 				errmsg("cannot partition an export by column \"%s\" of type %s",
 					   NameStr(attribute->attname), format_type_be(key->type)),
 				errhint("Cast the column to text."));
+
+	/* Readers would take the directory for the other column. */
+	for (int i = 0; i < desc->natts; i++)
+	{
+		if (i != index && pg_strcasecmp(NameStr(TupleDescAttr(desc, i)->attname),
+										NameStr(attribute->attname)) == 0)
+			ereport(ERROR,
+					errcode(ERRCODE_AMBIGUOUS_COLUMN),
+					errmsg("cannot partition an export by column \"%s\", because another name differs at most in case",
+						   NameStr(attribute->attname)),
+					errhint("Rename one of the columns in a query."));
+	}
 	getTypeOutputInfo(key->type, &function, &is_varlena);
 	fmgr_info(function, &key->output);
 	return key;

@@ -172,6 +172,7 @@ typedef struct JsonColumn
 	struct JsonColumn *element; /* of an array type */
 	JsonFields *attributes;		/* of a composite type */
 	uint64		matched_line;	/* the last one with exactly this key */
+	uint64		similar_line;	/* the last one with a similar key */
 } JsonColumn;
 
 struct JsonFields
@@ -416,6 +417,13 @@ assign_member(void *arg, const JsonMember *member)
 		fields->has_ignored = true;
 		return;
 	}
+	else if (column->is_wanted && column->similar_line == fields->line)
+		ereport(ERROR,
+				errcode(ERRCODE_AMBIGUOUS_COLUMN),
+				errmsg("column \"%s\" could refer to several keys", copy_text(column->name)),
+				errdetail("One of them is \"%s\".", copy_text(key)));
+	else
+		column->similar_line = fields->line;
 	fields->expected = column - fields->columns + 1;
 	if (column->is_wanted)
 		fields->values[fields->expected - 1] =
