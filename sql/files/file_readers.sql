@@ -111,6 +111,17 @@ CALL put('case/1/day=1/m=1/M=2/a', E'a\n1\n');
 CALL put('case/2/Day=2/m=3/M=4/a', E'a\n2\n');
 SELECT readers('case', 'a bigint, day bigint, m bigint, "M" bigint', '', ', header');
 
+-- A column can have any case, but two columns cannot share a field.
+CALL export('twins/a', 'SELECT 1 AS fee');
+CALL export('twins/b', 'SELECT 2 AS "Fee"');
+SELECT outcome(format(command, columns, here('twins')))
+FROM unnest(ARRAY['"Fee" int', 'fee int, "Fee" int']) columns,
+  unnest(ARRAY[$$CREATE TABLE t (%s); COPY t FROM 'file://%s' (format parquet)$$,
+    $$CREATE FOREIGN TABLE t (%s) SERVER file_readers OPTIONS (location %L, format 'parquet')$$]) command;
+CALL put('numbered/a', E'id,cmax_1\n1,1\n');
+CALL put('numbered/b', E'id,cmax_24\n2,24\n');
+SELECT readers('numbered', 'id bigint, cmax_1 bigint, cmax_24 bigint', '', ', header');
+
 -- Members of a struct are never respelled, and a column takes only one key of a record.
 CREATE TYPE upper_fee AS ("Fee" int);
 CREATE TYPE lower_fee AS (fee int);

@@ -144,12 +144,11 @@ static int
 count_spellings(const LakeSchema *schema, const char *column)
 {
 	const char *name = name_to_lake(column);
-	const char *original = column_names_original(name);
 	int			count = 0;
 
 	CHECK_FOR_INTERRUPTS();
 	for (int i = 0; i < schema->field_count; i++)
-		count += pg_strcasecmp(original, column_names_original(schema->fields[i].name)) == 0;
+		count += column_names_are_similar(name, schema->fields[i].name);
 	return count;
 }
 
@@ -172,6 +171,16 @@ copy_parquet_create(CopyFromState parser, CopyInput *input, char *const *names, 
 	{
 		int			spellings = count_spellings(schema, names[i]);
 
+		/* The schema may have combined the fields that these columns stand for. */
+		for (int j = 0; j < i && spellings == 1; j++)
+		{
+			if (pg_strcasecmp(names[i], names[j]) == 0)
+				ereport(ERROR,
+						errcode(ERRCODE_AMBIGUOUS_COLUMN),
+						errmsg("columns \"%s\" and \"%s\" match the same column of the Parquet data",
+							   names[j], names[i]),
+						errhint("List the columns to load after the name of the table."));
+		}
 		files_differ |= spellings > 1;
 		if (spellings == 0)
 			missing = lappend(missing, names[i]);

@@ -86,24 +86,32 @@ const char *
 column_names_original(const char *name)
 {
 	const char *suffix = strchr(name, '_');
-	const char *stem;
+	char		stem[NAMEDATALEN];
+	const FormData_pg_attribute *reserved;
 
 	if (suffix == NULL || suffix[1] == '\0' || suffix[1 + strspn(suffix + 1, "0123456789")] != '\0')
 		return name;
-	stem = pnstrdup(name, suffix - name);
-	return SystemAttributeByName(stem) != NULL ? stem : name;
+	strlcpy(stem, name, Min(suffix - name + 1, NAMEDATALEN));
+	reserved = SystemAttributeByName(stem);
+	return reserved != NULL ? NameStr(reserved->attname) : name;
+}
+
+bool
+column_names_are_similar(const char *a, const char *b)
+{
+	return pg_strcasecmp(a, b) == 0 || pg_strcasecmp(column_names_original(a), b) == 0 ||
+		pg_strcasecmp(a, column_names_original(b)) == 0;
 }
 
 /* Returns the index of the only field that resembles a column's name, or -1.  Skips NULLs. */
 static int
 find_similar(const char *column, const char *const *fields, int count)
 {
-	const char *name = column_names_original(column);
 	int			found = -1;
 
 	for (int i = 0; i < count; i++)
 	{
-		if (fields[i] == NULL || pg_strcasecmp(name, fields[i]) != 0)
+		if (fields[i] == NULL || !column_names_are_similar(column, fields[i]))
 			continue;
 		if (found >= 0)
 			ereport(ERROR,
@@ -122,7 +130,7 @@ column_names_match(char *const *columns, int column_count, char *const *fields, 
 	const char **remaining = palloc_array(const char *, field_count);
 
 	for (int j = 0; j < field_count; j++)
-		remaining[j] = column_names_original(fields[j]);
+		remaining[j] = fields[j];
 	for (int i = 0; i < column_count; i++)
 	{
 		CHECK_FOR_INTERRUPTS();

@@ -18,10 +18,12 @@ extern char **column_names_choose(char *const *fields, int count);
 /* Returns the reserved name that a name such as xmin_3 replaces, or else name itself. */
 extern const char *column_names_original(const char *name);
 
+/* Do two names differ only in case, or in that one of them replaces a reserved name? */
+extern bool column_names_are_similar(const char *a, const char *b);
+
 /*
  * Returns the index of each column's field, or -1.  A column takes the field of the same name.
- * Failing that, it takes a remaining one whose original name differs at most in case.  Raises
- * 42702 if there are several.
+ * Failing that, it takes a remaining one with a similar name.  Raises 42702 if there are several.
  */
 extern int *column_names_match(char *const *columns, int column_count, char *const *fields,
 							   int field_count);

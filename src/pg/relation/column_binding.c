@@ -170,6 +170,13 @@ uses_id(const ColumnScope *scope, const ColumnKey *key)
 		!scope->table->format->binds_by_name;
 }
 
+/* Does the schema come from a sample of plain files? */
+static bool
+is_inferred(const LakeTable *table)
+{
+	return table->name_mapping != NULL && table->name_mapping->is_inferred;
+}
+
 /* Reports a column without a field, suggesting a similar name if any. */
 static pg_noinline void
 throw_no_field(const ColumnScope *scope, const ColumnKey *key)
@@ -193,14 +200,15 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 			errdetail("The lake table was replaced, so columns are matched by name."),
 			match.best != NULL ?
 			errhint("Perhaps you meant the lake column \"%s\".", name_from_lake(match.best)) :
-			scope->table->name_mapping != NULL && scope->table->name_mapping->is_inferred ?
+			is_inferred(scope->table) ?
 			errhint("If only some files have the column, increase the table option sample_files.") :
 			errhint("Use lake.sync_schema() with drop_columns => true to update the foreign table."));
 }
 
 /*
  * Looks for an exact or escaped match, then for a metadata column.  A lower-case name
- * that does not come from the column_name option also matches in any case.
+ * that does not come from the column_name option also matches in any case.  So does
+ * any other column name if the schema is inferred, because the first file then decides the spelling.
  */
 static const LakeField *
 find_by_name(const ColumnScope *scope, const LakeSchema *schema,
@@ -213,7 +221,8 @@ find_by_name(const ColumnScope *scope, const LakeSchema *schema,
 		field = lake_schema_find_name(schema, binding_escape_name(name));
 	if (field == NULL)
 		field = find_reserved(name);
-	if (field == NULL && key->column_name == NULL && !has_upper_case(name))
+	if (field == NULL && key->column_name == NULL &&
+		(!has_upper_case(name) || is_inferred(scope->table)))
 		field = find_folded(schema, name, scope->relation_name, missing_ok);
 	return field;
 }
@@ -668,6 +677,18 @@ binding_lacks_fields(const LakeRelation *relation)
 	return false;
 }
 
+/* An inferred schema may have combined fields that the table's columns tell apart by case. */
+static void
+check_spellings(const LakeRelation *relation, const LakeColumn *column)
+{
+	for (const LakeColumn *other = relation->columns; other < column; other++)
+	{
+		if (other->field != NULL && other->field->id == column->field->id &&
+			pg_strcasecmp(other->name, column->name) == 0)
+			binding_report_duplicate(relation->name, other->name, column->name, column->field);
+	}
+}
+
 void
 binding_bind_columns(LakeRelation *relation, const ColumnScope *scope,
 					 TupleDesc descriptor)
@@ -691,6 +712,8 @@ binding_bind_columns(LakeRelation *relation, const ColumnScope *scope,
 		column->collation = attribute->attcollation;
 		column->field = scope == NULL ? &unknown_field :
 			bind_column(scope, relation, attribute);
+		if (scope != NULL && is_inferred(scope->table))
+			check_spellings(relation, column);
 	}
 	if (scope != NULL && (relation->branch == NULL || binding_lacks_fields(relation)))
 		extend_schema(relation);
