@@ -1,6 +1,8 @@
 /*
  * Arithmetic on 128-bit decimals.
  */
+#include <stdlib.h>
+
 #include "kernel/wide_decimal.h"
 
 /* PostgreSQL gives a quotient at least this many significant digits. */
@@ -12,44 +14,10 @@
 #define E12 ((LakeInt128) 1000000000000)
 #define E36 (E12 * E12 * E12)
 
-static const LakeInt128 powers[PACKED_MAX_SCALE + 1] = {
+const LakeInt128 wide_powers[PACKED_MAX_SCALE + 1] = {
 	TWELVE_POWERS((LakeInt128) 1), TWELVE_POWERS(E12), TWELVE_POWERS(E12 * E12),
 	E36, E36 * 10, E36 * 100
 };
-
-static inline bool
-is_in_range(LakeInt128 value)
-{
-	const LakeInt128 limit = (LakeInt128) 1 << 126;
-
-	return value < limit && value > -limit;
-}
-
-static inline bool
-set_result(WideDecimal *result, LakeInt128 value, int scale)
-{
-	if (!is_in_range(value) || scale > PACKED_MAX_SCALE)
-		return false;
-	result->value = value;
-	result->scale = scale;
-	return true;
-}
-
-static inline LakeInt128
-magnitude(LakeInt128 value)
-{
-	return value < 0 ? -value : value;
-}
-
-/* Multiplies by 10^count, unless the result would have more than 37 digits. */
-static inline bool
-append_zeros(LakeInt128 *value, int count)
-{
-	if (count >= PACKED_MAX_SCALE || magnitude(*value) >= powers[PACKED_MAX_SCALE - 1 - count])
-		return false;
-	*value *= powers[count];
-	return true;
-}
 
 /* Divides a value that is not negative by a positive one. */
 static inline LakeInt128
@@ -58,34 +26,6 @@ divide(LakeInt128 dividend, LakeInt128 divisor)
 	if ((dividend | divisor) < EXACT_DOUBLE_LIMIT)
 		return divide_short((int64_t) dividend, (int64_t) divisor);
 	return (LakeInt128) ((unsigned __int128) dividend / (unsigned __int128) divisor);
-}
-
-bool
-wide_add(const WideDecimal *a, const WideDecimal *b, WideDecimal *result)
-{
-	const WideDecimal *finer = a->scale > b->scale ? a : b;
-	const WideDecimal *coarser = a->scale > b->scale ? b : a;
-	LakeInt128	aligned = coarser->value;
-
-	return append_zeros(&aligned, finer->scale - coarser->scale) &&
-		set_result(result, finer->value + aligned, finer->scale);
-}
-
-bool
-wide_subtract(const WideDecimal *a, const WideDecimal *b, WideDecimal *result)
-{
-	WideDecimal negated = {-b->value, b->scale};
-
-	return wide_add(a, &negated, result);
-}
-
-bool
-wide_multiply(const WideDecimal *a, const WideDecimal *b, WideDecimal *result)
-{
-	LakeInt128	product;
-
-	return !__builtin_mul_overflow(a->value, b->value, &product) &&
-		set_result(result, product, a->scale + b->scale);
 }
 
 /* A magnitude in base 10000, whose first digit is value / unit */
@@ -118,24 +58,34 @@ leading_digit(LakeInt128 value, int scale)
 	return digit;
 }
 
-/* The scale is that of PostgreSQL's select_div_scale(). */
+/*
+ * Returns the scale of PostgreSQL's select_div_scale().  weight is the difference between the
+ * operands' weights, and is_greater compares their leading digits.
+ */
+static inline int
+quotient_scale(int weight, bool is_greater, int a_scale, int b_scale)
+{
+	int			scale = QUOTIENT_DIGITS - 4 * (weight - !is_greater);
+	int			least = a_scale > b_scale ? a_scale : b_scale;
+
+	return scale > least ? scale : least;
+}
+
 bool
 wide_divide(const WideDecimal *a, const WideDecimal *b, WideDecimal *result)
 {
-	LakeInt128	value = magnitude(a->value);
-	LakeInt128	divisor = magnitude(b->value);
+	LakeInt128	value = wide_magnitude(a->value);
+	LakeInt128	divisor = wide_magnitude(b->value);
 	LeadingDigit upper = leading_digit(value, a->scale);
 	LeadingDigit lower = leading_digit(divisor, b->scale);
 	int64_t		lower_digit = lower.unit == 1 ? lower.value : divide_short(lower.value, lower.unit);
 	bool		is_greater = upper.value >= (LakeInt128) (lower_digit + 1) * upper.unit;
-	int			scale = QUOTIENT_DIGITS - 4 * (upper.weight - lower.weight - !is_greater);
+	int			scale = quotient_scale(upper.weight - lower.weight, is_greater, a->scale, b->scale);
 
-	scale = scale > a->scale ? scale : a->scale;
-	scale = scale > b->scale ? scale : b->scale;
-	if (divisor == 0 || !append_zeros(&value, scale - a->scale + b->scale))
+	if (divisor == 0 || !wide_append_zeros(&value, scale - a->scale + b->scale))
 		return false;
 	value = divide(value + (divisor >> 1), divisor);
-	return set_result(result, (a->value < 0) != (b->value < 0) ? -value : value, scale);
+	return wide_set(result, (a->value < 0) != (b->value < 0) ? -value : value, scale);
 }
 
 bool
@@ -145,15 +95,107 @@ wide_round(const WideDecimal *a, int scale, Rounding mode, WideDecimal *result)
 	LakeInt128	unit;
 
 	if (scale >= a->scale)
-		return append_zeros(&value, scale - a->scale) && set_result(result, value, scale);
-	unit = powers[a->scale - scale];
-	if (!is_in_range(unit))
+		return wide_append_zeros(&value, scale - a->scale) && wide_set(result, value, scale);
+	unit = wide_powers[a->scale - scale];
+	if (!wide_is_in_range(unit))
 		return false;
-	value = magnitude(value);
+	value = wide_magnitude(value);
 	if (mode == ROUND_HALF_AWAY)
 		value += unit / 2;
 	else if (mode == (a->value < 0 ? ROUND_DOWN : ROUND_UP))
 		value += unit - 1;
 	value = divide(value, unit);
-	return set_result(result, a->value < 0 ? -value : value, scale);
+	return wide_set(result, a->value < 0 ? -value : value, scale);
+}
+
+/* ---- dividing columns ---- */
+
+/* The bound on operands whose scale has been padded to a multiple of 4 */
+#define SHORT_OPERAND_LIMIT (UINT64_C(1) << 50)
+
+static const double double_powers[PACKED_MAX_SCALE + 1] = {
+	TWELVE_POWERS((LakeInt128) 1), 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22,
+	1e23, 1e24, 1e25, 1e26, 1e27, 1e28, 1e29, 1e30, 1e31, 1e32, 1e33, 1e34, 1e35, 1e36, 1e37, 1e38
+};
+
+/*
+ * Computes a * 10^zeros / b, rounded to the nearest integer, for magnitudes below
+ * SHORT_OPERAND_LIMIT.  Returns false if the dividend or the quotient is too large.
+ *
+ * This is several times faster than a 128-bit division.  Doubles estimate the quotient with a
+ * relative error below 2^-50, and we drop 10 more bits to fit it in a word.  The remainder is thus
+ * below 2^62, so arithmetic modulo 2^64 finds it exactly.  The correction that follows from it is
+ * below 2^23, and rounding makes that either exact or too large by one.
+ */
+static inline bool
+divide_by_estimate(int64_t a, int zeros, int64_t b, LakeInt128 *quotient)
+{
+	double		inverse = 1 / (double) b;
+	double		dividend = (double) a * double_powers[zeros];
+	double		estimate = dividend * inverse;
+	LakeInt128	base;
+	int64_t		rest;
+	int64_t		correction;
+
+	if (dividend >= 0x1p110 || estimate >= 0x1p72)
+		return false;
+	base = (LakeInt128) (uint64_t) (int64_t) (estimate * 0x1p-10) << 10;
+	rest = (int64_t) ((uint64_t) a * (uint64_t) wide_powers[zeros] -
+					  (uint64_t) base * (uint64_t) b) + (b >> 1);
+	correction = (int64_t) ((double) rest * inverse + (0x1p24 + 0.5)) - (1 << 24);
+	*quotient = base + (correction - (rest < correction * b));
+	return true;
+}
+
+/* Returns the number of digits in base 10000 that follow the first. */
+static inline int
+short_weight(int64_t value)
+{
+	return (value >= 10000) + (value >= 100000000) + (value >= 1000000000000);
+}
+
+uint32_t
+wide_divide_packed(const Word *a, const Word *b, WideDecimal *results, uint32_t count)
+{
+	const Word	first_a = a[0];
+	const Word	first_b = b[0];
+	const int	a_scale = packed_scale(first_a);
+	const int	b_scale = packed_scale(first_b);
+	const int	a_weight = -((a_scale + 3) / 4);	/* of the last digit */
+	const int	b_weight = -((b_scale + 3) / 4);
+	uint32_t	i;
+
+	for (i = 0; i < count; i++)
+	{
+		int64_t		n = llabs(packed_value(a[i]));
+		int64_t		d = llabs(packed_value(b[i]));
+		int			n_weight;
+		int			d_weight;
+		int			scale;
+		int			zeros;
+		LakeInt128	value;
+
+		if ((((a[i] ^ first_a) | (b[i] ^ first_b)) & PACKED_TAG_MASK) != 0)
+		{
+			if (a[i] == 0 || b[i] == 0)
+				continue;
+			break;
+		}
+		if (d == 0 || __builtin_mul_overflow(n, packed_power(-a_scale & 3), &n) ||
+			__builtin_mul_overflow(d, packed_power(-b_scale & 3), &d) ||
+			(uint64_t) (n | d) >= SHORT_OPERAND_LIMIT)
+			break;
+		n_weight = short_weight(n);
+		d_weight = short_weight(d);
+		scale = quotient_scale((n == 0 ? 0 : n_weight + a_weight) - (d_weight + b_weight),
+							   n >= (divide_short(d, packed_power(4 * d_weight)) + 1) *
+							   packed_power(4 * n_weight), a_scale, b_scale);
+		zeros = scale + 4 * (a_weight - b_weight);
+		if (scale > PACKED_MAX_SCALE || (unsigned) zeros > PACKED_MAX_SCALE ||
+			!divide_by_estimate(n, zeros, d, &value))
+			break;
+		results[i].value = (a[i] ^ b[i]) < 0 ? -value : value;
+		results[i].scale = scale;
+	}
+	return i;
 }

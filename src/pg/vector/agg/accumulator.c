@@ -79,9 +79,45 @@ accumulator_init(Accumulator *accumulator, const Aggref *aggref, Size offset, bo
 
 /* ---- adding rows ---- */
 
+/* A minimum or maximum that cannot be packed.  The state's value points to the last member. */
+typedef struct LongExtreme
+{
+	bool		has_wide;
+	WideDecimal wide;			/* saves unpacking it for each row */
+	char		numeric[FLEXIBLE_ARRAY_MEMBER];
+} LongExtreme;
+
+static inline LongExtreme *
+long_extreme(const AggregateState *state)
+{
+	return word_to_pointer(state->value - offsetof(LongExtreme, numeric));
+}
+
+/* Is a value known to leave a minimum or maximum as it is? */
+static pg_attribute_always_inline bool
+keeps_extreme(const AggregateState *state, bool wants_max, const WideDecimal *value)
+{
+	WideDecimal old;
+	WideDecimal gain;
+
+	if (packed_is_valid(state->value))
+		old = wide_from_packed(state->value);
+	else if (state->count > 0 && long_extreme(state)->has_wide)
+		old = long_extreme(state)->wide;
+	else
+		return false;
+	return (wants_max ? wide_subtract(value, &old, &gain) : wide_subtract(&old, value, &gain)) &&
+		gain.value < 0;
+}
+
 static void
 add_to_extreme(AggregateState *state, bool wants_max, Word value, MemoryContext context)
 {
+	WideDecimal wide = {0};
+	bool		has_wide = decimal_from_word(value, &wide);
+
+	if (has_wide && keeps_extreme(state, wants_max, &wide))
+		return;
 	if (state->count > 0)
 	{
 		int			order = DatumGetInt32(DirectFunctionCall2(numeric_cmp,
@@ -91,14 +127,16 @@ add_to_extreme(AggregateState *state, bool wants_max, Word value, MemoryContext 
 		if (wants_max ? order > 0 : order < 0)
 			return;
 		if (!packed_is_valid(state->value))
-			pfree(word_to_pointer(state->value));
+			pfree(long_extreme(state));
 	}
 	if (!packed_is_valid(value))
 	{
-		MemoryContext caller = MemoryContextSwitchTo(context);
+		Size		size = datumGetSize((Datum) value, false, -1);
+		LongExtreme *copy = MemoryContextAlloc(context, sizeof *copy + size);
 
-		value = (Word) datumCopy((Datum) value, false, -1);
-		MemoryContextSwitchTo(caller);
+		copy->has_wide = has_wide;
+		copy->wide = wide;
+		value = word_from_pointer(memcpy(copy->numeric, word_to_pointer(value), size));
 	}
 	state->value = value;
 }
@@ -240,13 +278,9 @@ accumulator_add(const Accumulator *accumulator, uint8 *const *groups, bool is_on
 static inline bool
 add_wide(AggregateKind kind, AggregateState *state, const WideDecimal *value, MemoryContext context)
 {
-	WideDecimal margin;
-
 	if (kind == AGGREGATE_DECIMAL_SUM)
 		return exact_sum_add_wide(state, value, context);
-	return state->count > 0 && decimal_from_word(state->value, &margin) &&
-		wide_subtract(&margin, value, &margin) &&
-		(kind == AGGREGATE_DECIMAL_MAX ? margin.value > 0 : margin.value < 0);
+	return keeps_extreme(state, kind == AGGREGATE_DECIMAL_MAX, value);
 }
 
 void

@@ -38,43 +38,21 @@ decimal_operand_word(const DecimalOperand *operand, uint32 row)
 	return operand->words[row];
 }
 
-/* Returns a row's value, possibly in *space, or NULL if it cannot be converted. */
-static inline const WideDecimal *
-load(const DecimalOperand *operand, uint32 row, WideDecimal *space)
+static pg_attribute_always_inline bool
+load(const DecimalOperand *operand, uint32 row, WideDecimal *result)
 {
 	Word		word = operand->words[row];
+	WideDecimal unpacked;
 
-	if (decimal_is_wide(operand, row))
-		return &operand->wide[row];
-	if (!packed_is_valid(word))
-		return decimal_from_word(word, space) ? space : NULL;
-	*space = wide_from_packed(word);
-	return space;
-}
-
-static inline void
-store(DecimalRows *rows, uint32 row, const WideDecimal *value)
-{
-	void	   *place;
-
-	if (wide_to_packed(value, &rows->results[row]))
-		return;
-	if (rows->keeps_wide)
-	{
-		if (rows->wide == NULL)
-			rows->wide = palloc(rows->count * sizeof *rows->wide);
-		rows->wide[row].value = value->value;
-		rows->wide[row].scale = value->scale;
-		place = &rows->wide[row];
-	}
+	if (packed_is_valid(word))
+		*result = wide_from_packed(word);
+	else if (decimal_is_wide(operand, row))
+		*result = operand->wide[row];
+	else if (decimal_from_word(word, &unpacked))
+		*result = unpacked;
 	else
-	{
-		if (rows->numerics == NULL)
-			rows->numerics = palloc(rows->count * NUMERIC_BUILD128_SIZE);
-		place = rows->numerics + row * NUMERIC_BUILD128_SIZE;
-		numeric_build128(place, value->value, value->scale);
-	}
-	rows->results[row] = word_from_pointer(place);
+		return false;
+	return true;
 }
 
 static inline bool
@@ -90,58 +68,105 @@ decimal_rows_supports(KernelOp op)
 		(op >= KERNEL_NEGATE && op <= KERNEL_CEILING);
 }
 
-/* For a comparison, this computes the difference. */
-static inline bool
-compute_row(const DecimalRows *rows, uint32 row, WideDecimal *result)
+bool
+decimal_rows_are_long(KernelOp op)
 {
-	KernelOp	op = rows->op;
-	WideDecimal space[2];
-	const WideDecimal *a = load(&rows->left, row, &space[0]);
-	const WideDecimal *b;
+	return op <= KERNEL_DIVIDE || op == KERNEL_NEGATE || op == KERNEL_ABS;
+}
 
-	if (a == NULL)
-		return false;
+/* Computes an operation whose second argument, if any, is an integer. */
+static bool
+compute_unary(KernelOp op, WideDecimal a, Word scale, WideDecimal *result)
+{
 	if (op == KERNEL_NEGATE || op == KERNEL_ABS)
-	{
-		result->value = op == KERNEL_NEGATE || a->value < 0 ? -a->value : a->value;
-		result->scale = a->scale;
-		return true;
-	}
+		return wide_set(result, op == KERNEL_NEGATE || a.value < 0 ? -a.value : a.value, a.scale);
 	if (op == KERNEL_FLOOR || op == KERNEL_CEILING)
-		return wide_round(a, 0, op == KERNEL_FLOOR ? ROUND_DOWN : ROUND_UP, result);
-	if (op == KERNEL_ROUND || op == KERNEL_TRUNCATE)
-	{
-		Word		scale = rows->right.words[row];
+		return wide_round(&a, 0, op == KERNEL_FLOOR ? ROUND_DOWN : ROUND_UP, result);
+	return scale >= 0 && scale <= PACKED_MAX_SCALE &&
+		wide_round(&a, scale, op == KERNEL_ROUND ? ROUND_HALF_AWAY : ROUND_TO_ZERO, result);
+}
 
-		return scale >= 0 && scale <= PACKED_MAX_SCALE &&
-			wide_round(a, scale, op == KERNEL_ROUND ? ROUND_HALF_AWAY : ROUND_TO_ZERO, result);
+/* Fills rows->wide, and returns where it stopped.  The compiler specializes this for each op. */
+static pg_attribute_always_inline uint32
+compute_wide(const DecimalRows *arguments, KernelOp op, uint32 row)
+{
+	const DecimalRows rows = *arguments;	/* cannot be aliased by the stores */
+
+	for (; row < rows.count; row++)
+	{
+		WideDecimal *result;
+		WideDecimal a;
+		WideDecimal b;
+
+		if (op == KERNEL_DIVIDE && packed_is_valid(rows.left.words[row] & rows.right.words[row]))
+			row += wide_divide_packed(rows.left.words + row, rows.right.words + row,
+									  rows.wide + row, rows.count - row);
+		if (row == rows.count)
+			break;
+		result = &rows.wide[row];
+		if (rows.nulls != NULL && rows.nulls[row])
+			continue;
+		if (!load(&rows.left, row, &a) || (op <= KERNEL_DIVIDE && !load(&rows.right, row, &b)))
+			break;
+		if (!(op == KERNEL_ADD ? wide_add(&a, &b, result) :
+			  op == KERNEL_SUBTRACT ? wide_subtract(&a, &b, result) :
+			  op == KERNEL_MULTIPLY ? wide_multiply(&a, &b, result) :
+			  op == KERNEL_DIVIDE ? wide_divide(&a, &b, result) :
+			  compute_unary(op, a, rows.right.words[row], result)))
+			break;
 	}
-	if ((b = load(&rows->right, row, &space[1])) == NULL)
-		return false;
-	if (op == KERNEL_DIVIDE)
-		return wide_divide(a, b, result);
-	if (op == KERNEL_MULTIPLY)
-		return wide_multiply(a, b, result);
-	return op == KERNEL_ADD ? wide_add(a, b, result) : wide_subtract(a, b, result);
+	return row;
+}
+
+/* Returns an ordinary word for an element of rows->wide, or its sign for a comparison. */
+static inline Word
+result_word(DecimalRows *rows, uint32 row)
+{
+	const WideDecimal *value = &rows->wide[row];
+	Word		word;
+
+	if (is_comparison(rows->op))
+		return (value->value > 0) - (value->value < 0);
+	if (wide_to_packed(value, &word))
+		return word;
+	if (rows->numerics == NULL)
+		rows->numerics = palloc(rows->count * NUMERIC_BUILD128_SIZE);
+	numeric_build128(rows->numerics + row * NUMERIC_BUILD128_SIZE, value->value, value->scale);
+	return word_from_pointer(rows->numerics + row * NUMERIC_BUILD128_SIZE);
 }
 
 uint32
 decimal_rows_compute(DecimalRows *rows, uint32 first)
 {
 	static const Word zeros[VECTOR_ROWS];
+	KernelOp	op = rows->op;
 	Word	   *results = rows->results;
-	uint32		row = first;
-	WideDecimal value;
+	uint32		end;
 
-	Assert(decimal_rows_supports(rows->op));
-	for (; row < rows->count && compute_row(rows, row, &value); row++)
+	Assert(decimal_rows_supports(op));
+	if (rows->wide == NULL)
+		rows->wide = palloc(rows->count * sizeof *rows->wide);
+	if (op == KERNEL_ADD)
+		end = compute_wide(rows, KERNEL_ADD, first);
+	else if (op == KERNEL_SUBTRACT || is_comparison(op))
+		end = compute_wide(rows, KERNEL_SUBTRACT, first);
+	else if (op == KERNEL_MULTIPLY)
+		end = compute_wide(rows, KERNEL_MULTIPLY, first);
+	else if (op == KERNEL_DIVIDE)
+		end = compute_wide(rows, KERNEL_DIVIDE, first);
+	else
+		end = compute_wide(rows, op, first);
+
+	/* Packing the few that fit would make the consumer's branches unpredictable. */
+	if (rows->keeps_wide)
 	{
-		if (is_comparison(rows->op))
-			results[row] = (value.value > 0) - (value.value < 0);
-		else
-			store(rows, row, &value);
+		for (uint32 row = first; row < end; row++)
+			results[row] = word_from_pointer(&rows->wide[row]);
+		return end;
 	}
-	if (is_comparison(rows->op))
-		kernel_find(KERNEL_INT64, rows->op) (results + first, zeros, results + first, row - first);
-	return row;
+	for (uint32 row = first; row < end; row++)
+		results[row] = rows->nulls != NULL && rows->nulls[row] ? 0 : result_word(rows, row);
+	if (is_comparison(op))
+		kernel_find(KERNEL_INT64, op) (results + first, zeros, results + first, end - first);
+	return end;
 }

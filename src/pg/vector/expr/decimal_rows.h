@@ -29,21 +29,25 @@ typedef struct DecimalRows
 	KernelOp	op;
 	DecimalOperand left;
 	DecimalOperand right;		/* the same as left for a unary operation */
+	const bool *nulls;			/* the rows to skip; may be NULL */
 	Word	   *results;
 	uint32		count;
 	bool		keeps_wide;		/* will the results be a DecimalOperand? */
 
 	/* Room for a result of each row, palloc'd on first use */
-	WideDecimal *wide;			/* if keeps_wide is set */
-	char	   *numerics;		/* otherwise */
+	WideDecimal *wide;
+	char	   *numerics;		/* unless keeps_wide is set */
 } DecimalRows;
 
 /* Does decimal_rows_compute() implement this operation on numerics? */
 extern bool decimal_rows_supports(KernelOp op);
 
+/* Are its results usually too long to be packed? */
+extern bool decimal_rows_are_long(KernelOp op);
+
 /*
- * Computes the rows from number "first" on.  Returns the number of the next row that is NULL
- * or must be left to PostgreSQL, or rows->count.
+ * Computes the rows from number "first" on.  Returns the number of the next row that must be
+ * left to PostgreSQL, or rows->count.  The results of NULL rows are undefined.
  */
 extern uint32 decimal_rows_compute(DecimalRows *rows, uint32 first);
 

@@ -342,7 +342,7 @@ evaluate(KernelExpr *self, BatchSource *source, const uint32 *rows, uint32 count
 	const bool *nulls;
 
 	check_stack_depth();
-	work.words.keeps_wide = wide != NULL;
+	work.words.keeps_wide = wide != NULL && decimal_rows_are_long(self->op);
 	right = left = kernel_eval_operand(self->left, source, rows, count, attempt, &work.words.left);
 	if (self->right != NULL)
 		right = kernel_eval_operand(self->right, source, rows, count, attempt, &work.words.right);
@@ -350,7 +350,7 @@ evaluate(KernelExpr *self, BatchSource *source, const uint32 *rows, uint32 count
 		work.words.right = work.words.left;
 	if (attempt->is_abandoned)
 		return word_null_column();
-	nulls = merge_nulls(left.nulls, right.nulls, count);
+	work.words.nulls = nulls = merge_nulls(left.nulls, right.nulls, count);
 	work.operands[0] = widen_floats(self->arg_types[0], left.values, count);
 	work.operands[1] = self->right == NULL ? work.operands[0] :
 		widen_floats(self->arg_types[1], right.values, count);
@@ -365,7 +365,7 @@ evaluate(KernelExpr *self, BatchSource *source, const uint32 *rows, uint32 count
 	}
 	if (work.bytes > 0 || work.words.numerics != NULL)
 		work.result.generation = GENERATION_NONE;
-	if (wide != NULL)
+	if (work.words.keeps_wide)
 		*wide = work.words.wide;
 	for (uint32 i = 0; nulls != NULL && i < count; i++)
 		values[i] &= (Word) nulls[i] - 1;
