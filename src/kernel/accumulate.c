@@ -83,6 +83,16 @@ add_doubles(Word left, Word right, bool is_single, Word *result)
 	return !isinf(sum) || isinf(a) || isinf(b);
 }
 
+/* The sum is packed or empty, so one comparison finds a packed value of the same scale. */
+STEP
+add_decimals(Word sum, Word value, Word *result)
+{
+	if (__builtin_expect((uint8_t) (sum | 1) == (uint8_t) value, 1))
+		return !__builtin_add_overflow(sum & ~PACKED_TAG_MASK, value, result);
+	return packed_add(sum, value, result) ||
+		(sum == 0 && packed_is_valid(value) && keep(result, value));
+}
+
 static inline bool
 choose_decimal(Word old, Word value, bool wants_max, Word *result)
 {
@@ -115,8 +125,7 @@ accumulate_count(const AccumulateRows *arguments, uint32_t first)
 
 DEFINE_SHORT(accumulate_integer_sum, keep(&r, (Word) ((uint64_t) old + (uint64_t) value)))
 
-DEFINE_SHORT(accumulate_decimal_sum, packed_add(old, value, &r) ||
-			 (old == 0 && packed_is_valid(value) && keep(&r, value)))
+DEFINE_SHORT(accumulate_decimal_sum, add_decimals(old, value, &r))
 
 /* Starting from the first value instead of zero preserves a sum of -0. */
 DEFINE_SHORT(accumulate_double_sum, is_first ? keep(&r, value) : add_doubles(old, value, false, &r))

@@ -239,6 +239,7 @@ compute_uniform(KernelOp op, const Word *left, const Word *right, Word *result, 
 		return 0;
 	left_unit = packed_value(left_unit);
 	right_unit = op == KERNEL_SUBTRACT ? -packed_value(right_unit) : packed_value(right_unit);
+#pragma GCC unroll 4
 	for (i = 0; i < count; i++)
 	{
 		Word		a = left[i] ^ left_tag;

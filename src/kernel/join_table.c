@@ -17,6 +17,8 @@
 /* An array of this many heads is cheap however few rows there are. */
 #define FREE_HEADS			8192
 
+#define MATCH_BLOCK_ROWS	32
+
 /* Limits for SharedValues, each of which takes about 200 kB besides its values */
 #define MIN_SHARING_ROWS	64
 #define MAX_SHARED_COLUMNS	32
@@ -276,6 +278,7 @@ find_heads(const JoinTable *table, const Word *keys, uint32_t count, uint32_t *i
 	uint64_t	first_key = (uint64_t) table->first_key;
 	uint64_t	head_count = table->head_count;
 
+#pragma GCC unroll 4
 	for (uint32_t i = 0; i < count; i++)
 	{
 		uint64_t	index = (uint64_t) keys[i] - first_key;
@@ -284,13 +287,36 @@ find_heads(const JoinTable *table, const Word *keys, uint32_t count, uint32_t *i
 	}
 }
 
+/*
+ * Returns a number of leading rows that all have a candidate.  With a foreign key or a run-time
+ * filter, that is nearly all.  Working in blocks lets compilers vectorize the loop at -O2.
+ */
+static uint32_t
+count_leading_matches(const uint32_t *candidates, uint32_t count)
+{
+	size_t		done = 0;
+
+	for (; done + MATCH_BLOCK_ROWS <= count; done += MATCH_BLOCK_ROWS)
+	{
+		uint32_t	bits = 0;
+
+		for (size_t i = 0; i < MATCH_BLOCK_ROWS; i++)
+			bits |= candidates[done + i];
+		if (bits >= RECORD_NONE)
+			break;
+	}
+	return (uint32_t) done;
+}
+
 /* Starts the first round on those of count rows that have candidates. */
 static void
 begin_rounds(JoinProbe *probe, const uint32_t *rows, const uint32_t *candidates, uint32_t count)
 {
-	uint32_t	found = 0;
+	uint32_t	found = count_leading_matches(candidates, count);
 
-	for (uint32_t i = 0; i < count; i++)
+	memmove(probe->rows, rows, found * sizeof *rows);
+	memmove(probe->candidates, candidates, found * sizeof *candidates);
+	for (uint32_t i = found; i < count; i++)
 	{
 		uint32_t	id = candidates[i];
 

@@ -91,13 +91,14 @@ key_filter_test(const KeyFilter *filter, const WordColumn *keys, const uint32_t 
 
 	if (copy.is_bitmap)
 	{
+#pragma GCC unroll 4
 		for (uint32_t i = 0; i < count; i++)
 		{
 			uint64_t	bit = (uint64_t) values[i] - (uint64_t) copy.min;
 
 			result[found] = rows[i];
-			if (bit / 64 < copy.word_count)
-				found += (uint32_t) (copy.words[bit / 64] >> (bit % 64)) & 1;
+			if (__builtin_expect(bit / 64 < copy.word_count, 1))
+				found += (copy.words[bit / 64] & UINT64_C(1) << (bit % 64)) != 0;
 		}
 		return found;
 	}

@@ -1,6 +1,7 @@
 /*
  * Loading words from the column vectors that file readers produce.
  */
+#include "kernel/packed_decimal.h"
 #include "kernel/vector_words.h"
 
 /* Reads one value.  Sets *is_large if it needs more than 64 bits. */
@@ -31,7 +32,6 @@ load_rows(VectorLayout layout, const void *values, const uint32_t *codes,
 		  uint32_t count, Word *result)
 {
 	uint64_t	span = (uint64_t) mapping.max - (uint64_t) mapping.min;
-	uint64_t	factor = UINT64_C(1) << mapping.shift;
 	bool		is_large = false;
 	uint32_t	first = 0;
 
@@ -42,6 +42,7 @@ load_rows(VectorLayout layout, const void *values, const uint32_t *codes,
 	 * A branch on NULL would be mispredicted, so those rows read the first
 	 * value, and discard it.
 	 */
+#pragma GCC unroll 4
 	for (uint32_t i = first; i < count; i++)
 	{
 		uint64_t	mask = nulls != NULL ? (uint64_t) nulls[i] - 1 : UINT64_MAX;
@@ -51,9 +52,29 @@ load_rows(VectorLayout layout, const void *values, const uint32_t *codes,
 
 		if (value - (uint64_t) mapping.min > span)
 			return false;
-		result[i] = (Word) ((value * factor + (uint64_t) mapping.addend) & mask);
+		result[i] = (Word) (((value << mapping.shift) + (uint64_t) mapping.addend) & mask);
 	}
 	return !is_large;
+}
+
+/*
+ * Loads rows without NULLs, with constants for the usual mappings.  The shorter the loop, the more
+ * of the cache misses in a large dictionary overlap.
+ */
+static inline __attribute__((always_inline))
+bool
+load_present(VectorLayout layout, const void *values, const uint32_t *codes, WordMapping mapping,
+			 const uint32_t *rows, uint32_t count, Word *result)
+{
+	const WordMapping identity = {INT64_MIN, INT64_MAX, 0, 0};
+	const WordMapping decimal = {mapping.min, mapping.max, PACKED_TAG_BITS, mapping.addend};
+	int64_t		max = layout == VECTOR_I32 ? INT32_MAX : INT64_MAX;
+
+	if (mapping.shift == 0 && mapping.addend == 0 && mapping.min < -max && mapping.max >= max)
+		return load_rows(layout, values, codes, NULL, identity, rows, count, result);
+	if (mapping.shift == decimal.shift)
+		return load_rows(layout, values, codes, NULL, decimal, rows, count, result);
+	return load_rows(layout, values, codes, NULL, mapping, rows, count, result);
 }
 
 static inline __attribute__((always_inline))
@@ -69,8 +90,8 @@ load_layout(VectorLayout layout, const LakeVector *vector, const bool *nulls,
 	if (nulls != NULL)
 		return load_rows(layout, values, NULL, nulls, mapping, rows, count, result);
 	if (codes != NULL)
-		return load_rows(layout, values, codes, NULL, mapping, rows, count, result);
-	return load_rows(layout, values, NULL, NULL, mapping, rows, count, result);
+		return load_present(layout, values, codes, mapping, rows, count, result);
+	return load_present(layout, values, NULL, mapping, rows, count, result);
 }
 
 /* Returns the NULL flags of the rows, or NULL if none is set. */

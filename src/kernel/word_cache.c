@@ -204,12 +204,13 @@ read_slots(DirectSlot *slots, WordColumn first, WordColumn last, uint32_t count,
 {
 	uint32_t	misses = 0;
 
+#pragma GCC unroll 4
 	for (uint32_t i = 0; i < count; i++)
 	{
 		const DirectSlot *slot = direct_slot(slots, first.values[i], last.values[i]);
 
-		if (slot->first == first.values[i] && slot->last == last.values[i] &&
-			!word_is_null(&first, i) && !word_is_null(&last, i))
+		if (__builtin_expect(slot->first == first.values[i] && slot->last == last.values[i] &&
+							 !word_is_null(&first, i) && !word_is_null(&last, i), 1))
 			values[i] = slot->result;
 		else
 			missed[misses++] = i;

@@ -473,8 +473,8 @@ filter_slice(ScanSource *self, bool may_stop)
 	self->is_filtering = true;
 	count = apply_quals(self, rows, apply_filters(self, rows, length), may_stop);
 	self->is_filtering = false;
-	for (uint32 i = 0; i < count; i++)
-		self->accepted[self->accepted_count + i] = self->rows[rows[i]];
+	memcpy(self->accepted + self->accepted_count, count == length ? self->rows :
+		   word_select_rows(lake_current_arena(), self->rows, rows, count), count * sizeof *rows);
 	self->accepted_count += count;
 	self->input_done += length;
 	MemoryContextSwitchTo(caller);
