@@ -29,6 +29,7 @@ typedef struct SortCutoff
 	const SortState *sort;
 	ExprScope  *scope;
 	List	   *exprs;			/* compiled, for each key */
+	List	   *fallible;		/* compiled outputs that could raise an error */
 	OrderKey   *keys;
 	const WordType **types;
 	int			key_count;
@@ -165,6 +166,12 @@ eval_cutoff(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 co
 			passes[i] = true;
 		return (WordColumn) {passes, NULL, GENERATION_PERMANENT};
 	}
+	/* A row's error must be raised even if we drop the row. */
+	foreach_ptr(VectorExpr, output, self->fallible)
+	{
+		if (!attempt->is_abandoned)
+			output->eval(output, source, rows, count, attempt);
+	}
 	for (int i = 0; i < self->key_count && count > 0 && !attempt->is_abandoned; i++)
 	{
 		VectorExpr *key = list_nth(self->exprs, i);
@@ -275,6 +282,7 @@ sort_cutoff_link(const ScanTopN *order)
 	VectorNode *node = vector_node_cast(outerPlanState(order->sort));
 	ScanTopN	scan_order = *order;
 	List	   *exprs = NIL;
+	List	   *fallible = NIL;
 	SortCutoff *self;
 
 	/*
@@ -287,13 +295,17 @@ sort_cutoff_link(const ScanTopN *order)
 		return;
 	for (int i = 0; i < plan->numCols; i++)
 		exprs = lappend(exprs, output_expr(node, plan->sortColIdx[i]));
+	/* The quals and the first key are computed for every row in any case. */
+	foreach_ptr(TargetEntry, entry, node->state.ss.ps.plan->targetlist)
+	{
+		if (!sort_link_can_skip(list_make1(entry), linitial(exprs)))
+			fallible = lappend(fallible, entry->expr);
+	}
 	/* A subplan must not be run through two expression states. */
-	if (!vector_expr_is_supported((Node *) exprs, false))
-		return;
-	/* The quals and the first key are still computed for every row. */
-	if (!sort_link_can_skip(node->state.ss.ps.plan->targetlist, linitial(exprs)))
+	if (!vector_expr_is_supported((Node *) list_make2(exprs, fallible), false))
 		return;
 	self = create_cutoff(order->sort, node, exprs);
+	self->fallible = vector_expr_compile_list(self->scope, fallible);
 	node->row_filter = &self->filter;
 	scan_order.cutoff = &self->cutoff;
 	link_probe_scans(&node->state.ss.ps, plan->sortColIdx[0], &scan_order);
