@@ -1,6 +1,7 @@
 /*
  * Arithmetic on 128-bit decimals.
  */
+#include <math.h>
 #include <stdlib.h>
 
 #include "kernel/wide_decimal.h"
@@ -106,6 +107,36 @@ wide_round(const WideDecimal *a, int scale, Rounding mode, WideDecimal *result)
 		value += unit - 1;
 	value = divide(value, unit);
 	return wide_set(result, a->value < 0 ? -value : value, scale);
+}
+
+/* Returns the double nearest to a magnitude below 2^106, and sets *rest to the difference. */
+static inline double
+split(LakeInt128 value, double *rest)
+{
+	double		high = (double) (int64_t) (value >> 53) * 0x1p53;
+	double		low = (double) ((int64_t) value & (EXACT_DOUBLE_LIMIT - 1));
+	double		sum = high + low;
+
+	*rest = low - (sum - high);
+	return sum;
+}
+
+/* This divides pairs of doubles (Dekker, 1971), which yields about 100 correct bits. */
+bool
+wide_to_double(const WideDecimal *a, double *result)
+{
+	LakeInt128	magnitude = wide_magnitude(a->value);
+	double		value_rest;
+	double		unit_rest;
+	double		value = split(magnitude, &value_rest);
+	double		unit = split(wide_powers[a->scale], &unit_rest);
+	double		quotient = value / unit;
+	double		rest = (fma(-quotient, unit, value) + value_rest - quotient * unit_rest) / unit;
+	double		error = quotient * 0x1p-90;
+
+	*result = a->value < 0 ? -(quotient + rest) : quotient + rest;
+	return (magnitude | wide_powers[a->scale]) >> 106 == 0 &&
+		quotient + (rest - error) == quotient + (rest + error);
 }
 
 /* ---- dividing columns ---- */

@@ -132,4 +132,7 @@ extern uint32_t wide_divide_packed(const Word *a, const Word *b, WideDecimal *re
 /* Rounds or pads to a scale from 0 to PACKED_MAX_SCALE. */
 extern bool wide_round(const WideDecimal *a, int scale, Rounding mode, WideDecimal *result);
 
+/* Finds the nearest double.  Also fails, with any result, if two are about equally near. */
+extern bool wide_to_double(const WideDecimal *a, double *result);
+
 #endif							/* LAKE_WIDE_DECIMAL_H */

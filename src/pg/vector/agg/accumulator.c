@@ -24,6 +24,7 @@
 #include "pg/vector/agg/exact_sum.h"
 
 #define SHORT_SIZE offsetof(AggregateState, host)
+#define PREFETCH_ROWS 8
 
 /* A copy of the state of any kernel.  One in a record has only the bytes that it needs. */
 typedef union AnyState
@@ -291,6 +292,14 @@ accumulator_add_decimals(const Accumulator *accumulator, uint8 *const *groups, b
 	{
 		AggregateState *state = (void *) (groups[is_one_group ? 0 : i] + accumulator->offset);
 
+		/* With many groups, the long part of a state is rarely in the cache. */
+		if (!is_one_group && i + PREFETCH_ROWS < count)
+		{
+			AggregateState *later = (void *) (groups[i + PREFETCH_ROWS] + accumulator->offset);
+
+			__builtin_prefetch(accumulator->kind == AGGREGATE_DECIMAL_SUM ?
+							   word_to_pointer(later->host) : long_extreme(later));
+		}
 		if (decimal_is_wide(arg, i) && add_wide(accumulator->kind, state, &arg->wide[i], context))
 			state->count++;
 		else if (arg->words[i] != 0)

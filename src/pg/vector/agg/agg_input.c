@@ -12,7 +12,6 @@
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/vector/agg/agg_input.h"
-#include "pg/vector/expr/expr_kernel.h"
 #include "pg/vector/expr/vector_expr.h"
 
 /* Some rows of another source, whose columns are fetched only once */
@@ -235,13 +234,24 @@ fetch_arguments(VectorAgg *agg, const AggInput *input, CachedSource *cached, con
 		VectorExpr *arg = list_nth(input->args, i);
 
 		if (input->takes_wide)
-			result.columns[i] = kernel_eval_operand(arg, &cached->source, result.positions,
+			result.columns[i] = vector_expr_eval_operand(arg, &cached->source, result.positions,
 													result.count, attempt, &result.decimals);
 		else
 			result.columns[i] = arg->eval(arg, &cached->source, result.positions, result.count,
 										  attempt);
 	}
 	return result;
+}
+
+/* Like batch_attempt_charge_copy(), for an argument that has wide decimals. */
+static void
+charge_numerics(BatchAttempt *attempt, const WordType *type, const Arguments *arg)
+{
+	for (uint32 i = 0; i < arg->count && arg->columns->generation != GENERATION_PERMANENT; i++)
+	{
+		if (!decimal_is_wide(&arg->decimals, i) && !word_is_null(arg->columns, i))
+			batch_attempt_charge(attempt, type->size(type, arg->decimals.words[i]));
+	}
 }
 
 Arguments *
@@ -260,9 +270,13 @@ agg_input_fetch(VectorAgg *agg, BatchSource *source, const uint32 *rows, uint32 
 		const AggInput *input = list_nth(agg->inputs, i);
 
 		all[i] = fetch_arguments(agg, input, &cached, all);
-		/* A kernel has accounted for its results, and its rows share none. */
-		if (all[i].count == 0 || attempt->is_abandoned || all[i].decimals.wide != NULL)
+		if (all[i].count == 0 || attempt->is_abandoned)
 			continue;
+		if (all[i].decimals.wide != NULL)
+		{
+			charge_numerics(attempt, input->arg_types[0], &all[i]);
+			continue;
+		}
 		if (input->min_addend != input->max_addend)
 			check_addends(input, &all[i].columns[0], all[i].count);
 		/* Each row might begin a group whose state is a copy of its value. */

@@ -5,6 +5,8 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_type.h"
+
 #include "pg/datum/numeric_build.h"
 #include "pg/vector/expr/decimal_rows.h"
 
@@ -62,8 +64,10 @@ is_comparison(KernelOp op)
 }
 
 bool
-decimal_rows_supports(KernelOp op)
+decimal_rows_supports(KernelOp op, Oid result_type)
 {
+	if (op == KERNEL_FROM_DECIMAL)
+		return result_type == FLOAT8OID;
 	return op <= KERNEL_DIVIDE || is_comparison(op) ||
 		(op >= KERNEL_NEGATE && op <= KERNEL_CEILING);
 }
@@ -135,6 +139,23 @@ result_word(DecimalRows *rows, uint32 row)
 	return word_from_pointer(rows->numerics + row * NUMERIC_BUILD128_SIZE);
 }
 
+static uint32
+compute_doubles(const DecimalRows *rows, uint32 row)
+{
+	for (; row < rows->count; row++)
+	{
+		WideDecimal value;
+		double		result;
+
+		if (rows->nulls != NULL && rows->nulls[row])
+			continue;
+		if (!load(&rows->left, row, &value) || !wide_to_double(&value, &result))
+			break;
+		rows->results[row] = word_from_double(result);
+	}
+	return row;
+}
+
 uint32
 decimal_rows_compute(DecimalRows *rows, uint32 first)
 {
@@ -143,7 +164,9 @@ decimal_rows_compute(DecimalRows *rows, uint32 first)
 	Word	   *results = rows->results;
 	uint32		end;
 
-	Assert(decimal_rows_supports(op));
+	Assert(decimal_rows_supports(op, FLOAT8OID));
+	if (op == KERNEL_FROM_DECIMAL)
+		return compute_doubles(rows, first);
 	if (rows->wide == NULL)
 		rows->wide = palloc(rows->count * sizeof *rows->wide);
 	if (op == KERNEL_ADD)

@@ -40,7 +40,7 @@ typedef struct DecimalRows
 } DecimalRows;
 
 /* Does decimal_rows_compute() implement this operation on numerics? */
-extern bool decimal_rows_supports(KernelOp op);
+extern bool decimal_rows_supports(KernelOp op, Oid result_type);
 
 /* Are its results usually too long to be packed? */
 extern bool decimal_rows_are_long(KernelOp op);

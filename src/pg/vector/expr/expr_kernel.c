@@ -384,7 +384,8 @@ kernel_call_create(const KernelCall *call, const List *args)
 	self->expr.eval = eval_kernel;
 	self->kernel = call->kernel;
 	self->op = call->op;
-	self->takes_wide = call->arg_types[0] == NUMERICOID && decimal_rows_supports(call->op);
+	self->takes_wide = call->arg_types[0] == NUMERICOID &&
+		decimal_rows_supports(call->op, call->result_type);
 	self->left = linitial(args);
 	self->right = list_length(args) > 1 ? lsecond(args) : NULL;
 	fmgr_info(call->function, &self->function);

@@ -102,12 +102,15 @@ typedef struct Branching
 	BatchSource *source;
 	BatchAttempt *attempt;
 	const uint32 *rows;			/* the source row at each position */
+	uint32		count;
 	uint32	   *open;			/* positions without a final result */
 	uint32		open_count;
 	Word	   *values;
 	bool	   *nulls;
 	bool		has_nulls;
 	uint64		generation;
+	bool		keeps_wide;		/* will the result be a DecimalOperand? */
+	WideDecimal *wide;			/* for that; palloc'd on first use */
 } Branching;
 
 static Branching
@@ -118,6 +121,7 @@ begin_branching(BatchSource *source, const uint32 *rows, uint32 count, BatchAtte
 		.source = source,
 		.attempt = attempt,
 		.rows = rows,
+		.count = count,
 		.open = memcpy(palloc(count * sizeof(uint32)), word_all_rows(), count * sizeof(uint32)),
 		.open_count = count,
 		.values = palloc0(count * sizeof(Word)),
@@ -140,20 +144,42 @@ eval_at(const Branching *state, VectorExpr *expr, const uint32 *positions, uint3
 					  state->attempt);
 }
 
+/* Makes the results at count positions point to our own copies of a branch's wide decimals. */
+static void
+copy_wide(Branching *state, const DecimalOperand *branch, const uint32 *positions, uint32 count)
+{
+	if (state->wide == NULL)
+		state->wide = palloc_array(WideDecimal, state->count);
+	for (uint32 i = 0; i < count; i++)
+	{
+		if (!decimal_is_wide(branch, i))
+			continue;
+		state->wide[positions[i]] = branch->wide[i];
+		state->values[positions[i]] = word_from_pointer(&state->wide[positions[i]]);
+	}
+}
+
 /* Evaluates expr at count positions, and makes that their result. */
 static void
 take_branch(Branching *state, VectorExpr *expr, const uint32 *positions, uint32 count)
 {
+	DecimalOperand operand = {0};
+	const uint32 *rows;
 	WordColumn	column;
 
 	if (count == 0)
 		return;
-	column = eval_at(state, expr, positions, count);
+	rows = word_select_rows(lake_current_arena(), state->rows, positions, count);
+	column = state->keeps_wide ?
+		vector_expr_eval_operand(expr, state->source, rows, count, state->attempt, &operand) :
+		expr->eval(expr, state->source, rows, count, state->attempt);
 	for (uint32 i = 0; i < count; i++)
 	{
 		state->values[positions[i]] = column.values[i];
 		state->nulls[positions[i]] = word_is_null(&column, i);
 	}
+	if (operand.wide != NULL)
+		copy_wide(state, &operand, positions, count);
 	state->has_nulls |= column.nulls != NULL;
 	if (state->generation == GENERATION_PERMANENT)
 		state->generation = column.generation;
@@ -228,57 +254,80 @@ eval_null_test(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32
 	return (WordColumn) {values, NULL, GENERATION_PERMANENT};
 }
 
-static WordColumn
-eval_case(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
-		  BatchAttempt *attempt)
+static void
+choose_case(const BranchExpr *self, Branching *state)
 {
-	const BranchExpr *self = (BranchExpr *) expr;
-	Branching	state = begin_branching(source, rows, count, attempt);
-	uint32	   *taken = palloc(count * sizeof *taken);
+	uint32	   *taken = palloc(state->count * sizeof *taken);
 
-	for (int arm = 0; arm < list_length(self->conditions) && state.open_count > 0; arm++)
+	for (int arm = 0; arm < list_length(self->conditions) && state->open_count > 0; arm++)
 	{
-		WordColumn	condition = eval_at(&state, list_nth(self->conditions, arm), state.open,
-										state.open_count);
+		WordColumn	condition = eval_at(state, list_nth(self->conditions, arm), state->open,
+										state->open_count);
 		uint32		taken_count = 0;
 		uint32		left = 0;
 
-		for (uint32 i = 0; i < state.open_count; i++)
+		for (uint32 i = 0; i < state->open_count; i++)
 		{
-			taken[taken_count] = state.open[left] = state.open[i];
+			taken[taken_count] = state->open[left] = state->open[i];
 			taken_count += condition.values[i] != 0;
 			left += condition.values[i] == 0;
 		}
-		state.open_count = left;
-		take_branch(&state, list_nth(self->args, arm), taken, taken_count);
+		state->open_count = left;
+		take_branch(state, list_nth(self->args, arm), taken, taken_count);
 	}
-	take_branch(&state, llast(self->args), state.open, state.open_count);
+	take_branch(state, llast(self->args), state->open, state->open_count);
+}
+
+static void
+choose_coalesce(const BranchExpr *self, Branching *state)
+{
+	ListCell   *cell;
+
+	foreach(cell, self->args)
+	{
+		uint32		left = 0;
+
+		take_branch(state, lfirst(cell), state->open, state->open_count);
+		for (uint32 i = 0; i < state->open_count; i++)
+		{
+			uint32		position = state->open[i];
+
+			state->open[left] = position;
+			left += state->nulls[position];
+		}
+		state->open_count = left;
+	}
+	state->has_nulls = state->open_count > 0;
+}
+
+/* Evaluates CASE or COALESCE.  Unless operand is NULL, the words are valid only as part of it. */
+static WordColumn
+choose(const BranchExpr *self, Branching state, DecimalOperand *operand)
+{
+	state.keeps_wide = operand != NULL;
+	if (self->conditions != NIL)
+		choose_case(self, &state);
+	else
+		choose_coalesce(self, &state);
+	if (operand != NULL)
+		*operand = (DecimalOperand) {state.values, state.wide};
 	return finish_branching(&state);
 }
 
 static WordColumn
-eval_coalesce(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
-			  BatchAttempt *attempt)
+eval_choice(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
+			BatchAttempt *attempt)
 {
-	Branching	state = begin_branching(source, rows, count, attempt);
-	ListCell   *cell;
+	return choose((BranchExpr *) expr, begin_branching(source, rows, count, attempt), NULL);
+}
 
-	foreach(cell, ((BranchExpr *) expr)->args)
-	{
-		uint32		left = 0;
-
-		take_branch(&state, lfirst(cell), state.open, state.open_count);
-		for (uint32 i = 0; i < state.open_count; i++)
-		{
-			uint32		position = state.open[i];
-
-			state.open[left] = position;
-			left += state.nulls[position];
-		}
-		state.open_count = left;
-	}
-	state.has_nulls = state.open_count > 0;
-	return finish_branching(&state);
+WordColumn
+vector_expr_eval_operand(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
+						 BatchAttempt *attempt, DecimalOperand *operand)
+{
+	if (expr->eval != eval_choice)
+		return kernel_eval_operand(expr, source, rows, count, attempt, operand);
+	return choose((BranchExpr *) expr, begin_branching(source, rows, count, attempt), operand);
 }
 
 static VectorExpr *
@@ -306,14 +355,14 @@ branch_null_test_create(bool wants_null, VectorExpr *arg)
 static VectorExpr *
 branch_case_create(List *conditions, List *results)
 {
-	return branch_create((BranchExpr) {{eval_case}, results, conditions});
+	return branch_create((BranchExpr) {{eval_choice}, results, conditions});
 }
 
 /* Creates COALESCE. */
 static VectorExpr *
 branch_coalesce_create(List *args)
 {
-	return branch_create((BranchExpr) {{eval_coalesce}, args});
+	return branch_create((BranchExpr) {{eval_choice}, args});
 }
 
 /* ---- columns and constants ---- */

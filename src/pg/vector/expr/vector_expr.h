@@ -7,6 +7,7 @@
 #ifndef LAKE_VECTOR_EXPR_H
 #define LAKE_VECTOR_EXPR_H
 
+#include "pg/vector/expr/decimal_rows.h"
 #include "pg/vector/expr/expr_node.h"
 
 /*
@@ -38,6 +39,11 @@ extern VectorExpr *vector_expr_for_column(int column);
 
 /* Returns the source column whose words the expression yields, or -1. */
 extern int	vector_expr_column(const VectorExpr *expr);
+
+/* Like kernel_eval_operand(), but wide decimals also pass through CASE and COALESCE. */
+extern WordColumn vector_expr_eval_operand(VectorExpr *expr, BatchSource *source,
+										   const uint32 *rows, uint32 count,
+										   BatchAttempt *attempt, DecimalOperand *operand);
 
 /*
  * Reduces rows to those that satisfy each compiled qual, in place, and returns

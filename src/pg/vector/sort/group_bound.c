@@ -9,6 +9,7 @@
 #include "kernel/group_table.h"
 #include "kernel/sort/radix_sort.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/vector/expr/decimal_rows.h"
 #include "pg/vector/sort/group_bound.h"
 
 /* Doubles represent the integers up to 2^53, and the powers of ten up to this, exactly. */
@@ -71,6 +72,8 @@ find_score(const GroupBound *bound, const WordColumn *column, uint32 row, uint64
 	const OrderKey *key = bound->key;
 	Word		word = column->values[row];
 	uint64		code;
+	WideDecimal wide;
+	double		nearest;
 
 	if (word_is_null(column, row))
 	{
@@ -82,6 +85,8 @@ find_score(const GroupBound *bound, const WordColumn *column, uint32 row, uint64
 	else if (packed_is_valid(word) && packed_scale(word) <= MAX_EXACT_SCALE &&
 			 llabs(packed_value(word)) <= INT64CONST(1) << 53)
 		code = order_code_of_double(packed_value(word) / bound->powers[packed_scale(word)]);
+	else if (decimal_from_word(word, &wide) && wide_to_double(&wide, &nearest))
+		code = order_code_of_double(nearest);
 	else
 		return false;
 	*score = key->support.ssup_reverse ? code : ~code;
