@@ -91,6 +91,11 @@ $(BUILD)/core/%.o: src/%.c
 	@mkdir -p $(@D)
 	$(CC) $(CORE_CFLAGS) $(HARDENING) -c $< -o $@
 
+# These consist of short loops over columns.  PostgreSQL uses the same flags for its checksums.
+LOOP_CFLAGS = $(CFLAGS_UNROLL_LOOPS) $(CFLAGS_VECTORIZE)
+$(BUILD)/core/kernel/%.o: CORE_CFLAGS += $(LOOP_CFLAGS)
+$(BUILD)/server/pg/vector/expr/%.o: private SERVER_CFLAGS += $(LOOP_CFLAGS)
+
 $(CORE_LIBRARY): $(CORE_OBJECTS)
 	rm -f $@
 	$(AR) rcs $@ $^

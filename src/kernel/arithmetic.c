@@ -7,6 +7,7 @@
 
 #include "kernel/arithmetic.h"
 #include "kernel/packed_decimal.h"
+#include "kernel/simd.h"
 
 /* Define a kernel.  step computes r from a and b, and is false if it cannot. */
 #define DEFINE_KERNEL(name, step) \
@@ -239,8 +240,9 @@ compute_uniform(KernelOp op, const Word *left, const Word *right, Word *result, 
 		return 0;
 	left_unit = packed_value(left_unit);
 	right_unit = op == KERNEL_SUBTRACT ? -packed_value(right_unit) : packed_value(right_unit);
-#pragma GCC unroll 4
-	for (i = 0; i < count; i++)
+	i = TRY_SIMD(simd_combine_decimals(op == KERNEL_MULTIPLY, left, left_unit, right, right_unit,
+									   tag, result, count));
+	for (; i < count; i++)
 	{
 		Word		a = left[i] ^ left_tag;
 		Word		b = right[i] ^ right_tag;

@@ -94,7 +94,6 @@ group_table_lookup(GroupTable *table, LakeArena *batch, const WordColumn *column
 	words = word_cache_apply(table->cache, batch, columns, count);
 	table->hashes = (uint64_t *) words.values;
 	ids = word_alloc_rows(batch, count);
-#pragma GCC unroll 4
 	for (uint32_t i = 0; i < count; i++)
 		ids[i] = (uint32_t) words.values[i];
 	return ids;

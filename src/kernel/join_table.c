@@ -25,6 +25,17 @@
 #define MAX_SHARED_VALUES	2048
 #define MAX_SHARED_BYTES	((size_t) 256 << 10)
 
+/* Limits for ColumnCopy: the reads per record, and the size of all copies */
+#define MIN_READS_TO_COPY	4
+#define MAX_COPIED_WORDS	(UINT32_C(1) << 18)
+
+/* A dimension's attribute takes several times less of the cache as an array than in the records. */
+struct ColumnCopy
+{
+	uint64_t	reads;
+	WordColumn	words;			/* by record; values is NULL until it is made */
+};
+
 static inline uint32_t *
 link_of(const JoinTable *table, uint32_t id)
 {
@@ -106,6 +117,7 @@ join_table_create(LakeArena *arena, const WordType *const *types, int column_cou
 
 	table->types = memcpy(lake_alloc_raw(arena, size), types, size);
 	table->shared = lake_alloc_array(arena, (size_t) column_count, sizeof *table->shared);
+	table->copies = lake_alloc_array(arena, (size_t) column_count, sizeof *table->copies);
 	table->first_key = INT64_MAX;
 	table->last_key = INT64_MIN;
 	key_table_init(&table->keys, arena, table->types, column_count, key_count, 0);
@@ -271,6 +283,30 @@ join_table_chains(const JoinTable *table, LakeArena *arena)
 
 /* ---- probing ---- */
 
+WordColumn
+join_table_column(JoinTable *table, LakeArena *batch, int column, const uint32_t *ids,
+				  uint32_t count)
+{
+	const RecordArray *records = &table->keys.records;
+	ColumnCopy *copy = &table->copies[column];
+
+	if (copy->words.values == NULL)
+	{
+		uint32_t   *all;
+
+		copy->reads += count;
+		if (copy->reads <= (uint64_t) records->count * MIN_READS_TO_COPY ||
+			table->copied_words + records->count > MAX_COPIED_WORDS)
+			return record_array_column(batch, records, column, ids, count);
+		all = word_alloc_rows(batch, records->count);
+		for (uint32_t id = 0; id < records->count; id++)
+			all[id] = id;
+		copy->words = record_array_column(records->arena, records, column, all, records->count);
+		table->copied_words += records->count;
+	}
+	return word_select(batch, &copy->words, ids, count);
+}
+
 static void
 find_heads(const JoinTable *table, const Word *keys, uint32_t count, uint32_t *ids)
 {
@@ -278,7 +314,6 @@ find_heads(const JoinTable *table, const Word *keys, uint32_t count, uint32_t *i
 	uint64_t	first_key = (uint64_t) table->first_key;
 	uint64_t	head_count = table->head_count;
 
-#pragma GCC unroll 4
 	for (uint32_t i = 0; i < count; i++)
 	{
 		uint64_t	index = (uint64_t) keys[i] - first_key;

@@ -11,6 +11,7 @@
 #include "kernel/key_table.h"
 
 typedef struct SharedValues SharedValues;
+typedef struct ColumnCopy ColumnCopy;
 
 typedef struct JoinTable
 {
@@ -18,6 +19,8 @@ typedef struct JoinTable
 	const WordType **types;		/* of the records */
 	SharedValues *shared;		/* by column */
 	size_t		shared_bytes;
+	ColumnCopy *copies;			/* by column */
+	uint32_t	copied_words;
 	uint32_t   *links;			/* by record */
 	uint32_t	chain_count;	/* of distinct keys */
 
@@ -123,5 +126,9 @@ extern uint32_t join_probe_accept(JoinTable *table, JoinProbe *probe, bool marks
  */
 extern uint32_t join_table_unmatched(const JoinTable *table, uint32_t *next,
 									 uint32_t limit, uint32_t *ids);
+
+/* Like record_array_column(), for a table that has been indexed. */
+extern WordColumn join_table_column(JoinTable *table, LakeArena *batch, int column,
+									const uint32_t *ids, uint32_t count);
 
 #endif							/* LAKE_JOIN_TABLE_H */

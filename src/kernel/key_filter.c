@@ -79,36 +79,49 @@ key_filter_add(KeyFilter *filter, const WordColumn *keys, uint32_t count)
 	}
 }
 
+/* Takes a key for a bitmap, and otherwise its hash. */
+static inline bool
+contains(const KeyFilter *filter, bool is_bitmap, uint64_t key)
+{
+	uint64_t	bit = key - (uint64_t) filter->min;
+
+	if (!is_bitmap)
+		return (~filter->words[bloom_index(filter, key)] & bloom_bits(key)) == 0;
+	return __builtin_expect(bit / 64 < filter->word_count, 1) &&
+		(filter->words[bit / 64] >> (bit % 64) & 1) != 0;
+}
+
+/*
+ * Tests 64 keys before it stores any row, which spares a selective filter most loads and stores.
+ */
+static inline __attribute__((always_inline))
+uint32_t
+test_keys(KeyFilter filter, bool is_bitmap, const uint64_t *keys, const uint32_t *rows,
+		  uint32_t count, uint32_t *result)
+{
+	uint32_t	found = 0;
+
+	for (size_t first = 0; first < count; first += 64)
+	{
+		uint64_t	matches = 0;
+
+		for (size_t i = first + 64 < count ? first + 64 : count; i > first; i--)
+			matches = matches * 2 + contains(&filter, is_bitmap, keys[i - 1]);
+		for (; matches != 0; matches &= matches - 1)
+			result[found++] = rows[first + (size_t) __builtin_ctzll(matches)];
+	}
+	return found;
+}
+
 /* A NULL is tested like any other word, since false positives are harmless. */
 uint32_t
 key_filter_test(const KeyFilter *filter, const WordColumn *keys, const uint32_t *rows,
 				uint32_t count, uint32_t *result)
 {
-	const KeyFilter copy = *filter; /* cannot be aliased by the stores */
-	const Word *values = keys->values;
 	uint64_t	hashes[VECTOR_ROWS];
-	uint32_t	found = 0;
 
-	if (copy.is_bitmap)
-	{
-#pragma GCC unroll 4
-		for (uint32_t i = 0; i < count; i++)
-		{
-			uint64_t	bit = (uint64_t) values[i] - (uint64_t) copy.min;
-
-			result[found] = rows[i];
-			if (__builtin_expect(bit / 64 < copy.word_count, 1))
-				found += (copy.words[bit / 64] & UINT64_C(1) << (bit % 64)) != 0;
-		}
-		return found;
-	}
-	word_hash_rows(&copy.type, keys, 1, count, hashes);
-	for (uint32_t i = 0; i < count; i++)
-	{
-		uint64_t	bits = bloom_bits(hashes[i]);
-
-		result[found] = rows[i];
-		found += (copy.words[bloom_index(&copy, hashes[i])] & bits) == bits;
-	}
-	return found;
+	if (filter->is_bitmap)
+		return test_keys(*filter, true, (const uint64_t *) keys->values, rows, count, result);
+	word_hash_rows(&filter->type, keys, 1, count, hashes);
+	return test_keys(*filter, false, hashes, rows, count, result);
 }

@@ -14,6 +14,9 @@
 /* Smaller tables stay in the cache, where prefetching only costs time. */
 #define PREFETCH_SLOT_BITS	16
 
+/* The same for short batches, between which a selective scan has flushed the cache */
+#define COLD_SLOT_BITS		11
+
 /* The bitmap has 2 ^ BITMAP_EXTRA_BITS bits for each slot, and at most 4 MB. */
 #define BITMAP_EXTRA_BITS	3
 #define MAX_BITMAP_BITS		25
@@ -297,7 +300,7 @@ probe_hashed(KeyTable *table, const WordColumn *columns, const uint64_t *hashes,
 	Comparison	comparison = choose_comparison(table, columns);
 
 	key_table_reserve(table, table->slots_used + (on_absent == ABSENT_IGNORE ? 0 : count));
-	if (table->slot_bits > PREFETCH_SLOT_BITS)
+	if (table->slot_bits > (count > VECTOR_ROWS / 4 ? PREFETCH_SLOT_BITS : COLD_SLOT_BITS))
 		prefetch(table, hashes, count);
 	if (comparison == COMPARE_ONE_WORD)
 		probe_rows(table, columns, hashes, count, on_absent, first, COMPARE_ONE_WORD, ids);

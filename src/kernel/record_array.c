@@ -171,7 +171,6 @@ record_array_column(LakeArena *arena, const RecordArray *array, int column,
 	Word	   *values = word_alloc(arena, count);
 	bool	   *nulls = NULL;
 
-#pragma GCC unroll 4
 	for (uint32_t i = 0; i < count; i++)
 		values[i] = ((const Word *) record_at(&copy, ids[i]))[column];
 	if (array->columns[column].has_nulls)

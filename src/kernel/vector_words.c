@@ -42,7 +42,6 @@ load_rows(VectorLayout layout, const void *values, const uint32_t *codes,
 	 * A branch on NULL would be mispredicted, so those rows read the first
 	 * value, and discard it.
 	 */
-#pragma GCC unroll 4
 	for (uint32_t i = first; i < count; i++)
 	{
 		uint64_t	mask = nulls != NULL ? (uint64_t) nulls[i] - 1 : UINT64_MAX;

@@ -141,17 +141,21 @@ wide_to_double(const WideDecimal *a, double *result)
 
 /* ---- dividing columns ---- */
 
+/* A row that fails wastes the preparation of up to this many. */
+#define DIVISION_ROWS 64
+
 /* The bound on operands whose scale has been padded to a multiple of 4 */
 #define SHORT_OPERAND_LIMIT (UINT64_C(1) << 50)
 
 static const double double_powers[PACKED_MAX_SCALE + 1] = {
-	TWELVE_POWERS((LakeInt128) 1), 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22,
-	1e23, 1e24, 1e25, 1e26, 1e27, 1e28, 1e29, 1e30, 1e31, 1e32, 1e33, 1e34, 1e35, 1e36, 1e37, 1e38
+	1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12,
+	1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22, 1e23, 1e24, 1e25,
+	1e26, 1e27, 1e28, 1e29, 1e30, 1e31, 1e32, 1e33, 1e34, 1e35, 1e36, 1e37, 1e38
 };
 
 /*
  * Computes a * 10^zeros / b, rounded to the nearest integer, for magnitudes below
- * SHORT_OPERAND_LIMIT.  Returns false if the dividend or the quotient is too large.
+ * SHORT_OPERAND_LIMIT.  inverse is 1 / b.  Returns false if the dividend or quotient is too large.
  *
  * This is several times faster than a 128-bit division.  Doubles estimate the quotient with a
  * relative error below 2^-50, and we drop 10 more bits to fit it in a word.  The remainder is thus
@@ -159,9 +163,8 @@ static const double double_powers[PACKED_MAX_SCALE + 1] = {
  * below 2^23, and rounding makes that either exact or too large by one.
  */
 static inline bool
-divide_by_estimate(int64_t a, int zeros, int64_t b, LakeInt128 *quotient)
+divide_by_estimate(int64_t a, int zeros, int64_t b, double inverse, LakeInt128 *quotient)
 {
-	double		inverse = 1 / (double) b;
 	double		dividend = (double) a * double_powers[zeros];
 	double		estimate = dividend * inverse;
 	LakeInt128	base;
@@ -185,48 +188,66 @@ short_weight(int64_t value)
 	return (value >= 10000) + (value >= 100000000) + (value >= 1000000000000);
 }
 
+/*
+ * Stores the magnitudes of operands, padded to whole digits in base 10000.  Returns the first row
+ * that is below min, is too large, or has another scale than row 0.
+ */
+static inline uint32_t
+load_operands(const Word *words, uint32_t count, uint64_t min, int64_t *restrict values)
+{
+	uint64_t	unit = (uint64_t) packed_power(-packed_scale(words[0]) & 3);
+	Word		one = packed_make(1, packed_scale(words[0]));
+
+	for (uint32_t i = 0; i < count; i++)
+	{
+		/* A branch on NULL would be mispredicted. */
+		Word		word = words[i] | (one & -(Word) (words[i] == 0));
+		uint64_t	value = (uint64_t) llabs(packed_value(word));
+
+		if ((uint8_t) word != (uint8_t) one ||
+			((value - min) | value * unit) >= SHORT_OPERAND_LIMIT)
+			return i;
+		values[i] = (int64_t) (value * unit);
+	}
+	return count;
+}
+
+/* Each step has its own loop, because the processor cannot overlap the rows of a long one. */
 uint32_t
 wide_divide_packed(const Word *a, const Word *b, WideDecimal *results, uint32_t count)
 {
-	const Word	first_a = a[0];
-	const Word	first_b = b[0];
-	const int	a_scale = packed_scale(first_a);
-	const int	b_scale = packed_scale(first_b);
-	const int	a_weight = -((a_scale + 3) / 4);	/* of the last digit */
-	const int	b_weight = -((b_scale + 3) / 4);
-	uint32_t	i;
+	const int	a_scale = packed_scale(a[0]);
+	const int	b_scale = packed_scale(b[0]);
+	const int	a_places = (a_scale + 3) / 4;	/* in base 10000 */
+	const int	shift = (b_scale + 3) / 4 - a_places;
+	int64_t		n[DIVISION_ROWS];
+	int64_t		d[DIVISION_ROWS];
+	double		inverses[DIVISION_ROWS];
 
-	for (i = 0; i < count; i++)
+	count = load_operands(a, count < DIVISION_ROWS ? count : DIVISION_ROWS, 0, n);
+	count = load_operands(b, count, 1, d);
+	for (uint32_t i = 0; i < count; i++)
 	{
-		int64_t		n = llabs(packed_value(a[i]));
-		int64_t		d = llabs(packed_value(b[i]));
-		int			n_weight;
-		int			d_weight;
-		int			scale;
-		int			zeros;
+		int			n_weight = short_weight(n[i]);
+		int			d_weight = short_weight(d[i]);
+		int64_t		d_digit = (int64_t) ((double) d[i] / double_powers[4 * d_weight]);
+
+		inverses[i] = 1 / (double) d[i];
+		results[i].scale = quotient_scale((n[i] == 0 ? a_places : n_weight) - d_weight + shift,
+										  n[i] >= (d_digit + 1) * packed_power(4 * n_weight),
+										  a_scale, b_scale);
+	}
+	for (uint32_t i = 0; i < count; i++)
+	{
+		int			zeros = results[i].scale + 4 * shift;
 		LakeInt128	value;
 
-		if ((((a[i] ^ first_a) | (b[i] ^ first_b)) & PACKED_TAG_MASK) != 0)
-		{
-			if (a[i] == 0 || b[i] == 0)
-				continue;
-			break;
-		}
-		if (d == 0 || __builtin_mul_overflow(n, packed_power(-a_scale & 3), &n) ||
-			__builtin_mul_overflow(d, packed_power(-b_scale & 3), &d) ||
-			(uint64_t) (n | d) >= SHORT_OPERAND_LIMIT)
-			break;
-		n_weight = short_weight(n);
-		d_weight = short_weight(d);
-		scale = quotient_scale((n == 0 ? 0 : n_weight + a_weight) - (d_weight + b_weight),
-							   n >= (divide_short(d, packed_power(4 * d_weight)) + 1) *
-							   packed_power(4 * n_weight), a_scale, b_scale);
-		zeros = scale + 4 * (a_weight - b_weight);
-		if (scale > PACKED_MAX_SCALE || (unsigned) zeros > PACKED_MAX_SCALE ||
-			!divide_by_estimate(n, zeros, d, &value))
-			break;
-		results[i].value = (a[i] ^ b[i]) < 0 ? -value : value;
-		results[i].scale = scale;
+		if (results[i].scale <= PACKED_MAX_SCALE && (unsigned) zeros <= PACKED_MAX_SCALE &&
+			divide_by_estimate(n[i], zeros, d[i], inverses[i], &value))
+			results[i].value = (a[i] ^ b[i]) < 0 ? -value : value;
+		else if (!wide_divide(&(WideDecimal) {packed_value(a[i]), a_scale},
+							  &(WideDecimal) {packed_value(b[i]), b_scale}, &results[i]))
+			return i;
 	}
-	return i;
+	return count;
 }

@@ -122,9 +122,8 @@ wide_multiply(const WideDecimal *a, const WideDecimal *b, WideDecimal *result)
 extern bool wide_divide(const WideDecimal *a, const WideDecimal *b, WideDecimal *result);
 
 /*
- * Divides count pairs of packed decimals, and returns the number of leading rows that are done.
- * The first pair must be packed.  Skips NULLs, and stops at a change of scale or a large value,
- * which the slower wide_divide() may be able to handle.
+ * Divides some of count pairs of words, of which the first must be packed, and returns the number
+ * of leading rows that are done.  NULLs get any result.  wide_divide() accepts more values.
  */
 extern uint32_t wide_divide_packed(const Word *a, const Word *b, WideDecimal *results,
 								   uint32_t count);

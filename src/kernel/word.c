@@ -109,7 +109,6 @@ word_select(LakeArena *arena, const WordColumn *column, const uint32_t *rows,
 	if (rows == word_all_rows())
 		return *column;
 	values = word_alloc(arena, count);
-#pragma GCC unroll 4
 	for (uint32_t i = 0; i < count; i++)
 		values[i] = source[rows[i]];
 	if (column->nulls != NULL)

@@ -204,7 +204,6 @@ read_slots(DirectSlot *slots, WordColumn first, WordColumn last, uint32_t count,
 {
 	uint32_t	misses = 0;
 
-#pragma GCC unroll 4
 	for (uint32_t i = 0; i < count; i++)
 	{
 		const DirectSlot *slot = direct_slot(slots, first.values[i], last.values[i]);

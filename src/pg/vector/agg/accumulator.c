@@ -24,7 +24,6 @@
 #include "pg/vector/agg/exact_sum.h"
 
 #define SHORT_SIZE offsetof(AggregateState, host)
-#define PREFETCH_ROWS 8
 
 /* A copy of the state of any kernel.  One in a record has only the bytes that it needs. */
 typedef union AnyState
@@ -275,36 +274,43 @@ accumulator_add(const Accumulator *accumulator, uint8 *const *groups, bool is_on
 	add_rows(kind, &rows, context);
 }
 
-/* Adds a value without counting it.  Returns false if that needs a numeric. */
-static inline bool
-add_wide(AggregateKind kind, AggregateState *state, const WideDecimal *value, MemoryContext context)
+/* The compiler specializes this loop for sums. */
+static pg_attribute_always_inline void
+add_decimals(AggregateKind kind, AccumulateRows rows, DecimalOperand arg, MemoryContext context)
 {
-	if (kind == AGGREGATE_DECIMAL_SUM)
-		return exact_sum_add_wide(state, value, context);
-	return keeps_extreme(state, kind == AGGREGATE_DECIMAL_MAX, value);
+	/* With many groups, the long part of a state is rarely in the cache. */
+	for (uint32 i = 0; i < rows.count && !rows.is_one_group; i++)
+	{
+		const AggregateState *state = (void *) (rows.groups[i] + rows.offset);
+
+		if (kind == AGGREGATE_DECIMAL_SUM)
+			__builtin_prefetch(word_to_pointer(state->host));
+		else if (!packed_is_valid(state->value))
+			__builtin_prefetch(long_extreme(state));
+	}
+	for (uint32 i = 0; i < rows.count; i++)
+	{
+		AggregateState *state = (void *) (rows.groups[rows.is_one_group ? 0 : i] + rows.offset);
+
+		if (decimal_is_wide(&arg, i) &&
+			(kind == AGGREGATE_DECIMAL_SUM ? exact_sum_add_wide(state, &arg.wide[i], context) :
+			 keeps_extreme(state, kind == AGGREGATE_DECIMAL_MAX, &arg.wide[i])))
+			state->count++;
+		else if (arg.words[i] != 0)
+			add_value(kind, state, decimal_operand_word(&arg, i), context);
+	}
 }
 
 void
 accumulator_add_decimals(const Accumulator *accumulator, uint8 *const *groups, bool is_one_group,
 						 const DecimalOperand *arg, uint32 count, MemoryContext context)
 {
-	for (uint32 i = 0; i < count; i++)
-	{
-		AggregateState *state = (void *) (groups[is_one_group ? 0 : i] + accumulator->offset);
+	AccumulateRows rows = {groups, accumulator->offset, is_one_group, .count = count};
 
-		/* With many groups, the long part of a state is rarely in the cache. */
-		if (!is_one_group && i + PREFETCH_ROWS < count)
-		{
-			AggregateState *later = (void *) (groups[i + PREFETCH_ROWS] + accumulator->offset);
-
-			__builtin_prefetch(accumulator->kind == AGGREGATE_DECIMAL_SUM ?
-							   word_to_pointer(later->host) : long_extreme(later));
-		}
-		if (decimal_is_wide(arg, i) && add_wide(accumulator->kind, state, &arg->wide[i], context))
-			state->count++;
-		else if (arg->words[i] != 0)
-			add_value(accumulator->kind, state, decimal_operand_word(arg, i), context);
-	}
+	if (accumulator->kind == AGGREGATE_DECIMAL_SUM)
+		add_decimals(AGGREGATE_DECIMAL_SUM, rows, *arg, context);
+	else
+		add_decimals(accumulator->kind, rows, *arg, context);
 }
 
 /* ---- results ---- */

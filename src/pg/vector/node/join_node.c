@@ -54,7 +54,7 @@ join_output_fetch(BatchSource *source, int column, const uint32 *rows, uint32 co
 														  count),
 										 count, attempt);
 	}
-	return record_array_column(arena, &join->table->keys.records,
+	return join_table_column(join->table, arena,
 							   join->build.columns[column - join->build.first_attribute],
 							   word_select_rows(arena, join->build_rows, rows, count), count);
 }
