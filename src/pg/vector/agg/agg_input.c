@@ -12,6 +12,7 @@
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/vector/agg/agg_input.h"
+#include "pg/vector/expr/expr_kernel.h"
 #include "pg/vector/expr/vector_expr.h"
 
 /* Some rows of another source, whose columns are fetched only once */
@@ -265,6 +266,7 @@ agg_input_fetch(VectorAgg *agg, BatchSource *source, const uint32 *rows, uint32 
 	cached.columns = palloc0(sizeof *cached.columns * agg->input_width);
 	for (int i = 0; i < agg->stored_count && stored != NULL; i++)
 		cached.columns[agg->stored_columns[i]] = stored[i];
+	kernel_set_shared_batch(agg->scope, &cached.source);
 	for (int i = 0; i < list_length(agg->inputs) && !attempt->is_abandoned; i++)
 	{
 		const AggInput *input = list_nth(agg->inputs, i);
@@ -288,5 +290,6 @@ agg_input_fetch(VectorAgg *agg, BatchSource *source, const uint32 *rows, uint32 
 										  all[i].count);
 		}
 	}
+	kernel_set_shared_batch(agg->scope, NULL);
 	return all;
 }

@@ -16,11 +16,23 @@
 #include "utils/lsyscache.h"
 
 #include "pg/datum/numeric_build.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/vector/expr/batch_attempt.h"
 #include "pg/vector/expr/decimal_rows.h"
 #include "pg/vector/expr/expr_kernel.h"
 #include "pg/vector/expr/vector_type.h"
+
+/* The result of a division that can occur in several expressions of a scope */
+typedef struct SharedQuotient
+{
+	const Expr *expr;
+	const BatchSource *source;	/* whose current batch it is for, or NULL */
+	MemoryContext context;		/* in which it lasts long enough */
+	uint32		count;			/* of leading rows; 0 until it is computed */
+	WordColumn	column;
+	const WideDecimal *wide;
+} SharedQuotient;
 
 typedef struct KernelExpr
 {
@@ -36,6 +48,7 @@ typedef struct KernelExpr
 	bool		may_round;		/* see kernel_call_round_early() */
 	Rounding	rounding;
 	int			rounded_scale;
+	SharedQuotient *shared;		/* may be NULL */
 } KernelExpr;
 
 /* The evaluation of a KernelExpr on one batch */
@@ -315,6 +328,25 @@ eval_kernel(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 co
 	return evaluate((KernelExpr *) expr, source, rows, count, attempt, NULL);
 }
 
+static WordColumn
+evaluate_once(KernelExpr *self, BatchSource *source, const uint32 *rows, uint32 count,
+			  BatchAttempt *attempt, const WideDecimal **wide)
+{
+	SharedQuotient *shared = self->shared;
+
+	if (shared == NULL || self->may_round || shared->source != source ||
+		shared->context != CurrentMemoryContext || rows != word_all_rows() || count == 0)
+		return evaluate(self, source, rows, count, attempt, wide);
+	if (shared->count != count)
+	{
+		shared->wide = NULL;
+		shared->column = evaluate(self, source, rows, count, attempt, &shared->wide);
+		shared->count = count;
+	}
+	*wide = shared->wide;
+	return shared->column;
+}
+
 WordColumn
 kernel_eval_operand(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
 					BatchAttempt *attempt, DecimalOperand *operand)
@@ -323,7 +355,7 @@ kernel_eval_operand(VectorExpr *expr, BatchSource *source, const uint32 *rows, u
 
 	operand->wide = NULL;
 	if (expr->eval == eval_kernel)
-		column = evaluate((KernelExpr *) expr, source, rows, count, attempt, &operand->wide);
+		column = evaluate_once((KernelExpr *) expr, source, rows, count, attempt, &operand->wide);
 	else
 		column = expr->eval(expr, source, rows, count, attempt);
 	operand->words = column.values;
@@ -393,6 +425,30 @@ kernel_call_create(const KernelCall *call, const List *args)
 		self->arg_types[i] = vector_type_create(call->arg_types[i]);
 	self->result_type = vector_type_create(call->result_type);
 	return &self->expr;
+}
+
+void
+kernel_call_share(ExprScope *scope, const Expr *division, VectorExpr *compiled)
+{
+	KernelExpr *self = (KernelExpr *) compiled;
+
+	foreach_ptr(SharedQuotient, other, scope->quotients)
+	{
+		if (equal(other->expr, division))
+			self->shared = other;
+	}
+	if (self->shared != NULL)
+		return;
+	self->shared = palloc0(sizeof *self->shared);
+	self->shared->expr = division;
+	scope->quotients = lappend(scope->quotients, self->shared);
+}
+
+void
+kernel_set_shared_batch(ExprScope *scope, const BatchSource *source)
+{
+	foreach_ptr(SharedQuotient, shared, scope->quotients)
+		*shared = (SharedQuotient) {shared->expr, source, CurrentMemoryContext};
 }
 
 /* Returns the constant scale to which a function rounds its first argument, or else -1. */

@@ -26,6 +26,15 @@ extern bool kernel_call_match(const Expr *expr, KernelCall *call);
  */
 extern VectorExpr *kernel_call_create(const KernelCall *call, const List *args);
 
+/* Lets a division of numerics share its results with the equal ones of its scope. */
+extern void kernel_call_share(ExprScope *scope, const Expr *division, VectorExpr *compiled);
+
+/*
+ * Starts that sharing for an attempt on the current batch of a source, in the current memory
+ * context.  A NULL source ends it.
+ */
+extern void kernel_set_shared_batch(ExprScope *scope, const BatchSource *source);
+
 /* Evaluates any expression.  The words of the result are valid only as part of *operand. */
 extern WordColumn kernel_eval_operand(VectorExpr *expr, BatchSource *source, const uint32 *rows,
 									  uint32 count, BatchAttempt *attempt, DecimalOperand *operand);

@@ -22,6 +22,7 @@ typedef struct ExprScope
 	ScanState  *node;			/* Vars are attributes of its scan tuple */
 	int			first_attribute;	/* the index of the source's column 0 */
 	List	   *caches;			/* the WordCaches of all expressions */
+	List	   *quotients;		/* see kernel_call_share() */
 	bool		has_params;		/* does an expression depend on parameters? */
 } ExprScope;
 

@@ -12,6 +12,7 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
+#include "utils/fmgroids.h"
 #include "utils/memutils.h"
 
 #include "kernel/word_cache.h"
@@ -486,10 +487,14 @@ static VectorExpr *
 compile_call(ExprScope *scope, Expr *expr, const List *args)
 {
 	KernelCall	call;
+	VectorExpr *result;
 
 	if (!kernel_call_match(expr, &call))
 		return NULL;
-	return kernel_call_create(&call, compile_arguments(scope, expr, args));
+	result = kernel_call_create(&call, compile_arguments(scope, expr, args));
+	if (call.function == F_NUMERIC_DIV)
+		kernel_call_share(scope, expr, result);
+	return result;
 }
 
 static VectorExpr *
