@@ -73,3 +73,15 @@ SELECT verify(format('SELECT %s FROM @_xy GROUP BY %s', aggregates, keys))
 FROM unnest(ARRAY['sum(x), avg(x), stddev(x)', 'sum(x / y), avg(x / y), trim_scale(min(x / y)), trim_scale(max(x / y)), sum(x)',
                   'sum(x / 3), variance(x / 3), count(DISTINCT x / 3), sum(x * y) FILTER (WHERE n > 5)']) aggregates,
      unnest(ARRAY['id / 5', 'id / 500']) keys;
+
+-- Columns of one scale have faster loops.  Their values grow past each limit of those.
+CALL create_twins('_scaled', $$
+    SELECT g AS id, (CASE WHEN g % 97 > 0 THEN (random() - 0.3) * 2 ^ (g / 50) / 100 END)::numeric(18, 2) AS x,
+           nullif(((random() - 0.3) * 2 ^ (g % 700 / 13) / 1e5)::numeric(18, 5), 0)::numeric(18, 5) AS y
+    FROM generate_series(1, 2800) g$$);
+SELECT differences('_scaled', 'x / y', 'y / nullif(x, 0)', 'x / id', 'x / 2097152', 'x / 9999', '10000 / y', '0.0 / y', 'y / x',
+                   'x / 1e-20', 'x * 1e-25 / y', 'x * y', 'x * x', 'x - y', '1 - x', 'x + 1e-11', '(x / y)::float8',
+                   '(x / y * y)::float8', '(9007199254740992.00 + id)::float8');
+SELECT verify(format('SELECT %s FROM @_scaled GROUP BY id %% 50', aggregates))
+FROM unnest(ARRAY['sum(round(x / y, 2)), sum(x / y * 100), max(x / y), min(x / y) FILTER (WHERE id > 900), sum(floor(x / y))',
+                  'sum(coalesce(x / y, 0)), min(CASE WHEN x > 0 THEN coalesce(x / y, 1e50) WHEN y > 0 THEN y / 3 ELSE x END)']) aggregates;

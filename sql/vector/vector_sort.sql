@@ -88,6 +88,11 @@ SELECT verify_order($$SELECT ARRAY(SELECT id FROM @_groups JOIN names ON n = id 
 -- The errors of those rows are not lost.
 SELECT verify('SELECT id, 1 / (id - 2400) FROM @_groups JOIN names ON n = id ORDER BY id LIMIT 2');
 SELECT verify('SELECT id FROM @_groups JOIN names ON n = id AND 1 / (id + n - 4800) < 5 ORDER BY id LIMIT 2');
+SELECT is_counted(q, 'Rows Removed by Top-N'), verify_order(q)
+FROM format('SELECT id, 100 / id FROM @_groups JOIN names ON n = id ORDER BY id LIMIT 2') q;
+-- Quotients are discarded early too.
+SELECT is_counted(q, 'Rows Removed by Bound'), verify_order(q)
+FROM format('SELECT id FROM @ ORDER BY (id + 1e6) / 7, id LIMIT 3') q;
 CREATE SEQUENCE calls;
 SELECT id FROM lake_groups JOIN names ON n = id ORDER BY id, nextval('calls') LIMIT 1;
 SELECT currval('calls');

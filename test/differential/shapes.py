@@ -88,6 +88,19 @@ SELECT id, count(*) OVER w, sum(n12) OVER w, avg(f8) OVER w, min(i4) OVER w FROM
 SELECT id, sum(f8) OVER w, max(s) OVER w FROM {a} WINDOW w AS (PARTITION BY b {range});
 SELECT id, sum(f8 / 3) OVER w, avg(f8 / 7) OVER w FROM {a} WINDOW w AS (ORDER BY id, f8 ROWS 3 PRECEDING);
 
+-- Dashboards: ratios, filter values, pagination and star joins
+SELECT b, sum(n12 / nullif(k, 0) * 100), trim_scale(max(n12 / nullif(k, 0))), sum(round(n12 / nullif(k, 0), 2)),
+    avg(n12 / nullif(k, 0)) FILTER (WHERE i2 > 0) FROM large GROUP BY 1;
+SELECT i4, avg(CASE WHEN i2 = 0 THEN wide38 ELSE n15 / i2 END), trim_scale(min(coalesce(n5 / nullif(n12, 0), 0)))
+    FROM {a} GROUP BY 1;
+SELECT id FROM large ORDER BY n12 / nullif(k, 0) DESC NULLS LAST, id LIMIT 7;
+SELECT DISTINCT {key} FROM large ORDER BY 1 LIMIT 20;
+SELECT k, id FROM large WHERE (k, id) > (40, 1000) ORDER BY k, id LIMIT 20;
+SELECT x.id, round(x.n12 / 1.19, 2), y.tz::date FROM large x {join} local y ON x.i4 = y.id
+    ORDER BY x.{key}, 1, 2, 3 LIMIT 5;
+SELECT y.s, z.b, count(*), sum(x.n12 * (1 - x.n5)) FROM large x {join} local y ON x.i4 = y.id
+    JOIN large_local z ON x.k = z.id WHERE z.i2 > 0 GROUP BY 1, 2;
+
 -- Other nodes above and below
 SELECT i2, generate_series(1, count(*) % 3), rank() OVER (ORDER BY sum(i4)) FROM {a} GROUP BY i2;
 SELECT generate_series(1, i2) AS g, count(*) FROM {a} GROUP BY g;
