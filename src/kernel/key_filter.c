@@ -125,3 +125,50 @@ key_filter_test(const KeyFilter *filter, const WordColumn *keys, const uint32_t 
 	word_hash_rows(&filter->type, keys, 1, count, hashes);
 	return test_keys(*filter, false, hashes, rows, count, result);
 }
+
+bool *
+key_filter_test_dictionary(const KeyFilter *filter, LakeArena *arena, const LakeDictionary *dict,
+						   const WordMapping *mapping)
+{
+	bool	   *passes = lake_alloc(arena, dict->count);
+	size_t		width = vector_layout_width(dict->layout);
+	uint32_t	rows[VECTOR_ROWS];
+
+	for (uint32_t first = 0; first < dict->count; first += VECTOR_ROWS)
+	{
+		uint32_t	count = dict->count - first < VECTOR_ROWS ? dict->count - first : VECTOR_ROWS;
+		const char *values = (const char *) dict->values + first * width;
+		LakeVector	part = {.layout = dict->layout, .count = count, .values = values};
+		WordColumn	keys;
+
+		lake_check_interrupts();
+		if (!vector_words_load(arena, &part, mapping, word_all_rows(), count, &keys))
+			memset(passes + first, true, count);
+		else
+		{
+			count = key_filter_test(filter, &keys, word_all_rows(), count, rows);
+			for (uint32_t i = 0; i < count; i++)
+				passes[first + rows[i]] = true;
+		}
+		lake_free(arena, (Word *) keys.values);
+	}
+	return passes;
+}
+
+uint32_t
+key_filter_test_codes(const bool *passes, const uint32_t *codes, const uint32_t *rows,
+					  uint32_t count, uint32_t *result)
+{
+	uint32_t	found = 0;
+
+	for (uint32_t first = 0; first < count; first += 64)
+	{
+		uint64_t	matches = 0;
+
+		for (size_t i = first + 64 < count ? first + 64 : count; i > first; i--)
+			matches = matches * 2 + passes[codes[rows[i - 1]]];
+		for (; matches != 0; matches &= matches - 1)
+			result[found++] = first + (uint32_t) __builtin_ctzll(matches);
+	}
+	return found;
+}

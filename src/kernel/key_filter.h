@@ -6,7 +6,7 @@
 #ifndef LAKE_KEY_FILTER_H
 #define LAKE_KEY_FILTER_H
 
-#include "kernel/word.h"
+#include "kernel/vector_words.h"
 
 typedef struct KeyFilter KeyFilter;
 
@@ -28,5 +28,16 @@ extern void key_filter_add(KeyFilter *filter, const WordColumn *keys, uint32_t c
  */
 extern uint32_t key_filter_test(const KeyFilter *filter, const WordColumn *keys,
 								const uint32_t *rows, uint32_t count, uint32_t *result);
+
+/*
+ * Tests all entries of a dictionary that vector_words_load() can read, and returns an array in
+ * arena that tells which of them may have been added.
+ */
+extern bool *key_filter_test_dictionary(const KeyFilter *filter, LakeArena *arena,
+										const LakeDictionary *dict, const WordMapping *mapping);
+
+/* Stores each i below count in result if passes[codes[rows[i]]] is set.  Returns their number. */
+extern uint32_t key_filter_test_codes(const bool *passes, const uint32_t *codes,
+									  const uint32_t *rows, uint32_t count, uint32_t *result);
 
 #endif							/* LAKE_KEY_FILTER_H */

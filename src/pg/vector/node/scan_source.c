@@ -12,12 +12,10 @@
  */
 #include "postgres.h"
 
-#include "catalog/pg_type.h"
 #include "foreign/fdwapi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 
-#include "kernel/vector_words.h"
 #include "pg/datum/to_datum_nested.h"
 #include "pg/executor/scan/scan.h"
 #include "pg/executor/scan/scan_bind.h"
@@ -27,13 +25,13 @@
 #include "pg/executor/scan/scan_state.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/util/compat.h"
-#include "pg/util/epoch.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/vector/expr/batch_attempt.h"
 #include "pg/vector/expr/vector_expr.h"
 #include "pg/vector/expr/vector_type.h"
 #include "pg/vector/node/runtime_filter.h"
 #include "pg/vector/node/scan_source.h"
+#include "pg/vector/node/scan_words.h"
 
 /* A filter that passes most rows of a sample is skipped for many samples. */
 #define FILTER_SAMPLE_ROWS	8192
@@ -49,6 +47,11 @@ typedef struct ColumnFilter
 	uint64		passed;
 	double		pass_rate;		/* of the last sample */
 	int64		rows_to_skip;
+
+	/* The entries of the column's latest dictionary that pass the filter */
+	bool	   *passes;			/* NULL if there has been none */
+	uint64		dictionary_id;
+	uint64		version;		/* of the filter */
 } ColumnFilter;
 
 typedef struct ScanSource
@@ -81,139 +84,6 @@ typedef struct ScanSource
 	bool		is_filtering;	/* are the quals being evaluated? */
 } ScanSource;
 
-/* ---- loading columns as words ---- */
-
-/*
- * Numbers, dates and timestamps are mapped directly.  Other types, and batches
- * with a value that is out of the ordinary, are converted to Datums as in a
- * scan that returns rows, and with the same errors.
- */
-
-static bool
-map_integers(const VectorType *type, WordMapping *mapping)
-{
-	int64		max = type->base == INT2OID ? PG_INT16_MAX :
-		type->base == INT4OID ? PG_INT32_MAX : PG_INT64_MAX;
-
-	*mapping = (WordMapping) {-max - 1, max};
-	return type->base == INT2OID || type->base == INT4OID || type->base == INT8OID;
-}
-
-/* Finds the mapping that agrees with the column's converter, if there is one. */
-static bool
-find_mapping(const ColumnConverter *converter, const VectorType *type, WordMapping *mapping)
-{
-	int64		max;
-
-	if (converter->coercion != NULL || converter->checks_domain)
-		return false;
-	switch (converter->type->kind)
-	{
-		case LAKE_INT:
-		case LAKE_LONG:
-			return map_integers(type, mapping);
-		case LAKE_FLOAT:
-		case LAKE_DOUBLE:
-			*mapping = (WordMapping) {PG_INT64_MIN, PG_INT64_MAX};
-			return type->base == (converter->type->kind == LAKE_FLOAT ? FLOAT4OID : FLOAT8OID);
-		case LAKE_DECIMAL:
-			max = converter->layout == VECTOR_I64 ?
-				Min(converter->decimal_limit - 1, PACKED_MAX_VALUE) : PACKED_MAX_VALUE;
-			*mapping = (WordMapping) {-max, max, PACKED_TAG_BITS,
-									  packed_make(0, converter->type->scale)};
-			return type->base == NUMERICOID;
-		case LAKE_DATE:
-			*mapping = (WordMapping) {DATETIME_MIN_JULIAN - UNIX_EPOCH_JDATE,
-									  INFINITY_DAY - 1, 0,
-									  -DAYS_1970_TO_2000};
-			return type->base == DATEOID;
-		case LAKE_TIMESTAMP:
-		case LAKE_TIMESTAMPTZ:
-			*mapping = (WordMapping) {MIN_TIMESTAMP + USECS_1970_TO_2000,
-									  INFINITY_DAY * USECS_PER_DAY - 1, 0, -USECS_1970_TO_2000};
-			return type->base == TIMESTAMPOID || type->base == TIMESTAMPTZOID;
-		default:
-			return false;
-	}
-}
-
-static WordColumn
-fetch_datums(LakeScan *scan, ScanColumn *column, const VectorType *type, const uint32 *rows,
-			 uint32 count, bool missing_ok, BatchAttempt *attempt)
-{
-	Datum	   *values = palloc(count * sizeof *values);
-	bool	   *nulls = palloc(count);
-	WordColumn	result;
-
-	attempt->is_abandoned = !scan_column_fetch(scan, column, rows, count, missing_ok,
-											   &attempt->bytes_left, values, nulls);
-	if (attempt->is_abandoned)
-		return word_null_column();
-	result = vector_type_column(type, values, nulls, count);
-	if (result.generation == GENERATION_NONE && column->extract == NULL)
-		result.generation = column->converter->generation;
-	return result;
-}
-
-/*
- * Loads an attribute of the scan tuple, given by its index and type, for count
- * rows of the reader's current batch.  Allocates in the current memory context.
- * A value that cannot be converted raises an error, or abandons the attempt if
- * missing_ok is set.
- */
-static WordColumn
-scan_fetch_words(LakeScan *scan, int attribute, const VectorType *type, const uint32 *rows,
-				 uint32 count, bool missing_ok, BatchAttempt *attempt)
-{
-	int			index = 0;
-	LakeErrorContext errctx;
-	WordMapping mapping;
-	WordColumn	result;
-
-	while (index < scan->binding.column_count &&
-		   scan->binding.columns[index].attribute != attribute)
-		index++;
-	if (index == scan->binding.column_count || attempt->is_abandoned)
-		return word_null_column();
-	lake_context_push(&errctx, "scanning", scan->version.title);
-	if (!find_mapping(scan->binding.columns[index].converter, type, &mapping) ||
-		!vector_words_load(lake_current_arena(),
-						   task_reader_column_rows(scan->binding.reader,
-												   scan->binding.columns[index].input, rows, count),
-						   &mapping, rows, count, &result))
-		result = fetch_datums(scan, &scan->binding.columns[index], type, rows, count, missing_ok,
-							  attempt);
-	lake_context_pop(&errctx);
-	return result;
-}
-
-/* Likewise for the ctid or the whole row of a statement's target. */
-static WordColumn
-fetch_row_identity(LakeScan *scan, AttrNumber attnum, const uint32 *rows, uint32 count,
-				   BatchAttempt *attempt)
-{
-	Datum	   *values = palloc_array(Datum, count);
-	LakeErrorContext errctx;
-
-	if (attnum == SelfItemPointerAttributeNumber)
-	{
-		ItemPointer tids = palloc_array(ItemPointerData, count);
-
-		scan_get_tids(scan, rows, count, tids);
-		for (uint32 i = 0; i < count; i++)
-			values[i] = PointerGetDatum(&tids[i]);
-	}
-	else if (!attempt->is_abandoned)
-	{
-		lake_context_push(&errctx, "scanning", scan->version.title);
-		attempt->is_abandoned = !scan_column_fetch_rows(scan, rows, count, attempt->defers_errors,
-														&attempt->bytes_left, values);
-		lake_context_pop(&errctx);
-	}
-	return attempt->is_abandoned ?
-		word_null_column() : (WordColumn) {(Word *) values, NULL, GENERATION_NONE};
-}
-
 /* ---- the source ---- */
 
 static TupleDesc
@@ -233,7 +103,7 @@ scan_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 co
 		pending_scan_check(self->scan);
 	rows = word_select_rows(lake_current_arena(), self->rows, rows, count);
 	if (unlikely(column < 0))
-		return fetch_row_identity(self->scan, column + 1, rows, count, attempt);
+		return scan_fetch_row_identity(self->scan, column + 1, rows, count, attempt);
 	if (unlikely(self->types[column] == NULL))
 	{
 		MemoryContext caller = MemoryContextSwitchTo(self->memory.parent);
@@ -366,6 +236,51 @@ count_filtered(ColumnFilter *entry, uint32 tested, uint32 passed)
 	return true;
 }
 
+/* Applies a filter to *count rows, in place.  Returns false if their keys cannot be loaded. */
+static bool
+test_keys(ScanSource *self, ColumnFilter *entry, uint32 *rows, uint32 *count)
+{
+	BatchAttempt attempt = batch_attempt_begin(false, false);
+	WordColumn	keys = scan_source_fetch(&self->source, entry->attribute,
+										 rows[*count - 1] == *count - 1 ? word_all_rows() : rows,
+										 *count, &attempt);
+
+	if (!attempt.is_abandoned)
+		*count = key_filter_test(entry->filter->bits, &keys, rows, *count, rows);
+	return !attempt.is_abandoned;
+}
+
+/*
+ * Likewise, by testing each entry of the column's dictionary once.  That pays only for a full
+ * slice, which no other filter has reduced.
+ */
+static bool
+test_codes(ScanSource *self, ColumnFilter *entry, uint32 *rows, uint32 *count)
+{
+	const VectorType *type = self->types[entry->attribute];
+	const LakeVector *vector;
+	WordMapping mapping;
+
+	if (*count < VECTOR_ROWS || type == NULL)
+		return false;
+	vector = scan_fetch_vector(self->scan, entry->attribute, type, self->rows, *count, &mapping);
+	if (vector == NULL || vector->dict == NULL || vector->nulls != NULL)
+		return false;
+	if (entry->dictionary_id != vector->dict->id || entry->version != entry->filter->version)
+	{
+		LakeArena  *arena = lake_arena_of(self->memory.parent);
+		bool	   *old = entry->passes;
+
+		entry->passes = key_filter_test_dictionary(entry->filter->bits, arena, vector->dict,
+												   &mapping);
+		entry->dictionary_id = vector->dict->id;
+		entry->version = entry->filter->version;
+		lake_free(arena, old);
+	}
+	*count = key_filter_test_codes(entry->passes, vector->codes, self->rows, *count, rows);
+	return true;
+}
+
 /*
  * Reduces rows to those that may match, in place.  The filters are leakproof, so
  * they can run before the quals of a policy or view.
@@ -377,22 +292,15 @@ apply_filters(ScanSource *self, uint32 *rows, uint32 count)
 
 	foreach_ptr(ColumnFilter, entry, self->filters)
 	{
-		BatchAttempt attempt;
-		WordColumn	keys;
-		uint32		passed;
+		uint32		passed = count;
 
 		if (entry->filter->bits == NULL || count == 0 || entry->rows_to_skip > 0)
 		{
 			entry->rows_to_skip -= count;
 			continue;
 		}
-		attempt = batch_attempt_begin(false, false);
-		keys = scan_source_fetch(&self->source, entry->attribute,
-								 rows[count - 1] == count - 1 ? word_all_rows() : rows, count,
-								 &attempt);
-		if (attempt.is_abandoned)
+		if (!test_codes(self, entry, rows, &passed) && !test_keys(self, entry, rows, &passed))
 			continue;
-		passed = key_filter_test(entry->filter->bits, &keys, rows, count, rows);
 		self->scan->totals.counters.rows_runtime_filtered += count - passed;
 		has_sample |= count_filtered(entry, count, passed);
 		count = passed;
