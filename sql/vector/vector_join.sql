@@ -113,3 +113,10 @@ SELECT DISTINCT field[1] FROM unnest(ARRAY[
   public.explain_lines('WITH w AS MATERIALIZED (SELECT id, x FROM (SELECT id, k AS depth FROM lake) x) ' || query,
                        'VERBOSE, COSTS off') line,
   regexp_matches(line, '\)\.(\w+)', 'g') field ORDER BY 1;
+
+-- A run-time filter tests the entries of each file's dictionary, and does so again in a rescan.
+CALL create_twins('_coded', $$SELECT g AS id, g * 7 % 1300 + g / 8000 AS k, g / 8000 AS part FROM generate_series(1, 15999) g$$,
+                  ', partition_by ''part''');
+SELECT verify(q), is_counted(q, 'Rows Removed By Runtime Filter') FROM unnest('{k, part}'::text[]) key, format(
+    'SELECT ARRAY(SELECT (SELECT sum(a.id + b.k) FROM @_coded a JOIN @ b ON a.%s = b.id - 1 WHERE b.id %% 9 = g)
+                  FROM generate_series(1, 3) g)', key) q;

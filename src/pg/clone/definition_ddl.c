@@ -368,7 +368,7 @@ relation_revoke_defaults(Oid relid)
 		bool		is_null;
 		Datum		value = SysCacheGetAttr(RELOID, system_cached_row(RELOID, part),
 											Anum_pg_class_relacl, &is_null);
-		const		Acl *acl = is_null ? NULL : DatumGetAclP(value);
+		const Acl  *acl = is_null ? NULL : DatumGetAclP(value);
 
 		for (int i = 0; acl != NULL && i < ACL_NUM(acl); i++)
 		{

@@ -236,7 +236,7 @@ fetch_arguments(VectorAgg *agg, const AggInput *input, CachedSource *cached, con
 
 		if (input->takes_wide)
 			result.columns[i] = vector_expr_eval_operand(arg, &cached->source, result.positions,
-													result.count, attempt, &result.decimals);
+														 result.count, attempt, &result.decimals);
 		else
 			result.columns[i] = arg->eval(arg, &cached->source, result.positions, result.count,
 										  attempt);

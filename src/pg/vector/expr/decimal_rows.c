@@ -180,7 +180,10 @@ decimal_rows_compute(DecimalRows *rows, uint32 first)
 	else
 		end = compute_wide(rows, op, first);
 
-	/* Packing the few that fit would make the consumer's branches unpredictable. */
+	/*
+	 * Packing the few that fit would make the consumer's branches
+	 * unpredictable.
+	 */
 	if (rows->keeps_wide)
 	{
 		for (uint32 row = first; row < end; row++)

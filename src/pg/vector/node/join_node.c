@@ -55,8 +55,8 @@ join_output_fetch(BatchSource *source, int column, const uint32 *rows, uint32 co
 										 count, attempt);
 	}
 	return join_table_column(join->table, arena,
-							   join->build.columns[column - join->build.first_attribute],
-							   word_select_rows(arena, join->build_rows, rows, count), count);
+							 join->build.columns[column - join->build.first_attribute],
+							 word_select_rows(arena, join->build_rows, rows, count), count);
 }
 
 /* ---- probe batches ---- */

@@ -133,7 +133,7 @@ scan_fetch_words(LakeScan *scan, int attribute, const VectorType *type, const ui
 
 WordColumn
 scan_fetch_row_identity(LakeScan *scan, AttrNumber attnum, const uint32 *rows, uint32 count,
-				   BatchAttempt *attempt)
+						BatchAttempt *attempt)
 {
 	Datum	   *values = palloc_array(Datum, count);
 	LakeErrorContext errctx;
