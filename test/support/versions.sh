@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Runs test suites on other major versions of PostgreSQL, which it installs
-# from conda-forge with micromamba.  Ends with "N passed, N failed".
+# from conda-forge with micromamba, or else from Debian.  Ends with "N passed, N failed".
 #
-#   [VERSIONS="16 17 18"] versions.sh [suite ...]   default: regress and isolation, with QUICK=1
-#   [VERSIONS="16 17 18"] versions.sh --install     only installs the servers
+#   [VERSIONS="16 17 18 19"] versions.sh [suite ...]   default: regress and isolation, with QUICK=1
+#   [VERSIONS="16 17 18 19"] versions.sh --install     only installs the servers
 #
 # The version "assertions" is the server that assertion_server.sh builds.
 #
@@ -44,15 +44,15 @@ install_server()
 {
 	[ ! -f "$2/.complete" ] || return 0
 	rm -rf "$2"
-	if [ "$1" = assertions ]; then
-		test/support/assertion_server.sh "$2"
-	else
-		install_from_conda "$1" "$2"
-	fi
+	case $1 in
+		assertions) test/support/assertion_server.sh "$2" ;;
+		19) test/support/debian_server.sh "$1" "$2" ;;
+		*) install_from_conda "$1" "$2" ;;
+	esac
 	touch "$2/.complete"
 }
 
-for version in ${VERSIONS:=16 17 18}; do
+for version in ${VERSIONS:=16 17 18 19}; do
 	install_server "$version" "$SERVERS_DIR/$version"
 done
 [ "$*" != --install ] || exit 0
