@@ -233,7 +233,7 @@ def check_lent_privileges():
     for path in SOURCES:
         for number, line in enumerate(read(path).split("\n"), 1):
             if (re.search(r"(->|\.)(userid|checkAsUser) =(?!=| \w+->\2;)", line) and
-                    path != "src/pg/util/compat.h"):
+                    path != "src/pg/util/compat_privilege.h"):
                 report(path, number, "lends a role's privileges; use MappingRole for its credentials")
 
 

@@ -1,0 +1,107 @@
+/*
+ * Compatibility wrappers for the system catalogs, DDL and table access.
+ * Include compat.h instead of this file.
+ */
+#ifndef LAKE_COMPAT_CATALOG_H
+#define LAKE_COMPAT_CATALOG_H
+
+#include "catalog/pg_constraint.h"
+#include "nodes/parsenodes.h"
+#include "parser/parse_type.h"
+#include "rewrite/rewriteHandler.h"
+#include "utils/pg_locale.h"
+#include "utils/rel.h"
+
+/* The local part of a process's virtual transaction ID */
+#if PG_VERSION_NUM >= 170000
+#define compat_local_xid(process) ((process)->vxid.lxid)
+#else
+#define compat_local_xid(process) ((process)->lxid)
+#endif
+
+/* Is this subcommand SET EXPRESSION (PostgreSQL 17 and later)? */
+static inline bool
+compat_is_set_expression(const AlterTableCmd *command)
+{
+#if PG_VERSION_NUM >= 170000
+	return command->subtype == AT_SetExpression;
+#else
+	return false;
+#endif
+}
+
+/* Is this a virtual generated column (PostgreSQL 18 and later)? */
+static inline bool
+compat_is_virtual_generated(Form_pg_attribute attribute)
+{
+#if PG_VERSION_NUM >= 180000
+	return attribute->attgenerated == ATTRIBUTE_GENERATED_VIRTUAL;
+#else
+	return false;
+#endif
+}
+
+/* Replaces the virtual columns in an expression whose Vars have varno 1. */
+static inline Expr *
+compat_expand_virtual_columns(Expr *expression, Relation rel)
+{
+#if PG_VERSION_NUM >= 180000
+	return (Expr *) expand_generated_columns_in_expr((Node *) expression, rel, 1);
+#else
+	return expression;
+#endif
+}
+
+/*
+ * Returns the column of a pg_constraint tuple for NOT NULL, or else InvalidAttrNumber.
+ * There are no such tuples before PostgreSQL 18.
+ */
+static inline AttrNumber
+compat_not_null_column(HeapTuple constraint)
+{
+#if PG_VERSION_NUM >= 180000
+	if (((Form_pg_constraint) GETSTRUCT(constraint))->contype == CONSTRAINT_NOTNULL)
+		return extractNotNullColumn(constraint);
+#endif
+	return InvalidAttrNumber;
+}
+
+#if PG_VERSION_NUM >= 180000
+#define compat_store_default(rel, attnum, expr) StoreAttrDefault(rel, attnum, expr, true)
+#else
+#define compat_store_default(rel, attnum, expr) StoreAttrDefault(rel, attnum, expr, true, false)
+#endif
+
+/* Does the collation sort in byte order? */
+static inline bool
+compat_collation_is_c(Oid collation)
+{
+#if PG_VERSION_NUM >= 180000
+	return pg_newlocale_from_collation(collation)->collate_is_c;
+#else
+	return lc_collate_is_c(collation);
+#endif
+}
+
+/* Parts of CREATE TABLE that older versions do not have */
+#if PG_VERSION_NUM >= 160000
+#define compat_has_storage_clause(column) ((column)->storage_name != NULL)
+#else
+#define compat_has_storage_clause(column) false
+#endif
+#if PG_VERSION_NUM >= 180000
+#define compat_is_without_overlaps(constraint) ((constraint)->without_overlaps)
+#define compat_not_null_constraints(statement) ((statement)->nnconstraints)
+#else
+#define compat_is_without_overlaps(constraint) false
+#define compat_not_null_constraints(statement) NIL
+#endif
+
+/* Since PostgreSQL 18, a row of pg_constraint can be NOT ENFORCED. */
+#if PG_VERSION_NUM >= 180000
+#define compat_is_enforced(form) ((form)->conenforced)
+#else
+#define compat_is_enforced(form) true
+#endif
+
+#endif							/* LAKE_COMPAT_CATALOG_H */

@@ -1,0 +1,252 @@
+/*
+ * Compatibility wrappers for the planner.
+ * Include compat.h instead of this file.
+ */
+#ifndef LAKE_COMPAT_PLANNER_H
+#define LAKE_COMPAT_PLANNER_H
+
+#include "nodes/makefuncs.h"
+#include "nodes/plannodes.h"
+#include "optimizer/optimizer.h"
+#include "optimizer/pathnode.h"
+#include "optimizer/paths.h"
+#include "utils/lsyscache.h"
+
+/* Arguments of foreign paths that were added in PostgreSQL 17 and 18, and that we do not use */
+#if PG_VERSION_NUM >= 170000
+#define COMPAT_NO_RESTRICTINFO NIL,
+#else
+#define COMPAT_NO_RESTRICTINFO
+#endif
+#if PG_VERSION_NUM >= 180000
+#define COMPAT_NO_DISABLED_NODES 0,
+#else
+#define COMPAT_NO_DISABLED_NODES
+#endif
+
+/* Creates an unsorted foreign scan path. */
+static inline ForeignPath *
+compat_foreignscan_path(PlannerInfo *root, RelOptInfo *rel, double rows, Cost startup_cost,
+						Cost total_cost, Relids required_outer)
+{
+	return create_foreignscan_path(root, rel, NULL, rows, COMPAT_NO_DISABLED_NODES startup_cost,
+								   total_cost, NIL, required_outer, NULL,
+								   COMPAT_NO_RESTRICTINFO NIL);
+}
+
+/* Creates an unsorted, unparameterized foreign join path. */
+static inline ForeignPath *
+compat_foreign_join_path(PlannerInfo *root, RelOptInfo *rel, double rows,
+						 Cost startup_cost, Cost total_cost,
+						 Path *fdw_outerpath, List *fdw_private)
+{
+	return create_foreign_join_path(root, rel, NULL, rows, COMPAT_NO_DISABLED_NODES startup_cost,
+									total_cost, NIL, NULL, fdw_outerpath,
+									COMPAT_NO_RESTRICTINFO fdw_private);
+}
+
+/* Creates a foreign path that returns the only row of an upper relation. */
+static inline ForeignPath *
+compat_foreign_upper_path(PlannerInfo *root, RelOptInfo *rel, Cost startup_cost, Cost total_cost,
+						  List *fdw_private)
+{
+	return create_foreign_upper_path(root, rel,
+									 rel->reltarget, 1, COMPAT_NO_DISABLED_NODES startup_cost,
+									 total_cost, NIL, NULL, COMPAT_NO_RESTRICTINFO fdw_private);
+}
+
+/*
+ * Returns the base relations of a foreign scan.  Since PostgreSQL 16,
+ * fs_relids also includes outer joins.
+ */
+static inline Bitmapset *
+compat_scan_relids(const ForeignScan *scan)
+{
+#if PG_VERSION_NUM >= 160000
+	return scan->fs_base_relids;
+#else
+	return scan->fs_relids;
+#endif
+}
+
+/* Counts the disabled nodes below a path, which PostgreSQL 18 keeps apart from costs. */
+static inline void
+compat_add_disabled_nodes(Path *path, const Path *input)
+{
+#if PG_VERSION_NUM >= 180000
+	path->disabled_nodes += input->disabled_nodes;
+#endif
+}
+
+/* Returns that count.  Before PostgreSQL 18, it is part of the path's cost. */
+static inline int
+compat_disabled_nodes(const Path *path)
+{
+#if PG_VERSION_NUM >= 180000
+	return path->disabled_nodes;
+#else
+	return 0;
+#endif
+}
+
+/* Creates a Subquery Scan path without an order or parameters. */
+static inline Path *
+compat_subqueryscan_path(PlannerInfo *root, RelOptInfo *rel, Path *input)
+{
+#if PG_VERSION_NUM >= 160000
+	return (Path *) create_subqueryscan_path(root, rel, input, false, NIL, NULL);
+#else
+	return (Path *) create_subqueryscan_path(root, rel, input, NIL, NULL);
+#endif
+}
+
+/* Returns the clauses that equivalence classes imply for an inner join of two relations. */
+static inline List *
+compat_join_equalities(PlannerInfo *root, RelOptInfo *outer, RelOptInfo *inner)
+{
+	Relids		both = bms_union(outer->relids, inner->relids);
+
+#if PG_VERSION_NUM >= 160000
+	return generate_join_implied_equalities(root, both, outer->relids, inner, NULL);
+#else
+	return generate_join_implied_equalities(root, both, outer->relids, inner);
+#endif
+}
+
+/* The keys of GROUP BY.  Since PostgreSQL 16, redundant ones are omitted. */
+static inline List *
+compat_group_clause(const PlannerInfo *root)
+{
+#if PG_VERSION_NUM >= 160000
+	return root->processed_groupClause;
+#else
+	return root->parse->groupClause;
+#endif
+}
+
+/* Returns the operator by which a pathkey sorts values of a type, or InvalidOid. */
+static inline Oid
+compat_pathkey_operator(const PathKey *key, Oid type)
+{
+#if PG_VERSION_NUM >= 180000
+	return get_opfamily_member_for_cmptype(key->pk_opfamily, type, type, key->pk_cmptype);
+#else
+	return get_opfamily_member(key->pk_opfamily, type, type, key->pk_strategy);
+#endif
+}
+
+/* The run conditions of a window, which were part of its clause before PostgreSQL 17 */
+static inline List *
+compat_run_conditions(const WindowAggPath *path)
+{
+#if PG_VERSION_NUM >= 170000
+	return path->runCondition;
+#else
+	return path->winclause->runCondition;
+#endif
+}
+
+/* Creates a path that computes the functions of another's window over a different input. */
+static inline WindowAggPath *
+compat_copy_windowagg_path(PlannerInfo *root, const WindowAggPath *model, Path *input,
+						   List *functions)
+{
+#if PG_VERSION_NUM >= 170000
+	return create_windowagg_path(root, model->path.parent, input, model->path.pathtarget, functions,
+								 model->runCondition, model->winclause, model->qual,
+								 model->topwindow);
+#else
+	return create_windowagg_path(root, model->path.parent, input, model->path.pathtarget, functions,
+								 model->winclause, model->qual, model->topwindow);
+#endif
+}
+
+/* Returns the expressions of an RTE_GROUP entry (PostgreSQL 18 and later), or else NIL. */
+static inline List *
+compat_group_expressions(const RangeTblEntry *rte)
+{
+#if PG_VERSION_NUM >= 180000
+	return rte->groupexprs;
+#else
+	return NIL;
+#endif
+}
+
+/*
+ * Keeps the planner from simplifying null tests on the relation's NOT NULL
+ * columns, as it does in PostgreSQL 17 and later.
+ */
+static inline void
+compat_forget_not_null(RelOptInfo *rel)
+{
+#if PG_VERSION_NUM >= 170000
+	rel->notnullattnums = NULL;
+#endif
+}
+
+/* Replaces join alias Vars with references to the join's inputs. */
+static inline Node *
+compat_flatten_join_alias_vars(PlannerInfo *root, Node *node)
+{
+#if PG_VERSION_NUM >= 160000
+	return flatten_join_alias_vars(root, root->parse, node);
+#else
+	return flatten_join_alias_vars(root->parse, node);
+#endif
+}
+
+/*
+ * Clears and returns the outer joins that can null a Var.  PostgreSQL 15 does
+ * not record them.
+ */
+static inline Bitmapset *
+compat_take_nulling_rels(Var *var)
+{
+#if PG_VERSION_NUM >= 160000
+	Bitmapset  *joins = var->varnullingrels;
+
+	var->varnullingrels = NULL;
+	return joins;
+#else
+	return NULL;
+#endif
+}
+
+/* Sets the outer joins that can null a placeholder. */
+static inline void
+compat_set_nulling_rels(PlaceHolderVar *placeholder, Bitmapset *joins)
+{
+#if PG_VERSION_NUM >= 160000
+	placeholder->phnullingrels = joins;
+#endif
+}
+
+/* Notes that a column is seen above the outer join with this range table index. */
+static inline void
+compat_set_nulling_join(Var *column, Index join)
+{
+#if PG_VERSION_NUM >= 160000
+	column->varnullingrels = bms_make_singleton(join);
+#endif
+}
+
+/* Gives a query without GROUP BY a copy of the range table of another, with its privileges. */
+static inline void
+compat_copy_range_table(Query *to, const Query *from)
+{
+	to->rtable = copyObject(from->rtable);
+	to->hasRowSecurity = from->hasRowSecurity;
+#if PG_VERSION_NUM >= 160000
+	to->rteperminfos = copyObject(from->rteperminfos);
+#endif
+#if PG_VERSION_NUM >= 180000
+	foreach_node(RangeTblEntry, rte, to->rtable)
+	{
+		if (rte->rtekind == RTE_GROUP)
+			*rte = (RangeTblEntry) {.type = T_RangeTblEntry, .rtekind = RTE_RESULT,
+									.eref = makeAlias("*RESULT*", NIL)};
+	}
+#endif
+}
+
+#endif							/* LAKE_COMPAT_PLANNER_H */
