@@ -34,6 +34,21 @@ RESET constraint_exclusion;
 SELECT (r).id FROM (SELECT c FROM contacts c UNION ALL SELECT c FROM contacts c) u(r) WHERE (r).phone IS NULL;
 SELECT id FROM (SELECT id, ROW(phone) FROM book UNION ALL SELECT id, ROW(phone) FROM appendix) u(id, r) WHERE r IS NULL;
 
+-- PostgreSQL 19 uses the constraints for much more, and also within functions that it inlines.
+CREATE VIEW simplified AS SELECT
+  (SELECT count(phone) FROM contacts) a,
+  (SELECT count(phone) FROM book) b,
+  (SELECT count(*) FROM contacts WHERE coalesce(phone, '') = '') c,
+  (SELECT count(*) FROM book WHERE phone IS DISTINCT FROM '555') d,
+  (SELECT count(*) FROM contacts WHERE phone NOT IN (SELECT '7' FROM engine)) e,
+  (SELECT count(*) + 1 FROM engine WHERE coalesce(phone, '') NOT IN (SELECT phone FROM contacts)) f,
+  (SELECT count(*) FROM engine LEFT JOIN contacts c USING (id) WHERE c.phone IS NULL) g;
+CREATE FUNCTION inlined() RETURNS SETOF simplified LANGUAGE sql STABLE AS 'TABLE simplified';
+TABLE simplified;
+-- This invalidates the relation cache.
+GRANT SELECT ON contacts, book TO PUBLIC;
+SELECT * FROM inlined();
+
 -- The test is still pushed down, and the heap partition is still excluded.
 SELECT line FROM public.explain_lines('SELECT id FROM book WHERE phone IS NULL') line WHERE line ~ 'Scan|Filter';
 -- The constraint still applies to new rows.

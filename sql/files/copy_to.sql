@@ -41,7 +41,7 @@ SELECT export('h', 'a.csv.zst'), substr(bytes('a.csv.zst'), 1, 4);
 SELECT export('l (id)', c || '.parquet', 'COMPRESSION ' || c), peek(c || '.parquet') FROM unnest('{none, gzip, zstd, snappy}'::text[]) c;
 
 -- The client as the destination
-COPY h (j) TO STDOUT (FORMAT 'json');
+COPY h (j) TO STDOUT (FORMAT 'json', COMPRESSION none);
 \copy h TO 'client.parquet' (FORMAT parquet)
 SELECT peek('client.parquet');
 \copy h (id) TO 'client.gz' (COMPRESSION gzip)
@@ -75,8 +75,8 @@ SELECT left(export('h', substring(file_path FROM length(here('')) + position(her
 BEGIN READ ONLY;
 SELECT export('(DELETE FROM p RETURNING *)', 'bad/a.' || f), export('p', 'read_only.' || f) FROM unnest('{csv, json}'::text[]) f;
 COMMIT;
-COPY h TO 'relative' (FORMAT 'json');
-COPY h TO PROGRAM 'cat' (FORMAT 'json');
+COPY h TO 'relative' (FORMAT 'json', COMPRESSION none);
+COPY h TO PROGRAM 'cat' (FORMAT 'json', COMPRESSION none);
 \! find . -path './bad/*' -type f
 
 -- Privileges, and the choice of a server

@@ -44,7 +44,7 @@ SELECT count(*) FROM lake.changes(NULL::empty, NULL);
 EXPLAIN (COSTS OFF) SELECT _change_type, (c."row").status FROM lake.changes(NULL::orders, 1) c
   WHERE (c."row").id = 4 AND _change_type LIKE 'update%';
 \set first 'snapshot_id, (SELECT count(*) FROM lake.changes(NULL::orders, parent_id, snapshot_id)) FROM steps ORDER BY 2'
-EXPLAIN (COSTS OFF) SELECT :first;
+SELECT public.explain_lines('SELECT ' || :'first');
 EXPLAIN (COSTS OFF, VERBOSE) SELECT c."row" FROM lake.changes(NULL::refs, NULL) c WHERE (c."row").id + 1 = 3;
 CREATE FUNCTION reading(query text) RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE

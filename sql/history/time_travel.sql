@@ -201,8 +201,8 @@ RESET plan_cache_mode;
 SELECT v.n, (SELECT count(*) FROM lake.at(NULL::orders, snapshot => v.s, ref => v.r))
     FROM (VALUES (1, :s1, NULL), (2, NULL, 'main'), (3, :s2, NULL), (4, NULL, 'end-of-week')) v(n, s, r) ORDER BY n;
 SELECT count(*) FROM lake.at(NULL::orders, snapshot => :s1, ref => (SELECT NULL));
-EXPLAIN (COSTS OFF, TIMING OFF) SELECT (SELECT count(*) FROM lake.at(NULL::orders, snapshot => v.s, ref => v.r) WHERE id > 0)
-    FROM (VALUES (1, NULL), (2, 'main')) v(s, r);
+SELECT public.explain_lines($$SELECT (SELECT count(*) FROM lake.at(NULL::orders, snapshot => v.s, ref => v.r) WHERE id > 0)
+    FROM (VALUES (1, NULL), (2, 'main')) v(s, r)$$);
 
 -- Rescans do not leak memory.
 BEGIN;

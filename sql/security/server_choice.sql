@@ -22,7 +22,7 @@ CREATE SERVER theirs FOREIGN DATA WRAPPER lakefdw
     OPTIONS (warehouse :'theirs', catalog_name 'theirs', path_map :'map');
 GRANT USAGE ON FOREIGN SERVER theirs TO PUBLIC;
 CREATE TABLE by_owner (n int) USING iceberg;
-COPY (SELECT 1 AS amount) TO :'outside' (FORMAT 'json');
+COPY (SELECT 1 AS amount) TO :'outside' (FORMAT 'json', COMPRESSION none);
 
 -- Being the only server is not enough.
 SET ROLE regress_choice_user;
@@ -32,13 +32,13 @@ RESET ROLE;
 CREATE TABLE refused (n int) USING iceberg;
 \set VERBOSITY sqlstate
 SELECT lake.mirror('pay');
-COPY pay TO :'inside' (FORMAT 'json');
-COPY pay FROM :'outside' (FORMAT 'json');
+COPY pay TO :'inside' (FORMAT 'json', COMPRESSION none);
+COPY pay FROM :'outside' (FORMAT 'json', COMPRESSION none);
 
 -- Nor does it compete with a trusted one.
 CREATE SERVER ours FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here');
 CREATE TABLE trusted (n int) USING iceberg;
-COPY pay TO :'inside' (FORMAT 'json');
+COPY pay TO :'inside' (FORMAT 'json', COMPRESSION none);
 SELECT trim(pg_read_file(:'inside'), E'\n');
 CREATE TABLE refused () USING iceberg WITH (server = 'ours', load_from = :'outside');
 
@@ -46,14 +46,14 @@ CREATE TABLE refused () USING iceberg WITH (server = 'ours', load_from = :'outsi
 ALTER DATABASE regression_server_choice SET lakefdw.default_server = theirs;
 \c
 CREATE TABLE refused (n int) USING iceberg;
-COPY pay FROM :'outside' (FORMAT 'json');
+COPY pay FROM :'outside' (FORMAT 'json', COMPRESSION none);
 
 -- A role can name it, or have it as its default.
 COPY pay FROM :'outside' (FORMAT 'json', SERVER theirs);
 ALTER ROLE CURRENT_USER IN DATABASE regression_server_choice SET lakefdw.default_server = theirs;
 \c
 CREATE TABLE by_default (n int) USING iceberg;
-COPY pay FROM :'outside' (FORMAT 'json');
+COPY pay FROM :'outside' (FORMAT 'json', COMPRESSION none);
 TABLE pay;
 SELECT foreign_table_name, foreign_server_name FROM information_schema.foreign_tables ORDER BY 1;
 

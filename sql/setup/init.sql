@@ -45,6 +45,10 @@ DECLARE
 BEGIN
     FOR line IN EXECUTE format('EXPLAIN (BUFFERS off, %s) %s', options, query)
     LOOP
+        -- 19 names the kind of a subplan, and shows estimates and replaced nodes.
+        CONTINUE WHEN line ~ '^ *(Estimates|Replaces): ';
+        line := regexp_replace(line, '(InitPlan|SubPlan) [a-z_]+_(\d+)', '\1 \2', 'g');
+        line := regexp_replace(line, 'unnamed_subquery(_\d+)?|"\*SELECT\* \d+"', '"*SELECT*"');
         -- 17 names the result of an InitPlan instead of numbering it.
         CONTINUE WHEN line ~ '^ *Params Evaluated: ';
         line := regexp_replace(line, ' \(returns \$[$0-9,]+\)', '');

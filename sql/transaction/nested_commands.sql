@@ -46,7 +46,7 @@ SELECT twin($$PERFORM fill(8); OPEN c FOR TABLE t; PERFORM undo('DELETE FROM t; 
 -- Later commands spill before the first row is read.
 SELECT twin($$PERFORM fill(1); OPEN c FOR TABLE t; PERFORM fill(10); r = remaining(c)$$);
 SELECT twin($$PERFORM fill(1); OPEN c FOR SELECT seen(); PERFORM fill(10); FETCH c INTO r$$);
-SELECT twin($$PERFORM fill(1); SELECT fill(10) + seen() INTO r$$);
+SELECT twin($$PERFORM fill(1); SELECT fill(10) + seen() INTO r WHERE true$$);
 SELECT n, twin(format($$PERFORM fill(%s); OPEN c FOR TABLE t; PERFORM fill(7); OPEN d FOR TABLE t; PERFORM fill(7);
   DELETE FROM t WHERE id = 11; PERFORM fill(7); r = (remaining(d), remaining(c))$$, n)) FROM generate_series(2, 5) n;
 -- The cursor's rows are in a file that is still open when later commands

@@ -29,7 +29,7 @@ INSERT INTO samples SELECT type::regtype, value FROM (VALUES
   ('circle', '<(1,2),0.123456789>'), ('money', '-92233720368547758.08'), ('inet cidr', '10.0.0.0/8'),
   ('macaddr macaddr8', '08:00:2b:01:02:03'), ('aclitem', 'pg_monitor=r*w/pg_monitor'),
   ('date time timetz timestamp timestamptz', '2001-02-03 04:05:06.789+05:30'), ('interval', '-1 mon +2 days -00:00:03.000001'),
-  ('bit varbit', '1'), ('uuid', repeat('a', 32)), ('pg_lsn', '1/A'), ('tsvector', 'a:1A b'), ('tsquery', 'a & !(b <-> c:*)'),
+  ('bit varbit', '1'), ('uuid', repeat('a', 32)), ('pg_lsn', '1/A0000000'), ('tsvector', 'a:1A b'), ('tsquery', 'a & !(b <-> c:*)'),
   ('txid_snapshot pg_snapshot', '10:20:15'), ('regproc', 'abs(int)'::regprocedure::oid::text),
   ('regoper', '+(int,int)'::regoperator::oid::text), ('regprocedure', 'types(regclass)'), ('regoperator', '=(citext,citext)'),
   ('regclass', 'samples'), ('regtype', 'state'), ('regrole', 'pg_monitor'), ('regnamespace', 'forms'),
@@ -42,6 +42,7 @@ INSERT INTO samples SELECT type::regtype, value FROM (VALUES
 -- The only built-in types without a sample accept no input, and are rejected.
 SELECT format('CREATE FOREIGN TABLE no (v %s) %s ''no'')', typname, :'new') FROM pg_type
 WHERE typnamespace = 'pg_catalog'::regnamespace AND typtype NOT IN ('p', 'c') AND typname !~ '^_'
+  AND typname NOT IN ('oid8', 'regdatabase') -- see the test postgres19
   AND oid NOT IN (SELECT type FROM samples) ORDER BY typname \gexec
 
 -- The server may have been built without XML.

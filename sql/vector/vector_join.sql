@@ -92,7 +92,7 @@ CALL create_twins('_a', $$SELECT g AS id, CASE WHEN g % 3 = 0 THEN 1 WHEN g % 10
                                  repeat('a', g % 200) AS s FROM generate_series(1, 3000) g$$);
 CALL create_twins('_b', $$SELECT g AS id, CASE WHEN g % 3000 = 0 THEN 1 WHEN g % 9 = 1 THEN 2 WHEN g % 9 > 0 THEN g + 1 END AS k,
                                  repeat('b', g % 200) AS s FROM generate_series(1, 6000) g$$);
-CREATE TABLE large AS SELECT planned(replace(replace(query, '<1>', '_a'), '<2>', '_b')) AS q FROM joins;
+CREATE TABLE large AS SELECT planned(replace(replace(query, '<1>', '_a'), '<2>', '_b')) AS q FROM joins ORDER BY query;
 INSERT INTO large SELECT planned('SELECT g, (SELECT md5(max(a.s || b.s)) FROM @_a a JOIN @_b b USING (k) WHERE b.id % 2 = g)
                                   FROM generate_series(0, 2) g');
 SET work_mem = '64kB';

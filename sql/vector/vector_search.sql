@@ -28,7 +28,8 @@ CREATE VIEW joins AS SELECT format(query, l, r, '%s') AS query FROM unnest(ARRAY
     'SELECT id FROM %s WHERE NOT EXISTS (SELECT FROM %s WHERE %s)']) query,
     (VALUES ('@ a', '@_dim b'), ('@_dim b', '@ a')) sides(l, r);
 SELECT searched(format(query, condition)) FROM unnest(ARRAY[
-    'a.x BETWEEN b.lo AND b.hi', 'a.x = b.lo OR a.x = b.hi AND a.k = b.k OR upper(a.s) = b.s']) condition, joins;
+    'a.x BETWEEN b.lo AND b.hi', 'a.x = b.lo OR a.x = b.hi AND a.k = b.k OR upper(a.s) = b.s']) condition, joins
+ORDER BY condition, query;
 RESET enable_nestloop;
 SELECT searched(format(query, 'a.x + b.lo = 77')) FROM joins;
 SELECT verify('SELECT count(*) FROM @ a FULL JOIN @_dim b ON a.x < b.lo');

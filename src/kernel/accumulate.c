@@ -211,12 +211,10 @@ add_double_moments(DoubleMoments *state, Word value, Word other)
 	return was_infinite || isinf(x);
 }
 
-/* Likewise for float8_regr_accum() */
+/* Likewise for float8_regr_accum().  An argument that does not vary has no deviation. */
 STEP
-add_regression(DoubleMoments *state, Word value, Word other)
+add_pair(DoubleMoments *state, double x, double y, bool x_varies, bool y_varies)
 {
-	double		y = word_to_double(value);
-	double		x = word_to_double(other);
 	double		n = (double) (state->count + 1);
 	bool		has_finite_x = !isinf(state->sum_x) && !isinf(x);
 	bool		has_finite_y = !isinf(state->sum_y) && !isinf(y);
@@ -231,8 +229,8 @@ add_regression(DoubleMoments *state, Word value, Word other)
 		state->products = isfinite(x) && isfinite(y) ? 0 : NAN;
 		return true;
 	}
-	x = x * n - state->sum_x;
-	y = y * n - state->sum_y;
+	x = x_varies ? x * n - state->sum_x : 0;
+	y = y_varies ? y * n - state->sum_y : 0;
 	scale = 1.0 / (n * (double) state->count);
 	state->squares_x += x * x * scale;
 	state->squares_y += y * y * scale;
@@ -247,7 +245,35 @@ add_regression(DoubleMoments *state, Word value, Word other)
 	return true;
 }
 
+STEP
+add_regression(DoubleMoments *state, Word value, Word other)
+{
+	return add_pair(state, word_to_double(other), word_to_double(value), true, true);
+}
+
+STEP
+add_tracked_regression(DoubleMoments *state, Word value, Word other)
+{
+	double		y = word_to_double(value);
+	double		x = word_to_double(other);
+
+	if (state->count == 0)
+	{
+		state->constant_x = x;
+		state->constant_y = y;
+	}
+	if (x != state->constant_x)
+		state->constant_x = NAN;
+	if (y != state->constant_y)
+		state->constant_y = NAN;
+	return add_pair(state, x, y, isnan(state->constant_x), isnan(state->constant_y));
+}
+
 DEFINE_ACCUMULATE(accumulate_double_moments, DoubleMoments, offsetof(DoubleMoments, sum_y),
 				  add_double_moments)
 
-DEFINE_ACCUMULATE(accumulate_regression, DoubleMoments, sizeof(DoubleMoments), add_regression)
+DEFINE_ACCUMULATE(accumulate_regression, DoubleMoments, offsetof(DoubleMoments, constant_x),
+				  add_regression)
+
+DEFINE_ACCUMULATE(accumulate_tracked_regression, DoubleMoments, sizeof(DoubleMoments),
+				  add_tracked_regression)

@@ -46,6 +46,8 @@ typedef struct DoubleMoments
 	double		sum_y;
 	double		squares_y;
 	double		products;
+	double		constant_x;		/* the value of all rows so far, or NaN */
+	double		constant_y;
 } DoubleMoments;
 
 typedef struct AccumulateRows
@@ -98,5 +100,11 @@ extern uint32_t accumulate_decimal_moments(const AccumulateRows *rows, uint32_t 
  */
 extern uint32_t accumulate_double_moments(const AccumulateRows *rows, uint32_t first);
 extern uint32_t accumulate_regression(const AccumulateRows *rows, uint32_t first);
+
+/*
+ * Like PostgreSQL 19, adds no rounding errors for an argument while it is constant.  Only this
+ * function needs constant_x and constant_y.
+ */
+extern uint32_t accumulate_tracked_regression(const AccumulateRows *rows, uint32_t first);
 
 #endif							/* LAKE_ACCUMULATE_H */

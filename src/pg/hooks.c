@@ -103,7 +103,7 @@ static ProcessUtility_hook_type next_process_utility;
 static shmem_request_hook_type next_shmem_request;
 static shmem_startup_hook_type next_shmem_startup;
 static object_access_hook_type next_object_access;
-static get_relation_info_hook_type next_relation_info;
+static build_simple_rel_hook_type next_relation_info;
 static get_relation_stats_hook_type next_relation_stats;
 static set_rel_pathlist_hook_type next_relation_paths;
 static set_join_pathlist_hook_type next_join_paths;
@@ -141,7 +141,13 @@ lake_shmem_startup(void)
 /* ---- planner ---- */
 
 static PlannedStmt *
-rewrite_and_plan(Query *query, const char *text, int options, ParamListInfo params)
+plan_once(COMPAT_PLANNER_PARAMETERS)
+{
+	return write_path_plan(next_planner, COMPAT_PLANNER_ARGUMENTS);
+}
+
+static PlannedStmt *
+rewrite_and_plan(COMPAT_PLANNER_PARAMETERS)
 {
 	bool		may_scroll = (options & CURSOR_OPT_FAST_PLAN) && !(options & CURSOR_OPT_NO_SCROLL);
 	bool		is_volatile = may_scroll && contain_volatile_functions((Node *) query);
@@ -150,7 +156,7 @@ rewrite_and_plan(Query *query, const char *text, int options, ParamListInfo para
 	/* After a SET, a repeated scan could return other rows. */
 	may_scroll = may_scroll && (is_volatile || !contain_mutable_functions((Node *) query));
 	query_rewrite(query);
-	plan = write_path_plan(next_planner, query, text, options, params);
+	plan = not_null_plan(plan_once, COMPAT_PLANNER_ARGUMENTS);
 	export_path_finish(query, plan);
 	if (may_scroll)
 		scroll_cursor_plan(plan, is_volatile);
@@ -158,27 +164,31 @@ rewrite_and_plan(Query *query, const char *text, int options, ParamListInfo para
 }
 
 static PlannedStmt *
-lake_planner(Query *query, const char *text, int options, ParamListInfo params)
+lake_planner(COMPAT_PLANNER_PARAMETERS)
 {
 	if (query->commandType == CMD_MERGE || query->hasModifyingCTE)
 		merge_plan_prepare(query);
-	return plan_query(rewrite_and_plan, query, text, options, params);
+	return plan_query(rewrite_and_plan, COMPAT_PLANNER_ARGUMENTS);
 }
 
 static void
-lake_relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
+lake_relation_info(COMPAT_SIMPLE_REL_PARAMETERS)
 {
+	const RangeTblEntry *rte = root->simple_rte_array[rel->relid];
+
 	if (next_relation_info != NULL)
-		next_relation_info(root, relid, is_parent, rel);
-	mirror_hide_indexes(relid, rel);
-	not_null_mask(root, relid, rel);
-	member_placeholders_add(root, relid, is_parent, rel);
+		next_relation_info(COMPAT_SIMPLE_REL_ARGUMENTS);
+	if (rte->rtekind != RTE_RELATION)
+		return;
+	mirror_hide_indexes(rte->relid, rel);
+	not_null_mask(root, rte->relid, rel);
+	member_placeholders_add(root, rte->relid, rte->inh, rel);
 	plan_note_relation(rel);
 	vector_path_note_relation(root, rel);
 	write_path_note_relation(root);
 	row_marks_remove(root, rel);
 	if (root->parse->commandType == CMD_MERGE)
-		whole_row_add_to_merge(root, relid, rel);
+		whole_row_add_to_merge(root, rte->relid, rel);
 }
 
 static bool
@@ -210,6 +220,7 @@ lake_relation_paths(PlannerInfo *root, RelOptInfo *rel, Index index, RangeTblEnt
 	}
 	else if (lake_use_mirrors && rte->rtekind == RTE_RELATION)
 		source_paths_add(root, rel, rte);
+	join_order_prepare(root);
 	if (next_relation_paths != NULL)
 		next_relation_paths(root, rel, index, rte);
 }
@@ -221,6 +232,8 @@ lake_join_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer, RelOp
 	merge_join_check_paths(root, joinrel, outer, inner, type, extra);
 	if (next_join_paths != NULL)
 		next_join_paths(root, joinrel, outer, inner, type, extra);
+	if (compat_is_grouped_rel(joinrel))
+		return;
 	changelog_join_add_path(root, joinrel, outer, inner, type, extra);
 	vector_join_add_paths(root, joinrel, outer, inner, type, extra);
 	vector_unnest_add_paths(root, joinrel, outer, inner, type, extra);
@@ -474,7 +487,7 @@ hooks_install(void)
 	INSTALL_HOOK(shmem_request_hook, lake_shmem_request, next_shmem_request, NULL);
 	INSTALL_HOOK(shmem_startup_hook, lake_shmem_startup, next_shmem_startup, NULL);
 	INSTALL_HOOK(planner_hook, lake_planner, next_planner, standard_planner);
-	INSTALL_HOOK(get_relation_info_hook, lake_relation_info, next_relation_info, NULL);
+	INSTALL_HOOK(build_simple_rel_hook, lake_relation_info, next_relation_info, NULL);
 	INSTALL_HOOK(get_relation_stats_hook, lake_column_stats, next_relation_stats, NULL);
 	INSTALL_HOOK(set_rel_pathlist_hook, lake_relation_paths, next_relation_paths, NULL);
 	INSTALL_HOOK(set_join_pathlist_hook, lake_join_paths, next_join_paths, NULL);

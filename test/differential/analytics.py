@@ -370,7 +370,8 @@ class Generator(Expressions):
             choices.append(value._replace(sql=f"{self.pick('min', 'max')}({value.sql}){condition}"))
         if total:
             choices += [Expression(self.pick("row_number()", "row_number()", "ntile(3)"), "int", False, 10 ** 7)] * 3
-            choices += [value._replace(sql=call.format(value.sql)) for call in (
+            nulls = self.pick("", " IGNORE NULLS", " RESPECT NULLS") if twins.major_version() >= 19 else ""
+            choices += [value._replace(sql=call.format(value.sql) + nulls) for call in (
                 "lag({})", "lead({}, 2)", "lag({0}, -1, {0})", "first_value({})", "last_value({})", "nth_value({}, 2)")]
         call = self.pick(*choices)
         result = call._replace(sql=f"{call.sql} OVER ({window}{frame})")

@@ -162,7 +162,7 @@ def read_script(path):
 
 
 def scripts():
-    """Yields (source, name, script).  A script depends only on its name."""
+    """Yields (source, name, script).  A script depends only on its name and the server's version."""
     if replay := os.environ.get("REPLAY"):
         yield "replay", "replay", read_script(replay)
         return

@@ -9,6 +9,7 @@ import hashlib
 import uuid
 
 import transactions
+import twins
 from transactions import first
 
 KEY_COUNT = 24
@@ -129,6 +130,10 @@ class Generator(transactions.Generator):
 
     def write(self):
         table = self.table()
+        if twins.major_version() >= 19 and self.chance(0.15):
+            where = self.pick("", "", " WHERE x.n < excluded.n")
+            return self.guarded(f"{self.insert(self.relation())} ON CONFLICT ({self.key}) "
+                                f"DO SELECT{where} RETURNING x.*, old.n")
         if self.chance(0.7):
             return self.guarded(self.change(self.relation()) + self.returning())
         lines = "|".join(",".join(f'"{text}"' for text in self.texts(number)) for number in self.numbers())

@@ -14,6 +14,7 @@ Only one statement runs at a time.  A lock that is not free will therefore
 never be granted, and lock_timeout detects blocking without a race.
 """
 import collections
+import functools
 import io
 import os
 import pathlib
@@ -75,6 +76,15 @@ def connect(database):
             if time.monotonic() > deadline:
                 raise
             time.sleep(0.1)
+
+
+@functools.cache
+def major_version():
+    connection = connect("postgres")
+    try:
+        return connection.server_version // 10000
+    finally:
+        connection.close()
 
 
 def administer(database, *commands):

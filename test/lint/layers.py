@@ -32,7 +32,8 @@ LAYERS = """
     iceberg | hudi hudi/write
     delta/log delta/read delta/write delta
     catalogs catalogs/aws catalogs/rest
-    pg/testing pg/util pg/config | pg/stats
+    pg/testing pg/util
+    pg/config | pg/stats
     pg/datum
     pg/csv_json
     pg/catalog

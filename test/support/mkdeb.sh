@@ -10,8 +10,9 @@ set -euo pipefail
 umask 022
 top=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$1"
-server_version=$2
-major=${server_version%%.*}
+# Debian spells 19rc1 as 19~rc1, so that it sorts before 19.0.
+server_version=$(sed -E 's/^([0-9]+)(beta|rc)/\1~\2/' <<<"$2")
+major=${server_version%%[^0-9]*}
 version=$3
 package=postgresql-$major-lakefdw
 maintainer="${DEBFULLNAME:-The lakefdw developers} <${DEBEMAIL:-lakefdw@example.org}>"

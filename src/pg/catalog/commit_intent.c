@@ -178,7 +178,7 @@ is_concurrent(TupleTableSlot *slot, FullTransactionId next, Snapshot snapshot)
 static List *
 read_rows(Relation rel, Snapshot snapshot, bool concurrent)
 {
-	TableScanDesc scan = table_beginscan(rel, SnapshotAny, 0, NULL);
+	TableScanDesc scan = compat_begin_scan(rel, SnapshotAny);
 	TupleTableSlot *slot = table_slot_create(rel, NULL);
 	FullTransactionId next = ReadNextFullTransactionId();
 	List	   *intents = NIL;

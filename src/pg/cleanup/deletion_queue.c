@@ -331,7 +331,7 @@ standby_position(void)
 		if (!slot->in_use || !SlotIsPhysical(slot))
 			continue;
 		SpinLockAcquire(&slot->mutex);
-		if (slot->active_pid == 0 && !XLogRecPtrIsInvalid(slot->data.restart_lsn))
+		if (compat_slot_is_inactive(slot) && !XLogRecPtrIsInvalid(slot->data.restart_lsn))
 			oldest = Min(oldest, slot->data.restart_lsn);
 		SpinLockRelease(&slot->mutex);
 	}

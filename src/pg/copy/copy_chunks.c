@@ -12,6 +12,7 @@
 
 #include "pg/copy/copy_chunks.h"
 #include "pg/csv_json/text_file.h"
+#include "pg/util/compat_copy.h"
 
 typedef struct LineScan
 {
@@ -50,7 +51,7 @@ skip_quoted(const LineScan *scan, const char *at, uint64 *lines)
 static const char *
 skip_line(LineScan *scan, const char *at)
 {
-	bool		is_csv = scan->options->csv_mode;
+	bool		is_csv = compat_copy_is_csv(scan->options);
 	uint64		lines = 1;
 
 	if (at[0] == '\\' && at[1] == '.')
@@ -110,7 +111,7 @@ chunk_cursor_next(ChunkCursor *cursor, CopyChunk *chunk)
 
 	if (cursor->is_done)
 		return false;
-	if (options != NULL && options->csv_mode)
+	if (options != NULL && compat_copy_is_csv(options))
 	{
 		scan.special[2] = options->quote[0];
 		scan.special[3] = options->escape[0];

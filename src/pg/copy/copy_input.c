@@ -14,6 +14,7 @@
 #include "libpq/libpq.h"
 #include "libpq/pqformat.h"
 #include "tcop/tcopprot.h"
+#include "utils/wait_event.h"
 
 #include "io/file.h"
 #include "pg/copy/copy_input.h"
@@ -111,13 +112,15 @@ receive_client_data(const CopyTarget *target, List *columns)
 	bool		is_binary = target->format == COPY_FILE_PARQUET ||
 		target->format == COPY_FILE_BINARY || target->codec != CODEC_NONE;
 	ClientData *data = palloc0(sizeof *data);
-	CopyFromStateData copy = {.attnumlist = columns,.opts.binary = is_binary};
+	CopyFromStateData copy = {.attnumlist = columns};
 
 	if (whereToSendOutput != DestRemote)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("COPY FROM STDIN with these options requires a client connection"));
 	data->file = lake_temp_create(lake_current_arena());
+	if (is_binary)
+		compat_copy_set_binary(&copy.opts);
 	ReceiveCopyBegin(&copy);
 	pgstat_progress_update_param(PROGRESS_COPY_TYPE, PROGRESS_COPY_TYPE_PIPE);
 	for (int type; (type = receive_message(copy.fe_msgbuf)) != 'c';)

@@ -54,8 +54,9 @@ read_bytes(void *buffer, int min_bytes, int max_bytes)
 		return length;
 	if (reader->input->target != NULL)
 		lake_arena_expect(reader->input->arena, reader->row_bytes * ROW_EXPANSION(reader->format));
-	reader->row_bytes =
-		(reader->parser->opts.binary ? reader->row_bytes : reader->parser->line_buf.len) + length;
+	if (!compat_copy_is_binary(&reader->parser->opts))
+		reader->row_bytes = reader->parser->line_buf.len;
+	reader->row_bytes += length;
 
 	/* The server adds the length, and reports the sum. */
 	reader->parser->bytes_processed = reader->input->position - length;
@@ -160,12 +161,18 @@ static bool
 is_positional(const CopyReader *reader)
 {
 	return reader->parser->opts.header_line == COPY_HEADER_MATCH ||
+		compat_copy_has_long_header(&reader->parser->opts) ||
 		options_find_local(reader->options, "default") != NULL || reader->parser->attnumlist == NIL;
 }
 
 static void
 use_text_rows(CopyReader *reader)
 {
+	if (compat_copy_has_long_header(&reader->parser->opts))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("a HEADER of several lines cannot be used with load_from, SKIP or NULL_PADDING"),
+				errhint("Use SKIP to omit leading lines."));
 	if (reader->format != COPY_FILE_JSON && is_positional(reader))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -194,7 +201,7 @@ copy_reader_open(CopyReader *reader, const CopyTarget *target)
 	is_one_file = strcmp(files.files[0].location, target->location) == 0;
 	if (is_positional(reader))
 	{
-		if (!is_one_file && options->header_line != COPY_HEADER_FALSE)
+		if (!is_one_file && options->header_line == COPY_HEADER_TRUE)
 			options->header_line = COPY_HEADER_MATCH;
 		return;
 	}
@@ -264,11 +271,12 @@ copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List
 		reader->parser->file_encoding = PG_UTF8;
 
 	/* This keeps the error context from quoting a value. */
-	reader->parser->opts.binary |= format == COPY_FILE_PARQUET;
+	if (format == COPY_FILE_PARQUET)
+		compat_copy_set_binary(&reader->parser->opts);
 	reader->econtext = CreateStandaloneExprContext();
 	reader->value_context = budgeted_context_create();
 	prepare_columns(reader, keys);
-	reader->uses_fast_line = reader->parser->opts.csv_mode &&
+	reader->uses_fast_line = compat_copy_is_csv(&reader->parser->opts) &&
 		!reader->parser->opts.convert_selectively &&
 		options_find_local(options, "default") == NULL &&
 		options_find_local(options, "log_verbosity") == NULL;
@@ -388,6 +396,7 @@ convert_fields(CopyReader *reader, char *const *fields, Datum *values, bool *nul
 {
 	CopyFromState parser = reader->parser;
 	TupleDesc	desc = RelationGetDescr(parser->rel);
+	bool		has_error = false;
 
 	for (int i = 0; i < list_length(parser->attnumlist); i++)
 	{
@@ -399,8 +408,11 @@ convert_fields(CopyReader *reader, char *const *fields, Datum *values, bool *nul
 		nulls[index] = parser->cur_attval == NULL;
 		if (reader->is_inferred)
 			inferred_type_check(parser->cur_attval, attribute->atttypid, attribute->atttypmod);
-		if (!compat_copy_input(parser, index, attribute->atttypmod, &values[index]))
+		if (compat_copy_input(parser, index, attribute->atttypmod, &values[index]))
+			continue;
+		if (!compat_copy_recover(parser, index, attribute->atttypmod, !has_error))
 			return;
+		nulls[index] = has_error = true;
 	}
 	evaluate_defaults(reader, values, nulls);
 }

@@ -20,6 +20,7 @@
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
+#include "pg/util/compat_copy.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "plain_files/file_stream.h"
@@ -134,13 +135,15 @@ is_url(const char *name)
 static bool
 is_ours(const CopyStmt *statement)
 {
+	bool		server_has_json = COMPAT_COPY_WRITES_JSON && !statement->is_from;
+
 	foreach_node(DefElem, option, statement->options)
 	{
 		const char *format = strcmp(option->defname, "format") == 0 ? defGetString(option) : "";
 
 		if (options_is_word("server|compression|skip|null_padding|partition_by|file_size_bytes",
 							option->defname) ||
-			strcmp(format, "parquet") == 0 || strcmp(format, "json") == 0)
+			strcmp(format, "parquet") == 0 || (strcmp(format, "json") == 0 && !server_has_json))
 			return true;
 	}
 	return statement->filename != NULL && !statement->is_program && is_url(statement->filename);

@@ -25,10 +25,11 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "pg/config/option_value.h"
 #include "pg/copy/copy_to.h"
 #include "pg/copy/export_files.h"
 #include "pg/datum/result_type.h"
-#include "pg/util/compat.h"
+#include "pg/util/compat_copy.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/sql_text.h"
 
@@ -114,7 +115,12 @@ run_diverted(ExportRun *run, const UtilityCall *call, CopyStmt *statement)
 	pstate->p_sourcetext = call->source;
 	pstate->p_queryEnv = call->environment;
 	statement->filename = NULL;
-	statement->options = run->output->target->options;
+	statement->options = list_copy(run->output->target->options);
+	if (run->output->target->format == COPY_FILE_JSON)
+	{
+		options_set_default(&statement->options, "format", "json");
+		options_set_default(&statement->options, "encoding", "UTF8");
+	}
 	run->has_client = outer != NULL ? outer->has_client : destination == DestRemote;
 	if (outer == NULL)
 		connection = PqCommMethods;
@@ -220,7 +226,7 @@ run_query(ExportRun *run, const UtilityCall *call, Query *query, Oid relid)
 									output->target->codec};
 	check_unique_names(run->request.desc);
 	copy_to_request = can_pack ? &run->request : NULL;
-	plan = pg_plan_query(query, call->source, CURSOR_OPT_PARALLEL_OK, NULL);
+	plan = compat_plan_query(query, call->source, CURSOR_OPT_PARALLEL_OK, NULL);
 	copy_to_request = NULL;
 
 	PushCopiedSnapshot(GetActiveSnapshot());
@@ -241,6 +247,23 @@ run_query(ExportRun *run, const UtilityCall *call, Query *query, Oid relid)
 
 /* ---- the command ---- */
 
+/* Our own JSON writer produces only one object per line. */
+static bool
+is_written_by_server(const CopyTarget *target)
+{
+	if (copy_target_is_split(target))
+		return false;
+	if (COMPAT_COPY_WRITES_JSON && target->format == COPY_FILE_JSON)
+	{
+		foreach_node(DefElem, option, target->options)
+		{
+			if (strcmp(option->defname, "force_array") == 0)
+				return true;
+		}
+	}
+	return target->format <= COPY_FILE_BINARY;
+}
+
 /*
  * PostgreSQL's COPY TO reads only plain tables, and our own formats need a
  * plan, so every other case is turned into a query.
@@ -252,7 +275,7 @@ export_rows(ExportRun *run, const UtilityCall *call)
 	CopyStmt   *statement = (CopyStmt *) copyObject(call->statement->utilityStmt);
 	Oid			relid = statement->relation == NULL ?
 		InvalidOid : RangeVarGetRelid(statement->relation, AccessShareLock, false);
-	bool		is_native = target->format <= COPY_FILE_BINARY && !copy_target_is_split(target);
+	bool		is_native = is_written_by_server(target);
 
 	if (OidIsValid(relid) && (!is_native || get_rel_relkind(relid) != RELKIND_RELATION))
 		copy_to_use_query(statement);

@@ -88,14 +88,17 @@ describe_key(TupleDesc desc, int index)
 	return key;
 }
 
-/* Returns a descriptor of the stored columns, with room for some more. */
+/* Returns a descriptor of the stored columns, optionally followed by the sort key. */
 static TupleDesc
-describe_stored(TupleDesc desc, List *stored, int extra)
+describe_stored(TupleDesc desc, List *stored, bool has_key)
 {
-	TupleDesc	result = CreateTemplateTupleDesc(list_length(stored) + extra);
+	TupleDesc	result = CreateTemplateTupleDesc(list_length(stored) + (has_key ? 1 : 0));
 
 	for (int i = 0; i < list_length(stored); i++)
 		TupleDescCopyEntry(result, i + 1, desc, list_nth_int(stored, i) + 1);
+	if (has_key)
+		TupleDescInitEntry(result, result->natts, NULL, INT8OID, -1, 0);
+	TupleDescFinalize(result);
 	return result;
 }
 
@@ -117,10 +120,9 @@ export_partitions_create(TupleDesc *desc, List *columns)
 		if (!list_member_int(attnums, i + 1))
 			partitions->stored = lappend_int(partitions->stored, i);
 	}
-	with_key = describe_stored(*desc, partitions->stored, 1);
+	with_key = describe_stored(*desc, partitions->stored, true);
 	key = with_key->natts;
-	TupleDescInitEntry(with_key, key, NULL, INT8OID, -1, 0);
-	*desc = BlessTupleDesc(describe_stored(*desc, partitions->stored, 0));
+	*desc = BlessTupleDesc(describe_stored(*desc, partitions->stored, false));
 	bytes_map_init(&partitions->last_keys, lake_current_arena());
 	partitions->sort = tuplesort_begin_heap(with_key, 1, &key, &operator, &collation, &nulls_first,
 											lake_write_memory_kb / 2, NULL, TUPLESORT_NONE);

@@ -22,6 +22,7 @@
 #include "storage/condition_variable.h"
 #include "storage/fd.h"
 #include "storage/latch.h"
+#include "storage/lwlock.h"
 #include "utils/snapmgr.h"
 
 #include "pg/config/option_value.h"
@@ -35,6 +36,7 @@
 #include "pg/copy/parallel_copy.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
+#include "pg/util/compat_copy.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 
@@ -454,13 +456,16 @@ is_eligible(Relation rel, List *columns, List *options)
 	return shared_insert_admits_table(rel, defaults);
 }
 
-/* Lines are found in the bytes of the file, before they are converted to the server's encoding. */
+/*
+ * Lines are found in the bytes of the file, before they are converted to the server's encoding.
+ * A header of several lines could extend beyond the first chunk.
+ */
 static bool
 can_divide(CopyFromState parser)
 {
 	const CopyFormatOptions *options = &parser->opts;
 
-	return PG_VALID_BE_ENCODING(parser->file_encoding) &&
+	return PG_VALID_BE_ENCODING(parser->file_encoding) && !compat_copy_has_long_header(options) &&
 		(options->quote == NULL || !IS_HIGHBIT_SET(options->quote[0] | options->escape[0]));
 }
 

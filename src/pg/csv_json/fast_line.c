@@ -12,6 +12,7 @@
 
 #include "base/bits.h"
 #include "pg/csv_json/fast_line.h"
+#include "pg/util/compat_copy.h"
 
 #define EACH_BYTE(byte) (UINT64CONST(0x0101010101010101) * (uint8) (byte))
 
@@ -64,7 +65,8 @@ fast_line_read(CopyFromState copy, int width)
 	const char *newline;
 	int			length;
 
-	if (!copy->opts.csv_mode || (copy->eol_type != EOL_NL && copy->eol_type != EOL_CRNL) ||
+	if (!compat_copy_is_csv(&copy->opts) ||
+		(copy->eol_type != EOL_NL && copy->eol_type != EOL_CRNL) ||
 		width > copy->max_fields || (newline = memchr(line, '\n', INPUT_BUF_BYTES(copy))) == NULL)
 		return false;
 	length = newline - line - (copy->eol_type == EOL_CRNL);

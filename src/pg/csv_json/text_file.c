@@ -16,6 +16,7 @@
 #include "pg/csv_json/fast_line.h"
 #include "pg/csv_json/text_file.h"
 #include "pg/util/compat.h"
+#include "pg/util/compat_copy.h"
 #include "pg/util/runtime_pg.h"
 
 /* COPY keeps two copies of a line and up to a pointer per byte, in arrays that grow by doubling. */
@@ -143,6 +144,7 @@ text_file_open(ObjectStore *store, const MatchedFile *source, bool is_json, List
 	stand_in->rd_rel = palloc0(sizeof *stand_in->rd_rel);
 	stand_in->rd_att = CreateTemplateTupleDesc(1);
 	TupleDescInitEntry(stand_in->rd_att, 1, "line", TEXTOID, -1, 0);
+	TupleDescFinalize(stand_in->rd_att);
 
 	/* Keep the progress report of an enclosing command, such as ANALYZE. */
 	PG_TRY();
@@ -215,7 +217,7 @@ read_line(TextFile *file)
 	CopyFromState copy = file->copy;
 	uint64		line = copy->cur_lineno + 1;
 
-	if (!copy->opts.csv_mode)
+	if (!compat_copy_is_csv(&copy->opts))
 		return NextCopyFromRawFields(copy, &file->fields, &file->field_count);
 	if (fast_line_read(copy, file->field_count))
 	{

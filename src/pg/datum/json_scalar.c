@@ -20,6 +20,7 @@
 #include "pg/datum/json_scalar.h"
 #include "pg/datum/numeric_build.h"
 #include "pg/datum/to_datum_scalar.h"
+#include "pg/util/compat_json.h"
 #include "pg/util/runtime_pg.h"
 #include "runtime/interrupts.h"
 
@@ -315,5 +316,5 @@ jsonb_push(JsonbParseState **state, JsonbIteratorToken token, JsonbValue *json)
 	if (token == WJB_END_OBJECT && (*state)->contVal.val.object.nPairs > FEW_PAIRS)
 		lake_sort((*state)->contVal.val.object.pairs, (*state)->contVal.val.object.nPairs,
 				  sizeof(JsonbPair), compare_pairs);
-	return pushJsonbValue(state, token, json);
+	return compat_push_jsonb(state, token, json);
 }

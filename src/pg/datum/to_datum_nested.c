@@ -174,7 +174,7 @@ make_array(const ArrayConverter *array, const ArrayShape *shape, const Datum *va
 	Size		offset = has_nulls ? ARR_OVERHEAD_WITHNULLS(array->dimensions, (Size) count) :
 		ARR_OVERHEAD_NONULLS(array->dimensions);
 	ArrayType  *result;
-	bits8	   *bitmap;
+	uint8	   *bitmap;
 
 	if (count == 0)
 		return PointerGetDatum(construct_empty_array(array->element_oid));

@@ -292,6 +292,7 @@ old_rows_begin(const TableChange *change, const LakeSelector *selector, const La
 													 column->type_oid, column->typmod,
 													 column->key.attribute);
 	}
+	TupleDescFinalize(desc);
 	rows.slot = MakeSingleTupleTableSlot(desc, &TTSOpsVirtual);
 	rows.slot->tts_tableOid = change->relid;
 	GetPerTupleExprContext(rows.estate)->ecxt_scantuple = rows.slot;

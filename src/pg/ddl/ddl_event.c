@@ -10,6 +10,7 @@
 #include "executor/executor.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/tuplestore.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/config/selector.h"

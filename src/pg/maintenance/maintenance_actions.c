@@ -15,6 +15,7 @@
 #include "postmaster/autovacuum.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/timestamp.h"
 
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/holds.h"
@@ -530,8 +531,7 @@ void
 maintenance_check_execute(const char *name)
 {
 	List	   *qualified = list_make2(makeString("lake"), makeString(pstrdup(name)));
-	FuncCandidateList function = FuncnameGetCandidates(qualified, -1, NIL, false, false,
-													   false, false);
+	FuncCandidateList function = compat_functions_named(qualified);
 
 	if (function != NULL &&
 		compat_function_aclcheck(function->oid, GetUserId()) != ACLCHECK_OK)

@@ -109,7 +109,7 @@ analyze_action(ParseState *pstate, MergeWhenClause *clause, const List *source_n
 	if (kind != MERGE_WHEN_NOT_MATCHED_BY_TARGET)
 		addNSItemToQuery(pstate, pstate->p_target_nsitem, false, true, true);
 	action->qual = transformWhereClause(pstate, clause->condition, EXPR_KIND_MERGE_WHEN, "WHEN");
-	pstate->p_is_insert = clause->commandType == CMD_INSERT;
+	compat_set_is_insert(pstate, clause->commandType == CMD_INSERT);
 	if (clause->commandType == CMD_INSERT)
 		action->targetList = analyze_insert(pstate, clause);
 	else if (clause->commandType == CMD_UPDATE)

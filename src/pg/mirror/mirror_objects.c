@@ -254,6 +254,7 @@ describe_queue(Oid source, const List *columns)
 						   column->typeName->typemod, 0);
 		TupleDescInitEntryCollation(desc, attnum, column->collOid);
 	}
+	TupleDescFinalize(desc);
 	return desc;
 }
 

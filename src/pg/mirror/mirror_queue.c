@@ -76,6 +76,7 @@ mirror_queue_slot(Relation queue)
 		if (OidIsValid(type))
 			TupleDescInitEntry(desc, attnum, NameStr(*attnumAttName(queue, attnum)), type, -1, 0);
 	}
+	TupleDescFinalize(desc);
 	return MakeSingleTupleTableSlot(desc, &TTSOpsVirtual);
 }
 
@@ -180,7 +181,7 @@ void
 mirror_queue_visit(Oid relid, Snapshot snapshot, RowCallback callback, void *arg)
 {
 	Relation	queue = table_open(relid, AccessShareLock);
-	TableScanDesc scan = table_beginscan(queue, snapshot, 0, NULL);
+	TableScanDesc scan = compat_begin_scan(queue, snapshot);
 	TupleTableSlot *stored = table_slot_create(queue, NULL);
 	TupleTableSlot *entry = mirror_queue_slot(queue);
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "mirror entry",
@@ -253,7 +254,7 @@ int64
 mirror_queue_count(const Mirror *mirror, Snapshot snapshot, int64 limit)
 {
 	Relation	queue = table_open(mirror->queue, AccessShareLock);
-	TableScanDesc scan = table_beginscan(queue, snapshot, 0, NULL);
+	TableScanDesc scan = compat_begin_scan(queue, snapshot);
 	int64		count = 0;
 
 	while (count < limit && heap_getnext(scan, ForwardScanDirection) != NULL)
@@ -278,7 +279,7 @@ mirror_queue_has_span(const Mirror *mirror, const Boundary *boundary, TimeSpan s
 	if (snapshot == NULL)
 		(void) GetOldestNonRemovableTransactionId(queue);
 	InitNonVacuumableSnapshot(any, GlobalVisTestFor(queue));
-	scan = table_beginscan(queue, snapshot != NULL ? snapshot : &any, 0, NULL);
+	scan = compat_begin_scan(queue, snapshot != NULL ? snapshot : &any);
 	while (!result && table_scan_getnextslot(scan, ForwardScanDirection, entry))
 		result = boundary_row_is_in(boundary, entry, attnum, span);
 	ExecDropSingleTupleTableSlot(entry);
@@ -291,7 +292,7 @@ void
 mirror_queue_clear(const Mirror *mirror, Snapshot snapshot)
 {
 	Relation	queue = table_open(mirror->queue, RowExclusiveLock);
-	TableScanDesc scan = table_beginscan(queue, snapshot, 0, NULL);
+	TableScanDesc scan = compat_begin_scan(queue, snapshot);
 	HeapTuple	tuple;
 
 	while ((tuple = heap_getnext(scan, ForwardScanDirection)) != NULL)

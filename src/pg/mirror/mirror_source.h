@@ -49,7 +49,7 @@ extern bool mirror_is_key_type(Oid type);
 extern bool mirror_has_own_order(Oid relid, AttrNumber attnum, Oid family, Oid collation);
 
 /*
- * For get_relation_info_hook.  If user code is forbidden, hides the indexes that have a predicate,
+ * For build_simple_rel_hook.  If user code is forbidden, hides the indexes that have a predicate,
  * an expression, or a column without its own order.  Also hides extended statistics.
  */
 extern void mirror_hide_indexes(Oid relid, RelOptInfo *rel);

@@ -18,6 +18,7 @@
 #include "utils/timestamp.h"
 
 #include "pg/mirror/mirror_status.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 
@@ -62,7 +63,7 @@ count_queue(MirrorStatus *status, Snapshot snapshot, int64 limit)
 	status->oldest_entry = DT_NOEND;
 	if (queue == NULL)
 		return;
-	scan = table_beginscan(queue, snapshot, 0, NULL);
+	scan = compat_begin_scan(queue, snapshot);
 	entry = table_slot_create(queue, NULL);
 	has_time = RelationGetNumberOfAttributes(queue) > 0 &&
 		TupleDescAttr(RelationGetDescr(queue), 0)->atttypid == TIMESTAMPTZOID;

@@ -6,7 +6,7 @@
  * its relation alone, so we wrap each selection in one.  The nodes above the
  * scan then see a plain Var, and member_columns.c does the rest.
  *
- * get_relation_info_hook runs just before the planner determines the columns
+ * build_simple_rel_hook runs just before the planner determines the columns
  * that each relation must output.
  */
 #include "postgres.h"

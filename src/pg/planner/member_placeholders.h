@@ -6,7 +6,7 @@
 
 #include "nodes/pathnodes.h"
 
-/* Wraps rel's members in placeholders.  The arguments are those of get_relation_info_hook. */
+/* Wraps rel's members in placeholders.  The arguments are those of build_simple_rel_hook. */
 extern void member_placeholders_add(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel);
 
 #endif							/* LAKE_MEMBER_PLACEHOLDERS_H */

@@ -17,11 +17,18 @@
  * 3. The mask does not change the test's result, and is removed from a lake scan's quals
  * before they are pushed down.
  *
+ * PostgreSQL 19 also simplifies count(column), COALESCE, NOT IN and more, and does so before it
+ * builds any RelOptInfo.  There we need no masks.  Instead, we mark the constraints as NOT VALID
+ * in the relation cache, which does not affect the checks of new rows.
+ *
  * The planner uses a partitioned table's constraints before it opens any
- * partition.  It thus trusts them until something has loaded the library.
+ * partition.  It thus trusts them until something has loaded the library.  In PostgreSQL 19,
+ * that also holds for a lake table itself, in the one statement that loads the library.
  */
 #include "postgres.h"
 
+#include "access/table.h"
+#include "access/transam.h"
 #include "catalog/pg_class.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
@@ -36,6 +43,109 @@
 
 /* The parse location that identifies the COALESCE nodes created here. */
 #define MASK_LOCATION (-2)
+
+/* With debug_discard_caches, the marks in the relation cache would never last. */
+#define MAX_PLAN_ATTEMPTS 4
+
+/* How often the planner has seen a table's constraints before they were marked */
+static uint64 late_marks = 0;
+
+/* ---- PostgreSQL 19 and later: marking constraints ---- */
+
+static bool
+has_unmarked_constraint(TupleDesc desc)
+{
+	for (int i = 0; i < desc->natts; i++)
+	{
+		if (compat_not_null_is_valid(desc, i))
+			return true;
+	}
+	return false;
+}
+
+/* If a locked table has NOT NULL constraints and lake rows, marks the former and returns true. */
+static bool
+mark_constraints(const RangeTblEntry *rte)
+{
+	Relation	table;
+	bool		is_affected;
+
+	if (rte->relkind != RELKIND_FOREIGN_TABLE && rte->relkind != RELKIND_PARTITIONED_TABLE)
+		return false;
+	table = table_open(rte->relid, NoLock);
+	is_affected = table->rd_att->constr != NULL && table->rd_att->constr->has_not_null;
+
+	/* Searching the partitions for each query would be slow. */
+	if (is_affected && has_unmarked_constraint(table->rd_att))
+		is_affected = rte->relkind == RELKIND_FOREIGN_TABLE ?
+			is_lake_foreign_table(rte->relid) : has_lake_partition(rte->relid);
+	for (int i = 0; is_affected && i < table->rd_att->natts; i++)
+	{
+		if (compat_not_null_is_valid(table->rd_att, i))
+			compat_invalidate_not_null(table->rd_att, i);
+	}
+	table_close(table, NoLock);
+	return is_affected;
+}
+
+/*
+ * Marks the tables of a query.  Sets the bool at arg if the planner might yet find an unmarked
+ * one, because an invalidation removes the marks, or because it inlines a function.
+ */
+static bool
+mark_query(Node *node, void *arg)
+{
+	bool	   *may_replan = arg;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, mark_query, arg,
+								 QTW_EXAMINE_RTES_BEFORE | QTW_IGNORE_JOINALIASES);
+	if (IsA(node, RangeTblEntry))
+	{
+		if (((RangeTblEntry *) node)->rtekind == RTE_RELATION)
+			*may_replan |= mark_constraints((RangeTblEntry *) node);
+		return false;
+	}
+	if (IsA(node, FuncExpr) && ((FuncExpr *) node)->funcretset)
+		*may_replan |= ((FuncExpr *) node)->funcid >= FirstNormalObjectId;
+	return expression_tree_walker(node, mark_query, arg);
+}
+
+PlannedStmt *
+not_null_plan(planner_hook_type planner, COMPAT_PLANNER_PARAMETERS)
+{
+	bool		may_replan = false;
+
+	if (COMPAT_FOLDS_NOT_NULL)
+		(void) mark_query((Node *) query, &may_replan);
+	for (int attempt = 1; may_replan && attempt < MAX_PLAN_ATTEMPTS; attempt++)
+	{
+		Query	   *original = copyObject(query);
+		uint64		marks_before = late_marks;
+		PlannedStmt *plan = planner(COMPAT_PLANNER_ARGUMENTS);
+
+		if (late_marks == marks_before)
+			return plan;
+		/* Other modules recognize the query by its address. */
+		*query = *original;
+	}
+	return planner(COMPAT_PLANNER_ARGUMENTS);
+}
+
+/* Marks a table that mark_query() has missed. */
+static void
+mark_relation(PlannerInfo *root, Oid relid, RelOptInfo *rel)
+{
+	if (bms_is_empty(compat_folded_not_null(rel)) ||
+		!mark_constraints(planner_rt_fetch(rel->relid, root)))
+		return;
+	compat_forget_not_null(root, relid, rel);
+	late_marks++;
+}
+
+/* ---- earlier versions: masking null tests ---- */
 
 /* Collects the NullTests in an expression, a join tree or RestrictInfos. */
 static bool
@@ -178,8 +288,8 @@ is_excludable(const RelOptInfo *rel)
  * for it.  So the masks are reset for each child, and other tables see them
  * only if the parent itself needs them.
  */
-void
-not_null_mask(PlannerInfo *root, Oid relid, RelOptInfo *rel)
+static void
+mask_tests(PlannerInfo *root, Oid relid, RelOptInfo *rel)
 {
 	const AppendRelInfo *info = append_info(root, rel);
 	bool		resets_masks = info != NULL &&
@@ -202,7 +312,7 @@ not_null_mask(PlannerInfo *root, Oid relid, RelOptInfo *rel)
 	}
 	if (!is_lake && (tests == NIL || !has_lake_partition(relid)))
 		return;
-	compat_forget_not_null(rel);
+	compat_forget_not_null(root, relid, rel);
 	if (!is_excludable(rel))
 		return;
 	foreach(cell, tests)
@@ -210,6 +320,15 @@ not_null_mask(PlannerInfo *root, Oid relid, RelOptInfo *rel)
 		if (lfirst_node(NullTest, cell)->nulltesttype == IS_NULL)
 			mask_test(lfirst(cell));
 	}
+}
+
+void
+not_null_mask(PlannerInfo *root, Oid relid, RelOptInfo *rel)
+{
+	if (COMPAT_FOLDS_NOT_NULL)
+		mark_relation(root, relid, rel);
+	else
+		mask_tests(root, relid, rel);
 }
 
 void

@@ -5,8 +5,17 @@
 #define LAKE_NOT_NULL_H
 
 #include "nodes/pathnodes.h"
+#include "optimizer/planner.h"
 
-/* Masks the null tests of a lake table.  Called from get_relation_info_hook. */
+#include "pg/util/compat.h"
+
+/*
+ * Passes the other arguments to planner.  Does so again if that has relied on a NOT NULL
+ * constraint of a lake table.
+ */
+extern PlannedStmt *not_null_plan(planner_hook_type planner, COMPAT_PLANNER_PARAMETERS);
+
+/* Masks the null tests of a lake table.  Called from build_simple_rel_hook. */
 extern void not_null_mask(PlannerInfo *root, Oid relid, RelOptInfo *rel);
 
 /*

@@ -115,8 +115,7 @@ set_state(const PlannerState *state)
  * when they find a table that is read in another version.
  */
 PlannedStmt *
-plan_query(planner_hook_type planner, Query *query, const char *text, int options,
-		   ParamListInfo params)
+plan_query(planner_hook_type planner, COMPAT_PLANNER_PARAMETERS)
 {
 	Oid			view_owner = InvalidOid;
 	PlannerState outer = {is_planning, plan_reads_lake, constraint_exclusion};
@@ -126,7 +125,7 @@ plan_query(planner_hook_type planner, Query *query, const char *text, int option
 	{
 		set_state(&(PlannerState) {true, false, constraint_exclusion});
 		convert_calls((Node *) query, &view_owner);
-		plan = planner(query, text, options, params);
+		plan = planner(COMPAT_PLANNER_ARGUMENTS);
 	}
 	PG_CATCH();
 	{

@@ -6,14 +6,15 @@
 
 #include "optimizer/planner.h"
 
+#include "pg/util/compat.h"
+
 /* Converts the calls in a query, and then passes the other arguments to planner. */
-extern PlannedStmt *plan_query(planner_hook_type planner, Query *query, const char *text,
-							   int options, ParamListInfo params);
+extern PlannedStmt *plan_query(planner_hook_type planner, COMPAT_PLANNER_PARAMETERS);
 
 /*
  * Turns off constraint exclusion if rel is read in another version than the current one.
  * If it is a lake table, also sets plan_reads_lake.
- * Called from get_relation_info_hook, before any relation of the query level is excluded.
+ * Called from build_simple_rel_hook, before any relation of the query level is excluded.
  */
 extern void plan_note_relation(RelOptInfo *rel);
 

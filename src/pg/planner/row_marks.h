@@ -8,7 +8,7 @@
 
 /*
  * Removes the row marks of an UPDATE, DELETE or MERGE, and their junk columns, if rel is its
- * only target and a lake table.  Called from get_relation_info_hook.
+ * only target and a lake table.  Called from build_simple_rel_hook.
  */
 extern void row_marks_remove(PlannerInfo *root, RelOptInfo *rel);
 

@@ -25,7 +25,7 @@ extern List *whole_row_omitted_columns(PlannerInfo *root, RelOptInfo *rel, const
 
 /*
  * Adds the whole row of a lake table that is a MERGE's target to the row identity.  Before
- * PostgreSQL 17, the planner does not ask the wrapper.  Called from get_relation_info_hook.
+ * PostgreSQL 17, the planner does not ask the wrapper.  Called from build_simple_rel_hook.
  */
 extern void whole_row_add_to_merge(PlannerInfo *root, Oid relid, RelOptInfo *rel);
 

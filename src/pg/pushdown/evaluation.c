@@ -244,7 +244,8 @@ try_constant(Node *expr)
 	PlannerGlobal global = {T_PlannerGlobal};
 	PlannerInfo root = {T_PlannerInfo, .glob = &global};
 
-	if (checkExprHasSubLink(expr) || !early_is_builtin(expr) ||
+	/* PostgreSQL 19 would look up a column in the range table, which we lack. */
+	if (contain_var_clause(expr) || checkExprHasSubLink(expr) || !early_is_builtin(expr) ||
 		(contain_mutable_functions(expr) && TypeCategory(exprType(expr)) != TYPCATEGORY_DATETIME))
 		return NULL;
 	expr = evaluation_estimate(&root, expr);

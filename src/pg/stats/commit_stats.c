@@ -22,6 +22,8 @@
 
 #include "pg/stats/commit_stats.h"
 
+#include "pg/util/compat.h"
+
 /* Capacity of the shared hash table. */
 #define MAX_SHARED_TABLES	1000
 
@@ -104,9 +106,9 @@ commit_stats_attach_memory(void)
 		shared->lock = &GetNamedLWLockTranche(TRANCHE_NAME)->lock;
 		clear_counters(&shared->others);
 	}
-	entries = ShmemInitHash("lakefdw commit counters by table",
-							MAX_SHARED_TABLES, MAX_SHARED_TABLES, &control,
-							HASH_ELEM | HASH_BLOBS | HASH_FIXED_SIZE);
+	entries = compat_shared_hash("lakefdw commit counters by table",
+								 MAX_SHARED_TABLES, &control,
+								 HASH_ELEM | HASH_BLOBS | HASH_FIXED_SIZE);
 	LWLockRelease(AddinShmemInitLock);
 }
 

@@ -38,6 +38,8 @@
 #include "pg/table_syntax/storage_clause.h"
 #include "pg/table_syntax/table_statements.h"
 #include "pg/util/compat.h"
+#include "pg/util/compat_copy.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
@@ -431,6 +433,45 @@ run_vacuum(UtilityCall *call, const VacuumStmt *original)
 	return true;
 }
 
+/*
+ * REPACK (CONCURRENTLY) gets concurrent changes from logical decoding, from which we hide ours.
+ * It would lose them, and would also make the hosted catalog look empty to older snapshots.
+ */
+static void
+check_repack(const RepackStmt *statement)
+{
+	const RangeVar *name = compat_repacked_table((const Node *) statement);
+	bool		is_concurrent = false;
+	Oid			relid;
+
+	foreach_node(DefElem, option, statement->params)
+	{
+		if (strcmp(option->defname, "concurrently") == 0)
+			is_concurrent = defGetBoolean(option);
+	}
+	if (!is_concurrent || name == NULL)
+		return;
+	relid = RangeVarGetRelid(name, NoLock, true);
+	if (OidIsValid(relid) && extension_has_table(relid))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot repack table \"%s\" of extension \"lakefdw\" concurrently",
+					   name->relname),
+				errhint("Omit the option CONCURRENTLY."));
+}
+
+/* The server's COPY TO would reject a partition that is a foreign table. */
+static bool
+exports_lake_partition(const CopyStmt *statement)
+{
+	Oid			relid;
+
+	if (!COMPAT_COPY_READS_PARTITIONS || statement->is_from || statement->relation == NULL)
+		return false;
+	relid = RangeVarGetRelid(statement->relation, AccessShareLock, true);
+	return get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE && has_lake_partition(relid);
+}
+
 static bool
 run_copy(UtilityCall *call, CopyStmt *statement)
 {
@@ -446,6 +487,8 @@ run_copy(UtilityCall *call, CopyStmt *statement)
 	target = copy_target_parse(statement);
 	if (target == NULL && is_lake && !statement->is_from)
 		copy_to_use_query(statement);
+	else if (target == NULL && exports_lake_partition(statement))
+		copy_to_use_query(utility_edit(call));
 	if (target == NULL)
 		return is_lake && parallel_copy_run(call);
 	if (statement->is_from)
@@ -498,6 +541,9 @@ table_statement_run(UtilityCall *call)
 			return skip_index(call, statement);
 		case T_LockStmt:
 			return run_lock(call, statement);
+		case T_RepackStmt:
+			check_repack(statement);
+			return false;
 		case T_VacuumStmt:
 			return run_vacuum(call, statement);
 		case T_AlterTableStmt:

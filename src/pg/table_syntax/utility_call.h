@@ -4,6 +4,8 @@
 #ifndef LAKE_UTILITY_CALL_H
 #define LAKE_UTILITY_CALL_H
 
+#include "storage/lockdefs.h"
+
 #include "pg/util/ddl_command.h"
 
 /* Replaces the call's statement by a copy, and returns that for modification. */

@@ -386,7 +386,7 @@ lock_targets(const QueryDesc *query)
 {
 	bool		has_locked = false;
 
-	foreach_int(rti, query->plannedstmt->resultRelations)
+	foreach_int(rti, compat_result_relations(query->plannedstmt))
 	{
 		if (is_lake_entry(rt_fetch(rti, query->plannedstmt->rtable)))
 			has_locked |= lock_entry(query, rti, false);
@@ -432,7 +432,7 @@ lock_start_query(const QueryDesc *query)
 	writer_lock_start_query(query->plannedstmt);
 	if (!IsParallelWorker() &&
 		(query->plannedstmt->rowMarks != NIL ||
-		 (lake_write_lock == WRITE_LOCK_TABLE && query->plannedstmt->resultRelations != NIL)))
+		 (lake_write_lock == WRITE_LOCK_TABLE && compat_has_result_relations(query->plannedstmt))))
 	{
 		MemoryContext context = AllocSetContextCreate(CurrentMemoryContext,
 													  "lake locks",

@@ -9,6 +9,7 @@
 #include "access/xact.h"
 #include "miscadmin.h"
 #include "optimizer/paths.h"
+#include "port/atomics.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 

@@ -17,6 +17,7 @@
 #include <fcntl.h>
 
 #include "access/xact.h"
+#include "port/atomics.h"
 #include "storage/buffile.h"
 #include "storage/condition_variable.h"
 #include "storage/lmgr.h"

@@ -1,5 +1,5 @@
 /*
- * Compatibility wrappers for PostgreSQL 15 through 18.
+ * Compatibility wrappers for PostgreSQL 15 through 19.
  *
  * Tests of PG_VERSION_NUM belong in the compat*.h files.  Other code is written against
  * the newest API, and calls a compat_ wrapper where older versions differ.
@@ -11,8 +11,8 @@
 
 #include "nodes/pg_list.h"
 
-#if PG_VERSION_NUM < 150000 || PG_VERSION_NUM >= 190000
-#error "lakefdw needs PostgreSQL 15, 16, 17 or 18"
+#if PG_VERSION_NUM < 150000 || PG_VERSION_NUM >= 200000
+#error "lakefdw needs PostgreSQL 15, 16, 17, 18 or 19"
 #endif
 
 /* These macros were added in PostgreSQL 16. */

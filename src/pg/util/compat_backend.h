@@ -71,4 +71,18 @@ compat_last_analyze_time(Oid relid)
 #define COMPAT_ALLOC_ARGUMENTS	context, size
 #endif
 
+/* Creates or attaches to a hash table of a fixed size in shared memory. */
+#if PG_VERSION_NUM >= 190000
+#define compat_shared_hash(name, size, info, flags) ShmemInitHash(name, size, info, flags)
+#else
+#define compat_shared_hash(name, size, info, flags) ShmemInitHash(name, size, size, info, flags)
+#endif
+
+/* Is no process using a replication slot? */
+#if PG_VERSION_NUM >= 190000
+#define compat_slot_is_inactive(slot) ((slot)->active_proc == INVALID_PROC_NUMBER)
+#else
+#define compat_slot_is_inactive(slot) ((slot)->active_pid == 0)
+#endif
+
 #endif							/* LAKE_COMPAT_BACKEND_H */

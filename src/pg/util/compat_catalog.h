@@ -5,6 +5,10 @@
 #ifndef LAKE_COMPAT_CATALOG_H
 #define LAKE_COMPAT_CATALOG_H
 
+#include "access/htup_details.h"
+#include "access/tableam.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_constraint.h"
 #include "nodes/parsenodes.h"
 #include "parser/parse_type.h"
@@ -102,6 +106,80 @@ compat_collation_is_c(Oid collation)
 #define compat_is_enforced(form) ((form)->conenforced)
 #else
 #define compat_is_enforced(form) true
+#endif
+
+/* Since PostgreSQL 19, this must be called after a descriptor's attributes have been set. */
+#if PG_VERSION_NUM < 190000
+#define TupleDescFinalize(desc) ((void) 0)
+#endif
+
+/* Begin a scan of a whole table, or of a range of its TIDs. */
+#if PG_VERSION_NUM >= 190000
+#define compat_begin_scan(rel, snapshot) table_beginscan(rel, snapshot, 0, NULL, SO_NONE)
+#define compat_begin_range_scan(rel, snapshot, from, to) \
+	table_beginscan_tidrange(rel, snapshot, from, to, SO_NONE)
+#else
+#define compat_begin_scan(rel, snapshot) table_beginscan(rel, snapshot, 0, NULL)
+#define compat_begin_range_scan table_beginscan_tidrange
+#endif
+
+/* Deletes a row without waiting.  Returns false if it has been changed, or is locked. */
+static inline bool
+compat_try_delete(Relation rel, ItemPointer tid, Snapshot snapshot)
+{
+	CommandId	command = GetCurrentCommandId(true);
+	TM_FailureData failure;
+
+#if PG_VERSION_NUM >= 190000
+	return table_tuple_delete(rel, tid, command, 0, snapshot, InvalidSnapshot, false,
+							  &failure) == TM_Ok;
+#else
+	return table_tuple_delete(rel, tid, command, snapshot, InvalidSnapshot, false,
+							  &failure, false) == TM_Ok;
+#endif
+}
+
+/* Returns the functions that have a qualified name, whatever their arguments. */
+static inline FuncCandidateList
+compat_functions_named(List *name)
+{
+#if PG_VERSION_NUM >= 190000
+	int			flags;
+
+	return FuncnameGetCandidates(name, -1, NIL, false, false, false, false, &flags);
+#else
+	return FuncnameGetCandidates(name, -1, NIL, false, false, false, false);
+#endif
+}
+
+/* In PostgreSQL 19, CLUSTER became a form of REPACK. */
+#if PG_VERSION_NUM < 190000
+#define T_RepackStmt T_ClusterStmt
+#define RepackStmt ClusterStmt
+#endif
+
+/* Returns the table that REPACK or CLUSTER names, or NULL. */
+static inline RangeVar *
+compat_repacked_table(const Node *statement)
+{
+	const RepackStmt *repack = (const RepackStmt *) statement;
+
+#if PG_VERSION_NUM >= 190000
+	return repack->relation != NULL ? repack->relation->relation : NULL;
+#else
+	return repack->relation;
+#endif
+}
+
+/* A field of VacuumParams */
+#if PG_VERSION_NUM >= 190000
+#define COMPAT_VACUUM_LOG_DURATION log_vacuum_min_duration
+#else
+#define COMPAT_VACUUM_LOG_DURATION log_min_duration
+#endif
+
+#if PG_VERSION_NUM < 190000
+#define REGDATABASEOID InvalidOid
 #endif
 
 #endif							/* LAKE_COMPAT_CATALOG_H */

@@ -8,6 +8,7 @@
 #include "commands/explain.h"
 #include "commands/trigger.h"
 #include "executor/executor.h"
+#include "executor/instrument.h"
 #include "utils/rel.h"
 #if PG_VERSION_NUM >= 180000
 #include "commands/explain_format.h"
@@ -131,5 +132,50 @@ compat_set_old_row(ExprState *state, const ExprState *copy, ExprContext *econtex
 		econtext->ecxt_oldtuple = old;
 #endif
 }
+
+/* Renamed in PostgreSQL 19 */
+#if PG_VERSION_NUM >= 190000
+#define compat_query_instrumentation(query) ((query)->query_instr)
+#else
+#define compat_query_instrumentation(query) ((query)->totaltime)
+typedef Instrumentation NodeInstrumentation;
+typedef OnConflictSetState OnConflictActionState;
+#endif
+
+/* Is a ModifyTable's action ON CONFLICT DO SELECT, and does that have a locking clause? */
+#if PG_VERSION_NUM >= 190000
+#define compat_conflict_selects(plan) ((plan)->onConflictAction == ONCONFLICT_SELECT)
+#define compat_conflict_locks(plan) ((plan)->onConflictLockStrength != LCS_NONE)
+#else
+#define compat_conflict_selects(plan) ((void) (plan), false)
+#define compat_conflict_locks(plan) ((void) (plan), false)
+#endif
+
+/* The result relations of a PlannedStmt are a set since PostgreSQL 19. */
+#if PG_VERSION_NUM >= 190000
+#define compat_has_result_relations(plan) (!bms_is_empty((plan)->resultRelationRelids))
+#define compat_is_result_relation(plan, index) bms_is_member(index, (plan)->resultRelationRelids)
+#else
+#define compat_has_result_relations(plan) ((plan)->resultRelations != NIL)
+#define compat_is_result_relation(plan, index) list_member_int((plan)->resultRelations, index)
+#endif
+
+/* Returns their range table indexes, in a list that the caller must not change. */
+static inline List *
+compat_result_relations(const PlannedStmt *plan)
+{
+#if PG_VERSION_NUM >= 190000
+	List	   *indexes = NIL;
+
+	for (int i = -1; (i = bms_next_member(plan->resultRelationRelids, i)) >= 0;)
+		indexes = lappend_int(indexes, i);
+	return indexes;
+#else
+	return plan->resultRelations;
+#endif
+}
+
+/* Since PostgreSQL 19, the state of float8_regr_accum() says whether an argument is constant. */
+#define COMPAT_REGRESSION_TRACKS_CONSTANTS (PG_VERSION_NUM >= 190000)
 
 #endif							/* LAKE_COMPAT_EXECUTOR_H */

@@ -6,6 +6,7 @@
 
 #include "common/jsonapi.h"
 #include "mb/pg_wchar.h"
+#include "utils/jsonb.h"
 
 /* Semantic actions return a status since PostgreSQL 16. */
 #if PG_VERSION_NUM >= 160000
@@ -24,6 +25,21 @@ compat_json_lexer(char *text, int len, bool need_escapes)
 	return makeJsonLexContextCstringLen(NULL, text, len, GetDatabaseEncoding(), need_escapes);
 #else
 	return makeJsonLexContextCstringLen(text, len, GetDatabaseEncoding(), need_escapes);
+#endif
+}
+
+/* pushJsonbValue().  After the end of the outermost container, returns that container. */
+static inline JsonbValue *
+compat_push_jsonb(JsonbParseState **stack, JsonbIteratorToken token, JsonbValue *value)
+{
+#if PG_VERSION_NUM >= 190000
+	JsonbInState state = {.parseState = *stack};
+
+	pushJsonbValue(&state, token, value);
+	*stack = state.parseState;
+	return state.result;
+#else
+	return pushJsonbValue(stack, token, value);
 #endif
 }
 

@@ -181,4 +181,13 @@ compat_finish_merge(Query *query, const ParseState *pstate)
 #endif
 }
 
+/* Says which command the next assignments belong to.  PostgreSQL 19 infers that. */
+static inline void
+compat_set_is_insert(ParseState *pstate, bool is_insert)
+{
+#if PG_VERSION_NUM < 190000
+	pstate->p_is_insert = is_insert;
+#endif
+}
+
 #endif							/* LAKE_COMPAT_MERGE_H */

@@ -7,10 +7,14 @@
 
 #include "nodes/makefuncs.h"
 #include "nodes/plannodes.h"
+#include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
 #include "optimizer/paths.h"
+#include "optimizer/plancat.h"
+#include "utils/hsearch.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 
 /* Arguments of foreign paths that were added in PostgreSQL 17 and 18, and that we do not use */
 #if PG_VERSION_NUM >= 170000
@@ -177,8 +181,12 @@ compat_group_expressions(const RangeTblEntry *rte)
  * columns, as it does in PostgreSQL 17 and later.
  */
 static inline void
-compat_forget_not_null(RelOptInfo *rel)
+compat_forget_not_null(PlannerInfo *root, Oid relid, RelOptInfo *rel)
 {
+#if PG_VERSION_NUM >= 190000
+	if (root->glob->rel_notnullatts_hash != NULL)
+		(void) hash_search(root->glob->rel_notnullatts_hash, &relid, HASH_REMOVE, NULL);
+#endif
 #if PG_VERSION_NUM >= 170000
 	rel->notnullattnums = NULL;
 #endif
@@ -248,5 +256,91 @@ compat_copy_range_table(Query *to, const Query *from)
 	}
 #endif
 }
+
+/*
+ * PostgreSQL 19 uses NOT NULL constraints while it simplifies expressions, before any hook sees
+ * the relation.  It takes them from the descriptor in the relation cache, unless they are marked
+ * there as NOT VALID.
+ */
+#if PG_VERSION_NUM >= 190000
+#define COMPAT_FOLDS_NOT_NULL true
+#define compat_folded_not_null(rel) ((rel)->notnullattnums)
+#define compat_not_null_is_valid(desc, i) \
+	(TupleDescCompactAttr(desc, i)->attnullability == ATTNULLABLE_VALID)
+#define compat_invalidate_not_null(desc, i) \
+	(TupleDescCompactAttr(desc, i)->attnullability = ATTNULLABLE_INVALID)
+#else
+#define COMPAT_FOLDS_NOT_NULL false
+#define compat_folded_not_null(rel) ((Bitmapset *) NULL)
+#define compat_not_null_is_valid(desc, i) false
+#define compat_invalidate_not_null(desc, i) ((void) 0)
+#endif
+
+/* The signature of planner_hook, and pg_plan_query() outside EXPLAIN */
+#if PG_VERSION_NUM >= 190000
+#define COMPAT_PLANNER_PARAMETERS \
+	Query *query, const char *text, int options, ParamListInfo params, ExplainState *es
+#define COMPAT_PLANNER_ARGUMENTS query, text, options, params, es
+#define compat_plan_query(query, text, options, params) \
+	pg_plan_query(query, text, options, params, NULL)
+#else
+#define COMPAT_PLANNER_PARAMETERS Query *query, const char *text, int options, ParamListInfo params
+#define COMPAT_PLANNER_ARGUMENTS query, text, options, params
+#define compat_plan_query pg_plan_query
+#endif
+
+/*
+ * In PostgreSQL 19, build_simple_rel_hook replaced get_relation_info_hook.  It runs at the same
+ * point, but also for relations that are not tables.
+ */
+#if PG_VERSION_NUM >= 190000
+#define COMPAT_SIMPLE_REL_PARAMETERS PlannerInfo *root, RelOptInfo *rel, RangeTblEntry *entry
+#define COMPAT_SIMPLE_REL_ARGUMENTS root, rel, entry
+#else
+#define build_simple_rel_hook get_relation_info_hook
+#define build_simple_rel_hook_type get_relation_info_hook_type
+#define COMPAT_SIMPLE_REL_PARAMETERS PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel
+#define COMPAT_SIMPLE_REL_ARGUMENTS root, relid, is_parent, rel
+#endif
+
+/* create_append_path(), whose lists of paths are one argument since PostgreSQL 19 */
+#if PG_VERSION_NUM >= 190000
+#define compat_append_path(root, rel, serial, partial, ...) \
+	create_append_path(root, rel, (AppendPathInput) {serial, partial}, __VA_ARGS__)
+#else
+#define compat_append_path create_append_path
+#endif
+
+/* Creates a path that removes adjacent duplicates. */
+#if PG_VERSION_NUM >= 190000
+#define compat_unique_path create_unique_path
+#else
+#define compat_unique_path create_upper_unique_path
+#endif
+
+/* Does a WindowFunc have IGNORE NULLS? */
+#if PG_VERSION_NUM >= 190000
+#define compat_ignores_nulls(function) \
+	((function)->ignore_nulls != NO_NULLTREATMENT && \
+	 (function)->ignore_nulls != PARSER_RESPECT_NULLS)
+#else
+#define compat_ignores_nulls(function) false
+#endif
+
+/* May a join be hashed?  Since PostgreSQL 19, plan advice can decide that for each join. */
+#if PG_VERSION_NUM >= 190000
+#define compat_allows_hash_join(extra) (((extra)->pgs_mask & PGS_HASHJOIN) != 0)
+#else
+#define compat_allows_hash_join(extra) enable_hashjoin
+#endif
+
+/* Eager aggregation, in PostgreSQL 19, joins relations whose rows are partially aggregated. */
+#if PG_VERSION_NUM >= 190000
+#define compat_is_grouped_rel(rel) IS_GROUPED_REL(rel)
+#define compat_disable_eager_aggregation(root) ((root)->agg_clause_list = NIL)
+#else
+#define compat_is_grouped_rel(rel) false
+#define compat_disable_eager_aggregation(root) ((void) 0)
+#endif
 
 #endif							/* LAKE_COMPAT_PLANNER_H */

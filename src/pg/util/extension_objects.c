@@ -16,6 +16,7 @@
 #include "catalog/pg_extension.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
+#include "nodes/execnodes.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
@@ -23,6 +24,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 
 #define SQL_VERSION "0.8.0"
@@ -74,6 +76,16 @@ extension_check_version(void)
 				errmsg("extension \"lakefdw\" does not have the version of its library, %s",
 					   SQL_VERSION),
 				errhint("Run ALTER EXTENSION lakefdw UPDATE.  If that has been done, reconnect, or restart the server if the library is preloaded."));
+}
+
+bool
+extension_has_table(Oid relid)
+{
+	Oid			extension = get_extension_oid("lakefdw", true);
+
+	return OidIsValid(extension) &&
+		(getExtensionOfObject(RelationRelationId, relid) == extension ||
+		 get_rel_namespace(relid) == get_namespace_oid(PRIVATE_SCHEMA, true));
 }
 
 static Relation
@@ -170,7 +182,6 @@ delete_unpublished(Relation rel, ItemPointer tid, bool wait)
 {
 	char		identity = rel->rd_rel->relreplident;
 	volatile bool is_deleted = true;
-	TM_FailureData failure;
 
 	PG_TRY();
 	{
@@ -178,8 +189,7 @@ delete_unpublished(Relation rel, ItemPointer tid, bool wait)
 		if (wait)
 			simple_heap_delete(rel, tid);
 		else
-			is_deleted = heap_delete(rel, tid, GetCurrentCommandId(true), InvalidSnapshot, false,
-									 &failure, false) == TM_Ok;
+			is_deleted = compat_try_delete(rel, tid, InvalidSnapshot);
 	}
 	PG_FINALLY();
 	{

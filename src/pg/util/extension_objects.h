@@ -21,6 +21,9 @@ extern bool extension_is_current(void);
  */
 extern void extension_check_version(void);
 
+/* Is a table a member of the extension, or in its private schema? */
+extern bool extension_has_table(Oid relid);
+
 /*
  * Opens and locks a table in the extension's schema.  Throws 42P01 if it does not
  * exist, and 55000 if another table has taken its name.

@@ -273,7 +273,7 @@ internal_plan(Query *query)
 	if (identity_forbids_user_code())
 		plan = user_code_plan(query, INTERNAL_QUERY_TEXT, options);
 	else
-		plan = pg_plan_query(query, INTERNAL_QUERY_TEXT, options, NULL);
+		plan = compat_plan_query(query, INTERNAL_QUERY_TEXT, options, NULL);
 	identity_restore(&caller);
 	return plan;
 }

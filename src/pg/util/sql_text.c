@@ -146,7 +146,7 @@ plan_statement(List *queries, const char *source, ParamListInfo params)
 				errmsg("rules are not supported for statements run by lakefdw functions"));
 	if (linitial_node(Query, queries)->commandType == CMD_UTILITY)
 		elog(ERROR, "unexpected utility statement");
-	return pg_plan_query(linitial(queries), source, CURSOR_OPT_PARALLEL_OK, params);
+	return compat_plan_query(linitial(queries), source, CURSOR_OPT_PARALLEL_OK, params);
 }
 
 uint64

@@ -147,7 +147,7 @@ open_tables(Query *query)
 
 /*
  * Removes the indexes with expressions or predicates, and all statistics objects, from the lists
- * in the relation cache.  get_relation_info_hook would come after their expressions were loaded.
+ * in the relation cache.  build_simple_rel_hook would come after their expressions were loaded.
  */
 static void
 hide_expressions(Relation rel)
@@ -192,7 +192,7 @@ user_code_plan(Query *query, const char *text, int options)
 	{
 		foreach_ptr(RelationData, rel, rels)
 			hide_expressions(rel);
-		plan = pg_plan_query(query, text, options, NULL);
+		plan = compat_plan_query(query, text, options, NULL);
 	}
 	PG_FINALLY();
 	{

@@ -633,7 +633,7 @@ lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 		return NULL;
 	pending_rows_added(modify->table, 1);
 	if (unlikely(modify->upsert != NULL))
-		upsert_inserted(modify->upsert);
+		upsert_inserted(modify->upsert, slot);
 	return slot;
 }
 

@@ -8,6 +8,7 @@
 #include "postgres.h"
 
 #include "executor/executor.h"
+#include "executor/instrument.h"
 #include "lib/ilist.h"
 
 #include "pg/executor/modify/plan_filter.h"

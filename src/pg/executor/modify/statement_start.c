@@ -41,7 +41,7 @@
 static bool
 may_lock(const QueryDesc *query)
 {
-	return query->plannedstmt->resultRelations != NIL || query->plannedstmt->rowMarks != NIL;
+	return compat_has_result_relations(query->plannedstmt) || query->plannedstmt->rowMarks != NIL;
 }
 
 /* Do the rules, which may be NULL, turn a command into several queries? */
@@ -130,7 +130,7 @@ abandon(QueryDesc *query)
 	/* Invariant 1 */
 	Assert(query->estate->es_processed == 0);
 	query->estate->es_auxmodifytables = NIL;
-	query->totaltime = NULL;
+	compat_query_instrumentation(query) = NULL;
 	standard_ExecutorFinish(query);
 	ExecutorEnd(query);
 }

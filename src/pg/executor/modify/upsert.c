@@ -13,7 +13,7 @@
  * begins a new window, and so does any change to the log that is not ours.
  *
  * 2. A window's keys are locked before its version is chosen, so no session can change their
- * rows until we commit.  DO NOTHING locks only those that it inserts.
+ * rows until we commit.  DO NOTHING and DO SELECT lock only those that they insert.
  * The log moves to another version only between windows.
  *
  * 3. The rows after the log's position at the start of the statement are its own, and
@@ -68,8 +68,8 @@ typedef enum MatchState
 typedef struct KeyMatch
 {
 	MatchState	state;
-	RowNumber	number;			/* these are set only for DO UPDATE */
-	HeapTuple	row;
+	RowNumber	number;			/* set only for DO UPDATE */
+	HeapTuple	row;			/* not set for DO NOTHING */
 } KeyMatch;
 
 /* The source's rows that the executor has yet to see */
@@ -118,13 +118,14 @@ struct Upsert
 	RowBuffer  *key_row;
 	LakeValue  *values;
 
-	/* The key's fields, and then those that an update needs of the old row */
+	/* The key's fields, and then those that the action needs of the old row */
 	int			field_count;
 	const LakeField **fields;
 	ColumnConverter **converters;
 	AttrNumber *attnums;
 
-	RowUpdater *updater;
+	bool		needs_rows;		/* is the action DO UPDATE or DO SELECT? */
+	RowUpdater *updater;		/* set only for DO UPDATE */
 	StatementTarget *target;
 	bool		has_insert_trigger; /* is there one AFTER each row? */
 	bool		changes_keys;
@@ -345,6 +346,10 @@ match_rows(Upsert *upsert, const LakeRelation *version, const Predicate *filter)
 		match = &window->matches[number];
 		match->state = reader->source >= sources.items + first_own ? KEY_HAS_OWN_ROW :
 			match->state == KEY_IS_FREE ? KEY_HAS_ROW : KEY_HAS_SEVERAL_ROWS;
+		if (!upsert->needs_rows || match->row != NULL)
+			continue;
+		match->row = form_row(upsert, reader);
+		size += GetMemoryChunkSpace(match->row);
 		if (match->state != KEY_HAS_ROW || upsert->updater == NULL)
 			continue;
 
@@ -356,8 +361,6 @@ match_rows(Upsert *upsert, const LakeRelation *version, const Predicate *filter)
 			task_reader_check_count(reader->reader);
 		match->number = reader->batch.first_position + reader->row +
 			(task == NULL ? PENDING_FIRST_ROW : pending_register_task(upsert->table, task));
-		match->row = form_row(upsert, reader);
-		size += GetMemoryChunkSpace(match->row);
 	}
 	lake_arena_destroy(arena);
 	return size < memory_limit() || window->length == 1;
@@ -366,7 +369,7 @@ match_rows(Upsert *upsert, const LakeRelation *version, const Predicate *filter)
 static void
 close_window(Upsert *upsert)
 {
-	if (upsert->updater != NULL)
+	if (upsert->needs_rows)
 		ExecClearTuple(upsert->result->ri_onConflict->oc_Existing);
 	upsert->window.keys = NULL;
 	MemoryContextReset(upsert->window.context);
@@ -387,9 +390,11 @@ free_keys(const KeyWindow *window)
 }
 
 /*
- * Fills the window's matches for DO NOTHING, and returns the version that they are from.  Locking
- * existing rows would make transactions deadlock that change nothing.  So the lookup comes
- * first, and is repeated if the table has changed by the time that we have the locks.
+ * Fills the window's matches for DO NOTHING or DO SELECT.  Returns the version that they are
+ * from, or NULL if their rows take too much memory.
+ *
+ * Locking existing rows would make transactions deadlock that change nothing.  So the lookup
+ * comes first, and is repeated if the table has changed by the time that we have the locks.
  */
 static const LakeRelation *
 match_and_lock_free_keys(Upsert *upsert, const Predicate *filter)
@@ -409,7 +414,11 @@ match_and_lock_free_keys(Upsert *upsert, const Predicate *filter)
 		if (strings_equal(location, version->table->metadata_location))
 			return version;
 		location = pstrdup(version->table->metadata_location);
-		(void) match_rows(upsert, version, filter);
+		if (!match_rows(upsert, version, filter))
+		{
+			key_lock_release(room);
+			return NULL;
+		}
 		for (uint32 i = 0; is_settled && i < key_set_count(upsert->window.keys->encoded); i++)
 		{
 			const LakeValue *key =
@@ -439,7 +448,11 @@ try_window(Upsert *upsert, TupleTableSlot *slot, size_t length)
 	list_keys(upsert, slot, length);
 	filter = unique_keys_filter(upsert->window.keys, lake_current_arena());
 	if (upsert->updater == NULL)
+	{
 		version = match_and_lock_free_keys(upsert, filter);
+		if (version == NULL)
+			return false;
+	}
 	else
 	{
 		row_lock_keys(upsert->key->relation, upsert->window.keys);
@@ -525,12 +538,12 @@ find_match(Upsert *upsert, TupleTableSlot *slot)
 	return &window->matches[number];
 }
 
-/* ---- DO UPDATE ---- */
+/* ---- DO UPDATE and DO SELECT ---- */
 
 static void
-check_updatable(const Upsert *upsert, MatchState state)
+check_cardinality(const Upsert *upsert, MatchState state)
 {
-	if (state == KEY_HAS_OWN_ROW)
+	if (state == KEY_HAS_OWN_ROW && upsert->updater != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_CARDINALITY_VIOLATION),
 				errmsg("ON CONFLICT DO UPDATE command cannot affect row a second time"),
@@ -575,27 +588,15 @@ return_old_row(Upsert *upsert, TupleTableSlot *old)
 
 /* The counterpart of ExecOnConflictUpdate().  Returns the new row, or NULL. */
 static TupleTableSlot *
-update_row(Upsert *upsert, KeyMatch *match, TupleTableSlot *proposed)
+update_row(Upsert *upsert, KeyMatch *match, TupleTableSlot *old)
 {
 	ResultRelInfo *result = upsert->result;
-	const OnConflictSetState *clause = result->ri_onConflict;
+	const OnConflictActionState *clause = result->ri_onConflict;
 	const TupleConstr *constraints = RelationGetDescr(result->ri_RelationDesc)->constr;
 	EState	   *estate = upsert->state->ps.state;
-	ExprContext *econtext = upsert->state->ps.ps_ExprContext;
-	TupleTableSlot *old = ExecStoreHeapTuple(match->row, clause->oc_Existing, false);
 	TupleTableSlot *new;
 	bool		is_undisturbed;
 
-	/* Not even the WHERE clause may see a row that the target view hides. */
-	ExecWithCheckOptions(VIEW_CONFLICT_CHECK, result, old, estate);
-	econtext->ecxt_scantuple = old;
-	econtext->ecxt_innertuple = proposed;
-	econtext->ecxt_outertuple = NULL;
-	if (!ExecQual(clause->oc_WhereClause, econtext))
-	{
-		InstrCountFiltered1(upsert->state, 1);
-		return NULL;
-	}
 	new = ExecProject(clause->oc_ProjInfo);
 	if (result->ri_TrigDesc != NULL)
 		ExecMaterializeSlot(new);
@@ -622,8 +623,32 @@ update_row(Upsert *upsert, KeyMatch *match, TupleTableSlot *proposed)
 	else if (is_undisturbed)
 		upsert->window.extent = upsert->table->extent;
 	ExecARUpdateTriggers(estate, result, NULL, NULL, NULL, match->row, new, NIL, NULL, false);
-	return_old_row(upsert, old);
 	return new;
+}
+
+/* Performs DO UPDATE or DO SELECT.  Returns the row for RETURNING, or NULL. */
+static TupleTableSlot *
+perform_action(Upsert *upsert, KeyMatch *match, TupleTableSlot *proposed)
+{
+	const OnConflictActionState *clause = upsert->result->ri_onConflict;
+	ExprContext *econtext = upsert->state->ps.ps_ExprContext;
+	TupleTableSlot *old;
+
+	check_cardinality(upsert, match->state);
+	old = ExecStoreHeapTuple(match->row, clause->oc_Existing, false);
+
+	/* Not even the WHERE clause may see a row that the target view hides. */
+	ExecWithCheckOptions(VIEW_CONFLICT_CHECK, upsert->result, old, upsert->state->ps.state);
+	econtext->ecxt_scantuple = old;
+	econtext->ecxt_innertuple = proposed;
+	econtext->ecxt_outertuple = NULL;
+	if (!ExecQual(clause->oc_WhereClause, econtext))
+	{
+		InstrCountFiltered1(upsert->state, 1);
+		return NULL;
+	}
+	return_old_row(upsert, old);
+	return upsert->updater != NULL ? update_row(upsert, match, old) : old;
 }
 
 bool
@@ -639,15 +664,22 @@ upsert_resolve(Upsert *upsert, TupleTableSlot **slot)
 	if (match->state == KEY_IS_FREE)
 		return false;
 	InstrCountTuples2(upsert->state, 1);
-	if (upsert->updater != NULL)
-		check_updatable(upsert, match->state);
-	*slot = upsert->updater == NULL ? NULL : update_row(upsert, match, *slot);
+	*slot = upsert->needs_rows ? perform_action(upsert, match, *slot) : NULL;
 	return true;
 }
 
 void
-upsert_inserted(Upsert *upsert)
+upsert_inserted(Upsert *upsert, TupleTableSlot *slot)
 {
+	/* DO SELECT returns the row again if the source repeats its key. */
+	if (upsert->needs_rows && upsert->updater == NULL)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(upsert->window.context);
+
+		upsert->current->row = ExecCopySlotHeapTuple(slot);
+		upsert->current->row->t_tableOid = upsert->key->relation->relid;
+		MemoryContextSwitchTo(caller);
+	}
 	upsert->current->state = KEY_HAS_OWN_ROW;
 	upsert->window.extent = upsert->table->extent;
 }
@@ -675,7 +707,7 @@ add_column(Upsert *upsert, const LakeColumn *column)
 {
 	upsert->fields[upsert->field_count] = column->field;
 	upsert->attnums[upsert->field_count] = column->attnum;
-	upsert->converters[upsert->field_count++] = upsert->updater == NULL ? NULL :
+	upsert->converters[upsert->field_count++] = !upsert->needs_rows ? NULL :
 		column_converter_create(CurrentMemoryContext, column->field->type, column->type_oid,
 								column->typmod, column->name);
 }
@@ -701,7 +733,7 @@ choose_columns(Upsert *upsert)
 	}
 	upsert->key_writer = row_writer_create(CurrentMemoryContext, relation, schema, key_columns);
 	upsert->key_row = row_buffer_create(lake_current_arena(), schema);
-	for (int i = 0; upsert->updater != NULL && i < relation->column_count; i++)
+	for (int i = 0; upsert->needs_rows && i < relation->column_count; i++)
 	{
 		if (relation->columns[i].field != NULL && !bms_is_member(i + 1, key_columns) &&
 			needs_old_value(upsert, i + 1))
@@ -729,25 +761,30 @@ Upsert *
 upsert_begin(ModifyTableState *state, ResultRelInfo *result, const PrimaryKey *key,
 			 PendingTable *table, RowUpdater *updater)
 {
+	const ModifyTable *plan = (const ModifyTable *) state->ps.plan;
 	Upsert	   *upsert = palloc(sizeof *upsert);
 	const PendingView *view = pending_view(table, state->ps.state->es_snapshot->curcid);
 
+	if (compat_conflict_selects(plan) && compat_conflict_locks(plan))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("ON CONFLICT DO SELECT cannot lock rows of foreign table \"%s\"",
+					   key->relation->name),
+				errhint("Omit the locking clause, or use ON CONFLICT DO UPDATE."));
 	*upsert = (Upsert) {state, result, key, table, .updater = updater};
+	upsert->needs_rows = updater != NULL || compat_conflict_selects(plan);
 	if (view != NULL)
 		upsert->start = (PendingPosition) {view->file_end, view->row_end};
 	upsert->window.context = AllocSetContextCreate(CurrentMemoryContext, "lake upsert keys",
 												   ALLOCSET_DEFAULT_SIZES);
 	choose_columns(upsert);
 	/* A parent's rows may be for any of its partitions. */
-	if (result->ri_RootResultRelInfo == NULL &&
-		linitial_int(linitial(((ModifyTable *) state->ps.plan)->fdwPrivLists)))
+	if (result->ri_RootResultRelInfo == NULL && linitial_int(linitial(plan->fdwPrivLists)))
 		begin_queue(upsert);
 	if (updater != NULL)
-	{
 		upsert->target = statement_target(state->ps.state, table);
-		upsert->has_insert_trigger = result->ri_TrigDesc != NULL &&
-			result->ri_TrigDesc->trig_insert_after_row;
-	}
+	upsert->has_insert_trigger = upsert->needs_rows && result->ri_TrigDesc != NULL &&
+		result->ri_TrigDesc->trig_insert_after_row;
 	return upsert;
 }
 

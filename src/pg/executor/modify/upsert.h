@@ -23,7 +23,7 @@ extern List *upsert_plan(const PlannerInfo *root, Relation rel);
 
 /*
  * Prepares an INSERT node's ON CONFLICT clause for one table, in the query's memory context.
- * updater is NULL for DO NOTHING.  Otherwise it writes the columns of the SET clause, and the
+ * updater is NULL except for DO UPDATE.  There it writes the columns of the SET clause, and the
  * log must be pinned.
  */
 extern Upsert *upsert_begin(ModifyTableState *state, ResultRelInfo *result, const PrimaryKey *key,
@@ -32,12 +32,13 @@ extern Upsert *upsert_begin(ModifyTableState *state, ResultRelInfo *result, cons
 /*
  * Returns false if the key of the proposed row in *slot is free.  The caller must then insert
  * the row, and call upsert_inserted().  Otherwise performs the conflict action, and sets *slot
- * to the updated row, or to NULL if there is none.  Raises 21000 for a repeated key.
+ * to the updated or selected row, or to NULL if there is none.  Raises 21000 if DO UPDATE meets
+ * a key twice.
  */
 extern bool upsert_resolve(Upsert *upsert, TupleTableSlot **slot);
 
 /* Records that the last proposed row has been added to the log. */
-extern void upsert_inserted(Upsert *upsert);
+extern void upsert_inserted(Upsert *upsert, TupleTableSlot *slot);
 
 /* Ends the statement.  Returns true if it has changed a key, which has yet to be checked. */
 extern bool upsert_end(Upsert *upsert);

@@ -30,6 +30,7 @@
 #include "data/read/task_reader.h"
 #include "pg/executor/scan/changelog_match.h"
 #include "pg/relation/relation_reader.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "types/batch.h"
 #include "types/type.h"
@@ -113,6 +114,7 @@ begin_sort(MatchPass *pass)
 		TupleDescInitEntry(desc, i + 1, NULL, INT8OID, -1, 0);
 		operators[i] = Int8LessOperator;
 	}
+	TupleDescFinalize(desc);
 	pass->slot = MakeSingleTupleTableSlot(desc, &TTSOpsMinimalTuple);
 	pass->sort = tuplesort_begin_heap(desc, SORT_COLUMNS, columns, operators,
 									  collations, nulls_first, work_mem, NULL,

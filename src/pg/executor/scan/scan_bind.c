@@ -726,7 +726,8 @@ awaited_parameters(const LakeScan *scan)
 	ListCell   *cell;
 	ListCell   *id;
 
-	if (target == NIL || !lsecond_int(target) || list_length(statement->resultRelations) != 1)
+	if (target == NIL || !lsecond_int(target) ||
+		list_length(compat_result_relations(statement)) != 1)
 		return NULL;
 	foreach(cell, statement->planTree->initPlan)
 	{

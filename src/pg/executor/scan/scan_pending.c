@@ -231,7 +231,7 @@ may_read_changes(const PlannedStmt *plan)
 	foreach_ptr(const RangeTblEntry, rte, plan->rtable)
 	{
 		if (rte->rtekind == RTE_RELATION && rte->relkind == RELKIND_FOREIGN_TABLE &&
-			!list_member_int(plan->resultRelations, foreach_current_index(rte) + 1) &&
+			!compat_is_result_relation(plan, foreach_current_index(rte) + 1) &&
 			is_lake_foreign_table(rte->relid) && pending_scan_is_serial(rte->relid))
 			return true;
 	}

@@ -95,8 +95,7 @@ scan_slot_create(LakeScan *scan)
 
 	/* The executor clears the slot after the scan's context is deleted. */
 	old_context = MemoryContextSwitchTo(estate->es_query_cxt);
-	slot = ExecAllocTableSlot(&estate->es_tupleTable,
-							  pattern->tts_tupleDescriptor, slot_ops());
+	slot = ExecInitExtraTupleSlot(estate, pattern->tts_tupleDescriptor, slot_ops());
 	MemoryContextSwitchTo(old_context);
 	((LakeSlot *) slot)->scan = scan;
 	return slot;

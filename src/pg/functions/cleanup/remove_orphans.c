@@ -21,6 +21,7 @@
 #include "storage/procarray.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/tuplestore.h"
 
 #include "io/location.h"
 #include "pg/catalog/catalog_identity.h"

@@ -7,6 +7,7 @@
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/array.h"
+#include "utils/tuplestore.h"
 
 #include "compute/transform.h"
 #include "iceberg/manifest/manifest_entries.h"

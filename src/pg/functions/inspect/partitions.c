@@ -6,6 +6,7 @@
 
 #include "funcapi.h"
 #include "miscadmin.h"
+#include "utils/tuplestore.h"
 
 #include "compute/transform.h"
 #include "iceberg/inspect/partition_totals.h"

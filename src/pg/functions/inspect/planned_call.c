@@ -10,6 +10,7 @@
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "utils/lsyscache.h"
+#include "utils/tuplestore.h"
 
 #include "pg/functions/inspect/planned_call.h"
 

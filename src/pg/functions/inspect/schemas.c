@@ -7,6 +7,7 @@
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/fmgrprotos.h"
+#include "utils/tuplestore.h"
 
 #include "base/json.h"
 #include "base/roaring/bitmap_int.h"

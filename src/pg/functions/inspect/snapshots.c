@@ -11,6 +11,7 @@
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/jsonb.h"
+#include "utils/tuplestore.h"
 
 #include "base/sort.h"
 #include "iceberg/metadata/table_history.h"

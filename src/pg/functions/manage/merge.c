@@ -16,6 +16,7 @@
 #include "pg/functions/change_table.h"
 #include "pg/merge/merge_analyze.h"
 #include "pg/merge/merge_execute.h"
+#include "pg/util/compat.h"
 #include "pg/util/sql_text.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_merge);
@@ -75,7 +76,8 @@ run_merge(FunctionCallInfo fcinfo, const char *function, DestReceiver *dest)
 				errcode(ERRCODE_SYNTAX_ERROR),
 				errmsg("the statement of lake.merge_returning() must have a RETURNING clause"));
 	PushActiveSnapshot(GetTransactionSnapshot());
-	counts = merge_execute(pg_plan_query(query, sql.source, 0, params), sql.source, params, dest);
+	counts = merge_execute(compat_plan_query(query, sql.source, 0, params), sql.source, params,
+						   dest);
 	PopActiveSnapshot();
 	CommandCounterIncrement();
 	error_context_stack = context.previous;

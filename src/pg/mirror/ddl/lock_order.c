@@ -88,8 +88,8 @@ blocked_relations(const Node *statement)
 			return AlterTableGetLockLevel(((AlterTableStmt *) statement)->cmds) <
 				AccessExclusiveLock ?
 				NIL : list_make1(((AlterTableStmt *) statement)->relation);
-		case T_ClusterStmt:
-			return list_make1(((ClusterStmt *) statement)->relation);
+		case T_RepackStmt:
+			return list_make1(compat_repacked_table(statement));
 		case T_CreatePolicyStmt:
 			return list_make1(((CreatePolicyStmt *) statement)->table);
 		case T_CreateStmt:

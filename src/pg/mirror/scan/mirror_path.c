@@ -21,6 +21,7 @@
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/scan/mirror_path.h"
 #include "pg/mirror/scan/queue_scan.h"
+#include "pg/util/compat.h"
 
 /* The cost of looking up a queued key in the source, as a multiple of cpu_tuple_cost */
 #define LOOKUP_COST 60
@@ -144,7 +145,7 @@ mirror_path_complete(PlannerInfo *root, Path *lake)
 		return lake;
 	serial = list_make1(create_queue_path(lake));
 	cost = lake->total_cost + ((Path *) linitial(serial))->total_cost;
-	path = create_append_path(root, rel, lake->parallel_aware ? serial : lcons(lake, serial),
+	path = compat_append_path(root, rel, lake->parallel_aware ? serial : lcons(lake, serial),
 							  lake->parallel_aware ? list_make1(lake) : NIL, NIL,
 							  PATH_REQ_OUTER(lake), lake->parallel_workers, lake->parallel_aware,
 							  lake->rows);

@@ -196,7 +196,7 @@ prepare_query(QueueScan *self, const Mirror *mirror, SourceRows rows)
 	PG_TRY();
 	{
 		lake_use_mirrors = false;
-		self->plan = pg_plan_query(query, self->sql, 0, NULL);
+		self->plan = compat_plan_query(query, self->sql, 0, NULL);
 	}
 	PG_FINALLY();
 	{

@@ -148,7 +148,7 @@ static bool
 load_keys(LakeScan *scan, bool may_stop)
 {
 	Relation	queue = table_open(scan->replica->mirror->queue, AccessShareLock);
-	TableScanDesc entries = table_beginscan(queue, scan->node->ss.ps.state->es_snapshot, 0, NULL);
+	TableScanDesc entries = compat_begin_scan(queue, scan->node->ss.ps.state->es_snapshot);
 	TupleTableSlot *entry = table_slot_create(queue, NULL);
 	TupleTableSlot *unpacked = mirror_queue_slot(queue);
 	KeyLoader	loader = begin_keys(scan->version.relation, queue);

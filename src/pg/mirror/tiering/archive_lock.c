@@ -28,6 +28,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/mirror/tiering/archive_lock.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
 
@@ -152,7 +153,7 @@ blocks_agree(Relation rel, const Snapshot snapshots[2], BlockNumber first, Block
 	ItemPointerSet(&to, last, MaxOffsetNumber);
 	for (int i = 0; i < 2; i++)
 	{
-		scans[i] = table_beginscan_tidrange(rel, snapshots[i], &from, &to);
+		scans[i] = compat_begin_range_scan(rel, snapshots[i], &from, &to);
 		slots[i] = table_slot_create(rel, NULL);
 	}
 	do

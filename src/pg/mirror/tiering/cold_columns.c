@@ -438,7 +438,7 @@ cold_columns_start_copy(const CopyStmt *statement)
 void
 cold_columns_start_query(QueryDesc *query)
 {
-	foreach_int(rti, query->plannedstmt->resultRelations)
+	foreach_int(rti, compat_result_relations(query->plannedstmt))
 	{
 		const RangeTblEntry *rte = rt_fetch(rti, query->plannedstmt->rtable);
 

@@ -235,13 +235,10 @@ delete_collected_rows(Eviction *self)
 	injection_point("mirror-evict");
 	for (int i = 0; i < self->count; i++)
 	{
-		TM_FailureData failure;
-
 		CHECK_FOR_INTERRUPTS();
 		if (rel == NULL)
 			rel = open_leaf(self, self->tables[i]);
-		if (table_tuple_delete(rel, &self->tids[i], GetCurrentCommandId(true), GetActiveSnapshot(),
-							   InvalidSnapshot, false, &failure, false) == TM_Ok)
+		if (compat_try_delete(rel, &self->tids[i], GetActiveSnapshot()))
 		{
 			self->has_progress = true;
 			self->state.tiering.boundary = Max(self->state.tiering.boundary,

@@ -10,6 +10,7 @@
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
+#include "utils/tuplestore.h"
 
 #include "pg/config/guc.h"
 #include "pg/maintenance/launcher.h"
@@ -119,7 +120,7 @@ lakefdw_mirror_list(PG_FUNCTION_ARGS)
 
 	extension_check_version();
 	InitMaterializedSRF(fcinfo, 0);
-	foreach(cell, mirror_targets(INT_MAX))
+	foreach(cell, mirror_targets(PG_INT32_MAX))
 	{
 		MirrorStatus *status = mirror_status_read(lfirst_oid(cell), GetActiveSnapshot(), true);
 

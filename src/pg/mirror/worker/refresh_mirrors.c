@@ -260,7 +260,7 @@ vacuum_queue(void *arg)
 		.freeze_table_age = -1,
 		.multixact_freeze_min_age = -1,
 		.multixact_freeze_table_age = -1,
-		.log_min_duration = -1,
+		.COMPAT_VACUUM_LOG_DURATION = -1,
 		.index_cleanup = VACOPTVALUE_AUTO,
 		.nworkers = -1
 	};

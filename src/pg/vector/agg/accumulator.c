@@ -18,6 +18,7 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 #include "pg/vector/agg/accumulator.h"
@@ -55,7 +56,11 @@ static const struct
 	[AGGREGATE_INTEGER_MOMENTS] = {accumulate_integer_moments, sizeof(ExactMoments), true},
 	[AGGREGATE_DECIMAL_MOMENTS] = {accumulate_decimal_moments, sizeof(ExactMoments), true},
 	[AGGREGATE_DOUBLE_MOMENTS] = {accumulate_double_moments, offsetof(DoubleMoments, sum_y)},
-	[AGGREGATE_REGRESSION] = {accumulate_regression, sizeof(DoubleMoments)},
+#if COMPAT_REGRESSION_TRACKS_CONSTANTS
+	[AGGREGATE_REGRESSION] = {accumulate_tracked_regression, sizeof(DoubleMoments)},
+#else
+	[AGGREGATE_REGRESSION] = {accumulate_regression, offsetof(DoubleMoments, constant_x)},
+#endif
 	[AGGREGATE_OTHER] = {NULL, SHORT_SIZE},
 };
 
@@ -196,7 +201,7 @@ add_partial_state(AggregateKind kind, uint8 *state, Datum partial, MemoryContext
 {
 	const char *data = VARDATA_ANY(DatumGetPointer(partial));
 	int64		count = *(int64 *) state;
-	Datum		varlena = 0;
+	Datum		datum = 0;
 	AnyState	part;
 
 	memcpy(&part, data, methods[kind].size);
@@ -206,12 +211,12 @@ add_partial_state(AggregateKind kind, uint8 *state, Datum partial, MemoryContext
 		uint32		header;
 
 		memcpy(&header, data, sizeof header);
-		varlena = PointerGetDatum(memcpy(palloc(VARSIZE(&header)), data, VARSIZE(&header)));
+		datum = PointerGetDatum(memcpy(palloc(VARSIZE(&header)), data, VARSIZE(&header)));
 		if (!has_exact_moments(kind))
-			part.simple.value = packed_from_datum(varlena);
+			part.simple.value = packed_from_datum(datum);
 	}
 	if (has_exact_moments(kind))
-		exact_moments_add((ExactMoments *) state, varlena, context);
+		exact_moments_add((ExactMoments *) state, datum, context);
 	else if (kind == AGGREGATE_WIDE_SUM)
 		((WideSum *) state)->sum += part.wide.sum;
 	else if (kind == AGGREGATE_DOUBLE_MOMENTS || kind == AGGREGATE_REGRESSION)
@@ -342,7 +347,7 @@ make_partial_state(const Finisher *finisher, void *state)
 {
 	AggregateKind kind = finisher->kind;
 	Size		size = VARHDRSZ + methods[kind].size;
-	Datum		varlena = 0;
+	Datum		datum = 0;
 	AnyState	copy;
 	char	   *partial;
 
@@ -350,15 +355,15 @@ make_partial_state(const Finisher *finisher, void *state)
 	if (kind == AGGREGATE_INTEGER_SUM)
 		copy.simple.value = integer_sum(finisher, state);
 	else if (has_exact_moments(kind))
-		varlena = exact_moments_serialize(state);
+		datum = exact_moments_serialize(state);
 	else if (methods[kind].has_varlena)
-		varlena = numeric_word_to_datum(kind != AGGREGATE_DECIMAL_SUM ? copy.simple.value :
-										exact_sum_total(state, finisher->context));
+		datum = numeric_word_to_datum(kind != AGGREGATE_DECIMAL_SUM ? copy.simple.value :
+									  exact_sum_total(state, finisher->context));
 	partial = memcpy((char *) palloc(size) + VARHDRSZ, &copy, methods[kind].size);
 	partial -= VARHDRSZ;
 	if (methods[kind].has_varlena)
 	{
-		const struct varlena *value = PG_DETOAST_DATUM(varlena);
+		const struct varlena *value = PG_DETOAST_DATUM(datum);
 
 		partial = repalloc(partial, size + VARSIZE(value));
 		memcpy(partial + size, value, VARSIZE(value));

@@ -48,7 +48,7 @@ struct Transition
 };
 
 /* Returns the call context that makes functions keep their state in context. */
-static fmNodePtr
+static Node *
 call_context(MemoryContext context)
 {
 	static ExprContext econtext = {T_ExprContext};
@@ -58,7 +58,7 @@ call_context(MemoryContext context)
 	};
 
 	econtext.ecxt_per_tuple_memory = context;
-	return (fmNodePtr) & state;
+	return (Node *) &state;
 }
 
 Datum

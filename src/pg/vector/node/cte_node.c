@@ -13,6 +13,7 @@
 #include "executor/executor.h"
 #include "lib/ilist.h"
 #include "miscadmin.h"
+#include "utils/tuplestore.h"
 
 #include "kernel/block_store.h"
 #include "pg/util/compat.h"

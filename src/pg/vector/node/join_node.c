@@ -505,7 +505,7 @@ static void
 join_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 {
 	VectorJoin *join = (VectorJoin *) state;
-	const Instrumentation *instrument = state->ss.ps.instrument;
+	const NodeInstrumentation *instrument = state->ss.ps.instrument;
 
 	ExplainPropertyText("Join Type", join->rules->name, es);
 	vector_node_explain_quals(&join->node, "Hash Cond", hash_clauses(join), ancestors, es);

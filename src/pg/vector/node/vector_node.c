@@ -381,7 +381,7 @@ void
 vector_node_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 {
 	VectorNode *node = (VectorNode *) state;
-	const Instrumentation *instrument = state->ss.ps.instrument;
+	const NodeInstrumentation *instrument = state->ss.ps.instrument;
 
 	vector_node_explain_quals(node, "Filter", vector_node_quals(node), ancestors, es);
 	if (!es->analyze || instrument == NULL)

@@ -143,6 +143,13 @@ swap_join_rels(PlannerInfo *root, List *rels)
 	return old;
 }
 
+void
+join_order_prepare(PlannerInfo *root)
+{
+	if (plan_reads_lake && vector_path_is_enabled(root))
+		compat_disable_eager_aggregation(root);
+}
+
 RelOptInfo *
 join_order_search(PlannerInfo *root, int count, List *inputs)
 {

@@ -12,4 +12,11 @@
  */
 extern RelOptInfo *join_order_search(PlannerInfo *root, int count, List *inputs);
 
+/*
+ * Turns off the server's eager aggregation for a query level that can run in batches.  It would
+ * aggregate and join row by row, and the greedy search does not complete its relations.
+ * Called from set_rel_pathlist_hook.
+ */
+extern void join_order_prepare(PlannerInfo *root);
+
 #endif							/* LAKE_JOIN_ORDER_H */

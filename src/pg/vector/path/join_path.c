@@ -540,8 +540,8 @@ vector_join_add_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer,
 {
 	JoinChoice	join = {root, joinrel, extra, .probe = outer, .build = inner};
 
-	if (!enable_hashjoin || !vector_path_is_enabled(root) || joinrel->lateral_relids != NULL ||
-		outer->cheapest_total_path->param_info != NULL ||
+	if (!compat_allows_hash_join(extra) || !vector_path_is_enabled(root) ||
+		joinrel->lateral_relids != NULL || outer->cheapest_total_path->param_info != NULL ||
 		inner->cheapest_total_path->param_info != NULL ||
 		(!vector_rel_is_eligible(outer) && !vector_rel_is_eligible(inner)) ||
 		!vector_path_can_read(outer) || !vector_path_can_read(inner) ||

@@ -250,8 +250,8 @@ add_distinct_on_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 		return;
 	vector_sort_path_set_bound(path, count, 1, false);
 	vector_path_add(output, (Path *)
-					create_upper_unique_path(root, output, path, count,
-											 ((Path *) linitial(output->pathlist))->rows));
+					compat_unique_path(root, output, path, count,
+									   ((Path *) linitial(output->pathlist))->rows));
 }
 
 void

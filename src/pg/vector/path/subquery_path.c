@@ -42,7 +42,7 @@ add_append_path(PlannerInfo *root, RelOptInfo *rel)
 		members = lappend(members, path);
 	}
 	if (is_new)
-		vector_path_add(rel, (Path *) create_append_path(root, rel, members, NIL, NIL, NULL, 0,
+		vector_path_add(rel, (Path *) compat_append_path(root, rel, members, NIL, NIL, NULL, 0,
 														 false, -1));
 }
 

@@ -274,6 +274,7 @@ describe_call(const Window *window, WindowFunc *function, const List *frame, con
 	ListCell   *cell;
 
 	if (function->winfnoid >= FirstGenbkiObjectId || function->wintype == RECORDOID ||
+		compat_ignores_nulls(function) ||
 		contain_volatile_functions((Node *) function) || contain_subplans((Node *) function))
 		return NIL;
 	if (function->winagg)

@@ -76,18 +76,17 @@ admits_parallel_mode(Query *query, int options)
 }
 
 PlannedStmt *
-write_path_plan(planner_hook_type planner, Query *query, const char *text, int options,
-				ParamListInfo params)
+write_path_plan(planner_hook_type planner, COMPAT_PLANNER_PARAMETERS)
 {
 	const Query *outer = parallel_query;
 	PlannedStmt *volatile plan;
 
 	if (!admits_parallel_mode(query, options))
-		return planner(query, text, options, params);
+		return planner(COMPAT_PLANNER_ARGUMENTS);
 	parallel_query = query;
 	PG_TRY();
 	{
-		plan = planner(query, text, options, params);
+		plan = planner(COMPAT_PLANNER_ARGUMENTS);
 	}
 	PG_FINALLY();
 	{

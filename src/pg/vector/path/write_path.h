@@ -6,11 +6,12 @@
 
 #include "optimizer/planner.h"
 
-/* Calls planner, for which an INSERT into a lake table may then use parallel mode. */
-extern PlannedStmt *write_path_plan(planner_hook_type planner, Query *query, const char *text,
-									int options, ParamListInfo params);
+#include "pg/util/compat.h"
 
-/* Call this from get_relation_info_hook.  Permits parallel paths if the statement can use them. */
+/* Calls planner, for which an INSERT into a lake table may then use parallel mode. */
+extern PlannedStmt *write_path_plan(planner_hook_type planner, COMPAT_PLANNER_PARAMETERS);
+
+/* Call this from build_simple_rel_hook.  Permits parallel paths if the statement can use them. */
 extern void write_path_note_relation(PlannerInfo *root);
 
 /*

@@ -15,6 +15,7 @@
 #include "miscadmin.h"
 
 #include "kernel/sort/radix_sort.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/vector/sort/memory_sort.h"
 
