@@ -171,7 +171,10 @@ copy_parquet_create(CopyFromState parser, CopyInput *input, char *const *names, 
 	{
 		int			spellings = count_spellings(schema, names[i]);
 
-		/* The schema may have combined the fields that these columns stand for. */
+		/*
+		 * The schema may have combined the fields that these columns stand
+		 * for.
+		 */
 		for (int j = 0; j < i && spellings == 1; j++)
 		{
 			if (pg_strcasecmp(names[i], names[j]) == 0)

@@ -16,7 +16,7 @@
  */
 extern void new_table_add_column(StringInfo columns, Form_pg_attribute attribute, int dimensions);
 
-/* Returns the palloc'd column definitions for an analyzed query's result, whose types are in desc. */
+/* Returns the palloc'd column definitions for an analyzed query's result, of type desc. */
 extern char *new_table_describe(const Query *query, TupleDesc desc);
 
 /* Returns the OIDs of the lake servers whose owner has the current user's privileges. */
