@@ -10,7 +10,7 @@
 #include "kernel/word.h"
 
 /* Wrap each call in TRY_SIMD, which yields 0 if the processor lacks the instructions. */
-#if defined(__x86_64__) && !defined(LAKE_PORTABLE_KERNELS)
+#ifdef __x86_64__
 #define HAVE_SIMD_KERNELS
 #define TRY_SIMD(call) (__builtin_cpu_supports("avx2") ? (call) : 0)
 #else

@@ -208,7 +208,7 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 /*
  * Looks for an exact or escaped match, then for a metadata column.  A lower-case name
  * that does not come from the column_name option also matches in any case.  So does
- * any other column name if the schema is inferred, because the first file then decides the spelling.
+ * any other column name if the schema is inferred, because the first file decides the spelling.
  */
 static const LakeField *
 find_by_name(const ColumnScope *scope, const LakeSchema *schema,
