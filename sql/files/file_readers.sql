@@ -130,6 +130,15 @@ CALL export('member_parquet/b', 'SELECT 2 AS id, ROW(2)::upper_fee AS s');
 SELECT readers('member_parquet', 'id int, s jsonb');
 SELECT readers(file('case_json', '{"Id": 1, "ID": 2}'), 'id int');
 
+-- If the data distinguishes two names, neither fills the other's column.
+SELECT readers(file('case_json', '{"e": 1} {"e": 2, "E": 20}'), c) FROM unnest(ARRAY['"E" int', 'e bigint, "E" bigint']) c;
+CALL put('pair/a', E'e\n1\n');
+CALL put('pair/b', E'e,E\n2,20\n');
+SELECT readers('pair', '"E" int', '', ', header');
+CALL export('pair_parquet/a', 'SELECT 1 AS e');
+CALL export('pair_parquet/b', 'SELECT 2 AS e, 20 AS "E"');
+SELECT readers('pair_parquet', '"E" int');
+
 -- Repeated and long names keep their values if the headers differ.  An abbreviation must be unique.
 CALL put('repeated/a', E'v,v,v\n1,2,3\n');
 CALL put('repeated/b', E'n,v,v,v\n0,1,2,3\n');
@@ -140,6 +149,9 @@ CALL put('survey/a', format(E'%s speed\n20\n', :'q'));
 SELECT readers('survey', :'q' || ' bigint', '', ', header');
 CALL put('survey/b', format(E'%s price,%1$s speed\n10,20\n', :'q'));
 SELECT readers('survey', :'q' || ' bigint', '', ', header');
+CALL put('prefix/a', format(E'%s,%1$s speed\n1,10\n', :'q'));
+CALL put('prefix/b', format(E'%s speed\n20\n', :'q'));
+SELECT readers('prefix', :'q' || ' bigint', '', ', header');
 
 -- The second of three files is not sampled.  Only the columns that would lose values fail.
 CREATE TYPE narrow AS (a int);
@@ -152,8 +164,34 @@ CREATE FUNCTION sampled(path text, columns text, condition text = 'true') RETURN
     OPTIONS (location %L, format 'parquet', sample_files '2'); CREATE VIEW t AS SELECT * FROM f WHERE %s$$,
     columns, here(path), condition)), here(''), '');
 SELECT sampled('sample', c) FROM unnest('{id int,n int,s jsonb,k bigint,extra int}'::text[]) c;
+SELECT sampled('sample', 'id int, gone int, lost jsonb', c) FROM unnest('{gone = 1,gone IS NULL}'::text[]) c;
+\set sample :here '/sample'
+CREATE FOREIGN TABLE rare (id int, extra int) SERVER file_readers OPTIONS (location :'sample', format 'parquet', sample_files '2');
+ALTER FOREIGN TABLE rare RENAME extra TO renamed;
+SELECT replace(outcome('CREATE VIEW t AS ' || query), here(''), '') FROM unnest(ARRAY['SELECT id FROM rare',
+  'SELECT id FROM rare WHERE renamed = 2', 'SELECT count(renamed) FROM rare', 'SELECT max(renamed) FROM rare']) query;
 CALL export('sample/k=1/bb', 'SELECT 4 AS unrelated');
 SELECT sampled('sample', 'id int');
+
+-- A file without the directory is not skipped, since it may store the column.
+CALL export('flat/a/k=1/a', 'SELECT 1 AS id');
+CALL export('flat/b', 'SELECT 2 AS id, 2 AS k');
+CALL export('flat/c/k=3/a', 'SELECT 3 AS id');
+SELECT sampled('flat', 'id int, k int', 'k = 2');
+
+-- A later file may repeat the value of its directory, but not contradict it.
+CALL put('later/k=01/a', E'id\n1\n');
+CALL put('later_json/k=1/a', '{"id": 1}');
+CALL map('later', 'later', 'k int, id int');
+CALL map('later_json', 'later_json');
+SELECT file(path, contents), outcome('CREATE VIEW t AS SELECT * FROM ' || source)
+FROM (VALUES ('later/k=02', E'id,K\n2,2\n', 'later'), ('later/k=02', E'id,K\n2,7\n', 'later'),
+             ('later', E'id,k\n3,3\n', 'later WHERE k = 3'),
+             ('later_json/k=2', '{"id": 2, "k": 2}', 'later_json'),
+             ('later_json/k=2', '{"id": 2, "k": null}', 'later_json')) v (path, contents, source);
+SELECT sum(id) FROM later;
+ALTER FOREIGN TABLE later OPTIONS (SET directory_columns '');
+TABLE later ORDER BY id;
 
 -- A text column keeps the values of directories that would be null among numbers.
 CALL export('strings/k=1/a', 'SELECT 1 AS id');
@@ -168,9 +206,9 @@ CALL export('infinite/b', $$SELECT unnest('{infinity,-infinity}'::date[]) AS d$$
 \! cd "$HERE/infinite" && LC_ALL=C sed -i s/lakefdw.infinity/another.property/ a && cp -p a c
 SELECT sampled('infinite', '', c) FROM unnest(ARRAY['true', $$d = 'infinity'$$]) c;
 
--- JSON warns if no key matches.  Case does not matter, but an exact match takes precedence.
+-- JSON warns if no key matches.  Case does not matter, and the last of equal keys counts.
 SELECT outcome(format(command, here(file('json', contents))))
-FROM unnest(ARRAY['{"data": [{"Id": 1}]} {}', '{"x": 1} {"id": 2} {"Id": 3, "id": 4}', '{}']) contents,
+FROM unnest(ARRAY['{"data": [{"Id": 1}]} {}', '{"x": 1} {"id": 2} {"ID": 4, "ID": 3}', '{}']) contents,
   unnest(ARRAY[$$CREATE TABLE t ("Id" int); COPY t FROM 'file://%s' (format 'json')$$,
     $$CREATE FOREIGN TABLE t ("Id" int) SERVER file_readers OPTIONS (location %L, format 'json')$$]) command;
 

@@ -211,7 +211,7 @@ partition_index(LakeArena *arena, LakePartitionSpec *spec, const char *name)
 	return spec->field_count++;
 }
 
-/* Names the partition fields, and sets the values of each task. */
+/* Names the partition fields, and sets the values of each task.  A missing one has no bytes. */
 static void
 read_partitions(LakeArena *arena, LakeArena *scratch, Dataset *dataset)
 {

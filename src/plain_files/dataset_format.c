@@ -22,7 +22,8 @@ typedef struct TaskBounds
 
 /*
  * BoundsLookup for partition columns.  If the files store the column too, their
- * values count, and the directory name proves nothing.
+ * values count, and the directory name proves nothing.  Nor is anything known about
+ * a file without such a directory, which may store the column instead.
  */
 static bool
 partition_bounds(void *arg, int32_t field_id, const LakeType *type, LakeBounds *bounds)
@@ -35,6 +36,7 @@ partition_bounds(void *arg, int32_t field_id, const LakeType *type, LakeBounds *
 	for (int i = 0; i < spec->field_count; i++)
 	{
 		if (spec->fields[i].source_id != field_id ||
+			lookup->task->partition[i].bytes.data == NULL ||
 			name_mapping_match(stored, spec->fields[i].name, -1) != NULL ||
 			!hive_parse_value(lookup->scratch, type, &lookup->task->partition[i], &value))
 			continue;

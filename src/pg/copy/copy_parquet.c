@@ -77,16 +77,31 @@ choose_conversion(CopiedColumn *column, const LakeField *field, bool is_exact)
 		part->validated_types = list_make1_oid(TEXTOID);
 }
 
-/* Returns the index of each column's field, or -1. */
+/* Returns the index of each column's field, or -1.  The schema can be that of one file. */
 static int *
 match_fields(const CopyParquet *rows, const LakeSchema *schema)
 {
+	const LakeSchema *all = &rows->input->dataset->schema;
+	int			count = list_length(rows->parser->attnumlist);
 	char	  **keys = palloc_array(char *, schema->field_count);
+	int		   *matches;
 
 	for (int i = 0; i < schema->field_count; i++)
 		keys[i] = pstrdup(name_from_lake(schema->fields[i].name));
-	return column_names_match(rows->names, list_length(rows->parser->attnumlist), keys,
-							  schema->field_count);
+	matches = column_names_match(rows->names, count, keys, schema->field_count);
+
+	/*
+	 * If other files show that two names are distinct, neither stands in for
+	 * the other.
+	 */
+	for (int i = 0; i < count; i++)
+	{
+		if (matches[i] >= 0 && strcmp(rows->names[i], keys[matches[i]]) != 0 &&
+			lake_schema_find_name(all, name_to_lake(rows->names[i])) != NULL &&
+			lake_schema_find_name(all, schema->fields[matches[i]].name) != NULL)
+			matches[i] = -1;
+	}
+	return matches;
 }
 
 /*

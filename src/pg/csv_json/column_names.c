@@ -103,52 +103,68 @@ column_names_are_similar(const char *a, const char *b)
 		pg_strcasecmp(a, column_names_original(b)) == 0;
 }
 
-/* Returns the index of the only field that resembles a column's name, or -1.  Skips NULLs. */
+void
+column_names_report_ambiguous(const char *column, const char *first, const char *second)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_AMBIGUOUS_COLUMN),
+			errmsg("column \"%s\" could refer to \"%s\" or \"%s\"", column, first, second),
+			Max(strlen(first), strlen(second)) < NAMEDATALEN ?
+			errhint("Give the table a column for each of them.") :
+			errhint("Use load_from, or a foreign table with the column option column_name."));
+}
+
+/* Returns the index of the only remaining field that resembles a column's name, or -1. */
 static int
-find_similar(const char *column, const char *const *fields, int count)
+find_similar(const char *column, char *const *fields, const bool *is_taken, int count)
 {
 	int			found = -1;
 
 	for (int i = 0; i < count; i++)
 	{
-		if (fields[i] == NULL || !column_names_are_similar(column, fields[i]))
+		if (is_taken[i] || !column_names_are_similar(column, fields[i]))
 			continue;
 		if (found >= 0)
-			ereport(ERROR,
-					errcode(ERRCODE_AMBIGUOUS_COLUMN),
-					errmsg("column \"%s\" could refer to \"%s\" or \"%s\"",
-						   column, fields[found], fields[i]));
+			column_names_report_ambiguous(column, fields[found], fields[i]);
 		found = i;
 	}
 	return found;
 }
 
-int *
-column_names_match(char *const *columns, int column_count, char *const *fields, int field_count)
+/* Returns the index of the field with each column's name, or -1, and marks those in is_taken. */
+static int *
+match_exactly(char *const *columns, int column_count, char *const *fields, int field_count,
+			  bool *is_taken)
 {
 	int		   *positions = palloc_array(int, column_count);
-	const char **remaining = palloc_array(const char *, field_count);
 
-	for (int j = 0; j < field_count; j++)
-		remaining[j] = fields[j];
 	for (int i = 0; i < column_count; i++)
 	{
 		CHECK_FOR_INTERRUPTS();
 		positions[i] = -1;
 		for (int j = 0; j < field_count && positions[i] < 0; j++)
 		{
-			if (remaining[j] != NULL && strcmp(columns[i], fields[j]) == 0)
-				remaining[positions[i] = j] = NULL;
+			if (!is_taken[j] && strcmp(columns[i], fields[j]) == 0)
+				is_taken[positions[i] = j] = true;
 		}
 	}
+	return positions;
+}
+
+int *
+column_names_match(char *const *columns, int column_count, char *const *fields, int field_count)
+{
+	bool	   *is_taken = palloc0_array(bool, field_count);
+	int		   *positions = match_exactly(columns, column_count, fields, field_count, is_taken);
+
 	for (int i = 0; i < column_count; i++)
 	{
 		CHECK_FOR_INTERRUPTS();
 		if (positions[i] < 0 &&
-			(positions[i] = find_similar(columns[i], remaining, field_count)) >= 0)
-			remaining[positions[i]] = NULL;
+			(positions[i] = find_similar(columns[i], fields, is_taken, field_count)) >= 0)
+			is_taken[positions[i]] = true;
 	}
-	pfree(remaining);
+	pfree(is_taken);
 	return positions;
 }
 
@@ -176,39 +192,52 @@ is_numbered(const char *column, const char *key)
 		(strlen(key) >= NAMEDATALEN && suffix - column == stem_length(key));
 }
 
-/* Returns the index of the key that a column's name abbreviates, or -1. */
+/*
+ * Returns the index of a column's key, or -1.  found is the key with exactly its name, or -1, and
+ * is_taken marks the keys that have a column.
+ */
 static int
-find_abbreviated(const char *column, char *const *keys, int count)
+find_key(const char *column, bool is_wanted, int found, char *const *keys, const bool *is_taken,
+		 int count)
 {
-	int			found = -1;
-
 	for (int i = 0; i < count; i++)
 	{
-		bool		matches = is_truncation(column, keys[i]);
+		if (is_taken[i] ||
+			!(column_names_are_similar(column, keys[i]) || is_truncation(column, keys[i])))
+			continue;
+		if (found < 0)
+			found = i;
+		else if (is_wanted)
+			column_names_report_ambiguous(column, keys[found], keys[i]);
+	}
 
-		/* A guess would move values to another column if the headers differ. */
-		CHECK_FOR_INTERRUPTS();
-		if (matches ? found >= 0 : is_numbered(column, keys[i]))
+	/* A guess would move values to another column if the headers differ. */
+	for (int i = 0; i < count && found < 0 && is_wanted; i++)
+	{
+		if (is_numbered(column, keys[i]))
 			ereport(ERROR,
 					errcode(ERRCODE_AMBIGUOUS_COLUMN),
 					errmsg("column \"%s\" could refer to several fields of the header", column),
 					errdetail("One of them is \"%s\".", keys[i]),
 					errhint("To match columns by position, set header to false and skip to 1.  A foreign table can also use the column option column_name."));
-		if (matches)
-			found = i;
 	}
 	return found;
 }
 
 int *
-column_names_match_header(char *const *columns, int column_count, char *const *keys, int key_count)
+column_names_match_header(char *const *columns, const Oid *types, int column_count,
+						  char *const *keys, int key_count)
 {
-	int		   *positions = column_names_match(columns, column_count, keys, key_count);
+	bool	   *is_taken = palloc0_array(bool, key_count);
+	int		   *positions = match_exactly(columns, column_count, keys, key_count, is_taken);
 
 	for (int i = 0; i < column_count; i++)
 	{
-		if (positions[i] < 0)
-			positions[i] = find_abbreviated(columns[i], keys, key_count);
+		CHECK_FOR_INTERRUPTS();
+		positions[i] = find_key(columns[i], OidIsValid(types[i]), positions[i], keys, is_taken,
+								key_count);
+		if (positions[i] >= 0)
+			is_taken[positions[i]] = true;
 	}
 	return positions;
 }

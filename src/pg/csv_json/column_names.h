@@ -28,9 +28,17 @@ extern bool column_names_are_similar(const char *a, const char *b);
 extern int *column_names_match(char *const *columns, int column_count, char *const *fields,
 							   int field_count);
 
-/* Likewise for the keys of a header.  A long key also matches its truncation, if that is unique. */
-extern int *column_names_match_header(char *const *columns, int column_count, char *const *keys,
-									  int key_count);
+/*
+ * Likewise for the keys of a header, where a long key also matches its truncation.  A similar key
+ * without a column of its own is ambiguous even beside an exact match, because it would fill the
+ * column in a file that lacks the other.  A column of type InvalidOid causes no errors.
+ */
+extern int *column_names_match_header(char *const *columns, const Oid *types, int column_count,
+									  char *const *keys, int key_count);
+
+/* Raises 42702 for a column that two fields of a header or record match. */
+extern void column_names_report_ambiguous(const char *column, const char *first,
+										  const char *second);
 
 /*
  * Warns of a column that has no field, in a header with a field that has no column.  If the two

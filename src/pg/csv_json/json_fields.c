@@ -171,8 +171,8 @@ typedef struct JsonColumn
 	bool		is_hstore;
 	struct JsonColumn *element; /* of an array type */
 	JsonFields *attributes;		/* of a composite type */
-	uint64		matched_line;	/* the last one with exactly this key */
-	uint64		similar_line;	/* the last one with a similar key */
+	uint64		matched_line;	/* the last one with a key for this column */
+	LakeBytes	matched_key;	/* valid while that line is parsed */
 } JsonColumn;
 
 struct JsonFields
@@ -392,8 +392,7 @@ find_folded(const JsonFields *fields, LakeBytes key)
 
 /*
  * Stores a member in its column.  Keys usually come in the order of the
- * columns, so trying the next column first saves a hash lookup.  An exact
- * match takes precedence over a key that differs in case.
+ * columns, so trying the next column first saves a hash lookup.
  */
 static void
 assign_member(void *arg, const JsonMember *member)
@@ -405,9 +404,9 @@ assign_member(void *arg, const JsonMember *member)
 	if (key.len == 0 || key.len != column->name.len ||
 		memcmp(key.data, column->name.data, key.len) != 0)
 		column = bytes_map_find(&fields->by_name, key);
-	if (column != NULL)
-		column->matched_line = fields->line;
-	else if ((column = find_folded(fields, key)) == NULL || column->matched_line == fields->line)
+	if (column == NULL && !fields->rejects_unknown)
+		column = find_folded(fields, key);
+	if (column == NULL)
 	{
 		if (fields->rejects_unknown && member->token != JSON_TOKEN_NULL)
 			ereport(ERROR,
@@ -417,13 +416,12 @@ assign_member(void *arg, const JsonMember *member)
 		fields->has_ignored = true;
 		return;
 	}
-	else if (column->is_wanted && column->similar_line == fields->line)
-		ereport(ERROR,
-				errcode(ERRCODE_AMBIGUOUS_COLUMN),
-				errmsg("column \"%s\" could refer to several keys", copy_text(column->name)),
-				errdetail("One of them is \"%s\".", copy_text(key)));
-	else
-		column->similar_line = fields->line;
+	if (column->matched_line == fields->line && column->is_wanted &&
+		!strings_equal(copy_text(column->matched_key), copy_text(key)))
+		column_names_report_ambiguous(copy_text(column->name), copy_text(column->matched_key),
+									  copy_text(key));
+	column->matched_line = fields->line;
+	column->matched_key = key;
 	fields->expected = column - fields->columns + 1;
 	if (column->is_wanted)
 		fields->values[fields->expected - 1] =

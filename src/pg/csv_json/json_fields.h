@@ -41,10 +41,10 @@ typedef enum JsonMatch
 } JsonMatch;
 
 /*
- * Prepares to extract count columns.  The names are borrowed.  A
- * column without an exact match takes a key that differs from its name only in case.  A
- * column of type InvalidOid is matched, but stays NULL.  With rejects_unknown, a key that matches
- * no column raises 22P04, unless its value is null.
+ * Prepares to extract count columns.  The names are borrowed.  A column of type InvalidOid is
+ * matched, but stays NULL.  A key that is not the name of a column goes to one with a similar name,
+ * and two different keys for one column raise 42702.  With rejects_unknown, such a key raises 22P04
+ * instead, unless its value is null.
  */
 extern JsonFields *json_fields_create(int count, const char *const *names, const Oid *types,
 									  bool rejects_unknown);

@@ -88,15 +88,20 @@ check_declared_columns(const TextTable *table, const TextLayout *layout)
 {
 	char	  **keys = palloc_array(char *, table->column_count);
 	char	  **fields = palloc_array(char *, layout->column_count);
+	Oid		   *types = palloc_array(Oid, table->column_count);
 	const char *missing = NULL;
 	int			matched = 0;
 	int		   *positions;
 
 	for (int i = 0; i < table->column_count; i++)
+	{
 		keys[i] = table->columns[i].key;
+		types[i] = table->columns[i].type;
+	}
 	for (int i = 0; i < layout->column_count; i++)
 		fields[i] = pstrdup(layout->columns[i].key);
-	positions = column_names_match_header(keys, table->column_count, fields, layout->column_count);
+	positions = column_names_match_header(keys, types, table->column_count, fields,
+										  layout->column_count);
 	for (int i = 0; i < table->column_count; i++)
 	{
 		if (positions[i] >= 0)

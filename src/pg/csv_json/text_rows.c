@@ -136,6 +136,12 @@ text_rows_uses_directories(const TextRows *rows)
 	return false;
 }
 
+bool
+text_rows_overrides_directory(const TextRows *rows, int index)
+{
+	return rows->values[index] != rows->columns[index].fallback;
+}
+
 /* ---- matching fields ---- */
 
 static void
@@ -143,10 +149,15 @@ map_by_name(TextRows *rows)
 {
 	int			width = rows->file->field_count;
 	char	  **names = column_names_of_header(rows->file->fields, width);
-	int		   *positions = column_names_match_header(rows->keys, rows->count, names, width);
+	Oid		   *types = palloc0_array(Oid, rows->count);
 	const char *missing = NULL;
 	int			matched = 0;
+	int		   *positions;
 
+	/* With rejects_unknown, the error below makes the caller infer again. */
+	for (int i = 0; i < rows->count && !rows->rejects_unknown; i++)
+		types[i] = rows->columns[i].type;
+	positions = column_names_match_header(rows->keys, types, rows->count, names, width);
 	for (int i = 0; i < rows->count; i++)
 	{
 		rows->map.positions[i] = positions[i];

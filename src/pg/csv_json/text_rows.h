@@ -55,6 +55,9 @@ extern void text_rows_begin(TextRows *rows, const char *location);
 /* Does a directory of the current file name one of the columns? */
 extern bool text_rows_uses_directories(const TextRows *rows);
 
+/* Did the current record replace the value, possibly null, that the path gives a text column? */
+extern bool text_rows_overrides_directory(const TextRows *rows, int index);
+
 /*
  * Sets values, which last until the next call or a reset of the current memory context, or returns
  * false at the end.  Raises the errors of text_file_next(), and 22P04 for a line of the wrong width

@@ -61,6 +61,14 @@ typedef struct TextScan
 
 /* ---- columns ---- */
 
+/* Can a record have a field for a column?  Without names, it has none for a directory. */
+static bool
+is_in_records(const TextTable *table, const DeclaredColumn *column)
+{
+	return column->source == SOURCE_CONTENTS ||
+		(column->source == SOURCE_DIRECTORY && (table->is_json || table->has_header));
+}
+
 /*
  * Prepares to read a column.  Lake strings are in UTF-8, so in a UTF8
  * database, text needs no input function and gets no writer.
@@ -76,6 +84,8 @@ add_column(TextScan *scan, int index)
 
 	scan->schema.fields[scan->schema.field_count++] = *field;
 	column->declared = declared;
+	for (int i = 0; i < index; i++)
+		column->position += is_in_records(scan->table, &scan->table->columns[i]);
 	if (declared->source != SOURCE_CONTENTS)
 	{
 		if (declared->source == SOURCE_FILE_NAME)
@@ -86,8 +96,6 @@ add_column(TextScan *scan, int index)
 											scan->merger->base.path);
 		return;
 	}
-	for (int i = 0; i < index; i++)
-		column->position += scan->table->columns[i].source == SOURCE_CONTENTS;
 	if (GetDatabaseEncoding() == PG_UTF8 &&
 		(declared->type == TEXTOID || (declared->type == JSONBOID && scan->table->is_json)))
 		return;
@@ -108,7 +116,7 @@ begin_file(TextScan *scan)
 
 	for (int i = 0; i < table->column_count; i++)
 	{
-		if (table->columns[i].source == SOURCE_CONTENTS)
+		if (is_in_records(table, &table->columns[i]))
 			keys[count++] = table->columns[i].key;
 	}
 	if (!table->is_json && options_find_local(table->options, "header") == NULL)
@@ -124,6 +132,8 @@ begin_file(TextScan *scan)
 		if (column->source == SOURCE_CONTENTS)
 			text_rows_request(scan->text, scan->columns[i].position, column->type,
 							  column->is_inferred);
+		else if (is_in_records(table, column))
+			text_rows_request(scan->text, scan->columns[i].position, TEXTOID, false);
 	}
 	text_rows_begin(scan->text, scan->merger->source.location);
 }
@@ -155,6 +165,35 @@ append_value(InputColumn *column, char *text, VectorBuilder *out)
 	}
 }
 
+/*
+ * Appends a value that comes from the path.  A field may repeat it, but cannot take precedence as
+ * it does in COPY, because queries skip files by the values of their directories.
+ */
+static void
+append_constant(const TextScan *scan, const InputColumn *column, const LakeType *type,
+				VectorBuilder *out)
+{
+	if (is_in_records(scan->table, column->declared) &&
+		text_rows_overrides_directory(scan->text, column->position))
+	{
+		const char *field = scan->text->values[column->position];
+		LakeValue	text = {.is_null = field == NULL};
+		LakeValue	value;
+
+		if (field != NULL)
+			text.bytes = text_as_bytes(name_to_lake(field));
+		if (!hive_parse_value(lake_current_arena(), type, &text, &value) ||
+			value.is_null != column->constant.is_null ||
+			(!value.is_null && lake_value_compare(type, &value, &column->constant) != 0))
+			ereport(ERROR,
+					errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+					errmsg("field \"%s\" does not agree with the directory of its file",
+						   column->declared->key),
+					errhint("To read the field, remove it from the table option directory_columns."));
+	}
+	vector_append_value(out, type, &column->constant);
+}
+
 static void
 append_row(TextScan *scan, RowBuffer *rows)
 {
@@ -170,7 +209,7 @@ append_row(TextScan *scan, RowBuffer *rows)
 		if (column->declared->source == SOURCE_CONTENTS)
 			append_value(column, values[column->position], &out[i]);
 		else
-			vector_append_value(&out[i], scan->schema.fields[i].type, &column->constant);
+			append_constant(scan, column, scan->schema.fields[i].type, &out[i]);
 	}
 	row_buffer_end_row(rows);
 }

@@ -100,10 +100,18 @@ rebind_column(const TableChange *change, const ColumnDefinition *before,
 		 */
 		if (before->field != NULL)
 			after->key.column_name = before->field->name;
-		else if (scope.table == NULL || format_is_text(scope.table->format))
+		else if (scope.table == NULL || format_is_text(scope.table->format) ||
+				 binding_is_unsampled(&scope, &before->key))
 			after->key.column_name = name_to_lake(before->key.attribute);
 	}
 	bind_column(&scope, after);
+
+	/* A misspelled column of a new table would otherwise be null silently. */
+	if (change->before.options == NIL && after->is_stored && after->field == NULL &&
+		binding_is_unsampled(&scope, &after->key))
+		ereport(WARNING,
+				errmsg("column \"%s\" does not exist in the sampled files", after->key.attribute),
+				errhint("If only some files have the column, increase the table option sample_files."));
 }
 
 void

@@ -18,6 +18,7 @@
 
 #include "compute/hive_partition.h"
 #include "pg/config/option.h"
+#include "pg/csv_json/column_names.h"
 #include "pg/csv_json/text_format.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
@@ -177,6 +178,19 @@ is_inferred(const LakeTable *table)
 	return table->name_mapping != NULL && table->name_mapping->is_inferred;
 }
 
+bool
+binding_is_unsampled(const ColumnScope *scope, const ColumnKey *key)
+{
+	if (scope->table == NULL || !is_inferred(scope->table))
+		return false;
+	for (int i = 0; i < scope->read->field_count; i++)
+	{
+		if (column_names_are_similar(lake_name(key), scope->read->fields[i].name))
+			return false;
+	}
+	return true;
+}
+
 /* Reports a column without a field, suggesting a similar name if any. */
 static pg_noinline void
 throw_no_field(const ColumnScope *scope, const ColumnKey *key)
@@ -201,7 +215,7 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 			match.best != NULL ?
 			errhint("Perhaps you meant the lake column \"%s\".", name_from_lake(match.best)) :
 			is_inferred(scope->table) ?
-			errhint("If only some files have the column, increase the table option sample_files.") :
+			errhint("Set the column_name option of the column.") :
 			errhint("Use lake.sync_schema() with drop_columns => true to update the foreign table."));
 }
 
@@ -542,9 +556,12 @@ binding_check_unaltered(const ColumnScope *scope, Oid relid, AttrNumber attnum)
 				errhint("The transaction might succeed if retried."));
 }
 
-/* Returns a field that no file has, for a column that a mirror must take from its source. */
+/*
+ * Returns a field that the schema lacks.  A mirror must take such a column from its source.  In
+ * plain files it is null, and the reader rejects a file that has a field of this name.
+ */
 static const LakeField *
-absent_field(const LakeTable *table, Form_pg_attribute attribute)
+absent_field(const LakeTable *table, const ColumnKey *key, Form_pg_attribute attribute)
 {
 	LakeField  *field = palloc0(sizeof *field);
 	const char *value = options_find(GetForeignColumnOptions(attribute->attrelid,
@@ -565,7 +582,7 @@ absent_field(const LakeTable *table, Form_pg_attribute attribute)
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("the lake table of a mirror cannot use field id %d", field->id));
 	}
-	field->name = name_to_lake(pstrdup(NameStr(attribute->attname)));
+	field->name = pstrdup(lake_name(key));
 	field->type = declared_type(attribute);
 	return field;
 }
@@ -607,11 +624,13 @@ bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attr
 	options_get_column(relation->relid, attribute->attnum, &key.column_name,
 					   &key.field_id);
 	if (relation->is_replica && key.field_id < 0 && key.column_name == NULL)
-		return absent_field(scope->table, attribute);
+		return absent_field(scope->table, &key, attribute);
 	field = binding_find_field(scope, &key, true);
 	if (field == NULL && relation->is_replica && relation->selector.kind == LAKE_SELECT_CURRENT &&
 		is_altered_concurrently(relation->relid, attribute->attnum, false))
-		return absent_field(scope->table, attribute);
+		return absent_field(scope->table, &key, attribute);
+	if (field == NULL && binding_is_unsampled(scope, &key))
+		return absent_field(scope->table, &key, attribute);
 	if (field == NULL)
 		binding_check_unaltered(scope, relation->relid, attribute->attnum);
 	if (field == NULL && relation->is_replica && uses_id(scope, &key) &&
@@ -654,8 +673,9 @@ extend_schema(LakeRelation *relation)
 			continue;
 		index = binding_field_index(schema, field->id);
 		if (field->initial_default == NULL &&
-			(index < 0 || (schema->fields[index].required <= field->required &&
-						   !is_widened(schema->fields[index].type, field->type))))
+			(index < 0 ? !is_inferred(relation->table) || field->id > LAKE_MAX_USER_FIELD_ID :
+			 (schema->fields[index].required <= field->required &&
+			  !is_widened(schema->fields[index].type, field->type))))
 			continue;
 		if (index < 0)
 			index = schema->field_count++;

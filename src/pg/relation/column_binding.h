@@ -80,7 +80,10 @@ extern void binding_check_unaltered(const ColumnScope *scope, Oid relid, AttrNum
  */
 extern bool binding_misreads(const LakeTable *table, const LakeType *stored, const LakeType *type);
 
-/* Does a mirror have a column that is null because this version has no field for it yet? */
+/* Is this a table of Parquet files, whose sample has no name that resembles the column's? */
+extern bool binding_is_unsampled(const ColumnScope *scope, const ColumnKey *key);
+
+/* Is a column null because this version, of a mirror for example, has no field for it? */
 extern bool binding_lacks_fields(const LakeRelation *relation);
 
 /*
