@@ -147,6 +147,16 @@ class Policies(unittest.TestCase):
         self.assertCountEqual(request("writer", "tables/mapped"), ["metadata", "metadata-location"])
         self.assertEqual(request("writer", "tables/mapped/credentials"), {"storage-credentials": []})
 
+    def test_directory_of_a_namespace(self):
+        for namespace, location in ("hr", "hr"), ("hive", "hive.db"), ("eu.sales", "eu/sales"):
+            create(namespace, location)
+            self.assertIn("config", request("reader", f"tables/{namespace}"))
+            # This is all that a JDBC client tells the database about a new table.
+            db.run(f"""INSERT INTO lake.iceberg_tables (catalog_name, table_namespace, table_name, metadata_location)
+                SELECT DISTINCT catalog_name, '{namespace}', 'pay', 's3://{BUCKET}/vending/{location}/pay/metadata/0.metadata.json'
+                FROM lake.iceberg_tables""")
+            self.assertRefused("42501 .* contains a namespace", "reader", f"tables/{namespace}")
+
     def test_usage_cannot_map_tables(self):
         self.assertIn("cannot be used with", str(db.error("ALTER SERVER lake OPTIONS (ADD mapping 'usage')")))
 

@@ -7,6 +7,7 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "common/string.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
@@ -16,6 +17,7 @@
 #include "io/http/url.h"
 #include "io/s3/s3_vending.h"
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/hosted_catalog.h"
 #include "pg/cleanup/holds.h"
 #include "pg/cleanup/other_tables.h"
 #include "pg/config/connection_option.h"
@@ -31,6 +33,33 @@ S3Grants;
 
 /* ---- directories ---- */
 
+/*
+ * Do other engines create tables in this directory by default?  Those that use the catalog over
+ * JDBC choose <warehouse>/<namespace>/<table>, and record nothing in lake.table_directories.
+ */
+static bool
+is_namespace_directory(const CleanupTable *table, const char *directory)
+{
+	const char *warehouse = table->server->warehouse;
+	char	   *name_space;
+
+	if (warehouse == NULL)
+		return false;
+	warehouse = lake_store_canonical(table->catalog->store, lake_current_arena(), warehouse);
+	if (path_is_below(warehouse, directory))
+		return true;
+	if (!path_is_below(directory, warehouse))
+		return false;
+	name_space = pstrdup(directory + strlen(warehouse) + 1);
+	for (char *slash = name_space; (slash = strchr(slash, '/')) != NULL;)
+		*slash = '.';
+
+	/* Older releases of PyIceberg add this suffix, as Hive does. */
+	if (pg_str_endswith(name_space, ".db"))
+		name_space[strlen(name_space) - strlen(".db")] = '\0';
+	return hosted_catalog_has_entries(table->server, name_space);
+}
+
 static void
 grant_directories(S3Grants *grants, const CleanupTable *table, PathAccess access)
 {
@@ -38,9 +67,16 @@ grant_directories(S3Grants *grants, const CleanupTable *table, PathAccess access
 
 	foreach_ptr(const char, directory, table->directories)
 	{
-		if (location_has_scheme(directory, "s3") &&
-			lake_store_allows(table->catalog->store, grants->arena, directory))
-			lake_array_append(grants, (S3Grant) {directory, access});
+		if (!location_has_scheme(directory, "s3") ||
+			!lake_store_allows(table->catalog->store, grants->arena, directory))
+			continue;
+		if (is_namespace_directory(table, directory))
+			ereport(ERROR,
+					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					errmsg("cannot vend credentials for %s, because its directory contains a namespace",
+						   table->description),
+					errhint("Copy its rows to a new table."));
+		lake_array_append(grants, (S3Grant) {directory, access});
 	}
 	if (grants->count > before && other_tables_find(table, OVERLAP_OWNERS) != NULL)
 		ereport(ERROR,
