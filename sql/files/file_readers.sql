@@ -173,6 +173,11 @@ SELECT replace(outcome('CREATE VIEW t AS ' || query), here(''), '') FROM unnest(
 CALL export('sample/k=1/bb', 'SELECT 4 AS unrelated');
 SELECT sampled('sample', 'id int');
 
+-- A second spelling outside the sample is an error.  A change of spelling is not.
+CALL export('pair_parquet/c', 'SELECT 3 AS e');
+SELECT sampled('pair_parquet', '"E" int');
+SELECT sampled('twins', $$a int OPTIONS (column_name 'Fee')$$ || more) FROM unnest('{"",", fee int",", xmin_2 int"}'::text[]) more;
+
 -- A file without the directory is not skipped, since it may store the column.
 CALL export('flat/a/k=1/a', 'SELECT 1 AS id');
 CALL export('flat/b', 'SELECT 2 AS id, 2 AS k');

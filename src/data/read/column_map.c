@@ -141,21 +141,19 @@ check_top_level(const FileSchema *schema, const ParquetField *field)
 		spellings += text_equal_ignore_case(schema->mapping->names[i].name, field->name);
 	if (spellings > 2)
 		lake_throw_hint(LAKE_ERROR_INVALID,
-						"Several names differ only in case.  Read this file separately.",
+						"Several names differ only in case.  Increase the table option sample_files, or read this file separately.",
 						"field \"%s\" of file \"%s\" is ambiguous",
 						field->name, schema->file->location);
 }
 
 /*
- * Checks the fields that could belong to a requested column.  These include one that has the name
- * of a partition directory.
+ * Checks every field that could belong to a requested column.  The sample may lack a second
+ * spelling of its name, or a field that has the name of a partition directory.
  */
 static void
-check_requested(const FileSchema *schema, const LakeField *column, int position)
+check_requested(const FileSchema *schema, const LakeField *column)
 {
-	if (position >= 0)
-		check_top_level(schema, schema->fields[position]);
-	for (int i = 0; position < 0 && i < schema->field_count; i++)
+	for (int i = 0; i < schema->field_count; i++)
 	{
 		if (text_equal_ignore_case(schema->fields[i]->name, column->name))
 			check_top_level(schema, schema->fields[i]);
@@ -491,7 +489,7 @@ column_map_resolve(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 	const ParquetField *source;
 
 	if (schema->ids == FILE_IDS_MAPPED && schema->mapping->is_inferred)
-		check_requested(schema, field, position);
+		check_requested(schema, field);
 	if (position < 0)
 		return false;
 	check_supported(arena, field);

@@ -110,7 +110,7 @@ column_names_report_ambiguous(const char *column, const char *first, const char 
 			errcode(ERRCODE_AMBIGUOUS_COLUMN),
 			errmsg("column \"%s\" could refer to \"%s\" or \"%s\"", column, first, second),
 			Max(strlen(first), strlen(second)) < NAMEDATALEN ?
-			errhint("Give the table a column for each of them.") :
+			errhint("Include a column for each of them.") :
 			errhint("Use load_from, or a foreign table with the column option column_name."));
 }
 

@@ -9,6 +9,7 @@
 
 #include "access/htup_details.h"
 #include "access/xact.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -183,6 +184,12 @@ binding_is_unsampled(const ColumnScope *scope, const ColumnKey *key)
 {
 	if (scope->table == NULL || !is_inferred(scope->table))
 		return false;
+
+	/* The reader would not recognize a field by a truncated or replaced name. */
+	if (key->column_name == NULL &&
+		(strlen(key->attribute) >= NAMEDATALEN - MAX_MULTIBYTE_CHAR_LEN ||
+		 strcmp(column_names_original(key->attribute), key->attribute) != 0))
+		return false;
 	for (int i = 0; i < scope->read->field_count; i++)
 	{
 		if (column_names_are_similar(lake_name(key), scope->read->fields[i].name))
@@ -222,7 +229,7 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 /*
  * Looks for an exact or escaped match, then for a metadata column.  A lower-case name
  * that does not come from the column_name option also matches in any case.  So does
- * any other column name if the schema is inferred, because the first file decides the spelling.
+ * any other name if the schema is inferred, because the first file decides the spelling.
  */
 static const LakeField *
 find_by_name(const ColumnScope *scope, const LakeSchema *schema,
@@ -235,8 +242,8 @@ find_by_name(const ColumnScope *scope, const LakeSchema *schema,
 		field = lake_schema_find_name(schema, binding_escape_name(name));
 	if (field == NULL)
 		field = find_reserved(name);
-	if (field == NULL && key->column_name == NULL &&
-		(!has_upper_case(name) || is_inferred(scope->table)))
+	if (field == NULL &&
+		(is_inferred(scope->table) || (key->column_name == NULL && !has_upper_case(name))))
 		field = find_folded(schema, name, scope->relation_name, missing_ok);
 	return field;
 }
@@ -651,6 +658,19 @@ bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attr
 	return scope->in_history ? field_in_history(scope, field) : field;
 }
 
+/* Does a reader need more of a bound field than the schema's own, which can be NULL? */
+static bool
+needs_definition(const LakeRelation *relation, const LakeField *field, const LakeField *own)
+{
+	if (field->initial_default != NULL)
+		return true;
+
+	/* It recognizes an unsampled field by name. */
+	if (own == NULL)
+		return is_inferred(relation->table) && field->id <= LAKE_MAX_USER_FIELD_ID;
+	return own->required > field->required || is_widened(own->type, field->type);
+}
+
 /*
  * Puts the fields as they are bound into the schema of a fixed version,
  * since a reader looks there for the columns that only a predicate uses.
@@ -672,10 +692,7 @@ extend_schema(LakeRelation *relation)
 		if (field == NULL)
 			continue;
 		index = binding_field_index(schema, field->id);
-		if (field->initial_default == NULL &&
-			(index < 0 ? !is_inferred(relation->table) || field->id > LAKE_MAX_USER_FIELD_ID :
-			 (schema->fields[index].required <= field->required &&
-			  !is_widened(schema->fields[index].type, field->type))))
+		if (!needs_definition(relation, field, index < 0 ? NULL : &schema->fields[index]))
 			continue;
 		if (index < 0)
 			index = schema->field_count++;
@@ -703,8 +720,7 @@ check_spellings(const LakeRelation *relation, const LakeColumn *column)
 {
 	for (const LakeColumn *other = relation->columns; other < column; other++)
 	{
-		if (other->field != NULL && other->field->id == column->field->id &&
-			pg_strcasecmp(other->name, column->name) == 0)
+		if (other->field != NULL && other->field->id == column->field->id)
 			binding_report_duplicate(relation->name, other->name, column->name, column->field);
 	}
 }
