@@ -7,7 +7,7 @@
 
 #include "base/text.h"
 #include "data/avro/avro_fields.h"
-#include "data/write/parquet_fields.h"
+#include "data/read/stored_type.h"
 #include "hudi/hudi_schema.h"
 #include "parquet/format/parquet_schema.h"
 
@@ -50,7 +50,7 @@ convert_field(HudiSchemas *schemas, int32_t parent, const ParquetField *source)
 
 	type->kind = source->shape == PARQUET_STRUCT ? LAKE_STRUCT : source->shape == PARQUET_LIST ?
 		LAKE_LIST :
-		source->shape == PARQUET_MAP ? LAKE_MAP : parquet_fields_kind(source);
+		source->shape == PARQUET_MAP ? LAKE_MAP : stored_type_of(source).kind;
 	type->name = parquet_unsupported_type(source);
 	type->precision = source->precision;
 	type->scale = source->scale;

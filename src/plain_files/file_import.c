@@ -15,12 +15,12 @@
 #include "compute/partition_key.h"
 #include "data/read/delete_scan.h"
 #include "data/read/reader_column.h"
+#include "data/read/stored_type.h"
 #include "data/write/file_metrics.h"
 #include "parquet/read/footer.h"
 #include "parquet/read/legacy_calendar.h"
 #include "plain_files/file_import.h"
 #include "plain_files/footer_visit.h"
-#include "plain_files/schema_inference.h"
 #include "runtime/array.h"
 #include "table/cleanup.h"
 
@@ -284,7 +284,7 @@ check_calendar(const FileImport *import, const ReaderColumn *column)
 static bool
 is_compatible(const ParquetField *source, const LakeType *type)
 {
-	LakeType	found = inference_field_type(source);
+	LakeType	found = stored_type_of(source);
 	bool		is_fixed = source->physical == PARQUET_FIXED_LEN_BYTE_ARRAY;
 
 	if (source->shape != PARQUET_PRIMITIVE)
@@ -299,7 +299,7 @@ is_compatible(const ParquetField *source, const LakeType *type)
 		return !is_fixed ? type->kind == LAKE_BINARY || type->kind == LAKE_STRING :
 			(type->kind == LAKE_FIXED && type->length == source->type_length) ||
 			(type->kind == LAKE_UUID && source->type_length == 16);
-	return inference_type_fits(&found, type);
+	return stored_type_fits(&found, type);
 }
 
 static void match_struct(FileImport *import, const LakeType *type, const NameMapping *level,

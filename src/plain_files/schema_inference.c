@@ -1,15 +1,10 @@
 /*
  * Deriving a table schema from the schemas of Parquet files.
- *
- * Parquet format, "Logical Type Definitions".
  */
 #include "base/bytes_map.h"
 #include "base/text.h"
-#include "data/write/parquet_fields.h"
-#include "parquet/format/parquet_schema.h"
+#include "data/read/stored_type.h"
 #include "plain_files/schema_inference.h"
-
-#define UINT64_DIGITS 20
 
 typedef struct FileMerge
 {
@@ -17,59 +12,6 @@ typedef struct FileMerge
 	LakeArena  *scratch;
 	const char *location;
 } FileMerge;
-
-LakeType
-inference_field_type(const ParquetField *field)
-{
-	LakeType	type = {0};
-
-	if (field->shape == PARQUET_PRIMITIVE)
-		type.kind = parquet_fields_kind(field);
-	else if (field->shape == PARQUET_STRUCT)
-		type.kind = field->logical == PARQUET_LOGICAL_VARIANT ? LAKE_VARIANT : LAKE_STRUCT;
-	else
-		type.kind = field->shape == PARQUET_LIST ? LAKE_LIST : LAKE_MAP;
-	type.name = parquet_unsupported_type(field);
-	if (type.kind == LAKE_DECIMAL && field->logical == PARQUET_LOGICAL_INTEGER)
-	{
-		type.precision = UINT64_DIGITS;
-		type.is_unsigned = type.reads_narrower = true;
-	}
-	else if (field->shape == PARQUET_PRIMITIVE && field->logical == PARQUET_LOGICAL_DECIMAL)
-	{
-		type.precision = field->precision;
-		type.scale = field->scale;
-	}
-	return type;
-}
-
-bool
-inference_type_fits(const LakeType *from, const LakeType *to)
-{
-	/* One file with an unsupported type blocks the column, not the table. */
-	if (to->kind == LAKE_UNSUPPORTED)
-		return !lake_type_is_nested(from);
-	if (from->kind == to->kind)
-		return from->scale == to->scale && from->precision <= to->precision;
-	return from->kind == LAKE_UNKNOWN ||
-		(from->kind == LAKE_INT && to->kind == LAKE_LONG) ||
-		((from->kind == LAKE_INT || from->kind == LAKE_LONG) && to->is_unsigned) ||
-		(from->kind == LAKE_FLOAT && to->kind == LAKE_DOUBLE);
-}
-
-/* Files often differ in their time unit, and PostgreSQL has only microseconds. */
-static LakeType
-column_type(const ParquetField *field)
-{
-	LakeType	type = inference_field_type(field);
-
-	if (type.kind == LAKE_TIMESTAMP_NS)
-		type.kind = LAKE_TIMESTAMP;
-	else if (type.kind == LAKE_TIMESTAMPTZ_NS)
-		type.kind = LAKE_TIMESTAMPTZ;
-	type.has_file_calendar = true;
-	return type;
-}
 
 /* Appends a field of unknown type, for which the parent must have room. */
 static LakeField *
@@ -181,13 +123,6 @@ type_name(LakeArena *arena, const LakeType *type)
 		type->kind == LAKE_MAP ? "map" : lake_type_text(arena, type);
 }
 
-static bool
-is_plain_number(const LakeType *type)
-{
-	return type->kind == LAKE_INT || type->kind == LAKE_LONG || type->kind == LAKE_FLOAT ||
-		type->kind == LAKE_DOUBLE;
-}
-
 /*
  * Combines types of which neither holds the other.  pandas writes integers as doubles in each file
  * in which they have a null.  Any other conflict blocks the column, but not the table.
@@ -198,7 +133,7 @@ mixed_type(const FileMerge *merge, const LakeType *a, const LakeType *b)
 	LakeType	type = {.kind = LAKE_DOUBLE, .is_mixed = true};
 
 	merge->inference->has_mixed_types = true;
-	if (is_plain_number(a) && is_plain_number(b))
+	if (stored_type_fits(a, &type) && stored_type_fits(b, &type))
 		type.reads_narrower = true;
 	else
 	{
@@ -215,10 +150,10 @@ merge_field(const FileMerge *merge, LakeField *field, const ParquetField *source
 {
 	LakeType   *type = (LakeType *) field->type;	/* allocated by
 													 * add_field() */
-	LakeType	found = column_type(source);
+	LakeType	found = stored_type_of_column(source);
 
-	if (type->kind != LAKE_UNSUPPORTED && !inference_type_fits(&found, type))
-		*type = inference_type_fits(type, &found) ? found : mixed_type(merge, type, &found);
+	if (type->kind != LAKE_UNSUPPORTED && !stored_type_fits(&found, type))
+		*type = stored_type_fits(type, &found) ? found : mixed_type(merge, type, &found);
 	if (type->kind == LAKE_UNSUPPORTED)
 		return;
 	if (found.kind == LAKE_STRUCT)

@@ -22,13 +22,4 @@ typedef struct SchemaInference
 extern void inference_add_file(SchemaInference *inference, LakeArena *scratch,
 							   const FileSchema *file);
 
-/* Returns the type, without its fields, that represents a Parquet field best. */
-extern LakeType inference_field_type(const ParquetField *field);
-
-/*
- * Can every value of type "from" be read as type "to"?  Of nested types, this
- * compares only the kind.
- */
-extern bool inference_type_fits(const LakeType *from, const LakeType *to);
-
 #endif							/* LAKE_SCHEMA_INFERENCE_H */

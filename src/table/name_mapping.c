@@ -160,7 +160,7 @@ name_mapping_create(LakeArena *arena, const LakeField *fields, int count)
 
 		mapping->names[i].name = fields[i].name;
 		mapping->names[i].field_id = fields[i].id;
-		mapping->names[i].is_opaque = type->kind == LAKE_UNSUPPORTED;
+		mapping->names[i].type = type;
 		mapping->names[i].children = name_mapping_create(arena, type->fields, type->field_count);
 	}
 	name_mapping_sort(mapping);
@@ -177,7 +177,7 @@ name_mapping_append(LakeArena *arena, const NameMapping *mapping, const LakeFiel
 	for (int i = 0; i < mapping->count; i++)
 		copy->names[i] = mapping->names[i];
 	copy->names[mapping->count] =
-		(MappedName) {field->name, field->id, name_mapping_create(arena, NULL, 0), -1, false};
+		(MappedName) {field->name, field->id, name_mapping_create(arena, NULL, 0), -1, NULL};
 	name_mapping_sort(copy);
 	return copy;
 }

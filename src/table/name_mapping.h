@@ -21,7 +21,7 @@ typedef struct MappedName
 	int32_t		field_id;		/* -1 if the name maps to no field */
 	const NameMapping *children;	/* never NULL */
 	int32_t		stored_id;		/* see translates_ids */
-	bool		is_opaque;		/* is its type unsupported, with any members? */
+	const LakeType *type;		/* set only by name_mapping_create() */
 } MappedName;
 
 /* One nesting level of a name mapping, sorted by name. */
@@ -51,7 +51,7 @@ extern void name_mapping_sort(NameMapping *mapping);
 extern NameMapping *name_mapping_append(LakeArena *arena, const NameMapping *mapping,
 										const LakeField *field);
 
-/* Maps the names of count fields and their descendants, borrowing the names. */
+/* Maps the names of count fields and their descendants, borrowing names and types. */
 extern NameMapping *name_mapping_create(LakeArena *arena, const LakeField *fields, int count);
 
 #endif							/* LAKE_NAME_MAPPING_H */

@@ -15,6 +15,7 @@
 #include "base/sort.h"
 #include "base/text.h"
 #include "data/read/column_map.h"
+#include "data/read/stored_type.h"
 #include "io/file.h"
 #include "parquet/read/footer.h"
 #include "types/variant_encoding.h"
@@ -104,20 +105,27 @@ file_schema_is_cached(LakeArena *holder, const InputFile *file)
 }
 
 /*
- * Rejects a field that is missing from a schema inferred from other files, since
- * its values would silently be left out.  PARQUET_MAX_NESTING bounds the recursion.
+ * Rejects a field that would have changed the inferred schema if its file had been sampled.  Its
+ * values would silently be left out or misread.  PARQUET_MAX_NESTING bounds the recursion.
  */
 static void
 check_inferred(const FileSchema *schema, const NameMapping *level, const char *name,
 			   const ParquetField *field)
 {
 	const MappedName *mapped = name_mapping_match(level, name, -1);
+	LakeType	stored = stored_type_of_column(field);
 
 	if (mapped == NULL)
 		lake_throw_hint(LAKE_ERROR_INVALID, "Increase the table option sample_files.",
 						"file \"%s\" has field \"%s\", which the files sampled for the schema lack",
 						schema->file->location, name);
-	if (mapped->is_opaque || field->logical == PARQUET_LOGICAL_VARIANT)
+	if (mapped->type->kind == LAKE_UNSUPPORTED)
+		return;
+	if (!stored_type_fits(&stored, mapped->type))
+		lake_throw_hint(LAKE_ERROR_INVALID, "Increase the table option sample_files.",
+						"field \"%s\" of file \"%s\" has a different type than in the files sampled for the schema",
+						name, schema->file->location);
+	if (stored.kind == LAKE_VARIANT)
 		return;
 	for (int i = 0; i < field->child_count; i++)
 		check_inferred(schema, mapped->children,

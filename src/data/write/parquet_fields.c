@@ -110,53 +110,6 @@ set_primitive(LakeArena *arena, ParquetField *out, const LakeField *field)
 	out->type_length = type->kind == LAKE_FIXED ? type->length : primitives[type->kind].length;
 }
 
-LakeTypeKind
-parquet_fields_kind(const ParquetField *field)
-{
-	static const LakeTypeKind physical_kinds[] = {
-		[PARQUET_BOOLEAN] = LAKE_BOOLEAN,
-		[PARQUET_INT32] = LAKE_INT,
-		[PARQUET_INT64] = LAKE_LONG,
-		[PARQUET_INT96] = LAKE_TIMESTAMP,
-		[PARQUET_FLOAT] = LAKE_FLOAT,
-		[PARQUET_DOUBLE] = LAKE_DOUBLE,
-		[PARQUET_BYTE_ARRAY] = LAKE_BINARY,
-		[PARQUET_FIXED_LEN_BYTE_ARRAY] = LAKE_BINARY
-	};
-
-	if (parquet_unsupported_type(field) != NULL)
-		return LAKE_UNSUPPORTED;
-	switch (field->logical)
-	{
-		case PARQUET_LOGICAL_STRING:
-		case PARQUET_LOGICAL_ENUM:
-		case PARQUET_LOGICAL_JSON:
-			return LAKE_STRING;
-		case PARQUET_LOGICAL_UUID:
-			return LAKE_UUID;
-		case PARQUET_LOGICAL_DATE:
-			return LAKE_DATE;
-		case PARQUET_LOGICAL_TIME:
-			return LAKE_TIME;
-		case PARQUET_LOGICAL_TIMESTAMP:
-			if (field->unit == PARQUET_NANOS)
-				return field->utc ? LAKE_TIMESTAMPTZ_NS : LAKE_TIMESTAMP_NS;
-			return field->utc ? LAKE_TIMESTAMPTZ : LAKE_TIMESTAMP;
-		case PARQUET_LOGICAL_INTEGER:
-			if (field->is_signed || field->bits < 32)
-				return physical_kinds[field->physical];
-			return field->bits == 32 ? LAKE_LONG : LAKE_DECIMAL;
-		case PARQUET_LOGICAL_DECIMAL:
-			return LAKE_DECIMAL;
-		case PARQUET_LOGICAL_FLOAT16:
-			return LAKE_FLOAT;
-		case PARQUET_LOGICAL_UNKNOWN:
-			return LAKE_UNKNOWN;
-		default:
-			return physical_kinds[field->physical];
-	}
-}
-
 static void build_children(LakeArena *arena, ParquetField *out,
 						   const LakeField *field, int *leaf);
 

@@ -36,7 +36,4 @@ extern const LakeVector **parquet_fields_narrow(LakeArena *arena,
 												const ParquetField *group,
 												const LakeVector *const *vectors);
 
-/* Returns the kind of lake type that best represents a primitive Parquet field. */
-extern LakeTypeKind parquet_fields_kind(const ParquetField *field);
-
 #endif							/* LAKE_PARQUET_FIELDS_H */

@@ -471,7 +471,7 @@ map_names(const SchemaParser *parser, const LakeType *logical, const LakeType *p
 
 		mapping->names[i] = (MappedName)
 		{
-			stored->name, field->id, map_names(parser, field->type, stored->type), stored->id, false
+			stored->name, field->id, map_names(parser, field->type, stored->type), stored->id, NULL
 		};
 	}
 	name_mapping_sort(mapping);

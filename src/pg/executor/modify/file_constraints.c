@@ -18,6 +18,8 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
+#include "data/read/column_map.h"
+#include "data/read/stored_type.h"
 #include "io/file.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
@@ -28,7 +30,6 @@
 #include "pg/relation/trusted_constraint.h"
 #include "pg/util/epoch.h"
 #include "pg/util/runtime_pg.h"
-#include "plain_files/schema_inference.h"
 #include "table/history.h"
 
 /* How pull_varattnos() represents attribute number 0 */
@@ -404,9 +405,9 @@ has_old_type(const ColumnMap *map, const LakeSchema *old)
 		if (has_old_type(&map->children[i], old))
 			return true;
 	}
-	stored = inference_field_type(map->source);
-	return inference_type_fits(&stored, field->type) &&
-		!inference_type_fits(&stored, map->field->type);
+	stored = stored_type_of(map->source);
+	return stored_type_fits(&stored, field->type) &&
+		!stored_type_fits(&stored, map->field->type);
 }
 
 bool
