@@ -173,11 +173,13 @@ SELECT replace(outcome('CREATE VIEW t AS ' || query), here(''), '') FROM unnest(
 CALL export('sample/k=1/bb', 'SELECT 4 AS unrelated');
 SELECT sampled('sample', 'id int');
 
--- A type outside the sample must fit the inferred one.  A number is not a date.
+-- A type outside the sample must fit the column.  A number is not a date.
 CALL export('retyped/a', $$SELECT 1::bigint AS narrower, 1 AS wider, date '2024-01-01' AS d, '{}'::timestamp[] AS times$$);
-CALL export('retyped/b', 'SELECT 2 AS narrower, 2::bigint AS wider, 20240101 AS d, ARRAY[1704110400000] AS times');
+CALL export('retyped/b', 'SELECT 2 AS narrower, 5000000000 AS wider, 20240101 AS d, ARRAY[1704110400000] AS times');
 CALL export('retyped/c', 'SELECT 3 AS narrower');
-SELECT sampled('retyped', c) FROM unnest('{narrower bigint,wider bigint,d date,times timestamp[]}'::text[]) c;
+SELECT sampled('retyped', c) FROM unnest('{narrower bigint,wider int,d date,times timestamp[]}'::text[]) c;
+SELECT sampled('retyped', 'wider ' || type, 'wider ' || test)
+FROM unnest('{bigint,float8,numeric}'::text[]) type, unnest(ARRAY['= 5000000000', 'IN (5000000000, 6000000000)']) test;
 
 -- A second spelling outside the sample is an error.  A change of spelling is not.
 CALL export('pair_parquet/c', 'SELECT 3 AS e');

@@ -106,11 +106,12 @@ file_schema_is_cached(LakeArena *holder, const InputFile *file)
 
 /*
  * Rejects a field that would have changed the inferred schema if its file had been sampled.  Its
- * values would silently be left out or misread.  PARQUET_MAX_NESTING bounds the recursion.
+ * values would silently be left out or misread.  wanted is the type to read it as, which can be
+ * wider than the inferred one, or NULL.  PARQUET_MAX_NESTING bounds the recursion.
  */
 static void
 check_inferred(const FileSchema *schema, const NameMapping *level, const char *name,
-			   const ParquetField *field)
+			   const ParquetField *field, const LakeType *wanted)
 {
 	const MappedName *mapped = name_mapping_match(level, name, -1);
 	LakeType	stored = stored_type_of_column(field);
@@ -121,7 +122,7 @@ check_inferred(const FileSchema *schema, const NameMapping *level, const char *n
 						schema->file->location, name);
 	if (mapped->type->kind == LAKE_UNSUPPORTED)
 		return;
-	if (!stored_type_fits(&stored, mapped->type))
+	if (!stored_type_fits(&stored, wanted != NULL ? wanted : mapped->type))
 		lake_throw_hint(LAKE_ERROR_INVALID, "Increase the table option sample_files.",
 						"field \"%s\" of file \"%s\" has a different type than in the files sampled for the schema",
 						name, schema->file->location);
@@ -131,16 +132,16 @@ check_inferred(const FileSchema *schema, const NameMapping *level, const char *n
 		check_inferred(schema, mapped->children,
 					   field->shape == PARQUET_STRUCT ? field->children[i]->name :
 					   field->shape == PARQUET_LIST ? "element" : i == 0 ? "key" : "value",
-					   field->children[i]);
+					   field->children[i], NULL);
 }
 
 /* A name that matches only in another case must be the only such name on both sides. */
 static void
-check_top_level(const FileSchema *schema, const ParquetField *field)
+check_top_level(const FileSchema *schema, const ParquetField *field, const LakeType *wanted)
 {
 	int			spellings = 0;
 
-	check_inferred(schema, schema->mapping, field->name, field);
+	check_inferred(schema, schema->mapping, field->name, field, wanted);
 	if (name_mapping_find(schema->mapping, field->name) != NULL)
 		return;
 	for (int i = 0; i < schema->field_count; i++)
@@ -159,12 +160,12 @@ check_top_level(const FileSchema *schema, const ParquetField *field)
  * spelling of its name, or a field that has the name of a partition directory.
  */
 static void
-check_requested(const FileSchema *schema, const LakeField *column)
+check_requested(const FileSchema *schema, const LakeField *column, int position)
 {
 	for (int i = 0; i < schema->field_count; i++)
 	{
 		if (text_equal_ignore_case(schema->fields[i]->name, column->name))
-			check_top_level(schema, schema->fields[i]);
+			check_top_level(schema, schema->fields[i], i == position ? column->type : NULL);
 	}
 }
 
@@ -497,7 +498,7 @@ column_map_resolve(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 	const ParquetField *source;
 
 	if (schema->ids == FILE_IDS_MAPPED && schema->mapping->is_inferred)
-		check_requested(schema, field);
+		check_requested(schema, field, position);
 	if (position < 0)
 		return false;
 	check_supported(arena, field);

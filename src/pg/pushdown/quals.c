@@ -32,6 +32,7 @@
 #include "pg/pushdown/row_comparison.h"
 #include "pg/pushdown/time_range.h"
 #include "pg/util/compat.h"
+#include "table/name_mapping.h"
 #include "types/type.h"
 #include "types/value.h"
 
@@ -114,12 +115,32 @@ literal_value(const PushScope *scope, Expr *expr, Datum *value, bool *is_null)
 		scope->value(scope->value_arg, expr, value, is_null);
 }
 
+/*
+ * Returns a predicate that no value of a field satisfies.  A type that was inferred from a sample
+ * says nothing about the other files, so the reader must still check the field in each of them.
+ */
+static Predicate *
+no_value_of(const PushScope *scope, const LakeField *field)
+{
+	const NameMapping *mapping = scope->relation->table->name_mapping;
+	Predicate **tests;
+
+	if (mapping == NULL || !mapping->is_inferred)
+		return predicate_constant(scope->arena, false);
+	tests = lake_alloc_array(scope->arena, 2, sizeof *tests);
+	tests[0] = predicate_leaf(scope->arena, PREDICATE_IS_NULL, field, NULL, 0);
+	tests[1] = predicate_leaf(scope->arena, PREDICATE_NOT_NULL, field, NULL, 0);
+	return predicate_combine(scope->arena, PREDICATE_AND, tests, 2);
+}
+
 /* Builds a leaf or a constant predicate. Always returns PUSH_DONE. */
 static PushResult
 push_leaf(const PushScope *scope, PredicateOp op, const LakeField *field,
 		  const LakeValue *values, int count, Predicate **result)
 {
-	if (op == PREDICATE_FALSE || op == PREDICATE_TRUE)
+	if (op == PREDICATE_FALSE && field != NULL)
+		*result = no_value_of(scope, field);
+	else if (op == PREDICATE_FALSE || op == PREDICATE_TRUE)
 		*result = predicate_constant(scope->arena, op == PREDICATE_TRUE);
 	else
 		*result = predicate_leaf(scope->arena, op, field, values, count);
@@ -262,7 +283,7 @@ push_comparison(const PushScope *scope, PredicateOp op, const LakeField *field,
 	if (!literal_value(scope, literal, &datum, &is_null))
 		return PUSH_LATER;
 	if (is_null)
-		return push_leaf(scope, PREDICATE_FALSE, field, NULL, 0, result);
+		return push_leaf(scope, PREDICATE_FALSE, NULL, NULL, 0, result);
 	fit = value_from_datum(scope->arena, field->type, type_oid, datum, &value);
 	if (fit == VALUE_UNKNOWN)
 		return PUSH_NO;

@@ -18,6 +18,7 @@
 #include "utils/typcache.h"
 
 #include "compute/hive_partition.h"
+#include "data/read/stored_type.h"
 #include "pg/config/option.h"
 #include "pg/csv_json/column_names.h"
 #include "pg/csv_json/text_format.h"
@@ -358,6 +359,28 @@ with_declared_type(const LakeField *field, Form_pg_attribute attribute)
 	return lake_type_is_nested(copy->type) ? field : copy;
 }
 
+/*
+ * Widens an inferred field to the type of its column.  Otherwise a query would fail whenever the
+ * files with the widest type are not in the sample.
+ */
+static const LakeField *
+widen_inferred(const LakeField *field, Form_pg_attribute attribute)
+{
+	static const LakeType double_type = {
+		.kind = LAKE_DOUBLE, .is_mixed = true, .reads_narrower = true
+	};
+	Oid			oid = attribute->atttypid;
+	LakeField  *copy = palloc(sizeof *copy);
+
+	*copy = *field;
+	if (oid == FLOAT8OID)
+		copy->type = &double_type;
+	else if (oid == INT8OID || oid == TEXTOID ||
+			 (oid == NUMERICOID && typemap_decimal_scale(attribute->atttypmod) >= 0))
+		copy->type = declared_type(attribute);
+	return stored_type_fits(field->type, copy->type) && !field->type->is_unsigned ? copy : field;
+}
+
 /* Does a promotion give other values than a cast?  See LakeType.reads_float_text. */
 static bool
 promotion_reparses(const LakeType *old, const LakeType *new)
@@ -414,6 +437,8 @@ field_to_read(const ColumnScope *scope, const LakeField *field,
 
 	if (field->is_untyped)
 		return with_declared_type(field, attribute);
+	if (version_field == field && is_inferred(scope->table))
+		return widen_inferred(field, attribute);
 	if (version_field == field || find_reserved(field->name) == field)
 		return field;
 
@@ -665,10 +690,10 @@ needs_definition(const LakeRelation *relation, const LakeField *field, const Lak
 	if (field->initial_default != NULL)
 		return true;
 
-	/* It recognizes an unsampled field by name. */
-	if (own == NULL)
-		return is_inferred(relation->table) && field->id <= LAKE_MAX_USER_FIELD_ID;
-	return own->required > field->required || is_widened(own->type, field->type);
+	/* It checks each plain file against the column's name and type. */
+	if (is_inferred(relation->table))
+		return !field->is_untyped && field->id <= LAKE_MAX_USER_FIELD_ID;
+	return own != NULL && (own->required > field->required || is_widened(own->type, field->type));
 }
 
 /*
