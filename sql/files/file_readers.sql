@@ -180,6 +180,10 @@ CALL export('retyped/c', 'SELECT 3 AS narrower');
 SELECT sampled('retyped', c) FROM unnest('{narrower bigint,wider int,d date,times timestamp[]}'::text[]) c;
 SELECT sampled('retyped', 'wider ' || type, 'wider ' || test)
 FROM unnest('{bigint,float8,numeric}'::text[]) type, unnest(ARRAY['= 5000000000', 'IN (5000000000, 6000000000)']) test;
+CALL export('pandas/a', 'SELECT 1 AS id, 0.5::float8 AS v');
+CALL export('pandas/b', 'SELECT 2 AS id, 2::bigint AS v');
+CALL export('pandas/c', 'SELECT 3 AS id');
+SELECT sampled('pandas', '', 'id IN (SELECT id FROM f WHERE v > 1)');
 
 -- A second spelling outside the sample is an error.  A change of spelling is not.
 CALL export('pair_parquet/c', 'SELECT 3 AS e');

@@ -378,6 +378,8 @@ widen_inferred(const LakeField *field, Form_pg_attribute attribute)
 	else if (oid == INT8OID || oid == TEXTOID ||
 			 (oid == NUMERICOID && typemap_decimal_scale(attribute->atttypmod) >= 0))
 		copy->type = declared_type(attribute);
+
+	/* Unlike other decimals, an unsigned type also accepts integers. */
 	return stored_type_fits(field->type, copy->type) && !field->type->is_unsigned ? copy : field;
 }
 
@@ -776,7 +778,8 @@ binding_bind_columns(LakeRelation *relation, const ColumnScope *scope,
 		if (scope != NULL && is_inferred(scope->table))
 			check_spellings(relation, column);
 	}
-	if (scope != NULL && (relation->branch == NULL || binding_lacks_fields(relation)))
+	if (scope != NULL &&
+		(relation->branch == NULL || is_inferred(scope->table) || binding_lacks_fields(relation)))
 		extend_schema(relation);
 }
 
