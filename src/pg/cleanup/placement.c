@@ -221,11 +221,12 @@ placement_check_empty(const CleanupTable *table, const CleanupTable *before)
 	bool		is_by_path = table->options->location != NULL;
 
 	/*
-	 * Files that we wrote are expected when a table returns to a former
-	 * directory, or when a catalog names the directory after the table.
+	 * Files that we wrote are expected when a catalog names the directory
+	 * after the table.  Elsewhere they belong to another table, since this
+	 * one's former directories stay recorded.
 	 */
-	bool		allow_own = before != NULL ||
-		(!catalog_has(table->catalog, CATALOG_JOINS_TRANSACTION) && !is_by_path);
+	bool		allow_own = before == NULL && !is_by_path &&
+		!catalog_has(table->catalog, CATALOG_JOINS_TRANSACTION);
 
 	foreach_ptr(const char, directory, table->directories)
 	{
