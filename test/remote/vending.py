@@ -90,7 +90,7 @@ def allowed_operations(config, directory, own):
 
 
 READ = {"get", "head"}
-WRITE = READ | {"list", "put", "copy", "begin upload", "upload part", "abort upload"}
+WRITE = READ | {"list", "put", "begin upload", "upload part", "abort upload"}
 
 
 class Policies(unittest.TestCase):
@@ -100,7 +100,8 @@ class Policies(unittest.TestCase):
         self.assertRegex(f"{raised.exception.pgcode} {raised.exception}", pattern)
 
     def test_other_tables(self):
-        directories = {name: create(name, name) for name in ("orders", "orders2", "order")}
+        directories = {name: create(name) for name in ("orders", "orders2", "order")}
+        neighbor = create("neighbor", directories["orders"].removeprefix("vending/") + "2")
         issued = []
         for name, directory in directories.items():
             for role, expected in ("reader", READ), ("writer", WRITE):
@@ -113,7 +114,7 @@ class Policies(unittest.TestCase):
             directories[name] = key_of(result["metadata"]["location"])
             issued.append((result["config"], directories[name], WRITE))
         for config, own, expected in issued:
-            for directory in directories.values():
+            for directory in neighbor, *directories.values():
                 self.assertEqual(allowed_operations(config, directory, own), expected if directory == own else set())
 
     def test_our_files_are_protected(self):
@@ -124,6 +125,9 @@ class Policies(unittest.TestCase):
         keys = s3_client.list_keys(directory)
         self.assertEqual([key for key in keys if not is_allowed(config, "PUT", key, b"x")], keys)
         self.assertTrue(keys)
+        copy = {"x-amz-copy-source": f"{BUCKET}/{directory}/data/forged"}
+        self.assertTrue(is_allowed(config, "PUT", f"{directory}/data/forged", b"x"))
+        self.assertEqual([key for key in keys if is_allowed(config, "PUT", key, headers=copy)], [])
 
     def test_triggers_prevent_writing(self):
         directory = create("audited")
@@ -147,15 +151,21 @@ class Policies(unittest.TestCase):
         self.assertCountEqual(request("writer", "tables/mapped"), ["metadata", "metadata-location"])
         self.assertEqual(request("writer", "tables/mapped/credentials"), {"storage-credentials": []})
 
-    def test_directory_of_a_namespace(self):
-        for namespace, location in ("hr", "hr"), ("hive", "hive.db"), ("eu.sales", "eu/sales"):
-            create(namespace, location)
-            self.assertIn("config", request("reader", f"tables/{namespace}"))
-            # This is all that a JDBC client tells the database about a new table.
-            db.run(f"""INSERT INTO lake.iceberg_tables (catalog_name, table_namespace, table_name, metadata_location)
-                SELECT DISTINCT catalog_name, '{namespace}', 'pay', 's3://{BUCKET}/vending/{location}/pay/metadata/0.metadata.json'
-                FROM lake.iceberg_tables""")
-            self.assertRefused("42501 .* contains a namespace", "reader", f"tables/{namespace}")
+    def test_custom_locations(self):
+        def set_data_path(name, key):
+            return f"""SELECT lake.set_properties('{name}', '{{"write.data.path": "s3://{BUCKET}/{key}"}}')"""
+
+        create("placed", "placed")
+        db.run(set_data_path("moved", create("moved") + "/inside"))
+        self.assertIn("config", request("reader", "tables/moved"))
+        db.run(set_data_path("moved", "vending/outside"))
+        for name in "placed", "moved":
+            self.assertRefused("0A000 .* custom location", "reader", f"tables/{name}")
+
+        # A dropped table can still be recovered, so no other may take over its files.
+        db.run("INSERT INTO moved VALUES (2)")
+        db.run("DROP TABLE moved")
+        self.assertIn("is not empty", str(db.error(set_data_path("placed", "vending/outside"))))
 
     def test_usage_cannot_map_tables(self):
         self.assertIn("cannot be used with", str(db.error("ALTER SERVER lake OPTIONS (ADD mapping 'usage')")))

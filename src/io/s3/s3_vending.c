@@ -44,6 +44,20 @@ allow_listing(LakeArena *arena, LakeJson *statements, const char *objects)
 					"s3:prefix", slash + 1);
 }
 
+/*
+ * Returns the resource list of a new statement on uploads.  It does not apply to CopyObject, which
+ * thus stays forbidden, because Ceph 16 permits any copy that a session policy explicitly denies.
+ */
+static LakeJson *
+add_upload_statement(LakeJson *statements, const char *effect)
+{
+	LakeJson   *statement = add_statement(statements, effect, "s3:PutObject");
+
+	json_add_string(json_add_object(json_add_object(statement, "Condition"), "Null"),
+					"s3:x-amz-copy-source", "true");
+	return json_add_array(statement, "Resource");
+}
+
 static void
 add_grant(LakeArena *arena, LakeJson *statements, const char *partition, const S3Grant *grant)
 {
@@ -60,10 +74,10 @@ add_grant(LakeArena *arena, LakeJson *statements, const char *partition, const S
 	json_add_string(allow, "Resource", objects);
 	if (grant->access != PATH_WRITE)
 		return;
-	json_push_string(json_get(allow, "Action"), "s3:PutObject");
 	json_push_string(json_get(allow, "Action"), "s3:AbortMultipartUpload");
 	allow_listing(arena, statements, objects);
-	denied = json_add_array(add_statement(statements, "Deny", "s3:PutObject"), "Resource");
+	json_push_string(add_upload_statement(statements, "Allow"), objects);
+	denied = add_upload_statement(statements, "Deny");
 	for (size_t i = 0; i < sizeof protected_files / sizeof *protected_files; i++)
 		json_push_string(denied, lake_printf(arena, "%s/%s", arn, protected_files[i]));
 }

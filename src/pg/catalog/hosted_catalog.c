@@ -493,22 +493,6 @@ hosted_catalog_list(const LakeServerOptions *options, const char *name_space, bo
 	return rows;
 }
 
-bool
-hosted_catalog_has_entries(const LakeServerOptions *options, const char *name_space)
-{
-	const char *keys[] = {options->catalog_name, name_space};
-	HostedHeap	heap;
-	SysScanDesc scan;
-	bool		found;
-
-	hosted_heap_open(&heap, options);
-	scan = hosted_heap_scan(&heap, current_snapshot(), keys, lengthof(keys));
-	found = systable_getnext(scan) != NULL;
-	systable_endscan(scan);
-	hosted_heap_close(&heap);
-	return found;
-}
-
 /* ---- checking rows ---- */
 
 void

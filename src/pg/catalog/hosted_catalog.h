@@ -32,9 +32,6 @@ extern bool hosted_catalog_find(const LakeServerOptions *options,
 extern List *hosted_catalog_list(const LakeServerOptions *options,
 								 const char *name_space, bool is_sample, bool *exists);
 
-/* Has a namespace itself a table or view in the active snapshot?  Takes one index lookup. */
-extern bool hosted_catalog_has_entries(const LakeServerOptions *options, const char *name_space);
-
 /*
  * Inserts a row as the server's owner, and creates its namespace if that has no
  * properties yet.  Returns false if the name is taken.

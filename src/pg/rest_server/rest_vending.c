@@ -7,7 +7,6 @@
 #include "postgres.h"
 
 #include "access/xact.h"
-#include "common/string.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
@@ -17,7 +16,6 @@
 #include "io/http/url.h"
 #include "io/s3/s3_vending.h"
 #include "pg/catalog/catalog_identity.h"
-#include "pg/catalog/hosted_catalog.h"
 #include "pg/cleanup/holds.h"
 #include "pg/cleanup/other_tables.h"
 #include "pg/config/connection_option.h"
@@ -28,36 +26,40 @@
 #include "pg/util/runtime_pg.h"
 #include "runtime/array.h"
 
+/* See hosted_default_location() and derive_location(). */
+#define MIN_SUFFIX_DIGITS 16
+
 typedef LAKE_ARRAY(S3Grant)
 S3Grants;
 
 /* ---- directories ---- */
 
-/*
- * Do other engines create tables in this directory by default?  Those that use the catalog over
- * JDBC choose <warehouse>/<namespace>/<table>, and record nothing in lake.table_directories.
- */
 static bool
-is_namespace_directory(const CleanupTable *table, const char *directory)
+has_random_suffix(const char *directory)
 {
-	const char *warehouse = table->server->warehouse;
-	char	   *name_space;
+	const char *dash = strrchr(directory, '-');
+	size_t		digits = dash == NULL ? 0 : strspn(dash + 1, "0123456789abcdef");
 
-	if (warehouse == NULL)
-		return false;
-	warehouse = lake_store_canonical(table->catalog->store, lake_current_arena(), warehouse);
-	if (path_is_below(warehouse, directory))
-		return true;
-	if (!path_is_below(directory, warehouse))
-		return false;
-	name_space = pstrdup(directory + strlen(warehouse) + 1);
-	for (char *slash = name_space; (slash = strchr(slash, '/')) != NULL;)
-		*slash = '.';
+	return digits >= MIN_SUFFIX_DIGITS && dash[1 + digits] == '\0';
+}
 
-	/* Older releases of PyIceberg add this suffix, as Hive does. */
-	if (pg_str_endswith(name_space, ".db"))
-		name_space[strlen(name_space) - strlen(".db")] = '\0';
-	return hosted_catalog_has_entries(table->server, name_space);
+/*
+ * A directory that a user has named can receive files that we do not know of.  JDBC clients, for
+ * example, create tables below <warehouse>/<namespace>.  Nobody picks a random name by accident.
+ */
+static void
+check_private(const CleanupTable *table, const char *directory)
+{
+	foreach_ptr(const char, root, table->directories)
+	{
+		if (has_random_suffix(root) && path_is_below(directory, root))
+			return;
+	}
+	ereport(ERROR,
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errmsg("cannot vend credentials for %s, because it has a custom location",
+				   table->description),
+			errhint("Copy its rows to a table without location, write.data.path or write.metadata.path."));
 }
 
 static void
@@ -70,12 +72,7 @@ grant_directories(S3Grants *grants, const CleanupTable *table, PathAccess access
 		if (!location_has_scheme(directory, "s3") ||
 			!lake_store_allows(table->catalog->store, grants->arena, directory))
 			continue;
-		if (is_namespace_directory(table, directory))
-			ereport(ERROR,
-					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					errmsg("cannot vend credentials for %s, because its directory contains a namespace",
-						   table->description),
-					errhint("Copy its rows to a new table."));
+		check_private(table, directory);
 		lake_array_append(grants, (S3Grant) {directory, access});
 	}
 	if (grants->count > before && other_tables_find(table, OVERLAP_OWNERS) != NULL)
