@@ -56,6 +56,9 @@
 /* WCO_VIEW_CONFLICT_CHECK, which the headers of older minor releases lack */
 #define VIEW_CONFLICT_CHECK ((WCOKind) (WCO_RLS_MERGE_DELETE_CHECK + 1))
 
+/* If the server put it anywhere else, we would silently update rows that a view hides. */
+StaticAssertDecl(VIEW_CONFLICT_CHECK == 6, "WCOKind has been renumbered");
+
 typedef enum MatchState
 {
 	KEY_IS_FREE,
