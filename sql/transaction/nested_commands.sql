@@ -59,6 +59,9 @@ SELECT twin($$PERFORM fill(1); OPEN c FOR TABLE t; PERFORM fill(50);
 -- A simple expression has no executor to report its snapshot.  It must fail
 -- instead of returning other rows.
 SELECT outcome('nc_lake', $$INSERT INTO t VALUES (6, 0, repeat('x', 300000)); r = fill(10) + seen()$$);
+-- Since version 19, SELECT INTO without any other clause is also a simple expression.
+SELECT outcome('nc_lake', block) IN ('54000', outcome('nc_heap', block))
+FROM concat('PERFORM fill(1); SELECT fill(10) + seen() INTO r') block;
 -- A suspended query must not read rows that were rolled back.  Before version
 -- 18, PostgreSQL restarts the function.
 SELECT outcome('nc_lake', $$OPEN c FOR SELECT volatile_ids(); PERFORM undo('SELECT fill(2); FETCH 6 c'); r = remaining(c)$$)

@@ -25,6 +25,9 @@ FROM unnest('{id, k::int2, big, q, r, d, wide, d * 1e-20, CASE WHEN b THEN d ELS
 \set regression 'corr(%1$s), covar_pop(%1$s), covar_samp(%1$s), regr_count(%1$s), regr_avgx(%1$s), regr_avgy(%1$s), regr_intercept(%1$s), regr_r2(%1$s), regr_slope(%1$s), regr_sxx(%1$s), regr_sxy(%1$s), regr_syy(%1$s)'
 SELECT verify(format('SELECT %s FROM @_one GROUP BY k', format(:'regression', 'q, u')));
 SELECT verify(format('SELECT %s FROM @_odd GROUP BY k', format(:'regression', 'f, other')));
+-- PostgreSQL 19 has special rules for an argument that is constant within a group.
+SELECT verify(format('SELECT k, %s FROM @_odd GROUP BY k', format(:'regression', arguments)))
+FROM unnest(ARRAY['f, 0.1', '0.1, f', 'f, f']) arguments;
 SELECT verify(format('SELECT k, avg(%1$s), sum(%1$s), min(%1$s), max(%1$s), var_samp(%1$s), stddev_pop(%1$s) FROM @_odd GROUP BY k', value))
 FROM unnest('{f, f::float4, f::numeric}'::text[]) value;
 -- The squares of these values are too small or too large for a numeric.
