@@ -21,6 +21,8 @@ jobs:
         include:
           - {postgres: 15, target: check-assertions}
           - {postgres: 15, target: check-sessions}
+          # The image postgres:19 appears only with the final release.  This target installs its own server.
+          - {postgres: 15, target: check-versions VERSIONS=19}
     container:
       image: postgres:${{ matrix.postgres }}-bookworm
       # The crash tests wait for killed processes to be reaped, and several servers share /dev/shm.
