@@ -54,11 +54,15 @@ if ! "$DUCKDB_ICEBERG_PYTHON" -c 'import duckdb_extension_httpfs, duckdb_extensi
 fi
 
 # fetch_jar GROUP ARTIFACT VERSION
+#
+# Even a quiet Maven prints escape sequences, which would hide the totals on a log's next line.
 fetch_jar()
 {
-	[ -s "$ENGINES_DIR/$2-$3.jar" ] || retry mvn -q -B \
+	local output
+
+	[ -s "$ENGINES_DIR/$2-$3.jar" ] || output=$(retry mvn -q -B \
 		org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy \
-		-Dartifact="$1:$2:$3" -DoutputDirectory="$ENGINES_DIR"
+		-Dartifact="$1:$2:$3" -DoutputDirectory="$ENGINES_DIR" 2>&1) || echo "$output" >&2
 	[ -s "$ENGINES_DIR/$2-$3.jar" ]
 }
 
