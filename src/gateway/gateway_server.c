@@ -234,7 +234,8 @@ on_request_end(void *arg, struct MHD_Connection *connection, void **context,
 static bool
 set_buffered(ClientRequest *request, size_t size)
 {
-	size_t		total = (total_buffered += size - request->buffered);
+	size_t		change = size - request->buffered;
+	size_t		total = atomic_fetch_add(&total_buffered, change) + change;
 	size_t		limit = MAX_BUFFERED + (request->reply.body ? RESPONSE_RESERVE : 0);
 
 	request->buffered = size;

@@ -16,8 +16,9 @@ __attribute__((target("avx2")))
 static inline __m256i
 excess(__m256i values, int bits)
 {
-	return _mm256_srli_epi64(_mm256_add_epi64(values, _mm256_set1_epi64x(INT64_C(1) << (bits - 1))),
-							 bits);
+	uint64_t	bias = UINT64_C(1) << (bits - 1);
+
+	return _mm256_srli_epi64(_mm256_add_epi64(values, _mm256_set1_epi64x((int64_t) bias)), bits);
 }
 
 /* AVX2 multiplies only 32-bit integers, which suffice for most prices and rates. */

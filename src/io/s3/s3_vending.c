@@ -138,7 +138,8 @@ static Credential
 get_keys(LakeArena *arena, const Properties *properties, StsRole role)
 {
 	VendRequest request = {
-		.sts = {properties_get(properties, "sts.endpoint"), s3_configured_region(properties)},
+		.sts.endpoint = properties_get(properties, "sts.endpoint"),
+		.sts.region = s3_configured_region(properties),
 		.role = role
 	};
 	AwsCredentialProvider *provider;
