@@ -217,6 +217,19 @@ CALL export('strings/k=null/a', 'SELECT 3 AS id');
 SELECT outcome(format($$CREATE TABLE t (id int, k %s); COPY t FROM %L (format parquet)$$, type, here('strings')))
 FROM unnest('{text,varchar(4),int}'::text[]) type;
 
+-- The time zone of INT96 is not guessed.  Other timestamps without one are in local time.
+-- PyArrow wrote this file, with the value 2024-01-01 in the INT96 column "us".
+CALL put('int96', '
+UEFSMRUGFRwVHFwVAhUAFQIVABUEFQASHAAAAAIBAAAAAAAAAACXiiUAFQQZLDUAGAZzY2hlbWEV
+AgAVBiUCGAJ1cwAWAhkcGRwmABwVBhklBgAZGAJ1cxUAFgIWTBZMJghJHBUAFQAVAgA8KQYZJgAC
+AAAAFkwWAiYIFkwAKCBwYXJxdWV0LWNwcC1hcnJvdyB2ZXJzaW9uIDI3LjAuMBkcHAAAAHwAAABQ
+QVIx', 'base64 -d');
+CALL export('local', $$SELECT timestamp '2024-01-01' AS us$$);
+SELECT outcome(format($$SET LOCAL TimeZone = %L; CREATE TABLE loaded (us %s); COPY loaded FROM %L (format parquet);
+  CREATE VIEW t AS SELECT extract(epoch FROM max(us)) FROM loaded$$, zone, type, here(path)))
+FROM (VALUES ('int96', 'Asia/Tokyo', 'timestamptz'), ('int96', 'Etc/UTC', 'timestamptz'),
+             ('int96', 'Asia/Tokyo', 'timestamp'), ('local', 'Asia/Tokyo', 'timestamptz')) v (path, zone, type);
+
 -- An export among files that lack its property
 CALL export('infinite/a', $$SELECT NULL::date AS d$$);
 CALL export('infinite/b', $$SELECT unnest('{infinity,-infinity}'::date[]) AS d$$);

@@ -8,9 +8,12 @@
 #include "postgres.h"
 
 #include "parser/parse_coerce.h"
+#include "pgtime.h"
 #include "utils/float.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
 
+#include "data/read/column_map.h"
 #include "data/read/task_reader.h"
 #include "pg/config/guc.h"
 #include "pg/copy/copy_parquet.h"
@@ -218,6 +221,43 @@ copy_parquet_create(CopyFromState parser, CopyInput *input, char *const *names, 
 	return rows;
 }
 
+/* Is a column's text read as timestamptz, in a time zone other than UTC? */
+static bool
+assumes_local_time(const CopiedColumn *column)
+{
+	Oid			type = column->attribute->atttypid;
+	long		offset;
+
+	if (!OidIsValid(column->output.fn_oid))
+		return false;
+	if (OidIsValid(get_base_element_type(type)))
+		type = get_base_element_type(type);
+	return getBaseType(type) == TIMESTAMPTZOID &&
+		!(pg_get_timezone_offset(session_timezone, &offset) && offset == 0);
+}
+
+/* Spark stores UTC as INT96, and Impala local time.  A wrong guess would shift every value. */
+static void
+reject_int96(const CopyInput *input, const ScanTask *task, const char *name)
+{
+	const FileSchema *file = file_schema_open(input->arena, input->store, task->path, task->size,
+											  "data file", NULL, false);
+
+	for (int i = 0; i < file->field_count; i++)
+	{
+		const ParquetField *leaf = file->fields[i];
+
+		while (leaf->shape == PARQUET_LIST)
+			leaf = leaf->children[0];
+		if (leaf->shape == PARQUET_PRIMITIVE && leaf->physical == PARQUET_INT96 &&
+			column_names_are_similar(name_to_lake(name), file->fields[i]->name))
+			ereport(ERROR,
+					errcode(ERRCODE_DATATYPE_MISMATCH),
+					errmsg("time zone of INT96 column \"%s\" is unknown", name),
+					errhint("If the values are in UTC, as Spark writes them, set TimeZone to UTC.  Otherwise use the type timestamp without time zone."));
+	}
+}
+
 void
 copy_parquet_begin(CopyParquet *rows)
 {
@@ -233,6 +273,11 @@ copy_parquet_begin(CopyParquet *rows)
 		bind_dataset(rows, own);
 		task = own->tasks;
 		MemoryContextSwitchTo(caller);
+	}
+	for (int i = 0; i < list_length(rows->parser->attnumlist); i++)
+	{
+		if (assumes_local_time(&rows->columns[i]))
+			reject_int96(input, task, rows->names[i]);
 	}
 	rows->bytes_read = input->store->counters.bytes_read;
 	task_reader_begin(rows->reader, task);
