@@ -229,6 +229,9 @@ SELECT outcome(format($$SET LOCAL TimeZone = %L; CREATE TABLE loaded (us %s); CO
   CREATE VIEW t AS SELECT extract(epoch FROM max(us)) FROM loaded$$, zone, type, here(path)))
 FROM (VALUES ('int96', 'Asia/Tokyo', 'timestamptz'), ('int96', 'Etc/UTC', 'timestamptz'),
              ('int96', 'Asia/Tokyo', 'timestamp'), ('local', 'Asia/Tokyo', 'timestamptz')) v (path, zone, type);
+CALL export('local_text', $$SELECT '01/02/2024' AS one, ARRAY['01/02/2024'] AS many, '[01/02/2024,)' AS span$$);
+SELECT outcome(format($$SET LOCAL TimeZone = 'Asia/Tokyo'; SET LOCAL DateStyle = 'ISO, DMY';
+  CREATE TABLE t (one timestamptz, many timestamptz[], span tstzrange); COPY t FROM %L (format parquet)$$, here('local_text')));
 
 -- An export among files that lack its property
 CALL export('infinite/a', $$SELECT NULL::date AS d$$);

@@ -47,6 +47,29 @@ struct CopyParquet
 	int64		bytes_read;		/* by the store, at the last batch */
 };
 
+/* Looks through arrays and domains. */
+static Oid
+scalar_type(Oid type)
+{
+	while (OidIsValid(get_base_element_type(type)))
+		type = get_base_element_type(type);
+	return getBaseType(type);
+}
+
+/* Are these dates or times in strings?  A converter would ignore TimeZone and DateStyle. */
+static bool
+is_time_as_text(const LakeType *stored, Oid type)
+{
+	while (stored->kind == LAKE_LIST)
+		stored = stored->fields[0].type;
+	type = scalar_type(type);
+	if (type_is_multirange(type))
+		type = get_multirange_range(type);
+	if (type_is_range(type))
+		type = get_range_subtype(type);
+	return stored->kind == LAKE_STRING && TypeCategory(type) == TYPCATEGORY_DATETIME;
+}
+
 /*
  * Converts a field directly to the column's type if possible, and otherwise
  * through the text of its default type.  is_exact rules out the latter,
@@ -65,8 +88,8 @@ choose_conversion(CopiedColumn *column, const LakeField *field, bool is_exact)
 		return;
 
 	/* Unannotated strings would turn into hexadecimal digits. */
-	if (!is_exact && declaration != NULL && !typemap_is_readable(field->type, type, typmod) &&
-		strncmp(declaration, "bytea", 5) != 0)
+	if (!is_exact && declaration != NULL && strncmp(declaration, "bytea", 5) != 0 &&
+		(!typemap_is_readable(field->type, type, typmod) || is_time_as_text(field->type, type)))
 	{
 		type = typemap_default_type(field->type, &typmod);
 		getTypeOutputInfo(type, &output, &is_varlena);
@@ -221,18 +244,14 @@ copy_parquet_create(CopyFromState parser, CopyInput *input, char *const *names, 
 	return rows;
 }
 
-/* Is a column's text read as timestamptz, in a time zone other than UTC? */
+/* Does a column's input function supply a time zone other than UTC? */
 static bool
 assumes_local_time(const CopiedColumn *column)
 {
-	Oid			type = column->attribute->atttypid;
+	Oid			type = scalar_type(column->attribute->atttypid);
 	long		offset;
 
-	if (!OidIsValid(column->output.fn_oid))
-		return false;
-	if (OidIsValid(get_base_element_type(type)))
-		type = get_base_element_type(type);
-	return getBaseType(type) == TIMESTAMPTZOID &&
+	return OidIsValid(column->output.fn_oid) && (type == TIMESTAMPTZOID || type == TIMETZOID) &&
 		!(pg_get_timezone_offset(session_timezone, &offset) && offset == 0);
 }
 
