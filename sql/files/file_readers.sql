@@ -232,6 +232,10 @@ FROM (VALUES ('int96', 'Asia/Tokyo', 'timestamptz'), ('int96', 'Etc/UTC', 'times
 CALL export('local_text', $$SELECT '01/02/2024' AS one, ARRAY['01/02/2024'] AS many, '[01/02/2024,)' AS span$$);
 SELECT outcome(format($$SET LOCAL TimeZone = 'Asia/Tokyo'; SET LOCAL DateStyle = 'ISO, DMY';
   CREATE TABLE t (one timestamptz, many timestamptz[], span tstzrange); COPY t FROM %L (format parquet)$$, here('local_text')));
+CREATE TYPE day_text AS (day text);
+CREATE TYPE day_date AS (day date);
+CALL export('nested_text', $$SELECT ROW('01/02/03')::day_text AS s$$);
+SELECT outcome(format('CREATE TABLE t (s day_date); COPY t FROM %L (format parquet)', here('nested_text')));
 
 -- An export among files that lack its property
 CALL export('infinite/a', $$SELECT NULL::date AS d$$);

@@ -12,6 +12,7 @@
 #include "utils/float.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/typcache.h"
 
 #include "data/read/column_map.h"
 #include "data/read/task_reader.h"
@@ -20,6 +21,7 @@
 #include "pg/csv_json/column_names.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
+#include "pg/relation/column_binding.h"
 #include "pg/util/compat_copy.h"
 #include "pg/util/runtime_pg.h"
 #include "plain_files/dataset.h"
@@ -60,7 +62,7 @@ scalar_type(Oid type)
 static bool
 is_time_as_text(const LakeType *stored, Oid type)
 {
-	while (stored->kind == LAKE_LIST)
+	if (stored->kind == LAKE_LIST)
 		stored = stored->fields[0].type;
 	type = scalar_type(type);
 	if (type_is_multirange(type))
@@ -68,6 +70,34 @@ is_time_as_text(const LakeType *stored, Oid type)
 	if (type_is_range(type))
 		type = get_range_subtype(type);
 	return stored->kind == LAKE_STRING && TypeCategory(type) == TYPCATEGORY_DATETIME;
+}
+
+/* Deeper in a value, only a converter could parse such strings.  Our exports never have them. */
+static void
+reject_nested_times(const LakeType *stored, Oid type, const char *name)
+{
+	TupleDesc	desc;
+
+	while (stored->kind == LAKE_LIST)
+		stored = stored->fields[0].type;
+	type = scalar_type(type);
+	if (stored->kind == LAKE_STRING &&
+		(type == DATEOID || type == TIMESTAMPOID || type == TIMESTAMPTZOID))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot convert the nested strings of \"%s\" to dates or timestamps", name),
+				errhint("Load them as text, and then cast them."));
+	if (!lake_type_is_nested(stored) || !type_is_rowtype(type))
+		return;
+	desc = lookup_rowtype_tupdesc_copy(type, -1);
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute attribute = TupleDescAttr(desc, i);
+		const LakeField *member = binding_find_member(stored, NameStr(attribute->attname));
+
+		if (!attribute->attisdropped && member != NULL)
+			reject_nested_times(member->type, attribute->atttypid, name);
+	}
 }
 
 /*
@@ -95,6 +125,8 @@ choose_conversion(CopiedColumn *column, const LakeField *field, bool is_exact)
 		getTypeOutputInfo(type, &output, &is_varlena);
 		fmgr_info(output, &column->output);
 	}
+	else if (lake_type_is_nested(field->type))
+		reject_nested_times(field->type, type, NameStr(column->attribute->attname));
 	column->converter = column_converter_create(CurrentMemoryContext, field->type, type, typmod,
 												NameStr(column->attribute->attname));
 
