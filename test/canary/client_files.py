@@ -242,6 +242,23 @@ def check_writes():
     check_denied("writing to another table", insert)
 
 
+def check_reused_location():
+    def move(table, location):
+        updates = [{"action": "set-location", "location": str(location)}]
+        return post(admin, f"tables/{table.name}", {"requirements": [], "updates": updates}).error
+
+    first, second = Table(admin), Table(admin)
+    location = pathlib.Path(WAREHOUSE, "reused")
+    check_equal("moving a table", move(first, location), None)
+    check("moving to the location of another table", move(second, location))
+    admin.run(f"DROP TABLE {first.name}")
+    check("moving to the location of a recoverable table", move(second, location))
+    shutil.rmtree(location)
+    check_equal("moving to a vacant location", move(second, location), None)
+    second.name_data(first.data)
+    check_denied("the files of the location's former table", f"TABLE {second.name}")
+
+
 def check_staged_link():
     schema = {"type": "struct", "schema-id": 0, "fields": [{"id": 1, "name": "v", "type": "string", "required": False}]}
     response = post(client, "tables", {"name": "staged", "schema": schema, "stage-create": True})
@@ -586,6 +603,7 @@ def main():
     check_event_trigger()
     check_namespace_memory()
     check_writes()
+    check_reused_location()
     check_staged_link()
     check_planted_alias()
     check_linked_properties()

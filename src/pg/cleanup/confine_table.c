@@ -339,6 +339,26 @@ resolve_paths(ObjectStore *store, List *paths)
 	return paths;
 }
 
+/*
+ * A table that moves into a vacant directory replaces its record, as a new table does.  Otherwise
+ * it would inherit the paths of a dropped table, which confinement_check_move() forbids.
+ */
+static void
+delete_record_if_vacant(const LakeRelation *relation, const char *directory)
+{
+	CleanupTable moved;
+
+	if (confinement_record(relation->server, directory) == NIL)
+		return;
+	moved = *cleanup_table_of(relation);
+	moved.directories = NIL;
+	cleanup_table_add(&moved, directory);
+	if (other_tables_find(&moved, OVERLAP_OWNERS) == NULL &&
+		format_list_metadata(relation->table->format, lake_current_arena(), relation->store,
+							 directory).count == 0)
+		delete_record(relation->server, directory);
+}
+
 void
 confine_widen(const LakeRelation *relation, const char *metadata_directory,
 			  List *(*choose) (const LakeRelation *relation, void *arg), void *arg)
@@ -363,6 +383,8 @@ confine_widen(const LakeRelation *relation, const char *metadata_directory,
 		store->limit = NULL;
 		store->confinement = NULL;
 		paths = list_concat(paths, resolve_paths(store, choose(relation, arg)));
+		if (metadata_directory != NULL)
+			delete_record_if_vacant(relation, metadata_directory);
 	}
 	PG_FINALLY();
 	{
