@@ -57,5 +57,8 @@ PGPORT=$port
 BENCH_LAKE=$CLUSTER_DIR/bench
 mkdir "$BENCH_LAKE"
 chmod 755 "$BENCH_LAKE"
-[[ ! " ${*:-remote} " =~ \ (remote|requests|export|imports|rest)\  ]] || servers_start minio
+stores=()
+[[ " ${*:-rest} " != *" rest "* ]] || stores+=(radosgw)
+[[ ! " ${*:-remote} " =~ \ (remote|requests|export|imports)\  ]] || stores+=(minio)
+servers_start "${stores[@]}"
 PYTHONPATH=test/remote:test/servers:test/interop:test/support "$ENGINES_PYTHON" test/bench/bench.py "$BENCH_DIR" "$BENCH_LAKE" "$@"

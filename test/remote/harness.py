@@ -58,8 +58,8 @@ def server_sql(name, options):
 
 
 def vending_server_sql(name, options):
-    """Only the owner has a user mapping.  The role is Ceph's, and MinIO ignores it."""
-    options = options | {"vend_role_arn": "arn:aws:iam:::role/lake"}
+    """The store is Ceph, and only the owner has a user mapping."""
+    options = options | {"endpoint": os.environ["RADOSGW_ENDPOINT"], "vend_role_arn": os.environ["S3_ROLE_ARN"]}
     return server_sql(name, options).replace("FOR PUBLIC", "FOR CURRENT_USER")
 
 

@@ -1,6 +1,6 @@
 """Follows doc/scale-out.md with a standby, Spark and Trino.
 
-Servers: minio engines
+Servers: radosgw engines
 """
 
 import os
@@ -33,7 +33,8 @@ class ScaleOut(unittest.TestCase):
     def setUpClass(cls):
         harness.use_private_cluster("shared_preload_libraries = lakefdw", tcp=True)
         cls.db = harness.Session()
-        server = harness.server_sql("lake", harness.server_options("hosted", "scale_out"))
+        options = harness.server_options("hosted", "scale_out") | {"endpoint": os.environ["RADOSGW_ENDPOINT"]}
+        server = harness.server_sql("lake", options)
         cls.db.run(server.replace("FOR PUBLIC", "FOR CURRENT_USER"))
         cls.db.run(example("CREATE TABLE orders", "install.md")[0])
 
@@ -52,13 +53,13 @@ class ScaleOut(unittest.TestCase):
         self.check(harness.Session(host=work).run, "SELECT pg_is_in_recovery")
 
     def test_engines(self):
-        self.db.run(example("CREATE ROLE")[0])
+        self.db.run(example("CREATE ROLE")[0].replace("123456789012", ""))
         require_passwords("etl")
         uri = self.enterContext(Gateway("--server=lake")).uri
 
         def settings(start):
             text = example(start)[0].replace("http://127.0.0.1:8181", uri)
-            return text.replace("https://s3.example.com", os.environ["S3_ENDPOINT"])
+            return text.replace("https://s3.example.com", os.environ["RADOSGW_ENDPOINT"])
 
         spark = s3_engines.start_spark()
         for line in settings("spark.sql.catalog").splitlines():

@@ -23,7 +23,7 @@ STS = r"POST /$"
 def setUpModule():
     global db, sts
     harness.use_private_cluster("shared_preload_libraries = lakefdw", tcp=True)
-    db, sts = harness.Session(), Proxy(os.environ["S3_ENDPOINT"])
+    db, sts = harness.Session(), Proxy(os.environ["RADOSGW_ENDPOINT"])
     options = harness.server_options("hosted", "vending") | {"sts_endpoint": sts.url}
     db.run(harness.vending_server_sql("lake", options))
     db.run("""CREATE ROLE reader LOGIN; CREATE ROLE writer LOGIN;
@@ -144,6 +144,13 @@ class Policies(unittest.TestCase):
             self.assertRefused("42501 permission denied for foreign table source", "writer", path)
         db.run("DROP TABLE source")
         self.assertRefused("42501 .* has been dropped", "writer", "tables/clone")
+
+    def test_policy_size(self):
+        create("link0")
+        for i in range(20):
+            db.run(f"SELECT lake.clone_table('link{i}', 'link{i + 1}')")
+        self.assertIn("config", request("postgres", "tables/link5"))
+        self.assertRefused("0A000 .* do not fit", "postgres", "tables/link20")
 
     def test_only_managed_tables(self):
         db.run("""CREATE FOREIGN TABLE mapped (id int) SERVER lake OPTIONS (create_if_missing 'true');

@@ -1,12 +1,14 @@
 """Engines that have only a password, and get their storage credentials from lakefdw-rest.
 
-Servers: minio engines
+Servers: radosgw minio engines
 """
 
 import re
 import sys
 import time
 import unittest
+
+import psycopg2
 
 import harness
 import rest_scenario
@@ -23,6 +25,15 @@ class Engines(unittest.TestCase):
         import rest_clients
         cls.clients = rest_clients
         cls.uri = cls.enterClassContext(rest_scenario.serve("lake"))
+
+    def test_minio_is_refused(self):
+        options = harness.server_options("hosted", "vending") | {"vend_role_arn": "arn:aws:iam:::role/lake"}
+        vending.db.run(harness.server_sql("minio", options))
+        self.addCleanup(vending.db.run, "DROP SERVER minio CASCADE")
+        vending.db.run("SET LOCAL lakefdw.default_server = minio; CREATE TABLE on_minio (id int) USING iceberg")
+        for path in "tables/on_minio", "tables/on_minio/credentials":
+            with self.assertRaisesRegex(psycopg2.NotSupportedError, "cannot vend credentials for MinIO"):
+                vending.request("postgres", path)
 
     def test_pyiceberg(self):
         rest_scenario.play_without_keys(self.clients.PyIceberg(self.uri), "pyiceberg", self.assertCountEqual)

@@ -141,6 +141,9 @@ start_radosgw()
 		PYTHONPATH=$prefix/usr/lib/python3/dist-packages
 	start_ceph_cluster "$lib"
 	publish_s3 radosgw "$port"
+	publish RADOSGW_ENDPOINT="$S3_ENDPOINT"
+	# Debian's Ceph rejects the trailing checksums that current AWS SDKs send by default.
+	publish AWS_REQUEST_CHECKSUM_CALCULATION=when_required
 	launch radosgw radosgw -d
 	await radosgw http "$S3_ENDPOINT"
 	await radosgw radosgw-admin user create --uid lake --display-name lake \

@@ -28,7 +28,7 @@ needs_only_debian()
 # start_servers_for FILE ...
 start_servers_for()
 {
-	local s3=minio server store='' others=()
+	local s3=minio server ceph='' store='' others=()
 
 	! needs_only_debian "$@" || s3=radosgw
 	for server in $(servers_of "$@"); do
@@ -41,12 +41,14 @@ start_servers_for()
 				;;
 			deltalake) . test/support/deltalake.sh || return 1 ;;
 			s3 | minio) store=$s3 ;;
+			radosgw) ceph=radosgw ;;
 			rest) store=$s3 others+=(rest) ;;
 			nessie) store=$s3 others+=(oauth2 nessie) ;;
 			*) others+=("$server") ;;
 		esac
 	done
-	servers_start $store "${others[@]}"
+	# The last store that starts defines S3_ENDPOINT.
+	servers_start $ceph $store "${others[@]}"
 }
 
 # run_remote_programs FILE ...: runs the C and Python tests among these.

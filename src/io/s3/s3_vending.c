@@ -14,6 +14,15 @@
 
 #define SESSION_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_=,.@-"
 
+/* See the parameter Policy of AssumeRole. */
+#define MAX_POLICY_LENGTH 2048
+
+/*
+ * MinIO's session tokens are JWTs whose claims begin with {"accessKey".  Unlike the Server header,
+ * that survives a reverse proxy.
+ */
+#define MINIO_TOKEN_MARK ".eyJhY2Nlc3NLZXki"
+
 /* A writer must not bypass the checks of a commit by replacing these. */
 static const char *const protected_files[] = {
 	"*.metadata.json", "*.metadata.json.gz", "*lakefdw-???????????????\?-*"
@@ -88,8 +97,9 @@ make_policy(LakeArena *arena, const char *role_arn, const S3Grant *grants, size_
 	LakeJson   *policy = json_new_object(arena);
 	const char *partition = "aws";
 	LakeJson   *statements;
+	const char *text;
 
-	/* MinIO would take an empty policy for no restriction. */
+	/* A store might take an empty policy for no restriction. */
 	if (count == 0)
 		lake_throw(LAKE_ERROR_INVALID, "a session policy must name a directory");
 	if (strncmp(role_arn, "arn:aws-", strlen("arn:aws-")) == 0)
@@ -101,7 +111,12 @@ make_policy(LakeArena *arena, const char *role_arn, const S3Grant *grants, size_
 	statements = json_add_array(policy, "Statement");
 	for (size_t i = 0; i < count; i++)
 		add_grant(arena, statements, partition, &grants[i]);
-	return json_text(policy);
+	text = json_text(policy);
+	if (strlen(text) > MAX_POLICY_LENGTH)
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "cannot vend credentials, because the table's directories do not fit in a session policy of %d bytes",
+				   MAX_POLICY_LENGTH);
+	return text;
 }
 
 /* ---- the credentials ---- */
@@ -130,6 +145,13 @@ fetch_keys(LakeArena *arena, const void *arg)
 	const VendRequest *request = arg;
 	AwsCredentials keys = sts_assume_role(arena, &request->sts, &request->role, request->source);
 
+	/*
+	 * MinIO lets a writer list the whole bucket.  Most releases also let a
+	 * client shed the policy (GHSA-jjjj-jwhf-8rgr), and we cannot tell which.
+	 */
+	if (strstr(keys.session_token, MINIO_TOKEN_MARK) != NULL)
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "cannot vend credentials for MinIO, because clients can escape its session policies; drop the option vend_role_arn and give them their own keys");
 	return (Credential) {keys.access_key_id, keys.secret_access_key, keys.session_token,
 						 (lake_now_ms() + keys.expires_ms) / 2, keys.expires_ms};
 }
@@ -149,7 +171,7 @@ get_keys(LakeArena *arena, const Properties *properties, StsRole role)
 	provider = aws_credentials_create(arena, properties, "s3.", &request.sts.http);
 	request.source = aws_credentials_get(provider, arena);
 
-	/* MinIO and Ceph serve STS at their S3 endpoint. */
+	/* Compatible stores serve STS at their S3 endpoint. */
 	if (request.sts.endpoint == NULL)
 		request.sts.endpoint = properties_get(properties, "s3.endpoint");
 	identity = lake_printf(arena, "%s\n%s\n%s\n%s\n%s", aws_credentials_identity(provider),

@@ -21,8 +21,9 @@ typedef struct S3Grant
  * directories.  It can neither delete files, nor replace metadata files or those that we write.
  * properties configure our own access, and user identifies the client in the store's audit log.
  *
- * Credentials are reused for half of their life.  Throws UNSUPPORTED for a directory that a policy
- * cannot name, and the errors of sts_assume_role().  See the IAM User Guide, "Session policies".
+ * Credentials are reused for half of their life.  Throws UNSUPPORTED for directories that a policy
+ * cannot name or a store that would not enforce it, and the errors of sts_assume_role().
+ * See the IAM User Guide, "Session policies".
  */
 extern Properties *s3_vend(LakeArena *arena, const Properties *properties, const char *user,
 						   const S3Grant *grants, size_t count);
