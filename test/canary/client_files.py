@@ -248,11 +248,12 @@ def check_reused_location():
         return post(admin, f"tables/{table.name}", {"requirements": [], "updates": updates}).error
 
     first, second = Table(admin), Table(admin)
-    location = pathlib.Path(WAREHOUSE, "reused")
+    location = pathlib.Path(WAREHOUSE, "vacated")
+    check("moving to the directory of another table", "overlaps" in str(move(first, second.root)))
     check_equal("moving a table", move(first, location), None)
-    check("moving to the location of another table", move(second, location))
+    check("moving to the location of a moved table", "overlaps" in str(move(second, location)))
     admin.run(f"DROP TABLE {first.name}")
-    check("moving to the location of a recoverable table", move(second, location))
+    check("moving to the location of a recoverable table", "overlaps" in str(move(second, location)))
     shutil.rmtree(location)
     check_equal("moving to a vacant location", move(second, location), None)
     second.name_data(first.data)

@@ -346,14 +346,7 @@ resolve_paths(ObjectStore *store, List *paths)
 static void
 delete_record_if_vacant(const LakeRelation *relation, const char *directory)
 {
-	CleanupTable moved;
-
-	if (confinement_record(relation->server, directory) == NIL)
-		return;
-	moved = *cleanup_table_of(relation);
-	moved.directories = NIL;
-	cleanup_table_add(&moved, directory);
-	if (other_tables_find(&moved, OVERLAP_OWNERS) == NULL &&
+	if (confinement_record(relation->server, directory) != NIL &&
 		format_list_metadata(relation->table->format, lake_current_arena(), relation->store,
 							 directory).count == 0)
 		delete_record(relation->server, directory);

@@ -34,7 +34,8 @@ extern void confine_client_table(const LakeRelation *relation);
 /*
  * Calls choose(relation, arg) with the confinement of relation->store lifted, and lets the table
  * use the ConfinedPaths that it returns.  metadata_directory is where the metadata is about to
- * move, or NULL.  For a user without the privileges of the server's owner, this only calls choose.
+ * move, or NULL; choose must check that no other table owns it.  For a user without the privileges
+ * of the server's owner, this only calls choose.
  * Raises 22023 if a path has a symbolic link that a table's writer could have made.
  */
 extern void confine_widen(const LakeRelation *relation, const char *metadata_directory,

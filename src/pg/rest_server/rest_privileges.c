@@ -16,6 +16,8 @@
 #include "iceberg/update/column_properties.h"
 #include "pg/catalog/confinement.h"
 #include "pg/cleanup/confine_table.h"
+#include "pg/cleanup/ownership.h"
+#include "pg/cleanup/placement.h"
 #include "pg/config/selector.h"
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/change_table.h"
@@ -153,11 +155,23 @@ authorize_snapshot(Oid relid, LakeJson *snapshot)
 		selector_check_setting(relid, "lakefdw.wap_id", json_get_string(summary, "wap.id"));
 }
 
-/* confine_widen callback; arg is the table's new location, whose placement is checked later. */
+/* confine_widen callback: checks the table's new location, arg, like that of a new table. */
 static List *
 new_directory(const LakeRelation *relation, void *arg)
 {
-	return lappend_copy(NIL, (ConfinedPath) {arg, PATH_WRITE});
+	const char *location = arg;
+	CleanupTable moved = *cleanup_table_of(relation);
+	char	   *path = cleanup_table_path(&moved, location);
+
+	if (cleanup_table_find(&moved, path) == NULL)
+	{
+		moved.directories = list_make1(path);
+		moved.metadata_directory = location_join(lake_current_arena(), location, "metadata");
+		ownership_lock(OWNERSHIP_PLACE);
+		placement_check_new(&moved, location, GetUserId());
+		confine_revoke(relation->server, path);
+	}
+	return lappend_copy(NIL, (ConfinedPath) {location, PATH_WRITE});
 }
 
 static void
