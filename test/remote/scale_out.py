@@ -53,7 +53,7 @@ class ScaleOut(unittest.TestCase):
         self.check(harness.Session(host=work).run, "SELECT pg_is_in_recovery")
 
     def test_engines(self):
-        self.db.run(example("CREATE ROLE")[0].replace("123456789012", ""))
+        self.db.run(example("CREATE ROLE")[0].replace("arn:aws:iam::123456789012:role/lake", os.environ["S3_ROLE_ARN"]))
         require_passwords("etl")
         uri = self.enterContext(Gateway("--server=lake")).uri
 

@@ -22,7 +22,7 @@ typedef struct S3Grant
  * properties configure our own access, and user identifies the client in the store's audit log.
  *
  * Credentials are reused for half of their life.  Throws UNSUPPORTED for directories that a policy
- * cannot name or a store that would not enforce it, and the errors of sts_assume_role().
+ * cannot name and for MinIO, and the errors of sts_assume_role().
  * See the IAM User Guide, "Session policies".
  */
 extern Properties *s3_vend(LakeArena *arena, const Properties *properties, const char *user,
