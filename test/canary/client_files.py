@@ -255,7 +255,13 @@ def check_reused_location():
     admin.run(f"DROP TABLE {first.name}")
     check("moving to the location of a recoverable table", "overlaps" in str(move(second, location)))
     shutil.rmtree(location)
+    location.mkdir()
+    (location / "notes").write_text("unrelated")
+    check("moving to a directory with other files", "not empty" in str(move(second, location)))
+    shutil.rmtree(location)
     check_equal("moving to a vacant location", move(second, location), None)
+    check("a table owns its new location", str(location) in admin.column(
+        "SELECT directory FROM lake.table_directories WHERE table_name = %s AND kind = 'owned'", second.name))
     second.name_data(first.data)
     check_denied("the files of the location's former table", f"TABLE {second.name}")
 

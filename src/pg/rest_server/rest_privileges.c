@@ -155,21 +155,24 @@ authorize_snapshot(Oid relid, LakeJson *snapshot)
 		selector_check_setting(relid, "lakefdw.wap_id", json_get_string(summary, "wap.id"));
 }
 
-/* confine_widen callback: checks the table's new location, arg, like that of a new table. */
+/* confine_widen callback: checks and records the location in arg, as for a new table. */
 static List *
 new_directory(const LakeRelation *relation, void *arg)
 {
 	const char *location = arg;
-	CleanupTable moved = *cleanup_table_of(relation);
-	char	   *path = cleanup_table_path(&moved, location);
+	CleanupTable *table = cleanup_table_of(relation);
+	CleanupTable moved = *table;
+	char	   *path = cleanup_table_path(table, location);
 
-	if (cleanup_table_find(&moved, path) == NULL)
+	if (cleanup_table_find(table, path) == NULL)
 	{
 		moved.directories = list_make1(path);
 		moved.metadata_directory = location_join(lake_current_arena(), location, "metadata");
 		ownership_lock(OWNERSHIP_PLACE);
 		placement_check_new(&moved, location, GetUserId());
+		placement_check_empty(&moved, table);
 		confine_revoke(relation->server, path);
+		directories_add_path(table, path, DIRECTORY_OWNED);
 	}
 	return lappend_copy(NIL, (ConfinedPath) {location, PATH_WRITE});
 }
@@ -178,6 +181,7 @@ static void
 authorize_location(const LakeRelation *relation, const char *location)
 {
 	access_check_directory(relation->server, relation->store, "option", "location");
+	directories_ensure(cleanup_table_of(relation));
 	confine_widen(relation, location_join(lake_current_arena(), location, "metadata"),
 				  new_directory, unconstify(char *, location));
 }
