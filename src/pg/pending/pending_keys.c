@@ -192,33 +192,60 @@ committed_keys(const PendingTable *table, const LakeRelation *version, UniqueKey
 	return found;
 }
 
-void
-pending_keys_check_free(PendingTable *table, UniqueKeys *keys)
+/* Implements pending_keys_find_taken().  If there is such a key, *head is the version with it. */
+static const LakeValue *
+find_taken(PendingTable *table, UniqueKeys *keys, const LakeTable **head)
 {
 	const LakeRelation *base = pending_base(table);
 	TableHandle handle = lake_relation_handle(base);
 	const LakeRelation *latest;
 	UniqueKeys *taken;
+	UniqueKeys *deleted;
 
 	if (key_set_count(keys->encoded) == 0 || table->extent.is_truncated ||
 		!catalog_refresh(base->catalog, lake_current_arena(),
 						 options_ident(table->relation->options), &handle) ||
 		strcmp(handle.location, base->table->metadata_location) == 0)
-		return;
+		return NULL;
 	latest = pending_relation_at(base, handle);
+	*head = latest->table;
 	pending_check_table(table, latest->table, true);
 	/* Nobody else can add rows to a branch that we have yet to create. */
 	if (strcmp(table->branch, "main") != 0 &&
 		table_find_ref(lake_current_arena(), latest->table, table->branch) == NULL)
-		return;
+		return NULL;
 	taken = committed_keys(table, latest, keys);
 
 	/*
 	 * The keys that the base has too are free because we have deleted their
 	 * rows.
 	 */
-	if (key_set_count(committed_keys(table, base, taken)->encoded) < key_set_count(taken->encoded))
-		throw_added_key(table, latest->table);
+	deleted = committed_keys(table, base, taken);
+	for (uint32 i = 0; i < key_set_count(taken->encoded); i++)
+	{
+		const LakeValue *key = &taken->values.items[(size_t) i * keys->key.count];
+
+		if (unique_keys_find(deleted, key) == KEY_SET_NONE)
+			return key;
+	}
+	return NULL;
+}
+
+const LakeValue *
+pending_keys_find_taken(PendingTable *table, UniqueKeys *keys)
+{
+	const LakeTable *head;
+
+	return find_taken(table, keys, &head);
+}
+
+void
+pending_keys_check_free(PendingTable *table, UniqueKeys *keys)
+{
+	const LakeTable *head = NULL;
+
+	if (find_taken(table, keys, &head) != NULL)
+		throw_added_key(table, head);
 }
 
 /* ---- the commit ---- */

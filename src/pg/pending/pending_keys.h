@@ -42,9 +42,12 @@ extern void pending_own_sources(RowSources *sources, PendingTable *table, const 
 								PendingPosition position, bool is_after);
 
 /*
- * Raises 40001 if another transaction has added one of the keys since the log's base.  The keys
- * must have no row in the log's view.  Allocates in the current memory context.
+ * Returns one of the keys that another transaction has added since the log's base, or NULL.  The
+ * keys must have no committed row in the log's view.  Allocates in the current memory context.
  */
+extern const LakeValue *pending_keys_find_taken(PendingTable *table, UniqueKeys *keys);
+
+/* Raises 40001 if there is such a key. */
 extern void pending_keys_check_free(PendingTable *table, UniqueKeys *keys);
 
 /* Returns the head of a branch, or that of main if it has yet to be created.  NULL if empty. */

@@ -78,6 +78,8 @@ step s2_off { SET lakefdw.write_lock = off; }
 step s2_others { INSERT INTO t SELECT generate_series(10, 2000, 2) ON CONFLICT (id) DO UPDATE SET n = 0; }
 step s2_range { UPDATE t SET n = n + 1 WHERE id <= 2; }
 step s2_read { SELECT count(*) FROM t; }
+step s2_rekey { UPDATE t SET id = 4 WHERE id = 2; }
+step s2_rekey_upsert { INSERT INTO t VALUES (2, 0) ON CONFLICT (id) DO UPDATE SET id = 4; }
 step s2_rr { BEGIN ISOLATION LEVEL REPEATABLE READ; }
 step s2_share { SELECT n FROM t WHERE id = 1 FOR SHARE; }
 step s2_show { SELECT string_agg(id || ':' || n, ' ' ORDER BY id) AS rows, count(*) FROM t; }
@@ -162,6 +164,12 @@ permutation s1_begin s2_begin s1_ins4 s2_ins4 s1_commit s2_commit s2_show
 # The same, if the first insert is rolled back
 permutation s1_heap s2_heap s1_begin s1_ins4 s2_ins4 s1_abort s2_show
 permutation s1_begin s1_ins4 s2_ins4 s1_abort s2_show
+
+# An update to that key fails at once, and not at COMMIT
+permutation s1_heap s2_heap s1_begin s2_begin s1_ins4 s2_rekey s1_commit s2_commit s2_show
+permutation s1_begin s2_begin s1_ins4 s2_rekey s1_commit s2_commit s2_show
+permutation s1_heap s2_heap s1_begin s2_begin s1_ins4 s2_rekey_upsert s1_commit s2_commit s2_show
+permutation s1_begin s2_begin s1_ins4 s2_rekey_upsert s1_commit s2_commit s2_show
 
 # A key that is being deleted
 permutation s1_heap s2_heap s1_begin s2_begin s1_delete s2_ins1 s1_commit s2_commit s2_show

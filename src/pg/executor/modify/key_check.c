@@ -79,6 +79,14 @@ key_check_finish(const KeyCheck *check)
 		pending_committed_sources(&old, view, version, search.filter);
 		pending_own_sources(&old, table, view, start, false);
 		duplicate = duplicate_search_finish(&search, &old);
+
+		/*
+		 * An UPDATE keeps its version, although it may have waited for a
+		 * key's writer.  Our next statement would see both rows.
+		 */
+		if (duplicate == NULL && table->users.active_deletes > 0 && search.list != NULL &&
+			!IsolationUsesXactSnapshot() && row_lock_applies(check->key->relation))
+			duplicate = pending_keys_find_taken(table, search.list);
 		if (duplicate != NULL)
 			primary_key_throw(check->key, duplicate, false, NULL);
 		pending_keys_note(table, check->key, version, search.filter, false);
