@@ -278,6 +278,19 @@ def check_wrong_row_ids(duckdb):
                 [(1, "a"), (2, "bad"), (3, "later")])
 
 
+def check_old_snapshot(client):
+    """PyIceberg must not delete the metadata files that its commits drop from the log."""
+    rest_scenario.run("""CREATE TABLE turns.held (id int, n int) USING iceberg
+                         WITH ("write.metadata.previous-versions-max" = 1)""", ROLE)
+    with contextlib.closing(psycopg2.connect(user="postgres")) as connection:
+        cursor = connection.cursor()
+        cursor.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1")
+        for id in range(2):
+            client.insert("turns.held", id)
+        cursor.execute("TABLE turns.held")
+        check_equal("a snapshot from before PyIceberg's commits", cursor.fetchall(), [])
+
+
 def check_turns(spark):
     """Nobody retries, although the maintenance worker runs.  That needs a cluster of its own."""
     with contextlib.ExitStack() as stack:
@@ -297,6 +310,7 @@ def check_turns(spark):
             take_turns(version, duckdb, PyIceberg(uri).catalog, spark)
         check_duckdb_mistakes(duckdb)
         check_wrong_row_ids(duckdb)
+        check_old_snapshot(PyIceberg(uri))
 
 
 def check_clones(uri, spark):

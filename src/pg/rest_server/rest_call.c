@@ -18,6 +18,7 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "base/json_splice.h"
 #include "base/json_writer.h"
 #include "base/text.h"
 #include "io/http/url.h"
@@ -31,6 +32,7 @@
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "table/cleanup.h"
 
 #define LEVEL_SEPARATOR '\x1f'
 
@@ -289,10 +291,9 @@ rest_author(void)
 	return name_to_lake(GetUserNameFromId(GetSessionUserId(), false));
 }
 
-const char *
-rest_table_result(const LakeTable *table, LakeJson *members)
+static const char *
+format_result(const LakeTable *table, LakeBytes metadata, LakeJson *members)
 {
-	LakeBytes	metadata = table->format->metadata_text(lake_current_arena(), table);
 	StringInfo	json = makeStringInfo();
 
 	appendStringInfoChar(json, '{');
@@ -309,4 +310,32 @@ rest_table_result(const LakeTable *table, LakeJson *members)
 	else
 		appendStringInfoChar(json, '}');
 	return json->data;
+}
+
+const char *
+rest_table_result(const LakeTable *table, LakeJson *members)
+{
+	return format_result(table, table->format->metadata_text(lake_current_arena(), table), members);
+}
+
+/*
+ * If the response to its commit enables the deletion of old metadata files, PyIceberg deletes
+ * them itself, while transactions and backups still need them.  We have already queued them.
+ */
+const char *
+rest_commit_result(const LakeTable *table)
+{
+	LakeArena  *arena = lake_current_arena();
+	LakeBytes	text = table->format->metadata_text(arena, table);
+
+	if (table->format->cleanup->deletes_old_metadata(table))
+	{
+		SplicedObject *metadata = splice_open(arena, text);
+		SplicedObject *properties = splice_open(arena, splice_get(metadata, "properties"));
+
+		splice_remove(properties, "write.metadata.delete-after-commit.enabled");
+		splice_set_text(metadata, "properties", splice_text(arena, properties));
+		text = splice_text(arena, metadata);
+	}
+	return format_result(table, text, NULL);
 }

@@ -84,9 +84,12 @@ extern bool rest_may_write(Oid relid);
 extern const char *rest_author(void);
 
 /*
- * Returns a LoadTableResult, which is also a CommitTableResponse.  The metadata_location of a
- * staged table is empty.  members is NULL, or a nonempty object whose members are included.
+ * Returns a LoadTableResult.  The metadata_location of a staged table is empty.
+ * members is NULL, or a nonempty object whose members are included.
  */
 extern const char *rest_table_result(const LakeTable *table, LakeJson *members);
+
+/* Returns a CommitTableResponse, which never tells the client to delete old metadata files. */
+extern const char *rest_commit_result(const LakeTable *table);
 
 #endif							/* LAKE_REST_CALL_H */

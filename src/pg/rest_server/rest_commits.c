@@ -681,7 +681,7 @@ rest_update_table(const RestRequest *request)
 	const LakeTable *table = apply_once(request, list_make1(&commit));
 
 	if (table != NULL)
-		return rest_table_result(table, NULL);
+		return rest_commit_result(table);
 
 	/* The response needs the same privileges as loading the table. */
 	if (!ConditionalLockRelationOid(commit.relid, AccessShareLock) ||
@@ -689,7 +689,7 @@ rest_update_table(const RestRequest *request)
 		ACLCHECK_OK)
 		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
 				   "the snapshot has been committed, but the table cannot be loaded");
-	return rest_table_result(rest_open_table(commit.relid)->table, NULL);
+	return rest_commit_result(rest_open_table(commit.relid)->table);
 }
 
 const char *
