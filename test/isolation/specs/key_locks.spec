@@ -79,6 +79,7 @@ step s2_others { INSERT INTO t SELECT generate_series(10, 2000, 2) ON CONFLICT (
 step s2_range { UPDATE t SET n = n + 1 WHERE id <= 2; }
 step s2_read { SELECT count(*) FROM t; }
 step s2_rekey { UPDATE t SET id = 4 WHERE id = 2; }
+step s2_rekey1 { UPDATE t SET id = 1 WHERE id = 2; }
 step s2_rekey_upsert { INSERT INTO t VALUES (2, 0) ON CONFLICT (id) DO UPDATE SET id = 4; }
 step s2_rr { BEGIN ISOLATION LEVEL REPEATABLE READ; }
 step s2_share { SELECT n FROM t WHERE id = 1 FOR SHARE; }
@@ -237,6 +238,9 @@ permutation s1_heap s2_heap s1_begin s2_begin s1_up1 s2_up2 s1_up2(s2_up1) s2_up
 permutation s1_begin s2_begin s1_up1 s2_up2 s1_up2(s2_up1) s2_up1(*) s2_commit s1_commit s2_show
 
 # The remaining cases have no counterpart in a heap table.
+
+# An update to a key that is being deleted can be retried
+permutation s1_begin s1_delete s2_rekey1 s1_commit s2_rekey1 s2_show
 
 # NOWAIT
 permutation s1_begin s1_up1 s2_nowait s1_commit s2_show

@@ -18,6 +18,7 @@
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_keys.h"
 #include "pg/pending/pending_log.h"
+#include "pg/transaction/lock.h"
 #include "pg/transaction/row_lock.h"
 
 struct KeyCheck
@@ -41,6 +42,23 @@ key_check_begin(const LakeRelation *relation, PendingTable *table)
 	check->start = (PendingPosition) {table->extent.files, table->extent.rows};
 	check->earlier_spills = table->spill.earlier_count;
 	return check;
+}
+
+/*
+ * An UPDATE keeps its version, although it may have waited for a transaction that has added or
+ * deleted one of its new keys.  Given the duplicate in that version or NULL, returns the one to
+ * report.  Raises 40001 if a duplicate may be gone, since applications do not retry 23505.
+ */
+static const LakeValue *
+recheck_after_wait(const KeyCheck *check, const DuplicateSearch *search, const LakeValue *duplicate)
+{
+	if (search->list == NULL || IsolationUsesXactSnapshot() ||
+		!row_lock_applies(check->key->relation))
+		return duplicate;
+	if (duplicate == NULL)
+		return pending_keys_find_taken(check->table, search->list);
+	lock_check_rows(check->table->relation, search->filter);
+	return duplicate;
 }
 
 void
@@ -79,14 +97,8 @@ key_check_finish(const KeyCheck *check)
 		pending_committed_sources(&old, view, version, search.filter);
 		pending_own_sources(&old, table, view, start, false);
 		duplicate = duplicate_search_finish(&search, &old);
-
-		/*
-		 * An UPDATE keeps its version, although it may have waited for a
-		 * key's writer.  Our next statement would see both rows.
-		 */
-		if (duplicate == NULL && table->users.active_deletes > 0 && search.list != NULL &&
-			!IsolationUsesXactSnapshot() && row_lock_applies(check->key->relation))
-			duplicate = pending_keys_find_taken(table, search.list);
+		if (table->users.active_deletes > 0)
+			duplicate = recheck_after_wait(check, &search, duplicate);
 		if (duplicate != NULL)
 			primary_key_throw(check->key, duplicate, false, NULL);
 		pending_keys_note(table, check->key, version, search.filter, false);
