@@ -12,6 +12,7 @@
 #include "access/sysattr.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
+#include "executor/instrument.h"
 #include "nodes/extensible.h"
 #include "nodes/makefuncs.h"
 #include "nodes/supportnodes.h"

@@ -3,6 +3,8 @@
  */
 #include "postgres.h"
 
+#include "executor/instrument.h"
+
 #include "pg/util/runtime_pg.h"
 #include "pg/vector/expr/batch_attempt.h"
 #include "pg/vector/expr/projection.h"
