@@ -604,7 +604,7 @@ def main():
         create_tables()
         subprocess.run(("chmod", "-R", "a+rX", LAKE), check=True)
         set_up(server)
-    # A whole run takes an hour, so one part that fails must not cost the figures of the others.
+    # A whole run takes hours, so one part that fails must not cost the figures of the others.
     failed = []
     for part in PARTS:
         print("---- %s, at %s" % (part, time.strftime("%X")), flush=True)

@@ -72,9 +72,9 @@ def bench_merge(server, clone):
 
 
 def bench_files(server):
-    clone_sql, drop = "SELECT lake.clone_table('many_files', 'many_clone')", "DROP TABLE many_clone"
-    create_sql = "CREATE TABLE many_clone (LIKE many_files) USING iceberg"
-    scale.create_large(server, "many_files")
+    clone_sql, drop = "SELECT lake.clone_table('cloned_files', 'many_clone')", "DROP TABLE many_clone"
+    create_sql = "CREATE TABLE many_clone (LIKE cloned_files) USING iceberg"
+    scale.create_large(server, "cloned_files")
 
     # The old connection has cached the metadata from before the files were added.
     server = Server()
@@ -89,10 +89,10 @@ def bench_files(server):
 
     # A manifest that the clone has rewritten is checked against the source's, once in a session.
     lookup = "SELECT * FROM %s WHERE day = -1"
-    for table in "many_clone", "many_files":
+    for table in "many_clone", "cloned_files":
         server.run(f"DELETE FROM {table} WHERE day = 1")
     clone, source = medians(lambda: Server().run(lookup % "many_clone")[0],
-                            lambda: Server().run(lookup % "many_files")[0])
+                            lambda: Server().run(lookup % "cloned_files")[0])
     show("first lookup after a DELETE on a clone", clone, "source", source, "none")
 
 
