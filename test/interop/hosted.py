@@ -9,15 +9,18 @@ every snapshot, timestamp, branch and tag must match what Spark reads with
 VERSION AS OF and TIMESTAMP AS OF.
 """
 
+import contextlib
 import datetime as dt
 import json
 import os
 import random
 import sys
 
+import pyarrow as pa
+
 import engines
 from engines import run
-from checks import check, finish, literal, psql
+from checks import check, check_equal, finish, literal, psql
 from rows import canonical, our_rows, same, spark_rows
 
 WAREHOUSE, JAR, JDBC = sys.argv[1:4]
@@ -200,8 +203,6 @@ def compare_versions(history):
 
 
 def compare_pyiceberg(catalog):
-    import pyarrow as pa
-
     catalog.create_namespace_if_not_exists("py")
     table = catalog.create_table("py.notes", pa.schema(
         [("id", pa.int64()), ("body", pa.string())]))
@@ -250,6 +251,24 @@ def compare_register(spark):
          spark_rows(spark, "SELECT * FROM db.again"), err)
 
 
+def check_old_metadata(name, append):
+    """An engine leaves the old metadata files of our tables for us to delete."""
+    run(f"CREATE TABLE db.{name} (id bigint) USING iceberg;")
+    with contextlib.closing(engines.connect()) as connection:
+        connection.set_session(isolation_level="REPEATABLE READ")
+        cursor = connection.cursor()
+        cursor.execute("SELECT 1")
+        for _ in range(12):
+            append("db." + name)
+        cursor.execute(f"TABLE db.{name}")
+        check_equal(name + ": a snapshot from before the commits", cursor.fetchall(), [])
+    run(f"INSERT INTO db.{name} VALUES (0);")
+    check_equal(name + ": our commit shortens the log and queues the rest", run(f"""
+        SELECT count(*) FROM lake.metadata_log_entries('db.{name}');
+        SELECT count(*) FROM lake.deletion_queue WHERE path LIKE '%/{name}%.json';""").split(),
+                ["11", "3"])
+
+
 def main():
     engines.set_up(WAREHOUSE)
     run("CREATE SCHEMA db;")
@@ -263,9 +282,13 @@ def main():
     for history in histories:
         commit_and_read(history)
         compare_versions(history)
-    compare_pyiceberg(engines.pyiceberg_catalog(WAREHOUSE))
+    catalog = engines.pyiceberg_catalog(WAREHOUSE)
+    compare_pyiceberg(catalog)
     compare_listing(spark)
     compare_register(spark)
+    check_old_metadata("by_spark", lambda table: spark.run(f"INSERT INTO {table} VALUES (1)"))
+    check_old_metadata("by_python",
+                       lambda table: catalog.load_table(table).append(pa.table({"id": [1]})))
     spark.session.stop()
     finish()
 

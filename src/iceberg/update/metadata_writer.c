@@ -30,6 +30,9 @@
 /* Default of write.metadata.previous-versions-max. */
 #define PREVIOUS_VERSIONS	100
 
+/* See HOSTED_VERSIONS_PROPERTY. */
+#define HOSTED_VERSIONS		10
+
 /*
  * From this many bytes of text, or about 300 snapshots, they would be nearly all that a
  * small commit writes.  Smaller files stay easy to inspect.
@@ -280,11 +283,14 @@ static const char versions_key[] = "write.metadata.previous-versions-max";
 static size_t
 previous_versions_max(const char *text)
 {
+	static const KeyValue hosted = HOSTED_VERSIONS_PROPERTY;
 	char	   *end;
 	long long	count;
 
 	if (text == NULL)
 		return PREVIOUS_VERSIONS;
+	if (strcmp(text, hosted.value) == 0)
+		return HOSTED_VERSIONS;
 	count = strtoll(text, &end, 10);
 	if (*text == '\0' || *end != '\0')
 		lake_throw(LAKE_ERROR_INVALID,

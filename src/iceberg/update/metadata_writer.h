@@ -21,6 +21,13 @@ extern LakeBytes metadata_apply(LakeArena *arena, const LakeTable *base,
 extern EncodedMetadata metadata_encode(LakeArena *arena, const LakeTable *base,
 									   const TableUpdates *updates, bool may_compress);
 
+/*
+ * The value of write.metadata.previous-versions-max that leaves trimming the metadata log to us.
+ * Our commits keep 10 versions, and those of other engines can add 10,000 before they drop any.
+ * An engine deletes the files that it drops, even if a transaction or a backup still needs them.
+ */
+#define HOSTED_VERSIONS_PROPERTY {"write.metadata.previous-versions-max", "10010"}
+
 /* Implements CleanupOps.log_limit. */
 extern size_t metadata_log_limit(LakeArena *arena, const LakeTable *base,
 								 const TableUpdates *updates);

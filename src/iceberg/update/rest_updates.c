@@ -17,6 +17,7 @@
 #include "iceberg/metadata/empty_period.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/snapshot.h"
+#include "iceberg/update/metadata_writer.h"
 #include "iceberg/update/property_rules.h"
 #include "iceberg/update/rest_definition.h"
 #include "iceberg/update/rest_request.h"
@@ -748,6 +749,8 @@ rest_updates_find(LakeJson *request, const char *list, const char *key, const ch
 const TableUpdates *
 rest_updates_for_create(LakeArena *arena, LakeJson *request, const char *location, const char *uuid)
 {
+	static const KeyValue versions = HOSTED_VERSIONS_PROPERTY;
+	TableCreation defaults = {.property_count = 1, .properties = &versions};
 	LakeJson   *properties = json_find(request, "properties");
 	const char *text = properties == NULL ? NULL : json_find_string(properties, "format-version");
 	int64_t		version = DEFAULT_FORMAT_VERSION;
@@ -760,8 +763,8 @@ rest_updates_for_create(LakeArena *arena, LakeJson *request, const char *locatio
 	assign_uuid(&parser, uuid);
 	set_location(&parser, location);
 	rest_definition_initialize(parser.definition, request, parser.format_version);
-	creation_add_properties(parser.updates,
-							&(TableCreation) {.format_version = parser.format_version});
+	defaults.format_version = parser.format_version;
+	creation_add_properties(parser.updates, &defaults);
 	set_properties(&parser, properties);
 	finish(&parser);
 	return parser.updates;

@@ -12,6 +12,7 @@
 #include "catalogs/file_catalog.h"
 #include "catalogs/metadata_file.h"
 #include "iceberg/iceberg_format.h"
+#include "iceberg/update/metadata_writer.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/confinement.h"
 #include "pg/catalog/hosted_catalog.h"
@@ -280,11 +281,13 @@ static const CatalogOps hosted_ops = {
 Catalog *
 hosted_catalog_create(const LakeServerOptions *server, ObjectStore *store)
 {
+	static const KeyValue table_defaults[] = {HOSTED_VERSIONS_PROPERTY, {NULL}};
 	HostedCatalog *catalog = palloc0(sizeof *catalog);
 
 	catalog->base.ops = &hosted_ops;
 	catalog->base.store = store;
 	catalog->base.format = &iceberg_format;
+	catalog->base.table_defaults = table_defaults;
 	catalog->base.description = psprintf("catalog \"%s\" of schema \"%s\"",
 										 server->catalog_name,
 										 server->catalog_schema);

@@ -20,6 +20,8 @@
 #include "access/xact.h"
 #include "utils/resowner.h"
 
+#include "base/bytes_map.h"
+#include "base/text.h"
 #include "io/location.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/config/option.h"
@@ -61,22 +63,21 @@ is_own_version(const LakeRelation *relation, const char *location)
 		!metadata_name_is_other_instance(name, writer_id);
 }
 
-/* Finds a file among the table's last "limit" queued versions that are not redundant. */
-static const QueuedFile *
-find_retained(const char *table_uuid, const char *location, size_t limit)
+/* Maps the names of the table's last "limit" queued versions that are not redundant to them. */
+static void
+find_retained(BytesMap *files, const char *table_uuid, size_t limit)
 {
 	ListCell   *cell;
 
-	if (table_uuid == NULL)
-		return NULL;
-	foreach(cell, deletion_queue_versions(table_uuid, false, limit))
+	bytes_map_init(files, lake_current_arena());
+	foreach(cell, table_uuid == NULL ? NIL : deletion_queue_versions(table_uuid, false, limit))
 	{
-		const QueuedFile *file = lfirst(cell);
+		QueuedFile *file = lfirst(cell);
+		LakeBytes	name = text_as_bytes(location_name(file->path));
 
-		if (strcmp(location_name(file->path), location_name(location)) == 0)
-			return file;
+		if (bytes_map_find(files, name) == NULL)
+			bytes_map_add(files, name, file);
 	}
-	return NULL;
 }
 
 /*
@@ -85,10 +86,11 @@ find_retained(const char *table_uuid, const char *location, size_t limit)
  */
 static void
 queue_dropped(DeletionQueue *queue, const LakeRelation *relation, const MetadataLogEntry *version,
-			  const char *successor, int64 size, size_t log_length)
+			  const char *successor, int64 size, const BytesMap *retained_files)
 {
 	const LakeTable *table = relation->table;
-	const QueuedFile *retained = find_retained(table->uuid, version->file, 2 * log_length);
+	const QueuedFile *retained =
+		bytes_map_find(retained_files, text_as_bytes(location_name(version->file)));
 
 	if (retained != NULL)
 	{
@@ -125,6 +127,7 @@ queue_superseded_metadata(const EntryCommit *entry)
 	const MetadataLogEntry *log;
 	CleanupTable *table;
 	DeletionQueue *queue;
+	BytesMap	retained;
 	int64		size;
 	size_t		count;
 	size_t		log_limit;
@@ -141,6 +144,7 @@ queue_superseded_metadata(const EntryCommit *entry)
 	log = cleanup->metadata_log(arena, old, &count);
 	log_limit = cleanup->log_limit(arena, old, commit->updates);
 	queue = deletion_queue_begin(table);
+	find_retained(&retained, relation->table->uuid, 2 * count);
 
 	/*
 	 * The log has no sizes, but recent versions are about as large as this
@@ -154,7 +158,8 @@ queue_superseded_metadata(const EntryCommit *entry)
 			deletion_queue_add_metadata(queue, &log[i], size, false);
 		else if (count - i >= log_limit)
 			queue_dropped(queue, relation, &log[i],
-						  i + 1 < count ? log[i + 1].file : old->metadata_location, size, count);
+						  i + 1 < count ? log[i + 1].file : old->metadata_location, size,
+						  &retained);
 	}
 	if (has_backups && !entry->can_rebuild_base && is_own_version(relation, old->metadata_location))
 		deletion_queue_add_metadata(queue, &(MetadataLogEntry) {0, old->metadata_location},
