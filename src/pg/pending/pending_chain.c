@@ -224,8 +224,10 @@ static bool
 build_commits(Chain *chain, CommitOptions *options)
 {
 	PendingTable *table = chain->table;
-	const ChangeSet *changes = pending_changes(table);
+	const ChangeSet *changes;
 
+	pending_keys_check_version(table, table->relation, InvalidCommandId);
+	changes = pending_changes(table);
 	if (changes != NULL)
 	{
 		(void) add_commit(chain, pending_commit_options(table, changes));

@@ -13,10 +13,13 @@
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_int.h"
+#include "catalogs/metadata_file.h"
 #include "data/read/task_reader.h"
 #include "data/write/data_writer.h"
 #include "data/write/delete_writer.h"
 #include "data/write/replaced_partitions.h"
+#include "pg/catalog/confinement.h"
+#include "pg/config/option.h"
 #include "pg/pending/pending_changes.h"
 #include "pg/pending/pending_feed.h"
 #include "pg/pending/pending_files.h"
@@ -494,4 +497,28 @@ pending_changes(PendingTable *table)
 		!changes->removes_all)
 		return NULL;
 	return changes;
+}
+
+const char *
+pending_write_version(const LakeRelation *base, const TableUpdates *updates)
+{
+	LakeArena  *arena = lake_current_arena();
+	TableCommit commit = {
+		.ident = options_ident(base->options),
+		.base = lake_relation_handle(base),
+		.base_table = base->table,
+		.updates = updates
+	};
+
+	/*
+	 * Prefer the catalog's choice of directory and file name, if it has one.
+	 */
+	catalog_prepare(base->catalog, arena, &commit);
+	if (commit.metadata_file == NULL)
+		commit.metadata_file = metadata_file_write(arena, base->store, base->table->format,
+												   base->table, updates);
+
+	/* Later commands open this version, even if it is never committed. */
+	confinement_check_move(base->server, commit.base.location, commit.metadata_file);
+	return commit.metadata_file;
 }

@@ -18,4 +18,12 @@ extern void pending_describe_reads(const PendingTable *table, LakeArena *arena,
  */
 extern const ChangeSet *pending_changes(PendingTable *table);
 
+/*
+ * Applies updates to the committed version that base has open and writes the
+ * result as an uncommitted metadata file, from which later commands of the
+ * transaction read.  Returns its location, in the current memory context.
+ */
+extern const char *pending_write_version(const LakeRelation *base,
+										 const TableUpdates *updates);
+
 #endif							/* LAKE_PENDING_CHANGES_H */

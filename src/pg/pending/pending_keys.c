@@ -16,19 +16,23 @@
  * 3. It reads the version that the commit would produce.  The rows that we have replaced
  * are absent there, wherever a compaction has moved them.  A format that stages its rows
  * cannot open that version, and lists the files with new keys instead.
+ *
+ * 4. In READ COMMITTED, the log is also compared with each new version that it is applied to.
+ * A statement would otherwise see two rows with one key, and could hide the violation from the
+ * commit by changing one of them.
  */
 #include "postgres.h"
 
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "utils/memutils.h"
 
 #include "io/uncommitted_files.h"
 #include "pg/config/guc.h"
 #include "pg/pending/conflict_error.h"
+#include "pg/pending/pending_changes.h"
 #include "pg/pending/pending_keys.h"
-#include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
-#include "pg/pending/pending_rebase.h"
 #include "pg/pending/pending_view.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/compat.h"
@@ -49,6 +53,7 @@ typedef struct PendingKeys
 	char	   *base;			/* no check has read an older version */
 	const LakeTable *base_table;	/* that version, if rows are staged */
 	int64		checked_id;		/* the snapshot that all checks read, or -1 */
+	int64		compared_id;	/* the last snapshot of invariant 4, or -1 */
 	int64		last_id;		/* the branch's head as the log ended, or -1 */
 	const Predicate *filter;	/* matches the keys; NULL matches all */
 	bool		is_upsert;		/* would a retry not be a violation? */
@@ -75,55 +80,11 @@ pending_key_search(const LakeRelation *version, KeyFields key)
 	return search;
 }
 
-/* Raises 40001 unless a version has the key's columns, with the same types. */
-static void
-check_key_columns(const PendingTable *log, const LakeTable *version, KeyFields key)
-{
-	for (int i = 0; i < key.count; i++)
-	{
-		const LakeField *field = lake_schema_find_id(version->schema, key.fields[i]->id);
-
-		if (field == NULL || !lake_primitive_equal(field->type, key.fields[i]->type))
-			conflict_throw(log->relation, log, version, SERVER_CONFLICT_COLUMNS,
-						   "A column of the primary key has changed.");
-	}
-}
-
-static _Noreturn void
-throw_added_key(const PendingTable *log, const LakeTable *head)
+void
+pending_keys_throw(const PendingTable *log, const LakeTable *head)
 {
 	conflict_throw(pending_base(log), log, head, CONFLICT_ADDED_ROWS,
 				   "A concurrent commit has added a row with a primary key that this transaction adds too.");
-}
-
-const LakeRelation *
-pending_key_version(PendingTable *table, KeyFields key, bool wants_latest)
-{
-	const LakeRelation *version = table->relation;
-	CommittedVersion latest = {lake_relation_handle(pending_base(table))};
-	UncommittedFiles *unused;
-
-	/*
-	 * Deleted rows are positions, which only a rebase carries to another
-	 * version.
-	 */
-	if (!wants_latest || (table->extent.is_pinned && IsolationUsesXactSnapshot()) ||
-		!catalog_refresh(version->catalog, lake_current_arena(), options_ident(version->options),
-						 &latest.handle))
-		return version;
-	if (table->extent.is_pinned)
-	{
-		latest.time = pin_time_now(version->catalog);
-		pending_flush_rows(table);
-		(void) pending_resolve_version(table->key, &latest, InvalidCommandId, &unused);
-		return table->relation;
-	}
-	if (strcmp(latest.handle.location, version->table->metadata_location) == 0)
-		return version;
-	version = pending_relation_at(version, latest.handle);
-	pending_check_table(table, version->table, true);
-	check_key_columns(table, version->table, key);
-	return version;
 }
 
 void
@@ -166,89 +127,7 @@ pending_own_sources(RowSources *sources, PendingTable *table, const PendingView 
 		lake_array_append(sources, rows);
 }
 
-/* Returns those of the keys that a committed version has in the log's branch. */
-static UniqueKeys *
-committed_keys(const PendingTable *table, const LakeRelation *version, UniqueKeys *keys)
-{
-	LakeArena  *arena = lake_current_arena();
-	const LakeSnapshot *head = pending_branch_head(version->table, version->store, table->branch);
-	TaskReaderOptions options = pending_key_search(version, keys->key).options;
-	UniqueKeys *found = unique_keys_create(arena, keys->key);
-	RowSources	sources = {.arena = arena};
-	KeyReader  *reader;
-
-	if (head == NULL || key_set_count(keys->encoded) == 0)
-		return found;
-	check_key_columns(table, version->table, keys->key);
-	options.predicate = unique_keys_filter(keys, arena);
-	row_sources_add_plan(&sources, table_plan(arena, version->table, version->store, head,
-											  options.predicate));
-	reader = key_reader_create(arena, &options, keys->key.count, &sources);
-	while (key_reader_next(reader))
-	{
-		if (unique_keys_find(keys, reader->values) != KEY_SET_NONE)
-			(void) unique_keys_add(found, reader->values);
-	}
-	return found;
-}
-
-/* Implements pending_keys_find_taken().  If there is such a key, *head is the version with it. */
-static const LakeValue *
-find_taken(PendingTable *table, UniqueKeys *keys, const LakeTable **head)
-{
-	const LakeRelation *base = pending_base(table);
-	TableHandle handle = lake_relation_handle(base);
-	const LakeRelation *latest;
-	UniqueKeys *taken;
-	UniqueKeys *deleted;
-
-	if (key_set_count(keys->encoded) == 0 || table->extent.is_truncated ||
-		!catalog_refresh(base->catalog, lake_current_arena(),
-						 options_ident(table->relation->options), &handle) ||
-		strcmp(handle.location, base->table->metadata_location) == 0)
-		return NULL;
-	latest = pending_relation_at(base, handle);
-	*head = latest->table;
-	pending_check_table(table, latest->table, true);
-	/* Nobody else can add rows to a branch that we have yet to create. */
-	if (strcmp(table->branch, "main") != 0 &&
-		table_find_ref(lake_current_arena(), latest->table, table->branch) == NULL)
-		return NULL;
-	taken = committed_keys(table, latest, keys);
-
-	/*
-	 * The keys that the base has too are free because we have deleted their
-	 * rows.
-	 */
-	deleted = committed_keys(table, base, taken);
-	for (uint32 i = 0; i < key_set_count(taken->encoded); i++)
-	{
-		const LakeValue *key = &taken->values.items[(size_t) i * keys->key.count];
-
-		if (unique_keys_find(deleted, key) == KEY_SET_NONE)
-			return key;
-	}
-	return NULL;
-}
-
-const LakeValue *
-pending_keys_find_taken(PendingTable *table, UniqueKeys *keys)
-{
-	const LakeTable *head;
-
-	return find_taken(table, keys, &head);
-}
-
-void
-pending_keys_check_free(PendingTable *table, UniqueKeys *keys)
-{
-	const LakeTable *head = NULL;
-
-	if (find_taken(table, keys, &head) != NULL)
-		throw_added_key(table, head);
-}
-
-/* ---- the commit ---- */
+/* ---- concurrent commits ---- */
 
 /* Returns the log's entry for a key in a branch, or NULL. */
 static PendingKeys *
@@ -265,6 +144,16 @@ find_keys(const PendingTable *table, KeyFields key, const char *branch)
 			return keys;
 	}
 	return NULL;
+}
+
+/* Returns the id of the committed snapshot that a version of the log's table rests on, or -1. */
+static int64
+committed_id(const PendingTable *table, const LakeRelation *version)
+{
+	const LakeSnapshot *snapshot = table->previous == NULL ? version->snapshot :
+		pending_branch_head(pending_base(table)->table, version->store, table->branch);
+
+	return snapshot == NULL ? -1 : snapshot->id;
 }
 
 void
@@ -290,6 +179,7 @@ pending_keys_note(PendingTable *table, const PrimaryKey *key, const LakeRelation
 		if (format_stages_rows(base->table->format))
 			keys->base_table = lake_table_at(base, keys->base);
 		keys->checked_id = checked_id;
+		keys->compared_id = committed_id(table, version);
 		keys->last_id = -1;
 		keys->filter = filter == NULL ? NULL : predicate_copy(lake_current_arena(), filter);
 		table->keys = keys;
@@ -335,7 +225,7 @@ throw_duplicate(const PendingTable *log, const PendingKeys *keys, const LakeTabl
 	const char *ours = psprintf("lakefdw-%016llx-", (unsigned long long) GetSystemIdentifier());
 
 	if (keys->is_upsert || (path != NULL && strstr(path, ours) == NULL))
-		throw_added_key(log, head);
+		pending_keys_throw(log, head);
 	ereport(ERROR,
 			errcode(ERRCODE_UNIQUE_VIOLATION),
 			errmsg("duplicate key value violates unique constraint \"%s\"", keys->constraint),
@@ -363,27 +253,111 @@ begin_search(DuplicateSearch *search, const PendingKeys *keys, const LakeRelatio
 	return true;
 }
 
-void
-pending_keys_check_staged(PendingTable *log)
+/*
+ * Lists the files that may match a filter, and that a version has gained since the log was last
+ * compared, without the rows that a view deletes.  The view and the filter may be NULL.
+ */
+static RowSources
+gained_rows(const PendingKeys *keys, const PendingView *view, const LakeRelation *version,
+			const Predicate *filter)
 {
-	const LakeTable *base = log->relation->table;
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = version->store;
+	const LakeTable *base = keys->base_table;
+	const LakeTable *head = version->table;
+	RowSources	rows = {.arena = arena};
+	const ChangePlan *plan;
 
-	if (!format_stages_rows(base->format) || log->extent.deletes == 0)
-		return;
-	for (const PendingKeys *keys = log->keys; keys != NULL; keys = keys->next)
+	if (base != NULL)
+		plan = change_plan_compare(arena,
+								   table_plan(arena, base, store, base->current_snapshot, filter),
+								   table_plan(arena, head, store, head->current_snapshot, filter));
+	else
+		plan = table_plan_changes(arena, head, store, keys->compared_id == -1 ? NULL :
+								  table_find_snapshot(arena, head, store, keys->compared_id),
+								  version->snapshot, filter);
+	for (int i = plan->file_count - plan->added_count; i < plan->file_count; i++)
 	{
-		DuplicateSearch search;
+		const ScanTask *task = plan->files[i].task;
+		const LakeBitmap *deleted = view == NULL ? NULL : pending_view_deletes(view, task->path);
 
-		if (strcmp(base->metadata_location, keys->base) == 0 ||
-			!begin_search(&search, keys, log->relation))
-			continue;
-		search.ignores_repeats = false;
-		pending_own_sources(&search.added, log, pending_view(log, InvalidCommandId),
-							(PendingPosition) {0}, true);
-		duplicate_search_begin(&search);
-		if (duplicate_search_finish(&search, &(RowSources) {0}) != NULL)
-			throw_duplicate(log, keys, base, NULL);
+		lake_array_append(&rows, (RowSource) {task, .deleted = deleted});
 	}
+	return rows;
+}
+
+static double
+file_bytes(const RowSources *rows)
+{
+	double		bytes = 0;
+
+	for (size_t i = 0; i < rows->count; i++)
+		bytes += rows->items[i].task == NULL ? 0 : (double) rows->items[i].task->size;
+	return bytes;
+}
+
+/* Has a version gained a key that a view of the log has added? */
+static bool
+has_gained_key(PendingTable *log, const PendingKeys *keys, const PendingView *view,
+			   const LakeRelation *version)
+{
+	RowSources	own = {.arena = lake_current_arena()};
+	RowSources	gained;
+	DuplicateSearch search;
+
+	pending_own_sources(&own, log, view, (PendingPosition) {0}, true);
+	if (own.count == 0 || !begin_search(&search, keys, version))
+		return false;
+	search.options.store = pending_store(log);
+	/* Deleted rows count too, since ROLLBACK TO SAVEPOINT can restore them. */
+	for (size_t i = 0; i < own.count; i++)
+		own.items[i].deleted = NULL;
+
+	/* Do not read a whole load again after each small concurrent commit. */
+	if (view->file_count > 0)
+	{
+		search.added = gained_rows(keys, view, version, NULL);
+		if (file_bytes(&search.added) < file_bytes(&own))
+		{
+			duplicate_search_begin(&search);
+			return duplicate_search_finish(&search, &own) != NULL;
+		}
+	}
+	search.added = own;
+	duplicate_search_begin(&search);
+	gained = gained_rows(keys, view, version, search.filter);
+	return duplicate_search_finish(&search, &gained) != NULL;
+}
+
+void
+pending_keys_check_version(PendingTable *log, const LakeRelation *version, CommandId curcid)
+{
+	MemoryContext context;
+	MemoryContext caller;
+
+	if (log->keys == NULL || IsolationUsesXactSnapshot() || log->link.is_sealed ||
+		log->extent.is_truncated || log->users.defers_key_check)
+		return;
+	if (log->previous != NULL)
+		version = log->relation;
+	context = AllocSetContextCreate(CurrentMemoryContext, "lake key check", ALLOCSET_DEFAULT_SIZES);
+	caller = MemoryContextSwitchTo(context);
+	for (PendingKeys *keys = log->keys; keys != NULL; keys = keys->next)
+	{
+		int64		id = committed_id(log, version);
+
+		/* Commits of staged rows need not complete in the order of their ids. */
+		bool		is_new = keys->base_table == NULL ? id != keys->compared_id :
+			strcmp(version->table->metadata_location, keys->base) != 0;
+
+		if (!is_new || version->snapshot == NULL || strcmp(keys->branch, log->branch) != 0)
+			continue;
+		if (has_gained_key(log, keys, pending_view(log, curcid), version))
+			pending_keys_throw(log, (log->previous == NULL ? version : pending_base(log))->table);
+		keys->compared_id = id;
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
 }
 
 /* Compares the keys that staged rows add with the files that head has gained since the base. */
@@ -392,12 +366,9 @@ compare_inserted(PendingTable *log, const PendingKeys *keys, const LakeTable *he
 				 const TableUpdates *updates)
 {
 	LakeArena  *arena = lake_current_arena();
-	const LakeTable *base = keys->base_table;
-	const PendingView *view = pending_view(log, InvalidCommandId);
 	LakeRelation version = *log->relation;
-	RowSources	old = {.arena = arena};
+	RowSources	old;
 	DuplicateSearch search;
-	const ChangePlan *plan;
 
 	version.table = head;
 	version.schema = head->schema;
@@ -408,18 +379,7 @@ compare_inserted(PendingTable *log, const PendingKeys *keys, const LakeTable *he
 	duplicate_search_begin(&search);
 	if (search.count == 0)
 		return;
-	plan = change_plan_compare(arena,
-							   table_plan(arena, base, version.store, base->current_snapshot,
-										  search.filter),
-							   table_plan(arena, head, version.store, head->current_snapshot,
-										  search.filter));
-	for (int i = plan->file_count - plan->added_count; i < plan->file_count; i++)
-	{
-		const ScanTask *task = plan->files[i].task;
-		const LakeBitmap *deleted = view == NULL ? NULL : pending_view_deletes(view, task->path);
-
-		lake_array_append(&old, (RowSource) {task, .deleted = deleted});
-	}
+	old = gained_rows(keys, pending_view(log, InvalidCommandId), &version, search.filter);
 	if (duplicate_search_finish(&search, &old) != NULL)
 		throw_duplicate(log, keys, head, NULL);
 }
@@ -513,6 +473,30 @@ needs_comparison(const PendingTable *log, const PendingKeys *keys, const LakeTab
 	return table_plan_changes(arena, head, store, *since, latest, log->write != NULL &&
 							  lake_schema_equal(head->schema, log->write->schema) ?
 							  keys->filter : NULL)->added_count > 0;
+}
+
+void
+pending_keys_check_chain(const PendingTable *table, const PendingBase *onto)
+{
+	const LakeTable *head = onto->committed->table;
+	const LakeRelation *result = onto->relation;
+	List	   *compared = NIL;
+
+	for (const PendingTable *log = table->previous; log != NULL; log = log->previous)
+	{
+		for (const PendingKeys *keys = log->keys; keys != NULL; keys = keys->next)
+		{
+			const LakeSnapshot *since = NULL;
+			PendingKeys retryable = *keys;
+
+			/* A handler for 23505 would blame the current statement's row. */
+			retryable.is_upsert = true;
+			if (needs_comparison(log, keys, head, &since))
+				compare_keys(log, &retryable, head, since, result,
+							 pending_branch_head(result->table, result->store, keys->branch),
+							 &compared);
+		}
+	}
 }
 
 void

@@ -19,15 +19,6 @@ typedef struct PendingPosition
 extern DuplicateSearch pending_key_search(const LakeRelation *version, KeyFields key);
 
 /*
- * Returns the version in which to look for a key whose lock the caller holds.  That is the
- * latest one if wants_latest is set and the log can be applied to it, or else the log's own.
- * The log may be rebased, which can raise 40001.  The result is valid until the next rebase,
- * or until the current memory context is reset.
- */
-extern const LakeRelation *pending_key_version(PendingTable *table, KeyFields key,
-											   bool wants_latest);
-
-/*
  * Appends the rows of a version that may match a normalized filter, as a view of the log
  * shows them.  The view may be NULL.  The files are planned in the arena of sources.
  */
@@ -41,14 +32,8 @@ extern void pending_committed_sources(RowSources *sources, const PendingView *vi
 extern void pending_own_sources(RowSources *sources, PendingTable *table, const PendingView *view,
 								PendingPosition position, bool is_after);
 
-/*
- * Returns one of the keys that another transaction has added since the log's base, or NULL.  The
- * keys must have no committed row in the log's view.  Allocates in the current memory context.
- */
-extern const LakeValue *pending_keys_find_taken(PendingTable *table, UniqueKeys *keys);
-
-/* Raises 40001 if there is such a key. */
-extern void pending_keys_check_free(PendingTable *table, UniqueKeys *keys);
+/* Raises 40001 for a key that both the log and a commit up to head have added. */
+extern _Noreturn void pending_keys_throw(const PendingTable *log, const LakeTable *head);
 
 /* Returns the head of a branch, or that of main if it has yet to be created.  NULL if empty. */
 extern const LakeSnapshot *pending_branch_head(const LakeTable *table, ObjectStore *store,
@@ -63,10 +48,14 @@ extern void pending_keys_note(PendingTable *table, const PrimaryKey *key,
 							  const LakeRelation *version, const Predicate *filter, bool is_upsert);
 
 /*
- * Raises 23505 or 40001 if the log's staged rows repeat a key, as they do after it has updated
- * a concurrently added duplicate.  Call it before building the commit, which deletes those rows.
+ * Raises 40001 if another transaction has added to a version a key that commands before curcid
+ * have added to the log.  Call it before applying the log to that version.
  */
-extern void pending_keys_check_staged(PendingTable *log);
+extern void pending_keys_check_version(PendingTable *log, const LakeRelation *version,
+									   CommandId curcid);
+
+/* Likewise for the sealed logs of a chain that has been rebuilt. */
+extern void pending_keys_check_chain(const PendingTable *table, const PendingBase *onto);
 
 /* Records the version that has the rows of a log which is about to be sealed. */
 extern void pending_keys_end_log(PendingTable *table, const LakeTable *version);

@@ -27,13 +27,11 @@
 
 #include "utils/memutils.h"
 
-#include "catalogs/metadata_file.h"
 #include "io/uncommitted_files.h"
-#include "pg/catalog/confinement.h"
-#include "pg/config/option.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_changes.h"
 #include "pg/pending/pending_files.h"
+#include "pg/pending/pending_keys.h"
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_moves.h"
 #include "pg/pending/pending_rebase.h"
@@ -195,30 +193,6 @@ pending_keeps_locks(const PendingTable *table, const LakeTable *head)
 
 /* ---- moving the log ---- */
 
-const char *
-pending_write_version(const LakeRelation *base, const TableUpdates *updates)
-{
-	LakeArena  *arena = lake_current_arena();
-	TableCommit commit = {
-		.ident = options_ident(base->options),
-		.base = lake_relation_handle(base),
-		.base_table = base->table,
-		.updates = updates
-	};
-
-	/*
-	 * Prefer the catalog's choice of directory and file name, if it has one.
-	 */
-	catalog_prepare(base->catalog, arena, &commit);
-	if (commit.metadata_file == NULL)
-		commit.metadata_file = metadata_file_write(arena, base->store, base->table->format,
-												   base->table, updates);
-
-	/* Later commands open this version, even if it is never committed. */
-	confinement_check_move(base->server, commit.base.location, commit.metadata_file);
-	return commit.metadata_file;
-}
-
 /*
  * Builds copies of the chain's commits on the new version; cursors may still
  * be reading the files of the originals.  Returns the metadata files of both,
@@ -276,6 +250,7 @@ move_log(PendingTable *table, TableHandle handle)
 						   "The table has changed since its rows were locked by SELECT FOR UPDATE or SHARE.");
 	}
 	versions = rebuild_chain(table, &onto);
+	pending_keys_check_chain(table, &onto);
 	if (strcmp(onto.relation->branch, table->branch) != 0 &&
 		(table->rows != NULL || table->extent.operations > 0 || table->users.active_writes > 0))
 		throw_conflict(table, &onto, CONFLICT_HISTORY,

@@ -33,14 +33,6 @@ extern void pending_validate_truncated(const PendingTable *table, int step,
 									   const LakeTable *head);
 
 /*
- * Applies updates to the committed version that base has open and writes the
- * result as an uncommitted metadata file, from which later commands of the
- * transaction read.  Returns its location, in the current memory context.
- */
-extern const char *pending_write_version(const LakeRelation *base,
-										 const TableUpdates *updates);
-
-/*
  * Returns the version that command curcid reads of a table whose log is
  * pinned, and sets *uncommitted if that version is not committed.
  * InvalidCommandId selects the newest private version.

@@ -111,7 +111,6 @@ table_build_begin(TableBuild *commit)
 		if (table->previous == NULL && entry_latest(table->relation, &latest))
 			(void) pending_rebase_if_moved(table, latest);
 	}
-	pending_keys_check_staged(table);
 	commit->file_mark = uncommitted_mark(pending_store(table)->uncommitted);
 	create_steps(commit);
 }

@@ -47,7 +47,7 @@ step s1_name	{ SET lakefdw.injection_point = 'before-name'; }
 step s1_update	{ UPDATE h SET note = 's1' WHERE id = 3; }
 step s1_inner	{ SELECT add_row(98, 'p/q'); }
 step s1_add		{ BEGIN; SELECT add_row(99, 'p'); }
-step s1_both	{ UPDATE nested SET ts = 2 WHERE id = 99; }
+step s1_both	{ DO $$BEGIN UPDATE nested SET ts = 2 WHERE id = 99; EXCEPTION WHEN serialization_failure THEN RAISE NOTICE 'conflict'; END$$; }
 step s1_commit	{ COMMIT; }
 
 session s2

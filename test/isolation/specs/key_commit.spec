@@ -1,4 +1,4 @@
-# Conflicts that only COMMIT can find, because the other writer takes no key locks.
+# Conflicts that a later statement or COMMIT finds, because the other writer takes no key locks.
 
 setup
 {
@@ -61,16 +61,16 @@ step s2_expire { SELECT count(*) FROM lake.expire_snapshots('t', now() + interva
 step s2_drop { ALTER TABLE t DROP CONSTRAINT IF EXISTS renamed; }
 step s2_show { TABLE t ORDER BY id; }
 
-# The transaction rewrites the other writer's row.
+# The transaction would read or rewrite the other writer's row.
 permutation s1_ins2 s2_insert s1_update s1_commit s2_show
 permutation s1_ins2 s2_insert s1_compact s1_commit s2_show
-permutation s1_delta s2_delta s1_ins2 s2_insert s1_delete s1_commit s2_show
+permutation s1_delta s2_delta s1_ins2 s2_insert s1_rebase s2_show
 permutation s1_ins4 s2_insert s1_update s1_commit s2_show
 
 # Only an earlier snapshot of the transaction has the duplicate.
-permutation s1_ins2 s1_tag s2_insert s1_del_own s1_commit s2_show
+permutation s1_ins2 s1_tag s1_del_own s2_insert s1_commit s2_show
 permutation s1_ins4 s1_tag s2_insert s1_del_own s1_commit s2_show
-permutation s1_ins2 s1_tag s2_insert s1_add s1_del_own s1_commit
+permutation s1_ins2 s1_tag s2_insert s1_add s1_commit
 permutation s2_branch s1_ins2 s1_tag s2_insert s1_reset s1_commit
 
 # A new branch inherits the duplicate from a branch other than main.
@@ -89,6 +89,7 @@ permutation s1_delta s2_delta s2_vectors s2_insert s1_compact s1_delete s1_compa
 
 # A rollback restores a key that only one of the checked snapshots lacks.
 permutation s1_ins4 s2_delete s1_ins1 s2_restore s2_insert s1_ins5 s1_commit s2_show
+permutation s1_ins4 s2_delete s1_ins1 s2_restore s2_insert s1_commit s2_show
 permutation s1_delta s2_delta s1_ins4 s2_delete s1_ins1 s2_restore s1_commit s2_show
 
 # The version that a rollback restores expires.

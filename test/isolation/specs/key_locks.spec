@@ -43,10 +43,13 @@ step s1_lock5 { SELECT n FROM t WHERE id = 5 FOR UPDATE; }
 step s1_many { INSERT INTO t SELECT generate_series(11, 2001, 2) ON CONFLICT (id) DO UPDATE SET n = 0; }
 step s1_odd { INSERT INTO t SELECT generate_series(11, 50001, 2); }
 step s1_range { UPDATE t SET n = n + 1 WHERE id <= 2; }
+step s1_read { SELECT count(*) FROM t; }
+step s1_rekey { UPDATE t SET id = 9 WHERE id = 4; }
 step s1_rollback { SELECT count(*) FROM lake.rollback_to_snapshot('t', ref => 'old'); }
 step s1_save { SAVEPOINT s; }
 step s1_share { SELECT n FROM t WHERE id = 1 FOR SHARE; }
 step s1_skip1 { INSERT INTO t VALUES (1, 7), (8, 7) ON CONFLICT DO NOTHING; }
+step s1_spill { SET lakefdw.write_memory = '1MB'; }
 step s1_sub1 { UPDATE t SET n = n + 1 WHERE id = (SELECT min(id) FROM t); }
 step s1_tag { SELECT count(*) FROM lake.create_tag('t', 'old'); }
 step s1_u1 { UPDATE u SET n = 1 WHERE id = 1; }
@@ -273,3 +276,14 @@ permutation s1_begin s1_lock s2_begin s2_lock_all s3_ins4 s3_lock4 s1_commit s1_
 
 # A rollback restores a key that was free when it was inserted
 permutation s1_tag s2_begin s2_ins0 s1_delete s2_ins1 s1_rollback s2_commit s2_show
+permutation s1_tag s2_begin s2_ins0 s1_delete s2_ins1 s1_rollback s2_show s2_commit
+
+# No statement sees both rows of a key that was added without a lock
+permutation s1_begin s1_odd s2_ins0 s1_read s2_ins11 s1_read s1_commit s2_show
+permutation s1_spill s1_begin s1_huge s2_ins0 s1_read s2_ins11 s1_read s1_commit s2_show
+permutation s2_off s1_begin s1_ins4 s2_ins4 s1_rekey s1_commit s2_show
+permutation s2_off s1_begin s1_ins4 s2_ins4 s1_upsert s1_commit s2_show
+permutation s2_off s1_begin s1_ins4 s2_ins4 s1_tag s1_commit s2_show
+permutation s2_off s1_begin s1_ins4 s1_tag s2_ins0 s1_read s2_ins4 s1_read s1_commit s2_show
+permutation s2_off s1_begin s1_tag s1_ins4 s2_ins0 s1_read s2_ins4 s1_read s1_commit s2_show
+permutation s2_off s1_begin s1_ins4 s1_save s1_rekey s2_ins4 s1_read s1_undo s1_read s1_commit s2_show

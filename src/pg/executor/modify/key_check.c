@@ -15,6 +15,7 @@
 #include "pg/datum/text_form.h"
 #include "pg/datum/to_datum.h"
 #include "pg/executor/modify/key_check.h"
+#include "pg/pending/latest_keys.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_keys.h"
 #include "pg/pending/pending_log.h"
@@ -101,6 +102,7 @@ key_check_finish(const KeyCheck *check)
 			duplicate = recheck_after_wait(check, &search, duplicate);
 		if (duplicate != NULL)
 			primary_key_throw(check->key, duplicate, false, NULL);
+		pending_keys_check_version(table, version, InvalidCommandId);
 		pending_keys_note(table, check->key, version, search.filter, false);
 	}
 	MemoryContextSwitchTo(caller);

@@ -38,6 +38,7 @@
 #include "pg/executor/modify/row_check.h"
 #include "pg/executor/modify/row_writer.h"
 #include "pg/executor/modify/upsert.h"
+#include "pg/pending/latest_keys.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_keys.h"
@@ -476,6 +477,7 @@ try_window(Upsert *upsert, TupleTableSlot *slot, size_t length)
 			lock_check_rows(version, filter);
 		pending_keys_check_free(table, absent);
 	}
+	pending_keys_check_version(table, version, InvalidCommandId);
 	pending_keys_note(table, upsert->key, version, filter, true);
 	if (upsert->updater != NULL)
 	{

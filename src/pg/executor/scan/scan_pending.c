@@ -14,6 +14,7 @@
 #include "data/read/task_reader.h"
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/pending/pending_files.h"
+#include "pg/pending/pending_keys.h"
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_rebase.h"
@@ -139,6 +140,7 @@ pending_scan_bind(LakeScan *scan)
 		pending_check_table(table, relation->table, false);
 		/* Allow the store to open the transaction's uncommitted files. */
 		relation->store->uncommitted = pending_store(table)->uncommitted;
+		pending_keys_check_version(table, relation, curcid);
 		if (view->hides_base)
 			scan->binding.plan = NULL;
 	}
