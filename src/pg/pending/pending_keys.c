@@ -53,10 +53,11 @@ typedef struct PendingKeys
 	char	   *base;			/* no check has read an older version */
 	const LakeTable *base_table;	/* that version, if rows are staged */
 	int64		checked_id;		/* the snapshot that all checks read, or -1 */
-	int64		compared_id;	/* the last snapshot of invariant 4, or -1 */
+	char	   *compared;		/* the last committed version of invariant 4 */
+	int64		compared_id;	/* the branch's head in it, or -1 */
 	int64		last_id;		/* the branch's head as the log ended, or -1 */
 	const Predicate *filter;	/* matches the keys; NULL matches all */
-	bool		is_upsert;		/* would a retry not be a violation? */
+	bool		is_retryable;	/* is a duplicate 40001 rather than 23505? */
 } PendingKeys;
 
 /* A snapshot in which a commit attempt has compared a key */
@@ -146,14 +147,23 @@ find_keys(const PendingTable *table, KeyFields key, const char *branch)
 	return NULL;
 }
 
-/* Returns the id of the committed snapshot that a version of the log's table rests on, or -1. */
-static int64
-committed_id(const PendingTable *table, const LakeRelation *version)
+/* Returns the committed version that a version of the log's table rests on. */
+static const LakeTable *
+committed_table(const PendingTable *log, const LakeRelation *version)
 {
-	const LakeSnapshot *snapshot = table->previous == NULL ? version->snapshot :
-		pending_branch_head(pending_base(table)->table, version->store, table->branch);
+	return log->previous == NULL ? version->table : pending_base(log)->table;
+}
 
-	return snapshot == NULL ? -1 : snapshot->id;
+static void
+set_compared(const PendingTable *log, PendingKeys *keys, const LakeTable *committed)
+{
+	const LakeSnapshot *head = pending_branch_head(committed, log->relation->store, keys->branch);
+	char	   *location = MemoryContextStrdup(log->context, committed->metadata_location);
+
+	if (keys->compared != NULL)
+		pfree(keys->compared);
+	keys->compared = location;
+	keys->compared_id = head == NULL ? -1 : head->id;
 }
 
 void
@@ -179,7 +189,7 @@ pending_keys_note(PendingTable *table, const PrimaryKey *key, const LakeRelation
 		if (format_stages_rows(base->table->format))
 			keys->base_table = lake_table_at(base, keys->base);
 		keys->checked_id = checked_id;
-		keys->compared_id = committed_id(table, version);
+		set_compared(table, keys, committed_table(table, version));
 		keys->last_id = -1;
 		keys->filter = filter == NULL ? NULL : predicate_copy(lake_current_arena(), filter);
 		table->keys = keys;
@@ -188,7 +198,7 @@ pending_keys_note(PendingTable *table, const PrimaryKey *key, const LakeRelation
 		keys->filter = NULL;
 	if (keys->checked_id != checked_id)
 		keys->checked_id = -1;
-	keys->is_upsert |= is_upsert;
+	keys->is_retryable |= is_upsert;
 	MemoryContextSwitchTo(caller);
 }
 
@@ -224,7 +234,7 @@ throw_duplicate(const PendingTable *log, const PendingKeys *keys, const LakeTabl
 {
 	const char *ours = psprintf("lakefdw-%016llx-", (unsigned long long) GetSystemIdentifier());
 
-	if (keys->is_upsert || (path != NULL && strstr(path, ours) == NULL))
+	if (keys->is_retryable || (path != NULL && strstr(path, ours) == NULL))
 		pending_keys_throw(log, head);
 	ereport(ERROR,
 			errcode(ERRCODE_UNIQUE_VIOLATION),
@@ -309,8 +319,8 @@ has_gained_key(PendingTable *log, const PendingKeys *keys, const PendingView *vi
 	if (own.count == 0 || !begin_search(&search, keys, version))
 		return false;
 	search.options.store = pending_store(log);
-	/* Deleted rows count too, since ROLLBACK TO SAVEPOINT can restore them. */
-	for (size_t i = 0; i < own.count; i++)
+	/* Deleted rows count too if ROLLBACK TO SAVEPOINT may restore them. */
+	for (size_t i = 0; IsSubTransaction() && i < own.count; i++)
 		own.items[i].deleted = NULL;
 
 	/* Do not read a whole load again after each small concurrent commit. */
@@ -344,17 +354,15 @@ pending_keys_check_version(PendingTable *log, const LakeRelation *version, Comma
 	caller = MemoryContextSwitchTo(context);
 	for (PendingKeys *keys = log->keys; keys != NULL; keys = keys->next)
 	{
-		int64		id = committed_id(log, version);
+		const LakeTable *head = committed_table(log, version);
 
-		/* Commits of staged rows need not complete in the order of their ids. */
-		bool		is_new = keys->base_table == NULL ? id != keys->compared_id :
-			strcmp(version->table->metadata_location, keys->base) != 0;
-
-		if (!is_new || version->snapshot == NULL || strcmp(keys->branch, log->branch) != 0)
+		if (strcmp(keys->branch, log->branch) != 0 ||
+			strcmp(keys->compared, head->metadata_location) == 0)
 			continue;
-		if (has_gained_key(log, keys, pending_view(log, curcid), version))
-			pending_keys_throw(log, (log->previous == NULL ? version : pending_base(log))->table);
-		keys->compared_id = id;
+		if (version->snapshot != NULL &&
+			has_gained_key(log, keys, pending_view(log, curcid), version))
+			pending_keys_throw(log, head);
+		set_compared(log, keys, head);
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
@@ -437,7 +445,7 @@ compare_keys(const PendingTable *log, const PendingKeys *keys, const LakeTable *
 		if (duplicate_search_snapshots(&search, result->table, since, before, after, &path) != NULL)
 		{
 			/* A repetition may be older than the transaction; a retry tells. */
-			if (path == NULL && !keys->is_upsert)
+			if (path == NULL && !keys->is_retryable)
 				ereport(ERROR,
 						errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("could not verify primary key \"%s\" due to a concurrent commit",
@@ -480,6 +488,9 @@ pending_keys_check_chain(const PendingTable *table, const PendingBase *onto)
 {
 	const LakeTable *head = onto->committed->table;
 	const LakeRelation *result = onto->relation;
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake key check",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
 	List	   *compared = NIL;
 
 	for (const PendingTable *log = table->previous; log != NULL; log = log->previous)
@@ -490,13 +501,15 @@ pending_keys_check_chain(const PendingTable *table, const PendingBase *onto)
 			PendingKeys retryable = *keys;
 
 			/* A handler for 23505 would blame the current statement's row. */
-			retryable.is_upsert = true;
+			retryable.is_retryable = true;
 			if (needs_comparison(log, keys, head, &since))
 				compare_keys(log, &retryable, head, since, result,
 							 pending_branch_head(result->table, result->store, keys->branch),
 							 &compared);
 		}
 	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
 }
 
 void

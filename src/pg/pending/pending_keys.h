@@ -49,7 +49,8 @@ extern void pending_keys_note(PendingTable *table, const PrimaryKey *key,
 
 /*
  * Raises 40001 if another transaction has added to a version a key that commands before curcid
- * have added to the log.  Call it before applying the log to that version.
+ * have added to the log.  Call it before applying the log to that version.  A chain is
+ * checked at its current base instead.  Does nothing above READ COMMITTED.
  */
 extern void pending_keys_check_version(PendingTable *log, const LakeRelation *version,
 									   CommandId curcid);

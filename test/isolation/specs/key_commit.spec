@@ -22,6 +22,7 @@ teardown
 
 session s1
 setup { BEGIN; }
+step s1_rr { SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; }
 step s1_delta { SET LOCAL search_path = delta; }
 step s1_ins1 { INSERT INTO t VALUES (1, 1); }
 step s1_ins2 { INSERT INTO t VALUES (2, 1); }
@@ -66,12 +67,13 @@ permutation s1_ins2 s2_insert s1_update s1_commit s2_show
 permutation s1_ins2 s2_insert s1_compact s1_commit s2_show
 permutation s1_delta s2_delta s1_ins2 s2_insert s1_rebase s2_show
 permutation s1_ins4 s2_insert s1_update s1_commit s2_show
+permutation s1_ins2 s1_del_own s2_insert s1_update s1_commit s2_show
 
 # Only an earlier snapshot of the transaction has the duplicate.
 permutation s1_ins2 s1_tag s1_del_own s2_insert s1_commit s2_show
 permutation s1_ins4 s1_tag s2_insert s1_del_own s1_commit s2_show
-permutation s1_ins2 s1_tag s2_insert s1_add s1_commit
-permutation s2_branch s1_ins2 s1_tag s2_insert s1_reset s1_commit
+permutation s1_rr s1_ins2 s1_tag s2_insert s1_add s1_del_own s1_commit
+permutation s2_branch s1_ins2 s1_tag s1_reset s2_insert s1_commit
 
 # A new branch inherits the duplicate from a branch other than main.
 permutation s2_branch s1_branch s1_ins4 s1_fork s1_ins2 s2_ins_branch s1_commit
