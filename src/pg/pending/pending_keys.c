@@ -40,6 +40,9 @@
 #include "table/change_plan.h"
 #include "table/history.h"
 
+/* Listing more keys than this costs more than planning a concurrent commit twice. */
+#define LOAD_ROWS 10000
+
 /*
  * What a log's commit has to check for one key in one branch.  An unused log can move to another
  * branch, and two foreign tables can declare different keys.  Rolling back to a savepoint keeps it.
@@ -296,14 +299,22 @@ gained_rows(const PendingKeys *keys, const PendingView *view, const LakeRelation
 	return rows;
 }
 
+/* A file without statistics is assumed to have a row for each byte. */
 static double
-file_bytes(const RowSources *rows)
+estimate_rows(const RowSources *sources)
 {
-	double		bytes = 0;
+	double		rows = 0;
 
-	for (size_t i = 0; i < rows->count; i++)
-		bytes += rows->items[i].task == NULL ? 0 : (double) rows->items[i].task->size;
-	return bytes;
+	for (size_t i = 0; i < sources->count; i++)
+	{
+		const ScanTask *task = sources->items[i].task;
+
+		if (task == NULL)
+			rows += sources->items[i].to - sources->items[i].from;
+		else
+			rows += task->record_count >= 0 ? task->record_count : task->size;
+	}
+	return rows;
 }
 
 /* Has a version gained a key that a view of the log has added? */
@@ -324,10 +335,10 @@ has_gained_key(PendingTable *log, const PendingKeys *keys, const PendingView *vi
 		own.items[i].deleted = NULL;
 
 	/* Do not read a whole load again after each small concurrent commit. */
-	if (view->file_count > 0)
+	if (estimate_rows(&own) > LOAD_ROWS)
 	{
 		search.added = gained_rows(keys, view, version, NULL);
-		if (file_bytes(&search.added) < file_bytes(&own))
+		if (estimate_rows(&search.added) < estimate_rows(&own))
 		{
 			duplicate_search_begin(&search);
 			return duplicate_search_finish(&search, &own) != NULL;
@@ -355,14 +366,17 @@ pending_keys_check_version(PendingTable *log, const LakeRelation *version, Comma
 	for (PendingKeys *keys = log->keys; keys != NULL; keys = keys->next)
 	{
 		const LakeTable *head = committed_table(log, version);
+		const PendingView *view;
 
 		if (strcmp(keys->branch, log->branch) != 0 ||
 			strcmp(keys->compared, head->metadata_location) == 0)
 			continue;
-		if (version->snapshot != NULL &&
-			has_gained_key(log, keys, pending_view(log, curcid), version))
+		view = pending_view(log, curcid);
+		if (version->snapshot != NULL && has_gained_key(log, keys, view, version))
 			pending_keys_throw(log, head);
-		set_compared(log, keys, head);
+		/* A cursor's view can lack rows that later statements will see. */
+		if (pending_marks_before(log, curcid) == log->log.mark_count)
+			set_compared(log, keys, head);
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);

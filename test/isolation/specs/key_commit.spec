@@ -10,19 +10,22 @@ setup
 	CREATE FOREIGN TABLE by_n (id int NOT NULL, n int NOT NULL) SERVER lake
 		OPTIONS ("table" 't', primary_key 'n');
 	CREATE TABLE delta.t (id int PRIMARY KEY, n int) USING delta;
+	CREATE FUNCTION delta.count_rows() RETURNS bigint STABLE LANGUAGE sql AS 'SELECT count(*) FROM t';
 }
 setup { INSERT INTO t VALUES (1, 0); INSERT INTO delta.t TABLE t; }
 
 teardown
 {
 	DROP SERVER lake CASCADE;
-	DROP SCHEMA delta;
+	DROP SCHEMA delta CASCADE;
 	DROP EXTENSION lakefdw;
 }
 
 session s1
 setup { BEGIN; }
 step s1_rr { SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; }
+step s1_cursor { DECLARE c CURSOR FOR SELECT count_rows(); }
+step s1_fetch { MOVE c; }
 step s1_delta { SET LOCAL search_path = delta; }
 step s1_ins1 { INSERT INTO t VALUES (1, 1); }
 step s1_ins2 { INSERT INTO t VALUES (2, 1); }
@@ -66,6 +69,7 @@ step s2_show { TABLE t ORDER BY id; }
 permutation s1_ins2 s2_insert s1_update s1_commit s2_show
 permutation s1_ins2 s2_insert s1_compact s1_commit s2_show
 permutation s1_delta s2_delta s1_ins2 s2_insert s1_rebase s2_show
+permutation s1_delta s2_delta s1_ins4 s1_cursor s1_ins2 s2_insert s1_fetch s1_rebase
 permutation s1_ins4 s2_insert s1_update s1_commit s2_show
 permutation s1_ins2 s1_del_own s2_insert s1_update s1_commit s2_show
 
