@@ -60,16 +60,14 @@ TRUNCATE t;
 INSERT INTO t VALUES (1, 'a');
 GRANT SELECT, INSERT, UPDATE ON t TO regress_rest_committer;
 
--- A writer can extend a branch, and the response is what the catalog then has,
--- except for the property that would make the client delete files.
+-- A writer can extend a branch, and the response is what the catalog then has.
 SET ROLE regress_rest_committer;
 SELECT send(child(1, -1));
 RESET ROLE;
 GRANT DELETE ON t TO regress_rest_committer;
 SET ROLE regress_rest_committer;
 SELECT send(child(1, -1));
-SELECT current_setting('test.response')::jsonb = loaded() #- '{metadata,properties,write.metadata.delete-after-commit.enabled}',
-  meta('snapshots', '-1', 'summary') ? 'lakefdw.constraints',
+SELECT current_setting('test.response')::jsonb = loaded(), meta('snapshots', '-1', 'summary') ? 'lakefdw.constraints',
   meta('snapshot-log', '-1', 'timestamp-ms') >= meta('snapshot-log', '-2', 'timestamp-ms');
 \set statistics '{"action": "set-statistics", "statistics": {"snapshot-id": 2, "statistics-path": "s", "file-size-in-bytes": 9, "file-footer-size-in-bytes": 1, "blob-metadata": [{"type": "x", "snapshot-id": 2, "sequence-number": 1, "fields": [1]}]}}'
 SELECT jsonb_set(:'statistics', '{statistics,statistics-path}', to_jsonb((meta('location') #>> '{}') || '/s')) AS statistics \gset

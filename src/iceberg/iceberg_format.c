@@ -135,14 +135,6 @@ static const HistoryOps history_ops = {
 	.committed_together = iceberg_committed_together
 };
 
-/* A malformed value must not prevent the commit that repairs it. */
-static bool
-deletes_old_metadata(const LakeTable *table)
-{
-	return iceberg_property_is_true(table,
-									"write.metadata.delete-after-commit.enabled");
-}
-
 static const Expiry *
 find_expired(LakeArena *arena, ObjectStore *store, const LakeTable *table, const ExpiryRules *rules)
 {
@@ -176,7 +168,7 @@ static const CleanupOps cleanup_ops = {
 	.mark_history = iceberg_mark_history,
 	.metadata_log = iceberg_metadata_log,
 	.log_limit = metadata_log_limit,
-	.deletes_old_metadata = deletes_old_metadata
+	.deletes_old_metadata = metadata_deletes_old
 };
 
 static const KeyValue *

@@ -11,6 +11,7 @@ VERSION AS OF and TIMESTAMP AS OF.
 
 import contextlib
 import datetime as dt
+import functools
 import json
 import os
 import random
@@ -253,25 +254,28 @@ def compare_register(spark):
 
 def check_old_metadata(name, append):
     """An engine leaves the old metadata files of our tables for us to delete."""
-    run(f"CREATE TABLE db.{name} (id bigint) USING iceberg;")
+    run(f"CREATE FOREIGN TABLE ours.{name} (id bigint) SERVER lake OPTIONS (create_if_missing 'true');")
     with contextlib.closing(engines.connect()) as connection:
         connection.set_session(isolation_level="REPEATABLE READ")
         cursor = connection.cursor()
         cursor.execute("SELECT 1")
         for _ in range(12):
-            append("db." + name)
-        cursor.execute(f"TABLE db.{name}")
+            append("ours." + name)
+        run(f"SELECT lake.create_tag('ours.{name}', 'tag');")
+        append("ours." + name)
+        cursor.execute(f"TABLE ours.{name}")
         check_equal(name + ": a snapshot from before the commits", cursor.fetchall(), [])
-    run(f"INSERT INTO db.{name} VALUES (0);")
+    run(f"INSERT INTO ours.{name} VALUES (0);")
     check_equal(name + ": our commit shortens the log and queues the rest", run(f"""
-        SELECT count(*) FROM lake.metadata_log_entries('db.{name}');
-        SELECT count(*) FROM lake.deletion_queue WHERE path LIKE '%/{name}%.json';""").split(),
-                ["11", "3"])
+        SELECT count(*) FROM lake.metadata_log_entries('ours.{name}');
+        SELECT count(*) FROM lake.deletion_queue WHERE path ~ '/{name}.*/0000[0-4]-.*json';""").split(),
+                ["11", "5"])
 
 
 def main():
+    os.umask(0)
     engines.set_up(WAREHOUSE)
-    run("CREATE SCHEMA db;")
+    run("CREATE SCHEMA db; CREATE SCHEMA ours;")
     spark = engines.Spark(WAREHOUSE, JAR + "," + JDBC)
     spark.run("CREATE NAMESPACE db")
     histories = [
@@ -287,8 +291,9 @@ def main():
     compare_listing(spark)
     compare_register(spark)
     check_old_metadata("by_spark", lambda table: spark.run(f"INSERT INTO {table} VALUES (1)"))
-    check_old_metadata("by_python",
-                       lambda table: catalog.load_table(table).append(pa.table({"id": [1]})))
+    # PyIceberg compares the new log with the one that its table object has cached.
+    load = functools.cache(catalog.load_table)
+    check_old_metadata("by_python", lambda table: load(table).append(pa.table({"id": [1]})))
     spark.session.stop()
     finish()
 

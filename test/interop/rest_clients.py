@@ -281,7 +281,8 @@ def check_wrong_row_ids(duckdb):
 def check_old_snapshot(client):
     """PyIceberg must not delete the metadata files that its commits drop from the log."""
     rest_scenario.run("""CREATE TABLE turns.held (id int, n int) USING iceberg
-                         WITH ("write.metadata.previous-versions-max" = 1)""", ROLE)
+                         WITH ("write.metadata.previous-versions-max" = 1,
+                               "write.metadata.delete-after-commit.enabled" = true)""", ROLE)
     with contextlib.closing(psycopg2.connect(user="postgres")) as connection:
         cursor = connection.cursor()
         cursor.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1")

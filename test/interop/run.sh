@@ -73,9 +73,9 @@ warehouse=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
 hosted=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
 written=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
 out=$(mktemp "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
-chmod 755 "$warehouse" "$hosted"
+chmod 755 "$warehouse"
 # The server and the engines both create files here, as different users.
-chmod 777 "$written"
+chmod 777 "$hosted" "$written"
 passed=0
 failed=0
 

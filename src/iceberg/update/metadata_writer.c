@@ -30,7 +30,7 @@
 /* Default of write.metadata.previous-versions-max. */
 #define PREVIOUS_VERSIONS	100
 
-/* See HOSTED_VERSIONS_PROPERTY. */
+/* See HOSTED_VERSIONS_VALUE. */
 #define HOSTED_VERSIONS		10
 
 /*
@@ -283,19 +283,30 @@ static const char versions_key[] = "write.metadata.previous-versions-max";
 static size_t
 previous_versions_max(const char *text)
 {
-	static const KeyValue hosted = HOSTED_VERSIONS_PROPERTY;
 	char	   *end;
 	long long	count;
 
 	if (text == NULL)
 		return PREVIOUS_VERSIONS;
-	if (strcmp(text, hosted.value) == 0)
+	if (strcmp(text, HOSTED_VERSIONS_VALUE) == 0)
 		return HOSTED_VERSIONS;
 	count = strtoll(text, &end, 10);
 	if (*text == '\0' || *end != '\0')
 		lake_throw(LAKE_ERROR_INVALID,
 				   "table property \"%s\" is not an integer: \"%s\"", versions_key, text);
 	return count < 1 ? 1 : (size_t) count;
+}
+
+/* A malformed value must not prevent the commit that repairs it. */
+bool
+metadata_deletes_old(const LakeTable *table)
+{
+	const char *key = "write.metadata.delete-after-commit.enabled";
+	const char *versions = properties_get_if_valid(table, versions_key);
+
+	if (properties_get_if_valid(table, key) != NULL)
+		return iceberg_property_is_true(table, key);
+	return versions != NULL && strcmp(versions, HOSTED_VERSIONS_VALUE) == 0;
 }
 
 size_t

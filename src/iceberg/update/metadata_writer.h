@@ -22,11 +22,20 @@ extern EncodedMetadata metadata_encode(LakeArena *arena, const LakeTable *base,
 									   const TableUpdates *updates, bool may_compress);
 
 /*
- * The value of write.metadata.previous-versions-max that leaves trimming the metadata log to us.
- * Our commits keep 10 versions, and those of other engines can add 10,000 before they drop any.
- * An engine deletes the files that it drops, even if a transaction or a backup still needs them.
+ * The value of write.metadata.previous-versions-max that leaves old metadata files to us.  Our
+ * commits keep 10 versions, and delete the others although the table does not ask for it.  Another
+ * engine would delete files that transactions and backups still need.  It must not shorten the
+ * log either, because only the files that our commits drop enter the deletion queue.
  */
-#define HOSTED_VERSIONS_PROPERTY {"write.metadata.previous-versions-max", "10010"}
+#define HOSTED_VERSIONS_VALUE "10010"
+
+/* The initializers of the KeyValues that override the defaults in the hosted catalog */
+#define HOSTED_PROPERTIES \
+	{"write.metadata.delete-after-commit.enabled", NULL}, \
+	{"write.metadata.previous-versions-max", HOSTED_VERSIONS_VALUE}
+
+/* Implements CleanupOps.deletes_old_metadata. */
+extern bool metadata_deletes_old(const LakeTable *table);
 
 /* Implements CleanupOps.log_limit. */
 extern size_t metadata_log_limit(LakeArena *arena, const LakeTable *base,

@@ -749,8 +749,10 @@ rest_updates_find(LakeJson *request, const char *list, const char *key, const ch
 const TableUpdates *
 rest_updates_for_create(LakeArena *arena, LakeJson *request, const char *location, const char *uuid)
 {
-	static const KeyValue versions = HOSTED_VERSIONS_PROPERTY;
-	TableCreation defaults = {.property_count = 1, .properties = &versions};
+	static const KeyValue hosted[] = {HOSTED_PROPERTIES};
+	TableCreation defaults = {
+		.property_count = sizeof hosted / sizeof *hosted, .properties = hosted
+	};
 	LakeJson   *properties = json_find(request, "properties");
 	const char *text = properties == NULL ? NULL : json_find_string(properties, "format-version");
 	int64_t		version = DEFAULT_FORMAT_VERSION;

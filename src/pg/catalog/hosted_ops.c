@@ -281,7 +281,7 @@ static const CatalogOps hosted_ops = {
 Catalog *
 hosted_catalog_create(const LakeServerOptions *server, ObjectStore *store)
 {
-	static const KeyValue table_defaults[] = {HOSTED_VERSIONS_PROPERTY, {NULL}};
+	static const KeyValue table_defaults[] = {HOSTED_PROPERTIES, {NULL}};
 	HostedCatalog *catalog = palloc0(sizeof *catalog);
 
 	catalog->base.ops = &hosted_ops;
