@@ -330,8 +330,12 @@ has_gained_key(PendingTable *log, const PendingKeys *keys, const PendingView *vi
 	if (own.count == 0 || !begin_search(&search, keys, version))
 		return false;
 	search.options.store = pending_store(log);
-	/* Deleted rows count too if ROLLBACK TO SAVEPOINT may restore them. */
-	for (size_t i = 0; IsSubTransaction() && i < own.count; i++)
+
+	/*
+	 * Deleted rows count too: a cursor may see them, or a rollback restore
+	 * them.
+	 */
+	for (size_t i = 0; i < own.count; i++)
 		own.items[i].deleted = NULL;
 
 	/* Do not read a whole load again after each small concurrent commit. */
