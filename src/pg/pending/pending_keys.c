@@ -360,8 +360,8 @@ pending_keys_check_version(PendingTable *log, const LakeRelation *version, Comma
 	MemoryContext context;
 	MemoryContext caller;
 
-	if (log->keys == NULL || IsolationUsesXactSnapshot() || log->link.is_sealed ||
-		log->extent.is_truncated || log->users.defers_key_check)
+	if (log->keys == NULL || IsolationUsesXactSnapshot() || log->extent.is_truncated ||
+		log->users.defers_key_check)
 		return;
 	if (log->previous != NULL)
 		version = log->relation;
@@ -511,7 +511,8 @@ pending_keys_check_chain(const PendingTable *table, const PendingBase *onto)
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	List	   *compared = NIL;
 
-	for (const PendingTable *log = table->previous; log != NULL; log = log->previous)
+	/* The last log records the keys of a preceding revert or cherry-pick. */
+	for (const PendingTable *log = table; log != NULL; log = log->previous)
 	{
 		for (const PendingKeys *keys = log->keys; keys != NULL; keys = keys->next)
 		{

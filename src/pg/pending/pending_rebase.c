@@ -250,7 +250,8 @@ move_log(PendingTable *table, TableHandle handle)
 						   "The table has changed since its rows were locked by SELECT FOR UPDATE or SHARE.");
 	}
 	versions = rebuild_chain(table, &onto);
-	pending_keys_check_chain(table, &onto);
+	if (table->previous != NULL)
+		pending_keys_check_chain(table, &onto);
 	if (strcmp(onto.relation->branch, table->branch) != 0 &&
 		(table->rows != NULL || table->extent.operations > 0 || table->users.active_writes > 0))
 		throw_conflict(table, &onto, CONFLICT_HISTORY,

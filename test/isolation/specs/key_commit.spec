@@ -71,6 +71,8 @@ permutation s1_ins2 s2_insert s1_compact s1_commit s2_show
 permutation s1_delta s2_delta s1_ins2 s2_insert s1_rebase s2_show
 permutation s1_delta s2_delta s1_ins4 s1_cursor s1_ins2 s2_insert s1_fetch s1_rebase
 permutation s1_ins4 s2_insert s1_update s1_commit s2_show
+permutation s2_delete s1_revert s2_ins1 s1_rebase
+permutation s2_delete s1_revert s2_insert s1_update s1_commit s2_show
 
 # A cursor can still see the row that the transaction has deleted.
 permutation s1_delta s2_delta s1_ins2 s1_cursor s1_del_own s2_insert s1_rebase
