@@ -4,10 +4,12 @@ import contextlib
 import glob
 import json
 import os
+import pathlib
 import signal
 
 from checks import check, check_equal, psql
 from hudi_shared import MAINTAIN, THOROUGH, Paused, Session, SharedTable, wait_for
+from hudi_spark import hudi_version
 
 # The last file that the commit creates, and whether the test is too slow for CI
 STEPS = [
@@ -70,6 +72,13 @@ def lose_lease(table):
     table.expect("Spark has taken over our lock", session.resume().result(), values, "40001 .*(taken by another|expired)")
 
 
+def missing_logs(table):
+    """Returns the log files that have a marker, but that a crash has kept from being written."""
+    markers = pathlib.Path(table.path, ".hoodie/.temp").glob("*/*/*.marker.APPEND")
+    logs = [pathlib.Path(table.path, marker.parent.name, marker.name.removesuffix(".marker.APPEND")) for marker in markers]
+    return [log for log in logs if not log.exists()]
+
+
 def check_table(spark, directory, kind, is_early):
     table = SharedTable(spark, directory, kind, is_early)
     for number, (step, is_slow) in enumerate(STEPS):
@@ -80,11 +89,17 @@ def check_table(spark, directory, kind, is_early):
     abandoned = table.pending()
     check(f"{table.name}: instants are abandoned", len(abandoned) >= 4, abandoned)
     table.expire_heartbeats()
+    missing = missing_logs(table)
     table.upsert([30], MAINTAIN)
     check_equal(f"{table.name}: Spark rolls them back", table.pending(), set())
     check_equal(f"{table.name}: Spark deletes their base files",
                 [path for instant in abandoned for path in glob.glob(f"{table.path}/p*/*_{instant}.parquet")], [])
     table.change("we write after the rollbacks", [20])
+    if hudi_version(spark) < (1, 0):
+        # The rollback has added them to the metadata table (HUDI-8123).  This is the remedy in doc/hudi.md.
+        for log in missing:
+            log.touch()
+        table.check_rows("with empty log files", skip_to=10)
     if THOROUGH:
         table.upsert([11], {**MAINTAIN, "compact.inline": str(kind == "MERGE_ON_READ"), "compact.inline.max.delta.commits": "1"})
     table.check_rows("after the rollbacks", skip_to=10)
