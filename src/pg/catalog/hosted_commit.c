@@ -31,6 +31,7 @@
 
 #include "pg/catalog/hosted_catalog.h"
 #include "pg/catalog/hosted_commit.h"
+#include "pg/catalog/hosted_ssi.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
@@ -242,6 +243,7 @@ hosted_catalog_commit(const LakeServerOptions *options, const TableCommit *commi
 
 		update_location(&row, commit->base.location, replacement);
 		identity_restore(&caller);
+		hosted_ssi_write(&row.heap, options, commit->ident);
 		*current = replacement;
 	}
 	end_row(&row);

@@ -18,6 +18,7 @@
 #include "pg/catalog/hosted_catalog.h"
 #include "pg/catalog/hosted_commit.h"
 #include "pg/catalog/hosted_ops.h"
+#include "pg/catalog/hosted_ssi.h"
 #include "pg/catalog/placeholder.h"
 #include "pg/util/runtime_pg.h"
 #include "table/handle.h"
@@ -53,6 +54,8 @@ hosted_load_table(Catalog *catalog, LakeArena *arena, TableIdent ident,
 	const LakeServerOptions *server = server_of(catalog);
 	CatalogEntry entry;
 
+	if (snapshot != NULL)
+		hosted_ssi_read(server, ident, snapshot);
 	if (snapshot == NULL ? !hosted_catalog_latest(server, ident, &entry) :
 		!hosted_catalog_find(server, ident, snapshot, &entry))
 	{
