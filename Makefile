@@ -137,8 +137,8 @@ $(MODULE_big)$(DLSUFFIX): $(CORE_LIBRARY) src/lakefdw.map build/library.stamp
 # The scripts of earlier releases do not match this library, and some let a role
 # become a superuser, so CREATE EXTENSION ... VERSION must not find them.
 remove-obsolete:
-	rm -f '$(DESTDIR)$(datadir)/extension/'lakefdw--0.[0-6].*.sql \
-		'$(DESTDIR)$(datadir)/extension/lakefdw--0.7.0.sql'
+	rm -f '$(DESTDIR)$(datadir)/extension/'lakefdw--0.[0-7].*.sql \
+		'$(DESTDIR)$(datadir)/extension/lakefdw--0.8.0.sql'
 
 deps:
 	@test/support/deps.sh

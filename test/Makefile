@@ -166,7 +166,7 @@ $(BUILD)/fuzz/fuzz_aws: FUZZ_LDFLAGS = -Wl,--wrap=http_perform
 
 TEST_LIBRARY = $(BUILD)/injection/lakefdw_test$(DLSUFFIX)
 TEST_DATA = $(BUILD)/injection/lakefdw--test.sql $(BUILD)/injection/lakefdw--test.control \
-	test/support/lakefdw--0.7.0.sql
+	test/support/lakefdw--0.8.0.sql
 INJECTION_SOURCES := $(filter src/pg/testing/%,$(SOURCES)) \
 	$(shell grep -l 'injection_point\.h' $(SERVER_SOURCES))
 TEST_OBJS = $(INJECTION_SOURCES:src/%.c=$(BUILD)/injection/%.o) \

@@ -13,8 +13,6 @@
 #include "pg/mirror/ddl/mirror_dump.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_claim_catalog);
-PG_FUNCTION_INFO_V1(lakefdw_repair_table);
-PG_FUNCTION_INFO_V1(lakefdw_accept_cold_rows);
 
 /* Declare that no other database depends on this catalog's files, and repair its tables. */
 Datum
@@ -35,21 +33,4 @@ lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 		mirror_finish_restore();
 	}
 	PG_RETURN_VOID();
-}
-
-/* pg_upgrade needs these two symbols while a database has version 0.7.0 of the extension. */
-Datum
-lakefdw_repair_table(PG_FUNCTION_ARGS)
-{
-	ereport(ERROR,
-			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			errmsg("lake.repair_table() has been replaced by lake.claim_catalog()"));
-}
-
-Datum
-lakefdw_accept_cold_rows(PG_FUNCTION_ARGS)
-{
-	ereport(ERROR,
-			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			errmsg("lake.accept_cold_rows() has been replaced by lake.attach_mirror()"));
 }

@@ -30,7 +30,7 @@ LONE_LITERAL = re.compile(r"\s*(return |\.\w+ = )?(\w+\()?"
 
 # Digests of the released extension scripts, without comment lines.  A change to
 # one of these scripts would not reach existing installations.
-RELEASED_SCRIPTS = {"test/support/lakefdw--0.7.0.sql": "d8ad65b45fc5c93e"}
+RELEASED_SCRIPTS = {"test/support/lakefdw--0.8.0.sql": "dd53d6cfd145172a"}
 
 findings = []
 

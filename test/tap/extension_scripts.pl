@@ -59,7 +59,7 @@ my $objects = q{
 sub objects { return [ split /\n/, sql($_[0], $objects) ]; }
 
 new_database('fresh', 'CREATE EXTENSION lakefdw');
-new_database('updated', q{CREATE EXTENSION lakefdw VERSION '0.7.0'; ALTER EXTENSION lakefdw UPDATE});
+new_database('updated', q{CREATE EXTENSION lakefdw VERSION '0.8.0'; ALTER EXTENSION lakefdw UPDATE});
 my $fresh = objects('fresh');
 cmp_ok(scalar @$fresh, '>', 250, 'the query describes the objects');
 is_deeply(objects('updated'), $fresh, 'the update gives the same objects');
@@ -79,7 +79,7 @@ sql('fresh', "$server CREATE FOREIGN TABLE t (id int) SERVER lake
 	INSERT INTO t VALUES (1), (2)");
 my $entries = sql('fresh', 'COPY lake.iceberg_tables TO STDOUT');
 new_database('used', qq{
-	CREATE EXTENSION lakefdw VERSION '0.7.0';
+	CREATE EXTENSION lakefdw VERSION '0.8.0';
 	ALTER EVENT TRIGGER "!lakefdw_ddl_end" DISABLE;
 	$server
 	CREATE FOREIGN TABLE t (id int) SERVER lake OPTIONS (namespace 'n', table 't');
@@ -145,11 +145,6 @@ command_ok([ 'pg_upgrade', '--no-sync', '-b', $bin, '-B', $bin, '-d', $old->data
 $node->append_conf('postgresql.conf', "wal_level = logical\nmax_replication_slots = 1");
 $node->start;
 
-like(error_of('used', "BEGIN; CREATE VIEW v AS SELECT * FROM lake.$_('lake');
-		ALTER EXTENSION lakefdw UPDATE"),
-	qr/view public.v depends on function lake.$_/, "a stored call of $_ prevents the update")
-  foreach 'check_server', 'resolve_commits';
-
 sql('used', "SELECT pg_create_logical_replication_slot('slot', 'pgoutput')");
 my $sum = sql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t');
 is($sum, 6, 'a table is usable in the session that updates');
@@ -166,7 +161,7 @@ is(sql('used', q{
 	't|f', 'private state is not published');
 
 # CREATE EXTENSION suggests this to users who already have a JDBC catalog.
-new_database('own_catalog', q{CREATE EXTENSION lakefdw VERSION '0.7.0';
+new_database('own_catalog', q{CREATE EXTENSION lakefdw VERSION '0.8.0';
 	ALTER EXTENSION lakefdw DROP TABLE lake.iceberg_tables;
 	DROP TABLE lake.iceberg_tables});
 is(error_of('own_catalog', 'ALTER EXTENSION lakefdw UPDATE'), '', 'the update does not need lake.iceberg_tables');
@@ -200,7 +195,7 @@ my @attacks = (
 	[ 'SET ROLE mallory;' . $traps =~ s/here/public/gr . 'CREATE TEMP TABLE pg_class (); CREATE TEMP TABLE regclass ();
 		CREATE TEMP TABLE pg_roles (); CREATE TEMP TABLE text (); RESET ROLE', qr/^$/ ]);
 foreach my $script ([ 'CREATE SCHEMA lake', 'CREATE EXTENSION lakefdw' ],
-	[ "CREATE EXTENSION lakefdw VERSION '0.7.0'", 'ALTER EXTENSION lakefdw UPDATE' ])
+	[ "CREATE EXTENSION lakefdw VERSION '0.8.0'", 'ALTER EXTENSION lakefdw UPDATE' ])
 {
 	like(error_of('hostile', "BEGIN; $script->[0]; $_->[0]; $script->[1]; ROLLBACK"), $_->[1], $script->[1])
 	  foreach @attacks;

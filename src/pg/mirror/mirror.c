@@ -137,11 +137,6 @@ read_definition(Oid relid)
 	if (row != NULL || (row = find_row(rel, MIRROR_SOURCE, relid)) != NULL)
 		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
 	table_close(rel, AccessShareLock);
-
-	/* Version 0.7.0 of the extension has no such column; see has_registry(). */
-	if (row != NULL && values[MIRROR_PHASE] == 0)
-		values[MIRROR_PHASE] = nulls[MIRROR_SOURCE] ? MIRROR_DETACHED :
-			nulls[MIRROR_TIERING_COLUMN] ? MIRROR_PLAIN : MIRROR_TIERED;
 	return (Mirror)
 	{
 		.phase = DatumGetInt16(values[MIRROR_PHASE]),

@@ -27,7 +27,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 
-#define SQL_VERSION "0.8.0"
+#define SQL_VERSION "0.9.0"
 
 static bool is_known_current = false;
 

@@ -59,8 +59,6 @@
 
 PG_FUNCTION_INFO_V1(lakefdw_dump_mirrors);
 PG_FUNCTION_INFO_V1(lakefdw_restore_mirror);
-PG_FUNCTION_INFO_V1(lakefdw_rebuild_queue);
-PG_FUNCTION_INFO_V1(lakefdw_detach_mirror);
 
 /* The memory at which the entries of a queue continue in another row */
 #define MAX_ROW_BYTES (4 << 20)
@@ -609,32 +607,4 @@ mirror_finish_restore(void)
 		try_restoring(finish_restore, &relid, get_rel_name(relid));
 		PopActiveSnapshot();
 	}
-}
-
-/* ---- the update from 0.7.0 ---- */
-
-/* Detaches a mirror, with the second argument as the reason. */
-Datum
-lakefdw_detach_mirror(PG_FUNCTION_ARGS)
-{
-	/* The script has changed the definition, which may be cached. */
-	CacheInvalidateRelcacheByRelid(PG_GETARG_OID(0));
-	CommandCounterIncrement();
-	attach_release_source(refresh_lock_target(PG_GETARG_OID(0)),
-						  text_to_cstring(PG_GETARG_TEXT_PP(1)));
-	PG_RETURN_VOID();
-}
-
-/* Replaces a mirror's queue, which in 0.7.0 could have any types. */
-Datum
-lakefdw_rebuild_queue(PG_FUNCTION_ARGS)
-{
-	Mirror	   *mirror;
-
-	LockRelationOid(PG_GETARG_OID(0), AccessExclusiveLock);
-	mirror = mirror_of_target(PG_GETARG_OID(0));
-	LockRelationOid(mirror->source, AccessExclusiveLock);
-	mirror_create_queue(mirror, mirror->has_key ? mirror_columns(mirror->queue) : NIL, true);
-	mirror_state_mark_stale(mirror->target, MIRROR_NO_ROWS, true);
-	PG_RETURN_VOID();
 }

@@ -1,4 +1,4 @@
--- The objects of version 0.7.0, which tests install to check the update script.
+-- The objects of version 0.8.0, which tests install to check the update script.
 
 -- complain if script is sourced in psql, rather than via CREATE EXTENSION
 \echo Use "CREATE EXTENSION lakefdw" to load this file. \quit
@@ -110,6 +110,9 @@ CREATE TABLE lake_private.managed_tables (
 );
 COMMENT ON TABLE lake_private.managed_tables IS
   'internal: the lake table of each managed foreign table';
+CREATE INDEX managed_tables_uuid ON lake_private.managed_tables (table_uuid COLLATE "C");
+CREATE INDEX managed_tables_name ON lake_private.managed_tables
+  (table_namespace COLLATE "C", table_name COLLATE "C", table_uuid COLLATE "C");
 -- The library reads the rows without a snapshot for TOAST.
 ALTER TABLE lake_private.managed_tables ALTER table_namespace SET STORAGE MAIN,
   ALTER table_name SET STORAGE MAIN, ALTER table_uuid SET STORAGE MAIN;
@@ -199,11 +202,11 @@ CREATE FUNCTION lake.tables(server name, namespace text = NULL,
 COMMENT ON FUNCTION lake.tables(name, text) IS
   'lists the tables and views in a server''s catalog';
 
-CREATE FUNCTION lake.check_server(server name, write boolean = false, namespace text = NULL)
+CREATE FUNCTION lake.check_server(server name, namespace text = NULL)
   RETURNS TABLE (step text, result text, detail text, remedy text)
-  AS 'MODULE_PATHNAME', 'lakefdw_check_server' LANGUAGE C ROWS 9;
-COMMENT ON FUNCTION lake.check_server(name, boolean, text) IS
-  'tries the operations of a server''s catalog and storage, and explains failures';
+  AS 'MODULE_PATHNAME', 'lakefdw_check_server' LANGUAGE C ROWS 5;
+COMMENT ON FUNCTION lake.check_server(name, text) IS
+  'reads from a server''s catalog and storage, and explains failures';
 
 CREATE FUNCTION lake.sync_namespace(server name, namespace text, local_schema name = NULL)
   RETURNS TABLE (table_name text, action text, column_name text, detail text)
@@ -246,14 +249,6 @@ CREATE FUNCTION lake.drop_table(server name, ident text, purge boolean = false)
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.drop_table(name, text, boolean) IS
   'removes a table from a catalog and, with purge, queues its files for deletion';
-
-CREATE FUNCTION lake.repair_table(server name, ident text, as_of timestamptz = NULL,
-    OUT repaired boolean, OUT metadata_location text,
-    OUT current_snapshot_id bigint)
-  AS 'MODULE_PATHNAME', 'lakefdw_repair_table'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.repair_table(name, text, timestamptz) IS
-  'points a catalog entry whose files are gone at a surviving version of the table';
 
 --
 -- Schemas, partitioning and properties
@@ -665,32 +660,50 @@ COMMENT ON FUNCTION lake.set_current_snapshot(regclass, bigint, text, bigint, ti
 CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint = NULL,
     through bigint = NULL, on_conflict text = 'error',
     snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
-    through_as_of timestamptz = NULL, through_ref text = NULL,
+    through_as_of timestamptz = NULL, through_ref text = NULL, cascade boolean = false,
     OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint,
     OUT rows_skipped bigint, OUT rows_matched bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text,
-    bigint, timestamptz, text, timestamptz, text) IS
+    bigint, timestamptz, text, timestamptz, text, boolean) IS
   'undoes a commit or a range of commits to a lake table, keeping all later ones';
 
 CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint = NULL,
     force boolean = false,
     snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
-    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint)
+    through bigint = NULL, on_conflict text = 'error',
+    through_as_of timestamptz = NULL, through_ref text = NULL,
+    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint, OUT conflicts bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_cherrypick_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.cherrypick_snapshot(regclass, bigint, boolean,
-    bigint, timestamptz, text) IS
-  'applies the changes of a snapshot to the current state of a lake table';
+    bigint, timestamptz, text, bigint, text, timestamptz, text) IS
+  'applies the changes of a commit or a range of commits to a lake table';
 
 CREATE FUNCTION lake.publish_changes(rel regclass, wap_id text,
-    force boolean = false,
-    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint)
+    force boolean = false, on_conflict text = 'error',
+    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint, OUT conflicts bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_publish_changes'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.publish_changes(regclass, text, boolean) IS
+COMMENT ON FUNCTION lake.publish_changes(regclass, text, boolean, text) IS
   'publishes the snapshot staged with a write-audit-publish ID';
+
+CREATE FUNCTION lake.merge_branch(rel regclass, branch text, "into" text = 'main',
+    on_conflict text = 'error', force boolean = false,
+    OUT previous_snapshot_id bigint, OUT current_snapshot_id bigint, OUT conflicts bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_merge_branch'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.merge_branch(regclass, text, text, text, boolean) IS
+  'applies the changes of one branch of a lake table to another';
+
+CREATE FUNCTION lake.conflicts(rel anyelement, revert bigint = NULL, cherrypick bigint = NULL,
+    through bigint = NULL, merge text = NULL, "into" text = NULL)
+  RETURNS TABLE(base anyelement, current anyelement, incoming anyelement)
+  AS 'MODULE_PATHNAME', 'lakefdw_conflicts'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.conflicts(anyelement, bigint, bigint, bigint, text, text) IS
+  'lists the conflicting rows of a revert, cherry-pick or merge';
 
 --
 -- Branches and tags
@@ -814,13 +827,12 @@ CREATE VIEW lake.external_commits AS
 COMMENT ON VIEW lake.external_commits IS
   'commits to external catalogs that lake.resolve_commits() has yet to resolve';
 
-CREATE FUNCTION lake.resolve_commits(server name = NULL, min_age interval = '1 hour',
-    force boolean = false)
+CREATE FUNCTION lake.resolve_commits(server name = NULL, min_age interval = '1 hour')
   RETURNS TABLE (server_name name, ident text, xid xid8, snapshot_id bigint,
     outcome text)
   AS 'MODULE_PATHNAME', 'lakefdw_resolve_commits'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.resolve_commits(name, interval, boolean) IS
+COMMENT ON FUNCTION lake.resolve_commits(name, interval) IS
   'determines the outcome of the commits in lake.external_commits';
 
 --
@@ -920,9 +932,11 @@ CREATE TABLE lake.table_directories (
   table_namespace text COLLATE "C" NOT NULL,
   table_name text COLLATE "C" NOT NULL,
   directory text COLLATE "C" NOT NULL,
-  kind text NOT NULL CHECK (kind IN ('owned', 'registered', 'borrowed', 'read', 'confined')),
+  kind text NOT NULL
+    CHECK (kind IN ('owned', 'registered', 'borrowed', 'read', 'confined', 'imported')),
   path_map text,
-  route text
+  route text,
+  manifest_list text
 );
 COMMENT ON TABLE lake.table_directories IS
   'directories in which each lake table may delete files, or which it reads';
@@ -935,11 +949,13 @@ COMMENT ON COLUMN lake.table_directories.table_name IS
 COMMENT ON COLUMN lake.table_directories.directory IS
   'the directory, after applying path_map and resolving symbolic links';
 COMMENT ON COLUMN lake.table_directories.kind IS
-  'owned or registered if the table may delete files there, otherwise borrowed, read or confined';
+  'owned or registered if the table may delete files there, otherwise borrowed, read, confined or imported';
 COMMENT ON COLUMN lake.table_directories.path_map IS
   'option path_map of the foreign table';
 COMMENT ON COLUMN lake.table_directories.route IS
   'digest of the endpoints through which the server has listed the directory';
+COMMENT ON COLUMN lake.table_directories.manifest_list IS
+  'for a directory of a clone''s source, the snapshot whose files the clone may read';
 CREATE INDEX table_directories_path ON lake.table_directories (directory);
 CREATE INDEX table_directories_name ON lake.table_directories (table_namespace, table_name);
 SELECT pg_extension_config_dump('lake.table_directories', '');
@@ -1084,6 +1100,156 @@ COMMENT ON FUNCTION lake.remove_orphan_files(regclass, timestamptz, text, boolea
   'lists unreferenced files in a table''s location and, unless dry_run, queues them for deletion';
 
 --
+-- Dropped tables
+--
+
+-- This is not dumped, since it has the OIDs of roles.
+CREATE TABLE lake_private.dropped_tables (
+  schema_name name NOT NULL,
+  table_name name NOT NULL,
+  owner oid NOT NULL,
+  table_uuid text NOT NULL,
+  dropped_at timestamptz NOT NULL,
+  files bigint NOT NULL,
+  metadata_location text NOT NULL,
+  options text[] NOT NULL,
+  script text[] NOT NULL
+);
+COMMENT ON TABLE lake_private.dropped_tables IS
+  'internal: the definitions of dropped managed tables';
+
+CREATE VIEW lake.dropped_tables WITH (security_barrier) AS
+  SELECT d.schema_name, d.table_name, d.owner::regrole, q.server, d.dropped_at, q.size,
+    d.metadata_location
+  FROM lake_private.dropped_tables d,
+    LATERAL (SELECT server, count(*) AS files, sum(size)::bigint AS size FROM lake.deletion_queue
+      WHERE table_uuid = d.table_uuid COLLATE "C" AND queued_at = d.dropped_at GROUP BY server) q
+    JOIN pg_catalog.pg_foreign_server s ON s.srvname = q.server
+  WHERE q.files = d.files AND (pg_has_role(d.owner, 'USAGE') OR pg_has_role(s.srvowner, 'USAGE'));
+COMMENT ON VIEW lake.dropped_tables IS
+  'dropped tables that lake.undrop_table() can bring back';
+
+CREATE FUNCTION lake.undrop_table(name text, dropped_at timestamptz = NULL) RETURNS regclass
+  AS 'MODULE_PATHNAME', 'lakefdw_undrop_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.undrop_table(text, timestamptz) IS
+  'brings back a dropped managed table whose files have not been deleted yet';
+
+--
+-- Clones
+--
+
+CREATE TABLE lake.snapshot_holds (
+  holder_uuid text COLLATE "C" PRIMARY KEY,
+  source_uuid text COLLATE "C" NOT NULL,
+  snapshot_id bigint NOT NULL,
+  size bigint NOT NULL,
+  holder_name text NOT NULL,
+  source_name text NOT NULL,
+  digest bigint NOT NULL,
+  catalog text NOT NULL,
+  created_at timestamptz NOT NULL
+);
+COMMENT ON TABLE lake.snapshot_holds IS 'internal: the snapshots whose files clones share';
+CREATE INDEX snapshot_holds_source ON lake.snapshot_holds (source_uuid);
+SELECT pg_extension_config_dump('lake.snapshot_holds', '');
+
+-- The row for the schema itself has an empty table_name.
+CREATE TABLE lake.schema_origins (
+  schema_name text COLLATE "C" NOT NULL,
+  source_schema text COLLATE "C" NOT NULL,
+  table_name text NOT NULL,
+  source_uuid text NOT NULL,
+  snapshot_id bigint NOT NULL
+);
+COMMENT ON TABLE lake.schema_origins IS 'internal: the versions that cloned schemas are based on';
+CREATE INDEX schema_origins_clone ON lake.schema_origins (schema_name);
+CREATE INDEX schema_origins_source ON lake.schema_origins (source_schema);
+SELECT pg_extension_config_dump('lake.schema_origins', '');
+
+-- The owner of the database must be able to restore a dump, but not to divert another role's merge.
+CREATE FUNCTION lake.lakefdw_check_origin() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF EXISTS (SELECT FROM pg_namespace
+             WHERE nspname = NEW.schema_name AND pg_has_role(nspowner, 'USAGE')) THEN
+    RETURN NEW;
+  END IF;
+  RETURN NULL;
+END
+$$;
+COMMENT ON FUNCTION lake.lakefdw_check_origin() IS
+  'internal: discards rows of schema_origins for the schemas of other roles';
+CREATE TRIGGER check_origin BEFORE INSERT ON lake.schema_origins
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_check_origin();
+
+CREATE FUNCTION lake.lakefdw_guard_entry() RETURNS trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_guard_entry() IS
+  'internal: keeps JDBC clients from dropping a clone or its source';
+CREATE TRIGGER lakefdw_guard_entry BEFORE DELETE ON lake.iceberg_tables
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_guard_entry();
+
+CREATE VIEW lake.clones WITH (security_barrier) AS
+  WITH RECURSIVE chain AS (
+    SELECT holder_uuid, holder_name, source_uuid, source_name, snapshot_id, size, created_at,
+      1 AS depth
+    FROM lake.snapshot_holds
+    UNION ALL
+    SELECT h.holder_uuid, h.holder_name, c.source_uuid, c.source_name, c.snapshot_id, c.size,
+      c.created_at, c.depth + 1
+    FROM chain c JOIN lake.snapshot_holds h ON h.source_uuid = c.holder_uuid
+    WHERE h.holder_uuid <> c.source_uuid
+  ), tables AS (
+    SELECT format('%I.%I', nspname, relname) AS name, relowner AS owner, m.table_uuid
+    FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace
+      LEFT JOIN lake_private.managed_tables m ON m.relid = c.oid
+    WHERE relkind = 'f'
+  )
+  SELECT coalesce(t.name, c.holder_name) AS clone, t.owner::regrole, t.name IS NULL AS is_dropped,
+    coalesce(s.name, c.source_name) AS source, c.depth, nullif(c.snapshot_id, -1) AS snapshot_id,
+    nullif(c.size, -1) AS size, now() - c.created_at AS age
+  FROM chain c
+    LEFT JOIN tables t ON t.table_uuid = c.holder_uuid
+    LEFT JOIN tables s ON s.table_uuid = c.source_uuid
+    LEFT JOIN tables named ON named.name = c.source_name
+  WHERE pg_has_role(t.owner, 'USAGE') OR pg_has_role('pg_database_owner', 'USAGE')
+    OR pg_has_role(coalesce(s.owner, (SELECT max(owner) FROM lake_private.dropped_tables
+                                      WHERE table_uuid = c.source_uuid), named.owner), 'USAGE');
+COMMENT ON VIEW lake.clones IS 'clones, and the snapshots of their sources that they retain';
+
+CREATE FUNCTION lake.clone_table(rel regclass, name text,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL) RETURNS regclass
+  AS 'MODULE_PATHNAME', 'lakefdw_clone_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.clone_table(regclass, text, bigint, timestamptz, text) IS
+  'creates a table that shares the files of a lake table';
+
+CREATE FUNCTION lake.clone_schema(schema regnamespace, name text, as_of timestamptz = NULL)
+  RETURNS TABLE (table_name text, action text, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_clone_schema'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.clone_schema(regnamespace, text, timestamptz) IS
+  'creates a schema with clones of the lake tables and views of another one';
+
+CREATE FUNCTION lake.merge_table(rel regclass, on_conflict text = 'error', force boolean = false)
+  RETURNS TABLE (table_name text, action text, removed_rows bigint, added_rows bigint,
+    conflicts bigint, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_merge_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 1;
+COMMENT ON FUNCTION lake.merge_table(regclass, text, boolean) IS
+  'applies the changes of a clone to its source';
+
+CREATE FUNCTION lake.merge_schema(schema regnamespace, on_conflict text = 'error',
+    force boolean = false)
+  RETURNS TABLE (table_name text, action text, removed_rows bigint, added_rows bigint,
+    conflicts bigint, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_merge_schema'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.merge_schema(regnamespace, text, boolean) IS
+  'applies the changes of a cloned schema to its source';
+
+--
 -- Compaction and automatic maintenance
 --
 
@@ -1128,9 +1294,10 @@ CREATE FUNCTION lake.table_health(rel regclass, OUT data_files bigint,
     OUT history_bytes bigint, OUT maintenance_enabled boolean,
     OUT recommended_actions text[], OUT queued_files bigint, OUT queued_bytes bigint,
     OUT oldest_queued timestamptz, OUT deletion_blocked_by text,
-    OUT maintenance_blocked_by text)
+    OUT maintenance_blocked_by text, OUT history_since timestamptz)
   AS 'MODULE_PATHNAME', 'lakefdw_table_health'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+  LANGUAGE C VOLATILE PARALLEL UNSAFE
+  SUPPORT lake.lakefdw_files_support;
 COMMENT ON FUNCTION lake.table_health(regclass) IS
   'reports the files of a lake table and the maintenance that it needs';
 
@@ -1237,7 +1404,8 @@ CREATE TABLE lake_private.mirrors (
   tiering_column name,
   keep_local interval,
   keep_lake interval,
-  time_zone name
+  time_zone name,
+  phase smallint NOT NULL
 );
 COMMENT ON TABLE lake_private.mirrors IS 'internal: the tables and the tiering policy of each mirror';
 CREATE INDEX mirrors_name ON lake_private.mirrors (name);
@@ -1297,6 +1465,12 @@ COMMENT ON FUNCTION lake.lakefdw_dump_mirrors() IS
   'internal: the mirrors that pg_dump saves for the current role';
 SELECT pg_extension_config_dump('lake.mirror_dump',
   'UNION ALL SELECT * FROM lake.lakefdw_dump_mirrors()');
+
+CREATE FUNCTION lake_private.lakefdw_unpack(internal, boolean) RETURNS internal
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT IMMUTABLE PARALLEL SAFE;
+COMMENT ON FUNCTION lake_private.lakefdw_unpack(internal, boolean) IS
+  'internal: returns a value of a user-defined type from the queue of a mirror';
+GRANT EXECUTE ON FUNCTION lake_private.lakefdw_unpack(internal, boolean) TO PUBLIC;
 
 CREATE FUNCTION lake_private.lakefdw_restore_mirror() RETURNS trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
@@ -1366,11 +1540,12 @@ CREATE FUNCTION lake.set_tiering(source regclass, "column" name, keep_local inte
 COMMENT ON FUNCTION lake.set_tiering(regclass, name, interval, interval) IS
   'sets how long the rows of a mirrored table stay in the table and in the lake';
 
-CREATE FUNCTION lake.accept_cold_rows(rel regclass) RETURNS void
-  AS 'MODULE_PATHNAME', 'lakefdw_accept_cold_rows'
+CREATE FUNCTION lake.attach_mirror(source regclass, mirror regclass, "column" name,
+    boundary timestamptz) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_attach_mirror'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.accept_cold_rows(regclass) IS
-  'resumes a tiered mirror whose cold rows may have missed a change of its source';
+COMMENT ON FUNCTION lake.attach_mirror(regclass, regclass, name, timestamptz) IS
+  'makes a lake table the tiered mirror of a table, and keeps its rows below a boundary';
 
 CREATE PROCEDURE lake.refresh_mirrors(rel regclass = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_refresh_mirrors' LANGUAGE C;
@@ -1409,7 +1584,7 @@ DO $$
 DECLARE
   name pg_catalog.text;
 BEGIN
-  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,table_directories,table_placeholders}'::text[]
+  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,schema_origins,snapshot_holds,table_directories,table_placeholders}'::text[]
   LOOP
     EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
       FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', name);
@@ -1417,6 +1592,32 @@ BEGIN
   END LOOP;
 END
 $$;
+
+--
+-- Compatibility with tools
+--
+
+CREATE SCHEMA lake_compat;
+COMMENT ON SCHEMA lake_compat IS
+  'put this before pg_catalog in search_path to let tools find lake tables';
+
+-- Only managed tables are added, because tools drop and recreate what they find here.
+CREATE VIEW lake_compat.pg_tables AS
+  SELECT schemaname, tablename, tableowner, tablespace, hasindexes, hasrules, hastriggers,
+    rowsecurity
+  FROM pg_catalog.pg_tables
+  UNION ALL
+  SELECT n.nspname, c.relname, pg_get_userbyid(c.relowner), NULL, false, c.relhasrules,
+    c.relhastriggers, false
+  FROM pg_catalog.pg_foreign_table f
+    JOIN pg_catalog.pg_class c ON c.oid = f.ftrelid
+    JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+    JOIN pg_catalog.pg_foreign_server s ON s.oid = f.ftserver
+    JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
+  WHERE CASE WHEN w.fdwhandler = 'lake.lakefdw_handler'::regproc THEN
+    (SELECT option_value::boolean FROM pg_options_to_table(f.ftoptions)
+     WHERE option_name = 'managed') END;
+COMMENT ON VIEW lake_compat.pg_tables IS 'pg_catalog.pg_tables with the managed lake tables';
 
 --
 -- Privileges on tables and views
@@ -1447,7 +1648,7 @@ DO $$
 DECLARE
   name pg_catalog.text;
 BEGIN
-  FOREACH name IN ARRAY '{catalog_identity,commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,table_directories,table_placeholders}'::pg_catalog.text[]
+  FOREACH name IN ARRAY '{catalog_identity,commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,schema_origins,snapshot_holds,table_directories,table_placeholders}'::pg_catalog.text[]
   LOOP
     EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
       EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', name);
@@ -1477,14 +1678,15 @@ BEGIN
     FROM pg_catalog.pg_default_acl d, aclexplode(d.defaclacl) a
     WHERE pg_get_userbyid(a.grantee) <> current_user
   LOOP
-    EXECUTE format('REVOKE ALL ON SCHEMA lake_private FROM %s', grantee);
+    EXECUTE format('REVOKE ALL ON SCHEMA lake_private, lake_compat FROM %s', grantee);
     EXECUTE format('REVOKE ALL ON ALL TABLES IN SCHEMA lake_private FROM %s', grantee);
   END LOOP;
 END
 $$;
 
 GRANT SELECT ON lake.maintenance_log, lake.stat_commits, lake.stat_io, lake.stat_progress,
-  lake.table_list, lake.mirrors TO PUBLIC;
+  lake.table_list, lake.mirrors, lake.dropped_tables, lake.clones, lake_compat.pg_tables TO PUBLIC;
+GRANT USAGE ON SCHEMA lake_compat TO PUBLIC;
 
 -- For pg_dump by the owner of the database.  Its restore must also add the row
 -- that identifies the result as a copy.
@@ -1492,6 +1694,7 @@ GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_queue() TO PUBLIC;
 GRANT SELECT ON lake.deletion_queue_dump TO PUBLIC;
 GRANT INSERT ON lake.deletion_queue_dump TO pg_database_owner;
 GRANT SELECT, INSERT ON lake.catalog_identity, lake.table_directories TO pg_database_owner;
+GRANT SELECT, INSERT ON lake.schema_origins, lake.snapshot_holds TO pg_database_owner;
 GRANT SELECT ON lake.table_placeholders TO pg_database_owner;
 GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_mirrors() TO PUBLIC;
 GRANT SELECT ON lake.mirror_dump TO PUBLIC;
@@ -1585,6 +1788,23 @@ CREATE EVENT TRIGGER "!lakefdw_follow_drop" ON sql_drop
 ALTER EVENT TRIGGER "!lakefdw_follow_drop" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_follow_drop" IS
   'drops the lake tables of managed foreign tables';
+
+CREATE FUNCTION lake.lakefdw_follow_schema() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_follow_schema() IS
+  'keeps track of cloned schemas and their sources';
+
+CREATE EVENT TRIGGER "!lakefdw_schema_rename" ON ddl_command_end WHEN TAG IN ('ALTER SCHEMA')
+  EXECUTE FUNCTION lake.lakefdw_follow_schema();
+ALTER EVENT TRIGGER "!lakefdw_schema_rename" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_schema_rename" IS
+  'follows the names of cloned schemas and their sources';
+
+CREATE EVENT TRIGGER "!lakefdw_schema_drop" ON sql_drop WHEN TAG IN ('DROP SCHEMA', 'DROP OWNED')
+  EXECUTE FUNCTION lake.lakefdw_follow_schema();
+ALTER EVENT TRIGGER "!lakefdw_schema_drop" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_schema_drop" IS
+  'forgets the origin of a cloned schema when it or its source is dropped';
 
 --
 -- CREATE TABLE ... USING iceberg
