@@ -457,8 +457,7 @@ lake_object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub
 static bool
 lake_needs_fmgr(Oid function)
 {
-	return (identity_forbids_user_code() && !identity_trusts_function(function)) ||
-		(next_needs_fmgr != NULL && next_needs_fmgr(function));
+	return identity_must_watch(function) || (next_needs_fmgr != NULL && next_needs_fmgr(function));
 }
 
 static void

@@ -72,6 +72,9 @@ sub statements
 		CALL lake.maintain('t');
 		CALL lake.refresh_mirrors();
 		ALTER TABLE source ADD note text;
+		SELECT lake.clone_table('t', 'cloned');
+		DROP TABLE loaded;
+		SELECT lake.undrop_table('loaded');
 		TRUNCATE loaded;
 		DROP TABLE loaded, explained, similar_t;
 		SQL

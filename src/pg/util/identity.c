@@ -285,9 +285,25 @@ identity_trusts_function(Oid function)
 }
 
 /*
- * A superuser has chosen to run an event trigger in all DDL, so the command
- * that we follow fires it too.
+ * A superuser has chosen to run an event trigger in all DDL, so our commands fire it too, whatever
+ * its language.  Our own triggers stay restricted, because they evaluate the owner's expressions.
  */
+static bool
+is_exempt_trigger(Oid function)
+{
+	return GetSysCacheOid1(PROCOID, Anum_pg_proc_prorettype, ObjectIdGetDatum(function)) ==
+		EVENT_TRIGGEROID &&
+		!(identity_trusts_function(function) &&
+		  get_func_namespace(function) == get_namespace_oid("lake", true));
+}
+
+bool
+identity_must_watch(Oid function)
+{
+	return identity_forbids_user_code() &&
+		(!identity_trusts_function(function) || is_exempt_trigger(function));
+}
+
 void
 identity_watch_function(Oid function, bool is_start)
 {
@@ -297,10 +313,12 @@ identity_watch_function(Oid function, bool is_start)
 	GetUserIdAndSecContext(&user, &context);
 	if ((context & (is_start ? SECURITY_NO_USER_CODE : SECURITY_IN_EVENT_TRIGGER)) == 0)
 		return;
-	if (GetSysCacheOid1(PROCOID, Anum_pg_proc_prorettype, ObjectIdGetDatum(function)) ==
-		EVENT_TRIGGEROID &&
-		!identity_trusts_function(function))
+	if (is_exempt_trigger(function))
 	{
+		/* The server has restored the context, maybe that of an outer trigger. */
+		if (!is_start &&
+			((Form_pg_proc) GETSTRUCT(system_cached_row(PROCOID, function)))->prosecdef)
+			return;
 		context &= ~(SECURITY_NO_USER_CODE | SECURITY_IN_EVENT_TRIGGER);
 		SetUserIdAndSecContext(user, context |
 							   (is_start ? SECURITY_IN_EVENT_TRIGGER : SECURITY_NO_USER_CODE));

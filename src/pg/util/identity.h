@@ -79,7 +79,10 @@ extern bool identity_forbids_user_code(void);
 /* Changes that until the operation ends, and returns the previous value. */
 extern bool identity_forbid_user_code(bool forbid);
 
-/* Enforces it.  fmgr_hook calls this at the start and the end of a function. */
+/* Must fmgr_hook see the calls of this function? */
+extern bool identity_must_watch(Oid function);
+
+/* Enforces the ban.  fmgr_hook calls this at the start and the end of a function. */
 extern void identity_watch_function(Oid function, bool is_start);
 
 /* Enforces identity_begin_parsing().  The object access hook calls this for each function. */
