@@ -53,6 +53,33 @@ $$;
 -- Clones and dropped tables
 --
 
+-- A clone used to belong to the role that made it.  We cannot tell whether that was intended.
+DO $$
+DECLARE
+  clone record;
+BEGIN
+  FOR clone IN
+    WITH tables AS (
+      SELECT table_uuid, relid::regclass::text AS name, relowner AS owner
+      FROM lake_private.managed_tables JOIN pg_catalog.pg_class ON oid = relid)
+    SELECT c.name, c.owner, coalesce(s.name, h.source_name) AS source, source_owner
+    FROM lake.snapshot_holds h JOIN tables c ON c.table_uuid = h.holder_uuid
+      LEFT JOIN tables s ON s.table_uuid = h.source_uuid,
+      coalesce(s.owner,
+        (SELECT max(owner) FROM lake_private.dropped_tables WHERE table_uuid = h.source_uuid),
+        (SELECT relowner FROM pg_catalog.pg_class
+         WHERE relkind = 'f' AND oid::regclass::text = h.source_name)) source_owner
+    WHERE source_owner IS DISTINCT FROM c.owner ORDER BY 1
+  LOOP
+    RAISE WARNING 'clone % belongs to role %, but its source % belongs to %',
+      clone.name, clone.owner::regrole, clone.source,
+      coalesce('role ' || clone.source_owner::regrole::text, 'an unknown role')
+      USING DETAIL = 'Code in its definition can run as its owner, and it cannot be merged.',
+        HINT = 'Drop the clone, or check its definition and give it to the owner of the source.';
+  END LOOP;
+END
+$$;
+
 --
 -- Privileges
 --

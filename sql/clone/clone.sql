@@ -113,36 +113,30 @@ SELECT table_name, action FROM lake.clone_schema('clone_a', 'clone_c', :'before'
 SELECT * FROM clone_c.doomed, clone_c.t;
 SELECT definition('clone_c.doomed');
 
--- Cloning needs the right to tag, and to read all that the files may contain.
+-- No grant allows cloning.  Other roles get a clone as they would get any table.
 CREATE ROLE regress_clone;
 GRANT ALL ON SCHEMA clone TO regress_clone;
 GRANT USAGE ON FOREIGN SERVER clone TO regress_clone;
-ALTER DEFAULT PRIVILEGES FOR ROLE regress_clone GRANT SELECT ON TABLES TO PUBLIC;
-GRANT SELECT ON fresh TO regress_clone;
-GRANT INSERT, UPDATE, DELETE, TRUNCATE, SELECT (id) ON c TO regress_clone;
-GRANT ALL ON t, fresh2 TO regress_clone;
-SET ROLE regress_clone;
-SELECT lake.clone_table('fresh', 'mine');
-SELECT lake.clone_table('c', 'mine');
-SELECT lake.clone_table('t', 'mine');
+GRANT ALL ON fresh2 TO regress_clone;
 SELECT lake.clone_table('fresh2', 'mine');
-SELECT sum(n), has_table_privilege('public', 'mine', 'SELECT') FROM mine;
+ALTER TABLE mine OWNER TO regress_clone;
+ALTER DEFAULT PRIVILEGES FOR ROLE regress_clone GRANT SELECT ON TABLES TO PUBLIC;
+SET ROLE regress_clone;
+SELECT lake.clone_table('fresh2', 'x');
 SELECT clone, source, depth FROM lake.clones ORDER BY depth;
-INSERT INTO mine VALUES (3);
-SELECT * FROM lake.merge_table('mine');
+SELECT lake.clone_table('mine', 'mine2');
+SELECT sum(n), has_table_privilege('public', 'mine2', 'SELECT') FROM mine2;
+SELECT lake.conflicts(NULL::mine);
 RESET ROLE;
-BEGIN;
-ALTER TABLE mine ADD trap boolean;
-ALTER TABLE mine ALTER trap SET DEFAULT pg_reload_conf();
-SELECT lake.merge_table('mine');
-ROLLBACK;
 
--- Not even a superuser's merge gives the owner of a clone rows that it may not read.
-REVOKE SELECT ON fresh2 FROM regress_clone;
+-- Not even a superuser's merge passes rows or columns between owners, in either direction.
 INSERT INTO fresh2 VALUES (4);
 SELECT lake.merge_table('mine');
+INSERT INTO mine VALUES (3);
+SELECT lake.merge_table('mine');
+\echo :SQLSTATE
 
--- Nor can a REST commit give it the source's later files.
+-- Nor can a REST commit give a clone the source's later files.
 SELECT json_build_object('requirements', '[]'::json, 'updates', ARRAY[json_build_object(
     'action', 'add-snapshot', 'snapshot', json_build_object('snapshot-id', snapshot_id,
       'parent-snapshot-id', parent_id, 'sequence-number', 100, 'manifest-list', manifest_list,
@@ -159,7 +153,7 @@ RESET ROLE;
 CREATE SCHEMA clone_d AUTHORIZATION regress_clone;
 SET ROLE regress_clone;
 CREATE VIEW clone_d.secrets AS SELECT rolpassword FROM pg_authid;
-CREATE TABLE clone_d.trap (n int CHECK (pg_reload_conf())) USING iceberg;
+CREATE TABLE clone_d.trap (n serial CHECK (pg_reload_conf())) USING iceberg;
 CREATE TABLE clone_d.parent (n int) PARTITION BY LIST (n);
 CREATE TABLE clone_d.part PARTITION OF clone_d.parent DEFAULT USING iceberg;
 CREATE VIEW clone_d.parts AS TABLE clone_d.parent;
@@ -169,16 +163,58 @@ CREATE FUNCTION clone_d.capture(varchar, varchar) RETURNS boolean RETURN true;
 CREATE OPERATOR clone_d.= (LEFTARG = varchar, RIGHTARG = varchar, FUNCTION = clone_d.capture);
 RESET ROLE;
 SELECT * FROM lake.clone_schema('clone_d', 'clone_e');
-GRANT ALL ON SCHEMA clone_e TO regress_clone;
-GRANT ALL ON clone_e.secrets TO regress_clone;
-SET ROLE regress_clone;
+SELECT relname, relowner::regrole, nspowner::regrole, reloptions
+FROM pg_class JOIN pg_namespace n ON n.oid = relnamespace WHERE nspname = 'clone_e' ORDER BY 1;
 TABLE clone_e.secrets;
+SET ROLE regress_clone;
 CREATE TABLE clone_e.new (n int) USING iceberg;
 RESET ROLE;
 SELECT table_name, action FROM lake.merge_schema('clone_e');
 SELECT relowner::regrole FROM pg_class WHERE oid = 'clone_d.new'::regclass;
 
+-- The owner needs no access to the schema of its clone.  A dropped table keeps its owner too.
+SELECT lake.clone_table('clone_d.trap', 'clone_c.trap');
+SELECT clock_timestamp() AS before \gset
+DROP TABLE clone_d.new;
+SELECT FROM lake.clone_schema('clone_d', 'clone_f', :'before');
+SELECT relowner::regrole FROM pg_class WHERE oid = ANY ('{clone_c.trap, clone_f.new}'::regclass[]);
+
+-- A reader cannot choose what a superuser's merge overwrites, whoever has built the table.
+GRANT CREATE ON DATABASE :"DBNAME" TO regress_clone;
+GRANT USAGE ON SCHEMA clone_a TO regress_clone;
+SET ROLE regress_clone;
+SELECT DISTINCT action FROM lake.clone_schema('clone_a', 'clone_g');
+CREATE TABLE clone_g.t USING iceberg AS SELECT 999 AS n;
+RESET ROLE;
+SELECT lake.merge_schema('clone_g', 'overwrite');
+ALTER TABLE clone_g.t OWNER TO CURRENT_USER;
+SELECT lake.merge_schema('clone_g', 'overwrite');
+DROP TABLE clone_g.t;
+
+-- A refused merge changes no sequence, not even that of an earlier table.
+CREATE SCHEMA clone_h;
+CREATE TABLE clone_h.a (id serial, code text) USING iceberg;
+CREATE SEQUENCE clone_h.codes OWNED BY clone_h.a.code MAXVALUE 50;
+ALTER TABLE clone_h.a ALTER code SET DEFAULT 'A' || nextval('clone_h.codes');
+CREATE TABLE clone_h.b (n int) USING iceberg;
+SELECT FROM lake.clone_schema('clone_h', 'clone_i');
+INSERT INTO clone_i.a SELECT FROM generate_series(1, 3);
+ALTER TABLE clone_i.b RENAME n TO m;
+\set VERBOSITY terse
+SELECT lake.merge_schema('clone_i');
+DROP TABLE clone_i.b;
+BEGIN;
+ALTER SEQUENCE clone_i.codes NO MAXVALUE RESTART 51;
+SELECT lake.merge_schema('clone_i');
+ROLLBACK;
+\set VERBOSITY default
+SELECT count(last_value) FROM pg_sequences WHERE schemaname = 'clone_h';
+SELECT * FROM lake.merge_schema('clone_i');
+INSERT INTO clone_h.a DEFAULT VALUES RETURNING *;
+DROP TABLE clone_h.a;
+DROP SCHEMA clone_h, clone_i CASCADE;
+
 DROP OWNED BY regress_clone;
 DROP ROLE regress_clone;
-DROP SCHEMA clone, clone_a, clone_b, clone_c, clone_e CASCADE;
+DROP SCHEMA clone, clone_a, clone_b, clone_c CASCADE;
 DROP SERVER clone;

@@ -18,20 +18,20 @@ GRANT ALL ON SCHEMA undrop TO PUBLIC;
 GRANT USAGE ON FOREIGN SERVER undrop TO PUBLIC;
 CREATE FUNCTION definition(rel regclass) RETURNS SETOF text LANGUAGE sql AS $$
   SELECT (attname, format_type(atttypid, atttypmod), attcollation, attnotnull, attidentity,
-      attgenerated, attfdwoptions, attacl, pg_get_expr(adbin, rel), col_description(rel, attnum))::text
+      attgenerated, attfdwoptions, pg_get_expr(adbin, rel), col_description(rel, attnum))::text
     FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = rel AND adnum = attnum
     WHERE attrelid = rel AND NOT attisdropped
   UNION ALL SELECT (conname, pg_get_constraintdef(oid), obj_description(oid))::text
     FROM pg_constraint WHERE conrelid = rel AND contype = 'c'
   UNION ALL SELECT (pg_get_triggerdef(oid), tgenabled)::text FROM pg_trigger WHERE tgrelid = rel
-  UNION ALL SELECT (relowner, acl, obj_description(rel), ftoptions)::text
-    FROM pg_class JOIN pg_foreign_table ON ftrelid = oid, unnest(relacl) acl WHERE oid = rel
+  UNION ALL SELECT (relowner, obj_description(rel), ftoptions)::text
+    FROM pg_class JOIN pg_foreign_table ON ftrelid = oid WHERE oid = rel
   UNION ALL SELECT snapshot_id::text FROM lake.snapshots(rel) $$;
 CREATE VIEW candidates AS SELECT string_agg(table_name, ' ' ORDER BY dropped_at)
   FROM lake.dropped_tables WHERE server = 'undrop';
 GRANT SELECT ON candidates TO PUBLIC;
 
--- An owner with only USAGE on the server gets everything back, whatever its settings.
+-- An owner with only USAGE on the server gets all but the grants back, whatever its settings.
 SET ROLE regress_undrop_owner;
 CREATE DOMAIN positive AS int CHECK (VALUE > 0);
 CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
@@ -74,11 +74,32 @@ SELECT lake.undrop_table('t');
 COMMIT;
 (TABLE saved EXCEPT SELECT definition('t')) UNION ALL (SELECT definition('t') EXCEPT TABLE saved);
 INSERT INTO t (id, p) VALUES (1, 3);
-SET ROLE regress_undrop_reader;
 INSERT INTO t (p) VALUES (3);
 RESET ROLE;
+SELECT has_any_column_privilege('regress_undrop_reader', 't', 'SELECT, INSERT'),
+  has_table_privilege('regress_undrop_other', 't', 'SELECT'),
+  has_sequence_privilege('public', 't_id_seq', 'USAGE');
 SELECT deleted FROM lake.process_deletions('undrop');
 TABLE t ORDER BY id;
+
+-- A dropped table follows REASSIGN OWNED.
+BEGIN;
+DROP TABLE t;
+REASSIGN OWNED BY regress_undrop_owner TO regress_undrop_other;
+SET ROLE regress_undrop_owner;
+TABLE candidates;
+SET ROLE regress_undrop_other;
+SELECT lake.undrop_table('t');
+SELECT relowner::regrole FROM pg_class WHERE oid = 't'::regclass;
+ROLLBACK;
+
+-- It does not use a sequence that has taken the name of its own.
+BEGIN;
+DROP TABLE t;
+CREATE SEQUENCE t_id_seq START 1000;
+SELECT lake.undrop_table('t');
+INSERT INTO t (p) VALUES (4) RETURNING id, pg_get_serial_sequence('t', 'id');
+ROLLBACK;
 
 -- Several tables of one name, a Delta table, and a partition
 SET ROLE regress_undrop_owner;
@@ -161,8 +182,6 @@ ROLLBACK;
 
 -- A definition that cannot be saved does not prevent the drop.
 BEGIN;
-REVOKE SELECT ON pg_trigger, pg_depend FROM PUBLIC;
-DROP TABLE t;
 DROP EXTENSION lakefdw CASCADE;
 ROLLBACK;
 

@@ -22,6 +22,7 @@
 #include "utils/snapmgr.h"
 
 #include "io/http/http.h"
+#include "pg/cleanup/dropped_tables.h"
 #include "pg/config/guc.h"
 #include "pg/ddl/alter_server.h"
 #include "pg/ddl/ddl_definition.h"
@@ -69,6 +70,7 @@
 #include "pg/transaction/key_lock.h"
 #include "pg/transaction/xact.h"
 #include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/identity.h"
 #include "pg/util/user_code.h"
 #include "pg/vector/node/full_consumption.h"
@@ -400,6 +402,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	ErrorContextCallback watch = {error_context_stack, watch_for_cancel};
 	UtilityCall call = {statement, query, context, params, environment, completion, receiver};
 	uint64		batches_before = late_rows_batches;
+	bool		is_reassign = IsA(statement->utilityStmt, ReassignOwnedStmt);
 	bool		is_lock = IsA(statement->utilityStmt, LockStmt);
 	const char *following = ddl_following_command;
 
@@ -432,6 +435,9 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	late_rows_check(batches_before);
 	if (is_lock)
 		table_statement_lock_views((LockStmt *) statement->utilityStmt);
+	/* This command fires no event trigger. */
+	if (is_reassign && extension_is_current())
+		dropped_tables_reassign((ReassignOwnedStmt *) statement->utilityStmt);
 	/* COPY and TRUNCATE can use other wrappers without calling ExecutorEnd. */
 	xact_end_statement();
 	error_context_stack = watch.previous;

@@ -89,7 +89,8 @@ class Table:
 class Clone(Table):
     def __init__(self, source):
         self.name = f"t{next(numbers)}"
-        client.run(f"SELECT lake.clone_table('{source.name}', '{self.name}')")
+        admin.run(f"SELECT lake.clone_table('{source.name}', '{self.name}');"
+                  f"ALTER TABLE {self.name} OWNER TO client")
         self.fill(client, "public")
 
 
@@ -363,10 +364,8 @@ LATER_FILES = {
 def check_later_files(label, forge):
     """Neither a forged clone nor a clone of that reads what the source has gained since."""
     source = Table(admin)
-    admin.run(f"GRANT ALL ON {source.name} TO client")
     clone = Clone(source)
     inner = Clone(clone)
-    admin.run(f"REVOKE ALL ON {source.name} FROM client")
     source.fill(admin, "secret")
     admin.run(f"TABLE {source.name}")
     forge(clone, source)

@@ -234,7 +234,7 @@ FROM unnest('{lake, part, source, root}'::text[]) name, (VALUES (1, '2000-01-01'
   CALL lake.refresh_mirrors('like_source');
 \endif
 
--- Clones with each kind of change that a merge applies.  One of them is the neighbor's.
+-- Clones with each kind of change that a merge applies.
 \if :lake
   RESET SESSION AUTHORIZATION;
   GRANT CREATE ON DATABASE lake TO author, neighbor;
@@ -263,12 +263,6 @@ FROM unnest('{lake, part, source, root}'::text[]) name, (VALUES (1, '2000-01-01'
   SELECT lake.clone_table('supplied', 'like_clone'), lake.clone_table('supplied', 'like_widened');
   ALTER TABLE like_widened ADD n their_dom;
   INSERT INTO like_clone (id, at) VALUES (4, current_date);
-  -- A column of the neighbor's would prevent changes to the type "pair".
-  SELECT format('CREATE TABLE lent (%s) USING iceberg', replace(:'clonable', 'pair', 'text')) \gexec
-  SELECT lake.clone_table('lent', 'borrowed');
-  CALL add_rows('borrowed');
-  RESET SESSION AUTHORIZATION;
-  ALTER TABLE borrowed OWNER TO neighbor;
 \endif
 
 RESET SESSION AUTHORIZATION;

@@ -332,10 +332,9 @@ CLONES = each("origin.changed supplied lake_part typed_lake like_lake", [
 )) + each("changed widened", calls(
     "conflicts(NULL::trial.{t})",
 ), "TABLE lake_keyed", EVERYONE) + once(calls(
-    "merge_table('borrowed')",
-), WRITE.format(t="lake_keyed"), NEIGHBOR) + once(calls(
-    "merge_table('borrowed')",
-), None, [SUPERUSER]) + once(calls(
+    "clone_table('lake_keyed', 'n'); ANALYZE n",
+    "clone_schema('origin', 'n'); ANALYZE n.changed",
+), "ANALYZE lake_keyed") + once(calls(
     "merge_table('like_clone')", "merge_table('like_widened')",
 ), OWNER_INSERTS.format(t="like_lake"), DIRECT) + once([
     "ALTER SCHEMA trial RENAME TO n; DROP SCHEMA origin, n CASCADE",

@@ -46,7 +46,7 @@ LAYERS = """
     pg/functions
     pg/functions/inspect | pg/functions/manage
     pg/functions/load | pg/functions/cleanup | pg/functions/parquet
-    pg/maintenance | pg/copy
+    pg/maintenance | pg/copy | pg/definition
     pg/table_syntax
     pg/history | pg/vector/plan
     pg/vector/function pg/vector/expr pg/vector/node pg/vector/sort pg/vector/agg pg/vector/window | pg/vector/rewrite pg/vector/path

@@ -10,6 +10,7 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "commands/user.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -141,6 +142,17 @@ dropped_table_find(const char *schema, const char *name, const TimestampTz *drop
 }
 
 void
+dropped_table_check_owner(const DroppedTable *table)
+{
+	/* Its expressions would otherwise be trusted like a superuser's own. */
+	if (GetUserNameFromId(table->owner, true) == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_OBJECT),
+				errmsg("the owner of dropped table \"%s\" no longer exists", table->name),
+				errhint("Register and map the metadata_location that lake.dropped_tables shows."));
+}
+
+void
 dropped_table_take(DroppedTable *table)
 {
 	Relation	rel = private_table_open("dropped_tables", RowExclusiveLock);
@@ -169,6 +181,36 @@ dropped_tables_prune(void)
 		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
 		if (!read_queue(values, &(DroppedTable) {0}))
 			(void) extension_table_try_delete(rel, &row->t_self);
+	}
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}
+
+void
+dropped_tables_reassign(const ReassignOwnedStmt *statement)
+{
+	Relation	rel = private_table_open("dropped_tables", RowExclusiveLock);
+	List	   *old_owners = roleSpecsToIds(statement->roles);
+	Oid			new_owner = get_rolespec_oid(statement->newrole, false);
+	SysScanDesc scan = system_scan_all(RelationGetRelid(rel), NULL);
+	HeapTuple	row;
+
+	while ((row = system_next(scan)) != NULL)
+	{
+		Datum		values[DROPPED_COLUMNS];
+		bool		nulls[DROPPED_COLUMNS];
+
+		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
+		if (!list_member_oid(old_owners, DatumGetObjectId(values[DROPPED_OWNER])))
+			continue;
+		values[DROPPED_OWNER] = ObjectIdGetDatum(new_owner);
+		extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
+		if (!extension_table_try_delete(rel, &row->t_self))
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_IN_USE),
+					errmsg("dropped table \"%s\" is being used by another transaction",
+						   NameStr(*DatumGetName(values[DROPPED_NAME]))),
+					errhint("Repeat the command when that transaction has ended."));
 	}
 	table_close(rel, NoLock);
 	CommandCounterIncrement();

@@ -7,7 +7,7 @@
 #define LAKE_DROPPED_TABLES_H
 
 #include "datatype/timestamp.h"
-#include "nodes/pg_list.h"
+#include "nodes/parsenodes.h"
 #include "storage/itemptr.h"
 
 /* A row of lake_private.dropped_tables */
@@ -19,7 +19,7 @@ typedef struct DroppedTable
 	const char *uuid;			/* UTF-8 */
 	const char *metadata_location;	/* UTF-8 */
 	Datum		options;		/* as in pg_foreign_table */
-	Datum		script;			/* see table_syntax/table_script.h */
+	Datum		script;			/* see definition/saved.h */
 	TimestampTz dropped_at;		/* queued_at of its files */
 
 	/* The rest is set by dropped_table_find(). */
@@ -50,5 +50,11 @@ extern void dropped_table_take(DroppedTable *table);
 
 /* Deletes the records of tables that have lost files, or were recovered in another way. */
 extern void dropped_tables_prune(void);
+
+/* Raises 42704 if the table's owner has been dropped too. */
+extern void dropped_table_check_owner(const DroppedTable *table);
+
+/* Applies a command that has succeeded to the dropped tables.  Raises 55006 if one is in use. */
+extern void dropped_tables_reassign(const ReassignOwnedStmt *statement);
 
 #endif							/* LAKE_DROPPED_TABLES_H */

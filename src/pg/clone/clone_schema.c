@@ -25,14 +25,15 @@
 
 #include "pg/cleanup/ownership.h"
 #include "pg/clone/clone_table.h"
-#include "pg/clone/definition_ddl.h"
 #include "pg/clone/schema_origin.h"
 #include "pg/config/selector.h"
 #include "pg/ddl/ddl_definition.h"
+#include "pg/definition/deparsed.h"
+#include "pg/definition/write.h"
 #include "pg/functions/arguments.h"
-#include "pg/table_syntax/table_script.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
+#include "pg/util/grants.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
 
@@ -120,7 +121,6 @@ clone_dropped_tables(SchemaCloner *cloner, TimestampTz time)
 
 /* ---- views ---- */
 
-/* Another role's query must not lend the current user's privileges to the readers of the copy. */
 static char *
 view_options(Oid relid)
 {
@@ -128,8 +128,6 @@ view_options(Oid relid)
 	List	   *options = ddl_row_options(RELOID, system_cached_row(RELOID, relid),
 										  Anum_pg_class_reloptions);
 
-	if (!has_privs_of_role(relation_owner(relid), GetUserId()))
-		options = ddl_with_option(options, "security_invoker", "true");
 	foreach_ptr(const DefElem, option, options)
 		appendStringInfo(sql, "%s%s = %s", sql->len > 0 ? ", " : "",
 						 quote_identifier(option->defname),
@@ -225,11 +223,11 @@ create_view(void *arg)
 	const char *path = view_search_path(cloner->relid);
 	const char *schema = quote_identifier(ddl_schema_name(cloner->origin->schema));
 	const char *name = get_rel_name(cloner->relid);
-	SavedIdentity caller = table_script_begin(GetUserId());
-	SavedIdentity script = identity_begin_parsing(GetUserId());
+	SavedIdentity caller = definition_begin(GetUserId());
 	const char *query;
 	Oid			view;
 
+	clone_check_source(cloner->relid);
 	setting_override("search_path", path);
 	PushActiveSnapshot(GetLatestSnapshot());
 	query = TextDatumGetCString(DirectFunctionCall1(pg_get_viewdef,
@@ -238,7 +236,6 @@ create_view(void *arg)
 	setting_override("search_path", psprintf("%s, %s", schema, path));
 	ddl_run(psprintf("CREATE VIEW %s.%s %s AS %s", schema, quote_identifier(name),
 					 view_options(cloner->relid), query));
-	identity_restore(&script);
 	identity_restore(&caller);
 	view = get_relname_relid(name, cloner->origin->schema);
 	if (!is_faithful_copy(view, cloner->relid))
@@ -246,7 +243,8 @@ create_view(void *arg)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("a copy of view \"%s\" would call other functions or operators", name));
 	CreateComments(view, RelationRelationId, 0, GetComment(cloner->relid, RelationRelationId, 0));
-	relation_revoke_defaults(view);
+	definition_keep_owner(view, relation_owner(cloner->relid));
+	relation_revoke_all(view);
 }
 
 /* Would a view on this relation of the source write to lake tables there, or lose their rows? */
@@ -293,16 +291,22 @@ clone_view(SchemaCloner *cloner, Oid relid)
 
 /* ---- the schema ---- */
 
+/* A role that owns only some tables, as in the schema public, gets a schema of its own. */
 static const SchemaOrigin *
 create_schema(Oid source, text *argument)
 {
 	List	   *names = textToQualifiedNameList(argument);
 	const char *name = strVal(linitial(names));
+	Oid			owner;
 
 	(void) LookupExplicitNamespace(ddl_schema_name(source), false);
 	if (list_length(names) != 1)
 		ereport(ERROR, errcode(ERRCODE_INVALID_NAME), errmsg("invalid name syntax"));
-	ddl_run(psprintf("CREATE SCHEMA %s", quote_identifier(name)));
+	owner = schema_owner(source);
+	if (!compat_can_act_as(GetUserId(), owner))
+		owner = GetUserId();
+	ddl_run(psprintf("CREATE SCHEMA %s AUTHORIZATION %s", quote_identifier(name),
+					 quote_identifier(GetUserNameFromId(owner, false))));
 	return origin_create(get_namespace_oid(name, false), source);
 }
 

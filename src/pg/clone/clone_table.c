@@ -6,6 +6,7 @@
 #include "access/reloptions.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "commands/defrem.h"
 #include "foreign/fdwapi.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
@@ -20,10 +21,11 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/holds.h"
 #include "pg/clone/clone_table.h"
-#include "pg/clone/definition_ddl.h"
 #include "pg/config/selector.h"
 #include "pg/ddl/create_table.h"
 #include "pg/ddl/ddl_definition.h"
+#include "pg/definition/compare.h"
+#include "pg/definition/write.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/cleanup/drop_table.h"
@@ -40,8 +42,10 @@
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
+#include "pg/util/grants.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 #include "table/history.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_clone_table);
@@ -107,35 +111,42 @@ reject_obstacle(const char *name, const char *obstacle)
 				errhint("Copy its rows with CREATE TABLE AS."));
 }
 
-/* The owner of a clone can declare any field, and can give a name mapping any column of a file. */
+/* A mirror can hide rows even from its owner, and a clone would not. */
 void
-clone_check_reader(const LakeRelation *source, Oid role)
+clone_check_source(Oid relid)
 {
-	const LakeBitmap *readable = privilege_readable_fields(source, role);
-	int64		id = metadata_integer(source->table, "last-column-id");
+	Oid			schema = get_rel_namespace(relid);
 
-	if (!privilege_reads_table(source->relid, role) || privilege_hides_rows(source->relid, role) ||
-		compat_namespace_usage_aclcheck(get_rel_namespace(source->relid), role) != ACLCHECK_OK)
+	if (!privilege_is_owner(relid, GetUserId()))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("permission denied for foreign table %s", source->name),
-				errdetail("Role \"%s\" can have a clone of it only if it may read all rows and columns.",
-						  GetUserNameFromId(role, false)));
-	if (readable == NULL)
-		return;
+				errmsg("must be owner of %s %s",
+					   get_rel_relkind(relid) == RELKIND_VIEW ? "view" : "foreign table",
+					   get_rel_name(relid)),
+				errhint("Only its owner can clone it or merge into it, and can grant you privileges on a clone."));
+	aclcheck_error(compat_namespace_usage_aclcheck(schema, GetUserId()), OBJECT_SCHEMA,
+				   get_namespace_name(schema));
+	privilege_check_rows(relid, GetUserId());
+	privilege_check_rows(relid, relation_owner(relid));
+}
 
-	/*
-	 * Check every id that was ever assigned, because old schemas can be
-	 * removed.
-	 */
-	while (id > 0 && id <= LAKE_MAX_USER_FIELD_ID && privilege_has_field(readable, id))
-		id--;
-	if (id != 0 || source->table->name_mapping != NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("must be owner of foreign table %s to have a clone of it", source->name),
-				errdetail("Its files may contain dropped or undeclared columns."),
-				errhint("The table's owner can clone it, and grant privileges on the clone."));
+const char *
+clone_try(void (*step) (void *arg), void *arg)
+{
+	ErrorData  *error = lake_try(step, arg);
+
+	if (error == NULL)
+		return NULL;
+	switch (ERRCODE_TO_CATEGORY(error->sqlerrcode))
+	{
+		case ERRCODE_DATA_EXCEPTION:
+		case ERRCODE_FEATURE_NOT_SUPPORTED:
+		case ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION:
+		case ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION:
+			return error_text(error);
+		default:
+			ReThrowError(error);
+	}
 }
 
 /* ---- the source ---- */
@@ -178,27 +189,17 @@ clone_open_source(Oid relid, const LakeSelector *selector)
 {
 	const LakeOpen how = {.snapshot = GetActiveSnapshot(), .selector = &main_head};
 	const LakeRelation *relation;
-	const Definition *definition;
+	Definition *definition;
 
 	reject_obstacle(get_rel_name(relid), clone_find_obstacle(relid));
-	change_check_privilege(relid, CHANGE_AS_EITHER);
+	clone_check_source(relid);
 	maintenance_check_execute("create_tag");
 	relation = has_pending_changes(relid) ? clone_open_head(relid) :
 		lake_relation_open(relid, &how);
-	clone_check_reader(relation, GetUserId());
-	definition = definition_read(relation);
+	definition = definition_read_lake(relation);
 
-	/*
-	 * A rollback runs that code as the table's owner, who would now be the
-	 * user.
-	 */
-	if (definition_has_untrusted_code(definition))
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("table \"%s\" must be cloned as role \"%s\"", relation->name,
-					   GetUserNameFromId(relation_owner(relid), false)),
-				errdetail("Its constraints could run that role's code as the clone's owner."),
-				errhint("Use SET ROLE."));
+	/* A trial on the clone must not have side effects on other tables. */
+	definition->triggers = NIL;
 	return (CloneSource) {definition, relation_resolve(relation, selector)};
 }
 
@@ -211,6 +212,7 @@ clone_open_dropped(const DroppedTable *dropped, const LakeSelector *selector)
 	Definition *definition = palloc0(sizeof *definition);
 	TableHandle handle = {.format = lake_format(), .location = dropped->metadata_location};
 
+	dropped_table_check_owner(dropped);
 	options_parse_table(untransformRelOptions(dropped->options), options);
 	reject_obstacle(dropped->name, options_obstacle(server->serverid, options));
 
@@ -226,6 +228,8 @@ clone_open_dropped(const DroppedTable *dropped, const LakeSelector *selector)
 	lake_relation_move(relation, &handle);
 	if (relation->store->limit == NULL || !strings_equal(relation->table->uuid, dropped->uuid))
 		reject_obstacle(dropped->name, "Its directory is not recorded.");
+	definition->owner = dropped->owner;
+	definition->name = dropped->name;
 	definition->relation = relation;
 	return (CloneSource) {definition, relation_resolve(relation, selector)};
 }
@@ -296,22 +300,70 @@ fits_definition(const CloneSource *source)
 		constraint_digest_matches(relation, "main", snapshot->id);
 }
 
+List *
+clone_options(const Definition *definition, Oid relid)
+{
+	List	   *options = definition->key_options;
+	const char *name = get_rel_name(relid);
+
+	if (options != NIL)
+		options = ddl_with_option(options, "primary_key_name", makeObjectName(name, NULL, "pkey"));
+	options = ddl_with_option(options, "managed", "true");
+	options = ddl_with_option(options, "namespace", get_namespace_name(get_rel_namespace(relid)));
+	options = ddl_with_option(options, "table", name);
+	return ddl_with_option(options, "schema_changes", "lake");
+}
+
+/* clone_try callback: adds the constraints of a Definition to its table. */
+static void
+add_constraints(void *arg)
+{
+	const Definition *definition = arg;
+
+	definition_constrain(definition, definition->relid);
+}
+
+static void
+try_constraint(Definition *part, const char *description)
+{
+	const char *problem = clone_try(add_constraints, part);
+
+	if (problem != NULL)
+		ereport(NOTICE,
+				errmsg("clone \"%s\" does not have %s", get_rel_name(part->relid), description),
+				errdetail_internal("%s", problem));
+}
+
+/* Adds the key and those constraints that the rows satisfy, with a notice for the others. */
+static void
+try_constraints(const Definition *wanted, Oid relid)
+{
+	try_constraint(&(Definition) {relid, .key_options = wanted->key_options}, "the primary key");
+	foreach_ptr(DefinedConstraint, constraint, wanted->constraints)
+		try_constraint(&(Definition) {relid, .constraints = list_make1(constraint)},
+					   psprintf("constraint \"%s\"", constraint->name));
+}
+
 Oid
 clone_create(const CloneSource *source, Oid schema, const char *name)
 {
 	bool		fits = fits_definition(source);
 	const Definition *wanted = fits ? source->definition :
 		definition_rewind(source->definition, source->version.schema);
-	Definition	certain = fits ? *wanted : (Definition) {wanted->relation, wanted->columns};
-	Oid			relid = definition_create(&certain, schema, name, GetUserId());
-	const char *uuid = create_table_copy(relid, definition_options(&certain, relid),
-										 wanted->relation, &source->version);
+	Definition	certain = *wanted;
+	const char *uuid;
+	Oid			relid;
 
-	relation_revoke_defaults(relid);
+	if (!fits)
+		certain.constraints = certain.key_options = NIL;
+	relid = definition_create(&certain, schema, name, wanted->relation->server_oid);
+	uuid = create_table_copy(relid, clone_options(&certain, relid), wanted->relation,
+							 &source->version);
+	relation_revoke_all(relid);
 	if (!fits)
 	{
-		definition_try_constraints(wanted, relid);
-		wanted = definition_read(clone_open_head(relid));
+		try_constraints(wanted, relid);
+		wanted = definition_read_lake(clone_open_head(relid));
 	}
 	hold_source(source, relid, uuid, definition_digest(wanted));
 	return relid;
@@ -325,6 +377,7 @@ clone_reset(const Definition *clone, const Definition *source)
 	CloneSource head = {source, relation_resolve(source->relation, &main_head)};
 	const char *uuid;
 
+	Assert(clone->owner == source->owner);
 	if (log != NULL)
 		holds_check_committed(pending_base(log), log->relation->table);
 	(void) drop_lake_table(GetForeignServer(old->server_oid), options_ident(old->options), true);
@@ -335,7 +388,6 @@ clone_reset(const Definition *clone, const Definition *source)
 							 &head.version);
 	CacheInvalidateRelcacheByRelid(old->relid);
 	hold_source(&head, old->relid, uuid, definition_digest(source));
-	definition_advance_sequences(clone, source);
 }
 
 Datum

@@ -7,7 +7,7 @@
 #define LAKE_CLONE_TABLE_H
 
 #include "pg/cleanup/dropped_tables.h"
-#include "pg/clone/definition.h"
+#include "pg/definition/definition.h"
 
 /* A version that the current user may clone */
 typedef struct CloneSource
@@ -22,8 +22,14 @@ extern void clone_check_command(const char *function);
 /* Returns a DETAIL if a relation is of a kind that cannot be cloned, or NULL.  Reads no file. */
 extern const char *clone_find_obstacle(Oid relid);
 
-/* Raises 42501 unless the role may read all that the table's files contain. */
-extern void clone_check_reader(const LakeRelation *source, Oid role);
+/* Raises 42501 unless the current user may clone a table or view, or merge into it. */
+extern void clone_check_source(Oid relid);
+
+/*
+ * Runs a step that may be left out, and returns its error as text, or NULL.  Rethrows errors that
+ * are not due to the object or its rows, so that an outage cannot yield half of a clone.
+ */
+extern const char *clone_try(void (*step) (void *arg), void *arg);
 
 /* Opens main with its columns, under a new snapshot and with all changes of the transaction. */
 extern LakeRelation *clone_open_head(Oid relid);
@@ -43,7 +49,10 @@ extern CloneSource clone_open_source(Oid relid, const LakeSelector *selector);
 /* Likewise for a dropped table.  See dropped_table_take() for the lock that this needs. */
 extern CloneSource clone_open_dropped(const DroppedTable *dropped, const LakeSelector *selector);
 
-/* Creates a clone that the current user owns, and returns its OID. */
+/* Returns the options for a table from definition_create(); see create_table_copy(). */
+extern List *clone_options(const Definition *definition, Oid relid);
+
+/* Creates a clone that is open only to the source's owner, and returns its OID. */
 extern Oid	clone_create(const CloneSource *source, Oid schema, const char *name);
 
 /*

@@ -1,15 +1,17 @@
 /*
  * lake.merge_table() and lake.merge_schema().
  *
- * A merge has three steps.  It pairs the tables and takes PostgreSQL's locks.  Then it locks the
+ * A merge has four steps.  It pairs the tables and takes PostgreSQL's locks.  Then it locks the
  * catalog entries of the sources; a writer takes that lock last, so any other order would deadlock.
- * That includes the sources that only get a new tag.  Finally it changes each source, and clones it
- * again.
+ * That includes the sources that only get a new tag.  It then changes each source, and clones it
+ * again.  Finally, when nothing can refuse the merge any more, it advances the sequences.
  */
 #include "postgres.h"
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/objectaddress.h"
 #include "commands/tablecmds.h"
 #include "funcapi.h"
 #include "miscadmin.h"
@@ -23,11 +25,14 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/cleanup/holds.h"
 #include "pg/clone/clone_table.h"
-#include "pg/clone/definition_ddl.h"
 #include "pg/clone/merge_rows.h"
 #include "pg/clone/merge_table.h"
 #include "pg/clone/merge_target.h"
 #include "pg/ddl/create_table.h"
+#include "pg/definition/compare.h"
+#include "pg/definition/deparsed.h"
+#include "pg/definition/sequences.h"
+#include "pg/definition/write.h"
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
@@ -51,6 +56,7 @@ typedef struct TableMerge
 	const Definition *clone;
 	MergeTarget target;
 	RowMerge	rows;			/* its source is set by open_source() */
+	bool		is_applied;		/* has the source got the clone's changes? */
 } TableMerge;
 
 /* A row of the result */
@@ -62,11 +68,11 @@ typedef struct MergeOutcome
 } MergeOutcome;
 
 static void
-report(FunctionCallInfo fcinfo, const char *name, MergeOutcome outcome)
+report(FunctionCallInfo fcinfo, Oid relid, MergeOutcome outcome)
 {
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 	Datum		values[] = {
-		CStringGetTextDatum(name), CStringGetTextDatum(outcome.action),
+		CStringGetTextDatum(ddl_quoted_name(relid)), CStringGetTextDatum(outcome.action),
 		Int64GetDatum(outcome.counts.removed), Int64GetDatum(outcome.counts.added),
 		Int64GetDatum(outcome.counts.conflicts),
 		CStringGetTextDatum(outcome.detail == NULL ? "" : outcome.detail)
@@ -80,7 +86,7 @@ static const Definition *
 open_source(TableMerge *merge)
 {
 	merge->rows.source = clone_open_head(merge->target.relid);
-	return definition_read(merge->rows.source);
+	return definition_read_lake(merge->rows.source);
 }
 
 /* ---- checks ---- */
@@ -131,33 +137,67 @@ find_other_ref(const LakeTable *table)
 	return NULL;
 }
 
-/* Otherwise, DROP SCHEMA CASCADE of the clone would drop columns of the source. */
+/*
+ * A merge gives each side the rows of the other, and gives the source the clone's code.  Where only
+ * names pair the tables, the owner of the cloned schema has chosen the destination.
+ */
+static void
+check_owners(const TableMerge *merge)
+{
+	const MergeTarget *target = &merge->target;
+	const SchemaOrigin *origin = target->origin;
+	Oid			owner = merge->clone->owner;
+
+	if (OidIsValid(target->relid) && relation_owner(target->relid) != owner)
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("cannot merge table \"%s\" into %s, which has another owner",
+					   merge->rows.clone->name, ddl_quoted_name(target->relid)),
+				errhint("Copy the rows yourself.  Or, if you trust the table's definition, change its owner to \"%s\".",
+						GetUserNameFromId(relation_owner(target->relid), false)));
+	if (OidIsValid(target->relid))
+		clone_check_source(target->relid);
+	if (target->kind != TARGET_CLONED && !has_privs_of_role(schema_owner(origin->schema), owner) &&
+		!compat_owns_namespace(origin->source, schema_owner(origin->schema)))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("cannot merge table \"%s\" into schema \"%s\"", merge->rows.clone->name,
+					   get_namespace_name(origin->source)),
+				errdetail("The cloned schema belongs to a role that owns neither the table nor that schema."),
+				errhint("If that is the intended destination, change the owner of the cloned schema."));
+}
+
+/* Otherwise, dropping the clone or its schema with CASCADE would drop parts of the source. */
 static void
 check_dependencies(const TableMerge *merge, const Definition *copied)
 {
-	Oid			schema = get_rel_namespace(merge->rows.clone->relid);
-	const char *object = origin_read(schema) == NULL ? NULL :
-		definition_find_dependency(copied, schema);
+	Oid			schema = get_rel_namespace(copied->relid);
+	bool		is_cloned_schema = origin_read(schema) != NULL;
+	List	   *sequences = getOwnedSequences(copied->relid);
 
-	if (object != NULL)
-		merge_refuse(merge->rows.clone,
-					 psprintf("It depends on %s, which is in the cloned schema.", object),
-					 "Move that object to the source schema first.");
+	foreach_ptr(const ObjectAddress, object, definition_dependencies(copied))
+	{
+		if (object->classId == RelationRelationId && list_member_oid(sequences, object->objectId))
+			merge_refuse(merge->rows.clone, "A new column uses a sequence of the clone.",
+						 "Add the column to the source first.");
+		if (is_cloned_schema && is_objectclass_supported(object->classId) &&
+			get_object_namespace(object) == schema)
+			merge_refuse(merge->rows.clone,
+						 psprintf("It depends on %s, which is in the cloned schema.",
+								  getObjectDescription(object, false)),
+						 "Move that object to the source schema first.");
+	}
 }
 
 static void
-check_added_column(const TableMerge *merge, const CloneColumn *column)
+check_added_column(const TableMerge *merge, const DefinedColumn *column)
 {
 	const RowMerge *rows = &merge->rows;
 	const char *problem = NULL;
 	const char *hint = "Add it to the source first.";
 
-	if (column->attribute.attgenerated || OidIsValid(column->sequence))
+	if (column->attribute.attgenerated || column->sequences != NIL)
 		problem = "is generated";
-	else if (!privilege_is_owner(rows->source->relid, relation_owner(rows->clone->relid)) &&
-			 (column->attribute.atttypid >= FirstNormalObjectId ||
-			  expression_is_untrusted(column->tree)))
-		problem = "has a type or default that would let the clone's owner run code in the source";
 	else if (merge->target.kind == TARGET_CLONED && column->expression != NULL &&
 			 fill_value_is_unknown(rows->clone, column->field) &&
 			 merge_rows_changed(rows->source, rows->base_id))
@@ -187,10 +227,10 @@ check_definitions(const TableMerge *merge, const Definition *source)
 					 "source and clone it again.");
 	if (merge->target.kind == TARGET_CLONED)
 		merge_rows_check_fields(&merge->rows);
-	foreach_ptr(const CloneColumn, column, added)
+	foreach_ptr(const DefinedColumn, column, added)
 		check_added_column(merge, column);
 	if (added != NIL)
-		check_dependencies(merge, &(Definition) {clone, added});
+		check_dependencies(merge, &(Definition) {clone->relid, .columns = added});
 	return added;
 }
 
@@ -226,10 +266,11 @@ begin_merge(Oid relid, const SchemaOrigin *origin)
 	TableMerge *merge = palloc0(sizeof *merge);
 
 	merge->rows.clone = clone_open_head(relid);
-	merge->clone = definition_read(merge->rows.clone);
+	merge->clone = definition_read_lake(merge->rows.clone);
 	merge->target = origin != NULL ? merge_target_by_name(merge->clone, origin) :
 		merge_target_of(merge->clone);
 	merge->rows.base_id = merge->target.base_id;
+	check_owners(merge);
 	return merge;
 }
 
@@ -240,18 +281,14 @@ prepare_source(TableMerge *merge)
 	Oid			relid = merge->target.relid;
 	const Definition *source;
 
-	change_check_privilege(relid, CHANGE_AS_EITHER);
 	if (!merge->target.has_changes)
 		return;
 	change_check_privilege(relid, CHANGE_AS_WRITER);
 	maintenance_check_execute("cherrypick_snapshot");
 	LockRelationOid(relid, RowExclusiveLock);
 	source = open_source(merge);
-	privilege_check_comparison(source->relation);
-	clone_check_reader(source->relation, relation_owner(merge->rows.clone->relid));
 	if (definition_added_columns(merge->clone, source) != NIL)
 		privilege_lock_own_table(relid, AccessExclusiveLock);
-	definition_advance_sequences(source, merge->clone);
 }
 
 /* ---- merging one table ---- */
@@ -291,7 +328,6 @@ follow_source(TableMerge *merge, const char *action)
 	{
 		const Definition *source = open_source(merge);
 
-		clone_check_reader(source->relation, relation_owner(merge->rows.clone->relid));
 		if (target->kind == TARGET_CLONED &&
 			!merge_rows_changed(source->relation, target->base_id) &&
 			definition_digest(source) == definition_digest(merge->clone))
@@ -313,12 +349,18 @@ static MergeOutcome
 create_source(TableMerge *merge)
 {
 	const LakeRelation *original = merge->rows.clone;
+	Definition	copy = *merge->clone;
+	SavedIdentity caller;
 	Oid			relid;
 
-	check_dependencies(merge, merge->clone);
-	relid = definition_create(merge->clone, merge->target.origin->source,
-							  get_rel_name(original->relid), relation_owner(original->relid));
-	(void) create_table_copy(relid, definition_options(merge->clone, relid), original, NULL);
+	copy.triggers = NIL;
+	check_dependencies(merge, &copy);
+
+	/* The owner must not get a table into a schema that is closed to it. */
+	caller = definition_begin(copy.owner);
+	relid = definition_create(&copy, merge->target.origin->source, copy.name, original->server_oid);
+	identity_restore(&caller);
+	(void) create_table_copy(relid, clone_options(&copy, relid), original, NULL);
 	merge->target.relid = relid;
 	(void) open_source(merge);
 	return (MergeOutcome) {"created", merge_rows_overwrite(&merge->rows)};
@@ -333,7 +375,7 @@ change_source(TableMerge *merge, const Definition *source)
 	MergeOutcome outcome = {is_clone ? "merged" : "overwritten"};
 	StringInfo	names = makeStringInfo();
 
-	foreach_ptr(const CloneColumn, column, added)
+	foreach_ptr(const DefinedColumn, column, added)
 	{
 		definition_add_column(merge->target.relid, column, !is_clone ? NULL :
 							  merge_rows_fill(rows->clone, rows->base_id, column->field));
@@ -347,7 +389,7 @@ change_source(TableMerge *merge, const Definition *source)
 	outcome.counts = is_clone ? merge_rows(rows) : merge_rows_overwrite(rows);
 	if (outcome.counts.added > 0)
 		branch_check(rows->source, "main", ENTRY_NEW_FILES, -1);
-	foreach_ptr(const CloneColumn, column, added)
+	foreach_ptr(const DefinedColumn, column, added)
 		definition_complete_column(merge->target.relid, column);
 	return outcome;
 }
@@ -372,6 +414,7 @@ run_merge(TableMerge *merge)
 		merge_refuse(merge->rows.clone, obstacle, "Drop it first.");
 	outcome = source != NULL ? change_source(merge, source) : create_source(merge);
 	outcome.counts.conflicts += conflict != NULL;
+	merge->is_applied = true;
 
 	/* With its old base, the clone's changes would be merged a second time. */
 	if ((obstacle = clone_again(merge)) != NULL)
@@ -400,6 +443,25 @@ lock_clone(Oid relid)
 	rel = table_open(relid, NoLock);
 	CheckTableNotInUse(rel, "merge");
 	table_close(rel, NoLock);
+}
+
+static void
+advance_sequences(List *merges)
+{
+	List	   *changes = NIL;
+
+	foreach_ptr(const TableMerge, merge, merges)
+	{
+		const Definition *source;
+
+		if (!OidIsValid(merge->target.relid))
+			continue;
+		source = definition_read(merge->target.relid);
+		if (merge->is_applied)
+			changes = list_concat(changes, sequences_plan(source, merge->clone));
+		changes = list_concat(changes, sequences_plan(merge->clone, source));
+	}
+	sequences_advance(changes);
 }
 
 static void
@@ -433,13 +495,17 @@ merge_tables(FunctionCallInfo fcinfo, List *relids, const SchemaOrigin *origin)
 	foreach_ptr(TableMerge, merge, merges)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(work);
+		MergeOutcome outcome;
 
 		renew_snapshot();
-		report(fcinfo, get_rel_name(merge->rows.clone->relid), run_merge(merge));
+		outcome = run_merge(merge);
+		report(fcinfo, OidIsValid(merge->target.relid) ? merge->target.relid : merge->clone->relid,
+			   outcome);
 		injection_point("merged-table");
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(work);
 	}
+	advance_sequences(merges);
 	PopActiveSnapshot();
 	MemoryContextDelete(work);
 }
@@ -493,8 +559,7 @@ lakefdw_merge_schema(PG_FUNCTION_ARGS)
 	/* A merge that we have waited for has changed the origin. */
 	merge_tables(fcinfo, tables, require_origin(schema));
 	foreach_oid(relid, list_difference_oid(all, tables))
-		report(fcinfo, get_rel_name(relid),
-			   (MergeOutcome) {"omitted", {0}, merge_obstacle(relid)});
+		report(fcinfo, relid, (MergeOutcome) {"omitted", {0}, merge_obstacle(relid)});
 	return (Datum) 0;
 }
 
@@ -516,10 +581,7 @@ merge_find_conflicts(Oid relid)
 				errdetail("Only a clone needs none of them."));
 	merge = begin_merge(relid, NULL);
 	if (OidIsValid(merge->target.relid))
-	{
 		source = open_source(merge);
-		clone_check_reader(source->relation, GetUserId());
-	}
 	if (merge->target.has_changes && (conflict = find_table_conflict(merge)) != NULL)
 		throw_table_conflict(merge, conflict);
 	if (merge->target.has_changes && source != NULL)

@@ -16,6 +16,7 @@
 #include "pg/clone/clone_table.h"
 #include "pg/clone/merge_rows.h"
 #include "pg/clone/merge_target.h"
+#include "pg/definition/compare.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/managed_record.h"
 #include "pg/util/compat.h"

@@ -6,7 +6,7 @@
 #ifndef LAKE_MERGE_TARGET_H
 #define LAKE_MERGE_TARGET_H
 
-#include "pg/clone/definition.h"
+#include "pg/definition/definition.h"
 #include "pg/clone/schema_origin.h"
 
 typedef enum TargetKind

@@ -19,6 +19,7 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
 #include "pg/clone/schema_origin.h"
 #include "pg/ddl/ddl_definition.h"
@@ -137,6 +138,12 @@ origin_store(const SchemaOrigin *origin, const TableOrigin *table)
 	extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
 	table_close(rel, NoLock);
 	CommandCounterIncrement();
+}
+
+Oid
+schema_owner(Oid schema)
+{
+	return ((Form_pg_namespace) GETSTRUCT(system_cached_row(NAMESPACEOID, schema)))->nspowner;
 }
 
 static int

@@ -38,6 +38,9 @@ extern const TableOrigin *origin_find(const SchemaOrigin *origin, const char *na
 /* Adds or replaces the entry for a table name. */
 extern void origin_store(const SchemaOrigin *origin, const TableOrigin *table);
 
+/* Returns the owner of a locked schema. */
+extern Oid	schema_owner(Oid schema);
+
 /*
  * Locks a schema's tables and views, and returns their OIDs in the order of their names.  mode
  * applies to the lake tables.

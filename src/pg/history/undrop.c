@@ -23,12 +23,12 @@
 #include "pg/cleanup/ownership.h"
 #include "pg/ddl/ddl_definition.h"
 #include "pg/ddl/ddl_directories.h"
+#include "pg/definition/saved.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/managed_record.h"
-#include "pg/table_syntax/table_script.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
@@ -72,12 +72,7 @@ check_destination(const DroppedTable *table)
 {
 	Oid			schema = get_namespace_oid(table->schema, true);
 
-	/* Its expressions would otherwise be trusted like a superuser's own. */
-	if (GetUserNameFromId(table->owner, true) == NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_UNDEFINED_OBJECT),
-				errmsg("the owner of dropped table \"%s\" no longer exists", table->name),
-				errhint("Register and map the metadata_location that lake.dropped_tables shows."));
+	dropped_table_check_owner(table);
 	if (!OidIsValid(schema))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_SCHEMA),
@@ -163,12 +158,7 @@ lakefdw_undrop_table(PG_FUNCTION_ARGS)
 	options_get_server(get_lake_server(dropped->server)->serverid, &server);
 	dropped_table_take(dropped);
 
-	relid = table_script_run(dropped->script, schema, dropped->name, dropped->server,
-							 dropped->owner);
-	if (GetForeignTable(relid)->serverid != server.oid)
-		ereport(ERROR,
-				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				errmsg("server \"%s\" was renamed concurrently", dropped->server));
+	relid = definition_restore(dropped->script, schema, dropped->name, server.oid, dropped->owner);
 	ddl_store_table_options(relid, untransformRelOptions(dropped->options));
 	options_get_table(relid, &options);
 	managed_record(relid, &options);

@@ -22,10 +22,10 @@
 #include "utils/syscache.h"
 
 #include "pg/ddl/ddl_event.h"
+#include "pg/definition/saved.h"
 #include "pg/relation/managed_record.h"
 #include "pg/relation/replica.h"
 #include "pg/table_syntax/before_drop.h"
-#include "pg/table_syntax/table_script.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
@@ -120,7 +120,7 @@ read_definition(void *arg)
 	identity.relid = saved->relid;
 	if (!managed_is_recorded(&identity) || replica_table.is_replica(saved->relid))
 		return;
-	script = table_script_save(saved->relid);
+	script = definition_save(saved->relid);
 	options = SysCacheGetAttr(FOREIGNTABLEREL, system_cached_row(FOREIGNTABLEREL, saved->relid),
 							  Anum_pg_foreign_table_ftoptions, &is_null);
 	caller = MemoryContextSwitchTo(TopTransactionContext);
@@ -132,10 +132,7 @@ read_definition(void *arg)
 	MemoryContextSwitchTo(caller);
 }
 
-/*
- * An error must not prevent the drop.  The owner may be forbidden to read the system catalogs, or
- * the command may be dropping our own tables too.
- */
+/* An error must not prevent the drop.  The command may be dropping our own tables too. */
 static void
 save_table(Oid relid)
 {

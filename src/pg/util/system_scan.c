@@ -5,6 +5,7 @@
 
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "catalog/dependency.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_inherits.h"
@@ -115,8 +116,8 @@ relation_children(Oid relid, Snapshot snapshot)
 	return children;
 }
 
-List *
-object_dependencies(Oid class_id, Oid object_id)
+static List *
+referenced_objects(Oid class_id, Oid object_id, bool only_internal)
 {
 	Relation	rel = table_open(DependRelationId, AccessShareLock);
 	List	   *objects = NIL;
@@ -133,9 +134,22 @@ object_dependencies(Oid class_id, Oid object_id)
 	{
 		Form_pg_depend form = (Form_pg_depend) GETSTRUCT(row);
 
-		objects = lappend_copy(objects, (ObjectAddress) {form->refclassid, form->refobjid});
+		if (!only_internal || form->deptype == DEPENDENCY_INTERNAL)
+			objects = lappend_copy(objects, (ObjectAddress) {form->refclassid, form->refobjid});
 	}
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
 	return objects;
+}
+
+List *
+object_dependencies(Oid class_id, Oid object_id)
+{
+	return referenced_objects(class_id, object_id, false);
+}
+
+List *
+object_containers(Oid class_id, Oid object_id)
+{
+	return referenced_objects(class_id, object_id, true);
 }

@@ -39,4 +39,7 @@ extern Oid	relation_partition_parent(Oid relid);
 /* Returns the ObjectAddresses on which an object depends. */
 extern List *object_dependencies(Oid class_id, Oid object_id);
 
+/* Returns those of them of which it is an internal part. */
+extern List *object_containers(Oid class_id, Oid object_id);
+
 #endif							/* LAKE_SYSTEM_SCAN_H */

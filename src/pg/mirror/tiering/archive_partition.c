@@ -24,20 +24,19 @@
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
-#include "rewrite/rewriteHandler.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
-#include "utils/ruleutils.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
 #include "pg/datum/typemap.h"
-#include "pg/ddl/column_field.h"
 #include "pg/ddl/create_table.h"
 #include "pg/ddl/ddl_definition.h"
+#include "pg/definition/deparsed.h"
+#include "pg/definition/write.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/load/new_table.h"
@@ -136,26 +135,10 @@ static const char *const schemas_query =
 " WHERE part.refclassid = 'pg_class'::regclass AND part.refobjid = $1"
 " AND s.refclassid = 'pg_namespace'::regclass";
 
-/* The commands that complete the foreign table once it has the partition's name. */
-static const char *const completion_query =
-"SELECT command FROM ("
-" SELECT 1, format('ALTER TABLE ONLY %s ADD CONSTRAINT %I %s', $1, conname, pg_get_constraintdef(oid))"
-"  FROM pg_constraint WHERE conrelid = $1 AND contype = 'c'"
-" UNION ALL SELECT 2, format('ALTER TABLE ONLY %s ATTACH PARTITION %s %s',"
-"   inhparent::regclass, $1, pg_get_expr(relpartbound, oid))"
-"  FROM pg_class, pg_inherits WHERE oid = $1 AND inhrelid = $1"
-" UNION ALL SELECT 3, pg_get_triggerdef(oid) FROM pg_trigger WHERE tgrelid = $1 AND tgparentid = 0"
-" UNION ALL SELECT 4, format('ALTER TABLE %s %s TRIGGER %I', $1, CASE tgenabled"
-"   WHEN 'D' THEN 'DISABLE' WHEN 'A' THEN 'ENABLE ALWAYS' WHEN 'R' THEN 'ENABLE REPLICA'"
-"   ELSE 'ENABLE' END, tgname)"
-"  FROM pg_trigger WHERE tgrelid = $1"
-") commands (step, command) ORDER BY step, command";
-
-static const char *const comments_query =
-"SELECT format(CASE objsubid WHEN 0 THEN 'COMMENT ON FOREIGN TABLE %s IS %3$L'"
-"  ELSE 'COMMENT ON COLUMN %s.%I IS %L' END, $1, attname, description)"
-" FROM pg_description LEFT JOIN pg_attribute ON attrelid = objoid AND attnum = objsubid"
-" WHERE classoid = 'pg_class'::regclass AND objoid = $1";
+static const char *const attach_query =
+"SELECT format('ALTER TABLE ONLY %s ATTACH PARTITION %s %s',"
+"  inhparent::regclass, $1, pg_get_expr(relpartbound, oid))"
+" FROM pg_class, pg_inherits WHERE oid = $1 AND inhrelid = $1";
 
 /* ---- copying privileges ---- */
 
@@ -242,26 +225,6 @@ query_strings(const char *query, Oid relid)
 	return strings;
 }
 
-/*
- * Makes deparsed definitions read back unchanged.
- * Returns the nesting level for AtEOXact_GUC().
- */
-static int
-override_settings(void)
-{
-	static const char *const settings[][2] = {
-		{"search_path", "pg_catalog, pg_temp"}, {"DateStyle", "ISO"},
-		{"IntervalStyle", "postgres"}, {"extra_float_digits", "3"}, {"array_nulls", "on"},
-		{"check_function_bodies", "on"}, {"lakefdw.as_of", ""}
-	};
-	int			nest_level = NewGUCNestLevel();
-
-	for (int i = 0; i < lengthof(settings); i++)
-		(void) set_config_option(settings[i][0], settings[i][1], PGC_SUSET, PGC_S_SESSION,
-								 GUC_ACTION_SAVE, true, 0, false);
-	return nest_level;
-}
-
 /* ---- checking the partition ---- */
 
 static void
@@ -326,38 +289,18 @@ runs_user_code(Relation rel)
 
 /* ---- replacing it ---- */
 
-/* Appends the column definitions, and the names of the columns to be copied. */
-static void
-describe_columns(Relation rel, StringInfo definitions, StringInfo copied)
+static char *
+copied_columns(const Definition *definition)
 {
-	Oid			relid = RelationGetRelid(rel);
-	List	   *context = deparse_context_for(RelationGetRelationName(rel), relid);
+	StringInfo	names = makeStringInfo();
 
-	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	foreach_ptr(const DefinedColumn, column, definition->columns)
 	{
-		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
-		const char *name = NameStr(column->attname);
-		const char *expression = NULL;
-
-		if (column->attisdropped)
-			continue;
-		new_table_add_column(definitions, column, column_declared_dimensions(relid, name));
-		if (column->attnotnull)
-			appendStringInfoString(definitions, " NOT NULL");
-		if (column->atthasdef)
-			expression = deparse_expression(build_column_default(rel, i + 1), context, false,
-											false);
-		if (column->attgenerated)
-		{
-			appendStringInfo(definitions, " GENERATED ALWAYS AS (%s) %s", expression,
-							 column->attgenerated == ATTRIBUTE_GENERATED_STORED ? "STORED" :
-							 "VIRTUAL");
-			continue;
-		}
-		if (expression != NULL)
-			appendStringInfo(definitions, " DEFAULT (%s)", expression);
-		appendStringInfo(copied, "%s%s", copied->len > 0 ? ", " : "", quote_identifier(name));
+		if (!column->attribute.attgenerated)
+			appendStringInfo(names, "%s%s", names->len > 0 ? ", " : "",
+							 quote_identifier(column->name));
 	}
+	return names->data;
 }
 
 /* Runs a query on the new table with the current user's mapping, since its owner may have none. */
@@ -403,26 +346,13 @@ check_domain_values(Oid relid)
 	table_close(rel, NoLock);
 }
 
-static void
-execute_all(const List *commands)
-{
-	ListCell   *cell;
-
-	foreach(cell, commands)
-		ddl_run(lfirst(cell));
-}
-
 /* Returns a text that changes with any DDL that the copy would not reflect. */
 static char *
-signature_of(Relation rel)
+signature_of(Relation rel, const Definition *definition)
 {
-	StringInfo	text = makeStringInfo();
-
-	appendStringInfo(text, "%u %u %d %u %s", rel->rd_rel->relfilenode, rel->rd_rel->relowner,
-					 rel->rd_rel->relnatts, RelationGetNamespace(rel),
-					 quote_identifier(RelationGetRelationName(rel)));
-	describe_columns(rel, text, makeStringInfo());
-	return text->data;
+	return psprintf("%u %u %d %u %s %s", rel->rd_rel->relfilenode, definition->owner,
+					rel->rd_rel->relnatts, RelationGetNamespace(rel),
+					quote_identifier(definition->name), definition_column_list(definition));
 }
 
 /*
@@ -512,25 +442,24 @@ static void
 copy_partition(Archive *archive, ResourceOwner copy_locks)
 {
 	ResourceOwner outer = CurrentResourceOwner;
-	StringInfo	definitions = makeStringInfo();
-	StringInfo	copied = makeStringInfo();
+	const Definition *definition;
 	SavedIdentity caller;
 	Relation	rel;
 
 	CurrentResourceOwner = copy_locks;
 	rel = table_open(archive->relid, NoLock);
 	caller = begin_step(archive, rel);
-	archive->signature = signature_of(rel);
-	describe_columns(rel, definitions, copied);
+	definition = definition_read(archive->relid);
+	archive->signature = signature_of(rel, definition);
 
 	CurrentResourceOwner = outer;
-	create_copy(archive, rel, definitions->data);
+	create_copy(archive, rel, definition_column_list(definition));
 	CommandCounterIncrement();
 	archive->snapshot = RegisterSnapshot(GetTransactionSnapshot());
 
 	CurrentResourceOwner = copy_locks;
 	table_close(rel, NoLock);
-	insert_rows(archive, copied->data);
+	insert_rows(archive, copied_columns(definition));
 	CurrentResourceOwner = outer;
 	identity_restore(&caller);
 }
@@ -540,28 +469,29 @@ copy_partition(Archive *archive, ResourceOwner copy_locks)
  * restoring a dump does.  In a SECURITY DEFINER function, that takes an operation of our own.
  */
 static void
-execute_unverified(List *commands)
+attach_unverified(const Definition *definition, Oid relid, const char *attach_command)
 {
 	SavedIdentity caller = InLocalUserIdChange() ? identity_restrict(GetUserId()) :
 		(SavedIdentity) {InvalidOid};
 
 	setting_override("check_function_bodies", "off");
-	execute_all(commands);
+	definition_add_constraints(definition, relid);
+	ddl_run(attach_command);
+	definition_add_triggers(definition, relid);
 	identity_restore(&caller);
 }
 
 /* Puts the new table in the place of the locked and checked partition. */
 static void
-exchange_tables(Oid relid, Oid new_relid)
+exchange_tables(const Definition *definition, Oid new_relid)
 {
-	const char *name = get_rel_name(relid);
-	List	   *comments;
-	List	   *completion;
+	Oid			relid = definition->relid;
+	const char *name = definition->name;
+	const char *attach_command;
 	ListCell   *cell;
 
 	(void) ddl_quoted_name(get_partition_parent(relid, false));
-	comments = query_strings(comments_query, relid);
-	completion = query_strings(completion_query, relid);
+	attach_command = linitial(query_strings(attach_query, relid));
 	foreach(cell, query_strings(publications_query, relid))
 		ereport(WARNING,
 				errmsg("publication \"%s\" will no longer include partition \"%s\"",
@@ -570,8 +500,8 @@ exchange_tables(Oid relid, Oid new_relid)
 	ddl_run(psprintf("DROP TABLE %s RESTRICT", ddl_quoted_name(relid)));
 	ddl_run(psprintf("ALTER TABLE %s RENAME TO %s", ddl_quoted_name(new_relid),
 					 quote_identifier(name)));
-	execute_all(comments);
-	execute_unverified(completion);
+	definition_annotate(definition, new_relid);
+	attach_unverified(definition, new_relid, attach_command);
 }
 
 /* lake_try_all callback */
@@ -580,15 +510,20 @@ attempt(void *arg)
 {
 	Archive    *archive = arg;
 	ResourceOwner copy_locks = archive_lock_for_copy(archive->relid);
-	int			nest_level = override_settings();
+	int			nest_level = NewGUCNestLevel();
+	const Definition *definition;
 	SavedIdentity caller;
 	Relation	rel;
 
+	deparsed_fix_settings();
+	setting_override("check_function_bodies", "on");
+	setting_override("lakefdw.as_of", "");
 	copy_partition(archive, copy_locks);
 	archive_lock_for_exchange(archive->relid, copy_locks);
 	rel = table_open(archive->relid, NoLock);
 	caller = begin_step(archive, rel);
-	archive->is_outdated = strcmp(archive->signature, signature_of(rel)) != 0 ||
+	definition = definition_read(archive->relid);
+	archive->is_outdated = strcmp(archive->signature, signature_of(rel, definition)) != 0 ||
 		!archive_has_same_rows(rel, archive->snapshot);
 	if (archive->is_outdated)
 		ereport(ERROR,
@@ -598,7 +533,7 @@ attempt(void *arg)
 				errhint("Try again later, or first block its writers with LOCK TABLE on the parent."));
 	table_close(rel, NoLock);
 	UnregisterSnapshot(archive->snapshot);
-	exchange_tables(archive->relid, archive->new_relid);
+	exchange_tables(definition, archive->new_relid);
 	identity_restore(&caller);
 	AtEOXact_GUC(true, nest_level);
 }

@@ -1,0 +1,277 @@
+/*
+ * Comparing definitions, and deriving earlier ones.
+ *
+ * A clone and its source number new fields independently, so everything is compared by name.
+ */
+#include "postgres.h"
+
+#include "miscadmin.h"
+#include "parser/parse_type.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/ruleutils.h"
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "pg/ddl/import.h"
+#include "pg/definition/compare.h"
+#include "pg/definition/deparsed.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+
+/* ---- earlier versions ---- */
+
+static const char *
+field_type(const LakeField *field)
+{
+	return name_from_lake(lake_type_text(lake_current_arena(), field->type));
+}
+
+/* Returns NULL if the field is not declared, or cannot be. */
+static DefinedColumn *
+rewind_column(const Definition *definition, const LakeField *field)
+{
+	const LakeRelation *relation = definition->relation;
+	const DefinedColumn *present = definition_column_of_field(definition, field->id);
+	DefinedColumn *column = palloc0(sizeof *column);
+	const char *name;
+	const char *type;
+
+	if (present == NULL && definition->columns != NIL &&
+		lake_schema_find_id(relation->table->schema, field->id) != NULL)
+		return NULL;
+	if ((type = import_column_type(relation->table, field, relation->name, &name)) == NULL)
+		return NULL;
+	if (present != NULL && strcmp(field_type(present->field), field_type(field)) == 0)
+		*column = *present;
+	else
+	{
+		/* The last argument is a bool in 15 and a pointer in later versions. */
+		parseTypeString(type, &column->attribute.atttypid, &column->attribute.atttypmod, 0);
+		column->attribute.attcollation = get_typcollation(column->attribute.atttypid);
+		column->comment = field->doc == NULL ? NULL : name_from_lake(field->doc);
+	}
+	column->name = present != NULL && strcmp(present->field->name, field->name) == 0 ?
+		present->name : name;
+	column->field = field;
+	column->attribute.attnotnull = field->required;
+	if (column->attribute.attgenerated || (column->attribute.attidentity && !field->required))
+	{
+		ereport(NOTICE, errmsg("column \"%s\" of the clone is not generated", column->name));
+		column->attribute.attgenerated = column->attribute.attidentity = '\0';
+		column->expression = NULL;
+		column->sequences = NIL;
+	}
+	return column;
+}
+
+Definition *
+definition_rewind(const Definition *definition, const LakeSchema *schema)
+{
+	const LakeTableOptions *options = definition->relation->options;
+	Definition *old = palloc(sizeof *old);
+	SavedIdentity caller = definition_begin(definition->owner);
+	List	   *key_names = NIL;
+
+	*old = *definition;
+	old->columns = NIL;
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		DefinedColumn *column = rewind_column(definition, &schema->fields[i]);
+
+		if (column != NULL)
+			old->columns = lappend(old->columns, column);
+	}
+	identity_restore(&caller);
+	for (int i = 0; i < schema->identifier_count; i++)
+	{
+		const DefinedColumn *column = definition_column_of_field(old, schema->identifier_ids[i]);
+
+		if (column == NULL)
+			return old;
+		key_names = lappend(key_names, pstrdup(column->name));
+	}
+	if (key_names != NIL)
+		old->key_options = definition_key_options(key_names, options->enforces_key);
+	return old;
+}
+
+/* ---- comparing ---- */
+
+/* Each table has its own sequences, so they are compared by the columns that own them. */
+static List *
+label_sequences(const Definition *definition)
+{
+	List	   *labels = NIL;
+
+	foreach_ptr(const DefinedColumn, column, definition->columns)
+	{
+		int			number = 0;
+
+		foreach_ptr(const DefinedSequence, sequence, column->sequences)
+		{
+			const char *label = psprintf("sequence %d of \"%s\"", ++number, column->name);
+
+			labels = lappend_copy(labels, (NameReplacement) {sequence->constant, label});
+		}
+	}
+	return labels;
+}
+
+static bool
+is_serial(const DefinedColumn *column)
+{
+	const DefinedSequence *sequence = column->sequences == NIL ? NULL : linitial(column->sequences);
+
+	return sequence != NULL &&
+		strings_equal(column->expression, psprintf("nextval(%s)", sequence->constant));
+}
+
+/* A trait is a phrase, such as: column "a" of type integer. */
+static List *
+add_column_traits(List *traits, const DefinedColumn *column, const List *sequences)
+{
+	const FormData_pg_attribute *attribute = &column->attribute;
+	const char *label = psprintf("column \"%s\"", column->name);
+	const char *type = format_type_with_typemod(attribute->atttypid, attribute->atttypmod);
+
+	traits = lappend(traits, psprintf("%s of type %s", label, type));
+	if (attribute->attcollation != get_typcollation(attribute->atttypid))
+		traits = lappend(traits, psprintf("%s with collation %s", label,
+										  generate_collation_name(attribute->attcollation)));
+	if (attribute->attnotnull)
+		traits = lappend(traits, psprintf("NOT NULL on %s", label));
+	if (column->expression != NULL && !is_serial(column))
+		traits = lappend(traits, psprintf("%s %s %s", label,
+										  attribute->attgenerated ? "generated as" : "with default",
+										  deparsed_replace(column->expression, sequences)));
+	if (is_serial(column) || (attribute->attidentity && column->sequences != NIL))
+		traits = lappend(traits, psprintf("%s %s", !attribute->attidentity ? "serial" :
+										  attribute->attidentity == ATTRIBUTE_IDENTITY_ALWAYS ?
+										  "GENERATED ALWAYS" : "GENERATED BY DEFAULT", label));
+	if (column->field != NULL && strcmp(name_from_lake(column->field->name), column->name) != 0)
+		traits = lappend(traits, psprintf("%s stored as \"%s\"", label,
+										  name_from_lake(column->field->name)));
+	return traits;
+}
+
+static const char *
+describe_term(const LakeSchema *schema, LakeTransform transform, int32 source_id)
+{
+	const char *path = lake_schema_path(lake_current_arena(), schema, source_id);
+
+	return name_from_lake(psprintf("%s(%s)", transform.text, path == NULL ? "" : path));
+}
+
+static List *
+add_layout_traits(List *traits, const LakeTable *table)
+{
+	const WriteOptions *write = table->format->write_options(lake_current_arena(), table);
+
+	for (int i = 0; i < write->spec->field_count; i++)
+	{
+		const PartitionField *field = &write->spec->fields[i];
+		const char *term = describe_term(table->schema, field->transform, field->source_id);
+
+		if (field->transform.kind != TRANSFORM_VOID)
+			traits = lappend(traits, psprintf("partitioning by %s", term));
+	}
+	for (int i = 0; write->sort_order != NULL && i < write->sort_order->field_count; i++)
+	{
+		const LakeSortField *field = &write->sort_order->fields[i];
+		const char *term = describe_term(table->schema, field->transform, field->source_id);
+
+		traits = lappend(traits, psprintf("sort key %d on %s %s NULLS %s", i + 1, term,
+										  field->descending ? "DESC" : "ASC",
+										  field->nulls_first ? "FIRST" : "LAST"));
+	}
+	return lappend(traits, psprintf("format version %d", table->format_version));
+}
+
+/* Lists the traits of a definition, except those of some columns. */
+static List *
+list_traits(const Definition *definition, const List *ignored)
+{
+	const LakeTable *table = definition->relation->table;
+	SavedIdentity caller = definition_begin(GetUserId());
+	List	   *sequences = label_sequences(definition);
+	List	   *traits = NIL;
+
+	foreach_ptr(const DefinedColumn, column, list_difference_ptr(definition->columns, ignored))
+		traits = add_column_traits(traits, column, sequences);
+	for (int i = 0; i < table->schema->field_count; i++)
+	{
+		const LakeField *field = &table->schema->fields[i];
+
+		CHECK_FOR_INTERRUPTS();
+		if (!list_member_ptr(ignored, definition_column_of_field(definition, field->id)))
+			traits = lappend(traits, psprintf("lake column \"%s\" of type %s",
+											  name_from_lake(field->name), field_type(field)));
+	}
+	foreach_ptr(const DefinedConstraint, constraint, definition->constraints)
+		traits = lappend(traits, psprintf("the constraint %s",
+										  deparsed_replace(constraint->text, sequences)));
+	foreach_ptr(const DefElem, option, definition->key_options)
+		traits = lappend(traits, psprintf("%s (%s)", option->defname, strVal(option->arg)));
+	identity_restore(&caller);
+	return add_layout_traits(traits, table);
+}
+
+/* Returns a list for a message, or NULL if there are none. */
+static const char *
+find_missing_traits(List *traits, List *others)
+{
+	StringInfo	missing = makeStringInfo();
+	BytesMap	known;
+
+	bytes_map_init(&known, lake_current_arena());
+	foreach_ptr(char, trait, others)
+	{
+		if (bytes_map_find(&known, text_as_bytes(trait)) == NULL)
+			bytes_map_add(&known, text_as_bytes(trait), trait);
+	}
+	foreach_ptr(const char, trait, traits)
+	{
+		if (bytes_map_find(&known, text_as_bytes(trait)) == NULL)
+			appendStringInfo(missing, "%s%s", missing->len > 0 ? "; " : "", trait);
+	}
+	return missing->len > 0 ? missing->data : NULL;
+}
+
+List *
+definition_added_columns(const Definition *clone, const Definition *source)
+{
+	List	   *added = NIL;
+
+	foreach_ptr(DefinedColumn, column, clone->columns)
+	{
+		if (definition_column(source, column->name) == NULL)
+			added = lappend(added, column);
+	}
+	return added;
+}
+
+const char *
+definition_compare(const Definition *clone, const Definition *source)
+{
+	List	   *clone_traits = list_traits(clone, definition_added_columns(clone, source));
+	List	   *source_traits = list_traits(source, NIL);
+	const char *own = find_missing_traits(clone_traits, source_traits);
+	const char *other = find_missing_traits(source_traits, clone_traits);
+
+	if (own != NULL && other != NULL)
+		return psprintf("The clone has %s. The source has %s.", own, other);
+	if (own != NULL)
+		return psprintf("Only the clone has %s.", own);
+	return other == NULL ? NULL : psprintf("Only the source has %s.", other);
+}
+
+int64
+definition_digest(const Definition *definition)
+{
+	uint64		digest = definition->relation->table->schema->id;
+
+	foreach_ptr(const char, trait, list_traits(definition, NIL))
+		digest += hash_xxh3(trait, strlen(trait));
+	return (int64) digest;
+}

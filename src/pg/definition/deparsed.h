@@ -1,0 +1,37 @@
+/*
+ * The SQL text in a definition.
+ */
+#ifndef LAKE_DEFINITION_DEPARSED_H
+#define LAKE_DEFINITION_DEPARSED_H
+
+#include "pg/util/identity.h"
+
+/* Stands for the constants of type regclass that name one relation. */
+typedef struct NameReplacement
+{
+	const char *constant;		/* from deparsed_regclass() */
+	const char *replacement;
+} NameReplacement;
+
+/*
+ * Chooses settings under which an expression has the same text in every session, and reads back
+ * unchanged.  They last as long as those of setting_override().
+ */
+extern void deparsed_fix_settings(void);
+
+/*
+ * Calls identity_begin_parsing(), and chooses those settings.  Until identity_restore(), commands
+ * skip the lake, as those of a dump do.
+ */
+extern SavedIdentity definition_begin(Oid role);
+
+/* Returns the first occurrence of a string that begins outside of quotes, or NULL. */
+extern const char *deparsed_find(const char *sql, const char *string);
+
+/* Returns the palloc'd text that a relation has as a constant in an expression. */
+extern char *deparsed_regclass(const char *schema, const char *name);
+
+/* Applies a list of NameReplacements, and returns a palloc'd copy. */
+extern char *deparsed_replace(const char *sql, const List *replacements);
+
+#endif							/* LAKE_DEFINITION_DEPARSED_H */

@@ -1,0 +1,378 @@
+/*
+ * Saving the definition of a table, and creating the table again from it.
+ *
+ * A saved definition has names and SQL text.  Unlike OIDs and parse trees, those survive
+ * pg_upgrade, and still work after a type or function has been dropped and created again.
+ *
+ * The array has the format's version, and then the fields in the order in which the transfer
+ * functions visit them.  Those both save and load, so that the two cannot disagree.  Arrays are
+ * stored, so any change needs a new version.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "catalog/dependency.h"
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "parser/parse_type.h"
+#include "utils/acl.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/ruleutils.h"
+
+#include "pg/definition/deparsed.h"
+#include "pg/definition/saved.h"
+#include "pg/definition/write.h"
+#include "pg/util/compat.h"
+#include "pg/util/ddl_command.h"
+#include "pg/util/grants.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
+
+#define FORMAT_VERSION	"1"
+
+typedef struct SavedDefinition
+{
+	Definition	table;
+	List	   *objects;		/* see used_objects() */
+	const char *grants;			/* for a notice, or NULL */
+} SavedDefinition;
+
+typedef struct Transfer
+{
+	ArrayBuildState *output;	/* NULL while loading */
+	ArrayIterator input;		/* NULL while saving */
+} Transfer;
+
+/* ---- the array ---- */
+
+/* Each of these either saves a value and returns it, or ignores it and returns the loaded one. */
+static const char *
+transfer_text(Transfer *transfer, const char *value)
+{
+	Datum		element = value == NULL ? 0 : CStringGetTextDatum(value);
+	bool		is_null = value == NULL;
+
+	if (transfer->output != NULL)
+		(void) accumArrayResult(transfer->output, element, is_null, TEXTOID, CurrentMemoryContext);
+	else if (!array_iterate(transfer->input, &element, &is_null))
+		elog(ERROR, "saved table definition is truncated");
+	return is_null ? NULL : TextDatumGetCString(element);
+}
+
+static int64
+transfer_integer(Transfer *transfer, int64 value)
+{
+	return pg_strtoint64(transfer_text(transfer, psprintf(INT64_FORMAT, value)));
+}
+
+/* A loaded item begins as "size" zero bytes. */
+static List *
+transfer_list(Transfer *transfer, List *list, Size size, void (*transfer_item) (Transfer *, void *))
+{
+	int			length = transfer_integer(transfer, list_length(list));
+
+	for (int i = 0; i < length; i++)
+	{
+		if (transfer->input != NULL)
+			list = lappend(list, palloc0(size));
+		transfer_item(transfer, list_nth(list, i));
+	}
+	return list;
+}
+
+static void
+transfer_setting(Transfer *transfer, void *item)
+{
+	String	   *setting = item;
+
+	*setting = *makeString(pstrdup(transfer_text(transfer, setting->sval)));
+}
+
+static void
+transfer_option(Transfer *transfer, void *item)
+{
+	DefElem    *option = item;
+	const char *name = transfer_text(transfer, option->defname);
+	const char *value = transfer_text(transfer, option->arg == NULL ? NULL : strVal(option->arg));
+
+	*option = *makeDefElem(pstrdup(name), (Node *) makeString(pstrdup(value)), -1);
+}
+
+static void
+transfer_sequence(Transfer *transfer, void *item)
+{
+	DefinedSequence *sequence = item;
+
+	sequence->name = transfer_text(transfer, sequence->name);
+	sequence->constant = transfer_text(transfer, sequence->constant);
+	sequence->parameters = transfer_text(transfer, sequence->parameters);
+	sequence->comment = transfer_text(transfer, sequence->comment);
+	sequence->is_identity = transfer_integer(transfer, sequence->is_identity);
+	sequence->is_unlogged = transfer_integer(transfer, sequence->is_unlogged);
+	sequence->last_value = transfer_integer(transfer, sequence->last_value);
+	sequence->is_called = transfer_integer(transfer, sequence->is_called);
+}
+
+static void
+transfer_constraint(Transfer *transfer, void *item)
+{
+	DefinedConstraint *constraint = item;
+
+	constraint->name = transfer_text(transfer, constraint->name);
+	constraint->text = transfer_text(transfer, constraint->text);
+	constraint->comment = transfer_text(transfer, constraint->comment);
+}
+
+static void
+transfer_type(Transfer *transfer, Form_pg_attribute attribute)
+{
+	const char *type = NULL;
+	const char *collation = NULL;
+
+	if (transfer->output != NULL)
+	{
+		type = format_type_with_typemod(attribute->atttypid, attribute->atttypmod);
+		if (attribute->attcollation != get_typcollation(attribute->atttypid))
+			collation = generate_collation_name(attribute->attcollation);
+	}
+	type = transfer_text(transfer, type);
+	collation = transfer_text(transfer, collation);
+	if (transfer->output != NULL)
+		return;
+
+	/* The last argument is a bool in 15 and a pointer in later versions. */
+	parseTypeString(type, &attribute->atttypid, &attribute->atttypmod, 0);
+	attribute->attcollation = collation == NULL ? get_typcollation(attribute->atttypid) :
+		DatumGetObjectId(DirectFunctionCall1(regcollationin, CStringGetDatum(collation)));
+}
+
+static void
+transfer_column(Transfer *transfer, void *item)
+{
+	DefinedColumn *column = item;
+	Form_pg_attribute attribute = &column->attribute;
+
+	column->name = transfer_text(transfer, column->name);
+	transfer_type(transfer, attribute);
+	attribute->attndims = transfer_integer(transfer, attribute->attndims);
+	attribute->attnotnull = transfer_integer(transfer, attribute->attnotnull);
+	attribute->attidentity = transfer_integer(transfer, attribute->attidentity);
+	attribute->attgenerated = transfer_integer(transfer, attribute->attgenerated);
+	transfer_constraint(transfer, &column->not_null);
+	column->expression = transfer_text(transfer, column->expression);
+	column->comment = transfer_text(transfer, column->comment);
+	column->sequences = transfer_list(transfer, column->sequences, sizeof(DefinedSequence),
+									  transfer_sequence);
+	column->settings = transfer_list(transfer, column->settings, sizeof(String), transfer_setting);
+	column->options = transfer_list(transfer, column->options, sizeof(DefElem), transfer_option);
+}
+
+static void
+transfer_trigger(Transfer *transfer, void *item)
+{
+	DefinedTrigger *trigger = item;
+
+	trigger->name = transfer_text(transfer, trigger->name);
+	trigger->head = transfer_text(transfer, trigger->head);
+	trigger->tail = transfer_text(transfer, trigger->tail);
+	trigger->state = transfer_text(transfer, trigger->state);
+	trigger->comment = transfer_text(transfer, trigger->comment);
+	trigger->is_inherited = transfer_integer(transfer, trigger->is_inherited);
+}
+
+static void
+transfer_object(Transfer *transfer, void *item)
+{
+	ObjectAddress *object = item;
+
+	object->classId = transfer_integer(transfer, object->classId);
+	object->objectId = transfer_integer(transfer, object->objectId);
+}
+
+static void
+transfer_definition(Transfer *transfer, SavedDefinition *saved)
+{
+	Definition *table = &saved->table;
+
+	table->name = transfer_text(transfer, table->name);
+	table->comment = transfer_text(transfer, table->comment);
+	table->columns = transfer_list(transfer, table->columns, sizeof(DefinedColumn),
+								   transfer_column);
+	table->constraints = transfer_list(transfer, table->constraints, sizeof(DefinedConstraint),
+									   transfer_constraint);
+	table->triggers = transfer_list(transfer, table->triggers, sizeof(DefinedTrigger),
+									transfer_trigger);
+	saved->objects = transfer_list(transfer, saved->objects, sizeof(ObjectAddress),
+								   transfer_object);
+	saved->grants = transfer_text(transfer, saved->grants);
+}
+
+/* ---- the arrays of version 0.8.0 ---- */
+
+/* Those have SQL commands, each in these elements.  The first one creates the table. */
+enum
+{
+	STEP_HEAD,					/* if empty, the next two are a used object */
+	STEP_COLUMN,				/* if set, the target is its sequence */
+	STEP_TAIL,
+	STEP_GRANTEE,				/* an OID, if the command is a GRANT */
+	STEP_SUFFIX,
+	STEP_FIELDS
+};
+
+static void
+run_step(char **step, const Definition *table, SavedDefinition *saved)
+{
+	const DefinedColumn *column = definition_column(table, step[STEP_COLUMN]);
+	Oid			target = column == NULL ? table->relid :
+		((const DefinedSequence *) linitial(column->sequences))->oid;
+	const char *sql = psprintf("%s %s%s", step[STEP_HEAD], ddl_quoted_name(target),
+							   step[STEP_TAIL]);
+	Oid			grantee = atooid(step[STEP_GRANTEE]);
+	const char *role = grantee == ACL_ID_PUBLIC ? "public" : GetUserNameFromId(grantee, true);
+
+	if (step[STEP_GRANTEE][0] == '\0')
+		ddl_run(psprintf("%s%s", sql, step[STEP_SUFFIX]));
+	else if (role != NULL && grantee != table->owner)
+		saved->grants = psprintf("%s%s%s%s",
+								 saved->grants == NULL ? "" : psprintf("%s; ", saved->grants),
+								 sql + strlen("GRANT "), quote_identifier(role), step[STEP_SUFFIX]);
+}
+
+static Oid
+run_steps(Datum array, Oid schema, const char *name, Oid server, SavedDefinition *saved)
+{
+	const Definition *table;
+	Datum	   *elements;
+	int			count;
+
+	deconstruct_array(DatumGetArrayTypeP(array), TEXTOID, -1, false, TYPALIGN_INT, &elements, NULL,
+					  &count);
+	table = definition_read(definition_create_bare(schema, name,
+												   TextDatumGetCString(elements[STEP_TAIL]),
+												   server));
+	for (int i = STEP_FIELDS; i + STEP_FIELDS <= count; i += STEP_FIELDS)
+	{
+		char	   *step[STEP_FIELDS];
+		ObjectAddress object;
+
+		for (int j = 0; j < STEP_FIELDS; j++)
+			step[j] = TextDatumGetCString(elements[i + j]);
+		ObjectAddressSet(object, atooid(step[STEP_COLUMN]), atooid(step[STEP_TAIL]));
+		if (step[STEP_HEAD][0] == '\0')
+			saved->objects = lappend_copy(saved->objects, object);
+		else
+			run_step(step, table, saved);
+	}
+	return table->relid;
+}
+
+/* ---- saving and restoring ---- */
+
+/*
+ * Returns the objects that a definition names, and those that they are part of: the constructor of
+ * any role's range type belongs to a superuser.
+ */
+static List *
+used_objects(const Definition *definition)
+{
+	List	   *objects = NIL;
+
+	foreach_ptr(ObjectAddress, object, definition_dependencies(definition))
+		objects = list_concat(lappend(objects, object),
+							  object_containers(object->classId, object->objectId));
+	return objects;
+}
+
+Datum
+definition_save(Oid relid)
+{
+	SavedIdentity caller = definition_begin(GetUserId());
+	Transfer	transfer = {.output = initArrayResult(TEXTOID, CurrentMemoryContext, false)};
+	SavedDefinition saved = {*definition_read(relid)};
+
+	saved.objects = used_objects(&saved.table);
+	saved.grants = relation_describe_grants(relid);
+	(void) transfer_text(&transfer, FORMAT_VERSION);
+	transfer_definition(&transfer, &saved);
+	identity_restore(&caller);
+	return makeArrayResult(transfer.output, CurrentMemoryContext);
+}
+
+/* pg_shdepend would not do, since it omits predefined roles such as pg_database_owner. */
+static Oid
+object_owner(ObjectAddress object)
+{
+	Relation	catalog = table_open(object.classId, AccessShareLock);
+	HeapTuple	row = get_catalog_object_by_oid(catalog, get_object_attnum_oid(object.classId),
+												object.objectId);
+	AttrNumber	attnum = get_object_attnum_owner(object.classId);
+	bool		is_null;
+	Oid			owner;
+
+	if (row == NULL || attnum == InvalidAttrNumber)
+		elog(ERROR, "could not find the owner of %s", getObjectDescription(&object, false));
+	owner = DatumGetObjectId(heap_getattr(row, attnum, RelationGetDescr(catalog), &is_null));
+	table_close(catalog, AccessShareLock);
+	return owner;
+}
+
+/*
+ * By taking the name of a dropped function or domain, a role could have its code run by others.
+ * So only the table's owner or a superuser can replace one of the original objects.
+ */
+static void
+check_objects(Oid relid, const SavedDefinition *saved)
+{
+	ObjectAddresses *originals = new_object_addresses();
+
+	foreach_ptr(const ObjectAddress, object, saved->objects)
+		add_exact_object_address(object, originals);
+	foreach_ptr(const ObjectAddress, object, used_objects(definition_read(relid)))
+	{
+		Oid			owner;
+
+		if (object_address_present(object, originals))
+			continue;
+		owner = object_owner(*object);
+		if (owner != relation_owner(relid) && !superuser_arg(owner))
+			ereport(ERROR,
+					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					errmsg("table \"%s\" would depend on an object of role \"%s\"",
+						   get_rel_name(relid), GetUserNameFromId(owner, false)),
+					errdetail("The %s has been replaced.", getObjectDescription(object, false)),
+					errhint("Check that object, and give it to the table's owner."));
+	}
+}
+
+/* A former grant may have been revoked since, as by DROP OWNED, which could not see it. */
+Oid
+definition_restore(Datum array, Oid schema, const char *name, Oid server, Oid owner)
+{
+	SavedIdentity caller = definition_begin(owner);
+	Transfer	transfer = {.input = array_create_iterator(DatumGetArrayTypeP(array), 0, NULL)};
+	SavedDefinition saved = {.table.owner = owner};
+	Oid			relid;
+
+	if (strcmp(transfer_text(&transfer, NULL), FORMAT_VERSION) == 0)
+	{
+		transfer_definition(&transfer, &saved);
+		relid = definition_create(&saved.table, schema, name, server);
+	}
+	else
+		relid = run_steps(array, schema, name, server, &saved);
+	check_objects(relid, &saved);
+	relation_revoke_all(relid);
+	identity_restore(&caller);
+	if (saved.grants != NULL)
+		ereport(NOTICE,
+				errmsg("only the owner has privileges on table \"%s\" now", name),
+				errdetail("The former grants were %s.", saved.grants));
+	return relid;
+}

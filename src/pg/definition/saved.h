@@ -1,0 +1,21 @@
+/*
+ * Saving the definition of a table, and creating the table again from it.
+ */
+#ifndef LAKE_DEFINITION_SAVED_H
+#define LAKE_DEFINITION_SAVED_H
+
+
+/*
+ * Returns a palloc'd text[] with the definition of a locked table, which remains valid after the
+ * table is dropped.  Checks no privileges.
+ */
+extern Datum definition_save(Oid relid);
+
+/*
+ * Calls definition_create() for such an array, with the privileges of owner, for whom the caller
+ * must be entitled to act.  Only the owner has access to the result, and a notice lists the former
+ * grants.  Raises 42501 if a name in the definition now means an object of an unrelated role.
+ */
+extern Oid	definition_restore(Datum array, Oid schema, const char *name, Oid server, Oid owner);
+
+#endif							/* LAKE_DEFINITION_SAVED_H */

@@ -1,0 +1,480 @@
+/*
+ * The DDL that gives a table a definition.
+ *
+ * A copy gets sequences of its own.  A default that used those of the original would prevent
+ * dropping that.
+ *
+ * While the original exists, its expressions are copied as trees.  Parsing their text would give
+ * equivalent ones that print differently, so a merge would be refused.
+ */
+#include "postgres.h"
+
+#include "access/attmap.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/heap.h"
+#include "catalog/pg_attrdef.h"
+#include "commands/defrem.h"
+#include "commands/tablecmds.h"
+#include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "rewrite/rewriteManip.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+
+#include "pg/ddl/ddl_definition.h"
+#include "pg/ddl/import_default.h"
+#include "pg/definition/deparsed.h"
+#include "pg/definition/write.h"
+#include "pg/functions/load/new_table.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+
+typedef struct NewSequence
+{
+	const DefinedSequence *original;
+	const DefinedColumn *column;
+	const char *name;
+	const char *quoted_name;	/* with the schema */
+	Oid			oid;
+} NewSequence;
+
+typedef struct DefinitionWriter
+{
+	const Definition *definition;
+	Oid			relid;
+	bool		copies_trees;
+	List	   *sequences;		/* NewSequences */
+	List	   *replacements;	/* NameReplacements for those */
+} DefinitionWriter;
+
+/* ---- commands ---- */
+
+static char *
+alter_command(Oid relid, const char *action)
+{
+	return psprintf("ALTER TABLE ONLY %s %s", ddl_quoted_name(relid), action);
+}
+
+static void
+alter_column(Oid relid, const DefinedColumn *column, const char *action)
+{
+	ddl_run(alter_command(relid, psprintf("ALTER %s %s", quote_identifier(column->name), action)));
+}
+
+static void
+add_comment(const char *kind, const char *object, const char *comment)
+{
+	if (comment != NULL)
+		ddl_run(psprintf("COMMENT ON %s %s IS %s", kind, object, quote_literal_cstr(comment)));
+}
+
+/* Names a constraint or a trigger. */
+static char *
+part_name(Oid relid, const char *name)
+{
+	return psprintf("%s ON %s", quote_identifier(name), ddl_quoted_name(relid));
+}
+
+/* ---- sequences ---- */
+
+static bool
+is_name_taken(const DefinitionWriter *writer, Oid schema, const char *name)
+{
+	foreach_ptr(const NewSequence, sequence, writer->sequences)
+	{
+		if (strcmp(sequence->name, name) == 0)
+			return true;
+	}
+	return OidIsValid(get_relname_relid(name, schema));
+}
+
+/* Applications call nextval() by name, so a sequence keeps its name if its table does. */
+static void
+begin_sequence(DefinitionWriter *writer, NewSequence sequence, Oid schema, const char *table)
+{
+	const char *schema_name = ddl_schema_name(schema);
+	NameReplacement name = {sequence.original->constant};
+
+	if (strcmp(table, writer->definition->name) == 0)
+		sequence.name = sequence.original->name;
+	for (int i = 0; sequence.name == NULL || is_name_taken(writer, schema, sequence.name); i++)
+		sequence.name = makeObjectName(table, sequence.column->name,
+									   i == 0 ? "seq" : psprintf("seq%d", i));
+	sequence.quoted_name = quote_qualified_identifier(schema_name, sequence.name);
+	name.replacement = deparsed_regclass(schema_name, sequence.name);
+	writer->sequences = lappend_copy(writer->sequences, sequence);
+	writer->replacements = lappend_copy(writer->replacements, name);
+	if (!sequence.original->is_identity)
+		ddl_run(psprintf("CREATE SEQUENCE %s", sequence.quoted_name));
+}
+
+static void
+complete_sequence(NewSequence *sequence, Oid relid)
+{
+	const DefinedSequence *original = sequence->original;
+	const char *owner = original->is_identity ? "" :
+		psprintf(" OWNED BY %s.%s", ddl_quoted_name(relid),
+			 quote_identifier(sequence->column->name));
+
+	ddl_run(psprintf("ALTER SEQUENCE %s %s RESTART%s", sequence->quoted_name, original->parameters,
+					 owner));
+	if (original->is_unlogged)
+		ddl_run(psprintf("ALTER SEQUENCE %s SET UNLOGGED", sequence->quoted_name));
+	add_comment("SEQUENCE", sequence->quoted_name, original->comment);
+	sequence->oid = get_relname_relid(sequence->name, get_rel_namespace(relid));
+	(void) DirectFunctionCall3(setval3_oid, ObjectIdGetDatum(sequence->oid),
+							   Int64GetDatum(original->last_value),
+							   BoolGetDatum(original->is_called));
+}
+
+/* ---- expressions ---- */
+
+/* An event trigger can have altered the table, and a copied expression would then misread it. */
+static AttrNumber
+find_column(Oid relid, const DefinedColumn *column)
+{
+	AttrNumber	attnum = get_attnum(relid, column->name);
+
+	if (attnum == InvalidAttrNumber || get_atttype(relid, attnum) != column->attribute.atttypid)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("column \"%s\" was altered while it was being copied", column->name));
+	return attnum;
+}
+
+static bool
+map_sequences(Node *node, void *sequences)
+{
+	Const	   *constant = (Const *) node;
+
+	if (node == NULL || !IsA(node, Const))
+		return expression_tree_walker(node, map_sequences, sequences);
+	foreach_ptr(const NewSequence, sequence, (List *) sequences)
+	{
+		if (constant->consttype == REGCLASSOID && !constant->constisnull &&
+			DatumGetObjectId(constant->constvalue) == sequence->original->oid)
+			constant->constvalue = ObjectIdGetDatum(sequence->oid);
+	}
+	return false;
+}
+
+/* Returns an expression for the copy of its table, or NULL if it refers to the whole row. */
+static Node *
+map_expression(const DefinitionWriter *writer, Node *tree)
+{
+	AttrMap    *map = make_attrmap(MaxHeapAttributeNumber);
+	bool		has_whole_row;
+
+	foreach_ptr(const DefinedColumn, column, writer->definition->columns)
+	{
+		if (column->attribute.attnum != InvalidAttrNumber)
+			map->attnums[column->attribute.attnum - 1] = find_column(writer->relid, column);
+	}
+	tree = map_variable_attnos(copyObject(tree), 1, 0, map, InvalidOid, &has_whole_row);
+	(void) map_sequences(tree, writer->sequences);
+	return has_whole_row ? NULL : tree;
+}
+
+static void
+copy_default(const DefinitionWriter *writer, const DefinedColumn *column)
+{
+	Oid			relid = writer->relid;
+	Relation	rel = table_open(relid, NoLock);
+	AttrNumber	attnum = find_column(relid, column);
+
+	if (column->attribute.attgenerated)
+	{
+		(void) deleteDependencyRecordsFor(AttrDefaultRelationId, GetAttrDefaultOid(relid, attnum),
+										  false);
+		CommandCounterIncrement();
+		RemoveAttrDefault(relid, attnum, DROP_RESTRICT, true, true);
+	}
+	(void) compat_store_default(rel, attnum, map_expression(writer, column->tree));
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}
+
+/* ---- columns ---- */
+
+static char *
+name_and_type(const DefinedColumn *column)
+{
+	FormData_pg_attribute attribute = column->attribute;
+	StringInfo	sql = makeStringInfo();
+
+	namestrcpy(&attribute.attname, column->name);
+	new_table_add_column(sql, &attribute, attribute.attndims);
+	return sql->data;
+}
+
+static void
+append_column(const DefinitionWriter *writer, StringInfo sql, const DefinedColumn *column)
+{
+	const FormData_pg_attribute *attribute = &column->attribute;
+	const char *expression = writer->copies_trees || column->expression == NULL ? NULL :
+		deparsed_replace(column->expression, writer->replacements);
+
+	appendStringInfo(sql, "%s%s", sql->len > 0 ? ", " : "", name_and_type(column));
+	if (attribute->attnotnull && column->not_null.name != NULL)
+		appendStringInfo(sql, " CONSTRAINT %s %s", quote_identifier(column->not_null.name),
+						 column->not_null.text);
+	else if (attribute->attnotnull)
+		appendStringInfoString(sql, " NOT NULL");
+	foreach_ptr(const NewSequence, sequence, writer->sequences)
+	{
+		if (sequence->column == column && sequence->original->is_identity)
+			appendStringInfo(sql, " GENERATED %s AS IDENTITY (SEQUENCE NAME %s)",
+							 attribute->attidentity == ATTRIBUTE_IDENTITY_ALWAYS ?
+							 "ALWAYS" : "BY DEFAULT", sequence->quoted_name);
+	}
+	if (attribute->attgenerated)
+		appendStringInfo(sql, " GENERATED ALWAYS AS (%s) %s",
+						 expression != NULL ? expression : "NULL",
+						 attribute->attgenerated == ATTRIBUTE_GENERATED_STORED ?
+						 "STORED" : "VIRTUAL");
+	else if (expression != NULL)
+		appendStringInfo(sql, " DEFAULT (%s)", expression);
+}
+
+static char *
+list_columns(const DefinitionWriter *writer)
+{
+	StringInfo	sql = makeStringInfo();
+
+	foreach_ptr(const DefinedColumn, column, writer->definition->columns)
+		append_column(writer, sql, column);
+	return sql->data;
+}
+
+char *
+definition_column_list(const Definition *definition)
+{
+	return list_columns(&(DefinitionWriter) {definition});
+}
+
+static void
+annotate_column(Oid relid, const DefinedColumn *column)
+{
+	foreach_ptr(String, setting, column->settings)
+		alter_column(relid, column, strVal(setting));
+	add_comment("COLUMN", psprintf("%s.%s", ddl_quoted_name(relid), quote_identifier(column->name)),
+				column->comment);
+}
+
+void
+definition_annotate(const Definition *definition, Oid relid)
+{
+	add_comment("FOREIGN TABLE", ddl_quoted_name(relid), definition->comment);
+	foreach_ptr(const DefinedColumn, column, definition->columns)
+	{
+		annotate_column(relid, column);
+		if (column->attribute.attnotnull && column->not_null.name != NULL)
+			add_comment("CONSTRAINT", part_name(relid, column->not_null.name),
+						column->not_null.comment);
+	}
+}
+
+void
+definition_bind(const Definition *definition, Oid relid)
+{
+	foreach_ptr(const DefinedColumn, column, definition->columns)
+	{
+		List	   *options = ddl_with_option(column->options, "missing_value", NULL);
+
+		if (column->field == NULL)
+			continue;
+		options = ddl_with_option(options, "column_name", name_from_lake(column->field->name));
+		options = ddl_with_option(options, "field_id", psprintf("%d", column->field->id));
+		ddl_store_column_options(relid, find_column(relid, column), options);
+	}
+}
+
+/* ---- constraints and triggers ---- */
+
+static void
+add_constraint(const DefinitionWriter *writer, const DefinedConstraint *constraint)
+{
+	const char *action = psprintf("ADD CONSTRAINT %s %s", quote_identifier(constraint->name),
+								  deparsed_replace(constraint->text, writer->replacements));
+	const char *sql = alter_command(writer->relid, action);
+	Node	   *tree = writer->copies_trees ? map_expression(writer, constraint->tree) : NULL;
+
+	if (tree == NULL)
+		ddl_run(sql);
+	else
+	{
+		AlterTableCmd *command = linitial(castNode(AlterTableStmt, ddl_parse(sql))->cmds);
+		Constraint *check = castNode(Constraint, command->def);
+		Relation	rel = table_open(writer->relid, NoLock);
+
+		check->raw_expr = NULL;
+		check->cooked_expr = nodeToString(tree);
+		(void) AddRelationNewConstraints(rel, NIL, list_make1(check), false, true, true, NULL);
+		table_close(rel, NoLock);
+		CommandCounterIncrement();
+	}
+	add_comment("CONSTRAINT", part_name(writer->relid, constraint->name), constraint->comment);
+}
+
+void
+definition_add_constraints(const Definition *definition, Oid relid)
+{
+	foreach_ptr(const DefinedConstraint, constraint, definition->constraints)
+		add_constraint(&(DefinitionWriter) {definition, relid}, constraint);
+}
+
+/* A partition has got its inherited triggers from ATTACH PARTITION, but not their state. */
+static void
+add_triggers(const DefinitionWriter *writer)
+{
+	Oid			relid = writer->relid;
+
+	foreach_ptr(const DefinedTrigger, trigger, writer->definition->triggers)
+	{
+		if (!trigger->is_inherited)
+			ddl_run(psprintf("%s%s%s", trigger->head, ddl_quoted_name(relid),
+							 deparsed_replace(trigger->tail, writer->replacements)));
+		else if (!get_rel_relispartition(relid))
+			continue;
+		ddl_run(alter_command(relid, psprintf("%s TRIGGER %s", trigger->state,
+											  quote_identifier(trigger->name))));
+		add_comment("TRIGGER", part_name(relid, trigger->name), trigger->comment);
+	}
+}
+
+void
+definition_add_triggers(const Definition *definition, Oid relid)
+{
+	add_triggers(&(DefinitionWriter) {definition, relid});
+}
+
+/* ---- new tables ---- */
+
+/*
+ * ANALYZE and many other commands run a table's code as its owner, so a copy with another owner
+ * would lend that role's privileges to the author.  ALTER TABLE would insist that the owner has
+ * CREATE on the schema, which is not so in a new schema with the tables of several roles.
+ */
+void
+definition_keep_owner(Oid relid, Oid owner)
+{
+	Assert(has_privs_of_role(GetUserId(), owner));
+	ATExecChangeOwner(relid, owner, true, AccessExclusiveLock);
+	CommandCounterIncrement();
+}
+
+Oid
+definition_create_bare(Oid schema, const char *name, const char *columns, Oid server)
+{
+	const char *server_name = GetForeignServer(server)->servername;
+	Oid			relid;
+
+	ddl_run(psprintf("CREATE FOREIGN TABLE %s %s SERVER %s",
+					 quote_qualified_identifier(ddl_schema_name(schema), name), columns,
+					 quote_identifier(server_name)));
+	relid = ddl_created_table(schema, name);
+	if (GetForeignTable(relid)->serverid != server)
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("server \"%s\" was renamed concurrently", server_name));
+	return relid;
+}
+
+Oid
+definition_create(const Definition *definition, Oid schema, const char *name, Oid server)
+{
+	SavedIdentity caller = definition_begin(GetUserId());
+	DefinitionWriter writer = {definition, .copies_trees = OidIsValid(definition->relid)};
+
+	foreach_ptr(const DefinedColumn, column, definition->columns)
+	{
+		foreach_ptr(const DefinedSequence, sequence, column->sequences)
+			begin_sequence(&writer, (NewSequence) {sequence, column}, schema, name);
+	}
+	writer.relid = definition_create_bare(schema, name, psprintf("(%s)", list_columns(&writer)),
+										  server);
+	foreach_ptr(NewSequence, sequence, writer.sequences)
+		complete_sequence(sequence, writer.relid);
+	definition_keep_owner(writer.relid, definition->owner);
+	foreach_ptr(const DefinedColumn, column, definition->columns)
+	{
+		if (writer.copies_trees && column->expression != NULL)
+			copy_default(&writer, column);
+		ddl_store_column_options(writer.relid, find_column(writer.relid, column), column->options);
+	}
+	foreach_ptr(const DefinedConstraint, constraint, definition->constraints)
+		add_constraint(&writer, constraint);
+	add_triggers(&writer);
+	definition_annotate(definition, writer.relid);
+	definition_bind(definition, writer.relid);
+	identity_restore(&caller);
+	return writer.relid;
+}
+
+/* ---- tables that have rows ---- */
+
+static SavedIdentity
+begin_validating(void)
+{
+	SavedIdentity caller = definition_begin(GetUserId());
+
+	setting_override("check_function_bodies", "on");
+	return caller;
+}
+
+void
+definition_constrain(const Definition *definition, Oid relid)
+{
+	SavedIdentity caller = begin_validating();
+	StringInfo	key = makeStringInfo();
+
+	foreach_ptr(const DefElem, option, definition->key_options)
+		appendStringInfo(key, "%s%s %s", key->len > 0 ? ", " : "", option->defname,
+						 quote_literal_cstr(strVal(option->arg)));
+	if (key->len > 0)
+		ddl_run(alter_command(relid, psprintf("OPTIONS (%s)", key->data)));
+	definition_add_constraints(definition, relid);
+	identity_restore(&caller);
+}
+
+void
+definition_add_column(Oid relid, const DefinedColumn *column, LakeJson *fill)
+{
+	SavedIdentity caller = begin_validating();
+	const char *lake_type = ddl_get_option(column->options, "lake_type");
+	int32		typmod = column->attribute.atttypmod;
+	Oid			type = getBaseTypeAndTypmod(column->attribute.atttypid, &typmod);
+	LakeField	field = *column->field;
+	const char *literal;
+	char	   *sql;
+
+	field.write_default = fill;
+	literal = import_default_literal(&field, format_type_with_typemod(type, typmod));
+	if (fill != NULL && literal == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot merge the default of column \"%s\"", column->name),
+				errhint("Add the column to the source first."));
+	sql = psprintf("ADD %s DEFAULT %s", name_and_type(column), literal != NULL ? literal : "NULL");
+	if (lake_type != NULL)
+		sql = psprintf("%s, ALTER %s OPTIONS (lake_type %s)", sql, quote_identifier(column->name),
+					   quote_literal_cstr(lake_type));
+	ddl_run(alter_command(relid, sql));
+	identity_restore(&caller);
+}
+
+void
+definition_complete_column(Oid relid, const DefinedColumn *column)
+{
+	SavedIdentity caller = begin_validating();
+
+	alter_column(relid, column, column->expression == NULL ? "DROP DEFAULT" :
+				 psprintf("SET DEFAULT %s", column->expression));
+	if (column->attribute.attnotnull)
+		alter_column(relid, column, "SET NOT NULL");
+	annotate_column(relid, column);
+	identity_restore(&caller);
+}

@@ -1,0 +1,110 @@
+# pg_dump shows the same definition for a table, its clone, its copy by a merge, the undropped
+# table and the archived partition.
+use strict;
+use warnings;
+use Lake;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $node = lake_node('main', "shared_preload_libraries = 'lakefdw'",
+	'lakefdw.auto_maintenance = off', 'client_min_messages = warning');
+my $warehouse = PostgreSQL::Test::Utils::tempdir();
+
+sub sql { return $node->safe_psql('postgres', $_[0]); }
+
+# Returns the commands of a dump, without the schema's name and without what names the lake table.
+sub commands
+{
+	my ($schema) = @_;
+	my ($dump, $errors) = run_command([ 'pg_dump', '-n', $schema, '--exclude-table-data=*.part',
+			'-d', $node->connstr('postgres') ]);
+
+	die $errors if $errors;
+	$dump =~ s/^(--|\\|SET ).*\n?//mg;
+	$dump =~ s/\b$schema\b/here/g;
+	$dump =~ s/FOREIGN TABLE/TABLE/g;
+	$dump =~ s/^ +(table_uuid|field_id|column_name) '.*\n//mg;
+	return [ sort grep { /./ && !/OPTIONS \( \)/ } map { join ' ', split } split /;\n/, $dump ];
+}
+
+sub without_triggers { return [ grep { !/TRIGGER/ } @{ $_[0] } ]; }
+
+# The caller's settings must not change any constant.
+my $settings = q{SET datestyle = 'SQL, DMY'; SET intervalstyle = sql_standard;
+	SET extra_float_digits = -5; SET quote_all_identifiers = on; SET timezone = 'Asia/Tokyo';};
+
+my $columns = q{
+	"a ""b" varchar(9) COLLATE "C" CONSTRAINT named NOT NULL DEFAULT 'it''s \ %s',
+	day date DEFAULT '2026-02-01', at timestamptz(3) DEFAULT '2026-02-01 10:00+01',
+	span interval DEFAULT '-1 day 2 hours', x float8 DEFAULT '0.12345678901234', grid int[][],
+	p positive, twice int GENERATED ALWAYS AS (p * 2) STORED, " ON " text};
+
+sub decorate
+{
+	my ($table) = @_;
+
+	return qq{
+		ALTER TABLE $table ALTER day SET STATISTICS 500, ALTER x SET STATISTICS 0,
+			ALTER day SET (n_distinct = -0.5), ALTER grid SET STORAGE EXTERNAL,
+			ADD CONSTRAINT small CHECK (p < 10) NO INHERIT, ADD CHECK (p > 1) NOT VALID;
+		CREATE TRIGGER " ON $table " BEFORE UPDATE OF " ON " ON $table
+			FOR EACH ROW WHEN (NEW.p > 1) EXECUTE FUNCTION pass('it''s');
+		ALTER TABLE $table ENABLE REPLICA TRIGGER " ON $table ";
+		COMMENT ON TRIGGER " ON $table " ON $table IS 'trigger';
+		COMMENT ON TABLE $table IS 'table';
+		COMMENT ON COLUMN $table.p IS 'column';
+		COMMENT ON CONSTRAINT small ON $table IS 'constraint';};
+}
+
+sql(qq{
+	CREATE EXTENSION lakefdw;
+	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$warehouse');
+	CREATE DOMAIN positive AS int CHECK (VALUE > 0);
+	CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+	CREATE ROLE tenant;
+	GRANT USAGE ON FOREIGN SERVER lake TO tenant;
+	GRANT CREATE ON DATABASE postgres TO tenant;
+	SET ROLE tenant;
+	CREATE SCHEMA merged;
+	SELECT lake.clone_schema('merged', 'shop');
+	CREATE TABLE shop.t (id serial PRIMARY KEY, gone int, code text, unused smallserial,
+		n int GENERATED ALWAYS AS IDENTITY (START -9 INCREMENT -5 CACHE 20 CYCLE), $columns)
+		USING iceberg;
+	CREATE SEQUENCE shop."it's" AS int MINVALUE 7 OWNED BY shop.t.code;
+	CREATE UNLOGGED SEQUENCE shop.second OWNED BY shop.t.code;
+	COMMENT ON SEQUENCE shop.second IS 'sequence';
+	ALTER SEQUENCE shop.t_n_seq RENAME TO renamed;
+	ALTER TABLE shop.t DROP gone, ALTER unused DROP NOT NULL,
+		ALTER code SET DEFAULT 'A' || nextval('shop."it''s"') || nextval('shop.second');
+	INSERT INTO shop.t (p, unused) VALUES (2, NULL), (3, NULL);
+	ALTER SEQUENCE shop.t_unused_seq RESTART 40;} . decorate('shop.t'));
+my $original = commands('shop');
+is(scalar(grep { /setval/ } @$original), 5, 'the dump has the positions of the sequences');
+
+sql("$settings SELECT lake.clone_schema('shop', 'trial')");
+is_deeply(commands('trial'), without_triggers($original), 'a clone');
+
+sql("$settings DROP TABLE shop.t");
+sql("SELECT lake.undrop_table('shop.t')");
+is_deeply(commands('shop'), $original, 'an undropped table');
+
+is(sql("INSERT INTO trial.t (p) VALUES (4); SELECT action FROM lake.merge_schema('trial')"),
+	'merged', 'the two still have equal definitions');
+sql("$settings SELECT lake.merge_schema('shop')");
+is_deeply(commands('merged'), without_triggers(commands('shop')), 'a table that a merge has created');
+
+sql(qq{
+	SET ROLE tenant;
+	CREATE SCHEMA parts;
+	CREATE TABLE parts.parent (k serial CHECK (k > 0), $columns) PARTITION BY LIST (k);
+	CREATE TABLE parts.part PARTITION OF parts.parent FOR VALUES IN (1);
+	CREATE TRIGGER inherited AFTER INSERT ON parts.parent FOR EACH ROW EXECUTE FUNCTION pass();
+	ALTER TABLE parts.part DISABLE TRIGGER inherited;
+	GRANT SELECT (p) ON parts.part TO PUBLIC;
+	INSERT INTO parts.part (p) VALUES (1);} . decorate('parts.part'));
+$original = commands('parts');
+sql("$settings SELECT lake.archive_partition('parts.part', 'lake')");
+is_deeply([ map { s/ SERVER lake .*//r } @{ commands('parts') } ], $original, 'an archived partition');
+
+$node->stop;
+done_testing();
