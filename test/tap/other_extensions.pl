@@ -119,6 +119,64 @@ sub check_workers
 		"$name: pgaudit logs the refresh") if $has{pgaudit};
 }
 
+# Each call, followed by the entries that it must leave in the object audit
+my @accesses = (
+	[ "clone_table('t', 'c')", 'READ t' ],
+	[ "clone_schema('audited', 'trial')", 'READ t' ],
+	[ 'conflicts(NULL::changed)', 'READ t', 'READ changed' ],
+	[ "merge_table('changed')", 'WRITE t', 'READ changed' ],
+	[ "revert_snapshot('t', ref => 'main')", 'READ t', 'WRITE t' ],
+	[ "cherrypick_snapshot('t', (SELECT snapshot_id FROM lake.refs('t') WHERE name = 'b'))", 'WRITE t' ],
+	[ "merge_branch('t', 'b')", 'WRITE t' ],
+	[ "fast_forward('t', 'main', 'b')", 'WRITE t' ],
+	[ "replace_branch('t', 'b')", 'WRITE t' ],
+	[ "rollback_to_timestamp('t', now())", 'WRITE t' ],
+	[ 'changes(NULL::t, NULL)', 'READ t' ],
+	[ "files('t')", 'READ t' ],
+	[ "overwrite('t', 'SELECT 5', 'true')", 'WRITE t' ],
+	[ "overwrite_partitions('t', 'SELECT 5')", 'WRITE,DELETE t' ],
+	[ "add_files('t', '$node->{warehouse}/loose')", 'WRITE t' ],
+	[ "rest_request('GET', '/v1/namespaces/audited/tables/t')", 'READ t' ],
+	[ "mirror('heap')", 'READ heap' ],
+	[ "mirror('heap') m, lake.set_tiering(m, 'at', '1 day')", 'WRITE heap' ],
+	[ "archive_partition('part', 'lake')", 'READ part' ]);
+
+sub check_object_audit
+{
+	my $settings = 'SET search_path = audited; SET pgaudit.log = none;';
+
+	query("CREATE SCHEMA audited; $settings
+		CREATE TABLE t USING iceberg AS SELECT 1 AS id; INSERT INTO t VALUES (2);
+		COPY (SELECT 9 AS id) TO 'file://$node->{warehouse}/loose/1.parquet';
+		SELECT lake.clone_table('t', 'changed'); GRANT ALL ON changed TO auditor;
+		INSERT INTO changed VALUES (3);
+		CREATE TABLE heap (at date) PARTITION BY RANGE (at);
+		CREATE TABLE part PARTITION OF heap FOR VALUES FROM ('2020-01-01') TO ('2021-01-01');
+		SELECT lake.create_branch('t', 'b'); SET lakefdw.branch = b; INSERT INTO t VALUES (4)");
+	$settings .= 'SET pgaudit.log_client = on; SET pgaudit.log_level = info;';
+	foreach (@accesses)
+	{
+		my ($call, @entries) = @$_;
+		my $log = ($node->psql('postgres', "$settings BEGIN; SELECT FROM lake.$call; ROLLBACK"))[2];
+
+		foreach my $entry (@entries)
+		{
+			my ($class, $table) = split ' ', $entry;
+
+			like($log, qr/AUDIT: OBJECT.*,$class,.*,audited\.$table,/, "$call: $entry");
+		}
+	}
+
+	# PL/pgSQL evaluates this call without the executor, and no statement is running at commit.
+	like(($node->psql('postgres', $settings . q{
+		CREATE FUNCTION late() RETURNS trigger LANGUAGE plpgsql
+			AS $$DECLARE c regclass := lake.clone_table('t', 'late'); BEGIN RETURN NULL; END$$;
+		CREATE CONSTRAINT TRIGGER late AFTER INSERT ON part INITIALLY DEFERRED
+			FOR EACH ROW EXECUTE FUNCTION late();
+		INSERT INTO part VALUES ('2020-01-01')}))[2],
+		qr/AUDIT: OBJECT.*,audited\.t,/, 'a call in a deferred trigger is audited');
+}
+
 sub restart
 {
 	$node->append_conf('postgresql.conf', "shared_preload_libraries = '$_[0]'");
@@ -150,6 +208,8 @@ foreach ([ first => "lakefdw, $others" ], [ last => "$others, lakefdw" ], [ sess
 	ok(wait_until($node, "relkind = 'f' FROM pg_class WHERE oid = to_regclass('scheduled')"),
 		"$name: pg_cron creates a lake table") if $has{pg_cron};
 }
+
+check_object_audit() if $has{pgaudit};
 
 $node->append_conf('postgresql.conf', "session_preload_libraries = ''");
 $node->restart;

@@ -43,6 +43,7 @@
 #include "pg/relation/replica.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/lock.h"
+#include "pg/util/audit.h"
 #include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
 #include "pg/util/lake_objects.h"
@@ -271,6 +272,9 @@ begin_merge(Oid relid, const SchemaOrigin *origin)
 		merge_target_of(merge->clone);
 	merge->rows.base_id = merge->target.base_id;
 	check_owners(merge);
+	audit_access(relid, ACL_SELECT);
+	if (OidIsValid(merge->target.relid))
+		audit_access(merge->target.relid, ACL_SELECT);
 	return merge;
 }
 

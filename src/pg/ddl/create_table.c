@@ -55,6 +55,7 @@
 #include "pg/relation/primary_key.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/replica.h"
+#include "pg/util/audit.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -564,6 +565,8 @@ create_table_copy(Oid relid, List *stored, const LakeRelation *source, const Lak
 	registry_check_entry_name(options_ident(&options));
 	create_table_check_names(source->server_oid, rel->rd_rel->relowner,
 							 name_from_lake(options.name_space), name_from_lake(options.table));
+	if (OidIsValid(source->relid))
+		audit_access(source->relid, ACL_SELECT);
 	file = begin_creation(rel, &request, &options);
 	updates = format->copy(arena, source->table, version,
 						   default_location(file->catalog, file->commit.ident));

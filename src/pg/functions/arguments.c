@@ -24,6 +24,7 @@
 #include "pg/pending/open_relation.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/privilege.h"
+#include "pg/util/audit.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -113,6 +114,10 @@ inspect_open_version(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 					   get_rel_name(relation->relid)),
 				errdetail("The lake table is or was partitioned by a column that the foreign table does not declare."),
 				errhint("The owner of the foreign table can call this function."));
+
+	/* The bounds of files are values of rows. */
+	if (privilege == INSPECT_EVERY_COLUMN)
+		audit_access(relation->relid, ACL_SELECT);
 	return relation;
 }
 

@@ -18,6 +18,7 @@
 #include "pg/functions/change_table.h"
 #include "pg/pending/open_relation.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/audit.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -67,6 +68,8 @@ check_is_main(Oid relid)
 void
 change_check_privilege(Oid relid, ChangePrivilege privilege)
 {
+	bool		changes_rows = privilege == CHANGE_AS_WRITER;
+
 	if (privilege == CHANGE_AS_EITHER)
 		privilege = compat_may_maintain(relid, GetUserId()) ?
 			CHANGE_AS_MAINTAINER : CHANGE_AS_WRITER;
@@ -82,6 +85,8 @@ change_check_privilege(Oid relid, ChangePrivilege privilege)
 				errhint("Changing a table's history requires the INSERT, UPDATE, DELETE, and TRUNCATE privileges."));
 	if (privilege == CHANGE_AS_WRITER)
 		check_is_main(relid);
+	if (changes_rows)
+		audit_access(relid, ACL_CHANGE_ROWS);
 }
 
 /*

@@ -30,7 +30,7 @@ extern void change_check_writable(const char *function);
  */
 extern void change_check_command(const char *function);
 
-/* Raises an error unless the current user has the required privileges. */
+/* Raises an error unless the current user has the privileges.  Audits CHANGE_AS_WRITER. */
 extern void change_check_privilege(Oid relid, ChangePrivilege privilege);
 
 /*

@@ -15,6 +15,7 @@
 #include "pg/history/restore_rows.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/audit.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "table/history.h"
@@ -171,6 +172,8 @@ set_branch(FunctionCallInfo fcinfo, const char *function, bool replaces)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("min_snapshots_to_keep must be positive"));
+	if (replaces || is_main)
+		audit_access(relation->relid, ACL_CHANGE_ROWS);
 	return set_ref(fcinfo, relation, &change, replaces,
 				   !replaces && !PG_ARGISNULL(6) && PG_GETARG_BOOL(6));
 }

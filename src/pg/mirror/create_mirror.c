@@ -34,6 +34,7 @@
 #include "pg/mirror/mirror_status.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/refresh.h"
+#include "pg/util/audit.h"
 #include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
 #include "pg/util/lake_objects.h"
@@ -63,6 +64,7 @@ mirror_check_new_source(Oid source)
 				errmsg("table \"%s\" already has a mirror", get_rel_name(source)));
 	(void) mirror_source_tables(source, ShareRowExclusiveLock);
 	mirror_check_source(source);
+	audit_access(source, ACL_SELECT);
 }
 
 static char *

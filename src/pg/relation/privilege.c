@@ -21,6 +21,7 @@
 #include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/replica.h"
+#include "pg/util/audit.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
@@ -303,6 +304,7 @@ privilege_check_comparison(const LakeRelation *relation)
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("permission denied for foreign table %s", relation->name),
 				errdetail("This operation compares rows, which requires the SELECT privilege on all columns of the lake table."));
+	audit_access(relation->relid, ACL_SELECT);
 }
 
 static bool

@@ -59,7 +59,7 @@ extern bool privilege_reads_fields(const LakeRelation *relation);
 
 /*
  * Raises 42501 if not.  Must precede a comparison of whole rows, whose outcome
- * would confirm a guess.
+ * would confirm a guess.  Audits the read.
  */
 extern void privilege_check_comparison(const LakeRelation *relation);
 

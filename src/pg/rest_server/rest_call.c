@@ -28,6 +28,7 @@
 #include "pg/relation/privilege.h"
 #include "pg/relation/replica.h"
 #include "pg/rest_server/rest_call.h"
+#include "pg/util/audit.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -273,6 +274,7 @@ rest_open_table(Oid relid)
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("permission denied for foreign table %s", relation->name),
 				errdetail("Only its owner can load it, because it does not declare all columns of the lake table."));
+	audit_access(relid, ACL_SELECT);
 	return relation;
 }
 

@@ -28,6 +28,7 @@
 #include "pg/relation/replica.h"
 #include "pg/rest_server/rest_call.h"
 #include "pg/rest_server/rest_privileges.h"
+#include "pg/util/audit.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -153,6 +154,7 @@ authorize_snapshot(Oid relid, LakeJson *snapshot)
 		check_function(relid, "cherrypick_snapshot", CHANGE_AS_WRITER);
 	if (json_find(summary, "wap.id") != NULL)
 		selector_check_setting(relid, "lakefdw.wap_id", json_get_string(summary, "wap.id"));
+	audit_access(relid, ACL_CHANGE_ROWS);
 }
 
 /* confine_widen callback: checks and records the location in arg, as for a new table. */

@@ -41,6 +41,16 @@ compat_require_privilege(Query *query, RangeTblEntry *rte, AclMode privilege, Oi
 	info->checkAsUser = role;
 }
 
+/* Gives a plan the range table of a query, with its permission checks. */
+static inline void
+compat_set_plan_tables(PlannedStmt *plan, const Query *query)
+{
+	plan->rtable = query->rtable;
+#if PG_VERSION_NUM >= 160000
+	plan->permInfos = query->rteperminfos;
+#endif
+}
+
 /* Checks the role's EXECUTE privilege on a function. */
 static inline AclResult
 compat_function_aclcheck(Oid function, Oid role)

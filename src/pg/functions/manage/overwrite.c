@@ -28,6 +28,7 @@
 #include "pg/relation/privilege.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/lock.h"
+#include "pg/util/audit.h"
 #include "pg/util/ddl_command.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/sql_text.h"
@@ -55,6 +56,10 @@ make_insert(FunctionCallInfo fcinfo, const char *function, AclMode privilege, Sq
 	if (pg_class_aclcheck(relid, GetUserId(), privilege) != ACLCHECK_OK)
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE, get_rel_name(relid));
 	LockRelationOid(relid, RowExclusiveLock);
+
+	/* The statement has no DELETE when it replaces whole partitions. */
+	if (privilege == ACL_TRUNCATE)
+		audit_access(relid, ACL_DELETE);
 	insert->relation = makeRangeVar(ddl_schema_name(get_rel_namespace(relid)),
 									get_rel_name(relid), -1);
 	insert->relation->inh = false;

@@ -24,6 +24,7 @@
 #include "pg/mirror/tiering/recall.h"
 #include "pg/mirror/tiering/set_tiering.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/audit.h"
 #include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_set_tiering);
@@ -242,6 +243,10 @@ lakefdw_set_tiering(PG_FUNCTION_ARGS)
 	tiering_set_policy(mirror, NameStr(*PG_GETARG_NAME(1)),
 					   PG_ARGISNULL(2) ? NULL : PG_GETARG_INTERVAL_P(2),
 					   PG_ARGISNULL(3) ? NULL : PG_GETARG_INTERVAL_P(3), NULL);
+	if (mirror->keep_local != NULL)
+		audit_access(mirror->source, ACL_DELETE);
+	if (mirror->keep_lake != NULL)
+		audit_access(mirror->target, ACL_DELETE);
 	if (!was_tiered)
 		mirror_check_tiering_key(mirror, false);
 	if (mirror->keep_local != NULL || !was_tiered)
