@@ -17,6 +17,7 @@
 #include "utils/fmgrprotos.h"
 #include "utils/json.h"
 #include "utils/lsyscache.h"
+#include "utils/rls.h"
 #include "utils/snapmgr.h"
 #include "utils/tuplestore.h"
 #include "utils/varlena.h"
@@ -37,6 +38,7 @@
 #include "pg/util/audit.h"
 #include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
+#include "pg/util/grants.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
 #include "pg/util/try.h"
@@ -269,6 +271,21 @@ mirror_of_argument(Oid relid)
 	return mirror;
 }
 
+void
+mirror_revoke_grants(Oid target)
+{
+	const char *grants = relation_describe_grants(target);
+
+	if (grants == NULL)
+		return;
+	relation_revoke_all(target);
+	ereport(NOTICE,
+			errmsg("revoking privileges on \"%s\", because no row-level security of its former source protects it",
+				   get_rel_name(target)),
+			errdetail("The grants were: %s.", grants),
+			errhint("Grant them again to the roles that may see all rows."));
+}
+
 static void
 warn_of_lag(const ErrorData *error)
 {
@@ -325,11 +342,20 @@ lakefdw_drop_mirror(PG_FUNCTION_ARGS)
 	{
 		mirror_lock_own_table(PG_GETARG_OID(0), AccessExclusiveLock);
 		mirror_store(&(Mirror) {PG_GETARG_OID(0), .phase = MIRROR_ENDED});
+		mirror_revoke_grants(PG_GETARG_OID(0));
 		PG_RETURN_VOID();
 	}
 	mirror = mirror_of_argument(PG_GETARG_OID(0));
 	if (OidIsValid(mirror->queue) && (error = lake_try(catch_up, mirror)) != NULL)
 		warn_of_lag(error);
+
+	/* Until both tables are locked, the source and its policies can change. */
+	LockRelationOid(mirror->target, AccessExclusiveLock);
+	if ((mirror = mirror_get(mirror->target)) == NULL)
+		PG_RETURN_VOID();
 	mirror_drop_objects(mirror->target);
+	if (!OidIsValid(relation_owner(mirror->source)) ||
+		check_enable_rls(mirror->source, InvalidOid, true) != RLS_NONE)
+		mirror_revoke_grants(mirror->target);
 	PG_RETURN_VOID();
 }

@@ -20,4 +20,7 @@ extern void mirror_check_new_source(Oid source);
  */
 extern Mirror *mirror_of_argument(Oid relid);
 
+/* Leaves a locked table that loses its source's policies open only to its owner, with a notice. */
+extern void mirror_revoke_grants(Oid target);
+
 #endif							/* LAKE_CREATE_MIRROR_H */

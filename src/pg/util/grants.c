@@ -20,6 +20,7 @@
 #include "utils/syscache.h"
 
 #include "pg/util/compat.h"
+#include "pg/util/ddl_command.h"
 #include "pg/util/grants.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
@@ -67,7 +68,8 @@ describe_grant(StringInfo out, const StoredAcl *stored, const AclItem *item)
 	/* Indexed by the bits of AclMode */
 	static const char *const names[] = {
 		"INSERT", "SELECT", "UPDATE", "DELETE", "TRUNCATE", "REFERENCES", "TRIGGER",
-		[8] = "USAGE", [14] = "MAINTAIN"
+		[8] = "USAGE",
+		[14] = "MAINTAIN"
 	};
 	const char *separator = out->len > 0 ? "; " : "";
 
@@ -81,9 +83,7 @@ describe_grant(StringInfo out, const StoredAcl *stored, const AclItem *item)
 							 quote_identifier(get_attname(stored->relid, stored->attnum, false)));
 		separator = ", ";
 	}
-	appendStringInfo(out, " ON %s TO %s",
-					 quote_qualified_identifier(get_namespace_name(get_rel_namespace(stored->relid)),
-												get_rel_name(stored->relid)),
+	appendStringInfo(out, " ON %s TO %s", ddl_quoted_name(stored->relid),
 					 item->ai_grantee == ACL_ID_PUBLIC ? "PUBLIC" :
 					 quote_identifier(GetUserNameFromId(item->ai_grantee, false)));
 }

@@ -315,7 +315,10 @@ identity_watch_function(Oid function, bool is_start)
 		return;
 	if (is_exempt_trigger(function))
 	{
-		/* The server has restored the context, maybe that of an outer trigger. */
+		/*
+		 * The server has restored the context, maybe that of an outer
+		 * trigger.
+		 */
 		if (!is_start &&
 			((Form_pg_proc) GETSTRUCT(system_cached_row(PROCOID, function)))->prosecdef)
 			return;

@@ -42,6 +42,7 @@
 #include "pg/mirror/tiering/set_tiering.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/managed_record.h"
+#include "pg/relation/privilege.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -268,6 +269,14 @@ take_target(Oid target, Oid source)
 	Mirror	   *mirror = mirror_get(target);
 
 	if (mirror_is_restricted(target))
+		require_row_security(target, source);
+
+	/* Nothing tells whether a lost source had row-level security. */
+	if (privilege_protected_source(target) == target &&
+		check_enable_rls(source, InvalidOid, true) == RLS_NONE)
+		mirror_revoke_grants(target);
+	else if (mirror != NULL && mirror_is_being_restored(mirror) &&
+			 OidIsValid(privilege_protected_source(target)))
 		require_row_security(target, source);
 	if (mirror == NULL)
 	{
