@@ -74,8 +74,8 @@ INSERT INTO a.t VALUES (1, 'one');
 SELECT t, relowner::regrole FROM a.t, pg_class c WHERE c.oid = t.tableoid;
 SELECT rest('POST', 'namespaces/a/tables', definition('u', more || jsonb_build_object('stage-create', stages)))
 FROM unnest('{f,t}'::bool[]) stages, unnest(ARRAY['{"location": "/x"}', '{"name": "x#"}', '{"schema": 1}',
-  '{"properties": {"write.data.path": "/x"}}', '{"properties": {"write.folder-storage.path": "/x"}}',
-  '{"properties": {"lakefdw.stands-for-uuid": "x"}}']::jsonb[]) more GROUP BY 1 HAVING count(*) = 2 ORDER BY min(more::text COLLATE "C");
+  '{"properties": {"write.data.path": "/x"}}', '{"properties": {"write.folder-storage.path": "/x"}}']::jsonb[]) more
+GROUP BY 1 HAVING count(*) = 2 ORDER BY min(more::text COLLATE "C");
 SELECT rest('DELETE', 'namespaces/a');
 
 -- A staged creation must bring back the UUID and the location that this role got for this name.

@@ -90,7 +90,7 @@ SELECT send(jsonb_build_array(ref(1), ref(2, 'x', 'tag')));
 SELECT send(ref(1, 'x', 'tag'));
 SET ROLE regress_rest_keeper;
 SELECT send(u) FROM unnest(ARRAY[act('set-location', 'location', '"/tmp"'), props('{"write.data.path": "/tmp"}'),
-  props('{"lakefdw.stands-for-uuid": "x"}'), act('remove-snapshots', 'snapshot-ids', '[]' || meta('snapshots', '3', 'snapshot-id'))]) u;
+  act('remove-snapshots', 'snapshot-ids', '[]' || meta('snapshots', '3', 'snapshot-id'))]) u;
 RESET ROLE;
 CREATE TABLE heap (id int PRIMARY KEY);
 SELECT FROM lake.mirror('heap', 'lake');

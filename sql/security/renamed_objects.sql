@@ -53,9 +53,6 @@ CREATE SCHEMA "theirs.nested";
 CREATE TABLE "theirs.nested".t (id int) USING iceberg;
 CREATE TABLE theirs."_Plain name-1" (id int) USING iceberg;
 
--- A table cannot pose as the one that another managed table has lost.
-SELECT lake.set_properties('theirs."_Plain name-1"', '{"lakefdw.stands-for-uuid": "x"}');
-
 -- It makes no difference who creates the table for the role.
 CREATE TABLE days (n int) PARTITION BY LIST (n);
 CREATE TABLE "day#" PARTITION OF days FOR VALUES IN (1);

@@ -104,6 +104,7 @@ typedef struct TableCreation
 	const char *sort_by;		/* 'a DESC NULLS LAST, b', or NULL */
 	int			property_count;
 	const KeyValue *properties;
+	const char *uuid;			/* Iceberg only; NULL for a random one */
 } TableCreation;
 
 /* A new version of a table's metadata, for the catalog to name and store. */

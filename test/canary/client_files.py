@@ -395,6 +395,21 @@ def check_clones():
     admin.run("DROP TABLE copy, hidden")
 
 
+def check_forged_uuid():
+    """No operation on a table that poses as another role's clone ends the hold of that clone."""
+    admin.run(f"SELECT lake.clone_table('{Table(admin).name}', 'genuine')")
+    held = "SELECT holder_uuid FROM lake.snapshot_holds WHERE holder_name = 'public.genuine'"
+    uuid, = admin.column(held)
+    for table in Table(), Table(managed=False):
+        own = json.loads(table.metadata().read_text())["table-uuid"]
+        for file in table.root.glob("metadata/*.json"):
+            replace(file, own, uuid)
+        for sql in *OPERATIONS, "SELECT lake.drop_table('lake', 'public.@', true)", OPERATIONS[-1]:
+            admin.attempt(sql.replace("@", table.name))
+        check_equal("a hold after a forged UUID", admin.column(held), [uuid])
+    admin.run("DROP TABLE genuine")
+
+
 def check_older_transaction():
     table = Table(managed=False)
     admin.run(f"BEGIN; INSERT INTO {table.name} VALUES ('new')")
@@ -616,6 +631,7 @@ def main():
     check_encoded_move()
     check_other_server()
     check_clones()
+    check_forged_uuid()
     for label, forge in LATER_FILES.items():
         check_later_files(label, forge)
     check_record_survives()

@@ -103,11 +103,14 @@ expire_rows('healthy');
 my ($adopter, $keeper) = map { open_session($node) } 1 .. 2;
 do_sql($adopter,
 	"BEGIN; SELECT FROM lake.register_table('lake', 'db.adopted', '${\ current('healthy')}');");
+is(sql("SET lock_timeout = '1min'; SELECT deleted FROM lake.process_deletions()"),
+	0, 'the deletion skips a table that is being registered');
+do_sql($adopter, 'ROLLBACK; BEGIN; LOCK lake.commit_intents;');
 send_sql($keeper, "SET client_min_messages = warning;
 	SET lakefdw.maintenance_lock_timeout = '10min'; CALL lake.maintain('healthy');");
 wait_blocked($node, $keeper) or die 'the check does not wait';
 do_sql($adopter, 'SELECT pg_sleep(0.3); ROLLBACK;');
-is(result_of($keeper) . data_files('healthy'), 0, 'the deletion waits for a registration');
+is(result_of($keeper) . data_files('healthy'), 0, 'a later deletion succeeds');
 is(sql(sprintf $delay, '15s'), 't', '... and the slow check is not repeated after one naptime');
 
 # ---- open transactions ----

@@ -79,7 +79,7 @@ static bool
 is_private_property(const LakeTable *table, const char *key)
 {
 	static const char *const prefixes[] = {
-		"gc.enabled", PROPERTY_CLONE_OF, "lakefdw.mirror-", "lakefdw.stands-for-uuid"
+		"gc.enabled", PROPERTY_CLONE_OF, "lakefdw.mirror-"
 	};
 
 	for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)

@@ -93,6 +93,8 @@ build_updates(LakeArena *arena, const TableCreation *creation)
 	TableUpdate location = {.action = UPDATE_SET_LOCATION};
 
 	random_uuid(uuid);
+	if (creation->uuid != NULL)
+		identity.text = creation->uuid;
 	updates_add(updates, version);
 	updates_add(updates, identity);
 

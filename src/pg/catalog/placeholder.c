@@ -30,6 +30,8 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/text.h"
+#include "io/http/digest.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/hosted_catalog.h"
 #include "pg/catalog/placeholder.h"
@@ -49,6 +51,15 @@ enum
 	PLACEHOLDER_METADATA,
 	PLACEHOLDER_COLUMNS
 };
+
+const char *
+placeholder_uuid(const char *original)
+{
+	LakeArena  *arena = lake_current_arena();
+	const char *hex = digest_to_hex(arena, digest_sha256(arena, text_as_bytes(original)));
+
+	return psprintf("%.8s-%.4s-%.4s-%.4s-%.12s", hex, hex + 8, hex + 12, hex + 16, hex + 20);
+}
 
 /* The tables of another schema cannot be read yet while a dump creates the foreign tables. */
 bool

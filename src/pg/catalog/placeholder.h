@@ -10,9 +10,6 @@
 #include "pg/config/option.h"
 #include "table/catalog.h"
 
-/* The table property with the UUID that the dump had for the table */
-#define PROPERTY_STANDS_FOR "lakefdw.stands-for-uuid"
-
 /* Strings are UTF-8, and in the current memory context. */
 typedef struct Placeholder
 {
@@ -22,6 +19,12 @@ typedef struct Placeholder
 	const char *metadata;		/* the text that it would have */
 	ItemPointerData tid;
 } Placeholder;
+
+/*
+ * Returns the UUID of the placeholder for a table that had this one in the dump.  It is a hash, so
+ * that the database's record determines it, and no role can make it that of another table.
+ */
+extern const char *placeholder_uuid(const char *original);
 
 /* Can the tables of this hosted catalog have placeholders? */
 extern bool placeholder_is_supported(const LakeServerOptions *server);

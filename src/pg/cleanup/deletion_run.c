@@ -396,7 +396,8 @@ check_group(void *arg)
 	}
 	/* An unresolved commit may yet bring files back into use. */
 	commit_intent_check_resolved(group->table->uuid, group->table->description);
-	listing = ownership_check(group->table, OVERLAP_ANY_SNAPSHOT);
+	listing = group->table->version != NULL ? ownership_check(group->table, OVERLAP_ANY_SNAPSHOT) :
+		ownership_check_dropped(group->table, OVERLAP_ANY_SNAPSHOT);
 	deletion_queue_visit(group->table->uuid, note_waiting, run);
 	version = group->table->version != NULL ? group->table->version :
 		open_last_version(run, group, listing);
@@ -633,15 +634,18 @@ process_groups(QueueRun *run, int64 max_files, int max_ms)
 	char		nothing = 0;
 
 	progress_total(PROGRESS_FILES, run->due);
-	ownership_lock(OWNERSHIP_DELETE);
-	run->counts.check_ms = TimestampDifferenceMilliseconds(start, GetCurrentTimestamp());
 	/* An asynchronous commit is visible before it is durable. */
 	XLogBeginInsert();
 	XLogRegisterData(&nothing, sizeof nothing);
 	XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
 	for (int i = 0; i < count; i++)
 	{
-		process_group(run, list_nth(run->groups, (first + i) % count), max_files, slot);
+		QueueGroup *group = list_nth(run->groups, (first + i) % count);
+
+		if (ownership_try_deletion(group->first->server, group->first->uuid))
+			process_group(run, group, max_files, slot);
+		else
+			run->counts.kept += list_length(group->rows);
 		if (max_ms > 0 && TimestampDifferenceExceeds(start, GetCurrentTimestamp(), max_ms))
 			max_files = 0;
 	}

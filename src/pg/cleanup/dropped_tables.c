@@ -19,6 +19,7 @@
 
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/dropped_tables.h"
+#include "pg/cleanup/ownership.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -139,6 +140,16 @@ dropped_table_find(const char *schema, const char *name, const TimestampTz *drop
 			found = table;
 	}
 	return found;
+}
+
+bool
+dropped_table_lock(const DroppedTable *table)
+{
+	DroppedTable now = {.dropped_at = table->dropped_at};
+
+	ownership_lock_adoption(table->uuid);
+	deletion_queue_visit(table->uuid, count_file, &now);
+	return now.files == table->files;
 }
 
 void

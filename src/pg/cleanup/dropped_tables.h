@@ -43,8 +43,8 @@ extern DroppedTable *dropped_table_find(const char *schema, const char *name,
 extern List *dropped_tables_list(const char *schema, const char *name);
 
 /*
- * Deletes the record, and takes the table's files out of the queue.  The caller must have held
- * OWNERSHIP_ADOPT since before it found the table.  Raises 55006 if another transaction is first.
+ * Deletes the record, and takes the table's files out of the queue.  The caller must have called
+ * dropped_table_lock().  Raises 55006 if another transaction is first.
  */
 extern void dropped_table_take(DroppedTable *table);
 
@@ -56,5 +56,8 @@ extern void dropped_table_check_owner(const DroppedTable *table);
 
 /* Applies a command that has succeeded to the dropped tables.  Raises 55006 if one is in use. */
 extern void dropped_tables_reassign(const ReassignOwnedStmt *statement);
+
+/* Keeps a table's files until the transaction ends.  Returns false if it is too late. */
+extern bool dropped_table_lock(const DroppedTable *table);
 
 #endif							/* LAKE_DROPPED_TABLES_H */

@@ -28,8 +28,10 @@
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/confine_table.h"
+#include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/holds.h"
 #include "pg/relation/access.h"
+#include "pg/relation/managed_record.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -298,7 +300,39 @@ holds_check_committed(const LakeRelation *committed, const LakeTable *pending)
 
 /* ---- the holder ---- */
 
-/* The owner of another catalog could give a table the UUID of a holder, and drop that. */
+typedef struct HolderSearch
+{
+	const CleanupTable *purged;
+	TimestampTz cutoff;
+	bool		is_waiting;		/* are files queued in another directory? */
+} HolderSearch;
+
+/* QueueVisitor */
+static void
+note_other_holder(void *arg, const QueuedFile *file)
+{
+	HolderSearch *search = arg;
+
+	if (!search->is_waiting && file->queued_at > search->cutoff)
+		search->is_waiting = cleanup_table_find(search->purged, file->directory) == NULL;
+}
+
+/*
+ * The UUID of a table that was not managed comes from its files, and can be that of another role's
+ * clone.  That clone is then in another catalog, is still recorded, or can still be undropped.
+ */
+static bool
+is_holder(const Hold *hold, const CleanupTable *purged)
+{
+	HolderSearch search = {purged, deletion_horizon().cutoff};
+
+	if (strcmp(hold->catalog, catalog_key(purged->server)) != 0 ||
+		managed_uuid_is_taken(purged->server, purged->options, purged->uuid))
+		return false;
+	deletion_queue_visit(purged->uuid, note_other_holder, &search);
+	return !search.is_waiting;
+}
+
 void
 hold_release(const CleanupTable *holder)
 {
@@ -306,7 +340,7 @@ hold_release(const CleanupTable *holder)
 	{
 		Relation	rel;
 
-		if (strcmp(hold->catalog, catalog_key(holder->server)) != 0)
+		if (!is_holder(hold, holder))
 			continue;
 		rel = extension_table_open("snapshot_holds", RowExclusiveLock);
 		(void) extension_table_try_delete(rel, &hold->tid);

@@ -14,36 +14,97 @@
 #include "postgres.h"
 
 #include "catalog/pg_extension.h"
-#include "commands/extension.h"
+#include "common/hashfn.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "storage/lock.h"
 #include "utils/memutils.h"
 
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/metadata_name.h"
 
 #define RETIRE_HINT "Drop or shut down the other database, then call lake.claim_catalog()."
 #define DELETE_HINT "If that table was dropped, delete its metadata files."
 
-void
-ownership_lock(OwnershipLock purpose)
-{
-	static const LOCKMODE modes[] = {
-		[OWNERSHIP_PLACE] = ExclusiveLock,
-		[OWNERSHIP_ADOPT] = RowExclusiveLock,
-		[OWNERSHIP_DELETE] = ShareLock
-	};
+/* ---- locks ---- */
 
-	LockDatabaseObject(ExtensionRelationId, get_extension_oid("lakefdw", false),
-					   purpose == OWNERSHIP_PLACE ? 1 : 2, modes[purpose]);
+/*
+ * A deletion run can cover more tables than the lock table has room for.  So it locks their server,
+ * and only tests the lock of each table.  Adoption does the reverse: it locks the table, and only
+ * waits for the runs that may have tested that lock already.
+ */
+enum
+{
+	LOCK_PLACEMENT = 1, LOCK_SERVER, LOCK_TABLE
+};
+
+static LOCKTAG *
+lock_tag(int kind, const char *name)
+{
+	LOCKTAG    *tag = palloc(sizeof *tag);
+
+	SET_LOCKTAG_OBJECT(*tag, MyDatabaseId, ExtensionRelationId,
+					   name == NULL || name[0] == '\0' ? 0 :
+					   hash_bytes((const unsigned char *) name, strlen(name)), kind);
+	return tag;
 }
+
+void
+ownership_lock_placement(const LakeServerOptions *server)
+{
+	LockDatabaseObject(ExtensionRelationId, server->owner, LOCK_PLACEMENT, ExclusiveLock);
+}
+
+/* QueueVisitor: adds the file's server to a list of Strings. */
+static void
+note_server(void *arg, const QueuedFile *file)
+{
+	List	  **servers = arg;
+
+	if (!list_member(*servers, &(String) {T_String, (char *) file->server}))
+		*servers = lappend(*servers, makeString(pstrdup(file->server)));
+}
+
+void
+ownership_lock_adoption(const char *uuid)
+{
+	List	   *servers = NIL;
+
+	(void) LockAcquire(lock_tag(LOCK_TABLE, uuid), RowExclusiveLock, false, false);
+	deletion_queue_visit(uuid, note_server, &servers);
+	foreach_node(String, server, servers)
+	{
+		(void) LockAcquire(lock_tag(LOCK_SERVER, server->sval), RowExclusiveLock, false, false);
+		LockRelease(lock_tag(LOCK_SERVER, server->sval), RowExclusiveLock, false);
+	}
+}
+
+bool
+ownership_try_deletion(const char *server, const char *uuid)
+{
+	(void) LockAcquire(lock_tag(LOCK_SERVER, server), ShareLock, false, false);
+	if (LockAcquire(lock_tag(LOCK_TABLE, uuid), ShareLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
+		return false;
+	LockRelease(lock_tag(LOCK_TABLE, uuid), ShareLock, false);
+	return true;
+}
+
+void
+ownership_lock_purge(const char *uuid)
+{
+	(void) LockAcquire(lock_tag(LOCK_TABLE, uuid), ShareLock, false, false);
+}
+
+/* ---- evidence ---- */
 
 /* Raises an error unless evidence is NULL.  hint may be NULL. */
 static void
@@ -304,11 +365,23 @@ ownership_describe_root(const TableRoot *root)
 				 name_from_lake(root->path), root->format);
 }
 
+/*
+ * Does the database record that the directories are this table's alone?  Its writers can then make
+ * them look like any other table, which must not keep its files after its owner has dropped it.
+ */
+static bool
+is_confined(const CleanupTable *table)
+{
+	return confinement_record(table->server, table->metadata_directory) != NIL;
+}
+
 void
 ownership_check_subdirectory(const CleanupTable *table, const char *directory)
 {
 	const char *metadata = cleanup_table_path(table, table->metadata_directory);
 
+	if (table->version == NULL && is_confined(table))
+		return;
 	reject(table, ownership_describe_root(table_root_at(lake_current_arena(), table->catalog->store,
 														directory, NULL, metadata)), NULL);
 }
@@ -336,15 +409,25 @@ check_directory(const CleanupTable *table, const char *directory)
 		reject(table, ownership_find_other_uuid(table->uuid, &listing.files[i]), DELETE_HINT);
 }
 
-MetadataListing
-ownership_check(const CleanupTable *table, OverlapScope scope)
+static MetadataListing
+check_table(const CleanupTable *table, OverlapScope scope, const List *directories)
 {
-	ListCell   *cell;
-
 	reject(table, other_tables_find(table, scope), NULL);
 	if (table->catalog->store->is_managed)
 		return (MetadataListing) {0};
-	foreach(cell, table->directories)
-		check_directory(table, lfirst(cell));
+	foreach_ptr(const char, directory, directories)
+		check_directory(table, directory);
 	return check_metadata_files(table);
+}
+
+MetadataListing
+ownership_check(const CleanupTable *table, OverlapScope scope)
+{
+	return check_table(table, scope, table->directories);
+}
+
+MetadataListing
+ownership_check_dropped(const CleanupTable *table, OverlapScope scope)
+{
+	return check_table(table, scope, is_confined(table) ? NIL : table->directories);
 }

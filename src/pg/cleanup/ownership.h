@@ -19,6 +19,9 @@
  */
 extern MetadataListing ownership_check(const CleanupTable *table, OverlapScope scope);
 
+/* Likewise during or after a drop, when a confined table ignores the marks of other formats. */
+extern MetadataListing ownership_check_dropped(const CleanupTable *table, OverlapScope scope);
+
 /* Throws 55000 if a subdirectory (a canonical path) is the root of another table. */
 extern void ownership_check_subdirectory(const CleanupTable *table, const char *directory);
 
@@ -28,14 +31,21 @@ extern const char *ownership_find_other_uuid(const char *uuid, const MetadataFil
 /* Returns a DETAIL about the table at root, or NULL if root is NULL. */
 extern const char *ownership_describe_root(const TableRoot *root);
 
-typedef enum OwnershipLock
-{
-	OWNERSHIP_PLACE,			/* choosing a directory; one at a time */
-	OWNERSHIP_ADOPT,			/* pointing an entry at existing files */
-	OWNERSHIP_DELETE			/* deleting files; conflicts with ADOPT */
-} OwnershipLock;
+/*
+ * These locks last until the end of the transaction.  None covers the whole database, or one
+ * role's open transaction would stop the others.  A table's UUID may be NULL.
+ */
 
-/* Takes a database-wide lock until the end of the transaction. */
-extern void ownership_lock(OwnershipLock purpose);
+/* Serializes the choice of directories for all servers that have this one's owner. */
+extern void ownership_lock_placement(const LakeServerOptions *server);
+
+/* Keeps a table's queued files, to use them again.  Waits for any deletion that has begun. */
+extern void ownership_lock_adoption(const char *uuid);
+
+/* Prepares to delete files that a server has queued.  Returns false if they are being adopted. */
+extern bool ownership_try_deletion(const char *server, const char *uuid);
+
+/* Prepares to delete a table's files without the queue.  Waits for any adoption. */
+extern void ownership_lock_purge(const char *uuid);
 
 #endif							/* LAKE_OWNERSHIP_H */

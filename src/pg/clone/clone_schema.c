@@ -23,7 +23,6 @@
 #include "utils/timestamp.h"
 #include "utils/varlena.h"
 
-#include "pg/cleanup/ownership.h"
 #include "pg/clone/clone_table.h"
 #include "pg/clone/schema_origin.h"
 #include "pg/config/selector.h"
@@ -108,12 +107,12 @@ clone_member(SchemaCloner *cloner, const char *name)
 static void
 clone_dropped_tables(SchemaCloner *cloner, TimestampTz time)
 {
-	ownership_lock(OWNERSHIP_ADOPT);
 	foreach_ptr(const DroppedTable, dropped,
 				dropped_tables_list(get_namespace_name(cloner->origin->source), NULL))
 	{
 		cloner->dropped = dropped;
-		if (dropped->dropped_at > time && !has_clone(cloner, dropped->name))
+		if (dropped->dropped_at > time && !has_clone(cloner, dropped->name) &&
+			dropped_table_lock(dropped))
 			clone_member(cloner, dropped->name);
 	}
 	cloner->dropped = NULL;

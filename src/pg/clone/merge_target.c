@@ -37,7 +37,10 @@ target_obstacle(const LakeRelation *clone, Oid relid)
 static bool
 has_uuid(Oid relid, const char *uuid)
 {
-	return strings_equal(lake_relation_open_latest(relid)->table->uuid, uuid);
+	const LakeRelation *relation = lake_relation_open_latest(relid);
+
+	return strings_equal(relation->table->uuid, uuid) &&
+		!managed_uuid_is_taken(relation->server, relation->options, uuid);
 }
 
 static MergeTarget

@@ -207,7 +207,10 @@ check_table(Oid relid)
 					errhint("Rename the table with ALTER TABLE.  To map another lake table, drop the option \"managed\"."));
 	}
 	if (adopts)
+	{
 		server_check_may_manage(old->serverid);
+		managed_check_uuid(relid, &after, after.table_uuid);
+	}
 	if (adopts || (before.is_managed && !after.is_managed))
 		managed_record(relid, &after);
 }

@@ -475,7 +475,7 @@ create_new_table(Relation rel, const CreateRequest *request,
 		return known->version == NULL ? NULL : known->version->uuid;
 	}
 	if (locate_table(known, request, creation.location))
-		ownership_lock(OWNERSHIP_PLACE);
+		ownership_lock_placement(server);
 	placement_check_new(known, creation.location, rel->rd_rel->relowner);
 	placement_check_empty(known, NULL);
 	updates = file->catalog->format->create(arena, &creation);
@@ -515,7 +515,7 @@ create_table_check_supplied(const SuppliedTable *supplied)
 	table->format->properties->check_changes(lake_current_arena(), store, table,
 											 request.property_count, request.properties);
 	if (locate_table(known, &request, table->location))
-		ownership_lock(OWNERSHIP_PLACE);
+		ownership_lock_placement(server);
 
 	/* After staging, a link could give the table any unused directory. */
 	if (supplied->is_placed &&
@@ -566,7 +566,10 @@ create_table_copy(Oid relid, List *stored, const LakeRelation *source, const Lak
 	create_table_check_names(source->server_oid, rel->rd_rel->relowner,
 							 name_from_lake(options.name_space), name_from_lake(options.table));
 	if (OidIsValid(source->relid))
+	{
+		managed_check_uuid(source->relid, source->options, source->table->uuid);
 		audit_access(source->relid, ACL_SELECT);
+	}
 	file = begin_creation(rel, &request, &options);
 	updates = format->copy(arena, source->table, version,
 						   default_location(file->catalog, file->commit.ident));
@@ -916,15 +919,13 @@ make_placeholder(Oid relid, Catalog *catalog, const LakeTableOptions *options)
 	LakeArena  *arena = lake_current_arena();
 	const TableFormat *format = catalog->format;
 	Relation	rel = table_open(relid, AccessShareLock);
-	const KeyValue properties[] = {
-		{PROPERTY_INFINITY, "true"}, {PROPERTY_STANDS_FOR, options->table_uuid}
-	};
 	TableCreation creation = {
 		.location = default_location(catalog, placeholder_directory),
 		.format_version = format->default_version,
 		.schema = make_schema(arena, rel, false, false),
-		.property_count = options->table_uuid != NULL ? 2 : 1,
-		.properties = properties
+		.property_count = 1,
+		.properties = &(KeyValue) {PROPERTY_INFINITY, "true"},
+		.uuid = options->table_uuid == NULL ? NULL : placeholder_uuid(options->table_uuid)
 	};
 	Placeholder result = {relid};
 	EncodedMetadata file;

@@ -453,7 +453,11 @@ ddl_store_table_options(Oid relid, List *options)
 	options_parse_identity(options, &after);
 	before.relid = after.relid = relid;
 	if (managed_is_recorded(&before) && !managed_is_recorded(&after))
+	{
+		if (!strings_equal(before.table_uuid, after.table_uuid))
+			managed_check_uuid(relid, &after, after.table_uuid);
 		managed_record(relid, &after);
+	}
 	store_options(relid, ForeignTableRelationId, FOREIGNTABLEREL,
 				  SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relid)),
 				  Anum_pg_foreign_table_ftoptions, options);

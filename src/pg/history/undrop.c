@@ -20,7 +20,7 @@
 #include "pg/catalog/confinement.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/dropped_tables.h"
-#include "pg/cleanup/ownership.h"
+#include "pg/cleanup/other_tables.h"
 #include "pg/ddl/ddl_definition.h"
 #include "pg/ddl/ddl_directories.h"
 #include "pg/definition/saved.h"
@@ -57,7 +57,7 @@ find_table(FunctionCallInfo fcinfo)
 				table = dropped_table_find(get_namespace_name(member), name, dropped_at);
 		}
 	}
-	if (table == NULL)
+	if (table == NULL || !dropped_table_lock(table))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),
 				errmsg("there is no dropped table \"%s\" that you can bring back",
@@ -152,7 +152,6 @@ lakefdw_undrop_table(PG_FUNCTION_ARGS)
 	change_check_command("lake.undrop_table()");
 	arguments_require(fcinfo, 1);
 	catalog_identity_check_write();
-	ownership_lock(OWNERSHIP_ADOPT);
 	dropped = find_table(fcinfo);
 	schema = check_destination(dropped);
 	options_get_server(get_lake_server(dropped->server)->serverid, &server);

@@ -33,7 +33,6 @@
 #include "io/location.h"
 #include "pg/catalog/catalog_error.h"
 #include "pg/catalog/metadata_cache.h"
-#include "pg/catalog/placeholder.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/connection_option.h"
 #include "pg/relation/access.h"
@@ -187,14 +186,6 @@ access_check_properties(const LakeServerOptions *server, const ObjectStore *stor
 	{
 		if (property_is_path(format, pairs[i].key))
 			access_check_directory(server, store, "property", pairs[i].key);
-
-		/* Another role's managed table would accept this table as its own. */
-		if (strcmp(pairs[i].key, PROPERTY_STANDS_FOR) == 0 &&
-			!has_privs_of_role(GetUserId(), server->owner))
-			ereport(ERROR,
-					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					errmsg("permission denied to set property \"%s\"", PROPERTY_STANDS_FOR),
-					errdetail("Only roles with privileges of the server's owner may let a table replace another."));
 	}
 }
 

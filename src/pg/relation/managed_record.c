@@ -14,6 +14,7 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "commands/extension.h"
 #include "foreign/fdwapi.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -21,7 +22,9 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/text.h"
 #include "pg/catalog/placeholder.h"
+#include "pg/catalog/registry.h"
 #include "pg/relation/managed_record.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
@@ -101,13 +104,14 @@ managed_is_bound(const LakeTableOptions *options)
 bool
 managed_is_replaced(const LakeTableOptions *options, const LakeTable *table)
 {
-	const char *original;
-
 	if (!options->is_managed || options->table_uuid == NULL ||
 		(table->uuid != NULL && pg_strcasecmp(options->table_uuid, table->uuid) == 0))
 		return false;
-	original = table_property(lake_current_arena(), table, PROPERTY_STANDS_FOR);
-	return original == NULL || strcmp(options->table_uuid, original) != 0;
+
+	/* The update records the random UUIDs that 0.8.0 gave to placeholders. */
+	if (creating_extension && CurrentExtensionObject == get_extension_oid("lakefdw", false))
+		return false;
+	return !strings_equal(placeholder_uuid(options->table_uuid), table->uuid);
 }
 
 void
@@ -147,11 +151,12 @@ managed_check_unique(Oid relid, const LakeTableOptions *options)
 	table_close(rel, AccessShareLock);
 }
 
-Oid
-managed_find(Oid server_oid, const char *uuid)
+/* Returns the foreign tables that are recorded with a UUID, without locking them. */
+static List *
+find_by_uuid(const char *uuid)
 {
 	Relation	rel = private_table_open("managed_tables", AccessShareLock);
-	Oid			found = InvalidOid;
+	List	   *found = NIL;
 
 	foreach_ptr(HeapTupleData, row,
 				extension_table_find(rel, "managed_tables_uuid", name_from_lake(uuid)))
@@ -160,12 +165,59 @@ managed_find(Oid server_oid, const char *uuid)
 		Oid			relid = DatumGetObjectId(heap_getattr(row, MANAGED_RELID + 1,
 														  RelationGetDescr(rel), &is_null));
 
-		if (get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE &&
-			GetForeignServerIdByRelId(relid) == server_oid)
-			found = relid;
+		if (get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE)
+			found = lappend_oid(found, relid);
 	}
 	table_close(rel, AccessShareLock);
 	return found;
+}
+
+Oid
+managed_find(Oid server_oid, const char *uuid)
+{
+	foreach_oid(relid, find_by_uuid(uuid))
+	{
+		if (GetForeignServerIdByRelId(relid) == server_oid)
+			return relid;
+	}
+	return InvalidOid;
+}
+
+bool
+managed_uuid_is_taken(const LakeServerOptions *server, const LakeTableOptions *entry,
+					  const char *uuid)
+{
+	bool		is_taken = false;
+
+	foreach_oid(relid, uuid == NULL ? NIL : find_by_uuid(uuid))
+	{
+		LakeServerOptions other_server;
+		LakeTableOptions other;
+
+		options_get_server(GetForeignServerIdByRelId(relid), &other_server);
+		options_get_table(relid, &other);
+		if (other.location != NULL || !servers_share_catalog(server, &other_server))
+			continue;
+		if (entry != NULL && strings_equal(other.name_space, entry->name_space) &&
+			strings_equal(other.table, entry->table))
+			return false;
+		is_taken = true;
+	}
+	return is_taken;
+}
+
+void
+managed_check_uuid(Oid relid, const LakeTableOptions *entry, const char *uuid)
+{
+	LakeServerOptions server;
+
+	options_get_server(GetForeignServerIdByRelId(relid), &server);
+	if (managed_uuid_is_taken(&server, entry, uuid))
+		ereport(ERROR,
+				errcode(ERRCODE_DUPLICATE_OBJECT),
+				errmsg("lake table of \"%s\" has the UUID of another managed table",
+					   get_rel_name(relid)),
+				errhint("Map it without the option \"managed\", and copy its rows with CREATE TABLE AS."));
 }
 
 void

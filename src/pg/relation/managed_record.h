@@ -27,4 +27,14 @@ extern void managed_check_unique(Oid relid, const LakeTableOptions *options);
 /* Returns the server's managed table with this UUID, without locking it, or InvalidOid. */
 extern Oid	managed_find(Oid server_oid, const char *uuid);
 
+/*
+ * Is a UUID recorded for another table of the server's catalog, and not for this entry?  Whoever
+ * writes a table's files can give it any UUID.  entry and uuid are NULL if they are unknown.
+ */
+extern bool managed_uuid_is_taken(const LakeServerOptions *server, const LakeTableOptions *entry,
+								  const char *uuid);
+
+/* Raises 42710 if so.  Call this before recording a UUID that a foreign table's files have. */
+extern void managed_check_uuid(Oid relid, const LakeTableOptions *entry, const char *uuid);
+
 #endif							/* LAKE_MANAGED_RECORD_H */

@@ -283,7 +283,7 @@ check_update(const ClientCommit *commit, const TableUpdate *update)
 	 */
 	if (json_get_int64(update->json,
 					   "timestamp-ms") < iceberg_last_updated_ms(commit->before->table))
-		ownership_lock(OWNERSHIP_ADOPT);
+		ownership_lock_adoption(table->uuid);
 }
 
 /* The DDL fires event triggers.  If one renames the table, its chain is no longer under our key. */

@@ -170,7 +170,7 @@ new_directory(const LakeRelation *relation, void *arg)
 	{
 		moved.directories = list_make1(path);
 		moved.metadata_directory = location_join(lake_current_arena(), location, "metadata");
-		ownership_lock(OWNERSHIP_PLACE);
+		ownership_lock_placement(relation->server);
 		placement_check_new(&moved, location, GetUserId());
 		placement_check_empty(&moved, table);
 		confine_revoke(relation->server, path);

@@ -95,7 +95,7 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 	bool		with_contents = table->format->cleanup->allows_deletion(table);
 	CleanupTable *dropped = cleanup_table_make(catalog, options,
 											   registry_catalog(catalog, options, store), table);
-	MetadataListing listing = ownership_check(dropped, OVERLAP_OWNERS);
+	MetadataListing listing = ownership_check_dropped(dropped, OVERLAP_OWNERS);
 	Purge		purge = {deletion_queue_begin(dropped)};
 	TimestampTz queued_at = deletion_queue_time(purge.queue);
 	bool		is_clone = table_property(arena, table, PROPERTY_CLONE_OF) != NULL;
@@ -169,7 +169,7 @@ catalog_purge(CleanupTable *table)
 	TableHandle last;
 	CommitResult result;
 
-	ownership_lock(OWNERSHIP_DELETE);
+	ownership_lock_purge(table->uuid);
 	(void) ownership_check(table, OVERLAP_ANY_SNAPSHOT);
 	if (!catalog->store->is_managed)
 		(void) table_visit_files(arena, catalog->store, table->version, VISIT_ALL, check_file,

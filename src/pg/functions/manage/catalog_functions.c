@@ -266,7 +266,9 @@ register_lake_table(const char *server_name, TableIdent ident, const char *locat
 	options_get_server(server->serverid, &options);
 	check_file_privilege(catalog->store);
 	catalog_require(catalog, CATALOG_CAN_MANAGE, "register tables in", server->servername, NULL);
-	ownership_lock(OWNERSHIP_ADOPT);
+	ownership_lock_adoption(open_metadata_file(server, table.location)->uuid);
+
+	/* The file may have been deleted while we waited. */
 	metadata = open_metadata_file(server, table.location);
 	registered = cleanup_table_make(&options, &entry, catalog, metadata);
 	cleanup_table_locate(registered);

@@ -39,7 +39,7 @@ add_directory(const LakeRelation *relation, void *arg)
 	/* Ignore the current directories, so a table can leave a shared one. */
 	added.directories = NIL;
 	(void) placement_add_properties(&added, 1, property);
-	ownership_lock(OWNERSHIP_PLACE);
+	ownership_lock_placement(relation->server);
 	placement_check(&added, relation->table->location, OVERLAP_OWNERS);
 
 	/* Setting a path that another engine has set already approves it. */
