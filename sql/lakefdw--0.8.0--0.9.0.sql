@@ -84,6 +84,80 @@ $$;
 -- Privileges
 --
 
+-- The owner of the database must be able to restore a dump, but not to keep other roles' files.
+-- A role that cannot restore the catalog's entries has no clones to restore either.
+CREATE FUNCTION lake.lakefdw_check_hold() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
+    RETURN NEW;
+  END IF;
+  IF has_table_privilege('lake.iceberg_tables', 'INSERT') AND NOT EXISTS (
+      SELECT FROM pg_foreign_table JOIN pg_class c ON c.oid = ftrelid
+      WHERE ftoptions && ARRAY['table_uuid=' || NEW.source_uuid, 'table_uuid=' || NEW.holder_uuid]
+        AND NOT pg_has_role(relowner, 'MEMBER')) THEN
+    RETURN NEW;
+  END IF;
+  RAISE WARNING 'skipping the hold of % on %', NEW.holder_name, NEW.source_name
+    USING ERRCODE = 'insufficient_privilege', HINT = 'Restore the dump as a superuser.';
+  RETURN NULL;
+END
+$$;
+COMMENT ON FUNCTION lake.lakefdw_check_hold() IS
+  'internal: discards rows of snapshot_holds for the tables of other roles';
+CREATE TRIGGER check_hold BEFORE INSERT ON lake.snapshot_holds
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_check_hold();
+
+-- Only EXECUTE guards these functions now.  An earlier grant was not meant to allow them.
+DO $$
+DECLARE
+  func pg_catalog.regprocedure;
+  grantee pg_catalog.text;
+BEGIN
+  FOR func, grantee IN
+    SELECT DISTINCT p.oid, CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+    FROM pg_catalog.pg_proc p, aclexplode(coalesce(proacl, acldefault('f', proowner))) a
+    WHERE p.oid IN ('lake.claim_catalog()'::regprocedure, 'lake.lakefdw_guard_entry()'::regprocedure)
+      AND a.grantee <> proowner
+  LOOP
+    EXECUTE format('REVOKE ALL ON FUNCTION %s FROM %s CASCADE', func, grantee);
+  END LOOP;
+END
+$$;
+
+-- A schema-only restore used to give each table a random UUID, and a property that excused it.
+-- A placeholder gets the UUID of placeholder_uuid().  For the others, ALTER records their UUID.
+UPDATE lake.table_placeholders
+SET metadata = replace(metadata, metadata::json ->> 'table-uuid',
+  left(encode(sha256(convert_to(metadata::json #>> '{properties,lakefdw.stands-for-uuid}', 'UTF8')),
+              'hex'), 32)::uuid::text)
+WHERE metadata::json #>> '{properties,lakefdw.stands-for-uuid}'
+  IN (SELECT table_uuid FROM lake_private.managed_tables);
+DO $$
+DECLARE
+  rel pg_catalog.regclass;
+BEGIN
+  IF to_regclass('lake.iceberg_tables') IS NULL THEN
+    RETURN;
+  END IF;
+  FOR rel IN
+    SELECT ftrelid FROM pg_catalog.pg_foreign_table JOIN lake_private.managed_tables ON relid = ftrelid
+    WHERE (table_namespace, table_name) IN (SELECT table_namespace, table_name FROM lake.iceberg_tables
+                                            WHERE strpos(metadata_location, '/lakefdw_restored/') > 0)
+      AND relid NOT IN (SELECT target FROM lake_private.mirrors)  -- a refresh has recorded it
+  LOOP
+    BEGIN
+      -- ALTER alone would tolerate an unreadable table.  Reordering the options counts as a change.
+      PERFORM lake.properties(rel);
+      EXECUTE format('ALTER FOREIGN TABLE %s OPTIONS (DROP managed, ADD managed ''true'')', rel);
+    EXCEPTION WHEN OTHERS THEN
+      RAISE WARNING 'could not record the UUID of %: %', rel, SQLERRM
+        USING HINT = 'If queries fail, use DROP FOREIGN TABLE, and map it again with the option "managed".';
+    END;
+  END LOOP;
+END
+$$;
+
 --
 -- Mirrors and vending
 --

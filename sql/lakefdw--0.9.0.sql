@@ -1154,6 +1154,30 @@ COMMENT ON TABLE lake.snapshot_holds IS 'internal: the snapshots whose files clo
 CREATE INDEX snapshot_holds_source ON lake.snapshot_holds (source_uuid);
 SELECT pg_extension_config_dump('lake.snapshot_holds', '');
 
+-- The owner of the database must be able to restore a dump, but not to keep other roles' files.
+-- A role that cannot restore the catalog's entries has no clones to restore either.
+CREATE FUNCTION lake.lakefdw_check_hold() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
+    RETURN NEW;
+  END IF;
+  IF has_table_privilege('lake.iceberg_tables', 'INSERT') AND NOT EXISTS (
+      SELECT FROM pg_foreign_table JOIN pg_class c ON c.oid = ftrelid
+      WHERE ftoptions && ARRAY['table_uuid=' || NEW.source_uuid, 'table_uuid=' || NEW.holder_uuid]
+        AND NOT pg_has_role(relowner, 'MEMBER')) THEN
+    RETURN NEW;
+  END IF;
+  RAISE WARNING 'skipping the hold of % on %', NEW.holder_name, NEW.source_name
+    USING ERRCODE = 'insufficient_privilege', HINT = 'Restore the dump as a superuser.';
+  RETURN NULL;
+END
+$$;
+COMMENT ON FUNCTION lake.lakefdw_check_hold() IS
+  'internal: discards rows of snapshot_holds for the tables of other roles';
+CREATE TRIGGER check_hold BEFORE INSERT ON lake.snapshot_holds
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_check_hold();
+
 -- The row for the schema itself has an empty table_name.
 CREATE TABLE lake.schema_origins (
   schema_name text COLLATE "C" NOT NULL,
@@ -1639,6 +1663,23 @@ BEGIN
          AND e.extname = 'lakefdw'))
   LOOP
     EXECUTE format('REVOKE ALL ON %s FROM %s', rel, grantee);
+  END LOOP;
+END
+$$;
+
+-- Only EXECUTE guards these functions, so default privileges must not apply to them either.
+DO $$
+DECLARE
+  func pg_catalog.regprocedure;
+  grantee pg_catalog.text;
+BEGIN
+  FOR func, grantee IN
+    SELECT DISTINCT p.oid, CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+    FROM pg_catalog.pg_proc p, aclexplode(coalesce(proacl, acldefault('f', proowner))) a
+    WHERE p.oid IN ('lake.claim_catalog()'::regprocedure, 'lake.lakefdw_guard_entry()'::regprocedure)
+      AND a.grantee <> proowner
+  LOOP
+    EXECUTE format('REVOKE ALL ON FUNCTION %s FROM %s CASCADE', func, grantee);
   END LOOP;
 END
 $$;

@@ -4,7 +4,6 @@
 #include "postgres.h"
 
 #include "commands/extension.h"
-#include "miscadmin.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/placeholder.h"
@@ -14,16 +13,14 @@
 
 PG_FUNCTION_INFO_V1(lakefdw_claim_catalog);
 
-/* Declare that no other database depends on this catalog's files, and repair its tables. */
+/*
+ * Declare that no other database depends on this catalog's files, and repair its tables.
+ * Only the EXECUTE privilege guards this, so each repair runs as the object's owner.
+ */
 Datum
 lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 {
 	change_check_writable("lake.claim_catalog()");
-	if (!superuser())
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("permission denied to claim the catalog"),
-				errdetail("Only superusers can claim the catalog."));
 	if (!creating_extension)
 		placeholder_delete_void();
 	catalog_identity_claim();

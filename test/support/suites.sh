@@ -291,7 +291,7 @@ suite_tap()
 	modules=$(tap_modules_dir) || return 1
 	dir=$(scratch_directory)
 	CLUSTER_DIR=$dir
-	cp -r test/tap test/data/lake test/data/reader test/support/lake_tables.sql \
+	cp -r doc/install.md test/tap test/data/lake test/data/reader test/support/lake_tables.sql \
 		test/support/races.sql test/data/races.tar.gz test/remote test/servers \
 		test/demo/demo.sql test/data/demo.tar.gz "$dir"
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$dir"

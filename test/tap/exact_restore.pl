@@ -12,7 +12,10 @@ my $restores = $ENV{LAKEFDW_RESTORES} // 4;
 my $temp = PostgreSQL::Test::Utils::tempdir();
 my $node = write_node('primary', streaming => 1,
 	settings => [ "lakefdw.deletion_delay = '3d'", 'max_standby_streaming_delay = 0' ]);
-my $claim = 'SELECT FROM lake.claim_catalog();';
+
+# EXECUTE is all that a claim needs.
+$node->safe_psql('postgres', 'CREATE ROLE admin; GRANT EXECUTE ON FUNCTION lake.claim_catalog TO admin');
+my $claim = 'SET ROLE admin; SELECT FROM lake.claim_catalog(); RESET ROLE;';
 srand($ENV{SEED} || 1);
 
 # Returns the output of a script, followed by its messages.

@@ -151,7 +151,10 @@ is($sum, 6, 'a table is usable in the session that updates');
 is(sql('used', 'SELECT s.*, total_rows, tag() FROM stored_calls s, health'), '6|2|t|3|stored',
 	'stored calls of functions still work');
 is(sql('used', 'TABLE recent'), 't|analyze', 'the log and a dependent view survive');
-my $functions = sql('fresh', "SELECT string_agg(proname, '|') FROM pg_proc WHERE pronamespace = 'lake'::regnamespace");
+my $functions = sql('fresh', "SELECT string_agg(proname, '|') FROM pg_proc WHERE pronamespace = 'lake'::regnamespace
+	AND has_function_privilege('public', oid, 'EXECUTE') OR proname = 'at_pin'");
+is(sql('used', "SELECT has_function_privilege('spark', 'lake.claim_catalog()', 'EXECUTE')"),
+	'f', 'an earlier grant on all functions does not allow a claim');
 is_deeply(user_grants(), [ grep { !/ON FUNCTION/ || /lake\.($functions) / } @$grants ],
 	'the privileges on the remaining objects are kept, and are still dumped');
 
@@ -165,6 +168,30 @@ new_database('own_catalog', q{CREATE EXTENSION lakefdw VERSION '0.8.0';
 	ALTER EXTENSION lakefdw DROP TABLE lake.iceberg_tables;
 	DROP TABLE lake.iceberg_tables});
 is(error_of('own_catalog', 'ALTER EXTENSION lakefdw UPDATE'), '', 'the update does not need lake.iceberg_tables');
+
+# After a schema-only restore by 0.8.0, the option table_uuid differs from the table's UUID.
+sql('fresh', q{SELECT lake.claim_catalog(); CREATE SCHEMA lakefdw_restored;
+	CREATE TABLE lakefdw_restored.written USING iceberg AS SELECT 1 AS id;
+	CREATE TABLE lakefdw_restored.empty (id int) USING iceberg});
+my $restored = join '', map { "COPY lake.$_ FROM STDIN;\n" . sql('fresh', "COPY lake.$_ TO STDOUT") . "\n\\.\n" }
+  qw(iceberg_tables table_directories);
+$restored .= "CREATE FOREIGN TABLE $_ (id int OPTIONS (field_id '5')) SERVER lake;
+	UPDATE pg_foreign_table SET ftoptions = '{namespace=lakefdw_restored,table=$_,managed=true,table_uuid=$_}'
+	WHERE ftrelid = '$_'::regclass;
+	INSERT INTO lake_private.managed_tables VALUES ('$_'::regclass, false, 'lakefdw_restored', '$_', '$_');"
+  foreach qw(written empty);
+is(new_database('schema_only', qq{
+		CREATE EXTENSION lakefdw VERSION '0.8.0';
+		ALTER EVENT TRIGGER "!lakefdw_ddl_end" DISABLE;
+		$server $restored
+		ALTER TABLE lake.iceberg_tables DISABLE TRIGGER ALL;
+		WITH entry AS (DELETE FROM lake.iceberg_tables WHERE table_name = 'empty' RETURNING *)
+		INSERT INTO lake.table_placeholders SELECT catalog_name, table_namespace, table_name, 0, metadata_location,
+			jsonb_set(pg_read_file(metadata_location)::jsonb, '{properties,lakefdw.stands-for-uuid}', '"empty"') FROM entry;
+		ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
+		ALTER EXTENSION lakefdw UPDATE;
+		TABLE written; SELECT count(*) FROM empty}),
+	"1\n0", 'the tables of a schema-only restore survive the update');
 
 # ---- objects of other roles ----
 
@@ -200,10 +227,24 @@ foreach my $script ([ 'CREATE SCHEMA lake', 'CREATE EXTENSION lakefdw' ],
 	like(error_of('hostile', "BEGIN; $script->[0]; $_->[0]; $script->[1]; ROLLBACK"), $_->[1], $script->[1])
 	  foreach @attacks;
 }
+
+# The manual's query lists an obstacle exactly if the update fails.  Each function gets a dependent view.
+my ($obstacles) = slurp(__FILE__ =~ s{tap/[^/]*$}{install.md}r) =~ /```sql\n([^`]* AS obstacle[^`]*)```/;
+my $views = q{SELECT format('CREATE VIEW public.%I AS SELECT %L::regprocedure', 'on_' || oid, oid::regprocedure)
+	FROM pg_proc WHERE pronamespace = 'lake'::regnamespace};
+my $listed = join '|', $obstacles =~ /'(\w+)'/g;
+foreach my $setup ((map { $_->[0] } @attacks), "$views AND proname !~ '^($listed)\$' \\gexec\n", "$views \\gexec\n")
+{
+	my (undef, $found, $error) = $node->psql('hostile', "BEGIN; CREATE EXTENSION lakefdw VERSION '0.8.0';
+		$setup; $obstacles ALTER EXTENSION lakefdw UPDATE; ROLLBACK");
+
+	is($found ne '', $error ne '', 'the check before the update predicts its outcome') or diag "$found $error";
+}
 is(sql('hostile', 'SELECT is_called FROM sprung'), 'f', 'no code of another role has run');
 is(sql('hostile', q{
 		ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO mallory, PUBLIC;
 		ALTER DEFAULT PRIVILEGES GRANT ALL ON SEQUENCES TO mallory;
+		ALTER DEFAULT PRIVILEGES GRANT ALL ON FUNCTIONS TO mallory;
 		CREATE SCHEMA IF NOT EXISTS lake;
 		ALTER DEFAULT PRIVILEGES GRANT ALL ON SCHEMAS TO mallory;
 		CREATE EXTENSION lakefdw;
@@ -214,6 +255,8 @@ is(sql('hostile', q{
 	'default privileges do not apply to the tables');
 is(sql('hostile', "SELECT has_schema_privilege('mallory', 'lake_compat', 'CREATE')"),
 	'f', '... or to the schema that precedes pg_catalog');
+is(sql('hostile', "SELECT has_function_privilege('mallory', 'lake.claim_catalog()', 'EXECUTE')"),
+	'f', '... or to the claim');
 
 $node->stop;
 done_testing();

@@ -17,7 +17,8 @@ my $node = lake_node('tiering_backup', "session_preload_libraries = 'lakefdw'",
 # A dump loads the schema "app" before the catalog in "lake", and "shop" after it.
 my @TABLES = map { ("$_.keyed", "$_.keyless", "$_.parts") } qw(app shop);
 my $REFRESH = 'CALL lake.refresh_mirrors();';
-my $CLAIM = 'SELECT FROM lake.claim_catalog();';
+my $CLAIM = 'GRANT EXECUTE ON FUNCTION lake.claim_catalog TO pg_checkpoint;
+	SET ROLE pg_checkpoint; SELECT FROM lake.claim_catalog(); RESET ROLE;';
 my $DETACHED = qr/is detached from its source.*lake\.attach_mirror/s;
 
 sub sql { return $node->safe_psql('test', "SET client_min_messages = warning; $_[0]"); }

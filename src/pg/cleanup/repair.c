@@ -9,6 +9,7 @@
 #include "postgres.h"
 
 #include "miscadmin.h"
+#include "utils/acl.h"
 #include "utils/memutils.h"
 
 #include "catalogs/metadata_file.h"
@@ -19,6 +20,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/repair.h"
 #include "pg/relation/relation.h"
+#include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -93,6 +95,8 @@ repair_server(void *arg)
 	Repair	   *repair = arg;
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "lake repair",
 												  ALLOCSET_SMALL_SIZES);
+	Oid			owner = GetForeignServer(repair->server)->owner;
+	SavedIdentity caller = {InvalidOid};
 	LakeServerOptions server;
 	ListCell   *cell;
 	bool		exists;
@@ -100,6 +104,10 @@ repair_server(void *arg)
 	options_get_server(repair->server, &server);
 	if (strcmp(server.catalog, DEFAULT_CATALOG) != 0)
 		return;
+
+	/* The role that claims need not have any privilege on the server. */
+	if (!has_privs_of_role(GetUserId(), owner))
+		caller = identity_begin_work(owner);
 	foreach(cell, hosted_catalog_list(&server, NULL, false, &exists))
 	{
 		const CatalogEntry *entry = repair->entry = lfirst(cell);
@@ -122,6 +130,7 @@ repair_server(void *arg)
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(scratch);
 	}
+	identity_restore(&caller);
 }
 
 void

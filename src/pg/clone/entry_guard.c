@@ -7,6 +7,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/namespace.h"
 #include "commands/trigger.h"
 #include "executor/spi.h"
 #include "utils/rel.h"
@@ -47,10 +48,12 @@ lakefdw_guard_entry(PG_FUNCTION_ARGS)
 {
 	const TriggerData *trigger = (const TriggerData *) fcinfo->context;
 
-	if (!CALLED_AS_TRIGGER(fcinfo) || !TRIGGER_FIRED_FOR_ROW(trigger->tg_event))
+	/* Revoking EXECUTE does not remove the triggers that exist already. */
+	if (!CALLED_AS_TRIGGER(fcinfo) || !TRIGGER_FIRED_FOR_ROW(trigger->tg_event) ||
+		RelationGetNamespace(trigger->tg_relation) != get_namespace_oid("lake", false))
 		ereport(ERROR,
 				errcode(ERRCODE_E_R_I_E_TRIGGER_PROTOCOL_VIOLATED),
-				errmsg("lakefdw_guard_entry() must be called as a row-level trigger"));
+				errmsg("lakefdw_guard_entry() must be called as a row-level trigger of the catalog"));
 	if (is_shared(name_to_lake(get_column(trigger, "catalog_name")),
 				  name_to_lake(get_column(trigger, "metadata_location"))))
 		ereport(ERROR,

@@ -20,6 +20,7 @@
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
+#include "table/changes.h"
 #include "table/cleanup.h"
 #include "table/format.h"
 #include "table/history.h"
@@ -444,6 +445,7 @@ lakefdw_properties(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	const LakeTable *table = relation->table;
+	const LakeBitmap *readable = privilege_readable_fields(relation, GetUserId());
 	const KeyValue *pairs;
 	int			count;
 	Row			row;
@@ -454,6 +456,11 @@ lakefdw_properties(PG_FUNCTION_ARGS)
 	MemoryContextSwitchTo(row.context);
 	for (int i = 0; i < count; i++)
 	{
+		int			field_id;
+
+		if (sscanf(pairs[i].key, PROPERTY_FILL_VALUE, &field_id) == 1 &&
+			!privilege_has_field(readable, field_id))
+			continue;
 		put_text(&row, pairs[i].key);
 		put_text(&row, pairs[i].value);
 		row_end(&row);
