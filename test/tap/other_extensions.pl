@@ -167,6 +167,11 @@ sub check_object_audit
 		}
 	}
 
+	like(($node->psql('postgres', "COPY (SELECT generate_series(1, 30000)) TO '$node->{warehouse}/ids';
+		$settings SET min_parallel_table_scan_size = 0; SET client_min_messages = debug1;
+		COPY t FROM '$node->{warehouse}/ids'"))[2],
+		qr/AUDIT: OBJECT.*,WRITE,.*,audited\.t,.*COPY uses/s, 'a parallel COPY is audited');
+
 	# PL/pgSQL evaluates this call without the executor, and no statement is running at commit.
 	like(($node->psql('postgres', $settings . q{
 		CREATE FUNCTION late() RETURNS trigger LANGUAGE plpgsql

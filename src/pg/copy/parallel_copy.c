@@ -26,6 +26,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/config/option_value.h"
+#include "pg/copy/parallel_copy.h"
 #include "pg/executor/modify/key_check.h"
 #include "pg/executor/modify/modify.h"
 #include "pg/executor/modify/shared_insert.h"
@@ -33,8 +34,8 @@
 #include "pg/pending/spill.h"
 #include "pg/pending/statement.h"
 #include "pg/relation/replica.h"
-#include "pg/copy/parallel_copy.h"
 #include "pg/testing/injection_point.h"
+#include "pg/util/audit.h"
 #include "pg/util/compat.h"
 #include "pg/util/compat_copy.h"
 #include "pg/util/lake_objects.h"
@@ -480,10 +481,7 @@ parallel_copy_load(CopyReader *reader, uint64 *rows)
 	return true;
 }
 
-/*
- * Takes a command only if the user clearly has the privileges for it.  Only the server lets other
- * extensions audit or refuse it.
- */
+/* Takes a command only if the user clearly has the privileges for it. */
 bool
 parallel_copy_run(const UtilityCall *call)
 {
@@ -497,7 +495,6 @@ parallel_copy_run(const UtilityCall *call)
 
 	if (!statement->is_from || statement->is_program || statement->filename == NULL ||
 		XactReadOnly || IsInParallelMode() || statement->whereClause != NULL ||
-		ExecutorCheckPerms_hook != NULL ||
 		!has_privs_of_role(GetUserId(), ROLE_PG_READ_SERVER_FILES) ||
 		stat(statement->filename, &status) < 0 || !S_ISREG(status.st_mode) ||
 		status.st_size < share_bytes())
@@ -510,6 +507,7 @@ parallel_copy_run(const UtilityCall *call)
 		CopyReader *reader = copy_reader_create(pstate, rel, COPY_FILE_UNKNOWN, statement->attlist,
 												statement->options);
 
+		audit_access(RelationGetRelid(rel), ACL_INSERT);
 		reader->input = copy_input_of_file(file, status.st_size);
 		is_loaded = parallel_copy_load(reader, &rows);
 		EndCopyFrom(reader->parser);
