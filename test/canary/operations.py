@@ -253,8 +253,10 @@ FUNCTIONS += once([
     rest("POST", "namespaces/app/tables", REST_TABLE % "true") +
     rest("POST", "namespaces/app/tables", REST_TABLE % "false") +
     rest("DELETE", "namespaces/app/tables/n?purgeRequested=true"),
+    "DROP FOREIGN TABLE lake_table CASCADE;" +
     rest("POST", "namespaces/app/register", """json_build_object('name', 'n', 'metadata-location',
-        (SELECT max(file) FROM lake.metadata_log_entries('lake_table')))::text"""),
+        (SELECT metadata_location FROM lake.iceberg_tables
+         WHERE table_namespace = 'app' AND table_name = 'lake_table'))::text"""),
     rest("POST", "tables/rename", """'{"source": {"namespace": ["app"], "name": "lake_table"},
         "destination": {"namespace": ["elsewhere"], "name": "n"}}'"""),
     rest("DELETE", "namespaces/app/tables/lake_keyed"),

@@ -105,7 +105,12 @@ do_sql($adopter,
 	"BEGIN; SELECT FROM lake.register_table('lake', 'db.adopted', '${\ current('healthy')}');");
 is(sql("SET lock_timeout = '1min'; SELECT deleted FROM lake.process_deletions()"),
 	0, 'the deletion skips a table that is being registered');
-do_sql($adopter, 'ROLLBACK; BEGIN; LOCK lake.commit_intents;');
+do_sql($adopter, 'ROLLBACK;');
+
+# Only the check of a dropped table looks for a placeholder, so this lock slows down just that.
+sql("CREATE FOREIGN TABLE purged (a int) SERVER lake OPTIONS (create_if_missing 'true');
+	DROP FOREIGN TABLE purged; SELECT lake.drop_table('lake', 'public.purged', purge => true)");
+do_sql($adopter, 'BEGIN; LOCK lake.table_placeholders;');
 send_sql($keeper, "SET client_min_messages = warning;
 	SET lakefdw.maintenance_lock_timeout = '10min'; CALL lake.maintain('healthy');");
 wait_blocked($node, $keeper) or die 'the check does not wait';

@@ -217,7 +217,7 @@ managed_check_uuid(Oid relid, const LakeTableOptions *entry, const char *uuid)
 				errcode(ERRCODE_DUPLICATE_OBJECT),
 				errmsg("lake table of \"%s\" has the UUID of another managed table",
 					   get_rel_name(relid)),
-				errhint("Map it without the option \"managed\", and copy its rows with CREATE TABLE AS."));
+				errhint("If that table is obsolete, remove it with DROP FOREIGN TABLE.  Otherwise map this one without the option \"managed\", and copy its rows with CREATE TABLE AS."));
 }
 
 void
