@@ -94,7 +94,7 @@ def bench_clients(gateway):
 
 
 def bench_vending(server, client):
-    options = harness.server_options("hosted", "served") | {"endpoint": os.environ["RADOSGW_ENDPOINT"]}
+    options = harness.server_options("hosted", "served") | {"endpoint": harness.vending_store().url}
     for name, create in ("vending", harness.vending_server_sql), ("with_keys", harness.server_sql):
         server.run(create(name, options | {"catalog_name": name}))
         server.run(f"""SET LOCAL lakefdw.default_server = {name};

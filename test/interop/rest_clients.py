@@ -117,6 +117,8 @@ def attach_duckdb(uri):
                 raise RuntimeError(f"{sql}: {result}")
             return list(map(tuple, result))
 
+        # A slow statement would draw it among the results.
+        duckdb("SET enable_progress_bar = false")
         duckdb(f"ATTACH '' AS shop (TYPE iceberg, ENDPOINT '{uri}', CLIENT_ID '{ROLE}', CLIENT_SECRET '{PASSWORD}')")
         yield duckdb
 

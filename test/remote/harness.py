@@ -1,6 +1,7 @@
 """Support for Python tests that reach S3 and a catalog through the fault proxy."""
 
 import concurrent.futures
+import functools
 import os
 import re
 import socket
@@ -57,9 +58,15 @@ def server_sql(name, options):
         CREATE USER MAPPING FOR PUBLIC SERVER {name} OPTIONS ({option_list(s3_credentials())})"""
 
 
+@functools.cache
+def vending_store():
+    """Return a Proxy for Ceph that keeps sessions from assuming their role again."""
+    return Proxy(os.environ["RADOSGW_ENDPOINT"], guards_sts=True)
+
+
 def vending_server_sql(name, options):
-    """The store is Ceph, and only the owner has a user mapping."""
-    options = options | {"endpoint": os.environ["RADOSGW_ENDPOINT"], "vend_role_arn": os.environ["S3_ROLE_ARN"]}
+    """The endpoint is vending_store(), and only the owner has a user mapping."""
+    options = options | {"endpoint": vending_store().url, "vend_role_arn": os.environ["S3_ROLE_ARN"]}
     return server_sql(name, options).replace("FOR PUBLIC", "FOR CURRENT_USER")
 
 

@@ -52,7 +52,7 @@ def write_catalogs(directory, rest_uris):
     manual = pathlib.Path("doc/rest-catalog.md").read_text("utf-8")
     [storage] = re.findall(r"```\n(iceberg.rest-catalog.vended.*?)```", manual, re.DOTALL)
     (directory / "vending.properties").write_text(
-        REST_SETTINGS % rest_uris["vending"] + storage.replace("https://s3.example.com", os.environ["RADOSGW_ENDPOINT"]))
+        REST_SETTINGS % rest_uris["vending"] + storage.replace("https://s3.example.com", harness.vending_store().url))
 
 
 def run(uri, sql, catalog="system"):

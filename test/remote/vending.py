@@ -23,7 +23,7 @@ STS = r"POST /$"
 def setUpModule():
     global db, sts
     harness.use_private_cluster("shared_preload_libraries = lakefdw", tcp=True)
-    db, sts = harness.Session(), Proxy(os.environ["RADOSGW_ENDPOINT"])
+    db, sts = harness.Session(), Proxy(harness.vending_store().url)
     options = harness.server_options("hosted", "vending") | {"sts_endpoint": sts.url}
     db.run(harness.vending_server_sql("lake", options))
     db.run("""CREATE ROLE reader LOGIN; CREATE ROLE writer LOGIN;

@@ -51,6 +51,8 @@ class Engines(unittest.TestCase):
         # A DataFrame keeps the table that it has loaded, and so must renew expired credentials.
         def expire(handler):
             status, headers, body = handler.forward()
+            if b"lakefdw-probe" in handler.body:
+                return handler.respond(status, headers, body)
             now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()).encode()
             body = re.sub(rb"(?<=<SecretAccessKey>)[^<]{4}", b"dead", body)
             handler.respond(status, headers, re.sub(rb"(?<=<Expiration>)[^<]+", now, body))

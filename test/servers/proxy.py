@@ -104,6 +104,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def forward(self):
         """Send the request upstream, and return (status, headers, body)."""
+        if (self.server.guards_sts and "x-amz-security-token" in self.headers and
+                urllib.parse.urlsplit(self.path).path == "/"):
+            return 403, {}, b"<Error><Code>AccessDenied</Code></Error>"
         headers = {k: v for k, v in self.headers.items() if k.lower() not in HOP_BY_HOP_HEADERS}
         if self.upstream.sock:
             # An idle connection is readable only if the server has closed it.
@@ -229,16 +232,19 @@ class Proxy(http.server.ThreadingHTTPServer):
     latency   seconds added to each request
     log       a LogEntry for each request since the last clear()
     stalled   an Event that is set when a "hang" or "slow" fault has begun
+
+    With guards_sts, it refuses calls of STS that have a session token.
     """
 
     request_queue_size = 256
 
-    def __init__(self, upstream, latency=0):
+    def __init__(self, upstream, latency=0, guards_sts=False):
         super().__init__(("127.0.0.1", 0), Handler)
         parts = urllib.parse.urlsplit(upstream)
         self.upstream = parts.netloc
         self.url = f"http://127.0.0.1:{self.server_port}{parts.path}"
         self.latency = latency
+        self.guards_sts = guards_sts
         self.lock = threading.Lock()
         self.cleared = threading.Event()
         self.clear()

@@ -37,11 +37,16 @@ find_error(LakeArena *arena, const HttpResponse *response)
 	return xml_child(root, "Error") != NULL ? xml_child(root, "Error") : root;
 }
 
+const char *
+sts_error_code(LakeArena *arena, const HttpResponse *response)
+{
+	return response->status < 400 ? NULL : xml_find_text(find_error(arena, response), "Code");
+}
+
 static bool
 is_temporary_failure(void *arg, LakeArena *arena, const HttpResponse *response)
 {
-	const char *code = response->status != 400 ? NULL :
-		xml_find_text(find_error(arena, response), "Code");
+	const char *code = response->status != 400 ? NULL : sts_error_code(arena, response);
 
 	(void) arg;
 	return code != NULL &&
@@ -62,14 +67,12 @@ throw_failure(LakeArena *arena, const HttpResponse *response, const char *secret
 }
 
 /* Authenticates either with source or, if that is anonymous, with token. */
-static AwsCredentials
-assume_role(LakeArena *arena, const StsClient *sts, const StsRole *role,
-			AwsCredentials source, const char *token)
+static const HttpResponse *
+send_request(LakeArena *arena, const StsClient *sts, const StsRole *role, const char *action,
+			 AwsCredentials source, const char *token)
 {
-	const char *action = token != NULL ? "AssumeRoleWithWebIdentity" : "AssumeRole";
 	const char *region = sts->region != NULL ? sts->region : "us-east-1";
 	const char *form = url_add_form(arena, "Version=2011-06-15", "Action", action);
-	const HttpResponse *response;
 	HttpRequest request = {
 		.method = "POST",
 		.url = sts->endpoint != NULL ? sts->endpoint : aws_default_endpoint(arena, "sts", region),
@@ -85,7 +88,16 @@ assume_role(LakeArena *arena, const StsClient *sts, const StsRole *role,
 	request.body = text_as_bytes(url_add_form(arena, form, "WebIdentityToken", token));
 	http_header_set(arena, &request.headers, "Content-Type", "application/x-www-form-urlencoded");
 	sigv4_sign(arena, &request, &source, region, "sts", lake_now_ms());
-	response = http_perform(arena, &sts->http, &request);
+	return http_perform(arena, &sts->http, &request);
+}
+
+static AwsCredentials
+assume_role(LakeArena *arena, const StsClient *sts, const StsRole *role,
+			AwsCredentials source, const char *token)
+{
+	const char *action = token != NULL ? "AssumeRoleWithWebIdentity" : "AssumeRole";
+	const HttpResponse *response = send_request(arena, sts, role, action, source, token);
+
 	if (!http_succeeded(response))
 		throw_failure(arena, response, token != NULL ? token : source.session_token);
 	return sts_parse_response(arena, action, response->body);
@@ -96,6 +108,13 @@ sts_assume_role(LakeArena *arena, const StsClient *sts, const StsRole *role,
 				AwsCredentials source)
 {
 	return assume_role(arena, sts, role, source, NULL);
+}
+
+const HttpResponse *
+sts_try_assume_role(LakeArena *arena, const StsClient *sts, const StsRole *role,
+					AwsCredentials source)
+{
+	return send_request(arena, sts, role, "AssumeRole", source, NULL);
 }
 
 AwsCredentials

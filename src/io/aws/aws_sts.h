@@ -29,6 +29,13 @@ typedef struct StsRole
 extern AwsCredentials sts_assume_role(LakeArena *arena, const StsClient *sts,
 									  const StsRole *role, AwsCredentials source);
 
+/* Likewise, but returns the response, even if it is a failure. */
+extern const HttpResponse *sts_try_assume_role(LakeArena *arena, const StsClient *sts,
+											   const StsRole *role, AwsCredentials source);
+
+/* Returns the code in an error response of STS or S3, such as "AccessDenied", or NULL. */
+extern const char *sts_error_code(LakeArena *arena, const HttpResponse *response);
+
 /* Calls AssumeRoleWithWebIdentity with an OpenID Connect token. */
 extern AwsCredentials sts_assume_web_role(LakeArena *arena, const StsClient *sts,
 										  const StsRole *role, const char *token);

@@ -151,7 +151,7 @@ fetch_keys(LakeArena *arena, const void *arg)
 	 */
 	if (strstr(keys.session_token, MINIO_TOKEN_MARK) != NULL)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "cannot vend credentials for MinIO, because clients can escape its session policies; drop the option vend_role_arn and give them their own keys");
+				   "cannot vend credentials for MinIO, because clients can escape its session policies");
 	return (Credential) {keys.access_key_id, keys.secret_access_key, keys.session_token,
 						 (lake_now_ms() + keys.expires_ms) / 2, keys.expires_ms};
 }

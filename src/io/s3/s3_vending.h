@@ -20,6 +20,7 @@ typedef struct S3Grant
  * Returns, in arena, the Iceberg FileIO properties with which a client can use count > 0
  * directories.  It can neither delete files, nor replace metadata files or those that we write.
  * properties configure our own access, and user identifies the client in the store's audit log.
+ * Call s3_probe_vending() before giving the result to a client.
  *
  * Credentials are reused for half of their life.  Throws UNSUPPORTED for directories that a policy
  * cannot name and for MinIO, and the errors of sts_assume_role().

@@ -15,7 +15,9 @@
 #include "utils/builtins.h"
 
 #include "io/file.h"
+#include "io/s3/s3_probe.h"
 #include "pg/catalog/registry.h"
+#include "pg/config/connection_option.h"
 #include "pg/ddl/import.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/catalog_functions.h"
@@ -60,6 +62,7 @@ typedef struct ServerCheck
 	StepResult	list;
 	StepResult	load;
 	StepResult	read;
+	StepResult	vend;
 } ServerCheck;
 
 static StepResult
@@ -284,6 +287,34 @@ check_reading(ServerCheck *check)
 		check->read.detail = "found no table with data files";
 }
 
+/* ---- vending ---- */
+
+/* lake_try callback.  Whoever may map the tables of such a server has its owner's privileges. */
+static void
+probe_warehouse(void *arg)
+{
+	ServerCheck *check = arg;
+	LakeServerOptions options;
+
+	options_get_server(check->server->serverid, &options);
+	if (options.warehouse == NULL || !location_has_scheme(options.warehouse, "s3"))
+	{
+		check->vend.detail = "the warehouse is not in S3";
+		return;
+	}
+	s3_probe_vending(lake_current_arena(), connection_properties(options.oid, options.owner),
+					 options.warehouse, true);
+	check->vend = (StepResult) {STEP_OK, "vended credentials worked only in their directory"};
+}
+
+static StepResult
+check_vending(ServerCheck *check)
+{
+	ErrorData  *error = check->reach.status == STEP_OK ? lake_try(probe_warehouse, check) : NULL;
+
+	return error != NULL ? step_failure(error) : check->vend;
+}
+
 /* ---- the function ---- */
 
 static void
@@ -331,5 +362,7 @@ lakefdw_check_server(PG_FUNCTION_ARGS)
 	add_step(fcinfo, "list", check.list);
 	add_step(fcinfo, "load", check.load);
 	add_step(fcinfo, "read", check.read);
+	if (connection_vends(check.server->options))
+		add_step(fcinfo, "vend", check_vending(&check));
 	return (Datum) 0;
 }

@@ -14,6 +14,7 @@
 #include "base/json_writer.h"
 #include "iceberg/update/table_copy.h"
 #include "io/http/url.h"
+#include "io/s3/s3_probe.h"
 #include "io/s3/s3_vending.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/cleanup/holds.h"
@@ -159,7 +160,18 @@ blame_server(void *arg)
 		geterrcode() == ERRCODE_INSUFFICIENT_PRIVILEGE)
 		errcode(ERRCODE_SYSTEM_ERROR);
 	if (geterrcode() != ERRCODE_FEATURE_NOT_SUPPORTED && geterrcode() != ERRCODE_QUERY_CANCELED)
-		errhint("The server could not get temporary credentials from STS.  Check its options vend_role_arn and sts_endpoint, and the user mapping of its owner.");
+		errhint("The server could not get or verify temporary credentials from STS.  Its owner can call lake.check_server(), and check the options vend_role_arn and sts_endpoint and the user mapping.");
+}
+
+/* Outside the warehouse, as after a change of that option, another bucket policy may apply. */
+static const char *
+probe_location(const LakeServerOptions *server, const S3Grant *grant)
+{
+	const char *warehouse = server->warehouse == NULL ? NULL :
+		location_normalize(lake_current_arena(), server->warehouse);
+
+	return warehouse != NULL && path_is_below(grant->directory, warehouse) ?
+		server->warehouse : grant->directory;
 }
 
 /* relid is InvalidOid for a staged table, whose credentials cannot be renewed. */
@@ -168,11 +180,13 @@ vend(const LakeServerOptions *server, Oid relid, const S3Grants *grants)
 {
 	LakeArena  *arena = grants->arena;
 	ErrorContextCallback context = {error_context_stack, blame_server};
+	const Properties *properties = connection_properties(server->oid, server->owner);
 	Properties *config;
 
 	error_context_stack = &context;
-	config = s3_vend(arena, connection_properties(server->oid, server->owner), rest_author(),
-					 grants->items, grants->count);
+	for (size_t i = 0; i < grants->count; i++)
+		s3_probe_vending(arena, properties, probe_location(server, &grants->items[i]), false);
+	config = s3_vend(arena, properties, rest_author(), grants->items, grants->count);
 	error_context_stack = context.previous;
 	if (OidIsValid(relid))
 	{

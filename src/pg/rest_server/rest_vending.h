@@ -2,7 +2,8 @@
  * Credential vending, which gives a client the access to S3 that its role has to a table.
  *
  * Results are JSON in the current memory context.  These functions raise 42501 if the credentials
- * would reach a table that the current user may not read, and 58000 if STS refuses them.
+ * would reach a table that the current user may not read, and 58000 if STS refuses them.  They also
+ * raise the errors of s3_probe_vending().
  */
 #ifndef LAKE_REST_VENDING_H
 #define LAKE_REST_VENDING_H
