@@ -161,3 +161,30 @@ $$;
 --
 -- Mirrors and vending
 --
+
+CREATE EVENT TRIGGER "!lakefdw_mirror_subscription" ON ddl_command_end
+  WHEN TAG IN ('CREATE SUBSCRIPTION', 'ALTER SUBSCRIPTION')
+  EXECUTE FUNCTION lake.lakefdw_follow_source();
+ALTER EVENT TRIGGER "!lakefdw_mirror_subscription" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_mirror_subscription" IS
+  'refuses subscriptions of tables that have keep_local';
+
+DO $$
+DECLARE
+  source pg_catalog.regclass;
+BEGIN
+  FOR source IN
+    SELECT m.source FROM lake_private.mirrors m
+    WHERE m.keep_local IS NOT NULL AND EXISTS (
+      SELECT FROM pg_catalog.pg_subscription_rel
+      WHERE srrelid = m.source OR srrelid IN (
+        SELECT relid FROM pg_partition_tree(m.source)
+        UNION ALL
+        SELECT relid FROM pg_partition_ancestors(m.source)))
+  LOOP
+    RAISE WARNING 'table % has both keep_local and a subscription, and no longer evicts rows', source
+      USING DETAIL = 'The publisher''s changes to its cold rows are lost.',
+        HINT = 'End tiering by calling lake.set_tiering() with a null column, and then copy the table again.';
+  END LOOP;
+END
+$$;

@@ -1537,6 +1537,13 @@ ALTER EVENT TRIGGER "!lakefdw_mirror_drop" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_drop" IS
   'makes mirrors follow DROP commands';
 
+CREATE EVENT TRIGGER "!lakefdw_mirror_subscription" ON ddl_command_end
+  WHEN TAG IN ('CREATE SUBSCRIPTION', 'ALTER SUBSCRIPTION')
+  EXECUTE FUNCTION lake.lakefdw_follow_source();
+ALTER EVENT TRIGGER "!lakefdw_mirror_subscription" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_mirror_subscription" IS
+  'refuses subscriptions of tables that have keep_local';
+
 CREATE FUNCTION lake.mirror(source regclass, server name = NULL, options jsonb = '{}',
     name text = NULL) RETURNS regclass
   AS 'MODULE_PATHNAME', 'lakefdw_mirror'

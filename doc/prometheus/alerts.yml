@@ -20,7 +20,15 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.table }} is not being refreshed. See lake.mirrors."
+          summary: "{{ $labels.table }} or its subscription is behind. See lake.mirrors."
+
+      # A failing worker restarts, and can look healthy until it fails again.
+      - alert: LakeSubscriptionFailing
+        expr: increase(sql_lakefdw_database{col="subscription_errors"}[10m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A subscription keeps failing, so its publisher retains WAL. See the server log.
 
       - alert: LakeMaintenanceBlocked
         expr: sql_lakefdw_health{col="blocked"} > 0

@@ -42,7 +42,7 @@ jobs:
           FROM readable, lake.table_health(rel)
 
       - name: lakefdw_mirror
-        help: The state of each mirror
+        help: The state of each mirror, including the subscription of its source
         labels: [table]
         values: [broken, lag_seconds, queued_rows]
         allow_zero_rows: true
@@ -53,11 +53,15 @@ jobs:
           FROM lake.mirrors
 
       - name: lakefdw_database
-        help: Maintenance failures in the last hour, and commits with an unknown outcome
-        values: [failures, unresolved_commits]
+        help: Maintenance failures in the last hour, unknown commit outcomes, and replication errors
+        values: [failures, unresolved_commits, subscription_errors]
         query: |
           SELECT
             (SELECT count(*) FROM lake.maintenance_log
              WHERE status = 'failed' AND started_at > now() - interval '1 hour') AS failures,
             (SELECT count(*) FROM lake.external_commits
-             WHERE started_at < now() - interval '5 minutes') AS unresolved_commits
+             WHERE started_at < now() - interval '5 minutes') AS unresolved_commits,
+            (SELECT coalesce(sum(apply_error_count + sync_error_count), 0)::float8
+             FROM pg_stat_subscription_stats JOIN pg_subscription s ON s.oid = subid
+               JOIN pg_database d ON d.oid = subdbid
+             WHERE datname = current_database()) AS subscription_errors

@@ -46,6 +46,7 @@ def expect_alerts(name, samples, alerts, is_stale=False):
     test = {
         "interval": "1m",
         "input_series": [{"series": series, "values": clock if "check_time" in series else
+                          f"0+{value}x120" if "subscription_errors" in series else
                           " ".join([value] * 121)} for series, value in samples.items()],
         "promql_expr_test": [{
             "expr": 'group by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "2h",
@@ -55,6 +56,20 @@ def expect_alerts(name, samples, alerts, is_stale=False):
         file.flush()
         result = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True)
     check(f"alerts for {name}", result.returncode == 0, result.stdout + result.stderr)
+
+
+def break_subscription():
+    """Subscribes the table "heap" to one with a column that it lacks."""
+    run("CREATE DATABASE publisher")
+    subprocess.run(["psql", "-Xq", "-o", os.devnull, "publisher",
+                    "-c", "CREATE TABLE heap (id int, extra int); CREATE PUBLICATION p FOR TABLE heap",
+                    "-c", "SELECT pg_create_logical_replication_slot('s', 'pgoutput')"], check=True)
+    run("""CREATE SUBSCRIPTION s CONNECTION 'host={PGHOST} port={PGPORT} user={PGUSER} dbname=publisher'
+           PUBLICATION p WITH (create_slot = false, disable_on_error)""".format(**os.environ))
+    run("""DO $$ BEGIN FOR i IN 1..1000 LOOP
+             EXIT WHEN (SELECT sync_error_count > 0 FROM pg_stat_subscription_stats);
+             PERFORM pg_sleep(0.1), pg_stat_clear_snapshot();
+           END LOOP; END $$""")
 
 
 def cause_trouble():
@@ -92,6 +107,10 @@ def test_prometheus():
     expect_alerts("a healthy database", samples, [])
     expect_alerts("a failing query", samples, ["LakeMetricsStale"], is_stale=True)
     expect_alerts("a missing exporter", {}, ["LakeMetricsStale"])
+    break_subscription()
+    expect_alerts("a failing subscription", scrape(), ["LakeMirrorBehind", "LakeSubscriptionFailing"])
+    run("DROP SUBSCRIPTION s")
     cause_trouble()
     expect_alerts("a database in trouble", scrape(),
-                  set(re.findall(r"alert: (\w+)", RULES.read_text())) - {"LakeMetricsStale"})
+                  set(re.findall(r"alert: (\w+)", RULES.read_text())) -
+                  {"LakeMetricsStale", "LakeSubscriptionFailing"})

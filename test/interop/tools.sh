@@ -38,7 +38,7 @@ trap finish EXIT
 trap 'exit 130' INT TERM
 
 installation_create
-cluster_create "shared_preload_libraries = 'lakefdw'"
+cluster_create "shared_preload_libraries = 'lakefdw'" "wal_level = logical"
 export DO_NOT_TRACK=1 SQLMESH__DISABLE_ANONYMIZED_ANALYTICS=true RUNTIME__DLTHUB_TELEMETRY=false
 # shellcheck disable=SC2086
 PATH=$venv/usr/bin:$PATH "$venv/bin/python" test/interop/tools.py ${TESTS:-}

@@ -87,6 +87,7 @@ sql(qq{
 	INSERT INTO replica VALUES (1, '2000-01-01', 1000);
 	SELECT lake.mirror('replica', 'lake'), lake.set_tiering('replica', 'at', '1 day', '100 years');
 	CALL lake.refresh_mirrors('replica');
+	SELECT lake.set_tiering('replica', 'at', NULL, '100 years');
 	CREATE SUBSCRIPTION late CONNECTION \$\$$origin\$\$ PUBLICATION late
 		WITH (create_slot = false, copy_data = false, disable_on_error = true);
 });
@@ -101,7 +102,8 @@ $node->safe_psql('origin', q{
 });
 $node->poll_query_until('postgres', 'SELECT NOT subenabled FROM pg_subscription') or die 'no conflict';
 is(sql('SELECT sum(n) FROM replica_lake'), 1030, 'a subscription adds late rows, but replaces none');
-sql("DROP SUBSCRIPTION late; CALL lake.refresh_mirrors('replica')");
+sql("DROP SUBSCRIPTION late; SELECT lake.set_tiering('replica', 'at', '1 day', '100 years');
+	CALL lake.refresh_mirrors('replica')");
 my $tag = sql("SELECT name FROM lake.refs('replica_lake') WHERE name LIKE 'keep_lake%'");
 is(sql("SELECT sum(n) - (SELECT sum(n) FROM replica_lake) FROM lake.at(NULL::replica_lake, ref => '$tag')"),
 	20, 'keep_lake leaves a tag');

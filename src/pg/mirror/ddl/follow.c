@@ -49,6 +49,7 @@
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
+#include "pg/mirror/subscription.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/eviction.h"
@@ -564,6 +565,8 @@ partition_moved(const Command *command, Oid parent, Oid child)
 	/* The name may have meant another table before the command. */
 	if (type == AT_DetachPartition && !list_member_oid(command->leaving, child))
 		child_vanished(list_make1_oid(parent));
+	if (type == AT_AttachPartition)
+		subscription_check_partition(child);
 	foreach_ptr(const Mirror, mirror, mirrors_containing(parent))
 	{
 		if (type == AT_AttachPartition)
@@ -887,9 +890,9 @@ after_command(const Command *command)
 	else if (partition_clause(statement) != NULL)
 	{
 		Oid			parent = ddl_event_target();
-		bool		is_mirrored = mirrors_containing(parent) != NIL;
-		List	   *before = is_mirrored ? relation_children(parent, command->before) : NIL;
-		List	   *after = is_mirrored ? relation_children(parent, NULL) : NIL;
+		bool		is_followed = mirrors_containing(parent) != NIL || subscription_covers(parent);
+		List	   *before = is_followed ? relation_children(parent, command->before) : NIL;
+		List	   *after = is_followed ? relation_children(parent, NULL) : NIL;
 
 		foreach_oid(child, first_subcommand(statement)->subtype == AT_AttachPartition ?
 					list_difference_oid(after, before) : list_difference_oid(before, after))
@@ -923,7 +926,9 @@ follow_command(void *arg)
 	PushCopiedSnapshot(GetLatestSnapshot());
 	command.before = GetActiveSnapshot();
 	command.before->curcid = start;
-	if (mirror_targets(1) != NIL || session_restores_dump())
+	if (command.tag == CMDTAG_CREATE_SUBSCRIPTION || command.tag == CMDTAG_ALTER_SUBSCRIPTION)
+		subscription_check_command(command.statement);
+	else if (mirror_targets(1) != NIL || session_restores_dump())
 	{
 		command.leaving = leaving_tables(command.statement);
 		PushCopiedSnapshot(GetTransactionSnapshot());

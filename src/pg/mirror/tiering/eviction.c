@@ -38,6 +38,7 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
+#include "pg/mirror/subscription.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/eviction.h"
 #include "pg/testing/injection_point.h"
@@ -84,6 +85,7 @@ void
 eviction_check(const Mirror *mirror)
 {
 	mirror_require_columns(mirror, mirror_columns(mirror->source));
+	subscription_check_policy(mirror);
 	foreach_oid(relid, mirror_source_tables(mirror->source, NoLock))
 	{
 		Relation	rel = table_open(relid, NoLock);

@@ -8,7 +8,10 @@
 
 #include "pg/mirror/mirror.h"
 
-/* Raises 0A000 if removing rows from the locked source would break a foreign key or a mirror. */
+/*
+ * Raises 0A000 if evicting from the locked source would break a foreign key, a mirror or a
+ * subscription.
+ */
 extern void eviction_check(const Mirror *mirror);
 
 /* Raises 0A000 if a relation has gained a foreign key to a tiered table since the snapshot. */

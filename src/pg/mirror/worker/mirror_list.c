@@ -15,6 +15,7 @@
 #include "pg/config/guc.h"
 #include "pg/maintenance/launcher.h"
 #include "pg/mirror/mirror_status.h"
+#include "pg/mirror/subscription.h"
 #include "pg/relation/privilege.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/try.h"
@@ -66,14 +67,37 @@ lag_of(const MirrorStatus *status)
 	};
 }
 
+/* Returns what is wrong with the subscription of a mirror's source, or NULL. */
 static const char *
-state_name(const MirrorStatus *status, bool is_damaged, const char *obstacle)
+describe_feed(const Mirror *mirror, SourceFeed feed)
+{
+	if (feed.state == FEED_DISABLED)
+		return psprintf("subscription \"%s\" is disabled", feed.subscription);
+	if (feed.state == FEED_FAILING)
+		return psprintf("a worker of subscription \"%s\" is not running; see the server log",
+						feed.subscription);
+	if (feed.state != FEED_NONE && mirror->keep_local != NULL)
+		return psprintf("no rows are evicted, because the source has both keep_local and subscription \"%s\"",
+						feed.subscription);
+	return NULL;
+}
+
+static const char *
+state_name(const MirrorStatus *status, bool is_damaged, FeedState feed, const char *obstacle)
 {
 	if (status->mirror.phase == MIRROR_DETACHED)
 		return "detached";
 	if (status->mirror.phase == MIRROR_RESTORED)
 		return "restored";
 	if (is_damaged || status->trouble.failures > 0)
+		return "failing";
+	if (feed == FEED_DISABLED)
+		return "subscription_disabled";
+	if (feed == FEED_FAILING)
+		return "subscription_failing";
+	if (feed == FEED_COPYING)
+		return "subscription_copying";
+	if (feed != FEED_NONE && status->mirror.keep_local != NULL)
 		return "failing";
 	if (obstacle != NULL)
 		return "stopped";
@@ -85,7 +109,8 @@ add_row(ReturnSetInfo *result, MirrorStatus *status, const char *obstacle)
 {
 	const ErrorData *damage = lake_try(check_mirror, &status->mirror);
 	const char *error = damage != NULL ? error_text(damage) : status->trouble.message;
-	const char *state = state_name(status, damage != NULL, obstacle);
+	SourceFeed	feed = subscription_feed(status->mirror.source);
+	const char *state = state_name(status, damage != NULL, feed.state, obstacle);
 	NullableDatum lag = lag_of(status);
 	bool		sees_values = has_privs_of_role(GetUserId(), status->mirror.owner) &&
 		!privilege_hides_rows(status->mirror.target, GetUserId());
@@ -106,6 +131,8 @@ add_row(ReturnSetInfo *result, MirrorStatus *status, const char *obstacle)
 
 	/* An error can contain any value of the source. */
 	if (error == NULL || !sees_values)
+		error = describe_feed(&status->mirror, feed);
+	if (error == NULL)
 		error = obstacle;
 	nulls[LIST_LAST_ERROR] = error == NULL;
 	values[LIST_LAST_ERROR] = error == NULL ? 0 : CStringGetTextDatum(error);
