@@ -1,4 +1,4 @@
-"""Updates a database that the library of 0.7.0 has written.  update.sh runs this script."""
+"""Updates a database that the library of 0.8.0 has written.  update.sh runs this script."""
 
 import os
 import pathlib
@@ -7,6 +7,7 @@ import subprocess
 from pyiceberg.table import StaticTable
 
 import s3_client
+import update_clones
 import update_mirrors
 from aws_harness import AwsTest
 from checks import check, check_equal, finish
@@ -159,9 +160,11 @@ db.run(f"CREATE FOREIGN TABLE by_metadata () SERVER other OPTIONS (metadata_loca
 before = other_rows()
 check("the other tables and the logs have rows", all(before.values()), before)
 
+update_clones.create()
 update_mirrors.create()
 
 shell("install_new_version")
+update_clones.update()
 update_mirrors.update()
 db = Session()
 check("tables wait for the update", "ALTER EXTENSION" in str(db.error("TABLE hosted.t")))

@@ -12,10 +12,10 @@ die()
 	exit 1
 }
 
-# The default is the last commit of 0.7.0, which has no tag.
-old=${OLD:-be5ae61e}
+# The default is the last commit of 0.8.0, which has no tag.
+old=${OLD:-1f43f789}
 [ -d "$old" ] || git cat-file -e "$old^{commit}" 2>/dev/null ||
-	die "$old is not in the git history; set OLD to a source directory of version 0.7.0"
+	die "$old is not in the git history; set OLD to a source directory of version 0.8.0"
 
 trap 'cluster_destroy; servers_stop; installation_destroy' EXIT
 umask 022

@@ -40,51 +40,6 @@ def restore(database):
     return db
 
 
-def create_external():
-    """Row 1 is cold, 2 is hot, and the late row 3 and the hot row 4 are queued."""
-    Session().run("CREATE DATABASE external")
-    db = Session(dbname="external")
-    db.run(f"""CREATE EXTENSION lakefdw;
-        CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '{WORK}/archives');
-        CREATE SERVER files FOREIGN DATA WRAPPER lakefdw
-            OPTIONS (catalog 'file', warehouse '{WORK}/external');
-        CREATE TABLE keyed (id int PRIMARY KEY, at date);
-        CREATE TABLE keyless (LIKE keyed);
-        CREATE TABLE plain (LIKE keyed)""")
-    for table in "keyed", "keyless", "plain":
-        db.run(f"""INSERT INTO {table} VALUES (1, '2000-01-01'), (2, '2999-01-01');
-            SELECT lake.mirror('{table}', 'files')""")
-        if table != "plain":
-            db.run(f"SELECT lake.set_tiering('{table}', 'at', '1 year')")
-        db.run(f"CALL lake.refresh_mirrors('{table}')")
-        db.run(f"INSERT INTO {table} VALUES (3, '1999-01-01'), (4, '2999-01-01')")
-    dump("external")
-
-
-def check_external(db, when):
-    """The tiered mirrors are detached, and their rows can move to the hosted catalog."""
-    def expect(table, *ids):
-        check_equal(f"{table} {when}", db.value(f"SELECT array_agg(id ORDER BY id) FROM {table}"),
-                    list(ids))
-
-    check_equal(f"warnings {when}",
-                sorted(text.splitlines()[0] for text in warnings_of(db)),
-                [f'WARNING:  mirror "{table}_lake" is detached from its source'
-                 for table in ("keyed", "keyless")])
-    db.run("CALL lake.refresh_mirrors()")
-    expect("lake.at(NULL::plain_lake, ref => 'main')", 1, 2, 3, 4)
-    for table in "keyed", "keyless":
-        db.run(f"INSERT INTO {table} VALUES (5, '2010-01-01')")
-        expect(f"{table}_lake", 1, 2)
-        db.run(f"""CREATE TABLE {table}_archive USING iceberg WITH (server = 'lake')
-            AS TABLE {table}_lake""")
-        db.run(f"SELECT lake.attach_mirror('{table}', '{table}_archive', 'at', '2001-01-01 UTC')")
-        db.run(f"SELECT lake.set_tiering('{table}', 'at', '1 year')")
-        db.run("CALL lake.refresh_mirrors()")
-        expect(table, 2, 4)
-        expect(f"{table}_archive", 1, 2, 3, 4, 5)
-
-
 def create():
     """Runs with the old library."""
     Session().run("CREATE DATABASE mirrors")
@@ -113,9 +68,12 @@ def create():
     change(db, "INSERT INTO {} VALUES (3, '1999-01-01'), (4, '2999-01-01')")
     db.run("TRUNCATE stale; DELETE FROM stale_twin WHERE id > 1")
     dump("mirrors")
-    db.run("""CREATE TRIGGER t BEFORE UPDATE ON stale_lake
-            FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()""")
-    create_external()
+    db.run("CREATE TABLE fed (id int PRIMARY KEY, at date); SELECT lake.mirror('fed')")
+    db.run("SELECT lake.set_tiering('fed', 'at', '1 year'); RESET ROLE")
+    Session().run("CREATE DATABASE publisher")
+    Session(dbname="publisher").run("CREATE TABLE fed (id int); CREATE PUBLICATION p FOR TABLE fed")
+    db.run("""CREATE SUBSCRIPTION s CONNECTION 'host={PGHOST} port={PGPORT} user={PGUSER} dbname=publisher'
+        PUBLICATION p WITH (slot_name = NONE, create_slot = false, enabled = false)""".format(**os.environ))
 
 
 def update():
@@ -124,10 +82,8 @@ def update():
     change(writer, "INSERT INTO {} VALUES (5, '2999-01-01')")
     db.run("ALTER EXTENSION lakefdw UPDATE")
     warnings = warnings_of(db)
-    check("the update warns of the trigger", len(warnings) == 1 and "stale_lake" in warnings[0], warnings)
-    db.run("DROP TRIGGER t ON stale_lake")
-    check_equal("user-defined types in queues", db.run("""SELECT attname FROM pg_attribute
-        JOIN lake_private.mirrors ON queue = attrelid WHERE atttypid >= 16384"""), [])
+    check("the update warns of the subscriber", len(warnings) == 1 and "public.fed" in warnings[0], warnings)
+    db.run("SELECT lake.set_tiering('fed', NULL)")
     change(writer, "INSERT INTO {} VALUES (6, '2999-01-01')")
     check_equal("queues and policies",
                 db.run("SELECT source::text, queued_rows, tiering_column, keep_lake::text FROM lake.mirrors"
@@ -146,8 +102,3 @@ def update():
     db.run("CALL lake.refresh_mirrors()")
     compare(db, "from an old dump, in the lake", "lake.at(NULL::{}_lake, ref => 'main')")
     check_equal("tiering resumes", db.run("SELECT count(*) FROM keyed WHERE at < now()"), [(0,)])
-
-    db = Session(dbname="external")
-    db.run("ALTER EXTENSION lakefdw UPDATE")
-    check_external(db, "after the update")
-    check_external(restore("external"), "from an old dump")
