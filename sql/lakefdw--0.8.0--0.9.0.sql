@@ -188,3 +188,57 @@ BEGIN
   END LOOP;
 END
 $$;
+
+--
+-- Functions with other arguments
+--
+
+-- A stored call would change its meaning, so it makes the DROP below fail.
+ALTER FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text,
+    bigint, timestamptz, text, timestamptz, text, boolean) SET SCHEMA lake_private;
+
+CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint = NULL,
+    through bigint = NULL, on_conflict text = 'error',
+    snapshot bigint = NULL, since timestamptz = '-infinity', ref text = NULL,
+    until timestamptz = 'infinity', through_ref text = NULL, cascade boolean = false,
+    OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint,
+    OUT rows_skipped bigint, OUT rows_matched bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text,
+    bigint, timestamptz, text, timestamptz, text, boolean) IS
+  'undoes a commit or a range of commits to a lake table, keeping all later ones';
+
+-- Moves the privileges of each old function to its successor, and drops it.
+DO $$
+DECLARE
+  f record;
+  item record;
+BEGIN
+  FOR f IN
+    SELECT old.oid::regprocedure AS old, new.oid::regprocedure AS new, new.proowner AS owner,
+      coalesce(old.proacl, acldefault('f', old.proowner)) AS old_acl,
+      coalesce(new.proacl, acldefault('f', new.proowner)) AS new_acl
+    FROM pg_catalog.pg_proc old JOIN pg_catalog.pg_proc new USING (proname, prosrc)
+    WHERE old.pronamespace = 'lake_private'::regnamespace AND new.pronamespace = 'lake'::regnamespace
+  LOOP
+    FOR item IN
+      SELECT 'REVOKE ALL ON FUNCTION %s FROM %s' AS command, grantee FROM aclexplode(f.new_acl)
+      UNION ALL
+      SELECT 'GRANT ALL ON FUNCTION %s TO %s' ||
+        CASE WHEN is_grantable THEN ' WITH GRANT OPTION' ELSE '' END, grantee
+      FROM aclexplode(f.old_acl) ORDER BY 1 DESC
+    LOOP
+      CONTINUE WHEN f.old_acl = f.new_acl OR item.grantee = f.owner;
+      EXECUTE format(item.command, f.new,
+        CASE WHEN item.grantee = 0 THEN 'PUBLIC' ELSE item.grantee::regrole::text END);
+    END LOOP;
+
+    -- pg_dump would otherwise take these privileges for the extension's own, and omit them.
+    DELETE FROM pg_catalog.pg_init_privs WHERE (classoid, objoid) = ('pg_proc'::regclass, f.new);
+    DELETE FROM pg_catalog.pg_shdepend WHERE (classid, objid, deptype) = ('pg_proc'::regclass, f.new, 'i')
+      AND dbid = (SELECT oid FROM pg_catalog.pg_database WHERE datname = current_database());
+    EXECUTE format('DROP FUNCTION %s', f.old);
+  END LOOP;
+END
+$$;

@@ -659,8 +659,8 @@ COMMENT ON FUNCTION lake.set_current_snapshot(regclass, bigint, text, bigint, ti
 
 CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint = NULL,
     through bigint = NULL, on_conflict text = 'error',
-    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
-    through_as_of timestamptz = NULL, through_ref text = NULL, cascade boolean = false,
+    snapshot bigint = NULL, since timestamptz = '-infinity', ref text = NULL,
+    until timestamptz = 'infinity', through_ref text = NULL, cascade boolean = false,
     OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint,
     OUT rows_skipped bigint, OUT rows_matched bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'

@@ -50,7 +50,6 @@ INSERT INTO calls VALUES
   ($$SELECT view_rows(lake.create_changelog_view('%1$s', 'v', to_%2$s))$$),
   ($$SELECT rows_after('%1$s', $q$SELECT lake.rollback_to_snapshot('%1$s', %2$s)$q$)$$),
   ($$SELECT rows_after('%1$s', $q$SELECT lake.set_current_snapshot('%1$s', %2$s)$q$)$$),
-  ($$SELECT rows_after('%1$s', $q$SELECT lake.revert_snapshot('%1$s', %2$s)$q$)$$),
   ($$SELECT rows_after('%1$s', $q$SELECT lake.rollback_to_snapshot(rel, id), lake.cherrypick_snapshot(rel, %2$s)
      FROM commits WHERE rel = '%1$s'::regclass AND n = 1$q$)$$),
   ($$SELECT n FROM lake.create_tag('%1$s', 'new', %2$s) JOIN commits ON id = snapshot_id$$),
@@ -86,10 +85,34 @@ CALL lake.rollback_to_snapshot('t', 5000000000);
 -- ranges with ends of different kinds
 SELECT c."row" FROM lake.changes(NULL::t, from_ref => 'v1', to_as_of => :'at3') c ORDER BY 1;
 BEGIN;
-SELECT rows_removed FROM lake.revert_snapshot('t', ref => 'v2', through_as_of => :'at3');
+SELECT rows_removed FROM lake.revert_snapshot('t', ref => 'v2', through_ref => 'v3');
 ROLLBACK;
 BEGIN;
 SELECT rows_removed FROM lake.revert_snapshot('t', :id2, through_ref => 'main');
+ROLLBACK;
+
+-- In a revert, times lie between commits: "since" excludes a commit of that very time.
+SELECT rel, a.n, b.n, outcome(format('SELECT rows_after(%L, %L)', rel,
+    format('SELECT lake.revert_snapshot(%L, since => %L, until => %L)', rel, a.at, b.at)))
+FROM commits a JOIN commits b USING (rel) WHERE a.n = 2 AND rel <> 'h'::regclass ORDER BY 1, 3;
+SELECT rel, outcome(format('SELECT rows_after(%L, %L)', rel,
+    format('SELECT lake.revert_snapshot(%L, since => %L)', rel, at - interval '1 us')))
+FROM commits WHERE n = 2 ORDER BY 1;
+SELECT a, outcome(format('SELECT lake.revert_snapshot(''t'', %s)', a)) FROM unnest(ARRAY[
+  'since => NULL', 'since => now(), until => NULL', 'until => now()', 'since => ''-infinity''',
+  'since => ''infinity''', 'since => ''2001-01-01''', 'since => ''2200-01-01''', 'as_of => now()',
+  'since => now(), ref => ''v2''', 'since => now(), through_ref => ''v2''',
+  'ref => ''v2'', until => now()']) a;
+-- They select neither the transaction's own writes nor commits that have been rolled back.
+BEGIN;
+SELECT FROM lake.rollback_to_snapshot('t', :id2);
+INSERT INTO t VALUES (5);
+SELECT * FROM lake.revert_snapshot('t', since => :'at3');
+SELECT rows_removed FROM lake.revert_snapshot('t', since => :'at1');
+TABLE t ORDER BY 1;
+SELECT FROM lake.create_branch('t', 'b');
+SET LOCAL lakefdw.branch = b;
+SELECT lake.revert_snapshot('t', since => :'at1');
 ROLLBACK;
 
 -- parameters, lateral references, and the estimates for constants
@@ -118,7 +141,7 @@ ROLLBACK;
 -- errors
 \set VERBOSITY terse
 SELECT lake.rollback_to_snapshot('t');
-SELECT lake.revert_snapshot('t', as_of => NULL);
+SELECT lake.revert_snapshot('t', ref => NULL);
 SELECT lake.rollback_to_snapshot('t', :id1, snapshot => :id1);
 SELECT lake.create_tag('t', 'x', as_of => now(), ref => 'v1');
 SELECT lake.revert_snapshot('t', :id1, :id2, through_ref => 'v2');

@@ -97,7 +97,7 @@ snapshot_next_reverted(const SnapshotInfo *info, int *position, RevertedRange *r
 }
 
 bool
-snapshot_is_first(const SnapshotInfo *info)
+snapshot_starts_empty(const SnapshotInfo *info)
 {
 	const char *added = snapshot_summary_value(info, "added-data-files");
 	const char *deleted = snapshot_summary_value(info, "deleted-data-files");
@@ -109,13 +109,73 @@ snapshot_is_first(const SnapshotInfo *info)
 		strcmp(added == NULL ? "0" : added, total) == 0;
 }
 
-bool
-snapshot_keeps_row_ids(const SnapshotInfo *info)
+static bool
+is_own_commit(const SnapshotInfo *info)
 {
 	const char *engine = snapshot_summary_value(info, "engine-name");
 
-	return (engine != NULL && strcmp(engine, SUMMARY_OWN_ENGINE) == 0) ||
-		snapshot_summary_value(info, "iceberg-version") != NULL;
+	return engine != NULL && strcmp(engine, SUMMARY_OWN_ENGINE) == 0;
+}
+
+/* Returns the entry of the snapshot log that a snapshot superseded when it was made, or NULL. */
+static const SnapshotLogEntry *
+find_superseded(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				const SnapshotInfo *info)
+{
+	size_t		count;
+	const SnapshotLogEntry *log = table->format->history->snapshot_log(arena, table, store, &count);
+
+	for (size_t i = 0; i < count; i++)
+	{
+		if (log[i].snapshot_id == info->id)
+			return i > 0 && log[i - 1].timestamp_ms <= info->timestamp_ms ? &log[i - 1] : NULL;
+	}
+	return NULL;
+}
+
+bool
+table_state_before(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				   const SnapshotInfo *info, int64_t *id)
+{
+	const SnapshotLogEntry *superseded;
+	int64_t		files;
+
+	*id = info->has_parent ? info->parent_id : -1;
+	if (!snapshot_starts_empty(info))
+		return info->has_parent;
+	if (info->sequence_number == 1 || table->format->history->refs == history_linear_refs)
+		return true;
+	superseded = find_superseded(arena, table, store, info);
+
+	/*
+	 * We replace no tables, but a rollback to the empty table starts again
+	 * without files.  If we have added some, a replacement that left no
+	 * snapshot lies in between.
+	 */
+	if (is_own_commit(info))
+		return superseded == NULL ||
+			(snapshot_summary_id(info, "total-data-files", &files) && files == 0);
+	if (superseded != NULL)
+		*id = superseded->snapshot_id;
+
+	/* Staging and cherry-picking never replace a table either. */
+	return superseded != NULL || snapshot_summary_value(info, "wap.id") != NULL ||
+		snapshot_summary_value(info, SUMMARY_SOURCE_ID) != NULL;
+}
+
+bool
+table_was_empty_before(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+					   const SnapshotInfo *info)
+{
+	int64_t		id;
+
+	return table_state_before(arena, table, store, info, &id) && id == -1;
+}
+
+bool
+snapshot_keeps_row_ids(const SnapshotInfo *info)
+{
+	return is_own_commit(info) || snapshot_summary_value(info, "iceberg-version") != NULL;
 }
 
 bool

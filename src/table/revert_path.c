@@ -82,6 +82,18 @@ read_reverted(LakeArena *arena, const RevertPath *path, PathCommit *commit)
 	commit->reverted_count = (int) spans.count;
 }
 
+/* A replacement removes all earlier rows, even if its summary calls it an append. */
+static void
+find_start(LakeArena *arena, const LakeTable *table, ObjectStore *store, RevertPath *path)
+{
+	PathCommit *oldest = &path->commits[0];
+
+	path->starts_empty = table_state_before(arena, table, store, &oldest->info, &oldest->base_id) &&
+		oldest->base_id == -1;
+	if (!path->starts_empty && snapshot_starts_empty(&oldest->info))
+		oldest->info.operation = "overwrite";
+}
+
 RevertPath *
 revert_path_read(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t head_id)
 {
@@ -122,6 +134,8 @@ revert_path_read(LakeArena *arena, const LakeTable *table, ObjectStore *store, i
 		}
 		lake_arena_reset(scratch);
 	}
+	if (count > 0)
+		find_start(work, table, store, path);
 	lake_arena_destroy(work);
 	return path;
 }

@@ -18,8 +18,8 @@ typedef struct PathCommit
 	SnapshotInfo info;
 
 	/*
-	 * The snapshot that it changed: its parent, or the one that it first
-	 * rolled back to.  -1 if there is none.
+	 * The snapshot that it changed (see table_state_before()), or the one
+	 * that it first rolled back to.  -1 if there is none.
 	 */
 	int64_t		base_id;
 	int			reverted_count;
@@ -39,6 +39,7 @@ typedef struct RevertPath
 {
 	int			count;
 	PathCommit *commits;		/* the head and its ancestors, oldest first */
+	bool		starts_empty;	/* was the table empty before the oldest? */
 	CommitSpan	range;			/* the commits to undo */
 	bool		is_undone;		/* has a later rollback passed them? */
 } RevertPath;

@@ -132,6 +132,9 @@ def play(engine, schema, check_equal):
     if isinstance(engine, SqlEngine):
         engine.replace(renamed)
         expect("REPLACE", renamed, (9, 0), columns="id, other")
+        engine.run(f"CREATE OR REPLACE TABLE {renamed} AS SELECT 10 AS id, 1 AS other")
+        run(f"SELECT lake.revert_snapshot('{renamed}', ref => 'main')", ROLE)
+        expect("reverting REPLACE", renamed, (9, 0), columns="id, other")
     engine.drop(renamed)
     check_equal(f"{renamed} is dropped", run(f"SELECT to_regclass('{renamed}')"), [(None,)])
 

@@ -228,7 +228,7 @@ cherrypick_check_partitions(LakeArena *arena, const LakeTable *table, ObjectStor
 	ScanTask   *tasks;
 	const PartitionOverlap *overlaps;
 
-	if (base == NULL && !snapshot_is_first(info))
+	if (base == NULL && !snapshot_starts_empty(info))
 		return lake_printf(arena,
 						   "Snapshot %lld replaces partitions of a snapshot that has expired.",
 						   (long long) info->id);

@@ -93,8 +93,8 @@ pick_history_has_parent(const PickHistory *history, const SnapshotInfo *info)
 {
 	if (info->has_parent)
 		return pick_history_position(history, info->parent_id) <= history->count;
-	return snapshot_is_first(info) &&
-		(history->count == 0 || snapshot_is_first(history->target[history->count - 1]));
+	return snapshot_starts_empty(info) &&
+		(history->count == 0 || snapshot_starts_empty(history->target[history->count - 1]));
 }
 
 static const Conflict *
@@ -264,7 +264,7 @@ pick_history_find_doubt(LakeArena *arena, const PickHistory *history)
 		if (may_be_copy(index, &other, origin) || may_be_copy(index, origin, &other))
 			return report_expired_source(arena, history, history->target[i]);
 	}
-	if (history->count == 0 || snapshot_is_first(oldest = history->target[history->count - 1]))
+	if (history->count == 0 || snapshot_starts_empty(oldest = history->target[history->count - 1]))
 		return NULL;
 	if (origin->is_known &&
 		((root->has_parent && pick_history_position(history, root->parent_id) == history->count) ||

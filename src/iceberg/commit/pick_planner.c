@@ -12,6 +12,8 @@
 typedef struct PickPlanner
 {
 	LakeArena  *arena;
+	const LakeTable *table;
+	ObjectStore *store;
 	const PickRequest *request;
 	PickPlan   *plan;
 	PickHistory history;
@@ -35,12 +37,16 @@ set_obstacle(PickPlan *plan, const Conflict *conflict)
 
 /* Describes the end of a lineage, or returns NULL if it begins with the empty table. */
 static const char *
-describe_gap(LakeArena *arena, const SnapshotInfo *const *lineage, size_t count)
+describe_gap(const PickPlanner *planner, const SnapshotInfo *const *lineage, size_t count)
 {
+	LakeArena  *arena = planner->arena;
 	const SnapshotInfo *oldest = count == 0 ? NULL : lineage[count - 1];
 
-	if (oldest == NULL || snapshot_is_first(oldest))
+	if (oldest == NULL || table_was_empty_before(arena, planner->table, planner->store, oldest))
 		return NULL;
+	if (snapshot_starts_empty(oldest))
+		return lake_printf(arena, "snapshot %lld starts a new history, as REPLACE TABLE does",
+						   (long long) oldest->id);
 	if (oldest->has_parent)
 		return lake_printf(arena, "snapshot %lld has expired", (long long) oldest->parent_id);
 	return lake_printf(arena, "the parent of snapshot %lld has expired", (long long) oldest->id);
@@ -54,9 +60,9 @@ find_gap(const PickPlanner *planner)
 
 	if (planner->ahead < planner->source_count || planner->history.count == 0)
 		return NULL;
-	gap = describe_gap(planner->arena, planner->source, planner->source_count);
+	gap = describe_gap(planner, planner->source, planner->source_count);
 	return gap != NULL ? gap :
-		describe_gap(planner->arena, planner->history.target, planner->history.count);
+		describe_gap(planner, planner->history.target, planner->history.count);
 }
 
 /* ---- choosing the commits ---- */
@@ -65,7 +71,7 @@ static void
 select_range(PickPlanner *planner)
 {
 	const PickRequest *request = planner->request;
-	const char *gap = describe_gap(planner->arena, planner->source, planner->source_count);
+	const char *gap = describe_gap(planner, planner->source, planner->source_count);
 
 	while (planner->count < planner->source_count)
 	{
@@ -243,11 +249,14 @@ rate_row_ids(const PickPlanner *planner)
 }
 
 static bool
-can_pick_files(const PickPlanner *planner, const LakeTable *table, ObjectStore *store)
+can_pick_files(const PickPlanner *planner)
 {
 	const SnapshotInfo *info = planner->history.picked;
 	const SnapshotInfo *origin = planner->history.origin.source;
 
+	/* The files of a replacement would join the rows that it has removed. */
+	if (snapshot_starts_empty(info) && (!planner->plan->has_base || planner->plan->base_id != -1))
+		return false;
 	if (planner->count > 1 ||
 		pick_history_find_duplicate(planner->arena, &planner->history) != NULL ||
 		snapshot_summary_value(origin, SUMMARY_SOURCE_THROUGH_ID) != NULL ||
@@ -256,14 +265,17 @@ can_pick_files(const PickPlanner *planner, const LakeTable *table, ObjectStore *
 		return false;
 	return snapshot_has_operation(info, "append") ||
 		(cherrypick_replaces_partitions(info) &&
-		 cherrypick_check_partitions(planner->arena, table, store, info) == NULL);
+		 cherrypick_check_partitions(planner->arena, planner->table, planner->store,
+									 info) == NULL);
 }
 
 void
 iceberg_plan_pick(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 				  const PickRequest *request, PickPlan *plan)
 {
-	PickPlanner planner = {.arena = arena, .request = request, .plan = plan};
+	PickPlanner planner = {
+		.arena = arena, .table = table, .store = store, .request = request, .plan = plan
+	};
 	PickHistory *history = &planner.history;
 	const SnapshotInfo *first;
 
@@ -291,8 +303,8 @@ iceberg_plan_pick(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 		pick_history_add(history, planner.source[i - 1]);
 	first = history->picked;
 	plan->first_id = first->id;
-	plan->base_id = first->has_parent ? first->parent_id : -1;
-	plan->has_base = planner.count < planner.source_count || snapshot_is_first(first);
+	plan->has_base = table_state_before(arena, table, store, first, &plan->base_id) &&
+		(plan->base_id == -1 || snapshot_index_find(history->index, plan->base_id) != NULL);
 	plan->wap_id = pick_wap_id(first);
 	plan->row_ids = rate_row_ids(&planner);
 	check_duplicates(&planner);
@@ -304,5 +316,5 @@ iceberg_plan_pick(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	}
 	lake_array_init(&plan->reads, arena);
 	read_summaries(&planner);
-	plan->method = can_pick_files(&planner, table, store) ? PICK_FILES : PICK_ROWS;
+	plan->method = can_pick_files(&planner) ? PICK_FILES : PICK_ROWS;
 }

@@ -88,7 +88,7 @@ empty_period_contains(LakeArena *arena, const LakeTable *table, int64_t time_ms)
 	first = snapshot_info_read(arena, snapshot_find_text(table, first->id));
 	if (!snapshot_summary_id(first, SUMMARY_EMPTY_SINCE, &since_ms))
 	{
-		if (first->sequence_number != 1 || !snapshot_is_first(first))
+		if (first->sequence_number != 1 || !snapshot_starts_empty(first))
 			return false;
 		since_ms = oldest_version_time(arena, table);
 	}

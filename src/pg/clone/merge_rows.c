@@ -58,7 +58,7 @@ read_lineage(const LakeRelation *relation, int64 base_id)
 
 		lineage.commits = lappend(lineage.commits, info);
 		lineage.is_complete = info->has_parent ? info->parent_id == base_id :
-			base_id == -1 && snapshot_is_first(info);
+			base_id == -1 && path->starts_empty;
 	}
 	return lineage;
 }

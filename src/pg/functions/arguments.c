@@ -157,14 +157,9 @@ inspect_current_id(const LakeTable *table)
 }
 
 int64
-inspect_version_or(FunctionCallInfo fcinfo, const char *prefix, const LakeRelation *relation,
-				   int64 default_id)
+inspect_resolve(const LakeRelation *relation, LakeSelector selector)
 {
-	LakeSelector selector;
 	const LakeSnapshot *snapshot;
-
-	if (!version_from_arguments(fcinfo, prefix, &selector))
-		return default_id;
 
 	/*
 	 * history_open() turns the transaction's writes into a snapshot with the
@@ -186,6 +181,16 @@ inspect_version_or(FunctionCallInfo fcinfo, const char *prefix, const LakeRelati
 	}
 	snapshot = relation_resolve(relation, &selector).snapshot;
 	return snapshot == NULL ? -1 : snapshot->id;
+}
+
+int64
+inspect_version_or(FunctionCallInfo fcinfo, const char *prefix, const LakeRelation *relation,
+				   int64 default_id)
+{
+	LakeSelector selector;
+
+	return version_from_arguments(fcinfo, prefix, &selector) ?
+		inspect_resolve(relation, selector) : default_id;
 }
 
 int64

@@ -62,6 +62,9 @@ extern Datum inspect_row(FunctionCallInfo fcinfo, Datum *values, bool *nulls);
 /* Returns the ID of the current snapshot of main, or -1 if there is none. */
 extern int64 inspect_current_id(const LakeTable *table);
 
+/* Returns the id of a version, or -1 if it is empty.  Raises 42704 if it does not exist. */
+extern int64 inspect_resolve(const LakeRelation *relation, LakeSelector selector);
+
 /*
  * Returns the ID of the snapshot that version_from_arguments() selects, -1 for an empty
  * branch, or default_id if no version is given.  Raises an error if it does not exist.

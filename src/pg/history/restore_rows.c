@@ -89,6 +89,14 @@ restore_change_add(const LakeRelation *relation, const HistoryChange *change)
 	return result;
 }
 
+/* In a format that otherwise only widens types, REPLACE TABLE can give a field any other one. */
+static bool
+is_retyped(const LakeTable *table, const LakeType *from, const LakeType *to)
+{
+	return table->format->history->type_widens != NULL ? binding_misreads(table, from, to) :
+		lake_type_is_replaced(from, to);
+}
+
 const LakeField *
 restore_find_replaced_field(const LakeTable *table, const LakeField *fields, int count,
 							const LakeSchema *next)
@@ -104,7 +112,7 @@ restore_find_replaced_field(const LakeTable *table, const LakeField *fields, int
 		if (lake_schema_find_id(next, fields[i].id) == NULL ||
 			(current != NULL && current->conversions != fields[i].conversions) ||
 			(current != NULL && !(lake_type_is_nested(type) && current->type->kind == type->kind) &&
-			 binding_misreads(table, type, current->type)))
+			 is_retyped(table, type, current->type)))
 			found = &fields[i];
 		else if (lake_type_is_nested(type))
 			found = restore_find_replaced_field(table, type->fields, type->field_count, next);

@@ -13,6 +13,7 @@
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
+#include "pg/history/commit_range.h"
 #include "pg/history/restore_rows.h"
 #include "pg/history/revert.h"
 #include "pg/history/revert_cascade.h"
@@ -169,8 +170,6 @@ find_snapshot(const LakeRelation *relation, int64 id)
 static void
 check_schema_changes(const RevertRequest *request, const RevertPath *path)
 {
-	const char *hint = "Use lake.rollback_to_snapshot() to return to its parent.";
-
 	for (int i = path->range.first; i <= path->range.last; i++)
 	{
 		const SnapshotInfo *info = &path->commits[i].info;
@@ -179,6 +178,9 @@ check_schema_changes(const RevertRequest *request, const RevertPath *path)
 			snapshot_has_operation(info, "delete");
 		const LakeSnapshot *parent = is_rollback || removes_rows ?
 			find_snapshot(request->relation, path->commits[i].base_id) : NULL;
+		const char *hint = info->has_parent ?
+			"Use lake.rollback_to_snapshot() to return to its parent." :
+			"Use lake.set_current_snapshot() to return to the snapshot before it.";
 		const LakeSchema *schema;
 		const LakeField *replaced;
 
@@ -245,9 +247,10 @@ find_appended_files(const SnapshotInfo *info, const ChangePlan *all)
 
 /* Returns the files that the first commit of the range changed. */
 static const ChangePlan *
-plan_first_commit(const RevertRequest *request, const PathCommit *commit)
+plan_first_commit(const RevertRequest *request, const RevertPath *path)
 {
 	static const ChangePlan no_changes = {0};
+	const PathCommit *commit = &path->commits[path->range.first];
 	const LakeRelation *relation = request->relation;
 	const SnapshotInfo *info = &commit->info;
 	const LakeSnapshot *parent = find_snapshot(relation, commit->base_id);
@@ -257,7 +260,7 @@ plan_first_commit(const RevertRequest *request, const PathCommit *commit)
 		return &no_changes;
 	plan = table_plan_changes(lake_current_arena(), relation->table, relation->store,
 							  parent, find_snapshot(relation, info->id), NULL);
-	if (info->has_parent ? parent != NULL : snapshot_is_first(info))
+	if (parent != NULL || (path->range.first == 0 && path->starts_empty))
 		return plan;
 
 	/* The files that other operations removed have expired with the parent. */
@@ -338,7 +341,7 @@ revert(const RevertRequest *request)
 	RevertResult result;
 
 	warn_if_partial(relation, path);
-	result = revert_rows(table, path, plan_first_commit(request, first), request->action);
+	result = revert_rows(table, path, plan_first_commit(request, path), request->action);
 	if (result.is_refused)
 		throw_conflict(request, path, &result);
 	if (result.removed + result.matched + result.restored > 0)
@@ -347,7 +350,8 @@ revert(const RevertRequest *request)
 		ereport(NOTICE, errmsg("snapshot changed no rows, so there is nothing to revert"));
 	if (result.restored > 0)
 		branch_check(relation, relation->branch, ENTRY_COPIED_ROWS,
-					 path->range.first > 0 ? first->base_id : first->info.id);
+					 find_snapshot(relation, first->base_id) != NULL ? first->base_id :
+					 first->info.id);
 	if (!request->cascades)
 		cascade_report_others(relation, path);
 	return result;
@@ -358,9 +362,8 @@ revert_find_conflicts(const LakeRelation *relation, int64 first_id, int64 last_i
 {
 	const RevertRequest request = {relation, first_id, last_id};
 	const RevertPath *path = check_request(&request);
-	const PathCommit *first = &path->commits[path->range.first];
 
-	return revert_rows_find_conflicts(relation, path, plan_first_commit(&request, first));
+	return revert_rows_find_conflicts(relation, path, plan_first_commit(&request, path));
 }
 
 /* Reverts the whole transaction of a snapshot, and returns the total counts. */
@@ -409,9 +412,14 @@ lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 
 	privilege_check_comparison(request.relation);
 	restore_require_chain(request.relation, "lake.revert_snapshot()");
-	request.first_id = inspect_version(fcinfo, request.relation);
-	request.last_id = inspect_version_or(fcinfo, "through", request.relation, request.first_id);
 	request.action = get_action(fcinfo, 3);
+	if (!commit_range_from_arguments(fcinfo, request.relation, &request.first_id, &request.last_id))
+	{
+		ereport(NOTICE,
+				errmsg("no commit changed rows of table \"%s\" in that time",
+					   request.relation->name));
+		return change_result(fcinfo, (int64[]) {-1, 0, 0, 0, 0}, 5);
+	}
 	if (lake_wap_id[0] != '\0')
 		throw_cannot_revert(&request, "A revert cannot be staged.",
 							"Reset \"lakefdw.wap_id\", and use a branch instead.");

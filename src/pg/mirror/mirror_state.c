@@ -305,7 +305,7 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 			break;
 		}
 		version.last_refresh = Max(version.last_refresh, Min(number, PG_INT64_MAX / 2));
-		reached = snapshot_is_first(info) ? 0 : -1;
+		reached = snapshot_starts_empty(info) ? 0 : -1;
 		id = info->has_parent ? info->parent_id : -1;
 		if (snapshot_has_operation(info, "replace"))
 			continue;
