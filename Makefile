@@ -41,6 +41,9 @@ HARDENING ?= $(if $(findstring -fsanitize,$(CFLAGS_EXTRA)),,-fstack-protector-st
 SERVER_SOURCES := $(filter-out src/pg/testing/%,$(filter src/pg/%,$(SOURCES)))
 SERVER_CFLAGS = $(CFLAGS) $(CPPFLAGS) -Isrc -Wall -Wextra -Wno-unused-parameter \
 	-Wno-sign-compare -Wno-missing-field-initializers $(COMMON_CFLAGS) -fPIC $(SERVER_CFLAGS_EXTRA)
+# The test scripts set this.  It enables our assertions even if the server has none.
+ASSERT_CFLAGS = $(if $(filter 1,$(LAKE_ASSERTIONS)),-DUSE_ASSERT_CHECKING=1)
+SERVER_CFLAGS += $(ASSERT_CFLAGS)
 # The server's flags and headers may have been configured for gcc.
 SERVER_CFLAGS += $(if $(findstring clang,$(CC)),-Wno-unknown-warning-option \
 	-Wno-ignored-optimization-argument -Wno-ignored-attributes)
@@ -118,7 +121,7 @@ uninstall-gateway:
 update_stamp = mkdir -p $(@D) && { echo '$(1)' | cmp -s - $@ || echo '$(1)' >$@; }
 
 # Changes when PG_CONFIG selects another server or its flags change, which forces a rebuild.
-SERVER_IDENTITY = $(strip $(VERSION) $(includedir_server) $(SERVER_CFLAGS_EXTRA))
+SERVER_IDENTITY = $(strip $(VERSION) $(includedir_server) $(SERVER_CFLAGS_EXTRA) $(ASSERT_CFLAGS))
 SERVER_STAMP = $(BUILD)/server.stamp
 $(SERVER_STAMP): FORCE
 	@$(call update_stamp,$(SERVER_IDENTITY))

@@ -21,6 +21,7 @@ soak soak-mirrors soak-delta soak-sessions soak-recovery: export OPTIMIZE ?= 1
 # "make all test install" considers the library only once, so the tests must not replace it.
 ifneq ($(filter install deb,$(MAKECMDGOALS)),)
 export OPTIMIZE = 1
+export LAKE_ASSERTIONS ?= 0
 endif
 
 demo: deps

@@ -7,6 +7,7 @@
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP"
+export LAKE_ASSERTIONS=0
 . test/support/cluster.sh
 . test/interop/engines.sh
 . test/support/deltalake.sh

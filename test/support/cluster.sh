@@ -64,6 +64,7 @@ installation_create()
 		shared_target=$target
 		# sudo clears the environment, and make would then compile everything again.
 		as_root make -s PG_CONFIG="$PG_CONFIG" BUILD="${BUILD:-build}" \
+			LAKE_ASSERTIONS="$LAKE_ASSERTIONS" \
 			SERVER_CFLAGS_EXTRA="${SERVER_CFLAGS_EXTRA:-}" "$target" >/dev/null || return
 	else
 		export LAKE_INSTALLATION=$own_installation

@@ -4,6 +4,9 @@
 PYTHONPATH=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 export PYTHONPATH
 
+# Whatever a test script builds has our assertions enabled.
+export LAKE_ASSERTIONS=${LAKE_ASSERTIONS:-1}
+
 # Makes later calls of make compile with little optimization, into a directory of their own.
 # Does nothing if OPTIMIZE is 1, or if the caller has chosen the directory or the flags.
 prefer_fast_build()
