@@ -8,10 +8,10 @@ endif
 
 TEST_PACKAGES = curl git libipc-run-perl openssl python3 python3-psycopg2
 SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential \
-	sessions canary gateway arm64 postgres remote services flink spark4)
+	sessions canary gateway arm64 postgres production remote services flink spark4)
 
 .PHONY: demo demo-shell test-deps test coverage $(SUITE_TARGETS) check-installed check-versions \
-	assertion-deps check-assertions \
+	production-deps assertion-deps check-assertions \
 	check-engines check-clients check-tools check-hudi-versions check-update interop soak soak-mirrors soak-delta soak-sessions soak-recovery bench fuzz lint indent-deps indent check-indent typedefs
 
 # The checks before a release, and the fuzzers with their time limits, need the optimized build.
@@ -42,6 +42,12 @@ coverage:
 
 $(SUITE_TARGETS): check-%:
 	@test/support/run_tests.sh $*
+
+# Until test-deps has installed a server, its version is unknown.
+check-production: production-deps
+production-deps: test-deps
+	@test/support/deps.sh $$(locale -a | grep -qx en_US.utf8 || echo locales-all) \
+		$$($(PG_CONFIG) --version | sed -E 's/^PostgreSQL ([0-9]+).*/postgresql-\1-pgaudit/')
 
 # What "make installcheck" runs
 check-installed:

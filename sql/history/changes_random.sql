@@ -5,7 +5,8 @@
 \! mkdir -p "$LAKE_WORK/history" && chmod a+rwX "$LAKE_WORK/history"
 CREATE SERVER history_server FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'histories');
 CREATE SCHEMA histories;
-SET search_path = histories, rnd, public;
+SET search_path = histories, public;
+CREATE FUNCTION less_than(upto int) RETURNS int RETURN floor(random() * upto)::int;
 \set SHOW_CONTEXT never
 
 -- Counts surplus and missing rows.  Rows are compared as text because some

@@ -33,7 +33,7 @@ EXCEPTION WHEN raise_exception THEN RETURN result;
 WHEN OTHERS THEN
   GET STACKED DIAGNOSTICS result = PG_EXCEPTION_DETAIL, hint = PG_EXCEPTION_HINT;
   result := concat_ws(E'\n  ', SQLSTATE || ' ' || SQLERRM, nullif(result, ''), nullif(hint, ''));
-  RETURN regexp_replace(regexp_replace(result, '"/[^"]*"', 'PATH'), '\d{12,}', 'N', 'g');
+  RETURN regexp_replace(regexp_replace(result, '"(s3:)?/[^"]*"', 'PATH'), '\d{12,}', 'N', 'g');
 END $$;
 CREATE FUNCTION merged(rel text, action text DEFAULT 'error') RETURNS text LANGUAGE sql
   RETURN outcome('merge_branch', rel, format('''b'', on_conflict => %L', action));

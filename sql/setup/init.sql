@@ -45,6 +45,8 @@ DECLARE
 BEGIN
     FOR line IN EXECUTE format('EXPLAIN (BUFFERS off, %s) %s', options, query)
     LOOP
+        -- Some tests also run on S3.
+        CONTINUE WHEN line ~ '^ *(Requests|Retries|Bytes Received): ';
         -- 19 names the kind of a subplan, and shows estimates and replaced nodes.
         CONTINUE WHEN line ~ '^ *(Estimates|Replaces): ';
         line := regexp_replace(line, '(InitPlan|SubPlan) [a-z_]+_(\d+)', '\1 \2', 'g');

@@ -55,6 +55,28 @@ class Failure(Exception):
     """An example does not work as its page says."""
 
 
+class Database:
+    """Where the examples run.  test/production has a subclass."""
+
+    user = "postgres"
+
+    def reset(self):
+        """Creates an empty database "examples", and a directory for files."""
+        self.directory = Path(tempfile.mkdtemp(dir=os.environ["LAKE_WORK"]))
+        self.directory.chmod(0o777)  # the server may run as another user
+        run_psql("postgres", "--file=test/docs/reset.sql")
+
+    def adapt(self, script):
+        return script.replace("/srv/", f"{self.directory}/")
+
+    def restore(self, output):
+        """Removes the traces of adapt() from psql's output."""
+        return output.replace(f"{self.directory}/", "/srv/")
+
+    def verify(self):
+        """Checks the database after a session."""
+
+
 def check_excerpt(where, shown, path):
     def trim(text):
         return re.sub(r"(?m) +$", "", text)
@@ -100,13 +122,14 @@ def claimed_rows(claim):
     return claim[1:-1].split("), (") if claim.startswith("(") else [claim]
 
 
-def write_script(block, directory, claims):
+def write_script(block, database, claims):
     """Writes a psql script, padded to the block's line, and returns its path.
 
     Appends (place, expected lines, output file) to claims for each checked
     comment.
     """
-    text = block.text.replace("/srv/", f"{directory}/")
+    directory = database.directory
+    text = database.adapt(block.text)
     lines = [""] * (block.line - 1) + text.split("\n")
     for index, line in enumerate(lines):
         match = CLAIM.match(line.rstrip())
@@ -153,15 +176,14 @@ def run_psql(database, *arguments):
     return re.sub(r"(?m)^psql:\S+ ", "", run.stdout)
 
 
-def run_session(blocks):
+def run_session(blocks, database):
     """Checks the blocks' comments, and returns (Block, printed text) for those with output."""
-    directory = Path(tempfile.mkdtemp(dir=os.environ["LAKE_WORK"]))
-    directory.chmod(0o777)  # the server may run as another user
+    database.reset()
     claims = []
     arguments = [argument for block in blocks
-                 for argument in psql_arguments(block, write_script(block, directory, claims))]
-    run_psql("postgres", "--file=test/docs/reset.sql")
-    printed = run_psql("examples", *arguments).replace(f"{directory}/", "/srv/")
+                 for argument in psql_arguments(block, write_script(block, database, claims))]
+    printed = database.restore(run_psql("examples", "-U", database.user, *arguments))
+    database.verify()
     for where, expected, output in claims:
         actual = output.read_text("utf-8").splitlines()
         if sorted(actual) != sorted(expected):
@@ -171,9 +193,9 @@ def run_session(blocks):
                     strict=True))
 
 
-def check_page(page):
+def check_page(page, database):
     results = [(block, printed) for blocks in read_sessions(page)
-               for block, printed in run_session(blocks) if block.page == page]
+               for block, printed in run_session(blocks, database) if block.page == page]
     difference = outputs.first_difference(results)
     if difference and os.environ.get("ACCEPT") == "1":
         outputs.accept(page, results)
@@ -188,12 +210,15 @@ def check_page(page):
         check_view_columns(page)
 
 
+def all_pages():
+    return [Path("README.md"), *sorted(Path("doc").glob("*.md"))]
+
+
 def main():
-    pages = {page.stem: page
-             for page in [Path("README.md"), *sorted(Path("doc").glob("*.md"))]}
+    pages = {page.stem: page for page in all_pages()}
     for page in [pages[name] for name in sys.argv[1:] or pages]:
         try:
-            check_page(page)
+            check_page(page, Database())
             check(page, True)
         except Failure as failure:
             check(page, False, "\n" + textwrap.indent(str(failure), "  "))

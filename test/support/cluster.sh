@@ -87,11 +87,18 @@ installation_destroy()
 # cluster_initdb DIRECTORY [SUPERUSER]
 cluster_initdb()
 {
-	as_server "$PG_BIN/initdb" -D "$1" -U "${2:-postgres}" -A trust -E UTF8 --locale=C \
-		--no-sync >"$1.log"
+	as_server "$PG_BIN/initdb" -D "$1" -U "${2:-postgres}" -A trust -E UTF8 \
+		--locale="${CLUSTER_LOCALE:-C}" --no-sync >"$1.log"
 }
 
 cluster_create()
+{
+	cluster_create_stock "fsync = off" "autovacuum = off" "lakefdw.abort_timeout = 1min" \
+		"lakefdw.deletion_delay = 0" "$@"
+}
+
+# The same, without the settings that make tests fast and repeatable
+cluster_create_stock()
 {
 	CLUSTER_DIR=$(scratch_directory)
 	cp -r "$TOP/test/data/lake" "$CLUSTER_DIR/lake"
@@ -103,10 +110,6 @@ cluster_create()
 	{
 		echo "listen_addresses = ''"
 		echo "unix_socket_directories = '$CLUSTER_DIR'"
-		echo "fsync = off"
-		echo "autovacuum = off"
-		echo "lakefdw.abort_timeout = 1min"
-		echo "lakefdw.deletion_delay = 0"
 		echo "timezone = 'UTC'"
 		for setting in "$@"; do echo "$setting"; done
 	} >>"$CLUSTER_DIR/data/postgresql.conf"

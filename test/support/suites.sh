@@ -490,6 +490,21 @@ suite_docs()
 	python3 test/docs/run_examples.py ${TESTS:-}
 }
 
+suite_production()
+{
+	local archive
+
+	servers_start radosgw &&
+		CLUSTER_LOCALE=en_US.UTF-8 cluster_create_stock "log_line_prefix = '%m %u '" \
+			"shared_preload_libraries = 'pgaudit, lakefdw'" "pgaudit.log = 'all'" || return
+	for archive in delta histories hudi; do
+		tar -xzf "test/data/$archive.tar.gz" -C "$LAKE_DIR" || return
+	done
+	# shellcheck disable=SC2086
+	PYTHONPATH=$PYTHONPATH:test/docs:test/remote:test/servers \
+		/usr/bin/python3 -u test/production/run.py ${TESTS:-} && check_server_log
+}
+
 for suite in "$@"; do
 	if [ "$suite" = corpus ] && [ -z "${LAKEFDW_CORPUS:-}" ]; then
 		echo "corpus: skipped because LAKEFDW_CORPUS is not set"
