@@ -21,6 +21,12 @@ jobs:
         include:
           - {postgres: 15, target: check-assertions}
           - {postgres: 15, target: check-sessions}
+          - {postgres: 15, target: check-production}
+          - {postgres: 15, target: check-postgres}
+          - {postgres: 15, target: check-engines}
+          - {postgres: 15, target: check-tools}
+          - {postgres: 15, target: check-services, micromamba: true}
+          - {postgres: 15, target: check-update, micromamba: true}
           # The image postgres:19 appears only with the final release.  This target installs its own server.
           - {postgres: 15, target: check-versions VERSIONS=19}
     container:
@@ -31,8 +37,17 @@ jobs:
       WERROR: 1
       OPTIMIZE: 1
     steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates git make
+      # check-update builds the previous release from the history.
       - uses: actions/checkout@v4
-      - run: apt-get update && apt-get install -y --no-install-recommends make
+        with:
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$PWD"
+      - if: matrix.micromamba
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: make test-deps && make ${{ matrix.target }}
       - if: failure()
         uses: actions/upload-artifact@v4

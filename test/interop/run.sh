@@ -5,6 +5,8 @@
 # Ends with "N passed, N failed".  Fails if an engine cannot be installed.
 #
 #   [PART=iceberg|others] run.sh [suite ...]     also runs these suites of run_tests.sh
+#
+# CHECKS="writes delta" selects scripts, and SUBJECTS="types deletes" parts of writes.py.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP"
@@ -32,10 +34,18 @@ finish()
 trap finish EXIT
 trap 'exit 130' INT TERM
 
-# Runs a comparison script, and adds its counts to the totals.
+# begin SCRIPT DESCRIPTION: if CHECKS selects the script, announces it and succeeds.
+begin()
+{
+	[[ " ${CHECKS:-$1} " == *" $1 "* ]] && echo "$1: $2"
+}
+
+# compare SCRIPT DESCRIPTION ARG ...: if it is selected, runs SCRIPT.py in a new database.
 compare()
 {
-	count "$ENGINES_PYTHON" "$@"
+	begin "$1" "$2" || return 0
+	use_database "$1"
+	count "$ENGINES_PYTHON" "test/interop/$1.py" "${@:3}"
 }
 
 # Runs any command that ends with "N passed, N failed", and adds up its counts.
@@ -83,63 +93,64 @@ export HADOOP_USER_NAME=lake TZ=UTC HUDI_PYTHON SPARK_CONF_DIR=$TOP/test/interop
 mkdir -p build/log
 log=build/log/interop-${PART:-engines}.log
 
-check_iceberg()
+# These scripts share a lake and a database.
+check_reads()
 {
-	echo "writing a lake with Spark, PyIceberg and DuckDB"
 	"$ENGINES_PYTHON" test/interop/write_lake.py "$warehouse" \
 		"$SPARK_ICEBERG_JAR" >"$log" 2>&1 || { tail -n 40 "$log"; exit 1; }
 	echo "comparing rows"
-	compare test/interop/compare.py "$warehouse" "$SPARK_ICEBERG_JAR" "$LAKE_DIR"
+	count "$ENGINES_PYTHON" test/interop/compare.py "$warehouse" "$SPARK_ICEBERG_JAR" "$LAKE_DIR"
 	echo "comparing metadata tables"
-	compare test/interop/metadata_tables.py "$warehouse" "$SPARK_ICEBERG_JAR"
+	count "$ENGINES_PYTHON" test/interop/metadata_tables.py "$warehouse" "$SPARK_ICEBERG_JAR"
 	echo "comparing changes between snapshots"
-	compare test/interop/changes.py "$warehouse" "$SPARK_ICEBERG_JAR"
-	echo "committing through the hosted catalog, and comparing every version"
-	use_database hosted
-	compare test/interop/hosted.py "$hosted" "$SPARK_ICEBERG_JAR" \
-		"$POSTGRESQL_JAR"
-	echo "writing tables, and checking them with Spark, PyIceberg and DuckDB"
-	use_database writes
-	compare test/interop/writes.py "$written" "$SPARK_ICEBERG_JAR" \
-		"$POSTGRESQL_JAR"
-	echo "using lakefdw-rest and reading mirrors with Spark, PyIceberg and DuckDB"
-	use_database mirrors
-	compare test/interop/mirrors.py "$written" "$SPARK_ICEBERG_JAR" "$POSTGRESQL_JAR"
+	count "$ENGINES_PYTHON" test/interop/changes.py "$warehouse" "$SPARK_ICEBERG_JAR"
+}
+
+check_iceberg()
+{
+	local jars=("$SPARK_ICEBERG_JAR" "$POSTGRESQL_JAR")
+
+	if begin compare "writing a lake with Spark, PyIceberg and DuckDB"; then
+		check_reads
+	fi
+	compare hosted "committing through the hosted catalog, and comparing every version" \
+		"$hosted" "${jars[@]}"
+	# shellcheck disable=SC2086
+	compare writes "writing tables, and checking them with Spark, PyIceberg and DuckDB" \
+		"$written" "${jars[@]}" ${SUBJECTS:-}
+	compare mirrors "using lakefdw-rest and reading mirrors with Spark, PyIceberg and DuckDB" \
+		"$written" "${jars[@]}"
 }
 
 check_others()
 {
-	echo "comparing plain Parquet files"
-	use_database plain_parquet
-	compare test/interop/plain_parquet.py "$written"
-	echo "reading a Hudi table while Spark writes it"
-	use_database hudi
-	compare test/interop/hudi_pins.py "$written"
-	echo "writing Hudi tables, alone and beside Spark"
-	use_database hudi_writes
-	compare test/interop/hudi_writes.py "$written"
-	echo "writing and rolling back all three formats beside Spark"
-	use_database three_formats
-	compare test/interop/three_formats.py "$written" "$SPARK_ICEBERG_JAR" "$POSTGRESQL_JAR"
-	echo "running the recipes for dbt, Django, pandas, SQLAlchemy and PgBouncer"
-	count env -u PGPORT test/interop/clients.sh
-	echo "comparing variants"
-	use_database variants
-	compare test/interop/variants.py "$written"
-	echo "writing Delta tables, and checking them with deltalake and Spark"
-	use_database delta
-	count "$DELTALAKE_PYTHON" test/interop/delta.py "$written" "$ENGINES_PYTHON"
-	echo "reverting the commits of PyIceberg and deltalake"
-	use_database reverts
-	compare test/interop/reverts.py "$written" pyiceberg
+	compare plain_parquet "comparing plain Parquet files" "$written"
+	compare hudi_pins "reading a Hudi table while Spark writes it" "$written"
+	compare hudi_writes "writing Hudi tables, alone and beside Spark" "$written"
+	compare three_formats "writing and rolling back all three formats beside Spark" \
+		"$written" "$SPARK_ICEBERG_JAR" "$POSTGRESQL_JAR"
+	if begin clients "running the recipes for dbt, Django, pandas, SQLAlchemy and PgBouncer"; then
+		count env -u PGPORT test/interop/clients.sh
+	fi
+	compare variants "comparing variants" "$written"
+	if begin delta "writing Delta tables, and checking them with deltalake and Spark"; then
+		use_database delta
+		count "$DELTALAKE_PYTHON" test/interop/delta.py "$written" "$ENGINES_PYTHON"
+	fi
+	compare reverts "reverting the commits of PyIceberg" "$written" pyiceberg
 	use_database delta_reverts
-	count "$DELTALAKE_PYTHON" test/interop/reverts.py "$written" deltalake
-	echo "picking and merging in random histories shared with PyIceberg and deltalake"
-	PYTHONPATH=$PYTHONPATH:test/differential compare test/interop/shared_merges.py pyiceberg
-	PYTHONPATH=$PYTHONPATH:test/differential \
-		count "$DELTALAKE_PYTHON" test/interop/shared_merges.py deltalake
-	if [ -n "${LAKEFDW_CORPUS:-}" ]; then
-		echo "comparing the Delta tables of the corpus with deltalake"
+	if begin reverts "reverting the commits of deltalake"; then
+		count "$DELTALAKE_PYTHON" test/interop/reverts.py "$written" deltalake
+	fi
+	if begin shared_merges "picking and merging in histories shared with PyIceberg and deltalake"
+	then
+		PYTHONPATH=$PYTHONPATH:test/differential \
+			count "$ENGINES_PYTHON" test/interop/shared_merges.py pyiceberg
+		PYTHONPATH=$PYTHONPATH:test/differential \
+			count "$DELTALAKE_PYTHON" test/interop/shared_merges.py deltalake
+	fi
+	if [ -n "${LAKEFDW_CORPUS:-}" ] &&
+		begin run_delta "comparing the Delta tables of the corpus with deltalake"; then
 		count "$DELTALAKE_PYTHON" test/corpus/run_delta.py
 	fi
 }
@@ -152,4 +163,4 @@ if [ $# -gt 0 ]; then
 	count test/support/run_tests.sh "$@"
 fi
 echo "$passed passed, $failed failed"
-[ "$failed" -eq 0 ]
+[ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]

@@ -7,6 +7,7 @@ INTEROP_SEED sets the random seed.
 
 import os
 import sys
+import time
 
 import engines
 from checks import finish
@@ -49,8 +50,9 @@ def main():
     engines.set_up(WAREHOUSE)
     lake = Lake(WAREHOUSE, JAR + "," + JDBC)
     for name in sys.argv[4:] or SUBJECTS:
-        print("  " + name)
+        started = time.monotonic()
         SUBJECTS[name](lake, SEED)
+        print(f"  {name} ({time.monotonic() - started:.0f} s)")
     lake.spark.session.stop()
     finish()
 

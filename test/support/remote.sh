@@ -16,7 +16,7 @@ remote_tests()
 	for name in "${names[@]}"; do
 		# shellcheck disable=SC2086
 		grep -ls '^[ #*]*Servers: ' test/remote/{,test_}$name.{c,pl,py}
-	done | sort -u
+	done | sort -u | while read -r name; do is_skipped "$name" || echo "$name"; done
 }
 
 # Succeeds if these tests need nothing but Debian packages.

@@ -7,7 +7,7 @@
 # The output goes to build/log/NAME.log, and that line is appended to FILE.
 # TESTS="a b" restricts a suite to those tests.  QUICK=1 leaves out the sanitizers,
 # shortens the stress tests and samples the conflict matrix.  ESSENTIAL=1 takes
-# TESTS from test/essential.
+# TESTS from test/essential, and SKIP_SLOW=1 adds the tests of test/slow to SKIP.
 set -uo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP" || exit 1
@@ -35,6 +35,21 @@ totals_of()
 # Matches the lines in which the various test drivers name a failed test.
 FAILURE_LINE='^(FAIL|ERROR: test|not ok|== .*: exit [1-9])|\.\.\. FAILED|Failed test|\(Wstat|TRAP:|terminated by signal'
 
+# is_skipped FILE: succeeds if SKIP names this test.
+is_skipped()
+{
+	[[ " $SKIP " == *" $(basename "${1%.*}") "* ]]
+}
+
+# slowest_tests LOG: lists the tests that took ten seconds or more, in any driver's format.
+slowest_tests()
+{
+	sed -nE -e 's/^(.*[ /])?([^ /]+): (exit|under) .*\(([0-9]+) s\)$/\4 \2/p' \
+		-e 's/^(.*[ /])?([^ /]+) +\.+ ok +([0-9]+)[0-9]{3} ms.*/\3 \2/p' \
+		-e 's/^ok [0-9]+ +[-+] ([^ ]+) +([0-9]+)[0-9]{3} ms$/\2 \1/p' "$1" |
+		sort -rn | awk '$1 >= 10 { printf "%14d s  %s\n", $1, $2 }'
+}
+
 # report SUITE STATUS SECONDS
 report()
 {
@@ -52,6 +67,7 @@ report()
 		sed -E "/$TOTALS_LINE/d" "$log"
 	fi
 	printf '%-10s %5d passed, %d failed (%d s)\n' "$suite" "$passed" "$failed" "$3"
+	slowest_tests "$log"
 	echo "$passed passed, $failed failed" >>"$TOTALS"
 }
 
@@ -286,7 +302,7 @@ add_extension()
 
 suite_tap()
 {
-	local dir status modules name names scripts=()
+	local dir status modules name names script scripts=()
 
 	modules=$(tap_modules_dir) || return 1
 	dir=$(scratch_directory)
@@ -302,8 +318,10 @@ suite_tap()
 	done
 	read -ra names <<<"${TESTS:-*}"
 	for name in "${names[@]}"; do
-		# shellcheck disable=SC2206
-		scripts+=("$dir"/tap/$name.pl)
+		# shellcheck disable=SC2231
+		for script in "$dir"/tap/$name.pl; do
+			is_skipped "$script" || scripts+=("$script")
+		done
 	done
 	# PostgreSQL 15 reads TESTDIR; later versions, TESTDATADIR and TESTLOGDIR.
 	as_server env PATH="$PG_BIN:$PATH" TMPDIR="$dir" TESTDIR="$dir" \
@@ -514,8 +532,9 @@ for suite in "$@"; do
 		TESTS=$(sed -n "s/^$suite: //p" test/essential | xargs)
 		export TESTS
 	fi
+	slow=$([ -z "${SKIP_SLOW:-}" ] || sed -n "s/^$suite: //p" test/slow | xargs)
 	started=$SECONDS
-	"suite_$suite" >"$LOG/$suite.log" 2>&1
+	SKIP="${SKIP:-} $slow" "suite_$suite" >"$LOG/$suite.log" 2>&1
 	report "$suite" $? $((SECONDS - started))
 	cluster_destroy
 	servers_stop
