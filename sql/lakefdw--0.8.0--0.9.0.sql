@@ -125,7 +125,7 @@ BEGIN
 END
 $$;
 
--- A schema-only restore used to give each table a random UUID, and a property that excused it.
+-- A schema-only restore used to give each table a random UUID, and a property with the original.
 -- A placeholder gets the UUID of placeholder_uuid().  For the others, ALTER records their UUID.
 UPDATE lake.table_placeholders
 SET metadata = replace(metadata, metadata::json ->> 'table-uuid',

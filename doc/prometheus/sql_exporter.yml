@@ -61,7 +61,8 @@ jobs:
              WHERE status = 'failed' AND started_at > now() - interval '1 hour') AS failures,
             (SELECT count(*) FROM lake.external_commits
              WHERE started_at < now() - interval '5 minutes') AS unresolved_commits,
-            (SELECT coalesce(sum(apply_error_count + sync_error_count), 0)::float8
-             FROM pg_stat_subscription_stats JOIN pg_subscription s ON s.oid = subid
+            (SELECT coalesce(sum(value::bigint), 0)::float8
+             FROM pg_stat_subscription_stats t JOIN pg_subscription s ON s.oid = subid
+               JOIN jsonb_each_text(to_jsonb(t)) ON key LIKE '%error_count'
                JOIN pg_database d ON d.oid = subdbid
              WHERE datname = current_database()) AS subscription_errors

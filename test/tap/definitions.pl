@@ -93,6 +93,17 @@ is(sql("INSERT INTO trial.t (p) VALUES (4); SELECT action FROM lake.merge_schema
 sql("$settings SELECT lake.merge_schema('shop')");
 is_deeply(commands('merged'), without_triggers(commands('shop')), 'a table that a merge has created');
 
+is(sql(q{
+	CREATE TABLE listed (id serial CHECK (id BETWEEN 1 AND 9 AND id <> 5),
+		v varchar CHECK (v IN ('a', 'b')), b bool GENERATED ALWAYS AS (v IN ('a', 'c')) STORED)
+		USING iceberg;
+	SELECT FROM lake.clone_table('listed', 'copy');
+	INSERT INTO copy (v) VALUES ('a');
+	DROP TABLE copy;
+	SELECT FROM lake.undrop_table('copy');
+	SELECT added_rows FROM lake.merge_table('copy')}),
+	1, 'an undropped clone is merged, although its expressions print differently');
+
 sql(qq{
 	SET ROLE tenant;
 	CREATE SCHEMA parts;

@@ -247,7 +247,7 @@ run_probe(LakeArena *parent, const Properties *properties, const char *location)
 	lake_defer(arena, clean_up, probe);
 	result.has_passed = http_run_guarded(run_steps, probe, TIMEOUT_MS, &error);
 
-	/* A cancel is no result, and must not fail other clients' requests. */
+	/* Caching a canceled probe would fail other clients' requests. */
 	lake_check_interrupts();
 	lake_arena_destroy(arena);
 	result.code = error.code;

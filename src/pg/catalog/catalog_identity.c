@@ -369,7 +369,7 @@ throw_copy(const char *action, const char *detail)
 			errmsg("cannot %s because this database might be a copy",
 				   action),
 			errdetail_internal("%s", detail),
-			errhint("If the original database is no longer in use, call lake.claim_catalog() as a superuser."));
+			errhint("If the original database is no longer in use, call lake.claim_catalog()."));
 }
 
 void

@@ -32,7 +32,7 @@ extern const char *ownership_find_other_uuid(const char *uuid, const MetadataFil
 extern const char *ownership_describe_root(const TableRoot *root);
 
 /*
- * These locks last until the end of the transaction.  None covers the whole database, or one
+ * Each effect lasts until the end of the transaction.  No lock covers the whole database, or one
  * role's open transaction would stop the others.  A table's UUID may be NULL.
  */
 

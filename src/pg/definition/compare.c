@@ -5,7 +5,10 @@
  */
 #include "postgres.h"
 
+#include "access/table.h"
 #include "miscadmin.h"
+#include "parser/parse_expr.h"
+#include "parser/parse_relation.h"
 #include "parser/parse_type.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -18,6 +21,8 @@
 #include "pg/definition/deparsed.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/sql_text.h"
+#include "pg/util/try.h"
 
 /* ---- earlier versions ---- */
 
@@ -251,8 +256,8 @@ definition_added_columns(const Definition *clone, const Definition *source)
 	return added;
 }
 
-const char *
-definition_compare(const Definition *clone, const Definition *source)
+static const char *
+compare_traits(const Definition *clone, const Definition *source)
 {
 	List	   *clone_traits = list_traits(clone, definition_added_columns(clone, source));
 	List	   *source_traits = list_traits(source, NIL);
@@ -264,6 +269,75 @@ definition_compare(const Definition *clone, const Definition *source)
 	if (own != NULL)
 		return psprintf("Only the clone has %s.", own);
 	return other == NULL ? NULL : psprintf("Only the source has %s.", other);
+}
+
+/* Returns the text that an expression has after it has been restored from its present text. */
+static char *
+reparse(const Definition *definition, const char *sql)
+{
+	Relation	rel = table_open(definition->relid, NoLock);
+	ParseState *state = make_parsestate(NULL);
+	Node	   *tree = sql_text_parse_expression(&(SqlText) {0}, sql, "expression");
+
+	addNSItemToQuery(state, addRangeTableEntryForRelation(state, rel, AccessShareLock, NULL, false,
+														  true), true, true, true);
+	tree = transformExpr(state, tree, EXPR_KIND_CHECK_CONSTRAINT);
+	table_close(rel, NoLock);
+	return deparse_expression(tree, deparse_context_for(definition->name, definition->relid), false,
+							  false);
+}
+
+/* lake_try callback: gives a Definition new lists, in which that is applied to all expressions. */
+static void
+reparse_definition(void *arg)
+{
+	Definition *definition = arg;
+	SavedIdentity caller = definition_begin(GetUserId());
+	List	   *columns = NIL;
+	List	   *constraints = NIL;
+
+	foreach_ptr(const DefinedColumn, original, definition->columns)
+	{
+		DefinedColumn column = *original;
+
+		if (column.expression != NULL)
+			column.expression = reparse(definition, column.expression);
+		columns = lappend_copy(columns, column);
+	}
+	foreach_ptr(const DefinedConstraint, original, definition->constraints)
+	{
+		DefinedConstraint check = *original;
+
+		if (check.tree != NULL)
+		{
+			const char *start = strchr(check.text, '(') + 1;
+			const char *end = strrchr(check.text, ')');
+
+			check.text = psprintf("CHECK (%s%s", reparse(definition, pnstrdup(start, end - start)),
+								  end);
+		}
+		constraints = lappend_copy(constraints, check);
+	}
+	identity_restore(&caller);
+	definition->columns = columns;
+	definition->constraints = constraints;
+}
+
+/*
+ * Some expressions, such as IN on varchar, print differently after an undrop or a restore of one
+ * side.  Parsing them again fails if it would run user-defined code, so it is a last resort.
+ */
+const char *
+definition_compare(const Definition *clone, const Definition *source)
+{
+	const char *difference = compare_traits(clone, source);
+	Definition	left = *clone;
+	Definition	right = *source;
+
+	if (difference == NULL || lake_try(reparse_definition, &left) != NULL ||
+		lake_try(reparse_definition, &right) != NULL)
+		return difference;
+	return compare_traits(&left, &right);
 }
 
 int64

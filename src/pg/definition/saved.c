@@ -358,15 +358,18 @@ definition_restore(Datum array, Oid schema, const char *name, Oid server, Oid ow
 	SavedIdentity caller = definition_begin(owner);
 	Transfer	transfer = {.input = array_create_iterator(DatumGetArrayTypeP(array), 0, NULL)};
 	SavedDefinition saved = {.table.owner = owner};
+	const char *version = transfer_text(&transfer, NULL);
 	Oid			relid;
 
-	if (strcmp(transfer_text(&transfer, NULL), FORMAT_VERSION) == 0)
+	if (strcmp(version, FORMAT_VERSION) == 0)
 	{
 		transfer_definition(&transfer, &saved);
 		relid = definition_create(&saved.table, schema, name, server);
 	}
-	else
+	else if (strcmp(version, "CREATE FOREIGN TABLE") == 0)
 		relid = run_steps(array, schema, name, server, &saved);
+	else
+		elog(ERROR, "saved table definition has unknown version \"%s\"", version);
 	check_objects(relid, &saved);
 	relation_revoke_all(relid);
 	identity_restore(&caller);

@@ -4,8 +4,8 @@
  * A copy gets sequences of its own.  A default that used those of the original would prevent
  * dropping that.
  *
- * While the original exists, its expressions are copied as trees.  Parsing their text would give
- * equivalent ones that print differently, so a merge would be refused.
+ * While the original exists, its expressions are copied as trees.  Parsing their text could run
+ * user-defined code, or find other objects of the same names.
  */
 #include "postgres.h"
 
@@ -326,7 +326,7 @@ definition_add_constraints(const Definition *definition, Oid relid)
 		add_constraint(&(DefinitionWriter) {definition, relid}, constraint);
 }
 
-/* A partition has got its inherited triggers from ATTACH PARTITION, but not their state. */
+/* ATTACH PARTITION creates the inherited triggers, but does not restore their state. */
 static void
 add_triggers(const DefinitionWriter *writer)
 {

@@ -21,7 +21,7 @@ extern Oid	definition_create(const Definition *definition, Oid schema, const cha
 extern void definition_keep_owner(Oid relid, Oid owner);
 
 /*
- * These are the steps of definition_create(), for a caller that must do more in between.  They need
+ * These write one part each, for a caller that creates the table in several steps.  They need
  * deparsed_fix_settings(), can run the owner's code, and do not support sequences.  "columns" is
  * the palloc'd column list, with parentheses added.
  */

@@ -2,7 +2,7 @@
  * Selecting the commits that lake.revert_snapshot() undoes.
  *
  * Ids and refs name commits, inclusively.  A time lies between commits: the version that was
- * current at the start of a bad night is the last good one, and must not be reverted.
+ * current at "since" is the last good one, and must not be reverted.
  */
 #include "postgres.h"
 

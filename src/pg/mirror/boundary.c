@@ -89,7 +89,7 @@ boundary_check_claimed(const Mirror *mirror)
 				errmsg("mirror \"%s\" has been restored, and this database might be a copy",
 					   get_rel_name(mirror->target)),
 				errdetail("Its lake table, and the source's rows below its tiering boundary, cannot be changed yet."),
-				errhint("If the original database is no longer in use, call lake.claim_catalog() as a superuser.  In a test copy, call lake.drop_mirror()."));
+				errhint("If the original database is no longer in use, call lake.claim_catalog().  In a test copy, call lake.drop_mirror()."));
 }
 
 /* ---- values ---- */

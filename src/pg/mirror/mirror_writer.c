@@ -79,7 +79,7 @@ mirror_writer_check_database(const LakeRelation *relation)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot write to mirror \"%s\" because another database refreshes it",
 					   relation->name),
-				errhint("If that database is no longer in use, call lake.claim_catalog() as a superuser."));
+				errhint("If that database is no longer in use, call lake.claim_catalog()."));
 	return false;
 }
 

@@ -63,7 +63,7 @@ stored_acls(Oid relid)
 }
 
 static void
-describe_grant(StringInfo out, const StoredAcl *stored, const AclItem *item)
+describe_grant(StringInfo out, const StoredAcl *stored, const AclItem *item, bool is_grantable)
 {
 	/* Indexed by the bits of AclMode */
 	static const char *const names[] = {
@@ -72,10 +72,14 @@ describe_grant(StringInfo out, const StoredAcl *stored, const AclItem *item)
 		[14] = "MAINTAIN"
 	};
 	const char *separator = out->len > 0 ? "; " : "";
+	AclMode		grantable = ACLITEM_GET_GOPTIONS(*item);
+	AclMode		privileges = is_grantable ? grantable : ACLITEM_GET_PRIVS(*item) & ~grantable;
 
+	if (privileges == 0)
+		return;
 	for (int i = 0; i < lengthof(names); i++)
 	{
-		if (names[i] == NULL || (ACLITEM_GET_PRIVS(*item) & (1 << i)) == 0)
+		if (names[i] == NULL || (privileges & (1 << i)) == 0)
 			continue;
 		appendStringInfo(out, "%s%s", separator, names[i]);
 		if (stored->attnum != 0)
@@ -86,6 +90,8 @@ describe_grant(StringInfo out, const StoredAcl *stored, const AclItem *item)
 	appendStringInfo(out, " ON %s TO %s", ddl_quoted_name(stored->relid),
 					 item->ai_grantee == ACL_ID_PUBLIC ? "PUBLIC" :
 					 quote_identifier(GetUserNameFromId(item->ai_grantee, false)));
+	if (is_grantable)
+		appendStringInfoString(out, " WITH GRANT OPTION");
 }
 
 char *
@@ -98,7 +104,10 @@ relation_describe_grants(Oid relid)
 		for (int i = 0; i < ACL_NUM(stored->acl); i++)
 		{
 			if (ACL_DAT(stored->acl)[i].ai_grantee != relation_owner(stored->relid))
-				describe_grant(out, stored, &ACL_DAT(stored->acl)[i]);
+			{
+				describe_grant(out, stored, &ACL_DAT(stored->acl)[i], false);
+				describe_grant(out, stored, &ACL_DAT(stored->acl)[i], true);
+			}
 		}
 	}
 	return out->len > 0 ? out->data : NULL;

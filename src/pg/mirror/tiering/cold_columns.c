@@ -56,7 +56,7 @@ refuse_in_copy(const Mirror *mirror)
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			errmsg("cannot change the cold rows of mirror \"%s\" because this database might be a copy",
 				   get_rel_name(mirror->target)),
-			errhint("In a test copy, call lake.drop_mirror() to alter only the source.  If the original database is no longer in use, call lake.claim_catalog() as a superuser."));
+			errhint("In a test copy, call lake.drop_mirror() to alter only the source.  If the original database is no longer in use, call lake.claim_catalog()."));
 }
 
 /* Calls function(arg) as the mirror's writer, once the lake table has the present columns. */
