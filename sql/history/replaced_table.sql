@@ -45,6 +45,9 @@ FROM (VALUES
   ('twice', $$SELECT lake.revert_snapshot(%L, ref => 'replacement') FROM generate_series(1, 2)$$),
   ('since just before', $$SELECT lake.revert_snapshot(%L, since => %L)$$),
   ('since the oldest', $$SELECT lake.revert_snapshot(%L, since => %3$L)$$),
+  ('since, after returning', $$SELECT lake.set_current_snapshot(%1$L, ref => 'old');
+     SELECT lake.revert_snapshot(%1$L, since => max(committed_at)) FROM lake.snapshots(%1$L)$$),
+  ('pick an older commit', $$SELECT lake.cherrypick_snapshot(%L, ref => 'old')$$),
   ('merge', $$SELECT lake.merge_branch(%L, 'old')$$),
   ('pick', $$SELECT lake.set_current_snapshot(%1$L, ref => 'old');
      SELECT lake.cherrypick_snapshot(%1$L, ref => 'replacement')$$)) v (label, sql);

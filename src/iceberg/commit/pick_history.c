@@ -57,6 +57,8 @@ pick_history_read(LakeArena *arena, const LakeTable *table, int64_t target_id)
 
 	history.index = snapshot_index_build(arena, iceberg_snapshot_iterator(arena, table));
 	history.target = snapshot_index_lineage(arena, history.index, target_id, &history.count);
+	history.starts_empty = history.count == 0 ||
+		table_was_empty_before(arena, table, NULL, history.target[history.count - 1]);
 	applied_changes_init(&history.applied, arena, history.index);
 	applied_changes_init(&history.incoming, arena, history.index);
 	for (size_t i = history.count; i > 0; i--)
@@ -93,8 +95,7 @@ pick_history_has_parent(const PickHistory *history, const SnapshotInfo *info)
 {
 	if (info->has_parent)
 		return pick_history_position(history, info->parent_id) <= history->count;
-	return snapshot_starts_empty(info) &&
-		(history->count == 0 || snapshot_starts_empty(history->target[history->count - 1]));
+	return snapshot_starts_empty(info) && history->starts_empty;
 }
 
 static const Conflict *
@@ -264,8 +265,15 @@ pick_history_find_doubt(LakeArena *arena, const PickHistory *history)
 		if (may_be_copy(index, &other, origin) || may_be_copy(index, origin, &other))
 			return report_expired_source(arena, history, history->target[i]);
 	}
-	if (history->count == 0 || snapshot_starts_empty(oldest = history->target[history->count - 1]))
+	if (history->starts_empty)
 		return NULL;
+	oldest = history->target[history->count - 1];
+	if (snapshot_starts_empty(oldest))
+		return with_hint(HINT_PICK_FORCE,
+						 conflict_make(arena, CONFLICT_HISTORY,
+									   "Snapshot %lld has replaced the table, so snapshot %lld "
+									   "might have been applied already.",
+									   (long long) oldest->id, (long long) history->picked->id));
 	if (origin->is_known &&
 		((root->has_parent && pick_history_position(history, root->parent_id) == history->count) ||
 		 !may_have_gap(index, origin->id, oldest)))

@@ -29,6 +29,7 @@ typedef struct PickHistory
 	size_t		count;
 	const SnapshotInfo *const *target;	/* retained ancestors, newest first */
 	AppliedChanges applied;		/* by those */
+	bool		starts_empty;	/* was the table empty before the oldest? */
 
 	/* Set by pick_history_add() */
 	AppliedChanges incoming;

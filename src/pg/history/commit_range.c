@@ -24,42 +24,41 @@ enum
 	ARG_UNTIL = 7
 };
 
-static int64
-version_at(const LakeRelation *relation, TimestampTz time)
+static LakeSelector
+time_selector(TimestampTz time)
 {
 	LakeSelector selector = {0};
 
 	selector_set_time(&selector, Min(time, END_TIMESTAMP - 1));
-	return inspect_resolve(relation, selector);
+	return selector;
 }
 
-/*
- * Returns the number of the path's commits that a version includes.  It need not be on the path,
- * because it may have been rolled back.
- */
+/* Returns the index of the newest commit, up to "last", that is not after a time, or -1. */
 static int
-count_included(const LakeRelation *relation, const RevertPath *path, int64 id)
+last_commit_at(const RevertPath *path, int last, TimestampTz time)
 {
-	LakeArena  *arena = lake_current_arena();
-	const SnapshotIndex *index = table_snapshot_index(arena, relation->table, relation->store);
-	size_t		count;
-	const SnapshotInfo *const *lineage = snapshot_index_lineage(arena, index, id, &count);
+	int64		time_ms = time_selector(time).time_us / 1000;
 
-	for (size_t i = 0; i < count; i++)
-	{
-		int			position = revert_path_find(path, lineage[i]->id);
+	while (last >= 0 && path->commits[last].info.timestamp_ms > time_ms)
+		last--;
+	return last;
+}
 
-		if (position >= 0)
-			return position + 1;
-	}
-	if (!path->starts_empty && (path->count == 0 || id != path->commits[0].base_id))
-		ereport(ERROR,
+/* "first" is the index of the oldest commit after "since".  Raises 42704 for a mistyped year. */
+static void
+check_start(const LakeRelation *relation, const RevertPath *path, int first, TimestampTz since)
+{
+	int64		current = inspect_resolve(relation, time_selector(since));
+	int64		kept = first > 0 ? path->commits[first - 1].info.id :
+		path->count > 0 ? path->commits[0].base_id : -1;
+
+	if (current != kept)
+		ereport(first == 0 && !path->starts_empty ? ERROR : WARNING,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("the history of lake table \"%s\" does not reach back to that time",
-					   change_table_name(relation)),
-				errdetail("The table has been replaced, or snapshots have expired."),
+				errmsg("a revert cannot undo all changes of table \"%s\" since that time",
+					   relation->name),
+				errdetail("The table has been replaced, rolled back or fast-forwarded."),
 				errhint("lake.set_current_snapshot() can return to that time, but discards all later commits."));
-	return 0;
 }
 
 /* Maintenance changes no rows, and the transaction's own writes have no time until it commits. */
@@ -77,18 +76,12 @@ static bool
 select_by_time(const LakeRelation *relation, TimestampTz since, TimestampTz until, int64 *first_id,
 			   int64 *last_id)
 {
-	int64		start = version_at(relation, since);
-	int64		end = version_at(relation, until);
-	const RevertPath *path;
-	int			first;
-	int			last;
+	const RevertPath *path = revert_path_read(lake_current_arena(), relation->table,
+											  relation->store, inspect_current_id(relation->table));
+	int			last = last_commit_at(path, path->count - 1, until);
+	int			first = last_commit_at(path, last, since) + 1;
 
-	if (start == end)
-		return false;
-	path = revert_path_read(lake_current_arena(), relation->table, relation->store,
-							inspect_current_id(relation->table));
-	first = count_included(relation, path, start);
-	last = count_included(relation, path, end) - 1;
+	check_start(relation, path, first, since);
 	while (first <= last && !is_selectable(relation, &path->commits[first].info))
 		first++;
 	while (first <= last && !is_selectable(relation, &path->commits[last].info))

@@ -112,7 +112,7 @@ examine_candidate(void *arg)
 	Oid			relid = member->relid;
 
 	if (!inspect_may_select(relid, INSPECT_ANY_COLUMN) ||
-		compat_namespace_usage_aclcheck(get_rel_namespace(relid), GetUserId()) != ACLCHECK_OK)
+		compat_namespace_aclcheck(get_rel_namespace(relid), GetUserId(), ACL_USAGE) != ACLCHECK_OK)
 		return;
 	inspect_check_lake_table(relid);
 	privilege_check_rows(relid, GetUserId());
