@@ -180,6 +180,24 @@ shows('failing: no rows are evicted', 'the view reports it too');
 is(messages('ALTER SUBSCRIPTION s ADD PUBLICATION other WITH (copy_data = false);' . untier('t')), '',
 	'the subscription can be altered, and tiering ended');
 
+# ---- a late row without a key ----
+
+my $keyless = "CREATE TABLE log (at date) PARTITION BY RANGE (at);
+	CREATE TABLE log_old PARTITION OF log FOR VALUES FROM ('2000-01-01') TO ('2001-01-01');
+	CREATE TABLE log_rest PARTITION OF log DEFAULT;
+	ALTER TABLE log_rest REPLICA IDENTITY FULL;
+	INSERT INTO log VALUES ('2000-01-01');";
+my $dates = "CALL lake.refresh_mirrors('log'); CALL lake.refresh_mirrors('log'); TABLE log_lake ORDER BY 1";
+publisher("$keyless DROP TABLE log_old; CREATE PUBLICATION log FOR TABLE log");
+sql("$keyless SELECT lake.mirror('log'), lake.set_tiering('log', 'at'); $dates; DROP TABLE log_old;" .
+	"$SUBSCRIBE log WITH (copy_data = false)" =~ s/SUBSCRIPTION s/SUBSCRIPTION log/r);
+publisher("INSERT INTO log VALUES ('2000-06-01')");
+await('SELECT count(*) = 1 FROM log');
+is(sql($dates), "2000-01-01\n2000-06-01", 'the mirror shows a late row');
+publisher("UPDATE log SET at = '2020-06-01'; INSERT INTO log VALUES ('2021-01-01')");
+await("SELECT max(at) = '2021-01-01' FROM log");
+is(sql($dates), "2000-01-01\n2020-06-01\n2021-01-01", 'which the publisher can still correct');
+
 $origin->stop;
 shows($FAILING, 'an unreachable publisher');
 

@@ -227,7 +227,7 @@ check_new_tables(void *arg)
 		ereport(WARNING,
 				errmsg("subscription \"%s\" cannot change the cold rows of table \"%s\"",
 					   name, get_rel_name(source)),
-				errhint("If the publisher still has those rows, end tiering by calling lake.set_tiering() with a null column."));
+				errhint("If the publisher still has those rows, drop the subscription, end tiering by calling lake.set_tiering() with a null column, empty the table, and subscribe again."));
 }
 
 static bool

@@ -382,12 +382,14 @@ row_limit(const List *partitions, Timestamp cutoff, bool awaits_drops)
 
 /*
  * Raises a limit of eviction to the boundary, whatever keep_local says.  Without a key, other
- * engines see a late row only once it has moved; see boundary.c.
+ * engines see a late row only once it has moved; see boundary.c.  On a subscriber it must stay
+ * nevertheless, or it would miss the publisher's changes.
  */
 static Timestamp
 with_late_rows(const Mirror *mirror, Timestamp limit)
 {
-	Timestamp	boundary = mirror->has_key || !mirror_has_cold_rows(mirror) ?
+	Timestamp	boundary = mirror->has_key || !mirror_has_cold_rows(mirror) ||
+		subscription_feed(mirror->source).state != FEED_NONE ?
 		DT_NOBEGIN : mirror_latest_boundary(mirror).value;
 
 	return boundary == DT_NOEND ? limit : Max(limit, boundary);
