@@ -53,6 +53,23 @@ $$;
 -- Clones and dropped tables
 --
 
+-- Another role's table can have a clone's UUID, but not its directory.
+ALTER TABLE lake.snapshot_holds ADD directory text;
+DO $$
+BEGIN
+  IF to_regclass('lake.iceberg_tables') IS NULL THEN
+    RETURN;
+  END IF;
+  UPDATE lake.snapshot_holds SET directory = regexp_replace(location, '(/[^/]*){2}$', '')
+  FROM (SELECT table_uuid, min(metadata_location) AS location
+        FROM (SELECT table_uuid, metadata_location FROM lake_private.dropped_tables
+              UNION SELECT table_uuid, metadata_location FROM lake_private.managed_tables
+                JOIN lake.iceberg_tables USING (table_namespace, table_name)) candidates
+        GROUP BY 1 HAVING count(*) = 1) holders
+  WHERE table_uuid = holder_uuid;
+END
+$$;
+
 -- A clone used to belong to the role that made it.  We cannot tell whether that was intended.
 DO $$
 DECLARE
@@ -150,6 +167,10 @@ BEGIN
       -- ALTER alone would tolerate an unreadable table.  Reordering the options counts as a change.
       PERFORM lake.properties(rel);
       EXECUTE format('ALTER FOREIGN TABLE %s OPTIONS (DROP managed, ADD managed ''true'')', rel);
+      IF (SELECT table_uuid FROM lake_private.managed_tables WHERE relid = rel)
+          IN (SELECT table_uuid FROM lake_private.dropped_tables) THEN
+        RAISE 'a dropped table has the same one';
+      END IF;
     EXCEPTION WHEN OTHERS THEN
       RAISE WARNING 'could not record the UUID of %: %', rel, SQLERRM
         USING HINT = 'If queries fail, use DROP FOREIGN TABLE, and map it again with the option "managed".';

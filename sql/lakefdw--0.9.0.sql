@@ -1148,7 +1148,8 @@ CREATE TABLE lake.snapshot_holds (
   source_name text NOT NULL,
   digest bigint NOT NULL,
   catalog text NOT NULL,
-  created_at timestamptz NOT NULL
+  created_at timestamptz NOT NULL,
+  directory text
 );
 COMMENT ON TABLE lake.snapshot_holds IS 'internal: the snapshots whose files clones share';
 CREATE INDEX snapshot_holds_source ON lake.snapshot_holds (source_uuid);

@@ -86,6 +86,7 @@ SELECT lake.clone_schema('clone_a', 'clone');
 SELECT lake.merge_table('t');
 SELECT lake.merge_schema('clone');
 SELECT lake.set_properties('c', '{"gc.enabled": "true"}');
+SELECT lake.set_properties('c', jsonb_build_object('write.metadata.path', :'warehouse' || '/moved'));
 SELECT lake.unset_properties('c', '{lakefdw.clone-of}');
 
 -- Views read the clones, and other tables in place.  A mirror is cloned as of its last refresh.

@@ -400,6 +400,7 @@ def check_forged_uuid():
     admin.run(f"SELECT lake.clone_table('{Table(admin).name}', 'genuine')")
     held = "SELECT holder_uuid FROM lake.snapshot_holds WHERE holder_name = 'public.genuine'"
     uuid, = admin.column(held)
+    admin.run("DROP FOREIGN TABLE genuine")
     for table in Table(), Table(managed=False):
         own = json.loads(table.metadata().read_text())["table-uuid"]
         for file in table.root.glob("metadata/*.json"):
@@ -407,7 +408,9 @@ def check_forged_uuid():
         for sql in *OPERATIONS, "SELECT lake.drop_table('lake', 'public.@', true)", OPERATIONS[-1]:
             admin.attempt(sql.replace("@", table.name))
         check_equal("a hold after a forged UUID", admin.column(held), [uuid])
-    admin.run("DROP TABLE genuine")
+    admin.run("SELECT lake.drop_table('lake', 'public.genuine', true)")
+    admin.run(OPERATIONS[-1])
+    check_equal("a hold after a purge", admin.column(held), [])
 
 
 def check_older_transaction():

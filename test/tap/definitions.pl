@@ -117,5 +117,40 @@ $original = commands('parts');
 sql("$settings SELECT lake.archive_partition('parts.part', 'lake')");
 is_deeply([ map { s/ SERVER lake .*//r } @{ commands('parts') } ], $original, 'an archived partition');
 
+# The event trigger would prefer the tenant's function if its schema were on the path.
+sql(q{
+	CREATE FUNCTION note() RETURNS event_trigger LANGUAGE plpgsql
+		AS $$BEGIN PERFORM format('%s', tg_tag); END$$;
+	CREATE EVENT TRIGGER note ON ddl_command_end EXECUTE FUNCTION note();
+	SET ROLE tenant;
+	CREATE SCHEMA views;
+	CREATE FUNCTION views.format(text, text) RETURNS text LANGUAGE plpgsql
+		AS $$BEGIN RAISE 'called as %', current_user; END$$;
+	CREATE TABLE views.t (p positive, v varchar(3) COLLATE "POSIX") USING iceberg;
+	CREATE VIEW views.checked WITH (security_barrier) AS SELECT * FROM views.t WHERE p > 1
+		WITH CHECK OPTION;
+	CREATE VIEW views.sorted (a, "B") AS SELECT t, 'x'::char FROM views.t ORDER BY p;
+	CREATE VIEW views.listed AS VALUES (1.5::numeric(2, 1)), (2.5::numeric(2, 1));
+	CREATE VIEW views.past AS SELECT * FROM lake.at(NULL::views.t, ref => 'main') UNION TABLE views.t;
+	CREATE VIEW views.empty AS SELECT;
+	CREATE RECURSIVE VIEW views.counted (n) AS SELECT 1 UNION SELECT n + 1 FROM counted WHERE n < 3;
+	RESET ROLE;
+	SELECT lake.clone_schema('views', 'cloned_views');
+	DROP FUNCTION views.format});
+is_deeply(commands('cloned_views'), commands('views'), 'views, with a careless event trigger');
+
+is(sql(q{
+	ALTER TABLE listed OWNER TO tenant;
+	SELECT FROM lake.clone_schema('public', 'shared');
+	SELECT has_schema_privilege('tenant', 'shared', 'USAGE'), has_schema_privilege('tenant', 'shared', 'CREATE')}),
+	't|f', 'the owner of a clone has the same privileges on its schema');
+
+is(sql(q{
+	CREATE TABLE shop.private (id int PRIMARY KEY);
+	ALTER TABLE shop.private OWNER TO tenant;
+	ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO PUBLIC;
+	SELECT has_table_privilege('public', lake.mirror('shop.private'), 'SELECT')}),
+	'f', "the mirror of another role's table does not get the caller's default privileges");
+
 $node->stop;
 done_testing();

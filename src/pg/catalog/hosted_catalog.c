@@ -181,8 +181,8 @@ check_owner(const HostedHeap *heap, const LakeServerOptions *options)
 	const char *detail = NULL;
 	const char *hint = NULL;
 
-	if (compat_namespace_usage_aclcheck(RelationGetNamespace(heap->rel),
-										options->owner) != ACLCHECK_OK)
+	if (compat_namespace_aclcheck(RelationGetNamespace(heap->rel),
+										options->owner, ACL_USAGE) != ACLCHECK_OK)
 	{
 		detail = "The owner lacks the USAGE privilege on the schema.";
 		hint = "Grant USAGE on the schema to the owner.";

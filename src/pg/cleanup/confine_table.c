@@ -364,6 +364,13 @@ confine_widen(const LakeRelation *relation, const char *metadata_directory,
 	struct Confinement *confinement = store->confinement;
 	List	   *volatile paths = NIL;
 
+	/* Its hold, which names its directory, would never end. */
+	if (metadata_directory != NULL && strcmp(metadata_directory, current) != 0 &&
+		table_property(arena, version, PROPERTY_CLONE_OF) != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot move the metadata of clone \"%s\"", relation->name),
+				errhint("Copy its rows with CREATE TABLE AS."));
 	if (limit == NULL || confinement == NULL ||
 		!has_privs_of_role(GetUserId(), relation->server->owner))
 	{

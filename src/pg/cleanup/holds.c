@@ -28,7 +28,6 @@
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/confine_table.h"
-#include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/holds.h"
 #include "pg/relation/access.h"
 #include "pg/relation/managed_record.h"
@@ -53,6 +52,7 @@ enum
 	HOLD_DIGEST,
 	HOLD_CATALOG,
 	HOLD_CREATED_AT,
+	HOLD_DIRECTORY,
 	HOLD_COLUMNS
 };
 
@@ -78,7 +78,8 @@ hold_record(const Hold *hold, const LakeServerOptions *server)
 		[HOLD_SOURCE_NAME] = CStringGetTextDatum(hold->source_name),
 		[HOLD_DIGEST] = Int64GetDatum(hold->digest),
 		[HOLD_CATALOG] = CStringGetTextDatum(catalog_key(server)),
-		[HOLD_CREATED_AT] = TimestampTzGetDatum(GetCurrentTimestamp())
+		[HOLD_CREATED_AT] = TimestampTzGetDatum(GetCurrentTimestamp()),
+		[HOLD_DIRECTORY] = CStringGetTextDatum(name_from_lake(hold->directory))
 	};
 
 	extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
@@ -110,6 +111,8 @@ find_holds(const char *index, const char *uuid)
 		hold->source_name = TextDatumGetCString(values[HOLD_SOURCE_NAME]);
 		hold->digest = DatumGetInt64(values[HOLD_DIGEST]);
 		hold->catalog = TextDatumGetCString(values[HOLD_CATALOG]);
+		hold->directory = nulls[HOLD_DIRECTORY] ? NULL :
+			name_to_lake(TextDatumGetCString(values[HOLD_DIRECTORY]));
 		hold->tid = row->t_self;
 		holds = lappend(holds, hold);
 	}
@@ -300,37 +303,19 @@ holds_check_committed(const LakeRelation *committed, const LakeTable *pending)
 
 /* ---- the holder ---- */
 
-typedef struct HolderSearch
-{
-	const CleanupTable *purged;
-	TimestampTz cutoff;
-	bool		is_waiting;		/* are files queued in another directory? */
-} HolderSearch;
-
-/* QueueVisitor */
-static void
-note_other_holder(void *arg, const QueuedFile *file)
-{
-	HolderSearch *search = arg;
-
-	if (!search->is_waiting && file->queued_at > search->cutoff)
-		search->is_waiting = cleanup_table_find(search->purged, file->directory) == NULL;
-}
-
 /*
  * The UUID of a table that was not managed comes from its files, and can be that of another role's
- * clone.  That clone is then in another catalog, is still recorded, or can still be undropped.
+ * clone.  Its directory cannot.
  */
 static bool
 is_holder(const Hold *hold, const CleanupTable *purged)
 {
-	HolderSearch search = {purged, deletion_horizon().cutoff};
-
 	if (strcmp(hold->catalog, catalog_key(purged->server)) != 0 ||
 		managed_uuid_is_taken(purged->server, purged->options, purged->uuid))
 		return false;
-	deletion_queue_visit(purged->uuid, note_other_holder, &search);
-	return !search.is_waiting;
+	return hold->directory == NULL ||
+		path_is_below(cleanup_table_path(purged, purged->metadata_directory),
+					  cleanup_table_path(purged, hold->directory));
 }
 
 void

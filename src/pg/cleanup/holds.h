@@ -21,6 +21,7 @@ typedef struct Hold
 	const char *holder_name;	/* qualified and quoted, as they were */
 	const char *source_name;
 	int64		digest;			/* of the holder's first definition */
+	const char *directory;		/* the holder's; NULL in a dump of 0.8.0 */
 
 	/* hold_record() ignores the rest. */
 	const char *catalog;

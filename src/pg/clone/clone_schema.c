@@ -10,6 +10,7 @@
 #include "catalog/pg_operator.h"
 #include "catalog/pg_rewrite.h"
 #include "commands/comment.h"
+#include "commands/view.h"
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
@@ -18,6 +19,7 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/ruleutils.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 #include "utils/timestamp.h"
@@ -34,6 +36,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/grants.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/sql_text.h"
 #include "pg/util/system_scan.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_clone_schema);
@@ -131,7 +134,7 @@ view_options(Oid relid)
 		appendStringInfo(sql, "%s%s = %s", sql->len > 0 ? ", " : "",
 						 quote_identifier(option->defname),
 						 quote_literal_cstr(strVal(option->arg)));
-	return sql->len > 0 ? psprintf("WITH (%s)", sql->data) : sql->data;
+	return sql->data;
 }
 
 static List *
@@ -215,34 +218,76 @@ is_faithful_copy(Oid copy, Oid original)
 }
 
 /* The names in the source schema are printed without it, and then find their clones first. */
+static Query *
+analyze_view(Oid relid, const char *quoted_schema)
+{
+	const char *path = view_search_path(relid);
+	SavedIdentity caller = definition_begin(GetUserId());
+	const char *sql;
+	Query	   *query;
+
+	setting_override("search_path", path);
+	PushActiveSnapshot(GetLatestSnapshot());
+	sql = TextDatumGetCString(DirectFunctionCall1(pg_get_viewdef, ObjectIdGetDatum(relid)));
+	setting_override("search_path", psprintf("%s, %s", quoted_schema, path));
+	query = sql_text_analyze_query(sql);
+	PopActiveSnapshot();
+	identity_restore(&caller);
+	return query;
+}
+
+/* Returns a select list of nulls that has the columns of a query. */
+static char *
+null_columns(const Query *query)
+{
+	TupleDesc	desc = ExecCleanTypeFromTL(query->targetList);
+	StringInfo	sql = makeStringInfo();
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(desc, i);
+
+		appendStringInfo(sql, "%sNULL::%s", i > 0 ? ", " : "",
+						 format_type_with_typemod(column->atttypid, column->atttypmod));
+		if (column->attcollation != get_typcollation(column->atttypid))
+			appendStringInfo(sql, " COLLATE %s", generate_collation_name(column->attcollation));
+		appendStringInfo(sql, " AS %s", quote_identifier(NameStr(column->attname)));
+	}
+	return sql->data;
+}
+
+/*
+ * No command may run under the path that the query needs.  Event triggers would inherit it, and
+ * could call another role's functions as the current user.  So the view gets its query afterwards.
+ */
 static void
 create_view(void *arg)
 {
 	const SchemaCloner *cloner = arg;
-	const char *path = view_search_path(cloner->relid);
 	const char *schema = quote_identifier(ddl_schema_name(cloner->origin->schema));
 	const char *name = get_rel_name(cloner->relid);
-	SavedIdentity caller = definition_begin(GetUserId());
-	const char *query;
+	const char *options = view_options(cloner->relid);
+	SavedIdentity caller;
+	Query	   *query;
 	Oid			view;
 
 	clone_check_source(cloner->relid);
-	setting_override("search_path", path);
-	PushActiveSnapshot(GetLatestSnapshot());
-	query = TextDatumGetCString(DirectFunctionCall1(pg_get_viewdef,
-													ObjectIdGetDatum(cloner->relid)));
-	PopActiveSnapshot();
-	setting_override("search_path", psprintf("%s, %s", schema, path));
-	ddl_run(psprintf("CREATE VIEW %s.%s %s AS %s", schema, quote_identifier(name),
-					 view_options(cloner->relid), query));
-	identity_restore(&caller);
+	query = analyze_view(cloner->relid, schema);
+	caller = definition_begin(GetUserId());
+	ddl_run(psprintf("CREATE VIEW %s.%s AS SELECT %s", schema, quote_identifier(name),
+					 null_columns(query)));
 	view = get_relname_relid(name, cloner->origin->schema);
+	definition_keep_owner(view, relation_owner(cloner->relid));
+	StoreViewQuery(view, query, true);
+	CommandCounterIncrement();
 	if (!is_faithful_copy(view, cloner->relid))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("a copy of view \"%s\" would call other functions or operators", name));
 	CreateComments(view, RelationRelationId, 0, GetComment(cloner->relid, RelationRelationId, 0));
-	definition_keep_owner(view, relation_owner(cloner->relid));
+	if (options[0] != '\0')
+		ddl_run(psprintf("ALTER VIEW %s SET (%s)", ddl_quoted_name(view), options));
+	identity_restore(&caller);
 	relation_revoke_all(view);
 }
 
@@ -309,6 +354,22 @@ create_schema(Oid source, text *argument)
 	return origin_create(get_namespace_oid(name, false), source);
 }
 
+/* The owner of a clone needs its privileges on the schema to use it, or to undrop it. */
+static void
+admit_owners(const SchemaOrigin *origin, AclMode privilege, const char *keyword)
+{
+	foreach_oid(relid, schema_lock_relations(origin->schema, AccessShareLock))
+	{
+		Oid			owner = relation_owner(relid);
+
+		if (compat_namespace_aclcheck(origin->source, owner, privilege) == ACLCHECK_OK &&
+			compat_namespace_aclcheck(origin->schema, owner, privilege) != ACLCHECK_OK)
+			ddl_run(psprintf("GRANT %s ON SCHEMA %s TO %s", keyword,
+							 quote_identifier(ddl_schema_name(origin->schema)),
+							 quote_identifier(GetUserNameFromId(owner, false))));
+	}
+}
+
 Datum
 lakefdw_clone_schema(PG_FUNCTION_ARGS)
 {
@@ -338,5 +399,7 @@ lakefdw_clone_schema(PG_FUNCTION_ARGS)
 	PopActiveSnapshot();
 	while (cloner.views != NIL)
 		clone_view(&cloner, linitial_oid(cloner.views));
+	admit_owners(cloner.origin, ACL_USAGE, "USAGE");
+	admit_owners(cloner.origin, ACL_CREATE, "CREATE");
 	return (Datum) 0;
 }

@@ -124,7 +124,7 @@ clone_check_source(Oid relid)
 					   get_rel_relkind(relid) == RELKIND_VIEW ? "view" : "foreign table",
 					   get_rel_name(relid)),
 				errhint("Only its owner can clone it or merge into it, and can grant you privileges on a clone."));
-	aclcheck_error(compat_namespace_usage_aclcheck(schema, GetUserId()), OBJECT_SCHEMA,
+	aclcheck_error(compat_namespace_aclcheck(schema, GetUserId(), ACL_USAGE), OBJECT_SCHEMA,
 				   get_namespace_name(schema));
 	privilege_check_rows(relid, GetUserId());
 	privilege_check_rows(relid, relation_owner(relid));
@@ -256,13 +256,14 @@ publish_pending_files(const LakeRelation *source, int64 snapshot_id)
 
 /* If the snapshot expires or the source is dropped concurrently, committing the tag fails. */
 static void
-hold_source(const CloneSource *source, Oid clone, const char *uuid, int64 digest)
+hold_source(const CloneSource *source, Oid clone, const LakeTable *table, int64 digest)
 {
 	const LakeRelation *relation = source->definition->relation;
 	const LakeSnapshot *snapshot = source->version.snapshot;
 	bool		is_dropped = !OidIsValid(relation->relid);
 	Hold		hold = {
-		.holder_uuid = uuid,
+		.holder_uuid = table->uuid,
+		.directory = table->location,
 		.source_uuid = relation->table->uuid,
 		.snapshot_id = snapshot == NULL ? -1 : snapshot->id,
 		.size = snapshot == NULL ? 0 : snapshot->total_size,
@@ -351,21 +352,21 @@ clone_create(const CloneSource *source, Oid schema, const char *name)
 	const Definition *wanted = fits ? source->definition :
 		definition_rewind(source->definition, source->version.schema);
 	Definition	certain = *wanted;
-	const char *uuid;
+	const LakeTable *table;
 	Oid			relid;
 
 	if (!fits)
 		certain.constraints = certain.key_options = NIL;
 	relid = definition_create(&certain, schema, name, wanted->relation->server_oid);
-	uuid = create_table_copy(relid, clone_options(&certain, relid), wanted->relation,
-							 &source->version);
+	table = create_table_copy(relid, clone_options(&certain, relid), wanted->relation,
+							  &source->version);
 	relation_revoke_all(relid);
 	if (!fits)
 	{
 		try_constraints(wanted, relid);
 		wanted = definition_read_lake(clone_open_head(relid));
 	}
-	hold_source(source, relid, uuid, definition_digest(wanted));
+	hold_source(source, relid, table, definition_digest(wanted));
 	return relid;
 }
 
@@ -375,7 +376,7 @@ clone_reset(const Definition *clone, const Definition *source)
 	const LakeRelation *old = clone->relation;
 	const PendingTable *log = pending_find(old);
 	CloneSource head = {source, relation_resolve(source->relation, &main_head)};
-	const char *uuid;
+	const LakeTable *table;
 
 	Assert(clone->owner == source->owner);
 	if (log != NULL)
@@ -384,10 +385,10 @@ clone_reset(const Definition *clone, const Definition *source)
 	pending_rename(old->server, old->options, NULL);
 	CommandCounterIncrement();
 	definition_bind(source, old->relid);
-	uuid = create_table_copy(old->relid, GetForeignTable(old->relid)->options, source->relation,
-							 &head.version);
+	table = create_table_copy(old->relid, GetForeignTable(old->relid)->options, source->relation,
+							  &head.version);
 	CacheInvalidateRelcacheByRelid(old->relid);
-	hold_source(&head, old->relid, uuid, definition_digest(source));
+	hold_source(&head, old->relid, table, definition_digest(source));
 }
 
 Datum

@@ -547,7 +547,7 @@ create_supplied_table(Relation rel, const CreateRequest *request, const Supplied
 	return known->uuid;
 }
 
-const char *
+const LakeTable *
 create_table_copy(Oid relid, List *stored, const LakeRelation *source, const LakeVersion *version)
 {
 	LakeArena  *arena = lake_current_arena();
@@ -590,7 +590,7 @@ create_table_copy(Oid relid, List *stored, const LakeRelation *source, const Lak
 	managed_record(relid, &options);
 	pin_note_creation(lake_table_key(source->server, &options));
 	table_close(rel, NoLock);
-	return table->uuid;
+	return table;
 }
 
 void

@@ -61,10 +61,10 @@ extern void create_table_supply(const SuppliedTable *supplied);
 /*
  * Creates the lake table of a locked foreign table with TableFormat.copy, in the source's catalog.
  * Stores a list of table options, which must name it, and records it as managed.  Returns its
- * palloc'd UUID.  The caller must check privileges, and must keep the version's files.
+ * palloc'd metadata.  The caller must check privileges, and must keep the version's files.
  */
-extern const char *create_table_copy(Oid relid, List *stored, const LakeRelation *source,
-									 const LakeVersion *version);
+extern const LakeTable *create_table_copy(Oid relid, List *stored, const LakeRelation *source,
+										  const LakeVersion *version);
 
 typedef enum PlaceholderCause
 {

@@ -153,7 +153,11 @@ create_mirror(Oid source, const char *server, Datum options, text * table_name)
 	target = new_table_create(relation, mirror_describe_columns(source, mirror_columns(source)),
 							  new_table_clauses(server, target_options(options, name), NULL));
 	if (relation_owner(source) != GetUserId())
+	{
+		/* Our default privileges must not open another role's rows. */
+		relation_revoke_all(target);
 		ATExecChangeOwner(target, relation_owner(source), false, AccessExclusiveLock);
+	}
 	CommandCounterIncrement();
 	mirror = (Mirror) {target, relation_owner(source), name, source, .phase = MIRROR_PLAIN};
 	mirror_create_queue(&mirror, mirror_choose_key(&mirror), false);

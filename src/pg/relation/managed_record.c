@@ -105,7 +105,7 @@ bool
 managed_is_replaced(const LakeTableOptions *options, const LakeTable *table)
 {
 	if (!options->is_managed || options->table_uuid == NULL ||
-		(table->uuid != NULL && pg_strcasecmp(options->table_uuid, table->uuid) == 0))
+		strings_equal(options->table_uuid, table->uuid))
 		return false;
 
 	/* The update records the random UUIDs that 0.8.0 gave to placeholders. */

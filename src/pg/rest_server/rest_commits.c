@@ -685,7 +685,7 @@ rest_update_table(const RestRequest *request)
 
 	/* The response needs the same privileges as loading the table. */
 	if (!ConditionalLockRelationOid(commit.relid, AccessShareLock) ||
-		compat_namespace_usage_aclcheck(get_rel_namespace(commit.relid), GetUserId()) !=
+		compat_namespace_aclcheck(get_rel_namespace(commit.relid), GetUserId(), ACL_USAGE) !=
 		ACLCHECK_OK)
 		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
 				   "the snapshot has been committed, but the table cannot be loaded");

@@ -155,7 +155,7 @@ rest_get_namespaces(const RestRequest *request)
 
 		if (!rest_serves_schema(NameStr(schema->nspname)) ||
 			!SearchSysCacheExists1(NAMESPACEOID, ObjectIdGetDatum(schema->oid)) ||
-			compat_namespace_usage_aclcheck(schema->oid, GetUserId()) != ACLCHECK_OK)
+			compat_namespace_aclcheck(schema->oid, GetUserId(), ACL_USAGE) != ACLCHECK_OK)
 			continue;
 		json_push_string(levels, name_to_lake(NameStr(schema->nspname)));
 		json_push(list, levels);

@@ -208,15 +208,14 @@ compat_server_usage_aclcheck(Oid server_oid, Oid role)
 #endif
 }
 
-/* Checks the role's USAGE privilege on a schema. */
+/* Checks one of the role's privileges on a schema. */
 static inline AclResult
-compat_namespace_usage_aclcheck(Oid namespace_oid, Oid role)
+compat_namespace_aclcheck(Oid namespace_oid, Oid role, AclMode mode)
 {
 #if PG_VERSION_NUM >= 160000
-	return object_aclcheck(NamespaceRelationId, namespace_oid, role,
-						   ACL_USAGE);
+	return object_aclcheck(NamespaceRelationId, namespace_oid, role, mode);
 #else
-	return pg_namespace_aclcheck(namespace_oid, role, ACL_USAGE);
+	return pg_namespace_aclcheck(namespace_oid, role, mode);
 #endif
 }
 

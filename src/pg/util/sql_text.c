@@ -129,6 +129,16 @@ sql_text_parse_expression(SqlText *sql, const char *text, const char *argument)
 
 /* ---- running ---- */
 
+Query *
+sql_text_analyze_query(const char *text)
+{
+	SqlText		sql = {0};
+	RawStmt    *raw = makeNode(RawStmt);
+
+	raw->stmt = sql_text_parse_query(&sql, text, "query");
+	return parse_analyze_fixedparams(raw, sql.source, NULL, 0, NULL);
+}
+
 List *
 sql_text_rewrite(const SqlText *sql, RawStmt *raw)
 {

@@ -27,6 +27,9 @@ extern Node *sql_text_parse_query(SqlText *sql, const char *text, const char *ar
 /* Parses one expression, such as a WHERE condition, or raises an error. */
 extern Node *sql_text_parse_expression(SqlText *sql, const char *text, const char *argument);
 
+/* Parses and analyzes a query under the current search_path, without applying rules. */
+extern Query *sql_text_analyze_query(const char *text);
+
 /* Analyzes and rewrites a statement that the current user has written.  Returns a list of Query. */
 extern List *sql_text_rewrite(const SqlText *sql, RawStmt *raw);
 
