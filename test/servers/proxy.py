@@ -102,10 +102,16 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.server.clear()
         self.respond(200, {}, json.dumps([vars(e) for e in self.server.log]).encode())
 
+    def is_session_call(self):
+        """Might this call STS with a session token?  A presigned call has that in its query."""
+        path, _, query = self.path.partition("?")
+        return not re.match(r"/[A-Za-z0-9]", path) and bool(
+            query or any("security" in name.lower() for name in self.headers) or
+            b"security-token" in urllib.parse.unquote_to_bytes(self.body).lower())
+
     def forward(self):
         """Send the request upstream, and return (status, headers, body)."""
-        if (self.server.guards_sts and "x-amz-security-token" in self.headers and
-                urllib.parse.urlsplit(self.path).path == "/"):
+        if self.server.guards_sts and self.is_session_call():
             return 403, {}, b"<Error><Code>AccessDenied</Code></Error>"
         headers = {k: v for k, v in self.headers.items() if k.lower() not in HOP_BY_HOP_HEADERS}
         if self.upstream.sock:
