@@ -115,6 +115,18 @@ SET LOCAL lakefdw.branch = b;
 SELECT lake.revert_snapshot('t', since => :'at1');
 ROLLBACK;
 
+-- Nor do they select a commit that was published only later.
+CALL make('p', 'id int');
+INSERT INTO p VALUES (1);
+INSERT INTO p VALUES (2);
+SELECT FROM lake.create_branch('p', 'b');
+SET lakefdw.branch = b;
+INSERT INTO p VALUES (3);
+RESET lakefdw.branch;
+SELECT FROM lake.fast_forward('p', 'main', 'b');
+SELECT (lake.revert_snapshot('p', since => min(committed_at), until => max(committed_at))).rows_removed
+FROM lake.snapshots('p');
+
 -- parameters, lateral references, and the estimates for constants
 PREPARE since AS SELECT count(*) FROM lake.changes(NULL::t, $1, from_as_of => $2, from_ref => $3);
 SET plan_cache_mode = force_generic_plan;

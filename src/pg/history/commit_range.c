@@ -61,6 +61,23 @@ check_start(const LakeRelation *relation, const RevertPath *path, int first, Tim
 				errhint("lake.set_current_snapshot() can return to that time, but discards all later commits."));
 }
 
+/* Moves "last" back over the commits that were still on another branch at that time. */
+static int
+last_published_at(const LakeRelation *relation, const RevertPath *path, int last, TimestampTz time)
+{
+	LakeArena  *arena = lake_current_arena();
+	const SnapshotIndex *index = table_snapshot_index(arena, relation->table, relation->store);
+	int64		current = inspect_resolve(relation, time_selector(time));
+	const bool *is_on_main = snapshot_index_ancestors(arena, index, current);
+
+	for (; last >= 0; last--)
+	{
+		if (is_on_main[snapshot_index_find(index, path->commits[last].info.id) - index->snapshots])
+			break;
+	}
+	return last;
+}
+
 /* Maintenance changes no rows, and the transaction's own writes have no time until it commits. */
 static bool
 is_selectable(const LakeRelation *relation, const SnapshotInfo *info)
@@ -82,6 +99,7 @@ select_by_time(const LakeRelation *relation, TimestampTz since, TimestampTz unti
 	int			first = last_commit_at(path, last, since) + 1;
 
 	check_start(relation, path, first, since);
+	last = last_published_at(relation, path, last, until);
 	while (first <= last && !is_selectable(relation, &path->commits[first].info))
 		first++;
 	while (first <= last && !is_selectable(relation, &path->commits[last].info))
