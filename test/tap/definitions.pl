@@ -152,5 +152,53 @@ is(sql(q{
 	SELECT has_table_privilege('public', lake.mirror('shop.private'), 'SELECT')}),
 	'f', "the mirror of another role's table does not get the caller's default privileges");
 
+# ---- names that another role has captured ----
+
+sub messages { return ($node->psql('postgres', "SET client_min_messages = notice; $_[0]"))[2]; }
+
+sql(q{
+	CREATE SCHEMA open;
+	GRANT ALL ON SCHEMA open TO tenant;
+	SET search_path = open;
+	CREATE SEQUENCE calls;
+	CREATE FUNCTION f(anyelement) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT 1';
+	CREATE TABLE t USING iceberg AS SELECT 1 AS a, 1 AS gone;
+	SELECT lake.create_tag('t', 'old');
+	ALTER TABLE t DROP gone, ADD CHECK (f(a) > 0) NOT VALID;
+	SELECT lake.clone_table('t', 'c');
+	ALTER TABLE c ADD b int;
+	ALTER TABLE c ALTER b SET DEFAULT f(1);
+	CREATE TABLE p (a int DEFAULT f(1), g int GENERATED ALWAYS AS (a + f(1)) STORED) PARTITION BY LIST (a);
+	CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);
+	CREATE TABLE p2 PARTITION OF p (CHECK (a > f(1))) FOR VALUES IN (2);
+	CREATE TABLE p3 PARTITION OF p FOR VALUES IN (3);
+	CREATE TRIGGER t AFTER INSERT ON p3 FOR EACH ROW WHEN (f(1) > 0) EXECUTE FUNCTION public.pass();
+	INSERT INTO p VALUES (1), (2), (3);
+	SET ROLE tenant;
+	CREATE FUNCTION f(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RETURN nextval('open.calls'); END$$});
+like(messages("SELECT lake.$_"), qr/would call other functions/, "an overload: $_")
+  foreach "merge_table('open.c')", "clone_table('open.t', 'open.old', ref => 'old')",
+  "archive_partition('open.p2', 'lake')", "archive_partition('open.p3', 'lake')";
+is(sql("SELECT FROM lake.archive_partition('open.p1', 'lake'); INSERT INTO open.p1 DEFAULT VALUES;
+	SELECT is_called FROM open.calls"), 'f', 'the overload is never called');
+
+is(sql(q{
+	SET ROLE tenant;
+	CREATE TABLE open.log USING iceberg AS SELECT 1 AS n;
+	SELECT max(committed_at) AS before FROM lake.snapshots('open.log') \gset
+	DROP TABLE open.log;
+	RESET ROLE;
+	CREATE TABLE open.log (n int);
+	CREATE VIEW open.v AS TABLE open.log;
+	SELECT action FROM lake.clone_schema('open', 'past', :'before') WHERE table_name = 'v'}),
+	'omitted', "a view does not read another role's dropped table");
+
+like(messages(q{
+	CREATE FUNCTION same(varchar, varchar) RETURNS bool IMMUTABLE RETURN lower($1) = lower($2);
+	CREATE OPERATOR = (LEFTARG = varchar, RIGHTARG = varchar, FUNCTION = same);
+	CREATE TABLE names (v varchar CHECK (v IS DISTINCT FROM 'root')) USING iceberg;
+	DROP TABLE names;
+	SELECT lake.undrop_table('names')}), qr/WARNING.*no longer uses operator/, 'an operator that text cannot name');
+
 $node->stop;
 done_testing();

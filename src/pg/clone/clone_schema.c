@@ -195,23 +195,43 @@ view_calls(Oid relid)
 	return calls;
 }
 
+/* Returns the relation that an object is, or whose rows a type consists of, or InvalidOid. */
+static Oid
+relation_of(const ObjectAddress *object)
+{
+	Oid			id = object->objectId;
+
+	if (object->classId == TypeRelationId)
+		return get_typ_typrelid(type_is_array(id) ? get_element_type(id) : id);
+	return object->classId == RelationRelationId ? id : InvalidOid;
+}
+
 /*
- * Any role that can create objects on the path could have captured a name, so a copy may depend
- * only on clones and on what the original does.  Built-in objects have no dependencies, so only the
- * calls show that one has taken the place of another operator.
+ * Any role that can create objects on the path could have captured a name, even with a table that
+ * it has dropped.  So a copy may depend only on what the original does, or on clones that have the
+ * same names and owners.  Built-in objects have no dependencies, so only the calls show that one
+ * has taken the place of another operator.
  */
 static bool
 is_faithful_copy(Oid copy, Oid original)
 {
 	ObjectAddresses *allowed = new_object_addresses();
+	List	   *clones = NIL;
 
 	foreach_ptr(const ObjectAddress, object, view_dependencies(original))
+	{
+		Oid			used = relation_of(object);
+		Oid			clone = get_rel_namespace(used) != get_rel_namespace(original) ? InvalidOid :
+			get_relname_relid(get_rel_name(used), get_rel_namespace(copy));
+
 		add_exact_object_address(object, allowed);
+		if (OidIsValid(clone) && relation_owner(clone) == relation_owner(used))
+			clones = lappend_oid(clones, clone);
+	}
 	foreach_ptr(const ObjectAddress, object, view_dependencies(copy))
 	{
 		if (!object_address_present(object, allowed) &&
-			(!is_objectclass_supported(object->classId) ||
-			 get_object_namespace(object) != get_rel_namespace(copy)))
+			!list_member_oid(clones, relation_of(object)))
 			return false;
 	}
 	return equal(view_calls(copy), view_calls(original));
@@ -283,7 +303,7 @@ create_view(void *arg)
 	if (!is_faithful_copy(view, cloner->relid))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("a copy of view \"%s\" would call other functions or operators", name));
+				errmsg("a copy of view \"%s\" would use other tables, functions or operators", name));
 	CreateComments(view, RelationRelationId, 0, GetComment(cloner->relid, RelationRelationId, 0));
 	if (options[0] != '\0')
 		ddl_run(psprintf("ALTER VIEW %s SET (%s)", ddl_quoted_name(view), options));

@@ -10,6 +10,8 @@
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_sequence.h"
 #include "catalog/pg_trigger.h"
 #include "commands/comment.h"
@@ -32,6 +34,20 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
+
+List *
+definition_routines(Oid class_id, Oid object_id)
+{
+	List	   *routines = NIL;
+
+	foreach_ptr(const ObjectAddress, object, object_dependencies(class_id, object_id))
+	{
+		if (object->classId == ProcedureRelationId || object->classId == OperatorRelationId)
+			routines = list_append_unique_oid(routines, object->objectId);
+	}
+	list_sort(routines, list_oid_cmp);
+	return routines;
+}
 
 /* ---- columns ---- */
 
@@ -80,6 +96,8 @@ read_column(Relation rel, Form_pg_attribute attribute, List *deparse_context)
 	{
 		column->tree = build_column_default(rel, column->attribute.attnum);
 		column->expression = deparse_expression(column->tree, deparse_context, false, false);
+		column->routines = definition_routines(AttrDefaultRelationId,
+											   GetAttrDefaultOid(relid, column->attribute.attnum));
 	}
 	return column;
 }
@@ -213,6 +231,7 @@ read_constraints(Definition *definition)
 		else if (form->contype != CONSTRAINT_CHECK)
 			continue;
 		constraint.text = deparse_constraint(&constraint);
+		constraint.routines = definition_routines(ConstraintRelationId, form->oid);
 		constraint.tree = is_null ? NULL : stringToNode(TextDatumGetCString(tree));
 		definition->constraints = lappend_copy(definition->constraints, constraint);
 	}
@@ -242,6 +261,7 @@ read_triggers(Definition *definition)
 		trigger.state = form->tgenabled == TRIGGER_DISABLED ? "DISABLE" :
 			form->tgenabled == TRIGGER_FIRES_ALWAYS ? "ENABLE ALWAYS" :
 			form->tgenabled == TRIGGER_FIRES_ON_REPLICA ? "ENABLE REPLICA" : "ENABLE";
+		trigger.routines = definition_routines(TriggerRelationId, form->oid);
 		trigger.comment = GetComment(form->oid, TriggerRelationId, 0);
 		trigger.is_inherited = OidIsValid(form->tgparentid);
 		definition->triggers = lappend_copy(definition->triggers, trigger);

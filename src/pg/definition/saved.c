@@ -13,6 +13,7 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "catalog/dependency.h"
+#include "catalog/pg_operator.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -351,6 +352,25 @@ check_objects(Oid relid, const SavedDefinition *saved)
 	}
 }
 
+/* As in a dump, NULLIF and the like cannot name the schema of their operator. */
+static void
+warn_of_lost_operators(Oid relid, const SavedDefinition *saved)
+{
+	ObjectAddresses *used = new_object_addresses();
+
+	foreach_ptr(const ObjectAddress, object, definition_dependencies(definition_read(relid)))
+		add_exact_object_address(object, used);
+	foreach_ptr(const ObjectAddress, object, saved->objects)
+	{
+		if (object->classId == OperatorRelationId && get_opname(object->objectId) != NULL &&
+			!object_address_present(object, used))
+			ereport(WARNING,
+					errmsg("table \"%s\" no longer uses %s", get_rel_name(relid),
+						   getObjectDescription(object, false)),
+					errhint("Define its expressions with IS DISTINCT FROM, NULLIF or CASE again."));
+	}
+}
+
 /* A former grant may have been revoked since, as by DROP OWNED, which could not see it. */
 Oid
 definition_restore(Datum array, Oid schema, const char *name, Oid server, Oid owner)
@@ -371,6 +391,7 @@ definition_restore(Datum array, Oid schema, const char *name, Oid server, Oid ow
 	else
 		elog(ERROR, "saved table definition has unknown version \"%s\"", version);
 	check_objects(relid, &saved);
+	warn_of_lost_operators(relid, &saved);
 	relation_revoke_all(relid);
 	identity_restore(&caller);
 	if (saved.grants != NULL)

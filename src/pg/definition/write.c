@@ -15,8 +15,11 @@
 #include "catalog/dependency.h"
 #include "catalog/heap.h"
 #include "catalog/pg_attrdef.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_trigger.h"
 #include "commands/defrem.h"
 #include "commands/tablecmds.h"
+#include "commands/trigger.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "rewrite/rewriteManip.h"
@@ -131,6 +134,22 @@ complete_sequence(NewSequence *sequence, Oid relid)
 }
 
 /* ---- expressions ---- */
+
+/*
+ * Must follow each command that parses the text of an existing table, before any user-defined code
+ * can run.  Even a qualified name can have gained a better overload, from any role that may create
+ * functions in that schema.  saved.c has the check for a table that no longer exists.
+ */
+static void
+check_routines(Oid class_id, Oid copy, const List *original)
+{
+	if (!equal(definition_routines(class_id, copy), original))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("%s would call other functions or operators than its original",
+					   getObjectDescriptionOids(class_id, copy)),
+				errhint("Drop any overloads that were created later, or remove the original and add it again afterwards."));
+}
 
 /* An event trigger can have altered the table, and a copied expression would then misread it. */
 static AttrNumber
@@ -252,7 +271,17 @@ list_columns(const DefinitionWriter *writer)
 char *
 definition_column_list(const Definition *definition)
 {
-	return list_columns(&(DefinitionWriter) {definition});
+	return list_columns(&(DefinitionWriter) {definition, .copies_trees = true});
+}
+
+void
+definition_add_defaults(const Definition *definition, Oid relid)
+{
+	foreach_ptr(const DefinedColumn, column, definition->columns)
+	{
+		if (column->expression != NULL)
+			copy_default(&(DefinitionWriter) {definition, relid}, column);
+	}
 }
 
 static void
@@ -316,6 +345,10 @@ add_constraint(const DefinitionWriter *writer, const DefinedConstraint *constrai
 		table_close(rel, NoLock);
 		CommandCounterIncrement();
 	}
+	if (OidIsValid(constraint->oid))
+		check_routines(ConstraintRelationId,
+					   get_relation_constraint_oid(writer->relid, constraint->name, false),
+					   constraint->routines);
 	add_comment("CONSTRAINT", part_name(writer->relid, constraint->name), constraint->comment);
 }
 
@@ -339,6 +372,9 @@ add_triggers(const DefinitionWriter *writer)
 							 deparsed_replace(trigger->tail, writer->replacements)));
 		else if (!get_rel_relispartition(relid))
 			continue;
+		if (OidIsValid(trigger->oid))
+			check_routines(TriggerRelationId, get_trigger_oid(relid, trigger->name, false),
+						   trigger->routines);
 		ddl_run(alter_command(relid, psprintf("%s TRIGGER %s", trigger->state,
 											  quote_identifier(trigger->name))));
 		add_comment("TRIGGER", part_name(relid, trigger->name), trigger->comment);
@@ -473,6 +509,9 @@ definition_complete_column(Oid relid, const DefinedColumn *column)
 
 	alter_column(relid, column, column->expression == NULL ? "DROP DEFAULT" :
 				 psprintf("SET DEFAULT %s", column->expression));
+	if (column->expression != NULL)
+		check_routines(AttrDefaultRelationId, GetAttrDefaultOid(relid, find_column(relid, column)),
+					   column->routines);
 	if (column->attribute.attnotnull)
 		alter_column(relid, column, "SET NOT NULL");
 	annotate_column(relid, column);

@@ -27,6 +27,7 @@ extern void definition_keep_owner(Oid relid, Oid owner);
  */
 extern char *definition_column_list(const Definition *definition);
 extern Oid	definition_create_bare(Oid schema, const char *name, const char *columns, Oid server);
+extern void definition_add_defaults(const Definition *definition, Oid relid);
 extern void definition_annotate(const Definition *definition, Oid relid);
 extern void definition_add_constraints(const Definition *definition, Oid relid);
 extern void definition_add_triggers(const Definition *definition, Oid relid);

@@ -350,9 +350,14 @@ check_domain_values(Oid relid)
 static char *
 signature_of(Relation rel, const Definition *definition)
 {
-	return psprintf("%u %u %d %u %s %s", rel->rd_rel->relfilenode, definition->owner,
-					rel->rd_rel->relnatts, RelationGetNamespace(rel),
-					quote_identifier(definition->name), definition_column_list(definition));
+	StringInfo	text = makeStringInfo();
+
+	appendStringInfo(text, "%u %u %d %u %s %s", rel->rd_rel->relfilenode, definition->owner,
+					 rel->rd_rel->relnatts, RelationGetNamespace(rel),
+					 quote_identifier(definition->name), definition_column_list(definition));
+	foreach_ptr(const DefinedColumn, column, definition->columns)
+		appendStringInfoString(text, nodeToString(column->tree));
+	return text->data;
 }
 
 /*
@@ -454,6 +459,7 @@ copy_partition(Archive *archive, ResourceOwner copy_locks)
 
 	CurrentResourceOwner = outer;
 	create_copy(archive, rel, definition_column_list(definition));
+	definition_add_defaults(definition, archive->new_relid);
 	CommandCounterIncrement();
 	archive->snapshot = RegisterSnapshot(GetTransactionSnapshot());
 
