@@ -173,14 +173,23 @@ sql(q{
 	CREATE TABLE p2 PARTITION OF p (CHECK (a > f(1))) FOR VALUES IN (2);
 	CREATE TABLE p3 PARTITION OF p FOR VALUES IN (3);
 	CREATE TRIGGER t AFTER INSERT ON p3 FOR EACH ROW WHEN (f(1) > 0) EXECUTE FUNCTION public.pass();
+	CREATE FUNCTION g(anyelement) RETURNS int LANGUAGE sql AS 'SELECT 1';
+	CREATE TABLE p4 PARTITION OF p (CHECK (g(a) = g(p4))) FOR VALUES IN (4);
+	ALTER TABLE p ADD CHECK (a BETWEEN 1 AND 9 AND a <> 8);
 	INSERT INTO p VALUES (1), (2), (3);
 	SET ROLE tenant;
+	CREATE DOMAIN g AS int;
 	CREATE FUNCTION f(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RETURN nextval('open.calls'); END$$});
-like(messages("SELECT lake.$_"), qr/would call other functions/, "an overload: $_")
-  foreach "merge_table('open.c')", "clone_table('open.t', 'open.old', ref => 'old')",
-  "archive_partition('open.p2', 'lake')", "archive_partition('open.p3', 'lake')";
-is(sql("SELECT FROM lake.archive_partition('open.p1', 'lake'); INSERT INTO open.p1 DEFAULT VALUES;
-	SELECT is_called FROM open.calls"), 'f', 'the overload is never called');
+like(messages("SELECT lake.archive_partition('open.$_', 'lake')"), qr/would use other functions/,
+	"text is refused if a name has been captured: $_") foreach qw(p3 p4);
+is(sql(q{
+	SELECT FROM lake.merge_table('open.c'), lake.clone_table('open.t', 'open.old', ref => 'old');
+	SELECT FROM lake.archive_partition('open.p1', 'lake'), lake.archive_partition('open.p2', 'lake') p2;
+	INSERT INTO open.t VALUES (1);
+	INSERT INTO open.old VALUES (1);
+	INSERT INTO open.p1 DEFAULT VALUES;
+	INSERT INTO open.p2 VALUES (2);
+	SELECT is_called FROM open.calls}), 'f', 'other copies call the original function');
 
 is(sql(q{
 	SET ROLE tenant;
@@ -192,6 +201,8 @@ is(sql(q{
 	CREATE VIEW open.v AS TABLE open.log;
 	SELECT action FROM lake.clone_schema('open', 'past', :'before') WHERE table_name = 'v'}),
 	'omitted', "a view does not read another role's dropped table");
+like(messages("DROP TABLE open.log CASCADE; CREATE TABLE open.log (n int) USING iceberg; DROP TABLE open.log;
+	SELECT lake.undrop_table('open.log')"), qr/several roles/, 'an undrop does not choose between owners');
 
 like(messages(q{
 	CREATE FUNCTION same(varchar, varchar) RETURNS bool IMMUTABLE RETURN lower($1) = lower($2);

@@ -136,6 +136,12 @@ dropped_table_find(const char *schema, const char *name, const TimestampTz *drop
 
 	foreach_ptr(DroppedTable, table, dropped_tables_list(schema, name))
 	{
+		/* Any role with CREATE on the schema could have dropped a decoy. */
+		if (dropped_at == NULL && found != NULL && found->owner != table->owner)
+			ereport(ERROR,
+					errcode(ERRCODE_AMBIGUOUS_PARAMETER),
+					errmsg("several roles have owned a dropped table \"%s\"", name),
+					errhint("Choose one in lake.dropped_tables, and pass its dropped_at."));
 		if (dropped_at == NULL || table->dropped_at == *dropped_at)
 			found = table;
 	}

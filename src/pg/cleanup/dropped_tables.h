@@ -34,7 +34,8 @@ extern void dropped_table_record(DroppedTable *table);
 
 /*
  * Returns the current user's most recently dropped table of this name whose files are all still
- * queued, or NULL.  If dropped_at is not NULL, it must match too.
+ * queued, or NULL.  If dropped_at is not NULL, it must match too.  Otherwise raises 42P08 if the
+ * candidates have different owners.
  */
 extern DroppedTable *dropped_table_find(const char *schema, const char *name,
 										const TimestampTz *dropped_at);

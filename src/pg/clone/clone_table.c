@@ -315,23 +315,29 @@ clone_options(const Definition *definition, Oid relid)
 	return ddl_with_option(options, "schema_changes", "lake");
 }
 
-/* clone_try callback: adds the constraints of a Definition to its table. */
-static void
-add_constraints(void *arg)
+typedef struct ConstraintTrial
 {
-	const Definition *definition = arg;
+	Oid			relid;
+	Definition	part;			/* with one constraint, or only the key */
+} ConstraintTrial;
 
-	definition_constrain(definition, definition->relid);
+/* clone_try callback */
+static void
+add_constraint(void *arg)
+{
+	const ConstraintTrial *trial = arg;
+
+	definition_constrain(&trial->part, trial->relid);
 }
 
 static void
-try_constraint(Definition *part, const char *description)
+try_constraint(ConstraintTrial *trial, const char *description)
 {
-	const char *problem = clone_try(add_constraints, part);
+	const char *problem = clone_try(add_constraint, trial);
 
 	if (problem != NULL)
 		ereport(NOTICE,
-				errmsg("clone \"%s\" does not have %s", get_rel_name(part->relid), description),
+				errmsg("clone \"%s\" does not have %s", get_rel_name(trial->relid), description),
 				errdetail_internal("%s", problem));
 }
 
@@ -339,10 +345,16 @@ try_constraint(Definition *part, const char *description)
 static void
 try_constraints(const Definition *wanted, Oid relid)
 {
-	try_constraint(&(Definition) {relid, .key_options = wanted->key_options}, "the primary key");
+	ConstraintTrial trial = {relid, *wanted};
+
+	trial.part.constraints = NIL;
+	try_constraint(&trial, "the primary key");
+	trial.part.key_options = NIL;
 	foreach_ptr(DefinedConstraint, constraint, wanted->constraints)
-		try_constraint(&(Definition) {relid, .constraints = list_make1(constraint)},
-					   psprintf("constraint \"%s\"", constraint->name));
+	{
+		trial.part.constraints = list_make1(constraint);
+		try_constraint(&trial, psprintf("constraint \"%s\"", constraint->name));
+	}
 }
 
 Oid

@@ -65,6 +65,7 @@ rewind_column(const Definition *definition, const LakeField *field)
 		ereport(NOTICE, errmsg("column \"%s\" of the clone is not generated", column->name));
 		column->attribute.attgenerated = column->attribute.attidentity = '\0';
 		column->expression = NULL;
+		column->tree = NULL;
 		column->sequences = NIL;
 	}
 	return column;

@@ -10,8 +10,6 @@
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_constraint.h"
-#include "catalog/pg_operator.h"
-#include "catalog/pg_proc.h"
 #include "catalog/pg_sequence.h"
 #include "catalog/pg_trigger.h"
 #include "commands/comment.h"
@@ -36,17 +34,17 @@
 #include "pg/util/system_scan.h"
 
 List *
-definition_routines(Oid class_id, Oid object_id)
+definition_part_uses(Oid class_id, Oid object_id)
 {
-	List	   *routines = NIL;
+	List	   *uses = NIL;
 
 	foreach_ptr(const ObjectAddress, object, object_dependencies(class_id, object_id))
 	{
-		if (object->classId == ProcedureRelationId || object->classId == OperatorRelationId)
-			routines = list_append_unique_oid(routines, object->objectId);
+		if (object->classId != RelationRelationId)
+			uses = list_append_unique_oid(uses, object->objectId);
 	}
-	list_sort(routines, list_oid_cmp);
-	return routines;
+	list_sort(uses, list_oid_cmp);
+	return uses;
 }
 
 /* ---- columns ---- */
@@ -96,8 +94,6 @@ read_column(Relation rel, Form_pg_attribute attribute, List *deparse_context)
 	{
 		column->tree = build_column_default(rel, column->attribute.attnum);
 		column->expression = deparse_expression(column->tree, deparse_context, false, false);
-		column->routines = definition_routines(AttrDefaultRelationId,
-											   GetAttrDefaultOid(relid, column->attribute.attnum));
 	}
 	return column;
 }
@@ -231,7 +227,7 @@ read_constraints(Definition *definition)
 		else if (form->contype != CONSTRAINT_CHECK)
 			continue;
 		constraint.text = deparse_constraint(&constraint);
-		constraint.routines = definition_routines(ConstraintRelationId, form->oid);
+		constraint.uses = definition_part_uses(ConstraintRelationId, form->oid);
 		constraint.tree = is_null ? NULL : stringToNode(TextDatumGetCString(tree));
 		definition->constraints = lappend_copy(definition->constraints, constraint);
 	}
@@ -261,7 +257,7 @@ read_triggers(Definition *definition)
 		trigger.state = form->tgenabled == TRIGGER_DISABLED ? "DISABLE" :
 			form->tgenabled == TRIGGER_FIRES_ALWAYS ? "ENABLE ALWAYS" :
 			form->tgenabled == TRIGGER_FIRES_ON_REPLICA ? "ENABLE REPLICA" : "ENABLE";
-		trigger.routines = definition_routines(TriggerRelationId, form->oid);
+		trigger.uses = definition_part_uses(TriggerRelationId, form->oid);
 		trigger.comment = GetComment(form->oid, TriggerRelationId, 0);
 		trigger.is_inherited = OidIsValid(form->tgparentid);
 		definition->triggers = lappend_copy(definition->triggers, trigger);

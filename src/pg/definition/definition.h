@@ -34,7 +34,7 @@ typedef struct DefinedConstraint
 	const char *name;
 	const char *text;			/* what follows CONSTRAINT and the name */
 	Node	   *tree;			/* of a CHECK constraint, or NULL */
-	List	   *routines;		/* see definition_routines() */
+	List	   *uses;			/* see definition_part_uses() */
 	const char *comment;
 } DefinedConstraint;
 
@@ -45,7 +45,6 @@ typedef struct DefinedColumn
 	DefinedConstraint not_null; /* has a name only in PostgreSQL 18 and later */
 	const char *expression;		/* its default or generation, or NULL */
 	Node	   *tree;			/* the same, analyzed */
-	List	   *routines;		/* see definition_routines() */
 	List	   *sequences;		/* the DefinedSequences that it owns */
 	List	   *settings;		/* Strings: actions of ALTER COLUMN */
 	List	   *options;		/* DefElems */
@@ -60,7 +59,7 @@ typedef struct DefinedTrigger
 	const char *head;			/* CREATE TRIGGER, before the table's name */
 	const char *tail;			/* after it */
 	const char *state;			/* such as ENABLE ALWAYS */
-	List	   *routines;		/* see definition_routines() */
+	List	   *uses;			/* see definition_part_uses() */
 	const char *comment;
 	bool		is_inherited;
 } DefinedTrigger;
@@ -90,8 +89,8 @@ extern Definition *definition_read_lake(const LakeRelation *relation);
 /* Describes a sequence that a locked table owns.  Does not set is_identity. */
 extern DefinedSequence *definition_read_sequence(Oid oid);
 
-/* Returns the sorted OIDs of the user-defined functions and operators that an object uses. */
-extern List *definition_routines(Oid class_id, Oid object_id);
+/* Returns the sorted OIDs of the user-defined objects, except relations, that a part uses. */
+extern List *definition_part_uses(Oid class_id, Oid object_id);
 
 /* Return the column of this name or with this field, or NULL. */
 extern DefinedColumn *definition_column(const Definition *definition, const char *name);

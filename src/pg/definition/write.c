@@ -22,6 +22,7 @@
 #include "commands/trigger.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
 #include "rewrite/rewriteManip.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -48,7 +49,6 @@ typedef struct DefinitionWriter
 {
 	const Definition *definition;
 	Oid			relid;
-	bool		copies_trees;
 	List	   *sequences;		/* NewSequences */
 	List	   *replacements;	/* NameReplacements for those */
 } DefinitionWriter;
@@ -136,19 +136,19 @@ complete_sequence(NewSequence *sequence, Oid relid)
 /* ---- expressions ---- */
 
 /*
- * Must follow each command that parses the text of an existing table, before any user-defined code
- * can run.  Even a qualified name can have gained a better overload, from any role that may create
- * functions in that schema.  saved.c has the check for a table that no longer exists.
+ * Triggers, and constraints on the whole row, can only be copied as text.  This must follow before
+ * any user-defined code can run, because even a qualified call can now mean another role's overload
+ * or domain.  saved.c has the check for a table that no longer exists.
  */
 static void
-check_routines(Oid class_id, Oid copy, const List *original)
+check_uses(Oid class_id, Oid copy, const List *original)
 {
-	if (!equal(definition_routines(class_id, copy), original))
+	if (!equal(definition_part_uses(class_id, copy), original))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("%s would call other functions or operators than its original",
+				errmsg("%s would use other functions, operators or types than its original",
 					   getObjectDescriptionOids(class_id, copy)),
-				errhint("Drop any overloads that were created later, or remove the original and add it again afterwards."));
+				errhint("Drop the original, and create it again afterwards."));
 }
 
 /* An event trigger can have altered the table, and a copied expression would then misread it. */
@@ -164,17 +164,23 @@ find_column(Oid relid, const DefinedColumn *column)
 	return attnum;
 }
 
+/* Points constants at the new sequences, and at the new table if that has replaced the original. */
 static bool
-map_sequences(Node *node, void *sequences)
+map_relations(Node *node, void *arg)
 {
+	const DefinitionWriter *writer = arg;
 	Const	   *constant = (Const *) node;
+	Oid			relid;
 
-	if (node == NULL || !IsA(node, Const))
-		return expression_tree_walker(node, map_sequences, sequences);
-	foreach_ptr(const NewSequence, sequence, (List *) sequences)
+	if (node == NULL || !IsA(node, Const) || constant->consttype != REGCLASSOID ||
+		constant->constisnull)
+		return expression_tree_walker(node, map_relations, arg);
+	relid = DatumGetObjectId(constant->constvalue);
+	if (relid == writer->definition->relid && get_rel_name(relid) == NULL)
+		constant->constvalue = ObjectIdGetDatum(writer->relid);
+	foreach_ptr(const NewSequence, sequence, writer->sequences)
 	{
-		if (constant->consttype == REGCLASSOID && !constant->constisnull &&
-			DatumGetObjectId(constant->constvalue) == sequence->original->oid)
+		if (relid == sequence->original->oid)
 			constant->constvalue = ObjectIdGetDatum(sequence->oid);
 	}
 	return false;
@@ -192,28 +198,57 @@ map_expression(const DefinitionWriter *writer, Node *tree)
 		if (column->attribute.attnum != InvalidAttrNumber)
 			map->attnums[column->attribute.attnum - 1] = find_column(writer->relid, column);
 	}
+	foreach_node(Var, var, pull_var_clause(tree, 0))
+	{
+		if (var->varattno > 0 && map->attnums[var->varattno - 1] == InvalidAttrNumber)
+			ereport(ERROR,
+					errcode(ERRCODE_UNDEFINED_COLUMN),
+					errmsg("column \"%s\" is missing or has another type",
+						   get_attname(writer->definition->relid, var->varattno, false)));
+	}
 	tree = map_variable_attnos(copyObject(tree), 1, 0, map, InvalidOid, &has_whole_row);
-	(void) map_sequences(tree, writer->sequences);
+	(void) map_relations(tree, unconstify(DefinitionWriter *, writer));
 	return has_whole_row ? NULL : tree;
+}
+
+static void
+set_default(Oid relid, const DefinedColumn *column, Node *tree)
+{
+	const char *sql = alter_command(relid, psprintf("ALTER %s SET DEFAULT %s",
+													quote_identifier(column->name),
+													column->expression));
+	AlterTableStmt *statement = castNode(AlterTableStmt, ddl_parse(sql));
+	AlterTableCmd *command = linitial(statement->cmds);
+
+	command->subtype = AT_CookedColumnDefault;
+	command->num = find_column(relid, column);
+	command->def = tree;
+	ddl_run_parsed(sql, statement);
+}
+
+/* Before PostgreSQL 17, no command replaces a generation expression. */
+static void
+set_generation(Oid relid, const DefinedColumn *column, Node *tree)
+{
+	Relation	rel = table_open(relid, NoLock);
+	AttrNumber	attnum = find_column(relid, column);
+
+	(void) deleteDependencyRecordsFor(AttrDefaultRelationId, GetAttrDefaultOid(relid, attnum),
+									  false);
+	CommandCounterIncrement();
+	RemoveAttrDefault(relid, attnum, DROP_RESTRICT, true, true);
+	(void) compat_store_default(rel, attnum, tree);
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
 }
 
 static void
 copy_default(const DefinitionWriter *writer, const DefinedColumn *column)
 {
-	Oid			relid = writer->relid;
-	Relation	rel = table_open(relid, NoLock);
-	AttrNumber	attnum = find_column(relid, column);
-
 	if (column->attribute.attgenerated)
-	{
-		(void) deleteDependencyRecordsFor(AttrDefaultRelationId, GetAttrDefaultOid(relid, attnum),
-										  false);
-		CommandCounterIncrement();
-		RemoveAttrDefault(relid, attnum, DROP_RESTRICT, true, true);
-	}
-	(void) compat_store_default(rel, attnum, map_expression(writer, column->tree));
-	table_close(rel, NoLock);
-	CommandCounterIncrement();
+		set_generation(writer->relid, column, map_expression(writer, column->tree));
+	else
+		set_default(writer->relid, column, map_expression(writer, column->tree));
 }
 
 /* ---- columns ---- */
@@ -233,7 +268,7 @@ static void
 append_column(const DefinitionWriter *writer, StringInfo sql, const DefinedColumn *column)
 {
 	const FormData_pg_attribute *attribute = &column->attribute;
-	const char *expression = writer->copies_trees || column->expression == NULL ? NULL :
+	const char *expression = column->tree != NULL || column->expression == NULL ? NULL :
 		deparsed_replace(column->expression, writer->replacements);
 
 	appendStringInfo(sql, "%s%s", sql->len > 0 ? ", " : "", name_and_type(column));
@@ -271,7 +306,7 @@ list_columns(const DefinitionWriter *writer)
 char *
 definition_column_list(const Definition *definition)
 {
-	return list_columns(&(DefinitionWriter) {definition, .copies_trees = true});
+	return list_columns(&(DefinitionWriter) {definition});
 }
 
 void
@@ -279,7 +314,7 @@ definition_add_defaults(const Definition *definition, Oid relid)
 {
 	foreach_ptr(const DefinedColumn, column, definition->columns)
 	{
-		if (column->expression != NULL)
+		if (column->tree != NULL)
 			copy_default(&(DefinitionWriter) {definition, relid}, column);
 	}
 }
@@ -329,26 +364,20 @@ add_constraint(const DefinitionWriter *writer, const DefinedConstraint *constrai
 	const char *action = psprintf("ADD CONSTRAINT %s %s", quote_identifier(constraint->name),
 								  deparsed_replace(constraint->text, writer->replacements));
 	const char *sql = alter_command(writer->relid, action);
-	Node	   *tree = writer->copies_trees ? map_expression(writer, constraint->tree) : NULL;
+	Node	   *tree = constraint->tree == NULL ? NULL : map_expression(writer, constraint->tree);
+	AlterTableStmt *statement = castNode(AlterTableStmt, ddl_parse(sql));
+	Constraint *check = castNode(Constraint, linitial_node(AlterTableCmd, statement->cmds)->def);
 
-	if (tree == NULL)
-		ddl_run(sql);
-	else
+	if (tree != NULL)
 	{
-		AlterTableCmd *command = linitial(castNode(AlterTableStmt, ddl_parse(sql))->cmds);
-		Constraint *check = castNode(Constraint, command->def);
-		Relation	rel = table_open(writer->relid, NoLock);
-
 		check->raw_expr = NULL;
 		check->cooked_expr = nodeToString(tree);
-		(void) AddRelationNewConstraints(rel, NIL, list_make1(check), false, true, true, NULL);
-		table_close(rel, NoLock);
-		CommandCounterIncrement();
 	}
-	if (OidIsValid(constraint->oid))
-		check_routines(ConstraintRelationId,
-					   get_relation_constraint_oid(writer->relid, constraint->name, false),
-					   constraint->routines);
+	ddl_run_parsed(sql, statement);
+	if (tree == NULL && OidIsValid(constraint->oid))
+		check_uses(ConstraintRelationId,
+				   get_relation_constraint_oid(writer->relid, constraint->name, false),
+				   constraint->uses);
 	add_comment("CONSTRAINT", part_name(writer->relid, constraint->name), constraint->comment);
 }
 
@@ -372,9 +401,9 @@ add_triggers(const DefinitionWriter *writer)
 							 deparsed_replace(trigger->tail, writer->replacements)));
 		else if (!get_rel_relispartition(relid))
 			continue;
-		if (OidIsValid(trigger->oid))
-			check_routines(TriggerRelationId, get_trigger_oid(relid, trigger->name, false),
-						   trigger->routines);
+		if (OidIsValid(trigger->oid) && !trigger->is_inherited)
+			check_uses(TriggerRelationId, get_trigger_oid(relid, trigger->name, false),
+					   trigger->uses);
 		ddl_run(alter_command(relid, psprintf("%s TRIGGER %s", trigger->state,
 											  quote_identifier(trigger->name))));
 		add_comment("TRIGGER", part_name(relid, trigger->name), trigger->comment);
@@ -423,7 +452,7 @@ Oid
 definition_create(const Definition *definition, Oid schema, const char *name, Oid server)
 {
 	SavedIdentity caller = definition_begin(GetUserId());
-	DefinitionWriter writer = {definition, .copies_trees = OidIsValid(definition->relid)};
+	DefinitionWriter writer = {definition};
 
 	foreach_ptr(const DefinedColumn, column, definition->columns)
 	{
@@ -437,7 +466,7 @@ definition_create(const Definition *definition, Oid schema, const char *name, Oi
 	definition_keep_owner(writer.relid, definition->owner);
 	foreach_ptr(const DefinedColumn, column, definition->columns)
 	{
-		if (writer.copies_trees && column->expression != NULL)
+		if (column->tree != NULL)
 			copy_default(&writer, column);
 		ddl_store_column_options(writer.relid, find_column(writer.relid, column), column->options);
 	}
@@ -507,11 +536,10 @@ definition_complete_column(Oid relid, const DefinedColumn *column)
 {
 	SavedIdentity caller = begin_validating();
 
-	alter_column(relid, column, column->expression == NULL ? "DROP DEFAULT" :
-				 psprintf("SET DEFAULT %s", column->expression));
-	if (column->expression != NULL)
-		check_routines(AttrDefaultRelationId, GetAttrDefaultOid(relid, find_column(relid, column)),
-					   column->routines);
+	if (column->tree == NULL)
+		alter_column(relid, column, "DROP DEFAULT");
+	else
+		set_default(relid, column, column->tree);
 	if (column->attribute.attnotnull)
 		alter_column(relid, column, "SET NOT NULL");
 	annotate_column(relid, column);

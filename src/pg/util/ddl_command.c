@@ -163,6 +163,12 @@ utility_run(const UtilityCall *call, void *statement, ProcessUtilityContext cont
 void
 ddl_run(const char *sql)
 {
+	ddl_run_parsed(sql, NULL);
+}
+
+void
+ddl_run_parsed(const char *sql, void *statement)
+{
 	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext, "internal command",
 											   ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(work);
@@ -171,7 +177,8 @@ ddl_run(const char *sql)
 	sql_text_push_context(&context, sql);
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
-	utility_run(&(UtilityCall) {.source = sql}, ddl_parse(sql), PROCESS_UTILITY_QUERY);
+	utility_run(&(UtilityCall) {.source = sql}, statement != NULL ? statement : ddl_parse(sql),
+				PROCESS_UTILITY_QUERY);
 	PopActiveSnapshot();
 	CommandCounterIncrement();
 	error_context_stack = context.previous;

@@ -26,6 +26,9 @@ extern Node *ddl_parse(const char *sql);
 /* Runs such a command as the current user, with a new snapshot and with event triggers. */
 extern void ddl_run(const char *sql);
 
+/* Likewise for a result of ddl_parse() that the caller has edited, unless that is NULL. */
+extern void ddl_run_parsed(const char *sql, void *statement);
+
 /*
  * Returns the table that such a command has created.  Raises 55000 if the name now means an older
  * one: no lock keeps the command's own functions from renaming a schema.
