@@ -117,6 +117,13 @@ $original = commands('parts');
 sql("$settings SELECT lake.archive_partition('parts.part', 'lake')");
 is_deeply([ map { s/ SERVER lake .*//r } @{ commands('parts') } ], $original, 'an archived partition');
 
+like(messages(q{
+	CREATE TABLE own (a int) PARTITION BY LIST (a);
+	CREATE TABLE own1 PARTITION OF own DEFAULT;
+	ALTER TABLE own1 ADD CHECK (ROW(a)::own1 <> '(0)'::own1);
+	SELECT lake.archive_partition('own1', 'lake')}),
+	qr/other objects depend on it/, 'no copied constraint outlives a type that it uses');
+
 # The event trigger would prefer the tenant's function if its schema were on the path.
 sql(q{
 	CREATE FUNCTION note() RETURNS event_trigger LANGUAGE plpgsql

@@ -164,9 +164,9 @@ find_column(Oid relid, const DefinedColumn *column)
 	return attnum;
 }
 
-/* Points constants at the new sequences, and at the new table if that has replaced the original. */
+/* Points constants at the new sequences. */
 static bool
-map_relations(Node *node, void *arg)
+map_sequences(Node *node, void *arg)
 {
 	const DefinitionWriter *writer = arg;
 	Const	   *constant = (Const *) node;
@@ -174,10 +174,8 @@ map_relations(Node *node, void *arg)
 
 	if (node == NULL || !IsA(node, Const) || constant->consttype != REGCLASSOID ||
 		constant->constisnull)
-		return expression_tree_walker(node, map_relations, arg);
+		return expression_tree_walker(node, map_sequences, arg);
 	relid = DatumGetObjectId(constant->constvalue);
-	if (relid == writer->definition->relid && get_rel_name(relid) == NULL)
-		constant->constvalue = ObjectIdGetDatum(writer->relid);
 	foreach_ptr(const NewSequence, sequence, writer->sequences)
 	{
 		if (relid == sequence->original->oid)
@@ -207,7 +205,7 @@ map_expression(const DefinitionWriter *writer, Node *tree)
 						   get_attname(writer->definition->relid, var->varattno, false)));
 	}
 	tree = map_variable_attnos(copyObject(tree), 1, 0, map, InvalidOid, &has_whole_row);
-	(void) map_relations(tree, unconstify(DefinitionWriter *, writer));
+	(void) map_sequences(tree, unconstify(DefinitionWriter *, writer));
 	return has_whole_row ? NULL : tree;
 }
 

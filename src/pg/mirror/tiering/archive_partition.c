@@ -482,9 +482,19 @@ attach_unverified(const Definition *definition, Oid relid, const char *attach_co
 
 	setting_override("check_function_bodies", "off");
 	definition_add_constraints(definition, relid);
+
+	/* This fails if a copied expression still refers to the partition. */
+	ddl_run(psprintf("DROP TABLE %s RESTRICT", ddl_quoted_name(definition->relid)));
 	ddl_run(attach_command);
 	definition_add_triggers(definition, relid);
 	identity_restore(&caller);
+}
+
+static void
+rename_table(Oid relid, const char *name)
+{
+	ddl_run(psprintf("ALTER TABLE %s RENAME TO %s", ddl_quoted_name(relid),
+					 quote_identifier(name)));
 }
 
 /* Puts the new table in the place of the locked and checked partition. */
@@ -503,9 +513,8 @@ exchange_tables(const Definition *definition, Oid new_relid)
 				errmsg("publication \"%s\" will no longer include partition \"%s\"",
 					   (char *) lfirst(cell), name));
 	copy_privileges(relid, new_relid);
-	ddl_run(psprintf("DROP TABLE %s RESTRICT", ddl_quoted_name(relid)));
-	ddl_run(psprintf("ALTER TABLE %s RENAME TO %s", ddl_quoted_name(new_relid),
-					 quote_identifier(name)));
+	rename_table(relid, ChooseRelationName(name, NULL, "heap", get_rel_namespace(relid), false));
+	rename_table(new_relid, name);
 	definition_annotate(definition, new_relid);
 	attach_unverified(definition, new_relid, attach_command);
 }
