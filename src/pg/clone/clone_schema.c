@@ -303,7 +303,8 @@ create_view(void *arg)
 	if (!is_faithful_copy(view, cloner->relid))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("a copy of view \"%s\" would use other tables, functions or operators", name));
+				errmsg("a copy of view \"%s\" would use other tables, functions or operators",
+					   name));
 	CreateComments(view, RelationRelationId, 0, GetComment(cloner->relid, RelationRelationId, 0));
 	if (options[0] != '\0')
 		ddl_run(psprintf("ALTER VIEW %s SET (%s)", ddl_quoted_name(view), options));
