@@ -84,6 +84,18 @@ class Probe(unittest.TestCase):
         self.alter_server(f"ADD sts_endpoint '{store.url}'", "DROP sts_endpoint")
         self.assertRefused("0A000 .* at the S3 endpoint", session)
 
+    def test_proxy_that_filters_only_headers(self):
+        proxy = Proxy(CEPH)
+        for_clients(proxy, "POST /", "status", 403, "AccessDenied")
+        self.alter_server(f"SET endpoint '{proxy.url}'", f"SET endpoint '{store.url}'")
+        self.assertRefused("0A000 .* with a presigned URL\n")
+        self.alter_server(f"ADD sts_endpoint '{store.url}'", "DROP sts_endpoint")
+        self.assertRefused("0A000 .* with a presigned URL at the S3 endpoint")
+
+    def test_error_hides_presigned_url(self):
+        store.inject(r"POST /\?", "status", status=500, times=None)
+        self.assertRefused("58030 (?!.*X-Amz).* with a presigned URL")
+
     def test_s3_endpoint_without_sts(self):
         self.alter_server(f"ADD sts_endpoint '{Proxy(CEPH, guards_sts=True).url}'", "DROP sts_endpoint")
         for_clients(store, "POST /$", "status", 405)
@@ -92,7 +104,7 @@ class Probe(unittest.TestCase):
         store.inject("POST /$", "status", status=400, code="Throttling", times=2)
         self.assertRefused("58030 .* at the S3 endpoint")
         store.clear()
-        store.inject("POST /$", "status", status=405, times=None)
+        store.inject("POST /", "status", status=405, times=None)
         self.assertIn("s3.session-token", self.reader().value(LOAD))
 
     def test_escapes(self):

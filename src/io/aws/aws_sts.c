@@ -87,7 +87,10 @@ send_request(LakeArena *arena, const StsClient *sts, const StsRole *role, const 
 	form = url_add_form(arena, form, "Policy", role->policy);
 	request.body = text_as_bytes(url_add_form(arena, form, "WebIdentityToken", token));
 	http_header_set(arena, &request.headers, "Content-Type", "application/x-www-form-urlencoded");
-	sigv4_sign(arena, &request, &source, region, "sts", lake_now_ms());
+	if (sts->presigns && source.access_key_id != NULL)
+		sigv4_presign(arena, &request, &source, region, "sts", lake_now_ms());
+	else
+		sigv4_sign(arena, &request, &source, region, "sts", lake_now_ms());
 	return http_perform(arena, &sts->http, &request);
 }
 

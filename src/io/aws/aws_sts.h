@@ -15,6 +15,7 @@ typedef struct StsClient
 	const char *endpoint;		/* default: that of the region */
 	const char *region;			/* default: us-east-1 */
 	HttpOptions http;
+	bool		presigns;		/* sign in the query string? */
 } StsClient;
 
 typedef struct StsRole

@@ -190,3 +190,31 @@ sigv4_sign(LakeArena *arena, HttpRequest *request, const AwsCredentials *credent
 								ALGORITHM " Credential=%s/%s, SignedHeaders=%s, Signature=%s",
 								credentials->access_key_id, scope, names, signature));
 }
+
+void
+sigv4_presign(LakeArena *arena, HttpRequest *request, const AwsCredentials *credentials,
+			  const char *region, const char *service, int64_t now_ms)
+{
+	const char *date = http_format_basic_date(arena, now_ms);
+	const char *scope = lake_printf(arena, "%.8s/%s/%s/aws4_request", date, region, service);
+	const char *parameters[][2] = {
+		{"X-Amz-Algorithm", ALGORITHM}, {"X-Amz-Date", date}, {"X-Amz-Expires", "900"},
+		{"X-Amz-Credential", lake_printf(arena, "%s/%s", credentials->access_key_id, scope)},
+		{"X-Amz-Security-Token", credentials->session_token}, {"X-Amz-SignedHeaders", "host"}
+	};
+	LakeBuffer	canonical;
+	Url			url;
+
+	for (size_t i = 0; i < sizeof parameters / sizeof *parameters; i++)
+		request->url = url_add_query(arena, request->url, parameters[i][0], parameters[i][1]);
+	url = url_require(arena, request->url, "request address");
+	http_header_set(arena, &request->headers, "Host", url.authority);
+	buffer_init(&canonical, arena);
+	buffer_printf(&canonical, "%s\n%s\n", request->method, canonical_path(arena, url.path, false));
+	append_query(&canonical, url.query);
+	buffer_printf(&canonical, "\nhost:%s\n\nhost\n%s", url.authority,
+				  sha256_hex(arena, request->body));
+	request->url = url_add_query(arena, request->url, "X-Amz-Signature",
+								 compute_signature(arena, credentials->secret_access_key, date,
+												   scope, buffer_cstring(&canonical)));
+}

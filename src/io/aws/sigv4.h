@@ -24,4 +24,12 @@ extern void sigv4_sign(LakeArena *arena, HttpRequest *request,
 					   const AwsCredentials *credentials, const char *region,
 					   const char *service, int64_t now_ms);
 
+/*
+ * Likewise, but signs in the query string of the URL, which is then valid for 15 minutes.  Signs
+ * the body and the host only.  Does not support S3 or anonymous credentials.
+ */
+extern void sigv4_presign(LakeArena *arena, HttpRequest *request,
+						  const AwsCredentials *credentials, const char *region,
+						  const char *service, int64_t now_ms);
+
 #endif							/* LAKE_SIGV4_H */

@@ -90,10 +90,10 @@ expect_refusal(LakeArena *arena, const HttpResponse *response, const char *actio
 /* ---- STS ---- */
 
 static const HttpResponse *
-assume_role_at(const VendProbe *probe, const char *endpoint, const Properties *keys)
+assume_role_at(const VendProbe *probe, const char *endpoint, const Properties *keys, bool presigns)
 {
 	LakeArena  *arena = probe->arena;
-	StsClient	sts = {endpoint, s3_configured_region(probe->properties), probe->http};
+	StsClient	sts = {endpoint, s3_configured_region(probe->properties), probe->http, presigns};
 	StsRole		role = {
 		.arn = properties_get(probe->properties, S3_VEND_ROLE), .session_name = "lakefdw-probe"
 	};
@@ -103,25 +103,41 @@ assume_role_at(const VendProbe *probe, const char *endpoint, const Properties *k
 }
 
 /*
- * Compatible stores serve STS at their S3 endpoint, even if we use another.  An endpoint that does
- * not serve it rejects our own credentials in the same way as the client's.
+ * Tries another endpoint or form of signature than we use ourselves.  A store that does not support
+ * it rejects our own credentials in the same way as the client's.
+ */
+static void
+probe_role_variant(const VendProbe *probe, const char *endpoint, const Properties *vended,
+				   bool presigns, const char *action)
+{
+	const HttpResponse *response = assume_role_at(probe, endpoint, vended, presigns);
+
+	if ((response->status == 400 || response->status == 405) && !response->had_transient_error &&
+		assume_role_at(probe, endpoint, probe->properties, presigns)->status == response->status)
+		return;
+	expect_refusal(probe->arena, response, action);
+}
+
+/*
+ * Compatible stores serve STS at their S3 endpoint, even if we use another.  A proxy that filters
+ * requests can overlook a session token in the query string.
  */
 static void
 probe_role(const VendProbe *probe, const Properties *vended)
 {
-	LakeArena  *arena = probe->arena;
 	const char *s3 = properties_get(probe->properties, "s3.endpoint");
 	const char *sts = properties_get(probe->properties, "sts.endpoint");
-	const HttpResponse *response = assume_role_at(probe, sts != NULL ? sts : s3, vended);
 
-	expect_refusal(arena, response, "assume the role again");
-	if (sts == NULL || s3 == NULL || strcmp(sts, s3) == 0)
+	if (sts == NULL)
+		sts = s3;
+	expect_refusal(probe->arena, assume_role_at(probe, sts, vended, false),
+				   "assume the role again");
+	probe_role_variant(probe, sts, vended, true, "assume the role with a presigned URL");
+	if (s3 == NULL || strcmp(sts, s3) == 0)
 		return;
-	response = assume_role_at(probe, s3, vended);
-	if ((response->status == 400 || response->status == 405) && !response->had_transient_error &&
-		assume_role_at(probe, s3, probe->properties)->status == response->status)
-		return;
-	expect_refusal(arena, response, "assume the role again at the S3 endpoint");
+	probe_role_variant(probe, s3, vended, false, "assume the role again at the S3 endpoint");
+	probe_role_variant(probe, s3, vended, true,
+					   "assume the role with a presigned URL at the S3 endpoint");
 }
 
 /* ---- objects ---- */
