@@ -74,6 +74,14 @@ foreach ([ iceberg => '_delta_log' ], [ iceberg => 'data/_delta_log' ], [ delta 
 		'', "$mark does not keep the files of a dropped table");
 }
 
+sql("SELECT lake.clone_table('moved', 'old');
+	UPDATE lake.snapshot_holds SET directory = NULL WHERE holder_name = 'public.old'");
+forge('d', uuid('old'));
+like(messages("ALTER TABLE old OPTIONS (DROP managed);
+	SELECT lake.drop_table('lake', 'public.d', purge => true); SELECT lake.process_deletions()"),
+	qr/keeping the files of public.moved/, 'a hold of 0.8.0 has no directory to check');
+is(sql('SELECT count(*) FROM lake.snapshot_holds WHERE directory IS NULL'), 1, '... so it is kept');
+
 # ---- internal objects ----
 
 sql("CREATE ROLE landlord; ALTER DATABASE postgres OWNER TO landlord;

@@ -313,7 +313,13 @@ is_holder(const Hold *hold, const CleanupTable *purged)
 	if (strcmp(hold->catalog, catalog_key(purged->server)) != 0 ||
 		managed_uuid_is_taken(purged->server, purged->options, purged->uuid))
 		return false;
-	return hold->directory == NULL ||
+	if (hold->directory == NULL)
+		ereport(WARNING,
+				errmsg("keeping the files of %s that clone %s shares", hold->source_name,
+					   hold->holder_name),
+				errdetail("A table with the clone's UUID was purged, but version 0.8.0 did not record the clone's directory."),
+				errhint("If the clone no longer exists, a superuser can delete its row from lake.snapshot_holds."));
+	return hold->directory != NULL &&
 		path_is_below(cleanup_table_path(purged, purged->metadata_directory),
 					  cleanup_table_path(purged, hold->directory));
 }
