@@ -127,8 +127,11 @@ nothing_is_left('concurrent refusal');
 
 sql("INSERT INTO t VALUES (0, '1999-01-01'); CALL lake.refresh_mirrors('t');
 	SELECT lake.set_tiering('t', 'at')");
-like(messages("$SUBSCRIBE t WITH (enabled = false); DROP SUBSCRIPTION s"),
-	qr/WARNING.*cannot change the cold rows/, 'cold rows without keep_local cause a warning');
+like(messages("$SUBSCRIBE t"), qr/55000: .* has cold rows.*HINT.*set_tiering/s, 'cold rows prevent a copy');
+nothing_is_left('refused copy');
+like(messages("$SUBSCRIBE t WITH (enabled = false, copy_data = false); DROP SUBSCRIPTION s"),
+	qr/WARNING.*cannot change the cold rows/, 'and otherwise cause a warning');
+sql(untier('t') . "DELETE FROM t; SELECT lake.set_tiering('t', 'at')");
 
 publisher("SELECT pg_create_logical_replication_slot('s', 'pgoutput')");
 $blocker = start_blocker("$SUBSCRIBE t WITH (create_slot = false, enabled = false)");
@@ -197,6 +200,18 @@ is(sql($dates), "2000-01-01\n2000-06-01", 'the mirror shows a late row');
 publisher("UPDATE log SET at = '2020-06-01'; INSERT INTO log VALUES ('2021-01-01')");
 await("SELECT max(at) = '2021-01-01' FROM log");
 is(sql($dates), "2000-01-01\n2020-06-01\n2021-01-01", 'which the publisher can still correct');
+
+# ---- copying it again ----
+
+my $resubscribe = $SUBSCRIBE =~ s/SUBSCRIPTION s/SUBSCRIPTION log/r;
+my $partition = "CREATE TABLE log_new PARTITION OF log FOR VALUES FROM ('2030-01-01') TO (MAXVALUE);";
+publisher("$partition CREATE PUBLICATION log_new FOR TABLE log_new; INSERT INTO log VALUES ('2000-01-01')");
+is(messages("SET client_min_messages = warning; DROP SUBSCRIPTION log; $partition $resubscribe log_new"), '',
+	'a partition above the boundary can be copied');
+like(messages('ALTER SUBSCRIPTION log SET PUBLICATION log'), qr/has cold rows/, 'but not the others');
+sql(untier('log') . 'TRUNCATE log; ALTER SUBSCRIPTION log SET PUBLICATION log');
+await_copy();
+is(sql($dates), publisher('TABLE log ORDER BY 1'), 'until the hint is followed');
 
 $origin->stop;
 shows($FAILING, 'an unreachable publisher');

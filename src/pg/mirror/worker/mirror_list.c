@@ -15,7 +15,7 @@
 #include "pg/config/guc.h"
 #include "pg/maintenance/launcher.h"
 #include "pg/mirror/mirror_status.h"
-#include "pg/mirror/subscription.h"
+#include "pg/mirror/tiering/subscription.h"
 #include "pg/relation/privilege.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/try.h"

@@ -20,7 +20,8 @@
 #include "utils/syscache.h"
 
 #include "pg/mirror/boundary.h"
-#include "pg/mirror/subscription.h"
+#include "pg/mirror/tiering/cold_partition.h"
+#include "pg/mirror/tiering/subscription.h"
 #include "pg/util/compat.h"
 #include "pg/util/compat_replication.h"
 #include "pg/util/lake_objects.h"
@@ -166,7 +167,30 @@ subscription_check_policy(const Mirror *mirror)
 		reject_combination(mirror, feed.subscription);
 }
 
-/* Checks a subscribed table, and returns the sources that it overlaps and that have cold rows. */
+/* Not if the table is in a range partition above the boundary, as a newly added one usually is. */
+static bool
+overlaps_cold_rows(const Mirror *mirror, Oid relid)
+{
+	List	   *ancestors = ancestors_of(relid);
+	Boundary	boundary;
+
+	if (!mirror_has_cold_rows(mirror))
+		return false;
+	boundary = mirror_latest_boundary(mirror);
+	foreach_oid(parent, ancestors)
+	{
+		LockRelationOid(parent, AccessShareLock);
+		foreach_ptr(const RangePartition, partition, cold_partition_list(parent, &boundary))
+		{
+			if (partition->span.from >= boundary.value &&
+				(partition->relid == relid || list_member_oid(ancestors, partition->relid)))
+				return false;
+		}
+	}
+	return true;
+}
+
+/* Checks a subscribed table, and returns the sources whose cold rows it overlaps. */
 static List *
 check_subscribed(Oid relid, const char *subscription)
 {
@@ -179,7 +203,7 @@ check_subscribed(Oid relid, const char *subscription)
 
 		if (mirror != NULL && mirror->keep_local != NULL)
 			reject_combination(mirror, subscription);
-		if (mirror != NULL && mirror_has_cold_rows(mirror))
+		if (mirror != NULL && overlaps_cold_rows(mirror, relid))
 			sources = lappend_oid(sources, table);
 	}
 	return sources;
@@ -216,10 +240,20 @@ check_new_tables(void *arg)
 	while ((row = system_next(scan)) != NULL)
 	{
 		Form_pg_subscription_rel member = (Form_pg_subscription_rel) GETSTRUCT(row);
+		List	   *cold;
 
-		if (member->srsubid == subscription &&
-			TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)))
-			sources = list_concat_unique_oid(sources, check_subscribed(member->srrelid, name));
+		if (member->srsubid != subscription ||
+			!TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)))
+			continue;
+		cold = check_subscribed(member->srrelid, name);
+		if (cold != NIL && member->srsubstate == SUBREL_STATE_INIT)
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("subscription \"%s\" cannot copy into table \"%s\" because it has cold rows",
+						   name, get_rel_name(linitial_oid(cold))),
+					errdetail("Rows that the publisher still has would be duplicated."),
+					errhint("End tiering by calling lake.set_tiering() with a null column, delete the rows that the publisher has, and subscribe again.  If the table is up to date, use copy_data = false."));
+		sources = list_concat_unique_oid(sources, cold);
 	}
 
 	/* This is safe if the publisher no longer has them, which we cannot tell. */
