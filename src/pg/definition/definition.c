@@ -47,6 +47,20 @@ definition_part_uses(Oid class_id, Oid object_id)
 	return uses;
 }
 
+Node *
+definition_part_tree(Oid class_id, Oid object_id)
+{
+	Relation	catalog = table_open(class_id, AccessShareLock);
+	HeapTuple	row = system_row(class_id, get_object_oid_index(class_id), object_id, NULL);
+	AttrNumber	attnum = class_id == TriggerRelationId ?
+		Anum_pg_trigger_tgqual : Anum_pg_constraint_conbin;
+	bool		is_null = true;
+	Datum		tree = row == NULL ? 0 : heap_getattr(row, attnum, catalog->rd_att, &is_null);
+
+	table_close(catalog, AccessShareLock);
+	return is_null ? NULL : stringToNode(TextDatumGetCString(tree));
+}
+
 /* ---- columns ---- */
 
 static List *
@@ -211,9 +225,6 @@ read_constraints(Definition *definition)
 		Form_pg_constraint form = (Form_pg_constraint) GETSTRUCT(row);
 		DefinedConstraint constraint = {form->oid, pstrdup(NameStr(form->conname))};
 		AttrNumber	not_null = compat_not_null_column(row);
-		bool		is_null;
-		Datum		tree = heap_getattr(row, Anum_pg_constraint_conbin,
-										RelationGetDescr(scan->heap_rel), &is_null);
 
 		constraint.comment = GetComment(form->oid, ConstraintRelationId, 0);
 		if (not_null != InvalidAttrNumber && form->convalidated)
@@ -228,7 +239,9 @@ read_constraints(Definition *definition)
 			continue;
 		constraint.text = deparse_constraint(&constraint);
 		constraint.uses = definition_part_uses(ConstraintRelationId, form->oid);
-		constraint.tree = is_null ? NULL : stringToNode(TextDatumGetCString(tree));
+		constraint.tree = definition_part_tree(ConstraintRelationId, form->oid);
+		if (deparsed_find(constraint.text, ".*") != NULL)
+			constraint.text = deparsed_check(constraint.text, constraint.tree, definition->relid);
 		definition->constraints = lappend_copy(definition->constraints, constraint);
 	}
 }
@@ -258,6 +271,7 @@ read_triggers(Definition *definition)
 			form->tgenabled == TRIGGER_FIRES_ALWAYS ? "ENABLE ALWAYS" :
 			form->tgenabled == TRIGGER_FIRES_ON_REPLICA ? "ENABLE REPLICA" : "ENABLE";
 		trigger.uses = definition_part_uses(TriggerRelationId, form->oid);
+		trigger.tree = definition_part_tree(TriggerRelationId, form->oid);
 		trigger.comment = GetComment(form->oid, TriggerRelationId, 0);
 		trigger.is_inherited = OidIsValid(form->tgparentid);
 		definition->triggers = lappend_copy(definition->triggers, trigger);

@@ -58,6 +58,7 @@ typedef struct DefinedTrigger
 	const char *name;
 	const char *head;			/* CREATE TRIGGER, before the table's name */
 	const char *tail;			/* after it */
+	Node	   *tree;			/* its WHEN condition, or NULL */
 	const char *state;			/* such as ENABLE ALWAYS */
 	List	   *uses;			/* see definition_part_uses() */
 	const char *comment;
@@ -91,6 +92,9 @@ extern DefinedSequence *definition_read_sequence(Oid oid);
 
 /* Returns the sorted OIDs of the user-defined objects, except relations, that a part uses. */
 extern List *definition_part_uses(Oid class_id, Oid object_id);
+
+/* Returns the analyzed expression of a constraint or a trigger, or NULL if it has none. */
+extern Node *definition_part_tree(Oid class_id, Oid object_id);
 
 /* Return the column of this name or with this field, or NULL. */
 extern DefinedColumn *definition_column(const Definition *definition, const char *name);

@@ -5,11 +5,17 @@
  */
 #include "postgres.h"
 
+#include "access/transam.h"
 #include "lib/stringinfo.h"
+#include "nodes/nodeFuncs.h"
 #include "utils/builtins.h"
+#include "utils/regproc.h"
+#include "utils/ruleutils.h"
 
 #include "pg/definition/deparsed.h"
 #include "pg/util/compat.h"
+
+#define ROW_ALIAS "whole row"
 
 void
 deparsed_fix_settings(void)
@@ -104,4 +110,57 @@ deparsed_replace(const char *sql, const List *replacements)
 			appendBinaryStringInfo(result, sql, next - sql);
 	}
 	return result->data;
+}
+
+char *
+deparsed_check(const char *sql, Node *tree, Oid relid)
+{
+	return psprintf("CHECK (%s%s",
+					deparse_expression(tree, deparse_context_for(ROW_ALIAS, relid), false, false),
+					strrchr(sql, ')'));
+}
+
+char *
+deparsed_name_row(const char *sql, const char *table)
+{
+	NameReplacement row = {"\"" ROW_ALIAS "\".*", psprintf("%s.*", quote_identifier(table))};
+
+	return deparsed_replace(sql, list_make1(&row));
+}
+
+/* Built-in signatures can change in a major upgrade. */
+static void
+append_call(StringInfo calls, Oid oid, char *(*format) (Oid))
+{
+	if (oid >= FirstNormalObjectId)
+		appendStringInfo(calls, "%s%s", calls->len > 0 ? ", " : "", format(oid));
+}
+
+/* Casts are omitted, because parsing moves that of an array to its elements. */
+static bool
+append_calls(Node *node, void *calls)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, OpExpr) || IsA(node, DistinctExpr) || IsA(node, NullIfExpr))
+		append_call(calls, ((OpExpr *) node)->opno, format_operator_qualified);
+	else if (IsA(node, ScalarArrayOpExpr))
+		append_call(calls, ((ScalarArrayOpExpr *) node)->opno, format_operator_qualified);
+	else if (IsA(node, FuncExpr) && ((FuncExpr *) node)->funcformat == COERCE_EXPLICIT_CALL)
+		append_call(calls, ((FuncExpr *) node)->funcid, format_procedure_qualified);
+	else if (IsA(node, RowCompareExpr))
+	{
+		foreach_oid(opno, ((RowCompareExpr *) node)->opnos)
+			append_call(calls, opno, format_operator_qualified);
+	}
+	return expression_tree_walker(node, append_calls, calls);
+}
+
+char *
+deparsed_calls(Node *tree)
+{
+	StringInfo	calls = makeStringInfo();
+
+	(void) append_calls(tree, calls);
+	return calls->data;
 }

@@ -34,4 +34,20 @@ extern char *deparsed_regclass(const char *schema, const char *name);
 /* Applies a list of NameReplacements, and returns a palloc'd copy. */
 extern char *deparsed_replace(const char *sql, const List *replacements);
 
+/*
+ * Replaces the expression in the text of a CHECK constraint with a tree over a table's columns.
+ * The palloc'd result has an alias for the table, so that it is the same in copies of any name.
+ */
+extern char *deparsed_check(const char *sql, Node *tree, Oid relid);
+
+/* Returns a palloc'd copy of such text, with a table's name instead of that alias. */
+extern char *deparsed_name_row(const char *sql, const char *table);
+
+/*
+ * Returns the palloc'd signatures of the user-defined operators and functions in a tree or a list
+ * of trees, in order and with repetitions.  Text has kept its meaning only if these are unchanged:
+ * IS DISTINCT FROM, NULLIF and CASE cannot name the schema of their operator.
+ */
+extern char *deparsed_calls(Node *tree);
+
 #endif							/* LAKE_DEFINITION_DEPARSED_H */

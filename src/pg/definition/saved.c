@@ -22,6 +22,7 @@
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/regproc.h"
 #include "utils/rel.h"
 #include "utils/ruleutils.h"
 
@@ -37,10 +38,15 @@
 
 #define FORMAT_VERSION	"1"
 
+#define RECOVERY_HINT \
+	"To get the rows back, call lake.clone_schema() with as_of, or register and map the " \
+	"metadata_location that lake.dropped_tables shows."
+
 typedef struct SavedDefinition
 {
 	Definition	table;
 	List	   *objects;		/* see used_objects() */
+	const char *calls;			/* see list_calls(); NULL from 0.8.0 */
 	const char *grants;			/* for a notice, or NULL */
 } SavedDefinition;
 
@@ -211,6 +217,7 @@ transfer_definition(Transfer *transfer, SavedDefinition *saved)
 									transfer_trigger);
 	saved->objects = transfer_list(transfer, saved->objects, sizeof(ObjectAddress),
 								   transfer_object);
+	saved->calls = transfer_text(transfer, saved->calls);
 	saved->grants = transfer_text(transfer, saved->grants);
 }
 
@@ -291,6 +298,21 @@ used_objects(const Definition *definition)
 	return objects;
 }
 
+/* Applies deparsed_calls() to the expressions that a restored table has. */
+static char *
+list_calls(const Definition *definition)
+{
+	List	   *trees = NIL;
+
+	foreach_ptr(const DefinedColumn, column, definition->columns)
+		trees = lappend(trees, column->tree);
+	foreach_ptr(const DefinedConstraint, constraint, definition->constraints)
+		trees = lappend(trees, constraint->tree);
+	foreach_ptr(const DefinedTrigger, trigger, definition->triggers)
+		trees = lappend(trees, trigger->is_inherited ? NULL : trigger->tree);
+	return deparsed_calls((Node *) trees);
+}
+
 Datum
 definition_save(Oid relid)
 {
@@ -299,6 +321,7 @@ definition_save(Oid relid)
 	SavedDefinition saved = {*definition_read(relid)};
 
 	saved.objects = used_objects(&saved.table);
+	saved.calls = list_calls(&saved.table);
 	saved.grants = relation_describe_grants(relid);
 	(void) transfer_text(&transfer, FORMAT_VERSION);
 	transfer_definition(&transfer, &saved);
@@ -352,23 +375,40 @@ check_objects(Oid relid, const SavedDefinition *saved)
 	}
 }
 
-/* As in a dump, NULLIF and the like cannot name the schema of their operator. */
-static void
-warn_of_lost_operators(Oid relid, const SavedDefinition *saved)
+/* Version 0.8.0 saved only the set of operators.  Returns one that is not in calls, or NULL. */
+static const char *
+find_lost_operator(const SavedDefinition *saved, const char *calls)
 {
-	ObjectAddresses *used = new_object_addresses();
-
-	foreach_ptr(const ObjectAddress, object, definition_dependencies(definition_read(relid)))
-		add_exact_object_address(object, used);
 	foreach_ptr(const ObjectAddress, object, saved->objects)
 	{
 		if (object->classId == OperatorRelationId && get_opname(object->objectId) != NULL &&
-			!object_address_present(object, used))
-			ereport(WARNING,
-					errmsg("table \"%s\" no longer uses %s", get_rel_name(relid),
-						   getObjectDescription(object, false)),
-					errhint("Define its expressions with IS DISTINCT FROM, NULLIF or CASE again."));
+			strstr(calls, format_operator_qualified(object->objectId)) == NULL)
+			return format_operator_qualified(object->objectId);
 	}
+	return NULL;
+}
+
+static void
+check_calls(Oid relid, const SavedDefinition *saved)
+{
+	const char *calls = list_calls(definition_read(relid));
+	const char *former = saved->calls != NULL ? saved->calls : find_lost_operator(saved, calls);
+
+	if (former != NULL && strcmp(former, calls) != 0)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("table \"%s\" would use other functions or operators than before",
+					   get_rel_name(relid)),
+				errdetail("Its expressions called [%s], and would call [%s].", former, calls),
+				errhint(RECOVERY_HINT));
+}
+
+/* Error context callback.  The parser's hint is to add casts, but nobody can edit saved text. */
+static void
+replace_parser_hint(void *arg)
+{
+	if (geterrcode() == ERRCODE_UNDEFINED_FUNCTION || geterrcode() == ERRCODE_AMBIGUOUS_FUNCTION)
+		errhint("If it was dropped, create it again.  " RECOVERY_HINT);
 }
 
 /* A former grant may have been revoked since, as by DROP OWNED, which could not see it. */
@@ -379,8 +419,10 @@ definition_restore(Datum array, Oid schema, const char *name, Oid server, Oid ow
 	Transfer	transfer = {.input = array_create_iterator(DatumGetArrayTypeP(array), 0, NULL)};
 	SavedDefinition saved = {.table.owner = owner};
 	const char *version = transfer_text(&transfer, NULL);
+	ErrorContextCallback context = {error_context_stack, replace_parser_hint};
 	Oid			relid;
 
+	error_context_stack = &context;
 	if (strcmp(version, FORMAT_VERSION) == 0)
 	{
 		transfer_definition(&transfer, &saved);
@@ -390,8 +432,9 @@ definition_restore(Datum array, Oid schema, const char *name, Oid server, Oid ow
 		relid = run_steps(array, schema, name, server, &saved);
 	else
 		elog(ERROR, "saved table definition has unknown version \"%s\"", version);
+	error_context_stack = context.previous;
 	check_objects(relid, &saved);
-	warn_of_lost_operators(relid, &saved);
+	check_calls(relid, &saved);
 	relation_revoke_all(relid);
 	identity_restore(&caller);
 	if (saved.grants != NULL)

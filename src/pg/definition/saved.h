@@ -14,7 +14,8 @@ extern Datum definition_save(Oid relid);
 /*
  * Calls definition_create() for such an array, with the privileges of owner, for whom the caller
  * must be entitled to act.  Only the owner has access to the result, and a notice lists the former
- * grants.  Raises 42501 if a name in the definition now means an object of an unrelated role.
+ * grants.  Raises 42501 if a name in the definition now means an object of an unrelated role,
+ * and 0A000 if an expression would change its meaning.
  */
 extern Oid	definition_restore(Datum array, Oid schema, const char *name, Oid server, Oid owner);
 

@@ -10,6 +10,7 @@
 #include "postgres.h"
 
 #include "access/attmap.h"
+#include "access/sysattr.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
@@ -141,9 +142,10 @@ complete_sequence(NewSequence *sequence, Oid relid)
  * or domain.  saved.c has the check for a table that no longer exists.
  */
 static void
-check_uses(Oid class_id, Oid copy, const List *original)
+check_uses(Oid class_id, Oid copy, const List *uses, Node *tree)
 {
-	if (!equal(definition_part_uses(class_id, copy), original))
+	if (!equal(definition_part_uses(class_id, copy), uses) ||
+		strcmp(deparsed_calls(definition_part_tree(class_id, copy)), deparsed_calls(tree)) != 0)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("%s would use other functions, operators or types than its original",
@@ -184,7 +186,7 @@ map_sequences(Node *node, void *arg)
 	return false;
 }
 
-/* Returns an expression for the copy of its table, or NULL if it refers to the whole row. */
+/* Returns an expression for the copy of its table.  A whole row keeps its original type. */
 static Node *
 map_expression(const DefinitionWriter *writer, Node *tree)
 {
@@ -206,7 +208,7 @@ map_expression(const DefinitionWriter *writer, Node *tree)
 	}
 	tree = map_variable_attnos(copyObject(tree), 1, 0, map, InvalidOid, &has_whole_row);
 	(void) map_sequences(tree, unconstify(DefinitionWriter *, writer));
-	return has_whole_row ? NULL : tree;
+	return tree;
 }
 
 static void
@@ -356,26 +358,40 @@ definition_bind(const Definition *definition, Oid relid)
 
 /* ---- constraints and triggers ---- */
 
+static bool
+refers_to_row(Node *tree)
+{
+	Bitmapset  *columns = NULL;
+
+	pull_varattnos(tree, 1, &columns);
+	return bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, columns);
+}
+
 static void
 add_constraint(const DefinitionWriter *writer, const DefinedConstraint *constraint)
 {
-	const char *action = psprintf("ADD CONSTRAINT %s %s", quote_identifier(constraint->name),
-								  deparsed_replace(constraint->text, writer->replacements));
-	const char *sql = alter_command(writer->relid, action);
 	Node	   *tree = constraint->tree == NULL ? NULL : map_expression(writer, constraint->tree);
+	bool		has_whole_row = tree != NULL && refers_to_row(tree);
+
+	/* In an earlier version, the columns can have each other's names. */
+	const char *text = has_whole_row ? deparsed_check(constraint->text, tree, writer->relid) :
+		deparsed_replace(constraint->text, writer->replacements);
+	const char *action = psprintf("ADD CONSTRAINT %s %s", quote_identifier(constraint->name),
+								  deparsed_name_row(text, get_rel_name(writer->relid)));
+	const char *sql = alter_command(writer->relid, action);
 	AlterTableStmt *statement = castNode(AlterTableStmt, ddl_parse(sql));
 	Constraint *check = castNode(Constraint, linitial_node(AlterTableCmd, statement->cmds)->def);
 
-	if (tree != NULL)
+	if (tree != NULL && !has_whole_row)
 	{
 		check->raw_expr = NULL;
 		check->cooked_expr = nodeToString(tree);
 	}
 	ddl_run_parsed(sql, statement);
-	if (tree == NULL && OidIsValid(constraint->oid))
+	if (has_whole_row)
 		check_uses(ConstraintRelationId,
 				   get_relation_constraint_oid(writer->relid, constraint->name, false),
-				   constraint->uses);
+				   constraint->uses, tree);
 	add_comment("CONSTRAINT", part_name(writer->relid, constraint->name), constraint->comment);
 }
 
@@ -401,7 +417,7 @@ add_triggers(const DefinitionWriter *writer)
 			continue;
 		if (OidIsValid(trigger->oid) && !trigger->is_inherited)
 			check_uses(TriggerRelationId, get_trigger_oid(relid, trigger->name, false),
-					   trigger->uses);
+					   trigger->uses, trigger->tree);
 		ddl_run(alter_command(relid, psprintf("%s TRIGGER %s", trigger->state,
 											  quote_identifier(trigger->name))));
 		add_comment("TRIGGER", part_name(relid, trigger->name), trigger->comment);
