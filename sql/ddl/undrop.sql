@@ -170,7 +170,7 @@ RESET lakefdw.deletion_delay;
 SELECT lake.drop_table('undrop', 'undrop.taken', purge => true);
 SELECT lake.undrop_table('undrop_app.v');
 
--- Neither a mirror nor a table with uncommitted changes can come back as it was.
+-- A mirror cannot come back, but a table with uncommitted changes can.
 CREATE TABLE source (id int PRIMARY KEY);
 SELECT lake.mirror('source');
 BEGIN;

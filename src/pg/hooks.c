@@ -428,6 +428,8 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 		lock_order_prepare(statement->utilityStmt);
 	if (IsA(statement->utilityStmt, CopyStmt))
 		cold_columns_start_copy((CopyStmt *) statement->utilityStmt);
+	if (IsA(statement->utilityStmt, TruncateStmt))
+		before_drop_note_change(statement->utilityStmt);
 	/* EXPLAIN copies its snapshot for each query that rules produce. */
 	if (IsA(statement->utilityStmt, ExplainStmt))
 		pin_share_with_copies();

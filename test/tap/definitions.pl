@@ -211,12 +211,83 @@ is(sql(q{
 like(messages("DROP TABLE open.log CASCADE; CREATE TABLE open.log (n int) USING iceberg; DROP TABLE open.log;
 	SELECT lake.undrop_table('open.log')"), qr/several roles/, 'an undrop does not choose between owners');
 
-like(messages(q{
+# ---- text that changes its meaning ----
+
+# Like citext, varchar falls back on the operator of text.  Like hstore, json has no other.
+sql(q{
 	CREATE FUNCTION same(varchar, varchar) RETURNS bool IMMUTABLE RETURN lower($1) = lower($2);
 	CREATE OPERATOR = (LEFTARG = varchar, RIGHTARG = varchar, FUNCTION = same);
-	CREATE TABLE names (v varchar CHECK (v IS DISTINCT FROM 'root')) USING iceberg;
-	DROP TABLE names;
-	SELECT lake.undrop_table('names')}), qr/WARNING.*no longer uses operator/, 'an operator that text cannot name');
+	CREATE FUNCTION same(json, json) RETURNS bool IMMUTABLE RETURN false;
+	CREATE OPERATOR = (LEFTARG = json, RIGHTARG = json, FUNCTION = same);
+	CREATE SCHEMA lost AUTHORIZATION tenant});
+my $number = 0;
+foreach my $test ("v IS DISTINCT FROM 'b'", "NULLIF(v, 'b') IS NULL", "CASE v WHEN 'b' THEN true END",
+	"to_json(v) IS DISTINCT FROM '1'")
+{
+	my $name = 't' . ++$number;
+	my $time = sql("SET ROLE tenant; CREATE TABLE lost.$name (v varchar CHECK (v = 'a' OR $test)) USING iceberg;
+		INSERT INTO lost.$name VALUES ('A'); SELECT max(committed_at) FROM lake.snapshots('lost.$name');
+		DROP TABLE lost.$name");
+
+	like(messages("SELECT lake.undrop_table('lost.$name')"), qr/ERROR.*operator.*HINT.*clone_schema/s,
+		"an undrop refuses $test");
+	is(sql("SET ROLE tenant; SELECT FROM lake.clone_schema('lost', '$name', '$time'); TABLE $name.$name"),
+		'A', '... and the owner can follow the hint');
+}
+like(messages(q{
+	CREATE TABLE names (k int, v varchar) PARTITION BY LIST (k);
+	CREATE TABLE names1 PARTITION OF names DEFAULT;
+	CREATE TRIGGER t AFTER INSERT ON names1 FOR EACH ROW
+		WHEN (NEW.v = 'a' OR NEW.v IS DISTINCT FROM 'b') EXECUTE FUNCTION pass();
+	SELECT lake.archive_partition('names1', 'lake')}), qr/would use other/, 'so does archiving');
+
+is(sql(q{
+	CREATE TABLE whole (a int, b int, CHECK (a > 0 AND num_nulls(whole) = 0)) USING iceberg;
+	SELECT FROM lake.clone_table('whole', 'whole2');
+	INSERT INTO whole2 VALUES (1, 2);
+	DROP TABLE whole2;
+	SELECT FROM lake.undrop_table('whole2');
+	SELECT FROM lake.merge_table('whole2');
+	SELECT FROM lake.create_tag('whole', 'old');
+	ALTER TABLE whole RENAME a TO c; ALTER TABLE whole RENAME b TO a; ALTER TABLE whole RENAME c TO b;
+	SELECT FROM lake.clone_table('whole', 'whole3', ref => 'old');
+	SELECT pg_get_constraintdef(oid, true) FROM pg_constraint WHERE conrelid = 'whole3'::regclass}),
+	'CHECK (a > 0 AND num_nulls(whole3.*) = 0)', 'a whole-row constraint follows the names of its copy');
+
+# ---- a table that was changed and dropped in one transaction ----
+
+foreach my $format (qw(iceberg delta))
+{
+	sql("CREATE SCHEMA $format; SET search_path = $format;
+		CREATE DOMAIN d AS int;
+		CREATE TABLE t (id serial PRIMARY KEY, v varchar(3) DEFAULT 'a', n d) USING $format;
+		REVOKE ALL ON t FROM PUBLIC;
+		INSERT INTO t (n) VALUES (1), (NULL)");
+	$original = commands($format);
+	foreach my $change ('DELETE FROM t', 'TRUNCATE t RESTART IDENTITY', 'ALTER TABLE t ADD x int',
+		'ALTER TABLE t DROP CONSTRAINT t_pkey', 'DELETE FROM t; ALTER TABLE t ADD CHECK (id > 5)',
+		$format eq 'delta' ? () : (
+			'ALTER TABLE t RENAME id TO k; ALTER TABLE t DROP v',
+			'SAVEPOINT s; ALTER TABLE t DROP v; ROLLBACK TO s; ALTER TABLE t DROP n; RELEASE s',
+			'ALTER TABLE t ALTER n TYPE text', 'DROP DOMAIN d CASCADE; CREATE DOMAIN d AS int'))
+	{
+		is(sql("SET search_path = $format; BEGIN; $change; DROP TABLE t; COMMIT;
+			SELECT FROM lake.undrop_table('t'); TABLE t ORDER BY 1"), "1|a|1\n2|a|", "$format: $change");
+	}
+	is_deeply(commands($format), $original, '... and the definition is the committed one');
+}
+is(sql(q{SET search_path = iceberg;
+	BEGIN; ALTER TABLE t DROP v; ALTER TABLE t RENAME TO old; CREATE TABLE t (x int) USING iceberg;
+	DROP TABLE old; COMMIT;
+	SELECT FROM lake.undrop_table('old'); SELECT max(v) FROM old}), 'a', 'it keeps its last name');
+is(sql(q{
+	CREATE TABLE top (a int, b int) PARTITION BY LIST (a);
+	CREATE TABLE leaf PARTITION OF top DEFAULT USING iceberg;
+	INSERT INTO top VALUES (1, 2);
+	BEGIN; ALTER TABLE top DROP b; DROP TABLE top; COMMIT;
+	SELECT FROM lake.undrop_table('leaf'); TABLE leaf}), '1|2', 'a partition that its parent has altered');
+like(messages('BEGIN; ALTER TABLE leaf DROP b, OWNER TO tenant; DROP TABLE leaf'), qr/register_table/,
+	'a new owner does not get the former definition');
 
 $node->stop;
 done_testing();

@@ -4,30 +4,46 @@
  * An event trigger runs too late to deparse a definition.  So does the hook for the table itself,
  * because its defaults, constraints, triggers and sequences are deleted first.  We therefore save
  * the definition when the first of its parts is about to go, in case the table follows.
+ *
+ * Dropping a table discards its uncommitted changes, and the committed rows need not fit a
+ * definition that has changed since.  So we also save that before a transaction first alters it.
  */
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "access/relation.h"
+#include "access/reloptions.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_foreign_table.h"
 #include "catalog/pg_trigger.h"
+#include "commands/tablecmds.h"
+#include "foreign/fdwapi.h"
 #include "foreign/foreign.h"
+#include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "pg/catalog/registry.h"
+#include "pg/ddl/ddl_definition.h"
 #include "pg/ddl/ddl_event.h"
 #include "pg/definition/saved.h"
+#include "pg/pending/pending_table.h"
 #include "pg/relation/managed_record.h"
 #include "pg/relation/replica.h"
 #include "pg/table_syntax/before_drop.h"
 #include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 
@@ -42,18 +58,19 @@ typedef struct SavedTable
 	CommandId	command;
 	SubTransactionId subtransaction;
 	DroppedTable table;			/* name is NULL if it cannot be undropped */
+	bool		is_committed;	/* did it have its committed columns? */
 	MemoryContextCallback callback;
 } SavedTable;
 
 bool		before_drop_is_active = false;
 
-/* SavedTables, newest first, in TopTransactionContext */
+/* SavedTables, newest first.  Each is in the CurTransactionContext of its command. */
 static List *saved_tables = NIL;
 
 static void
-forget_tables(void *arg)
+forget_table(void *saved)
 {
-	saved_tables = NIL;
+	saved_tables = list_delete_ptr(saved_tables, saved);
 }
 
 static SavedTable *
@@ -74,6 +91,61 @@ before_drop_find(Oid relid)
 	SavedTable *saved = find_saved(relid);
 
 	return saved == NULL || saved->table.name == NULL ? NULL : &saved->table;
+}
+
+static const SavedTable *
+find_oldest(Oid relid)
+{
+	const SavedTable *oldest = NULL;
+
+	foreach_ptr(const SavedTable, saved, saved_tables)
+	{
+		if (saved->relid == relid)
+			oldest = saved;
+	}
+	return oldest;
+}
+
+DroppedTable *
+before_drop_find_committed(Oid relid)
+{
+	const SavedTable *first = find_oldest(relid);
+	const DroppedTable *last = before_drop_find(relid);
+	DroppedTable *table;
+	List	   *options;
+
+	/* A new owner must not get code that was removed before the transfer. */
+	if (last == NULL || !first->is_committed || first->table.owner != last->owner)
+		return NULL;
+	options = untransformRelOptions(first->table.options);
+	foreach_node(DefElem, option, untransformRelOptions(last->options))
+	{
+		const char *name = option->defname;
+
+		/* A merge gives a clone another lake table. */
+		if (strcmp(name, "table_uuid") == 0 &&
+			!strings_equal(ddl_get_option(options, name), strVal(option->arg)))
+			return NULL;
+
+		/* The files are queued under the last name. */
+		if (strcmp(name, "namespace") == 0 || strcmp(name, "table") == 0)
+			options = ddl_with_option(options, name, strVal(option->arg));
+	}
+	table = palloc(sizeof *table);
+	*table = *last;
+	table->script = first->table.script;
+	table->options = transformRelOptions((Datum) 0, options, NULL, NULL, false, false);
+	return table;
+}
+
+static bool
+is_new_table(Oid relid)
+{
+	Relation	rel = relation_open(relid, NoLock);
+	bool		is_new = rel->rd_createSubid != InvalidSubTransactionId;
+
+	relation_close(rel, NoLock);
+	return is_new;
 }
 
 /* Returns the relation that an object is or belongs to, or InvalidOid. */
@@ -111,6 +183,8 @@ read_definition(void *arg)
 {
 	SavedTable *saved = arg;
 	LakeTableOptions identity;
+	LakeServerOptions server;
+	const PendingTable *log;
 	MemoryContext caller;
 	Datum		script;
 	Datum		options;
@@ -120,31 +194,35 @@ read_definition(void *arg)
 	identity.relid = saved->relid;
 	if (!managed_is_recorded(&identity) || replica_table.is_replica(saved->relid))
 		return;
+	options_get_server(GetForeignServerIdByRelId(saved->relid), &server);
+	log = pending_find_key(lake_table_key(&server, &identity));
 	script = definition_save(saved->relid);
 	options = SysCacheGetAttr(FOREIGNTABLEREL, system_cached_row(FOREIGNTABLEREL, saved->relid),
 							  Anum_pg_foreign_table_ftoptions, &is_null);
-	caller = MemoryContextSwitchTo(TopTransactionContext);
+	caller = MemoryContextSwitchTo(GetMemoryChunkContext(saved));
 	saved->table.options = PointerGetDatum(PG_DETOAST_DATUM_COPY(options));
 	saved->table.script = PointerGetDatum(PG_DETOAST_DATUM_COPY(script));
 	saved->table.owner = relation_owner(saved->relid);
 	saved->table.schema = get_namespace_name(get_rel_namespace(saved->relid));
 	saved->table.name = get_rel_name(saved->relid);
+	saved->is_committed = !is_new_table(saved->relid) && (log == NULL || !log->link.is_evolved);
 	MemoryContextSwitchTo(caller);
 }
 
 /* An error must not prevent the drop.  The command may be dropping our own tables too. */
 static void
-save_table(Oid relid)
+save_table(Oid relid, CommandId command)
 {
 	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext, "table definition",
 											   ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-	SavedTable *saved = palloc(sizeof *saved);
+	SavedTable *saved = MemoryContextAlloc(CurTransactionContext, sizeof *saved);
 	const ErrorData *error;
 
-	*saved = (SavedTable) {relid, GetActiveSnapshot()->curcid, GetCurrentSubTransactionId()};
-	saved->callback.func = forget_tables;
-	MemoryContextRegisterResetCallback(TopTransactionContext, &saved->callback);
+	*saved = (SavedTable) {relid, command, GetCurrentSubTransactionId()};
+	saved->callback.func = forget_table;
+	saved->callback.arg = saved;
+	MemoryContextRegisterResetCallback(CurTransactionContext, &saved->callback);
 	saved_tables = lcons(saved, saved_tables);
 	MemoryContextSwitchTo(work);
 	if ((error = lake_try(read_definition, saved)) != NULL)
@@ -166,5 +244,54 @@ before_drop_object(Oid class_id, Oid object_id, int sub_id, int flags)
 		return;
 	ddl_protect_main(relid == object_id && sub_id == 0 ? "drop" : "alter", get_rel_name(relid));
 	LockRelationOid(relid, AccessShareLock);
-	save_table(relid);
+	save_table(relid, GetActiveSnapshot()->curcid);
+}
+
+/* mode is the command's own lock, since upgrading a weaker one could deadlock. */
+static void
+save_before_change(const RangeVar *name, LOCKMODE mode, bool recurses)
+{
+	Oid			root = RangeVarGetRelid(name, NoLock, true);
+	List	   *tables = list_make1_oid(root);
+
+	if (!OidIsValid(root))
+		return;
+	foreach_oid(relid, recurses && name->inh ? with_descendants(tables) : tables)
+	{
+		if (!is_lake_foreign_table(relid) || find_oldest(relid) != NULL ||
+			!has_privs_of_role(GetUserId(), relation_owner(root)) ||
+			!extension_is_current() || replica_table.is_replica(relid))
+			continue;
+		LockRelationOid(root, mode);
+		LockRelationOid(relid, AccessShareLock);
+		if (is_lake_foreign_table(relid) && !is_new_table(relid))
+			save_table(relid, InvalidCommandId);
+	}
+}
+
+void
+before_drop_note_change(const Node *statement)
+{
+	const AlterTableStmt *alter = (const AlterTableStmt *) statement;
+	const RenameStmt *rename = (const RenameStmt *) statement;
+	const TruncateStmt *truncate = (const TruncateStmt *) statement;
+
+	if (IsA(statement, RenameStmt) && rename->relation != NULL && rename->subname != NULL)
+		save_before_change(rename->relation, AccessExclusiveLock, true);
+	else if (IsA(statement, TruncateStmt) && truncate->restart_seqs)
+	{
+		foreach_node(RangeVar, name, truncate->relations)
+			save_before_change(name, AccessExclusiveLock, false);
+	}
+	else if (IsA(statement, AlterTableStmt))
+	{
+		LOCKMODE	mode = AlterTableGetLockLevel(alter->cmds);
+		bool		affects_rows = false;
+
+		foreach_node(AlterTableCmd, command, alter->cmds)
+			affects_rows |= command->subtype == AT_ValidateConstraint ||
+			(mode == AccessExclusiveLock && command->subtype != AT_DetachPartition);
+		if (affects_rows)
+			save_before_change(alter->relation, mode, true);
+	}
 }

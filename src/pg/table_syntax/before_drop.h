@@ -18,4 +18,13 @@ extern void before_drop_object(Oid class_id, Oid object_id, int sub_id, int flag
  */
 extern DroppedTable *before_drop_find(Oid relid);
 
+/*
+ * Likewise, but with the options and script from before this transaction altered the table.
+ * Returns NULL if those are unknown.  The result is palloc'd.
+ */
+extern DroppedTable *before_drop_find_committed(Oid relid);
+
+/* Saves those for the tables that an ALTER TABLE or TRUNCATE is about to change, and locks them. */
+extern void before_drop_note_change(const Node *statement);
+
 #endif							/* LAKE_BEFORE_DROP_H */

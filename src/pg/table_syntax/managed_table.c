@@ -74,6 +74,7 @@ typedef struct Followed
 	LakeServerOptions server_options;
 	LakeTableOptions options;
 	DroppedTable *definition;	/* NULL unless it was saved for an undrop */
+	bool		is_committed;	/* is that the last committed definition? */
 	TimestampTz queued_at;		/* set by queue_files() */
 	Catalog    *catalog;		/* this and the rest are set by open_entry() */
 	TableHandle handle;
@@ -289,7 +290,7 @@ drop_transactional(Followed *followed)
 
 	/* Uncommitted changes are lost, and the definition may depend on them. */
 	bool		can_undrop = followed->definition != NULL &&
-		(log == NULL || !pending_has_changes(log));
+		(followed->is_committed || log == NULL || !pending_has_changes(log));
 
 	if (error != NULL && error->sqlerrcode != ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE)
 		ReThrowError(error);
@@ -467,7 +468,10 @@ tables_dropped(const EventTriggerData *trigger)
 		/* The hook misses a command that has loaded the library. */
 		if (followed->server != NULL)
 			ddl_protect_main("drop", followed->name);
-		followed->definition = before_drop_find(followed->relid);
+		followed->definition = before_drop_find_committed(followed->relid);
+		followed->is_committed = followed->definition != NULL;
+		if (!followed->is_committed)
+			followed->definition = before_drop_find(followed->relid);
 	}
 	if (!keeps_all)
 		follow(tables, trigger, drop_entry);

@@ -33,6 +33,7 @@
 #include "pg/ddl/ddl_cast.h"
 #include "pg/maintenance/maintain.h"
 #include "pg/maintenance/maintenance_actions.h"
+#include "pg/table_syntax/before_drop.h"
 #include "pg/table_syntax/create_statement.h"
 #include "pg/table_syntax/key_clause.h"
 #include "pg/table_syntax/storage_clause.h"
@@ -531,11 +532,10 @@ table_statement_run(UtilityCall *call)
 			return true;
 		case T_RenameStmt:
 			statement = key_clause_rename(statement);
-			if (statement != NULL)
-			{
-				(void) utility_edit(call);
-				call->statement->utilityStmt = statement;
-			}
+			if (statement == NULL)
+				return false;
+			(void) utility_edit(call);
+			call->statement->utilityStmt = statement;
 			return false;
 		case T_IndexStmt:
 			return skip_index(call, statement);
@@ -579,9 +579,8 @@ needs_hook(void *statement)
 }
 
 /*
- * The function of the ddl_command_start event trigger for ALTER TABLE and DROP TABLE.  Without
- * the hook, the server would give misleading errors, and DROP CONSTRAINT IF EXISTS would succeed
- * but leave the key.
+ * The ddl_command_start event trigger for ALTER TABLE and DROP TABLE.  Without the hook, errors
+ * would be misleading, and DROP CONSTRAINT IF EXISTS would succeed but leave the key.
  */
 Datum
 lakefdw_alter_start(PG_FUNCTION_ARGS)
@@ -594,6 +593,7 @@ lakefdw_alter_start(PG_FUNCTION_ARGS)
 				errmsg("cannot run this %s command on a lake table before lakefdw is loaded",
 					   GetCommandTagName(trigger->tag)),
 				errhint("Add lakefdw to shared_preload_libraries or session_preload_libraries."));
+	before_drop_note_change(trigger->parsetree);
 	if (IsA(trigger->parsetree, AlterTableStmt))
 		ddl_take_using((AlterTableStmt *) trigger->parsetree);
 	PG_RETURN_NULL();
