@@ -885,6 +885,15 @@ task_reader_column_rows(TaskReader *reader, int column,
 	return vector;
 }
 
+const LakeVector *
+task_reader_try_column(TaskReader *reader, int column)
+{
+	const LakeVector *vector = task_reader_column_rows(reader, column, NULL, 0);
+
+	return reader->rows != NULL ||
+		vector_converter_all_fit(reader->columns.items[column].converter) ? vector : NULL;
+}
+
 const TaskReaderCounters *
 task_reader_counters(const TaskReader *reader)
 {

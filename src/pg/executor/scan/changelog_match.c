@@ -245,12 +245,15 @@ begin_source(MatchPass *pass, int set)
 		const ChangeSource *source = &matching->sources[side->next_source++];
 
 		if (source->file->is_added != set ||
+			(source->changed != NULL && bitmap_cardinality(source->changed) == 0) ||
 			(pass->is_selective && source->single == NULL))
 			continue;
 		side->source = side->next_source - 1;
-		task_reader_begin(side->reader, source->file->task);
+		task_reader_begin(side->reader, source->task);
 		if (pass->is_selective)
 			task_reader_select(side->reader, source->single);
+		else if (source->changed != NULL)
+			task_reader_select(side->reader, source->changed);
 		else if (source->file->other != NULL)
 			task_difference_apply(side->difference, side->reader,
 								  source->file->task, source->file->other);

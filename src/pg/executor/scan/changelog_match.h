@@ -9,10 +9,12 @@
 #include "pg/relation/relation.h"
 #include "table/history.h"
 
-/* The result of matching for one file. A NULL bitmap is empty. */
+/* The result of matching for one file. "single" and "updated" are NULL if empty. */
 typedef struct ChangeSource
 {
 	const ChangedFile *file;
+	const ScanTask *task;		/* file->task, or a cheaper equivalent */
+	const LakeBitmap *changed;	/* the rows to read, or NULL if not known */
 	LakeBitmap *single;			/* rows with no match on the other side */
 	LakeBitmap *updated;		/* rows that match only by identifier */
 } ChangeSource;

@@ -12,6 +12,7 @@
 #include "base/sort.h"
 #include "compute/predicate.h"
 #include "data/read/task_difference.h"
+#include "pg/executor/scan/changelog_ahead.h"
 #include "pg/executor/scan/changelog_match.h"
 #include "pg/executor/scan/changelog_scan.h"
 #include "pg/pushdown/changelog_part.h"
@@ -27,6 +28,8 @@ struct ChangelogScan
 {
 	ChangePart *part;			/* current part, or NULL */
 	MemoryContext part_context;
+	ChangeReadAhead *ahead;		/* created on first use */
+	MemoryContext ahead_context;
 
 	/* State of the current step, in step_context */
 	MemoryContext step_context;
@@ -35,6 +38,7 @@ struct ChangelogScan
 	int64		after_id;
 	const ChangePlan *plan;
 	ChangeMatching matching;
+	bool		has_read_ahead;
 	bool		is_matched;
 	TaskDifference *difference; /* created on first use */
 	int			next_source;
@@ -51,6 +55,8 @@ changelog_scan_create(MemoryContext context)
 												  ALLOCSET_SMALL_SIZES);
 	changes->step_context = AllocSetContextCreate(context, "lake changes",
 												  ALLOCSET_DEFAULT_SIZES);
+	changes->ahead_context = AllocSetContextCreate(context, "lake changes read-ahead",
+												   ALLOCSET_SMALL_SIZES);
 	return changes;
 }
 
@@ -78,13 +84,21 @@ changelog_scan_set_part(ChangelogScan *changes, Datum value, bool is_null,
 	selector->snapshot_id = changes->part->version_id;
 }
 
-void
-changelog_scan_forget(ChangelogScan *changes)
+static void
+forget_step(ChangelogScan *changes)
 {
 	changes->has_step = false;
 	changes->plan = NULL;
 	changes->difference = NULL;
 	MemoryContextReset(changes->step_context);
+}
+
+void
+changelog_scan_forget(ChangelogScan *changes)
+{
+	forget_step(changes);
+	changes->ahead = NULL;
+	MemoryContextReset(changes->ahead_context);
 }
 
 void
@@ -273,7 +287,7 @@ begin_step(LakeScan *scan)
 	const LakeSnapshot *after;
 	MemoryContext old_context;
 
-	changelog_scan_forget(changes);
+	forget_step(changes);
 	old_context = MemoryContextSwitchTo(changes->step_context);
 	before = find_snapshot(relation, part->before_id);
 	after = find_snapshot(relation, part->after_id);
@@ -291,12 +305,16 @@ begin_step(LakeScan *scan)
 	matching->sources = palloc0(sizeof *matching->sources *
 								(matching->source_count + 1));
 	for (int i = 0; i < matching->source_count; i++)
+	{
 		matching->sources[i].file = &changes->plan->files[i];
+		matching->sources[i].task = changes->plan->files[i].task;
+	}
 	MemoryContextSwitchTo(old_context);
 	scan->totals.plan_bytes += relation->store->counters.bytes_read - bytes_before;
 	changes->counters.files += changes->plan->file_count;
 	changes->before_id = part->before_id;
 	changes->after_id = part->after_id;
+	changes->has_read_ahead = false;
 	changes->is_matched = false;
 	changes->has_step = true;
 }
@@ -306,6 +324,15 @@ static bool
 must_match(const ChangePlan *plan)
 {
 	return plan->added_count > 0 && plan->added_count < plan->file_count;
+}
+
+static void
+read_ahead(ChangelogScan *changes)
+{
+	if (changes->ahead == NULL)
+		changes->ahead = changelog_ahead_create(changes->ahead_context);
+	changelog_ahead_apply(changes->ahead, changes->part, &changes->matching);
+	changes->has_read_ahead = true;
 }
 
 /* Matches the removed and added rows of the current step. */
@@ -342,6 +369,8 @@ changelog_scan_next_split(LakeScan *scan, ScanSplit *split)
 	if (!changes->has_step || changes->before_id != part->before_id ||
 		changes->after_id != part->after_id)
 		begin_step(scan);
+	if (!changes->has_read_ahead && (must_match(changes->plan) || part->kind == CHANGE_DELETE))
+		read_ahead(changes);
 	if (must_match(changes->plan) && !changes->is_matched)
 		match_rows(changes);
 	split->from = 0;
@@ -351,9 +380,10 @@ changelog_scan_next_split(LakeScan *scan, ScanSplit *split)
 		const ChangeSource *source =
 			&changes->matching.sources[changes->next_source++];
 
-		split->task = source->file->task;
-		split->other = changes->is_matched ? NULL : source->file->other;
-		split->selected = is_update ? source->updated : source->single;
+		split->task = source->task;
+		split->other = changes->is_matched || source->changed != NULL ? NULL : source->file->other;
+		split->selected = !changes->is_matched ? source->changed :
+			is_update ? source->updated : source->single;
 		if (source->file->is_added == is_added_kind(part->kind) &&
 			(changes->is_matched ? split->selected != NULL : !is_update))
 			return true;
