@@ -15,6 +15,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/restore_rows.h"
+#include "pg/history/stream_position.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
@@ -70,6 +71,7 @@ move_main(FunctionCallInfo fcinfo, const LakeRelation *relation,
 	ids[1] = snapshot_id == -1 && change.seen_id == -1 ? -1 : restore_change_add(relation, &change);
 	if (snapshot_id != -1)
 		restore_report_dropped_columns(relation, snapshot_id);
+	stream_position_warn(relation, change.seen_id, snapshot_id);
 	return change_result(fcinfo, ids, 2);
 }
 

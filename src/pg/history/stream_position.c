@@ -1,0 +1,92 @@
+/*
+ * Warning when a rollback discards the position of a streaming writer.
+ *
+ * Iceberg's streaming writers record their last batch in the snapshot summary.  After a restart,
+ * they search the ancestors of main for it, and commit the batch again unless they find it.
+ */
+#include "postgres.h"
+
+#include "lib/stringinfo.h"
+#include "miscadmin.h"
+
+#include "pg/functions/change_table.h"
+#include "pg/history/stream_position.h"
+#include "pg/util/runtime_pg.h"
+#include "table/history.h"
+
+/* The keys are those of the Java classes SparkWrite, IcebergFilesCommitter and Coordinator. */
+static const struct
+{
+	const char *name;
+	const char *key_prefix;
+}			writers[] = {
+	{"Spark Structured Streaming", "spark.sql.streaming.epochId"},
+	{"Flink", "flink.max-committed-checkpoint-id"},
+	{"Kafka Connect", "kafka.connect.offsets."},
+};
+
+static bool
+has_key_prefix(const SnapshotInfo *info, const char *prefix)
+{
+	for (int i = 0; i < info->summary_count; i++)
+	{
+		if (strncmp(info->summary[i].key, prefix, strlen(prefix)) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Sets found[i] if writers[i] has committed an ancestor of from_id that is not one of to_id. */
+static void
+find_writers(const LakeRelation *relation, int64 from_id, int64 to_id, bool *found)
+{
+	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake history");
+	LakeArena  *scratch = lake_arena_create(arena, "lake snapshot");
+	const SnapshotIndex *index = table_snapshot_index(arena, relation->table, relation->store);
+	const bool *was_ancestor = snapshot_index_ancestors(arena, index, from_id);
+	const bool *is_ancestor = snapshot_index_ancestors(arena, index, to_id);
+	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
+
+	Assert(iterator->seek != NULL);
+	for (size_t i = 0; i < index->count; i++)
+	{
+		const SnapshotInfo *info;
+
+		CHECK_FOR_INTERRUPTS();
+		if (!was_ancestor[i] || is_ancestor[i] || !iterator->seek(iterator, index->snapshots[i].id))
+			continue;
+		info = snapshot_iterator_next(iterator, scratch);
+		for (int j = 0; j < lengthof(writers); j++)
+			found[j] |= has_key_prefix(info, writers[j].key_prefix);
+		lake_arena_reset(scratch);
+	}
+	lake_arena_destroy(arena);
+}
+
+void
+stream_position_warn(const LakeRelation *relation, int64 from_id, int64 to_id)
+{
+	bool		found[lengthof(writers)] = {0};
+	StringInfoData names;
+
+	/* In a linear history, a rollback is a new commit and discards none. */
+	if (relation->table->format->history->refs == history_linear_refs)
+		return;
+	find_writers(relation, from_id, to_id, found);
+	initStringInfo(&names);
+	for (int i = 0; i < lengthof(writers); i++)
+	{
+		if (found[i])
+			appendStringInfo(&names, "%s%s", names.len > 0 ? ", " : "", writers[i].name);
+	}
+	if (names.len > 0)
+		ereport(WARNING,
+				errmsg("rollback of lake table \"%s\" discards the position of a streaming writer",
+					   change_table_name(relation)),
+				errdetail("Commits by %s are no longer on \"main\". After a restart, the writer "
+						  "may repeat its last batch, even if that has been cherry-picked.",
+						  names.data),
+				errhint("To keep the position, return to snapshot %lld with "
+						"lake.set_current_snapshot(), and use lake.revert_snapshot() instead.",
+						(long long) from_id));
+}
