@@ -41,16 +41,18 @@ import rest_server
 import scale
 import streaming
 import transforms
+import undo
 import write
 from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
                      medians, peak_memory, show)
 
+UNDO_PARTS = ["revert_old", "revert_compacted", "revert_memory", "changes_upserts"]
 PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "project", "temp", "analyze",
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "commits", "history", "picks",
                          "merge", "keys", "primary_keys", "compaction", "delta", "remote",
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms",
-                         "imports", "export", "rest", "clones"]
+                         "imports", "export", "rest", "clones", *UNDO_PARTS]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -518,6 +520,22 @@ def bench_compaction(server, duck):
     compaction.measure(server, duck)
 
 
+def bench_revert_old(_server, _duck):
+    undo.revert_old()
+
+
+def bench_revert_compacted(_server, _duck):
+    undo.revert_compacted()
+
+
+def bench_revert_memory(_server, _duck):
+    undo.revert_memory()
+
+
+def bench_changes_upserts(_server, _duck):
+    undo.changes_upserts()
+
+
 def bench_picks(server, _):
     picks.measure(server)
 
@@ -598,7 +616,8 @@ def main():
     server, duck = Server(), Duck()
     # Those parts have their own data.
     if set(PARTS) - {"rest", "export", "imports", "commits", "keys", "primary_keys", "tpcb", "clones",
-                     "requests", "scale", "analytics", "mirrors", "loads", "transforms", "picks"}:
+                     "requests", "scale", "analytics", "mirrors", "loads", "transforms", "picks",
+                     *UNDO_PARTS}:
         write_data()
         write_sorted()
         create_tables()
