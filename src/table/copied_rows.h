@@ -33,6 +33,9 @@
  */
 #define SUMMARY_UPDATED_FIELDS "lakefdw.updated-fields"
 
+/* Present if an UPDATE or MERGE has moved some of the added rows from a heap partition. */
+#define SUMMARY_MOVED_FROM_HEAP "lakefdw.moved-from-heap"
+
 /* Special values of CopiedRows.count */
 #define COPIED_UNKNOWN	(-1)
 #define COPIED_ALL		(-2)	/* the commit inserted and updated nothing */

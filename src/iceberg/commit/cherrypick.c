@@ -42,6 +42,7 @@
 #include "iceberg/update/table_update.h"
 #include "io/file.h"
 #include "io/store.h"
+#include "table/copied_rows.h"
 #include "table/format.h"
 #include "table/history.h"
 
@@ -355,6 +356,7 @@ set_summary_pairs(LakeCommit *commit, const PickHistory *history)
 		{SUMMARY_MERGED_BRANCH, options->history->source_branch},
 		{"published-wap-id", pick_wap_id(picked)},
 		{"replace-partitions", commit->changes->intent.replaces_partitions ? "true" : NULL},
+		{SUMMARY_MOVED_FROM_HEAP, snapshot_summary_value(picked, SUMMARY_MOVED_FROM_HEAP)},
 		{SUMMARY_READS, snapshot_summary_value(origin->source, SUMMARY_READS)}
 	};
 	LakeBuffer	pairs;

@@ -18,6 +18,7 @@
 #include "pg/history/revert.h"
 #include "pg/history/revert_cascade.h"
 #include "pg/history/revert_rows.h"
+#include "pg/history/row_movement.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/relation/privilege.h"
 #include "pg/transaction/begin_write.h"
@@ -184,6 +185,7 @@ check_schema_changes(const RevertRequest *request, const RevertPath *path)
 		const LakeSchema *schema;
 		const LakeField *replaced;
 
+		row_movement_check_revert(request->relation, info);
 		if (parent == NULL || parent->schema == NULL)
 			continue;
 		schema = find_snapshot(request->relation, info->id)->schema;

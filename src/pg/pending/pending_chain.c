@@ -116,6 +116,7 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 	add_entry(pairs, count, SUMMARY_COPIED_RECORDS, changes->copied_records);
 	add_entry(pairs, count, SUMMARY_DELETED_POSITIONS, changes->deleted_positions);
 	add_entry(pairs, count, SUMMARY_UPDATED_FIELDS, changes->updated_fields);
+	add_entry(pairs, count, SUMMARY_MOVED_FROM_HEAP, table->extent.has_heap_rows ? "true" : NULL);
 	add_entry(pairs, count, "replace-partitions",
 			  changes->intent.replaces_partitions ? "true" : NULL);
 	add_entry(pairs, count, SUMMARY_READS, describe_reads(table, changes));

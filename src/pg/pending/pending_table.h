@@ -146,6 +146,7 @@ typedef struct PendingExtent
 	uint64		truncated_rows;
 	int			truncated_files;
 	bool		is_pinned;
+	bool		has_heap_rows;	/* see SUMMARY_MOVED_FROM_HEAP */
 	ChangeIntent intent;		/* see pending_set_intent() */
 } PendingExtent;
 

@@ -69,6 +69,7 @@ typedef struct LakeModify
 	PendingTable *table;
 	Inserter   *inserter;		/* NULL unless inserting */
 	ModifyTableState *insert_state; /* the inserting node */
+	bool		updates_heap;	/* can that move rows from a heap partition? */
 	RowUpdater *updater;		/* NULL unless updating */
 	AttrNumber	tid_attribute;	/* ctid column in the subplan's output */
 	AttrNumber	row_attribute;	/* whole-row column, if any */
@@ -544,6 +545,7 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 	modify->table = inserter->table;
 	modify->inserter = inserter;
 	modify->insert_state = state;
+	modify->updates_heap = updates_heap(state);
 	if (primary_key_exists(modify->relation) && state->ps.plan != NULL &&
 		((ModifyTable *) state->ps.plan)->onConflictAction != ONCONFLICT_NONE)
 		begin_upsert(modify, state, result);
@@ -631,6 +633,8 @@ lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 		inserter_append(modify->inserter, slot);
 	else if (!replica_write.append_row(modify->inserter, slot))
 		return NULL;
+	if (unlikely(modify->updates_heap) && row_may_have_moved(modify->insert_state, plan_slot))
+		modify->table->extent.has_heap_rows = true;
 	pending_rows_added(modify->table, 1);
 	if (unlikely(modify->upsert != NULL))
 		upsert_inserted(modify->upsert, slot);

@@ -50,6 +50,12 @@ possible_commands(ModifyTableState *state, TupleTableSlot *plan_slot)
 		MERGE_UPDATE : state->mt_merge_subcommands;
 }
 
+bool
+row_may_have_moved(ModifyTableState *state, TupleTableSlot *plan_slot)
+{
+	return (possible_commands(state, plan_slot) & MERGE_UPDATE) != 0;
+}
+
 void
 row_check_insert(ModifyTableState *state, ResultRelInfo *result,
 				 TupleTableSlot *slot, TupleTableSlot *plan_slot)

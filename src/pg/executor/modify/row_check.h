@@ -7,6 +7,12 @@
 #include "nodes/execnodes.h"
 
 /*
+ * Does the row to be inserted come from another partition?  Before PostgreSQL 17, this is also
+ * true if a concurrent change has turned a match of MERGE into an INSERT.
+ */
+extern bool row_may_have_moved(ModifyTableState *state, TupleTableSlot *plan_slot);
+
+/*
  * Raises the error that a heap table would if the row to be inserted violates
  * a row-level security policy or a NOT NULL, CHECK or partition constraint.
  */

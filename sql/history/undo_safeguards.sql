@@ -1,0 +1,81 @@
+-- Rollbacks and reverts that affect something outside the lake table
+\getenv srcdir PG_ABS_SRCDIR
+\set name undo_safeguards
+\i :srcdir/sql/include/delta.psql
+CREATE FUNCTION head(rel regclass) RETURNS bigint RETURN (SELECT snapshot_id FROM lake.refs(rel) WHERE name = 'main');
+
+-- A rollback warns if a streaming writer's commit leaves main.  The hint has a random id.
+\set VERBOSITY terse
+CALL make('s', 'id int');
+INSERT INTO s VALUES (0);
+INSERT INTO s VALUES (1);
+SELECT head('s') AS spark \gset
+INSERT INTO s VALUES (2);
+SELECT head('s') AS flink \gset
+INSERT INTO s VALUES (3);
+SELECT head('s') AS kafka \gset
+INSERT INTO s VALUES (4);
+CALL edit('s', '{snapshots, 1, summary, spark.sql.streaming.epochId}', '"7"');
+CALL edit('s', '{snapshots, 2, summary, flink.max-committed-checkpoint-id}', '"7"');
+CALL edit('s', '{snapshots, 3, summary, kafka.connect.offsets.control.group}', '"{}"');
+SELECT 'quiet' FROM lake.rollback_to_snapshot('s', :kafka);
+SELECT 'warns' FROM lake.rollback_to_snapshot('s', :flink);
+SELECT 'warns' FROM lake.set_current_snapshot('s', :spark);
+SELECT 'warns' FROM lake.rollback_to_timestamp('s', (SELECT committed_at FROM lake.snapshots('s') WHERE snapshot_id = :spark));
+INSERT INTO s VALUES (5);
+SELECT head('s') AS sibling \gset
+SELECT 'quiet' FROM lake.set_current_snapshot('s', :kafka);
+SELECT 'warns' FROM lake.set_current_snapshot('s', :sibling);
+\set VERBOSITY default
+
+-- A commit that moved rows from a heap partition cannot be reverted.
+CREATE TABLE parent (id int, p int) PARTITION BY LIST (p);
+CREATE TABLE heap PARTITION OF parent FOR VALUES IN (0);
+CALL make('ice', 'id int, p int');
+CALL make('ice2', 'id int, p int');
+ALTER TABLE parent ATTACH PARTITION ice FOR VALUES IN (1);
+ALTER TABLE parent ATTACH PARTITION ice2 FOR VALUES IN (2);
+\set location :here /d
+CREATE FOREIGN TABLE d PARTITION OF parent FOR VALUES IN (3) SERVER undo_safeguards
+  OPTIONS (format 'delta', location :'location', create_if_missing 'true');
+CREATE FUNCTION try_revert(rel regclass, first bigint = NULL) RETURNS text RETURN regexp_replace(
+  try(format('SELECT lake.revert_snapshot(%L, %s, through => %s)', rel, coalesce(first, head(rel)), head(rel))), 'snapshot \d+', 'snapshot N');
+INSERT INTO parent SELECT generate_series(1, 9), 0 UNION ALL VALUES (10, 1);
+SELECT head('ice') AS loaded \gset
+UPDATE parent SET p = 1 WHERE id = 1;
+SELECT head('ice') AS moved \gset
+SELECT try_revert('ice');
+-- Nor can its cherry-pick, or a range that includes it.
+SELECT FROM lake.rollback_to_snapshot('ice', :loaded);
+INSERT INTO parent VALUES (11, 1);
+SELECT FROM lake.cherrypick_snapshot('ice', :moved);
+SELECT try_revert('ice');
+UPDATE parent SET id = -id WHERE id IN (9, 10);
+SELECT try_revert('ice'), try_revert('ice', :loaded);
+
+-- MERGE counts only if it does move a row.
+MERGE INTO parent USING (VALUES (2), (12)) v(n) ON id = n
+  WHEN MATCHED THEN UPDATE SET p = 1 WHEN NOT MATCHED THEN INSERT VALUES (n, 2);
+SELECT try_revert('ice'), try_revert('ice2');
+
+-- Likewise for a move that is rolled back to a savepoint.
+BEGIN;
+INSERT INTO parent VALUES (13, 1);
+SAVEPOINT s;
+UPDATE parent SET p = 1 WHERE id = 3;
+ROLLBACK TO s;
+COMMIT;
+SELECT try_revert('ice');
+
+-- Delta Lake
+UPDATE parent SET p = 3 WHERE id = 4;
+SELECT try_revert('d');
+INSERT INTO parent VALUES (14, 3);
+SELECT try_revert('d');
+
+-- Leaving a lake partition takes DELETE and INSERT, which can be reverted together.
+UPDATE parent SET p = 0 WHERE id = 13;
+MERGE INTO parent USING (VALUES (13)) v(n) ON id = n WHEN MATCHED THEN UPDATE SET p = 2;
+WITH gone AS (DELETE FROM parent WHERE id = 13 RETURNING id) INSERT INTO parent SELECT id, 2 FROM gone;
+SELECT FROM lake.revert_snapshot('ice2', head('ice2'), cascade => true);
+SELECT * FROM parent WHERE id = 13;
