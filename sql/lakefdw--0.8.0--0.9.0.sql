@@ -54,7 +54,10 @@ $$;
 --
 
 -- Another role's table can have a clone's UUID, but not its directory.
-ALTER TABLE lake.snapshot_holds ADD directory text;
+ALTER TABLE lake.snapshot_holds ADD directory text,
+  ADD id_ranges text NOT NULL DEFAULT '',
+  ADD is_past boolean NOT NULL DEFAULT false,
+  ADD is_merged boolean NOT NULL DEFAULT false;
 DO $$
 BEGIN
   IF to_regclass('lake.iceberg_tables') IS NULL THEN
@@ -229,6 +232,28 @@ CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint = NULL,
 COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text,
     bigint, timestamptz, text, timestamptz, text, boolean) IS
   'undoes a commit or a range of commits to a lake table, keeping all later ones';
+
+ALTER FUNCTION lake.merge_table(regclass, text, boolean) SET SCHEMA lake_private;
+ALTER FUNCTION lake.merge_schema(regnamespace, text, boolean) SET SCHEMA lake_private;
+
+CREATE FUNCTION lake.merge_table(rel regclass, on_conflict text = 'error', force boolean = false)
+  RETURNS TABLE (rel regclass, action text, previous_snapshot_id bigint,
+    current_snapshot_id bigint, rows_added bigint, rows_removed bigint, rows_combined bigint,
+    conflicts bigint, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_merge_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 1;
+COMMENT ON FUNCTION lake.merge_table(regclass, text, boolean) IS
+  'applies the changes of a clone to its source';
+
+CREATE FUNCTION lake.merge_schema(schema regnamespace, on_conflict text = 'error',
+    force boolean = false)
+  RETURNS TABLE (rel regclass, action text, previous_snapshot_id bigint,
+    current_snapshot_id bigint, rows_added bigint, rows_removed bigint, rows_combined bigint,
+    conflicts bigint, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_merge_schema'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.merge_schema(regnamespace, text, boolean) IS
+  'applies the changes of a cloned schema to its source';
 
 -- Moves the privileges of each old function to its successor, and drops it.
 DO $$

@@ -1149,7 +1149,10 @@ CREATE TABLE lake.snapshot_holds (
   digest bigint NOT NULL,
   catalog text NOT NULL,
   created_at timestamptz NOT NULL,
-  directory text
+  directory text,
+  id_ranges text NOT NULL DEFAULT '',
+  is_past boolean NOT NULL DEFAULT false,
+  is_merged boolean NOT NULL DEFAULT false
 );
 COMMENT ON TABLE lake.snapshot_holds IS 'internal: the snapshots whose files clones share';
 CREATE INDEX snapshot_holds_source ON lake.snapshot_holds (source_uuid);
@@ -1258,7 +1261,8 @@ COMMENT ON FUNCTION lake.clone_schema(regnamespace, text, timestamptz) IS
   'creates a schema with clones of the lake tables and views of another one';
 
 CREATE FUNCTION lake.merge_table(rel regclass, on_conflict text = 'error', force boolean = false)
-  RETURNS TABLE (table_name text, action text, removed_rows bigint, added_rows bigint,
+  RETURNS TABLE (rel regclass, action text, previous_snapshot_id bigint,
+    current_snapshot_id bigint, rows_added bigint, rows_removed bigint, rows_combined bigint,
     conflicts bigint, detail text)
   AS 'MODULE_PATHNAME', 'lakefdw_merge_table'
   LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 1;
@@ -1267,7 +1271,8 @@ COMMENT ON FUNCTION lake.merge_table(regclass, text, boolean) IS
 
 CREATE FUNCTION lake.merge_schema(schema regnamespace, on_conflict text = 'error',
     force boolean = false)
-  RETURNS TABLE (table_name text, action text, removed_rows bigint, added_rows bigint,
+  RETURNS TABLE (rel regclass, action text, previous_snapshot_id bigint,
+    current_snapshot_id bigint, rows_added bigint, rows_removed bigint, rows_combined bigint,
     conflicts bigint, detail text)
   AS 'MODULE_PATHNAME', 'lakefdw_merge_schema'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;

@@ -2,6 +2,7 @@
 \getenv work LAKE_WORK
 \! mkdir -m 777 "$LAKE_WORK/clone"
 \set warehouse :work '/clone'
+\set outcome 'rel, action, rows_removed, rows_added, conflicts, detail'
 \set SHOW_CONTEXT never
 \pset format unaligned
 \pset tuples_only on
@@ -42,7 +43,7 @@ INSERT INTO c (p) VALUES (4);
 INSERT INTO c (id) VALUES (1);
 UPDATE t SET p = 5 WHERE id = 1;
 SELECT id, n, grid, twice FROM c ORDER BY id;
-SELECT * FROM lake.merge_table('c');
+SELECT :outcome FROM lake.merge_table('c');
 INSERT INTO t (p) VALUES (6);
 SELECT id, n, twice FROM t ORDER BY id;
 
@@ -170,7 +171,7 @@ TABLE clone_e.secrets;
 SET ROLE regress_clone;
 CREATE TABLE clone_e.new (n int) USING iceberg;
 RESET ROLE;
-SELECT table_name, action FROM lake.merge_schema('clone_e');
+SELECT rel, action FROM lake.merge_schema('clone_e');
 SELECT relowner::regrole FROM pg_class WHERE oid = 'clone_d.new'::regclass;
 
 -- The owner needs no access to the schema of its clone.  A dropped table keeps its owner too.
@@ -209,8 +210,8 @@ ALTER SEQUENCE clone_i.codes NO MAXVALUE RESTART 51;
 SELECT lake.merge_schema('clone_i');
 ROLLBACK;
 \set VERBOSITY default
-SELECT count(last_value) FROM pg_sequences WHERE schemaname = 'clone_h';
-SELECT * FROM lake.merge_schema('clone_i');
+SELECT sequencename, last_value FROM pg_sequences WHERE schemaname = 'clone_h' ORDER BY 1;
+SELECT :outcome FROM lake.merge_schema('clone_i');
 INSERT INTO clone_h.a DEFAULT VALUES RETURNING *;
 DROP TABLE clone_h.a;
 DROP SCHEMA clone_h, clone_i CASCADE;

@@ -2,6 +2,7 @@
 \getenv work LAKE_WORK
 \! mkdir -m 777 "$LAKE_WORK/clone_files"
 \set warehouse :work '/clone_files'
+\set outcome 'rel, action, rows_removed, rows_added, conflicts, detail'
 \set SHOW_CONTEXT never
 \pset format unaligned
 \pset tuples_only on
@@ -75,7 +76,7 @@ SELECT expire('b');
 :delete
 TABLE a;
 INSERT INTO b VALUES (3);
-SELECT * FROM lake.merge_table('b');
+SELECT :outcome FROM lake.merge_table('b');
 :delete
 SELECT expire('a');
 DROP TABLE a;

@@ -2,6 +2,7 @@
 \getenv work LAKE_WORK
 \! mkdir -m 777 "$LAKE_WORK/clone_merge"
 \set warehouse :work '/clone_merge'
+\set outcome 'rel, action, rows_removed, rows_added, conflicts, detail'
 \set SHOW_CONTEXT never
 \pset format unaligned
 \pset tuples_only on
@@ -23,29 +24,29 @@ ALTER TABLE c ALTER late SET DEFAULT '{new}';
 DELETE FROM c WHERE id = 4;
 UPDATE t SET v = 't' WHERE id IN (2, 3);
 INSERT INTO t VALUES (6, 't');
-SELECT * FROM lake.merge_table('c');
+SELECT :outcome FROM lake.merge_table('c');
 SELECT * FROM lake.conflicts(NULL::c);
 PREPARE q AS SELECT string_agg(c::text, ' ' ORDER BY id) FROM c;
 EXECUTE q;
 BEGIN ISOLATION LEVEL REPEATABLE READ;
-SELECT * FROM lake.merge_table('c', 'skip');
+SELECT :outcome FROM lake.merge_table('c', 'skip');
 EXECUTE q;
 ROLLBACK;
-SELECT * FROM lake.merge_table('c', 'overwrite');
+SELECT :outcome FROM lake.merge_table('c', 'overwrite');
 EXECUTE q;
 (TABLE c EXCEPT TABLE t) UNION (TABLE t EXCEPT TABLE c);
 
 -- A clone can be used again, even in the same transaction.
 BEGIN;
 INSERT INTO c VALUES (7);
-SELECT * FROM lake.merge_table('c');
+SELECT :outcome FROM lake.merge_table('c');
 UPDATE c SET v = 'again' WHERE id = 7;
 DELETE FROM t WHERE id < 6;
-SELECT * FROM lake.merge_table('c');
+SELECT :outcome FROM lake.merge_table('c');
 COMMIT;
 INSERT INTO t VALUES (8);
 ALTER TABLE t RENAME TO u;
-SELECT * FROM lake.merge_table('c');
+SELECT :outcome FROM lake.merge_table('c');
 EXECUTE q;
 
 -- Other differences are refused.
@@ -57,9 +58,6 @@ SELECT lake.merge_table('c');
 ROLLBACK TO s;
 ALTER TABLE c DROP v;
 ALTER TABLE c ADD v text;
-SELECT lake.merge_table('c');
-ROLLBACK TO s;
-ALTER TABLE u DROP v;
 SELECT lake.merge_table('c');
 ROLLBACK TO s;
 ALTER TABLE c ADD CHECK (id > 0);
@@ -79,7 +77,7 @@ ALTER TABLE c RENAME v TO w;
 ALTER TABLE u RENAME v TO w;
 ALTER TABLE c ADD x int DEFAULT 1;
 ALTER TABLE u ADD x int DEFAULT 1;
-SELECT * FROM lake.merge_table('c');
+SELECT :outcome FROM lake.merge_table('c');
 COMMIT;
 
 -- The source's new rows get the default of a new column, if that is known.
@@ -89,14 +87,14 @@ SELECT lake.clone_table('d', 'dc');
 ALTER TABLE dc ADD n numeric(5, 2) NOT NULL DEFAULT -1.5, ADD a text[] DEFAULT '{x}',
   ADD b bytea DEFAULT 'a', ADD o oid DEFAULT 4, ADD r float8 DEFAULT random();
 INSERT INTO d VALUES (2);
-SELECT lake.merge_table('dc');
+SELECT :outcome FROM lake.merge_table('dc');
 ALTER TABLE dc ALTER r DROP DEFAULT;
-SELECT lake.merge_table('dc');
+SELECT :outcome FROM lake.merge_table('dc');
 SELECT id, n, a, b, o, r IS NULL FROM d ORDER BY id;
 TRUNCATE dc;
 ALTER TABLE dc ADD i int DEFAULT 7;
 INSERT INTO d VALUES (3);
-SELECT lake.merge_table('dc');
+SELECT :outcome FROM lake.merge_table('dc');
 SELECT id, i FROM d;
 
 -- Row ids of the base identify rows.  Inserted rows get new ones.
@@ -108,7 +106,7 @@ INSERT INTO v3 VALUES (400);
 UPDATE v3c SET n = n * 10 WHERE n < 3;
 UPDATE v3 SET n = 200 WHERE n = 2;
 SELECT * FROM lake.conflicts(NULL::v3c);
-SELECT * FROM lake.merge_table('v3c', 'skip');
+SELECT :outcome FROM lake.merge_table('v3c', 'skip');
 ALTER TABLE v3 OPTIONS (SET schema_changes 'local');
 ALTER TABLE v3 ADD _row_id bigint;
 SELECT n, d, CASE WHEN _row_id < 3 THEN _row_id END, _row_id < 10 FROM v3 ORDER BY n;
@@ -129,7 +127,7 @@ SELECT lake.clone_table('keyless', 'kc');
 INSERT INTO keyless VALUES (2);
 SELECT FROM lake.overwrite('kc', 'SELECT 2', 'n = 2');
 SELECT lake.merge_table('kc');
-SELECT * FROM lake.merge_table('kc', force => true);
+SELECT :outcome FROM lake.merge_table('kc', force => true);
 
 -- Replaced, new and dropped tables; the schemas can be renamed.
 CREATE SCHEMA clone_first;
@@ -150,7 +148,7 @@ INSERT INTO empty VALUES (1);
 CREATE TABLE heap ();
 SELECT lake.merge_schema('clone_trial');
 ALTER TYPE mood SET SCHEMA clone_shop;
-SELECT * FROM lake.merge_schema('clone_trial');
+SELECT :outcome FROM lake.merge_schema('clone_trial');
 SELECT * FROM clone_shop.model, clone_shop.new, clone_shop.empty, model m;
 
 -- One revert undoes the rows of the whole merge.
@@ -164,10 +162,10 @@ CREATE TABLE model USING iceberg AS SELECT 3 AS n, 'c' AS v, false AS extra;
 CREATE TABLE clone_shop.kept USING iceberg AS SELECT 9 AS n;
 SELECT lake.merge_schema('clone_trial');
 BEGIN;
-SELECT * FROM lake.merge_schema('clone_trial', 'skip');
+SELECT :outcome FROM lake.merge_schema('clone_trial', 'skip');
 SELECT * FROM model, kept;
 ROLLBACK;
-SELECT * FROM lake.merge_table('model', 'overwrite');
+SELECT :outcome FROM lake.merge_table('model', 'overwrite');
 TABLE clone_shop.model;
 
 -- One table can be cloned afresh.
@@ -175,7 +173,7 @@ DROP TABLE empty;
 SELECT lake.clone_table('clone_shop.empty', 'empty');
 INSERT INTO clone_shop.empty VALUES (1);
 INSERT INTO empty VALUES (2);
-SELECT * FROM lake.merge_table('empty');
+SELECT :outcome FROM lake.merge_table('empty');
 
 -- An older clone that takes the name keeps its own base.
 ALTER TABLE empty RENAME TO older;

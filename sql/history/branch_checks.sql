@@ -109,6 +109,14 @@ SELECT change, try('hudi', change, 'rollback_to_snapshot(@, ' || :old || ')'), t
     'ALTER DOMAIN stamp ADD CHECK (VALUE < 1000)', 'ALTER TABLE hudi_parent ATTACH PARTITION @ FOR VALUES FROM (0) TO (2)',
     'ALTER TABLE @ ALTER note TYPE varchar(1)']) change;
 
+-- A sequence passes rows that are only staged.
+BEGIN;
+CREATE SEQUENCE ids;
+ALTER TABLE hudi ALTER id SET DEFAULT nextval('ids');
+SELECT FROM lake.rollback_to_snapshot('hudi', :old);
+SELECT max(id), nextval('ids') FROM hudi;
+ROLLBACK;
+
 -- A record key is unique only within a partition, so a stricter primary key can be violated.
 SELECT FROM lake.rollback_to_snapshot('hudi', :old);
 CREATE FOREIGN TABLE whole () SERVER branch_checks OPTIONS (format 'hudi', location :'location', lock_provider 'none');

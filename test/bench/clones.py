@@ -57,7 +57,7 @@ def time_merge(server, statement, call):
     for run in range(RUNS + 1):
         update = server.run(statement.format(run=run))[0]
         changed = server.cursor.rowcount
-        merge, rows = server.run(f"SELECT added_rows FROM lake.{call} WHERE action <> 'unchanged'")
+        merge, rows = server.run(f"SELECT rows_added FROM lake.{call} WHERE action <> 'unchanged'")
         equal(rows, [(changed,)])
         times.append((update, merge))
     return map(statistics.median, zip(*times[1:]))

@@ -42,7 +42,7 @@ SELECT lake.history_graph('sales');
 SELECT lake.clone_table('sales', 'trial');
 INSERT INTO trial SELECT * FROM orders WHERE day = current_date - 2;
 SELECT (SELECT count(*) FROM sales) AS in_sales, (SELECT count(*) FROM trial) AS in_the_clone;
-SELECT action, added_rows, conflicts FROM lake.merge_table('trial');
+SELECT action, rows_added, conflicts FROM lake.merge_table('trial');
 -- 7. A mirror needs no loads.  It has no lag, so it includes the order that has just arrived.
 SELECT lake.mirror('orders');
 CALL lake.refresh_mirrors();  -- or wait for the background worker

@@ -243,9 +243,6 @@ class Family(Session):
         merge = f"SELECT conflicts FROM lake.merge_table('{clone.name}', '{on_conflict}', {force})"
         if source.is_dropped or self.as_base(source).uuid != clone.base.uuid:
             self.refuse(self.try_to(merge), "source is gone")
-        if clone.absent - source.absent:
-            require(self.exists(f"gained({base}, {incoming})"))
-            self.refuse(self.try_to(merge), "missing column")
 
         rules = self.rules(clone, versions, on_conflict)
         listed = collections.Counter(row[0] for row in self.query(
@@ -260,6 +257,8 @@ class Family(Session):
         self.refuse(result, first_reason(conflict=listed and on_conflict == "error"),
                     self.identity != "key" and first_reason(
                         possible_duplicate=listed, conditions=not force and current != base))
+        self.counts["merged", "added column"] += source.absent != clone.absent
+        source.absent = clone.absent = source.absent & clone.absent
         actual = self.read(source)
         rows = {rule: self.bag(f"SELECT {clone.project('result')} FROM {call}")
                 for rule, call in rules.items() if expected[rule] == listed}
@@ -268,8 +267,7 @@ class Family(Session):
             raise Failure("wrong merge", f"{result.rows}\n{difference(rows[rule], actual)}")
 
         source.twin = clone.twin = self.store(f"SELECT result FROM {rules[rule]}")
-        self.counts["merged", "added column"] += source.absent != clone.absent
-        source.absent, clone.base = clone.absent, self.as_base(source)
+        clone.base = self.as_base(source)
         for table in self.members.values():
             if table is source or table.base and table.base.name == source.name:
                 table.may_lack_ids = table is not clone

@@ -83,6 +83,7 @@ is(scalar(grep { /setval/ } @$original), 5, 'the dump has the positions of the s
 
 sql("$settings SELECT lake.clone_schema('shop', 'trial')");
 is_deeply(commands('trial'), without_triggers($original), 'a clone');
+$original = commands('shop');    # cloning has advanced its sequences
 
 sql("$settings DROP TABLE shop.t");
 sql("SELECT lake.undrop_table('shop.t')");
@@ -91,7 +92,8 @@ is_deeply(commands('shop'), $original, 'an undropped table');
 is(sql("INSERT INTO trial.t (p) VALUES (4); SELECT action FROM lake.merge_schema('trial')"),
 	'merged', 'the two still have equal definitions');
 sql("$settings SELECT lake.merge_schema('shop')");
-is_deeply(commands('merged'), without_triggers(commands('shop')), 'a table that a merge has created');
+is_deeply([ grep { !/setval/ } @{ commands('merged') } ],
+	[ grep { !/setval|TRIGGER/ } @$original ], 'a table that a merge has created');
 
 is(sql(q{
 	CREATE TABLE listed (id serial CHECK (id BETWEEN 1 AND 9 AND id <> 5),
@@ -101,7 +103,7 @@ is(sql(q{
 	INSERT INTO copy (v) VALUES ('a');
 	DROP TABLE copy;
 	SELECT FROM lake.undrop_table('copy');
-	SELECT added_rows FROM lake.merge_table('copy')}),
+	SELECT rows_added FROM lake.merge_table('copy')}),
 	1, 'an undropped clone is merged, although its expressions print differently');
 
 sql(qq{

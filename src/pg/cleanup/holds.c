@@ -53,6 +53,9 @@ enum
 	HOLD_CATALOG,
 	HOLD_CREATED_AT,
 	HOLD_DIRECTORY,
+	HOLD_ID_RANGES,
+	HOLD_IS_PAST,
+	HOLD_IS_MERGED,
 	HOLD_COLUMNS
 };
 
@@ -79,7 +82,10 @@ hold_record(const Hold *hold, const LakeServerOptions *server)
 		[HOLD_DIGEST] = Int64GetDatum(hold->digest),
 		[HOLD_CATALOG] = CStringGetTextDatum(catalog_key(server)),
 		[HOLD_CREATED_AT] = TimestampTzGetDatum(GetCurrentTimestamp()),
-		[HOLD_DIRECTORY] = CStringGetTextDatum(name_from_lake(hold->directory))
+		[HOLD_DIRECTORY] = CStringGetTextDatum(name_from_lake(hold->directory)),
+		[HOLD_ID_RANGES] = CStringGetTextDatum(hold->id_ranges),
+		[HOLD_IS_PAST] = BoolGetDatum(hold->is_past),
+		[HOLD_IS_MERGED] = BoolGetDatum(hold->is_merged)
 	};
 
 	extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
@@ -113,6 +119,9 @@ find_holds(const char *index, const char *uuid)
 		hold->catalog = TextDatumGetCString(values[HOLD_CATALOG]);
 		hold->directory = nulls[HOLD_DIRECTORY] ? NULL :
 			name_to_lake(TextDatumGetCString(values[HOLD_DIRECTORY]));
+		hold->id_ranges = TextDatumGetCString(values[HOLD_ID_RANGES]);
+		hold->is_past = DatumGetBool(values[HOLD_IS_PAST]);
+		hold->is_merged = DatumGetBool(values[HOLD_IS_MERGED]);
 		hold->tid = row->t_self;
 		holds = lappend(holds, hold);
 	}
@@ -132,6 +141,34 @@ hold_of(const LakeTable *holder)
 			return hold;
 	}
 	return NULL;
+}
+
+void
+hold_update(const Hold *hold)
+{
+	Relation	rel = extension_table_open("snapshot_holds", RowExclusiveLock);
+	int			columns[] = {HOLD_ID_RANGES + 1, HOLD_IS_MERGED + 1};
+	Datum		values[] = {CStringGetTextDatum(hold->id_ranges), BoolGetDatum(hold->is_merged)};
+	bool		nulls[] = {false, false};
+	const char *uuid = name_from_lake(hold->holder_uuid);
+
+	foreach_ptr(HeapTupleData, row, extension_table_find(rel, "snapshot_holds_pkey", uuid))
+	{
+		HeapTuple	new = heap_modify_tuple_by_cols(row, rel->rd_att, 2, columns, values, nulls);
+
+		extension_table_delete(rel, &row->t_self);
+		extension_table_insert(rel, new, 0);
+	}
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}
+
+bool
+hold_is_merged(const char *holder_uuid)
+{
+	List	   *holds = find_holds("snapshot_holds_pkey", holder_uuid);
+
+	return holds != NIL && ((Hold *) linitial(holds))->is_merged;
 }
 
 List *

@@ -22,6 +22,9 @@ typedef struct Hold
 	const char *source_name;
 	int64		digest;			/* of the holder's first definition */
 	const char *directory;		/* the holder's; NULL in a dump of 0.8.0 */
+	const char *id_ranges;		/* see id_range_find() */
+	bool		is_past;		/* was another version than the head cloned? */
+	bool		is_merged;		/* has a merge replaced the holder? */
 
 	/* hold_record() ignores the rest. */
 	const char *catalog;
@@ -33,6 +36,12 @@ extern void hold_record(const Hold *hold, const LakeServerOptions *server);
 
 /* Returns the hold of a table on its source, or NULL. */
 extern Hold *hold_of(const LakeTable *holder);
+
+/* Stores id_ranges and is_merged of such a hold.  The holder must be locked exclusively. */
+extern void hold_update(const Hold *hold);
+
+/* Returns is_merged for the holder with this UUID, or false if there is none. */
+extern bool hold_is_merged(const char *holder_uuid);
 
 /* Returns the Holds on the table with this UUID, which may be NULL. */
 extern List *holds_on(const char *source_uuid);

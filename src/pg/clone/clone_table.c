@@ -5,7 +5,9 @@
 
 #include "access/reloptions.h"
 #include "access/xact.h"
+#include "catalog/dependency.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_foreign_table.h"
 #include "commands/defrem.h"
 #include "foreign/fdwapi.h"
 #include "miscadmin.h"
@@ -21,10 +23,13 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/holds.h"
 #include "pg/clone/clone_table.h"
+#include "pg/clone/id_ranges.h"
 #include "pg/config/selector.h"
 #include "pg/ddl/create_table.h"
 #include "pg/ddl/ddl_definition.h"
 #include "pg/definition/compare.h"
+#include "pg/definition/follow_source.h"
+#include "pg/definition/saved.h"
 #include "pg/definition/write.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
@@ -256,7 +261,8 @@ publish_pending_files(const LakeRelation *source, int64 snapshot_id)
 
 /* If the snapshot expires or the source is dropped concurrently, committing the tag fails. */
 static void
-hold_source(const CloneSource *source, Oid clone, const LakeTable *table, int64 digest)
+hold_source(const CloneSource *source, Oid clone, const LakeTable *table, int64 digest,
+			const char *id_ranges)
 {
 	const LakeRelation *relation = source->definition->relation;
 	const LakeSnapshot *snapshot = source->version.snapshot;
@@ -269,7 +275,10 @@ hold_source(const CloneSource *source, Oid clone, const LakeTable *table, int64 
 		.size = snapshot == NULL ? 0 : snapshot->total_size,
 		.holder_name = ddl_quoted_name(clone),
 		.source_name = is_dropped ? relation->name : ddl_quoted_name(relation->relid),
-		.digest = digest
+		.digest = digest,
+		.id_ranges = id_ranges,
+		.is_past = is_dropped || source->version.schema->id != relation->table->schema->id ||
+		merge_rows_changed(relation, snapshot == NULL ? -1 : snapshot->id)
 	};
 	HistoryChange tag = {
 		HISTORY_SET_REF, hold_tag(&hold), .is_tag = true, .snapshot_id = hold.snapshot_id,
@@ -378,29 +387,114 @@ clone_create(const CloneSource *source, Oid schema, const char *name)
 		try_constraints(wanted, relid);
 		wanted = definition_read_lake(clone_open_head(relid));
 	}
-	hold_source(source, relid, table, definition_digest(wanted));
+	hold_source(source, relid, table, definition_digest(wanted),
+				id_ranges_reserve(source->definition, relid));
 	return relid;
 }
 
-void
-clone_reset(const Definition *clone, const Definition *source)
+/* ---- cloning again ---- */
+
+/* Describes a clone as a dropped table with a name of its own, except for the time. */
+static DroppedTable *
+describe_previous(const Definition *clone)
+{
+	DroppedTable *dropped = palloc0(sizeof *dropped);
+	List	   *options = GetForeignTable(clone->relid)->options;
+
+	dropped->schema = get_namespace_name(get_rel_namespace(clone->relid));
+	dropped->name = makeObjectName(clone->name, NULL, "before_merge");
+	dropped->owner = clone->owner;
+	dropped->uuid = clone->relation->table->uuid;
+	dropped->metadata_location = clone->relation->table->metadata_location;
+	dropped->options = transformGenericOptions(ForeignTableRelationId, (Datum) 0,
+											   ddl_with_option(options, "table", dropped->name),
+											   InvalidOid);
+	dropped->script = definition_save(clone->relid);
+	return dropped;
+}
+
+/* dropped is NULL if the table is not to be recorded. */
+static void
+drop_previous(const LakeRelation *old, DroppedTable *dropped)
+{
+	const ForeignServer *server = GetForeignServer(old->server_oid);
+	TableIdent	ident = options_ident(old->options);
+	Hold	   *hold = hold_of(old->table);
+
+	if (dropped != NULL)
+	{
+		const LakeTableOptions entry = {.name_space = ident.name_space, .table = ident.name};
+		TableHandle last = lake_relation_handle(old);
+
+		dropped->dropped_at = purge_files(server, old->server, &entry, &last);
+		dropped_table_record(dropped);
+	}
+	if (hold != NULL)
+	{
+		hold->is_merged = true;
+		hold_update(hold);
+	}
+	(void) drop_lake_table(server, ident, dropped == NULL);
+	pending_rename(old->server, old->options, NULL);
+	CommandCounterIncrement();
+}
+
+/* Returns the options of a clone with the key of its source, and without an outdated layout. */
+static List *
+followed_options(Oid relid, const Definition *source)
+{
+	static const char *const names[] = {
+		"primary_key", "primary_key_name", "enforce_key", "partition_by", "sort_by",
+		"format_version"
+	};
+	List	   *options = GetForeignTable(relid)->options;
+	List	   *fresh = clone_options(source, relid);
+
+	for (size_t i = 0; i < lengthof(names); i++)
+		options = ddl_with_option(options, names[i], ddl_get_option(fresh, names[i]));
+	return options;
+}
+
+const char *
+clone_reset(const Definition *clone, const Definition *source, const LakeSchema *base,
+			bool is_recoverable)
 {
 	const LakeRelation *old = clone->relation;
 	const PendingTable *log = pending_find(old);
 	CloneSource head = {source, relation_resolve(source->relation, &main_head)};
+	DroppedTable *dropped = NULL;
 	const LakeTable *table;
+	const char *obstacle;
 
 	Assert(clone->owner == source->owner);
 	if (log != NULL)
 		holds_check_committed(pending_base(log), log->relation->table);
-	(void) drop_lake_table(GetForeignServer(old->server_oid), options_ident(old->options), true);
-	pending_rename(old->server, old->options, NULL);
-	CommandCounterIncrement();
+
+	/* As in DROP TABLE, the definition may depend on uncommitted changes. */
+	if (is_recoverable && !has_pending_changes(old->relid))
+		dropped = describe_previous(clone);
+	if (base != NULL && (obstacle = definition_follow(clone, source, base)) != NULL)
+		return obstacle;
+	drop_previous(old, dropped);
 	definition_bind(source, old->relid);
-	table = create_table_copy(old->relid, GetForeignTable(old->relid)->options, source->relation,
+	table = create_table_copy(old->relid, base != NULL ? followed_options(old->relid, source) :
+							  GetForeignTable(old->relid)->options, source->relation,
 							  &head.version);
 	CacheInvalidateRelcacheByRelid(old->relid);
-	hold_source(&head, old->relid, table, definition_digest(source));
+	hold_source(&head, old->relid, table, definition_digest(source), "");
+	definition_follow_sequences(old->relid, source);
+	return NULL;
+}
+
+void
+clone_reserve_ids(Oid clone, Oid source)
+{
+	Hold	   *hold = getOwnedSequences(clone) ? hold_of(clone_open_head(clone)->table) : NULL;
+
+	if (hold == NULL)
+		return;
+	hold->id_ranges = id_ranges_reserve(definition_read_lake(clone_open_head(source)), clone);
+	hold_update(hold);
 }
 
 Datum

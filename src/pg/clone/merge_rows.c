@@ -131,6 +131,24 @@ base_schema(const RowMerge *merge)
 		relation_snapshot_schema(merge->source, merge->base_id);
 }
 
+static bool
+is_cloned_field(const RowMerge *merge, const LakeField *field)
+{
+	return merge->cloned_schema != NULL &&
+		lake_schema_find_id(merge->cloned_schema, field->id) != NULL;
+}
+
+/* Returns the field of one side's schema that corresponds to one of the other side, or NULL. */
+static const LakeField *
+paired_field(const RowMerge *merge, const LakeSchema *schema, const LakeField *field)
+{
+	const LakeField *twin = lake_schema_find_name(schema, field->name);
+
+	if (is_cloned_field(merge, field))
+		return lake_schema_find_id(schema, field->id);
+	return twin == NULL || is_cloned_field(merge, twin) ? NULL : twin;
+}
+
 static const char *
 fill_text(const LakeRelation *relation, int64 base_id, const LakeField *field)
 {
@@ -166,6 +184,8 @@ merge_rows_check_fields(const RowMerge *merge)
 		bool		is_old = lake_schema_find_id(base, own->id) != NULL ||
 			(other != NULL && lake_schema_find_id(base, other->id) != NULL);
 
+		if (is_cloned_field(merge, own))
+			continue;
 		if (other == NULL && (is_old || has_had_field(merge->source->table, own)))
 			merge_refuse(merge->clone, psprintf("The source has dropped column \"%s\".", name),
 						 "Drop it in the clone too.");
@@ -186,7 +206,7 @@ merge_rows_check_fields(const RowMerge *merge)
 
 /*
  * Returns the schema with which the rows of the base and the source are read.  They appear as if
- * they had the clone's new columns already; see fill_values.c.
+ * they had both sides' new columns already; see fill_values.c.
  */
 static LakeSchema *
 comparison_schema(const RowMerge *merge)
@@ -198,18 +218,73 @@ comparison_schema(const RowMerge *merge)
 	for (int i = 0; i < incoming->field_count; i++)
 	{
 		LakeField	absent = incoming->fields[i];
-		LakeField  *field;
+
+		if (is_cloned_field(merge, &absent) || paired_field(merge, schema, &absent) != NULL)
+			continue;
 
 		/* If the source lacks the field, it needs an id that no file has. */
 		absent.id = LAKE_MAX_USER_FIELD_ID - i;
-		if (lake_schema_find_name(schema, absent.name) == NULL)
-			schema = lake_schema_append(lake_current_arena(), schema, &absent);
-		field = unconstify(LakeField *, lake_schema_find_name(schema, absent.name));
-		if (merge->base_id != -1 && lake_schema_find_id(base, field->id) == NULL)
-			field->initial_default = merge_rows_fill(merge->clone, merge->base_id,
-													 &incoming->fields[i]);
+		schema = lake_schema_append(lake_current_arena(), schema, &absent);
+	}
+	for (LakeField *field = schema->fields; field < schema->fields + schema->field_count; field++)
+	{
+		const LakeField *own = paired_field(merge, incoming, field);
+
+		if (own == NULL)
+			field->initial_default = merge_rows_fill(merge->source, merge->base_id, field);
+		else if (merge->base_id != -1 && lake_schema_find_id(base, field->id) == NULL)
+			field->initial_default = merge_rows_fill(merge->clone, merge->base_id, own);
 	}
 	return schema;
+}
+
+/* Returns the field under which the clone's files are read for one of the source. */
+static LakeField
+incoming_field(const RowMerge *merge, const LakeSchema *schema, int index)
+{
+	const LakeTable *clone = merge->clone->table;
+	LakeField	field = schema->fields[index];
+	const LakeField *own = paired_field(merge, clone->schema, &field);
+
+	/* The source may have promoted its type. */
+	if (is_cloned_field(merge, &field))
+	{
+		Assert(own != NULL);
+		field.initial_default = own->initial_default;
+		return field;
+	}
+	if (own == NULL ? merge->cloned_schema == NULL : !is_same_field(own, &field, false))
+		merge_refuse(merge->clone,
+					 psprintf("Lake column \"%s\" differs.", name_from_lake(field.name)), NULL);
+	if (own != NULL)
+		return *own;
+
+	/* Only the source has it, but the clone may have used the same id. */
+	for (int i = 0; i < clone->schema_count; i++)
+	{
+		if (lake_schema_find_id(clone->schemas[i], field.id) != NULL)
+			field.id = LAKE_MAX_USER_FIELD_ID - index;
+	}
+	return field;
+}
+
+static RowSetSource *
+open_incoming(const RowMerge *merge, const LakeSchema *schema)
+{
+	RowSetSource *incoming = row_set_source_create(merge->clone);
+	LakeField  *fields = palloc_array(LakeField, schema->field_count);
+
+	for (int i = 0; i < schema->field_count; i++)
+		fields[i] = incoming_field(merge, schema, i);
+	incoming->target_schema = schema;
+	incoming->counterparts = fields_copy_as_optional(fields, schema->field_count);
+	return incoming;
+}
+
+RowSetSource *
+merge_rows_incoming(const RowMerge *merge)
+{
+	return open_incoming(merge, merge->source->table->schema);
 }
 
 /* Returns an empty change of the source.  Its relation is a copy that has the given schema. */
@@ -218,22 +293,9 @@ begin_change(const RowMerge *merge, LakeRelation *relation, const LakeSchema *sc
 {
 	const LakeTable *table = merge->source->table;
 	WriteOptions write = *table->format->write_options(lake_current_arena(), table);
-	RowSetSource *incoming = row_set_source_create(merge->clone);
-	LakeField  *fields = palloc_array(LakeField, schema->field_count);
+	RowSetSource *incoming = open_incoming(merge, schema);
 	RowChange  *change;
 
-	for (int i = 0; i < schema->field_count; i++)
-	{
-		const LakeField *field = lake_schema_find_name(merge->clone->table->schema,
-													   schema->fields[i].name);
-
-		if (field == NULL || !is_same_field(field, &schema->fields[i], false))
-			merge_refuse(merge->clone, psprintf("Lake column \"%s\" differs.",
-												name_from_lake(schema->fields[i].name)), NULL);
-		fields[i] = *field;
-	}
-	incoming->target_schema = schema;
-	incoming->counterparts = fields_copy_as_optional(fields, schema->field_count);
 	*relation = *merge->source;
 	relation->schema = write.schema = schema;
 	change = row_change_create(relation, &write);
@@ -271,7 +333,7 @@ merge_rows_find_conflicts(const RowMerge *merge)
 
 		*column = merge->clone->columns[i];
 		if (column->field != NULL)
-			column->field = lake_schema_find_name(listed->schema, column->field->name);
+			column->field = paired_field(merge, listed->schema, column->field);
 	}
 	return conflicts;
 }

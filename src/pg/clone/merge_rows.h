@@ -1,8 +1,8 @@
 /*
  * Carrying the rows of a clone over to its source.
  *
- * Both relations come from clone_open_head(), and their lake columns match by name.  base_id is the
- * snapshot of the source that was cloned, or -1.  Memory is left in the current context.
+ * Both relations come from clone_open_head().  base_id is the snapshot of the source that was
+ * cloned, or -1.  Memory is left in the current context.
  */
 #ifndef LAKE_MERGE_ROWS_H
 #define LAKE_MERGE_ROWS_H
@@ -16,6 +16,9 @@ typedef struct RowMerge
 	int64		base_id;
 	PickAction	action;
 	bool		is_forced;
+
+	/* See definition_find_base().  Other fields are paired by name. */
+	const LakeSchema *cloned_schema;
 } RowMerge;
 
 typedef struct MergeCounts
@@ -23,6 +26,7 @@ typedef struct MergeCounts
 	int64		removed;
 	int64		added;
 	int64		conflicts;
+	int64		combined;		/* rows that have changes of both sides */
 } MergeCounts;
 
 /* Raises 55000 for a clone that cannot be merged.  hint may be NULL. */
@@ -35,8 +39,11 @@ extern bool merge_rows_changed(const LakeRelation *relation, int64 base_id);
 extern LakeJson *merge_rows_fill(const LakeRelation *relation, int64 base_id,
 								 const LakeField *field);
 
-/* Refuses the merge if two fields of the same name have different values in the base's rows. */
+/* Refuses the merge if two paired fields have different values in the base's rows. */
 extern void merge_rows_check_fields(const RowMerge *merge);
+
+/* Returns a source of the clone's rows that reads them as the fields of the source table. */
+extern RowSetSource *merge_rows_incoming(const RowMerge *merge);
 
 /* Returns the conflicts, with the clone's columns.  The source may still lack some of those. */
 extern RowConflicts merge_rows_find_conflicts(const RowMerge *merge);

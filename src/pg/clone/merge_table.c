@@ -10,8 +10,6 @@
 
 #include "access/table.h"
 #include "access/xact.h"
-#include "catalog/dependency.h"
-#include "catalog/objectaddress.h"
 #include "commands/tablecmds.h"
 #include "funcapi.h"
 #include "miscadmin.h"
@@ -25,18 +23,16 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/cleanup/holds.h"
 #include "pg/clone/clone_table.h"
-#include "pg/clone/merge_rows.h"
+#include "pg/clone/id_ranges.h"
+#include "pg/clone/merge_checks.h"
 #include "pg/clone/merge_table.h"
-#include "pg/clone/merge_target.h"
 #include "pg/ddl/create_table.h"
 #include "pg/definition/compare.h"
 #include "pg/definition/deparsed.h"
-#include "pg/definition/sequences.h"
 #include "pg/definition/write.h"
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
-#include "pg/history/fill_values.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/relation/managed_record.h"
 #include "pg/relation/privilege.h"
@@ -52,14 +48,6 @@
 PG_FUNCTION_INFO_V1(lakefdw_merge_table);
 PG_FUNCTION_INFO_V1(lakefdw_merge_schema);
 
-typedef struct TableMerge
-{
-	const Definition *clone;
-	MergeTarget target;
-	RowMerge	rows;			/* its source is set by open_source() */
-	bool		is_applied;		/* has the source got the clone's changes? */
-} TableMerge;
-
 /* A row of the result */
 typedef struct MergeOutcome
 {
@@ -68,17 +56,23 @@ typedef struct MergeOutcome
 	const char *detail;			/* may be NULL */
 } MergeOutcome;
 
+/* A snapshot id is -1 if there is none. */
 static void
-report(FunctionCallInfo fcinfo, Oid relid, MergeOutcome outcome)
+report(FunctionCallInfo fcinfo, Oid relid, int64 previous_id, int64 current_id,
+	   MergeOutcome outcome)
 {
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 	Datum		values[] = {
-		CStringGetTextDatum(ddl_quoted_name(relid)), CStringGetTextDatum(outcome.action),
-		Int64GetDatum(outcome.counts.removed), Int64GetDatum(outcome.counts.added),
-		Int64GetDatum(outcome.counts.conflicts),
+		ObjectIdGetDatum(relid), CStringGetTextDatum(outcome.action),
+		Int64GetDatum(previous_id), Int64GetDatum(current_id),
+		Int64GetDatum(outcome.counts.added), Int64GetDatum(outcome.counts.removed),
+		Int64GetDatum(outcome.counts.combined), Int64GetDatum(outcome.counts.conflicts),
 		CStringGetTextDatum(outcome.detail == NULL ? "" : outcome.detail)
 	};
-	bool		nulls[lengthof(values)] = {[lengthof(values) - 1] = outcome.detail == NULL};
+	bool		nulls[lengthof(values)] = {
+		[2] = previous_id == -1, current_id == -1,
+		[lengthof(values) - 1] = outcome.detail == NULL
+	};
 
 	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
 }
@@ -107,6 +101,8 @@ merge_obstacle(Oid relid)
 	/* The source's rows need not satisfy its partition constraint. */
 	if (get_rel_relispartition(relid))
 		return "It has been attached as a partition.";
+	if (hold_is_merged(options.table_uuid))
+		return "It is the state of a clone before a merge, which must not be applied twice.";
 	return managed_is_bound(&options) ? NULL : "It is not a managed table.";
 }
 
@@ -138,103 +134,6 @@ find_other_ref(const LakeTable *table)
 	return NULL;
 }
 
-/*
- * A merge gives each side the rows of the other, and gives the source the clone's code.  Where only
- * names pair the tables, the owner of the cloned schema has chosen the destination.
- */
-static void
-check_owners(const TableMerge *merge)
-{
-	const MergeTarget *target = &merge->target;
-	const SchemaOrigin *origin = target->origin;
-	Oid			owner = merge->clone->owner;
-
-	if (OidIsValid(target->relid) && relation_owner(target->relid) != owner)
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("cannot merge table \"%s\" into %s, which has another owner",
-					   merge->rows.clone->name, ddl_quoted_name(target->relid)),
-				errhint("Copy the rows yourself.  Or, if you trust the table's definition, change its owner to \"%s\".",
-						GetUserNameFromId(relation_owner(target->relid), false)));
-	if (OidIsValid(target->relid))
-		clone_check_source(target->relid);
-	if (target->kind != TARGET_CLONED && !has_privs_of_role(schema_owner(origin->schema), owner) &&
-		!compat_owns_namespace(origin->source, schema_owner(origin->schema)))
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("cannot merge table \"%s\" into schema \"%s\"", merge->rows.clone->name,
-					   get_namespace_name(origin->source)),
-				errdetail("The cloned schema belongs to a role that owns neither the table nor that schema."),
-				errhint("If that is the intended destination, change the owner of the cloned schema."));
-}
-
-/* Otherwise, dropping the clone or its schema with CASCADE would drop parts of the source. */
-static void
-check_dependencies(const TableMerge *merge, const Definition *copied)
-{
-	Oid			schema = get_rel_namespace(copied->relid);
-	bool		is_cloned_schema = origin_read(schema) != NULL;
-	List	   *sequences = getOwnedSequences(copied->relid);
-
-	foreach_ptr(const ObjectAddress, object, definition_dependencies(copied))
-	{
-		if (object->classId == RelationRelationId && list_member_oid(sequences, object->objectId))
-			merge_refuse(merge->rows.clone, "A new column uses a sequence of the clone.",
-						 "Add the column to the source first.");
-		if (is_cloned_schema && is_objectclass_supported(object->classId) &&
-			get_object_namespace(object) == schema)
-			merge_refuse(merge->rows.clone,
-						 psprintf("It depends on %s, which is in the cloned schema.",
-								  getObjectDescription(object, false)),
-						 "Move that object to the source schema first.");
-	}
-}
-
-static void
-check_added_column(const TableMerge *merge, const DefinedColumn *column)
-{
-	const RowMerge *rows = &merge->rows;
-	const char *problem = NULL;
-	const char *hint = "Add it to the source first.";
-
-	if (column->attribute.attgenerated || column->sequences != NIL)
-		problem = "is generated";
-	else if (merge->target.kind == TARGET_CLONED && column->expression != NULL &&
-			 fill_value_is_unknown(rows->clone, column->field) &&
-			 merge_rows_changed(rows->source, rows->base_id))
-	{
-		problem = "has a default that cannot be repeated for the rows that the source has gained";
-		hint = "Drop its default and NOT NULL in the clone, and fill those rows after the merge.";
-	}
-	if (problem != NULL)
-		merge_refuse(rows->clone, psprintf("The new column \"%s\" %s.", column->name, problem),
-					 hint);
-}
-
-/* Refuses all differences but added columns, and returns those. */
-static List *
-check_definitions(const TableMerge *merge, const Definition *source)
-{
-	const char *difference = definition_compare(merge->clone, source);
-	List	   *added = definition_added_columns(merge->clone, source);
-	const LakeRelation *clone = merge->rows.clone;
-
-	if (source->relation->is_replica)
-		merge_refuse(clone, "Its source is a mirror.",
-					 "Change the mirrored table instead, and drop the clone.");
-	if (difference != NULL)
-		merge_refuse(clone, difference,
-					 "Only added columns are merged. Make the definitions match, or alter the "
-					 "source and clone it again.");
-	if (merge->target.kind == TARGET_CLONED)
-		merge_rows_check_fields(&merge->rows);
-	foreach_ptr(const DefinedColumn, column, added)
-		check_added_column(merge, column);
-	if (added != NIL)
-		check_dependencies(merge, &(Definition) {clone->relid, .columns = added});
-	return added;
-}
-
 /* Returns a DETAIL if the table conflicts as a whole, or NULL. */
 static const char *
 find_table_conflict(const TableMerge *merge)
@@ -260,7 +159,7 @@ throw_table_conflict(const TableMerge *merge, const char *conflict)
 
 /* ---- planning ---- */
 
-/* origin is NULL unless the tables are paired by name. */
+/* origin is NULL unless a whole schema is merged. */
 static TableMerge *
 begin_merge(Oid relid, const SchemaOrigin *origin)
 {
@@ -268,10 +167,13 @@ begin_merge(Oid relid, const SchemaOrigin *origin)
 
 	merge->rows.clone = clone_open_head(relid);
 	merge->clone = definition_read_lake(merge->rows.clone);
-	merge->target = origin != NULL ? merge_target_by_name(merge->clone, origin) :
+	merge->target = origin != NULL ? merge_target_in_schema(merge->clone, origin) :
 		merge_target_of(merge->clone);
 	merge->rows.base_id = merge->target.base_id;
-	check_owners(merge);
+	merge_check_owners(merge);
+	if (merge->target.kind == TARGET_CLONED)
+		merge->rows.cloned_schema =
+			definition_find_base(merge->clone, hold_of(merge->rows.clone->table)->digest);
 	audit_access(relid, ACL_SELECT);
 	if (OidIsValid(merge->target.relid))
 		audit_access(merge->target.relid, ACL_SELECT);
@@ -291,7 +193,7 @@ prepare_source(TableMerge *merge)
 	maintenance_check_execute("cherrypick_snapshot");
 	LockRelationOid(relid, RowExclusiveLock);
 	source = open_source(merge);
-	if (definition_added_columns(merge->clone, source) != NIL)
+	if (definition_added_columns(merge->clone, source, merge->rows.cloned_schema) != NIL)
 		privilege_lock_own_table(relid, AccessExclusiveLock);
 }
 
@@ -304,17 +206,19 @@ clone_again(TableMerge *merge)
 	const Definition *source = open_source(merge);
 	const LakeTable *table = source->relation->table;
 	const char *obstacle = definition_compare(merge->clone, source);
+	const LakeSchema *followed = NULL;
 	TableOrigin base = {
 		get_rel_name(merge->rows.clone->relid), table->uuid, inspect_current_id(table)
 	};
 
-	if (obstacle == NULL && definition_added_columns(merge->clone, source) != NIL)
+	if (obstacle == NULL && definition_added_columns(merge->clone, source, NULL) != NIL)
 		obstacle = "The clone has columns that the source lacks.";
-	if (obstacle == NULL)
-		obstacle = find_other_ref(merge->rows.clone->table);
-	if (obstacle != NULL)
+	if (obstacle != NULL && (followed = merge->rows.cloned_schema) == NULL)
 		return obstacle;
-	clone_reset(merge->clone, source);
+	if ((obstacle = find_other_ref(merge->rows.clone->table)) != NULL ||
+		(obstacle = clone_reset(merge->clone, source, followed, merge->target.has_changes)) != NULL)
+		return obstacle;
+	merge->is_reset = true;
 	if (merge->target.origin != NULL)
 		origin_store(merge->target.origin, &base);
 	return NULL;
@@ -322,16 +226,16 @@ clone_again(TableMerge *merge)
 
 /* Handles a table of which the source takes nothing. */
 static MergeOutcome
-follow_source(TableMerge *merge, const char *action)
+follow_source(TableMerge *merge, const Definition *source, const char *action)
 {
 	const MergeTarget *target = &merge->target;
 	MergeOutcome outcome = {action, {.conflicts = target->has_changes}};
 	const char *obstacle = "The source has been dropped or renamed.";
 
-	if (OidIsValid(target->relid))
+	if (source != NULL)
 	{
-		const Definition *source = open_source(merge);
-
+		if (!target->has_changes)
+			merge_check_past(merge);
 		if (target->kind == TARGET_CLONED &&
 			!merge_rows_changed(source->relation, target->base_id) &&
 			definition_digest(source) == definition_digest(merge->clone))
@@ -358,7 +262,7 @@ create_source(TableMerge *merge)
 	Oid			relid;
 
 	copy.triggers = NIL;
-	check_dependencies(merge, &copy);
+	merge_check_dependencies(merge, &copy);
 
 	/* The owner must not get a table into a schema that is closed to it. */
 	caller = definition_begin(copy.owner);
@@ -375,10 +279,12 @@ change_source(TableMerge *merge, const Definition *source)
 {
 	const RowMerge *rows = &merge->rows;
 	bool		is_clone = merge->target.kind == TARGET_CLONED;
-	List	   *added = check_definitions(merge, source);
+	List	   *added = merge_check_definitions(merge, source);
 	MergeOutcome outcome = {is_clone ? "merged" : "overwritten"};
 	StringInfo	names = makeStringInfo();
 
+	merge->advances = id_ranges_plan(rows, merge->clone, source, !is_clone,
+									 GetMemoryChunkContext(merge));
 	foreach_ptr(const DefinedColumn, column, added)
 	{
 		definition_add_column(merge->target.relid, column, !is_clone ? NULL :
@@ -399,30 +305,29 @@ change_source(TableMerge *merge, const Definition *source)
 }
 
 static MergeOutcome
-run_merge(TableMerge *merge)
+run_merge(TableMerge *merge, const Definition *source)
 {
-	const Definition *source;
 	const char *conflict;
 	const char *obstacle;
 	MergeOutcome outcome;
 
 	if (!merge->target.has_changes)
-		return follow_source(merge, "unchanged");
-	source = OidIsValid(merge->target.relid) ? open_source(merge) : NULL;
+		return follow_source(merge, source, "unchanged");
 	conflict = find_table_conflict(merge);
 	if (conflict != NULL && merge->rows.action == PICK_ERROR)
 		throw_table_conflict(merge, conflict);
 	if (conflict != NULL && merge->rows.action == PICK_SKIP)
-		return follow_source(merge, "skipped");
+		return follow_source(merge, source, "skipped");
 	if ((obstacle = find_other_ref(merge->rows.clone->table)) != NULL)
 		merge_refuse(merge->rows.clone, obstacle, "Drop it first.");
 	outcome = source != NULL ? change_source(merge, source) : create_source(merge);
 	outcome.counts.conflicts += conflict != NULL;
-	merge->is_applied = true;
 
 	/* With its old base, the clone's changes would be merged a second time. */
 	if ((obstacle = clone_again(merge)) != NULL)
-		merge_refuse(merge->rows.clone, obstacle, "Add the new columns to the source first.");
+		merge_refuse(merge->rows.clone, obstacle, merge->rows.cloned_schema != NULL ?
+"Drop the objects that depend on the altered columns of the clone." :
+"Add the new columns to the source first.");
 	return outcome;
 }
 
@@ -452,20 +357,30 @@ lock_clone(Oid relid)
 static void
 advance_sequences(List *merges)
 {
-	List	   *changes = NIL;
+	List	   *advances = NIL;
 
 	foreach_ptr(const TableMerge, merge, merges)
+		advances = list_concat(advances, merge->advances);
+	id_ranges_advance(advances);
+	foreach_ptr(const TableMerge, merge, merges)
 	{
-		const Definition *source;
-
-		if (!OidIsValid(merge->target.relid))
-			continue;
-		source = definition_read(merge->target.relid);
-		if (merge->is_applied)
-			changes = list_concat(changes, sequences_plan(source, merge->clone));
-		changes = list_concat(changes, sequences_plan(merge->clone, source));
+		if (merge->is_reset)
+			clone_reserve_ids(merge->clone->relid, merge->target.relid);
 	}
-	sequences_advance(changes);
+}
+
+static void
+merge_and_report(FunctionCallInfo fcinfo, TableMerge *merge)
+{
+	const Definition *source = OidIsValid(merge->target.relid) ? open_source(merge) : NULL;
+	int64		previous_id = source == NULL ? -1 : inspect_current_id(source->relation->table);
+	MergeOutcome outcome = run_merge(merge, source);
+
+	if (OidIsValid(merge->target.relid))
+		report(fcinfo, merge->target.relid, previous_id,
+			   inspect_current_id(merge->rows.source->table), outcome);
+	else
+		report(fcinfo, merge->clone->relid, -1, -1, outcome);
 }
 
 static void
@@ -499,12 +414,9 @@ merge_tables(FunctionCallInfo fcinfo, List *relids, const SchemaOrigin *origin)
 	foreach_ptr(TableMerge, merge, merges)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(work);
-		MergeOutcome outcome;
 
 		renew_snapshot();
-		outcome = run_merge(merge);
-		report(fcinfo, OidIsValid(merge->target.relid) ? merge->target.relid : merge->clone->relid,
-			   outcome);
+		merge_and_report(fcinfo, merge);
 		injection_point("merged-table");
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(work);
@@ -563,7 +475,7 @@ lakefdw_merge_schema(PG_FUNCTION_ARGS)
 	/* A merge that we have waited for has changed the origin. */
 	merge_tables(fcinfo, tables, require_origin(schema));
 	foreach_oid(relid, list_difference_oid(all, tables))
-		report(fcinfo, relid, (MergeOutcome) {"omitted", {0}, merge_obstacle(relid)});
+		report(fcinfo, relid, -1, -1, (MergeOutcome) {"omitted", {0}, merge_obstacle(relid)});
 	return (Datum) 0;
 }
 
@@ -589,7 +501,7 @@ merge_find_conflicts(Oid relid)
 	if (merge->target.has_changes && (conflict = find_table_conflict(merge)) != NULL)
 		throw_table_conflict(merge, conflict);
 	if (merge->target.has_changes && source != NULL)
-		(void) check_definitions(merge, source);
+		(void) merge_check_definitions(merge, source);
 	if (merge->target.has_changes && merge->target.kind == TARGET_CLONED)
 		return merge_rows_find_conflicts(&merge->rows);
 	table = merge->rows.clone->table;

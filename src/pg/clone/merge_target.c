@@ -59,40 +59,6 @@ is_original(const Hold *hold, const TableOrigin *base)
 	return hold != NULL && base != NULL && strcmp(hold->source_uuid, base->uuid) == 0;
 }
 
-MergeTarget
-merge_target_by_name(const Definition *table, const SchemaOrigin *origin)
-{
-	const LakeRelation *relation = table->relation;
-	RangeVar   *name = makeRangeVar(ddl_schema_name(origin->source),
-									get_rel_name(relation->relid), -1);
-	const TableOrigin *base = origin_find(origin, name->relname);
-	const Hold *hold = hold_of(relation->table);
-	Oid			relid = RangeVarGetRelid(name, AccessShareLock, true);
-	const char *obstacle = OidIsValid(relid) ? target_obstacle(relation, relid) : NULL;
-	MergeTarget target = {TARGET_UNRELATED, relid, -1, true, origin};
-
-	if (hold != NULL && OidIsValid(relid) && obstacle == NULL && has_uuid(relid, hold->source_uuid))
-		return cloned_target(table, hold, relid, origin);
-
-	/*
-	 * The digest can differ after an upgrade, so it must never cause an
-	 * overwrite.
-	 */
-	if (is_original(hold, base))
-		target.has_changes = merge_rows_changed(relation, hold->snapshot_id);
-	if (obstacle != NULL && target.has_changes)
-		merge_refuse(relation, psprintf("\"%s.%s\" cannot take its rows. %s", name->schemaname,
-										name->relname, obstacle),
-					 "Drop or rename one of the two.");
-	if (obstacle != NULL)
-		target.relid = InvalidOid;
-	else if (!OidIsValid(relid))
-		target.kind = base == NULL ? TARGET_NEW : TARGET_UNRELATED;
-	else if (hold == NULL && base != NULL && has_uuid(relid, base->uuid))
-		return (MergeTarget) {TARGET_REPLACED, relid, base->snapshot_id, true, origin};
-	return target;
-}
-
 static bool
 is_source(const LakeRelation *clone, const Hold *hold, Oid relid)
 {
@@ -116,6 +82,44 @@ find_source(const LakeRelation *clone, const Hold *hold)
 }
 
 MergeTarget
+merge_target_in_schema(const Definition *table, const SchemaOrigin *origin)
+{
+	const LakeRelation *relation = table->relation;
+	RangeVar   *name = makeRangeVar(ddl_schema_name(origin->source),
+									get_rel_name(relation->relid), -1);
+	const TableOrigin *base = origin_find(origin, name->relname);
+	const Hold *hold = hold_of(relation->table);
+	Oid			relid = RangeVarGetRelid(name, AccessShareLock, true);
+	const char *obstacle = OidIsValid(relid) ? target_obstacle(relation, relid) : NULL;
+	MergeTarget target = {TARGET_UNRELATED, relid, -1, true, origin};
+	Oid			source;
+
+	if (hold != NULL && OidIsValid(relid) && obstacle == NULL && has_uuid(relid, hold->source_uuid))
+		return cloned_target(table, hold, relid, origin);
+	source = hold == NULL ? InvalidOid : find_source(relation, hold);
+	if (OidIsValid(source) && get_rel_namespace(source) == origin->source)
+		return cloned_target(table, hold, source, NULL);
+
+	/*
+	 * The digest can differ after an upgrade, so it must never cause an
+	 * overwrite.
+	 */
+	if (is_original(hold, base))
+		target.has_changes = merge_rows_changed(relation, hold->snapshot_id);
+	if (obstacle != NULL && target.has_changes)
+		merge_refuse(relation, psprintf("\"%s.%s\" cannot take its rows. %s", name->schemaname,
+										name->relname, obstacle),
+					 "Drop or rename one of the two.");
+	if (obstacle != NULL)
+		target.relid = InvalidOid;
+	else if (!OidIsValid(relid))
+		target.kind = base == NULL ? TARGET_NEW : TARGET_UNRELATED;
+	else if (hold == NULL && base != NULL && has_uuid(relid, base->uuid))
+		return (MergeTarget) {TARGET_REPLACED, relid, base->snapshot_id, true, origin};
+	return target;
+}
+
+MergeTarget
 merge_target_of(const Definition *table)
 {
 	const LakeRelation *relation = table->relation;
@@ -127,7 +131,7 @@ merge_target_of(const Definition *table)
 	if (origin != NULL &&
 		(OidIsValid(source) ? source == get_relname_relid(name, origin->source) :
 		 hold == NULL || is_original(hold, origin_find(origin, name))))
-		return merge_target_by_name(table, origin);
+		return merge_target_in_schema(table, origin);
 	if (hold == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),

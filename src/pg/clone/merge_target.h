@@ -30,10 +30,10 @@ typedef struct MergeTarget
 } MergeTarget;
 
 /*
- * Pairs a table of a cloned schema with the table of the same name in the source schema.  Raises
- * 55000 if that is of a kind that cannot be cloned, or has another server.
+ * Pairs a table of a cloned schema with its source if that is in the source schema, and otherwise
+ * with the table of its name there.  Raises 55000 if that cannot be cloned, or has another server.
  */
-extern MergeTarget merge_target_by_name(const Definition *table, const SchemaOrigin *origin);
+extern MergeTarget merge_target_in_schema(const Definition *table, const SchemaOrigin *origin);
 
 /*
  * Finds the source of a clone, whatever their names, or else tries the above.  Raises 42809 if the

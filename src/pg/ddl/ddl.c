@@ -469,6 +469,8 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 	List	   *targets = NIL;
 	int			nest_level;
 
+	if (relid == ddl_detached_table)
+		return;
 	store_absolute_time(change);
 
 	/* A path in the options may have become valid with a new owner. */

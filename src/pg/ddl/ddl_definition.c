@@ -38,6 +38,7 @@
 #include "pg/util/system_scan.h"
 
 const char *ddl_following_command = NULL;
+Oid			ddl_detached_table;
 
 EventTriggerData *
 ddl_event_data(FunctionCallInfo fcinfo)

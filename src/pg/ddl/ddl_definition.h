@@ -152,6 +152,9 @@ extern const char *ddl_following_command;
 /* Has one of these two functions issued the innermost command? */
 extern bool ddl_is_following_lake(void);
 
+/* A foreign table that is about to get another lake table, so that ALTER TABLE ignores the lake */
+extern Oid	ddl_detached_table;
+
 /*
  * Pushes a copy of the active snapshot that reads the same versions of lake
  * tables, and also sees everything that this transaction has done so far.

@@ -1,7 +1,7 @@
 /*
  * Comparing definitions, and deriving earlier ones.
  *
- * A clone and its source number new fields independently, so everything is compared by name.
+ * A clone and its source number new fields independently, so those are compared by name.
  */
 #include "postgres.h"
 
@@ -244,24 +244,46 @@ find_missing_traits(List *traits, List *others)
 	return missing->len > 0 ? missing->data : NULL;
 }
 
+static bool
+is_in_base(const DefinedColumn *column, const LakeSchema *base)
+{
+	return base != NULL && column->field != NULL &&
+		lake_schema_find_id(base, column->field->id) != NULL;
+}
+
+const DefinedColumn *
+definition_counterpart(const Definition *table, const DefinedColumn *column, const LakeSchema *base)
+{
+	const DefinedColumn *twin = definition_column(table, column->name);
+
+	if (is_in_base(column, base))
+		return definition_column_of_field(table, column->field->id);
+	return twin == NULL || is_in_base(twin, base) ? NULL : twin;
+}
+
+/* definition_find_base() accepts a column without a field only if it was cloned. */
+static bool
+is_added(const DefinedColumn *column, const LakeSchema *base)
+{
+	return base == NULL || (column->field != NULL && !is_in_base(column, base));
+}
+
 List *
-definition_added_columns(const Definition *clone, const Definition *source)
+definition_added_columns(const Definition *clone, const Definition *source, const LakeSchema *base)
 {
 	List	   *added = NIL;
 
 	foreach_ptr(DefinedColumn, column, clone->columns)
 	{
-		if (definition_column(source, column->name) == NULL)
+		if (is_added(column, base) && definition_column(source, column->name) == NULL)
 			added = lappend(added, column);
 	}
 	return added;
 }
 
 static const char *
-compare_traits(const Definition *clone, const Definition *source)
+describe_difference(List *clone_traits, List *source_traits)
 {
-	List	   *clone_traits = list_traits(clone, definition_added_columns(clone, source));
-	List	   *source_traits = list_traits(source, NIL);
 	const char *own = find_missing_traits(clone_traits, source_traits);
 	const char *other = find_missing_traits(source_traits, clone_traits);
 
@@ -270,6 +292,33 @@ compare_traits(const Definition *clone, const Definition *source)
 	if (own != NULL)
 		return psprintf("Only the clone has %s.", own);
 	return other == NULL ? NULL : psprintf("Only the source has %s.", other);
+}
+
+static const char *
+compare_traits(const Definition *clone, const Definition *source)
+{
+	return describe_difference(list_traits(clone, definition_added_columns(clone, source, NULL)),
+							   list_traits(source, NIL));
+}
+
+const char *
+definition_compare_added(const Definition *clone, const Definition *source, const LakeSchema *base)
+{
+	List	   *own = NIL;
+	List	   *other = NIL;
+
+	foreach_ptr(const DefinedColumn, column, clone->columns)
+	{
+		const DefinedColumn *twin = definition_column(source, column->name);
+
+		if (twin == NULL || !is_added(column, base))
+			continue;
+		if (is_in_base(twin, base))
+			return psprintf("The source has renamed another column to \"%s\".", column->name);
+		own = add_column_traits(own, column, label_sequences(clone));
+		other = add_column_traits(other, twin, label_sequences(source));
+	}
+	return describe_difference(own, other);
 }
 
 /* Returns the text that an expression has after it has been restored from its present text. */
@@ -341,12 +390,49 @@ definition_compare(const Definition *clone, const Definition *source)
 	return compare_traits(&left, &right);
 }
 
+static int64
+digest_with(const Definition *definition, const LakeSchema *schema, const List *ignored)
+{
+	uint64		digest = schema->id;
+
+	foreach_ptr(const char, trait, list_traits(definition, ignored))
+		digest += hash_xxh3(trait, strlen(trait));
+	return (int64) digest;
+}
+
 int64
 definition_digest(const Definition *definition)
 {
-	uint64		digest = definition->relation->table->schema->id;
+	return digest_with(definition, definition->relation->table->schema, NIL);
+}
 
-	foreach_ptr(const char, trait, list_traits(definition, NIL))
-		digest += hash_xxh3(trait, strlen(trait));
-	return (int64) digest;
+/* Exchanging the names of two columns, or replacing a member, need not change any trait. */
+static bool
+starts_with_fields(const LakeField *fields, int count, const LakeField *old, int old_count)
+{
+	bool		is_same = count >= old_count;
+
+	for (int i = 0; is_same && i < old_count; i++)
+		is_same = fields[i].id == old[i].id && strcmp(fields[i].name, old[i].name) == 0 &&
+			starts_with_fields(fields[i].type->fields, fields[i].type->field_count,
+							   old[i].type->fields, old[i].type->field_count);
+	return is_same;
+}
+
+const LakeSchema *
+definition_find_base(const Definition *clone, int64 digest)
+{
+	const LakeTable *table = clone->relation->table;
+
+	for (int i = table->schema_count - 1; i >= 0; i--)
+	{
+		const LakeSchema *base = table->schemas[i];
+
+		if (starts_with_fields(table->schema->fields, table->schema->field_count, base->fields,
+							   base->field_count) &&
+			digest == digest_with(clone, base,
+								  definition_added_columns(clone, &(Definition) {0}, base)))
+			return base;
+	}
+	return NULL;
 }

@@ -14,8 +14,27 @@
  */
 extern Definition *definition_rewind(const Definition *definition, const LakeSchema *schema);
 
-/* Returns the DefinedColumns of a clone that its source lacks. */
-extern List *definition_added_columns(const Definition *clone, const Definition *source);
+/*
+ * Returns the schema with which a clone was created, if it has at most gained columns since it had
+ * this digest.  Otherwise returns NULL.
+ */
+extern const LakeSchema *definition_find_base(const Definition *clone, int64 digest);
+
+/*
+ * Returns the column of a clone or its source that corresponds to one of the other, or NULL.  The
+ * fields of base, which may be NULL, are paired by id, and the others by name.
+ */
+extern const DefinedColumn *definition_counterpart(const Definition *table,
+												   const DefinedColumn *column,
+												   const LakeSchema *base);
+
+/* Returns the DefinedColumns of a clone that are neither in such a base nor in its source. */
+extern List *definition_added_columns(const Definition *clone, const Definition *source,
+									  const LakeSchema *base);
+
+/* Returns a DETAIL if the source has another column with the name of one that is not in base. */
+extern const char *definition_compare_added(const Definition *clone, const Definition *source,
+											const LakeSchema *base);
 
 /*
  * Returns a DETAIL about the differences, or NULL.  Ignores added columns, comments, triggers, the

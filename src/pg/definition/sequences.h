@@ -1,18 +1,67 @@
 /*
- * Making the sequences of a table skip the values that its copy has used.
+ * Advancing sequences, so that no generated id is issued twice.
  */
 #ifndef LAKE_DEFINITION_SEQUENCES_H
 #define LAKE_DEFINITION_SEQUENCES_H
 
+#include "catalog/pg_sequence.h"
+
+#include "pg/cleanup/holds.h"
 #include "pg/definition/definition.h"
 
 /*
- * Returns a palloc'd list of the changes that would move the sequences of a locked table forward to
- * those of the other's columns.  Raises 42501 or 22003 if one of them is not possible.
+ * A value of a sequence, negated if that descends, so that later values are greater.  The position
+ * of the sequence itself is that of its next value, and can exceed its limit.
  */
-extern List *sequences_plan(const Definition *table, const Definition *other);
+typedef int128 SequencePosition;
 
-/* Makes such changes, without waiting for writers.  As with setval(), they are never undone. */
-extern void sequences_advance(const List *changes);
+/* The positions that a source has skipped for a column of its clone.  There may be none. */
+typedef struct IdRange
+{
+	SequencePosition first;
+	SequencePosition end;		/* exclusive */
+} IdRange;
+
+/* Returns a palloc'd copy of the parameters of a sequence. */
+extern Form_pg_sequence sequence_parameters(Oid sequence);
+
+/* Converts a value to a position, or back. */
+static inline SequencePosition
+sequence_orient(Form_pg_sequence form, SequencePosition value)
+{
+	return form->seqincrement > 0 ? value : -value;
+}
+
+/* Returns the position of the last value that the parameters allow. */
+static inline SequencePosition
+sequence_limit(Form_pg_sequence form)
+{
+	return sequence_orient(form, form->seqincrement > 0 ? form->seqmax : form->seqmin);
+}
+
+/* Returns the present position of a sequence. */
+extern SequencePosition sequence_position(Oid sequence);
+
+/*
+ * Atomically skips at least count values, and all that precede goal, as far as the limit allows.
+ * Returns the previous position.  Waits for no writer, checks no privilege, and is never undone.
+ */
+extern SequencePosition sequence_advance(Oid sequence, SequencePosition goal, int64 count);
+
+/* Returns the sequence whose values an integer column takes unchanged, or InvalidOid. */
+extern Oid	sequence_of_column(Oid relid, const char *name);
+
+/* Adds a range to a value for Hold.id_ranges, unless it exceeds 64 bits. */
+extern void id_range_append(StringInfo ranges, int32 field_id, IdRange range);
+
+/* Returns false if the hold or the field is NULL, or if no range is recorded. */
+extern bool id_range_find(const Hold *hold, const LakeField *field, IdRange *range);
+
+/*
+ * Advances the sequences of a locked lake table's columns past its rows, including this
+ * transaction's changes.  Warns instead if the user lacks a privilege, or if the rows cannot be
+ * read.  Call it when nothing can fail any more, since a rollback does not undo it.
+ */
+extern void sequences_cover_rows(Oid relid);
 
 #endif							/* LAKE_DEFINITION_SEQUENCES_H */

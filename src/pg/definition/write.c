@@ -264,6 +264,19 @@ name_and_type(const DefinedColumn *column)
 	return sql->data;
 }
 
+static const char *
+identity_clause(const DefinitionWriter *writer, const DefinedColumn *column)
+{
+	foreach_ptr(const NewSequence, sequence, writer->sequences)
+	{
+		if (sequence->column == column && sequence->original->is_identity)
+			return psprintf(" GENERATED %s AS IDENTITY (SEQUENCE NAME %s)",
+							column->attribute.attidentity == ATTRIBUTE_IDENTITY_ALWAYS ?
+							"ALWAYS" : "BY DEFAULT", sequence->quoted_name);
+	}
+	return "";
+}
+
 static void
 append_column(const DefinitionWriter *writer, StringInfo sql, const DefinedColumn *column)
 {
@@ -277,13 +290,7 @@ append_column(const DefinitionWriter *writer, StringInfo sql, const DefinedColum
 						 column->not_null.text);
 	else if (attribute->attnotnull)
 		appendStringInfoString(sql, " NOT NULL");
-	foreach_ptr(const NewSequence, sequence, writer->sequences)
-	{
-		if (sequence->column == column && sequence->original->is_identity)
-			appendStringInfo(sql, " GENERATED %s AS IDENTITY (SEQUENCE NAME %s)",
-							 attribute->attidentity == ATTRIBUTE_IDENTITY_ALWAYS ?
-							 "ALWAYS" : "BY DEFAULT", sequence->quoted_name);
-	}
+	appendStringInfoString(sql, identity_clause(writer, column));
 	if (attribute->attgenerated)
 		appendStringInfo(sql, " GENERATED ALWAYS AS (%s) %s",
 						 expression != NULL ? expression : "NULL",
@@ -462,6 +469,20 @@ definition_create_bare(Oid schema, const char *name, const char *columns, Oid se
 	return relid;
 }
 
+static void
+complete_table(const DefinitionWriter *writer)
+{
+	foreach_ptr(const DefinedColumn, column, writer->definition->columns)
+	{
+		if (column->tree != NULL)
+			copy_default(writer, column);
+		ddl_store_column_options(writer->relid, find_column(writer->relid, column),
+								 column->options);
+	}
+	foreach_ptr(const DefinedConstraint, constraint, writer->definition->constraints)
+		add_constraint(writer, constraint);
+}
+
 Oid
 definition_create(const Definition *definition, Oid schema, const char *name, Oid server)
 {
@@ -478,19 +499,53 @@ definition_create(const Definition *definition, Oid schema, const char *name, Oi
 	foreach_ptr(NewSequence, sequence, writer.sequences)
 		complete_sequence(sequence, writer.relid);
 	definition_keep_owner(writer.relid, definition->owner);
-	foreach_ptr(const DefinedColumn, column, definition->columns)
-	{
-		if (column->tree != NULL)
-			copy_default(&writer, column);
-		ddl_store_column_options(writer.relid, find_column(writer.relid, column), column->options);
-	}
-	foreach_ptr(const DefinedConstraint, constraint, definition->constraints)
-		add_constraint(&writer, constraint);
+	complete_table(&writer);
 	add_triggers(&writer);
 	definition_annotate(definition, writer.relid);
 	definition_bind(definition, writer.relid);
 	identity_restore(&caller);
 	return writer.relid;
+}
+
+void
+definition_extend(const Definition *definition, const Definition *table)
+{
+	DefinitionWriter writer = {definition, table->relid};
+	Oid			schema = get_rel_namespace(table->relid);
+	List	   *kept = NIL;
+
+	foreach_ptr(const DefinedColumn, column, definition->columns)
+	{
+		const DefinedColumn *present = definition_column(table, column->name);
+		List	   *existing = present == NULL ? NIL : present->sequences;
+		StringInfo	sql = makeStringInfo();
+
+		for (int i = 0; i < list_length(column->sequences); i++)
+		{
+			NewSequence sequence = {list_nth(column->sequences, i), column};
+
+			if (i >= list_length(existing))
+				begin_sequence(&writer, sequence, schema, table->name);
+			else
+			{
+				sequence.oid = ((DefinedSequence *) list_nth(existing, i))->oid;
+				kept = lappend_copy(kept, sequence);
+			}
+		}
+		append_column(&writer, sql, column);
+		if (present == NULL)
+			ddl_run(alter_command(table->relid, psprintf("ADD %s", sql->data)));
+		else if (identity_clause(&writer, column)[0] != '\0')
+			alter_column(table->relid, column, psprintf("ADD%s", identity_clause(&writer, column)));
+	}
+	foreach_ptr(NewSequence, sequence, writer.sequences)
+	{
+		definition_keep_owner(get_relname_relid(sequence->name, schema), table->owner);
+		complete_sequence(sequence, table->relid);
+	}
+	writer.sequences = list_concat(writer.sequences, kept);
+	complete_table(&writer);
+	definition_annotate(definition, table->relid);
 }
 
 /* ---- tables that have rows ---- */

@@ -17,6 +17,12 @@
 extern Oid	definition_create(const Definition *definition, Oid schema, const char *name,
 							  Oid server);
 
+/*
+ * Adds the rest of a definition, except triggers, to a table that has some of its columns, each
+ * with all or none of its sequences, and no constraints.  Needs definition_begin().
+ */
+extern void definition_extend(const Definition *definition, const Definition *table);
+
 /* Gives a new table or view to the owner of its original, likewise. */
 extern void definition_keep_owner(Oid relid, Oid owner);
 

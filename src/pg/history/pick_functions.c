@@ -8,6 +8,7 @@
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 
+#include "pg/definition/sequences.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/pick.h"
@@ -68,6 +69,7 @@ cherrypick(FunctionCallInfo fcinfo, const Pick *pick)
 	PickResult	result = pick_apply(pick);
 
 	warn_if_partial(pick);
+	sequences_cover_rows(pick->head->relid);
 	return change_result(fcinfo,
 						 (int64[]) {pick->first_id, result.current_id, result.conflicts}, 3);
 }
@@ -177,6 +179,7 @@ lakefdw_merge_branch(PG_FUNCTION_ARGS)
 	result = pick_apply(&pick);
 	if (result.current_id != pick.source_id)
 		move_merged_branch(&pick, result.current_id);
+	sequences_cover_rows(relation->relid);
 	return change_result(fcinfo,
 						 (int64[]) {result.previous_id, result.current_id, result.conflicts}, 3);
 }

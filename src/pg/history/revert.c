@@ -10,6 +10,7 @@
 #include "utils/builtins.h"
 
 #include "pg/config/guc.h"
+#include "pg/definition/sequences.h"
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
@@ -427,6 +428,7 @@ lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 							"Reset \"lakefdw.wap_id\", and use a branch instead.");
 	request.cascades = !PG_ARGISNULL(PG_NARGS() - 1) && PG_GETARG_BOOL(PG_NARGS() - 1);
 	result = request.cascades ? revert_transaction(request) : revert(&request);
+	sequences_cover_rows(request.relation->relid);
 	return change_result(fcinfo, (int64[]) {request.first_id, result.removed, result.restored,
 											result.skipped, result.matched}, 5);
 }

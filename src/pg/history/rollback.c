@@ -12,6 +12,7 @@
 
 #include "pg/config/guc.h"
 #include "pg/config/selector.h"
+#include "pg/definition/sequences.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/restore_rows.h"
@@ -72,6 +73,7 @@ move_main(FunctionCallInfo fcinfo, const LakeRelation *relation,
 	if (snapshot_id != -1)
 		restore_report_dropped_columns(relation, snapshot_id);
 	stream_position_warn(relation, change.seen_id, snapshot_id);
+	sequences_cover_rows(relation->relid);
 	return change_result(fcinfo, ids, 2);
 }
 
@@ -215,5 +217,6 @@ lakefdw_fast_forward(PG_FUNCTION_ARGS)
 	values[0] = inspect_text(branch);
 	values[1] = Int64GetDatum(change.seen_id);
 	nulls[1] = change.seen_id == -1;
+	sequences_cover_rows(relation->relid);
 	return inspect_row(fcinfo, values, nulls);
 }
