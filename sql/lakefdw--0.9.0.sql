@@ -661,48 +661,74 @@ CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint = NULL,
     through bigint = NULL, on_conflict text = 'error',
     snapshot bigint = NULL, since timestamptz = '-infinity', ref text = NULL,
     until timestamptz = 'infinity', through_ref text = NULL, cascade boolean = false,
-    OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint,
-    OUT rows_skipped bigint, OUT rows_matched bigint)
+    committed_by text = 'public')
+  RETURNS TABLE (rel regclass, previous_snapshot_id bigint, current_snapshot_id bigint,
+    rows_added bigint, rows_removed bigint, rows_combined bigint, conflicts bigint, detail text)
   AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text,
-    bigint, timestamptz, text, timestamptz, text, boolean) IS
+  LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 1;
+COMMENT ON FUNCTION lake.revert_snapshot IS
   'undoes a commit or a range of commits to a lake table, keeping all later ones';
+
+CREATE FUNCTION lake.revert_schema(schema regnamespace, since timestamptz,
+    until timestamptz = 'infinity', committed_by text = 'public', on_conflict text = 'error')
+  RETURNS TABLE (rel regclass, previous_snapshot_id bigint, current_snapshot_id bigint,
+    rows_added bigint, rows_removed bigint, rows_combined bigint, conflicts bigint, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_revert_schema'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.revert_schema IS
+  'undoes the commits of a period to the lake tables of a schema, keeping all others';
+
+CREATE FUNCTION lake.rollback_schema(schema regnamespace, as_of timestamptz)
+  RETURNS TABLE (rel regclass, previous_snapshot_id bigint, current_snapshot_id bigint,
+    rows_added bigint, rows_removed bigint, rows_combined bigint, conflicts bigint, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_rollback_schema'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.rollback_schema IS
+  'returns the lake tables of a schema to an earlier time';
 
 CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint = NULL,
     force boolean = false,
-    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
+    snapshot bigint = NULL, since timestamptz = '-infinity', ref text = NULL,
     through bigint = NULL, on_conflict text = 'error',
-    through_as_of timestamptz = NULL, through_ref text = NULL,
-    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint, OUT conflicts bigint)
+    until timestamptz = 'infinity', through_ref text = NULL, committed_by text = 'public',
+    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint,
+    OUT rel regclass, OUT previous_snapshot_id bigint,
+    OUT rows_added bigint, OUT rows_removed bigint, OUT rows_combined bigint,
+    OUT conflicts bigint, OUT detail text)
   AS 'MODULE_PATHNAME', 'lakefdw_cherrypick_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.cherrypick_snapshot(regclass, bigint, boolean,
-    bigint, timestamptz, text, bigint, text, timestamptz, text) IS
+COMMENT ON FUNCTION lake.cherrypick_snapshot IS
   'applies the changes of a commit or a range of commits to a lake table';
 
 CREATE FUNCTION lake.publish_changes(rel regclass, wap_id text,
     force boolean = false, on_conflict text = 'error',
-    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint, OUT conflicts bigint)
+    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint,
+    OUT rel regclass, OUT previous_snapshot_id bigint,
+    OUT rows_added bigint, OUT rows_removed bigint, OUT rows_combined bigint,
+    OUT conflicts bigint, OUT detail text)
   AS 'MODULE_PATHNAME', 'lakefdw_publish_changes'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.publish_changes(regclass, text, boolean, text) IS
+COMMENT ON FUNCTION lake.publish_changes IS
   'publishes the snapshot staged with a write-audit-publish ID';
 
 CREATE FUNCTION lake.merge_branch(rel regclass, branch text, "into" text = 'main',
     on_conflict text = 'error', force boolean = false,
-    OUT previous_snapshot_id bigint, OUT current_snapshot_id bigint, OUT conflicts bigint)
+    OUT rel regclass, OUT previous_snapshot_id bigint, OUT current_snapshot_id bigint,
+    OUT rows_added bigint, OUT rows_removed bigint, OUT rows_combined bigint,
+    OUT conflicts bigint, OUT detail text)
   AS 'MODULE_PATHNAME', 'lakefdw_merge_branch'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.merge_branch(regclass, text, text, text, boolean) IS
+COMMENT ON FUNCTION lake.merge_branch IS
   'applies the changes of one branch of a lake table to another';
 
 CREATE FUNCTION lake.conflicts(rel anyelement, revert bigint = NULL, cherrypick bigint = NULL,
-    through bigint = NULL, merge text = NULL, "into" text = NULL)
+    through bigint = NULL, merge text = NULL, "into" text = NULL,
+    ref text = NULL, through_ref text = NULL, operation text = NULL,
+    since timestamptz = '-infinity', until timestamptz = 'infinity', committed_by text = 'public')
   RETURNS TABLE(base anyelement, current anyelement, incoming anyelement)
   AS 'MODULE_PATHNAME', 'lakefdw_conflicts'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.conflicts(anyelement, bigint, bigint, bigint, text, text) IS
+COMMENT ON FUNCTION lake.conflicts IS
   'lists the conflicting rows of a revert, cherry-pick or merge';
 
 --

@@ -73,21 +73,21 @@ INSERT INTO r VALUES (2), (3);
 SELECT head('r') AS loaded \gset
 ALTER TABLE r ADD a int NOT NULL DEFAULT 7, ADD s serial;
 SELECT head('r') AS filled \gset
-SELECT rows_removed, rows_restored FROM lake.revert_snapshot('r', :filled);
-SELECT rows_removed, rows_restored FROM lake.revert_snapshot('r', :loaded);
+SELECT rows_removed, rows_added FROM lake.revert_snapshot('r', :filled);
+SELECT rows_removed, rows_added FROM lake.revert_snapshot('r', :loaded);
 SELECT id, a, s > 0 FROM r ORDER BY 1;
 -- An UPDATE of a new column is no such rewrite.
 ALTER TABLE r ADD b int;
 UPDATE r SET b = 1;
-SELECT rows_removed, rows_restored FROM lake.revert_snapshot('r', head('r'));
+SELECT rows_removed, rows_added FROM lake.revert_snapshot('r', head('r'));
 SELECT count(*), count(b) FROM r;
--- Rows cannot return into a NOT NULL column that they lack.
+-- Rows return into a NOT NULL column with its default.
 DELETE FROM r WHERE id = 1;
 SELECT head('r') AS deleted \gset
 ALTER TABLE r ADD c int NOT NULL DEFAULT 7;
 SELECT FROM lake.revert_snapshot('r', :deleted);
 
--- Rows cannot return if a domain would reject their nulls, since no query could read them.
+-- A rollback fails if a domain would reject the nulls of its rows, since no query could read them.
 CREATE DOMAIN required AS int NOT NULL;
 CREATE DOMAIN positive AS int CHECK (VALUE > 0);
 CREATE FOREIGN TABLE dom (id int) :new, "table" 'dom');

@@ -80,7 +80,7 @@ CALL evolve('swapped', ARRAY[field('b', 'integer', 'a'), field('c', 'integer', '
 CALL evolve('dropped', ARRAY[field('b', 'integer', 'b'), field('c', 'string', 'c')]);
 CALL evolve('wider', ARRAY[field('a', 'long'), field('b', 'double')], features => '["typeWidening"]');
 BEGIN;
-SELECT rows_restored, rows_of('wider') FROM lake.revert_snapshot('wider', 2);
+SELECT rows_added, rows_of('wider') FROM lake.revert_snapshot('wider', 2);
 ROLLBACK;
 CALL evolve('required', ARRAY[field('a', 'integer'), field('b', 'integer'), field('c', 'integer', nullable => false)], features => '[]');
 DROP FOREIGN TABLE required;

@@ -17,7 +17,7 @@ CREATE FUNCTION undo(rel regclass, n int) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
   detail text;
 BEGIN
-  RETURN (SELECT format('-%s +%s', rows_removed, rows_restored) FROM lake.revert_snapshot(rel, snap(rel, n)));
+  RETURN (SELECT format('-%s +%s', rows_removed, rows_added) FROM lake.revert_snapshot(rel, snap(rel, n)));
 EXCEPTION WHEN OTHERS THEN
   GET STACKED DIAGNOSTICS detail = PG_EXCEPTION_DETAIL;
   RETURN regexp_replace(concat_ws(': ', SQLSTATE, SQLERRM, nullif(detail, '')), '\d{9,}', 'N', 'g');
@@ -42,7 +42,7 @@ BEGIN;
 INSERT INTO t VALUES (5, 'pending');
 DECLARE c CURSOR FOR SELECT array_agg(t ORDER BY id) FROM t;
 SAVEPOINT s;
-SELECT rows_removed, rows_restored FROM unnest(ARRAY[snap('t', 3), snap('t', 1)]) id, lake.revert_snapshot('t', id);
+SELECT rows_removed, rows_added FROM unnest(ARRAY[snap('t', 3), snap('t', 1)]) id, lake.revert_snapshot('t', id);
 SELECT array_agg(t ORDER BY id) FROM t;
 FETCH c;
 ROLLBACK TO s;

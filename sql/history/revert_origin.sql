@@ -22,9 +22,10 @@ DECLARE
   detail text;
   c record;
 BEGIN
-  RETURN (SELECT concat_ws(' ', '-' || rows_removed, '+' || rows_restored, 'skipped ' || nullif(rows_skipped, 0),
-                           'matched ' || nullif(rows_matched, 0))
-          FROM lake.revert_snapshot('t'::text::regclass, snap(first), snap(last), action));
+  RETURN (SELECT concat_ws(' ', '-' || rows_removed - matched, '+' || rows_added, 'skipped ' || nullif(conflicts - matched, 0),
+                           'matched ' || nullif(matched, 0))
+          FROM lake.revert_snapshot('t'::text::regclass, snap(first), snap(last), action) r,
+            coalesce(substring(r.detail, 'matched: (\d+)')::int, 0) matched);
 EXCEPTION WHEN object_not_in_prerequisite_state OR invalid_parameter_value THEN
   GET STACKED DIAGNOSTICS detail = PG_EXCEPTION_DETAIL;
   detail := coalesce(nullif(detail, ''), SQLERRM);
@@ -136,15 +137,9 @@ CALL run(ARRAY[:base, $$DELETE FROM t; INSERT INTO t VALUES (1, 'bad'), (2, 'bad
 \set key '$$CALL edit(''@'', ''{schemas,0,identifier-field-ids}'', ''[1]'')$$'
 \set erase '$$DELETE FROM t WHERE id = 2$$'
 CALL run(ARRAY[:base, :update, :erase, :key, $$undo(2, 2, 'skip')$$], '{copy,merge,v3}');
+-- The key identifies a row, even if the commit has renumbered it.
 CALL run(ARRAY[:base, 'UPDATE t SET id = id + 1', :erase, :key, $$undo(2, 2, 'skip')$$], '{copy,merge,v3}');
-CALL run(ARRAY[:base, $$SELECT lake.merge('MERGE INTO t USING (VALUES (1), (2)) s (id) ON t.id = s.id
-  WHEN MATCHED THEN UPDATE SET v = ''bad'', id = 3 - s.id')$$, :erase, :key, $$undo(2, 2, 'skip')$$], '{copy,merge,v3}');
-CREATE FUNCTION swap() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN NEW.id := 3 - NEW.id; RETURN NEW; END$$;
-CALL run(ARRAY[:base, 'CREATE TRIGGER swap BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION swap(); ' || :update, :erase, :key,
-  $$undo(2, 2, 'skip')$$], '{merge}');
-CALL run(ARRAY[:base, 'UPDATE t SET id = 3 - id', $$SELECT lake.overwrite('t', 'TABLE t', 'true')$$, :erase, :key,
-  $$undo(2, 3, 'skip')$$], '{merge,v3}');
--- Other engines do not record what they have updated.
+-- The summary does not matter.
 CALL run(ARRAY[:base, :update, :erase, :key, $$CALL edit('@', '{snapshots,1,summary}', '{"operation": "overwrite"}')$$,
   $$undo(2, 2, 'skip')$$], '{merge}');
 

@@ -49,10 +49,10 @@ BEGIN
   SELECT * INTO result FROM lake.revert_snapshot(t, (SELECT snapshot FROM states WHERE n = first),
     (SELECT snapshot FROM states WHERE n = last));
   ASSERT lost = 0, 'missed conflict';
-  ASSERT (result.rows_removed, result.rows_restored) = (cardinality(written), cardinality(removed)), 'wrong counts';
+  ASSERT (result.rows_removed, result.rows_added) = (cardinality(written), cardinality(removed)), 'wrong counts';
   DELETE FROM model WHERE uid IN (SELECT uid FROM unnest(written));
   INSERT INTO model SELECT * FROM unnest(removed);
-  UPDATE states SET is_reverted = true WHERE n BETWEEN first AND last AND result.rows_removed + result.rows_restored > 0;
+  UPDATE states SET is_reverted = true WHERE n BETWEEN first AND last AND result.rows_removed + result.rows_added > 0;
   INSERT INTO outcomes VALUES (t, NULL, true);
 EXCEPTION WHEN object_not_in_prerequisite_state THEN
   GET STACKED DIAGNOSTICS detail = PG_EXCEPTION_DETAIL;
@@ -112,7 +112,7 @@ BEGIN
     AND snapshot_id NOT IN (SELECT snapshot FROM outcomes WHERE succeeded AND rel = t) ORDER BY random() LIMIT 1;
   old := CASE WHEN s.parent_id IS NOT NULL THEN contents(t, s.parent_id) END;
   new := contents(t, s.snapshot_id);
-  INSERT INTO outcomes SELECT t, s.snapshot_id, true FROM lake.revert_snapshot(t, s.snapshot_id) WHERE rows_removed + rows_restored > 0;
+  INSERT INTO outcomes SELECT t, s.snapshot_id, true FROM lake.revert_snapshot(t, s.snapshot_id) WHERE rows_removed + rows_added > 0;
   ASSERT minus(minus(new, old), now) = '{}', 'missed conflict';
   ASSERT contents(t) = minus(now || old, new), 'wrong rows';
 EXCEPTION WHEN object_not_in_prerequisite_state THEN

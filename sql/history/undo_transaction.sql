@@ -17,7 +17,7 @@ CREATE FUNCTION changed(rel regclass) RETURNS timestamptz
 CREATE FUNCTION updated(name text) RETURNS timestamptz
   RETURN 'epoch'::timestamptz + (metadata(name)->>'last-updated-ms' || ' ms')::interval;
 CREATE FUNCTION undo(rel regclass, id bigint) RETURNS text
-  RETURN (SELECT format('-%s +%s', rows_removed, rows_restored)
+  RETURN (SELECT format('-%s +%s', sum(rows_removed), sum(rows_added))
           FROM lake.revert_snapshot(rel, id, cascade => true));
 CALL make('a', 'n int');
 CALL make('b', 'n int', $$, format_version '3'$$);
@@ -119,7 +119,7 @@ CALL edit('e', '{snapshots,-1,summary,lakefdw.transaction}', '"2:x:"');
 SELECT undo('e', head('e'));
 
 \echo == cascade completes the revert of one table, and applies nothing twice
-SELECT rows_restored FROM lake.revert_snapshot('b', :bad_b);
+SELECT rows_added FROM lake.revert_snapshot('b', :bad_b);
 SELECT undo('b', :bad_b);
 SELECT left(try(format('SELECT undo(''b'', %s)', :bad_b)), 28);
 TABLE state;

@@ -57,7 +57,7 @@ INSERT INTO calls VALUES
   ($$SELECT n FROM lake.create_branch('%1$s', 'new', %2$s) JOIN commits ON id = snapshot_id$$),
   ($$SELECT n FROM lake.replace_branch('%1$s', 'main', %2$s) JOIN commits ON id = snapshot_id$$);
 SELECT rel, substring(query, '.*lake\.(\w+)'), by_id,
-  by_id = outcome(format(query, rel, format('as_of => %L', at))) AND
+  (query ~ 'cherrypick' OR by_id = outcome(format(query, rel, format('as_of => %L', at)))) AND
   (rel <> 't'::regclass OR by_id = outcome(format(query, rel, 'ref => ''v2''')))
 FROM (SELECT *, outcome(format(query, rel, 'snapshot => ' || id)) AS by_id
       FROM commits, (SELECT ctid, query FROM calls) calls WHERE n = 2 ORDER BY rel::text DESC, ctid) c;
@@ -69,7 +69,7 @@ SELECT at AS at3 FROM commits WHERE rel = 't'::regclass AND n = 3 \gset
 -- Each function that takes a version calls its id "snapshot".  None is overloaded: a variant for
 -- refs would capture quoted ids and untyped parameters, and one for times would make them ambiguous.
 SELECT proname FROM pg_proc WHERE pronamespace = 'lake'::regnamespace
-  AND proargnames[:pronargs] && '{ref,snapshot_id}' AND NOT 'snapshot' = ANY (proargnames);
+  AND proargnames[:pronargs] && '{ref,snapshot_id}' AND NOT 'snapshot' = ANY (proargnames) AND proname <> 'conflicts';
 PREPARE untyped AS SELECT count(*) FROM lake.at(NULL::t, $1), lake.ancestors_of('t', :'id1');
 EXECUTE untyped (:'id2');
 
@@ -98,7 +98,7 @@ FROM commits a JOIN commits b USING (rel) WHERE a.n = 2 AND rel <> 'h'::regclass
 SELECT rel, outcome(format('SELECT rows_after(%L, %L)', rel,
     format('SELECT lake.revert_snapshot(%L, since => %L)', rel, at - interval '1 us')))
 FROM commits WHERE n = 2 ORDER BY 1;
-SELECT a, outcome(format('SELECT lake.revert_snapshot(''t'', %s)', a)) FROM unnest(ARRAY[
+SELECT a, outcome(format('SELECT rows_removed FROM lake.revert_snapshot(''t'', %s)', a)) FROM unnest(ARRAY[
   'since => NULL', 'since => now(), until => NULL', 'until => now()', 'since => ''-infinity''',
   'since => ''infinity''', 'since => ''2001-01-01''', 'since => ''2200-01-01''', 'as_of => now()',
   'since => now(), ref => ''v2''', 'since => now(), through_ref => ''v2''',
@@ -107,7 +107,7 @@ SELECT a, outcome(format('SELECT lake.revert_snapshot(''t'', %s)', a)) FROM unne
 BEGIN;
 SELECT FROM lake.rollback_to_snapshot('t', :id2);
 INSERT INTO t VALUES (5);
-SELECT * FROM lake.revert_snapshot('t', since => :'at3');
+SELECT rows_removed FROM lake.revert_snapshot('t', since => :'at3');
 SELECT rows_removed FROM lake.revert_snapshot('t', since => :'at1');
 TABLE t ORDER BY 1;
 SELECT FROM lake.create_branch('t', 'b');

@@ -133,7 +133,7 @@ SELECT operation, rows_added FROM lake.preview_rollback('bank.prices', :before);
 
 -- Revert only the backfill, keeping the later INSERT and UPDATE, and check before COMMIT
 BEGIN;
-SELECT rows_removed, rows_restored FROM lake.revert_snapshot('bank.prices', :bad);
+SELECT rows_removed, rows_added FROM lake.revert_snapshot('bank.prices', :bad);
 SELECT * FROM bank.prices ORDER BY item;
 COMMIT;
 

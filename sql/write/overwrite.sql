@@ -53,7 +53,7 @@ INSERT INTO t VALUES ('d', 1);
 SELECT current_snapshot_id AS published FROM lake.publish_changes('t', 'one') \gset
 SELECT try($$SELECT lake.publish_changes('t', 'two')$$);
 TABLE v;
-SELECT rows_removed, rows_restored FROM lake.revert_snapshot('t', :published);
+SELECT rows_removed, rows_added FROM lake.revert_snapshot('t', :published);
 -- Branches
 SELECT FROM lake.create_branch('t', 'side');
 BEGIN;

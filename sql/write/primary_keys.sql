@@ -139,7 +139,7 @@ SELECT count(*) FROM lake.overwrite('h', 'VALUES (2, 1)', 'p = 1');
 DELETE FROM h WHERE id = 2;
 SELECT snapshot_id AS deleted FROM lake.refs('h') \gset
 INSERT INTO h VALUES (2, 5);
-SELECT count(*) FROM lake.revert_snapshot('h', :deleted);
+SELECT rows_added, conflicts FROM lake.revert_snapshot('h', :deleted, on_conflict => 'skip');
 SELECT count(*) FROM lake.create_branch('h', 'side');
 SET lakefdw.branch = side;
 INSERT INTO h VALUES (7, 0);
@@ -202,5 +202,5 @@ SELECT snapshot_id AS deletion FROM lake.refs('d') \gset
 -- Both changes become the same version.
 BEGIN;
 INSERT INTO d VALUES (1, 2);
-SELECT count(*) FROM lake.revert_snapshot('d', :deletion);
+SELECT rows_added, conflicts FROM lake.revert_snapshot('d', :deletion, on_conflict => 'skip');
 ROLLBACK;

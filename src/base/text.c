@@ -631,3 +631,9 @@ text_copy_or_null(LakeArena *arena, const char *text)
 {
 	return text == NULL ? NULL : lake_strdup(arena, text);
 }
+
+bool
+text_has_prefix(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}

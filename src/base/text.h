@@ -56,6 +56,9 @@ extern char *text_to_lower(LakeArena *arena, const char *text);
 /* Returns the bytes of a string, without its NUL and without copying them. */
 extern LakeBytes text_as_bytes(const char *text);
 
+/* Does a string begin with another? */
+extern bool text_has_prefix(const char *text, const char *prefix);
+
 /*
  * Converts a whole string to a decimal integer, which white space may precede.
  * Returns false on invalid input or overflow.

@@ -18,6 +18,8 @@
 /* larger dictionaries are digested row by row */
 #define ENTRIES_MAX		16384
 
+#define MAX_FILTER_WORDS (1 << 21)
+
 /* the digests of a dictionary's entries */
 typedef struct EntryDigests
 {
@@ -324,4 +326,14 @@ row_digester_apply(RowDigester *digester, const LakeVector *const *columns,
 		digests[i] = digester->seed;
 	for (int i = 0; i < digester->column_count; i++)
 		add_column(digester, i, columns[i], selection, count, digests);
+}
+
+DigestFilter
+digest_filter_create(LakeArena *arena, int64_t count)
+{
+	size_t		words = 1;
+
+	while (words <= (size_t) count / 2 && words < MAX_FILTER_WORDS)
+		words *= 2;
+	return (DigestFilter) {lake_alloc_array(arena, words, sizeof(uint64_t)), words - 1};
 }

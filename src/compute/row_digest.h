@@ -37,4 +37,33 @@ extern void row_digester_apply(RowDigester *digester,
 							   const uint32_t *selection, uint32_t count,
 							   RowDigest *digests);
 
+/* A Bloom filter.  A digest is a hash already, so it is not hashed again. */
+typedef struct DigestFilter
+{
+	uint64_t   *words;
+	uint64_t	mask;
+} DigestFilter;
+
+/* Creates an empty filter for about count digests.  It takes at most 16 MB of arena. */
+extern DigestFilter digest_filter_create(LakeArena *arena, int64_t count);
+
+static inline uint64_t
+digest_filter_bits(RowDigest digest)
+{
+	return UINT64_C(1) << (digest.high & 63) | UINT64_C(1) << (digest.high >> 6 & 63) |
+		UINT64_C(1) << (digest.high >> 12 & 63);
+}
+
+static inline void
+digest_filter_add(DigestFilter filter, RowDigest digest)
+{
+	filter.words[digest.low & filter.mask] |= digest_filter_bits(digest);
+}
+
+static inline bool
+digest_filter_may_have(DigestFilter filter, RowDigest digest)
+{
+	return (digest_filter_bits(digest) & ~filter.words[digest.low & filter.mask]) == 0;
+}
+
 #endif							/* LAKE_ROW_DIGEST_H */

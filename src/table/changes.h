@@ -109,25 +109,32 @@ typedef struct ChangeRead
  */
 #define SUMMARY_INEXACT_REVERT "lakefdw.inexact-revert"
 
+/* The first and the last of some consecutive commits; they may be the same. */
+typedef struct CommitRange
+{
+	int64_t		first_id;
+	int64_t		last_id;
+} CommitRange;
+
+/* Some ranges of one line of history */
+typedef struct CommitRanges
+{
+	int			count;
+	const CommitRange *items;
+} CommitRanges;
+
 /* The purpose of a change, where it matters.  All zero for ordinary writes. */
 typedef struct ChangeIntent
 {
-	/*
-	 * The decimal ids of the first and last snapshot that are undone, or
-	 * NULL.  The last is NULL too if it is the same.  A concurrent revert of
-	 * any of these snapshots is a conflict.
-	 */
-	const char *reverted_id;
-	const char *reverted_through_id;
+	/* A concurrent revert of any of these commits is a conflict. */
+	CommitRanges reverted;
 	bool		is_inexact_revert;	/* see SUMMARY_INEXACT_REVERT */
 
 	/*
-	 * Likewise for the snapshots whose rows a cherry-pick or merge copies,
-	 * but both ids are set.  A concurrent commit that may have applied the
-	 * same changes is a conflict.
+	 * The commits whose rows a cherry-pick or merge copies.  A concurrent
+	 * commit that may have applied the same changes is a conflict.
 	 */
-	const char *source_id;
-	const char *source_through_id;
+	CommitRanges picked;
 	const char *source_branch;	/* that is merged, or NULL */
 	const char *source_wap_id;	/* that is published, or NULL */
 
@@ -142,7 +149,7 @@ typedef struct ChangeIntent
 static inline bool
 intent_replays_history(const ChangeIntent *intent)
 {
-	return intent->reverted_id != NULL || intent->source_id != NULL;
+	return intent->reverted.count + intent->picked.count > 0;
 }
 
 /* File changes to be committed as one snapshot. */
@@ -167,7 +174,6 @@ typedef struct ChangeSet
 	/* Values for the summary entries of copied_rows.h, or NULL */
 	const char *copied_records;
 	const char *deleted_positions;
-	const char *updated_fields;
 
 	/* Set if the added files hold the same rows as the removed ones. */
 	const struct FileRewrite *rewrite;
@@ -458,9 +464,9 @@ typedef struct RewrittenManifests
 #define PROPERTY_LAST_FILLED "lakefdw.last-filled-field-id"
 
 /*
- * The format of the key of a table property, for the id of such a field if all rows got the
- * same value.  The property is a JSON object with that "value", in the form of an
- * initial-default, and the "xid" in the summaries of the snapshots that wrote it.
+ * The format of the key of a table property, for the id of a field that ADD COLUMN has filled.
+ * The property is a JSON object with the "xid" in the summaries of the snapshots that did so and,
+ * if all rows got the same one, the "value" in the form of an initial-default.
  */
 #define PROPERTY_FILL_VALUE "lakefdw.fill-value.%d"
 

@@ -174,33 +174,3 @@ copied_rows_find(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 		copied.deleted = parse_positions(arena, positions, plan);
 	return copied;
 }
-
-const char *
-updated_fields_encode(LakeArena *arena, const LakeBitmap *ids)
-{
-	LakeBuffer	out;
-
-	if (ids == NULL)
-		return "none";
-	buffer_init(&out, arena);
-	encode_runs(&out, ids);
-	buffer_append_byte(&out, '\0');
-	return out.len > MAX_POSITIONS_BYTES ? NULL : (const char *) out.data;
-}
-
-bool
-updated_fields_include_key(LakeArena *arena, const SnapshotInfo *info, const LakeSchema *schema)
-{
-	const char *text = snapshot_summary_value(info, SUMMARY_UPDATED_FIELDS);
-	LakeBitmap *ids = bitmap_create(arena);
-	int64_t		budget = MAX_POSITIONS;
-
-	if (text == NULL || (strcmp(text, "none") != 0 && parse_runs(text, ids, &budget) == NULL))
-		return true;
-	for (int i = 0; i < schema->identifier_count; i++)
-	{
-		if (bitmap_contains(ids, (uint32_t) schema->identifier_ids[i]))
-			return true;
-	}
-	return false;
-}

@@ -27,12 +27,6 @@
  */
 #define SUMMARY_NEW_RECORDS "lakefdw.new-records"
 
-/*
- * The ids of the fields that a commit's updates have assigned, as in "2,4-6", or "none".
- * It is omitted if it would be long, or unless the commit both removes and writes rows.
- */
-#define SUMMARY_UPDATED_FIELDS "lakefdw.updated-fields"
-
 /* Present if an UPDATE or MERGE has moved some of the added rows from a heap partition. */
 #define SUMMARY_MOVED_FROM_HEAP "lakefdw.moved-from-heap"
 
@@ -71,15 +65,5 @@ extern const char *copied_rows_encode(LakeArena *arena, RewrittenFile *files, in
  */
 extern CopiedRows copied_rows_find(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 								   const SnapshotInfo *info, const ChangePlan *plan);
-
-/* Returns the value for SUMMARY_UPDATED_FIELDS in arena, or NULL.  ids may be NULL. */
-extern const char *updated_fields_encode(LakeArena *arena, const LakeBitmap *ids);
-
-/*
- * Might a commit that has removed and written rows have updated one of the schema's
- * identifier fields?  Uses arena for temporary memory.
- */
-extern bool updated_fields_include_key(LakeArena *arena, const SnapshotInfo *info,
-									   const LakeSchema *schema);
 
 #endif							/* LAKE_COPIED_ROWS_H */

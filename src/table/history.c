@@ -72,28 +72,60 @@ snapshot_summary_id(const SnapshotInfo *info, const char *key, int64_t *id)
 	return parse_text_id(snapshot_summary_value(info, key), id);
 }
 
-/* The keys of further reverts in one commit have suffixes; see delta_summary_key(). */
-bool
-snapshot_next_reverted(const SnapshotInfo *info, int *position, RevertedRange *range)
+int64_t
+snapshot_builds_on(const SnapshotInfo *info)
 {
-	size_t		length = strlen(SUMMARY_REVERTED_ID);
+	int64_t		id;
+
+	if (snapshot_summary_id(info, SUMMARY_RESTORED_ID, &id))
+		return id;
+	return info->has_parent ? info->parent_id : -1;
+}
+
+const char *
+summary_numbered_key(LakeArena *arena, const char *key, int number)
+{
+	return number == 1 ? key : lake_printf(arena, "%s.%d", key, number);
+}
+
+static bool
+next_range(const SnapshotInfo *info, const char *first_key, const char *last_key, int *position,
+		   CommitRange *range)
+{
+	size_t		length = strlen(first_key);
 
 	while (*position < info->summary_count)
 	{
 		const KeyValue *entry = &info->summary[(*position)++];
-		char		through_key[64];
+		const char *last;
+		char		key[64];
 
 		lake_check_interrupts();
-		if (strncmp(entry->key, SUMMARY_REVERTED_ID, length) != 0 ||
+		if (strncmp(entry->key, first_key, length) != 0 ||
 			!parse_text_id(entry->value, &range->first_id))
 			continue;
-		snprintf(through_key, sizeof through_key, SUMMARY_REVERTED_THROUGH_ID "%.16s",
-				 entry->key + length);
-		if (!snapshot_summary_id(info, through_key, &range->last_id))
+		snprintf(key, sizeof key, "%s%.16s", last_key, entry->key + length);
+
+		/* It comes next, unless a catalog has reordered the entries. */
+		last = *position < info->summary_count && strcmp(entry[1].key, key) == 0 ?
+			entry[1].value : snapshot_summary_value(info, key);
+		if (!parse_text_id(last, &range->last_id))
 			range->last_id = range->first_id;
 		return true;
 	}
 	return false;
+}
+
+bool
+snapshot_next_reverted(const SnapshotInfo *info, int *position, CommitRange *range)
+{
+	return next_range(info, SUMMARY_REVERTED_ID, SUMMARY_REVERTED_THROUGH_ID, position, range);
+}
+
+bool
+snapshot_next_picked(const SnapshotInfo *info, int *position, CommitRange *range)
+{
+	return next_range(info, SUMMARY_SOURCE_ID, SUMMARY_SOURCE_THROUGH_ID, position, range);
 }
 
 bool
@@ -211,7 +243,7 @@ snapshot_parse_id(LakeBytes value, int64_t *id)
 
 /* Is id among the snapshots of a range?  Returns if_expired if unknown. */
 static bool
-range_contains(const SnapshotIndex *index, RevertedRange range, int64_t id, bool if_expired)
+range_contains(const SnapshotIndex *index, CommitRange range, int64_t id, bool if_expired)
 {
 	int64_t		at = range.last_id;
 
@@ -228,19 +260,23 @@ range_contains(const SnapshotIndex *index, RevertedRange range, int64_t id, bool
 }
 
 bool
-snapshot_reverts_any(const SnapshotIndex *index, const SnapshotInfo *info, const char *first,
-					 const char *last)
+snapshot_reverts_any(const SnapshotIndex *index, const SnapshotInfo *info, CommitRanges ranges)
 {
-	RevertedRange ours;
-	RevertedRange theirs;
-	int			position = 0;
+	CommitRange theirs;
 
-	return parse_text_id(first, &ours.first_id) &&
-		parse_text_id(last == NULL ? first : last, &ours.last_id) &&
-		snapshot_next_reverted(info, &position, &theirs) &&
-		(range_contains(index, ours, theirs.last_id, true) ||
-		 range_contains(index, theirs, ours.last_id,
-						snapshot_index_find(index, ours.last_id) == NULL));
+	for (int position = 0; snapshot_next_reverted(info, &position, &theirs);)
+	{
+		for (int i = 0; i < ranges.count; i++)
+		{
+			CommitRange ours = ranges.items[i];
+
+			if (range_contains(index, ours, theirs.last_id, true) ||
+				range_contains(index, theirs, ours.last_id,
+							   snapshot_index_find(index, ours.last_id) == NULL))
+				return true;
+		}
+	}
+	return false;
 }
 
 const SnapshotRef *

@@ -12,6 +12,7 @@
 
 #include "compute/predicate.h"
 #include "io/store.h"
+#include "table/changes.h"
 #include "table/format.h"
 #include "table/task.h"
 
@@ -318,18 +319,21 @@ extern const char *snapshot_summary_value(const SnapshotInfo *info,
 /* Sets *id from a summary entry.  Returns false if it is absent or not a snapshot id. */
 extern bool snapshot_summary_id(const SnapshotInfo *info, const char *key, int64_t *id);
 
-/* The first and last snapshot that a revert undoes; they may be the same. */
-typedef struct RevertedRange
-{
-	int64_t		first_id;
-	int64_t		last_id;
-} RevertedRange;
+/* Returns the snapshot that a commit first rolled back to, or else its parent, or -1. */
+extern int64_t snapshot_builds_on(const SnapshotInfo *info);
 
 /*
- * Sets *range to the next range that a snapshot has reverted, or returns false.  Start
- * with *position at 0.  Only a format with a linear history can have several.
+ * A commit can revert or cherry-pick several ranges.  Its summary then has "key" for the first,
+ * followed by "key.2", "key.3" and so on.  This returns the key with a one-based number, in arena.
  */
-extern bool snapshot_next_reverted(const SnapshotInfo *info, int *position, RevertedRange *range);
+extern const char *summary_numbered_key(LakeArena *arena, const char *key, int number);
+
+/*
+ * These set *range to the next range that a snapshot has reverted, or has cherry-picked or merged.
+ * They return false after the last.  Start with *position at 0.
+ */
+extern bool snapshot_next_reverted(const SnapshotInfo *info, int *position, CommitRange *range);
+extern bool snapshot_next_picked(const SnapshotInfo *info, int *position, CommitRange *range);
 
 /*
  * Does a snapshot inherit no files?  The lack of a parent does not prove that, because some engines
@@ -377,13 +381,9 @@ extern const SnapshotInfo *const *snapshot_index_lineage(LakeArena *arena,
 														 int64_t head,
 														 size_t *count);
 
-/*
- * Has a snapshot reverted any of the snapshots from first to last?  These are
- * decimal ids, and last is NULL if it is the same as first.  If some of those
- * snapshots have expired, any revert might have.
- */
+/* Has a snapshot reverted any of these commits?  If some have expired, any revert might have. */
 extern bool snapshot_reverts_any(const SnapshotIndex *index, const SnapshotInfo *info,
-								 const char *first, const char *last);
+								 CommitRanges ranges);
 
 /* Returns the element of refs that has this name, or NULL. */
 extern const SnapshotRef *snapshot_refs_find(const SnapshotRef *refs, size_t count,

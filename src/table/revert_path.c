@@ -1,6 +1,7 @@
 /*
  * Checking a revert against the history of its branch.
  *
+ * "The range" means the selected commits, and a later commit is any other after the first of them.
  * The rows that a range removed must return only once, so the range must not
  * have been undone by another revert or by a rollback.  In a format whose history
  * is linear, a rollback is a commit, and one commit holds all reverts and
@@ -68,16 +69,11 @@ static void
 read_reverted(LakeArena *arena, const RevertPath *path, PathCommit *commit)
 {
 	LAKE_ARRAY(CommitSpan) spans;
-	RevertedRange range;
+	CommitRange range;
 
 	lake_array_init(&spans, arena);
 	for (int position = 0; snapshot_next_reverted(&commit->info, &position, &range);)
-	{
-		CommitSpan	span = {revert_path_find(path, range.first_id),
-		revert_path_find(path, range.last_id)};
-
-		lake_array_append(&spans, span);
-	}
+		lake_array_append(&spans, revert_path_span(path, range));
 	commit->reverted = spans.items;
 	commit->reverted_count = (int) spans.count;
 }
@@ -198,6 +194,24 @@ any_commit(const RevertPath *path, int first, int last, bool (*test) (const Path
 	return false;
 }
 
+static bool
+is_selected(const PathCommit *commit)
+{
+	return commit->is_selected;
+}
+
+/* Is there a selected commit that passes the test? */
+static bool
+any_selected(const RevertPath *path, bool (*test) (const PathCommit *))
+{
+	for (int i = path->range.first; i <= path->range.last; i++)
+	{
+		if (path->commits[i].is_selected && test(&path->commits[i]))
+			return true;
+	}
+	return false;
+}
+
 /* Does a span have this snapshot, or a cherry-pick of it? */
 static bool
 has_change(const RevertPath *path, CommitSpan span, int64_t id)
@@ -229,14 +243,19 @@ has_reverted_range(const RevertPath *path, const PathCommit *commit)
 
 	for (int i = 0; i < commit->reverted_count; i++)
 	{
-		if (commit->reverted[i].first <= path->range.last &&
-			commit->reverted[i].last >= path->range.first)
+		CommitSpan	span = commit->reverted[i];
+
+		if (any_commit(path, span.first < 0 ? 0 : span.first, span.last, is_selected))
 			return true;
 		for (int j = path->range.first; j <= path->range.last; j++)
 		{
-			for (int position = 0; next_source(&path->commits[j], &position, &source);)
+			const PathCommit *pick = &path->commits[j];
+
+			if (!pick->is_selected || !pick->may_readd || pick > commit)
+				continue;
+			for (int position = 0; next_source(pick, &position, &source);)
 			{
-				if (has_change(path, commit->reverted[i], source))
+				if (has_change(path, span, source))
 					return true;
 			}
 		}
@@ -249,7 +268,7 @@ static bool
 has_reverted_id(const RevertPath *path, const PathCommit *commit, int64_t id)
 {
 	int			index = revert_path_find(path, id);
-	RevertedRange range;
+	CommitRange range;
 
 	for (int position = 0; snapshot_next_reverted(&commit->info, &position, &range);)
 	{
@@ -271,7 +290,8 @@ is_reapplied(const RevertPath *path, const PathCommit *later)
 	{
 		for (int i = path->range.first; i <= path->range.last; i++)
 		{
-			if (has_reverted_id(path, &path->commits[i], source))
+			if (path->commits[i].is_selected && &path->commits[i] < later &&
+				has_reverted_id(path, &path->commits[i], source))
 				return true;
 		}
 	}
@@ -282,8 +302,9 @@ is_reapplied(const RevertPath *path, const PathCommit *later)
 static CommitSpan
 after_range(const RevertPath *path, CommitSpan span)
 {
-	if (span.first <= path->range.last)
-		span.first = path->range.last + 1;
+	while (span.first <= span.last &&
+		   (span.first < path->range.first || path->commits[span.first].is_selected))
+		span.first++;
 	return span;
 }
 
@@ -304,15 +325,17 @@ has_reverted_later_rollback(const RevertPath *path, const PathCommit *commit)
 static RevertObstacle
 check_later_commits(LakeArena *arena, const RevertPath *path)
 {
-	bool		has_rollback = any_commit(path, path->range.first, path->range.last, is_rollback);
-	bool		removes_rows = any_commit(path, path->range.first, path->range.last, is_not_append);
+	bool		has_rollback = any_selected(path, is_rollback);
+	bool		removes_rows = any_selected(path, is_not_append);
 	RevertObstacle obstacle = {0};
 
-	for (int i = path->range.last + 1; i < path->count && obstacle.detail == NULL; i++)
+	for (int i = path->range.first + 1; i < path->count && obstacle.detail == NULL; i++)
 	{
 		const PathCommit *later = &path->commits[i];
 		long long	id = later->info.id;
 
+		if (later->is_selected)
+			continue;
 		if (is_reapplied(path, later))
 			obstacle.detail = lake_printf(arena,
 										  "It is a revert, and snapshot %lld has cherry-picked the reverted commit again.",
@@ -360,16 +383,18 @@ apply_reverts(RevertPath *path, PathCommit *commit)
 static RevertObstacle
 follow_undos(LakeArena *arena, RevertPath *path)
 {
-	bool		removes_rows = any_commit(path, path->range.first, path->range.last, is_not_append);
+	bool		removes_rows = any_selected(path, is_not_append);
 	RevertObstacle obstacle = {0};
 
-	for (int i = path->count - 1; i > path->range.last && obstacle.detail == NULL; i--)
+	for (int i = path->count - 1; i > path->range.first && obstacle.detail == NULL; i--)
 	{
 		PathCommit *commit = &path->commits[i];
 		const char *restored = snapshot_summary_value(&commit->info, SUMMARY_RESTORED_ID);
 		int			target = find_text(path, restored);
 		int64_t		id;
 
+		if (commit->is_selected)
+			continue;
 		apply_reverts(path, commit);
 		if (!path->is_undone && has_reverted_range(path, commit))
 		{
@@ -380,7 +405,7 @@ follow_undos(LakeArena *arena, RevertPath *path)
 			obstacle.hint =
 				"To undo a revert, revert the snapshot that it created. That brings back the rows that it removed. If that has been done, revert the newest of those reverts to undo the commit again.";
 		}
-		else if (target >= path->range.last && target < i)
+		else if (target >= 0 && target < i && !any_commit(path, target + 1, i, is_selected))
 		{
 			if (commit->may_be_reverted)
 				continue;
@@ -456,13 +481,13 @@ find_writers(const RevertPath *path, const CommitSpan *spans, int count, uint8_t
 
 /* Sets PathCommit.spares_range. */
 static void
-find_unrelated_reverts(LakeArena *arena, RevertPath *path)
+find_unrelated_reverts(LakeArena *arena, RevertPath *path, const CommitSpan *spans, int count)
 {
 	uint8_t    *ours = lake_alloc(arena, (size_t) path->count + 1);
 	uint8_t    *theirs = lake_alloc(arena, (size_t) path->count + 1);
 
-	find_writers(path, &path->range, 1, ours);
-	for (int i = path->range.last + 1; i < path->count; i++)
+	find_writers(path, spans, count, ours);
+	for (int i = path->range.first + 1; i < path->count; i++)
 	{
 		PathCommit *commit = &path->commits[i];
 
@@ -477,15 +502,22 @@ find_unrelated_reverts(LakeArena *arena, RevertPath *path)
 }
 
 RevertObstacle
-revert_path_select(LakeArena *arena, RevertPath *path, CommitSpan range)
+revert_path_select(LakeArena *arena, RevertPath *path, CommitRanges ranges)
 {
+	CommitSpan *spans = lake_alloc_array(arena, (size_t) ranges.count, sizeof *spans);
 	RevertObstacle obstacle;
 
-	path->range = range;
+	for (int i = 0; i < ranges.count; i++)
+	{
+		spans[i] = revert_path_span(path, ranges.items[i]);
+		for (int j = spans[i].first; j <= spans[i].last; j++)
+			path->commits[j].is_selected = true;
+	}
+	path->range = (CommitSpan) {spans[0].first, spans[ranges.count - 1].last};
 	obstacle = check_later_commits(arena, path);
 	if (obstacle.detail == NULL)
 		obstacle = follow_undos(arena, path);
 	if (obstacle.detail == NULL)
-		find_unrelated_reverts(arena, path);
+		find_unrelated_reverts(arena, path, spans, ranges.count);
 	return obstacle;
 }

@@ -25,8 +25,12 @@ typedef struct PathCommit
 	int			reverted_count;
 	CommitSpan *reverted;		/* what it has reverted */
 	bool		may_readd;		/* a rollback or cherry-pick? */
+	bool		is_selected;	/* is it to be undone? */
 
-	/* The remaining members are set only for commits after the range. */
+	/*
+	 * The remaining members are set only for others that follow a selected
+	 * one.
+	 */
 	bool		is_rolled_back;
 	bool		is_reverted;	/* by an exact revert that is still in effect */
 	bool		may_be_reverted;	/* by any revert that may be in effect */
@@ -40,7 +44,7 @@ typedef struct RevertPath
 	int			count;
 	PathCommit *commits;		/* the head and its ancestors, oldest first */
 	bool		starts_empty;	/* was the table empty before the oldest? */
-	CommitSpan	range;			/* the commits to undo */
+	CommitSpan	range;			/* encloses the selected commits */
 	bool		is_undone;		/* has a later rollback passed them? */
 } RevertPath;
 
@@ -61,10 +65,19 @@ extern RevertPath *revert_path_read(LakeArena *arena, const LakeTable *table, Ob
 /* Returns the index of a snapshot in path->commits, or -1. */
 extern int	revert_path_find(const RevertPath *path, int64_t id);
 
+static inline CommitSpan
+revert_path_span(const RevertPath *path, CommitRange range)
+{
+	int			first = revert_path_find(path, range.first_id);
+
+	return (CommitSpan) {first, revert_path_find(path, range.last_id)};
+}
+
 /*
- * Sets the range and completes the later commits.  Returns an obstacle, whose text
- * is in arena, if the history forbids the revert.  Its detail is NULL otherwise.
+ * Selects at least one range of the path, oldest first, and completes the later commits.  Returns
+ * an obstacle, whose text is in arena, if the history forbids the revert.  Its detail is NULL
+ * otherwise.
  */
-extern RevertObstacle revert_path_select(LakeArena *arena, RevertPath *path, CommitSpan range);
+extern RevertObstacle revert_path_select(LakeArena *arena, RevertPath *path, CommitRanges ranges);
 
 #endif							/* LAKE_REVERT_PATH_H */

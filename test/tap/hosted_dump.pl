@@ -49,7 +49,7 @@ foreach my $format ('plain', 'custom')
 		"rows and metadata locations are preserved, $format");
 	is($node->safe_psql("restored_$format", q{BEGIN;
 			DO $$BEGIN PERFORM lake.claim_catalog(); END$$;
-			SELECT rows_removed FROM lake.revert_snapshot('debits', ref => 'main', cascade => true);
+			SELECT sum(rows_removed) FROM lake.revert_snapshot('debits', ref => 'main', cascade => true);
 			ROLLBACK}),
 		2, "a transaction can still be reverted as a whole, $format");
 	# The restored catalog is independent of the original.

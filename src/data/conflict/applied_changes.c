@@ -36,30 +36,36 @@ add_change(AppliedChanges *changes, int64_t id, const SnapshotInfo *commit)
 }
 
 static void
-add_sources(AppliedChanges *changes, const SnapshotInfo *info, const SnapshotInfo *commit)
+add_range(AppliedChanges *changes, CommitRange range, const SnapshotInfo *commit)
 {
-	int64_t		first;
-	int64_t		id;
+	int64_t		id = range.last_id;
 
-	if (snapshot_summary_id(info, SUMMARY_ORIGIN_ID, &id))
-		(void) add_change(changes, id, commit);
-	if (!snapshot_summary_id(info, SUMMARY_SOURCE_ID, &first))
-		return;
-	(void) add_change(changes, first, commit);
-	if (!snapshot_summary_id(info, SUMMARY_SOURCE_THROUGH_ID, &id))
-		return;
+	(void) add_change(changes, range.first_id, commit);
 
 	/* Taking more steps than there are snapshots indicates a cycle. */
-	for (size_t steps = 0; id != first; steps++)
+	for (size_t steps = 0; id != range.first_id; steps++)
 	{
-		info = add_change(changes, id, commit);
+		const SnapshotInfo *info = add_change(changes, id, commit);
+
 		if (info == NULL || !info->has_parent || steps == changes->index->count)
 		{
-			lake_array_append(&changes->incomplete, first);
+			lake_array_append(&changes->incomplete, range.first_id);
 			return;
 		}
 		id = info->parent_id;
 	}
+}
+
+static void
+add_sources(AppliedChanges *changes, const SnapshotInfo *info, const SnapshotInfo *commit)
+{
+	CommitRange range;
+	int64_t		id;
+
+	if (snapshot_summary_id(info, SUMMARY_ORIGIN_ID, &id))
+		(void) add_change(changes, id, commit);
+	for (int position = 0; snapshot_next_picked(info, &position, &range);)
+		add_range(changes, range, commit);
 }
 
 void

@@ -55,8 +55,7 @@ typedef struct PickPlan
 	/* In a merge with a key, the commits that the target has picked already */
 	LAKE_ARRAY(LineageStep) repeated;
 
-	/* Encloses the target's commits that these have reverted, or is NULL. */
-	const RevertedRange *reverted;
+	LAKE_ARRAY(CommitRange) reverted;	/* by these, in the target's history */
 } PickPlan;
 
 #define HINT_PICK_RANGE \

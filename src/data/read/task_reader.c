@@ -899,3 +899,11 @@ task_reader_counters(const TaskReader *reader)
 {
 	return &reader->counters;
 }
+
+bool
+task_reader_lacks_column(const TaskReader *reader, int column)
+{
+	const ColumnMap *map = &reader->columns.items[column].map;
+
+	return map->source == NULL && map->is_null;
+}

@@ -187,6 +187,9 @@ extern const LakeVector *task_reader_column_rows(TaskReader *reader, int column,
 /* Like task_reader_column(), but returns NULL if a value of the batch may not fit. */
 extern const LakeVector *task_reader_try_column(TaskReader *reader, int column);
 
+/* Is a column null throughout the current task, because its file lacks the field? */
+extern bool task_reader_lacks_column(const TaskReader *reader, int column);
+
 /* Returns the counters accumulated over all tasks. The reader owns them. */
 extern const TaskReaderCounters *task_reader_counters(const TaskReader *reader);
 

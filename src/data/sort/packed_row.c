@@ -1,14 +1,13 @@
 /*
  * Conversion between a row of vectors and a contiguous byte string.
  *
- * A value begins with a tag, which is its VectorLayout or NULL_TAG.  A
+ * A value begins with a tag, which is its VectorLayout or PACKED_NULL.  A
  * fixed-width value follows directly.  Other values continue with a 64-bit
  * count of bytes, fields or elements, and then their contents.  An integer or
  * count that fits in 16 or 32 bits takes only those, as flagged in its tag.
  */
 #include "data/sort/packed_row.h"
 
-#define NULL_TAG UINT8_MAX
 #define AS_16_BITS 0x10
 #define AS_32_BITS 0x20
 #define MAX_INTEGER_BYTES (1 + sizeof(int64_t))
@@ -62,7 +61,7 @@ pack_value(LakeBuffer *out, const LakeVector *vector, uint32_t row)
 
 	if (vector_is_null(vector, row))
 	{
-		buffer_append_byte(out, NULL_TAG);
+		buffer_append_byte(out, PACKED_NULL);
 		return;
 	}
 	switch (vector->layout)
@@ -126,6 +125,13 @@ row_pack(LakeBuffer *out, const LakeVector *const *columns, int count, uint32_t 
 /* Reads a value of the given type from an unaligned address. */
 #define LOAD(type, in) (*(type *) memcpy(&(type) {0}, in, sizeof(type)))
 
+static inline int64_t
+load_integer(unsigned tag, const uint8_t *in)
+{
+	return tag & AS_16_BITS ? LOAD(int16_t, in) :
+		tag & AS_32_BITS ? LOAD(int32_t, in) : LOAD(int64_t, in);
+}
+
 /* Appends the value at "in" to builder, and returns the end of the value. */
 static const uint8_t *
 unpack_value(VectorBuilder *builder, const uint8_t *in)
@@ -136,7 +142,7 @@ unpack_value(VectorBuilder *builder, const uint8_t *in)
 
 	switch (tag)
 	{
-		case NULL_TAG:
+		case PACKED_NULL:
 			vector_append_null(builder);
 			return in;
 		case VECTOR_BOOL:
@@ -152,8 +158,7 @@ unpack_value(VectorBuilder *builder, const uint8_t *in)
 			vector_append_i128(builder, LOAD(LakeInt128, in));
 			return in + 16;
 	}
-	integer = tag & AS_16_BITS ? LOAD(int16_t, in) :
-		tag & AS_32_BITS ? LOAD(int32_t, in) : LOAD(int64_t, in);
+	integer = load_integer(tag, in);
 	in += integer_bytes(tag);
 	tag &= AS_16_BITS - 1;
 	if (tag == VECTOR_I32)
@@ -190,4 +195,35 @@ row_unpack(RowBuffer *rows, const uint8_t *packed)
 	for (int i = 0; i < count; i++)
 		packed = unpack_value(&columns[i], packed);
 	row_buffer_end_row(rows);
+}
+
+const uint8_t *
+packed_value_end(const uint8_t *value)
+{
+	uint8_t		tag = *value++;
+	unsigned	layout = tag & (AS_16_BITS - 1);
+	int64_t		count;
+
+	switch (tag)
+	{
+		case PACKED_NULL:
+			return value;
+		case VECTOR_BOOL:
+			return value + 1;
+		case VECTOR_F32:
+			return value + 4;
+		case VECTOR_F64:
+			return value + 8;
+		case VECTOR_I128:
+			return value + 16;
+	}
+	if (layout == VECTOR_I32 || layout == VECTOR_I64)
+		return value + integer_bytes(tag);
+	count = load_integer(tag, value) * (layout == VECTOR_MAP ? 2 : 1);
+	value += integer_bytes(tag);
+	if (layout == VECTOR_BYTES)
+		return value + count;
+	while (count-- > 0)
+		value = packed_value_end(value);
+	return value;
 }

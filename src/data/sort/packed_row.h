@@ -8,6 +8,9 @@
 #include "types/row_buffer.h"
 #include "types/vector.h"
 
+/* The single byte of a null value */
+#define PACKED_NULL UINT8_MAX
+
 /* Appends one row of count columns to out. */
 extern void row_pack(LakeBuffer *out, const LakeVector *const *columns, int count,
 					 uint32_t row);
@@ -17,5 +20,8 @@ extern void row_pack(LakeBuffer *out, const LakeVector *const *columns, int coun
  * are not validated, so they must come from row_pack() in this server.
  */
 extern void row_unpack(RowBuffer *rows, const uint8_t *packed);
+
+/* Returns the end of a value.  A packed row is the concatenation of its values. */
+extern const uint8_t *packed_value_end(const uint8_t *value);
 
 #endif							/* LAKE_PACKED_ROW_H */

@@ -42,18 +42,12 @@ number_in(LakeBytes object, const char *key)
 	return json_scan_int64(value, &number) && number >= 0 ? number : -1;
 }
 
-const char *
-delta_summary_key(LakeArena *arena, const char *key, int number)
-{
-	return number == 1 ? key : lake_printf(arena, "%s.%d", key, number);
-}
-
 int64_t
 commit_info_version(LakeArena *arena, LakeBytes info, const char *key, int number)
 {
 	lake_check_interrupts();
 	return number_in(commit_info_member(info, DELTA_SUMMARY_MEMBER),
-					 delta_summary_key(arena, key, number));
+					 summary_numbered_key(arena, key, number));
 }
 
 bool

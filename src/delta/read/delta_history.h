@@ -27,14 +27,7 @@ typedef struct CommitSummary
 extern bool delta_summarize(LakeArena *arena, const DeltaTable *table, ObjectStore *store,
 							int64_t version, CommitSummary *summary);
 
-/*
- * A transaction can revert or cherry-pick several versions.  The summary then has
- * "key" for the first, followed by "key.2", "key.3" and so on.  This returns the key
- * with a one-based number, in arena.
- */
-extern const char *delta_summary_key(LakeArena *arena, const char *key, int number);
-
-/* Returns the version in such an entry of a commitInfo, or -1.  Allocates in arena. */
+/* Returns the version under a summary_numbered_key() of a commitInfo, or -1.  Uses arena. */
 extern int64_t commit_info_version(LakeArena *arena, LakeBytes info, const char *key, int number);
 
 /* Has the commit cherry-picked any of the versions from first to last? */

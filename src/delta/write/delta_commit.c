@@ -344,9 +344,8 @@ change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 		commit->seen_revisions != rewrite_revisions(commit))
 		return conflict(CONFLICT_DELETED_ROWS,
 						"A concurrent commit has changed files that this transaction compacted before it deleted or updated rows.");
-	if (changes->intent.reverted_id != NULL &&
-		(reason = check_unexpired(commit, head,
-								  strtoll(changes->intent.reverted_id, NULL, 10))) != NULL)
+	if (changes->intent.reverted.count > 0 &&
+		(reason = check_unexpired(commit, head, changes->intent.reverted.items->first_id)) != NULL)
 		return conflict(CONFLICT_HISTORY, reason);
 	if (removes && changes->rewrite == NULL)
 		delta_check_removal(head->definition);
@@ -457,9 +456,8 @@ static void
 check_supported(const CommitOptions *options, const LakeTable *head)
 {
 	const HistoryChange *history = options->history;
-	const ChangeIntent *intent = options->changes == NULL ? NULL : &options->changes->intent;
-	const char *reverted = intent == NULL ? NULL :
-		intent->reverted_through_id != NULL ? intent->reverted_through_id : intent->reverted_id;
+	CommitRanges reverted = options->changes == NULL ? (CommitRanges) {0} :
+		options->changes->intent.reverted;
 
 	delta_check_writable(delta_table(head)->definition);
 	format_require(head->format, options->branch == NULL && !options->is_staged_only &&
@@ -472,9 +470,10 @@ check_supported(const CommitOptions *options, const LakeTable *head)
 	format_require(head->format, history == NULL || options->previous == NULL ||
 				   history->snapshot_id <= delta_committed_version(delta_table(head)),
 				   "returning to an uncommitted version");
-	format_require(head->format, reverted == NULL || options->previous == NULL ||
-				   strtoll(reverted, NULL, 10) <= delta_committed_version(delta_table(head)),
-				   "reverting an uncommitted version");
+	for (int i = 0; i < reverted.count && options->previous != NULL; i++)
+		format_require(head->format,
+					   reverted.items[i].last_id <= delta_committed_version(delta_table(head)),
+					   "reverting an uncommitted version");
 }
 
 static bool
@@ -535,6 +534,15 @@ describe_copies(DeltaUpdates *updates, const CommitOptions *options)
 				   lake_printf(updates->arena, "%lld", (long long) updates->new_records));
 }
 
+/* These entries must be numbered after those of the earlier steps. */
+static bool
+is_range_key(const char *key)
+{
+	return text_has_prefix(key, SUMMARY_REVERTED_ID) || text_has_prefix(key, SUMMARY_SOURCE_ID) ||
+		text_has_prefix(key, SUMMARY_REVERTED_THROUGH_ID) ||
+		text_has_prefix(key, SUMMARY_SOURCE_THROUGH_ID);
+}
+
 /* Makes the summary describe this step together with the earlier ones. */
 static void
 extend_summary(DeltaUpdates *updates, const CommitOptions *options)
@@ -544,26 +552,17 @@ extend_summary(DeltaUpdates *updates, const CommitOptions *options)
 
 	for (int i = 0; i < options->summary_count; i++)
 	{
-		const char *key = options->summary[i].key;
-		const char *value = options->summary[i].value;
-
-		if (strcmp(key, SUMMARY_REVERTED_ID) == 0)
-			delta_updates_list(updates, key, value, intent.reverted_through_id);
-		else if (strcmp(key, SUMMARY_SOURCE_ID) == 0)
-			delta_updates_list(updates, key, value, intent.source_through_id);
-		else if (strcmp(key, SUMMARY_REVERTED_THROUGH_ID) != 0 &&
-				 strcmp(key, SUMMARY_SOURCE_THROUGH_ID) != 0)
-			properties_set(updates->summary, key, value);
+		if (!is_range_key(options->summary[i].key))
+			properties_set(updates->summary, options->summary[i].key, options->summary[i].value);
 	}
+	delta_updates_list(updates, SUMMARY_REVERTED_ID, intent.reverted);
+	delta_updates_list(updates, SUMMARY_SOURCE_ID, intent.picked);
 	if (changes == NULL && (options->history == NULL || options->history->kind == HISTORY_EXPIRE))
 		return;
 	describe_copies(updates, options);
-
-	/* Without identifier fields, this is of no use. */
-	properties_set(updates->summary, SUMMARY_UPDATED_FIELDS, NULL);
 	if (changes == NULL)
 		updates->has_written = options->history->kind == HISTORY_CHERRYPICK;
-	else if (changes->rewrite == NULL && (intent.reverted_id == NULL || intent.is_inexact_revert))
+	else if (changes->rewrite == NULL && (intent.reverted.count == 0 || intent.is_inexact_revert))
 		updates->has_written = true;
 	properties_set(updates->summary, SUMMARY_INEXACT_REVERT,
 				   updates->has_written &&

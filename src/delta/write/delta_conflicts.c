@@ -148,35 +148,40 @@ may_return_same_rows(const ConflictFinder *finder, LakeArena *scratch, LakeBytes
 }
 
 static void
-examine_info(ConflictFinder *finder, LakeArena *scratch, LakeBytes info)
+examine_reverted(ConflictFinder *finder, LakeArena *scratch, LakeBytes info, CommitRange range)
 {
-	const ChangeIntent *intent = &finder->changes->intent;
-	int64_t		first;
-	int64_t		last;
 	int64_t		target;
 
-	finder->is_blind_append = token_is(commit_info_member(info, "isBlindAppend"), "true");
-	if (intent->source_id != NULL &&
-		(commit_info_restores(info, &target) ||
-		 commit_info_version(scratch, info, SUMMARY_REVERTED_ID, 1) >= 0 ||
-		 commit_info_picks(scratch, info, strtoll(intent->source_id, NULL, 10),
-						   strtoll(intent->source_through_id, NULL, 10))))
-		set_conflict(finder, CONFLICT_HISTORY,
-					 "A concurrent commit may have applied the same changes.");
-	if (intent->reverted_id == NULL)
-		return;
-	first = strtoll(intent->reverted_id, NULL, 10);
-	last = intent->reverted_through_id == NULL ? first :
-		strtoll(intent->reverted_through_id, NULL, 10);
-	if (commit_info_reverts(scratch, info, first, last))
+	if (commit_info_reverts(scratch, info, range.first_id, range.last_id))
 		set_conflict(finder, CONFLICT_HISTORY,
 					 "A concurrent commit has reverted the same snapshot.");
 	else if (commit_info_restores(info, &target))
 		set_conflict(finder, CONFLICT_HISTORY,
 					 "A concurrent commit has restored an earlier version.");
-	else if (may_return_same_rows(finder, scratch, info, first, last))
+	else if (may_return_same_rows(finder, scratch, info, range.first_id, range.last_id))
 		set_conflict(finder, CONFLICT_HISTORY,
 					 "A concurrent revert or cherry-pick may have returned the same rows.");
+}
+
+static void
+examine_info(ConflictFinder *finder, LakeArena *scratch, LakeBytes info)
+{
+	const ChangeIntent *intent = &finder->changes->intent;
+	int64_t		target;
+
+	finder->is_blind_append = token_is(commit_info_member(info, "isBlindAppend"), "true");
+	for (int i = 0; i < intent->picked.count; i++)
+	{
+		CommitRange range = intent->picked.items[i];
+
+		if (commit_info_restores(info, &target) ||
+			commit_info_version(scratch, info, SUMMARY_REVERTED_ID, 1) >= 0 ||
+			commit_info_picks(scratch, info, range.first_id, range.last_id))
+			set_conflict(finder, CONFLICT_HISTORY,
+						 "A concurrent commit may have applied the same changes.");
+	}
+	for (int i = 0; i < intent->reverted.count; i++)
+		examine_reverted(finder, scratch, info, intent->reverted.items[i]);
 }
 
 static void

@@ -67,7 +67,7 @@ check_undone(LakeArena *arena, ObjectStore *store, const DeltaTable *head,
 {
 	LakeArena  *scratch = lake_arena_create(arena, "Delta commit");
 	LakeBitmap *reverted = bitmap_create(arena);	/* by later commits */
-	int64_t		at = head->snapshot.id;
+	int64_t		at = request->target_id;
 	CommitSummary commit;
 
 	while (at > request->source_id && delta_summarize(scratch, head, store, at, &commit) &&

@@ -169,7 +169,7 @@ delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *he
 	updates->parameter.key = "mode";
 	updates->parameter.value = "Append";
 	delta_updates_list(updates, SUMMARY_SOURCE_ID,
-					   lake_printf(scratch, "%lld", (long long) version), NULL);
+					   (CommitRanges) {1, &(CommitRange) {version, version}});
 	lake_arena_destroy(scratch);
 	return result;
 }

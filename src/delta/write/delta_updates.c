@@ -72,7 +72,7 @@ list_length(const DeltaUpdates *updates, const char *key)
 	int			length = 0;
 
 	while (properties_get(updates->summary,
-						  delta_summary_key(updates->arena, key, length + 1)) != NULL)
+						  summary_numbered_key(updates->arena, key, length + 1)) != NULL)
 		length++;
 	return length;
 }
@@ -85,13 +85,22 @@ through_key(const char *key)
 }
 
 void
-delta_updates_list(DeltaUpdates *updates, const char *key, const char *first, const char *last)
+delta_updates_list(DeltaUpdates *updates, const char *key, CommitRanges ranges)
 {
-	int			number = list_length(updates, key) + 1;
+	LakeArena  *arena = updates->arena;
+	int			number = list_length(updates, key);
 
-	properties_set(updates->summary, delta_summary_key(updates->arena, key, number), first);
-	properties_set(updates->summary, delta_summary_key(updates->arena, through_key(key), number),
-				   last);
+	for (int i = 0; i < ranges.count; i++)
+	{
+		CommitRange range = ranges.items[i];
+
+		lake_check_interrupts();
+		properties_set(updates->summary, summary_numbered_key(arena, key, ++number),
+					   lake_printf(arena, "%lld", (long long) range.first_id));
+		properties_set(updates->summary, summary_numbered_key(arena, through_key(key), number),
+					   range.first_id == range.last_id ? NULL :
+					   lake_printf(arena, "%lld", (long long) range.last_id));
+	}
 }
 
 void
@@ -99,8 +108,8 @@ delta_updates_clear_list(DeltaUpdates *updates, const char *key)
 {
 	for (int i = list_length(updates, key); i > 0; i--)
 	{
-		properties_set(updates->summary, delta_summary_key(updates->arena, key, i), NULL);
-		properties_set(updates->summary, delta_summary_key(updates->arena, through_key(key), i),
+		properties_set(updates->summary, summary_numbered_key(updates->arena, key, i), NULL);
+		properties_set(updates->summary, summary_numbered_key(updates->arena, through_key(key), i),
 					   NULL);
 	}
 }

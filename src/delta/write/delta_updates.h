@@ -68,12 +68,8 @@ extern DeltaAction *const *delta_updates_actions(const DeltaUpdates *updates, si
 /* Adds a file action, whose strings are borrowed.  It cancels an opposite one. */
 extern void delta_updates_add(DeltaUpdates *updates, DeltaAction action);
 
-/*
- * Adds a range of decimal versions to the summary; see delta_summary_key().  key is
- * SUMMARY_REVERTED_ID or SUMMARY_SOURCE_ID.  last may be NULL for a single version.
- */
-extern void delta_updates_list(DeltaUpdates *updates, const char *key, const char *first,
-							   const char *last);
+/* Adds ranges of versions to the summary.  key is SUMMARY_REVERTED_ID or SUMMARY_SOURCE_ID. */
+extern void delta_updates_list(DeltaUpdates *updates, const char *key, CommitRanges ranges);
 
 /* Removes all of those ranges. */
 extern void delta_updates_clear_list(DeltaUpdates *updates, const char *key);

@@ -161,13 +161,15 @@ pick_history_find_revert(const PickHistory *history, size_t newest, size_t oldes
 	for (size_t i = 0; i < oldest; i++)
 	{
 		const SnapshotInfo *info = find_origin(history->index, history->target[i]).source;
-		RevertedRange range;
+		CommitRange range;
 		int			position = 0;
 
-		if (snapshot_next_reverted(info, &position, &range) &&
-			pick_history_position(history, range.last_id) <= oldest &&
-			pick_history_position(history, range.first_id) >= newest)
-			return history->target[i];
+		while (snapshot_next_reverted(info, &position, &range))
+		{
+			if (pick_history_position(history, range.last_id) <= oldest &&
+				pick_history_position(history, range.first_id) >= newest)
+				return history->target[i];
+		}
 	}
 	return NULL;
 }

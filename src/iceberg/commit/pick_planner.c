@@ -127,7 +127,7 @@ select_unmerged(PickPlanner *planner)
  * target's commits the changes revert, and a table without a key must have those in effect.
  */
 static void
-add_revert(PickPlanner *planner, const SnapshotInfo *info, RevertedRange range)
+add_revert(PickPlanner *planner, const SnapshotInfo *info, CommitRange range)
 {
 	const PickHistory *history = &planner->history;
 	PickPlan   *plan = planner->plan;
@@ -135,7 +135,6 @@ add_revert(PickPlanner *planner, const SnapshotInfo *info, RevertedRange range)
 	size_t		newest = applied_changes_find(&history->incoming, range.last_id) != NULL ?
 		planner->behind : pick_history_position(history, range.last_id);
 	const SnapshotInfo *earlier;
-	RevertedRange *all;
 
 	if (oldest >= history->count || newest > oldest)
 	{
@@ -150,13 +149,8 @@ add_revert(PickPlanner *planner, const SnapshotInfo *info, RevertedRange range)
 		plan->obstacle = lake_printf(planner->arena,
 									 "Snapshot %lld has already been reverted by snapshot %lld.",
 									 (long long) range.first_id, (long long) earlier->id);
-	all = lake_alloc(planner->arena, sizeof *all);
-	*all = (RevertedRange) {range.first_id, history->target[newest]->id};
-	if (plan->reverted != NULL && pick_history_position(history, plan->reverted->first_id) > oldest)
-		all->first_id = plan->reverted->first_id;
-	if (plan->reverted != NULL && pick_history_position(history, plan->reverted->last_id) < newest)
-		all->last_id = plan->reverted->last_id;
-	plan->reverted = all;
+	lake_array_append(&plan->reverted,
+					  (CommitRange) {range.first_id, history->target[newest]->id});
 }
 
 static void
@@ -168,7 +162,7 @@ read_summaries(PickPlanner *planner)
 	{
 		const SnapshotInfo *info = incoming->list.items[i].info;
 		const char *reads;
-		RevertedRange range;
+		CommitRange range;
 		int			position = 0;
 
 		lake_check_interrupts();
@@ -180,9 +174,11 @@ read_summaries(PickPlanner *planner)
 			snapshot_summary_value(info, SUMMARY_READS);
 		if (reads != NULL)
 			lake_array_append(&planner->plan->reads, reads);
-		if (snapshot_next_reverted(info, &position, &range) &&
-			applied_changes_find(incoming, range.first_id) == NULL)
-			add_revert(planner, info, range);
+		while (snapshot_next_reverted(info, &position, &range))
+		{
+			if (applied_changes_find(incoming, range.first_id) == NULL)
+				add_revert(planner, info, range);
+		}
 	}
 }
 
@@ -315,6 +311,7 @@ iceberg_plan_pick(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 		return;
 	}
 	lake_array_init(&plan->reads, arena);
+	lake_array_init(&plan->reverted, arena);
 	read_summaries(&planner);
 	plan->method = can_pick_files(&planner) ? PICK_FILES : PICK_ROWS;
 }

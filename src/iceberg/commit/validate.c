@@ -285,7 +285,7 @@ find_same_change(const ConflictCheck *check)
 		const SnapshotInfo *info = snapshot_index_find(index, check->snapshots[i]->id);
 
 		applied_changes_add(&theirs, info);
-		if (snapshot_reverts_any(index, info, intent->reverted_id, intent->reverted_through_id))
+		if (snapshot_reverts_any(index, info, intent->reverted))
 			return conflict_make(check->arena, CONFLICT_HISTORY,
 								 "A concurrent commit has reverted the same snapshot.");
 	}

@@ -310,12 +310,12 @@ compare_rows(const RowMerge *merge, LakeRelation *relation)
 {
 	RowChange  *change = begin_change(merge, relation, comparison_schema(merge));
 	const LakeSelector base = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = merge->base_id};
+	const VersionPair pair = {
+		merge->base_id == -1 ? NULL : relation_resolve(relation, &base).snapshot,
+		merge->clone->snapshot
+	};
 
-	return three_way_merge(change,
-						   merge->base_id == -1 ? NULL : relation_resolve(relation, &base).snapshot,
-						   merge->clone->snapshot,
-						   row_change_key(change, primary_key_of(merge->source)),
-						   rate_row_ids(merge));
+	return three_way_merge(change, &pair, 1, rate_row_ids(merge), merge->action);
 }
 
 RowConflicts
@@ -339,14 +339,14 @@ merge_rows_find_conflicts(const RowMerge *merge)
 }
 
 static void
-resolve_conflicts(const RowMerge *merge, ThreeWayMerge *rows)
+check_conflicts(const RowMerge *merge, const ThreeWayMerge *rows)
 {
-	const char *advice = pick_resolve_conflicts(rows, merge->action, merge->is_forced);
+	const char *advice = pick_check_conflicts(rows, merge->action, merge->is_forced);
 
 	if (advice != NULL)
 		merge_refuse(merge->clone,
-					 psprintf(INT64_FORMAT " %s with table \"%s\".", rows->conflict_count,
-							  rows->conflict_count == 1 ?
+					 psprintf(INT64_FORMAT " %s with table \"%s\".", rows->conflicts.count,
+							  rows->conflicts.count == 1 ?
 							  "changed row conflicts" : "changed rows conflict",
 							  merge->source->name),
 					 psprintf("List them with SELECT * FROM lake.conflicts(NULL::%s). %s",
@@ -380,9 +380,11 @@ violates_reads(const RowMerge *merge, const ThreeWayMerge *rows)
 /* ---- changing the source ---- */
 
 static MergeCounts
-apply_change(const RowMerge *merge, RowChange *change, RowKey key)
+apply_change(const RowMerge *merge, RowChange *change)
 {
-	MergeCounts counts = {change->removals->count, change->additions->count};
+	MergeCounts counts = {
+		change->removals->count, row_change_added(change), .combined = change->merged.combined
+	};
 	PendingUse	use = counts.added > 0 ? PENDING_UPDATE : PENDING_DELETE;
 	PendingTable *table;
 
@@ -390,7 +392,6 @@ apply_change(const RowMerge *merge, RowChange *change, RowKey key)
 		return counts;
 	table = pending_begin(merge->source, use);
 	pending_set_intent(table, &(ChangeIntent) {.source_branch = name_to_lake(merge->clone->name)});
-	row_change_note_key(change, key, table);
 	row_change_apply(change, table, use, true);
 	(void) pending_end_log(table, merge->source, NULL, NULL);
 	return counts;
@@ -403,7 +404,7 @@ merge_rows(const RowMerge *merge)
 	ThreeWayMerge rows = compare_rows(merge, &relation);
 	MergeCounts counts;
 
-	resolve_conflicts(merge, &rows);
+	check_conflicts(merge, &rows);
 	if (pick_needs_conditions(&rows, merge->action, merge->is_forced) &&
 		(three_way_hides_conflict(&rows) || violates_reads(merge, &rows)))
 		merge_refuse(merge->clone,
@@ -413,9 +414,8 @@ merge_rows(const RowMerge *merge)
 					 "Pass force => true to leave those rows as they are, and to remove and add "
 					 "the others as the clone did. If both sides have loaded the same item, it "
 					 "will appear twice.");
-	counts = apply_change(merge, rows.change,
-						  row_change_key(rows.change, primary_key_of(merge->source)));
-	counts.conflicts = rows.conflict_count;
+	counts = apply_change(merge, rows.change);
+	counts.conflicts = rows.conflicts.count;
 	return counts;
 }
 
@@ -435,7 +435,7 @@ merge_rows_overwrite(const RowMerge *merge)
 	/* Drop whole files, instead of adding to their deletes. */
 	for (const FileRows *file = change->removals->files; file != NULL; file = file->next)
 		row_set_add_positions(change->removals, file->task, NULL);
-	counts = apply_change(merge, change, (RowKey) {0});
+	counts = apply_change(merge, change);
 	counts.removed = removed;
 	return counts;
 }

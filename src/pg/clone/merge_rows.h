@@ -14,7 +14,7 @@ typedef struct RowMerge
 	const LakeRelation *clone;
 	const LakeRelation *source;
 	int64		base_id;
-	PickAction	action;
+	ConflictAction action;
 	bool		is_forced;
 
 	/* See definition_find_base().  Other fields are paired by name. */

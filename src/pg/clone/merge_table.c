@@ -18,7 +18,6 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
-#include "utils/tuplestore.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/cleanup/holds.h"
@@ -33,6 +32,7 @@
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
+#include "pg/history/restore_rows.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/relation/managed_record.h"
 #include "pg/relation/privilege.h"
@@ -61,20 +61,12 @@ static void
 report(FunctionCallInfo fcinfo, Oid relid, int64 previous_id, int64 current_id,
 	   MergeOutcome outcome)
 {
-	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
-	Datum		values[] = {
-		ObjectIdGetDatum(relid), CStringGetTextDatum(outcome.action),
-		Int64GetDatum(previous_id), Int64GetDatum(current_id),
-		Int64GetDatum(outcome.counts.added), Int64GetDatum(outcome.counts.removed),
-		Int64GetDatum(outcome.counts.combined), Int64GetDatum(outcome.counts.conflicts),
-		CStringGetTextDatum(outcome.detail == NULL ? "" : outcome.detail)
-	};
-	bool		nulls[lengthof(values)] = {
-		[2] = previous_id == -1, current_id == -1,
-		[lengthof(values) - 1] = outcome.detail == NULL
+	const TableOutcome row = {
+		relid, previous_id, current_id, outcome.counts.added, outcome.counts.removed,
+		outcome.counts.combined, outcome.counts.conflicts, outcome.detail, .action = outcome.action
 	};
 
-	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
+	outcome_add(fcinfo, &row);
 }
 
 static const Definition *
@@ -314,9 +306,9 @@ run_merge(TableMerge *merge, const Definition *source)
 	if (!merge->target.has_changes)
 		return follow_source(merge, source, "unchanged");
 	conflict = find_table_conflict(merge);
-	if (conflict != NULL && merge->rows.action == PICK_ERROR)
+	if (conflict != NULL && merge->rows.action == RESOLVE_ERROR)
 		throw_table_conflict(merge, conflict);
-	if (conflict != NULL && merge->rows.action == PICK_SKIP)
+	if (conflict != NULL && merge->rows.action == RESOLVE_SKIP)
 		return follow_source(merge, source, "skipped");
 	if ((obstacle = find_other_ref(merge->rows.clone->table)) != NULL)
 		merge_refuse(merge->rows.clone, obstacle, "Drop it first.");
@@ -388,7 +380,7 @@ merge_tables(FunctionCallInfo fcinfo, List *relids, const SchemaOrigin *origin)
 {
 	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext, "lake merge",
 											   ALLOCSET_DEFAULT_SIZES);
-	PickAction	action = pick_get_action(fcinfo, 1);
+	ConflictAction action = restore_conflict_action(fcinfo, 1, RESOLVE_OVERWRITE);
 	List	   *merges = NIL;
 	List	   *sources = NIL;
 
@@ -485,8 +477,6 @@ merge_find_conflicts(Oid relid)
 	TableMerge *merge;
 	const Definition *source = NULL;
 	const char *conflict;
-	const LakeTable *table;
-	const WriteOptions *write;
 
 	if (merge_obstacle(relid) != NULL ||
 		(hold_of(clone_open_head(relid)->table) == NULL &&
@@ -504,7 +494,5 @@ merge_find_conflicts(Oid relid)
 		(void) merge_check_definitions(merge, source);
 	if (merge->target.has_changes && merge->target.kind == TARGET_CLONED)
 		return merge_rows_find_conflicts(&merge->rows);
-	table = merge->rows.clone->table;
-	write = table->format->write_options(lake_current_arena(), table);
-	return row_change_no_conflicts(row_change_create(merge->rows.clone, write));
+	return (RowConflicts) {0};
 }

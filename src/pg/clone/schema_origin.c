@@ -146,54 +146,6 @@ schema_owner(Oid schema)
 	return ((Form_pg_namespace) GETSTRUCT(system_cached_row(NAMESPACEOID, schema)))->nspowner;
 }
 
-static int
-compare_names(const ListCell *a, const ListCell *b)
-{
-	return strcmp(NameStr(((Form_pg_class) lfirst(a))->relname),
-				  NameStr(((Form_pg_class) lfirst(b))->relname));
-}
-
-static List *
-list_relations(Oid schema)
-{
-	SysScanDesc scan = system_scan_dependents(NamespaceRelationId, schema, NULL);
-	List	   *forms = NIL;
-	List	   *relids = NIL;
-	HeapTuple	row;
-
-	while ((row = system_next(scan)) != NULL)
-	{
-		Form_pg_depend member = (Form_pg_depend) GETSTRUCT(row);
-
-		if (member->classid == RelationRelationId &&
-			(row = system_row(RelationRelationId, ClassOidIndexId, member->objid, NULL)) != NULL)
-			forms = lappend(forms, GETSTRUCT(row));
-	}
-	list_sort(forms, compare_names);
-	foreach_ptr(FormData_pg_class, form, forms)
-	{
-		if (form->relkind != RELKIND_SEQUENCE && form->relnamespace == schema)
-			relids = lappend_oid(relids, form->oid);
-	}
-	return relids;
-}
-
-/* While we wait, a table can be replaced by one that is not on the list. */
-List *
-schema_lock_relations(Oid schema, LOCKMODE mode)
-{
-	List	   *locked = NIL;
-	List	   *relids;
-
-	while (!equal(relids = list_relations(schema), locked))
-	{
-		foreach_oid(relid, relids)
-			LockRelationOid(relid, is_lake_foreign_table(relid) ? mode : AccessShareLock);
-		locked = relids;
-	}
-	return locked;
-}
-
 static void
 forget_dropped_schemas(void)
 {

@@ -41,10 +41,4 @@ extern void origin_store(const SchemaOrigin *origin, const TableOrigin *table);
 /* Returns the owner of a locked schema. */
 extern Oid	schema_owner(Oid schema);
 
-/*
- * Locks a schema's tables and views, and returns their OIDs in the order of their names.  mode
- * applies to the lake tables.
- */
-extern List *schema_lock_relations(Oid schema, LOCKMODE mode);
-
 #endif							/* LAKE_SCHEMA_ORIGIN_H */

@@ -212,16 +212,16 @@ record_types(const TableChange *change)
 	PopActiveSnapshot();
 }
 
-/* Returns the value of PROPERTY_FILL_VALUE for a new column, or NULL if it has none. */
+/* Returns the value of PROPERTY_FILL_VALUE for a new column. */
 static const char *
 fill_value(const ColumnDefinition *column, Node *expression)
 {
 	LakeJson   *value = column->generation != NULL || contain_volatile_functions(expression) ?
 		NULL : column_evaluate_fill(expression, column->field->type);
 
-	return value == NULL ? NULL :
-		psprintf("{\"value\": %s, \"xid\": \"" UINT64_FORMAT "\"}", json_text(value),
-				 U64FromFullTransactionId(GetTopFullTransactionId()));
+	return psprintf("{%s\"xid\": \"" UINT64_FORMAT "\"}",
+					value == NULL ? "" : psprintf("\"value\": %s, ", json_text(value)),
+					U64FromFullTransactionId(GetTopFullTransactionId()));
 }
 
 /* Sets the table properties that describe the new fields that get values. */

@@ -40,7 +40,10 @@ enum
 	ARG_CHERRYPICK,
 	ARG_THROUGH,
 	ARG_MERGE,
-	ARG_INTO
+	ARG_INTO,
+	ARG_REF,
+	ARG_THROUGH_REF,
+	ARG_OPERATION
 };
 
 /* The result has a column for each of base, current and incoming. */
@@ -186,30 +189,35 @@ return_rows(Listing *listing, ReturnSetInfo *result)
 }
 
 static bool
-has_arguments(FunctionCallInfo fcinfo)
+selects_commits(FunctionCallInfo fcinfo)
 {
-	for (int i = ARG_REVERT; i <= ARG_INTO; i++)
-	{
-		if (!PG_ARGISNULL(i))
-			return true;
-	}
-	return false;
+	bool		found = selection_has_filter(fcinfo);
+
+	for (int i = ARG_REVERT; i <= ARG_OPERATION; i++)
+		found |= !PG_ARGISNULL(i) && i != ARG_MERGE && i != ARG_INTO;
+	return found;
 }
 
-static void
-check_arguments(FunctionCallInfo fcinfo)
+/* Returns "revert" or "cherrypick". */
+static const char *
+get_operation(FunctionCallInfo fcinfo)
 {
-	bool		is_merge = !PG_ARGISNULL(ARG_MERGE);
+	const char *name = !PG_ARGISNULL(ARG_OPERATION) ?
+		text_to_cstring(PG_GETARG_TEXT_PP(ARG_OPERATION)) :
+		PG_ARGISNULL(ARG_CHERRYPICK) ? "revert" : "cherrypick";
 
-	if (!PG_ARGISNULL(ARG_REVERT) + !PG_ARGISNULL(ARG_CHERRYPICK) + is_merge != 1)
+	if (strcmp(name, "revert") != 0 && strcmp(name, "cherrypick") != 0)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				errmsg("lake.conflicts requires exactly one of revert, cherrypick, and merge"));
-	if (!PG_ARGISNULL(is_merge ? ARG_THROUGH : ARG_INTO))
+				errmsg("invalid value for argument \"operation\": \"%s\"", name),
+				errhint("Valid values are \"revert\" and \"cherrypick\"."));
+	if (!PG_ARGISNULL(strcmp(name, "revert") == 0 ? ARG_CHERRYPICK : ARG_REVERT) ||
+		!PG_ARGISNULL(ARG_MERGE))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				is_merge ? errmsg("argument \"through\" does not apply to a merge") :
-				errmsg("argument \"into\" applies only to a merge"));
+				errmsg("lake.conflicts requires exactly one of revert, cherrypick, and merge"),
+				errhint("Pass only the arguments that select the changes of one such call."));
+	return name;
 }
 
 static RowConflicts
@@ -217,17 +225,25 @@ find_conflicts(FunctionCallInfo fcinfo, const LakeRelation *head)
 {
 	Pick		pick;
 
-	if (PG_ARGISNULL(ARG_MERGE))
+	if (!PG_ARGISNULL(ARG_INTO) && PG_ARGISNULL(ARG_MERGE))
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("argument \"into\" applies only to a merge"));
+	if (selects_commits(fcinfo))
 	{
-		bool		is_revert = !PG_ARGISNULL(ARG_REVERT);
-		const char *name = is_revert ? "revert" : "cherrypick";
-		int64		first = inspect_version_or(fcinfo, name, head, -1);
-		int64		last = inspect_version_or(fcinfo, "through", head, first);
+		const char *operation = get_operation(fcinfo);
+		CommitSelection selection = selection_from_arguments(fcinfo, head, operation);
+		CommitRanges runs;
 
-		if (is_revert)
-			return revert_find_conflicts(restore_open_version(head, NULL), first, last);
-		pick = pick_of_range(head, first, last);
+		if (strcmp(operation, "revert") == 0)
+			return revert_find_conflicts(head, selection);
+		runs = selection_for_pick(&selection, head).runs;
+		if (runs.count == 0)
+			return (RowConflicts) {0};
+		pick = pick_of_runs(head, selection, runs);
 	}
+	else if (PG_ARGISNULL(ARG_MERGE))
+		return conflicts_with_source(head->relid);
 	else
 		pick = pick_of_branch(head, name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(ARG_MERGE))),
 							  PG_ARGISNULL(ARG_INTO) ? "main" :
@@ -237,7 +253,7 @@ find_conflicts(FunctionCallInfo fcinfo, const LakeRelation *head)
 	 * List what "skip" would skip.  A call that needs "force" can have
 	 * conflicts too.
 	 */
-	pick.action = PICK_SKIP;
+	pick.action = RESOLVE_SKIP;
 	pick.is_forced = true;
 	return pick_find_conflicts(&pick);
 }
@@ -251,8 +267,6 @@ lakefdw_conflicts(PG_FUNCTION_ARGS)
 	RowConflicts conflicts;
 	Listing		listing;
 
-	if (has_arguments(fcinfo))
-		check_arguments(fcinfo);
 	inspect_check_lake_table(relid);
 	if (!inspect_may_select(relid, INSPECT_EVERY_COLUMN))
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE, get_rel_name(relid));
@@ -263,8 +277,9 @@ lakefdw_conflicts(PG_FUNCTION_ARGS)
 	privilege_check_comparison(head);
 	format_require(head->table->format, head->table->format->plan_pick != NULL, "lake.conflicts()");
 
-	conflicts = has_arguments(fcinfo) ? find_conflicts(fcinfo, head) :
-		conflicts_with_source(relid);
+	conflicts = find_conflicts(fcinfo, head);
+	if (conflicts.count == 0)
+		return (Datum) 0;
 	listing = begin_listing(conflicts.base->source->relation, conflicts.key);
 	sort_rows(&listing, conflicts.base, 0);
 	sort_rows(&listing, conflicts.current, 1);

@@ -43,12 +43,21 @@ has_field(const LakeRelation *relation, int64 snapshot_id, int32 field_id)
 }
 
 static LakeJson *
-find_fill(const LakeRelation *relation, int32 field_id)
+find_record(const LakeRelation *relation, int32 field_id)
 {
 	const char *key = psprintf(PROPERTY_FILL_VALUE, field_id);
 	const char *text = table_property(lake_current_arena(), relation->table, key);
 
 	return text == NULL ? NULL : json_parse(lake_current_arena(), text_as_bytes(text), key);
+}
+
+/* Returns the record of a field that was filled with one value, or NULL. */
+static LakeJson *
+find_fill(const LakeRelation *relation, int32 field_id)
+{
+	LakeJson   *record = find_record(relation, field_id);
+
+	return record == NULL || json_find(record, "value") == NULL ? NULL : record;
 }
 
 /* Was the table empty when it got a field?  Filling that has then left no commit. */
@@ -94,6 +103,24 @@ fill_value_is_unknown(const LakeRelation *relation, const LakeField *field)
 		find_fill(relation, field->id) == NULL;
 }
 
+bool
+fill_was_written(const LakeRelation *relation, const LakeField *field)
+{
+	/*
+	 * Version 0.8.0 recorded other values than constants only for the newest
+	 * field.
+	 */
+	return find_record(relation, field->id) != NULL ||
+		strings_equal(table_property(lake_current_arena(), relation->table, PROPERTY_LAST_FILLED),
+					  psprintf("%d", field->id));
+}
+
+bool
+fill_value_varies(const LakeRelation *relation, const LakeField *field)
+{
+	return fill_was_written(relation, field) && find_fill(relation, field->id) == NULL;
+}
+
 const LakeSchema *
 fill_values_apply(const LakeRelation *target, const LakeSchema *schema, int64 base_id,
 				  int64 source_id)
@@ -110,7 +137,7 @@ fill_values_apply(const LakeRelation *target, const LakeSchema *schema, int64 ba
 		if (fill == NULL || has_field(target, base_id, id))
 			continue;
 		xid = json_get_string(fill, "xid");
-		if (!descends_from(target, target->snapshot->id, xid) ||
+		if ((!descends_from(target, target->snapshot->id, xid) && !was_empty_before(target, id)) ||
 			(has_field(target, source_id, id) && !descends_from(target, source_id, xid)))
 			continue;
 		if (copy == NULL)

@@ -24,4 +24,10 @@ extern LakeJson *fill_value_of(const LakeRelation *relation, const LakeField *fi
 /* Might the field have been filled with values that are not recorded, such as random ones? */
 extern bool fill_value_is_unknown(const LakeRelation *relation, const LakeField *field);
 
+/* Is it known that ADD COLUMN has written values of the field into the rows? */
+extern bool fill_was_written(const LakeRelation *relation, const LakeField *field);
+
+/* Likewise, but only if those values are not recorded. */
+extern bool fill_value_varies(const LakeRelation *relation, const LakeField *field);
+
 #endif							/* LAKE_FILL_VALUES_H */

@@ -16,9 +16,11 @@
  */
 #include "postgres.h"
 
+#include "common/int.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 
+#include "base/text.h"
 #include "pg/config/guc.h"
 #include "pg/config/selector.h"
 #include "pg/executor/modify/branch_check.h"
@@ -32,7 +34,9 @@
 #include "pg/pending/pending_log.h"
 #include "pg/relation/privilege.h"
 #include "pg/transaction/begin_write.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "table/graph/history_tree.h"
 
 typedef struct Picker
 {
@@ -43,6 +47,7 @@ typedef struct Picker
 	RowChange  *change;
 	RowKey		key;
 	PickPlan	plan;
+	LAKE_ARRAY(LineageStep) runs;		/* the versions before and after each */
 
 	/* Rows that a concurrent commit must not add; NULL for all */
 	const Predicate *condition;
@@ -65,23 +70,12 @@ throw_cannot_pick(const Pick *pick, const char *detail, const char *hint)
 
 /* ---- the request ---- */
 
-PickAction
-pick_get_action(FunctionCallInfo fcinfo, int argument)
-{
-	static const char *const names[] =
-	{[PICK_ERROR] = "error",[PICK_SKIP] = "skip",[PICK_OVERWRITE] = "overwrite"};
-
-	return (PickAction) restore_conflict_action(fcinfo, argument, names);
-}
-
 Pick
-pick_of_range(const LakeRelation *head, int64 first_id, int64 last_id)
+pick_of_runs(const LakeRelation *head, CommitSelection selection, CommitRanges runs)
 {
-	if (first_id == -1 || last_id == -1)
-		ereport(ERROR,
-				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				errmsg("a range must begin and end at a snapshot"));
-	return (Pick) {head, "main", NULL, first_id, last_id};
+	int64		source_id = runs.items[runs.count - 1].last_id;
+
+	return (Pick) {head, "main", NULL, runs.items[0].first_id, source_id, runs, selection};
 }
 
 /* Returns the head of a branch, or -1 if it has none. */
@@ -129,30 +123,83 @@ begin_change(Picker *picker, const LakeSnapshot *snapshot)
 	relation->snapshot = snapshot;
 	relation->schema = picker->write.schema;
 	picker->change = row_change_create(relation, &picker->write);
-	picker->key = row_change_key(picker->change, primary_key_of(picker->target));
+	picker->key = row_change_key(picker->change);
+}
+
+static LakeRelation *
+open_target(const Pick *pick)
+{
+	const LakeSelector main_branch = {.kind = LAKE_SELECT_CURRENT};
+	const LakeSelector other = {.kind = LAKE_SELECT_REF, .ref = pick->into};
+
+	return restore_open_version(pick->head,
+								strcmp(pick->into, "main") == 0 ? &main_branch : &other);
+}
+
+static PickPlan
+plan_run(Picker *picker, LakeArena *arena, CommitRange run)
+{
+	const LakeRelation *target = picker->target;
+	const PickRequest request = {
+		picker->target_id, run.first_id, run.last_id, picker->key.count > 0, picker->pick->is_forced
+	};
+	PickPlan	plan = {.reads.arena = arena,.reverted.arena = arena};
+
+	target->table->format->plan_pick(arena, target->table, target->store, &request, &plan);
+	if (plan.obstacle != NULL)
+		throw_cannot_pick(picker->pick, name_from_lake(plan.obstacle), plan.hint);
+	lake_array_append(&picker->runs, (LineageStep) {plan.base_id, run.last_id});
+	return plan;
+}
+
+/* Adds a later run to the plan. */
+static void
+extend_plan(Picker *picker, CommitRange run)
+{
+	LakeArena  *scratch = lake_arena_create(lake_current_arena(), "lake pick plan");
+	PickPlan	part = plan_run(picker, scratch, run);
+
+	picker->plan.method = PICK_ROWS;
+	picker->plan.has_base &= part.has_base;
+	for (size_t i = 0; i < part.reads.count; i++)
+		lake_array_append(&picker->plan.reads, pstrdup(part.reads.items[i]));
+	for (size_t i = 0; i < part.reverted.count; i++)
+		lake_array_append(&picker->plan.reverted, part.reverted.items[i]);
+	lake_arena_destroy(scratch);
+}
+
+/* The source's files cannot be added again if their rows need more values. */
+static bool
+lacks_computed_column(const Picker *picker)
+{
+	const ComputedColumns *computed = picker->change->computed;
+	const Bitmapset *all = bms_union(computed->generated, computed->filled);
+
+	for (int i = -1; (i = bms_next_member(all, i)) >= 0;)
+	{
+		if (lake_schema_find_id(relation_snapshot_schema(picker->target, picker->pick->source_id),
+								computed->columns.fields[i]->id) == NULL)
+			return true;
+	}
+	return false;
 }
 
 static Picker
-begin_pick(const Pick *pick)
+begin_pick(const Pick *pick, const LakeRelation *target)
 {
 	LakeArena  *arena = lake_current_arena();
-	bool		is_main = strcmp(pick->into, "main") == 0;
-	const LakeSelector main_branch = {.kind = LAKE_SELECT_CURRENT};
-	const LakeSelector other = {.kind = LAKE_SELECT_REF, .ref = pick->into};
-	const LakeRelation *target = restore_open_version(pick->head, is_main ? &main_branch : &other);
 	const WriteOptions *write = target->table->format->write_options(arena, target->table);
 	Picker		picker = {pick, target, target->snapshot == NULL ? -1 : target->snapshot->id};
-	PickRequest request = {picker.target_id, pick->first_id, pick->source_id};
 	PickPlan   *plan = &picker.plan;
 
 	privilege_check_comparison(target);
 	picker.write = *write;
 	begin_change(&picker, target->snapshot);
-	request.has_key = picker.key.count > 0;
-	request.is_forced = pick->is_forced;
-	target->table->format->plan_pick(arena, target->table, target->store, &request, plan);
-	if (plan->obstacle != NULL)
-		throw_cannot_pick(pick, name_from_lake(plan->obstacle), plan->hint);
+	lake_array_init(&picker.runs, arena);
+	*plan = plan_run(&picker, arena, pick->runs.count > 0 ? pick->runs.items[0] :
+					 (CommitRange) {-1, pick->source_id});
+	for (int i = 1; i < pick->runs.count; i++)
+		extend_plan(&picker, pick->runs.items[i]);
 	if (plan->method == PICK_FAST_FORWARD)
 		return picker;
 	if (plan->has_base)
@@ -162,7 +209,8 @@ begin_pick(const Pick *pick)
 		picker.write.schema = fill_values_apply(target, write->schema, oldest_id, pick->source_id);
 		begin_change(&picker, target->snapshot);
 	}
-	if (picker.write.schema != write->schema || !is_main)
+	if (picker.write.schema != write->schema || strcmp(pick->into, "main") != 0 ||
+		(plan->has_base && lacks_computed_column(&picker)))
 		plan->method = PICK_ROWS;
 	return picker;
 }
@@ -179,7 +227,7 @@ needs_comparison(const Picker *picker)
 	if (plan->method != PICK_FILES)
 		return plan->method == PICK_ROWS;
 	if (picker->key.count > 0)
-		return plan->has_base || picker->pick->action != PICK_ERROR;
+		return plan->has_base || picker->pick->action != RESOLVE_ERROR;
 
 	/* An earlier cherry-pick may have brought a later version of these rows. */
 	return plan->has_base && picker->write.row_lineage && plan->row_ids == ROW_IDS_REASSIGNED;
@@ -207,27 +255,60 @@ static ThreeWayMerge
 compare_rows(const Picker *picker)
 {
 	const PickPlan *plan = &picker->plan;
-	const LakeSnapshot *base = NULL;
-	const LakeSnapshot *source = NULL;
+	VersionPair *pairs = palloc0_array(VersionPair, picker->runs.count);
 
 	if (!plan->has_base)
 		throw_cannot_pick(picker->pick, restore_expired_parent(plan->first_id, plan->base_id),
 						  NULL);
-	if (plan->base_id != picker->pick->source_id)
+	for (size_t i = 0; i < picker->runs.count && plan->base_id != picker->pick->source_id; i++)
 	{
-		base = open_snapshot(picker, plan->base_id);
-		source = open_snapshot(picker, picker->pick->source_id);
+		pairs[i].base = open_snapshot(picker, picker->runs.items[i].before_id);
+		pairs[i].source = open_snapshot(picker, picker->runs.items[i].after_id);
 	}
-	return three_way_merge(picker->change, base, source, picker->key, plan->row_ids);
+	return three_way_merge(picker->change, pairs, picker->runs.count, plan->row_ids,
+						   picker->pick->action);
+}
+
+/* If the target has received the changes, returns both to their state before that. */
+static void
+rewind_pick(Pick *pick, LakeRelation *target)
+{
+	const RevertPath *path = restore_read_path(target, outcome_unchanged(target).current_id);
+
+	for (int i = path->count - 1; i > 0; i--)
+	{
+		const SnapshotInfo *info = &path->commits[i].info;
+		const char *branch = snapshot_summary_value(info, SUMMARY_MERGED_BRANCH);
+		CommitRange range;
+
+		for (int position = 0; snapshot_next_picked(info, &position, &range);)
+		{
+			if (pick->branch == NULL ? range.first_id != pick->first_id :
+				info->id != pick->source_id || !strings_equal(branch, pick->branch) ||
+				table_find_snapshot(lake_current_arena(), target->table, target->store,
+									range.last_id) == NULL)
+				continue;
+			if (pick->branch != NULL)
+				pick->source_id = range.last_id;
+			target->snapshot = table_find_snapshot(lake_current_arena(), target->table,
+												   target->store, snapshot_builds_on(info));
+			restore_report_resolved(info->id);
+			return;
+		}
+		i = Min(i, revert_path_find(path, snapshot_builds_on(info)) + 1);
+	}
 }
 
 RowConflicts
-pick_find_conflicts(const Pick *pick)
+pick_find_conflicts(const Pick *request)
 {
-	Picker		picker = begin_pick(pick);
+	Pick		pick = *request;
+	LakeRelation *target = open_target(&pick);
+	Picker		picker;
 
-	return needs_comparison(&picker) ? compare_rows(&picker).conflicts :
-		row_change_no_conflicts(picker.change);
+	rewind_pick(&pick, target);
+	picker = begin_pick(&pick, target);
+	return needs_comparison(&picker) ? compare_rows(&picker).conflicts : (RowConflicts) {0};
 }
 
 /* ---- conflicts ---- */
@@ -238,29 +319,28 @@ conflicts_arguments(const Pick *pick)
 	const char *branch;
 
 	if (pick->branch == NULL)
-		return restore_range_arguments("cherrypick", pick->first_id, pick->source_id);
+		return selection_as_arguments(&pick->selection, "cherrypick");
 	branch = psprintf("merge => %s", quote_literal_cstr(name_from_lake(pick->branch)));
 	return strcmp(pick->into, "main") == 0 ? branch :
 		psprintf("%s, \"into\" => %s", branch, quote_literal_cstr(name_from_lake(pick->into)));
 }
 
 static bool
-needs_key(const ThreeWayMerge *merge, PickAction action)
+needs_key(const ThreeWayMerge *merge, ConflictAction action)
 {
 	return merge->conflicts.key.count == 0 &&
-		(action != PICK_ERROR || merge->change->additions->count > 0);
+		(action != RESOLVE_ERROR || merge->change->additions->count > 0);
 }
 
 const char *
-pick_resolve_conflicts(ThreeWayMerge *merge, PickAction action, bool is_forced)
+pick_check_conflicts(const ThreeWayMerge *merge, ConflictAction action, bool is_forced)
 {
-	if (merge->conflict_count == 0 || (action == PICK_SKIP && three_way_skip(merge)) ||
-		(action == PICK_OVERWRITE && three_way_overwrite(merge)))
+	if (merge->conflicts.count == 0 || (action != RESOLVE_ERROR && !merge->may_duplicate))
 		return NULL;
 	if (needs_key(merge, action))
 		return "To use on_conflict, declare a primary key.";
-	if (action == PICK_ERROR)
-		return "Use on_conflict => 'skip' to keep the current rows, or 'overwrite' to take the "
+	if (action == RESOLVE_ERROR)
+		return "Use on_conflict => 'skip' to keep the current values, or 'overwrite' to take the "
 			"incoming ones.";
 	return is_forced ? NULL :
 		"One side has deleted some of them and has inserted rows, so an item might be "
@@ -268,10 +348,10 @@ pick_resolve_conflicts(ThreeWayMerge *merge, PickAction action, bool is_forced)
 }
 
 static void
-resolve_conflicts(const Pick *pick, ThreeWayMerge *merge)
+check_conflicts(const Pick *pick, const ThreeWayMerge *merge)
 {
-	int64		count = merge->conflict_count;
-	const char *advice = pick_resolve_conflicts(merge, pick->action, pick->is_forced);
+	int64		count = merge->conflicts.count;
+	const char *advice = pick_check_conflicts(merge, pick->action, pick->is_forced);
 	const char *detail;
 
 	if (advice == NULL)
@@ -298,10 +378,10 @@ resolve_conflicts(const Pick *pick, ThreeWayMerge *merge)
  * if the updated versions of the skipped rows counted as new.
  */
 bool
-pick_needs_conditions(const ThreeWayMerge *merge, PickAction action, bool is_forced)
+pick_needs_conditions(const ThreeWayMerge *merge, ConflictAction action, bool is_forced)
 {
-	return !is_forced && !(action == PICK_SKIP && merge->conflicts.key.count == 0 &&
-						   merge->conflict_count > 0 && merge->change->additions->count == 0);
+	return !is_forced && !(action == RESOLVE_SKIP && merge->conflicts.key.count == 0 &&
+						   merge->conflicts.count > 0 && merge->change->additions->count == 0);
 }
 
 static void
@@ -331,16 +411,16 @@ check_conditions(Picker *picker, const ThreeWayMerge *merge)
 static bool
 has_undone(Picker picker, LineageStep commit, int64 snapshot_id)
 {
+	const VersionPair pair = {
+		open_snapshot(&picker, commit.before_id), open_snapshot(&picker, commit.after_id)
+	};
 	ThreeWayMerge merge;
 
 	begin_change(&picker, open_snapshot(&picker, snapshot_id));
-	merge = three_way_merge(picker.change, open_snapshot(&picker, commit.before_id),
-							open_snapshot(&picker, commit.after_id), picker.key,
-							ROW_IDS_UNRELIABLE);
-	(void) three_way_skip(&merge);
+	merge = three_way_merge(picker.change, &pair, 1, ROW_IDS_UNRELIABLE, RESOLVE_SKIP);
 	row_set_cancel(merge.change->removals, merge.change->additions, merge.change->columns.fields,
 				   merge.change->columns.count, NULL);
-	return merge.change->removals->count + merge.change->additions->count > 0;
+	return !row_change_is_empty(merge.change);
 }
 
 /*
@@ -402,51 +482,67 @@ apply_rows(const Picker *picker)
 {
 	const Pick *pick = picker->pick;
 	const PickPlan *plan = &picker->plan;
-	ChangeIntent intent = {
-		.source_id = psprintf("%lld", (long long) plan->first_id),
-		.source_through_id = psprintf(INT64_FORMAT, pick->source_id),
+	const CommitRange merged = {plan->first_id, pick->source_id};
+	const ChangeIntent intent = {
+		.reverted = {plan->reverted.count, plan->reverted.items},
+		.is_inexact_revert = plan->reverted.count > 0,
+		.picked = pick->runs.count > 0 ? pick->runs : (CommitRanges) {1, &merged},
 		.source_branch = pick->branch,
 		.source_wap_id = plan->wap_id
 	};
-	PendingUse	use = picker->change->additions->count > 0 ? PENDING_UPDATE : PENDING_DELETE;
+	PendingUse	use = row_change_added(picker->change) > 0 ? PENDING_UPDATE : PENDING_DELETE;
 	PendingTable *table;
 	CommitAttempt attempt;
 
 	/* Invariant 1 */
 	Assert(plan->has_base);
-	if (picker->change->removals->count + picker->change->additions->count == 0)
+	if (row_change_is_empty(picker->change))
 	{
 		ereport(NOTICE, errmsg("there are no changes to apply to branch \"%s\"",
 							   name_from_lake(pick->into)));
 		return picker->target_id;
-	}
-	if (plan->reverted != NULL)
-	{
-		intent.reverted_id = psprintf("%lld", (long long) plan->reverted->first_id);
-		intent.reverted_through_id = psprintf("%lld", (long long) plan->reverted->last_id);
-		intent.is_inexact_revert = true;
 	}
 	table = pending_begin(picker->target, use);
 
 	/* Invariant 3 */
 	Assert(table->wap_id == NULL);
 	pending_set_intent(table, &intent);
-	row_change_note_key(picker->change, picker->key, table);
 	row_change_apply(picker->change, table, use, true);
 	pending_add_read(table, use, picker->condition);
 	(void) pending_end_log(table, picker->target, NULL, &attempt);
-	if (picker->change->additions->count > 0)
+	if (row_change_added(picker->change) > 0)
 		branch_check(picker->target, pick->into, ENTRY_COPIED_ROWS, pick->source_id);
 	return attempt.snapshot_id;
 }
 
-PickResult
+/* No rows have been read, so only the summaries know their numbers. */
+static void
+count_summarized_rows(const Picker *picker, TableOutcome *outcome)
+{
+	const RevertPath *path = restore_read_path(picker->target, picker->pick->source_id);
+
+	for (int i = Max(revert_path_find(path, picker->plan.first_id), 0); i < path->count; i++)
+	{
+		ChangeCounts counts;
+
+		snapshot_count_changes(&path->commits[i].info, &counts);
+		if (counts.rows_added < 0 || counts.rows_removed < 0 ||
+			pg_add_s64_overflow(outcome->added, counts.rows_added, &outcome->added) ||
+			pg_add_s64_overflow(outcome->removed, counts.rows_removed, &outcome->removed))
+		{
+			outcome->added = outcome->removed = -1;
+			return;
+		}
+	}
+}
+
+TableOutcome
 pick_apply(const Pick *pick)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake cherry-pick",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	PickResult	result = {0};
+	TableOutcome result;
 	Picker		picker;
 
 	if (strcmp(pick->into, "main") == 0)
@@ -456,19 +552,26 @@ pick_apply(const Pick *pick)
 
 	/* Reject a read-only table before reading it, and hold off compaction. */
 	(void) pending_begin(pick->head, PENDING_HISTORY);
-	picker = begin_pick(pick);
-	result.previous_id = picker.target_id;
+	picker = begin_pick(pick, open_target(pick));
+	result = outcome_unchanged(picker.target);
+	result.source_id = pick->first_id;
 	if (needs_comparison(&picker))
 	{
 		ThreeWayMerge merge = compare_rows(&picker);
 
-		resolve_conflicts(pick, &merge);
+		check_conflicts(pick, &merge);
 		check_conditions(&picker, &merge);
 		check_repeated(&picker);
-		result.conflicts = merge.conflict_count;
-		if (merge.conflict_count + merge.present > 0)
+		result.conflicts = merge.conflicts.count;
+		if (merge.conflicts.count + merge.present > 0)
 			picker.plan.method = PICK_ROWS;
 	}
+	if (picker.plan.method == PICK_ROWS)
+		outcome_count_rows(&result, picker.change);
+	else
+		count_summarized_rows(&picker, &result);
+	if (picker.plan.method == PICK_FAST_FORWARD)
+		result.detail = "Fast-forwarded.";
 	result.current_id = picker.plan.method == PICK_ROWS ? apply_rows(&picker) :
 		apply_files(&picker);
 	MemoryContextSwitchTo(caller);

@@ -6,15 +6,9 @@
 
 #include "fmgr.h"
 
+#include "pg/history/outcome.h"
+#include "pg/history/selection.h"
 #include "pg/history/three_way.h"
-
-/* What to do about a row that both sides have changed */
-typedef enum PickAction
-{
-	PICK_ERROR,
-	PICK_SKIP,					/* keep the current row */
-	PICK_OVERWRITE				/* take the incoming one */
-} PickAction;
 
 typedef struct Pick
 {
@@ -23,22 +17,14 @@ typedef struct Pick
 	const char *branch;			/* likewise the one to merge, or NULL */
 	int64		first_id;		/* the oldest commit to pick; -1 in a merge */
 	int64		source_id;		/* the newest */
-	PickAction	action;
+	CommitRanges runs;			/* between those; none in a merge */
+	CommitSelection selection;	/* that led to them */
+	ConflictAction action;
 	bool		is_forced;
 } Pick;
 
-typedef struct PickResult
-{
-	int64		previous_id;	/* the target's head before, or -1 */
-	int64		current_id;
-	int64		conflicts;		/* that were skipped or overwritten */
-} PickResult;
-
-/* Decodes the argument on_conflict.  Raises 22023 for an unknown value. */
-extern PickAction pick_get_action(FunctionCallInfo fcinfo, int argument);
-
-/* Describes a cherry-pick of retained snapshots to main. */
-extern Pick pick_of_range(const LakeRelation *head, int64 first_id, int64 last_id);
+/* Describes a cherry-pick to main of at least one run of retained snapshots. */
+extern Pick pick_of_runs(const LakeRelation *head, CommitSelection selection, CommitRanges runs);
 
 /* Describes a merge.  Raises 42704, 42809 or 22023 unless the names are suitable branches. */
 extern Pick pick_of_branch(const LakeRelation *head, const char *branch, const char *into);
@@ -48,15 +34,20 @@ extern Pick pick_of_branch(const LakeRelation *head, const char *branch, const c
  * privileges to write.  Raises 55000 for conflicts, or if the history forbids it, and the errors
  * of branch_check().
  */
-extern PickResult pick_apply(const Pick *pick);
+extern TableOutcome pick_apply(const Pick *pick);
 
-/* Returns the rows that conflict, in the current memory context.  Changes nothing. */
+/*
+ * Returns the rows that conflict, or that did if the changes have been applied already, in the
+ * current memory context.  Changes nothing.
+ */
 extern RowConflicts pick_find_conflicts(const Pick *pick);
 
-/* Resolves the conflicts of a merge.  Returns NULL, or static advice if it has to be refused. */
-extern const char *pick_resolve_conflicts(ThreeWayMerge *merge, PickAction action, bool is_forced);
+/* Returns NULL if a merge has resolved its conflicts, or else static advice. */
+extern const char *pick_check_conflicts(const ThreeWayMerge *merge, ConflictAction action,
+										bool is_forced);
 
 /* After that, must the conditions of the incoming statements be validated? */
-extern bool pick_needs_conditions(const ThreeWayMerge *merge, PickAction action, bool is_forced);
+extern bool pick_needs_conditions(const ThreeWayMerge *merge, ConflictAction action,
+								  bool is_forced);
 
 #endif							/* LAKE_PICK_H */

@@ -64,14 +64,26 @@ warn_if_partial(const Pick *pick)
 }
 
 static Datum
-cherrypick(FunctionCallInfo fcinfo, const Pick *pick)
+cherrypick(FunctionCallInfo fcinfo, const LakeRelation *relation, CommitSelection selection,
+		   ConflictAction action)
 {
-	PickResult	result = pick_apply(pick);
+	SelectedCommits selected = selection_for_pick(&selection, relation);
+	TableOutcome outcome = outcome_unchanged(relation);
+	Pick		pick;
 
-	warn_if_partial(pick);
-	sequences_cover_rows(pick->head->relid);
-	return change_result(fcinfo,
-						 (int64[]) {pick->first_id, result.current_id, result.conflicts}, 3);
+	if (selected.runs.count == 0)
+	{
+		selection_report_empty(&selection, &selected,
+							   psprintf("a rolled-back line of table \"%s\"", relation->name));
+		return outcome_row(fcinfo, &outcome);
+	}
+	pick = pick_of_runs(relation, selection, selected.runs);
+	pick.action = action;
+	pick.is_forced = get_force(fcinfo, 2);
+	outcome = pick_apply(&pick);
+	warn_if_partial(&pick);
+	sequences_cover_rows(relation->relid);
+	return outcome_row(fcinfo, &outcome);
 }
 
 Datum
@@ -79,16 +91,10 @@ lakefdw_cherrypick_snapshot(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = change_open_ref(fcinfo, "lake.cherrypick_snapshot()",
 											 CHANGE_AS_WRITER);
-	int64		first_id;
-	Pick		pick;
 
 	restore_require_chain(relation, "lake.cherrypick_snapshot()");
-	first_id = inspect_version(fcinfo, relation);
-	pick = pick_of_range(relation, first_id,
-						 inspect_version_or(fcinfo, "through", relation, first_id));
-	pick.is_forced = get_force(fcinfo, 2);
-	pick.action = pick_get_action(fcinfo, 7);
-	return cherrypick(fcinfo, &pick);
+	return cherrypick(fcinfo, relation, selection_from_arguments(fcinfo, relation, NULL),
+					  restore_conflict_action(fcinfo, 7, RESOLVE_OVERWRITE));
 }
 
 static bool
@@ -111,7 +117,6 @@ lakefdw_publish_changes(PG_FUNCTION_ARGS)
 												 relation->table, relation->store);
 	const SnapshotInfo *info;
 	int64		snapshot_id = -1;
-	Pick		pick;
 
 	restore_require_chain(relation, "lake.publish_changes()");
 	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
@@ -136,10 +141,8 @@ lakefdw_publish_changes(PG_FUNCTION_ARGS)
 				errcode(ERRCODE_UNDEFINED_OBJECT),
 				errmsg("lake table \"%s\" has no snapshot with wap.id \"%s\"",
 					   change_table_name(relation), name_from_lake(wap_id)));
-	pick = pick_of_range(relation, snapshot_id, snapshot_id);
-	pick.is_forced = get_force(fcinfo, 2);
-	pick.action = pick_get_action(fcinfo, 3);
-	return cherrypick(fcinfo, &pick);
+	return cherrypick(fcinfo, relation, (CommitSelection) {.ids = {snapshot_id, snapshot_id}},
+					  restore_conflict_action(fcinfo, 3, RESOLVE_OVERWRITE));
 }
 
 /* ---- merge ---- */
@@ -168,18 +171,17 @@ lakefdw_merge_branch(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = change_open_ref(fcinfo, "lake.merge_branch()", CHANGE_AS_WRITER);
 	Pick		pick;
-	PickResult	result;
+	TableOutcome result;
 
 	arguments_require(fcinfo, 3);
 	require_iceberg(fcinfo, relation->table->format);
 	pick = pick_of_branch(relation, name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
 						  name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2))));
-	pick.action = pick_get_action(fcinfo, 3);
+	pick.action = restore_conflict_action(fcinfo, 3, RESOLVE_OVERWRITE);
 	pick.is_forced = get_force(fcinfo, 4);
 	result = pick_apply(&pick);
 	if (result.current_id != pick.source_id)
 		move_merged_branch(&pick, result.current_id);
 	sequences_cover_rows(relation->relid);
-	return change_result(fcinfo,
-						 (int64[]) {result.previous_id, result.current_id, result.conflicts}, 3);
+	return outcome_row(fcinfo, &result);
 }

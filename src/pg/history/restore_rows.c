@@ -8,6 +8,7 @@
 #include "utils/lsyscache.h"
 
 #include "pg/executor/modify/branch_check.h"
+#include "pg/history/fill_values.h"
 #include "pg/history/restore_rows.h"
 #include "pg/history/revert_rows.h"
 #include "pg/pending/open_relation.h"
@@ -150,32 +151,68 @@ restore_conflicts_hint(const LakeRelation *relation, const char *arguments)
 					format_type_be(get_rel_type_id(relation->relid)), arguments);
 }
 
-const char *
-restore_range_arguments(const char *name, int64 first_id, int64 last_id)
+void
+restore_report_resolved(int64 snapshot_id)
 {
-	return first_id == last_id ? psprintf("%s => " INT64_FORMAT, name, first_id) :
-		psprintf("%s => " INT64_FORMAT ", through => " INT64_FORMAT, name, first_id, last_id);
+	ereport(NOTICE, errmsg("listing the conflicts that snapshot " INT64_FORMAT " has resolved",
+						   snapshot_id));
 }
 
-int
-restore_conflict_action(FunctionCallInfo fcinfo, int argument, const char *const names[3])
+RevertPath *
+restore_read_path(const LakeRelation *relation, int64 head_id)
 {
+	return revert_path_read(lake_current_arena(), relation->table, relation->store, head_id);
+}
+
+ConflictAction
+restore_conflict_action(FunctionCallInfo fcinfo, int argument, ConflictAction last)
+{
+	static const char *const names[] = {"error", "skip", "overwrite", "match"};
 	const char *name = PG_ARGISNULL(argument) ? names[0] :
 		text_to_cstring(PG_GETARG_TEXT_PP(argument));
 
-	for (int i = 0; i < 3; i++)
+	for (int i = 0; i <= (int) last; i++)
 	{
 		if (pg_strcasecmp(name, names[i]) == 0)
-			return i;
+			return (ConflictAction) i;
 	}
 	ereport(ERROR,
 			errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 			errmsg("invalid value for argument \"on_conflict\": \"%s\"", name),
-			errhint("Valid values are \"%s\", \"%s\" and \"%s\".", names[0], names[1], names[2]));
+			last == RESOLVE_MATCH ?
+			errhint("Valid values are \"error\", \"skip\", \"overwrite\" and \"match\".") :
+			errhint("Valid values are \"error\", \"skip\" and \"overwrite\"."));
+}
+
+/* A rollback copies no rows, so it cannot fill them.  branch_check() reports generated columns. */
+static void
+report_filled_columns(const LakeRelation *relation, const LakeSchema *current,
+					  const LakeSchema *old)
+{
+	StringInfo	names = makeStringInfo();
+
+	for (int i = 0; i < current->field_count; i++)
+	{
+		const LakeField *field = &current->fields[i];
+		AttrNumber	attnum;
+
+		if (lake_schema_find_id(old, field->id) != NULL || !fill_was_written(relation, field))
+			continue;
+		attnum = get_attnum(relation->relid, name_from_lake(field->name));
+		if (attnum > 0 && get_attgenerated(relation->relid, attnum) == '\0')
+			appendStringInfo(names, "%s\"%s\"", names->len > 0 ? ", " : "",
+							 name_from_lake(field->name));
+	}
+	if (names->len > 0)
+		ereport(WARNING,
+				errmsg("restored rows of foreign table \"%s\" lack the defaults of newer columns",
+					   relation->name),
+				errdetail("They are null in %s.", names->data),
+				errhint("Fill them with UPDATE, or use lake.revert_snapshot() instead."));
 }
 
 void
-restore_report_dropped_columns(const LakeRelation *relation, int64 snapshot_id)
+restore_report_columns(const LakeRelation *relation, int64 snapshot_id)
 {
 	/* In some formats, the rollback has restored the schema. */
 	const PendingTable *pending = pending_find(relation);
@@ -183,6 +220,7 @@ restore_report_dropped_columns(const LakeRelation *relation, int64 snapshot_id)
 	const LakeSchema *old = relation_snapshot_schema(relation, snapshot_id);
 	StringInfo	names = makeStringInfo();
 
+	report_filled_columns(relation, current, old);
 	for (int i = 0; i < old->field_count; i++)
 	{
 		if (lake_schema_find_id(current, old->fields[i].id) == NULL)

@@ -6,7 +6,8 @@
 
 #include "fmgr.h"
 
-#include "pg/relation/relation.h"
+#include "pg/history/row_change.h"
+#include "table/revert_path.h"
 
 /* Calls history_change_add(), and branch_check() if a branch has moved. */
 extern int64 restore_change_add(const LakeRelation *relation, const HistoryChange *change);
@@ -41,18 +42,18 @@ extern const LakeField *restore_find_converted_field(const LakeRelation *relatio
 /* Returns a palloc'd sentence that shows a call of lake.conflicts() with these arguments. */
 extern const char *restore_conflicts_hint(const LakeRelation *relation, const char *arguments);
 
-/* Returns such arguments for a range of snapshots; name is that of the first. */
-extern const char *restore_range_arguments(const char *name, int64 first_id, int64 last_id);
+/* Sends a notice that the listed conflicts are those of an earlier operation. */
+extern void restore_report_resolved(int64 snapshot_id);
 
-/*
- * Returns the index in names of the value of the argument on_conflict, or 0 if it is null.
- * Raises 22023 for any other value.
- */
-extern int	restore_conflict_action(FunctionCallInfo fcinfo, int argument,
-									const char *const names[3]);
+/* Decodes the argument on_conflict.  Raises 22023 unless it is one of the actions up to "last". */
+extern ConflictAction restore_conflict_action(FunctionCallInfo fcinfo, int argument,
+											  ConflictAction last);
 
-/* After a rollback, sends a notice if the table lacks columns that the snapshot had. */
-extern void restore_report_dropped_columns(const LakeRelation *relation, int64 snapshot_id);
+/* Calls revert_path_read() in the current memory context. */
+extern RevertPath *restore_read_path(const LakeRelation *relation, int64 head_id);
+
+/* After a rollback, reports the columns that have been dropped or filled since the snapshot. */
+extern void restore_report_columns(const LakeRelation *relation, int64 snapshot_id);
 
 /* Returns a palloc'd DETAIL about a snapshot's expired parent, which is -1 if it is unknown. */
 extern const char *restore_expired_parent(int64 snapshot_id, int64 parent_id);

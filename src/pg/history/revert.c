@@ -1,30 +1,33 @@
 /*
- * lake.revert_snapshot(), which undoes a range of commits and keeps all later ones.
+ * lake.revert_snapshot(), which undoes some commits and keeps all others.
  *
- * This file checks the arguments and reports the outcome.  table/revert_path.c
- * checks the history, and revert_rows.c changes the rows.
+ * selection.c chooses the commits, table/revert_path.c checks the history, and revert_rows.c
+ * chooses the rows.
  */
 #include "postgres.h"
 
+#include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
+#include "utils/memutils.h"
 
 #include "pg/config/guc.h"
 #include "pg/definition/sequences.h"
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
-#include "pg/history/commit_range.h"
 #include "pg/history/restore_rows.h"
 #include "pg/history/revert.h"
 #include "pg/history/revert_cascade.h"
 #include "pg/history/revert_rows.h"
-#include "pg/history/row_movement.h"
 #include "pg/pending/pending_chain.h"
+#include "pg/pending/pending_log.h"
 #include "pg/relation/privilege.h"
 #include "pg/transaction/begin_write.h"
+#include "pg/transaction/row_lock.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "table/copied_rows.h"
 #include "table/revert_path.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_revert_snapshot);
@@ -32,26 +35,35 @@ PG_FUNCTION_INFO_V1(lakefdw_revert_snapshot);
 /* The most snapshots that a message lists */
 #define MAX_LISTED 10
 
-typedef struct RevertRequest
+/* Returns the oldest and the newest selected commit. */
+static CommitRange
+whole_range(const RevertRequest *request)
 {
-	const LakeRelation *relation;
-	int64		first_id;
-	int64		last_id;
-	RevertConflictAction action;
-	bool		cascades;
-} RevertRequest;
+	CommitRanges runs = request->selected.runs;
+
+	return (CommitRange) {runs.items[0].first_id, runs.items[runs.count - 1].last_id};
+}
+
+static bool
+is_single(const RevertRequest *request)
+{
+	return whole_range(request).first_id == whole_range(request).last_id;
+}
 
 /* hint may be NULL. */
 static _Noreturn void
 throw_cannot_revert(const RevertRequest *request, const char *detail, const char *hint)
 {
+	int64		first_id = whole_range(request).first_id;
+	int64		last_id = whole_range(request).last_id;
+
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			request->first_id == request->last_id ?
+			is_single(request) ?
 			errmsg("cannot revert snapshot " INT64_FORMAT " of lake table \"%s\"",
-				   request->first_id, change_table_name(request->relation)) :
+				   first_id, change_table_name(request->relation)) :
 			errmsg("cannot revert snapshots " INT64_FORMAT " through " INT64_FORMAT " of lake table \"%s\"",
-				   request->first_id, request->last_id, change_table_name(request->relation)),
+				   first_id, last_id, change_table_name(request->relation)),
 			errdetail("%s", detail),
 			hint == NULL ? 0 : errhint("%s", hint));
 }
@@ -81,35 +93,30 @@ find_commit(const RevertRequest *request, const RevertPath *path, int64 id)
 	if (index < 0)
 		throw_cannot_revert(request,
 							psprintf("%s is not in the history of branch \"%s\".",
-									 request->first_id == request->last_id ? "It" :
+									 is_single(request) ? "It" :
 									 psprintf("Snapshot " INT64_FORMAT, id),
 									 name_from_lake(request->relation->branch)), NULL);
 	return index;
 }
 
 /* Checks that the range is on the branch and has not been undone. */
-static const RevertPath *
+static void
 check_history(const RevertRequest *request)
 {
-	const LakeRelation *relation = request->relation;
-	RevertPath *path = revert_path_read(lake_current_arena(), relation->table, relation->store,
-										relation->snapshot == NULL ? -1 : relation->snapshot->id);
-	CommitSpan	range;
+	CommitRange range = whole_range(request);
+	int			first = find_commit(request, request->path, range.first_id);
 	RevertObstacle obstacle;
 
-	range.first = find_commit(request, path, request->first_id);
-	range.last = find_commit(request, path, request->last_id);
-	if (range.last < range.first)
+	if (find_commit(request, request->path, range.last_id) < first)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("snapshot " INT64_FORMAT " is older than snapshot " INT64_FORMAT,
-					   request->last_id, request->first_id),
+					   (int64) range.last_id, (int64) range.first_id),
 				errhint("Pass the oldest snapshot of the range as \"snapshot_id\", and the "
 						"newest as \"through\"."));
-	obstacle = revert_path_select(lake_current_arena(), path, range);
+	obstacle = revert_path_select(lake_current_arena(), request->path, request->selected.runs);
 	if (obstacle.detail != NULL)
 		throw_cannot_revert(request, obstacle.detail, obstacle.hint);
-	return path;
 }
 
 /* Was this commit of the path made in the same transaction as its parent? */
@@ -178,7 +185,7 @@ check_schema_changes(const RevertRequest *request, const RevertPath *path)
 		bool		is_rollback = snapshot_summary_value(info, SUMMARY_RESTORED_ID) != NULL;
 		bool		removes_rows = snapshot_has_operation(info, "overwrite") ||
 			snapshot_has_operation(info, "delete");
-		const LakeSnapshot *parent = is_rollback || removes_rows ?
+		const LakeSnapshot *parent = path->commits[i].is_selected && (is_rollback || removes_rows) ?
 			find_snapshot(request->relation, path->commits[i].base_id) : NULL;
 		const char *hint = info->has_parent ?
 			"Use lake.rollback_to_snapshot() to return to its parent." :
@@ -186,7 +193,6 @@ check_schema_changes(const RevertRequest *request, const RevertPath *path)
 		const LakeSchema *schema;
 		const LakeField *replaced;
 
-		row_movement_check_revert(request->relation, info);
 		if (parent == NULL || parent->schema == NULL)
 			continue;
 		schema = find_snapshot(request->relation, info->id)->schema;
@@ -199,6 +205,26 @@ check_schema_changes(const RevertRequest *request, const RevertPath *path)
 								psprintf("The schema has been replaced, so the values of field "
 										 "\"%s\" cannot be restored.",
 										 name_from_lake(replaced->name)), hint);
+	}
+}
+
+/* A heap table has no history to restore from.  No statement moves rows in the other direction. */
+static void
+check_moved_rows(const RevertRequest *request, const RevertPath *path)
+{
+	for (int i = path->range.first; i <= path->range.last; i++)
+	{
+		const SnapshotInfo *info = &path->commits[i].info;
+
+		if (path->commits[i].is_selected &&
+			snapshot_summary_value(info, SUMMARY_MOVED_FROM_HEAP) != NULL)
+			throw_cannot_revert(request,
+								psprintf("Snapshot %lld moved rows here from a heap partition. A "
+										 "revert would leave them in neither partition.",
+										 (long long) info->id),
+								"List its rows with lake.changes(), delete them, and insert them "
+								"into the partitioned table with their earlier values. Other "
+								"commits can be reverted separately.");
 	}
 }
 
@@ -273,162 +299,252 @@ plan_first_commit(const RevertRequest *request, const RevertPath *path)
 	return plan;
 }
 
-static const RevertPath *
-check_request(const RevertRequest *request)
+static RevertedRows
+choose_rows(const RevertRequest *request, ConflictAction action)
 {
-	const RevertPath *path = check_history(request);
-
-	check_added_types(request, request->first_id);
-	if (request->last_id != request->first_id)
-		check_added_types(request, request->last_id);
-	check_schema_changes(request, path);
-	return path;
+	privilege_check_comparison(request->relation);
+	check_history(request);
+	check_added_types(request, whole_range(request).first_id);
+	if (!is_single(request))
+		check_added_types(request, whole_range(request).last_id);
+	check_schema_changes(request, request->path);
+	check_moved_rows(request, request->path);
+	return revert_rows(request->relation, request->path,
+					   plan_first_commit(request, request->path), action);
 }
 
-/* ---- the outcome ---- */
+/* ---- conflicts ---- */
 
 static _Noreturn void
 throw_changed_rows(const RevertRequest *request, const char *detail, const char *advice)
 {
-	const char *range = restore_range_arguments("revert", request->first_id, request->last_id);
-	const char *listing = restore_conflicts_hint(request->relation, range);
+	const char *arguments = selection_as_arguments(&request->selection, "revert");
+	const char *listing = restore_conflicts_hint(request->relation, arguments);
 
 	throw_cannot_revert(request, detail, psprintf("%s %s", listing, advice));
 }
 
 static _Noreturn void
-throw_conflict(const RevertRequest *request, const RevertPath *path, const RevertResult *result)
+throw_conflict(const RevertRequest *request, const RevertedRows *rows, ConflictAction action)
 {
-	const char *changed;
+	int64		count = rows->conflicts.count - rows->returned - rows->matched;
+	const char *changed = psprintf("Later commits have changed " INT64_FORMAT " of %s rows", count,
+								   is_single(request) ? "its" : "their");
 
-	if (result->skipped == 0)
+	if (count == 0)
 		throw_changed_rows(request,
 						   psprintf("Later commits have already brought back " INT64_FORMAT
-									" of the rows to restore.", result->returned),
+									" of the rows to restore.", rows->returned),
 						   "Use on_conflict => 'skip' to restore only the others.");
-	changed = psprintf("Later commits have changed " INT64_FORMAT " of %s rows: %s %s.",
-					   result->skipped,
-					   request->first_id == request->last_id ? "its" : "their",
-					   list_length(result->blockers) == 1 ? "snapshot" : "snapshots",
-					   list_commits(path, result->blockers));
-	if (result->may_skip_copies)
+	changed = rows->blockers == NIL ? psprintf("%s.", changed) :
+		psprintf("%s: %s %s.", changed, list_length(rows->blockers) == 1 ? "snapshot" : "snapshots",
+				 list_commits(request->path, rows->blockers));
+	if (rows->may_skip_copies)
 		throw_changed_rows(request,
 						   psprintf("%s They cannot be skipped, because a later commit may only "
-									"have copied some of them.",
-									changed),
+									"have copied some of them.", changed),
 						   "Use on_conflict => 'match' to remove the rows that are still equal, "
 						   "even if that commit has written them again.");
-	if (result->unpaired > 0)
+	if (rows->may_duplicate)
 		throw_changed_rows(request,
-						   psprintf("%s They cannot be skipped, because no row id or key shows "
+						   psprintf(action == RESOLVE_OVERWRITE ?
+									"%s They cannot be overwritten, because no unique key shows "
+									"their current versions." :
+									"%s They cannot be skipped, because no row id or key shows "
 									"which of the rows to restore are their old versions.",
 									changed),
-						   "Declare a primary key, if this is an Iceberg table and the commit "
-						   "did not update those columns. Otherwise use lake.overwrite() with a "
+						   "Declare a primary key. Otherwise use lake.overwrite() with a "
 						   "query on lake.at(), which discards later changes to those rows and "
 						   "brings back deleted ones unless the query excludes them.");
+	if (row_change_key(rows->change).count > 0)
+		throw_changed_rows(request, changed,
+						   "Use on_conflict => 'skip' to keep those changes and repair the rest, "
+						   "or 'overwrite' to discard them, which can bring back deleted rows.");
 	throw_changed_rows(request, changed,
 					   "Use on_conflict => 'skip' to leave those rows alone, or 'match' to also "
 					   "remove rows that are still equal. Reverting the later commits first "
 					   "would bring back all rows that they deleted.");
 }
 
-/* Adds the inverse of the range to the transaction, as a snapshot of its own. */
-static RevertResult
-revert(const RevertRequest *request)
+/* ---- one table ---- */
+
+static RevertRequest
+select_commits(const LakeRelation *relation, CommitSelection selection)
+{
+	RevertRequest request = {relation, selection};
+
+	if (relation->branch == NULL)
+		pending_reject_read_only(relation->relid);
+	request.path = restore_read_path(relation, outcome_unchanged(relation).current_id);
+	request.selected = selection_for_revert(&selection, relation, request.path);
+	return request;
+}
+
+RevertRequest
+revert_select(const LakeRelation *relation, CommitSelection selection)
+{
+	return select_commits(restore_open_version(relation, NULL), selection);
+}
+
+/* Returns the new snapshot. */
+static int64
+commit_rows(const RevertRequest *request, const RevertedRows *rows, bool is_inexact)
 {
 	const LakeRelation *relation = request->relation;
-	PendingTable *table = pending_begin(relation, PENDING_DELETE);
-	const RevertPath *path = check_request(request);
-	const PathCommit *first = &path->commits[path->range.first];
-	RevertResult result;
+	const PathCommit *first = &request->path->commits[request->path->range.first];
+	PendingTable *table = pending_begin(relation, rows->change->merged.combined > 0 ?
+										PENDING_UPDATE : PENDING_DELETE);
+	CommitAttempt attempt;
 
-	warn_if_partial(relation, path);
-	result = revert_rows(table, path, plan_first_commit(request, path), request->action);
-	if (result.is_refused)
-		throw_conflict(request, path, &result);
-	if (result.removed + result.matched + result.restored > 0)
-		(void) pending_end_log(table, relation, NULL, NULL);
-	else if (result.skipped + result.returned == 0)
-		ereport(NOTICE, errmsg("snapshot changed no rows, so there is nothing to revert"));
-	if (result.restored > 0)
+	pending_set_intent(table, &(ChangeIntent) {request->selected.runs, is_inexact});
+	row_change_apply(rows->change, table, PENDING_DELETE, true);
+	(void) pending_end_log(table, relation, NULL, &attempt);
+	if (row_change_added(rows->change) > 0)
 		branch_check(relation, relation->branch, ENTRY_COPIED_ROWS,
 					 find_snapshot(relation, first->base_id) != NULL ? first->base_id :
 					 first->info.id);
-	if (!request->cascades)
-		cascade_report_others(relation, path);
-	return result;
+	return attempt.snapshot_id;
+}
+
+static const char *
+describe_revert(const RevertPath *path, int64 matched)
+{
+	int			count = 0;
+	const char *text;
+
+	for (int i = path->range.first; i <= path->range.last; i++)
+		count += path->commits[i].is_selected &&
+			!snapshot_has_operation(&path->commits[i].info, "replace");
+	text = psprintf("Reverted %d %s.", count, count == 1 ? "commit" : "commits");
+	return matched == 0 ? text : psprintf("%s Rows matched: " INT64_FORMAT ".", text, matched);
+}
+
+TableOutcome
+revert_apply(const RevertRequest *request, ConflictAction action)
+{
+	TableOutcome outcome = outcome_unchanged(request->relation);
+	MemoryContext context;
+	MemoryContext caller;
+	RevertedRows rows;
+
+	if (request->selected.runs.count == 0)
+		return outcome;
+	if (lake_wap_id[0] != '\0')
+		throw_cannot_revert(request, "A revert cannot be staged.",
+							"Reset \"lakefdw.wap_id\", and use a branch instead.");
+
+	/* Reject a read-only table before reading it. */
+	(void) pending_begin(request->relation, PENDING_DELETE);
+	context = AllocSetContextCreate(CurrentMemoryContext, "lake revert", ALLOCSET_DEFAULT_SIZES);
+	caller = MemoryContextSwitchTo(context);
+	rows = choose_rows(request, action);
+	warn_if_partial(request->relation, request->path);
+	outcome.conflicts = rows.conflicts.count;
+	outcome_count_rows(&outcome, rows.change);
+	if (action == RESOLVE_ERROR ? outcome.conflicts > 0 :
+		rows.may_duplicate || rows.may_skip_copies)
+		throw_conflict(request, &rows, action);
+	if (!row_change_is_empty(rows.change))
+		outcome.current_id = commit_rows(request, &rows, rows.matched > 0 ||
+										 (action == RESOLVE_OVERWRITE && outcome.conflicts > 0));
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+	outcome.detail = outcome.added + outcome.removed == 0 ? "No row had to be changed." :
+		describe_revert(request->path, rows.matched);
+	return outcome;
 }
 
 RowConflicts
-revert_find_conflicts(const LakeRelation *relation, int64 first_id, int64 last_id)
+revert_find_conflicts(const LakeRelation *relation, CommitSelection selection)
 {
-	const RevertRequest request = {relation, first_id, last_id};
-	const RevertPath *path = check_request(&request);
+	RevertRequest request = revert_select(relation, selection);
+	const PathCommit *revert = request.selected.undone_by;
+	bool		is_exact = !selection.is_by_time && selection.role == NULL;
 
-	return revert_rows_find_conflicts(relation, path, plan_first_commit(&request, path));
+	selection_check_start(&selection, request.relation, request.path);
+	if (revert != NULL && revert->reverted_count > 0 &&
+		(is_exact || request.selected.runs.count == 0))
+	{
+		LakeRelation *earlier = palloc(sizeof *earlier);
+
+		*earlier = *request.relation;
+		earlier->snapshot = find_snapshot(earlier, revert->base_id);
+		request = select_commits(earlier, selection);
+		restore_report_resolved(revert->info.id);
+	}
+	if (request.selected.runs.count == 0)
+		return (RowConflicts) {0};
+	return choose_rows(&request, RESOLVE_ERROR).conflicts;
 }
 
-/* Reverts the whole transaction of a snapshot, and returns the total counts. */
-static RevertResult
-revert_transaction(RevertRequest request)
-{
-	RevertResult total = {0};
+/* ---- the SQL function ---- */
 
-	if (request.last_id != request.first_id)
+/* Reverts the whole transaction of a snapshot. */
+static void
+revert_transaction(FunctionCallInfo fcinfo, const RevertRequest *request, ConflictAction action)
+{
+	List	   *steps;
+	List	   *relations = NIL;
+
+	if (!is_single(request))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot use \"cascade\" with a range of snapshots"),
-				errhint("Revert each transaction, newest first."));
-	foreach_ptr(const CascadeStep, step, cascade_plan(request.relation, request.first_id))
+				errhint("Use lake.revert_schema(), or revert each transaction, newest first."));
+	steps = cascade_plan(request->relation, whole_range(request).first_id);
+	foreach_ptr(const CascadeStep, step, steps)
+		relations = lappend(relations, unconstify(LakeRelation *, step->relation));
+	row_lock_tables(relations);
+	foreach_ptr(const CascadeStep, step, steps)
 	{
-		RevertResult result;
+		const CommitSelection selection = {.ids = {step->first_id, step->last_id}};
+		RevertRequest part = revert_select(change_open_checked_branch(step->relation->relid),
+										   selection);
+		TableOutcome outcome = revert_apply(&part, action);
 
-		request.relation = step->relation;
-		request.first_id = step->first_id;
-		request.last_id = step->last_id;
-		result = revert(&request);
-		total.removed += result.removed;
-		total.restored += result.restored;
-		total.skipped += result.skipped;
-		total.matched += result.matched;
+		outcome_add(fcinfo, &outcome);
 	}
-	return total;
+	foreach_ptr(const CascadeStep, step, steps)
+		sequences_cover_rows(step->relation->relid);
 }
 
-static RevertConflictAction
-get_action(FunctionCallInfo fcinfo, int argument)
-{
-	static const char *const names[] =
-	{[REVERT_ERROR] = "error",[REVERT_SKIP] = "skip",[REVERT_MATCH] = "match"};
-
-	return (RevertConflictAction) restore_conflict_action(fcinfo, argument, names);
-}
-
-/* Unlike a rollback, this can be rebased, so it does not lock the table. */
+/* Unlike a rollback, this can be rebased, so it takes only the locks that an UPDATE would. */
 Datum
 lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 {
-	RevertRequest request = {.relation = change_open_branch(fcinfo, "lake.revert_snapshot()",
-															CHANGE_AS_WRITER)};
-	RevertResult result;
+	LakeRelation *relation = change_open_branch(fcinfo, "lake.revert_snapshot()", CHANGE_AS_WRITER);
+	ConflictAction action = restore_conflict_action(fcinfo, 3, RESOLVE_MATCH);
+	bool		cascades = !PG_ARGISNULL(9) && PG_GETARG_BOOL(9);
+	CommitSelection selection;
+	RevertRequest request;
+	TableOutcome outcome;
 
-	privilege_check_comparison(request.relation);
-	restore_require_chain(request.relation, "lake.revert_snapshot()");
-	request.action = get_action(fcinfo, 3);
-	if (!commit_range_from_arguments(fcinfo, request.relation, &request.first_id, &request.last_id))
+	privilege_check_comparison(relation);
+	restore_require_chain(relation, "lake.revert_snapshot()");
+	InitMaterializedSRF(fcinfo, 0);
+
+	/* A ref must not come to mean a commit that arrives while we wait. */
+	selection = selection_from_arguments(fcinfo, relation, NULL);
+	if (!cascades && row_lock_applies(relation))
 	{
-		ereport(NOTICE,
-				errmsg("no commit changed rows of table \"%s\" in that time",
-					   request.relation->name));
-		return change_result(fcinfo, (int64[]) {-1, 0, 0, 0, 0}, 5);
+		row_lock_tables(list_make1(relation));
+		relation = change_open_checked_branch(relation->relid);
 	}
-	if (lake_wap_id[0] != '\0')
-		throw_cannot_revert(&request, "A revert cannot be staged.",
-							"Reset \"lakefdw.wap_id\", and use a branch instead.");
-	request.cascades = !PG_ARGISNULL(PG_NARGS() - 1) && PG_GETARG_BOOL(PG_NARGS() - 1);
-	result = request.cascades ? revert_transaction(request) : revert(&request);
-	sequences_cover_rows(request.relation->relid);
-	return change_result(fcinfo, (int64[]) {request.first_id, result.removed, result.restored,
-											result.skipped, result.matched}, 5);
+	request = revert_select(relation, selection);
+	selection_check_start(&selection, request.relation, request.path);
+	if (cascades && request.selected.runs.count > 0)
+	{
+		revert_transaction(fcinfo, &request, action);
+		return (Datum) 0;
+	}
+	outcome = revert_apply(&request, action);
+	outcome_add(fcinfo, &outcome);
+	if (request.selected.runs.count == 0)
+		selection_report_empty(&selection, &request.selected,
+							   psprintf("table \"%s\"", relation->name));
+	else
+		cascade_report_others(relation, request.path);
+	if (outcome.added > 0)
+		sequences_cover_rows(relation->relid);
+	return (Datum) 0;
 }

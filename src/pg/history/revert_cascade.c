@@ -192,15 +192,39 @@ cascade_report_others(const LakeRelation *relation, const RevertPath *path)
 		const char *record = snapshot_summary_value(&path->commits[i].info, SUMMARY_TRANSACTION);
 		const List *others;
 
-		if (transaction_record_table_count(record) < 2)
+		if (!path->commits[i].is_selected || transaction_record_table_count(record) < 2)
 			continue;
 		others = find_others(relation, record, true);
 		if (others != NIL)
 			ereport(NOTICE,
 					errmsg("the reverted transaction also changed %s", list_names(others)),
-					errhint("Use cascade => true to revert it in all lake tables."));
+					errhint("Use cascade => true or lake.revert_schema() to revert it in all lake tables."));
 		return;
 	}
+}
+
+bool
+cascade_warn_outside(const LakeRelation *relation, const char *record, Oid schema)
+{
+	int			inside = 1;
+	List	   *outside = NIL;
+
+	foreach_ptr(CascadeMember, member, find_others(relation, record, true))
+	{
+		if (get_rel_namespace(member->relid) == schema)
+			inside++;
+		else
+			outside = lappend(outside, member);
+	}
+	if (inside >= transaction_record_table_count(record))
+		return false;
+	ereport(WARNING,
+			errmsg("an undone transaction also changed lake tables outside schema \"%s\"",
+				   get_namespace_name(schema)),
+			outside == NIL ? errdetail("They have been dropped, or you cannot read them.") :
+			errdetail("They include %s.", list_names(outside)),
+			errhint("Repair those tables too."));
+	return true;
 }
 
 /* ---- planning the reverts ---- */

@@ -28,4 +28,10 @@ extern List *cascade_plan(const LakeRelation *relation, int64 snapshot_id);
  */
 extern void cascade_report_others(const LakeRelation *relation, const RevertPath *path);
 
+/*
+ * Warns and returns true unless all tables of a transaction's record are found in the schema.
+ * relation is one of those tables.
+ */
+extern bool cascade_warn_outside(const LakeRelation *relation, const char *record, Oid schema);
+
 #endif							/* LAKE_REVERT_CASCADE_H */

@@ -1,46 +1,78 @@
 /*
- * Undoing the row changes of a range of commits.
+ * Choosing the rows that undo some commits.
  *
- * row_origin.c finds the rows that the range wrote and removed.  This file resolves
- * conflicts with later commits, and row_change.c changes the log.
+ * With a key, a revert is a three-way merge (key_merge.c), whose base is the version after the
+ * commits, and whose incoming side is the one before.  Rows are followed through later commits
+ * (row_origin.c) only to prove that they may be deleted, or if no key identifies them.
  */
 #include "postgres.h"
 
 #include "utils/memutils.h"
 
+#include "pg/history/fill_values.h"
+#include "pg/history/key_merge.h"
 #include "pg/history/revert_rows.h"
 #include "pg/history/row_groups.h"
-#include "pg/pending/pending_log.h"
+#include "pg/history/row_origin.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "table/copied_rows.h"
 
-/* ---- conflicts ---- */
-
-/*
- * Pairs each old version with a skipped or a removed row that has the same key, and
- * takes the paired rows out of "old" and "skipped".  The old version of a skipped row
- * is also taken out of the rows to restore.
- */
-static void
-pair_versions(RowChange *revert, RowSet *old, RowSet *skipped, RowKey key)
+typedef struct Reverter
 {
-	RowSet	   *paired = row_set_create(revert->source);
-	RowSet	   *withheld = row_set_create(revert->source);
-	RowGroups  *groups = row_groups_begin((RowSet *[]) {old, skipped, revert->removals}, 3, 1,
-										  key.fields, key.count);
-	int64		counts[3];
+	const RevertPath *path;
+	const ChangePlan *first;
+	ConflictAction action;
+	RowChange  *change;
+	RowKey		key;
+	RevertedRows result;
+} Reverter;
 
-	while (row_groups_next(groups, counts))
-	{
-		/* A key that several rows share does not tell which is which. */
-		if (counts[0] == 0 || (counts[1] > 0) == (counts[2] > 0))
-			continue;
-		row_groups_take(groups, 0, counts[0], paired, counts[1] > 0 ? withheld : NULL);
-		row_groups_take(groups, 1, counts[1], paired, NULL);
-	}
-	row_set_move(old, paired, NULL);
-	row_set_move(skipped, paired, NULL);
-	row_set_move(revert->additions, withheld, NULL);
+static const LakeSnapshot *
+find_snapshot(const LakeRelation *relation, int64 id)
+{
+	return id == -1 ? NULL :
+		table_find_snapshot(lake_current_arena(), relation->table, relation->store, id);
 }
+
+/* Returns the version after the oldest run of selected commits. */
+static const LakeSnapshot *
+oldest_base(const Reverter *reverter)
+{
+	const RevertPath *path = reverter->path;
+	int			last = path->range.first;
+
+	while (last < path->range.last && path->commits[last + 1].is_selected)
+		last++;
+	return find_snapshot(reverter->change->relation, path->commits[last].info.id);
+}
+
+static RowSet *
+with_keys_of(RowKey key, RowSet *set, RowSet *other)
+{
+	return row_set_semijoin(set, other, key.fields, key.count);
+}
+
+static RowOrigins
+trace_rows(Reverter *reverter, RowSet *wanted)
+{
+	RowChange  *change = reverter->change;
+	RowOrigins	origins = row_origins_trace(change->source, &change->columns, reverter->path,
+											reverter->first, &change->current, reverter->key,
+											wanted);
+
+	/* This only checks that the range's result lists none of its files twice. */
+	snapshot_files_load(&(SnapshotFiles) {change->relation, oldest_base(reverter)},
+						origins.written);
+	for (int i = 0; i < reverter->path->count; i++)
+	{
+		if (origins.lost[i] != NULL && origins.lost[i]->count > 0)
+			reverter->result.blockers = list_append_unique_int(reverter->result.blockers, i);
+	}
+	return origins;
+}
+
+/* ---- rows that no key identifies ---- */
 
 static bool
 has_row_ids(const RowChange *revert, const RowSet *set)
@@ -62,7 +94,7 @@ can_pair_by_id(const RowChange *revert, const RevertPath *path, RowSet *old)
 
 	for (int i = path->range.first; i <= path->range.last; i++)
 	{
-		if (!snapshot_keeps_row_ids(&path->commits[i].info))
+		if (path->commits[i].is_selected && !snapshot_keeps_row_ids(&path->commits[i].info))
 			return false;
 	}
 	groups = row_groups_begin(&old, 1, 1, &columns->fields[columns->count], 1);
@@ -71,164 +103,291 @@ can_pair_by_id(const RowChange *revert, const RevertPath *path, RowSet *old)
 	return is_unique;
 }
 
-/*
- * Restoring the old version of a skipped row would duplicate its key, or bring back
- * a row that has been erased since.  Finds those versions by row id, and by the
- * identifier fields unless an update may have changed them.  Returns the number of
- * skipped rows that may still have one among the rows to restore.
- */
-static int64
-withhold_old_versions(RowChange *revert, const RevertPath *path, RowSet *skipped,
-					  bool may_change_keys)
+/* Has any run of selected commits both added and removed rows? */
+static bool
+may_update_rows(const RevertPath *path)
 {
-	RowKey		key = row_change_key(revert, NULL);
-	RowSet	   *old = row_set_copy(revert->additions);
+	bool		adds = false;
+	bool		removes = false;
 
-	/*
-	 * An update keeps the row id, so no updated row is left after this,
-	 * unless another commit of the range has replaced it.
-	 */
-	if (has_row_ids(revert, old) && has_row_ids(revert, skipped) &&
-		can_pair_by_id(revert, path, old))
+	for (int i = path->range.first; i <= path->range.last && !(adds && removes); i++)
 	{
-		pair_versions(revert, old, skipped, row_change_id_key(revert));
-		may_change_keys &= path->range.first < path->range.last;
+		const PathCommit *commit = &path->commits[i];
+
+		if (snapshot_has_operation(&commit->info, "replace"))
+			continue;
+		adds = commit->is_selected && (adds || !snapshot_has_operation(&commit->info, "delete"));
+		removes = commit->is_selected &&
+			(removes || !snapshot_has_operation(&commit->info, "append"));
 	}
-	if (key.count > 0 && !may_change_keys && skipped->count > 0)
-		pair_versions(revert, old, skipped, key);
-	return old->count > 0 ? skipped->count : 0;
+	return adds && removes;
 }
 
-/* Determines the rows to remove and to restore.  The list of blockers is not set. */
-static RevertResult
-plan_revert(RowChange *revert, const RevertPath *path, const RowOrigins *origins,
-	const LakeSnapshot *end,
-			RevertConflictAction action)
+/*
+ * Restoring the old version of a skipped row would duplicate it, or bring back a row that has been
+ * erased since.  Returns false if such a version may remain among the rows to restore.
+ */
+static bool
+withhold_old_versions(const Reverter *reverter, RowSet *skipped, RowKey key)
 {
-	RevertResult result = {.removed = origins->surviving->count,
-		.returned = origins->removed->count};
-	RowSet	   *lost = row_set_create(revert->source);
+	RowChange  *change = reverter->change;
+	RowSet	   *withheld;
 
-	revert->removals = origins->surviving;
-	revert->additions = origins->removed;
+	if (key.count == 0)
+		return !may_update_rows(reverter->path);
+	withheld = with_keys_of(key, change->additions, skipped);
+	row_set_move(change->additions, withheld, NULL);
+
+	/*
+	 * A key that several rows share does not tell which is which, so all of
+	 * them stay.
+	 */
+	row_set_move(change->removals, with_keys_of(key, change->removals, withheld), NULL);
+
+	/* A row that was deleted and inserted again has another id. */
+	return reverter->key.count > 0 || !may_update_rows(reverter->path) ||
+		with_keys_of(key, skipped, withheld)->count == skipped->count ||
+		with_keys_of(key, change->additions, change->removals)->count == change->additions->count;
+}
+
+/* The changed rows cannot be found, so the old ones can replace them only if they are gone. */
+static bool
+may_overwrite(const Reverter *reverter, const RowOrigins *origins)
+{
+	foreach_int(i, reverter->result.blockers)
+	{
+		if (origins->lost[i] != NULL && origins->lost[i]->count > 0 &&
+			!snapshot_has_operation(&reverter->path->commits[i].info, "delete"))
+			return false;
+	}
+	return true;
+}
+
+/* Completes the conflicts with the other versions of the changed rows. */
+static void
+find_versions(const Reverter *reverter, RowConflicts *conflicts)
+{
+	const RowChange *change = reverter->change;
+	RowSet	   *gained = row_set_create(change->source);
+
+	row_set_add_difference(NULL, gained, oldest_base(reverter), change->relation->snapshot, NULL);
+	row_set_move(gained, change->removals, NULL);
+	row_set_add(conflicts->current, with_keys_of(conflicts->key, gained, conflicts->base));
+	conflicts->incoming = with_keys_of(conflicts->key, change->additions, conflicts->base);
+}
+
+static void
+revert_traced(Reverter *reverter, const RowOrigins *origins)
+{
+	RowChange  *change = reverter->change;
+	RevertedRows *result = &reverter->result;
+	RowConflicts *conflicts = &result->conflicts;
+	RowSet	   *lost = conflicts->base;
+
+	change->removals = origins->surviving;
+	change->additions = origins->removed;
 
 	/* Another engine may have brought the file or its rows back. */
-	row_set_move(revert->additions, row_origins_live(revert->additions, &revert->current),
-		NULL);
-	result.returned -= revert->additions->count;
-	for (int i = 0; i < path->count; i++)
+	conflicts->current = row_set_live(change->additions, &change->current);
+	row_set_move(change->additions, conflicts->current, NULL);
+	result->returned = conflicts->current->count;
+	conflicts->count = origins->written->count - origins->surviving->count + result->returned;
+	for (int i = 0; i < reverter->path->count; i++)
 	{
 		if (origins->lost[i] == NULL || origins->lost[i]->count == 0)
 			continue;
 		row_set_add(lost, origins->lost[i]);
-		result.may_skip_copies |= action == REVERT_SKIP && origins->may_have_copied[i];
+		result->may_skip_copies |= reverter->action == RESOLVE_SKIP && origins->may_have_copied[i];
 	}
 
-	/* The equal rows that a rollback has brought back are older than the range. */
-	if (action == REVERT_MATCH && lost->count > 0 && !path->is_undone)
-		result.matched = row_change_match(revert, end, origins->written, lost);
-	result.skipped = origins->written->count - result.removed - result.matched;
-	if (lost->count > 0 && revert->additions->count > 0)
-		result.unpaired = withhold_old_versions(revert, path, lost, origins->may_change_keys);
-	result.restored = revert->additions->count;
-	result.is_refused = action == REVERT_ERROR ? result.skipped + result.returned > 0 :
-		result.unpaired > 0 || result.may_skip_copies;
+	/*
+	 * The equal rows that a rollback has brought back are older than the
+	 * range.
+	 */
+	if (reverter->action == RESOLVE_MATCH && !reverter->path->is_undone)
+		result->matched = row_change_match(change, oldest_base(reverter), origins->written, lost);
 
-	/* A row that was chosen by value may leave another with a restored row's id. */
-	revert->keeps_ids = has_row_ids(revert, revert->additions) && !origins->is_ambiguous &&
-		result.matched == 0;
-	return result;
+	/*
+	 * A row that was chosen by value may leave another with a restored row's
+	 * id.
+	 */
+	change->keeps_ids &= has_row_ids(change, change->additions) && !origins->is_ambiguous &&
+		result->matched == 0;
+	if (lost->count == 0)
+		return;
+	if (conflicts->key.count == 0 && has_row_ids(change, lost) &&
+		has_row_ids(change, change->additions) &&
+		can_pair_by_id(change, reverter->path, change->additions))
+		conflicts->key = row_change_id_key(change);
+	if (reverter->action == RESOLVE_ERROR && conflicts->key.count > 0)
+		find_versions(reverter, conflicts);
+	if (reverter->action == RESOLVE_OVERWRITE)
+		result->may_duplicate = !may_overwrite(reverter, origins);
+	else if (change->additions->count > 0)
+		result->may_duplicate = !withhold_old_versions(reverter, lost, conflicts->key);
 }
 
-/* ---- changing the log ---- */
+/* ---- rows with a key ---- */
+
+/* A step must not span ADD COLUMN, or it would take the new values for changes to undo. */
+static bool
+is_in_step(const PathCommit *commit)
+{
+	return commit->is_selected &&
+		(snapshot_has_operation(&commit->info, "replace") ||
+		 !strings_equal(snapshot_summary_value(&commit->info, SUMMARY_COPIED_RECORDS), "all"));
+}
+
+/* Returns the inverse of the commits from "first" on, and sets *last to the end of those. */
+static MergeStep *
+make_step(const Reverter *reverter, int first, int *last)
+{
+	const RevertPath *path = reverter->path;
+	RowChange  *change = reverter->change;
+	const LakeRelation *relation = change->relation;
+	const LakeSnapshot *before = find_snapshot(relation, path->commits[first].base_id);
+	bool		is_known = before != NULL || path->starts_empty;
+	const LakeSnapshot *after;
+	const ChangePlan *plan;
+	MergeStep  *step;
+
+	*last = first;
+	while (is_known && *last < path->range.last && is_in_step(&path->commits[*last + 1]))
+		++* last;
+	after = find_snapshot(relation, path->commits[*last].info.id);
+	plan = *last == path->range.first ? reverter->first :
+		table_plan_changes(lake_current_arena(), relation->table, relation->store, before, after,
+						   NULL);
+	change->keeps_ids &= merge_plan_has_ids(change, plan);
+	step = merge_step_create(change, before, plan, change->keeps_ids);
+	*step = (MergeStep) {after, step->new, step->old, step->touched};
+	return step;
+}
+
+/* Returns the rows that the steps delete, and do not merely update. */
+static RowSet *
+find_deleted(const KeyMerge *merge)
+{
+	RowSet	   *all = row_set_create(merge->change->source);
+
+	foreach_ptr(const MergeStep, step, merge->steps)
+	{
+		RowSet	   *deleted = row_set_copy(step->old);
+
+		row_set_cancel(deleted, row_set_copy(step->new), merge->key.fields, merge->key.count, NULL);
+		row_set_add(all, deleted);
+	}
+	return all;
+}
+
+/* Finds out which rows may be deleted.  Returns true if the revert only has to remove those. */
+static bool
+prove_deletions(Reverter *reverter, KeyMerge *merge)
+{
+	RowChange  *change = reverter->change;
+	const RevertPath *path = reverter->path;
+	const MergeStep *newest = linitial(merge->steps);
+	int			later = path->count - 1;
+	bool		restores = false;
+	RowSet	   *deleted;
+	RowOrigins	origins;
+
+	merge->written = row_set_live(newest->old, &change->current);
+	if (list_length(merge->steps) == 1 && merge->written->count == newest->old->count &&
+		!row_origins_may_be_readded(path, newest->old, &change->current))
+		return false;
+	deleted = find_deleted(merge);
+	if (deleted->count == 0)
+		return false;
+	foreach_ptr(const MergeStep, step, merge->steps)
+		restores |= step->new->count > 0;
+	origins = trace_rows(reverter, restores ? deleted : NULL);
+	merge->written = origins.surviving;
+	foreach_ptr(const MergeStep, step, merge->steps)
+	{
+		for (; path->commits[later].info.id != step->base->id; later--)
+		{
+			if (origins.lost[later] != NULL)
+				row_set_add(step->touched, origins.lost[later]);
+		}
+	}
+	return !restores && origins.removed->count == 0 && reverter->result.blockers == NIL;
+}
 
 static void
-apply_revert(RowChange *revert, PendingTable *table, const RevertPath *path, bool is_inexact)
+revert_ambiguous(Reverter *reverter, RowSet *keys)
 {
-	ChangeIntent intent = {
-		.reverted_id = psprintf("%lld", (long long) path->commits[path->range.first].info.id),
-		.reverted_through_id = path->range.first == path->range.last ? NULL :
-		psprintf("%lld", (long long) path->commits[path->range.last].info.id),
-		.is_inexact_revert = is_inexact
-	};
+	RowChange  *change = reverter->change;
+	const RowSet *removals = change->removals;
+	const RowSet *additions = change->additions;
+	RowOrigins	origins = trace_rows(reverter, keys);
 
-	pending_set_intent(table, &intent);
-	row_change_apply(revert, table, PENDING_DELETE, true);
-}
-
-RevertResult
-revert_rows(PendingTable *table, const RevertPath *path, const ChangePlan *first,
-	RevertConflictAction action)
-{
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake revert",
-												  ALLOCSET_DEFAULT_SIZES);
-	MemoryContext caller = MemoryContextSwitchTo(context);
-	const LakeSnapshot *end = table_find_snapshot(lake_current_arena(), table->relation->table,
-												  table->relation->store,
-												  path->commits[path->range.last].info.id);
-	RowChange  *revert = row_change_create(table->relation, table->write);
-	SnapshotFiles result_files = {table->relation, end};
-	RowOrigins	origins;
-	RevertResult result;
-
-	origins = row_origins_trace(revert->source, &revert->columns, path, first, &revert->current);
-	/* This only checks that the range's result lists none of its files twice. */
-	snapshot_files_load(&result_files, origins.written);
-	result = plan_revert(revert, path, &origins, end, action);
-	if (!result.is_refused && result.removed + result.matched + result.restored > 0)
-		apply_revert(revert, table, path, result.matched > 0);
-	MemoryContextSwitchTo(caller);
-	for (int i = 0; i < path->count; i++)
-	{
-		if (origins.lost[i] != NULL && origins.lost[i]->count > 0)
-			result.blockers = lappend_int(result.blockers, i);
-	}
-	MemoryContextDelete(context);
-	return result;
-}
-
-RowConflicts
-revert_rows_find_conflicts(const LakeRelation *relation, const RevertPath *path,
-						   const ChangePlan *first)
-{
-	LakeArena  *arena = lake_current_arena();
-	const LakeTable *table = relation->table;
-	RowChange  *revert = row_change_create(relation, table->format->write_options(arena, table));
-	RowOrigins	origins = row_origins_trace(revert->source, &revert->columns, path, first,
-											&revert->current);
-	const RowSet *returned = row_origins_live(origins.removed, &revert->current);
-	RowConflicts conflicts = row_change_no_conflicts(revert);
-	RowKey		key = row_change_key(revert, primary_key_of(relation));
-
-	for (int i = 0; i < path->count; i++)
+	origins.written = with_keys_of(reverter->key, origins.written, keys);
+	origins.removed = with_keys_of(reverter->key, origins.removed, keys);
+	for (int i = 0; i < reverter->path->count; i++)
 	{
 		if (origins.lost[i] != NULL)
-			row_set_add(conflicts.base, origins.lost[i]);
+			origins.lost[i] = with_keys_of(reverter->key, origins.lost[i], keys);
 	}
-	if (key.count == 0 && has_row_ids(revert, conflicts.base) &&
-		has_row_ids(revert, origins.removed) && can_pair_by_id(revert, path, origins.removed))
-		key = row_change_id_key(revert);
-	if (key.count > 0 && conflicts.base->count + origins.removed->count > 0)
-	{
-		const LakeSnapshot *end = table_find_snapshot(arena, table, relation->store,
-													  path->commits[path->range.last].info.id);
-		RowSet	   *gained = row_set_create(revert->source);
-		RowSet	   *affected = row_set_copy(conflicts.base);
-		RowSet	   *blocked = row_set_copy(conflicts.base);
+	revert_traced(reverter, &origins);
+	row_set_add(change->removals, removals);
+	row_set_add(change->additions, additions);
+}
 
-		/* A later commit may also have inserted the key of a row to restore. */
-		row_set_add(affected, origins.removed);
-		row_set_add_difference(NULL, gained, end, relation->snapshot, NULL);
-		row_set_move(gained, origins.surviving, NULL);
-		conflicts.current = row_set_semijoin(gained, affected, key.fields, key.count);
-		row_set_add(blocked, conflicts.current);
-		conflicts.incoming = row_set_semijoin(origins.removed, blocked, key.fields, key.count);
+static void
+revert_by_key(Reverter *reverter)
+{
+	const RevertPath *path = reverter->path;
+	KeyMerge	merge = {reverter->change, reverter->key, reverter->action};
+
+	for (int i = path->range.first; i <= path->range.last; i++)
+	{
+		if (is_in_step(&path->commits[i]))
+			merge.steps = lcons(make_step(reverter, i, &i), merge.steps);
 	}
-	row_set_add(conflicts.current, returned);
-	if (key.count > 0)
-		row_set_add(conflicts.incoming, returned);
-	conflicts.key = key;
-	return conflicts;
+	if (merge.steps == NIL)
+		return;
+	if (prove_deletions(reverter, &merge))
+	{
+		row_set_add(reverter->change->removals, merge.written);
+		return;
+	}
+	key_merge(&merge);
+	if (merge.ambiguous->count > 0)
+		revert_ambiguous(reverter, merge.ambiguous);
+	row_conflicts_add(&reverter->result.conflicts, &merge.conflicts);
+	reverter->result.matched += merge.matched;
+}
+
+/* ---- interface ---- */
+
+RevertedRows
+revert_rows(const LakeRelation *relation, const RevertPath *path, const ChangePlan *first,
+			ConflictAction action)
+{
+	const PathCommit *oldest = &path->commits[path->range.first];
+	int64		oldest_id = find_snapshot(relation, oldest->base_id) != NULL ? oldest->base_id :
+		oldest->info.id;
+	const LakeTable *table = relation->table;
+	WriteOptions write = *table->format->write_options(lake_current_arena(), table);
+	LakeRelation *filled = palloc(sizeof *filled);
+	Reverter	reverter = {path, first, action};
+
+	*filled = *relation;
+	filled->schema = write.schema = fill_values_apply(relation, write.schema, oldest_id, oldest_id);
+	reverter.change = row_change_create(filled, &write);
+	reverter.change->keeps_ids = write.row_lineage;
+	reverter.result = (RevertedRows) {reverter.change, row_change_no_conflicts(reverter.change)};
+	reverter.key = reverter.result.conflicts.key = row_change_key(reverter.change);
+	if (reverter.key.count > 0)
+		revert_by_key(&reverter);
+	else
+	{
+		RowOrigins	origins = trace_rows(&reverter, NULL);
+
+		revert_traced(&reverter, &origins);
+	}
+	return reverter.result;
 }
 
 void
@@ -244,7 +403,10 @@ revert_to_snapshot(PendingTable *table, const LakeSnapshot *target)
 	row_set_add_difference(revert->additions, revert->removals, target,
 						   table->relation->snapshot, NULL);
 
-	/* Rows that were only copied stay, or incremental readers would see them again. */
+	/*
+	 * Rows that were only copied stay, or incremental readers would see them
+	 * again.
+	 */
 	compared = palloc(revert->columns.count * sizeof *compared);
 	for (int i = 0; i < revert->columns.count; i++)
 	{

@@ -1,5 +1,5 @@
 /*
- * Undoing the row changes of a range of commits.
+ * Choosing the rows that undo some commits.
  */
 #ifndef LAKE_REVERT_ROWS_H
 #define LAKE_REVERT_ROWS_H
@@ -7,46 +7,27 @@
 #include "pg/history/row_change.h"
 #include "table/revert_path.h"
 
-/* What to do about rows of the range that later commits have changed */
-typedef enum RevertConflictAction
+typedef struct RevertedRows
 {
-	REVERT_ERROR,
-	REVERT_SKIP,
-	REVERT_MATCH				/* remove equal rows, and skip the rest */
-} RevertConflictAction;
-
-typedef struct RevertResult
-{
-	int64		removed;
-	int64		restored;
-	int64		skipped;		/* rows that later commits have changed */
+	RowChange  *change;
+	RowConflicts conflicts;
 	int64		matched;		/* rows removed only because they are equal */
 	int64		returned;		/* removed rows that are back already */
+	List	   *blockers;		/* indexes of commits known to have changed
+								 * rows */
 
-	/* Skipped rows whose old versions, if they have any, were not found */
-	int64		unpaired;
-	bool		may_skip_copies;	/* some may merely have been copied */
-	List	   *blockers;		/* indexes of the commits that changed rows */
-	bool		is_refused;		/* for conflicts, or rows that cannot be
-								 * skipped */
-} RevertResult;
-
-/*
- * Adds the inverse of path->range to a log that holds no rows, and whose version is
- * the head of the path.  first lists the files that the range's first commit changed.
- * If the revert is refused or changes no rows, the log is left unchanged.  Otherwise
- * the caller must end the log at once.
- */
-extern RevertResult revert_rows(PendingTable *table, const RevertPath *path,
-								const ChangePlan *first,
-								RevertConflictAction action);
+	/* Without a key, the reasons why the conflicts cannot be resolved */
+	bool		may_duplicate;	/* the versions of a row cannot be paired */
+	bool		may_skip_copies;	/* a changed row may only have been copied */
+} RevertedRows;
 
 /*
- * Returns the rows for which that revert would be refused, in the current memory context.  The
- * relation is the head of the path, and must have columns.
+ * Returns the inverse of the path's selected commits, in the current memory context.  The relation
+ * is the head of the path, and has columns.  first lists the files that the first commit changed.
+ * Writes nothing.  With RESOLVE_ERROR, the conflicts can be listed.
  */
-extern RowConflicts revert_rows_find_conflicts(const LakeRelation *relation,
-											   const RevertPath *path, const ChangePlan *first);
+extern RevertedRows revert_rows(const LakeRelation *relation, const RevertPath *path,
+								const ChangePlan *first, ConflictAction action);
 
 /*
  * Adds the deletes and inserts that restore the rows of target to a log that holds no rows.

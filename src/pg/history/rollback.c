@@ -16,6 +16,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/restore_rows.h"
+#include "pg/history/rollback.h"
 #include "pg/history/stream_position.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
@@ -55,10 +56,8 @@ is_ancestor(const LakeRelation *relation, int64 ancestor, int64 head)
 
 /* ---- rollback ---- */
 
-/* Points main at a snapshot, or empties it for -1; returns a row of the previous and new IDs. */
-static Datum
-move_main(FunctionCallInfo fcinfo, const LakeRelation *relation,
-		  int64 snapshot_id)
+int64
+rollback_main(const LakeRelation *relation, int64 snapshot_id)
 {
 	HistoryChange change = {
 		.kind = HISTORY_MOVE_BRANCH,
@@ -66,13 +65,22 @@ move_main(FunctionCallInfo fcinfo, const LakeRelation *relation,
 		.snapshot_id = snapshot_id,
 		.seen_id = inspect_current_id(relation->table)
 	};
-	int64		ids[2];
+	int64		result = snapshot_id == -1 && change.seen_id == -1 ? -1 :
+		restore_change_add(relation, &change);
 
-	ids[0] = change.seen_id;
-	ids[1] = snapshot_id == -1 && change.seen_id == -1 ? -1 : restore_change_add(relation, &change);
 	if (snapshot_id != -1)
-		restore_report_dropped_columns(relation, snapshot_id);
+		restore_report_columns(relation, snapshot_id);
 	stream_position_warn(relation, change.seen_id, snapshot_id);
+	return result;
+}
+
+/* Returns a row of the previous and new IDs. */
+static Datum
+move_main(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_id)
+{
+	int64		ids[2] = {inspect_current_id(relation->table)};
+
+	ids[1] = rollback_main(relation, snapshot_id);
 	sequences_cover_rows(relation->relid);
 	return change_result(fcinfo, ids, 2);
 }

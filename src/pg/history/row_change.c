@@ -9,7 +9,9 @@
 #include "postgres.h"
 
 #include "miscadmin.h"
+#include "utils/memutils.h"
 
+#include "data/sort/packed_row.h"
 #include "data/write/value_limits.h"
 #include "pg/history/row_change.h"
 #include "pg/history/row_groups.h"
@@ -17,8 +19,15 @@
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/spill.h"
+#include "pg/stats/progress.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+
+/* A longer list of keys costs more to test than it saves by pruning. */
+#define MAX_FILTER_KEYS 1000
+
+/* Merged rows are written in batches of about this size at most. */
+#define MAX_BATCH_BYTES (4 << 20)
 
 /* ---- setup ---- */
 
@@ -60,6 +69,7 @@ row_change_create(const LakeRelation *relation, const WriteOptions *write)
 	change->columns.fields = palloc_array(const LakeField *, schema->field_count + 1);
 	for (int i = 0; i < schema->field_count; i++)
 		change->columns.fields[i] = &fields[i];
+	change->computed = computed_columns_find(relation, change->columns);
 	change->removals = row_set_create(change->source);
 	change->additions = row_set_create(change->source);
 	return change;
@@ -77,11 +87,21 @@ row_change_no_conflicts(const RowChange *change)
 	return conflicts;
 }
 
+void
+row_conflicts_add(RowConflicts *conflicts, const RowConflicts *other)
+{
+	row_set_add(conflicts->base, other->base);
+	row_set_add(conflicts->current, other->current);
+	row_set_add(conflicts->incoming, other->incoming);
+	conflicts->count += other->count;
+}
+
 /* ---- identifying rows ---- */
 
 RowKey
-row_change_key(const RowChange *change, const PrimaryKey *primary)
+row_change_key(const RowChange *change)
 {
+	const PrimaryKey *primary = primary_key_of(change->relation);
 	const LakeSchema *schema = change->relation->table->schema;
 	RowKey		key = {primary != NULL ? primary->key.count : schema->identifier_count};
 
@@ -108,6 +128,41 @@ row_change_id_key(const RowChange *change)
 	const RowColumns *columns = &change->columns;
 
 	return (RowKey) {columns->has_lineage ? 1 : 0, &columns->fields[columns->count]};
+}
+
+const Predicate *
+row_key_filter(RowKey key, const RowSet *rows)
+{
+	LakeArena  *arena = lake_current_arena();
+	UniqueKeys *list = unique_keys_create(arena, (KeyFields) {key.count, key.fields});
+	const LakeVector **columns = palloc(key.count * sizeof *columns);
+	LakeValue  *values = palloc(key.count * sizeof *values);
+	RowReader	keys = {arena, key.fields, key.count, true};
+	LakeBatch	batch;
+
+	if (rows->count > MAX_FILTER_KEYS || key.fields[0]->id == LAKE_FIELD_ROW_ID)
+		return NULL;
+	for (const FileRows *file = rows->files; file != NULL; file = file->next)
+	{
+		TaskReader *reader;
+
+		if (file->count == 0)
+			continue;
+		reader = row_reader_begin(&keys, file);
+		while (task_reader_next(reader, &batch))
+		{
+			for (int i = 0; i < key.count; i++)
+				columns[i] = task_reader_column(reader, i);
+			for (uint32 i = 0; i < batch.selected_count; i++)
+			{
+				if (unique_keys_are_full(list) ||
+					!key_from_vectors(list->key, columns, batch.selection[i], values))
+					return NULL;
+				(void) unique_keys_add(list, values);
+			}
+		}
+	}
+	return unique_keys_filter(list, arena);
 }
 
 /* The base's other rows are accounted for first, so that their copies are no match. */
@@ -203,61 +258,116 @@ without_foreign_ids(const RowChange *change, const LakeVector *ids, const LakeBa
 }
 
 /*
- * Copies the rows to add, using the current schema and partition spec.  The
- * generated columns, and the lineage columns that are not copied, are NULL, so that
- * the commit assigns them.
+ * Writes rows with the current schema and partition spec, after computing some columns.  Those that
+ * the format generates, and the lineage columns that are not copied, are NULL, so that the commit
+ * assigns them.
  */
 static void
-copy_rows(RowChange *change, PendingTable *table)
+write_batch(const RowChange *change, PendingTable *table, const LakeVector *const *input,
+			const LakeBatch *batch, const Bitmapset *computed)
 {
-	int			count = change->columns.count + change->keeps_ids;
-	int			total = pending_row_schema(table)->field_count;
+	static LakeBytes zeros[BATCH_MAX_ROWS];
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake copied rows",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	const LakeSchema *schema = pending_row_schema(table);
 	const WriteOptions *write = table->write;
-	RowReader	input = {lake_current_arena(), change->columns.fields, count, true};
-	const LakeVector **columns = palloc((total + 1) * sizeof *columns);
+	int			count = change->columns.count + change->keeps_ids;
+	const LakeVector **columns = palloc_array(const LakeVector *, schema->field_count + 1);
 	LakeVector	unassigned = {
-		.layout = VECTOR_I64,
-		.nulls = memset(palloc(BATCH_MAX_ROWS), 1, BATCH_MAX_ROWS),
-		.values = palloc0(BATCH_MAX_ROWS * sizeof(LakeBytes))
+		.layout = VECTOR_I64, .count = batch->row_count, .values = zeros,
+		.nulls = memset(palloc(BATCH_MAX_ROWS), 1, BATCH_MAX_ROWS)
 	};
 	LakeVector	ungenerated = unassigned;
 	LakeVector	ids;
-	uint8	   *id_nulls = palloc0(BATCH_MAX_ROWS);
 
 	ungenerated.layout = VECTOR_BYTES;
-	for (int i = count; i < total; i++)
-		columns[i] = &unassigned;
+	for (int i = 0; i < schema->field_count; i++)
+		columns[i] = i >= count ? &unassigned :
+			schema->fields[i].is_generated ? &ungenerated : input[i];
+	if (!bms_is_empty(computed))
+		computed_columns_apply(change->computed, computed, columns, batch);
+	if (change->keeps_ids && change->incoming != change->source)
+	{
+		ids = without_foreign_ids(change, columns[count - 1], batch, palloc0(BATCH_MAX_ROWS));
+		columns[count - 1] = &ids;
+	}
+	MemoryContextSwitchTo(caller);
+	for (int i = 0; i < count; i++)
+	{
+		check_not_null(change, &schema->fields[i], columns[i], batch);
+		for (uint32 j = 0; write->has_limits && j < batch->selected_count; j++)
+			limits_check_value(&schema->fields[i], columns[i], batch->selection[j]);
+		for (uint32 j = 0; write->check_value != NULL && j < batch->selected_count; j++)
+			write->check_value(write, &schema->fields[i], columns[i], batch->selection[j]);
+	}
+	pending_write_vectors(table, columns, batch->selection, batch->selected_count);
+	MemoryContextDelete(context);
+	progress_advance(PROGRESS_ROWS, batch->selected_count);
+}
+
+static void
+copy_rows(const RowChange *change, PendingTable *table)
+{
+	int			count = change->columns.count + change->keeps_ids;
+	RowReader	input = {lake_current_arena(), change->columns.fields, count, true};
+	const LakeVector **columns = palloc_array(const LakeVector *, count + 1);
+
 	for (const FileRows *rows = change->additions->files; rows != NULL; rows = rows->next)
 	{
 		TaskReader *reader;
+		const Bitmapset *missing;
 		LakeBatch	batch;
 
 		if (rows->count == 0)
 			continue;
 		reader = row_reader_begin(&input, rows);
+		missing = computed_columns_missing(change->computed, reader);
 		while (task_reader_next(reader, &batch))
 		{
-			CHECK_FOR_INTERRUPTS();
-			unassigned.count = ungenerated.count = batch.row_count;
 			for (int i = 0; i < count; i++)
-			{
-				const LakeField *field = &pending_row_schema(table)->fields[i];
-
-				columns[i] = field->is_generated ? &ungenerated : task_reader_column(reader, i);
-				check_not_null(change, field, columns[i], &batch);
-				for (uint32 j = 0; write->has_limits && j < batch.selected_count; j++)
-					limits_check_value(field, columns[i], batch.selection[j]);
-				for (uint32 j = 0; write->check_value != NULL && j < batch.selected_count; j++)
-					write->check_value(write, field, columns[i], batch.selection[j]);
-			}
-			if (change->keeps_ids && rows->source != change->source)
-			{
-				ids = without_foreign_ids(change, columns[count - 1], &batch, id_nulls);
-				columns[count - 1] = &ids;
-			}
-			pending_write_vectors(table, columns, batch.selection, batch.selected_count);
+				columns[i] = input.fields[i]->is_generated ? NULL : task_reader_column(reader, i);
+			write_batch(change, table, columns, &batch, missing);
 		}
 	}
+}
+
+static void
+write_merged_rows(const RowChange *change, PendingTable *table)
+{
+	const LakeSchema schema = {
+		.field_count = change->merged.width,
+		.fields = fields_copy_as_optional(pending_row_schema(table)->fields, change->merged.width)
+	};
+	RowBuffer  *rows = row_buffer_create(lake_current_arena(), &schema);
+	uint32	   *selection = palloc_array(uint32, BATCH_MAX_ROWS);
+	LakeBytes	order;
+	LakeBytes	record;
+	bool		has_row = record_sorter_next(change->merged.rows, &order, &record);
+
+	for (uint32 i = 0; i < BATCH_MAX_ROWS; i++)
+		selection[i] = i;
+	while (has_row)
+	{
+		LakeBatch	batch = {.selection = selection};
+		const LakeVector *const *columns;
+		const Bitmapset *missing;
+		size_t		bytes = 0;
+
+		memcpy(&missing, record.data, sizeof(Bitmapset *));
+		do
+		{
+			row_unpack(rows, record.data + sizeof(Bitmapset *));
+			bytes += record.len;
+			has_row = record_sorter_next(change->merged.rows, &order, &record);
+		} while (has_row && memcmp(&missing, record.data, sizeof(Bitmapset *)) == 0 &&
+				 row_buffer_count(rows) < BATCH_MAX_ROWS && bytes < MAX_BATCH_BYTES);
+		batch.row_count = batch.selected_count = row_buffer_batch(rows, 0, &columns);
+		write_batch(change, table, columns, &batch,
+					bms_union(missing, change->computed->generated));
+		row_buffer_reuse(rows);
+	}
+	record_sorter_destroy(change->merged.rows);
 }
 
 /* Unlike pending_delete_positions(), this lets later statements read the log. */
@@ -275,22 +385,6 @@ delete_each_row(PendingTable *table, const ScanTask *task, const LakeBitmap *pos
 		for (size_t i = 0; i < count; i++)
 			(void) pending_delete_row(table, first + chunk[i]);
 		next = chunk[count - 1] + 1;
-	}
-}
-
-void
-row_change_note_key(const RowChange *change, RowKey key, PendingTable *table)
-{
-	const RowColumns *columns = &change->columns;
-
-	for (int i = 0; i < columns->count; i++)
-	{
-		bool		is_key = false;
-
-		for (int j = 0; j < key.count; j++)
-			is_key |= key.fields[j] == columns->fields[i];
-		if (!is_key)
-			pending_add_updated(table, columns->fields[i]->id);
 	}
 }
 
@@ -316,6 +410,7 @@ row_change_apply(RowChange *change, PendingTable *table, PendingUse use, bool en
 		else if (rows->count > 0)
 			delete_each_row(table, task, rows->positions);
 	}
-	if (change->additions->count > 0)
-		copy_rows(change, table);
+	copy_rows(change, table);
+	if (change->merged.count > 0)
+		write_merged_rows(change, table);
 }

@@ -5,16 +5,28 @@
 #ifndef LAKE_ROW_CHANGE_H
 #define LAKE_ROW_CHANGE_H
 
-#include "pg/history/row_origin.h"
+#include "data/sort/record_sorter.h"
+#include "pg/history/computed_columns.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/primary_key.h"
 
-/* The fields that identify a row in all versions; count is 0 if there are none. */
-typedef struct RowKey
+/* The argument on_conflict */
+typedef enum ConflictAction
 {
-	int			count;
-	const LakeField **fields;
-} RowKey;
+	RESOLVE_ERROR,
+	RESOLVE_SKIP,				/* the current side wins */
+	RESOLVE_OVERWRITE,			/* the incoming side wins */
+	RESOLVE_MATCH				/* skip, but a revert removes equal rows */
+} ConflictAction;
+
+/* Rows to add that are in no file */
+typedef struct MergedRows
+{
+	RecordSorter *rows;			/* a RowVersion.missing, and a packed row */
+	int			width;			/* number of columns, with any row id */
+	int64		count;
+	int64		combined;		/* how many have changes of both sides */
+} MergedRows;
 
 typedef struct RowChange
 {
@@ -23,10 +35,24 @@ typedef struct RowChange
 	const RowSetSource *source;
 	const RowSetSource *incoming;	/* of the additions; by default the same */
 	RowColumns	columns;
+	const ComputedColumns *computed;
 	bool		keeps_ids;		/* copy _row_id too? */
 	RowSet	   *removals;		/* rows of the current version */
 	RowSet	   *additions;		/* rows of other versions */
+	MergedRows	merged;
 } RowChange;
+
+static inline int64
+row_change_added(const RowChange *change)
+{
+	return change->additions->count + change->merged.count;
+}
+
+static inline bool
+row_change_is_empty(const RowChange *change)
+{
+	return change->removals->count + row_change_added(change) == 0;
+}
 
 /* The three versions of the rows that stand in the way of a change */
 typedef struct RowConflicts
@@ -35,6 +61,7 @@ typedef struct RowConflicts
 	RowSet	   *base;			/* what the change expects to find */
 	RowSet	   *current;
 	RowSet	   *incoming;		/* what it would leave */
+	int64		count;			/* of keys, or else of rows */
 } RowConflicts;
 
 /*
@@ -46,14 +73,20 @@ extern RowChange *row_change_create(const LakeRelation *relation, const WriteOpt
 /* Returns conflicts that have no rows yet, in the current memory context. */
 extern RowConflicts row_change_no_conflicts(const RowChange *change);
 
+/* Adds the conflicts of other rows. */
+extern void row_conflicts_add(RowConflicts *conflicts, const RowConflicts *other);
+
 /*
- * Returns the fields of a primary key or, if that is NULL, the schema's identifier fields.
+ * Returns the fields of the primary key or, if there is none, the schema's identifier fields.
  * Other engines do not keep either of them unique.
  */
-extern RowKey row_change_key(const RowChange *change, const PrimaryKey *primary);
+extern RowKey row_change_key(const RowChange *change);
 
 /* Returns _row_id as a key, or no key if the table lacks row lineage. */
 extern RowKey row_change_id_key(const RowChange *change);
+
+/* Returns a palloc'd predicate that matches at least the keys of some rows, or NULL for all. */
+extern const Predicate *row_key_filter(RowKey key, const RowSet *rows);
 
 /*
  * Finds rows that the current version has gained since base, and that equal one of the lost
@@ -70,12 +103,6 @@ extern int64 row_change_match(RowChange *change, const LakeSnapshot *base, const
  */
 extern void row_change_apply(RowChange *change, PendingTable *table, PendingUse use,
 							 bool ends_log);
-
-/*
- * Records that a change has kept the key of the rows that it updates.  A revert of the result can
- * skip rows only if it knows that the key pairs their versions.
- */
-extern void row_change_note_key(const RowChange *change, RowKey key, PendingTable *table);
 
 /* Returns palloc'd copies of count fields, in which they and their members are optional. */
 extern LakeField *fields_copy_as_optional(const LakeField *fields, int count);

@@ -8,7 +8,6 @@
 #include "postgres.h"
 
 #include "miscadmin.h"
-#include "port/pg_bitutils.h"
 #include "utils/memutils.h"
 
 #include "base/bytes.h"
@@ -17,9 +16,7 @@
 #include "pg/history/row_groups.h"
 #include "pg/util/runtime_pg.h"
 
-/* Memory for the sort, and at most for the filter */
 #define MAX_SORT_BYTES		((Size) 64 << 20)
-#define MAX_FILTER_WORDS	(1 << 21)
 
 /* The number of unpaired rows that are remembered; small enough for the CPU's cache */
 #define WINDOW_ROWS			(1 << 15)
@@ -178,31 +175,19 @@ sort_row(RowGroups *groups, const DigestedRow *row)
 					  (LakeBytes) {(const uint8 *) &row->run, sizeof row->run});
 }
 
-/* A digest is a hash already.  PostgreSQL's Bloom filter would hash it several times more. */
-static inline uint64
-filter_bits(RowDigest digest)
-{
-	return UINT64_C(1) << (digest.high & 63) | UINT64_C(1) << (digest.high >> 6 & 63) |
-		UINT64_C(1) << (digest.high >> 12 & 63);
-}
-
 /* Sorts the rows of the first "needed" sets, and those of the others that may equal one. */
 static void
 sort_filtered(RowGroups *groups, int needed, int64 needed_rows)
 {
-	uint64		words = pg_nextpower2_64(Min(needed_rows / 2 + 1, MAX_FILTER_WORDS));
-	uint64	   *filter = palloc0(words * sizeof *filter);
+	DigestFilter filter = digest_filter_create(lake_current_arena(), needed_rows);
 	DigestCursor cursor = begin_cursor(groups, 0, groups->set_count);
 	DigestedRow row;
 
 	while (next_row(&cursor, &row))
 	{
-		uint64	   *word = &filter[row.digest.low & (words - 1)];
-		uint64		bits = filter_bits(row.digest);
-
 		if (groups->files[row.run.file].set < needed)
-			*word |= bits;
-		if ((*word & bits) == bits)
+			digest_filter_add(filter, row.digest);
+		if (digest_filter_may_have(filter, row.digest))
 			sort_row(groups, &row);
 	}
 }

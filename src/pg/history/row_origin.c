@@ -19,9 +19,7 @@
 #include "pg/history/row_groups.h"
 #include "pg/history/row_origin.h"
 #include "pg/util/runtime_pg.h"
-#include "runtime/array.h"
 #include "table/copied_rows.h"
-#include "table/duplicate_files.h"
 
 typedef struct Tracker
 {
@@ -225,7 +223,7 @@ first_restored(const Tracker *tracker, CommitSpan span)
 		if (tracker->has_revived[i])
 			return span.last + 1;
 	}
-	return span.first > tracker->path->range.last ? span.first : span.last + 1;
+	return span.first > tracker->path->range.first ? span.first : span.last + 1;
 }
 
 /* Returns the lost rows that a commit may bring back. */
@@ -382,12 +380,6 @@ end_step(Tracker *tracker, Step *step)
 {
 	if (step->is_in_range)
 	{
-		if (step->rows[ADDED]->count > 0 &&
-			step->rows[REMOVED_OWN]->count + step->rows[REMOVED_TWIN]->count +
-			step->rows[REMOVED_OTHER]->count > 0)
-			tracker->result.may_change_keys |=
-				updated_fields_include_key(lake_current_arena(), &step->commit->info,
-										   tracker->source->relation->table->schema);
 		row_set_add(step->own, step->rows[ADDED]);
 		row_set_add(tracker->result.removed, step->rows[REMOVED_TWIN]);
 		row_set_add(tracker->result.removed, step->rows[REMOVED_OTHER]);
@@ -421,8 +413,7 @@ follow_commit(Tracker *tracker, int index, const ChangePlan *plan)
 {
 	const LakeRelation *relation = tracker->source->relation;
 	const PathCommit *commit = &tracker->path->commits[index];
-	Step		step = {.index = index, .commit = commit,
-		.is_in_range = index <= tracker->path->range.last};
+	Step		step = {.index = index, .commit = commit, .is_in_range = commit->is_selected};
 	RowSet	   *revivable = find_revivable(tracker, commit);
 	bool		is_needed = revivable->count > 0 ||
 		(step.is_in_range && !snapshot_has_operation(&commit->info, "replace"));
@@ -481,85 +472,24 @@ follow_commits(Tracker *tracker, int first, int last, const ChangePlan *first_pl
 	}
 }
 
-void
-snapshot_files_load(SnapshotFiles *files, const RowSet *set)
-{
-	const LakeTable *table = files->relation->table;
-	LakeArena  *arena = lake_current_arena();
-	bool		is_lacking = set == NULL;
-	LAKE_ARRAY(FilePartition) partitions;
-	PlanRequest request = {0};
-	const ScanPlan *plan;
-
-	if (files->tasks.arena == NULL)
-		bytes_map_init(&files->tasks, arena);
-	lake_array_init(&partitions, arena);
-	if (set != NULL)
-	{
-		for (const FileRows *file = set->files; file != NULL; file = file->next)
-		{
-			FilePartition partition = {file->task->spec, file->task->partition};
-
-			lake_array_append(&partitions, partition);
-			is_lacking |= file->count > 0 && bytes_map_find(&files->tasks, file->key) == NULL;
-		}
-	}
-	if (!is_lacking || files->is_complete)
-		return;
-	if (set != NULL && (table->spec_count != 1 || table->specs[0].field_count > 0))
-		request = (PlanRequest) {.partitions = partitions.items,
-								 .partition_count = partitions.count};
-	plan = table->format->plan(arena, table, files->relation->store, files->snapshot, &request);
-	files->is_complete = !request.is_narrowed;
-	bytes_map_init(&files->tasks, arena);
-	for (int i = 0; i < plan->task_count; i++)
-	{
-		LakeBytes	key = row_set_key(&plan->tasks[i]);
-
-		if (bytes_map_find(&files->tasks, key) != NULL)
-			duplicate_file_throw(plan->tasks[i].path);
-		bytes_map_add(&files->tasks, key, unconstify(ScanTask *, &plan->tasks[i]));
-	}
-}
-
-RowSet *
-row_origins_live(const RowSet *set, SnapshotFiles *head_files)
-{
-	RowSet	   *live = row_set_create(set->source);
-
-	snapshot_files_load(head_files, set);
-	for (const FileRows *file = set->files; file != NULL; file = file->next)
-	{
-		const ScanTask *current = bytes_map_find(&head_files->tasks, file->key);
-
-		if (file->count > 0 && current != NULL)
-			row_set_add_live(live, file, current);
-	}
-	return live;
-}
-
 /* Stops following those of our rows that the head has in the same place. */
 static void
 settle_rows(Tracker *tracker, SnapshotFiles *head_files)
 {
-	row_set_add(tracker->result.surviving, row_origins_live(tracker->own, head_files));
+	row_set_add(tracker->result.surviving, row_set_live(tracker->own, head_files));
 	row_set_move(tracker->own, tracker->result.surviving, NULL);
 }
 
-/*
- * Might one of our files hold rows of another commit now?  It may have been imported
- * again, or have been brought back and then left in place by a revert.
- */
-static bool
-has_readded_file(const Tracker *tracker, SnapshotFiles *head_files)
+bool
+row_origins_may_be_readded(const RevertPath *path, const RowSet *set, SnapshotFiles *head_files)
 {
-	for (int i = 0; i < tracker->path->count; i++)
+	for (int i = 0; i < path->count; i++)
 	{
-		if (tracker->path->commits[i].may_readd && tracker->path->commits[i].may_be_reverted)
+		if (path->commits[i].may_readd && path->commits[i].may_be_reverted)
 			return true;
 	}
-	snapshot_files_load(head_files, tracker->own);
-	for (const FileRows *file = tracker->own->files; file != NULL; file = file->next)
+	snapshot_files_load(head_files, set);
+	for (const FileRows *file = set->files; file != NULL; file = file->next)
 	{
 		const ScanTask *current = bytes_map_find(&head_files->tasks, file->key);
 
@@ -571,7 +501,7 @@ has_readded_file(const Tracker *tracker, SnapshotFiles *head_files)
 
 RowOrigins
 row_origins_trace(const RowSetSource *source, const RowColumns *columns, const RevertPath *path,
-				  const ChangePlan *first, SnapshotFiles *head_files)
+				  const ChangePlan *first, SnapshotFiles *head_files, RowKey key, RowSet *wanted)
 {
 	Tracker		tracker = {
 		.context = CurrentMemoryContext, .source = source, .columns = columns, .path = path,
@@ -585,10 +515,17 @@ row_origins_trace(const RowSetSource *source, const RowColumns *columns, const R
 	};
 
 	follow_commits(&tracker, path->range.first, path->range.last, first);
+	if (wanted != NULL)
+		tracker.own = row_set_semijoin(tracker.own, wanted, key.fields, key.count);
 	row_set_add(tracker.result.written, tracker.own);
+	for (int i = path->range.first; i < path->range.last; i++)
+	{
+		if (tracker.result.lost[i] != NULL)
+			row_set_add(tracker.result.written, tracker.result.lost[i]);
+	}
 
 	/* If no row has moved, the later commits need not be read at all. */
-	if (tracker.twins->count == 0 && !has_readded_file(&tracker, head_files))
+	if (tracker.twins->count == 0 && !row_origins_may_be_readded(path, tracker.own, head_files))
 		settle_rows(&tracker, head_files);
 	follow_commits(&tracker, path->range.last + 1, path->count - 1, NULL);
 	settle_rows(&tracker, head_files);

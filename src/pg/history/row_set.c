@@ -14,6 +14,8 @@
 #include "pg/relation/column_binding.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
+#include "runtime/array.h"
+#include "table/duplicate_files.h"
 
 RowSetSource *
 row_set_source_create(const LakeRelation *relation)
@@ -51,6 +53,15 @@ row_set_has_file(const RowSet *set, const ScanTask *task)
 	const FileRows *file = bytes_map_find(&set->by_path, row_set_key(task));
 
 	return file != NULL && file->count > 0;
+}
+
+bool
+row_set_has_row(const RowSet *set, const FileRows *rows, uint64 position)
+{
+	const FileRows *file = bytes_map_find(&set->by_path, rows->key);
+
+	return file != NULL && file->count > 0 &&
+		(file->positions == NULL || bitmap_contains(file->positions, position));
 }
 
 bool
@@ -193,6 +204,15 @@ row_set_copy(const RowSet *set)
 	return copy;
 }
 
+RowSet *
+row_set_union(const RowSet *set, const RowSet *other)
+{
+	RowSet	   *both = row_set_copy(set);
+
+	row_set_add(both, other);
+	return both;
+}
+
 /* Returns the positions of the rows that are left in a reader's task. */
 static LakeBitmap *
 collect_positions(TaskReader *reader)
@@ -314,4 +334,61 @@ row_set_move(RowSet *set, const RowSet *which, RowSet *target)
 		if (target != NULL)
 			add_rows(target, file->source, file->task, file->key, moved);
 	}
+}
+
+void
+snapshot_files_load(SnapshotFiles *files, const RowSet *set)
+{
+	const LakeTable *table = files->relation->table;
+	LakeArena  *arena = lake_current_arena();
+	bool		is_lacking = set == NULL;
+	LAKE_ARRAY(FilePartition) partitions;
+	PlanRequest request = {0};
+	const ScanPlan *plan;
+
+	if (files->tasks.arena == NULL)
+		bytes_map_init(&files->tasks, arena);
+	lake_array_init(&partitions, arena);
+	if (set != NULL)
+	{
+		for (const FileRows *file = set->files; file != NULL; file = file->next)
+		{
+			FilePartition partition = {file->task->spec, file->task->partition};
+
+			lake_array_append(&partitions, partition);
+			is_lacking |= file->count > 0 && bytes_map_find(&files->tasks, file->key) == NULL;
+		}
+	}
+	if (!is_lacking || files->is_complete)
+		return;
+	if (set != NULL && (table->spec_count != 1 || table->specs[0].field_count > 0))
+		request = (PlanRequest) {.partitions = partitions.items,
+								 .partition_count = partitions.count};
+	plan = table->format->plan(arena, table, files->relation->store, files->snapshot, &request);
+	files->is_complete = !request.is_narrowed;
+	bytes_map_init(&files->tasks, arena);
+	for (int i = 0; i < plan->task_count; i++)
+	{
+		LakeBytes	key = row_set_key(&plan->tasks[i]);
+
+		if (bytes_map_find(&files->tasks, key) != NULL)
+			duplicate_file_throw(plan->tasks[i].path);
+		bytes_map_add(&files->tasks, key, unconstify(ScanTask *, &plan->tasks[i]));
+	}
+}
+
+RowSet *
+row_set_live(const RowSet *set, SnapshotFiles *head_files)
+{
+	RowSet	   *live = row_set_create(set->source);
+
+	snapshot_files_load(head_files, set);
+	for (const FileRows *file = set->files; file != NULL; file = file->next)
+	{
+		const ScanTask *current = bytes_map_find(&head_files->tasks, file->key);
+
+		if (file->count > 0 && current != NULL)
+			row_set_add_live(live, file, current);
+	}
+	return live;
 }

@@ -49,12 +49,33 @@ typedef struct RowSet
 	FileRows   *recent;			/* saves a lookup for each added row */
 } RowSet;
 
+/* The columns of a table, prepared for reading its older files */
+typedef struct RowColumns
+{
+	int			count;
+	const LakeField **fields;	/* followed by any row lineage columns */
+	bool		has_lineage;
+} RowColumns;
+
+/* The fields that identify a row in all versions; count is 0 if there are none. */
+typedef struct RowKey
+{
+	int			count;
+	const LakeField **fields;
+} RowKey;
+
 /* These create a source and an empty set in the current memory context. */
 extern RowSetSource *row_set_source_create(const LakeRelation *relation);
 extern RowSet *row_set_create(const RowSetSource *source);
 
 /* Returns a copy of a set, in the current memory context. */
 extern RowSet *row_set_copy(const RowSet *set);
+
+/* Likewise returns the rows of two sets, with the source of the first. */
+extern RowSet *row_set_union(const RowSet *set, const RowSet *other);
+
+/* Does the set have this row of a file of another set? */
+extern bool row_set_has_row(const RowSet *set, const FileRows *rows, uint64 position);
 
 /* Does the set have rows of this file? */
 extern bool row_set_has_file(const RowSet *set, const ScanTask *task);
@@ -111,5 +132,24 @@ extern void row_set_add(RowSet *set, const RowSet *other);
  * NULL.  They keep the task that they had in set.
  */
 extern void row_set_move(RowSet *set, const RowSet *which, RowSet *target);
+
+/* Some of a snapshot's files.  Set the first two members, and zero the others. */
+typedef struct SnapshotFiles
+{
+	const LakeRelation *relation;
+	const LakeSnapshot *snapshot;
+	BytesMap	tasks;			/* comparable path -> ScanTask */
+	bool		is_complete;
+} SnapshotFiles;
+
+/*
+ * Makes files->tasks contain those files of a set that the snapshot has, or all of its
+ * files if set is NULL.  Allocates in the current memory context.  Throws UNSUPPORTED for
+ * a file that is listed twice, because positions do not identify its rows.
+ */
+extern void snapshot_files_load(SnapshotFiles *files, const RowSet *set);
+
+/* Returns the rows of a set that the head has at the same positions, with the head's tasks. */
+extern RowSet *row_set_live(const RowSet *set, SnapshotFiles *head_files);
 
 #endif							/* LAKE_ROW_SET_H */

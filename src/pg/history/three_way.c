@@ -1,5 +1,7 @@
 /*
- * A three-way merge of rows.
+ * A three-way merge of rows, for cherry-picks and merges.
+ *
+ * key_merge.c handles the rows that a key identifies.  This file merges the others as a whole.
  *
  * The source has removed some rows of the base, the old rows, and added new ones.  A change
  * applies if the current row equals the base row, is skipped if it equals the incoming row, and
@@ -17,12 +19,11 @@
 #include "postgres.h"
 
 #include "data/conflict/recorded_reads.h"
+#include "pg/history/key_merge.h"
 #include "pg/history/row_groups.h"
 #include "pg/history/three_way.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
-
-/* A longer list of keys costs more to test than it saves by pruning. */
-#define MAX_FILTER_KEYS 1000
 
 /* One attempt at a merge */
 typedef struct Merger
@@ -48,43 +49,31 @@ with_keys_of(const Merger *merger, RowSet *set, RowSet *other)
 	return row_set_semijoin(set, other, key.fields, key.count);
 }
 
-static RowSet *
-union_of(const RowSet *set, const RowSet *other)
-{
-	RowSet	   *both = row_set_copy(set);
-
-	row_set_add(both, other);
-	return both;
-}
-
 /* ---- the source's changes ---- */
 
-/* Finds the old and new rows, except those that the source has only copied. */
+/* Finds the old and new rows of a list of MergeSteps. */
 static Merger
-begin_merge(RowChange *change, const LakeSnapshot *base, const ChangePlan *plan, bool uses_ids)
+begin_merge(RowChange *change, List *steps, bool uses_ids)
 {
+	const LakeSnapshot *base = ((const MergeStep *) llast(steps))->base;
 	Merger		merger = {
 		.result = {change, base, row_change_no_conflicts(change), row_set_create(change->source)},
 		.change = change,
 		.value_count = change->columns.count + uses_ids,
 		.old = row_set_create(change->source)
 	};
-	RowSet	   *rewritten = row_set_create(change->source);
 
 	change->additions = row_set_create(change->incoming);
-	for (int i = 0; i < plan->file_count; i++)
+	foreach_ptr(const MergeStep, step, steps)
 	{
-		const ChangedFile *file = &plan->files[i];
+		RowSet	   *transient = row_set_create(change->source);
 
-		if (file->is_added)
-			row_set_add_changed(change->additions, file);
-		else
-			row_set_add_changed_in(file->other == NULL ? rewritten : merger.old, file,
-								   change->incoming);
+		row_set_move(change->additions, step->old, transient);
+		row_set_add(change->additions, step->new);
+		row_set_add(merger.old, step->old);
+		row_set_move(merger.old, transient, NULL);
 	}
-	cancel_equal(&merger, change->additions, rewritten, NULL);
-	row_set_add(merger.old, rewritten);
-	change->removals = row_origins_live(merger.old, &change->current);
+	change->removals = row_set_live(merger.old, &change->current);
 	merger.lost = row_set_copy(merger.old);
 	row_set_move(merger.lost, change->removals, NULL);
 	return merger;
@@ -105,40 +94,7 @@ ignore_idle_updates(Merger *merger)
 	return unchanged->count > 0;
 }
 
-/* ---- rows with a key or an id ---- */
-
-/* Returns a predicate that matches at least the keys of some rows, or NULL for all rows. */
-static const Predicate *
-filter_keys(const RowSet *rows, RowKey key)
-{
-	LakeArena  *arena = lake_current_arena();
-	UniqueKeys *list = unique_keys_create(arena, (KeyFields) {key.count, key.fields});
-	const LakeVector **columns = palloc(key.count * sizeof *columns);
-	LakeValue  *values = palloc(key.count * sizeof *values);
-	RowReader	keys = {arena, key.fields, key.count, true};
-	LakeBatch	batch;
-
-	if (rows->count > MAX_FILTER_KEYS || key.fields[0]->id == LAKE_FIELD_ROW_ID)
-		return NULL;
-	for (const FileRows *file = rows->files; file != NULL; file = file->next)
-	{
-		TaskReader *reader = row_reader_begin(&keys, file);
-
-		while (task_reader_next(reader, &batch))
-		{
-			for (int i = 0; i < key.count; i++)
-				columns[i] = task_reader_column(reader, i);
-			for (uint32 i = 0; i < batch.selected_count; i++)
-			{
-				if (unique_keys_are_full(list) ||
-					!key_from_vectors(list->key, columns, batch.selection[i], values))
-					return NULL;
-				(void) unique_keys_add(list, values);
-			}
-		}
-	}
-	return unique_keys_filter(list, arena);
-}
+/* ---- rows with an id, or with a key that is not unique ---- */
 
 /*
  * Finds the lost rows that have only moved.  Returns the other current rows that have the key of
@@ -150,7 +106,7 @@ find_current_rows(Merger *merger)
 	RowChange  *change = merger->change;
 	RowKey		key = merger->result.conflicts.key;
 	const LakeSnapshot *head = change->relation->snapshot;
-	RowSet	   *changed = union_of(merger->lost, change->additions);
+	RowSet	   *changed = row_set_union(merger->lost, change->additions);
 	RowSet	   *gained = row_set_create(change->source);
 	RowSet	   *others = row_set_create(change->source);
 	const Predicate *filter;
@@ -158,14 +114,14 @@ find_current_rows(Merger *merger)
 
 	if (changed->count == 0)
 		return gained;
-	filter = filter_keys(changed, key);
+	filter = row_key_filter(key, changed);
 	row_set_add_difference(NULL, gained, merger->result.base, head, filter);
 	if (key.fields[0]->id == LAKE_FIELD_ROW_ID && !row_set_has_ids(gained))
 		return NULL;
 	current = with_keys_of(merger, gained, changed);
 	cancel_equal(merger, merger->lost, current, change->removals);
 	if (ignore_idle_updates(merger))
-		current = with_keys_of(merger, current, union_of(merger->lost, change->additions));
+		current = with_keys_of(merger, current, row_set_union(merger->lost, change->additions));
 	if (current->count == 0)
 		return current;
 
@@ -182,7 +138,7 @@ find_conflicts(Merger *merger, RowSet *current)
 {
 	RowConflicts *conflicts = &merger->result.conflicts;
 	RowSet	   *additions = merger->change->additions;
-	RowSet	   *incoming = with_keys_of(merger, additions, union_of(merger->lost, current));
+	RowSet	   *incoming = with_keys_of(merger, additions, row_set_union(merger->lost, current));
 	RowSet	   *present = row_set_create(additions->source);
 	RowGroups  *groups;
 	int64		counts[3];
@@ -202,7 +158,7 @@ find_conflicts(Merger *merger, RowSet *current)
 		row_groups_take(groups, 0, counts[0], conflicts->current, NULL);
 		row_groups_take(groups, 1, counts[1], conflicts->incoming, NULL);
 		row_groups_take(groups, 2, counts[2], conflicts->base, NULL);
-		merger->result.conflict_count++;
+		merger->result.conflicts.count++;
 	}
 }
 
@@ -254,43 +210,6 @@ merge_by_id(Merger *merger, RowIdTrust trust)
 	return true;
 }
 
-ThreeWayMerge
-three_way_merge(RowChange *change, const LakeSnapshot *base, const LakeSnapshot *source,
-				RowKey key, RowIdTrust row_ids)
-{
-	const LakeRelation *incoming = change->incoming->relation;
-	const ChangePlan *plan = table_plan_changes(lake_current_arena(), incoming->table,
-												incoming->store, base, source, NULL);
-	bool		has_ids = change->columns.has_lineage && row_ids != ROW_IDS_UNRELIABLE;
-	Merger		merger;
-
-	for (int i = 0; i < plan->file_count; i++)
-		has_ids &= plan->files[i].task->first_row_id >= 0;
-	if (key.count == 0 && has_ids)
-	{
-		merger = begin_merge(change, base, plan, true);
-		if (merge_by_id(&merger, row_ids))
-			return merger.result;
-	}
-	merger = begin_merge(change, base, plan, false);
-	if (key.count > 0)
-	{
-		merger.result.conflicts.key = key;
-		find_conflicts(&merger, find_current_rows(&merger));
-
-		/* A lost row may live on under another key, with its id. */
-		change->keeps_ids = has_ids && merger.lost->count == 0;
-	}
-	else
-	{
-		(void) row_change_match(change, base, merger.old, merger.lost);
-		(void) ignore_idle_updates(&merger);
-		merger.result.conflicts.base = merger.lost;
-		merger.result.conflict_count = merger.lost->count;
-	}
-	return merger.result;
-}
-
 /* ---- the current version's changes ---- */
 
 /*
@@ -309,32 +228,6 @@ has_changed_rows(const ThreeWayMerge *merge, const Predicate *filter, bool count
 	if (gained->count <= removed->count)
 		row_set_cancel(gained, removed, change->columns.fields, change->columns.count, NULL);
 	return gained->count > 0 || (counts_removed && removed->count > 0);
-}
-
-bool
-three_way_skip(ThreeWayMerge *merge)
-{
-	const RowConflicts *conflicts = &merge->conflicts;
-
-	row_set_move(merge->change->additions, conflicts->incoming, NULL);
-	if (conflicts->key.count == 0)
-		return merge->change->additions->count == 0;
-
-	/* The source may have deleted a row and inserted it again, under a new id. */
-	return !merge->source_inserts || conflicts->incoming->count >= merge->conflict_count;
-}
-
-bool
-three_way_overwrite(ThreeWayMerge *merge)
-{
-	const RowConflicts *conflicts = &merge->conflicts;
-
-	row_set_add(merge->change->removals, conflicts->current);
-	if (conflicts->key.count == 0)
-		return !has_changed_rows(merge, NULL, false);
-
-	/* So may the current version. */
-	return !merge->current_reloads || conflicts->current->count >= merge->conflict_count;
 }
 
 bool
@@ -376,4 +269,133 @@ three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads, s
 							  predicate_combine(arena, PREDICATE_OR, terms.items, terms.count));
 	*filter = any->op == PREDICATE_TRUE ? NULL : any;
 	return any->op != PREDICATE_FALSE && has_changed_rows(merge, *filter, false);
+}
+
+/* ---- the merge ---- */
+
+/* These return false if two versions of a row might remain, which only a key rules out. */
+static bool
+skip_conflicts(ThreeWayMerge *merge)
+{
+	const RowConflicts *conflicts = &merge->conflicts;
+
+	row_set_move(merge->change->additions, conflicts->incoming, NULL);
+	if (conflicts->key.count == 0)
+		return merge->change->additions->count == 0;
+
+	/* The source may have deleted a row and inserted it again, under a new id. */
+	return !merge->source_inserts || conflicts->incoming->count >= merge->conflicts.count;
+}
+
+static bool
+overwrite_conflicts(ThreeWayMerge *merge)
+{
+	const RowConflicts *conflicts = &merge->conflicts;
+
+	row_set_add(merge->change->removals, conflicts->current);
+	if (conflicts->key.count == 0)
+		return !has_changed_rows(merge, NULL, false);
+
+	/* So may the current version. */
+	return !merge->current_reloads || conflicts->current->count >= merge->conflicts.count;
+}
+
+static ThreeWayMerge
+resolve_conflicts(ThreeWayMerge merge, ConflictAction action)
+{
+	if (merge.conflicts.count > 0 && action != RESOLVE_ERROR)
+		merge.may_duplicate =
+			!(action == RESOLVE_SKIP ? skip_conflicts(&merge) : overwrite_conflicts(&merge));
+	return merge;
+}
+
+static ThreeWayMerge
+merge_by_key(RowChange *change, List *steps, RowKey key, ConflictAction action)
+{
+	KeyMerge	unique = {change, key, action, steps};
+	RowSet	   *removals;
+	RowSet	   *additions;
+	Merger		others;
+	ThreeWayMerge result;
+
+	key_merge(&unique);
+	removals = change->removals;
+	additions = change->additions;
+	foreach_ptr(MergeStep, step, steps)
+	{
+		step->old = row_set_semijoin(step->old, unique.ambiguous, key.fields, key.count);
+		step->new = row_set_semijoin(step->new, unique.ambiguous, key.fields, key.count);
+	}
+	others = begin_merge(change, steps, false);
+	others.result.conflicts.key = key;
+	find_conflicts(&others, find_current_rows(&others));
+	result = resolve_conflicts(others.result, action);
+	row_set_add(change->removals, removals);
+	row_set_add(change->additions, additions);
+	row_conflicts_add(&result.conflicts, &unique.conflicts);
+	result.present += unique.present;
+	return result;
+}
+
+static ThreeWayMerge
+merge_by_value(RowChange *change, List *steps)
+{
+	Merger		merger = begin_merge(change, steps, false);
+
+	/* No single base has the old rows of several steps, so any equal row stands for one. */
+	if (list_length(steps) > 1)
+	{
+		(void) row_change_match(change, NULL, merger.old, merger.lost);
+		merger.result.settled = row_set_copy(change->removals);
+	}
+	else
+		(void) row_change_match(change, merger.result.base, merger.old, merger.lost);
+	(void) ignore_idle_updates(&merger);
+	merger.result.conflicts.base = merger.lost;
+	merger.result.conflicts.count = merger.lost->count;
+	return merger.result;
+}
+
+/* Clears *uses_ids unless all files have row ids. */
+static List *
+make_steps(const RowChange *change, const VersionPair *pairs, int count, bool *uses_ids)
+{
+	const LakeRelation *incoming = change->incoming->relation;
+	List	   *steps = NIL;
+
+	for (const VersionPair *pair = pairs; pair < pairs + count; pair++)
+	{
+		const ChangePlan *plan = table_plan_changes(lake_current_arena(), incoming->table,
+													incoming->store, pair->base, pair->source,
+													NULL);
+
+		*uses_ids &= merge_plan_has_ids(change, plan);
+		steps = lappend(steps, merge_step_create(change, pair->base, plan, *uses_ids));
+	}
+	return steps;
+}
+
+ThreeWayMerge
+three_way_merge(RowChange *change, const VersionPair *pairs, int count, RowIdTrust row_ids,
+				ConflictAction action)
+{
+	RowKey		key = row_change_key(change);
+	bool		uses_ids = row_ids != ROW_IDS_UNRELIABLE && count == 1;
+	List	   *steps = make_steps(change, pairs, count, &uses_ids);
+
+	if (key.count > 0)
+	{
+		change->keeps_ids = uses_ids;
+		return merge_by_key(change, steps, key, action);
+	}
+	if (uses_ids)
+	{
+		Merger		merger = begin_merge(change, steps, true);
+
+		if (merge_by_id(&merger, row_ids))
+			return resolve_conflicts(merger.result, action);
+		uses_ids = false;
+		steps = make_steps(change, pairs, count, &uses_ids);
+	}
+	return resolve_conflicts(merge_by_value(change, steps), action);
 }

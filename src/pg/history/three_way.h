@@ -9,12 +9,11 @@
 
 typedef struct ThreeWayMerge
 {
-	/* Removes the rows that have no conflict, and adds all incoming ones. */
 	RowChange  *change;
-	const LakeSnapshot *base;	/* NULL for the empty table */
+	const LakeSnapshot *base;	/* the last; NULL for the empty table */
 	RowConflicts conflicts;
 	RowSet	   *settled;		/* current rows with the id of a changed row */
-	int64		conflict_count; /* of keys, or else of rows */
+	bool		may_duplicate;	/* can the resolution leave two versions? */
 	int64		present;		/* incoming rows that are there already */
 
 	/*
@@ -27,21 +26,21 @@ typedef struct ThreeWayMerge
 	bool		both_delete;	/* the same row */
 } ThreeWayMerge;
 
-/*
- * Fills an empty change with the difference between base and source, either of which is NULL
- * for the empty table.  Rows are identified by key, or else by row id as far as that is
- * trusted, or else not at all; see conflicts.key.  Writes nothing, and allocates in the current
- * memory context.
- */
-extern ThreeWayMerge three_way_merge(RowChange *change, const LakeSnapshot *base,
-									 const LakeSnapshot *source, RowKey key, RowIdTrust row_ids);
+/* The versions before and after some commits.  Either is NULL for the empty table. */
+typedef struct VersionPair
+{
+	const LakeSnapshot *base;
+	const LakeSnapshot *source;
+} VersionPair;
 
 /*
- * These resolve the conflicts in favor of the current rows, or of the incoming ones.  They
- * return false if two versions of a row might remain, which only a key rules out.
+ * Fills an empty change with the differences of count > 0 pairs, oldest first, and resolves the
+ * conflicts.  Rows are identified by the table's key, or else by row id as far as that is trusted,
+ * or else not at all; see conflicts.key.  Writes nothing, and allocates in the current memory
+ * context.
  */
-extern bool three_way_skip(ThreeWayMerge *merge);
-extern bool three_way_overwrite(ThreeWayMerge *merge);
+extern ThreeWayMerge three_way_merge(RowChange *change, const VersionPair *pairs, int count,
+									 RowIdTrust row_ids, ConflictAction action);
 
 /* Have both sides deleted a row that one of them may have inserted again, under a new id? */
 extern bool three_way_hides_conflict(const ThreeWayMerge *merge);

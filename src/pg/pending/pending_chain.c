@@ -76,22 +76,37 @@ describe_reads(const PendingTable *table, const ChangeSet *changes)
 		recorded_reads_encode(lake_current_arena(), changes, is_main ? 512 : RECORDED_MAX_SIZE);
 }
 
+/* Besides two for each range of commits */
 #define MAX_SUMMARY_ENTRIES 20
 
 /* Appends a key and value to an array of *count pairs, unless the value is NULL. */
 static void
 add_entry(KeyValue *pairs, int *count, const char *key, const char *value)
 {
-	Assert(*count < MAX_SUMMARY_ENTRIES);
 	pairs[*count] = (KeyValue) {key, value};
 	*count += value != NULL;
+}
+
+static void
+add_ranges(KeyValue *pairs, int *count, const char *first_key, const char *last_key,
+		   CommitRanges ranges)
+{
+	for (int i = 0; i < ranges.count; i++)
+	{
+		add_entry(pairs, count, summary_numbered_key(lake_current_arena(), first_key, i + 1),
+				  psprintf("%lld", (long long) ranges.items[i].first_id));
+		add_entry(pairs, count, summary_numbered_key(lake_current_arena(), last_key, i + 1),
+				  psprintf("%lld", (long long) ranges.items[i].last_id));
+	}
 }
 
 /* Returns our snapshot summary entries, as *count pairs of key and value. */
 static const KeyValue *
 make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 {
-	KeyValue   *pairs = palloc_array(KeyValue, MAX_SUMMARY_ENTRIES);
+	int			capacity = MAX_SUMMARY_ENTRIES +
+		(changes == NULL ? 0 : 2 * (changes->intent.reverted.count + changes->intent.picked.count));
+	KeyValue   *pairs = palloc_array(KeyValue, capacity);
 
 	*count = 0;
 	add_entry(pairs, count, SUMMARY_XID,
@@ -105,23 +120,22 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 			  constraint_digest(table->relation, table->wap_id == NULL ? table->branch : ""));
 	if (changes == NULL)
 		return pairs;
-	add_entry(pairs, count, SUMMARY_REVERTED_ID, changes->intent.reverted_id);
-	add_entry(pairs, count, SUMMARY_REVERTED_THROUGH_ID, changes->intent.reverted_through_id);
+	add_ranges(pairs, count, SUMMARY_REVERTED_ID, SUMMARY_REVERTED_THROUGH_ID,
+			   changes->intent.reverted);
 	add_entry(pairs, count, SUMMARY_INEXACT_REVERT,
 			  changes->intent.is_inexact_revert ? "true" : NULL);
-	add_entry(pairs, count, SUMMARY_SOURCE_ID, changes->intent.source_id);
-	add_entry(pairs, count, SUMMARY_SOURCE_THROUGH_ID, changes->intent.source_through_id);
+	add_ranges(pairs, count, SUMMARY_SOURCE_ID, SUMMARY_SOURCE_THROUGH_ID, changes->intent.picked);
 	add_entry(pairs, count, SUMMARY_MERGED_BRANCH, changes->intent.source_branch);
 	add_entry(pairs, count, "published-wap-id", changes->intent.source_wap_id);
 	add_entry(pairs, count, SUMMARY_COPIED_RECORDS, changes->copied_records);
 	add_entry(pairs, count, SUMMARY_DELETED_POSITIONS, changes->deleted_positions);
-	add_entry(pairs, count, SUMMARY_UPDATED_FIELDS, changes->updated_fields);
 	add_entry(pairs, count, SUMMARY_MOVED_FROM_HEAP, table->extent.has_heap_rows ? "true" : NULL);
 	add_entry(pairs, count, "replace-partitions",
 			  changes->intent.replaces_partitions ? "true" : NULL);
 	add_entry(pairs, count, SUMMARY_READS, describe_reads(table, changes));
 	add_entry(pairs, count, "wap.id", table->wap_id == NULL ? NULL : name_to_lake(table->wap_id));
 	add_entry(pairs, count, table->replica_mark.key, table->replica_mark.value);
+	Assert(*count < capacity);
 	return pairs;
 }
 

@@ -489,10 +489,6 @@ pending_changes(PendingTable *table)
 	pending_describe_reads(table, builder.arena, changes);
 	set_files(&builder, changes);
 	describe_copies(&builder, changes);
-	if ((table->extent.rows > 0 || table->extent.files > 0) &&
-		changes->intent.reverted_id == NULL &&
-		(changes->removed_count > 0 || changes->referenced_count > 0 || changes->removes_all))
-		changes->updated_fields = updated_fields_encode(builder.arena, table->log.updated_fields);
 	if (changes->added_count == 0 && changes->removed_count == 0 &&
 		!changes->removes_all)
 		return NULL;

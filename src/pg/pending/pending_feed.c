@@ -112,7 +112,7 @@ needs_files(const PendingTable *table)
 		const RegisteredFile *file = table->registry.files[i];
 
 		if (pending_has_deleted_rows(file) &&
-			(table->log.updated_fields != NULL ||
+			(table->log.has_updates ||
 			 pending_count_deleted(file) < file->file.row_count))
 			return true;
 	}

@@ -10,6 +10,7 @@
 #include "access/xact.h"
 
 #include "base/roaring/bitmap_build.h"
+#include "base/text.h"
 #include "data/write/value_limits.h"
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
@@ -149,27 +150,31 @@ pending_add_lock(PendingTable *table, const char *branch, const Predicate *rows)
 }
 
 void
-pending_add_updated(PendingTable *table, int32 field_id)
+pending_note_update(PendingTable *table)
 {
-	if (table->log.updated_fields == NULL)
-		table->log.updated_fields = bitmap_create(lake_arena_of(table->context));
-	bitmap_add(table->log.updated_fields, (uint32) field_id);
+	table->log.has_updates = true;
+}
+
+static CommitRanges
+copy_ranges(LakeArena *arena, CommitRanges ranges)
+{
+	CommitRange *items = lake_alloc_array(arena, ranges.count + 1, sizeof *items);
+
+	for (int i = 0; i < ranges.count; i++)
+		items[i] = ranges.items[i];
+	return (CommitRanges) {ranges.count, items};
 }
 
 void
 pending_set_intent(PendingTable *table, const ChangeIntent *intent)
 {
+	LakeArena  *arena = lake_arena_of(table->context);
 	ChangeIntent copy = *intent;
-	const char **texts[] = {
-		&copy.reverted_id, &copy.reverted_through_id, &copy.source_id, &copy.source_through_id,
-		&copy.source_branch, &copy.source_wap_id
-	};
 
-	for (int i = 0; i < lengthof(texts); i++)
-	{
-		if (*texts[i] != NULL)
-			*texts[i] = MemoryContextStrdup(table->context, *texts[i]);
-	}
+	copy.reverted = copy_ranges(arena, intent->reverted);
+	copy.picked = copy_ranges(arena, intent->picked);
+	copy.source_branch = text_copy_or_null(arena, intent->source_branch);
+	copy.source_wap_id = text_copy_or_null(arena, intent->source_wap_id);
 	pending_begin_operation(table);
 	table->extent.intent = copy;
 }

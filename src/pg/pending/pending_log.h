@@ -46,8 +46,8 @@ extern void pending_add_lock(PendingTable *table, const char *branch, const Pred
  */
 extern void pending_set_intent(PendingTable *table, const ChangeIntent *intent);
 
-/* Records that an UPDATE may change a field.  A subtransaction's rollback keeps the record. */
-extern void pending_add_updated(PendingTable *table, int32 field_id);
+/* Records that the log may have updated rows.  A subtransaction's rollback keeps the record. */
+extern void pending_note_update(PendingTable *table);
 
 /* Has the log changed no rows, or only copied them?  See pending_mark_copies(). */
 extern bool pending_only_copies(const PendingTable *table);

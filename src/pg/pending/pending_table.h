@@ -284,7 +284,7 @@ typedef struct PendingLog
 	PendingDeferred *deferred;
 	Size		deferred_size;	/* see pending_account_deferred() */
 	bool		is_flushing;	/* are deferred callbacks running? */
-	LakeBitmap *updated_fields; /* see pending_add_updated(); may be NULL */
+	bool		has_updates;	/* see pending_note_update() */
 } PendingLog;
 
 /* The files that have row numbers.  Rolling back to a savepoint keeps them. */

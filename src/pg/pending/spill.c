@@ -59,9 +59,9 @@ static bool
 rows_have_ids(const PendingTable *table)
 {
 	if (table->write->feed_directory != NULL)
-		return table->log.updated_fields != NULL;
+		return table->log.has_updates;
 	return table->write->row_lineage &&
-		(table->extent.deletes > 0 || table->extent.reads > 0 || table->log.updated_fields != NULL);
+		(table->extent.deletes > 0 || table->extent.reads > 0 || table->log.has_updates);
 }
 
 void

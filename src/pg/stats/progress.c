@@ -82,6 +82,15 @@ progress_begin(const char *operation, Oid relid)
 }
 
 void
+progress_table(Oid relid)
+{
+	current_relid = relid;
+	if (current.started_at != 0 && MyBEEntry->st_progress_command == LAKE_COMMAND)
+		pgstat_progress_start_command(LAKE_COMMAND, relid);
+	publish();
+}
+
+void
 progress_phase(const char *phase)
 {
 	/*

@@ -36,6 +36,9 @@ typedef struct Progress
  */
 extern void progress_begin(const char *operation, Oid relid);
 
+/* Moves on to another foreign table.  The counters keep their values. */
+extern void progress_table(Oid relid);
+
 /* Names the current phase.  The counters keep their values. */
 extern void progress_phase(const char *phase);
 

@@ -23,6 +23,9 @@
 #include "postgres.h"
 
 #include "miscadmin.h"
+#include "storage/proc.h"
+#include "utils/guc.h"
+#include "utils/timestamp.h"
 
 #include "base/hash.h"
 #include "base/sort.h"
@@ -34,7 +37,9 @@
 #include "pg/transaction/lock_wait.h"
 #include "pg/transaction/row_lock.h"
 #include "pg/util/compat.h"
+#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 
 static const RowLockMode for_write = {KEY_LOCK_WRITE};
 
@@ -287,4 +292,71 @@ row_lock_matching(const LakeRelation *relation, const Predicate **filter, RowLoc
 	if (lock_keys_or_table(relation, keys, mode) && searches)
 		*filter = unique_keys_filter(keys, lake_current_arena());
 	return key_lock_room() != room || held_modes(relation) != modes;
+}
+
+/* ---- several tables ---- */
+
+#define MAX_LOCK_ATTEMPTS 10
+
+typedef struct TableLocks
+{
+	List	   *relations;
+	int			awaited;		/* an index into that list */
+} TableLocks;
+
+/* lake_try callback.  It gives up before a writer that it blocks would look for a deadlock. */
+static void
+try_lock_tables(void *arg)
+{
+	TableLocks *locks = arg;
+	int			level = NewGUCNestLevel();
+	TimestampTz end;
+
+	locks->awaited = 0;
+	lock_table(linitial(locks->relations), for_write);
+	end = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), DeadlockTimeout / 2);
+	while (++locks->awaited < list_length(locks->relations))
+	{
+		long		left = TimestampDifferenceMilliseconds(GetCurrentTimestamp(), end);
+
+		setting_override("lock_timeout", psprintf("%ld", left + 1));
+		lock_table(list_nth(locks->relations, locks->awaited), for_write);
+		CHECK_FOR_INTERRUPTS();
+	}
+	AtEOXact_GUC(true, level);
+}
+
+/*
+ * No fixed order is safe, because applications write their tables in any.  So a table that we
+ * cannot get comes first in the next attempt, until we have found their order.
+ */
+void
+row_lock_tables(List *relations)
+{
+	TableLocks	locks = {NIL};
+
+	foreach_ptr(LakeRelation, relation, relations)
+	{
+		if (row_lock_applies(relation))
+			locks.relations = lappend(locks.relations, relation);
+	}
+	for (int i = 0; i < MAX_LOCK_ATTEMPTS && list_length(locks.relations) > 1; i++)
+	{
+		ErrorData  *error = lake_try_all(try_lock_tables, &locks);
+		void	   *busy;
+
+		if (error == NULL)
+			return;
+		if (error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE || locks.awaited == 0)
+			ReThrowError(error);
+		busy = list_nth(locks.relations, locks.awaited);
+		locks.relations = lcons(busy, list_delete_nth_cell(locks.relations, locks.awaited));
+	}
+	foreach_ptr(const LakeRelation, relation, locks.relations)
+	{
+		if (relation == linitial(locks.relations))
+			lock_table(relation, for_write);
+		else
+			(void) lock_wait_advisory(relation, LAKE_LOCK_TABLE, ExclusiveLock, true, NULL);
+	}
 }

@@ -43,4 +43,10 @@ extern const Predicate *row_lock_named_keys(const LakeRelation *relation, const 
 extern bool row_lock_matching(const LakeRelation *relation, const Predicate **filter,
 							  RowLockMode mode);
 
+/*
+ * Locks all rows of those in a list of LakeRelations for which row_lock_applies(), without causing
+ * a deadlock with their writers.  If that keeps failing, it leaves some of the tables unlocked.
+ */
+extern void row_lock_tables(List *relations);
+
 #endif							/* LAKE_ROW_LOCK_H */

@@ -11,9 +11,11 @@
 #include "catalog/objectaccess.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_depend.h"
 #include "catalog/pg_foreign_data_wrapper.h"
 #include "catalog/pg_foreign_server.h"
 #include "catalog/pg_foreign_table.h"
+#include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
@@ -246,4 +248,52 @@ lake_servers_list(void)
 	}
 	list_sort(oids, list_oid_cmp);
 	return oids;
+}
+
+static int
+compare_names(const ListCell *a, const ListCell *b)
+{
+	return strcmp(NameStr(((Form_pg_class) lfirst(a))->relname),
+				  NameStr(((Form_pg_class) lfirst(b))->relname));
+}
+
+static List *
+list_relations(Oid schema)
+{
+	SysScanDesc scan = system_scan_dependents(NamespaceRelationId, schema, NULL);
+	List	   *forms = NIL;
+	List	   *relids = NIL;
+	HeapTuple	row;
+
+	while ((row = system_next(scan)) != NULL)
+	{
+		Form_pg_depend member = (Form_pg_depend) GETSTRUCT(row);
+
+		if (member->classid == RelationRelationId &&
+			(row = system_row(RelationRelationId, ClassOidIndexId, member->objid, NULL)) != NULL)
+			forms = lappend(forms, GETSTRUCT(row));
+	}
+	list_sort(forms, compare_names);
+	foreach_ptr(FormData_pg_class, form, forms)
+	{
+		if (form->relkind != RELKIND_SEQUENCE && form->relnamespace == schema)
+			relids = lappend_oid(relids, form->oid);
+	}
+	return relids;
+}
+
+/* While we wait, a table can be replaced by one that is not on the list. */
+List *
+schema_lock_relations(Oid schema, LOCKMODE mode)
+{
+	List	   *locked = NIL;
+	List	   *relids;
+
+	while (!equal(relids = list_relations(schema), locked))
+	{
+		foreach_oid(relid, relids)
+			LockRelationOid(relid, is_lake_foreign_table(relid) ? mode : AccessShareLock);
+		locked = relids;
+	}
+	return locked;
 }

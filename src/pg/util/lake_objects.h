@@ -56,4 +56,10 @@ extern void privilege_check_execute(Oid function);
  */
 extern bool server_is_selected(const char *requested, const char *name);
 
+/*
+ * Locks a schema's tables and views, and returns their OIDs in the order of their names.  mode
+ * applies to the lake tables.
+ */
+extern List *schema_lock_relations(Oid schema, LOCKMODE mode);
+
 #endif							/* LAKE_LAKE_OBJECTS_H */

@@ -285,13 +285,11 @@ range_text(LakeArena *arena, const char *action, long long first, long long last
 }
 
 static const char *
-revert_text(LakeArena *arena, const HistoryDetails *details)
+ranges_text(LakeArena *arena, const char *verb, CommitRanges ranges)
 {
-	const RevertedRange *range = details->reverted;
-	const char *text = range_text(arena, "revert", range->first_id, range->last_id);
+	const char *text = range_text(arena, verb, ranges.items[0].first_id, ranges.items[0].last_id);
 
-	return details->reverted_count == 1 ? text :
-		lake_printf(arena, "%s and %zu more", text, details->reverted_count - 1);
+	return ranges.count == 1 ? text : lake_printf(arena, "%s and %d more", text, ranges.count - 1);
 }
 
 const char *
@@ -315,11 +313,10 @@ history_notes_text(LakeArena *arena, const HistoryTree *tree,
 					lake_printf(arena, "published %s",
 								quote_name(arena, details->published_wap_id,
 										   options->is_ascii)));
-	else if (details->has_source)
-		append_note(&notes,
-					range_text(arena, "pick", details->source_id, details->source_through_id));
-	if (details->reverted_count > 0)
-		append_note(&notes, revert_text(arena, details));
+	else if (details->picked.count > 0)
+		append_note(&notes, ranges_text(arena, "pick", details->picked));
+	if (details->reverted.count > 0)
+		append_note(&notes, ranges_text(arena, "revert", details->reverted));
 	if ((node->marks & HISTORY_IS_REVERTED) != 0)
 		append_note(&notes, "reverted");
 	if ((node->marks & HISTORY_IS_CIRCULAR) != 0)

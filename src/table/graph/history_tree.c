@@ -424,17 +424,17 @@ find_job(LakeArena *arena, const SnapshotInfo *info)
 	return NULL;
 }
 
-static void
-read_reverts(LakeArena *arena, const SnapshotInfo *info, HistoryDetails *details)
+static CommitRanges
+read_ranges(LakeArena *arena, const SnapshotInfo *info,
+			bool (*next) (const SnapshotInfo *, int *, CommitRange *))
 {
-	LAKE_ARRAY(RevertedRange) ranges;
-	RevertedRange range;
+	LAKE_ARRAY(CommitRange) ranges;
+	CommitRange range;
 
 	lake_array_init(&ranges, arena);
-	for (int position = 0; snapshot_next_reverted(info, &position, &range);)
+	for (int position = 0; next(info, &position, &range);)
 		lake_array_append(&ranges, range);
-	details->reverted = ranges.items;
-	details->reverted_count = ranges.count;
+	return (CommitRanges) {(int) ranges.count, ranges.items};
 }
 
 /*
@@ -444,12 +444,12 @@ read_reverts(LakeArena *arena, const SnapshotInfo *info, HistoryDetails *details
 static void
 mark_reverted(const NodeMap *map, HistoryTree *tree, const HistoryNode *revert)
 {
-	for (size_t i = 0; (revert->marks & HISTORY_IS_REVERTED) == 0 &&
-		 i < revert->details->reverted_count; i++)
+	for (int i = 0; (revert->marks & HISTORY_IS_REVERTED) == 0 &&
+		 i < revert->details->reverted.count; i++)
 	{
-		size_t		first = find_node(map, revert->details->reverted[i].first_id);
+		size_t		first = find_node(map, revert->details->reverted.items[i].first_id);
 
-		for (size_t at = find_node(map, revert->details->reverted[i].last_id);
+		for (size_t at = find_node(map, revert->details->reverted.items[i].last_id);
 			 at < tree->shown && at <= first; at = tree->nodes[at].parent)
 		{
 			lake_check_interrupts();
@@ -476,16 +476,17 @@ mark_all_reverted(const NodeMap *map, HistoryTree *tree)
 }
 
 static void
-mark_sources(const NodeMap *map, HistoryTree *tree, const HistoryDetails *details)
+mark_sources(const NodeMap *map, HistoryTree *tree, const HistoryDetails *details,
+			 CommitRange range)
 {
 	unsigned	mark = details->merged_branch != NULL ? HISTORY_IS_MERGED : HISTORY_IS_CHERRYPICKED;
 
-	for (size_t at = find_node(map, details->source_through_id); at < tree->shown;
+	for (size_t at = find_node(map, range.last_id); at < tree->shown;
 		 at = tree->nodes[at].parent)
 	{
 		lake_check_interrupts();
 		tree->nodes[at].marks |= mark;
-		if (tree->nodes[at].info->id == details->source_id)
+		if (tree->nodes[at].info->id == range.first_id)
 			break;
 	}
 }
@@ -507,15 +508,13 @@ read_details(LakeArena *arena, const SnapshotInfo *info, const char *key,
 	details->published_wap_id =
 		copy_truncated(arena, find_summary(info, "published-wap-id"));
 	details->value = key == NULL ? NULL : copy_truncated(arena, snapshot_summary_value(info, key));
-	read_reverts(arena, info, details);
+	details->reverted = read_ranges(arena, info, snapshot_next_reverted);
 	if (snapshot_summary_id(info, SUMMARY_RESTORED_ID, &restored_id))
 		details->restored = find_node(map, restored_id);
-	details->has_source = snapshot_summary_id(info, SUMMARY_SOURCE_ID, &details->source_id);
-	if (!snapshot_summary_id(info, SUMMARY_SOURCE_THROUGH_ID, &details->source_through_id))
-		details->source_through_id = details->source_id;
+	details->picked = read_ranges(arena, info, snapshot_next_picked);
 	details->merged_branch = copy_truncated(arena, find_summary(info, SUMMARY_MERGED_BRANCH));
-	if (details->has_source)
-		mark_sources(map, tree, details);
+	for (int i = 0; i < details->picked.count; i++)
+		mark_sources(map, tree, details, details->picked.items[i]);
 	return details;
 }
 

@@ -82,13 +82,10 @@ typedef struct HistoryDetails
 	const char *job;			/* application name, engine or job id */
 	const char *wap_id;
 	const char *published_wap_id;
-	bool		has_source;		/* is it a cherry-pick of source_id? */
-	int64_t		source_id;
-	int64_t		source_through_id;	/* the end of its range, or source_id */
+	CommitRanges picked;
 	const char *merged_branch;
 	size_t		restored;		/* node that a Delta restore returns to, or 0 */
-	size_t		reverted_count; /* a Delta commit can have several reverts */
-	const RevertedRange *reverted;
+	CommitRanges reverted;
 	const char *value;			/* of HistoryGraphOptions.summary_key */
 } HistoryDetails;
 

@@ -35,7 +35,7 @@ step s1_by_n { INSERT INTO by_n VALUES (9, 9); }
 step s1_update { UPDATE t SET n = n + 10; }
 step s1_delete { DELETE FROM t WHERE id = 3; }
 step s1_compact { SELECT count(*) FROM lake.rewrite_data_files('t', options => jsonb_build_object('rewrite-all', 'true')); }
-step s1_revert { SELECT rows_restored FROM lake.revert_snapshot('t', ref => 'main'); }
+step s1_revert { SELECT rows_added FROM lake.revert_snapshot('t', ref => 'main'); }
 step s1_tag { SELECT name FROM lake.create_tag('t', 'tag'); }
 step s1_del_own { DELETE FROM t WHERE n = 1; }
 step s1_branch { SET LOCAL lakefdw.branch = b; }

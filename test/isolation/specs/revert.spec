@@ -21,15 +21,15 @@ teardown
 
 session s1
 setup				{ BEGIN; }
-step s1_undelete	{ SELECT rows_restored FROM lake.revert_snapshot('t', snap(2)); }
-step s1_unupdate	{ SELECT rows_restored FROM lake.revert_snapshot('t', snap(3)); }
-step s1_range		{ SELECT rows_restored FROM lake.revert_snapshot('t', snap(2), snap(3)); }
+step s1_undelete	{ SELECT rows_added FROM lake.revert_snapshot('t', snap(2)); }
+step s1_unupdate	{ SELECT rows_added FROM lake.revert_snapshot('t', snap(3)); }
+step s1_range		{ SELECT rows_added FROM lake.revert_snapshot('t', snap(2), snap(3)); }
 step s1_read		{ SELECT array_agg(val ORDER BY id) FROM t; }
 step s1_commit		{ COMMIT; }
 
 session s2
-step s2_undelete	{ SELECT rows_restored FROM lake.revert_snapshot('t', snap(2)); }
-step s2_range		{ SELECT rows_restored FROM lake.revert_snapshot('t', snap(1), snap(3)); }
+step s2_undelete	{ SELECT rows_added FROM lake.revert_snapshot('t', snap(2)); }
+step s2_range		{ SELECT rows_added FROM lake.revert_snapshot('t', snap(1), snap(3)); }
 step s2_insert		{ INSERT INTO t VALUES (4, 'a', 40); }
 step s2_same_row	{ UPDATE t SET val = 21 WHERE id = 2; }
 step s2_other_row	{ UPDATE t SET val = 31 WHERE id = 3; }

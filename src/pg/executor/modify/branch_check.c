@@ -192,7 +192,7 @@ check_columns(const BranchCheck *check, const LakeSchema *old, const LakeTable *
 			continue;
 		field = find_column_field(relation, table, column);
 		if (column->attgenerated && field != NULL && field->initial_default == NULL &&
-			lake_schema_find_id(old, field->id) == NULL)
+			lake_schema_find_id(old, field->id) == NULL && check->entry != ENTRY_COPIED_ROWS)
 			ereport(WARNING,
 					errmsg("column \"%s\" of foreign table \"%s\" is null in the restored rows",
 						   NameStr(column->attname), relation->name),

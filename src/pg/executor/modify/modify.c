@@ -237,13 +237,7 @@ begin_update(LakeModify *modify, ResultRelInfo *result, const List *updated, con
 	check_rewritable(modify, "update");
 	foreach(cell, updated)
 		attnums = bms_add_member(attnums, lfirst_int(cell));
-	for (int i = 0; i < modify->relation->column_count; i++)
-	{
-		const LakeColumn *column = &modify->relation->columns[i];
-
-		if (column->field != NULL && (has_trigger || bms_is_member(column->attnum, attnums)))
-			pending_add_updated(modify->table, column->field->id);
-	}
+	pending_note_update(modify->table);
 	foreach(cell, known)
 		attnums = bms_add_member(attnums, lfirst_int(cell));
 	modify->updater = row_updater_create(modify->table, modify->relation, attnums,

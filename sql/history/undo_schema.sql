@@ -1,0 +1,154 @@
+-- Selecting commits by time and role, and undoing them in a whole schema
+\getenv work LAKE_WORK
+\! mkdir -m 777 "$LAKE_WORK/undo_schema"
+\set warehouse :work '/undo_schema'
+\set outcome 'rel, rows_added, rows_removed, rows_combined, conflicts, detail'
+\set SHOW_CONTEXT never
+\pset format unaligned
+\pset tuples_only on
+CREATE SERVER undo_schema FOREIGN DATA WRAPPER lakefdw
+  OPTIONS (warehouse :'warehouse', catalog_name 'undo_schema');
+CREATE SCHEMA undo_schema;
+SET search_path = undo_schema;
+SET lakefdw.default_server = undo_schema;
+CREATE FUNCTION head(rel regclass) RETURNS bigint
+  RETURN (SELECT snapshot_id FROM lake.refs(rel) WHERE name = 'main');
+-- Returns the result of a query or its SQLSTATE, and undoes its effects.
+CREATE FUNCTION try(query text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  result text;
+BEGIN
+  EXECUTE query INTO result;
+  RAISE SQLSTATE 'U0000';
+EXCEPTION WHEN OTHERS THEN
+  RETURN CASE SQLSTATE WHEN 'U0000' THEN result ELSE SQLSTATE END;
+END $$;
+CREATE FUNCTION moment() RETURNS timestamptz
+  RETURN (SELECT clock_timestamp() - interval '5 ms' FROM pg_sleep(0.01));
+CREATE ROLE regress_night_job;
+CREATE SCHEMA undo_shop;
+CREATE TABLE undo_shop.stock (item text PRIMARY KEY, price int, units int) USING iceberg;
+CREATE TABLE undo_shop.sales (item text) USING iceberg;
+CREATE TABLE undo_shop.idle USING iceberg AS SELECT 1 AS id;
+CREATE TABLE undo_shop.staff (name text);
+CREATE TABLE outside (n int) USING iceberg;
+SET search_path = undo_schema, undo_shop;
+CREATE VIEW state AS SELECT concat_ws('; ', (SELECT string_agg(s::text, ' ' ORDER BY s) FROM stock s),
+  (SELECT string_agg(item, ' ' ORDER BY item) FROM sales));
+GRANT USAGE ON SCHEMA undo_shop, undo_schema TO regress_night_job;
+GRANT ALL ON ALL TABLES IN SCHEMA undo_shop, undo_schema TO regress_night_job;
+INSERT INTO stock VALUES ('milk', 2, 10), ('rice', 3, 10), ('tea', 5, 10);
+SELECT moment() AS evening, session_user AS app \gset
+
+SET SESSION AUTHORIZATION regress_night_job;
+UPDATE stock SET price = 0;
+SELECT head('stock') AS first \gset
+INSERT INTO stock VALUES ('test', 0, 0);
+INSERT INTO sales VALUES ('test');
+RESET SESSION AUTHORIZATION;
+UPDATE stock SET units = 9 WHERE item = 'tea';
+INSERT INTO sales VALUES ('tea');
+SELECT FROM lake.rewrite_data_files('stock', options => '{"rewrite-all": true}');
+SELECT moment() AS midnight \gset
+SET SESSION AUTHORIZATION regress_night_job;
+BEGIN;
+UPDATE stock SET price = -1;
+DELETE FROM stock WHERE item = 'rice';
+DELETE FROM sales;
+INSERT INTO outside VALUES (1);
+COMMIT;
+RESET SESSION AUTHORIZATION;
+UPDATE stock SET units = 8 WHERE item = 'tea';
+INSERT INTO sales VALUES ('milk');
+CREATE TABLE undo_shop.new USING iceberg AS SELECT 1 AS id;
+TABLE state;
+
+-- All runs become one snapshot, and repeating the call does nothing.
+BEGIN;
+SELECT head('stock') AS damaged \gset
+SELECT :outcome FROM lake.revert_schema('undo_shop', :'evening', committed_by => 'regress_night_job');
+TABLE state;
+SELECT parent_id = :damaged FROM lake.snapshots('stock') WHERE snapshot_id = head('stock');
+SELECT count(*) FROM lake.history_graph('stock') line WHERE line ~ 'reverted';
+SELECT sum(rows_added) FROM lake.revert_schema('undo_shop', :'evening', committed_by => 'regress_night_job');
+ROLLBACK;
+
+-- The arguments
+SET client_min_messages = error;
+SELECT a, try(format('SELECT lake.' || a || '; TABLE state', :'evening', :'midnight', 'regress_night_job', :first))
+FROM unnest(ARRAY[
+  $$revert_schema('undo_shop', %1$L)$$,
+  $$revert_schema('undo_shop', %2$L)$$,
+  $$revert_schema('undo_shop', %1$L, %1$L)$$,
+  $$revert_schema('undo_shop', %2$L, committed_by => %3$L)$$,
+  $$revert_schema('undo_shop', %1$L, %2$L, %3$L)$$,
+  $$revert_schema('undo_shop', %1$L, %2$L, %3$L, 'skip')$$,
+  $$revert_schema('undo_shop', %1$L, %2$L, %3$L, 'overwrite')$$,
+  $$revert_schema('undo_shop', %1$L, committed_by => '')$$,
+  $$revert_schema('undo_shop', %2$L, %1$L)$$,
+  $$revert_schema('undo_shop', %1$L, NULL)$$,
+  $$revert_schema('undo_shop', %1$L, committed_by => NULL)$$,
+  $$revert_schema('undo_shop', %1$L, on_conflict => 'other')$$,
+  $$revert_schema('undo_shop', NULL)$$,
+  $$revert_schema('undo_shop', '-infinity')$$,
+  $$revert_schema('undo_shop', 'infinity')$$,
+  $$revert_schema(NULL, %1$L)$$,
+  $$revert_schema(0, %1$L)$$,
+  $$revert_snapshot('stock', %4$s, through_ref => 'main', committed_by => %3$L)$$,
+  $$revert_snapshot('stock', %4$s, committed_by => NULL)$$,
+  $$revert_snapshot('stock', committed_by => %3$L)$$,
+  $$rollback_schema('undo_shop', %1$L)$$,
+  $$rollback_schema('undo_shop', %2$L)$$,
+  $$rollback_schema('undo_shop', now())$$,
+  $$rollback_schema('undo_shop', 'infinity')$$,
+  $$rollback_schema('undo_shop', NULL)$$,
+  $$rollback_schema(NULL, %1$L)$$,
+  $$cherrypick_snapshot('stock', since => %1$L)$$,
+  $$cherrypick_snapshot('stock', until => %1$L)$$,
+  $$cherrypick_snapshot('stock', %4$s, since => %1$L)$$,
+  $$cherrypick_snapshot('stock', since => %1$L, until => NULL)$$,
+  $$cherrypick_snapshot('stock', since => %1$L, on_conflict => 'match')$$,
+  $$conflicts(NULL::stock, since => %1$L, merge => 'b')$$,
+  $$conflicts(NULL::stock, revert => %4$s, ref => 'main')$$,
+  $$conflicts(NULL::stock, revert => %4$s, operation => 'cherrypick')$$,
+  $$conflicts(NULL::stock, since => %1$L, operation => 'other')$$,
+  $$conflicts(NULL::stock, since => %1$L, committed_by => NULL)$$]) a;
+SELECT * FROM lake.conflicts(NULL::stock, since => :'evening', until => :'midnight',
+  committed_by => 'regress_night_job');
+RESET client_min_messages;
+SELECT rows_added FROM lake.revert_snapshot('outside', since => :'evening', committed_by => 'typo');
+
+-- Every table needs privileges, and a history that is long enough.
+SET client_min_messages = error;
+SELECT try(format(setup || '; SELECT count(*) FROM lake.%s(''undo_shop'', %L)', call, :'evening'))
+FROM unnest(ARRAY['SET LOCAL ROLE regress_night_job', 'SET LOCAL lakefdw.branch = b',
+    'SET LOCAL transaction_read_only = on', 'SELECT lake.expire_snapshots(''stock'', now())']) setup,
+  unnest('{revert_schema,rollback_schema}'::text[]) call;
+
+-- Tables that cannot commit together are refused, but only if they have changes.
+\set location :warehouse '/delta'
+CREATE FOREIGN TABLE undo_shop.delta (id int) SERVER undo_schema
+  OPTIONS (format 'delta', location :'location', create_if_missing 'true');
+-- An object store may round the time of a Delta commit down to a second.
+SELECT moment() AS morning \gset
+SELECT FROM pg_sleep(1);
+INSERT INTO delta VALUES (1);
+SELECT try(format('SELECT sum(rows_removed) FROM lake.revert_schema(''undo_shop'', %L)', :'morning'));
+INSERT INTO new VALUES (2);
+SELECT try(format('SELECT sum(rows_removed) FROM lake.revert_schema(''undo_shop'', %L)', :'morning'));
+
+-- After a rollback, times select the commits that it has undone.
+SELECT rel, previous_snapshot_id <> current_snapshot_id, detail FROM lake.rollback_schema('undo_shop', :'evening');
+SELECT try(format('SELECT lake.cherrypick_snapshot(r, since => %L, until => %L)
+  FROM unnest(''{stock,sales}''::regclass[]) r; TABLE state', :'evening', :'midnight'));
+SELECT :outcome FROM unnest('{stock,sales}'::regclass[]) r,
+  lake.cherrypick_snapshot(r, since => :'evening', committed_by => :'app');
+TABLE state;
+SELECT count(*) FROM lake.conflicts(NULL::stock, since => :'evening', committed_by => :'app', operation => 'cherrypick');
+SELECT try(format('SELECT lake.cherrypick_snapshot(''sales'', since => %L, committed_by => %L)', :'midnight', :'app'));
+SELECT FROM lake.rollback_schema('undo_shop', :'evening');
+SELECT lake.cherrypick_snapshot('stock', since => :'evening');
+
+DROP SCHEMA undo_schema, undo_shop CASCADE;
+DROP SERVER undo_schema;
+DROP ROLE regress_night_job;

@@ -1,0 +1,15 @@
+/*
+ * Rolling a table back.
+ */
+#ifndef LAKE_ROLLBACK_H
+#define LAKE_ROLLBACK_H
+
+#include "pg/relation/relation.h"
+
+/*
+ * Points main at a snapshot, or empties it for -1, and returns its new head.  The relation comes
+ * from history_open().  Raises the errors of restore_change_add().
+ */
+extern int64 rollback_main(const LakeRelation *relation, int64 snapshot_id);
+
+#endif							/* LAKE_ROLLBACK_H */

@@ -1,0 +1,70 @@
+/*
+ * Selecting the commits of a revert or a cherry-pick.
+ */
+#ifndef LAKE_SELECTION_H
+#define LAKE_SELECTION_H
+
+#include "fmgr.h"
+
+#include "pg/relation/relation.h"
+#include "table/revert_path.h"
+
+typedef struct CommitSelection
+{
+	bool		is_by_time;
+	CommitRange ids;			/* inclusive */
+	TimestampTz since;			/* exclusive */
+	TimestampTz until;			/* inclusive; may be infinite */
+	const char *role;			/* in UTF-8, or NULL for any */
+} CommitSelection;
+
+/* The commits of one table.  Everything is in the current memory context. */
+typedef struct SelectedCommits
+{
+	CommitRanges runs;			/* oldest first */
+	List	   *roles;			/* Strings for the other authors in the range */
+	bool		has_match;		/* including commits that were passed over */
+
+	/* A commit that has already undone some of them, or NULL */
+	const PathCommit *undone_by;
+} SelectedCommits;
+
+/*
+ * Decodes since, until, committed_by, and the ids and refs, which are resolved in relation.  That
+ * is NULL if the function takes only times.  first_name is a further argument that can name the
+ * first commit, or NULL.  Raises 22004 or 22023 for missing or contradictory arguments, and 42704
+ * for an unknown version.
+ */
+extern CommitSelection selection_from_arguments(FunctionCallInfo fcinfo,
+												const LakeRelation *relation,
+												const char *first_name);
+
+/* Does any of since, until and committed_by differ from its default?  Raises 22004 for a NULL. */
+extern bool selection_has_filter(FunctionCallInfo fcinfo);
+
+/*
+ * Selects among the commits of the relation's branch, which path has.  Ids that are not a range of
+ * it are returned as they are.
+ */
+extern SelectedCommits selection_for_revert(const CommitSelection *selection,
+											const LakeRelation *relation, const RevertPath *path);
+
+/*
+ * Raises 42704 or 55000 if the path does not go back to "since", and warns if the table has also
+ * changed in ways that are not commits.
+ */
+extern void selection_check_start(const CommitSelection *selection, const LakeRelation *relation,
+								  const RevertPath *path);
+
+/* For a pick, times select rolled-back commits.  Raises 55000 if those diverge. */
+extern SelectedCommits selection_for_pick(const CommitSelection *selection,
+										  const LakeRelation *relation);
+
+/* Tells the user that nothing was selected in "object", such as "table \"t\"". */
+extern void selection_report_empty(const CommitSelection *selection,
+								   const SelectedCommits *selected, const char *object);
+
+/* Returns palloc'd arguments for lake.conflicts().  operation is "revert" or "cherrypick". */
+extern const char *selection_as_arguments(const CommitSelection *selection, const char *operation);
+
+#endif							/* LAKE_SELECTION_H */

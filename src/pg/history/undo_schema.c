@@ -1,0 +1,448 @@
+/*
+ * lake.revert_schema() and lake.rollback_schema().
+ *
+ * Both lock all lake tables of the schema, so that no transaction is undone in only some of them,
+ * and so that live writers cannot make the commit fail.  They then plan every table before they
+ * change the first, since the repair of one can take minutes.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "catalog/pg_class.h"
+#include "funcapi.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/snapmgr.h"
+#include "utils/timestamp.h"
+
+#include "base/text.h"
+#include "data/conflict/transaction_record.h"
+#include "pg/cleanup/holds.h"
+#include "pg/config/selector.h"
+#include "pg/definition/sequences.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
+#include "pg/history/restore_rows.h"
+#include "pg/history/revert.h"
+#include "pg/history/revert_cascade.h"
+#include "pg/history/rollback.h"
+#include "pg/maintenance/maintenance_actions.h"
+#include "pg/pending/open_relation.h"
+#include "pg/relation/replica.h"
+#include "pg/stats/progress.h"
+#include "pg/testing/injection_point.h"
+#include "pg/transaction/external_commit.h"
+#include "pg/transaction/lock.h"
+#include "pg/transaction/row_lock.h"
+#include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_revert_schema);
+PG_FUNCTION_INFO_V1(lakefdw_rollback_schema);
+
+typedef struct UndoneTable
+{
+	TableOutcome outcome;
+	const LakeRelation *relation;	/* NULL if it is omitted */
+	LakeSelector start;			/* the time after which changes are undone */
+	int64		start_id;		/* the version of that time */
+	bool		has_changes;
+} UndoneTable;
+
+/* A transaction that changed several lake tables */
+typedef struct UndoneTransaction
+{
+	const char *record;
+	const UndoneTable *last_table;
+	int			table_count;	/* of those in which it is undone */
+} UndoneTransaction;
+
+typedef struct SchemaUndo
+{
+	const char *name;			/* of the SQL function */
+	bool		(*plan) (struct SchemaUndo *undo, const UndoneTable *table);
+	TableOutcome (*apply) (const struct SchemaUndo *undo, const UndoneTable *table);
+	CommitSelection selection;
+	ConflictAction action;
+
+	MemoryContext context;
+	Oid			schema;
+	List	   *tables;
+	List	   *transactions;
+	BytesMap	by_record;
+	SelectedCommits selected;	/* the roles and matches of all tables */
+} SchemaUndo;
+
+/* ---- the tables ---- */
+
+static void
+omit_table(UndoneTable *table, const char *reason)
+{
+	table->relation = NULL;
+	table->outcome = (TableOutcome) {table->outcome.relid, -1, -1, .detail = reason};
+}
+
+/* Returns the reason for omitting a relation without opening it, or NULL. */
+static const char *
+find_omission(Oid relid)
+{
+	static const LakeOpen how = {.without_columns = true};
+	const LakeRelation *relation;
+	const LakeSelector *selector;
+
+	if (get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE)
+		return "Omitted: only its partitions have rows.";
+	if (!is_lake_foreign_table(relid))
+		return "Omitted: it is not a lake table.";
+	if (replica_table.is_replica(relid))
+		return "Omitted: it is a mirror.";
+	relation = lake_relation_create(relid, &how);
+	selector = &relation->options->selector;
+	if (selector->kind != LAKE_SELECT_CURRENT &&
+		!(selector->kind == LAKE_SELECT_REF && strcmp(selector->ref, "main") == 0))
+		return "Omitted: it shows another version than branch \"main\".";
+	if (relation->catalog->read_only_hint != NULL ||
+		!catalog_has(relation->catalog, CATALOG_CAN_COMMIT))
+		return "Omitted: it is read-only.";
+	return NULL;
+}
+
+/* Of several foreign tables for one lake table, keeps the oldest, which has its definition. */
+static void
+add_table(SchemaUndo *undo, Oid relid)
+{
+	UndoneTable *table = palloc0(sizeof *table);
+
+	table->outcome.relid = relid;
+	omit_table(table, find_omission(relid));
+	if (table->outcome.detail == NULL)
+	{
+		change_check_privilege(relid, CHANGE_AS_WRITER);
+		selector_check_settings(relid);
+		LockRelationOid(relid, RowExclusiveLock);
+		table->relation = lake_relation_open_latest(relid);
+		selector_set_time(&table->start, undo->selection.since);
+	}
+	foreach_ptr(UndoneTable, other, undo->tables)
+	{
+		if (table->relation != NULL && other->relation != NULL &&
+			strcmp(other->relation->key, table->relation->key) == 0)
+			omit_table(other->outcome.relid > relid ? other : table,
+					   "Omitted: another foreign table of the schema has the same lake table.");
+	}
+	undo->tables = lappend(undo->tables, table);
+}
+
+static void
+lock_tables(SchemaUndo *undo)
+{
+	List	   *relations = NIL;
+	List	   *relids = NIL;
+
+	foreach_oid(relid, schema_lock_relations(undo->schema, AccessShareLock))
+		add_table(undo, relid);
+	foreach_ptr(const UndoneTable, table, undo->tables)
+	{
+		if (table->relation == NULL)
+			continue;
+		relations = lappend(relations, unconstify(LakeRelation *, table->relation));
+		relids = lappend_oid(relids, table->outcome.relid);
+	}
+	row_lock_tables(relations);
+	PushActiveSnapshot(GetTransactionSnapshot());
+	lock_catalog_entries(relids);
+	PopActiveSnapshot();
+}
+
+/* ---- planning ---- */
+
+/* lake_try callback */
+static void
+find_start(void *arg)
+{
+	UndoneTable *table = arg;
+
+	table->start_id = inspect_resolve(table->relation, table->start);
+}
+
+/* If the table still has its first snapshot, a time without a version precedes its creation. */
+static bool
+is_created_since(const UndoneTable *table)
+{
+	const LakeRelation *relation = table->relation;
+	const SnapshotIndex *index = table_snapshot_index(lake_current_arena(), relation->table,
+													  relation->store);
+	const Hold *hold = relation->table->uuid == NULL ? NULL : hold_of(relation->table);
+	bool		is_new = index->count == 0;
+
+	for (size_t i = 0; i < index->count; i++)
+		is_new |= index->snapshots[i].sequence_number == 1 &&
+			index->snapshots[i].timestamp_ms > table->start.time_us / 1000;
+	return is_new || (hold != NULL && snapshot_index_find(index, hold->snapshot_id) != NULL);
+}
+
+static void
+plan_table(SchemaUndo *undo, UndoneTable *table)
+{
+	ErrorData  *error = lake_try(find_start, table);
+
+	table->outcome = outcome_unchanged(table->relation);
+	if (error == NULL)
+		table->has_changes = undo->plan(undo, table);
+	else if (error->sqlerrcode != ERRCODE_UNDEFINED_OBJECT)
+		ReThrowError(error);
+	else if (is_created_since(table))
+		omit_table(table, "Omitted: it has been created since.");
+	else
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_OBJECT),
+				errmsg("history of table \"%s\" does not go back to %s", table->relation->name,
+					   timestamptz_to_str(undo->selection.since)),
+				error->hint == NULL ? 0 : errdetail_internal("%s", error->hint),
+				errhint("Choose a later time, or repair the other tables one by one."));
+}
+
+/* Other transactions may combine a hosted and an external table, but a crash can tear those. */
+static void
+check_atomic(const LakeRelation *first, const LakeRelation *other)
+{
+	external_commit_check_pair(first, other);
+	if (catalog_has(first->catalog, CATALOG_JOINS_TRANSACTION) !=
+		catalog_has(other->catalog, CATALOG_JOINS_TRANSACTION))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot change tables \"%s\" and \"%s\" atomically", first->name,
+					   other->name),
+				errdetail("Only one of them is in the hosted catalog."),
+				errhint("Repair the tables outside that catalog one by one first."));
+}
+
+static void
+note_transactions(SchemaUndo *undo, const UndoneTable *table, const RevertPath *path,
+				  CommitSpan span)
+{
+	MemoryContext caller = MemoryContextSwitchTo(undo->context);
+
+	for (int i = span.first; i <= span.last; i++)
+	{
+		const char *record = snapshot_summary_value(&path->commits[i].info, SUMMARY_TRANSACTION);
+		UndoneTransaction *entry;
+
+		if (transaction_record_table_count(record) < 2)
+			continue;
+		entry = bytes_map_find(&undo->by_record, text_as_bytes(record));
+		if (entry == NULL)
+		{
+			entry = palloc0(sizeof *entry);
+			entry->record = pstrdup(record);
+			bytes_map_add(&undo->by_record, text_as_bytes(entry->record), entry);
+			undo->transactions = lappend(undo->transactions, entry);
+		}
+		entry->table_count += entry->last_table != table;
+		entry->last_table = table;
+	}
+	MemoryContextSwitchTo(caller);
+}
+
+static void
+warn_of_other_schemas(const SchemaUndo *undo)
+{
+	foreach_ptr(const UndoneTransaction, entry, undo->transactions)
+	{
+		if (entry->table_count < transaction_record_table_count(entry->record) &&
+			cascade_warn_outside(entry->last_table->relation, entry->record, undo->schema))
+			return;
+	}
+}
+
+/* ---- running ---- */
+
+static void
+name_table(void *arg)
+{
+	errcontext("while undoing changes of table \"%s\"", (const char *) arg);
+}
+
+static void
+apply_table(SchemaUndo *undo, UndoneTable *table)
+{
+	table->outcome = undo->apply(undo, table);
+	if (table->outcome.detail != NULL)
+		table->outcome.detail = MemoryContextStrdup(undo->context, table->outcome.detail);
+	injection_point("undone-table");
+}
+
+static void
+visit_table(SchemaUndo *undo, UndoneTable *table, const char *phase,
+			void (*visit) (SchemaUndo *undo, UndoneTable *table))
+{
+	MemoryContext work = AllocSetContextCreate(undo->context, "lake undo", ALLOCSET_DEFAULT_SIZES);
+	ErrorContextCallback callback = {
+		error_context_stack, name_table, unconstify(char *, table->relation->name)
+	};
+
+	progress_table(table->outcome.relid);
+	progress_phase(phase);
+	error_context_stack = &callback;
+	MemoryContextSwitchTo(work);
+	PushActiveSnapshot(GetTransactionSnapshot());
+	visit(undo, table);
+	PopActiveSnapshot();
+	MemoryContextSwitchTo(undo->context);
+	error_context_stack = callback.previous;
+	MemoryContextDelete(work);
+}
+
+/* Returns the tables that have something to undo. */
+static List *
+plan_tables(SchemaUndo *undo)
+{
+	List	   *changed = NIL;
+
+	foreach_ptr(UndoneTable, table, undo->tables)
+	{
+		if (table->relation == NULL)
+			continue;
+		table->relation = change_open_checked_branch(table->outcome.relid);
+		visit_table(undo, table, "planning", plan_table);
+		if (!table->has_changes)
+			continue;
+		if (changed != NIL)
+			check_atomic(((const UndoneTable *) linitial(changed))->relation, table->relation);
+		changed = lappend(changed, table);
+	}
+	return changed;
+}
+
+/* Returns false if there is nothing to undo. */
+static bool
+undo_schema(FunctionCallInfo fcinfo, SchemaUndo *undo)
+{
+	List	   *changed;
+
+	undo->context = CurrentMemoryContext;
+	undo->schema = PG_GETARG_OID(0);
+	bytes_map_init(&undo->by_record, lake_current_arena());
+	if (get_namespace_name(undo->schema) == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_SCHEMA),
+				errmsg("schema with OID %u does not exist", undo->schema));
+	if (compat_namespace_aclcheck(undo->schema, GetUserId(), ACL_USAGE) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(undo->schema));
+	InitMaterializedSRF(fcinfo, 0);
+	progress_begin(undo->name, InvalidOid);
+	progress_phase("locking tables");
+	lock_tables(undo);
+	changed = plan_tables(undo);
+	foreach_ptr(UndoneTable, table, changed)
+		visit_table(undo, table, psprintf("table %d of %d", foreach_current_index(table) + 1,
+										  list_length(changed)), apply_table);
+	warn_of_other_schemas(undo);
+	foreach_ptr(const UndoneTable, table, changed)
+		sequences_cover_rows(table->outcome.relid);
+	foreach_ptr(const UndoneTable, table, undo->tables)
+		outcome_add(fcinfo, &table->outcome);
+	progress_end();
+	return changed != NIL;
+}
+
+/* ---- revert ---- */
+
+static bool
+plan_revert(SchemaUndo *undo, const UndoneTable *table)
+{
+	RevertRequest request = revert_select(table->relation, undo->selection);
+	CommitRanges runs = request.selected.runs;
+	MemoryContext caller = MemoryContextSwitchTo(undo->context);
+
+	undo->selected.roles = list_union(undo->selected.roles, copyObject(request.selected.roles));
+	undo->selected.has_match |= request.selected.has_match;
+	MemoryContextSwitchTo(caller);
+	selection_check_start(&undo->selection, table->relation, request.path);
+	if (runs.count > 0)
+		restore_require_chain(table->relation, "lake.revert_schema()");
+	for (int i = 0; i < runs.count; i++)
+		note_transactions(undo, table, request.path, revert_path_span(request.path, runs.items[i]));
+	return runs.count > 0;
+}
+
+/* Keeping the histories of all tables since the planning would take too much memory. */
+static TableOutcome
+apply_revert(const SchemaUndo *undo, const UndoneTable *table)
+{
+	RevertRequest request = revert_select(change_open_checked_branch(table->outcome.relid),
+										  undo->selection);
+
+	return revert_apply(&request, undo->action);
+}
+
+Datum
+lakefdw_revert_schema(PG_FUNCTION_ARGS)
+{
+	SchemaUndo	undo = {"revert_schema", plan_revert, apply_revert};
+
+	change_check_command("lake.revert_schema()");
+	maintenance_check_execute("revert_snapshot");
+	arguments_require(fcinfo, 1);
+	undo.selection = selection_from_arguments(fcinfo, NULL, NULL);
+	undo.action = restore_conflict_action(fcinfo, 4, RESOLVE_MATCH);
+	if (!undo_schema(fcinfo, &undo))
+		selection_report_empty(&undo.selection, &undo.selected,
+							   psprintf("schema \"%s\"", get_namespace_name(undo.schema)));
+	return (Datum) 0;
+}
+
+/* ---- rollback ---- */
+
+/* Undoing only maintenance would waste that work. */
+static bool
+plan_rollback(SchemaUndo *undo, const UndoneTable *table)
+{
+	const RevertPath *path = restore_read_path(table->relation, table->outcome.previous_id);
+	CommitSpan	undone = {path->count, path->count - 1};
+	bool		changes_rows = false;
+
+	while (undone.first > 0)
+	{
+		const SnapshotInfo *info = &path->commits[undone.first - 1].info;
+
+		if (info->id == table->start_id || info->timestamp_ms <= table->start.time_us / 1000)
+			break;
+		changes_rows |= !snapshot_has_operation(info, "replace");
+		undone.first--;
+	}
+	note_transactions(undo, table, path, undone);
+	return changes_rows ||
+		table->start_id != (undone.first == 0 ? -1 : path->commits[undone.first - 1].info.id);
+}
+
+static TableOutcome
+apply_rollback(const SchemaUndo *undo, const UndoneTable *table)
+{
+	const LakeRelation *relation = change_open_checked_branch(table->outcome.relid);
+	TableOutcome outcome = outcome_unchanged(relation);
+
+	outcome.current_id = rollback_main(relation, table->start_id);
+	outcome.added = outcome.removed = -1;
+	return outcome;
+}
+
+Datum
+lakefdw_rollback_schema(PG_FUNCTION_ARGS)
+{
+	SchemaUndo	undo = {"rollback_schema", plan_rollback, apply_rollback};
+
+	change_check_command("lake.rollback_schema()");
+	maintenance_check_execute("rollback_to_snapshot");
+	maintenance_check_execute("set_current_snapshot");
+	arguments_require(fcinfo, 2);
+	(void) change_get_time(fcinfo, 1, "as_of");
+	undo.selection.since = PG_GETARG_TIMESTAMPTZ(1);
+	(void) undo_schema(fcinfo, &undo);
+	return (Datum) 0;
+}
