@@ -22,23 +22,31 @@ CREATE TABLE promotions AS SELECT generate_series(1, 50) AS product;
 SELECT region, category, sum(amount) AS revenue FROM sales JOIN promotions USING (product)
   JOIN customers c ON c.id = customer JOIN products p ON p.id = product
 GROUP BY 1, 2 ORDER BY 3 DESC LIMIT 3;
--- 3. A load has cents instead of dollars.  Before anyone notices, a good UPDATE follows it.
-SELECT now() AS before_the_load \gset
-INSERT INTO sales SELECT id, day, customer, product, amount * 100 FROM orders WHERE day = current_date - 2;
-UPDATE sales SET amount = 0 WHERE id = 42;
-SELECT snapshot_id AS refund FROM lake.refs('sales') \gset
+-- 3. A night job turns dollars into cents, and empties a table.  Good work goes on meanwhile.
+CREATE SCHEMA shop;
+ALTER TABLE sales ADD PRIMARY KEY (id);
+ALTER TABLE sales SET SCHEMA shop;
+CREATE TABLE shop.refunds USING iceberg AS SELECT 7 AS id;
+SET search_path = public, shop;
+CREATE ROLE etl IN ROLE pg_read_all_data, pg_write_all_data;
+SELECT now() AS evening \gset
+SET SESSION AUTHORIZATION etl;
+UPDATE sales SET amount = amount * 100 WHERE id <= 1000;
+DELETE FROM refunds;
+RESET SESSION AUTHORIZATION;
+UPDATE sales SET customer = 1 WHERE id = 42;
+INSERT INTO refunds VALUES (42);
 --
 -- 4. Look at the past.
 SELECT (SELECT max(amount) FROM sales) AS now,
-  (SELECT max(amount) FROM lake.at(NULL::sales, as_of => :'before_the_load')) AS before_the_load;
--- 5. Roll back, and cherry-pick the good commit.  Check the result before COMMIT.
-BEGIN;
-SELECT * FROM lake.rollback_to_snapshot('sales', as_of => :'before_the_load');
-SELECT * FROM lake.cherrypick_snapshot('sales', :refund);
-SELECT max(amount), sum(amount) FILTER (WHERE id = 42) AS order_42 FROM sales;
-COMMIT;
+  (SELECT max(amount) FROM lake.at(NULL::sales, as_of => :'evening')) AS in_the_evening;
+-- 5. Undo the job in one call.  The later work is kept, even in the same rows.
+SELECT rel, rows_added, rows_removed, rows_combined
+FROM lake.revert_schema('shop', since => :'evening', committed_by => 'etl');
+SELECT max(amount), max(customer) FILTER (WHERE id = 42) AS customer_of_42,
+  ARRAY(TABLE refunds ORDER BY id) AS refunds FROM sales;
 SELECT lake.history_graph('sales');
--- 6. Try the corrected load on a clone, which copies no data.  Then merge it.
+-- 6. Try the next load on a clone, which copies no data.  Then merge it.
 SELECT lake.clone_table('sales', 'trial');
 INSERT INTO trial SELECT * FROM orders WHERE day = current_date - 2;
 SELECT (SELECT count(*) FROM sales) AS in_sales, (SELECT count(*) FROM trial) AS in_the_clone;
