@@ -39,7 +39,7 @@ ALTER TABLE parent ATTACH PARTITION ice2 FOR VALUES IN (2);
 CREATE FOREIGN TABLE d PARTITION OF parent FOR VALUES IN (3) SERVER undo_safeguards
   OPTIONS (format 'delta', location :'location', create_if_missing 'true');
 CREATE FUNCTION try_revert(rel regclass, first bigint = NULL) RETURNS text RETURN regexp_replace(
-  try(format('SELECT lake.revert_snapshot(%L, %s, through => %s)', rel, coalesce(first, head(rel)), head(rel))), ' \d+', ' N', 'g');
+  try(format('SELECT lake.revert_snapshot(%L, %s, through => %s)', rel, coalesce(first, head(rel)), head(rel))), ' \d+| of lake.*', '', 'g');
 INSERT INTO parent SELECT generate_series(1, 9), 0 UNION ALL VALUES (10, 1);
 SELECT head('ice') AS loaded \gset
 UPDATE parent SET p = 1 WHERE id = 1;

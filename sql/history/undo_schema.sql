@@ -121,7 +121,8 @@ SELECT rows_added FROM lake.revert_snapshot('outside', since => :'evening', comm
 -- Every table needs privileges, and a history that is long enough.
 SET client_min_messages = error;
 SELECT try(format(setup || '; SELECT count(*) FROM lake.%s(''undo_shop'', %L)', call, :'evening'))
-FROM unnest(ARRAY['SET LOCAL ROLE regress_night_job', 'SET LOCAL lakefdw.branch = b',
+FROM unnest(ARRAY['SET LOCAL ROLE regress_night_job', 'DROP TABLE new; SET LOCAL ROLE regress_night_job',
+    'SET LOCAL lakefdw.branch = b',
     'SET LOCAL transaction_read_only = on', 'SELECT lake.expire_snapshots(''stock'', now())']) setup,
   unnest('{revert_schema,rollback_schema}'::text[]) call;
 
