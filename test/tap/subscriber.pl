@@ -208,7 +208,8 @@ my $partition = "CREATE TABLE log_new PARTITION OF log FOR VALUES FROM ('2030-01
 publisher("$partition CREATE PUBLICATION log_new FOR TABLE log_new; INSERT INTO log VALUES ('2000-01-01')");
 is(messages("SET client_min_messages = warning; DROP SUBSCRIPTION log; $partition $resubscribe log_new"), '',
 	'a partition above the boundary can be copied');
-like(messages('ALTER SUBSCRIPTION log SET PUBLICATION log'), qr/has cold rows/, 'but not the others');
+like(messages('ALTER SUBSCRIPTION log SET PUBLICATION log'), qr/partition "log_rest".*has cold rows/,
+	'but not the others');
 sql(untier('log') . 'TRUNCATE log; ALTER SUBSCRIPTION log SET PUBLICATION log');
 await_copy();
 is(sql($dates), publisher('TABLE log ORDER BY 1'), 'until the hint is followed');

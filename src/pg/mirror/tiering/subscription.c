@@ -246,13 +246,21 @@ check_new_tables(void *arg)
 			!TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)))
 			continue;
 		cold = check_subscribed(member->srrelid, name);
+		if (cold != NIL && member->srsubstate == SUBREL_STATE_INIT &&
+			list_member_oid(ancestors_of(member->srrelid), linitial_oid(cold)))
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("subscription \"%s\" cannot copy into partition \"%s\" because table \"%s\" has cold rows",
+						   name, get_rel_name(member->srrelid), get_rel_name(linitial_oid(cold))),
+					errdetail("Cold rows that the publisher has in that partition would be duplicated."),
+					errhint("If the partition is new and empty on both sides, detach it, repeat this command, and attach it again.  Otherwise, end tiering by calling lake.set_tiering() with a null column, delete the rows that the publisher has in it, and repeat this command."));
 		if (cold != NIL && member->srsubstate == SUBREL_STATE_INIT)
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					errmsg("subscription \"%s\" cannot copy into table \"%s\" because it has cold rows",
 						   name, get_rel_name(linitial_oid(cold))),
 					errdetail("Rows that the publisher still has would be duplicated."),
-					errhint("End tiering by calling lake.set_tiering() with a null column, delete the rows that the publisher has, and subscribe again.  If the table is up to date, use copy_data = false."));
+					errhint("End tiering by calling lake.set_tiering() with a null column, delete the rows that the publisher has, and subscribe again.  Use copy_data = false only if all tables that this command adds are up to date."));
 		sources = list_concat_unique_oid(sources, cold);
 	}
 
