@@ -49,6 +49,7 @@ SELECT action, previous_snapshot_id = :current_snapshot_id FROM lake.merge_table
 SELECT key, b FROM lake.at(NULL::t, snapshot => :previous_snapshot_id) ORDER BY 1;
 SELECT lake.undrop_table('c_before_merge');
 TABLE c_before_merge ORDER BY id;
+SELECT * FROM lake.conflicts(NULL::c_before_merge);
 SELECT lake.merge_table('c_before_merge');
 RESET ROLE;
 
@@ -70,6 +71,7 @@ ROLLBACK TO s;
 ALTER TABLE t ALTER added TYPE text;
 SELECT lake.merge_table('c');
 ROLLBACK TO s;
+ALTER TABLE t DROP CONSTRAINT t_pkey;
 ALTER TABLE t ADD r float8 DEFAULT random();
 SELECT lake.merge_table('c');
 ROLLBACK TO s;
@@ -88,6 +90,33 @@ SELECT :outcome FROM lake.merge_table('c');
 INSERT INTO c (n) VALUES (8) RETURNING key, s, twice, added;
 ALTER TABLE t DROP twice, DROP s;
 SELECT :outcome FROM lake.merge_table('c');
+
+-- With a key, rows keep the values that the source has computed, and new rows get theirs.
+CREATE TABLE k (id int PRIMARY KEY, n int) USING iceberg;
+INSERT INTO k SELECT g, g FROM generate_series(1, 5) g;
+SELECT FROM lake.create_tag('k', 'loaded');
+DELETE FROM k WHERE id = 5;
+SELECT previous_snapshot_id AS deletion FROM lake.rollback_to_snapshot('k', ref => 'loaded') \gset
+SELECT lake.clone_table('k', 'kc');
+UPDATE kc SET n = 10 WHERE id = 1;
+DELETE FROM kc WHERE id IN (2, 3);
+INSERT INTO kc VALUES (6, 6), (7, 7);
+ALTER TABLE k ADD s serial, ADD r float8 DEFAULT random(), ADD twice int GENERATED ALWAYS AS (n * 2) STORED;
+UPDATE k SET n = 30 WHERE id = 3;
+INSERT INTO k VALUES (6, 6);
+CREATE TABLE filled AS TABLE k;
+SELECT rows_removed, conflicts FROM lake.cherrypick_snapshot('k', :deletion);
+BEGIN;
+ALTER TABLE kc ADD own int DEFAULT 1;
+INSERT INTO kc VALUES (8, 8);
+SELECT :outcome FROM lake.merge_table('kc', 'overwrite');
+COMMIT;
+SELECT id, k.n, k.s, k.twice, own, k.r IS NOT NULL, k.r = f.r FROM k LEFT JOIN filled f USING (id) ORDER BY 1;
+
+-- The clone's last committed state remains, and shows the conflicts that were overwritten.
+SELECT lake.undrop_table('kc_before_merge');
+TABLE kc_before_merge ORDER BY 1;
+SELECT * FROM lake.conflicts(NULL::kc_before_merge);
 
 -- A source without a key, which was empty
 CREATE TABLE e (n int) USING iceberg;

@@ -96,5 +96,31 @@ TRUNCATE parent RESTART IDENTITY;
 SELECT FROM lake.rollback_to_snapshot('d', :good);
 SELECT nextval('parent_id_seq');
 
+-- Ids that have been issued again cause a warning.
+CREATE TABLE again (id serial) USING iceberg;
+INSERT INTO again SELECT FROM generate_series(1, 3);
+TRUNCATE again RESTART IDENTITY;
+SELECT FROM lake.create_tag('again', 'bad');
+INSERT INTO again DEFAULT VALUES;
+SELECT FROM lake.revert_snapshot('again', ref => 'bad');
+
+-- Explicit ids that were there all along do not move the sequence, and none exhausts it.
+CREATE TABLE huge (id serial) USING iceberg;
+INSERT INTO huge VALUES (DEFAULT), (DEFAULT), (999999), (2147483647);
+SELECT FROM lake.create_tag('huge', 'good');
+BEGIN;
+INSERT INTO huge DEFAULT VALUES;
+SELECT nextval('huge_id_seq') FROM lake.rollback_to_snapshot('huge', ref => 'good');
+COMMIT;
+DELETE FROM huge WHERE id < 9;
+ALTER SEQUENCE huge_id_seq RESTART;
+SELECT nextval('huge_id_seq') FROM lake.revert_snapshot('huge', ref => 'main');
+TRUNCATE huge RESTART IDENTITY;
+SELECT nextval('huge_id_seq') FROM lake.rollback_to_snapshot('huge', ref => 'good');
+INSERT INTO parent OVERRIDING SYSTEM VALUE VALUES (2147483647);
+SELECT max(snapshot_id) AS good FROM lake.snapshots('d') \gset
+INSERT INTO parent DEFAULT VALUES;
+SELECT nextval('parent_id_seq') FROM lake.rollback_to_snapshot('d', :good);
+
 DROP SCHEMA clone_ids CASCADE;
 DROP SERVER clone_ids;

@@ -46,7 +46,9 @@ UPDATE parent SET p = 1 WHERE id = 1;
 SELECT head('ice') AS moved \gset
 SELECT try_revert('ice');
 -- Nor can its cherry-pick, or a range that includes it.
+\set VERBOSITY terse
 SELECT FROM lake.rollback_to_snapshot('ice', :loaded);
+\set VERBOSITY default
 INSERT INTO parent VALUES (11, 1);
 SELECT FROM lake.cherrypick_snapshot('ice', :moved);
 SELECT try_revert('ice');
@@ -72,6 +74,10 @@ UPDATE parent SET p = 3 WHERE id = 4;
 SELECT try_revert('d');
 INSERT INTO parent VALUES (14, 3);
 SELECT try_revert('d');
+\set VERBOSITY sqlstate
+SELECT 'quiet' FROM lake.rollback_to_snapshot('d', 1);
+SELECT 'warns' FROM lake.rollback_to_snapshot('d', 0);
+\set VERBOSITY default
 
 -- Leaving a lake partition takes DELETE and INSERT, which can be reverted together.
 UPDATE parent SET p = 0 WHERE id = 13;

@@ -11,7 +11,7 @@ use Test::More;
 my $node = write_node('clones', injection_points => 1, settings => [
 	"shared_preload_libraries = 'lakefdw_test'", 'restart_after_crash = on',
 	'client_min_messages = warning', 'lakefdw.maintenance_naptime = 100ms',
-	'lakefdw.maintenance_max_workers = 0' ]);
+	'lakefdw.maintenance_max_workers = 0', 'wal_level = replica', 'max_wal_senders = 4' ]);
 my $database = 'postgres';
 
 sub query { return $node->safe_psql($database, $_[0]); }
@@ -84,6 +84,23 @@ clean_up();
 my $merged = 'a|{(2,7),(3,7)} b|{(2),(3)} c|{(3)} d|{(3)}';
 is(contents($_), $merged, "... and all of it survives a crash in $_") foreach 'shop', 'trial';
 
+# ---- a reserved range of ids is durable ----
+
+query('CREATE SCHEMA ids; CREATE TABLE ids.t (id serial) USING iceberg; INSERT INTO ids.t DEFAULT VALUES');
+$node->backup('base');
+my $standby = PostgreSQL::Test::Cluster->new('standby');
+$standby->init_from_backup($node, 'base', has_streaming => 1);
+$standby->start;
+query("SELECT lake.clone_table('ids.t', 'ids.c')");
+my $POSITION = 'SELECT last_value FROM ids.t_id_seq';
+my $reserved = query($POSITION);
+cmp_ok($reserved, '>', 1000, 'the source skips more ids than nextval() has logged');
+$node->wait_for_catchup($standby);
+is($standby->safe_psql($database, $POSITION), $reserved, '... also on a standby');
+$standby->stop;
+crash($node);
+is(query("SELECT nextval('ids.t_id_seq')"), $reserved + 1, '... and after a crash');
+
 # ---- dump and restore ----
 
 # Only holds keep the files of shop.b and shop.d.  Those of "spare" are due for deletion.
@@ -125,6 +142,11 @@ query('SELECT lake.claim_catalog()');
 clean_up();
 ok(!-e $spare_file, 'after the claim, the files of a dropped clone are deleted');
 is(contents('trial'), $merged, '... but not those that other clones hold');
+is(query("SELECT nextval('ids.c_id_seq'), nextval('ids.t_id_seq')"), '2|' . ($reserved + 2),
+	'restored sequences stay in their ranges');
+is(query("TRUNCATE ids.t RESTART IDENTITY;
+	SELECT nextval('ids.t_id_seq') FROM lake.revert_snapshot('ids.t', ref => 'main')"), $reserved + 1,
+	'... which are still recorded');
 query('INSERT INTO trial.b VALUES (4)');
 is(query($MERGE), 'unchanged merged unchanged unchanged', 'a restored schema can be merged');
 clean_up();

@@ -227,21 +227,26 @@ foreach my $test ("v IS DISTINCT FROM 'b'", "NULLIF(v, 'b') IS NULL", "CASE v WH
 	"to_json(v) IS DISTINCT FROM '1'")
 {
 	my $name = 't' . ++$number;
-	my $time = sql("SET ROLE tenant; CREATE TABLE lost.$name (v varchar CHECK (v = 'a' OR $test)) USING iceberg;
-		INSERT INTO lost.$name VALUES ('A'); SELECT max(committed_at) FROM lake.snapshots('lost.$name');
-		DROP TABLE lost.$name");
+	my $when = $test =~ s/\bv\b/NEW.v/r;
+	my $constant = $test =~ s/\bv\b/'B'::varchar/r;
+	my $generated = $test =~ /json/ ? "v IS DISTINCT FROM 'b'" : $test;
 
-	like(messages("SELECT lake.undrop_table('lost.$name')"), qr/ERROR.*operator.*HINT.*clone_schema/s,
-		"an undrop refuses $test");
-	is(sql("SET ROLE tenant; SELECT FROM lake.clone_schema('lost', '$name', '$time'); TABLE $name.$name"),
-		'A', '... and the owner can follow the hint');
+	like(messages("SET ROLE tenant;
+		CREATE TABLE lost.$name (v varchar CHECK (v = 'a' OR $test) CONSTRAINT kept CHECK (v = v),
+			d bool DEFAULT ($constant), g bool GENERATED ALWAYS AS (($generated) IS NULL OR v > '') STORED) USING iceberg;
+		INSERT INTO lost.$name VALUES ('A');
+		CREATE TRIGGER t AFTER INSERT ON lost.$name FOR EACH ROW WHEN ($when) EXECUTE FUNCTION pass();
+		DROP TABLE lost.$name; SELECT lake.undrop_table('lost.$name')"),
+		qr/WARNING.*d DEFAULT.*g GENERATED.*v_check CHECK.*CREATE TRIGGER t/s, "an undrop omits $test");
+	is(sql("SELECT v, g, conname FROM lost.$name t JOIN pg_constraint ON conrelid = t.tableoid"),
+		'A|t|kept', '... and restores the rest');
 }
 like(messages(q{
 	CREATE TABLE names (k int, v varchar) PARTITION BY LIST (k);
 	CREATE TABLE names1 PARTITION OF names DEFAULT;
 	CREATE TRIGGER t AFTER INSERT ON names1 FOR EACH ROW
 		WHEN (NEW.v = 'a' OR NEW.v IS DISTINCT FROM 'b') EXECUTE FUNCTION pass();
-	SELECT lake.archive_partition('names1', 'lake')}), qr/would use other/, 'so does archiving');
+	SELECT lake.archive_partition('names1', 'lake')}), qr/would use other/, 'archiving refuses it');
 
 is(sql(q{
 	CREATE TABLE whole (a int, b int, CHECK (a > 0 AND num_nulls(whole) = 0)) USING iceberg;
@@ -256,6 +261,16 @@ is(sql(q{
 	SELECT pg_get_constraintdef(oid, true) FROM pg_constraint WHERE conrelid = 'whole3'::regclass}),
 	'CHECK (a > 0 AND num_nulls(whole3.*) = 0)', 'a whole-row constraint follows the names of its copy');
 
+like(messages(q{
+	CREATE SCHEMA typed;
+	CREATE TABLE typed.t (a int) USING iceberg;
+	CREATE TABLE typed.u (a int) USING iceberg;
+	CREATE FUNCTION ok(typed.t) RETURNS bool IMMUTABLE RETURN true;
+	ALTER TABLE typed.t ADD CHECK (ok(t));
+	SELECT lake.clone_table('typed.t', 'c')}), qr/cannot clone.*needs the row type/s, 'unless it needs the row type');
+like(sql("SELECT * FROM lake.clone_schema('typed', 'typed2') ORDER BY 1"), qr/^t\|omitted.*\nu\|cloned/,
+	'... which omits only that table from a schema');
+
 # ---- a table that was changed and dropped in one transaction ----
 
 foreach my $format (qw(iceberg delta))
@@ -266,7 +281,8 @@ foreach my $format (qw(iceberg delta))
 		REVOKE ALL ON t FROM PUBLIC;
 		INSERT INTO t (n) VALUES (1), (NULL)");
 	$original = commands($format);
-	foreach my $change ('DELETE FROM t', 'TRUNCATE t RESTART IDENTITY', 'ALTER TABLE t ADD x int',
+	foreach my $change ('DELETE FROM t', 'TRUNCATE t RESTART IDENTITY',
+		'DELETE FROM t; ALTER SEQUENCE t_id_seq RESTART', 'ALTER TABLE t ADD x int',
 		'ALTER TABLE t DROP CONSTRAINT t_pkey', 'DELETE FROM t; ALTER TABLE t ADD CHECK (id > 5)',
 		$format eq 'delta' ? () : (
 			'ALTER TABLE t RENAME id TO k; ALTER TABLE t DROP v',
@@ -277,6 +293,7 @@ foreach my $format (qw(iceberg delta))
 			SELECT FROM lake.undrop_table('t'); TABLE t ORDER BY 1"), "1|a|1\n2|a|", "$format: $change");
 	}
 	is_deeply(commands($format), $original, '... and the definition is the committed one');
+	is(sql("SELECT nextval('$format.t_id_seq')"), 3, '... and no id is issued again');
 }
 is(sql(q{SET search_path = iceberg;
 	BEGIN; ALTER TABLE t DROP v; ALTER TABLE t RENAME TO old; CREATE TABLE t (x int) USING iceberg;
@@ -290,6 +307,23 @@ is(sql(q{
 	SELECT FROM lake.undrop_table('leaf'); TABLE leaf}), '1|2', 'a partition that its parent has altered');
 like(messages('BEGIN; ALTER TABLE leaf DROP b, OWNER TO tenant; DROP TABLE leaf'), qr/register_table/,
 	'a new owner does not get the former definition');
+
+sql(q{CREATE SCHEMA used; SET search_path = used;
+	CREATE TYPE e AS ENUM ('a');
+	CREATE DOMAIN d AS int;
+	CREATE TYPE pair AS (a int, b int);
+	CREATE FUNCTION f() RETURNS int RETURN 1;
+	CREATE TABLE public.user_of (e e, d d, p pair[], n int DEFAULT f()) USING iceberg});
+foreach my $change ('FUNCTION f RENAME TO g', 'TYPE e RENAME TO e2', 'DOMAIN d ADD CHECK (VALUE > 0)',
+	"TYPE e ADD VALUE 'b'", 'TYPE pair RENAME ATTRIBUTE b TO c', 'SCHEMA used RENAME TO used2')
+{
+	like(messages("SET search_path = used, public; BEGIN; ALTER TABLE user_of ADD x int; ALTER $change;
+		DROP TABLE user_of"), qr/register_table/, "the saved text is void after ALTER $change");
+}
+is(sql(q{BEGIN; ALTER TABLE user_of ALTER e DROP DEFAULT; ALTER FUNCTION used.f RENAME TO g;
+	CREATE FUNCTION used.f() RETURNS int RETURN 2; DROP TABLE user_of; COMMIT;
+	SELECT FROM lake.undrop_table('user_of'); INSERT INTO user_of DEFAULT VALUES RETURNING n}), 1,
+	'if the lake table is unchanged, the last definition serves');
 
 $node->stop;
 done_testing();

@@ -55,7 +55,7 @@ enum
 	HOLD_DIRECTORY,
 	HOLD_ID_RANGES,
 	HOLD_IS_PAST,
-	HOLD_IS_MERGED,
+	HOLD_MERGED_INTO,
 	HOLD_COLUMNS
 };
 
@@ -71,7 +71,7 @@ void
 hold_record(const Hold *hold, const LakeServerOptions *server)
 {
 	Relation	rel = extension_table_open("snapshot_holds", RowExclusiveLock);
-	bool		nulls[HOLD_COLUMNS] = {false};
+	bool		nulls[HOLD_COLUMNS] = {[HOLD_MERGED_INTO] = true};
 	Datum		values[HOLD_COLUMNS] = {
 		[HOLD_HOLDER_UUID] = CStringGetTextDatum(name_from_lake(hold->holder_uuid)),
 		[HOLD_SOURCE_UUID] = CStringGetTextDatum(name_from_lake(hold->source_uuid)),
@@ -85,7 +85,6 @@ hold_record(const Hold *hold, const LakeServerOptions *server)
 		[HOLD_DIRECTORY] = CStringGetTextDatum(name_from_lake(hold->directory)),
 		[HOLD_ID_RANGES] = CStringGetTextDatum(hold->id_ranges),
 		[HOLD_IS_PAST] = BoolGetDatum(hold->is_past),
-		[HOLD_IS_MERGED] = BoolGetDatum(hold->is_merged)
 	};
 
 	extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
@@ -121,7 +120,8 @@ find_holds(const char *index, const char *uuid)
 			name_to_lake(TextDatumGetCString(values[HOLD_DIRECTORY]));
 		hold->id_ranges = TextDatumGetCString(values[HOLD_ID_RANGES]);
 		hold->is_past = DatumGetBool(values[HOLD_IS_PAST]);
-		hold->is_merged = DatumGetBool(values[HOLD_IS_MERGED]);
+		hold->is_merged = !nulls[HOLD_MERGED_INTO];
+		hold->merged_into = hold->is_merged ? DatumGetInt64(values[HOLD_MERGED_INTO]) : -1;
 		hold->tid = row->t_self;
 		holds = lappend(holds, hold);
 	}
@@ -147,9 +147,9 @@ void
 hold_update(const Hold *hold)
 {
 	Relation	rel = extension_table_open("snapshot_holds", RowExclusiveLock);
-	int			columns[] = {HOLD_ID_RANGES + 1, HOLD_IS_MERGED + 1};
-	Datum		values[] = {CStringGetTextDatum(hold->id_ranges), BoolGetDatum(hold->is_merged)};
-	bool		nulls[] = {false, false};
+	int			columns[] = {HOLD_ID_RANGES + 1, HOLD_MERGED_INTO + 1};
+	Datum		values[] = {CStringGetTextDatum(hold->id_ranges), Int64GetDatum(hold->merged_into)};
+	bool		nulls[] = {false, !hold->is_merged};
 	const char *uuid = name_from_lake(hold->holder_uuid);
 
 	foreach_ptr(HeapTupleData, row, extension_table_find(rel, "snapshot_holds_pkey", uuid))

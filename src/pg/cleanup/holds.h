@@ -24,9 +24,10 @@ typedef struct Hold
 	const char *directory;		/* the holder's; NULL in a dump of 0.8.0 */
 	const char *id_ranges;		/* see id_range_find() */
 	bool		is_past;		/* was another version than the head cloned? */
-	bool		is_merged;		/* has a merge replaced the holder? */
 
 	/* hold_record() ignores the rest. */
+	bool		is_merged;		/* has a merge replaced the holder? */
+	int64		merged_into;	/* the source's snapshot before that, or -1 */
 	const char *catalog;
 	ItemPointerData tid;
 } Hold;
@@ -37,7 +38,7 @@ extern void hold_record(const Hold *hold, const LakeServerOptions *server);
 /* Returns the hold of a table on its source, or NULL. */
 extern Hold *hold_of(const LakeTable *holder);
 
-/* Stores id_ranges and is_merged of such a hold.  The holder must be locked exclusively. */
+/* Stores id_ranges and the merge of such a hold.  The holder must be locked exclusively. */
 extern void hold_update(const Hold *hold);
 
 /* Returns is_merged for the holder with this UUID, or false if there is none. */

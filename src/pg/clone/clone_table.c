@@ -7,7 +7,9 @@
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_constraint.h"
 #include "catalog/pg_foreign_table.h"
+#include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "foreign/fdwapi.h"
 #include "miscadmin.h"
@@ -28,8 +30,8 @@
 #include "pg/ddl/create_table.h"
 #include "pg/ddl/ddl_definition.h"
 #include "pg/definition/compare.h"
+#include "pg/definition/deparsed.h"
 #include "pg/definition/follow_source.h"
-#include "pg/definition/saved.h"
 #include "pg/definition/write.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
@@ -43,6 +45,7 @@
 #include "pg/relation/constraint_digest.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/replica.h"
+#include "pg/table_syntax/before_drop.h"
 #include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
@@ -50,6 +53,7 @@
 #include "pg/util/grants.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 #include "table/history.h"
 
@@ -189,12 +193,51 @@ clone_push_snapshot(List *relids)
 	PushActiveSnapshot(GetTransactionSnapshot());
 }
 
+/* Are the version's rows known to fit the table's present definition? */
+static bool
+fits_definition(const CloneSource *source)
+{
+	const LakeRelation *relation = source->definition->relation;
+	const LakeSnapshot *snapshot = source->version.snapshot;
+
+	if (!OidIsValid(relation->relid) || relation->is_replica ||
+		source->version.schema->id != relation->table->schema->id)
+		return false;
+	return snapshot == NULL || snapshot->id == inspect_current_id(relation->table) ||
+		constraint_digest_matches(relation, "main", snapshot->id);
+}
+
+/* Returns a DETAIL if a constraint passes on the whole row as a type that a clone's rows lack. */
+static const char *
+row_type_obstacle(const DefinedConstraint *check)
+{
+	if (deparsed_find(check->text, ".*") == NULL)
+		return NULL;
+	foreach_ptr(ObjectAddress, used, object_dependencies(ConstraintRelationId, check->oid))
+	{
+		List	   *indirect = used->classId == RelationRelationId ? NIL :
+			object_dependencies(used->classId, used->objectId);
+
+		foreach_ptr(const ObjectAddress, type, lappend(indirect, used))
+		{
+			Oid			table = type->classId == TypeRelationId ?
+				get_typ_typrelid(type->objectId) : InvalidOid;
+
+			if (OidIsValid(table) && get_rel_relkind(table) != RELKIND_COMPOSITE_TYPE)
+				return psprintf("Constraint \"%s\" needs the row type of table \"%s\".",
+								check->name, get_rel_name(table));
+		}
+	}
+	return NULL;
+}
+
 CloneSource
 clone_open_source(Oid relid, const LakeSelector *selector)
 {
 	const LakeOpen how = {.snapshot = GetActiveSnapshot(), .selector = &main_head};
 	const LakeRelation *relation;
 	Definition *definition;
+	CloneSource source;
 
 	reject_obstacle(get_rel_name(relid), clone_find_obstacle(relid));
 	clone_check_source(relid);
@@ -205,7 +248,10 @@ clone_open_source(Oid relid, const LakeSelector *selector)
 
 	/* A trial on the clone must not have side effects on other tables. */
 	definition->triggers = NIL;
-	return (CloneSource) {definition, relation_resolve(relation, selector)};
+	source = (CloneSource) {definition, relation_resolve(relation, selector)};
+	foreach_ptr(DefinedConstraint, check, fits_definition(&source) ? definition->constraints : NIL)
+		reject_obstacle(definition->name, row_type_obstacle(check));
+	return source;
 }
 
 CloneSource
@@ -296,20 +342,6 @@ hold_source(const CloneSource *source, Oid clone, const LakeTable *table, int64 
 
 /* ---- the clone ---- */
 
-/* Are the version's rows known to fit the table's present definition? */
-static bool
-fits_definition(const CloneSource *source)
-{
-	const LakeRelation *relation = source->definition->relation;
-	const LakeSnapshot *snapshot = source->version.snapshot;
-
-	if (!OidIsValid(relation->relid) || relation->is_replica ||
-		source->version.schema->id != relation->table->schema->id)
-		return false;
-	return snapshot == NULL || snapshot->id == inspect_current_id(relation->table) ||
-		constraint_digest_matches(relation, "main", snapshot->id);
-}
-
 List *
 clone_options(const Definition *definition, Oid relid)
 {
@@ -394,28 +426,27 @@ clone_create(const CloneSource *source, Oid schema, const char *name)
 
 /* ---- cloning again ---- */
 
-/* Describes a clone as a dropped table with a name of its own, except for the time. */
+/* Describes a clone's committed state as a dropped table with a new name, or returns NULL. */
 static DroppedTable *
 describe_previous(const Definition *clone)
 {
-	DroppedTable *dropped = palloc0(sizeof *dropped);
-	List	   *options = GetForeignTable(clone->relid)->options;
+	DroppedTable *dropped = before_drop_describe(clone->relid, has_pending_changes(clone->relid));
+	List	   *options;
 
-	dropped->schema = get_namespace_name(get_rel_namespace(clone->relid));
+	if (dropped == NULL)
+		return NULL;
+	options = untransformRelOptions(dropped->options);
 	dropped->name = makeObjectName(clone->name, NULL, "before_merge");
-	dropped->owner = clone->owner;
 	dropped->uuid = clone->relation->table->uuid;
-	dropped->metadata_location = clone->relation->table->metadata_location;
 	dropped->options = transformGenericOptions(ForeignTableRelationId, (Datum) 0,
 											   ddl_with_option(options, "table", dropped->name),
 											   InvalidOid);
-	dropped->script = definition_save(clone->relid);
 	return dropped;
 }
 
 /* dropped is NULL if the table is not to be recorded. */
 static void
-drop_previous(const LakeRelation *old, DroppedTable *dropped)
+drop_previous(const LakeRelation *old, DroppedTable *dropped, int64 merged_into)
 {
 	const ForeignServer *server = GetForeignServer(old->server_oid);
 	TableIdent	ident = options_ident(old->options);
@@ -424,14 +455,18 @@ drop_previous(const LakeRelation *old, DroppedTable *dropped)
 	if (dropped != NULL)
 	{
 		const LakeTableOptions entry = {.name_space = ident.name_space, .table = ident.name};
-		TableHandle last = lake_relation_handle(old);
+		TableHandle last;
 
+		if (!entry_latest(old, &last))
+			elog(ERROR, "locked catalog entry of \"%s\" is missing", old->name);
+		dropped->metadata_location = last.location;
 		dropped->dropped_at = purge_files(server, old->server, &entry, &last);
 		dropped_table_record(dropped);
 	}
 	if (hold != NULL)
 	{
 		hold->is_merged = true;
+		hold->merged_into = merged_into;
 		hold_update(hold);
 	}
 	(void) drop_lake_table(server, ident, dropped == NULL);
@@ -457,7 +492,7 @@ followed_options(Oid relid, const Definition *source)
 
 const char *
 clone_reset(const Definition *clone, const Definition *source, const LakeSchema *base,
-			bool is_recoverable)
+			bool is_recoverable, int64 merged_into)
 {
 	const LakeRelation *old = clone->relation;
 	const PendingTable *log = pending_find(old);
@@ -469,13 +504,11 @@ clone_reset(const Definition *clone, const Definition *source, const LakeSchema 
 	Assert(clone->owner == source->owner);
 	if (log != NULL)
 		holds_check_committed(pending_base(log), log->relation->table);
-
-	/* As in DROP TABLE, the definition may depend on uncommitted changes. */
-	if (is_recoverable && !has_pending_changes(old->relid))
+	if (is_recoverable)
 		dropped = describe_previous(clone);
 	if (base != NULL && (obstacle = definition_follow(clone, source, base)) != NULL)
 		return obstacle;
-	drop_previous(old, dropped);
+	drop_previous(old, dropped, merged_into);
 	definition_bind(source, old->relid);
 	table = create_table_copy(old->relid, base != NULL ? followed_options(old->relid, source) :
 							  GetForeignTable(old->relid)->options, source->relation,

@@ -59,12 +59,13 @@ extern Oid	clone_create(const CloneSource *source, Oid schema, const char *name)
  * Drops the lake table of a managed table, and makes that a new clone of the source's head.  The
  * two definitions must be equal.  The caller must check privileges, and hold AccessExclusiveLock.
  * With is_recoverable, lake.undrop_table() can bring the old one back under another name.
+ * merged_into is recorded in its Hold.
  *
  * If base is not NULL, the definitions may differ; see definition_follow(), whose DETAIL is then
  * returned.  After success, which returns NULL, the clone still needs clone_reserve_ids().
  */
 extern const char *clone_reset(const Definition *clone, const Definition *source,
-							   const LakeSchema *base, bool is_recoverable);
+							   const LakeSchema *base, bool is_recoverable, int64 merged_into);
 
 /* Gives such a clone its ranges of ids.  A rollback does not undo this in the source. */
 extern void clone_reserve_ids(Oid clone, Oid source);

@@ -82,7 +82,7 @@ check_added_column(const TableMerge *merge, const DefinedColumn *column)
 	if (column->attribute.attgenerated || column->sequences != NIL)
 		problem = "is generated";
 	else if (merge->target.kind == TARGET_CLONED && column->expression != NULL &&
-			 fill_value_is_unknown(rows->clone, column->field) &&
+			 fill_value_varies(rows->clone, column->field) &&
 			 merge_rows_changed(rows->source, rows->base_id))
 	{
 		problem = "has a default that cannot be repeated for the rows that the source has gained";
@@ -93,7 +93,10 @@ check_added_column(const TableMerge *merge, const DefinedColumn *column)
 					 hint);
 }
 
-/* The clone's rows need a value for each column that only the source has. */
+/*
+ * The clone's rows need a value for each column that only the source has.  Without a key, an
+ * updated row could not keep the one that the source has computed for it.
+ */
 static void
 check_source_columns(const TableMerge *merge, const Definition *source)
 {
@@ -115,9 +118,11 @@ check_source_columns(const TableMerge *merge, const Definition *source)
 		if (table_replaced_field(lake_current_arena(), rows->source->table, rows->cloned_schema,
 								 field->id) != NULL)
 			problem = "converted the values of";
-		else if (column->sequences != NIL || column->attribute.attgenerated ||
-				 (column->expression != NULL && fill_value_is_unknown(rows->source, field)))
-			problem = "computed a value for each row in its new";
+		else if (column->sequences != NIL && !fill_value_varies(rows->source, field))
+			problem = "attached a sequence to its new";
+		else if (primary == NULL && fill_value_varies(rows->source, field) &&
+				 (column->expression != NULL || column->sequences != NIL))
+			problem = "no primary key, and has computed a value for each row in its new";
 		if (problem != NULL)
 			merge_refuse(rows->clone,
 						 psprintf("The source has %s column \"%s\".", problem, column->name),

@@ -14,6 +14,7 @@ typedef struct TableMerge
 	RowMerge	rows;			/* its source is set by open_source() */
 	List	   *advances;		/* from id_ranges_plan() */
 	bool		is_reset;		/* has the source been cloned again? */
+	int64		previous_id;	/* the source's snapshot beforehand, or -1 */
 } TableMerge;
 
 /* Raises 42501 unless the owners of the tables and schemas allow the merge. */

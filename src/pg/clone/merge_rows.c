@@ -45,7 +45,7 @@ typedef struct Lineage
 static Lineage
 read_lineage(const LakeRelation *relation, int64 base_id)
 {
-	int64		head_id = inspect_current_id(relation->table);
+	int64		head_id = relation->snapshot == NULL ? -1 : relation->snapshot->id;
 	Lineage		lineage = {NIL, head_id == base_id};
 	const RevertPath *path;
 

@@ -208,7 +208,8 @@ clone_again(TableMerge *merge)
 	if (obstacle != NULL && (followed = merge->rows.cloned_schema) == NULL)
 		return obstacle;
 	if ((obstacle = find_other_ref(merge->rows.clone->table)) != NULL ||
-		(obstacle = clone_reset(merge->clone, source, followed, merge->target.has_changes)) != NULL)
+		(obstacle = clone_reset(merge->clone, source, followed, merge->target.has_changes,
+								merge->previous_id)) != NULL)
 		return obstacle;
 	merge->is_reset = true;
 	if (merge->target.origin != NULL)
@@ -365,11 +366,12 @@ static void
 merge_and_report(FunctionCallInfo fcinfo, TableMerge *merge)
 {
 	const Definition *source = OidIsValid(merge->target.relid) ? open_source(merge) : NULL;
-	int64		previous_id = source == NULL ? -1 : inspect_current_id(source->relation->table);
-	MergeOutcome outcome = run_merge(merge, source);
+	MergeOutcome outcome;
 
+	merge->previous_id = source == NULL ? -1 : inspect_current_id(source->relation->table);
+	outcome = run_merge(merge, source);
 	if (OidIsValid(merge->target.relid))
-		report(fcinfo, merge->target.relid, previous_id,
+		report(fcinfo, merge->target.relid, merge->previous_id,
 			   inspect_current_id(merge->rows.source->table), outcome);
 	else
 		report(fcinfo, merge->clone->relid, -1, -1, outcome);
@@ -471,16 +473,29 @@ lakefdw_merge_schema(PG_FUNCTION_ARGS)
 	return (Datum) 0;
 }
 
+/* Returns the source with the rows that it had before the holder was merged into it. */
+static const LakeRelation *
+source_before_merge(const LakeRelation *source, const Hold *hold)
+{
+	const LakeSelector then = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = hold->merged_into};
+	LakeRelation *copy = palloc(sizeof *copy);
+
+	*copy = *source;
+	copy->snapshot = hold->merged_into == -1 ? NULL : relation_resolve(source, &then).snapshot;
+	return copy;
+}
+
 RowConflicts
 merge_find_conflicts(Oid relid)
 {
 	TableMerge *merge;
 	const Definition *source = NULL;
 	const char *conflict;
+	const Hold *hold = clone_find_obstacle(relid) ? NULL : hold_of(clone_open_head(relid)->table);
+	bool		is_merged = hold != NULL && hold->is_merged;
 
-	if (merge_obstacle(relid) != NULL ||
-		(hold_of(clone_open_head(relid)->table) == NULL &&
-		 origin_read(get_rel_namespace(relid)) == NULL))
+	if ((!is_merged && merge_obstacle(relid) != NULL) ||
+		(hold == NULL && origin_read(get_rel_namespace(relid)) == NULL))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("lake.conflicts requires exactly one of revert, cherrypick, and merge"),
@@ -492,6 +507,8 @@ merge_find_conflicts(Oid relid)
 		throw_table_conflict(merge, conflict);
 	if (merge->target.has_changes && source != NULL)
 		(void) merge_check_definitions(merge, source);
+	if (is_merged && merge->target.kind == TARGET_CLONED)
+		merge->rows.source = source_before_merge(merge->rows.source, hold);
 	if (merge->target.has_changes && merge->target.kind == TARGET_CLONED)
 		return merge_rows_find_conflicts(&merge->rows);
 	return (RowConflicts) {0};

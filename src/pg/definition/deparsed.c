@@ -6,6 +6,7 @@
 #include "postgres.h"
 
 #include "access/transam.h"
+#include "catalog/namespace.h"
 #include "lib/stringinfo.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/builtins.h"
@@ -163,4 +164,25 @@ deparsed_calls(Node *tree)
 
 	(void) append_calls(tree, calls);
 	return calls->data;
+}
+
+static bool
+has_hidden_operator(Node *node, void *arg)
+{
+	const OpExpr *call = (const OpExpr *) node;
+
+	if (node == NULL)
+		return false;
+	if ((IsA(node, DistinctExpr) || IsA(node, NullIfExpr) ||
+		 (IsA(node, OpExpr) &&
+		  IsA(strip_implicit_coercions(linitial(call->args)), CaseTestExpr))) &&
+		!OperatorIsVisible(call->opno))
+		return true;
+	return expression_tree_walker(node, has_hidden_operator, arg);
+}
+
+bool
+deparsed_loses_operator(Node *tree)
+{
+	return has_hidden_operator(tree, NULL);
 }

@@ -50,4 +50,7 @@ extern char *deparsed_name_row(const char *sql, const char *table);
  */
 extern char *deparsed_calls(Node *tree);
 
+/* Does a tree, which may be NULL, use one of those with an operator outside of search_path? */
+extern bool deparsed_loses_operator(Node *tree);
+
 #endif							/* LAKE_DEFINITION_DEPARSED_H */

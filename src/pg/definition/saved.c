@@ -48,6 +48,7 @@ typedef struct SavedDefinition
 	List	   *objects;		/* see used_objects() */
 	const char *calls;			/* see list_calls(); NULL from 0.8.0 */
 	const char *grants;			/* for a notice, or NULL */
+	List	   *omissions;		/* Strings: see omit_lossy_parts() */
 } SavedDefinition;
 
 typedef struct Transfer
@@ -219,6 +220,7 @@ transfer_definition(Transfer *transfer, SavedDefinition *saved)
 								   transfer_object);
 	saved->calls = transfer_text(transfer, saved->calls);
 	saved->grants = transfer_text(transfer, saved->grants);
+	saved->omissions = transfer_list(transfer, saved->omissions, sizeof(String), transfer_setting);
 }
 
 /* ---- the arrays of version 0.8.0 ---- */
@@ -313,14 +315,58 @@ list_calls(const Definition *definition)
 	return deparsed_calls((Node *) trees);
 }
 
+static void
+note_omission(SavedDefinition *saved, char *text)
+{
+	saved->omissions = lappend(saved->omissions, makeString(text));
+}
+
+/* Getting the rows back matters more than an expression whose text would mean something else. */
+static void
+omit_lossy_parts(SavedDefinition *saved)
+{
+	Definition *table = &saved->table;
+
+	foreach_ptr(DefinedColumn, column, table->columns)
+	{
+		char		generated = column->attribute.attgenerated;
+
+		if (!deparsed_loses_operator(column->tree) ||
+			(generated && generated != ATTRIBUTE_GENERATED_STORED))
+			continue;
+		note_omission(saved, psprintf(generated ? "%s GENERATED ALWAYS AS (%s)" : "%s DEFAULT %s",
+									  quote_identifier(column->name), column->expression));
+		column->attribute.attgenerated = '\0';
+		column->expression = NULL;
+		column->tree = NULL;
+	}
+	foreach_ptr(DefinedConstraint, check, list_copy(table->constraints))
+	{
+		if (!deparsed_loses_operator(check->tree))
+			continue;
+		note_omission(saved, psprintf("CONSTRAINT %s %s", quote_identifier(check->name),
+									  deparsed_name_row(check->text, table->name)));
+		table->constraints = list_delete_ptr(table->constraints, check);
+	}
+	foreach_ptr(DefinedTrigger, trigger, list_copy(table->triggers))
+	{
+		if (trigger->is_inherited || !deparsed_loses_operator(trigger->tree))
+			continue;
+		note_omission(saved, psprintf("%s%s%s", trigger->head, ddl_quoted_name(table->relid),
+									  trigger->tail));
+		table->triggers = list_delete_ptr(table->triggers, trigger);
+	}
+}
+
 Datum
-definition_save(Oid relid)
+definition_save(Oid relid, List **objects)
 {
 	SavedIdentity caller = definition_begin(GetUserId());
 	Transfer	transfer = {.output = initArrayResult(TEXTOID, CurrentMemoryContext, false)};
 	SavedDefinition saved = {*definition_read(relid)};
 
-	saved.objects = used_objects(&saved.table);
+	*objects = saved.objects = used_objects(&saved.table);
+	omit_lossy_parts(&saved);
 	saved.calls = list_calls(&saved.table);
 	saved.grants = relation_describe_grants(relid);
 	(void) transfer_text(&transfer, FORMAT_VERSION);
@@ -437,6 +483,11 @@ definition_restore(Datum array, Oid schema, const char *name, Oid server, Oid ow
 	check_calls(relid, &saved);
 	relation_revoke_all(relid);
 	identity_restore(&caller);
+	foreach_ptr(String, text, saved.omissions)
+		ereport(WARNING,
+				errmsg("table \"%s\" is restored without a part of its definition", name),
+				errdetail("This text cannot name the schema of its operator: %s", strVal(text)),
+				errhint("Add that part again, with the operator's schema in search_path."));
 	if (saved.grants != NULL)
 		ereport(NOTICE,
 				errmsg("only the owner has privileges on table \"%s\" now", name),

@@ -4,18 +4,19 @@
 #ifndef LAKE_DEFINITION_SAVED_H
 #define LAKE_DEFINITION_SAVED_H
 
+#include "nodes/pg_list.h"
 
 /*
  * Returns a palloc'd text[] with the definition of a locked table, which remains valid after the
- * table is dropped.  Checks no privileges.
+ * table is dropped.  Sets *objects to the ObjectAddresses that it names.  Checks no privileges.
  */
-extern Datum definition_save(Oid relid);
+extern Datum definition_save(Oid relid, List **objects);
 
 /*
  * Calls definition_create() for such an array, with the privileges of owner, for whom the caller
  * must be entitled to act.  Only the owner has access to the result, and a notice lists the former
  * grants.  Raises 42501 if a name in the definition now means an object of an unrelated role,
- * and 0A000 if an expression would change its meaning.
+ * and 0A000 if an expression would change its meaning.  Warns of parts that could not be saved.
  */
 extern Oid	definition_restore(Datum array, Oid schema, const char *name, Oid server, Oid owner);
 

@@ -7,30 +7,19 @@
 #include "access/relation.h"
 #include "access/xact.h"
 #include "access/xloginsert.h"
-#include "catalog/partition.h"
 #include "commands/sequence.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "rewrite/rewriteHandler.h"
 #include "storage/bufmgr.h"
-#include "utils/acl.h"
-#include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
-#include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
-#include "pg/config/guc.h"
 #include "pg/definition/sequences.h"
-#include "pg/pending/open_relation.h"
-#include "pg/relation/privilege.h"
 #include "pg/util/compat.h"
-#include "pg/util/identity.h"
-#include "pg/util/internal_query.h"
-#include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
-#include "pg/util/try.h"
 
 /* ---- positions ---- */
 
@@ -140,146 +129,4 @@ id_range_find(const Hold *hold, const LakeField *field, IdRange *range)
 		return false;
 	*range = (IdRange) {first, end};
 	return true;
-}
-
-/* ---- restored rows ---- */
-
-/* The search for the position that a sequence must reach */
-typedef struct IdSearch
-{
-	Oid			relid;
-	Form_pg_attribute column;
-	Form_pg_sequence form;
-	SequencePosition goal;
-} IdSearch;
-
-/* RowCallback */
-static void
-pass_id(TupleTableSlot *row, void *arg)
-{
-	IdSearch   *search = arg;
-	bool		is_null;
-	Datum		id = slot_getattr(row, 1, &is_null);
-
-	if (!is_null)
-		search->goal = sequence_orient(search->form, DatumGetInt64(id)) + 1;
-}
-
-/* Unlike a snapshot, a query also shows the rows that a format stages until the commit. */
-static void
-pass_rows(IdSearch *search)
-{
-	Form_pg_sequence form = search->form;
-	const char *name = quote_identifier(NameStr(search->column->attname));
-	long long	next = (long long) sequence_orient(form, search->goal);
-	bool		ascends = form->seqincrement > 0;
-	QueryScope	scope = {0};
-	const char *sql;
-
-	if (search->goal > sequence_limit(form))
-		return;
-	sql = psprintf("SELECT %s(s.%s)::int8 FROM %s s WHERE s.%s BETWEEN %lld AND %lld",
-				   ascends ? "max" : "min", name, internal_table(&scope, search->relid), name,
-				   ascends ? next : (long long) form->seqmin,
-				   ascends ? (long long) form->seqmax : next);
-	(void) internal_run(internal_select(&scope, sql, list_make1_oid(INT8OID)), pass_id, search);
-}
-
-/* The values after the last row may belong to a clone, or in a clone, to its source. */
-static void
-pass_ranges(IdSearch *search)
-{
-	const LakeOpen how = {.snapshot = GetActiveSnapshot()};
-	const LakeRelation *relation = lake_relation_open(search->relid, &how);
-	const LakeField *field = relation->columns[search->column->attnum - 1].field;
-	IdRange		range;
-
-	if (id_range_find(hold_of(relation->table), field, &range))
-		search->goal = Max(search->goal, range.first);
-	foreach_ptr(const Hold, hold, holds_on(relation->table->uuid))
-	{
-		if (id_range_find(hold, field, &range))
-			search->goal = Max(search->goal, range.end);
-	}
-}
-
-/* lake_try callback.  A revert changes the session's branch, but a rollback changes main. */
-static void
-find_goal(void *arg)
-{
-	IdSearch   *search = arg;
-	SavedIdentity caller = identity_begin_work(relation_owner(search->relid));
-	SequencePosition start = search->goal;
-
-	setting_override("lakefdw.as_of", "");
-	CommandCounterIncrement();
-	PushActiveSnapshot(GetTransactionSnapshot());
-	pass_rows(search);
-	if (lake_branch[0] != '\0')
-	{
-		setting_override("lakefdw.branch", "");
-		pass_rows(search);
-	}
-	if (search->goal > start)
-		pass_ranges(search);
-	PopActiveSnapshot();
-	identity_restore(&caller);
-}
-
-/* Returns a DETAIL if ids might still be repeated. */
-static const char *
-cover_column(Oid relid, Form_pg_attribute column, Oid sequence)
-{
-	IdSearch	search = {relid, column, sequence_parameters(sequence)};
-	bool		may_update = pg_class_aclcheck(sequence, GetUserId(), ACL_UPDATE) == ACLCHECK_OK;
-	bool		may_be_cached;
-
-	if (search.form->seqcycle)
-		return NULL;
-
-	/* With setval(), even the presence of a warning would reveal the last id. */
-	if (may_update && !privilege_reads_column(relid, column->attnum, GetUserId()))
-		return "Checking it requires the SELECT privilege on the column.";
-	search.goal = sequence_position(sequence);
-	if (lake_try(find_goal, &search) != NULL)
-		return "The column could not be read.";
-	if (search.goal <= sequence_position(sequence))
-		return NULL;
-	if (!may_update)
-		return "Advancing it requires the UPDATE privilege on it.";
-
-	/* A default can name any sequence, which its author could thus exhaust. */
-	if (pg_class_aclcheck(sequence, relation_owner(relid), ACL_UPDATE) != ACLCHECK_OK)
-		return "The owner of the table lacks the UPDATE privilege on it.";
-	may_be_cached = search.form->seqcache > 1 && definition_read_sequence(sequence)->is_called;
-	(void) sequence_advance(sequence, search.goal, 0);
-	return may_be_cached ? "It has been advanced, but sessions may have cached values." : NULL;
-}
-
-void
-sequences_cover_rows(Oid relid)
-{
-	Relation	rel = relation_open(relid, NoLock);
-	List	   *tables = lcons_oid(relid, get_rel_relispartition(relid) ?
-								   get_partition_ancestors(relid) : NIL);
-
-	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
-	{
-		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
-		Oid			sequence = InvalidOid;
-		const char *problem;
-
-		foreach_oid(table, tables)
-		{
-			if (!OidIsValid(sequence))
-				sequence = sequence_of_column(table, NameStr(column->attname));
-		}
-		if (OidIsValid(sequence) && (problem = cover_column(relid, column, sequence)) != NULL)
-			ereport(WARNING,
-					errmsg("sequence \"%s\" might repeat values of column \"%s\" of table \"%s\"",
-						   get_rel_name(sequence), NameStr(column->attname), get_rel_name(relid)),
-					errdetail_internal("%s", problem),
-					errhint("Its owner can move it past those values with ALTER SEQUENCE ... RESTART WITH."));
-	}
-	relation_close(rel, NoLock);
 }

@@ -57,11 +57,4 @@ extern void id_range_append(StringInfo ranges, int32 field_id, IdRange range);
 /* Returns false if the hold or the field is NULL, or if no range is recorded. */
 extern bool id_range_find(const Hold *hold, const LakeField *field, IdRange *range);
 
-/*
- * Advances the sequences of a locked lake table's columns past its rows, including this
- * transaction's changes.  Warns instead if the user lacks a privilege, or if the rows cannot be
- * read.  Call it when nothing can fail any more, since a rollback does not undo it.
- */
-extern void sequences_cover_rows(Oid relid);
-
 #endif							/* LAKE_DEFINITION_SEQUENCES_H */

@@ -95,15 +95,6 @@ fill_value_of(const LakeRelation *relation, const LakeField *field, bool has_his
 }
 
 bool
-fill_value_is_unknown(const LakeRelation *relation, const LakeField *field)
-{
-	const char *last = table_property(lake_current_arena(), relation->table, PROPERTY_LAST_FILLED);
-
-	return last != NULL && atoi(last) >= field->id && field->initial_default == NULL &&
-		find_fill(relation, field->id) == NULL;
-}
-
-bool
 fill_was_written(const LakeRelation *relation, const LakeField *field)
 {
 	/*

@@ -21,9 +21,6 @@ extern const LakeSchema *fill_values_apply(const LakeRelation *target, const Lak
 extern LakeJson *fill_value_of(const LakeRelation *relation, const LakeField *field,
 							   bool has_history);
 
-/* Might the field have been filled with values that are not recorded, such as random ones? */
-extern bool fill_value_is_unknown(const LakeRelation *relation, const LakeField *field);
-
 /* Is it known that ADD COLUMN has written values of the field into the rows? */
 extern bool fill_was_written(const LakeRelation *relation, const LakeField *field);
 

@@ -94,12 +94,13 @@ differs(const MergedRow *row, int column, const LakeBytes *a, const LakeBytes *b
 		!bms_is_member(column, row->merge->change->computed->generated);
 }
 
+/* Filling a new column is no change, so callers ignore those that an older version lacks. */
 static bool
-is_equal(const MergedRow *row, const LakeBytes *a, const LakeBytes *b)
+is_equal(const MergedRow *row, const LakeBytes *a, const LakeBytes *b, const Bitmapset *ignored)
 {
 	for (int i = 0; i < row->merge->change->columns.count; i++)
 	{
-		if (differs(row, i, a, b))
+		if (differs(row, i, a, b) && !bms_is_member(i, ignored))
 			return false;
 	}
 	return true;
@@ -153,7 +154,7 @@ static void
 merge_insert(MergedRow *row, const RowVersion *new)
 {
 	row->is_written = row->origin == NULL;
-	if (row->origin != NULL && is_equal(row, row->cells, new->cells))
+	if (row->origin != NULL && is_equal(row, row->cells, new->cells, new->missing))
 		row->merge->present++;
 	else if (row->origin == NULL || resolve_conflict(row, NULL, new))
 		take_version(row, new);
@@ -164,7 +165,7 @@ static bool
 may_delete(MergedRow *row, const RowVersion *old)
 {
 	KeyMerge   *merge = row->merge;
-	bool		is_same = is_equal(row, row->cells, old->cells);
+	bool		is_same = is_equal(row, row->cells, old->cells, old->missing);
 
 	if ((merge->written != NULL ? row->is_written : is_same) || resolve_conflict(row, old, NULL))
 		return true;
@@ -194,7 +195,7 @@ merge_update(MergedRow *row, const RowVersion *old, const RowVersion *new)
 	require_same_id(row, old, new->cells);
 	if (row->origin == NULL)
 	{
-		if (is_equal(row, old->cells, new->cells) || !resolve_conflict(row, old, new))
+		if (is_equal(row, old->cells, new->cells, NULL) || !resolve_conflict(row, old, new))
 			return;
 		take_version(row, new);
 
@@ -276,7 +277,7 @@ merge_key(MergedRow *row, const RowVersion *group, int count)
 	}
 	apply_steps(row, group, group + count);
 	if (row->current != NULL && row->origin != NULL &&
-		is_equal(row, row->cells, row->current->cells))
+		is_equal(row, row->cells, row->current->cells, NULL))
 	{
 		require_same_id(row, row->current, row->cells);
 		return;

@@ -8,11 +8,11 @@
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 
-#include "pg/definition/sequences.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/pick.h"
 #include "pg/history/restore_rows.h"
+#include "pg/history/restored_ids.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/runtime_pg.h"
 
@@ -82,7 +82,7 @@ cherrypick(FunctionCallInfo fcinfo, const LakeRelation *relation, CommitSelectio
 	pick.is_forced = get_force(fcinfo, 2);
 	outcome = pick_apply(&pick);
 	warn_if_partial(&pick);
-	sequences_cover_rows(relation->relid);
+	sequences_cover_rows(relation->relid, outcome.previous_id);
 	return outcome_row(fcinfo, &outcome);
 }
 
@@ -182,6 +182,6 @@ lakefdw_merge_branch(PG_FUNCTION_ARGS)
 	result = pick_apply(&pick);
 	if (result.current_id != pick.source_id)
 		move_merged_branch(&pick, result.current_id);
-	sequences_cover_rows(relation->relid);
+	sequences_cover_rows(relation->relid, result.previous_id);
 	return outcome_row(fcinfo, &result);
 }

@@ -12,11 +12,11 @@
 #include "utils/memutils.h"
 
 #include "pg/config/guc.h"
-#include "pg/definition/sequences.h"
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/restore_rows.h"
+#include "pg/history/restored_ids.h"
 #include "pg/history/revert.h"
 #include "pg/history/revert_cascade.h"
 #include "pg/history/revert_rows.h"
@@ -505,7 +505,7 @@ revert_transaction(FunctionCallInfo fcinfo, const RevertRequest *request, Confli
 		outcome_add(fcinfo, &outcome);
 	}
 	foreach_ptr(const CascadeStep, step, steps)
-		sequences_cover_rows(step->relation->relid);
+		sequences_cover_rows(step->relation->relid, outcome_unchanged(step->relation).current_id);
 }
 
 /* Unlike a rollback, this can be rebased, so it takes only the locks that an UPDATE would. */
@@ -545,6 +545,6 @@ lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 	else
 		cascade_report_others(relation, request.path);
 	if (outcome.added > 0)
-		sequences_cover_rows(relation->relid);
+		sequences_cover_rows(relation->relid, outcome.previous_id);
 	return (Datum) 0;
 }

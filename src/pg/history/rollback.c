@@ -12,12 +12,12 @@
 
 #include "pg/config/guc.h"
 #include "pg/config/selector.h"
-#include "pg/definition/sequences.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/restore_rows.h"
+#include "pg/history/restored_ids.h"
 #include "pg/history/rollback.h"
-#include "pg/history/stream_position.h"
+#include "pg/history/rollback_warnings.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
@@ -70,7 +70,7 @@ rollback_main(const LakeRelation *relation, int64 snapshot_id)
 
 	if (snapshot_id != -1)
 		restore_report_columns(relation, snapshot_id);
-	stream_position_warn(relation, change.seen_id, snapshot_id);
+	rollback_warn(relation, change.seen_id, snapshot_id);
 	return result;
 }
 
@@ -81,7 +81,7 @@ move_main(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_
 	int64		ids[2] = {inspect_current_id(relation->table)};
 
 	ids[1] = rollback_main(relation, snapshot_id);
-	sequences_cover_rows(relation->relid);
+	sequences_cover_rows(relation->relid, ids[0]);
 	return change_result(fcinfo, ids, 2);
 }
 
@@ -225,6 +225,6 @@ lakefdw_fast_forward(PG_FUNCTION_ARGS)
 	values[0] = inspect_text(branch);
 	values[1] = Int64GetDatum(change.seen_id);
 	nulls[1] = change.seen_id == -1;
-	sequences_cover_rows(relation->relid);
+	sequences_cover_rows(relation->relid, old != NULL ? change.seen_id : change.snapshot_id);
 	return inspect_row(fcinfo, values, nulls);
 }

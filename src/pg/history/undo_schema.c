@@ -22,10 +22,10 @@
 #include "data/conflict/transaction_record.h"
 #include "pg/cleanup/holds.h"
 #include "pg/config/selector.h"
-#include "pg/definition/sequences.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/restore_rows.h"
+#include "pg/history/restored_ids.h"
 #include "pg/history/revert.h"
 #include "pg/history/revert_cascade.h"
 #include "pg/history/rollback.h"
@@ -344,7 +344,7 @@ undo_schema(FunctionCallInfo fcinfo, SchemaUndo *undo)
 										  list_length(changed)), apply_table);
 	warn_of_other_schemas(undo);
 	foreach_ptr(const UndoneTable, table, changed)
-		sequences_cover_rows(table->outcome.relid);
+		sequences_cover_rows(table->outcome.relid, table->outcome.previous_id);
 	foreach_ptr(const UndoneTable, table, undo->tables)
 		outcome_add(fcinfo, &table->outcome);
 	progress_end();

@@ -27,6 +27,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
+#include "pg/history/restored_ids.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/managed_record.h"
 #include "pg/util/compat.h"
@@ -168,5 +169,6 @@ lakefdw_undrop_table(PG_FUNCTION_ARGS)
 	pin_note_creation(lake_table_key(&server, &options));
 	CommandCounterIncrement();
 	check_files(relid);
+	sequences_cover_rows(relid, -1);
 	PG_RETURN_OID(relid);
 }

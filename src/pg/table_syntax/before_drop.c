@@ -18,8 +18,10 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_enum.h"
 #include "catalog/pg_foreign_table.h"
 #include "catalog/pg_trigger.h"
+#include "catalog/pg_type.h"
 #include "commands/tablecmds.h"
 #include "foreign/fdwapi.h"
 #include "foreign/foreign.h"
@@ -59,6 +61,7 @@ typedef struct SavedTable
 	SubTransactionId subtransaction;
 	DroppedTable table;			/* name is NULL if it cannot be undropped */
 	bool		is_committed;	/* did it have its committed columns? */
+	List	   *objects;		/* ObjectAddresses that the script names */
 	MemoryContextCallback callback;
 } SavedTable;
 
@@ -106,16 +109,63 @@ find_oldest(Oid relid)
 	return oldest;
 }
 
-DroppedTable *
-before_drop_find_committed(Oid relid)
+/* Has this transaction written one of the rows that system_scan() finds? */
+static bool
+has_written(Oid catalog, Oid index, AttrNumber column, Oid oid)
 {
-	const SavedTable *first = find_oldest(relid);
-	const DroppedTable *last = before_drop_find(relid);
+	SysScanDesc scan = system_scan(catalog, index, column, oid, NULL);
+	bool		found = false;
+	HeapTuple	row;
+
+	while ((row = system_next(scan)) != NULL)
+		found |= TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data));
+	return found;
+}
+
+/*
+ * Has it altered one of these objects, or one that they depend on, such as their schema?  Saved
+ * text could then name another object, and the committed rows need not fit their types.
+ */
+static bool
+has_altered(const List *objects, ObjectAddresses *seen)
+{
+	check_stack_depth();
+	foreach_ptr(const ObjectAddress, object, objects)
+	{
+		Oid			class = object->classId;
+		Oid			id = object->objectId;
+		Oid			composite = class == TypeRelationId ? get_typ_typrelid(id) : InvalidOid;
+
+		if (!is_objectclass_supported(class) || object_address_present(object, seen))
+			continue;
+		add_exact_object_address(object, seen);
+		if (has_written(class, get_object_oid_index(class), get_object_attnum_oid(class), id) ||
+			has_altered(object_dependencies(class, id), seen))
+			return true;
+		if (class == TypeRelationId &&
+			(has_written(EnumRelationId, EnumTypIdLabelIndexId, Anum_pg_enum_enumtypid, id) ||
+			 has_written(ConstraintRelationId, ConstraintTypidIndexId,
+						 Anum_pg_constraint_contypid, id)))
+			return true;
+		if (OidIsValid(composite) &&
+			(has_written(AttributeRelationId, AttributeRelidNumIndexId,
+						 Anum_pg_attribute_attrelid, composite) ||
+			 has_altered(object_dependencies(RelationRelationId, composite), seen)))
+			return true;
+	}
+	return false;
+}
+
+/* Returns a table with its last name and its first definition, or NULL if that is unusable. */
+static DroppedTable *
+as_committed(const SavedTable *first, const DroppedTable *last)
+{
 	DroppedTable *table;
 	List	   *options;
 
 	/* A new owner must not get code that was removed before the transfer. */
-	if (last == NULL || !first->is_committed || first->table.owner != last->owner)
+	if (last == NULL || !first->is_committed || first->table.owner != last->owner ||
+		has_altered(first->objects, new_object_addresses()))
 		return NULL;
 	options = untransformRelOptions(first->table.options);
 	foreach_node(DefElem, option, untransformRelOptions(last->options))
@@ -136,6 +186,12 @@ before_drop_find_committed(Oid relid)
 	table->script = first->table.script;
 	table->options = transformRelOptions((Datum) 0, options, NULL, NULL, false, false);
 	return table;
+}
+
+DroppedTable *
+before_drop_find_committed(Oid relid)
+{
+	return as_committed(find_oldest(relid), before_drop_find(relid));
 }
 
 static bool
@@ -186,6 +242,7 @@ read_definition(void *arg)
 	LakeServerOptions server;
 	const PendingTable *log;
 	MemoryContext caller;
+	List	   *objects;
 	Datum		script;
 	Datum		options;
 	bool		is_null;
@@ -196,7 +253,7 @@ read_definition(void *arg)
 		return;
 	options_get_server(GetForeignServerIdByRelId(saved->relid), &server);
 	log = pending_find_key(lake_table_key(&server, &identity));
-	script = definition_save(saved->relid);
+	script = definition_save(saved->relid, &objects);
 	options = SysCacheGetAttr(FOREIGNTABLEREL, system_cached_row(FOREIGNTABLEREL, saved->relid),
 							  Anum_pg_foreign_table_ftoptions, &is_null);
 	caller = MemoryContextSwitchTo(GetMemoryChunkContext(saved));
@@ -205,8 +262,23 @@ read_definition(void *arg)
 	saved->table.owner = relation_owner(saved->relid);
 	saved->table.schema = get_namespace_name(get_rel_namespace(saved->relid));
 	saved->table.name = get_rel_name(saved->relid);
+	foreach_ptr(const ObjectAddress, object, objects)
+		saved->objects = lappend_copy(saved->objects, *object);
 	saved->is_committed = !is_new_table(saved->relid) && (log == NULL || !log->link.is_evolved);
 	MemoryContextSwitchTo(caller);
+}
+
+DroppedTable *
+before_drop_describe(Oid relid, bool has_changes)
+{
+	const SavedTable *first = find_oldest(relid);
+	SavedTable *now = palloc0(sizeof *now);
+
+	now->relid = relid;
+	read_definition(now);
+	if (now->table.name == NULL)
+		return NULL;
+	return has_changes ? as_committed(first != NULL ? first : now, &now->table) : &now->table;
 }
 
 /* An error must not prevent the drop.  The command may be dropping our own tables too. */
@@ -249,14 +321,14 @@ before_drop_object(Oid class_id, Oid object_id, int sub_id, int flags)
 
 /* mode is the command's own lock, since upgrading a weaker one could deadlock. */
 static void
-save_before_change(const RangeVar *name, LOCKMODE mode, bool recurses)
+save_before_change(const RangeVar *name, LOCKMODE mode)
 {
 	Oid			root = RangeVarGetRelid(name, NoLock, true);
 	List	   *tables = list_make1_oid(root);
 
 	if (!OidIsValid(root))
 		return;
-	foreach_oid(relid, recurses && name->inh ? with_descendants(tables) : tables)
+	foreach_oid(relid, name->inh ? with_descendants(tables) : tables)
 	{
 		if (!is_lake_foreign_table(relid) || find_oldest(relid) != NULL ||
 			!has_privs_of_role(GetUserId(), relation_owner(root)) ||
@@ -274,15 +346,9 @@ before_drop_note_change(const Node *statement)
 {
 	const AlterTableStmt *alter = (const AlterTableStmt *) statement;
 	const RenameStmt *rename = (const RenameStmt *) statement;
-	const TruncateStmt *truncate = (const TruncateStmt *) statement;
 
 	if (IsA(statement, RenameStmt) && rename->relation != NULL && rename->subname != NULL)
-		save_before_change(rename->relation, AccessExclusiveLock, true);
-	else if (IsA(statement, TruncateStmt) && truncate->restart_seqs)
-	{
-		foreach_node(RangeVar, name, truncate->relations)
-			save_before_change(name, AccessExclusiveLock, false);
-	}
+		save_before_change(rename->relation, AccessExclusiveLock);
 	else if (IsA(statement, AlterTableStmt))
 	{
 		LOCKMODE	mode = AlterTableGetLockLevel(alter->cmds);
@@ -292,6 +358,6 @@ before_drop_note_change(const Node *statement)
 			affects_rows |= command->subtype == AT_ValidateConstraint ||
 			(mode == AccessExclusiveLock && command->subtype != AT_DetachPartition);
 		if (affects_rows)
-			save_before_change(alter->relation, mode, true);
+			save_before_change(alter->relation, mode);
 	}
 }

@@ -20,11 +20,15 @@ extern DroppedTable *before_drop_find(Oid relid);
 
 /*
  * Likewise, but with the options and script from before this transaction altered the table.
- * Returns NULL if those are unknown.  The result is palloc'd.
+ * Returns NULL if those are unknown, or if it has altered an object that they use.
+ * The result is palloc'd.
  */
 extern DroppedTable *before_drop_find_committed(Oid relid);
 
-/* Saves those for the tables that an ALTER TABLE or TRUNCATE is about to change, and locks them. */
+/* Likewise for a locked table that still exists.  Without has_changes, it is described as it is. */
+extern DroppedTable *before_drop_describe(Oid relid, bool has_changes);
+
+/* Saves those for the tables that an ALTER TABLE is about to change, and locks them. */
 extern void before_drop_note_change(const Node *statement);
 
 #endif							/* LAKE_BEFORE_DROP_H */

@@ -1,5 +1,5 @@
 /*
- * Warning when a rollback discards the position of a streaming writer.
+ * Warning when a rollback discards the position of a streaming writer, or rows from a heap.
  *
  * Iceberg's streaming writers record their last batch in the snapshot summary.  After a restart,
  * they search the ancestors of main for it, and commit the batch again unless they find it.
@@ -10,8 +10,9 @@
 #include "miscadmin.h"
 
 #include "pg/functions/change_table.h"
-#include "pg/history/stream_position.h"
+#include "pg/history/rollback_warnings.h"
 #include "pg/util/runtime_pg.h"
+#include "table/copied_rows.h"
 #include "table/history.h"
 
 /* The keys are those of the Java classes SparkWrite, IcebergFilesCommitter and Coordinator. */
@@ -36,9 +37,12 @@ has_key_prefix(const SnapshotInfo *info, const char *prefix)
 	return false;
 }
 
-/* Sets found[i] if writers[i] has committed an ancestor of from_id that is not one of to_id. */
-static void
-find_writers(const LakeRelation *relation, int64 from_id, int64 to_id, bool *found)
+/*
+ * Sets found[i] if writers[i] has committed an ancestor of from_id that is not one of to_id.
+ * Returns true if such a commit has moved rows from a heap partition.
+ */
+static bool
+survey_commits(const LakeRelation *relation, int64 from_id, int64 to_id, bool *found)
 {
 	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake history");
 	LakeArena  *scratch = lake_arena_create(arena, "lake snapshot");
@@ -46,33 +50,48 @@ find_writers(const LakeRelation *relation, int64 from_id, int64 to_id, bool *fou
 	const bool *was_ancestor = snapshot_index_ancestors(arena, index, from_id);
 	const bool *is_ancestor = snapshot_index_ancestors(arena, index, to_id);
 	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
+	bool		has_moved = false;
 
-	Assert(iterator->seek != NULL);
 	for (size_t i = 0; i < index->count; i++)
 	{
+		bool		is_undone = was_ancestor[i] && !is_ancestor[i];
 		const SnapshotInfo *info;
 
 		CHECK_FOR_INTERRUPTS();
-		if (!was_ancestor[i] || is_ancestor[i] || !iterator->seek(iterator, index->snapshots[i].id))
+		lake_arena_reset(scratch);
+
+		/* A linear history cannot seek, but has the order of the index. */
+		if (iterator->seek != NULL &&
+			(!is_undone || !iterator->seek(iterator, index->snapshots[i].id)))
 			continue;
 		info = snapshot_iterator_next(iterator, scratch);
+		if (!is_undone || info == NULL)
+			continue;
 		for (int j = 0; j < lengthof(writers); j++)
 			found[j] |= has_key_prefix(info, writers[j].key_prefix);
-		lake_arena_reset(scratch);
+		has_moved |= snapshot_summary_value(info, SUMMARY_MOVED_FROM_HEAP) != NULL;
 	}
 	lake_arena_destroy(arena);
+	return has_moved;
 }
 
 void
-stream_position_warn(const LakeRelation *relation, int64 from_id, int64 to_id)
+rollback_warn(const LakeRelation *relation, int64 from_id, int64 to_id)
 {
 	bool		found[lengthof(writers)] = {0};
 	StringInfoData names;
 
+	if (survey_commits(relation, from_id, to_id, found))
+		ereport(WARNING,
+				errmsg("rollback of lake table \"%s\" discards rows that were moved from a heap partition",
+					   change_table_name(relation)),
+				errdetail("They do not return to that partition."),
+				errhint("Read them from snapshot %lld with lake.at(), and insert them again.",
+						(long long) from_id));
+
 	/* In a linear history, a rollback is a new commit and discards none. */
 	if (relation->table->format->history->refs == history_linear_refs)
 		return;
-	find_writers(relation, from_id, to_id, found);
 	initStringInfo(&names);
 	for (int i = 0; i < lengthof(writers); i++)
 	{
