@@ -40,7 +40,7 @@ typedef struct MergedRow
 	LakeBytes  *cells;
 	const RowVersion *current;	/* NULL if the table lacks the key */
 	const RowVersion *origin;	/* NULL if the row does not exist */
-	bool		is_written;		/* see KeyMerge.written */
+	bool		is_touched;		/* have others written it since this step? */
 	bool		is_combined;
 	bool		has_conflict;
 } MergedRow;
@@ -59,7 +59,7 @@ merge_plan_has_ids(const RowChange *change, const ChangePlan *plan)
 
 MergeStep *
 merge_step_create(const RowChange *change, const LakeSnapshot *base, const ChangePlan *plan,
-				  bool uses_ids)
+				  int compared)
 {
 	MergeStep  *step = palloc(sizeof *step);
 	RowSet	   *rewritten = row_set_create(change->source);
@@ -78,8 +78,8 @@ merge_step_create(const RowChange *change, const LakeSnapshot *base, const Chang
 			row_set_add_changed_in(file->other == NULL ? rewritten : step->old, file,
 								   change->incoming);
 	}
-	row_set_cancel(step->new, rewritten, change->columns.fields, change->columns.count + uses_ids,
-				   NULL);
+	if (compared > 0)
+		row_set_cancel(step->new, rewritten, change->columns.fields, compared, NULL);
 	row_set_add(step->old, rewritten);
 	return step;
 }
@@ -153,11 +153,22 @@ require_same_id(const MergedRow *row, const RowVersion *old, const LakeBytes *ot
 static void
 merge_insert(MergedRow *row, const RowVersion *new)
 {
-	row->is_written = row->origin == NULL;
+	row->is_touched = row->origin != NULL;
 	if (row->origin != NULL && is_equal(row, row->cells, new->cells, new->missing))
 		row->merge->present++;
 	else if (row->origin == NULL || resolve_conflict(row, NULL, new))
 		take_version(row, new);
+}
+
+static bool
+is_written(const MergedRow *row)
+{
+	const RowVersion *current = row->current;
+
+	/* Any other origin is a row that a later one of the commits has deleted. */
+	return !row->is_touched && (row->origin != current ||
+								row->merge->is_written(row->merge, current->rows,
+													   current->position));
 }
 
 /* Equal values do not suffice for a revert, because a later load may have written the row again. */
@@ -167,7 +178,7 @@ may_delete(MergedRow *row, const RowVersion *old)
 	KeyMerge   *merge = row->merge;
 	bool		is_same = is_equal(row, row->cells, old->cells, old->missing);
 
-	if ((merge->written != NULL ? row->is_written : is_same) || resolve_conflict(row, old, NULL))
+	if ((merge->is_written != NULL ? is_written(row) : is_same) || resolve_conflict(row, old, NULL))
 		return true;
 	if (merge->action != RESOLVE_MATCH || !is_same)
 		return false;
@@ -229,7 +240,7 @@ apply_steps(MergedRow *row, const RowVersion *next, const RowVersion *end)
 
 		for (; next < end && next->set / SETS_PER_STEP == step; next++)
 			sets[next->set % SETS_PER_STEP] = next;
-		row->is_written &= sets[SET_TOUCHED] == NULL;
+		row->is_touched |= sets[SET_TOUCHED] != NULL;
 		if (sets[SET_OLD] != NULL && sets[SET_NEW] != NULL)
 			merge_update(row, sets[SET_OLD], sets[SET_NEW]);
 		else if (sets[SET_OLD] != NULL)
@@ -271,8 +282,6 @@ merge_key(MergedRow *row, const RowVersion *group, int count)
 	if (group[count - 1].set == list_length(merge->steps) * SETS_PER_STEP)
 	{
 		row->current = &group[--count];
-		row->is_written = merge->written != NULL &&
-			row_set_has_row(merge->written, row->current->rows, row->current->position);
 		take_version(row, row->current);
 	}
 	apply_steps(row, group, group + count);
@@ -285,6 +294,7 @@ merge_key(MergedRow *row, const RowVersion *group, int count)
 	add_version(merge->change->removals, row->current);
 	if (row->origin != NULL)
 		row_versions_emit(row->versions, row->cells, row->origin);
+	merge->change->merged.inserts |= row->origin != NULL && row->current == NULL;
 	merge->change->merged.combined += row->is_combined;
 }
 

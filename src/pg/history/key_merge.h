@@ -28,10 +28,10 @@ typedef struct KeyMerge
 	List	   *steps;			/* MergeSteps, in the order of application */
 
 	/*
-	 * In a revert, the current rows that its commits are known to have
-	 * written.  If this is NULL, a row is deleted if it equals the base's.
+	 * In a revert: are its commits known to have written this current row?
+	 * If this is NULL, a row is deleted if it equals the base's.
 	 */
-	const RowSet *written;
+	bool		(*is_written) (struct KeyMerge *merge, const FileRows *rows, uint64 position);
 
 	/* Results */
 	RowConflicts conflicts;
@@ -44,11 +44,11 @@ typedef struct KeyMerge
 extern bool merge_plan_has_ids(const RowChange *change, const ChangePlan *plan);
 
 /*
- * Returns the step that a plan describes, in the current memory context.  Rows that were only
- * copied are left out; with uses_ids, only if they kept their ids.
+ * Returns the step that a plan describes, in the current memory context.  A rewritten row is left
+ * out if a new one equals it in the first "compared" fields.  Pass 0 if no row was only copied.
  */
 extern MergeStep *merge_step_create(const RowChange *change, const LakeSnapshot *base,
-									const ChangePlan *plan, bool uses_ids);
+									const ChangePlan *plan, int compared);
 
 /*
  * Fills an empty change with the result of the steps, whose sets it may reduce.  RESOLVE_ERROR acts

@@ -511,7 +511,7 @@ apply_rows(const Picker *picker)
 	pending_add_read(table, use, picker->condition);
 	(void) pending_end_log(table, picker->target, NULL, &attempt);
 	if (row_change_added(picker->change) > 0)
-		branch_check(picker->target, pick->into, ENTRY_COPIED_ROWS, pick->source_id);
+		branch_check(picker->target, pick->into, row_change_entry(picker->change), pick->source_id);
 	return attempt.snapshot_id;
 }
 

@@ -400,7 +400,7 @@ commit_rows(const RevertRequest *request, const RevertedRows *rows, bool is_inex
 	row_change_apply(rows->change, table, PENDING_DELETE, true);
 	(void) pending_end_log(table, relation, NULL, &attempt);
 	if (row_change_added(rows->change) > 0)
-		branch_check(relation, relation->branch, ENTRY_COPIED_ROWS,
+		branch_check(relation, relation->branch, row_change_entry(rows->change),
 					 find_snapshot(relation, first->base_id) != NULL ? first->base_id :
 					 first->info.id);
 	return attempt.snapshot_id;

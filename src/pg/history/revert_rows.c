@@ -229,6 +229,14 @@ revert_traced(Reverter *reverter, const RowOrigins *origins)
 
 /* ---- rows with a key ---- */
 
+typedef struct KeyedRevert
+{
+	KeyMerge	merge;
+	Reverter   *reverter;
+	const RowSet *written;		/* see KeyMerge.is_written */
+	bool		is_traced;		/* if not, that set may be incomplete */
+} KeyedRevert;
+
 /* A step must not span ADD COLUMN, or it would take the new values for changes to undo. */
 static bool
 is_in_step(const PathCommit *commit)
@@ -249,6 +257,7 @@ make_step(const Reverter *reverter, int first, int *last)
 	bool		is_known = before != NULL || path->starts_empty;
 	const LakeSnapshot *after;
 	const ChangePlan *plan;
+	bool		may_copy;
 	MergeStep  *step;
 
 	*last = first;
@@ -259,7 +268,11 @@ make_step(const Reverter *reverter, int first, int *last)
 		table_plan_changes(lake_current_arena(), relation->table, relation->store, before, after,
 						   NULL);
 	change->keeps_ids &= merge_plan_has_ids(change, plan);
-	step = merge_step_create(change, before, plan, change->keeps_ids);
+	may_copy = first < *last ||
+		!strings_equal(snapshot_summary_value(&path->commits[first].info, SUMMARY_COPIED_RECORDS),
+					   "0");
+	step = merge_step_create(change, before, plan,
+							 may_copy ? change->columns.count + change->keeps_ids : 0);
 	*step = (MergeStep) {after, step->new, step->old, step->touched};
 	return step;
 }
@@ -280,30 +293,17 @@ find_deleted(const KeyMerge *merge)
 	return all;
 }
 
-/* Finds out which rows may be deleted.  Returns true if the revert only has to remove those. */
-static bool
-prove_deletions(Reverter *reverter, KeyMerge *merge)
+/* Follows the rows with some keys, or all for NULL.  Returns the rows that were removed. */
+static const RowSet *
+trace_deleted(KeyedRevert *revert, RowSet *deleted)
 {
-	RowChange  *change = reverter->change;
-	const RevertPath *path = reverter->path;
-	const MergeStep *newest = linitial(merge->steps);
+	const RevertPath *path = revert->reverter->path;
+	RowOrigins	origins = trace_rows(revert->reverter, deleted);
 	int			later = path->count - 1;
-	bool		restores = false;
-	RowSet	   *deleted;
-	RowOrigins	origins;
 
-	merge->written = row_set_live(newest->old, &change->current);
-	if (list_length(merge->steps) == 1 && merge->written->count == newest->old->count &&
-		!row_origins_may_be_readded(path, newest->old, &change->current))
-		return false;
-	deleted = find_deleted(merge);
-	if (deleted->count == 0)
-		return false;
-	foreach_ptr(const MergeStep, step, merge->steps)
-		restores |= step->new->count > 0;
-	origins = trace_rows(reverter, restores ? deleted : NULL);
-	merge->written = origins.surviving;
-	foreach_ptr(const MergeStep, step, merge->steps)
+	revert->written = origins.surviving;
+	revert->is_traced = true;
+	foreach_ptr(const MergeStep, step, revert->merge.steps)
 	{
 		for (; path->commits[later].info.id != step->base->id; later--)
 		{
@@ -311,7 +311,41 @@ prove_deletions(Reverter *reverter, KeyMerge *merge)
 				row_set_add(step->touched, origins.lost[later]);
 		}
 	}
-	return !restores && origins.removed->count == 0 && reverter->result.blockers == NIL;
+	return origins.removed;
+}
+
+/* KeyMerge.is_written.  The revert of an UPDATE never calls it, and so reads no later commit. */
+static bool
+is_written(KeyMerge *merge, const FileRows *rows, uint64 position)
+{
+	KeyedRevert *revert = (KeyedRevert *) merge;
+
+	if (!revert->is_traced && !row_set_has_row(revert->written, rows, position))
+		(void) trace_deleted(revert, find_deleted(merge));
+	return row_set_has_row(revert->written, rows, position);
+}
+
+/* Prepares for is_written().  Returns true if the revert only has to remove those rows. */
+static bool
+prepare_deletions(KeyedRevert *revert)
+{
+	RowChange  *change = revert->merge.change;
+	const MergeStep *newest = linitial(revert->merge.steps);
+	bool		restores = false;
+	RowSet	   *deleted;
+
+	foreach_ptr(const MergeStep, step, revert->merge.steps)
+		restores |= step->new->count > 0;
+	if (!restores)
+		return trace_deleted(revert, NULL)->count == 0 && revert->reverter->result.blockers == NIL;
+	revert->written = row_set_live(newest->old, &change->current);
+
+	/* In these cases, the merge needs MergeStep.touched from the start. */
+	if ((list_length(revert->merge.steps) > 1 ||
+		 row_origins_may_be_readded(revert->reverter->path, newest->old, &change->current)) &&
+		(deleted = find_deleted(&revert->merge))->count > 0)
+		(void) trace_deleted(revert, deleted);
+	return false;
 }
 
 static void
@@ -338,25 +372,28 @@ static void
 revert_by_key(Reverter *reverter)
 {
 	const RevertPath *path = reverter->path;
-	KeyMerge	merge = {reverter->change, reverter->key, reverter->action};
+	KeyedRevert revert = {
+		{reverter->change, reverter->key, reverter->action, NIL, is_written}, reverter
+	};
+	KeyMerge   *merge = &revert.merge;
 
 	for (int i = path->range.first; i <= path->range.last; i++)
 	{
 		if (is_in_step(&path->commits[i]))
-			merge.steps = lcons(make_step(reverter, i, &i), merge.steps);
+			merge->steps = lcons(make_step(reverter, i, &i), merge->steps);
 	}
-	if (merge.steps == NIL)
+	if (merge->steps == NIL)
 		return;
-	if (prove_deletions(reverter, &merge))
+	if (prepare_deletions(&revert))
 	{
-		row_set_add(reverter->change->removals, merge.written);
+		row_set_add(reverter->change->removals, revert.written);
 		return;
 	}
-	key_merge(&merge);
-	if (merge.ambiguous->count > 0)
-		revert_ambiguous(reverter, merge.ambiguous);
-	row_conflicts_add(&reverter->result.conflicts, &merge.conflicts);
-	reverter->result.matched += merge.matched;
+	key_merge(merge);
+	if (merge->ambiguous->count > 0)
+		revert_ambiguous(reverter, merge->ambiguous);
+	row_conflicts_add(&reverter->result.conflicts, &merge->conflicts);
+	reverter->result.matched += merge->matched;
 }
 
 /* ---- interface ---- */

@@ -8,6 +8,7 @@
 
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
+#include "utils/lsyscache.h"
 
 #include "pg/functions/change_table.h"
 #include "pg/history/rollback_warnings.h"
@@ -79,9 +80,12 @@ void
 rollback_warn(const LakeRelation *relation, int64 from_id, int64 to_id)
 {
 	bool		found[lengthof(writers)] = {0};
+	bool		is_linear = relation->table->format->history->refs == history_linear_refs;
 	StringInfoData names;
 
-	if (survey_commits(relation, from_id, to_id, found))
+	/* Each summary of a linear history costs a read, so avoid those that cannot matter. */
+	if ((!is_linear || get_rel_relispartition(relation->relid)) &&
+		survey_commits(relation, from_id, to_id, found))
 		ereport(WARNING,
 				errmsg("rollback of lake table \"%s\" discards rows that were moved from a heap partition",
 					   change_table_name(relation)),
@@ -90,7 +94,7 @@ rollback_warn(const LakeRelation *relation, int64 from_id, int64 to_id)
 						(long long) from_id));
 
 	/* In a linear history, a rollback is a new commit and discards none. */
-	if (relation->table->format->history->refs == history_linear_refs)
+	if (is_linear)
 		return;
 	initStringInfo(&names);
 	for (int i = 0; i < lengthof(writers); i++)

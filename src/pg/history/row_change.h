@@ -6,6 +6,7 @@
 #define LAKE_ROW_CHANGE_H
 
 #include "data/sort/record_sorter.h"
+#include "pg/executor/modify/branch_check.h"
 #include "pg/history/computed_columns.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/primary_key.h"
@@ -26,6 +27,7 @@ typedef struct MergedRows
 	int			width;			/* number of columns, with any row id */
 	int64		count;
 	int64		combined;		/* how many have changes of both sides */
+	bool		inserts;		/* has any a key that the table lacks? */
 } MergedRows;
 
 typedef struct RowChange
@@ -52,6 +54,14 @@ static inline bool
 row_change_is_empty(const RowChange *change)
 {
 	return change->removals->count + row_change_added(change) == 0;
+}
+
+/* How branch_check() must treat the added rows */
+static inline BranchEntry
+row_change_entry(const RowChange *change)
+{
+	return change->additions->count > 0 || change->merged.inserts ? ENTRY_COPIED_ROWS :
+		ENTRY_UPDATED_ROWS;
 }
 
 /* The three versions of the rows that stand in the way of a change */

@@ -370,7 +370,8 @@ make_steps(const RowChange *change, const VersionPair *pairs, int count, bool *u
 													NULL);
 
 		*uses_ids &= merge_plan_has_ids(change, plan);
-		steps = lappend(steps, merge_step_create(change, pair->base, plan, *uses_ids));
+		steps = lappend(steps, merge_step_create(change, pair->base, plan,
+												 change->columns.count + *uses_ids));
 	}
 	return steps;
 }

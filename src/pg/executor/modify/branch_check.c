@@ -65,6 +65,12 @@ is_move(const BranchCheck *check)
 	return check->entry == ENTRY_SNAPSHOT || check->entry == ENTRY_NEW_SNAPSHOT;
 }
 
+static bool
+is_copy(const BranchCheck *check)
+{
+	return check->entry == ENTRY_COPIED_ROWS || check->entry == ENTRY_UPDATED_ROWS;
+}
+
 /* Opens the branch as it is after the change. */
 static const LakeRelation *
 open_result(const BranchCheck *check, bool with_columns)
@@ -106,8 +112,7 @@ compare_snapshots(void *arg)
 static GainedRows
 gained_rows(const BranchCheck *check, const LakeRelation *after)
 {
-	bool		is_written = check->entry == ENTRY_COPIED_ROWS ||
-		check->entry == ENTRY_INSERTED_ROWS;
+	bool		is_written = is_copy(check) || check->entry == ENTRY_INSERTED_ROWS;
 	const PendingTable *log = is_written ? pending_get(check->relation) : NULL;
 	const LakeRelation *earlier = is_written ? log->previous->relation : check->relation;
 	const LakeSnapshot *head = pending_branch_head(earlier->table, after->store, check->branch);
@@ -192,7 +197,7 @@ check_columns(const BranchCheck *check, const LakeSchema *old, const LakeTable *
 			continue;
 		field = find_column_field(relation, table, column);
 		if (column->attgenerated && field != NULL && field->initial_default == NULL &&
-			lake_schema_find_id(old, field->id) == NULL && check->entry != ENTRY_COPIED_ROWS)
+			lake_schema_find_id(old, field->id) == NULL && !is_copy(check))
 			ereport(WARNING,
 					errmsg("column \"%s\" of foreign table \"%s\" is null in the restored rows",
 						   NameStr(column->attname), relation->name),
@@ -272,7 +277,7 @@ check_schema(const BranchCheck *check)
 	check_columns(check, old, after->table);
 
 	/* The writer of copied rows has the current schema. */
-	if (check->entry == ENTRY_COPIED_ROWS || format_stages_rows(after->table->format))
+	if (is_copy(check) || format_stages_rows(after->table->format))
 		return NIL;
 	return relax_fields(check, old, after);
 }
@@ -442,7 +447,7 @@ check_rows(const BranchCheck *check)
 	foreach_ptr(const TrustedConstraint, constraint, is_known ? bound : constraints)
 		file_constraints_check(check->rel, &rows, constraint);
 	identity_restore(&caller);
-	if (!is_known)
+	if (!is_known && check->entry != ENTRY_UPDATED_ROWS)
 		key_check_gained(after, rows.before, is_move(check));
 }
 
