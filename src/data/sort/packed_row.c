@@ -117,6 +117,8 @@ row_pack(LakeBuffer *out, const LakeVector *const *columns, int count, uint32_t 
 		/* Keys and decimals are the most common values. */
 		if (vector->layout == VECTOR_I64 && !vector_is_null(vector, row))
 			put_integer(out, VECTOR_I64, *(const int64_t *) vector_value(vector, row));
+		else if (vector->layout == VECTOR_I32 && !vector_is_null(vector, row))
+			put_integer(out, VECTOR_I32, *(const int32_t *) vector_value(vector, row));
 		else
 			pack_value(out, vector, row);
 	}

@@ -9,6 +9,7 @@
  * payload.  Most comparisons use only an abbreviated key, which is stored
  * with the pointer to the record to avoid a cache miss.
  */
+#include "base/short_copy.h"
 #include "data/sort/record_sorter.h"
 #include "runtime/array.h"
 #include "runtime/temp_file.h"
@@ -120,11 +121,19 @@ item_init(SortItem *item, const uint8_t *record)
 {
 	LakeBytes	key = record_key(record);
 	bool		is_long = key.len > ABBREVIATED_BYTES;
+	size_t		length = is_long ? ABBREVIATED_BYTES : key.len;
 	uint64_t	words[2] = {0};
+	unsigned __int128 prefix;
 
-	memcpy(words, key.data, is_long ? ABBREVIATED_BYTES : key.len);
-	item->high = __builtin_bswap64(words[0]);
-	item->low = __builtin_bswap64(words[1]) | (is_long ? UINT8_MAX : key.len);
+	/* A copy of constant size is much faster, and the payload usually allows it. */
+	if (record_size(record) >= sizeof(RecordHeader) + sizeof words)
+		memcpy(words, key.data, sizeof words);
+	else
+		memcpy(words, key.data, length);
+	prefix = (unsigned __int128) __builtin_bswap64(words[0]) << 64 | __builtin_bswap64(words[1]);
+	prefix &= ~(~(unsigned __int128) 0 >> 8 * length);
+	item->high = (uint64_t) (prefix >> 64);
+	item->low = (uint64_t) prefix | (is_long ? UINT8_MAX : key.len);
 	item->record = record;
 }
 
@@ -454,10 +463,8 @@ record_sorter_add(RecordSorter *sorter, LakeBytes key, LakeBytes payload)
 		sorter->read_bytes = size;
 	record = reserve_record(sorter, size);
 	memcpy(record, &header, sizeof header);
-	if (key.len > 0)
-		memcpy(record + sizeof header, key.data, key.len);
-	if (payload.len > 0)
-		memcpy(record + sizeof header + key.len, payload.data, payload.len);
+	short_copy(record + sizeof header, key.data, key.len);
+	short_copy(record + sizeof header + key.len, payload.data, payload.len);
 }
 
 bool

@@ -393,7 +393,7 @@ read_versions(const KeyMerge *merge, const RowSet *current)
 	int			set = 0;
 
 	foreach_ptr(const MergeStep, step, merge->steps)
-		key_count += step->old->count + step->new->count;
+		key_count += Max(step->old->count, step->new->count);
 	versions = row_versions_create(merge->change, merge->key, key_count);
 	foreach_ptr(const MergeStep, step, merge->steps)
 	{

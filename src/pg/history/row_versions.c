@@ -27,7 +27,7 @@ typedef struct VersionHeader
 {
 	uint64		position;
 	int32		file;
-	int32		length;			/* of the cells */
+	int32		width;			/* number of cells */
 } VersionHeader;
 
 typedef struct VersionColumn
@@ -182,19 +182,23 @@ sort_batch(RowVersions *versions, const LakeBatch *batch, int flags)
 	for (uint32 i = 0; i < count; i++)
 	{
 		uint32		row = versions->selection[i];
-		VersionHeader header = {batch->first_position + row, versions->files.count - 1};
+		VersionHeader *header = (VersionHeader *) out->data;
+		int			packed = 0;
+		LakeBytes	key;
 
-		out->len = sizeof header;
+		*header = (VersionHeader) {batch->first_position + row, versions->files.count - 1, width};
+		key = encode_key(versions, row, header);
+		out->len = sizeof *header;
 		for (int j = 0; j < width; j++)
 		{
-			row_pack(out, &versions->vectors[j], 1, row);
-			if (columns[j].digester != NULL)
-				buffer_append(out, &columns[j].digests[i], sizeof(RowDigest));
+			if (columns[j].digester == NULL)
+				continue;
+			row_pack(out, &versions->vectors[packed], j + 1 - packed, row);
+			buffer_append(out, &columns[j].digests[i], sizeof(RowDigest));
+			packed = j + 1;
 		}
-		header.length = out->len - sizeof header;
-		memcpy(out->data, &header, sizeof header);
-		record_sorter_add(versions->sorter, encode_key(versions, row, &header),
-						  (LakeBytes) {out->data, out->len});
+		row_pack(out, &versions->vectors[packed], width - packed, row);
+		record_sorter_add(versions->sorter, key, (LakeBytes) {out->data, out->len});
 	}
 }
 
@@ -228,25 +232,46 @@ digest_size(const RowVersions *versions, int column)
 	return versions->columns[column].digester != NULL ? sizeof(RowDigest) : 0;
 }
 
+/* Most cells and keys have a few bytes, for which a call costs more than the work. */
+static inline void
+append_short(LakeBuffer *out, const void *data, size_t length)
+{
+	if (out->capacity - out->len <= length)
+		buffer_reserve(out, length);
+	short_copy(out->data + out->len, data, length);
+	out->len += length;
+}
+
+static inline bool
+equals_short(LakeBytes a, LakeBytes b)
+{
+	if (a.len != b.len || a.len > 8)
+		return a.len == b.len && memcmp(a.data, b.data, a.len) == 0;
+	for (size_t i = 0; i < a.len; i++)
+	{
+		if (a.data[i] != b.data[i])
+			return false;
+	}
+	return true;
+}
+
 /* Keeping only one row of each set bounds the memory for a key that millions of rows have. */
 static void
 add_to_group(RowVersions *versions, LakeBytes record)
 {
 	size_t		count = versions->group.count;
 	VersionHeader header;
-	RowVersion	version;
 
 	memcpy(&header, record.data, sizeof header);
-	version = versions->files.items[header.file];
-	if (count > 0 && versions->group.items[count - 1].set == version.set)
+	if (count > 0 && versions->group.items[count - 1].set == versions->files.items[header.file].set)
 	{
 		versions->group.items[count - 1].is_ambiguous = true;
 		return;
 	}
-	version.position = header.position;
-	version.is_ambiguous = versions->next_key.data[0] == UINT8_MAX;
-	lake_array_append(&versions->group, version);
-	buffer_append(&versions->records, record.data, record.len);
+	lake_array_append(&versions->group, versions->files.items[header.file]);
+	versions->group.items[count].position = header.position;
+	versions->group.items[count].is_ambiguous = versions->next_key.data[0] == UINT8_MAX;
+	append_short(&versions->records, record.data, record.len);
 }
 
 static void
@@ -263,7 +288,7 @@ split_records(RowVersions *versions)
 
 		memcpy(&header, next, sizeof header);
 		next += sizeof header;
-		for (int j = 0; j < width && header.length > 0; j++)
+		for (int j = 0; j < header.width; j++)
 		{
 			cells[j] = (LakeBytes) {next, packed_value_end(next) + digest_size(versions, j) - next};
 			next += cells[j].len;
@@ -291,13 +316,13 @@ row_versions_next(RowVersions *versions, const RowVersion **group)
 		return 0;
 	}
 	versions->group.count = versions->records.len = key->len = 0;
-	buffer_append(key, versions->next_key.data, versions->next_key.len);
+	append_short(key, versions->next_key.data, versions->next_key.len);
 	do
 	{
 		CHECK_FOR_INTERRUPTS();
 		add_to_group(versions, versions->next_record);
-	} while (fetch_record(versions) && versions->next_key.len == key->len &&
-			 memcmp(versions->next_key.data, key->data, key->len) == 0);
+	} while (fetch_record(versions) &&
+			 equals_short(versions->next_key, (LakeBytes) {key->data, key->len}));
 	split_records(versions);
 	*group = versions->group.items;
 	return versions->group.count;
@@ -310,7 +335,7 @@ row_versions_equal(const RowVersions *versions, int column, LakeBytes a, LakeByt
 
 	if (size > 0)
 		return memcmp(a.data + a.len - size, b.data + b.len - size, size) == 0;
-	return a.len == b.len && memcmp(a.data, b.data, a.len) == 0;
+	return equals_short(a, b);
 }
 
 /* The order of a random key would scatter rows that the table keeps together. */
@@ -322,13 +347,13 @@ row_versions_emit(RowVersions *versions, const LakeBytes *cells, const RowVersio
 	LakeBuffer *out = &versions->buffer;
 
 	out->len = 0;
-	buffer_append(out, &origin->missing, sizeof(Bitmapset *));
+	append_short(out, &origin->missing, sizeof(Bitmapset *));
 	for (int i = 0; i < merged->width; i++)
 	{
 		if (cells[i].len == 0)
 			buffer_append_byte(out, PACKED_NULL);
 		else
-			buffer_append(out, cells[i].data, cells[i].len - digest_size(versions, i));
+			append_short(out, cells[i].data, cells[i].len - digest_size(versions, i));
 	}
 	record_sorter_add(merged->rows, (LakeBytes) {(const uint8 *) &order, sizeof order},
 					  (LakeBytes) {out->data, out->len});
