@@ -150,6 +150,18 @@ SELECT try(format('SELECT lake.cherrypick_snapshot(''sales'', since => %L, commi
 SELECT FROM lake.rollback_schema('undo_shop', :'evening');
 SELECT lake.cherrypick_snapshot('stock', since => :'evening');
 
+-- A pick records what any of its runs has reverted, or those rows could return twice.
+DELETE FROM outside;
+SELECT head('outside') AS deleted, moment() AS noon \gset
+SELECT FROM lake.revert_snapshot('outside', :deleted);
+SET SESSION AUTHORIZATION regress_night_job;
+INSERT INTO outside VALUES (2);
+RESET SESSION AUTHORIZATION;
+INSERT INTO outside VALUES (3);
+SELECT FROM lake.rollback_to_snapshot('outside', :deleted);
+SELECT rows_added FROM lake.cherrypick_snapshot('outside', since => :'noon', committed_by => :'app');
+SELECT try(format('SELECT lake.revert_snapshot(''outside'', %s)', :deleted));
+
 DROP SCHEMA undo_schema, undo_shop CASCADE;
 DROP SERVER undo_schema;
 DROP ROLE regress_night_job;

@@ -163,16 +163,12 @@ is_exact_revert(const PathCommit *commit)
 static bool
 next_source(const PathCommit *commit, int *position, int64_t *id)
 {
-	while (*position < commit->info.summary_count)
-	{
-		const KeyValue *entry = &commit->info.summary[(*position)++];
+	CommitRange range;
 
-		lake_check_interrupts();
-		if (strncmp(entry->key, SUMMARY_SOURCE_ID, strlen(SUMMARY_SOURCE_ID)) == 0 &&
-			entry->value != NULL && snapshot_parse_id(text_as_bytes(entry->value), id))
-			return true;
-	}
-	return false;
+	if (!snapshot_next_picked(&commit->info, position, &range))
+		return false;
+	*id = range.first_id;
+	return true;
 }
 
 static bool

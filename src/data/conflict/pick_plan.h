@@ -20,6 +20,7 @@ typedef struct PickRequest
 	int64_t		source_id;		/* the newest; both must be retained */
 	bool		has_key;		/* does a key show which rows the target has? */
 	bool		is_forced;		/* see HistoryChange */
+	bool		is_part;		/* of a larger change, which copies rows? */
 } PickRequest;
 
 /* The cheapest way to apply the changes */

@@ -304,7 +304,7 @@ iceberg_plan_pick(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	plan->wap_id = pick_wap_id(first);
 	plan->row_ids = rate_row_ids(&planner);
 	check_duplicates(&planner);
-	if (planner.behind == 0 && planner.count == planner.ahead &&
+	if (planner.behind == 0 && planner.count == planner.ahead && !request->is_part &&
 		(plan->has_base || request->first_id == -1))
 	{
 		plan->method = PICK_FAST_FORWARD;

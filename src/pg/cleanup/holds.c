@@ -112,6 +112,7 @@ find_holds(const char *index, const char *uuid)
 		hold->source_uuid = name_to_lake(TextDatumGetCString(values[HOLD_SOURCE_UUID]));
 		hold->snapshot_id = DatumGetInt64(values[HOLD_SNAPSHOT_ID]);
 		hold->size = DatumGetInt64(values[HOLD_SIZE]);
+		hold->created_at = DatumGetTimestampTz(values[HOLD_CREATED_AT]);
 		hold->holder_name = TextDatumGetCString(values[HOLD_HOLDER_NAME]);
 		hold->source_name = TextDatumGetCString(values[HOLD_SOURCE_NAME]);
 		hold->digest = DatumGetInt64(values[HOLD_DIGEST]);

@@ -7,6 +7,8 @@
 #ifndef LAKE_HOLDS_H
 #define LAKE_HOLDS_H
 
+#include "datatype/timestamp.h"
+
 #include "pg/cleanup/recorded_directories.h"
 #include "table/cleanup.h"
 #include "table/history.h"
@@ -28,6 +30,7 @@ typedef struct Hold
 	/* hold_record() ignores the rest. */
 	bool		is_merged;		/* has a merge replaced the holder? */
 	int64		merged_into;	/* the source's snapshot before that, or -1 */
+	TimestampTz created_at;
 	const char *catalog;
 	ItemPointerData tid;
 } Hold;

@@ -195,7 +195,8 @@ check_new_ids(const RowMerge *merge, const DefinedColumn *column, const DefinedC
 		filter = survey_ids(incoming, field, advance->first_unreserved, advance);
 	current = find_new_ids(row_set_source_create(merge->source), merge->base_id, merge->source,
 						   field, filter);
-	count = current->count == 0 ? 0 : row_set_semijoin(incoming, current, &field, 1)->count;
+	count = current->count == 0 ? 0 :
+		row_set_semijoin((RowKey) {1, &field}, incoming, current)->count;
 	if (count > 0)
 		merge_refuse(merge->clone,
 					 psprintf("Both sides have generated the same values of column \"%s\", in "

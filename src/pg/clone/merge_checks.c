@@ -113,20 +113,22 @@ check_source_columns(const TableMerge *merge, const Definition *source)
 		for (int i = 0; primary != NULL && i < primary->key.count; i++)
 		{
 			if (primary->key.fields[i]->id == field->id)
-				problem = "added the key";
+				problem = psprintf("The source has added the key column \"%s\".",
+							   column->name);
 		}
 		if (table_replaced_field(lake_current_arena(), rows->source->table, rows->cloned_schema,
 								 field->id) != NULL)
-			problem = "converted the values of";
+			problem = psprintf("The source has converted the values of column \"%s\".",
+							   column->name);
 		else if (column->sequences != NIL && !fill_value_varies(rows->source, field))
-			problem = "attached a sequence to its new";
+			problem = psprintf("The source has attached a sequence to its new column \"%s\".",
+							   column->name);
 		else if (primary == NULL && fill_value_varies(rows->source, field) &&
 				 (column->expression != NULL || column->sequences != NIL))
-			problem = "no primary key, and has computed a value for each row in its new";
+			problem = psprintf("The source has no primary key, and has computed a value for each row in its new column \"%s\".",
+							   column->name);
 		if (problem != NULL)
-			merge_refuse(rows->clone,
-						 psprintf("The source has %s column \"%s\".", problem, column->name),
-						 "Make the changes again in a new clone.");
+			merge_refuse(rows->clone, problem, "Make the changes again in a new clone.");
 	}
 }
 

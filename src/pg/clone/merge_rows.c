@@ -379,16 +379,15 @@ violates_reads(const RowMerge *merge, const ThreeWayMerge *rows)
 
 /* ---- changing the source ---- */
 
-static MergeCounts
+static TableOutcome
 apply_change(const RowMerge *merge, RowChange *change)
 {
-	MergeCounts counts = {
-		change->removals->count, row_change_added(change), .combined = change->merged.combined
-	};
-	PendingUse	use = counts.added > 0 ? PENDING_UPDATE : PENDING_DELETE;
+	TableOutcome counts = {0};
+	PendingUse	use = row_change_added(change) > 0 ? PENDING_UPDATE : PENDING_DELETE;
 	PendingTable *table;
 
-	if (counts.removed + counts.added == 0)
+	outcome_count_rows(&counts, change);
+	if (row_change_is_empty(change))
 		return counts;
 	table = pending_begin(merge->source, use);
 	pending_set_intent(table, &(ChangeIntent) {.source_branch = name_to_lake(merge->clone->name)});
@@ -397,12 +396,12 @@ apply_change(const RowMerge *merge, RowChange *change)
 	return counts;
 }
 
-MergeCounts
+TableOutcome
 merge_rows(const RowMerge *merge)
 {
 	LakeRelation relation;
 	ThreeWayMerge rows = compare_rows(merge, &relation);
-	MergeCounts counts;
+	TableOutcome counts;
 
 	check_conflicts(merge, &rows);
 	if (pick_needs_conditions(&rows, merge->action, merge->is_forced) &&
@@ -419,13 +418,13 @@ merge_rows(const RowMerge *merge)
 	return counts;
 }
 
-MergeCounts
+TableOutcome
 merge_rows_overwrite(const RowMerge *merge)
 {
 	LakeRelation relation;
 	RowChange  *change = begin_change(merge, &relation, merge->source->table->schema);
 	int64		removed;
-	MergeCounts counts;
+	TableOutcome counts;
 
 	change->additions = row_set_create(change->incoming);
 	row_set_add_difference(NULL, change->additions, NULL, merge->clone->snapshot, NULL);

@@ -21,14 +21,6 @@ typedef struct RowMerge
 	const LakeSchema *cloned_schema;
 } RowMerge;
 
-typedef struct MergeCounts
-{
-	int64		removed;
-	int64		added;
-	int64		conflicts;
-	int64		combined;		/* rows that have changes of both sides */
-} MergeCounts;
-
 /* Raises 55000 for a clone that cannot be merged.  hint may be NULL. */
 extern _Noreturn void merge_refuse(const LakeRelation *clone, const char *detail, const char *hint);
 
@@ -52,9 +44,9 @@ extern RowConflicts merge_rows_find_conflicts(const RowMerge *merge);
  * Adds the clone's changes since the base to the transaction, as at most one snapshot of the locked
  * source.  Raises 55000 for conflicts.  The caller must validate the added rows.
  */
-extern MergeCounts merge_rows(const RowMerge *merge);
+extern TableOutcome merge_rows(const RowMerge *merge);
 
 /* Likewise, but replaces all rows of the source. */
-extern MergeCounts merge_rows_overwrite(const RowMerge *merge);
+extern TableOutcome merge_rows_overwrite(const RowMerge *merge);
 
 #endif							/* LAKE_MERGE_ROWS_H */

@@ -48,27 +48,6 @@
 PG_FUNCTION_INFO_V1(lakefdw_merge_table);
 PG_FUNCTION_INFO_V1(lakefdw_merge_schema);
 
-/* A row of the result */
-typedef struct MergeOutcome
-{
-	const char *action;
-	MergeCounts counts;
-	const char *detail;			/* may be NULL */
-} MergeOutcome;
-
-/* A snapshot id is -1 if there is none. */
-static void
-report(FunctionCallInfo fcinfo, Oid relid, int64 previous_id, int64 current_id,
-	   MergeOutcome outcome)
-{
-	const TableOutcome row = {
-		relid, previous_id, current_id, outcome.counts.added, outcome.counts.removed,
-		outcome.counts.combined, outcome.counts.conflicts, outcome.detail, .action = outcome.action
-	};
-
-	outcome_add(fcinfo, &row);
-}
-
 static const Definition *
 open_source(TableMerge *merge)
 {
@@ -218,11 +197,11 @@ clone_again(TableMerge *merge)
 }
 
 /* Handles a table of which the source takes nothing. */
-static MergeOutcome
+static TableOutcome
 follow_source(TableMerge *merge, const Definition *source, const char *action)
 {
 	const MergeTarget *target = &merge->target;
-	MergeOutcome outcome = {action, {.conflicts = target->has_changes}};
+	TableOutcome outcome = {.action = action, .conflicts = target->has_changes};
 	const char *obstacle = "The source has been dropped or renamed.";
 
 	if (source != NULL)
@@ -246,7 +225,7 @@ follow_source(TableMerge *merge, const Definition *source, const char *action)
 }
 
 /* The copy has the owner and the constraints of the original, so its rows need no validation. */
-static MergeOutcome
+static TableOutcome
 create_source(TableMerge *merge)
 {
 	const LakeRelation *original = merge->rows.clone;
@@ -264,16 +243,16 @@ create_source(TableMerge *merge)
 	(void) create_table_copy(relid, clone_options(&copy, relid), original, NULL);
 	merge->target.relid = relid;
 	(void) open_source(merge);
-	return (MergeOutcome) {"created", merge_rows_overwrite(&merge->rows)};
+	return merge_rows_overwrite(&merge->rows);
 }
 
-static MergeOutcome
+static TableOutcome
 change_source(TableMerge *merge, const Definition *source)
 {
 	const RowMerge *rows = &merge->rows;
 	bool		is_clone = merge->target.kind == TARGET_CLONED;
 	List	   *added = merge_check_definitions(merge, source);
-	MergeOutcome outcome = {is_clone ? "merged" : "overwritten"};
+	TableOutcome outcome;
 	StringInfo	names = makeStringInfo();
 
 	merge->advances = id_ranges_plan(rows, merge->clone, source, !is_clone,
@@ -285,24 +264,22 @@ change_source(TableMerge *merge, const Definition *source)
 		appendStringInfo(names, "%s%s", names->len > 0 ? ", " : "", quote_identifier(column->name));
 	}
 	if (added != NIL)
-	{
 		(void) open_source(merge);
-		outcome.detail = psprintf("Added columns: %s.", names->data);
-	}
-	outcome.counts = is_clone ? merge_rows(rows) : merge_rows_overwrite(rows);
-	if (outcome.counts.added > 0)
+	outcome = is_clone ? merge_rows(rows) : merge_rows_overwrite(rows);
+	outcome.detail = added == NIL ? NULL : psprintf("Added columns: %s.", names->data);
+	if (outcome.added > 0)
 		branch_check(rows->source, "main", ENTRY_NEW_FILES, -1);
 	foreach_ptr(const DefinedColumn, column, added)
 		definition_complete_column(merge->target.relid, column);
 	return outcome;
 }
 
-static MergeOutcome
+static TableOutcome
 run_merge(TableMerge *merge, const Definition *source)
 {
 	const char *conflict;
 	const char *obstacle;
-	MergeOutcome outcome;
+	TableOutcome outcome;
 
 	if (!merge->target.has_changes)
 		return follow_source(merge, source, "unchanged");
@@ -314,13 +291,16 @@ run_merge(TableMerge *merge, const Definition *source)
 	if ((obstacle = find_other_ref(merge->rows.clone->table)) != NULL)
 		merge_refuse(merge->rows.clone, obstacle, "Drop it first.");
 	outcome = source != NULL ? change_source(merge, source) : create_source(merge);
-	outcome.counts.conflicts += conflict != NULL;
+	outcome.action = source == NULL ? "created" :
+		merge->target.kind == TARGET_CLONED ? "merged" : "overwritten";
+	outcome.conflicts += conflict != NULL;
 
 	/* With its old base, the clone's changes would be merged a second time. */
 	if ((obstacle = clone_again(merge)) != NULL)
-		merge_refuse(merge->rows.clone, obstacle, merge->rows.cloned_schema != NULL ?
-"Drop the objects that depend on the altered columns of the clone." :
-"Add the new columns to the source first.");
+		merge_refuse(merge->rows.clone, obstacle,
+					 merge->rows.cloned_schema != NULL ?
+					 "Drop what depends on the altered columns of the clone." :
+					 "Add the new columns to the source first.");
 	return outcome;
 }
 
@@ -366,15 +346,19 @@ static void
 merge_and_report(FunctionCallInfo fcinfo, TableMerge *merge)
 {
 	const Definition *source = OidIsValid(merge->target.relid) ? open_source(merge) : NULL;
-	MergeOutcome outcome;
+	TableOutcome outcome;
 
 	merge->previous_id = source == NULL ? -1 : inspect_current_id(source->relation->table);
 	outcome = run_merge(merge, source);
+	outcome.relid = merge->clone->relid;
+	outcome.previous_id = outcome.current_id = -1;
 	if (OidIsValid(merge->target.relid))
-		report(fcinfo, merge->target.relid, merge->previous_id,
-			   inspect_current_id(merge->rows.source->table), outcome);
-	else
-		report(fcinfo, merge->clone->relid, -1, -1, outcome);
+	{
+		outcome.relid = merge->target.relid;
+		outcome.previous_id = merge->previous_id;
+		outcome.current_id = inspect_current_id(merge->rows.source->table);
+	}
+	outcome_add(fcinfo, &outcome);
 }
 
 static void
@@ -469,7 +453,13 @@ lakefdw_merge_schema(PG_FUNCTION_ARGS)
 	/* A merge that we have waited for has changed the origin. */
 	merge_tables(fcinfo, tables, require_origin(schema));
 	foreach_oid(relid, list_difference_oid(all, tables))
-		report(fcinfo, relid, -1, -1, (MergeOutcome) {"omitted", {0}, merge_obstacle(relid)});
+	{
+		const TableOutcome outcome = {
+			relid, -1, -1, .detail = merge_obstacle(relid), .action = "omitted"
+		};
+
+		outcome_add(fcinfo, &outcome);
+	}
 	return (Datum) 0;
 }
 

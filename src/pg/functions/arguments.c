@@ -184,17 +184,16 @@ inspect_resolve(const LakeRelation *relation, LakeSelector selector)
 }
 
 int64
-inspect_version_or(FunctionCallInfo fcinfo, const char *prefix, const LakeRelation *relation,
-				   int64 default_id)
+inspect_version_or(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 default_id)
 {
 	LakeSelector selector;
 
-	return version_from_arguments(fcinfo, prefix, &selector) ?
+	return version_from_arguments(fcinfo, NULL, &selector) ?
 		inspect_resolve(relation, selector) : default_id;
 }
 
 int64
-inspect_version(FunctionCallInfo fcinfo, const LakeRelation *relation)
+inspect_rollback_target(FunctionCallInfo fcinfo, const LakeRelation *relation)
 {
 	LakeSelector selector;
 	int64		id;
@@ -204,22 +203,12 @@ inspect_version(FunctionCallInfo fcinfo, const LakeRelation *relation)
 				errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
 				errmsg("lake.%s requires a non-null value for snapshot, as_of, or ref",
 					   get_func_name(fcinfo->flinfo->fn_oid)));
-	id = inspect_version_or(fcinfo, NULL, relation, -1);
-	if (id == -1)
+	id = inspect_resolve(relation, selector);
+	if (id == -1 && selector.kind != LAKE_SELECT_TIME)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("foreign table \"%s\" has no snapshot", get_rel_name(relation->relid)));
 	return id;
-}
-
-int64
-inspect_rollback_target(FunctionCallInfo fcinfo, const LakeRelation *relation)
-{
-	LakeSelector selector;
-
-	if (version_from_arguments(fcinfo, NULL, &selector) && selector.kind == LAKE_SELECT_TIME)
-		return inspect_version_or(fcinfo, NULL, relation, -1);
-	return inspect_version(fcinfo, relation);
 }
 
 bool

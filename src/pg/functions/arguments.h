@@ -69,13 +69,10 @@ extern int64 inspect_resolve(const LakeRelation *relation, LakeSelector selector
  * Returns the ID of the snapshot that version_from_arguments() selects, -1 for an empty
  * branch, or default_id if no version is given.  Raises an error if it does not exist.
  */
-extern int64 inspect_version_or(FunctionCallInfo fcinfo, const char *prefix,
-								const LakeRelation *relation, int64 default_id);
+extern int64 inspect_version_or(FunctionCallInfo fcinfo, const LakeRelation *relation,
+								int64 default_id);
 
-/* Likewise for a function that needs a snapshot; raises 22004 if no version is given. */
-extern int64 inspect_version(FunctionCallInfo fcinfo, const LakeRelation *relation);
-
-/* Like inspect_version(), but returns -1 for a time at which the table was still empty. */
+/* Likewise, but raises 22004 if no version is given, and returns -1 only for a time. */
 extern int64 inspect_rollback_target(FunctionCallInfo fcinfo, const LakeRelation *relation);
 
 /* Converts milliseconds since 1970.  Returns false if out of range. */

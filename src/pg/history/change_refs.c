@@ -139,7 +139,7 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 	}
 	else if (replaces)
 		throw_no_ref(relation, change->ref, change->is_tag);
-	change->snapshot_id = inspect_version_or(fcinfo, NULL, relation,
+	change->snapshot_id = inspect_version_or(fcinfo, relation,
 											 inspect_current_id(relation->table));
 	if (change->snapshot_id == -1 && change->is_tag)
 		ereport(ERROR,

@@ -227,6 +227,10 @@ merge_update(MergedRow *row, const RowVersion *old, const RowVersion *new)
 		else
 			keeps_any = true;
 	}
+
+	/* Another engine can change a generated column alone. */
+	if (!takes_any && !keeps_any && bms_is_empty(new->missing))
+		memcpy(row->cells, new->cells, change->columns.count * sizeof(LakeBytes));
 	row->is_combined |= takes_any && keeps_any;
 }
 
@@ -274,6 +278,17 @@ is_mergeable(KeyMerge *merge, const RowVersion *group, int count)
 	return changing_step >= 0 && !is_ambiguous;
 }
 
+static bool
+is_unchanged(const MergedRow *row)
+{
+	for (int i = 0; i < row->merge->change->columns.count; i++)
+	{
+		if (!row_versions_equal(row->versions, i, row->cells[i], row->current->cells[i]))
+			return false;
+	}
+	return true;
+}
+
 static void
 merge_key(MergedRow *row, const RowVersion *group, int count)
 {
@@ -285,8 +300,7 @@ merge_key(MergedRow *row, const RowVersion *group, int count)
 		take_version(row, row->current);
 	}
 	apply_steps(row, group, group + count);
-	if (row->current != NULL && row->origin != NULL &&
-		is_equal(row, row->cells, row->current->cells, NULL))
+	if (row->current != NULL && row->origin != NULL && is_unchanged(row))
 	{
 		require_same_id(row, row->current, row->cells);
 		return;
@@ -299,12 +313,6 @@ merge_key(MergedRow *row, const RowVersion *group, int count)
 }
 
 /* ---- all keys ---- */
-
-static RowSet *
-with_keys_of(const KeyMerge *merge, RowSet *set, RowSet *other)
-{
-	return row_set_semijoin(set, other, merge->key.fields, merge->key.count);
-}
 
 /* Returns rows that the current version has gained, including all with the keys of a set. */
 static RowSet *
@@ -334,12 +342,12 @@ apply_uncontested(const KeyMerge *merge, MergeStep *step, RowSet *live)
 	row_set_move(contested, live, NULL);
 	row_set_add(contested, step->touched);
 	changed = row_set_union(contested, step->new);
-	current = with_keys_of(merge, find_gained(merge, changed), changed);
+	current = row_set_semijoin(merge->key, find_gained(merge, changed), changed);
 	row_set_add(contested, current);
 	merge->change->removals = live;
 	merge->change->additions = step->new;
-	step->old = with_keys_of(merge, step->old, contested);
-	step->new = with_keys_of(merge, step->new, contested);
+	step->old = row_set_semijoin(merge->key, step->old, contested);
+	step->new = row_set_semijoin(merge->key, step->new, contested);
 	row_set_move(merge->change->removals, step->old, current);
 	row_set_move(merge->change->additions, step->new, NULL);
 	return current;

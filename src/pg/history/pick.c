@@ -141,7 +141,8 @@ plan_run(Picker *picker, LakeArena *arena, CommitRange run)
 {
 	const LakeRelation *target = picker->target;
 	const PickRequest request = {
-		picker->target_id, run.first_id, run.last_id, picker->key.count > 0, picker->pick->is_forced
+		picker->target_id, run.first_id, run.last_id, picker->key.count > 0,
+		picker->pick->is_forced, picker->pick->runs.count > 1
 	};
 	PickPlan	plan = {.reads.arena = arena,.reverted.arena = arena};
 
@@ -160,6 +161,7 @@ extend_plan(Picker *picker, CommitRange run)
 	PickPlan	part = plan_run(picker, scratch, run);
 
 	picker->plan.method = PICK_ROWS;
+	picker->plan.row_ids = Min(picker->plan.row_ids, part.row_ids);
 	picker->plan.has_base &= part.has_base;
 	for (size_t i = 0; i < part.reads.count; i++)
 		lake_array_append(&picker->plan.reads, pstrdup(part.reads.items[i]));
@@ -519,13 +521,21 @@ apply_rows(const Picker *picker)
 static void
 count_summarized_rows(const Picker *picker, TableOutcome *outcome)
 {
-	const RevertPath *path = restore_read_path(picker->target, picker->pick->source_id);
+	LakeArena  *arena = lake_current_arena();
+	SnapshotIterator *iterator = table_snapshots(arena, picker->target->table,
+												 picker->target->store);
+	const SnapshotInfo *const *commits;
+	size_t		count;
 
-	for (int i = Max(revert_path_find(path, picker->plan.first_id), 0); i < path->count; i++)
+	if (iterator->skip_to != NULL)
+		iterator->skip_to(iterator, picker->plan.first_id);
+	commits = snapshot_index_lineage(arena, snapshot_index_build(arena, iterator),
+									 picker->pick->source_id, &count);
+	for (size_t i = 0; i < count && (i == 0 || commits[i - 1]->id != picker->plan.first_id); i++)
 	{
 		ChangeCounts counts;
 
-		snapshot_count_changes(&path->commits[i].info, &counts);
+		snapshot_count_changes(commits[i], &counts);
 		if (counts.rows_added < 0 || counts.rows_removed < 0 ||
 			pg_add_s64_overflow(outcome->added, counts.rows_added, &outcome->added) ||
 			pg_add_s64_overflow(outcome->removed, counts.rows_removed, &outcome->removed))

@@ -508,7 +508,7 @@ revert_transaction(FunctionCallInfo fcinfo, const RevertRequest *request, Confli
 		sequences_cover_rows(step->relation->relid, outcome_unchanged(step->relation).current_id);
 }
 
-/* Unlike a rollback, this can be rebased, so it takes only the locks that an UPDATE would. */
+/* Unlike a rollback, this can be rebased, so it only locks rows, like UPDATE without WHERE. */
 Datum
 lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 {

@@ -47,12 +47,6 @@ oldest_base(const Reverter *reverter)
 	return find_snapshot(reverter->change->relation, path->commits[last].info.id);
 }
 
-static RowSet *
-with_keys_of(RowKey key, RowSet *set, RowSet *other)
-{
-	return row_set_semijoin(set, other, key.fields, key.count);
-}
-
 static RowOrigins
 trace_rows(Reverter *reverter, RowSet *wanted)
 {
@@ -135,19 +129,20 @@ withhold_old_versions(const Reverter *reverter, RowSet *skipped, RowKey key)
 
 	if (key.count == 0)
 		return !may_update_rows(reverter->path);
-	withheld = with_keys_of(key, change->additions, skipped);
+	withheld = row_set_semijoin(key, change->additions, skipped);
 	row_set_move(change->additions, withheld, NULL);
 
 	/*
 	 * A key that several rows share does not tell which is which, so all of
 	 * them stay.
 	 */
-	row_set_move(change->removals, with_keys_of(key, change->removals, withheld), NULL);
+	row_set_move(change->removals, row_set_semijoin(key, change->removals, withheld), NULL);
 
 	/* A row that was deleted and inserted again has another id. */
 	return reverter->key.count > 0 || !may_update_rows(reverter->path) ||
-		with_keys_of(key, skipped, withheld)->count == skipped->count ||
-		with_keys_of(key, change->additions, change->removals)->count == change->additions->count;
+		row_set_semijoin(key, skipped, withheld)->count == skipped->count ||
+		row_set_semijoin(key, change->additions, change->removals)->count ==
+		change->additions->count;
 }
 
 /* The changed rows cannot be found, so the old ones can replace them only if they are gone. */
@@ -172,8 +167,8 @@ find_versions(const Reverter *reverter, RowConflicts *conflicts)
 
 	row_set_add_difference(NULL, gained, oldest_base(reverter), change->relation->snapshot, NULL);
 	row_set_move(gained, change->removals, NULL);
-	row_set_add(conflicts->current, with_keys_of(conflicts->key, gained, conflicts->base));
-	conflicts->incoming = with_keys_of(conflicts->key, change->additions, conflicts->base);
+	row_set_add(conflicts->current, row_set_semijoin(conflicts->key, gained, conflicts->base));
+	conflicts->incoming = row_set_semijoin(conflicts->key, change->additions, conflicts->base);
 }
 
 static void
@@ -262,7 +257,7 @@ make_step(const Reverter *reverter, int first, int *last)
 
 	*last = first;
 	while (is_known && *last < path->range.last && is_in_step(&path->commits[*last + 1]))
-		++* last;
+		*last += 1;
 	after = find_snapshot(relation, path->commits[*last].info.id);
 	plan = *last == path->range.first ? reverter->first :
 		table_plan_changes(lake_current_arena(), relation->table, relation->store, before, after,
@@ -356,12 +351,12 @@ revert_ambiguous(Reverter *reverter, RowSet *keys)
 	const RowSet *additions = change->additions;
 	RowOrigins	origins = trace_rows(reverter, keys);
 
-	origins.written = with_keys_of(reverter->key, origins.written, keys);
-	origins.removed = with_keys_of(reverter->key, origins.removed, keys);
+	origins.written = row_set_semijoin(reverter->key, origins.written, keys);
+	origins.removed = row_set_semijoin(reverter->key, origins.removed, keys);
 	for (int i = 0; i < reverter->path->count; i++)
 	{
 		if (origins.lost[i] != NULL)
-			origins.lost[i] = with_keys_of(reverter->key, origins.lost[i], keys);
+			origins.lost[i] = row_set_semijoin(reverter->key, origins.lost[i], keys);
 	}
 	revert_traced(reverter, &origins);
 	row_set_add(change->removals, removals);

@@ -355,7 +355,7 @@ row_set_cancel(RowSet *set, RowSet *other, const LakeField **fields, int field_c
 }
 
 RowSet *
-row_set_semijoin(RowSet *set, RowSet *other, const LakeField **fields, int field_count)
+row_set_semijoin(RowKey key, RowSet *set, RowSet *other)
 {
 	RowSet	   *result = row_set_create(set->source);
 	int			own = set->count > other->count;	/* the smaller set comes
@@ -368,7 +368,7 @@ row_set_semijoin(RowSet *set, RowSet *other, const LakeField **fields, int field
 		return result;
 	sets[own] = set;
 	sets[!own] = other;
-	groups = row_groups_begin(sets, 2, 1, fields, field_count);
+	groups = row_groups_begin(sets, 2, 1, key.fields, key.count);
 	while (row_groups_next(groups, counts))
 		row_groups_take(groups, own, counts[!own] > 0 ? counts[own] : 0, result, NULL);
 	return result;

@@ -44,11 +44,7 @@ extern void row_set_match(RowSet *wanted, RowSet *set, const LakeField **fields,
 extern void row_set_cancel(RowSet *set, RowSet *other, const LakeField **fields, int field_count,
 						   RowSet *target);
 
-/*
- * Returns the rows of set that equal some row of "other" in the given fields, in the current
- * memory context.
- */
-extern RowSet *row_set_semijoin(RowSet *set, RowSet *other, const LakeField **fields,
-								int field_count);
+/* Returns the rows of set that have the key of a row of "other", in the current memory context. */
+extern RowSet *row_set_semijoin(RowKey key, RowSet *set, RowSet *other);
 
 #endif							/* LAKE_ROW_GROUPS_H */

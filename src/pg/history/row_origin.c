@@ -516,7 +516,7 @@ row_origins_trace(const RowSetSource *source, const RowColumns *columns, const R
 
 	follow_commits(&tracker, path->range.first, path->range.last, first);
 	if (wanted != NULL)
-		tracker.own = row_set_semijoin(tracker.own, wanted, key.fields, key.count);
+		tracker.own = row_set_semijoin(key, tracker.own, wanted);
 	row_set_add(tracker.result.written, tracker.own);
 	for (int i = path->range.first; i < path->range.last; i++)
 	{

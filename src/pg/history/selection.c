@@ -170,7 +170,7 @@ has_author(const CommitSelection *selection, const SnapshotInfo *info)
 		strings_equal(snapshot_summary_value(info, SUMMARY_USER), selection->role);
 }
 
-/* Returns the commits that one has reverted or rolled back, as numbers from 0 to reverted_count. */
+/* Returns one of a commit's reverted spans.  The number after the last gives what it rolled back. */
 static CommitSpan
 undone_span(const RevertPath *path, int index, int number)
 {
@@ -203,8 +203,8 @@ reverts_only(const RevertPath *path, const PathCommit *commit, const bool *marks
 /*
  * Unmarks the commits that are already undone, and returns the newest commit that has done so.
  *
- * A marked revert is itself undone first, so the commits that it has reverted stay marked.  But a
- * role that repeats the revert of its own commits must not meet the conflicts of both steps.
+ * If a commit and its revert are both marked, they cancel out, and can stay marked.  With a role,
+ * they would be separate merges, which can conflict with other commits, so both are unmarked.
  */
 static const PathCommit *
 pass_over_undone(const CommitSelection *selection, const RevertPath *path, bool *marks)

@@ -44,9 +44,7 @@ cancel_equal(const Merger *merger, RowSet *set, RowSet *other, RowSet *target)
 static RowSet *
 with_keys_of(const Merger *merger, RowSet *set, RowSet *other)
 {
-	RowKey		key = merger->result.conflicts.key;
-
-	return row_set_semijoin(set, other, key.fields, key.count);
+	return row_set_semijoin(merger->result.conflicts.key, set, other);
 }
 
 /* ---- the source's changes ---- */
@@ -323,8 +321,8 @@ merge_by_key(RowChange *change, List *steps, RowKey key, ConflictAction action)
 	additions = change->additions;
 	foreach_ptr(MergeStep, step, steps)
 	{
-		step->old = row_set_semijoin(step->old, unique.ambiguous, key.fields, key.count);
-		step->new = row_set_semijoin(step->new, unique.ambiguous, key.fields, key.count);
+		step->old = row_set_semijoin(key, step->old, unique.ambiguous);
+		step->new = row_set_semijoin(key, step->new, unique.ambiguous);
 	}
 	others = begin_merge(change, steps, false);
 	others.result.conflicts.key = key;
@@ -381,7 +379,7 @@ three_way_merge(RowChange *change, const VersionPair *pairs, int count, RowIdTru
 				ConflictAction action)
 {
 	RowKey		key = row_change_key(change);
-	bool		uses_ids = row_ids != ROW_IDS_UNRELIABLE && count == 1;
+	bool		uses_ids = row_ids != ROW_IDS_UNRELIABLE && (count == 1 || key.count > 0);
 	List	   *steps = make_steps(change, pairs, count, &uses_ids);
 
 	if (key.count > 0)

@@ -170,20 +170,21 @@ find_start(void *arg)
 	table->start_id = inspect_resolve(table->relation, table->start);
 }
 
-/* If the table still has its first snapshot, a time without a version precedes its creation. */
+/* If the table still has its first snapshot, no history has expired. */
 static bool
-is_created_since(const UndoneTable *table)
+is_created_since(const UndoneTable *table, TimestampTz since)
 {
-	const LakeRelation *relation = table->relation;
-	const SnapshotIndex *index = table_snapshot_index(lake_current_arena(), relation->table,
-													  relation->store);
-	const Hold *hold = relation->table->uuid == NULL ? NULL : hold_of(relation->table);
-	bool		is_new = index->count == 0;
+	LakeArena  *arena = lake_current_arena();
+	const LakeTable *lake = table->relation->table;
+	const Hold *hold = lake->uuid == NULL ? NULL : hold_of(lake);
+	const SnapshotInfo *first =
+		snapshot_iterator_next(table_snapshots(arena, lake, table->relation->store), arena);
 
-	for (size_t i = 0; i < index->count; i++)
-		is_new |= index->snapshots[i].sequence_number == 1 &&
-			index->snapshots[i].timestamp_ms > table->start.time_us / 1000;
-	return is_new || (hold != NULL && snapshot_index_find(index, hold->snapshot_id) != NULL);
+	if (hold != NULL)
+		return hold->created_at > since;
+	return first == NULL ||
+		(first->sequence_number <= 1 && first->timestamp_ms > table->start.time_us / 1000 &&
+		 table_was_empty_before(arena, lake, table->relation->store, first));
 }
 
 static void
@@ -196,8 +197,15 @@ plan_table(SchemaUndo *undo, UndoneTable *table)
 		table->has_changes = undo->plan(undo, table);
 	else if (error->sqlerrcode != ERRCODE_UNDEFINED_OBJECT)
 		ReThrowError(error);
-	else if (is_created_since(table))
+	else if (is_created_since(table, undo->selection.since))
+	{
+		/* The job may have made it, and another engine's table may merely have been empty. */
+		if (table->relation->snapshot != NULL)
+			ereport(WARNING,
+					errmsg("omitting table \"%s\", whose history begins after that time",
+						   table->relation->name));
 		omit_table(table, "Omitted: it has been created since.");
+	}
 	else
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_OBJECT),

@@ -12,7 +12,7 @@ typedef enum BranchEntry
 	ENTRY_SNAPSHOT,				/* the branch takes on a snapshot as a whole */
 	ENTRY_PICKED_FILES,			/* it gains the files of a commit */
 	ENTRY_COPIED_ROWS,			/* it gains copies of deleted rows */
-	ENTRY_UPDATED_ROWS,			/* likewise, each for a row of its key */
+	ENTRY_UPDATED_ROWS,			/* likewise, but it gains no key */
 	ENTRY_INSERTED_ROWS,		/* the executor has checked all but their key */
 	ENTRY_NEW_SNAPSHOT,			/* it takes on a snapshot of a REST client */
 	ENTRY_NEW_FILES				/* it gains files from outside the table */

@@ -36,7 +36,7 @@ lakefdw_ancestors_of(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	lake_context_push(&error_context, "reading the history of", relation->name);
 	index = table_snapshot_index(arena, relation->table, relation->store);
-	head = inspect_version_or(fcinfo, NULL, relation, inspect_current_id(relation->table));
+	head = inspect_version_or(fcinfo, relation, inspect_current_id(relation->table));
 	lineage = snapshot_index_lineage(arena, index, head, &count);
 	for (size_t i = 0; i < count; i++)
 	{
