@@ -105,6 +105,37 @@ CALL compact('lax');
 SELECT :outcome FROM lake.revert_snapshot('lax', :bad);
 SELECT string_agg(lax::text, ' ' ORDER BY lax) FROM lax;
 
+-- Skipping the update of a repeated key keeps the old row.
+SELECT FROM lake.create_branch('lax', 'b');
+SET lakefdw.branch = b;
+UPDATE lax SET a = 7 WHERE id = 3;
+RESET lakefdw.branch;
+INSERT INTO lax VALUES (3, 2, 2);
+SELECT :outcome FROM lake.merge_branch('lax', 'b', on_conflict => 'skip');
+
+-- In any of several runs, a restored row does not overwrite another with its key.
+SELECT clock_timestamp() AS start \gset
+INSERT INTO lax SELECT 4, 1, 1 FROM pg_sleep(0.01);
+GRANT USAGE ON SCHEMA merge_columns TO pg_monitor;
+GRANT INSERT ON lax TO pg_monitor;
+SET SESSION AUTHORIZATION pg_monitor;
+INSERT INTO lax VALUES (5, 1, 1), (5, 2, 2);
+RESET SESSION AUTHORIZATION;
+DELETE FROM lax WHERE id = 5 AND a = 1;
+SELECT :outcome FROM lake.revert_snapshot('lax', since => :'start', committed_by => session_user,
+  on_conflict => 'overwrite');
+SELECT string_agg(lax::text, ' ' ORDER BY lax) FROM lax WHERE id >= 3;
+
+-- Without a key, two versions of a row can come back, but not with the same id.
+CREATE TABLE keyless USING iceberg WITH (format_version = 3) AS SELECT 1 AS v;
+UPDATE keyless SET v = 2;
+SELECT head('keyless') AS bad \gset
+DELETE FROM keyless;
+SELECT rows_added FROM unnest(ARRAY[:bad, head('keyless')]) id,
+  lake.revert_snapshot('keyless', id, on_conflict => 'overwrite');
+ALTER TABLE keyless ADD _row_id bigint;
+SELECT count(DISTINCT _row_id) FROM keyless;
+
 -- More rows than fit in memory
 CREATE TABLE big (id text PRIMARY KEY, a int, b int) USING iceberg;
 INSERT INTO big SELECT md5(g::text), g, 0 FROM generate_series(1, 30000) g;

@@ -143,7 +143,9 @@ delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *he
 	LakeArena  *scratch = lake_arena_create(updates->arena, "Delta cherry-pick");
 	int64_t		version = change->snapshot_id;
 	const DeltaTable *source = delta_get_version(scratch, head, store, version);
-	const PickRequest request = {head->snapshot.id, version, version, false, change->is_forced, false};
+	const PickRequest request = {
+		head->snapshot.id, version, version, .is_forced = change->is_forced
+	};
 	PickPlan	plan = {0};
 	CommitAttempt result;
 	FileRestorer restorer;

@@ -374,21 +374,27 @@ find_current(const KeyMerge *merge)
 }
 
 /*
- * Other engines do not enforce keys.  If the base has a second row with a changed key, a copy of
- * that row must not be taken for the current version of the first.
+ * Other engines do not enforce keys.  If the base has a second row with a changed key, neither that
+ * row nor a copy of it must be taken for the current version of the first.
  */
 static void
-add_unchanged(const KeyMerge *merge, RowVersions *versions, const MergeStep *step, int set)
+add_unchanged(const KeyMerge *merge, RowVersions *versions, const MergeStep *step, int set,
+			  const RowSet *current)
 {
 	const LakeRelation *relation = merge->change->relation;
+	bool		is_single = list_length(merge->steps) == 1;
 	RowSet	   *moved = row_set_create(merge->change->source);
 
-	if (step->base == NULL ||
+	if (step->base == NULL || (is_single && current->count == 0) ||
 		(primary_key_is_enforced(relation) &&
 		 constraint_digest_matches(relation, "main", step->base->id)))
 		return;
 	row_set_add_difference(moved, NULL, step->base, relation->snapshot,
 						   row_key_filter(merge->key, row_set_union(step->old, step->new)));
+
+	/* The rows that were found for other steps may be in this base too. */
+	if (!is_single)
+		row_set_add(moved, row_set_live(current, &(SnapshotFiles) {relation, step->base}));
 	row_set_move(moved, step->old, NULL);
 	row_versions_add(versions, set, moved, VERSIONS_KNOWN_KEYS | VERSIONS_NO_VALUES);
 }
@@ -408,13 +414,7 @@ read_versions(const KeyMerge *merge, const RowSet *current)
 		row_versions_add(versions, set + SET_OLD, step->old, 0);
 		row_versions_add(versions, set + SET_NEW, step->new, 0);
 		row_versions_add(versions, set + SET_TOUCHED, step->touched, VERSIONS_NO_VALUES);
-
-		/*
-		 * Each search can read all keys, so it is not repeated for the bases
-		 * in between.
-		 */
-		if (current->count > 0 && (step == linitial(merge->steps) || step == llast(merge->steps)))
-			add_unchanged(merge, versions, step, set + SET_UNCHANGED);
+		add_unchanged(merge, versions, step, set + SET_UNCHANGED, current);
 		set += SETS_PER_STEP;
 	}
 	row_versions_add(versions, set, current, VERSIONS_KNOWN_KEYS);

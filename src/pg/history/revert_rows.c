@@ -217,7 +217,12 @@ revert_traced(Reverter *reverter, const RowOrigins *origins)
 	if (reverter->action == RESOLVE_ERROR && conflicts->key.count > 0)
 		find_versions(reverter, conflicts);
 	if (reverter->action == RESOLVE_OVERWRITE)
+	{
 		result->may_duplicate = !may_overwrite(reverter, origins);
+
+		/* Reverting the later DELETE would bring these ids back again. */
+		change->keeps_ids = false;
+	}
 	else if (change->additions->count > 0)
 		result->may_duplicate = !withhold_old_versions(reverter, lost, conflicts->key);
 }

@@ -276,10 +276,14 @@ static bool
 skip_conflicts(ThreeWayMerge *merge)
 {
 	const RowConflicts *conflicts = &merge->conflicts;
+	RowSet	   *removals = merge->change->removals;
 
 	row_set_move(merge->change->additions, conflicts->incoming, NULL);
 	if (conflicts->key.count == 0)
 		return merge->change->additions->count == 0;
+
+	/* With a repeated key, a skipped row's old version may still be there. */
+	row_set_move(removals, row_set_semijoin(conflicts->key, removals, conflicts->incoming), NULL);
 
 	/* The source may have deleted a row and inserted it again, under a new id. */
 	return !merge->source_inserts || conflicts->incoming->count >= merge->conflicts.count;
