@@ -28,6 +28,8 @@ import plans
 import smith
 import transactions
 import twins
+import undo
+import undo_tables
 
 # name -> generator, scripts in a round
 SOURCES = {"transactions": (transactions.script, 20),
@@ -37,6 +39,7 @@ SOURCES = {"transactions": (transactions.script, 20),
            "hudi": (hudi_keys.script, 4),
            "history": (history.script, 30),
            "merges": (merges.script, 6),
+           "undo": (undo.script, 8),
            "clones": (clones.script, 4),
            "sqlsmith": (smith.query_script, 1),
            "functions": (smith.function_script, 1),
@@ -72,6 +75,12 @@ REQUIRED = {
         **{("resolved conflicts", f"{action} by key"): 0.25 for action in ("skip", "overwrite")},
         **{("required refusals", name): 0.25 for name in (
             "conflict", "applied twice", "conditions", "possible duplicate")}},
+    "undo": {
+        **{("revert", name): 0.1 for name in (
+            "v2", "v3", "delta", "key", "none", "ambiguous key", "added column", "combined rows",
+            "several runs", "several tables", "of revert", "of replacement")},
+        ("pick", "key"): 0.5, ("pick", "several runs"): 0.1, ("required refusals", "conflict"): 1,
+        **{("resolved conflicts", action): 1 for action in ("skip", "overwrite")}},
     "clones": {
         **{("merged", name): 0.5 for name in (
             "v2", "v3", "key", "ids", "values", "added column", "into a clone")},
@@ -97,6 +106,8 @@ def run_script(script, counts):
         return history_table.run_script(script, counts)
     if script[0].startswith("merges: "):
         return history_table.run_script(script, counts, merge_table.Table)
+    if script[0].startswith("undo: "):
+        return history_table.run_script(script, counts, undo_tables.Schema)
     if script[0].startswith("clones: "):
         return history_table.run_script(script, counts, clone_family.Family)
     return twins.run_script(script, counts)

@@ -100,20 +100,21 @@ class Session:
             self.transcript.append(f"SELECT snapshot_id AS {self.variables[id]} "
                                    f"FROM lake.snapshots('t') OFFSET {position} LIMIT 1 \\gset")
 
-    def create(self, columns, format, mode, partitioning, options="", maps_columns=False):
+    def create(self, columns, format, mode, partitioning, options="", maps_columns=False, name="t"):
         self.format = format
         if format == "delta":
-            server, address = "delta", "format 'delta', location '%s/delta/t'"
+            server, address = "delta", f"format 'delta', location '%s/delta/{name}'"
             properties = {f"delta.enable{name}": str(mode == "merge-on-read").lower()
                           for name in ("DeletionVectors", "ChangeDataFeed")}
             properties |= {"delta.columnMapping.mode": "name"} if maps_columns else {}
         else:
-            server, address = "hosted", f"namespace 'test', table 't', format_version '{format[1]}'"
+            server = "hosted"
+            address = f"namespace 'test', table '{name}', format_version '{format[1]}'"
             properties = {f"write.{name}.mode": mode for name in ("delete", "update", "merge")}
             properties["write.wap.enabled"] = "true"
         options += f", properties '{json.dumps(properties)}'"
         options += f", partition_by '{partitioning}'" if partitioning else ""
-        self.execute(f"SELECT run(format($$CREATE FOREIGN TABLE t ({columns}) SERVER {server} "
+        self.execute(f"SELECT run(format($$CREATE FOREIGN TABLE {name} ({columns}) SERVER {server} "
                      f"OPTIONS (create_if_missing 'true', {address}{options})$$, "
                      "current_setting('differential.directory')))")
 
@@ -439,7 +440,9 @@ class Table(Session):
 
         name = "revert " + ("of a range" if through else f"of {target.kind}")
         result = self.call(name, call, is_complete and is_first and revert.must_succeed(), check_refusal)
-        actual, counts = self.read(), Counts(*(result[1:] + [0, 0])[:4])
+        added, removed, _, conflicts, detail = result[3:]
+        matched = sum(map(int, re.findall(r"Rows matched: (\d+)", detail or "")))
+        actual, counts = self.read(), Counts(removed - matched, added, conflicts - matched, matched)
         revert.check(actual, counts)
         self.counts.update(("reverts with rows", name) for name, count in counts._asdict().items() if count)
         self.counts["reverts with rows", "moved"] += bool(counts.removed) and any(
@@ -525,7 +528,7 @@ def run_script(script, counts, table_class=Table):
     except Failure as failure:
         if failure.kind == "crash":
             twins.await_restart(witness)
-        failure.transcript = table.transcript + ["TABLE t;"]
+        failure.transcript = table.transcript and table.transcript + ["TABLE t;"]
         return failure, lines
     finally:
         table.connection.close()

@@ -259,7 +259,7 @@ class Table(Session):
         return self.query("SELECT count(*) FROM lake.snapshots('t')")[0][0]
 
     def step_revert(self, branch, distance):
-        """history_model.py decides when a revert must succeed."""
+        """history_model.py and undo_model.py decide when a revert must succeed."""
         commit = self.ancestor(branch, distance)
         require(not self.saved and commit.parent not in self.outdated)
         id = self.state.ids[commit]
@@ -269,8 +269,9 @@ class Table(Session):
         if result.state or listed.state or listed.rows:
             raise Failure("revert disagrees with lake.conflicts", f"{result}\n{listed}")
         require(self.count_snapshots() > len(self.retained))
-        self.add(branch, "revert", f"SELECT result FROM merge_by_value({commit.twin}, "
-                 f"{self.head(branch).twin}, {commit.parent.twin})", reverted=commit)
+        twins = commit.twin, self.head(branch).twin, commit.parent.twin
+        rule = f"key{*twins, 'k', 'error'}" if self.identity == "key" else f"value{twins}"
+        self.add(branch, "revert", f"SELECT result FROM merge_by_{rule}", reverted=commit)
 
     # The rules of cherry-picks and merges
 
@@ -380,7 +381,8 @@ class Table(Session):
                 lacks_base or result.state and excuse):
             raise Failure(f"{name} fails with {result.state}, its listing with {listed.state}",
                           f"{result.message}\n{listed.message}")
-        if not listed.state and not obstacle:
+        # After a merge, lake.conflicts lists the conflicts that it has resolved.
+        if not listed.state and not obstacle and (commits or source.kind != "pick"):
             conflicts = collections.Counter(row[0] for row in listed.rows)
             detail = difference(outcomes[0].conflicts, conflicts)
             outcomes = [outcome for outcome in outcomes if outcome.conflicts == conflicts]

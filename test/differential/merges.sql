@@ -15,16 +15,27 @@ $$;
 CREATE FUNCTION gained(old int, new int) RETURNS TABLE (r jsonb) STABLE LANGUAGE sql
 AS $$ SELECT * FROM twin_rows(new) EXCEPT ALL SELECT * FROM twin_rows(old) $$;
 
+-- These compare the base, current and incoming versions of a row or value.
+CREATE FUNCTION choose_side(b jsonb, c jsonb, i jsonb, on_conflict text) RETURNS jsonb
+RETURN CASE WHEN b IS NOT DISTINCT FROM i THEN c
+	WHEN b IS NOT DISTINCT FROM c OR on_conflict = 'overwrite' THEN i ELSE c END;
+
+CREATE FUNCTION is_conflict(b jsonb, c jsonb, i jsonb) RETURNS boolean
+RETURN b IS DISTINCT FROM i AND c IS DISTINCT FROM b AND c IS DISTINCT FROM i;
+
 -- These two return the rows of the result, and the conflicts as [base, current, incoming].
 CREATE FUNCTION merge_by_key(base int, current int, incoming int, key text, on_conflict text)
 RETURNS TABLE (result jsonb, conflict jsonb) STABLE LANGUAGE sql AS $$
-	SELECT CASE WHEN b IS NOT DISTINCT FROM i THEN c
-			WHEN b IS NOT DISTINCT FROM c OR on_conflict = 'overwrite' THEN i ELSE c END,
-		CASE WHEN b IS DISTINCT FROM i AND c IS DISTINCT FROM b AND c IS DISTINCT FROM i
-			THEN jsonb_build_array(b, c, i) END
+	SELECT coalesce(merged, choose_side(b, c, i, on_conflict)),
+		CASE WHEN coalesce(has_conflict, is_conflict(b, c, i)) THEN jsonb_build_array(b, c, i) END
 	FROM (SELECT r -> key AS id, r AS b FROM twin_rows(base)) x
 		FULL JOIN (SELECT r -> key AS id, r AS c FROM twin_rows(current)) y USING (id)
-		FULL JOIN (SELECT r -> key AS id, r AS i FROM twin_rows(incoming)) z USING (id)
+		FULL JOIN (SELECT r -> key AS id, r AS i FROM twin_rows(incoming)) z USING (id),
+		-- The primary key merges by column, and row ids by row.
+		LATERAL (SELECT
+				jsonb_object_agg(f, choose_side(b -> f, c -> f, i -> f, on_conflict)) AS merged,
+				bool_or(is_conflict(b -> f, c -> f, i -> f)) AS has_conflict
+			FROM jsonb_object_keys(b || c || i) f WHERE key = 'k') by_column
 $$;
 
 CREATE FUNCTION merge_by_value(base int, current int, incoming int)

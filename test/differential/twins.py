@@ -105,7 +105,7 @@ def administer(database, *commands):
 
 def create_databases():
     here = pathlib.Path(__file__).parent
-    administer("postgres", "CREATE ROLE reader", "CREATE ROLE writer")
+    administer("postgres", *(f"CREATE ROLE {name}" for name in ("reader", "writer", "job", "app")))
     for catalog in "hosted", "file", "delta", "hudi":
         (WORK / catalog).mkdir()
         shutil.chown(WORK / catalog, WORK.stat().st_uid)

@@ -188,7 +188,8 @@ class TableLines:
         table = self.leaf()
         version = f"'{table}', snapshot('{table}', {self.random.randrange(5)})"
         calls = [f"SELECT lake.{name}_snapshot({version})" for name in ("rollback_to", "set_current", "cherrypick", "revert")]
-        calls.append(f"SELECT lake.revert_snapshot({version}, on_conflict => '{self.choice('skip', 'match')}')")
+        action = self.choice("skip", "match", "overwrite")
+        calls.append(f"SELECT lake.revert_snapshot({version}, on_conflict => '{action}')")
         if self.storage[table] != "delta":
             calls += [f"CALL add_file('{table}', '{self.storage[table]}', 'SELECT id + {self.key()} AS id, p, "
                       f"v + {self.value()} AS v, s, unit, g FROM {table} ORDER BY 1, 2, 3 LIMIT 1')"]
