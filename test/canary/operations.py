@@ -228,6 +228,10 @@ FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:1
     "register_table('lake', 'app.x', (SELECT max(file) FROM lake.metadata_log_entries('lake_table')))",
 ) + ["IMPORT FOREIGN SCHEMA app FROM SERVER lake INTO elsewhere"])
 
+FIRST_TIME = "(SELECT min(committed_at) FROM lake.snapshots('{t}'))"
+FUNCTIONS += each("lake_keyed", calls(f"revert_schema('app', {FIRST_TIME})",
+                                      f"rollback_schema('app', {FIRST_TIME})"))
+
 # Neither saving nor restoring a definition runs its callbacks.
 FUNCTIONS += once(["""
     CREATE TABLE n (d dom, v int DEFAULT hit('default') CHECK (v > hit('check'))) USING iceberg;

@@ -98,7 +98,7 @@ class Twin:
         except Exception as error:
             return None, str(error).split("\n")[0]
         if function in ("cherrypick_snapshot", "publish_changes"):
-            # Spark has no count of conflicts.
+            # Spark has only these columns.
             result = result[:2]
         return [value if isinstance(value, str) else self.index(value)
                 for value in result], ""

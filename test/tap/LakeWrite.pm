@@ -13,7 +13,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 our @EXPORT = qw(write_node lake_table table_json metadata_location
-	open_session send_sql result_of do_sql pid_of wait_until wait_blocked
+	open_session send_sql result_of do_sql pid_of wait_until pause_call wait_blocked
 	find_damage find_history_damage all_files temporary_files poll
 	wait_exited wait_unused kill_backends crash);
 
@@ -267,6 +267,18 @@ sub wait_blocked
 	return wait_until($node, "count(*) = " . scalar(@sessions) . " FROM
 		pg_stat_activity WHERE pid IN (" . join(',', map { $_->{pid} } @sessions) .
 		") AND (pg_blocking_pids(pid) <> '{}' OR wait_event = 'SyncRep')");
+}
+
+# Runs SQL up to an injection point.  Returns its session, and the one that it waits for.
+sub pause_call
+{
+	my ($node, $point, $sql) = @_;
+	my $control = open_session($node, "SELECT pg_advisory_lock(hashtext('$point'));");
+	my $session = open_session($node, "SET lakefdw.injection_point = '$point';");
+
+	send_sql($session, "$sql;");
+	wait_blocked($node, $session) or die "not paused at $point";
+	return $session, $control;
 }
 
 # Waits until these processes have exited.

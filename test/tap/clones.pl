@@ -27,18 +27,6 @@ sub contents
 		ORDER BY relname \\gexec") =~ tr/\n"/ /dr;
 }
 
-# Runs SQL up to an injection point.  Returns its session, and the one that it waits for.
-sub pause_at
-{
-	my ($point, $sql) = @_;
-	my $control = open_session($node, "SELECT pg_advisory_lock(hashtext('$point'));");
-	my $session = open_session($node, "SET lakefdw.injection_point = '$point';");
-
-	send_sql($session, "$sql;");
-	wait_blocked($node, $session) or die "not paused at $point";
-	return $session, $control;
-}
-
 sub clean_up
 {
 	return query("SELECT lake.expire_snapshots(ftrelid, now() + '1 hour') FROM pg_foreign_table;
@@ -51,7 +39,7 @@ sub clean_up
 query('CREATE SCHEMA shop;' . join '', map { "
 	CREATE TABLE shop.$_ (id int PRIMARY KEY) USING iceberg;
 	INSERT INTO shop.$_ VALUES (1);" } 'a', 'b', 'c');
-my ($session, $control) = pause_at('cloned-table',
+my ($session, $control) = pause_call($node, 'cloned-table',
 	"SELECT count(*) FROM lake.clone_schema('shop', 'trial')");
 query('BEGIN; UPDATE shop.a SET id = 2; UPDATE shop.b SET id = 2; COMMIT');
 $control->{handle}->finish;
@@ -71,7 +59,7 @@ my $MERGE = "SELECT string_agg(action, ' ') FROM lake.merge_schema('trial')";
 my $unmerged = [ contents('shop'), contents('trial') ];
 foreach my $point (qw(merged-table after-put after-swap before-commit-record))
 {
-	($session, $control) = pause_at($point, $MERGE);
+	($session, $control) = pause_call($node, $point, $MERGE);
 	kill_backends($node, pid_of($session));
 	$_->{handle}->finish foreach $session, $control;
 	query('SELECT lake.process_deletions()');

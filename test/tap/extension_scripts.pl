@@ -151,6 +151,9 @@ is($sum, 6, 'a table is usable in the session that updates');
 is(sql('used', 'SELECT s.*, total_rows, tag() FROM stored_calls s, health'), '6|2|t|3|stored',
 	'stored calls of functions still work');
 is(sql('used', 'TABLE recent'), 't|analyze', 'the log and a dependent view survive');
+is(sql('used', "BEGIN; SELECT FROM lake.$_('public',
+		(SELECT min(committed_at) FROM lake.snapshots('t'))); SELECT sum(id) FROM t; ROLLBACK"),
+	3, "the update adds $_") foreach qw(revert_schema rollback_schema);
 my $functions = sql('fresh', "SELECT string_agg(proname, '|') FROM pg_proc WHERE pronamespace = 'lake'::regnamespace
 	AND has_function_privilege('public', oid, 'EXECUTE') OR proname = 'at_pin'");
 is(sql('used', "SELECT has_function_privilege('spark', 'lake.claim_catalog()', 'EXECUTE')"),

@@ -119,6 +119,8 @@ sub check_workers
 		"$name: pgaudit logs the refresh") if $has{pgaudit};
 }
 
+my $first_time = "(SELECT at FROM first_commit)";
+
 # Each call, followed by the entries that it must leave in the object audit
 my @accesses = (
 	[ "clone_table('t', 'c')", 'READ t' ],
@@ -126,6 +128,8 @@ my @accesses = (
 	[ 'conflicts(NULL::changed)', 'READ t', 'READ changed' ],
 	[ "merge_table('changed')", 'WRITE t', 'READ changed' ],
 	[ "revert_snapshot('t', ref => 'main')", 'READ t', 'WRITE t' ],
+	[ "revert_schema('audited', $first_time)", 'READ t', 'WRITE t' ],
+	[ "rollback_schema('audited', $first_time)", 'WRITE t' ],
 	[ "cherrypick_snapshot('t', (SELECT snapshot_id FROM lake.refs('t') WHERE name = 'b'))", 'WRITE t' ],
 	[ "merge_branch('t', 'b')", 'WRITE t' ],
 	[ "fast_forward('t', 'main', 'b')", 'WRITE t' ],
@@ -147,6 +151,7 @@ sub check_object_audit
 
 	query("CREATE SCHEMA audited; $settings
 		CREATE TABLE t USING iceberg AS SELECT 1 AS id; INSERT INTO t VALUES (2);
+		CREATE TABLE first_commit AS SELECT min(committed_at) AS at FROM lake.snapshots('t');
 		COPY (SELECT 9 AS id) TO 'file://$node->{warehouse}/loose/1.parquet';
 		SELECT lake.clone_table('t', 'changed'); GRANT ALL ON changed TO auditor;
 		INSERT INTO changed VALUES (3);
