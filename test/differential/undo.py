@@ -57,6 +57,8 @@ class Generator:
                                       self.pick(until, None), self.pick("app", "app", None))
         else:
             yield from self.work(self.pick(0, 1, 3))
+            if change := self.pick(None, None, ("reload", KEYS), ("update", KEYS, {"b": 3})):
+                yield "write", "app", self.names, *change
             yield from self.calls("revert", self.pick(None, None, *self.names), since, *self.pick(
                 *[(until, None), (until, "job"), (None, "job")] * 3, (None, None)))
         while self.random.random() < 0.3:
