@@ -45,7 +45,9 @@ class Generator:
 
     def incident(self):
         since = self.pick(*[self.number] * 4, self.random.randint(1, self.number))
-        if self.random.random() < 0.15:
+        # No role is recorded for another engine's commit.
+        role = self.pick(*["job"] * 5, None)
+        if not role:
             yield "replace", self.pick(*self.names), self.keys(), self.pick(0, 1)
         yield from self.work(self.pick(1, 4, 8, 12))
         until = self.number
@@ -60,7 +62,7 @@ class Generator:
             if change := self.pick(None, None, ("reload", KEYS), ("update", KEYS, {"b": 3})):
                 yield "write", "app", self.names, *change
             yield from self.calls("revert", self.pick(None, None, *self.names), since, *self.pick(
-                *[(until, None), (until, "job"), (None, "job")] * 3, (None, None)))
+                *[(until, None), (until, role), (None, role)] * 3, (None, None)))
         while self.random.random() < 0.3:
             yield from self.work(self.pick(0, 0, 1))
             yield from self.calls("revert_ids", self.pick(*self.names), self.pick(0, 0, 1, 2, 4),
