@@ -60,6 +60,25 @@ SELECT :outcome FROM lake.revert_snapshot('t', :bad, on_conflict => 'skip');
 CALL compact('t');
 SELECT :outcome FROM lake.revert_snapshot('t', ref => 'main');
 
+-- That has undone the revert, so another resolution can be tried.
+SELECT :outcome FROM lake.revert_snapshot('t', :bad, on_conflict => 'overwrite');
+
+-- Without a key of that time, an updated row would get another id.
+CREATE TABLE numbered USING iceberg AS SELECT 1 AS v;
+UPDATE numbered SET v = 0;
+SELECT head('numbered') AS bad \gset
+ALTER TABLE numbered ADD id serial;
+SELECT try(format('%s; SELECT lake.revert_snapshot(''numbered'', %s)', setup, :bad))
+FROM unnest(ARRAY['', 'ALTER TABLE numbered ADD PRIMARY KEY (id)']) setup;
+
+-- Combining columns can change a generated key.
+CREATE TABLE derived (a int, b int, k int GENERATED ALWAYS AS (coalesce(a, b)) STORED PRIMARY KEY) USING iceberg;
+INSERT INTO derived VALUES (1, 1), (2, 1);
+UPDATE derived SET b = 2 WHERE k = 2;
+SELECT head('derived') AS bad \gset
+UPDATE derived SET a = NULL WHERE k = 2;
+SELECT try(format('SELECT lake.revert_snapshot(''derived'', %s)', :bad));
+
 -- Columns that were added since are kept, or get their defaults.
 CREATE TABLE grown (id int PRIMARY KEY, v int) USING iceberg;
 INSERT INTO grown VALUES (1, 1), (2, 2);

@@ -377,7 +377,7 @@ apply_reverts(RevertPath *path, PathCommit *commit)
  * cherry-pick or revert may have brought those back.
  */
 static RevertObstacle
-follow_undos(LakeArena *arena, RevertPath *path)
+follow_undos(LakeArena *arena, RevertPath *path, bool has_key)
 {
 	bool		removes_rows = any_selected(path, is_not_append);
 	RevertObstacle obstacle = {0};
@@ -392,14 +392,17 @@ follow_undos(LakeArena *arena, RevertPath *path)
 		if (commit->is_selected)
 			continue;
 		apply_reverts(path, commit);
-		if (!path->is_undone && has_reverted_range(path, commit))
+
+		/* Undoing a revert may have skipped rows, which only a key keeps from returning twice. */
+		if (!path->is_undone && !(has_key && commit->may_be_reverted) &&
+			has_reverted_range(path, commit))
 		{
 			obstacle.detail = lake_printf(arena, path->range.first == path->range.last ?
 										  "It has already been reverted by snapshot %lld." :
 										  "Some of them have already been reverted by snapshot %lld.",
 										  (long long) commit->info.id);
 			obstacle.hint =
-				"To undo a revert, revert the snapshot that it created. That brings back the rows that it removed. If that has been done, revert the newest of those reverts to undo the commit again.";
+				"To undo a revert, revert the snapshot that it created. That brings back the rows that it removed. After that, the commit can be reverted again if the table has a primary key; otherwise revert the newest of those reverts.";
 		}
 		else if (target >= 0 && target < i && !any_commit(path, target + 1, i, is_selected))
 		{
@@ -498,7 +501,7 @@ find_unrelated_reverts(LakeArena *arena, RevertPath *path, const CommitSpan *spa
 }
 
 RevertObstacle
-revert_path_select(LakeArena *arena, RevertPath *path, CommitRanges ranges)
+revert_path_select(LakeArena *arena, RevertPath *path, CommitRanges ranges, bool has_key)
 {
 	CommitSpan *spans = lake_alloc_array(arena, (size_t) ranges.count, sizeof *spans);
 	RevertObstacle obstacle;
@@ -512,7 +515,7 @@ revert_path_select(LakeArena *arena, RevertPath *path, CommitRanges ranges)
 	path->range = (CommitSpan) {spans[0].first, spans[ranges.count - 1].last};
 	obstacle = check_later_commits(arena, path);
 	if (obstacle.detail == NULL)
-		obstacle = follow_undos(arena, path);
+		obstacle = follow_undos(arena, path, has_key);
 	if (obstacle.detail == NULL)
 		find_unrelated_reverts(arena, path, spans, ranges.count);
 	return obstacle;

@@ -76,8 +76,9 @@ revert_path_span(const RevertPath *path, CommitRange range)
 /*
  * Selects at least one range of the path, oldest first, and completes the later commits.  Returns
  * an obstacle, whose text is in arena, if the history forbids the revert.  Its detail is NULL
- * otherwise.
+ * otherwise.  has_key says whether a key shows which rows the table has.
  */
-extern RevertObstacle revert_path_select(LakeArena *arena, RevertPath *path, CommitRanges ranges);
+extern RevertObstacle revert_path_select(LakeArena *arena, RevertPath *path, CommitRanges ranges,
+										 bool has_key);
 
 #endif							/* LAKE_REVERT_PATH_H */

@@ -11,8 +11,8 @@ import itertools
 Values = collections.namedtuple("Values", "k n a b c")
 # Each write gives a row a new version, and undoing the write brings back the old one.
 Row = collections.namedtuple("Row", "values version")
-# A permitted result.  "conflict" is None, or the values of base, current and incoming.
-Choice = collections.namedtuple("Choice", "row conflict is_combined", defaults=(None, False))
+# A permitted result.  "conflict" has base, current and incoming for each merge that conflicts.
+Choice = collections.namedtuple("Choice", "row conflict is_combined", defaults=((), False))
 # "unproven" has the keys whose rows lakefdw need not have followed since the base.
 Merge = collections.namedtuple("Merge", "base incoming unproven")
 
@@ -153,7 +153,7 @@ class Verdict:
         choices = [Choice(current)]
         for merge, (base, incoming) in zip(self.merges, self.sides(unit)):
             listed = values(base), values(current), values(incoming)
-            choices = [Choice(row, old.conflict or (listed if conflicts else None),
+            choices = [Choice(row, old.conflict + (listed,) * bool(conflicts),
                               values(row) not in (values(old.row), values(incoming)))
                        for old in choices for row, conflicts in
                        self.results(base, old.row, incoming, self.keys[unit] in merge.unproven)]

@@ -237,13 +237,15 @@ class Schema(Session):
 
     def check_conflicts(self, verdict, listed):
         """Narrows the verdict's choices to those that agree with lake.conflicts."""
+        # The listing assumes that a row's earlier conflicts are skipped.
+        known = 1 if verdict.overwrites else None
         by_key = collections.defaultdict(list)
         for conflict in listed:
             by_key[next(filter(None, conflict)).k].append(conflict)
         for unit, k in verdict.keys.items():
             if k not in verdict.contested:
-                choices, found = verdict.choices[unit], by_key.get(k, [None])
-                verdict.choices[unit] = [choice for choice in choices if [choice.conflict] == found]
+                choices, found = verdict.choices[unit], tuple(by_key.get(k, ()))
+                verdict.choices[unit] = [c for c in choices if c.conflict[:known] == found[:known]]
                 if not verdict.choices[unit]:
                     raise Failure("wrong conflict" if choices[0].conflict else "needless conflict",
                                   f"listed {found}\nexpected {choices[0].conflict}")
@@ -291,7 +293,7 @@ class Schema(Session):
         is_exact = not (verdict.contested or plan.excuse)
         if ((previous_id, current_id) != (before.id, table.head.id) or
                 growth not in (None, len(rows) - len(before.rows)) or is_exact and (
-                    conflicts != sum(bool(choice.conflict) for choice in chosen) or
+                    conflicts != sum(len(choice.conflict) for choice in chosen) or
                     len(verdict.merges) == 1 and combined != sum(c.is_combined for c in chosen))):
             raise Failure("wrong result", f"{outcome}\n{chosen}")
         if table.head is not before:
@@ -343,7 +345,8 @@ class Schema(Session):
         is_cut = since and any(c.kind == "replacement" and c.step > since and
                                c.before is not table.at(since) for c in lineage)
         return Plan(table, runs, verdict, first_reason(replaced_since=is_cut), first_reason(
-            reverted_before=any(selected.intersection(commit.undoes) for commit in others),
+            reverted_before=(since is None or table.identity == "none") and
+            any(selected.intersection(commit.undoes) for commit in others),
             restore=any(commit.kind == "restore" for commit in later)))
 
     def step_revert(self, name, since, until, role, on_conflict):

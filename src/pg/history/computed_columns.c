@@ -77,6 +77,19 @@ computed_columns_missing(const ComputedColumns *computed, const TaskReader *read
 	return missing;
 }
 
+const LakeField *
+computed_columns_find_newer(const ComputedColumns *computed, const Bitmapset *which,
+							int64 snapshot_id)
+{
+	for (int i = -1; (i = bms_next_member(which, i)) >= 0;)
+	{
+		if (lake_schema_find_id(relation_snapshot_schema(computed->relation, snapshot_id),
+								computed->columns.fields[i]->id) == NULL)
+			return computed->columns.fields[i];
+	}
+	return NULL;
+}
+
 static List *
 list_inputs(const ComputedColumns *computed, Node *expression, const LakeVector **vectors)
 {

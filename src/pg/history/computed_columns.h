@@ -23,6 +23,10 @@ extern const ComputedColumns *computed_columns_find(const LakeRelation *relation
 extern Bitmapset *computed_columns_missing(const ComputedColumns *computed,
 										   const TaskReader *reader);
 
+/* Returns the field of one of some columns that a retained snapshot lacks, or NULL. */
+extern const LakeField *computed_columns_find_newer(const ComputedColumns *computed,
+													const Bitmapset *which, int64 snapshot_id);
+
 /*
  * Replaces the vectors of some of them, for the selected rows of a batch, by new ones in the
  * current memory context.  A default replaces only nulls.  Runs the table's expressions with no

@@ -73,7 +73,6 @@ begin_listing(const LakeRelation *relation, RowKey key)
 		.desc = lookup_rowtype_tupdesc_copy(get_rel_type_id(relation->relid), -1),
 		.key = {key.count, key.fields},
 		.converters = palloc0_array(ColumnConverter *, relation->column_count),
-		.sorter = record_sorter_create(lake_current_arena(), (Size) work_mem * 1024)
 	};
 
 	listing.row_context = AllocSetContextCreate(CurrentMemoryContext, "lake conflict",
@@ -281,9 +280,13 @@ lakefdw_conflicts(PG_FUNCTION_ARGS)
 	if (conflicts.count == 0)
 		return (Datum) 0;
 	listing = begin_listing(conflicts.base->source->relation, conflicts.key);
-	sort_rows(&listing, conflicts.base, 0);
-	sort_rows(&listing, conflicts.current, 1);
-	sort_rows(&listing, conflicts.incoming, 2);
-	return_rows(&listing, (ReturnSetInfo *) fcinfo->resultinfo);
+	for (const RowConflicts *part = &conflicts; part != NULL; part = part->next)
+	{
+		listing.sorter = record_sorter_create(lake_current_arena(), (Size) work_mem * 1024);
+		sort_rows(&listing, part->base, 0);
+		sort_rows(&listing, part->current, 1);
+		sort_rows(&listing, part->incoming, 2);
+		return_rows(&listing, (ReturnSetInfo *) fcinfo->resultinfo);
+	}
 	return (Datum) 0;
 }

@@ -42,7 +42,7 @@ typedef struct MergedRow
 	const RowVersion *origin;	/* NULL if the row does not exist */
 	bool		is_touched;		/* have others written it since this step? */
 	bool		is_combined;
-	bool		has_conflict;
+	RowConflicts *conflicts;	/* where its last one is recorded, or NULL */
 } MergedRow;
 
 /* ---- steps ---- */
@@ -122,21 +122,23 @@ take_version(MergedRow *row, const RowVersion *version)
 		memcpy(row->cells, version->cells, row->merge->change->merged.width * sizeof(LakeBytes));
 }
 
-/* Records the first conflict of a key.  Returns true if the incoming side wins. */
+/* Records a conflict of a step.  Returns true if the incoming side wins. */
 static bool
 resolve_conflict(MergedRow *row, const RowVersion *old, const RowVersion *new)
 {
-	RowConflicts *conflicts = &row->merge->conflicts;
+	KeyMerge   *merge = row->merge;
 
-	if (!row->has_conflict)
+	if (row->conflicts != NULL && row->conflicts->next == NULL)
 	{
-		add_version(conflicts->base, old);
-		add_version(conflicts->current, row->current);
-		add_version(conflicts->incoming, new);
-		conflicts->count++;
+		row->conflicts->next = palloc(sizeof(RowConflicts));
+		*row->conflicts->next = row_change_no_conflicts(merge->change);
 	}
-	row->has_conflict = true;
-	return row->merge->action == RESOLVE_OVERWRITE;
+	row->conflicts = row->conflicts == NULL ? &merge->conflicts : row->conflicts->next;
+	add_version(row->conflicts->base, old);
+	add_version(row->conflicts->current, row->current);
+	add_version(row->conflicts->incoming, new);
+	merge->conflicts.count++;
+	return merge->action == RESOLVE_OVERWRITE;
 }
 
 /* Unless an old row's id stays with its key or goes away, a new row may bring it back again. */
@@ -202,6 +204,7 @@ merge_update(MergedRow *row, const RowVersion *old, const RowVersion *new)
 	const RowChange *change = row->merge->change;
 	bool		takes_any = false;
 	bool		keeps_any = false;
+	bool		disputes_any = false;
 
 	require_same_id(row, old, new->cells);
 	if (row->origin == NULL)
@@ -216,10 +219,15 @@ merge_update(MergedRow *row, const RowVersion *old, const RowVersion *new)
 	}
 	for (int i = 0; i < change->columns.count; i++)
 	{
+		bool		is_changed;
+		bool		is_disputed;
+
 		if (!differs(row, i, row->cells, new->cells) || bms_is_member(i, new->missing))
 			continue;
-		if (!differs(row, i, row->cells, old->cells) ||
-			(differs(row, i, old->cells, new->cells) && resolve_conflict(row, old, new)))
+		is_changed = differs(row, i, row->cells, old->cells);
+		is_disputed = is_changed && differs(row, i, old->cells, new->cells);
+		disputes_any |= is_disputed;
+		if (!is_changed || (is_disputed && row->merge->action == RESOLVE_OVERWRITE))
 		{
 			row->cells[i] = new->cells[i];
 			takes_any = true;
@@ -227,6 +235,8 @@ merge_update(MergedRow *row, const RowVersion *old, const RowVersion *new)
 		else
 			keeps_any = true;
 	}
+	if (disputes_any)
+		(void) resolve_conflict(row, old, new);
 
 	/* Another engine can change a generated column alone. */
 	if (!takes_any && !keeps_any && bms_is_empty(new->missing))

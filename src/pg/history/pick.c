@@ -175,15 +175,9 @@ static bool
 lacks_computed_column(const Picker *picker)
 {
 	const ComputedColumns *computed = picker->change->computed;
-	const Bitmapset *all = bms_union(computed->generated, computed->filled);
 
-	for (int i = -1; (i = bms_next_member(all, i)) >= 0;)
-	{
-		if (lake_schema_find_id(relation_snapshot_schema(picker->target, picker->pick->source_id),
-								computed->columns.fields[i]->id) == NULL)
-			return true;
-	}
-	return false;
+	return computed_columns_find_newer(computed, bms_union(computed->generated, computed->filled),
+									   picker->pick->source_id) != NULL;
 }
 
 static Picker

@@ -184,11 +184,21 @@ restore_conflict_action(FunctionCallInfo fcinfo, int argument, ConflictAction la
 			errhint("Valid values are \"error\", \"skip\" and \"overwrite\"."));
 }
 
-/* A rollback copies no rows, so it cannot fill them.  branch_check() reports generated columns. */
-static void
-report_filled_columns(const LakeRelation *relation, const LakeSchema *current,
-					  const LakeSchema *old)
+/* In some formats, a rollback has restored the schema. */
+static const LakeSchema *
+latest_schema(const LakeRelation *relation)
 {
+	const PendingTable *pending = pending_find(relation);
+
+	return (pending != NULL ? pending->relation : relation)->table->schema;
+}
+
+/* A rollback copies no rows, so it cannot fill them.  branch_check() reports generated columns. */
+void
+restore_report_filled_columns(const LakeRelation *relation, int64 snapshot_id)
+{
+	const LakeSchema *current = latest_schema(relation);
+	const LakeSchema *old = relation_snapshot_schema(relation, snapshot_id);
 	StringInfo	names = makeStringInfo();
 
 	for (int i = 0; i < current->field_count; i++)
@@ -212,15 +222,12 @@ report_filled_columns(const LakeRelation *relation, const LakeSchema *current,
 }
 
 void
-restore_report_columns(const LakeRelation *relation, int64 snapshot_id)
+restore_report_dropped_columns(const LakeRelation *relation, int64 snapshot_id, const char *action)
 {
-	/* In some formats, the rollback has restored the schema. */
-	const PendingTable *pending = pending_find(relation);
-	const LakeSchema *current = (pending != NULL ? pending->relation : relation)->table->schema;
+	const LakeSchema *current = latest_schema(relation);
 	const LakeSchema *old = relation_snapshot_schema(relation, snapshot_id);
 	StringInfo	names = makeStringInfo();
 
-	report_filled_columns(relation, current, old);
 	for (int i = 0; i < old->field_count; i++)
 	{
 		if (lake_schema_find_id(current, old->fields[i].id) == NULL)
@@ -231,8 +238,8 @@ restore_report_columns(const LakeRelation *relation, int64 snapshot_id)
 	/* The foreign table may never have shown those columns to other roles. */
 	if (names->len > 0)
 		ereport(NOTICE,
-				errmsg("rollback does not restore the dropped columns of foreign table \"%s\"",
-					   relation->name),
+				errmsg("%s does not restore the dropped columns of foreign table \"%s\"",
+					   action, relation->name),
 				privilege_is_owner(relation->relid, GetUserId()) ?
 				errdetail("That version also had %s.", names->data) : 0,
 				errhint("To read them, create a foreign table for the same lake table with an "

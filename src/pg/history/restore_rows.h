@@ -52,8 +52,12 @@ extern ConflictAction restore_conflict_action(FunctionCallInfo fcinfo, int argum
 /* Calls revert_path_read() in the current memory context. */
 extern RevertPath *restore_read_path(const LakeRelation *relation, int64 head_id);
 
-/* After a rollback, reports the columns that have been dropped or filled since the snapshot. */
-extern void restore_report_columns(const LakeRelation *relation, int64 snapshot_id);
+/* After a rollback, warns of the columns that ADD COLUMN has filled since the snapshot. */
+extern void restore_report_filled_columns(const LakeRelation *relation, int64 snapshot_id);
+
+/* After a "rollback" or "revert", sends a notice if the table lacks columns of the snapshot. */
+extern void restore_report_dropped_columns(const LakeRelation *relation, int64 snapshot_id,
+										   const char *action);
 
 /* Returns a palloc'd DETAIL about a snapshot's expired parent, which is -1 if it is unknown. */
 extern const char *restore_expired_parent(int64 snapshot_id, int64 parent_id);

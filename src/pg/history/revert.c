@@ -114,7 +114,9 @@ check_history(const RevertRequest *request)
 					   (int64) range.last_id, (int64) range.first_id),
 				errhint("Pass the oldest snapshot of the range as \"snapshot_id\", and the "
 						"newest as \"through\"."));
-	obstacle = revert_path_select(lake_current_arena(), request->path, request->selected.runs);
+	obstacle = revert_path_select(lake_current_arena(), request->path, request->selected.runs,
+								  primary_key_exists(request->relation) ||
+								  request->relation->table->schema->identifier_count > 0);
 	if (obstacle.detail != NULL)
 		throw_cannot_revert(request, obstacle.detail, obstacle.hint);
 }
@@ -361,7 +363,8 @@ throw_conflict(const RevertRequest *request, const RevertedRows *rows, ConflictA
 						   "Use on_conflict => 'skip' to keep those changes and repair the rest, "
 						   "or 'overwrite' to discard them, which can bring back deleted rows.");
 	throw_changed_rows(request, changed,
-					   "Use on_conflict => 'skip' to leave those rows alone, or 'match' to also "
+					   "Declare a primary key to repair them column by column. Otherwise "
+					   "use on_conflict => 'skip' to leave those rows alone, or 'match' to also "
 					   "remove rows that are still equal. Reverting the later commits first "
 					   "would bring back all rows that they deleted.");
 }
@@ -391,7 +394,6 @@ static int64
 commit_rows(const RevertRequest *request, const RevertedRows *rows, bool is_inexact)
 {
 	const LakeRelation *relation = request->relation;
-	const PathCommit *first = &request->path->commits[request->path->range.first];
 	PendingTable *table = pending_begin(relation, rows->change->merged.combined > 0 ?
 										PENDING_UPDATE : PENDING_DELETE);
 	CommitAttempt attempt;
@@ -400,9 +402,10 @@ commit_rows(const RevertRequest *request, const RevertedRows *rows, bool is_inex
 	row_change_apply(rows->change, table, PENDING_DELETE, true);
 	(void) pending_end_log(table, relation, NULL, &attempt);
 	if (row_change_added(rows->change) > 0)
-		branch_check(relation, relation->branch, row_change_entry(rows->change),
-					 find_snapshot(relation, first->base_id) != NULL ? first->base_id :
-					 first->info.id);
+	{
+		branch_check(relation, relation->branch, row_change_entry(rows->change), rows->oldest_id);
+		restore_report_dropped_columns(relation, rows->oldest_id, "revert");
+	}
 	return attempt.snapshot_id;
 }
 
@@ -444,12 +447,17 @@ revert_apply(const RevertRequest *request, ConflictAction action)
 	if (action == RESOLVE_ERROR ? outcome.conflicts > 0 :
 		rows.may_duplicate || rows.may_skip_copies)
 		throw_conflict(request, &rows, action);
+	if (rows.lost_field != NULL)
+		throw_cannot_revert(request,
+							psprintf("The updated rows would lose their values of the newer column \"%s\".",
+									 name_from_lake(rows.lost_field->name)),
+							"Declare a primary key of columns that the rows already had, or restore the values with UPDATE and lake.at().");
 	if (!row_change_is_empty(rows.change))
 		outcome.current_id = commit_rows(request, &rows, rows.matched > 0 ||
 										 (action == RESOLVE_OVERWRITE && outcome.conflicts > 0));
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
-	outcome.detail = outcome.added + outcome.removed == 0 ? "No row had to be changed." :
+	outcome.detail = outcome.added + outcome.removed == 0 ? "No row was changed." :
 		describe_revert(request->path, rows.matched);
 	return outcome;
 }

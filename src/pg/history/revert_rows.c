@@ -171,6 +171,19 @@ find_versions(const Reverter *reverter, RowConflicts *conflicts)
 	conflicts->incoming = row_set_semijoin(conflicts->key, change->additions, conflicts->base);
 }
 
+/* An old version that replaces a row would get another default, such as a new id. */
+static const LakeField *
+find_lost_field(const Reverter *reverter)
+{
+	const RowChange *change = reverter->change;
+
+	if (change->removals->count == 0 || change->additions->count == 0 ||
+		!may_update_rows(reverter->path))
+		return NULL;
+	return computed_columns_find_newer(change->computed, change->computed->filled,
+									   reverter->result.oldest_id);
+}
+
 static void
 revert_traced(Reverter *reverter, const RowOrigins *origins)
 {
@@ -208,6 +221,7 @@ revert_traced(Reverter *reverter, const RowOrigins *origins)
 	 */
 	change->keeps_ids &= has_row_ids(change, change->additions) && !origins->is_ambiguous &&
 		result->matched == 0;
+	result->lost_field = find_lost_field(reverter);
 	if (lost->count == 0)
 		return;
 	if (conflicts->key.count == 0 && has_row_ids(change, lost) &&
@@ -415,6 +429,7 @@ revert_rows(const LakeRelation *relation, const RevertPath *path, const ChangePl
 	reverter.change = row_change_create(filled, &write);
 	reverter.change->keeps_ids = write.row_lineage;
 	reverter.result = (RevertedRows) {reverter.change, row_change_no_conflicts(reverter.change)};
+	reverter.result.oldest_id = oldest_id;
 	reverter.key = reverter.result.conflicts.key = row_change_key(reverter.change);
 	if (reverter.key.count > 0)
 		revert_by_key(&reverter);

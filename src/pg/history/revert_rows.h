@@ -11,14 +11,16 @@ typedef struct RevertedRows
 {
 	RowChange  *change;
 	RowConflicts conflicts;
+	int64		oldest_id;		/* the oldest version that rows come from */
 	int64		matched;		/* rows removed only because they are equal */
 	int64		returned;		/* removed rows that are back already */
 	List	   *blockers;		/* indexes of commits known to have changed
 								 * rows */
 
-	/* Without a key, the reasons why the conflicts cannot be resolved */
+	/* Without a key, the reasons for a refusal */
 	bool		may_duplicate;	/* the versions of a row cannot be paired */
 	bool		may_skip_copies;	/* a changed row may only have been copied */
+	const LakeField *lost_field;	/* newer, with a value for each row */
 } RevertedRows;
 
 /*

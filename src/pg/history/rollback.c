@@ -69,7 +69,10 @@ rollback_main(const LakeRelation *relation, int64 snapshot_id)
 		restore_change_add(relation, &change);
 
 	if (snapshot_id != -1)
-		restore_report_columns(relation, snapshot_id);
+	{
+		restore_report_filled_columns(relation, snapshot_id);
+		restore_report_dropped_columns(relation, snapshot_id, "rollback");
+	}
 	rollback_warn(relation, change.seen_id, snapshot_id);
 	return result;
 }

@@ -93,6 +93,8 @@ row_conflicts_add(RowConflicts *conflicts, const RowConflicts *other)
 	row_set_add(conflicts->base, other->base);
 	row_set_add(conflicts->current, other->current);
 	row_set_add(conflicts->incoming, other->incoming);
+	Assert(conflicts->next == NULL);
+	conflicts->next = other->next;
 	conflicts->count += other->count;
 }
 

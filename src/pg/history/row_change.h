@@ -60,8 +60,9 @@ row_change_is_empty(const RowChange *change)
 static inline BranchEntry
 row_change_entry(const RowChange *change)
 {
-	return change->additions->count > 0 || change->merged.inserts ? ENTRY_COPIED_ROWS :
-		ENTRY_UPDATED_ROWS;
+	/* A generated column may belong to the key. */
+	return change->additions->count > 0 || change->merged.inserts ||
+		!bms_is_empty(change->computed->generated) ? ENTRY_COPIED_ROWS : ENTRY_UPDATED_ROWS;
 }
 
 /* The three versions of the rows that stand in the way of a change */
@@ -71,7 +72,8 @@ typedef struct RowConflicts
 	RowSet	   *base;			/* what the change expects to find */
 	RowSet	   *current;
 	RowSet	   *incoming;		/* what it would leave */
-	int64		count;			/* of keys, or else of rows */
+	struct RowConflicts *next;	/* of these keys in a further step, or NULL */
+	int64		count;			/* of keys, or else rows, including those */
 } RowConflicts;
 
 /*

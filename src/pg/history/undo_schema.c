@@ -20,6 +20,7 @@
 
 #include "base/text.h"
 #include "data/conflict/transaction_record.h"
+#include "pg/cleanup/dropped_tables.h"
 #include "pg/cleanup/holds.h"
 #include "pg/config/selector.h"
 #include "pg/functions/arguments.h"
@@ -268,6 +269,19 @@ warn_of_other_schemas(const SchemaUndo *undo)
 	}
 }
 
+static void
+warn_of_dropped_tables(const SchemaUndo *undo)
+{
+	foreach_ptr(const DroppedTable, dropped,
+				dropped_tables_list(get_namespace_name(undo->schema), NULL))
+	{
+		if (dropped->dropped_at > undo->selection.since)
+			ereport(WARNING,
+					errmsg("omitting table \"%s\", which has been dropped since", dropped->name),
+					errhint("Use lake.undrop_table() to bring it back."));
+	}
+}
+
 /* ---- running ---- */
 
 static void
@@ -351,6 +365,7 @@ undo_schema(FunctionCallInfo fcinfo, SchemaUndo *undo)
 		visit_table(undo, table, psprintf("table %d of %d", foreach_current_index(table) + 1,
 										  list_length(changed)), apply_table);
 	warn_of_other_schemas(undo);
+	warn_of_dropped_tables(undo);
 	foreach_ptr(const UndoneTable, table, changed)
 		sequences_cover_rows(table->outcome.relid, table->outcome.previous_id);
 	foreach_ptr(const UndoneTable, table, undo->tables)
