@@ -71,6 +71,17 @@ ALTER TABLE numbered ADD id serial;
 SELECT try(format('%s; SELECT lake.revert_snapshot(''numbered'', %s)', setup, :bad))
 FROM unnest(ARRAY['', 'ALTER TABLE numbered ADD PRIMARY KEY (id)']) setup;
 
+-- Nor does such a key show whether an earlier revert has left a row behind.
+CREATE TABLE twice USING iceberg AS SELECT generate_series(1, 2) AS v;
+DELETE FROM twice;
+SELECT head('twice') AS bad \gset
+SELECT current_snapshot_id AS revert FROM lake.revert_snapshot('twice', :bad) \gset
+UPDATE twice SET v = 1 WHERE v = 1;
+SELECT conflicts FROM lake.revert_snapshot('twice', :revert, on_conflict => 'skip');
+ALTER TABLE twice ADD id serial;
+ALTER TABLE twice ADD PRIMARY KEY (id);
+SELECT try(format('SELECT lake.revert_snapshot(''twice'', %s)', :bad));
+
 -- Combining columns can change a generated key.
 CREATE TABLE derived (a int, b int, k int GENERATED ALWAYS AS (coalesce(a, b)) STORED PRIMARY KEY) USING iceberg;
 INSERT INTO derived VALUES (1, 1), (2, 1);

@@ -387,15 +387,20 @@ follow_undos(LakeArena *arena, RevertPath *path, bool has_key)
 		PathCommit *commit = &path->commits[i];
 		const char *restored = snapshot_summary_value(&commit->info, SUMMARY_RESTORED_ID);
 		int			target = find_text(path, restored);
+		bool		reverts;
 		int64_t		id;
 
 		if (commit->is_selected)
 			continue;
 		apply_reverts(path, commit);
 
-		/* Undoing a revert may have skipped rows, which only a key keeps from returning twice. */
-		if (!path->is_undone && !(has_key && commit->may_be_reverted) &&
-			has_reverted_range(path, commit))
+		/*
+		 * Undoing a revert may have skipped rows, which only a key keeps from
+		 * returning twice.
+		 */
+		reverts = !path->is_undone && has_reverted_range(path, commit);
+		path->was_reverted |= reverts;
+		if (reverts && !(has_key && commit->may_be_reverted))
 		{
 			obstacle.detail = lake_printf(arena, path->range.first == path->range.last ?
 										  "It has already been reverted by snapshot %lld." :

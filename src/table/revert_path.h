@@ -46,6 +46,7 @@ typedef struct RevertPath
 	bool		starts_empty;	/* was the table empty before the oldest? */
 	CommitSpan	range;			/* encloses the selected commits */
 	bool		is_undone;		/* has a later rollback passed them? */
+	bool		was_reverted;	/* by a revert that has been undone? */
 } RevertPath;
 
 /* Why a range cannot be reverted */

@@ -345,7 +345,7 @@ class Schema(Session):
         is_cut = since and any(c.kind == "replacement" and c.step > since and
                                c.before is not table.at(since) for c in lineage)
         return Plan(table, runs, verdict, first_reason(replaced_since=is_cut), first_reason(
-            reverted_before=(since is None or table.identity == "none") and
+            reverted_before=(since is None or table.identity != "key") and
             any(selected.intersection(commit.undoes) for commit in others),
             restore=any(commit.kind == "restore" for commit in later)))
 

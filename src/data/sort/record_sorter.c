@@ -125,7 +125,10 @@ item_init(SortItem *item, const uint8_t *record)
 	uint64_t	words[2] = {0};
 	unsigned __int128 prefix;
 
-	/* A copy of constant size is much faster, and the payload usually allows it. */
+	/*
+	 * A copy of constant size is much faster, and the payload usually allows
+	 * it.
+	 */
 	if (record_size(record) >= sizeof(RecordHeader) + sizeof words)
 		memcpy(words, key.data, sizeof words);
 	else

@@ -114,7 +114,7 @@ check_source_columns(const TableMerge *merge, const Definition *source)
 		{
 			if (primary->key.fields[i]->id == field->id)
 				problem = psprintf("The source has added the key column \"%s\".",
-							   column->name);
+								   column->name);
 		}
 		if (table_replaced_field(lake_current_arena(), rows->source->table, rows->cloned_schema,
 								 field->id) != NULL)
@@ -125,7 +125,8 @@ check_source_columns(const TableMerge *merge, const Definition *source)
 							   column->name);
 		else if (primary == NULL && fill_value_varies(rows->source, field) &&
 				 (column->expression != NULL || column->sequences != NIL))
-			problem = psprintf("The source has no primary key, and has computed a value for each row in its new column \"%s\".",
+			problem = psprintf("The source has no primary key, and has computed a value "
+							   "for each row in its new column \"%s\".",
 							   column->name);
 		if (problem != NULL)
 			merge_refuse(rows->clone, problem, "Make the changes again in a new clone.");

@@ -28,8 +28,8 @@ typedef struct KeyMerge
 	List	   *steps;			/* MergeSteps, in the order of application */
 
 	/*
-	 * In a revert: are its commits known to have written this current row?
-	 * If this is NULL, a row is deleted if it equals the base's.
+	 * In a revert: are its commits known to have written this current row? If
+	 * this is NULL, a row is deleted if it equals the base's.
 	 */
 	bool		(*is_written) (struct KeyMerge *merge, const FileRows *rows, uint64 position);
 

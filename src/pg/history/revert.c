@@ -369,6 +369,23 @@ throw_conflict(const RevertRequest *request, const RevertedRows *rows, ConflictA
 					   "would bring back all rows that they deleted.");
 }
 
+static void
+check_rows(const RevertRequest *request, const RevertedRows *rows, ConflictAction action)
+{
+	if (rows->may_restore_twice)
+		throw_cannot_revert(request,
+							"Some rows have been restored before, and no key shows whether they are still there.",
+							"Revert the snapshot that has undone the earlier revert.");
+	if (action == RESOLVE_ERROR ? rows->conflicts.count > 0 :
+		rows->may_duplicate || rows->may_skip_copies)
+		throw_conflict(request, rows, action);
+	if (rows->lost_field != NULL)
+		throw_cannot_revert(request,
+							psprintf("The updated rows would lose their values of the newer column \"%s\".",
+									 name_from_lake(rows->lost_field->name)),
+							"Declare a primary key of columns that the rows already had, or restore the values with UPDATE and lake.at().");
+}
+
 /* ---- one table ---- */
 
 static RevertRequest
@@ -444,14 +461,7 @@ revert_apply(const RevertRequest *request, ConflictAction action)
 	warn_if_partial(request->relation, request->path);
 	outcome.conflicts = rows.conflicts.count;
 	outcome_count_rows(&outcome, rows.change);
-	if (action == RESOLVE_ERROR ? outcome.conflicts > 0 :
-		rows.may_duplicate || rows.may_skip_copies)
-		throw_conflict(request, &rows, action);
-	if (rows.lost_field != NULL)
-		throw_cannot_revert(request,
-							psprintf("The updated rows would lose their values of the newer column \"%s\".",
-									 name_from_lake(rows.lost_field->name)),
-							"Declare a primary key of columns that the rows already had, or restore the values with UPDATE and lake.at().");
+	check_rows(request, &rows, action);
 	if (!row_change_is_empty(rows.change))
 		outcome.current_id = commit_rows(request, &rows, rows.matched > 0 ||
 										 (action == RESOLVE_OVERWRITE && outcome.conflicts > 0));

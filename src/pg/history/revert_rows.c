@@ -221,6 +221,7 @@ revert_traced(Reverter *reverter, const RowOrigins *origins)
 	 */
 	change->keeps_ids &= has_row_ids(change, change->additions) && !origins->is_ambiguous &&
 		result->matched == 0;
+	result->may_restore_twice = reverter->path->was_reverted && change->additions->count > 0;
 	result->lost_field = find_lost_field(reverter);
 	if (lost->count == 0)
 		return;
@@ -410,6 +411,22 @@ revert_by_key(Reverter *reverter)
 	reverter->result.matched += merge->matched;
 }
 
+/* A key cannot identify rows that are older than one of its columns. */
+static RowKey
+find_key(const RowChange *change, int64 oldest_id)
+{
+	const LakeSchema *oldest = relation_snapshot_schema(change->relation, oldest_id);
+	RowKey		key = row_change_key(change);
+
+	for (int i = 0; i < key.count; i++)
+	{
+		if (key.fields[i]->initial_default == NULL &&
+			lake_schema_find_id(oldest, key.fields[i]->id) == NULL)
+			return (RowKey) {0};
+	}
+	return key;
+}
+
 /* ---- interface ---- */
 
 RevertedRows
@@ -430,7 +447,7 @@ revert_rows(const LakeRelation *relation, const RevertPath *path, const ChangePl
 	reverter.change->keeps_ids = write.row_lineage;
 	reverter.result = (RevertedRows) {reverter.change, row_change_no_conflicts(reverter.change)};
 	reverter.result.oldest_id = oldest_id;
-	reverter.key = reverter.result.conflicts.key = row_change_key(reverter.change);
+	reverter.key = reverter.result.conflicts.key = find_key(reverter.change, oldest_id);
 	if (reverter.key.count > 0)
 		revert_by_key(&reverter);
 	else

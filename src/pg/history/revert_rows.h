@@ -20,6 +20,7 @@ typedef struct RevertedRows
 	/* Without a key, the reasons for a refusal */
 	bool		may_duplicate;	/* the versions of a row cannot be paired */
 	bool		may_skip_copies;	/* a changed row may only have been copied */
+	bool		may_restore_twice;	/* see RevertPath.was_reverted */
 	const LakeField *lost_field;	/* newer, with a value for each row */
 } RevertedRows;
 

@@ -83,7 +83,10 @@ rollback_warn(const LakeRelation *relation, int64 from_id, int64 to_id)
 	bool		is_linear = relation->table->format->history->refs == history_linear_refs;
 	StringInfoData names;
 
-	/* Each summary of a linear history costs a read, so avoid those that cannot matter. */
+	/*
+	 * Each summary of a linear history costs a read, so avoid those that
+	 * cannot matter.
+	 */
 	if ((!is_linear || get_rel_relispartition(relation->relid)) &&
 		survey_commits(relation, from_id, to_id, found))
 		ereport(WARNING,

@@ -170,7 +170,7 @@ has_author(const CommitSelection *selection, const SnapshotInfo *info)
 		strings_equal(snapshot_summary_value(info, SUMMARY_USER), selection->role);
 }
 
-/* Returns one of a commit's reverted spans.  The number after the last gives what it rolled back. */
+/* Returns a commit's reverted span, or for the number after the last, what it rolled back. */
 static CommitSpan
 undone_span(const RevertPath *path, int index, int number)
 {

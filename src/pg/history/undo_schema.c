@@ -200,7 +200,10 @@ plan_table(SchemaUndo *undo, UndoneTable *table)
 		ReThrowError(error);
 	else if (is_created_since(table, undo->selection.since))
 	{
-		/* The job may have made it, and another engine's table may merely have been empty. */
+		/*
+		 * The job may have made it, and another engine's table may merely
+		 * have been empty.
+		 */
 		if (table->relation->snapshot != NULL)
 			ereport(WARNING,
 					errmsg("omitting table \"%s\", whose history begins after that time",
