@@ -50,6 +50,8 @@ typedef struct InputFile
 	uint64_t	size;			/* bytes */
 	uint64_t	version;		/* see LakeFileStatus; 0 if unknown */
 	bool		is_immutable;	/* can it be cached without a stat? */
+	const char *etag;			/* the version that reads require, or NULL */
+	int64_t		requested_ms;	/* Unix time of the request to open it, or 0 */
 } InputFile;
 
 typedef struct OutputFile
@@ -68,6 +70,13 @@ typedef struct OutputFile
 	 */
 	bool		is_exclusive;
 	bool		is_preempted;
+
+	/*
+	 * Will the name never have other contents?  Only then can an upload be
+	 * cached, or safely arrive twice.  Clear it before writing to a name that
+	 * merely looks unique; is_exclusive has the same effect.
+	 */
+	bool		is_write_once;
 } OutputFile;
 
 typedef struct ReadRange
@@ -85,7 +94,17 @@ typedef struct LakeFileStatus
 	uint64_t	version;		/* changes when the file is replaced */
 	uint64_t	identity;		/* likewise, but unaffected by link and chmod */
 	int64_t		modified_ms;	/* Unix time */
+	const char *etag;			/* see ObjectVersion */
+	int64_t		requested_ms;	/* Unix time; 0 unless a service was asked */
 } LakeFileStatus;
+
+/* The version of a file whose name can be reused. */
+typedef struct ObjectVersion
+{
+	const char *location;
+	int64_t		size;			/* bytes */
+	const char *etag;			/* without quotes or spaces; NULL if unknown */
+} ObjectVersion;
 
 /* Should a listing include the entry with this name? */
 typedef bool (*LakeNameFilter) (const char *name);
@@ -107,6 +126,7 @@ typedef struct LakeListEntry
 	bool		is_temporary;	/* belongs to a write that is not complete */
 	uint64_t	size;			/* bytes; files only */
 	int64_t		modified_ms;	/* Unix time; files only */
+	const char *etag;			/* see ObjectVersion */
 } LakeListEntry;
 
 /* More entries than this in one listing are a LIMIT error. */

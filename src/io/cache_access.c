@@ -8,22 +8,31 @@
  * Invariants:
  *
  * 1. Cache keys include StoreBackend.cache_scope, so credentials are served only
- *    what they have once fetched themselves.
- * 2. A store serves one table.  In each statement in which it uses a cache, its
- *    credentials read one file of each bucket: either one that is needed anyway, or
- *    one byte of the first cached file.  That file stands for the table, so the
- *    revocation of any other single object goes unnoticed.
+ *    what they have once fetched or uploaded themselves.
+ * 2. A store serves one table.  Each statement in which it uses a cache needs a proof
+ *    that its credentials can read one file of each bucket: either one that is needed
+ *    anyway, or one byte of the first cached file.  That file stands for the table, so
+ *    the revocation of any other single object goes unnoticed.
  * 3. The check precedes the use of the cache, unless the store defers it.  The
  *    store's owner then calls cache_access_finish() before it returns anything.
+ * 4. The disk cache shares a proof among all processes, for the files of the same
+ *    directory, until a minute after its request began.  Using it does not renew it.
+ *    Uploads and listings prove nothing, since they need other permissions.
  *
  * Local files need no check, because their cache keys come from a stat.
  */
 #include <string.h>
 
 #include "base/hash.h"
+#include "io/cache/block_cache.h"
 #include "io/cache_access.h"
 
 #define MAX_PROOFS 1024
+
+#define PROOF_LIFETIME_MS	60000
+
+/* A shared proof is rewritten at most this often, since concurrent readers then miss it. */
+#define PROOF_RENEWAL_MS	10000
 
 /*
  * The files that have recently proved access, as results of proof_of().  A statement
@@ -62,28 +71,89 @@ needs_check(const StoreBackend *backend)
 		backend->checked_statement != store->current_statement();
 }
 
-void
-cache_access_note_read(StoreBackend *backend, const char *path)
+BlockCache *
+cache_access_disk(const StoreBackend *backend)
 {
-	uint64_t	proof;
+	return backend->cache_scope == NULL || backend->ops->read_start == NULL ||
+		backend->store->disk_cache == NULL ? NULL : backend->store->disk_cache();
+}
 
-	if (!needs_check(backend))
+static BlockKey
+shared_key(const StoreBackend *backend, const char *path)
+{
+	const ObjectStore *store = backend->store;
+	const char *pattern = store->table_pattern == NULL ? "" : store->table_pattern;
+	LakeArena  *scratch = lake_arena_create(store->arena, "lake cache key");
+	BlockKey	key;
+
+	key = block_cache_key(lake_printf(scratch, "proof %zu:%s%zu:%s%s", strlen(backend->cache_scope),
+									  backend->cache_scope, strlen(pattern), pattern,
+									  location_parent(scratch, path)));
+	lake_arena_destroy(scratch);
+	return key;
+}
+
+/* If the clock was set back, the age wraps around. */
+static bool
+is_younger(BlockCache *cache, BlockKey key, uint64_t age_ms)
+{
+	uint64_t	requested_ms;
+
+	return block_cache_read(cache, &key, &requested_ms, sizeof requested_ms) &&
+		(uint64_t) lake_now_ms() - requested_ms < age_ms;
+}
+
+bool
+cache_access_is_proven(const StoreBackend *backend, const char *path)
+{
+	BlockCache *cache = cache_access_disk(backend);
+
+	return cache != NULL && is_younger(cache, shared_key(backend, path), PROOF_LIFETIME_MS);
+}
+
+void
+cache_access_share(const StoreBackend *backend, const char *path, int64_t requested_ms)
+{
+	BlockCache *cache = cache_access_disk(backend);
+	BlockKey	key;
+
+	if (cache == NULL || requested_ms == 0)
 		return;
-	proof = proof_of(backend, path);
+	key = shared_key(backend, path);
+	if (!is_younger(cache, key, PROOF_RENEWAL_MS))
+		block_cache_write(cache, &key, &requested_ms, sizeof requested_ms, false);
+}
+
+static void
+note_checked(StoreBackend *backend, const char *path)
+{
+	uint64_t	proof = proof_of(backend, path);
+
 	if (!has_proof(proof))
 		proofs[proof_count++ % MAX_PROOFS] = proof;
 	backend->checked_statement = backend->store->current_statement();
 }
 
+void
+cache_access_note_read(StoreBackend *backend, const char *path, int64_t requested_ms)
+{
+	if (!needs_check(backend))
+		return;
+	cache_access_share(backend, path, requested_ms);
+	note_checked(backend, path);
+}
+
 static bool
 check_file(StoreBackend *backend, const char *path)
 {
-	LakeFileStatus status;
+	LakeFileStatus status = {0};
 
-	if (!has_proof(proof_of(backend, path)) &&
-		!backend->ops->stat(backend, backend->store->arena, path, &status))
+	if (has_proof(proof_of(backend, path)) || cache_access_is_proven(backend, path))
+		note_checked(backend, path);
+	else if (backend->ops->stat(backend, backend->store->arena, path, &status))
+		cache_access_note_read(backend, path, status.requested_ms);
+	else
 		return false;
-	cache_access_note_read(backend, path);
 	return true;
 }
 

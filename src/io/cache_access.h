@@ -6,8 +6,20 @@
 
 #include "io/store.h"
 
-/* Records that the backend has just read the committed file at path from its service. */
-extern void cache_access_note_read(StoreBackend *backend, const char *path);
+/* Returns the disk cache if the backend can use it, or else NULL. */
+extern struct BlockCache *cache_access_disk(const StoreBackend *backend);
+
+/*
+ * Records that the backend has read the committed file at path from its service, with a request
+ * that began at requested_ms (Unix time).  Only a store's first read in a statement counts.
+ */
+extern void cache_access_note_read(StoreBackend *backend, const char *path, int64_t requested_ms);
+
+/* Shares the proof from such a read with other statements, even if it is not the first. */
+extern void cache_access_share(const StoreBackend *backend, const char *path, int64_t requested_ms);
+
+/* Is there a shared proof for the directory of path?  Makes no request. */
+extern bool cache_access_is_proven(const StoreBackend *backend, const char *path);
 
 /*
  * Must be called before cached contents of the file at path are used.  Throws if the

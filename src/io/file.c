@@ -8,7 +8,9 @@
 
 #include "base/cache.h"
 #include "io/cache_access.h"
+#include "io/cached_file.h"
 #include "io/file.h"
+#include "io/object_version.h"
 #include "io/prefetch.h"
 #include "io/uncommitted_files.h"
 
@@ -20,6 +22,8 @@ typedef struct ResolvedFile
 	StoreBackend *backend;
 	PathCandidates candidates;
 	bool		is_uncommitted;
+	bool		has_unique_name;
+	const char *etag;			/* of the declared version, or NULL */
 } ResolvedFile;
 
 typedef struct BatchRead
@@ -47,6 +51,7 @@ resolve_file(ObjectStore *store, LakeArena *arena, const char *location)
 {
 	const char *own_path = store->uncommitted == NULL ? NULL :
 		uncommitted_path(store->uncommitted, location);
+	const ObjectVersion *version = object_version_find(store, location);
 	ResolvedFile file = {.is_uncommitted = own_path != NULL};
 
 	file.backend = lake_store_resolve(store, arena, location, &file.candidates);
@@ -55,6 +60,10 @@ resolve_file(ObjectStore *store, LakeArena *arena, const char *location)
 		file.candidates.count = 1;
 		file.candidates.paths[0] = lake_strdup(arena, own_path);
 	}
+	if (version != NULL)
+		file.etag = version->etag;
+	else if (!file.backend->ops->is_local)
+		file.has_unique_name = file_name_is_unique(location_name(file.candidates.paths[0]));
 	return file;
 }
 
@@ -69,33 +78,78 @@ can_trust_size(const ResolvedFile *file, int64_t size)
 	return size > 0 && (file->candidates.count == 1 || file->backend->root[0] != '\0');
 }
 
+/* Opens the first candidate that exists, and moves its path to the front. */
 static InputFile *
-find_file(ObjectStore *store, LakeArena *arena, const char *location,
-		  int64_t size)
+open_direct(ResolvedFile *resolved, LakeArena *arena, const char *location, int64_t size)
 {
-	ResolvedFile resolved = resolve_file(store, arena, location);
-	StoreBackend *backend = resolved.backend;
+	StoreBackend *backend = resolved->backend;
 
-	if (!can_trust_size(&resolved, size))
-		size = LAKE_SIZE_UNKNOWN;
-	for (int i = 0; i < resolved.candidates.count; i++)
+	for (int i = 0; i < resolved->candidates.count; i++)
 	{
-		InputFile  *file = prefetch_open(backend, arena, resolved.candidates.paths[i], size);
+		char	   *path = resolved->candidates.paths[i];
+
+		/* A request that was sent ahead may have fetched another version. */
+		InputFile  *file = resolved->etag != NULL ? backend->ops->open(backend, arena, path, size) :
+			prefetch_open(backend, arena, path, size);
 
 		if (file == NULL)
 			continue;
 		file->backend = backend;
 		file->location = lake_strdup(arena, location);
-		file->is_immutable = !needs_stat(&resolved);
-		if (size == LAKE_SIZE_UNKNOWN && !resolved.is_uncommitted)
-			cache_access_note_read(backend, resolved.candidates.paths[i]);
-
-		/* A file of unknown size has already been requested. */
-		if (file->is_immutable && size > 0 && store->wrap_immutable != NULL)
-			return store->wrap_immutable(arena, file, resolved.candidates.paths[i]);
+		if (size == LAKE_SIZE_UNKNOWN && !resolved->is_uncommitted)
+			cache_access_note_read(backend, path, file->requested_ms);
+		resolved->candidates.paths[0] = path;
 		return file;
 	}
 	return NULL;
+}
+
+/* Without a proof of access, fetching the file takes no longer than obtaining one. */
+static int64_t
+cached_size(const ResolvedFile *file, LakeArena *arena)
+{
+	const char *path = file->candidates.paths[0];
+
+	if (!file->has_unique_name ||
+		(!file->is_uncommitted && !cache_access_is_proven(file->backend, path)))
+		return LAKE_SIZE_UNKNOWN;
+	return cached_file_size(arena, file->backend, path);
+}
+
+static InputFile *
+open_cached(ObjectStore *store, LakeArena *arena, const char *location, int64_t size)
+{
+	ResolvedFile resolved = resolve_file(store, arena, location);
+	InputFile  *file;
+
+	if (!can_trust_size(&resolved, size))
+	{
+		resolved.etag = NULL;
+		size = cached_size(&resolved, arena);
+	}
+	file = open_direct(&resolved, arena, location, size);
+	if (file == NULL)
+		return NULL;
+	file->etag = resolved.etag;
+	file->is_immutable = !needs_stat(&resolved);
+
+	/* Reading a file that awaits its upload must not put it into the cache. */
+	if (resolved.is_uncommitted ? cached_size(&resolved, arena) < 0 : !file->is_immutable)
+		return file;
+	if (size == LAKE_SIZE_UNKNOWN)
+		cache_access_share(resolved.backend, resolved.candidates.paths[0], file->requested_ms);
+	return cached_file_open(arena, file, resolved.candidates.paths[0], size == LAKE_SIZE_UNKNOWN);
+}
+
+bool
+lake_file_is_cached(ObjectStore *store, LakeArena *arena, const char *location)
+{
+	ResolvedFile resolved;
+
+	if (!lake_store_allows(store, arena, lake_store_canonical(store, arena, location)))
+		return false;
+	resolved = resolve_file(store, arena, location);
+	return cached_size(&resolved, arena) != LAKE_SIZE_UNKNOWN;
 }
 
 InputFile *
@@ -107,7 +161,7 @@ lake_file_open_ahead(ObjectStore *store, LakeArena *arena, const char *location,
 	if (!can_trust_size(&resolved, size) || resolved.is_uncommitted ||
 		resolved.backend->ops->read_start == NULL)
 		return NULL;
-	return find_file(store, arena, location, size);
+	return open_cached(store, arena, location, size);
 }
 
 void
@@ -127,7 +181,9 @@ lake_file_find_ahead(ObjectStore *store, LakeArena *arena, const char *location)
 InputFile *
 lake_file_find(ObjectStore *store, LakeArena *arena, const char *location)
 {
-	return find_file(store, arena, location, LAKE_SIZE_UNKNOWN);
+	ResolvedFile resolved = resolve_file(store, arena, location);
+
+	return open_direct(&resolved, arena, location, LAKE_SIZE_UNKNOWN);
 }
 
 static _Noreturn void
@@ -140,7 +196,7 @@ InputFile *
 lake_file_open_sized(ObjectStore *store, LakeArena *arena, const char *location,
 					 int64_t size, const char *what)
 {
-	InputFile  *file = find_file(store, arena, location, size);
+	InputFile  *file = open_cached(store, arena, location, size);
 
 	if (file == NULL)
 		throw_missing(store, arena, location, what);
@@ -151,18 +207,25 @@ InputFile *
 lake_file_open(ObjectStore *store, LakeArena *arena, const char *location,
 			   const char *what)
 {
-	return lake_file_open_sized(store, arena, location, LAKE_SIZE_UNKNOWN, what);
+	const ObjectVersion *listed = object_version_find(store, location);
+	InputFile  *file = listed != NULL && listed->etag != NULL ?
+		open_cached(store, arena, location, listed->size) : lake_file_find(store, arena, location);
+
+	if (file == NULL)
+		throw_missing(store, arena, location, what);
+	return file;
 }
 
 static bool
 stat_file(const ResolvedFile *file, LakeArena *arena, LakeFileStatus *status)
 {
+	*status = (LakeFileStatus) {0};
 	for (int i = 0; i < file->candidates.count; i++)
 	{
 		if (!file->backend->ops->stat(file->backend, arena, file->candidates.paths[i], status))
 			continue;
 		if (!file->is_uncommitted)
-			cache_access_note_read(file->backend, file->candidates.paths[i]);
+			cache_access_note_read(file->backend, file->candidates.paths[i], status->requested_ms);
 		return true;
 	}
 	return false;
@@ -215,35 +278,6 @@ lake_files_find_missing(ObjectStore *store, LakeArena *arena, const char *const 
 
 /* ---- caching ---- */
 
-/* In pattern, "x" stands for a hexadecimal digit. */
-static bool
-contains_pattern(const char *name, const char *pattern)
-{
-	for (; *name != '\0'; name++)
-	{
-		for (int i = 0; name[i] != '\0'; i++)
-		{
-			if (pattern[i] != 'x' ? name[i] != pattern[i] :
-				!((name[i] >= '0' && name[i] <= '9') || (name[i] >= 'a' && name[i] <= 'f')))
-				break;
-			if (pattern[i + 1] == '\0')
-				return true;
-		}
-	}
-	return false;
-}
-
-/*
- * Other writers put a UUID in their file names.  Ours have a cluster identifier,
- * followed by a transaction ID and a random number.
- */
-static bool
-is_unique_name(const char *name)
-{
-	return contains_pattern(name, "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx") ||
-		contains_pattern(name, "lakefdw-xxxxxxxxxxxxxxxx-");
-}
-
 /*
  * A name such as v1.metadata.json is reused when a table is recreated, and a
  * transaction can rewrite its own files, so those are always verified.
@@ -253,7 +287,7 @@ needs_stat(const ResolvedFile *file)
 {
 	return file->backend->ops->is_local ||
 		file->backend->cache_scope == NULL || file->is_uncommitted ||
-		!is_unique_name(location_name(file->candidates.paths[0]));
+		(!file->has_unique_name && file->etag == NULL);
 }
 
 /* Returns false if the key needs a stat and the file does not exist. */
@@ -267,7 +301,8 @@ make_cache_key(const ResolvedFile *file, LakeArena *arena, LakeFileStatus *key)
 	if (needs_stat(file) && !stat_file(file, arena, key))
 		return false;
 	if (scope != NULL)
-		key->path = lake_printf(arena, "%zu:%s%s", strlen(scope), scope, key->path);
+		key->path = lake_printf(arena, "%s %zu:%s%s", file->etag == NULL ? "" : file->etag,
+								strlen(scope), scope, key->path);
 	return true;
 }
 

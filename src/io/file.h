@@ -4,6 +4,10 @@
  * Functions that take a location also find the transaction's uncommitted files,
  * and throw the errors of lake_store_resolve() and of the backend.  "what"
  * describes the file in messages, for example "data file".
+ *
+ * A cached copy does not show that a file still exists.  Where that matters, use
+ * lake_file_find(), lake_file_open(), lake_files_find_missing() or the file's status.  They
+ * always ask the storage, except that lake_file_open() trusts object_versions_declare().
  */
 #ifndef LAKE_FILE_H
 #define LAKE_FILE_H
@@ -19,12 +23,15 @@ extern InputFile *lake_file_open(ObjectStore *store, LakeArena *arena,
 								 const char *location, const char *what);
 
 /*
- * Opens a file whose size in bytes is recorded in metadata; 0 or less means
- * unknown.  This saves a request, so only a read may notice a missing file.
+ * Opens a file of a table through the disk cache.  size is in bytes, as recorded in
+ * metadata; 0 or less means unknown.  A missing file may be noticed only by a read, or never.
  */
 extern InputFile *lake_file_open_sized(ObjectStore *store, LakeArena *arena,
 									   const char *location, int64_t size,
 									   const char *what);
+
+/* Can lake_file_open_sized() read all of a file of unknown size from the disk cache? */
+extern bool lake_file_is_cached(ObjectStore *store, LakeArena *arena, const char *location);
 
 /*
  * Starts the request that lake_file_find() would make for a remote file.  Until

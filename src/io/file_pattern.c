@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/sort.h"
+#include "base/text.h"
 #include "io/file.h"
 #include "io/file_pattern.h"
 #include "io/tree_listing.h"
@@ -106,9 +107,11 @@ advance(const PatternWalk *walk, Positions positions, const LakeListEntry *entry
 }
 
 static void
-add_file(PatternWalk *walk, const char *location, uint64_t size, int64_t modified_ms)
+add_file(PatternWalk *walk, const char *location, uint64_t size, int64_t modified_ms,
+		 const char *etag)
 {
-	MatchedFile file = {location, (int64_t) size, modified_ms};
+	MatchedFile file = {location, (int64_t) size, modified_ms,
+						text_copy_or_null(walk->arena, etag)};
 
 	if (walk->files.count == LAKE_MAX_LIST_ENTRIES)
 		lake_throw(LAKE_ERROR_LIMIT, "location has more than %d files", LAKE_MAX_LIST_ENTRIES);
@@ -142,7 +145,7 @@ walk_directory(PatternWalk *walk, const char *directory, Positions positions, in
 		else if ((next & POSITION(walk->count)) != 0 && may_have_data(walk, entry) &&
 				 !entry->is_temporary)
 			add_file(walk, location_join(walk->arena, directory, entry->name), entry->size,
-					 entry->modified_ms);
+					 entry->modified_ms, entry->etag);
 	}
 	lake_arena_destroy(scratch);
 	return exists;
@@ -155,7 +158,7 @@ add_single_file(PatternWalk *walk, LakeArena *scratch, const char *location)
 
 	if (!lake_file_find_status(walk->store, scratch, location, &status) || status.size == 0)
 		return false;
-	add_file(walk, location, status.size, status.modified_ms);
+	add_file(walk, location, status.size, status.modified_ms, status.etag);
 	return true;
 }
 

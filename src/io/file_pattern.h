@@ -11,6 +11,7 @@ typedef struct MatchedFile
 	const char *location;
 	int64_t		size;			/* bytes */
 	int64_t		modified_ms;	/* Unix time */
+	const char *etag;			/* see ObjectVersion */
 } MatchedFile;
 
 typedef struct FileList

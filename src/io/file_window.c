@@ -30,6 +30,7 @@ struct FileWindow
 	size_t		reached;		/* number of files advanced to */
 	size_t		started;		/* number of files requested */
 	size_t		bytes;			/* requested and not yet released */
+	bool		bypasses_cache;
 };
 
 FileWindow *
@@ -45,6 +46,13 @@ file_window_create(LakeArena *arena, ObjectStore *store, const char *sample)
 	window->store = store;
 	lake_array_init(&window->files, arena);
 	return window;
+}
+
+void
+file_window_bypass_cache(FileWindow *window)
+{
+	if (window != NULL)
+		window->bypasses_cache = true;
 }
 
 void
@@ -68,7 +76,9 @@ start_file(FileWindow *window, WindowFile *file)
 	window->started++;
 	if (file->size <= 0)
 	{
-		lake_file_find_ahead(window->store, file->arena, file->location);
+		if (window->bypasses_cache ||
+			!lake_file_is_cached(window->store, file->arena, file->location))
+			lake_file_find_ahead(window->store, file->arena, file->location);
 		return;
 	}
 	range.file = lake_file_open_ahead(window->store, file->arena, file->location,

@@ -20,6 +20,9 @@ typedef struct FileWindow FileWindow;
 extern FileWindow *file_window_create(LakeArena *arena, ObjectStore *store,
 									  const char *sample);
 
+/* Requests even cached files of unknown size, for a loop that calls lake_file_find(). */
+extern void file_window_bypass_cache(FileWindow *window);
+
 /*
  * Appends a file of size bytes.  Pass LAKE_SIZE_UNKNOWN for one that will be
  * opened without a size, or with lake_file_find().  location is borrowed.

@@ -39,10 +39,13 @@ typedef struct ObjectStore
 	UncommittedFiles *uncommitted;	/* NULL if read-only */
 	struct Prefetch *prefetches;	/* see prefetch.h */
 	struct Confinement *confinement;	/* the host's state, or NULL */
+	BytesMap   *versions;		/* see object_versions_declare(), or NULL */
 
-	/* Optional: return a handle that reads an immutable file through a cache. */
-	InputFile  *(*wrap_immutable) (LakeArena *arena, InputFile *file,
-								   const char *path);
+	/* Optional: return the open disk cache, or NULL.  Never throws. */
+	struct BlockCache *(*disk_cache) (void);
+
+	/* Distinguishes tables that can share a directory, or NULL */
+	const char *table_pattern;
 
 	/*
 	 * 48 bits that identify the writing database in the names of metadata

@@ -6,6 +6,7 @@
  */
 #include "base/bytes_map.h"
 #include "base/text.h"
+#include "io/object_version.h"
 #include "io/uncommitted_files.h"
 #include "runtime/array.h"
 
@@ -137,6 +138,7 @@ add_output(ObjectStore *store, const char *location, bool is_new)
 	file->output->backend = backend;
 	file->output->location = entry->location;
 	file->output->is_finished = file->output->is_synced = !is_new;
+	file->output->is_write_once = file_name_is_unique(location_name(file->path));
 	set->failed = NULL;
 	lake_context_pop(&context);
 	return file->output;

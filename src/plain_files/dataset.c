@@ -8,6 +8,7 @@
  *
  *     size modified_ms length location
  *
+ * The ETag, if there is one, directly follows the location.
  * The handle's location is the user's, followed by "#" and a hash of the files.
  */
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "compute/hive_partition.h"
+#include "io/object_version.h"
 #include "parquet/read/footer.h"
 #include "plain_files/committed_files.h"
 #include "plain_files/dataset.h"
@@ -57,8 +59,9 @@ static void
 write_file_list(LakeBuffer *text, FileList list)
 {
 	for (const MatchedFile *file = list.files; file < list.files + list.count; file++)
-		buffer_printf(text, "%lld %lld %zu %s\n", (long long) file->size,
-					  (long long) file->modified_ms, strlen(file->location), file->location);
+		buffer_printf(text, "%lld %lld %zu %s%s\n", (long long) file->size,
+					  (long long) file->modified_ms, strlen(file->location), file->location,
+					  file->etag == NULL ? "" : file->etag);
 }
 
 static bool
@@ -107,11 +110,14 @@ read_file_list(LakeArena *arena, Dataset *dataset, const char *text)
 {
 	LakeSnapshot *snapshot = &dataset->snapshot;
 	LAKE_ARRAY(ScanTask) tasks;
+	LAKE_ARRAY(ObjectVersion) versions;
 
 	lake_array_init(&tasks, arena);
+	lake_array_init(&versions, arena);
 	for (char *next = strchr(text, '\n'); next[1] != '\0';)
 	{
 		ScanTask	task = {.record_count = -1, .first_row_id = -1, .spec = &dataset->spec};
+		ObjectVersion version;
 		int64_t		modified_ms;
 		size_t		len;
 
@@ -120,6 +126,11 @@ read_file_list(LakeArena *arena, Dataset *dataset, const char *text)
 		len = strtoull(next, &next, 10);
 		task.path = lake_strndup(arena, next + 1, len);
 		next += len + 1;
+		len = strcspn(next, "\n");
+		version = (ObjectVersion) {task.path, task.size,
+								 len == 0 ? NULL : lake_strndup(arena, next, len)};
+		next += len;
+		lake_array_append(&versions, version);
 		lake_array_append(&tasks, task);
 		if (task.size < 0 ||
 			__builtin_add_overflow(snapshot->total_size, task.size, &snapshot->total_size))
@@ -127,6 +138,8 @@ read_file_list(LakeArena *arena, Dataset *dataset, const char *text)
 		if (modified_ms > snapshot->timestamp_ms)
 			snapshot->timestamp_ms = modified_ms;
 	}
+	dataset->table.objects = versions.items;
+	dataset->table.object_count = versions.count;
 	dataset->tasks = tasks.items;
 	dataset->task_count = (int) tasks.count;
 	snapshot->total_data_files = dataset->task_count;
@@ -374,6 +387,7 @@ dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	NameMapping *mapping;
 
 	dataset_begin(arena, dataset, handle);
+	object_versions_declare(store, dataset->table.objects, dataset->table.object_count);
 	inference = sample_files(arena, store, dataset);
 	dataset->schema.fields = inference.row.fields;
 	dataset->schema.field_count = inference.row.field_count;

@@ -453,6 +453,10 @@ struct LakeTable
 	 * It is what the access check reads when the table is found in a cache.
 	 */
 	const char *source_file;
+
+	/* What every store that reads it must pass to object_versions_declare() */
+	const struct ObjectVersion *objects;
+	size_t		object_count;
 	const char *location;
 	const char *uuid;			/* may be NULL in format version 1 */
 	int			format_version;

@@ -22,7 +22,7 @@ LAYERS = """
     gateway | runtime
     base base/roaring
     types
-    codec | io io/local io/http io/cache io/aws io/remote io/s3 io/azure io/gcs | compute | kernel kernel/sort
+    codec | io/cache io io/local io/http io/aws io/remote io/s3 io/azure io/gcs | compute | kernel kernel/sort
     avro | parquet/format parquet/encoding parquet/read parquet/write
     table table/graph
     data/avro data/sort data/write data/read

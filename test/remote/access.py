@@ -94,6 +94,7 @@ class Mappings(AccessTest):
         self.assertEqual(self.db.value("SELECT count(*) FROM v"), 4)
 
     def test_statistics_include_workers(self):
+        self.db.run("SET lakefdw.enable_cache = off")
         self.force_workers()
         stats = f"SELECT requests, retries FROM lake.stat_io WHERE server = '{self.name}'"
         (requests, retries), = self.db.run(stats)

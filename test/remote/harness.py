@@ -1,10 +1,12 @@
 """Support for Python tests that reach S3 and a catalog through the fault proxy."""
 
 import concurrent.futures
+import contextlib
 import functools
 import os
 import re
 import socket
+import struct
 import subprocess
 import sys
 import time
@@ -18,6 +20,18 @@ from proxy import Proxy
 
 # Seconds after which a wait fails.  No passing test waits this long.
 TIMEOUT = 120
+
+CACHE_FILE = "pgsql_tmp_lakefdw/pgsql_tmp.cache"
+
+
+def file_extents(path):
+    """Yield the offset and contents of each part of a sparse file."""
+    with open(path, "rb") as file, contextlib.suppress(OSError):
+        end = 0
+        while True:
+            start = os.lseek(file.fileno(), end, os.SEEK_DATA)
+            end = os.lseek(file.fileno(), start, os.SEEK_HOLE)
+            yield start, os.pread(file.fileno(), end - start, start)
 
 
 def unique_name():
@@ -132,10 +146,22 @@ class LakeTest(unittest.TestCase):
         return proxy
 
     def connect(self):
-        """Open another Session, whose caches are empty."""
+        """Open another Session, which shares only the disk cache."""
         session = Session(options=f"-c search_path={self.name},public -c statement_timeout={TIMEOUT}s")
         self.addCleanup(session.close)
         return session
+
+    def expire_proofs(self):
+        """Remove the disk cache's proofs of access, which are its only blocks of 8 bytes."""
+        entry, slots = struct.Struct("40x I 4x"), 32  # as in block_cache.c
+        with contextlib.closing(Session()) as session:
+            path = os.path.join(session.value("SHOW data_directory"), CACHE_FILE)
+        with open(path, "r+b") as file:
+            for offset in range(0, os.path.getsize(path), 4096 + (slots << 16)):
+                directory = os.pread(file.fileno(), entry.size * slots, offset)
+                for slot, (length,) in enumerate(entry.iter_unpack(directory)):
+                    if length == 8:
+                        os.pwrite(file.fileno(), bytes(entry.size), offset + slot * entry.size)
 
     def create_table(self, table="t", columns="id int, v int", **options):
         options |= {"namespace": self.name, "table": table, "create_if_missing": "true"}

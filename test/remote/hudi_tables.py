@@ -39,6 +39,7 @@ class Hudi(harness.LakeTest):
         # No cache hides that access was revoked, even if the version is pinned.
         for sql in "TABLE event_time", "SELECT lake.snapshots('cow')":
             self.db.run(f"BEGIN ISOLATION LEVEL REPEATABLE READ; {sql}")
+            self.expire_proofs()
             self.s3.inject("GET ", "status", status=403, times=None)
             self.assertFails(sql, "42501|28000")
             self.s3.clear()

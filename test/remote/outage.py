@@ -31,6 +31,12 @@ class Outage(harness.LakeTest):
             INSERT INTO events VALUES (1, 1), (2, 2), (150, 3)""")
         self.db.run("INSERT INTO events VALUES (3, 4)")
 
+    def connect(self):
+        """The disk cache would hide the first minute of an outage."""
+        session = super().connect()
+        session.run("SET lakefdw.enable_cache = off")
+        return session
+
     def break_lake(self):
         self.s3.inject(".", "reset", times=None)
 

@@ -24,6 +24,11 @@ setUpModule = harness.use_private_cluster
 
 class Prefetch(harness.LakeTest):
 
+    def setUp(self):
+        """Keep uploads out of the disk cache, so that other sessions must fetch them."""
+        super().setUp()
+        self.db.run("SET lakefdw.enable_cache = off")
+
     def load(self, version=2):
         """Fill a lake table t and a heap table h.  The keys contain percent signs."""
         self.create_table(columns="id int, part text, v text", partition_by="part",
@@ -34,7 +39,7 @@ class Prefetch(harness.LakeTest):
         self.db.run(f"""CREATE TABLE h AS
                         SELECT i AS id, 'a/' || i / {ROWS // FILES} AS part,
                                repeat(md5(i::text), 5) AS v FROM generate_series(0, {ROWS - 1}) i;
-                        INSERT INTO t TABLE h; SET lakefdw.enable_cache = off""")
+                        INSERT INTO t TABLE h""")
 
     def check(self, sql, session=None):
         """Compare t with h, and return the requests for Parquet files."""
@@ -91,7 +96,7 @@ class Prefetch(harness.LakeTest):
         self.require_overlap("PUT|POST", 5)
         self.connect().run("SET lakefdw.commit_timeout = '25s'; INSERT INTO t VALUES (1, 1)")
         self.assertEqual(sorted(entry.request.split()[0] for entry in self.s3.log),
-                         ["GET"] * 2 + ["POST"] + ["PUT"] * 4)
+                         ["POST"] + ["PUT"] * 4)
 
     def test_requests_overlap(self):
         self.create_table()
@@ -158,7 +163,8 @@ class Prefetch(harness.LakeTest):
             self.s3.clear()
             rules = [self.require_overlap(r"GET .*snap-.*avro", 6, skip),
                      self.require_overlap(r"GET .*-m\d+\.avro", 4, 2 * skip)]
-            self.connect().run(f"SET statement_timeout = '25s'; SELECT lake.{call}")
+            self.connect().run(f"""SET lakefdw.enable_cache = off; SET statement_timeout = '25s';
+                                   SELECT lake.{call}""")
             self.assertEqual([rule.hits for rule in rules], [6, 4])
             reads = [entry.request for entry in self.s3.log if ".avro" in entry.request]
             self.assertCountEqual(reads, set(reads))
@@ -174,7 +180,7 @@ class Prefetch(harness.LakeTest):
         rule = self.require_overlap(r"GET .*parquet", 4)
         self.connect().run(f"""SET lakefdw.enable_cache = off; SET statement_timeout = '25s';
                                SELECT lake.rollback_to_snapshot('t', {good})""")
-        self.assertEqual((rule.hits, len(self.reads(r"\.parquet")), len(self.reads(r"-m\d+\.avro"))), (4, 4, 2))
+        self.assertEqual((rule.hits, len(self.reads(r"\.parquet")), len(self.reads(r"-m\d+\.avro"))), (4, 4, 3))
         self.assertEqual(self.db.value("SELECT count(*) FROM t"), 35)
 
     def test_changes_read_only_their_manifests(self):

@@ -225,6 +225,7 @@ class Revocation(harness.LakeTest):
         self.s3.clear()
 
     def deny(self, pattern):
+        self.expire_proofs()
         self.s3.inject(pattern, "status", times=None, status=403, code="AccessDenied")
 
     def requests(self, sql, pattern=""):
@@ -249,6 +250,7 @@ class Revocation(harness.LakeTest):
                     "SELECT count(*) FROM t", "SELECT lake.files('t')", "TABLE t UNION TABLE t",
                     RESCANS, f"DO $$BEGIN FOR i IN 1..3 LOOP EXECUTE '{SUM}'; END LOOP; END$$"):
             self.db.run(sql)
+            self.expire_proofs()
             self.assertEqual(len(self.requests(sql)), 1, sql)
 
     def test_every_use_of_a_cache(self):
@@ -346,6 +348,7 @@ class Revocation(harness.LakeTest):
         self.warm_up()
         self.db.run("BEGIN; DECLARE c CURSOR FOR SELECT id FROM t; FETCH c")
         self.s3.inject("", "status", times=None, status=403, code="InvalidAccessKeyId")
+        self.expire_proofs()
         for sql in "FETCH ALL c", f"ROLLBACK; {SUM}", "SELECT lake.snapshots('t')":
             self.assertFails(sql, "28000")
         self.s3.clear()
@@ -358,6 +361,7 @@ class HostileCatalog(RestTest):
         for sql in SUM, "SELECT count(*) FROM t", "EXPLAIN TABLE t", "SELECT lake.files('t')", "ANALYZE t":
             self.s3.clear()
             self.db.run(sql)
+            self.expire_proofs()
             self.s3.inject("", "status", times=None, status=403, code="AccessDenied")
             self.assertFails(sql, "42501|28000")
 

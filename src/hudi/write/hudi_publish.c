@@ -82,6 +82,9 @@ begin_file(GroupWriter *writer, HudiWrittenFile file)
 	writer->file = file;
 	writer->new_rows = 0;
 	writer->output = lake_output_create(writer->routes->store, file.location);
+
+	/* Readers list Hudi's files, so one must not reappear after a rollback. */
+	writer->output->is_write_once = false;
 	writer->parquet = file.is_log ? NULL :
 		parquet_writer_create(arena, writer->output, layout->columns, writer->schema->field_count,
 							  &writer->options);

@@ -3,6 +3,7 @@
  *
  * Each probe of a remote file is a request, so only the files that the current
  * snapshot lacks are probed.  Manifests that both snapshots list are not read.
+ * Manifests and their list are probed too, since reading them may only reach a cache.
  */
 #include "base/hash.h"
 #include "base/key_set.h"
@@ -43,6 +44,16 @@ probe_batch(SnapshotCheck *check)
 	lake_arena_reset(check->batch_arena);
 }
 
+static void
+add_probe(SnapshotCheck *check, LakeBytes path, const char *kind)
+{
+	check->kinds[check->batch_count] = kind;
+	check->batch[check->batch_count++] =
+		lake_strndup(check->batch_arena, (const char *) path.data, path.len);
+	if (check->batch_count == BATCH_FILES)
+		probe_batch(check);
+}
+
 /* Adds a manifest's live files to check->known.  If probes is set, probes the new ones. */
 static void
 visit_manifest(SnapshotCheck *check, const ManifestFile *manifest, bool probes)
@@ -63,12 +74,7 @@ visit_manifest(SnapshotCheck *check, const ManifestFile *manifest, bool probes)
 			key_set_add(check->known, (LakeBytes) {(const uint8_t *) &hash, sizeof hash}) != next ||
 			!probes)
 			continue;
-		check->kinds[check->batch_count] = entry->content == CONTENT_DATA ? "data file" :
-			"delete file";
-		check->batch[check->batch_count++] =
-			lake_strndup(check->batch_arena, (const char *) entry->path.data, entry->path.len);
-		if (check->batch_count == BATCH_FILES)
-			probe_batch(check);
+		add_probe(check, entry->path, entry->content == CONTENT_DATA ? "data file" : "delete file");
 	}
 	lake_arena_destroy(scratch);
 }
@@ -107,6 +113,8 @@ visit_manifests(SnapshotCheck *check, const ManifestFile *manifests, size_t coun
 	for (size_t i = 0; i < count; i++)
 	{
 		file_window_advance(window, manifests[i].path);
+		if (probes)
+			add_probe(check, text_as_bytes(manifests[i].path), "manifest");
 		visit_manifest(check, &manifests[i], probes);
 	}
 	file_window_destroy(window);
@@ -117,6 +125,8 @@ iceberg_check_snapshot(LakeArena *arena, ObjectStore *store, const LakeTable *ta
 					   const LakeSnapshot *target, const LakeSnapshot *current)
 {
 	SnapshotCheck *check = lake_alloc(arena, sizeof *check);
+	const char *list = ((const IcebergSnapshot *) target)->manifest_list;
+	LakeArena  *ahead = lake_arena_create(arena, "checked manifest list");
 	const ManifestFile *restored;
 	size_t		restored_count;
 
@@ -125,7 +135,12 @@ iceberg_check_snapshot(LakeArena *arena, ObjectStore *store, const LakeTable *ta
 	check->table = table;
 	check->known = key_set_create(arena);
 	check->batch_arena = lake_arena_create(arena, "checked files");
+	if (list != NULL)
+		lake_file_find_ahead(store, ahead, list);
 	restored = find_unshared(check, target, current, &restored_count);
+	if (list != NULL)
+		(void) lake_file_open(store, ahead, list, "manifest list");
+	lake_arena_destroy(ahead);
 	if (restored_count > 0 && current != NULL)
 	{
 		size_t		count;

@@ -201,6 +201,7 @@ read_manifests(VisitState *state, LakeArena *scratch)
 	size_t		count = state->unread.count;
 	FileWindow *window = manifest_window_create(arena, state->store, manifests, count);
 
+	file_window_bypass_cache(window);
 	for (size_t i = 0; i < count; i++)
 		file_window_add(window, manifests[i].path, LAKE_SIZE_UNKNOWN);
 	for (size_t i = 0; i < count; i++)
@@ -250,6 +251,7 @@ visit_snapshots(VisitState *state, LakeArena *scratch)
 		buffer_append(&all, info, sizeof *info);
 	snapshots = (const void *) all.data;
 	window = manifest_list_window(state->arena, state->store, snapshots, count, NULL, NULL);
+	file_window_bypass_cache(window);
 	lake_array_init(&state->unread, lake_arena_create(state->arena, "lake unread manifests"));
 	for (size_t i = 0; i < count; i++)
 	{

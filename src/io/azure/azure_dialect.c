@@ -500,6 +500,7 @@ azure_parse_list(LakeArena *arena, const HttpResponse *response)
 		if (!entry.is_directory)
 		{
 			entry.size = (uint64_t) xml_get_size(properties, "Content-Length");
+			entry.etag = xml_find_text(properties, "Etag");
 			if (!http_parse_date(xml_get_text(properties, "Last-Modified"), &entry.modified_ms))
 				lake_throw(LAKE_ERROR_CORRUPT, "Azure listing has an invalid modification time");
 		}

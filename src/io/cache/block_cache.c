@@ -5,11 +5,15 @@
  * slots.  A key's hash selects its set, in which the least recently used slot is
  * replaced.  The layout alone bounds the size, so no process has to keep count.
  *
+ * Uploaded blocks may never be read.  Once they fill a quarter of a set, they are
+ * replaced first, so that a large load or many commits cannot flush the cache.
+ *
  * There are no locks and no fsync calls.  Each directory entry has a checksum
  * of its key and its block, which every read verifies.  Concurrent writers, a
  * crash or a partial write can thus lose blocks, but cannot produce wrong data.
  */
 #include <fcntl.h>
+#include <openssl/sha.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -19,11 +23,12 @@
 #include "io/cache/block_cache.h"
 
 #define SET_SLOTS		32
+#define MAX_UNREAD		(SET_SLOTS / 4)
 #define DIRECTORY_BYTES	4096
 #define SET_BYTES		(DIRECTORY_BYTES + SET_SLOTS * CACHE_BLOCK_BYTES)
 
 /* Seeds the checksums; change it whenever the layout changes. */
-#define FORMAT_VERSION	1
+#define FORMAT_VERSION	2
 
 /* A hit updates an entry's time at most this often, to avoid disk writes. */
 #define TOUCH_MS		60000
@@ -36,6 +41,8 @@ typedef struct SlotEntry
 	BlockKey	key;
 	uint64_t	checksum;
 	uint64_t	used_ms;		/* Unix time; 0 if the slot was never written */
+	uint32_t	len;			/* bytes */
+	uint32_t	is_unread;
 } SlotEntry;
 
 /* The result of looking up a key. */
@@ -46,6 +53,16 @@ typedef struct Lookup
 	int			slot;			/* -1 if the key is absent */
 	SlotEntry	entries[SET_SLOTS];
 } Lookup;
+
+BlockKey
+block_cache_key(const char *name)
+{
+	unsigned char digest[SHA256_DIGEST_LENGTH];
+	BlockKey	key = {0};
+
+	memcpy(key.file, SHA256((const unsigned char *) name, strlen(name), digest), sizeof key.file);
+	return key;
+}
 
 void
 block_cache_close(BlockCache *cache)
@@ -124,32 +141,38 @@ write_at(const BlockCache *cache, const void *data, size_t len, uint64_t offset)
 	return pwrite(cache->fd, data, len, (off_t) offset) == (ssize_t) len;
 }
 
-bool
-block_cache_has(BlockCache *cache, const BlockKey *key)
+size_t
+block_cache_length(BlockCache *cache, const BlockKey *key)
 {
 	Lookup		lookup;
 
-	return look_up(cache, key, &lookup) && lookup.slot >= 0;
+	return look_up(cache, key, &lookup) && lookup.slot >= 0 ?
+		lookup.entries[lookup.slot].len : 0;
 }
 
 bool
 block_cache_read(BlockCache *cache, const BlockKey *key, void *dst, size_t len)
 {
 	uint64_t	now = (uint64_t) lake_now_ms();
+	SlotEntry  *entry;
 	Lookup		lookup;
 
 	if (!look_up(cache, key, &lookup) || lookup.slot < 0)
 		return false;
+	entry = &lookup.entries[lookup.slot];
 	if (pread(cache->fd, dst, len, (off_t) block_offset(&lookup)) != (ssize_t) len ||
-		hash_xxh64(dst, len, lookup.hash) != lookup.entries[lookup.slot].checksum)
+		hash_xxh64(dst, len, lookup.hash) != entry->checksum)
 	{
 		/* The slot may now hold another user's data. */
 		memset(dst, 0, len);
 		return false;
 	}
-	if (now - lookup.entries[lookup.slot].used_ms > TOUCH_MS)
-		(void) write_at(cache, &now, sizeof now,
-						entry_offset(&lookup) + offsetof(SlotEntry, used_ms));
+	if (entry->is_unread || now - entry->used_ms > TOUCH_MS)
+	{
+		entry->used_ms = now;
+		entry->is_unread = false;
+		(void) write_at(cache, entry, sizeof *entry, entry_offset(&lookup));
+	}
 	return true;
 }
 
@@ -166,22 +189,38 @@ has_free_space(const BlockCache *cache)
 
 /* A damaged time in the future wraps around, and so counts as very old. */
 static int
-oldest_slot(const Lookup *lookup, uint64_t now)
+choose_victim(const Lookup *lookup, uint64_t now)
 {
+	const SlotEntry *entries = lookup->entries;
 	int			oldest = 0;
+	int			oldest_unread = 0;
+	int			unread = 0;
 
-	for (int i = 1; i < SET_SLOTS; i++)
+	for (int i = 0; i < SET_SLOTS; i++)
 	{
-		if (now - lookup->entries[i].used_ms > now - lookup->entries[oldest].used_ms)
+		uint64_t	age = now - entries[i].used_ms;
+
+		if (entries[i].used_ms == 0)
+			return i;
+		if (age > now - entries[oldest].used_ms)
 			oldest = i;
+		if (entries[i].is_unread && (unread++ == 0 || age > now - entries[oldest_unread].used_ms))
+			oldest_unread = i;
 	}
-	return oldest;
+	return unread >= MAX_UNREAD ? oldest_unread : oldest;
+}
+
+uint64_t
+block_cache_unread_limit(const BlockCache *cache)
+{
+	return cache->set_count * MAX_UNREAD * CACHE_BLOCK_BYTES;
 }
 
 void
-block_cache_write(BlockCache *cache, const BlockKey *key, const void *data, size_t len)
+block_cache_write(BlockCache *cache, const BlockKey *key, const void *data, size_t len,
+				  bool is_unread)
 {
-	SlotEntry	entry = {.key = *key};
+	SlotEntry	entry = {.key = *key, .len = (uint32_t) len, .is_unread = is_unread};
 	Lookup		lookup;
 
 	if (!look_up(cache, key, &lookup) || !has_free_space(cache))
@@ -189,7 +228,7 @@ block_cache_write(BlockCache *cache, const BlockKey *key, const void *data, size
 	entry.used_ms = (uint64_t) lake_now_ms();
 	entry.checksum = hash_xxh64(data, len, lookup.hash);
 	if (lookup.slot < 0)
-		lookup.slot = oldest_slot(&lookup, entry.used_ms);
+		lookup.slot = choose_victim(&lookup, entry.used_ms);
 	if (write_at(cache, data, len, block_offset(&lookup)))
 		(void) write_at(cache, &entry, sizeof entry, entry_offset(&lookup));
 }

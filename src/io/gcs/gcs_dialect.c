@@ -331,7 +331,7 @@ gcs_list(RemoteBucket *remote, LakeArena *arena, const ListRequest *list)
 {
 	const GcsBucket *bucket = remote;
 	const char *url = url_add_query(arena, bucket->objects_url, "fields",
-									"kind,nextPageToken,prefixes,items(name,size,updated)");
+									"kind,nextPageToken,prefixes,items(name,size,updated,generation)");
 
 	url = url_add_query(arena, url, "prefix", list->prefix);
 	url = url_add_query(arena, url, "delimiter", list->is_delimited ? "/" : NULL);
@@ -347,6 +347,8 @@ parse_item(LakeJson *item)
 {
 	LakeListEntry entry = {.name = json_get_string(item, "name"), .size = object_size(item)};
 
+	if (json_find(item, "generation") != NULL)
+		entry.etag = json_get_string(item, "generation");
 	if (!http_parse_iso_date(json_get_string(item, "updated"), &entry.modified_ms))
 		lake_throw(LAKE_ERROR_CORRUPT, "GCS listing has an invalid modification time");
 	return entry;
@@ -454,6 +456,8 @@ const RemoteDialect gcs_dialect = {
 	.invalidate = gcs_bucket_invalidate,
 	.classify = gcs_classify,
 	.get = gcs_get,
+	.version_header = "x-goog-generation",
+	.version_parameter = "ifGenerationMatch",
 	.put = gcs_put,
 	.list = gcs_list,
 	.parse_list = gcs_parse_list,

@@ -339,7 +339,7 @@ add_entry(LocalListing *listing, DIR *dir, const char *subdirectory,
 {
 	const ListRequest *request = listing->request;
 	const char *start = subdirectory == NULL ? location_name(request->prefix) : "";
-	LakeListEntry entry;
+	LakeListEntry entry = {0};
 
 	if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
 		strncmp(name, start, strlen(start)) != 0 ||

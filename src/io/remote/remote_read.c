@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "base/long_copy.h"
 #include "io/http/http_time.h"
+#include "io/http/url.h"
 #include "io/remote/remote_call.h"
 #include "io/remote/remote_read.h"
 
@@ -24,6 +25,9 @@
 /* Responses get this much room, so that an error page can be recognized. */
 #define MIN_RESPONSE_LIMIT 4096
 
+#define MAX_ETAG_LENGTH 128
+
+#define HTTP_PRECONDITION_FAILED 412
 #define HTTP_RANGE_NOT_SATISFIABLE 416
 
 typedef struct RemoteInput
@@ -47,14 +51,42 @@ typedef struct Fetch
 
 /* ---- single requests ---- */
 
-/* Requests len bytes, or with len 0 the whole of a small object. */
+const char *
+remote_copy_etag(LakeArena *arena, const char *etag)
+{
+	size_t		len = 0;
+
+	if (etag == NULL)
+		return NULL;
+	etag += etag[0] == '"';
+	while (etag[len] > ' ' && etag[len] <= '~' && etag[len] != '"')
+		len++;
+	if (len == 0 || len > MAX_ETAG_LENGTH || etag[len + (etag[len] == '"')] != '\0')
+		return NULL;
+	return lake_strndup(arena, etag, len);
+}
+
+static const char *
+response_etag(LakeArena *arena, const RemoteCall *call)
+{
+	const char *name = call->dialect->version_header;
+
+	return remote_copy_etag(arena, http_header_get(&call->response->headers,
+												   name != NULL ? name : "ETag"));
+}
+
+/* Requests len bytes, or with len 0 the whole of a small object.  etag can be NULL. */
 static RemoteCall *
-start_get(StoreBackend *backend, LakeArena *arena, const char *path,
+start_get(StoreBackend *backend, LakeArena *arena, const char *path, const char *etag,
 		  uint64_t offset, size_t len, void *dst)
 {
 	RemoteCall *call = remote_call_create(backend, arena, path);
 	HttpRequest request = call->dialect->get(call->session->bucket, arena, call->key);
 
+	if (etag != NULL && call->dialect->version_parameter != NULL)
+		request.url = url_add_query(arena, request.url, call->dialect->version_parameter, etag);
+	else if (etag != NULL)
+		http_header_set(arena, &request.headers, "If-Match", lake_printf(arena, "\"%s\"", etag));
 	if (len > 0)
 		http_header_set(arena, &request.headers, "Range",
 						lake_printf(arena, "bytes=%" PRIu64 "-%" PRIu64,
@@ -128,6 +160,8 @@ copy_head(LakeArena *arena, RemoteCall *call, size_t len)
 	const char *etag = http_header_get(&call->response->headers, "ETag");
 
 	head.etag = etag == NULL ? NULL : lake_strdup(arena, etag);
+	head.status.etag = response_etag(arena, call);
+	head.status.requested_ms = call->started_ms;
 	head.status.path = lake_strdup(arena, call->path);
 	head.bytes.data = memcpy(lake_alloc_raw(arena, body.len + 1), body.data, body.len);
 	head.bytes.len = body.len;
@@ -139,12 +173,12 @@ remote_fetch_head(StoreBackend *backend, LakeArena *arena, const char *path,
 				  size_t len, ObjectHead *head)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake request");
-	RemoteCall *call = start_get(backend, scratch, path, 0, len, NULL);
+	RemoteCall *call = start_get(backend, scratch, path, NULL, 0, len, NULL);
 	bool		exists;
 
 	(void) remote_call_wait(call);
 	if (is_empty_object(call->response))
-		call = start_get(backend, scratch, path, 0, 0, NULL);
+		call = start_get(backend, scratch, path, NULL, 0, 0, NULL);
 
 	exists = remote_call_wait(call) != REMOTE_ABSENT;
 	if (exists)
@@ -162,6 +196,7 @@ remote_input_create(LakeArena *arena, const char *path, const ObjectHead *head)
 	input->path = lake_strdup(arena, path);
 	input->head = head->bytes;
 	input->base.size = head->status.size;
+	input->base.requested_ms = head->status.requested_ms;
 	input->base.version = input->seen_version = head->status.version;
 	return &input->base;
 }
@@ -171,7 +206,7 @@ remote_open_start(StoreBackend *backend, LakeArena *arena, const char *path, siz
 {
 	if (!remote_key_is_valid(remote_key(backend, path)))
 		return NULL;
-	return start_get(backend, arena, path, 0, len, NULL);
+	return start_get(backend, arena, path, NULL, 0, len, NULL);
 }
 
 InputFile *
@@ -201,7 +236,23 @@ static RemoteCall *
 start_range(LakeArena *arena, const ReadRange *range)
 {
 	return start_get(range->file->backend, arena, ((RemoteInput *) range->file)->path,
-					 range->offset, range->len, range->dst);
+					 range->file->etag, range->offset, range->len, range->dst);
+}
+
+static _Noreturn void
+throw_replaced(const char *location)
+{
+	lake_throw(LAKE_ERROR_IO, "file \"%s\" was replaced while it was being read", location);
+}
+
+/* Some services ignore If-Match. */
+static bool
+has_other_version(const RemoteCall *call, const char *etag)
+{
+	const char *found = http_succeeded(call->response) ? response_etag(call->arena, call) : NULL;
+
+	return call->response->status == HTTP_PRECONDITION_FAILED ||
+		(found != NULL && strcmp(found, etag) != 0);
 }
 
 static void
@@ -213,6 +264,8 @@ finish_range(RemoteCall *call, const ReadRange *range)
 
 	if (remote_call_wait(call) == REMOTE_ABSENT)
 		store_throw_missing(range->file->backend, "file", location);
+	if (input->base.etag != NULL && has_other_version(call, input->base.etag))
+		throw_replaced(location);
 	if (call->response->status != HTTP_RANGE_NOT_SATISFIABLE)
 		status = verify_response(call, range->offset, range->len);
 	if (status.size != input->base.size)
@@ -220,8 +273,7 @@ finish_range(RemoteCall *call, const ReadRange *range)
 				   "file \"%s\" does not have the expected size of %" PRIu64 " bytes",
 				   location, input->base.size);
 	if (input->seen_version != 0 && input->seen_version != status.version)
-		lake_throw(LAKE_ERROR_IO, "file \"%s\" was replaced while it was being read",
-				   location);
+		throw_replaced(location);
 	input->seen_version = status.version;
 	if (call->request.dst == NULL)
 		long_copy(range->dst, call->response->body.data, range->len);

@@ -29,6 +29,9 @@ extern bool remote_fetch_head(StoreBackend *backend, LakeArena *arena,
 extern InputFile *remote_input_create(LakeArena *arena, const char *path,
 									  const ObjectHead *head);
 
+/* Copies an ETag without its quotes.  Returns NULL if it is NULL, weak or malformed. */
+extern const char *remote_copy_etag(LakeArena *arena, const char *etag);
+
 /* Operations of ObjectStoreOps. */
 
 /* Requests the first bytes of an object.  Returns NULL for an invalid key. */

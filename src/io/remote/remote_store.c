@@ -73,7 +73,7 @@ static bool
 remote_stat(StoreBackend *backend, LakeArena *arena, const char *path,
 			LakeFileStatus *status)
 {
-	ObjectHead	head;
+	ObjectHead	head = {0};
 
 	if (!remote_key_is_valid(remote_key(backend, path)))
 		return false;
@@ -109,6 +109,7 @@ relative_entry(LakeArena *arena, const RemoteCall *call, bool is_delimited,
 			len--;
 		}
 		entry.name = lake_strndup(arena, name, len);
+		entry.etag = remote_copy_etag(arena, entry.etag);
 		if (!is_delimited || strchr(entry.name, '/') == NULL)
 			return entry;
 	}

@@ -15,6 +15,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/text.h"
+#include "io/cached_file.h"
 #include "io/remote/part_buffer.h"
 #include "io/remote/remote_call.h"
 #include "io/remote/remote_remove.h"
@@ -53,6 +54,7 @@ typedef struct RemoteOutput
 	RemoteUpload upload;
 	int			part_count;
 	LAKE_ARRAY(const char *) tags;		/* by part number */
+	uint64_t	generation;		/* see cached_file_add_part() */
 
 	/* What there may be to delete. */
 	bool		has_upload;
@@ -103,6 +105,12 @@ create_call(RemoteOutput *output, LakeArena *arena)
 	if (output->detached == NULL)
 		output->detached = detach_backend(output->arena, call);
 	return call;
+}
+
+static bool
+is_write_once(const RemoteOutput *output)
+{
+	return output->base.is_write_once && !output->base.is_exclusive;
 }
 
 static void
@@ -156,6 +164,11 @@ await_payload(Payload *payload)
 		output->tags.items[part->number - 1] =
 			text_copy_or_null(output->arena,
 							  call->dialect->parse_part(call->arena, part, call->response));
+	if (is_write_once(output))
+		cached_file_add_part(call->arena, &output->base, &output->generation, part->offset,
+							 part->bytes);
+	if (part->number == 0)
+		cached_file_publish(call->arena, &output->base, output->generation);
 	lake_arena_destroy(payload->arena);
 }
 
@@ -415,6 +428,7 @@ remote_finish(OutputFile *file)
 	if (file->backend->dialect->complete_upload != NULL && !file->is_preempted)
 		complete_upload(output);
 	output->has_upload = file->is_preempted;
+	cached_file_publish(output->arena, file, output->generation);
 	output->has_object |= file->is_exclusive && !file->is_preempted;
 }
 

@@ -357,6 +357,7 @@ s3_parse_list(LakeArena *arena, const HttpResponse *response)
 		if (!entry.is_directory)
 		{
 			entry.size = (uint64_t) xml_get_size(child, "Size");
+			entry.etag = xml_find_text(child, "ETag");
 			if (!http_parse_iso_date(xml_get_text(child, "LastModified"), &entry.modified_ms))
 				lake_throw(LAKE_ERROR_CORRUPT, "S3 listing has an invalid modification time");
 		}

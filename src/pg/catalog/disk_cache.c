@@ -8,7 +8,6 @@
 #include "storage/fd.h"
 #include "utils/guc.h"
 
-#include "io/cache/cached_file.h"
 #include "pg/catalog/disk_cache.h"
 
 /*
@@ -45,14 +44,14 @@ disk_cache_init(void)
 							 PGC_USERSET, 0, NULL, NULL, NULL);
 }
 
-InputFile *
-disk_cache_wrap(LakeArena *arena, InputFile *file, const char *path)
+BlockCache *
+disk_cache_open(void)
 {
 	if (!enable_cache)
-		return file;
+		return NULL;
 	if (!cache.is_open && cache_size_mb > 0)
 		(void) MakePGDirectory(CACHE_DIRECTORY);
 	if (!block_cache_open(&cache, CACHE_PATH, (uint64) cache_size_mb << 20))
-		return file;
-	return cached_file_open(arena, &cache, file, path);
+		return NULL;
+	return &cache;
 }

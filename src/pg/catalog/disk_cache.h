@@ -4,12 +4,12 @@
 #ifndef LAKE_DISK_CACHE_H
 #define LAKE_DISK_CACHE_H
 
-#include "io/backend.h"
+#include "io/cache/block_cache.h"
 
 /* Defines lakefdw.cache_size and lakefdw.enable_cache. */
 extern void disk_cache_init(void);
 
-/* Implements ObjectStore.wrap_immutable.  Returns file if there is no cache. */
-extern InputFile *disk_cache_wrap(LakeArena *arena, InputFile *file, const char *path);
+/* Implements ObjectStore.disk_cache. */
+extern BlockCache *disk_cache_open(void);
 
 #endif							/* LAKE_DISK_CACHE_H */

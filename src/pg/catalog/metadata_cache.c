@@ -15,6 +15,7 @@
 
 #include "base/cache.h"
 #include "io/file.h"
+#include "io/object_version.h"
 #include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/util/runtime_pg.h"
@@ -69,6 +70,7 @@ open_inline(ObjectStore *store, const TableHandle *handle, LakeArena *holder)
 
 	if (table != NULL && strcmp(table->inline_metadata, handle->metadata) == 0)
 	{
+		object_versions_declare(store, table->objects, table->object_count);
 		if (table->source_file != NULL)
 			lake_file_check_access(store, holder, table->source_file, NULL);
 		return table;

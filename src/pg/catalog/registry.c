@@ -540,7 +540,9 @@ lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table
 	io_stats_track(server->oid, &store->counters);
 	store->cache = metadata_cache();
 	store->current_statement = GetCurrentStatementStartTimestamp;
-	store->wrap_immutable = disk_cache_wrap;
+	store->disk_cache = disk_cache_open;
+	if (table != NULL && table->location != NULL)
+		store->table_pattern = pstrdup(table->location);
 	store->writer_id = catalog_identity_writer_id();
 	return store;
 }

@@ -145,8 +145,8 @@ open_dataset(CopyInput *input, const char *location)
 	TableHandle handle = {.format = &parquet_format};
 	FileList	list = {0};
 
-	/* Users overwrite such files. */
-	input->store->wrap_immutable = NULL;
+	/* A load reads its files once, and must not flush the caches. */
+	input->store->disk_cache = NULL;
 	input->store->cache = NULL;
 	if (!dataset_locate(lake_current_arena(), input->store, location, INT_MAX, &handle))
 		return list;

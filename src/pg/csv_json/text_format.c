@@ -15,6 +15,7 @@
 
 #include "base/hash.h"
 #include "compute/hive_partition.h"
+#include "io/object_version.h"
 #include "pg/config/option_value.h"
 #include "pg/csv_json/column_names.h"
 #include "pg/csv_json/text_file.h"
@@ -272,6 +273,7 @@ open_table(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	List	   *attributes;
 
 	dataset_begin(arena, dataset, handle);
+	object_versions_declare(store, dataset->table.objects, dataset->table.object_count);
 	attributes = list_attributes(atooid(handle->metadata));
 	table->options = table_options(atooid(handle->metadata));
 	table->is_json = handle->format == &json_format;

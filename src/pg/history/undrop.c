@@ -15,6 +15,7 @@
 #include "utils/timestamp.h"
 #include "utils/varlena.h"
 
+#include "io/file.h"
 #include "pg/catalog/catalog_error.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/confinement.h"
@@ -136,6 +137,11 @@ check_files(Oid relid)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("the files of dropped table \"%s\" have another owner", relation->name),
 				errdetail_internal("%s", overlap));
+
+	/* The table may have been opened from a cache. */
+	if (relation->table->inline_metadata == NULL)
+		(void) lake_file_open(relation->store, lake_current_arena(),
+							  relation->table->metadata_location, "metadata file");
 	if (relation->snapshot != NULL)
 		table_check_snapshot(lake_current_arena(), relation->store, relation->table,
 							 relation->snapshot, NULL);

@@ -303,9 +303,12 @@ const LakeTable *
 lake_metadata_open(Oid server_oid, const char *metadata_location, Oid role)
 {
 	const TableHandle handle = registry_file_handle(metadata_location);
+	ObjectStore *store = lake_server_store(server_oid, role);
 
-	return metadata_cache_open(lake_server_store(server_oid, role), &handle,
-							   CurrentMemoryContext);
+	/* A catalog entry must not name a file that survives only in a cache. */
+	store->cache = NULL;
+	store->disk_cache = NULL;
+	return metadata_cache_open(store, &handle, CurrentMemoryContext);
 }
 
 /* ---- choosing a version ---- */

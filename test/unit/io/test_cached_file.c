@@ -8,7 +8,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "io/cache/cached_file.h"
+#include "io/cache/block_cache.h"
+#include "io/cache_access.h"
 #include "io/prefetch.h"
 #include "memory_store.h"
 #include "unit.h"
@@ -33,10 +34,10 @@ fstatvfs(int fd, struct statvfs *disk)
 	return 0;
 }
 
-static InputFile *
-wrap(LakeArena *arena, InputFile *file, const char *path)
+static BlockCache *
+get_cache(void)
 {
-	return cached_file_open(arena, &cache, file, path);
+	return &cache;
 }
 
 static void
@@ -67,7 +68,7 @@ open_object(LakeArena *arena, const char *scope, const char *path)
 	MemoryStore *memory = memory_store_create(arena);
 
 	memory->cache_scope = scope;
-	memory->store.wrap_immutable = wrap;
+	memory->store.disk_cache = get_cache;
 	path_rules_allow(arena, &memory->rules, location_root(arena, path));
 	memory_store_put(memory, path, (LakeBytes) {contents, SIZE});
 	return lake_file_open_sized(&memory->store, arena, path, SIZE, "file");
@@ -208,9 +209,40 @@ processes_compete_for_one_set(LakeArena *arena)
 		CHECK(wait(&status) > 0 && status == 0);
 }
 
+static void
+uploads_do_not_flush_the_cache(LakeArena *arena)
+{
+	BlockKey	key = block_cache_key("upload");
+
+	create_cache(arena, 16 * MB);
+	CHECK_INT(requests_for(arena, "a", OBJECT), 1);
+	for (; key.block < 2000; key.block++)
+		block_cache_write(&cache, &key, contents, 100, true);
+	CHECK_INT(requests_for(arena, "a", OBJECT), 0);
+}
+
+static void
+proofs_last_a_minute(LakeArena *arena)
+{
+	const StoreBackend *alice;
+
+	create_cache(arena, 16 * MB);
+	alice = open_object(arena, "alice", OBJECT)->backend;
+	cache_access_share(alice, OBJECT, lake_now_ms() - 60000);
+	CHECK(!cache_access_is_proven(alice, OBJECT));
+	cache_access_share(alice, OBJECT, lake_now_ms() + 30000);
+	CHECK(!cache_access_is_proven(alice, OBJECT));
+	cache_access_share(alice, OBJECT, lake_now_ms() - 30000);
+	CHECK(cache_access_is_proven(alice, OBJECT));
+	CHECK(!cache_access_is_proven(alice, "mem://b/other" NAME));
+	CHECK(!cache_access_is_proven(open_object(arena, "bob", OBJECT)->backend, OBJECT));
+}
+
 static const UnitTest tests[] = {
 	UNIT(hits_need_the_same_scope_and_a_unique_name),
 	UNIT(damage_is_detected_and_repaired),
+	UNIT(uploads_do_not_flush_the_cache),
+	UNIT(proofs_last_a_minute),
 	UNIT(size_is_bounded),
 	UNIT(full_disk_causes_only_misses),
 	UNIT(processes_compete_for_one_set),

@@ -3,14 +3,28 @@
  *
  * A range that is not entirely cached is widened to whole blocks, and fetched
  * from its first missing block on.
+ *
+ * The key of a file covers the endpoint, the credentials, the path after path_map, and the
+ * ETag if the name can be reused.  Whoever can store an entry could thus have written the object.
+ * A file of one block is stored under that key.  For a longer one, the key leads to a
+ * FileExtent, which selects its blocks.  An upload stores its parts under a random generation,
+ * which nobody can find until the upload has succeeded and stored its extent.
  */
 #include <inttypes.h>
 #include <string.h>
 
-#include "io/cache/cached_file.h"
-#include "base/text.h"
+#include "base/random.h"
+#include "io/cache/block_cache.h"
 #include "io/cache_access.h"
-#include "io/http/digest.h"
+#include "io/cached_file.h"
+
+#define EXTENT_BLOCK UINT64_MAX
+
+typedef struct FileExtent
+{
+	uint64_t	size;			/* bytes */
+	uint64_t	generation;		/* 0 unless the file was uploaded */
+} FileExtent;
 
 typedef struct CachedFile
 {
@@ -83,7 +97,7 @@ first_missing(const ReadRange *range)
 	{
 		BlockKey	key = block_key(file, start);
 
-		if (!block_cache_has(file->cache, &key))
+		if (block_cache_length(file->cache, &key) != block_length(file, start))
 			break;
 	}
 	return start;
@@ -135,7 +149,7 @@ finish_fetch(LakeArena *arena, const ReadRange *range, const ReadRange *fetch)
 		BlockKey	key = block_key(file, start);
 
 		block_cache_write(file->cache, &key, (char *) fetch->dst + (start - fetch->offset),
-						  block_length(file, start));
+						  block_length(file, start), false);
 	}
 	copy_overlap(range, fetch);
 	lake_free(arena, fetch->dst);
@@ -221,14 +235,50 @@ static const ObjectStoreOps cached_ops = {
 	.is_cached = cached_is_cached,
 };
 
-InputFile *
-cached_file_open(LakeArena *arena, BlockCache *cache, InputFile *source, const char *path)
-{
-	const char *scope = source->backend->cache_scope;
-	CachedFile *file;
-	const char *name;
+/* ---- keys ---- */
 
-	if (scope == NULL || source->backend->ops->read_start == NULL)
+static BlockKey
+file_key(LakeArena *arena, const StoreBackend *backend, const char *path, const char *etag)
+{
+	const char *scope = backend->cache_scope;
+
+	return block_cache_key(lake_printf(arena, "file %s %zu:%s%s", etag == NULL ? "" : etag,
+									   strlen(scope), scope, path));
+}
+
+/* Returns the first key of a file with several blocks.  An upload's size is not yet known. */
+static BlockKey
+contents_key(LakeArena *arena, BlockKey file, FileExtent extent)
+{
+	return block_cache_key(lake_printf(arena, "blocks %" PRIx64 " %" PRIx64 " %" PRIx64 " %" PRIx64,
+									   file.file[0], file.file[1], extent.generation,
+									   extent.generation == 0 ? extent.size : 0));
+}
+
+static bool
+read_extent(BlockCache *cache, BlockKey key, FileExtent *extent)
+{
+	key.block = EXTENT_BLOCK;
+	return block_cache_read(cache, &key, extent, sizeof *extent);
+}
+
+static void
+write_extent(BlockCache *cache, BlockKey key, FileExtent extent)
+{
+	key.block = EXTENT_BLOCK;
+	block_cache_write(cache, &key, &extent, sizeof extent, extent.generation != 0);
+}
+
+/* ---- opening ---- */
+
+InputFile *
+cached_file_open(LakeArena *arena, InputFile *source, const char *path, bool is_fetched)
+{
+	BlockCache *cache = cache_access_disk(source->backend);
+	CachedFile *file;
+	FileExtent	extent;
+
+	if (cache == NULL || source->size == 0)
 		return source;
 	file = lake_alloc(arena, sizeof *file);
 	file->base = *source;
@@ -239,9 +289,80 @@ cached_file_open(LakeArena *arena, BlockCache *cache, InputFile *source, const c
 	file->source = source;
 	file->path = lake_strdup(arena, path);
 	file->cache = cache;
-	name = lake_printf(arena, "%" PRIu64 ":%zu:%s%s", source->size, strlen(scope), scope, path);
-	memcpy(file->key.file,
-		   digest_sha256(arena, text_as_bytes(name)).data,
-		   sizeof file->key.file);
+	file->key = file_key(arena, source->backend, path, source->etag);
+	if (source->size <= CACHE_BLOCK_BYTES)
+		return &file->base;
+	if (!read_extent(cache, file->key, &extent) || extent.size != source->size)
+	{
+		extent = (FileExtent) {source->size, 0};
+		if (is_fetched)
+			write_extent(cache, file->key, extent);
+	}
+	file->key = contents_key(arena, file->key, extent);
 	return &file->base;
+}
+
+int64_t
+cached_file_size(LakeArena *arena, StoreBackend *backend, const char *path)
+{
+	CachedFile	file = {.cache = cache_access_disk(backend)};
+	uint8_t		block[CACHE_BLOCK_BYTES];
+	FileExtent	extent;
+	size_t		len;
+
+	if (file.cache == NULL)
+		return LAKE_SIZE_UNKNOWN;
+	file.key = file_key(arena, backend, path, NULL);
+
+	/* Only the checksum shows that the length is not damaged. */
+	len = block_cache_length(file.cache, &file.key);
+	if (len > 0 && len <= sizeof block && block_cache_read(file.cache, &file.key, block, len))
+		return (int64_t) len;
+	if (!read_extent(file.cache, file.key, &extent))
+		return LAKE_SIZE_UNKNOWN;
+	file.key = contents_key(arena, file.key, extent);
+	file.base.size = extent.size;
+	return cached_is_cached(&(ReadRange) {&file.base, 0, (size_t) extent.size, NULL}) ?
+		(int64_t) extent.size : LAKE_SIZE_UNKNOWN;
+}
+
+/* ---- uploads ---- */
+
+void
+cached_file_add_part(LakeArena *arena, const OutputFile *output, uint64_t *generation,
+					 uint64_t offset, LakeBytes bytes)
+{
+	BlockCache *cache = cache_access_disk(output->backend);
+	BlockKey	key;
+
+	if (cache == NULL)
+		return;
+	key = file_key(arena, output->backend, output->read_path, NULL);
+	if (offset + bytes.len > CACHE_BLOCK_BYTES)
+	{
+		/* The rest of a large load would only displace its beginning. */
+		if (output->backend->store->counters.bytes_written > block_cache_unread_limit(cache))
+			return;
+		while (*generation == 0)
+			random_fill(generation, sizeof *generation);
+		key = contents_key(arena, key, (FileExtent) {0, *generation});
+	}
+	for (size_t done = 0; done < bytes.len; done += CACHE_BLOCK_BYTES)
+	{
+		size_t		left = bytes.len - done;
+
+		key.block = (offset + done) / CACHE_BLOCK_BYTES;
+		block_cache_write(cache, &key, bytes.data + done,
+						  left < CACHE_BLOCK_BYTES ? left : CACHE_BLOCK_BYTES, true);
+	}
+}
+
+void
+cached_file_publish(LakeArena *arena, const OutputFile *output, uint64_t generation)
+{
+	BlockCache *cache = generation == 0 ? NULL : cache_access_disk(output->backend);
+
+	if (cache != NULL)
+		write_extent(cache, file_key(arena, output->backend, output->read_path, NULL),
+					 (FileExtent) {output->size, generation});
 }

@@ -1,0 +1,22 @@
+/*
+ * Deciding what identifies the contents of a remote file: its name alone, or also an ETag.
+ */
+#ifndef LAKE_OBJECT_VERSION_H
+#define LAKE_OBJECT_VERSION_H
+
+#include "io/store.h"
+
+/* Does a name have the form that table formats give to files that are written once? */
+extern bool file_name_is_unique(const char *name);
+
+/*
+ * Declares that files from one listing can be overwritten, whatever their names look like.
+ * The store then reads and caches only these versions, and throws if it finds another.  A file
+ * without an ETag is not cached.  The array is copied, and local files are ignored.
+ */
+extern void object_versions_declare(ObjectStore *store, const ObjectVersion *files, size_t count);
+
+/* Returns the declared version of a file, which the store owns, or NULL. */
+extern const ObjectVersion *object_version_find(const ObjectStore *store, const char *location);
+
+#endif							/* LAKE_OBJECT_VERSION_H */

@@ -1,0 +1,122 @@
+"""What sessions share through the disk cache, and what it must not prove.
+
+Servers: s3
+"""
+
+import pathlib
+import uuid
+
+import harness
+import s3_client
+
+SUM = "SELECT sum(v) FROM t"
+UNCOMPRESSED = '{"write.parquet.compression-codec": "uncompressed"}'
+
+setUpModule = harness.use_private_cluster
+
+
+class SharedCache(harness.LakeTest):
+    def downloads(self, sql, expected=None):
+        """Run a statement in a new session, and return its GET requests for objects."""
+        self.s3.log.clear()
+        self.assertEqual(self.connect().run(sql), expected and [(expected,)])
+        return [entry for entry in self.s3.log
+                if entry.request.startswith("GET") and "list-type" not in entry.request]
+
+    def load(self):
+        self.create_table()
+        self.db.run("INSERT INTO t VALUES (1, 1), (2, 2)")
+        self.db.run(SUM)
+
+    def test_uploads_are_not_fetched(self):
+        self.load()
+        for _ in range(2):
+            self.assertEqual(self.downloads("UPDATE t SET v = v + 1 WHERE id = 1"), [])
+        self.assertEqual(self.downloads(SUM, 5), [])
+        self.assertEqual(self.s3.log, [])
+
+        pathlib.Path(self.db.value("SHOW data_directory"), harness.CACHE_FILE).unlink()
+        self.assertNotEqual(self.downloads(SUM, 5), [])
+        self.assertEqual(self.downloads(SUM, 5), [])
+
+    def test_multipart_upload(self):
+        self.create_table(columns="id int, v text", properties=UNCOMPRESSED)
+        self.db.run("INSERT INTO t SELECT g, repeat(md5(g::text), 100) FROM generate_series(1, 3000) g")
+        self.assertIn("partNumber=2", str(self.s3.log))
+        self.db.run("SELECT count(*) FROM t")
+        self.assertEqual(
+            self.downloads("SELECT count(*) FROM t WHERE v = repeat(md5(id::text), 100)", 3000), [])
+
+    def test_failed_upload_is_not_cached(self):
+        self.create_table(columns="v text", properties=UNCOMPRESSED)
+        cache = pathlib.Path(self.db.value("SHOW data_directory"), harness.CACHE_FILE)
+        self.s3.inject("PUT .*parquet", "status", status=403, code="AccessDenied")
+        rows = """INSERT INTO t SELECT repeat('x', 40) || '%s';
+                  SELECT lake.create_tag('t', 'a'); TABLE t"""
+        self.assertFails(rows % "refused", "42501|28000")
+        self.db.run(rows % "stored")
+        contents = b"".join(data for _, data in harness.file_extents(cache))
+        self.assertEqual((b"xxstored" in contents, b"xxrefused" in contents), (True, False))
+
+    def test_upload_proves_no_access(self):
+        self.load()
+        self.db.run("BEGIN; INSERT INTO t VALUES (3, 3)")
+
+        def expire(handler):
+            self.expire_proofs()
+            handler.respond(*handler.forward())
+        self.s3.inject("PUT .*metadata.json", expire)
+        self.s3.inject("GET", "status", times=None, status=403, code="AccessDenied")
+        self.db.run("COMMIT")
+        for session in self.db, self.connect():
+            self.assertFails(SUM, "42501|28000", session=session)
+
+    def test_other_endpoint_shares_nothing(self):
+        self.load()
+        other = self.proxy("http://" + self.s3.upstream)
+        other.inject("", "status", times=None, status=403, code="AccessDenied")
+        for option in "SET endpoint", "ADD proxy":
+            self.assertFails(f"ALTER SERVER {self.name} OPTIONS ({option} '{other.url}'); {SUM}",
+                             "42501|28000")
+
+    def test_cached_copy_proves_no_existence(self):
+        self.load()
+        self.db.run("SELECT lake.create_tag('t', 'old')")
+        old = [key for key in self.objects() if not key.endswith(".json")]
+        self.assertEqual(len(old), 3)
+        self.db.run("TRUNCATE t")
+        for key in old:
+            self.s3.clear()
+            self.s3.inject(f"GET .*{key}", "status", times=None, status=404, code="NoSuchKey")
+            self.assertFails("SELECT lake.rollback_to_snapshot('t', ref => 'old')", "58P01", key)
+
+    def test_overwritten_plain_file(self):
+        root = harness.server_options(self.catalog, f"tests/{self.name}")["warehouse"]
+        for kind, name in ("parquet", "a"), ("parquet", uuid.uuid4()), ("csv", uuid.uuid4()):
+            key, versions = f"tests/{self.name}/{name}/{name}.{kind}", {}
+            option = ", HEADER" if kind == "csv" else ", COMPRESSION 'none'"
+            for v in 1, 2:
+                self.db.run(f"""COPY (SELECT {v} v) TO '{root}/{v}{name}.{kind}'
+                    (SERVER '{self.name}', FORMAT {kind} {option})""")
+                versions[v] = s3_client.request("GET", f"tests/{self.name}/{v}{name}.{kind}")
+            self.assertEqual(len(versions[1]), len(versions[2]))
+            s3_client.request("PUT", key, versions[1])
+            self.db.run(f"""CREATE FOREIGN TABLE t () SERVER {self.name}
+                OPTIONS (format '{kind}', location '{root}/{name}')""")
+            self.assertEqual(self.db.value(SUM), 1)
+            self.assertEqual(self.downloads(SUM, 1), [])
+
+            def overwrite(handler):
+                s3_client.request("PUT", key, versions[1])
+                handler.respond(*handler.forward())
+            s3_client.request("PUT", key, versions[2])
+            self.s3.inject(f"GET .*{key}", overwrite)
+            self.assertFails(SUM, "58030", "replaced")
+            self.assertEqual(self.s3.log[-1].status, 412)
+            s3_client.request("PUT", key, versions[2])
+            self.assertEqual(self.db.value(SUM), 2)
+            self.db.run("DROP FOREIGN TABLE t")
+
+
+if __name__ == "__main__":
+    harness.main()
