@@ -111,7 +111,7 @@ add_file(PatternWalk *walk, const char *location, uint64_t size, int64_t modifie
 		 const char *etag)
 {
 	MatchedFile file = {location, (int64_t) size, modified_ms,
-						text_copy_or_null(walk->arena, etag)};
+	text_copy_or_null(walk->arena, etag)};
 
 	if (walk->files.count == LAKE_MAX_LIST_ENTRIES)
 		lake_throw(LAKE_ERROR_LIMIT, "location has more than %d files", LAKE_MAX_LIST_ENTRIES);

@@ -128,7 +128,7 @@ read_file_list(LakeArena *arena, Dataset *dataset, const char *text)
 		next += len + 1;
 		len = strcspn(next, "\n");
 		version = (ObjectVersion) {task.path, task.size,
-								 len == 0 ? NULL : lake_strndup(arena, next, len)};
+								   len == 0 ? NULL : lake_strndup(arena, next, len)};
 		next += len;
 		lake_array_append(&versions, version);
 		lake_array_append(&tasks, task);

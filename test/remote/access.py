@@ -103,10 +103,11 @@ class Mappings(AccessTest):
         plan = self.db.value("EXPLAIN (ANALYZE, FORMAT JSON) TABLE t")[0]["Plan"]
         self.assertGreater(plan["Workers Launched"], 0)
         scan, = plan["Plans"]
-        self.assertEqual(scan["Retries"], 1)
+        self.assertGreaterEqual(scan["Retries"], 1)  # A busy machine adds hedges.
         for label in "Requests", "Bytes Received", "Request Wait Time":
             self.assertGreater(scan[label], 0)
-        self.assertEqual(self.db.run(stats), [(requests + len(self.s3.log) - seen, retries + 1)])
+        (all_requests, all_retries), = self.db.run(stats)
+        self.assertEqual(all_requests - requests - (all_retries - retries), len(self.s3.log) - seen - 1)
         self.assertEqual(self.db.run(f"SET ROLE {self.bad}; {stats}"), [])
 
 

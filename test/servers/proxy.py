@@ -85,6 +85,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.path.startswith("/_proxy/"):
             self.control(self.path.removeprefix("/_proxy/"))
             return
+        if "(hedge)" in self.headers.get("User-Agent", "") and not self.server.serves_hedges:
+            self.fault_status(503)
+            return
         self.cleared = self.server.cleared
         rule = self.server.record(self.entry)
         time.sleep(self.server.latency)
@@ -239,10 +242,14 @@ class Proxy(http.server.ThreadingHTTPServer):
     log       a LogEntry for each request since the last clear()
     stalled   an Event that is set when a "hang" or "slow" fault has begun
 
+    Unless serves_hedges is set, it refuses duplicates of slow requests without logging them.
+    They would bypass the faults, and make request counts depend on the machine's load.
+
     With guards_sts, it refuses calls of STS that have a session token.
     """
 
     request_queue_size = 256
+    serves_hedges = False
 
     def __init__(self, upstream, latency=0, guards_sts=False):
         super().__init__(("127.0.0.1", 0), Handler)

@@ -1,11 +1,11 @@
 /*
- * The retry policy of the HTTP client, and its error messages.
+ * The retry policy of the HTTP client.
  */
 #include <limits.h>
-#include <stdarg.h>
 
 #include "base/random.h"
 #include "io/http/http.h"
+#include "io/http/http_hedge.h"
 #include "io/http/http_pool.h"
 #include "io/http/http_time.h"
 
@@ -22,6 +22,9 @@
 /* The time that all calls of http_run_discard() share after a query cancel. */
 #define CANCEL_GRACE_US				60000
 
+/* Later attempts are left to the caller, so that prefetches do not prolong an overload. */
+#define MAX_EARLY_ATTEMPTS			3
+
 #define NEVER INT64_MAX
 
 struct HttpCall
@@ -29,7 +32,7 @@ struct HttpCall
 	LakeArena  *arena;
 	HttpOptions options;
 	HttpRequest request;
-	HttpTransfer transfer;		/* the latest attempt */
+	HttpTransfer *transfer;		/* the latest attempt, or its newest rival */
 	HttpResponse response;
 	int			attempts;
 	int64_t		waited_us;
@@ -37,10 +40,21 @@ struct HttpCall
 	bool		was_sent;
 	bool		had_transient_error;
 	bool		is_done;
+	int			hedges;
+	int64_t		retry_due_us;	/* monotonic time; 0 until it is computed */
+	IoCounters	uncounted;		/* not yet added to options.counters */
+	bool		is_unattended;
+	LIST_ENTRY	(HttpCall) link;
 };
+
+/* Calls that may need a duplicate or a retry, and that nobody has awaited yet */
+static LIST_HEAD(, HttpCall) unattended;
+
+static int64_t tend_calls(HttpCall *awaited);
 
 int			http_cleanup_timeout_ms = DEFAULT_CLEANUP_TIMEOUT_MS;
 HttpResponder http_responder;
+uint64_t	http_total_wait_us;
 
 /* The state of http_run_guarded() and http_run_cleanup(), in monotonic time. */
 static int64_t guard_deadline_us = NEVER;
@@ -64,11 +78,20 @@ counters_of(const HttpCall *call)
 }
 
 static void
+attend(HttpCall *call)
+{
+	if (call->is_unattended)
+		LIST_REMOVE(call, link);
+	call->is_unattended = false;
+}
+
+static void
 cancel_call(void *arg)
 {
 	HttpCall   *call = arg;
 
-	http_pool_cancel(&call->transfer, HTTP_ABANDONED, "request was canceled");
+	attend(call);
+	http_pool_cancel(call->transfer, HTTP_ABANDONED, "request was canceled");
 }
 
 static void
@@ -84,9 +107,10 @@ start_attempt(HttpCall *call)
 		copy.authorize(copy.arg, call->arena, &copy);
 	http_request_check(call->arena, &copy);
 
-	lake_free(call->arena, call->transfer.body.data);
-	transfer_prepare(&call->transfer, call->arena, &call->options, &copy);
-	http_pool_submit(&call->transfer);
+	lake_free(call->arena, call->transfer->body.data);
+	transfer_prepare(call->transfer, call->arena, &call->options, &copy);
+	http_pool_submit(call->transfer, false);
+	call->retry_due_us = 0;
 	counters_of(call)->requests++;
 	if (++call->attempts > 1)
 		counters_of(call)->retries++;
@@ -107,6 +131,8 @@ http_start(LakeArena *arena, const HttpOptions *options, const HttpRequest *requ
 	HttpCall   *call = lake_alloc(arena, sizeof *call);
 
 	call->arena = arena;
+	call->transfer = lake_alloc(arena, sizeof *call->transfer);
+	call->transfer->rival = call->transfer;
 	call->request = *request;
 	if (request->dst == NULL && request->max_body == 0)
 		call->request.max_body = HTTP_DEFAULT_MAX_BODY;
@@ -128,6 +154,10 @@ http_start(LakeArena *arena, const HttpOptions *options, const HttpRequest *requ
 		return call;
 	lake_defer(arena, cancel_call, call);
 	start_attempt(call);
+	hedge_note_request();
+	call->is_unattended = request->hedge != HEDGE_NEVER;
+	if (call->is_unattended)
+		LIST_INSERT_HEAD(&unattended, call, link);
 	return call;
 }
 
@@ -135,57 +165,63 @@ http_start(LakeArena *arena, const HttpOptions *options, const HttpRequest *requ
 static bool
 wait_once(HttpCall *call, int64_t until_us)
 {
+	int64_t		timeout_us = tend_calls(call);
 	int64_t		start = http_monotonic_us();
 	bool		stays_canceled = is_canceled && guard_deadline_us != NEVER;
 	bool		can_continue;
 	int64_t		waited;
 
+	if (timeout_us > until_us - start)
+		timeout_us = until_us - start;
 	if (!stays_canceled)
 		cancel_grace_us = CANCEL_GRACE_US;
 	is_canceled = true;
-	can_continue = http_pool_wait(&call->transfer, until_us - start);
+	can_continue = http_pool_wait(call->transfer, timeout_us);
 	is_canceled = stays_canceled || !can_continue;
 
 	waited = http_monotonic_us() - start;
 	call->waited_us += waited;
+	http_total_wait_us += (uint64_t) waited;
 	counters_of(call)->wait_us += (uint64_t) waited;
 	return can_continue;
+}
+
+/* Sets call->response from the attempt that has finished. */
+static void
+take_response(HttpCall *call)
+{
+	HttpTransfer *transfer = call->transfer;
+
+	call->response = transfer_response(transfer);
+	call->is_ambiguous |= call->response.is_ambiguous || transfer->rival_sends > 0;
+	call->response.is_ambiguous = call->is_ambiguous;
+	call->was_sent |= transfer->sends + transfer->rival_sends > 0;
+	call->response.was_sent = call->was_sent;
+	call->response.had_transient_error = call->had_transient_error;
+	call->response.attempts = call->attempts;
 }
 
 /* Waits for the current attempt and sets call->response. */
 static void
 finish_attempt(HttpCall *call)
 {
-	HttpTransfer *transfer = &call->transfer;
-
-	while (transfer->state != TRANSFER_IDLE)
+	/* If the wait throws, the buffers can vanish, so nobody else may resend. */
+	attend(call);
+	while ((call->transfer = hedge_settle(call->transfer))->state != TRANSFER_IDLE)
 	{
 		if (http_monotonic_us() >= guard_deadline_us)
-			http_pool_cancel(transfer, HTTP_ABANDONED, "timed out while waiting for server");
+			http_pool_cancel(call->transfer, HTTP_ABANDONED, "timed out while waiting for server");
 		else if (!wait_once(call, guard_deadline_us))
 			cancel_call(call);
 	}
 	/* If an earlier wait threw while preparing this attempt, it never ran. */
 	cancel_call(call);
 
-	counters_of(call)->bytes_sent += transfer->bytes_sent;
-	counters_of(call)->bytes_received += transfer->bytes_received;
-	call->response = transfer_response(transfer);
-	call->is_ambiguous |= call->response.is_ambiguous;
-	call->response.is_ambiguous = call->is_ambiguous;
-	call->was_sent |= transfer->sends > 0;
-	call->response.was_sent = call->was_sent;
-	call->response.had_transient_error = call->had_transient_error;
-	call->response.attempts = call->attempts;
-}
-
-static bool
-is_transient(const HttpResponse *response)
-{
-	int			status = response->status;
-
-	return response->failure_kind == HTTP_TRANSIENT || status == 408 ||
-		status == 429 || status == 500 || (status >= 502 && status <= 504);
+	call->uncounted.bytes_sent += call->transfer->bytes_sent;
+	call->uncounted.bytes_received += call->transfer->bytes_received;
+	io_counters_add(counters_of(call), &call->uncounted);
+	call->uncounted = (IoCounters) {0};
+	take_response(call);
 }
 
 /* A parsed body can be far larger than its text, so it is freed at once. */
@@ -205,7 +241,7 @@ needs_retry(HttpCall *call)
 	const HttpRequest *request = &call->request;
 	HttpResponse *response = &call->response;
 
-	if (!is_transient(response))
+	if (!http_is_transient(response))
 	{
 		if (response->status == 0 || request->should_retry == NULL ||
 			!service_wants_retry(call))
@@ -251,6 +287,15 @@ backoff_us(const HttpCall *call)
 	return ms * 500 + jitter % (ms * 500);
 }
 
+static int64_t
+retry_due_us(HttpCall *call)
+{
+	if (call->retry_due_us == 0)
+		call->retry_due_us = call->transfer->finished_us + backoff_us(call) +
+			retry_after_ms(&call->response.headers) * 1000;
+	return call->retry_due_us;
+}
+
 /*
  * Sleeps until the next attempt is due, or returns false if there is no time
  * for one.  The delay starts at the failure, so that the delays of concurrent
@@ -260,8 +305,7 @@ static bool
 wait_for_retry(HttpCall *call)
 {
 	int64_t		now = http_monotonic_us();
-	int64_t		due = call->transfer.finished_us + backoff_us(call) +
-		retry_after_ms(&call->response.headers) * 1000;
+	int64_t		due = retry_due_us(call);
 
 	if (due < now)
 		due = now;
@@ -276,11 +320,81 @@ wait_for_retry(HttpCall *call)
 	return true;
 }
 
+/* This and the next two functions return the microseconds until they have more to do. */
+static int64_t
+hedge_if_slow(HttpCall *call)
+{
+	int64_t		left = hedge_time_left_us(call->transfer, call->hedges);
+
+	if (left > 0)
+		return left;
+	call->transfer = hedge_start(call->transfer);
+	call->hedges++;
+	call->uncounted.requests++;
+	call->uncounted.retries++;
+	return 0;
+}
+
+/* A transient failure needs none of the call's callbacks, which could throw. */
+static int64_t
+retry_early(HttpCall *call)
+{
+	HttpTransfer *transfer = call->transfer;
+	HttpResponse outcome = {.status = transfer->status, .failure_kind = transfer->failure_kind};
+	int64_t		left;
+
+	if (!http_is_transient(&outcome) || call->attempts >= MAX_EARLY_ATTEMPTS ||
+		call->attempts >= call->options.max_attempts || !transfer_can_repeat(transfer))
+	{
+		attend(call);
+		return NEVER;
+	}
+	if (call->retry_due_us == 0)
+		take_response(call);
+	if ((left = retry_due_us(call) - http_monotonic_us()) > 0)
+		return left;
+	io_counters_add(&call->uncounted,
+					&(IoCounters) {.requests = 1, .retries = 1, .bytes_sent = transfer->bytes_sent,
+								   .bytes_received = transfer->bytes_received});
+	call->had_transient_error |= call->response.status != 0;
+	call->attempts++;
+	call->retry_due_us = 0;
+	lake_free(call->arena, transfer->body.data);
+	transfer_repeat(transfer, transfer);
+	http_pool_submit(transfer, true);
+	return 0;
+}
+
+static int64_t
+tend_calls(HttpCall *awaited)
+{
+	int64_t		soonest;
+	HttpCall   *next;
+
+	/* An abort must not repeat the uploads that it is deleting. */
+	if (guard_deadline_us != NEVER)
+		return NEVER;
+	http_pool_guard(awaited->transfer);
+	soonest = hedge_if_slow(awaited);
+	for (HttpCall *call = LIST_FIRST(&unattended); call != NULL; call = next)
+	{
+		int64_t		left;
+
+		next = LIST_NEXT(call, link);
+		call->transfer = hedge_settle(call->transfer);
+		left = call->transfer->state == TRANSFER_IDLE ? retry_early(call) : hedge_if_slow(call);
+		if (left < soonest)
+			soonest = left;
+	}
+	http_pool_guard(NULL);
+	return soonest;
+}
+
 const HttpResponse *
 http_wait(HttpCall *call)
 {
 	/* Keep other requests moving even if this one needs no waiting. */
-	if (call->transfer.state == TRANSFER_IDLE)
+	if (call->transfer->state == TRANSFER_IDLE)
 		http_pool_poll();
 	while (!call->is_done)
 	{
@@ -290,7 +404,7 @@ http_wait(HttpCall *call)
 		else
 			call->is_done = true;
 	}
-	if (in_cleanup && (is_transient(&call->response) ||
+	if (in_cleanup && (http_is_transient(&call->response) ||
 					   call->response.failure_kind == HTTP_ABANDONED))
 		skip_cleanups_until_us = http_monotonic_us() + CLEANUP_PAUSE_US;
 	return &call->response;
@@ -299,7 +413,8 @@ http_wait(HttpCall *call)
 bool
 http_is_sent(const HttpCall *call)
 {
-	return call->transfer.sends > 0 && call->transfer.bytes_sent >= call->request.body.len;
+	return call->hedges > 0 ||
+		(call->transfer->sends > 0 && call->transfer->bytes_sent >= call->request.body.len);
 }
 
 void
@@ -429,74 +544,4 @@ http_options_from_properties(LakeArena *arena, const Properties *properties,
 	};
 
 	return options;
-}
-
-/* ---- errors ---- */
-
-static LakeErrorCode
-error_code_of(const HttpResponse *response)
-{
-	if (response->failure_kind == HTTP_TOO_LARGE)
-		return LAKE_ERROR_LIMIT;
-	if (response->failure_kind == HTTP_NO_MEMORY)
-		return LAKE_ERROR_NO_MEMORY;
-	if (response->status == 0)
-		return LAKE_ERROR_CONNECTION;
-	/* Iceberg's REST protocol uses 419 for an expired token. */
-	if (response->status == 401 || response->status == 403 || response->status == 419)
-		return LAKE_ERROR_AUTH;
-	/* Catalogs also answer 500 for a single damaged table. */
-	if (is_transient(response) && response->status != 500)
-		return LAKE_ERROR_UNAVAILABLE;
-	return response->status == 404 ? LAKE_ERROR_MISSING : LAKE_ERROR_IO;
-}
-
-static void
-describe_failure(StoreError *error, const HttpResponse *response,
-				 const char *detail, const char *fmt, va_list args)
-{
-	LakeErrorCode code = error_code_of(response);
-	char		action[1400];
-
-	vsnprintf(action, sizeof action, fmt, args);
-	if (response->status == 0)
-		store_error_set(error, code, "%s: %s", action, response->failure);
-	else if (detail == NULL || detail[0] == '\0')
-		store_error_set(error, code, "%s: HTTP status %d", action, response->status);
-	else
-		store_error_set(error, code, "%s: HTTP status %d: %.500s", action,
-						response->status, detail);
-	if (response->status / 100 == 3)
-		error->hint = "Redirects are not followed. Check the address of the service.";
-	else if (code == LAKE_ERROR_CONNECTION)
-		error->hint =
-			"Check that the service is reachable, and that its URL has the right scheme, host and port.";
-	else if (code == LAKE_ERROR_UNAVAILABLE)
-		error->hint = "The service is down or overloaded. Try again later.";
-	else if (code == LAKE_ERROR_AUTH)
-		error->hint =
-			"Check the credentials in the user mapping, and the permissions that they have.";
-}
-
-void
-http_error_set(StoreError *error, const HttpResponse *response,
-			   const char *detail, const char *fmt,...)
-{
-	va_list		args;
-
-	va_start(args, fmt);
-	describe_failure(error, response, detail, fmt, args);
-	va_end(args);
-}
-
-_Noreturn void
-http_throw(const HttpResponse *response, const char *detail, const char *fmt,...)
-{
-	StoreError	error;
-	va_list		args;
-
-	va_start(args, fmt);
-	describe_failure(&error, response, detail, fmt, args);
-	va_end(args);
-	store_error_throw(&error);
 }

@@ -5,7 +5,8 @@
  * connection pool, and all of them make progress while it waits for any one.
  * Callbacks run, and errors are thrown, only within http_start() or
  * http_wait() of the request they belong to.  A failed prefetch therefore
- * cannot abort an unrelated statement.
+ * cannot abort an unrelated statement.  Requests with a HedgeClass are also duplicated
+ * and retried during the waits of others, with the credentials that they already have.
  *
  * Redirects are never followed, because they could take credentials to
  * another host.  Messages never contain headers or query strings.
@@ -15,6 +16,7 @@
 
 #include "base/property_map.h"
 #include "io/backend.h"
+#include "io/http/http_error.h"
 #include "io/http/http_message.h"
 
 typedef struct HttpCall HttpCall;
@@ -89,6 +91,9 @@ extern bool http_run_cleanup(LakeGuardedFn fn, void *arg, StoreError *error);
 /* The timeout of http_run_cleanup(), which must be positive. */
 extern int	http_cleanup_timeout_ms;
 
+/* The microseconds for which this process has waited for responses and between attempts */
+extern uint64_t http_total_wait_us;
+
 /* Reports a query cancel, which may have occurred outside a wait. */
 extern void http_note_cancel(void);
 
@@ -110,21 +115,5 @@ extern bool http_run_discard(LakeGuardedFn fn, void *arg);
 extern HttpOptions http_options_from_properties(LakeArena *arena,
 												const Properties *properties,
 												IoCounters *counters);
-
-/*
- * Throws the error for a failed response, as in "could not read ...: HTTP
- * status 403: detail".  fmt gives the first part, and detail, which may be
- * NULL, is the service's explanation.  The code is CONNECTION without a
- * response, LIMIT for an oversized one, AUTH for 401 and 403, MISSING for 404,
- * and otherwise IO.
- */
-extern _Noreturn void http_throw(const HttpResponse *response,
-								 const char *detail, const char *fmt,...)
-			__attribute__((format(printf, 3, 4)));
-
-/* Like http_throw(), but fills *error.  Never throws. */
-extern void http_error_set(StoreError *error, const HttpResponse *response,
-						   const char *detail, const char *fmt,...)
-			__attribute__((format(printf, 4, 5)));
 
 #endif							/* LAKE_HTTP_H */

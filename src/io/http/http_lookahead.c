@@ -101,6 +101,7 @@ send_early(LakeArena *scratch, const HttpOptions *options, const HttpRequest *re
 	copy.url = lake_strdup(arena, signed_request.url);
 	copy.headers = copy_headers(arena, signed_request.headers);
 	copy.body = (LakeBytes) {key.data + key.len - request->body.len, request->body.len};
+	copy.hedge = request->hedge;
 	copy.accept_compression = request->accept_compression;
 	once.ca_file = text_copy_or_null(arena, once.ca_file);
 	once.proxy = text_copy_or_null(arena, once.proxy);

@@ -69,6 +69,15 @@ typedef struct HttpResponse
 	bool		had_transient_error;
 } HttpResponse;
 
+/* Kinds of requests that are harmless to duplicate.  Each has its own usual latency. */
+typedef enum HedgeClass
+{
+	HEDGE_NEVER,
+	HEDGE_READ,
+	HEDGE_LIST,
+	HEDGE_WRITE
+} HedgeClass;
+
 typedef struct HttpRequest HttpRequest;
 struct HttpRequest
 {
@@ -91,6 +100,9 @@ struct HttpRequest
 
 	/* Never send the request again once the server may have executed it. */
 	bool		at_most_once;
+
+	/* May it be sent again while in progress, or before it is awaited? */
+	HedgeClass	hedge;
 
 	/*
 	 * For a request without side effects, a string that is equal only for

@@ -157,14 +157,27 @@ activate(HttpTransfer *transfer)
 }
 
 void
-http_pool_submit(HttpTransfer *transfer)
+http_pool_submit(HttpTransfer *transfer, bool is_urgent)
 {
-	TAILQ_INSERT_TAIL(&queued, transfer, link);
+	if (is_urgent)
+		TAILQ_INSERT_HEAD(&queued, transfer, link);
+	else
+		TAILQ_INSERT_TAIL(&queued, transfer, link);
 	transfer->state = TRANSFER_QUEUED;
 }
 
-void
-http_pool_cancel(HttpTransfer *transfer, HttpFailureKind kind, const char *reason)
+int
+http_pool_count_stalled(int64_t stalled_us)
+{
+	int			count = 0;
+
+	for (HttpTransfer *t = TAILQ_FIRST(&active); t != NULL; t = TAILQ_NEXT(t, link))
+		count += t->stalled_us >= stalled_us;
+	return count;
+}
+
+static void
+cancel_one(HttpTransfer *transfer, HttpFailureKind kind, const char *reason)
 {
 	if (transfer == interrupted)
 		interrupted = NULL;
@@ -174,11 +187,27 @@ http_pool_cancel(HttpTransfer *transfer, HttpFailureKind kind, const char *reaso
 	finish(transfer, CURLE_ABORTED_BY_CALLBACK);
 }
 
+void
+http_pool_cancel(HttpTransfer *transfer, HttpFailureKind kind, const char *reason)
+{
+	for (HttpTransfer *t = transfer->rival; t != transfer; t = t->rival)
+		cancel_one(t, kind, reason);
+	cancel_one(transfer, kind, reason);
+}
+
 static void
 cancel_interrupted(void)
 {
 	if (interrupted != NULL)
 		http_pool_cancel(interrupted, HTTP_TRANSIENT, "request was interrupted");
+}
+
+void
+http_pool_guard(HttpTransfer *transfer)
+{
+	if (transfer != NULL)
+		cancel_interrupted();
+	interrupted = transfer;
 }
 
 /*
@@ -254,9 +283,9 @@ cancel_stalled(void)
 	{
 		next = TAILQ_NEXT(transfer, link);
 		if (time_left_us(transfer) <= 0)
-			http_pool_cancel(transfer, HTTP_TRANSIENT, transfer->sends == 0 ?
-							 "timed out while connecting to server" :
-							 "timed out while waiting for server");
+			cancel_one(transfer, HTTP_TRANSIENT, transfer->sends == 0 ?
+					   "timed out while connecting to server" :
+					   "timed out while waiting for server");
 	}
 }
 

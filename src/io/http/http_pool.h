@@ -13,11 +13,20 @@
 extern void http_pool_init(void);
 
 /* Queues a prepared transfer.  It becomes TRANSFER_IDLE when it finishes. */
-extern void http_pool_submit(HttpTransfer *transfer);
+extern void http_pool_submit(HttpTransfer *transfer, bool is_urgent);
 
-/* Makes a transfer fail, unless it has finished.  Never throws. */
+/* Counts the transfers that have made no progress for this long. */
+extern int	http_pool_count_stalled(int64_t stalled_us);
+
+/* Makes a transfer and its rivals fail, unless they have finished.  Never throws. */
 extern void http_pool_cancel(HttpTransfer *transfer, HttpFailureKind kind,
 							 const char *reason);
+
+/*
+ * Unless this is called again with NULL, which an error prevents, the transfer is canceled
+ * before anything advances.
+ */
+extern void http_pool_guard(HttpTransfer *transfer);
 
 /* Advances all transfers without blocking.  Never throws. */
 extern void http_pool_poll(void);

@@ -34,7 +34,28 @@ transfer_fail(HttpTransfer *transfer, HttpFailureKind kind, const char *fmt,...)
 	va_end(args);
 }
 
+bool
+transfer_is_decisive(const HttpTransfer *transfer)
+{
+	return transfer->status / 100 == 2 || transfer->status == 404;
+}
+
 /* ---- callbacks ---- */
+
+/* Called for each part of a response.  Returns false if a rival has taken over. */
+static bool
+note_response(HttpTransfer *transfer)
+{
+	if (transfer->failure_kind != HTTP_NO_FAILURE)
+		return false;
+	transfer->stalled_us = 0;
+	for (HttpTransfer *t = transfer->rival; t != transfer; t = t->rival)
+	{
+		if (transfer_is_decisive(transfer))
+			transfer_fail(t, HTTP_TRANSIENT, "request was superseded");
+	}
+	return true;
+}
 
 /* Appends to a buffer that will not exceed limit.  Returns len, or 0. */
 static size_t
@@ -79,7 +100,10 @@ on_header(char *data, size_t size, size_t count, void *arg)
 	if (status >= 200 && transfer->status < 200)
 		transfer->headers.len = 0;
 	transfer->status = (int) status;
-	transfer->stalled_us = 0;
+	if (!note_response(transfer))
+		return 0;
+	if (transfer->headers.len == 0 && transfer_is_decisive(transfer))
+		transfer->latency_us = transfer->waited_us + 1;
 	if (len > MAX_HEADER_BYTES - transfer->headers.len)
 	{
 		transfer_fail(transfer, HTTP_TOO_LARGE, "response headers are too long");
@@ -96,7 +120,8 @@ on_body(char *data, size_t size, size_t count, void *arg)
 	LakeBuffer *body = &transfer->body;
 	size_t		len = size * count;
 
-	transfer->stalled_us = 0;
+	if (!note_response(transfer))
+		return 0;
 	transfer->bytes_received += len;
 	if (transfer->status / 100 != 2)
 	{
@@ -279,7 +304,8 @@ transfer_prepare(HttpTransfer *transfer, LakeArena *arena,
 {
 	bool		follows_failure = transfer->failure_kind != HTTP_NO_FAILURE;
 
-	*transfer = (HttpTransfer) {.arena = arena, .options = options, .request = *request};
+	*transfer = (HttpTransfer) {.arena = arena, .options = options, .request = *request,
+								.rival = transfer->rival};
 	transfer->prepared_us = http_monotonic_us();
 	buffer_init(&transfer->headers, arena);
 	buffer_init(&transfer->body, arena);
@@ -305,6 +331,22 @@ transfer_prepare(HttpTransfer *transfer, LakeArena *arena,
 		SET_OPTION(transfer, CURLOPT_POSTFIELDS,
 				   request->body.len > 0 ? (const char *) request->body.data : "");
 	}
+}
+
+bool
+transfer_can_repeat(const HttpTransfer *transfer)
+{
+	return http_monotonic_us() - transfer->prepared_us < MAX_SIGNATURE_AGE_US / 2;
+}
+
+void
+transfer_repeat(HttpTransfer *transfer, const HttpTransfer *original)
+{
+	HttpRequest request = original->request;
+	int64_t		signed_us = original->prepared_us;
+
+	transfer_prepare(transfer, original->arena, original->options, &request);
+	transfer->prepared_us = signed_us;
 }
 
 /* ---- results ---- */

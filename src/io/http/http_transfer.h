@@ -27,6 +27,11 @@ typedef struct HttpTransfer
 	int64_t		prepared_us;	/* monotonic time */
 	int64_t		finished_us;
 
+	/* A ring of concurrent copies of the request; see http_hedge.c. */
+	struct HttpTransfer *rival;
+	int			rival_sends;	/* by those that have left it */
+	int64_t		latency_us;		/* until a decisive status; 0 once sampled */
+
 	/* Maintained by the pool. */
 	TransferState state;
 	TAILQ_ENTRY (HttpTransfer) link;
@@ -50,11 +55,20 @@ typedef struct HttpTransfer
 /*
  * Initializes *transfer and creates its libcurl handle.  The caller must have
  * arranged for transfer_finish() to run even if this throws.  *transfer must be
- * zeroed, or hold the previous attempt at the same request.
+ * zeroed except for rival, or hold the previous attempt at the same request.
  */
 extern void transfer_prepare(HttpTransfer *transfer, LakeArena *arena,
 							 const HttpOptions *options,
 							 const HttpRequest *request);
+
+/* Is the signature of a transfer's request recent enough for transfer_repeat()? */
+extern bool transfer_can_repeat(const HttpTransfer *transfer);
+
+/* Like transfer_prepare(), with the signed request of original, which can be transfer itself. */
+extern void transfer_repeat(HttpTransfer *transfer, const HttpTransfer *original);
+
+/* Has a status arrived that makes its rivals unnecessary? */
+extern bool transfer_is_decisive(const HttpTransfer *transfer);
 
 /* Records a failure, unless there already is one.  Never throws. */
 extern void transfer_fail(HttpTransfer *transfer, HttpFailureKind kind,

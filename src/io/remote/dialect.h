@@ -96,9 +96,9 @@ typedef struct RemoteDialect
 	HttpRequest (*get) (RemoteBucket *bucket, LakeArena *arena, const char *key);
 
 	/*
-	 * Optional: if the service's listings identify versions by something other
-	 * than the ETag of a download, the response header that has it, and the
-	 * query parameter that takes the place of If-Match.
+	 * Optional: if the service's listings identify versions by something
+	 * other than the ETag of a download, the response header that has it, and
+	 * the query parameter that takes the place of If-Match.
 	 */
 	const char *version_header;
 	const char *version_parameter;

@@ -243,6 +243,16 @@ remote_call_create(StoreBackend *backend, LakeArena *arena, const char *path)
 	return call;
 }
 
+static HedgeClass
+hedge_class(const RemoteCall *call)
+{
+	if (call->backend->http.max_attempts == 1)
+		return HEDGE_NEVER;
+	if (strcmp(call->request.method, "GET") == 0)
+		return call->is_download ? HEDGE_READ : HEDGE_LIST;
+	return call->is_write_once ? HEDGE_WRITE : HEDGE_NEVER;
+}
+
 void
 remote_call_start(RemoteCall *call, HttpRequest request)
 {
@@ -252,6 +262,7 @@ remote_call_start(RemoteCall *call, HttpRequest request)
 	call->request = request;
 	call->request.authorize = authorize_attempt;
 	call->request.should_retry = should_retry;
+	call->request.hedge = hedge_class(call);
 	call->request.arg = call;
 	if (strcmp(request.method, "GET") == 0)
 		call->request.identity = call->backend->base.cache_scope;

@@ -40,6 +40,7 @@ typedef struct RemoteCall
 	const char *path;
 	const char *key;			/* points into path */
 	bool		is_download;	/* a successful body is an object's contents */
+	bool		is_write_once;	/* an unconditional PUT of such a file */
 
 	HttpRequest request;
 	HttpCall   *http;

@@ -272,7 +272,10 @@ finish_range(RemoteCall *call, const ReadRange *range)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "file \"%s\" does not have the expected size of %" PRIu64 " bytes",
 				   location, input->base.size);
-	if (input->seen_version != 0 && input->seen_version != status.version)
+
+	/* A late duplicate of an upload can give the same contents a new ETag. */
+	if (input->seen_version != 0 && input->seen_version != status.version &&
+		!input->base.is_immutable)
 		throw_replaced(location);
 	input->seen_version = status.version;
 	if (call->request.dst == NULL)
