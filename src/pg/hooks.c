@@ -433,6 +433,8 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	/* EXPLAIN copies its snapshot for each query that rules produce. */
 	if (IsA(statement->utilityStmt, ExplainStmt))
 		pin_share_with_copies();
+	if (IsA(statement->utilityStmt, ExplainStmt))
+		io_stats_begin_statement();
 	run_next_utility(&call, is_read_only_tree);
 	late_rows_check(batches_before);
 	if (is_lock)

@@ -141,6 +141,7 @@ lakefdw_handler(PG_FUNCTION_ARGS)
 
 	routine->GetForeignRowMarkType = lakeGetForeignRowMarkType;
 	routine->ExplainForeignScan = lakeExplainForeignScan;
+	routine->ExplainForeignModify = lakeExplainForeignModify;
 	routine->AnalyzeForeignTable = lakeAnalyzeForeignTable;
 	routine->ImportForeignSchema = lakeImportForeignSchema;
 

@@ -39,6 +39,17 @@ class SharedCache(harness.LakeTest):
         self.assertNotEqual(self.downloads(SUM, 5), [])
         self.assertEqual(self.downloads(SUM, 5), [])
 
+    def test_statement_wait_time(self):
+        def times_shown(sql):
+            return str(self.db.run(sql)).count("Statement Wait Time")
+        self.load()
+        self.assertEqual(times_shown(f"EXPLAIN ANALYZE {SUM}"), 0)
+        self.db.run("SET lakefdw.enable_cache = off")
+        self.s3.latency = 0.02
+        for sql in "TABLE t UNION ALL TABLE t", "UPDATE t SET v = v + 1":
+            self.assertEqual(times_shown(f"EXPLAIN ANALYZE {sql}"), 1)
+            self.assertEqual(times_shown(f"EXPLAIN (ANALYZE, TIMING OFF) {sql}"), 0)
+
     def test_multipart_upload(self):
         self.create_table(columns="id int, v text", properties=UNCOMPRESSED)
         self.db.run("INSERT INTO t SELECT g, repeat(md5(g::text), 100) FROM generate_series(1, 3000) g")

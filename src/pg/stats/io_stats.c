@@ -7,10 +7,12 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "miscadmin.h"
 #include "storage/lwlock.h"
 #include "storage/shmem.h"
 
+#include "io/http/http.h"
 #include "pg/stats/io_stats.h"
 
 /* Beyond this number, the least recently used server is forgotten. */
@@ -34,6 +36,10 @@ typedef struct TrackedStore
 
 static IoStats local_stats;
 static IoStats *stats = &local_stats;
+
+/* The latest statement that has used a store, and http_total_wait_us at its start */
+static TimestampTz statement_start;
+static uint64 wait_before_us;
 
 void
 io_stats_request_memory(void)
@@ -109,10 +115,26 @@ count_store(void *arg)
 }
 
 void
+io_stats_begin_statement(void)
+{
+	statement_start = GetCurrentStatementStartTimestamp();
+	wait_before_us = http_total_wait_us;
+}
+
+uint64
+io_stats_statement_wait_us(void)
+{
+	return statement_start == GetCurrentStatementStartTimestamp() ?
+		http_total_wait_us - wait_before_us : 0;
+}
+
+void
 io_stats_track(Oid server_oid, const IoCounters *counters)
 {
 	TrackedStore *tracked = palloc(sizeof *tracked);
 
+	if (statement_start != GetCurrentStatementStartTimestamp())
+		io_stats_begin_statement();
 	*tracked = (TrackedStore) {{count_store, tracked}, server_oid, counters};
 	MemoryContextRegisterResetCallback(CurrentMemoryContext, &tracked->callback);
 }

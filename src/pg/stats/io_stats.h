@@ -34,4 +34,10 @@ extern void io_stats_track(Oid server_oid, const IoCounters *counters);
 /* Returns a palloc'd copy of the entries of all databases. */
 extern IoStatsEntry *io_stats_list(int *count);
 
+/* Restarts the following count.  A client's statement does so when it first uses a store. */
+extern void io_stats_begin_statement(void);
+
+/* Returns how long this process has waited for remote services in the current statement. */
+extern uint64 io_stats_statement_wait_us(void);
+
 #endif							/* LAKE_IO_STATS_H */

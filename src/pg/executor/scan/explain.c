@@ -28,6 +28,7 @@
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/relation.h"
+#include "pg/stats/io_stats.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 #include "table/task.h"
@@ -210,6 +211,28 @@ explain_changes(const LakeScan *scan, ExplainState *es)
 	ExplainPropertyInteger("Rows Compared", NULL, counters->rows_compared, es);
 }
 
+/*
+ * Shows all waits of the statement, including those of planning and writing.  Before PostgreSQL
+ * 18, an extension cannot add to the summary of a plan, so the first lake node shows this.
+ */
+static void
+explain_statement_wait(ExplainState *es)
+{
+	static const char label[] = "Statement Wait Time";
+	const char *shown = es->format == EXPLAIN_FORMAT_XML ? "Statement-Wait-Time" : label;
+	uint64		wait_us = io_stats_statement_wait_us();
+
+	if (es->analyze && es->timing && wait_us > 0 && strstr(es->str->data, shown) == NULL)
+		ExplainPropertyFloat(label, "ms", (double) wait_us / 1000.0, 3, es);
+}
+
+void
+lakeExplainForeignModify(ModifyTableState *node, ResultRelInfo *target, List *fdw_private,
+						 int subplan_index, ExplainState *es)
+{
+	explain_statement_wait(es);
+}
+
 /* Shows the reader's counters, for EXPLAIN ANALYZE. */
 static void
 explain_execution(const LakeScan *scan, ExplainState *es)
@@ -242,6 +265,7 @@ explain_execution(const LakeScan *scan, ExplainState *es)
 	ExplainPropertyInteger("Bytes Received", NULL, io.bytes_received, es);
 	if (es->timing)
 		ExplainPropertyFloat("Request Wait Time", "ms", (double) io.wait_us / 1000.0, 3, es);
+	explain_statement_wait(es);
 }
 
 /*

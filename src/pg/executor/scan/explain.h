@@ -16,4 +16,8 @@
 extern void lakeExplainForeignScan(ForeignScanState *node,
 								   ExplainState *es);
 
+/* Implements FdwRoutine.ExplainForeignModify. */
+extern void lakeExplainForeignModify(ModifyTableState *node, ResultRelInfo *target,
+									 List *fdw_private, int subplan_index, struct ExplainState *es);
+
 #endif							/* LAKE_EXPLAIN_H */
