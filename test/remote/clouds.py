@@ -133,6 +133,15 @@ class CloudTests:
         self.assertEqual(lost.hits, 1)
         self.assertSum(13)
 
+    def test_plain_files_are_cached(self):
+        directory = f"{self.root}/{self.name}/plain"
+        self.db.run(f"RESET lakefdw.enable_cache; COPY (TABLE t) TO '{directory}/a.parquet' (SERVER '{self.name}')")
+        self.db.run(f"CREATE FOREIGN TABLE p () SERVER {self.name} OPTIONS (format 'parquet', location '{directory}')")
+        for _ in range(2):
+            self.store.clear()
+            self.assertEqual(self.connect().value("SELECT sum(id) FROM p"), 3)
+        self.assertEqual(self.requests(r"GET .*a\.parquet"), [])
+
     def test_delta(self):
         def race(handler):
             """Let another writer create the version first, with a commit that adds nothing."""
