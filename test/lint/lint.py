@@ -110,6 +110,27 @@ def check_text():
                    % ", ".join(paths[1:]))
 
 
+# These read one file at a time for a reason, or feed a SplitQueue themselves.
+UNDECLARED_READS = {
+    "data/read/task_reader.c": 4,
+    "pg/executor/scan/scan.c": 1,              # workers claim their splits as they go
+    "data/read/task_difference.c": 1,          # declared with the caller's task
+    "data/read/excerpt.c": 1,                  # inside a merger
+    "hudi/hudi_partial.c": 1,
+    "hudi/write/hudi_route.c": 2,              # merged slices and staged files
+    "pg/pending/pending_files.c": 1,           # the file that a scan has just reached
+    "iceberg/commit/conflict_filter.c": 5,     # found while a manifest is being read
+    "iceberg/inspect/partition_check.c": 1,
+}
+
+
+def check_declared_reads():
+    for path in files("src/**/*.c"):
+        code = confined.COMMENT_OR_LITERAL.sub("", read(path))
+        if len(re.findall(r"\btask_reader_begin(?:_range)?\(", code)) > UNDECLARED_READS.get(path[4:], 0):
+            report(path, 1, "task_reader_begin() waits for each file in turn; use task_reader_declare()")
+
+
 def check_confined():
     for path in files("src/pg/**/*.[ch]"):
         for line, text in confined.violations(path, read(path)):
@@ -299,7 +320,7 @@ for check in (check_lent_privileges,
               check_size_limits, check_text, check_confined, check_tests_listed,
               check_regression_tests, check_documented, check_links, check_versions,
               check_exports, check_transaction_control, check_essential_tests,
-              check_managed_claims, check_released_scripts, check_walks):
+              check_managed_claims, check_released_scripts, check_walks, check_declared_reads):
     check()
 print("\n".join(findings + ["lint: %d findings" % len(findings)]))
 sys.exit(1 if findings else 0)

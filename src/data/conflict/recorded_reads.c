@@ -226,8 +226,10 @@ table_has_new_rows(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	LakeBatch	batch;
 
 	for (int i = plan->file_count - plan->added_count; i < plan->file_count; i++)
+		task_reader_declare(reader, plan->files[i].task, NULL);
+	for (int i = plan->file_count - plan->added_count; i < plan->file_count; i++)
 	{
-		task_reader_begin(reader, plan->files[i].task);
+		task_reader_advance(reader, plan->files[i].task);
 		if (task_reader_next(reader, &batch))
 			return true;
 	}

@@ -116,6 +116,11 @@ key_reader_create(LakeArena *arena, const TaskReaderOptions *options, int key_co
 	reader->key = (KeyFields) {key_count, options->columns};
 	reader->sources = sources;
 	reader->reader = task_reader_create(arena, options);
+	for (size_t i = 0; i < sources->count; i++)
+	{
+		if (sources->items[i].task != NULL)
+			task_reader_declare(reader->reader, sources->items[i].task, NULL);
+	}
 	reader->columns = lake_alloc_array(arena, (size_t) key_count, sizeof *reader->columns);
 	reader->values = lake_alloc_array(arena, (size_t) key_count, sizeof *reader->values);
 	return reader;
@@ -134,7 +139,7 @@ next_batch(KeyReader *reader)
 			return false;
 		source = reader->source = &reader->sources->items[index];
 		if (source->task != NULL)
-			task_reader_begin(reader->reader, source->task);
+			task_reader_advance(reader->reader, source->task);
 		else
 			task_reader_begin_rows(reader->reader, source->rows, source->from, source->to);
 		if (source->deleted != NULL)

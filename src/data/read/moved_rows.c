@@ -76,7 +76,7 @@ add_source(RowSearch *search, const ScanTask *task, const LakeBitmap *positions)
 	else if (search->spec != NULL && search->spec->id != task->spec->id)
 		search->spec = NULL;
 	(void) key_set_add(search->partitions, partition_of(search, task));
-	task_reader_begin(search->reader, task);
+	task_reader_advance(search->reader, task);
 	task_reader_select(search->reader, positions);
 	while ((digests = next_digests(search, &batch)) != NULL)
 	{
@@ -102,16 +102,21 @@ is_finished(const RowSearch *search)
 	return search->is_ambiguous || (search->has_row_ids && search->missing == 0);
 }
 
+static bool
+may_be_target(RowSearch *search, const ChangedFile *file)
+{
+	return file->is_added && file->other == NULL &&
+		(search->spec == NULL || search->spec->id != file->task->spec->id ||
+		 key_set_find(search->partitions, partition_of(search, file->task)) != KEY_SET_NONE);
+}
+
 static void
 search_target(RowSearch *search, const ScanTask *task)
 {
 	const RowDigest *digests;
 	LakeBatch	batch;
 
-	if (search->spec != NULL && search->spec->id == task->spec->id &&
-		key_set_find(search->partitions, partition_of(search, task)) == KEY_SET_NONE)
-		return;
-	task_reader_begin(search->reader, task);
+	task_reader_advance(search->reader, task);
 	while (!is_finished(search) && (digests = next_digests(search, &batch)) != NULL)
 	{
 		for (uint32_t i = 0; i < batch.selected_count; i++)
@@ -163,14 +168,21 @@ moved_rows_find(LakeArena *arena, const TaskReaderOptions *options, const Change
 	for (int i = 0; i < changes->file_count; i++)
 	{
 		if (positions[i] != NULL)
+			task_reader_declare(search.reader, changes->files[i].task, NULL);
+	}
+	for (int i = 0; i < changes->file_count; i++)
+	{
+		if (positions[i] != NULL)
 			add_source(&search, changes->files[i].task, positions[i]);
 	}
 	are_live = search.missing == *count;
-	for (int i = 0; are_live && !is_finished(&search) && i < changes->file_count; i++)
+	for (int i = 0; are_live && i < changes->file_count; i++)
 	{
-		if (changes->files[i].is_added && changes->files[i].other == NULL)
-			search_target(&search, changes->files[i].task);
+		if (may_be_target(&search, &changes->files[i]))
+			task_reader_declare(search.reader, changes->files[i].task, NULL);
 	}
+	while (!is_finished(&search) && task_reader_peek(search.reader) != NULL)
+		search_target(&search, task_reader_peek(search.reader));
 	lake_arena_destroy(scratch);
 	return are_live && search.missing == 0 && !search.is_ambiguous ? search.rows : NULL;
 }

@@ -21,7 +21,9 @@
 #include "io/prefetch.h"
 #include "parquet/read/footer.h"
 
-#define MAX_SPLITS			48
+/* Small files fill all connections even while the front half of the queue is parsed. */
+#define MAX_SPLITS			129
+#define MAX_LARGE_SPLITS	47	/* leaves memory for their column chunks */
 #define MAX_GROUPS			32
 #define MAX_DELETE_FILES	256 /* per split */
 #define GROWTH_FACTOR		8
@@ -44,6 +46,7 @@ typedef struct QueuedSplit
 {
 	TaskRange	range;
 	LakeArena  *arena;			/* shared by consecutive splits of a task */
+	uint64_t	round;			/* SplitQueue.popped when it was pushed */
 	bool		is_remote;		/* is there anything to prefetch? */
 	const FileSchema *schema;	/* NULL until the footer is parsed */
 	const ReaderColumn *columns;
@@ -121,9 +124,23 @@ split_queue_clear(SplitQueue *queue)
 }
 
 void
-split_queue_expect_all(SplitQueue *queue)
+split_queue_expect_all(SplitQueue *queue, bool reads_all_rows)
 {
 	queue->split_limit = MAX_SPLITS - 1;
+
+	/* With a condition, only experience tells which chunks are needed. */
+	if (queue->filter != NULL)
+		return;
+	queue->group_limit = MAX_GROUPS;
+	for (int i = 0; i < queue->columns.fixed_count; i++)
+		queue->uses[i] = (ColumnUse) {.used = 1, .dense = reads_all_rows};
+}
+
+bool
+split_queue_starts_small(const SplitQueue *queue)
+{
+	return queue->group_limit == 1 && queue->filter == NULL &&
+		queue->options.top_n.threshold == NULL;
 }
 
 static QueuedSplit *
@@ -157,7 +174,7 @@ prefetch_tail(LakeArena *arena, InputFile *file, uint64_t small)
 }
 
 static void
-prefetch_deletes(SplitQueue *queue, LakeArena *arena, const ScanTask *task)
+prefetch_deletes(const SplitQueue *queue, LakeArena *arena, const ScanTask *task)
 {
 	int			started = 0;
 
@@ -205,6 +222,10 @@ split_queue_has_room(const SplitQueue *queue, int64_t limit)
 {
 	uint64_t	waiting = queue->pushed - queue->popped;
 
+	if (waiting >= MAX_LARGE_SPLITS &&
+		(uint64_t) queue->splits[(queue->pushed - 1) % MAX_SPLITS].range.task->size >
+		SMALL_FILE_BYTES)
+		return false;
 	return waiting == 0 ||
 		(waiting < queue->split_limit && (int64_t) waiting < limit && has_memory(queue));
 }
@@ -219,12 +240,22 @@ split_queue_push(SplitQueue *queue, TaskRange range, bool will_read)
 		split = *split_at(queue, queue->pushed - 1);
 	else
 	{
+		split.round = queue->popped;
 		split.arena = lake_arena_create(queue->arena, "prefetched file");
 		if (will_read && range.task->merger == NULL)
 			split.is_remote = prefetch_task(queue, split.arena, range.task);
 	}
 	split.range = range;
 	*split_at(queue, queue->pushed++) = split;
+}
+
+void
+split_queue_add_deletes(SplitQueue *queue, const ScanTask *other)
+{
+	const QueuedSplit *split = split_at(queue, queue->pushed - 1);
+
+	if (split->is_remote)
+		prefetch_deletes(queue, split->arena, other);
 }
 
 /* ---- column chunks ---- */
@@ -326,7 +357,7 @@ may_qualify(const SplitQueue *queue, const QueuedSplit *split, int row_group)
 
 /* Queues the next split's next row group.  Returns false if it has no more. */
 static bool
-add_group(SplitQueue *queue)
+add_group(SplitQueue *queue, bool is_selective)
 {
 	const QueuedSplit *split = split_at(queue, queue->next_split);
 
@@ -334,7 +365,8 @@ add_group(SplitQueue *queue)
 		return false;
 	if (split->schema == NULL)
 		open_split(queue, queue->next_split);
-	if (split->schema->parquet == NULL)
+	if (split->schema->parquet == NULL ||
+		(is_selective && parquet_file_row_groups(split->schema->parquet) > 1))
 		return false;
 	if (queue->filter != NULL)
 		row_group_filter_begin(queue->filter, split->schema, split->columns);
@@ -411,7 +443,7 @@ split_queue_pop(SplitQueue *queue, TaskRange *range)
 }
 
 void
-split_queue_note_row_group(SplitQueue *queue, int row_group)
+split_queue_note_row_group(SplitQueue *queue, int row_group, bool is_selective)
 {
 	uint64_t	end = queue->popped + (queue->pushed - queue->popped + 1) / 2;
 
@@ -419,10 +451,15 @@ split_queue_note_row_group(SplitQueue *queue, int row_group)
 	if (queue->first_split == queue->popped)
 		return;
 	pass_groups(queue, queue->first_split, row_group);
+
+	/* Footers that were requested along with the current one have arrived too. */
+	while (end < queue->pushed &&
+		   split_at(queue, end)->round == split_at(queue, queue->first_split)->round)
+		end++;
 	while (queue->next_split < end &&
 		   queue->end_group - queue->first_group < queue->group_limit && has_memory(queue))
 	{
-		if (add_group(queue))
+		if (add_group(queue, is_selective))
 			continue;
 		queue->next_split++;
 		queue->next_row_group = 0;

@@ -28,8 +28,14 @@ typedef struct TaskRange
 extern SplitQueue *split_queue_create(LakeArena *arena,
 									  const TaskReaderOptions *options);
 
-/* Gives the queue its full length at once, until split_queue_clear() is called. */
-extern void split_queue_expect_all(SplitQueue *queue);
+/*
+ * Gives the queue its full length at once, until split_queue_clear() is called.  Unless
+ * reads_all_rows is set, large chunks are prefetched only once others have been read.
+ */
+extern void split_queue_expect_all(SplitQueue *queue, bool reads_all_rows);
+
+/* For the reader: is the scan likely to end in the first rows of the current row group? */
+extern bool split_queue_starts_small(const SplitQueue *queue);
 
 /*
  * Should another split be pushed?  The answer is yes if none is waiting, and
@@ -43,14 +49,20 @@ extern bool split_queue_has_room(const SplitQueue *queue, int64_t limit);
  */
 extern void split_queue_push(SplitQueue *queue, TaskRange range, bool will_read);
 
+/* Also prefetches the delete files of another version of the task that was pushed last. */
+extern void split_queue_add_deletes(SplitQueue *queue, const ScanTask *other);
+
 /* Releases the previous split and get the next, or returns false if none is left. */
 extern bool split_queue_pop(SplitQueue *queue, TaskRange *range);
 
 /* Drops all splits and cancel their requests. */
 extern void split_queue_clear(SplitQueue *queue);
 
-/* For the reader: report that it is about to filter and read a row group. */
-extern void split_queue_note_row_group(SplitQueue *queue, int row_group);
+/*
+ * For the reader: report that it is about to filter and read a row group.  If it selects
+ * rows by position, the queue cannot tell which of a file's row groups it will need.
+ */
+extern void split_queue_note_row_group(SplitQueue *queue, int row_group, bool is_selective);
 
 /*
  * For the reader: report that it has decoded rows of a column of that row group.

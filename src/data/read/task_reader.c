@@ -26,6 +26,7 @@
 #include "data/read/row_group_filter.h"
 #include "data/read/split_queue.h"
 #include "data/read/task_columns.h"
+#include "data/read/task_list.h"
 #include "data/read/task_reader.h"
 #include "data/read/vector_convert.h"
 #include "io/file.h"
@@ -59,6 +60,7 @@ struct TaskReader
 	RowGroupFilter *hidden_filter;	/* for HiddenKeys.range, or NULL */
 	LakeVector *hidden_parts;	/* the columns of options.hidden */
 	TaskColumns columns;
+	TaskList   *declared;		/* created on first use */
 
 	/* State for the current task. */
 	LakeArena  *task_arena;
@@ -160,6 +162,8 @@ static void
 end_task(TaskReader *reader)
 {
 	end_file(reader);
+	if (reader->declared != NULL)
+		reader->options.queue = NULL;
 	reader->task = NULL;
 	reader->has_more = false;
 	reader->more_deletes = NULL;
@@ -362,6 +366,37 @@ task_reader_begin_range(TaskReader *reader, const ScanTask *task,
 }
 
 void
+task_reader_declare(TaskReader *reader, const ScanTask *task, const ScanTask *other)
+{
+	if (reader->declared == NULL)
+	{
+		TaskReaderOptions options = reader->options;
+
+		options.deletes = reader->cache;
+		reader->declared = task_list_create(reader->arena, &options);
+	}
+	task_list_add(reader->declared, task, other);
+}
+
+const ScanTask *
+task_reader_peek(const TaskReader *reader)
+{
+	return reader->declared == NULL ? NULL : task_list_peek(reader->declared);
+}
+
+void
+task_reader_advance(TaskReader *reader, const ScanTask *task)
+{
+	SplitQueue *queue;
+
+	if (reader->declared == NULL)
+		lake_throw(LAKE_ERROR_INTERNAL, "no data file was declared");
+	queue = task_list_advance(reader->declared, task);
+	task_reader_begin(reader, task);
+	reader->options.queue = queue;
+}
+
+void
 task_reader_delete(TaskReader *reader, const LakeBitmap *positions)
 {
 	reader->more_deletes = positions;
@@ -485,6 +520,9 @@ begin_row_group(TaskReader *reader, int64_t rows)
 	if (reader->parquet != NULL)
 		parquet_reader_begin_rows(reader->parquet, reader->row_group,
 								  reader->ranges, reader->range_count);
+	if (reader->parquet != NULL && reader->options.queue != NULL && reader->parts == NULL &&
+		split_queue_starts_small(reader->options.queue))
+		parquet_reader_start_small(reader->parquet);
 }
 
 /* Returns false if a threshold makes it unnecessary to read a row group. */
@@ -525,7 +563,8 @@ next_row_group(TaskReader *reader)
 		reader->range_count = 0;
 		reader->next_row = reader->range_end = 0;
 		if (reader->options.queue != NULL && reader->parts == NULL)
-			split_queue_note_row_group(reader->options.queue, reader->row_group);
+			split_queue_note_row_group(reader->options.queue, reader->row_group,
+									   reader->wanted != NULL);
 		rows = parquet_row_group_rows(parquet, reader->row_group);
 		if (rows <= 0 || (best != NULL && !passes_threshold(reader, best)) ||
 			!filter_row_group(reader))
@@ -845,6 +884,8 @@ task_reader_next(TaskReader *reader, LakeBatch *batch)
 	lake_context_pop(&error_context);
 	if (!found && !reader->has_more)
 		end_task(reader);
+	if (!found && reader->declared != NULL && task_list_peek(reader->declared) == NULL)
+		task_list_clear(reader->declared);
 	return found;
 }
 

@@ -94,9 +94,26 @@ extern TaskReader *task_reader_create(LakeArena *arena,
  * Ends any previous task, opens the task's data file and loads its deletes. task
  * is borrowed. Throws MISSING if a file does not exist, UNSUPPORTED for ORC
  * files, and CORRUPT if a file is damaged or incompatible with the
- * columns.
+ * columns. A loop over files must use task_reader_advance() instead.
  */
 extern void task_reader_begin(TaskReader *reader, const ScanTask *task);
+
+/*
+ * Appends a task to those that will be read, so that their requests can overlap.
+ * other is the version that task_difference_apply() will get, or NULL. The first
+ * call after task_reader_advance() starts a new list, and the tasks are borrowed
+ * until they are read or replaced in that way. options.queue must be NULL.
+ */
+extern void task_reader_declare(TaskReader *reader, const ScanTask *task, const ScanTask *other);
+
+/*
+ * Like task_reader_begin(), for a declared task. Skips any that precede it, and
+ * prefetches the later ones, whose errors reading can therefore throw early.
+ */
+extern void task_reader_advance(TaskReader *reader, const ScanTask *task);
+
+/* Returns the next declared task, or NULL. */
+extern const ScanTask *task_reader_peek(const TaskReader *reader);
 
 /*
  * Like task_reader_begin(), but read and count only the row groups whose

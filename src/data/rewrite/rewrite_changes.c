@@ -239,6 +239,9 @@ run_groups(RewriteBuilder *builder, const RewriteJob *job, const RewritePlan *pl
 	}
 	if (job->rewrite_groups != NULL)
 		job->rewrite_groups(job, &builder->rewriter, groups, count, results);
+	else if (job->options.kind == REWRITE_DATA && count > 1)
+		builder->rewriter.shared_reader =
+			rewrite_reader_create(&builder->rewriter, builder->scratch, groups, count);
 	for (int i = 0; i < count; i++)
 		add_group(builder,
 				  results[i] != NULL ? results[i] : rewrite_group(&builder->rewriter, &groups[i]));

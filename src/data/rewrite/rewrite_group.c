@@ -7,13 +7,15 @@
  *
  * Iceberg spec, "Sequence Numbers" and "Row Lineage".
  */
+#include "base/key_set.h"
 #include "base/roaring/bitmap_build.h"
+#include "base/text.h"
 #include "compute/partition_key.h"
 #include "data/read/deletes.h"
-#include "data/read/split_queue.h"
 #include "data/read/task_reader.h"
 #include "data/rewrite/rewrite_group.h"
 #include "data/write/data_writer.h"
+#include "io/file_window.h"
 
 typedef struct GroupCopy
 {
@@ -22,8 +24,6 @@ typedef struct GroupCopy
 	LakeArena  *scratch;
 	bool		changes_spec;
 	TaskReader *reader;
-	SplitQueue *queue;			/* NULL for local files */
-	int			queued;			/* number of tasks pushed to it */
 	DataWriter *writer;
 	int			column_count;
 	const LakeVector **columns;
@@ -129,6 +129,32 @@ rewrite_write_deletes(const Rewriter *rewriter, const LakeBuffer *deletes,
 	lake_arena_destroy(scratch);
 }
 
+/* Starts fetching the group's position delete files, in the order of their first use. */
+static FileWindow *
+prefetch_deletes(const GroupCopy *copy)
+{
+	const FileGroup *group = copy->group;
+	const TaskReaderOptions *reader = &copy->rewriter->reader;
+	FileWindow *window = file_window_create(copy->scratch, reader->store, group->tasks[0]->path);
+	KeySet	   *seen = key_set_create(copy->scratch);
+
+	for (int i = 0; window != NULL && i < group->task_count; i++)
+	{
+		lake_check_interrupts();
+		for (int j = 0; j < group->tasks[i]->delete_count; j++)
+		{
+			const DeleteFile *file = group->tasks[i]->deletes[j];
+			size_t		known = key_set_count(seen);
+
+			if (file->kind == DELETE_POSITION && !delete_cache_has(reader->deletes, file) &&
+				key_set_add(seen, text_as_bytes(file->path)) == known)
+				file_window_add(window, file->path, file->size);
+		}
+	}
+	file_window_start(window);
+	return window;
+}
+
 /*
  * Merged position delete files keep the highest sequence number of their inputs,
  * so that concurrent writers do not take them for new deletes.  A deletion
@@ -138,6 +164,7 @@ static void
 merge_deletes(const GroupCopy *copy, RewrittenGroup *result, LakeBuffer *files)
 {
 	const Rewriter *rewriter = copy->rewriter;
+	FileWindow *window = prefetch_deletes(copy);
 	LakeBuffer	deletes;
 
 	buffer_init(&deletes, copy->scratch);
@@ -152,6 +179,7 @@ merge_deletes(const GroupCopy *copy, RewrittenGroup *result, LakeBuffer *files)
 			buffer_append(&deletes, &entry, sizeof entry);
 		for (int j = 0; j < task->delete_count; j++)
 		{
+			file_window_advance(window, task->deletes[j]->path);
 			if (task->deletes[j]->kind == DELETE_POSITION &&
 				task->deletes[j]->sequence_number > result->sequence_number)
 				result->sequence_number = task->deletes[j]->sequence_number;
@@ -165,38 +193,28 @@ merge_deletes(const GroupCopy *copy, RewrittenGroup *result, LakeBuffer *files)
 
 /* ---- data files ---- */
 
-/* Creates a reader for the columns that the writer expects. */
-static void
-create_reader(GroupCopy *copy)
+TaskReader *
+rewrite_reader_create(const Rewriter *rewriter, LakeArena *arena, const FileGroup *groups,
+					  int count)
 {
-	const LakeType *row = data_writer_row_type(copy->writer);
-	size_t		count = (size_t) row->field_count;
-	const LakeField **fields = lake_alloc_array(copy->scratch, count, sizeof *fields);
-	TaskReaderOptions options = copy->rewriter->reader;
+	LakeArena  *scratch = lake_arena_create(arena, "lake row type");
+	const LakeType *row = data_writer_row_type(data_writer_create(scratch, &rewriter->writer));
+	const LakeField **fields = lake_alloc_array(arena, (size_t) row->field_count, sizeof *fields);
+	TaskReaderOptions options = rewriter->reader;
+	TaskReader *reader;
 
-	for (size_t i = 0; i < count; i++)
-		fields[i] = &row->fields[i];
+	for (int i = 0; i < row->field_count; i++)
+		fields[i] = copy_memory(arena, &row->fields[i], sizeof(LakeField));
 	options.columns = fields;
-	options.column_count = copy->column_count = row->field_count;
-	if (lake_store_is_remote(options.store, copy->scratch, copy->group->tasks[0]->path))
-		options.queue = copy->queue = split_queue_create(copy->scratch, &options);
-	copy->reader = task_reader_create(copy->scratch, &options);
-	copy->columns = lake_alloc_array(copy->scratch, count, sizeof *copy->columns);
-}
-
-/* Moves the prefetch queue on to the group's next task. */
-static void
-prefetch(GroupCopy *copy)
-{
-	TaskRange	range = {.to = INT64_MAX};
-
-	while (copy->queued < copy->group->task_count &&
-		   split_queue_has_room(copy->queue, INT64_MAX))
+	options.column_count = row->field_count;
+	lake_arena_destroy(scratch);
+	reader = task_reader_create(arena, &options);
+	for (int i = 0; i < count; i++)
 	{
-		range.task = copy->group->tasks[copy->queued++];
-		split_queue_push(copy->queue, range, true);
+		for (int j = 0; j < groups[i].task_count; j++)
+			task_reader_declare(reader, groups[i].tasks[j], NULL);
 	}
-	(void) split_queue_pop(copy->queue, &range);
+	return reader;
 }
 
 static bool
@@ -249,9 +267,7 @@ copy_input(GroupCopy *copy, GroupInput *input)
 	uint64_t	next = 0;
 	LakeBatch	batch;
 
-	if (copy->queue != NULL)
-		prefetch(copy);
-	task_reader_begin(copy->reader, input->task);
+	task_reader_advance(copy->reader, input->task);
 	task_reader_check_count(copy->reader);
 	if (task_reader_positions(copy->reader) != NULL)
 	{
@@ -280,7 +296,11 @@ copy_rows(GroupCopy *copy, GroupInput *inputs, RewrittenGroup *result, LakeBuffe
 
 	copy->changes_spec = !partition_specs_equal(inputs[0].task->spec, rewriter->writer.write->spec);
 	copy->writer = data_writer_create(copy->scratch, &rewriter->writer);
-	create_reader(copy);
+	copy->reader = rewriter->shared_reader != NULL ? rewriter->shared_reader :
+		rewrite_reader_create(rewriter, copy->scratch, copy->group, 1);
+	copy->column_count = data_writer_row_type(copy->writer)->field_count;
+	copy->columns = lake_alloc_array(copy->scratch, (size_t) copy->column_count,
+									 sizeof *copy->columns);
 	for (int i = 0; i < result->input_count; i++)
 	{
 		inputs[i].first_row = result->row_count;

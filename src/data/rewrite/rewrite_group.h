@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/roaring/bitmap.h"
-#include "data/read/read_options.h"
+#include "data/read/task_reader.h"
 #include "data/rewrite/rewrite_plan.h"
 #include "data/write/delete_writer.h"
 #include "data/write/open_files.h"
@@ -22,6 +22,8 @@ typedef struct Rewriter
 
 	/* If set, called with the input processed since the last call; may throw. */
 	void		(*progress) (int64_t files, int64_t bytes, int64_t rows);
+
+	TaskReader *shared_reader;	/* from rewrite_reader_create(), or NULL */
 } Rewriter;
 
 /* A data file as it was when its group was rewritten */
@@ -47,6 +49,13 @@ typedef struct RewrittenGroup
 	int64_t		sequence_number;	/* of the outputs; -1 for the commit's */
 	int			replans;		/* how often it has been rewritten before */
 } RewrittenGroup;
+
+/*
+ * Creates a reader in arena that prefetches across count groups of data files, which must
+ * then be rewritten in that order.  Throws the errors of data_writer_create().
+ */
+extern TaskReader *rewrite_reader_create(const Rewriter *rewriter, LakeArena *arena,
+										 const FileGroup *groups, int count);
 
 /*
  * Writes a group's live rows, or its position deletes, to uncommitted files.

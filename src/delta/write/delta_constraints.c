@@ -258,8 +258,10 @@ delta_check_rows(LakeArena *parent, ObjectStore *store, const RowCheck *base,
 	}
 	reader = task_reader_create(arena, &options);
 	for (int i = 0; i < plan->task_count; i++)
+		task_reader_declare(reader, &plan->tasks[i], NULL);
+	for (int i = 0; i < plan->task_count; i++)
 	{
-		task_reader_begin(reader, &plan->tasks[i]);
+		task_reader_advance(reader, &plan->tasks[i]);
 		while (task_reader_next(reader, &batch))
 		{
 			for (int j = 0; j < options.column_count; j++)

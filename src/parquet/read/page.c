@@ -15,11 +15,11 @@
 #include "base/hash.h"
 #include "base/long_copy.h"
 #include "base/sort.h"
+#include "io/prefetch.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/format/thrift.h"
 #include "parquet/read/page.h"
 
-#define WINDOW_BYTES		((size_t) 1 << 20)
 #define FIRST_HEADER_BYTES	((size_t) 256)
 /*
  * Headers can be large, because they may contain minimum and maximum values.
@@ -27,6 +27,8 @@
 #define MAX_HEADER_BYTES	((size_t) 16 << 20)
 /* Read through gaps up to this size rather than issue another request. */
 #define GAP_BYTES			((uint64_t) 64 << 10)
+/* A shorter run may be a lookup of one page. */
+#define MIN_RUN_BYTES		(2 * PAGE_WINDOW_BYTES)
 /* Page buffers kept for reuse; a vector seldom spans more pages. */
 #define MAX_SPARE_PAGES		2
 
@@ -51,7 +53,7 @@ page_stream_begin(PageStream *stream, InputFile *file, int32_t codec,
 	stream->index = NULL;
 	stream->wanted.count = 0;
 	stream->window_len = 0;
-	stream->read_ahead = WINDOW_BYTES;
+	stream->pipeline = (PagePipeline) {.reached = start};
 	stream->batch = NULL;
 }
 
@@ -69,14 +71,11 @@ is_wanted(const PageStream *stream, uint32_t page)
 	return low < stream->wanted.count && ranges[low].first < end;
 }
 
-/*
- * Returns the first page starting at or after offset, or the page count if
- * none.
- */
+/* Returns the first page that ends after offset, or the page count if none. */
 static uint32_t
 page_at(const OffsetIndex *index, uint64_t offset)
 {
-	return LOWER_BOUND(uint32_t, i, index->count, index->pages[i].offset < offset);
+	return LOWER_BOUND(uint32_t, i, index->count, index->pages[i].end <= offset);
 }
 
 /*
@@ -85,14 +84,14 @@ page_at(const OffsetIndex *index, uint64_t offset)
  * that the following pages are not wanted.
  */
 static size_t
-fetch_size(const PageStream *stream, uint64_t offset, size_t len)
+fetch_size(const PageStream *stream, uint64_t offset, size_t len, size_t read_ahead)
 {
 	const OffsetIndex *index = stream->index;
 	uint64_t	limit = stream->end - offset;
 	uint64_t	end = offset + len;
 
-	if (limit > stream->read_ahead && limit > len)
-		limit = len > stream->read_ahead ? len : stream->read_ahead;
+	if (limit > read_ahead && limit > len)
+		limit = len > read_ahead ? len : read_ahead;
 	limit += offset;
 	if (index == NULL || stream->wanted.count == 0)
 		return (size_t) (limit - offset);
@@ -119,21 +118,15 @@ reserve_window(PageStream *stream, size_t size)
 	stream->window_capacity = size;
 }
 
-bool
-page_stream_plan_read(PageStream *stream, size_t max_bytes, bool is_sparse,
-					  ReadRange *range)
+ReadRange
+page_stream_plan_read(PageStream *stream, size_t max_bytes)
 {
-	if (stream->pos >= stream->end ||
-		(is_sparse && stream->end - stream->pos > WINDOW_BYTES))
-		return false;
-	if (max_bytes > stream->read_ahead)
-		stream->read_ahead = max_bytes;
-	range->file = stream->file;
-	range->offset = stream->pos;
-	range->len = fetch_size(stream, stream->pos, 0);
-	reserve_window(stream, range->len);
-	range->dst = stream->window;
-	return true;
+	stream->window_offset = stream->pos;
+	stream->window_len = 0;
+	max_bytes = fetch_size(stream, stream->pos, 0, max_bytes);
+	reserve_window(stream, max_bytes);
+	stream->pipeline.reached = stream->pos + max_bytes;
+	return (ReadRange) {stream->file, stream->pos, max_bytes, stream->window};
 }
 
 ReadRange
@@ -143,7 +136,7 @@ page_stream_predict_read(const PageStream *stream, uint64_t offset)
 
 	/* Parsing a header can look beyond the end of a short last page. */
 	if (offset < stream->end)
-		range.len = fetch_size(stream, offset, 0) + FIRST_HEADER_BYTES;
+		range.len = fetch_size(stream, offset, 0, PAGE_WINDOW_BYTES) + FIRST_HEADER_BYTES;
 	return range;
 }
 
@@ -152,8 +145,7 @@ page_stream_attach_read(PageStream *stream, ReadBatch *batch, int index)
 {
 	stream->batch = batch;
 	stream->batch_index = index;
-	stream->window_offset = stream->pos;
-	stream->window_len = fetch_size(stream, stream->pos, 0);
+	stream->window_len = (size_t) (stream->pipeline.reached - stream->pos);
 }
 
 bool
@@ -162,6 +154,76 @@ page_stream_is_ahead(const PageStream *stream)
 	return stream->pos >= stream->window_offset &&
 		stream->pos - stream->window_offset + FIRST_HEADER_BYTES <=
 		stream->window_len;
+}
+
+void
+page_stream_enable_pipeline(PageStream *stream, LakeArena *arena, size_t max_bytes)
+{
+	stream->pipeline.arena = arena;
+	stream->pipeline.max_bytes = max_bytes;
+}
+
+/* Requests segments that are as long as the run, so a reader that stops wastes little. */
+static void
+start_segments(PageStream *stream, uint64_t from)
+{
+	PagePipeline *line = &stream->pipeline;
+	size_t		most = line->max_bytes / PIPELINE_SEGMENTS;
+
+	while (line->count < PIPELINE_SEGMENTS)
+	{
+		ReadRange	range = {.file = stream->file};
+
+		range.offset = line->count > 0 ? line->ends[line->count - 1] : from;
+		range.len = (size_t) (stream->end - range.offset);
+		range.offset += prefetch_covered(&range);
+		range.len = fetch_size(stream, range.offset, 0, line->run < most ? line->run : most);
+		if (range.len == 0)
+			break;
+		line->segments[line->count] = lake_arena_create(line->arena, "Parquet segment");
+		prefetch_start(line->segments[line->count], &range, 1);
+		line->ends[line->count++] = range.offset + range.len;
+	}
+}
+
+void
+page_stream_fill_pipeline(PageStream *stream)
+{
+	stream->pipeline.run = stream->pipeline.max_bytes + MIN_RUN_BYTES;
+	if (stream->pipeline.arena != NULL)
+		start_segments(stream, stream->pipeline.reached);
+}
+
+/* Prepares for reading between least and most bytes at from, and returns how many to read. */
+static size_t
+advance_pipeline(PageStream *stream, uint64_t from, size_t least, size_t most)
+{
+	PagePipeline *line = &stream->pipeline;
+
+	/* A dictionary is read only once a page needs it. */
+	if (from < line->reached)
+		return most;
+	for (; line->count > 0 && line->ends[0] <= from; line->count--)
+	{
+		lake_arena_destroy(line->segments[0]);
+		memmove(line->segments, line->segments + 1, sizeof line->segments - sizeof *line->segments);
+		memmove(line->ends, line->ends + 1, sizeof line->ends - sizeof *line->ends);
+	}
+	if (line->count == 0 && from > line->reached + GAP_BYTES)
+		line->run = 0;
+	if (line->run >= MIN_RUN_BYTES)
+		start_segments(stream, from);
+	prefetch_poll(stream->file->backend->store);
+
+	/* Do not wait for a segment before its bytes are needed. */
+	for (int i = 0; i < line->count; i++)
+	{
+		if (line->ends[i] >= from + least && line->ends[i] < from + most)
+			most = (size_t) (line->ends[i] - from);
+	}
+	line->run += most;
+	line->reached = from + most;
+	return most;
 }
 
 /*
@@ -186,7 +248,9 @@ window_at(PageStream *stream, uint64_t offset, size_t len)
 	if (keep > 0 && len <= keep)
 		return stream->window + ahead;
 
-	want = fetch_size(stream, offset, len);
+	want = fetch_size(stream, offset, len, PAGE_WINDOW_BYTES);
+	if (stream->pipeline.arena != NULL)
+		want = keep + advance_pipeline(stream, offset + keep, len - keep, want - keep);
 	if (keep > 0)
 		memmove(stream->window, stream->window + ahead, keep);
 	stream->window_offset = offset;

@@ -10,6 +10,9 @@
 #include "parquet/format/file_metadata.h"
 #include "parquet/format/parquet.h"
 
+/* The usual size of a read */
+#define PAGE_WINDOW_BYTES ((size_t) 1 << 20)
+
 typedef struct PageHeader
 {
 	int32_t		type;			/* PAGE_DATA, ... */
@@ -47,6 +50,20 @@ typedef struct RowRanges
 	const ParquetRows *ranges;
 } RowRanges;
 
+#define PIPELINE_SEGMENTS 3
+
+/* The requests in progress for the bytes after the window, in a remote file */
+typedef struct PagePipeline
+{
+	LakeArena  *arena;			/* parent of the segments; NULL if unused */
+	size_t		max_bytes;		/* for all segments */
+	uint64_t	run;			/* bytes read since the last long skip */
+	uint64_t	reached;		/* file offset up to which it was read */
+	int			count;
+	LakeArena  *segments[PIPELINE_SEGMENTS];	/* each owns a prefetch */
+	uint64_t	ends[PIPELINE_SEGMENTS];	/* their ascending file offsets */
+} PagePipeline;
+
 /*
  * Iterator over the pages of one column chunk.  File reads go through a
  * read-ahead buffer, called the window.
@@ -68,9 +85,9 @@ typedef struct PageStream
 	size_t		window_capacity;
 	uint64_t	window_offset;	/* in the file */
 	size_t		window_len;
-	size_t		read_ahead;		/* preferred size of a read, in bytes */
 	ReadBatch  *batch;			/* is still filling the window, or NULL */
 	int			batch_index;
+	PagePipeline pipeline;
 	Page	   *spare;			/* pages not in use */
 } PageStream;
 
@@ -91,12 +108,16 @@ extern void page_stream_begin(PageStream *stream, InputFile *file,
 							  int32_t codec, uint64_t start, uint64_t end);
 
 /*
- * Size the window for the first read of a chunk, and return that read in
- * *range.  Read-ahead is raised to max_bytes.  If pages are likely to be
- * skipped (is_sparse), returns false instead, unless the chunk is small.
+ * Lets sequential reading of the current chunk prefetch up to max_bytes, in arena.
+ * Once arena is reset, the stream cannot be read until page_stream_begin().
  */
-extern bool page_stream_plan_read(PageStream *stream, size_t max_bytes,
-								  bool is_sparse, ReadRange *range);
+extern void page_stream_enable_pipeline(PageStream *stream, LakeArena *arena, size_t max_bytes);
+
+/* Prefetches that much now, because the rest of the chunk will probably be read. */
+extern void page_stream_fill_pipeline(PageStream *stream);
+
+/* Sizes the window for a chunk's first read, of at most max_bytes, and returns that read. */
+extern ReadRange page_stream_plan_read(PageStream *stream, size_t max_bytes);
 
 /* Returns the range, without a buffer, that reading a page at offset will fetch. */
 extern ReadRange page_stream_predict_read(const PageStream *stream, uint64_t offset);

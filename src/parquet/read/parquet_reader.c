@@ -9,6 +9,7 @@
 #include "parquet/read/column_reader.h"
 #include "parquet/read/nested_reader.h"
 #include "parquet/read/page.h"
+#include "parquet/read/page_index.h"
 #include "parquet/read/parquet_reader.h"
 
 /*
@@ -23,6 +24,9 @@
  */
 #define WHOLE_CHUNK_BYTES	((uint64_t) 6 << 20)
 #define ONE_BATCH_BYTES		((uint64_t) 1 << 20)
+
+/* See parquet_reader_start_small(). */
+#define FIRST_ROWS			8192
 
 typedef struct Column
 {
@@ -44,6 +48,7 @@ struct ParquetReader
 	size_t		leaf_count;		/* of all columns */
 	LakeArena  *prefetch;		/* the row group's read batches, or NULL */
 	uint64_t	group_bytes;	/* size of the columns' current chunks */
+	bool		starts_small;
 	ParquetReaderCounters counters;
 };
 
@@ -87,6 +92,12 @@ parquet_reader_mark_filter(ParquetReader *reader, int column)
 }
 
 void
+parquet_reader_start_small(ParquetReader *reader)
+{
+	reader->starts_small = reader->group_bytes > WHOLE_CHUNK_BYTES;
+}
+
+void
 parquet_reader_end(ParquetReader *reader)
 {
 	for (int i = 0; i < reader->column_count && reader->row_group >= 0; i++)
@@ -116,6 +127,7 @@ parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 
 	parquet_reader_end(reader);
 	reader->group_bytes = 0;
+	reader->starts_small = false;
 
 	lake_context_push(&error_context, "reading Parquet file",
 					  reader->file->file->location);
@@ -165,6 +177,66 @@ advance(ParquetReader *reader, int index, uint64_t count)
 	return column;
 }
 
+/* Estimates how much of a chunk holds its dictionary and first rows, without a request. */
+static size_t
+first_pages_size(const ParquetReader *reader, const LeafReader *leaf)
+{
+	const ParquetFile *file = reader->file;
+	const ParquetChunk *chunk = &file->row_groups[reader->row_group].chunks[leaf->node->field.leaf];
+	const OffsetIndex *index = NULL;
+
+	if (file->tail.len > 0 && (uint64_t) chunk->offset_index.offset >= file->tail_offset)
+		index = offset_index_read(file, reader->prefetch, reader->row_group, leaf->node);
+	if (index != NULL)
+		return index->pages[offset_index_find(index, FIRST_ROWS - 1)].end - leaf->start;
+
+	/* Most writers end a page soon after one megabyte. */
+	return (uint64_t) chunk->data_offset - leaf->start + PAGE_WINDOW_BYTES * 5 / 4;
+}
+
+/* Either starts prefetching a chunk, or returns true and the read that fills its window. */
+static bool
+plan_leaf(ParquetReader *reader, LeafReader *leaf, uint64_t row, ReadRange *range)
+{
+	PageStream *stream = &leaf->stream;
+	size_t		size = (size_t) (stream->end - stream->pos);
+	size_t		share;
+
+	if (size > PAGE_WINDOW_BYTES && reader->group_bytes > WHOLE_CHUNK_BYTES)
+	{
+		/* Columns are consumed at rates in proportion to their sizes. */
+		share = (size_t) ((double) size / (double) reader->group_bytes * PREFETCH_BYTES);
+		share = share > PAGE_WINDOW_BYTES ? share : PAGE_WINDOW_BYTES;
+		page_stream_enable_pipeline(stream, reader->prefetch, share);
+		if (row > 0 || stream->wanted.count > 0)
+		{
+			leaf_prefetch_row(leaf, reader->prefetch, row);
+			return false;
+		}
+		if (reader->starts_small)
+			size = first_pages_size(reader, leaf);
+		if (size > share || size > WHOLE_CHUNK_BYTES)
+		{
+			page_stream_fill_pipeline(stream);
+			return false;
+		}
+	}
+	*range = page_stream_plan_read(stream, size);
+	return size > 0;
+}
+
+/* Ends a small start for all columns at once, so that they do not each wait in turn. */
+static void
+fill_pipelines(ParquetReader *reader)
+{
+	reader->starts_small = false;
+	for (int i = 0; i < reader->column_count; i++)
+	{
+		for (int k = 0; k < reader->columns[i].node->leaf_count; k++)
+			page_stream_fill_pipeline(&reader->columns[i].leaves[k].stream);
+	}
+}
+
 /*
  * Starts one batch of reads for all filter columns, or for all the others.  row is
  * the first one needed.
@@ -174,8 +246,6 @@ prefetch_columns(ParquetReader *reader, bool is_filter, uint64_t row)
 {
 	LakeArena  *arena = reader->prefetch;
 	size_t		leaves = reader->leaf_count;
-	size_t		read_ahead = reader->group_bytes <= WHOLE_CHUNK_BYTES ? WHOLE_CHUNK_BYTES :
-		PREFETCH_BYTES / leaves;
 	ReadRange  *ranges = lake_alloc_array(arena, leaves, sizeof *ranges);
 	PageStream **streams = lake_alloc_array(arena, leaves, sizeof *streams);
 	ReadBatch  *batch;
@@ -190,15 +260,8 @@ prefetch_columns(ParquetReader *reader, bool is_filter, uint64_t row)
 		column->needs_prefetch = false;
 		for (int k = 0; k < column->node->leaf_count; k++)
 		{
-			PageStream *stream = &column->leaves[k].stream;
-			bool		is_sparse = (row > 0 || stream->wanted.count > 0) &&
-				reader->group_bytes > WHOLE_CHUNK_BYTES;
-
-			if (page_stream_plan_read(stream, read_ahead, is_sparse,
-									  &ranges[count]))
-				streams[count++] = stream;
-			else
-				leaf_prefetch_row(&column->leaves[k], arena, row);
+			if (plan_leaf(reader, &column->leaves[k], row, &ranges[count]))
+				streams[count++] = &column->leaves[k].stream;
 		}
 	}
 	batch = lake_read_start(arena, ranges, count);
@@ -217,6 +280,8 @@ parquet_reader_read(ParquetReader *reader, int index, uint32_t count)
 
 	lake_context_push(&file_context, "reading Parquet file",
 					  reader->file->file->location);
+	if (reader->starts_small && column->position > FIRST_ROWS)
+		fill_pipelines(reader);
 	if (column->needs_prefetch)
 		prefetch_columns(reader, column->is_filter, column->position - count);
 	lake_context_push(&column_context, "reading column",

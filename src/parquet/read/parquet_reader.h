@@ -85,4 +85,10 @@ extern uint64_t parquet_reader_position(const ParquetReader *reader,
 extern const ParquetReaderCounters *parquet_reader_counters(
 															const ParquetReader *reader);
 
+/*
+ * Says that only the first rows of the row group just begun may be read.  The rest of a
+ * remote file's chunks is then requested only when reading goes on.
+ */
+extern void parquet_reader_start_small(ParquetReader *reader);
+
 #endif							/* LAKE_PARQUET_READER_H */

@@ -330,8 +330,13 @@ copy_parquet_begin(CopyParquet *rows)
 		if (assumes_local_time(&rows->columns[i]))
 			reject_int96(input, task, rows->names[i]);
 	}
+	if (task_reader_peek(rows->reader) != task)
+	{
+		for (int i = 0; i < (rows->binds_each_file ? 1 : (int) input->files.count - index); i++)
+			task_reader_declare(rows->reader, task + i, NULL);
+	}
 	rows->bytes_read = input->store->counters.bytes_read;
-	task_reader_begin(rows->reader, task);
+	task_reader_advance(rows->reader, task);
 }
 
 /* A setting for display must not round the values that are loaded. */

@@ -320,7 +320,7 @@ sample_task(Sample *sample, const ScanTask *task, int64 start)
 {
 	LakeBatch	batch;
 
-	task_reader_begin(sample->reader, task);
+	task_reader_advance(sample->reader, task);
 	sample->files++;
 	while (task_reader_next(sample->reader, &batch))
 	{
@@ -340,12 +340,30 @@ sample_task(Sample *sample, const ScanTask *task, int64 start)
 	}
 }
 
+/* Declares the files that overlap a window. */
+static void
+declare_files(const Sample *sample, const ScanPlan *plan)
+{
+	int64		window = sample->next_window;
+	int64		start = 0;
+
+	for (int i = 0; i < plan->task_count; i++)
+	{
+		while (window < sample->window_count && sample->windows[window].end <= start)
+			window++;
+		start += plan->tasks[i].record_count;
+		if (window < sample->window_count && sample->windows[window].first < start)
+			task_reader_declare(sample->reader, &plan->tasks[i], NULL);
+	}
+}
+
 /* Samples each file that overlaps a window. */
 static void
 sample_files(Sample *sample, const ScanPlan *plan)
 {
 	int64		start = 0;
 
+	declare_files(sample, plan);
 	for (int i = 0; i < plan->task_count; i++)
 	{
 		int64		end = start + plan->tasks[i].record_count;

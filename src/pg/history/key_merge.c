@@ -68,6 +68,7 @@ merge_step_create(const RowChange *change, const LakeSnapshot *base, const Chang
 	step->old = row_set_create(change->source);
 	step->new = row_set_create(change->incoming);
 	step->touched = row_set_create(change->source);
+	row_set_declare_changes(change->incoming, plan);
 	for (int i = 0; i < plan->file_count; i++)
 	{
 		const ChangedFile *file = &plan->files[i];

@@ -360,6 +360,7 @@ begin_step(Tracker *tracker, Step *step, const LakeSnapshot *base)
 	for (int kind = 0; kind < ROW_KINDS; kind++)
 		step->rows[kind] = row_set_create(tracker->source);
 	step->has_ids = columns->has_lineage;
+	row_set_declare_changes(tracker->source, step->plan);
 	for (int i = 0; i < step->plan->file_count; i++)
 	{
 		const ChangedFile *file = &step->plan->files[i];

@@ -75,11 +75,20 @@ row_set_has_ids(const RowSet *set)
 	return true;
 }
 
+/* A file that is read on its own need not have been declared. */
+static void
+begin_task(TaskReader *reader, const ScanTask *task, const ScanTask *other)
+{
+	if (task_reader_peek(reader) != task)
+		task_reader_declare(reader, task, other);
+	task_reader_advance(reader, task);
+	task_reader_check_count(reader);
+}
+
 static void
 begin_file(TaskReader *reader, const FileRows *rows)
 {
-	task_reader_begin(reader, rows->task);
-	task_reader_check_count(reader);
+	begin_task(reader, rows->task, NULL);
 	if (rows->positions != NULL)
 		task_reader_select(reader, rows->positions);
 }
@@ -107,6 +116,14 @@ row_reader_begin(RowReader *reader, const FileRows *rows)
 	if (reader->source != rows->source)
 		reader->task_reader = create_reader(reader, rows->source);
 	reader->source = rows->source;
+	if (task_reader_peek(reader->task_reader) != rows->task)
+	{
+		for (const FileRows *at = rows; at != NULL && at->source == rows->source; at = at->next)
+		{
+			if (at->count > 0)
+				task_reader_declare(reader->task_reader, at->task, NULL);
+		}
+	}
 	begin_file(reader->task_reader, rows);
 	return reader->task_reader;
 }
@@ -233,11 +250,26 @@ collect_positions(TaskReader *reader)
 static LakeBitmap *
 read_positions(const RowSetSource *source, const ScanTask *task, const ScanTask *other)
 {
-	task_reader_begin(source->reader, task);
-	task_reader_check_count(source->reader);
+	begin_task(source->reader, task, other);
 	if (other != NULL)
 		task_difference_apply(source->difference, source->reader, task, other);
 	return collect_positions(source->reader);
+}
+
+static bool
+is_whole(const ChangedFile *file)
+{
+	return file->other == NULL && file->task->delete_count == 0 && file->task->record_count > 0;
+}
+
+void
+row_set_declare_changes(const RowSetSource *source, const ChangePlan *plan)
+{
+	for (int i = 0; i < plan->file_count; i++)
+	{
+		if (!is_whole(&plan->files[i]))
+			task_reader_declare(source->reader, plan->files[i].task, plan->files[i].other);
+	}
 }
 
 void
@@ -249,11 +281,8 @@ row_set_add_changed(RowSet *set, const ChangedFile *file)
 void
 row_set_add_changed_in(RowSet *set, const ChangedFile *file, const RowSetSource *source)
 {
-	bool		is_whole = file->other == NULL && file->task->delete_count == 0 &&
-		file->task->record_count > 0;
-
 	row_set_add_positions(set, file->task,
-						  is_whole ? NULL : read_positions(source, file->task, file->other));
+						  is_whole(file) ? NULL : read_positions(source, file->task, file->other));
 }
 
 void
@@ -271,11 +300,18 @@ row_set_add_difference(RowSet *removed, RowSet *added, const LakeSnapshot *befor
 	for (int i = 0; i < plan->file_count; i++)
 	{
 		const ChangedFile *file = &plan->files[i];
+
+		if ((file->is_added ? added : removed) != NULL && (filter != NULL || !is_whole(file)))
+			task_reader_declare(source.reader, file->task, file->other);
+	}
+	for (int i = 0; i < plan->file_count; i++)
+	{
+		const ChangedFile *file = &plan->files[i];
 		RowSet	   *set = file->is_added ? added : removed;
 
 		CHECK_FOR_INTERRUPTS();
 		if (set != NULL && filter == NULL)
-			row_set_add_changed(set, file);
+			row_set_add_changed_in(set, file, &source);
 		else if (set != NULL)
 			row_set_add_positions(set, file->task,
 								  read_positions(&source, file->task, file->other));
@@ -320,6 +356,14 @@ split_file(RowSet *set, FileRows *file, const LakeBitmap *which)
 void
 row_set_move(RowSet *set, const RowSet *which, RowSet *target)
 {
+	for (const FileRows *other = which->files; other != NULL; other = other->next)
+	{
+		const FileRows *file = bytes_map_find(&set->by_path, other->key);
+
+		if (file != NULL && file->count > 0 && file->positions == NULL &&
+			other->count > 0 && other->positions != NULL)
+			task_reader_declare(file->source->reader, file->task, NULL);
+	}
 	for (const FileRows *other = which->files; other != NULL; other = other->next)
 	{
 		FileRows   *file = bytes_map_find(&set->by_path, other->key);
@@ -383,6 +427,13 @@ row_set_live(const RowSet *set, SnapshotFiles *head_files)
 	RowSet	   *live = row_set_create(set->source);
 
 	snapshot_files_load(head_files, set);
+	for (const FileRows *file = set->files; file != NULL; file = file->next)
+	{
+		const ScanTask *current = bytes_map_find(&head_files->tasks, file->key);
+
+		if (file->count > 0 && current != NULL && current->delete_count > 0)
+			task_reader_declare(set->source->reader, current, NULL);
+	}
 	for (const FileRows *file = set->files; file != NULL; file = file->next)
 	{
 		const ScanTask *current = bytes_map_find(&head_files->tasks, file->key);

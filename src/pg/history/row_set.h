@@ -94,11 +94,14 @@ typedef struct RowReader
 	TaskReader *task_reader;
 } RowReader;
 
-/* Begins to read the rows of one file of a set, and returns reader->task_reader. */
+/* Begins to read one file of a set, prefetches the later ones, and returns reader->task_reader. */
 extern TaskReader *row_reader_begin(RowReader *reader, const FileRows *rows);
 
 /* Returns the FileRows.key of a task's file, in the current memory context. */
 extern LakeBytes row_set_key(const ScanTask *task);
+
+/* Prefetches for a loop that passes all files of a plan to the next two functions. */
+extern void row_set_declare_changes(const RowSetSource *source, const ChangePlan *plan);
 
 /* Adds the rows that a commit added to or removed from a file. */
 extern void row_set_add_changed(RowSet *set, const ChangedFile *file);

@@ -105,9 +105,7 @@ rewrite_file(ChangeBuilder *builder, const RegisteredFile *file)
 	LakeArena  *scratch = lake_arena_create(builder->arena, "lake deletes");
 	LakeBatch	batch;
 
-	if (builder->reader == NULL)
-		create_reader(builder);
-	task_reader_begin(builder->reader, &file->file.task);
+	task_reader_advance(builder->reader, &file->file.task);
 	task_reader_delete(builder->reader,
 					   pending_bits_to_bitmap(scratch, file->deleted,
 											  file->word_count));
@@ -207,9 +205,7 @@ merge_existing_deletes(ChangeBuilder *builder, const ScanTask *task,
 
 	if (task->delete_count == 0)
 		return;
-	if (builder->reader == NULL)
-		create_reader(builder);
-	task_reader_begin(builder->reader, task);
+	task_reader_advance(builder->reader, task);
 	previous = task_reader_positions(builder->reader);
 	if (previous != NULL)
 		bitmap_union(positions, previous);
@@ -249,6 +245,50 @@ merges_on_read(const PendingTable *table)
 	return mode == CHANGE_MERGE_ON_READ;
 }
 
+/* Are a committed file's deleted rows recorded in a delete file? */
+static bool
+keeps_file(const PendingTable *table, const RegisteredFile *file, uint64 deleted, bool merges)
+{
+	return merges && !is_fully_deleted(file, deleted) &&
+		(!table->write->deletes_need_count || file->file.task.record_count >= 0);
+}
+
+static void
+declare_file(ChangeBuilder *builder, const RegisteredFile *file)
+{
+	if (builder->reader == NULL)
+		create_reader(builder);
+	task_reader_declare(builder->reader, &file->file.task, NULL);
+}
+
+/* Declares the files that change_files() will open. */
+static void
+declare_files(ChangeBuilder *builder, int first, bool merges)
+{
+	const PendingTable *table = builder->table;
+
+	for (int i = first; i < table->extent.files; i++)
+	{
+		const RegisteredFile *file = table->log.files[i];
+		uint64		deleted = pending_count_deleted(file);
+
+		if ((deleted > 0 || file->file.task.name_mapping != NULL) && deleted < file->file.row_count)
+			declare_file(builder, file);
+	}
+	for (int i = 0; i < table->registry.count && !table->extent.is_truncated; i++)
+	{
+		const RegisteredFile *file = table->registry.files[i];
+		uint64		deleted = file->file.written != NULL || file->forwards != NULL ? 0 :
+			pending_count_deleted(file);
+
+		CHECK_FOR_INTERRUPTS();
+		if (deleted > 0 && !is_fully_deleted(file, deleted) &&
+			(!keeps_file(table, file, deleted, merges) ||
+			 (table->write->delete_kind == DELETE_VECTOR && file->file.task.delete_count > 0)))
+			declare_file(builder, file);
+	}
+}
+
 /* Applies the log's deletes to spilled and committed files. */
 static void
 change_files(ChangeBuilder *builder)
@@ -258,6 +298,7 @@ change_files(ChangeBuilder *builder)
 	int			first = table->extent.is_truncated ?
 		table->extent.truncated_files : 0;
 
+	declare_files(builder, first, merges);
 	for (int i = 0; i < table->extent.files; i++)
 	{
 		if (i < first)
@@ -278,8 +319,7 @@ change_files(ChangeBuilder *builder)
 		deleted = pending_count_deleted(file);
 		if (deleted == 0)
 			continue;
-		if (merges && !is_fully_deleted(file, deleted) &&
-			(!table->write->deletes_need_count || file->file.task.record_count >= 0))
+		if (keeps_file(table, file, deleted, merges))
 			add_deletes(builder, file);
 		else
 		{

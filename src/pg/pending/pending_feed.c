@@ -83,7 +83,7 @@ write_deleted_rows(FeedWriter *feed, const RegisteredFile *file)
 	LakeArena  *scratch = lake_arena_create(lake_current_arena(), "lake deletes");
 	LakeBatch	batch;
 
-	task_reader_begin(feed->reader, &file->file.task);
+	task_reader_advance(feed->reader, &file->file.task);
 	task_reader_select(feed->reader,
 					   pending_bits_to_bitmap(scratch, file->deleted, file->word_count));
 	while (task_reader_next(feed->reader, &batch))
@@ -154,6 +154,13 @@ pending_write_feed(PendingTable *table, ChangeSet *changes)
 		return;
 	scratch = lake_arena_create(lake_current_arena(), "lake change feed");
 	feed = begin_feed(table, scratch);
+	for (int i = 0; i < table->extent.files; i++)
+		task_reader_declare(feed.reader, &table->log.files[i]->file.task, NULL);
+	for (int i = 0; i < table->registry.count; i++)
+	{
+		if (pending_has_deleted_rows(table->registry.files[i]))
+			task_reader_declare(feed.reader, &table->registry.files[i]->file.task, NULL);
+	}
 	if (table->extent.rows > 0)
 	{
 		task_reader_begin_rows(feed.reader, table->rows, 0, table->extent.rows);
@@ -163,7 +170,7 @@ pending_write_feed(PendingTable *table, ChangeSet *changes)
 	{
 		const RegisteredFile *file = table->log.files[i];
 
-		task_reader_begin(feed.reader, &file->file.task);
+		task_reader_advance(feed.reader, &file->file.task);
 		write_new_rows(&feed, file->deleted, file->word_count);
 	}
 	for (int i = 0; i < table->registry.count; i++)

@@ -20,6 +20,7 @@
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_files.h"
 #include "pg/relation/relation_reader.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/duplicate_files.h"
 #include "types/batch.h"
@@ -411,7 +412,7 @@ rows_exist(TaskReader *reader, LakeArena *arena, const RegisteredFile *file,
 	uint64		count = 0;
 	LakeBatch	batch;
 
-	task_reader_begin(reader, task);
+	task_reader_advance(reader, task);
 	task_reader_select(reader, positions);
 	while (task_reader_next(reader, &batch))
 		count += batch.selected_count;
@@ -480,6 +481,7 @@ pending_validate_deletes(const PendingTable *table, const LakeRelation *relation
 	const LakeTable *latest = relation->table;
 	const ScanTask *tasks = NULL;
 	int			count = 0;
+	List	   *suspects = NIL;
 	List	   *result = NIL;
 
 	for (int i = 0; i < table->registry.count; i++)
@@ -502,12 +504,19 @@ pending_validate_deletes(const PendingTable *table, const LakeRelation *relation
 			conflict_throw(table->relation, table, latest, CONFLICT_ADDED_ROWS,
 						   "A concurrent commit has re-added a data file whose rows this transaction changes.");
 		if (task->delete_count > 0 &&
-			(table->basis.has_stale_deleter || !is_same_task(old, task)) &&
-			!rows_exist(reader, arena, file, task))
+			(table->basis.has_stale_deleter || !is_same_task(old, task)))
+		{
+			task_reader_declare(reader, task, NULL);
+			suspects = lappend(suspects, (void *) file);
+		}
+		result = lappend(result, task);
+	}
+	foreach_ptr(const RegisteredFile, file, suspects)
+	{
+		if (!rows_exist(reader, arena, file, task_reader_peek(reader)))
 			conflict_throw(table->relation, table, latest, CONFLICT_DELETED_ROWS,
 						   psprintf("A concurrent commit has deleted or updated a row of data file \"%s\", which this transaction also deletes or updates.",
-									old->path));
-		result = lappend(result, task);
+									file->file.task.path));
 	}
 	lake_arena_destroy(arena);
 	return result;

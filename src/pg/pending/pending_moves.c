@@ -202,8 +202,10 @@ removes_match(LakeArena *arena, const LakeRelation *head, LineageStep step, cons
 		return true;
 	plan = table_plan_changes(arena, head->table, head->store, before, after, filter);
 	for (int i = 0; i < plan->file_count - plan->added_count; i++)
+		task_reader_declare(reader, plan->files[i].task, plan->files[i].other);
+	for (int i = 0; i < plan->file_count - plan->added_count; i++)
 	{
-		task_reader_begin(reader, plan->files[i].task);
+		task_reader_advance(reader, plan->files[i].task);
 		if (plan->files[i].other != NULL)
 			task_difference_apply(difference, reader, plan->files[i].task, plan->files[i].other);
 		if (task_reader_next(reader, &batch))

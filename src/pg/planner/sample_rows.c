@@ -101,15 +101,12 @@ choose_rows(Sampler *sampler, int64 rows, int windows)
 static void
 sample_file(Sampler *sampler, const ScanTask *task, int windows)
 {
-	ScanPlan	file = {.task_count = 1, .tasks = task, .rows_planned = task->record_count};
-	int64		rows;
+	int64		rows = Min(task->record_count, MAX_FILE_ROWS);
 	LakeBatch	batch;
 
-	task = footers_count_rows(lake_current_arena(), sampler->relation->store, &file)->tasks;
-	rows = Min(task->record_count, MAX_FILE_ROWS);
 	if (rows <= 0)
 		return;
-	task_reader_begin(sampler->reader, task);
+	task_reader_advance(sampler->reader, task);
 	task_reader_select(sampler->reader, choose_rows(sampler, rows, windows));
 	while (task_reader_next(sampler->reader, &batch))
 	{
@@ -132,6 +129,10 @@ sample_files(Sampler *sampler, const ScanPlan *plan)
 {
 	double		total = 0;
 	double		passed = 0;
+	ScanTask   *tasks = palloc_array(ScanTask, SAMPLE_WINDOWS);
+	ScanPlan	chosen = {.tasks = tasks};
+	int			starts[SAMPLE_WINDOWS + 1] = {0};	/* each file's first
+													 * window */
 
 	for (int i = 0; i < plan->task_count; i++)
 		total += task_weight(&plan->tasks[i]);
@@ -141,9 +142,20 @@ sample_files(Sampler *sampler, const ScanPlan *plan)
 
 		passed += task_weight(&plan->tasks[i]);
 		end = (int) (passed / total * SAMPLE_WINDOWS + 0.5);
-		if (end > sampler->window)
-			sample_file(sampler, &plan->tasks[i], end - sampler->window);
-		sampler->window = end;
+		if (end <= starts[chosen.task_count] || end > SAMPLE_WINDOWS)
+			continue;
+		if (plan->tasks[i].record_count < 0)
+			chosen.rows_planned = -1;
+		tasks[chosen.task_count++] = plan->tasks[i];
+		starts[chosen.task_count] = end;
+	}
+	plan = footers_count_rows(lake_current_arena(), sampler->relation->store, &chosen);
+	for (int i = 0; i < plan->task_count; i++)
+		task_reader_declare(sampler->reader, &plan->tasks[i], NULL);
+	for (int i = 0; i < plan->task_count; i++)
+	{
+		sampler->window = starts[i];
+		sample_file(sampler, &plan->tasks[i], starts[i + 1] - starts[i]);
 	}
 }
 

@@ -261,13 +261,15 @@ check_files(const ConstraintCheck *check, const ChangePlan *plan)
 
 	error_context_stack = &hint;
 	for (int i = plan->file_count - plan->added_count; i < plan->file_count; i++)
+		task_reader_declare(check->reader, plan->files[i].task, plan->files[i].other);
+	for (int i = plan->file_count - plan->added_count; i < plan->file_count; i++)
 	{
 		const ChangedFile *file = &plan->files[i];
 		LakeErrorContext context;
 		LakeBatch	batch;
 
 		lake_context_push(&context, "checking the rows of file", file->task->path);
-		task_reader_begin(check->reader, file->task);
+		task_reader_advance(check->reader, file->task);
 		if (file->other != NULL)
 			task_difference_apply(difference, check->reader, file->task, file->other);
 		while (task_reader_next(check->reader, &batch))
@@ -375,16 +377,21 @@ file_constraints_find(const GainedRows *rows, const LakeField *field, bool is_nu
 	options = relation_reader_options(rows->after, NULL, 0, test);
 	options.schema = schema;
 	reader = task_reader_create(arena, &options);
-	for (int i = plan->file_count - plan->added_count; !found && i < plan->file_count; i++)
+	for (int i = plan->file_count - plan->added_count; i < plan->file_count; i++)
 	{
 		ScanTask   *task = lake_alloc(arena, sizeof *task);
-		LakeBatch	batch;
 
 		*task = *plan->files[i].task;
 		if (is_unreadable(rows, task))
 			continue;
 		task->delete_count = 0;
-		task_reader_begin(reader, task);
+		task_reader_declare(reader, task, NULL);
+	}
+	while (!found && task_reader_peek(reader) != NULL)
+	{
+		LakeBatch	batch;
+
+		task_reader_advance(reader, task_reader_peek(reader));
 		found = task_reader_next(reader, &batch);
 	}
 	lake_arena_destroy(arena);

@@ -331,16 +331,37 @@ begin_flush(FlushState *run, UpdateBatch *batch)
 	run->scratch = row_buffer_create(run->arena, run->schema);
 }
 
+/* Declares the files that have the batch's sorted rows. */
+static void
+declare_files(FlushState *run, UpdateBatch *batch)
+{
+	for (uint64 row = 0; row < batch->count;)
+	{
+		const PendingFile *file = pending_file_of(batch->table, batch->rows[row].number);
+
+		if (file != NULL)
+		{
+			ScanTask   *task = lake_alloc(run->arena, sizeof *task);
+
+			/* The scan has applied the delete files of the version it read. */
+			*task = *pending_readable_task(batch->table, file, &run->planned);
+			task->delete_count = 0;
+			task_reader_declare(run->reader, task, NULL);
+		}
+		row += count_same_source(batch, row, file);
+	}
+}
+
 /* Writes the new versions of all rows of a batch, one source at a time. */
 static void
 rewrite_batch(UpdateBatch *batch)
 {
 	FlushState	run;
-	ScanTask	task;
 	uint64		row = 0;
 
 	begin_flush(&run, batch);
 	lake_sort(batch->rows, batch->count, sizeof *batch->rows, compare_rows);
+	declare_files(&run, batch);
 	while (row < batch->count)
 	{
 		const PendingFile *file = pending_file_of(batch->table,
@@ -354,12 +375,7 @@ rewrite_batch(UpdateBatch *batch)
 								   batch->rows[row + count - 1].number -
 								   PENDING_FIRST_ROW + 1);
 		else
-		{
-			/* The scan has applied the delete files of the version it read. */
-			task = *pending_readable_task(batch->table, file, &run.planned);
-			task.delete_count = 0;
-			task_reader_begin(run.reader, &task);
-		}
+			task_reader_advance(run.reader, task_reader_peek(run.reader));
 		rewrite_rows(&run, batch->rows + row, count,
 					 file == NULL ? PENDING_FIRST_ROW : file->first,
 					 file == NULL);

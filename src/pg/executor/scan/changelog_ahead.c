@@ -113,11 +113,16 @@ add_step(ChangeReadAhead *ahead, const ChangeMatching *matching, LakeArena *aren
 
 	for (int i = 0; i < plan->file_count; i++)
 	{
+		if (has_changed_deletes(&plan->files[i]))
+			task_reader_declare(reader, plan->files[i].task, plan->files[i].other);
+	}
+	for (int i = 0; i < plan->file_count; i++)
+	{
 		const ChangedFile *file = &plan->files[i];
 
 		if (!has_changed_deletes(file))
 			continue;
-		task_reader_begin(reader, file->task);
+		task_reader_advance(reader, file->task);
 		task_difference_apply(difference, reader, file->task, file->other);
 		add_rows(ahead, matching->relation, i, file->task,
 				 task_reader_drain(ahead->window, reader));

@@ -233,6 +233,14 @@ match_sorted(MatchPass *pass)
 
 /* ---- reading ---- */
 
+static bool
+reads_source(const MatchPass *pass, int set, const ChangeSource *source)
+{
+	return source->file->is_added == set &&
+		(source->changed == NULL || bitmap_cardinality(source->changed) > 0) &&
+		(!pass->is_selective || source->single != NULL);
+}
+
 /* Starts reading the side's next file. Returns false if there is none. */
 static bool
 begin_source(MatchPass *pass, int set)
@@ -240,16 +248,23 @@ begin_source(MatchPass *pass, int set)
 	MatchSide  *side = &pass->sides[set];
 	const ChangeMatching *matching = pass->matching;
 
+	for (int i = 0; side->next_source == 0 && i < matching->source_count; i++)
+	{
+		const ChangeSource *source = &matching->sources[i];
+
+		if (reads_source(pass, set, source))
+			task_reader_declare(side->reader, source->task,
+								pass->is_selective || source->changed != NULL ? NULL :
+								source->file->other);
+	}
 	while (side->next_source < matching->source_count)
 	{
 		const ChangeSource *source = &matching->sources[side->next_source++];
 
-		if (source->file->is_added != set ||
-			(source->changed != NULL && bitmap_cardinality(source->changed) == 0) ||
-			(pass->is_selective && source->single == NULL))
+		if (!reads_source(pass, set, source))
 			continue;
 		side->source = side->next_source - 1;
-		task_reader_begin(side->reader, source->task);
+		task_reader_advance(side->reader, source->task);
 		if (pass->is_selective)
 			task_reader_select(side->reader, source->single);
 		else if (source->changed != NULL)

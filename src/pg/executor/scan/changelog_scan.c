@@ -42,6 +42,7 @@ struct ChangelogScan
 	bool		is_matched;
 	TaskDifference *difference; /* created on first use */
 	int			next_source;
+	const TaskReader *informed; /* has the remaining splits declared, or NULL */
 
 	ChangelogCounters counters;
 };
@@ -89,6 +90,7 @@ forget_step(ChangelogScan *changes)
 {
 	changes->has_step = false;
 	changes->plan = NULL;
+	changes->informed = NULL;
 	changes->difference = NULL;
 	MemoryContextReset(changes->step_context);
 }
@@ -358,13 +360,29 @@ is_added_kind(int32 kind)
 	return kind == CHANGE_INSERT || kind == CHANGE_UPDATE_AFTER;
 }
 
+/* Describes a source of the step.  Returns false if it has no rows for the current part. */
+static bool
+make_split(const ChangelogScan *changes, int index, ScanSplit *split)
+{
+	const ChangeSource *source = &changes->matching.sources[index];
+	int32		kind = changes->part->kind;
+	bool		is_update = kind == CHANGE_UPDATE_BEFORE || kind == CHANGE_UPDATE_AFTER;
+
+	split->from = 0;
+	split->to = PG_INT64_MAX;
+	split->task = source->task;
+	split->other = changes->is_matched || source->changed != NULL ? NULL : source->file->other;
+	split->selected = !changes->is_matched ? source->changed :
+		is_update ? source->updated : source->single;
+	return source->file->is_added == is_added_kind(kind) &&
+		(changes->is_matched ? split->selected != NULL : !is_update);
+}
+
 bool
 changelog_scan_next_split(LakeScan *scan, ScanSplit *split)
 {
 	ChangelogScan *changes = scan->changes;
 	const ChangePart *part = changes->part;
-	bool		is_update = part->kind == CHANGE_UPDATE_BEFORE ||
-		part->kind == CHANGE_UPDATE_AFTER;
 
 	if (!changes->has_step || changes->before_id != part->before_id ||
 		changes->after_id != part->after_id)
@@ -373,22 +391,31 @@ changelog_scan_next_split(LakeScan *scan, ScanSplit *split)
 		read_ahead(changes);
 	if (must_match(changes->plan) && !changes->is_matched)
 		match_rows(changes);
-	split->from = 0;
-	split->to = PG_INT64_MAX;
+	if (changes->next_source == 0)
+		changes->informed = NULL;
 	while (changes->next_source < changes->plan->file_count)
 	{
-		const ChangeSource *source =
-			&changes->matching.sources[changes->next_source++];
-
-		split->task = source->task;
-		split->other = changes->is_matched || source->changed != NULL ? NULL : source->file->other;
-		split->selected = !changes->is_matched ? source->changed :
-			is_update ? source->updated : source->single;
-		if (source->file->is_added == is_added_kind(part->kind) &&
-			(changes->is_matched ? split->selected != NULL : !is_update))
+		if (make_split(changes, changes->next_source++, split))
 			return true;
 	}
 	return false;
+}
+
+void
+changelog_scan_begin_split(LakeScan *scan, const ScanSplit *split)
+{
+	ChangelogScan *changes = scan->changes;
+	TaskReader *reader = scan->binding.reader;
+	ScanSplit	next;
+
+	for (int i = changes->next_source - 1;
+		 changes->informed != reader && i < changes->plan->file_count; i++)
+	{
+		if (make_split(changes, i, &next))
+			task_reader_declare(reader, next.task, next.other);
+	}
+	changes->informed = reader;
+	task_reader_advance(reader, split->task);
 }
 
 void

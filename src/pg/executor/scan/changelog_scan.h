@@ -44,4 +44,7 @@ extern bool changelog_scan_next_split(LakeScan *scan, ScanSplit *split);
  */
 extern void changelog_scan_restrict(LakeScan *scan, const ScanSplit *split);
 
+/* Begins the latest split in the scan's reader, and prefetches the part's others. */
+extern void changelog_scan_begin_split(LakeScan *scan, const ScanSplit *split);
+
 #endif							/* LAKE_CHANGELOG_SCAN_H */

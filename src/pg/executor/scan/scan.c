@@ -115,7 +115,7 @@ create_reader(LakeScan *scan)
 		options.queue = scan->binding.queue = split_queue_create(arena, &options);
 	/* Prefetch fully only in the first pass, since rescans often end early. */
 	if (options.queue != NULL && is_first && reads_all_files(scan))
-		split_queue_expect_all(options.queue);
+		split_queue_expect_all(options.queue, true);
 	scan->binding.reader = task_reader_create(arena, &options);
 }
 
@@ -247,6 +247,8 @@ begin_split(LakeScan *scan)
 		create_reader(scan);
 	if (split.task == NULL)
 		pending_scan_begin_rows(scan, &split);
+	else if (scan->changes != NULL)
+		changelog_scan_begin_split(scan, &split);
 	else
 		task_reader_begin_range(scan->binding.reader, split.task, split.from, split.to);
 

@@ -128,8 +128,9 @@ full_scan_reads_the_footer_and_each_chunk_once(LakeArena *arena)
 {
 	const MemoryStore *memory = scan(arena, 1, -1);
 
-	CHECK_INT(memory->store.counters.requests, 1 + GROUPS * COLUMNS);
-	CHECK_INT(memory->round_trips, 1 + GROUPS);
+	/* The first pages come separately, since the scan might have ended there. */
+	CHECK_INT(memory->store.counters.requests, 1 + COLUMNS + GROUPS * COLUMNS);
+	CHECK_INT(memory->round_trips, 2 + GROUPS);
 }
 
 static void
@@ -137,7 +138,7 @@ requests_overlap_across_files(LakeArena *arena)
 {
 	const MemoryStore *memory = scan(arena, 16, -1);
 
-	CHECK_INT(memory->batched_reads, 16 * (1 + GROUPS * COLUMNS));
+	CHECK_INT(memory->batched_reads, COLUMNS + 16 * (1 + GROUPS * COLUMNS));
 	CHECK_INT(memory->single_reads, 0);
 	CHECK(memory->round_trips <= 9);
 }
