@@ -130,6 +130,7 @@ static const HistoryOps history_ops = {
 	.snapshot_log = snapshot_log,
 	.refs = iceberg_refs,
 	.plan_changes = iceberg_plan_changes,
+	.prefetch_changes = iceberg_prefetch_changes,
 	.check_snapshot = iceberg_check_snapshot,
 	.count_copies = iceberg_count_copies,
 	.committed_together = iceberg_committed_together

@@ -113,6 +113,13 @@ file_window_advance(FileWindow *window, const char *location)
 }
 
 void
+file_window_start(FileWindow *window)
+{
+	if (window != NULL && window->reached == 0 && window->files.count > 0)
+		file_window_advance(window, window->files.items[0].location);
+}
+
+void
 file_window_destroy(FileWindow *window)
 {
 	if (window != NULL)

@@ -35,6 +35,9 @@ extern void file_window_add(FileWindow *window, const char *location, int64_t si
  */
 extern void file_window_advance(FileWindow *window, const char *location);
 
+/* Requests the first files now, for a reader that takes them in any order. */
+extern void file_window_start(FileWindow *window);
+
 /* Cancels the remaining requests and frees the window. */
 extern void file_window_destroy(FileWindow *window);
 

@@ -197,6 +197,14 @@ typedef struct HistoryOps
 									   const Predicate *predicate);
 
 	/*
+	 * Optional.  Starts fetching the metadata that plan_changes will need for
+	 * count steps, until arena is reset.  Returns how many of the first steps
+	 * fit into its memory, which is at least one.  Throws as plan_changes.
+	 */
+	size_t		(*prefetch_changes) (LakeArena *arena, const LakeTable *table, ObjectStore *store,
+									 const LineageStep *steps, size_t count);
+
+	/*
 	 * Optional; needed for rollback.  Throws MISSING unless all files of
 	 * target exist.  Files shared with trusted (may be NULL) can be skipped.
 	 */

@@ -16,6 +16,8 @@
 #include "delta/log/file_stats.h"
 #include "delta/read/delta_history.h"
 #include "delta/read/delta_scan.h"
+#include "io/file.h"
+#include "io/file_window.h"
 #include "runtime/array.h"
 #include "table/copied_rows.h"
 
@@ -465,13 +467,39 @@ find_snapshot(LakeArena *arena, const LakeTable *table, ObjectStore *store, int6
 	return found == NULL ? NULL : &found->snapshot;
 }
 
+#define COMMITS_AHEAD 64
+
 typedef struct VersionIterator
 {
 	SnapshotIterator base;
 	Timeline	timeline;
 	bool		with_summaries;
 	size_t		next;
+	LakeArena  *ahead;			/* owns the prefetched commits */
+	size_t		ahead_end;		/* index after them */
 } VersionIterator;
+
+/* Requests the next commits.  The first comes alone, since many callers want only one. */
+static void
+prefetch_commits(VersionIterator *iterator)
+{
+	const Timeline *timeline = &iterator->timeline;
+	const char *root = timeline->table->base.location;
+	FileWindow *window;
+
+	lake_arena_reset(iterator->ahead);
+	window = file_window_create(iterator->ahead, timeline->store, root);
+	iterator->ahead_end = iterator->next + (iterator->ahead_end == 0 ? 1 : COMMITS_AHEAD);
+	for (size_t i = iterator->next; i < iterator->ahead_end && i < timeline->count; i++)
+	{
+		int64_t		version = timeline->entries[i].snapshot_id;
+
+		if (window != NULL && version <= delta_committed_version(timeline->table))
+			file_window_add(window, log_commit_location(iterator->ahead, root, version),
+							LAKE_SIZE_UNKNOWN);
+	}
+	file_window_start(window);
+}
 
 static bool
 next_snapshot(SnapshotIterator *base, LakeArena *arena, SnapshotInfo *info)
@@ -482,6 +510,8 @@ next_snapshot(SnapshotIterator *base, LakeArena *arena, SnapshotInfo *info)
 
 	if (iterator->next == timeline->count)
 		return false;
+	if (iterator->with_summaries && iterator->next >= iterator->ahead_end)
+		prefetch_commits(iterator);
 	info->id = timeline->entries[iterator->next].snapshot_id;
 	info->timestamp_ms = entry_time(arena, timeline, iterator->next++);
 	info->has_parent = info->id > 0;
@@ -519,6 +549,7 @@ list_snapshots(LakeArena *arena, const LakeTable *table, ObjectStore *store, boo
 	iterator->base = (SnapshotIterator) {.next = next_snapshot, .skip_to = skip_to};
 	iterator->timeline = read_timeline(arena, delta_table(table), store);
 	iterator->with_summaries = with_summaries;
+	iterator->ahead = lake_arena_create(arena, "Delta commits");
 	return &iterator->base;
 }
 

@@ -387,6 +387,21 @@ iceberg_totals(LakeArena *arena, ObjectStore *store,
 	lake_arena_destroy(scratch);
 }
 
+void
+manifest_list_prefetch(FileWindow *window, ObjectStore *store, const LakeSnapshot *snapshot)
+{
+	const IcebergSnapshot *iceberg = (const IcebergSnapshot *) snapshot;
+	LakeArena  *holder;
+
+	if (window == NULL || iceberg == NULL || iceberg->manifest_list == NULL)
+		return;
+	holder = lake_arena_create(store->arena, "manifest list lookup");
+	shared_check_root(store, holder, iceberg->manifest_list);
+	if (lake_file_cache_peek(store, holder, iceberg->manifest_list, what) == NULL)
+		file_window_add(window, iceberg->manifest_list, LAKE_SIZE_UNKNOWN);
+	lake_arena_destroy(holder);
+}
+
 FileWindow *
 manifest_window_create(LakeArena *arena, ObjectStore *store,
 					   const ManifestFile *manifests, size_t count)

@@ -81,4 +81,8 @@ extern FileWindow *manifest_list_window(LakeArena *arena, ObjectStore *store,
 										bool (*is_wanted) (void *arg, const SnapshotInfo *snapshot),
 										void *arg);
 
+/* Adds the manifest list of a snapshot, which may be NULL, to a window unless it is cached. */
+extern void manifest_list_prefetch(FileWindow *window, ObjectStore *store,
+								   const LakeSnapshot *snapshot);
+
 #endif							/* LAKE_MANIFEST_LIST_H */

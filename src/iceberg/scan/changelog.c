@@ -23,6 +23,9 @@
 #include "table/change_plan.h"
 #include "table/task.h"
 
+/* No more steps are prefetched once they have this many manifests. */
+#define MANIFESTS_AHEAD 120
+
 /* ---- manifests ---- */
 
 /* One of the two snapshots being compared. */
@@ -183,7 +186,12 @@ iceberg_plan_changes(LakeArena *arena, const LakeTable *table,
 	Side		old;
 	Side		new;
 	ScanPlan	plans[2];
+	FileWindow *lists = before == NULL || after == NULL || before->id == after->id ? NULL :
+		file_window_create(scratch, store, table->location);
 
+	manifest_list_prefetch(lists, store, before);
+	manifest_list_prefetch(lists, store, after);
+	file_window_start(lists);
 	read_side(&old, scratch, store, before);
 	read_side(&new, scratch, store, after);
 	comparison.needs_all = before == NULL || after == NULL ||
@@ -194,4 +202,54 @@ iceberg_plan_changes(LakeArena *arena, const LakeTable *table,
 	plans[1] = plan_side(&comparison, &new);
 	lake_arena_destroy(scratch);
 	return change_plan_compare(arena, &plans[0], &plans[1]);
+}
+
+/* ---- prefetching ---- */
+
+/* Adds the manifests that a snapshot wrote to a window in arena, and returns their number. */
+static size_t
+add_new_manifests(FileWindow *window, LakeArena *arena, ObjectStore *store,
+				  const LakeSnapshot *snapshot)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "manifest list");
+	size_t		added = 0;
+	Side		side;
+
+	read_side(&side, scratch, store, snapshot);
+	for (size_t i = 0; i < side.count && added < MANIFESTS_AHEAD; i++)
+	{
+		ManifestFile manifest = side.manifests[i];
+
+		if (manifest.snapshot_id != snapshot->id || manifest.live_files == 0)
+			continue;
+		manifest.path = lake_strdup(arena, manifest.path);
+		manifest_contents_prefetch(window, store, &manifest, NULL, 0);
+		added++;
+	}
+	lake_arena_destroy(scratch);
+	return added;
+}
+
+size_t
+iceberg_prefetch_changes(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+						 const LineageStep *steps, size_t count)
+{
+	FileWindow *lists = file_window_create(arena, store, table->location);
+	FileWindow *manifests = file_window_create(arena, store, table->location);
+	size_t		done = 0;
+
+	for (size_t i = 0; i < count; i++)
+	{
+		if (i == 0 || steps[i].before_id != steps[i - 1].after_id)
+			manifest_list_prefetch(lists, store,
+								   table_find_snapshot(arena, table, store, steps[i].before_id));
+		manifest_list_prefetch(lists, store,
+							   table_find_snapshot(arena, table, store, steps[i].after_id));
+	}
+	file_window_start(lists);
+	for (size_t added = 0; done < count && added < MANIFESTS_AHEAD; done++)
+		added += add_new_manifests(manifests, arena, store,
+								   table_find_snapshot(arena, table, store, steps[done].after_id));
+	file_window_start(manifests);
+	return done;
 }

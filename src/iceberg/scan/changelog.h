@@ -21,4 +21,8 @@ extern const ChangePlan *iceberg_plan_changes(LakeArena *arena,
 											  const LakeSnapshot *after,
 											  const Predicate *predicate);
 
+/* Implements HistoryOps.prefetch_changes. */
+extern size_t iceberg_prefetch_changes(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+									   const LineageStep *steps, size_t count);
+
 #endif							/* LAKE_CHANGELOG_H */

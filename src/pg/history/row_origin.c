@@ -16,6 +16,7 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
+#include "data/read/step_window.h"
 #include "pg/history/row_groups.h"
 #include "pg/history/row_origin.h"
 #include "pg/util/runtime_pg.h"
@@ -410,7 +411,7 @@ end_step(Tracker *tracker, Step *step)
  * true if the tracker now refers to tasks in the current memory context.
  */
 static bool
-follow_commit(Tracker *tracker, int index, const ChangePlan *plan)
+follow_commit(Tracker *tracker, StepWindow *window, int index, const ChangePlan *plan)
 {
 	const LakeRelation *relation = tracker->source->relation;
 	const PathCommit *commit = &tracker->path->commits[index];
@@ -425,6 +426,8 @@ follow_commit(Tracker *tracker, int index, const ChangePlan *plan)
 		 (snapshot_has_operation(&commit->info, "append") &&
 		 	commit->base_id == commit->info.parent_id)))
 		return false;
+	if (plan == NULL)
+		step_window_advance(window, commit->info.id);
 	base = index == 0 ? NULL : find_snapshot(tracker, commit->base_id);
 	step.plan = plan != NULL ? plan :
 		table_plan_changes(lake_current_arena(), relation->table, relation->store, base,
@@ -455,6 +458,18 @@ follow_commit(Tracker *tracker, int index, const ChangePlan *plan)
 static void
 follow_commits(Tracker *tracker, int first, int last, const ChangePlan *first_plan)
 {
+	const LakeRelation *relation = tracker->source->relation;
+	StepWindow *window = step_window_create(lake_current_arena(), relation->table, relation->store,
+											false, NULL);
+
+	for (int i = first; i <= last; i++)
+	{
+		const PathCommit *commit = &tracker->path->commits[i];
+
+		if (!commit->is_rolled_back &&
+			(commit->is_selected || !snapshot_has_operation(&commit->info, "append")))
+			step_window_add(window, (LineageStep) {commit->base_id, commit->info.id});
+	}
 	for (int i = first; i <= last; i++)
 	{
 		MemoryContext context;
@@ -466,11 +481,12 @@ follow_commits(Tracker *tracker, int first, int last, const ChangePlan *first_pl
 		context = AllocSetContextCreate(tracker->context, "lake revert step",
 			ALLOCSET_DEFAULT_SIZES);
 		MemoryContextSwitchTo(context);
-		is_referenced = follow_commit(tracker, i, i == first ? first_plan : NULL);
+		is_referenced = follow_commit(tracker, window, i, i == first ? first_plan : NULL);
 		MemoryContextSwitchTo(tracker->context);
 		if (!is_referenced)
 			MemoryContextDelete(context);
 	}
+	step_window_destroy(window);
 }
 
 /* Stops following those of our rows that the head has in the same place. */

@@ -12,6 +12,7 @@
 
 #include "base/key_set.h"
 #include "data/read/moved_rows.h"
+#include "data/read/step_window.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_deletes.h"
 #include "pg/pending/pending_files.h"
@@ -221,6 +222,7 @@ pending_keeps_rows(const LakeRelation *seen, const LakeTable *head, const Predic
 	const SnapshotRef *ref = table_find_ref(arena, head, seen->branch);
 	LakeRelation version = *seen;
 	SnapshotLineage lineage;
+	StepWindow *window;
 	bool		keeps;
 
 	if (seen->snapshot == NULL)
@@ -231,12 +233,17 @@ pending_keeps_rows(const LakeRelation *seen, const LakeTable *head, const Predic
 	filter = predicate_normalize(arena, filter);
 	lineage = table_lineage(arena, head, seen->store, seen->snapshot->id, ref->snapshot_id);
 	keeps = lineage.is_complete;
+	window = step_window_create(arena, head, seen->store, false, NULL);
+	for (size_t i = 0; i < lineage.count; i++)
+		step_window_add(window, lineage.steps[i]);
 	for (size_t i = 0; keeps && i < lineage.count; i++)
 	{
 		LakeArena  *scratch = lake_arena_create(arena, "lake locked rows");
 
+		step_window_advance(window, lineage.steps[i].after_id);
 		keeps = !removes_match(scratch, &version, lineage.steps[i], filter);
 		lake_arena_destroy(scratch);
 	}
+	step_window_destroy(window);
 	return keeps;
 }

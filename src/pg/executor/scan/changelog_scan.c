@@ -11,6 +11,7 @@
 
 #include "base/sort.h"
 #include "compute/predicate.h"
+#include "data/read/step_window.h"
 #include "data/read/task_difference.h"
 #include "pg/executor/scan/changelog_ahead.h"
 #include "pg/executor/scan/changelog_match.h"
@@ -29,6 +30,8 @@ struct ChangelogScan
 	ChangePart *part;			/* current part, or NULL */
 	MemoryContext part_context;
 	ChangeReadAhead *ahead;		/* created on first use */
+	StepWindow *window;
+	int64		steps_begun;
 	MemoryContext ahead_context;
 
 	/* State of the current step, in step_context */
@@ -100,6 +103,8 @@ changelog_scan_forget(ChangelogScan *changes)
 {
 	forget_step(changes);
 	changes->ahead = NULL;
+	changes->window = NULL;
+	changes->steps_begun = 0;
 	MemoryContextReset(changes->ahead_context);
 }
 
@@ -276,6 +281,33 @@ check_types(const LakeRelation *relation, const LakeSnapshot *snapshot, const La
 					start));
 }
 
+/* Prefetches from the second step on, since a query may want only one. */
+static void
+prefetch_steps(LakeScan *scan)
+{
+	ChangelogScan *changes = scan->changes;
+	const ChangePart *part = changes->part;
+	const LakeRelation *relation = scan->version.relation;
+	SnapshotLineage lineage = {0};
+
+	if (++changes->steps_begun == 2)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(changes->ahead_context);
+		const Predicate *predicate = scan->binding.predicate;
+
+		changes->window = step_window_create(lake_current_arena(), relation->table, relation->store,
+											 scan->binding.column_count > 0 || predicate != NULL,
+											 comparable_predicate(part, predicate));
+		MemoryContextSwitchTo(caller);
+		if (changes->window != NULL)
+			lineage = table_lineage(lake_current_arena(), relation->table, relation->store,
+									part->before_id, part->version_id);
+	}
+	for (size_t i = 0; i < lineage.count; i++)
+		step_window_add(changes->window, lineage.steps[i]);
+	step_window_advance(changes->window, part->after_id);
+}
+
 /* Plans the files that differ between the current part's snapshots. */
 static void
 begin_step(LakeScan *scan)
@@ -291,6 +323,7 @@ begin_step(LakeScan *scan)
 
 	forget_step(changes);
 	old_context = MemoryContextSwitchTo(changes->step_context);
+	prefetch_steps(scan);
 	before = find_snapshot(relation, part->before_id);
 	after = find_snapshot(relation, part->after_id);
 	check_types(relation, before, after);
