@@ -49,6 +49,7 @@
 #include "pg/mirror/scan/source_path.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/late_rows.h"
+#include "pg/pending/open_relation.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/statement.h"
 #include "pg/planner/call_owner.h"
@@ -57,6 +58,7 @@
 #include "pg/planner/merge_join.h"
 #include "pg/planner/not_null.h"
 #include "pg/planner/planner_hook.h"
+#include "pg/planner/query_tables.h"
 #include "pg/planner/row_marks.h"
 #include "pg/planner/statistics.h"
 #include "pg/planner/whole_row.h"
@@ -297,13 +299,29 @@ watch_for_cancel(void *arg)
 
 /* ---- executor ---- */
 
+typedef struct StartCall
+{
+	QueryDesc  *query;
+	int			eflags;
+} StartCall;
+
+static void
+call_executor_start(void *arg)
+{
+	const StartCall *call = arg;
+
+	next_executor_start(call->query, call->eflags);
+}
+
 /* Starts the executor far enough for statement_start() to evaluate subqueries. */
 static void
 start_plan(QueryDesc *query, int eflags)
 {
 	uint64		scans_before = scans_begun;
+	List	   *tables = eflags & EXEC_FLAG_EXPLAIN_ONLY ? NIL :
+		query_tables_to_run(query->plannedstmt);
 
-	next_executor_start(query, eflags);
+	lake_relations_expect(tables, call_executor_start, &(StartCall) {query, eflags});
 	if (scans_begun != scans_before)
 		sort_link_scans(query, sort_cutoff_link);
 }

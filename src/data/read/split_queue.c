@@ -163,14 +163,49 @@ grow_limit(uint64_t limit, uint64_t maximum)
 
 /* ---- footers and delete files ---- */
 
-/* Prefetches a Parquet file's footer, or all of it if it has at most small bytes. */
+/* Returns a Parquet file's footer, or all of it if it has at most small bytes. */
+static ReadRange
+tail_range(InputFile *file, uint64_t small)
+{
+	size_t		len = file->size <= small ? (size_t) file->size : parquet_tail_size(file);
+
+	return (ReadRange) {file, file->size - len, len, NULL};
+}
+
 static void
 prefetch_tail(LakeArena *arena, InputFile *file, uint64_t small)
 {
-	size_t		len = file->size <= small ? (size_t) file->size : parquet_tail_size(file);
-	ReadRange	range = {file, file->size - len, len, NULL};
+	ReadRange	range = tail_range(file, small);
 
 	prefetch_start(arena, &range, 1);
+}
+
+void
+split_queue_warm_cache(LakeArena *arena, ObjectStore *store, const ScanPlan *plan)
+{
+	ReadRange	ranges[MAX_LARGE_SPLITS];
+	ReadBatch  *batch;
+	int			count = 0;
+
+	for (int i = 0; i < plan->task_count && i < MAX_LARGE_SPLITS; i++)
+	{
+		const ScanTask *task = &plan->tasks[i];
+		InputFile  *file = task->merger != NULL ? NULL :
+			lake_file_open_ahead(store, arena, task->path, task->size);
+
+		if (file == NULL || file->backend->ops->is_cached == NULL)
+			continue;
+		ranges[count] = tail_range(file, SMALL_FILE_BYTES);
+		if (file->backend->ops->is_cached(&ranges[count]))
+			continue;
+		ranges[count].dst = lake_alloc_raw(arena, ranges[count].len);
+		count++;
+	}
+	if (count == 0)
+		return;
+	batch = lake_read_start(arena, ranges, count);
+	for (int i = 0; i < count; i++)
+		lake_read_wait(batch, i);
 }
 
 static void
@@ -452,7 +487,10 @@ split_queue_note_row_group(SplitQueue *queue, int row_group, bool is_selective)
 		return;
 	pass_groups(queue, queue->first_split, row_group);
 
-	/* Footers that were requested along with the current one have arrived too. */
+	/*
+	 * Footers that were requested along with the current one have arrived
+	 * too.
+	 */
 	while (end < queue->pushed &&
 		   split_at(queue, end)->round == split_at(queue, queue->first_split)->round)
 		end++;

@@ -70,4 +70,10 @@ extern void split_queue_note_row_group(SplitQueue *queue, int row_group, bool is
  */
 extern void split_queue_note_rows(SplitQueue *queue, int column, uint32_t rows);
 
+/*
+ * Reads what a queue would request first of each data file of a small plan into the disk
+ * cache, if they would be kept there.  Allocates in arena, and throws the errors of reading.
+ */
+extern void split_queue_warm_cache(LakeArena *arena, ObjectStore *store, const ScanPlan *plan);
+
 #endif							/* LAKE_SPLIT_QUEUE_H */

@@ -47,6 +47,7 @@ typedef struct Lookahead
 	BytesMap	requests;		/* of EarlyRequest, by request_key() */
 	EarlyRequest *pending;
 	size_t		bytes;			/* kept, or reserved for pending requests */
+	struct Lookahead *outer;	/* the state to restore */
 } Lookahead;
 
 static Lookahead lookahead;
@@ -156,9 +157,21 @@ respond(LakeArena *arena, const HttpOptions *options, const HttpRequest *request
 void
 http_lookahead_begin(LakeArena *arena, IoCounters *counters)
 {
-	lookahead = (Lookahead) {.arena = arena, .counters = counters, .is_rehearsal = true};
-	bytes_map_init(&lookahead.requests, arena);
+	Lookahead  *outer = lake_alloc(arena, sizeof *outer);
+	Lookahead	inner = {.arena = arena, .counters = counters, .outer = outer};
+
+	bytes_map_init(&inner.requests, arena);
+	*outer = lookahead;
+	lookahead = inner;
 	http_responder = respond;
+}
+
+void
+http_lookahead_rehearse(void)
+{
+	/* Do not wait again for a request that an earlier rehearsal gave up on. */
+	lookahead.pending = NULL;
+	lookahead.is_rehearsal = true;
 }
 
 bool
@@ -185,5 +198,7 @@ http_lookahead_perform(void)
 void
 http_lookahead_end(void)
 {
-	http_responder = NULL;
+	lookahead = *lookahead.outer;
+	if (lookahead.outer == NULL)
+		http_responder = NULL;
 }

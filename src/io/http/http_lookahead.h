@@ -7,14 +7,19 @@
 #include "io/io_counters.h"
 
 /*
- * Begins rehearsing.  Until http_lookahead_end(), responses are kept in arena, and
- * their requests are counted in counters.  Calls cannot be nested.
+ * Until http_lookahead_end(), responses are kept in arena, and their requests are counted
+ * in counters.  A nested call hides the responses of the outer one.
+ */
+extern void http_lookahead_begin(LakeArena *arena, IoCounters *counters);
+
+/*
+ * Begins rehearsing.
  *
  * During a rehearsal, a request with an identity (see HttpRequest) gets the response
  * that is kept for it.  If there is none yet, the request is sent in the background,
  * and fails at once as if the service were unreachable.
  */
-extern void http_lookahead_begin(LakeArena *arena, IoCounters *counters);
+extern void http_lookahead_rehearse(void);
 
 /*
  * Waits for the requests that were sent since the last call, and returns false if

@@ -73,6 +73,7 @@ typedef struct SchemaUndo
 
 	MemoryContext context;
 	Oid			schema;
+	List	   *relids;
 	List	   *tables;
 	List	   *transactions;
 	BytesMap	by_record;
@@ -140,13 +141,43 @@ add_table(SchemaUndo *undo, Oid relid)
 }
 
 static void
+add_tables(void *arg)
+{
+	SchemaUndo *undo = arg;
+
+	foreach_oid(relid, undo->relids)
+		add_table(undo, relid);
+}
+
+/* Implements ExpectedTable.read. */
+static void
+read_changes(LakeRelation *relation, void *arg)
+{
+	LakeSelector start = {0};
+	const LakeSnapshot *before;
+
+	selector_set_time(&start, ((const SchemaUndo *) arg)->selection.since);
+	before = relation_resolve(relation, &start).snapshot;
+	if (before != NULL && relation->snapshot != NULL && before->id != relation->snapshot->id)
+		(void) table_plan_changes(lake_current_arena(), relation->table, relation->store, before,
+								  relation->snapshot, NULL);
+}
+
+static void
 lock_tables(SchemaUndo *undo)
 {
 	List	   *relations = NIL;
 	List	   *relids = NIL;
+	List	   *expected = NIL;
 
-	foreach_oid(relid, schema_lock_relations(undo->schema, AccessShareLock))
-		add_table(undo, relid);
+	undo->relids = schema_lock_relations(undo->schema, AccessShareLock);
+	foreach_oid(relid, undo->relids)
+	{
+		if (is_lake_foreign_table(relid) && !replica_table.is_replica(relid))
+			expected = expected_tables_add(expected,
+										   (ExpectedTable) {relid, InvalidOid, read_changes, undo});
+	}
+	lake_relations_expect(expected, add_tables, undo);
 	foreach_ptr(const UndoneTable, table, undo->tables)
 	{
 		if (table->relation == NULL)

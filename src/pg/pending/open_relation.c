@@ -13,6 +13,9 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "foreign/fdwapi.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
 #include "utils/snapmgr.h"
 
 #include "io/store.h"
@@ -20,10 +23,16 @@
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_rebase.h"
 #include "pg/relation/committed_version.h"
+#include "pg/relation/lookahead.h"
+#include "pg/relation/outage.h"
 #include "pg/relation/pin.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 #include "table/handle.h"
+
+/* The tables of lake_relations_expect() that have not been rehearsed */
+static List *expected_tables = NIL;
 
 /* Returns false unless the catalog is transactional and has the table as of now. */
 static bool
@@ -106,6 +115,94 @@ lake_table_open(Oid server_oid, const LakeTableOptions *options, Oid role,
 	return relation.table;
 }
 
+List *
+expected_tables_add(List *tables, ExpectedTable table)
+{
+	for (int i = Max(list_length(tables) - LOOKAHEAD_TABLES, 0); i < list_length(tables); i++)
+	{
+		if (((const ExpectedTable *) list_nth(tables, i))->relid == table.relid)
+			return tables;
+	}
+	return lappend(tables, memcpy(palloc(sizeof table), &table, sizeof table));
+}
+
+void
+lake_relations_expect(List *tables, void (*perform) (void *arg), void *arg)
+{
+	List	   *outer = expected_tables;
+
+	if (list_length(tables) < 2)
+	{
+		perform(arg);
+		return;
+	}
+	expected_tables = tables;
+	PG_TRY();
+	{
+		lookahead_scope(perform, arg);
+	}
+	PG_FINALLY();
+	{
+		expected_tables = outer;
+	}
+	PG_END_TRY();
+}
+
+static void
+rehearse_table(void *arg)
+{
+	const ExpectedTable *table = arg;
+	Oid			role = OidIsValid(table->user) ? table->user : GetUserId();
+	LakeOpen	how = {
+		.user = table->user, .without_columns = true, .defers_checks = true, .is_planning = true
+	};
+	LakeRelation *relation;
+
+	/* The statement may not have checked privileges yet. */
+	if (pg_class_aclcheck(table->relid, role, ACL_SELECT) != ACLCHECK_OK &&
+		pg_attribute_aclcheck_all(table->relid, role, ACL_SELECT, ACLMASK_ANY) != ACLCHECK_OK)
+		return;
+	relation = lake_relation_create(table->relid, &how);
+
+	/* Opening a table with pending changes can build a private version. */
+	if (pin_is_kept(relation->key))
+		return;
+	lake_relation_load(relation, &how);
+	table->read(relation, table->arg);
+}
+
+/*
+ * Rehearses an expected table with others of its server.  Including other servers would make
+ * a statement wait for an outage that does not concern it.
+ */
+static void
+rehearse_expected(const LakeRelation *relation)
+{
+	List	   *batch = NIL;
+	ListCell   *cell;
+
+	foreach_ptr(ExpectedTable, table, expected_tables)
+	{
+		if (table->relid == relation->relid)
+			batch = list_make1(table);
+	}
+	if (batch == NIL)
+		return;
+	expected_tables = list_delete_ptr(expected_tables, linitial(batch));
+	foreach(cell, expected_tables)
+	{
+		ExpectedTable *table = lfirst(cell);
+
+		if (list_length(batch) == LOOKAHEAD_TABLES)
+			break;
+		if (GetForeignServerIdByRelId(table->relid) != relation->server_oid)
+			continue;
+		batch = lappend(batch, table);
+		expected_tables = foreach_delete_current(expected_tables, cell);
+	}
+	lookahead_rehearse(batch, rehearse_table, outage_max_wait_ms(), &relation->store->counters);
+}
+
 void
 lake_relation_load(LakeRelation *relation, const LakeOpen *how)
 {
@@ -120,6 +217,9 @@ lake_relation_load(LakeRelation *relation, const LakeOpen *how)
 				errmsg("cannot access foreign table \"%s\" while its rows are being converted",
 					   relation->name),
 				errhint("Add a column of the new type, and fill it with UPDATE."));
+	if (expected_tables != NIL && relation->access[0] != '\0' && !lookahead_is_rehearsing() &&
+		!IsInParallelMode())
+		rehearse_expected(relation);
 	lake_context_push(&error_context, OPENING_RELATION, relation->name);
 	handle = find_metadata(relation, how);
 	lake_context_pop(&error_context);

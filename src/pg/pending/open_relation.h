@@ -42,4 +42,23 @@ extern const LakeTable *lake_table_open(Oid server_oid,
 										const LakeTableOptions *options,
 										Oid role, LakeVersion *version);
 
+/* A locked foreign table that will probably be opened */
+typedef struct ExpectedTable
+{
+	Oid			relid;
+	Oid			user;			/* see LakeOpen */
+	void		(*read) (LakeRelation *relation, void *arg);
+	void	   *arg;
+} ExpectedTable;
+
+/* Appends a palloc'd copy of a table to a list, unless it is among the last entries. */
+extern List *expected_tables_add(List *tables, ExpectedTable table);
+
+/*
+ * Calls perform(arg), and consumes a list of ExpectedTable.  When perform() first opens one that
+ * is remote, those of the same server are opened together, without columns, and passed to their
+ * read().  That is a rehearsal, which only fills caches and ignores errors; see lookahead.h.
+ */
+extern void lake_relations_expect(List *tables, void (*perform) (void *arg), void *arg);
+
 #endif							/* LAKE_OPEN_RELATION_H */

@@ -16,9 +16,11 @@
 #include "rewrite/rewriteManip.h"
 
 #include "pg/config/guc.h"
+#include "pg/pending/open_relation.h"
 #include "pg/planner/call_owner.h"
 #include "pg/planner/changelog_query.h"
 #include "pg/planner/planner_hook.h"
+#include "pg/planner/query_tables.h"
 #include "pg/planner/rel_info.h"
 #include "pg/planner/time_travel.h"
 #include "pg/util/compat.h"
@@ -59,20 +61,25 @@ convert_entry(Query *query, RangeTblEntry *rte, Index varno, Oid view_owner)
 		time_travel_convert_call(query, rte, varno, call, view_owner);
 }
 
-/*
- * Converts the calls in a query.  arg points to the owner of the enclosing
- * view, which applies to calls that have not been marked.
- */
+typedef struct QueryWalk
+{
+	Oid			view_owner;		/* applies to calls that have not been marked */
+	List	  **tables;			/* of ExpectedTable */
+} QueryWalk;
+
+/* Converts the calls in a query, and collects its tables.  arg is a QueryWalk. */
 static bool
 convert_calls(Node *node, void *arg)
 {
-	Oid			view_owner = *(Oid *) arg;
+	const QueryWalk *walk = arg;
+	Oid			view_owner = walk->view_owner;
 	Query	   *query = (Query *) node;
 
 	if (node == NULL)
 		return false;
 	if (!IsA(node, Query))
 		return expression_tree_walker(node, convert_calls, arg);
+	*walk->tables = query_tables_to_plan(*walk->tables, query);
 	foreach_ptr(RangeTblEntry, rte, query->rtable)
 	{
 		const FuncExpr *call = find_call(rte);
@@ -85,7 +92,7 @@ convert_calls(Node *node, void *arg)
 			Oid			below = OidIsValid(rte->relid) ?
 				call_owner_of_view(rte->relid) : view_owner;
 
-			convert_calls((Node *) rte->subquery, &below);
+			convert_calls((Node *) rte->subquery, &(QueryWalk) {below, walk->tables});
 		}
 	}
 	return query_tree_walker(query, convert_calls, arg,
@@ -109,6 +116,32 @@ set_state(const PlannerState *state)
 	constraint_exclusion = state->constraint_exclusion;
 }
 
+typedef struct PlannerCall
+{
+	planner_hook_type planner;
+	Query	   *query;
+	const char *text;
+	int			options;
+	ParamListInfo parameters;
+#if PG_VERSION_NUM >= 190000
+	struct ExplainState *explain;
+#endif
+	PlannedStmt *result;
+} PlannerCall;
+
+static void
+call_planner(void *arg)
+{
+	PlannerCall *call = arg;
+
+#if PG_VERSION_NUM >= 190000
+	call->result = call->planner(call->query, call->text, call->options, call->parameters,
+								 call->explain);
+#else
+	call->result = call->planner(call->query, call->text, call->options, call->parameters);
+#endif
+}
+
 /*
  * CHECK constraints are verified only for the current rows, so constraint exclusion
  * could skip rows of other versions.  convert_entry() and plan_note_relation() turn it off
@@ -117,15 +150,18 @@ set_state(const PlannerState *state)
 PlannedStmt *
 plan_query(planner_hook_type planner, COMPAT_PLANNER_PARAMETERS)
 {
-	Oid			view_owner = InvalidOid;
+	List	   *tables = NIL;
 	PlannerState outer = {is_planning, plan_reads_lake, constraint_exclusion};
 	PlannedStmt *volatile plan;
 
 	PG_TRY();
 	{
+		PlannerCall call = {planner, COMPAT_PLANNER_ARGUMENTS};
+
 		set_state(&(PlannerState) {true, false, constraint_exclusion});
-		convert_calls((Node *) query, &view_owner);
-		plan = planner(COMPAT_PLANNER_ARGUMENTS);
+		convert_calls((Node *) query, &(QueryWalk) {InvalidOid, &tables});
+		lake_relations_expect(tables, call_planner, &call);
+		plan = call.result;
 	}
 	PG_CATCH();
 	{

@@ -19,6 +19,16 @@ typedef struct Rehearsal
 	void		(*function) (void *task);
 } Rehearsal;
 
+typedef struct LookaheadScope
+{
+	MemoryContext parent;
+	MemoryContext context;		/* has the responses; NULL before a rehearsal */
+	IoCounters	counters;		/* a request can outlive the caller's */
+} LookaheadScope;
+
+static LookaheadScope *scope;
+static bool is_rehearsing;
+
 static void
 rehearse_tasks(void *arg)
 {
@@ -41,33 +51,107 @@ rehearse_tasks(void *arg)
 				rehearsal->tasks = foreach_delete_current(rehearsal->tasks, cell);
 		}
 	} while (http_lookahead_wait() && ++rounds < MAX_ROUNDS);
+	MemoryContextDelete(scratch);
+}
+
+bool
+lookahead_is_rehearsing(void)
+{
+	return is_rehearsing;
+}
+
+void
+lookahead_rehearse(List *tasks, void (*rehearse) (void *task), int max_wait_ms,
+				   IoCounters *counters)
+{
+	Rehearsal	rehearsal = {list_copy(tasks), rehearse};
+
+	Assert(scope != NULL);
+	if (rehearse == NULL || list_length(tasks) < 2 || is_rehearsing)
+		return;
+	if (scope->context == NULL)
+	{
+		MemoryContext context = AllocSetContextCreate(scope->parent, "lake lookahead",
+													  ALLOCSET_DEFAULT_SIZES);
+
+		http_lookahead_begin(lake_arena_of(context), &scope->counters);
+		scope->context = context;
+	}
+	scope->counters = (IoCounters) {0};
+	is_rehearsing = true;
+	http_lookahead_rehearse();
+	PG_TRY();
+	{
+		(void) lake_try_briefly(rehearse_tasks, &rehearsal, max_wait_ms);
+	}
+	PG_FINALLY();
+	{
+		is_rehearsing = false;
+		http_lookahead_perform();
+		io_counters_add(counters, &scope->counters);
+	}
+	PG_END_TRY();
+}
+
+static void
+end_scope(LookaheadScope *outer)
+{
+	MemoryContext context = scope->context;
+
+	scope = outer;
+	if (context != NULL)
+	{
+		http_lookahead_end();
+		MemoryContextDelete(context);
+	}
+}
+
+void
+lookahead_scope(void (*perform) (void *arg), void *arg)
+{
+	LookaheadScope *outer = scope;
+	LookaheadScope inner = {.parent = CurrentMemoryContext};
+
+	scope = &inner;
+	PG_TRY();
+	{
+		perform(arg);
+	}
+	PG_CATCH();
+	{
+		end_scope(outer);
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+	end_scope(outer);
+}
+
+/* The arguments of lookahead_run() */
+typedef struct LookaheadRun
+{
+	Rehearsal	rehearsal;
+	void		(*perform) (void *task);
+	int			max_wait_ms;
+	IoCounters *counters;
+} LookaheadRun;
+
+static void
+run_tasks(void *arg)
+{
+	const LookaheadRun *run = arg;
+	ListCell   *cell;
+
+	lookahead_rehearse(run->rehearsal.tasks, run->rehearsal.function, run->max_wait_ms,
+					   run->counters);
+	foreach(cell, run->rehearsal.tasks)
+		run->perform(lfirst(cell));
 }
 
 void
 lookahead_run(List *tasks, void (*rehearse) (void *task), void (*perform) (void *task),
 			  int max_wait_ms, IoCounters *counters)
 {
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake lookahead",
-												  ALLOCSET_DEFAULT_SIZES);
-	MemoryContext caller = MemoryContextSwitchTo(context);
-	Rehearsal	rehearsal = {list_copy(tasks), rehearse};
+	LookaheadRun run = {{tasks, rehearse}, perform, max_wait_ms, counters};
 
-	PG_TRY();
-	{
-		ListCell   *cell;
-
-		http_lookahead_begin(lake_arena_of(context), counters);
-		if (rehearse != NULL && list_length(tasks) > 1)
-			(void) lake_try_briefly(rehearse_tasks, &rehearsal, max_wait_ms);
-		MemoryContextSwitchTo(caller);
-		http_lookahead_perform();
-		foreach(cell, tasks)
-			perform(lfirst(cell));
-	}
-	PG_FINALLY();
-	{
-		http_lookahead_end();
-	}
-	PG_END_TRY();
-	MemoryContextDelete(context);
+	lookahead_scope(run_tasks, &run);
 }

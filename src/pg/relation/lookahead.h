@@ -24,4 +24,16 @@
 extern void lookahead_run(List *tasks, void (*rehearse) (void *task), void (*perform) (void *task),
 						  int max_wait_ms, IoCounters *counters);
 
+/*
+ * The parts of lookahead_run(), for a caller that finds its tasks as it goes.  The first calls
+ * perform(arg), which may call the second.  Responses are kept until perform() returns, so it
+ * must not rely on seeing changes that happen after it began.
+ */
+extern void lookahead_scope(void (*perform) (void *arg), void *arg);
+extern void lookahead_rehearse(List *tasks, void (*rehearse) (void *task), int max_wait_ms,
+							   IoCounters *counters);
+
+/* Is a task being rehearsed? */
+extern bool lookahead_is_rehearsing(void);
+
 #endif							/* LAKE_LOOKAHEAD_H */
