@@ -43,6 +43,8 @@ struct UncommittedFiles
 	BytesMap	locations;		/* of TrackedLocation */
 	LakeArena  *failed;			/* arena to reuse after a failed creation */
 	TrackedFile *discarded;		/* list for uncommitted_flush_discards() */
+	TrackedFile *postponed;		/* list for uncommitted_resume_discards() */
+	bool		postpones;
 	int			removals_left;	/* during arena cleanup */
 	FilesState	state;
 };
@@ -127,6 +129,10 @@ add_output(ObjectStore *store, const char *location, bool is_new)
 	if (find_file(set, location) != NULL)
 		lake_throw(LAKE_ERROR_INVALID, "cannot create file \"%s\" twice",
 				   location);
+
+	/* A postponed deletion must not hit a new file of the same name. */
+	if (set->postponed != NULL && bytes_map_find(&set->locations, text_as_bytes(location)) != NULL)
+		uncommitted_resume_discards(set);
 	entry = track_file(set, location);
 	file = entry->newest;
 	lake_context_push(&context, "writing file", location);
@@ -310,13 +316,33 @@ uncommitted_set_state(UncommittedFiles *set, FilesState state)
 static void
 discard_file(TrackedFile *file)
 {
+	TrackedFile **list;
+
 	if (file == NULL || file->output == NULL ||
 		(file->output->is_synced && file->set->state == FILES_PERMANENT))
 		return;
+	list = file->set->postpones && file->output->is_synced && !file->ops->is_local ?
+		&file->set->postponed : &file->set->discarded;
 	file->discarded = file->output;
 	file->output = NULL;
-	file->next_discarded = file->set->discarded;
-	file->set->discarded = file;
+	file->next_discarded = *list;
+	*list = file;
+}
+
+void
+uncommitted_postpone_discards(UncommittedFiles *set)
+{
+	set->postpones = true;
+}
+
+void
+uncommitted_resume_discards(UncommittedFiles *set)
+{
+	(void) uncommitted_flush_discards(set);
+	set->discarded = set->postponed;
+	set->postponed = NULL;
+	set->postpones = false;
+	(void) uncommitted_flush_discards(set);
 }
 
 void

@@ -72,6 +72,13 @@ extern void uncommitted_queue_discard(UncommittedFiles *set, const char *locatio
 /* Deletes the queued files.  Never throws, and returns how many may remain. */
 extern size_t uncommitted_flush_discards(UncommittedFiles *set);
 
+/*
+ * After the first function, a synced remote file that is discarded only leaves the set.  The
+ * second deletes those files, and never throws.
+ */
+extern void uncommitted_postpone_discards(UncommittedFiles *set);
+extern void uncommitted_resume_discards(UncommittedFiles *set);
+
 /* Returns the current position, for uncommitted_discard_since(). */
 extern size_t uncommitted_mark(const UncommittedFiles *set);
 

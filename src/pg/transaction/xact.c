@@ -48,6 +48,7 @@
 #include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/commit_retry.h"
 #include "pg/transaction/external_commit.h"
+#include "pg/transaction/late_discard.h"
 #include "pg/transaction/lock_wait.h"
 #include "pg/transaction/table_build.h"
 #include "pg/transaction/xact.h"
@@ -123,6 +124,20 @@ is_being_maintained(const LakeRelation *relation)
 	return holders > 0;
 }
 
+/* Makes the files of all tables durable, with one round of uploads. */
+static void
+sync_all(const Commits *commits)
+{
+	for (int i = 0; i < commits->count; i++)
+		uncommitted_start_sync(commits->tables[i].table->relation->store->uncommitted);
+	for (int i = 0; i < commits->count; i++)
+	{
+		ObjectStore *store = commits->tables[i].table->relation->store;
+
+		uncommitted_sync(store, store->uncommitted);
+	}
+}
+
 /*
  * Builds each table's commit on its entry's base, and syncs the files.  is_locked means
  * that other sessions may be waiting for us.
@@ -131,16 +146,19 @@ static void
 build_all(Commits *commits, bool is_locked)
 {
 	table_build_all(commits->tables, commits->count);
+	for (int i = 0; i < commits->count && !is_locked; i++)
+	{
+		const LakeRelation *relation = commits->tables[i].table->relation;
+
+		if (commits->entries[i].commit.metadata_file != NULL && !is_being_maintained(relation))
+			redundant_metadata_delete(relation, commits->entries[i].commit.base_table);
+	}
+	sync_all(commits);
 	for (int i = 0; i < commits->count; i++)
 	{
 		ObjectStore *store = commits->tables[i].table->relation->store;
 		TableCommit *commit = &commits->entries[i].commit;
 
-		if (!is_locked && commit->metadata_file != NULL &&
-			!is_being_maintained(commits->tables[i].table->relation))
-			redundant_metadata_delete(commits->tables[i].table->relation,
-									  commit->base_table);
-		uncommitted_sync(store, store->uncommitted);
 		if (commit->new_table != NULL)
 			metadata_cache_add_written(store, commit->new_table);
 		commit->new_table = NULL;
@@ -277,6 +295,9 @@ log_commits(const Commits *commits)
 /*
  * Are other commits ahead of a small change?  A large one gains from an attempt that is
  * lost, because a retry reuses its validation and its rewritten manifests.
+ *
+ * A remote commit joins the queue at once.  Otherwise, all writers that arrive during its
+ * uploads would build on the same base.
  */
 static bool
 should_wait_turn(const Commits *commits)
@@ -290,6 +311,8 @@ should_wait_turn(const Commits *commits)
 		if (commits->count > MAX_QUEUED_TABLES || commits->tables[i].built_count > 0 ||
 			table->extent.is_truncated || table->extent.deletes > MAX_QUEUED_DELETES)
 			return false;
+		if (external_commit_is_remote(table->relation))
+			lock_queue_join(commits->tables[i].base);
 		is_busy = is_busy || lock_queue_is_busy(commits->tables[i].base);
 	}
 	return is_busy;
@@ -309,9 +332,9 @@ build_in_turn(Commits *commits, CommitRetry *retry)
 		/* Nobody has to wait for this work. */
 		if (commits->tables[i].steps != NIL && !is_being_maintained(relation))
 			redundant_metadata_delete(relation, commits->tables[i].base->table);
-		uncommitted_sync(relation->store, relation->store->uncommitted);
 		commits->entries[i].commit.base = lake_relation_handle(commits->tables[i].base);
 	}
+	sync_all(commits);
 	begin_retries(commits, retry);
 	join_queues(commits);
 	entries_lock(commits->entries, commits->count);
@@ -393,6 +416,7 @@ begin_commits(Commits *commits)
 
 		memset(commit, 0, sizeof *commit);
 		commit->table = dlist_container(PendingTable, node, iter.cur);
+		late_discard_begin(commit->table->relation);
 		table_build_begin(commit);
 		if (commit->steps != NIL || commit->is_locked)
 		{
