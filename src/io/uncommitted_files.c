@@ -276,6 +276,7 @@ uncommitted_sync(ObjectStore *store, UncommittedFiles *set)
 {
 	LakeArena  *scratch = lake_arena_create(set->arena, "lake sync");
 
+	uncommitted_start_sync(set);
 	for (size_t i = 0; i < set->files.count; i++)
 	{
 		const TrackedFile *file = set->files.items[i];
@@ -288,6 +289,44 @@ uncommitted_sync(ObjectStore *store, UncommittedFiles *set)
 		sync_backend(set, scratch, file->output->backend);
 	}
 	lake_arena_destroy(scratch);
+}
+
+const PendingUpload *
+uncommitted_list_uploads(UncommittedFiles *set, LakeArena *arena, size_t *count)
+{
+	PendingUpload *uploads = lake_alloc_array(arena, set->files.count + 1, sizeof *uploads);
+
+	*count = 0;
+	for (size_t i = 0; i < set->files.count; i++)
+	{
+		const TrackedFile *file = set->files.items[i];
+
+		if (file->output == NULL || file->output->is_synced)
+			continue;
+		if (file->ops->is_local || file->ops->sync == NULL || !file->output->is_finished)
+			return NULL;
+		uploads[(*count)++] = (PendingUpload) {set, file->output->location};
+	}
+	return uploads;
+}
+
+void
+uncommitted_upload(LakeArena *arena, const PendingUpload *uploads, size_t count)
+{
+	OutputFile **outputs = lake_alloc_array(arena, count + 1, sizeof *outputs);
+	size_t		needed = 0;
+
+	for (size_t i = 0; i < count; i++)
+	{
+		const TrackedFile *file = find_file(uploads[i].set, uploads[i].location);
+
+		if (file != NULL && !file->output->is_synced)
+			outputs[needed++] = file->output;
+	}
+	if (needed > 0)
+		outputs[0]->backend->ops->sync(outputs[0]->backend, outputs, needed);
+	for (size_t i = 0; i < needed; i++)
+		outputs[i]->is_synced = true;
 }
 
 bool

@@ -54,7 +54,24 @@ extern void lake_store_put(ObjectStore *store, const char *location,
  */
 extern void uncommitted_sync(ObjectStore *store, UncommittedFiles *set);
 
-/* Are all files of the set durable?  This is for assertions. */
+/* A finished remote file that has not been synced.  The set owns location. */
+typedef struct PendingUpload
+{
+	UncommittedFiles *set;
+	const char *location;
+} PendingUpload;
+
+/* Lists the unsynced files in arena.  Returns NULL if one of them is local or unfinished. */
+extern const PendingUpload *uncommitted_list_uploads(UncommittedFiles *set, LakeArena *arena,
+													 size_t *count);
+
+/*
+ * Syncs files of any sets together, except those that have been discarded.  It can be called
+ * again after an error.  arena is for temporary memory.
+ */
+extern void uncommitted_upload(LakeArena *arena, const PendingUpload *uploads, size_t count);
+
+/* Are all files of the set durable? */
 extern bool uncommitted_is_synced(const UncommittedFiles *set);
 
 /* Begins the uploads of uncommitted_sync(), so that other requests overlap them. */

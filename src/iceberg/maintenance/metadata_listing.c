@@ -14,6 +14,7 @@
 #include "iceberg/metadata/table_history.h"
 #include "io/backend.h"
 #include "io/file.h"
+#include "io/file_window.h"
 #include "io/location.h"
 #include "table/metadata_name.h"
 
@@ -177,6 +178,7 @@ iceberg_list_metadata_files(LakeArena *arena, ObjectStore *store,
 	size_t		entry_count;
 	size_t		listed = 0;
 	MetadataFile *files;
+	FileWindow *window = file_window_create(arena, store, directory);
 
 	(void) lake_store_list(store, arena, directory, &entries, &entry_count);
 	files = lake_alloc_array(arena, entry_count + 1, sizeof *files);
@@ -200,13 +202,21 @@ iceberg_list_metadata_files(LakeArena *arena, ObjectStore *store,
 	}
 	if (!lake_store_maps_to_local(store, scratch, directory))
 		infer_contents(arena, scratch, store, files, listed);
+	file_window_bypass_cache(window);
+	for (size_t i = 0; i < listed; i++)
+	{
+		if (!files[i].is_inferred)
+			file_window_add(window, files[i].location, LAKE_SIZE_UNKNOWN);
+	}
 	for (size_t i = 0; i < listed; i++)
 	{
 		lake_check_interrupts();
+		file_window_advance(window, files[i].location);
 		if (files[i].is_inferred || read_contents(arena, scratch, store, &files[i]))
 			files[(*count)++] = files[i];
 		lake_arena_reset(scratch);
 	}
+	file_window_destroy(window);
 	lake_arena_destroy(scratch);
 	lake_sort(files, *count, sizeof *files, compare_files);
 	return files;

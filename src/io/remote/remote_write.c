@@ -436,8 +436,15 @@ remote_finish(OutputFile *file)
 void
 remote_sync(StoreBackend *backend, OutputFile **files, size_t count)
 {
-	/* Include the set's other backends, which will be synced next. */
-	send_all(backend->store->uncommitted);
+	if (count == 0)
+		send_all(backend->store->uncommitted);
+	for (size_t i = 0; i < count; i++)
+	{
+		Payload    *payload = first_payload((RemoteOutput *) files[i]);
+
+		if (payload != NULL)
+			send_payload(payload);
+	}
 	for (size_t i = 0; i < count; i++)
 		await_output((RemoteOutput *) files[i]);
 }

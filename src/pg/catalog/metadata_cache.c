@@ -18,6 +18,7 @@
 #include "io/object_version.h"
 #include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/upload_batch.h"
 #include "pg/util/runtime_pg.h"
 
 /* Created on first use, in a child of TopMemoryContext */
@@ -85,6 +86,7 @@ const LakeTable *
 metadata_cache_open(ObjectStore *store, const TableHandle *handle,
 					MemoryContext holder)
 {
+	upload_batch_prepare_read(handle->location);
 	confinement_apply(store, location_parent(lake_current_arena(), handle->location));
 	if (handle->metadata != NULL)
 		return open_inline(store, handle, lake_arena_of(holder));

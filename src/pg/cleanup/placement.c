@@ -11,10 +11,12 @@
 
 #include <unistd.h>
 
+#include "access/xact.h"
 #include "common/string.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 
+#include "base/hash.h"
 #include "base/text.h"
 #include "pg/cleanup/holds.h"
 #include "pg/cleanup/ownership.h"
@@ -48,9 +50,8 @@ typedef struct RootProbe
 } RootProbe;
 
 static void
-run_probe(void *arg)
+run_probe(const RootProbe *probe)
 {
-	const RootProbe *probe = arg;
 	LakeArena  *arena = lake_current_arena();
 	ObjectStore *store = probe->table->catalog->store;
 	const TableRoot *found = probe->is_below ?
@@ -60,15 +61,65 @@ run_probe(void *arg)
 	reject(probe->table, ownership_describe_root(found));
 }
 
-void
-placement_check(const CleanupTable *table, const char *location, OverlapScope scope)
+static void
+list_directory(void *arg)
+{
+	const RootProbe *probe = arg;
+	LakeListEntry *entries;
+	size_t		count;
+
+	(void) lake_store_list_path(probe->table->catalog->store, lake_current_arena(),
+								probe->directory, &entries, &count);
+}
+
+/* Runs a list of RootProbes, after sending their first listings together. */
+static void
+run_probes(void *arg)
 {
 	LakeArena  *arena = lake_current_arena();
-	ObjectStore *store = table->catalog->store;
-	const char *root = cleanup_table_path(table, location);
-	const char *metadata = cleanup_table_path(table, table->metadata_directory);
-	List	   *probes = NIL;
+	List	   *listings = NIL;
+	ObjectStore *store = NULL;
 
+	foreach_ptr(const RootProbe, probe, (List *) arg)
+	{
+		RootProbe	listing = *probe;
+
+		store = probe->table->catalog->store;
+		if (!lake_store_is_remote(store, arena, probe->directory))
+			continue;
+		if (probe->is_below)
+			listings = lappend_copy(listings, listing);
+		for (int i = 0; i <= OTHER_FORMATS && !probe->is_below; i++)
+		{
+			listing.directory =
+				location_join(arena, probe->directory,
+							  i < OTHER_FORMATS ? other_formats[i].mark : "metadata");
+			if (!strings_equal(listing.directory, probe->metadata))
+				listings = lappend_copy(listings, listing);
+		}
+	}
+	if (listings != NIL)
+		lookahead_rehearse(listings, list_directory, -1, &store->counters);
+	foreach_ptr(const RootProbe, probe, (List *) arg)
+		run_probe(probe);
+}
+
+/* Appends a probe, and copies of it for all ancestors of its directory. */
+static List *
+add_ancestors(List *probes, RootProbe probe)
+{
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = probe.table->catalog->store;
+
+	for (; probe.directory[0] != '\0' && lake_store_allows(store, arena, probe.directory);
+		 probe.directory = location_parent(arena, probe.directory))
+		probes = lappend_copy(probes, probe);
+	return probes;
+}
+
+static void
+check_recorded(const CleanupTable *table, OverlapScope scope)
+{
 	reject(table, other_tables_find(table, scope));
 
 	/*
@@ -77,20 +128,50 @@ placement_check(const CleanupTable *table, const char *location, OverlapScope sc
 	 */
 	if (scope != OVERLAP_NESTED || holds_on(table->uuid) == NIL)
 		reject(table, other_tables_find_import(table));
+}
+
+static void
+check_roots(const CleanupTable *table, const char *location)
+{
+	const char *root = cleanup_table_path(table, location);
+	const char *metadata = cleanup_table_path(table, table->metadata_directory);
+	List	   *probes = NIL;
+
 	foreach_ptr(const char, directory, table->directories)
 	{
 		const char *above = directory;
 
 		/* An existing table may also be published in another format. */
 		if (table->version != NULL && strcmp(directory, root) == 0)
-			above = location_parent(arena, directory);
-		for (; above[0] != '\0' && lake_store_allows(store, arena, above);
-			 above = location_parent(arena, above))
-			probes = lappend_copy(probes, (RootProbe) {table, root, metadata, above, false});
+			above = location_parent(lake_current_arena(), directory);
+		probes = add_ancestors(probes, (RootProbe) {table, root, metadata, above, false});
 		probes = lappend_copy(probes, (RootProbe) {table, root, metadata, directory, true});
 	}
-	lookahead_run(probes, lake_store_is_remote(store, arena, location) ? run_probe : NULL,
-				  run_probe, -1, &store->counters);
+	lookahead_scope(run_probes, probes);
+}
+
+void
+placement_check(const CleanupTable *table, const char *location, OverlapScope scope)
+{
+	check_recorded(table, scope);
+	check_roots(table, location);
+}
+
+void
+placement_check_parents(const CleanupTable *table, const char *location, bool may_reuse)
+{
+	static uint64 checked_parent;
+	static TimestampTz checked_statement;
+	LakeArena  *arena = lake_current_arena();
+	const char *parent = location_parent(arena, cleanup_table_path(table, location));
+	uint64		identity = hash_xxh64(parent, strlen(parent), table->server->oid);
+
+	if (may_reuse && checked_parent == identity &&
+		checked_statement == GetCurrentStatementStartTimestamp())
+		return;
+	lookahead_scope(run_probes, add_ancestors(NIL, (RootProbe) {table, .directory = parent}));
+	checked_parent = identity;
+	checked_statement = GetCurrentStatementStartTimestamp();
 }
 
 /*
@@ -120,10 +201,9 @@ check_unambiguous(const CleanupTable *table, const char *location)
 }
 
 void
-placement_check_new(const CleanupTable *table, const char *location, Oid owner)
+placement_check_name(const CleanupTable *table, const char *location, Oid owner)
 {
 	const char *root = psprintf("%s/", cleanup_table_path(table, location));
-	MetadataListing listing;
 
 	check_unambiguous(table, location);
 
@@ -134,9 +214,24 @@ placement_check_new(const CleanupTable *table, const char *location, Oid owner)
 			reject(table, psprintf("Directories named \"%s\" belong to %s tables.",
 								   other_formats[i].mark, other_formats[i].name));
 	}
-	placement_check(table, location,
-					has_privs_of_role(owner, table->server->owner) ?
-					OVERLAP_OWNERS : OVERLAP_READERS);
+	check_recorded(table, has_privs_of_role(owner, table->server->owner) ?
+				   OVERLAP_OWNERS : OVERLAP_READERS);
+}
+
+bool
+placement_is_fresh(const CleanupTable *table, const char *default_location)
+{
+	return catalog_has(table->catalog, CATALOG_JOINS_TRANSACTION) &&
+		lake_store_is_remote(table->catalog->store, lake_current_arena(), default_location);
+}
+
+void
+placement_check_new(const CleanupTable *table, const char *location, Oid owner)
+{
+	MetadataListing listing;
+
+	placement_check_name(table, location, owner);
+	check_roots(table, location);
 	listing = format_list_metadata(table->catalog->format, lake_current_arena(),
 								   table->catalog->store, table->metadata_directory);
 	for (const MetadataFile *file = listing.files; file < listing.files + listing.count; file++)

@@ -21,6 +21,22 @@ extern void placement_check(const CleanupTable *table, const char *location, Ove
 extern void placement_check_new(const CleanupTable *table, const char *location, Oid owner);
 
 /*
+ * Is a location that the catalog has just chosen remote, and empty because its name is random?
+ * If it is the table's only directory, the next two functions replace placement_check_new().
+ */
+extern bool placement_is_fresh(const CleanupTable *table, const char *default_location);
+
+/* Runs the checks of placement_check_new() that need no listing. */
+extern void placement_check_name(const CleanupTable *table, const char *location, Oid owner);
+
+/*
+ * Checks that no ancestor of location is a table.  With may_reuse, the statement's previous
+ * check counts if it was for a sibling.
+ */
+extern void placement_check_parents(const CleanupTable *table, const char *location,
+									bool may_reuse);
+
+/*
  * Runs placement_check() for all directories that table->version names.  A second
  * catalog entry for the same table is accepted.
  */

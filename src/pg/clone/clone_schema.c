@@ -25,6 +25,7 @@
 #include "utils/timestamp.h"
 #include "utils/varlena.h"
 
+#include "pg/catalog/upload_batch.h"
 #include "pg/clone/clone_table.h"
 #include "pg/clone/schema_origin.h"
 #include "pg/config/selector.h"
@@ -32,6 +33,7 @@
 #include "pg/definition/deparsed.h"
 #include "pg/definition/write.h"
 #include "pg/functions/arguments.h"
+#include "pg/pending/open_ahead.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
 #include "pg/util/grants.h"
@@ -404,6 +406,7 @@ lakefdw_clone_schema(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	cloner.origin = create_schema(PG_GETARG_OID(0), PG_GETARG_TEXT_PP(1));
 	relids = schema_lock_relations(cloner.origin->source, AccessShareLock);
+	lake_relations_open_ahead(relids);
 	clone_push_snapshot(relids);
 	if (!PG_ARGISNULL(2))
 		clone_dropped_tables(&cloner, PG_GETARG_TIMESTAMPTZ(2));
@@ -417,6 +420,7 @@ lakefdw_clone_schema(PG_FUNCTION_ARGS)
 		else
 			clone_member(&cloner, get_rel_name(relid));
 	}
+	upload_batch_flush();
 	PopActiveSnapshot();
 	while (cloner.views != NIL)
 		clone_view(&cloner, linitial_oid(cloner.views));

@@ -20,9 +20,9 @@
 #include "utils/varlena.h"
 
 #include "iceberg/update/definition_part.h"
-#include "io/uncommitted_files.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/registry.h"
+#include "pg/catalog/upload_batch.h"
 #include "pg/cleanup/holds.h"
 #include "pg/clone/clone_table.h"
 #include "pg/clone/id_ranges.h"
@@ -302,7 +302,7 @@ publish_pending_files(const LakeRelation *source, int64 snapshot_id)
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				errmsg("could not serialize access due to concurrent update"));
-	uncommitted_sync(log->relation->store, log->relation->store->uncommitted);
+	upload_batch_add_shared(log->relation->store, log->basis.versions);
 }
 
 /* If the snapshot expires or the source is dropped concurrently, committing the tag fails. */
@@ -546,6 +546,7 @@ lakefdw_clone_table(PG_FUNCTION_ARGS)
 	clone_push_snapshot(list_make1_oid(PG_GETARG_OID(0)));
 	source = clone_open_source(PG_GETARG_OID(0), &selector);
 	relid = clone_create(&source, RangeVarGetCreationNamespace(name), name->relname);
+	upload_batch_flush();
 	PopActiveSnapshot();
 	PG_RETURN_OID(relid);
 }

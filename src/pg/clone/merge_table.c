@@ -20,6 +20,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/upload_batch.h"
 #include "pg/cleanup/holds.h"
 #include "pg/clone/clone_table.h"
 #include "pg/clone/id_ranges.h"
@@ -32,8 +33,11 @@
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
+#include "pg/functions/cleanup/drop_table.h"
 #include "pg/history/restore_rows.h"
 #include "pg/maintenance/maintenance_actions.h"
+#include "pg/pending/open_ahead.h"
+#include "pg/relation/lookahead.h"
 #include "pg/relation/managed_record.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/replica.h"
@@ -361,17 +365,75 @@ merge_and_report(FunctionCallInfo fcinfo, TableMerge *merge)
 	outcome_add(fcinfo, &outcome);
 }
 
+typedef struct MergeTask
+{
+	FunctionCallInfo fcinfo;
+	TableMerge *merge;
+} MergeTask;
+
+/* The clone is locked, so its files stay the same until its lake table is replaced. */
+static void
+rehearse_task(void *arg)
+{
+	const TableMerge *merge = ((const MergeTask *) arg)->merge;
+
+	if (merge->target.has_changes && merge->rows.clone->access[0] != '\0')
+		purge_rehearse(merge->rows.clone);
+}
+
+static void
+run_task(void *arg)
+{
+	const MergeTask *task = arg;
+	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext, "lake merge",
+											   ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(work);
+
+	renew_snapshot();
+	merge_and_report(task->fcinfo, task->merge);
+	injection_point("merged-table");
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(work);
+}
+
+static void
+run_merges(FunctionCallInfo fcinfo, List *merges)
+{
+	List	   *batch = NIL;
+
+	foreach_ptr(TableMerge, merge, merges)
+	{
+		batch = lappend_copy(batch, (MergeTask) {fcinfo, merge});
+		if (list_length(batch) < LOOKAHEAD_TABLES && merge != llast(merges))
+			continue;
+		lookahead_run(batch, rehearse_task, run_task, -1, &merge->rows.clone->store->counters);
+		batch = NIL;
+	}
+	upload_batch_flush();
+}
+
+/* A clone's source usually has the same name. */
+static void
+open_ahead(List *clones, const SchemaOrigin *origin)
+{
+	List	   *relids = list_copy(clones);
+
+	foreach_oid(relid, clones)
+		relids = lappend_oid(relids, get_relname_relid(get_rel_name(relid), origin->source));
+	lake_relations_open_ahead(relids);
+}
+
 static void
 merge_tables(FunctionCallInfo fcinfo, List *relids, const SchemaOrigin *origin)
 {
-	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext, "lake merge",
-											   ALLOCSET_DEFAULT_SIZES);
 	ConflictAction action = restore_conflict_action(fcinfo, 1, RESOLVE_OVERWRITE);
 	List	   *merges = NIL;
 	List	   *sources = NIL;
 
 	/* A copy of the database could not purge the clones' old lake tables. */
 	catalog_identity_check();
+	if (origin != NULL)
+		open_ahead(relids, origin);
 	PushActiveSnapshot(GetTransactionSnapshot());
 	lock_catalog_entries(relids);
 	foreach_oid(relid, relids)
@@ -389,19 +451,9 @@ merge_tables(FunctionCallInfo fcinfo, List *relids, const SchemaOrigin *origin)
 	}
 	renew_snapshot();
 	lock_catalog_entries(sources);
-	foreach_ptr(TableMerge, merge, merges)
-	{
-		MemoryContext caller = MemoryContextSwitchTo(work);
-
-		renew_snapshot();
-		merge_and_report(fcinfo, merge);
-		injection_point("merged-table");
-		MemoryContextSwitchTo(caller);
-		MemoryContextReset(work);
-	}
+	run_merges(fcinfo, merges);
 	advance_sequences(merges);
 	PopActiveSnapshot();
-	MemoryContextDelete(work);
 }
 
 Datum

@@ -28,6 +28,7 @@
 
 #include "base/random.h"
 #include "catalogs/file_catalog.h"
+#include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
@@ -37,6 +38,7 @@
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/placeholder.h"
 #include "pg/catalog/registry.h"
+#include "pg/catalog/upload_batch.h"
 #include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
@@ -84,6 +86,7 @@ typedef struct CreateRequest
 	int			format_version; /* 0 if not specified */
 	int			property_count; /* number of key/value pairs */
 	const KeyValue *properties;
+	bool		is_batched;		/* see upload_batch.h */
 } CreateRequest;
 
 /* Options that are removed from the foreign table once applied. */
@@ -335,7 +338,11 @@ add_to_catalog(CreatedFile *file, const CreateRequest *request, const TableUpdat
 
 	file->commit.updates = updates;
 	catalog_prepare(catalog, arena, &file->commit);
-	uncommitted_sync(file->store, file->store->uncommitted);
+	Assert(!request->is_batched || catalog_has(catalog, CATALOG_JOINS_TRANSACTION));
+	if (request->is_batched)
+		upload_batch_add_table(file->store);
+	else
+		uncommitted_sync(file->store, file->store->uncommitted);
 	file->is_created = catalog->ops->create_table(catalog, arena, &file->commit);
 	file->commit.updates = NULL;	/* they do not outlive the statement */
 	if (!file->is_created &&
@@ -436,6 +443,60 @@ create_on_server(CreatedFile *file, const CreateRequest *request,
 	add_to_catalog(file, request, format->create(arena, creation));
 }
 
+/* Opening the new table needs a proof of access, which is requested together with the listings. */
+static void
+check_fresh_table(const CreatedFile *file, const CleanupTable *known, const char *location,
+				  Oid owner)
+{
+	ObjectStore *reader = lake_store_create(known->server, NULL);
+	LakeArena  *request = lake_arena_create(lake_current_arena(), "lake new table");
+
+	lake_file_find_ahead(reader, request, file->commit.metadata_file);
+	placement_check_name(known, location, owner);
+	placement_check_parents(known, location, false);
+	(void) lake_file_find(reader, request, file->commit.metadata_file);
+	lake_arena_destroy(request);
+}
+
+/* Creates a table whose location we check, and sets known->uuid. */
+static void
+create_at_location(CreatedFile *file, const CreateRequest *request, const TableCreation *creation,
+				   CleanupTable *known, Oid owner)
+{
+	const char *location = creation->location;
+	bool		has_paths = locate_table(known, request, location);
+	bool		is_fresh = !has_paths && request->location == NULL &&
+		placement_is_fresh(known, location);
+	const TableUpdates *updates;
+	const LakeTable *version;
+
+	if (has_paths)
+		ownership_lock_placement(known->server);
+	if (is_fresh)
+		placement_check_name(known, location, owner);
+	else
+	{
+		placement_check_new(known, location, owner);
+		placement_check_empty(known, NULL);
+	}
+	updates = file->catalog->format->create(lake_current_arena(), creation);
+	version = check_new_table(file->catalog, updates, request);
+	add_to_catalog(file, request, updates);
+
+	/* A catalog's server assigns a UUID of its own. */
+	if (file->commit.current.metadata != NULL)
+		version = metadata_cache_open(file->store, &file->commit.current, CurrentMemoryContext);
+	known->uuid = version->uuid;
+
+	/* Of two concurrent creations, at least one now sees the other's file. */
+	if (is_fresh)
+		check_fresh_table(file, known, location, owner);
+	else
+		placement_check_new(known, location, owner);
+	if (file->is_created && known->options->location == NULL)
+		confine_new_table(known, version);
+}
+
 /* Validates the definition and location, and creates the lake table.  Returns its UUID. */
 static const char *
 create_new_table(Relation rel, const CreateRequest *request,
@@ -444,7 +505,6 @@ create_new_table(Relation rel, const CreateRequest *request,
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	CreatedFile *file = begin_creation(rel, request, options);
-	ObjectStore *store = file->store;
 	TableCreation creation = {
 		.location = request->location != NULL ? trim_slashes(arena, request->location) :
 		default_location(file->catalog, file->commit.ident),
@@ -455,8 +515,6 @@ create_new_table(Relation rel, const CreateRequest *request,
 		.property_count = request->property_count,
 		.properties = request->properties
 	};
-	const TableUpdates *updates;
-	const LakeTable *version;
 	CleanupTable *known = cleanup_table_make(server, options, file->catalog, NULL);
 
 	creation.schema =
@@ -474,23 +532,7 @@ create_new_table(Relation rel, const CreateRequest *request,
 			record_placed_table(known, request, &file->commit);
 		return known->version == NULL ? NULL : known->version->uuid;
 	}
-	if (locate_table(known, request, creation.location))
-		ownership_lock_placement(server);
-	placement_check_new(known, creation.location, rel->rd_rel->relowner);
-	placement_check_empty(known, NULL);
-	updates = file->catalog->format->create(arena, &creation);
-	version = check_new_table(file->catalog, updates, request);
-	add_to_catalog(file, request, updates);
-
-	/* A catalog's server assigns a UUID of its own. */
-	if (file->commit.current.metadata != NULL)
-		version = metadata_cache_open(store, &file->commit.current, CurrentMemoryContext);
-	known->uuid = version->uuid;
-
-	/* Of two concurrent creations, at least one now sees the other's file. */
-	placement_check_new(known, creation.location, rel->rd_rel->relowner);
-	if (file->is_created && options->location == NULL)
-		confine_new_table(known, version);
+	create_at_location(file, request, &creation, known, rel->rd_rel->relowner);
 	return known->uuid;
 }
 
@@ -552,7 +594,7 @@ create_table_copy(Oid relid, List *stored, const LakeRelation *source, const Lak
 {
 	LakeArena  *arena = lake_current_arena();
 	const TableFormat *format = source->table->format;
-	CreateRequest request = {.relid = relid, .role = source->server->owner};
+	CreateRequest request = {.relid = relid, .role = source->server->owner, .is_batched = true};
 	Relation	rel = table_open(relid, NoLock);
 	LakeTableOptions options;
 	CreatedFile *file;
@@ -576,7 +618,13 @@ create_table_copy(Oid relid, List *stored, const LakeRelation *source, const Lak
 	table = format->apply(arena, NULL, updates, "");
 	known = cleanup_table_make(source->server, &options, file->catalog, NULL);
 	(void) locate_table(known, &request, table->location);
-	placement_check_new(known, table->location, rel->rd_rel->relowner);
+	if (placement_is_fresh(known, table->location))
+	{
+		placement_check_name(known, table->location, rel->rd_rel->relowner);
+		placement_check_parents(known, table->location, true);
+	}
+	else
+		placement_check_new(known, table->location, rel->rd_rel->relowner);
 	add_to_catalog(file, &request, updates);
 	confine_new_table(known, table);
 	if (table->current_snapshot != NULL)

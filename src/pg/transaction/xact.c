@@ -38,6 +38,7 @@
 #include "pg/catalog/commit_intent.h"
 #include "pg/catalog/external_reads.h"
 #include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/upload_batch.h"
 #include "pg/cleanup/redundant_metadata.h"
 #include "pg/config/option.h"
 #include "pg/pending/pending_names.h"
@@ -533,6 +534,7 @@ end_transaction(XactEvent event, void *arg)
 	switch (event)
 	{
 		case XACT_EVENT_PRE_COMMIT:
+			upload_batch_flush();
 			pending_discard_dropped();
 			pre_commit();
 			break;

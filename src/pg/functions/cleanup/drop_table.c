@@ -116,6 +116,28 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 }
 
 static void
+ignore_file(void *arg, TableFileKind kind, const char *location, int64 size)
+{
+}
+
+void
+purge_rehearse(const LakeRelation *clone)
+{
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = lake_writing_store(clone->server_oid, clone->server->owner);
+	TableHandle handle = lake_relation_handle(clone);
+	const LakeTable *table;
+
+	/* Its version may be private, and absent from the store until later. */
+	if (pin_is_kept(clone->key))
+		return;
+	table = metadata_cache_open(store, &handle, CurrentMemoryContext);
+	(void) format_list_metadata(table->format, arena, store,
+								location_parent(arena, handle.location));
+	(void) table_visit_files(arena, store, table, VISIT_UNSHARED, ignore_file, NULL);
+}
+
+static void
 purge_reject(const CleanupTable *table, const char *obstacle, const char *hint)
 {
 	ereport(ERROR,

@@ -8,6 +8,7 @@
 #include "foreign/foreign.h"
 
 #include "pg/config/option.h"
+#include "pg/relation/relation.h"
 #include "table/catalog.h"
 
 /*
@@ -24,5 +25,8 @@ extern bool drop_lake_table(const ForeignServer *server, TableIdent table, bool 
  */
 extern TimestampTz purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 							   const LakeTableOptions *options, const TableHandle *last);
+
+/* Makes the requests of purge_files() for a clone, without any effect; see lookahead.h. */
+extern void purge_rehearse(const LakeRelation *clone);
 
 #endif							/* LAKE_DROP_TABLE_H */

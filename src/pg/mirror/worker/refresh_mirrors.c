@@ -43,6 +43,7 @@
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/eviction.h"
 #include "pg/mirror/worker/refresh_mirrors.h"
+#include "pg/pending/open_ahead.h"
 #include "pg/stats/progress.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
@@ -215,6 +216,7 @@ refresh_group(void *arg)
 	MirrorPass *pass = arg;
 	bool		is_late = GetCurrentTimestamp() > pass->end;
 	List	   *mirrors = NIL;
+	List	   *targets = NIL;
 	Snapshot	snapshot;
 	ListCell   *cell;
 
@@ -232,7 +234,10 @@ refresh_group(void *arg)
 						   GetUserNameFromId(pass->owner, false)));
 		mirror = refresh_lock(pass->current->mirror->target);
 		mirrors = lappend(mirrors, mirror != NULL && mirror->owner == GetUserId() ? mirror : NULL);
+		if (pass->visit == NULL || has_work(pass->current->status))
+			targets = lappend_oid(targets, pass->current->mirror->target);
 	}
+	lake_relations_open_ahead(targets);
 	snapshot = RegisterSnapshot(GetTransactionSnapshot());
 	foreach(cell, mirrors)
 	{

@@ -1,0 +1,15 @@
+/*
+ * Filling the caches for a command that is about to open many tables in turn.
+ */
+#ifndef LAKE_OPEN_AHEAD_H
+#define LAKE_OPEN_AHEAD_H
+
+#include "nodes/pg_list.h"
+
+/*
+ * Fetches the metadata of the current user's remote hosted tables among relids together, and
+ * proves access to them.  It skips tables that it cannot lock at once, and ignores errors.
+ */
+extern void lake_relations_open_ahead(const List *relids);
+
+#endif							/* LAKE_OPEN_AHEAD_H */
