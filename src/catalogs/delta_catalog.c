@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "base/random.h"
 #include "catalogs/delta_catalog.h"
 #include "catalogs/metadata_file.h"
 #include "delta/delta_format.h"
@@ -43,6 +44,16 @@ load_table(Catalog *catalog, LakeArena *arena, TableIdent ident, void *snapshot,
 	return delta_locate(arena, catalog->store, ((DeltaCatalog *) catalog)->location, handle);
 }
 
+static void
+attach(Catalog *catalog, TableIdent ident, const TableHandle *handle)
+{
+	LakeArena  *scratch = lake_arena_create(catalog->store->arena, "Delta log listing");
+
+	(void) ident;
+	(void) log_recall_commit(scratch, catalog->store, handle->location);
+	lake_arena_destroy(scratch);
+}
+
 static const char *
 missing_hint(Catalog *catalog, LakeArena *arena, TableIdent ident)
 {
@@ -65,18 +76,26 @@ prepare(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 													   commit->base_table, commit->updates);
 }
 
-/* Creates the commit file. */
+/* Creates the commit file.  The commit need not have been prepared. */
 static CommitResult
 publish(LakeArena *arena, ObjectStore *store, TableCommit *commit)
 {
 	const DeltaUpdates *updates = delta_updates(commit->updates);
 	const char *location = log_commit_location(arena, updates->location, updates->version);
-	LakeBytes	contents = delta_encode(arena, commit->base_table, commit->updates, false).contents;
+	EncodedMetadata file = delta_encode(arena, commit->base_table, commit->updates, false);
 	CommitResult result;
+	const char *probe;
+	char		uuid[37];
 
-	lake_store_check_conditional_put(store, arena, commit->metadata_file, contents);
-	result = metadata_file_publish(arena, store, commit, location, contents);
-	if (result == CATALOG_OK)
+	random_uuid(uuid);
+	probe = log_file_location(arena, updates->location,
+							  lake_printf(arena, ".%s%s", uuid, file.suffix));
+	if (commit->metadata_file != NULL)
+		lake_store_check_conditional_put(store, arena, commit->metadata_file, file.contents);
+	else
+		lake_store_check_conditional_put(store, arena, probe, (LakeBytes) {0});
+	result = metadata_file_publish(arena, store, commit, location, file.contents);
+	if (result == CATALOG_OK && commit->metadata_file != NULL)
 		uncommitted_discard(store->uncommitted, commit->metadata_file);
 	return result;
 }
@@ -174,10 +193,11 @@ static CommitResult
 commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
 	const DeltaUpdates *updates = delta_updates(commit->updates);
+	bool		is_remote = lake_store_is_remote(catalog->store, arena, commit->base.location);
 	LakeFileStatus base = {0};
 	CommitResult result;
 
-	if (updates != NULL)
+	if (updates != NULL && !is_remote)
 		(void) lake_file_find_status(catalog->store, arena, commit->base.location, &base);
 
 	/*
@@ -193,6 +213,19 @@ commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 		return CATALOG_GONE;
 	if (updates == NULL)
 		return CATALOG_OK;
+
+	/*
+	 * The listing identifies the base file, so this normally takes no
+	 * request.  A base that was not refreshed has no token.
+	 */
+	if (is_remote)
+	{
+		lake_file_cache_key(catalog->store, arena, commit->base.location, "Delta log file", &base);
+		base.identity = base.version;
+		if (!format_is_same_table(commit->base_table,
+								  format_open_cached(arena, catalog->store, &commit->current)))
+			return CATALOG_GONE;
+	}
 	commit->current.location = commit->current.token = NULL;
 	result = publish(arena, catalog->store, commit);
 	if (result == CATALOG_OK)
@@ -241,6 +274,7 @@ static const CatalogOps delta_ops = {
 	.name = "Delta",
 	.capabilities = CATALOG_CAN_COMMIT | CATALOG_IS_TABLE_LOG,
 	.load_table = load_table,
+	.attach = attach,
 	.missing_hint = missing_hint,
 	.prepare = prepare,
 	.commit = commit_table,

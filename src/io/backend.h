@@ -249,8 +249,8 @@ typedef struct ObjectStoreOps
 	/*
 	 * Make finished outputs durable under their final names; NULL if finish
 	 * does that.  May reorder the array.  After an error they are discarded.
-	 * This also starts the uploads of the store's other finished outputs,
-	 * which is all that it does if count is 0.
+	 * Remote outputs may belong to other backends.  If count is 0, this
+	 * starts the uploads of all of the store's finished outputs.
 	 */
 	void		(*sync) (StoreBackend *backend, OutputFile **outputs,
 						 size_t count);
@@ -275,8 +275,8 @@ typedef struct ObjectStoreOps
 	bool		(*can_replace) (const StoreBackend *backend);
 
 	/*
-	 * Optional: throw UNSUPPORTED if put would ignore if_absent.  path is an
-	 * existing file that contains bytes, and may be written again.
+	 * Optional: throw UNSUPPORTED if put would ignore if_absent.  For path
+	 * and bytes, see lake_store_check_conditional_put().
 	 */
 	void		(*check_put) (StoreBackend *backend, LakeArena *arena, const char *path,
 							  LakeBytes bytes);

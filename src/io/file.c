@@ -24,6 +24,7 @@ typedef struct ResolvedFile
 	bool		is_uncommitted;
 	bool		has_unique_name;
 	const char *etag;			/* of the declared version, or NULL */
+	int64_t		size;			/* of that version */
 } ResolvedFile;
 
 typedef struct BatchRead
@@ -61,7 +62,10 @@ resolve_file(ObjectStore *store, LakeArena *arena, const char *location)
 		file.candidates.paths[0] = lake_strdup(arena, own_path);
 	}
 	if (version != NULL)
+	{
 		file.etag = version->etag;
+		file.size = version->size;
+	}
 	else if (!file.backend->ops->is_local)
 		file.has_unique_name = file_name_is_unique(location_name(file.candidates.paths[0]));
 	return file;
@@ -298,11 +302,12 @@ make_cache_key(const ResolvedFile *file, LakeArena *arena, LakeFileStatus *key)
 
 	memset(key, 0, sizeof *key);
 	key->path = file->candidates.paths[0];
+	if (file->etag != NULL)
+		key->version = object_version_hash(file->etag, (uint64_t) file->size);
 	if (needs_stat(file) && !stat_file(file, arena, key))
 		return false;
 	if (scope != NULL)
-		key->path = lake_printf(arena, "%s %zu:%s%s", file->etag == NULL ? "" : file->etag,
-								strlen(scope), scope, key->path);
+		key->path = lake_printf(arena, "%zu:%s%s", strlen(scope), scope, key->path);
 	return true;
 }
 
@@ -356,8 +361,8 @@ lake_file_cache_lookup(ObjectStore *store, LakeArena *holder, const char *locati
 	value = cache_find(store->cache, holder, what, key->path,
 					   key->version);
 
-	/* A key that has a version comes from a stat, which has checked access. */
-	if (value != NULL && key->version == 0)
+	/* A key that has an identity comes from a stat, which has checked access. */
+	if (value != NULL && key->identity == 0)
 		lake_file_check_access(store, holder, location, what);
 	store->counters.cache_hits += value != NULL;
 	return value;

@@ -87,7 +87,8 @@ extern bool lake_file_can_prefetch(const InputFile *file);
 
 /*
  * Checks access to a file, and sets key->path (in arena) and key->version to its
- * cache key.  This makes a request only if cache hits need a stat.
+ * cache key.  This makes a request only if cache hits need a stat; otherwise
+ * key->identity is 0.
  */
 extern void lake_file_cache_key(ObjectStore *store, LakeArena *arena,
 								const char *location, const char *what,

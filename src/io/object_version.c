@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/text.h"
 #include "io/object_version.h"
 
@@ -71,4 +72,10 @@ object_versions_declare(ObjectStore *store, const ObjectVersion *files, size_t c
 		if (copy->etag == NULL || file->etag == NULL || strcmp(copy->etag, file->etag) != 0)
 			copy->etag = text_copy_or_null(arena, file->etag);
 	}
+}
+
+uint64_t
+object_version_hash(const char *etag, uint64_t size)
+{
+	return hash_xxh64(etag, strlen(etag), size) | 1;
 }

@@ -19,4 +19,7 @@ extern void object_versions_declare(ObjectStore *store, const ObjectVersion *fil
 /* Returns the declared version of a file, which the store owns, or NULL. */
 extern const ObjectVersion *object_version_find(const ObjectStore *store, const char *location);
 
+/* Returns the LakeFileStatus.version of a remote file. */
+extern uint64_t object_version_hash(const char *etag, uint64_t size);
+
 #endif							/* LAKE_OBJECT_VERSION_H */

@@ -92,7 +92,7 @@ open_cached_parquet(LakeArena *arena, ObjectStore *store, InputFile *file,
 		cache_add(store->cache, arena, footer_kind, status.path, status.version, entry,
 				  parsed);
 	}
-	else if (status.version == 0)
+	else if (status.identity == 0)
 		lake_file_check_access(store, arena, path, what);
 	return parquet_file_attach(arena, parsed, file);
 }

@@ -8,10 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cache.h"
 #include "base/sort.h"
 #include "delta/log/log_listing.h"
 #include "io/file.h"
 #include "io/location.h"
+#include "io/object_version.h"
 #include "runtime/array.h"
 
 #define VERSION_DIGITS 20
@@ -20,6 +22,22 @@
 
 /* The version is the first member of _last_checkpoint, which can be large. */
 #define HINT_BYTES 256
+
+/* A statement can run for hours, so it uses a listing only for this long. */
+#define REUSE_MS	5000
+
+/* An older listing may be far behind _last_checkpoint, and is not used as a starting point. */
+#define RESUME_MS	600000
+
+/* The last result of list_latest() for a remote table, in the store's cache */
+typedef struct RecentListing
+{
+	LogListing	listing;
+	int64_t		statement;
+	int64_t		listed_ms;
+} RecentListing;
+
+static const char recent_kind[] = "Delta log listing";
 
 char *
 log_file_location(LakeArena *arena, const char *table_location, const char *name)
@@ -128,7 +146,10 @@ list_from(LakeArena *arena, ObjectStore *store, const char *table_location, int6
 	for (size_t i = 0; i < count; i++)
 	{
 		const char *name = entries[i].name;
-		LogCommit	commit = {log_name_version(name), entries[i].modified_ms};
+		LogCommit	commit = {
+			log_name_version(name), entries[i].modified_ms, (int64_t) entries[i].size,
+			entries[i].etag
+		};
 		LogCheckpoint checkpoint = {.version = commit.version, .modified_ms = commit.modified_ms};
 
 		lake_check_interrupts();
@@ -177,11 +198,10 @@ log_read_hint(LakeArena *parent, ObjectStore *store, const char *table_location)
 	return version < 0 || version > DELTA_MAX_VERSION ? 0 : version;
 }
 
-LogListing
-log_list_for(LakeArena *arena, ObjectStore *store, const char *table_location, int64_t version)
+static LogListing
+list_from_hint(LakeArena *arena, ObjectStore *store, const char *table_location, int64_t version,
+			   int64_t hint)
 {
-	int64_t		hint = log_read_hint(arena, store, table_location);
-
 	if (hint > 0 && hint <= version)
 	{
 		LogListing	listing = list_from(arena, store, table_location, hint);
@@ -190,6 +210,105 @@ log_list_for(LakeArena *arena, ObjectStore *store, const char *table_location, i
 			return listing;
 	}
 	return log_list_all(arena, store, table_location);
+}
+
+/* ---- reusing a listing ---- */
+
+static int64_t
+latest_checkpoint(const LogListing *listing)
+{
+	const LogCheckpoint *checkpoint = log_find_checkpoint(listing, DELTA_MAX_VERSION);
+
+	return checkpoint == NULL ? -1 : checkpoint->version;
+}
+
+static int64_t
+latest_version(const LogListing *listing)
+{
+	int64_t		commit = listing->commit_count == 0 ? -1 :
+		listing->commits[listing->commit_count - 1].version;
+
+	return commit > latest_checkpoint(listing) ? commit : latest_checkpoint(listing);
+}
+
+/* Identifies a log and the credentials for it.  Returns 0 if its listings are not kept. */
+static uint64_t
+identify_log(LakeArena *arena, ObjectStore *store, const char *table_location)
+{
+	const char *log = location_join(arena, table_location, DELTA_LOG_DIRECTORY);
+
+	return store->cache == NULL || store->current_statement == NULL ||
+		!lake_store_is_remote(store, arena, log) ? 0 : lake_store_identify(store, arena, log);
+}
+
+static const RecentListing *
+find_recent(LakeArena *holder, ObjectStore *store, const char *table_location, uint64_t max_age_ms)
+{
+	uint64_t	identity = identify_log(holder, store, table_location);
+	const RecentListing *recent = identity == 0 ? NULL :
+		cache_find(store->cache, holder, recent_kind, table_location, identity);
+
+	return recent != NULL && (uint64_t) (lake_now_ms() - recent->listed_ms) < max_age_ms ?
+		recent : NULL;
+}
+
+static const LogListing *
+find_current(LakeArena *holder, ObjectStore *store, const char *table_location)
+{
+	const RecentListing *recent = find_recent(holder, store, table_location, REUSE_MS);
+
+	return recent != NULL && recent->statement == store->current_statement() ?
+		&recent->listing : NULL;
+}
+
+/* Lists the end of the log.  This always reaches the store. */
+static LogListing
+list_latest(LakeArena *holder, ObjectStore *store, const char *table_location)
+{
+	const RecentListing *previous = find_recent(holder, store, table_location, RESUME_MS);
+	uint64_t	identity = identify_log(holder, store, table_location);
+	LakeArena  *entry = lake_arena_create(holder, recent_kind);
+	RecentListing *recent = lake_alloc(entry, sizeof *recent);
+
+	recent->listing = list_from_hint(entry, store, table_location, DELTA_MAX_VERSION,
+									 previous != NULL ? latest_checkpoint(&previous->listing) :
+									 log_read_hint(holder, store, table_location));
+	if (identity != 0)
+	{
+		recent->statement = store->current_statement();
+		recent->listed_ms = lake_now_ms();
+		cache_add(store->cache, holder, recent_kind, table_location, identity, entry, recent);
+	}
+	return recent->listing;
+}
+
+LogListing
+log_list_for(LakeArena *arena, ObjectStore *store, const char *table_location, int64_t version)
+{
+	const LogListing *current = find_current(arena, store, table_location);
+
+	/* Log cleanup may have removed the files of an earlier version since. */
+	if (current != NULL && latest_version(current) == version)
+		return *current;
+	return list_from_hint(arena, store, table_location, version,
+						  log_read_hint(arena, store, table_location));
+}
+
+const LogCommit *
+log_recall_commit(LakeArena *arena, ObjectStore *store, const char *location)
+{
+	const char *name = location_name(location);
+	int64_t		version = log_name_version(name);
+	const LogListing *current = version < 0 || strcmp(name + VERSION_DIGITS, ".json") != 0 ? NULL :
+		find_current(arena, store, location_parent(arena, location_parent(arena, location)));
+	const LogCommit *commit = current == NULL ? NULL : log_find_commit(current, version);
+
+	/* A store can outlive the statement, so withdraw an earlier declaration. */
+	if (commit != NULL)
+		object_versions_declare(store, &(ObjectVersion) {location, commit->size, commit->etag}, 1);
+	else if (object_version_find(store, location) != NULL)
+		object_versions_declare(store, &(ObjectVersion) {.location = location}, 1);
+	return commit;
 }
 
 /* ---- searching a listing ---- */
@@ -237,22 +356,20 @@ delta_locate(LakeArena *arena, ObjectStore *store, const char *location, TableHa
 	LakeArena  *scratch = lake_arena_create(arena, "Delta log listing");
 	char	   *root = lake_strdup(scratch, location);
 	LogListing	listing;
-	int64_t		latest = -1;
+	int64_t		latest;
 	const LogCommit *commit;
 
 	for (size_t len = strlen(root); len > 0 && root[len - 1] == '/'; len--)
 		root[len - 1] = '\0';
-	listing = log_list_for(scratch, store, root, DELTA_MAX_VERSION);
-	if (listing.commit_count > 0)
-		latest = listing.commits[listing.commit_count - 1].version;
-	if (listing.checkpoint_count > 0 &&
-		listing.checkpoints[listing.checkpoint_count - 1].version > latest)
-		latest = listing.checkpoints[listing.checkpoint_count - 1].version;
+	listing = list_latest(scratch, store, root);
+	latest = latest_version(&listing);
 	handle->location = log_version_location(arena, &listing, root, latest);
 
 	/* A table that is recreated reuses the names of its commits. */
 	if ((commit = log_find_commit(&listing, latest)) != NULL)
 		handle->token = lake_printf(arena, "%lld", (long long) commit->modified_ms);
+	if (handle->location != NULL)
+		(void) log_recall_commit(scratch, store, handle->location);
 	lake_arena_destroy(scratch);
 	return handle->location != NULL;
 }

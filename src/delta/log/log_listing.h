@@ -18,6 +18,8 @@ typedef struct LogCommit
 {
 	int64_t		version;
 	int64_t		modified_ms;
+	int64_t		size;			/* bytes */
+	const char *etag;			/* NULL if unknown */
 } LogCommit;
 
 /* A checkpoint of which all parts exist */
@@ -71,5 +73,13 @@ extern const char *log_version_location(LakeArena *arena, const LogListing *list
 /* Like a TableLocator, for Delta tables. */
 extern bool delta_locate(LakeArena *arena, ObjectStore *store, const char *location,
 						 TableHandle *handle);
+
+/*
+ * If delta_locate() has just listed a remote commit file for this statement, declares that version
+ * of it to the store, so that cache lookups need no request.  Returns the commit, valid as long as
+ * arena, or else NULL.
+ */
+extern const LogCommit *log_recall_commit(LakeArena *arena, ObjectStore *store,
+										  const char *location);
 
 #endif							/* LAKE_LOG_LISTING_H */

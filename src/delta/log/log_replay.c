@@ -164,10 +164,15 @@ replay_load(LogReplay *replay, int64_t version)
 {
 	LogListing	listing = log_list_for(replay->arena, replay->store, replay->location, version);
 	const LogCheckpoint *checkpoint = log_find_checkpoint(&listing, version);
-	int64_t		missing = replay_add_commits(replay,
-											 checkpoint == NULL ? 0 : checkpoint->version + 1,
-											 version);
+	int64_t		missing;
 
+	/*
+	 * The checkpoint arrives with the commits, and serves both passes over
+	 * it.
+	 */
+	if (checkpoint != NULL)
+		lake_file_find_ahead(replay->store, replay->arena, checkpoint->parts[0]);
+	missing = replay_add_commits(replay, checkpoint == NULL ? 0 : checkpoint->version + 1, version);
 	if (missing >= 0)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "cannot read version %lld of Delta table \"%s\" because commit %lld is missing from its log",

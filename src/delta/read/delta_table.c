@@ -431,7 +431,8 @@ find_base(TableBuilder *builder, ObjectStore *store, int64_t version)
 	if (best < 0 || version - best > MAX_NEW_COMMITS)
 		return NULL;
 	location = log_commit_location(builder->scratch, table->location, best);
-	if (!lake_file_find_status(store, builder->scratch, location, &status))
+	if (log_recall_commit(builder->scratch, store, location) == NULL &&
+		!lake_file_find_status(store, builder->scratch, location, &status))
 		return NULL;
 	base = delta_table(format_find_cached(table->format, builder->scratch, store, location));
 	return builder->needs_files ? find_files(builder->scratch, store, base) : base;
@@ -468,6 +469,19 @@ private_version(const char *name)
 		log_name_version(name + strlen(name) - length) : -1;
 }
 
+/* A listing can be more precise than a stat, but the time must not depend on its source. */
+static int64_t
+modification_time(LakeArena *arena, ObjectStore *store, const char *location)
+{
+	const LogCommit *listed = log_recall_commit(arena, store, location);
+	LakeFileStatus status;
+
+	if (listed != NULL)
+		return listed->modified_ms / 1000 * 1000;
+	lake_file_stat(store, arena, location, "Delta log file", &status);
+	return status.modified_ms;
+}
+
 LakeTable *
 delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 {
@@ -475,14 +489,12 @@ delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	const char *location = location_parent(arena, location_parent(arena, handle->location));
 	TableBuilder builder;
 	DeltaTable *table;
-	LakeFileStatus status;
 	LakeErrorContext context;
 
 	begin_table(&builder, arena, handle->format, location, handle->location);
 	table = builder.table;
 	lake_context_push(&context, "reading Delta table", location);
-	lake_file_stat(store, builder.scratch, handle->location, "Delta log file", &status);
-	table->snapshot.timestamp_ms = status.modified_ms;
+	table->snapshot.timestamp_ms = modification_time(builder.scratch, store, handle->location);
 	table->snapshot.id = log_name_version(name);
 	if (table->snapshot.id < 0 && (table->snapshot.id = private_version(name)) >= 0)
 		table->private_commit =

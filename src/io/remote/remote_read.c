@@ -9,10 +9,10 @@
 #include <stdlib.h>
 
 #include "base/bytes.h"
-#include "base/hash.h"
 #include "base/long_copy.h"
 #include "io/http/http_time.h"
 #include "io/http/url.h"
+#include "io/object_version.h"
 #include "io/remote/remote_call.h"
 #include "io/remote/remote_read.h"
 
@@ -114,7 +114,7 @@ static LakeFileStatus
 verify_response(RemoteCall *call, uint64_t offset, size_t len)
 {
 	const HttpResponse *response = call->response;
-	const char *etag = http_header_get(&response->headers, "ETag");
+	const char *etag = response_etag(call->arena, call);
 	LakeFileStatus status = {0};
 	int64_t		size = (int64_t) response->body.len;
 	int64_t		first = 0;
@@ -136,11 +136,13 @@ verify_response(RemoteCall *call, uint64_t offset, size_t len)
 						 &status.modified_ms))
 		status.modified_ms = lake_now_ms();
 	if (etag == NULL)
+		etag = http_header_get(&response->headers, "ETag");
+	if (etag == NULL)
 		etag = http_header_get(&response->headers, "Last-Modified");
 	if (etag == NULL)
 		etag = "";
 	status.size = (uint64_t) size;
-	status.identity = status.version = hash_xxh64(etag, strlen(etag), status.size) | 1;
+	status.identity = status.version = object_version_hash(etag, status.size);
 	return status;
 }
 

@@ -282,6 +282,20 @@ remote_can_replace(const StoreBackend *backend)
 	return backend->dialect->has_if_match;
 }
 
+/* Returns whether a conditional put has written the file, and throws if it fails otherwise. */
+static bool
+try_put(StoreBackend *backend, LakeArena *arena, const char *path, LakeBytes bytes)
+{
+	RemoteCall *call = remote_call_create(backend, arena, path);
+
+	remote_call_start(call, call->dialect->put(call->session->bucket, arena, call->key,
+											   bytes, true));
+	if (remote_call_wait(call) == REMOTE_EXISTS)
+		return false;
+	remote_call_require(call, "write file");
+	return true;
+}
+
 /*
  * Some S3-compatible services ignore If-None-Match.  Test each bucket once per
  * process and configuration, with a conditional put that has to fail.
@@ -293,23 +307,27 @@ remote_check_put(StoreBackend *backend, LakeArena *arena, const char *path, Lake
 	static size_t verified_count;
 	const char *bucket = lake_printf(arena, "%s %s", backend->cache_scope, backend->root);
 	uint64_t	hash = hash_xxh64(bucket, strlen(bucket), 0) | 1;
-	RemoteCall *call;
+	bool		is_scratch = bytes.data == NULL;
+	bool		overwrites;
+	StoreError	error;
 
 	for (int i = 0; i < MAX_VERIFIED; i++)
 	{
 		if (verified[i] == hash)
 			return;
 	}
-	call = remote_call_create(backend, arena, path);
-	remote_call_start(call, call->dialect->put(call->session->bucket, arena, call->key,
-											   bytes, true));
-	if (remote_call_wait(call) != REMOTE_EXISTS)
+	if (is_scratch)
 	{
-		remote_call_require(call, "write file");
+		bytes = (LakeBytes) {(const uint8_t *) "\n", 1};
+		(void) try_put(backend, arena, path, bytes);
+	}
+	overwrites = try_put(backend, arena, path, bytes);
+	if (is_scratch)
+		(void) backend->ops->remove(backend, &path, 1, &error);
+	if (overwrites)
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 						"File catalogs and exports need them to avoid overwriting files. Use another kind of catalog or another store.",
 						"object store \"%s\" does not support conditional writes", backend->root);
-	}
 	verified[verified_count++ % MAX_VERIFIED] = hash;
 }
 

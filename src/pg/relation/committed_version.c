@@ -27,6 +27,7 @@
 #include "pg/relation/access.h"
 #include "pg/relation/committed_version.h"
 #include "pg/relation/managed_record.h"
+#include "pg/relation/planned_version.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 
@@ -149,7 +150,8 @@ load_and_pin(const LakeRelation *relation, Snapshot snapshot)
 				errmsg("cannot read lake table \"%s\" of a %s catalog in a parallel worker",
 					   name_from_lake(options_table_name(options)), relation->catalog->ops->name),
 				errhint("Mark functions that read it PARALLEL RESTRICTED."));
-	handle = committed_version_load(relation, NULL);
+	if (!planned_version_take(relation, snapshot, &handle))
+		handle = committed_version_load(relation, NULL);
 	if (IsolationIsSerializable())
 	{
 		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
@@ -181,6 +183,8 @@ committed_version_find(const LakeRelation *relation, Snapshot snapshot)
 		version.handle = load_and_pin(relation, snapshot);
 	if (snapshot != NULL)
 		version.time = pin_time(relation->key, snapshot);
+	else
+		planned_version_keep(relation, &version.handle);
 	return version;
 }
 

@@ -38,6 +38,7 @@
 #include "pg/relation/relation.h"
 #include "pg/relation/replica.h"
 #include "pg/stats/commit_stats.h"
+#include "pg/transaction/external_commit.h"
 #include "pg/transaction/table_build.h"
 #include "pg/transaction/writer_lock.h"
 #include "pg/util/runtime_pg.h"
@@ -349,7 +350,14 @@ prepare_commit(TableBuild *commit, int64 time_ms, const char *record)
 	/* Invariants 1 and 3 */
 	Assert(strcmp(change->base_table->metadata_location, change->base.location) == 0);
 	Assert(commit->versions == NIL);
-	catalog_prepare(relation->catalog, lake_current_arena(), change);
+
+	/*
+	 * A log takes the commit itself, so a private copy would only cost
+	 * requests.
+	 */
+	if (!catalog_has(relation->catalog, CATALOG_IS_TABLE_LOG) ||
+		!external_commit_is_remote(relation))
+		catalog_prepare(relation->catalog, lake_current_arena(), change);
 	commit->entry->can_rebuild_base = change->new_table != NULL &&
 		metadata_file_can_rebuild(lake_current_arena(), change->new_table, change->base.location);
 	if (commit->is_prepared || commit->attempts > 1)

@@ -94,16 +94,18 @@ refresh_entries(Commits *commits)
 
 /*
  * Chooses the bases of the first attempt.  A brief statement that only writes
- * rows has just loaded its table.  If the catalog's server checks the commit's
- * requirements, loading the table again would waste a round trip.
+ * rows has just loaded its table.  If the commit checks its base
+ * anyway, loading the table again would waste a round trip.
  */
 static void
 choose_bases(Commits *commits)
 {
 	const TableBuild *first = &commits->tables[0];
+	bool		is_remote_log = catalog_has(first->base->catalog, CATALOG_IS_TABLE_LOG) &&
+		!format_stages_rows(first->base->table->format) && external_commit_is_remote(first->base);
 
 	commits->is_optimistic = commits->count == 1 &&
-		catalog_has(first->base->catalog, CATALOG_WRITES_METADATA) &&
+		(catalog_has(first->base->catalog, CATALOG_WRITES_METADATA) || is_remote_log) &&
 		first->entry->only_writes_rows &&
 		!IsolationIsSerializable() && !IsTransactionBlock() &&
 		!TimestampDifferenceExceeds(GetCurrentTransactionStartTimestamp(),
