@@ -164,6 +164,43 @@ is_mergeable(LakeCommit *commit, const Bin *bin)
 	return partition_spec_find_unwritable(spec) == NULL;
 }
 
+static bool
+is_emptied(const CommitManifest *manifest)
+{
+	const ManifestFile *file = commit_manifest_file(manifest);
+
+	return manifest->source != NULL && manifest->own != NULL &&
+		file->added_files == 0 && file->existing_files == 0;
+}
+
+/*
+ * Appends a bin that is not merged as a whole.  A compaction leaves only deleted entries in many
+ * small manifests.  In an object store each would cost an upload, so they share a file.
+ */
+static void
+keep_bin(LakeCommit *commit, const Bin *bin, LakeBuffer *rows)
+{
+	Bin			emptied = {0};
+	bool		merges;
+
+	emptied.manifests = lake_alloc_array(commit->scratch, bin->count, sizeof *bin->manifests);
+	for (size_t i = 0; i < bin->count; i++)
+	{
+		if (is_emptied(&bin->manifests[i]))
+			emptied.manifests[emptied.count++] = bin->manifests[i];
+	}
+	merges = emptied.count > 1 && commit->changes != NULL && commit->changes->rewrite != NULL &&
+		lake_store_is_remote(commit->options->store, commit->scratch, commit->head->location) &&
+		is_mergeable(commit, &emptied);
+	for (size_t i = 0; i < bin->count; i++)
+	{
+		if (!merges || !is_emptied(&bin->manifests[i]))
+			buffer_append(rows, &bin->manifests[i], sizeof *bin->manifests);
+	}
+	if (merges)
+		merge_bin(commit, &emptied, rows);
+}
+
 /*
  * Packs the manifests of one spec into bins and appends the results to rows,
  * in order. has_newest is true if the group includes the list's first
@@ -208,8 +245,7 @@ pack_group(LakeCommit *commit, const Bin *group, bool has_newest,
 		if (bin.count == 1 ||
 			(has_newest && starts[i] == 0 && bin.count < min_count) ||
 			!is_mergeable(commit, &bin))
-			buffer_append(rows, bin.manifests,
-						  bin.count * sizeof *bin.manifests);
+			keep_bin(commit, &bin, rows);
 		else
 			merge_bin(commit, &bin, rows);
 	}
