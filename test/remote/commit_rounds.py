@@ -1,0 +1,122 @@
+"""The requests of commits, creations and clones: how many there are, and which overlap.
+
+Servers: s3
+"""
+
+import re
+import threading
+
+import harness
+import s3_client
+
+METADATA = r"PUT .*metadata\.json"
+CLONE = "SELECT lake.clone_schema('{0}', '{0}_c')"
+
+setUpModule = harness.use_private_cluster
+
+
+class Rounds(harness.LakeTest):
+    def create(self, names, format="iceberg"):
+        for name in names:
+            self.db.run(f"CREATE TABLE {name} (id int) USING {format} WITH (server = '{self.name}')")
+            self.db.run(f"INSERT INTO {name} VALUES (1)")
+        self.s3.clear()
+
+    def count(self, pattern):
+        return sum(bool(re.match(pattern, entry.request)) for entry in self.s3.log)
+
+    def before(self, pattern, action, times=1):
+        def forward(handler):
+            action()
+            handler.respond(*handler.forward())
+        self.s3.inject(pattern, forward, times=times)
+
+    def assertOverlap(self, sql, *groups):
+        """Run sql, which must have "count" requests in progress for each (pattern, count)."""
+        self.s3.clear()
+        met = []
+        for pattern, count in groups:
+            self.before(pattern, threading.Barrier(count, lambda: met.append(1), 20).wait, count)
+        self.db.run(sql)
+        self.assertEqual(len(met), len(groups))
+
+    def test_tables_upload_together(self):
+        self.create("abc")
+        self.assertOverlap(";".join(f"INSERT INTO {name} VALUES (2)" for name in "abc"), ("PUT", 12))
+
+    def test_lost_files_are_deleted_after_unlocking(self):
+        self.create("t")
+        other, errors = self.connect(), []
+        other.run("SET lock_timeout = '5s'")
+        for pattern in "PUT .*parquet", "DELETE|POST .*delete":
+            self.before(pattern, lambda: errors.append(other.error("INSERT INTO t VALUES (2)")))
+        self.db.run("INSERT INTO t VALUES (3)")
+        self.assertEqual((errors, self.db.value("SELECT sum(id) FROM t")), ([None, None], 8))
+        self.assertEqual(sum("/snap-" in key for key in self.objects()), 4)
+
+    def test_create_probes_parents(self):
+        create = f"CREATE TABLE %s (id int) USING iceberg WITH (server = '{self.name}')"
+        self.assertOverlap(create % "a", ("GET", 7))
+        self.assertEqual(self.count("GET"), 7)
+        for schema in self.name, self.name + "_c":
+            s3_client.request("PUT", f"tests/{schema}/_delta_log/0.json", body=b"{}")
+        before = self.objects()
+        self.assertFails(create % "b", "42P17")
+        self.assertFails(CLONE.format(self.name), "42P17")
+        self.assertEqual(self.objects(), before)
+
+    def test_clone_and_merge(self):
+        self.create("abc")
+        self.expire_proofs()
+        self.assertOverlap(CLONE.format(self.name), ("GET .*metadata.json", 3), (METADATA, 3))
+        self.assertEqual(self.count("GET .*list-type"), 6)
+        for name in "abc":
+            self.db.run(f"INSERT INTO {self.name}_c.{name} VALUES (2)")
+        self.assertOverlap(f"BEGIN; SELECT lake.merge_schema('{self.name}_c')",
+                           ("GET .*list-type", 3), (METADATA, 3))
+        self.db.run("SET lakefdw.enable_cache = off")
+        self.assertEqual(self.db.value(f"SELECT sum(id) FROM {self.name}_c.b"), 3)
+        self.db.run("COMMIT")
+        self.assertEqual(self.count("DELETE|POST"), 0)
+
+    def test_failed_upload_fails_the_clone(self):
+        self.create("abc")
+        self.s3.inject("PUT .*_c/b-", "status", status=403, code="AccessDenied")
+        self.db.run("BEGIN; SAVEPOINT s")
+        self.assertFails(CLONE.format(self.name), "42501|28000")
+        self.db.run("ROLLBACK TO s; COMMIT")
+        self.assertEqual(s3_client.list_keys(f"tests/{self.name}_c/"), [])
+
+    def test_compaction_merges_emptied_manifests(self):
+        self.create("t")
+        self.db.run("""SELECT lake.set_properties('t', '{"lakefdw.maintenance.enabled": "false"}')""")
+        for _ in range(5):
+            self.db.run("INSERT INTO t VALUES (1)")
+        self.s3.clear()
+        self.db.run("SELECT lake.rewrite_data_files('t')")
+        self.assertEqual(self.count(r"PUT .*-m\d+\.avro"), 2)
+        self.assertEqual(self.db.value("SELECT sum(id) FROM t"), 6)
+
+    def test_delta(self):
+        self.create("t", "delta")
+        self.db.run("INSERT INTO t VALUES (2)")
+        self.assertEqual((self.count("PUT .*_delta_log"), self.count(".*_last_checkpoint")), (1, 0))
+        self.db.run("TABLE t")
+        self.s3.clear()
+        # This level is not affected by background transactions.
+        self.db.run("BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE t; COMMIT")
+        self.assertEqual(self.count(""), 1)
+
+    def test_delta_commit_during_planning(self):
+        self.create("t", "delta")
+
+        def commit(handler):
+            response = handler.forward()
+            self.connect().run("INSERT INTO t VALUES (2)")
+            handler.respond(*response)
+        self.s3.inject("GET .*list-type", commit)
+        self.assertEqual(self.db.value("SELECT sum(id) FROM t"), 3)
+
+
+if __name__ == "__main__":
+    harness.main()
