@@ -18,6 +18,9 @@
  * 4. The disk cache shares a proof among all processes, for the files of the same
  *    directory, until a minute after its request began.  Using it does not renew it.
  *    Uploads and listings prove nothing, since they need other permissions.
+ *    A statement's own proofs expire likewise, since a procedure can run for days.
+ * 5. Cached rows need a proof from a data file.  Otherwise, credentials that can read
+ *    only metadata could read their uploads.
  *
  * Local files need no check, because their cache keys come from a stat.
  */
@@ -26,6 +29,7 @@
 #include "base/hash.h"
 #include "io/cache/block_cache.h"
 #include "io/cache_access.h"
+#include "io/object_version.h"
 
 #define MAX_PROOFS 1024
 
@@ -39,7 +43,7 @@
  * opens its table several times, each time with a new store, and this saves all
  * requests but the first.  A new entry replaces the oldest.
  */
-static uint64_t proofs[MAX_PROOFS];
+static AccessProof proofs[MAX_PROOFS];
 static size_t proof_count;
 
 static uint64_t
@@ -51,24 +55,38 @@ proof_of(const StoreBackend *backend, const char *path)
 	return hash_xxh64(path, strlen(path), seed) | 1;
 }
 
+/* If the clock was set back, the age wraps around. */
 static bool
-has_proof(uint64_t proof)
+is_younger(int64_t requested_ms, uint64_t age_ms)
 {
-	for (size_t i = 0; i < MAX_PROOFS; i++)
-	{
-		if (proofs[i] == proof)
-			return true;
-	}
-	return false;
+	return (uint64_t) lake_now_ms() - (uint64_t) requested_ms < age_ms;
 }
 
 static bool
-needs_check(const StoreBackend *backend)
+proves(const AccessProof *proof, uint64_t subject)
+{
+	return proof->subject == subject && is_younger(proof->requested_ms, PROOF_LIFETIME_MS);
+}
+
+static const AccessProof *
+find_proof(uint64_t subject)
+{
+	for (size_t i = 0; i < MAX_PROOFS; i++)
+	{
+		if (proves(&proofs[i], subject))
+			return &proofs[i];
+	}
+	return NULL;
+}
+
+/* The subject of a backend's own proofs is the statement. */
+static bool
+needs_check(const StoreBackend *backend, const AccessProof *proof)
 {
 	const ObjectStore *store = backend->store;
 
 	return backend->cache_scope != NULL && store->current_statement != NULL &&
-		backend->checked_statement != store->current_statement();
+		!proves(proof, (uint64_t) store->current_statement());
 }
 
 BlockCache *
@@ -86,29 +104,32 @@ shared_key(const StoreBackend *backend, const char *path)
 	LakeArena  *scratch = lake_arena_create(store->arena, "lake cache key");
 	BlockKey	key;
 
-	key = block_cache_key(lake_printf(scratch, "proof %zu:%s%zu:%s%s", strlen(backend->cache_scope),
+	key = block_cache_key(lake_printf(scratch, "proof %d %zu:%s%zu:%s%s",
+									  file_is_parquet_data(path), strlen(backend->cache_scope),
 									  backend->cache_scope, strlen(pattern), pattern,
 									  location_parent(scratch, path)));
 	lake_arena_destroy(scratch);
 	return key;
 }
 
-/* If the clock was set back, the age wraps around. */
-static bool
-is_younger(BlockCache *cache, BlockKey key, uint64_t age_ms)
+/* Returns the Unix time of a shared proof, or 0. */
+static int64_t
+shared_time(const StoreBackend *backend, const char *path)
 {
-	uint64_t	requested_ms;
+	BlockCache *cache = cache_access_disk(backend);
+	BlockKey	key;
+	int64_t		requested_ms;
 
-	return block_cache_read(cache, &key, &requested_ms, sizeof requested_ms) &&
-		(uint64_t) lake_now_ms() - requested_ms < age_ms;
+	if (cache == NULL)
+		return 0;
+	key = shared_key(backend, path);
+	return block_cache_read(cache, &key, &requested_ms, sizeof requested_ms) ? requested_ms : 0;
 }
 
 bool
 cache_access_is_proven(const StoreBackend *backend, const char *path)
 {
-	BlockCache *cache = cache_access_disk(backend);
-
-	return cache != NULL && is_younger(cache, shared_key(backend, path), PROOF_LIFETIME_MS);
+	return is_younger(shared_time(backend, path), PROOF_LIFETIME_MS);
 }
 
 void
@@ -117,53 +138,77 @@ cache_access_share(const StoreBackend *backend, const char *path, int64_t reques
 	BlockCache *cache = cache_access_disk(backend);
 	BlockKey	key;
 
-	if (cache == NULL || requested_ms == 0)
+	if (cache == NULL || requested_ms == 0 ||
+		is_younger(shared_time(backend, path), PROOF_RENEWAL_MS))
 		return;
 	key = shared_key(backend, path);
-	if (!is_younger(cache, key, PROOF_RENEWAL_MS))
-		block_cache_write(cache, &key, &requested_ms, sizeof requested_ms, false);
+	block_cache_write(cache, &key, &requested_ms, sizeof requested_ms, false);
 }
 
 static void
-note_checked(StoreBackend *backend, const char *path)
+note_checked(StoreBackend *backend, AccessProof *proof, const char *path, int64_t requested_ms)
 {
-	uint64_t	proof = proof_of(backend, path);
+	uint64_t	subject = proof_of(backend, path);
 
-	if (!has_proof(proof))
-		proofs[proof_count++ % MAX_PROOFS] = proof;
-	backend->checked_statement = backend->store->current_statement();
+	if (find_proof(subject) == NULL)
+		proofs[proof_count++ % MAX_PROOFS] = (AccessProof) {subject, requested_ms};
+	*proof = (AccessProof) {(uint64_t) backend->store->current_statement(), requested_ms};
+}
+
+static void
+note_read(StoreBackend *backend, AccessProof *proof, const char *path, int64_t requested_ms)
+{
+	if (!needs_check(backend, proof))
+		return;
+	cache_access_share(backend, path, requested_ms);
+	note_checked(backend, proof, path, requested_ms != 0 ? requested_ms : lake_now_ms());
 }
 
 void
 cache_access_note_read(StoreBackend *backend, const char *path, int64_t requested_ms)
 {
-	if (!needs_check(backend))
-		return;
-	cache_access_share(backend, path, requested_ms);
-	note_checked(backend, path);
+	note_read(backend, &backend->table_proof, path, requested_ms);
+}
+
+void
+cache_access_note_data(StoreBackend *backend, const char *path, int64_t requested_ms)
+{
+	if (file_is_parquet_data(path))
+		note_read(backend, &backend->data_proof, path, requested_ms);
 }
 
 static bool
-check_file(StoreBackend *backend, const char *path)
+check_file(StoreBackend *backend, AccessProof *proof, const char *path)
 {
+	const AccessProof *own = find_proof(proof_of(backend, path));
+	int64_t		requested_ms = own != NULL ? own->requested_ms : shared_time(backend, path);
 	LakeFileStatus status = {0};
 
-	if (has_proof(proof_of(backend, path)) || cache_access_is_proven(backend, path))
-		note_checked(backend, path);
+	if (is_younger(requested_ms, PROOF_LIFETIME_MS))
+		note_checked(backend, proof, path, requested_ms);
 	else if (backend->ops->stat(backend, backend->store->arena, path, &status))
-		cache_access_note_read(backend, path, status.requested_ms);
+		note_read(backend, proof, path, status.requested_ms);
 	else
 		return false;
 	return true;
 }
 
 bool
+cache_access_check_contents(StoreBackend *backend, const char *path)
+{
+	if (!file_is_parquet_data(path))
+		return cache_access_check(backend, path);
+	return !needs_check(backend, &backend->data_proof) ||
+		check_file(backend, &backend->data_proof, path);
+}
+
+bool
 cache_access_check(StoreBackend *backend, const char *path)
 {
-	if (!needs_check(backend))
+	if (!needs_check(backend, &backend->table_proof))
 		return true;
 	if (!backend->store->defers_checks)
-		return check_file(backend, path);
+		return check_file(backend, &backend->table_proof, path);
 	if (backend->deferred_path == NULL)
 		backend->deferred_path = lake_strdup(backend->store->arena, path);
 	return true;
@@ -176,13 +221,15 @@ cache_access_finish(ObjectStore *store)
 		return;
 	for (StoreBackend *backend = store->backends; backend != NULL; backend = backend->next)
 	{
+		AccessProof *proof = &backend->table_proof;
+
 		/*
 		 * The file may be absent, since writers delete metadata that they
 		 * have superseded.  Services tell that only to authorized clients.
 		 */
-		if (backend->deferred_path != NULL && needs_check(backend) &&
-			!check_file(backend, backend->deferred_path))
-			backend->checked_statement = store->current_statement();
+		if (backend->deferred_path != NULL && needs_check(backend, proof) &&
+			!check_file(backend, proof, backend->deferred_path))
+			*proof = (AccessProof) {(uint64_t) store->current_statement(), lake_now_ms()};
 	}
 	store->defers_checks = false;
 }

@@ -15,6 +15,9 @@ extern struct BlockCache *cache_access_disk(const StoreBackend *backend);
  */
 extern void cache_access_note_read(StoreBackend *backend, const char *path, int64_t requested_ms);
 
+/* Likewise for a ranged read, which counts only if path is a data file. */
+extern void cache_access_note_data(StoreBackend *backend, const char *path, int64_t requested_ms);
+
 /* Shares the proof from such a read with other statements, even if it is not the first. */
 extern void cache_access_share(const StoreBackend *backend, const char *path, int64_t requested_ms);
 
@@ -24,10 +27,13 @@ extern bool cache_access_is_proven(const StoreBackend *backend, const char *path
 /*
  * Must be called before cached contents of the file at path are used.  Throws if the
  * credentials are refused, and returns false if the check finds that the file is
- * absent.  At most the first call of a statement makes a request, and none does
+ * absent.  A statement makes at most one request a minute, and none
  * while ObjectStore.defers_checks is set.
  */
 extern bool cache_access_check(StoreBackend *backend, const char *path);
+
+/* Likewise, but a data file needs a proof from a data file, which is never deferred. */
+extern bool cache_access_check_contents(StoreBackend *backend, const char *path);
 
 /*
  * Makes the check that ObjectStore.defers_checks has put off, if any, and clears

@@ -17,6 +17,7 @@
 #include "io/cache/block_cache.h"
 #include "io/cache_access.h"
 #include "io/cached_file.h"
+#include "io/object_version.h"
 
 #define EXTENT_BLOCK UINT64_MAX
 
@@ -164,7 +165,7 @@ cached_read(const ReadRange *range)
 
 	if (missing >= range_end(range))
 	{
-		if (!cache_access_check(file->source->backend, file->path))
+		if (!cache_access_check_contents(file->source->backend, file->path))
 			lake_throw(LAKE_ERROR_MISSING, "file \"%s\" does not exist", file->base.location);
 		file->backend.store->counters.cache_hits++;
 		return;
@@ -242,7 +243,8 @@ file_key(LakeArena *arena, const StoreBackend *backend, const char *path, const 
 {
 	const char *scope = backend->cache_scope;
 
-	return block_cache_key(lake_printf(arena, "file %s %zu:%s%s", etag == NULL ? "" : etag,
+	return block_cache_key(lake_printf(arena, "file %s %zu:%s%s",
+									   object_version_tag(backend->store, path, etag),
 									   strlen(scope), scope, path));
 }
 

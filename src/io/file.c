@@ -307,7 +307,10 @@ make_cache_key(const ResolvedFile *file, LakeArena *arena, LakeFileStatus *key)
 	if (needs_stat(file) && !stat_file(file, arena, key))
 		return false;
 	if (scope != NULL)
-		key->path = lake_printf(arena, "%zu:%s%s", strlen(scope), scope, key->path);
+		key->path = lake_printf(arena, "%s %zu:%s%s",
+								file->etag != NULL ? "" :
+								object_version_tag(file->backend->store, key->path, NULL),
+								strlen(scope), scope, key->path);
 	return true;
 }
 

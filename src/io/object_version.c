@@ -36,6 +36,22 @@ file_name_is_unique(const char *name)
 		contains_pattern(name, "lakefdw-xxxxxxxxxxxxxxxx-");
 }
 
+bool
+file_is_parquet_data(const char *path)
+{
+	return strstr(location_name(path), ".parquet") != NULL && strstr(path, "/_delta_log/") == NULL;
+}
+
+/* An imported file may be overwritten once its table is gone, and then be added to another. */
+const char *
+object_version_tag(const ObjectStore *store, const char *path, const char *etag)
+{
+	if (etag != NULL)
+		return etag;
+	return store->table_uuid != NULL && file_is_parquet_data(path) &&
+		!path_is_below(path, store->table_location) ? store->table_uuid : "";
+}
+
 const ObjectVersion *
 object_version_find(const ObjectStore *store, const char *location)
 {

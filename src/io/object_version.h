@@ -22,4 +22,13 @@ extern const ObjectVersion *object_version_find(const ObjectStore *store, const 
 /* Returns the LakeFileStatus.version of a remote file. */
 extern uint64_t object_version_hash(const char *etag, uint64_t size);
 
+/* Is this a Parquet file with rows of a table?  We upload rows in no other format. */
+extern bool file_is_parquet_data(const char *path);
+
+/*
+ * Returns what a cache key needs besides the path: etag unless that is NULL, the table's UUID
+ * for a data file outside its directory, or else "".  The result is not a copy.
+ */
+extern const char *object_version_tag(const ObjectStore *store, const char *path, const char *etag);
+
 #endif							/* LAKE_OBJECT_VERSION_H */

@@ -47,6 +47,10 @@ typedef struct ObjectStore
 	/* Distinguishes tables that can share a directory, or NULL */
 	const char *table_pattern;
 
+	/* Both NULL if unknown; see object_version_tag(). */
+	const char *table_uuid;
+	const char *table_location;
+
 	/*
 	 * 48 bits that identify the writing database in the names of metadata
 	 * files, or 0 for an anonymous writer.

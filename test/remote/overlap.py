@@ -5,6 +5,7 @@ Servers: s3 rest
 
 import re
 import threading
+import time
 
 import harness
 
@@ -17,10 +18,11 @@ class OverlapTest(harness.LakeTest):
         super().setUp()
         self.db.run("SET lakefdw.enable_cache = off")
 
-    def run_together(self, sql, *groups, proxy=None, cache="off"):
+    def run_together(self, sql, *groups, proxy=None, cache="off", latency=0):
         """Run sql in a new session.  A group is (pattern, requests that must overlap, skipped before)."""
         def hold(handler, barrier):
             barrier.wait()
+            time.sleep(latency)  # Tables wait for each other in proportion to this.
             handler.respond(*handler.forward())
 
         proxy, rules, session = proxy or self.s3, [], self.connect()
@@ -78,26 +80,43 @@ class Hosted(OverlapTest):
     def test_tables(self):
         self.create_three()
         levels = [(name, 3, 0) for name in (r"metadata\.json", "/snap-", r"-m\d+\.avro", "parquet")]
-        self.assertEqual(self.run_together(JOIN, *levels, cache="on"), [(6,)])
+        self.assertEqual(self.run_together(JOIN, *levels, cache="on", latency=0.3), [(6,)])
 
     def test_schema(self):
         self.create_three()
-        time = self.db.value("SELECT clock_timestamp()::text FROM pg_sleep(0.002)")
+        moment = self.db.value("SELECT clock_timestamp()::text FROM pg_sleep(0.002)")
         self.db.run("SELECT pg_sleep(0.002); DELETE FROM t0; DELETE FROM t1; DELETE FROM t2")
-        self.run_together(f"SELECT lake.rollback_schema('{self.name}', as_of => '{time}')",
-                          (r"metadata\.json", 3, 0), ("/snap-", 6, 0))
+        self.run_together(f"SELECT lake.rollback_schema('{self.name}', as_of => '{moment}')",
+                          (r"metadata\.json", 3, 0), ("/snap-", 6, 0), latency=0.3)
         self.assertEqual(self.db.value(JOIN), 6)
 
     def test_outage_of_unread_table(self):
         self.create_three()
         session = self.connect()
         session.run("LOAD 'lakefdw'; SET lakefdw.enable_cache = off; SET statement_timeout = '25s'")
-        for fault in "reset", "hang":
-            self.s3.clear()
-            rule = self.s3.inject("GET .*/t1-", fault, times=None)
-            self.assertEqual(session.value("SELECT coalesce(1, (SELECT v FROM t1)) + v FROM t0"), 2)
-            self.assertGreater(rule.hits, 0)
+        rule = self.s3.inject("GET .*/t1-", "hang", times=None)
+        # Each query would otherwise wait for a quarter of the timeout.
+        session.run("SET statement_timeout = '8s'")
+        session.run("DO $$BEGIN " + "PERFORM coalesce(1, (SELECT v FROM t1)) FROM t0;" * 5 + "END$$")
+        self.assertGreater(rule.hits, 0)
         self.s3.clear()
+        self.s3.inject("GET .*/t1-", "reset", times=None)
+        self.assertEqual(self.connect().value("WITH x AS (TABLE t1) SELECT v FROM t0"), 1)
+
+    def test_pruned_files_are_not_fetched(self):
+        self.create_three()
+        self.run_together("""TABLE t0 UNION ALL SELECT * FROM t1 WHERE id = 9
+                             UNION ALL SELECT * FROM t2 WHERE false""", cache="on")
+        self.assertEqual([e.request for e in self.s3.log if re.search("/t[12]-.*parquet", e.request)], [])
+
+    def test_forbidden_tables_are_not_fetched(self):
+        self.create_three()
+        self.db.run(f"""CREATE ROLE {self.name}; GRANT USAGE ON SCHEMA {self.name} TO PUBLIC;
+            GRANT SELECT ON t0 TO PUBLIC; CREATE VIEW hidden AS TABLE t1;
+            CREATE FUNCTION f() RETURNS int IMMUTABLE SECURITY DEFINER LANGUAGE sql AS 'SELECT v FROM t0'""")
+        for sql in "(TABLE hidden) TABLE t0", "(TABLE t1) SELECT f() FROM t0":
+            self.run_together(f"SET ROLE {self.name}; WITH x AS {sql}")
+            self.assertNotIn("/t1-", str(self.s3.log))
 
 
 class Rest(OverlapTest):

@@ -54,7 +54,7 @@ class SharedCache(harness.LakeTest):
         self.create_table(columns="id int, v text", properties=UNCOMPRESSED)
         self.db.run("INSERT INTO t SELECT g, repeat(md5(g::text), 100) FROM generate_series(1, 3000) g")
         self.assertIn("partNumber=2", str(self.s3.log))
-        self.db.run("SELECT count(*) FROM t")
+        self.db.run("SELECT id FROM t LIMIT 1")
         self.assertEqual(
             self.downloads("SELECT count(*) FROM t WHERE v = repeat(md5(id::text), 100)", 3000), [])
 
@@ -81,6 +81,24 @@ class SharedCache(harness.LakeTest):
         self.db.run("COMMIT")
         for session in self.db, self.connect():
             self.assertFails(SUM, "42501|28000", session=session)
+
+    def test_metadata_proves_no_access_to_data(self):
+        self.s3.inject("GET .*parquet", "status", times=None, status=403, code="AccessDenied")
+        self.create_table()
+        self.db.run("INSERT INTO t VALUES (1, 1), (2, 2)")
+        self.assertFails("TABLE t", "42501|28000")
+
+    def test_imported_name_is_reused(self):
+        root = harness.server_options(self.catalog, f"tests/{self.name}")["warehouse"]
+        key = f"tests/{self.name}/in/{uuid.uuid4()}.parquet"
+        for v in 1, 2:
+            self.db.run(f"""COPY (SELECT 1 id, {v} v) TO '{root}/{v}.parquet'
+                (SERVER '{self.name}', COMPRESSION 'none')""")
+            s3_client.request("PUT", key, s3_client.request("GET", f"tests/{self.name}/{v}.parquet"))
+            self.create_table(f"t{v}")
+            self.db.run(f"SELECT lake.add_files('t{v}', '{root}/in')")
+            self.assertEqual(self.db.run(f"TABLE t{v}"), [(1, v)])
+            self.db.run(f"DROP FOREIGN TABLE t{v}")
 
     def test_other_endpoint_shares_nothing(self):
         self.load()

@@ -244,14 +244,15 @@ class Revocation(harness.LakeTest):
         self.db.run("ROLLBACK")
         self.s3.clear()
 
-    def test_one_check_per_table(self):
+    def test_one_check_each_for_metadata_and_data(self):
         self.warm_up()
         for sql in (SUM, "SELECT v FROM t WHERE id = 3", "SELECT v FROM t WHERE id = 4",
                     "SELECT count(*) FROM t", "SELECT lake.files('t')", "TABLE t UNION TABLE t",
                     RESCANS, f"DO $$BEGIN FOR i IN 1..3 LOOP EXECUTE '{SUM}'; END LOOP; END$$"):
             self.db.run(sql)
             self.expire_proofs()
-            self.assertEqual(len(self.requests(sql)), 1, sql)
+            kinds = [".parquet" in str(request) for request in self.requests(sql)]
+            self.assertIn(sorted(kinds), ([False], [True], [False, True]), sql)
 
     def test_every_use_of_a_cache(self):
         self.warm_up()

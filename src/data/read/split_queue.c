@@ -197,7 +197,12 @@ split_queue_warm_cache(LakeArena *arena, ObjectStore *store, const ScanPlan *pla
 			continue;
 		ranges[count] = tail_range(file, SMALL_FILE_BYTES);
 		if (file->backend->ops->is_cached(&ranges[count]))
-			continue;
+		{
+			/* Reading one cached byte obtains the scan's proof of access. */
+			if (i > 0)
+				continue;
+			ranges[count].len = 1;
+		}
 		ranges[count].dst = lake_alloc_raw(arena, ranges[count].len);
 		count++;
 	}

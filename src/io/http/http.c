@@ -35,6 +35,7 @@ struct HttpCall
 	HttpTransfer *transfer;		/* the latest attempt, or its newest rival */
 	HttpResponse response;
 	int			attempts;
+	int64_t		requested_ms;	/* Unix time */
 	int64_t		waited_us;
 	bool		is_ambiguous;
 	bool		was_sent;
@@ -131,6 +132,7 @@ http_start(LakeArena *arena, const HttpOptions *options, const HttpRequest *requ
 	HttpCall   *call = lake_alloc(arena, sizeof *call);
 
 	call->arena = arena;
+	call->requested_ms = lake_now_ms();
 	call->transfer = lake_alloc(arena, sizeof *call->transfer);
 	call->transfer->rival = call->transfer;
 	call->request = *request;
@@ -199,6 +201,7 @@ take_response(HttpCall *call)
 	call->response.was_sent = call->was_sent;
 	call->response.had_transient_error = call->had_transient_error;
 	call->response.attempts = call->attempts;
+	call->response.requested_ms = call->requested_ms;
 }
 
 /* Waits for the current attempt and sets call->response. */
@@ -408,6 +411,23 @@ http_wait(HttpCall *call)
 					   call->response.failure_kind == HTTP_ABANDONED))
 		skip_cleanups_until_us = http_monotonic_us() + CLEANUP_PAUSE_US;
 	return &call->response;
+}
+
+bool
+http_wait_briefly(HttpCall *call, int64_t *allowance_us)
+{
+	while ((call->transfer = hedge_settle(call->transfer))->state != TRANSFER_IDLE)
+	{
+		int64_t		start = http_monotonic_us();
+
+		if (*allowance_us <= 0)
+			return false;
+		attend(call);
+		if (!wait_once(call, start + *allowance_us))
+			return false;
+		*allowance_us -= http_monotonic_us() - start;
+	}
+	return true;
 }
 
 bool

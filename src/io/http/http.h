@@ -40,6 +40,12 @@ extern HttpCall *http_start(LakeArena *arena, const HttpOptions *options,
 extern const HttpResponse *http_wait(HttpCall *call);
 
 /*
+ * Waits up to *allowance_us for the current attempt, and subtracts the time taken.  Returns
+ * false if the attempt is still in progress.
+ */
+extern bool http_wait_briefly(HttpCall *call, int64_t *allowance_us);
+
+/*
  * Has the current attempt been sent in full?  If so, canceling the call may not
  * keep the server from executing it.
  */

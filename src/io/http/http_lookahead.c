@@ -37,6 +37,8 @@ typedef struct EarlyRequest
 	size_t		max_body;
 	const HttpResponse *response;	/* NULL until awaited, and once used up */
 	struct EarlyRequest *next;	/* in Lookahead.pending */
+	bool		is_required;
+	bool		is_late;		/* left pending without a response */
 } EarlyRequest;
 
 typedef struct Lookahead
@@ -111,7 +113,7 @@ send_early(LakeArena *scratch, const HttpOptions *options, const HttpRequest *re
 
 	early = lake_alloc(arena, sizeof *early);
 	*early = (EarlyRequest) {http_start(arena, &once, &copy), copy.max_body, NULL,
-							 lookahead.pending};
+							 lookahead.pending, false, false};
 	bytes_map_add(&lookahead.requests, key, early);
 	lookahead.pending = early;
 	lookahead.bytes += copy.max_body + REQUEST_BYTES;
@@ -149,6 +151,12 @@ respond(LakeArena *arena, const HttpOptions *options, const HttpRequest *request
 		return false;
 	if (early == NULL)
 		send_early(arena, options, request);
+	else if (early->is_late)
+	{
+		early->is_late = false;
+		early->next = lookahead.pending;
+		lookahead.pending = early;
+	}
 	*response = (HttpResponse) {.failure = "response has not arrived yet",
 								.failure_kind = HTTP_ABANDONED};
 	return true;
@@ -187,6 +195,36 @@ http_lookahead_wait(void)
 		lookahead.bytes = lookahead.bytes - early->max_body + early->response->body.len;
 	}
 	return has_pending;
+}
+
+bool
+http_lookahead_require(void)
+{
+	for (EarlyRequest *early = lookahead.pending; early != NULL; early = early->next)
+		early->is_required = true;
+	return lookahead.pending != NULL;
+}
+
+void
+http_lookahead_wait_required(int64_t *grace_us)
+{
+	uint64_t	waited_before = http_total_wait_us;
+
+	for (EarlyRequest *early = lookahead.pending; early != NULL; early = early->next)
+	{
+		if (early->is_required)
+			(void) http_wait(early->call);
+	}
+	*grace_us += (int64_t) (http_total_wait_us - waited_before) / 2;
+	for (EarlyRequest **link = &lookahead.pending; *link != NULL;)
+	{
+		(*link)->is_late = !http_wait_briefly((*link)->call, grace_us);
+		if ((*link)->is_late)
+			*link = (*link)->next;
+		else
+			link = &(*link)->next;
+	}
+	(void) http_lookahead_wait();
 }
 
 void

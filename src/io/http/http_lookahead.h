@@ -27,6 +27,15 @@ extern void http_lookahead_rehearse(void);
  */
 extern bool http_lookahead_wait(void);
 
+/* Marks the requests of this round so far as required, and returns false if there are none. */
+extern bool http_lookahead_require(void);
+
+/*
+ * Waits for the required requests, and adds half of that time to *grace_us, which it then spends
+ * on the others.  Those that are late continue, and join the next round that asks for them.
+ */
+extern void http_lookahead_wait_required(int64_t *grace_us);
+
 /* Stops rehearsing.  Each kept response now answers one request, and others are sent. */
 extern void http_lookahead_perform(void);
 

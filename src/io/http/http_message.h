@@ -49,6 +49,7 @@ typedef struct HttpResponse
 	const char *failure;		/* the reason, if status is 0 */
 	HttpFailureKind failure_kind;
 	int			attempts;		/* including the one that gave this response */
+	int64_t		requested_ms;	/* Unix time of the first attempt */
 	HttpHeaders headers;
 	LakeBytes	body;			/* followed by a NUL, unless it is in dst */
 

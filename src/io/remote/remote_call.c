@@ -258,7 +258,6 @@ remote_call_start(RemoteCall *call, HttpRequest request)
 {
 	if (request.max_body == 0 && strcmp(request.method, "GET") != 0)
 		request.max_body = MAX_CONFIRMATION_SIZE;
-	call->started_ms = lake_now_ms();
 	call->request = request;
 	call->request.authorize = authorize_attempt;
 	call->request.should_retry = should_retry;

@@ -46,7 +46,6 @@ typedef struct RemoteCall
 	HttpCall   *http;
 	int			renewals;		/* of the backend, at the latest attempt */
 	int			denials;
-	int64_t		started_ms;		/* Unix time */
 
 	/* Set by remote_call_wait(). */
 	const HttpResponse *response;

@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/long_copy.h"
+#include "io/cache_access.h"
 #include "io/http/http_time.h"
 #include "io/http/url.h"
 #include "io/object_version.h"
@@ -163,7 +164,7 @@ copy_head(LakeArena *arena, RemoteCall *call, size_t len)
 
 	head.etag = etag == NULL ? NULL : lake_strdup(arena, etag);
 	head.status.etag = response_etag(arena, call);
-	head.status.requested_ms = call->started_ms;
+	head.status.requested_ms = call->response->requested_ms;
 	head.status.path = lake_strdup(arena, call->path);
 	head.bytes.data = memcpy(lake_alloc_raw(arena, body.len + 1), body.data, body.len);
 	head.bytes.len = body.len;
@@ -280,6 +281,7 @@ finish_range(RemoteCall *call, const ReadRange *range)
 		!input->base.is_immutable)
 		throw_replaced(location);
 	input->seen_version = status.version;
+	cache_access_note_data(range->file->backend, input->path, call->response->requested_ms);
 	if (call->request.dst == NULL)
 		long_copy(range->dst, call->response->body.data, range->len);
 }

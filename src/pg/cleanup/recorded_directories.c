@@ -375,17 +375,17 @@ cleanup_table_of(const LakeRelation *relation)
 
 /* ---- recording ---- */
 
-typedef struct AccessProof
+typedef struct AccessProbe
 {
 	const LakeServerOptions *server;
 	const char *path;
-} AccessProof;
+} AccessProbe;
 
 /* lake_try callback.  A new store lacks any endpoint that a catalog has vended. */
 static void
 try_listing(void *arg)
 {
-	const AccessProof *proof = arg;
+	const AccessProbe *proof = arg;
 	ObjectStore *store = lake_store_create(proof->server, NULL);
 	LakeListEntry *entries;
 	size_t		count;
@@ -402,7 +402,7 @@ try_listing(void *arg)
 static void
 insert_path(const CleanupTable *table, const char *path, DirectoryKind kind, bool with_proof)
 {
-	AccessProof proof = {table->server, path};
+	AccessProbe proof = {table->server, path};
 	DirectoryRow row = {
 		.server = GetForeignServer(table->server->oid)->servername,
 		.ident = directory_ident(table->options),

@@ -34,6 +34,9 @@
 /* The tables of lake_relations_expect() that have not been rehearsed */
 static List *expected_tables = NIL;
 
+/* Who expects them.  A SECURITY DEFINER function must not open them for its caller. */
+static Oid	expecting_role = InvalidOid;
+
 /* Returns false unless the catalog is transactional and has the table as of now. */
 static bool
 load_latest(const LakeRelation *relation, TableHandle *handle)
@@ -130,6 +133,7 @@ void
 lake_relations_expect(List *tables, void (*perform) (void *arg), void *arg)
 {
 	List	   *outer = expected_tables;
+	Oid			outer_role = expecting_role;
 
 	if (list_length(tables) < 2)
 	{
@@ -137,6 +141,7 @@ lake_relations_expect(List *tables, void (*perform) (void *arg), void *arg)
 		return;
 	}
 	expected_tables = tables;
+	expecting_role = GetUserId();
 	PG_TRY();
 	{
 		lookahead_scope(perform, arg);
@@ -144,23 +149,31 @@ lake_relations_expect(List *tables, void (*perform) (void *arg), void *arg)
 	PG_FINALLY();
 	{
 		expected_tables = outer;
+		expecting_role = outer_role;
 	}
 	PG_END_TRY();
+}
+
+bool
+relation_is_readable(Oid relid, Oid user)
+{
+	Oid			role = OidIsValid(user) ? user : GetUserId();
+
+	return pg_class_aclcheck(relid, role, ACL_SELECT) == ACLCHECK_OK ||
+		pg_attribute_aclcheck_all(relid, role, ACL_SELECT, ACLMASK_ANY) == ACLCHECK_OK;
 }
 
 static void
 rehearse_table(void *arg)
 {
 	const ExpectedTable *table = arg;
-	Oid			role = OidIsValid(table->user) ? table->user : GetUserId();
 	LakeOpen	how = {
 		.user = table->user, .without_columns = true, .defers_checks = true, .is_planning = true
 	};
 	LakeRelation *relation;
 
 	/* The statement may not have checked privileges yet. */
-	if (pg_class_aclcheck(table->relid, role, ACL_SELECT) != ACLCHECK_OK &&
-		pg_attribute_aclcheck_all(table->relid, role, ACL_SELECT, ACLMASK_ANY) != ACLCHECK_OK)
+	if (!relation_is_readable(table->relid, table->user))
 		return;
 	relation = lake_relation_create(table->relid, &how);
 
@@ -179,6 +192,7 @@ static void
 rehearse_expected(const LakeRelation *relation)
 {
 	List	   *batch = NIL;
+	List	   *unfinished;
 	ListCell   *cell;
 
 	foreach_ptr(ExpectedTable, table, expected_tables)
@@ -195,12 +209,16 @@ rehearse_expected(const LakeRelation *relation)
 
 		if (list_length(batch) == LOOKAHEAD_TABLES)
 			break;
-		if (GetForeignServerIdByRelId(table->relid) != relation->server_oid)
-			continue;
-		batch = lappend(batch, table);
-		expected_tables = foreach_delete_current(expected_tables, cell);
+		if (GetForeignServerIdByRelId(table->relid) == relation->server_oid)
+			batch = lappend(batch, table);
 	}
-	lookahead_rehearse(batch, rehearse_table, outage_max_wait_ms(), &relation->store->counters);
+	unfinished = lookahead_rehearse_first(batch, rehearse_table, outage_max_wait_ms(),
+										  &relation->store->counters);
+	foreach(cell, batch)
+	{
+		if (!list_member_ptr(unfinished, lfirst(cell)))
+			expected_tables = list_delete_ptr(expected_tables, lfirst(cell));
+	}
 }
 
 void
@@ -218,7 +236,7 @@ lake_relation_load(LakeRelation *relation, const LakeOpen *how)
 					   relation->name),
 				errhint("Add a column of the new type, and fill it with UPDATE."));
 	if (expected_tables != NIL && relation->access[0] != '\0' && !lookahead_is_rehearsing() &&
-		!IsInParallelMode())
+		!IsInParallelMode() && GetUserId() == expecting_role)
 		rehearse_expected(relation);
 	lake_context_push(&error_context, OPENING_RELATION, relation->name);
 	handle = find_metadata(relation, how);

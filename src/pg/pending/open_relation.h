@@ -42,6 +42,9 @@ extern const LakeTable *lake_table_open(Oid server_oid,
 										const LakeTableOptions *options,
 										Oid role, LakeVersion *version);
 
+/* May user, or the current role if that is InvalidOid, select any column of a table or view? */
+extern bool relation_is_readable(Oid relid, Oid user);
+
 /* A locked foreign table that will probably be opened */
 typedef struct ExpectedTable
 {

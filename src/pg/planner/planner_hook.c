@@ -64,7 +64,7 @@ convert_entry(Query *query, RangeTblEntry *rte, Index varno, Oid view_owner)
 typedef struct QueryWalk
 {
 	Oid			view_owner;		/* applies to calls that have not been marked */
-	List	  **tables;			/* of ExpectedTable */
+	List	  **tables;			/* of ExpectedTable; NULL to collect none */
 } QueryWalk;
 
 /* Converts the calls in a query, and collects its tables.  arg is a QueryWalk. */
@@ -73,13 +73,17 @@ convert_calls(Node *node, void *arg)
 {
 	const QueryWalk *walk = arg;
 	Oid			view_owner = walk->view_owner;
+	List	  **tables = walk->tables;
 	Query	   *query = (Query *) node;
 
 	if (node == NULL)
 		return false;
 	if (!IsA(node, Query))
 		return expression_tree_walker(node, convert_calls, arg);
-	*walk->tables = query_tables_to_plan(*walk->tables, query);
+	if (query_has_forbidden_view(query))
+		tables = NULL;
+	if (tables != NULL)
+		*tables = query_tables_to_plan(*tables, query);
 	foreach_ptr(RangeTblEntry, rte, query->rtable)
 	{
 		const FuncExpr *call = find_call(rte);
@@ -92,10 +96,10 @@ convert_calls(Node *node, void *arg)
 			Oid			below = OidIsValid(rte->relid) ?
 				call_owner_of_view(rte->relid) : view_owner;
 
-			convert_calls((Node *) rte->subquery, &(QueryWalk) {below, walk->tables});
+			convert_calls((Node *) rte->subquery, &(QueryWalk) {below, tables});
 		}
 	}
-	return query_tree_walker(query, convert_calls, arg,
+	return query_tree_walker(query, convert_calls, (&(QueryWalk) {view_owner, tables}),
 							 QTW_IGNORE_RT_SUBQUERIES |
 							 QTW_IGNORE_JOINALIASES);
 }

@@ -6,7 +6,9 @@
 #include "postgres.h"
 
 #include "catalog/pg_class.h"
+#include "miscadmin.h"
 #include "parser/parse_relation.h"
+#include "parser/parsetree.h"
 
 #include "data/read/split_queue.h"
 #include "io/cache_access.h"
@@ -16,7 +18,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
-/* In a table with more files, a scan's conditions probably exclude most. */
+/* In a table with more files, a join or a LIMIT may skip most. */
 #define MAX_FIRST_FILES 8
 
 #if PG_VERSION_NUM >= 160000
@@ -33,6 +35,18 @@ is_candidate(const RangeTblEntry *rte)
 {
 	return rte->rtekind == RTE_RELATION && rte->relkind == RELKIND_FOREIGN_TABLE &&
 		rte->tablesample == NULL && IS_NAMED(rte);
+}
+
+bool
+query_has_forbidden_view(const Query *query)
+{
+	foreach_ptr(RangeTblEntry, rte, query->rtable)
+	{
+		if (rte->relkind == RELKIND_VIEW && IS_NAMED(rte) &&
+			!relation_is_readable(rte->relid, USER_OF(rte, query->rteperminfos)))
+			return true;
+	}
+	return false;
 }
 
 static void
@@ -69,24 +83,75 @@ read_first_files(LakeRelation *relation, void *arg)
 	cache_access_finish(relation->store);
 }
 
+static void
+check_access(LakeRelation *relation, void *arg)
+{
+	cache_access_finish(relation->store);
+}
+
+List *
+child_plans(const Plan *plan)
+{
+	switch (nodeTag(plan))
+	{
+		case T_Append:
+			return ((const Append *) plan)->appendplans;
+		case T_MergeAppend:
+			return ((const MergeAppend *) plan)->mergeplans;
+		case T_SubqueryScan:
+			return list_make1(((const SubqueryScan *) plan)->subplan);
+		case T_CustomScan:
+			return ((const CustomScan *) plan)->custom_plans;
+		default:
+			return list_make2(plan->lefttree, plan->righttree);
+	}
+}
+
+/* Appends the scans of single foreign tables in a list of plans. */
+static List *
+find_scans(List *scans, const List *plans)
+{
+	check_stack_depth();
+	foreach_ptr(Plan, plan, plans)
+	{
+		if (plan == NULL)
+			continue;
+		if (IsA(plan, ForeignScan) && bms_num_members(((ForeignScan *) plan)->fs_relids) == 1)
+			scans = lappend(scans, plan);
+		scans = find_scans(scans, child_plans(plan));
+	}
+	return scans;
+}
+
 List *
 query_tables_to_run(const PlannedStmt *plan)
 {
 	List	   *written = NIL;
 	List	   *tables = NIL;
+	List	   *scans;
+	int			candidates = 0;
 
 	/* A writer may wait for a lock, and must then see the latest version. */
 	foreach_ptr(const RangeTblEntry, rte, plan->rtable)
 	{
 		if (rte->relkind == RELKIND_FOREIGN_TABLE && rte->rellockmode != AccessShareLock)
 			written = lappend_oid(written, rte->relid);
+		candidates += is_candidate(rte);
 	}
-	foreach_ptr(RangeTblEntry, rte, plan->rtable)
+	if (candidates < 2)
+		return NIL;
+	scans = find_scans(find_scans(NIL, list_make1(plan->planTree)), plan->subplans);
+	foreach_ptr(const ForeignScan, scan, scans)
 	{
+		RangeTblEntry *rte = rt_fetch(bms_singleton_member(scan->fs_relids), plan->rtable);
 		ExpectedTable table = {.relid = rte->relid, .read = read_first_files};
 
 		if (!is_candidate(rte) || list_member_oid(written, rte->relid))
 			continue;
+
+		/* Conditions can prune any file, and an aggregate may need none. */
+		if (scan->fdw_exprs != NIL || scan->scan.scanrelid == 0)
+			table.read = check_access;
 		table.user = USER_OF(rte, plan->permInfos);
 		tables = expected_tables_add(tables, table);
 	}

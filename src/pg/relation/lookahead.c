@@ -13,10 +13,14 @@
 /* Each round repeats the work of the earlier ones, so a long chain is not followed. */
 #define MAX_ROUNDS 10
 
+/* The initial allowance for responses that may not be needed */
+#define GRACE_US 30000
+
 typedef struct Rehearsal
 {
 	List	   *tasks;			/* those that have not succeeded yet */
 	void		(*function) (void *task);
+	void	   *needed;			/* the first task, or NULL if all are needed */
 } Rehearsal;
 
 typedef struct LookaheadScope
@@ -36,6 +40,8 @@ rehearse_tasks(void *arg)
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "lake rehearsal",
 												  ALLOCSET_DEFAULT_SIZES);
 	int			rounds = 0;
+	int64_t		grace_us = GRACE_US;
+	bool		is_waiting = false;
 	ListCell   *cell;
 
 	do
@@ -43,14 +49,24 @@ rehearse_tasks(void *arg)
 		foreach(cell, rehearsal->tasks)
 		{
 			MemoryContext caller = MemoryContextSwitchTo(scratch);
-			bool		succeeded = lake_try(rehearsal->function, lfirst(cell)) == NULL;
+			void	   *task = lfirst(cell);
+			bool		succeeded = lake_try(rehearsal->function, task) == NULL;
 
 			MemoryContextSwitchTo(caller);
 			MemoryContextReset(scratch);
 			if (succeeded)
 				rehearsal->tasks = foreach_delete_current(rehearsal->tasks, cell);
+			if (task != rehearsal->needed)
+				continue;
+			is_waiting = !succeeded && http_lookahead_require();
+			if (!is_waiting && rounds == 0)
+				break;
 		}
-	} while (http_lookahead_wait() && ++rounds < MAX_ROUNDS);
+		if (rehearsal->needed != NULL)
+			http_lookahead_wait_required(&grace_us);
+		else
+			is_waiting = http_lookahead_wait();
+	} while (is_waiting && ++rounds < MAX_ROUNDS);
 	MemoryContextDelete(scratch);
 }
 
@@ -60,15 +76,10 @@ lookahead_is_rehearsing(void)
 	return is_rehearsing;
 }
 
-void
-lookahead_rehearse(List *tasks, void (*rehearse) (void *task), int max_wait_ms,
-				   IoCounters *counters)
+static void
+run_rehearsal(Rehearsal *rehearsal, int max_wait_ms, IoCounters *counters)
 {
-	Rehearsal	rehearsal = {list_copy(tasks), rehearse};
-
-	Assert(scope != NULL);
-	if (rehearse == NULL || list_length(tasks) < 2 || is_rehearsing)
-		return;
+	Assert(scope != NULL && !is_rehearsing);
 	if (scope->context == NULL)
 	{
 		MemoryContext context = AllocSetContextCreate(scope->parent, "lake lookahead",
@@ -82,7 +93,7 @@ lookahead_rehearse(List *tasks, void (*rehearse) (void *task), int max_wait_ms,
 	http_lookahead_rehearse();
 	PG_TRY();
 	{
-		(void) lake_try_briefly(rehearse_tasks, &rehearsal, max_wait_ms);
+		(void) lake_try_briefly(rehearse_tasks, rehearsal, max_wait_ms);
 	}
 	PG_FINALLY();
 	{
@@ -104,6 +115,26 @@ end_scope(LookaheadScope *outer)
 		http_lookahead_end();
 		MemoryContextDelete(context);
 	}
+}
+
+void
+lookahead_rehearse(List *tasks, void (*rehearse) (void *task), int max_wait_ms,
+				   IoCounters *counters)
+{
+	if (rehearse != NULL && list_length(tasks) > 1 && !is_rehearsing)
+		run_rehearsal(&(Rehearsal) {list_copy(tasks), rehearse}, max_wait_ms, counters);
+}
+
+List *
+lookahead_rehearse_first(List *tasks, void (*rehearse) (void *task), int max_wait_ms,
+						 IoCounters *counters)
+{
+	Rehearsal	rehearsal = {list_copy(tasks), rehearse, linitial(tasks)};
+
+	/* A single task may have late requests from an earlier rehearsal. */
+	if (list_length(tasks) > 1 || scope->context != NULL)
+		run_rehearsal(&rehearsal, max_wait_ms, counters);
+	return list_delete_ptr(rehearsal.tasks, rehearsal.needed);
 }
 
 void

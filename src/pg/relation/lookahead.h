@@ -33,6 +33,13 @@ extern void lookahead_scope(void (*perform) (void *arg), void *arg);
 extern void lookahead_rehearse(List *tasks, void (*rehearse) (void *task), int max_wait_ms,
 							   IoCounters *counters);
 
+/*
+ * Like lookahead_rehearse(), if only the first task is known to be needed.  The others advance
+ * while it waits, and delay it only briefly.  Returns a new list of those that have not succeeded.
+ */
+extern List *lookahead_rehearse_first(List *tasks, void (*rehearse) (void *task), int max_wait_ms,
+									  IoCounters *counters);
+
 /* Is a task being rehearsed? */
 extern bool lookahead_is_rehearsing(void);
 

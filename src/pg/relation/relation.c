@@ -237,6 +237,13 @@ lake_relation_move(LakeRelation *relation, const TableHandle *handle)
 	error_context_stack = &callback;
 	relation->table = open_metadata(relation, handle);
 	error_context_stack = callback.previous;
+	if (relation->table->uuid != NULL && relation->table->location != NULL)
+	{
+		ObjectStore *store = relation->store;
+
+		store->table_location = lake_strdup(store->arena, relation->table->location);
+		store->table_uuid = lake_strdup(store->arena, relation->table->uuid);
+	}
 	if (managed_is_replaced(relation->options, relation->table))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),

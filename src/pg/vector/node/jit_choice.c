@@ -13,6 +13,7 @@
 #include "nodes/extensible.h"
 #include "optimizer/clauses.h"
 
+#include "pg/planner/query_tables.h"
 #include "pg/util/compat.h"
 #include "pg/vector/node/jit_choice.h"
 #include "pg/vector/plan/vector_plan.h"
@@ -23,24 +24,6 @@ typedef struct PlanCosts
 	Cost		by_rows;		/* of the nodes that spend their time in
 								 * expressions */
 } PlanCosts;
-
-static List *
-child_plans(const Plan *plan)
-{
-	switch (nodeTag(plan))
-	{
-		case T_Append:
-			return ((const Append *) plan)->appendplans;
-		case T_MergeAppend:
-			return ((const MergeAppend *) plan)->mergeplans;
-		case T_SubqueryScan:
-			return list_make1(((const SubqueryScan *) plan)->subplan);
-		case T_CustomScan:
-			return ((const CustomScan *) plan)->custom_plans;
-		default:
-			return list_make2(plan->lefttree, plan->righttree);
-	}
-}
 
 static void
 add_costs(const List *plans, PlanCosts *costs)
