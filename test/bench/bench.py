@@ -38,7 +38,9 @@ import primary_keys
 import remote
 import request_counts
 import rest_server
+import round_trips
 import scale
+import simulated_s3
 import streaming
 import transforms
 import undo
@@ -51,6 +53,7 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "commits", "history", "picks",
                          "merge", "keys", "primary_keys", "compaction", "delta", "remote",
+                         "round_trips", "simulated_s3",
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms",
                          "imports", "export", "rest", "clones", *UNDO_PARTS]
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -553,6 +556,14 @@ def bench_requests(server, _):
     request_counts.measure(server)
 
 
+def bench_round_trips(server, _):
+    round_trips.measure(server)
+
+
+def bench_simulated_s3(server, _):
+    simulated_s3.measure(server)
+
+
 def bench_streaming(server, _):
     streaming.measure(server)
 
@@ -616,6 +627,7 @@ def main():
     server, duck = Server(), Duck()
     # Those parts have their own data.
     if set(PARTS) - {"rest", "export", "imports", "commits", "keys", "primary_keys", "tpcb", "clones",
+                     "round_trips", "simulated_s3",
                      "requests", "scale", "analytics", "mirrors", "loads", "transforms", "picks",
                      *UNDO_PARTS}:
         write_data()

@@ -1,6 +1,6 @@
 """Measures tables on S3, behind a proxy that adds latency to every request.
 
-REMOTE_FILES, REMOTE_MANIFESTS and REMOTE_INSERT_MB set the sizes.  Times are wall
+REMOTE_FILES and REMOTE_INSERT_MB set the sizes.  Times are wall
 times, and the S3 server and the proxy compete with PostgreSQL for the CPUs.
 """
 
@@ -13,7 +13,6 @@ from measure import Server, equal, medians, peak_memory, show
 from proxy import Proxy
 
 FILES = int(os.environ.get("REMOTE_FILES", "200"))
-MANIFESTS = int(os.environ.get("REMOTE_MANIFESTS", "1000"))
 INSERT_MB = int(os.environ.get("REMOTE_INSERT_MB", "2048"))
 FILE_ROWS = 140000  # about 4 MB
 KEYS_PER_FILE = 10 ** 9
@@ -80,28 +79,7 @@ def measure_scans(server, proxy, q6, each):
     show("Q6 on S3, 20 ms, warm cache", warm, "local", local, "<= 1.15x")
     report("RssAnon peak, 16 columns on S3", peak_memory(Server(), each % "on_s3")[1], "MiB",
            "<= 256")
-
-    key = server.run("SELECT min(l_orderkey) FROM piece")[1][0][0]
-    session = uncached_session()
-    session.run(f"SELECT * FROM on_s3 WHERE l_orderkey = {key}")
-    proxy.clear()
-    session.run(f"SELECT * FROM on_s3 WHERE l_orderkey = {key + KEYS_PER_FILE}")
-    report("point query, cached manifests", len(proxy.log), "requests", "<= 4")
     proxy.latency = 0
-
-
-def measure_metadata(server, proxy):
-    create_table(server, "appends", "s3", "id int", {"commit.manifest-merge.enabled": "false"})
-    for i in range(MANIFESTS):
-        server.run(f"INSERT INTO appends VALUES ({i})")
-    report(f"planning {MANIFESTS} manifests",
-           round_trips(proxy, uncached_session(), "EXPLAIN SELECT * FROM appends WHERE id = 1"),
-           "round trips", "<= 25 for 1000")
-    report("append in a new session",
-           # Every fourth one also deletes superseded metadata files.
-           max(round_trips(proxy, uncached_session(), "INSERT INTO appends VALUES (0)")
-               for _ in range(4)),
-           "round trips", "<= 5")
 
 
 def measure_insert(server, proxy):
@@ -121,5 +99,4 @@ def measure(server, q6, each):
             OPTIONS ({harness.option_list(harness.s3_credentials())})""")
     load_lineitem(server)
     measure_scans(server, proxy, q6, each)
-    measure_metadata(server, proxy)
     measure_insert(server, proxy)

@@ -41,9 +41,6 @@ def measure_partitions(server, proxy):
     for i in range(PARTITIONS):
         server.run(f"CREATE FOREIGN TABLE day_{i} PARTITION OF days FOR VALUES IN ({i}) {options(f'day_{i}')}")
     server.run(f"INSERT INTO days SELECT generate_series(0, {PARTITIONS - 1})")
-    report("creating another table",
-           round_trips(proxy, Server(), f"CREATE FOREIGN TABLE another (id int) {options('another')}"),
-           "round trips", "<= 15")
     report(f"stable condition, {PARTITIONS} partitions",
            requests(proxy, Server(), "SELECT sum(v) FROM days WHERE day = extract(dow FROM now())::int"),
            "requests", "<= 5")
@@ -51,7 +48,7 @@ def measure_partitions(server, proxy):
            round_trips(proxy, Server(), "SELECT sum(v) FROM days WHERE day = (SELECT 1)"),
            "round trips", "<= 20")
     server.run("CREATE SCHEMA imported")
-    report(f"IMPORT of {PARTITIONS + 2} tables",
+    report(f"IMPORT of {PARTITIONS + 1} tables",
            round_trips(proxy, Server(), "IMPORT FOREIGN SCHEMA counted FROM SERVER counted INTO imported"),
            "round trips", "<= 5")
 
