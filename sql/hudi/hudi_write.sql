@@ -189,6 +189,15 @@ DELETE FROM partial;
 \! mkdir -p "$HERE"/logs_only/.hoodie/.bucket_index/consistent_hashing_metadata/a
 DELETE FROM logs_only;
 
+-- Commits record no role, so a revert by role must not take the table for undamaged.
+CREATE SCHEMA hudi_job;
+ALTER TABLE commit_time SET SCHEMA hudi_job;
+SELECT clock_timestamp() AS evening, pg_sleep(0.01) \gset
+DELETE FROM hudi_job.commit_time WHERE id = 10;
+SELECT rel FROM lake.revert_schema('hudi_job', :'evening', committed_by => session_user);
+ALTER TABLE hudi_job.commit_time SET SCHEMA hudi_write;
+DROP SCHEMA hudi_job;
+
 -- No staged file remains.
 \! find "$HERE" -path '*/.lakefdw/*'
 SET client_min_messages = warning;

@@ -32,6 +32,7 @@
 #include "pg/history/rollback.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/pending/open_relation.h"
+#include "pg/relation/managed_record.h"
 #include "pg/relation/replica.h"
 #include "pg/stats/progress.h"
 #include "pg/testing/injection_point.h"
@@ -114,7 +115,17 @@ find_omission(Oid relid)
 	return NULL;
 }
 
-/* Of several foreign tables for one lake table, keeps the oldest, which has its definition. */
+/* Of several foreign tables for one lake table, the managed or else the oldest has its key. */
+static bool
+is_preferred(const UndoneTable *table, const UndoneTable *other)
+{
+	bool		is_managed = managed_is_bound(table->relation->options);
+
+	if (is_managed != managed_is_bound(other->relation->options))
+		return is_managed;
+	return table->outcome.relid < other->outcome.relid;
+}
+
 static void
 add_table(SchemaUndo *undo, Oid relid)
 {
@@ -134,7 +145,7 @@ add_table(SchemaUndo *undo, Oid relid)
 	{
 		if (table->relation != NULL && other->relation != NULL &&
 			strcmp(other->relation->key, table->relation->key) == 0)
-			omit_table(other->outcome.relid > relid ? other : table,
+			omit_table(is_preferred(table, other) ? other : table,
 					   "Omitted: another foreign table of the schema has the same lake table.");
 	}
 	undo->tables = lappend(undo->tables, table);
@@ -410,10 +421,20 @@ undo_schema(FunctionCallInfo fcinfo, SchemaUndo *undo)
 
 /* ---- revert ---- */
 
+/* Hudi records no role, so selecting by one would silently leave the job's changes in place. */
+static CommitSelection
+selection_to_plan(CommitSelection selection, const LakeRelation *relation)
+{
+	if (format_stages_rows(relation->table->format))
+		selection.role = NULL;
+	return selection;
+}
+
 static bool
 plan_revert(SchemaUndo *undo, const UndoneTable *table)
 {
-	RevertRequest request = revert_select(table->relation, undo->selection);
+	RevertRequest request = revert_select(table->relation,
+										  selection_to_plan(undo->selection, table->relation));
 	CommitRanges runs = request.selected.runs;
 	MemoryContext caller = MemoryContextSwitchTo(undo->context);
 
