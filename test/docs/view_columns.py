@@ -5,7 +5,8 @@ from checks import check, psql
 
 # These functions are internal, or report what they have done; see doc/sql-reference.md.
 EXEMPT = {"change_parts", "clone_schema", "merge_schema", "merge_table", "remove_orphan_files",
-          "resolve_commits", "sync_namespace", "sync_schema"}
+          "resolve_commits", "revert_schema", "revert_snapshot", "rollback_schema",
+          "sync_namespace", "sync_schema"}
 
 COLUMNS = """
     BEGIN;

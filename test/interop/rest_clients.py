@@ -274,10 +274,9 @@ def check_wrong_row_ids(duckdb):
     duckdb("UPDATE turns.ids SET v = 'bad' WHERE k = 1")
     (snapshot,), = rest_scenario.run("SELECT snapshot_id FROM lake.refs('turns.ids')")
     rest_scenario.run("UPDATE turns.ids SET v = 'later' WHERE id = 3")
-    with contextlib.suppress(psycopg2.errors.ObjectNotInPrerequisiteState):
-        rest_scenario.run(f"SELECT lake.revert_snapshot('turns.ids', {snapshot}, on_conflict => 'skip')")
+    rest_scenario.run(f"SELECT lake.revert_snapshot('turns.ids', {snapshot}, on_conflict => 'skip')")
     check_equal("reverting DuckDB's UPDATE", duckdb("SELECT id, v FROM turns.ids ORDER BY id"),
-                [(1, "a"), (2, "bad"), (3, "later")])
+                [(1, "a"), (2, "a"), (3, "later")])
 
 
 def check_old_snapshot(client):

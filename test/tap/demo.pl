@@ -18,10 +18,10 @@ is($errors, '', '... without notices');
 cmp_ok($output =~ tr/\n//, '<=', 142, 'it leaves room for the lines of demo.sh, within 150');
 is($node->safe_psql('postgres', 'SELECT count(*), (SELECT count(*) < 5000 FROM orders) FROM orders_lake'),
 	'20001|t', 'old orders are only in the lake');
-is($node->safe_psql('postgres', 'SELECT max(amount) <= 200, sum(amount) FILTER (WHERE id = 42) FROM sales'),
-	't|0.00', 'the bad load is gone, and the update after it is back');
-is($node->safe_psql('postgres', 'SELECT count(DISTINCT day) >= 364 FROM sales'),
-	't', 'the merge adds the corrected load');
+is($node->safe_psql('postgres', 'SELECT max(amount) <= 200, sum(customer) FILTER (WHERE id = 42) FROM shop.sales'),
+	't|1', 'the job is undone, and the update after it is kept');
+is($node->safe_psql('postgres', 'SELECT count(DISTINCT day) >= 364 FROM shop.sales'),
+	't', 'the merge adds the next load');
 
 $node->stop;
 done_testing();

@@ -225,5 +225,9 @@ $node->append_conf('postgresql.conf', "session_preload_libraries = ''");
 $node->restart;
 is(query('SELECT id FROM t; COPY t TO STDOUT (FORMAT "json")'), qq(1\n{"id":1,"v":6}),
 	'a query loads the library');
-is_deeply([ slurp($node->logfile) =~ /(?:ERROR|WARNING|PANIC): .*/g ], [], 'no process has failed');
+
+# Undoing the schema warns about its clone, which is newer than the time.
+is_deeply([ grep { !/omitting table "audited\.changed"/ }
+		slurp($node->logfile) =~ /(?:ERROR|WARNING|PANIC): .*/g ],
+	[], 'no process has failed');
 done_testing();
