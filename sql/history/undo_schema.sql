@@ -162,6 +162,24 @@ SELECT FROM lake.rollback_to_snapshot('outside', :deleted);
 SELECT rows_added FROM lake.cherrypick_snapshot('outside', since => :'noon', committed_by => :'app');
 SELECT try(format('SELECT lake.revert_snapshot(''outside'', %s)', :deleted));
 
-DROP SCHEMA undo_schema, undo_shop CASCADE;
+-- Of two foreign tables for one lake table, the managed one is used.  No alias can change a mirror.
+CREATE SCHEMA undo_alias;
+SET search_path = undo_alias, undo_schema;
+CREATE FOREIGN TABLE early (id int, n int) SERVER undo_schema OPTIONS (table 'keyed');
+CREATE TABLE keyed (id int PRIMARY KEY, n int) USING iceberg;
+CREATE TABLE undo_shop.source (id int PRIMARY KEY);
+INSERT INTO undo_shop.source VALUES (1);
+SELECT FROM lake.mirror('undo_shop.source', name => 'undo_shop.mirrored');
+CREATE FOREIGN TABLE replica () SERVER undo_schema OPTIONS (namespace 'undo_shop', table 'mirrored');
+INSERT INTO keyed VALUES (1, 1);
+SELECT moment() AS dusk \gset
+UPDATE keyed SET n = 0;
+INSERT INTO undo_shop.source VALUES (2);
+CALL lake.refresh_mirrors('undo_shop.mirrored');
+SELECT :outcome FROM lake.revert_schema('undo_alias', :'dusk');
+SELECT rel, detail FROM lake.rollback_schema('undo_alias', :'dusk');
+SELECT count(*) FROM replica;
+
+DROP SCHEMA undo_schema, undo_shop, undo_alias CASCADE;
 DROP SERVER undo_schema;
 DROP ROLE regress_night_job;

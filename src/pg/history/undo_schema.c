@@ -115,6 +115,20 @@ find_omission(Oid relid)
 	return NULL;
 }
 
+/* A mirror's lake table can also have ordinary foreign tables, in any schema and on any server. */
+static bool
+shows_mirror(const LakeRelation *relation)
+{
+	if (relation->table->uuid == NULL)
+		return false;
+	foreach_oid(relid, managed_find_all(relation->table->uuid))
+	{
+		if (replica_table.is_replica(relid))
+			return true;
+	}
+	return false;
+}
+
 /* Of several foreign tables for one lake table, the managed or else the oldest has its key. */
 static bool
 is_preferred(const UndoneTable *table, const UndoneTable *other)
@@ -140,6 +154,8 @@ add_table(SchemaUndo *undo, Oid relid)
 		LockRelationOid(relid, RowExclusiveLock);
 		table->relation = lake_relation_open_latest(relid);
 		selector_set_time(&table->start, undo->selection.since);
+		if (shows_mirror(table->relation))
+			omit_table(table, "Omitted: its lake table belongs to a mirror.");
 	}
 	foreach_ptr(UndoneTable, other, undo->tables)
 	{

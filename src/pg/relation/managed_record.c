@@ -151,9 +151,8 @@ managed_check_unique(Oid relid, const LakeTableOptions *options)
 	table_close(rel, AccessShareLock);
 }
 
-/* Returns the foreign tables that are recorded with a UUID, without locking them. */
-static List *
-find_by_uuid(const char *uuid)
+List *
+managed_find_all(const char *uuid)
 {
 	Relation	rel = private_table_open("managed_tables", AccessShareLock);
 	List	   *found = NIL;
@@ -175,7 +174,7 @@ find_by_uuid(const char *uuid)
 Oid
 managed_find(Oid server_oid, const char *uuid)
 {
-	foreach_oid(relid, find_by_uuid(uuid))
+	foreach_oid(relid, managed_find_all(uuid))
 	{
 		if (GetForeignServerIdByRelId(relid) == server_oid)
 			return relid;
@@ -189,7 +188,7 @@ managed_uuid_is_taken(const LakeServerOptions *server, const LakeTableOptions *e
 {
 	bool		is_taken = false;
 
-	foreach_oid(relid, uuid == NULL ? NIL : find_by_uuid(uuid))
+	foreach_oid(relid, uuid == NULL ? NIL : managed_find_all(uuid))
 	{
 		LakeServerOptions other_server;
 		LakeTableOptions other;

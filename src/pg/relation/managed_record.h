@@ -24,6 +24,9 @@ extern void managed_record(Oid relid, const LakeTableOptions *options);
 /* Raises 42710 if another foreign table manages the lake table that these options identify. */
 extern void managed_check_unique(Oid relid, const LakeTableOptions *options);
 
+/* Returns the OIDs of the managed tables with this UUID on all servers, without locking them. */
+extern List *managed_find_all(const char *uuid);
+
 /* Returns the server's managed table with this UUID, without locking it, or InvalidOid. */
 extern Oid	managed_find(Oid server_oid, const char *uuid);
 
