@@ -63,6 +63,7 @@
 #include "pg/planner/statistics.h"
 #include "pg/planner/whole_row.h"
 #include "pg/relation/pin.h"
+#include "pg/relation/planned_version.h"
 #include "pg/relation/replica.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/stats/io_stats.h"
@@ -342,6 +343,7 @@ lake_executor_start(QueryDesc *query, int eflags)
 	if (may_merge)
 		merge_before_start(query);
 	statement_start(query, eflags, start_plan);
+	planned_version_forget_all();
 	if (may_merge)
 		merge_after_start(query, eflags);
 	/* A statement that starts before the first change sees no pending rows. */
@@ -448,11 +450,12 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 		cold_columns_start_copy((CopyStmt *) statement->utilityStmt);
 	if (IsA(statement->utilityStmt, TruncateStmt))
 		before_drop_note_change(statement->utilityStmt);
-	/* EXPLAIN copies its snapshot for each query that rules produce. */
 	if (IsA(statement->utilityStmt, ExplainStmt))
+	{
+		/* EXPLAIN copies its snapshot for each query that rules produce. */
 		pin_share_with_copies();
-	if (IsA(statement->utilityStmt, ExplainStmt))
 		io_stats_begin_statement();
+	}
 	run_next_utility(&call, is_read_only_tree);
 	late_rows_check(batches_before);
 	if (is_lock)

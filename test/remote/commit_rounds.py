@@ -117,6 +117,19 @@ class Rounds(harness.LakeTest):
         self.s3.inject("GET .*list-type", commit)
         self.assertEqual(self.db.value("SELECT sum(id) FROM t"), 3)
 
+    def test_planned_version_ends_with_its_statement(self):
+        self.create("t", "delta")
+        self.create("u", "delta")
+        key = max(key for key in self.objects() if re.search(r"/t-.*/\d+\.json$", key))
+        commit = s3_client.request("GET", key)
+        s3_client.request("DELETE", key)
+        session = self.connect()
+        session.run("CREATE FUNCTION f() RETURNS bigint LANGUAGE plpgsql AS "
+                    "'BEGIN PERFORM FROM u; RETURN (SELECT count(*) FROM t); END'")
+        # Another engine commits after t has been planned, but not scanned.
+        self.before("GET .*(/|%2F)u-", lambda: s3_client.request("PUT", key, commit))
+        self.assertEqual(session.value("SELECT f(), (SELECT id FROM t, pg_am WHERE oid = NULL)"), 1)
+
 
 if __name__ == "__main__":
     harness.main()

@@ -9,6 +9,9 @@
  * 2. No transaction has ended between the planner's snapshot and the executor's.  A statement
  * could otherwise see a transaction's heap rows without its lake rows, or miss the commit of
  * one that it has waited for.
+ *
+ * 3. Versions are forgotten once the executor has started.  That of a table which was planned
+ * but not scanned would otherwise hide other engines' commits from a later statement.
  */
 #include "postgres.h"
 
@@ -29,11 +32,17 @@ typedef struct PlannedVersion
 	TableHandle handle;
 } PlannedVersion;
 
-/* In MessageContext, so that they last until the client's next message */
+/* In MessageContext, so that none outlasts an error */
 static List *versions = NIL;
 
 static void
 forget_versions(void *arg)
+{
+	versions = NIL;
+}
+
+void
+planned_version_forget_all(void)
 {
 	versions = NIL;
 }

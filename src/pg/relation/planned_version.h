@@ -16,4 +16,7 @@ extern void planned_version_keep(const LakeRelation *relation, const TableHandle
 extern bool planned_version_take(const LakeRelation *relation, Snapshot snapshot,
 								 TableHandle *handle);
 
+/* Must be called at the end of ExecutorStart(). */
+extern void planned_version_forget_all(void);
+
 #endif							/* LAKE_PLANNED_VERSION_H */
