@@ -65,6 +65,13 @@ class Rounds(harness.LakeTest):
         self.assertFails(CLONE.format(self.name), "42P17")
         self.assertEqual(self.objects(), before)
 
+    def test_each_transaction_probes_parents(self):
+        self.create("t")
+        self.before(METADATA, lambda: s3_client.request("PUT", f"tests/{self.name}/_delta_log/0.json", b"{}"))
+        self.assertFails("""DO $$BEGIN
+            PERFORM lake.clone_table('t', 'a'); COMMIT; PERFORM lake.clone_table('t', 'b'); END$$""", "42P17")
+        self.assertEqual(self.db.value("TABLE a"), 1)
+
     def test_clone_and_merge(self):
         self.create("abc")
         self.expire_proofs()

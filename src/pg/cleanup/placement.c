@@ -160,18 +160,18 @@ placement_check(const CleanupTable *table, const char *location, OverlapScope sc
 void
 placement_check_parents(const CleanupTable *table, const char *location, bool may_reuse)
 {
-	static uint64 checked_parent;
-	static TimestampTz checked_statement;
+	static uint64 last_check;
 	LakeArena  *arena = lake_current_arena();
 	const char *parent = location_parent(arena, cleanup_table_path(table, location));
-	uint64		identity = hash_xxh64(parent, strlen(parent), table->server->oid);
 
-	if (may_reuse && checked_parent == identity &&
-		checked_statement == GetCurrentStatementStartTimestamp())
+	/* All transactions of a procedure have the same statement time. */
+	const char *key = psprintf("%u %u %s", GetTopTransactionId(), table->server->oid, parent);
+	uint64		check = hash_xxh64(key, strlen(key), GetCurrentStatementStartTimestamp());
+
+	if (may_reuse && check == last_check)
 		return;
 	lookahead_scope(run_probes, add_ancestors(NIL, (RootProbe) {table, .directory = parent}));
-	checked_parent = identity;
-	checked_statement = GetCurrentStatementStartTimestamp();
+	last_check = check;
 }
 
 /*

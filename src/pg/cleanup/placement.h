@@ -31,7 +31,7 @@ extern void placement_check_name(const CleanupTable *table, const char *location
 
 /*
  * Checks that no ancestor of location is a table.  With may_reuse, the statement's previous
- * check counts if it was for a sibling.
+ * check counts if it was for a sibling, and in the same transaction.
  */
 extern void placement_check_parents(const CleanupTable *table, const char *location,
 									bool may_reuse);

@@ -443,7 +443,12 @@ create_on_server(CreatedFile *file, const CreateRequest *request,
 	add_to_catalog(file, request, format->create(arena, creation));
 }
 
-/* Opening the new table needs a proof of access, which is requested together with the listings. */
+/*
+ * The ancestors are listed only now, since an earlier listing would miss a concurrent creation.
+ * A refusal deletes the metadata file, and at worst leaves an orphan in a directory of its own.
+ *
+ * Opening the new table needs a proof of access, which is requested together with the listings.
+ */
 static void
 check_fresh_table(const CreatedFile *file, const CleanupTable *known, const char *location,
 				  Oid owner)
