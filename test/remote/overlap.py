@@ -103,6 +103,15 @@ class Hosted(OverlapTest):
         self.s3.inject("GET .*/t1-", "reset", times=None)
         self.assertEqual(self.connect().value("WITH x AS (TABLE t1) SELECT v FROM t0"), 1)
 
+    def test_outage_of_unexecuted_scan(self):
+        self.create_three()
+        session = self.connect()
+        session.run("LOAD 'lakefdw'; SET statement_timeout = '8s'")
+        rule = self.s3.inject("GET .*/t[12]-.*parquet", "hang", times=None)
+        query = "PERFORM coalesce(v, (SELECT v FROM t1), (SELECT v FROM t2)) FROM t0;"
+        session.run(f"DO $$BEGIN {query * 5} END$$")
+        self.assertGreater(rule.hits, 0)
+
     def test_pruned_files_are_not_fetched(self):
         self.create_three()
         self.run_together("""TABLE t0 UNION ALL SELECT * FROM t1 WHERE id = 9

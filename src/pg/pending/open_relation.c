@@ -28,6 +28,7 @@
 #include "pg/relation/pin.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 #include "table/catalog.h"
 #include "table/handle.h"
 
@@ -189,8 +190,9 @@ rehearse_table(void *arg)
  * a statement wait for an outage that does not concern it.
  */
 static void
-rehearse_expected(const LakeRelation *relation)
+rehearse_batch(void *arg)
 {
+	const LakeRelation *relation = arg;
 	List	   *batch = NIL;
 	List	   *unfinished;
 	ListCell   *cell;
@@ -212,13 +214,28 @@ rehearse_expected(const LakeRelation *relation)
 		if (GetForeignServerIdByRelId(table->relid) == relation->server_oid)
 			batch = lappend(batch, table);
 	}
-	unfinished = lookahead_rehearse_first(batch, rehearse_table, outage_max_wait_ms(),
-										  &relation->store->counters);
+	unfinished = lookahead_rehearse_first(batch, rehearse_table, &relation->store->counters);
 	foreach(cell, batch)
 	{
 		if (!list_member_ptr(unfinished, lfirst(cell)))
 			expected_tables = list_delete_ptr(expected_tables, lfirst(cell));
 	}
+}
+
+/*
+ * The planner needs what it rehearses.  But a scan may never run, so one statement after
+ * another must not wait for its files during an outage.
+ */
+static void
+rehearse_expected(LakeRelation *relation, const LakeOpen *how)
+{
+	if (expected_tables == NIL || relation->access[0] == '\0' || lookahead_is_rehearsing() ||
+		IsInParallelMode() || GetUserId() != expecting_role)
+		return;
+	if (how->is_planning)
+		(void) lake_try_briefly(rehearse_batch, relation, outage_max_wait_ms());
+	else
+		(void) outage_try(relation->server_oid, NEED_POSSIBLE, rehearse_batch, relation);
 }
 
 void
@@ -235,9 +252,7 @@ lake_relation_load(LakeRelation *relation, const LakeOpen *how)
 				errmsg("cannot access foreign table \"%s\" while its rows are being converted",
 					   relation->name),
 				errhint("Add a column of the new type, and fill it with UPDATE."));
-	if (expected_tables != NIL && relation->access[0] != '\0' && !lookahead_is_rehearsing() &&
-		!IsInParallelMode() && GetUserId() == expecting_role)
-		rehearse_expected(relation);
+	rehearse_expected(relation, how);
 	lake_context_push(&error_context, OPENING_RELATION, relation->name);
 	handle = find_metadata(relation, how);
 	lake_context_pop(&error_context);

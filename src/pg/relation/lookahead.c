@@ -20,6 +20,7 @@ typedef struct Rehearsal
 {
 	List	   *tasks;			/* those that have not succeeded yet */
 	void		(*function) (void *task);
+	IoCounters *counters;
 	void	   *needed;			/* the first task, or NULL if all are needed */
 } Rehearsal;
 
@@ -34,9 +35,8 @@ static LookaheadScope *scope;
 static bool is_rehearsing;
 
 static void
-rehearse_tasks(void *arg)
+rehearse_tasks(Rehearsal *rehearsal)
 {
-	Rehearsal  *rehearsal = arg;
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "lake rehearsal",
 												  ALLOCSET_DEFAULT_SIZES);
 	int			rounds = 0;
@@ -77,8 +77,10 @@ lookahead_is_rehearsing(void)
 }
 
 static void
-run_rehearsal(Rehearsal *rehearsal, int max_wait_ms, IoCounters *counters)
+run_rehearsal(void *arg)
 {
+	Rehearsal  *rehearsal = arg;
+
 	Assert(scope != NULL && !is_rehearsing);
 	if (scope->context == NULL)
 	{
@@ -93,13 +95,13 @@ run_rehearsal(Rehearsal *rehearsal, int max_wait_ms, IoCounters *counters)
 	http_lookahead_rehearse();
 	PG_TRY();
 	{
-		(void) lake_try_briefly(rehearse_tasks, rehearsal, max_wait_ms);
+		rehearse_tasks(rehearsal);
 	}
 	PG_FINALLY();
 	{
 		is_rehearsing = false;
 		http_lookahead_perform();
-		io_counters_add(counters, &scope->counters);
+		io_counters_add(rehearsal->counters, &scope->counters);
 	}
 	PG_END_TRY();
 }
@@ -122,18 +124,18 @@ lookahead_rehearse(List *tasks, void (*rehearse) (void *task), int max_wait_ms,
 				   IoCounters *counters)
 {
 	if (rehearse != NULL && list_length(tasks) > 1 && !is_rehearsing)
-		run_rehearsal(&(Rehearsal) {list_copy(tasks), rehearse}, max_wait_ms, counters);
+		(void) lake_try_briefly(run_rehearsal, &(Rehearsal) {list_copy(tasks), rehearse, counters},
+								max_wait_ms);
 }
 
 List *
-lookahead_rehearse_first(List *tasks, void (*rehearse) (void *task), int max_wait_ms,
-						 IoCounters *counters)
+lookahead_rehearse_first(List *tasks, void (*rehearse) (void *task), IoCounters *counters)
 {
-	Rehearsal	rehearsal = {list_copy(tasks), rehearse, linitial(tasks)};
+	Rehearsal	rehearsal = {list_copy(tasks), rehearse, counters, linitial(tasks)};
 
 	/* A single task may have late requests from an earlier rehearsal. */
 	if (list_length(tasks) > 1 || scope->context != NULL)
-		run_rehearsal(&rehearsal, max_wait_ms, counters);
+		run_rehearsal(&rehearsal);
 	return list_delete_ptr(rehearsal.tasks, rehearsal.needed);
 }
 
@@ -163,7 +165,6 @@ typedef struct LookaheadRun
 	Rehearsal	rehearsal;
 	void		(*perform) (void *task);
 	int			max_wait_ms;
-	IoCounters *counters;
 } LookaheadRun;
 
 static void
@@ -173,7 +174,7 @@ run_tasks(void *arg)
 	ListCell   *cell;
 
 	lookahead_rehearse(run->rehearsal.tasks, run->rehearsal.function, run->max_wait_ms,
-					   run->counters);
+					   run->rehearsal.counters);
 	foreach(cell, run->rehearsal.tasks)
 		run->perform(lfirst(cell));
 }
@@ -182,7 +183,7 @@ void
 lookahead_run(List *tasks, void (*rehearse) (void *task), void (*perform) (void *task),
 			  int max_wait_ms, IoCounters *counters)
 {
-	LookaheadRun run = {{tasks, rehearse}, perform, max_wait_ms, counters};
+	LookaheadRun run = {{tasks, rehearse, counters}, perform, max_wait_ms};
 
 	lookahead_scope(run_tasks, &run);
 }

@@ -36,8 +36,9 @@ extern void lookahead_rehearse(List *tasks, void (*rehearse) (void *task), int m
 /*
  * Like lookahead_rehearse(), if only the first task is known to be needed.  The others advance
  * while it waits, and delay it only briefly.  Returns a new list of those that have not succeeded.
+ * The caller must limit the wait, as with lake_try_briefly().
  */
-extern List *lookahead_rehearse_first(List *tasks, void (*rehearse) (void *task), int max_wait_ms,
+extern List *lookahead_rehearse_first(List *tasks, void (*rehearse) (void *task),
 									  IoCounters *counters);
 
 /* Is a task being rehearsed? */
