@@ -129,10 +129,6 @@ add_output(ObjectStore *store, const char *location, bool is_new)
 	if (find_file(set, location) != NULL)
 		lake_throw(LAKE_ERROR_INVALID, "cannot create file \"%s\" twice",
 				   location);
-
-	/* A postponed deletion must not hit a new file of the same name. */
-	if (set->postponed != NULL && bytes_map_find(&set->locations, text_as_bytes(location)) != NULL)
-		uncommitted_resume_discards(set);
 	entry = track_file(set, location);
 	file = entry->newest;
 	lake_context_push(&context, "writing file", location);
@@ -360,8 +356,10 @@ discard_file(TrackedFile *file)
 	if (file == NULL || file->output == NULL ||
 		(file->output->is_synced && file->set->state == FILES_PERMANENT))
 		return;
-	list = file->set->postpones && file->output->is_synced && !file->ops->is_local ?
-		&file->set->postponed : &file->set->discarded;
+
+	/* A postponed deletion must not hit a new file of the same name. */
+	list = file->set->postpones && file->output->is_write_once && file->output->is_synced &&
+		!file->ops->is_local ? &file->set->postponed : &file->set->discarded;
 	file->discarded = file->output;
 	file->output = NULL;
 	file->next_discarded = *list;

@@ -90,8 +90,8 @@ extern void uncommitted_queue_discard(UncommittedFiles *set, const char *locatio
 extern size_t uncommitted_flush_discards(UncommittedFiles *set);
 
 /*
- * After the first function, a synced remote file that is discarded only leaves the set.  The
- * second deletes those files, and never throws.
+ * After the first function, a synced, remote, write-once file that is discarded only leaves the
+ * set.  The second deletes those files, and never throws.
  */
 extern void uncommitted_postpone_discards(UncommittedFiles *set);
 extern void uncommitted_resume_discards(UncommittedFiles *set);

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "local_fixture.h"
+#include "memory_store.h"
 #include "unit.h"
 
 typedef struct Scratch
@@ -345,6 +346,25 @@ store_without_a_set_is_read_only(LakeArena *arena)
 				 lake_store_put(s->store, at(arena, s, "a"), bytes("1")));
 }
 
+static void
+only_unique_names_are_deleted_late(LakeArena *arena)
+{
+	const char *unique = "/lake/01234567-89ab-cdef-0123-456789abcdef.avro";
+	MemoryStore *memory = memory_store_create(arena);
+	UncommittedFiles *set = memory->store.uncommitted = uncommitted_create(arena);
+
+	uncommitted_postpone_discards(set);
+	lake_store_put(&memory->store, unique, bytes("1"));
+	lake_store_put(&memory->store, "/lake/reused", bytes("1"));
+	uncommitted_sync(&memory->store, set);
+	uncommitted_discard_since(set, 0);
+	lake_store_put(&memory->store, "/lake/reused", bytes("2"));
+	CHECK(memory_store_find(memory, unique) >= 0);
+	uncommitted_resume_discards(set);
+	CHECK(memory_store_find(memory, unique) < 0);
+	CHECK(memory_store_find(memory, "/lake/reused") >= 0);
+}
+
 static const UnitTest tests[] = {
 	UNIT(file_becomes_visible_after_sync),
 	UNIT(writes_of_any_size_are_concatenated),
@@ -352,6 +372,7 @@ static const UnitTest tests[] = {
 	UNIT(destroying_the_arena_deletes_unsynced_files),
 	UNIT(synced_files_can_be_removed),
 	UNIT(discard_works_before_and_after_sync),
+	UNIT(only_unique_names_are_deleted_late),
 	UNIT(location_is_written_once),
 	UNIT(writes_outside_the_lake_are_denied),
 	UNIT(links_out_of_the_lake_are_not_followed),
