@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "io/cache/block_cache.h"
@@ -24,6 +25,8 @@ static char *cache_path;
 static uint8_t contents[SIZE];
 static uint8_t buffer[SIZE];
 static unsigned free_percent;
+static time_t skipped_seconds;
+static int64_t statement;
 
 /* Overrides the C library, so that results do not depend on the real disk. */
 int
@@ -32,6 +35,22 @@ fstatvfs(int fd, struct statvfs *disk)
 	(void) fd;
 	*disk = (struct statvfs) {.f_frsize = MB, .f_blocks = 100, .f_bavail = free_percent};
 	return 0;
+}
+
+/* Likewise, so that a test need not wait for a minute. */
+int
+clock_gettime(clockid_t clock, struct timespec *now)
+{
+	(void) clock;
+	timespec_get(now, TIME_UTC);
+	now->tv_sec += skipped_seconds;
+	return 0;
+}
+
+static int64_t
+get_statement(void)
+{
+	return statement;
 }
 
 static BlockCache *
@@ -238,11 +257,44 @@ proofs_last_a_minute(LakeArena *arena)
 	CHECK(!cache_access_is_proven(open_object(arena, "bob", OBJECT)->backend, OBJECT));
 }
 
+/* Read a cached byte after some time, and return the number of requests. */
+static uint64_t
+requests_after(InputFile *file, int seconds)
+{
+	ObjectStore *store = file->backend->store;
+
+	skipped_seconds += seconds;
+	store->current_statement = get_statement;
+	store->counters.requests = 0;
+	lake_file_read(file, 0, 1, buffer);
+	return store->counters.requests;
+}
+
+static void
+using_a_proof_does_not_renew_it(LakeArena *arena)
+{
+	InputFile  *file;
+
+	create_cache(arena, 64 * MB);
+	CHECK_INT(requests_for(arena, "a", OBJECT), 1);
+	file = open_object(arena, "a", OBJECT);
+	cache_access_share(file->backend, OBJECT, lake_now_ms());
+	for (statement = 1; statement <= 2; statement++)
+		CHECK_INT(requests_after(file, 20), 0);
+
+	/* Both a shared proof and the statement's own expire while it runs. */
+	CHECK_INT(requests_after(file, 0), 0);
+	CHECK_INT(requests_after(file, 20), 1);
+	CHECK_INT(requests_after(file, 40), 0);
+	CHECK_INT(requests_after(file, 20), 1);
+}
+
 static const UnitTest tests[] = {
 	UNIT(hits_need_the_same_scope_and_a_unique_name),
 	UNIT(damage_is_detected_and_repaired),
 	UNIT(uploads_do_not_flush_the_cache),
 	UNIT(proofs_last_a_minute),
+	UNIT(using_a_proof_does_not_renew_it),
 	UNIT(size_is_bounded),
 	UNIT(full_disk_causes_only_misses),
 	UNIT(processes_compete_for_one_set),
