@@ -242,10 +242,11 @@ static BlockKey
 file_key(LakeArena *arena, const StoreBackend *backend, const char *path, const char *etag)
 {
 	const char *scope = backend->cache_scope;
+	const char *tag = object_version_tag(backend->store, path, etag);
 
-	return block_cache_key(lake_printf(arena, "file %s %zu:%s%s",
-									   object_version_tag(backend->store, path, etag),
-									   strlen(scope), scope, path));
+	/* The tag comes from a metadata file, and must not pass for an ETag. */
+	return block_cache_key(lake_printf(arena, "file %s %zu:%s%zu:%s%s", etag == NULL ? "" : etag,
+									   strlen(tag), tag, strlen(scope), scope, path));
 }
 
 /* Returns the first key of a file with several blocks.  An upload's size is not yet known. */

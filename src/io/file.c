@@ -308,8 +308,7 @@ make_cache_key(const ResolvedFile *file, LakeArena *arena, LakeFileStatus *key)
 		return false;
 	if (scope != NULL)
 		key->path = lake_printf(arena, "%s %zu:%s%s",
-								file->etag != NULL ? "" :
-								object_version_tag(file->backend->store, key->path, NULL),
+								object_version_tag(file->backend->store, key->path, file->etag),
 								strlen(scope), scope, key->path);
 	return true;
 }

@@ -46,9 +46,7 @@ file_is_parquet_data(const char *path)
 const char *
 object_version_tag(const ObjectStore *store, const char *path, const char *etag)
 {
-	if (etag != NULL)
-		return etag;
-	return store->table_uuid != NULL && file_is_parquet_data(path) &&
+	return etag == NULL && store->table_uuid != NULL && file_is_parquet_data(path) &&
 		!path_is_below(path, store->table_location) ? store->table_uuid : "";
 }
 

@@ -26,8 +26,8 @@ extern uint64_t object_version_hash(const char *etag, uint64_t size);
 extern bool file_is_parquet_data(const char *path);
 
 /*
- * Returns what a cache key needs besides the path: etag unless that is NULL, the table's UUID
- * for a data file outside its directory, or else "".  The result is not a copy.
+ * Returns what a cache key needs besides the path and etag: the table's UUID for a data file
+ * outside its directory whose etag is NULL, or else "".  The result is not a copy.
  */
 extern const char *object_version_tag(const ObjectStore *store, const char *path, const char *etag);
 

@@ -11,6 +11,7 @@
 
 #include "io/cache/block_cache.h"
 #include "io/cache_access.h"
+#include "io/object_version.h"
 #include "io/prefetch.h"
 #include "memory_store.h"
 #include "unit.h"
@@ -289,12 +290,32 @@ using_a_proof_does_not_renew_it(LakeArena *arena)
 	CHECK_INT(requests_after(file, 20), 1);
 }
 
+/* A table's UUID is any string that its metadata file gives. */
+static void
+uuid_cannot_stand_for_an_etag(LakeArena *arena)
+{
+	ObjectStore *store;
+
+	create_cache(arena, 16 * MB);
+	store = open_object(arena, "a", OBJECT)->backend->store;
+	store->table_location = "mem://b/table";
+	store->table_uuid = "next";
+	lake_file_read(lake_file_open_sized(store, arena, OBJECT, SIZE, "file"), 0, 1, buffer);
+
+	contents[0]++;
+	store = open_object(arena, "a", OBJECT)->backend->store;
+	object_versions_declare(store, &(ObjectVersion) {OBJECT, SIZE, "next"}, 1);
+	lake_file_read(lake_file_open(store, arena, OBJECT, "file"), 0, 1, buffer);
+	CHECK_INT(buffer[0], contents[0]);
+}
+
 static const UnitTest tests[] = {
 	UNIT(hits_need_the_same_scope_and_a_unique_name),
 	UNIT(damage_is_detected_and_repaired),
 	UNIT(uploads_do_not_flush_the_cache),
 	UNIT(proofs_last_a_minute),
 	UNIT(using_a_proof_does_not_renew_it),
+	UNIT(uuid_cannot_stand_for_an_etag),
 	UNIT(size_is_bounded),
 	UNIT(full_disk_causes_only_misses),
 	UNIT(processes_compete_for_one_set),
