@@ -237,9 +237,10 @@ def check_managed_claims():
         # Here it only takes access away.
         "confinement.c", "confine_table.c", "rest_tables.c",
         # Here it only selects a behavior or a message.
-        "committed_version.c", "ddl.c", "ddl_bind.c", "mirror_hooks.c", "table_statements.c")
+        "committed_version.c", "ddl.c", "ddl_bind.c", "mirror_hooks.c", "table_statements.c",
+        "create_metadata.c")
     writers = ("managed_record.c", "managed_table.c", "create_table.c", "alter_server.c", "undrop.c",
-               "ddl_definition.c")
+               "ddl_definition.c", "create_metadata.c")
     for path in files("src/pg/**/*.c"):
         name = os.path.basename(path)
         for number, line in enumerate(read(path).split("\n"), 1):

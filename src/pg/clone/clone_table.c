@@ -27,7 +27,7 @@
 #include "pg/clone/clone_table.h"
 #include "pg/clone/id_ranges.h"
 #include "pg/config/selector.h"
-#include "pg/ddl/create_table.h"
+#include "pg/ddl/create_metadata.h"
 #include "pg/ddl/ddl_definition.h"
 #include "pg/definition/compare.h"
 #include "pg/definition/deparsed.h"

@@ -23,6 +23,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/config/selector.h"
+#include "pg/ddl/create_placeholder.h"
 #include "pg/ddl/create_table.h"
 #include "pg/ddl/ddl_backfill.h"
 #include "pg/ddl/ddl_bind.h"

@@ -22,7 +22,7 @@
 #include "utils/tuplestore.h"
 #include "utils/varlena.h"
 
-#include "pg/ddl/create_table.h"
+#include "pg/ddl/create_metadata.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/load/new_table.h"

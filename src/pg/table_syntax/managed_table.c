@@ -45,7 +45,7 @@
 #include "pg/cleanup/holds.h"
 #include "pg/cleanup/other_tables.h"
 #include "pg/cleanup/recorded_directories.h"
-#include "pg/ddl/create_table.h"
+#include "pg/ddl/create_metadata.h"
 #include "pg/ddl/ddl_definition.h"
 #include "pg/ddl/ddl_event.h"
 #include "pg/functions/cleanup/drop_table.h"

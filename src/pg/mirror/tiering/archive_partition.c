@@ -33,7 +33,7 @@
 #include "utils/syscache.h"
 
 #include "pg/datum/typemap.h"
-#include "pg/ddl/create_table.h"
+#include "pg/ddl/create_metadata.h"
 #include "pg/ddl/ddl_definition.h"
 #include "pg/definition/deparsed.h"
 #include "pg/definition/write.h"
