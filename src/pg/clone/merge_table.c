@@ -399,16 +399,14 @@ run_task(void *arg)
 static void
 run_merges(FunctionCallInfo fcinfo, List *merges)
 {
-	List	   *batch = NIL;
+	List	   *tasks = NIL;
 
+	if (merges == NIL)
+		return;
 	foreach_ptr(TableMerge, merge, merges)
-	{
-		batch = lappend_copy(batch, (MergeTask) {fcinfo, merge});
-		if (list_length(batch) < LOOKAHEAD_TABLES && merge != llast(merges))
-			continue;
-		lookahead_run(batch, rehearse_task, run_task, -1, &merge->rows.clone->store->counters);
-		batch = NIL;
-	}
+		tasks = lappend_copy(tasks, (MergeTask) {fcinfo, merge});
+	lookahead_run(tasks, rehearse_task, run_task, -1,
+				  &((TableMerge *) llast(merges))->rows.clone->store->counters);
 	upload_batch_flush();
 }
 

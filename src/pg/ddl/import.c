@@ -515,19 +515,10 @@ void
 import_each(Catalog *catalog, List *tasks, void (*rehearse) (void *task),
 			void (*perform) (void *task))
 {
-	int			batch_size = catalog_has(catalog, CATALOG_NEEDS_NETWORK) ||
-		path_rules_have_remote(catalog->store->rules) ? LOOKAHEAD_TABLES : 1;
-	List	   *batch = NIL;
-	ListCell   *cell;
+	bool		is_remote = catalog_has(catalog, CATALOG_NEEDS_NETWORK) ||
+		path_rules_have_remote(catalog->store->rules);
 
-	foreach(cell, tasks)
-	{
-		batch = lappend(batch, lfirst(cell));
-		if (list_length(batch) < batch_size && lnext(tasks, cell) != NULL)
-			continue;
-		lookahead_run(batch, rehearse, perform, -1, &catalog->store->counters);
-		batch = NIL;
-	}
+	lookahead_run(tasks, is_remote ? rehearse : NULL, perform, -1, &catalog->store->counters);
 }
 
 /* Adds the statement for the ImportTarget in arg, unless its table must be skipped. */

@@ -41,7 +41,7 @@ extern ImportTarget *import_target(const ForeignServer *server, const char *name
 /* Returns the palloc'd options with which a target's lake table is opened. */
 extern LakeTableOptions *import_options(const ImportTarget *target);
 
-/* Calls lookahead_run() for any number of tasks that each open a table of the catalog. */
+/* Calls lookahead_run() for tasks that each open a table of the catalog. */
 extern void import_each(Catalog *catalog, List *tasks, void (*rehearse) (void *task),
 						void (*perform) (void *task));
 

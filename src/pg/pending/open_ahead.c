@@ -29,26 +29,14 @@ open_table(void *arg)
 	UnlockRelationOid(relid, AccessShareLock);
 }
 
-static void
-open_batch(void *batch)
-{
-	IoCounters	counters = {0};
-
-	lookahead_rehearse(batch, open_table, outage_max_wait_ms(), &counters);
-}
-
 void
 lake_relations_open_ahead(const List *relids)
 {
-	List	   *batch = NIL;
+	IoCounters	counters = {0};
+	List	   *tasks = NIL;
 	ListCell   *cell;
 
 	foreach(cell, relids)
-	{
-		batch = lappend(batch, cell);
-		if (list_length(batch) < LOOKAHEAD_TABLES && lnext(relids, cell) != NULL)
-			continue;
-		lookahead_scope(open_batch, batch);
-		batch = NIL;
-	}
+		tasks = lappend(tasks, cell);
+	lookahead_run(tasks, open_table, NULL, outage_max_wait_ms(), &counters);
 }

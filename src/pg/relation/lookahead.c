@@ -159,7 +159,7 @@ lookahead_scope(void (*perform) (void *arg), void *arg)
 	end_scope(outer);
 }
 
-/* The arguments of lookahead_run() */
+/* One batch of lookahead_run() */
 typedef struct LookaheadRun
 {
 	Rehearsal	rehearsal;
@@ -175,6 +175,8 @@ run_tasks(void *arg)
 
 	lookahead_rehearse(run->rehearsal.tasks, run->rehearsal.function, run->max_wait_ms,
 					   run->rehearsal.counters);
+	if (run->perform == NULL)
+		return;
 	foreach(cell, run->rehearsal.tasks)
 		run->perform(lfirst(cell));
 }
@@ -183,7 +185,15 @@ void
 lookahead_run(List *tasks, void (*rehearse) (void *task), void (*perform) (void *task),
 			  int max_wait_ms, IoCounters *counters)
 {
-	LookaheadRun run = {{tasks, rehearse, counters}, perform, max_wait_ms};
+	LookaheadRun run = {{NIL, rehearse, counters}, perform, max_wait_ms};
+	ListCell   *cell;
 
-	lookahead_scope(run_tasks, &run);
+	foreach(cell, tasks)
+	{
+		run.rehearsal.tasks = lappend(run.rehearsal.tasks, lfirst(cell));
+		if (list_length(run.rehearsal.tasks) < LOOKAHEAD_TABLES && lnext(tasks, cell) != NULL)
+			continue;
+		lookahead_scope(run_tasks, &run);
+		run.rehearsal.tasks = NIL;
+	}
 }

@@ -8,7 +8,7 @@
 
 #include "io/io_counters.h"
 
-/* How many tables callers should pass at a time */
+/* How many tables are rehearsed at a time */
 #define LOOKAHEAD_TABLES 32
 
 /*
@@ -16,9 +16,9 @@
  * Beforehand, rehearse() is called for each of them several times, to send their
  * requests together; see io/http/http_lookahead.c.  It must have no effect except on
  * caches.  Its memory is freed, and its errors are ignored as by lake_try().  It
- * is NULL if the tasks are local.
+ * is NULL if the tasks are local, and perform is NULL if the caches are all that matters.
  *
- * The rehearsals end once they have waited for max_wait_ms, unless that is negative.
+ * The rehearsals of a batch end once they have waited for max_wait_ms, unless that is negative.
  * Their requests are counted in counters.
  */
 extern void lookahead_run(List *tasks, void (*rehearse) (void *task), void (*perform) (void *task),
