@@ -13,6 +13,7 @@ from remote import report, round_trips
 
 FILES = int(os.environ.get("REQUESTS_FILES", "3000"))
 PARTITIONS = 60
+QUEUED = "SELECT count(*) FROM lake.deletion_queue WHERE server = 'counted'"
 
 
 def options(table, **others):
@@ -78,8 +79,9 @@ def measure_cleanup(server, proxy):
         session = Server()
         session.run("SET lakefdw.deletion_delay = 0")
         count = requests(proxy, session, f"SELECT lake.expire_snapshots('{table}', now(), 1)")
+        assert session.run(QUEUED)[1] != [(0,)]
         count += requests(proxy, session, "SELECT lake.process_deletions('counted')")
-        assert not session.run("SELECT FROM lake.deletion_queue WHERE server = 'counted'")[1]
+        assert session.run(QUEUED)[1] == [(0,)]
         report(f"cleanup beside {last} tables", count, "requests", "the same")
 
 

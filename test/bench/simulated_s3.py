@@ -1,7 +1,9 @@
 """Measures commit rates and stalls at S3's latency, and the cost of background requests."""
 
+import collections
 import concurrent.futures
 import itertools
+import re
 import statistics
 import time
 
@@ -12,6 +14,10 @@ READ_SECONDS, WRITE_SECONDS = 0.03, 0.06
 READ_DOLLARS, WRITE_DOLLARS = 0.4e-6, 5e-6
 HOURS_PER_MONTH = 730
 COMMITS = 96
+
+# The worker's defaults
+DELAY_HOURS, DELETION_HOURS = 72, 7
+KEPT_SNAPSHOTS, EXPIRED_SNAPSHOTS = 1000, 500
 
 
 def delay(handler):
@@ -60,10 +66,17 @@ def price(request):
     return READ_DOLLARS if is_read else WRITE_DOLLARS
 
 
-def report_cost(lake, name, hours):
-    log = lake.proxy.log
-    print("%-34s %9d requests an hour, $%.4f a month" % (
-        name, len(log) / hours, sum(price(e.request) for e in log) / hours * HOURS_PER_MONTH), flush=True)
+def hourly_cost(requests, hours):
+    return collections.Counter(requests=len(requests) / hours, dollars=sum(map(price, requests)) / hours)
+
+
+def logged(lake):
+    return [entry.request for entry in lake.proxy.log]
+
+
+def report_cost(name, cost, goal=""):
+    print("%-34s %9d requests an hour, $%.4f a month  %s" % (
+        name, cost["requests"], cost["dollars"] * HOURS_PER_MONTH, goal), flush=True)
 
 
 def measure_idle(lake):
@@ -71,14 +84,13 @@ def measure_idle(lake):
     lake.proxy.clear()
     # An idle table is reviewed hourly, and its files may have left the cache by then.
     lake.run("SET lakefdw.enable_cache = off", "CALL lake.maintain('idle')")
-    report_cost(lake, "idle table", 1)
+    report_cost("idle table", hourly_cost(logged(lake), 1))
 
 
-def measure_mirror(lake, deletion_delay):
-    """Runs the workers for a minute at ten times their default pace."""
+def run_workers(lake):
+    """Runs the workers for a minute at ten times their default pace.  Returns the simulated hours."""
     lake.run(*mirror("trickle"), f"ALTER DATABASE {lake.name} SET lakefdw.auto_maintenance = on",
              f"ALTER DATABASE {lake.name} SET lakefdw.mirror_interval = '1s'",
-             f"ALTER DATABASE {lake.name} SET lakefdw.deletion_delay = '{deletion_delay}'",
              "ALTER SYSTEM SET lakefdw.maintenance_naptime = '1.5s'", "SELECT pg_reload_conf()")
     try:
         lake.proxy.clear()
@@ -86,18 +98,53 @@ def measure_mirror(lake, deletion_delay):
         for i in range(300):
             session.run(f"UPDATE trickle SET v = v + 1 WHERE id = {i % 100 + 1}")
             time.sleep(0.2)
-        report_cost(lake, f"mirror, deletion_delay {deletion_delay}", (time.monotonic() - start) * 10 / 3600)
         assert lake.run("SELECT id FROM lake.maintenance_log WHERE automatic")
+        return (time.monotonic() - start) * 10 / 3600
     finally:
         lake.run(f"ALTER DATABASE {lake.name} RESET ALL",
                  "ALTER SYSTEM RESET lakefdw.maintenance_naptime", "SELECT pg_reload_conf()")
 
 
+def cleanup_requests(lake, sql, queued_files):
+    """Returns the requests of a statement, as if the metadata directory had that many more files."""
+    lake.proxy.clear()
+    lake.run("SET lakefdw.deletion_delay = 0", sql)
+    listings = [request for request in logged(lake)
+                if re.search("prefix=[^&]*metadata%2F(&|$)", request) and "continuation" not in request]
+    assert listings
+    return logged(lake) + listings * round(queued_files / 1000)
+
+
+def measure_mirror(lake):
+    """Adds up a mirror's recurring work, since it takes days to reach the steady state."""
+    hours = run_workers(lake)
+    requests = logged(lake)
+    # The only reads renew proofs of access, whose lifetime does not follow the pace.
+    costs = {"refreshes, compaction": hourly_cost(requests + 9 * [r for r in requests if "GET" in r], hours)}
+    commits_per_hour = sum("/snap-" in r for r in requests) / hours
+    queued_files = sum(".avro" in r for r in requests) / hours * (DELAY_HOURS + DELETION_HOURS)
+
+    session = Server(lake.name)
+    while session.run("SELECT count(*) FROM lake.snapshots('trickle_lake')")[1][0][0] < (
+            KEPT_SNAPSHOTS + EXPIRED_SNAPSHOTS):
+        run_all(session, 5 * ["UPDATE trickle SET v = v + 1 WHERE id = 1", "CALL lake.refresh_mirrors()"] +
+                ["SELECT lake.rewrite_data_files('trickle_lake')"])
+    expiry_hours = EXPIRED_SNAPSHOTS / commits_per_hour
+    requests = cleanup_requests(
+        lake, f"SELECT lake.expire_snapshots('trickle_lake', now(), {KEPT_SNAPSHOTS})", queued_files)
+    costs["snapshot expiration"] = hourly_cost(requests, expiry_hours)
+    requests = cleanup_requests(lake, "SELECT lake.process_deletions()", queued_files)
+    costs["file deletion"] = (hourly_cost([r for r in requests if "?delete" in r], expiry_hours) +
+                              hourly_cost([r for r in requests if "?delete" not in r], DELETION_HOURS))
+    equal(lake.run("SELECT count(*) FROM lake.deletion_queue"), [[0]])
+    for name, cost in costs.items():
+        report_cost("mirror: " + name, cost)
+    report_cost("mirror in all", sum(costs.values(), collections.Counter()), "goal <= 3000")
+
+
 def measure(server):
     measure_idle(Lake(server, "idle_cost"))
-    # Without a delay, the worker also deletes queued files, as it does for an older mirror.
-    for deletion_delay in "3d", "0":
-        measure_mirror(Lake(server, "mirror_cost_" + deletion_delay), deletion_delay)
+    measure_mirror(Lake(server, "mirror_cost"))
     lake = Lake(server, "simulated_s3")
     lake.proxy.serves_hedges = True
     measure_commits(lake, "inserter", 1, "id int, v int", "INSERT INTO inserter VALUES (%d, 1)")

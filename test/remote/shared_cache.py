@@ -119,6 +119,26 @@ class SharedCache(harness.LakeTest):
             self.s3.inject(f"GET .*{key}", "status", times=None, status=404, code="NoSuchKey")
             self.assertFails("SELECT lake.rollback_to_snapshot('t', ref => 'old')", "58P01", key)
 
+    def test_cleanup_of_a_long_history(self):
+        self.load()
+        for _ in range(80):
+            self.db.run("UPDATE t SET v = v + 1")
+        self.assertLessEqual(sum("?delete" in entry.request for entry in self.s3.log), 5)
+        self.expire_proofs()  # so that they cannot expire below
+        self.db.run(SUM)
+        self.s3.clear()
+        self.db.run("SET lakefdw.deletion_delay = 0; SELECT lake.expire_snapshots('t', now(), 70)")
+        delete = f"SELECT lake.process_deletions('{self.name}')"
+        queued = f"SELECT count(*) FROM lake.deletion_queue WHERE server = '{self.name}'"
+        harness.wait_for(lambda: self.db.run(delete) and self.db.value(queued) == 0)
+        self.assertEqual([entry.request for entry in self.s3.log if ".avro" in entry.request], [])
+
+        self.db.run("SELECT lake.expire_snapshots('t', now(), 69)")
+        lost = self.db.value("SELECT min(manifest_list) FROM lake.snapshots('t')")
+        s3_client.request("DELETE", lost.split("/", 3)[3])
+        harness.wait_for(lambda: self.db.run(delete) and "is missing" in str(self.db.connection.notices))
+        self.assertGreater(self.db.value(queued), 0)
+
     def test_overwritten_plain_file(self):
         root = harness.server_options(self.catalog, f"tests/{self.name}")["warehouse"]
         for kind, name in ("parquet", "a"), ("parquet", uuid.uuid4()), ("csv", uuid.uuid4()):

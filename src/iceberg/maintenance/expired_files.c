@@ -415,7 +415,6 @@ begin_search(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	retain_snapshots(search);
 	search->window = manifest_list_window(arena, store, search->snapshots->snapshots,
 										  search->snapshots->count, will_expire, search);
-	file_window_bypass_cache(search->window);
 	add_statistics(search);
 	return search;
 }

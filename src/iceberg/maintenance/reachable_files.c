@@ -19,6 +19,9 @@
 #include "io/file.h"
 #include "runtime/array.h"
 
+/* With more snapshots than this, a listing usually costs less than a request for each file. */
+#define FEW_SNAPSHOTS 64
+
 /*
  * Visited locations are remembered by hash to save memory. A collision would
  * skip a file, which could then be deleted as an orphan, so we use two 64-bit
@@ -48,10 +51,12 @@ typedef struct VisitState
 	bool		with_contents;
 	bool		only_live;		/* skip entries with status DELETED */
 	bool		skips_shared;	/* see VISIT_UNSHARED */
+	bool		may_list;		/* a mere reader can lack that permission */
 	bool		discounts;		/* call discount() instead of visit()? */
 	FileVisitor visit;
 	void	   *arg;
 	SeenFiles	seen;
+	SeenFiles	listed;			/* see list_metadata() */
 	ManifestArray unread;		/* in an arena of its own */
 	size_t		missing;
 	uint64_t	manifest_bytes; /* sizes of the files visited so far */
@@ -94,23 +99,80 @@ grow(SeenFiles *seen, LakeArena *arena)
 	*seen = larger;
 }
 
-/* Calls the visitor and returns true, unless the file was seen before. */
+/* Adds a location to a set, and returns whether it is new. */
 static bool
-visit(VisitState *state, TableFileKind kind, const char *location, int64_t size)
+add_location(SeenFiles *seen, LakeArena *arena, const char *location)
 {
 	LocationHash hash = hash_location(location, strlen(location));
 	LocationHash *slot;
 
-	if (state->seen.count >= state->seen.capacity / 4 * 3)
-		grow(&state->seen, state->arena);
-	slot = find_slot(&state->seen, hash);
+	if (seen->count >= seen->capacity / 4 * 3)
+		grow(seen, arena);
+	slot = find_slot(seen, hash);
 	if (slot->first != 0)
 		return false;
 	*slot = hash;
-	state->seen.count++;
+	seen->count++;
+	return true;
+}
+
+/* Calls the visitor and returns true, unless the file was seen before. */
+static bool
+visit(VisitState *state, TableFileKind kind, const char *location, int64_t size)
+{
+	if (!add_location(&state->seen, state->arena, location))
+		return false;
 	if (state->visit != NULL)
 		state->visit(state->arg, kind, location, size);
 	return true;
+}
+
+/*
+ * Lists the directory of a manifest list, if that is in the disk cache.  A cached copy does not
+ * prove that a file still exists, but one page of a listing does so for a thousand.
+ */
+static void
+list_metadata(VisitState *state, LakeArena *scratch, const char *manifest_list)
+{
+	const char *directory = location_parent(scratch, manifest_list);
+	LakeListEntry *entries;
+	size_t		count;
+
+	if (state->store->is_managed || !lake_store_owns(state->store, scratch, manifest_list) ||
+		!lake_file_is_cached(state->store, scratch, manifest_list) ||
+		!lake_store_list(state->store, scratch, directory, &entries, &count))
+		return;
+	for (size_t i = 0; i < count; i++)
+	{
+		if (!entries[i].is_directory)
+			(void) add_location(&state->listed, state->arena,
+								location_join(scratch, directory, entries[i].name));
+	}
+
+	/* The proof of access can expire during a long listing. */
+	lake_file_check_access(state->store, scratch, manifest_list, NULL);
+}
+
+/* Is a request necessary to read the file, or to learn that it exists? */
+static bool
+needs_request(const VisitState *state, const char *location)
+{
+	LakeArena  *scratch;
+	bool		is_cached;
+
+	if (state->listed.count == 0 ||
+		find_slot(&state->listed, hash_location(location, strlen(location)))->first == 0)
+		return true;
+	scratch = lake_arena_create(state->arena, "lake table file");
+	is_cached = lake_file_is_cached(state->store, scratch, location);
+	lake_arena_destroy(scratch);
+	return !is_cached;
+}
+
+static bool
+list_needs_request(void *state, const SnapshotInfo *snapshot)
+{
+	return needs_request(state, snapshot->manifest_list);
 }
 
 /* Returns true if the file exists; otherwise counts it as missing. */
@@ -118,7 +180,8 @@ static bool
 check_exists(VisitState *state, LakeArena *scratch, const char *location)
 {
 	LakeArena  *file = lake_arena_create(scratch, "lake table file");
-	bool		found = lake_file_find(state->store, file, location) != NULL;
+	bool		found = !needs_request(state, location) ||
+		lake_file_find(state->store, file, location) != NULL;
 
 	lake_arena_destroy(file);
 	state->missing += !found;
@@ -203,7 +266,10 @@ read_manifests(VisitState *state, LakeArena *scratch)
 
 	file_window_bypass_cache(window);
 	for (size_t i = 0; i < count; i++)
-		file_window_add(window, manifests[i].path, LAKE_SIZE_UNKNOWN);
+	{
+		if (needs_request(state, manifests[i].path))
+			file_window_add(window, manifests[i].path, LAKE_SIZE_UNKNOWN);
+	}
 	for (size_t i = 0; i < count; i++)
 	{
 		file_window_advance(window, manifests[i].path);
@@ -250,7 +316,10 @@ visit_snapshots(VisitState *state, LakeArena *scratch)
 	for (; (info = snapshot_iterator_next(iterator, state->arena)) != NULL; count++)
 		buffer_append(&all, info, sizeof *info);
 	snapshots = (const void *) all.data;
-	window = manifest_list_window(state->arena, state->store, snapshots, count, NULL, NULL);
+	if (state->may_list && count > FEW_SNAPSHOTS && snapshots[count / 2].manifest_list != NULL)
+		list_metadata(state, scratch, snapshots[count / 2].manifest_list);
+	window = manifest_list_window(state->arena, state->store, snapshots, count,
+								  list_needs_request, state);
 	file_window_bypass_cache(window);
 	lake_array_init(&state->unread, lake_arena_create(state->arena, "lake unread manifests"));
 	for (size_t i = 0; i < count; i++)
@@ -259,7 +328,7 @@ visit_snapshots(VisitState *state, LakeArena *scratch)
 			file_window_advance(window, snapshots[i].manifest_list);
 		visit_snapshot(state, scratch, &snapshots[i]);
 		lake_arena_reset(scratch);
-		if (window == NULL || i + 1 == count)
+		if ((window == NULL && state->listed.count == 0) || i + 1 == count)
 			read_manifests(state, scratch);
 	}
 }
@@ -299,6 +368,7 @@ iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table
 		.with_contents = scope != VISIT_METADATA,
 		.only_live = scope < VISIT_ALL,
 		.skips_shared = scope == VISIT_UNSHARED,
+		.may_list = true,
 		.visit = visitor,
 		.arg = arg
 	};

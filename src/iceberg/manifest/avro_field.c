@@ -105,8 +105,11 @@ AvroReader *
 avro_field_find(LakeArena *arena, ObjectStore *store, const char *path,
 				AvroFileKind kind)
 {
-	InputFile  *file = lake_file_find(store, arena, path);
+	InputFile  *file;
 
+	if (lake_file_is_cached(store, arena, path))
+		return avro_field_open(arena, store, path, LAKE_SIZE_UNKNOWN, kind);
+	file = lake_file_find(store, arena, path);
 	return file == NULL ? NULL : open_file(arena, store, file, kind);
 }
 

@@ -23,7 +23,7 @@ typedef enum AvroFileKind
 extern AvroReader *avro_field_open(LakeArena *arena, ObjectStore *store,
 								   const char *path, int64_t size, AvroFileKind kind);
 
-/* Like avro_field_open(), but return NULL if the file does not exist. */
+/* Like avro_field_open(), but returns NULL if the file is missing and not cached. */
 extern AvroReader *avro_field_find(LakeArena *arena, ObjectStore *store,
 								   const char *path, AvroFileKind kind);
 

@@ -65,6 +65,8 @@ typedef struct QueueGroup
 	const QueuedFile *first;	/* has the names that all rows share */
 	List	   *rows;
 	bool		has_contents;	/* is anything but metadata files due? */
+	int64		versions;		/* the number of due metadata files */
+	bool		is_urgent;		/* has a file used up the run's slack? */
 
 	/* set while the group is being processed */
 	CleanupTable *table;
@@ -97,6 +99,7 @@ typedef struct QueueRun
 	MemoryContext context;		/* lives as long as the run */
 	MemoryContext scratch;		/* reset after each row or reference */
 	DeletionHorizon horizon;
+	int64		slack_ms;
 	List	   *groups;
 	BytesMap	group_keys;
 	BytesMap	names;			/* file name to QueueRow; resolving is slow */
@@ -166,6 +169,9 @@ add_row(QueueRun *run, const QueuedFile *file)
 		first->same_name = row;
 	}
 	group->has_contents |= !row->is_metadata;
+	group->versions += row->is_metadata;
+	group->is_urgent |= run->slack_ms == 0 || location_has_scheme(path, "file") ||
+		file->queued_at <= TimestampTzPlusMilliseconds(run->horizon.cutoff, -run->slack_ms);
 	group->rows = lappend(group->rows, row);
 	run->due++;
 }
@@ -642,7 +648,8 @@ process_groups(QueueRun *run, int64 max_files, int max_ms)
 	{
 		QueueGroup *group = list_nth(run->groups, (first + i) % count);
 
-		if (ownership_try_deletion(group->first->server, group->first->uuid))
+		if ((group->is_urgent || group->versions > MANY_VERSIONS) &&
+			ownership_try_deletion(group->first->server, group->first->uuid))
 			process_group(run, group, max_files, slot);
 		else
 			run->counts.kept += list_length(group->rows);
@@ -655,7 +662,7 @@ process_groups(QueueRun *run, int64 max_files, int max_ms)
 }
 
 DeletionCounts
-deletion_queue_process(const char *server, int64 max_files, int max_ms)
+deletion_queue_process(const char *server, int64 max_files, int max_ms, int64 slack_ms)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	QueueRun	run = {server, extension_table_open("deletion_queue", RowExclusiveLock)};
@@ -668,6 +675,7 @@ deletion_queue_process(const char *server, int64 max_files, int max_ms)
 	MemoryContextSwitchTo(run.context);
 	progress_begin("process_deletions", InvalidOid);
 	run.horizon = deletion_horizon();
+	run.slack_ms = slack_ms;
 	deletion_queue_visit(NULL, read_row, &run);
 	if (run.due > 0)
 		process_groups(&run, max_files, max_ms);

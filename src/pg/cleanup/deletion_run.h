@@ -4,6 +4,9 @@
 #ifndef LAKE_DELETION_RUN_H
 #define LAKE_DELETION_RUN_H
 
+/* More due metadata files than this show that commits do not delete them. */
+#define MANY_VERSIONS 32
+
 typedef struct DeletionCounts
 {
 	int64		deleted;
@@ -21,7 +24,9 @@ typedef struct DeletionCounts
  * A file that cannot be deleted remains queued, with a warning.  Raises the
  * errors of catalog_identity_check().  If max_ms is positive, no table is begun
  * after that time, and the first one is random, so that slow ones cannot starve the rest.
+ * A remote table is passed over until a file has been due for slack_ms, or MANY_VERSIONS are due.
  */
-extern DeletionCounts deletion_queue_process(const char *server, int64 max_files, int max_ms);
+extern DeletionCounts deletion_queue_process(const char *server, int64 max_files, int max_ms,
+											 int64 slack_ms);
 
 #endif							/* LAKE_DELETION_RUN_H */

@@ -30,8 +30,9 @@
 #include "pg/util/try.h"
 #include "table/metadata_name.h"
 
-/* Files are deleted in batches, to amortize the cost of the checks. */
+/* Files are deleted in batches, to amortize the cost of the checks and of a request. */
 #define MIN_FILES			4
+#define MIN_REMOTE_FILES	16
 #define MAX_FILES			32
 
 /* Look this far for files that no open transaction needs. */
@@ -41,6 +42,7 @@ typedef struct Batch
 {
 	const LakeRelation *relation;
 	Relation	rel;
+	int			min_count;
 	int			count;
 	const QueuedFile *files[MAX_FILES];
 	const char *paths[MAX_FILES];
@@ -70,7 +72,7 @@ find_due_rows(Batch *batch, const LakeTable *head)
 	DeletionHorizon horizon;
 	size_t		length;
 
-	if (list_length(rows) < MIN_FILES)
+	if (list_length(rows) < batch->min_count)
 		return;
 	log = head->format->cleanup->metadata_log(arena, head, &length);
 	directory = location_parent(arena, lake_store_new_path(batch->relation->store, arena,
@@ -156,9 +158,11 @@ redundant_metadata_delete(const LakeRelation *relation, const LakeTable *head)
 	if (head->uuid == NULL || cleanup->deletes_old_metadata == NULL ||
 		!cleanup->deletes_old_metadata(head) || !cleanup->allows_deletion(relation->table))
 		return;
+	batch.min_count = lake_store_is_remote(relation->store, lake_current_arena(),
+										   head->metadata_location) ? MIN_REMOTE_FILES : MIN_FILES;
 	batch.rel = extension_table_open("deletion_queue", RowExclusiveLock);
 	find_due_rows(&batch, head);
-	if (batch.count >= MIN_FILES && catalog_identity_allows_deletion())
+	if (batch.count >= batch.min_count && catalog_identity_allows_deletion())
 		delete_batch(&batch);
 	table_close(batch.rel, NoLock);
 }

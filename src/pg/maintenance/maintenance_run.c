@@ -63,9 +63,6 @@
 /* The number of queued files to delete in one transaction */
 #define DELETION_BATCH		50000
 
-/* More metadata files than this in one run show that commits do not delete them. */
-#define MANY_VERSIONS		32
-
 /* The worker skips a naptime for each such period spent checking queued files. */
 #define CHECK_MS_PER_NAP	100
 
@@ -405,18 +402,28 @@ resolve_commits(void *arg)
 	}
 }
 
+/* Returns how much longer than necessary the worker may leave a file in the queue. */
+static int64
+deletion_slack_ms(void)
+{
+	return lake_deletion_delay_s * INT64CONST(1000) / 10;
+}
+
+/* The interval between runs uses up to an hour of the slack, and remote tables get the rest. */
 static void
 delete_files(void *arg)
 {
 	MaintenanceRun *run = arg;
 	const ForeignServer *server = GetForeignServerExtended(run->target->server, FSV_MISSING_OK);
+	int64		slack_ms = run->mode != MAINTAIN_AUTOMATIC || run->deletions.has_more ? 0 :
+		Max(deletion_slack_ms() - MAX_INTERVAL_MS, 0);
 
 	if (server == NULL || server->owner != GetUserId())
 		return;
 	maintenance_check_execute("process_deletions");
 	PushActiveSnapshot(GetTransactionSnapshot());
 	run->deletions = deletion_queue_process(server->servername, DELETION_BATCH,
-											ACTION_LIMIT_MS);
+											ACTION_LIMIT_MS, slack_ms);
 	PopActiveSnapshot();
 	run->processed = run->deletions.deleted;
 	if (run->deletions.problem != NULL)
@@ -518,7 +525,7 @@ run_resolution(MaintenanceRun *run)
 static int64
 deletion_interval(const MaintenanceRun *run)
 {
-	int64		interval_ms = lake_deletion_delay_s * INT64CONST(100);
+	int64		interval_ms = deletion_slack_ms();
 
 	if (run->deletions.has_more)
 		return 0;
