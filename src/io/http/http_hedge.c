@@ -20,6 +20,13 @@
 #define MIN_OTHER_DELAY_US	400000
 #define FIRST_DELAY_US		1000000
 
+/*
+ * A scan takes only a few round trips, so waiting for four more can double its time.  Reads are
+ * therefore hedged in half the time, but only while this much of the budget is left.  Otherwise
+ * ordinary jitter could spend it all, and leave nothing for a real stall.
+ */
+#define RESERVED_BUDGET		(MAX_BUDGET / 2)
+
 /* A body can still be in the socket's buffer when libcurl reports it as sent. */
 #define BODY_BYTES_PER_US	4
 
@@ -118,6 +125,8 @@ hedge_time_left_us(const HttpTransfer *transfer, int hedges)
 		hedges == MAX_HEDGES || budget < HEDGE_COST || !transfer_can_repeat(transfer))
 		return INT64_MAX;
 	delay = (delay > least ? delay : least) + (int64_t) request->body.len / BODY_BYTES_PER_US;
+	if (request->hedge == HEDGE_READ && budget - HEDGE_COST >= RESERVED_BUDGET)
+		delay /= 2;
 	delay <<= hedges;
 	if (transfer->stalled_us >= delay && http_pool_count_stalled(delay / 2) > MAX_STRAGGLERS)
 		delay *= BUSY_FACTOR;
