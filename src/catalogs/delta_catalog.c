@@ -7,7 +7,6 @@
  */
 #include <string.h>
 
-#include "base/random.h"
 #include "catalogs/delta_catalog.h"
 #include "catalogs/metadata_file.h"
 #include "delta/delta_format.h"
@@ -76,7 +75,7 @@ prepare(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 													   commit->base_table, commit->updates);
 }
 
-/* Creates the commit file.  The commit need not have been prepared. */
+/* Creates the commit file.  It need not have been prepared if lake_store_is_put_checked(). */
 static CommitResult
 publish(LakeArena *arena, ObjectStore *store, TableCommit *commit)
 {
@@ -84,16 +83,9 @@ publish(LakeArena *arena, ObjectStore *store, TableCommit *commit)
 	const char *location = log_commit_location(arena, updates->location, updates->version);
 	EncodedMetadata file = delta_encode(arena, commit->base_table, commit->updates, false);
 	CommitResult result;
-	const char *probe;
-	char		uuid[37];
 
-	random_uuid(uuid);
-	probe = log_file_location(arena, updates->location,
-							  lake_printf(arena, ".%s%s", uuid, file.suffix));
 	if (commit->metadata_file != NULL)
 		lake_store_check_conditional_put(store, arena, commit->metadata_file, file.contents);
-	else
-		lake_store_check_conditional_put(store, arena, probe, (LakeBytes) {0});
 	result = metadata_file_publish(arena, store, commit, location, file.contents);
 	if (result == CATALOG_OK && commit->metadata_file != NULL)
 		uncommitted_discard(store->uncommitted, commit->metadata_file);
@@ -202,9 +194,13 @@ commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 
 	/*
 	 * A free name does not prove that the base is current: log cleanup frees
-	 * names too, and the table may have been deleted.
+	 * names too, and the table may have been deleted.  A listing of the last
+	 * few seconds will do, since check_base() must detect whatever happens
+	 * after it anyway.
 	 */
-	if (!load_table(catalog, arena, commit->ident, NULL, &commit->current))
+	commit->current = commit->base;
+	if ((updates == NULL || !log_recall_head(arena, catalog->store, &commit->current)) &&
+		!load_table(catalog, arena, commit->ident, NULL, &commit->current))
 		return CATALOG_GONE;
 	if (strcmp(commit->current.location, commit->base.location) != 0)
 		return CATALOG_STALE;

@@ -51,6 +51,8 @@ typedef struct StoreBackend
 	const char *missing_hint;
 } StoreBackend;
 
+#define MAX_ETAG_LENGTH 128
+
 typedef struct InputFile
 {
 	StoreBackend *backend;
@@ -59,6 +61,8 @@ typedef struct InputFile
 	uint64_t	version;		/* see LakeFileStatus; 0 if unknown */
 	bool		is_immutable;	/* can it be cached without a stat? */
 	const char *etag;			/* the version that reads require, or NULL */
+	char		seen_etag[MAX_ETAG_LENGTH + 1]; /* of the bytes read so far,
+												 * or "" */
 	int64_t		requested_ms;	/* Unix time of the request to open it, or 0 */
 } InputFile;
 
@@ -288,6 +292,9 @@ typedef struct ObjectStoreOps
 	 */
 	void		(*check_put) (StoreBackend *backend, LakeArena *arena, const char *path,
 							  LakeBytes bytes);
+
+	/* Required with check_put: would it return without a test? */
+	bool		(*is_put_checked) (const StoreBackend *backend);
 
 	/*
 	 * Delete files, ignoring absent ones.  Tries all of them, and returns the

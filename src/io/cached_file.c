@@ -306,7 +306,7 @@ cached_file_open(LakeArena *arena, InputFile *source, const char *path, bool is_
 }
 
 int64_t
-cached_file_size(LakeArena *arena, StoreBackend *backend, const char *path)
+cached_file_size(LakeArena *arena, StoreBackend *backend, const char *path, const char *etag)
 {
 	CachedFile	file = {.cache = cache_access_disk(backend)};
 	uint8_t		block[CACHE_BLOCK_BYTES];
@@ -315,7 +315,7 @@ cached_file_size(LakeArena *arena, StoreBackend *backend, const char *path)
 
 	if (file.cache == NULL)
 		return LAKE_SIZE_UNKNOWN;
-	file.key = file_key(arena, backend, path, NULL);
+	file.key = file_key(arena, backend, path, etag);
 
 	/* Only the checksum shows that the length is not damaged. */
 	len = block_cache_length(file.cache, &file.key);
@@ -330,6 +330,19 @@ cached_file_size(LakeArena *arena, StoreBackend *backend, const char *path)
 }
 
 /* ---- uploads ---- */
+
+void
+cached_file_add_version(LakeArena *arena, StoreBackend *backend, const char *path,
+						const char *etag, LakeBytes bytes)
+{
+	BlockCache *cache = cache_access_disk(backend);
+	BlockKey	key;
+
+	if (cache == NULL || etag == NULL || bytes.len == 0 || bytes.len > CACHE_BLOCK_BYTES)
+		return;
+	key = file_key(arena, backend, path, etag);
+	block_cache_write(cache, &key, bytes.data, bytes.len, true);
+}
 
 void
 cached_file_add_part(LakeArena *arena, const OutputFile *output, uint64_t *generation,

@@ -15,10 +15,15 @@ extern InputFile *cached_file_open(LakeArena *arena, InputFile *source, const ch
 								   bool is_fetched);
 
 /*
- * Returns the size of a file with a unique name if all of it is cached, or else
- * LAKE_SIZE_UNKNOWN.  This checks no access.  Here and below, arena is for temporary memory.
+ * Returns the size of a file if all of it is cached, or else LAKE_SIZE_UNKNOWN.  etag is NULL
+ * for a unique name.  This checks no access.  Here and below, arena is for temporary memory.
  */
-extern int64_t cached_file_size(LakeArena *arena, StoreBackend *backend, const char *path);
+extern int64_t cached_file_size(LakeArena *arena, StoreBackend *backend, const char *path,
+								const char *etag);
+
+/* Caches a version of a small file that the service has confirmed, unless etag is NULL. */
+extern void cached_file_add_version(LakeArena *arena, StoreBackend *backend, const char *path,
+									const char *etag, LakeBytes bytes);
 
 /*
  * Caches a write-once file, or a part of it, that the service has confirmed.  Parts begin at

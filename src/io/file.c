@@ -93,8 +93,8 @@ open_direct(ResolvedFile *resolved, LakeArena *arena, const char *location, int6
 		char	   *path = resolved->candidates.paths[i];
 
 		/* A request that was sent ahead may have fetched another version. */
-		InputFile  *file = resolved->etag != NULL ? backend->ops->open(backend, arena, path, size) :
-			prefetch_open(backend, arena, path, size);
+		InputFile  *file = resolved->etag != NULL && size != LAKE_SIZE_UNKNOWN ?
+			backend->ops->open(backend, arena, path, size) : prefetch_open(backend, arena, path, size);
 
 		if (file == NULL)
 			continue;
@@ -114,10 +114,10 @@ cached_size(const ResolvedFile *file, LakeArena *arena)
 {
 	const char *path = file->candidates.paths[0];
 
-	if (!file->has_unique_name ||
+	if ((!file->has_unique_name && file->etag == NULL) ||
 		(!file->is_uncommitted && !cache_access_is_proven(file->backend, path)))
 		return LAKE_SIZE_UNKNOWN;
-	return cached_file_size(arena, file->backend, path);
+	return cached_file_size(arena, file->backend, path, file->etag);
 }
 
 static InputFile *
@@ -127,13 +127,13 @@ open_cached(ObjectStore *store, LakeArena *arena, const char *location, int64_t 
 	InputFile  *file;
 
 	if (!can_trust_size(&resolved, size))
-	{
-		resolved.etag = NULL;
 		size = cached_size(&resolved, arena);
-	}
 	file = open_direct(&resolved, arena, location, size);
 	if (file == NULL)
 		return NULL;
+	if (size == LAKE_SIZE_UNKNOWN && resolved.etag != NULL &&
+		file->version != object_version_hash(resolved.etag, (uint64_t) resolved.size))
+		return file;
 	file->etag = resolved.etag;
 	file->is_immutable = !needs_stat(&resolved);
 
@@ -143,6 +143,26 @@ open_cached(ObjectStore *store, LakeArena *arena, const char *location, int64_t 
 	if (size == LAKE_SIZE_UNKNOWN)
 		cache_access_share(resolved.backend, resolved.candidates.paths[0], file->requested_ms);
 	return cached_file_open(arena, file, resolved.candidates.paths[0], size == LAKE_SIZE_UNKNOWN);
+}
+
+InputFile *
+lake_file_find_cached(ObjectStore *store, LakeArena *arena, const char *location)
+{
+	return open_cached(store, arena, location, LAKE_SIZE_UNKNOWN);
+}
+
+InputFile *
+lake_file_cache_rest(LakeArena *arena, InputFile *file)
+{
+	ResolvedFile resolved;
+
+	if (file->is_immutable || file->seen_etag[0] == '\0' || cache_access_disk(file->backend) == NULL)
+		return file;
+	resolved = resolve_file(file->backend->store, arena, file->location);
+	if (resolved.is_uncommitted)
+		return file;
+	file->etag = file->seen_etag;
+	return cached_file_open(arena, file, resolved.candidates.paths[0], false);
 }
 
 bool

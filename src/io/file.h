@@ -30,6 +30,15 @@ extern InputFile *lake_file_open_sized(ObjectStore *store, LakeArena *arena,
 									   const char *location, int64_t size,
 									   const char *what);
 
+/* Like lake_file_open_sized() without a size, but returns NULL instead of throwing MISSING. */
+extern InputFile *lake_file_find_cached(ObjectStore *store, LakeArena *arena, const char *location);
+
+/*
+ * For a file whose name can be reused, the first read reveals the ETag.  Returns a handle in arena
+ * that reads more of that version through the disk cache, or else file itself, which is borrowed.
+ */
+extern InputFile *lake_file_cache_rest(LakeArena *arena, InputFile *file);
+
 /* Can lake_file_open_sized() read all of a file of unknown size from the disk cache? */
 extern bool lake_file_is_cached(ObjectStore *store, LakeArena *arena, const char *location);
 

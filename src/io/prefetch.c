@@ -98,6 +98,8 @@ visit_covered(const ReadRange *range, bool copy)
 			if (!prefetch->is_filled[index])
 				source->file->backend->ops->read_wait(prefetch->batch, index);
 			prefetch->is_filled[index] = true;
+			if (range->file->seen_etag[0] == '\0' && source->file->seen_etag[0] != '\0')
+				strcpy(range->file->seen_etag, source->file->seen_etag);
 			memcpy((char *) range->dst + done, (char *) source->dst + skip, len);
 		}
 		done += len;

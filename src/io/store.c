@@ -497,6 +497,15 @@ lake_store_check_conditional_put(ObjectStore *store, LakeArena *arena,
 }
 
 bool
+lake_store_is_put_checked(ObjectStore *store, LakeArena *arena, const char *location)
+{
+	PathCandidates candidates;
+	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
+
+	return backend->ops->check_put == NULL || backend->ops->is_put_checked(backend);
+}
+
+bool
 lake_store_try_overwrite(ObjectStore *store, LakeArena *arena,
 						 const char *location, LakeBytes bytes)
 {

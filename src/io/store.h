@@ -212,11 +212,13 @@ extern PutResult lake_store_put_if_absent(ObjectStore *store, LakeArena *arena,
 /*
  * Throws UNSUPPORTED if the service would let lake_store_put_if_absent() overwrite a
  * file.  location is a synced file of the caller's that contains bytes; the test
- * may write it again.  If bytes.data is NULL, location is instead an unused name, which the
- * test may create and delete.  Also throws the errors of writing.
+ * may write it again.  Also throws the errors of writing.
  */
 extern void lake_store_check_conditional_put(ObjectStore *store, LakeArena *arena,
 											 const char *location, LakeBytes bytes);
+
+/* Is that test unnecessary, or has this process made it already? */
+extern bool lake_store_is_put_checked(ObjectStore *store, LakeArena *arena, const char *location);
 
 /* Does the storage system of a location support lake_store_replace()? */
 extern bool lake_store_can_replace(ObjectStore *store, LakeArena *arena, const char *location);

@@ -25,11 +25,11 @@ class Rounds(harness.LakeTest):
     def count(self, pattern):
         return sum(bool(re.match(pattern, entry.request)) for entry in self.s3.log)
 
-    def before(self, pattern, action, times=1):
+    def before(self, pattern, action, times=1, skip=0):
         def forward(handler):
             action()
             handler.respond(*handler.forward())
-        self.s3.inject(pattern, forward, times=times)
+        self.s3.inject(pattern, forward, times=times, skip=skip)
 
     def assertOverlap(self, sql, *groups):
         """Run sql, which must have "count" requests in progress for each (pattern, count)."""
@@ -113,6 +113,37 @@ class Rounds(harness.LakeTest):
         # This level is not affected by background transactions.
         self.db.run("BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE t; COMMIT")
         self.assertEqual(self.count(""), 1)
+
+    def test_delta_insert(self):
+        def omit_etags(handler):
+            status, headers, body = handler.forward()
+            handler.respond(status, headers, re.sub(rb"<ETag>.*?</ETag>", b"", body))
+        self.create("t", "delta")
+        self.db.run("SET default_transaction_isolation = 'repeatable read'")
+        for requests in 4, 6:
+            self.db.run("INSERT INTO t VALUES (2)")
+            self.assertEqual(self.count(""), requests)
+            self.s3.clear()
+            self.s3.inject("GET .*list-type", omit_etags, times=None)
+
+    def test_failed_check_of_conditional_put(self):
+        self.create("t", "delta")
+        before = self.objects()
+        self.s3.inject(r"PUT .*_delta_log/\.", "status", skip=1, status=403, code="AccessDenied")
+        self.assertFails("INSERT INTO t VALUES (2)", "42501|28000", session=self.connect())
+        harness.wait_for(lambda: self.objects() == before)
+
+    def test_delta_changes(self):
+        self.db.run("SET lakefdw.enable_cache = off")
+        self.create("t", "delta")
+        for _ in range(8):
+            self.db.run("INSERT INTO t VALUES (2)")
+        self.s3.clear()
+        barrier = threading.Barrier(5, timeout=20)
+        self.before("GET .*parquet", barrier.wait, 5, skip=2)
+        self.assertEqual(self.connect().value("SELECT sum((c.row).id) FROM lake.changes(NULL::t, 1) c"), 16)
+        self.assertFalse(barrier.broken)
+        self.assertLess(self.count(""), 30)
 
     def test_delta_commit_during_planning(self):
         self.create("t", "delta")

@@ -87,7 +87,7 @@ class Prefetch(harness.LakeTest):
         self.create_table()
         session = self.connect()
         session.run("SET lakefdw.deletion_delay = '1h'; SET lakefdw.metadata_deletion_delay = '1h'")
-        for i in range(15):
+        for i in range(27):
             session.run(f"INSERT INTO t VALUES ({i}, 1)")
         harness.wait_for(lambda: not self.db.run(
             "SELECT 1 FROM pg_stat_activity WHERE pid <> pg_backend_pid() "

@@ -4,6 +4,7 @@ Servers: s3
 """
 
 import pathlib
+import re
 import uuid
 
 import harness
@@ -100,6 +101,52 @@ class SharedCache(harness.LakeTest):
             self.assertEqual(self.db.run(f"TABLE t{v}"), [(1, v)])
             self.db.run(f"DROP FOREIGN TABLE t{v}")
 
+    def test_imported_plain_name(self):
+        root = harness.server_options(self.catalog, f"tests/{self.name}")["warehouse"]
+        self.create_table()
+        self.db.run(f"""COPY (SELECT g id, g v FROM generate_series(1, 400000) g)
+            TO '{root}/in/data.parquet' (SERVER '{self.name}', COMPRESSION 'none')""")
+        self.db.run(f"SELECT lake.add_files('t', '{root}/in')")
+        key = f"tests/{self.name}/in/data.parquet"
+        for _ in range(2):
+            cold, warm = (self.downloads("SELECT max(v - id) + 1 FROM t", 1) for _ in range(2))
+            self.assertEqual(len(warm), 1)  # the footer
+            self.assertLess(10 * warm[0].size, sum(entry.size for entry in cold))
+            # Another version of the same size must be fetched again.
+            s3_client.request("PUT", key, s3_client.request("GET", key).replace(b"lakefdw", b"another"))
+
+    def create_delta(self, v):
+        root = harness.server_options(self.catalog, f"tests/{self.name}")["warehouse"]
+        self.db.run(f"""CREATE FOREIGN TABLE t (v int) SERVER {self.name}
+            OPTIONS (format 'delta', location '{root}/t', create_if_missing 'true')""")
+        for _ in range(12):
+            self.db.run(f"INSERT INTO t VALUES ({v})")
+
+    def test_delta_log(self):
+        for v in 1, 2:
+            self.create_delta(v)
+            self.downloads(SUM, 12 * v)
+            self.assertEqual([entry.request.rpartition("/")[2] for entry in self.downloads(SUM, 12 * v)],
+                             ["_last_checkpoint"])
+            self.db.run("DROP FOREIGN TABLE t")
+            for key in self.objects():
+                s3_client.request("DELETE", key)
+
+    def test_listing_spells_etags_differently(self):
+        def respell(handler):
+            status, headers, body = handler.forward()
+            handler.respond(status, headers, re.sub(rb"(<ETag>[^<]*?)([0-9a-f]{32})", rb"\1x\2", body))
+        self.s3.inject("GET .*list-type", respell, times=None)
+        self.create_delta(1)
+        self.downloads(SUM, 12)
+        root = harness.server_options(self.catalog, f"tests/{self.name}")["warehouse"]
+        for kind in "parquet", "csv":
+            self.db.run(f"""DROP FOREIGN TABLE t; COPY (SELECT 1 v) TO '{root}/{kind}/a.{kind}'
+                (SERVER '{self.name}', FORMAT {kind} {', HEADER' * (kind == 'csv')})""")
+            self.db.run(f"""CREATE FOREIGN TABLE t () SERVER {self.name}
+                OPTIONS (format '{kind}', location '{root}/{kind}')""")
+            self.downloads(SUM, 1)
+
     def test_other_endpoint_shares_nothing(self):
         self.load()
         other = self.proxy("http://" + self.s3.upstream)
@@ -161,7 +208,7 @@ class SharedCache(harness.LakeTest):
             s3_client.request("PUT", key, versions[2])
             self.s3.inject(f"GET .*{key}", overwrite)
             self.assertFails(SUM, "58030", "replaced")
-            self.assertEqual(self.s3.log[-1].status, 412)
+            self.assertIn(412, [entry.status for entry in self.s3.log])
             s3_client.request("PUT", key, versions[2])
             self.assertEqual(self.db.value(SUM), 2)
             self.db.run("DROP FOREIGN TABLE t")

@@ -188,6 +188,9 @@ file_schema_open(LakeArena *arena, ObjectStore *store, const char *path,
 		schema->parquet = parquet_file_open_unless_avro(arena, schema->file);
 	if (schema->parquet == NULL)
 		schema->avro = avro_rows_open(arena, schema->file, what);
+	else if (!schema->file->is_immutable)
+		schema->parquet = parquet_file_attach(arena, schema->parquet,
+											  lake_file_cache_rest(arena, schema->file));
 	file_schema_init(schema, arena, mapping);
 	return schema;
 }

@@ -7,6 +7,7 @@
 #include "base/json_token.h"
 #include "base/text.h"
 #include "delta/log/log_action.h"
+#include "delta/log/log_listing.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "runtime/array.h"
@@ -139,7 +140,7 @@ actions_read(LakeArena *parent, ObjectStore *store, const char *location, Action
 	InputFile  *file;
 
 	lake_context_push(&context, "reading Delta log file", location);
-	file = lake_file_find(store, arena, location);
+	file = log_find_file(arena, store, location);
 	if (file != NULL)
 		actions_parse(arena, lake_file_read_all(file, arena, DELTA_MAX_COMMIT_BYTES), visitor);
 	lake_context_pop(&context);

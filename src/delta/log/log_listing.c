@@ -10,6 +10,7 @@
 
 #include "base/cache.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "delta/log/log_listing.h"
 #include "io/file.h"
 #include "io/location.h"
@@ -29,9 +30,10 @@
 /* An older listing may be far behind _last_checkpoint, and is not used as a starting point. */
 #define RESUME_MS	600000
 
-/* The last result of list_latest() for a remote table, in the store's cache */
+/* The last result of list_and_keep() for a remote table, in the store's cache */
 typedef struct RecentListing
 {
+	LakeArena  *arena;
 	LogListing	listing;
 	int64_t		statement;
 	int64_t		listed_ms;
@@ -130,7 +132,7 @@ find_parts(LakeArena *arena, const char *table_location, const LakeListEntry *en
 static LogListing
 list_from(LakeArena *arena, ObjectStore *store, const char *table_location, int64_t first)
 {
-	LakeListEntry *entries;
+	LakeListEntry *entries = NULL;
 	size_t		count;
 	LAKE_ARRAY(LogCommit) commits;
 	LAKE_ARRAY(LogCheckpoint) checkpoints;
@@ -147,8 +149,7 @@ list_from(LakeArena *arena, ObjectStore *store, const char *table_location, int6
 	{
 		const char *name = entries[i].name;
 		LogCommit	commit = {
-			log_name_version(name), entries[i].modified_ms, (int64_t) entries[i].size,
-			entries[i].etag
+			log_name_version(name), entries[i].modified_ms, (int64_t) entries[i].size
 		};
 		LogCheckpoint checkpoint = {.version = commit.version, .modified_ms = commit.modified_ms};
 
@@ -168,14 +169,8 @@ list_from(LakeArena *arena, ObjectStore *store, const char *table_location, int6
 	return (LogListing)
 	{
 		commits.count, commits.items,
-			checkpoints.count, checkpoints.items
+			checkpoints.count, checkpoints.items, count, entries
 	};
-}
-
-LogListing
-log_list_all(LakeArena *arena, ObjectStore *store, const char *table_location)
-{
-	return list_from(arena, store, table_location, 0);
 }
 
 /* The file may be half written, so it is searched rather than parsed. */
@@ -209,7 +204,7 @@ list_from_hint(LakeArena *arena, ObjectStore *store, const char *table_location,
 		if (log_find_checkpoint(&listing, version) != NULL)
 			return listing;
 	}
-	return log_list_all(arena, store, table_location);
+	return list_from(arena, store, table_location, 0);
 }
 
 /* ---- reusing a listing ---- */
@@ -252,27 +247,25 @@ find_recent(LakeArena *holder, ObjectStore *store, const char *table_location, u
 		recent : NULL;
 }
 
-static const LogListing *
+static const RecentListing *
 find_current(LakeArena *holder, ObjectStore *store, const char *table_location)
 {
 	const RecentListing *recent = find_recent(holder, store, table_location, REUSE_MS);
 
-	return recent != NULL && recent->statement == store->current_statement() ?
-		&recent->listing : NULL;
+	return recent != NULL && recent->statement == store->current_statement() ? recent : NULL;
 }
 
-/* Lists the end of the log.  This always reaches the store. */
+/* Like list_from_hint(), but lets the statement reuse the result. */
 static LogListing
-list_latest(LakeArena *holder, ObjectStore *store, const char *table_location)
+list_and_keep(LakeArena *holder, ObjectStore *store, const char *table_location, int64_t version,
+			  int64_t hint)
 {
-	const RecentListing *previous = find_recent(holder, store, table_location, RESUME_MS);
 	uint64_t	identity = identify_log(holder, store, table_location);
 	LakeArena  *entry = lake_arena_create(holder, recent_kind);
 	RecentListing *recent = lake_alloc(entry, sizeof *recent);
 
-	recent->listing = list_from_hint(entry, store, table_location, DELTA_MAX_VERSION,
-									 previous != NULL ? latest_checkpoint(&previous->listing) :
-									 log_read_hint(holder, store, table_location));
+	recent->arena = entry;
+	recent->listing = list_from_hint(entry, store, table_location, version, hint);
 	if (identity != 0)
 	{
 		recent->statement = store->current_statement();
@@ -282,33 +275,133 @@ list_latest(LakeArena *holder, ObjectStore *store, const char *table_location)
 	return recent->listing;
 }
 
+/* Lists the end of the log.  This always reaches the store. */
+static LogListing
+list_latest(LakeArena *holder, ObjectStore *store, const char *table_location)
+{
+	const RecentListing *previous = find_recent(holder, store, table_location, RESUME_MS);
+
+	return list_and_keep(holder, store, table_location, DELTA_MAX_VERSION,
+						 previous != NULL ? latest_checkpoint(&previous->listing) :
+						 log_read_hint(holder, store, table_location));
+}
+
+LogListing
+log_list_all(LakeArena *arena, ObjectStore *store, const char *table_location)
+{
+	return list_and_keep(arena, store, table_location, DELTA_MAX_VERSION, 0);
+}
+
+bool
+log_has_start(const LogListing *listing, int64_t version)
+{
+	return log_find_checkpoint(listing, version) != NULL || log_find_commit(listing, 0) != NULL;
+}
+
 LogListing
 log_list_for(LakeArena *arena, ObjectStore *store, const char *table_location, int64_t version)
 {
-	const LogListing *current = find_current(arena, store, table_location);
+	const RecentListing *current = find_current(arena, store, table_location);
 
-	/* Log cleanup may have removed the files of an earlier version since. */
-	if (current != NULL && latest_version(current) == version)
-		return *current;
-	return list_from_hint(arena, store, table_location, version,
-						  log_read_hint(arena, store, table_location));
+	if (current != NULL && version <= latest_version(&current->listing) &&
+		log_has_start(&current->listing, version))
+		return current->listing;
+	return list_and_keep(arena, store, table_location, version,
+						 log_read_hint(arena, store, table_location));
 }
 
-const LogCommit *
-log_recall_commit(LakeArena *arena, ObjectStore *store, const char *location)
+/* Returns the statement's listing of the log that a file belongs to, or NULL. */
+static const RecentListing *
+listing_of(LakeArena *holder, ObjectStore *store, const char *location)
 {
-	const char *name = location_name(location);
-	int64_t		version = log_name_version(name);
-	const LogListing *current = version < 0 || strcmp(name + VERSION_DIGITS, ".json") != 0 ? NULL :
-		find_current(arena, store, location_parent(arena, location_parent(arena, location)));
-	const LogCommit *commit = current == NULL ? NULL : log_find_commit(current, version);
+	return log_name_version(location_name(location)) < 0 ? NULL :
+		find_current(holder, store, location_parent(holder, location_parent(holder, location)));
+}
+
+static LakeListEntry *
+declare_file(ObjectStore *store, const RecentListing *current, const char *location)
+{
+	LakeListEntry *file = current == NULL || current->listing.file_count == 0 ? NULL :
+		bsearch(location_name(location), current->listing.files, current->listing.file_count,
+			sizeof *file, compare_name);
+	ObjectVersion version = {.location = location};
+
+	if (file != NULL)
+		version = (ObjectVersion) {location, (int64_t) file->size, file->etag};
 
 	/* A store can outlive the statement, so withdraw an earlier declaration. */
-	if (commit != NULL)
-		object_versions_declare(store, &(ObjectVersion) {location, commit->size, commit->etag}, 1);
-	else if (object_version_find(store, location) != NULL)
-		object_versions_declare(store, &(ObjectVersion) {.location = location}, 1);
-	return commit;
+	if (file != NULL || object_version_find(store, location) != NULL)
+		object_versions_declare(store, &version, 1);
+	return file;
+}
+
+void
+log_declare_file(LakeArena *arena, ObjectStore *store, const char *location)
+{
+	(void) declare_file(store, listing_of(arena, store, location), location);
+}
+
+InputFile *
+log_find_file(LakeArena *arena, ObjectStore *store, const char *location)
+{
+	log_declare_file(arena, store, location);
+	return lake_file_find_cached(store, arena, location);
+}
+
+const LakeListEntry *
+log_recall_commit(LakeArena *arena, ObjectStore *store, const char *location)
+{
+	const RecentListing *current = listing_of(arena, store, location);
+	LakeListEntry *file = declare_file(store, current, location);
+	LakeFileStatus status;
+
+	if (file == NULL || file->etag != NULL)
+		return file;
+	if (!lake_file_find_status(store, arena, location, &status))
+		return NULL;
+	file->etag = text_copy_or_null(current->arena, status.etag);
+	file->size = status.size;
+	return declare_file(store, current, location);
+}
+
+/* A table that is recreated reuses the names of its commits. */
+static const char *
+version_token(LakeArena *arena, const LogListing *listing, int64_t version)
+{
+	const LogCommit *commit = log_find_commit(listing, version);
+
+	return commit == NULL ? NULL : lake_printf(arena, "%lld", (long long) commit->modified_ms);
+}
+
+bool
+log_recall_head(LakeArena *arena, ObjectStore *store, TableHandle *handle)
+{
+	const RecentListing *current = listing_of(arena, store, handle->location);
+	int64_t		version = log_name_version(location_name(handle->location));
+
+	if (current == NULL || latest_version(&current->listing) != version ||
+		log_recall_commit(arena, store, handle->location) == NULL)
+		return false;
+	handle->token = version_token(arena, &current->listing, version);
+	return true;
+}
+
+FileWindow *
+log_prefetch_commits(LakeArena *arena, ObjectStore *store, const char *table_location,
+					 int64_t first, int64_t last)
+{
+	FileWindow *window = file_window_create(arena, store, table_location);
+	int			step = first <= last ? 1 : -1;
+
+	for (int64_t version = first; window != NULL && version != last + step; version += step)
+	{
+		const char *location = log_commit_location(arena, table_location, version);
+
+		log_declare_file(arena, store, location);
+		file_window_add(window, location, LAKE_SIZE_UNKNOWN);
+	}
+	file_window_start(window);
+	return window;
 }
 
 /* ---- searching a listing ---- */
@@ -357,17 +450,13 @@ delta_locate(LakeArena *arena, ObjectStore *store, const char *location, TableHa
 	char	   *root = lake_strdup(scratch, location);
 	LogListing	listing;
 	int64_t		latest;
-	const LogCommit *commit;
 
 	for (size_t len = strlen(root); len > 0 && root[len - 1] == '/'; len--)
 		root[len - 1] = '\0';
 	listing = list_latest(scratch, store, root);
 	latest = latest_version(&listing);
 	handle->location = log_version_location(arena, &listing, root, latest);
-
-	/* A table that is recreated reuses the names of its commits. */
-	if ((commit = log_find_commit(&listing, latest)) != NULL)
-		handle->token = lake_printf(arena, "%lld", (long long) commit->modified_ms);
+	handle->token = version_token(arena, &listing, latest);
 	if (handle->location != NULL)
 		(void) log_recall_commit(scratch, store, handle->location);
 	lake_arena_destroy(scratch);

@@ -6,7 +6,7 @@
 #ifndef LAKE_LOG_LISTING_H
 #define LAKE_LOG_LISTING_H
 
-#include "io/store.h"
+#include "io/file_window.h"
 #include "table/handle.h"
 
 #define DELTA_LOG_DIRECTORY "_delta_log"
@@ -19,7 +19,6 @@ typedef struct LogCommit
 	int64_t		version;
 	int64_t		modified_ms;
 	int64_t		size;			/* bytes */
-	const char *etag;			/* NULL if unknown */
 } LogCommit;
 
 /* A checkpoint of which all parts exist */
@@ -32,13 +31,15 @@ typedef struct LogCheckpoint
 	const char **parts;			/* locations */
 } LogCheckpoint;
 
-/* Both arrays are sorted, and have at most one element for each version. */
+/* Commits and checkpoints are sorted, and have at most one element for each version. */
 typedef struct LogListing
 {
 	size_t		commit_count;
 	const LogCommit *commits;
 	size_t		checkpoint_count;
 	const LogCheckpoint *checkpoints;
+	size_t		file_count;
+	LakeListEntry *files;		/* all that were listed, by name */
 } LogListing;
 
 /* Returns the location of a file in the log, in arena. */
@@ -60,6 +61,9 @@ extern LogListing log_list_all(LakeArena *arena, ObjectStore *store, const char 
 extern LogListing log_list_for(LakeArena *arena, ObjectStore *store, const char *table_location,
 							   int64_t version);
 
+/* Does the listing have a checkpoint at or before version, or the first commit? */
+extern bool log_has_start(const LogListing *listing, int64_t version);
+
 /* Returns the newest checkpoint at or before version, or NULL. */
 extern const LogCheckpoint *log_find_checkpoint(const LogListing *listing, int64_t version);
 
@@ -75,11 +79,29 @@ extern bool delta_locate(LakeArena *arena, ObjectStore *store, const char *locat
 						 TableHandle *handle);
 
 /*
- * If delta_locate() has just listed a remote commit file for this statement, declares that version
- * of it to the store, so that cache lookups need no request.  Returns the commit, valid as long as
- * arena, or else NULL.
+ * If this statement has just listed a file of a remote log, declares that version of it to the
+ * store, so that the disk cache can serve it.  arena is for temporary memory.
  */
-extern const LogCommit *log_recall_commit(LakeArena *arena, ObjectStore *store,
-										  const char *location);
+extern void log_declare_file(LakeArena *arena, ObjectStore *store, const char *location);
+
+/*
+ * Likewise, so that lookups of parsed versions need no request.  If the listing lacks the ETag,
+ * this fetches it once.  Returns the file, valid as long as arena, or NULL if it was not listed.
+ */
+extern const LakeListEntry *log_recall_commit(LakeArena *arena, ObjectStore *store,
+											  const char *location);
+
+/* Declares a file, and opens it until arena is reset.  Returns NULL if it does not exist. */
+extern InputFile *log_find_file(LakeArena *arena, ObjectStore *store, const char *location);
+
+/* Is handle the latest version in such a listing?  If so, sets its token, in arena. */
+extern bool log_recall_head(LakeArena *arena, ObjectStore *store, TableHandle *handle);
+
+/*
+ * Starts fetching the remote commits from first to last that are not cached, until arena is
+ * reset.  Returns their window, which is at the first.  The versions can descend.
+ */
+extern FileWindow *log_prefetch_commits(LakeArena *arena, ObjectStore *store,
+										const char *table_location, int64_t first, int64_t last);
 
 #endif							/* LAKE_LOG_LISTING_H */

@@ -103,20 +103,16 @@ static int
 add_window(LogReplay *replay, int64_t last, int count)
 {
 	LakeArena  *arena = lake_arena_create(replay->arena, "Delta commits");
-	const char *locations[WINDOW_COMMITS];
 	FileWindow *window = count == 1 ? NULL :
-		file_window_create(arena, replay->store, replay->location);
+		log_prefetch_commits(arena, replay->store, replay->location, last, last - count + 1);
 	int			done = 0;
 
-	for (int i = 0; i < count; i++)
-	{
-		locations[i] = log_commit_location(arena, replay->location, last - i);
-		file_window_add(window, locations[i], LAKE_SIZE_UNKNOWN);
-	}
 	for (; done < count; done++)
 	{
-		file_window_advance(window, locations[done]);
-		if (!actions_read(arena, replay->store, locations[done], &replay->base))
+		const char *location = log_commit_location(arena, replay->location, last - done);
+
+		file_window_advance(window, location);
+		if (!actions_read(arena, replay->store, location, &replay->base))
 			break;
 		replay->base.kinds &= ~ACTION_BIT(ACTION_COMMIT_INFO);
 	}
@@ -143,9 +139,8 @@ replay_add_commits(LogReplay *replay, int64_t first, int64_t last)
 static void
 read_commit_info(LogReplay *replay, int64_t version)
 {
-	InputFile  *file = lake_file_find(replay->store, replay->arena,
-									  log_commit_location(replay->arena, replay->location,
-														  version));
+	InputFile  *file = log_find_file(replay->arena, replay->store,
+									 log_commit_location(replay->arena, replay->location, version));
 	size_t		len = file == NULL ? 0 : file->size < INFO_BYTES ? (size_t) file->size : INFO_BYTES;
 	uint8_t    *text = lake_alloc(replay->arena, len + 1);
 	const uint8_t *end;
@@ -171,7 +166,11 @@ replay_load(LogReplay *replay, int64_t version)
 	 * it.
 	 */
 	if (checkpoint != NULL)
-		lake_file_find_ahead(replay->store, replay->arena, checkpoint->parts[0]);
+	{
+		log_declare_file(replay->arena, replay->store, checkpoint->parts[0]);
+		if (!lake_file_is_cached(replay->store, replay->arena, checkpoint->parts[0]))
+			lake_file_find_ahead(replay->store, replay->arena, checkpoint->parts[0]);
+	}
 	missing = replay_add_commits(replay, checkpoint == NULL ? 0 : checkpoint->version + 1, version);
 	if (missing >= 0)
 		lake_throw(LAKE_ERROR_CORRUPT,

@@ -17,7 +17,6 @@
 #include "delta/read/delta_history.h"
 #include "delta/read/delta_scan.h"
 #include "io/file.h"
-#include "io/file_window.h"
 #include "runtime/array.h"
 #include "table/copied_rows.h"
 
@@ -484,21 +483,15 @@ static void
 prefetch_commits(VersionIterator *iterator)
 {
 	const Timeline *timeline = &iterator->timeline;
-	const char *root = timeline->table->base.location;
-	FileWindow *window;
+	int64_t		first = timeline->entries[iterator->next].snapshot_id;
+	int			count = iterator->ahead_end == 0 ? 1 : COMMITS_AHEAD;
 
+	if (iterator->next < iterator->ahead_end ||
+		(!iterator->with_summaries && first < timeline->first_timed))
+		return;
 	lake_arena_reset(iterator->ahead);
-	window = file_window_create(iterator->ahead, timeline->store, root);
-	iterator->ahead_end = iterator->next + (iterator->ahead_end == 0 ? 1 : COMMITS_AHEAD);
-	for (size_t i = iterator->next; i < iterator->ahead_end && i < timeline->count; i++)
-	{
-		int64_t		version = timeline->entries[i].snapshot_id;
-
-		if (window != NULL && version <= delta_committed_version(timeline->table))
-			file_window_add(window, log_commit_location(iterator->ahead, root, version),
-							LAKE_SIZE_UNKNOWN);
-	}
-	file_window_start(window);
+	iterator->ahead_end = iterator->next + (size_t) count;
+	delta_prefetch_commits(iterator->ahead, timeline->table, timeline->store, first, count);
 }
 
 static bool
@@ -510,8 +503,7 @@ next_snapshot(SnapshotIterator *base, LakeArena *arena, SnapshotInfo *info)
 
 	if (iterator->next == timeline->count)
 		return false;
-	if (iterator->with_summaries && iterator->next >= iterator->ahead_end)
-		prefetch_commits(iterator);
+	prefetch_commits(iterator);
 	info->id = timeline->entries[iterator->next].snapshot_id;
 	info->timestamp_ms = entry_time(arena, timeline, iterator->next++);
 	info->has_parent = info->id > 0;
@@ -557,9 +549,14 @@ static const SnapshotLogEntry *
 snapshot_log(LakeArena *arena, const LakeTable *table, ObjectStore *store, size_t *count)
 {
 	Timeline	timeline = read_timeline(arena, delta_table(table), store);
+	VersionIterator at = {.timeline = timeline, .ahead = lake_arena_create(arena, "Delta commits")};
 
-	for (size_t i = 0; i < timeline.count; i++)
-		timeline.entries[i].timestamp_ms = entry_time(arena, &timeline, i);
+	for (; at.next < timeline.count; at.next++)
+	{
+		prefetch_commits(&at);
+		timeline.entries[at.next].timestamp_ms = entry_time(arena, &timeline, at.next);
+	}
+	lake_arena_destroy(at.ahead);
 	*count = timeline.count;
 	return timeline.entries;
 }
@@ -596,6 +593,7 @@ list_schemas(LakeArena *arena, const LakeTable *base, ObjectStore *store, int *c
 {
 	const DeltaTable *table = delta_table(base);
 	LogListing	listing = log_list_all(arena, store, base->location);
+	LakeArena  *ahead = lake_arena_create(arena, "Delta commits");
 	SchemaCollector collector = {
 		.base = {ACTION_BIT(ACTION_METADATA), collect_schema},
 		.protocol = table->definition->protocol_json
@@ -610,7 +608,15 @@ list_schemas(LakeArena *arena, const LakeTable *base, ObjectStore *store, int *c
 		checkpoint_read(arena, store, base->location, &listing.checkpoints[0], &collector.base);
 	for (size_t i = 0; i < listing.commit_count &&
 		 listing.commits[i].version <= delta_committed_version(table); i++)
+	{
+		if (i % COMMITS_AHEAD == 0)
+		{
+			lake_arena_reset(ahead);
+			delta_prefetch_commits(ahead, table, store, listing.commits[i].version, COMMITS_AHEAD);
+		}
 		(void) delta_read_commit(arena, table, store, listing.commits[i].version, &collector.base);
+	}
+	lake_arena_destroy(ahead);
 	*count = (int) collector.schemas.count;
 	return collector.schemas.items;
 }
@@ -654,6 +660,7 @@ const HistoryOps delta_history_ops = {
 	.snapshot_log = snapshot_log,
 	.refs = history_linear_refs,
 	.plan_changes = delta_plan_changes,
+	.prefetch_changes = delta_prefetch_changes,
 	.check_snapshot = delta_check_snapshot,
 	.schemas = list_schemas,
 	.count_copies = count_copies,

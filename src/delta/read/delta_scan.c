@@ -233,6 +233,52 @@ delta_plan_changes(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	return change_plan_compare(arena, old, table_plan(arena, table, store, after, predicate));
 }
 
+void
+delta_prefetch_commits(LakeArena *arena, const DeltaTable *table, ObjectStore *store,
+					   int64_t first, int count)
+{
+	int64_t		last = delta_committed_version(table);
+
+	if (first <= last)
+		(void) log_prefetch_commits(arena, store, table->base.location, first,
+									last - first < count ? last : first + count - 1);
+}
+
+/* Each version that is planned ahead keeps its own list of files.  This limits their total. */
+#define MAX_FILES_AHEAD 50000
+
+size_t
+delta_prefetch_changes(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+					   const LineageStep *steps, size_t count)
+{
+	size_t		done = 0;
+
+	/*
+	 * Without a recent listing, each lookup of a version would cost a
+	 * request.
+	 */
+	(void) log_list_for(arena, store, table->location, steps->after_id);
+	for (int64_t files = 0; done < count && files < MAX_FILES_AHEAD; done++)
+	{
+		const DeltaTable *version = delta_get_version(arena, delta_table(table), store,
+													  steps[done].after_id);
+
+		files += delta_with_files(arena, version, store)->file_count;
+
+		/* The first version shows how many more are likely to fit. */
+		if (done == 0)
+		{
+			size_t		room = (size_t) (MAX_FILES_AHEAD / (files + 1));
+
+			count = count <= room ? count : room + 1;
+			if (count > 1)
+				delta_prefetch_commits(arena, delta_table(table), store, steps[1].after_id,
+									   (int) count - 1);
+		}
+	}
+	return done;
+}
+
 /* ---- estimates ---- */
 
 void

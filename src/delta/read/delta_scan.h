@@ -11,6 +11,10 @@
 extern bool delta_file_may_match(const DeltaDefinition *definition, const DeltaFile *file,
 								 const Predicate *predicate);
 
+/* Starts fetching up to count commits of the table from version first on, until arena is reset. */
+extern void delta_prefetch_commits(LakeArena *arena, const DeltaTable *table, ObjectStore *store,
+								   int64_t first, int count);
+
 /* These implement the TableFormat and HistoryOps members of the same names. */
 extern const ScanPlan *delta_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 								  const LakeSnapshot *snapshot, PlanRequest *request);
@@ -24,6 +28,8 @@ extern void delta_list_files(LakeArena *arena, const LakeTable *table, ObjectSto
 extern const ChangePlan *delta_plan_changes(LakeArena *arena, const LakeTable *table,
 											ObjectStore *store, const LakeSnapshot *before,
 											const LakeSnapshot *after, const Predicate *predicate);
+extern size_t delta_prefetch_changes(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+									 const LineageStep *steps, size_t count);
 extern void delta_check_snapshot(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 								 const LakeSnapshot *target, const LakeSnapshot *trusted);
 

@@ -473,7 +473,7 @@ private_version(const char *name)
 static int64_t
 modification_time(LakeArena *arena, ObjectStore *store, const char *location)
 {
-	const LogCommit *listed = log_recall_commit(arena, store, location);
+	const LakeListEntry *listed = log_recall_commit(arena, store, location);
 	LakeFileStatus status;
 
 	if (listed != NULL)
@@ -575,7 +575,7 @@ locate_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 	LogListing	listing = log_list_for(arena, store, table_location, version);
 
 	/* Log cleanup can leave commits that precede the oldest checkpoint. */
-	if (log_find_checkpoint(&listing, version) == NULL && log_find_commit(&listing, 0) == NULL)
+	if (!log_has_start(&listing, version))
 		return NULL;
 	return log_version_location(arena, &listing, table_location, version);
 }
@@ -594,11 +594,15 @@ delta_find_version(LakeArena *holder, const DeltaTable *table, ObjectStore *stor
 		return NULL;
 	scratch = lake_arena_create(holder, "Delta log listing");
 	handle.location = log_commit_location(scratch, table->base.location, version);
-	if (lake_file_find_status(store, scratch, handle.location, &status))
+	if (log_recall_commit(scratch, store, handle.location) != NULL ||
+		lake_file_find_status(store, scratch, handle.location, &status))
 		found = format_find_cached(handle.format, holder, store, handle.location);
 	if (found == NULL &&
 		(handle.location = locate_version(scratch, store, table->base.location, version)) != NULL)
+	{
+		log_declare_file(scratch, store, handle.location);
 		found = format_open_cached(holder, store, &handle);
+	}
 	lake_arena_destroy(scratch);
 	return delta_table(found);
 }

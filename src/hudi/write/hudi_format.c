@@ -199,12 +199,22 @@ snapshot_log(LakeArena *arena, const LakeTable *base, ObjectStore *store, size_t
 	return log;
 }
 
+/* Opening the table has read all commits, so only data files remain to be prefetched. */
+static size_t
+prefetch_changes(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				 const LineageStep *steps, size_t count)
+{
+	(void) arena, (void) table, (void) store, (void) steps;
+	return count;
+}
+
 static const HistoryOps history_ops = {
 	.find_snapshot = find_snapshot,
 	.snapshots = list_snapshots,
 	.snapshot_log = snapshot_log,
 	.refs = history_linear_refs,
-	.plan_changes = hudi_plan_changes
+	.plan_changes = hudi_plan_changes,
+	.prefetch_changes = prefetch_changes
 };
 
 /* ---- properties ---- */

@@ -105,11 +105,8 @@ AvroReader *
 avro_field_find(LakeArena *arena, ObjectStore *store, const char *path,
 				AvroFileKind kind)
 {
-	InputFile  *file;
+	InputFile  *file = lake_file_find_cached(store, arena, path);
 
-	if (lake_file_is_cached(store, arena, path))
-		return avro_field_open(arena, store, path, LAKE_SIZE_UNKNOWN, kind);
-	file = lake_file_find(store, arena, path);
 	return file == NULL ? NULL : open_file(arena, store, file, kind);
 }
 

@@ -26,8 +26,6 @@
 /* Responses get this much room, so that an error page can be recognized. */
 #define MIN_RESPONSE_LIMIT 4096
 
-#define MAX_ETAG_LENGTH 128
-
 #define HTTP_PRECONDITION_FAILED 412
 #define HTTP_RANGE_NOT_SATISFIABLE 416
 
@@ -67,8 +65,8 @@ remote_copy_etag(LakeArena *arena, const char *etag)
 	return lake_strndup(arena, etag, len);
 }
 
-static const char *
-response_etag(LakeArena *arena, const RemoteCall *call)
+const char *
+remote_response_etag(LakeArena *arena, const RemoteCall *call)
 {
 	const char *name = call->dialect->version_header;
 
@@ -115,7 +113,7 @@ static LakeFileStatus
 verify_response(RemoteCall *call, uint64_t offset, size_t len)
 {
 	const HttpResponse *response = call->response;
-	const char *etag = response_etag(call->arena, call);
+	const char *etag = remote_response_etag(call->arena, call);
 	LakeFileStatus status = {0};
 	int64_t		size = (int64_t) response->body.len;
 	int64_t		first = 0;
@@ -136,6 +134,7 @@ verify_response(RemoteCall *call, uint64_t offset, size_t len)
 	if (!http_parse_date(http_header_get(&response->headers, "Last-Modified"),
 						 &status.modified_ms))
 		status.modified_ms = lake_now_ms();
+	status.etag = etag;
 	if (etag == NULL)
 		etag = http_header_get(&response->headers, "ETag");
 	if (etag == NULL)
@@ -163,7 +162,7 @@ copy_head(LakeArena *arena, RemoteCall *call, size_t len)
 	const char *etag = http_header_get(&call->response->headers, "ETag");
 
 	head.etag = etag == NULL ? NULL : lake_strdup(arena, etag);
-	head.status.etag = response_etag(arena, call);
+	head.status.etag = remote_response_etag(arena, call);
 	head.status.requested_ms = call->response->requested_ms;
 	head.status.path = lake_strdup(arena, call->path);
 	head.bytes.data = memcpy(lake_alloc_raw(arena, body.len + 1), body.data, body.len);
@@ -252,10 +251,45 @@ throw_replaced(const char *location)
 static bool
 has_other_version(const RemoteCall *call, const char *etag)
 {
-	const char *found = http_succeeded(call->response) ? response_etag(call->arena, call) : NULL;
+	const char *found = http_succeeded(call->response) ?
+		remote_response_etag(call->arena, call) : NULL;
 
 	return call->response->status == HTTP_PRECONDITION_FAILED ||
 		(found != NULL && strcmp(found, etag) != 0);
+}
+
+/*
+ * Some services spell an ETag differently in listings and in responses.  So a mismatch means that
+ * the file was replaced only if a new listing agrees.  Returns a call that has the range, or throws.
+ */
+static RemoteCall *
+confirm_version(RemoteCall *call, const ReadRange *range)
+{
+	const RemoteInput *input = (RemoteInput *) range->file;
+	StoreBackend *backend = input->base.backend;
+	LakeFileStatus status;
+	ListPage	page;
+
+	if (call->response->status == HTTP_PRECONDITION_FAILED)
+		call = start_get(backend, call->arena, input->path, NULL, range->offset, range->len,
+						 range->dst);
+	if (remote_call_wait(call) == REMOTE_ABSENT ||
+		call->response->status == HTTP_RANGE_NOT_SATISFIABLE)
+		throw_replaced(input->base.location);
+	status = verify_response(call, range->offset, range->len);
+	if (status.version == input->seen_version)
+		return call;
+	page = backend->ops->list(backend, call->arena,
+							  &(ListRequest) {.prefix = input->path, .is_delimited = true});
+	for (const LakeListEntry *entry = page.entries; entry < page.entries + page.count; entry++)
+	{
+		/* The time reveals a file that was replaced, and then put back. */
+		if (strcmp(entry->name, location_name(input->path)) == 0 && entry->etag != NULL &&
+			strcmp(entry->etag, input->base.etag) == 0 &&
+			entry->modified_ms / 1000 <= status.modified_ms / 1000)
+			return call;
+	}
+	throw_replaced(input->base.location);
 }
 
 static void
@@ -268,7 +302,7 @@ finish_range(RemoteCall *call, const ReadRange *range)
 	if (remote_call_wait(call) == REMOTE_ABSENT)
 		store_throw_missing(range->file->backend, "file", location);
 	if (input->base.etag != NULL && has_other_version(call, input->base.etag))
-		throw_replaced(location);
+		call = confirm_version(call, range);
 	if (call->response->status != HTTP_RANGE_NOT_SATISFIABLE)
 		status = verify_response(call, range->offset, range->len);
 	if (status.size != input->base.size)
@@ -281,6 +315,8 @@ finish_range(RemoteCall *call, const ReadRange *range)
 		!input->base.is_immutable)
 		throw_replaced(location);
 	input->seen_version = status.version;
+	if (input->base.seen_etag[0] == '\0' && status.etag != NULL)
+		strcpy(input->base.seen_etag, status.etag);
 	cache_access_note_data(range->file->backend, input->path, call->response->requested_ms);
 	if (call->request.dst == NULL)
 		long_copy(range->dst, call->response->body.data, range->len);

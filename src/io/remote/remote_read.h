@@ -4,7 +4,7 @@
 #ifndef LAKE_REMOTE_READ_H
 #define LAKE_REMOTE_READ_H
 
-#include "io/backend.h"
+#include "io/remote/remote_call.h"
 
 /* The status of an object, and its first bytes. */
 typedef struct ObjectHead
@@ -31,6 +31,9 @@ extern InputFile *remote_input_create(LakeArena *arena, const char *path,
 
 /* Copies an ETag without its quotes.  Returns NULL if it is NULL, weak or malformed. */
 extern const char *remote_copy_etag(LakeArena *arena, const char *etag);
+
+/* Likewise copies the ETag of a finished call's response, or what the service uses instead. */
+extern const char *remote_response_etag(LakeArena *arena, const RemoteCall *call);
 
 /* Operations of ObjectStoreOps. */
 

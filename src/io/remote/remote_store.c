@@ -4,6 +4,7 @@
  */
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "io/cached_file.h"
 #include "io/http/digest.h"
 #include "io/remote/remote_call.h"
 #include "io/remote/remote_read.h"
@@ -19,6 +20,9 @@
 
 /* How many buckets a process remembers as supporting conditional puts. */
 #define MAX_VERIFIED 64
+
+static uint64_t verified[MAX_VERIFIED];
+static size_t verified_count;
 
 /* Secrets are hashed too: knowing a key ID must not unlock cached data. */
 static const char *
@@ -188,6 +192,9 @@ send_put(LakeArena *arena, void *arg)
 	if (outcome == REMOTE_OK)
 	{
 		put->result = PUT_OK;
+		if (put->if_absent)
+			cached_file_add_version(arena, put->backend, put->path,
+									remote_response_etag(arena, call), put->bytes);
 		return;
 	}
 	remote_call_error(call, "write file", put->error);
@@ -282,18 +289,24 @@ remote_can_replace(const StoreBackend *backend)
 	return backend->dialect->has_if_match;
 }
 
-/* Returns whether a conditional put has written the file, and throws if it fails otherwise. */
-static bool
-try_put(StoreBackend *backend, LakeArena *arena, const char *path, LakeBytes bytes)
+static uint64_t
+hash_bucket(const StoreBackend *backend)
 {
-	RemoteCall *call = remote_call_create(backend, arena, path);
+	return hash_xxh64(backend->root, strlen(backend->root),
+					  hash_xxh64(backend->cache_scope, strlen(backend->cache_scope), 0)) | 1;
+}
 
-	remote_call_start(call, call->dialect->put(call->session->bucket, arena, call->key,
-											   bytes, true));
-	if (remote_call_wait(call) == REMOTE_EXISTS)
-		return false;
-	remote_call_require(call, "write file");
-	return true;
+static bool
+remote_is_put_checked(const StoreBackend *backend)
+{
+	uint64_t	hash = hash_bucket(backend);
+
+	for (int i = 0; i < MAX_VERIFIED; i++)
+	{
+		if (verified[i] == hash)
+			return true;
+	}
+	return false;
 }
 
 /*
@@ -303,31 +316,21 @@ try_put(StoreBackend *backend, LakeArena *arena, const char *path, LakeBytes byt
 static void
 remote_check_put(StoreBackend *backend, LakeArena *arena, const char *path, LakeBytes bytes)
 {
-	static uint64_t verified[MAX_VERIFIED];
-	static size_t verified_count;
-	const char *bucket = lake_printf(arena, "%s %s", backend->cache_scope, backend->root);
-	uint64_t	hash = hash_xxh64(bucket, strlen(bucket), 0) | 1;
-	bool		is_scratch = bytes.data == NULL;
-	bool		overwrites;
-	StoreError	error;
+	uint64_t	hash = hash_bucket(backend);
+	RemoteCall *call;
 
-	for (int i = 0; i < MAX_VERIFIED; i++)
+	if (remote_is_put_checked(backend))
+		return;
+	call = remote_call_create(backend, arena, path);
+	remote_call_start(call, call->dialect->put(call->session->bucket, arena, call->key,
+											   bytes, true));
+	if (remote_call_wait(call) != REMOTE_EXISTS)
 	{
-		if (verified[i] == hash)
-			return;
-	}
-	if (is_scratch)
-	{
-		bytes = (LakeBytes) {(const uint8_t *) "\n", 1};
-		(void) try_put(backend, arena, path, bytes);
-	}
-	overwrites = try_put(backend, arena, path, bytes);
-	if (is_scratch)
-		(void) backend->ops->remove(backend, &path, 1, &error);
-	if (overwrites)
+		remote_call_require(call, "write file");
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 						"File catalogs and exports need them to avoid overwriting files. Use another kind of catalog or another store.",
 						"object store \"%s\" does not support conditional writes", backend->root);
+	}
 	verified[verified_count++ % MAX_VERIFIED] = hash;
 }
 
@@ -352,5 +355,6 @@ const ObjectStoreOps remote_store_ops = {
 	.replace = remote_replace,
 	.can_replace = remote_can_replace,
 	.check_put = remote_check_put,
+	.is_put_checked = remote_is_put_checked,
 	.remove = remote_remove,
 };

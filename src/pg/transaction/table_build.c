@@ -353,10 +353,12 @@ prepare_commit(TableBuild *commit, int64 time_ms, const char *record)
 
 	/*
 	 * A log takes the commit itself, so a private copy would only cost
-	 * requests.
+	 * requests, unless it is needed for the test of conditional writes.
 	 */
 	if (!catalog_has(relation->catalog, CATALOG_IS_TABLE_LOG) ||
-		!external_commit_is_remote(relation))
+		!external_commit_is_remote(relation) ||
+		!lake_store_is_put_checked(relation->catalog->store, lake_current_arena(),
+								   change->base.location))
 		catalog_prepare(relation->catalog, lake_current_arena(), change);
 	commit->entry->can_rebuild_base = change->new_table != NULL &&
 		metadata_file_can_rebuild(lake_current_arena(), change->new_table, change->base.location);
