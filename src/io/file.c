@@ -94,7 +94,8 @@ open_direct(ResolvedFile *resolved, LakeArena *arena, const char *location, int6
 
 		/* A request that was sent ahead may have fetched another version. */
 		InputFile  *file = resolved->etag != NULL && size != LAKE_SIZE_UNKNOWN ?
-			backend->ops->open(backend, arena, path, size) : prefetch_open(backend, arena, path, size);
+			backend->ops->open(backend, arena, path, size) :
+			prefetch_open(backend, arena, path, size);
 
 		if (file == NULL)
 			continue;
@@ -156,7 +157,8 @@ lake_file_cache_rest(LakeArena *arena, InputFile *file)
 {
 	ResolvedFile resolved;
 
-	if (file->is_immutable || file->seen_etag[0] == '\0' || cache_access_disk(file->backend) == NULL)
+	if (file->is_immutable || file->seen_etag[0] == '\0' ||
+		cache_access_disk(file->backend) == NULL)
 		return file;
 	resolved = resolve_file(file->backend->store, arena, file->location);
 	if (resolved.is_uncommitted)

@@ -57,6 +57,7 @@ def measure_partitions(server, proxy):
 def measure_cleanup(server, proxy):
     """The other tables are mapped and recorded, but have no files."""
     server.run("CREATE SCHEMA others")
+    Server().run("SET lakefdw.deletion_delay = 0; SELECT lake.process_deletions('counted')")
     for first, last in (0, 10), (10, 1000):
         table = f"cleaned_{last}"
         server.run(f"CREATE FOREIGN TABLE {table} (id int) {options(table)}")

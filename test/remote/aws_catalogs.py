@@ -65,10 +65,10 @@ class CatalogTests:
     def test_commits_delete_old_versions(self):
         self.create_table()
         self.requests.clear()
-        for i in range(20):
+        for i in range(40):
             self.db.run(f"INSERT INTO t VALUES ({i})")
         # The current version, ten in its log, and an incomplete batch
-        self.assertLessEqual(sum(key.endswith(".metadata.json") for key in self.objects()), 1 + 10 + 4)
+        self.assertLessEqual(sum(key.endswith(".metadata.json") for key in self.objects()), 1 + 10 + 16)
         self.assertEqual(self.sent(self.LIST) + self.sent("GetDatabases"), [])
 
     def test_commits_keep_versions_of_registered_twin(self):

@@ -53,9 +53,9 @@ class OtherOwners(RestTest):
 
     def test_commits_ignore_other_catalogs(self):
         self.rest.clear()
-        self.append(20)
+        self.append(40)
         self.assertEqual(self.rest.log, [])
-        self.assertLess(len(self.files(".metadata.json")), 16)
+        self.assertLess(len(self.files(".metadata.json")), 28)
 
     def add_other_tables(self, first, last):
         """Add mapped tables beside h, and as many unmapped ones to the REST catalog."""

@@ -260,7 +260,7 @@ has_other_version(const RemoteCall *call, const char *etag)
 
 /*
  * Some services spell an ETag differently in listings and in responses.  So a mismatch means that
- * the file was replaced only if a new listing agrees.  Returns a call that has the range, or throws.
+ * the file was replaced only if a new listing agrees.  Returns a call with the range, or throws.
  */
 static RemoteCall *
 confirm_version(RemoteCall *call, const ReadRange *range)
