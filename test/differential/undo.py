@@ -37,6 +37,14 @@ class Generator:
             if self.random.random() < 0.2:
                 yield self.pick(*[("compact", name)] * 3, ("add_column", name, self.pick(*"cch")))
 
+    def alternate(self, count):
+        """The roles take turns at one column, so one often writes a value that the other had."""
+        for role in ("job", "app") * count:
+            keys, value = self.random.sample(KEYS, 4), self.pick(0, 1, 2)
+            yield "write", role, self.names, *self.pick(
+                *[("update", keys, {"a": value})] * 2, ("delete", keys),
+                ("insert", KEYS, value, False))
+
     def calls(self, *step):
         """A call that has succeeded is sometimes repeated."""
         for action in self.pick(["error"], ["skip"], ["overwrite"], ["error", "skip"],
@@ -49,7 +57,7 @@ class Generator:
         role = self.pick(*["job"] * 5, None)
         if not role:
             yield "replace", self.pick(*self.names), self.keys(), self.pick(0, 1)
-        yield from self.work(self.pick(1, 4, 8, 12))
+        yield from self.pick(*map(self.work, (1, 4, 8, 12)), *map(self.alternate, (2, 4)))
         until = self.number
         if self.random.random() < 0.3:
             yield "rollback", since

@@ -12,7 +12,9 @@ Values = collections.namedtuple("Values", "k n a b c")
 # Each write gives a row a new version, and undoing the write brings back the old one.
 Row = collections.namedtuple("Row", "values version")
 # A permitted result.  "conflict" has base, current and incoming for each merge that conflicts.
-Choice = collections.namedtuple("Choice", "row conflict is_combined", defaults=((), False))
+# "disputed" has the columns that any merge has found changed by others.
+Choice = collections.namedtuple("Choice", "row conflict is_combined disputed",
+                                defaults=((), False, frozenset()))
 # "unproven" has the keys whose rows lakefdw need not have followed since the base.
 Merge = collections.namedtuple("Merge", "base incoming unproven")
 
@@ -70,20 +72,28 @@ def inverse_merges(runs, lineage):
             for part in reversed(parts)]
 
 
-def merge_row(base, current, incoming, overwrites):
-    """Returns the merged row, and whether it conflicts."""
-    if current == base:
+def changed_columns(base, current):
+    """Inserting or deleting a row changes all of its columns."""
+    if not (base and current):
+        return set(Values._fields if base or current else ())
+    return {name for name, b, c in zip(Values._fields, base.values, current.values) if b != c}
+
+
+def merge_row(base, current, incoming, overwrites, disputed):
+    """Returns the merged row, and whether it conflicts.  Changing a disputed column does."""
+    if current == base and not disputed:
         return incoming, False
     if values(incoming) in (values(base), values(current)):
         return current, False
-    if values(current) == values(base):
+    if values(current) == values(base) and not disputed:
         return incoming and new_row(incoming.values), False
     if not (base and current and incoming):
         return incoming if overwrites else current, True
-    columns = list(zip(base.values, current.values, incoming.values))
-    merged = tuple(i if i != b and (c == b or overwrites) else c for b, c, i in columns)
-    return (current if merged == current.values else new_row(merged),
-            any(len(set(column)) == 3 for column in columns))
+    wanted = changed_columns(base, incoming) & changed_columns(current, incoming)
+    conflicts = wanted & (disputed | changed_columns(base, current))
+    merged = current.values._replace(**{name: getattr(incoming.values, name) for name in wanted
+                                        if overwrites or name not in conflicts})
+    return current if merged == current.values else new_row(merged), bool(conflicts)
 
 
 def find(rows, column, value):
@@ -148,19 +158,42 @@ class Verdict:
         return any(self.is_rival(other) for other in self.keys.keys() - {unit}
                    if self.keys[other] == k)
 
+    def joined(self, steps):
+        """Yields the permitted ways to join a key's steps that only unrelated commits divide."""
+        if len(steps) < 2:
+            yield steps
+            return
+        (base, reached, _), (start, incoming, is_unproven), *rest = steps
+        is_rewritten = self.is_revert and reached != start
+        joins = values(reached) == values(start) and (incoming or not is_rewritten)
+        if joins:
+            end = new_row(incoming.values) if is_rewritten else incoming
+            yield from self.joined([(base, end, is_unproven), *rest])
+        if not joins or is_unproven and not incoming:
+            yield from ([steps[0], *others] for others in self.joined(steps[1:]))
+
     def merge_unit(self, unit):
+        steps = [(base, incoming, self.keys[unit] in merge.unproven)
+                 for merge, (base, incoming) in zip(self.merges, self.sides(unit))
+                 if base != incoming]
+        ways = self.joined(steps) if unit[0] == "k" else [steps]
+        return [choice for way in ways for choice in self.merge_steps(unit, way)]
+
+    def merge_steps(self, unit, steps):
         current = find(self.rows, *unit)
         choices = [Choice(current)]
-        for merge, (base, incoming) in zip(self.merges, self.sides(unit)):
+        for base, incoming, is_unproven in steps:
             listed = values(base), values(current), values(incoming)
             choices = [Choice(row, old.conflict + (listed,) * bool(conflicts),
-                              values(row) not in (values(old.row), values(incoming)))
+                              values(row) not in (values(old.row), values(incoming)),
+                              old.disputed | changed_columns(base, old.row)
+                              if unit[0] == "k" else old.disputed)
                        for old in choices for row, conflicts in
-                       self.results(base, old.row, incoming, self.keys[unit] in merge.unproven)]
+                       self.results(base, old.row, incoming, is_unproven, old.disputed)]
         return choices
 
-    def results(self, base, current, incoming, is_unproven):
-        results = [merge_row(base, current, incoming, self.overwrites)]
+    def results(self, base, current, incoming, is_unproven, disputed):
+        results = [merge_row(base, current, incoming, self.overwrites, disputed)]
         # A revert deletes only the very row that its commits wrote.
         if self.is_revert and base and not incoming and values(current) == base.values:
             results.insert(current == base, (None if self.overwrites else current, True))

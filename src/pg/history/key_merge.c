@@ -6,6 +6,8 @@
  * inserted it with different values.  Only versions are compared, so neither the number of the
  * commits between them nor their engines matter.
  *
+ * What others have changed stays disputed in all further steps, even if one step agrees with it.
+ *
  * The cost follows the changes, not the table:
  *
  * 1. A current row with a changed key is either an old row at its old position, or a row that the
@@ -41,6 +43,7 @@ typedef struct MergedRow
 	const RowVersion *current;	/* NULL if the table lacks the key */
 	const RowVersion *origin;	/* NULL if the row does not exist */
 	bool		is_touched;		/* have others written it since this step? */
+	Bitmapset  *disputed;		/* columns that earlier steps found changed */
 	bool		is_combined;
 	RowConflicts *conflicts;	/* where its last one is recorded, or NULL */
 } MergedRow;
@@ -159,7 +162,7 @@ merge_insert(MergedRow *row, const RowVersion *new)
 	row->is_touched = row->origin != NULL;
 	if (row->origin != NULL && is_equal(row, row->cells, new->cells, new->missing))
 		row->merge->present++;
-	else if (row->origin == NULL || resolve_conflict(row, NULL, new))
+	else if ((row->origin == NULL && row->disputed == NULL) || resolve_conflict(row, NULL, new))
 		take_version(row, new);
 }
 
@@ -180,8 +183,9 @@ may_delete(MergedRow *row, const RowVersion *old)
 {
 	KeyMerge   *merge = row->merge;
 	bool		is_same = is_equal(row, row->cells, old->cells, old->missing);
+	bool		is_intact = merge->is_written != NULL ? is_written(row) : is_same;
 
-	if ((merge->is_written != NULL ? is_written(row) : is_same) || resolve_conflict(row, old, NULL))
+	if ((is_intact && row->disputed == NULL) || resolve_conflict(row, old, NULL))
 		return true;
 	if (merge->action != RESOLVE_MATCH || !is_same)
 		return false;
@@ -225,7 +229,7 @@ merge_update(MergedRow *row, const RowVersion *old, const RowVersion *new)
 
 		if (!differs(row, i, row->cells, new->cells) || bms_is_member(i, new->missing))
 			continue;
-		is_changed = differs(row, i, row->cells, old->cells);
+		is_changed = differs(row, i, row->cells, old->cells) || bms_is_member(i, row->disputed);
 		is_disputed = is_changed && differs(row, i, old->cells, new->cells);
 		disputes_any |= is_disputed;
 		if (!is_changed || (is_disputed && row->merge->action == RESOLVE_OVERWRITE))
@@ -245,9 +249,57 @@ merge_update(MergedRow *row, const RowVersion *old, const RowVersion *new)
 	row->is_combined |= takes_any && keeps_any;
 }
 
+/* Either version is NULL if it lacks the key. */
+static void
+merge_change(MergedRow *row, const RowVersion *old, const RowVersion *new)
+{
+	if (old != NULL && new != NULL)
+		merge_update(row, old, new);
+	else if (old != NULL)
+		merge_delete(row, old);
+	else if (new != NULL)
+		merge_insert(row, new);
+}
+
+/* Returns the columns that others have changed, which are all if they inserted or deleted. */
+static Bitmapset *
+find_disputed(const MergedRow *row, const RowVersion *old)
+{
+	Bitmapset  *columns = NULL;
+
+	if (old == NULL && row->origin == NULL)
+		return NULL;
+	for (int i = 0; i < row->merge->change->columns.count; i++)
+	{
+		if (old == NULL || row->origin == NULL ||
+			(differs(row, i, row->cells, old->cells) && !bms_is_member(i, old->missing)))
+			columns = bms_add_member(columns, i);
+	}
+	return columns;
+}
+
+/* Does a step start from the version that the previous one has arrived at? */
+static bool
+continues(const MergedRow *row, const RowVersion *previous, const RowVersion *old)
+{
+	if (previous == NULL || old == NULL)
+		return previous == old;
+	require_same_id(row, old, previous->cells);
+	return is_equal(row, previous->cells, old->cells, NULL);
+}
+
+/*
+ * Steps that continue each other are merged as one change, from "old" to "new".  Otherwise the
+ * result would depend on whether a commit of other rows happened to lie between them.
+ */
 static void
 apply_steps(MergedRow *row, const RowVersion *next, const RowVersion *end)
 {
+	const RowVersion *old = NULL;
+	const RowVersion *new = NULL;
+	bool		has_change = false;
+	bool		is_touched = false; /* within that change */
+
 	while (next < end)
 	{
 		const RowVersion *sets[SETS_PER_STEP] = {0};
@@ -255,14 +307,29 @@ apply_steps(MergedRow *row, const RowVersion *next, const RowVersion *end)
 
 		for (; next < end && next->set / SETS_PER_STEP == step; next++)
 			sets[next->set % SETS_PER_STEP] = next;
-		row->is_touched |= sets[SET_TOUCHED] != NULL;
-		if (sets[SET_OLD] != NULL && sets[SET_NEW] != NULL)
-			merge_update(row, sets[SET_OLD], sets[SET_NEW]);
-		else if (sets[SET_OLD] != NULL)
-			merge_delete(row, sets[SET_OLD]);
-		else if (sets[SET_NEW] != NULL)
-			merge_insert(row, sets[SET_NEW]);
+		is_touched |= sets[SET_TOUCHED] != NULL;
+		if (sets[SET_OLD] == NULL && sets[SET_NEW] == NULL)
+			continue;
+		if (has_change &&
+			(!continues(row, new, sets[SET_OLD]) || (is_touched && sets[SET_NEW] == NULL)))
+		{
+			Bitmapset  *disputed = find_disputed(row, old);
+
+			merge_change(row, old, new);
+			row->disputed = bms_join(row->disputed, disputed);
+			has_change = false;
+		}
+		if (!has_change)
+		{
+			old = sets[SET_OLD];
+			row->is_touched |= is_touched;
+			is_touched = false;
+		}
+		new = sets[SET_NEW];
+		has_change = true;
 	}
+	merge_change(row, old, new);
+	bms_free(row->disputed);
 }
 
 /* Does a step change the key, and does it identify one row in each version? */

@@ -97,7 +97,7 @@ can_pair_by_id(const RowChange *revert, const RevertPath *path, RowSet *old)
 	return is_unique;
 }
 
-/* Has any run of selected commits both added and removed rows? */
+/* Has a run of selected commits added rows, while it or an earlier run has removed some? */
 static bool
 may_update_rows(const RevertPath *path)
 {
@@ -111,8 +111,7 @@ may_update_rows(const RevertPath *path)
 		if (snapshot_has_operation(&commit->info, "replace"))
 			continue;
 		adds = commit->is_selected && (adds || !snapshot_has_operation(&commit->info, "delete"));
-		removes = commit->is_selected &&
-			(removes || !snapshot_has_operation(&commit->info, "append"));
+		removes |= commit->is_selected && !snapshot_has_operation(&commit->info, "append");
 	}
 	return adds && removes;
 }
