@@ -1,28 +1,7 @@
 -- Reverts, cherry-picks and merges of tables with a key work by column.
-\getenv work LAKE_WORK
-\! mkdir -m 777 "$LAKE_WORK/merge_columns"
-\set warehouse :work '/merge_columns'
-\set outcome 'rel, rows_added, rows_removed, rows_combined, conflicts, detail'
-\set SHOW_CONTEXT never
-\pset format unaligned
-\pset tuples_only on
-CREATE SERVER merge_columns FOREIGN DATA WRAPPER lakefdw
-  OPTIONS (warehouse :'warehouse', catalog_name 'merge_columns');
-CREATE SCHEMA merge_columns;
-SET search_path = merge_columns;
-SET lakefdw.default_server = merge_columns;
-CREATE FUNCTION head(rel regclass) RETURNS bigint
-  RETURN (SELECT snapshot_id FROM lake.refs(rel) WHERE name = 'main');
--- Returns the result of a query or its SQLSTATE, and undoes its effects.
-CREATE FUNCTION try(query text) RETURNS text LANGUAGE plpgsql AS $$
-DECLARE
-  result text;
-BEGIN
-  EXECUTE query INTO result;
-  RAISE SQLSTATE 'U0000';
-EXCEPTION WHEN OTHERS THEN
-  RETURN CASE SQLSTATE WHEN 'U0000' THEN result ELSE SQLSTATE END;
-END $$;
+\getenv srcdir PG_ABS_SRCDIR
+\set test merge_columns
+\i :srcdir/sql/include/undo.psql
 CREATE PROCEDURE compact(rel regclass) LANGUAGE sql
   AS $$SELECT lake.rewrite_data_files(rel, options => '{"rewrite-all": true}')$$;
 

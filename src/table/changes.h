@@ -109,6 +109,9 @@ typedef struct ChangeRead
  */
 #define SUMMARY_INEXACT_REVERT "lakefdw.inexact-revert"
 
+/* Its value if a Delta commit has a revert or rollback, and also writes of other statements */
+#define INEXACT_WITH_WRITES "with-writes"
+
 /* The first and the last of some consecutive commits; they may be the same. */
 typedef struct CommitRange
 {

@@ -562,11 +562,11 @@ extend_summary(DeltaUpdates *updates, const CommitOptions *options)
 	describe_copies(updates, options);
 	if (changes == NULL)
 		updates->has_written = options->history->kind == HISTORY_CHERRYPICK;
-	else if (changes->rewrite == NULL && (intent.reverted.count == 0 || intent.is_inexact_revert))
+	else if (changes->rewrite == NULL && (intent.reverted.count == 0 || intent.picked.count > 0))
 		updates->has_written = true;
-	properties_set(updates->summary, SUMMARY_INEXACT_REVERT,
-				   updates->has_written &&
-				   properties_get(updates->summary, SUMMARY_REVERTED_ID) != NULL ? "true" : NULL);
+	if (updates->has_written && (properties_get(updates->summary, SUMMARY_REVERTED_ID) != NULL ||
+								 properties_get(updates->summary, SUMMARY_RESTORED_ID) != NULL))
+		properties_set(updates->summary, SUMMARY_INEXACT_REVERT, INEXACT_WITH_WRITES);
 }
 
 /* Are the rows of head known to satisfy the constraints with this digest, which may be NULL? */

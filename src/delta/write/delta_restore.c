@@ -123,6 +123,7 @@ delta_restore(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
 	updates->parameter.key = "version";
 	updates->parameter.value = lake_printf(updates->arena, "%lld", (long long) version);
 	properties_set(updates->summary, SUMMARY_RESTORED_ID, updates->parameter.value);
+	properties_set(updates->summary, SUMMARY_INEXACT_REVERT, NULL);
 	delta_updates_clear_list(updates, SUMMARY_SOURCE_ID);
 	delta_updates_clear_list(updates, SUMMARY_REVERTED_ID);
 	lake_arena_destroy(scratch);

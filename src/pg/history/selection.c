@@ -184,20 +184,47 @@ undone_span(const RevertPath *path, int index, int number)
 	return (CommitSpan) {0, -1};
 }
 
-/* Does a commit do nothing but revert some that are marked? */
+/* A cherry-pick or a Delta transaction can combine a revert or rollback with other changes. */
 static bool
-reverts_only(const RevertPath *path, const PathCommit *commit, const bool *marks)
+has_other_changes(const SnapshotInfo *info)
 {
-	for (int i = 0; i < commit->reverted_count; i++)
+	return snapshot_summary_value(info, SUMMARY_SOURCE_ID) != NULL ||
+		strings_equal(snapshot_summary_value(info, SUMMARY_INEXACT_REVERT), INEXACT_WITH_WRITES);
+}
+
+/*
+ * Is a commit just a revert or rollback of marked ones?  If it has other changes too, it must be in
+ * the same run as those, since undoing it separately would repeat their damage over later work.
+ */
+static bool
+is_repair(const RevertPath *path, int index, const bool *marks)
+{
+	const PathCommit *commit = &path->commits[index];
+	bool		is_mixed = has_other_changes(&commit->info);
+	int			oldest = index;
+
+	for (int n = 0; n <= commit->reverted_count; n++)
 	{
-		for (int j = commit->reverted[i].first; j <= commit->reverted[i].last; j++)
+		CommitSpan	span = undone_span(path, index, n);
+
+		for (int i = span.first; i <= span.last; i++)
 		{
-			if (j < 0 || !(marks[j] || is_maintenance(&path->commits[j].info)))
-				return false;
+			if (i >= 0 && marks[i])
+				oldest = Min(oldest, i);
+			else if (n < commit->reverted_count)
+				is_mixed |= i < 0 || !is_maintenance(&path->commits[i].info);
 		}
 	}
-	return commit->reverted_count > 0 &&
-		snapshot_summary_value(&commit->info, SUMMARY_INEXACT_REVERT) == NULL;
+	for (int i = oldest; is_mixed && i < index; i++)
+	{
+		if (!marks[i] && !is_maintenance(&path->commits[i].info))
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("cannot select snapshot %lld by role", (long long) commit->info.id),
+					errdetail("It has undone some of the selected commits, but also has other changes."),
+					errhint("Select the commits before it and those after it in separate calls.  lake.changes() lists its own changes."));
+	}
+	return oldest < index && !is_mixed;
 }
 
 /*
@@ -216,7 +243,7 @@ pass_over_undone(const CommitSelection *selection, const RevertPath *path, bool 
 	{
 		const PathCommit *commit = &path->commits[i];
 
-		if (is_undone[i] || (selection->role != NULL && reverts_only(path, commit, marks)))
+		if (is_undone[i] || (selection->role != NULL && marks[i] && is_repair(path, i, marks)))
 			marks[i] = false;
 		for (int n = 0; n <= commit->reverted_count && !marks[i] && !is_undone[i]; n++)
 		{
@@ -395,11 +422,37 @@ is_committed(const LakeRelation *relation, int64 id)
 											  relation->store, id) != NULL;
 }
 
+bool
+selection_cancels_out(const RevertPath *path, CommitSpan span)
+{
+	for (int i = span.last; i >= span.first; i--)
+	{
+		const PathCommit *commit = &path->commits[i];
+		CommitSpan	undone = undone_span(path, i, 0);
+
+		if (is_maintenance(&commit->info))
+			continue;
+		if (commit->reverted_count + commit->may_readd != 1 || has_other_changes(&commit->info) ||
+			undone.first < Max(span.first, commit->may_readd ? 1 : 0) || undone.first > i)
+			return false;
+
+		/* A revert that had to keep other changes may have skipped rows. */
+		for (int j = undone.last + 1; j < i; j++)
+		{
+			if (!is_maintenance(&path->commits[j].info))
+				return false;
+		}
+		i = undone.first;
+	}
+	return true;
+}
+
 SelectedCommits
 selection_for_revert(const CommitSelection *selection, const LakeRelation *relation,
 					 const RevertPath *path)
 {
 	CommitSpan	span;
+	SelectedCommits selected;
 
 	if (!selection->is_by_time)
 		return select_by_id(selection, path);
@@ -415,7 +468,10 @@ selection_for_revert(const CommitSelection *selection, const LakeRelation *relat
 	span.last = last_published_at(relation, path, span.last, selection->until);
 	while (span.last >= span.first && !is_committed(relation, path->commits[span.last].info.id))
 		span.last--;
-	return select_span(selection, path, span);
+	selected = select_span(selection, path, span);
+	if (selection->role == NULL && selection_cancels_out(path, span))
+		selected.runs.count = 0;
+	return selected;
 }
 
 /* ---- cherry-picks by time ---- */

@@ -44,10 +44,13 @@ extern bool selection_has_filter(FunctionCallInfo fcinfo);
 
 /*
  * Selects among the commits of the relation's branch, which path has.  Ids that are not a range of
- * it are returned as they are.
+ * it are returned as they are.  Raises 55000 if a role's own repair cannot be passed over.
  */
 extern SelectedCommits selection_for_revert(const CommitSelection *selection,
 											const LakeRelation *relation, const RevertPath *path);
+
+/* Do the summaries prove that these commits, taken together, have left the rows as they were? */
+extern bool selection_cancels_out(const RevertPath *path, CommitSpan span);
 
 /*
  * Raises 42704 or 55000 if the path does not go back to "since", and warns if the table has also
