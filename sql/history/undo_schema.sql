@@ -1,30 +1,7 @@
 -- Selecting commits by time and role, and undoing them in a whole schema
-\getenv work LAKE_WORK
-\! mkdir -m 777 "$LAKE_WORK/undo_schema"
-\set warehouse :work '/undo_schema'
-\set outcome 'rel, rows_added, rows_removed, rows_combined, conflicts, detail'
-\set SHOW_CONTEXT never
-\pset format unaligned
-\pset tuples_only on
-CREATE SERVER undo_schema FOREIGN DATA WRAPPER lakefdw
-  OPTIONS (warehouse :'warehouse', catalog_name 'undo_schema');
-CREATE SCHEMA undo_schema;
-SET search_path = undo_schema;
-SET lakefdw.default_server = undo_schema;
-CREATE FUNCTION head(rel regclass) RETURNS bigint
-  RETURN (SELECT snapshot_id FROM lake.refs(rel) WHERE name = 'main');
--- Returns the result of a query or its SQLSTATE, and undoes its effects.
-CREATE FUNCTION try(query text) RETURNS text LANGUAGE plpgsql AS $$
-DECLARE
-  result text;
-BEGIN
-  EXECUTE query INTO result;
-  RAISE SQLSTATE 'U0000';
-EXCEPTION WHEN OTHERS THEN
-  RETURN CASE SQLSTATE WHEN 'U0000' THEN result ELSE SQLSTATE END;
-END $$;
-CREATE FUNCTION moment() RETURNS timestamptz
-  RETURN (SELECT clock_timestamp() - interval '5 ms' FROM pg_sleep(0.01));
+\getenv srcdir PG_ABS_SRCDIR
+\set test undo_schema
+\i :srcdir/sql/include/undo.psql
 CREATE ROLE regress_night_job;
 CREATE SCHEMA undo_shop;
 CREATE TABLE undo_shop.stock (item text PRIMARY KEY, price int, units int) USING iceberg;
@@ -137,6 +114,16 @@ INSERT INTO delta VALUES (1);
 SELECT try(format('SELECT sum(rows_removed) FROM lake.revert_schema(''undo_shop'', %L)', :'morning'));
 INSERT INTO new VALUES (2);
 SELECT try(format('SELECT sum(rows_removed) FROM lake.revert_schema(''undo_shop'', %L)', :'morning'));
+-- Once such a table has been repaired separately, its changes cancel out.
+SELECT FROM lake.revert_snapshot('delta', since => :'morning');
+SELECT try(format('SELECT array_agg(rel) FROM lake.%s(''undo_shop'', %L)
+  WHERE previous_snapshot_id <> current_snapshot_id', call, :'morning'))
+FROM unnest('{revert_schema,rollback_schema}'::text[]) call;
+INSERT INTO delta VALUES (2);
+SELECT FROM lake.rollback_to_snapshot('delta', as_of => :'morning');
+SELECT try(format('SELECT array_agg(rel) FROM lake.%s(''undo_shop'', %L)
+  WHERE previous_snapshot_id <> current_snapshot_id', call, :'morning'))
+FROM unnest('{revert_schema,rollback_schema}'::text[]) call;
 
 -- After a rollback, times select the commits that it has undone.
 SELECT rel, previous_snapshot_id <> current_snapshot_id, detail FROM lake.rollback_schema('undo_shop', :'evening');
@@ -180,6 +167,31 @@ SELECT :outcome FROM lake.revert_schema('undo_alias', :'dusk');
 SELECT rel, detail FROM lake.rollback_schema('undo_alias', :'dusk');
 SELECT count(*) FROM replica;
 
-DROP SCHEMA undo_schema, undo_shop, undo_alias CASCADE;
+-- Among unmanaged ones, one with a key is used.  Every caller is warned of what is out of reach.
+CREATE SCHEMA undo_rest;
+SET search_path = undo_rest, undo_schema;
+CREATE FOREIGN TABLE plain () SERVER undo_schema OPTIONS (namespace 'undo_alias', table 'keyed');
+CREATE FOREIGN TABLE with_key () SERVER undo_schema
+  OPTIONS (namespace 'undo_alias', table 'keyed', primary_key 'id');
+CREATE TABLE parent (id int) PARTITION BY LIST (id);
+CREATE TABLE undo_shop.part PARTITION OF parent DEFAULT USING iceberg;
+CREATE TABLE gone USING iceberg AS SELECT 1 AS id;
+SELECT moment() AS night \gset
+DROP TABLE gone;
+GRANT USAGE ON SCHEMA undo_rest TO regress_night_job;
+GRANT ALL ON plain, with_key TO regress_night_job;
+SET client_min_messages = warning;
+SET ROLE regress_night_job;
+SELECT rel, detail FROM lake.revert_schema('undo_rest', :'night');
+RESET ROLE;
+SET client_min_messages = error;
+
+-- Without SELECT, a role does not learn who has committed.
+REVOKE SELECT ON with_key FROM regress_night_job;
+SET ROLE regress_night_job;
+SELECT FROM lake.revert_schema('undo_rest', :'night', committed_by => 'typo');
+RESET ROLE;
+
+DROP SCHEMA undo_schema, undo_shop, undo_alias, undo_rest CASCADE;
 DROP SERVER undo_schema;
 DROP ROLE regress_night_job;

@@ -116,8 +116,7 @@ dropped_tables_list(const char *schema, const char *name)
 		table.name = pstrdup(NameStr(*DatumGetName(values[DROPPED_NAME])));
 		table.owner = DatumGetObjectId(values[DROPPED_OWNER]);
 		if (namestrcmp(DatumGetName(values[DROPPED_SCHEMA]), schema) != 0 ||
-			(name != NULL && strcmp(table.name, name) != 0) ||
-			!has_privs_of_role(GetUserId(), table.owner) || !read_queue(values, &table))
+			(name != NULL && strcmp(table.name, name) != 0) || !read_queue(values, &table))
 			continue;
 		table.metadata_location = name_to_lake(TextDatumGetCString(values[DROPPED_LOCATION]));
 		table.options = PointerGetDatum(PG_DETOAST_DATUM_COPY(values[DROPPED_OPTIONS]));
@@ -136,6 +135,9 @@ dropped_table_find(const char *schema, const char *name, const TimestampTz *drop
 
 	foreach_ptr(DroppedTable, table, dropped_tables_list(schema, name))
 	{
+		if (!has_privs_of_role(GetUserId(), table->owner))
+			continue;
+
 		/* Any role with CREATE on the schema could have dropped a decoy. */
 		if (dropped_at == NULL && found != NULL && found->owner != table->owner)
 			ereport(ERROR,

@@ -40,7 +40,7 @@ extern void dropped_table_record(DroppedTable *table);
 extern DroppedTable *dropped_table_find(const char *schema, const char *name,
 										const TimestampTz *dropped_at);
 
-/* Returns all such DroppedTables, oldest first.  A NULL name matches every table. */
+/* Returns such DroppedTables of all owners, oldest first.  A NULL name matches every table. */
 extern List *dropped_tables_list(const char *schema, const char *name);
 
 /*

@@ -16,6 +16,7 @@
 #include "nodes/nodeFuncs.h"
 #include "rewrite/rewriteHandler.h"
 #include "rewrite/rewriteSupport.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
@@ -117,7 +118,7 @@ clone_dropped_tables(SchemaCloner *cloner, TimestampTz time)
 	{
 		cloner->dropped = dropped;
 		if (dropped->dropped_at > time && !has_clone(cloner, dropped->name) &&
-			dropped_table_lock(dropped))
+			has_privs_of_role(GetUserId(), dropped->owner) && dropped_table_lock(dropped))
 			clone_member(cloner, dropped->name);
 	}
 	cloner->dropped = NULL;

@@ -304,7 +304,6 @@ plan_first_commit(const RevertRequest *request, const RevertPath *path)
 static RevertedRows
 choose_rows(const RevertRequest *request, ConflictAction action)
 {
-	privilege_check_comparison(request->relation);
 	check_history(request);
 	check_added_types(request, whole_range(request).first_id);
 	if (!is_single(request))
@@ -403,7 +402,11 @@ select_commits(const LakeRelation *relation, CommitSelection selection)
 RevertRequest
 revert_select(const LakeRelation *relation, CommitSelection selection)
 {
-	return select_commits(restore_open_version(relation, NULL), selection);
+	const LakeRelation *version = restore_open_version(relation, NULL);
+
+	/* Even the selection discloses something: the authors of the commits. */
+	privilege_check_comparison(version);
+	return select_commits(version, selection);
 }
 
 /* Returns the new snapshot. */

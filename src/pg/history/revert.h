@@ -17,7 +17,7 @@ typedef struct RevertRequest
 
 /*
  * Selects commits of a relation from change_open_branch(), in the current memory context.  Raises
- * the errors of selection_for_revert().
+ * 42501 without SELECT on all columns, and the errors of selection_for_revert().
  */
 extern RevertRequest revert_select(const LakeRelation *relation, CommitSelection selection);
 

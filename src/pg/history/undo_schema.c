@@ -9,6 +9,7 @@
 
 #include "access/xact.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_inherits.h"
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
@@ -33,6 +34,8 @@
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/managed_record.h"
+#include "pg/relation/primary_key.h"
+#include "pg/relation/privilege.h"
 #include "pg/relation/replica.h"
 #include "pg/stats/progress.h"
 #include "pg/testing/injection_point.h"
@@ -46,6 +49,10 @@
 
 PG_FUNCTION_INFO_V1(lakefdw_revert_schema);
 PG_FUNCTION_INFO_V1(lakefdw_rollback_schema);
+
+/* Hudi does not record what a rollback has undone, so repeating the call would fail again. */
+#define HUDI_HINT \
+	"Use lake.rollback_to_snapshot() for the Hudi table, and repair the other tables one by one."
 
 typedef struct UndoneTable
 {
@@ -90,6 +97,25 @@ omit_table(UndoneTable *table, const char *reason)
 	table->outcome = (TableOutcome) {table->outcome.relid, -1, -1, .detail = reason};
 }
 
+/* Returns true, with a warning, if a table has a lake partition in another schema. */
+static bool
+warn_of_outside_partition(Oid parent)
+{
+	foreach_oid(relid, find_all_inheritors(parent, AccessShareLock, NULL))
+	{
+		if (get_rel_namespace(relid) == get_rel_namespace(parent) ||
+			!is_lake_foreign_table(relid) || replica_table.is_replica(relid))
+			continue;
+		ereport(WARNING,
+				errmsg("omitting the partitions of table \"%s\" in other schemas, such as \"%s.%s\"",
+					   get_rel_name(parent), get_namespace_name(get_rel_namespace(relid)),
+					   get_rel_name(relid)),
+				errhint("Repair those partitions separately."));
+		return true;
+	}
+	return false;
+}
+
 /* Returns the reason for omitting a relation without opening it, or NULL. */
 static const char *
 find_omission(Oid relid)
@@ -99,7 +125,9 @@ find_omission(Oid relid)
 	const LakeSelector *selector;
 
 	if (get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE)
-		return "Omitted: only its partitions have rows.";
+		return warn_of_outside_partition(relid) ?
+			"Omitted: only its partitions have rows, and those in other schemas are omitted too." :
+			"Omitted: only its partitions have rows.";
 	if (!is_lake_foreign_table(relid))
 		return "Omitted: it is not a lake table.";
 	if (replica_table.is_replica(relid))
@@ -129,7 +157,7 @@ shows_mirror(const LakeRelation *relation)
 	return false;
 }
 
-/* Of several foreign tables for one lake table, the managed or else the oldest has its key. */
+/* Of several foreign tables for one lake table, prefer the managed one, then one with a key. */
 static bool
 is_preferred(const UndoneTable *table, const UndoneTable *other)
 {
@@ -137,6 +165,8 @@ is_preferred(const UndoneTable *table, const UndoneTable *other)
 
 	if (is_managed != managed_is_bound(other->relation->options))
 		return is_managed;
+	if (primary_key_exists(table->relation) != primary_key_exists(other->relation))
+		return primary_key_exists(table->relation);
 	return table->outcome.relid < other->outcome.relid;
 }
 
@@ -289,6 +319,8 @@ check_atomic(const LakeRelation *first, const LakeRelation *other)
 				errmsg("cannot change tables \"%s\" and \"%s\" atomically", first->name,
 					   other->name),
 				errdetail("Only one of them is in the hosted catalog."),
+				format_stages_rows(first->table->format) ||
+				format_stages_rows(other->table->format) ? errhint(HUDI_HINT) :
 				errhint("Repair the tables outside that catalog one by one first."));
 }
 
@@ -330,6 +362,7 @@ warn_of_other_schemas(const SchemaUndo *undo)
 	}
 }
 
+/* Every role could see their names in pg_class. */
 static void
 warn_of_dropped_tables(const SchemaUndo *undo)
 {
@@ -339,7 +372,7 @@ warn_of_dropped_tables(const SchemaUndo *undo)
 		if (dropped->dropped_at > undo->selection.since)
 			ereport(WARNING,
 					errmsg("omitting table \"%s\", which has been dropped since", dropped->name),
-					errhint("Use lake.undrop_table() to bring it back."));
+					errhint("Its owner can bring it back with lake.undrop_table()."));
 	}
 }
 
@@ -458,8 +491,12 @@ plan_revert(SchemaUndo *undo, const UndoneTable *table)
 	undo->selected.has_match |= request.selected.has_match;
 	MemoryContextSwitchTo(caller);
 	selection_check_start(&undo->selection, table->relation, request.path);
-	if (runs.count > 0)
-		restore_require_chain(table->relation, "lake.revert_schema()");
+	if (runs.count > 0 && format_stages_rows(table->relation->table->format))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("table format \"%s\" does not support lake.revert_schema()",
+					   table->relation->table->format->name),
+				errhint(HUDI_HINT));
 	for (int i = 0; i < runs.count; i++)
 		note_transactions(undo, table, request.path, revert_path_span(request.path, runs.items[i]));
 	return runs.count > 0;
@@ -510,6 +547,13 @@ plan_rollback(SchemaUndo *undo, const UndoneTable *table)
 		changes_rows |= !snapshot_has_operation(info, "replace");
 		undone.first--;
 	}
+
+	/*
+	 * A table that had to be repaired separately must not fail check_atomic()
+	 * again.
+	 */
+	if (!catalog_has(table->relation->catalog, CATALOG_JOINS_TRANSACTION))
+		changes_rows = !selection_cancels_out(path, undone);
 	note_transactions(undo, table, path, undone);
 	return changes_rows ||
 		table->start_id != (undone.first == 0 ? -1 : path->commits[undone.first - 1].info.id);
