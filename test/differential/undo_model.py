@@ -165,9 +165,9 @@ class Verdict:
             return
         (base, reached, _), (start, incoming, is_unproven), *rest = steps
         is_rewritten = self.is_revert and reached != start
-        joins = values(reached) == values(start) and (incoming or not is_rewritten)
+        joins = values(reached) == values(start) and (incoming or is_unproven or not is_rewritten)
         if joins:
-            end = new_row(incoming.values) if is_rewritten else incoming
+            end = new_row(incoming.values) if incoming and is_rewritten else incoming
             yield from self.joined([(base, end, is_unproven), *rest])
         if not joins or is_unproven and not incoming:
             yield from ([steps[0], *others] for others in self.joined(steps[1:]))
@@ -184,11 +184,13 @@ class Verdict:
         choices = [Choice(current)]
         for base, incoming, is_unproven in steps:
             listed = values(base), values(current), values(incoming)
+            # A row that was written again with equal values may be taken for a mere copy.
+            seen = [unit[0] == "k"] + [False] * (values(base) == values(incoming))
             choices = [Choice(row, old.conflict + (listed,) * bool(conflicts),
                               values(row) not in (values(old.row), values(incoming)),
-                              old.disputed | changed_columns(base, old.row)
-                              if unit[0] == "k" else old.disputed)
-                       for old in choices for row, conflicts in
+                              old.disputed | changed_columns(base, old.row) if is_seen
+                              else old.disputed)
+                       for old in choices for is_seen in seen for row, conflicts in
                        self.results(base, old.row, incoming, is_unproven, old.disputed)]
         return choices
 
