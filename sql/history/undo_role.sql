@@ -79,6 +79,17 @@ SELECT head('keyless') AS keyless \gset
 :app; DELETE FROM keyless WHERE id = 1;
 :job; SELECT try(format('SELECT repair(''keyless'', %s, ''skip'')', :keyless));
 
+-- Overwriting would leave a version of the row from each run.
+TRUNCATE keyless;
+INSERT INTO keyless VALUES (1);
+SELECT moment() AS start \gset
+UPDATE keyless SET id = 2;
+:app; UPDATE keyless SET id = 3;
+:job; UPDATE keyless SET id = 4;
+SELECT FROM lake.rollback_to_snapshot('keyless', as_of => :'start');
+SELECT try(format('SELECT lake.cherrypick_snapshot(''keyless'', since => %L, force => true,
+  committed_by => session_user, on_conflict => ''overwrite''); SELECT count(*) FROM keyless', :'start'));
+
 DROP SCHEMA undo_role CASCADE;
 DROP SERVER undo_role;
 DROP ROLE regress_undo_app;

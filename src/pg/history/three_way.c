@@ -385,6 +385,7 @@ three_way_merge(RowChange *change, const VersionPair *pairs, int count, RowIdTru
 	RowKey		key = row_change_key(change);
 	bool		uses_ids = row_ids != ROW_IDS_UNRELIABLE && (count == 1 || key.count > 0);
 	List	   *steps = make_steps(change, pairs, count, &uses_ids);
+	ThreeWayMerge merge;
 
 	if (key.count > 0)
 	{
@@ -400,5 +401,10 @@ three_way_merge(RowChange *change, const VersionPair *pairs, int count, RowIdTru
 		uses_ids = false;
 		steps = make_steps(change, pairs, count, &uses_ids);
 	}
-	return resolve_conflicts(merge_by_value(change, steps), action);
+	merge = resolve_conflicts(merge_by_value(change, steps), action);
+
+	/* One step may have added another version of a row that a later one could not find. */
+	merge.may_duplicate |= count > 1 && action == RESOLVE_OVERWRITE && merge.conflicts.count > 0 &&
+		change->additions->count > 0;
+	return merge;
 }
