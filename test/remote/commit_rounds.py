@@ -114,6 +114,12 @@ class Rounds(harness.LakeTest):
         self.db.run("BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE t; COMMIT")
         self.assertEqual(self.count(""), 1)
 
+    def test_delta_join_lists_each_log_once(self):
+        self.create("abc", "delta")
+        self.db.run("SET default_transaction_isolation = 'repeatable read'")
+        self.assertOverlap("SELECT * FROM a, b, c", ("GET .*list-type", 3))
+        self.assertEqual(self.count("GET .*list-type"), 3)
+
     def test_delta_insert(self):
         def omit_etags(handler):
             status, headers, body = handler.forward()

@@ -26,6 +26,7 @@
 #include "pg/config/option.h"
 #include "pg/relation/access.h"
 #include "pg/relation/committed_version.h"
+#include "pg/relation/lookahead.h"
 #include "pg/relation/managed_record.h"
 #include "pg/relation/planned_version.h"
 #include "pg/util/runtime_pg.h"
@@ -174,6 +175,14 @@ committed_version_find(const LakeRelation *relation, Snapshot snapshot)
 	const TableHandle *pinned = snapshot == NULL ? NULL :
 		pin_find(relation->key, snapshot);
 	CommittedVersion version = {0};
+
+	/*
+	 * A rehearsal must prefetch the version that the scan will take, without
+	 * listing the log.
+	 */
+	if (snapshot == NULL && lookahead_is_rehearsing() && ActiveSnapshotSet() &&
+		planned_version_peek(relation, GetActiveSnapshot(), &version.handle))
+		return version;
 
 	if (pinned != NULL)
 		version.handle = handle_copy(lake_current_arena(), pinned);

@@ -55,16 +55,13 @@ describe(const LakeRelation *relation, Snapshot snapshot)
 					snapshot->subxcnt, snapshot->curcid, relation->access);
 }
 
-static const PlannedVersion *
-remove_version(const LakeRelation *relation)
+static PlannedVersion *
+find_version(const LakeRelation *relation)
 {
 	foreach_ptr(PlannedVersion, version, versions)
 	{
 		if (strcmp(version->key, relation->key) == 0)
-		{
-			versions = list_delete_ptr(versions, version);
 			return version;
-		}
 	}
 	return NULL;
 }
@@ -79,7 +76,7 @@ planned_version_keep(const LakeRelation *relation, const TableHandle *handle)
 	if (!catalog_has(relation->catalog, CATALOG_IS_TABLE_LOG) || relation->access[0] == '\0' ||
 		MyBackendType != B_BACKEND || ActivePortal != NULL || !ActiveSnapshotSet())
 		return;
-	(void) remove_version(relation);
+	versions = list_delete_ptr(versions, find_version(relation));
 	caller = MemoryContextSwitchTo(MessageContext);
 	callback = palloc0(sizeof *callback);
 	callback->func = forget_versions;
@@ -93,12 +90,21 @@ planned_version_keep(const LakeRelation *relation, const TableHandle *handle)
 }
 
 bool
-planned_version_take(const LakeRelation *relation, Snapshot snapshot, TableHandle *handle)
+planned_version_peek(const LakeRelation *relation, Snapshot snapshot, TableHandle *handle)
 {
-	const PlannedVersion *version = remove_version(relation);
+	const PlannedVersion *version = find_version(relation);
 
 	if (version == NULL || strcmp(version->circumstances, describe(relation, snapshot)) != 0)
 		return false;
 	*handle = handle_copy(lake_current_arena(), &version->handle);
 	return true;
+}
+
+bool
+planned_version_take(const LakeRelation *relation, Snapshot snapshot, TableHandle *handle)
+{
+	bool		found = planned_version_peek(relation, snapshot, handle);
+
+	versions = list_delete_ptr(versions, find_version(relation));
+	return found;
 }

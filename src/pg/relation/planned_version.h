@@ -16,6 +16,10 @@ extern void planned_version_keep(const LakeRelation *relation, const TableHandle
 extern bool planned_version_take(const LakeRelation *relation, Snapshot snapshot,
 								 TableHandle *handle);
 
+/* Like planned_version_take(), but keeps the version. */
+extern bool planned_version_peek(const LakeRelation *relation, Snapshot snapshot,
+								 TableHandle *handle);
+
 /* Must be called at the end of ExecutorStart(). */
 extern void planned_version_forget_all(void);
 
