@@ -86,6 +86,24 @@ class Rounds(harness.LakeTest):
         self.db.run("COMMIT")
         self.assertEqual(self.count("DELETE|POST"), 0)
 
+    def test_opening_ahead_is_counted(self):
+        requests = f"SELECT requests FROM lake.stat_io WHERE server = '{self.name}'"
+        self.create("abc")
+        self.expire_proofs()
+        before = self.db.value(requests)
+        self.db.run(CLONE.format(self.name))
+        self.assertEqual(self.db.value(requests) - before, self.count(""))
+
+    def test_mirrors_prove_access_together(self):
+        for name in "abc":
+            self.db.run(f"""CREATE TABLE {name} (id int PRIMARY KEY, v int);
+                INSERT INTO {name} VALUES (1), (2); SELECT lake.mirror('{name}', '{self.name}')""")
+        self.db.run("CALL lake.refresh_mirrors()")
+        self.db.run(";".join(f"UPDATE {name} SET v = 1 WHERE id = 1" for name in "abc"))
+        self.expire_proofs()
+        self.assertOverlap("CALL lake.refresh_mirrors()", ("GET .*parquet", 3))
+        self.assertEqual(self.count("GET .*parquet"), 3)
+
     def test_failed_upload_fails_the_clone(self):
         self.create("abc")
         self.s3.inject("PUT .*_c/b-", "status", status=403, code="AccessDenied")

@@ -407,7 +407,7 @@ lakefdw_clone_schema(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	cloner.origin = create_schema(PG_GETARG_OID(0), PG_GETARG_TEXT_PP(1));
 	relids = schema_lock_relations(cloner.origin->source, AccessShareLock);
-	lake_relations_open_ahead(relids);
+	lake_relations_open_ahead(relids, NIL);
 	clone_push_snapshot(relids);
 	if (!PG_ARGISNULL(2))
 		clone_dropped_tables(&cloner, PG_GETARG_TIMESTAMPTZ(2));

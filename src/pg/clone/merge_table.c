@@ -418,7 +418,7 @@ open_ahead(List *clones, const SchemaOrigin *origin)
 
 	foreach_oid(relid, clones)
 		relids = lappend_oid(relids, get_relname_relid(get_rel_name(relid), origin->source));
-	lake_relations_open_ahead(relids);
+	lake_relations_open_ahead(relids, NIL);
 }
 
 static void

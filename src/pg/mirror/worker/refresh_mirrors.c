@@ -217,6 +217,7 @@ refresh_group(void *arg)
 	bool		is_late = GetCurrentTimestamp() > pass->end;
 	List	   *mirrors = NIL;
 	List	   *targets = NIL;
+	List	   *scanned = NIL;
 	Snapshot	snapshot;
 	ListCell   *cell;
 
@@ -236,8 +237,10 @@ refresh_group(void *arg)
 		mirrors = lappend(mirrors, mirror != NULL && mirror->owner == GetUserId() ? mirror : NULL);
 		if (pass->visit == NULL || has_work(pass->current->status))
 			targets = lappend_oid(targets, pass->current->mirror->target);
+		if (pass->current->mirror->has_key)
+			scanned = lappend_oid(scanned, pass->current->mirror->target);
 	}
-	lake_relations_open_ahead(targets);
+	lake_relations_open_ahead(targets, scanned);
 	snapshot = RegisterSnapshot(GetTransactionSnapshot());
 	foreach(cell, mirrors)
 	{
