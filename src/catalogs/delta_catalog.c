@@ -194,13 +194,11 @@ commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 
 	/*
 	 * A free name does not prove that the base is current: log cleanup frees
-	 * names too, and the table may have been deleted.  A listing of the last
-	 * few seconds will do, since check_base() must detect whatever happens
-	 * after it anyway.
+	 * names too, and the table may have been deleted.  The statement's
+	 * listing predates the uploads, and check_base() cannot always take a
+	 * commit out of a recreated table's log, so list again.
 	 */
-	commit->current = commit->base;
-	if ((updates == NULL || !log_recall_head(arena, catalog->store, &commit->current)) &&
-		!load_table(catalog, arena, commit->ident, NULL, &commit->current))
+	if (!load_table(catalog, arena, commit->ident, NULL, &commit->current))
 		return CATALOG_GONE;
 	if (strcmp(commit->current.location, commit->base.location) != 0)
 		return CATALOG_STALE;

@@ -144,11 +144,23 @@ class Rounds(harness.LakeTest):
             handler.respond(status, headers, re.sub(rb"<ETag>.*?</ETag>", b"", body))
         self.create("t", "delta")
         self.db.run("SET default_transaction_isolation = 'repeatable read'")
-        for requests in 4, 6:
+        for requests in 5, 8:
             self.db.run("INSERT INTO t VALUES (2)")
             self.assertEqual(self.count(""), requests)
             self.s3.clear()
             self.s3.inject("GET .*list-type", omit_etags, times=None)
+
+    def test_delta_is_recreated_during_upload(self):
+        self.create("tu", "delta")
+        old, new = (sorted(key for key in self.objects() if re.search(rf"/{name}-.*/\d+\.json$", key))
+                    for name in "tu")
+
+        def recreate():
+            for target, source in zip(old, new):
+                s3_client.request("PUT", target, s3_client.request("GET", source))
+        self.before("PUT .*parquet", recreate)
+        self.assertIsNotNone(self.db.error("INSERT INTO t VALUES (2)"))
+        self.assertEqual(self.count(r"PUT .*_delta_log/\d"), 0)
 
     def test_failed_check_of_conditional_put(self):
         self.create("t", "delta")

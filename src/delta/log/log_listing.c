@@ -373,19 +373,6 @@ version_token(LakeArena *arena, const LogListing *listing, int64_t version)
 	return commit == NULL ? NULL : lake_printf(arena, "%lld", (long long) commit->modified_ms);
 }
 
-bool
-log_recall_head(LakeArena *arena, ObjectStore *store, TableHandle *handle)
-{
-	const RecentListing *current = listing_of(arena, store, handle->location);
-	int64_t		version = log_name_version(location_name(handle->location));
-
-	if (current == NULL || latest_version(&current->listing) != version ||
-		log_recall_commit(arena, store, handle->location) == NULL)
-		return false;
-	handle->token = version_token(arena, &current->listing, version);
-	return true;
-}
-
 FileWindow *
 log_prefetch_commits(LakeArena *arena, ObjectStore *store, const char *table_location,
 					 int64_t first, int64_t last)

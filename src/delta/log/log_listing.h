@@ -94,9 +94,6 @@ extern const LakeListEntry *log_recall_commit(LakeArena *arena, ObjectStore *sto
 /* Declares a file, and opens it until arena is reset.  Returns NULL if it does not exist. */
 extern InputFile *log_find_file(LakeArena *arena, ObjectStore *store, const char *location);
 
-/* Is handle the latest version in such a listing?  If so, sets its token, in arena. */
-extern bool log_recall_head(LakeArena *arena, ObjectStore *store, TableHandle *handle);
-
 /*
  * Starts fetching the remote commits from first to last that are not cached, until arena is
  * reset.  Returns their window, which is at the first.  The versions can descend.
