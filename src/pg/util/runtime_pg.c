@@ -532,6 +532,16 @@ is_silent(void)
 	return has_passed;
 }
 
+/*
+ * While interrupts are held, the commit record may have been written.  Exiting would then try to
+ * abort the transaction, and panic, so we treat the postmaster's death like a pending cancel.
+ */
+static int
+postmaster_event(void)
+{
+	return INTERRUPTS_CAN_BE_PROCESSED() ? WL_EXIT_ON_PM_DEATH : WL_POSTMASTER_DEATH;
+}
+
 bool
 lake_wait_readable(int fd, int timeout_ms)
 {
@@ -552,7 +562,7 @@ lake_wait_readable(int fd, int timeout_ms)
 		InvalidateCatalogSnapshotConditionally();
 	if (timeout_ms > 0)
 		events = WaitLatchOrSocket(MyLatch, WL_LATCH_SET | WL_SOCKET_READABLE | WL_TIMEOUT |
-								   WL_EXIT_ON_PM_DEATH, fd, timeout_ms, remote_wait_event());
+								   postmaster_event(), fd, timeout_ms, remote_wait_event());
 	if (events & WL_LATCH_SET)
 	{
 		ResetLatch(MyLatch);
@@ -562,7 +572,7 @@ lake_wait_readable(int fd, int timeout_ms)
 	silent_us = (events & WL_SOCKET_READABLE) != 0 ? 0 : silent_us + waited_us;
 	if (is_limited)
 		lake_wait_allowance_us = Max(lake_wait_allowance_us - waited_us, 0);
-	return true;
+	return (events & WL_POSTMASTER_DEATH) == 0;
 }
 
 bool
