@@ -47,6 +47,7 @@ put_file(LakeArena *arena, ObjectStore *store, const EncodedMetadata *file,
 		 const char *prefix, bool is_hosted)
 {
 	const char *location;
+	OutputFile *output;
 	char		uuid[37];
 
 	random_uuid(uuid);
@@ -58,7 +59,16 @@ put_file(LakeArena *arena, ObjectStore *store, const EncodedMetadata *file,
 		metadata_name_sign(uuid, store->writer_id);
 	location = location_join(arena, file->directory,
 							 lake_printf(arena, "%s%s%s", prefix, uuid, file->suffix));
-	lake_store_put(store, location, file->contents);
+	output = lake_output_create(store, location);
+
+	/*
+	 * A table's first file must not be hedged.  If a duplicate arrived after
+	 * a rollback, the next table here would seem to share its directory,
+	 * which blocks cleanup.
+	 */
+	output->forbids_hedging = version_of(location) == 0;
+	lake_output_write(output, file->contents.data, file->contents.len);
+	lake_output_finish(output);
 	return location;
 }
 

@@ -89,6 +89,7 @@ typedef struct OutputFile
 	 * merely looks unique; is_exclusive has the same effect.
 	 */
 	bool		is_write_once;
+	bool		forbids_hedging;	/* would even an orphan do harm? */
 } OutputFile;
 
 typedef struct ReadRange

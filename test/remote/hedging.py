@@ -49,6 +49,13 @@ class Hedging(harness.LakeTest):
         self.assertEqual(rule.hits, 1)
         self.assertNotRegex("\n".join(self.hedges()), f"PUT .*{name}")
 
+    def test_first_metadata_file_is_not_hedged(self):
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (SET stall_timeout '1500ms')")
+        rule = self.s3.inject("PUT .*metadata.json", "hang")
+        self.create_table("u")
+        self.assertEqual(rule.hits, 1)
+        self.assertNotRegex("\n".join(self.hedges()), "PUT .*metadata.json")
+
     def test_budget(self):
         self.db.run(f"ALTER SERVER {self.name} OPTIONS (SET stall_timeout '1s', max_attempts '2')")
         self.s3.inject("GET .*parquet", "hang", times=None)

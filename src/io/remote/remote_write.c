@@ -125,7 +125,8 @@ send_payload(Payload *payload)
 		return;
 	lake_arena_reset(arena);
 	call = create_call(output, arena);
-	call->is_write_once = part->number == 0 && is_write_once(output);
+	call->is_write_once = part->number == 0 && is_write_once(output) &&
+		!output->base.forbids_hedging;
 	remote_call_start(call, part->number == 0 ?
 					  call->dialect->put(call->session->bucket, arena, call->key,
 										 part->bytes, output->base.is_exclusive) :
