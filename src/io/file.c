@@ -67,7 +67,7 @@ resolve_file(ObjectStore *store, LakeArena *arena, const char *location)
 		file.size = version->size;
 	}
 	else if (!file.backend->ops->is_local)
-		file.has_unique_name = file_name_is_unique(location_name(file.candidates.paths[0]));
+		file.has_unique_name = object_is_identified_by_name(store, location);
 	return file;
 }
 

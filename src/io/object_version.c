@@ -25,15 +25,17 @@ contains_pattern(const char *name, const char *pattern)
 	return false;
 }
 
-/*
- * Other writers put a UUID in their file names.  Ours have a cluster identifier,
- * followed by a transaction ID and a random number.
- */
+/* Our data files have a cluster identifier, followed by a transaction ID and a random number. */
+static bool
+is_our_name(const char *name)
+{
+	return contains_pattern(name, "lakefdw-xxxxxxxxxxxxxxxx-");
+}
+
 bool
 file_name_is_unique(const char *name)
 {
-	return contains_pattern(name, "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx") ||
-		contains_pattern(name, "lakefdw-xxxxxxxxxxxxxxxx-");
+	return contains_pattern(name, "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx") || is_our_name(name);
 }
 
 bool
@@ -42,12 +44,41 @@ file_is_parquet_data(const char *path)
 	return strstr(location_name(path), ".parquet") != NULL && strstr(path, "/_delta_log/") == NULL;
 }
 
-/* An imported file may be overwritten once its table is gone, and then be added to another. */
+/*
+ * Could a user have named this file?  Its UUID may then stand for a customer, say, rather than
+ * for its contents.  Parquet files need no extension, so we list the kinds that formats name.
+ */
+static bool
+could_be_imported(const char *path)
+{
+	static const char *const suffixes[] = {".json", ".json.gz", ".avro", ".puffin", ".bin"};
+	size_t		len = strlen(path);
+
+	for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++)
+	{
+		size_t		suffix_len = strlen(suffixes[i]);
+
+		if (len >= suffix_len && strcmp(path + len - suffix_len, suffixes[i]) == 0)
+			return false;
+	}
+	return !is_our_name(location_name(path)) && strstr(path, "/_delta_log/") == NULL;
+}
+
+bool
+object_is_identified_by_name(const ObjectStore *store, const char *location)
+{
+	const char *own = store->own_prefix;
+
+	return file_name_is_unique(location_name(location)) &&
+		(!could_be_imported(location) || (own != NULL && strncmp(location, own, strlen(own)) == 0));
+}
+
+/* A directory can be exported again, and converted to a new table in place. */
 const char *
 object_version_tag(const ObjectStore *store, const char *path, const char *etag)
 {
-	return etag == NULL && store->table_uuid != NULL && file_is_parquet_data(path) &&
-		!path_is_below(path, store->table_location) ? store->table_uuid : "";
+	return etag == NULL && store->table_uuid != NULL && could_be_imported(path) ?
+		store->table_uuid : "";
 }
 
 const ObjectVersion *

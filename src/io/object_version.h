@@ -10,6 +10,12 @@
 extern bool file_name_is_unique(const char *name);
 
 /*
+ * Can a file be cached without an ETag?  Its name must be unique.  A data file that we did not
+ * name must also lie under the store's own_prefix, and its key needs object_version_tag().
+ */
+extern bool object_is_identified_by_name(const ObjectStore *store, const char *location);
+
+/*
  * Declares that files from one listing can be overwritten, whatever their names look like.
  * The store then reads and caches only these versions, and throws if it finds another.  A file
  * without an ETag is not cached.  The array is copied, and local files are ignored.
@@ -27,7 +33,7 @@ extern bool file_is_parquet_data(const char *path);
 
 /*
  * Returns what a cache key needs besides the path and etag: the table's UUID for a data file
- * outside its directory whose etag is NULL, or else "".  The result is not a copy.
+ * that we did not name, if etag is NULL, or else "".  The result is not a copy.
  */
 extern const char *object_version_tag(const ObjectStore *store, const char *path, const char *etag);
 

@@ -47,9 +47,9 @@ typedef struct ObjectStore
 	/* Distinguishes tables that can share a directory, or NULL */
 	const char *table_pattern;
 
-	/* Both NULL if unknown; see object_version_tag(). */
+	/* NULL if unknown; see object_is_identified_by_name(). */
 	const char *table_uuid;
-	const char *table_location;
+	const char *own_prefix;		/* of data files that are not imported */
 
 	/*
 	 * 48 bits that identify the writing database in the names of metadata

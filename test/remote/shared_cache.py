@@ -3,6 +3,7 @@
 Servers: s3
 """
 
+import json
 import pathlib
 import re
 import uuid
@@ -89,17 +90,40 @@ class SharedCache(harness.LakeTest):
         self.db.run("INSERT INTO t VALUES (1, 1), (2, 2)")
         self.assertFails("TABLE t", "42501|28000")
 
+    def export(self, path, v):
+        """Write one row to a Parquet file, and return its size, which does not depend on v."""
+        root = harness.server_options(self.catalog, f"tests/{self.name}")["warehouse"]
+        name = f"{uuid.uuid4()}.parquet"
+        self.db.run(f"""COPY (SELECT 1 id, {v} v) TO '{root}/{name}'
+            (SERVER '{self.name}', COMPRESSION 'none')""")
+        contents = s3_client.request("GET", f"tests/{self.name}/{name}")
+        s3_client.request("PUT", f"tests/{self.name}/{path}", contents)
+        return len(contents)
+
     def test_imported_name_is_reused(self):
         root = harness.server_options(self.catalog, f"tests/{self.name}")["warehouse"]
-        key = f"tests/{self.name}/in/{uuid.uuid4()}.parquet"
+        self.create_table()
+        for path in f"a/{uuid.uuid4()}.parquet", f"b/{uuid.uuid4()}":
+            for v in 1, 2:
+                self.export(path, v)
+                self.db.run(f"BEGIN; SELECT lake.add_files('t', '{root}/{path[0]}/*')")
+                self.assertEqual(self.db.run(f"SELECT * FROM t WHERE v = {v}"), [(1, v)])
+                self.assertEqual(self.db.run("TABLE t"), [(1, v)])
+                self.db.run("ROLLBACK")
+
+    def test_converted_name_is_reused(self):
+        name = f"tenant-{uuid.uuid4()}.parquet"
         for v in 1, 2:
-            self.db.run(f"""COPY (SELECT 1 id, {v} v) TO '{root}/{v}.parquet'
-                (SERVER '{self.name}', COMPRESSION 'none')""")
-            s3_client.request("PUT", key, s3_client.request("GET", f"tests/{self.name}/{v}.parquet"))
-            self.create_table(f"t{v}")
-            self.db.run(f"SELECT lake.add_files('t{v}', '{root}/in')")
-            self.assertEqual(self.db.run(f"TABLE t{v}"), [(1, v)])
-            self.db.run(f"DROP FOREIGN TABLE t{v}")
+            self.create_delta(0)
+            add = {"path": name, "size": self.export(f"t/{name}", v), "partitionValues": {},
+                   "modificationTime": 0, "dataChange": True}
+            s3_client.request("PUT", f"tests/{self.name}/t/_delta_log/{13:020}.json",
+                              json.dumps({"add": add}).encode())
+            self.downloads(SUM, v)
+            self.assertNotIn(name, str(self.downloads(SUM, v)))
+            self.db.run("DROP FOREIGN TABLE t")
+            for key in self.objects():
+                s3_client.request("DELETE", key)
 
     def test_imported_plain_name(self):
         root = harness.server_options(self.catalog, f"tests/{self.name}")["warehouse"]

@@ -18,6 +18,7 @@
 #include "utils/rel.h"
 #include "utils/timestamp.h"
 
+#include "base/text.h"
 #include "io/cache_access.h"
 #include "io/file.h"
 #include "pg/catalog/catalog_identity.h"
@@ -221,6 +222,20 @@ open_metadata(const LakeRelation *relation, const TableHandle *handle)
 	return metadata_cache_open(relation->store, &source, CurrentMemoryContext);
 }
 
+/*
+ * Tells the store which data files it can cache by name.  Importing files needs a name mapping.
+ * Without one, files outside the directory belong to a clone's source, or to write.data.path.
+ */
+static void
+identify_own_files(ObjectStore *store, const LakeTable *table)
+{
+	store->table_uuid = text_copy_or_null(store->arena, table->uuid);
+	if (table->name_mapping == NULL)
+		store->own_prefix = "";
+	else if (table->location != NULL)
+		store->own_prefix = location_join(store->arena, table->location, "");
+}
+
 void
 lake_relation_move(LakeRelation *relation, const TableHandle *handle)
 {
@@ -237,13 +252,7 @@ lake_relation_move(LakeRelation *relation, const TableHandle *handle)
 	error_context_stack = &callback;
 	relation->table = open_metadata(relation, handle);
 	error_context_stack = callback.previous;
-	if (relation->table->uuid != NULL && relation->table->location != NULL)
-	{
-		ObjectStore *store = relation->store;
-
-		store->table_location = lake_strdup(store->arena, relation->table->location);
-		store->table_uuid = lake_strdup(store->arena, relation->table->uuid);
-	}
+	identify_own_files(relation->store, relation->table);
 	if (managed_is_replaced(relation->options, relation->table))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),

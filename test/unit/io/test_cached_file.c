@@ -89,6 +89,7 @@ open_object(LakeArena *arena, const char *scope, const char *path)
 
 	memory->cache_scope = scope;
 	memory->store.disk_cache = get_cache;
+	memory->store.own_prefix = "";
 	path_rules_allow(arena, &memory->rules, location_root(arena, path));
 	memory_store_put(memory, path, (LakeBytes) {contents, SIZE});
 	return lake_file_open_sized(&memory->store, arena, path, SIZE, "file");
@@ -298,7 +299,6 @@ uuid_cannot_stand_for_an_etag(LakeArena *arena)
 
 	create_cache(arena, 16 * MB);
 	store = open_object(arena, "a", OBJECT)->backend->store;
-	store->table_location = "mem://b/table";
 	store->table_uuid = "next";
 	lake_file_read(lake_file_open_sized(store, arena, OBJECT, SIZE, "file"), 0, 1, buffer);
 

@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "compute/partition_key.h"
 #include "iceberg/update/column_properties.h"
+#include "io/object_version.h"
 #include "pg/catalog/confinement.h"
 #include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/recorded_directories.h"
@@ -171,6 +172,14 @@ list_files(const LakeRelation *relation, const char *location)
 	if (list.count == 0)
 		lake_throw(LAKE_ERROR_MISSING, "no files match \"%s\"", location);
 	loose_files_check_unowned(relation->server, relation->store, list);
+
+	/* The cache may hold earlier files of these names. */
+	for (const MatchedFile *file = list.files; file < list.files + list.count; file++)
+	{
+		ObjectVersion version = {file->location, file->size, file->etag};
+
+		object_versions_declare(relation->store, &version, 1);
+	}
 	return list;
 }
 
