@@ -30,10 +30,41 @@ SELECT head('i') AS i, head('d') AS d \gset
 -- Nor is the role's own Delta rollback selected.
 UPDATE d SET x = 0;
 SELECT head('d') AS d \gset
-:app; INSERT INTO d VALUES (3, 3, 3);
-:job; SELECT FROM lake.rollback_to_snapshot('d', :d - 1);
+SELECT FROM lake.rollback_to_snapshot('d', :d - 1);
 :app; UPDATE d SET x = 60;
 :job; SELECT repair('d', :d, 'overwrite');
+
+-- A rollback or revert that has also undone unselected commits may not be a repair.
+UPDATE d SET x = 0;
+SELECT head('d') AS d \gset
+:app; INSERT INTO d VALUES (3, 3, 3);
+:job; SELECT FROM lake.rollback_to_snapshot('d', :d - 1);
+SELECT repair('d', :d, 'overwrite');
+DELETE FROM d WHERE id = 1;
+SELECT head('d') AS d \gset
+UPDATE d SET x = 0;
+SELECT repair('d', :d, 'error');
+SELECT repair('d', :d + 1, 'error');
+
+-- A reverted commit is passed over only if the job's later ones have left its changes alone.
+CREATE FUNCTION in_two_steps(first text, second text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  bad bigint;
+BEGIN
+  EXECUTE first;
+  SELECT snapshot_id INTO bad FROM lake.create_tag('i', 'first');
+  EXECUTE second;
+  PERFORM lake.revert_snapshot('i', bad, on_conflict => 'skip');
+  PERFORM repair('i', bad, 'error');
+  RETURN (SELECT array_agg(i ORDER BY id) FROM i);
+END $$;
+SELECT try(format('SELECT in_two_steps(%L, %L)', a, b)) FROM (VALUES
+  ('DELETE FROM i', 'INSERT INTO i VALUES (1, 50, 1)'),
+  ('INSERT INTO i VALUES (8, 8, 8), (9, 9, 9)', 'DELETE FROM i WHERE id = 9'),
+  ('UPDATE i SET x = 10', 'UPDATE i SET x = 20 WHERE id = 1'),
+  ('UPDATE i SET x = 10, y = 10', 'UPDATE i SET x = 50'),
+  ('UPDATE i SET x = 10', 'UPDATE i SET y = 10'),
+  ('INSERT INTO i VALUES (8, 8, 8)', 'INSERT INTO i VALUES (9, 9, 9)')) v (a, b);
 
 -- A repair with other changes is undone together with its commits, or refused.
 UPDATE d SET x = 0;
@@ -89,6 +120,11 @@ UPDATE keyless SET id = 2;
 SELECT FROM lake.rollback_to_snapshot('keyless', as_of => :'start');
 SELECT try(format('SELECT lake.cherrypick_snapshot(''keyless'', since => %L, force => true,
   committed_by => session_user, on_conflict => ''overwrite''); SELECT count(*) FROM keyless', :'start'));
+
+-- Selecting by role reveals authors, so it needs SELECT.
+REVOKE SELECT ON keyless FROM regress_undo_app;
+:app; SELECT lake.cherrypick_snapshot('keyless', since => :'start', committed_by => 'nobody');
+:job;
 
 DROP SCHEMA undo_role CASCADE;
 DROP SERVER undo_role;

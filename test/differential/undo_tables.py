@@ -347,7 +347,10 @@ class Schema(Session):
         return Plan(table, runs, verdict, first_reason(replaced_since=is_cut), first_reason(
             reverted_before=(since is None or table.identity != "key") and
             any(selected.intersection(commit.undoes) for commit in others),
-            restore=any(commit.kind == "restore" for commit in later)))
+            restore=any(commit.kind == "restore" for commit in later),
+            reverted_out_of_order=since is not None and any(
+                is_wanted(undone) and any(undone.step < c.step < commit.step for c in selected)
+                for commit in others for undone in commit.undoes)))
 
     def step_revert(self, name, since, until, role, on_conflict):
         """Reverts a period in one table, or in the schema if name is None."""

@@ -198,6 +198,7 @@ merge_delete(MergedRow *row, const RowVersion *old)
 {
 	bool		deletes = row->origin != NULL && may_delete(row, old);
 
+	row->merge->anticipated += row->origin == NULL;
 	require_same_id(row, old, deletes ? row->cells : NULL);
 	if (deletes)
 		take_version(row, NULL);
@@ -227,8 +228,13 @@ merge_update(MergedRow *row, const RowVersion *old, const RowVersion *new)
 		bool		is_changed;
 		bool		is_disputed;
 
-		if (!differs(row, i, row->cells, new->cells) || bms_is_member(i, new->missing))
+		if (bms_is_member(i, new->missing))
 			continue;
+		if (!differs(row, i, row->cells, new->cells))
+		{
+			row->merge->anticipated += differs(row, i, old->cells, new->cells);
+			continue;
+		}
 		is_changed = differs(row, i, row->cells, old->cells) || bms_is_member(i, row->disputed);
 		is_disputed = is_changed && differs(row, i, old->cells, new->cells);
 		disputes_any |= is_disputed;

@@ -37,6 +37,7 @@ typedef struct KeyMerge
 	RowConflicts conflicts;
 	int64		matched;		/* conflicts that RESOLVE_MATCH has deleted */
 	int64		present;		/* inserted rows that are there already */
+	int64		anticipated;	/* likewise, deletions and changes of cells */
 	RowSet	   *ambiguous;		/* a row for each key that was not merged */
 } KeyMerge;
 

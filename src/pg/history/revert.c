@@ -409,6 +409,48 @@ revert_select(const LakeRelation *relation, CommitSelection selection)
 	return select_commits(version, selection);
 }
 
+/* Counts the changes of some commits that others have overwritten, as of the commit at an index. */
+static int64
+count_overwritten(const RevertRequest *request, CommitRange commits, int index)
+{
+	LakeArena  *scratch = lake_arena_create(lake_current_arena(), "lake earlier revert");
+	MemoryContext caller = MemoryContextSwitchTo((MemoryContext) scratch);
+	LakeRelation earlier = *request->relation;
+	RevertRequest trial;
+	RevertedRows rows;
+
+	earlier.snapshot = find_snapshot(&earlier, request->path->commits[index].info.id);
+	trial = select_commits(&earlier, (CommitSelection) {.ids = commits});
+	rows = choose_rows(&trial, RESOLVE_SKIP);
+	MemoryContextSwitchTo(caller);
+	lake_arena_destroy(scratch);
+	return rows.conflicts.count + rows.anticipated;
+}
+
+/*
+ * Suppose that a job has emptied a table and loaded it again.  A revert of the first commit leaves
+ * the loaded rows alone, so passing over that and reverting only the second would delete them.
+ */
+static void
+check_passed_over(const RevertRequest *request)
+{
+	const PathCommit *commits = request->path->commits;
+
+	foreach_ptr(const PassedCommits, passed, request->selected.passed_over)
+	{
+		CommitRange ids = {commits[passed->span.first].info.id, commits[passed->span.last].info.id};
+		int			newest = passed->revert - 1;
+
+		while (newest > passed->span.last && !commits[newest].is_selected)
+			newest--;
+		if (newest > passed->span.last && count_overwritten(request, ids, newest) > 0)
+			throw_cannot_revert(request,
+								psprintf("Snapshot %lld has reverted an earlier commit of the selection, whose rows had been changed again.",
+										 (long long) commits[passed->revert].info.id),
+								"Revert that snapshot first, or select a range that includes it, without committed_by.");
+	}
+}
+
 /* Returns the new snapshot. */
 static int64
 commit_rows(const RevertRequest *request, const RevertedRows *rows, bool is_inexact)
@@ -461,6 +503,7 @@ revert_apply(const RevertRequest *request, ConflictAction action)
 	context = AllocSetContextCreate(CurrentMemoryContext, "lake revert", ALLOCSET_DEFAULT_SIZES);
 	caller = MemoryContextSwitchTo(context);
 	rows = choose_rows(request, action);
+	check_passed_over(request);
 	warn_if_partial(request->relation, request->path);
 	outcome.conflicts = rows.conflicts.count;
 	outcome_count_rows(&outcome, rows.change);

@@ -19,6 +19,7 @@
 #include "pg/history/selection.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pushdown/version_args.h"
+#include "pg/relation/privilege.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
@@ -195,12 +196,14 @@ has_other_changes(const SnapshotInfo *info)
 /*
  * Is a commit just a revert or rollback of marked ones?  If it has other changes too, it must be in
  * the same run as those, since undoing it separately would repeat their damage over later work.
+ * If it has also undone unmarked ones, it may be either a repair or the damage, so we refuse.
  */
 static bool
 is_repair(const RevertPath *path, int index, const bool *marks)
 {
 	const PathCommit *commit = &path->commits[index];
 	bool		is_mixed = has_other_changes(&commit->info);
+	bool		involves_others = false;
 	int			oldest = index;
 
 	for (int n = 0; n <= commit->reverted_count; n++)
@@ -211,33 +214,32 @@ is_repair(const RevertPath *path, int index, const bool *marks)
 		{
 			if (i >= 0 && marks[i])
 				oldest = Min(oldest, i);
-			else if (n < commit->reverted_count)
-				is_mixed |= i < 0 || !is_maintenance(&path->commits[i].info);
+			else
+				involves_others |= i < 0 || !is_maintenance(&path->commits[i].info);
 		}
 	}
 	for (int i = oldest; is_mixed && i < index; i++)
-	{
-		if (!marks[i] && !is_maintenance(&path->commits[i].info))
-			ereport(ERROR,
-					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					errmsg("cannot select snapshot %lld by role", (long long) commit->info.id),
-					errdetail("It has undone some of the selected commits, but also has other changes."),
-					errhint("Select the commits before it and those after it in separate calls.  lake.changes() lists its own changes."));
-	}
+		involves_others |= !marks[i] && !is_maintenance(&path->commits[i].info);
+	if (oldest < index && involves_others)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot select snapshot %lld by role", (long long) commit->info.id),
+				errdetail("It has undone some of the selected commits, but also has other changes."),
+				errhint("Select the commits before it and those after it in separate calls.  lake.changes() lists its own changes."));
 	return oldest < index && !is_mixed;
 }
 
 /*
- * Unmarks the commits that are already undone, and returns the newest commit that has done so.
+ * Unmarks the commits that are already undone, and notes them in *selected.
  *
  * If a commit and its revert are both marked, they cancel out, and can stay marked.  With a role,
  * they would be separate merges, which can conflict with other commits, so both are unmarked.
  */
-static const PathCommit *
-pass_over_undone(const CommitSelection *selection, const RevertPath *path, bool *marks)
+static void
+pass_over_undone(const CommitSelection *selection, const RevertPath *path, bool *marks,
+				 SelectedCommits *selected)
 {
 	bool	   *is_undone = palloc0_array(bool, path->count + 1);
-	const PathCommit *newest = NULL;
 
 	for (int i = path->count - 1; i >= 0; i--)
 	{
@@ -247,18 +249,22 @@ pass_over_undone(const CommitSelection *selection, const RevertPath *path, bool 
 			marks[i] = false;
 		for (int n = 0; n <= commit->reverted_count && !marks[i] && !is_undone[i]; n++)
 		{
-			CommitSpan	span = undone_span(path, i, n);
+			PassedCommits passed = {undone_span(path, i, n), i};
+			bool		has_marked = false;
 
 			CHECK_FOR_INTERRUPTS();
-			for (int j = Max(span.first, 0); j <= span.last; j++)
+			passed.span.first = Max(passed.span.first, 0);
+			for (int j = passed.span.first; j <= passed.span.last; j++)
 			{
 				is_undone[j] = true;
-				if (marks[j] && newest == NULL)
-					newest = commit;
+				has_marked |= marks[j];
 			}
+			if (has_marked && selected->undone_by == NULL)
+				selected->undone_by = commit;
+			if (has_marked)
+				selected->passed_over = lappend_copy(selected->passed_over, passed);
 		}
 	}
-	return newest;
 }
 
 /* Maintenance does not end a run, since the result must not depend on when the worker came by. */
@@ -299,7 +305,7 @@ select_marked(const CommitSelection *selection, const RevertPath *path, bool *ma
 		marks[i] &= has_author(selection, info);
 		selected.has_match |= marks[i];
 	}
-	selected.undone_by = pass_over_undone(selection, path, marks);
+	pass_over_undone(selection, path, marks, &selected);
 	selected.runs = make_runs(path, marks);
 	return selected;
 }
@@ -553,6 +559,8 @@ selection_for_pick(const CommitSelection *selection, const LakeRelation *relatio
 	List	   *commits;
 	bool	   *marks;
 
+	/* An empty selection would disclose the authors. */
+	privilege_check_comparison(relation);
 	if (!selection->is_by_time)
 		return select_by_id(selection, selection->role == NULL ? NULL :
 							restore_read_path(relation, selection->ids.last_id));

@@ -18,6 +18,13 @@ typedef struct CommitSelection
 	const char *role;			/* in UTF-8, or NULL for any */
 } CommitSelection;
 
+/* Commits that are not selected because a revert has undone them */
+typedef struct PassedCommits
+{
+	CommitSpan	span;
+	int			revert;			/* index in the path */
+} PassedCommits;
+
 /* The commits of one table.  Everything is in the current memory context. */
 typedef struct SelectedCommits
 {
@@ -27,6 +34,7 @@ typedef struct SelectedCommits
 
 	/* A commit that has already undone some of them, or NULL */
 	const PathCommit *undone_by;
+	List	   *passed_over;	/* PassedCommits */
 } SelectedCommits;
 
 /*
