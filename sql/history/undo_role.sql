@@ -66,6 +66,17 @@ SELECT try(format('SELECT in_two_steps(%L, %L)', a, b)) FROM (VALUES
   ('UPDATE i SET x = 10', 'UPDATE i SET y = 10'),
   ('INSERT INTO i VALUES (8, 8, 8)', 'INSERT INTO i VALUES (9, 9, 9)')) v (a, b);
 
+-- Nor can a reload be reverted alone once a revert relies on its rows.
+DELETE FROM i;
+SELECT head('i') AS emptied \gset
+INSERT INTO i VALUES (1, 50, 1);
+SELECT head('i') AS loaded \gset
+INSERT INTO i VALUES (7, 7, 7);
+SELECT head('i') AS unrelated \gset
+SELECT rows_added FROM lake.revert_snapshot('i', :emptied);
+SELECT try(format('SELECT lake.revert_snapshot(''i'', %s)', :loaded));
+SELECT rows_removed FROM lake.revert_snapshot('i', :unrelated);
+
 -- A repair with other changes is undone together with its commits, or refused.
 UPDATE d SET x = 0;
 SELECT head('d') AS d \gset

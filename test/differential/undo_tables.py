@@ -35,6 +35,10 @@ def parse(text):
     return row and Values(*map(row.get, Values._fields))
 
 
+def changed_keys(commit):
+    return {row.values.k for row in commit.rows ^ commit.before.rows}
+
+
 def sides(conflicts):
     """The versions of a repeated key are paired arbitrarily."""
     return [collections.Counter(side) for side in zip(*conflicts or ())]
@@ -348,9 +352,9 @@ class Schema(Session):
             reverted_before=(since is None or table.identity != "key") and
             any(selected.intersection(commit.undoes) for commit in others),
             restore=any(commit.kind == "restore" for commit in later),
-            reverted_out_of_order=since is not None and any(
-                is_wanted(undone) and any(undone.step < c.step < commit.step for c in selected)
-                for commit in others for undone in commit.undoes)))
+            reverted_out_of_order=any(
+                undone.step < c.step < commit.step and changed_keys(undone) & changed_keys(c)
+                for commit in others for undone in commit.undoes for c in selected)))
 
     def step_revert(self, name, since, until, role, on_conflict):
         """Reverts a period in one table, or in the schema if name is None."""

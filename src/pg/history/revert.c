@@ -409,45 +409,67 @@ revert_select(const LakeRelation *relation, CommitSelection selection)
 	return select_commits(version, selection);
 }
 
-/* Counts the changes of some commits that others have overwritten, as of the commit at an index. */
+/*
+ * Repeats an earlier revert on the version at an index of the path, without writing.  Counts the
+ * rows to restore that are there already and, if is_strict, all else that it could not undo.
+ */
 static int64
-count_overwritten(const RevertRequest *request, CommitRange commits, int index)
+count_overwritten(const RevertRequest *request, const PathCommit *revert, int index, bool is_strict)
 {
+	const PathCommit *commits = request->path->commits;
 	LakeArena  *scratch = lake_arena_create(lake_current_arena(), "lake earlier revert");
 	MemoryContext caller = MemoryContextSwitchTo((MemoryContext) scratch);
+	CommitRanges runs = selection_reverted_before(request->path, revert, index);
 	LakeRelation earlier = *request->relation;
-	RevertRequest trial;
-	RevertedRows rows;
+	RevertedRows rows = {0};
 
-	earlier.snapshot = find_snapshot(&earlier, request->path->commits[index].info.id);
-	trial = select_commits(&earlier, (CommitSelection) {.ids = commits});
-	rows = choose_rows(&trial, RESOLVE_SKIP);
+	if (runs.count > 0)
+	{
+		CommitSelection all = {.ids = {runs.items[0].first_id, runs.items[runs.count - 1].last_id}};
+		RevertRequest trial;
+
+		earlier.snapshot = find_snapshot(&earlier, commits[index].info.id);
+		trial = select_commits(&earlier, all);
+		trial.selected.runs = runs;
+		rows = choose_rows(&trial, RESOLVE_SKIP);
+	}
 	MemoryContextSwitchTo(caller);
 	lake_arena_destroy(scratch);
-	return rows.conflicts.count + rows.anticipated;
+	return rows.present + (is_strict ? rows.anticipated + rows.conflicts.count : 0);
 }
 
 /*
- * Suppose that a job has emptied a table and loaded it again.  A revert of the first commit leaves
- * the loaded rows alone, so passing over that and reverting only the second would delete them.
+ * Suppose that a job has emptied a table and loaded it again.  A revert of the first commit relies
+ * on the loaded rows, so reverting the second afterwards would delete good rows.  If the selection
+ * has passed over the first, any change that its revert could not undo would also come back.
  */
 static void
-check_passed_over(const RevertRequest *request)
+check_order(const RevertRequest *request, const RevertedRows *rows)
 {
-	const PathCommit *commits = request->path->commits;
+	const RevertPath *path = request->path;
+	bool		may_delete = rows->conflicts.key.count > 0 && rows->change->removals->count > 0;
+	int			newest = path->range.first;
 
-	foreach_ptr(const PassedCommits, passed, request->selected.passed_over)
+	for (int i = path->range.first; i < path->count; i++)
 	{
-		CommitRange ids = {commits[passed->span.first].info.id, commits[passed->span.last].info.id};
-		int			newest = passed->revert - 1;
+		const PathCommit *commit = &path->commits[i];
+		bool		is_strict = list_member_int(request->selected.repairs, i);
+		int64		count;
 
-		while (newest > passed->span.last && !commits[newest].is_selected)
-			newest--;
-		if (newest > passed->span.last && count_overwritten(request, ids, newest) > 0)
+		if (commit->is_selected)
+			newest = i;
+		if (commit->is_selected || commit->reverted_count == 0 ||
+			!(is_strict || (may_delete && !commit->may_be_reverted && !commit->is_rolled_back)))
+			continue;
+		count = count_overwritten(request, commit, newest, is_strict);
+		if (count > 0 &&
+			count != count_overwritten(request, commit, path->range.first - 1, is_strict))
 			throw_cannot_revert(request,
-								psprintf("Snapshot %lld has reverted an earlier commit of the selection, whose rows had been changed again.",
-										 (long long) commits[passed->revert].info.id),
-								"Revert that snapshot first, or select a range that includes it, without committed_by.");
+								psprintf("Snapshot %lld has reverted an earlier commit of the same rows.",
+										 (long long) commit->info.id),
+								request->selection.role == NULL ?
+								"Revert that snapshot, and then both commits, newest first." :
+								"Revert that snapshot first, as a role other than the selected one.");
 	}
 }
 
@@ -503,7 +525,7 @@ revert_apply(const RevertRequest *request, ConflictAction action)
 	context = AllocSetContextCreate(CurrentMemoryContext, "lake revert", ALLOCSET_DEFAULT_SIZES);
 	caller = MemoryContextSwitchTo(context);
 	rows = choose_rows(request, action);
-	check_passed_over(request);
+	check_order(request, &rows);
 	warn_if_partial(request->relation, request->path);
 	outcome.conflicts = rows.conflicts.count;
 	outcome_count_rows(&outcome, rows.change);
@@ -522,7 +544,9 @@ RowConflicts
 revert_find_conflicts(const LakeRelation *relation, CommitSelection selection)
 {
 	RevertRequest request = revert_select(relation, selection);
-	const PathCommit *revert = request.selected.undone_by;
+	const List *repairs = request.selected.repairs;
+	const PathCommit *revert = repairs == NIL ? NULL :
+		&request.path->commits[linitial_int(repairs)];
 	bool		is_exact = !selection.is_by_time && selection.role == NULL;
 
 	selection_check_start(&selection, request.relation, request.path);

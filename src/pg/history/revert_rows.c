@@ -408,7 +408,8 @@ revert_by_key(Reverter *reverter)
 		revert_ambiguous(reverter, merge->ambiguous);
 	row_conflicts_add(&reverter->result.conflicts, &merge->conflicts);
 	reverter->result.matched += merge->matched;
-	reverter->result.anticipated = merge->present + merge->anticipated;
+	reverter->result.present = merge->present;
+	reverter->result.anticipated = merge->anticipated;
 }
 
 /* A key cannot identify rows that are older than one of its columns. */

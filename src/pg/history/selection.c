@@ -225,21 +225,21 @@ is_repair(const RevertPath *path, int index, const bool *marks)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot select snapshot %lld by role", (long long) commit->info.id),
 				errdetail("It has undone some of the selected commits, but also has other changes."),
-				errhint("Select the commits before it and those after it in separate calls.  lake.changes() lists its own changes."));
+				errhint("Select first the commits after it, and then those before it.  lake.changes() lists its own changes, and lake.cherrypick_snapshot() brings back commits that it has rolled back."));
 	return oldest < index && !is_mixed;
 }
 
 /*
- * Unmarks the commits that are already undone, and notes them in *selected.
+ * Unmarks the commits that are already undone, and returns SelectedCommits.repairs.
  *
  * If a commit and its revert are both marked, they cancel out, and can stay marked.  With a role,
  * they would be separate merges, which can conflict with other commits, so both are unmarked.
  */
-static void
-pass_over_undone(const CommitSelection *selection, const RevertPath *path, bool *marks,
-				 SelectedCommits *selected)
+static List *
+pass_over_undone(const CommitSelection *selection, const RevertPath *path, bool *marks)
 {
 	bool	   *is_undone = palloc0_array(bool, path->count + 1);
+	List	   *repairs = NIL;
 
 	for (int i = path->count - 1; i >= 0; i--)
 	{
@@ -249,22 +249,18 @@ pass_over_undone(const CommitSelection *selection, const RevertPath *path, bool 
 			marks[i] = false;
 		for (int n = 0; n <= commit->reverted_count && !marks[i] && !is_undone[i]; n++)
 		{
-			PassedCommits passed = {undone_span(path, i, n), i};
-			bool		has_marked = false;
+			CommitSpan	span = undone_span(path, i, n);
 
 			CHECK_FOR_INTERRUPTS();
-			passed.span.first = Max(passed.span.first, 0);
-			for (int j = passed.span.first; j <= passed.span.last; j++)
+			for (int j = Max(span.first, 0); j <= span.last; j++)
 			{
 				is_undone[j] = true;
-				has_marked |= marks[j];
+				if (marks[j] && (repairs == NIL || llast_int(repairs) != i))
+					repairs = lappend_int(repairs, i);
 			}
-			if (has_marked && selected->undone_by == NULL)
-				selected->undone_by = commit;
-			if (has_marked)
-				selected->passed_over = lappend_copy(selected->passed_over, passed);
 		}
 	}
+	return repairs;
 }
 
 /* Maintenance does not end a run, since the result must not depend on when the worker came by. */
@@ -288,6 +284,22 @@ make_runs(const RevertPath *path, const bool *marks)
 	return (CommitRanges) {count, runs};
 }
 
+CommitRanges
+selection_reverted_before(const RevertPath *path, const PathCommit *revert, int index)
+{
+	bool	   *marks = palloc0_array(bool, path->count + 1);
+
+	for (int n = 0; n < revert->reverted_count; n++)
+	{
+		CommitSpan	span = revert->reverted[n];
+
+		CHECK_FOR_INTERRUPTS();
+		for (int i = Max(span.first, path->starts_empty ? 0 : 1); i <= span.last && i < index; i++)
+			marks[i] = true;
+	}
+	return make_runs(path, marks);
+}
+
 /* marks has a flag for each commit of the path that is in the range. */
 static SelectedCommits
 select_marked(const CommitSelection *selection, const RevertPath *path, bool *marks)
@@ -305,7 +317,7 @@ select_marked(const CommitSelection *selection, const RevertPath *path, bool *ma
 		marks[i] &= has_author(selection, info);
 		selected.has_match |= marks[i];
 	}
-	pass_over_undone(selection, path, marks, &selected);
+	selected.repairs = pass_over_undone(selection, path, marks);
 	selected.runs = make_runs(path, marks);
 	return selected;
 }

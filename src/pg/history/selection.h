@@ -18,13 +18,6 @@ typedef struct CommitSelection
 	const char *role;			/* in UTF-8, or NULL for any */
 } CommitSelection;
 
-/* Commits that are not selected because a revert has undone them */
-typedef struct PassedCommits
-{
-	CommitSpan	span;
-	int			revert;			/* index in the path */
-} PassedCommits;
-
 /* The commits of one table.  Everything is in the current memory context. */
 typedef struct SelectedCommits
 {
@@ -32,9 +25,8 @@ typedef struct SelectedCommits
 	List	   *roles;			/* Strings for the other authors in the range */
 	bool		has_match;		/* including commits that were passed over */
 
-	/* A commit that has already undone some of them, or NULL */
-	const PathCommit *undone_by;
-	List	   *passed_over;	/* PassedCommits */
+	/* Indexes of the commits that have already undone some, newest first */
+	List	   *repairs;
 } SelectedCommits;
 
 /*
@@ -56,6 +48,13 @@ extern bool selection_has_filter(FunctionCallInfo fcinfo);
  */
 extern SelectedCommits selection_for_revert(const CommitSelection *selection,
 											const LakeRelation *relation, const RevertPath *path);
+
+/*
+ * Returns the palloc'd runs of the commits before an index that a later one has reverted, as far as
+ * the path has their parents.
+ */
+extern CommitRanges selection_reverted_before(const RevertPath *path, const PathCommit *revert,
+											  int index);
 
 /* Do the summaries prove that these commits, taken together, have left the rows as they were? */
 extern bool selection_cancels_out(const RevertPath *path, CommitSpan span);
