@@ -69,13 +69,19 @@ SELECT try(format('SELECT in_two_steps(%L, %L)', a, b)) FROM (VALUES
 -- Nor can a reload be reverted alone once a revert relies on its rows.
 DELETE FROM i;
 SELECT head('i') AS emptied \gset
-INSERT INTO i VALUES (1, 50, 1);
+INSERT INTO i VALUES (1, 0, 1);
 SELECT head('i') AS loaded \gset
 INSERT INTO i VALUES (7, 7, 7);
 SELECT head('i') AS unrelated \gset
-SELECT rows_added FROM lake.revert_snapshot('i', :emptied);
+SELECT rows_added FROM lake.revert_snapshot('i', :emptied, on_conflict => 'skip');
 SELECT try(format('SELECT lake.revert_snapshot(''i'', %s)', :loaded));
 SELECT rows_removed FROM lake.revert_snapshot('i', :unrelated);
+DELETE FROM i WHERE id = 2;
+SELECT head('i') AS emptied \gset
+INSERT INTO i VALUES (2, 50, 2);
+SET client_min_messages = warning;
+SELECT detail FROM lake.revert_snapshot('i', :emptied);
+SET client_min_messages = error;
 
 -- A repair with other changes is undone together with its commits, or refused.
 UPDATE d SET x = 0;

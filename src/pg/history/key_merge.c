@@ -160,6 +160,7 @@ static void
 merge_insert(MergedRow *row, const RowVersion *new)
 {
 	row->is_touched = row->origin != NULL;
+	row->merge->occupied += row->origin != NULL;
 	if (row->origin != NULL && is_equal(row, row->cells, new->cells, new->missing))
 		row->merge->present++;
 	else if ((row->origin == NULL && row->disputed == NULL) || resolve_conflict(row, NULL, new))

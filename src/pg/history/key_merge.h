@@ -38,6 +38,7 @@ typedef struct KeyMerge
 	int64		matched;		/* conflicts that RESOLVE_MATCH has deleted */
 	int64		present;		/* inserted rows that are there already */
 	int64		anticipated;	/* likewise, deletions and changes of cells */
+	int64		occupied;		/* keys to insert that have any row */
 	RowSet	   *ambiguous;		/* a row for each key that was not merged */
 } KeyMerge;
 

@@ -411,7 +411,7 @@ revert_select(const LakeRelation *relation, CommitSelection selection)
 
 /*
  * Repeats an earlier revert on the version at an index of the path, without writing.  Counts the
- * rows to restore that are there already and, if is_strict, all else that it could not undo.
+ * keys to restore that have a row again and, if is_strict, all else that it could not undo.
  */
 static int64
 count_overwritten(const RevertRequest *request, const PathCommit *revert, int index, bool is_strict)
@@ -431,11 +431,17 @@ count_overwritten(const RevertRequest *request, const PathCommit *revert, int in
 		earlier.snapshot = find_snapshot(&earlier, commits[index].info.id);
 		trial = select_commits(&earlier, all);
 		trial.selected.runs = runs;
-		rows = choose_rows(&trial, RESOLVE_SKIP);
+
+		/*
+		 * An earlier revert, which has been undone since, was still in effect
+		 * then.
+		 */
+		if (trial.selected.repairs == NIL)
+			rows = choose_rows(&trial, RESOLVE_SKIP);
 	}
 	MemoryContextSwitchTo(caller);
 	lake_arena_destroy(scratch);
-	return rows.present + (is_strict ? rows.anticipated + rows.conflicts.count : 0);
+	return rows.occupied + (is_strict ? rows.anticipated + rows.conflicts.count : 0);
 }
 
 /*
@@ -447,7 +453,9 @@ static void
 check_order(const RevertRequest *request, const RevertedRows *rows)
 {
 	const RevertPath *path = request->path;
-	bool		may_delete = rows->conflicts.key.count > 0 && rows->change->removals->count > 0;
+	bool		may_delete = rows->conflicts.key.count > 0 &&
+		(rows->change->removals->count > row_change_added(rows->change) ||
+	 rows->change->merged.inserts);
 	int			newest = path->range.first;
 
 	for (int i = path->range.first; i < path->count; i++)
@@ -461,6 +469,13 @@ check_order(const RevertRequest *request, const RevertedRows *rows)
 		if (commit->is_selected || commit->reverted_count == 0 ||
 			!(is_strict || (may_delete && !commit->may_be_reverted && !commit->is_rolled_back)))
 			continue;
+		if (commit->reverted[0].first <= 0 && !path->starts_empty &&
+			!snapshot_has_operation(&commit->info, "delete"))
+			ereport(WARNING,
+					errmsg("snapshot %lld has reverted an earlier commit that can no longer be examined",
+						   (long long) commit->info.id),
+					errdetail("If that commit deleted rows that the selected ones loaded again, they are now missing."),
+					errhint("To undo this revert, revert the snapshot that it creates."));
 		count = count_overwritten(request, commit, newest, is_strict);
 		if (count > 0 &&
 			count != count_overwritten(request, commit, path->range.first - 1, is_strict))
@@ -469,8 +484,19 @@ check_order(const RevertRequest *request, const RevertedRows *rows)
 										 (long long) commit->info.id),
 								request->selection.role == NULL ?
 								"Revert that snapshot, and then both commits, newest first." :
-								"Revert that snapshot first, as a role other than the selected one.");
+								"Revert that snapshot as a role other than the selected one, and then both commits, together or newest first.");
 	}
+}
+
+/* A revert that commits nothing leaves no record for check_order(). */
+static void
+warn_if_reloaded(const RevertRequest *request, const RevertedRows *rows)
+{
+	if (rows->occupied > 0)
+		ereport(WARNING,
+				errmsg("nothing was reverted in table \"%s\", because the deleted rows have been inserted again",
+					   request->relation->name),
+				errhint("If that load is wrong too, revert both in one call.  Reverting only the load would delete those rows."));
 }
 
 /* Returns the new snapshot. */
@@ -533,6 +559,8 @@ revert_apply(const RevertRequest *request, ConflictAction action)
 	if (!row_change_is_empty(rows.change))
 		outcome.current_id = commit_rows(request, &rows, rows.matched > 0 ||
 										 (action == RESOLVE_OVERWRITE && outcome.conflicts > 0));
+	else
+		warn_if_reloaded(request, &rows);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
 	outcome.detail = outcome.added + outcome.removed == 0 ? "No row was changed." :

@@ -408,7 +408,7 @@ revert_by_key(Reverter *reverter)
 		revert_ambiguous(reverter, merge->ambiguous);
 	row_conflicts_add(&reverter->result.conflicts, &merge->conflicts);
 	reverter->result.matched += merge->matched;
-	reverter->result.present = merge->present;
+	reverter->result.occupied = merge->occupied;
 	reverter->result.anticipated = merge->anticipated;
 }
 
