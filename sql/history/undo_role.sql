@@ -83,6 +83,15 @@ SET client_min_messages = warning;
 SELECT detail FROM lake.revert_snapshot('i', :emptied);
 SET client_min_messages = error;
 
+-- Two reloads of the same size are told apart.
+TRUNCATE i;
+SELECT head('i') AS emptied \gset
+INSERT INTO i VALUES (1, 0, 1);
+BEGIN; TRUNCATE i; INSERT INTO i VALUES (2, 50, 2); COMMIT;
+SELECT head('i') AS loaded \gset
+SELECT rows_added FROM lake.revert_snapshot('i', :emptied);
+SELECT try(format('SELECT lake.revert_snapshot(''i'', %s, on_conflict => ''skip'')', :loaded));
+
 -- A repair with other changes is undone together with its commits, or refused.
 UPDATE d SET x = 0;
 SELECT head('d') AS d \gset

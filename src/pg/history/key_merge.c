@@ -17,6 +17,7 @@
  */
 #include "postgres.h"
 
+#include "base/hash.h"
 #include "pg/history/key_merge.h"
 #include "pg/history/row_groups.h"
 #include "pg/history/row_versions.h"
@@ -160,7 +161,8 @@ static void
 merge_insert(MergedRow *row, const RowVersion *new)
 {
 	row->is_touched = row->origin != NULL;
-	row->merge->occupied += row->origin != NULL;
+	if (row->origin != NULL)
+		row->merge->occupied += hash_xxh64(new->rows->key.data, new->rows->key.len, new->position);
 	if (row->origin != NULL && is_equal(row, row->cells, new->cells, new->missing))
 		row->merge->present++;
 	else if ((row->origin == NULL && row->disputed == NULL) || resolve_conflict(row, NULL, new))

@@ -38,7 +38,8 @@ typedef struct KeyMerge
 	int64		matched;		/* conflicts that RESOLVE_MATCH has deleted */
 	int64		present;		/* inserted rows that are there already */
 	int64		anticipated;	/* likewise, deletions and changes of cells */
-	int64		occupied;		/* keys to insert that have any row */
+	uint64		occupied;		/* hash of the rows to insert whose keys are
+								 * taken; 0 if none */
 	RowSet	   *ambiguous;		/* a row for each key that was not merged */
 } KeyMerge;
 

@@ -410,11 +410,12 @@ revert_select(const LakeRelation *relation, CommitSelection selection)
 }
 
 /*
- * Repeats an earlier revert on the version at an index of the path, without writing.  Counts the
- * keys to restore that have a row again and, if is_strict, all else that it could not undo.
+ * Repeats an earlier revert on the version at an index of the path, without writing.  Returns a
+ * hash of the rows to restore whose keys are taken and, if is_strict, of the number of other
+ * changes that it could not undo.  That is 0 if there are none.
  */
-static int64
-count_overwritten(const RevertRequest *request, const PathCommit *revert, int index, bool is_strict)
+static uint64
+hash_overwritten(const RevertRequest *request, const PathCommit *revert, int index, bool is_strict)
 {
 	const PathCommit *commits = request->path->commits;
 	LakeArena  *scratch = lake_arena_create(lake_current_arena(), "lake earlier revert");
@@ -462,23 +463,22 @@ check_order(const RevertRequest *request, const RevertedRows *rows)
 	{
 		const PathCommit *commit = &path->commits[i];
 		bool		is_strict = list_member_int(request->selected.repairs, i);
-		int64		count;
+		uint64		hash;
 
 		if (commit->is_selected)
 			newest = i;
 		if (commit->is_selected || commit->reverted_count == 0 ||
 			!(is_strict || (may_delete && !commit->may_be_reverted && !commit->is_rolled_back)))
 			continue;
-		if (commit->reverted[0].first <= 0 && !path->starts_empty &&
-			!snapshot_has_operation(&commit->info, "delete"))
+		if (commit->reverted[0].first <= 0 && !path->starts_empty)
 			ereport(WARNING,
 					errmsg("snapshot %lld has reverted an earlier commit that can no longer be examined",
 						   (long long) commit->info.id),
 					errdetail("If that commit deleted rows that the selected ones loaded again, they are now missing."),
 					errhint("To undo this revert, revert the snapshot that it creates."));
-		count = count_overwritten(request, commit, newest, is_strict);
-		if (count > 0 &&
-			count != count_overwritten(request, commit, path->range.first - 1, is_strict))
+		hash = hash_overwritten(request, commit, newest, is_strict);
+		if (hash != 0 &&
+			hash != hash_overwritten(request, commit, path->range.first - 1, is_strict))
 			throw_cannot_revert(request,
 								psprintf("Snapshot %lld has reverted an earlier commit of the same rows.",
 										 (long long) commit->info.id),
@@ -492,7 +492,7 @@ check_order(const RevertRequest *request, const RevertedRows *rows)
 static void
 warn_if_reloaded(const RevertRequest *request, const RevertedRows *rows)
 {
-	if (rows->occupied > 0)
+	if (rows->occupied != 0)
 		ereport(WARNING,
 				errmsg("nothing was reverted in table \"%s\", because the deleted rows have been inserted again",
 					   request->relation->name),

@@ -14,7 +14,7 @@ typedef struct RevertedRows
 	int64		oldest_id;		/* the oldest version that rows come from */
 	int64		matched;		/* rows removed only because they are equal */
 	int64		returned;		/* removed rows that are back already */
-	int64		occupied;		/* these two are as in KeyMerge */
+	uint64		occupied;		/* these two are as in KeyMerge */
 	int64		anticipated;
 	List	   *blockers;		/* indexes of commits known to have changed
 								 * rows */
