@@ -88,7 +88,11 @@ hudi_create_file(ObjectStore *store, LakeArena *arena, const char *location, Lak
 
 	/* It is not the outcome of the commit that is unknown. */
 	if (result == PUT_UNKNOWN)
+	{
+		/* A cancel may have ended the request. */
+		lake_check_interrupts();
 		lake_throw(LAKE_ERROR_IO, "%s", error.message);
+	}
 	if (result != PUT_EXISTS)
 		store_error_throw(&error);
 	file = contents.len == 0 ? NULL : lake_file_find(store, arena, location);

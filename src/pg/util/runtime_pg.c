@@ -9,6 +9,7 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "storage/fd.h"
@@ -20,6 +21,7 @@
 #include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
+#include "io/http/http.h"
 #include "pg/util/compat.h"
 #include "pg/util/memory_budget.h"
 #include "pg/util/redaction.h"
@@ -484,6 +486,18 @@ lake_context_pop(LakeErrorContext *context)
 }
 
 /*
+ * The postmaster signals a cancel twice, to the process and to its group.  If the second signal
+ * comes late, it must not stop the abort from releasing a remote lock.  That has a time limit.
+ */
+static bool
+is_asked_to_stop(void)
+{
+	bool		in_abort = current_guard != NULL && !IsTransactionState() && http_was_canceled();
+
+	return ProcDiePending || (QueryCancelPending && !in_abort);
+}
+
+/*
  * Guarded code cannot process a cancel, but it can read files of any size.  It
  * therefore fails after a grace period, and leaves the cancel pending.
  */
@@ -491,7 +505,7 @@ static pg_noinline void
 handle_interrupts(void)
 {
 	CHECK_FOR_INTERRUPTS();
-	if (current_guard == NULL || !(QueryCancelPending || ProcDiePending))
+	if (current_guard == NULL || !is_asked_to_stop())
 		return;
 	if (guard_canceled_at == 0)
 		guard_canceled_at = GetCurrentTimestamp();
@@ -552,7 +566,7 @@ lake_wait_readable(int fd, int timeout_ms)
 	int64		waited_us;
 
 	CHECK_FOR_INTERRUPTS();
-	if (!INTERRUPTS_CAN_BE_PROCESSED() && (QueryCancelPending || ProcDiePending || is_late))
+	if (!INTERRUPTS_CAN_BE_PROCESSED() && (is_asked_to_stop() || is_late))
 		return false;
 	if (is_late)
 		lake_throw(LAKE_ERROR_CONNECTION, "the remote service did not respond in time");
