@@ -14,6 +14,7 @@
 #include "hudi/hudi_files.h"
 #include "hudi/hudi_timeline.h"
 #include "io/tree_listing.h"
+#include "runtime/array.h"
 
 #define MAX_DEPTH			32
 #define PARTITION_MARKER	".hoodie_partition_metadata"
@@ -183,8 +184,11 @@ list_directory(HudiFiles *files, const TreeListing *tree, const char *root, cons
 			list_directory(files, tree, root, lake_printf(scratch, "%s%s", prefix, name),
 						   depth + 1);
 		else if (is_partition && !entries[i].is_directory && parse_name(name, &file, &id))
-			add_file(files, enter_group(files, text_as_bytes(partition), id), &file)->size =
-				(int64_t) (entries[i].size & INT64_MAX);
+		{
+			file.size = (int64_t) (entries[i].size & INT64_MAX);
+			file.etag = text_copy_or_null(files->arena, entries[i].etag);
+			(void) add_file(files, enter_group(files, text_as_bytes(partition), id), &file);
+		}
 	}
 	lake_arena_destroy(scratch);
 }
@@ -351,4 +355,28 @@ hudi_files_sort(HudiFiles *files)
 			files->groups[files->count++] = files->by_name.entries[i].value;
 	}
 	lake_sort(files->groups, files->count, sizeof *files->groups, compare_groups);
+}
+
+const ObjectVersion *
+hudi_files_versions(const HudiFiles *files, const char *location, size_t *count)
+{
+	LAKE_ARRAY(ObjectVersion) versions;
+
+	lake_array_init(&versions, files->arena);
+	for (size_t i = 0; i < files->count; i++)
+	{
+		lake_check_interrupts();
+		for (const HudiFile *file = files->groups[i]->files; file != NULL; file = file->next)
+		{
+			ObjectVersion version = {.size = file->size, .etag = file->etag};
+
+			/* In Azure, a log that is not yet committed can still grow. */
+			if (file->etag == NULL || (file->is_log && file->recorded_at == HUDI_NEVER))
+				continue;
+			version.location = hudi_file_location(files->arena, location, files->groups[i], file);
+			lake_array_append(&versions, version);
+		}
+	}
+	*count = versions.count;
+	return versions.items;
 }

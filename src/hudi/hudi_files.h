@@ -41,6 +41,7 @@ typedef struct HudiFile
 	int64_t		recorded_size;
 	int64_t		rows;			/* for estimates */
 	HudiAppend *appends;
+	const char *etag;			/* from the listing, or NULL */
 } HudiFile;
 
 /* A commit that changed a file group, and the instant of the slice it changed. */
@@ -121,5 +122,12 @@ extern void hudi_files_sort(HudiFiles *files);
 extern const char *hudi_file_location(LakeArena *arena, const char *location,
 									  const HudiGroup *group,
 									  const HudiFile *file);
+
+/*
+ * Returns the listed versions of the sorted files of the table at location, in their arena,
+ * and sets *count.  Names cannot identify them: two copies of a table can choose the same instant.
+ */
+extern const ObjectVersion *hudi_files_versions(const HudiFiles *files, const char *location,
+												size_t *count);
 
 #endif							/* LAKE_HUDI_FILES_H */

@@ -23,6 +23,7 @@
 #include "hudi/hudi_time.h"
 #include "io/file.h"
 #include "io/file_window.h"
+#include "io/object_version.h"
 #include "runtime/array.h"
 #include "runtime/interrupts.h"
 
@@ -56,16 +57,32 @@ read_properties(LakeArena *arena, ObjectStore *store, const char *location)
 	return text;
 }
 
+/*
+ * Unless identity is NULL, mixes the version of the newest commit's object into it.  A table that
+ * is copied again can repeat all names and sizes, and must not be found in the metadata cache.
+ */
 static const HudiTimeline *
-list_timeline(LakeArena *arena, ObjectStore *store, const char *location, const HudiConfig *config)
+list_timeline(LakeArena *arena, ObjectStore *store, const char *location, const HudiConfig *config,
+			  uint64_t *identity)
 {
+	const HudiTimeline *timeline;
 	LakeListEntry *entries = NULL;
 	size_t		count;
 
 	if (!lake_store_list(store, arena, lake_printf(arena, "%s/%s", location, config->timeline_path),
 						 &entries, &count))
 		count = 0;
-	return hudi_timeline_create(arena, entries, count);
+	timeline = hudi_timeline_create(arena, entries, count);
+	if (identity == NULL || timeline->commit_count == 0)
+		return timeline;
+	for (const LakeListEntry *entry = entries; entry < entries + count; entry++)
+	{
+		if (entry->etag != NULL &&
+			strcmp(entry->name, timeline->commits[timeline->commit_count - 1]->file_name) == 0)
+			*identity ^= hash_xxh64(entry->etag, strlen(entry->etag),
+									(uint64_t) entry->modified_ms);
+	}
+	return timeline;
 }
 
 bool
@@ -76,6 +93,7 @@ hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool rea
 	char	   *root = lake_strdup(scratch, location);
 	const HudiTimeline *timeline;
 	const char *properties;
+	uint64_t	identity;
 	LakeBuffer	text;
 
 	for (size_t len = strlen(root); len > 1 && root[len - 1] == '/'; len--)
@@ -83,10 +101,11 @@ hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool rea
 	properties = read_properties(scratch, store, root);
 	if (properties == NULL)
 		return false;
-	timeline = list_timeline(scratch, store, root, hudi_config_parse(scratch, properties));
+	identity = lake_store_identify(store, scratch, root);
+	timeline = list_timeline(scratch, store, root, hudi_config_parse(scratch, properties),
+							 &identity);
 	buffer_init(&text, arena);
-	buffer_printf(&text, "%d %llx\n", read_optimized,
-				  (unsigned long long) lake_store_identify(store, scratch, root));
+	buffer_printf(&text, "%d %llx\n", read_optimized, (unsigned long long) identity);
 	for (int i = 0; i < timeline->action_count; i++)
 		buffer_printf(&text, "%lld %s\n", (long long) timeline->actions[i].file_size,
 					  timeline->actions[i].file_name);
@@ -227,7 +246,7 @@ load_commits(Loader *loader)
 	HudiTable  *table = loader->table;
 	const HudiTimeline *pinned = table->timeline;
 	const HudiTimeline *now = list_timeline(loader->scratch, loader->store, table->base.location,
-											table->config);
+											table->config, NULL);
 	const char **locations = commit_locations(loader->scratch, table, now);
 	bool	   *is_loaded = lake_alloc_array(loader->scratch, (size_t) pinned->commit_count,
 											 sizeof *is_loaded);
@@ -474,6 +493,8 @@ hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	if (table->files.overlooked != NULL)
 		load_cleans(&loader);
 	hudi_files_sort(&table->files);
+	base->objects = hudi_files_versions(&table->files, base->location, &base->object_count);
+	object_versions_declare(store, base->objects, base->object_count);
 	link_snapshots(&loader);
 	correct_units(&loader);
 	create_spec(table);

@@ -105,7 +105,7 @@ shared_key(const StoreBackend *backend, const char *path)
 	BlockKey	key;
 
 	key = block_cache_key(lake_printf(scratch, "proof %d %zu:%s%zu:%s%s",
-									  file_is_parquet_data(path), strlen(backend->cache_scope),
+									  file_is_data(path), strlen(backend->cache_scope),
 									  backend->cache_scope, strlen(pattern), pattern,
 									  location_parent(scratch, path)));
 	lake_arena_destroy(scratch);
@@ -173,7 +173,7 @@ cache_access_note_read(StoreBackend *backend, const char *path, int64_t requeste
 void
 cache_access_note_data(StoreBackend *backend, const char *path, int64_t requested_ms)
 {
-	if (file_is_parquet_data(path))
+	if (file_is_data(path))
 		note_read(backend, &backend->data_proof, path, requested_ms);
 }
 
@@ -196,7 +196,7 @@ check_file(StoreBackend *backend, AccessProof *proof, const char *path)
 bool
 cache_access_check_contents(StoreBackend *backend, const char *path)
 {
-	if (!file_is_parquet_data(path))
+	if (!file_is_data(path))
 		return cache_access_check(backend, path);
 	return !needs_check(backend, &backend->data_proof) ||
 		check_file(backend, &backend->data_proof, path);

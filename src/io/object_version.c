@@ -1,6 +1,7 @@
 /*
  * Deciding what identifies the contents of a remote file: its name alone, or also an ETag.
  */
+#include <fnmatch.h>
 #include <string.h>
 
 #include "base/hash.h"
@@ -38,30 +39,38 @@ file_name_is_unique(const char *name)
 	return contains_pattern(name, "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx") || is_our_name(name);
 }
 
-bool
-file_is_parquet_data(const char *path)
+/* Parquet files need no extension, so we list the other kinds of files that formats name. */
+static bool
+is_known_metadata(const char *path)
 {
-	return strstr(location_name(path), ".parquet") != NULL && strstr(path, "/_delta_log/") == NULL;
+	static const char *const patterns[] = {
+		"*.json", "*.json.gz", "*.avro", "*.puffin", "*.stats", "deletion_vector_*.bin",
+		"version-hint.text", "history-lakefdw-*"
+	};
+	const char *name = location_name(path);
+
+	for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
+	{
+		if (fnmatch(patterns[i], name, 0) == 0)
+			return true;
+	}
+	return strstr(path, "/_delta_log/") != NULL;
+}
+
+bool
+file_is_data(const char *path)
+{
+	return !is_known_metadata(path) && strstr(path, "/.hoodie/") == NULL;
 }
 
 /*
  * Could a user have named this file?  Its UUID may then stand for a customer, say, rather than
- * for its contents.  Parquet files need no extension, so we list the kinds that formats name.
+ * for its contents.
  */
 static bool
 could_be_imported(const char *path)
 {
-	static const char *const suffixes[] = {".json", ".json.gz", ".avro", ".puffin", ".bin"};
-	size_t		len = strlen(path);
-
-	for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++)
-	{
-		size_t		suffix_len = strlen(suffixes[i]);
-
-		if (len >= suffix_len && strcmp(path + len - suffix_len, suffixes[i]) == 0)
-			return false;
-	}
-	return !is_our_name(location_name(path)) && strstr(path, "/_delta_log/") == NULL;
+	return !is_our_name(location_name(path)) && !is_known_metadata(path);
 }
 
 bool

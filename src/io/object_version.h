@@ -28,8 +28,8 @@ extern const ObjectVersion *object_version_find(const ObjectStore *store, const 
 /* Returns the LakeFileStatus.version of a remote file. */
 extern uint64_t object_version_hash(const char *etag, uint64_t size);
 
-/* Is this a Parquet file with rows of a table?  We upload rows in no other format. */
-extern bool file_is_parquet_data(const char *path);
+/* Could this file hold rows of a table?  That is assumed unless it is named like metadata. */
+extern bool file_is_data(const char *path);
 
 /*
  * Returns what a cache key needs besides the path and etag: the table's UUID for a data file

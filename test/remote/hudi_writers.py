@@ -91,13 +91,44 @@ class Writers(harness.LakeTest):
         self.assertIncrements(2)
         self.assertEqual(len([key for key in self.objects() if key.endswith(".parquet") and "_0-0-0_" in key]), 2)
 
+    def test_restored_table_reuses_names(self):
+        self.db.run("ALTER FOREIGN TABLE h OPTIONS (timeline_time_zone 'Asia/Shanghai')")
+        self.db.run(INCREMENT)
+        self.db.run("ALTER FOREIGN TABLE h OPTIONS (SET timeline_time_zone 'UTC')")
+        backup, names = set(self.objects()), []
+        select = "SELECT ts FROM h WHERE id = 10"
+        for ts in 7001, 7002:
+            self.connect().run(f"UPDATE h SET ts = {ts} WHERE id = 10")
+            self.assertEqual(self.db.value(select), ts)
+            self.s3.log.clear()
+            self.assertEqual(self.connect().value(select), ts)
+            self.assertNotIn(".parquet", str(self.s3.log))
+            names.append(set(self.objects()) - backup)
+            for key in names[-1]:
+                s3_client.request("DELETE", key)
+        self.assertIn(".parquet", str(names[0] & names[1]))
+
     def test_cancel_while_taking_the_lock(self):
         self.s3.inject("PUT .*table_lock", "hang", applied=True)
         result = self.db.start(INCREMENT)
         harness.wait_for(lambda: f"{self.root}/{LOCK}" in self.objects())
-        self.connect().run(f"SELECT pg_cancel_backend({self.db.pid})")
+        other, cancel = self.connect(), f"SELECT pg_cancel_backend({self.db.pid})"
+
+        def repeat_signal(handler):
+            other.run(cancel)
+            handler.respond(*handler.forward())
+
+        self.s3.inject("GET .*table_lock", repeat_signal, times=None)
+        self.connect().run(cancel)
         self.assertEqual(result.result().pgcode, "57014")
         self.assertTrue(self.lease()["expired"])
+
+    def test_cancel_while_creating_a_file(self):
+        rule = self.s3.inject("PUT .*commit.requested", "hang")
+        result = self.db.start(INCREMENT)
+        harness.wait_for(lambda: rule.hits)
+        self.connect().run(f"SELECT pg_cancel_backend({self.db.pid})")
+        self.assertEqual(result.result().pgcode, "57014")
 
     def test_delayed_commit_keeps_the_lock(self):
         delayed = []

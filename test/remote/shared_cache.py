@@ -103,13 +103,32 @@ class SharedCache(harness.LakeTest):
     def test_imported_name_is_reused(self):
         root = harness.server_options(self.catalog, f"tests/{self.name}")["warehouse"]
         self.create_table()
-        for path in f"a/{uuid.uuid4()}.parquet", f"b/{uuid.uuid4()}":
+        for path in f"a/{uuid.uuid4()}.parquet", f"b/{uuid.uuid4()}", f"c/{uuid.uuid4()}.bin":
             for v in 1, 2:
                 self.export(path, v)
                 self.db.run(f"BEGIN; SELECT lake.add_files('t', '{root}/{path[0]}/*')")
                 self.assertEqual(self.db.run(f"SELECT * FROM t WHERE v = {v}"), [(1, v)])
                 self.assertEqual(self.db.run("TABLE t"), [(1, v)])
                 self.db.run("ROLLBACK")
+
+    def test_name_inside_the_table_is_reused(self):
+        self.create_table()
+        root = harness.server_options(self.catalog, f"tests/{self.name}")["warehouse"]
+
+        # Only other engines import from the table's directory, so the table moves instead.
+        name = f"in/{uuid.uuid4()}.parquet"
+        self.export(name, 1)
+        self.export("second", 2)
+        second = s3_client.request("GET", f"tests/{self.name}/second")
+        self.db.run(f"SELECT lake.add_files('t', '{root}/{name}')")
+        newest = max(key for key in self.objects() if key.endswith(".metadata.json"))
+        metadata = json.loads(s3_client.request("GET", newest)) | {"location": root}
+        s3_client.request("PUT", f"tests/{self.name}/metadata/v1.metadata.json", json.dumps(metadata).encode())
+        self.db.run(f"""CREATE FOREIGN TABLE u () SERVER {self.name}
+            OPTIONS (format 'iceberg', location '{root}')""")
+        for v in 1, 2:
+            self.downloads("SELECT sum(v * id) FROM u", v)
+            s3_client.request("PUT", f"tests/{self.name}/{name}", second)
 
     def test_converted_name_is_reused(self):
         name = f"tenant-{uuid.uuid4()}.parquet"

@@ -223,16 +223,22 @@ open_metadata(const LakeRelation *relation, const TableHandle *handle)
 }
 
 /*
- * Tells the store which data files it can cache by name.  Importing files needs a name mapping.
- * Without one, files outside the directory belong to a clone's source, or to write.data.path.
+ * Tells the store which data files it can cache by name.  An Iceberg table with a name mapping
+ * may have imported any file, under a name that can be reused.  A table that is read from a log
+ * always has a mapping, but imports files by a conversion, which assigns a new UUID.
  */
 static void
 identify_own_files(ObjectStore *store, const LakeTable *table)
 {
+	bool		has_log = table->format->match_evidence == NULL;
+
 	store->table_uuid = text_copy_or_null(store->arena, table->uuid);
+	store->own_prefix = NULL;
+	if (table->uuid == NULL)
+		return;
 	if (table->name_mapping == NULL)
 		store->own_prefix = "";
-	else if (table->location != NULL)
+	else if (has_log && table->location != NULL)
 		store->own_prefix = location_join(store->arena, table->location, "");
 }
 

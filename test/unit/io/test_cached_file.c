@@ -259,6 +259,19 @@ proofs_last_a_minute(LakeArena *arena)
 	CHECK(!cache_access_is_proven(open_object(arena, "bob", OBJECT)->backend, OBJECT));
 }
 
+static void
+metadata_proves_no_access_to_data_without_an_extension(LakeArena *arena)
+{
+	const StoreBackend *backend;
+
+	create_cache(arena, 16 * MB);
+	backend = open_object(arena, "a", OBJECT)->backend;
+	cache_access_share(backend, "mem://b/v1.metadata.json", lake_now_ms());
+	CHECK(cache_access_is_proven(backend, "mem://b/history-lakefdw-1.index"));
+	CHECK(!cache_access_is_proven(backend, "mem://b/rows"));
+	CHECK(!cache_access_is_proven(backend, "mem://b/rows.bin"));
+}
+
 /* Read a cached byte after some time, and return the number of requests. */
 static uint64_t
 requests_after(InputFile *file, int seconds)
@@ -314,6 +327,7 @@ static const UnitTest tests[] = {
 	UNIT(damage_is_detected_and_repaired),
 	UNIT(uploads_do_not_flush_the_cache),
 	UNIT(proofs_last_a_minute),
+	UNIT(metadata_proves_no_access_to_data_without_an_extension),
 	UNIT(using_a_proof_does_not_renew_it),
 	UNIT(uuid_cannot_stand_for_an_etag),
 	UNIT(size_is_bounded),
