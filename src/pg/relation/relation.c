@@ -230,7 +230,7 @@ open_metadata(const LakeRelation *relation, const TableHandle *handle)
 static void
 identify_own_files(ObjectStore *store, const LakeTable *table)
 {
-	bool		has_log = table->format->match_evidence == NULL;
+	bool		has_log = table->format->history->refs == history_linear_refs;
 
 	store->table_uuid = text_copy_or_null(store->arena, table->uuid);
 	store->own_prefix = NULL;
