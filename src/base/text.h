@@ -9,6 +9,8 @@
 #ifndef LAKE_TEXT_H
 #define LAKE_TEXT_H
 
+#include <string.h>
+
 #include "runtime/runtime.h"
 
 /*
@@ -123,5 +125,12 @@ extern const char *text_avro_name(LakeArena *arena, const char *name);
 
 /* Copies text, which may be NULL, into arena. */
 extern const char *text_copy_or_null(LakeArena *arena, const char *text);
+
+/* Are two strings equal, or both NULL? */
+static inline bool
+strings_equal(const char *a, const char *b)
+{
+	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
 
 #endif							/* LAKE_TEXT_H */

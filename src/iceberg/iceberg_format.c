@@ -15,10 +15,13 @@
 #include "iceberg/maintenance/expired_files.h"
 #include "iceberg/maintenance/metadata_listing.h"
 #include "iceberg/maintenance/reachable_files.h"
+#include "iceberg/maintenance/segment_files.h"
+#include "iceberg/maintenance/segment_writer.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/resolve.h"
+#include "iceberg/metadata/segment_index.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_directories.h"
 #include "iceberg/metadata/table_history.h"
@@ -99,15 +102,6 @@ snapshot_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 		totals->total_records = listed.data_rows;
 }
 
-/* The metadata file holds the whole history, so these need no store. */
-static LakeVersion
-resolve(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-		const LakeSelector *selector)
-{
-	(void) store;
-	return iceberg_resolve(arena, table, selector);
-}
-
 static const LakeSnapshot *
 find_snapshot(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 			  int64_t id)
@@ -128,6 +122,8 @@ static const HistoryOps history_ops = {
 	.find_snapshot = find_snapshot,
 	.snapshots = iceberg_snapshots,
 	.snapshot_log = snapshot_log,
+	.segments = iceberg_segments,
+	.open_segment = iceberg_open_segment,
 	.refs = iceberg_refs,
 	.plan_changes = iceberg_plan_changes,
 	.prefetch_changes = iceberg_prefetch_changes,
@@ -136,11 +132,14 @@ static const HistoryOps history_ops = {
 	.committed_together = iceberg_committed_together
 };
 
-static const Expiry *
-find_expired(LakeArena *arena, ObjectStore *store, const LakeTable *table, const ExpiryRules *rules)
+static size_t
+visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table, VisitScope scope,
+			FileVisitor visitor, void *arg)
 {
-	(void) store;
-	return iceberg_find_expired(arena, table, rules);
+	size_t		missing = scope < VISIT_ALL ? 0 :
+		segments_visit_files(arena, store, table, visitor, arg);
+
+	return missing + iceberg_visit_files(arena, store, table, scope, visitor, arg);
 }
 
 static StorageUsage
@@ -160,9 +159,10 @@ static const CleanupOps cleanup_ops = {
 	.metadata_subdirectory = "metadata",
 	.directories = iceberg_directories,
 	.allows_deletion = iceberg_allows_deletion,
-	.visit_files = iceberg_visit_files,
-	.find_expired = find_expired,
+	.visit_files = visit_files,
+	.find_expired = iceberg_find_expired,
 	.visit_expired = iceberg_visit_expired,
+	.update_segments = iceberg_update_segments,
 	.storage_usage = storage_usage,
 	.limit_cutoff = iceberg_limit_cutoff,
 	.list_metadata = iceberg_list_metadata_files,
@@ -199,7 +199,7 @@ const TableFormat iceberg_format = {
 	.properties = &property_ops,
 	.open = iceberg_open,
 	.metadata_text = metadata_text,
-	.resolve = resolve,
+	.resolve = iceberg_resolve,
 	.plan = iceberg_plan,
 	.estimate = iceberg_estimate,
 	.totals = snapshot_totals,

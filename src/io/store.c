@@ -6,15 +6,19 @@
 #include <limits.h>
 #include <string.h>
 
-#include "base/bytes.h"
 #include "base/bits.h"
+#include "base/bytes.h"
 #include "base/sort.h"
 #include "base/text.h"
 #include "io/store.h"
+#include "runtime/array.h"
 
 /* Ends a listing whose server keeps returning page tokens. */
 #define MAX_LIST_PAGES 10000
 #define MAX_LIST_NAMES_MB 256
+
+/* Not every service sorts its listings, but so many names are not in order by chance. */
+#define MIN_SORTED_PAGE 100
 
 ObjectStore *
 object_store_create(LakeArena *arena, const LakePathRules *rules,
@@ -369,63 +373,112 @@ is_special_name(const char *name)
 	return name[0] == '\0' || strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
 }
 
+typedef struct Listing
+{
+	LAKE_ARRAY(LakeListEntry) entries;
+	size_t		name_bytes;
+} Listing;
+
+static void
+add_entries(Listing *listing, const ListRequest *request, const ListPage *page, const char *path)
+{
+	for (size_t i = 0; i < page->count; i++)
+	{
+		LakeListEntry entry = page->entries[i];
+
+		if (is_special_name(entry.name) ||
+			(request->after != NULL && strcmp(entry.name, request->after) <= 0) ||
+			(request->filter != NULL && !request->filter(entry.name)))
+			continue;
+		listing->name_bytes += strlen(entry.name);
+		if (listing->name_bytes >> 20 >= MAX_LIST_NAMES_MB)
+			lake_throw(LAKE_ERROR_LIMIT, "listing of \"%s\" is larger than %d MB",
+					   path, MAX_LIST_NAMES_MB);
+		entry.name = lake_strdup(listing->entries.arena, entry.name);
+		entry.etag = text_copy_or_null(listing->entries.arena, entry.etag);
+		lake_array_append(&listing->entries, entry);
+	}
+}
+
+/* Returns the name after which to continue, if a page ends among unwanted names; or else NULL. */
+static const char *
+find_shortcut(LakeArena *arena, const ListPage *page, const char *const *skipped)
+{
+	if (skipped == NULL || page->next_token == NULL || page->count < MIN_SORTED_PAGE)
+		return NULL;
+	for (size_t i = 1; i < page->count; i++)
+	{
+		if (strcmp(page->entries[i - 1].name, page->entries[i].name) > 0)
+			return NULL;
+	}
+	for (; *skipped != NULL; skipped++)
+	{
+		const char *last = page->entries[page->count - 1].name;
+		const char *after = lake_printf(arena, "%s~", *skipped);
+
+		if (strcmp(last, *skipped) >= 0 && strcmp(last, after) < 0)
+			return after;
+	}
+	return NULL;
+}
+
 static bool
-list_directory(StoreBackend *backend, LakeArena *arena, const char *path,
-			   const char *prefix, LakeNameFilter filter, const char *after,
+list_directory(StoreBackend *backend, LakeArena *arena, const char *path, ListOptions options,
 			   LakeListEntry **entries, size_t *count)
 {
-	ListRequest request = {lake_printf(arena, "%s/%s", path, prefix), true, NULL, filter, after};
+	ListRequest request = {
+		lake_printf(arena, "%s/%s", path, options.prefix == NULL ? "" : options.prefix), true, NULL,
+		options.filter, options.after
+	};
+	LakeArena  *scratch = lake_arena_create(arena, "lake listing");
+	Listing		listing = {.entries.arena = arena};
 	bool		exists = false;
-	size_t		total = 0;
-	size_t		name_bytes = 0;
-	int			pages = 0;
-	LakeBuffer	all;
 
-	buffer_init(&all, arena);
-	do
+	for (int pages = 1;; pages++)
 	{
-		ListPage	page = backend->ops->list(backend, arena, &request);
+		ListPage	page = backend->ops->list(backend, scratch, &request);
+		const char *shortcut;
 
 		lake_check_interrupts();
-		total += page.count;
-		if (total > LAKE_MAX_LIST_ENTRIES || ++pages > MAX_LIST_PAGES)
+		exists |= page.directory_exists || page.count > 0;
+		add_entries(&listing, &request, &page, path);
+		if (listing.entries.count > LAKE_MAX_LIST_ENTRIES || pages > MAX_LIST_PAGES)
 			lake_throw(LAKE_ERROR_LIMIT,
 					   "listing of \"%s\" has more than %d entries or %d pages",
 					   path, LAKE_MAX_LIST_ENTRIES, MAX_LIST_PAGES);
-		exists |= page.directory_exists || page.count > 0;
-		for (size_t i = 0; i < page.count; i++)
-		{
-			const LakeListEntry *entry = &page.entries[i];
+		if (page.next_token == NULL || pages == options.max_pages)
+			break;
 
-			name_bytes += strlen(entry->name);
-			if (name_bytes >> 20 >= MAX_LIST_NAMES_MB)
-				lake_throw(LAKE_ERROR_LIMIT, "listing of \"%s\" is larger than %d MB",
-						   path, MAX_LIST_NAMES_MB);
-			if (!is_special_name(entry->name) &&
-				(after == NULL || strcmp(entry->name, after) > 0) &&
-				(filter == NULL || filter(entry->name)))
-				buffer_append(&all, entry, sizeof *entry);
-		}
-		request.page_token = page.next_token;
-	} while (request.page_token != NULL);
-
-	*entries = (LakeListEntry *) (void *) all.data;
-	*count = all.len / sizeof **entries;
+		/*
+		 * A service that ignores "after" has started over, and would do so
+		 * again.
+		 */
+		if (request.after != NULL && page.count > 0 &&
+			strcmp(page.entries[0].name, request.after) < 0)
+			options.skipped = NULL;
+		shortcut = find_shortcut(arena, &page, options.skipped);
+		request.page_token = shortcut != NULL ? NULL : lake_strdup(arena, page.next_token);
+		if (shortcut != NULL)
+			request.after = shortcut;
+		lake_arena_reset(scratch);
+	}
+	lake_arena_destroy(scratch);
+	*entries = listing.entries.items;
+	*count = listing.entries.count;
 	lake_sort(*entries, *count, sizeof **entries, compare_entries);
 	return exists;
 }
 
-static bool
-list_location(ObjectStore *store, LakeArena *arena, const char *location, const char *prefix,
-			  LakeNameFilter filter, const char *after, LakeListEntry **entries, size_t *count)
+bool
+lake_store_list_with(ObjectStore *store, LakeArena *arena, const char *location,
+					 ListOptions options, LakeListEntry **entries, size_t *count)
 {
 	PathCandidates candidates;
 	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
 
 	for (int i = 0; i < candidates.count; i++)
 	{
-		if (list_directory(backend, arena, candidates.paths[i], prefix, filter, after,
-						   entries, count))
+		if (list_directory(backend, arena, candidates.paths[i], options, entries, count))
 			return true;
 	}
 	return false;
@@ -443,14 +496,16 @@ lake_store_list_matching(ObjectStore *store, LakeArena *arena,
 						 const char *location, const char *prefix, LakeNameFilter filter,
 						 LakeListEntry **entries, size_t *count)
 {
-	return list_location(store, arena, location, prefix, filter, NULL, entries, count);
+	return lake_store_list_with(store, arena, location,
+								(ListOptions) {.prefix = prefix, .filter = filter}, entries, count);
 }
 
 bool
 lake_store_list_after(ObjectStore *store, LakeArena *arena, const char *location,
 					  const char *after, LakeListEntry **entries, size_t *count)
 {
-	return list_location(store, arena, location, "", NULL, after, entries, count);
+	return lake_store_list_with(store, arena, location, (ListOptions) {.after = after},
+								entries, count);
 }
 
 bool
@@ -459,7 +514,7 @@ lake_store_list_path(ObjectStore *store, LakeArena *arena, const char *path,
 {
 	StoreBackend *backend = resolve_real_path(store, arena, &path);
 
-	return list_directory(backend, arena, path, "", NULL, NULL, entries, count);
+	return list_directory(backend, arena, path, (ListOptions) {0}, entries, count);
 }
 
 uint64_t

@@ -175,6 +175,26 @@ extern bool lake_store_list_matching(ObjectStore *store, LakeArena *arena,
 extern bool lake_store_list_after(ObjectStore *store, LakeArena *arena, const char *location,
 								  const char *after, LakeListEntry **entries, size_t *count);
 
+/* Any member can be NULL or 0. */
+typedef struct ListOptions
+{
+	const char *prefix;			/* as for lake_store_list_matching() */
+	LakeNameFilter filter;
+	const char *after;			/* as for lake_store_list_after(); not with a
+								 * prefix */
+
+	/*
+	 * NULL-terminated prefixes of names that may be left out to save
+	 * requests; likewise
+	 */
+	const char *const *skipped;
+	int			max_pages;		/* return an incomplete result after so many */
+} ListOptions;
+
+/* The general form of those functions */
+extern bool lake_store_list_with(ObjectStore *store, LakeArena *arena, const char *location,
+								 ListOptions options, LakeListEntry **entries, size_t *count);
+
 /* Like lake_store_list(), but for a canonical path. */
 extern bool lake_store_list_path(ObjectStore *store, LakeArena *arena,
 								 const char *path, LakeListEntry **entries,

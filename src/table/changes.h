@@ -439,7 +439,8 @@ typedef struct HistoryChange
 	 * snapshots.  It is also a conflict if, since the first attempt, another
 	 * writer has moved a dropped ref, or has built on or cherry-picked one of
 	 * the snapshots.  This ensures that no newer snapshot needs the expired
-	 * files.  Concurrent expiration of the snapshots is not a conflict.
+	 * files.  Concurrent expiration of the snapshots is not a conflict,
+	 * unless history segments are involved.
 	 */
 	int			expired_count;
 	const int64_t *expired;		/* snapshot ids */
@@ -447,6 +448,15 @@ typedef struct HistoryChange
 	const char *const *dropped; /* ref names, never "main" */
 	int64_t		first_kept;		/* these two are as in Expiry */
 	int64_t		first_logged;
+	int			restored_count; /* and so are these two */
+	const int64_t *restored;
+
+	/*
+	 * PROPERTY_HISTORY_INDEX as the caller saw it, and its new value; NULL if
+	 * absent
+	 */
+	const char *seen_index;
+	const char *new_index;
 
 	/* For HISTORY_REWRITE_MANIFESTS, the bytes available to sort entries. */
 	size_t		sort_memory;
@@ -484,6 +494,17 @@ typedef struct RewrittenManifests
  * stand for infinities
  */
 #define PROPERTY_INFINITY "lakefdw.infinity"
+
+/* Leads to the table's history segments.  Only snapshot expiration and rollbacks may change it. */
+#define PROPERTY_HISTORY_INDEX "lakefdw.history-index"
+
+/* How many snapshots of main stay in the metadata of a table that has such segments */
+#define PROPERTY_SNAPSHOT_LIMIT "lakefdw.snapshot-limit"
+#define DEFAULT_SNAPSHOT_LIMIT	1000
+
+/* Iceberg spec, "Snapshot Retention Policy" */
+#define PROPERTY_MAX_SNAPSHOT_AGE	"history.expire.max-snapshot-age-ms"
+#define PROPERTY_MIN_SNAPSHOTS		"history.expire.min-snapshots-to-keep"
 
 /* The UUID of the table whose files this one was created with */
 #define PROPERTY_CLONE_OF "lakefdw.clone-of"

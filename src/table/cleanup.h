@@ -9,8 +9,9 @@
 
 #include "io/store.h"
 #include "table/format.h"
+#include "table/segment.h"
 
-/* The role of a file, as lake.deletion_queue reports it. */
+/* The role of a file, as lake.deletion_queue reports it.  History segments store these numbers. */
 typedef enum TableFileKind
 {
 	TABLE_FILE_DATA,
@@ -20,6 +21,7 @@ typedef enum TableFileKind
 	TABLE_FILE_MANIFEST_LIST,
 	TABLE_FILE_METADATA,		/* describes one version of the table */
 	TABLE_FILE_STATISTICS,
+	TABLE_FILE_HISTORY,			/* belongs to a history segment or the index */
 	TABLE_FILE_KINDS
 } TableFileKind;
 
@@ -33,8 +35,9 @@ typedef void (*FileVisitor) (void *arg, TableFileKind kind, const char *location
 typedef enum VisitScope
 {
 	VISIT_METADATA,				/* everything but data and delete files */
-	VISIT_LIVE,					/* files that a retained snapshot reads */
-	VISIT_ALL,					/* files that are only recorded as removed */
+	VISIT_LIVE,					/* files that a snapshot of the metadata reads */
+	VISIT_ALL,					/* files that are only recorded as removed,
+								 * and those of history segments */
 	VISIT_UNSHARED				/* likewise, except in the manifests that a
 								 * clone shares with its source */
 } VisitScope;
@@ -94,19 +97,30 @@ typedef struct ExpiryRules
 	bool		ages_when_superseded;
 	/* the result of CleanupOps.limit_cutoff, or 0 to keep any number */
 	int64_t		excess_before_ms;
+	bool		saves_excess;	/* in history segments? */
 	/* ids of snapshots to expire regardless of their age */
 	int			named_count;
 	const int64_t *named;
 	/* snapshots to keep regardless of any retention setting */
 	int64_t		keep_since_ms;	/* those of this time or later; 0 for none */
+	int64_t		save_since_ms;	/* likewise, but a segment suffices */
 	int			kept_count;
 	const int64_t *kept;		/* ids, which need not exist */
+	size_t		kept_time_count;
+	const int64_t *kept_times;	/* at which segments must stay readable */
 	/* names of refs to expire regardless of their age */
 	size_t		expired_ref_count;
 	const char *const *expired_refs;
 } ExpiryRules;
 
-/* The snapshots and refs that have expired. */
+/* A snapshot that goes into a history segment */
+typedef struct SavedSnapshot
+{
+	int64_t		id;
+	int64_t		until_ms;		/* when it was superseded */
+} SavedSnapshot;
+
+/* The snapshots and refs that leave the metadata, and the segments that have expired. */
 typedef struct Expiry
 {
 	int			snapshot_count;
@@ -114,6 +128,15 @@ typedef struct Expiry
 	int64_t		newest_ms;		/* timestamp of the last one */
 	int			ref_count;
 	const char *const *refs;
+
+	/* Consecutive commits, oldest first.  Some may stay in the metadata too. */
+	size_t		saved_count;
+	const SavedSnapshot *saved;
+	SegmentList segments;
+	int			restored_count;
+	const int64_t *restored;	/* kept snapshots that only these have */
+	int64_t		released_ms;	/* since when the metadata has not needed the
+								 * files; 0 if it does until now */
 
 	/* For a format whose log outlives the files of its versions */
 	int64_t		first_kept;		/* oldest version whose files are retained */
@@ -127,6 +150,14 @@ typedef struct Expiry
 	int64_t		needed_id;
 	const char *needed_by;
 } Expiry;
+
+/* Returns the number of all things that an Expiry removes. */
+static inline int
+expiry_count(const Expiry *expiry)
+{
+	return expiry->snapshot_count + expiry->ref_count + expiry->unlogged_count +
+		(int) expiry->segments.count;
+}
 
 /*
  * Returns read(state), which reads one file of an expired snapshot and tells whether
@@ -164,7 +195,7 @@ typedef struct CleanupOps
 	 * Optional.  Calls visitor once for each file that this version of the
 	 * table refers to, through any retained snapshot.  Returns the number of
 	 * manifests and similar files that are missing; the files that only those
-	 * listed are not visited.
+	 * listed are not visited.  History segments can repeat a file.
 	 */
 	size_t		(*visit_files) (LakeArena *arena, ObjectStore *store,
 								const LakeTable *table, VisitScope scope,
@@ -193,6 +224,16 @@ typedef struct CleanupOps
 								  FileVisitor visitor, void *arg);
 
 	/*
+	 * Takes the place of visit_expired for a table that has or gets history
+	 * segments, which may keep the files for longer.  Writes uncommitted
+	 * files whose names contain prefix, and returns HistoryChange.new_index
+	 * in arena. If prefix is NULL, it only visits the files.
+	 */
+	const char *(*update_segments) (LakeArena *arena, ObjectStore *store, const LakeTable *table,
+									const Expiry *expiry, const char *prefix, DamageGuard guard,
+									FileVisitor visitor, void *arg);
+
+	/*
 	 * Measures the table.  snapshot may be NULL; arena is for temporary use.
 	 * history_bytes takes reads for every snapshot, and is 0 unless
 	 * with_history.
@@ -204,11 +245,12 @@ typedef struct CleanupOps
 	/*
 	 * Optional; for a format whose commits cost more with every snapshot.
 	 * Returns the Unix time in milliseconds before which the snapshots of
-	 * main must expire to leave "limit" of them, or more if a merge needs
-	 * them.  Returns 0 if there is no excess, or if the table has a retention
-	 * of its own.  arena is for temporary use.
+	 * main must go to leave "limit" of them, or 0 if there is no excess.
+	 * Unless they are saved, this leaves more if a merge needs them, and all
+	 * if the table has a retention of its own.  arena is for temporary use.
 	 */
-	int64_t		(*limit_cutoff) (LakeArena *arena, const LakeTable *table, size_t limit);
+	int64_t		(*limit_cutoff) (LakeArena *arena, const LakeTable *table, size_t limit,
+								 bool saves_excess);
 
 	/*
 	 * The remaining operations apply to formats in which a catalog chooses

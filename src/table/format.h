@@ -389,10 +389,10 @@ typedef struct TableFormat
 	 * Optional.  Returns the updates, in arena, that create a table at
 	 * location with the definition and the files of a version of this one.
 	 * Its first snapshot has that version's id.  If version is NULL, the new
-	 * table is empty and independent.  Performs no I/O.  Throws UNSUPPORTED
+	 * table is empty and independent.  Writes no file.  Throws UNSUPPORTED
 	 * for obsolete forms of metadata.
 	 */
-	const TableUpdates *(*copy) (LakeArena *arena, const LakeTable *table,
+	const TableUpdates *(*copy) (LakeArena *arena, const LakeTable *table, ObjectStore *store,
 								 const LakeVersion *version, const char *location);
 
 	/*

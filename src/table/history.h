@@ -71,6 +71,9 @@ typedef struct SnapshotInfo
 	 * a commit that would not be a snapshot in Iceberg; or NULL.
 	 */
 	const char *label;
+
+	/* If set, it stands for all commits of this segment; see history_view.h. */
+	const struct HistorySegment *segment;
 } SnapshotInfo;
 
 /* An implementation embeds this as the first member of its iterator. */
@@ -159,7 +162,7 @@ typedef struct ChangePlan
 /*
  * The history operations of a TableFormat.  They describe the history up to
  * the given version of the table, even if later commits exist, and throw
- * CORRUPT for malformed metadata.
+ * CORRUPT for malformed metadata.  The first three do not look into history segments.
  */
 typedef struct HistoryOps
 {
@@ -179,6 +182,12 @@ typedef struct HistoryOps
 	const SnapshotLogEntry *(*snapshot_log) (LakeArena *arena,
 											 const LakeTable *table,
 											 ObjectStore *store, size_t *count);
+
+	/* Optional.  These implement table_segments() and segment_open(). */
+	struct SegmentList (*segments) (LakeArena *holder, const LakeTable *table, ObjectStore *store,
+									int64_t since_ms);
+	const LakeTable *(*open_segment) (LakeArena *holder, const LakeTable *table, ObjectStore *store,
+									  const struct HistorySegment *segment);
 
 	/* Returns the refs by name; "main" exists if a current snapshot does. */
 	const SnapshotRef *(*refs) (LakeArena *arena, const LakeTable *table,
@@ -252,6 +261,15 @@ extern const LakeSnapshot *table_find_snapshot(LakeArena *arena,
 											   const LakeTable *table,
 											   ObjectStore *store, int64_t id);
 
+/*
+ * The next four functions see only the table's metadata, so that their cost does not grow with
+ * its history segments.  See history_view.h for those.
+ */
+
+/* Does the metadata have this snapshot? */
+extern bool table_lists_snapshot(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+								 int64_t id);
+
 /* Iterates over all snapshots, with their summaries. */
 extern SnapshotIterator *table_snapshots(LakeArena *arena, const LakeTable *table,
 										 ObjectStore *store);
@@ -269,24 +287,6 @@ extern const SnapshotLogEntry *table_timeline(LakeArena *arena,
 /* Returns the branch or tag with this name, or NULL. */
 extern const SnapshotRef *table_find_ref(LakeArena *arena, const LakeTable *table,
 										 const char *name);
-
-/*
- * Sets *id to the snapshot that a commit changed, which may have expired, or to -1 for the empty
- * table.  Returns false, with -1, if that is unknown.  info must have its summary.
- *
- * Iceberg's Java library gives the snapshot of REPLACE TABLE no parent.  If that were taken for a
- * first commit, its revert would empty the table, and a merge would bring the replaced rows back.
- */
-extern bool table_state_before(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-							   const SnapshotInfo *info, int64_t *id);
-
-/* Is that state known to be the empty table? */
-extern bool table_was_empty_before(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-								   const SnapshotInfo *info);
-
-/* Returns the commits after "from" (-1 for the empty table), up to "to". */
-extern SnapshotLineage table_lineage(LakeArena *arena, const LakeTable *table,
-									 ObjectStore *store, int64_t from, int64_t to);
 
 /*
  * Returns the files in which two snapshots differ, as described for
@@ -342,19 +342,6 @@ extern const char *summary_numbered_key(LakeArena *arena, const char *key, int n
  */
 extern bool snapshot_next_reverted(const SnapshotInfo *info, int *position, CommitRange *range);
 extern bool snapshot_next_picked(const SnapshotInfo *info, int *position, CommitRange *range);
-
-/*
- * Does a snapshot inherit no files?  The lack of a parent does not prove that, because some engines
- * clear the parent id when they expire the parent.  It may still have replaced the table's rows;
- * see table_state_before().
- */
-extern bool snapshot_starts_empty(const SnapshotInfo *info);
-
-/*
- * Is the snapshot's writer known to preserve row ids?  We rely only on our own commits and
- * those of Iceberg's Java library, because DuckDB 1.5 gives an updated row the id of another.
- */
-extern bool snapshot_keeps_row_ids(const SnapshotInfo *info);
 
 /*
  * May a role see this entry of a summary?  shows_partitions says whether it can read

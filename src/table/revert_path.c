@@ -12,6 +12,7 @@
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "runtime/array.h"
+#include "table/lineage.h"
 #include "table/revert_path.h"
 
 #define ROLLBACK_HINT "Use lake.rollback_to_snapshot() to return to its parent."
@@ -90,20 +91,39 @@ find_start(LakeArena *arena, const LakeTable *table, ObjectStore *store, RevertP
 		oldest->info.operation = "overwrite";
 }
 
+/* A head that is not that of a branch may lie in a segment. */
+static const HistoryView *
+view_with_head(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t head_id,
+			   HistoryPeriod period)
+{
+	if (table->format->history->segments != NULL &&
+		!table_lists_snapshot(arena, table, store, head_id))
+	{
+		HistoryPeriod head = history_period_of(arena, table, store, (CommitRange) {head_id, -1});
+
+		period.since_ms = head.since_ms < period.since_ms ? head.since_ms : period.since_ms;
+		period.until_ms = head.until_ms > period.until_ms ? head.until_ms : period.until_ms;
+	}
+	return history_view(arena, table, store, period);
+}
+
 RevertPath *
-revert_path_read(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t head_id)
+revert_path_read(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t head_id,
+				 HistoryPeriod period)
 {
 	IndexedPath *indexed = lake_alloc(arena, sizeof *indexed);
 	RevertPath *path = &indexed->path;
 	LakeArena  *work = lake_arena_create(arena, "lake history");
 	LakeArena  *scratch = lake_arena_create(work, "lake snapshot");
+	const HistoryView *view = view_with_head(arena, table, store, head_id, period);
 	size_t		count;
 	const SnapshotInfo *const *lineage =
-	snapshot_index_lineage(work, table_snapshot_index(work, table, store), head_id, &count);
-	SnapshotIterator *iterator = table_snapshots(work, table, store);
+	snapshot_index_lineage(work, view_index(work, view), head_id, &count);
+	SnapshotIterator *iterator = view_snapshots(work, view);
 	const SnapshotInfo *info;
 
 	indexed->is_linear = table->format->history->refs == history_linear_refs;
+	path->view = view;
 	path->count = (int) count;
 	path->commits = lake_alloc_array(arena, count + 1, sizeof *path->commits);
 	bytes_map_init(&indexed->by_id, arena);

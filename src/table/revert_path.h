@@ -4,7 +4,7 @@
 #ifndef LAKE_REVERT_PATH_H
 #define LAKE_REVERT_PATH_H
 
-#include "table/history.h"
+#include "table/history_view.h"
 
 /* Some consecutive commits, as inclusive indexes into RevertPath.commits */
 typedef struct CommitSpan
@@ -41,6 +41,7 @@ typedef struct PathCommit
 
 typedef struct RevertPath
 {
+	const HistoryView *view;	/* from which it was read */
 	int			count;
 	PathCommit *commits;		/* the head and its ancestors, oldest first */
 	bool		starts_empty;	/* was the table empty before the oldest? */
@@ -58,10 +59,10 @@ typedef struct RevertObstacle
 
 /*
  * Reads the history of a branch whose head is head_id (-1 if it has none) into
- * arena.  The range is not set.
+ * arena.  The range is not set, and can be chosen only within period.
  */
 extern RevertPath *revert_path_read(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-									int64_t head_id);
+									int64_t head_id, HistoryPeriod period);
 
 /* Returns the index of a snapshot in path->commits, or -1. */
 extern int	revert_path_find(const RevertPath *path, int64_t id);

@@ -38,6 +38,7 @@ import primary_keys
 import remote
 import request_counts
 import rest_server
+import retention
 import round_trips
 import scale
 import simulated_s3
@@ -48,7 +49,7 @@ import write
 from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
                      medians, peak_memory, show)
 
-UNDO_PARTS = ["revert_old", "revert_compacted", "revert_memory", "changes_upserts"]
+UNDO_PARTS = ["revert_old", "revert_compacted", "revert_memory", "changes_upserts", "retention"]
 PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "project", "temp", "analyze",
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "commits", "history", "picks",
@@ -537,6 +538,10 @@ def bench_revert_memory(_server, _duck):
 
 def bench_changes_upserts(_server, _duck):
     undo.changes_upserts()
+
+
+def bench_retention(_server, _duck):
+    retention.measure()
 
 
 def bench_picks(server, _):

@@ -81,6 +81,8 @@ class Generator:
         yield "create", self.format, {
             name: (self.pick(*identities), self.pick("copy-on-write", "merge-on-read"),
                    self.pick("", "", "b")) for name in self.names}
+        if self.format != "delta" and self.pick(False, True):
+            yield "limit_snapshots", self.pick(1, 2, 4)
         yield "write", "app", self.names, "insert", self.random.sample(KEYS, 4), 0, False
         while self.number < STEPS:
             yield from self.incident()

@@ -65,6 +65,7 @@ class Schema(Session):
         self.tables = {}
         self.times = {}     # step -> literal
         self.altered = 0    # the last step that added a column
+        self.has_segments = False
 
     def attempt(self, sql, record=False):
         """There is no transcript, since psql could not repeat the times."""
@@ -96,6 +97,9 @@ class Schema(Session):
 
     def synchronize(self):
         for table in self.tables.values():
+            if self.has_segments:
+                self.execute(f"CALL lake.maintain('{table.name}')")
+                self.record(table, "maintenance", table.head.rows)
             table.log[self.number] = table.head
             if table.head.kind == "write" and table.head.step == self.number:
                 continue
@@ -147,6 +151,13 @@ class Schema(Session):
         table.added.add(column)
         self.altered = self.number
         self.record(table, "alter", table.head.rows)
+
+    def step_limit_snapshots(self, limit):
+        """From now on, maintenance moves nearly all of the history into segments."""
+        properties = json.dumps({"lakefdw.snapshot-limit": str(limit)})
+        for name in self.tables:
+            self.execute(f"SELECT lake.set_properties('{name}', '{properties}')")
+        self.has_segments = True
 
     def step_compact(self, name):
         self.execute("SELECT lake." + COMPACTIONS["all"].replace("'t'", f"'{name}'"))

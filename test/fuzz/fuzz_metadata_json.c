@@ -274,10 +274,10 @@ static void
 check_expiration(LakeArena *arena, const LakeTable *table)
 {
 	ExpiryRules rules = {.now_ms = 2000000000000, .older_than_ms = INT64_MAX,
-		.excess_before_ms = iceberg_limit_cutoff(arena, table, 1)
+		.excess_before_ms = iceberg_limit_cutoff(arena, table, 1, false)
 	};
 	const SnapshotIndex *index = iceberg_index_snapshots(arena, table);
-	const Expiry *expiry = iceberg_find_expired(arena, table, &rules);
+	const Expiry *expiry = iceberg_find_expired(arena, NULL, table, &rules);
 	TableUpdates *updates = updates_create(arena, table, NULL, 0);
 	const LakeTable *next;
 	const IcebergStatisticsFile *statistics;

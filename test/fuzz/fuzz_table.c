@@ -31,6 +31,7 @@
 #include "fuzz_step.h"
 #include "memory_store.h"
 #include "runtime_std.h"
+#include "table/lineage.h"
 
 #define TABLE		"/lake/t"
 #define METADATA	TABLE "/metadata/v1.metadata.json"

@@ -1,4 +1,4 @@
-# Maintenance limits the snapshots of a busy table, but keeps those that something depends on.
+# Maintenance moves the older snapshots of a busy table into history segments.
 # lake.table_health() reports on such a table without reading its history.
 use strict;
 use warnings;
@@ -12,7 +12,7 @@ my $dump = PostgreSQL::Test::Utils::tempdir() . '/dump';
 my $node = write_node('busy', settings => [
 	"shared_preload_libraries = 'lakefdw'", "lakefdw.deletion_delay = '3d'",
 	'lakefdw.auto_maintenance = off', 'lakefdw.maintenance_naptime = 100ms' ]);
-my $SNAPSHOTS = "SELECT count(*) FROM lake.ancestors_of('t')";
+my $SNAPSHOTS = "SELECT snapshots FROM lake.table_health('t')";
 my $id = 0;
 
 sub sql { return $node->safe_psql('postgres', $_[0]); }
@@ -47,9 +47,10 @@ sub requests
 		SELECT sum(requests) - :n FROM lake.stat_io");
 }
 
-sql(q{SELECT lake.set_properties('t', '{"history.expire.max-snapshot-age-ms": "432000000"}')});
+sql(q{SELECT lake.set_properties('t', '{"history.expire.max-snapshot-age-ms": "432000000"}');
+	SELECT lake.unset_properties('t', '{lakefdw.snapshot-limit}')});
 my $all = maintain();
-cmp_ok($all, '>', 1500, 'an explicit retention has no limit');
+is($all, sql("SELECT count(*) FROM lake.snapshots('t')"), 'a retention from 0.8.0 has no limit');
 cmp_ok(requests('recommended_actions, history_since'), '<', 30, 'a health check reads little');
 cmp_ok(requests('history_bytes'), '>', 1500, '... unless it measures the history');
 is(sql("SELECT rel FROM lake.table_list, lake.table_health(rel)
@@ -58,32 +59,29 @@ is(sql("SELECT value FROM lake.properties('heap_lake') WHERE key ~ 'max-snapshot
 	21600000, 'a mirror has an explicit retention');
 
 sql(q{SELECT lake.unset_properties('t', '{history.expire.max-snapshot-age-ms}')});
-is(maintain(), $all - 29, 'a branch keeps the snapshots since its start');
-is(sql("$since \\gset\nSELECT count(*) FROM lake.at(NULL::t, as_of => :'history_since')"),
-	30, 'history_since is the time of the oldest one');
-is(sql("SELECT FROM lake.merge_branch('t', 'side'); SELECT id FROM t WHERE v = 'changed'"),
-	1, 'the branch can be merged');
-sql("SELECT lake.drop_branch('t', 'side')");
-
 cmp_ok(maintain(), '>', 1500, 'an open transaction keeps the snapshots since its start');
 is(do_sql($reader, 'SELECT count(id) FROM t; COMMIT;'), 39, '... and can read and commit');
 
 sql('ALTER SYSTEM SET lakefdw.auto_maintenance = on; SELECT pg_reload_conf()');
-ok($node->poll_query_until('postgres', "SELECT ($SNAPSHOTS) < 1010"), 'then the worker expires them');
+ok($node->poll_query_until('postgres', "SELECT ($SNAPSHOTS) < 1010"), 'then the worker moves them');
 commits(1);
 cmp_ok(sql($SNAPSHOTS), '>', 1000, '... down to the limit');
+is(sql("$since \\gset\nSELECT count(*) FROM lake.at(NULL::t, as_of => :'history_since')"),
+	1, 'history_since is the time of the oldest one');
+is(sql("SELECT FROM lake.merge_branch('t', 'side'); SELECT id FROM t WHERE v = 'changed'"),
+	1, 'a branch that began in a segment can be merged');
 
 sql('CREATE DATABASE restored');
 $node->safe_psql('restored', slurp($dump));
 is($node->safe_psql('restored', "SELECT FROM lake.claim_catalog(); $state"),
-	$at_backup, 'a backup of an expired version is restored exactly');
+	$at_backup, 'a backup of an old version is restored exactly');
 sql('DROP DATABASE restored (FORCE)');
 
 sql('SET lakefdw.deletion_delay = 0; SELECT lake.process_deletions()');
 is(sql("SELECT sum(id) FROM lake.at(NULL::t, ref => 'early')"), 15, 'a tag keeps its files');
 is(sql('SELECT sum(id) FROM copy'), 14, 'so does a clone');
 is(sql("SELECT FROM lake.merge_table('copy');
-		SELECT FROM lake.publish_changes('t', 'staged', force => true);
+		SELECT FROM lake.publish_changes('t', 'staged');
 		SELECT count(*), sum(id) FILTER (WHERE id < 0) FROM t"),
 	($id + 1) . '|-3', 'the clone can be merged, and a staged snapshot published');
 

@@ -45,6 +45,7 @@
 #include "table/copied_rows.h"
 #include "table/format.h"
 #include "table/history.h"
+#include "table/lineage.h"
 
 /* Adds a copy of key to set and returns it, or NULL for a duplicate. */
 static const char *
@@ -458,7 +459,8 @@ cherrypick_update(LakeCommit *commit)
 	/* Parse the snapshot, so that main never points to an invalid one. */
 	if (iceberg_find_snapshot(commit->scratch, commit->head, change->snapshot_id) == NULL)
 		return report_missing_snapshot(commit);
-	history = pick_history_read(commit->scratch, commit->head, head == NULL ? -1 : head->id);
+	history = pick_history_read(commit->scratch, commit->head, NULL, RECENT_HISTORY,
+								head == NULL ? -1 : head->id);
 	pick_history_add(&history, snapshot_index_find(history.index, change->snapshot_id));
 	conflict = pick_history_find_duplicate(commit->arena, &history);
 	if (conflict != NULL)

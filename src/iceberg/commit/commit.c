@@ -217,13 +217,15 @@ is_already_committed(const LakeCommit *commit)
 }
 
 static void
-discard_manifest_list(LakeCommit *commit)
+discard_lists(LakeCommit *commit)
 {
 	UncommittedFiles *puts = commit->options->store->uncommitted;
 
 	if (commit->manifest_list != NULL)
 		uncommitted_discard(puts, commit->manifest_list);
-	commit->manifest_list = NULL;
+	if (commit->index_page != NULL)
+		uncommitted_discard(puts, commit->index_page);
+	commit->manifest_list = commit->index_page = NULL;
 }
 
 /* Discards the files of the previous attempt that cannot be reused. */
@@ -234,7 +236,7 @@ discard_attempt(LakeCommit *commit)
 	if (commit->format_version != commit->head->format_version)
 		own_manifests_discard(commit, -1);
 	commit->format_version = commit->head->format_version;
-	discard_manifest_list(commit);
+	discard_lists(commit);
 }
 
 static bool
@@ -475,7 +477,7 @@ iceberg_commit_discard_originals(LakeCommit *commit)
 	for (LakeCommit *old = commit->original; old != NULL; old = old->original)
 	{
 		own_manifests_discard(old, -1);
-		discard_manifest_list(old);
+		discard_lists(old);
 		if (old->options->changes != NULL)
 			dv_discard_unused(old->options->store->uncommitted, old->changes,
 							  commit->changes);

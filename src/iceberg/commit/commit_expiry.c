@@ -12,6 +12,7 @@
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "iceberg/commit/commit_expiry.h"
+#include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
@@ -206,6 +207,30 @@ find_expired(const LakeCommit *commit, LakeBuffer *expired)
 	}
 }
 
+/*
+ * The caller has chosen the files to delete from the index that it saw.  A new segment must also
+ * not claim a snapshot whose files another expiration has queued.
+ */
+static const Conflict *
+update_segments(const LakeCommit *commit, size_t expired_count)
+{
+	const HistoryChange *history = commit->options->history;
+	const KeyValue index = {PROPERTY_HISTORY_INDEX, history->new_index};
+
+	if (!strings_equal(properties_get_if_valid(commit->head, index.key), history->seen_index) ||
+		(index.value != NULL && expired_count < (size_t) history->expired_count))
+		return conflict_make(commit->arena, CONFLICT_HISTORY,
+							 "A concurrent commit has expired or restored old snapshots.");
+	for (int i = 0; i < history->restored_count; i++)
+		updates_reinstate_snapshot(commit->updates,
+								   snapshot_fetch_text(commit->scratch, commit->head,
+													   commit->options->store,
+													   history->restored[i]));
+	if (!strings_equal(index.value, history->seen_index))
+		updates_change_properties(commit->updates, &index, 1);
+	return NULL;
+}
+
 const Conflict *
 expiry_update(LakeCommit *commit)
 {
@@ -219,6 +244,8 @@ expiry_update(LakeCommit *commit)
 	conflict = remove_refs(commit);
 	if (conflict == NULL && commit->attempt > 1)
 		conflict = check_snapshots(commit);
+	if (conflict == NULL)
+		conflict = update_segments(commit, expired.len / sizeof(int64_t));
 	if (conflict != NULL)
 		return conflict;
 	if (expired.len > 0)

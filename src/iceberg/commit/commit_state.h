@@ -105,6 +105,7 @@ struct LakeCommit
 	int			pair_count;
 	const KeyValue *pairs;
 	const char *manifest_list;	/* location, or NULL if not written */
+	const char *index_page;		/* likewise; see segments_record_restored() */
 	TableUpdates *updates;		/* NULL after a conflict */
 	int64_t		result_id;		/* becomes CommitAttempt.snapshot_id */
 	RewrittenManifests rewrite_counts;	/* becomes CommitAttempt.manifests */

@@ -13,6 +13,7 @@
 #include "iceberg/commit/manage_snapshots.h"
 #include "iceberg/commit/manifest_rewrite.h"
 #include "iceberg/commit/snapshot_producer.h"
+#include "iceberg/maintenance/segment_writer.h"
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
@@ -103,14 +104,39 @@ check_unchanged(LakeCommit *commit, const SnapshotRef *ref)
 
 /* ---- setting the new state ---- */
 
+/*
+ * Brings a snapshot back from its history segment, or returns false if none has it.  This changes
+ * the index, so an expiration that would delete the snapshot's files cannot commit afterwards.
+ */
+static bool
+restore_from_segment(LakeCommit *commit, int64_t id)
+{
+	LakeArena  *arena = commit->scratch;
+	ObjectStore *store = commit->options->store;
+	LakeBytes	text = snapshot_fetch_text(arena, commit->head, store, id);
+	const char *prefix = lake_printf(arena, "%s-%d", commit->options->file_prefix, commit->attempt);
+	KeyValue	index = {PROPERTY_HISTORY_INDEX, NULL};
+	const LakeSnapshot *snapshot;
+	const char *page;
+
+	if (text.len == 0)
+		return false;
+	snapshot = &snapshot_parse(arena, text, id)->snapshot;
+	index.value = segments_record_restored(arena, store, commit->head, snapshot, prefix, &page);
+	commit->index_page = lake_strdup(commit->arena, page);
+	updates_reinstate_snapshot(commit->updates, text);
+	updates_change_properties(commit->updates, &index, 1);
+	return true;
+}
+
 /* Parses the target snapshot, so that no ref points to an invalid one. */
 static const Conflict *
-check_target(const LakeCommit *commit)
+find_target(LakeCommit *commit)
 {
 	const HistoryChange *history = commit->options->history;
 
-	if (iceberg_find_snapshot(commit->scratch, commit->head,
-							  history->snapshot_id) != NULL)
+	if (iceberg_find_snapshot(commit->scratch, commit->head, history->snapshot_id) != NULL ||
+		restore_from_segment(commit, history->snapshot_id))
 		return NULL;
 	if (commit->attempt == 1)
 		resolve_throw_no_snapshot(commit->scratch, commit->head,
@@ -254,7 +280,7 @@ set_ref(LakeCommit *commit)
 		create_empty_branch(commit);
 		return NULL;
 	}
-	conflict = check_target(commit);
+	conflict = find_target(commit);
 	if (conflict == NULL && !history->is_tag && (ref != NULL || strcmp(history->ref, "main") == 0))
 		conflict = check_target_base(commit);
 	if (conflict != NULL)

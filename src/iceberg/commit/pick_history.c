@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "iceberg/commit/pick_history.h"
-#include "iceberg/metadata/table_history.h"
+#include "table/lineage.h"
 
 const char *
 pick_wap_id(const SnapshotInfo *info)
@@ -51,14 +51,15 @@ find_origin(const SnapshotIndex *index, const SnapshotInfo *info)
 }
 
 PickHistory
-pick_history_read(LakeArena *arena, const LakeTable *table, int64_t target_id)
+pick_history_read(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				  HistoryPeriod period, int64_t target_id)
 {
-	PickHistory history = {.arena = arena};
+	PickHistory history = {.arena = arena, .view = history_view(arena, table, store, period)};
 
-	history.index = snapshot_index_build(arena, iceberg_snapshot_iterator(arena, table));
+	history.index = snapshot_index_build(arena, view_snapshots(arena, history.view));
 	history.target = snapshot_index_lineage(arena, history.index, target_id, &history.count);
 	history.starts_empty = history.count == 0 ||
-		table_was_empty_before(arena, table, NULL, history.target[history.count - 1]);
+		table_was_empty_before(arena, table, store, history.target[history.count - 1]);
 	applied_changes_init(&history.applied, arena, history.index);
 	applied_changes_init(&history.incoming, arena, history.index);
 	for (size_t i = history.count; i > 0; i--)

@@ -6,7 +6,7 @@
 
 #include "data/conflict/applied_changes.h"
 #include "iceberg/commit/commit_state.h"
-#include "table/history.h"
+#include "table/history_view.h"
 
 /* Where a snapshot's change comes from */
 typedef struct ChangeOrigin
@@ -25,6 +25,7 @@ typedef struct ChangeOrigin
 typedef struct PickHistory
 {
 	LakeArena  *arena;			/* owns all members */
+	const HistoryView *view;
 	const SnapshotIndex *index; /* with summaries */
 	size_t		count;
 	const SnapshotInfo *const *target;	/* retained ancestors, newest first */
@@ -37,8 +38,12 @@ typedef struct PickHistory
 	ChangeOrigin origin;		/* of that commit */
 } PickHistory;
 
-/* Reads the history of the branch whose head is target_id (-1 for none), into arena. */
-extern PickHistory pick_history_read(LakeArena *arena, const LakeTable *table, int64_t target_id);
+/*
+ * Reads the history of the branch whose head is target_id (-1 for none), into arena.  store and
+ * period are as for history_view().
+ */
+extern PickHistory pick_history_read(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+									 HistoryPeriod period, int64_t target_id);
 
 /* Adds a snapshot of the index to those to be applied.  The oldest must come first. */
 extern void pick_history_add(PickHistory *history, const SnapshotInfo *info);

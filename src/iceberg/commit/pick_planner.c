@@ -8,6 +8,7 @@
 #include "iceberg/commit/cherrypick.h"
 #include "iceberg/commit/pick_history.h"
 #include "iceberg/commit/pick_planner.h"
+#include "table/lineage.h"
 
 typedef struct PickPlanner
 {
@@ -63,6 +64,52 @@ find_gap(const PickPlanner *planner)
 	gap = describe_gap(planner, planner->source, planner->source_count);
 	return gap != NULL ? gap :
 		describe_gap(planner, planner->history.target, planner->history.count);
+}
+
+/* Reads both sides, and looks for their common ancestor. */
+static void
+read_period(PickPlanner *planner, HistoryPeriod period)
+{
+	const PickRequest *request = planner->request;
+	PickHistory *history = &planner->history;
+
+	*history = pick_history_read(planner->arena, planner->table, planner->store, period,
+								 request->target_id);
+	planner->source = snapshot_index_lineage(planner->arena, history->index, request->source_id,
+											 &planner->source_count);
+	planner->ahead = planner->source_count;
+	planner->behind = history->count;
+	while (planner->ahead > 0 && planner->behind > 0 &&
+		   planner->source[planner->ahead - 1] == history->target[planner->behind - 1])
+	{
+		planner->ahead--;
+		planner->behind--;
+	}
+}
+
+/* Reads enough history segments to reach the common ancestor, and every commit to be applied. */
+static void
+read_history(PickPlanner *planner)
+{
+	LakeArena  *arena = planner->arena;
+	CommitRange range = {planner->request->first_id, planner->request->source_id};
+	HistoryPeriod period = history_period_of(arena, planner->table, planner->store, range);
+
+	read_period(planner, period);
+	if (find_gap(planner) != NULL &&
+		table_segments(arena, planner->table, planner->store, INT64_MIN).count > 0)
+	{
+		period.with_earlier = true;
+		read_period(planner, period);
+	}
+	for (size_t i = planner->ahead; range.first_id == -1 && i-- > 0;)
+	{
+		if (planner->source[i]->segment == NULL)
+			continue;
+		period.since_ms = planner->source[i]->timestamp_ms;
+		read_period(planner, period);
+		break;
+	}
 }
 
 /* ---- choosing the commits ---- */
@@ -250,6 +297,15 @@ can_pick_files(const PickPlanner *planner)
 	const SnapshotInfo *info = planner->history.picked;
 	const SnapshotInfo *origin = planner->history.origin.source;
 
+	/*
+	 * COMMIT validates such a pick against the metadata alone, and cannot
+	 * keep a segment's files.
+	 */
+	if (view_has_segments(planner->history.view) &&
+		(planner->plan->has_base ||
+		 !table_lists_snapshot(planner->arena, planner->table, planner->store, info->id)))
+		return false;
+
 	/* The files of a replacement would join the rows that it has removed. */
 	if (snapshot_starts_empty(info) && (!planner->plan->has_base || planner->plan->base_id != -1))
 		return false;
@@ -275,17 +331,7 @@ iceberg_plan_pick(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	PickHistory *history = &planner.history;
 	const SnapshotInfo *first;
 
-	*history = pick_history_read(arena, table, request->target_id);
-	planner.source = snapshot_index_lineage(arena, history->index, request->source_id,
-											&planner.source_count);
-	planner.ahead = planner.source_count;
-	planner.behind = history->count;
-	while (planner.ahead > 0 && planner.behind > 0 &&
-		   planner.source[planner.ahead - 1] == history->target[planner.behind - 1])
-	{
-		planner.ahead--;
-		planner.behind--;
-	}
+	read_history(&planner);
 	if (request->first_id == -1)
 		select_unmerged(&planner);
 	else

@@ -6,8 +6,8 @@
  * settings. Snapshots that no ref reaches, such as staged or rolled-back
  * ones, are retained by age alone.
  *
- * The caller can also limit the number of snapshots, which shortens the default
- * age for those of main.  Others may hold rows that have yet to be published.
+ * The caller can also limit the number of snapshots of main.  The excess then moves into a
+ * history segment, or expires early.  Other snapshots may hold rows that have yet to be published.
  *
  * Iceberg spec, "Snapshot Retention Policy".
  */
@@ -18,19 +18,18 @@
 #include "iceberg/maintenance/expire.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/resolve.h"
+#include "iceberg/metadata/segment_index.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/table_copy.h"
 #include "table/format.h"
 #include "table/history.h"
-
-#define PROPERTY_MAX_AGE	"history.expire.max-snapshot-age-ms"
-#define PROPERTY_MIN_COUNT	"history.expire.min-snapshots-to-keep"
 
 #define MAX_SNAPSHOT_AGE_MS ((int64_t) 5 * 24 * 60 * 60 * 1000)
 
 typedef struct Retention
 {
 	LakeArena  *arena;
+	ObjectStore *store;
 	const LakeTable *table;
 	const ExpiryRules *rules;
 	int64_t		older_than_ms;
@@ -45,6 +44,7 @@ typedef struct Retention
 	const SnapshotRef **kept_by;	/* a branch that retains it for its age */
 	size_t		ref_count;
 	const SnapshotRef *refs;
+	const SnapshotRef *main;	/* among them, or NULL */
 	bool	   *is_ref_expired; /* parallel to refs */
 } Retention;
 
@@ -146,7 +146,7 @@ count_needed_by_merges(LakeArena *arena, const LakeTable *table, const SnapshotI
 }
 
 int64_t
-iceberg_limit_cutoff(LakeArena *arena, const LakeTable *table, size_t limit)
+iceberg_limit_cutoff(LakeArena *arena, const LakeTable *table, size_t limit, bool saves_excess)
 {
 	const SnapshotIndex *index;
 	const SnapshotInfo *const *lineage;
@@ -154,16 +154,20 @@ iceberg_limit_cutoff(LakeArena *arena, const LakeTable *table, size_t limit)
 	size_t		needed;
 	int64_t		cutoff = INT64_MAX;
 
-	/* A clone is merged like a branch, which needs all of its commits. */
 	if (table->current_snapshot == NULL || iceberg_table(table)->snapshot_count <= limit ||
-		iceberg_is_clone(table) || table_property(arena, table, PROPERTY_MAX_AGE) != NULL ||
-		table_property(arena, table, PROPERTY_MIN_COUNT) != NULL)
+		table_property(arena, table, PROPERTY_MIN_SNAPSHOTS) != NULL)
+		return 0;
+
+	/* A clone is merged like a branch, which needs all of its commits. */
+	if (!saves_excess &&
+		(iceberg_is_clone(table) ||
+		 table_property(arena, table, PROPERTY_MAX_SNAPSHOT_AGE) != NULL))
 		return 0;
 	index = iceberg_index_snapshots(arena, table);
 	lineage = snapshot_index_lineage(arena, index, table->current_snapshot->id, &length);
 	if (length <= limit)
 		return 0;
-	needed = count_needed_by_merges(arena, table, index, lineage, length);
+	needed = saves_excess ? 0 : count_needed_by_merges(arena, table, index, lineage, length);
 
 	/* The clocks of several engines need not agree. */
 	for (size_t i = 0; i < limit || i < needed; i++)
@@ -178,8 +182,12 @@ iceberg_limit_cutoff(LakeArena *arena, const LakeTable *table, size_t limit)
 static bool
 is_excess(const Retention *retention, const SnapshotRef *ref, size_t i)
 {
-	return retention->rules->excess_before_ms != 0 && ref->max_snapshot_age_ms <= 0 &&
-		retention->is_main[i] && retention->times_ms[i] < retention->rules->excess_before_ms;
+	const ExpiryRules *rules = retention->rules;
+
+	/* Segments are kept for as long as main asks. */
+	return rules->excess_before_ms != 0 && retention->is_main[i] &&
+		(ref->max_snapshot_age_ms <= 0 || (rules->saves_excess && ref == retention->main)) &&
+		retention->times_ms[i] < rules->excess_before_ms;
 }
 
 /* ---- refs ---- */
@@ -198,6 +206,14 @@ is_ref_retained(const Retention *retention, const SnapshotRef *ref,
 		head->timestamp_ms >= cutoff_time(retention->rules->now_ms, max_age);
 }
 
+/* Returns the time before which a branch, which may be NULL, no longer retains snapshots. */
+static int64_t
+branch_cutoff(const Retention *retention, const SnapshotRef *ref)
+{
+	return ref == NULL || ref->max_snapshot_age_ms <= 0 ? retention->older_than_ms :
+		cutoff_time(retention->rules->now_ms, ref->max_snapshot_age_ms);
+}
+
 /*
  * Retains a branch's snapshots, newest first, until one is both too old and
  * beyond the minimum count.
@@ -208,9 +224,7 @@ keep_branch(Retention *retention, const SnapshotRef *ref,
 {
 	int64_t		minimum = ref_setting(ref->min_snapshots_to_keep,
 									  retention->retain_last);
-	int64_t		older_than = ref->max_snapshot_age_ms <= 0 ?
-		retention->older_than_ms :
-		cutoff_time(retention->rules->now_ms, ref->max_snapshot_age_ms);
+	int64_t		older_than = branch_cutoff(retention, ref);
 
 	/* The limit on count guards against a cycle of parents. */
 	for (size_t count = 0; info != NULL && count < retention->index->count;
@@ -321,6 +335,119 @@ keep_protected(Retention *retention)
 	}
 }
 
+/* ---- history segments ---- */
+
+static SegmentList
+all_segments(const Retention *retention)
+{
+	return table_segments(retention->arena, retention->table, retention->store, INT64_MIN);
+}
+
+/* Returns the time before which segments no longer retain snapshots. */
+static int64_t
+segment_cutoff(const Retention *retention)
+{
+	int64_t		cutoff = branch_cutoff(retention, retention->main);
+	int64_t		saved = retention->rules->save_since_ms;
+
+	return saved != 0 && saved < cutoff ? saved : cutoff;
+}
+
+/* Lists the excess.  It has no gaps for tagged snapshots, whose tags may be dropped. */
+static void
+list_saved(const Retention *retention, Expiry *expiry)
+{
+	int64_t		older_than = segment_cutoff(retention);
+	size_t		length;
+	const SnapshotInfo *const *lineage =
+	snapshot_index_lineage(retention->arena, retention->index, retention->main->snapshot_id,
+						   &length);
+	SavedSnapshot *saved = lake_alloc_array(retention->arena, length + 1, sizeof *saved);
+
+	saved += length;
+	for (size_t i = 1; i < length; i++)
+	{
+		size_t		at = index_of(retention, lineage[i]);
+
+		if (expiry->saved_count == 0 && retention->is_kept[at])
+			continue;
+		if (retention->times_ms[at] < older_than || retention->times_ms[at] == INT64_MAX)
+			break;
+		*--saved = (SavedSnapshot) {lineage[i]->id, retention->times_ms[at] + 1};
+		expiry->saved_count++;
+	}
+	expiry->saved = saved;
+}
+
+/* Returns how many of the oldest segments end before a time, and are not needed otherwise. */
+static size_t
+count_expired_segments(const Retention *retention, SegmentList segments, int64_t cutoff)
+{
+	const ExpiryRules *rules = retention->rules;
+	int64_t		wanted = retention->main == NULL ? 0 :
+		ref_setting(retention->main->min_snapshots_to_keep, retention->retain_last);
+	size_t		count = segments.count;
+
+	for (size_t i = 0; i < retention->index->count; i++)
+		wanted -= retention->is_main[i];
+	while (count > 0 && (wanted > 0 || segments.items[count - 1].until_ms > cutoff))
+		wanted -= (int64_t) segments.items[--count].count;
+	for (size_t i = 0; i < rules->kept_time_count; i++)
+	{
+		const HistorySegment *kept = segments_find_time((SegmentList) {count, segments.items},
+														rules->kept_times[i]);
+
+		if (kept != NULL && kept->log_from_ms <= rules->kept_times[i])
+			count = (size_t) (kept - segments.items);
+	}
+	return count;
+}
+
+/* Keeping the segment of such a snapshot would keep all later ones too. */
+static void
+list_restored(const Retention *retention, Expiry *expiry)
+{
+	const ExpiryRules *rules = retention->rules;
+	int64_t    *ids = lake_alloc_array(retention->arena, (size_t) rules->kept_count + 1,
+									   sizeof *ids);
+
+	for (int i = 0; i < rules->kept_count; i++)
+	{
+		bool		is_lost = snapshot_index_find(retention->index, rules->kept[i]) == NULL &&
+			segments_find(expiry->segments, rules->kept[i]) != NULL;
+
+		for (int j = 0; j < expiry->restored_count; j++)
+			is_lost &= ids[j] != rules->kept[i];
+		if (is_lost)
+			ids[expiry->restored_count++] = rules->kept[i];
+	}
+	expiry->restored = ids;
+}
+
+static void
+list_segments(const Retention *retention, Expiry *expiry)
+{
+	int64_t		cutoff = segment_cutoff(retention);
+	SegmentList all;
+	bool		releases_more;
+
+	if (retention->rules->keep_since_ms != 0 && retention->rules->keep_since_ms < cutoff)
+		cutoff = retention->rules->keep_since_ms;
+	if (segment_index_first_end(retention->table) > cutoff)
+		return;
+	all = all_segments(retention);
+	expiry->segments = (SegmentList) {count_expired_segments(retention, all, cutoff), all.items};
+	releases_more = expiry->segments.count == all.count && expiry->snapshot_count > 0;
+	for (size_t i = 0; i < expiry->segments.count; i++)
+	{
+		if (expiry->newest_ms < all.items[i].last.timestamp_ms)
+			expiry->newest_ms = all.items[i].last.timestamp_ms;
+		if (!releases_more && expiry->released_ms < all.items[i].released_ms)
+			expiry->released_ms = all.items[i].released_ms;
+	}
+	list_restored(retention, expiry);
+}
+
 /* ---- explicitly named snapshots ---- */
 
 /*
@@ -352,17 +479,15 @@ expire_named(Retention *retention, Expiry *expiry)
 
 	for (int i = 0; i < rules->named_count; i++)
 	{
-		LakeSelector selector = {
-			.kind = LAKE_SELECT_SNAPSHOT,
-			.snapshot_id = rules->named[i]
-		};
 		const SnapshotInfo *info =
 			snapshot_index_find(retention->index, rules->named[i]);
 
-		/* This throws the usual error for an unknown snapshot. */
+		if (segments_find(all_segments(retention), rules->named[i]) != NULL)
+			lake_throw_hint(LAKE_ERROR_UNSUPPORTED, "Use older_than instead.",
+							"cannot expire snapshot %lld alone, because it is in a history segment",
+							(long long) rules->named[i]);
 		if (info == NULL)
-			(void) iceberg_resolve(retention->arena, retention->table,
-								   &selector);
+			resolve_throw_no_snapshot(retention->arena, retention->table, rules->named[i]);
 		expiry->needed_by = referencing_refs(retention, rules->named[i]);
 		if (expiry->needed_by != NULL)
 		{
@@ -428,14 +553,15 @@ list_refs(const Retention *retention, Expiry *expiry)
 }
 
 const Expiry *
-iceberg_find_expired(LakeArena *arena, const LakeTable *table,
+iceberg_find_expired(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 					 const ExpiryRules *rules)
 {
-	Retention	retention = {.arena = arena, .table = table, .rules = rules};
+	Retention	retention = {.arena = arena, .store = store, .table = table, .rules = rules};
 	Expiry	   *expiry = lake_alloc(arena, sizeof *expiry);
 	const LakeSnapshot *head = table->current_snapshot;
-	int64_t		max_age = iceberg_property_int64(table, PROPERTY_MAX_AGE, 0, MAX_SNAPSHOT_AGE_MS);
-	int64_t		minimum = iceberg_property_int64(table, PROPERTY_MIN_COUNT, 0, 1);
+	int64_t		max_age = iceberg_property_int64(table, PROPERTY_MAX_SNAPSHOT_AGE, 0,
+												 MAX_SNAPSHOT_AGE_MS);
+	int64_t		minimum = iceberg_property_int64(table, PROPERTY_MIN_SNAPSHOTS, 0, 1);
 
 	retention.older_than_ms = rules->older_than_ms != EXPIRY_BY_PROPERTY ?
 		rules->older_than_ms : cutoff_time(rules->now_ms, max_age);
@@ -446,6 +572,7 @@ iceberg_find_expired(LakeArena *arena, const LakeTable *table,
 							   INT64_MAX);
 	retention.index = iceberg_index_snapshots(arena, table);
 	retention.refs = iceberg_refs(arena, table, &retention.ref_count);
+	retention.main = snapshot_refs_find(retention.refs, retention.ref_count, "main");
 	retention.is_kept = lake_alloc_array(arena, retention.index->count + 1,
 										 sizeof(bool));
 	retention.is_reachable = lake_alloc_array(arena, retention.index->count + 1,
@@ -463,6 +590,9 @@ iceberg_find_expired(LakeArena *arena, const LakeTable *table,
 		return expiry;
 	list_snapshots(&retention, expiry);
 	list_refs(&retention, expiry);
+	if (rules->saves_excess && rules->excess_before_ms != 0)
+		list_saved(&retention, expiry);
+	list_segments(&retention, expiry);
 	return expiry;
 }
 

@@ -169,6 +169,12 @@ infer_contents(LakeArena *arena, LakeArena *scratch, ObjectStore *store,
 	}
 }
 
+/* Five days of commits leave millions of other files in the directory. */
+static const ListOptions only_versions = {
+	.filter = has_metadata_name,
+	.skipped = (const char *const[]) {"history-", "lakefdw-", "snap-", NULL}
+};
+
 MetadataFile *
 iceberg_list_metadata_files(LakeArena *arena, ObjectStore *store,
 							const char *directory, size_t *count)
@@ -180,7 +186,7 @@ iceberg_list_metadata_files(LakeArena *arena, ObjectStore *store,
 	MetadataFile *files;
 	FileWindow *window = file_window_create(arena, store, directory);
 
-	(void) lake_store_list(store, arena, directory, &entries, &entry_count);
+	(void) lake_store_list_with(store, arena, directory, only_versions, &entries, &entry_count);
 	files = lake_alloc_array(arena, entry_count + 1, sizeof *files);
 	*count = 0;
 	for (size_t i = 0; i < entry_count; i++)

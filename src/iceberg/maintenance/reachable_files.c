@@ -22,6 +22,9 @@
 /* With more snapshots than this, a listing usually costs less than a request for each file. */
 #define FEW_SNAPSHOTS 64
 
+/* The directory grows with the retention.  Files beyond these pages are requested one by one. */
+#define MAX_LISTED_PAGES 200
+
 /*
  * Visited locations are remembered by hash to save memory. A collision would
  * skip a file, which could then be deleted as an orphan, so we use two 64-bit
@@ -140,7 +143,8 @@ list_metadata(VisitState *state, LakeArena *scratch, const char *manifest_list)
 
 	if (state->store->is_managed || !lake_store_owns(state->store, scratch, manifest_list) ||
 		!lake_file_is_cached(state->store, scratch, manifest_list) ||
-		!lake_store_list(state->store, scratch, directory, &entries, &count))
+		!lake_store_list_with(state->store, scratch, directory,
+							  (ListOptions) {.max_pages = MAX_LISTED_PAGES}, &entries, &count))
 		return;
 	for (size_t i = 0; i < count; i++)
 	{
@@ -381,6 +385,27 @@ iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table
 	return state.missing;
 }
 
+void
+iceberg_visit_list(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+				   const char *location, FileVisitor visitor, void *arg)
+{
+	VisitState	state = {
+		.arena = lake_arena_create(arena, "lake table files"),
+		.store = store,
+		.table = table,
+		.with_contents = true,
+		.only_live = true,
+		.visit = visitor,
+		.arg = arg
+	};
+	LakeArena  *scratch = lake_arena_create(state.arena, "lake snapshot files");
+
+	lake_array_init(&state.unread, lake_arena_create(state.arena, "lake unread manifests"));
+	visit_snapshot(&state, scratch, &(SnapshotInfo) {.manifest_list = location});
+	read_manifests(&state, scratch);
+	lake_arena_destroy(state.arena);
+}
+
 /* FileVisitor: makes a VisitState skip the file. */
 static void
 mark_seen(void *state, TableFileKind kind, const char *location, int64_t size)
@@ -451,6 +476,7 @@ iceberg_storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *tab
 	LakeArena  *scratch = lake_arena_create(state.arena, "lake snapshot files");
 	StorageUsage usage = {0};
 	ManifestArray current;
+	SegmentList segments;
 
 	lake_array_init(&state.unread, lake_arena_create(state.arena, "lake unread manifests"));
 	if (table->current_snapshot != NULL)
@@ -465,6 +491,9 @@ iceberg_storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *tab
 	if (state.content_bytes > 0)
 		read_manifests(&state, scratch);
 	usage.history_bytes = state.manifest_bytes + state.content_bytes;
+	segments = table_segments(scratch, table, store, with_history ? INT64_MIN : INT64_MAX);
+	for (size_t i = 0; i < segments.count; i++)
+		usage.history_bytes += segments.items[i].bytes;
 	lake_arena_destroy(state.arena);
 	return usage;
 }

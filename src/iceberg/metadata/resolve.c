@@ -17,7 +17,7 @@
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
-#include "table/history.h"
+#include "table/segment.h"
 #include "types/type.h"
 #include "types/value.h"
 
@@ -132,14 +132,28 @@ resolve_throw_no_snapshot(LakeArena *arena, const LakeTable *table, int64_t id)
 					(long long) id);
 }
 
-static LakeVersion
-resolve_snapshot(LakeArena *arena, const LakeTable *table, int64_t id)
+static const LakeSnapshot *
+find_snapshot(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t id)
 {
-	const LakeSnapshot *snapshot = iceberg_find_snapshot(arena, table, id);
+	return store == NULL ? iceberg_find_snapshot(arena, table, id) :
+		table_find_snapshot(arena, table, store, id);
+}
 
-	if (snapshot == NULL)
+static LakeVersion
+resolve_snapshot(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t id)
+{
+	const LakeSnapshot *snapshot = find_snapshot(arena, table, store, id);
+	const HistorySegment *first;
+
+	if (snapshot != NULL)
+		return fixed_version(table, snapshot);
+	first = segments_find_time(table_segments(arena, table, store, INT64_MIN), INT64_MIN);
+	if (first == NULL)
 		resolve_throw_no_snapshot(arena, table, id);
-	return fixed_version(table, snapshot);
+	lake_throw_hint(LAKE_ERROR_UNDEFINED,
+					lake_printf(arena, "The table's history begins at %s; lake.snapshots lists it.",
+								time_text(arena, first->log_from_ms)),
+					"snapshot %lld does not exist, or has expired", (long long) id);
 }
 
 /* ---- timestamps ---- */
@@ -213,24 +227,35 @@ throw_expired(LakeArena *arena, const LakeTable *table,
 					time_text(arena, time_ms));
 }
 
+/* Returns the segment or the metadata whose log covers a time, or else begins next. */
+static const LakeTable *
+find_log(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t time_ms)
+{
+	const HistorySegment *segment =
+		segments_find_time(table_segments(arena, table, store, time_ms), time_ms);
+
+	return segment == NULL ? table : segment_open(arena, table, store, segment);
+}
+
 static LakeVersion
-resolve_time(LakeArena *arena, const LakeTable *table, int64_t time_us)
+resolve_time(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t time_us)
 {
 	/* Round down, including for times before 1970. */
 	int64_t		time_ms = time_us / 1000 - (time_us % 1000 < 0);
+	const LakeTable *file = find_log(arena, table, store, time_ms);
 	size_t		count;
-	const SnapshotLogEntry *log = iceberg_snapshot_log(arena, table, &count);
+	const SnapshotLogEntry *log = iceberg_snapshot_log(arena, file, &count);
 	const SnapshotLogEntry *timeline = timeline_from_log(arena, log, &count);
 	const SnapshotLogEntry *found = timeline_entry_at(timeline, count, time_ms);
 	const LakeSnapshot *snapshot;
 
-	if (found == NULL && empty_period_contains(arena, table, time_ms))
+	if (found == NULL && empty_period_contains(arena, file, time_ms))
 		return (LakeVersion) {NULL, table->schema, false};
 	if (found == NULL)
-		throw_no_time(arena, table, timeline, count, time_ms);
-	snapshot = iceberg_find_snapshot(arena, table, found->snapshot_id);
+		throw_no_time(arena, file, timeline, count, time_ms);
+	snapshot = find_snapshot(arena, table, store, found->snapshot_id);
 	if (snapshot == NULL)
-		throw_expired(arena, table, timeline, count, found, time_ms);
+		throw_expired(arena, file, timeline, count, found, time_ms);
 	return fixed_version(table, snapshot);
 }
 
@@ -349,7 +374,7 @@ resolve_ref(LakeArena *arena, const LakeTable *table, const char *name)
 		if (strcmp(refs[i].name, name) != 0)
 			continue;
 		if (refs[i].is_tag)
-			return resolve_snapshot(arena, table, refs[i].snapshot_id);
+			return resolve_snapshot(arena, table, NULL, refs[i].snapshot_id);
 		/* A branch is always read with the table's current schema. */
 		version.snapshot = iceberg_find_snapshot(arena, table,
 												 refs[i].snapshot_id);
@@ -364,7 +389,7 @@ resolve_ref(LakeArena *arena, const LakeTable *table, const char *name)
 }
 
 LakeVersion
-iceberg_resolve(LakeArena *arena, const LakeTable *table,
+iceberg_resolve(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 				const LakeSelector *selector)
 {
 	LakeVersion version = {table->current_snapshot, table->schema, true};
@@ -372,9 +397,9 @@ iceberg_resolve(LakeArena *arena, const LakeTable *table,
 	switch (selector->kind)
 	{
 		case LAKE_SELECT_SNAPSHOT:
-			return resolve_snapshot(arena, table, selector->snapshot_id);
+			return resolve_snapshot(arena, table, store, selector->snapshot_id);
 		case LAKE_SELECT_TIME:
-			return resolve_time(arena, table, selector->time_us);
+			return resolve_time(arena, table, store, selector->time_us);
 		case LAKE_SELECT_REF:
 			return resolve_ref(arena, table, selector->ref);
 		case LAKE_SELECT_CURRENT:

@@ -10,9 +10,10 @@
 /*
  * Implements TableFormat.resolve.  Branches use the current schema; snapshot
  * IDs, timestamps and tags use the snapshot's schema.  The result points into
- * table or arena.  Throws UNDEFINED if there is no such version.
+ * table or arena.  Throws UNDEFINED if there is no such version.  Without a store,
+ * history segments are ignored.
  */
-extern LakeVersion iceberg_resolve(LakeArena *arena, const LakeTable *table,
+extern LakeVersion iceberg_resolve(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 								   const LakeSelector *selector);
 
 /*

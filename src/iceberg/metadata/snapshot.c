@@ -13,7 +13,7 @@
 #include "base/json_token.h"
 #include "base/sort.h"
 #include "iceberg/metadata/snapshot.h"
-#include "table/history.h"
+#include "table/segment.h"
 
 void
 snapshot_ids_sort(LakeBuffer *ids)
@@ -182,6 +182,17 @@ snapshot_find_text(const LakeTable *table, int64_t snapshot_id)
 	if (text == NULL)
 		return (LakeBytes) {NULL, 0};
 	return (LakeBytes) {iceberg->snapshots.data + text->offset, text->len};
+}
+
+LakeBytes
+snapshot_fetch_text(LakeArena *holder, const LakeTable *table, ObjectStore *store,
+					int64_t snapshot_id)
+{
+	LakeBytes	text = snapshot_find_text(table, snapshot_id);
+	const LakeTable *segment = text.len > 0 ? NULL :
+		segment_open_for(holder, table, store, snapshot_id);
+
+	return segment == NULL ? text : snapshot_find_text(segment, snapshot_id);
 }
 
 const LakeSnapshot *

@@ -23,6 +23,10 @@ extern const LakeSnapshot *iceberg_find_snapshot(LakeArena *arena,
 extern LakeBytes snapshot_find_text(const LakeTable *table,
 									int64_t snapshot_id);
 
+/* Likewise, but also looks in the history segments, which stay open until holder is reset. */
+extern LakeBytes snapshot_fetch_text(LakeArena *holder, const LakeTable *table, ObjectStore *store,
+									 int64_t snapshot_id);
+
 /* Sorts a buffer of int64_t snapshot IDs in place. */
 extern void snapshot_ids_sort(LakeBuffer *ids);
 

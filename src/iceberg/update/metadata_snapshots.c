@@ -12,6 +12,7 @@
 #include "base/json.h"
 #include "base/json_scan.h"
 #include "base/json_writer.h"
+#include "base/text.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/update/metadata_snapshots.h"
 #include "runtime/array.h"
@@ -221,6 +222,33 @@ remove_snapshots(SnapshotEditor *editor)
 	}
 }
 
+/* Some readers take the last element for the newest snapshot, so this one comes first. */
+static void
+reinstate_snapshot(SnapshotEditor *editor, const char *json)
+{
+	int64_t    *removed = (void *) editor->removed.data;
+	int64_t		id;
+	size_t		count;
+	const LakeBytes *old;
+	LakeBytes  *new;
+
+	/* The same transaction may have removed it. */
+	snapshot_scan(text_as_bytes(json), &id, NULL);
+	for (size_t i = 0; i < editor->removed.len / sizeof id; i++)
+	{
+		if (removed[i] != id)
+			continue;
+		removed[i] = -1;
+		return;
+	}
+	old = splice_get_elements(editor->metadata, "snapshots", &count);
+	new = lake_alloc_array(editor->arena, count + 1, sizeof *new);
+	new[0] = text_as_bytes(json);
+	for (size_t i = 0; i < count; i++)
+		new[i + 1] = old[i];
+	splice_set_elements(editor->metadata, "snapshots", new, count + 1);
+}
+
 void
 metadata_update_snapshots(SplicedObject *metadata, const TableUpdate *updates,
 						  size_t count)
@@ -241,6 +269,8 @@ metadata_update_snapshots(SplicedObject *metadata, const TableUpdate *updates,
 		else if (update->action == UPDATE_REMOVE_SNAPSHOTS)
 			buffer_append(&editor.removed, update->ids,
 						  (size_t) update->count * sizeof *update->ids);
+		else if (update->action == UPDATE_REINSTATE_SNAPSHOT)
+			reinstate_snapshot(&editor, update->text);
 		else if (update->action == UPDATE_SET_SNAPSHOT_REF)
 			set_ref(&editor, update);
 		else if (update->action == UPDATE_REMOVE_SNAPSHOT_REF)

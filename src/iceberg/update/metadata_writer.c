@@ -44,7 +44,7 @@ typedef struct MetadataEditor
 	SplicedObject *metadata;
 	SplicedObject *properties;
 	bool		properties_changed;
-	bool		removes_snapshots;
+	bool		moves_snapshots;
 } MetadataEditor;
 
 /*
@@ -266,7 +266,8 @@ apply_update(MetadataEditor *editor, const TableUpdate *update)
 			replace_element(metadata, "partition-statistics", "snapshot-id", update);
 			break;
 		case UPDATE_REMOVE_SNAPSHOTS:
-			editor->removes_snapshots = true;
+		case UPDATE_REINSTATE_SNAPSHOT:
+			editor->moves_snapshots = true;
 			break;
 		case UPDATE_ADD_SNAPSHOT:
 		case UPDATE_SET_SNAPSHOT_REF:
@@ -456,7 +457,7 @@ metadata_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *upd
 		splice_share(arena, editor.metadata, growing_arrays) :
 		splice_finish(arena, editor.metadata, &file.contents);
 	IcebergTable *table = iceberg_metadata_finish(arena, members,
-												  editor.removes_snapshots ? NULL : base);
+												  editor.moves_snapshots ? NULL : base);
 
 	if (is_large && compresses)
 		table->segments = compress_members(arena, members, editor.metadata, base, &file.contents);

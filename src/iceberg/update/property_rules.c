@@ -66,6 +66,7 @@ static const PropertyRule rules[] = {
 	{"history.expire.min-snapshots-to-keep", .kind = PROPERTY_INTEGER,
 	.min = 1, .max = INT32_MAX},
 	{"lakefdw.maintenance.enabled", .kind = PROPERTY_BOOLEAN},
+	{PROPERTY_SNAPSHOT_LIMIT, .kind = PROPERTY_INTEGER, .min = 1, .max = INT32_MAX},
 	{"schema.name-mapping.default", .kind = PROPERTY_NAME_MAPPING},
 	{"write.data.path", .kind = PROPERTY_PATH},
 	{"write.delete.format.default", .kind = PROPERTY_FORMAT},
@@ -371,6 +372,10 @@ check_applies(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 		(strcmp(key, "gc.enabled") == 0 && iceberg_is_clone(table)))
 		lake_throw(LAKE_ERROR_INVALID,
 				   "cannot change table property \"%s\", which protects the source of a clone",
+				   key);
+	if (strcmp(key, PROPERTY_HISTORY_INDEX) == 0)
+		lake_throw(LAKE_ERROR_INVALID,
+				   "cannot change table property \"%s\", which leads to the table's older history",
 				   key);
 	if (rule == NULL || value == NULL)
 		return;

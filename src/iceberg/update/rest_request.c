@@ -96,8 +96,12 @@ static void
 push_update(LakeJson *array, const TableUpdate *update)
 {
 	LakeJson   *json = json_push_object(array);
-	const char *key = action_names[update->action].argument;
+	const char *key;
 
+	if (update->action == UPDATE_REINSTATE_SNAPSHOT)
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "a REST catalog cannot restore a snapshot from a history segment");
+	key = action_names[update->action].argument;
 	json_add_string(json, "action", action_names[update->action].action);
 	switch (update->action)
 	{

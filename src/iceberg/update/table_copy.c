@@ -79,7 +79,7 @@ static bool
 is_private_property(const LakeTable *table, const char *key)
 {
 	static const char *const prefixes[] = {
-		"gc.enabled", PROPERTY_CLONE_OF, "lakefdw.mirror-"
+		"gc.enabled", PROPERTY_CLONE_OF, PROPERTY_HISTORY_INDEX, "lakefdw.mirror-"
 	};
 
 	for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
@@ -137,11 +137,12 @@ copy_totals(LakeArena *arena, const SnapshotInfo *original, NewSnapshot *snapsho
  * the files that the original snapshot added.
  */
 static void
-copy_snapshot(TableUpdates *updates, const LakeTable *table, const LakeVersion *version)
+copy_snapshot(TableUpdates *updates, const LakeTable *table, ObjectStore *store,
+			  const LakeVersion *version)
 {
 	LakeArena  *arena = updates->arena;
 	const SnapshotInfo *original =
-		snapshot_info_read(arena, snapshot_find_text(table, version->snapshot->id));
+		snapshot_info_read(arena, snapshot_fetch_text(arena, table, store, version->snapshot->id));
 	SnapshotRef *main_branch = lake_alloc(arena, sizeof *main_branch);
 	NewSnapshot snapshot = {
 		.id = original->id,
@@ -164,8 +165,8 @@ copy_snapshot(TableUpdates *updates, const LakeTable *table, const LakeVersion *
 }
 
 const TableUpdates *
-iceberg_copy(LakeArena *arena, const LakeTable *table, const LakeVersion *version,
-			 const char *location)
+iceberg_copy(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+			 const LakeVersion *version, const char *location)
 {
 	TableUpdates *updates = updates_create(arena, NULL, NULL, lake_now_ms());
 	char	   *uuid = lake_alloc(arena, 37);
@@ -180,6 +181,6 @@ iceberg_copy(LakeArena *arena, const LakeTable *table, const LakeVersion *versio
 		copy_part(updates, table, part, version != NULL ? version->schema : table->schema);
 	copy_properties(updates, table, version != NULL);
 	if (version != NULL && version->snapshot != NULL)
-		copy_snapshot(updates, table, version);
+		copy_snapshot(updates, table, store, version);
 	return updates;
 }

@@ -8,6 +8,7 @@
 
 /* Implements TableFormat.copy.  Iceberg spec, "Table Metadata Fields". */
 extern const TableUpdates *iceberg_copy(LakeArena *arena, const LakeTable *table,
+										ObjectStore *store,
 										const LakeVersion *version, const char *location);
 
 /* Was the table created with the files of another one? */

@@ -258,6 +258,14 @@ snapshot_ref_same_settings(const SnapshotRef *a, const SnapshotRef *b)
 }
 
 void
+updates_reinstate_snapshot(TableUpdates *updates, LakeBytes json)
+{
+	const char *text = lake_strndup(updates->arena, (const char *) json.data, json.len);
+
+	updates_add(updates, (TableUpdate) {.action = UPDATE_REINSTATE_SNAPSHOT, .text = text});
+}
+
+void
 updates_set_ref(TableUpdates *updates, const LakeTable *head, const SnapshotRef *ref)
 {
 	LakeArena  *scratch = lake_arena_create(updates->arena, "table refs");

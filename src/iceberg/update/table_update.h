@@ -66,7 +66,10 @@ typedef enum UpdateAction
 	UPDATE_SET_STATISTICS,		/* json; number is the snapshot id */
 	UPDATE_SET_PARTITION_STATISTICS,	/* likewise */
 	UPDATE_REMOVE_STATISTICS,	/* number is the snapshot id */
-	UPDATE_REMOVE_PARTITION_STATISTICS	/* likewise */
+	UPDATE_REMOVE_PARTITION_STATISTICS, /* likewise */
+
+	/* REST has no way to bring a snapshot back from a history segment. */
+	UPDATE_REINSTATE_SNAPSHOT	/* text is its JSON */
 } UpdateAction;
 
 typedef struct TableUpdate
@@ -163,6 +166,9 @@ extern void updates_restore_snapshot(TableUpdates *updates, const LakeTable *hea
  */
 extern void updates_remove_snapshots(TableUpdates *updates, const LakeTable *head,
 									 const int64_t *ids, int count);
+
+/* Puts the JSON of a snapshot that the table once had back into its metadata. */
+extern void updates_reinstate_snapshot(TableUpdates *updates, LakeBytes json);
 
 /* Creates or replaces a ref.  Retention settings of -1 keep head's values. */
 extern void updates_set_ref(TableUpdates *updates, const LakeTable *head,

@@ -195,14 +195,12 @@ merge_check_past(const TableMerge *merge)
 	if (merge->target.kind == TARGET_CLONED && hold->snapshot_id != -1 &&
 		merge_rows_changed(source, hold->snapshot_id))
 	{
-		const SnapshotIndex *index = table_snapshot_index(arena, source->table, source->store);
-		const SnapshotInfo *base = snapshot_index_find(index, hold->snapshot_id);
-		const bool *is_ancestor = snapshot_index_ancestors(arena, index,
-														   inspect_current_id(source->table));
+		bool		is_ancestor = table_is_ancestor(arena, source->table, source->store,
+													hold->snapshot_id,
+													inspect_current_id(source->table));
 
 		hint = psprintf("To restore that version, run SELECT lake.%s(%s, " INT64_FORMAT ").",
-						base != NULL && is_ancestor[base - index->snapshots] ?
-						"rollback_to_snapshot" : "set_current_snapshot",
+						is_ancestor ? "rollback_to_snapshot" : "set_current_snapshot",
 						quote_literal_cstr(ddl_quoted_name(source->relid)), hold->snapshot_id);
 	}
 	merge_refuse(merge->rows.clone, "It is a clone of an earlier version, and has no changes.",

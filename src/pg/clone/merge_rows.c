@@ -22,6 +22,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
 #include "pg/util/runtime_pg.h"
+#include "table/lineage.h"
 
 void
 merge_refuse(const LakeRelation *clone, const char *detail, const char *hint)
@@ -42,16 +43,23 @@ typedef struct Lineage
 	bool		is_complete;	/* false after an expiration or a rollback */
 } Lineage;
 
+/* Unless is_detailed, one commit can stand for a history segment. */
 static Lineage
-read_lineage(const LakeRelation *relation, int64 base_id)
+read_lineage(const LakeRelation *relation, int64 base_id, bool is_detailed)
 {
 	int64		head_id = relation->snapshot == NULL ? -1 : relation->snapshot->id;
 	Lineage		lineage = {NIL, head_id == base_id};
+	HistoryPeriod period = {PG_INT64_MIN, PG_INT64_MIN};
 	const RevertPath *path;
 
 	if (lineage.is_complete)
 		return lineage;
-	path = revert_path_read(lake_current_arena(), relation->table, relation->store, head_id);
+	if (base_id != -1)
+		period = relation_period(relation, base_id, -1);
+	if (is_detailed)
+		period.until_ms = PG_INT64_MAX;
+	path = revert_path_read(lake_current_arena(), relation->table, relation->store, head_id,
+							period);
 	for (int i = path->count - 1; i >= 0 && !lineage.is_complete; i--)
 	{
 		SnapshotInfo *info = &path->commits[i].info;
@@ -66,7 +74,7 @@ read_lineage(const LakeRelation *relation, int64 base_id)
 bool
 merge_rows_changed(const LakeRelation *relation, int64 base_id)
 {
-	Lineage		lineage = read_lineage(relation, base_id);
+	Lineage		lineage = read_lineage(relation, base_id, false);
 
 	foreach_ptr(const SnapshotInfo, info, lineage.commits)
 	{
@@ -83,8 +91,8 @@ merge_rows_changed(const LakeRelation *relation, int64 base_id)
 static RowIdTrust
 rate_row_ids(const RowMerge *merge)
 {
-	Lineage		ahead = read_lineage(merge->clone, merge->base_id);
-	Lineage		behind = read_lineage(merge->source, merge->base_id);
+	Lineage		ahead = read_lineage(merge->clone, merge->base_id, false);
+	Lineage		behind = read_lineage(merge->source, merge->base_id, false);
 	RowIdTrust	trust = ROW_IDS_STABLE;
 
 	if (!ahead.is_complete || !behind.is_complete ||
@@ -107,7 +115,7 @@ rate_row_ids(const RowMerge *merge)
 LakeJson *
 merge_rows_fill(const LakeRelation *relation, int64 base_id, const LakeField *field)
 {
-	return fill_value_of(relation, field, read_lineage(relation, base_id).is_complete);
+	return fill_value_of(relation, field, read_lineage(relation, base_id, false).is_complete);
 }
 
 /* The layout of their vectors must agree, and with compares_ids, their history too. */
@@ -358,7 +366,7 @@ static bool
 violates_reads(const RowMerge *merge, const ThreeWayMerge *rows)
 {
 	const RowSetSource *incoming = rows->change->incoming;
-	Lineage		lineage = read_lineage(merge->clone, merge->base_id);
+	Lineage		lineage = read_lineage(merge->clone, merge->base_id, true);
 	LAKE_ARRAY(const char *) reads = {.arena = lake_current_arena()};
 	bool		is_unknown = !lineage.is_complete;
 	const Predicate *filter;

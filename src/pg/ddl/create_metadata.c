@@ -44,6 +44,7 @@
 #include "pg/relation/primary_key.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/replica.h"
+#include "pg/transaction/metadata_change.h"
 #include "pg/util/audit.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -176,6 +177,8 @@ add_properties(TableCreation *creation, Relation rel, const LakeTableOptions *op
 	else if (options->is_managed)
 		add_default_properties(creation, maintained);
 	add_default_properties(creation, catalog->table_defaults);
+	add_default_properties(creation, property_implied_limit(catalog, NULL, creation->property_count,
+															creation->properties));
 	add_default_properties(creation,
 						   replica_table.default_properties(RelationGetRelid(rel), catalog));
 }
@@ -513,7 +516,7 @@ create_table_copy(Oid relid, List *stored, const LakeRelation *source, const Lak
 		audit_access(source->relid, ACL_SELECT);
 	}
 	file = begin_creation(rel, &request, &options);
-	updates = format->copy(arena, source->table, version,
+	updates = format->copy(arena, source->table, source->store, version,
 						   creation_default_location(file->catalog, file->commit.ident));
 	table = format->apply(arena, NULL, updates, "");
 	known = cleanup_table_make(source->server, &options, file->catalog, NULL);

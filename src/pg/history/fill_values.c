@@ -16,12 +16,22 @@
 #include "pg/util/runtime_pg.h"
 #include "table/revert_path.h"
 
+/* Reads the history back to base_id, or to the start for -1.  It shows all changes of schema. */
+static const RevertPath *
+read_path(const LakeRelation *relation, int64 head_id, int64 base_id)
+{
+	HistoryPeriod period = relation_period(relation, base_id, -1);
+
+	period.with_earlier = base_id == -1;
+	return revert_path_read(lake_current_arena(), relation->table, relation->store, head_id,
+							period);
+}
+
 /* Does a snapshot descend from a commit of this transaction, which has not been rolled back? */
 static bool
-descends_from(const LakeRelation *relation, int64 snapshot_id, const char *xid)
+descends_from(const LakeRelation *relation, int64 snapshot_id, int64 base_id, const char *xid)
 {
-	const RevertPath *path = revert_path_read(lake_current_arena(), relation->table,
-											  relation->store, snapshot_id);
+	const RevertPath *path = read_path(relation, snapshot_id, base_id);
 
 	for (int i = path->count - 1; i >= 0; i--)
 	{
@@ -62,16 +72,18 @@ find_fill(const LakeRelation *relation, int32 field_id)
 
 /* Was the table empty when it got a field?  Filling that has then left no commit. */
 static bool
-was_empty_before(const LakeRelation *relation, int32 field_id)
+was_empty_before(const LakeRelation *relation, int64 base_id, int32 field_id)
 {
-	const RevertPath *path = revert_path_read(lake_current_arena(), relation->table,
-											  relation->store, relation->snapshot->id);
+	const RevertPath *path = read_path(relation, relation->snapshot->id, base_id);
 
 	for (int i = path->count - 1; i >= 0; i--)
 	{
 		LakeSelector old = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = path->commits[i].info.id};
 		RowSet	   *rows;
 
+		if (i + 1 < path->count && path->commits[i].info.segment != NULL &&
+			path->commits[i].info.schema_id == path->commits[i + 1].info.schema_id)
+			continue;
 		if (has_field(relation, old.snapshot_id, field_id))
 			continue;
 		rows = row_set_create(row_set_source_create(relation));
@@ -88,8 +100,8 @@ fill_value_of(const LakeRelation *relation, const LakeField *field, bool has_his
 
 	if (fill == NULL ||
 		(has_history && relation->snapshot != NULL &&
-		 !descends_from(relation, relation->snapshot->id, json_get_string(fill, "xid")) &&
-		 !was_empty_before(relation, field->id)))
+		 !descends_from(relation, relation->snapshot->id, -1, json_get_string(fill, "xid")) &&
+		 !was_empty_before(relation, -1, field->id)))
 		return field->initial_default;
 	return json_get(fill, "value");
 }
@@ -128,8 +140,9 @@ fill_values_apply(const LakeRelation *target, const LakeSchema *schema, int64 ba
 		if (fill == NULL || has_field(target, base_id, id))
 			continue;
 		xid = json_get_string(fill, "xid");
-		if ((!descends_from(target, target->snapshot->id, xid) && !was_empty_before(target, id)) ||
-			(has_field(target, source_id, id) && !descends_from(target, source_id, xid)))
+		if ((!descends_from(target, target->snapshot->id, base_id, xid) &&
+			 !was_empty_before(target, base_id, id)) ||
+			(has_field(target, source_id, id) && !descends_from(target, source_id, base_id, xid)))
 			continue;
 		if (copy == NULL)
 			copy = lake_schema_copy(arena, schema);

@@ -269,7 +269,8 @@ compare_rows(const Picker *picker)
 static void
 rewind_pick(Pick *pick, LakeRelation *target)
 {
-	const RevertPath *path = restore_read_path(target, outcome_unchanged(target).current_id);
+	const RevertPath *path = restore_read_path(target, outcome_unchanged(target).current_id,
+											   relation_period(target, pick->source_id, -1));
 
 	for (int i = path->count - 1; i > 0; i--)
 	{
@@ -454,7 +455,10 @@ static int64
 apply_files(const Picker *picker)
 {
 	const Pick *pick = picker->pick;
-	bool		is_single = picker->plan.method == PICK_FILES || pick->first_id == pick->source_id;
+	bool		is_single = picker->plan.method == PICK_FILES ||
+		(pick->first_id == pick->source_id &&
+	 table_lists_snapshot(lake_current_arena(), pick->head->table, pick->head->store,
+						  pick->source_id));
 	HistoryChange change = {
 		.kind = is_single ? HISTORY_CHERRYPICK : HISTORY_MOVE_BRANCH,
 		.ref = pick->into,
@@ -516,8 +520,9 @@ static void
 count_summarized_rows(const Picker *picker, TableOutcome *outcome)
 {
 	LakeArena  *arena = lake_current_arena();
-	SnapshotIterator *iterator = table_snapshots(arena, picker->target->table,
-												 picker->target->store);
+	HistoryPeriod period = relation_period(picker->target, picker->plan.first_id,
+										   picker->pick->source_id);
+	SnapshotIterator *iterator = view_snapshots(arena, relation_history(picker->target, period));
 	const SnapshotInfo *const *commits;
 	size_t		count;
 

@@ -35,12 +35,15 @@ warn_if_partial(const Pick *pick)
 	LakeArena  *arena = lake_current_arena();
 	const LakeTable *table = pick->head->table;
 	const HistoryOps *history = table->format->history;
+	const HistoryView *view;
 	const SnapshotIndex *index;
 	const bool *is_current;
 
 	if (history->committed_together == NULL)
 		return;
-	index = snapshot_index_build(arena, table_snapshots(arena, table, pick->head->store));
+	view = relation_history(pick->head,
+							relation_period(pick->head, pick->first_id, pick->source_id));
+	index = snapshot_index_build(arena, view_snapshots(arena, view));
 	is_current = snapshot_index_ancestors(arena, index, inspect_current_id(table));
 	for (size_t i = 0; i < index->count; i++)
 	{

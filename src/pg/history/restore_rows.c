@@ -159,9 +159,10 @@ restore_report_resolved(int64 snapshot_id)
 }
 
 RevertPath *
-restore_read_path(const LakeRelation *relation, int64 head_id)
+restore_read_path(const LakeRelation *relation, int64 head_id, HistoryPeriod period)
 {
-	return revert_path_read(lake_current_arena(), relation->table, relation->store, head_id);
+	return revert_path_read(lake_current_arena(), relation->table, relation->store, head_id,
+							period);
 }
 
 ConflictAction

@@ -50,7 +50,8 @@ extern ConflictAction restore_conflict_action(FunctionCallInfo fcinfo, int argum
 											  ConflictAction last);
 
 /* Calls revert_path_read() in the current memory context. */
-extern RevertPath *restore_read_path(const LakeRelation *relation, int64 head_id);
+extern RevertPath *restore_read_path(const LakeRelation *relation, int64 head_id,
+									 HistoryPeriod period);
 
 /* After a rollback, warns of the columns that ADD COLUMN has filled since the snapshot. */
 extern void restore_report_filled_columns(const LakeRelation *relation, int64 snapshot_id);

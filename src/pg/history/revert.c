@@ -76,8 +76,12 @@ list_commits(const RevertPath *path, const List *indexes)
 
 	initStringInfo(&text);
 	for (int i = 0; i < Min(list_length(indexes), MAX_LISTED); i++)
-		appendStringInfo(&text, "%s%lld", i == 0 ? "" : ", ",
-						 (long long) path->commits[list_nth_int(indexes, i)].info.id);
+	{
+		const SnapshotInfo *info = &path->commits[list_nth_int(indexes, i)].info;
+
+		appendStringInfo(&text, "%s%lld%s", i == 0 ? "" : ", ", (long long) info->id,
+						 info->segment != NULL ? " or one before it" : "");
+	}
 	if (list_length(indexes) > MAX_LISTED)
 		appendStringInfo(&text, " and %d more", list_length(indexes) - MAX_LISTED);
 	return text.data;
@@ -387,6 +391,22 @@ check_rows(const RevertRequest *request, const RevertedRows *rows, ConflictActio
 
 /* ---- one table ---- */
 
+/* check_order() also needs the earlier commits that have been reverted since the period began. */
+static RevertPath *
+read_path(const LakeRelation *relation, HistoryPeriod period)
+{
+	int64		head_id = outcome_unchanged(relation).current_id;
+	RevertPath *path = restore_read_path(relation, head_id, period);
+
+	for (const PathCommit *commit = path->commits; commit < path->commits + path->count; commit++)
+	{
+		for (int i = 0; i < commit->reverted_count; i++)
+			period.with_earlier |= commit->reverted[i].first <= 0 && !path->starts_empty &&
+				commit->info.timestamp_ms >= period.since_ms;
+	}
+	return period.with_earlier ? restore_read_path(relation, head_id, period) : path;
+}
+
 static RevertRequest
 select_commits(const LakeRelation *relation, CommitSelection selection)
 {
@@ -394,7 +414,7 @@ select_commits(const LakeRelation *relation, CommitSelection selection)
 
 	if (relation->branch == NULL)
 		pending_reject_read_only(relation->relid);
-	request.path = restore_read_path(relation, outcome_unchanged(relation).current_id);
+	request.path = read_path(relation, selection_period(&selection, relation));
 	request.selected = selection_for_revert(&selection, relation, request.path);
 	return request;
 }

@@ -41,6 +41,7 @@ typedef struct CascadeMember
 {
 	Oid			relid;
 	const char *record;
+	int64		time_ms;		/* all snapshots of a transaction have one */
 	const LakeRelation *relation;
 	LAKE_ARRAY(int64_t) ids;
 } CascadeMember;
@@ -90,8 +91,9 @@ static void
 find_snapshots(CascadeMember *member)
 {
 	LakeArena  *scratch = lake_arena_create(lake_current_arena(), "lake snapshot");
-	SnapshotIterator *iterator = table_snapshots(lake_current_arena(), member->relation->table,
-												 member->relation->store);
+	const HistoryView *view = relation_history(member->relation,
+											   (HistoryPeriod) {member->time_ms, member->time_ms});
+	SnapshotIterator *iterator = view_snapshots(lake_current_arena(), view);
 	const SnapshotInfo *info;
 
 	lake_array_init(&member->ids, lake_current_arena());
@@ -150,7 +152,7 @@ add_member(List *members, CascadeMember *member)
  * unrelated, so its errors are ignored.  A mere notice is not worth waiting for a lock.
  */
 static List *
-find_others(const LakeRelation *relation, const char *record, bool for_notice)
+find_others(const LakeRelation *relation, const char *record, int64 time_ms, bool for_notice)
 {
 	List	   *members = NIL;
 
@@ -160,7 +162,7 @@ find_others(const LakeRelation *relation, const char *record, bool for_notice)
 	{
 		CascadeMember *member = palloc(sizeof *member);
 
-		*member = (CascadeMember) {relid, record};
+		*member = (CascadeMember) {relid, record, time_ms};
 		if (relid == relation->relid ||
 			(for_notice && (list_length(members) > MAX_NAMED || !is_available(relid))))
 			continue;
@@ -194,7 +196,7 @@ cascade_report_others(const LakeRelation *relation, const RevertPath *path)
 
 		if (!path->commits[i].is_selected || transaction_record_table_count(record) < 2)
 			continue;
-		others = find_others(relation, record, true);
+		others = find_others(relation, record, path->commits[i].info.timestamp_ms, true);
 		if (others != NIL)
 			ereport(NOTICE,
 					errmsg("the reverted transaction also changed %s", list_names(others)),
@@ -204,12 +206,12 @@ cascade_report_others(const LakeRelation *relation, const RevertPath *path)
 }
 
 bool
-cascade_warn_outside(const LakeRelation *relation, const char *record, Oid schema)
+cascade_warn_outside(const LakeRelation *relation, const char *record, int64 time_ms, Oid schema)
 {
 	int			inside = 1;
 	List	   *outside = NIL;
 
-	foreach_ptr(CascadeMember, member, find_others(relation, record, true))
+	foreach_ptr(CascadeMember, member, find_others(relation, record, time_ms, true))
 	{
 		if (get_rel_namespace(member->relid) == schema)
 			inside++;
@@ -262,10 +264,11 @@ check_complete(const LakeRelation *relation, const char *record, List *members)
 }
 
 static const RevertPath *
-read_path(const LakeRelation *relation)
+read_path(const LakeRelation *relation, int64 time_ms)
 {
 	return revert_path_read(lake_current_arena(), relation->table, relation->store,
-							relation->snapshot == NULL ? -1 : relation->snapshot->id);
+							relation->snapshot == NULL ? -1 : relation->snapshot->id,
+							(HistoryPeriod) {time_ms, time_ms});
 }
 
 /* Returns the index of the first commit that has reverted this one, or -1. */
@@ -316,7 +319,7 @@ add_step(List *steps, const LakeRelation *relation, int64 first_id, int64 last_i
 static List *
 plan_member(List *steps, const CascadeMember *member)
 {
-	const RevertPath *path = read_path(member->relation);
+	const RevertPath *path = read_path(member->relation, member->time_ms);
 	CommitSpan	span = {path->count, -1};
 	bool		is_on_branch = false;
 
@@ -338,9 +341,9 @@ plan_member(List *steps, const CascadeMember *member)
 
 /* Returns the record of a snapshot of the branch, or NULL.  Only COMMIT writes records. */
 static const char *
-find_record(const LakeRelation *relation, int64 snapshot_id)
+find_record(const LakeRelation *relation, int64 snapshot_id, int64 time_ms)
 {
-	const RevertPath *path = read_path(relation);
+	const RevertPath *path = read_path(relation, time_ms);
 	int			index = revert_path_find(path, snapshot_id);
 	const PendingTable *pending = pending_find(relation);
 
@@ -362,14 +365,17 @@ compare_members(const ListCell *a, const ListCell *b)
 List *
 cascade_plan(const LakeRelation *relation, int64 snapshot_id)
 {
-	CascadeMember own = {relation->relid, find_record(relation, snapshot_id), relation};
+	const LakeSelector selector = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = snapshot_id};
+	int64		time_ms = relation_resolve(relation, &selector).snapshot->timestamp_ms;
+	const char *record = find_record(relation, snapshot_id, time_ms);
+	CascadeMember own = {relation->relid, record, time_ms, relation};
 	List	   *members;
 	List	   *steps = NIL;
 
 	if (own.record == NULL)
 		return add_step(NIL, relation, snapshot_id, snapshot_id);
 	find_snapshots(&own);
-	members = lcons(&own, find_others(relation, own.record, false));
+	members = lcons(&own, find_others(relation, own.record, time_ms, false));
 	check_complete(relation, own.record, members);
 
 	/* Two calls that start from different tables must not deadlock. */

@@ -32,6 +32,7 @@ extern void cascade_report_others(const LakeRelation *relation, const RevertPath
  * Warns and returns true unless all tables of a transaction's record are found in the schema.
  * relation is one of those tables.
  */
-extern bool cascade_warn_outside(const LakeRelation *relation, const char *record, Oid schema);
+extern bool cascade_warn_outside(const LakeRelation *relation, const char *record, int64 time_ms,
+								 Oid schema);
 
 #endif							/* LAKE_REVERT_CASCADE_H */

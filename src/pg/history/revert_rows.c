@@ -17,6 +17,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/copied_rows.h"
+#include "table/lineage.h"
 
 typedef struct Reverter
 {
@@ -150,8 +151,7 @@ may_overwrite(const Reverter *reverter, const RowOrigins *origins)
 {
 	foreach_int(i, reverter->result.blockers)
 	{
-		if (origins->lost[i] != NULL && origins->lost[i]->count > 0 &&
-			!snapshot_has_operation(&reverter->path->commits[i].info, "delete"))
+		if (origins->lost[i] != NULL && origins->lost[i]->count > 0 && origins->may_have_updated[i])
 			return false;
 	}
 	return true;

@@ -46,12 +46,8 @@ get_ref(const LakeRelation *relation, const char *name)
 static bool
 is_ancestor(const LakeRelation *relation, int64 ancestor, int64 head)
 {
-	const SnapshotIndex *index =
-		table_snapshot_index(lake_current_arena(), relation->table, relation->store);
-	const bool *marks = snapshot_index_ancestors(lake_current_arena(), index, head);
-	const SnapshotInfo *info = snapshot_index_find(index, ancestor);
-
-	return info != NULL && marks[info - index->snapshots];
+	return table_is_ancestor(lake_current_arena(), relation->table, relation->store,
+							 ancestor, head);
 }
 
 /* ---- rollback ---- */
@@ -114,16 +110,17 @@ lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 static int64
 find_before(const LakeRelation *relation, TimestampTz time)
 {
-	const SnapshotIndex *index =
-		table_snapshot_index(lake_current_arena(), relation->table, relation->store);
-	int64		head = inspect_current_id(relation->table);
 	size_t		count;
-	const SnapshotInfo *const *lineage =
-	snapshot_index_lineage(lake_current_arena(), index, head, &count);
+	const SnapshotInfo *const *lineage;
+	const HistoryView *view;
 	const SnapshotInfo *best = NULL;
 	LakeSelector selector;
 
 	selector_set_time(&selector, time);
+	view = relation_history(relation,
+							(HistoryPeriod) {selector.time_us / 1000, selector.time_us / 1000});
+	lineage = snapshot_index_lineage(lake_current_arena(), view_index(lake_current_arena(), view),
+									 inspect_current_id(relation->table), &count);
 
 	/* Of a transaction's snapshots, which have one time, the last must win. */
 	for (size_t i = 0; i < count; i++)

@@ -38,6 +38,17 @@ has_key_prefix(const SnapshotInfo *info, const char *prefix)
 	return false;
 }
 
+/* A streaming writer shows in the newest commits, but any commit may have moved rows. */
+static const HistoryView *
+undone_history(const LakeRelation *relation, int64 to_id)
+{
+	HistoryPeriod period = relation_period(relation, to_id, -1);
+
+	if (get_rel_relispartition(relation->relid))
+		period = (HistoryPeriod) {to_id == -1 ? PG_INT64_MIN : period.since_ms, PG_INT64_MAX};
+	return relation_history(relation, period);
+}
+
 /*
  * Sets found[i] if writers[i] has committed an ancestor of from_id that is not one of to_id.
  * Returns true if such a commit has moved rows from a heap partition.
@@ -47,26 +58,31 @@ survey_commits(const LakeRelation *relation, int64 from_id, int64 to_id, bool *f
 {
 	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake history");
 	LakeArena  *scratch = lake_arena_create(arena, "lake snapshot");
-	const SnapshotIndex *index = table_snapshot_index(arena, relation->table, relation->store);
+	const HistoryView *view = undone_history(relation, to_id);
+	const SnapshotIndex *index = view_index(arena, view);
 	const bool *was_ancestor = snapshot_index_ancestors(arena, index, from_id);
 	const bool *is_ancestor = snapshot_index_ancestors(arena, index, to_id);
-	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
+	SnapshotIterator *iterator = view_snapshots(arena, view);
 	bool		has_moved = false;
 
 	for (size_t i = 0; i < index->count; i++)
 	{
-		bool		is_undone = was_ancestor[i] && !is_ancestor[i];
 		const SnapshotInfo *info;
+		size_t		at;
 
 		CHECK_FOR_INTERRUPTS();
 		lake_arena_reset(scratch);
 
-		/* A linear history cannot seek, but has the order of the index. */
+		/* An iterator that cannot seek has to read all summaries. */
 		if (iterator->seek != NULL &&
-			(!is_undone || !iterator->seek(iterator, index->snapshots[i].id)))
+			(!was_ancestor[i] || is_ancestor[i] ||
+			 !iterator->seek(iterator, index->snapshots[i].id)))
 			continue;
 		info = snapshot_iterator_next(iterator, scratch);
-		if (!is_undone || info == NULL)
+		if (info == NULL || snapshot_index_find(index, info->id) == NULL)
+			continue;
+		at = snapshot_index_find(index, info->id) - index->snapshots;
+		if (!was_ancestor[at] || is_ancestor[at])
 			continue;
 		for (int j = 0; j < lengthof(writers); j++)
 			found[j] |= has_key_prefix(info, writers[j].key_prefix);

@@ -22,6 +22,9 @@
 #include "pg/util/runtime_pg.h"
 #include "table/copied_rows.h"
 
+/* Beyond this, finding the commits that copied our rows costs less than reading all new ones. */
+#define MAX_COMBINED_BYTES (INT64CONST(16) << 20)
+
 typedef struct Tracker
 {
 	MemoryContext context;
@@ -311,11 +314,11 @@ resolve_twins(Tracker *tracker, Step *step)
 
 /* Does the commit change a file that has, or had, our rows or their twins? */
 static bool
-is_touched(const Tracker *tracker, const Step *step)
+is_touched(const Tracker *tracker, const ChangePlan *plan)
 {
-	for (int i = 0; i < step->plan->file_count; i++)
+	for (int i = 0; i < plan->file_count; i++)
 	{
-		const ChangedFile *file = &step->plan->files[i];
+		const ChangedFile *file = &plan->files[i];
 
 		CHECK_FOR_INTERRUPTS();
 		if (file->is_added ? row_set_has_file(tracker->result.written, file->task) :
@@ -400,21 +403,26 @@ end_step(Tracker *tracker, Step *step)
 	if (step->rows[REMOVED_OWN]->count > 0)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(tracker->context);
+		RowOrigins *result = &tracker->result;
 
-		tracker->result.lost[step->index] = row_set_copy(step->rows[REMOVED_OWN]);
+		if (result->lost[step->index] == NULL)
+			result->lost[step->index] = row_set_create(tracker->source);
+		row_set_add(result->lost[step->index], step->rows[REMOVED_OWN]);
+		if (!snapshot_has_operation(&step->commit->info, "delete"))
+			result->may_have_updated[step->index] = true;
 		MemoryContextSwitchTo(caller);
 	}
 }
 
 /*
- * Follows our rows through a commit.  plan lists its files, or is NULL.  Returns
- * true if the tracker now refers to tasks in the current memory context.
+ * Follows our rows through a commit at or within an index of the path.  plan lists its files, or
+ * is NULL.  Returns true if the tracker now refers to tasks in the current memory context.
  */
 static bool
-follow_commit(Tracker *tracker, StepWindow *window, int index, const ChangePlan *plan)
+follow_commit(Tracker *tracker, StepWindow *window, int index, const PathCommit *commit,
+			  const ChangePlan *plan)
 {
 	const LakeRelation *relation = tracker->source->relation;
-	const PathCommit *commit = &tracker->path->commits[index];
 	Step		step = {.index = index, .commit = commit, .is_in_range = commit->is_selected};
 	RowSet	   *revivable = find_revivable(tracker, commit);
 	bool		is_needed = revivable->count > 0 ||
@@ -433,7 +441,7 @@ follow_commit(Tracker *tracker, StepWindow *window, int index, const ChangePlan 
 		table_plan_changes(lake_current_arena(), relation->table, relation->store, base,
 														 find_snapshot(tracker, commit->info.id),
 														 	NULL);
-	if (!is_needed && !is_touched(tracker, &step))
+	if (!is_needed && !is_touched(tracker, step.plan))
 		return false;
 	begin_step(tracker, &step, base);
 
@@ -447,10 +455,108 @@ follow_commit(Tracker *tracker, StepWindow *window, int index, const ChangePlan 
 		if (revivable->count > 0)
 			follow_restored(tracker, &step, revivable);
 	}
-	tracker->has_revived[index] = step.own->count > 0;
+	tracker->has_revived[index] |= step.own->count > 0;
 	follow_copies(tracker, &step);
 	end_step(tracker, &step);
 	return step.is_in_range || step.own->count + step.twins->count > 0;
+}
+
+/* Calls follow_commit() in a memory context that lasts only if it has to. */
+static void
+follow_one(Tracker *tracker, StepWindow *window, int index, const PathCommit *commit,
+		   const ChangePlan *plan)
+{
+	MemoryContext context = AllocSetContextCreate(tracker->context, "lake revert step",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	bool		is_referenced = follow_commit(tracker, window, index, commit, plan);
+
+	MemoryContextSwitchTo(caller);
+	if (!is_referenced)
+		MemoryContextDelete(context);
+	CHECK_FOR_INTERRUPTS();
+}
+
+/* Prefetches what follow_commit() will read for some commits of a path. */
+static StepWindow *
+prefetch_commits(LakeArena *arena, const Tracker *tracker, const RevertPath *path, CommitSpan span)
+{
+	const LakeRelation *relation = tracker->source->relation;
+	StepWindow *window = step_window_create(arena, relation->table, relation->store, false, NULL);
+
+	for (int i = span.first; i <= span.last; i++)
+	{
+		const PathCommit *commit = &path->commits[i];
+
+		if (!commit->is_rolled_back && commit->info.segment == NULL &&
+			(commit->is_selected || !snapshot_has_operation(&commit->info, "append")))
+			step_window_add(window, (LineageStep) {commit->base_id, commit->info.id});
+	}
+	return window;
+}
+
+/* ---- collapsed history segments ---- */
+
+/* Follows each commit of one. */
+static void
+follow_inside(LakeArena *arena, Tracker *tracker, int index)
+{
+	const LakeRelation *relation = tracker->source->relation;
+	PathCommit	commit = tracker->path->commits[index];
+	const LakeTable *file = segment_open(arena, relation->table, relation->store,
+										 commit.info.segment);
+	const RevertPath *inside = revert_path_read(arena, file, NULL, commit.info.id, RECENT_HISTORY);
+	StepWindow *window = prefetch_commits(arena, tracker, inside,
+										  (CommitSpan) {0, inside->count - 1});
+
+	for (int i = 0; i < inside->count; i++)
+	{
+		commit.info = inside->commits[i].info;
+		commit.base_id = inside->commits[i].base_id;
+		follow_one(tracker, window, index, &commit, NULL);
+	}
+	step_window_destroy(window);
+}
+
+/*
+ * Bisects consecutive ones, since few of them touch our files.  Commits that removed no rows can
+ * only have copied ours, so any number of them can be followed like a single compaction.
+ */
+static void
+follow_segments(Tracker *tracker, int first, int last)
+{
+	const LakeRelation *relation = tracker->source->relation;
+	const PathCommit *commits = tracker->path->commits;
+	PathCommit	all = {
+		{.id = commits[last].info.id, .operation = "replace"}, commits[first].base_id
+	};
+	LakeArena  *arena;
+	const ChangePlan *plan;
+	bool		is_copy;
+
+	if (tracker->own->count + tracker->twins->count == 0)
+		return;
+	arena = lake_arena_create(lake_current_arena(), "lake history");
+	plan = table_plan_changes(arena, relation->table, relation->store,
+							  find_snapshot(tracker, all.base_id),
+							  find_snapshot(tracker, all.info.id), NULL);
+	is_copy = plan->bytes <= MAX_COMBINED_BYTES;
+	for (int i = first; i <= last; i++)
+		is_copy &= (commits[i].info.segment->flags & SEGMENT_REMOVES_ROWS) == 0;
+	if (is_touched(tracker, plan))
+	{
+		lake_arena_reset(arena);
+		if (is_copy)
+			follow_one(tracker, NULL, last, &all, NULL);
+		else if (first == last)
+			follow_inside(arena, tracker, first);
+		else
+		{
+			follow_segments(tracker, first, (first + last) / 2);
+			follow_segments(tracker, (first + last) / 2 + 1, last);
+		}
+	}
+	lake_arena_destroy(arena);
 }
 
 /* ---- the whole path ---- */
@@ -458,33 +564,24 @@ follow_commit(Tracker *tracker, StepWindow *window, int index, const ChangePlan 
 static void
 follow_commits(Tracker *tracker, int first, int last, const ChangePlan *first_plan)
 {
-	const LakeRelation *relation = tracker->source->relation;
-	StepWindow *window = step_window_create(lake_current_arena(), relation->table, relation->store,
-											false, NULL);
+	const PathCommit *commits = tracker->path->commits;
+	StepWindow *window = prefetch_commits(lake_current_arena(), tracker, tracker->path,
+										  (CommitSpan) {first, last});
 
 	for (int i = first; i <= last; i++)
 	{
-		const PathCommit *commit = &tracker->path->commits[i];
+		int			start = i;
 
-		if (!commit->is_rolled_back &&
-			(commit->is_selected || !snapshot_has_operation(&commit->info, "append")))
-			step_window_add(window, (LineageStep) {commit->base_id, commit->info.id});
-	}
-	for (int i = first; i <= last; i++)
-	{
-		MemoryContext context;
-		bool		is_referenced;
-
-		CHECK_FOR_INTERRUPTS();
-		if (tracker->path->commits[i].is_rolled_back)
+		if (commits[i].is_rolled_back)
 			continue;
-		context = AllocSetContextCreate(tracker->context, "lake revert step",
-			ALLOCSET_DEFAULT_SIZES);
-		MemoryContextSwitchTo(context);
-		is_referenced = follow_commit(tracker, window, i, i == first ? first_plan : NULL);
-		MemoryContextSwitchTo(tracker->context);
-		if (!is_referenced)
-			MemoryContextDelete(context);
+		if (commits[i].info.segment == NULL || commits[i].is_selected)
+		{
+			follow_one(tracker, window, i, &commits[i], i == first ? first_plan : NULL);
+			continue;
+		}
+		while (i < last && commits[i + 1].info.segment != NULL)
+			i++;
+		follow_segments(tracker, start, i);
 	}
 	step_window_destroy(window);
 }
@@ -527,7 +624,8 @@ row_origins_trace(const RowSetSource *source, const RowColumns *columns, const R
 		.result = {
 			.written = row_set_create(source), .removed = row_set_create(source),
 			.surviving = row_set_create(source), .lost = palloc0(path->count * sizeof(RowSet *)),
-			.may_have_copied = palloc0(path->count * sizeof(bool))
+			.may_have_copied = palloc0(path->count * sizeof(bool)),
+			.may_have_updated = palloc0(path->count * sizeof(bool))
 		}
 	};
 

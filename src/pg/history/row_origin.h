@@ -21,6 +21,9 @@ typedef struct RowOrigins
 	bool	   *may_have_copied;	/* by commit: its summary leaves that
 									 * open? */
 	bool		is_ambiguous;	/* was a row chosen from several equal ones? */
+
+	/* By commit: might it have written new versions of the lost rows? */
+	bool	   *may_have_updated;
 } RowOrigins;
 
 /*

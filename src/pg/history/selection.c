@@ -98,7 +98,7 @@ resolve_commit(const LakeRelation *relation, LakeSelector selector, bool is_firs
 				errmsg("foreign table \"%s\" has no snapshot", get_rel_name(relation->relid)));
 	if (selector.kind != LAKE_SELECT_REF || !is_first)
 		return id;
-	path = restore_read_path(relation, id);
+	path = restore_read_path(relation, id, relation_period(relation, id, -1));
 	for (int i = path->count - 1; i >= 0; i--)
 	{
 		if (!is_maintenance(&path->commits[i].info))
@@ -381,6 +381,15 @@ time_selector(TimestampTz time)
 	return selector;
 }
 
+HistoryPeriod
+selection_period(const CommitSelection *selection, const LakeRelation *relation)
+{
+	if (!selection->is_by_time)
+		return relation_period(relation, selection->ids.first_id, selection->ids.last_id);
+	return (HistoryPeriod) {time_selector(selection->since).time_us / 1000,
+							time_selector(selection->until).time_us / 1000};
+}
+
 /* Returns the index of the newest commit, up to "last", that is not after a time, or -1. */
 static int
 last_commit_at(const RevertPath *path, int last, TimestampTz time)
@@ -413,12 +422,13 @@ selection_check_start(const CommitSelection *selection, const LakeRelation *rela
 				errhint("lake.set_current_snapshot() can return to that time, but discards all later commits."));
 }
 
-/* Moves "last" back over the commits that were still on another branch at that time. */
+/* Moves "last" back over the commits that were still on another branch at the end of the range. */
 static int
-last_published_at(const LakeRelation *relation, const RevertPath *path, int last, TimestampTz time)
+last_published_at(const LakeRelation *relation, const RevertPath *path, int last,
+				  TimestampTz time)
 {
 	LakeArena  *arena = lake_current_arena();
-	const SnapshotIndex *index = table_snapshot_index(arena, relation->table, relation->store);
+	const SnapshotIndex *index = view_index(arena, path->view);
 	int64		current = inspect_resolve(relation, time_selector(time));
 	const bool *is_on_main = snapshot_index_ancestors(arena, index, current);
 
@@ -510,14 +520,13 @@ mark_line(const SnapshotIndex *index, int64_t id, bool *marks)
 /* Returns the SnapshotInfos in the range that were on main, and are not any more. */
 static List *
 list_rolled_back(const CommitSelection *selection, const LakeRelation *relation,
-				 const SnapshotIndex *index)
+				 const HistoryView *view, const SnapshotIndex *index)
 {
 	const LakeTable *table = relation->table;
 	bool	   *is_on_main = palloc0_array(bool, index->count + 1);
 	bool	   *was_on_main = palloc0_array(bool, index->count + 1);
 	size_t		count;
-	const SnapshotLogEntry *log = table->format->history->snapshot_log(lake_current_arena(), table,
-																	   relation->store, &count);
+	const SnapshotLogEntry *log = view_log(lake_current_arena(), view, &count);
 	List	   *commits = NIL;
 
 	mark_line(index, inspect_current_id(table), is_on_main);
@@ -566,6 +575,8 @@ SelectedCommits
 selection_for_pick(const CommitSelection *selection, const LakeRelation *relation)
 {
 	LakeArena  *arena = lake_current_arena();
+	HistoryPeriod period = selection_period(selection, relation);
+	const HistoryView *view;
 	const SnapshotIndex *index;
 	const RevertPath *path;
 	List	   *commits;
@@ -575,15 +586,21 @@ selection_for_pick(const CommitSelection *selection, const LakeRelation *relatio
 	privilege_check_comparison(relation);
 	if (!selection->is_by_time)
 		return select_by_id(selection, selection->role == NULL ? NULL :
-							restore_read_path(relation, selection->ids.last_id));
+							restore_read_path(relation, selection->ids.last_id, period));
 
 	/* Commits that have expired would be left out silently. */
 	(void) inspect_resolve(relation, time_selector(selection->since));
-	index = snapshot_index_build(arena, table_snapshots(arena, relation->table, relation->store));
-	commits = list_rolled_back(selection, relation, index);
-	path = restore_read_path(relation, find_tip(relation, index, commits));
+	view = relation_history(relation, period);
+	index = snapshot_index_build(arena, view_snapshots(arena, view));
+	commits = list_rolled_back(selection, relation, view, index);
+	path = restore_read_path(relation, find_tip(relation, index, commits), period);
 	marks = palloc0_array(bool, path->count + 1);
-	for (int i = 0; i < path->count; i++)
-		marks[i] = list_member_ptr(commits, snapshot_index_find(index, path->commits[i].info.id));
+	foreach_ptr(const SnapshotInfo, info, commits)
+	{
+		int			at = revert_path_find(path, info->id);
+
+		if (at >= 0)
+			marks[at] = true;
+	}
 	return select_marked(selection, path, marks);
 }

@@ -77,4 +77,8 @@ extern void selection_report_empty(const CommitSelection *selection,
 /* Returns palloc'd arguments for lake.conflicts().  operation is "revert" or "cherrypick". */
 extern const char *selection_as_arguments(const CommitSelection *selection, const char *operation);
 
+/* Returns the part of the history that has all commits of a selection. */
+extern HistoryPeriod selection_period(const CommitSelection *selection,
+									  const LakeRelation *relation);
+
 #endif							/* LAKE_SELECTION_H */

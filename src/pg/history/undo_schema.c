@@ -46,6 +46,7 @@
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "table/lineage.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_revert_schema);
 PG_FUNCTION_INFO_V1(lakefdw_rollback_schema);
@@ -67,6 +68,7 @@ typedef struct UndoneTable
 typedef struct UndoneTransaction
 {
 	const char *record;
+	int64		time_ms;
 	const UndoneTable *last_table;
 	int			table_count;	/* of those in which it is undone */
 } UndoneTransaction;
@@ -266,8 +268,8 @@ is_created_since(const UndoneTable *table, TimestampTz since)
 	LakeArena  *arena = lake_current_arena();
 	const LakeTable *lake = table->relation->table;
 	const Hold *hold = lake->uuid == NULL ? NULL : hold_of(lake);
-	const SnapshotInfo *first =
-		snapshot_iterator_next(table_snapshots(arena, lake, table->relation->store), arena);
+	const HistoryView *view = relation_history(table->relation, WHOLE_HISTORY);
+	const SnapshotInfo *first = snapshot_iterator_next(view_snapshots(arena, view), arena);
 
 	if (hold != NULL)
 		return hold->created_at > since;
@@ -342,6 +344,7 @@ note_transactions(SchemaUndo *undo, const UndoneTable *table, const RevertPath *
 		{
 			entry = palloc0(sizeof *entry);
 			entry->record = pstrdup(record);
+			entry->time_ms = path->commits[i].info.timestamp_ms;
 			bytes_map_add(&undo->by_record, text_as_bytes(entry->record), entry);
 			undo->transactions = lappend(undo->transactions, entry);
 		}
@@ -357,7 +360,8 @@ warn_of_other_schemas(const SchemaUndo *undo)
 	foreach_ptr(const UndoneTransaction, entry, undo->transactions)
 	{
 		if (entry->table_count < transaction_record_table_count(entry->record) &&
-			cascade_warn_outside(entry->last_table->relation, entry->record, undo->schema))
+			cascade_warn_outside(entry->last_table->relation, entry->record, entry->time_ms,
+								 undo->schema))
 			return;
 	}
 }
@@ -534,7 +538,8 @@ lakefdw_revert_schema(PG_FUNCTION_ARGS)
 static bool
 plan_rollback(SchemaUndo *undo, const UndoneTable *table)
 {
-	const RevertPath *path = restore_read_path(table->relation, table->outcome.previous_id);
+	const HistoryPeriod start = {table->start.time_us / 1000, table->start.time_us / 1000};
+	const RevertPath *path = restore_read_path(table->relation, table->outcome.previous_id, start);
 	CommitSpan	undone = {path->count, path->count - 1};
 	bool		changes_rows = false;
 

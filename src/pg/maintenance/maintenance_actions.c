@@ -17,6 +17,7 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "base/text.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/holds.h"
 #include "pg/datum/value_from_datum.h"
@@ -33,6 +34,8 @@
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
+#include "pg/util/try.h"
+#include "runtime/array.h"
 #include "table/history.h"
 
 /* The maximum that a commit copies again after a conflict, while writers wait */
@@ -54,11 +57,10 @@
 #define EXPIRY_DELAY_MS		(SECS_PER_HOUR * 1000)
 
 /*
- * The snapshots that our own tables keep by default, and the number at which the worker expires
- * the rest.  Each adds about 100 bytes to every commit.
+ * Each snapshot adds about 100 bytes to every commit.  The excess is removed when a table has this
+ * multiple of its limit.
  */
-#define SNAPSHOT_LIMIT		1000
-#define SNAPSHOT_THRESHOLD	1500
+#define SNAPSHOT_THRESHOLD	1.5
 
 /* Returns one task for the whole table, or NIL. */
 static List *
@@ -90,8 +92,12 @@ purge_sequence(const LakeRelation *relation)
 	const SnapshotIndex *index = table_snapshot_index(lake_current_arena(), relation->table,
 													  relation->store);
 	const SnapshotInfo *info = snapshot_index_find(index, relation->snapshot->id);
+	SegmentList segments = table_segments(lake_current_arena(), relation->table, relation->store,
+										  PG_INT64_MIN);
 	int64		oldest = PG_INT64_MAX;
 
+	if (segments.count > 0)
+		return segments.items[0].last.sequence_number;
 	for (; info != NULL && info->sequence_number < oldest;
 		 info = info->has_parent ? snapshot_index_find(index, info->parent_id) : NULL)
 		oldest = info->sequence_number;
@@ -344,12 +350,47 @@ keep_open_transactions(ExpiryRules *rules, const LakeRelation *relation)
 	keep_time(rules, relation, entry->timestamp_ms);
 }
 
+typedef struct VersionLookup
+{
+	const LakeRelation *relation;
+	LakeSelector *selector;
+} VersionLookup;
+
+/* lake_try callback: sets the selector's snapshot_id. */
+static void
+look_up_version(void *arg)
+{
+	const VersionLookup *lookup = arg;
+	const LakeSnapshot *snapshot = relation_resolve(lookup->relation, lookup->selector).snapshot;
+
+	lookup->selector->snapshot_id = snapshot == NULL ? -1 : snapshot->id;
+}
+
+/*
+ * Sets selector->snapshot_id, if that is to be kept.  A segment's log can name a snapshot that is
+ * elsewhere, and one in a lost segment must not stop the expiration.
+ */
+static bool
+find_selected(const LakeRelation *relation, LakeSelector *selector)
+{
+	ErrorData  *error;
+
+	if (table_property(lake_current_arena(), relation->table, PROPERTY_HISTORY_INDEX) == NULL)
+		return selector->kind == LAKE_SELECT_SNAPSHOT;
+	error = lake_try(look_up_version, &(VersionLookup) {relation, selector});
+	if (error != NULL && error->sqlerrcode != ERRCODE_UNDEFINED_OBJECT &&
+		error->sqlerrcode != ERRCODE_UNDEFINED_FILE && error->sqlerrcode != ERRCODE_DATA_CORRUPTED)
+		ReThrowError(error);
+	return error == NULL;
+}
+
 /* Keeps the versions that foreign tables select by ID or by time. */
 static void
 keep_selected_versions(ExpiryRules *rules, const LakeRelation *relation)
 {
 	SysScanDesc scan = system_scan_all(ForeignTableRelationId, NULL);
 	int64	   *kept = palloc(sizeof *kept);
+	LAKE_ARRAY(int64_t) times = {.arena = lake_current_arena()};
 	HeapTuple	tuple;
 
 	while ((tuple = system_next(scan)) != NULL)
@@ -369,13 +410,17 @@ keep_selected_versions(ExpiryRules *rules, const LakeRelation *relation)
 		if (key == NULL || strcmp(key, relation->key) != 0)
 			continue;
 		if (selector.kind == LAKE_SELECT_TIME)
-			keep_time(rules, relation, selector.time_us / 1000);
-		else
 		{
-			rules->kept = kept = repalloc(kept, (rules->kept_count + 1) * sizeof *kept);
-			kept[rules->kept_count++] = selector.snapshot_id;
+			keep_time(rules, relation, selector.time_us / 1000);
+			lake_array_append(&times, selector.time_us / 1000);
 		}
+		if (!find_selected(relation, &selector))
+			continue;
+		rules->kept = kept = repalloc(kept, (rules->kept_count + 1) * sizeof *kept);
+		kept[rules->kept_count++] = selector.snapshot_id;
 	}
+	rules->kept_times = times.items;
+	rules->kept_time_count = times.count;
 }
 
 /* A table that another system maintains must keep the standard retention. */
@@ -388,15 +433,39 @@ limits_snapshots(const LakeRelation *relation)
 		  maintenance_is_enabled(relation->table)));
 }
 
+/* Sets the rules for the excess snapshots, if the table has "factor" times its limit. */
+static void
+apply_limit(ExpiryRules *rules, const LakeRelation *relation, double factor)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakeTable *table = relation->table;
+	const CleanupOps *cleanup = table->format->cleanup;
+	const char *setting = table_property(arena, table, PROPERTY_SNAPSHOT_LIMIT);
+	int64_t		limit;
+
+	/* See property_implied_limit(). */
+	rules->saves_excess = catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION) &&
+		(setting != NULL || relation->is_replica ||
+		 table_property(arena, table, PROPERTY_MAX_SNAPSHOT_AGE) == NULL);
+	if (!rules->saves_excess || setting == NULL || !text_to_int64(setting, &limit) || limit < 1 ||
+		limit > PG_INT32_MAX)
+		limit = DEFAULT_SNAPSHOT_LIMIT;
+
+	/* Frequent calls of lake.maintain() must not leave a tiny segment each. */
+	if (rules->saves_excess)
+		factor = SNAPSHOT_THRESHOLD;
+	if (cleanup->limit_cutoff(arena, table, limit * factor, rules->saves_excess) != 0)
+		rules->excess_before_ms = cleanup->limit_cutoff(arena, table, limit, rules->saves_excess);
+}
+
 /*
  * Returns the table's retention, limited to what its owner could expire by hand.
  * If snapshots aged from their commit, a mistake in a table that had been idle
  * would lose its parent within seconds, and could not be undone.
  */
 static ExpiryRules
-owner_rules(const LakeRelation *relation, size_t limit)
+owner_rules(const LakeRelation *relation, double factor)
 {
-	const CleanupOps *cleanup = relation->table->format->cleanup;
 	ExpiryRules rules = {
 		.now_ms = change_now(),
 		.older_than_ms = EXPIRY_BY_PROPERTY,
@@ -404,10 +473,12 @@ owner_rules(const LakeRelation *relation, size_t limit)
 	};
 
 	if (limits_snapshots(relation))
-		rules.excess_before_ms = cleanup->limit_cutoff(lake_current_arena(), relation->table,
-													   limit);
+		apply_limit(&rules, relation, factor);
 	if (!has_privs_of_role(class_row(relation->relid).relowner, relation->server->owner))
+	{
 		keep_since(&rules, expire_protected_since(&rules));
+		rules.save_since_ms = rules.now_ms - MIN_EXPIRE_AGE_MS;
+	}
 	return rules;
 }
 
@@ -419,14 +490,14 @@ count_expired(const LakeRelation *relation, const ExpiryRules *rules)
 												 relation->table,
 												 holds_extend_rules(relation, rules));
 
-	return expiry->snapshot_count + expiry->ref_count + expiry->unlogged_count;
+	return expiry_count(expiry);
 }
 
 /* Expiration reads every manifest list, so the worker does it in batches. */
 static List *
 plan_expiry(const LakeRelation *relation, bool is_automatic)
 {
-	ExpiryRules rules = owner_rules(relation, is_automatic ? SNAPSHOT_THRESHOLD : SNAPSHOT_LIMIT);
+	ExpiryRules rules = owner_rules(relation, is_automatic ? SNAPSHOT_THRESHOLD : 1);
 	int			count;
 
 	if (relation->store->is_managed ||
@@ -449,7 +520,7 @@ plan_expiry(const LakeRelation *relation, bool is_automatic)
 static int64
 run_expiry(const LakeRelation *relation, const MaintenanceTask *task)
 {
-	ExpiryRules rules = owner_rules(relation, SNAPSHOT_LIMIT);
+	ExpiryRules rules = owner_rules(relation, 1);
 
 	keep_selected_versions(&rules, relation);
 	keep_open_transactions(&rules, relation);

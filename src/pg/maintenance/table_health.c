@@ -266,6 +266,7 @@ lakefdw_table_health(PG_FUNCTION_ARGS)
 	bool		nulls[HEALTH_COLUMNS] = {false};
 	StorageUsage usage;
 	const char *obstacle;
+	const HistorySegment *oldest;
 	const SnapshotLogEntry *timeline;
 	size_t		length;
 
@@ -290,8 +291,12 @@ lakefdw_table_health(PG_FUNCTION_ARGS)
 	values[HEALTH_ACTIONS] = recommend(relation, needs_mirror(relation, timeline, length));
 	for (; length > 0 && usage.first_kept > 0 && timeline->snapshot_id < usage.first_kept; length--)
 		timeline++;
-	nulls[HEALTH_HISTORY_SINCE] = length == 0;
-	if (length > 0)
+	oldest = segments_find_time(table_segments(arena, table, relation->store, PG_INT64_MIN),
+								PG_INT64_MIN);
+	nulls[HEALTH_HISTORY_SINCE] = length == 0 && oldest == NULL;
+	if (oldest != NULL)
+		values[HEALTH_HISTORY_SINCE] = inspect_file_time(oldest->log_from_ms, oldest->location);
+	else if (length > 0)
 		values[HEALTH_HISTORY_SINCE] = inspect_snapshot_time(timeline->timestamp_ms,
 															 timeline->snapshot_id);
 	describe_deletions(fcinfo, relation, values, nulls);

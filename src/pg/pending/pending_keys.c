@@ -39,6 +39,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/change_plan.h"
 #include "table/history.h"
+#include "table/segment.h"
 
 /* Listing more keys than this costs more than planning a concurrent commit twice. */
 #define LOAD_ROWS 10000
@@ -431,9 +432,18 @@ note_compared(List **compared, const PendingKeys *keys, const LakeSnapshot *snap
 static const LakeSnapshot *
 find_new_snapshot(const LakeRelation *result, const LakeTable *head, int64 id)
 {
-	if (id == -1 || table_find_snapshot(lake_current_arena(), head, result->store, id) != NULL)
+	LakeArena  *arena = lake_current_arena();
+	const LakeSnapshot *snapshot;
+	SegmentList segments;
+
+	if (id == -1 || table_lists_snapshot(arena, head, result->store, id) ||
+		!table_lists_snapshot(arena, result->table, result->store, id))
 		return NULL;
-	return table_find_snapshot(lake_current_arena(), result->table, result->store, id);
+
+	/* Only a rollback has one that is old enough to need the index. */
+	snapshot = table_find_snapshot(arena, result->table, result->store, id);
+	segments = table_segments(arena, head, result->store, snapshot->timestamp_ms);
+	return segments_find(segments, id) == NULL ? snapshot : NULL;
 }
 
 /*

@@ -321,6 +321,19 @@ relation_snapshot_schema(const LakeRelation *relation, int64 snapshot_id)
 	return relation_resolve(relation, &selector).schema;
 }
 
+HistoryPeriod
+relation_period(const LakeRelation *relation, int64 first_id, int64 last_id)
+{
+	return history_period_of(lake_current_arena(), relation->table, relation->store,
+							 (CommitRange) {first_id, last_id});
+}
+
+const HistoryView *
+relation_history(const LakeRelation *relation, HistoryPeriod period)
+{
+	return history_view(lake_current_arena(), relation->table, relation->store, period);
+}
+
 const LakeTable *
 lake_metadata_open(Oid server_oid, const char *metadata_location, Oid role)
 {

@@ -17,6 +17,7 @@
 #include "table/catalog.h"
 #include "table/format.h"
 #include "table/handle.h"
+#include "table/history_view.h"
 #include "types/type.h"
 
 typedef struct LakeRelation LakeRelation;
@@ -225,5 +226,9 @@ extern ObjectStore *lake_writing_store(Oid server_oid, Oid role);
 
 /* Returns the counters of the lake table; see commit_stats_of(). */
 extern CommitStats *relation_commit_stats(const LakeRelation *relation);
+
+/* These call history_period_of() and history_view() in the current memory context. */
+extern HistoryPeriod relation_period(const LakeRelation *relation, int64 first_id, int64 last_id);
+extern const HistoryView *relation_history(const LakeRelation *relation, HistoryPeriod period);
 
 #endif							/* LAKE_RELATION_H */

@@ -19,6 +19,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
+#include "base/sort.h"
 #include "pg/cleanup/holds.h"
 #include "pg/config/selector.h"
 #include "pg/pending/open_relation.h"
@@ -144,6 +145,16 @@ copy_text(MemoryContext context, const char *text)
 	return text == NULL ? NULL : MemoryContextStrdup(context, text);
 }
 
+static const int64_t *
+copy_ids(MemoryContext context, const int64_t *ids, int count)
+{
+	int64_t    *copy = MemoryContextAlloc(context, (count + 1) * sizeof *copy);
+
+	for (int i = 0; i < count; i++)
+		copy[i] = ids[i];
+	return copy;
+}
+
 typedef struct RestoreCheck
 {
 	LakeArena  *arena;
@@ -210,7 +221,6 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 {
 	MemoryContext context = TopTransactionContext;
 	HistoryChange *copy = MemoryContextAlloc(context, sizeof *copy);
-	int64	   *expired;
 	const char **dropped;
 	CommitAttempt attempt;
 
@@ -225,15 +235,14 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 	*copy = *change;
 	copy->ref = copy_text(context, change->ref);
 	copy->source_branch = copy_text(context, change->source_branch);
-	expired = MemoryContextAlloc(context, (change->expired_count + 1) *
-								 sizeof *expired);
+	copy->seen_index = copy_text(context, change->seen_index);
+	copy->new_index = copy_text(context, change->new_index);
+	copy->expired = copy_ids(context, change->expired, change->expired_count);
+	copy->restored = copy_ids(context, change->restored, change->restored_count);
 	dropped = MemoryContextAlloc(context, (change->dropped_count + 1) *
 								 sizeof *dropped);
-	for (int i = 0; i < change->expired_count; i++)
-		expired[i] = change->expired[i];
 	for (int i = 0; i < change->dropped_count; i++)
 		dropped[i] = copy_text(context, change->dropped[i]);
-	copy->expired = expired;
 	copy->dropped = dropped;
 	attempt = add_change(relation, copy, 0, NULL);
 	holds_check_change(relation, pending_get(relation)->relation->table);
@@ -244,12 +253,32 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 	return attempt.snapshot_id;
 }
 
+const KeyValue *
+property_implied_limit(const Catalog *catalog, const LakeTable *table, int count,
+					   const KeyValue *properties)
+{
+	static const KeyValue limit[] = {
+		{PROPERTY_SNAPSHOT_LIMIT, CppAsString2(DEFAULT_SNAPSHOT_LIMIT)}, {NULL}
+	};
+	LakeArena  *arena = lake_current_arena();
+
+	if (!catalog_has(catalog, CATALOG_JOINS_TRANSACTION) ||
+		pairs_get(properties, count, PROPERTY_MAX_SNAPSHOT_AGE) == NULL ||
+		pairs_get(properties, count, PROPERTY_SNAPSHOT_LIMIT) != NULL)
+		return NULL;
+	return table != NULL && (table_property(arena, table, PROPERTY_MAX_SNAPSHOT_AGE) != NULL ||
+							 table_property(arena, table, PROPERTY_SNAPSHOT_LIMIT) != NULL) ?
+		NULL : limit;
+}
+
 void
 property_change_add(const LakeRelation *relation, int count,
 					const KeyValue *properties)
 {
 	const TableFormat *format = relation->table->format;
-	KeyValue   *copy = MemoryContextAlloc(TopTransactionContext, count * sizeof *copy);
+	KeyValue   *copy = MemoryContextAlloc(TopTransactionContext, (count + 1) * sizeof *copy);
+	const KeyValue *limit = property_implied_limit(relation->catalog, relation->table, count,
+												   properties);
 
 	catalog_check_properties(relation->catalog, count, properties);
 	format_require_writable(format);
@@ -262,5 +291,7 @@ property_change_add(const LakeRelation *relation, int count,
 		copy[i].key = copy_text(TopTransactionContext, properties[i].key);
 		copy[i].value = copy_text(TopTransactionContext, properties[i].value);
 	}
+	if (limit != NULL)
+		copy[count++] = *limit;
 	(void) add_change(relation, NULL, count, copy);
 }

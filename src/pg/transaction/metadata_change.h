@@ -56,4 +56,13 @@ extern void property_change_add(const LakeRelation *relation, int count,
 extern void definition_change_add(const LakeRelation *relation,
 								  const TableEvolution *evolution);
 
+/*
+ * Returns a static array in the form of Catalog.table_defaults with the snapshot limit, if count
+ * new properties give a hosted table its first retention, and otherwise NULL.  table is NULL if it
+ * is being created.  A retention without that limit dates from version 0.8.0 or comes from another
+ * engine, and promises that engine all snapshots.
+ */
+extern const KeyValue *property_implied_limit(const Catalog *catalog, const LakeTable *table,
+											  int count, const KeyValue *properties);
+
 #endif							/* LAKE_METADATA_CHANGE_H */

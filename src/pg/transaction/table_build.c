@@ -126,8 +126,8 @@ follow_compactions(TableBuild *commit, const LakeTable *head)
 		return;
 	/* An attempt that was reported as lost may have succeeded. */
 	if (commit->attempts > 0 &&
-		table_find_snapshot(lake_current_arena(), head, pending_store(table),
-							commit->attempt.snapshot_id) != NULL)
+		table_lists_snapshot(lake_current_arena(), head, pending_store(table),
+							 commit->attempt.snapshot_id))
 		return;
 	if (!pending_rebase_if_moved(table, commit->entry->commit.base))
 		return;

@@ -5,6 +5,7 @@
 #ifndef LAKE_RUNTIME_PG_H
 #define LAKE_RUNTIME_PG_H
 
+#include "base/text.h"
 #include "runtime/runtime.h"
 
 /* Casts a memory context to an arena; they are the same object. */
@@ -69,13 +70,6 @@ extern const char *name_to_lake(const char *name);
  * that the encoding cannot represent.
  */
 extern const char *name_from_lake(const char *name);
-
-/* Are two strings equal, or both NULL? */
-static inline bool
-strings_equal(const char *a, const char *b)
-{
-	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
 
 /* Appends a palloc'd copy of a struct, given as an lvalue or a compound literal, to a List. */
 #define lappend_copy(list, ...) \

@@ -362,7 +362,7 @@ const char *
 history_omitted_text(LakeArena *arena, const HistoryTree *tree,
 					 const HistoryGraphOptions *options)
 {
-	size_t		omitted = tree->count - tree->shown;
+	size_t		omitted = tree->count - tree->shown + tree->earlier;
 	size_t		count = 0;
 	const SnapshotRef **refs;
 

@@ -15,6 +15,7 @@
 #include "base/sort.h"
 #include "runtime/array.h"
 #include "table/graph/history_tree.h"
+#include "table/history_view.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -172,12 +173,12 @@ mark_lineage(HistoryNode *nodes, size_t at, unsigned mark)
  * entry.
  */
 static void
-mark_main_history(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-				  const NodeMap *map, HistoryTree *tree)
+mark_main_history(LakeArena *arena, const HistoryView *view, const NodeMap *map, HistoryTree *tree)
 {
 	size_t		count;
-	const SnapshotLogEntry *log = table_timeline(arena, table, store, &count);
+	const SnapshotLogEntry *log = view_log(arena, view, &count);
 
+	log = timeline_from_log(arena, log, &count);
 	for (size_t i = 0; i < count; i++)
 	{
 		size_t		at = find_node(map, log[i].snapshot_id);
@@ -545,19 +546,52 @@ read_shown(LakeArena *arena, SnapshotIterator *iterator, const char *key, const 
 	lake_arena_destroy(scratch);
 }
 
+/* Returns a period with more than "limit" snapshots, and counts those in earlier segments. */
+static HistoryPeriod
+choose_period(LakeArena *arena, const LakeTable *table, ObjectStore *store, size_t limit,
+			  size_t *earlier)
+{
+	SegmentList segments = table_segments(arena, table, store, INT64_MIN);
+	HistoryPeriod period = {INT64_MAX, INT64_MAX, false};
+	size_t		count = 0;
+
+	if (segments.count > 0)
+	{
+		const SnapshotIndex *recent = table_snapshot_index(arena, table, store);
+		int64_t		end_ms = segments.items[segments.count - 1].until_ms;
+
+		/* The others may be copies. */
+		for (size_t i = 0; i < recent->count; i++)
+			count += recent->snapshots[i].timestamp_ms >= end_ms;
+	}
+	for (size_t i = segments.count; i-- > 0;)
+	{
+		const HistorySegment *segment = &segments.items[i];
+
+		if (count <= limit)
+			period.since_ms = segment->until_ms;
+		if (segment->until_ms < period.since_ms)
+			*earlier += segment->count;
+		count += segment->count;
+	}
+	return period;
+}
+
 const HistoryTree *
 history_tree_create(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 					const HistoryGraphOptions *options)
 {
 	HistoryTree *tree = lake_alloc(arena, sizeof *tree);
-	NodeMap		map = {.index = table_snapshot_index(arena, table, store)};
+	HistoryPeriod period = choose_period(arena, table, store, options->limit, &tree->earlier);
+	const HistoryView *view = history_view(arena, table, store, period);
+	NodeMap		map = {.index = view_index(arena, view)};
 
 	map.positions = make_nodes(arena, map.index, tree);
 	tree->shown = options->limit < tree->count ? options->limit : tree->count;
 	tree->main_head = HISTORY_NONE;
 	attach_refs(arena, table, &map, tree);
-	mark_main_history(arena, table, store, &map, tree);
-	read_shown(arena, table_snapshots(arena, table, store), options->summary_key, &map, tree);
+	mark_main_history(arena, view, &map, tree);
+	read_shown(arena, view_snapshots(arena, view), options->summary_key, &map, tree);
 	mark_all_reverted(&map, tree);
 	return tree;
 }

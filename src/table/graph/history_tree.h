@@ -110,6 +110,8 @@ typedef struct HistoryTree
 {
 	size_t		count;
 	size_t		shown;			/* number of leading nodes to display */
+	size_t		earlier;		/* snapshots in the segments that were not
+								 * read */
 	size_t		main_head;		/* node index, or HISTORY_NONE */
 	HistoryNode *nodes;			/* newest first; children precede parents */
 } HistoryTree;

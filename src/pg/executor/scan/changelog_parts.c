@@ -20,6 +20,7 @@
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
+#include "table/lineage.h"
 #include "types/type.h"
 
 static const char *const kind_names[CHANGE_KINDS] = {
@@ -210,7 +211,7 @@ changelog_list_parts(const ChangeRequest *request)
 	const LakeRelation *relation = open_relation(request->relid, request->user, request->to);
 	const LakeSnapshot *from = find_start(relation, request->from);
 	int64		from_id = from != NULL ? from->id : -1;
-	SnapshotLineage lineage;
+	SnapshotLineage lineage = {0};
 	List	   *identifiers = request->identifiers != NULL ?
 		named_identifiers(relation, request->identifiers) :
 		schema_identifiers(relation);
@@ -222,8 +223,16 @@ changelog_list_parts(const ChangeRequest *request)
 				errmsg("range of changes ends before the first snapshot of %s", relation->name));
 	if (relation->snapshot == NULL)
 		return NIL;
-	lineage = table_lineage(lake_current_arena(), relation->table, relation->store, from_id,
-							relation->snapshot->id);
+
+	/*
+	 * For net changes it only reveals mere compactions, which is not worth
+	 * reading segments.
+	 */
+	if (!request->net ||
+		table_segments(lake_current_arena(), relation->table, relation->store,
+					   from != NULL ? from->timestamp_ms : PG_INT64_MIN).count == 0)
+		lineage = table_lineage(lake_current_arena(), relation->table, relation->store, from_id,
+								relation->snapshot->id);
 
 	/*
 	 * Net changes do not require one snapshot to be an ancestor of the other.

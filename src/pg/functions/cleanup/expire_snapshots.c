@@ -23,8 +23,11 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/cleanup/expire_snapshots.h"
+#include "pg/pending/pending_table.h"
+#include "pg/pending/spill.h"
 #include "pg/relation/replica.h"
 #include "pg/stats/progress.h"
+#include "pg/transaction/begin_write.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -52,6 +55,8 @@ typedef struct Expiration
 {
 	const LakeRelation *relation;
 	bool		is_dry_run;
+	const Expiry *expiry;
+	HistoryChange change;
 	CleanupTable *table;
 	LakeArena  *scratch;
 	DeletionQueue *queue;		/* NULL in a dry run */
@@ -146,7 +151,7 @@ check_age(const LakeRelation *relation, const ExpiryRules *rules,
 
 	if ((rules->older_than_ms == EXPIRY_BY_PROPERTY ||
 		 rules->older_than_ms <= limit) &&
-		(expiry->snapshot_count == 0 || expiry->newest_ms <= limit))
+		expiry->newest_ms <= limit)
 		return;
 	if (has_privs_of_role(GetUserId(), relation->server->owner))
 		return;
@@ -245,7 +250,12 @@ queue_file(void *arg, TableFileKind kind, const char *location, int64 size)
 		return;
 	if (expiration->queue != NULL)
 	{
-		expiration->counts[kind] += deletion_queue_add(expiration->queue, kind, location, size);
+		int64		released_ms = expiration->expiry->released_ms;
+
+		/* A backup needs the index that it has, to find any of its segments. */
+		expiration->counts[kind] += released_ms == 0 || kind == TABLE_FILE_HISTORY ?
+			deletion_queue_add(expiration->queue, kind, location, size) :
+			deletion_queue_add_released(expiration->queue, kind, location, size, released_ms);
 		return;
 	}
 	lake_arena_reset(expiration->scratch);
@@ -266,6 +276,23 @@ note_queued(void *arg, const QueuedFile *file)
 		bytes_map_add(&expiration->queued, text_as_bytes(pstrdup(name)), expiration);
 }
 
+/* Writes the new segments and their index, and passes the files of expired ones to queue_file(). */
+static void
+update_segments(LakeArena *arena, Expiration *expiration)
+{
+	const LakeRelation *relation = expiration->relation;
+	const CleanupOps *cleanup = relation->table->format->cleanup;
+	ObjectStore *store = expiration->is_dry_run ? relation->store :
+		pending_store(pending_begin(relation, PENDING_HISTORY));
+	const char *prefix = expiration->is_dry_run ? NULL : pending_make_prefix();
+	const char *index = cleanup->update_segments(arena, store, relation->table, expiration->expiry,
+												 prefix, tolerate_damage, queue_file, expiration);
+
+	expiration->change.new_index = text_copy_or_null(lake_current_arena(), index);
+	expiration->change.restored_count = expiration->expiry->restored_count;
+	expiration->change.restored = expiration->expiry->restored;
+}
+
 /* Counts and queues the files that only the expired snapshots reference. */
 static void
 queue_files(Expiration *expiration, const Expiry *expiry)
@@ -282,8 +309,12 @@ queue_files(Expiration *expiration, const Expiry *expiry)
 		deletion_queue_visit(relation->table->uuid, note_queued, expiration);
 	if (!expiration->is_dry_run)
 		expiration->queue = deletion_queue_begin(expiration->table);
-	relation->table->format->cleanup->visit_expired(arena, relation->store, relation->table, expiry,
-													tolerate_damage, queue_file, expiration);
+	if (expiration->change.seen_index != NULL || expiry->saved_count > 0)
+		update_segments(arena, expiration);
+	else
+		relation->table->format->cleanup->visit_expired(arena, relation->store, relation->table,
+														expiry, tolerate_damage, queue_file,
+														expiration);
 	if (expiration->queue != NULL)
 		deletion_queue_end(expiration->queue);
 	progress_end();
@@ -299,12 +330,17 @@ static const Expiry *
 expire(Expiration *expiration, const ExpiryRules *rules)
 {
 	const Expiry *expiry;
-	HistoryChange change = {.kind = HISTORY_EXPIRE};
+	const LakeTable *table = expiration->relation->table;
+	HistoryChange *change = &expiration->change;
 
 	check_table(expiration->relation);
 	expiry = find_expired(expiration->relation, holds_extend_rules(expiration->relation, rules));
-	if (expiry->snapshot_count + expiry->unlogged_count > 0 &&
-		!expiration->relation->store->is_managed)
+	expiration->expiry = expiry;
+	change->kind = HISTORY_EXPIRE;
+	if (table->format->cleanup->update_segments != NULL)
+		change->seen_index = change->new_index =
+			table_property(lake_current_arena(), table, PROPERTY_HISTORY_INDEX);
+	if (expiry_count(expiry) > expiry->ref_count && !expiration->relation->store->is_managed)
 		queue_files(expiration, expiry);
 	if (expiration->relation->is_replica && expiry->snapshot_count > 0 && !expiration->is_dry_run)
 	{
@@ -312,15 +348,14 @@ expire(Expiration *expiration, const ExpiryRules *rules)
 		replica_write.before_expiry(expiration->relation);
 		expiration->relation = history_open_in_query(expiration->relation->relid, InvalidOid);
 	}
-	change.expired_count = expiry->snapshot_count;
-	change.expired = expiry->snapshots;
-	change.dropped_count = expiry->ref_count;
-	change.dropped = expiry->refs;
-	change.first_kept = expiry->first_kept;
-	change.first_logged = expiry->first_logged;
-	if (!expiration->is_dry_run &&
-		expiry->snapshot_count + expiry->ref_count + expiry->unlogged_count > 0)
-		(void) history_change_add(expiration->relation, &change, NULL);
+	change->expired_count = expiry->snapshot_count;
+	change->expired = expiry->snapshots;
+	change->dropped_count = expiry->ref_count;
+	change->dropped = expiry->refs;
+	change->first_kept = expiry->first_kept;
+	change->first_logged = expiry->first_logged;
+	if (!expiration->is_dry_run && expiry_count(expiry) > 0)
+		(void) history_change_add(expiration->relation, change, NULL);
 	return expiry;
 }
 
@@ -328,25 +363,35 @@ int
 expire_snapshots(const LakeRelation *relation, const ExpiryRules *rules)
 {
 	Expiration	expiration = {relation};
+	const Expiry *expiry = expire(&expiration, rules);
 
-	return expire(&expiration, rules)->snapshot_count;
+	return expiry->snapshot_count + segments_count_snapshots(expiry->segments);
 }
 
 static Datum
 make_row(FunctionCallInfo fcinfo, const Expiration *expiration, const Expiry *expiry)
 {
+	const LakeRelation *relation = expiration->relation;
 	Datum		values[lengthof(counted_kinds) + 1];
 	bool		nulls[lengthof(values)] = {false};
-	Datum	   *ids = palloc_array(Datum, expiry->snapshot_count + 1);
+	ArrayBuildState *ids = initArrayResult(INT8OID, CurrentMemoryContext, false);
 
 	for (int i = 0; i < lengthof(counted_kinds); i++)
 		values[i] = Int64GetDatum(expiration->counts[counted_kinds[i]]);
+	for (size_t i = 0; i < expiry->segments.count; i++)
+	{
+		const HistorySegment *segment = &expiry->segments.items[i];
+
+		for (size_t j = 0; j < segment->count; j++)
+		{
+			if (!table_lists_snapshot(lake_current_arena(), relation->table, relation->store,
+									  segment->ids[j]))
+				accumArrayResult(ids, Int64GetDatum(segment->ids[j]), false, INT8OID, NULL);
+		}
+	}
 	for (int i = 0; i < expiry->snapshot_count; i++)
-		ids[i] = Int64GetDatum(expiry->snapshots[i]);
-	values[lengthof(counted_kinds)] =
-		PointerGetDatum(construct_array(ids, expiry->snapshot_count, INT8OID,
-										sizeof(int64), FLOAT8PASSBYVAL,
-										TYPALIGN_DOUBLE));
+		accumArrayResult(ids, Int64GetDatum(expiry->snapshots[i]), false, INT8OID, NULL);
+	values[lengthof(counted_kinds)] = makeArrayResult(ids, CurrentMemoryContext);
 	return inspect_row(fcinfo, values, nulls);
 }
 

@@ -35,7 +35,7 @@ lakefdw_ancestors_of(PG_FUNCTION_ARGS)
 	relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	InitMaterializedSRF(fcinfo, 0);
 	lake_context_push(&error_context, "reading the history of", relation->name);
-	index = table_snapshot_index(arena, relation->table, relation->store);
+	index = view_index(arena, relation_history(relation, WHOLE_HISTORY));
 	head = inspect_version_or(fcinfo, relation, inspect_current_id(relation->table));
 	lineage = snapshot_index_lineage(arena, index, head, &count);
 	for (size_t i = 0; i < count; i++)
@@ -87,12 +87,11 @@ compare_undone(const void *a, const void *b)
 
 /* Fills in the operations and counts, in one pass over all snapshots. */
 static void
-read_summaries(const LakeRelation *relation, Undone *undone, size_t count)
+read_summaries(const HistoryView *view, Undone *undone, size_t count)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakeArena  *snapshot_arena = lake_arena_create(arena, "snapshot");
-	SnapshotIterator *iterator = table_snapshots(arena, relation->table,
-												 relation->store);
+	SnapshotIterator *iterator = view_snapshots(arena, view);
 	const SnapshotInfo *info;
 	Undone	  **by_id = lake_alloc_array(arena, count + 1, sizeof *by_id);
 
@@ -179,6 +178,8 @@ lakefdw_preview_rollback(PG_FUNCTION_ARGS)
 	LakeRelation *relation;
 	const SnapshotIndex *index;
 	const SnapshotInfo *const *lineage;
+	HistoryPeriod period = WHOLE_HISTORY;
+	const HistoryView *view;
 	Undone	   *undone;
 	int64		target;
 	size_t		count;
@@ -187,8 +188,11 @@ lakefdw_preview_rollback(PG_FUNCTION_ARGS)
 	relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	InitMaterializedSRF(fcinfo, 0);
 	lake_context_push(&error_context, "reading the history of", relation->name);
-	index = table_snapshot_index(arena, relation->table, relation->store);
 	target = inspect_rollback_target(fcinfo, relation);
+	if (target != -1)
+		period.since_ms = relation_period(relation, target, -1).since_ms;
+	view = relation_history(relation, period);
+	index = view_index(arena, view);
 	lineage = snapshot_index_lineage(arena, index,
 									 inspect_current_id(relation->table),
 									 &count);
@@ -197,7 +201,7 @@ lakefdw_preview_rollback(PG_FUNCTION_ARGS)
 	undone = lake_alloc_array(arena, count + 1, sizeof *undone);
 	for (size_t i = 0; i < count; i++)
 		undone[i].info = lineage[i];
-	read_summaries(relation, undone, count);
+	read_summaries(view, undone, count);
 	for (size_t i = 0; i < count; i++)
 	{
 		CHECK_FOR_INTERRUPTS();

@@ -275,8 +275,7 @@ lakefdw_snapshots(PG_FUNCTION_ARGS)
 	Row			row;
 
 	rows_begin(fcinfo, &row, "reading snapshots of", relation->name);
-	iterator = table_snapshots(lake_arena_of(CurrentMemoryContext),
-							   relation->table, relation->store);
+	iterator = view_snapshots(lake_current_arena(), relation_history(relation, WHOLE_HISTORY));
 	MemoryContextSwitchTo(row.context);
 	for (;;)
 	{
@@ -313,6 +312,7 @@ lakefdw_history(PG_FUNCTION_ARGS)
 	LakeRelation *relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	const LakeTable *table = relation->table;
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	const HistoryView *view;
 	const SnapshotIndex *index;
 	const SnapshotLogEntry *log;
 	const bool *ancestors;
@@ -320,9 +320,9 @@ lakefdw_history(PG_FUNCTION_ARGS)
 	Row			row;
 
 	rows_begin(fcinfo, &row, "reading the history of", relation->name);
-	log = table->format->history->snapshot_log(arena, table, relation->store,
-											   &count);
-	index = table_snapshot_index(arena, table, relation->store);
+	view = relation_history(relation, WHOLE_HISTORY);
+	log = view_log(arena, view, &count);
+	index = view_index(arena, view);
 	ancestors = snapshot_index_ancestors(arena, index, inspect_current_id(table));
 	MemoryContextSwitchTo(row.context);
 	for (size_t i = 0; i < count; i++)
@@ -330,6 +330,8 @@ lakefdw_history(PG_FUNCTION_ARGS)
 		const SnapshotInfo *info =
 			snapshot_index_find(index, log[i].snapshot_id);
 
+		if (log[i].snapshot_id == -1)
+			continue;
 		put_time(&row, log[i].timestamp_ms, log[i].snapshot_id);
 		put(&row, Int64GetDatum(log[i].snapshot_id));
 		if (info != NULL && info->has_parent)

@@ -47,7 +47,7 @@ head_of(const Lake *lake, const char *branch)
 {
 	LakeSelector selector = {.kind = LAKE_SELECT_REF, .ref = branch};
 
-	return iceberg_resolve(lake->arena, lake_head(lake), &selector).snapshot;
+	return iceberg_resolve(lake->arena, lake_head(lake), NULL, &selector).snapshot;
 }
 
 /* Return an empty change set based on the head of a branch. */

@@ -335,7 +335,7 @@ branch_of_an_empty_table_begins_with_a_snapshot(LakeArena *arena)
 		CHECK_STRING(lake_steps_rebuild(steps), "");
 		lake_steps_commit(steps);
 		CHECK_STRING(lake_files(lake), "/a");
-		branch = iceberg_resolve(arena, lake_head(lake), &selector);
+		branch = iceberg_resolve(arena, lake_head(lake), NULL, &selector);
 		CHECK_INT(branch.snapshot->id, id);
 		CHECK_INT(branch.snapshot->parent_id, -1);
 		CHECK_STRING(branch.snapshot->operation, "append");

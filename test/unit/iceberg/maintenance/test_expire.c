@@ -113,7 +113,7 @@ check_cases(LakeArena *arena, const Case *cases, size_t count)
 		const LakeTable *table = open_table(arena, tree, cases[i].refs,
 											cases[i].properties, 5);
 
-		CHECK_STRING(describe(arena, iceberg_find_expired(arena, table,
+		CHECK_STRING(describe(arena, iceberg_find_expired(arena, NULL, table,
 														  &rules)),
 					 cases[i].expected);
 	}
@@ -250,20 +250,20 @@ named_snapshots_also_expire(LakeArena *arena)
 			   TAG("v2", "2", "") TAG("v3", "5", ""), "", 5);
 
 	/* Named snapshots expire even if recent or in the middle of a branch. */
-	CHECK_STRING(describe(arena, iceberg_find_expired(arena, table, &rules)),
+	CHECK_STRING(describe(arena, iceberg_find_expired(arena, NULL, table, &rules)),
 				 "1 3 8 |");
-	CHECK_INT(iceberg_find_expired(arena, table, &rules)->newest_ms, 8000);
+	CHECK_INT(iceberg_find_expired(arena, NULL, table, &rules)->newest_ms, 8000);
 	rules.named = head;
 	rules.named_count = 2;
-	CHECK_STRING(describe(arena, iceberg_find_expired(arena, table, &rules)),
+	CHECK_STRING(describe(arena, iceberg_find_expired(arena, NULL, table, &rules)),
 				 "5: \"main\", \"v3\"");
 	rules.named = tagged;
 	rules.named_count = 1;
-	CHECK_STRING(describe(arena, iceberg_find_expired(arena, table, &rules)),
+	CHECK_STRING(describe(arena, iceberg_find_expired(arena, NULL, table, &rules)),
 				 "2: \"v1\", \"v2\"");
 	/* An expiring ref does not protect its snapshot. */
 	rules.now_ms = NOW + 1;
-	CHECK_STRING(describe(arena, iceberg_find_expired(arena, table, &rules)),
+	CHECK_STRING(describe(arena, iceberg_find_expired(arena, NULL, table, &rules)),
 				 "2: \"v2\"");
 }
 
@@ -278,7 +278,7 @@ unknown_snapshots_are_undefined(LakeArena *arena)
 
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED, "snapshot 42 does not exist",
 					  "nearest of its 8 snapshots is 8",
-					  iceberg_find_expired(arena, table, &rules));
+					  iceberg_find_expired(arena, NULL, table, &rules));
 }
 
 static void
@@ -311,7 +311,7 @@ cyclic_and_incomplete_histories_terminate(LakeArena *arena)
 		const LakeTable *table = open_table(arena, cases[i].nodes, "", "",
 											cases[i].current);
 
-		CHECK_STRING(describe(arena, iceberg_find_expired(arena, table,
+		CHECK_STRING(describe(arena, iceberg_find_expired(arena, NULL, table,
 														  &rules)),
 					 cases[i].expected);
 	}
@@ -349,10 +349,10 @@ the_limit_spares_what_merges_need(LakeArena *arena)
 		const char *refs = lake_printf(arena, MAIN ",\"a\":{\"snapshot-id\":%s}", cases[i].ref);
 		const LakeTable *table = open_table(arena, nodes, refs, cases[i].properties, 5);
 		ExpiryRules rules = {.now_ms = 6000, .older_than_ms = EXPIRY_BY_PROPERTY,
-			.excess_before_ms = iceberg_limit_cutoff(arena, table, 1)
+			.excess_before_ms = iceberg_limit_cutoff(arena, table, 1, false)
 		};
 
-		CHECK_STRING(describe(arena, iceberg_find_expired(arena, table, &rules)),
+		CHECK_STRING(describe(arena, iceberg_find_expired(arena, NULL, table, &rules)),
 					 cases[i].expected);
 	}
 }
@@ -372,7 +372,7 @@ properties_must_be_numbers(LakeArena *arena)
 		const LakeTable *table = open_table(arena, tree, MAIN, text, 5);
 
 		CHECK_THROWS(LAKE_ERROR_INVALID, keys[i],
-					 iceberg_find_expired(arena, table, &rules));
+					 iceberg_find_expired(arena, NULL, table, &rules));
 	}
 }
 

@@ -12,6 +12,7 @@
 #include "types/value.h"
 
 #include "iceberg_fixture.h"
+#include "table/lineage.h"
 #include "unit.h"
 
 /* ---- lineage ---- */

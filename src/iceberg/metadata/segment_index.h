@@ -1,0 +1,62 @@
+/*
+ * The index of a table's history segments.  See iceberg/README.md for the design.
+ */
+#ifndef LAKE_SEGMENT_INDEX_H
+#define LAKE_SEGMENT_INDEX_H
+
+#include "base/bytes.h"
+#include "runtime/array.h"
+#include "table/segment.h"
+
+/* A file that describes some consecutive segments */
+typedef struct IndexPage
+{
+	const char *location;
+	size_t		count;			/* of its segments */
+} IndexPage;
+
+typedef struct SegmentIndex
+{
+	const char *property;		/* PROPERTY_HISTORY_INDEX, or NULL */
+	LAKE_ARRAY(IndexPage) pages;
+	LAKE_ARRAY(HistorySegment) segments;
+} SegmentIndex;
+
+/*
+ * Returns a table's index, valid until holder is reset.  It begins after the last page that is
+ * missing or damaged, because another engine's orphan removal must not make the table unusable.
+ * Throws the errors of the store, and CORRUPT for a forged page.
+ */
+extern const SegmentIndex *segment_index_read(LakeArena *holder, const LakeTable *table,
+											  ObjectStore *store);
+
+/* Returns until_ms of the oldest segment without reading any file, or INT64_MAX if none exists. */
+extern int64_t segment_index_first_end(const LakeTable *table);
+
+/* Appends a segment's description to the contents of a page. */
+extern void segment_encode(LakeBuffer *page, const HistorySegment *segment);
+
+/* Returns PROPERTY_HISTORY_INDEX for an index that is not empty, in arena. */
+extern const char *segment_index_property(LakeArena *arena, const SegmentIndex *index);
+
+/* Returns the location of a history file with this name, in arena. */
+extern const char *history_file_location(LakeArena *arena, const LakeTable *table,
+										 const char *name);
+
+/* Appends the checksum that history_file_read() verifies. */
+extern void history_file_seal(LakeBuffer *contents);
+
+/*
+ * Reads such a file into arena, without its checksum.  Returns false if it is missing or damaged.
+ * Throws the other errors of the store.
+ */
+extern bool history_file_read(LakeArena *arena, ObjectStore *store, const char *location,
+							  ByteCursor *contents);
+
+/* These implement HistoryOps.segments and HistoryOps.open_segment. */
+extern SegmentList iceberg_segments(LakeArena *holder, const LakeTable *table, ObjectStore *store,
+									int64_t since_ms);
+extern const LakeTable *iceberg_open_segment(LakeArena *holder, const LakeTable *table,
+											 ObjectStore *store, const HistorySegment *segment);
+
+#endif							/* LAKE_SEGMENT_INDEX_H */

@@ -1,0 +1,139 @@
+"""Compares tables whose history is in segments with tables of 1,000 snapshots.
+
+REAL_COMMITS (default 20,000) and SYNTHETIC_COMMITS (default 432,000) are their numbers of commits.
+"""
+
+import gzip
+import json
+import os
+import pathlib
+import random
+import uuid
+
+from measure import Server, equal, medians, peak_memory, show
+from undo import SMALL_ROWS, head, session
+
+REAL_COMMITS = int(os.environ.get("REAL_COMMITS", "20000"))
+SYNTHETIC_COMMITS = int(os.environ.get("SYNTHETIC_COMMITS", "432000"))
+COMMITS_PER_VISIT = 15
+
+
+class Table:
+    """Gets ten-row upserts if it has a key, and otherwise ten-row appends."""
+
+    def __init__(self, server, name, has_key):
+        self.server, self.name, self.has_key = server, name, has_key
+        self.random, self.last_id = random.Random(1), SMALL_ROWS
+        key = "PRIMARY KEY" if has_key else ""
+        server.run(f"CREATE TABLE {name} (id int {key}, tier int, note text) USING iceberg")
+        server.run(f"INSERT INTO {name} SELECT g, 0, md5(g::text) FROM generate_series(1, {SMALL_ROWS}) g")
+
+    def value(self, query):
+        return self.server.run(query)[1][0][0]
+
+    def commit(self):
+        self.last_id += 10
+        ids = (self.random.sample(range(1, SMALL_ROWS), 10) if self.has_key else
+               list(range(self.last_id - 9, self.last_id + 1)))
+        return self.server.run(
+            f"INSERT INTO {self.name} SELECT g, 0, md5(random()::text) FROM unnest(ARRAY{ids}) g" +
+            self.has_key * " ON CONFLICT (id) DO UPDATE SET note = excluded.note")[0]
+
+    def visit(self):
+        return self.server.run(f"CALL lake.maintain('{self.name}')")[0]
+
+    def query(self):
+        return self.server.run(f"SELECT note FROM {self.name} WHERE id = 7")[0]
+
+    def work(self, commits):
+        """Returns the total CPU times of the commits, and of the queries and visits between them."""
+        rounds = [(sum(self.commit() for _ in range(COMMITS_PER_VISIT)), self.query(), self.visit())
+                  for _ in range(commits // COMMITS_PER_VISIT)]
+        return [sum(times) for times in zip(*rounds)]
+
+    def mistake(self, tier):
+        self.server.run(f"UPDATE {self.name} SET tier = {tier} WHERE id % 100 = {tier}" if self.has_key else
+                        f"INSERT INTO {self.name} SELECT -g, {tier}, '' FROM generate_series(1, 1000) g")
+        return head(self.server, self.name)
+
+    def revert(self, snapshot):
+        self.server.run("BEGIN")
+        took, rows = self.server.run(f"SELECT rows_removed FROM lake.revert_snapshot('{self.name}', {snapshot})")
+        self.server.run("ROLLBACK")
+        equal(rows, [[1000]])
+        return took
+
+    def read(self, snapshot):
+        return self.server.run(f"SELECT max(note) FROM lake.at(NULL::{self.name}, {snapshot})")[0]
+
+    def metadata_file(self):
+        return pathlib.Path(self.value(
+            f"SELECT metadata_location FROM lake.iceberg_tables WHERE table_name = '{self.name}'"))
+
+    def stored_bytes(self):
+        files = self.metadata_file().parents[1].rglob("*")
+        return sum(file.stat().st_size for file in files if file.is_file())
+
+    def pad(self, commits):
+        """Adds commits that change nothing, in batches that the metadata can hold."""
+        for done in range(0, commits, 20000):
+            path = self.metadata_file()
+            text = path.read_bytes()
+            metadata = json.loads(gzip.decompress(text) if ".gz." in path.name else text)
+            for i in range(min(20000, commits - done)):
+                add_snapshot(metadata, self.random.getrandbits(62), i % 100 == 0)
+            metadata["metadata-log"].append({"timestamp-ms": metadata["last-updated-ms"], "metadata-file": str(path)})
+            path = path.with_name(f"{int(path.name.split('-')[0]) + 1:05}-{uuid.uuid4()}.metadata.json")
+            path.write_text(json.dumps(metadata), "utf-8")
+            self.server.run(f"UPDATE lake.iceberg_tables SET metadata_location = '{path}' "
+                            f"WHERE table_name = '{self.name}'")
+            self.visit()
+
+
+def add_snapshot(metadata, id, advances_time):
+    metadata["last-sequence-number"] += 1
+    metadata["last-updated-ms"] += advances_time
+    entry = {"snapshot-id": id, "timestamp-ms": metadata["last-updated-ms"]}
+    metadata["snapshots"].append(metadata["snapshots"][-1] | entry | {
+        "parent-snapshot-id": metadata["current-snapshot-id"],
+        "sequence-number": metadata["last-sequence-number"]})
+    metadata["snapshot-log"].append(entry)
+    metadata["current-snapshot-id"] = metadata["refs"]["main"]["snapshot-id"] = id
+
+
+def compare(label, table, young, oldest):
+    """Both tables go through whole cycles from 1,000 to 1,500 snapshots in their metadata."""
+    ours, theirs = table.work(480), young.work(480)
+    recent = table.mistake(2)
+    for name, *times in zip(("commits", "queries", "visits"), ours, table.work(480), theirs, young.work(480)):
+        show(f"{label}: {name}", sum(times[:2]), "young", sum(times[2:]), "<= 1.2")
+    for action, goal in (table.read, 2), (table.revert, 2 if table.has_key else 3):
+        old, new = medians(lambda run=action: run(oldest), lambda run=action: run(recent))
+        show(f"{label}: {action.__name__} oldest", old, "recent", new, f"<= {goal}")
+
+
+def measure_kind(server, kind, has_key, goal_kb):
+    young, real, padded = (Table(server, name, has_key) for name in ("young", "aged", "padded"))
+    young.work(1000)
+    oldest, before = real.mistake(1), real.stored_bytes()
+    real.work(REAL_COMMITS)
+    print("%-34s %9.1f kB  goal <= %d" % (
+        f"storage for each {kind}", (real.stored_bytes() - before) / REAL_COMMITS / 1000, goal_kb), flush=True)
+    compare(f"{REAL_COMMITS} {kind}s", real, young, oldest)
+    oldest = padded.mistake(1)
+    padded.work(1000)
+    padded.commit()
+    padded.pad(SYNTHETIC_COMMITS)
+    compare(f"{SYNTHETIC_COMMITS} {kind}s", padded, young, oldest)
+    for function in "snapshots", "history":
+        reader = Server()
+        reader.run("SET work_mem = '4MB'")
+        base, peak = peak_memory(reader, f"SELECT count(*) FROM lake.{function}('padded')")
+        print("%-34s %9.0f MB  goal <= 128" % (f"memory of lake.{function}", peak - base), flush=True)
+    server.run("DROP TABLE young, aged, padded")
+
+
+def measure():
+    with session() as server:
+        measure_kind(server, "append", False, 18)
+        measure_kind(server, "upsert", True, 30)
