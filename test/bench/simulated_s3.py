@@ -89,6 +89,9 @@ def measure_idle(lake):
 
 def run_workers(lake):
     """Runs the workers for a minute at ten times their default pace.  Returns the simulated hours."""
+    # The test cluster deletes files at once.
+    for name, seconds in lake.run("SELECT name, boot_val FROM pg_settings WHERE name ~ '^lakefdw.*deletion_delay'"):
+        lake.run(f"ALTER DATABASE {lake.name} SET {name} = {int(seconds) // 10}")
     lake.run(*mirror("trickle"), f"ALTER DATABASE {lake.name} SET lakefdw.auto_maintenance = on",
              f"ALTER DATABASE {lake.name} SET lakefdw.mirror_interval = '1s'",
              "ALTER SYSTEM SET lakefdw.maintenance_naptime = '1.5s'", "SELECT pg_reload_conf()")
