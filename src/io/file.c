@@ -366,7 +366,7 @@ lake_file_check_access(ObjectStore *store, LakeArena *arena, const char *locatio
 
 	for (int i = 0; i < file.candidates.count; i++)
 	{
-		if (cache_access_check(file.backend, file.candidates.paths[i]))
+		if (cache_access_check_contents(file.backend, file.candidates.paths[i]))
 			return;
 	}
 	if (what != NULL)

@@ -111,7 +111,7 @@ extern void *lake_file_cache_peek(ObjectStore *store, LakeArena *holder,
 								  const char *location, const char *what);
 
 /*
- * Calls cache_access_check() for a file.  If that finds it absent, throws MISSING
+ * Calls cache_access_check_contents() for a file.  If that finds it absent, throws MISSING
  * unless what is NULL.  Only values that are cached under a key without a version
  * need this, and lake_file_cache_lookup() does it by itself.  arena is for temporary
  * memory.

@@ -44,8 +44,8 @@ static bool
 is_known_metadata(const char *path)
 {
 	static const char *const patterns[] = {
-		"*.json", "*.json.gz", "*.avro", "*.puffin", "*.stats", "deletion_vector_*.bin",
-		"version-hint.text", "history-lakefdw-*"
+		"*.json", "*.json.gz", "snap-*.avro", "*-m[0-9]*.avro", "*.puffin", "*.stats",
+		"deletion_vector_*.bin", "version-hint.text", "history-lakefdw-*"
 	};
 	const char *name = location_name(path);
 
@@ -54,7 +54,9 @@ is_known_metadata(const char *path)
 		if (fnmatch(patterns[i], name, 0) == 0)
 			return true;
 	}
-	return strstr(path, "/_delta_log/") != NULL;
+
+	/* Avro files elsewhere can hold rows. */
+	return strstr(path, "/_delta_log/") != NULL || fnmatch("*/metadata/*.avro", path, 0) == 0;
 }
 
 bool

@@ -270,6 +270,8 @@ metadata_proves_no_access_to_data_without_an_extension(LakeArena *arena)
 	CHECK(cache_access_is_proven(backend, "mem://b/history-lakefdw-1.index"));
 	CHECK(!cache_access_is_proven(backend, "mem://b/rows"));
 	CHECK(!cache_access_is_proven(backend, "mem://b/rows.bin"));
+	CHECK(!cache_access_is_proven(backend, "mem://b/rows.avro"));
+	CHECK(cache_access_is_proven(backend, "mem://b/snap-1.avro"));
 }
 
 /* Read a cached byte after some time, and return the number of requests. */
