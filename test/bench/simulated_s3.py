@@ -112,10 +112,12 @@ def cleanup_requests(lake, sql, queued_files):
     """Returns the requests of a statement, as if the metadata directory had that many more files."""
     lake.proxy.clear()
     lake.run("SET lakefdw.deletion_delay = 0", sql)
-    listings = [request for request in logged(lake)
-                if re.search("prefix=[^&]*metadata%2F(&|$)", request) and "continuation" not in request]
-    assert listings
-    return logged(lake) + listings * round(queued_files / 1000)
+    listings = [request for request in logged(lake) if re.search("prefix=[^&]*metadata%2F(&|$)", request)]
+    started = sum("continuation" not in request and "start-after" not in request for request in listings)
+    # The search for other owners skips over the manifests, so only the other listings grow.
+    skipping = sum("start-after" in request and "lakefdw-" in request for request in listings)
+    assert 0 < skipping <= started
+    return logged(lake) + listings[:1] * (started - skipping) * round(queued_files / 1000)
 
 
 def measure_mirror(lake):
