@@ -131,7 +131,7 @@ describe(const Lake *lake, Found *found)
 	for (size_t i = 0; i < found->count; i++)
 		text = lake_printf(lake->arena, "%s%s ", text, found->names[i]);
 	text = lake_printf(lake->arena, "%s|", text);
-	for (int i = 0; i < TABLE_FILE_KINDS; i++)
+	for (int i = 0; i <= TABLE_FILE_STATISTICS; i++)
 	{
 		if (i != TABLE_FILE_METADATA)
 			text = lake_printf(lake->arena, "%s %d", text, found->counts[i]);
