@@ -28,16 +28,28 @@
 
 #define FIRST_BUCKETS	64
 #define EVICTED_SLOTS	16384
+#define LABEL_BUCKETS	1024
 
 /* Superseded versions that stay cached; the next one is built from the latest. */
 #define KEPT_VERSIONS	2
 
 typedef struct CacheEntry CacheEntry;
+
+/* These lists spare each commit a search of the whole cache. */
+typedef enum EntryList
+{
+	LIST_VERSIONS,				/* the most recently declared comes first */
+	LIST_LABEL,					/* a bucket of LakeCache.labels */
+	ENTRY_LISTS
+}			EntryList;
+
 struct CacheEntry
 {
 	CacheEntry *chain;			/* next entry in the hash bucket */
 	CacheEntry *newer;			/* NULL for the most recently used entry */
 	CacheEntry *older;
+	CacheEntry *next[ENTRY_LISTS];
+	CacheEntry **link[ENTRY_LISTS]; /* what points here; NULL if not listed */
 	LakeCache  *cache;
 	LakeArena  *arena;			/* owns the value, the path and this struct */
 	const char *kind;
@@ -73,6 +85,8 @@ struct LakeCache
 	CacheEntry **buckets;
 	CacheEntry *newest;
 	CacheEntry *oldest;
+	CacheEntry *versions;
+	CacheEntry *labels[LABEL_BUCKETS];
 	uint64_t	clock;			/* counts the uses of entries */
 	Evicted    *evicted;		/* NULL until the cache is first full */
 	CacheStatistics statistics;
@@ -147,6 +161,29 @@ unlink_lru(LakeCache *cache, CacheEntry *entry)
 		entry->older->newer = entry->newer;
 	else
 		cache->oldest = entry->newer;
+}
+
+static void
+unlink_list(CacheEntry *entry, EntryList list)
+{
+	if (entry->link[list] == NULL)
+		return;
+	*entry->link[list] = entry->next[list];
+	if (entry->next[list] != NULL)
+		entry->next[list]->link[list] = entry->link[list];
+	entry->link[list] = NULL;
+}
+
+/* Adds or moves an entry to the head of a list. */
+static void
+link_list(CacheEntry **head, CacheEntry *entry, EntryList list)
+{
+	unlink_list(entry, list);
+	entry->next[list] = *head;
+	if (*head != NULL)
+		(*head)->link[list] = &entry->next[list];
+	entry->link[list] = head;
+	*head = entry;
 }
 
 static CacheEntry **
@@ -230,6 +267,8 @@ static void
 destroy(LakeCache *cache, CacheEntry *entry)
 {
 	unlink_lru(cache, entry);
+	unlink_list(entry, LIST_VERSIONS);
+	unlink_list(entry, LIST_LABEL);
 	if (!entry->is_replaced)
 		unlink_bucket(cache, entry);
 	cache->statistics.entries--;
@@ -444,20 +483,35 @@ cache_holder_for(LakeCache *cache, const void *value)
 
 /* ---- superseded versions ---- */
 
+static CacheEntry **
+label_bucket(LakeCache *cache, uint64_t label)
+{
+	return &cache->labels[hash_xxh64(&label, sizeof label, 0) % LABEL_BUCKETS];
+}
+
+static void
+set_label(LakeCache *cache, CacheEntry *entry, uint64_t label)
+{
+	entry->label = label;
+	if (label != 0)
+		link_list(label_bucket(cache, label), entry, LIST_LABEL);
+}
+
 void
 cache_label_part(LakeCache *cache, const void *value, uint64_t label)
 {
 	CacheEntry *entry = cache == NULL ? NULL : find_value(cache, value);
 
 	if (entry != NULL)
-		entry->label = label;
+		set_label(cache, entry, label);
 }
 
 /* Does a version, or else a part, have this label? */
 static bool
-has_label(const LakeCache *cache, uint64_t label, bool is_version)
+has_label(LakeCache *cache, uint64_t label, bool is_version)
 {
-	for (CacheEntry *entry = cache->newest; entry != NULL && label != 0; entry = entry->older)
+	for (CacheEntry *entry = *label_bucket(cache, label); entry != NULL && label != 0;
+		 entry = entry->next[LIST_LABEL])
 	{
 		if (entry->label == label && (entry->supersedes != NULL) == is_version)
 			return true;
@@ -474,9 +528,9 @@ destroy_version(LakeCache *cache, CacheEntry *version)
 	destroy(cache, version);
 	if (label == 0 || has_label(cache, label, true))
 		return;
-	for (CacheEntry *entry = cache->newest, *older; entry != NULL; entry = older)
+	for (CacheEntry *entry = *label_bucket(cache, label), *next; entry != NULL; entry = next)
 	{
-		older = entry->older;
+		next = entry->next[LIST_LABEL];
 		if (entry->label == label && entry->pin_count == 0)
 			destroy(cache, entry);
 	}
@@ -487,12 +541,12 @@ destroy_version(LakeCache *cache, CacheEntry *version)
  * loaded on demand and built from earlier ones, so one version that has them is kept.
  */
 static CacheEntry *
-find_superseded(const LakeCache *cache, const CacheEntry *latest)
+find_superseded(LakeCache *cache, const CacheEntry *latest)
 {
 	int			count = 0;
 	bool		keeps_parts = false;
 
-	for (CacheEntry *entry = cache->newest; entry != NULL; entry = entry->older)
+	for (CacheEntry *entry = cache->versions; entry != NULL; entry = entry->next[LIST_VERSIONS])
 	{
 		if (entry == latest || entry->supersedes != latest->supersedes ||
 			!latest->supersedes(latest->value, entry->value))
@@ -513,9 +567,12 @@ cache_label_version(LakeCache *cache, const void *value, uint64_t label,
 	CacheEntry *latest = cache == NULL ? NULL : find_value(cache, value);
 	CacheEntry *superseded;
 
-	if (latest == NULL || latest->supersedes != NULL)
+	if (latest == NULL)
 		return;
-	latest->label = label;
+	link_list(&cache->versions, latest, LIST_VERSIONS);
+	if (latest->supersedes != NULL)
+		return;
+	set_label(cache, latest, label);
 	latest->supersedes = supersedes;
 	while ((superseded = find_superseded(cache, latest)) != NULL)
 		destroy_version(cache, superseded);

@@ -74,7 +74,7 @@ typedef bool (*CacheSupersedes) (const void *value, const void *other);
 
 /*
  * Declares that a value is a version of some object.  The first call for a value evicts
- * the unpinned versions that it supersedes, except for the few that were used last.  Only
+ * the unpinned versions that it supersedes, except for the few declared last.  Only
  * values that were declared with the same function are compared.  label identifies the
  * version's parts, or is 0.  Does nothing if cache is NULL or value is not cached.
  */
