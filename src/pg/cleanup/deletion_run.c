@@ -146,6 +146,19 @@ find_name(const QueueRun *run, const char *path)
 	return bytes_map_find(&run->names, text_as_bytes(location_name(path)));
 }
 
+/*
+ * Is the file reason enough to check its table?  That lists the table's metadata directory,
+ * whereas the next commit deletes a redundant metadata file without a listing.
+ */
+static bool
+is_urgent(const QueueRun *run, const QueuedFile *file)
+{
+	int64		slack_ms = location_has_scheme(file->path, "file") ? 0 : run->slack_ms;
+
+	return run->slack_ms == DELETE_ALL_DUE ||
+		file->queued_at <= TimestampTzPlusMilliseconds(run->horizon.cutoff, -slack_ms);
+}
+
 /* Adds a row to its group, and to the rows with its file name. */
 static void
 add_row(QueueRun *run, const QueuedFile *file)
@@ -171,8 +184,7 @@ add_row(QueueRun *run, const QueuedFile *file)
 	}
 	group->has_contents |= !row->is_metadata;
 	group->versions += row->is_metadata;
-	group->is_urgent |= run->slack_ms == 0 || location_has_scheme(path, "file") ||
-		file->queued_at <= TimestampTzPlusMilliseconds(run->horizon.cutoff, -run->slack_ms);
+	group->is_urgent |= is_urgent(run, file);
 	group->rows = lappend(group->rows, row);
 	run->due++;
 }

@@ -7,6 +7,9 @@
 /* More due metadata files than this show that commits do not delete them. */
 #define MANY_VERSIONS 32
 
+/* See deletion_queue_process(). */
+#define DELETE_ALL_DUE (-1)
+
 typedef struct DeletionCounts
 {
 	int64		deleted;
@@ -24,7 +27,9 @@ typedef struct DeletionCounts
  * A file that cannot be deleted remains queued, with a warning.  Raises the
  * errors of catalog_identity_check().  If max_ms is positive, no table is begun
  * after that time, and the first one is random, so that slow ones cannot starve the rest.
- * A remote table is passed over until a file has been due for slack_ms, or MANY_VERSIONS are due.
+ *
+ * Unless slack_ms is DELETE_ALL_DUE, a table is passed over until MANY_VERSIONS are due, or a file
+ * has waited for lakefdw.deletion_delay; a remote file, for slack_ms longer.
  */
 extern DeletionCounts deletion_queue_process(const char *server, int64 max_files, int max_ms,
 											 int64 slack_ms);

@@ -65,7 +65,7 @@ lakefdw_process_deletions(PG_FUNCTION_ARGS)
 				errmsg("argument \"max_files\" must not be negative"));
 	if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
 		check_foreign_tables_unchanged();
-	counts = deletion_queue_process(server, max_files, 0, 0);
+	counts = deletion_queue_process(server, max_files, 0, DELETE_ALL_DUE);
 	values[0] = Int64GetDatum(counts.deleted);
 	values[1] = Int64GetDatum(counts.kept);
 	return inspect_row(fcinfo, values, nulls);
