@@ -44,7 +44,8 @@ class Table:
         return self.server.run(f"CALL lake.maintain('{self.name}')")[0]
 
     def query(self):
-        return self.server.run(f"SELECT note FROM {self.name} WHERE id = 7")[0]
+        """The cost for one key depends on the size of the page that compaction has put it in."""
+        return self.server.run(f"SELECT note FROM {self.name} WHERE id = {self.random.randrange(SMALL_ROWS)}")[0]
 
     def work(self, commits):
         """Returns the total CPU times of the commits, and of the queries and visits between them."""
@@ -104,10 +105,16 @@ def add_snapshot(metadata, id, advances_time):
 
 def compare(label, table, young, oldest):
     """Both tables go through whole cycles from 1,000 to 1,500 snapshots in their metadata."""
-    ours, theirs = table.work(480), young.work(480)
+    def take_turns():
+        return [(table.work(COMMITS_PER_VISIT), young.work(COMMITS_PER_VISIT))
+                for _ in range(480 // COMMITS_PER_VISIT)]
+
+    turns = take_turns()
     recent = table.mistake(2)
-    for name, *times in zip(("commits", "queries", "visits"), ours, table.work(480), theirs, young.work(480)):
-        show(f"{label}: {name}", sum(times[:2]), "young", sum(times[2:]), "<= 1.2")
+    turns += take_turns()
+    for i, name in enumerate(("commits", "queries", "visits")):
+        ours, theirs = (sum(turn[side][i] for turn in turns) for side in (0, 1))
+        show(f"{label}: {name}", ours, "young", theirs, "<= 1.2")
     for action, goal in (table.read, 2), (table.revert, 2 if table.has_key else 3):
         old, new = medians(lambda run=action: run(oldest), lambda run=action: run(recent))
         show(f"{label}: {action.__name__} oldest", old, "recent", new, f"<= {goal}")
