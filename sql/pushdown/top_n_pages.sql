@@ -70,3 +70,11 @@ SET min_parallel_table_scan_size = 0;
 SELECT compare(format('SELECT * FROM @ WHERE %s ORDER BY id %s LIMIT %s', c, direction, n), '{Workers Planned,Row Groups Total}', 'ANALYZE')
 FROM unnest(ARRAY['', 'DESC']) direction,
   (VALUES ('true', 2), ('coalesce(few, 0) = 7', 300), ('id BETWEEN 130000 AND 270000', 9000)) v (c, n);
+
+\echo == the newest rows need no workers, unless every row has to be read
+RESET parallel_setup_cost;
+RESET parallel_tuple_cost;
+CREATE TABLE events USING iceberg WITH (server = top_n_pages) AS
+  SELECT id, timestamptz '2026-01-01' + id * interval '1 s' AS ts, md5(id::text) AS note FROM heap ORDER BY id;
+SELECT output, properties(format('SELECT %s FROM events ORDER BY ts DESC LIMIT 20', output), '{Workers Planned}')
+FROM unnest(ARRAY['id, note', 'id / 7, note']) output;

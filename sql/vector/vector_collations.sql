@@ -78,7 +78,9 @@ SELECT compare('SELECT md5(array_agg(q)::text) FROM (SELECT * FROM (
     SELECT s COLLATE plain, id, row_number() OVER (PARTITION BY s COLLATE plain ORDER BY id) FROM @_words) w ORDER BY s, id) q') ~ '^\W*[0-9a-f]{32}\W*$';
 -- Few rows of a scan reach a top-N sort.
 SELECT verify(q), is_counted(q, 'Rows Removed by Top-N') FROM unnest(ARRAY['libc', 'czech DESC', 'plain DESC NULLS LAST']) ordering,
-    format('SELECT id, k + 1 FROM @_words WHERE k %% 7 > 0 ORDER BY s COLLATE %s, id LIMIT 40 OFFSET 3', ordering) q;
+    format('SELECT id, k > 9 FROM @_words WHERE k %% 7 > 0 ORDER BY s COLLATE %s, id LIMIT 40 OFFSET 3', ordering) q;
+-- The error of a row that is not among them is raised all the same.
+SELECT compare('SELECT 1 / (id - 2000) FROM @_words ORDER BY s COLLATE libc LIMIT 3');
 SELECT verify('SELECT g, ARRAY(SELECT id FROM @_words WHERE k > g * 400 ORDER BY s COLLATE libc DESC NULLS LAST, id LIMIT 30) FROM generate_series(1, 3) g');
 SELECT verify('SELECT DISTINCT ON (s COLLATE libc) id FROM @_words ORDER BY s COLLATE libc, id DESC');
 SET enable_sort = off;

@@ -479,6 +479,9 @@ reads_few_pages(PlannerInfo *root, const RelOptInfo *baserel, int workers)
 		!bms_equal(root->all_baserels, baserel->relids) ||
 		plan->read_cost * root->limit_tuples / baserel->rows >= cost_start_workers(workers))
 		return false;
+	if (!evaluation_can_skip(list_make2(root->processed_tlist,
+										extract_actual_clauses(plan->local, false)), NULL))
+		return false;
 	key = get_sortgroupclause_expr(linitial(root->parse->sortClause), root->processed_tlist);
 	return IsA(key, Var) && !type_is_collatable(exprType(key)) && exprType(key) != FLOAT4OID &&
 		exprType(key) != FLOAT8OID &&

@@ -1,5 +1,5 @@
 /*
- * Whether it can be noticed that a subquery or expression is evaluated for more rows, or
+ * Whether it can be noticed that a subquery or expression is evaluated for other rows, or
  * more often, than the query says.
  *
  * The catalogs do not tell which functions can fail.  Leakproof ones cannot, and we know a
@@ -10,6 +10,7 @@
 #include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "common/string.h"
 #include "nodes/makefuncs.h"
@@ -477,4 +478,71 @@ evaluation_needs_input_order(const QueryLevel *level)
 		(query->hasWindowFuncs || query->hasDistinctOn ||
 		 (query->sortClause == NIL && !query_is_grouped(query)) ||
 		 find_ordered_aggregate((Node *) list_make2(query->targetList, query->havingQual), NULL));
+}
+
+/* ---- evaluation for fewer rows ---- */
+
+/*
+ * Callback for check_functions_in_node(): might skipping a call lose an error or
+ * a side effect?  A leakproof function raises no error that depends on its
+ * arguments.  The listed ones do so only for values near the limits of their type.
+ */
+static bool
+is_noticeable_function(Oid function, void *arg)
+{
+	static const Oid harmless[] = {
+		F_NUMERIC_EQ, F_NUMERIC_NE, F_NUMERIC_LT, F_NUMERIC_LE, F_NUMERIC_GT, F_NUMERIC_GE,
+		F_NUMERIC_ADD, F_NUMERIC_SUB, F_NUMERIC_MUL, F_LOWER_TEXT, F_UPPER_TEXT, F_LENGTH_TEXT,
+		F_TEXTCAT, F_DATE_TIMESTAMP, F_JSONB_OBJECT_FIELD, F_JSONB_OBJECT_FIELD_TEXT
+	};
+
+	for (int i = 0; i < lengthof(harmless); i++)
+	{
+		if (harmless[i] == function)
+			return false;
+	}
+	return !get_func_leakproof(function) || func_volatile(function) == PROVOLATILE_VOLATILE;
+}
+
+/*
+ * Tree walker: might an error or a side effect be lost if the expression is
+ * evaluated for fewer rows?  arg is an expression to disregard, or NULL.
+ */
+static bool
+is_noticeable(Node *node, void *arg)
+{
+	if (node == NULL || node == arg)
+		return false;
+	switch (nodeTag(node))
+	{
+		case T_FuncExpr:
+		case T_OpExpr:
+		case T_DistinctExpr:
+		case T_NullIfExpr:
+		case T_RowCompareExpr:
+		case T_ScalarArrayOpExpr:
+		case T_BoolExpr:
+		case T_BooleanTest:
+		case T_CaseExpr:
+		case T_CaseTestExpr:
+		case T_CoalesceExpr:
+		case T_Const:
+		case T_FieldSelect:
+		case T_List:
+		case T_NullTest:
+		case T_Param:
+		case T_RelabelType:
+		case T_TargetEntry:
+		case T_Var:
+			return check_functions_in_node(node, is_noticeable_function, NULL) ||
+				expression_tree_walker(node, is_noticeable, arg);
+		default:
+			return true;
+	}
+}
+
+bool
+evaluation_can_skip(List *exprs, Expr *key)
+{
+	return !is_noticeable((Node *) exprs, key);
 }

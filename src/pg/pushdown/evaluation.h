@@ -1,5 +1,5 @@
 /*
- * Whether it can be noticed that a subquery or expression is evaluated for more rows, or
+ * Whether it can be noticed that a subquery or expression is evaluated for other rows, or
  * more often, than the query says.
  */
 #ifndef LAKE_EVALUATION_H
@@ -47,5 +47,11 @@ extern bool evaluation_ignores_order(const Aggref *aggregate);
  * without ORDER BY, but users rely on that of a function or subquery in FROM.
  */
 extern bool evaluation_needs_input_order(const QueryLevel *level);
+
+/*
+ * Can expressions be evaluated for fewer rows without losing an error or a side effect?  key is a
+ * part of them to disregard, or NULL.
+ */
+extern bool evaluation_can_skip(List *exprs, Expr *key);
 
 #endif							/* LAKE_EVALUATION_H */

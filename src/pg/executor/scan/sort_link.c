@@ -8,15 +8,12 @@
  */
 #include "postgres.h"
 
-#include "catalog/pg_proc.h"
 #include "foreign/fdwapi.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
-#include "utils/fmgroids.h"
-#include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
 #include "pg/executor/scan/scan.h"
@@ -24,6 +21,7 @@
 #include "pg/executor/scan/scan_state.h"
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/executor/scan/sort_link.h"
+#include "pg/pushdown/evaluation.h"
 
 typedef struct SortSearch
 {
@@ -36,71 +34,6 @@ is_lake_scan(const PlanState *node)
 {
 	return IsA(node, ForeignScanState) &&
 		((const ForeignScanState *) node)->fdwroutine->BeginForeignScan == lakeBeginForeignScan;
-}
-
-/*
- * Callback for check_functions_in_node(): might skipping a call lose an error or
- * a side effect?  A leakproof function raises no error that depends on its
- * arguments.  The listed ones do so only for values near the limits of their type.
- */
-static bool
-is_noticeable_function(Oid function, void *arg)
-{
-	static const Oid harmless[] = {
-		F_NUMERIC_EQ, F_NUMERIC_NE, F_NUMERIC_LT, F_NUMERIC_LE, F_NUMERIC_GT, F_NUMERIC_GE,
-		F_NUMERIC_ADD, F_NUMERIC_SUB, F_NUMERIC_MUL, F_LOWER_TEXT, F_UPPER_TEXT, F_LENGTH_TEXT,
-		F_TEXTCAT, F_DATE_TIMESTAMP, F_JSONB_OBJECT_FIELD, F_JSONB_OBJECT_FIELD_TEXT
-	};
-
-	for (int i = 0; i < lengthof(harmless); i++)
-	{
-		if (harmless[i] == function)
-			return false;
-	}
-	return !get_func_leakproof(function) || func_volatile(function) == PROVOLATILE_VOLATILE;
-}
-
-/*
- * Tree walker: might an error or a side effect be lost if the expression is
- * evaluated for fewer rows?  arg is an expression to disregard, or NULL.
- */
-static bool
-is_noticeable(Node *node, void *arg)
-{
-	if (node == NULL || node == arg)
-		return false;
-	switch (nodeTag(node))
-	{
-		case T_FuncExpr:
-		case T_OpExpr:
-		case T_DistinctExpr:
-		case T_NullIfExpr:
-		case T_RowCompareExpr:
-		case T_ScalarArrayOpExpr:
-		case T_BoolExpr:
-		case T_BooleanTest:
-		case T_CaseExpr:
-		case T_CaseTestExpr:
-		case T_CoalesceExpr:
-		case T_Const:
-		case T_FieldSelect:
-		case T_List:
-		case T_NullTest:
-		case T_Param:
-		case T_RelabelType:
-		case T_TargetEntry:
-		case T_Var:
-			return check_functions_in_node(node, is_noticeable_function, NULL) ||
-				expression_tree_walker(node, is_noticeable, arg);
-		default:
-			return true;
-	}
-}
-
-bool
-sort_link_can_skip(List *exprs, Expr *key)
-{
-	return !is_noticeable((Node *) exprs, key);
 }
 
 static void
@@ -124,7 +57,7 @@ sort_link_column(PlanState *node, AttrNumber column, const ScanTopN *order)
 	 * The key itself needs no check, because the scan skips rows only if it
 	 * is a column, with casts that cannot fail.
 	 */
-	if (!sort_link_can_skip(list_make2(node->plan->targetlist, node->plan->qual), key))
+	if (!evaluation_can_skip(list_make2(node->plan->targetlist, node->plan->qual), key))
 		return;
 	if (is_lake_scan(node))
 		link_scan(((ForeignScanState *) node)->fdw_state, key, order);

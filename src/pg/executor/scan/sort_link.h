@@ -23,10 +23,4 @@ extern void sort_link_scans(QueryDesc *query, SortLinker link_others);
  */
 extern void sort_link_column(PlanState *node, AttrNumber column, const ScanTopN *order);
 
-/*
- * Can expressions be evaluated for fewer rows without losing an error or a side effect?  key is a
- * part of them to disregard, or NULL.
- */
-extern bool sort_link_can_skip(List *exprs, Expr *key);
-
 #endif							/* LAKE_SORT_LINK_H */

@@ -18,6 +18,7 @@
 #include "utils/lsyscache.h"
 
 #include "compute/top_n.h"
+#include "pg/pushdown/evaluation.h"
 #include "pg/util/compat.h"
 #include "pg/vector/path/sort_path.h"
 #include "pg/vector/path/vector_path.h"
@@ -280,12 +281,18 @@ add_cutoff_path(PlannerInfo *root, RelOptInfo *output, Path *input, bool is_part
 	Cost		cost = vector_path_input_cost(input) +
 		input->rows * COMPARISON_COST * cpu_operator_cost;
 	double		rows = Min(root->limit_tuples, input->rows);
+	Node	   *key;
 	Path	   *path;
 
 	if (rows < 1 || root->limit_tuples > TOP_N_MAX_LIMIT || input->pathtype == T_CustomScan ||
 		!vector_path_has_batches(input) || !vector_sort_can_read(root, input) ||
 		first->pk_opfamily != TEXT_BTREE_FAM_OID || !is_locale_order(first) ||
 		!vector_path_is_stable(root, (Node *) input->pathtarget->exprs))
+		return;
+
+	/* The input computes a column only for the rows that we fetch. */
+	key = get_sortgroupclause_expr(linitial(root->parse->sortClause), root->processed_tlist);
+	if (!evaluation_can_skip(input->pathtarget->exprs, (Expr *) key))
 		return;
 	path = &vector_path_create(output, input->pathtarget, &cutoff_methods, list_make1(input), rows,
 							   cost, cost)->path;

@@ -16,6 +16,7 @@
 
 #include "kernel/sort/column_buffer.h"
 #include "kernel/word_cache.h"
+#include "pg/pushdown/evaluation.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/vector/expr/vector_expr.h"
@@ -266,7 +267,7 @@ link_probe_scans(PlanState *plan, AttrNumber column, const ScanTopN *order)
 		List	   *exprs = list_make2(plan->plan->targetlist,
 									   vector_node_plan(node)->custom_exprs);
 
-		if (!IsA(key, Var) || !sort_link_can_skip(exprs, NULL))
+		if (!IsA(key, Var) || !evaluation_can_skip(exprs, NULL))
 			return;
 		column = key->varattno;
 		if ((plan = join_node_probe_plan(node, column - 1)) == NULL)
@@ -298,7 +299,7 @@ sort_cutoff_link(const ScanTopN *order)
 	/* The quals and the first key are computed for every row in any case. */
 	foreach_ptr(TargetEntry, entry, node->state.ss.ps.plan->targetlist)
 	{
-		if (!sort_link_can_skip(list_make1(entry), linitial(exprs)))
+		if (!evaluation_can_skip(list_make1(entry), linitial(exprs)))
 			fallible = lappend(fallible, entry->expr);
 	}
 	/* A subplan must not be run through two expression states. */
