@@ -51,15 +51,32 @@ SELECT check_value(format('ARRAY(%s)', query)), query FROM unnest(ARRAY[
     'SELECT json_agg(x)::text FROM (SELECT id, s FROM @ WHERE k = o.k ORDER BY id DESC LIMIT 4) x',
     'SELECT count(p.id) FROM @ i LEFT JOIN o p ON p.id = i.id AND p.s = o.s WHERE i.k = o.k',
     'SELECT (SELECT max(j.id) FROM @ j WHERE j.d = i.d AND j.id < i.id) FROM @ i WHERE k = o.k AND id < 50 ORDER BY id',
+    'SELECT s FROM @ WHERE id = o.id LIMIT 1',
+    'SELECT array_agg(id)::text FROM @ WHERE k = o.k AND id > o.id',
     -- Equal keys are not identical.
     'SELECT o.n::text FROM @ WHERE d = o.n ORDER BY id LIMIT 1',
     -- These run for each row.
     'SELECT id FROM @ WHERE k = o.k ORDER BY id LIMIT o.k',
     'SELECT count(*) FROM @ WHERE k > o.k HAVING count(*) < 400',
     'SELECT d FROM @ WHERE k = o.k ORDER BY d FETCH FIRST ROW WITH TIES',
+    'SELECT id * 0 FROM @ WHERE k = o.k AND id > o.id LIMIT 1',
+    'SELECT u FROM @, unnest(ARRAY[id, 9, 8, 7]) u WHERE id = o.id',
+    'SELECT y.id FROM @ i, LATERAL (SELECT id FROM o p WHERE p.k = i.k ORDER BY id DESC LIMIT 5) y WHERE i.id = o.id',
     'SELECT id FROM @ WHERE k = o.k AND random() < 2 ORDER BY id LIMIT 1']) query;
 SELECT check_value('EXISTS (SELECT 1 / 0 FROM @ i WHERE i.k = o.k AND i.id < o.id)'),
        check_value('k IN (SELECT d FROM @ i WHERE i.s = o.s ORDER BY id LIMIT 3)');
+
+SELECT check_value('EXISTS (SELECT 1 / d FROM @ i WHERE i.k = o.k GROUP BY 1)');
+-- The first one is left to a hashed subplan.
+SELECT check_value(format('EXISTS (SELECT FROM @ i WHERE %s = o.id AND 9 / i.id > 0)', key)) FROM unnest(ARRAY['i.id / 2', 'i.id']) key;
+
+-- Ties go to the first row of the scan, and the copies of a subquery agree.
+\set tied '(SELECT i.id FROM @ i WHERE i.k = o.k AND i.id > o.id * 9 ORDER BY d DESC LIMIT 1)'
+SELECT check_query(replace(query, '$', :'tied')), query FROM unnest(ARRAY[
+    'SELECT id, $ AS v FROM o WHERE id < 4',
+    'SELECT * FROM (SELECT id, $ AS v FROM o) s WHERE v % 4 = 1',
+    'SELECT id, $ AS v FROM o WHERE $ % 4 = 1 ORDER BY s, id LIMIT 1',
+    'SELECT id, $ AS v FROM o WHERE id % 7 = 0 OR $ % 4 = 1']) query;
 
 -- Places of the subquery.  A guard, a filter or a LIMIT reduces the keys.
 SELECT check_query(replace(query, '$', :'latest')), query FROM unnest(ARRAY[
@@ -104,6 +121,18 @@ SET work_mem = '64kB';
 \set many 'SELECT g, ARRAY(SELECT s || id FROM @ WHERE id BETWEEN g AND g + 4 AND k = g % 6 ORDER BY id) FROM generate_series(1, 6000) g'
 SELECT check_query(:'many') ~ '^6000 rows', properties(:'many', '{Prefetch Rounds}', 'ANALYZE') ~ ': [2-9]';
 SELECT check_value('ARRAY(SELECT id FROM @ i WHERE i.k = o.k AND i.id > o.id ORDER BY id)');
+SELECT check_query(format('SELECT * FROM (%s) s (g, a) WHERE cardinality(a) > 0 AND a[1] > $$b$$', :'many'));
+
+-- Rows that bring no new keys are not kept.
+SET temp_file_limit = '2MB';
+SELECT count(v), max(length(pad))
+FROM (SELECT repeat(x.s, 100) AS pad, (SELECT i.id FROM lake i WHERE i.k = x.k ORDER BY i.id LIMIT 1) AS v
+      FROM (SELECT a.k, repeat(a.s, 9) || b.id AS s FROM heap a, o b OFFSET 0) x OFFSET 0) y;
+
+-- The limit does not fail a query that can do without prefetching.
+SET temp_file_limit = '100kB';
+SELECT check_value('cardinality(ARRAY(SELECT repeat(s, 50) FROM @ i WHERE i.id > o.id))');
+RESET temp_file_limit;
 RESET work_mem;
 
 -- The keys prune the scan, whatever number of them the planner has expected.
@@ -173,6 +202,9 @@ RESET ROLE;
 CREATE TABLE copied (n serial, id int);
 INSERT INTO copied (id) SELECT (SELECT i.id FROM lake i WHERE i.id = o.id) FROM o;
 SELECT count(*) FROM copied WHERE n = id;
+INSERT INTO copied (id) VALUES (cardinality(ARRAY(SELECT id FROM o
+    WHERE nextval('copied_n_seq') > 0 AND (SELECT i.id FROM lake i WHERE i.id = o.id) > 0 LIMIT 3)));
+SELECT currval('copied_n_seq');
 SELECT properties('INSERT INTO changing SELECT (SELECT i.id FROM @ i WHERE i.id = o.id) FROM o', '{Prefetched Keys}', 'ANALYZE');
 SELECT sum(id) FROM changing;
 

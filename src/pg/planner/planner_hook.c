@@ -94,7 +94,7 @@ convert_calls(Node *node, void *arg)
 
 		/*
 		 * A query that is derived from another has its calls converted
-		 * already.
+		 * already; those entries have a tablesample.
 		 */
 		if (rte->relkind == RELKIND_FOREIGN_TABLE && rte->tablesample != NULL)
 			constraint_exclusion = CONSTRAINT_EXCLUSION_OFF;

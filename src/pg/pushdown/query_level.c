@@ -10,8 +10,11 @@
 #include "nodes/pathnodes.h"
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
+#include "rewrite/rewriteManip.h"
+#include "utils/lsyscache.h"
 
 #include "pg/pushdown/query_level.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 
 typedef struct Search
@@ -164,6 +167,19 @@ returns_ordered_rows(const QueryLevel *parent, Query *query)
 		(!query->hasAggs && query->groupClause == NIL && level_has_ordered_input(&level));
 }
 
+/* Might a lateral item return several rows in a chosen order, as unnest() does? */
+static bool
+has_ordered_matches(const QueryLevel *level, const RangeTblEntry *rte)
+{
+	Query	   *query = rte->subquery;
+
+	if (rte->rtekind != RTE_SUBQUERY)
+		return true;
+	if (query->setOperations == NULL && query->jointree->fromlist == NIL)
+		return query->hasTargetSRFs;
+	return query_constant_limit(query) != 1 && returns_ordered_rows(level, query);
+}
+
 bool
 level_has_ordered_input(const QueryLevel *level)
 {
@@ -171,6 +187,11 @@ level_has_ordered_input(const QueryLevel *level)
 	const RangeTblEntry *rte;
 	const CommonTableExpr *cte;
 
+	foreach_ptr(const RangeTblEntry, other, level->query->rtable)
+	{
+		if (other->lateral && has_ordered_matches(level, other))
+			return true;
+	}
 	if (item == NULL)
 		item = (Node *) level->query->jointree;
 	while (!IsA(item, RangeTblRef))
@@ -293,6 +314,25 @@ query_constant_limit(const Query *query)
 
 	return count != NULL && IsA(count, Const) && !count->constisnull &&
 		query->limitOption != LIMIT_OPTION_WITH_TIES ? DatumGetInt64(count->constvalue) : -1;
+}
+
+Node *
+qual_outer_operand(Node *qual)
+{
+	const OpExpr *test = (OpExpr *) qual;
+
+	if (!IsA(test, OpExpr) || list_length(test->args) != 2 || checkExprHasSubLink(qual) ||
+		!op_hashjoinable(test->opno, exprType(linitial(test->args))))
+		return NULL;
+	for (int side = 0; side < 2; side++)
+	{
+		Node	   *operand = list_nth(test->args, side);
+
+		if (expression_is_correlated(operand) && !contain_vars_of_level(operand, 0) &&
+			!expression_is_correlated(list_nth(test->args, 1 - side)))
+			return operand;
+	}
+	return NULL;
 }
 
 List *

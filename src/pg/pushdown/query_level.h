@@ -38,7 +38,7 @@ extern bool level_lacks_indexes(const QueryLevel *level, Query *subquery);
 /* Is an entry of a level's range table a lake table, or a subquery that reads one? */
 extern bool level_reads_lake(const QueryLevel *level, RangeTblEntry *rte);
 
-/* Might the first item in FROM return its rows in an order that the user has chosen? */
+/* Might the first item in FROM, or a lateral one, have an order that the user has chosen? */
 extern bool level_has_ordered_input(const QueryLevel *level);
 
 /* Returns how many levels up a Var, placeholder or aggregate belongs, or -1 for another node. */
@@ -64,6 +64,12 @@ extern bool query_has_side_effects(Query *query);
 
 /* Returns the value of LIMIT, or -1 if there is none or it is not constant. */
 extern int64 query_constant_limit(const Query *query);
+
+/*
+ * If a condition equates a value of outer levels with one of its own level, by a hashable
+ * operator, returns the former.  Otherwise returns NULL.
+ */
+extern Node *qual_outer_operand(Node *qual);
 
 /* Returns the operands of nested ANDs, or NIL for no condition. */
 extern List *qual_conjuncts(Node *qual);

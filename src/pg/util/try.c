@@ -12,16 +12,15 @@
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
-/* Does the SQLSTATE concern the session rather than the object accessed? */
-static bool
-is_session_error(int code)
+bool
+error_concerns_session(const ErrorData *error)
 {
-	int			category = ERRCODE_TO_CATEGORY(code);
+	int			category = ERRCODE_TO_CATEGORY(error->sqlerrcode);
 
 	return category == ERRCODE_OPERATOR_INTERVENTION ||
 		category == ERRCODE_TRANSACTION_ROLLBACK ||
 		category == ERRCODE_INSUFFICIENT_RESOURCES ||
-		code == ERRCODE_LOCK_NOT_AVAILABLE;
+		error->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE;
 }
 
 static ErrorData *
@@ -69,7 +68,7 @@ lake_try_and_undo(void (*function) (void *arg), void *arg)
 static ErrorData *
 rethrow_session_error(ErrorData *error)
 {
-	if (error != NULL && is_session_error(error->sqlerrcode))
+	if (error != NULL && error_concerns_session(error))
 		ReThrowError(error);
 	return error;
 }
@@ -104,7 +103,7 @@ lake_try_briefly(void (*function) (void *arg), void *arg, int max_wait_ms)
  * executing COMMIT, so interpose a level that is always released.
  */
 ErrorData *
-lake_try_in_commit(void (*function) (void *arg), void *arg)
+lake_try_all_in_commit(void (*function) (void *arg), void *arg)
 {
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
@@ -116,7 +115,13 @@ lake_try_in_commit(void (*function) (void *arg), void *arg)
 	ReleaseCurrentSubTransaction();
 	MemoryContextSwitchTo(context);
 	CurrentResourceOwner = owner;
-	return rethrow_session_error(error);
+	return error;
+}
+
+ErrorData *
+lake_try_in_commit(void (*function) (void *arg), void *arg)
+{
+	return rethrow_session_error(lake_try_all_in_commit(function, arg));
 }
 
 const char *

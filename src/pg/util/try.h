@@ -25,6 +25,12 @@ extern ErrorData *lake_try_briefly(void (*function) (void *arg), void *arg, int 
 /* Like lake_try(), but returns every error.  The caller must honor a cancel. */
 extern ErrorData *lake_try_all(void (*function) (void *arg), void *arg);
 
+/* Like lake_try_all(), for code that can run during COMMIT. */
+extern ErrorData *lake_try_all_in_commit(void (*function) (void *arg), void *arg);
+
+/* Is this an error that lake_try() rethrows? */
+extern bool error_concerns_session(const ErrorData *error);
+
 /* Like lake_try_all(), but rolls the subtransaction back even after success. */
 extern ErrorData *lake_try_and_undo(void (*function) (void *arg), void *arg);
 

@@ -3,7 +3,8 @@
  *
  * It works in rounds.  Each stores rows of the input and collects their keys, computes the
  * subqueries for those keys, and returns the rows in their original order.  A round ends with the
- * input, or when the keys fill their memory.  If the parent may stop early, rounds start small.
+ * input, when the keys fill their memory, or when rows spill that bring few new keys.  If the
+ * parent may stop early, rounds start small.
  */
 #include "postgres.h"
 
@@ -23,6 +24,17 @@
 
 /* Each round can cost a scan of the subquery's tables, so there must be few. */
 #define ROUND_GROWTH 16
+
+/* Spilling this many rows costs more than running the ordinary plan for one key. */
+#define MAX_SPILLED_ROWS_PER_KEY 100
+
+typedef struct Round
+{
+	double		max_rows;
+	uint64		rows;
+	uint64		new_keys;
+	uint64		spilled_before; /* bytes, by earlier rounds */
+} Round;
 
 typedef struct Subquery
 {
@@ -51,8 +63,8 @@ typedef struct VectorPrefetch
 								 * read ahead */
 } VectorPrefetch;
 
-/* Adds the keys of the reader's rows.  Returns false if there is no memory for more. */
-static bool
+/* Adds the keys of the reader's rows.  Returns how many are new. */
+static uint32
 collect_keys(VectorPrefetch *self, const Subquery *subquery, const WordColumn *columns)
 {
 	LakeArena  *arena = lake_current_arena();
@@ -67,8 +79,8 @@ collect_keys(VectorPrefetch *self, const Subquery *subquery, const WordColumn *c
 	count = vector_expr_filter(subquery->guards, &source.source, rows, count, &attempt);
 
 	/*
-	 * A guard has failed for some row.  Whether that matters is not for us to
-	 * decide.
+	 * If a guard fails, the ordinary evaluation raises the error when it is
+	 * due.
 	 */
 	if (attempt.is_abandoned)
 	{
@@ -80,9 +92,9 @@ collect_keys(VectorPrefetch *self, const Subquery *subquery, const WordColumn *c
 	return subquery_results_add_keys(subquery->results, key, count);
 }
 
-/* Stores at most "limit" rows of the input.  Returns false if the round must end. */
+/* Stores a batch of the input.  Returns false if the round must end. */
 static bool
-read_rows(VectorPrefetch *self, double *limit, bool may_stop)
+read_rows(VectorPrefetch *self, Round *round, bool may_stop)
 {
 	WordColumn *columns;
 	MemoryContext caller;
@@ -96,22 +108,30 @@ read_rows(VectorPrefetch *self, double *limit, bool may_stop)
 	block_store_add(self->spool, columns, self->reader.count);
 	caller = MemoryContextSwitchTo(self->node.memory.context);
 	foreach_ptr(const Subquery, subquery, self->subqueries)
-		has_room &= collect_keys(self, subquery, columns);
+	{
+		round->new_keys += collect_keys(self, subquery, columns);
+		has_room &= !subquery_results_is_full(subquery->results);
+	}
 	MemoryContextSwitchTo(caller);
-	*limit -= self->reader.count;
-	return has_room && *limit > 0;
+	round->rows += self->reader.count;
+	return has_room && round->rows < round->max_rows &&
+		(self->spilled_bytes == round->spilled_before ||
+		 round->rows < round->new_keys * MAX_SPILLED_ROWS_PER_KEY);
 }
 
 static void
 run_round(VectorPrefetch *self, bool may_stop)
 {
-	double		limit = may_stop ? self->round_rows : DBL_MAX;
+	Round		round = {may_stop ? self->round_rows : DBL_MAX};
 
 	block_store_clear(self->spool);
 	block_cursor_rewind(&self->cursor);
+	round.spilled_before = self->spilled_bytes;
+	foreach_ptr(const Subquery, subquery, self->subqueries)
+		subquery_results_make_room(subquery->results, &self->node.state.ss);
 	if (may_stop)
-		self->node.memory.limit = Min(limit, VECTOR_ROWS);
-	while (read_rows(self, &limit, may_stop))
+		self->node.memory.limit = Min(round.max_rows, VECTOR_ROWS);
+	while (read_rows(self, &round, may_stop))
 		;
 	block_store_flush(self->spool);
 	foreach_ptr(const Subquery, subquery, self->subqueries)
@@ -194,7 +214,7 @@ prefetch_begin(CustomScanState *state, EState *estate, int eflags)
 		Subquery   *subquery = palloc(sizeof *subquery);
 		const List *guards = list_nth(vector_node_exprs(node), foreach_current_index(item));
 
-		subquery->results = subquery_results_get(estate, item, desc);
+		subquery->results = subquery_results_get(&state->ss, item);
 		subquery->key_columns = list_nth(item, SUBQUERY_PRIVATE_KEY_COLUMNS);
 		subquery->guards = vector_expr_compile_list(self->scope, guards);
 		self->subqueries = lappend(self->subqueries, subquery);

@@ -5,6 +5,9 @@
  * involved.  It runs like a query of a STABLE function, with the statement's snapshot, and in a
  * subtransaction.  It may evaluate expressions for rows that the statement would never look at.
  * Its errors are therefore discarded, and the ordinary plan raises those that are due.
+ *
+ * A key is settled once, and remembered while memory lasts.  Two plans could break a tie
+ * differently, and a query would then return a value that its own WHERE clause rejects.
  */
 #include "postgres.h"
 
@@ -45,9 +48,13 @@
 #define CACHED_CALL_COST	2000
 #define CACHE_FILL_ROUNDS	4
 
+/* The start of the range of a key that is left to the ordinary plan */
+#define NOT_COMPUTED		PG_UINT64_MAX
+
 struct SubqueryResults
 {
 	EState	   *estate;
+	const PlanState *owner;		/* the lowest node that adds keys */
 	const List *queries;
 	Cost		call_cost;
 	char	   *session;		/* describe_session() at executor startup */
@@ -58,12 +65,11 @@ struct SubqueryResults
 	TupleDesc	rows_desc;
 	bool		has_failed;
 
-	/* The current round of keys */
+	/* The keys that are remembered */
 	MemoryContext context;
 	KeyTable	keys;			/* each has a ResultRange as its state */
 	uint32		last_id;		/* of the latest key that has been found */
-	bool		is_finished;	/* has subquery_results_compute() been called? */
-	bool		has_rows;		/* and has it computed them? */
+	uint32		settled;		/* the keys from this one on are new */
 
 	/* The rows are aligned MinimalTuples.  Older ones are in the file. */
 	LakeTempFile *file;
@@ -110,6 +116,16 @@ describe_session(void)
 	return psprintf("%u %zu %s %s", GetUserId(), strlen(lake_branch), lake_branch, lake_as_of);
 }
 
+static bool
+is_same_session(const SubqueryResults *self)
+{
+	char	   *session = describe_session();
+	bool		is_same = strcmp(self->session, session) == 0;
+
+	pfree(session);
+	return is_same;
+}
+
 static void
 describe_keys(SubqueryResults *self, const List *columns, TupleDesc input)
 {
@@ -138,35 +154,13 @@ subquery_results_find(const EState *estate, int param)
 	return (SubqueryResults *) DatumGetPointer(estate->es_param_exec_vals[param].value);
 }
 
-SubqueryResults *
-subquery_results_get(EState *estate, const List *subquery, TupleDesc input)
-{
-	int			param = intVal(list_nth(subquery, SUBQUERY_PRIVATE_RESULTS));
-	SubqueryResults *self = subquery_results_find(estate, param);
-
-	if (self != NULL)
-		return self;
-	self = palloc0(sizeof *self);
-	self->estate = estate;
-	self->is_finished = true;
-	self->queries = list_nth(subquery, SUBQUERY_PRIVATE_QUERIES);
-	self->call_cost = floatVal(list_nth(subquery, SUBQUERY_PRIVATE_CALL_COST));
-	self->session = describe_session();
-	self->rows_desc = ExecCleanTypeFromTL(linitial_node(Query, self->queries)->targetList);
-	describe_keys(self, list_nth(subquery, SUBQUERY_PRIVATE_KEY_COLUMNS), input);
-	self->context = AllocSetContextCreate(CurrentMemoryContext, "lake subquery results",
-										  ALLOCSET_DEFAULT_SIZES);
-	estate->es_param_exec_vals[param].value = PointerGetDatum(self);
-	return self;
-}
-
 static void
-begin_round(SubqueryResults *self)
+forget_keys(SubqueryResults *self)
 {
 	MemoryContext caller = MemoryContextSwitchTo(self->context);
 	LakeArena  *arena;
 
-	self->is_finished = self->has_rows = false;
+	self->settled = 0;
 	MemoryContextReset(self->context);
 	arena = lake_arena_create(lake_current_arena(), "subquery results");
 	lake_arena_exempt(arena, SIZE_MAX);
@@ -180,22 +174,69 @@ begin_round(SubqueryResults *self)
 	MemoryContextSwitchTo(caller);
 }
 
-bool
-subquery_results_add_keys(SubqueryResults *self, const WordColumn *columns, uint32 count)
+SubqueryResults *
+subquery_results_get(const ScanState *node, const List *subquery)
 {
-	const RecordArray *records = &self->keys.records;
-	uint32		ids[VECTOR_ROWS];
+	EState	   *estate = node->ps.state;
+	int			param = intVal(list_nth(subquery, SUBQUERY_PRIVATE_RESULTS));
+	SubqueryResults *self = subquery_results_find(estate, param);
 
-	if (self->is_finished)
-		begin_round(self);
-	if (count > 0 && !self->has_failed)
-		key_table_insert(&self->keys, columns, count, ids);
-	return records->count < RECORD_MAX_COUNT / 2 &&
-		record_array_size(records) + key_table_slot_bytes(records->count) <
-		vector_spill_threshold(get_hash_memory_limit());
+	if (self != NULL)
+		return self;
+	self = palloc0(sizeof *self);
+	self->estate = estate;
+	self->owner = &node->ps;
+	self->queries = list_nth(subquery, SUBQUERY_PRIVATE_QUERIES);
+	self->call_cost = floatVal(list_nth(subquery, SUBQUERY_PRIVATE_CALL_COST));
+	self->session = describe_session();
+	self->rows_desc = ExecCleanTypeFromTL(linitial_node(Query, self->queries)->targetList);
+	describe_keys(self, list_nth(subquery, SUBQUERY_PRIVATE_KEY_COLUMNS),
+				  node->ss_ScanTupleSlot->tts_tupleDescriptor);
+	self->context = AllocSetContextCreate(CurrentMemoryContext, "lake subquery results",
+										  ALLOCSET_DEFAULT_SIZES);
+	forget_keys(self);
+	estate->es_param_exec_vals[param].value = PointerGetDatum(self);
+	return self;
 }
 
-/* Returns the keys that have no rows yet. */
+bool
+subquery_results_is_full(const SubqueryResults *self)
+{
+	const RecordArray *records = &self->keys.records;
+
+	/* Otherwise a very small work_mem might leave no room for any key. */
+	return records->count > 0 &&
+		(records->count >= RECORD_MAX_COUNT / 2 ||
+		 record_array_size(records) + key_table_slot_bytes(records->count) >=
+		 vector_spill_threshold(get_hash_memory_limit()));
+}
+
+/* A node above the owner must keep the keys of the rows that the owner has yet to return. */
+void
+subquery_results_make_room(SubqueryResults *self, const ScanState *node)
+{
+	if (self->owner == &node->ps && subquery_results_is_full(self))
+		forget_keys(self);
+}
+
+uint32
+subquery_results_add_keys(SubqueryResults *self, const WordColumn *columns, uint32 count)
+{
+	uint32		known = self->keys.records.count;
+	uint32		ids[VECTOR_ROWS];
+
+	if (count > 0 && !self->has_failed && !subquery_results_is_full(self))
+		key_table_insert(&self->keys, columns, count, ids);
+	return self->keys.records.count - known;
+}
+
+static uint32
+count_new_keys(const SubqueryResults *self)
+{
+	return self->keys.records.count - self->settled;
+}
+
+/* Returns the new keys that have no rows yet. */
 static Tuplestorestate *
 list_keys(const SubqueryResults *self)
 {
@@ -207,7 +248,7 @@ list_keys(const SubqueryResults *self)
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(scratch);
 
-	for (uint32 id = 0; id < records->count; id++)
+	for (uint32 id = self->settled; id < records->count; id++)
 	{
 		const uint8 *record = record_at(records, id);
 
@@ -309,7 +350,7 @@ subquery_results_look_up(SubqueryResults *self, const List *key, ResultRange *ra
 	Word	   *words;
 	uint32		id;
 
-	if (!self->has_rows)
+	if (self->settled == 0)
 		return false;
 	columns = palloc_array(WordColumn, self->key_count);
 	words = palloc_array(Word, self->key_count);
@@ -329,11 +370,11 @@ subquery_results_look_up(SubqueryResults *self, const List *key, ResultRange *ra
 		id = self->last_id;
 	else
 		key_table_find(&self->keys, columns, 1, &id);
-	if (id == RECORD_NONE)
+	if (id == RECORD_NONE || id >= self->settled)
 		return false;
 	self->last_id = id;
 	*range = *(ResultRange *) record_state(&self->keys.records, id);
-	return true;
+	return range->start != NOT_COMPUTED;
 }
 
 TupleTableSlot *
@@ -360,7 +401,7 @@ subquery_results_next(SubqueryResults *self, ResultRange *range, TupleTableSlot 
 
 /* ---- running the queries ---- */
 
-/* Estimates the number of distinct values in a column of the keys. */
+/* Estimates the number of distinct values in a column of the new keys. */
 static int
 count_values(const SubqueryResults *self, int column)
 {
@@ -369,9 +410,9 @@ count_values(const SubqueryResults *self, int column)
 	hyperLogLogState counter;
 
 	if (self->key_count == 1)
-		return records->count;
+		return count_new_keys(self);
 	initHyperLogLog(&counter, COUNTER_BITS);
-	for (uint32 id = 0; id < records->count; id++)
+	for (uint32 id = self->settled; id < records->count; id++)
 	{
 		const uint8 *record = record_at(records, id);
 		Word		word = ((const Word *) record)[column];
@@ -381,7 +422,7 @@ count_values(const SubqueryResults *self, int column)
 			addHyperLogLog(&counter,
 						   (type->hash != NULL ? type->hash(type, word) : word_mix(0, word)) >> 32);
 	}
-	return Max(Min(estimateHyperLogLog(&counter), records->count), 1);
+	return Max(Min(estimateHyperLogLog(&counter), count_new_keys(self)), 1);
 }
 
 /* Tree walker that gives the relation of the keys the list of counts in arg. */
@@ -475,6 +516,7 @@ compute_empty_groups(SubqueryResults *self)
 		tuplestore_end(keys);
 }
 
+/* lake_try callback: settles the new keys, if it pays off to compute them. */
 static void
 compute_rows(void *arg)
 {
@@ -482,45 +524,64 @@ compute_rows(void *arg)
 	PlannedStmt *plan;
 
 	PushActiveSnapshot(self->estate->es_snapshot);
-	plan = plan_for_keys(self, linitial(self->queries), self->keys.records.count);
-	if (pays_off(self, plan->planTree->total_cost))
+	plan = plan_for_keys(self, linitial(self->queries), count_new_keys(self));
+
+	/* A partition may have been attached since the statement was planned. */
+	if (pays_off(self, plan->planTree->total_cost) &&
+		list_difference_oid(plan->relationOids, self->estate->es_plannedstmt->relationOids) == NIL)
 	{
 		self->spent += plan->planTree->total_cost;
 		self->plan_text = run_plan(self, plan, list_keys(self), self->estate->es_instrument != 0);
 		if (list_length(self->queries) > 1)
 			compute_empty_groups(self);
-		self->has_rows = true;
-		self->keys_computed += self->keys.records.count;
+		self->keys_computed += count_new_keys(self);
+		self->settled = self->keys.records.count;
 		self->rounds++;
 	}
 	PopActiveSnapshot();
 }
 
+/* Returns false after an error, which the ordinary plan will repeat if it is due. */
+static bool
+try_compute_rows(SubqueryResults *self)
+{
+	MemoryContext context = AllocSetContextCreate(self->estate->es_query_cxt, "decorrelated query",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+
+	/* COMMIT runs the rest of a query over which a procedure loops. */
+	ErrorData  *error = lake_try_all_in_commit(compute_rows, self);
+
+	/* The ordinary plan may well stay within temp_file_limit. */
+	if (error != NULL && error_concerns_session(error) &&
+		error->sqlerrcode != ERRCODE_CONFIGURATION_LIMIT_EXCEEDED)
+		ReThrowError(error);
+
+	/* The message could disclose a row that the statement does not return. */
+	if (error != NULL)
+		elog(error->sqlerrcode == ERRCODE_INTERNAL_ERROR ? WARNING : DEBUG1,
+			 "decorrelated subquery failed with SQLSTATE %s", unpack_sql_state(error->sqlerrcode));
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+	return error == NULL;
+}
+
 void
 subquery_results_compute(SubqueryResults *self)
 {
-	MemoryContext context;
-	MemoryContext caller;
-	ErrorData  *error = NULL;
+	const RecordArray *records = &self->keys.records;
 
-	if (self->is_finished)
-		return;
-	self->is_finished = true;
-	self->keys_seen += self->keys.records.count;
-	if (self->keys.records.count < 2 || IsInParallelMode())
-		return;
-	context = AllocSetContextCreate(self->estate->es_query_cxt, "decorrelated query",
-									ALLOCSET_DEFAULT_SIZES);
-	caller = MemoryContextSwitchTo(context);
-	if (strcmp(self->session, describe_session()) == 0)
-		error = lake_try_in_commit(compute_rows, self);
-	/* The message could disclose a row that the statement does not return. */
-	if (error != NULL)
-		elog(DEBUG1, "decorrelated subquery failed with SQLSTATE %s",
-			 unpack_sql_state(error->sqlerrcode));
-	self->has_failed = error != NULL;
-	MemoryContextSwitchTo(caller);
-	MemoryContextDelete(context);
+	self->keys_seen += count_new_keys(self);
+	if (count_new_keys(self) >= 2 && !IsInParallelMode() && is_same_session(self) &&
+		!try_compute_rows(self))
+	{
+		self->has_failed = true;
+		/* Free the file, unless a lookup can be reading it. */
+		if (self->keys_computed == 0)
+			forget_keys(self);
+	}
+	for (; self->settled < records->count; self->settled++)
+		((ResultRange *) record_state(records, self->settled))->start = NOT_COMPUTED;
 }
 
 void

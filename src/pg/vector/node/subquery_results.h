@@ -20,24 +20,26 @@ typedef struct ResultRange
 
 /*
  * Returns the results for an element of PREFETCH_PRIVATE_SUBQUERIES.  They are created on the
- * first call, and last as long as the executor state.  "input" describes the node's scan tuple.
+ * first call, whose prefetch node owns them, and last as long as the executor state.
  */
-extern SubqueryResults *subquery_results_get(EState *estate, const List *subquery,
-											 TupleDesc input);
+extern SubqueryResults *subquery_results_get(const ScanState *node, const List *subquery);
 
 /* Returns the results in this executor parameter, or NULL if no node prefetches them. */
 extern SubqueryResults *subquery_results_find(const EState *estate, int param);
 
-/*
- * Adds count keys, which may repeat.  Keys that have been computed are forgotten first.  Returns
- * false if there is no memory for further ones.
- */
-extern bool subquery_results_add_keys(SubqueryResults *results, const WordColumn *columns,
-									  uint32 count);
+/* Is there no memory for further keys? */
+extern bool subquery_results_is_full(const SubqueryResults *results);
+
+/* Forgets all keys, if the results are full and the node owns them. */
+extern void subquery_results_make_room(SubqueryResults *results, const ScanState *node);
+
+/* Adds count keys, which may repeat, unless the results are full.  Returns how many are new. */
+extern uint32 subquery_results_add_keys(SubqueryResults *results, const WordColumn *columns,
+										uint32 count);
 
 /*
- * Computes the rows of the keys, unless that has been done or would not pay off.  If it fails,
- * there are no results from then on, and only errors that concern the session are raised.
+ * Computes the rows of the new keys, or leaves those to the ordinary plan for good if that would
+ * not pay off.  After a failure, no keys are added.  Raises only errors that concern the session.
  */
 extern void subquery_results_compute(SubqueryResults *results);
 

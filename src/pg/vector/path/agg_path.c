@@ -479,7 +479,7 @@ add_serial_paths(const Grouping *grouping, const RelOptInfo *input)
 	foreach_ptr(Path, path, input->pathlist)
 	{
 		if (path->param_info == NULL && (path = create_vector_agg_path(grouping, path)) != NULL)
-			vector_path_add(grouping->rel, path);
+			vector_path_add_stable(grouping->root, grouping->rel, path);
 	}
 }
 

@@ -127,6 +127,28 @@ call_cost(const PrefetchRequest *request)
 	return request->lookup->scan.plan.total_cost;
 }
 
+/* Returns the results parameter of a prefetch node in the plan that has these queries, or NULL. */
+static Node *
+find_results(Plan *plan, const List *queries)
+{
+	List	   *fields = input_fields(plan);
+	Node	   *found = NULL;
+
+	check_stack_depth();
+	if (plan_is_custom(plan, VECTOR_PREFETCH_NAME))
+	{
+		foreach_ptr(const List, other, (List *) list_nth(((CustomScan *) plan)->custom_private,
+														 PREFETCH_PRIVATE_SUBQUERIES))
+		{
+			if (equal(list_nth(other, SUBQUERY_PRIVATE_QUERIES), queries))
+				return list_nth(other, SUBQUERY_PRIVATE_RESULTS);
+		}
+	}
+	for (int i = 0; i < list_length(fields) && found == NULL; i++)
+		found = find_results(*(Plan **) list_nth(fields, i), queries);
+	return found;
+}
+
 /* Adds a request whose expressions refer to the prefetch node's scan tuple. */
 static void
 add_request(CustomScan *prefetch, const PrefetchRequest *request)
@@ -135,17 +157,15 @@ add_request(CustomScan *prefetch, const PrefetchRequest *request)
 	ListCell   *guards = list_nth_cell(prefetch->custom_exprs, VECTOR_EXPRS_OTHERS);
 	ListCell   *results = list_nth_cell(request->lookup->custom_private, LOOKUP_PRIVATE_RESULTS);
 	List	   *queries = list_nth(request->lookup->custom_private, LOOKUP_PRIVATE_QUERIES);
+	Node	   *shared = find_results(&prefetch->scan.plan, queries);
 	List	   *columns = NIL;
 
 	/*
-	 * The planner copies a subquery in a view's output for each use of that
-	 * column.
+	 * Django repeats a subquery for each use of its value, and so does the
+	 * planner with one in a view's output.  The copies must agree.
 	 */
-	foreach_ptr(const List, other, (List *) lfirst(subqueries))
-	{
-		if (equal(list_nth(other, SUBQUERY_PRIVATE_QUERIES), queries))
-			lfirst(results) = list_nth(other, SUBQUERY_PRIVATE_RESULTS);
-	}
+	if (shared != NULL)
+		lfirst(results) = shared;
 	foreach_node(Var, column, request->key)
 		columns = lappend_int(columns, column->varattno - 1);
 	lfirst(subqueries) = lappend(lfirst(subqueries),

@@ -231,7 +231,7 @@ add_ordered_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 		return;
 	if (!equal(path->pathtarget->exprs, target->exprs))
 		path = (Path *) create_projection_path(root, output, path, target);
-	vector_path_add(output, path);
+	vector_path_add_stable(root, output, path);
 }
 
 /*
@@ -317,9 +317,9 @@ add_distinct_on_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 		(path = vector_sort_path_create(root, output, vector_path_input(input), pathkeys)) == NULL)
 		return;
 	vector_sort_path_set_bound(path, count, 1, false);
-	vector_path_add(output, (Path *)
-					compat_unique_path(root, output, path, count,
-									   ((Path *) linitial(output->pathlist))->rows));
+	path = (Path *) compat_unique_path(root, output, path, count,
+									   ((Path *) linitial(output->pathlist))->rows);
+	vector_path_add_stable(root, output, path);
 }
 
 void

@@ -331,6 +331,37 @@ vector_path_add(RelOptInfo *rel, Path *path)
 	add_path(rel, path);
 }
 
+/* Range table walker that finds the keys of a decorrelated query; see KEYS_RELATION_NAME. */
+static bool
+find_keys(Node *node, void *arg)
+{
+	const RangeTblEntry *rte = (RangeTblEntry *) node;
+
+	if (node != NULL && IsA(node, Query))
+		return range_table_walker(((Query *) node)->rtable, find_keys, arg,
+								  QTW_EXAMINE_RTES_BEFORE);
+	return node != NULL && IsA(node, RangeTblEntry) &&
+		rte->rtekind == RTE_NAMEDTUPLESTORE && rte->values_lists != NIL;
+}
+
+/*
+ * Vector nodes keep tied rows in the order of their input, as a LIMIT 1 on a heap table does.  With
+ * PostgreSQL's Sort, two subqueries for columns of the latest row could choose different rows.
+ */
+void
+vector_path_add_stable(PlannerInfo *root, RelOptInfo *rel, Path *path)
+{
+	bool		is_decorrelated = find_keys((Node *) root->parse, NULL);
+	ListCell   *cell;
+
+	foreach(cell, rel->pathlist)
+	{
+		if (is_decorrelated && !vector_path_has_batches(lfirst(cell)))
+			rel->pathlist = foreach_delete_current(rel->pathlist, cell);
+	}
+	vector_path_add(rel, path);
+}
+
 void
 vector_path_add_last_partial(RelOptInfo *rel, Path *path)
 {

@@ -59,6 +59,9 @@ extern Path *vector_path_input(const RelOptInfo *rel);
 /* Like add_path(), but keeps the path even if one that delivers rows is cheaper. */
 extern void vector_path_add(RelOptInfo *rel, Path *path);
 
+/* Likewise for an upper relation.  In a decorrelated query, the path replaces those by rows. */
+extern void vector_path_add_stable(PlannerInfo *root, RelOptInfo *rel, Path *path);
+
 /* Like add_partial_path(), but compares the costs for a vector node.  No rival may follow. */
 extern void vector_path_add_last_partial(RelOptInfo *rel, Path *path);
 

@@ -592,5 +592,5 @@ vector_window_add_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 			add_partial_path(output, partial);
 		}
 	}
-	vector_path_add(output, path);
+	vector_path_add_stable(root, output, path);
 }

@@ -115,6 +115,48 @@ fixed_expressions(const Query *query)
 	return (Node *) result;
 }
 
+/* Does a subquery only tell whether there is a row? */
+static bool
+is_existence_test(const Query *subquery)
+{
+	foreach_ptr(const TargetEntry, entry, subquery->targetList)
+	{
+		if (!IsA(entry->expr, Const))
+			return false;
+	}
+	return query_constant_limit(subquery) == 1 && query_is_joinable_exists(subquery);
+}
+
+/* Does WHERE require an outer reference to equal a value of the subquery's own rows? */
+static bool
+is_matched(const Query *subquery, const Node *reference)
+{
+	foreach_ptr(Node, qual, qual_conjuncts(subquery->jointree->quals))
+	{
+		if (equal(strip_implicit_coercions(qual_outer_operand(qual)), reference))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A LIMIT without ORDER BY stops at the first matches, whereas a join finds all.  Unless each row
+ * matches only one key, that takes quadratic time if a value is more common than estimated.
+ */
+static bool
+may_find_too_much(Query *subquery)
+{
+	if (subquery->limitCount == NULL || subquery->sortClause != NIL ||
+		query_is_grouped(subquery) || is_existence_test(subquery))
+		return false;
+	foreach_ptr(const Node, reference, decorrelate_find_references(subquery))
+	{
+		if (!is_matched(subquery, reference))
+			return true;
+	}
+	return false;
+}
+
 bool
 decorrelate_is_possible(const QueryLevel *level)
 {
@@ -136,7 +178,7 @@ decorrelate_is_possible(const QueryLevel *level)
 	/* The second query, with its "WHERE false", must not be converted again. */
 	return !(query->jointree->quals != NULL && IsA(query->jointree->quals, Const)) &&
 		scans_lake(level) && !evaluation_needs_input_order(level) &&
-		!query_has_side_effects(query);
+		!query_has_side_effects(query) && !may_find_too_much(query);
 }
 
 /* ---- outer references ---- */
@@ -295,18 +337,6 @@ add_columns(Query *query, int count)
 	for (int i = 0; i < count; i++)
 		query_add_column(query, (Node *) makeVarFromTargetEntry(list_length(query->rtable),
 																list_nth(input->targetList, i)));
-}
-
-/* Does a subquery only tell whether there is a row? */
-static bool
-is_existence_test(const Query *subquery)
-{
-	foreach_ptr(const TargetEntry, entry, subquery->targetList)
-	{
-		if (!IsA(entry->expr, Const))
-			return false;
-	}
-	return query_constant_limit(subquery) == 1 && query_is_joinable_exists(subquery);
 }
 
 static Query *

@@ -52,14 +52,46 @@ find_joined_sublinks(List *links, const Node *item)
 	return links;
 }
 
-/* As the planner does for EXISTS, drops whatever does not affect whether there is a row. */
+/*
+ * Does an EXISTS depend on the hashed subplan of convert_EXISTS_to_ANY(), which isolating it
+ * prevents?  For a key that is not prefetched, the rescan cache can look up only plain columns.
+ */
+static bool
+needs_hashed_subplan(const Query *subquery)
+{
+	bool		has_expression = false;
+
+	foreach_ptr(OpExpr, test, qual_conjuncts(subquery->jointree->quals))
+	{
+		Node	   *outer = qual_outer_operand((Node *) test);
+		Node	   *inner;
+
+		if (!expression_is_correlated((Node *) test))
+			continue;
+		if (outer == NULL)
+			return false;
+		inner = list_nth(test->args, outer == linitial(test->args));
+		if (IsA(inner, RelabelType))
+			inner = (Node *) ((RelabelType *) inner)->arg;
+		has_expression |= !IsA(inner, Var);
+	}
+	return has_expression && query_is_joinable_exists(subquery);
+}
+
+/*
+ * As the planner does for EXISTS, drops whatever does not affect whether there is a row.  Returns
+ * NULL if the ordinary plan is better: it may be hashed, or stop at the first of many rows.
+ */
 static Query *
 simplify_exists(Query *subquery)
 {
+	if (subquery->hasAggs || subquery->havingQual != NULL)
+		return subquery;
 	if (query_is_grouped(subquery) || subquery->hasWindowFuncs || subquery->hasTargetSRFs ||
 		subquery->setOperations != NULL || subquery->limitOffset != NULL ||
-		(subquery->limitCount != NULL && query_constant_limit(subquery) < 1))
-		return subquery;
+		(subquery->limitCount != NULL && query_constant_limit(subquery) < 1) ||
+		needs_hashed_subplan(subquery))
+		return NULL;
 	subquery = copyObject(subquery);
 	subquery->targetList = subquery->sortClause = subquery->distinctClause = NIL;
 	subquery->windowClause = NIL;
@@ -75,7 +107,8 @@ isolate(const QueryLevel *parent, Query **subquery, bool is_exists)
 {
 	Query	   *query = is_exists ? simplify_exists(*subquery) : *subquery;
 
-	if (!query_is_correlated(query) || !decorrelate_is_possible(&(QueryLevel) {query, parent}))
+	if (query == NULL || !query_is_correlated(query) ||
+		!decorrelate_is_possible(&(QueryLevel) {query, parent}))
 		return false;
 	if (query_is_simple(query))
 		subquery_add_fence(query);

@@ -7,6 +7,7 @@
 #include "postgres.h"
 
 #include "nodes/nodeFuncs.h"
+#include "rewrite/rewriteManip.h"
 
 #include "pg/config/guc.h"
 #include "pg/pushdown/query_level.h"
@@ -52,7 +53,8 @@ can_read_ahead(const Query *statement)
 {
 	Query		input = *statement;
 
-	if (statement->commandType == CMD_INSERT)
+	/* Column defaults are computed above all prefetch nodes. */
+	if (statement->commandType == CMD_INSERT && !checkExprHasSubLink((Node *) input.targetList))
 		input.targetList = NIL;
 	return (statement->commandType == CMD_SELECT || statement->commandType == CMD_INSERT) &&
 		!statement->hasModifyingCTE && !query_has_side_effects(&input);
