@@ -46,7 +46,7 @@ $(SUITE_TARGETS): check-%:
 # Until test-deps has installed a server, its version is unknown.
 check-production: production-deps
 production-deps: test-deps
-	@test/support/deps.sh $$(locale -a | grep -qx en_US.utf8 || echo locales-all) \
+	@test/support/deps.sh locales-all \
 		$$($(PG_CONFIG) --version | sed -E 's/^PostgreSQL ([0-9]+).*/postgresql-\1-pgaudit/')
 
 # What "make installcheck" runs

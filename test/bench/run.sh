@@ -19,7 +19,7 @@ if [[ " ${*:-analytics} " =~ \ (analytics|mirrors)\  ]]; then
 	# The second package supplies only the text of the TPC-H queries.
 	retry "$ENGINES_PYTHON" -m pip install --quiet --no-deps \
 		tpchgen-cli==4.0.0 duckdb-extension-tpch==1.5.5
-	locale -a | grep -qx en_US.utf8 || test/support/deps.sh locales-all
+	test/support/deps.sh locales-all
 	retry "$DUCKDB_ICEBERG_PYTHON" -m pip install --quiet --no-deps \
 		"duckdb-extension-tpcds==$DUCKDB_ICEBERG_VERSION"
 fi

@@ -1,8 +1,7 @@
 -- The columns and rows of the tables that analytics.py queries.
 
 CREATE COLLATION ignore_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
-DO $$BEGIN EXECUTE format('CREATE COLLATION libc_locale FROM %I',
-	(SELECT coalesce(min(collname), 'C') FROM pg_collation WHERE collname = 'en_US.utf8')); END$$;
+CREATE COLLATION libc_locale (provider = libc, locale = 'en_US.UTF-8');
 CREATE DOMAIN quantity AS integer CHECK (VALUE >= 0);
 CREATE DOMAIN label AS varchar(8);
 CREATE DOMAIN price AS numeric(9, 2);

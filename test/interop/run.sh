@@ -144,6 +144,7 @@ check_others()
 	fi
 	if begin shared_merges "picking and merging in histories shared with PyIceberg and deltalake"
 	then
+		test/support/deps.sh locales-all >&2
 		PYTHONPATH=$PYTHONPATH:test/differential \
 			count "$ENGINES_PYTHON" test/interop/shared_merges.py pyiceberg
 		PYTHONPATH=$PYTHONPATH:test/differential \

@@ -15,6 +15,11 @@ if ! command -v apt-get >/dev/null; then
 	exit 0
 fi
 
+# The tests need locales-all only for en_US.UTF-8, which many systems have without it.
+if grep -qx en_US.utf8 <(locale -a); then
+	set -- "${@/#locales-all/}"
+fi
+
 # The server's headers include ICU's, but its package does not depend on them.
 packages="gcc libc6-dev libicu-dev libjson-c-dev libzstd-dev liblz4-dev
 	libsnappy-dev libbrotli-dev libdeflate-dev libxxhash-dev zlib1g-dev

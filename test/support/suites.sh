@@ -363,7 +363,7 @@ run_differential()
 # Key locks need preloading, so the scripts with keys get a cluster of their own.
 suite_differential()
 {
-	test/support/deps.sh sqlsmith python3-psycopg2 || return 1
+	test/support/deps.sh locales-all sqlsmith python3-psycopg2 || return 1
 	if [[ -z ${QUERIES:-} && ${REPLAY:-${TESTS:-keys}} == *keys* ]]; then
 		TESTS=keys DURATION= run_differential "shared_preload_libraries = 'lakefdw'" \
 			"max_worker_processes = 0" || return 1
