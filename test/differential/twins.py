@@ -159,7 +159,7 @@ def check_internal_error(result):
 def check_warnings(connection):
     for notice in connection.notices:
         if re.match(r"WARNING:.*(leak|not closed|still (active|referenced)|"
-                    r"problem in alloc|past chunk end|while in|non-empty SPI)", notice):
+                    r"problem in alloc|past chunk end|while in|non-empty SPI|SQLSTATE XX)", notice):
             raise Failure("internal warning", notice)
 
 
