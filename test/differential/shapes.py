@@ -168,7 +168,7 @@ SELECT DISTINCT ON ({text}) id, g FROM large, generate_series(1, 2) g ORDER BY {
 SELECT x.id, count(y.id) FROM large x LEFT JOIN changed y ON {member} GROUP BY 1;
 SELECT x.id FROM changed x WHERE {exists} (SELECT FROM large y WHERE {member});
 
--- The first rows of each key, from the rescan cache
+-- The first rows of each key, prefetched or from the rescan cache
 SELECT g, y.* FROM generate_series(-9, 99) g LEFT JOIN LATERAL
     (SELECT id, s FROM large WHERE i4 = g % 20 ORDER BY {order}, id LIMIT 2) y ON true;
 SELECT g, (SELECT id FROM large WHERE i2 = g % 4 AND qty = g % 9 AND b ORDER BY {order}, id LIMIT 1)
@@ -176,7 +176,7 @@ SELECT g, (SELECT id FROM large WHERE i2 = g % 4 AND qty = g % 9 AND b ORDER BY 
 SELECT g, (SELECT id FROM large WHERE i2 = g % 4 AND k < g * 9 ORDER BY {order}, id LIMIT 1 OFFSET g / 70)
     FROM generate_series(0, 99) g;
 
--- The same from a join, whose run-time filter passes through a window
+-- The same for the keys of a lake table
 SELECT x.id, y.* FROM large x LEFT JOIN LATERAL
     (SELECT id, s FROM large WHERE {key} = x.{key} ORDER BY {order}, id LIMIT 1) y ON true WHERE x.id < 90;
 SELECT x.i2, sum(y.id) FROM large x, LATERAL
@@ -199,8 +199,11 @@ RANGES = ["{0} PRECEDING", "BETWEEN {0} PRECEDING AND '0' PRECEDING", "BETWEEN U
 DIRECTIONS = ["", " DESC", " NULLS FIRST", " DESC NULLS LAST"]
 MATCHES = ["x.key = y.key", "x.key = y.key AND y.id % 97 = x.id", "x.key = y.key AND y.id > x.id * 200"]
 
-MEMBERS = ["{}.i4 = ANY ({}.numbers)", "{}.i8 = ANY ({}.numbers)", "{}.s = ANY ({}.tags)", "{}.ci = ANY ({}.tags)"]
-PATTERNS = ["{}.s LIKE {}.v || '%'", "{}.icu ILIKE '_' || {}.s", "{}.s NOT LIKE {}.s", "{}.name ~ {}.i2::text"]
+MEMBERS = ["{}.i4 = ANY ({}.numbers)", "{}.i8 = ANY ({}.numbers)", "{}.s = ANY ({}.tags)", "{}.ci = ANY ({}.tags)",
+           "{}.icu = ANY ({}.tags)", "{}.s COLLATE libc_locale = ANY ({}.tags)"]
+PATTERNS = ["{}.s LIKE {}.v || '%'", "{}.icu ILIKE '_' || {}.s", "{}.s NOT LIKE {}.s", "{}.name ~ {}.i2::text",
+            "{}.icu LIKE {}.v || '%'", "{}.icu ~* {}.ch", "{}.s COLLATE libc_locale LIKE '%' || {}.v",
+            "{}.s COLLATE libc_locale ILIKE {}.v || '%'", "{}.s COLLATE libc_locale ~* {}.ch"]
 TEXTS = ["(s || k % 97 || v || g)", "(v || ' ' || u || g)", "(tag || i2 * g)"]
 COLLATIONS = ['"en-x-icu"', '"da-x-icu"', "libc_locale", "libc_locale"]
 

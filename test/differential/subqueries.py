@@ -4,10 +4,10 @@ from twins import ORDERED
 
 SCRIPT_QUERIES = 120
 
-COLUMNS = "id, k, i2, i4, n12, free, f8, s, icu, ci, d, b, numbers"
+COLUMNS = "id, k, i2, i4, n12, free, f8, s, icu, v::text COLLATE libc_locale AS libc, ci, d, b, numbers"
 SCHEMA = [
     f"CREATE TABLE local AS SELECT {COLUMNS} FROM facts(1, 40, {{0}})",
-    "ALTER TABLE local ADD PRIMARY KEY (id)",
+    "ALTER TABLE local ADD PRIMARY KEY (id)", "CREATE INDEX ON local (k)",
     f"CREATE TABLE model AS SELECT {COLUMNS.replace('free, ', '')} FROM fact",
     "CALL create_table_like('t', 'model', $$format_version '2'$$, 'hosted')",
     f"INSERT INTO t SELECT {COLUMNS.replace('free, ', '')} FROM facts(1, 90, {{0}} + 50)",
@@ -18,6 +18,7 @@ SCHEMA = [
 # "o" is the outer row, and "i" a row of the lake table.
 CORRELATIONS = [
     "i.k = o.k", "i.k = o.k", "o.i2 = i.i2", "i.s = o.s", "i.icu = o.icu", "i.ci = o.ci", "i.n12 = o.free", "i.f8 = o.f8",
+    "i.libc = o.libc", "i.libc < o.libc",
     "i.i4 = o.i4 + 1", "i.id < o.id", "i.icu > o.icu", "i.d BETWEEN o.d - 2 AND o.d", "i.i2 IS NOT DISTINCT FROM o.i2",
     "(i.k = o.k OR o.k IS NULL)", "i.i2 = ANY (o.numbers)", "i.id <> o.id", "o.b", "i.b", "i.i4 > (SELECT min(i4) FROM t)",
     "EXISTS (SELECT FROM t j WHERE j.k = i.id AND j.i2 <> o.i2)",
@@ -32,14 +33,15 @@ VALUES = ["i.id", "i.id", "i.i4", "i.id + o.i2", "length(i.s)", "7", "i.id + len
           "i.id + length(o.f8::text)", "i.id + ascii(o.ci)"]
 AGGREGATES = [
     "count(*)", "count(*) + o.id", "count(DISTINCT i.i2)", "max({value})", "coalesce(sum({value}), o.i2)::int",
-    "count(*) FILTER (WHERE i.i4 > o.i4)", "hashtext(string_agg({value}::text, ',' ORDER BY i.icu, i.id))",
+    "count(*) FILTER (WHERE i.i4 > o.i4)", "hashtext(string_agg({value}::text, ',' ORDER BY i.{text}, i.id))",
+    "hashtext(min(i.{text}))", "hashtext(max(i.{text} || o.id))",
     "percentile_disc(abs(o.i2) / 3.0) WITHIN GROUP (ORDER BY i.id)", "avg(i.id::float8)::int"]
 LIMITS = ["", "", "LIMIT 1", "LIMIT 3", "LIMIT 2 OFFSET 1", "OFFSET 2", "LIMIT $1", "LIMIT 0", "LIMIT ALL", "LIMIT abs(o.i2)"]
 
 # Subqueries whose rows have a total order, and those with at most one row
 LISTS = [
     "SELECT {value} AS v {rows} ORDER BY i.id {direction} {limit}",
-    "SELECT {value} AS v {rows} ORDER BY i.icu {direction}, i.id {limit}",
+    "SELECT {value} AS v {rows} ORDER BY i.{text} {direction}, i.id {limit}",
     "SELECT DISTINCT i.i4 AS v {rows} ORDER BY 1 {direction} {limit}",
     "SELECT DISTINCT ON (i.i2) {value} AS v {rows} ORDER BY i.i2, i.id {direction} {limit}",
     "SELECT {aggregate} AS v {rows} GROUP BY i.i2 ORDER BY count(*), i.i2 {direction} {limit}",
@@ -50,6 +52,7 @@ SCALARS = [
     "SELECT {aggregate} AS v {rows}", "SELECT {aggregate} AS v {rows}", "SELECT {aggregate} AS v {rows} HAVING count(*) > 2",
     "SELECT {aggregate} AS v {rows} AND i.k = o.k GROUP BY i.k", "SELECT {aggregate} AS v {rows} AND o.ci = i.ci GROUP BY i.ci",
     "SELECT {value} AS v {rows} ORDER BY i.id {direction} LIMIT 1",
+    "SELECT {value} AS v {rows} ORDER BY i.{text} {direction}, i.id LIMIT 1",
     "SELECT hashtext(json_agg(x)::text) AS v FROM ({list}) x"]
 EXPRESSIONS = [
     "({scalar})", "({scalar})", "hashtext(ARRAY({list})::text)", "(EXISTS (SELECT 1 / 0 {rows}))::int",
@@ -77,13 +80,22 @@ QUERIES = [
     "SELECT o.id, x.v, y.v FROM local o LEFT JOIN LATERAL ({scalar}) x ON true LEFT JOIN LATERAL ({other}) y ON true "
     f"ORDER BY o.id LIMIT 11 {ORDERED}",
     "WITH c AS MATERIALIZED (SELECT o.id, {e} AS v FROM {outer}) SELECT * FROM c UNION ALL SELECT * FROM c"]
+# A page of a join of local tables.  With INDEX_LOOPS, an index supplies the order and the plan stops early.
+PAGES = [
+    "SELECT o.id, p.id, x.v FROM local o JOIN local p ON p.id = o.k LEFT JOIN LATERAL ({scalar}) x ON true ORDER BY o.id",
+    "SELECT p.id, o.id, x.v FROM local p JOIN local o ON o.id = p.k LEFT JOIN LATERAL ({scalar}) x ON true ORDER BY p.id",
+    "SELECT p.id, x.v FROM local p JOIN local o ON o.k = p.id LEFT JOIN LATERAL ({list}) x ON true ORDER BY p.id DESC, x.v",
+    "SELECT p.id, x.v, y.n FROM local p JOIN local o ON o.id = p.k LEFT JOIN LATERAL ({scalar}) x ON x.v > 3 "
+    "LEFT JOIN LATERAL (SELECT count(*) AS n FROM t i WHERE i.k = p.id AND i.i2 <> o.i2) y ON true ORDER BY p.id"]
+INDEX_LOOPS = ["enable_hashjoin = off", "enable_mergejoin = off", "enable_seqscan = off", "enable_bitmapscan = off"]
 
 
 def parts(random):
     """Returns the pieces of one subquery."""
     where = " AND ".join(random.sample(CORRELATIONS, random.choice([1, 1, 2])))
     result = {"rows": f"FROM {random.choice(TABLES)} WHERE {where}", "value": f"({random.choice(VALUES)})",
-              "direction": random.choice(["", "DESC"]), "limit": random.choice(LIMITS)}
+              "direction": random.choice(["", "DESC"]), "limit": random.choice(LIMITS),
+              "text": random.choice(["icu", "libc"])}
     for name, choices in ("aggregate", AGGREGATES), ("list", LISTS), ("scalar", SCALARS):
         result[name] = random.choice(choices).format(**result)
     return result
@@ -98,6 +110,9 @@ def line(random):
         safe=expression(EXPRESSIONS[:-3]), other=parts(random)["scalar"], **parts(random))
     settings = ["jit = off", f"plan_cache_mode = force_{random.choice(['generic', 'custom'])}_plan",
                 *random.choice([[], plans.EXPENSIVE_ROWS]), *random.choice([[], [], [], ["work_mem = 64"], plans.PARALLEL])]
+    if random.random() < 0.15:
+        sql = f"{random.choice(PAGES).format(**parts(random))} LIMIT {random.choice([3, 11, 30])} {ORDERED}"
+        settings += INDEX_LOOPS
     return ("query: " + "".join(f"SET LOCAL {setting}; " for setting in settings) +
             f"PREPARE correlated (int) AS {sql}; EXECUTE correlated ({random.choice([2, 2, 'NULL'])})")
 
