@@ -154,6 +154,19 @@ def run_parallel_writes(canary):
             canary.judge(operation.sql, role, lambda: execute(role, "heap", operation.twin))
 
 
+def run_vector_plans(canary):
+    for pattern, group in operations.WITH_PLAN.items():
+        for operation in group:
+            for role in operation.roles:
+                canary.read_hits()
+                with Session(role, "lake") as session:
+                    rows, error = session.attempt(f"BEGIN; {operation.sql}", role)
+                    session.run("ROLLBACK")
+                plan = "\n".join(row[0] for row in rows)
+                check(f"{role}: no plan with {pattern}: {operation.sql}", re.search(pattern, plan), error or plan)
+                canary.judge(operation.sql, role, lambda: execute(role, "heap", operation.twin))
+
+
 def run_maintenance(canary):
     with Session(SUPERUSER, "lake") as admin:
         if admin.connection.server_version < 170000:
@@ -227,6 +240,7 @@ def main():
     with open(sys.argv[1], errors="replace") as log:
         canary = Canary(log)
         run_parallel_writes(canary)
+        run_vector_plans(canary)
         run_operations(canary)
         run_maintenance(canary)
         run_dump_and_restore(canary)

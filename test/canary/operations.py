@@ -379,6 +379,31 @@ WITH_WORKERS = once([
     PARALLEL + f"COPY staged TO '{WAREHOUSE}/staged'; COPY loaded (id) FROM '{WAREHOUSE}/staged'",
 ], SAME, [SUPERUSER])
 
+# A prefetched subquery is planned and run during the execution of its statement, if it has enough keys.
+SUBQUERY = """SELECT (SELECT max(i.e::text) FROM {t} i WHERE i.id = n AND i.o <= o.o AND i.e = 'ok')
+    FROM secured o, generate_series(1, 99) n"""
+LATERAL = """SELECT x.* FROM generate_series(1, 99) n, LATERAL (SELECT i.id::dom, i.a, i.p
+    FROM {t} i JOIN secured s USING (v) WHERE i.id = n ORDER BY i.o, s.id LIMIT 2) x"""
+# These costs make vector nodes the cheapest choice even for small tables.
+EXPLAIN = "SET cpu_tuple_cost = 100; SET cpu_operator_cost = 25; EXPLAIN ANALYZE "
+
+# As each of their roles, these must show a plan that matches the regular expression.
+WITH_PLAN = {
+    "Prefetched Keys: [1-9]": each("lake_table", [
+        EXPLAIN + SUBQUERY,
+        EXPLAIN + LATERAL,
+        as_author("CREATE VIEW n AS " + SUBQUERY) + "; " + EXPLAIN + "TABLE n",
+        as_author("CREATE VIEW n WITH (security_barrier) AS " + LATERAL) + "; " + EXPLAIN + "TABLE n",
+    ], SAME, EVERYONE),
+    "Search Cond: .* = ANY": each("lake_table", [
+        EXPLAIN + "SELECT count(*) FROM {t} x JOIN lake_keyed y ON x.d = ANY (y.a)",
+        EXPLAIN + "SELECT count(*) FROM {t} x JOIN secured y ON x.id = ANY (y.a)",
+    ], SAME, EVERYONE),
+    "(?s)LakeVectorHashJoin.* ~~ ": each("lake_table", [
+        EXPLAIN + "SELECT count(*) FROM {t} x JOIN secured y ON x.e::text || x.id LIKE y.e::text || y.d::int::dom || '%'",
+    ], SAME, EVERYONE),
+}
+
 # These cannot run in a transaction block, or do much of their work at commit.  Without a table
 # name, ANALYZE and VACUUM also reach the queues.
 COMMITTED = once(["ANALYZE", "VACUUM (FULL, ANALYZE)"], SAME, [SUPERUSER]) + once([
