@@ -1,11 +1,10 @@
 -- The cache that serves repeated rescans, and the costing of such rescans
+-- A LIMIT or OFFSET that depends on the outer row keeps a subquery from being prefetched.
 \getenv work LAKE_WORK
 CREATE SERVER rescan_server FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'work');
 CREATE SCHEMA rescan_cache;
 SET search_path = rescan_cache;
 SET jit = off;
--- Otherwise these subqueries would be prefetched.
-SET lakefdw.enable_vectorized = off;
 CREATE TYPE pair AS (x int, y text);
 CREATE TABLE heap AS
   SELECT g AS id, nullif(g * 7 % 500, 3) AS k, g % 3 AS m, 'key ' || g * 11 % 400 AS s,
@@ -31,7 +30,7 @@ CREATE FUNCTION compare(condition text, OUT matches bigint, OUT is_same bool, OU
 LANGUAGE plpgsql AS $$
 DECLARE
   query text := 'SELECT sum(n), array_agg((n, hash) ORDER BY p.id)::text FROM probes p, LATERAL
-    (SELECT count(*) n, sum(hashtext(t::text)) hash FROM %I t WHERE %s) s';
+    (SELECT count(*) n, sum(hashtext(t::text)) hash FROM %I t WHERE %s LIMIT p.id) s';
   ours text;
   theirs text;
 BEGIN
@@ -62,12 +61,19 @@ SELECT condition, c.* FROM conditions, compare(condition) c ORDER BY n;
 ROLLBACK;
 
 -- A few rescans do not fill the cache.
-SELECT cache_of('SELECT (SELECT sum(m) FROM facts WHERE id = g) FROM generate_series(1, 2) g');
+SELECT cache_of('SELECT (SELECT sum(m) FROM facts WHERE id = g LIMIT g) FROM generate_series(1, 2) g');
+
+-- Memoize answers for repeated keys, and the cache for the others.
+CREATE VIEW repeated AS
+  SELECT g, (SELECT sum(id) FROM facts WHERE k = g LIMIT g) FROM generate_series(1, 3) o, generate_series(o, 99) g OFFSET 0;
+SELECT count(*), bool_and(sum IS NOT DISTINCT FROM (SELECT sum(id) FROM heap WHERE k = g)) AS is_same FROM repeated;
+SELECT cache_of('TABLE repeated'), bool_or(line ~ '^ *Hits: [1-9]') AS is_memoized
+FROM public.explain_lines('TABLE repeated', 'ANALYZE') line;
 
 -- The threshold of a Sort with a LIMIT must not keep rows out of the cache.
-SELECT sum((SELECT id FROM facts WHERE k = g ORDER BY id DESC LIMIT 1)) AS lake,
-  sum((SELECT id FROM heap WHERE k = g ORDER BY id DESC LIMIT 1)) AS heap FROM generate_series(1, 99) g;
-SELECT cache_of('SELECT (SELECT id FROM facts WHERE k = g ORDER BY id DESC LIMIT 1) FROM generate_series(1, 99) g');
+SELECT sum((SELECT id FROM facts WHERE k = g ORDER BY id DESC LIMIT 1 OFFSET g * 0)) AS lake,
+  sum((SELECT id FROM heap WHERE k = g ORDER BY id DESC LIMIT 1 OFFSET g * 0)) AS heap FROM generate_series(1, 99) g;
+SELECT cache_of('SELECT (SELECT id FROM facts WHERE k = g ORDER BY id DESC LIMIT 1 OFFSET g * 0) FROM generate_series(1, 99) g');
 SELECT sum((SELECT sum(id) FROM (SELECT id FROM facts ORDER BY id DESC LIMIT g * 30) s)) AS lake,
   sum((SELECT sum(id) FROM (SELECT id FROM heap ORDER BY id DESC LIMIT g * 30) s)) AS heap
 FROM generate_series(1, 99) g;
@@ -91,27 +97,27 @@ END $$;
 CREATE TABLE series USING iceberg WITH (server = 'rescan_server') AS TABLE heap;
 ANALYZE series;
 SELECT rest, c.* FROM unnest(ARRAY[
-  'm = g % 4 ORDER BY id DESC LIMIT 1', 'm = g % 3 ORDER BY k DESC, id LIMIT 2 OFFSET g / 9',
-  'm = g % 3 ORDER BY d FETCH FIRST ROW WITH TIES', 'm = g % 3 AND id < g * 60 ORDER BY s COLLATE "C", id LIMIT 1',
-  'm = g % 3 AND length(s) > 4 + g % 2 ORDER BY id LIMIT 3',
+  'm = g % 4 ORDER BY id DESC LIMIT 1 OFFSET g * 0', 'm = g % 3 ORDER BY k DESC, id LIMIT 2 OFFSET g / 9',
+  'm = g % 3 ORDER BY d FETCH FIRST ROW WITH TIES', 'm = g % 3 AND id < g * 60 ORDER BY s COLLATE "C", id LIMIT 1 OFFSET g * 0',
+  'm = g % 3 AND length(s) > 4 + g % 2 ORDER BY id LIMIT 3 OFFSET g * 0',
   'm = g % 3 ORDER BY id LIMIT CASE WHEN g <> 50 THEN 1 END',
-  $$m = g % 3 AND s COLLATE "C" > CASE WHEN g = 50 THEN 'key 3' ELSE '' END ORDER BY id LIMIT 1$$]) rest, compare_first(rest) c;
+  $$m = g % 3 AND s COLLATE "C" > CASE WHEN g = 50 THEN 'key 3' ELSE '' END ORDER BY id LIMIT 1 OFFSET g * 0$$]) rest, compare_first(rest) c;
 -- Pushed-down aggregates and members of structs
-SELECT sum((SELECT max(id) + count(*) + g FROM facts)) AS lake,
+SELECT sum((SELECT max(id) + count(*) + g FROM facts LIMIT g)) AS lake,
   sum((SELECT max(id) + count(*) + g FROM heap)) AS heap FROM generate_series(1, 99) g;
-SELECT sum((SELECT max(id) + g FROM facts)) AS lake, sum((SELECT max(id) + g FROM heap)) AS heap
+SELECT sum((SELECT max(id) + g FROM facts LIMIT g)) AS lake, sum((SELECT max(id) + g FROM heap)) AS heap
 FROM generate_series(1, 99) g;
-SELECT sum((SELECT sum((c).x) FROM facts WHERE k = g)) AS lake, sum((SELECT sum((c).x) FROM heap WHERE k = g)) AS heap,
-  sum((SELECT sum(k) FROM facts WHERE (c).x = g)) AS lake, sum((SELECT sum(k) FROM heap WHERE (c).x = g)) AS heap
+SELECT sum((SELECT sum((c).x) FROM facts WHERE k = g LIMIT g)) AS lake, sum((SELECT sum((c).x) FROM heap WHERE k = g)) AS heap,
+  sum((SELECT sum(k) FROM facts WHERE (c).x = g LIMIT g)) AS lake, sum((SELECT sum(k) FROM heap WHERE (c).x = g)) AS heap
 FROM generate_series(1, 99) g;
 
 -- A parameter that changes rarely is a constant until it does.
-SELECT (SELECT sum((SELECT sum(id) FROM facts WHERE k = g AND m = o)) FROM generate_series(1, 40) g) AS lake,
+SELECT (SELECT sum((SELECT sum(id) FROM facts WHERE k = g AND m = o LIMIT g)) FROM generate_series(1, 40) g) AS lake,
   (SELECT sum((SELECT sum(id) FROM heap WHERE k = g AND m = o)) FROM generate_series(1, 40) g) AS heap
 FROM generate_series(0, 2) o;
 
 -- Each version has its own rows.
-SELECT (SELECT sum((SELECT count(*) FROM lake.at(NULL::facts, snapshot => snapshot_id) WHERE k = g))
+SELECT (SELECT sum((SELECT count(*) FROM lake.at(NULL::facts, snapshot => snapshot_id) WHERE k = g LIMIT g + 1))
   FROM generate_series(0, 99) g) FROM lake.snapshots('facts') ORDER BY 1;
 
 -- Cached rows keep their identity.
@@ -138,9 +144,9 @@ RESET enable_memoize;
 CREATE FOREIGN TABLE narrow (id smallint, k int) SERVER rescan_server
   OPTIONS (namespace 'rescan_cache', "table" 'facts');
 INSERT INTO facts (id, k) VALUES (100000, 1000);
-SELECT cache_of('SELECT (SELECT max(id) FROM narrow WHERE k = g) FROM generate_series(1, 99) g');
+SELECT cache_of('SELECT (SELECT max(id) FROM narrow WHERE k = g LIMIT g) FROM generate_series(1, 99) g');
 \set VERBOSITY sqlstate
-SELECT max((SELECT max(id) FROM narrow WHERE k = g)) FROM generate_series(1, 1000) g;
+SELECT max((SELECT max(id) FROM narrow WHERE k = g LIMIT g)) FROM generate_series(1, 1000) g;
 -- The same if the reader rejects it.  This file has the columns k and t, an
 -- INT96 timestamp, which has a fraction of a microsecond where k is 2.
 \set file :work '/rescan_int96.parquet'
@@ -152,8 +158,8 @@ HBUGGSUGABkYAXQVABYEFmQWZCZMSRwVABUAFQIAPCkGGSYABAAAABaoARYEJggWqAEAKCBwYXJx
 dWV0LWNwcC1hcnJvdyB2ZXJzaW9uIDI3LjAuMBksHAAAHAAAALEAAABQQVIx', 'base64')) AS object \gset
 SELECT lo_export(:object, :'file'), lo_unlink(:object);
 CREATE FOREIGN TABLE stamps () SERVER rescan_server OPTIONS (format 'parquet', location :'file');
-SELECT sum((SELECT count(t) FROM stamps WHERE k = g % 2)) FROM generate_series(1, 100) g;
-SELECT sum((SELECT count(t) FROM stamps WHERE k = g / 50)) FROM generate_series(1, 100) g;
+SELECT sum((SELECT count(t) FROM stamps WHERE k = g % 2 LIMIT g)) FROM generate_series(1, 100) g;
+SELECT sum((SELECT count(t) FROM stamps WHERE k = g / 50 LIMIT g)) FROM generate_series(1, 100) g;
 \set VERBOSITY default
 
 -- A member shares its input with the key, but only until the cache is filled.
@@ -164,8 +170,8 @@ INSERT INTO documents SELECT '{"x": "a"}', jsonb_build_object('x', g), '{"x": "c
 CREATE FOREIGN TABLE aliased (key text OPTIONS (column_name 'b'), a jsonb, b jsonb, c jsonb, n int, list int[])
   SERVER rescan_server OPTIONS (namespace 'rescan_cache', "table" 'documents');
 SELECT count(*) FROM generate_series(1, 200) g, format('{"x": %s}', g) wanted
-  WHERE (SELECT concat(a ->> 'x', b ->> 'x', c ->> 'x') FROM aliased WHERE key = wanted) = 'a' || g || 'c'
-    AND (SELECT sum(n + e) FROM aliased, unnest(list) e WHERE key = wanted) = 3 * g + 1;
+  WHERE (SELECT concat(a ->> 'x', b ->> 'x', c ->> 'x') FROM aliased WHERE key = wanted LIMIT g) = 'a' || g || 'c'
+    AND (SELECT sum(n + e) FROM aliased, unnest(list) e WHERE key = wanted LIMIT g) = 3 * g + 1;
 -- Members that share an input can precede one that only a filter or a sort needs.
 SELECT b ->> 'y' AS y, b ->> 'x' AS x FROM documents WHERE c ->> 'x' = 'c' AND n = 7;
 SELECT a ->> 'y' AS y, a ->> 'x' AS x, (p).x FROM documents ORDER BY 3 DESC LIMIT 1;
