@@ -44,12 +44,15 @@ CREATE COLLATION swedish (provider = icu, locale = 'sv-u-kf-upper');
 -- A machine without this locale tests ICU again.
 DO $$BEGIN EXECUTE format('CREATE COLLATION libc FROM %I',
     (SELECT coalesce(min(collname), 'plain') FROM pg_collation WHERE collname = 'en_US.utf8')); END$$;
+-- The builtin provider is new in PostgreSQL 17.  Both definitions sort by code point.
+DO $$BEGIN EXECUTE format('CREATE COLLATION builtin (%s)', CASE WHEN current_setting('server_version_num')::int >= 170000
+    THEN 'provider = builtin, locale = ''C.UTF-8''' ELSE 'provider = libc, locale = ''C''' END); END$$;
 CALL create_twins('_words', $$
     SELECT g AS id, g % 1500 AS k, CASE WHEN g % 97 > 0 THEN repeat('long prefix', g % 2) || (
         SELECT coalesce(string_agg((ARRAY['a', 'A', 'c', 'h', 'H', 'i', 'z', '1', '9', ' ', '-', '~', 'é', U&'a\030A', E'\t'])
                                    [1 + abs(hashint4(g * 8 + n)) % 15], ''), '') FROM generate_series(1, g % 7) n) END AS s
     FROM generate_series(1, 15000) g$$);
-CREATE VIEW collations AS SELECT unnest('{plain, czech, danish, shifted, numbers, swedish, libc, "\"C\""}'::text[]) AS name;
+CREATE VIEW collations AS SELECT unnest('{plain, czech, danish, shifted, numbers, swedish, libc, builtin, "\"C\""}'::text[]) AS name;
 RESET enable_sort;
 SET work_mem = '256kB';
 SELECT name, verify(format('SELECT k, min(s COLLATE %s), max(s COLLATE %1$s) FROM @_words GROUP BY k', name)),
@@ -76,11 +79,14 @@ FROM (VALUES ('libc', 'row_number() OVER (PARTITION BY s ORDER BY id)', ''),
 -- The query above cannot rely on that sort.
 SELECT compare('SELECT md5(array_agg(q)::text) FROM (SELECT * FROM (
     SELECT s COLLATE plain, id, row_number() OVER (PARTITION BY s COLLATE plain ORDER BY id) FROM @_words) w ORDER BY s, id) q') ~ '^\W*[0-9a-f]{32}\W*$';
+SELECT verify('SELECT id, row_number() OVER (PARTITION BY s COLLATE builtin ORDER BY id) FROM @_words');
 -- Few rows of a scan reach a top-N sort.
 SELECT verify(q), is_counted(q, 'Rows Removed by Top-N') FROM unnest(ARRAY['libc', 'czech DESC', 'plain DESC NULLS LAST']) ordering,
     format('SELECT id, k > 9 FROM @_words WHERE k %% 7 > 0 ORDER BY s COLLATE %s, id LIMIT 40 OFFSET 3', ordering) q;
 -- The error of a row that is not among them is raised all the same.
 SELECT compare('SELECT 1 / (id - 2000) FROM @_words ORDER BY s COLLATE libc LIMIT 3');
+SELECT verify(format('SELECT ARRAY(SELECT id FROM @_words ORDER BY s COLLATE builtin %s)', rest))
+FROM unnest(ARRAY[', id', ', id LIMIT 40 OFFSET 3', 'DESC NULLS LAST, id LIMIT 40']) rest;
 SELECT verify('SELECT g, ARRAY(SELECT id FROM @_words WHERE k > g * 400 ORDER BY s COLLATE libc DESC NULLS LAST, id LIMIT 30) FROM generate_series(1, 3) g');
 SELECT verify('SELECT DISTINCT ON (s COLLATE libc) id FROM @_words ORDER BY s COLLATE libc, id DESC');
 SET enable_sort = off;
