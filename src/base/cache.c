@@ -41,7 +41,7 @@ typedef enum EntryList
 	LIST_VERSIONS,				/* the most recently declared comes first */
 	LIST_LABEL,					/* a bucket of LakeCache.labels */
 	ENTRY_LISTS
-}			EntryList;
+} EntryList;
 
 struct CacheEntry
 {

@@ -21,6 +21,12 @@
 /* The number of unpaired rows that are remembered; small enough for the CPU's cache */
 #define WINDOW_ROWS			(1 << 15)
 
+/* More rows of interest than this leave few batches without one. */
+#define MAX_SCREENED_ROWS	(1 << 15)
+
+/* A screen is sized for this many times its rows, since one false positive passes a whole batch. */
+#define SCREEN_SLACK		32
+
 /* Consecutive rows of a file */
 typedef struct RowRun
 {
@@ -59,12 +65,21 @@ typedef struct DigestedRow
 	int64		number;			/* among the rows of its cursor */
 } DigestedRow;
 
+/* The values that the rows of interest have in the first field */
+typedef struct Screen
+{
+	int			needed;			/* the number of sets with such rows */
+	RowDigester *digester;
+	DigestFilter filter;
+} Screen;
+
 /* Iterates over the rows of some of RowGroups.files */
 typedef struct DigestCursor
 {
 	RowGroups  *groups;
 	int			next_file;
 	int			end_file;
+	const Screen *screen;		/* for skipping batches, or NULL */
 	bool		is_open;
 	RowReader	reader;
 	const LakeVector **vectors;
@@ -95,21 +110,55 @@ begin_cursor(RowGroups *groups, int first_set, int end_set)
 	return cursor;
 }
 
+/*
+ * Can the batch have a row of interest?  Compaction keeps the rows of a commit together, so most
+ * pages of a large file's other columns need not be read.
+ */
 static bool
-next_batch(DigestCursor *cursor)
+passes_screen(DigestCursor *cursor)
 {
-	RowGroups  *groups = cursor->groups;
+	const Screen *screen = cursor->screen;
+	const LakeVector *column = task_reader_column(cursor->reader.task_reader, 0);
+	bool		is_needed = cursor->groups->files[cursor->next_file - 1].set < screen->needed;
 
+	row_digester_apply(screen->digester, &column, cursor->batch.selection,
+					   cursor->batch.selected_count, cursor->digests);
+	for (uint32 i = 0; i < cursor->batch.selected_count; i++)
+	{
+		if (is_needed)
+			digest_filter_add(screen->filter, cursor->digests[i]);
+		else if (digest_filter_may_have(screen->filter, cursor->digests[i]))
+			return true;
+	}
+	return is_needed;
+}
+
+static bool
+read_batch(DigestCursor *cursor)
+{
 	CHECK_FOR_INTERRUPTS();
-	cursor->next_row = 0;
 	while (!cursor->is_open || !task_reader_next(cursor->reader.task_reader, &cursor->batch))
 	{
 		cursor->batch.selected_count = 0;
 		cursor->is_open = cursor->next_file < cursor->end_file;
 		if (!cursor->is_open)
 			return false;
-		(void) row_reader_begin(&cursor->reader, groups->files[cursor->next_file++].rows);
+		(void) row_reader_begin(&cursor->reader, cursor->groups->files[cursor->next_file++].rows);
 	}
+	return true;
+}
+
+static bool
+next_batch(DigestCursor *cursor)
+{
+	RowGroups  *groups = cursor->groups;
+
+	cursor->next_row = 0;
+	do
+	{
+		if (!read_batch(cursor))
+			return false;
+	} while (cursor->screen != NULL && !passes_screen(cursor));
 	for (int i = 0; i < groups->field_count; i++)
 		cursor->vectors[i] = task_reader_column(cursor->reader.task_reader, i);
 	row_digester_apply(groups->digester, cursor->vectors, cursor->batch.selection,
@@ -181,8 +230,15 @@ sort_filtered(RowGroups *groups, int needed, int64 needed_rows)
 {
 	DigestFilter filter = digest_filter_create(lake_current_arena(), needed_rows);
 	DigestCursor cursor = begin_cursor(groups, 0, groups->set_count);
+	Screen		screen = {needed};
 	DigestedRow row;
 
+	if (groups->field_count > 1 && needed_rows <= MAX_SCREENED_ROWS)
+	{
+		screen.digester = row_digester_create(lake_current_arena(), 1);
+		screen.filter = digest_filter_create(lake_current_arena(), needed_rows * SCREEN_SLACK);
+		cursor.screen = &screen;
+	}
 	while (next_row(&cursor, &row))
 	{
 		if (groups->files[row.run.file].set < needed)
