@@ -5,6 +5,7 @@ REAL_COMMITS (default 20,000) and SYNTHETIC_COMMITS (default 432,000) are their 
 
 import gzip
 import json
+import math
 import os
 import pathlib
 import random
@@ -105,9 +106,11 @@ def add_snapshot(metadata, id, advances_time):
 
 def compare(label, table, young, oldest):
     """Both tables go through whole cycles from 1,000 to 1,500 snapshots in their metadata."""
+    # One visit of a cycle costs as much as ten others.  Each compacts data files, and any delete files.
+    visits = math.ceil(500 / (COMMITS_PER_VISIT + 1 + table.has_key))
+
     def take_turns():
-        return [(table.work(COMMITS_PER_VISIT), young.work(COMMITS_PER_VISIT))
-                for _ in range(480 // COMMITS_PER_VISIT)]
+        return [(table.work(COMMITS_PER_VISIT), young.work(COMMITS_PER_VISIT)) for _ in range(visits)]
 
     turns = take_turns()
     recent = table.mistake(2)
