@@ -70,6 +70,14 @@ SELECT check_value('EXISTS (SELECT 1 / d FROM @ i WHERE i.k = o.k GROUP BY 1)');
 -- The first one is left to a hashed subplan.
 SELECT check_value(format('EXISTS (SELECT FROM @ i WHERE %s = o.id AND 9 / i.id > 0)', key)) FROM unnest(ARRAY['i.id / 2', 'i.id']) key;
 
+-- Django groups by the key, so that no match gives NULL.  The first three become joins.
+SELECT check_query(format('SELECT id, (%s) AS v FROM o ORDER BY id', query)), query FROM unnest(ARRAY[
+    'SELECT count(*) FROM @ WHERE k = o.k GROUP BY k',
+    'SELECT 900 / count(*) + o.id FROM @ WHERE k = o.k AND s = o.s GROUP BY s, k',
+    'SELECT coalesce(max(d), 1) FROM @ WHERE o.k = k AND s = o.s GROUP BY k',
+    'SELECT k + count(*) FROM @ WHERE k = o.k GROUP BY k',
+    'SELECT count(*) FROM @ WHERE k = o.k GROUP BY k, s']) query;
+
 -- Ties go to the first row of the scan, and the copies of a subquery agree.
 \set tied '(SELECT i.id FROM @ i WHERE i.k = o.k AND i.id > o.id * 9 ORDER BY d DESC LIMIT 1)'
 SELECT check_query(replace(query, '$', :'tied')), query FROM unnest(ARRAY[

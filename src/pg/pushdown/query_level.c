@@ -267,6 +267,37 @@ query_is_grouped(const Query *query)
 		query->havingQual != NULL;
 }
 
+/* Does WHERE require a grouping column to equal an outer value, as in Django's subqueries? */
+static bool
+is_fixed_by_key(const Query *subquery, SortGroupClause *group)
+{
+	Node	   *column = get_sortgroupclause_expr(group, subquery->targetList);
+
+	column = compat_flatten_group_exprs(subquery, column);
+	foreach_ptr(const OpExpr, test, qual_conjuncts(subquery->jointree->quals))
+	{
+		if (!IsA(test, OpExpr) || !equality_ops_are_compatible(test->opno, group->eqop) ||
+			!op_hashjoinable(test->opno, exprType(column)) ||
+			test->inputcollid != exprCollation(column))
+			continue;
+		if ((equal(linitial(test->args), column) && node_levels_up(lsecond(test->args)) > 0) ||
+			(equal(lsecond(test->args), column) && node_levels_up(linitial(test->args)) > 0))
+			return true;
+	}
+	return false;
+}
+
+bool
+query_has_one_group(const Query *subquery)
+{
+	foreach_ptr(SortGroupClause, group, subquery->groupClause)
+	{
+		if (!is_fixed_by_key(subquery, group))
+			return false;
+	}
+	return query_is_grouped(subquery);
+}
+
 bool
 query_is_simple(const Query *query)
 {

@@ -53,6 +53,9 @@ extern bool expression_is_correlated(Node *expr);
 /* Does a query group or aggregate its rows? */
 extern bool query_is_grouped(const Query *query);
 
+/* Does a correlated subquery aggregate all of its rows into one? */
+extern bool query_has_one_group(const Query *subquery);
+
 /* Does a subquery only select and join, so that the planner merges it into its parent? */
 extern bool query_is_simple(const Query *query);
 

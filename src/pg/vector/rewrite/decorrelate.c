@@ -386,38 +386,6 @@ join_keys(Query *query, const List *references)
 	*item = (Node *) makeFromExpr(list_make2(add_keys(query, references), *item), NULL);
 }
 
-/* Does WHERE require a grouping column to equal an outer value, as in Django's subqueries? */
-static bool
-is_fixed_by_key(const Query *subquery, SortGroupClause *group)
-{
-	Node	   *column = get_sortgroupclause_expr(group, subquery->targetList);
-
-	column = compat_flatten_group_exprs(subquery, column);
-	foreach_ptr(const OpExpr, test, qual_conjuncts(subquery->jointree->quals))
-	{
-		if (!IsA(test, OpExpr) || !equality_ops_are_compatible(test->opno, group->eqop) ||
-			!op_hashjoinable(test->opno, exprType(column)) ||
-			test->inputcollid != exprCollation(column))
-			continue;
-		if ((equal(linitial(test->args), column) && node_levels_up(lsecond(test->args)) > 0) ||
-			(equal(lsecond(test->args), column) && node_levels_up(linitial(test->args)) > 0))
-			return true;
-	}
-	return false;
-}
-
-/* Does a subquery aggregate all rows of a key into one? */
-static bool
-has_one_group(const Query *subquery)
-{
-	foreach_ptr(SortGroupClause, group, subquery->groupClause)
-	{
-		if (!is_fixed_by_key(subquery, group))
-			return false;
-	}
-	return query_is_grouped(subquery);
-}
-
 /*
  * Returns the subquery for all keys, without its LIMIT.  Its sort keys become output columns,
  * and the number of the key is the last one.
@@ -435,7 +403,7 @@ build_rows(const Query *subquery, const List *references)
 	by_key = make_integer_clause(query, query_add_column(query, make_key_number(varno)));
 	if (query_is_grouped(query))
 		query->groupClause = lcons(copyObject(by_key),
-								   has_one_group(subquery) ? NIL : query->groupClause);
+								   query_has_one_group(subquery) ? NIL : query->groupClause);
 	foreach_ptr(WindowClause, window, query->windowClause)
 		window->partitionClause = lcons(copyObject(by_key), window->partitionClause);
 	if (query->distinctClause != NIL)
@@ -568,7 +536,7 @@ decorrelate_subquery(const Query *subquery, const List *references)
 		return list_make2(query, build_empty_groups(subquery, references));
 	if (subquery->limitCount != NULL || has_offset(subquery))
 		return list_make1(limit_rows(subquery, query, order));
-	if (!has_one_group(subquery))
+	if (!query_has_one_group(subquery))
 		query->sortClause = lcons(make_integer_clause(query, linitial(query->targetList)), order);
 	return list_make1(query);
 }

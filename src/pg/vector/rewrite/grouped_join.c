@@ -110,7 +110,8 @@ begin_join(GroupedJoin *join, const QueryLevel *level, const Query *subquery)
 	List	   *quals = NIL;
 	ListCell   *cell;
 
-	if (subquery->setOperations != NULL || subquery->groupClause != NIL ||
+	if (subquery->setOperations != NULL ||
+		(subquery->groupClause != NIL && !(subquery->hasAggs && query_has_one_group(subquery))) ||
 		subquery->groupingSets != NIL || subquery->havingQual != NULL ||
 		subquery->hasWindowFuncs || subquery->hasTargetSRFs || subquery->limitOffset != NULL ||
 		subquery->jointree->quals == NULL)
@@ -119,6 +120,7 @@ begin_join(GroupedJoin *join, const QueryLevel *level, const Query *subquery)
 	*join = (GroupedJoin) {level, {query, level}};
 	join->varno = list_length(level->query->rtable) + 1;
 	query->targetList = query->sortClause = query->distinctClause = query->windowClause = NIL;
+	query->groupClause = NIL;
 	query->hasDistinctOn = false;
 	query->limitCount = NULL;
 	/* This extracts a correlation that each arm of an OR repeats. */
@@ -218,6 +220,7 @@ find_unsupported(Node *node, void *arg)
 		return false;
 	if (!IsA(node, Aggref))
 		return IsA(node, SubLink) || IsA(node, GroupingFunc) ||
+			(IsA(node, Var) && ((Var *) node)->varlevelsup == 0) ||
 			expression_tree_walker(node, find_unsupported, arg);
 	/* We must know the result for no rows. */
 	return aggregate->agglevelsup != 0 || aggregate->aggfnoid >= FirstGenbkiObjectId ||
@@ -240,6 +243,23 @@ replace_with_empty(Node *node, void *arg)
 	return (Node *) makeNullConst(aggregate->aggtype, -1, aggregate->aggcollid);
 }
 
+/* Returns CASE WHEN the key has a group THEN value ELSE otherwise END. */
+static Node *
+choose_by_group(const GroupedJoin *join, Expr *value, Node *otherwise)
+{
+	CaseExpr   *result = makeNode(CaseExpr);
+	CaseWhen   *when = makeNode(CaseWhen);
+
+	when->expr = has_group(join);
+	when->result = value;
+	result->casetype = exprType((Node *) value);
+	result->casecollid = exprCollation((Node *) value);
+	result->args = list_make1(when);
+	result->defresult = (Expr *) otherwise;
+	result->location = when->location = -1;
+	return (Node *) result;
+}
+
 /*
  * Tree mutator that moves the target of the subquery above the join.  The aggregates stay
  * below, and so does arithmetic on them that cannot fail, which is then done once per group.
@@ -248,8 +268,6 @@ static Node *
 pull_up_target(Node *node, void *arg)
 {
 	GroupedJoin *join = arg;
-	CaseExpr   *result;
-	CaseWhen   *when;
 
 	if (node == NULL)
 		return NULL;
@@ -261,16 +279,8 @@ pull_up_target(Node *node, void *arg)
 			((Var *) node)->varlevelsup--;
 		return expression_tree_mutator(node, pull_up_target, arg);
 	}
-	when = makeNode(CaseWhen);
-	when->expr = has_group(join);
-	when->result = joined_column(join, query_add_column(join->inner.query, node));
-	result = makeNode(CaseExpr);
-	result->casetype = exprType(node);
-	result->casecollid = exprCollation(node);
-	result->args = list_make1(when);
-	result->defresult = (Expr *) replace_with_empty(node, NULL);
-	result->location = when->location = -1;
-	return (Node *) result;
+	return choose_by_group(join, joined_column(join, query_add_column(join->inner.query, node)),
+						   replace_with_empty(node, NULL));
 }
 
 /* ---- subqueries that can fail ---- */
@@ -330,9 +340,11 @@ grouped_join_aggregate(const QueryLevel *level, const Query *subquery, Query *ca
 	Node	   *target = (Node *) linitial_node(TargetEntry, subquery->targetList)->expr;
 	Node	   *result;
 
+	/* Any further columns must be the grouping columns, which WHERE has fixed. */
 	if (!subquery->hasAggs || subquery->limitCount != NULL ||
-		list_length(subquery->targetList) > 1 || !begin_join(&join, level, subquery) ||
-		find_unsupported(target, &join.inner))
+		(list_length(subquery->targetList) > 1 &&
+		 (subquery->groupClause == NIL || subquery->sortClause != NIL)) ||
+		!begin_join(&join, level, subquery) || find_unsupported(target, &join.inner))
 		return NULL;
 	result = pull_up_target(copyObject(target), &join);
 	if (query_is_correlated(join.inner.query))
@@ -343,5 +355,11 @@ grouped_join_aggregate(const QueryLevel *level, const Query *subquery, Query *ca
 			 evaluation_can_fail(level, (Node *) join.outer_keys))
 		return NULL;
 	finish_join(&join);
-	return result;
+	if (subquery->groupClause == NIL)
+		return result;
+
+	/* With GROUP BY, a key that matches nothing has no row. */
+	return choose_by_group(&join, (Expr *) result,
+						   (Node *) makeNullConst(exprType(result), exprTypmod(result),
+												  exprCollation(result)));
 }
