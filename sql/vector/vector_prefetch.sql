@@ -53,6 +53,10 @@ SELECT check_value(format('ARRAY(%s)', query)), query FROM unnest(ARRAY[
     'SELECT (SELECT max(j.id) FROM @ j WHERE j.d = i.d AND j.id < i.id) FROM @ i WHERE k = o.k AND id < 50 ORDER BY id',
     'SELECT s FROM @ WHERE id = o.id LIMIT 1',
     'SELECT array_agg(id)::text FROM @ WHERE k = o.k AND id > o.id',
+    -- The key is also a column.
+    'SELECT row_to_json(x)::text FROM (SELECT o.id, max(id) FROM @ WHERE k = o.k) x',
+    'SELECT row_to_json(x)::text FROM (SELECT o.k, id FROM @ WHERE k = o.k ORDER BY o.id, id DESC LIMIT 2) x',
+    'SELECT DISTINCT ON (o.id) id + o.id FROM @ WHERE k = o.k ORDER BY o.id, id',
     -- Equal keys are not identical.
     'SELECT o.n::text FROM @ WHERE d = o.n ORDER BY id LIMIT 1',
     -- These run for each row.
@@ -60,6 +64,7 @@ SELECT check_value(format('ARRAY(%s)', query)), query FROM unnest(ARRAY[
     'SELECT count(*) FROM @ WHERE k > o.k HAVING count(*) < 400',
     'SELECT d FROM @ WHERE k = o.k ORDER BY d FETCH FIRST ROW WITH TIES',
     'SELECT id * 0 FROM @ WHERE k = o.k AND id > o.id LIMIT 1',
+    'SELECT j.id * 0 FROM @ i JOIN @ j USING (k) WHERE i.id = o.id LIMIT 1',
     'SELECT u FROM @, unnest(ARRAY[id, 9, 8, 7]) u WHERE id = o.id',
     'SELECT y.id FROM @ i, LATERAL (SELECT id FROM o p WHERE p.k = i.k ORDER BY id DESC LIMIT 5) y WHERE i.id = o.id',
     'SELECT id FROM @ WHERE k = o.k AND random() < 2 ORDER BY id LIMIT 1']) query;
@@ -69,6 +74,7 @@ SELECT check_value('EXISTS (SELECT 1 / 0 FROM @ i WHERE i.k = o.k AND i.id < o.i
 SELECT check_value('EXISTS (SELECT 1 / d FROM @ i WHERE i.k = o.k GROUP BY 1)');
 -- The first one is left to a hashed subplan.
 SELECT check_value(format('EXISTS (SELECT FROM @ i WHERE %s = o.id AND 9 / i.id > 0)', key)) FROM unnest(ARRAY['i.id / 2', 'i.id']) key;
+SELECT check_value('EXISTS (SELECT FROM (SELECT id / 2 AS id FROM @) i WHERE i.id = o.id AND 9 / (i.id + 1) > 0)');
 
 -- Django groups by the key, so that no match gives NULL.  The first three become joins.
 SELECT check_query(format('SELECT id, (%s) AS v FROM o ORDER BY id', query)), query FROM unnest(ARRAY[
@@ -130,6 +136,13 @@ SET work_mem = '64kB';
 SELECT check_query(:'many') ~ '^6000 rows', properties(:'many', '{Prefetch Rounds}', 'ANALYZE') ~ ': [2-9]';
 SELECT check_value('ARRAY(SELECT id FROM @ i WHERE i.k = o.k AND i.id > o.id ORDER BY id)');
 SELECT check_query(format('SELECT * FROM (%s) s (g, a) WHERE cardinality(a) > 0 AND a[1] > $$b$$', :'many'));
+
+-- Each partition has its own node.
+CREATE TABLE parts (g int) PARTITION BY RANGE (g);
+CREATE TABLE part1 PARTITION OF parts FOR VALUES FROM (1) TO (100);
+CREATE TABLE part2 PARTITION OF parts DEFAULT;
+INSERT INTO parts SELECT generate_series(1, 9000);
+SELECT check_query('SELECT g, (SELECT s FROM @ i WHERE i.id = g ORDER BY d LIMIT 1) FROM parts');
 
 -- Rows that bring no new keys are not kept.
 SET temp_file_limit = '2MB';

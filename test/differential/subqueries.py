@@ -29,7 +29,7 @@ TABLES = [
     "(SELECT * FROM t WHERE i2 <> o.i2) i", "(SELECT * FROM t WHERE i2 = o.i2 ORDER BY id DESC LIMIT 7) i",
     "t i, generate_series(1, o.i2) g", "(SELECT * FROM t WHERE k = o.k UNION ALL SELECT * FROM t WHERE id = o.id) i"]
 # All are integers.  The last ones tell apart outer values that are equal.
-VALUES = ["i.id", "i.id", "i.i4", "i.id + o.i2", "length(i.s)", "7", "i.id + length(o.free::text)",
+VALUES = ["i.id", "i.id", "i.i4", "i.id + o.i2", "length(i.s)", "7", "o.id", "o.i4", "i.id + length(o.free::text)",
           "i.id + length(o.f8::text)", "i.id + ascii(o.ci)"]
 AGGREGATES = [
     "count(*)", "count(*) + o.id", "count(DISTINCT i.i2)", "max({value})", "coalesce(sum({value}), o.i2)::int",
@@ -42,6 +42,7 @@ LIMITS = ["", "", "LIMIT 1", "LIMIT 3", "LIMIT 2 OFFSET 1", "OFFSET 2", "LIMIT $
 LISTS = [
     "SELECT {value} AS v {rows} ORDER BY i.id {direction} {limit}",
     "SELECT {value} AS v {rows} ORDER BY i.{text} {direction}, i.id {limit}",
+    "SELECT hashtext(x::text) AS v FROM (SELECT o.k, o.id, {value} AS w {rows} ORDER BY o.i2, i.id {direction} {limit}) x",
     "SELECT DISTINCT i.i4 AS v {rows} ORDER BY 1 {direction} {limit}",
     "SELECT DISTINCT ON (i.i2) {value} AS v {rows} ORDER BY i.i2, i.id {direction} {limit}",
     "SELECT {aggregate} AS v {rows} GROUP BY i.i2 ORDER BY count(*), i.i2 {direction} {limit}",

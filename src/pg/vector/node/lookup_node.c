@@ -37,13 +37,12 @@ static void
 start_key(Lookup *self)
 {
 	PlanState  *node = &self->state.ss.ps;
+	const List *key = list_nth(((CustomScan *) node->plan)->custom_private, LOOKUP_PRIVATE_KEY);
 	MemoryContext caller = MemoryContextSwitchTo(node->ps_ExprContext->ecxt_per_tuple_memory);
 
 	self->is_started = true;
 	self->results = find_results(&self->state);
-	if (self->results != NULL &&
-		!subquery_results_look_up(self->results, ((CustomScan *) node->plan)->custom_exprs,
-								  &self->range))
+	if (self->results != NULL && !subquery_results_look_up(self->results, key, &self->range))
 		self->results = NULL;
 	MemoryContextSwitchTo(caller);
 }

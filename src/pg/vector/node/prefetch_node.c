@@ -39,6 +39,7 @@ typedef struct Round
 typedef struct Subquery
 {
 	SubqueryResults *results;
+	bool		owns_results;
 	const List *key_columns;
 	List	   *guards;			/* compiled */
 } Subquery;
@@ -128,7 +129,10 @@ run_round(VectorPrefetch *self, bool may_stop)
 	block_cursor_rewind(&self->cursor);
 	round.spilled_before = self->spilled_bytes;
 	foreach_ptr(const Subquery, subquery, self->subqueries)
-		subquery_results_make_room(subquery->results, &self->node.state.ss);
+	{
+		if (subquery->owns_results)
+			subquery_results_make_room(subquery->results);
+	}
 	if (may_stop)
 		self->node.memory.limit = Min(round.max_rows, VECTOR_ROWS);
 	while (read_rows(self, &round, may_stop))
@@ -214,7 +218,8 @@ prefetch_begin(CustomScanState *state, EState *estate, int eflags)
 		Subquery   *subquery = palloc(sizeof *subquery);
 		const List *guards = list_nth(vector_node_exprs(node), foreach_current_index(item));
 
-		subquery->results = subquery_results_get(&state->ss, item);
+		subquery->results = subquery_results_get(estate, item, desc);
+		subquery->owns_results = boolVal(list_nth(item, SUBQUERY_PRIVATE_OWNS_RESULTS));
 		subquery->key_columns = list_nth(item, SUBQUERY_PRIVATE_KEY_COLUMNS);
 		subquery->guards = vector_expr_compile_list(self->scope, guards);
 		self->subqueries = lappend(self->subqueries, subquery);

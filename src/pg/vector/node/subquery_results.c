@@ -54,7 +54,6 @@
 struct SubqueryResults
 {
 	EState	   *estate;
-	const PlanState *owner;		/* the lowest node that adds keys */
 	const List *queries;
 	Cost		call_cost;
 	char	   *session;		/* describe_session() at executor startup */
@@ -175,9 +174,8 @@ forget_keys(SubqueryResults *self)
 }
 
 SubqueryResults *
-subquery_results_get(const ScanState *node, const List *subquery)
+subquery_results_get(EState *estate, const List *subquery, TupleDesc input)
 {
-	EState	   *estate = node->ps.state;
 	int			param = intVal(list_nth(subquery, SUBQUERY_PRIVATE_RESULTS));
 	SubqueryResults *self = subquery_results_find(estate, param);
 
@@ -185,13 +183,11 @@ subquery_results_get(const ScanState *node, const List *subquery)
 		return self;
 	self = palloc0(sizeof *self);
 	self->estate = estate;
-	self->owner = &node->ps;
 	self->queries = list_nth(subquery, SUBQUERY_PRIVATE_QUERIES);
 	self->call_cost = floatVal(list_nth(subquery, SUBQUERY_PRIVATE_CALL_COST));
 	self->session = describe_session();
 	self->rows_desc = ExecCleanTypeFromTL(linitial_node(Query, self->queries)->targetList);
-	describe_keys(self, list_nth(subquery, SUBQUERY_PRIVATE_KEY_COLUMNS),
-				  node->ss_ScanTupleSlot->tts_tupleDescriptor);
+	describe_keys(self, list_nth(subquery, SUBQUERY_PRIVATE_KEY_COLUMNS), input);
 	self->context = AllocSetContextCreate(CurrentMemoryContext, "lake subquery results",
 										  ALLOCSET_DEFAULT_SIZES);
 	forget_keys(self);
@@ -211,11 +207,10 @@ subquery_results_is_full(const SubqueryResults *self)
 		 vector_spill_threshold(get_hash_memory_limit()));
 }
 
-/* A node above the owner must keep the keys of the rows that the owner has yet to return. */
 void
-subquery_results_make_room(SubqueryResults *self, const ScanState *node)
+subquery_results_make_room(SubqueryResults *self)
 {
-	if (self->owner == &node->ps && subquery_results_is_full(self))
+	if (subquery_results_is_full(self))
 		forget_keys(self);
 }
 

@@ -20,9 +20,10 @@ typedef struct ResultRange
 
 /*
  * Returns the results for an element of PREFETCH_PRIVATE_SUBQUERIES.  They are created on the
- * first call, whose prefetch node owns them, and last as long as the executor state.
+ * first call, and last as long as the executor state.  "input" describes the node's scan tuple.
  */
-extern SubqueryResults *subquery_results_get(const ScanState *node, const List *subquery);
+extern SubqueryResults *subquery_results_get(EState *estate, const List *subquery,
+											 TupleDesc input);
 
 /* Returns the results in this executor parameter, or NULL if no node prefetches them. */
 extern SubqueryResults *subquery_results_find(const EState *estate, int param);
@@ -30,8 +31,8 @@ extern SubqueryResults *subquery_results_find(const EState *estate, int param);
 /* Is there no memory for further keys? */
 extern bool subquery_results_is_full(const SubqueryResults *results);
 
-/* Forgets all keys, if the results are full and the node owns them. */
-extern void subquery_results_make_room(SubqueryResults *results, const ScanState *node);
+/* Forgets all keys, if the results are full.  No ResultRange may be in use. */
+extern void subquery_results_make_room(SubqueryResults *results);
 
 /* Adds count keys, which may repeat, unless the results are full.  Returns how many are new. */
 extern uint32 subquery_results_add_keys(SubqueryResults *results, const WordColumn *columns,

@@ -19,16 +19,16 @@
 #include "pg/vector/plan/prefetch_plan.h"
 #include "pg/vector/rewrite/decorrelate.h"
 
-/* PlanCustomPath callback.  custom_private has the key, and then the plan's items. */
+/* PlanCustomPath callback.  custom_private has the plan's items, of which the key is the first. */
 static Plan *
 create_lookup_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist,
 				   List *clauses, List *plans)
 {
 	CustomScan *scan = vector_path_create_plan(root, path, tlist, plans,
 											   path->path.pathtarget->exprs,
-											   list_copy_tail(path->custom_private, 1));
+											   list_copy(path->custom_private));
 
-	scan->custom_exprs = linitial(path->custom_private);
+	scan->custom_exprs = copyObject(linitial(path->custom_private));
 	return &scan->scan.plan;
 }
 
@@ -109,6 +109,7 @@ lookup_path_add(PlannerInfo *root, RelOptInfo *rel, const RangeTblEntry *rte)
 	Query	   *subquery = rte->subquery;
 	List	   *references;
 	List	   *key = NIL;
+	Integer    *results;
 	List	   *private;
 
 	if (rel->subroot == NULL || IS_DUMMY_REL(rel) || !vector_path_is_enabled(root) ||
@@ -125,8 +126,8 @@ lookup_path_add(PlannerInfo *root, RelOptInfo *rel, const RangeTblEntry *rte)
 		if (llast(key) == NULL)
 			return;
 	}
-	private = list_make3(key, makeInteger(assign_special_exec_param(root)),
-						 decorrelate_subquery(subquery, references));
+	results = makeInteger(assign_special_exec_param(root));
+	private = list_make4(key, results, results, decorrelate_subquery(subquery, references));
 	foreach_ptr(SubqueryScanPath, path, rel->pathlist)
 	{
 		if (!IsA(path, SubqueryScanPath) || path->subpath->parallel_safe)

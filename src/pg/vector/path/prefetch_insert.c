@@ -159,6 +159,7 @@ add_request(CustomScan *prefetch, const PrefetchRequest *request)
 	List	   *queries = list_nth(request->lookup->custom_private, LOOKUP_PRIVATE_QUERIES);
 	Node	   *shared = find_results(&prefetch->scan.plan, queries);
 	List	   *columns = NIL;
+	bool		is_owner;
 
 	/*
 	 * Django repeats a subquery for each use of its value, and so does the
@@ -166,10 +167,17 @@ add_request(CustomScan *prefetch, const PrefetchRequest *request)
 	 */
 	if (shared != NULL)
 		lfirst(results) = shared;
+
+	/*
+	 * A node must not forget the keys of rows that a node below it has yet to
+	 * return.
+	 */
+	is_owner = shared == NULL &&
+		equal(lfirst(results), list_nth(request->lookup->custom_private, LOOKUP_PRIVATE_OWN_RESULTS));
 	foreach_node(Var, column, request->key)
 		columns = lappend_int(columns, column->varattno - 1);
 	lfirst(subqueries) = lappend(lfirst(subqueries),
-								 list_make4(lfirst(results), queries, columns,
+								 list_make5(lfirst(results), makeBoolean(is_owner), queries, columns,
 											makeFloat(psprintf("%.2f", call_cost(request)))));
 	lfirst(guards) = lappend(lfirst(guards), request->guards);
 }

@@ -55,7 +55,8 @@ request_lookups(const RequestSearch *search, Plan *plan, const List *ids, const 
 	}
 	request = palloc(sizeof *request);
 	*request = (PrefetchRequest) {(CustomScan *) plan, NIL, search->guards};
-	foreach_ptr(const Param, param, request->lookup->custom_exprs)
+	foreach_node(Param, param, (List *) list_nth(request->lookup->custom_private,
+												 LOOKUP_PRIVATE_KEY))
 	{
 		int			position = 0;
 

@@ -22,13 +22,19 @@
 #define KEYS_RELATION_NAME		"outer_keys"
 
 /*
- * The items of a lookup's custom_private.  Its custom_exprs are the Params of its key, and its
- * only child is the ordinary plan.
+ * The items of a lookup's custom_private.  Its only child is the ordinary plan.  Its custom_exprs
+ * merely make it depend on the key: setrefs.c replaces those that are also output columns.
  */
 typedef enum LookupPrivate
 {
+	/* A list of Params */
+	LOOKUP_PRIVATE_KEY = VECTOR_PRIVATE_MODE,
+
 	/* Integer: the executor parameter that points to the SubqueryResults */
-	LOOKUP_PRIVATE_RESULTS = VECTOR_PRIVATE_MODE,
+	LOOKUP_PRIVATE_RESULTS,
+
+	/* Integer: the same, unless it uses the results of another lookup */
+	LOOKUP_PRIVATE_OWN_RESULTS,
 
 	/* The result of decorrelate_subquery() */
 	LOOKUP_PRIVATE_QUERIES
@@ -50,6 +56,7 @@ typedef enum PrefetchPrivate
 typedef enum SubqueryPrivate
 {
 	SUBQUERY_PRIVATE_RESULTS,	/* as for the lookup */
+	SUBQUERY_PRIVATE_OWNS_RESULTS,	/* Boolean: may the node forget them? */
 	SUBQUERY_PRIVATE_QUERIES,
 	SUBQUERY_PRIVATE_KEY_COLUMNS,	/* integer list of zero-based input
 									 * columns */

@@ -55,21 +55,23 @@ has_offset(const Query *query)
 		!(IsA(offset, Const) && !offset->constisnull && DatumGetInt64(offset->constvalue) == 0);
 }
 
-/* If only a separate subquery scans the lake, it is better to convert that one. */
-static bool
-scans_lake(const QueryLevel *level)
+/* Counts the items in FROM that read the lake, except subqueries that are converted separately. */
+static int
+count_lake_scans(const QueryLevel *level)
 {
+	int			count = 0;
+
 	check_stack_depth();
 	foreach_ptr(RangeTblEntry, rte, level->query->rtable)
 	{
 		QueryLevel	below = {rte->subquery, level};
 
-		if (rte->rtekind == RTE_SUBQUERY && query_is_correlated(rte->subquery) ?
-			query_is_simple(rte->subquery) && scans_lake(&below) :
-			level_reads_lake(level, rte))
-			return true;
+		if (rte->rtekind == RTE_SUBQUERY && query_is_correlated(rte->subquery))
+			count += query_is_simple(rte->subquery) ? count_lake_scans(&below) : 0;
+		else
+			count += level_reads_lake(level, rte);
 	}
-	return false;
+	return count;
 }
 
 /* Can the keys be joined to the left input of a join instead of to its result? */
@@ -140,12 +142,14 @@ is_matched(const Query *subquery, const Node *reference)
 }
 
 /*
- * A LIMIT without ORDER BY stops at the first matches, whereas a join finds all.  Unless each row
- * matches only one key, that takes quadratic time if a value is more common than estimated.
+ * A LIMIT without ORDER BY stops at the first matches, whereas a join finds all.  Unless it reads
+ * one table whose rows match one key each, that takes quadratic time if a value is very common.
  */
 static bool
-may_find_too_much(Query *subquery)
+may_find_too_much(const QueryLevel *level)
 {
+	Query	   *subquery = level->query;
+
 	if (subquery->limitCount == NULL || subquery->sortClause != NIL ||
 		query_is_grouped(subquery) || is_existence_test(subquery))
 		return false;
@@ -154,7 +158,7 @@ may_find_too_much(Query *subquery)
 		if (!is_matched(subquery, reference))
 			return true;
 	}
-	return false;
+	return count_lake_scans(level) > 1;
 }
 
 bool
@@ -177,8 +181,8 @@ decorrelate_is_possible(const QueryLevel *level)
 
 	/* The second query, with its "WHERE false", must not be converted again. */
 	return !(query->jointree->quals != NULL && IsA(query->jointree->quals, Const)) &&
-		scans_lake(level) && !evaluation_needs_input_order(level) &&
-		!query_has_side_effects(query) && !may_find_too_much(query);
+		count_lake_scans(level) > 0 && !evaluation_needs_input_order(level) &&
+		!query_has_side_effects(query) && !may_find_too_much(level);
 }
 
 /* ---- outer references ---- */

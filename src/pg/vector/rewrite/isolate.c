@@ -54,12 +54,14 @@ find_joined_sublinks(List *links, const Node *item)
 
 /*
  * Does an EXISTS depend on the hashed subplan of convert_EXISTS_to_ANY(), which isolating it
- * prevents?  For a key that is not prefetched, the rescan cache can look up only plain columns.
+ * prevents?  A key that is not prefetched costs a whole scan, unless the rescan cache can find it
+ * in the columns of a single table.
  */
 static bool
 needs_hashed_subplan(const Query *subquery)
 {
-	bool		has_expression = false;
+	bool		is_searchable = list_length(subquery->rtable) == 1 &&
+		linitial_node(RangeTblEntry, subquery->rtable)->rtekind == RTE_RELATION;
 
 	foreach_ptr(OpExpr, test, qual_conjuncts(subquery->jointree->quals))
 	{
@@ -73,9 +75,9 @@ needs_hashed_subplan(const Query *subquery)
 		inner = list_nth(test->args, outer == linitial(test->args));
 		if (IsA(inner, RelabelType))
 			inner = (Node *) ((RelabelType *) inner)->arg;
-		has_expression |= !IsA(inner, Var);
+		is_searchable &= IsA(inner, Var);
 	}
-	return has_expression && query_is_joinable_exists(subquery);
+	return !is_searchable && query_is_joinable_exists(subquery);
 }
 
 /*
