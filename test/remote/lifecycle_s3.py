@@ -118,7 +118,7 @@ class Lifecycle:
 
         for i in range(16):
             self.insert(i)
-        harness.wait_for(is_bounded)
+        self.assertTrue(any(is_bounded() for _ in range(100)))
 
     def test_commit_survives_denied_deletion(self):
         self.s3.inject("POST .*delete|DELETE .*/[v0-9][^/]*json", "status", times=None,
