@@ -157,8 +157,10 @@ add_request(CustomScan *prefetch, const PrefetchRequest *request)
 	ListCell   *guards = list_nth_cell(prefetch->custom_exprs, VECTOR_EXPRS_OTHERS);
 	ListCell   *results = list_nth_cell(request->lookup->custom_private, LOOKUP_PRIVATE_RESULTS);
 	List	   *queries = list_nth(request->lookup->custom_private, LOOKUP_PRIVATE_QUERIES);
+	Node	   *own = list_nth(request->lookup->custom_private, LOOKUP_PRIVATE_OWN_RESULTS);
 	Node	   *shared = find_results(&prefetch->scan.plan, queries);
 	List	   *columns = NIL;
+	List	   *item;
 	bool		is_owner;
 
 	/*
@@ -172,13 +174,12 @@ add_request(CustomScan *prefetch, const PrefetchRequest *request)
 	 * A node must not forget the keys of rows that a node below it has yet to
 	 * return.
 	 */
-	is_owner = shared == NULL &&
-		equal(lfirst(results), list_nth(request->lookup->custom_private, LOOKUP_PRIVATE_OWN_RESULTS));
+	is_owner = shared == NULL && equal(lfirst(results), own);
 	foreach_node(Var, column, request->key)
 		columns = lappend_int(columns, column->varattno - 1);
-	lfirst(subqueries) = lappend(lfirst(subqueries),
-								 list_make5(lfirst(results), makeBoolean(is_owner), queries, columns,
-											makeFloat(psprintf("%.2f", call_cost(request)))));
+	item = list_make5(lfirst(results), makeBoolean(is_owner), queries, columns,
+					  makeFloat(psprintf("%.2f", call_cost(request))));
+	lfirst(subqueries) = lappend(lfirst(subqueries), item);
 	lfirst(guards) = lappend(lfirst(guards), request->guards);
 }
 
