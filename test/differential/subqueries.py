@@ -76,6 +76,7 @@ QUERIES = [
     "SELECT o.id, p.id FROM {outer} LEFT JOIN t p ON p.id = o.k AND p.id > {safe}",
     "SELECT o.id, p.id FROM {outer} JOIN t p ON p.id = {safe}",
     f"SELECT o.id, {{safe}} FROM local o ORDER BY o.i4, o.id LIMIT 9 OFFSET 2 {ORDERED}",
+    "SELECT id AS a, v AS b FROM (SELECT o.id, {safe} AS v FROM local o ORDER BY o.id LIMIT 30) s",
     f"SELECT o.id FROM local o WHERE {{safe}} % 2 = 0 ORDER BY o.id LIMIT 5 {ORDERED}",
     "SELECT o.id, x.v FROM {outer}, LATERAL ({list}) x", "SELECT o.id, x FROM {outer} LEFT JOIN LATERAL ({list}) x ON x.v > 3",
     "SELECT o.id, x.v, y.v FROM local o LEFT JOIN LATERAL ({scalar}) x ON true LEFT JOIN LATERAL ({other}) y ON true "

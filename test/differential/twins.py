@@ -49,7 +49,7 @@ END $$"""
 psycopg2.extensions.string_types.clear()
 
 # "state" is the SQLSTATE, or None after success.
-Result = collections.namedtuple("Result", "state message tag rows")
+Result = collections.namedtuple("Result", "state message tag rows names", defaults=[()])
 
 
 class Failure(Exception):
@@ -142,7 +142,8 @@ def execute(connection, sql):
             return Result(None, "", f"COPY {cursor.rowcount}", [])
         cursor.execute(sql)
         return Result(None, "", cursor.statusmessage,
-                      cursor.fetchall() if cursor.description else [])
+                      cursor.fetchall() if cursor.description else [],
+                      [column.name for column in cursor.description or []])
     except psycopg2.Error as error:
         if connection.closed or not error.pgcode:
             raise Failure("crash", str(error)) from None
@@ -357,6 +358,8 @@ class Twins:
                 raise different_states(lake, heap)
             self.permit("evaluation order")
         elif not lake.state:
+            if lake.names != heap.names:
+                raise Failure("different columns", f"lake: {lake.names}\nheap: {heap.names}")
             compare_rows(lake.rows, heap.rows)
             if ORDERED in sql:
                 compare_order(lake.rows, heap.rows)

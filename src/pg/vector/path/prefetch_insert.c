@@ -282,7 +282,14 @@ split_node(Insertion *insertion, Plan **field, Plan **limit, int kept, const Lis
 								   makeTargetEntry(column, foreach_current_index(column) + 1, NULL,
 												   false));
 	if (limit != NULL)
+	{
+		/*
+		 * If setrefs.c has removed its parent, only the Limit has the final
+		 * column names.
+		 */
+		apply_tlist_labeling(output, (*limit)->targetlist);
 		(*limit)->targetlist = refer_to_columns(plan->targetlist, OUTER_VAR);
+	}
 	prefetch = create_prefetch(insertion, limit != NULL ? limit : field, first_rows);
 	prefetch->scan.plan.targetlist = output;
 	*quals_field(&prefetch->scan.plan) = moved;
