@@ -81,6 +81,7 @@ SELECT check_query(format('SELECT id, (%s) AS v FROM o ORDER BY id', query)), qu
     'SELECT count(*) FROM @ WHERE k = o.k GROUP BY k',
     'SELECT 900 / count(*) + o.id FROM @ WHERE k = o.k AND s = o.s GROUP BY s, k',
     'SELECT coalesce(max(d), 1) FROM @ WHERE o.k = k AND s = o.s GROUP BY k',
+    'SELECT count(*) FROM o p JOIN @ i USING (s) WHERE p.id = o.id GROUP BY p.id',
     'SELECT k + count(*) FROM @ WHERE k = o.k GROUP BY k',
     'SELECT count(*) FROM @ WHERE k = o.k GROUP BY k, s']) query;
 
@@ -113,6 +114,11 @@ SELECT check_query(replace(query, '$', :'latest')), query FROM unnest(ARRAY[
     'SELECT CASE WHEN id % 20 = 0 THEN $ END AS v FROM o',
     'SELECT * FROM (SELECT $ AS v, row_number() OVER (ORDER BY id) AS n FROM o) s WHERE n <= 5',
     'SELECT $ AS v FROM o WHERE id = 7']) query;
+
+-- The names and the hidden columns are those of the outermost query.
+SELECT id AS a, v AS b FROM (SELECT id, (SELECT max(i.id) FROM lake i WHERE i.id < o.id) AS v FROM o ORDER BY id LIMIT 3) s \g (tuples_only=off)
+SELECT v FROM ((SELECT (SELECT max(i.id) FROM lake i WHERE i.id < o.id) AS v, id FROM o ORDER BY id LIMIT 3)
+               UNION ALL SELECT k, id FROM o WHERE false) s ORDER BY id;
 
 -- Errors are those of running the subquery for each row that needs it.
 SELECT check_value('(SELECT id FROM @ i WHERE i.k = o.k)');

@@ -25,6 +25,7 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parse_clause.h"
+#include "parser/parsetree.h"
 #include "rewrite/rewriteManip.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -333,6 +334,26 @@ restrict_keys(GroupedJoin *join, Query *callers)
 	join->inner.query->hasSubLinks = true;
 }
 
+/*
+ * Does a key come from a local table?  No run-time filter reaches that, so its join with the lake
+ * table would be computed for all keys, however few are needed.
+ */
+static bool
+has_local_key(const GroupedJoin *join)
+{
+	const Query *query = join->inner.query;
+
+	foreach_node(Var, column, pull_vars_of_level((Node *) query->targetList, 0))
+	{
+		RangeTblEntry *rte = rt_fetch(column->varno, query->rtable);
+
+		if (rte->rtekind == RTE_SUBQUERY ? !level_lacks_indexes(&join->inner, rte->subquery) :
+			rte->rtekind == RTE_RELATION && !level_reads_lake(&join->inner, rte))
+			return true;
+	}
+	return false;
+}
+
 Node *
 grouped_join_aggregate(const QueryLevel *level, const Query *subquery, Query *callers)
 {
@@ -344,7 +365,8 @@ grouped_join_aggregate(const QueryLevel *level, const Query *subquery, Query *ca
 	if (!subquery->hasAggs || subquery->limitCount != NULL ||
 		(list_length(subquery->targetList) > 1 &&
 		 (subquery->groupClause == NIL || subquery->sortClause != NIL)) ||
-		!begin_join(&join, level, subquery) || find_unsupported(target, &join.inner))
+		!begin_join(&join, level, subquery) || find_unsupported(target, &join.inner) ||
+		has_local_key(&join))
 		return NULL;
 	result = pull_up_target(copyObject(target), &join);
 	if (query_is_correlated(join.inner.query))

@@ -26,8 +26,8 @@
 #include "pg/vector/rewrite/sublink.h"
 #include "pg/vector/rewrite/subquery_build.h"
 
-/* Running a subquery this often is about as fast as computing it for all keys. */
-#define FEW_ROWS 20
+/* For a page of this many rows, prefetching or repeating a subquery beats computing all keys. */
+#define FEW_ROWS 100
 
 /* A copy of FROM includes the copies for earlier subqueries, so their size can double. */
 #define MAX_COPIED_SUBQUERIES 6
