@@ -113,6 +113,8 @@ SELECT check_query(replace(query, '$', :'latest')), query FROM unnest(ARRAY[
     'SELECT o.id, x.id AS a, y.id AS b FROM o LEFT JOIN LATERAL $ x ON true LEFT JOIN LATERAL $ y ON y.id > 9 ORDER BY 1 LIMIT 8',
     'SELECT CASE WHEN id % 20 = 0 THEN $ END AS v FROM o',
     'SELECT * FROM (SELECT $ AS v, row_number() OVER (ORDER BY id) AS n FROM o) s WHERE n <= 5',
+    'SELECT s, count(DISTINCT $) FROM @ o WHERE id < 90 GROUP BY ROLLUP (s) ORDER BY 1',
+    'SELECT $ AS v, s, count(DISTINCT d) FROM @ o WHERE id < 90 GROUP BY CUBE (1, 2) ORDER BY 1, 2, 3',
     'SELECT $ AS v FROM o WHERE id = 7']) query;
 
 -- The names and the hidden columns are those of the outermost query.

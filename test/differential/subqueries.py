@@ -69,6 +69,8 @@ QUERIES = [
     "SELECT o.id FROM {outer} WHERE {e} % 2 = 0", "SELECT o.id, {f} FROM {outer} WHERE o.b OR {e} % 2 = 0",
     "SELECT count(v), max(v) FROM (SELECT {e} AS v FROM {outer}) s", "SELECT {e}, count(*) FROM {outer} GROUP BY 1",
     "SELECT o.b, max({e}) FILTER (WHERE o.i2 > 0) FROM {outer} GROUP BY 1",
+    "SELECT o.b, count(DISTINCT {e}), max({f}) FROM {outer} GROUP BY ROLLUP (o.b)",
+    "SELECT {safe}, o.b, count(*) FROM {outer} GROUP BY CUBE (1, 2)",
     "SELECT max({e}) OVER (PARTITION BY o.b) FROM {outer}",
     "SELECT * FROM (SELECT {safe}, row_number() OVER (ORDER BY o.id) AS n FROM local o) s WHERE n < 6",
     "SELECT o.id, x.v FROM {outer}, LATERAL ({list}) x WHERE x.v > 3",

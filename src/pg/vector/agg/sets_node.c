@@ -235,6 +235,7 @@ set_up_step(VectorSets *sets, int index, List *plan)
 	step->input = &sets->steps[intVal(list_nth(plan, SETS_STEP_INPUT))];
 	step->input->last_reader = step;
 	rows = linitial(castNode(CustomScanState, child)->custom_ps);
+	Assert(strcmp(rows->node.state.methods->CustomName, VECTOR_ROWS_NAME) == 0);
 	rows->saved = step->input;
 	step->input->saved_width = list_length(vector_node_plan(&rows->node)->custom_scan_tlist);
 }

@@ -22,6 +22,7 @@
 #include "pg/vector/path/prefetch_insert.h"
 #include "pg/vector/path/prefetch_request.h"
 #include "pg/vector/plan/prefetch_plan.h"
+#include "pg/vector/plan/sets_plan.h"
 
 /* The rows to read first for a cursor, which has no LIMIT to go by */
 #define CURSOR_ROWS 64
@@ -46,6 +47,13 @@ input_fields(Plan *plan)
 		(IsA(plan, CustomScan) && !plan_is_custom(plan, VECTOR_NAME_PREFIX) &&
 		 !plan_is_custom(plan, VECTOR_WRITE_NAME)))
 		return NIL;
+
+	/*
+	 * The later steps of grouping sets must stay directly on top of their
+	 * saved rows.
+	 */
+	if (plan_is_custom(plan, VECTOR_SETS_NAME))
+		return list_make1(&linitial(((CustomScan *) plan)->custom_plans));
 	if (plan->lefttree != NULL)
 		return plan->righttree == NULL ? list_make1(&plan->lefttree) :
 			list_make2(&plan->lefttree, &plan->righttree);
