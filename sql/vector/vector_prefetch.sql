@@ -227,6 +227,17 @@ SET ROLE regress_prefetch_reader;
 SELECT id, (SELECT leak(o.id) FROM lake i WHERE i.id = o.id) FROM o WHERE (SELECT leak(o.id) FROM lake i WHERE i.id = o.id) > 0;
 RESET ROLE;
 
+-- Nor is a value converted in a row that a view hides.
+CREATE TABLE words USING iceberg WITH (server = 'vector_prefetch') AS
+    SELECT g AS id, CASE g WHEN 5 THEN 'too long' ELSE 'ok' END AS s FROM generate_series(1, 50) g;
+CREATE FOREIGN TABLE short_words (id int, s varchar(3)) SERVER vector_prefetch OPTIONS (namespace 'vector_prefetch', table 'words');
+CREATE VIEW visible_words WITH (security_barrier) AS
+    SELECT * FROM short_words w WHERE (SELECT i.id FROM lake i WHERE i.id = w.id) <> 5;
+GRANT SELECT ON visible_words TO regress_prefetch_reader;
+SET ROLE regress_prefetch_reader;
+SELECT count(s) FROM visible_words;
+RESET ROLE;
+
 -- Rows that are inserted
 CREATE TABLE copied (n serial, id int);
 INSERT INTO copied (id) SELECT (SELECT i.id FROM lake i WHERE i.id = o.id) FROM o;

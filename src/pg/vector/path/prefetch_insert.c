@@ -16,9 +16,12 @@
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/tlist.h"
+#include "parser/parsetree.h"
 
 #include "pg/planner/query_tables.h"
+#include "pg/pushdown/plan_private.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/vector/path/prefetch_insert.h"
 #include "pg/vector/path/prefetch_request.h"
 #include "pg/vector/plan/prefetch_plan.h"
@@ -256,6 +259,21 @@ can_split(const Plan *plan, bool moves_quals)
 	}
 }
 
+/*
+ * Might the quals of a lake scan hide rows from the user?  It converts values only after its quals,
+ * lest a conversion error disclose such a row.
+ */
+static bool
+hides_rows(const Insertion *insertion, const Plan *plan)
+{
+	const ForeignScan *scan = (const ForeignScan *) plan;
+	const List *rtable = insertion->statement->rtable;
+
+	return IsA(plan, ForeignScan) && scan->scan.scanrelid > 0 &&
+		is_lake_foreign_table(rt_fetch(scan->scan.scanrelid, rtable)->relid) &&
+		list_nth(scan->fdw_private, LAKE_PRIVATE_BARRIER) != NIL;
+}
+
 /* The expressions that have moved to a prefetch node may use the results of these initplans. */
 static void
 take_initplans(CustomScan *prefetch, Plan *from)
@@ -281,7 +299,8 @@ split_node(Insertion *insertion, Plan **field, Plan **limit, int kept, const Lis
 	CustomScan *prefetch;
 
 	if (requests == NIL || !is_worthwhile(insertion, linitial(requests), plan) ||
-		!can_split(plan, moved != NIL) || !can_store(columns))
+		!can_split(plan, moved != NIL) || !can_store(columns) ||
+		(moved != NIL && hides_rows(insertion, plan)))
 		return false;
 	*quals = list_truncate(list_copy(*quals), kept);
 	plan->targetlist = NIL;
