@@ -33,7 +33,7 @@ class ScaleOut(unittest.TestCase):
     def setUpClass(cls):
         harness.use_private_cluster("shared_preload_libraries = lakefdw", tcp=True)
         cls.db = harness.Session()
-        options = harness.server_options("hosted", "scale_out") | {"endpoint": os.environ["RADOSGW_ENDPOINT"]}
+        options = harness.server_options("hosted", "scale_out") | {"endpoint": harness.vending_store().url}
         server = harness.server_sql("lake", options)
         cls.db.run(server.replace("FOR PUBLIC", "FOR CURRENT_USER"))
         cls.db.run(example("CREATE TABLE orders", "install.md")[0])
@@ -59,7 +59,7 @@ class ScaleOut(unittest.TestCase):
 
         def settings(start):
             text = example(start)[0].replace("http://127.0.0.1:8181", uri)
-            return text.replace("https://s3.example.com", os.environ["RADOSGW_ENDPOINT"])
+            return text.replace("https://s3.example.com", harness.vending_store().url)
 
         spark = s3_engines.start_spark()
         for line in settings("spark.sql.catalog").splitlines():

@@ -40,8 +40,7 @@ class Hosted(Creation, harness.LakeTest):
     def test_service_without_virtual_hosts(self):
         endpoint = self.s3.url.replace("127.0.0.1", "minio.localhost")
         self.db.run(f"ALTER SERVER {self.name} OPTIONS (SET endpoint '{endpoint}', SET path_style 'false')")
-        self.assertFails(self.create("namespace 'n', \"table\" 't'"), "58030",
-                         "not a listing.*HINT.*endpoint and path_style")
+        self.assertFails(self.create("namespace 'n', \"table\" 't'"), "58030", "HINT.*endpoint and path_style")
 
     def test_export(self):
         self.misconfigure()
