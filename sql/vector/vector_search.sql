@@ -71,7 +71,8 @@ FROM heap_dim, LATERAL (SELECT CASE id % 6 WHEN 0 THEN '{}' WHEN 1 THEN ARRAY[[l
 ANALYZE lists;
 CALL create_twins('_lists', 'SELECT g AS id, g::text AS s, CASE WHEN g % 9 > 0 THEN (ARRAY[g % 70, NULL, g * 7 % 90, g % 70])[1:g % 5] END AS a
                              FROM generate_series(1, 900) g');
-SELECT searched(replace(format(query, 'a.x = ANY (b.a)'), '@_dim', 'lists')) FROM joins;
+-- Either side of a semi or anti join can be the cheaper one to build.
+SELECT regexp_replace(searched(replace(format(query, 'a.x = ANY (b.a)'), '@_dim', 'lists')), 'Right (Semi|Anti)', '\1') FROM joins;
 SELECT searched(replace(format(query, 'b.id = ANY (a.a)'), '@ a', '@_lists a')) FROM joins;
 SELECT searched('SELECT count(*), sum(a.id * b.id) FROM @ a JOIN lists b ON ' || condition) FROM unnest(ARRAY[
     'a.s = ANY (b.s)', 'a.s = ANY (b.l)', 'a.d = ANY (b.d)', 'a.x + 1 = ANY (b.a)', 'a.k = b.k AND a.x = ANY (b.a)']) condition;
