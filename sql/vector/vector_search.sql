@@ -21,12 +21,12 @@ CREATE FUNCTION searched(query text) RETURNS text LANGUAGE sql
     RETURN verify(query) || ' | ' || coalesce(properties(query, '{Join Type, Search Cond}'), '');
 
 -- Each type of join, with either side as the smaller one
-CREATE VIEW joins AS SELECT format(query, l, r, '%s') AS query FROM unnest(ARRAY[
+CREATE TABLE joins AS SELECT format(query, l, r, '%s') AS query FROM unnest(ARRAY[
     'SELECT a.id, b.id, b.s FROM %s JOIN %s ON %s',
     'SELECT a.id, b.id, b.s FROM %s LEFT JOIN %s ON %s',
     'SELECT id FROM %s WHERE EXISTS (SELECT FROM %s WHERE %s)',
-    'SELECT id FROM %s WHERE NOT EXISTS (SELECT FROM %s WHERE %s)']) query,
-    (VALUES ('@ a', '@_dim b'), ('@_dim b', '@ a')) sides(l, r);
+    'SELECT id FROM %s WHERE NOT EXISTS (SELECT FROM %s WHERE %s)']) WITH ORDINALITY q(query, n),
+    (VALUES ('@ a', '@_dim b'), ('@_dim b', '@ a')) sides(l, r) ORDER BY n, l COLLATE "C";
 SELECT searched(format(query, condition)) FROM unnest(ARRAY[
     'a.x BETWEEN b.lo AND b.hi', 'a.x = b.lo OR a.x = b.hi AND a.k = b.k OR upper(a.s) = b.s']) condition, joins
 ORDER BY condition, query;
