@@ -26,6 +26,7 @@ nav:
       - files.md
       - operating.md
       - scale-out.md
+      - managed-postgresql.md
   - Connecting:
       - catalogs.md
       - services.md

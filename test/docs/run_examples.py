@@ -211,7 +211,9 @@ def check_page(page, database):
 
 
 def all_pages():
-    return [Path("README.md"), *sorted(Path("doc").glob("*.md"))]
+    # This page needs two servers, so test/tap/managed_postgresql.pl runs it.
+    pages = set(Path("doc").glob("*.md")) - {Path("doc/managed-postgresql.md")}
+    return [Path("README.md"), *sorted(pages)]
 
 
 def main():
