@@ -10,7 +10,8 @@
 #   make test            install dependencies, build, and run the essential tests
 #   make coverage        the same, and then print the line coverage of each folder
 #
-# PG_CONFIG selects the server, and WERROR=1 turns warnings into errors.  The
+# PG_CONFIG selects the server, and WERROR=1 turns warnings into errors.  CFLAGS, CPPFLAGS
+# and LDFLAGS apply to the core and to lakefdw-rest; PGXS supplies those of src/pg.  The
 # demo and test targets are defined in test/Makefile.
 
 EXTENSION = lakefdw
@@ -19,6 +20,11 @@ DATA = $(wildcard sql/lakefdw--*.sql)
 
 PG_CONFIG ?= pg_config
 BUILD ?= build
+
+# PGXS replaces the caller's flags with the server's, and would export those to a sub-make.
+export USER_CFLAGS := $(or $(USER_CFLAGS),$(strip $(CPPFLAGS) $(CFLAGS)))
+export USER_LDFLAGS := $(or $(USER_LDFLAGS),$(LDFLAGS))
+unexport CFLAGS CPPFLAGS LDFLAGS
 
 SOURCES := $(sort $(shell find src -name '*.c'))
 COMMON_CFLAGS = $(if $(filter 1,$(WERROR)),-Werror) -MMD -MP
@@ -30,13 +36,13 @@ CORE_OBJECTS = $(CORE_SOURCES:src/%.c=$(BUILD)/core/%.o)
 CORE_LIBRARY = $(BUILD)/liblakecore.a
 CORE_LIBS = -ljson-c -lzstd -llz4 -lsnappy -lbrotlidec -lbrotlienc -ldeflate -lz \
 	-lcurl -lexpat -lcrypto -lpcre2-8 -lm
-CORE_CFLAGS = -std=c11 -D_GNU_SOURCE -O2 -g -fPIC -Isrc -Wall -Wextra -Wshadow -Wconversion \
-	-Wstrict-prototypes -Wmissing-prototypes -Wvla $(COMMON_CFLAGS) \
+CORE_CFLAGS = -std=c11 -D_GNU_SOURCE -O2 -g -Isrc -Wall -Wextra -Wshadow -Wconversion \
+	-Wstrict-prototypes -Wmissing-prototypes -Wvla $(COMMON_CFLAGS) $(USER_CFLAGS) -fPIC \
 	-DLAKE_VERSION='"$(EXTENSION_VERSION)"' $(CFLAGS_EXTRA)
 # The core parses untrusted files, and does not inherit the server's hardening flags.  They
 # would hide errors from the sanitizers.
 HARDENING ?= $(if $(findstring -fsanitize,$(CFLAGS_EXTRA)),,-fstack-protector-strong \
-	-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+	$(if $(findstring _FORTIFY_SOURCE,$(USER_CFLAGS)),,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2))
 
 SERVER_SOURCES := $(filter-out src/pg/testing/%,$(filter src/pg/%,$(SOURCES)))
 SERVER_CFLAGS = $(CFLAGS) $(CPPFLAGS) -Isrc -Wall -Wextra -Wno-unused-parameter \
@@ -59,7 +65,8 @@ GATEWAY_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(GATEWAY_PACKAGES) 2>/dev/null
 
 MODULE_big = lakefdw
 OBJS = $(SERVER_SOURCES:src/%.c=$(BUILD)/server/%.o)
-SHLIB_LINK = $(CFLAGS_EXTRA) $(CORE_LIBRARY) $(CORE_LIBS) -Wl,--version-script=src/lakefdw.map
+SHLIB_LINK = $(USER_LDFLAGS) $(CFLAGS_EXTRA) $(CORE_LIBRARY) $(CORE_LIBS) \
+	-Wl,--version-script=src/lakefdw.map
 EXTRA_CLEAN = $(BUILD) build-arm64 build-asan build-coverage build-fast build-fuzz results
 
 # Bitcode would need clang, and scans gain nothing from JIT inlining.
@@ -92,7 +99,7 @@ core: $(CORE_LIBRARY)
 
 $(BUILD)/core/%.o: src/%.c
 	@mkdir -p $(@D)
-	$(CC) $(CORE_CFLAGS) $(HARDENING) -c $< -o $@
+	$(CC) $(HARDENING) $(CORE_CFLAGS) -c $< -o $@
 
 # These consist of short loops over columns.  PostgreSQL uses the same flags for its checksums.
 LOOP_CFLAGS = $(CFLAGS_UNROLL_LOOPS) $(CFLAGS_VECTORIZE)
@@ -105,10 +112,11 @@ $(CORE_LIBRARY): $(CORE_OBJECTS)
 
 $(BUILD)/program/%.o: src/%.c
 	@mkdir -p $(@D)
-	$(CC) $(CORE_CFLAGS) $(HARDENING) $(GATEWAY_CFLAGS) -c $< -o $@
+	$(CC) $(HARDENING) $(CORE_CFLAGS) $(GATEWAY_CFLAGS) -c $< -o $@
 
 $(GATEWAY): $(GATEWAY_OBJECTS)
-	$(CC) $(CFLAGS_EXTRA) -pie -pthread -Wl,-z,relro,-z,now $^ $(GATEWAY_LIBS) -o $@
+	$(CC) $(USER_CFLAGS) $(CFLAGS_EXTRA) -pie -pthread -Wl,-z,relro,-z,now $(USER_LDFLAGS) \
+		$^ $(GATEWAY_LIBS) -o $@
 
 install-gateway: $(GATEWAY)
 	$(MKDIR_P) '$(DESTDIR)$(bindir)'
