@@ -14,7 +14,7 @@ FROM postgres:${PG_MAJOR}-${DEBIAN} AS build
 COPY . /usr/src/lakefdw
 WORKDIR /usr/src/lakefdw
 RUN apt-get update && apt-get install -y --no-install-recommends make
-RUN make deps && make -j"$(nproc)" deb
+RUN make deps && make -j"$(nproc)" deb && rm build/*-dbgsym_*.deb
 
 FROM postgres:${PG_MAJOR}-${DEBIAN}
 COPY --from=build /usr/src/lakefdw/build/*.deb /tmp/

@@ -5,7 +5,8 @@
 #
 # The extension must be installed in DIR/debian/tmp, where the dpkg tools expect
 # it.  The packages are written to the parent of DIR.  lakefdw-rest has its own, since it
-# serves any version of PostgreSQL, and may run on another machine.
+# serves any version of PostgreSQL, and may run on another machine.  Each package has a
+# companion, NAME-dbgsym, with its debug symbols.
 set -euo pipefail
 umask 022
 top=$(cd "$(dirname "$0")/../.." && pwd)
@@ -59,21 +60,46 @@ lakefdw ($version-1) unstable; urgency=medium
  -- $maintainer  $(date -R ${SOURCE_DATE_EPOCH:+-d "@$SOURCE_DATE_EPOCH"})
 EOF
 
+# write_package NAME ROOT [DPKG-GENCONTROL-OPTION ...]
+write_package()
+{
+	(cd "$2" && find usr -type f | sort | xargs md5sum >DEBIAN/md5sums)
+	dpkg-gencontrol -p"$1" -P"$2" "${@:3}"
+	dpkg-deb --root-owner-group --build "$2" "$(dirname "$PWD")"
+}
+
+# build_dbgsym NAME BINARY: moves the binary's debug symbols into a package.  Debuggers
+# find them by its build ID.
+build_dbgsym()
+{
+	local root=debian/$1-dbgsym id symbols
+
+	id=$(LC_ALL=C readelf --notes "$2" | sed -n 's/^ *Build ID: //p')
+	symbols=$root/usr/lib/debug/.build-id/${id:0:2}/${id:2}.debug
+	mkdir -p "$(dirname "$symbols")" "$root/usr/share/doc" "$root/DEBIAN"
+	objcopy --only-keep-debug --compress-debug-sections "$2" "$symbols"
+	chmod 644 "$symbols"
+	strip --strip-unneeded --remove-section=.comment "$2"
+	objcopy --add-gnu-debuglink="$symbols" "$2"
+	ln -s "$1" "$root/usr/share/doc/$1-dbgsym"
+	write_package "$1" "$root" -DPackage="$1-dbgsym" -DSection=debug \
+		-DDescription="debug symbols for $1" -DDepends="$1 (= $version-1)" \
+		-URecommends -USuggests -DAuto-Built-Package=debug-symbols -DBuild-Ids="${id:?}"
+}
+
 # build_package NAME ROOT BINARY
 build_package()
 {
 	local doc=$2/usr/share/doc/$1
 
-	strip --strip-unneeded --remove-section=.comment "$3"
 	install -D -m 644 "$top/LICENSE" "$doc/copyright"
 	gzip -9n <"$top/CHANGELOG.md" >"$doc/changelog.gz"
 	gzip -9n <debian/changelog >"$doc/changelog.Debian.gz"
 	mkdir "$2/DEBIAN"
-	(cd "$2" && find usr -type f | sort | xargs md5sum >DEBIAN/md5sums)
 	# Do not warn about the symbols that the server provides at run time.
 	dpkg-shlibdeps --warnings=0 "$3"
-	dpkg-gencontrol -p"$1" -P"$2"
-	dpkg-deb --root-owner-group --build "$2" "$(dirname "$PWD")"
+	build_dbgsym "$1" "$3"
+	write_package "$1" "$2"
 }
 
 program=debian/rest/usr/bin/lakefdw-rest
