@@ -9,6 +9,14 @@ permissions:
   contents: read
 
 jobs:
+  site:
+    runs-on: ubuntu-latest
+    container: postgres:15-bookworm
+    steps:
+      - uses: actions/checkout@v4
+      - run: apt-get update && apt-get install -y --no-install-recommends make
+      - run: make docs
+
   test:
     name: PostgreSQL ${{ matrix.postgres }}, ${{ matrix.compiler }}
     runs-on: ubuntu-latest
