@@ -112,6 +112,7 @@ primary(q{
 		amount int, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
 	SELECT format('CREATE TABLE events_%s PARTITION OF events FOR VALUES FROM (%L) TO (%L)',
 		y, y || '-01-01', y + 1 || '-01-01') FROM generate_series(2023, 2025) y \gexec
+	CREATE TABLE events_default PARTITION OF events DEFAULT;
 	INSERT INTO customers SELECT i, 'customer, "' || i || '"' FROM generate_series(0, 19) i;
 	INSERT INTO events SELECT i, i % 10, make_date(2023 + i / 2 % 3, 1 + i % 12, 1), i
 		FROM generate_series(0, 99) i});
@@ -174,7 +175,8 @@ is($sums[0], $sums[1], 'and succeeds when they have');
 
 primary('INSERT INTO test.archived TABLE events_2023');
 run_live('DROP TABLE events_2023', 'DROP TABLE events_2023');
-mirrors_match('an archived partition');
+primary("INSERT INTO events VALUES (105, 1, '2023-05-01', 1), (108, 1, '2023-06-01', 1)");
+mirrors_match('an archived partition, and late rows in its range');
 
 isnt(primary('DELETE FROM test.archived WHERE customer_id = 7 RETURNING id'), '', 'cold rows to erase');
 run('DELETE FROM events ', 'DELETE FROM events_lake');
@@ -183,7 +185,8 @@ mirrors_match('an erased customer');
 # ---- a lost slot ----
 
 $side->stop;
-primary('INSERT INTO test.archived TABLE events_2024; DROP TABLE events_2024; DELETE FROM refunds');
+primary('INSERT INTO test.archived TABLE events_2024; DROP TABLE events_2024;
+	DELETE FROM refunds; DELETE FROM events WHERE id = 105');
 for (1 .. 4)
 {
 	write_rows();
@@ -194,7 +197,7 @@ like(primary($monitor), qr/^f\|lost\|/, 'the slot exceeds its limit');
 $side->start;
 
 run('DROP SUBSCRIPTION', 'pg_drop_replication_slot', 'DROP TABLE events_2024');
-run_live('TRUNCATE');
+run_live('TRUNCATE', 'ATTACH');
 mirrors_match('a new copy keeps the archived rows');
 
 # ---- recovery ----
