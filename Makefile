@@ -28,6 +28,7 @@ unexport CFLAGS CPPFLAGS LDFLAGS
 
 SOURCES := $(sort $(shell find src -name '*.c'))
 COMMON_CFLAGS = $(if $(filter 1,$(WERROR)),-Werror) -MMD -MP
+VERSION_CFLAGS = -DLAKE_VERSION='"$(EXTENSION_VERSION)"'
 
 # The core is everything outside src/pg and src/gateway.  It is compiled without PostgreSQL's
 # include path, so it cannot come to depend on the server.
@@ -38,7 +39,7 @@ CORE_LIBS = -ljson-c -lzstd -llz4 -lsnappy -lbrotlidec -lbrotlienc -ldeflate -lz
 	-lcurl -lexpat -lcrypto -lpcre2-8 -lm
 CORE_CFLAGS = -std=c11 -D_GNU_SOURCE -O2 -g -Isrc -Wall -Wextra -Wshadow -Wconversion \
 	-Wstrict-prototypes -Wmissing-prototypes -Wvla $(COMMON_CFLAGS) $(USER_CFLAGS) -fPIC \
-	-DLAKE_VERSION='"$(EXTENSION_VERSION)"' $(CFLAGS_EXTRA)
+	$(VERSION_CFLAGS) $(CFLAGS_EXTRA)
 # The core parses untrusted files, and does not inherit the server's hardening flags.  They
 # would hide errors from the sanitizers.
 HARDENING ?= $(if $(findstring -fsanitize,$(CFLAGS_EXTRA)),,-fstack-protector-strong \
@@ -47,6 +48,7 @@ HARDENING ?= $(if $(findstring -fsanitize,$(CFLAGS_EXTRA)),,-fstack-protector-st
 SERVER_SOURCES := $(filter-out src/pg/testing/%,$(filter src/pg/%,$(SOURCES)))
 SERVER_CFLAGS = $(CFLAGS) $(CPPFLAGS) -Isrc -Wall -Wextra -Wno-unused-parameter \
 	-Wno-sign-compare -Wno-missing-field-initializers $(COMMON_CFLAGS) -fPIC $(SERVER_CFLAGS_EXTRA)
+$(BUILD)/server/pg/util/extension_objects.o: private SERVER_CFLAGS += $(VERSION_CFLAGS)
 # The test scripts set this.  It enables our assertions even if the server has none.
 ASSERT_CFLAGS = $(if $(filter 1,$(LAKE_ASSERTIONS)),-DUSE_ASSERT_CHECKING=1)
 SERVER_CFLAGS += $(ASSERT_CFLAGS)
@@ -105,6 +107,9 @@ $(BUILD)/core/%.o: src/%.c
 LOOP_CFLAGS = $(CFLAGS_UNROLL_LOOPS) $(CFLAGS_VECTORIZE)
 $(BUILD)/core/kernel/%.o: CORE_CFLAGS += $(LOOP_CFLAGS)
 $(BUILD)/server/pg/vector/expr/%.o: private SERVER_CFLAGS += $(LOOP_CFLAGS)
+
+# A library with an outdated version would refuse the new SQL objects.
+$(BUILD)/server/pg/util/extension_objects.o: lakefdw.control
 
 $(CORE_LIBRARY): $(CORE_OBJECTS)
 	rm -f $@

@@ -7,54 +7,206 @@
 -- before.  Always write "lake." in this script.
 SET LOCAL search_path = pg_catalog, pg_temp;
 
--- A role that can create objects in the schema could capture the calls that
--- superusers make later: lake.snapshots('t') would prefer that role's function
--- snapshots(text), or a cast to its domain of that name.
+-- A role that can create objects in the schema could capture the calls that superusers make later;
+-- see the installation script.  This is the only update that replaces functions, so objects that
+-- depend on those must go too.  The manual has the same query, to be run before the restart.
 DO $$
 DECLARE
-  nsp pg_catalog.pg_namespace;
-  culprits pg_catalog.text;
+  obstacles pg_catalog.text;
 BEGIN
-  SELECT * INTO STRICT nsp FROM pg_catalog.pg_namespace WHERE nspname = 'lake';
-  IF NOT (SELECT rolsuper FROM pg_catalog.pg_roles WHERE oid = nsp.nspowner) THEN
-    RAISE insufficient_privilege USING
-      MESSAGE = 'schema "lake" must be owned by a superuser',
-      HINT = 'Rename the schema, or check its objects and then change its owner.';
+  SELECT string_agg(obstacle || ': ' || remedy, E'\n') INTO obstacles FROM (
+    SELECT pg_describe_object(class, o.oid, 0) AS obstacle,
+      'give it to a superuser, or drop it' AS remedy
+    FROM (SELECT tableoid, oid, oid, nspowner FROM pg_namespace
+          UNION ALL SELECT tableoid, oid, pronamespace, proowner FROM pg_proc
+          UNION ALL SELECT tableoid, oid, oprnamespace, oprowner FROM pg_operator
+          UNION ALL SELECT tableoid, oid, typnamespace, typowner FROM pg_type
+                    WHERE typtype NOT IN ('b', 'c')) o (class, oid, schema, owner)
+      JOIN pg_roles r ON r.oid = owner
+    WHERE schema = 'lake'::regnamespace AND NOT rolsuper
+    UNION
+    SELECT 'CREATE on schema lake', 'revoke it from ' || coalesce(quote_ident(rolname), 'PUBLIC')
+    FROM pg_namespace, aclexplode(nspacl) LEFT JOIN pg_roles r ON r.oid = grantee
+    WHERE nspname = 'lake' AND privilege_type = 'CREATE' AND rolsuper IS NOT TRUE
+    UNION
+    SELECT pg_describe_object(class, oid, 0), 'rename it'
+    FROM (SELECT tableoid, oid, relnamespace, relname FROM pg_class
+          UNION ALL SELECT tableoid, oid, typnamespace, typname FROM pg_type WHERE typrelid = 0
+          UNION ALL SELECT tableoid, oid, pronamespace, proname FROM pg_proc) o (class, oid, schema, name)
+    WHERE schema = 'lake'::regnamespace AND name IN (
+      'allow_directory', 'lakefdw_dump_state', 'release_catalog', 'revert_schema', 'rollback_schema',
+      'saved_state', 'stop_tiering', 'sync_table', 'table_health_row')
+    UNION
+    SELECT replace(pg_describe_object(classid, objid, 0), 'rule _RETURN on ', ''),
+      'drop it, and create it again afterwards'
+    FROM pg_depend
+    WHERE deptype = 'n' AND (refclassid, refobjid) IN (
+        SELECT tableoid, oid FROM pg_class WHERE oid = 'lake.external_commits'::regclass
+        UNION ALL SELECT tableoid, oid FROM pg_type
+        WHERE 'lake.external_commits'::regtype IN (oid, typelem)
+        UNION ALL SELECT tableoid, oid FROM pg_proc
+        WHERE pronamespace IN ('lake'::regnamespace, 'lake_private'::regnamespace) AND proname IN (
+          'cherrypick_snapshot', 'conflicts', 'create_branch', 'create_changelog_view', 'create_tag',
+          'history', 'merge_branch', 'merge_schema', 'merge_table', 'overwrite',
+          'overwrite_partitions', 'pins', 'preview_rollback', 'publish_changes', 'register_table',
+          'replace_branch', 'replace_tag', 'resolve_commits', 'revert_snapshot',
+          'rollback_to_snapshot', 'set_current_snapshot', 'set_tiering', 'table_health',
+          'lakefdw_check_directory', 'lakefdw_check_origin', 'lakefdw_dump_mirrors',
+          'lakefdw_dump_queue', 'lakefdw_restore_mirror', 'lakefdw_restore_queue'))
+      AND (classid, objid) NOT IN (
+        SELECT classid, objid FROM pg_depend JOIN pg_class c ON c.oid = refobjid
+        WHERE refclassid = c.tableoid AND deptype IN ('a', 'i')
+          AND relnamespace = 'lake'::regnamespace AND relname IN ('deletion_queue_dump',
+            'external_commits', 'mirror_dump', 'schema_origins', 'table_directories'))
+    ORDER BY 1, 2) o;
+  IF obstacles IS NOT NULL THEN
+    RAISE object_not_in_prerequisite_state USING
+      MESSAGE = 'cannot update extension "lakefdw" because other objects are in the way',
+      DETAIL = obstacles;
   END IF;
 
-  SELECT string_agg(coalesce(quote_ident(r.rolname), 'PUBLIC'), ', ' ORDER BY r.rolname) INTO culprits
-  FROM aclexplode(nsp.nspacl) a LEFT JOIN pg_catalog.pg_roles r ON r.oid = a.grantee
-  WHERE a.privilege_type = 'CREATE' AND r.rolsuper IS NOT TRUE;
-  IF culprits IS NOT NULL THEN
-    RAISE insufficient_privilege USING
-      MESSAGE = 'only superusers may have the CREATE privilege on schema "lake"',
-      HINT = format('Run REVOKE CREATE ON SCHEMA lake FROM %s.', culprits);
-  END IF;
-
-  SELECT string_agg(pg_describe_object(o.class, o.oid, 0), ', ' ORDER BY o.oid) INTO culprits
-  FROM (SELECT tableoid, oid, proowner FROM pg_catalog.pg_proc WHERE pronamespace = nsp.oid
-        UNION ALL
-        SELECT tableoid, oid, oprowner FROM pg_catalog.pg_operator WHERE oprnamespace = nsp.oid
-        UNION ALL
-        SELECT tableoid, oid, typowner FROM pg_catalog.pg_type
-        WHERE typnamespace = nsp.oid AND typtype NOT IN ('b', 'c')) o (class, oid, owner)
-    JOIN pg_catalog.pg_roles r ON r.oid = o.owner
-  WHERE NOT r.rolsuper;
-  IF culprits IS NOT NULL THEN
-    RAISE insufficient_privilege USING
-      MESSAGE = 'functions, operators and types in schema "lake" must be owned by superusers',
-      DETAIL = format('Other roles own %s.', culprits),
-      HINT = 'Drop these objects, or move them to another schema.';
+  -- The old library does not have this setting.
+  LOAD 'MODULE_PATHNAME';
+  IF NOT EXISTS (SELECT FROM pg_settings WHERE name = 'lakefdw.commit_message') THEN
+    RAISE object_not_in_prerequisite_state USING
+      MESSAGE = 'cannot update extension "lakefdw" while its old library is loaded',
+      HINT = 'Restart the server, or reconnect if the library is not preloaded.';
   END IF;
 END
 $$;
 
 --
+-- Internal objects move to lake_private
+--
+
+COMMENT ON SCHEMA lake_private IS 'internal: the state and the support functions of lakefdw';
+
+ALTER FUNCTION lake.lakefdw_handler SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_validator SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_call_support SET SCHEMA lake_private;
+ALTER FUNCTION lake.at_pin SET SCHEMA lake_private;
+ALTER FUNCTION lake.change_parts SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_files_support SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_table_summary SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_void_claim SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_guard_entry SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_stat_get_commits SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_stat_get_io SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_stat_get_progress SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_follow_source SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_mirror_list SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_discard_row SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_ddl_end SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_rule_start SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_alter_start SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_collect_commands SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_follow_table SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_follow_schema SET SCHEMA lake_private;
+ALTER FUNCTION lake.lakefdw_table_handler SET SCHEMA lake_private;
+
+DROP TRIGGER check_directory ON lake.table_directories;
+DROP TRIGGER check_origin ON lake.schema_origins;
+DROP TRIGGER restore_queue ON lake.deletion_queue_dump;
+DROP TRIGGER restore_mirror ON lake.mirror_dump;
+DROP FUNCTION lake.lakefdw_check_directory, lake.lakefdw_check_origin, lake.lakefdw_dump_mirrors,
+  lake.lakefdw_dump_queue, lake.lakefdw_restore_queue, lake_private.lakefdw_restore_mirror;
+
+-- Dumps no longer name these tables.  Only leaving the extension takes a table off that list.
+DO $$
+DECLARE
+  name pg_catalog.text;
+BEGIN
+  FOREACH name IN ARRAY
+    '{deletion_queue_dump,mirror_dump,schema_origins,snapshot_holds,table_directories,table_placeholders}'::text[]
+  LOOP
+    EXECUTE format('ALTER EXTENSION lakefdw DROP TABLE lake.%I', name);
+    EXECUTE format('ALTER EXTENSION lakefdw ADD TABLE lake.%I', name);
+  END LOOP;
+END
+$$;
+
+ALTER TABLE lake.deletion_queue RENAME TO queued_deletions;
+DO $$
+DECLARE
+  name pg_catalog.text;
+  attribute pg_catalog.name;
+BEGIN
+  FOREACH name IN ARRAY
+    '{commit_intents,maintenance_runs,maintenance_schedule,queued_deletions,schema_origins,snapshot_holds,table_directories,table_placeholders}'::text[]
+  LOOP
+    EXECUTE format('ALTER TABLE lake.%I SET SCHEMA lake_private', name);
+    EXECUTE format('ALTER TABLE lake_private.%I ENABLE ROW LEVEL SECURITY', name);
+    CONTINUE WHEN name NOT IN ('queued_deletions', 'table_directories');
+    FOR attribute IN SELECT attname FROM pg_catalog.pg_attribute
+                     WHERE attrelid = ('lake_private.' || name)::regclass AND attnum > 0
+    LOOP
+      EXECUTE format('COMMENT ON COLUMN lake_private.%I.%I IS NULL', name, attribute);
+    END LOOP;
+  END LOOP;
+END
+$$;
+
+COMMENT ON TABLE lake_private.table_directories IS 'internal: the rows of the view table_directories';
+CREATE VIEW lake.table_directories AS TABLE lake_private.table_directories;
+COMMENT ON VIEW lake.table_directories IS
+  'directories in which each lake table may delete files, or which it reads';
+COMMENT ON COLUMN lake.table_directories.server IS
+  'foreign server through which the directory was recorded';
+COMMENT ON COLUMN lake.table_directories.table_namespace IS
+  'namespace of the table, or its format if it is addressed by path';
+COMMENT ON COLUMN lake.table_directories.table_name IS
+  'name of the table, or its path';
+COMMENT ON COLUMN lake.table_directories.directory IS
+  'the directory, after applying path_map and resolving symbolic links';
+COMMENT ON COLUMN lake.table_directories.kind IS
+  'owned or registered if the table may delete files there, otherwise borrowed, read, confined or imported';
+COMMENT ON COLUMN lake.table_directories.path_map IS
+  'option path_map of the foreign table';
+COMMENT ON COLUMN lake.table_directories.route IS
+  'digest of the endpoints through which the server has listed the directory';
+COMMENT ON COLUMN lake.table_directories.manifest_list IS
+  'for a directory of a clone''s source, the snapshot whose files the clone may read';
+
+COMMENT ON TABLE lake_private.queued_deletions IS 'internal: the rows of the view deletion_queue';
+CREATE VIEW lake.deletion_queue AS TABLE lake_private.queued_deletions;
+COMMENT ON VIEW lake.deletion_queue IS
+  'files waiting to be deleted by lake.process_deletions()';
+COMMENT ON COLUMN lake.deletion_queue.server IS
+  'foreign server through which the file is deleted';
+COMMENT ON COLUMN lake.deletion_queue.table_uuid IS
+  'UUID of the lake table that the file belonged to';
+COMMENT ON COLUMN lake.deletion_queue.path IS
+  'location of the file, after applying path_map';
+COMMENT ON COLUMN lake.deletion_queue.kind IS
+  'data, deletes, manifest, manifest list, metadata or statistics';
+COMMENT ON COLUMN lake.deletion_queue.queued_by IS
+  'transaction that queued the file';
+COMMENT ON COLUMN lake.deletion_queue.queued_at IS
+  'time when the file was queued';
+COMMENT ON COLUMN lake.deletion_queue.table_location IS
+  'recorded directory of the table that contains the file';
+COMMENT ON COLUMN lake.deletion_queue.metadata_directory IS
+  'directory of the table''s metadata files';
+COMMENT ON COLUMN lake.deletion_queue.is_redundant IS
+  'true for a superseded metadata file that need not wait for lakefdw.deletion_delay';
+COMMENT ON COLUMN lake.deletion_queue.queued_lsn IS
+  'WAL position that standbys must replay before a redundant file is deleted';
+COMMENT ON COLUMN lake.deletion_queue.size IS
+  'size of the file in bytes, if known; an estimate for a superseded metadata file';
+COMMENT ON COLUMN lake.deletion_queue.written_at IS
+  'time when a superseded metadata file was written';
+COMMENT ON COLUMN lake.deletion_queue.table_namespace IS
+  'namespace of the table when the file was queued';
+COMMENT ON COLUMN lake.deletion_queue.table_name IS
+  'name of the table when the file was queued';
+
+--
 -- Clones and dropped tables
 --
 
--- Another role's table can have a clone's UUID, but not its directory.
-ALTER TABLE lake.snapshot_holds ADD directory text,
+-- Another role's table can have a clone's UUID, but not its directory.  Unlike an UPDATE, a rewrite
+-- is not published, which would stall a subscriber that has another version.
+ALTER TABLE lake_private.snapshot_holds ADD directory text,
   ADD id_ranges text NOT NULL DEFAULT '',
   ADD is_past boolean NOT NULL DEFAULT false,
   ADD merged_into bigint,
@@ -64,13 +216,15 @@ BEGIN
   IF to_regclass('lake.iceberg_tables') IS NULL THEN
     RETURN;
   END IF;
-  UPDATE lake.snapshot_holds SET directory = regexp_replace(location, '(/[^/]*){2}$', '')
-  FROM (SELECT table_uuid, min(metadata_location) AS location
-        FROM (SELECT table_uuid, metadata_location FROM lake_private.dropped_tables
-              UNION SELECT table_uuid, metadata_location FROM lake_private.managed_tables
-                JOIN lake.iceberg_tables USING (table_namespace, table_name)) candidates
-        GROUP BY 1 HAVING count(*) = 1) holders
-  WHERE table_uuid = holder_uuid;
+  EXECUTE format(
+    'ALTER TABLE lake_private.snapshot_holds ALTER directory TYPE text USING %L::jsonb ->> holder_uuid',
+    (SELECT jsonb_object_agg(table_uuid, regexp_replace(location, '(/[^/]*){2}$', ''))
+     FROM (SELECT table_uuid, min(metadata_location) AS location
+           FROM (SELECT table_uuid, metadata_location FROM lake_private.dropped_tables
+                 UNION SELECT table_uuid, metadata_location FROM lake_private.managed_tables
+                   JOIN lake.iceberg_tables USING (table_namespace, table_name)) candidates
+           GROUP BY 1 HAVING count(*) = 1) holders
+     WHERE table_uuid IN (SELECT holder_uuid FROM lake_private.snapshot_holds)));
 END
 $$;
 
@@ -84,7 +238,7 @@ BEGIN
       SELECT table_uuid, relid::regclass::text AS name, relowner AS owner
       FROM lake_private.managed_tables JOIN pg_catalog.pg_class ON oid = relid)
     SELECT c.name, c.owner, coalesce(s.name, h.source_name) AS source, source_owner
-    FROM lake.snapshot_holds h JOIN tables c ON c.table_uuid = h.holder_uuid
+    FROM lake_private.snapshot_holds h JOIN tables c ON c.table_uuid = h.holder_uuid
       LEFT JOIN tables s ON s.table_uuid = h.source_uuid,
       coalesce(s.owner,
         (SELECT max(owner) FROM lake_private.dropped_tables WHERE table_uuid = h.source_uuid),
@@ -102,94 +256,12 @@ END
 $$;
 
 --
--- Privileges
---
-
--- The owner of the database must be able to restore a dump, but not to keep other roles' files.
--- A role that cannot restore the catalog's entries has no clones to restore either.
-CREATE FUNCTION lake.lakefdw_check_hold() RETURNS trigger
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
-BEGIN
-  IF (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
-    RETURN NEW;
-  END IF;
-  IF has_table_privilege('lake.iceberg_tables', 'INSERT') AND NOT EXISTS (
-      SELECT FROM pg_foreign_table JOIN pg_class c ON c.oid = ftrelid
-      WHERE ftoptions && ARRAY['table_uuid=' || NEW.source_uuid, 'table_uuid=' || NEW.holder_uuid]
-        AND NOT pg_has_role(relowner, 'MEMBER')) THEN
-    RETURN NEW;
-  END IF;
-  RAISE WARNING 'skipping the hold of % on %', NEW.holder_name, NEW.source_name
-    USING ERRCODE = 'insufficient_privilege', HINT = 'Restore the dump as a superuser.';
-  RETURN NULL;
-END
-$$;
-COMMENT ON FUNCTION lake.lakefdw_check_hold() IS
-  'internal: discards rows of snapshot_holds for the tables of other roles';
-CREATE TRIGGER check_hold BEFORE INSERT ON lake.snapshot_holds
-  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_check_hold();
-
--- Only EXECUTE guards these functions now.  An earlier grant was not meant to allow them.
-DO $$
-DECLARE
-  func pg_catalog.regprocedure;
-  grantee pg_catalog.text;
-BEGIN
-  FOR func, grantee IN
-    SELECT DISTINCT p.oid, CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
-    FROM pg_catalog.pg_proc p, aclexplode(coalesce(proacl, acldefault('f', proowner))) a
-    WHERE p.oid IN ('lake.claim_catalog()'::regprocedure, 'lake.lakefdw_guard_entry()'::regprocedure)
-      AND a.grantee <> proowner
-  LOOP
-    EXECUTE format('REVOKE ALL ON FUNCTION %s FROM %s CASCADE', func, grantee);
-  END LOOP;
-END
-$$;
-
--- A schema-only restore used to give each table a random UUID, and a property with the original.
--- A placeholder gets the UUID of placeholder_uuid().  For the others, ALTER records their UUID.
-UPDATE lake.table_placeholders
-SET metadata = replace(metadata, metadata::json ->> 'table-uuid',
-  left(encode(sha256(convert_to(metadata::json #>> '{properties,lakefdw.stands-for-uuid}', 'UTF8')),
-              'hex'), 32)::uuid::text)
-WHERE metadata::json #>> '{properties,lakefdw.stands-for-uuid}'
-  IN (SELECT table_uuid FROM lake_private.managed_tables);
-DO $$
-DECLARE
-  rel pg_catalog.regclass;
-BEGIN
-  IF to_regclass('lake.iceberg_tables') IS NULL THEN
-    RETURN;
-  END IF;
-  FOR rel IN
-    SELECT ftrelid FROM pg_catalog.pg_foreign_table JOIN lake_private.managed_tables ON relid = ftrelid
-    WHERE (table_namespace, table_name) IN (SELECT table_namespace, table_name FROM lake.iceberg_tables
-                                            WHERE strpos(metadata_location, '/lakefdw_restored/') > 0)
-      AND relid NOT IN (SELECT target FROM lake_private.mirrors)  -- a refresh has recorded it
-  LOOP
-    BEGIN
-      -- ALTER alone would tolerate an unreadable table.  Reordering the options counts as a change.
-      PERFORM lake.properties(rel);
-      EXECUTE format('ALTER FOREIGN TABLE %s OPTIONS (DROP managed, ADD managed ''true'')', rel);
-      IF (SELECT table_uuid FROM lake_private.managed_tables WHERE relid = rel)
-          IN (SELECT table_uuid FROM lake_private.dropped_tables) THEN
-        RAISE 'a dropped table has the same one';
-      END IF;
-    EXCEPTION WHEN OTHERS THEN
-      RAISE WARNING 'could not record the UUID of %: %', rel, SQLERRM
-        USING HINT = 'If queries fail, use DROP FOREIGN TABLE, and map it again with the option "managed".';
-    END;
-  END LOOP;
-END
-$$;
-
---
 -- Mirrors and vending
 --
 
 CREATE EVENT TRIGGER "!lakefdw_mirror_subscription" ON ddl_command_end
   WHEN TAG IN ('CREATE SUBSCRIPTION', 'ALTER SUBSCRIPTION')
-  EXECUTE FUNCTION lake.lakefdw_follow_source();
+  EXECUTE FUNCTION lake_private.lakefdw_follow_source();
 ALTER EVENT TRIGGER "!lakefdw_mirror_subscription" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_subscription" IS
   'refuses subscriptions of tables that have keep_local';
@@ -209,7 +281,7 @@ BEGIN
   LOOP
     RAISE WARNING 'table % has both keep_local and a subscription, and no longer evicts rows', source
       USING DETAIL = 'The publisher''s changes to its cold rows are lost.',
-        HINT = 'End tiering by calling lake.set_tiering() with a null column, and then copy the table again.';
+        HINT = 'End tiering with lake.stop_tiering(), and then copy the table again.';
   END LOOP;
 END
 $$;
@@ -218,7 +290,7 @@ $$;
 -- The audit trail, and earlier definitions
 --
 
-CREATE TABLE lake.history_events (
+CREATE TABLE lake_private.history_events (
   table_uuid text COLLATE "C" NOT NULL,
   happened_at timestamptz NOT NULL,
   catalog text NOT NULL,
@@ -229,49 +301,9 @@ CREATE TABLE lake.history_events (
   committed_by text NOT NULL,
   message text
 );
-COMMENT ON TABLE lake.history_events IS
+COMMENT ON TABLE lake_private.history_events IS
   'internal: the changes in lake.history() that have added no snapshot';
-CREATE INDEX history_events_table ON lake.history_events (table_uuid, happened_at);
-
--- Like deletion_queue_dump, this lets the owner of the database dump it without reading the rows.
-CREATE TABLE lake.history_events_dump (entry jsonb CONSTRAINT is_empty CHECK (false));
-COMMENT ON TABLE lake.history_events_dump IS 'internal: stands in for history_events in dumps';
-ALTER TABLE lake.history_events_dump REPLICA IDENTITY FULL;
-
-CREATE FUNCTION lake.lakefdw_dump_events() RETURNS SETOF jsonb
-LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
-BEGIN
-  IF has_table_privilege('lake.history_events', 'SELECT') THEN
-    RETURN QUERY SELECT to_jsonb(e) FROM lake.history_events e;
-  END IF;
-END
-$$;
-COMMENT ON FUNCTION lake.lakefdw_dump_events() IS
-  'internal: the rows of history_events that pg_dump saves for the current role';
-SELECT pg_extension_config_dump('lake.history_events_dump',
-  'UNION ALL SELECT * FROM lake.lakefdw_dump_events()');
-
-CREATE FUNCTION lake.lakefdw_restore_event() RETURNS trigger
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
-BEGIN
-  IF has_table_privilege('lake.history_events', 'INSERT') THEN
-    INSERT INTO lake.history_events
-    SELECT * FROM jsonb_populate_record(NULL::lake.history_events, NEW.entry);
-  END IF;
-  RETURN NULL;
-END
-$$;
-COMMENT ON FUNCTION lake.lakefdw_restore_event() IS
-  'internal: adds a row of a dump to history_events, if the current role may';
-CREATE TRIGGER restore_event BEFORE INSERT ON lake.history_events_dump
-  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_restore_event();
-ALTER TABLE lake.history_events_dump ENABLE ALWAYS TRIGGER restore_event;
-
-CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON lake.history_events
-  EXECUTE FUNCTION lake_private.lakefdw_refuse_change();
-CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake.history_events
-  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row();
-ALTER TABLE lake.history_events REPLICA IDENTITY FULL, ENABLE REPLICA TRIGGER discard_row;
+CREATE INDEX history_events_table ON lake_private.history_events (table_uuid, happened_at);
 
 -- This is not dumped, since it has the OIDs of roles and other objects.  A row holds what was in
 -- force before replaced_ms, or nulls if that is unknown.  schema_id is -1 if it has stayed the same.
@@ -299,120 +331,151 @@ WHERE NOT is_by_path AND table_uuid <> '' AND relid NOT IN (SELECT target FROM l
     WHERE option_name = 'catalog' AND option_value <> 'hosted');
 ALTER TABLE lake_private.past_definitions SET LOGGED;
 
-CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON lake_private.past_definitions
-  EXECUTE FUNCTION lake_private.lakefdw_refuse_change();
-CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake_private.past_definitions
-  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row();
-ALTER TABLE lake_private.past_definitions REPLICA IDENTITY FULL, ENABLE ROW LEVEL SECURITY,
-  ENABLE REPLICA TRIGGER discard_row;
-
--- The updating role's default privileges must not apply.
 DO $$
 DECLARE
-  rel pg_catalog.regclass;
-  grantee pg_catalog.text;
+  name pg_catalog.text;
 BEGIN
-  FOR rel, grantee IN
-    SELECT DISTINCT c.oid, CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
-    FROM pg_catalog.pg_class c, aclexplode(c.relacl) a
-    WHERE a.grantee <> c.relowner
-      AND c.oid IN ('lake.history_events'::regclass, 'lake.history_events_dump'::regclass,
-        'lake_private.past_definitions'::regclass)
+  FOREACH name IN ARRAY '{history_events,past_definitions}'::text[]
   LOOP
-    EXECUTE format('REVOKE ALL ON %s FROM %s', rel, grantee);
+    EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE
+      ON lake_private.%I EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', name);
+    EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake_private.%I
+      FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_discard_row()', name);
+    EXECUTE format('ALTER TABLE lake_private.%I REPLICA IDENTITY FULL, ENABLE ROW LEVEL SECURITY,
+      ENABLE REPLICA TRIGGER discard_row', name);
   END LOOP;
 END
 $$;
-GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_events() TO PUBLIC;
-GRANT SELECT ON lake.history_events_dump TO PUBLIC;
-GRANT INSERT ON lake.history_events_dump TO pg_database_owner;
 
 --
--- Functions with more result columns
+-- Dumps
 --
 
--- CREATE OR REPLACE does not allow this, although stored calls stay valid.  Dropping
--- the functions would block the update of every database with a monitoring view.
-UPDATE pg_catalog.pg_proc
-SET proargnames = proargnames || added.names,
-  proallargtypes = proallargtypes || array_fill(added.type::oid, ARRAY[cardinality(added.names)]),
-  proargmodes = proargmodes || array_fill('o'::"char", ARRAY[cardinality(added.names)])
-FROM (VALUES ('lake.history(regclass)'::regprocedure, 'text'::regtype,
-              '{operation,detail,committed_by,message}'::text[]),
-             ('lake.table_health(regclass)', 'text[]', '{retained_by}')) added (func, type, names)
-WHERE oid = added.func;
-COMMENT ON FUNCTION lake.history(regclass) IS
-  'lists the commits, rollbacks and other changes of a lake table, with their authors';
+ALTER TABLE lake.catalog_identity ADD dumped_version text;
+COMMENT ON COLUMN lake.catalog_identity.dumped_version IS
+  'for a restored row, the version of the extension that was dumped';
+-- No column may be added.  An older version could not restore the row, and would then take the
+-- copy for the original.
+SELECT pg_extension_config_dump('lake.catalog_identity', 'WHERE false UNION ALL
+  SELECT system_identifier, database_oid, timeline, claimed_at, control_file, claimed_by,
+    is_takeover, host_id, copied_from, predecessors, coalesce(dumped_version, extversion)
+  FROM lake.catalog_identity, pg_catalog.pg_extension WHERE extname = ''lakefdw''');
+
+CREATE TABLE lake.saved_state (
+  version text CONSTRAINT is_empty CHECK (false),
+  kind text,
+  entry jsonb
+);
+COMMENT ON TABLE lake.saved_state IS 'internal: stands in for the private tables in dumps';
+
+CREATE FUNCTION lake.lakefdw_dump_state() RETURNS SETOF lake.saved_state
+  AS 'MODULE_PATHNAME' LANGUAGE C STABLE;
+COMMENT ON FUNCTION lake.lakefdw_dump_state() IS
+  'internal: the state that pg_dump saves for the current role';
+SELECT pg_extension_config_dump('lake.saved_state',
+  'UNION ALL SELECT * FROM lake.lakefdw_dump_state()');
+
+CREATE FUNCTION lake_private.lakefdw_restore_state() RETURNS trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake_private.lakefdw_restore_state() IS
+  'internal: restores a row of a dump, if the current role may';
+
+-- Dumps of version 0.8.0 name these tables, among others.
+CREATE TABLE lake.schema_origins (LIKE lake_private.schema_origins,
+  CONSTRAINT is_empty CHECK (false));
+CREATE TABLE lake.snapshot_holds (LIKE lake_private.snapshot_holds INCLUDING DEFAULTS,
+  CONSTRAINT is_empty CHECK (false));
+CREATE TABLE lake.table_placeholders (LIKE lake_private.table_placeholders,
+  CONSTRAINT is_empty CHECK (false));
+
+DO $$
+DECLARE
+  name pg_catalog.text;
+BEGIN
+  FOREACH name IN ARRAY
+    '{saved_state,deletion_queue_dump,mirror_dump,schema_origins,snapshot_holds,table_placeholders}'::text[]
+  LOOP
+    EXECUTE format('CREATE TRIGGER restore_state BEFORE INSERT ON lake.%I
+      FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_restore_state()', name);
+    EXECUTE format('ALTER TABLE lake.%I REPLICA IDENTITY FULL, ENABLE ALWAYS TRIGGER restore_state',
+      name);
+    CONTINUE WHEN name = 'saved_state';
+    EXECUTE format('COMMENT ON TABLE lake.%I IS %L', name,
+      'internal: accepts the rows of a dump of version 0.8.0');
+  END LOOP;
+END
+$$;
+CREATE TRIGGER restore_state INSTEAD OF INSERT ON lake.table_directories
+  FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_restore_state();
 
 --
--- Functions with other arguments
+-- Functions
 --
 
--- A stored call would change its meaning, so it makes the DROP below fail.
-ALTER FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text,
-    bigint, timestamptz, text, timestamptz, text, boolean)
-  SET SCHEMA lake_private;
-ALTER FUNCTION lake.cherrypick_snapshot(regclass, bigint, boolean,
-    bigint, timestamptz, text, bigint, text, timestamptz, text)
-  SET SCHEMA lake_private;
-ALTER FUNCTION lake.publish_changes(regclass, text, boolean, text)
-  SET SCHEMA lake_private;
-ALTER FUNCTION lake.merge_branch(regclass, text, text, text, boolean)
-  SET SCHEMA lake_private;
-ALTER FUNCTION lake.conflicts(anyelement, bigint, bigint, bigint, text, text)
-  SET SCHEMA lake_private;
+ALTER FUNCTION lake.lock_table CALLED ON NULL INPUT;
+ALTER FUNCTION lake.create_namespace CALLED ON NULL INPUT;
 
-CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint = NULL,
-    through bigint = NULL, on_conflict text = 'error',
-    snapshot bigint = NULL, since timestamptz = '-infinity', ref text = NULL,
-    until timestamptz = 'infinity', through_ref text = NULL, cascade boolean = false,
-    committed_by text = 'public')
-  RETURNS TABLE (rel regclass, previous_snapshot_id bigint, current_snapshot_id bigint,
-    rows_added bigint, rows_removed bigint, rows_combined bigint, conflicts bigint, detail text)
-  AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 1;
-COMMENT ON FUNCTION lake.revert_snapshot IS
-  'undoes a commit or a range of commits to a lake table, keeping all later ones';
+ALTER FUNCTION lake.sync_schema RENAME TO sync_table;
+CREATE OR REPLACE FUNCTION lake.sync_table(rel regclass, add_columns boolean = true,
+    drop_columns boolean = false)
+  RETURNS TABLE (action text, column_name text, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_sync_table' LANGUAGE C;
+COMMENT ON FUNCTION lake.sync_table(regclass, boolean, boolean) IS
+  'alters a foreign table to follow the schema of its lake table';
 
-ALTER FUNCTION lake.merge_table(regclass, text, boolean) SET SCHEMA lake_private;
-ALTER FUNCTION lake.merge_schema(regnamespace, text, boolean) SET SCHEMA lake_private;
+-- These get other arguments or results.  They are dropped below, once their successors have their
+-- privileges.
+ALTER FUNCTION lake.cherrypick_snapshot SET SCHEMA lake_private;
+ALTER FUNCTION lake.conflicts SET SCHEMA lake_private;
+ALTER FUNCTION lake.create_branch SET SCHEMA lake_private;
+ALTER FUNCTION lake.create_changelog_view SET SCHEMA lake_private;
+ALTER FUNCTION lake.create_tag SET SCHEMA lake_private;
+ALTER FUNCTION lake.history SET SCHEMA lake_private;
+ALTER FUNCTION lake.merge_branch SET SCHEMA lake_private;
+ALTER FUNCTION lake.merge_schema SET SCHEMA lake_private;
+ALTER FUNCTION lake.merge_table SET SCHEMA lake_private;
+ALTER FUNCTION lake.overwrite SET SCHEMA lake_private;
+ALTER FUNCTION lake.overwrite_partitions SET SCHEMA lake_private;
+ALTER FUNCTION lake.pins SET SCHEMA lake_private;
+ALTER FUNCTION lake.preview_rollback SET SCHEMA lake_private;
+ALTER FUNCTION lake.publish_changes SET SCHEMA lake_private;
+ALTER FUNCTION lake.register_table SET SCHEMA lake_private;
+ALTER FUNCTION lake.replace_branch SET SCHEMA lake_private;
+ALTER FUNCTION lake.replace_tag SET SCHEMA lake_private;
+ALTER FUNCTION lake.resolve_commits SET SCHEMA lake_private;
+ALTER FUNCTION lake.revert_snapshot SET SCHEMA lake_private;
+ALTER FUNCTION lake.rollback_to_snapshot SET SCHEMA lake_private;
+ALTER FUNCTION lake.set_current_snapshot SET SCHEMA lake_private;
+ALTER FUNCTION lake.set_tiering SET SCHEMA lake_private;
+ALTER FUNCTION lake.table_health SET SCHEMA lake_private;
+ALTER VIEW lake.external_commits SET SCHEMA lake_private;
 
-CREATE FUNCTION lake.merge_table(rel regclass, on_conflict text = 'error', force boolean = false)
-  RETURNS TABLE (rel regclass, action text, previous_snapshot_id bigint,
-    current_snapshot_id bigint, rows_added bigint, rows_removed bigint, rows_combined bigint,
-    conflicts bigint, detail text)
-  AS 'MODULE_PATHNAME', 'lakefdw_merge_table'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 1;
-COMMENT ON FUNCTION lake.merge_table(regclass, text, boolean) IS
-  'applies the changes of a clone to its source';
+-- A row with an empty base_location retracts an attempt that was rejected.
+CREATE VIEW lake.external_commits AS
+  SELECT server, ident, base_location, snapshot_id, xid, started_at, namespace, table_uuid, is_remote
+  FROM lake_private.commit_intents i
+  WHERE NOT EXISTS (SELECT FROM lake_private.commit_intents r
+    WHERE r.xid = i.xid AND r.started_at = i.started_at AND r.base_location = '');
+COMMENT ON VIEW lake.external_commits IS
+  'commits to external catalogs that lake.resolve_commits() has yet to resolve';
 
-CREATE FUNCTION lake.merge_schema(schema regnamespace, on_conflict text = 'error',
-    force boolean = false)
-  RETURNS TABLE (rel regclass, action text, previous_snapshot_id bigint,
-    current_snapshot_id bigint, rows_added bigint, rows_removed bigint, rows_combined bigint,
-    conflicts bigint, detail text)
-  AS 'MODULE_PATHNAME', 'lakefdw_merge_schema'
+-- Unlike a list of OUT arguments, a type can gain columns while views depend on the function.
+CREATE TYPE lake.table_health_row AS (
+  data_files bigint, small_files bigint, data_bytes bigint, total_rows bigint,
+  delete_files bigint, deleted_rows bigint, equality_deletes bigint,
+  manifests bigint, snapshots bigint, metadata_bytes bigint, history_bytes bigint,
+  maintenance_enabled boolean, recommended_actions text[],
+  queued_files bigint, queued_bytes bigint, oldest_queued timestamptz,
+  deletion_blocked_by text, maintenance_blocked_by text,
+  history_since timestamptz, retained_by text[]);
+COMMENT ON TYPE lake.table_health_row IS 'the result of lake.table_health()';
+
+CREATE FUNCTION lake.allow_directory(rel regclass, directory text, writable boolean = false)
+  RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_allow_directory'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.merge_schema(regnamespace, text, boolean) IS
-  'applies the changes of a cloned schema to its source';
-
-CREATE FUNCTION lake.revert_schema(schema regnamespace, since timestamptz,
-    until timestamptz = 'infinity', committed_by text = 'public', on_conflict text = 'error')
-  RETURNS TABLE (rel regclass, previous_snapshot_id bigint, current_snapshot_id bigint,
-    rows_added bigint, rows_removed bigint, rows_combined bigint, conflicts bigint, detail text)
-  AS 'MODULE_PATHNAME', 'lakefdw_revert_schema'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.revert_schema IS
-  'undoes the commits of a period to the lake tables of a schema, keeping all others';
-
-CREATE FUNCTION lake.rollback_schema(schema regnamespace, as_of timestamptz,
-    definition boolean = false)
-  RETURNS TABLE (rel regclass, previous_snapshot_id bigint, current_snapshot_id bigint,
-    rows_added bigint, rows_removed bigint, rows_combined bigint, conflicts bigint, detail text)
-  AS 'MODULE_PATHNAME', 'lakefdw_rollback_schema'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.rollback_schema IS
-  'returns the lake tables of a schema to an earlier time';
+COMMENT ON FUNCTION lake.allow_directory IS
+  'lets a managed table use files outside its own directory';
 
 CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint = NULL,
     force boolean = false,
@@ -428,16 +491,53 @@ CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint = NULL
 COMMENT ON FUNCTION lake.cherrypick_snapshot IS
   'applies the changes of a commit or a range of commits to a lake table';
 
-CREATE FUNCTION lake.publish_changes(rel regclass, wap_id text,
-    force boolean = false, on_conflict text = 'error',
-    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint,
-    OUT rel regclass, OUT previous_snapshot_id bigint,
-    OUT rows_added bigint, OUT rows_removed bigint, OUT rows_combined bigint,
-    OUT conflicts bigint, OUT detail text)
-  AS 'MODULE_PATHNAME', 'lakefdw_publish_changes'
+CREATE FUNCTION lake.conflicts(rel anyelement, revert bigint = NULL, cherrypick bigint = NULL,
+    through bigint = NULL, merge text = NULL, "into" text = NULL,
+    ref text = NULL, through_ref text = NULL, operation text = NULL,
+    since timestamptz = '-infinity', until timestamptz = 'infinity', committed_by text = 'public')
+  RETURNS TABLE(base anyelement, current anyelement, incoming anyelement)
+  AS 'MODULE_PATHNAME', 'lakefdw_conflicts'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.publish_changes IS
-  'publishes the snapshot staged with a write-audit-publish ID';
+COMMENT ON FUNCTION lake.conflicts IS
+  'lists the conflicting rows of a revert, cherry-pick or merge';
+
+CREATE FUNCTION lake.create_branch(rel regclass, INOUT name text,
+    snapshot bigint = NULL, max_ref_age interval = NULL,
+    min_snapshots_to_keep int = NULL, max_snapshot_age interval = NULL,
+    if_not_exists boolean = false,
+    as_of timestamptz = NULL, ref text = NULL, OUT snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_create_branch'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.create_branch IS
+  'creates a branch of a lake table';
+
+CREATE FUNCTION lake.create_changelog_view(rel regclass, changelog_view text = NULL,
+    options jsonb = '{}', compute_updates boolean = NULL, identifier_columns text[] = NULL,
+    net_changes boolean = false, OUT changelog_view text)
+  RETURNS text
+  AS 'MODULE_PATHNAME', 'lakefdw_create_changelog_view'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.create_changelog_view IS
+  'creates a view of lake.changes with the columns of the table';
+
+CREATE FUNCTION lake.create_tag(rel regclass, INOUT name text,
+    snapshot bigint = NULL, max_ref_age interval = NULL,
+    if_not_exists boolean = false,
+    as_of timestamptz = NULL, ref text = NULL, OUT snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_create_tag'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.create_tag IS
+  'creates a tag of a lake table';
+
+CREATE FUNCTION lake.history(rel regclass,
+    OUT made_current_at timestamptz, OUT snapshot_id bigint,
+    OUT parent_id bigint, OUT is_current_ancestor boolean,
+    OUT operation text, OUT detail text, OUT committed_by text, OUT message text)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_history'
+  LANGUAGE C STABLE PARALLEL RESTRICTED STRICT ROWS 100;
+COMMENT ON FUNCTION lake.history(regclass) IS
+  'lists the commits, rollbacks and other changes of a lake table, with their authors';
 
 CREATE FUNCTION lake.merge_branch(rel regclass, branch text, "into" text = 'main',
     on_conflict text = 'error', force boolean = false,
@@ -449,20 +549,138 @@ CREATE FUNCTION lake.merge_branch(rel regclass, branch text, "into" text = 'main
 COMMENT ON FUNCTION lake.merge_branch IS
   'applies the changes of one branch of a lake table to another';
 
-CREATE FUNCTION lake.conflicts(rel anyelement, revert bigint = NULL, cherrypick bigint = NULL,
-    through bigint = NULL, merge text = NULL, "into" text = NULL,
-    ref text = NULL, through_ref text = NULL, operation text = NULL,
-    since timestamptz = '-infinity', until timestamptz = 'infinity', committed_by text = 'public')
-  RETURNS TABLE(base anyelement, current anyelement, incoming anyelement)
-  AS 'MODULE_PATHNAME', 'lakefdw_conflicts'
+CREATE FUNCTION lake.merge_schema(schema regnamespace, on_conflict text = 'error',
+    force boolean = false)
+  RETURNS TABLE (rel regclass, action text, previous_snapshot_id bigint,
+    current_snapshot_id bigint, rows_added bigint, rows_removed bigint, rows_combined bigint,
+    conflicts bigint, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_merge_schema'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.conflicts IS
-  'lists the conflicting rows of a revert, cherry-pick or merge';
+COMMENT ON FUNCTION lake.merge_schema(regnamespace, text, boolean) IS
+  'applies the changes of a cloned schema to its source';
 
-ALTER FUNCTION lake.rollback_to_snapshot(regclass, bigint, bigint, timestamptz, text)
-  SET SCHEMA lake_private;
-ALTER FUNCTION lake.set_current_snapshot(regclass, bigint, text, bigint, timestamptz)
-  SET SCHEMA lake_private;
+CREATE FUNCTION lake.merge_table(rel regclass, on_conflict text = 'error', force boolean = false)
+  RETURNS TABLE (rel regclass, action text, previous_snapshot_id bigint,
+    current_snapshot_id bigint, rows_added bigint, rows_removed bigint, rows_combined bigint,
+    conflicts bigint, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_merge_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 1;
+COMMENT ON FUNCTION lake.merge_table(regclass, text, boolean) IS
+  'applies the changes of a clone to its source';
+
+CREATE FUNCTION lake.overwrite(rel regclass, query text, "where" text,
+    OUT snapshot_id bigint, OUT files_removed bigint, OUT rows_added bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_overwrite'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.overwrite(regclass, text, text) IS
+  'replaces the rows that satisfy a condition with the result of a query';
+
+CREATE FUNCTION lake.overwrite_partitions(rel regclass, query text,
+    OUT snapshot_id bigint, OUT files_removed bigint, OUT rows_added bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_overwrite_partitions'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.overwrite_partitions(regclass, text) IS
+  'replaces the partitions for which a query returns rows';
+
+CREATE FUNCTION lake.pins(OUT rel regclass, OUT catalog text, OUT ident text,
+    OUT ref text, OUT snapshot_id bigint, OUT metadata_location text,
+    OUT pinned_at timestamptz, OUT scope text, OUT staged_ops int)
+    RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_pins'
+  LANGUAGE C STABLE PARALLEL RESTRICTED STRICT ROWS 10;
+COMMENT ON FUNCTION lake.pins() IS
+  'lists the table versions that this session is reading';
+
+CREATE FUNCTION lake.preview_rollback(rel regclass,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
+    OUT snapshot_id bigint, OUT committed_at timestamptz, OUT operation text,
+    OUT files_added bigint, OUT files_removed bigint, OUT rows_added bigint,
+    OUT rows_removed bigint)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_preview_rollback'
+  LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 100;
+COMMENT ON FUNCTION lake.preview_rollback IS
+  'lists the snapshots that a rollback would undo';
+
+CREATE FUNCTION lake.publish_changes(rel regclass, wap_id text,
+    force boolean = false, on_conflict text = 'error',
+    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint,
+    OUT rel regclass, OUT previous_snapshot_id bigint,
+    OUT rows_added bigint, OUT rows_removed bigint, OUT rows_combined bigint,
+    OUT conflicts bigint, OUT detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_publish_changes'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.publish_changes IS
+  'publishes the snapshot staged with a write-audit-publish ID';
+
+CREATE FUNCTION lake.register_table(server name, ident text,
+    metadata_file text, OUT current_snapshot_id bigint,
+    OUT total_records_count bigint, OUT total_data_files_count bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_register_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.register_table(name, text, text) IS
+  'adds an existing table to a catalog, given its metadata file';
+
+CREATE FUNCTION lake.release_catalog() RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_release_catalog'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.release_catalog() IS
+  'declares that this database is a copy, which must not change lake tables';
+
+CREATE FUNCTION lake.replace_branch(rel regclass, INOUT name text,
+    snapshot bigint = NULL, max_ref_age interval = NULL,
+    min_snapshots_to_keep int = NULL, max_snapshot_age interval = NULL,
+    as_of timestamptz = NULL, ref text = NULL, OUT snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_replace_branch'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.replace_branch IS
+  'moves a branch of a lake table to any snapshot, or changes its retention';
+
+CREATE FUNCTION lake.replace_tag(rel regclass, INOUT name text,
+    snapshot bigint = NULL, max_ref_age interval = NULL,
+    as_of timestamptz = NULL, ref text = NULL, OUT snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_replace_tag'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.replace_tag IS
+  'moves a tag to another snapshot or changes its retention';
+
+CREATE FUNCTION lake.resolve_commits(server name = NULL, min_age interval = '1 hour')
+  RETURNS TABLE (server name, ident text, xid xid8, snapshot_id bigint,
+    outcome text)
+  AS 'MODULE_PATHNAME', 'lakefdw_resolve_commits'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.resolve_commits(name, interval) IS
+  'determines the outcome of the commits in lake.external_commits';
+
+CREATE FUNCTION lake.revert_schema(schema regnamespace, since timestamptz,
+    until timestamptz = 'infinity', committed_by text = 'public', on_conflict text = 'error')
+  RETURNS TABLE (rel regclass, previous_snapshot_id bigint, current_snapshot_id bigint,
+    rows_added bigint, rows_removed bigint, rows_combined bigint, conflicts bigint, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_revert_schema'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.revert_schema IS
+  'undoes the commits of a period to the lake tables of a schema, keeping all others';
+
+CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot bigint = NULL,
+    through bigint = NULL, on_conflict text = 'error',
+    since timestamptz = '-infinity', ref text = NULL,
+    until timestamptz = 'infinity', through_ref text = NULL, cascade boolean = false,
+    committed_by text = 'public')
+  RETURNS TABLE (rel regclass, previous_snapshot_id bigint, current_snapshot_id bigint,
+    rows_added bigint, rows_removed bigint, rows_combined bigint, conflicts bigint, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 1;
+COMMENT ON FUNCTION lake.revert_snapshot IS
+  'undoes a commit or a range of commits to a lake table, keeping all later ones';
+
+CREATE FUNCTION lake.rollback_schema(schema regnamespace, as_of timestamptz,
+    definition boolean = false)
+  RETURNS TABLE (rel regclass, previous_snapshot_id bigint, current_snapshot_id bigint,
+    rows_added bigint, rows_removed bigint, rows_combined bigint, conflicts bigint, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_rollback_schema'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.rollback_schema IS
+  'returns the lake tables of a schema to an earlier time';
 
 CREATE FUNCTION lake.rollback_to_snapshot(rel regclass, snapshot_id bigint = NULL,
     snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL, definition boolean = false,
@@ -481,36 +699,187 @@ CREATE FUNCTION lake.set_current_snapshot(rel regclass,
 COMMENT ON FUNCTION lake.set_current_snapshot IS
   'makes any snapshot, branch or tag of a lake table its current snapshot';
 
--- Moves the privileges of each old function to its successor, and drops it.
+CREATE FUNCTION lake.set_tiering(source regclass, "column" name = NULL,
+    keep_local interval = NULL, keep_lake interval = NULL, reset text[] = '{}',
+    OUT rows_to_move bigint, OUT rows_to_delete bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_set_tiering'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.set_tiering IS
+  'sets how long the rows of a mirrored table stay in the table and in the lake';
+
+CREATE FUNCTION lake.stop_tiering(source regclass) RETURNS bigint
+  AS 'MODULE_PATHNAME', 'lakefdw_stop_tiering'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.stop_tiering IS
+  'moves the cold rows of a mirrored table back, and removes its tiering policy';
+
+CREATE FUNCTION lake.table_health(rel regclass) RETURNS lake.table_health_row
+  AS 'MODULE_PATHNAME', 'lakefdw_table_health'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE
+  SUPPORT lake_private.lakefdw_files_support;
+COMMENT ON FUNCTION lake.table_health(regclass) IS
+  'reports the files of a lake table and the maintenance that it needs';
+
+--
+-- Privileges
+--
+
+-- Only EXECUTE guards these functions now.  An earlier grant was not meant to allow them.
 DO $$
 DECLARE
-  f record;
-  item record;
+  func pg_catalog.regprocedure;
+  grantee pg_catalog.text;
 BEGIN
-  FOR f IN
-    SELECT old.oid::regprocedure AS old, new.oid::regprocedure AS new, new.proowner AS owner,
-      coalesce(old.proacl, acldefault('f', old.proowner)) AS old_acl,
-      coalesce(new.proacl, acldefault('f', new.proowner)) AS new_acl
-    FROM pg_catalog.pg_proc old JOIN pg_catalog.pg_proc new USING (proname, prosrc)
-    WHERE old.pronamespace = 'lake_private'::regnamespace AND new.pronamespace = 'lake'::regnamespace
+  FOR func, grantee IN
+    SELECT DISTINCT p.oid, CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+    FROM pg_catalog.pg_proc p, aclexplode(coalesce(proacl, acldefault('f', proowner))) a
+    WHERE p.oid IN ('lake.claim_catalog()'::regprocedure, 'lake.release_catalog()'::regprocedure,
+                    'lake_private.lakefdw_guard_entry()'::regprocedure)
+      AND a.grantee <> proowner
   LOOP
+    EXECUTE format('REVOKE ALL ON FUNCTION %s FROM %s CASCADE', func, grantee);
+  END LOOP;
+END
+$$;
+
+-- The updating role's default privileges must not apply to the new relations.  Earlier grants on
+-- the internal ones end, except that the two views take over those of their tables.
+DO $$
+DECLARE
+  rel pg_catalog.regclass;
+  grantee pg_catalog.text;
+BEGIN
+  FOR rel, grantee IN
+    SELECT DISTINCT c.oid, CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+    FROM pg_catalog.pg_class c, aclexplode(c.relacl) a
+    WHERE a.grantee <> c.relowner AND c.oid = ANY ('{
+      lake.deletion_queue, lake.deletion_queue_dump, lake.external_commits, lake.mirror_dump,
+      lake.saved_state, lake.schema_origins, lake.snapshot_holds, lake.table_directories,
+      lake.table_placeholders, lake_private.commit_intents, lake_private.history_events,
+      lake_private.maintenance_runs, lake_private.maintenance_runs_id_seq,
+      lake_private.maintenance_schedule, lake_private.past_definitions, lake_private.schema_origins,
+      lake_private.snapshot_holds, lake_private.table_placeholders}'::regclass[])
+  LOOP
+    EXECUTE format('REVOKE ALL ON %s FROM %s CASCADE', rel, grantee);
+  END LOOP;
+END
+$$;
+GRANT SELECT, INSERT ON lake.table_directories TO pg_database_owner;
+GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_state() TO PUBLIC;
+GRANT SELECT ON lake.saved_state TO PUBLIC;
+GRANT INSERT ON lake.saved_state, lake.deletion_queue_dump, lake.mirror_dump, lake.schema_origins,
+  lake.snapshot_holds, lake.table_placeholders TO pg_database_owner;
+
+-- Gives each successor the privileges of the object that it replaces.
+DO $$
+DECLARE
+  pair record;
+  item record;
+  initial pg_catalog.pg_init_privs[];
+BEGIN
+  FOR pair IN
+    SELECT new.tableoid AS class, new.oid, 'FUNCTION ' || new.oid::regprocedure AS name,
+      0::oid AS old_table, old.proowner AS old_owner, new.proowner AS owner,
+      coalesce(old.proacl, acldefault('f', old.proowner)) AS old_acl,
+      coalesce(new.proacl, acldefault('f', new.proowner)) AS acl
+    FROM pg_catalog.pg_proc old JOIN pg_catalog.pg_proc new
+      ON old.proname = CASE new.proname WHEN 'stop_tiering' THEN 'set_tiering' ELSE new.proname END
+    WHERE old.pronamespace = 'lake_private'::regnamespace AND new.pronamespace = 'lake'::regnamespace
+    UNION ALL
+    SELECT new.tableoid, new.oid, 'TABLE ' || new.oid::regclass, old.oid, old.relowner,
+      new.relowner, old.relacl, new.relacl
+    FROM (VALUES ('lake_private.queued_deletions'::regclass, 'lake.deletion_queue'::regclass),
+                 ('lake_private.table_directories', 'lake.table_directories'),
+                 ('lake_private.external_commits', 'lake.external_commits')) r (old_oid, new_oid)
+      JOIN pg_catalog.pg_class old ON old.oid = old_oid
+      JOIN pg_catalog.pg_class new ON new.oid = new_oid
+  LOOP
+    initial := ARRAY(SELECT p FROM pg_catalog.pg_init_privs p
+                     WHERE (classoid, objoid) = (pair.class, pair.oid));
     FOR item IN
-      SELECT 'REVOKE ALL ON FUNCTION %s FROM %s' AS command, grantee FROM aclexplode(f.new_acl)
+      SELECT 'REVOKE ALL ON %s FROM %s' AS command, grantee FROM aclexplode(pair.acl)
+      WHERE pair.acl IS DISTINCT FROM pair.old_acl
       UNION ALL
-      SELECT 'GRANT ALL ON FUNCTION %s TO %s' ||
+      SELECT 'GRANT ' || privilege_type || columns || ' ON %s TO %s' ||
         CASE WHEN is_grantable THEN ' WITH GRANT OPTION' ELSE '' END, grantee
-      FROM aclexplode(f.old_acl) ORDER BY 1 DESC
+      FROM (SELECT pair.old_acl, '' WHERE pair.acl IS DISTINCT FROM pair.old_acl
+            UNION ALL
+            SELECT attacl, format(' (%I)', attname) FROM pg_catalog.pg_attribute
+            WHERE attrelid = pair.old_table AND attnum > 0 AND attname <> 'evidence') a (acl, columns),
+        aclexplode(acl)
+      ORDER BY 1 DESC
     LOOP
-      CONTINUE WHEN f.old_acl = f.new_acl OR item.grantee = f.owner;
-      EXECUTE format(item.command, f.new,
+      CONTINUE WHEN item.grantee IN (pair.owner, pair.old_owner);
+      EXECUTE format(item.command, pair.name,
+        CASE WHEN item.grantee = 0 THEN 'PUBLIC' ELSE item.grantee::regrole::text END);
+      CONTINUE WHEN pair.old_table = 0 OR item.command LIKE 'REVOKE%';
+      EXECUTE format('REVOKE ALL ON %s FROM %s CASCADE', pair.old_table::regclass,
         CASE WHEN item.grantee = 0 THEN 'PUBLIC' ELSE item.grantee::regrole::text END);
     END LOOP;
 
     -- pg_dump would otherwise take these privileges for the extension's own, and omit them.
-    DELETE FROM pg_catalog.pg_init_privs WHERE (classoid, objoid) = ('pg_proc'::regclass, f.new);
-    DELETE FROM pg_catalog.pg_shdepend WHERE (classid, objid, deptype) = ('pg_proc'::regclass, f.new, 'i')
+    DELETE FROM pg_catalog.pg_init_privs WHERE (classoid, objoid) = (pair.class, pair.oid);
+    INSERT INTO pg_catalog.pg_init_privs SELECT * FROM unnest(initial);
+    DELETE FROM pg_catalog.pg_shdepend WHERE (classid, objid, deptype) = (pair.class, pair.oid, 'i')
       AND dbid = (SELECT oid FROM pg_catalog.pg_database WHERE datname = current_database());
-    EXECUTE format('DROP FUNCTION %s', f.old);
+  END LOOP;
+END
+$$;
+REVOKE ALL ON lake_private.table_directories FROM pg_database_owner;
+
+DROP VIEW lake_private.external_commits;
+DROP FUNCTION
+  lake_private.cherrypick_snapshot, lake_private.conflicts, lake_private.create_branch,
+  lake_private.create_changelog_view, lake_private.create_tag, lake_private.history,
+  lake_private.merge_branch, lake_private.merge_schema, lake_private.merge_table,
+  lake_private.overwrite, lake_private.overwrite_partitions, lake_private.pins,
+  lake_private.preview_rollback, lake_private.publish_changes, lake_private.register_table,
+  lake_private.replace_branch, lake_private.replace_tag, lake_private.resolve_commits,
+  lake_private.revert_snapshot, lake_private.rollback_to_snapshot,
+  lake_private.set_current_snapshot, lake_private.set_tiering, lake_private.table_health;
+
+--
+-- Tables of a schema-only restore
+--
+
+-- Such a restore used to give each table a random UUID, and a property with the original.
+-- A placeholder gets the UUID of placeholder_uuid().  For the others, ALTER records their UUID.
+DO $$
+BEGIN
+  EXECUTE format($alter$
+    ALTER TABLE lake_private.table_placeholders ALTER metadata TYPE text USING
+      CASE WHEN metadata::json #>> '{properties,lakefdw.stands-for-uuid}' = ANY (%L::text[]) THEN
+        replace(metadata, metadata::json ->> 'table-uuid', left(encode(sha256(convert_to(
+          metadata::json #>> '{properties,lakefdw.stands-for-uuid}', 'UTF8')), 'hex'), 32)::uuid::text)
+      ELSE metadata END$alter$,
+    ARRAY(SELECT table_uuid FROM lake_private.managed_tables));
+END
+$$;
+DO $$
+DECLARE
+  rel pg_catalog.regclass;
+BEGIN
+  IF to_regclass('lake.iceberg_tables') IS NULL THEN
+    RETURN;
+  END IF;
+  FOR rel IN
+    SELECT ftrelid FROM pg_catalog.pg_foreign_table JOIN lake_private.managed_tables ON relid = ftrelid
+    WHERE (table_namespace, table_name) IN (SELECT table_namespace, table_name FROM lake.iceberg_tables
+                                            WHERE strpos(metadata_location, '/lakefdw_restored/') > 0)
+      AND relid NOT IN (SELECT target FROM lake_private.mirrors)  -- a refresh has recorded it
+  LOOP
+    BEGIN
+      -- ALTER alone would tolerate an unreadable table.  Reordering the options counts as a change.
+      PERFORM lake.properties(rel);
+      EXECUTE format('ALTER FOREIGN TABLE %s OPTIONS (DROP managed, ADD managed ''true'')', rel);
+      IF (SELECT table_uuid FROM lake_private.managed_tables WHERE relid = rel)
+          IN (SELECT table_uuid FROM lake_private.dropped_tables) THEN
+        RAISE 'a dropped table has the same one';
+      END IF;
+    EXCEPTION WHEN OTHERS THEN
+      RAISE WARNING 'could not record the UUID of %: %', rel, SQLERRM
+        USING HINT = 'If queries fail, use DROP FOREIGN TABLE, and map it again with the option "managed".';
+    END;
   END LOOP;
 END
 $$;

@@ -1,4 +1,4 @@
--- The installation script.  Make every change in the update script too.
+-- The installation script.  Once it is released, changes go into update scripts only.
 
 -- complain if script is sourced in psql, rather than via CREATE EXTENSION
 \echo Use "CREATE EXTENSION lakefdw" to load this file. \quit
@@ -57,28 +57,29 @@ COMMENT ON SCHEMA lake IS
   'functions and catalog tables of the lakefdw extension';
 GRANT USAGE ON SCHEMA lake TO PUBLIC;
 
-CREATE FUNCTION lake.lakefdw_handler() RETURNS fdw_handler
+-- No role has USAGE, except through pg_read_all_data or pg_write_all_data.  Whatever the dump
+-- of an ordinary role names must therefore be in the schema lake.
+CREATE SCHEMA lake_private;
+COMMENT ON SCHEMA lake_private IS 'internal: the state and the support functions of lakefdw';
+
+CREATE FUNCTION lake_private.lakefdw_handler() RETURNS fdw_handler
   AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
-COMMENT ON FUNCTION lake.lakefdw_handler() IS
+COMMENT ON FUNCTION lake_private.lakefdw_handler() IS
   'planner and executor callbacks of foreign-data wrapper lakefdw';
 
-CREATE FUNCTION lake.lakefdw_validator(options text[], catalog oid) RETURNS void
+CREATE FUNCTION lake_private.lakefdw_validator(options text[], catalog oid) RETURNS void
   AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
-COMMENT ON FUNCTION lake.lakefdw_validator(text[], oid) IS
+COMMENT ON FUNCTION lake_private.lakefdw_validator(text[], oid) IS
   'checks the options of servers, foreign tables and columns of lakefdw';
 
 CREATE FOREIGN DATA WRAPPER lakefdw
-  HANDLER lake.lakefdw_handler VALIDATOR lake.lakefdw_validator;
+  HANDLER lake_private.lakefdw_handler VALIDATOR lake_private.lakefdw_validator;
 COMMENT ON FOREIGN DATA WRAPPER lakefdw IS
   'reads and writes Apache Iceberg tables';
 
 --
 -- Private state
 --
-
--- No role has USAGE, except through pg_read_all_data or pg_write_all_data.
-CREATE SCHEMA lake_private;
-COMMENT ON SCHEMA lake_private IS 'internal: state that only the library of lakefdw may change';
 
 CREATE FUNCTION lake_private.lakefdw_refuse_change() RETURNS trigger
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
@@ -217,12 +218,12 @@ COMMENT ON FUNCTION lake.sync_namespace(name, text, name) IS
 CREATE FUNCTION lake.create_namespace(server name, namespace text,
     properties jsonb = '{}') RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_create_namespace'
-  LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.create_namespace(name, text, jsonb) IS
   'creates a namespace in a catalog';
 
 CREATE FUNCTION lake.register_table(server name, ident text,
-    metadata_location text, OUT current_snapshot_id bigint,
+    metadata_file text, OUT current_snapshot_id bigint,
     OUT total_records_count bigint, OUT total_data_files_count bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_register_table'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
@@ -254,11 +255,11 @@ COMMENT ON FUNCTION lake.drop_table(name, text, boolean) IS
 -- Schemas, partitioning and properties
 --
 
-CREATE FUNCTION lake.sync_schema(rel regclass, add_columns boolean = true,
+CREATE FUNCTION lake.sync_table(rel regclass, add_columns boolean = true,
     drop_columns boolean = false)
   RETURNS TABLE (action text, column_name text, detail text)
-  AS 'MODULE_PATHNAME', 'lakefdw_sync_schema' LANGUAGE C;
-COMMENT ON FUNCTION lake.sync_schema(regclass, boolean, boolean) IS
+  AS 'MODULE_PATHNAME', 'lakefdw_sync_table' LANGUAGE C;
+COMMENT ON FUNCTION lake.sync_table(regclass, boolean, boolean) IS
   'alters a foreign table to follow the schema of its lake table';
 
 CREATE FUNCTION lake.set_properties(rel regclass, properties jsonb) RETURNS void
@@ -285,14 +286,14 @@ COMMENT ON FUNCTION lake.archive_partition(regclass, name, jsonb) IS
   'replaces a heap partition with a lake partition';
 
 CREATE FUNCTION lake.overwrite(rel regclass, query text, "where" text,
-    OUT snapshot_id bigint, OUT deleted_files bigint, OUT added_rows bigint)
+    OUT snapshot_id bigint, OUT files_removed bigint, OUT rows_added bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_overwrite'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.overwrite(regclass, text, text) IS
   'replaces the rows that satisfy a condition with the result of a query';
 
 CREATE FUNCTION lake.overwrite_partitions(rel regclass, query text,
-    OUT snapshot_id bigint, OUT deleted_files bigint, OUT added_rows bigint)
+    OUT snapshot_id bigint, OUT files_removed bigint, OUT rows_added bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_overwrite_partitions'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.overwrite_partitions(regclass, text) IS
@@ -335,28 +336,28 @@ COMMENT ON FUNCTION lake.add_files(regclass, text) IS
 -- Time travel and row-level changes
 --
 
-CREATE FUNCTION lake.lakefdw_call_support(internal) RETURNS internal
+CREATE FUNCTION lake_private.lakefdw_call_support(internal) RETURNS internal
   AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
-COMMENT ON FUNCTION lake.lakefdw_call_support(internal) IS
+COMMENT ON FUNCTION lake_private.lakefdw_call_support(internal) IS
   'planner support for lake.at and lake.changes';
 
 CREATE FUNCTION lake.at(rel anyelement, snapshot bigint = NULL,
     as_of timestamptz = NULL, ref text = NULL) RETURNS SETOF anyelement
   AS 'MODULE_PATHNAME', 'lakefdw_at'
   LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 1000000
-  SUPPORT lake.lakefdw_call_support;
+  SUPPORT lake_private.lakefdw_call_support;
 COMMENT ON FUNCTION lake.at(anyelement, bigint, timestamptz, text) IS
   'reads a lake table as of a snapshot, timestamp, branch or tag';
 
-CREATE FUNCTION lake.at_pin(internal) RETURNS internal
+CREATE FUNCTION lake_private.at_pin(internal) RETURNS internal
   AS 'MODULE_PATHNAME', 'lakefdw_at_pin'
   LANGUAGE C VOLATILE PARALLEL SAFE STRICT
-  SUPPORT lake.lakefdw_call_support;
-COMMENT ON FUNCTION lake.at_pin(internal) IS
+  SUPPORT lake_private.lakefdw_call_support;
+COMMENT ON FUNCTION lake_private.at_pin(internal) IS
   'internal: marks the scans of lake.at in a plan';
-REVOKE ALL ON FUNCTION lake.at_pin(internal) FROM PUBLIC;
+REVOKE ALL ON FUNCTION lake_private.at_pin(internal) FROM PUBLIC;
 
-CREATE FUNCTION lake.pins(OUT relation regclass, OUT catalog text, OUT ident text,
+CREATE FUNCTION lake.pins(OUT rel regclass, OUT catalog text, OUT ident text,
     OUT ref text, OUT snapshot_id bigint, OUT metadata_location text,
     OUT pinned_at timestamptz, OUT scope text, OUT staged_ops int)
     RETURNS SETOF record
@@ -374,14 +375,14 @@ CREATE FUNCTION lake.changes(rel anyelement, from_snapshot bigint = NULL,
     _commit_snapshot_id bigint, "row" anyelement)
   AS 'MODULE_PATHNAME', 'lakefdw_changes'
   LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 1000
-  SUPPORT lake.lakefdw_call_support;
+  SUPPORT lake_private.lakefdw_call_support;
 COMMENT ON FUNCTION lake.changes(anyelement, bigint, bigint, text[], boolean,
     timestamptz, text, timestamptz, text) IS
   'returns the rows that changed between two snapshots of a lake table';
 
 -- The planner joins this function to a scan of the table.  ROWS 1 makes the
 -- estimate for the join equal to the estimate for that scan.
-CREATE FUNCTION lake.change_parts(rel regclass, from_snapshot bigint, to_snapshot bigint,
+CREATE FUNCTION lake_private.change_parts(rel regclass, from_snapshot bigint, to_snapshot bigint,
     identifier_columns text[], net boolean,
     from_as_of timestamptz, from_ref text, to_as_of timestamptz, to_ref text,
     OUT _change_type text, OUT _change_ordinal int,
@@ -389,20 +390,17 @@ CREATE FUNCTION lake.change_parts(rel regclass, from_snapshot bigint, to_snapsho
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_change_parts'
   LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 1;
-COMMENT ON FUNCTION lake.change_parts(regclass, bigint, bigint, text[], boolean,
+COMMENT ON FUNCTION lake_private.change_parts(regclass, bigint, bigint, text[], boolean,
     timestamptz, text, timestamptz, text) IS
   'internal: lists the work for the scans of lake.changes';
 
-CREATE FUNCTION lake.create_changelog_view(rel regclass, changelog_view text,
-    from_snapshot bigint = NULL, to_snapshot bigint = NULL,
-    from_as_of timestamptz = NULL, from_ref text = NULL,
-    to_as_of timestamptz = NULL, to_ref text = NULL,
-    OUT changelog_view text)
+CREATE FUNCTION lake.create_changelog_view(rel regclass, changelog_view text = NULL,
+    options jsonb = '{}', compute_updates boolean = NULL, identifier_columns text[] = NULL,
+    net_changes boolean = false, OUT changelog_view text)
   RETURNS text
   AS 'MODULE_PATHNAME', 'lakefdw_create_changelog_view'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.create_changelog_view(regclass, text, bigint, bigint,
-    timestamptz, text, timestamptz, text) IS
+COMMENT ON FUNCTION lake.create_changelog_view IS
   'creates a view of lake.changes with the columns of the table';
 
 --
@@ -468,9 +466,9 @@ CREATE FUNCTION lake.schemas(rel regclass,
 COMMENT ON FUNCTION lake.schemas(regclass) IS
   'lists the fields of the current and earlier schemas of a lake table';
 
-CREATE FUNCTION lake.lakefdw_files_support(internal) RETURNS internal
+CREATE FUNCTION lake_private.lakefdw_files_support(internal) RETURNS internal
   AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
-COMMENT ON FUNCTION lake.lakefdw_files_support(internal) IS
+COMMENT ON FUNCTION lake_private.lakefdw_files_support(internal) IS
   'planner support for lake.files and similar functions';
 
 CREATE FUNCTION lake.files(rel regclass, snapshot bigint = NULL,
@@ -488,7 +486,7 @@ CREATE FUNCTION lake.files(rel regclass, snapshot bigint = NULL,
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_files'
   LANGUAGE C STABLE PARALLEL RESTRICTED
-  SUPPORT lake.lakefdw_files_support;
+  SUPPORT lake_private.lakefdw_files_support;
 COMMENT ON FUNCTION lake.files(regclass, bigint, timestamptz, text) IS
   'lists the data files and delete files of a snapshot';
 
@@ -507,7 +505,7 @@ CREATE FUNCTION lake.data_files(rel regclass, snapshot bigint = NULL,
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_data_files'
   LANGUAGE C STABLE PARALLEL RESTRICTED
-  SUPPORT lake.lakefdw_files_support;
+  SUPPORT lake_private.lakefdw_files_support;
 COMMENT ON FUNCTION lake.data_files(regclass, bigint, timestamptz, text) IS
   'lists the data files of a snapshot';
 
@@ -526,7 +524,7 @@ CREATE FUNCTION lake.delete_files(rel regclass, snapshot bigint = NULL,
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_delete_files'
   LANGUAGE C STABLE PARALLEL RESTRICTED
-  SUPPORT lake.lakefdw_files_support;
+  SUPPORT lake_private.lakefdw_files_support;
 COMMENT ON FUNCTION lake.delete_files(regclass, bigint, timestamptz, text) IS
   'lists the delete files of a snapshot';
 
@@ -538,7 +536,7 @@ CREATE FUNCTION lake.entries(rel regclass, snapshot bigint = NULL,
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_entries'
   LANGUAGE C STABLE PARALLEL RESTRICTED
-  SUPPORT lake.lakefdw_files_support;
+  SUPPORT lake_private.lakefdw_files_support;
 COMMENT ON FUNCTION lake.entries(regclass, bigint, timestamptz, text) IS
   'lists the manifest entries of a snapshot';
 
@@ -577,10 +575,10 @@ CREATE FUNCTION lake.table_size(rel regclass) RETURNS bigint
 COMMENT ON FUNCTION lake.table_size(regclass) IS
   'returns the size in bytes of the data and delete files that a table reads';
 
-CREATE FUNCTION lake.lakefdw_table_summary(rel regclass, OUT rows bigint, OUT size bigint,
+CREATE FUNCTION lake_private.lakefdw_table_summary(rel regclass, OUT rows bigint, OUT size bigint,
     OUT partitioning text, OUT last_commit timestamptz, OUT snapshot_id bigint, OUT error text)
   AS 'MODULE_PATHNAME' LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE COST 1000;
-COMMENT ON FUNCTION lake.lakefdw_table_summary(regclass) IS
+COMMENT ON FUNCTION lake_private.lakefdw_table_summary(regclass) IS
   'internal: the columns of table_list that come from a table''s metadata';
 
 -- No table is opened needlessly.  DISTINCT keeps the planner from calling the function
@@ -597,9 +595,9 @@ CREATE VIEW lake.table_list AS
       JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
       JOIN pg_catalog.pg_foreign_server s ON s.oid = f.ftserver
       JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
-    WHERE w.fdwhandler = 'lake.lakefdw_handler'::regproc AND NOT pg_is_other_temp_schema(n.oid)
+    WHERE w.fdwhandler = 'lake_private.lakefdw_handler'::regproc AND NOT pg_is_other_temp_schema(n.oid)
       AND has_schema_privilege(n.oid, 'USAGE') AND has_any_column_privilege(c.oid, 'SELECT')) t
-    LEFT JOIN LATERAL (SELECT lake.lakefdw_table_summary(t.rel) GROUP BY ()) m (summary) ON true;
+    LEFT JOIN LATERAL (SELECT lake_private.lakefdw_table_summary(t.rel) GROUP BY ()) m (summary) ON true;
 COMMENT ON VIEW lake.table_list IS
   'lake tables with their rows, size, partitioning and last commit';
 
@@ -623,7 +621,7 @@ COMMENT ON FUNCTION lake.ancestors_of(regclass, bigint, bigint, timestamptz, tex
 -- Rollback, revert and publishing
 --
 
-CREATE FUNCTION lake.preview_rollback(rel regclass, snapshot_id bigint = NULL,
+CREATE FUNCTION lake.preview_rollback(rel regclass,
     snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
     OUT snapshot_id bigint, OUT committed_at timestamptz, OUT operation text,
     OUT files_added bigint, OUT files_removed bigint, OUT rows_added bigint,
@@ -631,7 +629,7 @@ CREATE FUNCTION lake.preview_rollback(rel regclass, snapshot_id bigint = NULL,
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_preview_rollback'
   LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION lake.preview_rollback(regclass, bigint, bigint, timestamptz, text) IS
+COMMENT ON FUNCTION lake.preview_rollback IS
   'lists the snapshots that a rollback would undo';
 
 CREATE FUNCTION lake.rollback_to_snapshot(rel regclass, snapshot_id bigint = NULL,
@@ -658,9 +656,9 @@ CREATE FUNCTION lake.set_current_snapshot(rel regclass,
 COMMENT ON FUNCTION lake.set_current_snapshot IS
   'makes any snapshot, branch or tag of a lake table its current snapshot';
 
-CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint = NULL,
+CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot bigint = NULL,
     through bigint = NULL, on_conflict text = 'error',
-    snapshot bigint = NULL, since timestamptz = '-infinity', ref text = NULL,
+    since timestamptz = '-infinity', ref text = NULL,
     until timestamptz = 'infinity', through_ref text = NULL, cascade boolean = false,
     committed_by text = 'public')
   RETURNS TABLE (rel regclass, previous_snapshot_id bigint, current_snapshot_id bigint,
@@ -738,24 +736,22 @@ COMMENT ON FUNCTION lake.conflicts IS
 --
 
 CREATE FUNCTION lake.create_branch(rel regclass, INOUT name text,
-    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
+    snapshot bigint = NULL, max_ref_age interval = NULL,
     min_snapshots_to_keep int = NULL, max_snapshot_age interval = NULL,
     if_not_exists boolean = false,
-    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
+    as_of timestamptz = NULL, ref text = NULL, OUT snapshot_id bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_create_branch'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.create_branch(regclass, text, bigint, interval, int, interval, boolean,
-    bigint, timestamptz, text) IS
+COMMENT ON FUNCTION lake.create_branch IS
   'creates a branch of a lake table';
 
 CREATE FUNCTION lake.replace_branch(rel regclass, INOUT name text,
-    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
+    snapshot bigint = NULL, max_ref_age interval = NULL,
     min_snapshots_to_keep int = NULL, max_snapshot_age interval = NULL,
-    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
+    as_of timestamptz = NULL, ref text = NULL, OUT snapshot_id bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_replace_branch'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.replace_branch(regclass, text, bigint, interval, int, interval,
-    bigint, timestamptz, text) IS
+COMMENT ON FUNCTION lake.replace_branch IS
   'moves a branch of a lake table to any snapshot, or changes its retention';
 
 CREATE FUNCTION lake.fast_forward(rel regclass, branch text, "to" text,
@@ -773,21 +769,20 @@ COMMENT ON FUNCTION lake.drop_branch(regclass, text, boolean) IS
   'drops a branch of a lake table; its snapshots stay until they expire';
 
 CREATE FUNCTION lake.create_tag(rel regclass, INOUT name text,
-    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
+    snapshot bigint = NULL, max_ref_age interval = NULL,
     if_not_exists boolean = false,
-    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
+    as_of timestamptz = NULL, ref text = NULL, OUT snapshot_id bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_create_tag'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.create_tag(regclass, text, bigint, interval, boolean,
-    bigint, timestamptz, text) IS
+COMMENT ON FUNCTION lake.create_tag IS
   'creates a tag of a lake table';
 
 CREATE FUNCTION lake.replace_tag(rel regclass, INOUT name text,
-    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
-    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
+    snapshot bigint = NULL, max_ref_age interval = NULL,
+    as_of timestamptz = NULL, ref text = NULL, OUT snapshot_id bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_replace_tag'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.replace_tag(regclass, text, bigint, interval, bigint, timestamptz, text) IS
+COMMENT ON FUNCTION lake.replace_tag IS
   'moves a tag to another snapshot or changes its retention';
 
 CREATE FUNCTION lake.drop_tag(rel regclass, name text, if_exists boolean = false)
@@ -804,7 +799,7 @@ COMMENT ON FUNCTION lake.drop_tag(regclass, text, boolean) IS
 CREATE FUNCTION lake.lock_table(rel regclass, nowait boolean = false, others regclass[] = '{}')
   RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_lock_table'
-  LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.lock_table(regclass, boolean, regclass[]) IS
   'makes other commits to a lake table wait until the end of the transaction';
 
@@ -812,7 +807,7 @@ COMMENT ON FUNCTION lake.lock_table(regclass, boolean, regclass[]) IS
 -- Commits to external catalogs, which are not atomic with PostgreSQL's commit
 --
 
-CREATE TABLE lake.commit_intents (
+CREATE TABLE lake_private.commit_intents (
   server name NOT NULL,
   ident text NOT NULL,
   base_location text NOT NULL,
@@ -824,39 +819,40 @@ CREATE TABLE lake.commit_intents (
   evidence bytea,
   is_remote boolean
 );
-COMMENT ON TABLE lake.commit_intents IS
+COMMENT ON TABLE lake_private.commit_intents IS
   'internal: attempts to commit to external catalogs; see lake.external_commits';
-COMMENT ON COLUMN lake.commit_intents.server IS
+COMMENT ON COLUMN lake_private.commit_intents.server IS
   'foreign server of the catalog';
-COMMENT ON COLUMN lake.commit_intents.ident IS
+COMMENT ON COLUMN lake_private.commit_intents.ident IS
   'the lake table, namespace.table';
-COMMENT ON COLUMN lake.commit_intents.base_location IS
+COMMENT ON COLUMN lake_private.commit_intents.base_location IS
   'metadata file on which the commit was based';
-COMMENT ON COLUMN lake.commit_intents.snapshot_id IS
+COMMENT ON COLUMN lake_private.commit_intents.snapshot_id IS
   'current snapshot of the table if the commit succeeded';
-COMMENT ON COLUMN lake.commit_intents.xid IS
+COMMENT ON COLUMN lake_private.commit_intents.xid IS
   'transaction ID, also stored as lakefdw.xid in the snapshot summary';
-COMMENT ON COLUMN lake.commit_intents.started_at IS
+COMMENT ON COLUMN lake_private.commit_intents.started_at IS
   'time of the commit attempt';
-COMMENT ON COLUMN lake.commit_intents.namespace IS
+COMMENT ON COLUMN lake_private.commit_intents.namespace IS
   'the part of ident that is the namespace';
-COMMENT ON COLUMN lake.commit_intents.table_uuid IS
+COMMENT ON COLUMN lake_private.commit_intents.table_uuid IS
   'UUID of the lake table';
-COMMENT ON COLUMN lake.commit_intents.evidence IS
+COMMENT ON COLUMN lake_private.commit_intents.evidence IS
   'internal: how lake.resolve_commits() recognizes the commit';
-COMMENT ON COLUMN lake.commit_intents.is_remote IS
+COMMENT ON COLUMN lake_private.commit_intents.is_remote IS
   'true if the commit was a network request, which can take effect late';
 
 -- A row with an empty base_location retracts an attempt that was rejected.
 CREATE VIEW lake.external_commits AS
-  SELECT * FROM lake.commit_intents i
-  WHERE NOT EXISTS (SELECT FROM lake.commit_intents r
+  SELECT server, ident, base_location, snapshot_id, xid, started_at, namespace, table_uuid, is_remote
+  FROM lake_private.commit_intents i
+  WHERE NOT EXISTS (SELECT FROM lake_private.commit_intents r
     WHERE r.xid = i.xid AND r.started_at = i.started_at AND r.base_location = '');
 COMMENT ON VIEW lake.external_commits IS
   'commits to external catalogs that lake.resolve_commits() has yet to resolve';
 
 CREATE FUNCTION lake.resolve_commits(server name = NULL, min_age interval = '1 hour')
-  RETURNS TABLE (server_name name, ident text, xid xid8, snapshot_id bigint,
+  RETURNS TABLE (server name, ident text, xid xid8, snapshot_id bigint,
     outcome text)
   AS 'MODULE_PATHNAME', 'lakefdw_resolve_commits'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
@@ -879,7 +875,8 @@ CREATE TABLE lake.catalog_identity (
   is_takeover boolean NOT NULL DEFAULT false,
   host_id bigint,
   copied_from oid[],
-  predecessors bigint[]
+  predecessors bigint[],
+  dumped_version text
 );
 COMMENT ON TABLE lake.catalog_identity IS
   'identifies the database that may delete lake files, so that its copies do not';
@@ -903,13 +900,20 @@ COMMENT ON COLUMN lake.catalog_identity.copied_from IS
   'databases of this cluster that must be dropped before this copy deletes files';
 COMMENT ON COLUMN lake.catalog_identity.predecessors IS
   'unused; allows restoring the dumps of earlier versions';
-SELECT pg_extension_config_dump('lake.catalog_identity', '');
+COMMENT ON COLUMN lake.catalog_identity.dumped_version IS
+  'for a restored row, the version of the extension that was dumped';
+-- No column may be added.  An older version could not restore the row, and would then take the
+-- copy for the original.
+SELECT pg_extension_config_dump('lake.catalog_identity', 'WHERE false UNION ALL
+  SELECT system_identifier, database_oid, timeline, claimed_at, control_file, claimed_by,
+    is_takeover, host_id, copied_from, predecessors, coalesce(dumped_version, extversion)
+  FROM lake.catalog_identity, pg_catalog.pg_extension WHERE extname = ''lakefdw''');
 -- Without a replica identity, a publication of all tables would forbid updates.
 ALTER TABLE lake.catalog_identity REPLICA IDENTITY FULL;
 
 -- The owner of the database may insert rows in order to restore a dump.  Such a
 -- row must never count as a claim, which could enable deletion in a copy.
-CREATE FUNCTION lake.lakefdw_void_claim() RETURNS trigger
+CREATE FUNCTION lake_private.lakefdw_void_claim() RETURNS trigger
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
   -- has_table_privilege() would also accept pg_write_all_data.
@@ -922,10 +926,10 @@ BEGIN
   RETURN NEW;
 END
 $$;
-COMMENT ON FUNCTION lake.lakefdw_void_claim() IS
+COMMENT ON FUNCTION lake_private.lakefdw_void_claim() IS
   'internal: keeps the owner of the database from claiming the catalog';
 CREATE TRIGGER void_claim BEFORE INSERT ON lake.catalog_identity
-  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_void_claim();
+  FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_void_claim();
 ALTER TABLE lake.catalog_identity ENABLE ALWAYS TRIGGER void_claim;
 
 CREATE FUNCTION lake.claim_catalog() RETURNS void
@@ -935,9 +939,15 @@ COMMENT ON FUNCTION lake.claim_catalog() IS
   'declares that this database replaces the one it was restored, cloned, promoted or upgraded from';
 SELECT lake.claim_catalog();
 
+CREATE FUNCTION lake.release_catalog() RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_release_catalog'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.release_catalog() IS
+  'declares that this database is a copy, which must not change lake tables';
+
 -- The tables of a schema-only dump, until their first commit.  The row that a dump's data
 -- adds to catalog_identity voids those with a relid.
-CREATE TABLE lake.table_placeholders (
+CREATE TABLE lake_private.table_placeholders (
   catalog_name text COLLATE "C" NOT NULL,
   table_namespace text COLLATE "C" NOT NULL,
   table_name text COLLATE "C" NOT NULL,
@@ -945,17 +955,14 @@ CREATE TABLE lake.table_placeholders (
   metadata_location text NOT NULL,
   metadata text NOT NULL
 );
-COMMENT ON TABLE lake.table_placeholders IS
+COMMENT ON TABLE lake_private.table_placeholders IS
   'internal: empty tables of the hosted catalog that have no files yet';
 CREATE INDEX table_placeholders_name
-  ON lake.table_placeholders (catalog_name, table_namespace, table_name);
-SELECT pg_extension_config_dump('lake.table_placeholders', 'WHERE false UNION ALL
-  SELECT catalog_name, table_namespace, table_name, 0::oid, metadata_location, metadata
-  FROM lake.table_placeholders WHERE relid = 0 OR (SELECT count(*) FROM lake.catalog_identity) = 1');
+  ON lake_private.table_placeholders (catalog_name, table_namespace, table_name);
 
 -- Cleanup deletes files only in the directories that are recorded here.  The rows
 -- hold names instead of OIDs, so that they can be restored in any order.
-CREATE TABLE lake.table_directories (
+CREATE TABLE lake_private.table_directories (
   server name NOT NULL,
   table_namespace text COLLATE "C" NOT NULL,
   table_name text COLLATE "C" NOT NULL,
@@ -966,7 +973,13 @@ CREATE TABLE lake.table_directories (
   route text,
   manifest_list text
 );
-COMMENT ON TABLE lake.table_directories IS
+COMMENT ON TABLE lake_private.table_directories IS 'internal: the rows of the view table_directories';
+CREATE INDEX table_directories_path ON lake_private.table_directories (directory);
+CREATE INDEX table_directories_name
+  ON lake_private.table_directories (table_namespace, table_name);
+
+CREATE VIEW lake.table_directories AS TABLE lake_private.table_directories;
+COMMENT ON VIEW lake.table_directories IS
   'directories in which each lake table may delete files, or which it reads';
 COMMENT ON COLUMN lake.table_directories.server IS
   'foreign server through which the directory was recorded';
@@ -984,33 +997,17 @@ COMMENT ON COLUMN lake.table_directories.route IS
   'digest of the endpoints through which the server has listed the directory';
 COMMENT ON COLUMN lake.table_directories.manifest_list IS
   'for a directory of a clone''s source, the snapshot whose files the clone may read';
-CREATE INDEX table_directories_path ON lake.table_directories (directory);
-CREATE INDEX table_directories_name ON lake.table_directories (table_namespace, table_name);
-SELECT pg_extension_config_dump('lake.table_directories', '');
 
--- The owner of the database must be able to restore a dump, but may speak only for
--- its own servers.  Whether those can access a directory is checked when it matters.
-CREATE FUNCTION lake.lakefdw_check_directory() RETURNS trigger
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
-BEGIN
-  IF (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
-    RETURN NEW;
-  END IF;
-  IF NOT EXISTS (SELECT FROM pg_foreign_server WHERE srvname = NEW.server AND pg_has_role(srvowner, 'USAGE')) THEN
-    RETURN NULL;
-  END IF;
-  NEW.route = NULL;
-  NEW.path_map = NULL;
-  RETURN NEW;
-END
-$$;
-COMMENT ON FUNCTION lake.lakefdw_check_directory() IS
-  'internal: discards rows of table_directories for the servers of other roles';
-CREATE TRIGGER check_directory BEFORE INSERT ON lake.table_directories
-  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_check_directory();
+CREATE FUNCTION lake.allow_directory(rel regclass, directory text, writable boolean = false)
+  RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_allow_directory'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.allow_directory IS
+  'lets a managed table use files outside its own directory';
 
--- Servers are stored by name because a restore or pg_upgrade changes their OIDs.
-CREATE TABLE lake.deletion_queue (
+-- Servers are stored by name because a restore or pg_upgrade changes their OIDs.  The name of
+-- the table must not end in "_queue", as those of mirrors' queues do.
+CREATE TABLE lake_private.queued_deletions (
   server name NOT NULL,
   table_uuid text,
   path text NOT NULL,
@@ -1026,7 +1023,12 @@ CREATE TABLE lake.deletion_queue (
   table_namespace text,
   table_name text
 );
-COMMENT ON TABLE lake.deletion_queue IS
+COMMENT ON TABLE lake_private.queued_deletions IS 'internal: the rows of the view deletion_queue';
+CREATE INDEX deletion_queue_metadata
+  ON lake_private.queued_deletions (table_uuid COLLATE "C", is_redundant, queued_at);
+
+CREATE VIEW lake.deletion_queue AS TABLE lake_private.queued_deletions;
+COMMENT ON VIEW lake.deletion_queue IS
   'files waiting to be deleted by lake.process_deletions()';
 COMMENT ON COLUMN lake.deletion_queue.server IS
   'foreign server through which the file is deleted';
@@ -1056,45 +1058,6 @@ COMMENT ON COLUMN lake.deletion_queue.table_namespace IS
   'namespace of the table when the file was queued';
 COMMENT ON COLUMN lake.deletion_queue.table_name IS
   'name of the table when the file was queued';
-CREATE INDEX deletion_queue_metadata
-  ON lake.deletion_queue (table_uuid COLLATE "C", is_redundant, queued_at);
-
--- The owner of the database must be able to dump it, but paths can contain
--- partition values of tables that it may not read.  pg_dump accepts neither views
--- nor row-level security, and its workers need SELECT on a whole table to lock it.
--- So it dumps a table that is always empty, together with the rows of a function.
--- On restore, a trigger diverts them to the queue.
-CREATE TABLE lake.deletion_queue_dump (entry jsonb CONSTRAINT is_empty CHECK (false));
-COMMENT ON TABLE lake.deletion_queue_dump IS
-  'internal: stands in for deletion_queue in dumps';
-ALTER TABLE lake.deletion_queue_dump REPLICA IDENTITY FULL;
-
-CREATE FUNCTION lake.lakefdw_dump_queue() RETURNS SETOF jsonb
-LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
-BEGIN
-  IF has_table_privilege('lake.deletion_queue', 'SELECT') THEN
-    RETURN QUERY SELECT to_jsonb(q) FROM lake.deletion_queue q;
-  END IF;
-END
-$$;
-COMMENT ON FUNCTION lake.lakefdw_dump_queue() IS
-  'internal: the rows of deletion_queue that pg_dump saves for the current role';
-SELECT pg_extension_config_dump('lake.deletion_queue_dump',
-  'UNION ALL SELECT * FROM lake.lakefdw_dump_queue()');
-
-CREATE FUNCTION lake.lakefdw_restore_queue() RETURNS trigger
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
-BEGIN
-  INSERT INTO lake.deletion_queue
-  SELECT * FROM jsonb_populate_record(NULL::lake.deletion_queue, NEW.entry);
-  RETURN NULL;
-END
-$$;
-COMMENT ON FUNCTION lake.lakefdw_restore_queue() IS
-  'internal: adds a row of a dump to deletion_queue';
-CREATE TRIGGER restore_queue BEFORE INSERT ON lake.deletion_queue_dump
-  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_restore_queue();
-ALTER TABLE lake.deletion_queue_dump ENABLE ALWAYS TRIGGER restore_queue;
 
 CREATE FUNCTION lake.process_deletions(server name = NULL, max_files integer = NULL,
     OUT deleted bigint, OUT kept bigint)
@@ -1131,7 +1094,7 @@ COMMENT ON FUNCTION lake.remove_orphan_files(regclass, timestamptz, text, boolea
 -- The audit trail
 --
 
-CREATE TABLE lake.history_events (
+CREATE TABLE lake_private.history_events (
   table_uuid text COLLATE "C" NOT NULL,
   happened_at timestamptz NOT NULL,
   catalog text NOT NULL,
@@ -1142,43 +1105,9 @@ CREATE TABLE lake.history_events (
   committed_by text NOT NULL,
   message text
 );
-COMMENT ON TABLE lake.history_events IS
+COMMENT ON TABLE lake_private.history_events IS
   'internal: the changes in lake.history() that have added no snapshot';
-CREATE INDEX history_events_table ON lake.history_events (table_uuid, happened_at);
-
--- Like deletion_queue_dump, this lets the owner of the database dump it without reading the rows.
-CREATE TABLE lake.history_events_dump (entry jsonb CONSTRAINT is_empty CHECK (false));
-COMMENT ON TABLE lake.history_events_dump IS 'internal: stands in for history_events in dumps';
-ALTER TABLE lake.history_events_dump REPLICA IDENTITY FULL;
-
-CREATE FUNCTION lake.lakefdw_dump_events() RETURNS SETOF jsonb
-LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
-BEGIN
-  IF has_table_privilege('lake.history_events', 'SELECT') THEN
-    RETURN QUERY SELECT to_jsonb(e) FROM lake.history_events e;
-  END IF;
-END
-$$;
-COMMENT ON FUNCTION lake.lakefdw_dump_events() IS
-  'internal: the rows of history_events that pg_dump saves for the current role';
-SELECT pg_extension_config_dump('lake.history_events_dump',
-  'UNION ALL SELECT * FROM lake.lakefdw_dump_events()');
-
-CREATE FUNCTION lake.lakefdw_restore_event() RETURNS trigger
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
-BEGIN
-  IF has_table_privilege('lake.history_events', 'INSERT') THEN
-    INSERT INTO lake.history_events
-    SELECT * FROM jsonb_populate_record(NULL::lake.history_events, NEW.entry);
-  END IF;
-  RETURN NULL;
-END
-$$;
-COMMENT ON FUNCTION lake.lakefdw_restore_event() IS
-  'internal: adds a row of a dump to history_events, if the current role may';
-CREATE TRIGGER restore_event BEFORE INSERT ON lake.history_events_dump
-  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_restore_event();
-ALTER TABLE lake.history_events_dump ENABLE ALWAYS TRIGGER restore_event;
+CREATE INDEX history_events_table ON lake_private.history_events (table_uuid, happened_at);
 
 --
 -- Earlier definitions and dropped tables
@@ -1218,7 +1147,8 @@ CREATE VIEW lake.dropped_tables WITH (security_barrier) AS
   SELECT d.schema_name, d.table_name, d.owner::regrole, q.server, d.dropped_at, q.size,
     d.metadata_location
   FROM lake_private.dropped_tables d,
-    LATERAL (SELECT server, count(*) AS files, sum(size)::bigint AS size FROM lake.deletion_queue
+    LATERAL (SELECT server, count(*) AS files, sum(size)::bigint AS size
+      FROM lake_private.queued_deletions
       WHERE table_uuid = d.table_uuid COLLATE "C" AND queued_at = d.dropped_at GROUP BY server) q
     JOIN pg_catalog.pg_foreign_server s ON s.srvname = q.server
   WHERE q.files = d.files AND (pg_has_role(d.owner, 'USAGE') OR pg_has_role(s.srvowner, 'USAGE'));
@@ -1235,7 +1165,7 @@ COMMENT ON FUNCTION lake.undrop_table(text, timestamptz) IS
 -- Clones
 --
 
-CREATE TABLE lake.snapshot_holds (
+CREATE TABLE lake_private.snapshot_holds (
   holder_uuid text COLLATE "C" PRIMARY KEY,
   source_uuid text COLLATE "C" NOT NULL,
   snapshot_id bigint NOT NULL,
@@ -1251,79 +1181,37 @@ CREATE TABLE lake.snapshot_holds (
   merged_into bigint,
   kept_until timestamptz
 );
-COMMENT ON TABLE lake.snapshot_holds IS 'internal: the snapshots whose files clones share';
-CREATE INDEX snapshot_holds_source ON lake.snapshot_holds (source_uuid);
-SELECT pg_extension_config_dump('lake.snapshot_holds', '');
-
--- The owner of the database must be able to restore a dump, but not to keep other roles' files.
--- A role that cannot restore the catalog's entries has no clones to restore either.
-CREATE FUNCTION lake.lakefdw_check_hold() RETURNS trigger
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
-BEGIN
-  IF (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
-    RETURN NEW;
-  END IF;
-  IF has_table_privilege('lake.iceberg_tables', 'INSERT') AND NOT EXISTS (
-      SELECT FROM pg_foreign_table JOIN pg_class c ON c.oid = ftrelid
-      WHERE ftoptions && ARRAY['table_uuid=' || NEW.source_uuid, 'table_uuid=' || NEW.holder_uuid]
-        AND NOT pg_has_role(relowner, 'MEMBER')) THEN
-    RETURN NEW;
-  END IF;
-  RAISE WARNING 'skipping the hold of % on %', NEW.holder_name, NEW.source_name
-    USING ERRCODE = 'insufficient_privilege', HINT = 'Restore the dump as a superuser.';
-  RETURN NULL;
-END
-$$;
-COMMENT ON FUNCTION lake.lakefdw_check_hold() IS
-  'internal: discards rows of snapshot_holds for the tables of other roles';
-CREATE TRIGGER check_hold BEFORE INSERT ON lake.snapshot_holds
-  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_check_hold();
+COMMENT ON TABLE lake_private.snapshot_holds IS 'internal: the snapshots whose files clones share';
+CREATE INDEX snapshot_holds_source ON lake_private.snapshot_holds (source_uuid);
 
 -- The row for the schema itself has an empty table_name.
-CREATE TABLE lake.schema_origins (
+CREATE TABLE lake_private.schema_origins (
   schema_name text COLLATE "C" NOT NULL,
   source_schema text COLLATE "C" NOT NULL,
   table_name text NOT NULL,
   source_uuid text NOT NULL,
   snapshot_id bigint NOT NULL
 );
-COMMENT ON TABLE lake.schema_origins IS 'internal: the versions that cloned schemas are based on';
-CREATE INDEX schema_origins_clone ON lake.schema_origins (schema_name);
-CREATE INDEX schema_origins_source ON lake.schema_origins (source_schema);
-SELECT pg_extension_config_dump('lake.schema_origins', '');
+COMMENT ON TABLE lake_private.schema_origins IS 'internal: the versions that cloned schemas are based on';
+CREATE INDEX schema_origins_clone ON lake_private.schema_origins (schema_name);
+CREATE INDEX schema_origins_source ON lake_private.schema_origins (source_schema);
 
--- The owner of the database must be able to restore a dump, but not to divert another role's merge.
-CREATE FUNCTION lake.lakefdw_check_origin() RETURNS trigger
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
-BEGIN
-  IF EXISTS (SELECT FROM pg_namespace
-             WHERE nspname = NEW.schema_name AND pg_has_role(nspowner, 'USAGE')) THEN
-    RETURN NEW;
-  END IF;
-  RETURN NULL;
-END
-$$;
-COMMENT ON FUNCTION lake.lakefdw_check_origin() IS
-  'internal: discards rows of schema_origins for the schemas of other roles';
-CREATE TRIGGER check_origin BEFORE INSERT ON lake.schema_origins
-  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_check_origin();
-
-CREATE FUNCTION lake.lakefdw_guard_entry() RETURNS trigger
+CREATE FUNCTION lake_private.lakefdw_guard_entry() RETURNS trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
-COMMENT ON FUNCTION lake.lakefdw_guard_entry() IS
+COMMENT ON FUNCTION lake_private.lakefdw_guard_entry() IS
   'internal: keeps JDBC clients from dropping a clone or its source';
 CREATE TRIGGER lakefdw_guard_entry BEFORE DELETE ON lake.iceberg_tables
-  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_guard_entry();
+  FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_guard_entry();
 
 CREATE VIEW lake.clones WITH (security_barrier) AS
   WITH RECURSIVE chain AS (
     SELECT holder_uuid, holder_name, source_uuid, source_name, snapshot_id, size, created_at,
       1 AS depth
-    FROM lake.snapshot_holds
+    FROM lake_private.snapshot_holds
     UNION ALL
     SELECT h.holder_uuid, h.holder_name, c.source_uuid, c.source_name, c.snapshot_id, c.size,
       c.created_at, c.depth + 1
-    FROM chain c JOIN lake.snapshot_holds h ON h.source_uuid = c.holder_uuid
+    FROM chain c JOIN lake_private.snapshot_holds h ON h.source_uuid = c.holder_uuid
     WHERE h.holder_uuid <> c.source_uuid
   ), tables AS (
     SELECT format('%I.%I', nspname, relname) AS name, relowner AS owner, m.table_uuid
@@ -1414,24 +1302,27 @@ CREATE PROCEDURE lake.maintain(rel regclass = NULL)
 COMMENT ON PROCEDURE lake.maintain(regclass) IS
   'compacts and analyzes lake tables, expires their snapshots and deletes queued files';
 
-CREATE FUNCTION lake.table_health(rel regclass, OUT data_files bigint,
-    OUT small_files bigint, OUT data_bytes bigint, OUT total_rows bigint,
-    OUT delete_files bigint, OUT deleted_rows bigint, OUT equality_deletes bigint,
-    OUT manifests bigint, OUT snapshots bigint, OUT metadata_bytes bigint,
-    OUT history_bytes bigint, OUT maintenance_enabled boolean,
-    OUT recommended_actions text[], OUT queued_files bigint, OUT queued_bytes bigint,
-    OUT oldest_queued timestamptz, OUT deletion_blocked_by text,
-    OUT maintenance_blocked_by text, OUT history_since timestamptz,
-    OUT retained_by text[])
+-- Unlike a list of OUT arguments, a type can gain columns while views depend on the function.
+CREATE TYPE lake.table_health_row AS (
+  data_files bigint, small_files bigint, data_bytes bigint, total_rows bigint,
+  delete_files bigint, deleted_rows bigint, equality_deletes bigint,
+  manifests bigint, snapshots bigint, metadata_bytes bigint, history_bytes bigint,
+  maintenance_enabled boolean, recommended_actions text[],
+  queued_files bigint, queued_bytes bigint, oldest_queued timestamptz,
+  deletion_blocked_by text, maintenance_blocked_by text,
+  history_since timestamptz, retained_by text[]);
+COMMENT ON TYPE lake.table_health_row IS 'the result of lake.table_health()';
+
+CREATE FUNCTION lake.table_health(rel regclass) RETURNS lake.table_health_row
   AS 'MODULE_PATHNAME', 'lakefdw_table_health'
   LANGUAGE C VOLATILE PARALLEL UNSAFE
-  SUPPORT lake.lakefdw_files_support;
+  SUPPORT lake_private.lakefdw_files_support;
 COMMENT ON FUNCTION lake.table_health(regclass) IS
   'reports the files of a lake table and the maintenance that it needs';
 
 -- These two tables contain OIDs, and are not dumped.  A subscriber could not
 -- read the name in a regclass or regrole unless it had the same object.
-CREATE TABLE lake.maintenance_schedule (
+CREATE TABLE lake_private.maintenance_schedule (
   relid oid,
   server oid,
   version bigint NOT NULL,
@@ -1441,10 +1332,10 @@ CREATE TABLE lake.maintenance_schedule (
   cleanup_at timestamptz NOT NULL,
   PRIMARY KEY (relid, server)
 ) WITH (fillfactor = 50);
-COMMENT ON TABLE lake.maintenance_schedule IS
+COMMENT ON TABLE lake_private.maintenance_schedule IS
   'internal: when the maintenance worker next examines each table and server';
 
-CREATE TABLE lake.maintenance_runs (
+CREATE TABLE lake_private.maintenance_runs (
   id bigint GENERATED BY DEFAULT AS IDENTITY PRIMARY KEY,
   started_at timestamptz NOT NULL,
   duration interval NOT NULL,
@@ -1458,7 +1349,7 @@ CREATE TABLE lake.maintenance_runs (
   sqlstate text,
   message text
 );
-COMMENT ON TABLE lake.maintenance_runs IS
+COMMENT ON TABLE lake_private.maintenance_runs IS
   'internal: the rows of the view maintenance_log';
 
 -- Error messages can contain values that only the owner may see.
@@ -1466,7 +1357,7 @@ CREATE VIEW lake.maintenance_log WITH (security_barrier) AS
   SELECT id, started_at, duration, rel::regclass, name, run_as::regrole, automatic,
     action, status, processed, sqlstate,
     CASE WHEN pg_has_role(run_as, 'USAGE') THEN message END AS message
-  FROM lake.maintenance_runs
+  FROM lake_private.maintenance_runs
   WHERE pg_has_role(run_as, 'USAGE') OR pg_has_role('pg_read_all_stats'::name, 'USAGE');
 COMMENT ON VIEW lake.maintenance_log IS
   'recent actions and errors of lake.maintain() and the maintenance worker';
@@ -1475,47 +1366,47 @@ COMMENT ON VIEW lake.maintenance_log IS
 -- Statistics
 --
 
-CREATE FUNCTION lake.lakefdw_stat_get_commits(OUT scope text, OUT ident text,
+CREATE FUNCTION lake_private.lakefdw_stat_get_commits(OUT scope text, OUT ident text,
     OUT commits bigint, OUT rebases bigint, OUT conflicts jsonb,
     OUT cas_losses bigint, OUT lock_wait_ms_total double precision,
     OUT lock_wait_ms_max double precision, OUT retry_ms double precision,
     OUT bytes_rewritten bigint) RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_stat_get_commits'
   LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION lake.lakefdw_stat_get_commits() IS
+COMMENT ON FUNCTION lake_private.lakefdw_stat_get_commits() IS
   'returns the rows of the view stat_commits';
 
 CREATE VIEW lake.stat_commits AS
   SELECT scope, ident, commits, rebases, conflicts, cas_losses,
     lock_wait_ms_total, lock_wait_ms_max, retry_ms, bytes_rewritten
-  FROM lake.lakefdw_stat_get_commits();
+  FROM lake_private.lakefdw_stat_get_commits();
 COMMENT ON VIEW lake.stat_commits IS
   'commit, conflict, retry and lock wait statistics of lake tables';
 
-CREATE FUNCTION lake.lakefdw_stat_get_io(OUT scope text, OUT server text,
+CREATE FUNCTION lake_private.lakefdw_stat_get_io(OUT scope text, OUT server text,
     OUT requests bigint, OUT retries bigint, OUT bytes_read bigint,
     OUT bytes_written bigint, OUT bytes_received bigint, OUT bytes_sent bigint,
     OUT cache_hits bigint, OUT wait_ms double precision) RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_stat_get_io'
   LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 10;
-COMMENT ON FUNCTION lake.lakefdw_stat_get_io() IS
+COMMENT ON FUNCTION lake_private.lakefdw_stat_get_io() IS
   'returns the rows of the view stat_io';
 
-CREATE VIEW lake.stat_io AS SELECT * FROM lake.lakefdw_stat_get_io();
+CREATE VIEW lake.stat_io AS SELECT * FROM lake_private.lakefdw_stat_get_io();
 COMMENT ON VIEW lake.stat_io IS
   'request, transfer, cache and wait statistics of foreign servers';
 
-CREATE FUNCTION lake.lakefdw_stat_get_progress(OUT pid integer, OUT rel regclass,
+CREATE FUNCTION lake_private.lakefdw_stat_get_progress(OUT pid integer, OUT rel regclass,
     OUT operation text, OUT phase text, OUT started_at timestamptz,
     OUT files_done bigint, OUT files_total bigint, OUT bytes_done bigint,
     OUT bytes_total bigint, OUT rows_done bigint, OUT rows_total bigint)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_stat_get_progress'
   LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 10;
-COMMENT ON FUNCTION lake.lakefdw_stat_get_progress() IS
+COMMENT ON FUNCTION lake_private.lakefdw_stat_get_progress() IS
   'returns the rows of the view stat_progress';
 
-CREATE VIEW lake.stat_progress AS SELECT * FROM lake.lakefdw_stat_get_progress();
+CREATE VIEW lake.stat_progress AS SELECT * FROM lake_private.lakefdw_stat_get_progress();
 COMMENT ON VIEW lake.stat_progress IS
   'progress of long operations on lake tables in this database';
 
@@ -1568,60 +1459,26 @@ CREATE TABLE lake_private.mirror_trouble (
 COMMENT ON TABLE lake_private.mirror_trouble IS
   'internal: the mirrors whose last refresh failed, took long or rejected rows';
 
--- Like deletion_queue_dump, this table is always empty.
-CREATE TABLE lake.mirror_dump (
-  mirror text CONSTRAINT is_empty CHECK (false),
-  source text,
-  queue_columns text,
-  has_key boolean,
-  tiering_column name,
-  keep_local interval,
-  keep_lake interval,
-  time_zone name,
-  boundary timestamptz,
-  refresh bigint,
-  eviction bigint,
-  stale text,
-  entries text[]
-);
-COMMENT ON TABLE lake.mirror_dump IS 'internal: stands in for the state and the queues of mirrors in dumps';
-ALTER TABLE lake.mirror_dump REPLICA IDENTITY FULL;
-
-CREATE FUNCTION lake.lakefdw_dump_mirrors() RETURNS SETOF lake.mirror_dump
-  AS 'MODULE_PATHNAME' LANGUAGE C STABLE;
-COMMENT ON FUNCTION lake.lakefdw_dump_mirrors() IS
-  'internal: the mirrors that pg_dump saves for the current role';
-SELECT pg_extension_config_dump('lake.mirror_dump',
-  'UNION ALL SELECT * FROM lake.lakefdw_dump_mirrors()');
-
 CREATE FUNCTION lake_private.lakefdw_unpack(internal, boolean) RETURNS internal
   AS 'MODULE_PATHNAME' LANGUAGE C STRICT IMMUTABLE PARALLEL SAFE;
 COMMENT ON FUNCTION lake_private.lakefdw_unpack(internal, boolean) IS
   'internal: returns a value of a user-defined type from the queue of a mirror';
 GRANT EXECUTE ON FUNCTION lake_private.lakefdw_unpack(internal, boolean) TO PUBLIC;
 
-CREATE FUNCTION lake_private.lakefdw_restore_mirror() RETURNS trigger
-  AS 'MODULE_PATHNAME' LANGUAGE C;
-COMMENT ON FUNCTION lake_private.lakefdw_restore_mirror() IS
-  'internal: restores a mirror of the current role from a row of mirror_dump';
-CREATE TRIGGER restore_mirror BEFORE INSERT ON lake.mirror_dump
-  FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_restore_mirror();
-ALTER TABLE lake.mirror_dump ENABLE ALWAYS TRIGGER restore_mirror;
-
 CREATE FUNCTION lake.lakefdw_mirror_change() RETURNS trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
 COMMENT ON FUNCTION lake.lakefdw_mirror_change() IS
   'internal: queues a change of a mirrored table';
 
-CREATE FUNCTION lake.lakefdw_follow_source() RETURNS event_trigger
+CREATE FUNCTION lake_private.lakefdw_follow_source() RETURNS event_trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
-COMMENT ON FUNCTION lake.lakefdw_follow_source() IS
+COMMENT ON FUNCTION lake_private.lakefdw_follow_source() IS
   'internal: makes mirrors follow DDL on their sources';
 
 CREATE EVENT TRIGGER "!lakefdw_mirror_start" ON ddl_command_start
   WHEN TAG IN ('ALTER TABLE', 'CREATE TRIGGER', 'DROP TRIGGER', 'DROP INDEX', 'DROP TABLE',
     'DROP SCHEMA', 'DROP OWNED')
-  EXECUTE FUNCTION lake.lakefdw_follow_source();
+  EXECUTE FUNCTION lake_private.lakefdw_follow_source();
 ALTER EVENT TRIGGER "!lakefdw_mirror_start" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_start" IS
   'locks mirrors before their sources, and notes the partitions that leave them';
@@ -1630,20 +1487,20 @@ CREATE EVENT TRIGGER "!lakefdw_mirror_end" ON ddl_command_end
   WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW',
     'ALTER INDEX', 'ALTER TRIGGER', 'ALTER TYPE', 'CREATE TABLE', 'CREATE FOREIGN TABLE',
     'CREATE SCHEMA', 'CREATE TRIGGER', 'DROP TABLE', 'DROP SCHEMA', 'DROP OWNED')
-  EXECUTE FUNCTION lake.lakefdw_follow_source();
+  EXECUTE FUNCTION lake_private.lakefdw_follow_source();
 ALTER EVENT TRIGGER "!lakefdw_mirror_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_end" IS
   'makes mirrors follow CREATE and ALTER commands';
 
 CREATE EVENT TRIGGER "!lakefdw_mirror_drop" ON sql_drop
-  EXECUTE FUNCTION lake.lakefdw_follow_source();
+  EXECUTE FUNCTION lake_private.lakefdw_follow_source();
 ALTER EVENT TRIGGER "!lakefdw_mirror_drop" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_drop" IS
   'makes mirrors follow DROP commands';
 
 CREATE EVENT TRIGGER "!lakefdw_mirror_subscription" ON ddl_command_end
   WHEN TAG IN ('CREATE SUBSCRIPTION', 'ALTER SUBSCRIPTION')
-  EXECUTE FUNCTION lake.lakefdw_follow_source();
+  EXECUTE FUNCTION lake_private.lakefdw_follow_source();
 ALTER EVENT TRIGGER "!lakefdw_mirror_subscription" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_subscription" IS
   'refuses subscriptions of tables that have keep_local';
@@ -1668,12 +1525,19 @@ CREATE FUNCTION lake.drop_mirror(rel regclass) RETURNS void
 COMMENT ON FUNCTION lake.drop_mirror(regclass) IS
   'stops mirroring a table, and keeps the lake table';
 
-CREATE FUNCTION lake.set_tiering(source regclass, "column" name, keep_local interval = NULL,
-    keep_lake interval = NULL, OUT rows_to_move bigint, OUT rows_to_delete bigint)
+CREATE FUNCTION lake.set_tiering(source regclass, "column" name = NULL,
+    keep_local interval = NULL, keep_lake interval = NULL, reset text[] = '{}',
+    OUT rows_to_move bigint, OUT rows_to_delete bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_set_tiering'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.set_tiering(regclass, name, interval, interval) IS
+COMMENT ON FUNCTION lake.set_tiering IS
   'sets how long the rows of a mirrored table stay in the table and in the lake';
+
+CREATE FUNCTION lake.stop_tiering(source regclass) RETURNS bigint
+  AS 'MODULE_PATHNAME', 'lakefdw_stop_tiering'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.stop_tiering IS
+  'moves the cold rows of a mirrored table back, and removes its tiering policy';
 
 CREATE FUNCTION lake.attach_mirror(source regclass, mirror regclass, "column" name,
     boundary timestamptz) RETURNS void
@@ -1687,46 +1551,104 @@ CREATE PROCEDURE lake.refresh_mirrors(rel regclass = NULL)
 COMMENT ON PROCEDURE lake.refresh_mirrors(regclass) IS
   'applies the queued changes of mirrored tables to their lake tables';
 
-CREATE FUNCTION lake.lakefdw_mirror_list(OUT source regclass, OUT mirror regclass, OUT state text,
+CREATE FUNCTION lake_private.lakefdw_mirror_list(OUT source regclass, OUT mirror regclass, OUT state text,
     OUT queued_rows bigint, OUT lag interval, OUT last_error text,
     OUT tiering_boundary timestamptz) RETURNS SETOF record
   AS 'MODULE_PATHNAME' LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 10;
-COMMENT ON FUNCTION lake.lakefdw_mirror_list() IS
+COMMENT ON FUNCTION lake_private.lakefdw_mirror_list() IS
   'internal: returns the rows of the view mirrors';
 
 CREATE VIEW lake.mirrors AS
-  SELECT * FROM lake.lakefdw_mirror_list() l LEFT JOIN LATERAL
+  SELECT * FROM lake_private.lakefdw_mirror_list() l LEFT JOIN LATERAL
     (SELECT tiering_column, keep_local, keep_lake, time_zone
      FROM lake_private.mirrors WHERE target = l.mirror LIMIT 1) p ON true;
 COMMENT ON VIEW lake.mirrors IS
   'mirrored tables with their state, lag and last error';
 
 --
--- Logical replication
+-- Dumps
 --
 
--- The rows of the following tables are meaningful only in this database.  The
--- library writes them so that they are not decoded.  An administrator's commands
--- are, and need a replica identity.  A subscriber discards those changes and the
--- initial copy.  It does keep that of catalog_identity, which tells it that the
--- catalog belongs to the publisher.
-CREATE FUNCTION lake.lakefdw_discard_row() RETURNS trigger
-  AS 'BEGIN RETURN NULL; END' LANGUAGE plpgsql;
-COMMENT ON FUNCTION lake.lakefdw_discard_row() IS
-  'internal: keeps a subscription from copying rows that concern only the publisher';
+-- The owner of the database must be able to dump it, but may not read the private tables.  pg_dump
+-- accepts neither views nor row-level security, and its workers need SELECT on a whole table to
+-- lock it.  So it dumps a table that is always empty, together with the rows of a function.  On
+-- restore, a trigger checks those rows and diverts them.
+CREATE TABLE lake.saved_state (
+  version text CONSTRAINT is_empty CHECK (false),
+  kind text,
+  entry jsonb
+);
+COMMENT ON TABLE lake.saved_state IS 'internal: stands in for the private tables in dumps';
+
+CREATE FUNCTION lake.lakefdw_dump_state() RETURNS SETOF lake.saved_state
+  AS 'MODULE_PATHNAME' LANGUAGE C STABLE;
+COMMENT ON FUNCTION lake.lakefdw_dump_state() IS
+  'internal: the state that pg_dump saves for the current role';
+SELECT pg_extension_config_dump('lake.saved_state',
+  'UNION ALL SELECT * FROM lake.lakefdw_dump_state()');
+
+CREATE FUNCTION lake_private.lakefdw_restore_state() RETURNS trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake_private.lakefdw_restore_state() IS
+  'internal: restores a row of a dump, if the current role may';
+
+-- Dumps of version 0.8.0 name these tables instead, and the view table_directories.
+CREATE TABLE lake.deletion_queue_dump (entry jsonb CONSTRAINT is_empty CHECK (false));
+CREATE TABLE lake.mirror_dump (
+  mirror text CONSTRAINT is_empty CHECK (false),
+  source text,
+  queue_columns text,
+  has_key boolean,
+  tiering_column name,
+  keep_local interval,
+  keep_lake interval,
+  time_zone name,
+  boundary timestamptz,
+  refresh bigint,
+  eviction bigint,
+  stale text,
+  entries text[]
+);
+CREATE TABLE lake.schema_origins (LIKE lake_private.schema_origins,
+  CONSTRAINT is_empty CHECK (false));
+CREATE TABLE lake.snapshot_holds (LIKE lake_private.snapshot_holds INCLUDING DEFAULTS,
+  CONSTRAINT is_empty CHECK (false));
+CREATE TABLE lake.table_placeholders (LIKE lake_private.table_placeholders,
+  CONSTRAINT is_empty CHECK (false));
 
 DO $$
 DECLARE
   name pg_catalog.text;
 BEGIN
-  FOREACH name IN ARRAY '{commit_intents,deletion_queue,history_events,maintenance_runs,maintenance_schedule,schema_origins,snapshot_holds,table_directories,table_placeholders}'::text[]
+  FOREACH name IN ARRAY
+    '{saved_state,deletion_queue_dump,mirror_dump,schema_origins,snapshot_holds,table_placeholders}'::text[]
   LOOP
-    EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
-      FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', name);
-    EXECUTE format('ALTER TABLE lake.%I REPLICA IDENTITY FULL, ENABLE REPLICA TRIGGER discard_row', name);
+    EXECUTE format('CREATE TRIGGER restore_state BEFORE INSERT ON lake.%I
+      FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_restore_state()', name);
+    EXECUTE format('ALTER TABLE lake.%I REPLICA IDENTITY FULL, ENABLE ALWAYS TRIGGER restore_state',
+      name);
+    CONTINUE WHEN name = 'saved_state';
+    EXECUTE format('COMMENT ON TABLE lake.%I IS %L', name,
+      'internal: accepts the rows of a dump of version 0.8.0');
   END LOOP;
 END
 $$;
+CREATE TRIGGER restore_state INSTEAD OF INSERT ON lake.table_directories
+  FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_restore_state();
+
+--
+-- Logical replication
+--
+
+-- The rows of the private tables are meaningful only in this database.  The
+-- library writes them so that they are not decoded.  An administrator's commands
+-- are, and need a replica identity.  A subscriber discards those changes and the
+-- initial copy.  It does keep that of catalog_identity, which tells it that the
+-- catalog belongs to the publisher.
+CREATE FUNCTION lake_private.lakefdw_discard_row() RETURNS trigger
+  AS 'BEGIN RETURN NULL; END' LANGUAGE plpgsql;
+COMMENT ON FUNCTION lake_private.lakefdw_discard_row() IS
+  'internal: keeps a subscription from copying rows that concern only the publisher';
 
 --
 -- Compatibility with tools
@@ -1749,7 +1671,7 @@ CREATE VIEW lake_compat.pg_tables AS
     JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
     JOIN pg_catalog.pg_foreign_server s ON s.oid = f.ftserver
     JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
-  WHERE CASE WHEN w.fdwhandler = 'lake.lakefdw_handler'::regproc THEN
+  WHERE CASE WHEN w.fdwhandler = 'lake_private.lakefdw_handler'::regproc THEN
     (SELECT option_value::boolean FROM pg_options_to_table(f.ftoptions)
      WHERE option_name = 'managed') END;
 COMMENT ON VIEW lake_compat.pg_tables IS 'pg_catalog.pg_tables with the managed lake tables';
@@ -1768,7 +1690,7 @@ BEGIN
   FOR rel, grantee IN
     SELECT DISTINCT c.oid, CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
     FROM pg_catalog.pg_class c, aclexplode(c.relacl) a
-    WHERE a.grantee <> c.relowner AND (c.oid = 'lake.maintenance_runs_id_seq'::regclass OR c.oid IN
+    WHERE a.grantee <> c.relowner AND (c.oid = 'lake_private.maintenance_runs_id_seq'::regclass OR c.oid IN
       (SELECT objid FROM pg_catalog.pg_depend d JOIN pg_catalog.pg_extension e ON e.oid = d.refobjid
        WHERE d.classid = 'pg_catalog.pg_class'::regclass AND d.deptype = 'e'
          AND e.extname = 'lakefdw'))
@@ -1787,7 +1709,8 @@ BEGIN
   FOR func, grantee IN
     SELECT DISTINCT p.oid, CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
     FROM pg_catalog.pg_proc p, aclexplode(coalesce(proacl, acldefault('f', proowner))) a
-    WHERE p.oid IN ('lake.claim_catalog()'::regprocedure, 'lake.lakefdw_guard_entry()'::regprocedure)
+    WHERE p.oid IN ('lake.claim_catalog()'::regprocedure, 'lake.release_catalog()'::regprocedure,
+                    'lake_private.lakefdw_guard_entry()'::regprocedure)
       AND a.grantee <> proowner
   LOOP
     EXECUTE format('REVOKE ALL ON FUNCTION %s FROM %s CASCADE', func, grantee);
@@ -1795,18 +1718,9 @@ BEGIN
 END
 $$;
 
--- The workers act on the rows of these tables, so changing them takes an explicit grant.
-DO $$
-DECLARE
-  name pg_catalog.text;
-BEGIN
-  FOREACH name IN ARRAY '{catalog_identity,commit_intents,deletion_queue,history_events,maintenance_runs,maintenance_schedule,schema_origins,snapshot_holds,table_directories,table_placeholders}'::pg_catalog.text[]
-  LOOP
-    EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
-      EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', name);
-  END LOOP;
-END
-$$;
+-- The workers act on the claim, so changing it takes an explicit grant.
+CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON lake.catalog_identity
+  EXECUTE FUNCTION lake_private.lakefdw_refuse_change();
 
 -- Seal the private tables.  Neither default privileges nor the predefined roles may open them,
 -- and a subscriber must not copy their rows.
@@ -1821,7 +1735,7 @@ BEGIN
     EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON %s
       EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', rel);
     EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON %s
-      FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', rel);
+      FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_discard_row()', rel);
     EXECUTE format('ALTER TABLE %s REPLICA IDENTITY FULL, ENABLE ROW LEVEL SECURITY,
       ENABLE REPLICA TRIGGER discard_row', rel);
   END LOOP;
@@ -1842,57 +1756,50 @@ GRANT USAGE ON SCHEMA lake_compat TO PUBLIC;
 
 -- For pg_dump by the owner of the database.  Its restore must also add the row
 -- that identifies the result as a copy.
-GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_queue() TO PUBLIC;
-GRANT SELECT ON lake.deletion_queue_dump TO PUBLIC;
-GRANT INSERT ON lake.deletion_queue_dump TO pg_database_owner;
-GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_events() TO PUBLIC;
-GRANT SELECT ON lake.history_events_dump TO PUBLIC;
-GRANT INSERT ON lake.history_events_dump TO pg_database_owner;
-GRANT SELECT, INSERT ON lake.catalog_identity, lake.table_directories TO pg_database_owner;
-GRANT SELECT, INSERT ON lake.schema_origins, lake.snapshot_holds TO pg_database_owner;
-GRANT SELECT ON lake.table_placeholders TO pg_database_owner;
-GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_mirrors() TO PUBLIC;
-GRANT SELECT ON lake.mirror_dump TO PUBLIC;
-GRANT INSERT ON lake.mirror_dump TO pg_database_owner;
 GRANT SELECT ON lake.iceberg_tables, lake.iceberg_namespace_properties TO pg_database_owner;
+GRANT SELECT, INSERT ON lake.catalog_identity, lake.table_directories TO pg_database_owner;
+GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_state() TO PUBLIC;
+GRANT SELECT ON lake.saved_state TO PUBLIC;
+GRANT INSERT ON lake.saved_state, lake.deletion_queue_dump, lake.mirror_dump, lake.schema_origins,
+  lake.snapshot_holds, lake.table_placeholders TO pg_database_owner;
 
 --
 -- Event triggers
 --
 
-CREATE FUNCTION lake.lakefdw_ddl_end() RETURNS event_trigger
+CREATE FUNCTION lake_private.lakefdw_ddl_end() RETURNS event_trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
-COMMENT ON FUNCTION lake.lakefdw_ddl_end() IS
+COMMENT ON FUNCTION lake_private.lakefdw_ddl_end() IS
   'completes and checks DDL commands that affect lake foreign tables';
 
-CREATE FUNCTION lake.lakefdw_rule_start() RETURNS event_trigger
+CREATE FUNCTION lake_private.lakefdw_rule_start() RETURNS event_trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
-COMMENT ON FUNCTION lake.lakefdw_rule_start() IS
+COMMENT ON FUNCTION lake_private.lakefdw_rule_start() IS
   'loads the library before a view, rule or policy is stored';
 
 CREATE EVENT TRIGGER lakefdw_rule_start ON ddl_command_start
   WHEN TAG IN ('CREATE VIEW', 'CREATE RULE', 'CREATE SCHEMA', 'CREATE POLICY',
     'ALTER POLICY')
-  EXECUTE FUNCTION lake.lakefdw_rule_start();
+  EXECUTE FUNCTION lake_private.lakefdw_rule_start();
 ALTER EVENT TRIGGER lakefdw_rule_start ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_rule_start IS
   'makes lake.at and lake.changes in a view or rule use the privileges of its owner';
 
-CREATE FUNCTION lake.lakefdw_alter_start() RETURNS event_trigger
+CREATE FUNCTION lake_private.lakefdw_alter_start() RETURNS event_trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
-COMMENT ON FUNCTION lake.lakefdw_alter_start() IS
+COMMENT ON FUNCTION lake_private.lakefdw_alter_start() IS
   'lets ALTER COLUMN TYPE with USING reach lake foreign tables';
 
 CREATE EVENT TRIGGER lakefdw_alter_start ON ddl_command_start
   WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'DROP TABLE')
-  EXECUTE FUNCTION lake.lakefdw_alter_start();
+  EXECUTE FUNCTION lake_private.lakefdw_alter_start();
 ALTER EVENT TRIGGER lakefdw_alter_start ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_alter_start IS
   'takes the USING clauses that PostgreSQL rejects for foreign tables, and reports commands that need preloading';
 
-CREATE FUNCTION lake.lakefdw_collect_commands() RETURNS event_trigger
+CREATE FUNCTION lake_private.lakefdw_collect_commands() RETURNS event_trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
-COMMENT ON FUNCTION lake.lakefdw_collect_commands() IS
+COMMENT ON FUNCTION lake_private.lakefdw_collect_commands() IS
   'makes PostgreSQL report the objects of a command to event triggers';
 
 -- This needs the tags of all our triggers on ddl_command_end.
@@ -1901,7 +1808,7 @@ CREATE EVENT TRIGGER lakefdw_collect_commands ON ddl_command_start
     'ALTER SCHEMA', 'ALTER SERVER', 'ALTER TABLE', 'ALTER TRIGGER', 'ALTER TYPE', 'ALTER VIEW',
     'COMMENT', 'CREATE FOREIGN TABLE', 'CREATE SCHEMA', 'CREATE SERVER', 'CREATE TABLE',
     'CREATE TABLE AS', 'CREATE TRIGGER', 'DROP OWNED', 'DROP SCHEMA', 'DROP TABLE', 'SELECT INTO')
-  EXECUTE FUNCTION lake.lakefdw_collect_commands();
+  EXECUTE FUNCTION lake_private.lakefdw_collect_commands();
 ALTER EVENT TRIGGER lakefdw_collect_commands ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_collect_commands IS
   'keeps REFRESH MATERIALIZED VIEW from hiding the commands of its functions';
@@ -1914,49 +1821,49 @@ CREATE EVENT TRIGGER "!lakefdw_ddl_end" ON ddl_command_end
     'ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
     'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'COMMENT',
     'ALTER DOMAIN', 'CREATE SERVER', 'CREATE TABLE AS', 'SELECT INTO')
-  EXECUTE FUNCTION lake.lakefdw_ddl_end();
+  EXECUTE FUNCTION lake_private.lakefdw_ddl_end();
 ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_ddl_end" IS
   'checks CREATE, ALTER and COMMENT commands, and applies them to lake tables';
 
 CREATE EVENT TRIGGER "!lakefdw_drop" ON sql_drop
-  EXECUTE FUNCTION lake.lakefdw_ddl_end();
+  EXECUTE FUNCTION lake_private.lakefdw_ddl_end();
 ALTER EVENT TRIGGER "!lakefdw_drop" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_drop" IS
   'checks DROP ... CASCADE commands, and applies them to lake tables';
 
-CREATE FUNCTION lake.lakefdw_follow_table() RETURNS event_trigger
+CREATE FUNCTION lake_private.lakefdw_follow_table() RETURNS event_trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
-COMMENT ON FUNCTION lake.lakefdw_follow_table() IS
+COMMENT ON FUNCTION lake_private.lakefdw_follow_table() IS
   'renames and drops the lake tables of managed foreign tables';
 
 -- ALTER INDEX can rename any relation.
 CREATE EVENT TRIGGER "!lakefdw_follow_rename" ON ddl_command_end
   WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER INDEX', 'ALTER SCHEMA')
-  EXECUTE FUNCTION lake.lakefdw_follow_table();
+  EXECUTE FUNCTION lake_private.lakefdw_follow_table();
 ALTER EVENT TRIGGER "!lakefdw_follow_rename" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_follow_rename" IS
   'renames the lake tables of managed foreign tables';
 
 CREATE EVENT TRIGGER "!lakefdw_follow_drop" ON sql_drop
-  EXECUTE FUNCTION lake.lakefdw_follow_table();
+  EXECUTE FUNCTION lake_private.lakefdw_follow_table();
 ALTER EVENT TRIGGER "!lakefdw_follow_drop" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_follow_drop" IS
   'drops the lake tables of managed foreign tables';
 
-CREATE FUNCTION lake.lakefdw_follow_schema() RETURNS event_trigger
+CREATE FUNCTION lake_private.lakefdw_follow_schema() RETURNS event_trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
-COMMENT ON FUNCTION lake.lakefdw_follow_schema() IS
+COMMENT ON FUNCTION lake_private.lakefdw_follow_schema() IS
   'keeps track of cloned schemas and their sources';
 
 CREATE EVENT TRIGGER "!lakefdw_schema_rename" ON ddl_command_end WHEN TAG IN ('ALTER SCHEMA')
-  EXECUTE FUNCTION lake.lakefdw_follow_schema();
+  EXECUTE FUNCTION lake_private.lakefdw_follow_schema();
 ALTER EVENT TRIGGER "!lakefdw_schema_rename" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_schema_rename" IS
   'follows the names of cloned schemas and their sources';
 
 CREATE EVENT TRIGGER "!lakefdw_schema_drop" ON sql_drop WHEN TAG IN ('DROP SCHEMA', 'DROP OWNED')
-  EXECUTE FUNCTION lake.lakefdw_follow_schema();
+  EXECUTE FUNCTION lake_private.lakefdw_follow_schema();
 ALTER EVENT TRIGGER "!lakefdw_schema_drop" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_schema_drop" IS
   'forgets the origin of a cloned schema when it or its source is dropped';
@@ -1966,13 +1873,13 @@ COMMENT ON EVENT TRIGGER "!lakefdw_schema_drop" IS
 --
 
 -- No relation has this access method, because a hook creates a foreign table instead.
-CREATE FUNCTION lake.lakefdw_table_handler(internal) RETURNS table_am_handler
+CREATE FUNCTION lake_private.lakefdw_table_handler(internal) RETURNS table_am_handler
   AS 'MODULE_PATHNAME' LANGUAGE C;
-COMMENT ON FUNCTION lake.lakefdw_table_handler(internal) IS
+COMMENT ON FUNCTION lake_private.lakefdw_table_handler(internal) IS
   'rejects the uses of access methods iceberg and delta that cannot create a lake table';
 
-CREATE ACCESS METHOD iceberg TYPE TABLE HANDLER lake.lakefdw_table_handler;
+CREATE ACCESS METHOD iceberg TYPE TABLE HANDLER lake_private.lakefdw_table_handler;
 COMMENT ON ACCESS METHOD iceberg IS 'creates a lakefdw foreign table and its Iceberg table';
 
-CREATE ACCESS METHOD delta TYPE TABLE HANDLER lake.lakefdw_table_handler;
+CREATE ACCESS METHOD delta TYPE TABLE HANDLER lake_private.lakefdw_table_handler;
 COMMENT ON ACCESS METHOD delta IS 'creates a lakefdw foreign table and its Delta table';

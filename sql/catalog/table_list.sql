@@ -40,7 +40,7 @@ SELECT count(*) FROM h;
 SET track_functions = 'all';
 CREATE FUNCTION opened(query text) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
-  f oid := 'lake.lakefdw_table_summary'::regproc;
+  f oid := 'lake_private.lakefdw_table_summary'::regproc;
   before bigint := coalesce(pg_stat_get_xact_function_calls(f), 0);
 BEGIN
   EXECUTE query;
@@ -74,8 +74,12 @@ RESET ROLE;
 GRANT USAGE ON SCHEMA table_list TO regress_lister;
 SET ROLE regress_lister;
 SELECT table_name, rows FROM lake.table_list WHERE schema_name = 'table_list';
-SELECT * FROM lake.lakefdw_table_summary('d');
 RESET ROLE;
+GRANT USAGE ON SCHEMA lake_private TO regress_lister;
+SET ROLE regress_lister;
+SELECT * FROM lake_private.lakefdw_table_summary('d');
+RESET ROLE;
+REVOKE USAGE ON SCHEMA lake_private FROM regress_lister;
 
 -- A server that does not answer is given up, and others are not affected.
 CREATE SERVER table_list_down FOREIGN DATA WRAPPER lakefdw

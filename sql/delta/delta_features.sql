@@ -47,20 +47,20 @@ SELECT attempt($$SELECT lake.revert_snapshot('limited', 2)$$);
 SELECT * FROM lake.rollback_to_snapshot('limited', 1);
 INSERT INTO limited VALUES ('ab');
 
--- lake.sync_schema follows added, dropped and widened columns.
+-- lake.sync_table follows added, dropped and widened columns.
 CALL define('limited', 6, struct(field('c', 'string'::text, 'text(2)'), field('a', '{"type": "array", "elementType": "double"}'::jsonb), field('n', 'date'::text)));
-SELECT * FROM lake.sync_schema('limited', drop_columns => true);
+SELECT * FROM lake.sync_table('limited', drop_columns => true);
 SELECT * FROM limited ORDER BY c;
 SELECT try($$INSERT INTO limited VALUES ('a')$$);
 CALL define('limited', 7, struct(field('n', 'timestamp_ntz'::text)));
-SELECT * FROM lake.sync_schema('limited', drop_columns => true);
+SELECT * FROM lake.sync_table('limited', drop_columns => true);
 CALL commit_as('limited', 8, '{"commitInfo": {"operation": "VACUUM END"}}');
 SELECT graph('limited');
 -- With column mapping, it also follows renames.
 \! mv "$HERE"/renamed/_delta_log/*[2-6].json "$HERE"
 CALL map('renamed', 'renamed', format => 'delta');
 \! mv "$HERE"/*.json "$HERE"/renamed/_delta_log
-SELECT * FROM lake.sync_schema('renamed', drop_columns => true);
+SELECT * FROM lake.sync_table('renamed', drop_columns => true);
 SELECT * FROM renamed ORDER BY id;
 
 -- Row tracking.  A file from before it was enabled gets row ids when it is restored.

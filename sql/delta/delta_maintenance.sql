@@ -68,4 +68,4 @@ SELECT * FROM lake.process_deletions(:'name');
 CALL commit_as('clone', 4, '{"protocol": {"minReaderVersion": 1, "minWriterVersion": 7, "writerFeatures": ["future"]}}');
 SELECT attempt(format($$SELECT lake.%s('clone')$$, f)) FROM unnest('{expire_snapshots, remove_orphan_files}'::text[]) f;
 DROP FOREIGN TABLE m, clone;
-DELETE FROM lake.maintenance_runs;
+DELETE FROM lake_private.maintenance_runs;

@@ -107,7 +107,7 @@ SELECT FROM lake.rollback_to_snapshot('replaced', 1);
 SELECT columns('replaced');
 CALL map('common', 'replaced', 'a int', 'delta');
 SELECT FROM lake.rollback_to_snapshot('common', 1);
-SELECT count(*) FROM lake.sync_schema('replaced', drop_columns => true);
+SELECT count(*) FROM lake.sync_table('replaced', drop_columns => true);
 SELECT rows_of('replaced');
 
 -- The graph marks a version as reverted only while the revert is in effect.

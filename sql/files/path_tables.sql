@@ -116,7 +116,7 @@ CREATE VIEW calls AS SELECT t, proname, try(format('%s lake.%s(%L::regclass%s%s)
   (SELECT string_agg(format(', %L::%s', CASE proargnames[i + 1] WHEN 'query' THEN 'SELECT 1' WHEN 'where' THEN 'true'
      ELSE coalesce('{"boolean": "f", "jsonb": "{}", "text[]": "{a}", "text": "id", "timestamp with time zone": "now"}'::jsonb ->> proargtypes[i]::regtype::text, '2') END,
      proargtypes[i]::regtype), '' ORDER BY i) FROM generate_series(1, pronargs - pronargdefaults - 1) i),
-  CASE WHEN proargnames @> '{snapshot_id, snapshot}' THEN ', snapshot => 2' END)) AS result
+  CASE WHEN proname ~ '_snapshot$|ancestors|preview|_tag|_branch' AND 'snapshot' = ANY (proargnames) THEN ', snapshot => 2' END)) AS result
   FROM pg_proc, unnest('{h, ice}'::text[]) t WHERE pronamespace = 'lake'::regnamespace AND proargtypes[0] = 'regclass'::regtype
   AND proname <> 'archive_partition';
 CREATE TABLE results AS TABLE calls;

@@ -142,9 +142,9 @@ SELECT send('[{"action": "set-properties", "updates": {"a": "1"}},
 SELECT trail('r');
 
 -- Nor can a role read or write the record itself.
-SELECT try('SELECT count(*) FROM lake.history_events'), try('DELETE FROM lake.history_events'),
-  try('INSERT INTO lake.history_events_dump VALUES (''{}'')'),
-  (SELECT count(*) FROM lake.lakefdw_dump_events());
+SELECT try('SELECT count(*) FROM lake_private.history_events'), try('DELETE FROM lake_private.history_events'),
+  try('INSERT INTO lake.saved_state VALUES (''0.9.0'', ''history_events'', ''{}'')'),
+  (SELECT count(*) FROM lake.lakefdw_dump_state() WHERE kind = 'history_events');
 RESET SESSION AUTHORIZATION;
 
 -- A copy of the metadata has the UUID, but no access to the trail.  Its rollback has no author.
@@ -183,7 +183,7 @@ SELECT try($$SELECT set_config('lakefdw.commit_message', repeat('x', 1001), true
 RESET SESSION AUTHORIZATION;
 
 -- Events last as long as the history, also in segments, and go with the table's files.
-CREATE VIEW events AS SELECT count(*) FROM lake.history_events WHERE directory ~ '/audit/audit/busy';
+CREATE VIEW events AS SELECT count(*) FROM lake_private.history_events WHERE directory ~ '/audit/audit/busy';
 SET SESSION AUTHORIZATION regress_audit_owner;
 CREATE TABLE busy (id int) USING iceberg;
 SELECT lake.set_properties('busy', '{"lakefdw.snapshot-limit": "2"}');

@@ -111,18 +111,34 @@ ORDER BY 1 FOR UPDATE OF copy;
 
 \set VERBOSITY terse
 \echo == views
-SELECT lake.create_changelog_view('orders', 'order_changes', :s1, :s3);
+SELECT lake.create_changelog_view('orders', 'order_changes', jsonb_build_object('start-snapshot-id', :'s1', 'end-snapshot-id', :'s3'));
 SELECT _change_type, _change_ordinal, count(*), min(id) FROM order_changes GROUP BY 1, 2 ORDER BY 2, 1;
 SELECT * FROM lake.create_changelog_view('refs', 'order_changes', NULL);
 SELECT id, t, _change_type FROM order_changes ORDER BY id;
-SELECT lake.create_changelog_view('orders', NULL, :s3);
+SELECT lake.create_changelog_view('orders', options => jsonb_build_object('start-snapshot-id', :'s3'));
 SELECT count(*) FROM orders_changes;
-SELECT lake.create_changelog_view('orders', 'changes."Kept"', :s3);
-SELECT lake.create_changelog_view('orders', 'changes."Kept"', :s3);
+SELECT lake.create_changelog_view('orders', 'changes."Kept"', jsonb_build_object('start-snapshot-id', :'s3'));
+SELECT lake.create_changelog_view('orders', 'changes."Kept"', jsonb_build_object('start-snapshot-id', :'s3'));
 SELECT relname, relpersistence FROM pg_class WHERE relname IN ('order_changes', 'orders_changes', 'Kept') ORDER BY 1;
+-- Each of Spark's arguments has the effect of one of lake.changes.
+SELECT (extract(epoch FROM committed_at) * 1000)::bigint AS ms FROM lake.snapshots('orders') WHERE snapshot_id = :s2 \gset
+SELECT format('SELECT lake.create_changelog_view(''orders'', ''v'', %s)', spark),
+  format('SELECT count(*), bool_and(v.n IS NOT DISTINCT FROM c.n) AS is_equal
+          FROM (SELECT _change_type, id, count(*) AS n FROM v GROUP BY 1, 2) v
+            FULL JOIN (SELECT _change_type, ("row").id, count(*) AS n FROM lake.changes(NULL::orders, %s) GROUP BY 1, 2) c
+            USING (_change_type, id)', ours)
+FROM (VALUES ($$identifier_columns => '{id}'$$, $$identifier_columns => '{id}'$$),
+             ($$identifier_columns => '{id}', compute_updates => false$$, $$identifier_columns => '{}'$$),
+             ('net_changes => true', 'net => true'),
+             (format($$'{"start-timestamp": "%s"}'$$, :ms), :'s2'),
+             (format($$'{"end-timestamp": "%s"}'$$, :ms), 'NULL, ' || :'s2')) v (spark, ours) \gexec
+SELECT lake.create_changelog_view('orders', options => '{"start_snapshot_id": "1"}');
+SELECT lake.create_changelog_view('orders', options => '{"start-snapshot-id": "1); --"}');
+SELECT lake.create_changelog_view('orders', options => '{"end-timestamp": "9000000000000000000"}');
+SELECT lake.create_changelog_view('orders', options => '{"end-timestamp": "1", "end-snapshot-id": "1"}');
 BEGIN READ ONLY;
 SELECT count(*) FROM lake.changes(NULL::orders, :s3);
-SELECT lake.create_changelog_view('orders', 'x', :s3);
+SELECT lake.create_changelog_view('orders', 'x');
 ROLLBACK;
 
 \echo == errors
@@ -142,9 +158,9 @@ SELECT count(*) FROM lake.changes(NULL::copy, 1);
 \echo :LAST_ERROR_SQLSTATE
 SELECT count(*) FROM lake.changes(1, 1);
 SELECT count(*) FROM lake.changes(NULL::orders, :s1) WITH ORDINALITY;
-SELECT lake.change_parts('orders', NULL, NULL, NULL, false, NULL, NULL, NULL, NULL);
-SELECT lake.create_changelog_view('copy', 'x', 1);
-SELECT lake.create_changelog_view(NULL, 'x', 1);
+SELECT lake_private.change_parts('orders', NULL, NULL, NULL, false, NULL, NULL, NULL, NULL);
+SELECT lake.create_changelog_view('copy', 'x');
+SELECT lake.create_changelog_view(NULL, 'x');
 \echo == the first snapshot has expired
 SELECT :'work' || '/expired.metadata.json' AS expired, :'lake' || '/cases/refs/metadata/v6.metadata.json' AS source \gset
 COPY (SELECT jsonb_set(jsonb_set(j, '{snapshots}', (SELECT jsonb_agg(s) FROM jsonb_array_elements(j->'snapshots') s
@@ -190,7 +206,7 @@ DELETE FROM lake.iceberg_namespace_properties WHERE catalog_name = 'changes';
 CREATE ROLE changes_reader;
 GRANT USAGE ON SCHEMA changes, shop TO changes_reader;
 GRANT SELECT (id, status) ON orders TO changes_reader;
-SELECT lake.create_changelog_view('orders', 'changes.granted', :s2, :s3);
+SELECT lake.create_changelog_view('orders', 'changes.granted', jsonb_build_object('start-snapshot-id', :'s2', 'end-snapshot-id', :'s3'));
 GRANT SELECT ON granted TO changes_reader;
 SET ROLE changes_reader;
 SELECT (c."row").id FROM lake.changes(NULL::orders, :s1) c;

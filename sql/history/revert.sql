@@ -107,7 +107,7 @@ SELECT FROM lake.rollback_to_snapshot('idle', snap('idle', 2));
 TRUNCATE idle;
 SET lakefdw.deletion_delay = '1h';
 CALL lake.maintain('idle');
-DELETE FROM lake.maintenance_runs;
+DELETE FROM lake_private.maintenance_runs;
 SELECT array_agg(summary->>'total-records' ORDER BY committed_at) FROM lake.snapshots('idle');
 SELECT undo('idle', 3);
 

@@ -266,7 +266,7 @@ SELECT * FROM lake.at(NULL::record, snapshot => 1) AS x(a int);
 SELECT * FROM lake.at(NULL::local, ref => 'main');
 SELECT * FROM lake.at(NULL::pg_class, ref => 'main');
 SELECT * FROM lake.at(NULL::int, ref => 'main');
-SELECT * FROM local TABLESAMPLE lake.at_pin(1);
+SELECT * FROM local TABLESAMPLE lake_private.at_pin(1);
 SELECT 1 FROM lake.at(NULL::orders, ref => 'main') o FOR UPDATE OF o;
 -- FOR UPDATE without OF ignores lake.at, like any other function.
 SELECT l.id FROM local l JOIN lake.at(NULL::orders, snapshot => :s1) o USING (id) ORDER BY 1 LIMIT 1 FOR UPDATE;
@@ -361,7 +361,7 @@ INSERT INTO lake.iceberg_tables (catalog_name, table_namespace, table_name, meta
 CREATE FOREIGN TABLE hosted () SERVER hosted_travel OPTIONS (namespace 'travel', "table" 'hosted', ref 'audit');
 BEGIN ISOLATION LEVEL REPEATABLE READ;
 SELECT (SELECT count(*) FROM hosted), (SELECT count(*) FROM lake.at(NULL::hosted, ref => 'v1'));
-SELECT relation, ref, snapshot_id IS NOT NULL AS has_id, scope FROM lake.pins() ORDER BY ref;
+SELECT rel, ref, snapshot_id IS NOT NULL AS has_id, scope FROM lake.pins() ORDER BY ref;
 COMMIT;
 DROP SERVER hosted_travel CASCADE;
 DELETE FROM lake.iceberg_tables WHERE table_namespace = 'travel';
@@ -416,6 +416,6 @@ SELECT count(*) FROM lake.at(NULL::empty, as_of => '2100-01-01');
 
 -- function attributes
 SELECT proname, provolatile, proparallel, prosecdef FROM pg_proc
-WHERE pronamespace = 'lake'::regnamespace AND proname IN ('at', 'at_pin') ORDER BY 1;
+WHERE pronamespace::regnamespace::text ~ '^lake' AND proname IN ('at', 'at_pin') ORDER BY 1;
 
 DROP SCHEMA travel CASCADE;

@@ -352,7 +352,7 @@ SELECT FROM lake.set_current_snapshot('tagged', ref => 'moved', definition => tr
 SELECT to_jsonb(t) FROM tagged t ORDER BY id;
 SELECT FROM lake.set_current_snapshot('tagged', ref => 'late', definition => true);
 SELECT to_jsonb(t) FROM tagged t;
-DELETE FROM lake.history_events WHERE detail LIKE 'before at ' || :loaded;
+DELETE FROM lake_private.history_events WHERE detail LIKE 'before at ' || :loaded;
 SELECT FROM lake.set_current_snapshot('tagged', ref => 'before', definition => true);
 
 -- Attributes of composite types do not return.

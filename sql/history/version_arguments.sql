@@ -25,8 +25,6 @@ BEGIN
   EXECUTE query;
   RETURN outcome(format('TABLE %s', rel));
 END $$;
-CREATE FUNCTION view_rows(name text) RETURNS text LANGUAGE sql
-  RETURN outcome(format('SELECT id, _change_type FROM %s', name));
 
 SELECT outcome($$SELECT lake.rollback_to_snapshot('t', ref => 'main')$$),
   outcome($$SELECT lake.changes(NULL::t, from_ref => 'main')$$);
@@ -46,8 +44,6 @@ INSERT INTO calls VALUES
   ($$SELECT c."row" FROM lake.changes(NULL::%1$s, from_%2$s) c$$),
   ($$SELECT c."row" FROM lake.changes(NULL::%1$s, to_%2$s) c$$),
   ($$SELECT (lake.changes(NULL::%1$s, from_%2$s, net => true))."row"$$),
-  ($$SELECT view_rows(lake.create_changelog_view('%1$s', 'v', from_%2$s))$$),
-  ($$SELECT view_rows(lake.create_changelog_view('%1$s', 'v', to_%2$s))$$),
   ($$SELECT rows_after('%1$s', $q$SELECT lake.rollback_to_snapshot('%1$s', %2$s)$q$)$$),
   ($$SELECT rows_after('%1$s', $q$SELECT lake.set_current_snapshot('%1$s', %2$s)$q$)$$),
   ($$SELECT rows_after('%1$s', $q$SELECT lake.rollback_to_snapshot(rel, id), lake.cherrypick_snapshot(rel, %2$s)

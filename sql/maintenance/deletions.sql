@@ -1,6 +1,6 @@
 -- The deletion queue: lake.process_deletions, its path and privilege checks,
 -- and lake.claim_catalog.
-TRUNCATE lake.deletion_queue;  -- so that rows are processed in the order of their insertion
+TRUNCATE lake_private.queued_deletions;  -- so that rows are processed in the order of their insertion
 \getenv work LAKE_WORK
 \set VERBOSITY terse
 CREATE SERVER bin FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'work');
@@ -99,7 +99,7 @@ SELECT * FROM lake.process_deletions('no_server');
 SELECT * FROM lake.deletion_queue;
 INSERT INTO lake.deletion_queue (server, path, kind) VALUES ('other_bin', '/etc/passwd', 'data');
 DELETE FROM lake.deletion_queue;
-TRUNCATE lake.catalog_identity;
+SELECT lake.release_catalog();
 SELECT lake.claim_catalog();
 RESET ROLE;
 SELECT * FROM files;
@@ -130,7 +130,7 @@ ROLLBACK;
 -- Restoring a dump adds a second row.
 INSERT INTO lake.catalog_identity SELECT 1, database_oid, timeline, claimed_at FROM lake.catalog_identity;
 SELECT * FROM lake.process_deletions();
-TRUNCATE lake.catalog_identity;
+SELECT lake.release_catalog();
 SELECT * FROM lake.process_deletions();
 SELECT * FROM files;
 INSERT INTO lake.catalog_identity VALUES (1, 2, 3, now());

@@ -2,14 +2,6 @@
 -- history, refs, metadata_log_entries, properties and schemas.
 \getenv lake LAKE_DIR
 SET timezone = 'UTC';
-\echo == function signatures and attributes
-\pset format unaligned
-SELECT p.oid::regprocedure AS function, p.provolatile AS volatility,
-  p.proparallel AS parallel, p.prosecdef AS definer
-FROM pg_proc p JOIN pg_depend d ON d.objid = p.oid AND d.deptype = 'e'
-  JOIN pg_extension e ON e.oid = d.refobjid AND e.extname = 'lakefdw'
-WHERE d.classid = 'pg_proc'::regclass ORDER BY p.proname COLLATE "C", p.oid;
-\pset format aligned
 
 \echo == snapshots and their summaries
 SELECT snapshot_id, parent_id, operation,

@@ -24,7 +24,7 @@ BEGIN
 END $$;
 CREATE FUNCTION take_log() RETURNS TABLE (rel regclass, action text, status text, processed bigint, code text)
 SECURITY DEFINER LANGUAGE sql AS $$
-  WITH taken AS (DELETE FROM lake.maintenance_runs RETURNING *)
+  WITH taken AS (DELETE FROM lake_private.maintenance_runs RETURNING *)
   SELECT rel, action, status, processed, sqlstate FROM taken WHERE rel IS NOT NULL ORDER BY id
 $$;
 
@@ -133,7 +133,7 @@ RESET ROLE;
 CALL lake.maintain('disabled');
 
 \echo == the log is bounded
-SELECT FROM setval('lake.maintenance_runs_id_seq', 20000);
+SELECT FROM setval('lake_private.maintenance_runs_id_seq', 20000);
 DROP STATISTICS probe;
 CALL lake.maintain('disabled');
 SELECT * FROM take_log();

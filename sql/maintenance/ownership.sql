@@ -386,17 +386,17 @@ SELECT 'lake', replace(file_path, 'file://', '') || suffix, 'metadata', pg_read_
 FROM lake.files('h'), unnest('{"",/,/.}'::text[]) suffix;
 TABLE process;
 SELECT id FROM h ORDER BY id;
-TRUNCATE lake.deletion_queue;
+TRUNCATE lake_private.queued_deletions;
 
 -- A file that is queued again waits for its later row.
 CALL fill('twice');
 SELECT expire('twice');
 INSERT INTO lake.deletion_queue SELECT * FROM lake.deletion_queue;
-UPDATE lake.deletion_queue SET queued_at = now() + interval '1 day'
-WHERE ctid IN (SELECT max(ctid) FROM lake.deletion_queue GROUP BY path);
+UPDATE lake_private.queued_deletions SET queued_at = now() + interval '1 day'
+WHERE ctid IN (SELECT max(ctid) FROM lake_private.queued_deletions GROUP BY path);
 TABLE process;
 SELECT count(*) = count(DISTINCT path) FROM lake.deletion_queue;
-TRUNCATE lake.deletion_queue;
+TRUNCATE lake_private.queued_deletions;
 
 -- Queued files follow a renamed server.
 CALL fill('i');
@@ -436,7 +436,7 @@ INSERT INTO long VALUES (3);
 INSERT INTO long VALUES (4);
 CALL shell('cd n/long/metadata && find . -name "0000[0-4]-*" ! -name "*-left.*" -delete');
 SELECT blocker('long');
-TRUNCATE lake.deletion_queue;
+TRUNCATE lake_private.queued_deletions;
 
 -- A new server protects the entries that its catalog already has.
 CREATE SERVER again FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog_name 'again', warehouse :'here');

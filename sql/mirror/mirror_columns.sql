@@ -119,7 +119,7 @@ ALTER TYPE version ADD ATTRIBUTE minor int;
 SELECT p, r FROM cold_lake WHERE id = 1;
 
 -- A mirror cannot block such a command for good, even if its rows cannot move back.
-SELECT FROM lake.set_tiering('mirror_columns.cold_lake', NULL);
+SELECT FROM lake.stop_tiering('mirror_columns.cold_lake');
 SELECT FROM lake.drop_mirror('mirror_columns.cold_lake');
 DROP DOMAIN half CASCADE;
 SELECT p FROM cold_lake WHERE id = 1;

@@ -130,7 +130,7 @@ ALTER TABLE t_lake ALTER h TYPE bigint USING 1;
 ALTER TABLE t_lake ALTER h SET NOT NULL;
 ALTER TABLE t_lake ALTER h OPTIONS (DROP field_id);
 ALTER TABLE t_lake ADD CHECK (h > 0);
-SELECT lake.sync_schema('t_lake');
+SELECT lake.sync_table('t_lake');
 COMMENT ON COLUMN t_lake.h IS 'allowed';
 :check
 
@@ -556,7 +556,7 @@ INSERT INTO twin TABLE z;
 SELECT lake.mirror('z', 'mirror_ddl');
 SELECT lake.set_tiering('z', 'at', keep_local => '1 day');
 CALL lake.refresh_mirrors('z');
-SELECT lake.set_tiering('z', 'at', keep_local => NULL);
+SELECT lake.set_tiering('z', 'at', reset => '{keep_local}');
 CREATE FUNCTION tiered(VARIADIC commands text[] = '{}') RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
     command text;

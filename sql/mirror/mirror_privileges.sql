@@ -129,7 +129,7 @@ SELECT lake.set_tiering('visits', 'at', '15 days', '55 days');
 CALL lake.refresh_mirrors('visits');
 ALTER TABLE visits NO FORCE ROW LEVEL SECURITY;
 SELECT array_agg(id ORDER BY id) FROM visits_lake;
-SELECT lake.set_tiering('visits', 'at');
+SELECT lake.set_tiering('visits', 'at', reset => '{keep_local,keep_lake}');
 INSERT INTO visits VALUES (7, current_date - 20, 0);
 CALL lake.refresh_mirrors('visits');
 DELETE FROM visits WHERE id = 7;
@@ -283,7 +283,7 @@ END $$;
 ALTER TABLE audit_lake OPTIONS (SET mirror 'dropped'), ADD CHECK (id > 0 OR unlabel());
 ROLLBACK;
 
--- DDL is checked even if lake.sync_schema() has called the function that runs it.
+-- DDL is checked even if lake.sync_table() has called the function that runs it.
 BEGIN;
 CREATE TABLE narrow (n numeric(5)) USING iceberg WITH (server = 'mirror_privileges');
 ALTER TABLE narrow ALTER n TYPE numeric(9);
@@ -295,7 +295,7 @@ CREATE TABLE heir (CHECK (n < current_setting('regress.bound')::int OR relabel()
 SET LOCAL regress.bound = 2;
 INSERT INTO heir VALUES (1);
 SET LOCAL regress.bound = 0;
-SELECT lake.sync_schema('narrow');
+SELECT lake.sync_table('narrow');
 ROLLBACK;
 
 -- A forged label does not divert the changes of a partition.
@@ -523,7 +523,7 @@ CREATE EVENT TRIGGER note_command ON ddl_command_end EXECUTE FUNCTION note_comma
 CREATE FUNCTION two() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 2; END';
 SET LOCAL ROLE regress_mirror_reader;
 SELECT as_superuser('ALTER TABLE folded ADD n int DEFAULT 1');
-SELECT try($$SELECT as_superuser('SELECT lake.set_tiering(''folded'', NULL)')$$);
+SELECT try($$SELECT as_superuser('SELECT lake.stop_tiering(''folded'')')$$);
 SELECT try($$SELECT as_superuser('ALTER TABLE folded ALTER n TYPE bigint USING n * two()')$$);
 ROLLBACK;
 

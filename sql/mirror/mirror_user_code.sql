@@ -85,7 +85,7 @@ ALTER TABLE keyed ALTER y TYPE bigint USING zero();
 TABLE mirrors;
 
 -- Moving cold rows back is an INSERT by the owner.
-SELECT lake.set_tiering('keyed', NULL), lake.set_tiering('keyless', NULL);
+SELECT lake.stop_tiering('keyed'), lake.stop_tiering('keyless');
 SELECT matches('keyed'), matches('keyless');
 
 DROP SCHEMA mirror_user_code CASCADE;

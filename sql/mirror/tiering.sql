@@ -88,7 +88,7 @@ SELECT count((SELECT n FROM orders_lake WHERE id = g)) FROM generate_series(1, 4
 ROLLBACK;
 
 -- While eviction is suspended, late rows are in both tables.
-SELECT lake.set_tiering('orders', 'at');
+SELECT lake.set_tiering('orders', 'at', reset => '{keep_local,keep_lake}');
 INSERT INTO orders VALUES (302, ago(302), 2), (303, ago(303), 3), (304, ago(304), 4);
 CALL lake.refresh_mirrors('orders');
 SELECT * FROM compare('orders');
@@ -170,7 +170,7 @@ SELECT * FROM compare('orders');
 SELECT lake.set_tiering('customers', 'id', '1 day');
 SELECT lake.set_tiering('orders', 'missing', '1 day');
 SELECT lake.set_tiering('orders', 'note', '1 day');
-SELECT lake.set_tiering('orders', NULL, '1 day');
+SELECT lake.set_tiering('orders', NULL);
 SELECT lake.set_tiering('orders', 'at', '-1 day');
 SELECT lake.set_tiering('orders', 'at', '2 days', '1 day');
 SELECT lake.set_tiering('orders', 'at', '90', '365');
@@ -205,7 +205,7 @@ SELECT string_agg(relid::text, ' ' ORDER BY relid::text) FROM pg_partition_tree(
 
 -- A partition within keep_local cannot become cold.
 DROP TABLE events_2;
-SELECT lake.set_tiering('events', 'at'), lake.set_tiering('clicks', 'at');
+SELECT lake.set_tiering('events', 'at', reset => '{keep_local,keep_lake}'), lake.set_tiering('clicks', 'at', reset => '{keep_local,keep_lake}');
 
 -- DROP and DETACH of past ranges keep the rows, including changes that are still queued.
 UPDATE events SET note = 'queued' WHERE id IN (30, 60);
@@ -267,7 +267,8 @@ SELECT format((ARRAY[
     $$DELETE FROM %1$s WHERE customer = %3$s; DELETE FROM %1$s_lake WHERE customer = %3$s;
       DELETE FROM %1$s_twin WHERE customer = %3$s$$,
     $$DELETE FROM %1$s_twin WHERE n IN (SELECT n FROM %1$s); TRUNCATE %1$s$$,
-    $$DO 'BEGIN PERFORM lake.set_tiering(''%1$s'', ''at'', nullif(%3$s, 1) * interval ''%4$s days''); END'$$,
+    $$DO 'BEGIN PERFORM lake.set_tiering(''%1$s'', ''at'', nullif(n, 1) * interval ''%4$s days'',
+      reset => CASE n WHEN 1 THEN ARRAY[''keep_local''] END) FROM (SELECT %3$s) r (n); END'$$,
     $$CALL lake.refresh_mirrors('%1$s')$$,
     $$CALL lake.refresh_mirrors('%1$s')$$])[CASE WHEN step = 1 THEN 8 ELSE 1 + floor(random() * 10) END],
     name, CASE WHEN name = 'events' THEN 'nextval(''n'')' ELSE 'random() * 50' END,

@@ -91,7 +91,7 @@ TABLE t;
 INSERT INTO t VALUES (2, '2020-02-01', 'again');
 
 -- A copy takes the place of the source.  A queued deletion of an old row is not forgotten.
-SELECT FROM lake.set_tiering('t', 'at');
+SELECT FROM lake.set_tiering('t', 'at', reset => '{keep_local,keep_lake}');
 INSERT INTO t VALUES (5, '2020-01-05', 'deleted'), (6, '2020-01-06', 'late');
 CALL lake.refresh_mirrors('t');
 BEGIN;
@@ -159,13 +159,15 @@ CREATE FOREIGN TABLE forged (a int[], at date) SERVER tiering_attach
 :request VALUES ('forged', 'arrays', 'a,at', true, 'at', '2000-01-01');
 :request VALUES ('forged', 'arrays', 'at' || repeat(',a', 40000), true, 'at', '2000-01-01');
 :request VALUES ('t_lake', 'wider', 'id,at', true, 'at', '2000-01-01');
-SET ROLE pg_write_all_data;
+GRANT USAGE ON SCHEMA tiering_attach TO pg_database_owner;
+SET ROLE pg_database_owner;
 :request VALUES ('forged', 'arrays', 'a,at', false, 'at', '2000-01-01');
 RESET ROLE;
 
 -- A dump has no keys that row-level security hides.
 INSERT INTO wider VALUES (7, '2999-01-01');
-\set dumped 'SELECT stale, entries FROM lake.lakefdw_dump_mirrors() WHERE source ~ ''wider'';'
+\set saved 'lake.lakefdw_dump_state(), jsonb_to_record(entry) m (source text, stale text, entries text)'
+\set dumped 'SELECT stale, entries FROM ' :saved ' WHERE source ~ ''wider'';'
 :dumped
 ALTER TABLE wider ENABLE ROW LEVEL SECURITY;
 SET ROLE pg_read_all_data;
@@ -188,9 +190,9 @@ CREATE FOREIGN TABLE twin (id bigint) SERVER tiering_attach
 
 -- Without a key, a dump shows that an UPDATE has made a row old.
 UPDATE log SET at = '2020-01-01';
-SELECT entries FROM lake.lakefdw_dump_mirrors() WHERE source = 'tiering_attach.log';
+SELECT entries FROM :saved WHERE source = 'tiering_attach.log';
 ALTER TABLE log ADD n int DEFAULT 1;
-SELECT entries FROM lake.lakefdw_dump_mirrors() WHERE source = 'tiering_attach.log';
+SELECT entries FROM :saved WHERE source = 'tiering_attach.log';
 CALL lake.refresh_mirrors('log');
 TABLE log_lake ORDER BY note;
 

@@ -22,18 +22,18 @@ CALL lake.refresh_mirrors('t');
 -- Constraints apply: a key has been reused, and a customer has been deleted.
 INSERT INTO t OVERRIDING SYSTEM VALUE VALUES (1, '2999-01-01', 1), (6, '1999-01-01', 1);
 DELETE FROM customers WHERE id = 2;
-SELECT lake.set_tiering('t', NULL);
+SELECT lake.stop_tiering('t');
 DELETE FROM t WHERE id = 1;
-SELECT lake.set_tiering('t', NULL);
+SELECT lake.stop_tiering('t');
 UPDATE t_lake SET customer = NULL WHERE id = 2;
 
-SELECT lake.set_tiering('t', NULL, '1 day');
-BEGIN ISOLATION LEVEL REPEATABLE READ;
 SELECT lake.set_tiering('t', NULL);
+BEGIN ISOLATION LEVEL REPEATABLE READ;
+SELECT lake.stop_tiering('t');
 ROLLBACK;
 BEGIN;
 DECLARE c CURSOR FOR TABLE t_lake;
-SELECT lake.set_tiering('t', NULL);
+SELECT lake.stop_tiering('t');
 ROLLBACK;
 
 -- Triggers do not fire, and remain enabled.  The call can be rolled back.
@@ -41,15 +41,15 @@ CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'fired
 CREATE TRIGGER fail BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION fail();
 BEGIN;
 SAVEPOINT s;
-SELECT lake.set_tiering('t', NULL);
+SELECT lake.stop_tiering('t');
 ROLLBACK TO s;
 SELECT (SELECT count(*) FROM t), count(*) FROM t_lake;
 DELETE FROM t_lake WHERE id = 3;
-SELECT lake.set_tiering('t', NULL);
+SELECT lake.stop_tiering('t');
 COMMIT;
 TABLE t ORDER BY id;
 INSERT INTO t DEFAULT VALUES;
-SELECT lake.set_tiering('t', NULL);
+SELECT lake.stop_tiering('t');
 
 -- The mirror is an ordinary one, and can be tiered again.
 CALL lake.refresh_mirrors('t');
@@ -71,7 +71,7 @@ DROP TABLE p0;
 ALTER TABLE p ALTER n TYPE text USING 'n' || n;
 CREATE TABLE p1 PARTITION OF p FOR VALUES FROM ('2001-01-01') TO ('2002-01-01');
 INSERT INTO p VALUES ('n2', '2001-01-01');
-SELECT lake.set_tiering('p', NULL);
+SELECT lake.stop_tiering('p');
 SELECT p.*, relname, pg_get_expr(relpartbound, c.oid) FROM p JOIN pg_class c ON c.oid = p.tableoid ORDER BY n;
 CALL lake.refresh_mirrors('p');
 TRUNCATE p_cold;
@@ -81,7 +81,7 @@ SELECT array_agg(n ORDER BY n) FROM p_lake;
 BEGIN;
 CREATE CONSTRAINT TRIGGER fail AFTER INSERT ON customers INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION fail();
 INSERT INTO customers VALUES (3);
-SELECT lake.set_tiering('t', NULL);
+SELECT lake.stop_tiering('t');
 UPDATE t SET customer = 4;
 ROLLBACK;
 
@@ -95,7 +95,7 @@ CALL lake.refresh_mirrors('q');
 -- A deferred unique constraint is checked at once.
 INSERT INTO q VALUES (3, '2999-01-01', 'a');
 ALTER TABLE q1 ADD UNIQUE (label) INITIALLY DEFERRED;
-SELECT lake.set_tiering('q', NULL);
+SELECT lake.stop_tiering('q');
 DELETE FROM q;
 
 -- A cold row can generate a value from a domain.
@@ -159,7 +159,7 @@ ROLLBACK;
 BEGIN;
 UPDATE lake_private.mirrors SET queue = target WHERE source = 'keyless'::regclass;
 GRANT SELECT ON keyless, keyless_lake TO pg_monitor;  -- invalidates the cached definition
-SELECT count(*) FROM lake.lakefdw_dump_mirrors() WHERE source = 'recall.keyless';
+SELECT count(*) FROM lake.lakefdw_dump_state() WHERE entry ->> 'source' = 'recall.keyless';
 ROLLBACK AND CHAIN;
 UPDATE lake_private.mirror_state SET stale = 'b' WHERE target = 'keyless_lake'::regclass;
 DROP TABLE keyless;
@@ -197,7 +197,7 @@ GRANT USAGE ON SCHEMA recall TO pg_monitor;
 GRANT USAGE ON FOREIGN SERVER recall TO pg_monitor;
 ALTER TABLE q OWNER TO pg_monitor;
 SET ROLE pg_monitor;
-SELECT lake.set_tiering('q', NULL);
+SELECT lake.stop_tiering('q');
 ROLLBACK;
 
 -- Another mirror sees the rows arrive, and a constraint can drop a suspended trigger.
@@ -207,7 +207,7 @@ CREATE FUNCTION drop_trigger() RETURNS boolean LANGUAGE sql AS 'DROP TRIGGER fai
 CREATE TABLE q2 PARTITION OF q FOR VALUES IN (2);
 CREATE TRIGGER fail BEFORE INSERT ON q2 FOR EACH ROW EXECUTE FUNCTION fail();
 ALTER TABLE q ADD CHECK (drop_trigger()) NOT VALID;
-SELECT lake.set_tiering('q', NULL);
+SELECT lake.stop_tiering('q');
 SELECT id FROM q1_lake;
 
 -- The owner of the database cannot make the sessions of other roles pose as a restore.

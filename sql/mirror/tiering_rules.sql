@@ -15,7 +15,7 @@ CREATE TABLE hits (id numeric, page name DEFAULT '/', day date, n int, PRIMARY K
 INSERT INTO hits VALUES (1.0, '/', '2020-01-01', 1000), (2, '/', '2020-01-02', 2000), (3, '/', '2999-01-01', 3000);
 SELECT lake.mirror('hits', 'tiering_rules'), lake.set_tiering('hits', 'day', '90 days');
 CALL lake.refresh_mirrors('hits');
-SELECT * FROM lake.set_tiering('hits', 'day');
+SELECT * FROM lake.set_tiering('hits', 'day', reset => '{keep_local,keep_lake}');
 INSERT INTO hits VALUES (1.00, '/', '2020-01-01', 1);
 \set VERBOSITY sqlstate
 \set ON_ERROR_ROLLBACK on
@@ -79,7 +79,7 @@ ALTER TABLE logins DETACH PARTITION logins_default;
 ALTER TABLE logins ATTACH PARTITION logins_default DEFAULT;
 COMMIT;
 INSERT INTO logins VALUES ('now', current_date), ('late', '2019-01-01');
-SELECT * FROM lake.set_tiering('logins', 'day');
+SELECT * FROM lake.set_tiering('logins', 'day', reset => '{keep_local,keep_lake}');
 CALL lake.refresh_mirrors('logins');
 SELECT array_agg(who ORDER BY day) FROM logins_lake;
 SELECT tiering_boundary FROM lake.mirrors WHERE source = 'logins'::regclass;
@@ -149,7 +149,7 @@ CALL lake.refresh_mirrors('ticks');
 CALL lake.refresh_mirrors('ticks');
 SELECT FROM lake.expire_snapshots('ticks_lake', now() + '1 day');
 SELECT max_reference_age_in_ms / 86400000 FROM lake.refs('ticks_lake') WHERE name <> 'main';
-SELECT * FROM lake.set_tiering('ticks', 'at', '24 hours');
+SELECT * FROM lake.set_tiering('ticks', 'at', '24 hours', reset => '{keep_lake}');
 \set ECHO none
 SELECT format('INSERT INTO ticks SELECT * FROM lake.at(NULL::ticks_lake, ref => %L) WHERE at < %L',
     name, split_part(name, '_', 4))
@@ -244,7 +244,7 @@ SELECT lake.set_tiering('spread', 'at', '900 years');
 CALL lake.refresh_mirrors('spread');
 SELECT v FROM lake.at(NULL::spread_lake, ref => 'main') ORDER BY v;
 INSERT INTO spread VALUES (3, 3, '2000-01-01'), (4, 4, '2002-01-01');
-SELECT lake.set_tiering('spread', 'at');
+SELECT lake.set_tiering('spread', 'at', reset => '{keep_local,keep_lake}');
 CALL lake.refresh_mirrors('spread');
 SELECT v, v IN (SELECT v FROM spread) AS is_hot FROM lake.at(NULL::spread_lake, ref => 'main') ORDER BY v;
 
@@ -477,7 +477,7 @@ BEGIN
   EXCEPTION WHEN feature_not_supported THEN
   END;
 END $$;
-SELECT lake.set_tiering('bills', NULL);
+SELECT lake.stop_tiering('bills');
 CALL lake.refresh_mirrors('bills');
 DO $$
 BEGIN

@@ -290,7 +290,7 @@ SELECT attack('ALTER TABLE grown ' || change, format($$SELECT lake.add_files('gr
 FROM unnest('{ADD CHECK (trap(k) > 0), ALTER k TYPE checked}'::text[]) change;
 SELECT attack($$INSERT INTO grown VALUES (1);
     CREATE FOREIGN TABLE follower (k int CHECK (trap(length(k::text)) > 0)) SERVER shared OPTIONS (namespace 'n', "table" 'grown');
-    ALTER TABLE grown ALTER k TYPE bigint$$, $$SELECT lake.sync_schema('follower')$$);
+    ALTER TABLE grown ALTER k TYPE bigint$$, $$SELECT lake.sync_table('follower')$$);
 
 -- After SET ROLE, unrestricted code could return to the superuser with RESET ROLE.
 SELECT attack(setup, 'SET LOCAL ROLE regress_tenant; SELECT ' || action)
@@ -299,7 +299,7 @@ FROM (VALUES
   ('ALTER TABLE grown ADD CHECK (trap(k) > 0)', format($$lake.rollback_to_snapshot('grown', %s)$$, :filled)),
   ($$INSERT INTO grown VALUES (1);
     CREATE FOREIGN TABLE follower (k int CHECK (trap(length(k::text)) > 0)) SERVER shared OPTIONS (namespace 'n', "table" 'grown');
-    ALTER TABLE grown ALTER k TYPE bigint$$, $$lake.sync_schema('follower')$$),
+    ALTER TABLE grown ALTER k TYPE bigint$$, $$lake.sync_table('follower')$$),
   ('CREATE TABLE p (k int CHECK (k = trap(1))) PARTITION BY LIST (k); CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);
     INSERT INTO p VALUES (1)', $$lake.archive_partition('p1', 'shared')$$)
 ) attacks (setup, action);
@@ -326,7 +326,7 @@ FROM (VALUES
   ('ALTER TABLE grown ADD CHECK (leave_role(k) > 0)', 'group', format($$SELECT lake.rollback_to_snapshot('grown', %s)$$, :filled)),
   ($$INSERT INTO grown VALUES (1);
     CREATE FOREIGN TABLE follower (k int CHECK (leave_role(length(k::text)) > 0)) SERVER shared OPTIONS (namespace 'n', "table" 'grown');
-    ALTER TABLE grown ALTER k TYPE bigint$$, 'member', $$SELECT lake.sync_schema('follower')$$)
+    ALTER TABLE grown ALTER k TYPE bigint$$, 'member', $$SELECT lake.sync_table('follower')$$)
 ) attacks (setup, role, action);
 ROLLBACK;
 

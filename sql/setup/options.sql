@@ -12,7 +12,7 @@ CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS ("table" 'x');
 ALTER FOREIGN DATA WRAPPER lakefdw OPTIONS (ADD catalog 'file');
 
 -- a repeated option, which older minor releases let through as ADD "uri=http://b/" ''
-SELECT lake.lakefdw_validator('{catalog=rest,uri=http://a/,uri=http://b/=}', 'pg_foreign_server'::regclass);
+SELECT lake_private.lakefdw_validator('{catalog=rest,uri=http://a/,uri=http://b/=}', 'pg_foreign_server'::regclass);
 
 -- invalid values
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'flie');

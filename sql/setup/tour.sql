@@ -53,7 +53,7 @@ SELECT count(*) FROM hosted.orders;
 \setenv move 'UPDATE lake.iceberg_tables SET metadata_location = replace(metadata_location, $$v3$$, $$v5$$)'
 \! psql -Xq -d regress_tour -c "$move"
 SELECT count(*) FROM hosted.orders;
-SELECT relation, snapshot_id, scope FROM lake.pins();
+SELECT rel, snapshot_id, scope FROM lake.pins();
 COMMIT;
 SELECT count(*) FROM hosted.orders;
 

@@ -76,7 +76,7 @@ BEGIN;
 INSERT INTO by_option VALUES (20, 'option');
 UPDATE by_option SET t = 'changed' WHERE id = 3;
 SELECT refs, main, option FROM seen;
-SELECT relation, ref, scope, staged_ops FROM lake.pins();
+SELECT rel, ref, scope, staged_ops FROM lake.pins();
 COMMIT;
 SELECT refs, main, option, snapshot FROM seen;
 SET lakefdw.as_of = '2099-01-01';

@@ -8,10 +8,10 @@ CREATE FOREIGN TABLE orders () SERVER hosted OPTIONS (namespace 'shop', "table" 
 CREATE FOREIGN TABLE same () SERVER hosted OPTIONS (namespace 'shop', "table" 'orders');
 SELECT * FROM lake.pins();
 \echo == statement pins: two foreign tables, a ref, and a file catalog
-SELECT p.relation, p.catalog, p.ident, p.ref, p.snapshot_id, p.metadata_location,
+SELECT p.rel, p.catalog, p.ident, p.ref, p.snapshot_id, p.metadata_location,
   p.pinned_at <= clock_timestamp() AS past, p.scope, p.staged_ops, o, s
 FROM lake.pins() p, (SELECT count(id) FROM orders) o, (SELECT count(id) FROM same) s;
-SELECT p.relation, p.ref, p.snapshot_id, o FROM lake.pins() p,
+SELECT p.rel, p.ref, p.snapshot_id, o FROM lake.pins() p,
   (SELECT count(id) FROM lake.at(NULL::orders, ref => 'main')) o ORDER BY p.ref;
 SELECT p.ident, p.snapshot_id, e FROM lake.pins() p, (SELECT count(id) FROM cases.empty) e;
 SELECT p.catalog, p.ident, p.scope, e FROM lake.pins() p, (SELECT count(id) FROM cases.refs) e;
@@ -20,8 +20,8 @@ SELECT count(*) FROM lake.pins();
 BEGIN;
 DECLARE c CURSOR FOR SELECT id FROM orders ORDER BY id;
 UPDATE lake.iceberg_tables SET metadata_location = replace(metadata_location, 'v2', 'v5');
-SELECT p.relation, p.snapshot_id, p.scope FROM lake.pins() p;
-SELECT p.relation, p.snapshot_id, o FROM lake.pins() p, (SELECT count(id) FROM orders) o ORDER BY p.pinned_at;
+SELECT p.rel, p.snapshot_id, p.scope FROM lake.pins() p;
+SELECT p.rel, p.snapshot_id, o FROM lake.pins() p, (SELECT count(id) FROM orders) o ORDER BY p.pinned_at;
 CLOSE c;
 SELECT count(*) FROM lake.pins();
 ROLLBACK;
@@ -30,9 +30,9 @@ BEGIN ISOLATION LEVEL REPEATABLE READ;
 SAVEPOINT s;
 SELECT count(id) FROM orders;
 ROLLBACK TO s;
-SELECT relation, snapshot_id, scope FROM lake.pins();
+SELECT rel, snapshot_id, scope FROM lake.pins();
 SELECT count(id) FROM cases.refs;
-SELECT relation, scope FROM lake.pins() ORDER BY relation::text;
+SELECT rel, scope FROM lake.pins() ORDER BY rel::text;
 COMMIT;
 SELECT count(*) FROM lake.pins();
 \echo == pins of tables that the role cannot read are hidden
@@ -42,7 +42,7 @@ BEGIN ISOLATION LEVEL REPEATABLE READ;
 SELECT count(id) FROM cases.refs;
 SET LOCAL ROLE regress_pins;
 SELECT count(id) FROM orders;
-SELECT relation FROM lake.pins();
+SELECT rel FROM lake.pins();
 COMMIT;
 DROP OWNED BY regress_pins;
 DROP ROLE regress_pins;

@@ -122,7 +122,7 @@ SET client_min_messages = warning;
 -- Statements that would have to copy the values fail before COMMIT.
 SELECT s, try(s) FROM unnest(ARRAY['UPDATE spans SET id = 0', 'DELETE FROM spans WHERE id = 1', 'ALTER TABLE spans ADD c int DEFAULT 1',
   $$SELECT lake.rewrite_data_files('spans', options => '{"rewrite-all": true}')$$, 'TRUNCATE spans', 'ANALYZE spans',
-  $$SELECT lake.revert_snapshot('spans', 1)$$, $$SELECT lake.rollback_to_snapshot('spans', 0)$$, $$SELECT lake.sync_schema('spans')$$,
+  $$SELECT lake.revert_snapshot('spans', 1)$$, $$SELECT lake.rollback_to_snapshot('spans', 0)$$, $$SELECT lake.sync_table('spans')$$,
   'SELECT * FROM lake.changes(NULL::spans, 0, 3)']) s;
 SELECT result('TABLE spans'), result('SELECT * FROM lake.at(NULL::spans, 0)');
 -- The checkpoint has the whole schema.
@@ -131,7 +131,7 @@ SELECT (("metaData" ->> 'schemaString')::jsonb -> 'fields') - -1 = :'fields' FRO
 -- A declared column whose type changes fails only when it is needed.
 CALL commit_as('spans', 4, define(:'fields'::jsonb || field('note', '"interval day"')));
 SELECT result('SELECT ' || q) FROM unnest(ARRAY['count(id) FROM spans', '* FROM spans', 'id FROM spans WHERE note IS NULL', 'count(note) FROM spans']) q;
-SELECT * FROM lake.sync_schema('spans');
+SELECT * FROM lake.sync_table('spans');
 -- New rows cannot omit a required column or a partition column.
 CALL commit_as('spans', 5, define(jsonb_build_array(field('id', '"integer"'), field('note', '"string"'), field('span', '"interval day"', false))));
 SELECT try('INSERT INTO spans VALUES (6)');
@@ -166,7 +166,7 @@ SELECT try('INSERT INTO future VALUES (5)');
 -- An engine that knows the types still finds the values and their bounds.
 CALL edit('future', '{schemas, 1, fields, 1}', '{"id": 2, "name": "x", "type": "long", "required": false}');
 ALTER FOREIGN TABLE future OPTIONS (DROP schema_changes);
-SELECT * FROM lake.sync_schema('future');
+SELECT * FROM lake.sync_table('future');
 SELECT result('SELECT id, x FROM future'), skipped('future WHERE x > 20');
 
 -- In a Hudi table, an Avro union or a wide decimal blocks only its column.

@@ -204,7 +204,7 @@ ALTER TABLE events ADD _deleted bool DEFAULT false;
 UPDATE events SET _file = _file || '!';
 CREATE FOREIGN TABLE cold2 () :old 'cold');
 SELECT types('cold2'), * FROM cold2;
-SELECT * FROM lake.sync_schema('cold');
+SELECT * FROM lake.sync_table('cold');
 CREATE FOREIGN TABLE cold3 (_file text, path text OPTIONS (column_name '_file')) :old 'cold');
 SELECT _file, path LIKE '%.parquet' FROM cold3;
 

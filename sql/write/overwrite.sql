@@ -12,7 +12,7 @@ SET search_path = overwrites;
 \i :srcdir/sql/include/edit_metadata.psql
 CALL make('t', 'p text, n int DEFAULT 7 CHECK (n > 0)', $$, partition_by 'p', format_version '3'$$, '{"write.wap.enabled": "true"}');
 CREATE VIEW v AS SELECT string_agg(concat(p, n), ' ' ORDER BY p, n) FROM t;
-\set call 'SELECT snapshot_id IS NOT NULL, deleted_files, added_rows FROM'
+\set call 'SELECT snapshot_id IS NOT NULL, files_removed, rows_added FROM'
 
 -- Partitions: an empty table, a NULL partition, deleted rows, reading the target, an empty result
 :call lake.overwrite_partitions('t', $$VALUES ('a', 1), ('a', 2), ('b', 3), (NULL, 4)$$);
@@ -102,13 +102,13 @@ CALL make('flat', 'n bigint', $$, format_version '1'$$);
 INSERT INTO flat VALUES (0);
 SET lakefdw.write_memory = '1MB';
 :call lake.overwrite_partitions('flat', 'SELECT generate_series(1, 100000)');
-SELECT added_rows FROM lake.overwrite('flat', 'SELECT n + 1 FROM flat', 'n > 0');
+SELECT rows_added FROM lake.overwrite('flat', 'SELECT n + 1 FROM flat', 'n > 0');
 SELECT count(*), min(n) FROM flat;
 -- Identity columns take the query's values.  Trailing columns can be left out.
 CALL make('numbered', 'id int GENERATED ALWAYS AS IDENTITY, n int, twice int GENERATED ALWAYS AS (n * 2) STORED', '');
 INSERT INTO numbered (n) VALUES (10), (20);
-SELECT added_rows FROM lake.overwrite('numbered', 'SELECT id, n + 1 FROM numbered WHERE id = 2', 'id = 2');
-SELECT added_rows FROM lake.overwrite_partitions('numbered', 'SELECT id, n + 1 FROM numbered');
+SELECT rows_added FROM lake.overwrite('numbered', 'SELECT id, n + 1 FROM numbered WHERE id = 2', 'id = 2');
+SELECT rows_added FROM lake.overwrite_partitions('numbered', 'SELECT id, n + 1 FROM numbered');
 SELECT * FROM numbered ORDER BY id;
 
 SET client_min_messages = warning;

@@ -112,7 +112,7 @@ apply_limit(ObjectStore *store, LakeArena *arena, PathCandidates *candidates, Pa
 	}
 	if (count == 0)
 		lake_throw_hint(LAKE_ERROR_DENIED,
-						"The table can use only its own directory.  The server's owner can add others with lake.set_properties() or lake.add_files(), and a superuser in lake.table_directories.",
+						"The table can use only its own directory.  The server's owner can add others with lake.set_properties() or lake.add_files(), and a superuser with lake.allow_directory().",
 						"location \"%s\" is outside the allowed directories of the table",
 						candidates->paths[0]);
 	candidates->count = count;

@@ -1,5 +1,6 @@
 /*
- * lake.claim_catalog(), with which a restored or promoted database takes the place of its original.
+ * lake.claim_catalog(), with which a restored or promoted database takes the place of its original,
+ * and its opposite.
  */
 #include "postgres.h"
 
@@ -12,6 +13,7 @@
 #include "pg/mirror/ddl/mirror_dump.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_claim_catalog);
+PG_FUNCTION_INFO_V1(lakefdw_release_catalog);
 
 /*
  * Declare that no other database depends on this catalog's files, and repair its tables.
@@ -29,5 +31,14 @@ lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 		repair_hosted_tables();
 		mirror_finish_restore();
 	}
+	PG_RETURN_VOID();
+}
+
+/* Declare that this database is a copy, which cannot be told from its original. */
+Datum
+lakefdw_release_catalog(PG_FUNCTION_ARGS)
+{
+	change_check_writable("lake.release_catalog()");
+	catalog_identity_release();
 	PG_RETURN_VOID();
 }

@@ -432,6 +432,15 @@ run_next_utility(UtilityCall *call, bool is_read_only_tree)
 
 /* ---- utility commands ---- */
 
+static bool
+runs_our_script(const Node *statement)
+{
+	if (IsA(statement, CreateExtensionStmt))
+		return strcmp(((const CreateExtensionStmt *) statement)->extname, "lakefdw") == 0;
+	return IsA(statement, AlterExtensionStmt) &&
+		strcmp(((const AlterExtensionStmt *) statement)->extname, "lakefdw") == 0;
+}
+
 static void
 lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_only_tree,
 					 ProcessUtilityContext context, ParamListInfo params,
@@ -443,6 +452,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	uint64		batches_before = late_rows_batches;
 	bool		is_reassign = IsA(statement->utilityStmt, ReassignOwnedStmt);
 	bool		is_lock = IsA(statement->utilityStmt, LockStmt);
+	bool		is_update = runs_our_script(statement->utilityStmt);
 	const char *following = ddl_following_command;
 
 	/* A constraint's function can run DDL, which must not skip our checks. */
@@ -479,8 +489,11 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	late_rows_check(batches_before);
 	if (is_lock)
 		table_statement_lock_views((LockStmt *) statement->utilityStmt);
+	/* An update before the restart would stop all lake tables until then. */
+	if (is_update)
+		extension_check_library();
 	/* This command fires no event trigger. */
-	if (is_reassign && extension_is_current())
+	if (is_reassign && extension_is_supported())
 		dropped_tables_reassign((ReassignOwnedStmt *) statement->utilityStmt);
 	/* COPY and TRUNCATE can use other wrappers without calling ExecutorEnd. */
 	xact_end_statement();

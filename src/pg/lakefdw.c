@@ -183,3 +183,15 @@ lakefdw_validator(PG_FUNCTION_ARGS)
 	error_context_stack = callback.previous;
 	PG_RETURN_VOID();
 }
+
+/*
+ * Only the SQL objects of version 0.8.0 name these symbols.  pg_upgrade fails without them if that
+ * version is still installed.
+ */
+#define OBSOLETE_FUNCTION(name) \
+	PG_FUNCTION_INFO_V1(name); \
+	Datum name(PG_FUNCTION_ARGS) { extension_check_version(); elog(ERROR, #name " is obsolete"); } \
+	extern int no_such_variable
+
+OBSOLETE_FUNCTION(lakefdw_restore_mirror);
+OBSOLETE_FUNCTION(lakefdw_sync_schema);

@@ -138,7 +138,7 @@ def run_operations(canary):
     for operation in operations.COMMITTED:
         canary.run(operation, commit=True)
     check_no_problem("functions without an operation that succeeds",
-                     set(functions) - canary.called - unsupported - operations.INTERNAL_FUNCTIONS)
+                     set(functions) - canary.called - unsupported)
 
 
 def run_parallel_writes(canary):

@@ -387,7 +387,7 @@ def check_clones():
     source = Table()
     source.name_data(victim.data)
     check_denied("forged source", f"SELECT lake.clone_table('{source.name}', 'n'); TABLE n")
-    for name in "lake.snapshot_holds", "lake.schema_origins":
+    for name in "lake_private.snapshot_holds", "lake_private.schema_origins":
         for sql in f"TABLE {name}", f"DELETE FROM {name}", f"INSERT INTO {name} DEFAULT VALUES":
             check_denied(sql, sql, client, "permission denied")
     admin.run(f"SELECT lake.clone_table('{Table(admin).name}', 'hidden')")
@@ -398,7 +398,7 @@ def check_clones():
 def check_forged_uuid():
     """No operation on a table that poses as another role's clone ends the hold of that clone."""
     admin.run(f"SELECT lake.clone_table('{Table(admin).name}', 'genuine')")
-    held = "SELECT holder_uuid FROM lake.snapshot_holds WHERE holder_name = 'public.genuine'"
+    held = "SELECT holder_uuid FROM lake_private.snapshot_holds WHERE holder_name = 'public.genuine'"
     uuid, = admin.column(held)
     admin.run("DROP FOREIGN TABLE genuine")
     for table in Table(), Table(managed=False):

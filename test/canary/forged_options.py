@@ -189,7 +189,7 @@ def impersonate(testbed, mode, table):
 def option_names(session):
     """Returns the options that the validator lists in its hint."""
     try:
-        session.run("SELECT lake.lakefdw_validator('{?=}', 'pg_foreign_table'::regclass)")
+        session.run("SELECT lake_private.lakefdw_validator('{?=}', 'pg_foreign_table'::regclass)")
     except psycopg2.errors.FdwInvalidOptionName as error:
         return re.fullmatch(r"Valid options.*: (.*)\.", error.diag.message_hint)[1].split(", ")
     raise AssertionError("an unknown option was accepted")

@@ -197,14 +197,14 @@ REST_COMMITS = [f"""SELECT lake.rest_request('POST', '/v1/{path}', format('{body
 FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:1], WRITE, NEIGHBOR) + each("lake_part", calls(*(name + "('{t}')" for name in """
     ancestors_of data_files delete_files entries files history history_graph manifests
     metadata_log_entries partitions properties refs schemas snapshots table_health table_size
-    lock_table rewrite_manifests rewrite_position_delete_files sync_schema remove_orphan_files
+    lock_table rewrite_manifests rewrite_position_delete_files sync_table remove_orphan_files
     expire_snapshots""".split()),
     "lock_table('lake_table', others => ARRAY['{t}'::regclass])",
     f"preview_rollback('{{t}}', {FIRST})",
     "create_branch('{t}', 'x')", "replace_branch('{t}', 'b', ref => 'main')", "drop_branch('{t}', 'b')",
     "create_tag('{t}', 'x')", "replace_tag('{t}', 't', ref => 'main')", "drop_tag('{t}', 't')",
     """set_properties('{t}', '{"a": "b"}')""", "unset_properties('{t}', '{a}')",
-    "create_changelog_view('{t}', 'v')",
+    "create_changelog_view('{t}', 'v')", "allow_directory('{t}', '" + WAREHOUSE + "/elsewhere')",
 ), None, EVERYONE) + each("lake_keyed lake_part", HISTORY + calls(
     """rewrite_data_files('{t}', options => '{"rewrite-all": "true"}', "where" => 'id > 0')""",
     """rewrite_data_files('{t}', 'sort', 'd', '{"rewrite-all": "true"}')""",
@@ -214,13 +214,13 @@ FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:1
     """attach_mirror('{t}', '{t}_lake', 'at', (SELECT coalesce(max(tiering_boundary), '-infinity')
                      FROM lake.mirrors WHERE source = '{t}'::regclass))""",
     "set_tiering('{t}', 'at', '1 day')",
-    "set_tiering('{t}', NULL)",
+    "stop_tiering('{t}')",
 )) + once(calls(
     "mirror('unmirrored', 'lake')",
     "mirror('loose', 'lake')",
     "mirror_schema('app', 'lake')",
     "archive_partition('heap_part', 'lake')",
-    "pins()", "process_deletions()", "resolve_commits()", "claim_catalog()",
+    "pins()", "process_deletions()", "resolve_commits()", "claim_catalog()", "release_catalog()",
     "tables('lake')", "check_server('lake')",
     "create_namespace('lake', 'n')", "sync_namespace('lake', 'app')",
     "rename_table('lake', 'app.lake_table', 'app.x')",
@@ -311,13 +311,13 @@ SUPPLIED = [Operation(sql.format(VERSION_3), sql.format(""), DIRECT) for sql in 
     "ANALYZE their_root",
 ], SAME, ("supplier", SUPERUSER)) + once(calls(
     """rewrite_data_files('like_lake', 'sort', 'd', '{"rewrite-all": "true"}')""",
-    "sync_schema('like_part')",
+    "sync_table('like_part')",
     "changes(NULL::like_part)",
     "archive_partition('like_leaf', 'lake')",
     "set_tiering('like_source', 'at', '1 day')",
 ) + ["TABLE like_source_lake; UPDATE like_source_lake SET x = 1 WHERE id = 1"], None, DIRECT) + each(
     "like_lake", calls(f"rollback_to_snapshot('{{t}}', {FIRST})"), OWNER_INSERTS, DIRECT) + each(
-    "like_source", calls("set_tiering('{t}', NULL)"), OWNER_INSERTS, DIRECT)
+    "like_source", calls("stop_tiering('{t}')"), OWNER_INSERTS, DIRECT)
 
 
 def as_author(sql):
@@ -442,6 +442,3 @@ COMMITTED_MAINTENANCE = each("lake_keyed lake_part typed_lake", [
     "REINDEX TABLE typed",
     "CALL lake.maintain()",
 ], None, MAINTAINER)
-
-# Functions that only lakefdw's own plans call
-INTERNAL_FUNCTIONS = {"at_pin", "change_parts"}

@@ -202,7 +202,7 @@ class Family(Session):
         self.delete_files()
         if files := [str(path) for path in (twins.WORK / "hosted").rglob("*") if path.is_file()]:
             raise Failure("files remain", "\n".join(files))
-        if holds := self.query("TABLE lake.snapshot_holds"):
+        if holds := self.query("TABLE lake_private.snapshot_holds"):
             raise Failure("holds remain", str(holds))
 
     # Merges

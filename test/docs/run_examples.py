@@ -40,6 +40,7 @@ from pathlib import Path
 
 import outputs
 from checks import check, finish
+from interface import check_interface
 from view_columns import check_view_columns
 
 ELEMENT = re.compile(
@@ -208,6 +209,8 @@ def check_page(page, database):
             raise Failure(f"{page}:{block.line}: output is over {outputs.MAX_WIDTH} columns wide")
     if page.stem == "views":
         check_view_columns(page)
+    if page.stem == "sql-reference":
+        check_interface()
 
 
 def all_pages():

@@ -3,10 +3,13 @@ import re
 
 from checks import check, psql
 
-# These functions are internal, or report what they have done; see doc/sql-reference.md.
-EXEMPT = {"change_parts", "clone_schema", "merge_schema", "merge_table", "remove_orphan_files",
+# These functions report what they have done; see doc/sql-reference.md.
+EXEMPT = {"clone_schema", "merge_schema", "merge_table", "remove_orphan_files",
           "resolve_commits", "revert_schema", "revert_snapshot", "rollback_schema",
-          "sync_namespace", "sync_schema"}
+          "sync_namespace", "sync_table"}
+
+# These views are for troubleshooting.  Comments describe their columns.
+EXEMPT |= {"deletion_queue", "table_directories"}
 
 COLUMNS = """
     BEGIN;
@@ -17,7 +20,9 @@ COLUMNS = """
     UNION
     SELECT proname, name FROM pg_proc, unnest(proargnames, proargmodes) a (name, mode)
     WHERE pronamespace = 'lake'::regnamespace AND proname !~ '^lakefdw_'
-      AND (proretset OR proname = 'table_health') AND mode IN ('o', 'b', 't');
+      AND proretset AND mode IN ('o', 'b', 't')
+    UNION
+    SELECT 'table_health', attname FROM pg_attribute WHERE attrelid = 'lake.table_health_row'::regclass;
     ROLLBACK;"""
 
 

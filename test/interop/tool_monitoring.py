@@ -80,7 +80,7 @@ def cause_trouble():
     shutil.rmtree(lost)
     psql("CALL lake.maintain()")
     run("DO $$ BEGIN FOR i IN 1..5001 LOOP INSERT INTO orders VALUES (i); COMMIT; END LOOP; END $$")
-    run("""INSERT INTO lake.commit_intents
+    run("""INSERT INTO lake_private.commit_intents
            VALUES ('other', 'n.t', 'base', 1, '1', now() - interval '10 minutes')""")
 
 

@@ -214,7 +214,7 @@ def check_documented():
              r'"(lakefdw\.[a-z_]+)"'),
             ("src/pg/catalog/metadata_cache.c",
              read("src/pg/catalog/metadata_cache.c"), r'"(lakefdw\.[a-z_]+)"'),
-            ("sql", sql, function)):
+            ("sql", sql, r"^CREATE FUNCTION lake\.(\w+)")):
         found = re.findall(pattern, text, re.M)
         if not found:
             report(path, 1, "no names found; update the pattern in lint.py")

@@ -311,7 +311,7 @@ class Outcomes:
     def test_schema_change_outcomes(self):
         self.interrupt("ALTER TABLE t ADD a int", applied=True)
         self.assertEqual(self.resolve(), ["committed"])
-        self.assertEqual(self.db.run("SELECT action FROM lake.sync_schema('t')"), [("add",)])
+        self.assertEqual(self.db.run("SELECT action FROM lake.sync_table('t')"), [("add",)])
         self.interrupt("ALTER TABLE t ADD b int", applied=False)
         self.db.run("ALTER TABLE t ADD same_ids int")
         self.assertNotIn("committed", self.resolve())
@@ -400,14 +400,14 @@ class Outcomes:
                              "FROM generate_series(1, 500) i", "28000|42501")
             self.assertTrue(self.db.run(f"SELECT 1 FROM {toast}"))
             prune()
-            self.assertEqual(self.db.run(f"SELECT 1 FROM {toast} UNION ALL SELECT 2 FROM lake.commit_intents "
+            self.assertEqual(self.db.run(f"SELECT 1 FROM {toast} UNION ALL SELECT 2 FROM lake_private.commit_intents "
                                          f"WHERE server = '{self.name}'"), [])
 
     def test_rejection_leaves_nothing(self):
         before = self.objects()
         self.inject_commit("status", status=403)
         self.assertFails("INSERT INTO t VALUES (1, 0)", "28000|42501")
-        self.db.run("VACUUM FREEZE lake.commit_intents")
+        self.db.run("VACUUM FREEZE lake_private.commit_intents")
         self.assertEqual(self.db.run(f"SELECT 1 FROM lake.external_commits WHERE server = '{self.name}'"), [])
         self.assertEqual(self.resolve("0"), [])
         self.assertEqual(self.objects(), before)

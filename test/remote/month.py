@@ -54,7 +54,7 @@ class Month(unittest.TestCase):
 
     def wait_for_worker(self):
         harness.wait_for(lambda: self.admin.value(
-            "SELECT min(poll_at) > now() - interval '1 hour' FROM lake.maintenance_schedule"))
+            "SELECT min(poll_at) > now() - interval '1 hour' FROM lake_private.maintenance_schedule"))
 
     def stored_bytes(self):
         sizes = subprocess.run(["du", "-sb", self.warehouse], capture_output=True, text=True)

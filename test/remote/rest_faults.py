@@ -95,12 +95,12 @@ class Rest(faults.Retries, faults.Resources, faults.Interruptions, faults.Unknow
         self.assertEqual(self.resolve(), ["failed"])
 
     def test_record_of_a_late_copy_moves(self):
-        """VACUUM FULL rewrites lake.commit_intents before the retry finds the copy applied."""
+        """VACUUM FULL rewrites lake_private.commit_intents before the retry finds the copy applied."""
         def conflict(handler):
             first_copy = handler.postpone()
 
             def vacuum(get):
-                self.connect().run("VACUUM FULL lake.commit_intents")
+                self.connect().run("VACUUM FULL lake_private.commit_intents")
                 first_copy()
                 get.respond(*get.forward())
             self.rest.inject("GET .*/tables/t$", vacuum, skip=1)

@@ -83,7 +83,7 @@ def update():
     db.run("ALTER EXTENSION lakefdw UPDATE")
     warnings = warnings_of(db)
     check("the update warns of the subscriber", len(warnings) == 1 and "public.fed" in warnings[0], warnings)
-    db.run("SELECT lake.set_tiering('fed', NULL)")
+    db.run("SELECT lake.stop_tiering('fed')")
     change(writer, "INSERT INTO {} VALUES (6, '2999-01-01')")
     check_equal("queues and policies",
                 db.run("SELECT source::text, queued_rows, tiering_column, keep_lake::text FROM lake.mirrors"

@@ -65,7 +65,7 @@ like(do_sql($cleaner, $process_now), qr/^t\|t/, 'a second run in one transaction
 $primary->stop('immediate');
 $primary->start;
 is(sql($primary, "SELECT table_name FROM lake.tables('lake')"), 'orders', '... and the purge survives a crash');
-$primary->safe_psql('postgres', 'TRUNCATE lake.deletion_queue');
+$primary->safe_psql('postgres', 'DELETE FROM lake.deletion_queue');
 
 # ---- backups, after which the table is rewritten and its history expires ----
 

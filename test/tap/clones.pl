@@ -147,7 +147,7 @@ my @held = ($dropped_file, split /\n/, query("SELECT file_path FROM lake.files('
 query(q{SELECT lake.set_properties('shop.b',
 		'{"history.expire.max-snapshot-age-ms": "0", "lakefdw.maintenance.enabled": "true"}');
 	ALTER SYSTEM SET lakefdw.maintenance_max_workers = 1; SELECT pg_reload_conf()});
-ok(poll('a visit', sub { query("SELECT count(*) FROM lake.maintenance_schedule
+ok(poll('a visit', sub { query("SELECT count(*) FROM lake_private.maintenance_schedule
 		WHERE relid = 'shop.b'::regclass AND failures = 0 AND review_at > now()") }),
 	'the worker has finished with a source');
 is_deeply([ grep { -e } @held ], \@held, '... and has kept the files of its clones');

@@ -34,7 +34,7 @@ my $objects = q{
 	UNION ALL SELECT concat_ws('|', replace(pg_get_functiondef(oid), E'\n', ' '), proacl)
 		FROM pg_proc WHERE pronamespace::regnamespace::text ~ '^lake'
 	UNION ALL SELECT concat_ws('|', relname, relkind, relpersistence, relreplident, relrowsecurity,
-		relforcerowsecurity, reloptions, relacl, pg_get_indexdef(oid),
+		relforcerowsecurity, reloptions, coalesce(relacl, acldefault('r', relowner)), pg_get_indexdef(oid),
 		replace(pg_get_viewdef(oid), E'\n', ' ')) FROM rel
 	UNION ALL SELECT concat_ws('|', relname, attnum, attname, format_type(atttypid, atttypmod),
 		attnotnull, attidentity, attstorage, attcollation, attacl, pg_get_expr(adbin, adrelid),
@@ -42,14 +42,14 @@ my $objects = q{
 		FROM rel JOIN pg_attribute ON attrelid = rel.oid AND attnum > 0
 			LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
 	UNION ALL SELECT concat_ws('|', conname, pg_get_constraintdef(oid))
-		FROM pg_constraint WHERE connamespace::regnamespace::text ~ '^lake'
+		FROM pg_constraint WHERE connamespace::regnamespace::text ~ '^lake' AND contype <> 'n'
 	UNION ALL SELECT concat_ws('|', tablename, policyname, roles, cmd, replace(qual, E'\n', ' '))
 		FROM pg_policies WHERE schemaname ~ '^lake'
 	UNION ALL SELECT concat_ws('|', pg_get_triggerdef(oid), tgenabled) FROM pg_trigger
 	UNION ALL SELECT concat_ws('|', evtname, evtevent, evtfoid::regproc, evtenabled, evttags)
 		FROM pg_event_trigger
 	UNION ALL SELECT concat_ws('|', pg_describe_object(classoid, objoid, objsubid), initprivs)
-		FROM pg_init_privs WHERE privtype = 'e'
+		FROM pg_init_privs WHERE privtype = 'e' AND initprivs <> acldefault('r', current_user::regrole)
 	UNION ALL SELECT concat_ws('|', 'dumped', config::regclass, condition)
 		FROM pg_extension, unnest(extconfig, extcondition) u (config, condition)
 	UNION ALL SELECT concat_ws('|', nspacl, obj_description(oid, 'pg_namespace'))
@@ -91,10 +91,13 @@ new_database('used', qq{
 		(SELECT sum((c."row").id) FROM lake.changes(NULL::t, NULL, net => true) c) AS changes,
 		(SELECT count(*) FROM lake.ancestors_of(snapshot_id => NULL, rel => 't')) AS ancestors,
 		(SELECT count(*) > 0 FROM lake.history_graph('t')) AS graph;
-	CREATE VIEW health AS SELECT * FROM lake.table_health('t'), lake.history('t') LIMIT 1;
-	CREATE FUNCTION tag() RETURNS text LANGUAGE sql RETURN (lake.create_tag('t', 'stored')).name;
+	CREATE VIEW queue AS SELECT server, kind FROM lake.deletion_queue;
+	CREATE FUNCTION sync() RETURNS bigint LANGUAGE sql RETURN (SELECT count(*) FROM lake.sync_schema('t'));
 	CREATE ROLE spark;
 	GRANT SELECT, UPDATE ON lake.iceberg_tables, lake.catalog_identity TO spark;
+	GRANT SELECT ON lake.deletion_queue, lake.external_commits TO spark WITH GRANT OPTION;
+	GRANT SELECT (server, kind) ON lake.table_directories TO spark;
+	REVOKE INSERT ON lake.table_directories FROM pg_database_owner;
 	REVOKE SELECT ON lake.maintenance_log FROM PUBLIC;
 	REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA lake FROM PUBLIC;
 	GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA lake TO spark WITH GRANT OPTION;
@@ -105,9 +108,19 @@ like(error_of('used', $_), qr/HINT:  Run ALTER EXTENSION lakefdw UPDATE/, "befor
   foreach 'TABLE t', 'INSERT INTO t VALUES (3)', 'CALL lake.maintain()', "SELECT lake.tables('lake')",
   "SELECT lake.revert_snapshot('t', 1)", "SELECT lake.cherrypick_snapshot('t', 1)",
   "SELECT lake.publish_changes('t', 'x')", "SELECT lake.history_graph('t')",
-  'TABLE stored_calls', 'SELECT lake.changes(NULL::t, NULL)',
+  'TABLE stored_calls', "SELECT lake.at(NULL::t, ref => 'main')", 'SELECT lake.changes(NULL::t, NULL)',
   'ALTER SERVER lake RENAME TO pond', "ALTER FOREIGN TABLE t OPTIONS (SET \"table\" 'u')",
   'BEGIN; ALTER EXTENSION lakefdw UPDATE; TABLE t; ROLLBACK; TABLE t';
+
+# The library would read the arguments of many functions from the wrong places.
+my $calls = sql('used', q{SELECT format('%s lake.%I(%s);', CASE prokind WHEN 'p' THEN 'CALL' ELSE 'SELECT' END, proname,
+		(SELECT string_agg(CASE type WHEN 'regclass'::regtype THEN '''t''' WHEN 'anyelement'::regtype THEN 'NULL::t'
+			WHEN 'regnamespace'::regtype THEN '''public''' WHEN 'timestamptz'::regtype THEN 'now()'
+			WHEN 'text[]'::regtype THEN '''{}''' WHEN 'jsonb'::regtype THEN '''{}''' ELSE '''lake''' END, ', ')
+		 FROM unnest(proargtypes[:pronargs - pronargdefaults - 1]) type))
+	FROM pg_proc WHERE pronamespace = 'lake'::regnamespace AND provariadic = 0
+		AND proname !~ '^(lakefdw_|at$|at_pin|change_parts|pins|merge_returning|rest_request)'});
+like(error_of('used', $_), qr/HINT:  Run ALTER EXTENSION lakefdw UPDATE/, "before the update: $_") foreach split /\n/, $calls;
 is(error_of('used', q{
 		CREATE TABLE heap (a int NOT NULL) PARTITION BY LIST (a);
 		CREATE TABLE part PARTITION OF heap DEFAULT;
@@ -128,7 +141,7 @@ sub user_grants
 {
 	my ($dump) = run_command([ 'pg_dump', '-d', $node->connstr('used') ]);
 
-	return [ sort map { s/\(.*\)//r } grep { /^(GRANT|REVOKE) / } split /\n/, $dump ];
+	return [ sort map { s/(ON FUNCTION|ON PROCEDURE) \w+\.(\w+)\(.*\)/$1 lake.$2/r } grep { /^(GRANT|REVOKE) / } split /\n/, $dump ];
 }
 my $grants = user_grants();
 cmp_ok(scalar @$grants, '>', 100, 'pg_dump works before the update');
@@ -148,17 +161,18 @@ $node->start;
 sql('used', "SELECT pg_create_logical_replication_slot('slot', 'pgoutput')");
 my $sum = sql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t');
 is($sum, 6, 'a table is usable in the session that updates');
-is(sql('used', 'SELECT s.*, total_rows, tag() FROM stored_calls s, health'), '6|2|t|3|stored',
+is(sql('used', 'SELECT s.*, sync(), (SELECT count(*) FROM queue) FROM stored_calls s'), '6|2|t|0|0',
 	'stored calls of functions still work');
 is(sql('used', 'TABLE recent'), 't|analyze', 'the log and a dependent view survive');
 is(sql('used', "BEGIN; SELECT FROM lake.$_('public',
 		(SELECT min(committed_at) FROM lake.snapshots('t'))); SELECT sum(id) FROM t; ROLLBACK"),
 	3, "the update adds $_") foreach qw(revert_schema rollback_schema);
-my $functions = sql('fresh', "SELECT string_agg(proname, '|') FROM pg_proc WHERE pronamespace = 'lake'::regnamespace
-	AND has_function_privilege('public', oid, 'EXECUTE') OR proname = 'at_pin'");
+my $functions = sql('fresh', "SELECT string_agg(proname, '|') FROM pg_proc
+	WHERE pronamespace::regnamespace::text ~ '^lake' AND has_function_privilege('public', oid, 'EXECUTE') OR proname = 'at_pin'");
 is(sql('used', "SELECT has_function_privilege('spark', 'lake.claim_catalog()', 'EXECUTE')"),
 	'f', 'an earlier grant on all functions does not allow a claim');
-is_deeply(user_grants(), [ grep { !/ON FUNCTION/ || /lake\.($functions) / } @$grants ],
+my @kept = map { /set_tiering/ ? ($_, s/set_tiering/stop_tiering/r) : s/sync_schema/sync_table/r } @$grants;
+is_deeply(user_grants(), [ sort grep { !/ON FUNCTION/ || /lake\.($functions) / } @kept ],
 	'the privileges on the remaining objects are kept, and are still dumped');
 
 is(sql('used', q{
@@ -176,7 +190,7 @@ is(error_of('own_catalog', 'ALTER EXTENSION lakefdw UPDATE'), '', 'the update do
 sql('fresh', q{SELECT lake.claim_catalog(); CREATE SCHEMA lakefdw_restored;
 	CREATE TABLE lakefdw_restored.written USING iceberg AS SELECT 1 AS id;
 	CREATE TABLE lakefdw_restored.empty (id int) USING iceberg});
-my $restored = join '', map { "COPY lake.$_ FROM STDIN;\n" . sql('fresh', "COPY lake.$_ TO STDOUT") . "\n\\.\n" }
+my $restored = join '', map { "COPY lake.$_ FROM STDIN;\n" . sql('fresh', "COPY (TABLE lake.$_) TO STDOUT") . "\n\\.\n" }
   qw(iceberg_tables table_directories);
 $restored .= "CREATE FOREIGN TABLE $_ (id int OPTIONS (field_id '5')) SERVER lake;
 	UPDATE pg_foreign_table SET ftoptions = '{namespace=lakefdw_restored,table=$_,managed=true,table_uuid=$_}'
@@ -215,11 +229,11 @@ my $left_behind = 'GRANT ALL ON SCHEMA lake TO mallory; SET ROLE mallory; %s; RE
 	REVOKE CREATE ON SCHEMA lake FROM mallory';
 my @attacks = (
 	[ 'ALTER SCHEMA lake OWNER TO mallory; SET ROLE mallory;' . $traps =~ s/here/lake/gr . 'RESET ROLE',
-		qr/schema "lake" must be owned by a superuser/ ],
-	[ 'GRANT CREATE ON SCHEMA lake TO mallory', qr/REVOKE CREATE ON SCHEMA lake FROM mallory/ ],
-	[ 'GRANT CREATE ON SCHEMA lake TO PUBLIC', qr/REVOKE CREATE ON SCHEMA lake FROM PUBLIC/ ],
-	[ sprintf($left_behind, $traps =~ s/here/lake/gr), qr/Other roles own function lake.trap/ ],
-	[ sprintf($left_behind, 'CREATE DOMAIN lake.snapshots AS text'), qr/Other roles own type lake.snapshots/ ],
+		qr/schema "lake" must be owned by a superuser|schema lake: give it to a superuser/ ],
+	[ 'GRANT CREATE ON SCHEMA lake TO mallory', qr/CREATE on schema lake.* from mallory/i ],
+	[ 'GRANT CREATE ON SCHEMA lake TO PUBLIC', qr/CREATE on schema lake.* from PUBLIC/i ],
+	[ sprintf($left_behind, $traps =~ s/here/lake/gr), qr/function lake.trap/ ],
+	[ sprintf($left_behind, 'CREATE DOMAIN lake.snapshots AS text'), qr/type lake.snapshots/ ],
 	[ sprintf($left_behind, 'CREATE TABLE lake.harmless ()'), qr/^$/ ],
 	[ $traps =~ s/here/lake/gr, qr/^$/ ],
 	[ 'SET ROLE mallory;' . $traps =~ s/here/public/gr . 'CREATE TEMP TABLE pg_class (); CREATE TEMP TABLE regclass ();
@@ -231,17 +245,25 @@ foreach my $script ([ 'CREATE SCHEMA lake', 'CREATE EXTENSION lakefdw' ],
 	  foreach @attacks;
 }
 
-# The manual's query lists an obstacle exactly if the update fails.  Each function gets a dependent view.
+# The manual's query lists what the update's error does.  Each function and relation gets a dependent view.
 my ($obstacles) = slurp(__FILE__ =~ s{tap/[^/]*$}{install.md}r) =~ /```sql\n([^`]* AS obstacle[^`]*)```/;
-my $views = q{SELECT format('CREATE VIEW public.%I AS SELECT %L::regprocedure', 'on_' || oid, oid::regprocedure)
-	FROM pg_proc WHERE pronamespace = 'lake'::regnamespace};
-my $listed = join '|', $obstacles =~ /'(\w+)'/g;
-foreach my $setup ((map { $_->[0] } @attacks), "$views AND proname !~ '^($listed)\$' \\gexec\n", "$views \\gexec\n")
+my $views = q{SELECT format('CREATE VIEW public.%I AS SELECT %s', 'on_' || name || row_number() OVER (), target)
+	FROM (SELECT proname, pronamespace, format('%L::regprocedure', oid::regprocedure) FROM pg_proc
+		UNION ALL SELECT relname, relnamespace, unnest(ARRAY[format('1 FROM %s', oid::regclass),
+			format('NULL::%s', oid::regclass), format('NULL::%s[]', oid::regclass)])
+		FROM pg_class WHERE relkind IN ('r', 'v')) o (name, schema, target)
+	WHERE schema::regnamespace::text ~ '^lake'};
+my $drop_listed = qq{SELECT 'DROP ' || obstacle
+	FROM (} . ($obstacles =~ /(SELECT.*);\nRESET/s)[0] . ") o \\gexec\n";
+foreach my $setup ((map { $_->[0] } @attacks), "$views \\gexec\n", "$views \\gexec\n $drop_listed",
+	'CREATE TABLE lake.saved_state (); CREATE TYPE lake.table_health_row AS ENUM ()',
+	'CREATE TABLE deletion (id int); CREATE TABLE lake_private.deletion_queue ()')
 {
 	my (undef, $found, $error) = $node->psql('hostile', "BEGIN; CREATE EXTENSION lakefdw VERSION '0.8.0';
 		$setup; $obstacles ALTER EXTENSION lakefdw UPDATE; ROLLBACK");
+	my ($detail) = $error =~ /DETAIL:  (.*)\nCONTEXT/s;
 
-	is($found ne '', $error ne '', 'the check before the update predicts its outcome') or diag "$found $error";
+	is($detail // $error, $found =~ s/\|/: /gr, 'the check before the update predicts its outcome');
 }
 is(sql('hostile', 'SELECT is_called FROM sprung'), 'f', 'no code of another role has run');
 is(sql('hostile', q{
@@ -254,7 +276,7 @@ is(sql('hostile', q{
 		SELECT string_agg(relname || ' ' || privilege_type, ', ' ORDER BY relname)
 		FROM pg_class, aclexplode(relacl)
 		WHERE relnamespace::regnamespace::text ~ '^lake' AND grantee IN (0, 'mallory'::regrole)}),
-	'clones SELECT, deletion_queue_dump SELECT, dropped_tables SELECT, history_events_dump SELECT, maintenance_log SELECT, mirror_dump SELECT, mirrors SELECT, pg_tables SELECT, stat_commits SELECT, stat_io SELECT, stat_progress SELECT, table_list SELECT',
+	'clones SELECT, dropped_tables SELECT, maintenance_log SELECT, mirrors SELECT, pg_tables SELECT, saved_state SELECT, stat_commits SELECT, stat_io SELECT, stat_progress SELECT, table_list SELECT',
 	'default privileges do not apply to the tables');
 is(sql('hostile', "SELECT has_schema_privilege('mallory', 'lake_compat', 'CREATE')"),
 	'f', '... or to the schema that precedes pg_catalog');

@@ -12,7 +12,7 @@ my $node = write_node('forged', settings => [ 'client_min_messages = warning', '
 sub sql { return $node->safe_psql('postgres', $_[0]); }
 sub messages { return ($node->psql('postgres', $_[0]))[2]; }
 sub directory { return (glob "$node->{warehouse}/public/$_[0]-*")[0]; }
-sub holds { return sql('SELECT count(*) FROM lake.snapshot_holds'); }
+sub holds { return sql('SELECT count(*) FROM lake_private.snapshot_holds'); }
 
 sub uuid
 {
@@ -75,19 +75,19 @@ foreach ([ iceberg => '_delta_log' ], [ iceberg => 'data/_delta_log' ], [ delta 
 }
 
 sql("SELECT lake.clone_table('moved', 'old');
-	UPDATE lake.snapshot_holds SET directory = NULL WHERE holder_name = 'public.old'");
+	UPDATE lake_private.snapshot_holds SET directory = NULL WHERE holder_name = 'public.old'");
 forge('d', uuid('old'));
 like(messages("ALTER TABLE old OPTIONS (DROP managed);
 	SELECT lake.drop_table('lake', 'public.d', purge => true); SELECT lake.process_deletions()"),
 	qr/keeping the files of public.moved/, 'a hold of 0.8.0 has no directory to check');
-is(sql('SELECT count(*) FROM lake.snapshot_holds WHERE directory IS NULL'), 1, '... so it is kept');
+is(sql('SELECT count(*) FROM lake_private.snapshot_holds WHERE directory IS NULL'), 1, '... so it is kept');
 
 # ---- internal objects ----
 
 sql("CREATE ROLE landlord; ALTER DATABASE postgres OWNER TO landlord;
 	GRANT USAGE ON FOREIGN SERVER lake TO landlord");
 my $hold = "SET ROLE landlord;
-	INSERT INTO lake.snapshot_holds VALUES ('h', '%s', 1, 1, 'h', 's', 0, '', now())";
+	INSERT INTO lake_private.snapshot_holds VALUES ('h', '%s', 1, 1, 'h', 's', 0, '', now())";
 my $before = holds();
 like(messages(sprintf $hold, 'dropped'), qr/skipping the hold/, "the database's owner cannot add a hold");
 sql('GRANT INSERT ON lake.iceberg_tables TO landlord; SET ROLE landlord; CREATE TABLE own (n int) USING iceberg');
@@ -97,7 +97,7 @@ sql(sprintf $hold, uuid('own'));
 is(holds(), $before + 1, '... but then it can restore its own');
 
 my $guard = 'CREATE TEMP TABLE t AS TABLE lake.iceberg_tables;
-	CREATE TRIGGER g BEFORE DELETE ON t FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_guard_entry(); DELETE FROM t';
+	CREATE TRIGGER g BEFORE DELETE ON t FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_guard_entry(); DELETE FROM t';
 like(messages("SET ROLE landlord; $guard"), qr/permission denied for function/, "a role cannot use the catalog's trigger");
 like(messages($guard), qr/trigger of the catalog/, '... even if it has been installed already');
 

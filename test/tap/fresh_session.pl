@@ -117,8 +117,7 @@ foreach my $format ('plain', 'custom')
 }
 # The rows of lake tables are not dumped.
 unlike(slurp("$dumps/dump.plain"),
-	qr/^COPY\ (?!lake\.(iceberg_|catalog_identity|deletion_queue|mirror_dump|table_
-		|history_events_dump|schema_origins|snapshot_holds))/mx,
+	qr/^COPY\ (?!lake\.(iceberg_|catalog_identity|saved_state))/mx,
 	'the dump contains only the rows of the hosted catalog');
 
 $node->append_conf('postgresql.conf', "shared_preload_libraries = 'lakefdw'\n");

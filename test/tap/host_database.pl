@@ -57,7 +57,7 @@ sub check_restore
 	$node->command_ok([ 'pg_restore', '-e', @$_, '-d', "by_$name", "$temp/$name" ], "... pg_restore @$_")
 	  foreach @$restore;
 	is(sql("by_$name", $queue), $has_queue ? sql('owned', $queue) : '', '... has the queue only if the role may read it');
-	is(sql("by_$name", 'SET ROLE boss; SELECT count(*) FROM lake.deletion_queue_dump'), 0, '... does not disclose it');
+	is(sql("by_$name", 'SET ROLE boss; SELECT count(*) FROM lake.saved_state'), 0, '... does not disclose it');
 	is(sql("by_$name", $directories), sql('owned', $directories), '... restores the recorded directories');
 	is(sql("by_$name", 'SELECT count(*) FROM mine'), 2, '... restores the catalog');
 	like(error_of("by_$name", "INSERT INTO mine VALUES ('x')"), qr/might be a copy/, '... as a copy');
@@ -68,26 +68,67 @@ check_restore('boss', 0, [ '--role=boss', '-j2' ], [ ['-j2'] ]);
 check_restore('inserts', 0, [ '--role=boss', '--column-inserts' ], [ [] ]);
 check_restore('superuser', 1, ['-j2'], [ ['-j2'] ]);
 check_restore('steps', 1, ['--inserts'], [ ['--schema-only'], [ '--data-only', '--disable-triggers' ] ]);
-sql('by_boss', 'TRUNCATE lake.table_directories');
-$node->command_ok([ 'pg_restore', '-e', '--role=boss', '-a', '-t', 'table_directories', '-d', 'by_boss', "$temp/boss" ],
+sql('by_boss', 'DELETE FROM lake.table_directories');
+$node->command_ok([ 'pg_restore', '-e', '--role=boss', '-a', '-t', 'saved_state', '-d', 'by_boss', "$temp/boss" ],
 	'the owner restores the recorded directories');
 is(sql('by_boss', 'SELECT server, count(*) FROM lake.table_directories GROUP BY 1'), 'own|2', '... of its own servers');
 like(error_of('owned', 'SET ROLE boss; SELECT path FROM lake.deletion_queue'),
 	qr/permission denied/, 'the owner cannot read the paths');
 like(error_of('owned', "SET ROLE other; SELECT FROM lake.$_"), qr/permission denied/, "others cannot read $_")
-  foreach qw(iceberg_tables iceberg_namespace_properties catalog_identity deletion_queue table_directories table_placeholders);
-is(sql('owned', 'SET ROLE other; SELECT count(*) FROM lake.lakefdw_dump_queue()'), 0, '... by any route');
-like(error_of('owned', q{SET ROLE boss; INSERT INTO lake.deletion_queue_dump VALUES ('{"path": "/x"}')}),
-	qr/permission denied for table deletion_queue\b/, 'the owner cannot queue a file');
+  foreach qw(iceberg_tables iceberg_namespace_properties catalog_identity deletion_queue table_directories);
+is(sql('owned', 'SET ROLE other; SELECT kind FROM lake.lakefdw_dump_state()'), 'version', '... by any route');
+my $entry = q{'{"server": "own", "path": "/x", "kind": "data"}'};
+my @forged = ("saved_state VALUES ('0.9.0', 'deletion_queue', $entry)", "deletion_queue_dump VALUES ($entry)");
+foreach my $case ([ 'boss', 0 ], [ 'NONE', 1 ])
+{
+	is(sql('owned', "BEGIN; SET ROLE $case->[0]; INSERT INTO lake.$_; RESET ROLE;
+		SELECT count(*) FROM lake.deletion_queue WHERE path = '/x'; ROLLBACK"),
+		$case->[1], "only a superuser can queue a file: $case->[0]") foreach @forged;
+}
 
 # From here on, the owner also has pg_write_all_data, which must make no difference.
 sql('owned', 'GRANT pg_write_all_data TO boss, other');
-foreach my $table (qw(catalog_identity commit_intents deletion_queue maintenance_runs maintenance_schedule
-	table_directories table_placeholders))
+foreach my $table (qw(lake.catalog_identity lake.deletion_queue lake.table_directories), split /\n/, sql('owned',
+	"SELECT oid::regclass FROM pg_class WHERE relnamespace = 'lake_private'::regnamespace AND relkind = 'r'"))
 {
-	like(error_of('owned', "SET ROLE $_"), qr/permission denied for table $table/, "pg_write_all_data: $_")
-	  foreach "other; INSERT INTO lake.$table DEFAULT VALUES", "boss; DELETE FROM lake.$table";
+	like(error_of('owned', "SET ROLE $_"), qr/permission denied for table/, "pg_write_all_data: $_")
+	  foreach "other; INSERT INTO $table DEFAULT VALUES", "boss; DELETE FROM $table";
 }
+like(error_of('owned', "SET ROLE other; INSERT INTO lake.$_"), qr/permission denied for table/,
+	'pg_write_all_data cannot restore state') foreach @forged;
+
+# A newer dump can have state that this version would lose, so its restore must stay a copy.
+$node->command_ok([ 'pg_dump', '-f', "$temp/newer", 'owned' ], 'a plain dump');
+my $version = sql('owned', "SELECT extversion FROM pg_extension WHERE extname = 'lakefdw'");
+foreach my $case ([ $version =~ s/\d+$/99/r, qr/^$/ ], [ '99.0.0', qr/0A000: cannot use a dump of lakefdw 99.0.0/ ])
+{
+	my ($label, $error) = @$case;
+	my $script = slurp("$temp/newer") =~ s/^\Q$version\E\t/$label\t/mgr =~ s/\t\Q$version\E$/\t$label/mgr;
+
+	sql('postgres', 'DROP DATABASE IF EXISTS newer; CREATE DATABASE newer');
+	like(($node->psql('newer', "\\set VERBOSITY verbose\n$script", on_error_stop => 0))[2], $error, "restoring $label");
+	like(error_of('newer', "INSERT INTO mine VALUES ('x')"), qr/might be a copy/, '... gives a copy');
+	like(error_of('newer', "\\set VERBOSITY verbose\nSELECT lake.claim_catalog()"), $error, '... and the claim agrees');
+}
+sql('postgres', 'DROP DATABASE newer');
+
+# A released database is a copy, and so is a restore of its dump.
+sql('postgres', 'CREATE DATABASE released; CREATE DATABASE of_released');
+sql('released', "CREATE EXTENSION lakefdw;
+	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/released');
+	CREATE TABLE t USING iceberg AS SELECT 1 AS id;
+	SELECT lake.release_catalog()");
+sql('of_released', (run_command([ 'pg_dump', '-d', $node->connstr('released') ]))[0]);
+foreach my $database (qw(released of_released))
+{
+	is(sql($database, 'TABLE t'), 1, "$database can read");
+	like(error_of($database, $_), qr/might be a copy/, "... but not run $_")
+	  foreach 'INSERT INTO t VALUES (2)', 'SELECT lake.process_deletions()';
+}
+is(sql('released', 'SELECT FROM lake.claim_catalog(); INSERT INTO t VALUES (2); SELECT sum(id) FROM t') =~ s/\s//gr, 3,
+	'a claim undoes the release');
+like(error_of('owned', 'SET ROLE boss; SELECT lake.release_catalog()'), qr/permission denied for function/,
+	'a release needs a grant');
 
 # The owner can add rows to catalog_identity, but they only ever mark the database as a copy.
 my $forge = 'SET ROLE boss; INSERT INTO lake.catalog_identity (system_identifier, database_oid, timeline, claimed_at, is_takeover)
@@ -160,8 +201,8 @@ sql('bare', 'DROP SUBSCRIPTION bare');
 sql('equipped', "CREATE EXTENSION lakefdw;
 	CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$temp/equipped');"
 	  . lake_sql('e', 'files') . "CALL lake.maintain('e')");
-my $local_rows = 'SELECT (SELECT count(*) FROM lake.maintenance_runs), (SELECT count(*) FROM lake.maintenance_schedule),
-	(SELECT count(*) FROM lake.deletion_queue), (SELECT count(*) FROM lake.table_directories), (SELECT count(*) FROM lake.commit_intents)';
+my $local_rows = 'SELECT (SELECT count(*) FROM lake_private.maintenance_runs), (SELECT count(*) FROM lake_private.maintenance_schedule),
+	(SELECT count(*) FROM lake.deletion_queue), (SELECT count(*) FROM lake.table_directories), (SELECT count(*) FROM lake_private.commit_intents)';
 my $before = sql('equipped', $local_rows);
 like(sql('publisher', $local_rows), qr/^([1-9]\d*\|){3}/, 'the publisher has local rows');
 subscribe('equipped', 'everything');

@@ -25,7 +25,7 @@ sub table_sql
 		'{"history.expire.max-snapshot-age-ms": "0", "lakefdw.maintenance.enabled": "false"}');} .
 		join('', map { "INSERT INTO $name VALUES ($_), (-$_);" } 1 .. 6) .
 		qq{SELECT FROM lake.set_properties('$name', '{"lakefdw.maintenance.enabled": "true"}');
-		DELETE FROM lake.maintenance_schedule WHERE relid = '$name'::regclass;};
+		DELETE FROM lake_private.maintenance_schedule WHERE relid = '$name'::regclass;};
 }
 
 sub query { return do_sql($control, "$_[0];"); }

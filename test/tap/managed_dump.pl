@@ -183,7 +183,7 @@ is( $node->safe_psql('db', qq{
 		RESET ROLE; GRANT INSERT ON lake.iceberg_tables TO app; SET ROLE app;
 		CREATE FOREIGN TABLE app.allowed (n int) SERVER second;
 		RESET ROLE;
-		SELECT table_name FROM lake.table_placeholders}),
+		SELECT table_name FROM lake_private.table_placeholders}),
 	'allowed', 'a restore adds tables to the catalog only with the privilege to do so');
 
 $node->safe_psql('db', qq{

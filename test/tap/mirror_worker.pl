@@ -147,7 +147,7 @@ sub crash_in_refresh
 query(q{CREATE TABLE years (id int, at date, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);}
 	  . join('', map { "CREATE TABLE year$_ PARTITION OF years FOR VALUES FROM ('200$_-01-01') TO ('200$_-12-31');" } 1, 2)
 	  . q{INSERT INTO years VALUES (1, '2001-01-01'), (2, '2002-01-01'); SELECT lake.mirror('years', 'lake');
-	SELECT lake.set_tiering('years', 'at'); CALL lake.refresh_mirrors('years')});
+	SELECT lake.set_tiering('years', 'at', reset => '{keep_local,keep_lake}'); CALL lake.refresh_mirrors('years')});
 my $uncommitted = "BEGIN; DELETE FROM years; INSERT INTO years VALUES (4, '2001-01-01'); DROP TABLE year1; COMMIT;";
 crash_in_refresh($uncommitted);
 query('DROP TABLE year2');

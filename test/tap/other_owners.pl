@@ -92,11 +92,11 @@ unlink sql("SELECT manifest_list FROM lake.snapshots('damaged')") =~ s/^file://r
 like(process(), qr/manifest list of lake table "db.damaged" is missing/, 'a damaged table keeps its own files');
 
 # A slow check, and files that must be kept, make the worker come back later.
-my $delay = "SELECT poll_at > now() + interval '%s' FROM lake.maintenance_schedule WHERE relid = 0";
+my $delay = "SELECT poll_at > now() + interval '%s' FROM lake_private.maintenance_schedule WHERE relid = 0";
 sql("UPDATE lake.deletion_queue SET queued_at = queued_at - interval '1 day'");
 messages("SET lakefdw.deletion_delay = '10h'", "CALL lake.maintain('healthy')");
 is(sql(sprintf $delay, '30min'), 't', 'kept files do not shorten the interval');
-sql('TRUNCATE lake.deletion_queue');
+sql('DELETE FROM lake.deletion_queue');
 append('healthy', 1);
 expire_rows('healthy');
 
@@ -110,7 +110,7 @@ do_sql($adopter, 'ROLLBACK;');
 # Only the check of a dropped table looks for a placeholder, so this lock slows down just that.
 sql("CREATE FOREIGN TABLE purged (a int) SERVER lake OPTIONS (create_if_missing 'true');
 	DROP FOREIGN TABLE purged; SELECT lake.drop_table('lake', 'public.purged', purge => true)");
-do_sql($adopter, 'BEGIN; LOCK lake.table_placeholders;');
+do_sql($adopter, 'BEGIN; LOCK lake_private.table_placeholders;');
 send_sql($keeper, "SET client_min_messages = warning;
 	SET lakefdw.maintenance_lock_timeout = '10min'; CALL lake.maintain('healthy');");
 wait_blocked($node, $keeper) or die 'the check does not wait';

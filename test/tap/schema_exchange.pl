@@ -116,9 +116,9 @@ check('create_changelog_view', $lake, "SELECT FROM lake.create_changelog_view('t
 	'SELECT sum(id) FROM t_changes', 3);
 check('CREATE TABLE AS', '', "CREATE TABLE tables.new USING iceberg AS SELECT 'x'::types.e",
 	"$type tables.new", 'types.e');
-check('sync_schema',
+check('sync_table',
 	"$lake; CREATE FOREIGN TABLE tables.new (id int) SERVER lake OPTIONS (\"table\" 't')",
-	"SELECT FROM lake.sync_schema('tables.new')", 'SELECT count(at) FROM tables.new', 2);
+	"SELECT FROM lake.sync_table('tables.new')", 'SELECT count(at) FROM tables.new', 2);
 check('sync_namespace', "CREATE TABLE tables.t USING iceberg AS SELECT 'x'::types.e",
 	"SELECT FROM lake.sync_namespace('lake', 'tables', 'mirrors')", "$type mirrors.t", 'types.e');
 check('archive_partition',

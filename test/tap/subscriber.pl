@@ -50,14 +50,14 @@ $node->safe_psql('postgres', 'DROP PUBLICATION everything');
 # CREATE SUBSCRIPTION can create a slot only in another cluster.
 my $origin = lake_node('origin', 'wal_level = logical', 'max_wal_senders = 10');
 my $SUBSCRIBE = 'CREATE SUBSCRIPTION s CONNECTION $$' . $origin->connstr('postgres') . '$$ PUBLICATION';
-my $REFUSAL = qr/ERROR:  0A000: .* both keep_local and subscription "s".*HINT.*set_tiering/s;
+my $REFUSAL = qr/ERROR:  0A000: .* both keep_local and subscription "s".*HINT.*stop_tiering/s;
 
 sub sql { return $node->safe_psql('postgres', "SET client_min_messages = warning; $_[0]"); }
 sub publisher { return $origin->safe_psql('postgres', $_[0]); }
 sub messages { return ($node->psql('postgres', "\\set VERBOSITY verbose\n$_[0]"))[2]; }
 sub refused { return like(messages($_[0]), $REFUSAL, $_[1]); }
 sub tier { return "SELECT lake.set_tiering('$_[0]', 'at', '30 days');"; }
-sub untier { return "SELECT lake.set_tiering('$_[0]', NULL);"; }
+sub untier { return "SELECT lake.stop_tiering('$_[0]');"; }
 sub await { return $node->poll_query_until('postgres', $_[0]) || die "timed out: $_[0]"; }
 sub await_copy { return await("SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel"); }
 
@@ -126,8 +126,8 @@ $blocker->finish;
 nothing_is_left('concurrent refusal');
 
 sql("INSERT INTO t VALUES (0, '1999-01-01'); CALL lake.refresh_mirrors('t');
-	SELECT lake.set_tiering('t', 'at')");
-like(messages("$SUBSCRIBE t"), qr/55000: .* has cold rows.*HINT.*set_tiering/s, 'cold rows prevent a copy');
+	SELECT lake.set_tiering('t', 'at', reset => '{keep_local,keep_lake}')");
+like(messages("$SUBSCRIBE t"), qr/55000: .* has cold rows.*HINT.*stop_tiering/s, 'cold rows prevent a copy');
 nothing_is_left('refused copy');
 like(messages("$SUBSCRIBE t WITH (enabled = false, copy_data = false); DROP SUBSCRIPTION s"),
 	qr/WARNING.*cannot change the cold rows/, 'and otherwise cause a warning');

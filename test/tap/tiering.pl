@@ -87,7 +87,7 @@ sql(qq{
 	INSERT INTO replica VALUES (1, '2000-01-01', 1000);
 	SELECT lake.mirror('replica', 'lake'), lake.set_tiering('replica', 'at', '1 day', '100 years');
 	CALL lake.refresh_mirrors('replica');
-	SELECT lake.set_tiering('replica', 'at', NULL, '100 years');
+	SELECT lake.set_tiering('replica', reset => '{keep_local}');
 	CREATE SUBSCRIPTION late CONNECTION \$\$$origin\$\$ PUBLICATION late
 		WITH (create_slot = false, copy_data = false, disable_on_error = true);
 });

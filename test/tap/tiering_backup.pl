@@ -117,7 +117,7 @@ sql(for_all("INSERT INTO % VALUES (1, '2000-01-02'), (2, '2000-01-03'), (3, curr
 	SELECT lake.mirror('%')") . $REFRESH);
 dump_to('untiered', qw(-n app -n shop));
 sql(for_all("SELECT lake.set_tiering('%', 'at', '90 days')") . $REFRESH);
-sql(for_all("SELECT lake.set_tiering('%', 'at');
+sql(for_all("SELECT lake.set_tiering('%', 'at', reset => '{keep_local,keep_lake}');
 	INSERT INTO % VALUES (6, '1999-01-01'), (7, current_date); CALL lake.refresh_mirrors('%');
 	DELETE FROM % WHERE id > 5; SELECT lake.set_tiering('%', 'at', '90 days')", 'keyed|parts'));
 sql(for_all("INSERT INTO % VALUES (4, current_date), (5, '2000-01-01')"));
@@ -253,7 +253,7 @@ like(restore('partition', '--clean', '--section=pre-data', '--exit-on-error'),
 resumes('recent partition');
 
 # Generated migrations have the settings of a dump too.
-start_over("SELECT lake.set_tiering('app.parts', 'at');
+start_over("SELECT lake.set_tiering('app.parts', 'at', reset => '{keep_local,keep_lake}');
 	CREATE TABLE app.parts_2005 PARTITION OF app.parts
 		FOR VALUES FROM ('2005-01-01') TO ('2006-01-01');" .
 	  for_all("INSERT INTO % VALUES (8, '2005-01-01')"));
@@ -324,7 +324,7 @@ foreach my $case ([ 'whole', 'come from different backups' ], [ 'refreshed', 'so
 	restore('evicted', '--section=pre-data');
 	restore('evicted', qw(--data-only --exclude-schema=lake));
 	restore('evicted', qw(--data-only -t iceberg_tables -t catalog_identity));
-	restore($older, qw(--data-only -t mirror_dump));
+	restore($older, qw(--data-only -t saved_state));
 	restore('evicted', '--section=post-data');
 	like(messages("TABLE ${_}_lake"), qr/restored only in part.*$reason/s,
 		"an older boundary does not hide a cold row of $_") foreach @TABLES;

@@ -102,7 +102,7 @@ append($_, 12) foreach @restarted;
 expire_rows('restarted1');
 cmp_ok(
 	sql("BEGIN; SELECT FROM lake.process_deletions('lake');
-		SELECT pg_stat_get_xact_numscans('lake.deletion_queue'::regclass); COMMIT") + 0,
+		SELECT pg_stat_get_xact_numscans('lake_private.queued_deletions'::regclass); COMMIT") + 0,
 	'<', scalar @restarted, 'the whole queue is not read again for each table');
 
 # Commits keep the time of an earlier writer whose clock was ahead.

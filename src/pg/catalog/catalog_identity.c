@@ -38,6 +38,7 @@
 #include "miscadmin.h"
 #include "storage/fd.h"
 #include "utils/array.h"
+#include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/rel.h"
 #include "utils/rls.h"
@@ -65,6 +66,7 @@ enum
 	IDENTITY_HOST_ID,
 	IDENTITY_COPIED_FROM,
 	IDENTITY_PREDECESSORS,
+	IDENTITY_DUMPED_VERSION,	/* missing before the update from 0.8.0 */
 	IDENTITY_COLUMNS
 };
 
@@ -214,6 +216,9 @@ is_promoted_since(TimeLineID since)
 
 /* ---- the claim ---- */
 
+/* The system identifier in the row that catalog_identity_release() adds */
+#define NO_CLUSTER 0
+
 typedef struct Claim
 {
 	const char *mismatch;		/* why it is not ours, as a DETAIL; or NULL */
@@ -228,6 +233,8 @@ typedef struct Claim
 static const char *
 find_mismatch(const Datum *row, const bool *nulls)
 {
+	if (DatumGetUInt64(row[IDENTITY_SYSTEM_IDENTIFIER]) == NO_CLUSTER)
+		return "The catalog has been released.";
 	if (DatumGetUInt64(row[IDENTITY_SYSTEM_IDENTIFIER]) != GetSystemIdentifier())
 		return "The catalog was claimed in another cluster.";
 	if (DatumGetObjectId(row[IDENTITY_DATABASE_OID]) != MyDatabaseId)
@@ -506,7 +513,18 @@ catalog_identity_claim(void)
 						 ObjectIdGetDatum(((Form_pg_database) lfirst(cell))->oid),
 						 false, OIDOID, CurrentMemoryContext);
 	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		bool		is_null;
+		Datum		version = heap_getattr(tuple, IDENTITY_DUMPED_VERSION + 1, rel->rd_att, &is_null);
+
+		/*
+		 * Without the dump's private state, cleanup could delete files of
+		 * clones.
+		 */
+		if (!is_null)
+			extension_check_dump(TextDatumGetCString(version));
 		CatalogTupleDelete(rel, &tuple->t_self);
+	}
 	systable_endscan(scan);
 	values[IDENTITY_SYSTEM_IDENTIFIER] = UInt64GetDatum(GetSystemIdentifier());
 	values[IDENTITY_DATABASE_OID] = ObjectIdGetDatum(MyDatabaseId);
@@ -517,7 +535,7 @@ catalog_identity_claim(void)
 	values[IDENTITY_IS_TAKEOVER] = BoolGetDatum(!creating_extension);
 	values[IDENTITY_HOST_ID] = Int64GetDatum(identify_host());
 	values[IDENTITY_COPIED_FROM] = makeArrayResult(originals, CurrentMemoryContext);
-	nulls[IDENTITY_PREDECESSORS] = true;
+	nulls[IDENTITY_PREDECESSORS] = nulls[IDENTITY_DUMPED_VERSION] = true;
 	tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);
 
 	/*
@@ -531,5 +549,23 @@ catalog_identity_claim(void)
 	heap_freetuple(tuple);
 	table_close(rel, NoLock);
 	/* Later calls in the same statement must see the claim. */
+	CommandCounterIncrement();
+}
+
+/* With no row at all, a dump of this database would not be recognized as a copy. */
+void
+catalog_identity_release(void)
+{
+	Relation	rel = extension_table_open("catalog_identity", ShareRowExclusiveLock);
+	Datum		values[IDENTITY_COLUMNS] = {
+		[IDENTITY_SYSTEM_IDENTIFIER] = UInt64GetDatum(NO_CLUSTER),
+		[IDENTITY_CLAIMED_AT] = TimestampTzGetDatum(GetCurrentTimestamp())
+	};
+	bool		nulls[IDENTITY_COLUMNS];
+
+	for (int i = 0; i < IDENTITY_COLUMNS; i++)
+		nulls[i] = i > IDENTITY_CLAIMED_AT && i != IDENTITY_IS_TAKEOVER;
+	extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
+	table_close(rel, NoLock);
 	CommandCounterIncrement();
 }

@@ -78,8 +78,11 @@ extern int64 catalog_identity_takeover_ms(void);
 
 /*
  * Records this database and server as the owner of the catalog.  The caller
- * must have checked privileges.
+ * must have checked privileges.  Throws 0A000 after the restore of a newer dump.
  */
 extern void catalog_identity_claim(void);
+
+/* Makes this database a copy until the next claim.  The caller must have checked privileges. */
+extern void catalog_identity_release(void);
 
 #endif							/* LAKE_CATALOG_IDENTITY_H */

@@ -1,5 +1,5 @@
 /*
- * Recording commits to external catalogs in lake.commit_intents, so that they
+ * Recording commits to external catalogs in lake_private.commit_intents, so that they
  * can be found if the PostgreSQL transaction then fails.
  *
  * The row must remain if the transaction fails, and disappear if it commits.
@@ -60,7 +60,7 @@ static bool has_retracted = false;
 static Relation
 open_intents(LOCKMODE mode)
 {
-	return extension_table_open("commit_intents", mode);
+	return private_table_open("commit_intents", mode);
 }
 
 /* Inserts a row, with the options of heap_insert(). */
@@ -119,7 +119,7 @@ read_row(TupleTableSlot *slot)
 	dot = nulls[COMMIT_NAMESPACE] ? strrchr(ident, '.') :
 		ident + strnlen(ident, strlen(get_text(values, nulls, COMMIT_NAMESPACE)));
 	if (dot == NULL || *dot != '.')
-		elog(ERROR, "invalid table name in lake.commit_intents");
+		elog(ERROR, "invalid table name in lake_private.commit_intents");
 	intent->server = pstrdup(NameStr(*DatumGetName(values[COMMIT_SERVER])));
 	intent->ident = (TableIdent) {pnstrdup(ident, dot - ident), dot + 1};
 	intent->table_uuid = get_text(values, nulls, COMMIT_TABLE_UUID);
@@ -136,7 +136,7 @@ read_row(TupleTableSlot *slot)
 }
 
 /*
- * The page of lake.commit_intents, far beyond its end, whose predicate lock
+ * The page of lake_private.commit_intents, far beyond its end, whose predicate lock
  * stands for the table with this metadata file.  A collision causes a
  * needless retry.
  */

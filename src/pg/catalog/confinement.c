@@ -94,7 +94,7 @@ append_path(List *paths, Relation rel, HeapTuple tuple)
 static List *
 find_paths(Oid server_oid, Oid owner, const char *name_space, const char *name)
 {
-	Relation	rel = extension_table_open("table_directories", AccessShareLock);
+	Relation	rel = private_table_open("table_directories", AccessShareLock);
 	Oid			index = get_relname_relid("table_directories_name", RelationGetNamespace(rel));
 	List	   *own = NIL;
 	List	   *others = NIL;
@@ -329,7 +329,7 @@ confinement_apply(ObjectStore *store, const char *directory)
 static List *
 find_paths_at(const LakeServerOptions *server, const char *format, const char *path)
 {
-	Relation	rel = extension_table_open("table_directories", AccessShareLock);
+	Relation	rel = private_table_open("table_directories", AccessShareLock);
 	Oid			index = get_relname_relid("table_directories_path", RelationGetNamespace(rel));
 	List	   *paths = NIL;
 	ScanKeyData key;

@@ -103,7 +103,7 @@ placeholder_find(const LakeServerOptions *server, TableIdent ident, Snapshot sna
 
 	if (!placeholder_is_supported(server))
 		return false;
-	rel = extension_table_open(PLACEHOLDERS, AccessShareLock);
+	rel = private_table_open(PLACEHOLDERS, AccessShareLock);
 	set_key(values, server, ident);
 	for (int i = 0; i < lengthof(keys); i++)
 		ScanKeyInit(&keys[i], i + 1, BTEqualStrategyNumber, F_TEXTEQ, values[i]);
@@ -125,7 +125,7 @@ placeholder_lock(const LakeServerOptions *server, TableIdent ident, Placeholder 
 
 	if (!placeholder_find(server, ident, NULL, found))
 		return false;
-	rel = extension_table_open(PLACEHOLDERS, RowExclusiveLock);
+	rel = private_table_open(PLACEHOLDERS, RowExclusiveLock);
 	LockDatabaseObject(RelationGetRelid(rel),
 					   hash_bytes((const unsigned char *) name, strlen(name)), 0, ExclusiveLock);
 	table_close(rel, NoLock);
@@ -135,7 +135,7 @@ placeholder_lock(const LakeServerOptions *server, TableIdent ident, Placeholder 
 void
 placeholder_delete(Placeholder *placeholder)
 {
-	Relation	rel = extension_table_open(PLACEHOLDERS, RowExclusiveLock);
+	Relation	rel = private_table_open(PLACEHOLDERS, RowExclusiveLock);
 
 	/* TOAST needs a snapshot, which a commit does not have. */
 	PushActiveSnapshot(GetCatalogSnapshot(RelationGetRelid(rel)));
@@ -149,7 +149,7 @@ void
 placeholder_insert(const LakeServerOptions *server, TableIdent ident,
 				   const Placeholder *placeholder)
 {
-	Relation	rel = extension_table_open(PLACEHOLDERS, RowExclusiveLock);
+	Relation	rel = private_table_open(PLACEHOLDERS, RowExclusiveLock);
 	Datum		values[PLACEHOLDER_COLUMNS];
 	bool		nulls[PLACEHOLDER_COLUMNS] = {false};
 	HostedHeap	heap;
@@ -173,7 +173,7 @@ placeholder_insert(const LakeServerOptions *server, TableIdent ident,
 void
 placeholder_delete_void(void)
 {
-	Relation	rel = extension_table_open(PLACEHOLDERS, RowExclusiveLock);
+	Relation	rel = private_table_open(PLACEHOLDERS, RowExclusiveLock);
 	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
 	HeapTuple	tuple;
 	Placeholder row;

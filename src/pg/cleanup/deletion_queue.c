@@ -114,7 +114,7 @@ deletion_queue_begin(CleanupTable *table)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot delete files of a table that has both options \"location\" and \"path_map\""),
 				errhint("Set the option on the server instead."));
-	queue->rel = extension_table_open("deletion_queue", RowExclusiveLock);
+	queue->rel = private_table_open("queued_deletions", RowExclusiveLock);
 	queue->table = table;
 	directories_ensure(table);
 	queue->scratch = AllocSetContextCreate(CurrentMemoryContext, "lake deletion queue",
@@ -256,7 +256,7 @@ set_uuid_key(Relation rel, ScanKey key, const char *table_uuid)
 void
 deletion_queue_visit(const char *table_uuid, QueueVisitor visit, void *arg)
 {
-	Relation	rel = extension_table_open("deletion_queue", AccessShareLock);
+	Relation	rel = private_table_open("queued_deletions", AccessShareLock);
 	ScanKeyData key;
 	Oid			index = table_uuid == NULL ? InvalidOid : set_uuid_key(rel, &key, table_uuid);
 	SysScanDesc scan = systable_beginscan(rel, index, OidIsValid(index), NULL, table_uuid != NULL,
@@ -283,7 +283,7 @@ deletion_queue_visit(const char *table_uuid, QueueVisitor visit, void *arg)
 List *
 deletion_queue_versions(const char *table_uuid, bool is_redundant, size_t limit)
 {
-	Relation	rel = extension_table_open("deletion_queue", AccessShareLock);
+	Relation	rel = private_table_open("queued_deletions", AccessShareLock);
 	ScanDirection direction = is_redundant ? ForwardScanDirection : BackwardScanDirection;
 	ScanKeyData keys[2];
 	Relation	index = index_open(set_uuid_key(rel, &keys[0], table_uuid), AccessShareLock);
@@ -357,7 +357,7 @@ standby_position(void)
 DeletionHorizon
 deletion_horizon(void)
 {
-	Relation	queue = extension_table_open("deletion_queue", AccessShareLock);
+	Relation	queue = private_table_open("queued_deletions", AccessShareLock);
 	TimestampTz now = GetCurrentTimestamp();
 	DeletionHorizon horizon = {
 		.xid = GetOldestNonRemovableTransactionId(queue),
@@ -477,7 +477,7 @@ find_purge(void *arg, const QueuedFile *file)
 static void
 cancel_purge(void *arg, const QueuedFile *file)
 {
-	Relation	queue = extension_table_open("deletion_queue", RowExclusiveLock);
+	Relation	queue = private_table_open("queued_deletions", RowExclusiveLock);
 
 	if (file->queued_at == *(const TimestampTz *) arg)
 		extension_table_delete(queue, &file->tuple->t_self);

@@ -682,7 +682,7 @@ DeletionCounts
 deletion_queue_process(const char *server, int64 max_files, int max_ms, int64 slack_ms)
 {
 	MemoryContext caller = CurrentMemoryContext;
-	QueueRun	run = {server, extension_table_open("deletion_queue", RowExclusiveLock)};
+	QueueRun	run = {server, private_table_open("queued_deletions", RowExclusiveLock)};
 
 	catalog_identity_check();
 	run.context = AllocSetContextCreate(caller, "lake deletions", ALLOCSET_DEFAULT_SIZES);

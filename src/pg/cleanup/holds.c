@@ -42,7 +42,7 @@
 
 #define TAG_PREFIX "lakefdw-clone-"
 
-/* Zero-based column numbers of lake.snapshot_holds */
+/* Zero-based column numbers of lake_private.snapshot_holds */
 enum
 {
 	HOLD_HOLDER_UUID,
@@ -67,7 +67,7 @@ enum
 void
 hold_record(const Hold *hold, const LakeServerOptions *server)
 {
-	Relation	rel = extension_table_open("snapshot_holds", RowExclusiveLock);
+	Relation	rel = private_table_open("snapshot_holds", RowExclusiveLock);
 	bool		nulls[HOLD_COLUMNS] = {[HOLD_MERGED_INTO] = true,[HOLD_KEPT_UNTIL] = true};
 	Datum		values[HOLD_COLUMNS] = {
 		[HOLD_HOLDER_UUID] = CStringGetTextDatum(name_from_lake(hold->holder_uuid)),
@@ -97,7 +97,7 @@ find_holds(const char *index, const char *uuid)
 
 	if (uuid == NULL)
 		return NIL;
-	rel = extension_table_open("snapshot_holds", AccessShareLock);
+	rel = private_table_open("snapshot_holds", AccessShareLock);
 	foreach_ptr(HeapTupleData, row, extension_table_find(rel, index, name_from_lake(uuid)))
 	{
 		Hold	   *hold = palloc(sizeof *hold);
@@ -146,7 +146,7 @@ hold_of(const LakeTable *holder)
 void
 hold_update(const Hold *hold)
 {
-	Relation	rel = extension_table_open("snapshot_holds", RowExclusiveLock);
+	Relation	rel = private_table_open("snapshot_holds", RowExclusiveLock);
 	int			columns[] = {HOLD_ID_RANGES + 1, HOLD_MERGED_INTO + 1, HOLD_KEPT_UNTIL + 1};
 	Datum		values[] = {
 		CStringGetTextDatum(hold->id_ranges), Int64GetDatum(hold->merged_into),
@@ -196,7 +196,7 @@ holds_on(const char *source_uuid)
 static bool
 catalog_has_holds(const LakeServerOptions *server)
 {
-	Relation	rel = extension_table_open("snapshot_holds", AccessShareLock);
+	Relation	rel = private_table_open("snapshot_holds", AccessShareLock);
 	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, SnapshotSelf, 0, NULL);
 	const char *key = registry_catalog_key(server);
 	bool		found = false;
@@ -382,7 +382,7 @@ is_holder(const Hold *hold, const CleanupTable *purged)
 				errmsg("keeping the files of %s that clone %s shares", hold->source_name,
 					   hold->holder_name),
 				errdetail("A table with the clone's UUID was purged, but version 0.8.0 did not record the clone's directory."),
-				errhint("If the clone no longer exists, a superuser can delete its row from lake.snapshot_holds."));
+				errhint("If the clone no longer exists, a superuser can delete its row from lake_private.snapshot_holds."));
 	return hold->directory != NULL &&
 		path_is_below(cleanup_table_path(purged, purged->metadata_directory),
 					  cleanup_table_path(purged, hold->directory));
@@ -397,7 +397,7 @@ hold_release(const CleanupTable *holder)
 
 		if (!is_holder(hold, holder))
 			continue;
-		rel = extension_table_open("snapshot_holds", RowExclusiveLock);
+		rel = private_table_open("snapshot_holds", RowExclusiveLock);
 		(void) extension_table_try_delete(rel, &hold->tid);
 		table_close(rel, NoLock);
 		confine_unshare(holder);

@@ -13,7 +13,7 @@
 #include "table/cleanup.h"
 #include "table/history.h"
 
-/* A row of lake.snapshot_holds */
+/* A row of lake_private.snapshot_holds */
 typedef struct Hold
 {
 	const char *holder_uuid;

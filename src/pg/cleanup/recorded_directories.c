@@ -134,7 +134,7 @@ scan_index(List *rows, Relation rel, const char *name, int key_count, ScanKey ke
 List *
 directory_rows_named(TableIdent ident)
 {
-	Relation	rel = extension_table_open("table_directories", AccessShareLock);
+	Relation	rel = private_table_open("table_directories", AccessShareLock);
 	ScanKeyData keys[2];
 	List	   *rows;
 
@@ -148,7 +148,7 @@ directory_rows_named(TableIdent ident)
 List *
 directory_rows_overlapping(const char *path)
 {
-	Relation	rel = extension_table_open("table_directories", AccessShareLock);
+	Relation	rel = private_table_open("table_directories", AccessShareLock);
 	ScanKeyData keys[2];
 	List	   *rows;
 
@@ -170,7 +170,7 @@ directory_rows_overlapping(const char *path)
 void
 directory_row_insert(const DirectoryRow *row)
 {
-	Relation	rel = extension_table_open("table_directories", RowExclusiveLock);
+	Relation	rel = private_table_open("table_directories", RowExclusiveLock);
 	Datum		values[COLUMNS] = {DirectFunctionCall1(namein, CStringGetDatum(row->server))};
 	bool		nulls[COLUMNS] = {false};
 	const char *texts[COLUMNS] = {
@@ -191,7 +191,7 @@ directory_row_insert(const DirectoryRow *row)
 void
 directory_row_delete(const DirectoryRow *row)
 {
-	Relation	rel = extension_table_open("table_directories", RowExclusiveLock);
+	Relation	rel = private_table_open("table_directories", RowExclusiveLock);
 	ItemPointerData tid = row->tid;
 
 	/* A row is invisible to the command that has inserted it. */

@@ -160,7 +160,7 @@ redundant_metadata_delete(const LakeRelation *relation, const LakeTable *head)
 		return;
 	batch.min_count = lake_store_is_remote(relation->store, lake_current_arena(),
 										   head->metadata_location) ? MIN_REMOTE_FILES : MIN_FILES;
-	batch.rel = extension_table_open("deletion_queue", RowExclusiveLock);
+	batch.rel = private_table_open("queued_deletions", RowExclusiveLock);
 	find_due_rows(&batch, head);
 	if (batch.count >= batch.min_count && catalog_identity_allows_deletion())
 		delete_batch(&batch);

@@ -32,7 +32,7 @@
 
 PG_FUNCTION_INFO_V1(lakefdw_follow_schema);
 
-/* Zero-based column numbers of lake.schema_origins */
+/* Zero-based column numbers of lake_private.schema_origins */
 enum
 {
 	ORIGIN_SCHEMA,
@@ -52,7 +52,7 @@ static const char *const indexes[] = {
 static void
 rename_schema(const char *from, const char *to)
 {
-	Relation	rel = extension_table_open("schema_origins", RowExclusiveLock);
+	Relation	rel = private_table_open("schema_origins", RowExclusiveLock);
 
 	for (int column = ORIGIN_SCHEMA; column <= ORIGIN_SOURCE; column++)
 	{
@@ -87,7 +87,7 @@ SchemaOrigin *
 origin_read(Oid schema)
 {
 	const char *name = ddl_schema_name(schema);
-	Relation	rel = extension_table_open("schema_origins", AccessShareLock);
+	Relation	rel = private_table_open("schema_origins", AccessShareLock);
 	SchemaOrigin *origin = palloc0(sizeof *origin);
 
 	origin->schema = schema;
@@ -122,7 +122,7 @@ origin_find(const SchemaOrigin *origin, const char *name)
 void
 origin_store(const SchemaOrigin *origin, const TableOrigin *table)
 {
-	Relation	rel = extension_table_open("schema_origins", RowExclusiveLock);
+	Relation	rel = private_table_open("schema_origins", RowExclusiveLock);
 	const TableOrigin *old = origin_find(origin, table->name);
 	bool		nulls[ORIGIN_COLUMNS] = {false};
 	Datum		values[ORIGIN_COLUMNS] = {
@@ -171,7 +171,7 @@ lakefdw_follow_schema(PG_FUNCTION_ARGS)
 	const EventTriggerData *trigger = ddl_event_data(fcinfo);
 	const RenameStmt *rename = (const RenameStmt *) trigger->parsetree;
 
-	if (IsBinaryUpgrade || !extension_is_current())
+	if (IsBinaryUpgrade || !extension_is_supported())
 		PG_RETURN_NULL();
 	if (strcmp(trigger->event, "sql_drop") == 0)
 		forget_dropped_schemas();

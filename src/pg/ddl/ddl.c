@@ -12,6 +12,7 @@
 #include "catalog/partition.h"
 #include "commands/event_trigger.h"
 #include "commands/tablecmds.h"
+#include "commands/trigger.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
@@ -710,8 +711,8 @@ rename_server_records(const char *from, const char *to)
 {
 	LOCKMODE	mode = RowExclusiveLock;
 
-	extension_table_rename_server(extension_table_open("deletion_queue", mode), from, to);
-	extension_table_rename_server(extension_table_open("table_directories", mode), from, to);
+	extension_table_rename_server(private_table_open("queued_deletions", mode), from, to);
+	extension_table_rename_server(private_table_open("table_directories", mode), from, to);
 	extension_table_rename_server(private_table_open("past_definitions", mode), from, to);
 }
 
@@ -766,29 +767,23 @@ server_altered(const Node *statement)
 	}
 }
 
-/*
- * pg_restore --disable-triggers would keep the deletion queue, the history and mirrors
- * from being restored, since their rows arrive through a trigger.
- */
+/* pg_restore --disable-triggers would lose the private state, whose rows arrive through a trigger. */
 static void
 keep_restore_trigger(const AlterTableStmt *alter)
 {
-	static const KeyValue triggers[] = {
-		{"deletion_queue_dump", "restore_queue"}, {"history_events_dump", "restore_event"},
-		{"mirror_dump", "restore_mirror"}
-	};
 	AlterTableType type = linitial_node(AlterTableCmd, alter->cmds)->subtype;
-	AlterTableCmd enable = {
-		T_AlterTableCmd, AT_EnableAlwaysTrig,
-		(char *) pairs_get(triggers, lengthof(triggers), alter->relation->relname)
-	};
+	AlterTableCmd enable = {T_AlterTableCmd, AT_EnableAlwaysTrig, "restore_state"};
+	Oid			relid;
 
 	if ((type != AT_DisableTrigAll && type != AT_EnableTrigAll) ||
-		!strings_equal(alter->relation->schemaname, "lake") || enable.name == NULL)
+		!strings_equal(alter->relation->schemaname, "lake"))
+		return;
+	relid = RangeVarGetRelid(alter->relation, NoLock, true);
+	if (!OidIsValid(relid) || !extension_has_table(relid) ||
+		!OidIsValid(get_trigger_oid(relid, enable.name, true)))
 		return;
 	EventTriggerAlterTableStart((Node *) alter);
-	AlterTableInternal(RangeVarGetRelid(alter->relation, NoLock, false),
-					   list_make1(&enable), false);
+	AlterTableInternal(relid, list_make1(&enable), false);
 	EventTriggerAlterTableEnd();
 }
 

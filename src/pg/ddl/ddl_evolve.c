@@ -137,7 +137,7 @@ report_existing_field(const TableChange *change, const LakeField *field, bool is
 			errmsg("column \"%s\" already exists in the lake table of foreign table \"%s\"",
 				   name_from_lake(field->name), change->name),
 			is_managed ?
-			errhint("Call lake.sync_schema() to show it, and then use or drop it.") : 0);
+			errhint("Call lake.sync_table() to show it, and then use or drop it.") : 0);
 }
 
 /*

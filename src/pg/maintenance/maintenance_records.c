@@ -38,14 +38,14 @@
 /* The advisory locks of SQL functions have 1 or 2 in this field. */
 #define RECORDS_LOCK_SPACE 0x4c52
 
-/* The columns of lake.maintenance_schedule, counting from 0 */
+/* The columns of lake_private.maintenance_schedule, counting from 0 */
 enum
 {
 	SCHEDULE_RELID, SCHEDULE_SERVER, SCHEDULE_VERSION, SCHEDULE_FAILURES, SCHEDULE_POLL_AT,
 	SCHEDULE_REVIEW_AT, SCHEDULE_CLEANUP_AT, SCHEDULE_COLUMNS
 };
 
-/* Likewise for lake.maintenance_runs */
+/* Likewise for lake_private.maintenance_runs */
 enum
 {
 	RUN_ID, RUN_STARTED_AT, RUN_DURATION, RUN_REL, RUN_NAME, RUN_ROLE, RUN_AUTOMATIC, RUN_ACTION,
@@ -56,7 +56,7 @@ enum
 static Relation
 open_for_writing(const char *name)
 {
-	Relation	rel = extension_table_open(name, RowExclusiveLock);
+	Relation	rel = private_table_open(name, RowExclusiveLock);
 	LOCKTAG		tag;
 
 	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, RelationGetRelid(rel), 0, RECORDS_LOCK_SPACE);
@@ -195,7 +195,7 @@ maintenance_targets(void)
 bool
 maintenance_has_failed(Oid relid)
 {
-	Relation	rel = extension_table_open("maintenance_schedule", AccessShareLock);
+	Relation	rel = private_table_open("maintenance_schedule", AccessShareLock);
 	bool		has_failed = with_schedule(rel, (MaintenanceTarget) {relid})->failures > 0;
 
 	table_close(rel, AccessShareLock);

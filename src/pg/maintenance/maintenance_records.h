@@ -9,7 +9,7 @@
 #include "datatype/timestamp.h"
 #include "nodes/pg_list.h"
 
-/* A foreign table or server, with its row of lake.maintenance_schedule. */
+/* A foreign table or server, with its row of lake_private.maintenance_schedule. */
 typedef struct MaintenanceTarget
 {
 	Oid			relid;			/* InvalidOid for a server's deletion queue */

@@ -83,7 +83,7 @@ worker_run(Oid database, void (*work) (void))
 	PortalContext = AllocSetContextCreate(TopMemoryContext, "lake maintenance worker",
 										  ALLOCSET_DEFAULT_SIZES);
 	StartTransactionCommand();
-	if (!DefaultXactReadOnly && extension_is_current())
+	if (!DefaultXactReadOnly && extension_is_supported())
 		work();
 	CommitTransactionCommand();
 }

@@ -203,8 +203,8 @@ has_registry(void)
 {
 	if (IsBinaryUpgrade)
 		return false;
-	return extension_is_current() || (OidIsValid(get_extension_oid("lakefdw", true)) &&
-									  OidIsValid(get_namespace_oid(PRIVATE_SCHEMA, true)));
+	return extension_is_supported() || (OidIsValid(get_extension_oid("lakefdw", true)) &&
+										OidIsValid(get_namespace_oid(PRIVATE_SCHEMA, true)));
 }
 
 static Mirror *

@@ -144,7 +144,7 @@ mirror_seal_queue(Oid queue)
 {
 	int16		on_insert = TRIGGER_TYPE_BEFORE | TRIGGER_TYPE_INSERT;
 	int16		on_change = on_insert | TRIGGER_TYPE_UPDATE | TRIGGER_TYPE_DELETE;
-	Oid			discard = trigger_function("lake", "lakefdw_discard_row");
+	Oid			discard = trigger_function(PRIVATE_SCHEMA, "lakefdw_discard_row");
 	Oid			refuse = trigger_function(PRIVATE_SCHEMA, "lakefdw_refuse_change");
 
 	update_trigger(create_trigger(queue, on_insert | TRIGGER_TYPE_ROW, discard, InvalidOid),

@@ -2,7 +2,7 @@
  * Expansion of lake.changes() in FROM into this subquery:
  *
  *	SELECT s.type, s.ordinal, s.snapshot_id, r.row
- *	FROM lake.change_parts(...) s, LATERAL (SELECT t FROM <t for s.part>) r(row)
+ *	FROM lake_private.change_parts(...) s, LATERAL (SELECT t FROM <t for s.part>) r(row)
  *
  * The planner pulls it up.  Then (c."row").id is a column of t, conditions on
  * it reach the scan, and conditions on the other columns keep parts from being
@@ -37,7 +37,7 @@ enum
 	ARGUMENT_TO_AS_OF = 7		/* followed by to_ref */
 };
 
-/* Columns of lake.change_parts; lake.changes returns the first three */
+/* Columns of lake_private.change_parts; lake.changes returns the first three */
 static const struct
 {
 	const char *name;
@@ -58,7 +58,7 @@ enum
 	TABLE_VARNO
 };
 
-/* Builds a Var for a column of lake.change_parts, counting from 1. */
+/* Builds a Var for a column of lake_private.change_parts, counting from 1. */
 static Var *
 part_var(int column)
 {
@@ -84,7 +84,7 @@ call_arguments(const FuncExpr *call)
 }
 
 /*
- * Builds the range table entry for lake.change_parts.  That function checks
+ * Builds the range table entry for lake_private.change_parts.  That function checks
  * no privileges, relying on the table's entry in the subquery, and so accepts
  * only calls that are marked with CHANGE_PARTS_FORMAT.  If the table is read
  * as another role, that role follows the declared arguments, where no user can
@@ -95,7 +95,7 @@ make_parts(const FuncExpr *call, Oid relid, Oid user, List *args, const char *al
 {
 	static const Oid types[] = {REGCLASSOID, INT8OID, INT8OID, TEXTARRAYOID,
 	BOOLOID, TIMESTAMPTZOID, TEXTOID, TIMESTAMPTZOID, TEXTOID};
-	Oid			function = time_travel_companion(call->funcid, "change_parts",
+	Oid			function = time_travel_companion("change_parts",
 												 types, lengthof(types));
 	RangeTblEntry *rte = makeNode(RangeTblEntry);
 	RangeTblFunction *part = makeNode(RangeTblFunction);
@@ -191,7 +191,7 @@ make_table(const FuncExpr *call, Oid relid, List *args)
 	RangeTblEntry *rte = makeNode(RangeTblEntry);
 	TableSampleClause *sample = makeNode(TableSampleClause);
 
-	sample->tsmhandler = time_travel_companion(call->funcid, "at_pin", types,
+	sample->tsmhandler = time_travel_companion("at_pin", types,
 											   lengthof(types));
 	sample->args = list_make4(part_var(PART_COLUMN),
 							  makeConst(OIDOID, -1, InvalidOid, sizeof(Oid),

@@ -196,7 +196,7 @@ plan_note_relation(RelOptInfo *rel)
 }
 
 /*
- * The support function of lake.at, lake.changes and lake.at_pin.
+ * The support function of lake.at, lake.changes and lake_private.at_pin.
  *
  * preprocess_function_rtes() simplifies the functions in FROM in range table
  * order, before it pulls up subqueries.  So the request is for the first entry

@@ -12,6 +12,7 @@
 
 #include "access/relation.h"
 #include "access/sysattr.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
@@ -84,14 +85,13 @@ time_travel_identify(Oid function)
 }
 
 Oid
-time_travel_companion(Oid function, const char *name, const Oid *types,
-					  int count)
+time_travel_companion(const char *name, const Oid *types, int count)
 {
 	Oid			found = GetSysCacheOid3(PROCNAMEARGSNSP, Anum_pg_proc_oid,
 										CStringGetDatum(name),
 										PointerGetDatum(buildoidvector(types,
 																	   count)),
-										ObjectIdGetDatum(get_func_namespace(function)));
+										ObjectIdGetDatum(get_namespace_oid(PRIVATE_SCHEMA, false)));
 
 	if (!OidIsValid(found))
 		ereport(ERROR,
@@ -101,15 +101,15 @@ time_travel_companion(Oid function, const char *name, const Oid *types,
 }
 
 /*
- * Returns the OID of lake.at_pin, the marker function that serves as the
+ * Returns the OID of lake_private.at_pin, the marker function that serves as the
  * TABLESAMPLE handler.  Unlike lake.at, it is parallel safe.
  */
 static Oid
-find_pin_function(Oid at)
+find_pin_function(void)
 {
 	static const Oid types[] = {INTERNALOID};
 
-	return time_travel_companion(at, "at_pin", types, lengthof(types));
+	return time_travel_companion("at_pin", types, lengthof(types));
 }
 
 Oid
@@ -489,7 +489,7 @@ time_travel_convert_call(Query *query, RangeTblEntry *rte, Index varno,
 	rte->relid = time_travel_relation(call->funcresulttype, "lake.at");
 	time_travel_depend(rte->relid, call->funcid);
 	selector = selector_argument(call);
-	sample->tsmhandler = find_pin_function(call->funcid);
+	sample->tsmhandler = find_pin_function();
 	sample->args = list_make2(wrap_selector(selector, sample->tsmhandler),
 							  makeConst(OIDOID, -1, InvalidOid, sizeof(Oid),
 										ObjectIdGetDatum(call->funcid),

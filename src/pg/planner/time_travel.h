@@ -35,7 +35,7 @@ extern void time_travel_convert_call(Query *query, RangeTblEntry *rte,
 extern RangeTblEntry *time_travel_make_lateral(RangeTblEntry *rte, List *targets);
 
 /*
- * Simplifies the call of lake.at_pin that the conversion puts around a
+ * Simplifies the call of lake_private.at_pin that the conversion puts around a
  * selector.
  */
 extern Node *time_travel_unwrap_selector(PlannerInfo *root,
@@ -67,11 +67,10 @@ extern void time_travel_check_syntax(const RangeTblEntry *rte,
 									 const char *function);
 
 /*
- * Looks up a function by its name and count argument types, in the schema
- * that contains "function".  Raises an error if it does not exist.
+ * Looks up a function by its name and count argument types, in the private
+ * schema.  Raises an error if it does not exist.
  */
-extern Oid	time_travel_companion(Oid function, const char *name,
-								  const Oid *types, int count);
+extern Oid	time_travel_companion(const char *name, const Oid *types, int count);
 
 /*
  * Returns the selector expression of a converted entry, or NULL for an

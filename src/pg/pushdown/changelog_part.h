@@ -33,7 +33,7 @@ typedef struct ChangePart
 } ChangePart;
 
 /*
- * The FuncExpr.funcformat of calls of lake.change_parts that the planner has
+ * The FuncExpr.funcformat of calls of lake_private.change_parts that the planner has
  * generated.  A user cannot forge it, because the grammar produces this
  * format only for certain built-in functions.
  */

@@ -210,7 +210,7 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 				errcode(ERRCODE_UNDEFINED_COLUMN),
 				errmsg("column \"%s\" of foreign table \"%s\" refers to field id %d, which does not exist in the lake table",
 					   key->attribute, scope->relation_name, key->field_id),
-				errhint("The lake column may have been dropped.  Use lake.sync_schema() with drop_columns => true to update the foreign table."));
+				errhint("The lake column may have been dropped.  Use lake.sync_table() with drop_columns => true to update the foreign table."));
 	near_match_init(&match, lake_name(key));
 	for (int i = 0; i < scope->declared->field_count; i++)
 		near_match_consider(&match, scope->declared->fields[i].name);
@@ -224,7 +224,7 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 			errhint("Perhaps you meant the lake column \"%s\".", name_from_lake(match.best)) :
 			is_inferred(scope->table) ?
 			errhint("Set the column_name option of the column.") :
-			errhint("Use lake.sync_schema() with drop_columns => true to update the foreign table."));
+			errhint("Use lake.sync_table() with drop_columns => true to update the foreign table."));
 }
 
 /*

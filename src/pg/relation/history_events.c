@@ -2,7 +2,7 @@
  * The record of who has changed a table without adding a snapshot.
  *
  * Iceberg's metadata has no place for the author of a rollback, a tag or a new schema, so these
- * events are rows of lake.history_events.  A row names its table by UUID, which survives renaming
+ * events are rows of lake_private.history_events.  A row names its table by UUID, which survives renaming
  * and dumping.  Anyone who can write metadata can copy a UUID, so the catalog and the directory
  * must match too.
  *
@@ -46,7 +46,7 @@
 /* A version whose time is further from our clock must not be able to falsify that of an event. */
 #define MAX_ADJUSTMENT_MS 10000
 
-/* Zero-based column numbers of lake.history_events */
+/* Zero-based column numbers of lake_private.history_events */
 enum
 {
 	EVENT_UUID,
@@ -123,7 +123,7 @@ add_event(const LakeServerOptions *server, const LakeTable *before, const LakeTa
 {
 	TimestampTz time = event_time(time_after(before),
 								  moved != NULL ? time_after(moved) - 1 : PG_INT64_MAX);
-	Relation	rel = extension_table_open("history_events", RowExclusiveLock);
+	Relation	rel = private_table_open("history_events", RowExclusiveLock);
 	EventKey	key = key_of(server, before);
 	bool		nulls[EVENT_COLUMNS] = {
 		[EVENT_SNAPSHOT_ID] = moved == NULL,
@@ -265,7 +265,7 @@ scan_begin(EventScan *scan, EventKey key, LOCKMODE mode, Snapshot snapshot)
 	ScanKeyData uuid;
 
 	scan->key = key;
-	scan->rel = extension_table_open("history_events", mode);
+	scan->rel = private_table_open("history_events", mode);
 	scan->index = index_open(get_relname_relid(EVENT_INDEX, RelationGetNamespace(scan->rel)),
 							 AccessShareLock);
 	ScanKeyInit(&uuid, EVENT_UUID + 1, BTEqualStrategyNumber, F_TEXTEQ,

@@ -341,7 +341,7 @@ save_before_change(const RangeVar *name, LOCKMODE mode)
 	{
 		if (!is_lake_foreign_table(relid) || find_oldest(relid) != NULL ||
 			!has_privs_of_role(GetUserId(), relation_owner(root)) ||
-			!extension_is_current() || replica_table.is_replica(relid))
+			!extension_is_supported() || replica_table.is_replica(relid))
 			continue;
 		LockRelationOid(root, mode);
 		LockRelationOid(relid, AccessShareLock);
@@ -413,7 +413,7 @@ next_millisecond(void)
 void
 before_drop_record_replaced(int64 time_ms)
 {
-	if (saved_tables == NIL || !extension_is_current())
+	if (saved_tables == NIL || !extension_is_supported())
 		return;
 	foreach_ptr(const SavedTable, saved, saved_tables)
 	{

@@ -386,7 +386,7 @@ create_statement_table(UtilityCall *call)
 		return false;
 	if (stays_heap(method, statement->relation))
 		((CreateStmt *) utility_edit(call))->accessMethod = "heap";
-	else if (extension_is_current() && !is_skipped(statement))
+	else if (extension_is_supported() && !is_skipped(statement))
 	{
 		CreateStmt *edited = utility_edit(call);
 		LoadFrom   *load = load_from_prepare(edited);
@@ -566,7 +566,7 @@ check_overlooked_table(const CreateTableAsStmt *statement)
 		into->accessMethod != NULL || is_temporary(into->rel))
 		return;
 	relid = get_relname_relid(into->rel->relname, RangeVarGetCreationNamespace(into->rel));
-	if (!OidIsValid(relid) || !is_lake_foreign_table(relid) || !extension_is_current() ||
+	if (!OidIsValid(relid) || !is_lake_foreign_table(relid) || !extension_is_supported() ||
 		get_rel_namespace(RelnameGetRelid("pg_tables")) != PG_CATALOG_NAMESPACE)
 		return;
 	options_get_table(relid, &options);
@@ -596,7 +596,7 @@ create_statement_as(UtilityCall *call)
 		find_create_as(utility_edit(call))->into->accessMethod = "heap";
 		return false;
 	}
-	if (!extension_is_current())
+	if (!extension_is_supported())
 		return false;
 	if (statement->objtype == OBJECT_MATVIEW)
 		utility_reject("CREATE MATERIALIZED VIEW", "Use CREATE TABLE AS.");

@@ -477,7 +477,7 @@ tables_dropped(const EventTriggerData *trigger)
 	}
 	if (!keeps_all)
 		follow(tables, trigger, drop_entry);
-	foreach_ptr(Followed, followed, extension_is_current() ? tables : NIL)
+	foreach_ptr(Followed, followed, extension_is_supported() ? tables : NIL)
 	{
 		followed->options.relid = followed->relid;
 		if (!followed->can_undrop && managed_is_bound(&followed->options))

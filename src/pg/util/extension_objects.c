@@ -27,55 +27,102 @@
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 
-#define SQL_VERSION "0.9.0"
+/*
+ * The library works with the SQL objects of every version from this one to its own, so that a
+ * restart with a new library stops nothing.  Code that needs a later object must look for it.
+ */
+#define OLDEST_SQL_VERSION "0.9"
 
-static bool is_known_current = false;
+#define UPDATE_HINT "Run ALTER EXTENSION lakefdw UPDATE."
 
-/* pg_extension has no invalidations, but every version changes some function. */
+/* Returns a number that orders versions, or 0.  A patch release changes no SQL object. */
+static int
+version_number(const char *version)
+{
+	int			major;
+	int			minor;
+
+	return sscanf(version, "%3d.%3d", &major, &minor) == 2 ? major * 1000 + minor : 0;
+}
+
+const char *
+extension_version(void)
+{
+	Relation	rel = table_open(ExtensionRelationId, AccessShareLock);
+	HeapTuple	tuple = get_catalog_object_by_oid(rel, Anum_pg_extension_oid,
+												  get_extension_oid("lakefdw", true));
+	const char *version = "";
+	bool		is_null;
+
+	if (HeapTupleIsValid(tuple))
+		version = TextDatumGetCString(heap_getattr(tuple, Anum_pg_extension_extversion,
+												   RelationGetDescr(rel), &is_null));
+	table_close(rel, AccessShareLock);
+
+	/* The test suites install the newest objects as version "test". */
+	return strcmp(version, "test") == 0 ? LAKE_VERSION : version;
+}
+
+static bool is_known_supported = false;
+
+/* pg_extension has no invalidations, but an update that matters changes some function. */
 static void
 forget_version(Datum arg, int cache, uint32 hash)
 {
-	is_known_current = false;
+	is_known_supported = false;
 }
 
 bool
-extension_is_current(void)
+extension_is_supported(void)
 {
 	static bool has_callback = false;
-	Oid			extension;
-	Relation	rel;
-	HeapTuple	tuple;
+	int			number;
 
-	if (is_known_current)
+	if (is_known_supported)
 		return true;
 	if (!has_callback)
 		CacheRegisterSyscacheCallback(PROCOID, forget_version, (Datum) 0);
 	has_callback = true;
-	extension = get_extension_oid("lakefdw", true);
-	rel = table_open(ExtensionRelationId, AccessShareLock);
-	tuple = get_catalog_object_by_oid(rel, Anum_pg_extension_oid, extension);
-	if (HeapTupleIsValid(tuple))
-	{
-		bool		is_null;
-		const char *version = TextDatumGetCString(heap_getattr(tuple, Anum_pg_extension_extversion,
-															   RelationGetDescr(rel), &is_null));
+	number = version_number(extension_version());
+	is_known_supported = number >= version_number(OLDEST_SQL_VERSION) &&
+		number <= version_number(LAKE_VERSION);
+	return is_known_supported;
+}
 
-		/* The test suites install the same objects as version "test". */
-		is_known_current = strcmp(version, SQL_VERSION) == 0 || strcmp(version, "test") == 0;
-	}
-	table_close(rel, AccessShareLock);
-	return is_known_current;
+void
+extension_check_library(void)
+{
+	const char *version = extension_version();
+
+	if (version_number(version) > version_number(LAKE_VERSION))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("version %s of extension \"lakefdw\" is newer than the loaded library, %s",
+					   version, LAKE_VERSION),
+				errhint("Install the new library.  Then restart the server, or reconnect if the library is not preloaded."));
 }
 
 void
 extension_check_version(void)
 {
-	if (!extension_is_current() && !creating_extension && !IsBinaryUpgrade)
+	if (extension_is_supported() || creating_extension || IsBinaryUpgrade)
+		return;
+	extension_check_library();
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("extension \"lakefdw\" is too old for its library, %s", LAKE_VERSION),
+			errhint(UPDATE_HINT));
+}
+
+void
+extension_check_dump(const char *version)
+{
+	if (version_number(version) > version_number(extension_version()))
 		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("extension \"lakefdw\" does not have the version of its library, %s",
-					   SQL_VERSION),
-				errhint("Run ALTER EXTENSION lakefdw UPDATE.  If that has been done, reconnect, or restart the server if the library is preloaded."));
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot use a dump of lakefdw %s with version %s",
+					   version, extension_version()),
+				errhint("Install that version or a later one, and restore the dump into a new database."));
 }
 
 bool
@@ -96,7 +143,8 @@ open_member(const char *schema, const char *name, LOCKMODE mode)
 	if (!OidIsValid(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),
-				errmsg("table \"%s.%s\" does not exist", schema, name));
+				errmsg("table \"%s.%s\" does not exist", schema, name),
+				errhint(UPDATE_HINT));
 
 	/*
 	 * Callers trust the table's columns and contents, but the owner of the
@@ -161,7 +209,7 @@ extension_table_insert(Relation rel, HeapTuple tuple, int options)
 		bool		nulls[INDEX_MAX_KEYS];
 
 		if (info->ii_Expressions != NIL)
-			elog(ERROR, "table \"lake.%s\" has an expression index", RelationGetRelationName(rel));
+			elog(ERROR, "table \"%s\" has an expression index", RelationGetRelationName(rel));
 		for (int j = 0; j < info->ii_NumIndexAttrs; j++)
 			values[j] = heap_getattr(tuple, info->ii_IndexAttrNumbers[j], RelationGetDescr(rel),
 									 &nulls[j]);

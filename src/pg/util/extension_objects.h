@@ -11,15 +11,23 @@
 /* The schema of the state that no role but a superuser can change */
 #define PRIVATE_SCHEMA "lake_private"
 
-/* Is the extension installed, in the version that this library implements? */
-extern bool extension_is_current(void);
+/* Returns the version of the SQL objects in the current memory context, or "" if there are none. */
+extern const char *extension_version(void);
+
+/* Is the extension installed, in a version that this library can work with? */
+extern bool extension_is_supported(void);
 
 /*
- * Throws 55000 if the extension has not been updated to this library's version,
- * since its functions may then have other arguments.  Code that also runs for
+ * Throws 55000 if not, since its functions may then have other arguments.  Code that also runs for
  * DDL on unrelated objects must not call this.
  */
 extern void extension_check_version(void);
+
+/* Throws 55000 only if the SQL objects are newer than this library. */
+extern void extension_check_library(void);
+
+/* Throws 0A000 if the version of a dump is newer than the SQL objects. */
+extern void extension_check_dump(const char *version);
 
 /* Is a table a member of the extension, or in its private schema? */
 extern bool extension_has_table(Oid relid);

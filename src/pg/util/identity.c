@@ -27,10 +27,12 @@
 
 #include "access/htup_details.h"
 #include "access/xact.h"
+#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
+#include "commands/extension.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
@@ -294,7 +296,7 @@ is_exempt_trigger(Oid function)
 	return GetSysCacheOid1(PROCOID, Anum_pg_proc_prorettype, ObjectIdGetDatum(function)) ==
 		EVENT_TRIGGEROID &&
 		!(identity_trusts_function(function) &&
-		  get_func_namespace(function) == get_namespace_oid("lake", true));
+		  getExtensionOfObject(ProcedureRelationId, function) == get_extension_oid("lakefdw", true));
 }
 
 bool

@@ -90,10 +90,11 @@ class MirrorLines:
 
     def policy(self, _):
         if self.random.random() < 0.2:
-            return "migrate", "SELECT lake.set_tiering('m', NULL); CALL check_all_hot()"
+            return "migrate", "SELECT lake.stop_tiering('m'); CALL check_all_hot()"
         unit = self.choice(*5 * [" days"], "", "m", " days ago")
         local, lake = f", keep_local => '{self.choice(*KEEP_LOCAL)}{unit}'", f", keep_lake => '{KEPT_DAYS}{unit}'"
-        return "migrate", f"SELECT lake.set_tiering('m', 'at'{self.choice('', local, local, local + lake)})"
+        local_only, none = local + ", reset => '{keep_lake}'", ", reset => '{keep_local,keep_lake}'"
+        return "migrate", f"SELECT lake.set_tiering('m', 'at'{self.choice(none, local, local_only, local + lake)})"
 
     def swap(self, _):
         return "migrate", "CALL swap_source()"

@@ -77,7 +77,7 @@ step s1_close	{ CLOSE h; }
 step s1_late	{ SELECT count(id), wait_and_count() FROM t; }
 step s1_volatile	{ SELECT count(id), wait_and_count_again() FROM t; }
 step s1_at		{ SELECT (SELECT count(id) FROM lake.at(NULL::t, ref => 'main')) AS main, count(id) AS now FROM t; }
-step s1_pins	{ SELECT relation, scope, staged_ops FROM lake.pins(); }
+step s1_pins	{ SELECT rel, scope, staged_ops FROM lake.pins(); }
 step s1_note	{ INSERT INTO notes SELECT 's1 saw ' || count(id) FROM t; }
 step s1_commit	{ COMMIT; }
 teardown		{ DEALLOCATE ALL; RESET plan_cache_mode; }

@@ -44,7 +44,7 @@ step s1_rollback_to	{ ROLLBACK TO s; }
 step s1_lock	{ SELECT lake.lock_table('t'); }
 step s1_lock_two	{ SELECT lake.lock_table('same', others => ARRAY['far'::regclass]); }
 step s1_for_update	{ SELECT id FROM same WHERE id = 1 FOR UPDATE; }
-step s1_pins	{ SELECT relation, ident, scope, staged_ops FROM lake.pins(); }
+step s1_pins	{ SELECT rel, ident, scope, staged_ops FROM lake.pins(); }
 step s1_commit	{ COMMIT; }
 step s1_snapshots	{ SELECT operation FROM lake.snapshots('t') ORDER BY committed_at; }
 

@@ -16,10 +16,10 @@ teardown
 
 session s1
 setup				{ BEGIN; }
-step s1_partitions	{ SELECT added_rows FROM lake.overwrite_partitions('t', $$VALUES (5, 'a'), (6, 'new')$$); }
-step s1_where		{ SELECT added_rows FROM lake.overwrite('t', $$VALUES (6, 'new')$$, $$grp = 'new'$$); }
+step s1_partitions	{ SELECT rows_added FROM lake.overwrite_partitions('t', $$VALUES (5, 'a'), (6, 'new')$$); }
+step s1_where		{ SELECT rows_added FROM lake.overwrite('t', $$VALUES (6, 'new')$$, $$grp = 'new'$$); }
 step s1_locking		{ SET LOCAL lakefdw.write_lock = on; }
-step s1_double		{ SELECT added_rows FROM lake.overwrite_partitions('t', 'SELECT id * 2, grp FROM t'); }
+step s1_double		{ SELECT rows_added FROM lake.overwrite_partitions('t', 'SELECT id * 2, grp FROM t'); }
 step s1_read		{ SELECT array_agg(id ORDER BY id) FROM t; }
 step s1_commit		{ COMMIT; }
 
@@ -29,7 +29,7 @@ step s2_commit		{ COMMIT; }
 step s2_other		{ INSERT INTO t VALUES (7, 'b'); DELETE FROM t WHERE id = 3; }
 step s2_insert		{ INSERT INTO t VALUES (8, 'new'); }
 step s2_delete		{ DELETE FROM t WHERE id = 1; }
-step s2_overwrite	{ SELECT added_rows FROM lake.overwrite_partitions('t', $$VALUES (9, 'a')$$); }
+step s2_overwrite	{ SELECT rows_added FROM lake.overwrite_partitions('t', $$VALUES (9, 'a')$$); }
 
 permutation s1_partitions s2_other s1_read s1_commit s1_read
 permutation s1_partitions s2_insert s1_commit s1_read

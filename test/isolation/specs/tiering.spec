@@ -95,7 +95,7 @@ step drop_first		{ DROP TABLE old; }
 step rename_old		{ ALTER TABLE old RENAME TO u; }
 step rename_keyless	{ ALTER TABLE keyless RENAME TO u; }
 step drop_mirror	{ SELECT FROM lake.drop_mirror('p'); }
-step untier_p		{ SELECT FROM lake.set_tiering('p', NULL); }
+step untier_p		{ SELECT FROM lake.stop_tiering('p'); }
 step tier_p			{ SELECT FROM lake.set_tiering('p', 'at'); }
 step reparent_old
 {
@@ -103,7 +103,7 @@ step reparent_old
 	ALTER TABLE p DETACH PARTITION old;
 	ALTER TABLE u ATTACH PARTITION old FOR VALUES FROM ('2000-01-01') TO ('2001-01-01');
 	SELECT FROM lake.mirror('u', 'lake');
-	SELECT FROM lake.set_tiering('u', 'at');
+	SELECT FROM lake.set_tiering('u', 'at', reset => '{keep_local,keep_lake}');
 }
 step change_key		{ ALTER TABLE p DROP CONSTRAINT p_pkey, ADD PRIMARY KEY (id, at, n); }
 step commit			{ COMMIT; }

@@ -20,7 +20,7 @@ teardown
 }
 
 session mover
-step recall			{ BEGIN; SELECT FROM lake.set_tiering('t', NULL); }
+step recall			{ BEGIN; SELECT FROM lake.stop_tiering('t'); }
 step tier_again		{ ALTER TABLE t ADD due date; SELECT FROM lake.set_tiering('t', 'due'); }
 step set_policy		{ SELECT FROM lake.set_tiering('t', 'at', '1 day'); }
 step relabel		{ BEGIN; ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'; }

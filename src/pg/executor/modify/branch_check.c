@@ -229,7 +229,7 @@ check_columns(const BranchCheck *check, const LakeSchema *old, const LakeTable *
 					errmsg("column \"%s\" of foreign table \"%s\" does not fit the schema of snapshot " INT64_FORMAT,
 						   NameStr(column->attname), relation->name, check->source_id),
 					errdetail("That schema would have to be restored, because the current one cannot read the snapshot's files."),
-					errhint("Roll back through a foreign table that lacks the column, and then call lake.sync_schema()."));
+					errhint("Roll back through a foreign table that lacks the column, and then call lake.sync_table()."));
 		(void) column_converter_create(CurrentMemoryContext, field->type, column->atttypid,
 									   column->atttypmod, NameStr(column->attname));
 	}
@@ -237,7 +237,7 @@ check_columns(const BranchCheck *check, const LakeSchema *old, const LakeTable *
 		ereport(NOTICE,
 				errmsg("the lake table of foreign table \"%s\" now has the schema of snapshot " INT64_FORMAT,
 					   relation->name, check->source_id),
-				errhint("Call lake.sync_schema() to update the foreign table."));
+				errhint("Call lake.sync_table() to update the foreign table."));
 }
 
 /*

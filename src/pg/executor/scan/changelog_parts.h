@@ -19,7 +19,7 @@ typedef struct ChangeRequest
 	bool		net;			/* compare only the two end points? */
 } ChangeRequest;
 
-/* One result row of lake.change_parts */
+/* One result row of lake_private.change_parts */
 typedef struct ChangeRow
 {
 	const char *type;			/* _change_type */

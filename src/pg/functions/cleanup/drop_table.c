@@ -201,7 +201,7 @@ static void
 forget_file(void *arg, const QueuedFile *file)
 {
 	const CleanupTable *table = arg;
-	Relation	queue = extension_table_open("deletion_queue", RowExclusiveLock);
+	Relation	queue = private_table_open("queued_deletions", RowExclusiveLock);
 
 	if (cleanup_table_find(table, file->path) != NULL &&
 		strcmp(file->server, GetForeignServer(table->server->oid)->servername) == 0)

@@ -104,5 +104,5 @@ lakefdw_at_pin(PG_FUNCTION_ARGS)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			errmsg("lake.at_pin cannot be called"));
+			errmsg("lake_private.at_pin cannot be called"));
 }

@@ -1,6 +1,6 @@
 /*
  * SQL functions for reading a table's changelog: lake.changes(), its internal
- * helper lake.change_parts(), and lake.create_changelog_view().
+ * helper lake_private.change_parts(), and lake.create_changelog_view().
  */
 #include "postgres.h"
 
@@ -10,11 +10,13 @@
 #include "nodes/makefuncs.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 #include "utils/tuplestore.h"
 #include "utils/varlena.h"
 
+#include "base/sort.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/option.h"
 #include "pg/executor/scan/changelog_parts.h"
@@ -87,7 +89,7 @@ lakefdw_change_parts(PG_FUNCTION_ARGS)
 	if (!is_called_by_hook(fcinfo))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("lake.change_parts cannot be called"));
+				errmsg("lake_private.change_parts cannot be called"));
 	request.relid = PG_GETARG_OID(0);
 	request.user = PG_NARGS() > 9 ? PG_GETARG_OID(9) : InvalidOid;
 	InitMaterializedSRF(fcinfo, 0);
@@ -109,33 +111,102 @@ lakefdw_change_parts(PG_FUNCTION_ARGS)
 
 /* ---- views ---- */
 
-/* Formats one end of the range as a named argument of lake.changes. */
-static const char *
-format_version_argument(FunctionCallInfo fcinfo, const char *prefix)
+/* The arguments of lake.create_changelog_view, which are those of Spark's procedure */
+enum
 {
-	LakeSelector selector;
-	const char *value;
+	VIEW_REL,
+	VIEW_NAME,
+	VIEW_OPTIONS,
+	VIEW_COMPUTE_UPDATES,
+	VIEW_IDENTIFIER_COLUMNS,
+	VIEW_NET_CHANGES
+};
 
-	if (!version_from_arguments(fcinfo, prefix, &selector))
-		return psprintf("%s_snapshot => NULL", prefix);
-	if (selector.kind == LAKE_SELECT_SNAPSHOT)
-		value = psprintf(INT64_FORMAT, (int64) selector.snapshot_id);
-	else if (selector.kind == LAKE_SELECT_TIME)
-		value = timestamptz_to_str(selector.time_us + SetEpochTimestamp());
-	else
-		value = name_from_lake(selector.ref);
-	return psprintf("%s_%s => %s", prefix, time_travel_name(selector.kind),
-					quote_literal_cstr(value));
+/* Spark's read options, and the arguments of lake.changes that they stand for */
+static const KeyValue range_options[] = {
+	{"start-snapshot-id", "from_snapshot"},
+	{"start-timestamp", "from_as_of"},
+	{"end-snapshot-id", "to_snapshot"},
+	{"end-timestamp", "to_as_of"}
+};
+
+/* Formats an option as a named argument of lake.changes.  A time is in Unix milliseconds. */
+static char *
+format_option(KeyValue option)
+{
+	const char *argument = pairs_get(range_options, lengthof(range_options), option.key);
+	int64		number;
+	TimestampTz time;
+
+	if (argument == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("unrecognized option \"%s\"", name_from_lake(option.key)),
+				errhint("Valid options are start-snapshot-id, end-snapshot-id, start-timestamp and end-timestamp."));
+	number = pg_strtoint64(name_from_lake(option.value));
+	if (strstr(option.key, "timestamp") == NULL)
+		return psprintf("%s => '" INT64_FORMAT "'", argument, number);
+	if (!inspect_to_time(number, &time))
+		ereport(ERROR,
+				errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
+				errmsg("option \"%s\" is out of range", option.key));
+	return psprintf("%s => '%s'", argument, timestamptz_to_str(time));
+}
+
+static void
+append_range(StringInfo arguments, Datum options)
+{
+	int			count;
+	const KeyValue *pairs = properties_from_json(options, &count);
+
+	for (int i = 0; i < lengthof(range_options); i += 2)
+	{
+		if (pairs_get(pairs, count, range_options[i].key) != NULL &&
+			pairs_get(pairs, count, range_options[i + 1].key) != NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					errmsg("options \"%s\" and \"%s\" are mutually exclusive",
+						   range_options[i].key, range_options[i + 1].key));
+	}
+	for (int i = 0; i < count; i++)
+		appendStringInfo(arguments, ", %s", format_option(pairs[i]));
+}
+
+/*
+ * Returns the arguments for lake.changes, each preceded by a comma.  As in Spark, updates are
+ * computed only on request or if identifier columns are given.
+ */
+static char *
+format_arguments(FunctionCallInfo fcinfo)
+{
+	StringInfo	arguments = makeStringInfo();
+	bool		has_identifiers = !PG_ARGISNULL(VIEW_IDENTIFIER_COLUMNS);
+
+	if (!PG_ARGISNULL(VIEW_OPTIONS))
+		append_range(arguments, PG_GETARG_DATUM(VIEW_OPTIONS));
+	if (PG_ARGISNULL(VIEW_COMPUTE_UPDATES) ?
+		!has_identifiers : !PG_GETARG_BOOL(VIEW_COMPUTE_UPDATES))
+		appendStringInfoString(arguments, ", identifier_columns => '{}'");
+	else if (has_identifiers)
+	{
+		char	   *names = OidOutputFunctionCall(F_ARRAY_OUT,
+												  PG_GETARG_DATUM(VIEW_IDENTIFIER_COLUMNS));
+
+		appendStringInfo(arguments, ", identifier_columns => %s", quote_literal_cstr(names));
+	}
+	if (!PG_ARGISNULL(VIEW_NET_CHANGES) && PG_GETARG_BOOL(VIEW_NET_CHANGES))
+		appendStringInfoString(arguments, ", net => true");
+	return arguments->data;
 }
 
 /* Returns the view name.  As in Spark, the default is "<table>_changes". */
 static RangeVar *
 view_name(FunctionCallInfo fcinfo, Oid relid)
 {
-	if (PG_ARGISNULL(1))
+	if (PG_ARGISNULL(VIEW_NAME))
 		return makeRangeVar(NULL, psprintf("%s_changes", get_rel_name(relid)),
 							-1);
-	return makeRangeVarFromNameList(textToQualifiedNameList(PG_GETARG_TEXT_PP(1)));
+	return makeRangeVarFromNameList(textToQualifiedNameList(PG_GETARG_TEXT_PP(VIEW_NAME)));
 }
 
 /* CREATE OR REPLACE VIEW would fail if the columns have changed. */
@@ -172,7 +243,7 @@ lakefdw_create_changelog_view(PG_FUNCTION_ARGS)
 	const char *name;
 
 	arguments_require(fcinfo, 1);
-	relid = PG_GETARG_OID(0);
+	relid = PG_GETARG_OID(VIEW_REL);
 	inspect_check_lake_table(relid);
 	check_has_changelog(relid);
 	view = view_name(fcinfo, relid);
@@ -182,10 +253,8 @@ lakefdw_create_changelog_view(PG_FUNCTION_ARGS)
 	ddl_run(psprintf("CREATE %sVIEW %s AS SELECT (c.\"row\").*, "
 					 "c._change_type, c._change_ordinal, "
 					 "c._commit_snapshot_id "
-					 "FROM lake.changes(NULL::%s, %s, %s) AS c",
+					 "FROM lake.changes(NULL::%s%s) AS c",
 					 view->schemaname == NULL ? "TEMPORARY " : "", name,
-					 ddl_quoted_name(relid),
-					 format_version_argument(fcinfo, "from"),
-					 format_version_argument(fcinfo, "to")));
+					 ddl_quoted_name(relid), format_arguments(fcinfo)));
 	PG_RETURN_TEXT_P(cstring_to_text(name));
 }

@@ -335,17 +335,19 @@ lakefdw_create_namespace(PG_FUNCTION_ARGS)
 	Catalog    *catalog;
 	ForeignServer *server;
 	const char *name_space;
-	KeyValue   *properties;
-	int			count;
+	KeyValue   *properties = NULL;
+	int			count = 0;
 
 	change_check_command("lake.create_namespace()");
+	arguments_require(fcinfo, 2);
 	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
 	catalog = registry_open_server(server->serverid, NULL);
 	catalog_require(catalog, CATALOG_CAN_MANAGE, "create namespaces in", server->servername,
 					"In a file catalog, a namespace is a directory that is created along with its first table.");
 	name_space = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	check_namespace(name_space);
-	properties = properties_from_json(PG_GETARG_DATUM(2), &count);
+	if (!PG_ARGISNULL(2))
+		properties = properties_from_json(PG_GETARG_DATUM(2), &count);
 	if (!catalog->ops->create_namespace(catalog, lake_current_arena(), name_space,
 										count, properties))
 		ereport(ERROR,

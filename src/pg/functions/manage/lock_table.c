@@ -44,14 +44,16 @@ Datum
 lakefdw_lock_table(PG_FUNCTION_ARGS)
 {
 	List	   *relids = list_make1_oid(PG_GETARG_OID(0));
-	Datum	   *values;
-	bool	   *nulls;
-	int			count;
+	Datum	   *values = NULL;
+	bool	   *nulls = NULL;
+	int			count = 0;
 
 	check_may_run("lake.lock_table()");
+	arguments_require(fcinfo, 1);
 	check_may_lock(PG_GETARG_OID(0));
-	deconstruct_array(PG_GETARG_ARRAYTYPE_P(2), REGCLASSOID, sizeof(Oid), true, TYPALIGN_INT,
-					  &values, &nulls, &count);
+	if (!PG_ARGISNULL(2))
+		deconstruct_array(PG_GETARG_ARRAYTYPE_P(2), REGCLASSOID, sizeof(Oid), true, TYPALIGN_INT,
+						  &values, &nulls, &count);
 	for (int i = 0; i < count; i++)
 	{
 		if (nulls[i])
@@ -61,6 +63,6 @@ lakefdw_lock_table(PG_FUNCTION_ARGS)
 		check_may_lock(DatumGetObjectId(values[i]));
 		relids = lappend_oid(relids, DatumGetObjectId(values[i]));
 	}
-	lock_lake_tables(relids, PG_GETARG_BOOL(1));
+	lock_lake_tables(relids, !PG_ARGISNULL(1) && PG_GETARG_BOOL(1));
 	PG_RETURN_VOID();
 }

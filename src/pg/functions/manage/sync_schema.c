@@ -1,5 +1,5 @@
 /*
- * lake.sync_schema(), which alters a foreign table to follow changes that were
+ * lake.sync_table(), which alters a foreign table to follow changes that were
  * made to the schema of its lake table.
  */
 #include "postgres.h"
@@ -30,7 +30,7 @@
 #include "pg/util/try.h"
 #include "table/history.h"
 
-PG_FUNCTION_INFO_V1(lakefdw_sync_schema);
+PG_FUNCTION_INFO_V1(lakefdw_sync_table);
 
 typedef struct SchemaSync
 {
@@ -386,11 +386,11 @@ sync_all_columns(Oid relid, const LakeSchema *previous)
 }
 
 Datum
-lakefdw_sync_schema(PG_FUNCTION_ARGS)
+lakefdw_sync_table(PG_FUNCTION_ARGS)
 {
 	List	   *actions;
 
-	change_check_command("lake.sync_schema()");
+	change_check_command("lake.sync_table()");
 	arguments_require(fcinfo, PG_NARGS());
 	InitMaterializedSRF(fcinfo, 0);
 	actions = sync_columns(PG_GETARG_OID(0), PG_GETARG_BOOL(1), PG_GETARG_BOOL(2));

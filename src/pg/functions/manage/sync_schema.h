@@ -11,7 +11,7 @@
 
 #include "types/type.h"
 
-/* A result row of lake.sync_schema() */
+/* A result row of lake.sync_table() */
 typedef struct ColumnAction
 {
 	const char *action;
@@ -22,7 +22,7 @@ typedef struct ColumnAction
 /* Locks a relation.  Raises an error unless it is a lake table that the user owns. */
 extern void sync_lock_table(Oid relid, LOCKMODE mode);
 
-/* Does the work of lake.sync_schema(), and returns its ColumnActions. */
+/* Does the work of lake.sync_table(), and returns its ColumnActions. */
 extern List *sync_columns(Oid relid, bool adds, bool drops);
 
 /*

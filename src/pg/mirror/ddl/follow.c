@@ -692,7 +692,7 @@ relation_changed(Oid relid, const Command *command)
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot inherit from tiered table \"%s\"", get_rel_name(parent)),
-					errhint("End tiering first, by calling lake.set_tiering() with a null column."));
+					errhint("End tiering first with lake.stop_tiering()."));
 		if (lock_source(parent) != NULL)
 			check_tables(parent, command);
 	}

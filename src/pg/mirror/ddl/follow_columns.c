@@ -242,7 +242,7 @@ follow_tiering_column(Mirror *mirror, const TableChange *change, const ColumnCha
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot drop or convert tiering column \"%s\" of table \"%s\"",
 						   column, get_rel_name(mirror->source)),
-					errhint("Move the cold rows back first, by calling lake.set_tiering() with a null column."));
+					errhint("Move the cold rows back first with lake.stop_tiering()."));
 		mirror->tiering_column = name;
 		LockRelationOid(mirror->target, AccessExclusiveLock);
 		mirror_store(mirror);
@@ -406,7 +406,7 @@ follow_check_no_cold_rows(const Mirror *mirror)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot convert the cold rows of mirror \"%s\"",
 					   get_rel_name(mirror->target)),
-				errhint("Its owner or a superuser can replace the column with one of a new type, move the cold rows back with lake.set_tiering(%1$s, NULL), or stop protecting them with lake.drop_mirror(%1$s).",
+				errhint("Its owner or a superuser can replace the column with one of a new type, move the cold rows back with lake.stop_tiering(%1$s), or stop protecting them with lake.drop_mirror(%1$s).",
 						quote_literal_cstr(ddl_quoted_name(mirror->target))));
 }
 

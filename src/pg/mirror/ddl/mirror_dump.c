@@ -7,7 +7,7 @@
  * 1. The schema has a label on the foreign table and in the name of the source's trigger.  That
  * is enough for a mirror without cold rows, which is simply copied again.
  *
- * 2. The data has the rows of lake.mirror_dump, which a function supplies and a trigger consumes:
+ * 2. The data has rows in lake.saved_state, whose entries have the columns of lake.mirror_dump:
  * one with the policy and the boundary of each tiered mirror, followed by others with its queue.
  * A parallel restore, or one in several steps, can deliver them before or after the trigger.
  *
@@ -20,7 +20,6 @@
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_inherits.h"
-#include "commands/trigger.h"
 #include "foreign/foreign.h"
 #include "funcapi.h"
 #include "miscadmin.h"
@@ -57,7 +56,6 @@
 #include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_dump_mirrors);
-PG_FUNCTION_INFO_V1(lakefdw_restore_mirror);
 
 /* The memory at which the entries of a queue continue in another row */
 #define MAX_ROW_BYTES (4 << 20)
@@ -85,11 +83,28 @@ typedef struct DumpRow
 {
 	Datum		values[DUMP_COLUMNS];
 	bool		nulls[DUMP_COLUMNS];
-	ReturnSetInfo *result;		/* this and the next are used for dumping */
+	const struct DumpOutput *output;	/* this and the next are for dumping */
 	ArrayBuildState *entries;
 } DumpRow;
 
 /* ---- dumping ---- */
+
+typedef struct DumpOutput
+{
+	RowCallback callback;
+	void	   *arg;
+	TupleTableSlot *slot;
+} DumpOutput;
+
+static void
+emit_row(const DumpRow *row)
+{
+	TupleTableSlot *slot = ExecClearTuple(row->output->slot);
+
+	memcpy(slot->tts_values, row->values, sizeof row->values);
+	memcpy(slot->tts_isnull, row->nulls, sizeof row->nulls);
+	row->output->callback(ExecStoreVirtualTuple(slot), row->output->arg);
+}
 
 static void
 flush_entries(DumpRow *row)
@@ -98,7 +113,7 @@ flush_entries(DumpRow *row)
 		return;
 	row->values[DUMP_ENTRIES] = makeArrayResult(row->entries, CurrentMemoryContext);
 	row->nulls[DUMP_ENTRIES] = false;
-	tuplestore_putvalues(row->result->setResult, row->result->setDesc, row->values, row->nulls);
+	emit_row(row);
 	pfree(DatumGetPointer(row->values[DUMP_ENTRIES]));
 	row->entries = NULL;
 }
@@ -124,7 +139,7 @@ dump_entry(TupleTableSlot *entry, void *arg)
 							 CStringGetTextDatum(OidOutputFunctionCall(function,
 																	   entry->tts_values[i])),
 							 entry->tts_isnull[i], TEXTOID,
-							 row->result->econtext->ecxt_per_query_memory);
+							 row->output->slot->tts_mcxt);
 	}
 	if (row->entries != NULL && row->entries->mcontext->mem_allocated > MAX_ROW_BYTES)
 		flush_entries(row);
@@ -162,14 +177,14 @@ stale_kinds(const MirrorState *state)
 }
 
 static void
-dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
+dump_mirror(const DumpOutput *output, const Mirror *mirror)
 {
 	MirrorState state = mirror_state_read(mirror->target, GetActiveSnapshot());
 	bool		sees_rows = privilege_is_owner(mirror->source, GetUserId()) ||
 		check_enable_rls(mirror->source, InvalidOid, true) != RLS_ENABLED;
 	StaleRows	all = {MIRROR_ALL_ROWS};
 	DumpRow		row = {
-		.result = result,
+		.output = output,
 		.values[DUMP_MIRROR] = table_text(mirror->target),
 		.values[DUMP_SOURCE] = table_text(mirror->source),
 		.values[DUMP_QUEUE_COLUMNS] =
@@ -193,7 +208,7 @@ dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 		state.changes != mirror_state_read(mirror->target, NULL).changes)
 		state.stale = lappend(state.stale, &all);
 	row.values[DUMP_STALE] = CStringGetTextDatum(stale_kinds(&state));
-	tuplestore_putvalues(result->setResult, result->setDesc, row.values, row.nulls);
+	emit_row(&row);
 
 	/* Only the queue tells late rows and deleted ones from cold rows. */
 	if (sees_rows)
@@ -201,18 +216,18 @@ dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 	flush_entries(&row);
 }
 
-/*
- * Returns the rows of lake.mirror_dump for the sources that the current user can read.  A queue has
- * the keys of deleted rows too, so the user must also be able to dump the extension's other tables.
- */
-Datum
-lakefdw_dump_mirrors(PG_FUNCTION_ARGS)
+/* A queue has the keys of deleted rows too, so the user must be able to dump the other state. */
+void
+mirror_dump_rows(RowCallback callback, void *arg)
 {
+	DumpOutput	output = {callback, arg};
+	Relation	format;
 	ListCell   *cell;
 
-	InitMaterializedSRF(fcinfo, 0);
 	if (!may_read(get_relname_relid("catalog_identity", get_namespace_oid("lake", false))))
-		return (Datum) 0;
+		return;
+	format = extension_table_open("mirror_dump", AccessShareLock);
+	output.slot = MakeSingleTupleTableSlot(RelationGetDescr(format), &TTSOpsVirtual);
 	foreach(cell, mirror_targets(INT_MAX))
 	{
 		const Mirror *mirror = mirror_get(lfirst_oid(cell));
@@ -229,8 +244,25 @@ lakefdw_dump_mirrors(PG_FUNCTION_ARGS)
 			LockRelationOid(queue = mirror->queue, AccessShareLock);
 		if (mirror != NULL && OidIsValid(mirror->owner) && may_read(mirror->source) &&
 			get_rel_relkind(mirror->queue) == RELKIND_RELATION && !mirror_key_is_damaged(mirror))
-			dump_mirror((ReturnSetInfo *) fcinfo->resultinfo, mirror);
+			dump_mirror(&output, mirror);
 	}
+	ExecDropSingleTupleTableSlot(output.slot);
+	table_close(format, AccessShareLock);
+}
+
+/* RowCallback; arg is a ReturnSetInfo. */
+static void
+add_to_result(TupleTableSlot *row, void *arg)
+{
+	tuplestore_puttupleslot(((ReturnSetInfo *) arg)->setResult, row);
+}
+
+/* Only the SQL objects of version 0.8.0 call this, in a dump that precedes the update. */
+Datum
+lakefdw_dump_mirrors(PG_FUNCTION_ARGS)
+{
+	InitMaterializedSRF(fcinfo, 0);
+	mirror_dump_rows(add_to_result, fcinfo->resultinfo);
 	return (Datum) 0;
 }
 
@@ -546,22 +578,14 @@ restore_row(void *arg)
 		mirror_detach(mirror, error_text(error));
 }
 
-/* The trigger of lake.mirror_dump */
-Datum
-lakefdw_restore_mirror(PG_FUNCTION_ARGS)
+void
+mirror_restore_row(const TupleTableSlot *slot)
 {
-	const TriggerData *data = (TriggerData *) fcinfo->context;
 	DumpRow		row;
 
-	if (!CALLED_AS_TRIGGER(fcinfo) ||
-		RelationGetRelid(data->tg_relation) !=
-		get_relname_relid("mirror_dump", get_namespace_oid("lake", false)))
-		ereport(ERROR,
-				errcode(ERRCODE_E_R_I_E_TRIGGER_PROTOCOL_VIOLATED),
-				errmsg("function \"%s\" was not called by a trigger of a mirror",
-					   "lakefdw_restore_mirror"));
-	heap_deform_tuple(data->tg_trigtuple, RelationGetDescr(data->tg_relation), row.values,
-					  row.nulls);
+	Assert(slot->tts_nvalid == DUMP_COLUMNS);
+	memcpy(row.values, slot->tts_values, sizeof row.values);
+	memcpy(row.nulls, slot->tts_isnull, sizeof row.nulls);
 	if (row.nulls[DUMP_MIRROR] || row.nulls[DUMP_SOURCE] || row.nulls[DUMP_QUEUE_COLUMNS])
 		throw_mismatch();
 
@@ -569,7 +593,6 @@ lakefdw_restore_mirror(PG_FUNCTION_ARGS)
 	if (!row.nulls[DUMP_BOUNDARY] && !row.nulls[DUMP_TIERING_COLUMN])
 		try_restoring(restore_row, &row, TextDatumGetCString(row.values[DUMP_MIRROR]));
 	CommandCounterIncrement();
-	PG_RETURN_POINTER(NULL);
 }
 
 /* ---- the claim ---- */

@@ -4,6 +4,20 @@
 #ifndef LAKE_MIRROR_DUMP_H
 #define LAKE_MIRROR_DUMP_H
 
+#include "pg/util/internal_query.h"
+
+/*
+ * Passes the rows that a dump must hold for the tiered mirrors whose sources the current user can
+ * read.  They have the columns of lake.mirror_dump, and last only for the call.
+ */
+extern void mirror_dump_rows(RowCallback callback, void *arg);
+
+/*
+ * Restores such a row, if the current user owns the tables.  Raises 55000 if it names no tables,
+ * and reports other errors as warnings.
+ */
+extern void mirror_restore_row(const TupleTableSlot *slot);
+
 /*
  * Gives a locked table without a mirror to the detached one that its new row trigger names, unless
  * that may have cold rows.  name is the label of the trigger and of the foreign table.  Reports

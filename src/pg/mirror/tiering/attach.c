@@ -353,7 +353,7 @@ check_fields(const Mirror *mirror, const LakeRelation *relation)
 			refuse(mirror,
 				   psprintf(_("The foreign table omits field \"%s\", whose values would be lost."),
 							name_from_lake(schema->fields[i].name)),
-				   _("Call lake.drop_mirror() and lake.sync_schema() on it first."));
+				   _("Call lake.drop_mirror() and lake.sync_table() on it first."));
 	}
 }
 

@@ -229,7 +229,7 @@ relabel_columns(Node *node, void *arg)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot compute the values of cold rows from tableoid"),
-				errhint("Move the cold rows back first, by calling lake.set_tiering() with a null column."));
+				errhint("Move the cold rows back first with lake.stop_tiering()."));
 	column->vartype = getBaseTypeAndTypmod(column->vartype, &column->vartypmod);
 	if (column->vartype == exprType(node))
 		return (Node *) column;

@@ -102,7 +102,7 @@ eviction_check(const Mirror *mirror)
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot tier table \"%s\"", get_rel_name(mirror->source)),
 					errdetail_internal(obstacle, RelationGetRelationName(rel)),
-					errhint("Drop that object, or end tiering by calling lake.set_tiering() with a null column."));
+					errhint("Drop that object, or end tiering with lake.stop_tiering()."));
 		table_close(rel, NoLock);
 	}
 }
@@ -127,7 +127,7 @@ eviction_check_new_references(Oid relid, Snapshot before)
 						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("foreign key cannot refer to tiered table \"%s\"",
 							   get_rel_name(mirror->source)),
-						errhint("End tiering first, by calling lake.set_tiering() with a null column."));
+						errhint("End tiering first with lake.stop_tiering()."));
 		}
 	}
 }

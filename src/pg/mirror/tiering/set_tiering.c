@@ -1,5 +1,5 @@
 /*
- * lake.set_tiering(), which stores a mirror's policy.
+ * lake.set_tiering() and lake.stop_tiering(), which store and remove a mirror's policy.
  */
 #include "postgres.h"
 
@@ -7,6 +7,7 @@
 #include "catalog/pg_type.h"
 #include "pgtime.h"
 #include "storage/lmgr.h"
+#include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
@@ -28,6 +29,17 @@
 #include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_set_tiering);
+PG_FUNCTION_INFO_V1(lakefdw_stop_tiering);
+
+/* The arguments of lake.set_tiering() */
+enum
+{
+	ARG_SOURCE,
+	ARG_COLUMN,
+	ARG_KEEP_LOCAL,
+	ARG_KEEP_LAKE,
+	ARG_RESET
+};
 
 /* With more entries, a list of their keys might not be hashed. */
 #define MAX_LISTED_ENTRIES 20000
@@ -60,7 +72,7 @@ check_column(const Mirror *mirror, const char *column)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("table \"%s\" is already tiered by column \"%s\"",
 					   get_rel_name(mirror->source), current),
-				errhint("Move the cold rows back first, by calling lake.set_tiering() with a null column."));
+				errhint("Move the cold rows back first with lake.stop_tiering()."));
 }
 
 static void
@@ -220,29 +232,94 @@ finish_restore(Mirror *mirror)
 	return mirror_get(mirror->target);
 }
 
-/* Set, change, suspend or undo the tiering of a mirrored table.  Refreshes then move the rows. */
+static Mirror *
+lock_argument(FunctionCallInfo fcinfo, const char *function)
+{
+	Mirror	   *mirror;
+
+	change_check_command(function);
+	arguments_require(fcinfo, 1);
+	do
+		mirror = refresh_lock(mirror_of_argument(PG_GETARG_OID(ARG_SOURCE))->target);
+	while (mirror == NULL);
+	return mirror;
+}
+
+/* Clears the parts of a policy that the argument "reset" names.  Returns their number. */
+static int
+reset_policy(FunctionCallInfo fcinfo, Mirror *policy)
+{
+	Datum	   *names = NULL;
+	bool	   *nulls = NULL;
+	int			count = 0;
+
+	if (!PG_ARGISNULL(ARG_RESET))
+		deconstruct_array(PG_GETARG_ARRAYTYPE_P(ARG_RESET), TEXTOID, -1, false, TYPALIGN_INT,
+						  &names, &nulls, &count);
+	for (int i = 0; i < count; i++)
+	{
+		const char *name = nulls[i] ? "NULL" : TextDatumGetCString(names[i]);
+
+		if (strcmp(name, "keep_local") == 0 && PG_ARGISNULL(ARG_KEEP_LOCAL))
+			policy->keep_local = NULL;
+		else if (strcmp(name, "keep_lake") == 0 && PG_ARGISNULL(ARG_KEEP_LAKE))
+			policy->keep_lake = NULL;
+		else if (strcmp(name, "time_zone") == 0)
+			policy->time_zone = NULL;
+		else
+			ereport(ERROR,
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					errmsg("cannot reset \"%s\"", name),
+					errhint("You can reset keep_local, keep_lake and time_zone, unless the same call sets them."));
+	}
+	return count;
+}
+
+/* Merges the arguments into the mirror's policy.  What they leave null stays as it is. */
+static void
+change_policy(FunctionCallInfo fcinfo, Mirror *mirror)
+{
+	Mirror		policy = *mirror;
+	int			changes = reset_policy(fcinfo, &policy) +
+		!PG_ARGISNULL(ARG_KEEP_LOCAL) + !PG_ARGISNULL(ARG_KEEP_LAKE);
+
+	/* In version 0.8.0, a null column moved the cold rows back. */
+	if (PG_ARGISNULL(ARG_COLUMN) && (changes == 0 || policy.tiering_column == NULL))
+		ereport(ERROR,
+				errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+				errmsg("argument \"%s\" must not be NULL", "column"),
+				policy.tiering_column != NULL ?
+				errhint("To move the cold rows back, call lake.stop_tiering().") : 0);
+	if (!PG_ARGISNULL(ARG_COLUMN))
+		policy.tiering_column = NameStr(*PG_GETARG_NAME(ARG_COLUMN));
+	if (!PG_ARGISNULL(ARG_KEEP_LOCAL))
+		policy.keep_local = PG_GETARG_INTERVAL_P(ARG_KEEP_LOCAL);
+	if (!PG_ARGISNULL(ARG_KEEP_LAKE))
+		policy.keep_lake = PG_GETARG_INTERVAL_P(ARG_KEEP_LAKE);
+	tiering_set_policy(mirror, policy.tiering_column, policy.keep_local, policy.keep_lake,
+					   policy.time_zone);
+}
+
+/* Move the cold rows of a mirrored table back, and return their number. */
+Datum
+lakefdw_stop_tiering(PG_FUNCTION_ARGS)
+{
+	Mirror	   *mirror = lock_argument(fcinfo, "lake.stop_tiering()");
+
+	PG_RETURN_INT64(mirror->tiering_column != NULL ? end_tiering(mirror) : 0);
+}
+
+/* Set, change or suspend the tiering of a mirrored table.  Refreshes then move the rows. */
 Datum
 lakefdw_set_tiering(PG_FUNCTION_ARGS)
 {
-	Mirror	   *mirror;
-	bool		was_tiered;
+	Mirror	   *mirror = lock_argument(fcinfo, "lake.set_tiering()");
+	bool		was_tiered = mirror->tiering_column != NULL;
 	MirrorState state;
 	EvictionForecast rows;
 
-	change_check_command("lake.set_tiering()");
-	arguments_require(fcinfo, PG_ARGISNULL(2) && PG_ARGISNULL(3) ? 1 : 2);
-	do
-		mirror = refresh_lock(mirror_of_argument(PG_GETARG_OID(0))->target);
-	while (mirror == NULL);
-	was_tiered = mirror->tiering_column != NULL;
-	if (PG_ARGISNULL(1))
-		return inspect_row(fcinfo,
-						   (Datum[]) {Int64GetDatum(was_tiered ? end_tiering(mirror) : 0), 0},
-						   (bool[]) {false, false});
 	mirror = finish_restore(mirror);
-	tiering_set_policy(mirror, NameStr(*PG_GETARG_NAME(1)),
-					   PG_ARGISNULL(2) ? NULL : PG_GETARG_INTERVAL_P(2),
-					   PG_ARGISNULL(3) ? NULL : PG_GETARG_INTERVAL_P(3), NULL);
+	change_policy(fcinfo, mirror);
 	if (mirror->keep_local != NULL)
 		audit_access(mirror->source, ACL_DELETE);
 	if (mirror->keep_lake != NULL)

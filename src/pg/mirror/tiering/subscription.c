@@ -151,7 +151,7 @@ reject_combination(const Mirror *mirror, const char *subscription)
 			errmsg("table \"%s\" cannot have both keep_local and subscription \"%s\"",
 				   get_rel_name(mirror->source), subscription),
 			errdetail("The publisher's changes to evicted rows would be lost."),
-			errhint("Leave the table out of the subscription, or mirror it without tiering.  To end tiering, call lake.set_tiering() with a null column."));
+			errhint("Leave the table out of the subscription, or mirror it without tiering.  To end tiering, call lake.stop_tiering()."));
 }
 
 void
@@ -253,14 +253,14 @@ check_new_tables(void *arg)
 					errmsg("subscription \"%s\" cannot copy into partition \"%s\" because table \"%s\" has cold rows",
 						   name, get_rel_name(member->srrelid), get_rel_name(linitial_oid(cold))),
 					errdetail("Cold rows that the publisher has in that partition would be duplicated."),
-					errhint("If the partition is new and empty on both sides, detach it, repeat this command, and attach it again.  Otherwise, end tiering by calling lake.set_tiering() with a null column, delete the rows that the publisher has in it, and repeat this command."));
+					errhint("If the partition is new and empty on both sides, detach it, repeat this command, and attach it again.  Otherwise, end tiering with lake.stop_tiering(), delete the rows that the publisher has in it, and repeat this command."));
 		if (cold != NIL && member->srsubstate == SUBREL_STATE_INIT)
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					errmsg("subscription \"%s\" cannot copy into table \"%s\" because it has cold rows",
 						   name, get_rel_name(linitial_oid(cold))),
 					errdetail("Rows that the publisher still has would be duplicated."),
-					errhint("End tiering by calling lake.set_tiering() with a null column, delete the rows that the publisher has, and subscribe again.  Use copy_data = false only if all tables that this command adds are up to date."));
+					errhint("End tiering with lake.stop_tiering(), delete the rows that the publisher has, and subscribe again.  Use copy_data = false only if all tables that this command adds are up to date."));
 		sources = list_concat_unique_oid(sources, cold);
 	}
 
@@ -269,7 +269,7 @@ check_new_tables(void *arg)
 		ereport(WARNING,
 				errmsg("subscription \"%s\" cannot change the cold rows of table \"%s\"",
 					   name, get_rel_name(source)),
-				errhint("If the publisher still has those rows, drop the subscription, end tiering by calling lake.set_tiering() with a null column, empty the table, and subscribe again."));
+				errhint("If the publisher still has those rows, drop the subscription, end tiering with lake.stop_tiering(), empty the table, and subscribe again."));
 }
 
 static bool
