@@ -41,9 +41,11 @@ BEGIN
       'drop it, and create it again afterwards'
     FROM pg_depend
     WHERE deptype = 'n' AND (refclassid, refobjid) IN (
-        SELECT tableoid, oid FROM pg_class WHERE oid = 'lake.external_commits'::regclass
+        SELECT tableoid, oid FROM pg_class
+        WHERE oid = ANY ('{lake.external_commits, lake.table_placeholders}'::regclass[])
         UNION ALL SELECT tableoid, oid FROM pg_type
-        WHERE 'lake.external_commits'::regtype IN (oid, typelem)
+        WHERE ARRAY[oid, typelem]::regtype[] &&
+          '{lake.external_commits, lake.snapshot_holds, lake.table_placeholders}'
         UNION ALL SELECT tableoid, oid FROM pg_proc
         WHERE pronamespace IN ('lake'::regnamespace, 'lake_private'::regnamespace) AND proname IN (
           'cherrypick_snapshot', 'conflicts', 'create_branch', 'create_changelog_view', 'create_tag',

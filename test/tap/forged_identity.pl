@@ -87,7 +87,7 @@ is(sql('SELECT count(*) FROM lake_private.snapshot_holds WHERE directory IS NULL
 sql("CREATE ROLE landlord; ALTER DATABASE postgres OWNER TO landlord;
 	GRANT USAGE ON FOREIGN SERVER lake TO landlord");
 my $hold = "SET ROLE landlord;
-	INSERT INTO lake_private.snapshot_holds VALUES ('h', '%s', 1, 1, 'h', 's', 0, '', now())";
+	INSERT INTO lake.snapshot_holds VALUES ('h', '%s', 1, 1, 'h', 's', 0, '', now())";
 my $before = holds();
 like(messages(sprintf $hold, 'dropped'), qr/skipping the hold/, "the database's owner cannot add a hold");
 sql('GRANT INSERT ON lake.iceberg_tables TO landlord; SET ROLE landlord; CREATE TABLE own (n int) USING iceberg');
@@ -98,7 +98,7 @@ is(holds(), $before + 1, '... but then it can restore its own');
 
 my $guard = 'CREATE TEMP TABLE t AS TABLE lake.iceberg_tables;
 	CREATE TRIGGER g BEFORE DELETE ON t FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_guard_entry(); DELETE FROM t';
-like(messages("SET ROLE landlord; $guard"), qr/permission denied for function/, "a role cannot use the catalog's trigger");
+like(messages("GRANT USAGE ON SCHEMA lake_private TO landlord; SET ROLE landlord; $guard"), qr/permission denied for function/, "a role cannot use the catalog's trigger");
 like(messages($guard), qr/trigger of the catalog/, '... even if it has been installed already');
 
 is(sql("ALTER TABLE moved ADD shown int DEFAULT 7, ADD hidden int DEFAULT 8;

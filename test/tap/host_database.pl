@@ -103,9 +103,9 @@ my $version = sql('owned', "SELECT extversion FROM pg_extension WHERE extname = 
 foreach my $case ([ $version =~ s/\d+$/99/r, qr/^$/ ], [ '99.0.0', qr/0A000: cannot use a dump of lakefdw 99.0.0/ ])
 {
 	my ($label, $error) = @$case;
-	my $script = slurp("$temp/newer") =~ s/^\Q$version\E\t/$label\t/mgr =~ s/\t\Q$version\E$/\t$label/mgr;
+	my $script = slurp_file("$temp/newer") =~ s/^\Q$version\E\t/$label\t/mgr =~ s/\t\Q$version\E$/\t$label/mgr;
 
-	sql('postgres', 'DROP DATABASE IF EXISTS newer; CREATE DATABASE newer');
+	sql('postgres', 'DROP DATABASE IF EXISTS newer; CREATE DATABASE newer OWNER boss');
 	like(($node->psql('newer', "\\set VERBOSITY verbose\n$script", on_error_stop => 0))[2], $error, "restoring $label");
 	like(error_of('newer', "INSERT INTO mine VALUES ('x')"), qr/might be a copy/, '... gives a copy');
 	like(error_of('newer', "\\set VERBOSITY verbose\nSELECT lake.claim_catalog()"), $error, '... and the claim agrees');

@@ -118,7 +118,7 @@ sql('tiered', q{SET ROLE app;
 	SELECT lake.mirror('t'), lake.set_tiering('t', 'at', '1 year');
 	CALL lake.refresh_mirrors();
 	SET timezone = 'Asia/Tokyo';
-	SELECT lake.set_tiering('t', 'at', '400 years', '500 years');
+	SELECT lake.set_tiering('t', 'at', '400 years', '500 years', reset => '{time_zone}');
 	INSERT INTO t VALUES ('2,"', '2000-01-02'), ('3', '2000-01-01');
 	CALL lake.refresh_mirrors();
 	INSERT INTO t VALUES ('4', NULL);

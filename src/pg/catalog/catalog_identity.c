@@ -515,7 +515,8 @@ catalog_identity_claim(void)
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
 		bool		is_null;
-		Datum		version = heap_getattr(tuple, IDENTITY_DUMPED_VERSION + 1, rel->rd_att, &is_null);
+		Datum		version = heap_getattr(tuple, IDENTITY_DUMPED_VERSION + 1,
+										   RelationGetDescr(rel), &is_null);
 
 		/*
 		 * Without the dump's private state, cleanup could delete files of

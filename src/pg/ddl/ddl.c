@@ -767,7 +767,7 @@ server_altered(const Node *statement)
 	}
 }
 
-/* pg_restore --disable-triggers would lose the private state, whose rows arrive through a trigger. */
+/* pg_restore --disable-triggers would lose the private state, which arrives through a trigger. */
 static void
 keep_restore_trigger(const AlterTableStmt *alter)
 {

@@ -2,9 +2,9 @@
  * The record of who has changed a table without adding a snapshot.
  *
  * Iceberg's metadata has no place for the author of a rollback, a tag or a new schema, so these
- * events are rows of lake_private.history_events.  A row names its table by UUID, which survives renaming
- * and dumping.  Anyone who can write metadata can copy a UUID, so the catalog and the directory
- * must match too.
+ * events are rows of lake_private.history_events.  A row names its table by UUID, which survives
+ * renaming and dumping.  Anyone who can write metadata can copy a UUID, so the catalog and the
+ * directory must match too.
  *
  * An event is later than the version that it applies to, and not later than the next one.  A
  * rollback conflicts with any concurrent commit to main, so the next entry of the snapshot log

@@ -296,7 +296,8 @@ is_exempt_trigger(Oid function)
 	return GetSysCacheOid1(PROCOID, Anum_pg_proc_prorettype, ObjectIdGetDatum(function)) ==
 		EVENT_TRIGGEROID &&
 		!(identity_trusts_function(function) &&
-		  getExtensionOfObject(ProcedureRelationId, function) == get_extension_oid("lakefdw", true));
+		  getExtensionOfObject(ProcedureRelationId, function) ==
+		  get_extension_oid("lakefdw", true));
 }
 
 bool
