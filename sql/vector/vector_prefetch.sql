@@ -63,6 +63,7 @@ SELECT check_value(format('ARRAY(%s)', query)), query FROM unnest(ARRAY[
     'SELECT id FROM @ WHERE k = o.k ORDER BY id LIMIT o.k',
     'SELECT count(*) FROM @ WHERE k > o.k HAVING count(*) < 400',
     'SELECT d FROM @ WHERE k = o.k ORDER BY d FETCH FIRST ROW WITH TIES',
+    'SELECT array_agg(id * 0)::text FROM @ WHERE k = o.k GROUP BY d ORDER BY d LIMIT 1',
     'SELECT id * 0 FROM @ WHERE k = o.k AND id > o.id LIMIT 1',
     'SELECT j.id * 0 FROM @ i JOIN @ j USING (k) WHERE i.id = o.id LIMIT 1',
     'SELECT u FROM @, unnest(ARRAY[id, 9, 8, 7]) u WHERE id = o.id',

@@ -161,6 +161,21 @@ may_find_too_much(const QueryLevel *level)
 	return count_lake_scans(level) > 1;
 }
 
+/*
+ * Tree walker that finds an aggregate such as array_agg() without ORDER BY.  Sorting the groups of
+ * all keys together would shuffle the rows of each, which a sort for one key often leaves alone.
+ */
+static bool
+collects_in_scan_order(Node *node, void *arg)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Aggref))
+		return ((Aggref *) node)->aggorder == NIL && ((Aggref *) node)->aggdistinct == NIL &&
+			!evaluation_ignores_order((Aggref *) node);
+	return expression_tree_walker(node, collects_in_scan_order, arg);
+}
+
 bool
 decorrelate_is_possible(const QueryLevel *level)
 {
@@ -170,7 +185,8 @@ decorrelate_is_possible(const QueryLevel *level)
 	if (query->setOperations != NULL || query->cteList != NIL || query->groupingSets != NIL ||
 		query->hasTargetSRFs || query->limitOption == LIMIT_OPTION_WITH_TIES ||
 		expression_is_correlated(fixed) || checkExprHasSubLink(fixed) ||
-		has_distant_reference((Node *) query->jointree, true))
+		has_distant_reference((Node *) query->jointree, true) ||
+		(query->groupClause != NIL && collects_in_scan_order((Node *) query->targetList, NULL)))
 		return false;
 
 	/* A key that the first query omits must be one that has matched no rows. */
