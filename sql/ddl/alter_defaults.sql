@@ -56,13 +56,10 @@ CREATE FOREIGN TABLE t_dev () SERVER defaults OPTIONS (namespace 'n', "table" 't
 ALTER TABLE t_dev ADD bad int DEFAULT 0;
 ALTER TABLE t ADD a int DEFAULT 7;
 SELECT * FROM lake.at(NULL::t, ref => 'dev') ORDER BY 1;
--- The properties that version 0.5.0 wrote are ignored, and can be removed.
-SELECT FROM lake.set_properties('t', '{"lakefdw.backfill.2": "7", "lakefdw.backfill.regenerated": "true"}');
 SELECT FROM lake.cherrypick_snapshot('t', :appended);
 SELECT FROM lake.publish_changes('t', 'audit');
 SELECT FROM lake.revert_snapshot('t', :deleted);
 SELECT * FROM t ORDER BY 1;
-SELECT FROM lake.unset_properties('t', '{lakefdw.backfill.2, lakefdw.backfill.regenerated}');
 SELECT snapshot_id = :deleted FROM lake.create_branch('t', 'fix', :deleted);
 SELECT * FROM lake.at(NULL::t, ref => 'fix') ORDER BY 1;
 

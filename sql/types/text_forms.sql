@@ -184,7 +184,12 @@ CREATE TYPE theirs AS ENUM ('a');
 RESET ROLE;
 CREATE TYPE trap_range AS RANGE (subtype = trap);
 CREATE DOMAIN pg_temp.brief AS text;
-SELECT FROM lake.set_properties('raw', '{"lakefdw.type.2": "text); DROP TABLE heap; --", "lakefdw.type.3": "cstring",
+\getenv srcdir PG_ABS_SRCDIR
+\set ECHO none
+\i :srcdir/sql/include/edit_metadata.psql
+\set ECHO all
+SELECT metadata('raw')->'properties' AS properties \gset
+CALL edit('raw', '{properties}', :'properties'::jsonb || '{"lakefdw.type.2": "text); DROP TABLE heap; --", "lakefdw.type.3": "cstring",
   "lakefdw.type.4": "forms.trap", "lakefdw.type.5": "forms.trap_range[]", "lakefdw.type.6": "pg_temp.brief",
   "lakefdw.type.7": "bit(0)", "lakefdw.type.8": "bigint", "lakefdw.type.9": "json -- "}');
 IMPORT FOREIGN SCHEMA n LIMIT TO (raw) FROM SERVER forms INTO forms OPTIONS (suffix '2');

@@ -26,6 +26,7 @@ list_properties(LakeArena *arena, const LakeTable *table, int *count)
 
 static const PropertyOps property_ops = {
 	.list = list_properties,
+	.correct_name = delta_correct_property_name,
 	.check_value = delta_check_property,
 	.check_changes = delta_check_property_changes
 };

@@ -191,6 +191,7 @@ static const PropertyOps property_ops = {
 	.list = list_properties,
 	.path_keys = iceberg_path_properties,
 	.path_key_count = ICEBERG_PATH_PROPERTIES,
+	.correct_name = iceberg_correct_property_name,
 	.check_value = iceberg_check_property,
 	.check_changes = iceberg_check_property_changes
 };

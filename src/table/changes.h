@@ -14,6 +14,7 @@
 #include "compute/sort_order.h"
 #include "compute/transform.h"
 #include "io/store.h"
+#include "table/stored_keys.h"
 #include "table/task.h"
 #include "types/type.h"
 #include "types/value.h"
@@ -96,18 +97,6 @@ typedef struct ChangeRead
 	bool		is_merge;		/* a MERGE, for which is_update is set too */
 	bool		is_recorded;	/* from the summary of a picked snapshot? */
 } ChangeRead;
-
-/* The summary entry in which a revert records the snapshot that it undoes */
-#define SUMMARY_REVERTED_ID "lakefdw.reverted-snapshot-id"
-
-/* The last snapshot of a reverted range; SUMMARY_REVERTED_ID is then the first. */
-#define SUMMARY_REVERTED_THROUGH_ID "lakefdw.reverted-through-snapshot-id"
-
-/*
- * Present if the commit of a revert also changed rows that are not those of the
- * range, such as rows that were only equal to them.
- */
-#define SUMMARY_INEXACT_REVERT "lakefdw.inexact-revert"
 
 /* Its value if a Delta commit has a revert or rollback, and also writes of other statements */
 #define INEXACT_WITH_WRITES "with-writes"
@@ -470,53 +459,11 @@ typedef struct RewrittenManifests
 	int32_t		added;
 } RewrittenManifests;
 
-/*
- * The table property with the id of the last new field whose values were written into the
- * existing rows.  A transaction that began to add rows before it changed has a conflict,
- * because its rows would be the only ones without a value.
- */
-#define PROPERTY_LAST_FILLED "lakefdw.last-filled-field-id"
-
-/*
- * The format of the key of a table property, for the id of a field that ADD COLUMN has filled.
- * The property is a JSON object with the "xid" in the summaries of the snapshots that did so and,
- * if all rows got the same one, the "value" in the form of an initial-default.
- */
-#define PROPERTY_FILL_VALUE "lakefdw.fill-value.%d"
-
-/*
- * The format of the key of a table property, for the id of a field that has replaced
- * another one in a change of type.  Its value is the id of that field.
- */
-#define PROPERTY_REPLACES "lakefdw.replaces.%d"
-
-/*
- * "true" if two extreme values of a table's dates and microsecond timestamps
- * stand for infinities
- */
-#define PROPERTY_INFINITY "lakefdw.infinity"
-
-/* Leads to the table's history segments.  Only snapshot expiration and rollbacks may change it. */
-#define PROPERTY_HISTORY_INDEX "lakefdw.history-index"
-
-/* How many snapshots of main stay in the metadata of a table that has such segments */
-#define PROPERTY_SNAPSHOT_LIMIT "lakefdw.snapshot-limit"
-#define DEFAULT_SNAPSHOT_LIMIT	1000
-
-/* The age at which maintenance rewrites a data file that has any deleted row */
-#define PROPERTY_PURGE_AFTER "lakefdw.purge-after-ms"
-
 /* Iceberg spec, "Snapshot Retention Policy" */
 #define PROPERTY_MAX_SNAPSHOT_AGE	"history.expire.max-snapshot-age-ms"
 #define PROPERTY_MIN_SNAPSHOTS		"history.expire.min-snapshots-to-keep"
 #define PROPERTY_MAX_REF_AGE		"history.expire.max-ref-age-ms"
 #define DEFAULT_MAX_SNAPSHOT_AGE_MS ((int64_t) 5 * 24 * 60 * 60 * 1000)
-
-/* The prefix, before a branch's name, of the property with the snapshot id of its base */
-#define PROPERTY_BRANCH_BASE "lakefdw.branch-base."
-
-/* The UUID of the table whose files this one was created with */
-#define PROPERTY_CLONE_OF "lakefdw.clone-of"
 
 /* How many row ids a clone skips, so that it never assigns the same one as its source */
 #define CLONE_ROW_ID_GAP ((int64_t) 1 << 48)

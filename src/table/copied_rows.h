@@ -10,25 +10,7 @@
 
 #include "base/roaring/bitmap.h"
 #include "table/history.h"
-
-/* The number of rows copied from removed files, or "all" if no row is new */
-#define SUMMARY_COPIED_RECORDS "lakefdw.copied-records"
-
-/*
- * The positions that were not copied, for each removed data file in the order of
- * their paths, as in "3-5,9;*;0".  It is omitted if it would be long.
- */
-#define SUMMARY_DELETED_POSITIONS "lakefdw.deleted-positions"
-
-/*
- * Present in a commit that is the net effect of several steps.  It is an upper bound of the
- * added rows that are not copies, or "unknown".  The number of copies itself is known only
- * if it is zero, because a later step may have deleted some.
- */
-#define SUMMARY_NEW_RECORDS "lakefdw.new-records"
-
-/* Present if an UPDATE or MERGE has moved some of the added rows from a heap partition. */
-#define SUMMARY_MOVED_FROM_HEAP "lakefdw.moved-from-heap"
+#include "table/stored_keys.h"
 
 /* Special values of CopiedRows.count */
 #define COPIED_UNKNOWN	(-1)

@@ -52,23 +52,6 @@ format_require_writable(const TableFormat *format)
 }
 
 bool
-property_is_reserved(const char *key)
-{
-	static const char *const prefixes[] = {
-		"commit.", "compatibility.", "encryption.", "engine.hive.", "gc.",
-		"history.", "identifier-fields.", "read.", "schema.name-mapping.", "write."
-	};
-
-	for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++)
-	{
-		if (strncasecmp(key, prefixes[i], strlen(prefixes[i])) == 0)
-			return true;
-	}
-	return strcmp(key, "lakefdw.maintenance.enabled") == 0 ||
-		strcmp(key, PROPERTY_PURGE_AFTER) == 0 || strcmp(key, PROPERTY_SNAPSHOT_LIMIT) == 0;
-}
-
-bool
 property_is_path(const TableFormat *format, const char *key)
 {
 	return names_contain(format->properties->path_keys,

@@ -165,6 +165,12 @@ typedef struct PropertyOps
 	int			path_key_count;
 
 	/*
+	 * Returns the name of the implemented property that a key is a misspelling
+	 * of, or NULL.  This is optional.
+	 */
+	const char *(*correct_name) (const char *key);
+
+	/*
 	 * Validates a property that a user sets, without regard to a table.
 	 * Throws INVALID or CORRUPT for a bad value, and UNSUPPORTED for a key
 	 * that the format defines but we do not implement.
@@ -509,12 +515,6 @@ format_stages_rows(const TableFormat *format)
 
 /* Throws UNSUPPORTED if the format is read-only. */
 extern void format_require_writable(const TableFormat *format);
-
-/*
- * Would a user expect this table property to configure the engine, as Iceberg's do?
- * A format must reject such a property unless it implements it.
- */
-extern bool property_is_reserved(const char *key);
 
 /* Does the property name a directory that a table of this format writes to? */
 extern bool property_is_path(const TableFormat *format, const char *key);

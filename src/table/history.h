@@ -14,37 +14,11 @@
 #include "io/store.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/stored_keys.h"
 #include "table/task.h"
-
-/*
- * In a format whose history is linear, a rollback is a new snapshot.  This entry
- * of its summary has the id of the snapshot that it returned to.
- */
-#define SUMMARY_RESTORED_ID "lakefdw.restored-snapshot-id"
 
 /* The summary entry in which a cherry-pick records the snapshot that it copied */
 #define SUMMARY_SOURCE_ID "source-snapshot-id"
-
-/*
- * If a cherry-pick or merge has copied rows, the newest snapshot whose changes it applied.
- * SUMMARY_SOURCE_ID is then the oldest.
- */
-#define SUMMARY_SOURCE_THROUGH_ID "lakefdw.source-through-snapshot-id"
-
-/* The summary entry in which a merge records the name of the branch */
-#define SUMMARY_MERGED_BRANCH "lakefdw.merged-branch"
-
-/* The summary entry with the statements' filters, which contain column values */
-#define SUMMARY_READS "lakefdw.conflict-filters"
-
-/* The decimal id of the PostgreSQL transaction that made a snapshot */
-#define SUMMARY_XID "lakefdw.xid"
-
-/* The role that was logged in when a snapshot was committed, in SQL or through REST */
-#define SUMMARY_USER "lakefdw.user"
-
-/* The value of lakefdw.commit_message */
-#define SUMMARY_MESSAGE "lakefdw.commit-message"
 
 /* The "engine-name" in the summaries of the Iceberg snapshots that we make */
 #define SUMMARY_OWN_ENGINE "postgres-lakefdw"

@@ -228,6 +228,25 @@ def check_documented():
             report("sql", 1, "no COMMENT ON FUNCTION " + name)
 
 
+def check_stored_keys():
+    """Keys that are stored in users' tables come from the registry."""
+    header, registry = "src/table/stored_keys.h", "src/table/stored_keys.c"
+    keys = dict(re.findall(r'#define (\w+)\s+"(lakefdw\..*)"', read(header)))
+    for macro in keys:
+        if "{%s," % macro not in read(registry):
+            report(registry, 1, "does not list " + macro)
+    settings = {name for path in SOURCES for name in re.findall(
+        r'(?:\.name = |DefineCustom\w+\()"(lakefdw\.\w+)"', read(path))}
+    for path in sorted(set(SOURCES) - {header, registry}):
+        text = read(path)
+        for literal in confined.COMMENT_OR_LITERAL.finditer(text):
+            for name in re.findall(r"\blakefdw\.[\w%-]*(?:\.[\w%-]+)*", literal[0]):
+                is_in_message = " " in literal[0] and name in (*keys.values(), "lakefdw.")
+                if literal[0][0] == '"' and name not in settings and not is_in_message:
+                    report(path, text.count("\n", 0, literal.start()) + 1,
+                           "%s is not a setting; use a key of %s" % (name, header))
+
+
 def check_managed_claims():
     """Any role can write the option "managed", so it must not decide who has access."""
     readers = (
@@ -321,7 +340,8 @@ for check in (check_lent_privileges,
               check_size_limits, check_text, check_confined, check_tests_listed,
               check_regression_tests, check_documented, check_links, check_versions,
               check_exports, check_transaction_control, check_essential_tests,
-              check_managed_claims, check_released_scripts, check_walks, check_declared_reads):
+              check_managed_claims, check_released_scripts, check_walks, check_declared_reads,
+              check_stored_keys):
     check()
 print("\n".join(findings + ["lint: %d findings" % len(findings)]))
 sys.exit(1 if findings else 0)

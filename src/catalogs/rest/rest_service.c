@@ -11,12 +11,13 @@
 #include "catalogs/rest/rest_service.h"
 #include "io/aws/aws_service.h"
 #include "io/http/url.h"
+#include "table/stored_keys.h"
 
 #define BOTH_DELEGATIONS "vended-credentials,remote-signing"
 
 /* The service compacts tables and deletes their old metadata files. */
 #define SELF_MAINTAINED \
-	{"lakefdw.maintenance.enabled", NULL}, \
+	{PROPERTY_MAINTENANCE, NULL}, \
 	{"write.metadata.delete-after-commit.enabled", NULL}, \
 	{"write.metadata.previous-versions-max", NULL}
 

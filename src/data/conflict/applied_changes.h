@@ -8,9 +8,7 @@
 #include "base/key_set.h"
 #include "runtime/array.h"
 #include "table/history.h"
-
-/* The summary entry in which a cherry-pick of files records the snapshot that first added them */
-#define SUMMARY_ORIGIN_ID "lakefdw.origin-snapshot-id"
+#include "table/stored_keys.h"
 
 typedef struct AppliedChange
 {

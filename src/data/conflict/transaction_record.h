@@ -6,8 +6,7 @@
 
 #include "runtime/array.h"
 #include "table/format.h"
-
-#define SUMMARY_TRANSACTION "lakefdw.transaction"
+#include "table/stored_keys.h"
 
 /* The tables and snapshots of a transaction */
 typedef struct TransactionMembers

@@ -9,10 +9,8 @@
 
 #include "base/property_map.h"
 #include "table/name_mapping.h"
+#include "table/stored_keys.h"
 #include "types/type.h"
-
-/* The key of LakeField.conversions in a column's metadata */
-#define DELTA_CONVERSIONS "lakefdw.conversions"
 
 /* The values of delta.columnMapping.mode */
 typedef enum ColumnMapping

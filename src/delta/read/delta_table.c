@@ -23,7 +23,7 @@
 #include "delta/read/delta_table.h"
 #include "io/file.h"
 #include "io/location.h"
-#include "table/valid_rows.h"
+#include "table/stored_keys.h"
 
 /* Beyond this many commits, starting from a checkpoint is probably faster. */
 #define MAX_NEW_COMMITS 100

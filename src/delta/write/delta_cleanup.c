@@ -32,12 +32,17 @@ typedef struct Horizon
 	int64_t		first_logged;
 } Horizon;
 
-/* A clone can inherit txn actions, so the application id identifies the table. */
+/*
+ * Returns an application id as a JSON string; kind is DELTA_VACUUM_ID or DELTA_LOG_ID.  A clone can
+ * inherit txn actions, so the id identifies the table.
+ */
 static const char *
 application_id(LakeArena *arena, const DeltaTable *table, const char *kind)
 {
-	return lake_printf(arena, "\"lakefdw.%s.%.*s\"", kind,
-					   (int) strspn(table->base.uuid, "0123456789abcdefABCDEF-"), table->base.uuid);
+	const char *uuid = table->base.uuid;
+
+	uuid = lake_strndup(arena, uuid, strspn(uuid, "0123456789abcdefABCDEF-"));
+	return lake_printf(arena, "\"%s\"", lake_printf(arena, kind, uuid));
 }
 
 static void
@@ -50,9 +55,9 @@ note_transaction(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *
 	if (!json_scan_int64(commit_info_member(action->body, "version"), &version) || version < 0 ||
 		version > delta_committed_version(horizon->table))
 		return;
-	if (token_is(id, application_id(scratch, horizon->table, "vacuum")))
+	if (token_is(id, application_id(scratch, horizon->table, DELTA_VACUUM_ID)))
 		horizon->first_kept = version;
-	else if (token_is(id, application_id(scratch, horizon->table, "log")))
+	else if (token_is(id, application_id(scratch, horizon->table, DELTA_LOG_ID)))
 		horizon->first_logged = version;
 }
 
@@ -107,8 +112,9 @@ delta_expire(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
 	updates->expiration =
 		lake_printf(arena, "%s%s",
 					horizon_action(updates,
-								   head, "vacuum", higher(old.first_kept, change->first_kept)),
-					horizon_action(updates, head, "log",
+								   head, DELTA_VACUUM_ID,
+								   higher(old.first_kept, change->first_kept)),
+					horizon_action(updates, head, DELTA_LOG_ID,
 								   higher(old.first_logged, change->first_logged)));
 	if (updates->operation == NULL)
 		updates->operation = EXPIRY_OPERATION;

@@ -30,7 +30,7 @@
 #include "delta/write/delta_vectors.h"
 #include "table/copied_rows.h"
 #include "table/history.h"
-#include "table/valid_rows.h"
+#include "table/stored_keys.h"
 
 #define NOT_READ (-2)
 

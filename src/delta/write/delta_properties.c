@@ -8,10 +8,12 @@
 #include <string.h>
 
 #include "base/json_writer.h"
+#include "base/name_match.h"
 #include "base/text.h"
 #include "delta/write/delta_constraints.h"
 #include "delta/write/delta_options.h"
 #include "delta/write/delta_properties.h"
+#include "table/property_check.h"
 
 #define FEATURES_WRITER_VERSION 7
 
@@ -104,6 +106,26 @@ is_one_of(const char *value, const char *first, const char *second)
 	return text_equal_ignore_case(value, first) || text_equal_ignore_case(value, second);
 }
 
+/* is_valid_setting() has a better hint for a name that was only folded to lower case. */
+const char *
+delta_correct_property_name(const char *key)
+{
+	static const char *const names[] = {
+		"delta.appendOnly", "delta.checkpointInterval", "delta.dataSkippingNumIndexedCols",
+		"delta.deletedFileRetentionDuration", "delta.enableExpiredLogCleanup",
+		"delta.isolationLevel", "delta.logRetentionDuration", "delta.targetFileSize",
+		DELTA_FEED_PROPERTY, DELTA_MAPPING_PROPERTY, DELTA_VECTORS_PROPERTY
+	};
+	NearestName nearest = {key, PROPERTY_MAX_EDITS, NULL};
+
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+		nearest_name_consider(&nearest, names[i]);
+	if (nearest.best == NULL || strcmp(nearest.best, key) == 0 ||
+		(nearest.max_edits == 0 && strpbrk(key, UPPER_CASE) == NULL))
+		return NULL;
+	return nearest.best;
+}
+
 /* Other properties of Delta's own need features that we cannot add. */
 static bool
 is_valid_setting(const char *key, const char *value)
@@ -147,8 +169,9 @@ delta_check_property(LakeArena *arena, const char *key, const char *value)
 {
 	static const char prefix[] = "delta.";
 
-	if (strcmp(key, "lakefdw.maintenance.enabled") == 0 || strcmp(key, "gc.enabled") == 0 ||
-		strcmp(key, "delta.enableExpiredLogCleanup") == 0)
+	if (strcmp(key, PROPERTY_MAINTENANCE) == 0)
+		return;
+	if (strcmp(key, "gc.enabled") == 0 || strcmp(key, "delta.enableExpiredLogCleanup") == 0)
 	{
 		if (value != NULL && !is_one_of(value, "true", "false"))
 			lake_throw(LAKE_ERROR_INVALID, "invalid value for table property \"%s\": \"%s\"", key,

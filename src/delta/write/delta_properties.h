@@ -6,7 +6,8 @@
 
 #include "delta/write/delta_updates.h"
 
-/* These implement the PropertyOps members check_value and check_changes. */
+/* These implement the PropertyOps members correct_name, check_value and check_changes. */
+extern const char *delta_correct_property_name(const char *key);
 extern void delta_check_property(LakeArena *arena, const char *key, const char *value);
 extern void delta_check_property_changes(LakeArena *arena, ObjectStore *store,
 										 const LakeTable *table,

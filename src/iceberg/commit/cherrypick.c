@@ -357,9 +357,7 @@ set_summary_pairs(LakeCommit *commit, const PickHistory *history)
 		lake_printf(commit->scratch, "%lld", (long long) origin->id) : NULL},
 		{SUMMARY_MERGED_BRANCH, options->history->source_branch},
 		{"published-wap-id", pick_wap_id(picked)},
-		{"replace-partitions", commit->changes->intent.replaces_partitions ? "true" : NULL},
-		{SUMMARY_MOVED_FROM_HEAP, snapshot_summary_value(picked, SUMMARY_MOVED_FROM_HEAP)},
-		{SUMMARY_READS, snapshot_summary_value(origin->source, SUMMARY_READS)}
+		{"replace-partitions", commit->changes->intent.replaces_partitions ? "true" : NULL}
 	};
 	LakeBuffer	pairs;
 
@@ -370,6 +368,13 @@ set_summary_pairs(LakeCommit *commit, const PickHistory *history)
 	{
 		if (entries[i].value != NULL)
 			buffer_append(&pairs, &entries[i], sizeof entries[i]);
+	}
+	for (const StoredKey *key = stored_keys; key->name != NULL; key++)
+	{
+		KeyValue	pair = {key->name, snapshot_summary_value(origin->source, key->name)};
+
+		if (key->place == PLACE_SUMMARY && key->is_copied && pair.value != NULL)
+			buffer_append(&pairs, &pair, sizeof pair);
 	}
 	commit->pairs = (const void *) pairs.data;
 	commit->pair_count = (int) (pairs.len / sizeof *entries);

@@ -18,7 +18,7 @@
 #include "iceberg/metadata/partition_path.h"
 #include "runtime/array.h"
 #include "table/history.h"
-#include "table/valid_rows.h"
+#include "table/stored_keys.h"
 
 #include <errno.h>
 #include <stdlib.h>

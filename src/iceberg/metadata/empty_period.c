@@ -11,9 +11,7 @@
 #include "iceberg/metadata/table_history.h"
 #include "table/history.h"
 #include "table/lineage.h"
-
-/* Iceberg has no creation time, and the metadata log soon loses the first version. */
-#define SUMMARY_EMPTY_SINCE "lakefdw.empty-since-ms"
+#include "table/stored_keys.h"
 
 static bool
 is_unwritten(const LakeTable *table)

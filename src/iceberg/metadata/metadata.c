@@ -363,7 +363,7 @@ parse_properties(LakeArena *arena, const MetadataText *text,
 
 		table->table.name_mapping = name_mapping_parse(arena, json);
 	}
-	if (!properties_have_value(&table->table, PROPERTY_INFINITY, "true"))
+	if (!iceberg_property_is_true(&table->table, PROPERTY_INFINITY))
 		return;
 	lake_fields_mark_infinity(table->table.schema->fields, table->table.schema->field_count);
 	for (int i = 0; i < table->table.schema_count; i++)

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/name_match.h"
 #include "base/text.h"
 #include "iceberg/metadata/empty_period.h"
 #include "iceberg/metadata/resolve.h"
@@ -27,8 +28,7 @@
  */
 #define REFS_SHOWN	5
 
-/* Maximum length and edit distance for suggesting a similar ref name. */
-#define NAME_MAX_BYTES	64
+/* Maximum edit distance for suggesting a similar ref name. */
 #define NAME_MAX_EDITS	3
 
 static const LakeType time_type = {.kind = LAKE_TIMESTAMPTZ};
@@ -307,66 +307,15 @@ resolve_time(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64
 
 /* ---- refs ---- */
 
-static char
-fold(char c)
-{
-	return c >= 'A' && c <= 'Z' ? (char) (c - 'A' + 'a') : c;
-}
-
-/*
- * Returns the bytewise Levenshtein distance, ignoring ASCII case.  b must not
- * be longer than NAME_MAX_BYTES.
- */
-static size_t
-edit_distance(const char *a, const char *b)
-{
-	size_t		row[NAME_MAX_BYTES + 1];
-	size_t		len = strlen(b);
-
-	for (size_t j = 0; j <= len; j++)
-		row[j] = j;
-	for (size_t i = 0; a[i] != '\0'; i++)
-	{
-		size_t		diagonal = row[0];
-
-		row[0] = i + 1;
-		for (size_t j = 1; j <= len; j++)
-		{
-			size_t		replaced = diagonal + (fold(a[i]) != fold(b[j - 1]));
-			size_t		other = row[j] < row[j - 1] ? row[j] : row[j - 1];
-
-			diagonal = row[j];
-			row[j] = replaced < other + 1 ? replaced : other + 1;
-		}
-	}
-	return row[len];
-}
-
 /* Returns the ref name most similar to name, or NULL if none is close. */
 static const char *
 similar_ref(const SnapshotRef *refs, size_t count, const char *name)
 {
-	size_t		best = NAME_MAX_EDITS + 1;
-	const char *found = NULL;
+	NearestName nearest = {.wanted = name, .max_edits = NAME_MAX_EDITS};
 
-	if (strlen(name) > NAME_MAX_BYTES)
-		return NULL;
 	for (size_t i = 0; i < count; i++)
-	{
-		size_t		edits;
-
-		lake_check_interrupts();
-		if (strlen(refs[i].name) > NAME_MAX_BYTES)
-			continue;
-		edits = edit_distance(name, refs[i].name);
-		/* Require that no more than half of the name differs. */
-		if (edits < best && edits * 2 <= strlen(name))
-		{
-			best = edits;
-			found = refs[i].name;
-		}
-	}
-	return found;
+		nearest_name_consider(&nearest, refs[i].name);
+	return nearest.best;
 }
 
 static const char *

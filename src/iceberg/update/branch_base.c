@@ -20,7 +20,7 @@
 static const char *
 base_key(LakeArena *arena, const char *branch)
 {
-	return lake_printf(arena, PROPERTY_BRANCH_BASE "%s", branch);
+	return lake_printf(arena, PROPERTY_BRANCH_BASE, branch);
 }
 
 /* Returns a snapshot id in decimal, or NULL. */

@@ -7,15 +7,16 @@
  */
 #include <string.h>
 
+#include "base/name_match.h"
 #include "base/text.h"
 #include "codec/codec.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/update/property_rules.h"
 #include "iceberg/update/table_copy.h"
 #include "table/name_mapping.h"
+#include "table/property_check.h"
 #include "types/type.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -65,9 +66,6 @@ static const PropertyRule rules[] = {
 	.min = 0, .max = INT64_MAX},
 	{"history.expire.min-snapshots-to-keep", .kind = PROPERTY_INTEGER,
 	.min = 1, .max = INT32_MAX},
-	{"lakefdw.maintenance.enabled", .kind = PROPERTY_BOOLEAN},
-	{PROPERTY_PURGE_AFTER, .kind = PROPERTY_INTEGER, .min = 0, .max = INT64_MAX},
-	{PROPERTY_SNAPSHOT_LIMIT, .kind = PROPERTY_INTEGER, .min = 1, .max = INT32_MAX},
 	{"schema.name-mapping.default", .kind = PROPERTY_NAME_MAPPING},
 	{"write.data.path", .kind = PROPERTY_PATH},
 	{"write.delete.format.default", .kind = PROPERTY_FORMAT},
@@ -209,34 +207,28 @@ iceberg_property_is_implemented(const char *key)
 	return find_rule(key) != NULL;
 }
 
+/* Outside Iceberg's namespaces, a user's own key such as cdc.enabled can be near a short name. */
+const char *
+iceberg_correct_property_name(const char *key)
+{
+	NearestName nearest = {key, PROPERTY_MAX_EDITS, NULL};
+
+	if (find_rule(key) != NULL)
+		return NULL;
+	for (size_t i = 0; i < sizeof rules / sizeof *rules; i++)
+	{
+		if (!is_per_column(&rules[i]) &&
+			(property_is_reserved(key) || strchr(rules[i].key, '.') != strrchr(rules[i].key, '.')))
+			nearest_name_consider(&nearest, rules[i].key);
+	}
+	return nearest.best;
+}
+
 static _Noreturn void
 throw_value(const char *key, const char *value, const char *expected)
 {
 	lake_throw(LAKE_ERROR_INVALID, "table property \"%s\" is \"%s\", not %s",
 			   key, value, expected);
-}
-
-static void
-check_word(const char *key, const char *value, const char *a, const char *b)
-{
-	if (strcasecmp(value, a) != 0 && strcasecmp(value, b) != 0)
-		lake_throw(LAKE_ERROR_INVALID,
-				   "table property \"%s\" is \"%s\", not %s or %s", key, value,
-				   a, b);
-}
-
-static void
-check_integer(const char *key, const char *value, int64_t min, int64_t max)
-{
-	int64_t		number;
-
-	if (!text_to_int64(value, &number) ||
-		isspace((unsigned char) *value))
-		throw_value(key, value, "an integer");
-	if (number < min || number > max)
-		lake_throw(LAKE_ERROR_INVALID,
-				   "table property \"%s\" is \"%s\", not between %lld and %lld",
-				   key, value, (long long) min, (long long) max);
 }
 
 static void
@@ -254,7 +246,7 @@ check_value(const PropertyRule *rule, const char *key, const char *value)
 									   rule->kind == PROPERTY_AVRO_CODEC);
 			break;
 		case PROPERTY_BOOLEAN:
-			check_word(key, value, "true", "false");
+			property_check_word(key, value, "true", "false");
 			break;
 		case PROPERTY_FORMAT:
 			if (strcasecmp(value, "parquet") != 0)
@@ -268,7 +260,7 @@ check_value(const PropertyRule *rule, const char *key, const char *value)
 				throw_value(key, value, "a number between 0 and 1");
 			break;
 		case PROPERTY_INTEGER:
-			check_integer(key, value, rule->min, rule->max);
+			property_check_integer(key, value, rule->min, rule->max);
 			break;
 		case PROPERTY_METRICS:
 			if (!metrics_mode_parse(value, &column))
@@ -281,7 +273,7 @@ check_value(const PropertyRule *rule, const char *key, const char *value)
 						   "table property \"%s\" must not be empty", key);
 			break;
 		case PROPERTY_WORD:
-			check_word(key, value, rule->words[0], rule->words[1]);
+			property_check_word(key, value, rule->words[0], rule->words[1]);
 			break;
 	}
 }
@@ -294,7 +286,7 @@ iceberg_check_property(LakeArena *arena, const char *key, const char *value)
 
 	if (rule == NULL)
 	{
-		if (property_is_reserved(key))
+		if (property_is_reserved(key) && !stored_key_is_settable(key))
 			lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 							"Check the spelling. If the property is meant for another engine, set it with that engine.",
 							"table property \"%s\" is not supported", key);
@@ -369,18 +361,10 @@ check_applies(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 {
 	const PropertyRule *rule = find_rule(key);
 
-	if (strcmp(key, PROPERTY_CLONE_OF) == 0 ||
-		(strcmp(key, "gc.enabled") == 0 && iceberg_is_clone(table)))
+	if (strcmp(key, "gc.enabled") == 0 && iceberg_is_clone(table))
 		lake_throw(LAKE_ERROR_INVALID,
 				   "cannot change table property \"%s\", which protects the source of a clone",
 				   key);
-	if (strcmp(key, PROPERTY_HISTORY_INDEX) == 0)
-		lake_throw(LAKE_ERROR_INVALID,
-				   "cannot change table property \"%s\", which leads to the table's older history",
-				   key);
-	if (value != NULL && strncmp(key, PROPERTY_BRANCH_BASE, strlen(PROPERTY_BRANCH_BASE)) == 0)
-		lake_throw(LAKE_ERROR_INVALID,
-				   "cannot set table property \"%s\", which records the base of a branch", key);
 	if (rule == NULL || value == NULL)
 		return;
 	if (is_per_column(rule) &&
@@ -433,7 +417,7 @@ iceberg_check_write_properties(const LakeTable *table)
 		if (value == NULL || !rule->is_needed)
 			continue;
 		if (rule->is_clamped)
-			check_integer(rule->key, value, INT64_MIN, INT64_MAX);
+			property_check_integer(rule->key, value, INT64_MIN, INT64_MAX);
 		else
 			check_value(rule, rule->key, value);
 	}

@@ -40,6 +40,9 @@ extern void iceberg_check_write_properties(const LakeTable *table);
  */
 extern bool metrics_mode_parse(const char *text, ColumnWriteOptions *column);
 
+/* Implements PropertyOps.correct_name. */
+extern const char *iceberg_correct_property_name(const char *key);
+
 /* Does the property have an effect here, rather than only in other engines? */
 extern bool iceberg_property_is_implemented(const char *key);
 

@@ -24,6 +24,7 @@
 #include "iceberg/update/rest_updates.h"
 #include "iceberg/update/schema_update.h"
 #include "iceberg/update/table_creation.h"
+#include "table/property_check.h"
 
 #define DEFAULT_FORMAT_VERSION	2
 
@@ -156,12 +157,16 @@ set_location(UpdateParser *parser, const char *text)
 static void
 change_property(UpdateParser *parser, KeyValue pair)
 {
-	if (bytes_map_find(&parser->changed_keys, text_as_bytes(pair.key)) == NULL)
-	{
-		if (parser->base != NULL && properties_have_value(parser->base, pair.key, pair.value))
-			return;
+	bool		is_first = bytes_map_find(&parser->changed_keys, text_as_bytes(pair.key)) == NULL;
+	bool		is_unchanged = is_first && parser->base != NULL &&
+		properties_have_value(parser->base, pair.key, pair.value);
+
+	if (!is_unchanged || pair.value == NULL)
+		property_check_request(parser->arena, iceberg_correct_property_name, parser->base, pair);
+	if (is_unchanged)
+		return;
+	if (is_first)
 		bytes_map_add(&parser->changed_keys, text_as_bytes(pair.key), parser);
-	}
 	if (pair.value != NULL && iceberg_property_is_implemented(pair.key))
 		iceberg_check_property(parser->arena, pair.key, pair.value);
 	updates_change_properties(parser->updates, &pair, 1);
@@ -222,13 +227,6 @@ is_parent(const UpdateParser *parser, int64_t id)
 	return info != NULL;
 }
 
-/* We trust our own summary entries, for example as proof that the rows are valid. */
-static bool
-is_own_entry(const char *key)
-{
-	return strncmp(key, "lakefdw.", strlen("lakefdw.")) == 0;
-}
-
 static void
 parse_summary(UpdateParser *parser, LakeJson *summary, NewSnapshot *snapshot)
 {
@@ -240,7 +238,9 @@ parse_summary(UpdateParser *parser, LakeJson *summary, NewSnapshot *snapshot)
 	snapshot->operation = json_get_string(summary, "operation");
 	if (!names_contain(operations, sizeof operations / sizeof *operations, snapshot->operation))
 		lake_throw(LAKE_ERROR_INVALID, "unrecognized operation \"%s\"", snapshot->operation);
-	pairs = get_pairs(parser->arena, summary, is_own_entry, &snapshot->summary_count);
+
+	/* We trust our own entries, for example as proof that the rows are valid. */
+	pairs = get_pairs(parser->arena, summary, stored_key_is_ours, &snapshot->summary_count);
 	pairs[snapshot->summary_count++] = (KeyValue) {SUMMARY_USER, parser->author};
 	snapshot->summary = pairs;
 	if (source != NULL && text_to_int64(source, &id))

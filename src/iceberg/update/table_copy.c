@@ -74,21 +74,18 @@ copy_part(TableUpdates *updates, const LakeTable *table, DefinitionPart part,
 	updates_add(updates, select);
 }
 
-/* Does a property describe the table's own directories or role, rather than its contents? */
+/*
+ * Does a property describe the table's own directories or role, rather than its contents?  One
+ * that another release has written might.
+ */
 static bool
 is_private_property(const LakeTable *table, const char *key)
 {
-	static const char *const prefixes[] = {
-		"gc.enabled", PROPERTY_CLONE_OF, PROPERTY_HISTORY_INDEX, PROPERTY_BRANCH_BASE,
-		"lakefdw.mirror-"
-	};
+	const StoredKey *entry = stored_key_find(PLACE_PROPERTY, key);
 
-	for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
-	{
-		if (strncmp(key, prefixes[i], strlen(prefixes[i])) == 0)
-			return true;
-	}
-	return property_is_path(table->format, key);
+	if (stored_key_is_ours(key))
+		return entry == NULL || !entry->is_copied;
+	return strcmp(key, "gc.enabled") == 0 || property_is_path(table->format, key);
 }
 
 static void

@@ -30,7 +30,7 @@ static const struct
 	{{"write.merge.mode", "merge-on-read"}, 2},
 	{{"write.metadata.delete-after-commit.enabled", "true"}, 1},
 	{{"write.metadata.previous-versions-max", "10"}, 1},
-	{{"lakefdw.maintenance.enabled", "true"}, 1}
+	{{PROPERTY_MAINTENANCE, "true"}, 1}
 };
 
 static bool

@@ -28,6 +28,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "table/property_check.h"
 #include "types/type.h"
 
 #define DEFAULT_SAMPLE_FILES 32
@@ -177,7 +178,8 @@ check_table_location(const char *location, bool is_new)
 }
 
 void
-properties_check(const TableFormat *format, int count, const KeyValue *pairs)
+properties_check(const TableFormat *format, const LakeTable *table, int count,
+				 const KeyValue *pairs)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 
@@ -186,7 +188,11 @@ properties_check(const TableFormat *format, int count, const KeyValue *pairs)
 	PG_TRY();
 	{
 		for (int i = 0; i < count; i++)
-			format->properties->check_value(arena, pairs[i].key, pairs[i].value);
+		{
+			property_check_request(arena, format->properties->correct_name, table, pairs[i]);
+			if (pairs[i].value != NULL)
+				format->properties->check_value(arena, pairs[i].key, pairs[i].value);
+		}
 	}
 	PG_CATCH();
 	{

@@ -111,11 +111,11 @@ extern KeyValue *properties_from_json(Datum properties, int *count);
 extern void options_check_write_role(const char *kind, const char *name);
 
 /*
- * Validates count table properties (key, value, ...) that a user sets.  Throws
- * 22023 for an invalid value, and 0A000 for an unsupported property or a
- * read-only format.  Call access_check_properties() first.
+ * Validates count table properties that a user sets, or removes if their values are NULL.  table is
+ * NULL if it is being created.  Throws 22023 for an invalid name or value, and 0A000 for an
+ * unsupported property or a read-only format.  Call access_check_properties() first.
  */
-extern void properties_check(const TableFormat *format, int count,
+extern void properties_check(const TableFormat *format, const LakeTable *table, int count,
 							 const KeyValue *pairs);
 
 /* Fetches a column's options.  *field_id is -1 if that option is not set. */

@@ -57,7 +57,7 @@
 #include "table/table_root.h"
 #include "types/type.h"
 
-static const KeyValue maintained[] = {{"lakefdw.maintenance.enabled", "true"}, {NULL}};
+static const KeyValue maintained[] = {{PROPERTY_MAINTENANCE, "true"}, {NULL}};
 
 LakeSchema *
 creation_make_schema(LakeArena *arena, Relation rel, bool with_defaults, bool checks_ids)

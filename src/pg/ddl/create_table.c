@@ -336,7 +336,7 @@ create_lake_table(Oid relid)
 		access_check_directory(&server, catalog->store, "option", "location");
 	access_check_properties(&server, catalog->store, catalog->format,
 							request.property_count, request.properties);
-	properties_check(catalog->format, request.property_count, request.properties);
+	properties_check(catalog->format, NULL, request.property_count, request.properties);
 	if (table_exists(catalog, &options))
 	{
 		if (request.must_be_new)

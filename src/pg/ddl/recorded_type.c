@@ -27,11 +27,12 @@
 #include "pg/util/ddl_command.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "table/stored_keys.h"
 
 const char *
 recorded_type_key(int32 field_id)
 {
-	return psprintf("lakefdw.type.%d", field_id);
+	return psprintf(PROPERTY_TYPE, field_id);
 }
 
 /* Does the column contain a text form or a multidimensional array? */

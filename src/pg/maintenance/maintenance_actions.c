@@ -591,7 +591,7 @@ bool
 maintenance_is_enabled(const LakeTable *table)
 {
 	const char *value = !format_has_cleanup(table->format) ? NULL :
-		table_property(lake_current_arena(), table, "lakefdw.maintenance.enabled");
+		table_property(lake_current_arena(), table, PROPERTY_MAINTENANCE);
 
 	return value != NULL && pg_strcasecmp(value, "true") == 0;
 }

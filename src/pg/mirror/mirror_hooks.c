@@ -71,7 +71,7 @@ service_maintains(const Catalog *catalog)
 {
 	for (const KeyValue *pair = catalog->table_defaults; pair != NULL && pair->key != NULL; pair++)
 	{
-		if (strcmp(pair->key, "lakefdw.maintenance.enabled") == 0)
+		if (strcmp(pair->key, PROPERTY_MAINTENANCE) == 0)
 			return true;
 	}
 	return false;

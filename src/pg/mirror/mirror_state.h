@@ -9,24 +9,7 @@
 
 #include "pg/mirror/mirror.h"
 #include "pg/relation/relation.h"
-
-/* The entry of a snapshot's summary with the number of the refresh that wrote it */
-#define SUMMARY_MIRROR_REFRESH "lakefdw.mirror-refresh"
-
-/* The entry that marks our own changes of cold rows */
-#define SUMMARY_MIRROR_COLD "lakefdw.mirror-cold-rows"
-
-/*
- * The table property that stands in for an expired refresh.  It has that refresh's number, a space,
- * and the id of a later snapshot with the same hot rows.
- */
-#define PROPERTY_MIRROR_VERIFIED "lakefdw.mirror-verified"
-
-/*
- * The table property that says that the lake table may have cold rows.  A dump from before tiering
- * began would otherwise bring back a plain mirror, whose first refresh would delete them.
- */
-#define PROPERTY_MIRROR_TIERED "lakefdw.mirror-tiered"
+#include "table/stored_keys.h"
 
 /* Takes the place of a refresh's number in a change of cold rows */
 #define MIRROR_COLD_CHANGE (-1)

@@ -9,9 +9,7 @@
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/mirror.h"
 #include "pg/relation/relation.h"
-
-/* The table property with catalog_identity_name() of the database that refreshes a mirror */
-#define PROPERTY_MIRROR_WRITER "lakefdw.mirror-writer"
+#include "table/stored_keys.h"
 
 /*
  * A refresh or an access to cold rows.  To its statements, the foreign table

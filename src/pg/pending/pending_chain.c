@@ -48,7 +48,7 @@
 #include "table/copied_rows.h"
 #include "table/format.h"
 #include "table/history.h"
-#include "table/valid_rows.h"
+#include "table/stored_keys.h"
 
 /* ---- commit options ---- */
 
@@ -114,7 +114,7 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 	add_entry(pairs, count, SUMMARY_USER,
 			  name_to_lake(GetUserNameFromId(GetSessionUserId(), false)));
 	if (application_name != NULL && application_name[0] != '\0')
-		add_entry(pairs, count, "lakefdw.application-name", name_to_lake(application_name));
+		add_entry(pairs, count, SUMMARY_APPLICATION, name_to_lake(application_name));
 	if (lake_commit_message[0] != '\0')
 		add_entry(pairs, count, SUMMARY_MESSAGE, name_to_lake(lake_commit_message));
 	/* The rows of one foreign table have not met the constraints of another. */

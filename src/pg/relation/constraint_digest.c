@@ -6,7 +6,7 @@
  * force.  Constraints count by OID, since users add one again to check another engine's rows.
  *
  * A commit checks only its own rows, so it keeps the digest only if its parent has it too or is
- * empty (see table/valid_rows.h).  A parent with an earlier digest of ours does not suffice, since
+ * empty (see SUMMARY_CONSTRAINTS).  A parent with an earlier digest of ours does not suffice, since
  * another engine may have rolled back to it after ALTER TABLE validated a later snapshot.
  * After such a command, a table with rows therefore gets no digest until it has been emptied.
  *
@@ -27,7 +27,7 @@
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 #include "table/history.h"
-#include "table/valid_rows.h"
+#include "table/stored_keys.h"
 
 static void
 describe_constraints(StringInfo out, Oid index, AttrNumber column, Oid owner)

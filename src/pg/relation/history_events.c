@@ -157,7 +157,7 @@ history_events_add_alteration(const LakeServerOptions *server, const LakeTable *
 static bool
 is_internal_property(const char *key)
 {
-	return strncmp(key, "lakefdw.", strlen("lakefdw.")) == 0 && !property_is_reserved(key);
+	return stored_key_find(PLACE_PROPERTY, key) != NULL && !stored_key_is_settable(key);
 }
 
 static bool

@@ -381,7 +381,7 @@ static const struct
 	const char *engine;			/* prefix for the value, or NULL */
 	const char *key;
 }			job_keys[] = {
-	{NULL, "lakefdw.application-name"},
+	{NULL, SUMMARY_APPLICATION},
 	{"trino", "trino_query_id"},
 	{"spark", "spark.app.id"},
 	{"flink", "flink.job-id"},

@@ -83,7 +83,7 @@ lakefdw_set_properties(PG_FUNCTION_ARGS)
 
 	access_check_properties(relation->server, relation->store,
 							relation->table->format, count, pairs);
-	properties_check(relation->table->format, count, pairs);
+	properties_check(relation->table->format, relation->table, count, pairs);
 	properties_add_directories(relation, count, pairs);
 	property_change_add(relation, count, pairs);
 	PG_RETURN_VOID();
@@ -111,6 +111,7 @@ lakefdw_unset_properties(PG_FUNCTION_ARGS)
 					errmsg("names of table properties must not be NULL"));
 		pairs[i].key = name_to_lake(TextDatumGetCString(keys[i]));
 	}
+	properties_check(relation->table->format, relation->table, count, pairs);
 	property_change_add(relation, count, pairs);
 	PG_RETURN_VOID();
 }

@@ -53,7 +53,6 @@ typedef struct AddedFiles
  * concurrent calls from overwriting each other.
  */
 
-#define KEY_PREFIX			"lakefdw.added-files."
 #define FINGERPRINT_LENGTH	16
 
 static const char *
@@ -80,7 +79,7 @@ import_log_property(LakeArena *arena, ObjectStore *store, const ChangeSet *chang
 	for (int i = 0; i < changes->added_count; i++)
 		memcpy(value + (Size) i * FINGERPRINT_LENGTH, fingerprint(arena, store, changes->added[i]),
 			   FINGERPRINT_LENGTH);
-	pair->key = lake_printf(arena, KEY_PREFIX "%s", hash_text(arena, value, 0));
+	pair->key = lake_printf(arena, PROPERTY_ADDED_FILES, hash_text(arena, value, 0));
 	pair->value = value;
 }
 
@@ -106,10 +105,12 @@ import_log_find(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	}
 	for (int i = 0; i < count; i++)
 	{
+		const StoredKey *entry = stored_key_find(PLACE_PROPERTY, pairs[i].key);
 		LakeBytes	value;
 
 		*key = pairs[i].key;
-		if (pairs[i].value == NULL || strncmp(*key, KEY_PREFIX, strlen(KEY_PREFIX)) != 0)
+		if (pairs[i].value == NULL || entry == NULL ||
+			strcmp(entry->name, PROPERTY_ADDED_FILES) != 0)
 			continue;
 		value = text_as_bytes(pairs[i].value);
 		for (Size at = 0; at + FINGERPRINT_LENGTH <= value.len; at += FINGERPRINT_LENGTH)
