@@ -90,6 +90,31 @@ SELECT key FROM lake.properties('t') EXCEPT SELECT key FROM lake.properties('c')
 SELECT FROM lake.unset_properties('t', '{lakefdw.later, lakefdw.infinty, write.delete.mod}');
 SELECT count(*) FROM lake.properties('t') WHERE key ~ 'later|infinty|mod$';
 
+-- The lower of the two limits of the metadata log applies, and the dropped files are queued.
+CREATE FUNCTION kept(rel regclass) RETURNS bigint RETURN (SELECT count(*) - 1 FROM lake.metadata_log_entries(rel));
+CREATE FUNCTION lost(rel regclass) RETURNS bigint RETURN (
+  SELECT count(*) FROM pg_ls_dir(regexp_replace(metadata_file(rel::text), '^file:|/[^/]*$', '', 'g')) name
+  WHERE name LIKE '%metadata.json' AND NOT EXISTS (SELECT FROM lake.metadata_log_entries(rel) WHERE file LIKE '%' || name)
+    AND NOT EXISTS (SELECT FROM lake.deletion_queue q WHERE q::text LIKE '%' || name || '%'));
+CREATE TABLE limits (name text);
+INSERT INTO limits VALUES ('stock'), ('lowered'), ('raised'), ('old'), ('old_lowered');
+\set ECHO none
+SELECT format('CREATE TABLE %I (id int) USING iceberg', name) FROM limits \gexec
+\set ECHO all
+-- Version 0.8.0 wrote one value for both.
+SELECT (metadata('old')->'properties') - 'lakefdw.metadata.previous-versions-max' ||
+  '{"write.metadata.previous-versions-max": "10010"}' AS properties \gset
+CALL edit('old', '{properties}', :'properties');
+CALL edit('old_lowered', '{properties}', :'properties');
+SELECT lost('old') AS edited \gset
+SELECT FROM lake.set_properties('lowered', '{"write.metadata.previous-versions-max": "5"}');
+SELECT FROM lake.set_properties('old_lowered', '{"write.metadata.previous-versions-max": "5"}');
+SELECT FROM lake.set_properties('raised', '{"lakefdw.metadata.previous-versions-max": "12"}');
+\set ECHO none
+SELECT format('INSERT INTO %I VALUES (1)', name) FROM limits, generate_series(1, 15) \gexec
+\set ECHO all
+SELECT name, kept(name::regclass), lost(name::regclass) - CASE WHEN name ~ 'old' THEN :edited ELSE 0 END, own(name::regclass) FROM limits;
+
 SET client_min_messages = warning;
 DROP SCHEMA own_properties CASCADE;
 DROP SERVER own_properties CASCADE;

@@ -21,6 +21,12 @@
 /* "true" if the worker maintains the table */
 #define PROPERTY_MAINTENANCE "lakefdw.maintenance.enabled"
 
+/*
+ * How many earlier metadata files our commits keep in the log, if Iceberg's own limit is not lower.
+ * Its presence also makes us delete the others, unless the table forbids that.
+ */
+#define PROPERTY_PREVIOUS_VERSIONS "lakefdw.metadata.previous-versions-max"
+
 /* The age at which maintenance rewrites a data file that has any deleted row */
 #define PROPERTY_PURGE_AFTER "lakefdw.purge-after-ms"
 

@@ -30,8 +30,8 @@
 /* Default of write.metadata.previous-versions-max. */
 #define PREVIOUS_VERSIONS	100
 
-/* See HOSTED_VERSIONS_VALUE. */
-#define HOSTED_VERSIONS		10
+/* The value of that property with which version 0.8.0 expressed both HOSTED_PROPERTIES limits */
+#define COMBINED_LIMITS		"10010"
 
 /*
  * From this many bytes of text, or about 300 snapshots, they would be nearly all that a
@@ -278,36 +278,72 @@ apply_update(MetadataEditor *editor, const TableUpdate *update)
 	advance(metadata, "last-updated-ms", update->timestamp_ms);
 }
 
-static const char versions_key[] = "write.metadata.previous-versions-max";
+/* The values of the properties that limit the metadata log, or NULL if they are not set */
+typedef struct LogLimits
+{
+	const char *standard;		/* PROPERTY_LOG_LIMIT */
+	const char *own;			/* PROPERTY_PREVIOUS_VERSIONS */
+} LogLimits;
 
-/* Parses the value of that property, which is NULL if it is not set. */
+static bool
+has_combined_limits(const LakeTable *table)
+{
+	return properties_have_value(table, PROPERTY_LOG_LIMIT, COMBINED_LIMITS) &&
+		properties_have_value(table, PROPERTY_PREVIOUS_VERSIONS, NULL);
+}
+
+/* A malformed value must not prevent the commit that repairs it. */
+static LogLimits
+stored_limits(const LakeTable *table)
+{
+	LogLimits	limits = {HOSTED_LOG_LIMIT, HOSTED_PREVIOUS_VERSIONS};
+
+	if (!has_combined_limits(table))
+	{
+		limits.standard = properties_get_if_valid(table, PROPERTY_LOG_LIMIT);
+		limits.own = properties_get_if_valid(table, PROPERTY_PREVIOUS_VERSIONS);
+	}
+	return limits;
+}
+
 static size_t
-previous_versions_max(const char *text)
+parse_limit(const char *key, const char *text, size_t if_unset)
 {
 	char	   *end;
 	long long	count;
 
 	if (text == NULL)
-		return PREVIOUS_VERSIONS;
-	if (strcmp(text, HOSTED_VERSIONS_VALUE) == 0)
-		return HOSTED_VERSIONS;
+		return if_unset;
 	count = strtoll(text, &end, 10);
 	if (*text == '\0' || *end != '\0')
 		lake_throw(LAKE_ERROR_INVALID,
-				   "table property \"%s\" is not an integer: \"%s\"", versions_key, text);
+				   "table property \"%s\" is not an integer: \"%s\"", key, text);
 	return count < 1 ? 1 : (size_t) count;
 }
 
-/* A malformed value must not prevent the commit that repairs it. */
+static size_t
+lower_limit(LogLimits limits)
+{
+	size_t		standard = parse_limit(PROPERTY_LOG_LIMIT, limits.standard, PREVIOUS_VERSIONS);
+	size_t		own = parse_limit(PROPERTY_PREVIOUS_VERSIONS, limits.own, standard);
+
+	return own < standard ? own : standard;
+}
+
+bool
+metadata_has_own_limit(const LakeTable *table)
+{
+	return stored_limits(table).own != NULL;
+}
+
 bool
 metadata_deletes_old(const LakeTable *table)
 {
 	const char *key = "write.metadata.delete-after-commit.enabled";
-	const char *versions = properties_get_if_valid(table, versions_key);
 
 	if (properties_get_if_valid(table, key) != NULL)
 		return iceberg_property_is_true(table, key);
-	return versions != NULL && strcmp(versions, HOSTED_VERSIONS_VALUE) == 0;
+	return metadata_has_own_limit(table);
 }
 
 size_t
@@ -315,8 +351,7 @@ metadata_log_limit(LakeArena *arena, const LakeTable *base, const TableUpdates *
 {
 	size_t		count;
 	const TableUpdate *list = updates_list(arena, updates, &count);
-	bool		is_changed = false;
-	const char *limit = NULL;
+	LogLimits	limits = stored_limits(base);
 
 	for (const TableUpdate *update = list; update < list + count; update++)
 	{
@@ -325,15 +360,28 @@ metadata_log_limit(LakeArena *arena, const LakeTable *base, const TableUpdates *
 		for (int i = 0; (sets || update->action == UPDATE_REMOVE_PROPERTIES) && i < update->count;
 			 i++)
 		{
-			if (strcmp(update->properties[i].key, versions_key) != 0)
-				continue;
-			is_changed = true;
-			limit = sets ? update->properties[i].value : NULL;
+			const KeyValue *pair = &update->properties[i];
+
+			if (strcmp(pair->key, PROPERTY_LOG_LIMIT) == 0)
+				limits.standard = sets ? pair->value : NULL;
+			else if (strcmp(pair->key, PROPERTY_PREVIOUS_VERSIONS) == 0)
+				limits.own = sets ? pair->value : NULL;
 		}
 	}
-	if (!is_changed)
-		limit = iceberg_property(base, versions_key);
-	return previous_versions_max(limit);
+	return lower_limit(limits);
+}
+
+/* This precedes the commit's own updates, so that a change of one limit leaves the other. */
+static void
+separate_limits(MetadataEditor *editor)
+{
+	static const KeyValue limits[] = {
+		{PROPERTY_LOG_LIMIT, HOSTED_LOG_LIMIT},
+		{PROPERTY_PREVIOUS_VERSIONS, HOSTED_PREVIOUS_VERSIONS}
+	};
+	const TableUpdate update = {.action = UPDATE_SET_PROPERTIES, .count = 2, .properties = limits};
+
+	apply_update(editor, &update);
 }
 
 /* Appends base to the metadata log, dropping the oldest entries if it is full. */
@@ -342,8 +390,11 @@ log_base(MetadataEditor *editor, const LakeTable *base)
 {
 	SplicedObject *metadata = editor->metadata;
 	LakeJson   *entry = json_new_object(metadata->arena);
-	size_t		keep = previous_versions_max(splice_get_string(editor->properties,
-															   versions_key)) - 1;
+	LogLimits	limits = {
+		splice_get_string(editor->properties, PROPERTY_LOG_LIMIT),
+		splice_get_string(editor->properties, PROPERTY_PREVIOUS_VERSIONS)
+	};
+	size_t		keep = lower_limit(limits) - 1;
 	size_t		count;
 	LakeBytes  *log = splice_get_elements(metadata, "metadata-log", &count);
 
@@ -370,6 +421,8 @@ edit_metadata(LakeArena *arena, const LakeTable *base, const TableUpdates *updat
 	else
 		editor.metadata = splice_open(arena, (LakeBytes) {NULL, 0});
 	editor.properties = splice_open(arena, splice_get(editor.metadata, "properties"));
+	if (base != NULL && has_combined_limits(base))
+		separate_limits(&editor);
 	for (size_t i = 0; i < count; i++)
 		apply_update(&editor, &list[i]);
 	if (splice_get(editor.metadata, "location").len == 0)

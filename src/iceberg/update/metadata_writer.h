@@ -21,18 +21,24 @@ extern LakeBytes metadata_apply(LakeArena *arena, const LakeTable *base,
 extern EncodedMetadata metadata_encode(LakeArena *arena, const LakeTable *base,
 									   const TableUpdates *updates, bool may_compress);
 
+#define PROPERTY_LOG_LIMIT "write.metadata.previous-versions-max"
+
 /*
- * The value of write.metadata.previous-versions-max that leaves old metadata files to us.  Our
- * commits keep 10 versions, and delete the others although the table does not ask for it.  Another
- * engine would delete files that transactions and backups still need.  It must not shorten the
- * log either, because only the files that our commits drop enter the deletion queue.
+ * In the hosted catalog, old metadata files are left to us.  Another engine would delete files that
+ * transactions and backups still need.  It must not shorten the log either, because only the files
+ * that our commits drop enter the deletion queue.  So its limit is high, and we have our own.
  */
-#define HOSTED_VERSIONS_VALUE "10010"
+#define HOSTED_LOG_LIMIT "10000"
+#define HOSTED_PREVIOUS_VERSIONS "10"
 
 /* The initializers of the KeyValues that override the defaults in the hosted catalog */
 #define HOSTED_PROPERTIES \
 	{"write.metadata.delete-after-commit.enabled", NULL}, \
-	{"write.metadata.previous-versions-max", HOSTED_VERSIONS_VALUE}
+	{PROPERTY_LOG_LIMIT, HOSTED_LOG_LIMIT}, \
+	{PROPERTY_PREVIOUS_VERSIONS, HOSTED_PREVIOUS_VERSIONS}
+
+/* Is the table's metadata log left to us, through PROPERTY_PREVIOUS_VERSIONS? */
+extern bool metadata_has_own_limit(const LakeTable *table);
 
 /* Implements CleanupOps.deletes_old_metadata. */
 extern bool metadata_deletes_old(const LakeTable *table);

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "codec/codec.h"
 #include "iceberg/metadata/properties.h"
+#include "iceberg/update/metadata_writer.h"
 #include "iceberg/update/property_rules.h"
 #include "iceberg/update/table_copy.h"
 #include "table/name_mapping.h"
@@ -382,6 +383,22 @@ check_applies(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 		lake_store_check_writable(store, arena, value);
 }
 
+/* See HOSTED_LOG_LIMIT.  Without a value, Iceberg's low default applies. */
+static void
+warn_of_log_limit(const PropertyChanges *changes)
+{
+	const KeyValue *standard = find_change(changes, PROPERTY_LOG_LIMIT);
+	const KeyValue *own = find_change(changes, PROPERTY_PREVIOUS_VERSIONS);
+
+	if (standard != NULL &&
+		(own != NULL ? own->value != NULL : metadata_has_own_limit(changes->table)) &&
+		(standard->value == NULL ||
+		 strtoll(standard->value, NULL, 10) < strtoll(HOSTED_LOG_LIMIT, NULL, 10)))
+		lake_log(LAKE_LOG_WARNING,
+				 "with \"%s\" below %s, a commit over JDBC can stop the deletion of this table's files; lower \"%s\" instead",
+				 PROPERTY_LOG_LIMIT, HOSTED_LOG_LIMIT, PROPERTY_PREVIOUS_VERSIONS);
+}
+
 void
 iceberg_check_property_changes(LakeArena *arena, ObjectStore *store,
 							   const LakeTable *table, int count,
@@ -398,6 +415,7 @@ iceberg_check_property_changes(LakeArena *arena, ObjectStore *store,
 			find_change(&pending, compressions[i].fallback) != NULL)
 			check_compression(&pending, i);
 	}
+	warn_of_log_limit(&pending);
 }
 
 void
