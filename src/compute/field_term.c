@@ -9,6 +9,7 @@
  */
 #include "compute/field_term.h"
 #include "runtime/array.h"
+#include "types/field_match.h"
 
 #include <string.h>
 #include <strings.h>
@@ -145,43 +146,17 @@ accept_keyword(TermParser *parser, const char *word)
 
 /* ---- columns ---- */
 
-static bool
-equal_ignoring_case(const char *a, const char *b)
-{
-	for (; *a != '\0' && *b != '\0'; a++, b++)
-	{
-		char		left = *a >= 'A' && *a <= 'Z' ? (char) (*a + 32) : *a;
-		char		right = *b >= 'A' && *b <= 'Z' ? (char) (*b + 32) : *b;
-
-		if (left != right)
-			return false;
-	}
-	return *a == *b;
-}
-
 /* Returns the field that the current token names, or NULL. */
 static const LakeField *
 find_field(const TermParser *parser, const LakeField *fields, int count)
 {
-	const LakeField *found = NULL;
+	NameMatch	match = fields_match_name(fields, count, parser->text, parser->kind == TOKEN_WORD);
 
-	for (int i = 0; i < count; i++)
-	{
-		if (strcmp(fields[i].name, parser->text) == 0)
-			return &fields[i];
-	}
-	for (int i = 0; parser->kind == TOKEN_WORD && i < count; i++)
-	{
-		if (!equal_ignoring_case(fields[i].name, parser->text))
-			continue;
-		if (found != NULL)
-			lake_throw(LAKE_ERROR_INVALID,
-					   "\"%s\" in %s could be column \"%s\" or \"%s\"",
-					   parser->text, parser->option, found->name,
-					   fields[i].name);
-		found = &fields[i];
-	}
-	return found;
+	if (match.kind == NAME_AMBIGUOUS)
+		lake_throw(LAKE_ERROR_INVALID, "\"%s\" in %s could be column \"%s\" or \"%s\"",
+				   parser->text, parser->option, fields[match.index].name,
+				   fields[match.rival].name);
+	return match.kind == NAME_MISSING ? NULL : &fields[match.index];
 }
 
 /*

@@ -126,21 +126,43 @@ name_mapping_find(const NameMapping *mapping, const char *name)
 				   sizeof(MappedName), compare_names);
 }
 
+static NameMatchKind
+compare_mapped(const char *name, const void *names, int index)
+{
+	return name_compare(name, ((const MappedName *) names)[index].name);
+}
+
+NameMatch
+name_mapping_match_name(const NameMapping *mapping, const char *name)
+{
+	const MappedName *exact = name_mapping_find(mapping, name);
+
+	if (exact != NULL)
+		return (NameMatch) {NAME_EXACT, (int) (exact - mapping->names), -1};
+	if (!mapping->ignores_case)
+		return (NameMatch) {NAME_MISSING, -1, -1};
+	return name_match(name, true, mapping->names, mapping->count, compare_mapped);
+}
+
 const MappedName *
 name_mapping_match(const NameMapping *mapping, const char *name, int32_t stored_id)
 {
-	const MappedName *found = name_mapping_find(mapping, name);
-	bool		by_id = mapping->translates_ids && stored_id >= 0;
+	const MappedName *found;
 
-	if (by_id ? found != NULL && found->stored_id == stored_id :
-		found != NULL || !mapping->ignores_case)
+	if (!mapping->translates_ids || stored_id < 0)
+	{
+		NameMatch	match = name_mapping_match_name(mapping, name);
+
+		return match.kind == NAME_MISSING ? NULL : &mapping->names[match.index];
+	}
+	found = name_mapping_find(mapping, name);
+	if (found != NULL && found->stored_id == stored_id)
 		return found;
 	lake_check_interrupts();
 	for (int i = 0; i < mapping->count; i++)
 	{
-		found = &mapping->names[i];
-		if (by_id ? found->stored_id == stored_id : text_equal_ignore_case(found->name, name))
-			return found;
+		if (mapping->names[i].stored_id == stored_id)
+			return &mapping->names[i];
 	}
 	return NULL;
 }

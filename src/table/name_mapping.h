@@ -4,6 +4,7 @@
 #ifndef LAKE_NAME_MAPPING_H
 #define LAKE_NAME_MAPPING_H
 
+#include "base/name_match.h"
 #include "runtime/runtime.h"
 #include "types/type.h"
 
@@ -39,6 +40,9 @@ struct NameMapping
 /* Looks up name in one level. Returns a pointer into mapping, or NULL. */
 extern const MappedName *name_mapping_find(const NameMapping *mapping,
 										   const char *name);
+
+/* Matches a name with those of one level, in any case if the mapping allows that. */
+extern NameMatch name_mapping_match_name(const NameMapping *mapping, const char *name);
 
 /* Like name_mapping_find(), for a field of a file; stored_id is -1 if it has none. */
 extern const MappedName *name_mapping_match(const NameMapping *mapping, const char *name,

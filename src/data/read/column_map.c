@@ -135,20 +135,27 @@ check_inferred(const FileSchema *schema, const NameMapping *level, const char *n
 					   field->children[i], NULL);
 }
 
+/* NameComparator for the fields of a file that finds all spellings, even beside an exact one */
+static NameMatchKind
+compare_spelling(const char *name, const void *fields, int index)
+{
+	const ParquetField *field = ((const ParquetField *const *) fields)[index];
+
+	return name_compare(name, field->name) == NAME_MISSING ? NAME_MISSING : NAME_FOLDED;
+}
+
 /* A name that matches only in another case must be the only such name on both sides. */
 static void
 check_top_level(const FileSchema *schema, const ParquetField *field, const LakeType *wanted)
 {
-	int			spellings = 0;
+	NameMatch	mapped = name_mapping_match_name(schema->mapping, field->name);
 
 	check_inferred(schema, schema->mapping, field->name, field, wanted);
-	if (name_mapping_find(schema->mapping, field->name) != NULL)
+	if (mapped.kind == NAME_EXACT)
 		return;
-	for (int i = 0; i < schema->field_count; i++)
-		spellings += text_equal_ignore_case(schema->fields[i]->name, field->name);
-	for (int i = 0; i < schema->mapping->count; i++)
-		spellings += text_equal_ignore_case(schema->mapping->names[i].name, field->name);
-	if (spellings > 2)
+	if (mapped.kind == NAME_AMBIGUOUS ||
+		name_match(field->name, true, schema->fields, schema->field_count,
+				   compare_spelling).kind == NAME_AMBIGUOUS)
 		lake_throw_hint(LAKE_ERROR_INVALID,
 						"Several names differ only in case.  Increase the table option sample_files, or read this file separately.",
 						"field \"%s\" of file \"%s\" is ambiguous",
@@ -164,7 +171,7 @@ check_requested(const FileSchema *schema, const LakeField *column, int position)
 {
 	for (int i = 0; i < schema->field_count; i++)
 	{
-		if (text_equal_ignore_case(schema->fields[i]->name, column->name))
+		if (name_compare(column->name, schema->fields[i]->name) != NAME_MISSING)
 			check_top_level(schema, schema->fields[i], i == position ? column->type : NULL);
 	}
 }

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "compute/hive_partition.h"
 #include "delta/log/delta_definition.h"
+#include "types/field_match.h"
 
 #define FEATURES_READER_VERSION 3
 #define DEFAULT_PREFIX_LENGTH 32
@@ -148,48 +149,28 @@ find_mapping_mode(const DeltaDefinition *definition)
 	return MAPPING_ID;
 }
 
-/* Indexes the exact names first, and then the lower-case ones that are still free. */
 static void
 index_columns(LakeArena *arena, DeltaDefinition *definition)
 {
 	const DeltaSchema *schema = definition->schema;
-	int			count = schema->logical.field_count;
 
-	bytes_map_init(&definition->columns, arena);
-	for (int i = 0; i < 2 * count; i++)
-	{
-		const char *name = schema->physical.fields[i % count].name;
-		LakeBytes	key = text_as_bytes(i < count ? name : text_to_lower(arena, name));
-
-		if (bytes_map_find(&definition->columns, key) == NULL)
-			bytes_map_add(&definition->columns, key, &schema->logical.fields[i % count]);
-	}
+	name_index_init(&definition->columns, arena);
+	for (int i = 0; i < schema->logical.field_count; i++)
+		name_index_add(&definition->columns, schema->physical.fields[i].name, i);
 }
 
 int
-definition_find_column(const DeltaDefinition *definition, LakeArena *scratch, LakeBytes name)
+definition_find_column(const DeltaDefinition *definition, LakeBytes name)
 {
-	const LakeField *field = bytes_map_find(&definition->columns, name);
-
-	if (field == NULL)
-	{
-		const char *copy = lake_strndup(scratch, (const char *) name.data, name.len);
-
-		field = bytes_map_find(&definition->columns, text_as_bytes(text_to_lower(scratch, copy)));
-	}
-	return field == NULL ? -1 : (int) (field - definition->schema->logical.fields);
+	return name_index_match(&definition->columns, name, true).index;
 }
 
 static const LakeField *
 find_partition_source(const LakeSchema *schema, const char *name)
 {
-	const LakeField *field = lake_schema_find_name(schema, name);
+	NameMatch	match = fields_match_name(schema->fields, schema->field_count, name, true);
+	const LakeField *field = match.kind == NAME_MISSING ? NULL : &schema->fields[match.index];
 
-	for (int i = 0; field == NULL && i < schema->field_count; i++)
-	{
-		if (text_equal_ignore_case(schema->fields[i].name, name))
-			field = &schema->fields[i];
-	}
 	if (field == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT, "partition column \"%s\" is not in the Delta schema", name);
 	if (value_form(field->type) == VALUE_NONE && field->type->kind != LAKE_UNSUPPORTED)
@@ -354,7 +335,7 @@ definition_parse_partition(const DeltaDefinition *definition, LakeArena *arena, 
 	json_scan_begin_object(&scan, json);
 	while (json_scan_next_member(&scan, &key, &text))
 	{
-		int			column = definition_find_column(definition, arena, token_unescape(arena, key));
+		int			column = definition_find_column(definition, token_unescape(arena, key));
 
 		if (json_scan_is_null(text))
 			continue;

@@ -7,6 +7,7 @@
 #define LAKE_DELTA_DEFINITION_H
 
 #include "base/bytes_map.h"
+#include "base/name_match.h"
 #include "base/property_map.h"
 #include "compute/transform.h"
 #include "delta/log/delta_schema.h"
@@ -39,8 +40,7 @@ typedef struct DeltaDefinition
 	const DeltaSchema *schema;	/* whose mapping omits the partition columns */
 	LakePartitionSpec spec;		/* identity transforms only */
 	int		   *partition_columns;	/* the column of each partition field */
-	BytesMap	columns;		/* physical name to its field in
-								 * schema->logical */
+	NameIndex	columns;		/* by their physical names */
 	int64_t		prefix_length;	/* to which strings in statistics are
 								 * truncated */
 } DeltaDefinition;
@@ -51,9 +51,8 @@ typedef struct DeltaDefinition
  */
 extern DeltaDefinition *definition_parse(LakeArena *arena, LakeBytes protocol, LakeBytes metadata);
 
-/* Returns the column with this physical name, in any case, or -1.  May allocate in scratch. */
-extern int	definition_find_column(const DeltaDefinition *definition, LakeArena *scratch,
-								   LakeBytes name);
+/* Returns the column with this physical name, in any case, or -1. */
+extern int	definition_find_column(const DeltaDefinition *definition, LakeBytes name);
 
 /* Is a table property "true"? */
 extern bool definition_is_enabled(const DeltaDefinition *definition, const char *key);

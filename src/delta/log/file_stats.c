@@ -111,7 +111,7 @@ pack_statistics(const DeltaDefinition *definition, LakeArena *scratch, Statistic
 	json_scan_begin_object(&scan, object);
 	while (json_scan_next_member(&scan, &key, &token))
 	{
-		int			column = definition_find_column(definition, scratch,
+		int			column = definition_find_column(definition,
 													token_unescape(scratch, key));
 		const LakeType *type = column < 0 ? NULL : definition->schema->logical.fields[column].type;
 		LakeValue	value = {0};

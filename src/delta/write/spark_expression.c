@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "delta/write/spark_expression.h"
 #include "runtime/array.h"
+#include "types/field_match.h"
 
 #define DIGITS "0123456789"
 #define WORD_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_" DIGITS
@@ -302,23 +303,19 @@ parse_column(Parser *parser)
 	const char *start = parser->next + is_quoted;
 	size_t		length = is_quoted ? strcspn(start, "`") : strspn(start, WORD_CHARACTERS);
 	const char *name = lake_strndup(parser->arena, start, length);
-	SparkExpr  *node = NULL;
-	int			matches = 0;
+	NameMatch	match = fields_match_name(fields, parser->schema->field_count, name, true);
+	SparkExpr  *node;
 
 	for (size_t i = 0; !is_quoted && i < sizeof reserved / sizeof *reserved; i++)
 	{
 		if (text_equal_ignore_case(name, reserved[i]))
 			return refuse_syntax(parser);
 	}
-	for (int i = 0; length > 0 && i < parser->schema->field_count; i++)
-	{
-		if (!text_equal_ignore_case(fields[i].name, name) || matches++ > 0)
-			continue;
-		node = make_node(parser, SPARK_COLUMN, *fields[i].type, 0, NULL);
-		node->column = i;
-	}
-	if (matches != 1 || (is_quoted && start[length] != '`'))
+	if (length == 0 || match.kind == NAME_MISSING || match.kind == NAME_AMBIGUOUS ||
+		(is_quoted && start[length] != '`'))
 		return refuse_syntax(parser);
+	node = make_node(parser, SPARK_COLUMN, *fields[match.index].type, 0, NULL);
+	node->column = match.index;
 	require_type(parser, lake_type_is_supported(&node->type), node);
 	advance(parser, length + (is_quoted ? 2 : 0));
 	return node;

@@ -8,6 +8,7 @@
 #include "parser/scansup.h"
 
 #include "base/bytes_map.h"
+#include "base/name_match.h"
 #include "base/text.h"
 #include "pg/csv_json/column_names.h"
 #include "pg/util/compat.h"
@@ -99,8 +100,9 @@ column_names_original(const char *name)
 bool
 column_names_are_similar(const char *a, const char *b)
 {
-	return pg_strcasecmp(a, b) == 0 || pg_strcasecmp(column_names_original(a), b) == 0 ||
-		pg_strcasecmp(a, column_names_original(b)) == 0;
+	return name_compare(a, b) != NAME_MISSING ||
+		name_compare(column_names_original(a), b) != NAME_MISSING ||
+		name_compare(a, column_names_original(b)) != NAME_MISSING;
 }
 
 void
@@ -114,21 +116,35 @@ column_names_report_ambiguous(const char *column, const char *first, const char 
 			errhint("Use load_from, or a foreign table with the column option column_name."));
 }
 
-/* Returns the index of the only remaining field that resembles a column's name, or -1. */
-static int
-find_similar(const char *column, char *const *fields, const bool *is_taken, int count)
+/* Is a column's name the truncation of a key that is too long for an identifier? */
+static bool
+is_truncation(const char *column, const char *key)
 {
-	int			found = -1;
+	int			len = strlen(column);
 
-	for (int i = 0; i < count; i++)
-	{
-		if (is_taken[i] || !column_names_are_similar(column, fields[i]))
-			continue;
-		if (found >= 0)
-			column_names_report_ambiguous(column, fields[found], fields[i]);
-		found = i;
-	}
-	return found;
+	return strnlen(key, NAMEDATALEN) == NAMEDATALEN &&
+		len == pg_mbcliplen(key, NAMEDATALEN, NAMEDATALEN - 1) &&
+		pg_strncasecmp(column, key, len) == 0;
+}
+
+typedef struct FreeFields
+{
+	char	   *const *names;
+	const bool *is_taken;		/* does the field have a column already? */
+	bool		may_truncate;
+} FreeFields;
+
+/* NameComparator for FreeFields, after match_exactly() */
+static NameMatchKind
+compare_free(const char *column, const void *candidates, int index)
+{
+	const FreeFields *fields = candidates;
+	const char *name = fields->names[index];
+
+	if (fields->is_taken[index])
+		return NAME_MISSING;
+	return column_names_are_similar(column, name) ||
+		(fields->may_truncate && is_truncation(column, name)) ? NAME_FOLDED : NAME_MISSING;
 }
 
 /* Returns the index of the field with each column's name, or -1, and marks those in is_taken. */
@@ -159,24 +175,19 @@ column_names_match(char *const *columns, int column_count, char *const *fields, 
 
 	for (int i = 0; i < column_count; i++)
 	{
-		CHECK_FOR_INTERRUPTS();
-		if (positions[i] < 0 &&
-			(positions[i] = find_similar(columns[i], fields, is_taken, field_count)) >= 0)
-			is_taken[positions[i]] = true;
+		NameMatch	match;
+
+		if (positions[i] >= 0)
+			continue;
+		match = name_match(columns[i], true, &(FreeFields) {fields, is_taken, false}, field_count,
+						   compare_free);
+		if (match.kind == NAME_AMBIGUOUS)
+			column_names_report_ambiguous(columns[i], fields[match.index], fields[match.rival]);
+		if (match.kind != NAME_MISSING)
+			is_taken[positions[i] = match.index] = true;
 	}
 	pfree(is_taken);
 	return positions;
-}
-
-/* Is a column's name the truncation of a key that is too long for an identifier? */
-static bool
-is_truncation(const char *column, const char *key)
-{
-	int			len = strlen(column);
-
-	return strnlen(key, NAMEDATALEN) == NAMEDATALEN &&
-		len == pg_mbcliplen(key, NAMEDATALEN, NAMEDATALEN - 1) &&
-		pg_strncasecmp(column, key, len) == 0;
 }
 
 /* Could a name such as v_3 have been made for a long or repeated key, from its position? */
@@ -200,16 +211,14 @@ static int
 find_key(const char *column, bool is_wanted, int found, char *const *keys, const bool *is_taken,
 		 int count)
 {
-	for (int i = 0; i < count; i++)
-	{
-		if (is_taken[i] ||
-			!(column_names_are_similar(column, keys[i]) || is_truncation(column, keys[i])))
-			continue;
-		if (found < 0)
-			found = i;
-		else if (is_wanted)
-			column_names_report_ambiguous(column, keys[found], keys[i]);
-	}
+	NameMatch	match = name_match(column, true, &(FreeFields) {keys, is_taken, true}, count,
+								   compare_free);
+	int			rival = found >= 0 ? match.index : match.rival;
+
+	if (found < 0)
+		found = match.index;
+	if (rival >= 0 && is_wanted)
+		column_names_report_ambiguous(column, keys[found], keys[rival]);
 
 	/* A guess would move values to another column if the headers differ. */
 	for (int i = 0; i < count && found < 0 && is_wanted; i++)

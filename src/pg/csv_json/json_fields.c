@@ -10,7 +10,7 @@
 #include "utils/jsonfuncs.h"
 #include "utils/typcache.h"
 
-#include "base/bytes_map.h"
+#include "base/name_match.h"
 #include "base/text.h"
 #include "pg/csv_json/column_names.h"
 #include "pg/csv_json/json_fields.h"
@@ -179,8 +179,7 @@ struct JsonFields
 {
 	int			count;
 	JsonColumn *columns;
-	BytesMap	by_name;
-	BytesMap	by_folded_name; /* for names with capital letters */
+	NameIndex	names;
 	bool		rejects_unknown;
 	uint64		line;
 	int			expected;		/* the column after the last match */
@@ -246,25 +245,16 @@ json_fields_create(int count, const char *const *names, const Oid *types, bool r
 	fields->count = count;
 	fields->columns = palloc0_array(JsonColumn, count + 1);
 	fields->rejects_unknown = rejects_unknown;
-	bytes_map_init(&fields->by_name, lake_current_arena());
-	bytes_map_init(&fields->by_folded_name, lake_current_arena());
+	name_index_init(&fields->names, lake_current_arena());
 	for (int i = 0; i < count; i++)
 	{
 		fields->columns[i].name = text_as_bytes(names[i]);
-		bytes_map_add(&fields->by_name, fields->columns[i].name, &fields->columns[i]);
+		name_index_add(&fields->names, names[i], i);
 		if (OidIsValid(types[i]))
 			describe_type(&fields->columns[i], types[i]);
 	}
-	for (int i = 0; i < count; i++)
-	{
-		LakeBytes	original = text_as_bytes(column_names_original(names[i]));
-		LakeBytes	folded = text_as_bytes(text_to_lower(lake_current_arena(), names[i]));
-
-		if (!rejects_unknown && bytes_map_find(&fields->by_folded_name, folded) == NULL)
-			bytes_map_add(&fields->by_folded_name, folded, &fields->columns[i]);
-		if (!rejects_unknown && bytes_map_find(&fields->by_name, original) == NULL)
-			bytes_map_add(&fields->by_name, original, &fields->columns[i]);
-	}
+	for (int i = 0; i < count && !rejects_unknown; i++)
+		name_index_add(&fields->names, column_names_original(names[i]), i);
 	return fields;
 }
 
@@ -375,19 +365,19 @@ column_input(const JsonColumn *column, const JsonMember *member)
 	return column->is_json ? copy_text(member->json) : json_member_text(member);
 }
 
+/* Returns the column of a key, or NULL.  As in a CSV header, one key fills only one column. */
 static JsonColumn *
-find_folded(const JsonFields *fields, LakeBytes key)
+find_column(const JsonFields *fields, LakeBytes key)
 {
-	uint8		name[NAMEDATALEN];
-	JsonColumn *column;
+	bool		may_fold = !fields->rejects_unknown;
+	NameMatch	match = name_index_match(&fields->names, key, may_fold);
 
-	if (key.len >= NAMEDATALEN)
+	if (match.kind == NAME_MISSING && may_fold && key.len >= NAMEDATALEN)
+	{
 		key.len = pg_mbcliplen((const char *) key.data, key.len, NAMEDATALEN - 1);
-	for (size_t i = 0; i < key.len; i++)
-		name[i] = pg_ascii_tolower(key.data[i]);
-	key.data = name;
-	column = bytes_map_find(&fields->by_name, key);
-	return column != NULL ? column : bytes_map_find(&fields->by_folded_name, key);
+		match = name_index_match(&fields->names, key, true);
+	}
+	return match.kind == NAME_MISSING ? NULL : &fields->columns[match.index];
 }
 
 /*
@@ -403,9 +393,7 @@ assign_member(void *arg, const JsonMember *member)
 
 	if (key.len == 0 || key.len != column->name.len ||
 		memcmp(key.data, column->name.data, key.len) != 0)
-		column = bytes_map_find(&fields->by_name, key);
-	if (column == NULL && !fields->rejects_unknown)
-		column = find_folded(fields, key);
+		column = find_column(fields, key);
 	if (column == NULL)
 	{
 		if (fields->rejects_unknown && member->token != JSON_TOKEN_NULL)
@@ -431,7 +419,8 @@ assign_member(void *arg, const JsonMember *member)
 JsonMatch
 json_fields_parse(JsonFields *fields, const char *line, int len, char **values)
 {
-	if (*line != '{' && bytes_map_find(&fields->by_name, text_as_bytes(VALUE_KEY)) == NULL)
+	if (*line != '{' &&
+		name_index_match(&fields->names, text_as_bytes(VALUE_KEY), false).kind == NAME_MISSING)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
 				errmsg("record is not a JSON object"),

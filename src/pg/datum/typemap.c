@@ -25,6 +25,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
+#include "types/field_match.h"
 
 typedef struct ScalarType
 {
@@ -554,28 +555,10 @@ int
 struct_field_index(const LakeType *type, const char *attribute)
 {
 	const char *name = name_to_lake(attribute);
-	int			found = -1;
+	NameMatch	match = fields_match_name(type->fields, type->field_count, name,
+										  name_is_lower_case(name));
 
-	CHECK_FOR_INTERRUPTS();
-	for (int i = 0; i < type->field_count; i++)
-	{
-		if (strcmp(type->fields[i].name, name) == 0)
-			return i;
-	}
-	for (const char *c = name; *c != '\0'; c++)
-	{
-		if (*c >= 'A' && *c <= 'Z')
-			return -1;
-	}
-	for (int i = 0; i < type->field_count; i++)
-	{
-		if (pg_strcasecmp(type->fields[i].name, name) != 0)
-			continue;
-		if (found >= 0)
-			return -1;
-		found = i;
-	}
-	return found;
+	return match.kind == NAME_AMBIGUOUS ? -1 : match.index;
 }
 
 pg_noinline void

@@ -17,6 +17,7 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "base/text.h"
 #include "compute/hive_partition.h"
 #include "data/read/stored_type.h"
 #include "pg/config/option.h"
@@ -29,6 +30,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 #include "table/name_mapping.h"
+#include "types/field_match.h"
 
 #define ESCAPE_PREFIX "lakefdw"
 
@@ -46,30 +48,6 @@ static const LakeField reserved_fields[] = {
 	.type = &long_type},
 };
 
-/* Compares names, folding only ASCII letters as for unquoted identifiers. */
-static bool
-equal_ignoring_case(const char *a, const char *b)
-{
-	for (; *a != '\0' && *b != '\0'; a++, b++)
-	{
-		if (pg_ascii_tolower((unsigned char) *a) !=
-			pg_ascii_tolower((unsigned char) *b))
-			return false;
-	}
-	return *a == *b;
-}
-
-static bool
-has_upper_case(const char *name)
-{
-	for (; *name != '\0'; name++)
-	{
-		if (*name >= 'A' && *name <= 'Z')
-			return true;
-	}
-	return false;
-}
-
 /*
  * Finds a field by name, ignoring case.  If several fields match, returns NULL
  * if missing_ok, and raises an error otherwise.
@@ -78,28 +56,18 @@ static const LakeField *
 find_folded(const LakeSchema *schema, const char *name,
 			const char *relation_name, bool missing_ok)
 {
-	const LakeField *found = NULL;
+	NameMatch	match = fields_match_name(schema->fields, schema->field_count, name, true);
 
-	lake_check_interrupts();
-	for (int i = 0; i < schema->field_count; i++)
-	{
-		const LakeField *field = &schema->fields[i];
-
-		if (!equal_ignoring_case(field->name, name))
-			continue;
-		if (found != NULL && missing_ok)
-			return NULL;
-		if (found != NULL)
-			ereport(ERROR,
-					errcode(ERRCODE_AMBIGUOUS_COLUMN),
-					errmsg("column \"%s\" of foreign table \"%s\" matches both lake columns \"%s\" and \"%s\"",
-						   name_from_lake(name), relation_name,
-						   name_from_lake(found->name),
-						   name_from_lake(field->name)),
-					errhint("Set the column_name option of the column."));
-		found = field;
-	}
-	return found;
+	if (match.kind == NAME_AMBIGUOUS && !missing_ok)
+		ereport(ERROR,
+				errcode(ERRCODE_AMBIGUOUS_COLUMN),
+				errmsg("column \"%s\" of foreign table \"%s\" matches both lake columns \"%s\" and \"%s\"",
+					   name_from_lake(name), relation_name,
+					   name_from_lake(schema->fields[match.index].name),
+					   name_from_lake(schema->fields[match.rival].name)),
+				errhint("Set the column_name option of the column."));
+	return match.kind == NAME_MISSING || match.kind == NAME_AMBIGUOUS ?
+		NULL : &schema->fields[match.index];
 }
 
 static const LakeField *
@@ -244,7 +212,7 @@ find_by_name(const ColumnScope *scope, const LakeSchema *schema,
 	if (field == NULL)
 		field = find_reserved(name);
 	if (field == NULL &&
-		(is_inferred(scope->table) || (key->column_name == NULL && !has_upper_case(name))))
+		(is_inferred(scope->table) || (key->column_name == NULL && name_is_lower_case(name))))
 		field = find_folded(schema, name, scope->relation_name, missing_ok);
 	return field;
 }
@@ -497,7 +465,7 @@ binding_id_state(const LakeTable *table, const char *table_uuid)
 		return FIELD_IDS_STALE;
 	if (table_uuid == NULL)
 		return FIELD_IDS_UNVERIFIED;
-	return table->uuid != NULL && equal_ignoring_case(table->uuid, table_uuid) ?
+	return table->uuid != NULL && text_equal_ignore_case(table->uuid, table_uuid) ?
 		FIELD_IDS_VALID : FIELD_IDS_STALE;
 }
 
