@@ -52,6 +52,7 @@ $(BUILD)/server/pg/util/extension_objects.o: private SERVER_CFLAGS += $(VERSION_
 # The test scripts set this.  It enables our assertions even if the server has none.
 ASSERT_CFLAGS = $(if $(filter 1,$(LAKE_ASSERTIONS)),-DUSE_ASSERT_CHECKING=1)
 SERVER_CFLAGS += $(ASSERT_CFLAGS)
+CORE_CFLAGS += $(if $(ASSERT_CFLAGS),-DLAKE_ASSERTIONS)
 # The server's flags and headers may have been configured for gcc.
 SERVER_CFLAGS += $(if $(findstring clang,$(CC)),-Wno-unknown-warning-option \
 	-Wno-ignored-optimization-argument -Wno-ignored-attributes)
@@ -102,6 +103,13 @@ core: $(CORE_LIBRARY)
 $(BUILD)/core/%.o: src/%.c
 	@mkdir -p $(@D)
 	$(CC) $(HARDENING) $(CORE_CFLAGS) -c $< -o $@
+
+# Only the files that have assertions are compiled again when LAKE_ASSERTIONS changes.
+ASSERTING_OBJECTS := $(patsubst src/%.c,$(BUILD)/core/%.o, \
+	$(shell grep -l 'runtime/assertion\.h' $(CORE_SOURCES)))
+$(ASSERTING_OBJECTS): $(BUILD)/assertions.stamp
+$(BUILD)/assertions.stamp: FORCE
+	@$(call update_stamp,$(ASSERT_CFLAGS))
 
 # These consist of short loops over columns.  PostgreSQL uses the same flags for its checksums.
 LOOP_CFLAGS = $(CFLAGS_UNROLL_LOOPS) $(CFLAGS_VECTORIZE)

@@ -182,7 +182,7 @@ TEST_OBJS = $(INJECTION_SOURCES:src/%.c=$(BUILD)/injection/%.o) \
 # The functions that fault_injection.c intercepts
 WRAPPED_CALLS = write fsync openat mkdirat linkat palloc palloc0 \
 	MemoryContextAllocExtended MemoryContextAllocHuge CatalogTupleUpdate \
-	commit_retry_back_off
+	commit_retry_back_off table_visit_files
 
 .PHONY: test-library install-test-library uninstall-test-library
 test-library: $(TEST_LIBRARY) $(TEST_DATA)

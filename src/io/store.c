@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/sort.h"
 #include "base/text.h"
+#include "io/location.h"
 #include "io/store.h"
 #include "runtime/array.h"
 
@@ -627,6 +628,16 @@ lake_store_has_old(ObjectStore *store, LakeArena *arena, const char *path,
 		status.modified_ms <= written_until;
 }
 
+/* To an object store, a request to delete an empty key can mean the bucket. */
+static void
+require_file_name(const char *path)
+{
+	const char *name = location_name(path);
+
+	if (name[strspn(name, ".")] == '\0')
+		lake_throw(LAKE_ERROR_INTERNAL, "refusing to delete \"%s\", which is not a file", path);
+}
+
 void
 lake_store_remove_old(ObjectStore *store, LakeArena *arena, const char *path,
 					  int64_t written_until)
@@ -641,6 +652,7 @@ lake_store_remove_old(ObjectStore *store, LakeArena *arena, const char *path,
 		backend->ops->stat(backend, scratch, resolved, &status) &&
 		status.modified_ms > written_until;
 
+	require_file_name(path);
 	if (!is_newer && backend->ops->remove(backend, &resolved, 1, &error) > 0)
 		store_error_throw(&error);
 	lake_arena_destroy(scratch);
@@ -664,6 +676,7 @@ lake_store_remove_all(ObjectStore *store, LakeArena *arena,
 	{
 		PathCandidates candidates;
 
+		require_file_name(paths[i]);
 		backends[i] = resolve_mapped(store, arena, paths[i], paths[i], &candidates);
 		resolved[i] = candidates.paths[0];
 	}

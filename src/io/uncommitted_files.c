@@ -9,6 +9,7 @@
 #include "io/object_version.h"
 #include "io/uncommitted_files.h"
 #include "runtime/array.h"
+#include "runtime/assertion.h"
 
 /* Arena cleanup cannot be interrupted, so it deletes only this many files. */
 #define MAX_REMOVED_AT_END 64
@@ -463,6 +464,7 @@ uncommitted_mark(const UncommittedFiles *set)
 void
 uncommitted_discard_since(UncommittedFiles *set, size_t mark)
 {
+	lake_assert(mark <= set->files.count);
 	run_hooks(set, mark);
 	for (size_t i = mark; i < set->files.count; i++)
 		discard_file(set->files.items[i]);

@@ -24,6 +24,7 @@
 #include "parquet/format/parquet.h"
 #include "parquet/write/parquet_writer.h"
 #include "parquet/write/writer_options.h"
+#include "runtime/assertion.h"
 #include "table/task.h"
 #include "types/batch.h"
 #include "types/type.h"
@@ -213,6 +214,7 @@ end_delete_file(DeleteWriter *writer)
 		return;
 	totals = parquet_writer_finish(writer->writer);
 	lake_output_finish(writer->output);
+	lake_assert(writer->path_count > 0);
 	if (writer->path_count > 1)
 		file->referenced_file = NULL;
 	file_totals_set(writer->arena, file, totals);
@@ -241,6 +243,8 @@ write_positions(DeleteWriter *writer, const FileDeletes *deletes,
 								CHUNK_ROWS)) > 0)
 	{
 		lake_check_interrupts();
+		lake_assert(writer->positions[0] >= *next &&
+					writer->positions[count - 1] >= writer->positions[0]);
 		path.count = position.count = (uint32_t) count;
 		parquet_writer_write(writer->writer, columns, NULL, (uint32_t) count);
 		*next = writer->positions[count - 1] + 1;
@@ -371,6 +375,7 @@ write_vectors(LakeArena *arena, const DataWriterOptions *options, const FileDele
 	LakeArena  *scratch;
 	LakeBuffer	bytes;
 
+	lake_assert(is_puffin ? count == 1 : count > 0);
 	scratch = lake_arena_create(arena, "lake deletion vectors");
 	buffer_init(&bytes, scratch);
 	path = !is_puffin ? write->locate_vectors(arena, write) :

@@ -28,6 +28,7 @@
 #include "delta/write/delta_restore.h"
 #include "delta/write/delta_updates.h"
 #include "delta/write/delta_vectors.h"
+#include "runtime/assertion.h"
 #include "table/copied_rows.h"
 #include "table/history.h"
 #include "table/stored_keys.h"
@@ -607,6 +608,7 @@ extend_updates(DeltaCommit *commit, const DeltaTable *head)
 		attempt = change_history(commit, updates, head);
 	else if (options->definition != NULL)
 		attempt = change_definition(commit, updates);
+	lake_assert((attempt.conflict == NULL) == (attempt.conflict_kind == CONFLICT_NONE));
 	attempt.changed = attempt.conflict == NULL;
 	if (!attempt.changed)
 		return attempt;

@@ -15,6 +15,7 @@
 #include "hudi/write/hudi_route.h"
 #include "io/uncommitted_files.h"
 #include "parquet/write/parquet_writer.h"
+#include "runtime/assertion.h"
 
 /* ---- base and log files ---- */
 
@@ -448,6 +449,7 @@ publish(HudiPublication *commit, const HudiTable *head)
 		replace_all(commit->arena, head, updates);
 	if (routes.has_next || routes.targets.count > 0 || updates->replaced_count > 0)
 	{
+		lake_assert(commit->updates == NULL);
 		updates->instant = hudi_instant_begin(options->store, head, options->writer_options,
 											  changes->removes_all);
 		updates->schema = routes.layout->schema->text;

@@ -39,6 +39,7 @@
 #include "iceberg/update/table_update.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
+#include "runtime/assertion.h"
 #include "table/history.h"
 
 /* ---- creating a commit ---- */
@@ -262,6 +263,7 @@ build_changes(LakeCommit *commit)
 	conflict = commit_snapshot_build(commit);
 	if (conflict != NULL || commit->manifest_list == NULL)
 		return conflict;
+	lake_assert(snapshot_ids_contain(commit->chain_ids, commit->snapshot_id));
 	if (!commit->options->is_staged_only)
 		updates_move_branch(commit->updates, commit->head, target_branch(commit),
 							commit->snapshot_id);
@@ -392,6 +394,7 @@ iceberg_commit_build(LakeCommit *commit, const LakeTable *head)
 	result.manifests = commit->rewrite_counts;
 	if (conflict != NULL)
 	{
+		lake_assert(conflict->kind != CONFLICT_NONE);
 		result.conflict = conflict->text;
 		result.conflict_kind = conflict->kind;
 		result.hint = conflict->hint;

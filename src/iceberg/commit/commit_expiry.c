@@ -18,6 +18,7 @@
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/branch_base.h"
 #include "iceberg/update/table_update.h"
+#include "runtime/assertion.h"
 #include "table/format.h"
 #include "table/history.h"
 
@@ -250,6 +251,8 @@ expiry_update(LakeCommit *commit)
 		conflict = update_segments(commit, expired.len / sizeof(int64_t));
 	if (conflict != NULL)
 		return conflict;
+	lake_assert(commit->attempt > 1 ||
+				expired.len / sizeof(int64_t) == (size_t) commit->options->history->expired_count);
 	if (expired.len > 0)
 		updates_remove_snapshots(commit->updates, commit->head, (const void *) expired.data,
 								 (int) (expired.len / sizeof(int64_t)));

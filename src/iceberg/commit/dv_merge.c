@@ -30,6 +30,7 @@
 #include "io/file.h"
 #include "io/location.h"
 #include "io/uncommitted_files.h"
+#include "runtime/assertion.h"
 #include "table/format.h"
 #include "table/task.h"
 
@@ -273,6 +274,8 @@ write_merged_dvs(const DvRebase *rebase, const WrittenFile **added)
 		if (dv == NULL || !dv->has_other)
 			continue;
 		file = rebase->changes->added[dv->added];
+		lake_assert(file->kind == WRITTEN_DELETION_VECTOR);
+		lake_assert(count < rebase->other_count);
 		indexes[count] = dv->added;
 		deletes[count].path = file->referenced_file;
 		deletes[count].spec = file->spec;

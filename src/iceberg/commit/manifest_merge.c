@@ -18,6 +18,7 @@
 #include "iceberg/manifest/manifest_writer.h"
 #include "iceberg/metadata/properties.h"
 #include "io/file_window.h"
+#include "runtime/assertion.h"
 
 struct ManifestMerge
 {
@@ -242,6 +243,7 @@ pack_group(LakeCommit *commit, const Bin *group, bool has_newest,
 		size_t		end = i == 0 ? group->count : starts[i - 1];
 		Bin			bin = {&group->manifests[starts[i]], end - starts[i]};
 
+		lake_assert(starts[i] < end && end <= group->count);
 		if (bin.count == 1 ||
 			(has_newest && starts[i] == 0 && bin.count < min_count) ||
 			!is_mergeable(commit, &bin))
@@ -300,5 +302,6 @@ manifest_merge_apply(LakeCommit *commit, LakeBuffer *rows)
 		pack_group(commit, &group,
 				   commit_manifest_file(&all[0])->spec_id == spec_id, &result);
 	}
+	lake_assert(result.len <= rows->len);
 	*rows = result;
 }

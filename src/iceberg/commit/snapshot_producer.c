@@ -27,6 +27,7 @@
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/table_update.h"
 #include "io/location.h"
+#include "runtime/assertion.h"
 #include "table/format.h"
 #include "table/history.h"
 
@@ -139,6 +140,8 @@ count_manifests(LakeCommit *commit, const CommitManifest *manifests,
 
 	for (size_t i = 0; i < count; i++)
 	{
+		lake_assert(manifests[i].own != NULL ? manifests[i].own->manifest != NULL :
+					manifests[i].source != NULL);
 		if (manifests[i].own == NULL)
 			counts.kept++;
 		else
@@ -258,6 +261,7 @@ write_snapshot(LakeCommit *commit, const LakeBuffer *rows, const char *operation
 											   "write.summary.partition-limit",
 											   0, 0);
 
+	lake_assert(commit->format_version == head->format_version);
 	snapshot->id = commit->snapshot_id;
 	snapshot->parent_id = parent == NULL ? -1 : parent->id;
 	snapshot->sequence_number = next_sequence_number(head);
@@ -275,6 +279,8 @@ write_snapshot(LakeCommit *commit, const LakeBuffer *rows, const char *operation
 	commit->manifest_list = snapshot->manifest_list;
 	snapshot->added_rows = write_list(commit, snapshot, manifests, count) -
 		snapshot->first_row_id;
+	lake_assert((snapshot->sequence_number > 0) == (head->format_version > 1));
+	lake_assert(commit->parent == NULL || snapshot->timestamp_ms >= commit->parent->timestamp_ms);
 	updates_add_snapshot(commit->updates, head, snapshot);
 	remember_snapshot(commit, snapshot);
 }

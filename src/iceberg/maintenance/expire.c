@@ -22,6 +22,7 @@
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/branch_base.h"
 #include "iceberg/update/table_copy.h"
+#include "runtime/assertion.h"
 #include "table/format.h"
 #include "table/history.h"
 
@@ -547,6 +548,7 @@ list_segments(const Retention *retention, Expiry *expiry)
 		return;
 	all = all_segments(retention);
 	expiry->segments = (SegmentList) {count_expired_segments(retention, all, cutoff), all.items};
+	lake_assert(expiry->segments.count <= all.count);
 	releases_more = expiry->segments.count == all.count && expiry->snapshot_count > 0;
 	for (size_t i = 0; i < expiry->segments.count; i++)
 	{
@@ -647,6 +649,15 @@ list_snapshots(const Retention *retention, Expiry *expiry)
 	expiry->newest_ms = expired[count - 1]->timestamp_ms;
 }
 
+/* Does a ref that stays keep its snapshot? */
+static bool
+keeps_head(const Retention *retention, const SnapshotRef *ref)
+{
+	const SnapshotInfo *head = snapshot_index_find(retention->index, ref->snapshot_id);
+
+	return head != NULL && retention->is_kept[index_of(retention, head)];
+}
+
 static void
 list_refs(const Retention *retention, Expiry *expiry)
 {
@@ -656,6 +667,7 @@ list_refs(const Retention *retention, Expiry *expiry)
 
 	for (size_t i = 0; i < retention->ref_count; i++)
 	{
+		lake_assert(retention->is_ref_expired[i] || keeps_head(retention, &retention->refs[i]));
 		if (retention->is_ref_expired[i])
 			names[expiry->ref_count++] = retention->refs[i].name;
 	}

@@ -26,6 +26,7 @@
 #include "io/backend.h"
 #include "io/file.h"
 #include "io/uncommitted_files.h"
+#include "runtime/assertion.h"
 
 typedef enum ListColumn
 {
@@ -199,6 +200,7 @@ collect_rows(ListWriter *list, const ListedManifest *manifests)
 		ManifestFile *row = &list->rows[i];
 
 		lake_check_interrupts();
+		lake_assert((manifests[i].old == NULL) != (manifests[i].added == NULL));
 		*row = manifests[i].old != NULL ? *manifests[i].old :
 			manifests[i].added->file;
 		if (manifests[i].old == NULL)

@@ -23,6 +23,7 @@
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/schema_json.h"
 #include "io/uncommitted_files.h"
+#include "runtime/assertion.h"
 
 /* Value of the deprecated block_size_in_bytes field, which v1 requires. */
 #define BLOCK_SIZE_IN_BYTES (64 * 1024 * 1024)
@@ -586,6 +587,7 @@ manifest_writer_finish(ManifestWriter *writer)
 	lake_output_finish(writer->output);
 	lake_context_pop(&context);
 	file->length = (int64_t) lake_output_size(writer->output);
+	lake_assert(file->length > 0 && file->added_files >= 0 && file->existing_files >= 0);
 	file->live_files = file->added_files + file->existing_files;
 	if (__builtin_add_overflow(file->added_rows, file->existing_rows,
 							   &file->live_rows))

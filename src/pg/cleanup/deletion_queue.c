@@ -139,6 +139,7 @@ deletion_queue_add(DeletionQueue *queue, TableFileKind kind, const char *locatio
 	const char *directory = cleanup_table_find(queue->table, path);
 
 	CHECK_FOR_INTERRUPTS();
+	Assert(queue->nulls[QUEUE_IS_REDUNDANT] || kind == TABLE_FILE_METADATA);
 	if (directory != NULL)
 	{
 		set_text(queue, QUEUE_PATH,

@@ -36,6 +36,7 @@
 #include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/deletion_guard.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
 #include "pg/cleanup/dropped_tables.h"
@@ -74,6 +75,7 @@ typedef struct QueueGroup
 	ObjectStore *store;			/* for deleting */
 	const char *directory;		/* location, with links resolved */
 	bool		is_purged;		/* is the table's last version due? */
+	int64		references;		/* files that the table refers to */
 	bool		is_gc_disabled;
 	bool		keeps_log;		/* see note_skipped() */
 	const char *problem;		/* why no file may be deleted, or NULL */
@@ -326,10 +328,11 @@ static void
 note_reference(void *arg, TableFileKind kind, const char *location, int64 size)
 {
 	QueueRun   *run = arg;
-	const QueueGroup *group = run->group;
+	QueueGroup *group = run->group;
 	MemoryContext caller;
 	const char *path;
 
+	group->references++;
 	if (find_name(run, location) == NULL && strchr(location_name(location), '%') == NULL)
 		return;
 	/* A dropped table does not need the files in its metadata log. */
@@ -462,6 +465,19 @@ check_directory(const QueueRun *run, QueueGroup *group, const char *path)
 	}
 }
 
+/* Every version refers to its own file, so a search that has found nothing has not worked. */
+static void
+guard_row(const QueueRun *run, const QueueRow *row)
+{
+	const QueueGroup *group = run->group;
+
+	if (row->group != group || row->is_obsolete)
+		deletion_guard_refuse("it has not been found to be unused");
+	deletion_guard_check(group->store, group->table->version, row->path);
+	if (!group->is_purged && group->references == 0)
+		deletion_guard_refuse("the files of its table have not been listed");
+}
+
 /* Is the row's file deleted in a batch, to save requests? */
 static bool
 is_batched(const QueueRow *row)
@@ -494,6 +510,7 @@ delete_file(void *arg)
 	if (problem == NULL)
 	{
 		check_directory(run, group, row->path);
+		guard_row(run, row);
 		if (!is_batched(row))
 			lake_store_remove_old(group->store, arena, row->path, row->written_until);
 	}
@@ -546,7 +563,10 @@ delete_batch(void *arg)
 	const char *paths[BATCH_SIZE];
 
 	for (int i = 0; i < run->batch_count; i++)
+	{
+		Assert(run->batch[i]->group == run->group && !run->batch[i]->is_in_log);
 		paths[i] = run->batch[i]->path;
+	}
 	lake_store_remove_all(run->group->store, lake_current_arena(), paths, run->batch_count);
 }
 
@@ -616,6 +636,7 @@ process_group(QueueRun *run, QueueGroup *group, int64 max_files, TupleTableSlot 
 	ListCell   *cell;
 
 	MemoryContextSwitchTo(context);
+	Assert(run->batch_count == 0);
 	run->group = group;
 	bytes_map_init(&group->checked, lake_current_arena());
 	progress_phase("checking references");

@@ -22,6 +22,7 @@
 
 #include "io/uncommitted_files.h"
 #include "pg/catalog/catalog_identity.h"
+#include "pg/cleanup/deletion_guard.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/other_tables.h"
 #include "pg/cleanup/redundant_metadata.h"
@@ -41,6 +42,7 @@
 typedef struct Batch
 {
 	const LakeRelation *relation;
+	const LakeTable *head;
 	Relation	rel;
 	int			min_count;
 	int			count;
@@ -123,6 +125,8 @@ delete_files(void *arg)
 {
 	Batch	   *batch = arg;
 
+	for (int i = 0; i < batch->count; i++)
+		deletion_guard_check(batch->relation->store, batch->head, batch->paths[i]);
 	lake_store_remove_all(batch->relation->store, lake_current_arena(), batch->paths, batch->count);
 }
 
@@ -153,7 +157,7 @@ void
 redundant_metadata_delete(const LakeRelation *relation, const LakeTable *head)
 {
 	const CleanupOps *cleanup = head->format->cleanup;
-	Batch		batch = {.relation = relation};
+	Batch		batch = {.relation = relation, .head = head};
 
 	if (head->uuid == NULL || cleanup->deletes_old_metadata == NULL ||
 		!cleanup->deletes_old_metadata(head) || !cleanup->allows_deletion(relation->table))

@@ -140,6 +140,7 @@ survey_ids(const RowSet *rows, const LakeField *field, SequencePosition end, IdA
 	Predicate **bounds = palloc_array(Predicate *, 2);
 	LakeBatch	batch;
 
+	Assert(rows->count > 0 && value_form(field->type) == VALUE_INTEGER);
 	advance->has_unreserved = false;
 	for (const FileRows *file = rows->files; file != NULL; file = file->next)
 	{

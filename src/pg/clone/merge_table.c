@@ -552,6 +552,7 @@ source_before_merge(const LakeRelation *source, const Hold *hold)
 	const LakeSelector then = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = hold->merged_into};
 	LakeRelation *copy = palloc(sizeof *copy);
 
+	Assert(hold->is_merged);
 	*copy = *source;
 	copy->snapshot = hold->merged_into == -1 ? NULL : relation_resolve(source, &then).snapshot;
 	return copy;

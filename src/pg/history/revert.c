@@ -41,6 +41,7 @@ whole_range(const RevertRequest *request)
 {
 	CommitRanges runs = request->selected.runs;
 
+	Assert(runs.count > 0);
 	return (CommitRange) {runs.items[0].first_id, runs.items[runs.count - 1].last_id};
 }
 
@@ -528,6 +529,7 @@ commit_rows(const RevertRequest *request, const RevertedRows *rows, bool is_inex
 										PENDING_UPDATE : PENDING_DELETE);
 	CommitAttempt attempt;
 
+	Assert(request->selected.runs.count > 0 && !row_change_is_empty(rows->change));
 	pending_set_intent(table, &(ChangeIntent) {request->selected.runs, is_inexact});
 	row_change_apply(rows->change, table, PENDING_DELETE, true);
 	(void) pending_end_log(table, relation, NULL, &attempt);

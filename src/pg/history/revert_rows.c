@@ -274,6 +274,7 @@ make_step(const Reverter *reverter, int first, int *last)
 	bool		may_copy;
 	MergeStep  *step;
 
+	Assert(path->range.first <= first && first <= path->range.last);
 	*last = first;
 	while (is_known && *last < path->range.last && is_in_step(&path->commits[*last + 1]))
 		*last += 1;
@@ -321,6 +322,7 @@ trace_deleted(KeyedRevert *revert, RowSet *deleted)
 	{
 		for (; path->commits[later].info.id != step->base->id; later--)
 		{
+			Assert(later > 0);
 			if (origins.lost[later] != NULL)
 				row_set_add(step->touched, origins.lost[later]);
 		}
@@ -442,6 +444,8 @@ revert_rows(const LakeRelation *relation, const RevertPath *path, const ChangePl
 	LakeRelation *filled = palloc(sizeof *filled);
 	Reverter	reverter = {path, first, action};
 
+	Assert(0 <= path->range.first && path->range.first <= path->range.last &&
+		   path->range.last < path->count);
 	*filled = *relation;
 	filled->schema = write.schema = fill_values_apply(relation, write.schema, oldest_id, oldest_id);
 	reverter.change = row_change_create(filled, &write);

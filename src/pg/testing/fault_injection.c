@@ -25,6 +25,7 @@
 
 #include "pg/testing/fault_injection.h"
 #include "pg/testing/injection_point.h"
+#include "table/cleanup.h"
 
 /* Takes the place of an errno value */
 #define WAIT (-1)
@@ -254,6 +255,20 @@ __wrap_CatalogTupleUpdate(Relation rel, ItemPointer tid, HeapTuple tuple)
 	__real_CatalogTupleUpdate(rel, tid, tuple);
 	if (strcmp(RelationGetRelationName(rel), "iceberg_tables") == 0)
 		trace("updated a catalog entry in", RelationGetRelationName(rel));
+}
+
+extern size_t __real_table_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+									   VisitScope scope, FileVisitor visitor, void *arg);
+extern size_t __wrap_table_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+									   VisitScope scope, FileVisitor visitor, void *arg);
+
+/* Imitates a bug that makes all files of a table seem unused. */
+size_t
+__wrap_table_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+						 VisitScope scope, FileVisitor visitor, void *arg)
+{
+	return should_fail("references") ? 0 :
+		__real_table_visit_files(arena, store, table, scope, visitor, arg);
 }
 
 void
