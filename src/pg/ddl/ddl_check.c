@@ -203,6 +203,7 @@ check_type(const ColumnChange *column)
 	bool		was_unreadable = before->field != NULL &&
 		!typemap_is_readable(before->field->type, before->type_oid,
 						 before->typmod);
+	int32		typmod;
 
 	if (after->field->is_untyped)
 		return is_retyped;
@@ -216,6 +217,11 @@ check_type(const ColumnChange *column)
 	if (!before->is_stored && column->table->before.scope.table != NULL &&
 		(column->parent == column->table || relation_owner(column->table->relid) == GetUserId()))
 		return typemap_has_constraints(after->type_oid);
+
+	/* A scan could fail on another column that a sync has yet to repair. */
+	if (ddl_is_following_lake() && typemap_default_type(type, &typmod) == after->type_oid &&
+		typmod == after->typmod)
+		return false;
 	return is_retyped && !lengthens_varchar(before, after) &&
 		!holds_all_values(type, after->type_oid, after->typmod);
 }

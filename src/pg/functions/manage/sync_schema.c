@@ -20,6 +20,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/sync_schema.h"
+#include "pg/functions/manage/type_drift.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/replica.h"
 #include "pg/transaction/lock.h"
@@ -78,6 +79,45 @@ alter_column(SchemaSync *sync, int index, const char *verb, const char *rest)
 							   quote_identifier(get_attname(sync->relid, index + 1, false)), rest));
 }
 
+typedef struct ColumnCommand
+{
+	SchemaSync *sync;
+	int			index;
+	const char *verb;
+	const char *rest;
+} ColumnCommand;
+
+/* lake_try callback */
+static void
+run_column_command(void *arg)
+{
+	const ColumnCommand *command = arg;
+
+	alter_column(command->sync, command->index, command->verb, command->rest);
+}
+
+/*
+ * Like alter_column(), but reports the column and returns false if the server refuses, as it does
+ * if a view depends on the column.  That must not keep the other columns outdated.
+ */
+static bool
+try_alter_column(SchemaSync *sync, int index, const char *verb, const char *rest)
+{
+	ColumnCommand command = {sync, index, verb, rest};
+	ErrorData  *error = NULL;
+
+	if (sync->is_trial || sync->previous != NULL)
+		run_column_command(&command);
+	else
+		error = lake_try(run_column_command, &command);
+	if (error == NULL)
+		return true;
+	if (error_concerns_server(error) || error->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE)
+		ReThrowError(error);
+	report(sync, "skip", get_attname(sync->relid, index + 1, false), error_text(error));
+	return false;
+}
+
 /* Drops or reports the columns whose field no longer exists. */
 static void
 drop_columns(SchemaSync *sync, bool is_allowed)
@@ -88,10 +128,10 @@ drop_columns(SchemaSync *sync, bool is_allowed)
 
 		if (!column->is_stored || column->field != NULL)
 			continue;
-		if (is_allowed)
-			alter_column(sync, i, "DROP COLUMN", "");
-		report(sync, is_allowed ? "drop" : "skip", column->key.attribute,
-			   is_allowed ? NULL : "not in the lake table");
+		if (!is_allowed)
+			report(sync, "skip", column->key.attribute, "not in the lake table");
+		else if (try_alter_column(sync, i, "DROP COLUMN", ""))
+			report(sync, "drop", column->key.attribute, NULL);
 	}
 }
 
@@ -145,43 +185,29 @@ rename_columns(SchemaSync *sync)
 	}
 }
 
-/* Some formats allow more changes than Iceberg, such as from integer to decimal. */
-static bool
-is_wider(const LakeType *old, const LakeType *new)
+/* A column that is not bound by id also follows a new field that has taken its name. */
+static const LakeField *
+earlier_field(const SchemaSync *sync, const ColumnDefinition *column, const LakeSchema *schema)
 {
-	return lake_type_widens(old, new) ||
-		(new->reads_narrower && value_form(new) != VALUE_NONE &&
-		 !lake_primitive_equal(old, new) && !lake_type_widens(new, old));
-}
+	bool		binds_by_name = sync->scope->table->format->binds_by_name;
+	const LakeField *field = binds_by_name ? NULL : lake_schema_find_id(schema, column->field->id);
 
-/* Was "old" widened to "new", and is the SQL type the default one for "old"? */
-static bool
-is_outgrown(const LakeType *old, const LakeType *new, Oid type_oid, int32 typmod)
-{
-	int32		old_typmod;
-
-	if (old->kind == LAKE_LIST && new->kind == LAKE_LIST &&
-		OidIsValid(typemap_element_oid(type_oid)))
-		return is_outgrown(old->fields[0].type, new->fields[0].type,
-						   typemap_element_oid(type_oid), typmod);
-	return is_wider(old, new) && typemap_scalar(old, &old_typmod) == type_oid &&
-		old_typmod == typmod;
+	return field == NULL && (binds_by_name || column->key.field_id < 0) ?
+		lake_schema_find_name(schema, column->field->name) : field;
 }
 
 /*
- * Does a column need the default type of its field in a replacement table?  We no longer
+ * Does a column need the default type of its field?  In a replacement table, we no longer
  * know whether a narrower type for numbers was the user's choice or the old table's.
  */
 static bool
-is_outdated(const ColumnDefinition *column)
+is_outdated(const SchemaSync *sync, const ColumnDefinition *column)
 {
 	int32		typmod;
 	Oid			type = typemap_scalar(column->field->type, &typmod);
 
-	if (typemap_declaration(lake_current_arena(), column->field->type) == NULL)
-		return false;
 	return !typemap_is_readable(column->field->type, column->type_oid, column->typmod) ||
-		(OidIsValid(type) && TypeCategory(type) == TYPCATEGORY_NUMERIC &&
+		(sync->is_replaced && OidIsValid(type) && TypeCategory(type) == TYPCATEGORY_NUMERIC &&
 		 (type != column->type_oid || typmod != column->typmod));
 }
 
@@ -192,8 +218,39 @@ has_new_type(const SchemaSync *sync, const LakeField *field)
 	const LakeField *old = sync->previous == NULL ?
 		NULL : lake_schema_find_id(sync->previous, field->id);
 
-	return old != NULL && lake_type_is_replaced(old->type, field->type) &&
-		typemap_declaration(lake_current_arena(), field->type) != NULL;
+	return old != NULL && lake_type_is_replaced(old->type, field->type);
+}
+
+/* Gives a column the default type of its field if it needs that, or reports why it is unfit. */
+static void
+follow_type(SchemaSync *sync, int index, TypeDrift drift)
+{
+	const ColumnDefinition *column = &sync->columns[index];
+	const LakeField *field = column->field;
+	const char *name = get_attname(sync->relid, index + 1, false);
+	const char *type = typemap_declaration(lake_current_arena(), field->type);
+	const char *problem;
+
+	if (type != NULL &&
+		(drift >= DRIFT_REPLACED || has_new_type(sync, field) || is_outdated(sync, column)))
+	{
+		if (try_alter_column(sync, index, "ALTER COLUMN", psprintf("TYPE %s", type)))
+			report(sync, drift == DRIFT_WIDENED ? "widen" : "retype", name, type);
+		return;
+	}
+
+	/* A report would fail the commit of a REST client. */
+	if (sync->previous != NULL)
+		return;
+
+	/* Other tables may use a composite type, so we leave it to the user. */
+	problem = type_read_error(field->type, column->type_oid, column->typmod, name);
+	if (problem == NULL && drift == DRIFT_IN_COMPOSITE)
+		problem = psprintf("type %s does not match the lake type %s",
+						   format_type_be(column->type_oid),
+						   name_from_lake(lake_type_text(lake_current_arena(), field->type)));
+	if (problem != NULL)
+		report(sync, "skip", name, problem);
 }
 
 /* Follows a field that has been widened, replaced or made optional. */
@@ -203,28 +260,24 @@ relax_column(SchemaSync *sync, int index)
 	const ColumnDefinition *column = &sync->columns[index];
 	const LakeField *field = column->field;
 	const char *name = get_attname(sync->relid, index + 1, false);
-	bool		was_narrower = false;
+	TypeDrift	drift = DRIFT_NONE;
 	bool		was_required = sync->is_replaced;
-	bool		is_retyped = sync->is_replaced ||
-		(sync->previous != NULL &&
-	 !typemap_is_readable(field->type, column->type_oid, column->typmod));
 
 	for (int i = 0; i < sync->schema_count; i++)
 	{
-		const LakeField *old = lake_schema_find_id(sync->schemas[i], field->id);
+		const LakeField *old = earlier_field(sync, column, sync->schemas[i]);
+		TypeDrift	since_old;
 
 		if (old == NULL)
 			continue;
-		was_narrower |= is_outgrown(old->type, field->type, column->type_oid, column->typmod);
+		since_old = type_drift(old->type, field->type, column->type_oid, column->typmod);
+		drift = Max(drift, since_old);
 		was_required |= old->required;
 	}
-	if (was_narrower || has_new_type(sync, field) || (is_retyped && is_outdated(column)))
-	{
-		const char *type = typemap_declaration(lake_current_arena(), field->type);
 
-		alter_column(sync, index, "ALTER COLUMN", psprintf("TYPE %s", type));
-		report(sync, was_narrower ? "widen" : "retype", name, type);
-	}
+	/* The name of a directory is parsed as whatever type the column has. */
+	if (!field->is_untyped)
+		follow_type(sync, index, drift);
 	if (column->not_null && was_required && !field->required)
 	{
 		alter_column(sync, index, "ALTER COLUMN", "DROP NOT NULL");

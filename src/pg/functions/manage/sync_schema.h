@@ -32,9 +32,9 @@ extern List *sync_columns(Oid relid, bool adds, bool drops);
 extern bool sync_columns_needed(Oid relid, List **skipped);
 
 /*
- * Like sync_columns(relid, true, true), but also retypes the columns that cannot read their
- * fields any more, or whose types have been replaced since the schema "previous".
- * Raises 55000 instead of skipping a change.
+ * Like sync_columns(relid, true, true), but also retypes the columns with types of the user's
+ * choice if their lake types have been replaced since the schema "previous".
+ * Raises an error instead of skipping a change.
  */
 extern void sync_all_columns(Oid relid, const LakeSchema *previous);
 
