@@ -1,14 +1,13 @@
 /*
  * JSON parsing with resource limits, and type-checked access to the result.
  *
- * json-c does the parsing.  It never calls back into our code, so no error is
- * thrown through it.  It allocates with malloc, so its objects are freed by
+ * The values are json-c's.  It allocates with malloc, so they are freed by
  * arena cleanup callbacks.
  */
 #include "base/json.h"
-#include "base/json_scan.h"
+#include "base/json_parser.h"
+#include "base/json_serialize.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,9 +16,6 @@
 #define json_bool json_c_bool
 #include <json-c/json.h>
 #undef json_bool
-
-/* Bytes of input passed to json-c between two interrupt checks. */
-#define PARSE_CHUNK_SIZE	((size_t) 64 << 10)
 
 /*
  * Arena cleanup callback; the argument is the address of a LakeJson pointer.
@@ -30,12 +26,6 @@ put_object(void *object)
 	LakeJson  **owned = object;
 
 	json_object_put(*owned);
-}
-
-static void
-free_tokener(void *tokener)
-{
-	json_tokener_free(tokener);
 }
 
 /*
@@ -59,123 +49,11 @@ estimate_memory(LakeBytes text)
 	return total;
 }
 
-static _Noreturn void
-throw_no_memory(const char *what)
-{
-	lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory while parsing %s", what);
-}
-
-static bool
-can_allocate(size_t size)
-{
-	void	   *volatile probe = malloc(size);
-	bool		succeeded = probe != NULL;
-
-	free(probe);
-	return succeeded;
-}
-
-/*
- * Charges size bytes to arena, and verifies that malloc can provide them.  When
- * malloc fails, json-c before 0.17 reports a syntax error, truncates a string
- * or crashes.
- */
-static void
-reserve_memory(LakeArena *arena, size_t size, const char *what)
-{
-	lake_arena_charge(arena, size);
-	if (!can_allocate(size))
-		throw_no_memory(what);
-}
-
-/*
- * Returns the length of the input chunk at offset start.  Either all its bytes
- * are ASCII or none is, and it does not end inside a UTF-8 sequence.
- */
-static size_t
-chunk_size(LakeBytes text, size_t start)
-{
-	size_t		limit = text.len - start > PARSE_CHUNK_SIZE ? start + PARSE_CHUNK_SIZE : text.len;
-	size_t		end = start;
-
-	while (end < limit && text.data[end] < 0x80)
-		end++;
-	if (end > start)
-		return end - start;
-	while (end < limit && text.data[end] >= 0x80)
-		end++;
-	while (end < text.len && (text.data[end] & 0xc0) == 0x80)
-		end++;
-	return end - start;
-}
-
-/*
- * Parses text in chunks, checking for interrupts.  The caller must release the
- * result.  Throws CORRUPT on invalid JSON or trailing garbage.
- */
-static LakeJson *
-tokenize(json_tokener *tokener, LakeBytes text, const char *what)
-{
-	LakeJson   *result;
-	enum json_tokener_error error;
-	size_t		end = 0;
-
-	do
-	{
-		lake_check_interrupts();
-
-		/*
-		 * In strict mode, json-c 0.18 rejects every non-ASCII byte in a
-		 * string.  Such bytes are invalid outside strings in any mode, so
-		 * they do not need strict mode.
-		 */
-		json_tokener_set_flags(tokener, text.data[end] < 0x80 ?
-							   JSON_TOKENER_STRICT : JSON_TOKENER_VALIDATE_UTF8);
-		errno = 0;
-		result = json_tokener_parse_ex(tokener, (const char *) text.data + end,
-									   (int) chunk_size(text, end));
-
-		/*
-		 * malloc also sets errno when it succeeds with mmap after brk has
-		 * failed.
-		 */
-		if (errno == ENOMEM && !can_allocate(estimate_memory(text)))
-		{
-			json_object_put(result);
-			throw_no_memory(what);
-		}
-		error = json_tokener_get_error(tokener);
-		end += json_tokener_get_parse_end(tokener);
-	} while (error == json_tokener_continue && end < text.len);
-	if (error == json_tokener_continue)
-	{
-		/* Signal the end of input, which terminates a top-level number. */
-		result = json_tokener_parse_ex(tokener, "", 1);
-		error = json_tokener_get_error(tokener);
-		end = text.len;
-	}
-	while (error == json_tokener_success && end < text.len &&
-		   json_is_space(text.data[end]))
-		end++;
-	if (error == json_tokener_success && end < text.len)
-	{
-		json_object_put(result);
-		error = json_tokener_error_parse_unexpected;
-	}
-	if (error != json_tokener_success)
-		lake_throw(LAKE_ERROR_CORRUPT,
-				   "%s is not valid JSON: %s at byte %zu", what,
-				   error == json_tokener_continue ? "unexpected end of input" :
-				   json_tokener_error_desc(error), end);
-	return result;
-}
-
 LakeJson *
 json_parse(LakeArena *arena, LakeBytes text, const char *what)
 {
-	LakeArena  *scratch = lake_arena_create(arena, "json tokener");
+	LakeArena  *scratch = lake_arena_create(arena, "json parser");
 	LakeJson  **result = lake_alloc(arena, sizeof *result);
-	json_tokener *tokener;
 
 	if (text.len > JSON_MAX_SIZE)
 		lake_throw(LAKE_ERROR_LIMIT,
@@ -184,15 +62,11 @@ json_parse(LakeArena *arena, LakeBytes text, const char *what)
 	if (text.len == 0)
 		lake_throw(LAKE_ERROR_CORRUPT, "%s is not valid JSON: input is empty",
 				   what);
-	reserve_memory(arena, estimate_memory(text), what);
-	tokener = json_tokener_new_ex(JSON_MAX_DEPTH);
-	if (tokener == NULL)
-		throw_no_memory(what);
-	lake_defer(scratch, free_tokener, tokener);
+	lake_arena_charge(arena, estimate_memory(text));
 
 	/* lake_defer() can throw, so call it before there is a result to leak. */
 	lake_defer(arena, put_object, result);
-	*result = tokenize(tokener, text, what);
+	json_parser_run(scratch, text, what, result);
 	lake_arena_destroy(scratch);
 	return *result;
 }
@@ -263,7 +137,9 @@ json_bool(LakeJson *value, const char *what)
 const char *
 json_text(LakeJson *value)
 {
-	return json_object_to_json_string_ext(value, JSON_C_TO_STRING_PLAIN);
+	size_t		length;
+
+	return json_serialize(value, true, &length);
 }
 
 LakeBytes

@@ -4,8 +4,7 @@
  * json-c allocates with malloc and counts references.  Nothing here throws
  * while it holds a reference that neither an arena nor a container owns.
  */
-#include <errno.h>
-
+#include "base/json_serialize.h"
 #include "base/json_writer.h"
 
 /* Rename json-c's json_bool type, which conflicts with our function. */
@@ -174,26 +173,11 @@ json_push_object(LakeJson *array)
 	return adopt_element(array, allocated(json_object_new_object()));
 }
 
-/* The result belongs to value and is valid until it is serialized again. */
-static const char *
-serialize(LakeJson *value, size_t *length)
-{
-	const int	flags = JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE;
-	const char *text;
-
-	/* If its buffer cannot grow, json-c may omit text and report success. */
-	errno = 0;
-	text = json_object_to_json_string_length(value, flags, length);
-	if (text == NULL || errno == ENOMEM || errno == EFBIG)
-		throw_no_memory();
-	return text;
-}
-
 void
 json_write(LakeBuffer *out, LakeJson *value)
 {
 	size_t		length;
-	const char *text = serialize(value, &length);
+	const char *text = json_serialize(value, false, &length);
 
 	buffer_append(out, text, length);
 }
@@ -202,7 +186,7 @@ char *
 json_to_cstring(LakeArena *arena, LakeJson *value)
 {
 	size_t		length;
-	const char *text = serialize(value, &length);
+	const char *text = json_serialize(value, false, &length);
 
 	return lake_strndup(arena, text, length);
 }

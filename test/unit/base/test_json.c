@@ -40,6 +40,8 @@ top_level_values_are_parsed(LakeArena *arena)
 	CHECK_INT(json_string(parse(arena, "\"a\\u0000b\""), "x").len, 3);
 	CHECK_INT(json_array_length(parse(arena, "[1, [], {}]"), "x"), 3);
 	CHECK_INT(json_kind(parse(arena, "{}")), JSON_OBJECT);
+	CHECK_STRING(json_text(parse(arena, "{\"a\":1,\"\\u0061\":[1.50E+3,NaN,-Infinity,-0]}")),
+				 "{\"a\":[1.50E+3,NaN,-Infinity,0]}");
 }
 
 static void
@@ -49,7 +51,8 @@ malformed_json_is_rejected(LakeArena *arena)
 		"", " ", "{", "[1", "[1,]", "{\"a\":1,}", "{\"a\"}", "{a:1}", "'a'",
 		"1 2", "[1]]", "tru", "\"\\x\"", "\"\xff\"", "/* c */ 1", "\"a",
 		"{\"a\":1 \"b\":2}", "nul", "+1", "\"\xc3\"", "1\xc3\xa9",
-		"[\xc3\xa9]", "[1\xc3\xa9]", "{}\xc3\xa9", "[\"\xc3\xa9\",]"
+		"[\xc3\xa9]", "[1\xc3\xa9]", "{}\xc3\xa9", "[\"\xc3\xa9\",]",
+		"01", "-", "1.", "1e+", "-NaN", "\"\\u12\"", "\"\\", "{\"a\":}"
 	};
 
 	for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
@@ -61,9 +64,8 @@ malformed_json_is_rejected(LakeArena *arena)
 }
 
 static void
-input_larger_than_a_chunk_is_parsed(LakeArena *arena)
+long_input_is_parsed(LakeArena *arena)
 {
-	/* With 6-byte elements, chunk boundaries fall inside elements. */
 	const int	count = 400000;
 	static const char word[] = "\"\xe2\x9d\x84\",";
 	char	   *text = lake_alloc(arena, (size_t) count * 6 + 3);
@@ -345,7 +347,7 @@ scanner_carries_strings_across_blocks(LakeArena *arena)
 static const UnitTest tests[] = {
 	UNIT(top_level_values_are_parsed),
 	UNIT(malformed_json_is_rejected),
-	UNIT(input_larger_than_a_chunk_is_parsed),
+	UNIT(long_input_is_parsed),
 	UNIT(too_many_values_are_rejected),
 #ifndef __SANITIZE_ADDRESS__
 	UNIT(failed_malloc_is_not_corruption),
