@@ -178,7 +178,9 @@ find_invariant(SchemaParser *parser, LakeJson *metadata, const char *name)
 
 	if (invariant.json == NULL)
 		return;
-	(void) lake_run_guarded(parse_invariant, &invariant, &error);
+	if (!lake_run_guarded(parse_invariant, &invariant, &error) &&
+		error.code == LAKE_ERROR_NO_MEMORY)
+		lake_throw(error.code, "%s", error.message);
 	properties_set(parser->schema->invariants, invariant.text,
 				   lake_printf(parser->scratch, "the invariant of column \"%s\"", name));
 }

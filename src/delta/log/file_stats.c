@@ -176,8 +176,12 @@ stats_pack(const DeltaDefinition *definition, LakeBytes json, LakeBuffer *out)
 	LakeCaughtError error;
 
 	out->len = 0;
-	if (is_object(json) && lake_run_guarded(parse_stats, &parser, &error))
+	if (!is_object(json))
+		return -1;
+	if (lake_run_guarded(parse_stats, &parser, &error))
 		return parser.rows < 0 ? -1 : parser.rows;
+	if (error.code == LAKE_ERROR_NO_MEMORY)
+		lake_throw(error.code, "%s", error.message);
 	out->len = 0;
 	return -1;
 }

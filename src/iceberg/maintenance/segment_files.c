@@ -100,9 +100,15 @@ visit_list(LakeArena *scratch, ObjectStore *store, const char *location, FileVis
 	buffer_init(&reader.records, scratch);
 	buffer_init(&path, scratch);
 	if (!history_file_read(scratch, store, location, ICEBERG_MAX_METADATA_BYTES,
-						   &reader.contents) ||
-		!lake_run_guarded(unpack_list, &reader, &error))
+						   &reader.contents))
 		return false;
+	if (!lake_run_guarded(unpack_list, &reader, &error))
+	{
+		/* A lack of memory must not make the list count as lost. */
+		if (error.code == LAKE_ERROR_NO_MEMORY)
+			lake_throw(error.code, "%s", error.message);
+		return false;
+	}
 	while (cursor_left(&reader.contents) > 0)
 	{
 		ReleasedFile file = decode_file(&reader.contents);
