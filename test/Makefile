@@ -156,6 +156,11 @@ $(TEST_PROGRAMS:=.o): $(BUILD)/%.o: test/%.c
 $(TEST_PROGRAMS): %: %.o $(TEST_CORE)
 	$(CC) $(CFLAGS_EXTRA) $(TEST_LDFLAGS) $< $(TEST_CORE) $(CORE_LIBS) -lssl -pthread -o $@
 
+# See test/fixtures/failing_malloc.h.
+FAILING_MALLOC_TESTS = $(addprefix $(BUILD)/unit/,base/test_json_memory catalogs/test_allocation_failures)
+$(FAILING_MALLOC_TESTS): private CORE_LIBS := $(patsubst -ljson-c,-l:libjson-c.a,$(CORE_LIBS)) \
+	-Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup
+
 # A fuzz harness, linked with the driver that replays a corpus or with libFuzzer
 FUZZ_DRIVER = test/fuzz/driver.c
 $(BUILD)/fuzz/%: test/fuzz/%.c test/fuzz/driver.c test/fuzz/limits.c $(TEST_CORE)
