@@ -36,7 +36,7 @@ CALL edit('t', '{schemas}', :'schemas');
 CALL edit('t', '{current-schema-id}', '1');
 CREATE FOREIGN TABLE writer () SERVER sync_types OPTIONS (namespace 'n', table 't');
 INSERT INTO writer VALUES (0.0049, 'x', 1, '2000-01-01', 1, '{0.0049}', 0.0049, '{"amount": 0.0049}', '{"town": "x"}');
-SELECT * FROM lake.sync_schema('t', drop_columns => true);
+SELECT * FROM lake.sync_table('t', drop_columns => true);
 SELECT scale, kind, chosen, unfit = '2000-01-01', shrunk, list FROM t;
 DROP VIEW v;
 SELECT * FROM lake.sync_namespace('sync_types', 'n', 'sync_types');
@@ -46,7 +46,7 @@ SELECT table_name, action, column_name FROM lake.sync_namespace('sync_types', 'n
 -- Without the earlier schema, a column still gets a type that can read its field.
 CALL make('u', 'a int');
 CALL edit('u', '{schemas,0,fields,0,type}', '"string"');
-SELECT * FROM lake.sync_schema('u');
+SELECT * FROM lake.sync_table('u');
 
 -- Delta's overwriteSchema, which also reorders the columns
 CREATE FUNCTION delta_schema(VARIADIC columns text[]) RETURNS text RETURN (
@@ -59,7 +59,7 @@ CREATE FUNCTION delta_schema(VARIADIC columns text[]) RETURNS text RETURN (
 SELECT put_file(:'location' || '/_delta_log/00000000000000000000.json', delta_schema('a decimal(9,2)', 'b integer', 'c string', 'e long')::bytea);
 CREATE FOREIGN TABLE d () SERVER sync_types OPTIONS (location :'location', format 'delta');
 SELECT put_file(:'location' || '/_delta_log/00000000000000000001.json', delta_schema('e long', 'c binary', 'b string', 'a decimal(9,4)')::bytea);
-SELECT * FROM lake.sync_schema('d');
+SELECT * FROM lake.sync_table('d');
 INSERT INTO d VALUES (0.0049, 'x', 'y', 1);
 TABLE d;
 

@@ -10,6 +10,7 @@
 void
 lake_assertion_failed(const char *condition, const char *file, int line)
 {
-	fprintf(stderr, "TRAP: failed lake_assert(%s), File: \"%s\", Line: %d\n", condition, file, line);
+	fprintf(stderr, "TRAP: failed lake_assert(%s), File: \"%s\", Line: %d\n",
+			condition, file, line);
 	abort();
 }

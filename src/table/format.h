@@ -165,8 +165,8 @@ typedef struct PropertyOps
 	int			path_key_count;
 
 	/*
-	 * Returns the name of the implemented property that a key is a misspelling
-	 * of, or NULL.  This is optional.
+	 * Returns the name of the implemented property that a key is a
+	 * misspelling of, or NULL.  This is optional.
 	 */
 	const char *(*correct_name) (const char *key);
 

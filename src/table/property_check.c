@@ -62,7 +62,8 @@ check_own_value(const StoredKey *entry, const char *value)
 }
 
 static void
-check_unknown(LakeArena *arena, NameCorrector correct_name, const LakeTable *table, KeyValue request)
+check_unknown(LakeArena *arena, NameCorrector correct_name, const LakeTable *table,
+			  KeyValue request)
 {
 	bool		is_ours = stored_key_is_ours(text_to_lower(arena, request.key));
 	NearestName nearest = {request.key, is_ours ? SIZE_MAX : PROPERTY_MAX_EDITS, NULL};

@@ -215,7 +215,8 @@ typedef struct StoredKey
 	StoredValue type;
 	StoredAccess access;
 	const char *since;			/* the first release that wrote it */
-	bool		is_copied;		/* a property by clones, a summary entry by picks */
+	bool		is_copied;		/* a property by clones, a summary entry by
+								 * picks */
 } StoredKey;
 
 /* All keys, followed by an entry whose name is NULL */

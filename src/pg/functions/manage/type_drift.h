@@ -10,14 +10,16 @@
 typedef enum TypeDrift
 {
 	DRIFT_NONE,
-	DRIFT_IN_COMPOSITE,			/* an attribute of a composite type has drifted */
+	DRIFT_IN_COMPOSITE,			/* an attribute of a composite type has
+								 * drifted */
 	DRIFT_REPLACED,				/* by an unrelated type */
 	DRIFT_WIDENED
 } TypeDrift;
 
 /*
  * Compares an earlier type of a field with its present one.  Returns DRIFT_NONE unless the SQL type
- * is the default for the earlier one, and may not hold all new values.  The user has chosen any other.
+ * is the default for the earlier one, and may not hold all new values.  The user has chosen
+ * any other.
  */
 extern TypeDrift type_drift(const LakeType *old, const LakeType *new, Oid type_oid, int32 typmod);
 
