@@ -24,7 +24,7 @@ CREATE FUNCTION make(name text, properties text = '{}') RETURNS void LANGUAGE pl
 BEGIN
   EXECUTE format('CREATE FOREIGN TABLE %I (id int, v int) SERVER trash OPTIONS (namespace ''t'', "table" %1$L,
     create_if_missing ''true'', properties %L, location %L)', name,
-    '{"write.delete.mode": "copy-on-write", "write.update.mode": "copy-on-write", "write.metadata.previous-versions-max": "100",
+    '{"write.delete.mode": "copy-on-write", "write.update.mode": "copy-on-write", "lakefdw.metadata.previous-versions-max": "100",
       "write.metadata.delete-after-commit.enabled": "false"}' || properties::jsonb, dir || '/t/' || name) FROM trash;
 END $$;
 CREATE PROCEDURE fill(name text) LANGUAGE plpgsql AS $$

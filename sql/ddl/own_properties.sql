@@ -80,7 +80,7 @@ SELECT metadata('t')->'properties' AS properties \gset
 CALL edit('t', '{properties}', :'properties'::jsonb || '{"lakefdw.later": "1", "lakefdw.infinty": "2", "write.delete.mod": "3"}');
 INSERT INTO t VALUES ('2000-01-01');
 ALTER TABLE t ADD filled int DEFAULT 1;
-SELECT FROM lake.set_properties('t', (SELECT jsonb_object_agg(key, value) FROM lake.properties('t') WHERE key ~ 'later|mod$'));
+SELECT FROM lake.set_properties('t', (SELECT jsonb_object_agg(key, value) FROM lake.properties('t') WHERE key ~ 'later'));
 SELECT outcome(rest_update('{"action": "set-properties", "updates": {"lakefdw.later": "1", "a": "b"}}'));
 SELECT outcome(rest_update('{"action": "remove-properties", "removals": ["lakefdw.later"]}'));
 SELECT outcome($$SELECT lake.set_properties('t', '{"lakefdw.later": "2"}')$$);

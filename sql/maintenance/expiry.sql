@@ -21,11 +21,11 @@ CREATE FUNCTION make(name text, properties text = '{}') RETURNS void LANGUAGE pl
 BEGIN
   EXECUTE format('CREATE FOREIGN TABLE %I (id int, v int) SERVER old OPTIONS (namespace ''t'', "table" %1$L,
     create_if_missing ''true'', properties %L, location %L)', name,
-    '{"write.delete.mode": "copy-on-write", "write.update.mode": "copy-on-write", "write.metadata.previous-versions-max": "100",
+    '{"write.delete.mode": "copy-on-write", "write.update.mode": "copy-on-write", "lakefdw.metadata.previous-versions-max": "100",
       "write.metadata.delete-after-commit.enabled": "false"}' || properties::jsonb, dir || '/t/' || name) FROM old;
 END $$;
 \echo == metadata files that drop out of the metadata log
-SELECT make('logged', '{"write.metadata.previous-versions-max": "2"}');
+SELECT make('logged', '{"lakefdw.metadata.previous-versions-max": "2"}');
 INSERT INTO logged VALUES (1, 1);
 INSERT INTO logged VALUES (2, 2);
 INSERT INTO logged VALUES (3, 3);
@@ -42,13 +42,13 @@ SELECT count(*) FROM lake.metadata_log_entries('logged') m JOIN disk ON path = m
 SELECT * FROM files('logged') WHERE kind = 'metadata';
 SELECT count(*) FROM logged;
 -- Raising the limit retains one more metadata file.
-SELECT lake.set_properties('logged', '{"write.metadata.previous-versions-max": "3"}');
+SELECT lake.set_properties('logged', '{"lakefdw.metadata.previous-versions-max": "3"}');
 SELECT count(*) FROM lake.deletion_queue;
 INSERT INTO logged VALUES (7, 7);
 SELECT count(*) FROM lake.deletion_queue;
 \echo == expiring snapshots and their unreferenced files
 -- five snapshots: two appends, a rewrite, a position delete, an append
-SELECT make('t', '{"write.update.mode": "copy-on-write", "write.delete.mode": "merge-on-read", "write.metadata.previous-versions-max": "1",
+SELECT make('t', '{"write.update.mode": "copy-on-write", "write.delete.mode": "merge-on-read", "lakefdw.metadata.previous-versions-max": "1",
   "write.metadata.delete-after-commit.enabled": "true"}');
 INSERT INTO t SELECT g, 1 FROM generate_series(1, 10) g;
 INSERT INTO t SELECT g, 2 FROM generate_series(11, 20) g;
@@ -119,7 +119,7 @@ SELECT count(*), sum(v) FROM t;
 SELECT count(*) FROM lake.remove_orphan_files('t');
 SELECT kind, files, queued FROM files('t');
 \echo == files used only by a branch (76) and the previous metadata file (80) are kept
-SELECT make('forked', '{"write.metadata.previous-versions-max": "1", "write.metadata.delete-after-commit.enabled": "true"}');
+SELECT make('forked', '{"lakefdw.metadata.previous-versions-max": "1", "write.metadata.delete-after-commit.enabled": "true"}');
 INSERT INTO forked SELECT g, 1 FROM generate_series(1, 10) g;
 SELECT name FROM lake.create_branch('forked', 'dev', max_snapshot_age => '1 ms');
 SET lakefdw.branch = 'dev';

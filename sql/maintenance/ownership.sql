@@ -327,7 +327,7 @@ SELECT count(*) FROM lake.deletion_queue;
 -- Superseded metadata files are protected in the same way.
 CALL fill('e');
 SELECT FROM lake.register_table('lake', 'n.e2', earlier('e'));
-SELECT lake.set_properties('e', '{"write.metadata.delete-after-commit.enabled": "true", "write.metadata.previous-versions-max": "1"}');
+SELECT lake.set_properties('e', '{"write.metadata.delete-after-commit.enabled": "true", "lakefdw.metadata.previous-versions-max": "1"}');
 INSERT INTO e VALUES (3);
 TABLE process;
 SELECT lake.drop_table('lake', 'n.e2');
@@ -348,7 +348,7 @@ CALL shell('touch -t 200001010000 n/g/metadata/*');
 SELECT substring(f FROM 'fork') FROM lake.remove_orphan_files('g') f;
 -- A fork is still recognized when it is older than the whole metadata log.
 SELECT FROM fork(:'fork', '/n/g/metadata/00003-fork');
-SELECT lake.set_properties('g', '{"write.metadata.previous-versions-max": "1", "write.metadata.delete-after-commit.enabled": "true"}');
+SELECT lake.set_properties('g', '{"lakefdw.metadata.previous-versions-max": "1", "write.metadata.delete-after-commit.enabled": "true"}');
 INSERT INTO g VALUES (3);
 SELECT delete_all_ways('g');
 -- Incomplete files are orphans too.
@@ -431,7 +431,7 @@ CALL fill('long');
 SELECT forge(earlier('long'), '/n/long/metadata/00002-left', '{"properties": {}}') AS left_over \gset
 SELECT FROM forge(:'left_over', '/n/long/metadata/00003-left', jsonb_build_object('metadata-log',
   jsonb_build_array(jsonb_build_object('timestamp-ms', 1, 'metadata-file', :'left_over'))));
-SELECT lake.set_properties('long', '{"write.metadata.previous-versions-max": "1", "write.metadata.delete-after-commit.enabled": "true"}');
+SELECT lake.set_properties('long', '{"lakefdw.metadata.previous-versions-max": "1", "write.metadata.delete-after-commit.enabled": "true"}');
 INSERT INTO long VALUES (3);
 INSERT INTO long VALUES (4);
 CALL shell('cd n/long/metadata && find . -name "0000[0-4]-*" ! -name "*-left.*" -delete');

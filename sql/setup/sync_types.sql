@@ -37,9 +37,9 @@ CALL edit('t', '{current-schema-id}', '1');
 CREATE FOREIGN TABLE writer () SERVER sync_types OPTIONS (namespace 'n', table 't');
 INSERT INTO writer VALUES (0.0049, 'x', 1, '2000-01-01', 1, '{0.0049}', 0.0049, '{"amount": 0.0049}', '{"town": "x"}');
 SELECT * FROM lake.sync_table('t', drop_columns => true);
-SELECT scale, kind, chosen, unfit = '2000-01-01', shrunk, list FROM t;
 DROP VIEW v;
 SELECT * FROM lake.sync_namespace('sync_types', 'n', 'sync_types');
+SELECT scale, kind, chosen, unfit = '2000-01-01', shrunk, list, viewed FROM t;
 SELECT unreadable('t'), unreadable('imported');
 -- A further call only repeats the reports.
 SELECT table_name, action, column_name FROM lake.sync_namespace('sync_types', 'n', 'sync_types');
@@ -56,9 +56,9 @@ CREATE FUNCTION delta_schema(VARIADIC columns text[]) RETURNS text RETURN (
   FROM unnest(columns) c);
 \! mkdir -p -m 777 "$HERE"/d "$HERE"/d/_delta_log
 \set location :here '/d'
-SELECT put_file(:'location' || '/_delta_log/00000000000000000000.json', delta_schema('a decimal(9,2)', 'b integer', 'c string', 'e long')::bytea);
+SELECT put_file(:'location' || '/_delta_log/00000000000000000000.json', convert_to(delta_schema('a decimal(9,2)', 'b integer', 'c string', 'e long'), 'UTF8'));
 CREATE FOREIGN TABLE d () SERVER sync_types OPTIONS (location :'location', format 'delta');
-SELECT put_file(:'location' || '/_delta_log/00000000000000000001.json', delta_schema('e long', 'c binary', 'b string', 'a decimal(9,4)')::bytea);
+SELECT put_file(:'location' || '/_delta_log/00000000000000000001.json', convert_to(delta_schema('e long', 'c binary', 'b string', 'a decimal(9,4)'), 'UTF8'));
 SELECT * FROM lake.sync_table('d');
 INSERT INTO d VALUES (0.0049, 'x', 'y', 1);
 TABLE d;

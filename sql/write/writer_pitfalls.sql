@@ -114,7 +114,7 @@ UPDATE days SET v = 'new' WHERE k = 1 AND ts = '2026-01-01 10:00';
 SELECT * FROM days ORDER BY k;
 
 -- 80: the files listed in the metadata log are not deleted
-CALL make('retained', 'id int', $$, properties '{"write.metadata.previous-versions-max": "1", "write.metadata.delete-after-commit.enabled": "true"}'$$);
+CALL make('retained', 'id int', $$, properties '{"lakefdw.metadata.previous-versions-max": "1", "write.metadata.delete-after-commit.enabled": "true"}'$$);
 DO $$ BEGIN FOR i IN 1..5 LOOP INSERT INTO retained VALUES (i); COMMIT; END LOOP; END $$;
 SELECT count(*), count(pg_stat_file(file)) FROM lake.metadata_log_entries('retained');
 SELECT count(*) FROM retained;

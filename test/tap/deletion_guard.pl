@@ -36,6 +36,6 @@ sql("UPDATE lake.iceberg_tables SET metadata_location = '$renumbered' WHERE tabl
 	UPDATE lake.deletion_queue SET path = '$renumbered' WHERE table_name = 'u'");
 sql('INSERT INTO u VALUES (1)');
 ok(-f $renumbered, 'a commit keeps the version that it builds on');
-like(slurp_file($node->logfile), qr/superseded metadata files of foreign table "u": refusing to delete/, '... and logs that');
+like(slurp_file($node->logfile), qr/superseded metadata files of foreign table "public.u": refusing to delete/, '... and logs that');
 
 done_testing();
