@@ -1,7 +1,7 @@
 /*
  * JSON parsing, and type-checked access to the result.
  *
- * The parser wraps json-c with limits on depth and size.  The scanner
+ * The parser builds json-c's values, with limits on depth and size.  The scanner
  * in json_scan.h locates object members and array elements in unparsed text,
  * so that callers can parse only those they need: table metadata with 10,000
  * snapshots takes 75 ms to parse but 4 ms to scan.  Within a value that it

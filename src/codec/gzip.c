@@ -37,7 +37,10 @@ static const InflateFn inflate_fns[] = {
 static void
 destroy_state(void *arg)
 {
-	libdeflate_free_decompressor(arg);
+	CodecContext *context = arg;
+
+	libdeflate_free_decompressor(context->deflate);
+	context->deflate = NULL;
 }
 
 static struct libdeflate_decompressor *
@@ -47,10 +50,10 @@ get_state(CodecContext *context)
 
 	if (state != NULL)
 		return state;
+	lake_defer(context->arena, destroy_state, context);
 	state = libdeflate_alloc_decompressor();
 	if (state == NULL)
 		codec_throw_no_state("libdeflate");
-	lake_defer(context->arena, destroy_state, state);
 	context->deflate = state;
 	return state;
 }
@@ -88,11 +91,11 @@ get_stream(CodecContext *context, Wrapper wrapper)
 		return stream;
 	}
 	stream = lake_alloc(context->arena, sizeof *stream);
+	lake_defer(context->arena, destroy_stream, stream);
 	/* Negative window bits select raw deflate; + 32 detects gzip or zlib. */
 	if (inflateInit2(stream, wrapper == WRAPPER_NONE ? -MAX_WBITS :
 					 MAX_WBITS + 32) != Z_OK)
 		codec_throw_no_state("zlib");
-	lake_defer(context->arena, destroy_stream, stream);
 	*slot = stream;
 	return stream;
 }
@@ -338,6 +341,7 @@ destroy_compressor(void *arg)
 	CodecContext *context = arg;
 
 	libdeflate_free_compressor(context->deflate_out);
+	context->deflate_out = NULL;
 }
 
 /*
@@ -351,13 +355,12 @@ get_compressor(CodecContext *context, int level)
 
 	if (context->deflate_out != NULL && context->deflate_level == level)
 		return context->deflate_out;
+	if (context->deflate_out == NULL)
+		lake_defer(context->arena, destroy_compressor, context);
 	state = libdeflate_alloc_compressor(level);
 	if (state == NULL)
 		codec_throw_no_state("libdeflate");
-	if (context->deflate_out == NULL)
-		lake_defer(context->arena, destroy_compressor, context);
-	else
-		libdeflate_free_compressor(context->deflate_out);
+	libdeflate_free_compressor(context->deflate_out);
 	context->deflate_out = state;
 	context->deflate_level = level;
 	return state;

@@ -129,7 +129,10 @@ decompress_hadoop(const uint8_t *src, size_t src_size,
 static void
 destroy_frame_state(void *arg)
 {
-	LZ4F_freeDecompressionContext(arg);
+	CodecContext *context = arg;
+
+	LZ4F_freeDecompressionContext(context->lz4_frame);
+	context->lz4_frame = NULL;
 }
 
 /* Returns the context's frame decompressor, ready for a new frame. */
@@ -143,9 +146,9 @@ get_frame_state(CodecContext *context)
 		LZ4F_resetDecompressionContext(state);
 		return state;
 	}
+	lake_defer(context->arena, destroy_frame_state, context);
 	if (LZ4F_isError(LZ4F_createDecompressionContext(&state, LZ4F_VERSION)))
 		codec_throw_no_state("lz4");
-	lake_defer(context->arena, destroy_frame_state, state);
 	context->lz4_frame = state;
 	return state;
 }

@@ -19,7 +19,10 @@
 static void
 destroy_state(void *arg)
 {
-	ZSTD_freeDCtx(arg);
+	CodecContext *context = arg;
+
+	ZSTD_freeDCtx(context->zstd);
+	context->zstd = NULL;
 }
 
 static ZSTD_DCtx *
@@ -29,10 +32,10 @@ get_state(CodecContext *context)
 
 	if (state != NULL)
 		return state;
+	lake_defer(context->arena, destroy_state, context);
 	state = ZSTD_createDCtx();
 	if (state == NULL)
 		codec_throw_no_state("zstd");
-	lake_defer(context->arena, destroy_state, state);
 	ZSTD_DCtx_setParameter(state, ZSTD_d_windowLogMax, MAX_WINDOW_LOG);
 	context->zstd = state;
 	return state;
@@ -144,7 +147,10 @@ codec_zstd_append(CodecContext *context,
 static void
 destroy_compressor(void *arg)
 {
-	ZSTD_freeCCtx(arg);
+	CodecContext *context = arg;
+
+	ZSTD_freeCCtx(context->zstd_out);
+	context->zstd_out = NULL;
 }
 
 static ZSTD_CCtx *
@@ -154,10 +160,10 @@ get_compressor(CodecContext *context)
 
 	if (state != NULL)
 		return state;
+	lake_defer(context->arena, destroy_compressor, context);
 	state = ZSTD_createCCtx();
 	if (state == NULL)
 		codec_throw_no_state("zstd");
-	lake_defer(context->arena, destroy_compressor, state);
 	context->zstd_out = state;
 	return state;
 }

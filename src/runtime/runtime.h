@@ -17,8 +17,8 @@
  * absent file, a lost race or the end of the data, are return values.
  *
  * 2. It never throws through an external library's stack frame or out of a
- * thread.  It registers each library handle with lake_defer() immediately
- * after creating it, so that a later error cannot leak the handle.
+ * thread.  It registers the cleanup of each library handle with lake_defer()
+ * before creating it, so that no error can leak the handle.
  *
  * 3. It updates long-lived state with a single assignment, after every step
  * that can throw.
