@@ -14,8 +14,8 @@ prefer_fast_build()
 	if [[ ${OPTIMIZE:-} != 1 && -z ${BUILD:-}${CFLAGS_EXTRA:-}${SERVER_CFLAGS_EXTRA:-} ]]; then
 		export BUILD=build-fast PRECOMPILE=${PRECOMPILE:-1} HARDENING=
 		# At -Og, gcc 14 cannot inline the functions that xxhash.h requires it to.
-		export CFLAGS_EXTRA="-Og -g0 -DXXH_NO_INLINE_HINTS"
-		export SERVER_CFLAGS_EXTRA="-O0 -g0 -U_FORTIFY_SOURCE"
+		export CFLAGS_EXTRA="-Og -g1 -DXXH_NO_INLINE_HINTS"
+		export SERVER_CFLAGS_EXTRA="-O0 -g1 -U_FORTIFY_SOURCE"
 	fi
 }
 
