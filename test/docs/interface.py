@@ -52,10 +52,16 @@ def options():
             yield f"option of {OWNERS[owner]} {name}"
 
 
+def stored_keys():
+    """Users' tables hold these keys, so none can be renamed."""
+    for name in re.findall(r'(?m)^#define \w+\s+"(lakefdw.*)"', Path("src/table/stored_keys.h").read_text()):
+        yield f"stored key {name}"
+
+
 def check_interface():
     status, out, err = psql(OBJECTS, "-d", "postgres")
     check("listing the interface", status == 0, err)
-    actual = sorted([*out.splitlines(), *options()])
+    actual = sorted([*out.splitlines(), *options(), *stored_keys()])
     if os.environ.get("ACCEPT") == "1":
         LISTING.write_text("\n".join(actual) + "\n")
     changes = difflib.unified_diff(LISTING.read_text().splitlines(), actual, n=0, lineterm="")
