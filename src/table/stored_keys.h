@@ -30,7 +30,7 @@
 /* The age at which maintenance rewrites a data file that has any deleted row */
 #define PROPERTY_PURGE_AFTER "lakefdw.purge-after-ms"
 
-/* How many snapshots of main stay in the metadata of a table that has such segments */
+/* How many snapshots of main stay in the metadata of a table that has history segments */
 #define PROPERTY_SNAPSHOT_LIMIT "lakefdw.snapshot-limit"
 #define DEFAULT_SNAPSHOT_LIMIT	1000
 
@@ -174,10 +174,10 @@
 /* The key of LakeField.conversions in a column's metadata */
 #define DELTA_CONVERSIONS "lakefdw.conversions"
 
-/* Likewise for the checkpoint at which the log starts */
+/* For a table's UUID, the application id of the checkpoint at which the log starts */
 #define DELTA_LOG_ID "lakefdw.log.%s"
 
-/* For a table's UUID, the application id of the oldest version whose data files are kept */
+/* Likewise for the oldest version whose data files are kept */
 #define DELTA_VACUUM_ID "lakefdw.vacuum.%s"
 
 /* ---- the registry ---- */
@@ -217,6 +217,7 @@ typedef struct StoredKey
 	const char *since;			/* the first release that wrote it */
 	bool		is_copied;		/* a property by clones, a summary entry by
 								 * picks */
+	bool		is_hosted;		/* may only the catalog's own database write it? */
 } StoredKey;
 
 /* All keys, followed by an entry whose name is NULL */
@@ -227,6 +228,9 @@ extern const StoredKey *stored_key_find(StoredPlace place, const char *key);
 
 /* Is the key in our namespace?  It may come from another release, and have no entry. */
 extern bool stored_key_is_ours(const char *key);
+
+/* Is this a property that lakefdw maintains also as the client of a catalog? */
+extern bool stored_key_is_client_record(const char *key);
 
 /* Is this one of our table properties that users may set? */
 extern bool stored_key_is_settable(const char *key);

@@ -260,7 +260,8 @@ def rest(method, path, body="NULL"):
     return f"SELECT lake.rest_request('{method}', '/v1/{path}', {body});"
 
 
-REST_TABLE = """'{"name": "n", "stage-create": %s,
+# A client can name the author's domain as the type of a new column.
+REST_TABLE = """'{"name": "n", "stage-create": %s, "properties": {"lakefdw.type.1": "app.dom"},
     "schema": {"type": "struct", "fields": [{"id": 1, "name": "d", "type": "int", "required": false}]}}'"""
 
 FUNCTIONS += once([

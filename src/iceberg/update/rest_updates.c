@@ -161,7 +161,8 @@ change_property(UpdateParser *parser, KeyValue pair)
 	bool		is_unchanged = is_first && parser->base != NULL &&
 		properties_have_value(parser->base, pair.key, pair.value);
 
-	if (!is_unchanged || pair.value == NULL)
+	/* The client can be lakefdw in another database. */
+	if ((!is_unchanged || pair.value == NULL) && !stored_key_is_client_record(pair.key))
 		property_check_request(parser->arena, iceberg_correct_property_name, parser->base, pair);
 	if (is_unchanged)
 		return;
