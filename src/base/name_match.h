@@ -62,6 +62,9 @@ extern void name_index_add(NameIndex *names, const char *name, int index);
  */
 extern NameMatch name_index_match(const NameIndex *names, LakeBytes name, bool may_fold);
 
+/* The most edits for which PostgreSQL suggests a name */
+#define NAME_MAX_EDITS 4
+
 /* A search for the candidate that is nearest to a misspelled name.  Set the first two members. */
 typedef struct NearestName
 {

@@ -9,6 +9,7 @@
 
 #include "utils/snapmgr.h"
 
+#include "base/name_match.h"
 #include "catalogs/file_catalog.h"
 #include "catalogs/metadata_file.h"
 #include "iceberg/iceberg_format.h"
@@ -104,17 +105,14 @@ hosted_list_tables(Catalog *catalog, LakeArena *arena, const char *name_space,
 static const char *
 hosted_missing_hint(Catalog *catalog, LakeArena *arena, TableIdent ident)
 {
-	NearMatch	match;
+	NearestName match = {ident.name, NAME_MAX_EDITS};
 	ListCell   *cell;
 	bool		exists;
 
-	near_match_init(&match, name_from_lake(ident.name));
 	foreach(cell, hosted_catalog_list(server_of(catalog), ident.name_space, false, &exists))
-		near_match_consider(&match,
-							name_from_lake(((CatalogEntry *) lfirst(cell))->ident.name));
+		nearest_name_consider(&match, ((CatalogEntry *) lfirst(cell))->ident.name);
 	if (match.best != NULL)
-		return lake_printf(arena, "Perhaps you meant the lake table \"%s\".",
-						   name_to_lake(match.best));
+		return lake_printf(arena, "Perhaps you meant the lake table \"%s\".", match.best);
 	if (exists)
 		return "Use the option create_if_missing to create it, or lake.register_table() to add an existing table.";
 	return lake_printf(arena,

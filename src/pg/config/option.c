@@ -20,8 +20,8 @@
 #include "utils/builtins.h"
 #include "utils/jsonb.h"
 #include "utils/timestamp.h"
-#include "utils/varlena.h"
 
+#include "base/name_match.h"
 #include "pg/config/connection_option.h"
 #include "pg/config/option.h"
 #include "pg/config/selector.h"
@@ -319,64 +319,30 @@ lookup_option(const char *name, Oid catalog)
 	return NULL;
 }
 
-void
-near_match_init(NearMatch *match, const char *wanted)
-{
-	match->wanted = wanted;
-	match->best = NULL;
-	match->distance = -1;
-}
-
-/* Like PostgreSQL, allow at most 4 edits and at most half the length. */
-void
-near_match_consider(NearMatch *match, const char *candidate)
-{
-	int			wanted_len = (int) strlen(match->wanted);
-	int			candidate_len = (int) strlen(candidate);
-	int			limit = match->distance < 0 ? 4 : match->distance - 1;
-	int			distance;
-
-	if (limit < 0 || wanted_len > NAMEDATALEN || candidate_len > NAMEDATALEN)
-		return;
-	/* Names from metadata might not be valid in the database encoding. */
-	if (!pg_verifymbstr(match->wanted, wanted_len, true) ||
-		!pg_verifymbstr(candidate, candidate_len, true))
-		return;
-	distance = varstr_levenshtein_less_equal(match->wanted, wanted_len,
-											 candidate, candidate_len,
-											 1, 1, 1, limit, true);
-	if (distance <= limit && distance <= wanted_len / 2)
-	{
-		match->best = candidate;
-		match->distance = distance;
-	}
-}
-
 /* Reports an unknown option; suggest a similar name or list the valid ones. */
 static pg_noinline void
 throw_unknown_option(const char *name, Oid catalog)
 {
-	NearMatch	match;
+	NearestName match = {name, NAME_MAX_EDITS};
 	StringInfoData valid;
 	bool		has_many = false;	/* too many options to list? */
 	const ConnectionOption *meant = connection_option_for_property(name, catalog);
 
 	initStringInfo(&valid);
-	near_match_init(&match, name);
 	for (size_t i = 0; i < lengthof(lake_options); i++)
 	{
 		if (lake_options[i].catalog != catalog)
 			continue;
 		appendStringInfo(&valid, "%s%s", valid.len > 0 ? ", " : "",
 						 lake_options[i].name);
-		near_match_consider(&match, lake_options[i].name);
+		nearest_name_consider(&match, lake_options[i].name);
 	}
 	for (const ConnectionOption *option = connection_options; option->name != NULL; option++)
 	{
 		if (option->object != catalog)
 			continue;
 		has_many = true;
-		near_match_consider(&match, option->name);
+		nearest_name_consider(&match, option->name);
 	}
 	ereport(ERROR,
 			errcode(ERRCODE_FDW_INVALID_OPTION_NAME),

@@ -135,20 +135,6 @@ extern void options_parse_identity(List *list, LakeTableOptions *options);
 extern void options_parse_column(List *list, const char **column_name,
 								 int32 *field_id);
 
-/* State for finding the closest match to a misspelled name */
-typedef struct NearMatch
-{
-	const char *wanted;
-	const char *best;			/* closest candidate, or NULL if none */
-	int			distance;		/* its edit distance */
-} NearMatch;
-
-/* Starts a search for names similar to wanted, which is not copied. */
-extern void near_match_init(NearMatch *match, const char *wanted);
-
-/* Remembers candidate, without copying it, if it is the best match so far. */
-extern void near_match_consider(NearMatch *match, const char *candidate);
-
 /*
  * Adds each location of a comma-separated list to the allowed locations in
  * rules, allocating in arena.  Throws INVALID for a malformed location.

@@ -17,6 +17,7 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "base/name_match.h"
 #include "base/text.h"
 #include "compute/hive_partition.h"
 #include "data/read/stored_type.h"
@@ -171,7 +172,7 @@ binding_is_unsampled(const ColumnScope *scope, const ColumnKey *key)
 static pg_noinline void
 throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 {
-	NearMatch	match;
+	NearestName match = {lake_name(key), NAME_MAX_EDITS};
 
 	if (uses_id(scope, key))
 		ereport(ERROR,
@@ -179,9 +180,8 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 				errmsg("column \"%s\" of foreign table \"%s\" refers to field id %d, which does not exist in the lake table",
 					   key->attribute, scope->relation_name, key->field_id),
 				errhint("The lake column may have been dropped.  Use lake.sync_table() with drop_columns => true to update the foreign table."));
-	near_match_init(&match, lake_name(key));
 	for (int i = 0; i < scope->declared->field_count; i++)
-		near_match_consider(&match, scope->declared->fields[i].name);
+		nearest_name_consider(&match, scope->declared->fields[i].name);
 	ereport(ERROR,
 			errcode(ERRCODE_UNDEFINED_COLUMN),
 			errmsg("the lake table of foreign table \"%s\" has no column \"%s\"",

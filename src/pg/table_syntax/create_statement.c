@@ -23,6 +23,7 @@
 #include "utils/json.h"
 #include "utils/syscache.h"
 
+#include "base/name_match.h"
 #include "pg/catalog/registry.h"
 #include "pg/copy/load_from.h"
 #include "pg/datum/result_type.h"
@@ -103,17 +104,16 @@ check_parameter(const char *name)
 		"server", "namespace", "table", "partition_by", "sort_by", "location", "format_version",
 		"properties", "primary_key", "enforce_key"
 	};
-	NearMatch	match;
+	NearestName match = {name, NAME_MAX_EDITS};
 
 	if (strcmp(name, "load_from") == 0)
 		utility_reject("CREATE TABLE AS with load_from", NULL);
-	near_match_init(&match, name);
-	near_match_consider(&match, "load_from");
+	nearest_name_consider(&match, "load_from");
 	for (int i = 0; i < lengthof(options); i++)
 	{
 		if (strcmp(name, options[i]) == 0)
 			return;
-		near_match_consider(&match, options[i]);
+		nearest_name_consider(&match, options[i]);
 	}
 	ereport(ERROR,
 			errcode(ERRCODE_INVALID_PARAMETER_VALUE),
