@@ -45,7 +45,7 @@
 #include "pg/cleanup/placement.h"
 #include "pg/config/selector.h"
 #include "pg/executor/modify/branch_check.h"
-#include "pg/functions/manage/sync_schema.h"
+#include "pg/functions/manage/sync_table.h"
 #include "pg/maintenance/client_lease.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/pending/pending_chain.h"

@@ -34,7 +34,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
-#include "pg/functions/manage/sync_schema.h"
+#include "pg/functions/manage/sync_table.h"
 #include "pg/pending/open_relation.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"

@@ -19,7 +19,7 @@
 #include "pg/ddl/import.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
-#include "pg/functions/manage/sync_schema.h"
+#include "pg/functions/manage/sync_table.h"
 #include "pg/functions/manage/type_drift.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/replica.h"

@@ -3,8 +3,8 @@
  *
  * Results are allocated in the current memory context.
  */
-#ifndef LAKE_SYNC_SCHEMA_H
-#define LAKE_SYNC_SCHEMA_H
+#ifndef LAKE_SYNC_TABLE_H
+#define LAKE_SYNC_TABLE_H
 
 #include "nodes/pg_list.h"
 #include "storage/lockdefs.h"
@@ -38,4 +38,4 @@ extern bool sync_columns_needed(Oid relid, List **skipped);
  */
 extern void sync_all_columns(Oid relid, const LakeSchema *previous);
 
-#endif							/* LAKE_SYNC_SCHEMA_H */
+#endif							/* LAKE_SYNC_TABLE_H */
