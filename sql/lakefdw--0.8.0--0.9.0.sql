@@ -356,8 +356,8 @@ $$;
 ALTER TABLE lake.catalog_identity ADD dumped_version text;
 COMMENT ON COLUMN lake.catalog_identity.dumped_version IS
   'for a restored row, the version of the extension that was dumped';
--- No column may be added.  An older version could not restore the row, and would then take the
--- copy for the original.
+-- No further column may be added.  An older version could not restore the row, and would then
+-- take the copy for the original.
 SELECT pg_extension_config_dump('lake.catalog_identity', 'WHERE false UNION ALL
   SELECT system_identifier, database_oid, timeline, claimed_at, control_file, claimed_by,
     is_takeover, host_id, copied_from, predecessors, coalesce(dumped_version, extversion)
@@ -385,8 +385,10 @@ COMMENT ON FUNCTION lake_private.lakefdw_restore_state() IS
 -- Dumps of version 0.8.0 name these tables, among others.
 CREATE TABLE lake.schema_origins (LIKE lake_private.schema_origins,
   CONSTRAINT is_empty CHECK (false));
-CREATE TABLE lake.snapshot_holds (LIKE lake_private.snapshot_holds INCLUDING DEFAULTS,
-  CONSTRAINT is_empty CHECK (false));
+CREATE TABLE lake.snapshot_holds (
+  holder_uuid text CONSTRAINT is_empty CHECK (false), source_uuid text, snapshot_id bigint,
+  size bigint, holder_name text, source_name text, digest bigint, catalog text,
+  created_at timestamptz);
 CREATE TABLE lake.table_placeholders (LIKE lake_private.table_placeholders,
   CONSTRAINT is_empty CHECK (false));
 
@@ -407,6 +409,7 @@ BEGIN
   END LOOP;
 END
 $$;
+COMMENT ON TABLE lake.mirror_dump IS 'internal: the form of a mirror''s entries in dumps';
 CREATE TRIGGER restore_state INSTEAD OF INSERT ON lake.table_directories
   FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_restore_state();
 
@@ -480,10 +483,9 @@ COMMENT ON FUNCTION lake.allow_directory IS
   'lets a managed table use files outside its own directory';
 
 CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint = NULL,
-    force boolean = false,
-    snapshot bigint = NULL, since timestamptz = '-infinity', ref text = NULL,
-    through bigint = NULL, on_conflict text = 'error',
-    until timestamptz = 'infinity', through_ref text = NULL, committed_by text = 'public',
+    force boolean = false, through bigint = NULL, on_conflict text = 'error',
+    since timestamptz = '-infinity', until timestamptz = 'infinity',
+    ref text = NULL, through_ref text = NULL, committed_by text = 'public', snapshot bigint = NULL,
     OUT source_snapshot_id bigint, OUT current_snapshot_id bigint,
     OUT rel regclass, OUT previous_snapshot_id bigint,
     OUT rows_added bigint, OUT rows_removed bigint, OUT rows_combined bigint,
@@ -665,9 +667,9 @@ COMMENT ON FUNCTION lake.revert_schema IS
 
 CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot bigint = NULL,
     through bigint = NULL, on_conflict text = 'error',
-    since timestamptz = '-infinity', ref text = NULL,
-    until timestamptz = 'infinity', through_ref text = NULL, cascade boolean = false,
-    committed_by text = 'public')
+    since timestamptz = '-infinity', until timestamptz = 'infinity',
+    ref text = NULL, through_ref text = NULL, committed_by text = 'public',
+    cascade boolean = false)
   RETURNS TABLE (rel regclass, previous_snapshot_id bigint, current_snapshot_id bigint,
     rows_added bigint, rows_removed bigint, rows_combined bigint, conflicts bigint, detail text)
   AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'

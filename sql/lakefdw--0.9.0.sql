@@ -658,9 +658,9 @@ COMMENT ON FUNCTION lake.set_current_snapshot IS
 
 CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot bigint = NULL,
     through bigint = NULL, on_conflict text = 'error',
-    since timestamptz = '-infinity', ref text = NULL,
-    until timestamptz = 'infinity', through_ref text = NULL, cascade boolean = false,
-    committed_by text = 'public')
+    since timestamptz = '-infinity', until timestamptz = 'infinity',
+    ref text = NULL, through_ref text = NULL, committed_by text = 'public',
+    cascade boolean = false)
   RETURNS TABLE (rel regclass, previous_snapshot_id bigint, current_snapshot_id bigint,
     rows_added bigint, rows_removed bigint, rows_combined bigint, conflicts bigint, detail text)
   AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
@@ -687,10 +687,9 @@ COMMENT ON FUNCTION lake.rollback_schema IS
   'returns the lake tables of a schema to an earlier time';
 
 CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint = NULL,
-    force boolean = false,
-    snapshot bigint = NULL, since timestamptz = '-infinity', ref text = NULL,
-    through bigint = NULL, on_conflict text = 'error',
-    until timestamptz = 'infinity', through_ref text = NULL, committed_by text = 'public',
+    force boolean = false, through bigint = NULL, on_conflict text = 'error',
+    since timestamptz = '-infinity', until timestamptz = 'infinity',
+    ref text = NULL, through_ref text = NULL, committed_by text = 'public', snapshot bigint = NULL,
     OUT source_snapshot_id bigint, OUT current_snapshot_id bigint,
     OUT rel regclass, OUT previous_snapshot_id bigint,
     OUT rows_added bigint, OUT rows_removed bigint, OUT rows_combined bigint,
@@ -902,8 +901,8 @@ COMMENT ON COLUMN lake.catalog_identity.predecessors IS
   'unused; allows restoring the dumps of earlier versions';
 COMMENT ON COLUMN lake.catalog_identity.dumped_version IS
   'for a restored row, the version of the extension that was dumped';
--- No column may be added.  An older version could not restore the row, and would then take the
--- copy for the original.
+-- No further column may be added.  An older version could not restore the row, and would then
+-- take the copy for the original.
 SELECT pg_extension_config_dump('lake.catalog_identity', 'WHERE false UNION ALL
   SELECT system_identifier, database_oid, timeline, claimed_at, control_file, claimed_by,
     is_takeover, host_id, copied_from, predecessors, coalesce(dumped_version, extversion)
@@ -1611,8 +1610,10 @@ CREATE TABLE lake.mirror_dump (
 );
 CREATE TABLE lake.schema_origins (LIKE lake_private.schema_origins,
   CONSTRAINT is_empty CHECK (false));
-CREATE TABLE lake.snapshot_holds (LIKE lake_private.snapshot_holds INCLUDING DEFAULTS,
-  CONSTRAINT is_empty CHECK (false));
+CREATE TABLE lake.snapshot_holds (
+  holder_uuid text CONSTRAINT is_empty CHECK (false), source_uuid text, snapshot_id bigint,
+  size bigint, holder_name text, source_name text, digest bigint, catalog text,
+  created_at timestamptz);
 CREATE TABLE lake.table_placeholders (LIKE lake_private.table_placeholders,
   CONSTRAINT is_empty CHECK (false));
 
@@ -1633,6 +1634,7 @@ BEGIN
   END LOOP;
 END
 $$;
+COMMENT ON TABLE lake.mirror_dump IS 'internal: the form of a mirror''s entries in dumps';
 CREATE TRIGGER restore_state INSTEAD OF INSERT ON lake.table_directories
   FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_restore_state();
 

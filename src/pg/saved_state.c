@@ -6,7 +6,8 @@
  * add columns and kinds, and still restore the dumps of this one.  Never rename either.
  *
  * The owner of the database may dump and restore it, and can forge any entry.  So each kind has a
- * check of its own.  An entry that fails it is skipped, since an error would lose all the others.
+ * check of its own.  An entry that fails it is skipped with a warning, since an error would lose
+ * all the others.
  */
 #include "postgres.h"
 
@@ -70,8 +71,8 @@ typedef struct StateKind
 	const char *guard;
 
 	/*
-	 * These may change the row, and return false to skip it.  NULL accepts
-	 * all.
+	 * These may change the row, or return false to skip it.  on_dump is
+	 * optional.
 	 */
 	bool		(*on_dump) (TupleTableSlot *row);
 	bool		(*on_restore) (TupleTableSlot *row);
@@ -185,15 +186,9 @@ restore_hold(TupleTableSlot *row)
 	bool		exists = extension_table_find(holds, "snapshot_holds_pkey", holder) != NIL;
 
 	table_close(holds, NoLock);
-	if (superuser() || (has_privilege(find_relation("lake", "iceberg_tables"), ACL_INSERT) &&
-						!is_of_other_role(holder, column_text(row, "source_uuid"))))
-		return !exists;
-	ereport(WARNING,
-			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-			errmsg("skipping the hold of %s on %s",
-				   column_text(row, "holder_name"), column_text(row, "source_name")),
-			errhint("Restore the dump as a superuser."));
-	return false;
+	return !exists &&
+		(superuser() || (has_privilege(find_relation("lake", "iceberg_tables"), ACL_INSERT) &&
+						 !is_of_other_role(holder, column_text(row, "source_uuid"))));
 }
 
 static const StateKind kinds[] = {
@@ -341,28 +336,42 @@ lakefdw_dump_state(PG_FUNCTION_ARGS)
 
 /* ---- restoring ---- */
 
+typedef struct Restore
+{
+	EState	   *estate;			/* for one row */
+	const StateKind *skipped;	/* the last kind that the statement has warned
+								 * of */
+} Restore;
+
 static void
-restore_table_row(const StateKind *kind, Jsonb *entry, EState *estate)
+restore_table_row(const StateKind *kind, Jsonb *entry, Restore *restore)
 {
 	Relation	rel = private_table_open(kind->table, RowExclusiveLock);
-	TupleTableSlot *row = row_from_entry(rel, entry, estate);
+	TupleTableSlot *row = row_from_entry(rel, entry, restore->estate);
 	ResultRelInfo *target = makeNode(ResultRelInfo);
 
 	InitResultRelInfo(target, rel, 0, NULL, 0);
-	ExecConstraints(target, row, estate);
+	ExecConstraints(target, row, restore->estate);
 	if (kind->on_restore(row))
 		extension_table_insert(rel, ExecCopySlotHeapTuple(row), 0);
+	else if (restore->skipped != kind)
+	{
+		restore->skipped = kind;
+		ereport(WARNING,
+				errmsg("skipping entries of kind \"%s\" in the dump", kind->name),
+				superuser() ? 0 : errhint("Restore the dump as a superuser."));
+	}
 	table_close(rel, NoLock);
 }
 
 static void
-restore_entry(const char *name, Jsonb *entry, EState *estate)
+restore_entry(const char *name, Jsonb *entry, Restore *restore)
 {
 	for (int i = 0; i < lengthof(kinds); i++)
 	{
 		if (strcmp(name, kinds[i].name) == 0)
 		{
-			restore_table_row(&kinds[i], entry, estate);
+			restore_table_row(&kinds[i], entry, restore);
 			return;
 		}
 	}
@@ -370,7 +379,7 @@ restore_entry(const char *name, Jsonb *entry, EState *estate)
 	{
 		Relation	format = extension_table_open("mirror_dump", AccessShareLock);
 
-		mirror_restore_row(row_from_entry(format, entry, estate));
+		mirror_restore_row(row_from_entry(format, entry, restore->estate));
 		table_close(format, AccessShareLock);
 	}
 	else if (strcmp(name, KIND_VERSION) != 0)
@@ -389,7 +398,7 @@ get_entry(const TupleTableSlot *row)
 
 /* Restores a row of lake.saved_state, or of a table that dumps of version 0.8.0 name. */
 static void
-restore_row(const char *table, TupleTableSlot *row, EState *estate)
+restore_row(const char *table, TupleTableSlot *row, Restore *restore)
 {
 	if (strcmp(table, "saved_state") == 0)
 	{
@@ -398,13 +407,13 @@ restore_row(const char *table, TupleTableSlot *row, EState *estate)
 					errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
 					errmsg("a row of lake.saved_state must have a version and a kind"));
 		extension_check_dump(column_text(row, "version"));
-		restore_entry(column_text(row, "kind"), get_entry(row), estate);
+		restore_entry(column_text(row, "kind"), get_entry(row), restore);
 	}
 	else if (strcmp(table, "deletion_queue_dump") == 0)
-		restore_entry("deletion_queue", get_entry(row), estate);
+		restore_entry("deletion_queue", get_entry(row), restore);
 	else
 		restore_entry(strcmp(table, "mirror_dump") == 0 ? KIND_MIRROR : table, entry_from_row(row),
-					  estate);
+					  restore);
 }
 
 /* The trigger of those tables.  It stores nothing in them. */
@@ -412,7 +421,7 @@ Datum
 lakefdw_restore_state(PG_FUNCTION_ARGS)
 {
 	const TriggerData *trigger = (TriggerData *) fcinfo->context;
-	EState	   *estate;
+	Restore    *restore = fcinfo->flinfo->fn_extra;
 	MemoryContext caller;
 
 	if (!CALLED_AS_TRIGGER(fcinfo) || !TRIGGER_FIRED_FOR_ROW(trigger->tg_event) ||
@@ -426,12 +435,15 @@ lakefdw_restore_state(PG_FUNCTION_ARGS)
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_TABLE,
 					   RelationGetRelationName(trigger->tg_relation));
 	extension_check_version();
-	estate = CreateExecutorState();
-	caller = MemoryContextSwitchTo(estate->es_query_cxt);
+	if (restore == NULL)
+		restore = MemoryContextAllocZero(fcinfo->flinfo->fn_mcxt, sizeof *restore);
+	fcinfo->flinfo->fn_extra = restore;
+	restore->estate = CreateExecutorState();
+	caller = MemoryContextSwitchTo(restore->estate->es_query_cxt);
 	slot_getallattrs(trigger->tg_trigslot);
-	restore_row(RelationGetRelationName(trigger->tg_relation), trigger->tg_trigslot, estate);
+	restore_row(RelationGetRelationName(trigger->tg_relation), trigger->tg_trigslot, restore);
 	MemoryContextSwitchTo(caller);
-	ExecResetTupleTable(estate->es_tupleTable, false);
-	FreeExecutorState(estate);
+	ExecResetTupleTable(restore->estate->es_tupleTable, false);
+	FreeExecutorState(restore->estate);
 	PG_RETURN_POINTER(NULL);
 }

@@ -217,7 +217,8 @@ typedef struct StoredKey
 	const char *since;			/* the first release that wrote it */
 	bool		is_copied;		/* a property by clones, a summary entry by
 								 * picks */
-	bool		is_hosted;		/* may only the catalog's own database write it? */
+	bool		is_hosted;		/* may only the catalog's own database write
+								 * it? */
 } StoredKey;
 
 /* All keys, followed by an entry whose name is NULL */

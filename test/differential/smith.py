@@ -144,7 +144,7 @@ def function_script(random):
     statements = []
     for sql in sqlsmith(random, "lake", LAKE_FUNCTIONS, 100):
         # Writing to the extension's own tables is like editing a system catalog.
-        if not re.match(r"(insert into|update|delete from) lake\.", sql):
+        if not re.match(r"(insert into|update|delete from) lake(_private)?\.", sql):
             statements += ["BEGIN", sql, "ROLLBACK"]
     for _ in range(30):
         statements.append("BEGIN")

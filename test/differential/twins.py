@@ -119,8 +119,8 @@ def create_databases():
 def reset_databases():
     administer("heap", "CALL reset_schema()")
     administer("lake", "CALL reset_schema()",
-               """SELECT run(format('DELETE FROM lake.%I', tablename)) FROM pg_tables
-                  WHERE schemaname = 'lake' AND tablename <> 'catalog_identity'""")
+               """SELECT run(format('DELETE FROM %I.%I', schemaname, tablename)) FROM pg_tables
+                  WHERE schemaname IN ('lake', 'lake_private') AND tablename <> 'catalog_identity'""")
     for directory in WORK.glob("*/*"):
         shutil.rmtree(directory)
 

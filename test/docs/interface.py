@@ -1,6 +1,7 @@
 """Compares the public interface with its listing in test/interface.txt.
 
-A release may add lines to that file, but must not change or remove one.  ACCEPT=1 rewrites it.
+A release may add lines to that file.  It may change or remove only those of what the manual calls
+internal or experimental.  ACCEPT=1 rewrites the file.
 """
 import difflib
 import os

@@ -89,7 +89,7 @@ sql("CREATE ROLE landlord; ALTER DATABASE postgres OWNER TO landlord;
 my $hold = "SET ROLE landlord;
 	INSERT INTO lake.snapshot_holds VALUES ('h', '%s', 1, 1, 'h', 's', 0, '', now())";
 my $before = holds();
-like(messages(sprintf $hold, 'dropped'), qr/skipping the hold/, "the database's owner cannot add a hold");
+like(messages(sprintf $hold, 'dropped'), qr/skipping entries of kind "snapshot_holds"/, "the database's owner cannot add a hold");
 sql('GRANT INSERT ON lake.iceberg_tables TO landlord; SET ROLE landlord; CREATE TABLE own (n int) USING iceberg');
 messages(sprintf $hold, $source);
 is(holds(), $before, "... nor one on another role's table if it may restore the catalog");

@@ -29,7 +29,7 @@
 #define REFS_SHOWN	5
 
 /* Maximum edit distance for suggesting a similar ref name. */
-#define NAME_MAX_EDITS	3
+#define REF_MAX_EDITS	3
 
 static const LakeType time_type = {.kind = LAKE_TIMESTAMPTZ};
 
@@ -311,7 +311,7 @@ resolve_time(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64
 static const char *
 similar_ref(const SnapshotRef *refs, size_t count, const char *name)
 {
-	NearestName nearest = {.wanted = name, .max_edits = NAME_MAX_EDITS};
+	NearestName nearest = {.wanted = name, .max_edits = REF_MAX_EDITS};
 
 	for (size_t i = 0; i < count; i++)
 		nearest_name_consider(&nearest, refs[i].name);

@@ -97,7 +97,7 @@ lakefdw_cherrypick_snapshot(PG_FUNCTION_ARGS)
 
 	restore_require_chain(relation, "lake.cherrypick_snapshot()");
 	return cherrypick(fcinfo, relation, selection_from_arguments(fcinfo, relation, NULL),
-					  restore_conflict_action(fcinfo, 7, RESOLVE_OVERWRITE));
+					  restore_conflict_action(fcinfo, 4, RESOLVE_OVERWRITE));
 }
 
 static bool

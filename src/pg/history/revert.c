@@ -652,7 +652,7 @@ lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = change_open_branch(fcinfo, "lake.revert_snapshot()", CHANGE_AS_WRITER);
 	ConflictAction action = restore_conflict_action(fcinfo, 3, RESOLVE_MATCH);
-	bool		cascades = !PG_ARGISNULL(8) && PG_GETARG_BOOL(8);
+	bool		cascades = !PG_ARGISNULL(9) && PG_GETARG_BOOL(9);
 	CommitSelection selection;
 	RevertRequest request;
 	TableOutcome outcome;

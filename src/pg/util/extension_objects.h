@@ -18,8 +18,8 @@ extern const char *extension_version(void);
 extern bool extension_is_supported(void);
 
 /*
- * Throws 55000 if not, since its functions may then have other arguments.  Code that also runs for
- * DDL on unrelated objects must not call this.
+ * Throws 55000 unless extension_is_supported(), since its functions may then have other arguments.
+ * Code that also runs for DDL on unrelated objects must not call this.
  */
 extern void extension_check_version(void);
 
