@@ -350,11 +350,20 @@ definition_add_defaults(const Definition *definition, Oid relid)
 	}
 }
 
+/*
+ * Some servers, such as 15.20, keep the version of each column in this option.  It is not ours to
+ * copy, and a server that rejects it could not undrop a table after pg_upgrade.
+ */
+#define SET_COLUMN_VERSION "SET (pg_attver "
+
 static void
 annotate_column(Oid relid, const DefinedColumn *column)
 {
 	foreach_ptr(String, setting, column->settings)
-		alter_column(relid, column, strVal(setting));
+	{
+		if (strncmp(strVal(setting), SET_COLUMN_VERSION, strlen(SET_COLUMN_VERSION)) != 0)
+			alter_column(relid, column, strVal(setting));
+	}
 	add_comment("COLUMN", psprintf("%s.%s", ddl_quoted_name(relid), quote_identifier(column->name)),
 				column->comment);
 }
