@@ -236,4 +236,22 @@ is(error_of('publisher', 'UPDATE lake.catalog_identity SET copied_from = NULL; D
 check_replicates('they do not stall it', 'equipped');
 is(sql('equipped', $local_rows), $before, '... or change its local rows');
 
+# A subscriber has no holds, but its claim must not cost a clone its files.
+sql('postgres', "CREATE DATABASE $_") foreach qw(cloned successor);
+sql('cloned', "CREATE EXTENSION lakefdw;
+	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/cloned');
+	CREATE TABLE source USING iceberg AS SELECT 1 AS id;
+	SELECT lake.clone_table('source', 'clone');
+	TRUNCATE source");
+sql('successor', (run_command([ 'pg_dump', '--schema-only', '-d', $node->connstr('cloned') ]))[0]);
+sql('cloned', "CREATE PUBLICATION everything FOR ALL TABLES;
+	SELECT FROM pg_create_logical_replication_slot('successor', 'pgoutput')");
+sql('successor', "CREATE SUBSCRIPTION successor CONNECTION '" . $node->connstr . " dbname=cloned'
+	PUBLICATION everything WITH (create_slot = false)");
+poll('the initial copy', sub { sql('successor', "SELECT bool_and(srsubstate IN ('s', 'r')) FROM pg_subscription_rel") eq 't' });
+sql('successor', "DROP SUBSCRIPTION successor; DROP DATABASE cloned WITH (FORCE);
+	SELECT lake.claim_catalog(); SELECT lake.expire_snapshots('source', now()); SELECT lake.process_deletions();
+	SELECT lake.allow_directory('clone', '" . (glob "$temp/cloned/public/source-*")[0] . "')");
+is(sql('successor', 'TABLE clone'), 1, "expiration on a former subscriber keeps a clone's files");
+
 done_testing();

@@ -21,20 +21,24 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "foreign/foreign.h"
 #include "utils/builtins.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "io/location.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/holds.h"
 #include "pg/config/guc.h"
+#include "pg/config/option_value.h"
 #include "pg/relation/access.h"
 #include "pg/relation/managed_record.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "runtime/array.h"
@@ -147,12 +151,15 @@ void
 hold_update(const Hold *hold)
 {
 	Relation	rel = private_table_open("snapshot_holds", RowExclusiveLock);
-	int			columns[] = {HOLD_ID_RANGES + 1, HOLD_MERGED_INTO + 1, HOLD_KEPT_UNTIL + 1};
+	int			columns[] = {
+		HOLD_DIRECTORY + 1, HOLD_ID_RANGES + 1, HOLD_MERGED_INTO + 1, HOLD_KEPT_UNTIL + 1
+	};
 	Datum		values[] = {
+		hold->directory == NULL ? 0 : CStringGetTextDatum(name_from_lake(hold->directory)),
 		CStringGetTextDatum(hold->id_ranges), Int64GetDatum(hold->merged_into),
 		TimestampTzGetDatum(hold->kept_until)
 	};
-	bool		nulls[] = {false, !hold->is_merged, hold->kept_until == 0};
+	bool		nulls[] = {hold->directory == NULL, false, !hold->is_merged, hold->kept_until == 0};
 	const char *uuid = name_from_lake(hold->holder_uuid);
 
 	foreach_ptr(HeapTupleData, row, extension_table_find(rel, "snapshot_holds_pkey", uuid))
@@ -272,8 +279,14 @@ hold_is_tag(const SnapshotRef *ref)
 bool
 hold_tag_is_released(const LakeRelation *relation, const SnapshotRef *ref)
 {
-	return hold_is_tag(ref) && catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION) &&
-		find_holds("snapshot_holds_pkey", ref->name + strlen(TAG_PREFIX)) == NIL;
+	const char *holder;
+
+	if (!hold_is_tag(ref) || !catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION))
+		return false;
+	holder = ref->name + strlen(TAG_PREFIX);
+
+	/* A former subscriber has the clones, but not their holds. */
+	return find_holds("snapshot_holds_pkey", holder) == NIL && managed_find_all(holder) == NIL;
 }
 
 /* ---- the source ---- */
@@ -366,6 +379,35 @@ holds_check_committed(const LakeRelation *committed, const LakeTable *pending)
 }
 
 /* ---- the holder ---- */
+
+/* Like the update script, this trusts a UUID only if a single managed table has it. */
+void
+holds_record_directories(Oid server)
+{
+	LakeArena  *arena = lake_current_arena();
+
+	foreach_oid(relid, foreign_tables_list(server))
+	{
+		const char *uuid = options_find(GetForeignTable(relid)->options, "table_uuid");
+
+		foreach_ptr(Hold, hold, find_holds("snapshot_holds_pkey", uuid))
+		{
+			LakeTableOptions options;
+			TableHandle handle;
+			Catalog    *catalog;
+
+			if (hold->directory != NULL || !equal(managed_find_all(uuid), list_make1_oid(relid)))
+				continue;
+			options_get_table(relid, &options);
+			catalog = registry_open_server(server, NULL);
+			if (options_path(&options) != NULL ||
+				!catalog->ops->load_table(catalog, arena, options_ident(&options), NULL, &handle))
+				continue;
+			hold->directory = location_parent(arena, location_parent(arena, handle.location));
+			hold_update(hold);
+		}
+	}
+}
 
 /*
  * The UUID of a table that was not managed comes from its files, and can be that of another role's

@@ -23,7 +23,7 @@ typedef struct Hold
 	const char *holder_name;	/* qualified and quoted, as they were */
 	const char *source_name;
 	int64		digest;			/* of the holder's first definition */
-	const char *directory;		/* the holder's; NULL in a dump of 0.8.0 */
+	const char *directory;		/* the holder's; can be NULL if 0.8.0 made it */
 	const char *id_ranges;		/* see id_range_find() */
 	bool		is_past;		/* was another version than the head cloned? */
 
@@ -42,7 +42,7 @@ extern void hold_record(const Hold *hold, const LakeServerOptions *server);
 /* Returns the hold of a table on its source, or NULL. */
 extern Hold *hold_of(const LakeTable *holder);
 
-/* Stores id_ranges and the merge of such a hold.  The holder must be locked exclusively. */
+/* Stores directory, id_ranges and the merge of such a hold.  The holder must not be in use. */
 extern void hold_update(const Hold *hold);
 
 /* Returns is_merged for the holder with this UUID, or false if there is none. */
@@ -68,6 +68,12 @@ extern bool hold_is_tag(const SnapshotRef *ref);
 
 /* Is this the tag of a hold that has ended?  Only the database that hosts the table can tell. */
 extern bool hold_tag_is_released(const LakeRelation *relation, const SnapshotRef *ref);
+
+/*
+ * Records the directories of a server's clones, which a dump of 0.8.0 lacks.  Their holds could not
+ * end otherwise.  The server must use the hosted catalog.
+ */
+extern void holds_record_directories(Oid server);
 
 /* Ends the hold, if any, of a dropped table whose files have been deleted. */
 extern void hold_release(const CleanupTable *holder);

@@ -18,6 +18,7 @@
 #include "pg/catalog/confinement.h"
 #include "pg/catalog/hosted_catalog.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/holds.h"
 #include "pg/cleanup/repair.h"
 #include "pg/relation/relation.h"
 #include "pg/util/identity.h"
@@ -108,6 +109,7 @@ repair_server(void *arg)
 	/* The role that claims need not have any privilege on the server. */
 	if (!has_privs_of_role(GetUserId(), owner))
 		caller = identity_begin_work(owner);
+	holds_record_directories(repair->server);
 	foreach(cell, hosted_catalog_list(&server, NULL, false, &exists))
 	{
 		const CatalogEntry *entry = repair->entry = lfirst(cell);
