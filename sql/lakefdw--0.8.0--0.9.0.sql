@@ -42,10 +42,12 @@ BEGIN
     FROM pg_depend
     WHERE deptype = 'n' AND (refclassid, refobjid) IN (
         SELECT tableoid, oid FROM pg_class
-        WHERE oid = ANY ('{lake.external_commits, lake.table_placeholders}'::regclass[])
+        WHERE oid = ANY ('{lake.deletion_queue, lake.external_commits, lake.table_directories,
+          lake.table_placeholders}'::regclass[])
         UNION ALL SELECT tableoid, oid FROM pg_type
         WHERE ARRAY[oid, typelem]::regtype[] &&
-          '{lake.external_commits, lake.snapshot_holds, lake.table_placeholders}'
+          '{lake.deletion_queue, lake.external_commits, lake.snapshot_holds, lake.table_directories,
+            lake.table_placeholders}'
         UNION ALL SELECT tableoid, oid FROM pg_proc
         WHERE pronamespace IN ('lake'::regnamespace, 'lake_private'::regnamespace) AND proname IN (
           'cherrypick_snapshot', 'conflicts', 'create_branch', 'create_changelog_view', 'create_tag',
@@ -58,8 +60,9 @@ BEGIN
       AND (classid, objid) NOT IN (
         SELECT classid, objid FROM pg_depend JOIN pg_class c ON c.oid = refobjid
         WHERE refclassid = c.tableoid AND deptype IN ('a', 'i')
-          AND relnamespace = 'lake'::regnamespace AND relname IN ('deletion_queue_dump',
-            'external_commits', 'mirror_dump', 'schema_origins', 'table_directories'))
+          AND relnamespace = 'lake'::regnamespace AND relname IN ('deletion_queue',
+            'deletion_queue_dump', 'dropped_tables', 'external_commits',
+            'mirror_dump', 'schema_origins', 'table_directories'))
     ORDER BY 1, 2) o;
   IF obstacles IS NOT NULL THEN
     RAISE object_not_in_prerequisite_state USING

@@ -91,7 +91,6 @@ new_database('used', qq{
 		(SELECT sum((c."row").id) FROM lake.changes(NULL::t, NULL, net => true) c) AS changes,
 		(SELECT count(*) FROM lake.ancestors_of(snapshot_id => NULL, rel => 't')) AS ancestors,
 		(SELECT count(*) > 0 FROM lake.history_graph('t')) AS graph;
-	CREATE VIEW queue AS SELECT server, kind FROM lake.deletion_queue;
 	CREATE FUNCTION sync() RETURNS bigint LANGUAGE sql RETURN (SELECT count(*) FROM lake.sync_schema('t'));
 	CREATE ROLE spark;
 	GRANT SELECT, UPDATE ON lake.iceberg_tables, lake.catalog_identity TO spark;
@@ -161,7 +160,7 @@ $node->start;
 sql('used', "SELECT pg_create_logical_replication_slot('slot', 'pgoutput')");
 my $sum = sql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t');
 is($sum, 6, 'a table is usable in the session that updates');
-is(sql('used', 'SELECT s.*, sync(), (SELECT count(*) FROM queue) FROM stored_calls s'), '6|2|t|0|0',
+is(sql('used', 'SELECT s.*, sync() FROM stored_calls s'), '6|2|t|0',
 	'stored calls of functions still work');
 is(sql('used', 'TABLE recent'), 't|analyze', 'the log and a dependent view survive');
 is(sql('used', "BEGIN; SELECT FROM lake.$_('public',
