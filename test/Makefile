@@ -179,6 +179,8 @@ $(BUILD)/fuzz/fuzz_aws: FUZZ_LDFLAGS = -Wl,--wrap=http_perform
 TEST_LIBRARY = $(BUILD)/injection/lakefdw_test$(DLSUFFIX)
 TEST_DATA = $(BUILD)/injection/lakefdw--test.sql $(BUILD)/injection/lakefdw--test.control \
 	test/support/lakefdw--0.8.0.sql
+INSTALL_SCRIPT = sql/lakefdw--0.9.0.sql
+LATER_SCRIPTS = $(filter-out $(INSTALL_SCRIPT) sql/lakefdw--0.8.0--%,$(DATA))
 INJECTION_SOURCES := $(filter src/pg/testing/%,$(SOURCES)) \
 	$(shell grep -l 'injection_point\.h' $(SERVER_SOURCES))
 TEST_OBJS = $(INJECTION_SOURCES:src/%.c=$(BUILD)/injection/%.o) \
@@ -204,9 +206,10 @@ $(TEST_LIBRARY): $(TEST_OBJS) $(CORE_LIBRARY) src/lakefdw.map
 	$(CC) $(CFLAGS) -shared $(TEST_OBJS) $(LDFLAGS) $(WRAPPED_CALLS:%=-Wl,--wrap=%) \
 		$(SHLIB_LINK) -o $@
 
-$(BUILD)/injection/lakefdw--test.sql: sql/lakefdw--$(EXTENSION_VERSION).sql
+# CREATE EXTENSION runs the last installation script, and then the later update scripts.
+$(BUILD)/injection/lakefdw--test.sql: $(DATA)
 	@mkdir -p $(@D)
-	cp $< $@
+	cat $(INSTALL_SCRIPT) $$(printf '%s\n' $(LATER_SCRIPTS) | sort -V) >$@
 
 $(BUILD)/injection/lakefdw--test.control:
 	@mkdir -p $(@D)
@@ -220,6 +223,23 @@ uninstall: uninstall-test-library
 uninstall-test-library:
 	rm -f '$(DESTDIR)$(pkglibdir)/$(notdir $(TEST_LIBRARY))' \
 		$(patsubst %,'$(DESTDIR)$(datadir)/extension/%',$(notdir $(TEST_DATA)))
+
+# ---- a stand-in for the next release, NEXT_VERSION, which adds one function ----
+
+NEXT_OBJECT = $(BUILD)/next/extension_objects.o
+
+.PHONY: install-next-version
+install-next-version: $(OBJS) $(CORE_LIBRARY)
+	@mkdir -p $(BUILD)/next
+	$(CC) $(SERVER_CFLAGS) -DLAKE_VERSION='"$(NEXT_VERSION)"' -c src/pg/util/extension_objects.c \
+		-o $(NEXT_OBJECT)
+	$(CC) $(CFLAGS) -shared $(NEXT_OBJECT) $(filter-out %/extension_objects.o,$(OBJS)) $(LDFLAGS) \
+		$(SHLIB_LINK) -o $(BUILD)/next/lakefdw$(DLSUFFIX)
+	$(INSTALL_SHLIB) $(BUILD)/next/lakefdw$(DLSUFFIX) '$(DESTDIR)$(pkglibdir)/'
+	sed "s/'$(EXTENSION_VERSION)'/'$(NEXT_VERSION)'/" lakefdw.control \
+		>'$(DESTDIR)$(datadir)/extension/lakefdw.control'
+	echo "CREATE FUNCTION lake.added() RETURNS text RETURN '$(NEXT_VERSION)';" \
+		>'$(DESTDIR)$(datadir)/extension/lakefdw--$(EXTENSION_VERSION)--$(NEXT_VERSION).sql'
 
 # ---- the precompiled header: PRECOMPILE=1, with gcc ----
 

@@ -308,7 +308,7 @@ def check_versions():
     version = re.search(r"default_version = '(.*)'", read("lakefdw.control"))[1]
     meta = json.loads(read("META.json"))
     extension = meta["provides"]["lakefdw"]
-    if {meta["version"], extension["version"]} != {version} or version not in extension["file"]:
+    if {meta["version"], extension["version"]} != {version} or not files(extension["file"]):
         report("META.json", 1, "does not describe version " + version)
     if re.search(r"(?m)^## (\S+)", read("CHANGELOG.md"))[1] != version:
         report("CHANGELOG.md", 1, "does not begin with version " + version)

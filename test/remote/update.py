@@ -2,17 +2,20 @@
 
 import os
 import pathlib
-import subprocess
 
 from pyiceberg.table import StaticTable
 
 import s3_client
 import update_clones
+import update_later
 import update_mirrors
+import update_replication
+import update_state
 from aws_harness import AwsTest
 from checks import check, check_equal, finish
 from harness import LakeTest, Session, option_list, s3_credentials, server_options, unique_name
 from proxy import Proxy
+from update_state import shell
 
 ENV, WORK = os.environ, os.environ["LAKE_WORK"]
 S3 = Proxy(ENV["S3_ENDPOINT"])
@@ -137,11 +140,8 @@ def for_each_case(step):
 
 def other_rows():
     return {name: sorted(db.run(f"TABLE {name}"), key=str) for name in
-            "hudi parquet by_metadata app.iceberg app.delta readings health lake.maintenance_log queue".split()}
-
-
-def shell(command):
-    subprocess.run(["bash", "-eo", "pipefail", "-c", command], check=True)
+            """hudi parquet by_metadata app.iceberg app.delta readings lake.maintenance_log
+            lake.deletion_queue""".split()}
 
 
 aws = AwsTest()
@@ -160,12 +160,15 @@ db.run(f"CREATE FOREIGN TABLE by_metadata () SERVER other OPTIONS (metadata_loca
 before = other_rows()
 check("the other tables and the logs have rows", all(before.values()), before)
 
-update_clones.create()
-update_mirrors.create()
+PARTS = update_clones, update_mirrors, update_replication, update_state
+for part in PARTS:
+    part.create()
 
-shell("install_new_version")
-update_clones.update()
-update_mirrors.update()
+shell("install_this_version")
+update_state.update_before_restart()
+shell("restart")
+for part in PARTS:
+    part.update()
 db = Session()
 check("tables wait for the update", "ALTER EXTENSION" in str(db.error("TABLE hosted.t")))
 db.run("ALTER EXTENSION lakefdw UPDATE")
@@ -181,4 +184,7 @@ for_each_case(Case.change)
 S3.inject("GET .*list-type=2", LakeTest.age_listing, times=None)
 for_each_case(Case.clean_up)
 check_equal("warnings", [text for text in db.connection.notices if "WARNING" in text], [])
+
+update_later.next_release()
+update_later.upgrade_server()
 finish()

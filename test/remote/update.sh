@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs update.py in a cluster that starts with the library of the previous release.
 # OLD is a git revision or a source directory of that release.
+# It ends with pg_upgrade to PostgreSQL NEW_MAJOR, which versions.sh installs.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP"
@@ -19,6 +20,9 @@ old=${OLD:-1f43f789}
 
 trap 'cluster_destroy; servers_stop; installation_destroy' EXIT
 umask 022
+prefer_fast_build
+export BUILD=${BUILD:-build} NEW_MAJOR=${NEW_MAJOR:-18}
+NEW_PG_CONFIG=$(VERSIONS=$NEW_MAJOR test/support/versions.sh --install | tail -n 1)
 installation_create
 [ -n "$LAKE_INSTALLATION" ] || die "this test needs a server that can be relocated"
 find "$LAKE_INSTALLATION" -mindepth 1 -name 'lakefdw*' -delete
@@ -27,23 +31,53 @@ if [ ! -d "$old" ]; then
 	old=$LAKE_INSTALLATION/old
 fi
 make -s -j"$(nproc)" -C "$old" PG_CONFIG="$PG_CONFIG" DESTDIR="$LAKE_INSTALLATION" WERROR= \
-	CFLAGS='-O0 -fwrapv -fno-strict-aliasing' CFLAGS_EXTRA=-O0 install >/dev/null ||
+	BUILD=build PRECOMPILE=1 LAKE_ASSERTIONS= SERVER_CFLAGS_EXTRA= CFLAGS_EXTRA='-O0 -g0' \
+	CFLAGS='-O0 -fwrapv -fno-strict-aliasing' install >/dev/null ||
 	die "could not build the old version"
 
 . test/interop/engines.sh
 servers_start minio rest moto
 cluster_create "shared_preload_libraries = 'lakefdw'" "lakefdw.auto_maintenance = off" \
-	"lakefdw.mirror_interval = 0"
+	"lakefdw.mirror_interval = 0" "lakefdw.maintenance_naptime = 1s" "wal_level = logical" \
+	"wal_retrieve_retry_interval = 100ms" "max_worker_processes = 16" "max_logical_replication_workers = 8"
 as_server mkdir "$LAKE_WORK/other"
 as_server tar -xz -C "$LAKE_WORK/other" hudi/cow <test/data/hudi.tar.gz
 
-install_new_version()
+restart()
 {
-	as_server "$PG_BIN/pg_ctl" -D "$PGHOST/data" -s stop &&
-		make -s PG_CONFIG="$PG_CONFIG" DESTDIR="$LAKE_INSTALLATION" install >/dev/null &&
-		as_server "$PG_BIN/pg_ctl" -D "$PGHOST/data" -s -l "$PGHOST/server.log" start
+	as_server "$PG_BIN/pg_ctl" -D "$PGHOST/data" -s -l "$PGHOST/server.log" restart >&2
 }
-export -f install_new_version as_server
-export CLUSTER_USER PG_BIN PG_CONFIG
+
+install_this_version()
+{
+	make -s PG_CONFIG="$PG_CONFIG" DESTDIR="$LAKE_INSTALLATION" install
+}
+
+install_next_version()
+{
+	make -s PG_CONFIG="$PG_CONFIG" DESTDIR="$LAKE_INSTALLATION" install-next-version
+}
+
+# The core does not depend on the server, so only src/pg is compiled again.
+upgrade_server()
+{
+	local core=$BUILD/liblakecore.a old=$PG_BIN
+
+	make -s -j"$(nproc)" PG_CONFIG="$NEW_PG_CONFIG" BUILD="$BUILD/$NEW_MAJOR" GATEWAY_LIBS= \
+		CORE_LIBRARY="$core" -o "$core" install
+	PG_BIN=$("$NEW_PG_CONFIG" --bindir)
+	as_server "$old/pg_ctl" -D "$PGHOST/data" -s stop
+	as_server mv "$PGHOST/data" "$PGHOST/old"
+	cluster_initdb "$PGHOST/data"
+	as_server "$PG_BIN/pg_checksums" -D "$PGHOST/data" --disable --no-sync 2>&1
+	as_server cp "$PGHOST/old/postgresql.conf" "$PGHOST/data"
+	as_server env -C "$PGHOST" "$PG_BIN/pg_upgrade" --no-sync -b "$old" -d old -D data >"$PGHOST/upgrade.log" ||
+		{ cat "$PGHOST/upgrade.log" >&2; grep -rh -A5 ERROR "$PGHOST/data/pg_upgrade_output.d" >&2; false; }
+	as_server "$PG_BIN/pg_ctl" -D "$PGHOST/data" -s -l "$PGHOST/server.log" start >&2
+}
+
+NEXT_VERSION=$(awk -F "[.']" '/^default_version/ { print $2 "." $3 + 1 ".0" }' lakefdw.control)
+export -f restart install_this_version install_next_version upgrade_server as_server cluster_initdb
+export CLUSTER_USER PG_BIN PG_CONFIG NEW_PG_CONFIG NEXT_VERSION
 createdb shop
 PGDATABASE=shop PYTHONPATH=$PYTHONPATH:$TOP/test/servers "$ENGINES_PYTHON" test/remote/update.py

@@ -23,8 +23,6 @@ CREATE TABLE archived PARTITION OF readings FOR VALUES FROM (0) TO (10);
 CREATE TABLE recent PARTITION OF readings FOR VALUES FROM (10) TO (20);
 INSERT INTO readings SELECT generate_series(0, 19);
 SELECT lake.archive_partition('archived', 'other');
-CREATE VIEW health AS SELECT data_files, total_rows FROM lake.table_health('archived');
-CREATE VIEW queue AS SELECT server, path FROM lake.deletion_queue;
 
 -- Managed tables of a role that may not map tables
 CREATE ROLE app;

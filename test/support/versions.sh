@@ -3,7 +3,7 @@
 # from conda-forge with micromamba, or else from Debian.  Ends with "N passed, N failed".
 #
 #   [VERSIONS="16 17 18 19"] versions.sh [suite ...]   default: regress and isolation, with QUICK=1
-#   [VERSIONS="16 17 18 19"] versions.sh --install     only installs the servers
+#   [VERSIONS="16 17 18 19"] versions.sh --install     only installs the servers, and prints their pg_config
 #
 # The version "assertions" is the server that assertion_server.sh builds.
 #
@@ -54,6 +54,7 @@ install_server()
 
 for version in ${VERSIONS:=16 17 18 19}; do
 	install_server "$version" "$SERVERS_DIR/$version"
+	[ "$*" != --install ] || echo "$SERVERS_DIR/$version/bin/pg_config"
 done
 [ "$*" != --install ] || exit 0
 
