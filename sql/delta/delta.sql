@@ -90,6 +90,7 @@ SELECT with_commit(6, l) FROM unnest(ARRAY['', '{"add": {"path": "a", "si', '{"a
   '{"add": {"path": "gone", "size": 9}}', '{"add": {"path": "file:///etc/passwd", "size": 9}}', '{"add": {"path": "%2E%2E/../x", "size": 9}}',
   '{"add": {"path": "more/1", "size": 9, "deletionVector": {"storageType": "u", "pathOrInlineDv": "?", "sizeInBytes": 9, "cardinality": 1}}}',
   '{"protocol": {"minReaderVersion": 3, "minWriterVersion": 7, "readerFeatures": ["catalogManaged"]}}',
+  '{"protocol": {"minReaderVersion": 3, "minWriterVersion": 7, "readerFeatures": ["future"]}}',
   '{"protocol": {"minReaderVersion": 4, "minWriterVersion": 7}}']) l;
 SELECT with_commit(8, '{"future": 1}');
 \! rm "$HERE"/vectors/_delta_log/*[68].json

@@ -81,15 +81,15 @@ publish(LakeArena *arena, ObjectStore *store, TableCommit *commit)
 {
 	const DeltaUpdates *updates = delta_updates(commit->updates);
 	const char *location = log_commit_location(arena, updates->location, updates->version);
-	EncodedMetadata file = delta_encode(arena, commit->base_table, commit->updates, false);
+	LakeBytes	text = delta_commit_text(arena, commit->base_table, commit->updates);
 	CommitResult result;
 
 	if (commit->metadata_file != NULL)
-		lake_store_check_conditional_put(store, arena, commit->metadata_file, file.contents);
-	result = metadata_file_publish(arena, store, commit, location, file.contents);
+		lake_store_check_conditional_put(store, arena, commit->metadata_file, text);
+	result = metadata_file_publish(arena, store, commit, location, text);
 	if (result != CATALOG_OK)
 		return result;
-	log_note_commit(arena, store, location, file.contents);
+	log_note_commit(arena, store, location, text);
 	if (commit->metadata_file != NULL)
 		uncommitted_discard(store->uncommitted, commit->metadata_file);
 	return CATALOG_OK;
@@ -106,7 +106,7 @@ check_missing_base(LakeArena *arena, ObjectStore *store, TableCommit *commit)
 {
 	const DeltaUpdates *updates = delta_updates(commit->updates);
 	const char *location = log_commit_location(arena, updates->location, updates->version);
-	LogListing	listing = log_list_all(arena, store, updates->location);
+	LogListing	listing = log_list_all(arena, store, &delta_table(commit->base_table)->log);
 	const LogCheckpoint *checkpoint = log_find_checkpoint(&listing, updates->version);
 
 	if (checkpoint != NULL && checkpoint->version >= updates->version - 1)
@@ -162,9 +162,8 @@ write_checkpoint(LakeArena *arena, void *arg)
 	checkpoint_write(arena, position->store, position->location, position->version);
 }
 
-/* The commit has succeeded, so an error must not abort the transaction. */
-static void
-checkpoint_if_due(ObjectStore *store, const TableCommit *commit)
+void
+delta_catalog_checkpoint(ObjectStore *store, const TableCommit *commit)
 {
 	const DeltaUpdates *updates = delta_updates(commit->updates);
 	int64_t		interval = definition_number(delta_table(commit->base_table)->definition,
@@ -202,6 +201,9 @@ commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	LakeFileStatus base = {0};
 	CommitResult result;
 
+	if (updates != NULL &&
+		definition_is_catalog_managed(delta_table(commit->base_table)->definition))
+		lake_throw(LAKE_ERROR_INTERNAL, "commit would bypass the catalog of a Delta table");
 	if (updates != NULL && !is_remote)
 		(void) lake_file_find_status(catalog->store, arena, commit->base.location, &base);
 
@@ -244,7 +246,7 @@ commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	if (result != CATALOG_OK)
 		return result;
 	commit->current.location = log_commit_location(arena, updates->location, updates->version);
-	checkpoint_if_due(catalog->store, commit);
+	delta_catalog_checkpoint(catalog->store, commit);
 	return CATALOG_OK;
 }
 

@@ -12,6 +12,12 @@
  */
 extern Catalog *delta_catalog_create(LakeArena *arena, ObjectStore *store, const char *location);
 
+/*
+ * Writes a checkpoint if one is due after a commit, which must be in the log.  That commit has
+ * succeeded, so a failure is only a warning.
+ */
+extern void delta_catalog_checkpoint(ObjectStore *store, const TableCommit *commit);
+
 /* Is this the location of a commit or checkpoint in a Delta log? */
 extern bool delta_catalog_is_version(const char *location);
 

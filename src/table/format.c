@@ -11,11 +11,13 @@
 #include "base/sort.h"
 #include "io/file.h"
 #include "io/location.h"
+#include "io/object_version.h"
 #include "table/cleanup.h"
 #include "runtime/array.h"
 #include "table/format.h"
 
 static const char cache_kind[] = "metadata file";
+static const char inline_kind[] = "inline metadata";
 
 void
 format_require(const TableFormat *format, bool is_supported, const char *feature)
@@ -39,7 +41,8 @@ format_estimate_nothing(LakeArena *arena, const LakeTable *table, ObjectStore *s
 bool
 format_is_same_table(const LakeTable *a, const LakeTable *b)
 {
-	return a->uuid == NULL || b->uuid == NULL || strcasecmp(a->uuid, b->uuid) == 0;
+	return a->format == b->format &&
+		(a->uuid == NULL || b->uuid == NULL || strcasecmp(a->uuid, b->uuid) == 0);
 }
 
 void
@@ -179,13 +182,51 @@ format_find_sibling(LakeArena *holder, ObjectStore *store, const TableHandle *ha
 }
 
 const LakeTable *
-format_open_cached(LakeArena *holder, ObjectStore *store, const TableHandle *handle)
+format_find_inline(const TableFormat *format, LakeArena *holder, ObjectStore *store,
+				   const char *location)
 {
-	LakeFileStatus key;
-	const LakeTable *cached = find_cached(handle->format, holder, store, handle->location, &key);
+	const LakeTable *table = store->cache == NULL ? NULL :
+		cache_find(store->cache, holder, inline_kind, location, 0);
+
+	return table != NULL && table->format == format ? table : NULL;
+}
+
+/*
+ * Opens metadata that the catalog sent inline.  The caller already has the text,
+ * so a hit needs an access check only if other files went into the table.
+ */
+static const LakeTable *
+open_inline(LakeArena *holder, ObjectStore *store, const TableHandle *handle)
+{
+	const LakeTable *cached = format_find_inline(handle->format, holder, store, handle->location);
 	LakeArena  *entry;
 	LakeTable  *table;
 
+	if (cached != NULL && strcmp(cached->inline_metadata, handle->metadata) == 0)
+	{
+		object_versions_declare(store, cached->objects, cached->object_count);
+		if (cached->source_file != NULL)
+			lake_file_check_access(store, holder, cached->source_file, FILE_METADATA, NULL);
+		return cached;
+	}
+	entry = lake_arena_create(holder, "lake table");
+	table = handle->format->open(entry, store, handle);
+	if (store->cache != NULL)
+		cache_add(store->cache, holder, inline_kind, handle->location, 0, entry, table);
+	return table;
+}
+
+const LakeTable *
+format_open_cached(LakeArena *holder, ObjectStore *store, const TableHandle *handle)
+{
+	LakeFileStatus key;
+	const LakeTable *cached;
+	LakeArena  *entry;
+	LakeTable  *table;
+
+	if (handle->metadata != NULL)
+		return open_inline(holder, store, handle);
+	cached = find_cached(handle->format, holder, store, handle->location, &key);
 	if (cached != NULL)
 		return cached;
 	entry = lake_arena_create(holder, "lake table");

@@ -482,6 +482,9 @@ struct LakeTable
 	const LakeSnapshot *current_snapshot;	/* NULL for an empty table */
 	const NameMapping *name_mapping;	/* NULL if the table has none */
 
+	bool		forbids_compaction; /* does its catalog reserve that for
+									 * itself? */
+
 	/* The columns that writers must keep unique within each partition */
 	int			record_key_count;
 	const char *const *record_key;
@@ -503,7 +506,7 @@ extern void format_estimate_nothing(LakeArena *arena, const LakeTable *table, Ob
 									const LakeSnapshot *snapshot, const LakeField *const *fields,
 									int count, ColumnEstimate *estimates);
 
-/* Are these versions of one table?  That is assumed if either has no UUID. */
+/* Are these versions of one table?  Within a format, that is assumed if either has no UUID. */
 extern bool format_is_same_table(const LakeTable *a, const LakeTable *b);
 
 /* Does the format rewrite a transaction's files at commit?  See plan_inserted. */
@@ -588,9 +591,13 @@ extern const LakeTable *format_find_sibling(LakeArena *holder, ObjectStore *stor
 											const TableHandle *handle);
 
 /*
- * TableFormat.open through the store's cache, for a handle without inline
- * metadata.  The result is valid until holder is reset.
+ * Returns the cached version that was last opened with inline metadata for this location, pinned
+ * for holder, or NULL.  It checks nothing, so the caller must recognize the table by that metadata.
  */
+extern const LakeTable *format_find_inline(const TableFormat *format, LakeArena *holder,
+										   ObjectStore *store, const char *location);
+
+/* TableFormat.open through the store's cache.  The result is valid until holder is reset. */
 extern const LakeTable *format_open_cached(LakeArena *holder, ObjectStore *store,
 										   const TableHandle *handle);
 

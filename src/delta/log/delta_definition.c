@@ -26,9 +26,9 @@ static bool
 can_read_feature(const char *name)
 {
 	static const char *const supported[] = {
-		"columnMapping", "deletionVectors", "timestampNtz", "typeWidening", "typeWidening-preview",
-		"v2Checkpoint", "vacuumProtocolCheck", "variantShredding", "variantShredding-preview",
-		"variantType", "variantType-preview",
+		"catalogManaged", "columnMapping", "deletionVectors", "timestampNtz", "typeWidening",
+		"typeWidening-preview", "v2Checkpoint", "vacuumProtocolCheck", "variantShredding",
+		"variantShredding-preview", "variantType", "variantType-preview",
 		"geospatial"			/* affects only columns of its own types */
 	};
 
@@ -94,6 +94,13 @@ definition_has_commit_times(const DeltaDefinition *definition)
 {
 	return properties_get(definition->protocol.writer_features, "inCommitTimestamp") != NULL &&
 		definition_is_enabled(definition, "delta.enableInCommitTimestamps");
+}
+
+bool
+definition_is_catalog_managed(const DeltaDefinition *definition)
+{
+	return properties_get(definition->protocol.reader_features, "catalogManaged") != NULL ||
+		properties_get(definition->protocol.writer_features, "catalogManaged") != NULL;
 }
 
 bool

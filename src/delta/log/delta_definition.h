@@ -64,6 +64,9 @@ extern int64_t definition_number(const DeltaDefinition *definition, const char *
 /* Do commits carry their own timestamps (Delta protocol, "In-Commit Timestamps")? */
 extern bool definition_has_commit_times(const DeltaDefinition *definition);
 
+/* Does a catalog ratify the commits (Delta protocol, "Catalog-managed tables")? */
+extern bool definition_is_catalog_managed(const DeltaDefinition *definition);
+
 /* Does the protocol ask for row ids (Delta protocol, "Row Tracking")? */
 extern bool definition_tracks_rows(const DeltaDefinition *definition);
 

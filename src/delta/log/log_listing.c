@@ -58,6 +58,25 @@ log_commit_location(LakeArena *arena, const char *table_location, int64_t versio
 					   (long long) version);
 }
 
+char *
+log_staged_location(LakeArena *arena, const char *table_location, const char *name)
+{
+	return lake_printf(arena, "%s/" DELTA_LOG_DIRECTORY "/" DELTA_STAGED_DIRECTORY "/%s",
+					   table_location, name);
+}
+
+/* The protocol prefers the file that the catalog names, even if it has been published. */
+char *
+log_commit_file(LakeArena *arena, const DeltaLog *log, int64_t version)
+{
+	const RatifiedCommits *ratified = log->ratified;
+
+	if (ratified == NULL || version < ratified_first_staged(ratified) || version > ratified->latest)
+		return log_commit_location(arena, log->location, version);
+	return log_staged_location(arena, log->location,
+							   ratified->staged[version - ratified_first_staged(ratified)]);
+}
+
 /* Parses exactly this many digits, followed by a dot.  Returns -1 on failure. */
 static int64_t
 parse_number(const char *text, size_t digits)
@@ -291,10 +310,33 @@ list_latest(LakeArena *holder, ObjectStore *store, const char *table_location,
 						 log_read_hint(holder, store, table_location));
 }
 
-LogListing
-log_list_all(LakeArena *arena, ObjectStore *store, const char *table_location)
+/* Makes a listing end with the commits that the catalog has ratified, if there is one. */
+static LogListing
+apply_ratified(LakeArena *arena, LogListing listing, const RatifiedCommits *ratified)
 {
-	return list_and_keep(arena, store, table_location, DELTA_MAX_VERSION, 0);
+	LAKE_ARRAY(LogCommit) commits = {.arena = arena};
+	LogCommit	staged = {0};
+
+	if (ratified == NULL)
+		return listing;
+	staged.version = ratified_first_staged(ratified);
+	for (size_t i = 0; i < listing.commit_count && listing.commits[i].version < staged.version; i++)
+		lake_array_append(&commits, listing.commits[i]);
+	for (; staged.version <= ratified->latest; staged.version++)
+		lake_array_append(&commits, staged);
+	listing.commits = commits.items;
+	listing.commit_count = commits.count;
+	while (listing.checkpoint_count > 0 &&
+		   listing.checkpoints[listing.checkpoint_count - 1].version > ratified->latest)
+		listing.checkpoint_count--;
+	return listing;
+}
+
+LogListing
+log_list_all(LakeArena *arena, ObjectStore *store, const DeltaLog *log)
+{
+	return apply_ratified(arena, list_and_keep(arena, store, log->location, DELTA_MAX_VERSION, 0),
+						  log->ratified);
 }
 
 bool
@@ -304,15 +346,21 @@ log_has_start(const LogListing *listing, int64_t version)
 }
 
 LogListing
-log_list_for(LakeArena *arena, ObjectStore *store, const char *table_location, int64_t version)
+log_list_for(LakeArena *arena, ObjectStore *store, const DeltaLog *log, int64_t version)
 {
-	const RecentListing *current = find_current(arena, store, table_location);
+	const RecentListing *current = find_current(arena, store, log->location);
+	int64_t		published = version;
+	LogListing	listing;
 
-	if (current != NULL && version <= latest_version(&current->listing) &&
+	if (log->ratified != NULL && version >= ratified_first_staged(log->ratified))
+		published = ratified_first_staged(log->ratified) - 1;
+	if (current != NULL && published <= latest_version(&current->listing) &&
 		log_has_start(&current->listing, version))
-		return current->listing;
-	return list_and_keep(arena, store, table_location, version,
-						 log_read_hint(arena, store, table_location));
+		listing = current->listing;
+	else
+		listing = list_and_keep(arena, store, log->location, version,
+								log_read_hint(arena, store, log->location));
+	return apply_ratified(arena, listing, log->ratified);
 }
 
 /* Returns the statement's listing of the log that a file belongs to, or NULL. */
@@ -449,15 +497,15 @@ inherit_parent_etag(LakeArena *arena, ObjectStore *store, const char *table_loca
 /* ---- prefetching ---- */
 
 FileWindow *
-log_prefetch_commits(LakeArena *arena, ObjectStore *store, const char *table_location,
+log_prefetch_commits(LakeArena *arena, ObjectStore *store, const DeltaLog *log,
 					 int64_t first, int64_t last)
 {
-	FileWindow *window = file_window_create(arena, store, table_location);
+	FileWindow *window = file_window_create(arena, store, log->location);
 	int			step = first <= last ? 1 : -1;
 
 	for (int64_t version = first; window != NULL && version != last + step; version += step)
 	{
-		const char *location = log_commit_location(arena, table_location, version);
+		const char *location = log_commit_file(arena, log, version);
 
 		log_declare_file(arena, store, location);
 		file_window_add(window, location, LAKE_SIZE_UNKNOWN);

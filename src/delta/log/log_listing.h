@@ -6,6 +6,7 @@
 #ifndef LAKE_LOG_LISTING_H
 #define LAKE_LOG_LISTING_H
 
+#include "delta/log/ratified_commits.h"
 #include "io/file_window.h"
 #include "table/handle.h"
 
@@ -13,6 +14,13 @@
 
 /* The highest version; file names with greater numbers are ignored. */
 #define DELTA_MAX_VERSION (INT64_MAX / 2)
+
+/* Where the commits of a table are */
+typedef struct DeltaLog
+{
+	const char *location;		/* of the table */
+	const RatifiedCommits *ratified;	/* NULL unless it is catalog-managed */
+} DeltaLog;
 
 typedef struct LogCommit
 {
@@ -45,8 +53,14 @@ typedef struct LogListing
 /* Returns the location of a file in the log, in arena. */
 extern char *log_file_location(LakeArena *arena, const char *table_location, const char *name);
 
-/* Returns the location of a version's commit, in arena. */
+/* Returns the location at which a version's commit is or will be published, in arena. */
 extern char *log_commit_location(LakeArena *arena, const char *table_location, int64_t version);
+
+/* Returns the location of the staged commit with this name, in arena. */
+extern char *log_staged_location(LakeArena *arena, const char *table_location, const char *name);
+
+/* Returns the file from which a version's commit must be read, in arena. */
+extern char *log_commit_file(LakeArena *arena, const DeltaLog *log, int64_t version);
 
 /* Returns the version that a file name starts with, or -1. */
 extern int64_t log_name_version(const char *name);
@@ -54,11 +68,14 @@ extern int64_t log_name_version(const char *name);
 /* Returns the version in _last_checkpoint, or 0.  arena is for temporary memory. */
 extern int64_t log_read_hint(LakeArena *arena, ObjectStore *store, const char *table_location);
 
-/* Lists the whole log, in arena.  The result is empty if there is none. */
-extern LogListing log_list_all(LakeArena *arena, ObjectStore *store, const char *table_location);
+/*
+ * Lists the whole log, in arena.  The result is empty if there is none.  It includes ratified
+ * commits that are only staged, without their times and sizes.
+ */
+extern LogListing log_list_all(LakeArena *arena, ObjectStore *store, const DeltaLog *log);
 
 /* Like log_list_all(), but may omit files that are not needed to read version or later ones. */
-extern LogListing log_list_for(LakeArena *arena, ObjectStore *store, const char *table_location,
+extern LogListing log_list_for(LakeArena *arena, ObjectStore *store, const DeltaLog *log,
 							   int64_t version);
 
 /* Does the listing have a checkpoint at or before version, or the first commit? */
@@ -110,6 +127,6 @@ extern void log_note_commit(LakeArena *arena, ObjectStore *store, const char *lo
  * reset.  Returns their window, which is at the first.  The versions can descend.
  */
 extern FileWindow *log_prefetch_commits(LakeArena *arena, ObjectStore *store,
-										const char *table_location, int64_t first, int64_t last);
+										const DeltaLog *log, int64_t first, int64_t last);
 
 #endif							/* LAKE_LOG_LISTING_H */

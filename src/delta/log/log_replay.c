@@ -29,7 +29,7 @@ reconciliation_key(const LogReplay *replay, LakeArena *scratch, const DeltaActio
 	LakeBuffer	key;
 
 	if (action->uri != NULL)
-		return action_key(scratch, replay->location, action);
+		return action_key(scratch, replay->log.location, action);
 	(void) json_scan_member(action->body, member, &name);
 	name = token_string(scratch, name, member);
 	buffer_init(&key, scratch);
@@ -74,7 +74,7 @@ take_action(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *actio
 }
 
 void
-replay_init(LogReplay *replay, LakeArena *arena, ObjectStore *store, const char *table_location,
+replay_init(LogReplay *replay, LakeArena *arena, ObjectStore *store, const DeltaLog *log,
 			unsigned wanted)
 {
 	*replay = (LogReplay)
@@ -83,7 +83,7 @@ replay_init(LogReplay *replay, LakeArena *arena, ObjectStore *store, const char 
 		{
 			wanted | FILE_ACTIONS | HEADER_ACTIONS | ACTION_BIT(ACTION_COMMIT_INFO), take_action
 		},
-			.arena = arena, .store = store, .location = table_location, .wanted = wanted,
+			.arena = arena, .store = store, .log = *log, .wanted = wanted,
 			.max_keys = SIZE_MAX
 	};
 	bytes_pool_init(&replay->pool, arena);
@@ -104,12 +104,12 @@ add_window(LogReplay *replay, int64_t last, int count)
 {
 	LakeArena  *arena = lake_arena_create(replay->arena, "Delta commits");
 	FileWindow *window = count == 1 ? NULL :
-		log_prefetch_commits(arena, replay->store, replay->location, last, last - count + 1);
+		log_prefetch_commits(arena, replay->store, &replay->log, last, last - count + 1);
 	int			done = 0;
 
 	for (; done < count; done++)
 	{
-		const char *location = log_commit_location(arena, replay->location, last - done);
+		const char *location = log_commit_file(arena, &replay->log, last - done);
 
 		file_window_advance(window, location);
 		if (!actions_read(arena, replay->store, location, &replay->base))
@@ -140,7 +140,7 @@ static void
 read_commit_info(LogReplay *replay, int64_t version)
 {
 	InputFile  *file = log_find_file(replay->arena, replay->store,
-									 log_commit_location(replay->arena, replay->location, version));
+									 log_commit_file(replay->arena, &replay->log, version));
 	size_t		len = file == NULL ? 0 : file->size < INFO_BYTES ? (size_t) file->size : INFO_BYTES;
 	uint8_t    *text = lake_alloc(replay->arena, len + 1);
 	const uint8_t *end;
@@ -157,7 +157,7 @@ read_commit_info(LogReplay *replay, int64_t version)
 void
 replay_load(LogReplay *replay, int64_t version)
 {
-	LogListing	listing = log_list_for(replay->arena, replay->store, replay->location, version);
+	LogListing	listing = log_list_for(replay->arena, replay->store, &replay->log, version);
 	const LogCheckpoint *checkpoint = log_find_checkpoint(&listing, version);
 	int64_t		missing;
 
@@ -175,7 +175,7 @@ replay_load(LogReplay *replay, int64_t version)
 	if (missing >= 0)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "cannot read version %lld of Delta table \"%s\" because commit %lld is missing from its log",
-				   (long long) version, replay->location, (long long) missing);
+				   (long long) version, replay->log.location, (long long) missing);
 	replay->checkpoint = checkpoint;
 
 	/* A checkpoint lacks the commitInfo, which can have the version's time. */
@@ -184,10 +184,11 @@ replay_load(LogReplay *replay, int64_t version)
 	replay->base.kinds = (replay->protocol.data == NULL ? ACTION_BIT(ACTION_PROTOCOL) : 0) |
 		(replay->metadata.data == NULL ? ACTION_BIT(ACTION_METADATA) : 0);
 	if (checkpoint != NULL && replay->base.kinds != 0)
-		checkpoint_read(replay->arena, replay->store, replay->location, checkpoint, &replay->base);
+		checkpoint_read(replay->arena, replay->store, replay->log.location, checkpoint,
+						&replay->base);
 	if (replay->protocol.data == NULL || replay->metadata.data == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT, "version %lld of Delta table \"%s\" has no \"%s\" action",
-				   (long long) version, replay->location,
+				   (long long) version, replay->log.location,
 				   replay->protocol.data == NULL ? "protocol" : "metaData");
 }
 
@@ -224,7 +225,7 @@ replay_visit(LogReplay *replay, ActionVisitor *visitor)
 	const DeltaAction *actions = replay->actions.items;
 
 	if (replay->checkpoint != NULL)
-		checkpoint_read(replay->arena, replay->store, replay->location, replay->checkpoint,
+		checkpoint_read(replay->arena, replay->store, replay->log.location, replay->checkpoint,
 						&filter.base);
 	for (size_t i = replay->actions.count; i > 0; i--)
 	{

@@ -17,7 +17,7 @@ typedef struct LogReplay
 	ActionVisitor base;
 	LakeArena  *arena;
 	ObjectStore *store;
-	const char *location;		/* of the table */
+	DeltaLog	log;
 	unsigned	wanted;			/* the kinds of actions for replay_visit() */
 	BytesPool	pool;
 	BytesMap	decided;		/* keys of the actions in the commits so far */
@@ -39,7 +39,7 @@ typedef struct LogReplay
 
 /* wanted may include add, remove, txn and domainMetadata.  All memory is in arena. */
 extern void replay_init(LogReplay *replay, LakeArena *arena, ObjectStore *store,
-						const char *table_location, unsigned wanted);
+						const DeltaLog *log, unsigned wanted);
 
 /* Adds the text of a commit. */
 extern void replay_add_text(LogReplay *replay, LakeBytes text);

@@ -307,7 +307,7 @@ append_version(LakeBuffer *entries, int64_t version, int64_t time_ms)
 static Timeline
 read_timeline(LakeArena *arena, const DeltaTable *table, ObjectStore *store)
 {
-	LogListing	listing = log_list_all(arena, store, table->base.location);
+	LogListing	listing = log_list_all(arena, store, &table->log);
 	Timeline	timeline = {.table = table, .store = store, .first_timed = INT64_MAX};
 	int64_t		last = delta_committed_version(table);
 	int64_t		reached = -1;
@@ -513,7 +513,7 @@ next_snapshot(SnapshotIterator *base, LakeArena *arena, SnapshotInfo *info)
 	if (iterator->with_summaries &&
 		delta_summarize(arena, timeline->table, timeline->store, info->id, &commit))
 	{
-		info->manifest_list = log_commit_location(arena, timeline->table->base.location, info->id);
+		info->manifest_list = log_commit_file(arena, &timeline->table->log, info->id);
 		describe_commit(arena, &commit, info);
 		/* A table can be created with files that are marked as unchanged. */
 		if (info->id == 0)
@@ -592,7 +592,7 @@ static const LakeSchema *const *
 list_schemas(LakeArena *arena, const LakeTable *base, ObjectStore *store, int *count)
 {
 	const DeltaTable *table = delta_table(base);
-	LogListing	listing = log_list_all(arena, store, base->location);
+	LogListing	listing = log_list_all(arena, store, &table->log);
 	LakeArena  *ahead = lake_arena_create(arena, "Delta commits");
 	SchemaCollector collector = {
 		.base = {ACTION_BIT(ACTION_METADATA), collect_schema},

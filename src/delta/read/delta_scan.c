@@ -240,7 +240,7 @@ delta_prefetch_commits(LakeArena *arena, const DeltaTable *table, ObjectStore *s
 	int64_t		last = delta_committed_version(table);
 
 	if (first <= last)
-		(void) log_prefetch_commits(arena, store, table->base.location, first,
+		(void) log_prefetch_commits(arena, store, &table->log, first,
 									last - first < count ? last : first + count - 1);
 }
 
@@ -257,7 +257,7 @@ delta_prefetch_changes(LakeArena *arena, const LakeTable *table, ObjectStore *st
 	 * Without a recent listing, each lookup of a version would cost a
 	 * request.
 	 */
-	(void) log_list_for(arena, store, table->location, steps->after_id);
+	(void) log_list_for(arena, store, &delta_table(table)->log, steps->after_id);
 	for (int64_t files = 0; done < count && files < MAX_FILES_AHEAD; done++)
 	{
 		const DeltaTable *version = delta_get_version(arena, delta_table(table), store,

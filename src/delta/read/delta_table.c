@@ -10,6 +10,8 @@
  * 3. That entry can be found only through the first, whose access check covers both.
  * 4. If an earlier version is cached, only the commits since then are read, and the
  *	  files that they leave alone are copied.
+ * 5. The versions of a catalog-managed table are cached as inline metadata instead, where a
+ *	  lookup by path cannot find them.  Publishing a commit does not change its location.
  */
 #include <string.h>
 
@@ -203,8 +205,7 @@ compare_files(const void *a, const void *b)
 static void
 begin_replay(TableBuilder *builder, ObjectStore *store)
 {
-	replay_init(&builder->replay, builder->scratch, store, builder->table->base.location,
-		TABLE_ACTIONS);
+	replay_init(&builder->replay, builder->scratch, store, &builder->table->log, TABLE_ACTIONS);
 	if (!builder->needs_files)
 		builder->replay.max_keys = FEW_FILES;
 	if (builder->table->private_commit.data != NULL)
@@ -221,7 +222,7 @@ begin_table(TableBuilder *builder, LakeArena *arena, const TableFormat *format,
 	table->serial = ++last_serial;
 	table->base.format = format;
 	table->base.arena = arena;
-	table->base.location = lake_strdup(arena, table_location);
+	table->base.location = table->log.location = lake_strdup(arena, table_location);
 	table->base.metadata_location = lake_strdup(arena, metadata_location);
 	*builder = (TableBuilder) {.base = {TABLE_ACTIONS, add_action}, .table = table};
 	builder->scratch = lake_arena_create(arena, "Delta log replay");
@@ -230,6 +231,23 @@ begin_table(TableBuilder *builder, LakeArena *arena, const TableFormat *format,
 	bytes_map_init(&builder->added, builder->scratch);
 	buffer_init(&builder->files, arena);
 	buffer_init(&builder->stats, builder->scratch);
+}
+
+/* text is a result of ratified_encode(), or NULL. */
+static void
+set_ratified(DeltaTable *table, const char *text)
+{
+	if (text == NULL)
+		return;
+	table->log.ratified = ratified_parse(table->base.arena, text);
+	table->base.forbids_compaction = !table->log.ratified->allows_compaction;
+}
+
+const char *
+delta_ratified_text(LakeArena *arena, const DeltaTable *table)
+{
+	return table == NULL || table->log.ratified == NULL ? NULL :
+		ratified_encode(arena, table->log.ratified);
 }
 
 static void
@@ -349,6 +367,7 @@ delta_table_apply(LakeArena *arena, const TableFormat *format, const char *table
 	TableBuilder builder;
 
 	begin_table(&builder, arena, format, table_location, metadata_location);
+	set_ratified(builder.table, delta_ratified_text(builder.scratch, base));
 	builder.table->snapshot.id = base == NULL ? 0 : base->snapshot.id + 1;
 	builder.table->private_commit = bytes_pool_copy(&builder.pool, commit);
 	/* The files of a new table could not be loaded from its log later. */
@@ -410,6 +429,27 @@ find_files(LakeArena *holder, ObjectStore *store, const DeltaTable *table)
 	return cache_find(store->cache, holder, list_kind, list_key(holder, table), 0);
 }
 
+/* Returns a committed version of the table, pinned for holder, or NULL if it is not cached. */
+static const DeltaTable *
+find_cached(LakeArena *holder, LakeArena *scratch, ObjectStore *store, const DeltaTable *table,
+			int64_t version)
+{
+	const char *location = log_commit_location(scratch, table->base.location, version);
+	const RatifiedCommits *ratified = table->log.ratified;
+	const DeltaTable *found;
+	LakeFileStatus status;
+
+	if (ratified == NULL)
+		return log_recall_commit(scratch, store, location) == NULL &&
+			!lake_file_find_status(store, scratch, location, &status) ? NULL :
+			delta_table(format_find_cached(table->base.format, holder, store, location));
+
+	/* A catalog never reuses a table's id, or ratifies a version twice. */
+	found = delta_table(format_find_inline(table->base.format, holder, store, location));
+	return found != NULL && found->log.ratified->storage == ratified->storage &&
+		strcmp(found->log.ratified->table_id, ratified->table_id) == 0 ? found : NULL;
+}
+
 /* Returns a cached version shortly before or at "version", or NULL. */
 static const DeltaTable *
 find_base(TableBuilder *builder, ObjectStore *store, int64_t version)
@@ -418,8 +458,6 @@ find_base(TableBuilder *builder, ObjectStore *store, int64_t version)
 	const RecentVersions *recent = recent_versions(builder->scratch, store, table->location,
 												   builder->needs_files);
 	int64_t		best = -1;
-	const char *location;
-	LakeFileStatus status;
 	const DeltaTable *base;
 
 	for (int i = 0; i < RECENT_VERSIONS; i++)
@@ -430,11 +468,7 @@ find_base(TableBuilder *builder, ObjectStore *store, int64_t version)
 	}
 	if (best < 0 || version - best > MAX_NEW_COMMITS)
 		return NULL;
-	location = log_commit_location(builder->scratch, table->location, best);
-	if (log_recall_commit(builder->scratch, store, location) == NULL &&
-		!lake_file_find_status(store, builder->scratch, location, &status))
-		return NULL;
-	base = delta_table(format_find_cached(table->format, builder->scratch, store, location));
+	base = find_cached(builder->scratch, builder->scratch, store, builder->table, best);
 	return builder->needs_files ? find_files(builder->scratch, store, base) : base;
 }
 
@@ -482,10 +516,70 @@ modification_time(LakeArena *arena, ObjectStore *store, const char *location)
 	return status.modified_ms;
 }
 
+static void
+read_private_file(TableBuilder *builder, ObjectStore *store)
+{
+	DeltaTable *table = builder->table;
+	InputFile  *file = lake_file_open(store, builder->scratch, table->base.metadata_location,
+									  "Delta log file");
+	LakeBytes	text = lake_file_read_all(file, table->base.arena, DELTA_MAX_COMMIT_BYTES);
+	const uint8_t *end = text.len == 0 || text.data[0] != DELTA_RATIFIED_MARK ? NULL :
+		memchr(text.data, '\n', text.len);
+	size_t		skipped = end == NULL ? 0 : (size_t) (end - text.data) + 1;
+
+	if (end != NULL)
+		set_ratified(table, lake_strndup(builder->scratch, (const char *) text.data + 1,
+										 skipped - 2));
+	table->private_commit = (LakeBytes) {text.data + skipped, text.len - skipped};
+}
+
+/* Sets the version and its file time.  A catalog-managed version may have no file of that name. */
+static void
+identify_version(TableBuilder *builder, ObjectStore *store, const TableHandle *handle)
+{
+	DeltaTable *table = builder->table;
+	LakeArena  *arena = table->base.arena;
+	const char *name = location_name(handle->location);
+
+	table->snapshot.id = log_name_version(name);
+	if (table->snapshot.id >= 0 && handle->metadata != NULL)
+	{
+		set_ratified(table, handle->metadata);
+		table->base.inline_metadata = lake_strdup(arena, handle->metadata);
+		table->base.source_file = log_commit_file(arena, &table->log, table->log.ratified->latest);
+	}
+	else
+		table->snapshot.timestamp_ms = modification_time(builder->scratch, store, handle->location);
+	if (table->snapshot.id < 0 && (table->snapshot.id = private_version(name)) >= 0)
+		read_private_file(builder, store);
+	if (table->snapshot.id < 0)
+		lake_throw(LAKE_ERROR_INVALID, "\"%s\" is not a Delta commit", handle->location);
+}
+
+/*
+ * The log of a catalog-managed table can lack the latest commits, and a commit to that log
+ * would corrupt the table.  Conversely, other writers ignore the catalog unless the protocol
+ * has the feature.  Earlier versions can precede it.
+ */
+static void
+check_catalog(const DeltaTable *table)
+{
+	const RatifiedCommits *ratified = table->log.ratified;
+	bool		is_managed = definition_is_catalog_managed(table->definition);
+
+	if (is_managed && ratified == NULL)
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+						"Create a server for its Unity Catalog, and use IMPORT FOREIGN SCHEMA.",
+						"Delta table with feature \"catalogManaged\" can be accessed only through its catalog");
+	if (ratified != NULL && table->snapshot.id >= ratified->latest &&
+		(!is_managed || !definition_has_commit_times(table->definition)))
+		lake_throw(LAKE_ERROR_CORRUPT, "catalog-managed Delta table lacks feature \"%s\"",
+				   is_managed ? "inCommitTimestamp" : "catalogManaged");
+}
+
 LakeTable *
 delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 {
-	const char *name = location_name(handle->location);
 	const char *location = location_parent(arena, location_parent(arena, handle->location));
 	TableBuilder builder;
 	DeltaTable *table;
@@ -494,17 +588,13 @@ delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	begin_table(&builder, arena, handle->format, location, handle->location);
 	table = builder.table;
 	lake_context_push(&context, "reading Delta table", location);
-	table->snapshot.timestamp_ms = modification_time(builder.scratch, store, handle->location);
-	table->snapshot.id = log_name_version(name);
-	if (table->snapshot.id < 0 && (table->snapshot.id = private_version(name)) >= 0)
-		table->private_commit =
-			lake_file_read_all(lake_file_open(store, builder.scratch, handle->location,
-				"Delta log file"),
-							   arena, DELTA_MAX_COMMIT_BYTES);
-	if (table->snapshot.id < 0)
-		lake_throw(LAKE_ERROR_INVALID, "\"%s\" is not a Delta commit", handle->location);
+	identify_version(&builder, store, handle);
 	builder.needs_files = store->cache == NULL;
 	finish_table(&builder, replay_log(&builder, store));
+	check_catalog(table);
+	/* A version from before the table became catalog-managed can have only a file time. */
+	if (table->base.inline_metadata != NULL && !definition_has_commit_times(table->definition))
+		table->snapshot.timestamp_ms = modification_time(builder.scratch, store, handle->location);
 	remember_version(builder.scratch, store, table, false);
 	if (table->files != NULL)
 		remember_version(builder.scratch, store, table, true);
@@ -525,6 +615,7 @@ load_files(LakeArena *arena, const DeltaTable *table, ObjectStore *store)
 				table->base.metadata_location);
 	builder.needs_files = true;
 	loaded = builder.table;
+	set_ratified(loaded, delta_ratified_text(builder.scratch, table));
 	loaded->snapshot.id = table->snapshot.id;
 	loaded->snapshot.timestamp_ms = table->snapshot.timestamp_ms;
 	if (table->private_commit.data != NULL)
@@ -571,41 +662,38 @@ delta_with_files(LakeArena *arena, const DeltaTable *table, ObjectStore *store)
 
 /* Returns the file that identifies a version, or NULL if it cannot be reconstructed. */
 static const char *
-locate_version(LakeArena *arena, ObjectStore *store, const char *table_location, int64_t version)
+locate_version(LakeArena *arena, ObjectStore *store, const DeltaLog *log, int64_t version)
 {
-	LogListing	listing = log_list_for(arena, store, table_location, version);
+	LogListing	listing = log_list_for(arena, store, log, version);
 
 	/* Log cleanup can leave commits that precede the oldest checkpoint. */
 	if (!log_has_start(&listing, version))
 		return NULL;
-	return log_version_location(arena, &listing, table_location, version);
+	return log_version_location(arena, &listing, log->location, version);
 }
 
 const DeltaTable *
 delta_find_version(LakeArena *holder, const DeltaTable *table, ObjectStore *store, int64_t version)
 {
 	TableHandle handle = {.format = table->base.format};
-	const LakeTable *found = NULL;
+	const DeltaTable *found;
 	LakeArena  *scratch;
-	LakeFileStatus status;
 
 	if (version == table->snapshot.id)
 		return table;
 	if (version < 0 || version > table->snapshot.id)
 		return NULL;
 	scratch = lake_arena_create(holder, "Delta log listing");
-	handle.location = log_commit_location(scratch, table->base.location, version);
-	if (log_recall_commit(scratch, store, handle.location) != NULL ||
-		lake_file_find_status(store, scratch, handle.location, &status))
-		found = format_find_cached(handle.format, holder, store, handle.location);
+	found = find_cached(holder, scratch, store, table, version);
 	if (found == NULL &&
-		(handle.location = locate_version(scratch, store, table->base.location, version)) != NULL)
+		(handle.location = locate_version(scratch, store, &table->log, version)) != NULL)
 	{
 		log_declare_file(scratch, store, handle.location);
-		found = format_open_cached(holder, store, &handle);
+		handle.metadata = delta_ratified_text(scratch, table);
+		found = delta_table(format_open_cached(holder, store, &handle));
 	}
 	lake_arena_destroy(scratch);
-	return delta_table(found);
+	return found;
 }
 
 const DeltaTable *
@@ -625,8 +713,7 @@ delta_read_commit(LakeArena *arena, const DeltaTable *table, ObjectStore *store,
 				  ActionVisitor *visitor)
 {
 	if (version <= delta_committed_version(table))
-		return actions_read(arena, store, log_commit_location(arena, table->base.location, version),
-							visitor);
+		return actions_read(arena, store, log_commit_file(arena, &table->log, version), visitor);
 	actions_parse(arena, table->private_commit, visitor);
 	return true;
 }

@@ -10,9 +10,11 @@
 
 /*
  * A transaction keeps its uncommitted version in a hidden file of the log, whose
- * name ends with the commit's own name and this suffix.
+ * name ends with the commit's own name and this suffix.  If the table is catalog-managed,
+ * the file begins with a line that has this mark and the ratified commits of its base.
  */
 #define DELTA_PRIVATE_SUFFIX ".tmp"
+#define DELTA_RATIFIED_MARK '#'
 
 /* The metadata domain that has the highest row id */
 #define DELTA_ROW_DOMAIN "delta.rowTracking"
@@ -50,6 +52,7 @@ typedef struct DeltaTable
 {
 	LakeTable	base;
 	LakeSnapshot snapshot;		/* its id is the version */
+	DeltaLog	log;
 	const DeltaDefinition *definition;
 	LakeBytes	private_commit; /* the last commit's text, if it is not
 								 * committed */
@@ -80,7 +83,11 @@ delta_committed_version(const DeltaTable *table)
 	return table->snapshot.id - (table->private_commit.data != NULL);
 }
 
-/* TableFormat.open for a result of delta_locate(), or for a private version. */
+/*
+ * TableFormat.open for a result of delta_locate(), or for a private version.  The handle of a
+ * catalog-managed table has log_commit_location(), even if that file does not exist yet, and
+ * ratified_encode() as its metadata.  Without the latter, such a table throws UNSUPPORTED.
+ */
 extern LakeTable *delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle);
 
 /*
@@ -112,6 +119,9 @@ extern const DeltaTable *delta_get_version(LakeArena *holder, const DeltaTable *
 /* Visits the actions of one commit of the table.  Returns false if it does not exist. */
 extern bool delta_read_commit(LakeArena *arena, const DeltaTable *table, ObjectStore *store,
 							  int64_t version, ActionVisitor *visitor);
+
+/* Returns ratified_encode() for a catalog-managed table, in arena, or else NULL.  Accepts NULL. */
+extern const char *delta_ratified_text(LakeArena *arena, const DeltaTable *table);
 
 /* Returns logical_file_key() for a live file. */
 extern LakeBytes delta_file_key(LakeArena *arena, const DeltaFile *file);

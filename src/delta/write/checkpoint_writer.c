@@ -295,7 +295,7 @@ checkpoint_write(LakeArena *arena, ObjectStore *store, const char *table_locatio
 	OutputFile *output;
 	LogReplay	replay;
 
-	replay_init(&replay, arena, store, table_location, kinds);
+	replay_init(&replay, arena, store, &(DeltaLog) {.location = table_location}, kinds);
 	replay_load(&replay, version);
 	if (replay.checkpoint != NULL && replay.checkpoint->version == version)
 		return;

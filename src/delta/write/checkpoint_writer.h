@@ -7,7 +7,7 @@
 #include "io/store.h"
 
 /*
- * Writes the classic checkpoint of a committed version, and points _last_checkpoint
+ * Writes the classic checkpoint of a published version, and points _last_checkpoint
  * at it.  Syncs store->uncommitted, which should be otherwise empty.  arena is for
  * temporary memory.
  */

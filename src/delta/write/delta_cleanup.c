@@ -68,7 +68,7 @@ read_horizon(LakeArena *parent, ObjectStore *store, const DeltaTable *table)
 	Horizon		horizon = {.base = {ACTION_BIT(ACTION_TXN), note_transaction}, .table = table};
 	LogReplay	replay;
 
-	replay_init(&replay, arena, store, table->base.location, horizon.base.kinds);
+	replay_init(&replay, arena, store, &table->log, horizon.base.kinds);
 	replay.max_keys = 0;
 	if (table->private_commit.data != NULL)
 		replay_add_text(&replay, table->private_commit);
@@ -188,7 +188,7 @@ find_expired(LakeArena *arena, ObjectStore *store, const LakeTable *base, const 
 {
 	const DeltaTable *table = delta_table(base);
 	Horizon		old = read_horizon(arena, store, table);
-	LogListing	listing = log_list_all(arena, store, base->location);
+	LogListing	listing = log_list_all(arena, store, &delta_table(base)->log);
 	Expiry	   *expiry = lake_alloc(arena, sizeof *expiry);
 	int64_t    *ids = lake_alloc_array(arena, listing.commit_count + 1, sizeof *ids);
 	int64_t		first = first_retained(arena, store, table, rules, rules->older_than_ms,
@@ -277,7 +277,7 @@ begin_report(FileReporter *reporter, LakeArena *arena, ObjectStore *store, const
 {
 	*reporter = (FileReporter) {.base = {.visit = report_action}, .store = store};
 	reporter->table = delta_table(table);
-	reporter->listing = log_list_all(arena, store, table->location);
+	reporter->listing = log_list_all(arena, store, &delta_table(table)->log);
 	bytes_pool_init(&reporter->pool, arena);
 	bytes_map_init(&reporter->reported, arena);
 }
@@ -337,7 +337,8 @@ report_changes(FileReporter *reporter, unsigned kinds, int64_t after, int64_t la
 
 		if ((version > after || after == 0) && version <= last)
 			missing += !actions_read(arena, reporter->store,
-									 log_commit_location(arena, root, version), &reporter->base);
+									 log_commit_file(arena, &reporter->table->log, version),
+									 &reporter->base);
 	}
 	return missing;
 }

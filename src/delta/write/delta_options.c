@@ -30,9 +30,9 @@ static bool
 knows_feature(const char *name)
 {
 	static const char *const known[] = {
-		"appendOnly", "changeDataFeed", "checkConstraints", "checkpointProtection", "clustering",
-		"columnMapping", "deletionVectors", "domainMetadata", "inCommitTimestamp", "invariants",
-		"rowTracking", "timestampNtz", "typeWidening",
+		"appendOnly", "catalogManaged", "changeDataFeed", "checkConstraints",
+		"checkpointProtection", "clustering", "columnMapping", "deletionVectors", "domainMetadata",
+		"inCommitTimestamp", "invariants", "rowTracking", "timestampNtz", "typeWidening",
 		"typeWidening-preview", "v2Checkpoint", "vacuumProtocolCheck", "variantShredding",
 		"variantShredding-preview", "variantType", "variantType-preview",
 

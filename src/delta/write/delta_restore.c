@@ -111,7 +111,7 @@ delta_restore(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
 		updates->metadata = metadata_for_files_of(updates->arena, head->definition,
 												  target->definition);
 	begin_restore(&restorer, scratch, updates, head, false);
-	replay_init(&replay, scratch, store, head->base.location, ACTION_BIT(ACTION_ADD));
+	replay_init(&replay, scratch, store, &head->log, ACTION_BIT(ACTION_ADD));
 	replay_load(&replay, version);
 	replay_visit(&replay, &restorer.base);
 	for (int i = 0; i < head->file_count; i++)

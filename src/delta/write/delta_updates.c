@@ -171,8 +171,8 @@ append_commit_info(LakeBuffer *out, const DeltaUpdates *updates)
 	buffer_append_byte(out, '\n');
 }
 
-EncodedMetadata
-delta_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque, bool may_compress)
+LakeBytes
+delta_commit_text(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque)
 {
 	const DeltaUpdates *updates = delta_updates(opaque);
 	const DeltaAction protocol = {.kind = ACTION_PROTOCOL, .body = updates->protocol};
@@ -182,7 +182,6 @@ delta_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque
 	DeltaAction *const *actions = delta_updates_actions(updates, &count);
 	LakeBuffer	out;
 
-	(void) may_compress;
 	if (updates->version != (base == NULL ? 0 : delta_table(base)->snapshot.id + 1))
 		lake_throw(LAKE_ERROR_INTERNAL, "Delta commit was built on another version");
 	buffer_init(&out, arena);
@@ -206,16 +205,29 @@ delta_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque
 		if (action.uri != NULL)
 			action_append(&out, &action);
 	}
-	return (EncodedMetadata)
-	{
-		.contents =
-		{
-			out.data, out.len
-		},
-			.directory = location_join(arena, updates->location, DELTA_LOG_DIRECTORY),
-			.suffix = lake_printf(arena, ".%020lld.json" DELTA_PRIVATE_SUFFIX,
-								  (long long) updates->version)
+	return (LakeBytes) {out.data, out.len};
+}
+
+EncodedMetadata
+delta_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque, bool may_compress)
+{
+	const DeltaUpdates *updates = delta_updates(opaque);
+	const char *ratified = delta_ratified_text(arena, delta_table(base));
+	LakeBuffer	out = {.arena = arena};
+	EncodedMetadata file = {
+		.contents = delta_commit_text(arena, base, opaque),
+		.directory = location_join(arena, updates->location, DELTA_LOG_DIRECTORY),
+		.suffix = lake_printf(arena, ".%020lld.json" DELTA_PRIVATE_SUFFIX,
+							  (long long) updates->version)
 	};
+
+	(void) may_compress;
+	if (ratified == NULL)
+		return file;
+	buffer_printf(&out, "%c%s\n", DELTA_RATIFIED_MARK, ratified);
+	buffer_append(&out, file.contents.data, file.contents.len);
+	file.contents = (LakeBytes) {out.data, out.len};
+	return file;
 }
 
 LakeTable *
@@ -226,7 +238,7 @@ delta_apply(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque,
 	LakeArena  *scratch = lake_arena_create(arena, "Delta commit");
 	LakeTable  *table =
 		delta_table_apply(arena, updates->format, updates->location, delta_table(base),
-					  delta_encode(scratch, base, opaque, false).contents, location);
+					  delta_commit_text(scratch, base, opaque), location);
 
 	lake_arena_destroy(scratch);
 	return table;

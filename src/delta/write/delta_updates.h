@@ -74,6 +74,10 @@ extern void delta_updates_list(DeltaUpdates *updates, const char *key, CommitRan
 /* Removes all of those ranges. */
 extern void delta_updates_clear_list(DeltaUpdates *updates, const char *key);
 
+/* Returns the contents of the commit file, in arena.  base is NULL for a new table. */
+extern LakeBytes delta_commit_text(LakeArena *arena, const LakeTable *base,
+								   const TableUpdates *updates);
+
 /* These implement the TableFormat members of the same names. */
 extern const int64_t *delta_new_snapshots(LakeArena *arena, const TableUpdates *updates,
 										  size_t *count);

@@ -107,7 +107,7 @@ search_log(VectorWriter *writer, LakeArena *scratch, ObjectStore *store, const D
 	const LogCheckpoint *checkpoint;
 	LogReplay	replay;
 
-	replay_init(&replay, scratch, store, head->base.location, ACTION_BIT(ACTION_ADD));
+	replay_init(&replay, scratch, store, &head->log, ACTION_BIT(ACTION_ADD));
 	replay.protocol = head->definition->protocol_json;
 	replay.metadata = head->definition->metadata_json;
 	replay_load(&replay, delta_committed_version(head));

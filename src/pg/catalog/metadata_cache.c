@@ -14,8 +14,6 @@
 #include "utils/memutils.h"
 
 #include "base/cache.h"
-#include "io/file.h"
-#include "io/object_version.h"
 #include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/upload_batch.h"
@@ -57,31 +55,6 @@ metadata_cache(void)
 	return cache;
 }
 
-/*
- * Opens metadata that the catalog sent inline.  The caller already has the text,
- * so a hit needs an access check only if other files went into the table.
- */
-static const LakeTable *
-open_inline(ObjectStore *store, const TableHandle *handle, LakeArena *holder)
-{
-	static const char kind[] = "inline metadata";
-	LakeTable  *table = cache_find(metadata_cache(), holder, kind,
-								   handle->location, 0);
-	LakeArena  *entry;
-
-	if (table != NULL && strcmp(table->inline_metadata, handle->metadata) == 0)
-	{
-		object_versions_declare(store, table->objects, table->object_count);
-		if (table->source_file != NULL)
-			lake_file_check_access(store, holder, table->source_file, FILE_METADATA, NULL);
-		return table;
-	}
-	entry = lake_arena_create(holder, "lake table");
-	table = handle->format->open(entry, store, handle);
-	cache_add(metadata_cache(), holder, kind, handle->location, 0, entry, table);
-	return table;
-}
-
 const LakeTable *
 metadata_cache_open(ObjectStore *store, const TableHandle *handle,
 					MemoryContext holder)
@@ -90,10 +63,7 @@ metadata_cache_open(ObjectStore *store, const TableHandle *handle,
 
 	upload_batch_prepare_read(handle->location);
 	confinement_apply(store, location_parent(lake_current_arena(), handle->location));
-	if (handle->metadata != NULL)
-		table = open_inline(store, handle, lake_arena_of(holder));
-	else
-		table = format_open_cached(lake_arena_of(holder), store, handle);
+	table = format_open_cached(lake_arena_of(holder), store, handle);
 	format_evict_superseded(metadata_cache(), table);
 	return table;
 }

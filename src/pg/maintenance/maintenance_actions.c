@@ -179,7 +179,7 @@ run_rewrite(const LakeRelation *relation, const MaintenanceTask *task, RewriteKi
 static List *
 plan_data(const LakeRelation *relation, bool is_automatic)
 {
-	return plan_rewrite(relation, REWRITE_DATA);
+	return relation->table->forbids_compaction ? NIL : plan_rewrite(relation, REWRITE_DATA);
 }
 
 static int64
@@ -191,7 +191,8 @@ run_data(const LakeRelation *relation, const MaintenanceTask *task)
 static List *
 plan_deletes(const LakeRelation *relation, bool is_automatic)
 {
-	return plan_rewrite(relation, REWRITE_POSITION_DELETES);
+	return relation->table->forbids_compaction ? NIL :
+		plan_rewrite(relation, REWRITE_POSITION_DELETES);
 }
 
 static int64
@@ -543,7 +544,8 @@ maintenance_is_due(const MaintenanceAction *action, const LakeRelation *relation
 {
 	RewriteOptions options;
 
-	if (action->plan != plan_data && action->plan != plan_deletes)
+	if ((action->plan != plan_data && action->plan != plan_deletes) ||
+		relation->table->forbids_compaction)
 		return action->plan(relation, false) != NIL;
 	options = rewrite_options(relation,
 							  action->plan == plan_data ? REWRITE_DATA : REWRITE_POSITION_DELETES);

@@ -339,6 +339,12 @@ rewrite_files(const LakeRelation *relation, const RewriteOptions *options)
 	RewriteResult result = {0};
 	const RewritePlan *plan;
 
+	if (relation->table->forbids_compaction)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot compact lake table \"%s\" because its catalog does not permit it",
+					   relation->name),
+				errhint("Use the service's own maintenance."));
 	progress_begin(options->kind == REWRITE_DATA ? "rewrite_data_files" :
 				   "rewrite_position_delete_files", relation->relid);
 	progress_phase("planning");
