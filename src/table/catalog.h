@@ -382,6 +382,16 @@ catalog_has(const Catalog *catalog, unsigned capabilities)
 	return (catalog->ops->capabilities & capabilities) != 0;
 }
 
+/*
+ * Does the catalog find and commit the versions of a table of this format in the table's own log?
+ * One that keeps tables of a second format does so at least in part.
+ */
+static inline bool
+catalog_uses_log(const Catalog *catalog, const TableFormat *format)
+{
+	return catalog_has(catalog, CATALOG_IS_TABLE_LOG) || format != catalog->format;
+}
+
 /* These call an optional operation, or else do nothing and return NULL or false. */
 extern void catalog_attach(Catalog *catalog, TableIdent ident, const TableHandle *handle);
 extern const char *catalog_missing_hint(Catalog *catalog, LakeArena *arena, TableIdent ident);

@@ -1,11 +1,14 @@
 /*
- * Fuzzes the parsers for the responses of a REST catalog, and checks that no
- * response grants a local path or moves a request to another host.
+ * Fuzzes the parsers for the responses of a REST catalog and of Unity Catalog's Delta API.  No
+ * response may grant a local path, move a request to another host, or name a commit outside
+ * the directory of staged commits.
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "catalogs/rest/rest_grant.h"
 #include "catalogs/rest/rest_signer.h"
+#include "catalogs/unity/unity_response.h"
 #include "io/http/url.h"
 
 #include "fuzz_step.h"
@@ -36,9 +39,8 @@ parse_config(LakeArena *arena, void *body)
 }
 
 static void
-parse_table(LakeArena *arena, void *body)
+check_grants(LakeArena *arena, RestTable table)
 {
-	RestTable	table = rest_parse_table(arena, *(LakeBytes *) body);
 	Properties *grants = properties_create(arena);
 
 	properties_overlay_json(grants, rest_grants_build(arena, &table, NULL));
@@ -47,6 +49,50 @@ parse_table(LakeArena *arena, void *body)
 		if (location_has_scheme(grants->items[i].key, "file"))
 			abort();
 	}
+}
+
+static void
+parse_table(LakeArena *arena, void *body)
+{
+	check_grants(arena, rest_parse_table(arena, *(LakeBytes *) body));
+}
+
+static void
+parse_unity_credentials(LakeArena *arena, void *body)
+{
+	RestTable	table = {.location = "s3://bucket/table/_delta_log/0.json"};
+	int64_t		expires_ms;
+
+	table.credentials = unity_parse_credentials(arena, *(LakeBytes *) body, &expires_ms);
+	check_grants(arena, table);
+}
+
+static void
+parse_ratified(LakeArena *arena, void *body)
+{
+	const LakeBytes *text = body;
+	const RatifiedCommits *ratified =
+		ratified_parse(arena, lake_strndup(arena, (const char *) text->data, text->len));
+
+	for (size_t i = 0; i < ratified->staged_count; i++)
+	{
+		if (strchr(ratified->staged[i], '/') != NULL || ratified->staged[i][0] == '.')
+			abort();
+	}
+}
+
+static void
+parse_unity_table(LakeArena *arena, void *body)
+{
+	UnityTable	table = unity_parse_table(arena, *(LakeBytes *) body);
+	const char *text;
+
+	if (table.kind != UNITY_CATALOG_MANAGED)
+		return;
+	text = ratified_encode(arena, &table.ratified);
+	if (strcmp(ratified_encode(arena, ratified_parse(arena, text)), text) != 0)
+		abort();
+	parse_ratified(arena, &(LakeBytes) {(const uint8_t *) text, strlen(text)});
 }
 
 static void
@@ -76,6 +122,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	(void) fuzz_step(parse_config, &body);
 	(void) fuzz_step(parse_table, &body);
+	(void) fuzz_step(parse_unity_credentials, &body);
+	(void) fuzz_step(parse_unity_table, &body);
+	(void) fuzz_step(parse_ratified, &body);
 	(void) fuzz_step(parse_signature, &body);
 	(void) lake_run_guarded(parse_others, &body, &error);
 	return 0;

@@ -31,7 +31,7 @@ LAYERS = """
     iceberg/inspect | iceberg/maintenance iceberg/commit
     iceberg | hudi hudi/write
     delta/log delta/read delta/write delta
-    catalogs catalogs/aws catalogs/rest
+    catalogs catalogs/aws catalogs/rest catalogs/unity
     pg/testing pg/util
     pg/config | pg/stats
     pg/datum

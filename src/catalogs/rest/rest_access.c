@@ -32,6 +32,7 @@ typedef struct Grant
 	const char *prefix;
 	LakeArena  *arena;			/* for ident and vended; replaced on renewal */
 	TableIdent	ident;			/* the table to load for new credentials */
+	bool		is_delta;
 	const Properties *vended;
 	int64_t		received_ms;
 	int64_t		renew_ms;		/* when to ask for new credentials */
@@ -97,8 +98,9 @@ copy_ident(LakeArena *arena, TableIdent ident)
 
 static void
 install_grant(RestAccess *access, LakeArena *scratch, TableIdent ident, const char *prefix,
-			  LakeJson *settings, int64_t received_ms)
+			  LakeJson *config)
 {
+	int64_t		received_ms = json_get_int64(config, "received-ms");
 	LakeArena  *arena = access->store->arena;
 	Grant	   *grant = find_grant(access, prefix);
 	bool		is_new = grant == NULL || strcmp(grant->prefix, prefix) != 0;
@@ -110,7 +112,7 @@ install_grant(RestAccess *access, LakeArena *scratch, TableIdent ident, const ch
 	narrow_cache_scope(access, ident);
 	own = lake_arena_create(scratch, "vended credentials");
 	vended = properties_create(own);
-	properties_overlay_json(vended, settings);
+	properties_overlay_json(vended, json_get(json_get(config, "grants"), prefix));
 	ident = copy_ident(own, ident);
 	if (is_new)
 	{
@@ -125,6 +127,7 @@ install_grant(RestAccess *access, LakeArena *scratch, TableIdent ident, const ch
 	lake_arena_adopt(arena, own);
 	grant->arena = own;
 	grant->ident = ident;
+	grant->is_delta = json_find(config, "is-delta") != NULL;
 	grant->vended = vended;
 	grant->received_ms = received_ms;
 	grant->renew_ms = renewal_time(received_ms, rest_grant_expiry(vended));
@@ -142,6 +145,7 @@ install_config(RestAccess *access, LakeArena *arena, TableIdent ident, LakeJson 
 	if (bucket != NULL && !lake_store_allows(access->store, arena, bucket))
 		lake_store_allow(access->store, bucket);
 	access->store->is_managed |= json_find(config, "is-managed") != NULL;
+	access->is_read_only = json_find(config, "is-read-only") != NULL;
 
 	/* Only an IMPORT loads this many tables, and it needs no tokens. */
 	if (access->tokens->count == PROPERTIES_MAX_COUNT)
@@ -149,9 +153,7 @@ install_config(RestAccess *access, LakeArena *arena, TableIdent ident, LakeJson 
 	properties_set(access->tokens, rest_table_name(arena, ident), token);
 	properties_overlay_json(prefixes, grants);
 	for (int i = 0; i < prefixes->count; i++)
-		install_grant(access, arena, ident, prefixes->items[i].key,
-					  json_get(grants, prefixes->items[i].key),
-					  json_get_int64(config, "received-ms"));
+		install_grant(access, arena, ident, prefixes->items[i].key, config);
 }
 
 const char *
@@ -164,8 +166,8 @@ rest_access_token(RestAccess *access, LakeArena *arena, TableIdent ident)
 
 /* ---- loading ---- */
 
-static bool
-accepts_delegation(const RestAccess *access)
+bool
+rest_access_accepts_delegation(const RestAccess *access)
 {
 	const char *chosen = properties_get(access->properties, "rest.access-delegation");
 
@@ -185,7 +187,7 @@ get_table(RestAccess *access, LakeArena *arena, TableIdent ident)
 	const char *chosen = properties_get(access->properties, "rest.access-delegation");
 	const HttpResponse *response;
 
-	if (accepts_delegation(access))
+	if (rest_access_accepts_delegation(access))
 		http_header_set(arena, &request.headers, "X-Iceberg-Access-Delegation",
 						chosen != NULL ? chosen : "vended-credentials");
 	response = rest_send(client, arena, &request);
@@ -244,12 +246,41 @@ describe_storage(RestAccess *access, const char *bucket, const Properties *setti
 		json_add_string(config, "bucket", bucket);
 }
 
+/* Adds a table's settings and grants to config, installs that, and returns it as text. */
+static const char *
+accept_storage(RestAccess *access, LakeArena *arena, TableIdent ident, const RestTable *table,
+			   const Properties *settings, LakeJson *config)
+{
+	json_add_string(config, "identity", rest_client_identity(access->client));
+	json_add_int(config, "received-ms", lake_now_ms());
+	if (properties_get(settings, "token") != NULL)
+		json_add_string(config, "token", properties_get(settings, "token"));
+	describe_storage(access, location_root(arena, table->location), settings, config);
+	if (rest_access_accepts_delegation(access))
+		json_add(config, "grants",
+				 rest_grants_build(arena, table, rest_client_config(access->client)->storage));
+	install_config(access, arena, ident, config);
+	return json_to_cstring(arena, config);
+}
+
+const char *
+rest_access_accept_delta(RestAccess *access, LakeArena *arena, TableIdent ident,
+						 const RestTable *table, bool may_write)
+{
+	LakeJson   *config = json_new_object(arena);
+
+	json_add_bool(config, "is-delta", true);
+	json_add_bool(config, "is-managed", true);
+	if (!may_write)
+		json_add_bool(config, "is-read-only", true);
+	return accept_storage(access, arena, ident, table, NULL, config);
+}
+
 static TableHandle
 accept_table(RestAccess *access, LakeArena *arena, TableIdent ident, LakeBytes body,
 			 bool is_read)
 {
 	RestTable	table = rest_parse_table(arena, body);
-	LakeJson   *config = json_new_object(arena);
 	Properties *settings = properties_create(arena);
 	TableHandle handle = {
 		.format = &iceberg_format,
@@ -260,16 +291,8 @@ accept_table(RestAccess *access, LakeArena *arena, TableIdent ident, LakeBytes b
 	properties_overlay_json(settings, table.config);
 	if (is_read)
 		check_readable(access, &table, settings, rest_table_name(arena, ident));
-	json_add_string(config, "identity", rest_client_identity(access->client));
-	json_add_int(config, "received-ms", lake_now_ms());
-	if (properties_get(settings, "token") != NULL)
-		json_add_string(config, "token", properties_get(settings, "token"));
-	describe_storage(access, location_root(arena, table.location), settings, config);
-	if (accepts_delegation(access))
-		json_add(config, "grants",
-				 rest_grants_build(arena, &table, rest_client_config(access->client)->storage));
-	install_config(access, arena, ident, config);
-	handle.storage_config = json_to_cstring(arena, config);
+	handle.storage_config = accept_storage(access, arena, ident, &table, settings,
+										   json_new_object(arena));
 	return handle;
 }
 
@@ -306,19 +329,41 @@ rest_access_find(RestAccess *access, LakeArena *arena, TableIdent ident, TableHa
 	return load_table(access, arena, ident, false, handle);
 }
 
-void
-rest_access_attach(RestAccess *access, TableIdent ident, const TableHandle *handle)
+const HttpResponse *
+rest_access_try_load(RestAccess *access, LakeArena *arena, TableIdent ident, TableHandle *handle)
+{
+	const HttpResponse *response = get_table(access, arena, ident);
+
+	if (rest_is_refused(arena, response))
+		return response;
+	rest_check(access->client, arena, response, "load table", rest_table_name(arena, ident));
+	*handle = accept_table(access, arena, ident, response->body, true);
+	return NULL;
+}
+
+bool
+rest_access_adopt(RestAccess *access, TableIdent ident, const TableHandle *handle)
 {
 	LakeArena  *scratch = lake_arena_create(access->store->arena, "storage configuration");
 	LakeJson   *config = handle->storage_config == NULL ? NULL :
 		json_parse(scratch, text_as_bytes(handle->storage_config), "storage configuration");
+	bool		is_own = config != NULL &&
+		strcmp(json_get_string(config, "identity"), rest_client_identity(access->client)) == 0;
+
+	if (is_own)
+		install_config(access, scratch, ident, config);
+	lake_arena_destroy(scratch);
+	return is_own;
+}
+
+void
+rest_access_attach(RestAccess *access, TableIdent ident, const TableHandle *handle)
+{
+	LakeArena  *scratch = lake_arena_create(access->store->arena, "REST request");
 	TableHandle own;
 
-	/* If another role loaded the handle, the catalog must admit this one too. */
-	if (config != NULL &&
-		strcmp(json_get_string(config, "identity"), rest_client_identity(access->client)) == 0)
-		install_config(access, scratch, ident, config);
-	else if (!rest_access_load(access, scratch, ident, &own))
+	if (!rest_access_adopt(access, ident, handle) &&
+		!rest_access_load(access, scratch, ident, &own))
 		lake_throw(LAKE_ERROR_NO_TABLE, "lake table \"%s\" does not exist",
 				   rest_table_name(scratch, ident));
 	lake_arena_destroy(scratch);
@@ -334,9 +379,13 @@ static void
 renew(RestAccess *access, LakeArena *arena, Grant *grant)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "credential renewal");
+	TableIdent	ident = copy_ident(scratch, grant->ident);
 	TableHandle handle;
 
-	(void) rest_access_load(access, scratch, copy_ident(scratch, grant->ident), &handle);
+	if (grant->is_delta)
+		access->renew_delta(access, scratch, ident);
+	else
+		(void) rest_access_load(access, scratch, ident, &handle);
 	if (grant->renew_ms <= lake_now_ms())
 		grant->renew_ms = lake_now_ms() + RENEWAL_MARGIN_MS;
 	lake_arena_destroy(scratch);

@@ -19,6 +19,13 @@ typedef struct RestAccess
 	const Properties *properties;
 	struct Grant *grants;
 	Properties *tokens;			/* by the name of their table */
+
+	/*
+	 * For rest_access_accept_delta(): the latest answer, and how to get a new
+	 * one
+	 */
+	bool		is_read_only;
+	void		(*renew_delta) (struct RestAccess *access, LakeArena *arena, TableIdent ident);
 } RestAccess;
 
 /* Returns the delegate of the store's options, creating it if there is none. */
@@ -34,6 +41,29 @@ extern bool rest_access_load(RestAccess *access, LakeArena *arena, TableIdent id
 /* Like rest_access_load(), for a caller that reads no rows, and so accepts any table. */
 extern bool rest_access_find(RestAccess *access, LakeArena *arena, TableIdent ident,
 							 TableHandle *handle);
+
+/*
+ * Like rest_access_load(), but returns NULL if it has loaded the table, or else the response, in
+ * arena, with which the catalog has refused; see rest_is_refused().
+ */
+extern const HttpResponse *rest_access_try_load(RestAccess *access, LakeArena *arena,
+												TableIdent ident, TableHandle *handle);
+
+/* Do the user's options allow the catalog to provide access to storage? */
+extern bool rest_access_accepts_delegation(const RestAccess *access);
+
+/*
+ * Gives the store the credentials for a Delta table, whose files only the catalog may delete.
+ * table has a file in its log as the location.  Returns TableHandle.storage_config, in arena.
+ */
+extern const char *rest_access_accept_delta(RestAccess *access, LakeArena *arena, TableIdent ident,
+											const RestTable *table, bool may_write);
+
+/*
+ * Gives the store the access that came with a handle.  Returns false if the handle was loaded with
+ * other credentials, so that the catalog must be asked whether it admits these too.
+ */
+extern bool rest_access_adopt(RestAccess *access, TableIdent ident, const TableHandle *handle);
 
 /* Returns the bearer token that came with a loaded table, in arena, or NULL. */
 extern const char *rest_access_token(RestAccess *access, LakeArena *arena, TableIdent ident);

@@ -20,12 +20,6 @@
 #include "table/cleanup.h"
 #include "table/metadata_name.h"
 
-typedef struct RestCatalog
-{
-	Catalog		base;
-	RemoteOptions *options;
-} RestCatalog;
-
 static const HttpResponse *ensure_namespace(Catalog *catalog, LakeArena *arena,
 											const char *name_space);
 

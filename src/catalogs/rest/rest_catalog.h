@@ -7,6 +7,13 @@
 #include "io/remote/remote_options.h"
 #include "table/catalog.h"
 
+/* A catalog that extends this one embeds a copy. */
+typedef struct RestCatalog
+{
+	Catalog		base;
+	RemoteOptions *options;
+} RestCatalog;
+
 /*
  * Creates a catalog in arena, without I/O.  options must belong to store alone,
  * because the catalog becomes their delegate.  store is NULL if the caller

@@ -44,6 +44,7 @@ struct RestClient
 	const Properties *properties;
 	const RestService *service;
 	const char *identity;
+	RestUnity	unity;			/* zero for other services */
 
 	/* set on first use */
 	RestSession *session;
@@ -70,6 +71,24 @@ setting(const RestClient *client, const char *key, const char *fallback)
 	return value != NULL ? value : fallback;
 }
 
+/* The open-source server's endpoint is "iceberg", and that of Databricks "iceberg-rest". */
+static RestUnity
+find_unity(const RestClient *client, LakeArena *arena)
+{
+	static const char api[] = "/unity-catalog";
+	const char *uri = setting(client, "uri", "");
+	const char *found = strstr(uri, "/unity-catalog/iceberg");
+	const char *catalog = setting(client, "warehouse", NULL);
+	RestUnity	unity = {0};
+
+	if (found != NULL && catalog != NULL)
+	{
+		unity.api = lake_strndup(arena, uri, (size_t) (found - uri) + strlen(api));
+		unity.catalog = url_encode(arena, catalog);
+	}
+	return unity;
+}
+
 RestClient *
 rest_client_create(ObjectStore *store, const Properties *properties)
 {
@@ -81,7 +100,14 @@ rest_client_create(ObjectStore *store, const Properties *properties)
 	client->properties = properties;
 	client->service = rest_service_find(properties_get(properties, "rest.service"));
 	client->identity = digest_to_hex(arena, digest_sha256(arena, text_as_bytes(text)));
+	client->unity = find_unity(client, arena);
 	return client;
+}
+
+const RestUnity *
+rest_client_unity(const RestClient *client)
+{
+	return client->unity.api == NULL ? NULL : &client->unity;
 }
 
 const char *

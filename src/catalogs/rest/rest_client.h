@@ -30,6 +30,16 @@ extern const RestConfig *rest_client_config(RestClient *client);
 /* Returns the preset that the client's properties select. */
 extern const RestService *rest_client_service(const RestClient *client);
 
+/* Where Unity Catalog has the tables that its Iceberg endpoint does not serve */
+typedef struct RestUnity
+{
+	const char *api;			/* the URL that all of its APIs begin with */
+	const char *catalog;		/* percent-encoded */
+} RestUnity;
+
+/* Returns that if the client's URI is such an endpoint, or else NULL.  It belongs to the client. */
+extern const RestUnity *rest_client_unity(const RestClient *client);
+
 /* Does the catalog have any of these RestTrait bits, by its preset or its configuration? */
 extern bool rest_client_has(RestClient *client, unsigned traits);
 

@@ -136,15 +136,28 @@ should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 	return attempt->request.should_retry(attempt->request.arg, arena, response);
 }
 
+const HttpResponse *
+rest_commit_send(RestAccess *access, LakeArena *arena, TableCommit *commit, const char *target,
+				 LakeJson *body)
+{
+	HttpRequest wrapped = rest_request(access->client, arena, "POST", target, body);
+	Attempt		attempt = {wrapped, &commit->report};
+
+	if (commit->next == NULL)
+		rest_use_token(&wrapped, rest_access_token(access, arena, commit->ident));
+	wrapped.authorize = authorize;
+	wrapped.should_retry = should_retry;
+	wrapped.arg = &attempt;
+	return rest_send(access->client, arena, &wrapped);
+}
+
 static const HttpResponse *
 send_updates(RestAccess *access, LakeArena *arena, TableCommit *first)
 {
 	RestClient *client = access->client;
-	Attempt		attempt = {.report = &first->report};
 	const char *route = "transactions/commit";
 	LakeJson   *body = json_new_object(arena);
 	LakeJson   *changes = json_add_array(body, "table-changes");
-	HttpRequest wrapped;
 
 	for (const TableCommit *commit = first; commit != NULL; commit = commit->next)
 	{
@@ -159,13 +172,7 @@ send_updates(RestAccess *access, LakeArena *arena, TableCommit *first)
 		route = rest_table_route(client, arena, first->ident);
 		body = json_array_at(changes, 0);
 	}
-	wrapped = attempt.request = rest_request(client, arena, "POST", route, body);
-	if (first->next == NULL)
-		rest_use_token(&wrapped, rest_access_token(access, arena, first->ident));
-	wrapped.authorize = authorize;
-	wrapped.should_retry = should_retry;
-	wrapped.arg = &attempt;
-	return rest_send(client, arena, &wrapped);
+	return rest_commit_send(access, arena, first, route, body);
 }
 
 /* ---- interpreting the response ---- */
@@ -246,9 +253,7 @@ accept_success(RestAccess *access, LakeArena *arena, TableCommit *first,
 CommitResult
 rest_commit(RestAccess *access, LakeArena *arena, TableCommit *commit)
 {
-	CommitReport *report = &commit->report;
 	const HttpResponse *response;
-	int			status;
 
 	if (commit->updates == NULL)
 	{
@@ -258,14 +263,22 @@ rest_commit(RestAccess *access, LakeArena *arena, TableCommit *commit)
 			CATALOG_OK : CATALOG_STALE;
 	}
 	response = send_updates(access, arena, commit);
-	if (http_succeeded(response))
-		return accept_success(access, arena, commit, response);
+	return http_succeeded(response) ? accept_success(access, arena, commit, response) :
+		rest_commit_failure(access, arena, commit, response);
+}
+
+CommitResult
+rest_commit_failure(RestAccess *access, LakeArena *arena, TableCommit *commit,
+					const HttpResponse *response)
+{
+	CommitReport *report = &commit->report;
+	int			status = response->status;
+
 	report->may_be_applied = response->was_sent;
 	rest_describe_error(access->client, arena, response, "commit to table",
 						rest_table_name(arena, commit->ident), &report->error);
 	if (!response->was_sent)
 		store_error_throw(&report->error);
-	status = response->status;
 	if (response->is_ambiguous || (status != 0 && status / 100 != 4))
 		return CATALOG_UNKNOWN;
 

@@ -17,6 +17,9 @@
 #define MAX_REQUESTS	20000
 #define MAX_BYTES		((size_t) 128 << 20)
 
+/* The array in a page of Unity Catalog's own API, which also names its tokens differently */
+#define UNITY_TABLES	"tables"
+
 typedef struct Listing
 {
 	RestClient *client;
@@ -39,12 +42,14 @@ read_pages(Listing *listing, const char *route, const char *key,
 		   void (*visit) (Listing *listing, LakeJson *element))
 {
 	LakeArena  *scratch = lake_arena_create(listing->arena, "REST listing");
+	bool		is_unity = strcmp(key, UNITY_TABLES) == 0;
+	const char *parameter = is_unity ? "page_token" : "pageToken";
 	const char *token = NULL;
 
 	for (;;)
 	{
 		const HttpResponse *response = rest_call(listing->client, scratch, "GET",
-												 url_add_query(scratch, route, "pageToken", token),
+												 url_add_query(scratch, route, parameter, token),
 												 NULL);
 		LakeJson   *page;
 		LakeJson   *array;
@@ -59,7 +64,7 @@ read_pages(Listing *listing, const char *route, const char *key,
 		array = json_find(page, key);
 		for (size_t i = 0; array != NULL && i < json_array_count(array, key); i++)
 			visit(listing, json_array_at(array, i));
-		next = json_find_string(page, "next-page-token");
+		next = json_find_string(page, is_unity ? "next_page_token" : "next-page-token");
 
 		/*
 		 * S3 Tables has used this name.  Missing it would cut the listing
@@ -111,6 +116,43 @@ check_optional(const Listing *listing, const HttpResponse *refusal)
 		rest_check(listing->client, listing->arena, refusal, "list namespace", listing->name_space);
 }
 
+static void
+add_unity_table(Listing *listing, LakeJson *table)
+{
+	const char *name = rest_parse_string(listing->arena, json_get(table, "name"), "name");
+	const char *type = json_find_string(table, "table_type");
+	CatalogEntry entry = {
+		.ident = {listing->name_space, name},
+		.type = type != NULL && strstr(type, "VIEW") != NULL ? "VIEW" : "TABLE"
+	};
+
+	if (rest_is_valid_name(name))
+		lake_array_append(&listing->entries, entry);
+}
+
+/*
+ * Unity Catalog's Iceberg API hides the tables of other formats.  Those that we cannot read are
+ * listed too, so that an import reports them.
+ */
+static void
+list_unity_tables(Listing *listing)
+{
+	RestClient *client = listing->client;
+	LakeArena  *arena = listing->arena;
+	const RestUnity *unity = rest_client_unity(client);
+	const char *url = lake_printf(arena, "%s/tables?catalog_name=%s&schema_name=%s", unity->api,
+								  unity->catalog, url_encode(arena, listing->name_space));
+	const HttpResponse *refusal = read_pages(listing, url, UNITY_TABLES, add_unity_table);
+	StoreError	error;
+
+	check_optional(listing, refusal);
+	if (refusal == NULL)
+		return;
+	rest_describe_error(client, arena, refusal, "list the Delta tables of namespace",
+						listing->name_space, &error);
+	lake_log(LAKE_LOG_WARNING, "%s", error.message);
+}
+
 /* Lists the tables and views of listing->name_space.  Returns like read_pages(). */
 static const HttpResponse *
 list_namespace(Listing *listing)
@@ -122,8 +164,12 @@ list_namespace(Listing *listing)
 	listing->type = "TABLE";
 	refusal = read_pages(listing, url_join(listing->arena, route, "tables"), "identifiers",
 						 add_table);
-	if (refusal != NULL || rest_client_has(client, REST_NO_VIEWS))
+	if (refusal != NULL)
 		return refusal;
+	if (rest_client_unity(client) != NULL)
+		list_unity_tables(listing);
+	if (rest_client_has(client, REST_NO_VIEWS))
+		return NULL;
 	listing->type = "VIEW";
 	check_optional(listing, read_pages(listing, url_join(listing->arena, route, "views"),
 									   "identifiers", add_table));

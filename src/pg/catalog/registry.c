@@ -18,9 +18,9 @@
 #include "catalogs/file_catalog_ops.h"
 #include "catalogs/hudi_catalog.h"
 #include "catalogs/path_catalog.h"
-#include "catalogs/rest/rest_catalog.h"
 #include "catalogs/rest/rest_service.h"
 #include "catalogs/static_catalog.h"
+#include "catalogs/unity/unity_catalog.h"
 #include "delta/delta_format.h"
 #include "hudi/write/hudi_format.h"
 #include "iceberg/iceberg_format.h"
@@ -391,7 +391,7 @@ identify_rest(const LakeServerOptions *server)
 static Catalog *
 create_rest(const LakeServerOptions *server, ObjectStore *store)
 {
-	return rest_catalog_create(lake_current_arena(), store, registry_remote_options(store));
+	return unity_catalog_create(lake_current_arena(), store, registry_remote_options(store));
 }
 
 static void

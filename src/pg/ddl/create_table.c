@@ -221,8 +221,13 @@ choose_location(Oid relid)
 	char		uuid[37];
 
 	options_get_server(GetForeignServerIdByRelId(relid), &server);
-	if (server.warehouse == NULL || catalog_has(registry_catalog(&server, NULL, NULL),
-												CATALOG_WRITES_METADATA))
+	if (catalog_has(registry_catalog(&server, NULL, NULL), CATALOG_WRITES_METADATA))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("creating a table of this format in a %s catalog is not supported",
+					   server.catalog),
+				errhint("Create it with another engine, or set the option location to create it outside the catalog."));
+	if (server.warehouse == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				errmsg("cannot create a lake table on a server without a warehouse directory"),

@@ -128,7 +128,7 @@ static const char *
 lock_hint(const LakeRelation *base, const PendingTable *table, int kind)
 {
 	/* Such a table has no property for the number of retries. */
-	if (kind == SERVER_CONFLICT_RETRIES && catalog_has(base->catalog, CATALOG_IS_TABLE_LOG))
+	if (kind == SERVER_CONFLICT_RETRIES && catalog_uses_log(base->catalog, base->table->format))
 		return lock_hints[CONFLICT_ADDED_ROWS];
 	/* No isolation level lets a history change or TRUNCATE skip a commit. */
 	if (table != NULL && (table->basis.commits != NIL || table->extent.is_truncated) &&

@@ -32,6 +32,8 @@
 static bool
 is_same_table(const LakeTable *a, const LakeTable *b)
 {
+	if (a->format != b->format)
+		return false;
 	if (a->uuid == NULL || b->uuid == NULL)
 		return strcmp(a->location, b->location) == 0;
 	return strcmp(a->uuid, b->uuid) == 0;

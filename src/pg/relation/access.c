@@ -374,14 +374,19 @@ static bool
 has_version(ObjectStore *store, const LakeTable *table, const char *location)
 {
 	LakeArena  *arena = lake_current_arena();
-	const MetadataLogEntry *log = NULL;
+	const MetadataLogEntry *log;
 	LakeFileStatus status;
 	size_t		count = 0;
 
 	if (strcmp(table->metadata_location, location) == 0)
 		return true;
-	if (table->format->cleanup->metadata_log != NULL)
-		log = table->format->cleanup->metadata_log(arena, table, &count);
+
+	/* The versions in a table's own log have names that sort in order. */
+	if (table->format->cleanup->metadata_log == NULL)
+		return strcmp(location, table->metadata_location) < 0 &&
+			strcmp(location_parent(arena, location),
+				   location_parent(arena, table->metadata_location)) == 0;
+	log = table->format->cleanup->metadata_log(arena, table, &count);
 	CHECK_FOR_INTERRUPTS();
 	for (size_t i = 0; i < count; i++)
 	{

@@ -73,7 +73,7 @@ planned_version_keep(const LakeRelation *relation, const TableHandle *handle)
 	MemoryContextCallback *callback;
 	PlannedVersion *version;
 
-	if (!catalog_has(relation->catalog, CATALOG_IS_TABLE_LOG) || relation->access[0] == '\0' ||
+	if (!catalog_uses_log(relation->catalog, handle->format) || relation->access[0] == '\0' ||
 		MyBackendType != B_BACKEND || ActivePortal != NULL || !ActiveSnapshotSet())
 		return;
 	versions = list_delete_ptr(versions, find_version(relation));

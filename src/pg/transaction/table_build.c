@@ -373,7 +373,7 @@ prepare_commit(TableBuild *commit, int64 time_ms, const char *record)
 	 * A log takes the commit itself, so a private copy would only cost
 	 * requests, unless it is needed for the test of conditional writes.
 	 */
-	if (!catalog_has(relation->catalog, CATALOG_IS_TABLE_LOG) ||
+	if (!catalog_uses_log(relation->catalog, format) ||
 		!external_commit_is_remote(relation) ||
 		!lake_store_is_put_checked(relation->catalog->store, lake_current_arena(),
 								   change->base.location))

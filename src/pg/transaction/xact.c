@@ -240,7 +240,8 @@ begin_retries(const Commits *commits, CommitRetry *retry)
 	for (int i = 0; i < commits->count; i++)
 	{
 		RetryPolicy policy = retry_policy(&commits->tables[i]);
-		bool		is_fixed = catalog_has(commits->tables[i].base->catalog, CATALOG_IS_TABLE_LOG);
+		const LakeRelation *base = commits->tables[i].base;
+		bool		is_fixed = catalog_uses_log(base->catalog, base->table->format);
 
 		if (policy.retries < retries.value)
 			retries = (RetryLimit) {policy.retries, is_fixed};
