@@ -8,7 +8,7 @@ endif
 
 TEST_PACKAGES = curl git libipc-run-perl openssl python3 python3-psycopg2
 SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential \
-	sessions canary gateway arm64 postgres production remote services flink spark4)
+	sessions canary gateway arm64 postgres production remote services flink spark4 unity)
 
 .PHONY: demo demo-shell test-deps test coverage $(SUITE_TARGETS) check-installed check-versions \
 	production-deps assertion-deps check-assertions \
@@ -78,7 +78,7 @@ check-update: test-deps
 	@test/remote/update.sh
 
 interop: test-deps
-	@test/interop/run.sh services flink spark4
+	@test/interop/run.sh services flink spark4 unity
 
 bench: test-deps
 	@test/bench/run.sh $(PARTS)

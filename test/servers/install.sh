@@ -97,7 +97,7 @@ from_maven()
 from_pom()
 {
 	cp "$HERE/$1" pom.xml
-	maven_dependency copy-dependencies
+	maven_dependency copy-dependencies -Dmdep.prependGroupId
 }
 
 # find_jdk MAJOR: sets "java" to the launcher of a JDK of at least that version.

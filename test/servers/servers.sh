@@ -265,6 +265,64 @@ start_nessie()
 	await nessie http "$NESSIE_URI/v1/config"
 }
 
+install_unity()
+{
+	find_jdk 17
+	provide unity from_pom UnityFixture.pom "$(cksum <"$HERE/UnityFixture.pom")"
+}
+
+# unity_post PATH JSON: as the administrator
+unity_post()
+{
+	http --fail-with-body --header "Authorization: Bearer $UNITY_TOKEN" \
+		--header 'Content-Type: application/json' --data "$2" "$UNITY_URI/api/$1" >unity.probe ||
+		die "could not set up unity: $(cat unity.probe)"
+}
+
+# Tables can be below UNITY_DIRECTORY, if the caller has set it, and in an S3 server's bucket.
+start_unity()
+{
+	local user=user@example.com role=arn:aws:iam::000000000000:role/lake
+
+	publish UNITY_URI="http://127.0.0.1:$port"
+	mkdir -p etc/conf
+	cat >etc/conf/server.properties <<-EOF
+		server.authorization=enable
+		server.allowed-issuers=https://example.com
+		server.audiences=lake
+		server.external-local-roots=file://${UNITY_DIRECTORY:-$PWD}
+		server.credential-encryption-key=$(head -c 32 /dev/urandom | base64)
+	EOF
+	cat >etc/conf/hibernate.properties <<-EOF
+		hibernate.connection.driver_class=org.h2.Driver
+		hibernate.connection.url=jdbc:h2:mem:unity;DB_CLOSE_DELAY=-1
+		hibernate.hbm2ddl.auto=update
+	EOF
+	# PostgreSQL may run as another user, and must write in the directories of local tables.
+	umask 0
+	AWS_REGION=us-east-1 launch unity "$java" "${JAVA_FLAGS[@]}" -Djava.io.tmpdir="$PWD" \
+		-cp "$prefix/*" "$HERE/UnityFixture.java" "$port" admin $user
+	await unity http "$UNITY_URI"
+	publish UNITY_TOKEN="$(cat admin.token)" UNITY_USER=$user UNITY_USER_TOKEN="$(cat $user.token)"
+	unity_post 1.0/unity-control/scim2/Users \
+		'{"displayName": "user", "emails": [{"value": "'$user'", "primary": true}]}'
+	if [ -n "${UNITY_DIRECTORY:-}" ]; then
+		# Even a local location must name a credential.
+		unity_post 2.1/unity-catalog/credentials '{"name": "unused", "purpose": "STORAGE",
+			"aws_iam_role": {"role_arn": "'$role'"}}'
+		unity_post 2.1/unity-catalog/external-locations '{"name": "local",
+			"credential_name": "unused", "url": "file://'"$UNITY_DIRECTORY"'"}'
+	fi
+	[ -n "${S3_BUCKET:-}" ] || return 0
+	publish UNITY_LOCATION="s3://$S3_BUCKET/unity"
+	unity_post 2.1/unity-catalog/credentials '{"name": "s3", "purpose": "STORAGE",
+		"s3_compatible_access_key": {"access_key_id": "'"$S3_ACCESS_KEY_ID"'",
+		"secret_access_key": "'"$S3_SECRET_ACCESS_KEY"'", "sts_endpoint": "'"$S3_ENDPOINT"'",
+		"role_arn": "'$role'"}}'
+	unity_post 2.1/unity-catalog/external-locations '{"name": "s3", "credential_name": "s3",
+		"url": "'"$UNITY_LOCATION"'", "endpoint": "'"$S3_ENDPOINT"'", "path_style_access": true}'
+}
+
 install_moto()
 {
 	provide moto from_pip 'moto[dynamodb,glue,s3]==5.2.7' flask flask-cors

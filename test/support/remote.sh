@@ -43,6 +43,7 @@ start_servers_for()
 			s3 | minio) store=$s3 ;;
 			radosgw) ceph=radosgw ;;
 			rest) store=$s3 others+=(rest) ;;
+			unity) store=$s3 others+=(unity) ;;
 			nessie) store=$s3 others+=(oauth2 nessie) ;;
 			*) others+=("$server") ;;
 		esac

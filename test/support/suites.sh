@@ -501,6 +501,18 @@ suite_spark4()
 		COMMONS_LANG_JAR='' run_with_engine "$SPARK4_PYTHON" test/interop/spark4.py
 }
 
+# run_with_unity SCRIPT DIRECTORY: the server must know the directory when it starts.
+run_with_unity()
+{
+	UNITY_DIRECTORY=$2 servers_start unity &&
+		PYTHONPATH=$PYTHONPATH:$TOP/test/servers "$SPARK4_PYTHON" "$@"
+}
+
+suite_unity()
+{
+	. test/interop/unity.sh && run_with_engine run_with_unity test/interop/unity.py
+}
+
 suite_docs()
 {
 	cluster_create "session_preload_libraries = 'lakefdw'" "lakefdw.deletion_delay = 3d" || return
