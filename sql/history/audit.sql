@@ -141,6 +141,12 @@ SELECT send('[{"action": "set-properties", "updates": {"a": "1"}},
   {"action": "remove-properties", "removals": ["write.parquet.compression-codec"]}]');
 SELECT trail('r');
 
+-- A description is limited, because every dump has it.
+BEGIN;
+SELECT FROM lake.set_properties('r', jsonb_build_object(repeat('k', 70000), 'v'));
+SELECT max(octet_length(detail)) FROM lake.history('r');
+ROLLBACK;
+
 -- Nor can a role read or write the record itself.
 SELECT try('SELECT count(*) FROM lake_private.history_events'), try('DELETE FROM lake_private.history_events'),
   try('INSERT INTO lake.saved_state VALUES (''0.9.0'', ''history_events'', ''{}'')'),

@@ -47,6 +47,14 @@ SELECT table_name, action, column_name FROM lake.sync_namespace('sync_types', 'n
 CALL make('u', 'a int');
 CALL edit('u', '{schemas,0,fields,0,type}', '"string"');
 SELECT * FROM lake.sync_table('u');
+-- A string is not parsed as the list or struct that it has replaced.
+CALL make('w', 'l int[], p price');
+SELECT jsonb_build_array(s, s || '{"schema-id": 1}' || jsonb_build_object('fields',
+    (SELECT jsonb_agg(f || '{"type": "string"}') FROM jsonb_array_elements(s->'fields') f))) AS schemas
+FROM (SELECT metadata('w')->'schemas'->0) m (s) \gset
+CALL edit('w', '{schemas}', :'schemas');
+CALL edit('w', '{current-schema-id}', '1');
+SELECT * FROM lake.sync_table('w');
 
 -- Delta's overwriteSchema, which also reorders the columns
 CREATE FUNCTION delta_schema(VARIADIC columns text[]) RETURNS text RETURN (

@@ -253,5 +253,22 @@ sql('successor', "DROP SUBSCRIPTION successor; DROP DATABASE cloned WITH (FORCE)
 	SELECT lake.claim_catalog(); SELECT lake.expire_snapshots('source', now()); SELECT lake.process_deletions();
 	SELECT lake.allow_directory('clone', '" . (glob "$temp/cloned/public/source-*")[0] . "')");
 is(sql('successor', 'TABLE clone'), 1, "expiration on a former subscriber keeps a clone's files");
+like(error_of('successor', "LOAD 'lakefdw'; DROP TABLE source; SELECT lake.process_deletions()"),
+	qr/will not be deleted.*"clone" is a clone/s, '... and so does dropping the source');
+is(sql('successor', 'TABLE clone'), 1, '... which leaves the clone readable');
+
+# After a restore of only the schema, a table has no recorded directory, or no files at all.
+sql('postgres', "CREATE DATABASE $_") foreach qw(defined skeleton);
+sql('defined', "CREATE EXTENSION lakefdw;
+	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/defined');
+	CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$temp/files');
+	CREATE TABLE hosted (id int) USING iceberg WITH (server = 'lake');
+	CREATE TABLE filed USING iceberg WITH (server = 'files') AS SELECT 1 AS id");
+sql('skeleton', (run_command([ 'pg_dump', '--schema-only', '-d', $node->connstr('defined') ]))[0]);
+my $allow = "SELECT lake.allow_directory('filed', '$temp/files/%s', writable => true);";
+like(error_of('skeleton', sprintf($allow, 'extra')), qr/no recorded directory of its own/,
+	'another directory must not replace its own');
+sql('skeleton', sprintf($allow x 2, 'public/filed', 'extra') . 'SELECT lake.release_catalog(); SELECT lake.claim_catalog()');
+is(sql('skeleton', 'TABLE filed; SELECT count(*) FROM hosted'), "1\n0", '... and a release keeps the empty tables');
 
 done_testing();

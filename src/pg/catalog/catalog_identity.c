@@ -225,7 +225,7 @@ typedef struct Claim
 	bool		may_write;
 	int64		takeover_ms;
 	const char *name;			/* see catalog_identity_name() */
-	int			row_count;
+	int			claim_count;	/* rows, except those of a release */
 	List	   *originals;		/* Form_pg_database; see add_originals */
 } Claim;
 
@@ -358,11 +358,11 @@ read_claim(void)
 		if (claim.may_write ||
 			DatumGetUInt64(row[IDENTITY_SYSTEM_IDENTIFIER]) == GetSystemIdentifier())
 			add_originals(&claim, row, nulls);
+		claim.claim_count += DatumGetUInt64(row[IDENTITY_SYSTEM_IDENTIFIER]) != NO_CLUSTER;
 		count++;
 	}
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
-	claim.row_count = count;
 	if (count == 0)
 		claim.mismatch = "Table lake.catalog_identity is empty.";
 	return claim;
@@ -485,7 +485,7 @@ catalog_identity_check_restore(void)
 bool
 catalog_identity_has_dump(void)
 {
-	return read_claim().row_count != 1;
+	return read_claim().claim_count != 1;
 }
 
 int64

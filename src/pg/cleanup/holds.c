@@ -23,6 +23,7 @@
 #include "access/xact.h"
 #include "foreign/foreign.h"
 #include "utils/builtins.h"
+#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
@@ -290,6 +291,27 @@ hold_tag_is_released(const LakeRelation *relation, const SnapshotRef *ref)
 }
 
 /* ---- the source ---- */
+
+void
+holds_check_purge(const LakeTable *table)
+{
+	size_t		count;
+	const SnapshotRef *refs = table->format->history->refs(lake_current_arena(), table, &count);
+
+	for (const SnapshotRef *ref = refs; ref < refs + count; ref++)
+	{
+		const char *holder = hold_is_tag(ref) ? ref->name + strlen(TAG_PREFIX) : NULL;
+		List	   *clones = holder == NULL ? NIL : managed_find_all(holder);
+
+		if (clones != NIL && find_holds("snapshot_holds_pkey", holder) == NIL)
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("cannot delete the files of a table that \"%s\" is a clone of",
+						   get_rel_name(linitial_oid(clones))),
+					errdetail("This database has no record of the files that they share."),
+					errhint("Drop the clone first."));
+	}
+}
 
 const ExpiryRules *
 holds_extend_rules(const LakeRelation *relation, const ExpiryRules *rules)

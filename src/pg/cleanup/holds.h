@@ -75,6 +75,12 @@ extern bool hold_tag_is_released(const LakeRelation *relation, const SnapshotRef
  */
 extern void holds_record_directories(Oid server);
 
+/*
+ * Raises 55000 if a dropped table has a clone without a hold, as on a former subscriber.  Nothing
+ * would make the deletion of its files wait.
+ */
+extern void holds_check_purge(const LakeTable *table);
+
 /* Ends the hold, if any, of a dropped table whose files have been deleted. */
 extern void hold_release(const CleanupTable *holder);
 

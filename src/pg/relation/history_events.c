@@ -18,6 +18,7 @@
 #include "access/xact.h"
 #include "common/string.h"
 #include "lib/stringinfo.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -39,6 +40,9 @@
 #include "table/history_view.h"
 
 #define EVENT_INDEX "history_events_table"
+
+/* A longer description is truncated, or one table's owner could make every dump fail. */
+#define MAX_DETAIL_BYTES (64 << 10)
 
 #define ALTERATION			"alter table"
 #define AFTER_ALTERATION	", after " ALTERATION
@@ -125,6 +129,7 @@ add_event(const LakeServerOptions *server, const LakeTable *before, const LakeTa
 								  moved != NULL ? time_after(moved) - 1 : PG_INT64_MAX);
 	Relation	rel = private_table_open("history_events", RowExclusiveLock);
 	EventKey	key = key_of(server, before);
+	int			detail_length = pg_mbcliplen(detail, strlen(detail), MAX_DETAIL_BYTES);
 	bool		nulls[EVENT_COLUMNS] = {
 		[EVENT_SNAPSHOT_ID] = moved == NULL,
 		[EVENT_MESSAGE] = lake_commit_message[0] == '\0'
@@ -135,7 +140,7 @@ add_event(const LakeServerOptions *server, const LakeTable *before, const LakeTa
 		[EVENT_CATALOG] = CStringGetTextDatum(key.catalog),
 		[EVENT_DIRECTORY] = CStringGetTextDatum(key.directory),
 		[EVENT_OPERATION] = CStringGetTextDatum(operation),
-		[EVENT_DETAIL] = CStringGetTextDatum(detail),
+		[EVENT_DETAIL] = PointerGetDatum(cstring_to_text_with_len(detail, detail_length)),
 		[EVENT_SNAPSHOT_ID] = Int64GetDatum(moved == NULL ? -1 : moved->current_snapshot->id),
 		[EVENT_USER] = CStringGetTextDatum(GetUserNameFromId(GetSessionUserId(), false)),
 		[EVENT_MESSAGE] = CStringGetTextDatum(lake_commit_message)

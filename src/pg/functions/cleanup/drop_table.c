@@ -16,6 +16,7 @@
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
+#include "pg/cleanup/holds.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
@@ -128,6 +129,7 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 	bool		is_clone = table_property(arena, table, PROPERTY_CLONE_OF) != NULL;
 	size_t		missing;
 
+	holds_check_purge(table);
 	queue_old_versions(&purge, listing);
 	if (with_contents)
 		queue_lost_segments(&purge, store, table);

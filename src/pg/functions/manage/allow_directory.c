@@ -8,14 +8,43 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
+#include "io/location.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/relation/managed_record.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_allow_directory);
+
+/*
+ * After a restore of only the schema, a table has no record, and may use the directory of its
+ * metadata.  Recording any writable directory ends that.
+ */
+static void
+check_keeps_own_directory(const DirectoryRow *added, const LakeServerOptions *server,
+						  const LakeTableOptions *options, ObjectStore *store)
+{
+	LakeArena  *arena = lake_current_arena();
+	Catalog    *catalog = registry_catalog(server, options, store);
+	TableHandle handle;
+
+	foreach_ptr(const DirectoryRow, row, directory_rows_named(added->ident))
+	{
+		if (row->is_visible && directory_is_owned(row) && strcmp(row->server, added->server) == 0)
+			return;
+	}
+	if (catalog->ops->load_table(catalog, arena, added->ident, NULL, &handle) &&
+		!path_is_below(lake_store_canonical(store, arena, handle.location), added->directory))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("table \"%s\" has no recorded directory of its own",
+					   get_rel_name(options->relid)),
+				errhint("First allow it the directory that contains \"%s\".",
+						name_from_lake(handle.location)));
+}
 
 /*
  * Let a managed table read files in a directory, or also write and delete them.  This does not
@@ -54,6 +83,8 @@ lakefdw_allow_directory(PG_FUNCTION_ARGS)
 	row.directory = lake_store_canonical(store, lake_current_arena(), row.directory);
 	row.kind = !PG_ARGISNULL(2) && PG_GETARG_BOOL(2) ? DIRECTORY_OWNED : DIRECTORY_IMPORTED;
 	row.path_map = options.path_map;
+	if (row.kind == DIRECTORY_OWNED)
+		check_keeps_own_directory(&row, &server, &options, store);
 	directory_row_insert(&row);
 	PG_RETURN_VOID();
 }

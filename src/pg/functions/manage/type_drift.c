@@ -64,6 +64,14 @@ type_drift(const LakeType *old, const LakeType *new, Oid type_oid, int32 typmod)
 		type_oid = element;
 	if (old->kind == new->kind && (old->kind == LAKE_STRUCT || old->kind == LAKE_MAP))
 		return type_is_rowtype(type_oid) ? composite_drift(old, new, type_oid) : DRIFT_NONE;
+
+	/*
+	 * Any type can read a string, but one that suited a nested type will not
+	 * parse it.
+	 */
+	if (old->kind == LAKE_LIST || old->kind == LAKE_STRUCT || old->kind == LAKE_MAP)
+		return new->kind == LAKE_STRING &&
+			!is_default_type(new, type_oid, typmod) ? DRIFT_REPLACED : DRIFT_NONE;
 	if (!is_default_type(old, type_oid, typmod) || is_default_type(new, type_oid, typmod) ||
 		lake_type_widens(new, old))
 		return DRIFT_NONE;
