@@ -478,5 +478,12 @@ ALTER DATABASE regression_ownership OWNER TO CURRENT_USER;
 DROP OWNED BY regress_intruder;
 DROP ROLE regress_intruder;
 
+-- An import records the directories of tables that other engines have made.
+SELECT make('theirs', server => 'files', ns => 'imports');
+DROP FOREIGN TABLE theirs;
+DELETE FROM lake.table_directories WHERE table_name = 'theirs';
+IMPORT FOREIGN SCHEMA imports FROM SERVER files INTO public;
+SELECT make('nested', ', location ''@/imports/theirs/nested''');
+
 \c :regression_database
 DROP DATABASE regression_ownership;

@@ -314,6 +314,23 @@ class External(Scenario, UnityTest):
         self.db.run("INSERT INTO t VALUES (3)")
         self.assertEqual((self.ids(), self.ids("p")), ([1, 2, 3], [1, 2, 3]))
 
+    def test_entry_keeps_the_files_of_a_dropped_table(self):
+        root = f"{os.environ['UNITY_LOCATION']}/{self.name}-own"
+        self.db.run(f"""ALTER SERVER {self.name} OPTIONS (ADD allowed_locations '{root}');
+            SET lakefdw.deletion_delay = 0;
+            CREATE TABLE p (id int, v int) USING delta WITH (server = {self.name}, location = '{root}/p');
+            INSERT INTO p VALUES (7)""")
+        unity_client.request("POST", f"delta/v1/catalogs/{self.name}/schemas/s/tables", {
+            "name": "shared", "location": f"{root}/p", "columns": COLUMNS, "table-type": "EXTERNAL",
+            "protocol": {"min-reader-version": 1, "min-writer-version": 2}, "properties": {},
+            "last-commit-timestamp-ms": 1})
+        self.import_schema("LIMIT TO (shared)")
+        self.assertEqual(self.db.run("SELECT lake.remove_orphan_files('p')"), [])
+        self.db.run("DROP TABLE p")
+        self.age_listings()
+        deleted = f"SELECT deleted FROM lake.process_deletions('{self.name}')"
+        self.assertEqual((self.db.value(deleted), self.ids("shared", self.connect())), (0, [7]))
+
 
 class Managed(Scenario, UnityTest):
     is_managed = True

@@ -107,6 +107,14 @@ is_same_table(const CleanupTable *table, const Claimant *claimant, const char *d
 {
 	const DirectoryRow *row = claimant->row;
 
+	/*
+	 * A catalog's entry for the same log needs no file that this table does
+	 * not.
+	 */
+	if (catalog_has(table->catalog, CATALOG_IS_TABLE_LOG) && row->kind == DIRECTORY_BORROWED &&
+		table->version != NULL &&
+		strcmp(row->directory, cleanup_table_path(table, table->metadata_directory)) == 0)
+		return true;
 	if (catalog_has(table->catalog, CATALOG_IS_TABLE_LOG))
 		return (table->version != NULL || row->kind != DIRECTORY_READ) &&
 			strcmp(row->directory, directory) == 0 && strchr(row->ident.name, '/') != NULL &&

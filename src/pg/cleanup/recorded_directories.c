@@ -481,6 +481,14 @@ add_named(CleanupTable *table, DirectoryKind kind, bool with_proof)
 			 !path_is_below(cleanup_table_path(table, table->version->metadata_location), path)))
 			record_path(table, path, kind, with_proof);
 	}
+
+	/*
+	 * A catalog's entry that leads to a log owns no directory, but needs that
+	 * log's files.
+	 */
+	if (named != NULL && options_path(table->options) == NULL &&
+		catalog_uses_log(table->catalog, table->version->format))
+		record_path(table, cleanup_table_path(table, named->metadata), kind, with_proof);
 }
 
 /* Our own commits write wherever the metadata says, even into another table. */

@@ -36,27 +36,16 @@ typedef struct Mapping
 } Mapping;
 
 /*
- * lake_try callback: records the path in the options, without reading it.  An
- * Iceberg table that is addressed by its location follows the newest version, so
- * it needs no file that the owner of the directory would delete.
+ * Records the path in the options, without reading it.  An Iceberg table that is addressed by its
+ * location follows the newest version, so it needs no file that the directory's owner would delete.
  */
 static void
-record_options(void *arg)
+record_read_path(const Mapping *mapping)
 {
-	Mapping    *mapping = arg;
-	LakeServerOptions *server = &mapping->server;
-	LakeTableOptions *options = &mapping->options;
-	ObjectStore *store;
+	const LakeServerOptions *server = &mapping->server;
+	const LakeTableOptions *options = &mapping->options;
+	ObjectStore *store = mapping->catalog->store;
 	const char *path = NULL;
-
-	options_get_server(GetForeignServerIdByRelId(mapping->relid), server);
-	if (options->location == NULL || !managed_is_bound(options))
-		(void) lake_server_store(server->oid, relation_owner(mapping->relid));
-	access_check_location(server, options, relation_owner(mapping->relid));
-	access_check_table(server, options, relation_owner(mapping->relid));
-	store = lake_store_create(server, options);
-	access_check_store(server, store);
-	mapping->catalog = registry_catalog(server, options, store);
 
 	/*
 	 * Taken for a pattern, a table named "a*" would stop the cleanup of its
@@ -71,6 +60,26 @@ record_options(void *arg)
 		directories_add_path(cleanup_table_make(server, options, mapping->catalog, NULL),
 							 lake_store_canonical(store, lake_current_arena(), path),
 							 DIRECTORY_READ);
+}
+
+/* lake_try callback: checks the options, and records what they tell. */
+static void
+record_options(void *arg)
+{
+	Mapping    *mapping = arg;
+	LakeServerOptions *server = &mapping->server;
+	LakeTableOptions *options = &mapping->options;
+	ObjectStore *store;
+
+	options_get_server(GetForeignServerIdByRelId(mapping->relid), server);
+	if (options->location == NULL || !managed_is_bound(options))
+		(void) lake_server_store(server->oid, relation_owner(mapping->relid));
+	access_check_location(server, options, relation_owner(mapping->relid));
+	access_check_table(server, options, relation_owner(mapping->relid));
+	store = lake_store_create(server, options);
+	access_check_store(server, store);
+	mapping->catalog = registry_catalog(server, options, store);
+	record_read_path(mapping);
 	if (options->location != NULL && mapping->has_version && managed_is_recorded(options))
 		confine_path_table(cleanup_table_make(server, options, mapping->catalog, NULL));
 }
@@ -116,6 +125,30 @@ directories_record_mapping(Oid relid, const LakeTable *version, bool may_load)
 	if (error == NULL && has_version &&
 		(mapping.options.location == NULL || managed_is_recorded(&mapping.options)))
 		(void) lake_try(record_version, &mapping);
+}
+
+/* lake_try callback.  Like a first commit, this makes no request for a catalog's table. */
+static void
+record_imported(void *arg)
+{
+	Mapping    *mapping = arg;
+	const LakeServerOptions *server = &mapping->server;
+	const LakeTableOptions *options = &mapping->options;
+
+	mapping->catalog = registry_catalog(server, options, lake_store_create(server, options));
+	if (options_path(options) != NULL)
+		record_read_path(mapping);
+	else
+		directories_ensure(cleanup_table_make(server, options, mapping->catalog, mapping->version));
+}
+
+void
+directories_record_import(Oid server, const LakeTableOptions *options, const LakeTable *version)
+{
+	Mapping		mapping = {.version = version, .options = *options};
+
+	options_get_server(server, &mapping.server);
+	(void) lake_try(record_imported, &mapping);
 }
 
 /* Has any existing server recorded a directory for this entry? */

@@ -4,6 +4,7 @@
 #ifndef LAKE_DDL_DIRECTORIES_H
 #define LAKE_DDL_DIRECTORIES_H
 
+#include "pg/config/option.h"
 #include "table/format.h"
 
 /*
@@ -13,6 +14,10 @@
  * since the lake table need not be readable yet.
  */
 extern void directories_record_mapping(Oid relid, const LakeTable *version, bool may_load);
+
+/* Likewise for a table that is about to be imported, whose creation fires no event trigger. */
+extern void directories_record_import(Oid server, const LakeTableOptions *options,
+									  const LakeTable *version);
 
 /*
  * If the server has a hosted catalog, records where its entries have their metadata,

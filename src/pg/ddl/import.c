@@ -26,6 +26,7 @@
 #include "pg/csv_json/text_format.h"
 #include "pg/datum/typemap.h"
 #include "pg/ddl/ddl_definition.h"
+#include "pg/ddl/ddl_directories.h"
 #include "pg/ddl/import.h"
 #include "pg/ddl/import_default.h"
 #include "pg/ddl/recorded_type.h"
@@ -291,6 +292,7 @@ import_table(void *arg)
 	const LakeTable *table = open_target(attempt->target, &version);
 
 	attempt->sql = create_statement(table, version.schema, attempt->target);
+	directories_record_import(attempt->target->server_oid, import_options(attempt->target), table);
 }
 
 /* Returns the statement, or NULL with a warning if the table is skipped. */
