@@ -138,9 +138,11 @@ def function_script(random):
         "1::bigint, '{}'::jsonb, 'epoch'::timestamptz"]
     if twins.run_script(lines, collections.Counter()):
         return lines
+    # A release would keep all later scripts from writing.
     functions = twins.administer("lake", """
         SELECT proname, oidvectortypes(proargtypes), array_to_string(proargnames, ' '), pronargdefaults
-        FROM pg_proc WHERE pronamespace = 'lake'::regnamespace ORDER BY 1, 2""")
+        FROM pg_proc WHERE pronamespace = 'lake'::regnamespace AND proname <> 'release_catalog'
+        ORDER BY 1, 2""")
     statements = []
     for sql in sqlsmith(random, "lake", LAKE_FUNCTIONS, 100):
         # Writing to the extension's own tables is like editing a system catalog.
