@@ -124,8 +124,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	(void) fuzz_step(parse_table, &body);
 	(void) fuzz_step(parse_unity_credentials, &body);
 	(void) fuzz_step(parse_unity_table, &body);
-	(void) fuzz_step(parse_ratified, &body);
 	(void) fuzz_step(parse_signature, &body);
+
+	/* This is not JSON, so no input is valid for both it and the steps above. */
+	(void) lake_run_guarded(parse_ratified, &body, &error);
 	(void) lake_run_guarded(parse_others, &body, &error);
 	return 0;
 }

@@ -284,6 +284,7 @@ def rest(properties, lists):
     metadata = {"format-version": 2, "table-uuid": UUID, "location": "s3://b/t", "last-column-id": 1,
                 "schemas": [], "current-schema-id": 0, "partition-specs": [], "default-spec-id": 0,
                 "last-partition-id": 999, "sort-orders": [], "default-sort-order-id": 0,
+                "table-type": "EXTERNAL",
                 "properties": string_map("k", properties), **iceberg_history(SHORT, 1, lists)}
     return text({
         "defaults": config, "overrides": config, "config": config, "endpoints": names("GET /v1/", lists),

@@ -162,7 +162,7 @@ bucket_is_never_treated_as_an_object(LakeArena *arena)
 	CHECK(lake_file_find(c->store, arena, "s3://b/") == NULL);
 	CHECK(!lake_store_try_overwrite(c->store, arena, "s3://b", text_as_bytes("")));
 	CHECK_THROWS(LAKE_ERROR_INVALID, "name", lake_output_create(c->store, "s3://b/d/.."));
-	lake_store_remove(c->store, arena, "s3://b//");
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "not a file", lake_store_remove(c->store, arena, "s3://b//"));
 	lake_store_try_remove(c->store, "s3://b/../c/k");
 	CHECK_INT(c->server->request_count, 0);
 }
