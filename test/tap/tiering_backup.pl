@@ -143,7 +143,7 @@ sub check_restored
 	return resumes($name);
 }
 
-foreach my $steps ('-Fc', '-j3', '-1', '--schema-only, --data-only',
+foreach my $steps ('-Fc', '-1', '--schema-only, --data-only',
 	'--schema-only, --data-only --disable-triggers',
 	'--section=pre-data, --section=data, --section=post-data')
 {
@@ -151,6 +151,18 @@ foreach my $steps ('-Fc', '-j3', '-1', '--schema-only, --data-only',
 	is(restore('whole', split ' '), '', "pg_restore $_") foreach split /, /, $steps;
 	check_restored($steps);
 }
+
+# A parallel restore can create the triggers before it loads the catalog, which causes warnings.
+new_database();
+unlike(restore('whole', '-j3'), qr/error|could not/i, 'pg_restore -j3');
+check_restored('-j3');
+
+my ($contents) = run_command([ 'pg_restore', '--list', "$dir/whole" ]);
+append_to_file("$dir/catalog_last",
+	join "\n", $contents =~ s/.* TABLE DATA lake .*//gr, $contents =~ /.* TABLE DATA lake .*/g);
+new_database();
+like(restore('whole', "--use-list=$dir/catalog_last"), $DETACHED, 'the catalog comes last');
+check_restored('the catalog comes last');
 
 unlike(restore('whole', '--clean'), qr/error/i, 'pg_restore --clean');
 check_restored('--clean');

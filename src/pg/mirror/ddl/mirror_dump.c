@@ -373,13 +373,13 @@ adopt(void *arg)
 	if (mirror->phase == MIRROR_DETACHED)
 	{
 		/*
-		 * The boundary may still follow.  If not, lake.mirrors must show the
-		 * table.
+		 * In a parallel restore, the catalog and the boundary may still
+		 * follow.  If not, lake.mirrors must show the table.
 		 */
 		mirror_store(mirror);
 		if (!catalog_identity_has_dump())
 			mirror_warn_detached(mirror,
-								 _("A tiered mirror resumes only after a restore of the whole database."));
+								 _("A tiered mirror resumes only if this restore includes the whole database."));
 		return;
 	}
 	mirror->source = request->source;
