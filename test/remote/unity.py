@@ -23,7 +23,7 @@ PUBLISH = r"PUT .*/_delta_log/\d+\.json"
 
 
 def setUpModule():
-    """A transaction that ended while a query is planned would make it load its table again."""
+    """A transaction that ended while a query is planned would change the number of requests."""
     harness.use_private_cluster()
 
 
@@ -242,6 +242,36 @@ class Scenario:
             self.s3.clear()
         self.assertEqual(self.ids(), [1, 2])
         self.assertEqual((len(self.rest.log), len(self.s3.log)), (1, 0 if self.is_managed else 1))
+
+    def commit_locally_during_lookups(self):
+        """The executor then cannot take the planner's version."""
+        def commit(handler):
+            other.run("SELECT pg_current_xact_id()")
+            handler.respond(*handler.forward())
+
+        other = self.connect()
+        self.rest.inject("GET .*/delta/.*/t$", commit, times=None)
+
+    def test_repeated_query_on_a_busy_server(self):
+        self.commit_locally_during_lookups()
+        for _ in range(2):
+            self.ids()
+            self.db.run("BEGIN; ROLLBACK")
+            self.rest.clear()
+            self.s3.clear()
+        self.assertEqual(self.ids(), [1])
+        self.assertEqual((len(self.rest.log), len(self.s3.log)), (1, 0 if self.is_managed else 1),
+                         [entry.request for entry in self.s3.log])
+        self.table.append(2)
+        self.assertEqual(self.ids(), [1, 2])
+
+    def test_plans_on_a_busy_server_follow_own_changes(self):
+        self.commit_locally_during_lookups()
+        self.ids()
+        self.db.run("INSERT INTO t SELECT generate_series(2, 1000)")
+        self.assertIn("rows=1000 ", self.db.run("EXPLAIN TABLE t")[0][0])
+        self.connect().run("ALTER TABLE t OPTIONS (ADD schema_changes 'lake'); ALTER TABLE t ADD added int")
+        self.assertEqual(self.db.run("SELECT count(*), count(added) FROM t"), [(1000, 0)])
 
     def test_expired_credentials_are_renewed(self):
         self.table.append(2)

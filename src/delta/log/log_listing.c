@@ -388,8 +388,11 @@ declare_file(ObjectStore *store, const RecentListing *current, const char *locat
 	if (file != NULL)
 		version = (ObjectVersion) {location, (int64_t) file->size, file->etag};
 
-	/* A store can outlive the statement, so withdraw an earlier declaration. */
-	if (file != NULL || object_version_find(store, location) != NULL)
+	/*
+	 * A store can outlive the statement, so withdraw an earlier declaration.
+	 * One that still defers its checks has returned nothing yet.
+	 */
+	if (file != NULL || (!store->defers_checks && object_version_find(store, location) != NULL))
 		object_versions_declare(store, &version, 1);
 	return file;
 }

@@ -26,6 +26,7 @@
 #include "pg/relation/lookahead.h"
 #include "pg/relation/outage.h"
 #include "pg/relation/pin.h"
+#include "pg/relation/recent_version.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -77,6 +78,8 @@ find_metadata(LakeRelation *relation, const LakeOpen *how)
 		(IsolationUsesXactSnapshot() ||
 		 (how->snapshot == NULL && !ActiveSnapshotSet())))
 		return pending_resolve_version(key, NULL, curcid, &store->uncommitted);
+	if (how->is_planning && !pin_is_kept(key) && recent_version_find(relation, &found.handle))
+		return found.handle;
 
 	/*
 	 * A statement is planned under a snapshot from before it waited for its

@@ -29,6 +29,7 @@
 #include "pg/relation/lookahead.h"
 #include "pg/relation/managed_record.h"
 #include "pg/relation/planned_version.h"
+#include "pg/relation/recent_version.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 
@@ -152,7 +153,10 @@ load_and_pin(const LakeRelation *relation, Snapshot snapshot)
 					   name_from_lake(options_table_name(options)), relation->catalog->ops->name),
 				errhint("Mark functions that read it PARALLEL RESTRICTED."));
 	if (!planned_version_take(relation, snapshot, &handle))
+	{
 		handle = committed_version_load(relation, NULL);
+		recent_version_keep(relation, &handle);
+	}
 	if (IsolationIsSerializable())
 	{
 		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);

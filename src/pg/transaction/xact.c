@@ -44,6 +44,7 @@
 #include "pg/pending/pending_names.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/savepoint.h"
+#include "pg/relation/recent_version.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/catalog_commit.h"
@@ -560,6 +561,8 @@ end_transaction(XactEvent event, void *arg)
 			pending_forget();
 			break;
 		case XACT_EVENT_COMMIT:
+			if (!dlist_is_empty(&pending_tables))
+				recent_version_forget_all();
 			count_commits();
 			pending_forget();
 			break;
