@@ -20,8 +20,9 @@
 PG_FUNCTION_INFO_V1(lakefdw_allow_directory);
 
 /*
- * After a restore of only the schema, a table has no record, and may use the directory of its
- * metadata.  Recording any writable directory ends that.
+ * After a schema-only restore, a table has no recorded directory, and falls back on that of its
+ * metadata.  Recording another writable directory first would end the fallback, and leave the
+ * table unreadable.
  */
 static void
 check_keeps_own_directory(const DirectoryRow *added, const LakeServerOptions *server,
@@ -42,7 +43,7 @@ check_keeps_own_directory(const DirectoryRow *added, const LakeServerOptions *se
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("table \"%s\" has no recorded directory of its own",
 					   get_rel_name(options->relid)),
-				errhint("First allow it the directory that contains \"%s\".",
+				errhint("First allow the directory that contains \"%s\", with writable => true.",
 						name_from_lake(handle.location)));
 }
 
