@@ -390,7 +390,8 @@ declare_file(ObjectStore *store, const RecentListing *current, const char *locat
 
 	/*
 	 * A store can outlive the statement, so withdraw an earlier declaration.
-	 * One that still defers its checks has returned nothing yet.
+	 * The planner's must stay, to find a recent version in the cache.  That
+	 * is safe, since a store that defers its checks has returned no rows.
 	 */
 	if (file != NULL || (!store->defers_checks && object_version_find(store, location) != NULL))
 		object_versions_declare(store, &version, 1);

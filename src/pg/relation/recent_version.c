@@ -28,22 +28,22 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
-/* Bounds the time for which estimates can miss another session's load. */
+/* Limits how long estimates can ignore the rows that another session has added. */
 #define MAX_AGE_MS 60000
 
 #define MAX_VERSIONS 32
 
 typedef struct RecentVersion
 {
-	MemoryContext context;		/* has this struct */
+	MemoryContext context;		/* contains this struct */
 	Oid			relid;
 	const char *key;			/* see LakeRelation */
 	const char *access;
 	TableHandle handle;
-	ObjectVersion file;			/* finds it in the cache; has no ETag if the
+	ObjectVersion file;			/* the commit's cache key; has no ETag if the
 								 * log was not listed */
 	TimestampTz found_at;
-	TimestampTz used_at;		/* the start of the statement, or 0 */
+	TimestampTz used_at;		/* start of the statement that used it, or 0 */
 } RecentVersion;
 
 /* The oldest comes first. */
@@ -101,10 +101,11 @@ recent_version_keep(const LakeRelation *relation, const TableHandle *handle)
 	version->handle = handle_copy(lake_current_arena(), handle);
 	version->found_at = GetCurrentTimestamp();
 	if (file != NULL)
-		version->file = (ObjectVersion)
 	{
-		version->handle.location, file->size, text_copy_or_null(lake_current_arena(), file->etag)
-	};
+		version->file.location = version->handle.location;
+		version->file.size = file->size;
+		version->file.etag = text_copy_or_null(lake_current_arena(), file->etag);
+	}
 	MemoryContextSwitchTo(TopMemoryContext);
 	versions = lappend(versions, version);
 	MemoryContextSetParent(context, TopMemoryContext);
