@@ -215,10 +215,10 @@ typedef struct StoredKey
 	StoredValue type;
 	StoredAccess access;
 	const char *since;			/* the first release that wrote it */
-	bool		is_copied;		/* a property by clones, a summary entry by
-								 * picks */
-	bool		is_hosted;		/* may only the catalog's own database write
-								 * it? */
+	bool		is_copied;		/* by a clone if it is a property, or by a
+								 * cherry-pick if it is a summary entry */
+	bool		is_hosted;		/* written only in the hosted catalog, so no
+								 * REST client may set it */
 } StoredKey;
 
 /* All keys, followed by an entry whose name is NULL */

@@ -35,6 +35,7 @@ unity_table_url(RestAccess *access, LakeArena *arena, TableIdent ident)
 {
 	const RestUnity *unity = rest_client_unity(access->client);
 
+	/* This rejects names that cannot be part of a URL. */
 	(void) rest_table_route(access->client, arena, ident);
 	return lake_printf(arena, "%s/delta/v1/catalogs/%s/schemas/%s/tables/%s", unity->api,
 					   unity->catalog, url_encode(arena, ident.name_space),
@@ -103,7 +104,8 @@ get_credentials(RestAccess *access, LakeArena *arena, TableIdent ident, const ch
 /*
  * A version that is pinned for reading may be written later, so ask for both, as an Iceberg
  * catalog would vend them.  Status 400 means that the catalog has no credentials for the
- * location, which leaves those of the user mapping.
+ * location, which leaves those of the user mapping.  The table is read-only if the catalog forbids
+ * writing, or vends credentials only for reading.
  */
 static void
 fetch_credentials(RestAccess *access, LakeArena *scratch, TableIdent ident, LakeArena *arena,

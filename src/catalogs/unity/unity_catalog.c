@@ -19,9 +19,9 @@ typedef struct UnityCatalog
 {
 	RestCatalog rest;
 	CatalogOps	ops;
-	const CatalogOps *iceberg;	/* the operations that those replace */
+	const CatalogOps *iceberg;	/* the REST catalog's operations */
 	RestAccess *access;
-	TableIdent	attached;		/* the latest Delta table */
+	TableIdent	attached;		/* the Delta table last attached */
 	const char *missing_hint;	/* for the latest lookup, or NULL */
 } UnityCatalog;
 

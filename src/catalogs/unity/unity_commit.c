@@ -224,8 +224,8 @@ commit_to_log(RestAccess *access, LakeArena *arena, TableCommit *commit, const U
 	StoreError	error;
 
 	/*
-	 * That handle has no credentials, and the table may have become
-	 * catalog-managed.
+	 * Discard the handle that the log has returned.  It has no credentials,
+	 * and the table may have become catalog-managed.
 	 */
 	commit->current = (TableHandle) {0};
 	if (result == CATALOG_OK && updates != NULL &&

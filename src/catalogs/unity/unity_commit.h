@@ -6,7 +6,7 @@
 
 #include "catalogs/rest/rest_access.h"
 
-/* Implements CatalogOps.commit for one Delta table.  It never sets commit->current. */
+/* Implements CatalogOps.commit for one Delta table.  It leaves commit->current empty. */
 extern CommitResult unity_commit(RestAccess *access, LakeArena *arena, TableCommit *commit);
 
 /* Implements CatalogOps.check_commit for a Delta table. */

@@ -108,8 +108,8 @@ is_same_table(const CleanupTable *table, const Claimant *claimant, const char *d
 	const DirectoryRow *row = claimant->row;
 
 	/*
-	 * A catalog's entry for the same log needs no file that this table does
-	 * not.
+	 * A Unity Catalog entry for the same log needs the same files, so it must
+	 * not block this table's maintenance.
 	 */
 	if (catalog_has(table->catalog, CATALOG_IS_TABLE_LOG) && row->kind == DIRECTORY_BORROWED &&
 		table->version != NULL &&

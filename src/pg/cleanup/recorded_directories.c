@@ -483,8 +483,8 @@ add_named(CleanupTable *table, DirectoryKind kind, bool with_proof)
 	}
 
 	/*
-	 * A catalog's entry that leads to a log owns no directory, but needs that
-	 * log's files.
+	 * A Delta table in Unity Catalog owns no directory.  Without this record,
+	 * dropping another table at its location would delete its log.
 	 */
 	if (named != NULL && options_path(table->options) == NULL &&
 		catalog_uses_log(table->catalog, table->version->format))
