@@ -727,6 +727,30 @@ CREATE FUNCTION lake.table_health(rel regclass) RETURNS lake.table_health_row
 COMMENT ON FUNCTION lake.table_health(regclass) IS
   'reports the files of a lake table and the maintenance that it needs';
 
+CREATE FUNCTION lake_private.lakefdw_table_format(rel regclass) RETURNS text
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE COST 1000;
+COMMENT ON FUNCTION lake_private.lakefdw_table_format(regclass) IS
+  'internal: the column format of table_list, for a catalog that has several';
+
+CREATE OR REPLACE VIEW lake.table_list AS
+  SELECT t.rel, t.schema_name, t.table_name, t.server, u.format, (m.summary).*
+  FROM (SELECT DISTINCT c.oid::regclass AS rel, n.nspname AS schema_name,
+      c.relname AS table_name, s.srvname AS server,
+      coalesce(
+        (SELECT option_value FROM pg_options_to_table(f.ftoptions) WHERE option_name = 'format'),
+        CASE WHEN NOT EXISTS (SELECT FROM unnest(s.srvoptions) o
+          WHERE o LIKE 'uri=%/unity-catalog/iceberg%') THEN 'iceberg' END) AS format
+    FROM pg_catalog.pg_foreign_table f
+      JOIN pg_catalog.pg_class c ON c.oid = f.ftrelid
+      JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+      JOIN pg_catalog.pg_foreign_server s ON s.oid = f.ftserver
+      JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
+    WHERE w.fdwhandler = 'lake_private.lakefdw_handler'::regproc AND NOT pg_is_other_temp_schema(n.oid)
+      AND has_schema_privilege(n.oid, 'USAGE') AND has_any_column_privilege(c.oid, 'SELECT')) t
+    LEFT JOIN LATERAL (SELECT coalesce(t.format, lake_private.lakefdw_table_format(t.rel))
+      GROUP BY ()) u (format) ON true
+    LEFT JOIN LATERAL (SELECT lake_private.lakefdw_table_summary(t.rel) GROUP BY ()) m (summary) ON true;
+
 --
 -- Privileges
 --
@@ -887,6 +911,29 @@ BEGIN
       RAISE WARNING 'could not record the UUID of %: %', rel, SQLERRM
         USING HINT = 'If queries fail, use DROP FOREIGN TABLE, and map it again with the option "managed".';
     END;
+  END LOOP;
+END
+$$;
+
+--
+-- Imported tables
+--
+
+-- IMPORT used to record no directories.  Altering a server records those that the options of its
+-- tables name.  Loading the other tables from their catalogs could prolong the update for hours.
+DO $$
+DECLARE
+  server pg_catalog.pg_foreign_server;
+BEGIN
+  FOR server IN
+    SELECT s.* FROM pg_catalog.pg_foreign_server s
+      JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
+    WHERE w.fdwhandler = 'lake_private.lakefdw_handler'::regproc AND EXISTS (
+      SELECT FROM pg_catalog.pg_foreign_table, pg_options_to_table(ftoptions)
+      WHERE ftserver = s.oid AND option_name = 'location'
+        AND ftrelid NOT IN (SELECT relid FROM lake_private.managed_tables))
+  LOOP
+    EXECUTE format('ALTER SERVER %I VERSION %L', server.srvname, server.srvversion);
   END LOOP;
 END
 $$;

@@ -581,15 +581,23 @@ CREATE FUNCTION lake_private.lakefdw_table_summary(rel regclass, OUT rows bigint
 COMMENT ON FUNCTION lake_private.lakefdw_table_summary(regclass) IS
   'internal: the columns of table_list that come from a table''s metadata';
 
+CREATE FUNCTION lake_private.lakefdw_table_format(rel regclass) RETURNS text
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE COST 1000;
+COMMENT ON FUNCTION lake_private.lakefdw_table_format(regclass) IS
+  'internal: the column format of table_list, for a catalog that has several';
+
 -- No table is opened needlessly.  DISTINCT keeps the planner from calling the function
 -- before all conditions on the catalogs have been applied.  GROUP BY () lets it remove
--- the join from a query that uses none of the function's columns.
+-- the join from a query that uses none of the function's columns.  The options tell the
+-- format, except in Unity Catalog, which has two.
 CREATE VIEW lake.table_list AS
-  SELECT t.*, (m.summary).*
+  SELECT t.rel, t.schema_name, t.table_name, t.server, u.format, (m.summary).*
   FROM (SELECT DISTINCT c.oid::regclass AS rel, n.nspname AS schema_name,
       c.relname AS table_name, s.srvname AS server,
-      coalesce((SELECT option_value FROM pg_options_to_table(f.ftoptions)
-        WHERE option_name = 'format'), 'iceberg') AS format
+      coalesce(
+        (SELECT option_value FROM pg_options_to_table(f.ftoptions) WHERE option_name = 'format'),
+        CASE WHEN NOT EXISTS (SELECT FROM unnest(s.srvoptions) o
+          WHERE o LIKE 'uri=%/unity-catalog/iceberg%') THEN 'iceberg' END) AS format
     FROM pg_catalog.pg_foreign_table f
       JOIN pg_catalog.pg_class c ON c.oid = f.ftrelid
       JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
@@ -597,6 +605,8 @@ CREATE VIEW lake.table_list AS
       JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
     WHERE w.fdwhandler = 'lake_private.lakefdw_handler'::regproc AND NOT pg_is_other_temp_schema(n.oid)
       AND has_schema_privilege(n.oid, 'USAGE') AND has_any_column_privilege(c.oid, 'SELECT')) t
+    LEFT JOIN LATERAL (SELECT coalesce(t.format, lake_private.lakefdw_table_format(t.rel))
+      GROUP BY ()) u (format) ON true
     LEFT JOIN LATERAL (SELECT lake_private.lakefdw_table_summary(t.rel) GROUP BY ()) m (summary) ON true;
 COMMENT ON VIEW lake.table_list IS
   'lake tables with their rows, size, partitioning and last commit';

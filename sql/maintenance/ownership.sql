@@ -485,5 +485,16 @@ DELETE FROM lake.table_directories WHERE table_name = 'theirs';
 IMPORT FOREIGN SCHEMA imports FROM SERVER files INTO public;
 SELECT make('nested', ', location ''@/imports/theirs/nested''');
 
+-- Importing or synchronizing follows a table that has been recreated elsewhere.
+CREATE VIEW their_directory AS
+  SELECT kind, regexp_replace(directory, '.*/ownership', '@') FROM lake.table_directories WHERE table_name = 'theirs';
+UPDATE lake_private.table_directories SET directory = directory || '_old' WHERE table_name = 'theirs';
+DROP FOREIGN TABLE theirs;
+IMPORT FOREIGN SCHEMA imports FROM SERVER files INTO public;
+TABLE their_directory;
+UPDATE lake_private.table_directories SET directory = directory || '_old' WHERE table_name = 'theirs';
+SELECT lake.sync_table('theirs');
+TABLE their_directory;
+
 \c :regression_database
 DROP DATABASE regression_ownership;

@@ -273,6 +273,12 @@ class Scenario:
         self.connect().run("ALTER TABLE t OPTIONS (ADD schema_changes 'lake'); ALTER TABLE t ADD added int")
         self.assertEqual(self.db.run("SELECT count(*), count(added) FROM t"), [(1000, 0)])
 
+    def test_listed_format(self):
+        query = "SELECT format FROM lake.table_list WHERE rel = 't'::regclass"
+        self.assertEqual(self.db.run(query), [("delta",)])
+        unity_client.request("DELETE", self.table.url)
+        self.assertEqual(self.db.run(query), [(None,)])
+
     def test_expired_credentials_are_renewed(self):
         self.table.append(2)
         self.rest.clear()
@@ -344,22 +350,35 @@ class External(Scenario, UnityTest):
         self.db.run("INSERT INTO t VALUES (3)")
         self.assertEqual((self.ids(), self.ids("p")), ([1, 2, 3], [1, 2, 3]))
 
-    def test_entry_keeps_the_files_of_a_dropped_table(self):
+    def share_files(self, name):
+        """Create table p, and an entry in the catalog for its files."""
         root = f"{os.environ['UNITY_LOCATION']}/{self.name}-own"
         self.db.run(f"""ALTER SERVER {self.name} OPTIONS (ADD allowed_locations '{root}');
             SET lakefdw.deletion_delay = 0;
             CREATE TABLE p (id int, v int) USING delta WITH (server = {self.name}, location = '{root}/p');
             INSERT INTO p VALUES (7)""")
         unity_client.request("POST", f"delta/v1/catalogs/{self.name}/schemas/s/tables", {
-            "name": "shared", "location": f"{root}/p", "columns": COLUMNS, "table-type": "EXTERNAL",
+            "name": name, "location": f"{root}/p", "columns": COLUMNS, "table-type": "EXTERNAL",
             "protocol": {"min-reader-version": 1, "min-writer-version": 2}, "properties": {},
             "last-commit-timestamp-ms": 1})
-        self.import_schema("LIMIT TO (shared)")
+
+    def check_keeps_files(self, name):
         self.assertEqual(self.db.run("SELECT lake.remove_orphan_files('p')"), [])
         self.db.run("DROP TABLE p")
         self.age_listings()
         deleted = f"SELECT deleted FROM lake.process_deletions('{self.name}')"
-        self.assertEqual((self.db.value(deleted), self.ids("shared", self.connect())), (0, [7]))
+        self.assertEqual((self.db.value(deleted), self.ids(name, self.connect())), (0, [7]))
+
+    def test_entry_keeps_the_files_of_a_dropped_table(self):
+        self.share_files("shared")
+        self.import_schema("LIMIT TO (shared)")
+        self.check_keeps_files("shared")
+
+    def test_replaced_entry_keeps_them_after_a_sync(self):
+        unity_client.request("DELETE", self.table.url)
+        self.share_files("t")
+        self.db.run("SELECT lake.sync_table('t')")
+        self.check_keeps_files("t")
 
 
 class Managed(Scenario, UnityTest):

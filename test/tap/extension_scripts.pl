@@ -209,6 +209,16 @@ is(new_database('schema_only', qq{
 		TABLE written; SELECT count(*) FROM empty}),
 	"1\n0", 'the tables of a schema-only restore survive the update');
 
+is(new_database('imported', qq{
+		CREATE EXTENSION lakefdw VERSION '0.8.0';
+		ALTER EVENT TRIGGER "!lakefdw_ddl_end" DISABLE;
+		$server
+		CREATE FOREIGN TABLE t (id int) SERVER lake OPTIONS (format 'delta', location '$warehouse/delta');
+		ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
+		ALTER EXTENSION lakefdw UPDATE;
+		SELECT kind, directory LIKE '%/delta' FROM lake.table_directories}),
+	'read|t', 'the update records the directories of imported tables');
+
 # ---- objects of other roles ----
 
 # A sequence shows whether the trap has run, even if the command then fails.

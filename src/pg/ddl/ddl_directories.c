@@ -127,7 +127,7 @@ directories_record_mapping(Oid relid, const LakeTable *version, bool may_load)
 		(void) lake_try(record_version, &mapping);
 }
 
-/* lake_try callback.  Like a first commit, this makes no request for a catalog's table. */
+/* lake_try callback */
 static void
 record_imported(void *arg)
 {
@@ -139,7 +139,7 @@ record_imported(void *arg)
 	if (options_path(options) != NULL)
 		record_read_path(mapping);
 	else
-		directories_ensure(cleanup_table_make(server, options, mapping->catalog, mapping->version));
+		record_version(mapping);
 }
 
 void

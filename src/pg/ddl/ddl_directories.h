@@ -8,10 +8,10 @@
 #include "table/format.h"
 
 /*
- * Records the directories of a foreign table that has been created or altered.
- * version is its lake table, or NULL.  In that case, the table is loaded if
- * may_load is set.  Checks the privileges of its owner.  Ignores errors,
- * since the lake table need not be readable yet.
+ * Records the directories of a foreign table that has been created, altered or
+ * synchronized.  version is its lake table, or NULL.  In that case, the table
+ * is loaded if may_load is set.  Checks the privileges of its owner.  Ignores
+ * errors, since the lake table need not be readable yet.
  */
 extern void directories_record_mapping(Oid relid, const LakeTable *version, bool may_load);
 

@@ -39,6 +39,7 @@
 #include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 
+PG_FUNCTION_INFO_V1(lakefdw_table_format);
 PG_FUNCTION_INFO_V1(lakefdw_table_size);
 PG_FUNCTION_INFO_V1(lakefdw_table_summary);
 
@@ -130,6 +131,7 @@ typedef struct TableSummary
 	Oid			relid;
 	Oid			server;			/* set once the table is being opened */
 	bool		is_remote;		/* set once it has been */
+	const char *format;			/* likewise */
 	Datum		values[SUMMARY_COLUMNS];
 	bool		nulls[SUMMARY_COLUMNS];
 } TableSummary;
@@ -216,6 +218,7 @@ read_summary(void *arg)
 	summary->values[SUMMARY_SNAPSHOT_ID] = Int64GetDatum(totals.id);
 	summary->nulls[SUMMARY_ERROR] = true;
 	summary->is_remote = relation->access[0] != '\0';
+	summary->format = relation->table->format->name;
 }
 
 /* ExpectedTable.read */
@@ -300,8 +303,9 @@ note_attempt(const TableSummary *summary, const ErrorData *error)
 	MemoryContextSwitchTo(caller);
 }
 
-Datum
-lakefdw_table_summary(PG_FUNCTION_ARGS)
+/* Reads the table that is the call's argument. */
+static TableSummary
+try_summarizing(FunctionCallInfo fcinfo)
 {
 	FmgrInfo   *function = fcinfo->flinfo;
 	TableSummary summary = {.fcinfo = fcinfo, .relid = PG_GETARG_OID(0)};
@@ -331,5 +335,23 @@ lakefdw_table_summary(PG_FUNCTION_ARGS)
 			summary.nulls[i] = i != SUMMARY_ERROR;
 		summary.values[SUMMARY_ERROR] = CStringGetTextDatum(error_text(error));
 	}
+	return summary;
+}
+
+Datum
+lakefdw_table_summary(PG_FUNCTION_ARGS)
+{
+	TableSummary summary = try_summarizing(fcinfo);
+
 	return inspect_row(fcinfo, summary.values, summary.nulls);
+}
+
+Datum
+lakefdw_table_format(PG_FUNCTION_ARGS)
+{
+	TableSummary summary = try_summarizing(fcinfo);
+
+	if (summary.format == NULL)
+		PG_RETURN_NULL();
+	return inspect_text(summary.format);
 }

@@ -16,6 +16,7 @@
 
 #include "pg/datum/typemap.h"
 #include "pg/ddl/ddl_bind.h"
+#include "pg/ddl/ddl_directories.h"
 #include "pg/ddl/import.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
@@ -422,6 +423,9 @@ run_sync(Oid relid, bool adds, bool drops, const LakeSchema *previous)
 	 */
 	caller = identity_reduce(superuser() ? relation_owner(relid) : GetUserId());
 	follow_columns(&sync, adds, drops);
+
+	/* A table that has been replaced can be in another directory. */
+	directories_record_mapping(relid, sync.scope->table, false);
 	identity_restore(&caller);
 	return sync.actions;
 }
