@@ -43,6 +43,7 @@ typedef struct LakePlan
 	Cost		read_cost;		/* cost of decoding and vector filtering */
 	/* Column statistics, set by statistics.c */
 	Bitmapset  *summarized;		/* attributes already considered */
+	Bitmapset  *readable;		/* those of them that the role may read */
 	HeapTuple  *statistics;		/* by attnum - 1; array or entry may be NULL */
 	bool		has_failed_sample;
 	bool		has_paths;		/* as of the last request for statistics */

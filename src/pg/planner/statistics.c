@@ -472,7 +472,14 @@ summarize(PlannerInfo *root, const RelOptInfo *rel, LakePlan *plan,
 								   relation->column_count);
 	estimates = estimate_fields(plan, fields, count);
 	for (int i = 0; i < count; i++)
+	{
 		plan->summarized = bms_add_member(plan->summarized, columns[i]->attnum);
+
+		/* The search for a join order would repeat this thousands of times. */
+		if (privilege_reads_column(relation->relid, columns[i]->attnum,
+								   OidIsValid(rel->userid) ? rel->userid : GetUserId()))
+			plan->readable = bms_add_member(plan->readable, columns[i]->attnum);
+	}
 	if (estimates != NULL)
 		store_statistics(root, rel, columns, estimates, count);
 }
@@ -579,8 +586,6 @@ lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 	vardata->statsTuple = plan->statistics[attnum - 1];
 	vardata->freefunc = keep_statistic;
 	/* This lets operators that are not leakproof see the values. */
-	vardata->acl_ok = root->qual_security_level == 0 &&
-		privilege_reads_column(rte->relid, attnum, OidIsValid(rel->userid) ?
-							   rel->userid : GetUserId());
+	vardata->acl_ok = root->qual_security_level == 0 && bms_is_member(attnum, plan->readable);
 	return true;
 }
