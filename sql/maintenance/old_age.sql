@@ -105,6 +105,21 @@ SELECT merged('r', 'b');
 SELECT FROM lake.create_branch('r', 'rescue', :bad);
 SELECT merged('r', 'rescue');
 
+-- The same holds in a clone, whose first snapshot looks like that of REPLACE TABLE.
+CREATE TABLE original (id int, v int) USING iceberg;
+INSERT INTO original VALUES (1, 0);
+INSERT INTO original VALUES (2, 0);
+SELECT FROM lake.clone_table('original', 'cloned');
+SELECT head('cloned') AS good \gset
+DELETE FROM cloned WHERE id = 1;
+SELECT FROM lake.create_branch('cloned', 'backup');
+SELECT FROM lake.create_branch('cloned', 'b');
+CALL on_branch('b', 'UPDATE cloned SET v = 1 WHERE id = 2');
+SELECT FROM lake.rollback_to_snapshot('cloned', :good);
+SELECT merged('cloned', 'backup');
+SELECT merged('cloned', 'b');
+DROP TABLE cloned, original;
+
 -- Neither moving a branch within its own commits nor starting another there returns them.
 CREATE TABLE moved (id int) USING iceberg;
 INSERT INTO moved VALUES (1);

@@ -165,17 +165,29 @@ locate_base(const PickPlanner *planner, size_t *count)
 }
 
 /*
+ * Has the target been replaced since the source left it?  Its oldest snapshot alone does not show
+ * that: both sides may descend from a replacement, or from the first snapshot of a clone.
+ */
+static bool
+target_was_replaced(const PickPlanner *planner)
+{
+	const PickHistory *history = &planner->history;
+
+	return planner->behind == history->count && !history->starts_empty &&
+		snapshot_starts_empty(history->target[history->count - 1]);
+}
+
+/*
  * Selects the commits after the branch's recorded base, if the target's history lacks that because
  * of a rollback or of expiration.  The rows of a replaced table have nothing to do with the base.
  */
 static bool
 select_after_base(PickPlanner *planner)
 {
-	const PickHistory *history = &planner->history;
 	size_t		count;
 
 	if (planner->request->branch == NULL || !locate_base(planner, &count) ||
-		(!history->starts_empty && snapshot_starts_empty(history->target[history->count - 1])))
+		target_was_replaced(planner))
 		return false;
 	if (count >= planner->ahead &&
 		(find_gap(planner) == NULL || describe_gap(planner, planner->source, count) != NULL))
