@@ -84,6 +84,18 @@ DROP TABLE a;
 TABLE b;
 SELECT lake.merge_table('b');
 
+-- The record of an ended hold lasts as long as its tag, even while the source is dropped.
+CREATE TABLE s USING iceberg AS SELECT 1 AS n;
+SELECT lake.clone_table('s', 't');
+DROP TABLE t;
+:delete
+DROP TABLE s;
+SELECT lake.undrop_table('s');
+SELECT clone, is_dropped FROM lake.clones WHERE source = 'clone_files.s';
+SELECT expire('s');
+SELECT name FROM lake.refs('s');
+SELECT count(*) FROM lake.clones WHERE source = 'clone_files.s';
+
 -- Clients cannot drop a source that is not managed either.
 CREATE FOREIGN TABLE mapped (n int) SERVER clone_files OPTIONS (create_if_missing 'true');
 INSERT INTO mapped VALUES (1);

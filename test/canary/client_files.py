@@ -398,7 +398,8 @@ def check_clones():
 def check_forged_uuid():
     """No operation on a table that poses as another role's clone ends the hold of that clone."""
     admin.run(f"SELECT lake.clone_table('{Table(admin).name}', 'genuine')")
-    held = "SELECT holder_uuid FROM lake_private.snapshot_holds WHERE holder_name = 'public.genuine'"
+    held = """SELECT holder_uuid FROM lake_private.snapshot_holds
+        WHERE holder_name = 'public.genuine' AND kept_until IS DISTINCT FROM '-infinity'"""
     uuid, = admin.column(held)
     admin.run("DROP FOREIGN TABLE genuine")
     for table in Table(), Table(managed=False):

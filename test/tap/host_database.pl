@@ -242,7 +242,9 @@ sql('cloned', "CREATE EXTENSION lakefdw;
 	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/cloned');
 	CREATE TABLE source USING iceberg AS SELECT 1 AS id;
 	SELECT lake.clone_table('source', 'clone');
-	TRUNCATE source");
+	TRUNCATE source;"
+	  . join '', map { "CREATE TABLE a$_ USING iceberg AS SELECT 1 AS id;
+		SELECT lake.clone_table('a$_', 'b$_'); SELECT lake.clone_table('b$_', 'c$_');" } 1 .. 2);
 sql('successor', (run_command([ 'pg_dump', '--schema-only', '-d', $node->connstr('cloned') ]))[0]);
 sql('cloned', "CREATE PUBLICATION everything FOR ALL TABLES;
 	SELECT FROM pg_create_logical_replication_slot('successor', 'pgoutput')");
@@ -254,8 +256,40 @@ sql('successor', "DROP SUBSCRIPTION successor; DROP DATABASE cloned WITH (FORCE)
 	SELECT lake.allow_directory('clone', '" . (glob "$temp/cloned/public/source-*")[0] . "')");
 is(sql('successor', 'TABLE clone'), 1, "expiration on a former subscriber keeps a clone's files");
 like(error_of('successor', "LOAD 'lakefdw'; DROP TABLE source; SELECT lake.process_deletions()"),
-	qr/will not be deleted.*"clone" is a clone/s, '... and so does dropping the source');
+	qr/will not be deleted.*no record of.*lake.drop_tag/s, '... and so does dropping the source');
 is(sql('successor', 'TABLE clone'), 1, '... which leaves the clone readable');
+
+# The tag of a dropped clone still protects the clones of that clone.
+my $free = 'SET lakefdw.deletion_delay = 0; SELECT lake.process_deletions();';
+my $drop_tag = "SELECT lake.drop_tag('%1\$s', name) FROM lake.refs('%1\$s') WHERE name <> 'main';";
+my $expire = "TRUNCATE a2; SELECT lake.expire_snapshots('a2', now() + '1 hour'); $free";
+sub data_files { return scalar(() = `find $temp/cloned/public/$_[0]-* -name '*.parquet'`); }
+
+like(error_of('successor', sprintf $drop_tag, 'a1'), qr/a clone might need it/, "a live clone's tag cannot be dropped");
+sql('successor', "LOAD 'lakefdw'; DROP TABLE b1; DROP TABLE a1; DROP TABLE b2; $expire");
+is(data_files('a1'), 1, 'dropping the middle of a chain and its source keeps the files');
+is(data_files('a2'), 1, '... and so does expiration');
+sql('successor', "LOAD 'lakefdw'; CREATE ROLE heir; GRANT USAGE ON FOREIGN SERVER lake TO heir;
+	ALTER TABLE a2 OWNER TO heir");
+like(error_of('successor', 'SET ROLE heir;' . sprintf $drop_tag, 'a2'), qr/a clone might need it/,
+	"the table's owner cannot drop the tag");
+like(error_of('successor', "SELECT lake.replace_tag('a2', name, ref => 'main') FROM lake.refs('a2') WHERE name <> 'main'"),
+	qr/a clone might need it/, 'nobody can move it');
+like(error_of('successor', "SELECT lake.rest_request('DELETE', '/v1/namespaces/public/tables/a2')"),
+	qr/a clone might share/, 'a client that deletes files by itself cannot drop the table');
+sql('successor', "LOAD 'lakefdw'; DROP TABLE c2;" . sprintf($drop_tag, 'a2') . $expire);
+is(data_files('a2'), 0, "the server's owner can release the snapshot");
+
+# A dump has the holds, including one that has ended before its tag has expired.
+sql('postgres', "CREATE DATABASE $_") foreach qw(dumped reloaded);
+sql('dumped', "CREATE EXTENSION lakefdw;
+	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/dumped');
+	CREATE TABLE a USING iceberg AS SELECT 1 AS id;
+	SELECT lake.clone_table('a', 'b'); SELECT lake.clone_table('a', 'c'); DROP TABLE b; $free");
+sql('reloaded', (run_command([ 'pg_dump', '-d', $node->connstr('dumped') ]))[0]);
+sql('reloaded', "DROP DATABASE dumped WITH (FORCE); SELECT lake.claim_catalog(); DROP TABLE a, c; $free $free");
+is(sql('reloaded', 'TABLE lake.clones') . `find $temp/dumped -name '*.parquet'`, '',
+	'dropping a source and its clones frees the files after a restore');
 
 # After a restore of only the schema, a table has no recorded directory, or no files at all.
 sql('postgres', "CREATE DATABASE $_") foreach qw(defined skeleton);

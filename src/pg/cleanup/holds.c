@@ -12,6 +12,10 @@
  * lake.undrop_table() could need the shared ones.  Together with the previous rule, this keeps the
  * files of a whole chain of clones, and no step looks further than one link.
  *
+ * 4. The absence of a row proves nothing, since tags reach a database without their holds, for
+ * example by logical replication.  So the row of an ended hold stays until its tag is gone, and a
+ * tag without a row keeps its snapshot, and the files of a dropped table, until it is dropped.
+ *
  * The rows name tables by UUID, so they are not affected by renaming, dumping or replacing a
  * foreign table or its server.
  */
@@ -22,8 +26,9 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "foreign/foreign.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
@@ -46,6 +51,9 @@
 #include "table/history.h"
 
 #define TAG_PREFIX "lakefdw-clone-"
+
+/* The kept_until of a hold that has ended */
+#define HOLD_ENDED DT_NOBEGIN
 
 /* Zero-based column numbers of lake_private.snapshot_holds */
 enum
@@ -94,8 +102,9 @@ hold_record(const Hold *hold, const LakeServerOptions *server)
 	CommandCounterIncrement();
 }
 
+/* Returns Holds, including those that have ended. */
 static List *
-find_holds(const char *index, const char *uuid)
+find_rows(const char *index, const char *uuid)
 {
 	Relation	rel;
 	List	   *holds = NIL;
@@ -134,6 +143,29 @@ find_holds(const char *index, const char *uuid)
 	return holds;
 }
 
+static List *
+find_holds(const char *index, const char *uuid)
+{
+	List	   *holds = NIL;
+
+	foreach_ptr(Hold, hold, find_rows(index, uuid))
+	{
+		if (hold->kept_until != HOLD_ENDED)
+			holds = lappend(holds, hold);
+	}
+	return holds;
+}
+
+static void
+delete_row(Hold *hold)
+{
+	Relation	rel = private_table_open("snapshot_holds", RowExclusiveLock);
+
+	(void) extension_table_try_delete(rel, &hold->tid);
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}
+
 /* The database's owner can add rows, but must not be able to give a table another source. */
 Hold *
 hold_of(const LakeTable *holder)
@@ -148,8 +180,9 @@ hold_of(const LakeTable *holder)
 	return NULL;
 }
 
-void
-hold_update(const Hold *hold)
+/* Without wait, this leaves a row alone that another transaction is changing. */
+static void
+update_row(const Hold *hold, bool wait)
 {
 	Relation	rel = private_table_open("snapshot_holds", RowExclusiveLock);
 	int			columns[] = {
@@ -168,11 +201,19 @@ hold_update(const Hold *hold)
 		HeapTuple	new = heap_modify_tuple_by_cols(row, rel->rd_att, lengthof(columns), columns,
 													values, nulls);
 
-		extension_table_delete(rel, &row->t_self);
-		extension_table_insert(rel, new, 0);
+		if (wait)
+			extension_table_delete(rel, &row->t_self);
+		if (wait || extension_table_try_delete(rel, &row->t_self))
+			extension_table_insert(rel, new, 0);
 	}
 	table_close(rel, NoLock);
 	CommandCounterIncrement();
+}
+
+void
+hold_update(const Hold *hold)
+{
+	update_row(hold, true);
 }
 
 bool
@@ -277,40 +318,63 @@ hold_is_tag(const SnapshotRef *ref)
 	return ref->is_tag && strncmp(ref->name, TAG_PREFIX, strlen(TAG_PREFIX)) == 0;
 }
 
+/* Returns the hold that a clone's tag stands for, even if it has ended, or NULL. */
+static const Hold *
+find_tag_hold(const LakeTable *table, const SnapshotRef *tag)
+{
+	foreach_ptr(const Hold, hold, find_rows("snapshot_holds_pkey", tag->name + strlen(TAG_PREFIX)))
+	{
+		if (strings_equal(hold->source_uuid, table->uuid))
+			return hold;
+	}
+	return NULL;
+}
+
 bool
 hold_tag_is_released(const LakeRelation *relation, const SnapshotRef *ref)
 {
-	const char *holder;
+	const Hold *hold;
 
 	if (!hold_is_tag(ref) || !catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION))
 		return false;
-	holder = ref->name + strlen(TAG_PREFIX);
-
-	/* A former subscriber has the clones, but not their holds. */
-	return find_holds("snapshot_holds_pkey", holder) == NIL && managed_find_all(holder) == NIL;
+	hold = find_tag_hold(relation->table, ref);
+	return hold != NULL && hold->kept_until == HOLD_ENDED;
 }
 
 /* ---- the source ---- */
 
-void
-holds_check_purge(const LakeTable *table)
+/* Returns the SnapshotRefs of the clones that this database has no record of. */
+static List *
+find_unknown_tags(const LakeTable *table)
 {
 	size_t		count;
 	const SnapshotRef *refs = table->format->history->refs(lake_current_arena(), table, &count);
+	List	   *tags = NIL;
 
-	for (const SnapshotRef *ref = refs; ref < refs + count; ref++)
+	for (size_t i = 0; i < count; i++)
 	{
-		const char *holder = hold_is_tag(ref) ? ref->name + strlen(TAG_PREFIX) : NULL;
-		List	   *clones = holder == NULL ? NIL : managed_find_all(holder);
-
-		if (clones != NIL && find_holds("snapshot_holds_pkey", holder) == NIL)
-			ereport(ERROR,
-					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					errmsg("cannot delete the files of a table that \"%s\" is a clone of",
-						   get_rel_name(linitial_oid(clones))),
-					errdetail("This database has no record of the files that they share."),
-					errhint("Drop the clone first."));
+		if (hold_is_tag(&refs[i]) && find_tag_hold(table, &refs[i]) == NULL)
+			tags = lappend(tags, (void *) &refs[i]);
 	}
+	return tags;
+}
+
+static int
+errhint_unknown_tag(void)
+{
+	return errhint("Once that clone and all clones of it are gone, the owner of the foreign server can remove the tag with lake.drop_tag().");
+}
+
+void
+holds_check_purge(const LakeTable *table)
+{
+	foreach_ptr(const SnapshotRef, tag, find_unknown_tags(table))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("a clone might share the files of the table"),
+				errdetail("Tag \"%s\" in \"%s\" belongs to a clone that this database has no record of.",
+						  name_from_lake(tag->name), name_from_lake(table->metadata_location)),
+				errhint_unknown_tag());
 }
 
 const ExpiryRules *
@@ -387,6 +451,45 @@ holds_check_change(const LakeRelation *relation, const LakeTable *after)
 }
 
 void
+holds_check_unknown_tags(const LakeRelation *relation, const LakeTable *after, bool is_drop_tag)
+{
+	bool		may_drop = is_drop_tag && has_privs_of_role(GetUserId(), relation->server->owner);
+
+	foreach_ptr(const SnapshotRef, tag, find_unknown_tags(relation->table))
+	{
+		if (changes_tag(relation->table, after, tag->name) &&
+			(!may_drop || managed_find_all(tag->name + strlen(TAG_PREFIX)) != NIL))
+			ereport(ERROR,
+					errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+					errmsg("cannot release snapshot %lld of lake table \"%s\" because a clone might need it",
+						   (long long) tag->snapshot_id, relation->name),
+					errdetail("Tag \"%s\" belongs to a clone that this database has no record of.",
+							  name_from_lake(tag->name)),
+					errhint_unknown_tag());
+	}
+}
+
+/* A copy of the table in another catalog has the same UUID, but tags of its own. */
+static void
+forget_ended(const LakeServerOptions *server, const char *uuid, const LakeTable *version)
+{
+	foreach_ptr(Hold, hold, find_rows("snapshot_holds_source", uuid))
+	{
+		if (hold->kept_until == HOLD_ENDED &&
+			strcmp(hold->catalog, registry_catalog_key(server)) == 0 &&
+			(version == NULL ||
+			 table_find_ref(lake_current_arena(), version, hold_tag(hold)) == NULL))
+			delete_row(hold);
+	}
+}
+
+void
+holds_forget_ended(const LakeRelation *relation)
+{
+	forget_ended(relation->server, relation->table->uuid, relation->table);
+}
+
+void
 holds_check_committed(const LakeRelation *committed, const LakeTable *pending)
 {
 	foreach_ptr(const Hold, hold, holds_on(pending->uuid))
@@ -457,13 +560,17 @@ hold_release(const CleanupTable *holder)
 {
 	foreach_ptr(Hold, hold, find_holds("snapshot_holds_pkey", holder->uuid))
 	{
-		Relation	rel;
-
 		if (!is_holder(hold, holder))
 			continue;
-		rel = private_table_open("snapshot_holds", RowExclusiveLock);
-		(void) extension_table_try_delete(rel, &hold->tid);
-		table_close(rel, NoLock);
+
+		/* An empty source has no tag. */
+		hold->kept_until = HOLD_ENDED;
+		if (hold->snapshot_id == -1)
+			delete_row(hold);
+		else
+			update_row(hold, false);
 		confine_unshare(holder);
 	}
+	if (!managed_uuid_is_taken(holder->server, holder->options, holder->uuid))
+		forget_ended(holder->server, holder->uuid, NULL);
 }

@@ -76,12 +76,12 @@ extern bool hold_tag_is_released(const LakeRelation *relation, const SnapshotRef
 extern void holds_record_directories(Oid server);
 
 /*
- * Raises 55000 if a dropped table has a clone without a hold, as on a former subscriber.  Nothing
+ * Raises 55000 if a table has the tag of a clone that this database has no record of.  Nothing
  * would make the deletion of its files wait.
  */
 extern void holds_check_purge(const LakeTable *table);
 
-/* Ends the hold, if any, of a dropped table whose files have been deleted. */
+/* Ends the hold, if any, of a dropped table whose files are gone, and forgets those on it. */
 extern void hold_release(const CleanupTable *holder);
 
 /*
@@ -93,6 +93,16 @@ extern const ExpiryRules *holds_extend_rules(const LakeRelation *relation,
 
 /* Raises 2BP01 if a later version of a table has lost a held snapshot, or has changed its tag. */
 extern void holds_check_change(const LakeRelation *relation, const LakeTable *after);
+
+/*
+ * Likewise if it has changed the tag of a clone that this database has no record of.  Only the
+ * server's owner may do that, with lake.drop_tag(), and not while the clone is a managed table.
+ */
+extern void holds_check_unknown_tags(const LakeRelation *relation, const LakeTable *after,
+									 bool is_drop_tag);
+
+/* Deletes the rows of the ended holds whose tags this version of their source lacks. */
+extern void holds_forget_ended(const LakeRelation *relation);
 
 /* Raises 55006 if a hold needs a snapshot that this committed version of a table lacks. */
 extern void holds_check_committed(const LakeRelation *committed, const LakeTable *pending);

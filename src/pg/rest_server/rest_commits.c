@@ -344,6 +344,7 @@ check_result(const ClientCommit *commit, const TableUpdates *updates)
 	}
 	check_refs(commit);
 	holds_check_change(commit->before, table);
+	holds_check_unknown_tags(commit->before, table, false);
 	error_context_stack = context.previous;
 }
 

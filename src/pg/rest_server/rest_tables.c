@@ -448,6 +448,7 @@ rest_drop_table(const RestRequest *request)
 		(void) catalog->ops->lock(catalog, options_ident(&options), false);
 		kept = lake_relation_open_latest(relid);
 		check_entry_removable(catalog, kept->server, options_ident(&options), "drop");
+		holds_check_purge(kept->table);
 		purges = hold_of(kept->table) != NULL;
 	}
 	rest_push_sqlstate(&context, ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST, ERRCODE_OBJECT_IN_USE);

@@ -312,7 +312,8 @@ drop_transactional(Followed *followed)
 		ereport(WARNING,
 				errmsg("the files of lake table \"%s\" will not be deleted",
 					   name_from_lake(options_table_name(&followed->options))),
-				errdetail_internal("%s", error_text(error)));
+				errdetail_internal("%s", error_text(error)),
+				error->hint != NULL ? errhint("%s", error->hint) : 0);
 }
 
 static void

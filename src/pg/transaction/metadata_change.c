@@ -256,6 +256,10 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 	copy->records_bases = catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION);
 	attempt = add_change(relation, copy, 0, NULL);
 	holds_check_change(relation, pending_get(relation)->relation->table);
+	if (change->ref != NULL)
+		holds_check_unknown_tags(relation, pending_get(relation)->relation->table,
+								 change->kind == HISTORY_DROP_REF);
+	holds_forget_ended(pending_get(relation)->relation);
 	if (has_moved != NULL)
 		*has_moved = moves_ref(change, &attempt);
 	if (moves_ref(change, &attempt))
