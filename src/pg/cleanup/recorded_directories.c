@@ -572,12 +572,21 @@ directories_map(CleanupTable *table)
 		is_known |= path_is_below(metadata, ((DirectoryRow *) lfirst(cell))->directory);
 	if (table->options->metadata_location != NULL)
 		add_named(table, DIRECTORY_READ, true);
-	else if (table->is_recorded && is_known)
+	else if (!table->is_recorded)
+	{
+		/* Keep what lake.allow_directory() has granted since a restore. */
+		foreach_ptr(DirectoryRow, row, own_rows(table))
+		{
+			if (row->kind != DIRECTORY_IMPORTED)
+				directory_row_delete(row);
+		}
+		add_named(table, DIRECTORY_BORROWED, true);
+	}
+	else if (is_known)
 		add_named(table, DIRECTORY_BORROWED, true);
 	else
 	{
-		if (table->is_recorded)
-			access_check_directory(table->server, table->catalog->store, "option", "table");
+		access_check_directory(table->server, table->catalog->store, "option", "table");
 		cleanup_table_locate(table);
 		directories_record(table, DIRECTORY_OWNED);
 	}
