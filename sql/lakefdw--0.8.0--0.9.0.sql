@@ -233,6 +233,34 @@ BEGIN
 END
 $$;
 
+CREATE OR REPLACE VIEW lake.clones WITH (security_barrier) AS
+  WITH RECURSIVE holds AS (
+    SELECT holder_uuid, holder_name, source_uuid, source_name, snapshot_id, size, created_at
+    FROM lake_private.snapshot_holds WHERE kept_until IS DISTINCT FROM '-infinity'
+  ), chain AS (
+    SELECT *, 1 AS depth FROM holds
+    UNION ALL
+    SELECT h.holder_uuid, h.holder_name, c.source_uuid, c.source_name, c.snapshot_id, c.size,
+      c.created_at, c.depth + 1
+    FROM chain c JOIN holds h ON h.source_uuid = c.holder_uuid
+    WHERE h.holder_uuid <> c.source_uuid
+  ), tables AS (
+    SELECT format('%I.%I', nspname, relname) AS name, relowner AS owner, m.table_uuid
+    FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace
+      LEFT JOIN lake_private.managed_tables m ON m.relid = c.oid
+    WHERE relkind = 'f'
+  )
+  SELECT coalesce(t.name, c.holder_name) AS clone, t.owner::regrole, t.name IS NULL AS is_dropped,
+    coalesce(s.name, c.source_name) AS source, c.depth, nullif(c.snapshot_id, -1) AS snapshot_id,
+    nullif(c.size, -1) AS size, now() - c.created_at AS age
+  FROM chain c
+    LEFT JOIN tables t ON t.table_uuid = c.holder_uuid
+    LEFT JOIN tables s ON s.table_uuid = c.source_uuid
+    LEFT JOIN tables named ON named.name = c.source_name
+  WHERE pg_has_role(t.owner, 'USAGE') OR pg_has_role('pg_database_owner', 'USAGE')
+    OR pg_has_role(coalesce(s.owner, (SELECT max(owner) FROM lake_private.dropped_tables
+                                      WHERE table_uuid = c.source_uuid), named.owner), 'USAGE');
+
 -- A clone used to belong to the role that made it.  We cannot tell whether that was intended.
 DO $$
 DECLARE

@@ -1188,7 +1188,7 @@ CREATE TABLE lake_private.snapshot_holds (
   id_ranges text NOT NULL DEFAULT '',
   is_past boolean NOT NULL DEFAULT false,
   merged_into bigint,
-  kept_until timestamptz
+  kept_until timestamptz      -- '-infinity' if the hold has ended, but its tag may remain
 );
 COMMENT ON TABLE lake_private.snapshot_holds IS 'internal: the snapshots whose files clones share';
 CREATE INDEX snapshot_holds_source ON lake_private.snapshot_holds (source_uuid);
@@ -1213,14 +1213,15 @@ CREATE TRIGGER lakefdw_guard_entry BEFORE DELETE ON lake.iceberg_tables
   FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_guard_entry();
 
 CREATE VIEW lake.clones WITH (security_barrier) AS
-  WITH RECURSIVE chain AS (
-    SELECT holder_uuid, holder_name, source_uuid, source_name, snapshot_id, size, created_at,
-      1 AS depth
-    FROM lake_private.snapshot_holds
+  WITH RECURSIVE holds AS (
+    SELECT holder_uuid, holder_name, source_uuid, source_name, snapshot_id, size, created_at
+    FROM lake_private.snapshot_holds WHERE kept_until IS DISTINCT FROM '-infinity'
+  ), chain AS (
+    SELECT *, 1 AS depth FROM holds
     UNION ALL
     SELECT h.holder_uuid, h.holder_name, c.source_uuid, c.source_name, c.snapshot_id, c.size,
       c.created_at, c.depth + 1
-    FROM chain c JOIN lake_private.snapshot_holds h ON h.source_uuid = c.holder_uuid
+    FROM chain c JOIN holds h ON h.source_uuid = c.holder_uuid
     WHERE h.holder_uuid <> c.source_uuid
   ), tables AS (
     SELECT format('%I.%I', nspname, relname) AS name, relowner AS owner, m.table_uuid

@@ -89,12 +89,27 @@ CREATE TABLE s USING iceberg AS SELECT 1 AS n;
 SELECT lake.clone_table('s', 't');
 DROP TABLE t;
 :delete
+BEGIN;
+SELECT expire('s');
 DROP TABLE s;
+COMMIT;
 SELECT lake.undrop_table('s');
-SELECT clone, is_dropped FROM lake.clones WHERE source = 'clone_files.s';
+SELECT count(*) FROM lake.clones WHERE source = 'clone_files.s';
 SELECT expire('s');
 SELECT name FROM lake.refs('s');
-SELECT count(*) FROM lake.clones WHERE source = 'clone_files.s';
+SELECT FROM lake.create_tag('s', 'later');
+SELECT count(*) FROM lake_private.snapshot_holds WHERE source_name = 'clone_files.s';
+
+-- A tag that only looks like that of a clone would keep the table's files for good.
+SELECT lake.create_tag('s', 'lakefdw-clone-mine');
+
+-- A source that was dropped before its clone committed gets the tag when it returns.
+BEGIN;
+SELECT lake.clone_table('s', 'untagged');
+DROP TABLE s;
+COMMIT;
+SELECT lake.undrop_table('s');
+SELECT count(*) FROM lake.refs('s') WHERE name LIKE 'lakefdw-clone-%';
 
 -- Clients cannot drop a source that is not managed either.
 CREATE FOREIGN TABLE mapped (n int) SERVER clone_files OPTIONS (create_if_missing 'true');

@@ -242,7 +242,11 @@ sql('cloned', "CREATE EXTENSION lakefdw;
 	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/cloned');
 	CREATE TABLE source USING iceberg AS SELECT 1 AS id;
 	SELECT lake.clone_table('source', 'clone');
-	TRUNCATE source;"
+	TRUNCATE source;
+	CREATE FOREIGN TABLE mapped (id int) SERVER lake OPTIONS (create_if_missing 'true');
+	INSERT INTO mapped VALUES (1);
+	SELECT lake.clone_table('mapped', 'of_mapped');
+	TRUNCATE of_mapped;"
 	  . join '', map { "CREATE TABLE a$_ USING iceberg AS SELECT 1 AS id;
 		SELECT lake.clone_table('a$_', 'b$_'); SELECT lake.clone_table('b$_', 'c$_');" } 1 .. 2);
 sql('successor', (run_command([ 'pg_dump', '--schema-only', '-d', $node->connstr('cloned') ]))[0]);
@@ -255,6 +259,12 @@ sql('successor', "DROP SUBSCRIPTION successor; DROP DATABASE cloned WITH (FORCE)
 	SELECT lake.claim_catalog(); SELECT lake.expire_snapshots('source', now()); SELECT lake.process_deletions();
 	SELECT lake.allow_directory('clone', '" . (glob "$temp/cloned/public/source-*")[0] . "')");
 is(sql('successor', 'TABLE clone'), 1, "expiration on a former subscriber keeps a clone's files");
+is(sql('successor', "SELECT FROM lake.sync_table('clone'); TABLE clone"), 1, 'a sync keeps the allowed directory');
+like(error_of('successor', q{SELECT lake.rest_request('POST', '/v1/namespaces/public/tables/of_mapped',
+		format('{"requirements": [], "updates": [{"action": "remove-snapshots", "snapshot-ids": [%s]}]}', snapshot_id))
+	FROM lake.snapshots('of_mapped') WHERE parent_id IS NULL}), qr/another engine cannot expire/, "a client cannot expire a clone's snapshots");
+like(error_of('successor', "SELECT lake.rest_request('DELETE', '/v1/namespaces/public/tables/mapped')"),
+	qr/a clone might share/, '... or drop a source that is not managed');
 like(error_of('successor', "LOAD 'lakefdw'; DROP TABLE source; SELECT lake.process_deletions()"),
 	qr/will not be deleted.*no record of.*lake.drop_tag/s, '... and so does dropping the source');
 is(sql('successor', 'TABLE clone'), 1, '... which leaves the clone readable');

@@ -410,7 +410,7 @@ check_group(void *arg)
 	}
 	confinement_apply(group->store,
 					  cleanup_table_location(group->table, group->first->metadata_directory));
-	if (group->table->version == NULL && holds_delay_purge(group->table->uuid))
+	if (holds_delay_deletion(group->table))
 	{
 		run->counts.kept += list_length(group->rows);
 		group->rows = NIL;

@@ -5,8 +5,8 @@
  *
  * 1. A held snapshot does not expire.  Its tag tells that to other engines.
  *
- * 2. The files of a dropped table are not deleted while there is a hold on it.  Nor are
- * those of a merged clone, during its retention.
+ * 2. No file of a table is deleted while a hold names a snapshot that the table lacks, as a dropped
+ * one does.  Nor are those of a merged clone, during its retention.
  *
  * 3. A hold ends only when the holder's own files are deleted.  Until then, a query, a backup or
  * lake.undrop_table() could need the shared ones.  Together with the previous rule, this keeps the
@@ -224,8 +224,8 @@ hold_is_merged(const char *holder_uuid)
 	return holds != NIL && ((Hold *) linitial(holds))->is_merged;
 }
 
-bool
-holds_delay_purge(const char *uuid)
+static bool
+delays_purge(const char *uuid)
 {
 	foreach_ptr(const Hold, hold, find_holds("snapshot_holds_pkey", uuid))
 	{
@@ -234,6 +234,25 @@ holds_delay_purge(const char *uuid)
 			return true;
 	}
 	return holds_on(uuid) != NIL;
+}
+
+/*
+ * A table that has been brought back can lack a held snapshot.  No tag was committed to it while it
+ * was dropped, so nothing made a concurrent expiration conflict with the clone.
+ */
+bool
+holds_delay_deletion(const CleanupTable *table)
+{
+	if (table->version == NULL)
+		return delays_purge(table->uuid);
+	foreach_ptr(const Hold, hold, holds_on(table->uuid))
+	{
+		if (hold->snapshot_id != -1 &&
+			table_find_snapshot(lake_current_arena(), table->version, table->catalog->store,
+								hold->snapshot_id) == NULL)
+			return true;
+	}
+	return false;
 }
 
 List *
@@ -310,6 +329,17 @@ char *
 hold_tag(const Hold *hold)
 {
 	return psprintf(TAG_PREFIX "%s", hold->holder_uuid);
+}
+
+HistoryChange
+hold_tag_change(const Hold *hold)
+{
+	return (HistoryChange)
+	{
+		HISTORY_SET_REF, hold_tag(hold), .is_tag = true, .snapshot_id = hold->snapshot_id,
+			.seen_id = -1, .max_ref_age_ms = HOLD_MAX_AGE_MS, .max_snapshot_age_ms = -1,
+			.min_snapshots_to_keep = -1
+	};
 }
 
 bool
@@ -467,6 +497,16 @@ holds_check_unknown_tags(const LakeRelation *relation, const LakeTable *after, b
 							  name_from_lake(tag->name)),
 					errhint_unknown_tag());
 	}
+	foreach_ptr(const SnapshotRef, tag, find_unknown_tags(after))
+	{
+		const SnapshotRef *old = table_find_ref(lake_current_arena(), relation->table, tag->name);
+
+		if (old == NULL || !old->is_tag)
+			ereport(ERROR,
+					errcode(ERRCODE_RESERVED_NAME),
+					errmsg("unacceptable tag name \"%s\"", name_from_lake(tag->name)),
+					errdetail("The prefix \"%s\" is reserved for the tags of clones.", TAG_PREFIX));
+	}
 }
 
 /* A copy of the table in another catalog has the same UUID, but tags of its own. */
@@ -484,9 +524,9 @@ forget_ended(const LakeServerOptions *server, const char *uuid, const LakeTable 
 }
 
 void
-holds_forget_ended(const LakeRelation *relation)
+holds_forget_ended(const LakeRelation *committed)
 {
-	forget_ended(relation->server, relation->table->uuid, relation->table);
+	forget_ended(committed->server, committed->table->uuid, committed->table);
 }
 
 void

@@ -10,8 +10,12 @@
 #include "datatype/timestamp.h"
 
 #include "pg/cleanup/recorded_directories.h"
+#include "table/changes.h"
 #include "table/cleanup.h"
 #include "table/history.h"
+
+/* A thousand years.  Without an age of its own, a tag expires by a table property. */
+#define HOLD_MAX_AGE_MS (INT64CONST(1000) * SECS_PER_YEAR * 1000)
 
 /* A row of lake_private.snapshot_holds */
 typedef struct Hold
@@ -48,8 +52,8 @@ extern void hold_update(const Hold *hold);
 /* Returns is_merged for the holder with this UUID, or false if there is none. */
 extern bool hold_is_merged(const char *holder_uuid);
 
-/* Must the files of the dropped table with this UUID stay, although they are due? */
-extern bool holds_delay_purge(const char *uuid);
+/* Must a table's queued files stay, although they are due?  It has no version if it is dropped. */
+extern bool holds_delay_deletion(const CleanupTable *table);
 
 /* Returns the Holds on the table with this UUID, which may be NULL. */
 extern List *holds_on(const char *source_uuid);
@@ -62,6 +66,9 @@ extern bool holds_involve(const LakeServerOptions *server, const char *metadata_
 
 /* Returns the name of the tag that shows a hold to other engines. */
 extern char *hold_tag(const Hold *hold);
+
+/* Returns the change that adds that tag to the source. */
+extern HistoryChange hold_tag_change(const Hold *hold);
 
 /* Is this such a tag?  Its hold may have ended. */
 extern bool hold_is_tag(const SnapshotRef *ref);
@@ -97,12 +104,16 @@ extern void holds_check_change(const LakeRelation *relation, const LakeTable *af
 /*
  * Likewise if it has changed the tag of a clone that this database has no record of.  Only the
  * server's owner may do that, with lake.drop_tag(), and not while the clone is a managed table.
+ * Raises 42939 if it has added such a tag.
  */
 extern void holds_check_unknown_tags(const LakeRelation *relation, const LakeTable *after,
 									 bool is_drop_tag);
 
-/* Deletes the rows of the ended holds whose tags this version of their source lacks. */
-extern void holds_forget_ended(const LakeRelation *relation);
+/*
+ * Deletes the rows of the ended holds whose tags this version of their source lacks.  It must be a
+ * committed one, since DROP TABLE discards the transaction's changes.
+ */
+extern void holds_forget_ended(const LakeRelation *committed);
 
 /* Raises 55006 if a hold needs a snapshot that this committed version of a table lacks. */
 extern void holds_check_committed(const LakeRelation *committed, const LakeTable *pending);

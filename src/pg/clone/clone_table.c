@@ -42,7 +42,6 @@
 #include "pg/functions/cleanup/drop_table.h"
 #include "pg/history/past_definition.h"
 #include "pg/history/restore_rows.h"
-#include "pg/history/restore_rows.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_names.h"
@@ -64,9 +63,6 @@
 #include "table/history.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_clone_table);
-
-/* A thousand years.  Without an age of its own, a tag expires by a table property. */
-#define TAG_AGE_MS (INT64CONST(1000) * SECS_PER_YEAR * 1000)
 
 static const LakeSelector main_head = {.kind = LAKE_SELECT_CURRENT};
 
@@ -355,18 +351,15 @@ hold_source(const CloneSource *source, Oid clone, const LakeTable *table, int64 
 		.is_past = is_dropped || source->version.schema->id != relation->table->schema->id ||
 		merge_rows_changed(relation, snapshot == NULL ? -1 : snapshot->id)
 	};
-	HistoryChange tag = {
-		HISTORY_SET_REF, hold_tag(&hold), .is_tag = true, .snapshot_id = hold.snapshot_id,
-		.seen_id = -1, .max_ref_age_ms = TAG_AGE_MS, .max_snapshot_age_ms = -1,
-		.min_snapshots_to_keep = -1
-	};
 
+	hold_record(&hold, relation->server);
 	if (snapshot != NULL && !is_dropped)
 	{
+		HistoryChange tag = hold_tag_change(&hold);
+
 		(void) history_change_add(history_open_in_query(relation->relid, InvalidOid), &tag, NULL);
 		publish_pending_files(relation, snapshot->id);
 	}
-	hold_record(&hold, relation->server);
 }
 
 /* ---- the clone ---- */
@@ -530,7 +523,7 @@ retention_end(const LakeTable *table)
 
 	if (text == NULL || !text_to_int64(text, &age_ms) || age_ms < 0)
 		age_ms = DEFAULT_MAX_SNAPSHOT_AGE_MS;
-	return TimestampTzPlusMilliseconds(GetCurrentTimestamp(), Min(age_ms, TAG_AGE_MS));
+	return TimestampTzPlusMilliseconds(GetCurrentTimestamp(), Min(age_ms, HOLD_MAX_AGE_MS));
 }
 
 /* dropped is NULL if the table is not to be recorded. */

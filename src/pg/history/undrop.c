@@ -21,6 +21,7 @@
 #include "pg/catalog/confinement.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/dropped_tables.h"
+#include "pg/cleanup/holds.h"
 #include "pg/cleanup/other_tables.h"
 #include "pg/ddl/ddl_definition.h"
 #include "pg/ddl/ddl_directories.h"
@@ -31,6 +32,7 @@
 #include "pg/history/restored_ids.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/managed_record.h"
+#include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
@@ -147,6 +149,26 @@ check_files(Oid relid)
 							 relation->snapshot, NULL);
 }
 
+/*
+ * A clone gets no tag if its source is dropped before the clone commits.  Without one, other engines
+ * and former subscribers would expire its snapshot.
+ */
+static void
+restore_tags(Oid relid, const char *uuid)
+{
+	LakeArena  *arena = lake_current_arena();
+
+	foreach_ptr(const Hold, hold, holds_on(uuid))
+	{
+		const LakeRelation *relation = history_open_in_query(relid, InvalidOid);
+		HistoryChange tag = hold_tag_change(hold);
+
+		if (table_find_ref(arena, relation->table, tag.ref) == NULL && tag.snapshot_id != -1 &&
+			table_find_snapshot(arena, relation->table, relation->store, tag.snapshot_id) != NULL)
+			(void) history_change_add(relation, &tag, NULL);
+	}
+}
+
 Datum
 lakefdw_undrop_table(PG_FUNCTION_ARGS)
 {
@@ -176,5 +198,6 @@ lakefdw_undrop_table(PG_FUNCTION_ARGS)
 	CommandCounterIncrement();
 	check_files(relid);
 	sequences_cover_rows(relid, -1);
+	restore_tags(relid, dropped->uuid);
 	PG_RETURN_OID(relid);
 }

@@ -402,9 +402,21 @@ maps_shared_table(Oid relid, const LakeTableOptions *options)
 									&handle) && holds_involve(&server, handle.location);
 }
 
+/* lake_try callback */
+static void
+check_tags(void *relid)
+{
+	holds_check_purge(lake_relation_open_latest(*(Oid *) relid)->table);
+}
+
 static void
 check_no_clones(Oid relid, const LakeTableOptions *options)
 {
+	ErrorData  *error = lake_try(check_tags, &relid);
+
+	/* It must be possible to drop a damaged table, which no client can purge. */
+	if (error != NULL && error->sqlerrcode == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE)
+		ReThrowError(error);
 	if (managed_is_bound(options) ? holds_on(options->table_uuid) != NIL :
 		maps_shared_table(relid, options))
 		ereport(ERROR,
@@ -448,7 +460,6 @@ rest_drop_table(const RestRequest *request)
 		(void) catalog->ops->lock(catalog, options_ident(&options), false);
 		kept = lake_relation_open_latest(relid);
 		check_entry_removable(catalog, kept->server, options_ident(&options), "drop");
-		holds_check_purge(kept->table);
 		purges = hold_of(kept->table) != NULL;
 	}
 	rest_push_sqlstate(&context, ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST, ERRCODE_OBJECT_IN_USE);

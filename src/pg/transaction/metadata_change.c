@@ -259,7 +259,7 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 	if (change->ref != NULL)
 		holds_check_unknown_tags(relation, pending_get(relation)->relation->table,
 								 change->kind == HISTORY_DROP_REF);
-	holds_forget_ended(pending_get(relation)->relation);
+	holds_forget_ended(pending_base(pending_get(relation)));
 	if (has_moved != NULL)
 		*has_moved = moves_ref(change, &attempt);
 	if (moves_ref(change, &attempt))

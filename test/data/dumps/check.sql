@@ -106,7 +106,5 @@ CALL pg_temp.same($$SELECT path FROM lake.deletion_queue WHERE table_name = 'dro
 DROP TABLE grandchild, survivor;
 SELECT FROM lake.process_deletions();
 SELECT FROM lake.process_deletions();
-SELECT FROM (SELECT DISTINCT source::regclass FROM lake.clones WHERE is_dropped AND depth = 1) s,
-  lake.expire_snapshots(source);
 CALL pg_temp.same('SELECT clone FROM lake.clones', $$VALUES ('public.child'), ('trial.items')$$);
 CALL pg_temp.same($$SELECT path FROM lake.deletion_queue WHERE table_name = 'dropped_source'$$, 'SELECT WHERE false');

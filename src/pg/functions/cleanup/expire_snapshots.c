@@ -167,7 +167,7 @@ check_age(const LakeRelation *relation, const ExpiryRules *rules,
 void
 expire_check_client(const LakeRelation *relation, int64 newest_ms)
 {
-	if (hold_of(relation->table) != NULL)
+	if (table_property(lake_current_arena(), relation->table, PROPERTY_CLONE_OF) != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("another engine cannot expire snapshots of clone \"%s\"", relation->name),
