@@ -16,6 +16,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "pg/datum/typemap.h"
 #include "pg/ddl/import.h"
 #include "pg/definition/compare.h"
 #include "pg/definition/deparsed.h"
@@ -47,7 +48,10 @@ rewind_column(const Definition *definition, const LakeField *field)
 		return NULL;
 	if ((type = import_column_type(relation->table, field, relation->name, &name)) == NULL)
 		return NULL;
-	if (present != NULL && strcmp(field_type(present->field), field_type(field)) == 0)
+
+	/* A mirror's column can have a new type that awaits a refresh. */
+	if (present != NULL && strcmp(field_type(present->field), field_type(field)) == 0 &&
+		typemap_is_readable(field->type, present->attribute.atttypid, present->attribute.atttypmod))
 		*column = *present;
 	else
 	{
