@@ -248,6 +248,7 @@ holds_delay_deletion(const CleanupTable *table)
 	foreach_ptr(const Hold, hold, holds_on(table->uuid))
 	{
 		if (hold->snapshot_id != -1 &&
+			strcmp(hold->catalog, registry_catalog_key(table->server)) == 0 &&
 			table_find_snapshot(lake_current_arena(), table->version, table->catalog->store,
 								hold->snapshot_id) == NULL)
 			return true;

@@ -150,8 +150,8 @@ check_files(Oid relid)
 }
 
 /*
- * A clone gets no tag if its source is dropped before the clone commits.  Without one, other engines
- * and former subscribers would expire its snapshot.
+ * A clone gets no tag if its source is dropped before the clone commits.  Without one, other
+ * engines and former subscribers would expire its snapshot.
  */
 static void
 restore_tags(Oid relid, const char *uuid)

@@ -190,6 +190,8 @@ check_deletion(void *arg)
 	}
 	if (status->is_held)
 		status->blocked_by = "an open transaction or a standby may still read the files";
+	if (holds_delay_deletion(table))
+		status->blocked_by = "a clone needs a snapshot that the table has lost; see lake.clones";
 	if (!version->format->cleanup->allows_deletion(version))
 		status->blocked_by = "table property gc.enabled is false";
 	if (status->relation->store->is_managed)
