@@ -94,7 +94,8 @@ class Rounds(harness.LakeTest):
         self.assertEqual(self.count("DELETE|POST"), 0)
 
     def test_opening_ahead_is_counted(self):
-        requests = f"SELECT requests FROM lake.stat_io WHERE server = '{self.name}'"
+        # A busy machine causes hedged requests, which the proxy refuses without logging them.
+        requests = f"SELECT requests - retries FROM lake.stat_io WHERE server = '{self.name}'"
         self.create("abc")
         self.expire_proofs()
         before = self.db.value(requests)
