@@ -8,7 +8,7 @@ CREATE SERVER history FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', c
 CREATE SCHEMA history;
 SET search_path = history, public;
 CREATE FOREIGN TABLE t (id bigint, v text) SERVER history OPTIONS (namespace 'history', "table" 't', create_if_missing 'true',
-  properties '{"lakefdw.metadata.previous-versions-max": "100"}');
+  properties '{"write.metadata.previous-versions-max": "10000", "lakefdw.metadata.previous-versions-max": "100"}');
 CREATE FOREIGN TABLE u (id bigint) SERVER history OPTIONS (namespace 'history', "table" 'u', create_if_missing 'true');
 -- Snapshot ids are random, so identify snapshots by their ordinal position.
 CREATE FUNCTION id(rel regclass, place int) RETURNS bigint LANGUAGE sql AS
