@@ -36,7 +36,8 @@ CALL edit('t', '{schemas}', :'schemas');
 CALL edit('t', '{current-schema-id}', '1');
 CREATE FOREIGN TABLE writer () SERVER sync_types OPTIONS (namespace 'n', table 't');
 INSERT INTO writer VALUES (0.0049, 'x', 1, '2000-01-01', 1, '{0.0049}', 0.0049, '{"amount": 0.0049}', '{"town": "x"}');
-SELECT * FROM lake.sync_table('t', drop_columns => true);
+-- PostgreSQL 19 ends one of these messages with a period.
+SELECT action, column_name, rtrim(detail, '.') FROM lake.sync_table('t', drop_columns => true);
 DROP VIEW v;
 SELECT * FROM lake.sync_namespace('sync_types', 'n', 'sync_types');
 SELECT scale, kind, chosen, unfit = '2000-01-01', shrunk, list, viewed FROM t;
