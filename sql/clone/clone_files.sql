@@ -112,13 +112,13 @@ SELECT lake.undrop_table('s');
 SELECT count(*) FROM lake.refs('s') WHERE name LIKE 'lakefdw-clone-%';
 
 -- The clone of a mirror has the column types of the last refresh.
-CREATE TABLE retyped (n int PRIMARY KEY, a int);
-INSERT INTO retyped VALUES (1, 10);
+CREATE TABLE retyped (n int PRIMARY KEY, a int, b text, c interval);
+INSERT INTO retyped VALUES (1, 10, 'x', '1 day');
 SELECT FROM lake.mirror('retyped');
 CALL lake.refresh_mirrors('retyped_lake');
-ALTER TABLE retyped ALTER a TYPE text;
+ALTER TABLE retyped ALTER a TYPE text, ALTER b TYPE jsonb USING to_jsonb(b);
 SELECT lake.clone_table('retyped_lake', 'of_mirror');
-SELECT a, pg_typeof(a) FROM of_mirror;
+SELECT a, pg_typeof(a), b, pg_typeof(b), c, pg_typeof(c) FROM of_mirror;
 
 -- Clients cannot drop a source that is not managed either.
 CREATE FOREIGN TABLE mapped (n int) SERVER clone_files OPTIONS (create_if_missing 'true');

@@ -18,6 +18,7 @@
 #include "base/text.h"
 #include "pg/datum/typemap.h"
 #include "pg/ddl/import.h"
+#include "pg/ddl/recorded_type.h"
 #include "pg/definition/compare.h"
 #include "pg/definition/deparsed.h"
 #include "pg/util/compat.h"
@@ -31,6 +32,18 @@ static const char *
 field_type(const LakeField *field)
 {
 	return name_from_lake(lake_type_text(lake_current_arena(), field->type));
+}
+
+/* Has a mirror's column got a new type, which may be unable to read the stored values? */
+static bool
+awaits_refresh(const LakeRelation *relation, const LakeField *field,
+			   const FormData_pg_attribute *attribute)
+{
+	return relation->is_replica &&
+		(!typemap_is_readable(field->type, attribute->atttypid, attribute->atttypmod) ||
+		 !strings_equal(recorded_type_find(relation->table, field->id),
+						recorded_type_value(field->type, attribute->atttypid,
+											attribute->atttypmod)));
 }
 
 /* Returns NULL if the field is not declared, or cannot be. */
@@ -48,10 +61,8 @@ rewind_column(const Definition *definition, const LakeField *field)
 		return NULL;
 	if ((type = import_column_type(relation->table, field, relation->name, &name)) == NULL)
 		return NULL;
-
-	/* A mirror's column can have a new type that awaits a refresh. */
 	if (present != NULL && strcmp(field_type(present->field), field_type(field)) == 0 &&
-		typemap_is_readable(field->type, present->attribute.atttypid, present->attribute.atttypmod))
+		!awaits_refresh(relation, field, &present->attribute))
 		*column = *present;
 	else
 	{
