@@ -166,5 +166,7 @@ def count_round_trips(server):
 
 def measure():
     with session() as server:
+        # Without the default delay, which test clusters turn off, every visit would delete files.
+        server.run("SET lakefdw.deletion_delay = '3d'")
         measure_kind(server, "append", False, 18)
         measure_kind(server, "upsert", True, 30)
