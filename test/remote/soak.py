@@ -63,6 +63,7 @@ class Model:
         self.batches = itertools.count(0, 10)
         self.inserted = set()   # acknowledged, or seen by a reader
         self.deleting = set()   # named by a DELETE that was not rejected
+        self.updating = set()   # named by the running UPDATE
         self.absent = set()     # certainly deleted, or never inserted
 
     # "execute" returns True if it committed, False if it did not, or None if that is unknown.
@@ -77,7 +78,8 @@ class Model:
 
     def choose(self):
         """Choose old rows, and recent ones, whose files are about to be compacted."""
-        live = sorted(self.inserted - self.deleting)
+        # Under snapshot isolation, Spark's DELETE misses a row that is updated meanwhile, and succeeds.
+        live = sorted(self.inserted - self.deleting - self.updating)
         return set(random.choices(live, k=2) + random.choices(live[-100:], k=2))
 
     def delete(self, execute):
@@ -93,8 +95,10 @@ class Model:
 
     def update(self, execute):
         with self.lock:
-            ids = self.choose()
+            ids = self.updating = self.choose()
         execute(f"UPDATE %s SET v = v + 1 WHERE id IN ({', '.join(map(str, ids))})")
+        with self.lock:
+            self.updating = set()
 
     def check(self, read):
         """Check the ids that read() returns, and hold later reads to what it saw."""
