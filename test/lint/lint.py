@@ -30,7 +30,11 @@ LONE_LITERAL = re.compile(r"\s*(return |\.\w+ = )?(\w+\()?"
 
 # Digests of the released extension scripts, without comment lines.  A change to
 # one of these scripts would not reach existing installations.
-RELEASED_SCRIPTS = {"test/support/lakefdw--0.8.0.sql": "dd53d6cfd145172a"}
+RELEASED_SCRIPTS = {
+    "test/support/lakefdw--0.8.0.sql": "dd53d6cfd145172a",
+    "sql/lakefdw--0.8.0--0.9.0.sql": "f461a2badba242c4",
+    "sql/lakefdw--0.9.0.sql": "c9b67aadb2326d79",
+}
 
 findings = []
 
