@@ -138,7 +138,7 @@ SELECT FROM lake.set_properties('r', '{"history.expire.max-snapshot-age-ms": "0"
 CALL work('r');
 SELECT sum(v) FROM lake.at(NULL::r, :first);
 
--- Time in a segment counts toward the deletion delay.
+-- The deletion delay begins when a segment expires, since a backup can have that segment.
 SET lakefdw.deletion_delay = '1h';
 CREATE TABLE d (id int, v int) USING iceberg;
 SELECT FROM lake.set_properties('d', '{"lakefdw.snapshot-limit": "1"}');
@@ -147,7 +147,7 @@ SELECT count(*) FROM lake.deletion_queue WHERE table_name = 'd' AND kind = 'mani
 SELECT moment() AS noon \gset
 SELECT FROM lake.expire_snapshots('d', now(), retain_last => 70);
 SELECT count(*) BETWEEN 70 AND 72 FROM lake.snapshots('d');
-SELECT bool_and(queued_at < :'noon') FROM lake.deletion_queue
+SELECT bool_and(queued_at > :'noon') FROM lake.deletion_queue
 WHERE table_name = 'd' AND kind = 'manifest list';
 
 -- A dropped table can return with its history, and otherwise leaves no file.

@@ -136,8 +136,6 @@ typedef struct Expiry
 	SegmentList segments;
 	int			restored_count;
 	const int64_t *restored;	/* kept snapshots that only these have */
-	int64_t		released_ms;	/* since when the metadata has not needed the
-								 * files; 0 if it does until now */
 
 	/* For a format whose log outlives the files of its versions */
 	int64_t		first_kept;		/* oldest version whose files are retained */

@@ -540,7 +540,6 @@ list_segments(const Retention *retention, Expiry *expiry)
 {
 	int64_t		cutoff = segment_cutoff(retention);
 	SegmentList all;
-	bool		releases_more;
 
 	if (retention->rules->keep_since_ms != 0 && retention->rules->keep_since_ms < cutoff)
 		cutoff = retention->rules->keep_since_ms;
@@ -549,13 +548,10 @@ list_segments(const Retention *retention, Expiry *expiry)
 	all = all_segments(retention);
 	expiry->segments = (SegmentList) {count_expired_segments(retention, all, cutoff), all.items};
 	lake_assert(expiry->segments.count <= all.count);
-	releases_more = expiry->segments.count == all.count && expiry->snapshot_count > 0;
 	for (size_t i = 0; i < expiry->segments.count; i++)
 	{
 		if (expiry->newest_ms < all.items[i].last.timestamp_ms)
 			expiry->newest_ms = all.items[i].last.timestamp_ms;
-		if (!releases_more && expiry->released_ms < all.items[i].released_ms)
-			expiry->released_ms = all.items[i].released_ms;
 	}
 	list_restored(retention, expiry);
 }

@@ -156,20 +156,6 @@ deletion_queue_add(DeletionQueue *queue, TableFileKind kind, const char *locatio
 	return directory != NULL;
 }
 
-bool
-deletion_queue_add_released(DeletionQueue *queue, TableFileKind kind, const char *location,
-							int64 size, int64 released_ms)
-{
-	TimestampTz now = deletion_queue_time(queue);
-	int64		age_ms = timestamp_to_unix_ms(now) - Max(released_ms, 0);
-	bool		is_added;
-
-	queue->values[QUEUE_QUEUED_AT] = TimestampTzGetDatum(now - Max(age_ms, 0) * 1000);
-	is_added = deletion_queue_add(queue, kind, location, size);
-	queue->values[QUEUE_QUEUED_AT] = TimestampTzGetDatum(now);
-	return is_added;
-}
-
 void
 deletion_queue_add_metadata(DeletionQueue *queue, const MetadataLogEntry *version, int64 size,
 							bool is_redundant)

@@ -51,13 +51,6 @@ extern bool deletion_queue_add(DeletionQueue *queue, TableFileKind kind,
 							   const char *location, int64 size);
 
 /*
- * Likewise for a file that left the table's metadata at a Unix time in milliseconds, from which its
- * delay counts.  It still waits for the snapshots that precede this transaction.
- */
-extern bool deletion_queue_add_released(DeletionQueue *queue, TableFileKind kind,
-										const char *location, int64 size, int64 released_ms);
-
-/*
  * Queues a superseded metadata file like deletion_queue_add(), and records
  * whether it is redundant (see redundant_metadata.c).
  */

@@ -252,12 +252,7 @@ queue_file(void *arg, TableFileKind kind, const char *location, int64 size)
 		return;
 	if (expiration->queue != NULL)
 	{
-		int64		released_ms = expiration->expiry->released_ms;
-
-		/* A backup needs the index that it has, to find any of its segments. */
-		expiration->counts[kind] += released_ms == 0 || kind == TABLE_FILE_HISTORY ?
-			deletion_queue_add(expiration->queue, kind, location, size) :
-			deletion_queue_add_released(expiration->queue, kind, location, size, released_ms);
+		expiration->counts[kind] += deletion_queue_add(expiration->queue, kind, location, size);
 		return;
 	}
 	lake_arena_reset(expiration->scratch);
