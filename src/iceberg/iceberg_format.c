@@ -138,10 +138,9 @@ static size_t
 visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table, VisitScope scope,
 			FileVisitor visitor, void *arg)
 {
-	size_t		missing = scope < VISIT_ALL ? 0 :
+	if (scope >= VISIT_ALL)
 		segments_visit_files(arena, store, table, visitor, arg);
-
-	return missing + iceberg_visit_files(arena, store, table, scope, visitor, arg);
+	return iceberg_visit_files(arena, store, table, scope, visitor, arg);
 }
 
 static StorageUsage
@@ -162,6 +161,7 @@ static const CleanupOps cleanup_ops = {
 	.directories = iceberg_directories,
 	.allows_deletion = iceberg_allows_deletion,
 	.visit_files = visit_files,
+	.visit_segments = segments_visit_needed,
 	.visit_lost_segments = segments_visit_lost,
 	.find_expired = iceberg_find_expired,
 	.visit_expired = iceberg_visit_expired,

@@ -35,6 +35,7 @@ typedef void (*FileVisitor) (void *arg, TableFileKind kind, const char *location
 /* Which files to visit.  Each scope includes the previous one. */
 typedef enum VisitScope
 {
+	VISIT_VERSIONS,				/* metadata files, or the log */
 	VISIT_METADATA,				/* everything but data and delete files */
 	VISIT_LIVE,					/* files that a snapshot of the metadata reads */
 	VISIT_ALL,					/* files that are only recorded as removed,
@@ -112,6 +113,8 @@ typedef struct ExpiryRules
 	/* names of refs to expire regardless of their age */
 	size_t		expired_ref_count;
 	const char *const *expired_refs;
+	/* Discard the segments whose index is damaged, regardless of their age? */
+	bool		discards_lost;
 } ExpiryRules;
 
 /* A snapshot that goes into a history segment */
@@ -136,6 +139,7 @@ typedef struct Expiry
 	SegmentList segments;
 	int			restored_count;
 	const int64_t *restored;	/* kept snapshots that only these have */
+	bool		discards_lost;	/* see SegmentList.has_lost_pages */
 
 	/* For a format whose log outlives the files of its versions */
 	int64_t		first_kept;		/* oldest version whose files are retained */
@@ -155,7 +159,7 @@ static inline int
 expiry_count(const Expiry *expiry)
 {
 	return expiry->snapshot_count + expiry->ref_count + expiry->unlogged_count +
-		(int) expiry->segments.count;
+		(int) expiry->segments.count + expiry->discards_lost;
 }
 
 /*
@@ -201,6 +205,15 @@ typedef struct CleanupOps
 								FileVisitor visitor, void *arg);
 
 	/*
+	 * Optional.  Calls visitor, possibly more than once, for the index and
+	 * the segments of the table's history.  With with_contents, it adds every
+	 * file that their snapshots need and VISIT_LIVE may omit.  Throws if it
+	 * cannot read what would tell those files.
+	 */
+	void		(*visit_segments) (LakeArena *arena, ObjectStore *store, const LakeTable *table,
+								   bool with_contents, FileVisitor visitor, void *arg);
+
+	/*
 	 * A format provides the next three operations if we can clean up its
 	 * tables.  It then also gets orphan removal and automatic maintenance.
 	 */
@@ -233,9 +246,9 @@ typedef struct CleanupOps
 									FileVisitor visitor, void *arg);
 
 	/*
-	 * Optional; for a dropped table.  Calls visitor for the history files
-	 * that its index does not lead to, and for the files that they list. It
-	 * passes over those whose names are keys of "known".
+	 * Optional.  Calls visitor for the history files that the table's index
+	 * does not lead to, and for the files that they list.  It passes over
+	 * those whose names are keys of "known".
 	 */
 	void		(*visit_lost_segments) (LakeArena *arena, ObjectStore *store,
 										const LakeTable *table, const BytesMap *known,

@@ -150,7 +150,10 @@ history_view(LakeArena *arena, const LakeTable *table, ObjectStore *store, Histo
 		first++;
 	if (!period.with_earlier)
 	{
-		*segments = (SegmentList) {segments->count - first, segments->items + first};
+		{
+			segments->count -= first;
+			segments->items += first;
+		}
 		first = 0;
 	}
 	view->is_expanded = lake_alloc_array(arena, segments->count + 1, sizeof(bool));

@@ -395,8 +395,8 @@ mark_resolved(OrphanSearch *search, const char *path)
 									 real + strlen(search->real_root)));
 }
 
-static void
-mark_location(void *arg, TableFileKind kind, const char *location, int64_t size)
+void
+orphans_mark_location(void *arg, TableFileKind kind, const char *location, int64_t size)
 {
 	OrphanSearch *search = arg;
 	const char *log = search->table->format->cleanup->metadata_subdirectory;
@@ -417,9 +417,8 @@ mark_location(void *arg, TableFileKind kind, const char *location, int64_t size)
 		mark_resolved(search, location);
 }
 
-/* Is there a candidate that a snapshot might read? */
-static bool
-has_possible_content(const OrphanSearch *search)
+bool
+orphans_have_contents(const OrphanSearch *search)
 {
 	size_t		position = 0;
 	const OrphanFile *file;
@@ -433,22 +432,21 @@ has_possible_content(const OrphanSearch *search)
 }
 
 /*
- * A segment lists only the files that left the metadata with it.  Another engine's expiration
- * records nothing about the rest, so only the segment's own snapshots prove a file to be unused.
- * That engine may have deleted some of their manifests, and those versions are already lost.
+ * Marks the files of the segments that version 0.9.0 wrote.  Their lists omit the files that a tag
+ * or branch had kept, and another engine may have expired that since.
  */
 static void
-match_segments(OrphanSearch *search, const LakeTable *table)
+match_old_segments(OrphanSearch *search, const LakeTable *table)
 {
 	SegmentList segments = table_segments(search->arena, table, search->store, INT64_MIN);
 	LakeArena  *holder = lake_arena_create(search->arena, "lake history segment");
 
-	for (size_t i = segments.count; i-- > 0 && has_possible_content(search);)
+	for (size_t i = segments.count; i-- > 0 && orphans_have_contents(search);)
 	{
-		if (segments.items[i].count > 0)
+		if (segments.items[i].count > 0 && (segments.items[i].flags & SEGMENT_HAS_ANCHOR) == 0)
 			(void) table_visit_files(holder, search->store,
 									 segment_open(holder, table, search->store, &segments.items[i]),
-									 VISIT_LIVE, mark_location, search);
+									 VISIT_LIVE, orphans_mark_location, search);
 		lake_arena_reset(holder);
 	}
 	lake_arena_destroy(holder);
@@ -458,11 +456,11 @@ void
 orphans_match(OrphanSearch *search, const LakeTable *table)
 {
 	size_t		missing = table_visit_files(search->arena, search->store, table,
-											VISIT_ALL, mark_location, search);
+											VISIT_ALL, orphans_mark_location, search);
 
 	if (missing > 0)
 		lake_throw(LAKE_ERROR_MISSING,
 				   "cannot identify orphan files because %zu manifests or manifest lists of the table are missing",
 				   missing);
-	match_segments(search, table);
+	match_old_segments(search, table);
 }

@@ -5,6 +5,7 @@
 #define LAKE_ORPHANS_H
 
 #include "io/store.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 
 typedef struct OrphanFile
@@ -42,9 +43,16 @@ extern OrphanFile *orphans_next(const OrphanSearch *search, size_t *position);
  * Marks every file that table references as needed. The table must have been
  * loaded after the listing, and after the writers of the listed files were
  * known to have finished. Throws MISSING if a manifest or manifest list is
- * missing, because the set of referenced files is then unknown.  Mark other
- * files first, since any that remain cause all history segments to be read.
+ * missing, because the set of referenced files is then unknown.  History
+ * segments and clones may still need some of the files that remain.
  */
 extern void orphans_match(OrphanSearch *search, const LakeTable *table);
+
+/* FileVisitor that marks a file of an OrphanSearch as needed, under whichever name it is listed. */
+extern void orphans_mark_location(void *search, TableFileKind kind, const char *location,
+								  int64_t size);
+
+/* Is any unmarked file one that a snapshot might read? */
+extern bool orphans_have_contents(const OrphanSearch *search);
 
 #endif							/* LAKE_ORPHANS_H */

@@ -26,6 +26,12 @@
 /* The transaction of some commit has also changed another table. */
 #define SEGMENT_SPANS_TABLES	0x10
 
+/* anchor_id is set.  Version 0.9.0 recorded no anchor. */
+#define SEGMENT_HAS_ANCHOR		0x20
+
+/* A file of some commit could not be read, so the list of released files may be incomplete. */
+#define SEGMENT_IS_UNLISTED		0x40
+
 /* What is known about a segment without opening it.  Any of its three locations can be NULL. */
 typedef struct HistorySegment
 {
@@ -40,10 +46,15 @@ typedef struct HistorySegment
 	int64_t		log_from_ms;	/* its log covers this half-open interval */
 	int64_t		log_until_ms;
 
-	/* The list of the files that only this and earlier segments need */
+	/*
+	 * The list of the files that left the metadata with this segment and its
+	 * predecessors in the same expiration.  Their snapshots need only the
+	 * listed files and those of the anchor, a snapshot that stayed in the
+	 * metadata.  Its id is -1 if the list alone suffices.
+	 */
 	const char *released;
-	int64_t		released_ms;	/* when they left the table's metadata */
-	uint64_t	bytes;			/* their size, and that of the segment */
+	int64_t		anchor_id;
+	uint64_t	bytes;			/* size of those files and of the segment */
 
 	/*
 	 * The manifest list of a snapshot that has returned from an earlier
@@ -57,6 +68,7 @@ typedef struct SegmentList
 {
 	size_t		count;
 	const HistorySegment *items;
+	bool		has_lost_pages; /* is the index of any earlier ones damaged? */
 } SegmentList;
 
 /*

@@ -158,11 +158,12 @@ run(MemoryStore *memory, int kind, LakeBytes input)
 	put_history(memory, kind, input);
 	check_index(segment_index_read(arena, table, store));
 	segments = table_segments(arena, table, store, INT64_MIN);
-	(void) segments_visit_files(arena, store, table, check_file, NULL);
+	segments_visit_files(arena, store, table, check_file, NULL);
 	segments_visit_expired(arena, store, table, segments, segments.count, tolerate_damage,
 						   check_file, NULL);
 	bytes_map_init(&known, arena);
 	segments_visit_lost(arena, store, table, &known, check_file, NULL);
+	segments_visit_needed(arena, store, table, true, check_file, NULL);
 }
 
 int

@@ -418,7 +418,7 @@ visit_files(LakeArena *parent, ObjectStore *store, const LakeTable *table, Visit
 	report_log(&reporter, scope == VISIT_ALL ? 0 :
 			   log_start(reporter.table, &reporter.listing,
 						 lower(horizon.first_logged, horizon.first_kept)), INT64_MAX);
-	if (scope != VISIT_METADATA)
+	if (scope > VISIT_METADATA)
 	{
 		report_live(&reporter, reporter.table);
 		missing = report_changes(&reporter, FILE_ACTIONS, horizon.first_kept, INT64_MAX);

@@ -505,8 +505,8 @@ count_expired_segments(const Retention *retention, SegmentList segments, int64_t
 	}
 	for (size_t i = 0; i < rules->kept_time_count; i++)
 	{
-		const HistorySegment *kept = segments_find_time((SegmentList) {count, segments.items},
-														rules->kept_times[i]);
+		SegmentList unwanted = {.count = count, .items = segments.items};
+		const HistorySegment *kept = segments_find_time(unwanted, rules->kept_times[i]);
 
 		if (kept != NULL && kept->log_from_ms <= rules->kept_times[i])
 			count = (size_t) (kept - segments.items);
@@ -543,11 +543,20 @@ list_segments(const Retention *retention, Expiry *expiry)
 
 	if (retention->rules->keep_since_ms != 0 && retention->rules->keep_since_ms < cutoff)
 		cutoff = retention->rules->keep_since_ms;
-	if (segment_index_first_end(retention->table) > cutoff)
+	if (segment_index_first_end(retention->table) > cutoff && !retention->rules->discards_lost)
 		return;
 	all = all_segments(retention);
-	expiry->segments = (SegmentList) {count_expired_segments(retention, all, cutoff), all.items};
+	expiry->segments.items = all.items;
+	expiry->segments.count = count_expired_segments(retention, all, cutoff);
 	lake_assert(expiry->segments.count <= all.count);
+
+	/*
+	 * Lost segments are older than all others, but their own times are
+	 * unknown.
+	 */
+	expiry->discards_lost = all.has_lost_pages &&
+		(retention->rules->discards_lost || expiry->segments.count > 0 ||
+		 (all.count == 0 && segment_index_last_end(retention->table) <= cutoff));
 	for (size_t i = 0; i < expiry->segments.count; i++)
 	{
 		if (expiry->newest_ms < all.items[i].last.timestamp_ms)

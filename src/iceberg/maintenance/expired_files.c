@@ -11,6 +11,10 @@
  *
  * Files are identified by path, so a Puffin file is kept as long as any of
  * its deletion vectors is in use.
+ *
+ * For a history segment, the retained snapshots are examined in two steps.
+ * The candidates that its anchor does not have are all that the segment can
+ * need besides the anchor's files.  Other retained snapshots may share them.
  */
 #include "avro/avro.h"
 #include "avro/avro_reader.h"
@@ -35,6 +39,7 @@ typedef struct Candidate
 	const char *path;			/* as recorded in the metadata */
 	int64_t		size;			/* in bytes; -1 if unknown */
 	bool		is_needed;		/* referenced, or not yet examined */
+	bool		is_beyond_anchor;	/* does the anchor lack it? */
 } Candidate;
 
 typedef struct ExpiredFiles
@@ -44,11 +49,15 @@ typedef struct ExpiredFiles
 	ObjectStore *store;
 	const LakeTable *table;		/* the version before expiration */
 	const SnapshotIndex *snapshots;
-	bool	   *is_expired;		/* parallel to the snapshot index */
+
+	/* parallel to the snapshot index */
+	bool	   *is_expired;
+	bool	   *is_source;		/* does it supply candidates? */
 
 	/* progress of read_next() */
 	size_t		next_snapshot;
 	size_t		next_manifest;
+	size_t		unfinished_reads;	/* those that an error has ended */
 	LAKE_ARRAY(Candidate *) manifests; /* from the expired lists */
 	FileWindow *window;			/* those lists, followed by the manifests */
 
@@ -59,7 +68,7 @@ typedef struct ExpiredFiles
 	/* candidates for deletion: comparable path -> Candidate */
 	BytesMap	files;
 	LAKE_ARRAY(Candidate *) order;
-	size_t		unneeded_contents;	/* data and delete files among them */
+	size_t		unneeded_contents;	/* those that a manifest could name */
 	BytesPool	pool;			/* storage for paths */
 	LakeBuffer	text;			/* buffer for borrow_path() */
 } ExpiredFiles;
@@ -124,11 +133,11 @@ add_candidate(ExpiredFiles *search, TableFileKind kind, const char *path, int64_
 	return candidate;
 }
 
+/* Could the file be live in a manifest?  Any writer can call a data file its statistics. */
 static bool
 is_content(const Candidate *candidate)
 {
-	return candidate->kind == TABLE_FILE_DATA || candidate->kind == TABLE_FILE_DELETES ||
-		candidate->kind == TABLE_FILE_EQUALITY_DELETES;
+	return candidate->kind != TABLE_FILE_MANIFEST && candidate->kind != TABLE_FILE_MANIFEST_LIST;
 }
 
 static void
@@ -275,12 +284,30 @@ will_remain(void *search, const SnapshotInfo *snapshot)
 }
 
 static bool
+is_source(void *arg, const SnapshotInfo *snapshot)
+{
+	const ExpiredFiles *search = arg;
+
+	return search->is_source[snapshot - search->snapshots->snapshots];
+}
+
+static bool
 is_unread(ExpiredFiles *search, const SnapshotInfo *snapshot)
 {
 	return snapshot->manifest_list == NULL || !is_retained(search, snapshot->manifest_list);
 }
 
-/* Records the manifests of the snapshots that remain. */
+/* Records the list and the manifests of a snapshot that remains. */
+static void
+retain_snapshot(ExpiredFiles *search, const SnapshotInfo *snapshot)
+{
+	/* Record the list only after it has been read completely. */
+	if (is_unread(search, snapshot) &&
+		visit_manifests(search, search->table, snapshot, false, retain_manifest))
+		(void) retain(search, snapshot->manifest_list);
+}
+
+/* Likewise for all of them. */
 static void
 retain_snapshots(ExpiredFiles *search)
 {
@@ -295,11 +322,8 @@ retain_snapshots(ExpiredFiles *search)
 		lake_check_interrupts();
 		if (snapshot->manifest_list != NULL)
 			file_window_advance(window, snapshot->manifest_list);
-		if (will_expire(search, snapshot) || !is_unread(search, snapshot))
-			continue;
-		/* Record the list only after it has been read completely. */
-		if (visit_manifests(search, search->table, snapshot, false, retain_manifest))
-			(void) retain(search, snapshot->manifest_list);
+		if (will_remain(search, snapshot))
+			retain_snapshot(search, snapshot);
 	}
 	file_window_destroy(window);
 }
@@ -353,7 +377,10 @@ read_manifest(ExpiredFiles *search, const char *path, bool is_expired)
 
 /* ---- running the search ---- */
 
-/* Classifies statistics files, retained ones first as they may be shared. */
+/*
+ * Classifies statistics files, retained ones first as they may be shared.  This must follow the
+ * reading of all manifest lists, or a client could hide a manifest by calling it a statistics file.
+ */
 static void
 add_statistics(ExpiredFiles *search)
 {
@@ -381,10 +408,23 @@ add_statistics(ExpiredFiles *search)
 	}
 }
 
-/* Begins a search, and reads the manifest lists of the retained snapshots. */
+/* Sets the flags of those snapshots with the given ids that exist. */
+static void
+flag_snapshots(const ExpiredFiles *search, bool *flags, const int64_t *ids, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+	{
+		const SnapshotInfo *snapshot = snapshot_index_find(search->snapshots, ids[i]);
+
+		if (snapshot != NULL)
+			flags[snapshot - search->snapshots->snapshots] = true;
+	}
+}
+
+/* Begins a search in which the expired snapshots supply the candidates. */
 static ExpiredFiles *
 begin_search(LakeArena *arena, ObjectStore *store, const LakeTable *table,
-			 const int64_t *expired, int count)
+			 const Expiry *expiry)
 {
 	ExpiredFiles *search = lake_alloc(arena, sizeof *search);
 
@@ -400,22 +440,10 @@ begin_search(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	lake_array_init(&search->order, arena);
 	buffer_init(&search->text, arena);
 	search->snapshots = iceberg_index_snapshots(arena, table);
-	search->is_expired = lake_alloc_array(arena,
-										  search->snapshots->count + 1,
-										  sizeof(bool));
-	for (int i = 0; i < count; i++)
-	{
-		const SnapshotInfo *snapshot =
-			snapshot_index_find(search->snapshots, expired[i]);
-
-		if (snapshot != NULL)
-			search->is_expired[snapshot - search->snapshots->snapshots] =
-				true;
-	}
-	retain_snapshots(search);
-	search->window = manifest_list_window(arena, store, search->snapshots->snapshots,
-										  search->snapshots->count, will_expire, search);
-	add_statistics(search);
+	search->is_expired = lake_alloc_array(arena, search->snapshots->count + 1, sizeof(bool));
+	search->is_source = lake_alloc_array(arena, search->snapshots->count + 1, sizeof(bool));
+	flag_snapshots(search, search->is_expired, expiry->snapshots, (size_t) expiry->snapshot_count);
+	flag_snapshots(search, search->is_source, expiry->snapshots, (size_t) expiry->snapshot_count);
 	return search;
 }
 
@@ -440,7 +468,7 @@ read_next_list(ExpiredFiles *search)
 		size_t		i = search->next_snapshot++;
 		const SnapshotInfo *snapshot = &search->snapshots->snapshots[i];
 
-		if (!search->is_expired[i])
+		if (!search->is_source[i])
 			continue;
 		if (snapshot->manifest_list != NULL)
 			file_window_advance(search->window, snapshot->manifest_list);
@@ -454,9 +482,8 @@ read_next_list(ExpiredFiles *search)
 
 /* Reads the next list or manifest of the expired snapshots.  Returns false at the end. */
 static bool
-read_next(void *arg)
+read_next(ExpiredFiles *search)
 {
-	ExpiredFiles *search = arg;
 	Candidate  *const *manifests = search->manifests.items;
 	Candidate  *manifest;
 
@@ -476,7 +503,31 @@ read_next(void *arg)
 	return true;
 }
 
-/* Keeps the candidates that are live in a retained manifest. */
+/* Called through a DamageGuard, which may hide an error from the caller */
+static bool
+try_next(void *arg)
+{
+	ExpiredFiles *search = arg;
+	bool		has_more;
+
+	search->unfinished_reads++;
+	has_more = read_next(search);
+	search->unfinished_reads--;
+	return has_more;
+}
+
+/* Adds the files of the source snapshots to the candidates, except in retained manifests. */
+static void
+find_candidates(ExpiredFiles *search, DamageGuard guard)
+{
+	search->window = manifest_list_window(search->arena, search->store,
+										  search->snapshots->snapshots, search->snapshots->count,
+										  is_source, search);
+	while (guard(try_next, search))
+		lake_check_interrupts();
+}
+
+/* Keeps the candidates that are live in a retained manifest that has not been read yet. */
 static void
 keep_live_files(ExpiredFiles *search)
 {
@@ -489,12 +540,14 @@ keep_live_files(ExpiredFiles *search)
 	window = count < 2 ? NULL : file_window_create(search->arena, search->store, manifests[0]);
 	for (size_t i = count; i-- > 0;)
 		file_window_add(window, manifests[i], LAKE_SIZE_UNKNOWN);
-	while (count-- > 0 && search->unneeded_contents > 0)
+	while (count > 0 && search->unneeded_contents > 0)
 	{
 		lake_check_interrupts();
+		count--;
 		file_window_advance(window, manifests[count]);
 		(void) read_manifest(search, manifests[count], false);
 	}
+	search->unread.len = count * sizeof *manifests;
 	file_window_destroy(window);
 }
 
@@ -502,11 +555,11 @@ void
 iceberg_visit_expired(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 					  const Expiry *expiry, DamageGuard guard, FileVisitor visitor, void *arg)
 {
-	ExpiredFiles *search = begin_search(arena, store, table, expiry->snapshots,
-										expiry->snapshot_count);
+	ExpiredFiles *search = begin_search(arena, store, table, expiry);
 
-	while (guard(read_next, search))
-		lake_check_interrupts();
+	retain_snapshots(search);
+	find_candidates(search, guard);
+	add_statistics(search);
 	keep_live_files(search);
 	for (size_t i = 0; i < search->order.count; i++)
 	{
@@ -516,4 +569,57 @@ iceberg_visit_expired(LakeArena *arena, ObjectStore *store, const LakeTable *tab
 		if (!file->is_needed)
 			visitor(arg, file->kind, file->path, file->size);
 	}
+}
+
+/* Returns the oldest ancestor of the current snapshot that supplies no candidates, or NULL. */
+static const SnapshotInfo *
+choose_anchor(const ExpiredFiles *search)
+{
+	const LakeSnapshot *head = search->table->current_snapshot;
+	size_t		length = 0;
+	const SnapshotInfo *const *lineage = head == NULL ? NULL :
+	snapshot_index_lineage(search->arena, search->snapshots, head->id, &length);
+	const SnapshotInfo *anchor = NULL;
+
+	/* Beyond an expired snapshot, only tags and the like keep any. */
+	for (size_t i = 0; i < length && will_remain((void *) search, lineage[i]); i++)
+	{
+		if (!is_source((void *) search, lineage[i]))
+			anchor = lineage[i];
+	}
+	return anchor;
+}
+
+SegmentContents
+iceberg_visit_saved(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+					const Expiry *expiry, SegmentList saved, DamageGuard guard,
+					FileVisitor visit_released, FileVisitor visit_shared, void *arg)
+{
+	ExpiredFiles *search = begin_search(arena, store, table, expiry);
+	const SnapshotInfo *anchor;
+
+	for (size_t i = 0; i < saved.count; i++)
+		flag_snapshots(search, search->is_source, saved.items[i].ids, saved.items[i].count);
+	anchor = choose_anchor(search);
+	if (anchor != NULL)
+		retain_snapshot(search, anchor);
+	find_candidates(search, guard);
+	keep_live_files(search);
+	for (size_t i = 0; i < search->order.count; i++)
+		search->order.items[i]->is_beyond_anchor = !search->order.items[i]->is_needed;
+
+	retain_snapshots(search);
+	add_statistics(search);
+	keep_live_files(search);
+	for (size_t i = 0; i < search->order.count; i++)
+	{
+		const Candidate *file = search->order.items[i];
+
+		lake_check_interrupts();
+		if (!file->is_needed)
+			visit_released(arg, file->kind, file->path, file->size);
+		else if (file->is_beyond_anchor)
+			visit_shared(arg, file->kind, file->path, file->size);
+	}
+	return (SegmentContents) {anchor == NULL ? -1 : anchor->id, search->unfinished_reads == 0};
 }

@@ -59,6 +59,8 @@ typedef struct VisitState
 	FileVisitor visit;
 	void	   *arg;
 	SeenFiles	seen;
+	SeenFiles	seen_lists;		/* see visit() */
+	SeenFiles	seen_manifests;
 	SeenFiles	listed;			/* see list_metadata() */
 	ManifestArray unread;		/* in an arena of its own */
 	size_t		missing;
@@ -119,11 +121,20 @@ add_location(SeenFiles *seen, LakeArena *arena, const char *location)
 	return true;
 }
 
-/* Calls the visitor and returns true, unless the file was seen before. */
+/*
+ * Calls the visitor and returns true, unless the file was seen before.  Manifests and their lists
+ * are remembered separately, so that calling one a data file cannot prevent it from being read.
+ */
 static bool
 visit(VisitState *state, TableFileKind kind, const char *location, int64_t size)
 {
-	if (!add_location(&state->seen, state->arena, location))
+	SeenFiles  *seen = &state->seen;
+
+	if (kind == TABLE_FILE_MANIFEST_LIST)
+		seen = &state->seen_lists;
+	else if (kind == TABLE_FILE_MANIFEST)
+		seen = &state->seen_manifests;
+	if (!add_location(seen, state->arena, location))
 		return false;
 	if (state->visit != NULL)
 		state->visit(state->arg, kind, location, size);
@@ -369,7 +380,7 @@ iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table
 		.arena = lake_arena_create(arena, "lake table files"),
 		.store = store,
 		.table = table,
-		.with_contents = scope != VISIT_METADATA,
+		.with_contents = scope > VISIT_METADATA,
 		.only_live = scope < VISIT_ALL,
 		.skips_shared = scope == VISIT_UNSHARED,
 		.may_list = true,
@@ -378,8 +389,11 @@ iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table
 	};
 	LakeArena  *scratch = lake_arena_create(state.arena, "lake snapshot files");
 
-	visit_snapshots(&state, scratch);
-	visit_statistics(&state, scratch);
+	if (scope > VISIT_VERSIONS)
+	{
+		visit_snapshots(&state, scratch);
+		visit_statistics(&state, scratch);
+	}
 	visit_metadata(&state, scratch);
 	lake_arena_destroy(state.arena);
 	return state.missing;

@@ -3,14 +3,17 @@
  *
  * Invariants:
  *
- * 1. While a table has segments, every file that leaves its metadata is listed in a new segment.
- * Segments expire oldest first.  So a listed file outlives all snapshots that needed it until then,
- * and expiration reads none of the other segments.  Another engine's expiration lists nothing,
- * so orphan removal cannot rely on the lists being complete.
+ * 1. While a table has segments, every file that our expiration removes from its metadata is listed
+ * in a new segment.  Segments expire oldest first, and only then are their listed files queued.
  *
- * 2. The only way back into the metadata is to restore a whole snapshot.  That adds an entry to the
- * index, which exempts the snapshot's files from all earlier lists.  Invariant 1 then applies to
- * them again.
+ * 2. A segment's snapshots need only the files of its list and those of its anchor.  So the lists
+ * and the metadata have all files of a segment whose anchor is in the metadata or in a later
+ * segment.  Another engine's expiration lists nothing, but it can hide a file only by removing an
+ * anchor.  The snapshots of that one segment must then be read.
+ *
+ * 3. A listed file can be in use again when its segment expires, for example because a client has
+ * added it anew.  It is only a candidate for deletion.  The usual cause is a restored snapshot, so
+ * the index records those, and their files are not even queued.
  */
 #include "avro/avro_writer.h"
 #include "base/hash.h"
@@ -20,18 +23,36 @@
 #include "iceberg/maintenance/segment_files.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/segment_index.h"
+#include "iceberg/metadata/table_history.h"
 #include "io/file_window.h"
 #include "table/metadata_name.h"
+
+/* Added to the kind of a listed file that was still in the metadata */
+#define KIND_IS_SHARED 0x20
+
+static void
+encode_file(LakeBuffer *records, int kind, const char *location, int64_t size)
+{
+	avro_put_long(records, kind);
+	avro_put_long(records, size);
+	avro_put_text(records, location);
+}
 
 void
 released_files_add(void *arg, TableFileKind kind, const char *location, int64_t size)
 {
 	ReleasedFiles *files = arg;
 
-	avro_put_long(&files->records, kind);
-	avro_put_long(&files->records, size);
-	avro_put_text(&files->records, location);
+	encode_file(&files->records, (int) kind, location, size);
 	files->bytes += size > 0 ? (uint64_t) size : 0;
+}
+
+void
+released_files_add_shared(void *arg, TableFileKind kind, const char *location, int64_t size)
+{
+	ReleasedFiles *files = arg;
+
+	encode_file(&files->records, (int) kind | KIND_IS_SHARED, location, size);
 }
 
 LakeBytes
@@ -51,12 +72,14 @@ typedef struct ReleasedFile
 	TableFileKind kind;
 	int64_t		size;
 	LakeBytes	location;
+	bool		is_shared;
 } ReleasedFile;
 
 static ReleasedFile
 decode_file(ByteCursor *records)
 {
-	uint64_t	kind = (uint64_t) cursor_zigzag(records);
+	uint64_t	code = (uint64_t) cursor_zigzag(records);
+	uint64_t	kind = code & ~(uint64_t) KIND_IS_SHARED;
 	int64_t		size = cursor_zigzag(records);
 	uint64_t	len = (uint64_t) cursor_zigzag(records);
 	LakeBytes	location = {cursor_take(records, len), len};
@@ -64,7 +87,7 @@ decode_file(ByteCursor *records)
 	lake_check_interrupts();
 	if (kind >= TABLE_FILE_KINDS || len == 0 || !text_is_valid(location))
 		lake_throw(LAKE_ERROR_CORRUPT, "list of released files has an invalid entry");
-	return (ReleasedFile) {(TableFileKind) kind, size, location};
+	return (ReleasedFile) {(TableFileKind) kind, size, location, kind != code};
 }
 
 typedef struct ListReader
@@ -89,8 +112,8 @@ unpack_list(LakeArena *scratch, void *arg)
 
 /* Visits the files in a list.  Returns false if it is missing, damaged or forged. */
 static bool
-visit_list(LakeArena *scratch, ObjectStore *store, const char *location, FileVisitor visitor,
-		   void *arg)
+visit_list(LakeArena *scratch, ObjectStore *store, const char *location, bool with_shared,
+		   FileVisitor visitor, void *arg)
 {
 	ListReader	reader;
 	LakeCaughtError error;
@@ -113,6 +136,8 @@ visit_list(LakeArena *scratch, ObjectStore *store, const char *location, FileVis
 	{
 		ReleasedFile file = decode_file(&reader.contents);
 
+		if (file.is_shared && !with_shared)
+			continue;
 		path.len = 0;
 		buffer_append(&path, file.location.data, file.location.len);
 		visitor(arg, file.kind, buffer_cstring(&path), file.size);
@@ -127,6 +152,16 @@ visit_own_files(const HistorySegment *segment, FileVisitor visitor, void *arg)
 		visitor(arg, TABLE_FILE_HISTORY, segment->location, -1);
 	if (segment->released != NULL)
 		visitor(arg, TABLE_FILE_HISTORY, segment->released, -1);
+}
+
+/* Visits the pages of an index, and the files that they name. */
+static void
+visit_index(const SegmentIndex *index, FileVisitor visitor, void *arg)
+{
+	for (size_t i = 0; i < index->pages.count; i++)
+		visitor(arg, TABLE_FILE_HISTORY, index->pages.items[i].location, -1);
+	for (size_t i = 0; i < index->segments.count; i++)
+		visit_own_files(&index->segments.items[i], visitor, arg);
 }
 
 /* Prefetches the lists of the first count segments, newest first. */
@@ -144,7 +179,7 @@ prefetch_lists(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	return window;
 }
 
-size_t
+void
 segments_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 					 FileVisitor visitor, void *arg)
 {
@@ -152,21 +187,104 @@ segments_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *tabl
 	const HistorySegment *segments = index->segments.items;
 	FileWindow *window = prefetch_lists(arena, store, table, segments, index->segments.count);
 	LakeArena  *scratch = lake_arena_create(arena, "lake released files");
-	size_t		missing = 0;
 
-	for (size_t i = 0; i < index->pages.count; i++)
-		visitor(arg, TABLE_FILE_HISTORY, index->pages.items[i].location, -1);
+	visit_index(index, visitor, arg);
 	for (size_t i = index->segments.count; i-- > 0;)
 	{
-		visit_own_files(&segments[i], visitor, arg);
 		if (segments[i].released == NULL)
 			continue;
 		file_window_advance(window, segments[i].released);
-		missing += !visit_list(scratch, store, segments[i].released, visitor, arg);
+		(void) visit_list(scratch, store, segments[i].released, true, visitor, arg);
 	}
 	file_window_destroy(window);
-	return missing;
 }
+
+/* ---- the files that must stay ---- */
+
+/*
+ * Is the anchor of the segment at this position in the metadata or in a later segment?  For one
+ * that version 0.9.0 wrote, a child of its last commit must do.
+ */
+static bool
+has_anchor(const SnapshotIndex *metadata, SegmentList segments, size_t position)
+{
+	const HistorySegment *segment = &segments.items[position];
+	bool		is_recorded = (segment->flags & SEGMENT_HAS_ANCHOR) != 0;
+
+	if (is_recorded && segment->anchor_id == -1)
+		return true;
+	for (size_t i = position + 1; i < segments.count; i++)
+	{
+		const HistorySegment *later = &segments.items[i];
+
+		lake_check_interrupts();
+		if (is_recorded && segment_contains(later, segment->anchor_id))
+			return true;
+		if (!is_recorded && later->count > 0 && later->last.parent_id == segment->last.id)
+			return true;
+	}
+	if (is_recorded)
+		return snapshot_index_find(metadata, segment->anchor_id) != NULL;
+	for (size_t i = 0; i < metadata->count; i++)
+	{
+		if (metadata->snapshots[i].parent_id == segment->last.id)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Visits the listed files, and the snapshots of each segment for which those may not be all.  A
+ * snapshot that has lost a manifest cannot be read anyway, so that is no error.  Otherwise another
+ * engine's routine expiration would stop all deletions.
+ */
+static void
+visit_contents(LakeArena *arena, ObjectStore *store, const LakeTable *table, SegmentList segments,
+			   FileVisitor visitor, void *arg)
+{
+	const SnapshotIndex *metadata = iceberg_index_snapshots(arena, table);
+	FileWindow *window = prefetch_lists(arena, store, table, segments.items, segments.count);
+	LakeArena  *scratch = lake_arena_create(arena, "lake released files");
+	bool		is_listed = true;
+
+	for (size_t i = segments.count; i-- > 0;)
+	{
+		const HistorySegment *segment = &segments.items[i];
+
+		/* A list also covers the preceding segments that have none. */
+		if (segment->released != NULL)
+		{
+			file_window_advance(window, segment->released);
+			is_listed = visit_list(scratch, store, segment->released, true, visitor, arg);
+		}
+		if (segment->count == 0 ||
+			(is_listed && (segment->flags & SEGMENT_IS_UNLISTED) == 0 &&
+			 has_anchor(metadata, segments, i)))
+			continue;
+		lake_arena_reset(scratch);
+		(void) iceberg_visit_files(scratch, store, segment_open(scratch, table, store, segment),
+								   VISIT_LIVE, visitor, arg);
+	}
+	file_window_destroy(window);
+}
+
+void
+segments_visit_needed(LakeArena *parent, ObjectStore *store, const LakeTable *table,
+					  bool with_contents, FileVisitor visitor, void *arg)
+{
+	LakeArena  *arena = lake_arena_create(parent, "lake history files");
+	const SegmentIndex *index = segment_index_read(arena, table, store);
+	SegmentList segments = {.count = index->segments.count, .items = index->segments.items};
+
+	if (index->lost_pages != NULL)
+		lake_throw(LAKE_ERROR_CORRUPT, "a page of the history index is missing or damaged");
+	visit_index(index, visitor, arg);
+	if (with_contents && segments.count > 0)
+		visit_contents(arena, store, table, segments, visitor, arg);
+	lake_arena_destroy(arena);
+}
+
+/* ---- lost segments ---- */
 
 /* FileVisitor: adds the name to a KeySet. */
 static void
@@ -191,10 +309,7 @@ segments_visit_lost(LakeArena *arena, ObjectStore *store, const LakeTable *table
 		!lake_store_list_matching(store, arena, location_join(arena, table->location, "metadata"),
 								  HISTORY_FILE_PREFIX, NULL, &entries, &count))
 		return;
-	for (size_t i = 0; i < index->pages.count; i++)
-		note_name(indexed, TABLE_FILE_HISTORY, index->pages.items[i].location, -1);
-	for (size_t i = 0; i < index->segments.count; i++)
-		visit_own_files(&index->segments.items[i], note_name, indexed);
+	visit_index(index, note_name, indexed);
 	for (size_t i = 0; i < count; i++)
 	{
 		const char *name = entries[i].name;
@@ -207,7 +322,7 @@ segments_visit_lost(LakeArena *arena, ObjectStore *store, const LakeTable *table
 		location = history_file_location(arena, table, name);
 		visitor(arg, TABLE_FILE_HISTORY, location, (int64_t) entries[i].size);
 		if (name_has_suffix(name, ".files"))
-			(void) visit_list(scratch, store, location, visitor, arg);
+			(void) visit_list(scratch, store, location, false, visitor, arg);
 	}
 }
 
@@ -297,7 +412,7 @@ segments_visit_expired(LakeArena *arena, ObjectStore *store, const LakeTable *ta
 	{
 		const HistorySegment *segment = state.segment = &segments.items[i];
 
-		/* Invariant 2.  An unreadable snapshot may need any earlier file. */
+		/* Invariant 3.  An unreadable snapshot may need any earlier file. */
 		if (segment->restored != NULL && knows_restored)
 			knows_restored = !guard(read_restored, &state);
 		if (i >= count)
@@ -306,7 +421,7 @@ segments_visit_expired(LakeArena *arena, ObjectStore *store, const LakeTable *ta
 		if (segment->released == NULL || !knows_restored)
 			continue;
 		file_window_advance(window, segment->released);
-		if (!visit_list(scratch, store, segment->released, visit_unless_restored, &state))
+		if (!visit_list(scratch, store, segment->released, false, visit_unless_restored, &state))
 			(void) guard(throw_lost_list, lake_strdup(scratch, segment->released));
 	}
 	file_window_destroy(window);

@@ -18,6 +18,10 @@ typedef struct ReleasedFiles
 /* FileVisitor that adds a file to ReleasedFiles. */
 extern void released_files_add(void *files, TableFileKind kind, const char *location, int64_t size);
 
+/* Likewise for a file that the metadata still has.  It is not queued when the segment expires. */
+extern void released_files_add_shared(void *files, TableFileKind kind, const char *location,
+									  int64_t size);
+
 /* Returns the finished file, in the arena of the records. */
 extern LakeBytes released_files_finish(const ReleasedFiles *files);
 
@@ -31,11 +35,15 @@ extern void segments_visit_expired(LakeArena *arena, ObjectStore *store, const L
 								   FileVisitor visitor, void *arg);
 
 /*
- * Calls visitor, possibly more than once, for each file of a table's segments that its metadata
- * may not lead to.  Returns the number of missing or damaged lists.  arena is for temporary memory.
+ * Calls visitor, possibly more than once, for the files of a table's segments and for those that
+ * they list.  Passes over whatever is missing or damaged.  arena is for temporary memory.
  */
-extern size_t segments_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
-								   FileVisitor visitor, void *arg);
+extern void segments_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+								 FileVisitor visitor, void *arg);
+
+/* Implements CleanupOps.visit_segments. */
+extern void segments_visit_needed(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+								  bool with_contents, FileVisitor visitor, void *arg);
 
 /* Implements CleanupOps.visit_lost_segments. */
 extern void segments_visit_lost(LakeArena *arena, ObjectStore *store, const LakeTable *table,

@@ -53,6 +53,9 @@ begin_writer(LakeArena *arena, ObjectStore *store, const LakeTable *table, const
 	SegmentWriter writer = {.arena = arena, .store = store, .table = table, .prefix = prefix};
 
 	writer.old = segment_index_read(arena, table, store);
+	writer.new.lost_pages = writer.old->lost_pages;
+	writer.new.first_end_ms = writer.old->first_end_ms;
+	writer.new.last_end_ms = writer.old->last_end_ms;
 	lake_array_init(&writer.new.pages, arena);
 	lake_array_init(&writer.new.segments, arena);
 	for (size_t i = 0; i < writer.old->segments.count; i++)
@@ -77,7 +80,7 @@ write_file(SegmentWriter *writer, const char *suffix, LakeBytes contents)
 static SegmentList
 all_segments(const SegmentWriter *writer)
 {
-	return (SegmentList) {writer->new.segments.count, writer->new.segments.items};
+	return (SegmentList) {.count = writer->new.segments.count, .items = writer->new.segments.items};
 }
 
 /* Appends an empty segment, which would expire together with its predecessor. */
@@ -90,6 +93,8 @@ add_segment(SegmentWriter *writer)
 		.until_ms = count == 0 ? 0 : writer->new.segments.items[count - 1].until_ms
 	};
 
+	if (count == 0 && writer->new.lost_pages != NULL)
+		segment.until_ms = writer->new.last_end_ms;
 	lake_array_append(&writer->new.segments, segment);
 	return &writer->new.segments.items[count];
 }
@@ -174,7 +179,9 @@ static void
 save_commits(SegmentWriter *writer, HistorySegment *segment, SplicedObject *file,
 			 const SavedSnapshot *saved, size_t count)
 {
-	SegmentList earlier = {writer->new.segments.count - 1, writer->new.segments.items};
+	SegmentList earlier = {
+		.count = writer->new.segments.count - 1, .items = writer->new.segments.items
+	};
 	LakeBytes  *texts = lake_alloc_array(file->arena, count + 1, sizeof *texts);
 	int64_t    *ids = lake_alloc_array(writer->arena, count + 1, sizeof *ids);
 	int64_t		earlier_until_ms = segment->until_ms;
@@ -228,7 +235,7 @@ save_log(SegmentWriter *writer, HistorySegment *segment, SplicedObject *file, in
 	writer->log_start = end;
 }
 
-static HistorySegment *
+static void
 write_segment(SegmentWriter *writer, const SavedSnapshot *saved, size_t count,
 			  int64_t log_before_ms)
 {
@@ -256,7 +263,6 @@ write_segment(SegmentWriter *writer, const SavedSnapshot *saved, size_t count,
 		segment->bytes = packed.len;
 	}
 	lake_arena_destroy(scratch);
-	return segment;
 }
 
 /*
@@ -285,33 +291,53 @@ save_rolled_back(SegmentWriter *writer)
 		if (info != NULL && child_ms[info - index->snapshots] < tip.until_ms &&
 			!snapshot_ids_contain(&writer->removed, tip.id) &&
 			!snapshot_ids_contain(&writer->saved, tip.id))
-			(void) write_segment(writer, &tip, 1, INT64_MIN);
+			write_segment(writer, &tip, 1, INT64_MIN);
 	}
 }
 
-/* Saves what leaves the metadata.  Even a snapshot that expires may share files with a segment. */
+/*
+ * Lists the files of the segments from "first" on, and of the snapshots that expire.  Even those
+ * may share files with a segment.  The list belongs to the newest segment, which expires last.
+ */
+static void
+save_files(SegmentWriter *writer, size_t first, const Expiry *expiry, DamageGuard guard)
+{
+	HistorySegment *segments = writer->new.segments.items + first;
+	size_t		count = writer->new.segments.count - first;
+	ReleasedFiles files = {0};
+	SegmentContents contents;
+
+	buffer_init(&files.records, writer->arena);
+	contents = iceberg_visit_saved(writer->arena, writer->store, writer->table, expiry,
+								   (SegmentList) {.count = count, .items = segments}, guard,
+								   released_files_add, released_files_add_shared, &files);
+	for (size_t i = 0; i < count; i++)
+	{
+		segments[i].anchor_id = contents.anchor_id;
+		segments[i].flags |= SEGMENT_HAS_ANCHOR;
+		if (!contents.is_complete)
+			segments[i].flags |= SEGMENT_IS_UNLISTED;
+	}
+	if (files.records.len == 0)
+		return;
+	segments[count - 1].released = write_file(writer, "files", released_files_finish(&files));
+	segments[count - 1].bytes += files.bytes;
+}
+
+/* Saves what leaves the metadata, in at least one new segment. */
 static void
 save_removed(SegmentWriter *writer, const Expiry *expiry, DamageGuard guard)
 {
 	const SavedSnapshot *saved = expiry->saved;
 	size_t		count = expiry->saved_count;
-	ReleasedFiles files = {0};
-	HistorySegment *last;
+	size_t		first = writer->new.segments.count;
 
-	buffer_init(&files.records, writer->arena);
-	iceberg_visit_expired(writer->arena, writer->store, writer->table, expiry, guard,
-						  released_files_add, &files);
 	find_removed_log(writer, expiry);
 	save_rolled_back(writer);
 	for (; count > SEGMENT_SNAPSHOTS; count -= SEGMENT_SNAPSHOTS, saved += SEGMENT_SNAPSHOTS)
-		(void) write_segment(writer, saved, SEGMENT_SNAPSHOTS,
-							 saved[SEGMENT_SNAPSHOTS - 1].until_ms);
-	last = write_segment(writer, saved, count, INT64_MAX);
-	if (files.records.len == 0)
-		return;
-	last->released = write_file(writer, "files", released_files_finish(&files));
-	last->released_ms = lake_now_ms();
-	last->bytes += files.bytes;
+		write_segment(writer, saved, SEGMENT_SNAPSHOTS, saved[SEGMENT_SNAPSHOTS - 1].until_ms);
+	write_segment(writer, saved, count, INT64_MAX);
+	save_files(writer, first, expiry, guard);
 }
 
 /* ---- the index ---- */
@@ -355,20 +381,11 @@ write_index(SegmentWriter *writer, size_t expired, FileVisitor visitor, void *ar
 			visitor(arg, TABLE_FILE_HISTORY, page.location, -1);
 		start += page.count;
 	}
-	if (expired == writer->new.segments.count)
-		return NULL;
 	write_pages(writer, unwritten, writer->new.segments.count);
-	writer->new.segments.items += expired;
 	writer->new.segments.count -= expired;
+	if (writer->new.segments.count > 0)
+		writer->new.segments.items += expired;
 	return segment_index_property(writer->arena, &writer->new);
-}
-
-/* Called through a DamageGuard */
-static bool
-throw_lost_page(void *unused)
-{
-	(void) unused;
-	lake_throw(LAKE_ERROR_CORRUPT, "a page of the history index is missing or damaged");
 }
 
 const char *
@@ -386,8 +403,8 @@ iceberg_update_segments(LakeArena *arena, ObjectStore *store, const LakeTable *t
 		(expired > writer.old->segments.count ||
 		 expiry->segments.items[0].until_ms != writer.old->segments.items[0].until_ms))
 		lake_throw(LAKE_ERROR_MISSING, "a page of the history index has been removed");
-	if (writer.old->has_lost_pages)
-		(void) guard(throw_lost_page, NULL);
+	if (expiry->discards_lost)
+		writer.new.lost_pages = NULL;
 	if (expiry->snapshot_count > 0 && !defers_files)
 		iceberg_visit_expired(arena, store, table, expiry, guard, visitor, arg);
 	else if (expiry->snapshot_count > 0 && prefix != NULL)

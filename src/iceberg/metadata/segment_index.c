@@ -96,7 +96,7 @@ segment_encode(LakeBuffer *page, const HistorySegment *segment)
 	avro_put_long(page, segment->until_ms);
 	avro_put_long(page, segment->log_from_ms);
 	avro_put_long(page, segment->log_until_ms);
-	avro_put_long(page, segment->released_ms);
+	avro_put_long(page, segment->anchor_id);
 	avro_put_long(page, (int64_t) segment->bytes);
 	avro_put_bytes(page, segment->ids, segment->count * sizeof *segment->ids);
 }
@@ -155,7 +155,7 @@ decode_segment(LakeArena *arena, const LakeTable *table, ByteCursor *page)
 	segment.until_ms = cursor_zigzag(page);
 	segment.log_from_ms = cursor_zigzag(page);
 	segment.log_until_ms = cursor_zigzag(page);
-	segment.released_ms = cursor_zigzag(page);
+	segment.anchor_id = cursor_zigzag(page);
 	segment.bytes = (uint64_t) cursor_zigzag(page);
 	decode_ids(arena, page, &segment);
 	return segment;
@@ -189,14 +189,31 @@ segment_index_first_end(const LakeTable *table)
 	return parse_property(table).first_end_ms;
 }
 
+int64_t
+segment_index_last_end(const LakeTable *table)
+{
+	return parse_property(table).last_end_ms;
+}
+
 const char *
 segment_index_property(LakeArena *arena, const SegmentIndex *index)
 {
+	const HistorySegment *segments = index->segments.items;
+	size_t		count = index->segments.count;
+	int64_t		first_end_ms = index->first_end_ms;
+	int64_t		last_end_ms = index->last_end_ms;
 	LakeBuffer	text;
 
+	if (count == 0 && index->lost_pages == NULL)
+		return NULL;
+	if (index->lost_pages == NULL)
+		first_end_ms = segments[0].until_ms;
+	if (count > 0)
+		last_end_ms = segments[count - 1].until_ms;
 	buffer_init(&text, arena);
-	buffer_printf(&text, "%lld %lld", (long long) index->segments.items[0].until_ms,
-				  (long long) index->segments.items[index->segments.count - 1].until_ms);
+	buffer_printf(&text, "%lld %lld", (long long) first_end_ms, (long long) last_end_ms);
+	if (index->lost_pages != NULL)
+		buffer_printf(&text, "%s", index->lost_pages);
 	for (size_t i = 0; i < index->pages.count; i++)
 		buffer_printf(&text, " %s", location_name(index->pages.items[i].location));
 	return buffer_cstring(&text);
@@ -239,69 +256,86 @@ try_decode_page(PageReader *reader)
 	return false;
 }
 
-/* A lost page may have protected files that earlier segments list. */
-static void
-forget_pages(SegmentIndex *index)
-{
-	index->segments.count = index->pages.count = 0;
-	index->has_lost_pages = true;
-}
-
-static void
+/* Appends a page and its segments to the index.  Returns false if it is missing or damaged. */
+static bool
 read_page(LakeArena *arena, const LakeTable *table, ObjectStore *store, const char *location,
 		  SegmentIndex *index)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake history page");
 	PageReader	reader = {.table = table, .index = index};
 	size_t		start = index->segments.count;
+	bool		is_read = history_file_read(scratch, store, location, MAX_PAGE_BYTES,
+											&reader.contents) && try_decode_page(&reader);
 
-	if (history_file_read(scratch, store, location, MAX_PAGE_BYTES, &reader.contents) &&
-		try_decode_page(&reader))
+	if (is_read)
 		lake_array_append(&index->pages, (IndexPage) {location, index->segments.count - start});
-	else
-		forget_pages(index);
 	lake_arena_destroy(scratch);
+	return is_read;
 }
 
+/* A word of the table property */
+typedef struct PageName
+{
+	const char *location;		/* NULL if the name is invalid */
+	size_t		end;			/* offset after it, from the first space */
+} PageName;
+
+/*
+ * Reads the pages that a property names.  The segments before a lost page count as lost too, since
+ * that page may have had the lists or the anchors that they depend on.
+ */
 static SegmentIndex *
 read_pages(LakeArena *arena, const LakeTable *table, ObjectStore *store, IndexProperty property)
 {
 	SegmentIndex *index = lake_alloc(arena, sizeof *index);
-	FileWindow *window = file_window_create(arena, store, table->location);
-	LAKE_ARRAY(const char *) locations = {.arena = arena};
+	FileWindow *window = table->location == NULL ? NULL :
+		file_window_create(arena, store, table->location);
+	const char *names = property.text + property.names;
+	LAKE_ARRAY(PageName) pages = {.arena = arena};
+	size_t		lost_end = 0;
 
 	index->property = lake_strdup(arena, property.text);
+	index->first_end_ms = property.first_end_ms;
+	index->last_end_ms = property.last_end_ms;
 	lake_array_init(&index->pages, arena);
 	lake_array_init(&index->segments, arena);
-	for (const char *at = property.text + property.names; at != NULL; at = strchr(at + 1, ' '))
+	for (const char *at = names; at != NULL; at = strchr(at + 1, ' '))
 	{
 		const char *name = lake_strndup(arena, at + 1, strcspn(at + 1, " "));
+		PageName	page = {NULL, (size_t) (at + 1 - names) + strlen(name)};
 
-		if (is_history_file_name(name))
-			lake_array_append(&locations, history_file_location(arena, table, name));
-		else
+		if (table->location != NULL && is_history_file_name(name))
 		{
-			locations.count = 0;
-			forget_pages(index);
+			page.location = history_file_location(arena, table, name);
+			file_window_add(window, page.location, LAKE_SIZE_UNKNOWN);
 		}
+		lake_array_append(&pages, page);
 	}
-	for (size_t i = 0; i < locations.count; i++)
-		file_window_add(window, locations.items[i], LAKE_SIZE_UNKNOWN);
-	for (size_t i = 0; i < locations.count; i++)
+	for (size_t i = 0; i < pages.count; i++)
 	{
-		file_window_advance(window, locations.items[i]);
-		read_page(arena, table, store, locations.items[i], index);
+		const char *location = pages.items[i].location;
+
+		if (location != NULL)
+			file_window_advance(window, location);
+		if (location != NULL && read_page(arena, table, store, location, index))
+			continue;
+		index->segments.count = index->pages.count = 0;
+		lost_end = pages.items[i].end;
 	}
 	file_window_destroy(window);
+	if (lost_end > 0)
+		index->lost_pages = lake_strndup(arena, names, lost_end);
 	return index;
 }
 
-/* The whole index is cached under the name of its last page. */
+/*
+ * The whole index is cached under the name of its last page.  A damaged one is not, so that putting
+ * the page back takes effect at once.
+ */
 const SegmentIndex *
 segment_index_read(LakeArena *holder, const LakeTable *table, ObjectStore *store)
 {
 	static const SegmentIndex empty;
-	static const SegmentIndex lost = {.has_lost_pages = true};
 	IndexProperty property = parse_property(table);
 	SegmentIndex *index = NULL;
 	const char *last;
@@ -312,7 +346,7 @@ segment_index_read(LakeArena *holder, const LakeTable *table, ObjectStore *store
 		return &empty;
 	last = strrchr(property.text, ' ') + 1;
 	if (table->location == NULL || !is_history_file_name(last))
-		return &lost;
+		return read_pages(holder, table, store, property);
 	last = history_file_location(holder, table, last);
 	if (lake_store_is_remote(store, holder, last) ?
 		lake_file_cache_peek(store, holder, last, FILE_METADATA, cache_kind) != NULL :
@@ -322,7 +356,7 @@ segment_index_read(LakeArena *holder, const LakeTable *table, ObjectStore *store
 		return index;
 	entry = lake_arena_create(holder, "lake history index");
 	index = read_pages(entry, table, store, property);
-	if (index->pages.count > 0)
+	if (index->lost_pages == NULL)
 	{
 		lake_file_cache_key(store, holder, last, FILE_METADATA, cache_kind, &key);
 		lake_file_cache_insert(store, holder, cache_kind, &key, entry, index);
@@ -338,7 +372,7 @@ iceberg_segments(LakeArena *holder, const LakeTable *table, ObjectStore *store, 
 	if (parse_property(table).last_end_ms < since_ms)
 		return (SegmentList) {0};
 	index = segment_index_read(holder, table, store);
-	return (SegmentList) {index->segments.count, index->segments.items};
+	return (SegmentList) {index->segments.count, index->segments.items, index->lost_pages != NULL};
 }
 
 const LakeTable *

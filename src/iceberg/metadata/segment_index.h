@@ -20,7 +20,14 @@ typedef struct SegmentIndex
 	const char *property;		/* PROPERTY_HISTORY_INDEX, or NULL */
 	LAKE_ARRAY(IndexPage) pages;
 	LAKE_ARRAY(HistorySegment) segments;
-	bool		has_lost_pages; /* does the property name more than those? */
+
+	/*
+	 * If a page is missing or damaged, these are the names of that page and
+	 * of all earlier ones, each after a space.  Otherwise this is NULL.
+	 */
+	const char *lost_pages;
+	int64_t		first_end_ms;	/* until_ms of the oldest and of the newest */
+	int64_t		last_end_ms;	/* segment, including any lost ones */
 } SegmentIndex;
 
 /*
@@ -34,10 +41,13 @@ extern const SegmentIndex *segment_index_read(LakeArena *holder, const LakeTable
 /* Returns until_ms of the oldest segment without reading any file, or INT64_MAX if none exists. */
 extern int64_t segment_index_first_end(const LakeTable *table);
 
+/* Likewise for the newest segment, but the result is 0 if none exists. */
+extern int64_t segment_index_last_end(const LakeTable *table);
+
 /* Appends a segment's description to the contents of a page. */
 extern void segment_encode(LakeBuffer *page, const HistorySegment *segment);
 
-/* Returns PROPERTY_HISTORY_INDEX for an index that is not empty, in arena. */
+/* Returns PROPERTY_HISTORY_INDEX in arena, or NULL if the index names no page. */
 extern const char *segment_index_property(LakeArena *arena, const SegmentIndex *index);
 
 /* Could lakefdw have given a history file this name? */
