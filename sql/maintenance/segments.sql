@@ -161,7 +161,8 @@ DROP TABLE d;
 SELECT kept FROM lake.process_deletions('segments');
 \! find "$LAKE_WORK"/segments/segments*/d* -type f | wc -l
 
--- Damage fails only the statements that need the file.
+-- Damage fails only the statements that need the file.  Deletions wait; see needed_files.sql.
+SET client_min_messages = error;
 CREATE TABLE x (id int, v int) USING iceberg;
 SELECT FROM lake.set_properties('x', '{"lakefdw.snapshot-limit": "4"}');
 INSERT INTO x VALUES (1, 1);
@@ -176,7 +177,7 @@ SELECT count(*) FROM lake.remove_orphan_files('x');
 SELECT FROM lake.expire_snapshots('x', now());
 SELECT has_segments('x'), count(*) > 0 FROM lake.remove_orphan_files('x');
 
--- Without its index, the older history has expired, and a new one begins.
+-- Without its index, the older history is lost, and a new one begins.
 SELECT head('x') AS first \gset
 CALL work('x');
 \! for f in "$LAKE_WORK"/segments/segments*/x*/metadata/history-*.index; do echo damaged index >"$f"; done
@@ -185,6 +186,7 @@ SELECT head('x') AS first \gset
 CALL work('x');
 SELECT sum(v) FROM lake.at(NULL::x, :first);
 
+SELECT FROM lake.expire_snapshots('x');
 DROP SCHEMA segments CASCADE;
 DROP SERVER segments;
 DROP ROLE regress_segments;

@@ -266,7 +266,7 @@ like(error_of('successor', q{SELECT lake.rest_request('POST', '/v1/namespaces/pu
 like(error_of('successor', "SELECT lake.rest_request('DELETE', '/v1/namespaces/public/tables/mapped')"),
 	qr/a clone might share/, '... or drop a source that is not managed');
 like(error_of('successor', "LOAD 'lakefdw'; DROP TABLE source; SELECT lake.process_deletions()"),
-	qr/will not be deleted.*no record of.*lake.drop_tag/s, '... and so does dropping the source');
+	qr/remains in lake.deletion_queue.*no record of.*lake.drop_tag/s, '... and so does dropping the source');
 is(sql('successor', 'TABLE clone'), 1, '... which leaves the clone readable');
 
 # The tag of a dropped clone still protects the clones of that clone.

@@ -85,6 +85,12 @@ static const char *const kinds[TABLE_FILE_KINDS] = {
 	[TABLE_FILE_HISTORY] = "history"
 };
 
+/*
+ * The written_at of a dropped table's last version.  Only a redundant file needs its real time, and
+ * the SQL objects of version 0.9.0 have no other column for this mark.
+ */
+#define LAST_VERSION_MARK DT_NOEND
+
 struct DeletionQueue
 {
 	Relation	rel;
@@ -156,6 +162,39 @@ deletion_queue_add(DeletionQueue *queue, TableFileKind kind, const char *locatio
 	return directory != NULL;
 }
 
+bool
+deletion_queue_add_last(DeletionQueue *queue, const char *location)
+{
+	bool		is_added;
+
+	queue->values[QUEUE_WRITTEN_AT] = TimestampTzGetDatum(LAST_VERSION_MARK);
+	queue->nulls[QUEUE_WRITTEN_AT] = false;
+	is_added = deletion_queue_add(queue, TABLE_FILE_METADATA, location, -1);
+	queue->nulls[QUEUE_WRITTEN_AT] = true;
+	return is_added;
+}
+
+void
+deletion_queue_add_beside(const QueuedFile *other, const char *path, int64 size)
+{
+	Relation	rel = private_table_open("queued_deletions", RowExclusiveLock);
+	int			columns[] = {
+		QUEUE_PATH + 1, QUEUE_KIND + 1, QUEUE_SIZE + 1, QUEUE_QUEUED_BY + 1, QUEUE_QUEUED_AT + 1,
+		QUEUE_WRITTEN_AT + 1
+	};
+	Datum		values[] = {
+		CStringGetTextDatum(name_from_lake(path)), CStringGetTextDatum(kinds[TABLE_FILE_DATA]),
+		Int64GetDatum(size), FullTransactionIdGetDatum(GetTopFullTransactionId()),
+		TimestampTzGetDatum(GetCurrentTimestamp()), 0
+	};
+	bool		nulls[] = {false, false, false, false, false, true};
+
+	extension_table_insert(rel, heap_modify_tuple_by_cols(other->tuple, RelationGetDescr(rel),
+														  lengthof(columns), columns, values,
+														  nulls), 0);
+	table_close(rel, NoLock);
+}
+
 void
 deletion_queue_add_metadata(DeletionQueue *queue, const MetadataLogEntry *version, int64 size,
 							bool is_redundant)
@@ -202,6 +241,18 @@ get_text(const Datum *values, const bool *nulls, int column)
 	return nulls[column] ? "" : name_to_lake(TextDatumGetCString(values[column]));
 }
 
+/* Returns the kind with this name.  An unknown one counts as data, which is checked most. */
+static TableFileKind
+find_kind(const char *name)
+{
+	for (int kind = 0; kind < TABLE_FILE_KINDS; kind++)
+	{
+		if (strcmp(name, kinds[kind]) == 0)
+			return kind;
+	}
+	return TABLE_FILE_DATA;
+}
+
 QueuedFile *
 deletion_queue_decode(Relation rel, HeapTuple tuple)
 {
@@ -216,6 +267,7 @@ deletion_queue_decode(Relation rel, HeapTuple tuple)
 	file->ident.name_space = get_text(values, nulls, QUEUE_TABLE_NAMESPACE);
 	file->ident.name = get_text(values, nulls, QUEUE_TABLE_NAME);
 	file->path = get_text(values, nulls, QUEUE_PATH);
+	file->kind = find_kind(get_text(values, nulls, QUEUE_KIND));
 	file->directory = get_text(values, nulls, QUEUE_TABLE_LOCATION);
 	file->metadata_directory = get_text(values, nulls, QUEUE_METADATA_DIRECTORY);
 	file->is_by_path = registry_is_path_log(file->ident, file->metadata_directory);
@@ -225,6 +277,7 @@ deletion_queue_decode(Relation rel, HeapTuple tuple)
 	file->queued_at = DatumGetTimestampTz(values[QUEUE_QUEUED_AT]);
 	file->written_at = nulls[QUEUE_WRITTEN_AT] ? DT_NOBEGIN :
 		DatumGetTimestampTz(values[QUEUE_WRITTEN_AT]);
+	file->is_last_version = file->written_at == LAST_VERSION_MARK;
 	file->is_redundant = !nulls[QUEUE_IS_REDUNDANT] && DatumGetBool(values[QUEUE_IS_REDUNDANT]) &&
 		!nulls[QUEUE_QUEUED_LSN];
 	file->lsn = file->is_redundant ? DatumGetLSN(values[QUEUE_QUEUED_LSN]) : InvalidXLogRecPtr;
@@ -339,6 +392,12 @@ standby_position(void)
 	}
 	LWLockRelease(ReplicationSlotControlLock);
 	return oldest;
+}
+
+int64
+deletion_slack_ms(void)
+{
+	return lake_deletion_delay_s * INT64CONST(1000) / 10;
 }
 
 DeletionHorizon

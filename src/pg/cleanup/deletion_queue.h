@@ -20,6 +20,7 @@ typedef struct QueuedFile
 	const char *uuid;
 	TableIdent	ident;			/* when the file was queued */
 	const char *path;
+	TableFileKind kind;
 	const char *directory;		/* the recorded one that contains it */
 	const char *metadata_directory;
 	int64		size;			/* in bytes, or 0 */
@@ -27,6 +28,7 @@ typedef struct QueuedFile
 	TimestampTz written_at;		/* DT_NOBEGIN if unknown */
 	bool		is_by_path;		/* is the table its own catalog? */
 	bool		is_in_log;		/* of such a table? */
+	bool		is_last_version;	/* see deletion_queue_add_last() */
 	bool		is_redundant;	/* see redundant_metadata.c */
 	XLogRecPtr	lsn;
 } QueuedFile;
@@ -56,6 +58,15 @@ extern bool deletion_queue_add(DeletionQueue *queue, TableFileKind kind,
  */
 extern void deletion_queue_add_metadata(DeletionQueue *queue, const MetadataLogEntry *version,
 										int64 size, bool is_redundant);
+
+/*
+ * Likewise for the metadata file that is current when its table is dropped.  The row says so,
+ * because the tags of that version can still claim the table's files.
+ */
+extern bool deletion_queue_add_last(DeletionQueue *queue, const char *location);
+
+/* Queues a data file with the table and the directory of another row.  Its delay begins now. */
+extern void deletion_queue_add_beside(const QueuedFile *other, const char *path, int64 size);
 
 /* Returns the queued_at of all the files that are added through this queue. */
 extern TimestampTz deletion_queue_time(const DeletionQueue *queue);
@@ -105,6 +116,9 @@ typedef struct DeletionHorizon
 
 /* Returns the current horizon. */
 extern DeletionHorizon deletion_horizon(void);
+
+/* Returns how much longer than necessary the worker may leave a file in the queue. */
+extern int64 deletion_slack_ms(void);
 
 /* Has the file waited long enough? */
 extern bool deletion_is_due(DeletionHorizon *horizon, const QueuedFile *file);

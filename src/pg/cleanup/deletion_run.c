@@ -6,9 +6,8 @@
  *
  * 1. The rows are grouped by table, and each group is checked and deleted by itself.
  *    After a failure, only the affected rows remain in the queue.
- * 2. A file is deleted only if it is due (deletion_queue.c), its table has no other
- *    owner (ownership.c) and does not refer to it, and it is really inside the
- *    recorded directory that its row names.  A dropped table waits for its clones (holds.c).
+ * 2. A file is deleted only if it is due (deletion_queue.c), nothing needs it (needed_files.c),
+ *    and it is really inside the recorded directory that its row names.
  * 3. A row is deleted after its file.  A crash in between leaves a row without a
  *    file, which the next run deletes.
  */
@@ -32,7 +31,6 @@
 #include "base/text.h"
 #include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
-#include "pg/catalog/commit_intent.h"
 #include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
@@ -41,6 +39,8 @@
 #include "pg/cleanup/deletion_run.h"
 #include "pg/cleanup/dropped_tables.h"
 #include "pg/cleanup/holds.h"
+#include "pg/cleanup/leftover_files.h"
+#include "pg/cleanup/needed_files.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/relation/access.h"
@@ -66,7 +66,8 @@ typedef struct QueueGroup
 {
 	const QueuedFile *first;	/* has the names that all rows share */
 	List	   *rows;
-	bool		has_contents;	/* is anything but metadata files due? */
+	FileClass	widest;			/* of the rows */
+	const QueuedFile *last_version; /* see deletion_queue_add_last() */
 	int64		versions;		/* the number of due metadata files */
 	bool		is_urgent;		/* has a file used up the run's slack? */
 
@@ -74,9 +75,8 @@ typedef struct QueueGroup
 	CleanupTable *table;
 	ObjectStore *store;			/* for deleting */
 	const char *directory;		/* location, with links resolved */
-	bool		is_purged;		/* is the table's last version due? */
+	FileDecision decision;
 	int64		references;		/* files that the table refers to */
-	bool		is_gc_disabled;
 	bool		keeps_log;		/* see note_skipped() */
 	const char *problem;		/* why no file may be deleted, or NULL */
 	bool		is_reported;	/* has a warning shown that problem? */
@@ -88,8 +88,9 @@ typedef struct QueueRow
 	ItemPointerData tid;
 	QueueGroup *group;
 	const char *path;
-	bool		is_metadata;
+	FileClass	class;
 	bool		is_in_log;
+	bool		is_last_version;
 	bool		is_obsolete;	/* must the file stay, but not the row? */
 	int64		written_until;	/* Unix ms; a newer file is not the queued one */
 	struct QueueRow *same_name;
@@ -171,11 +172,17 @@ add_row(QueueRun *run, const QueuedFile *file)
 	const char *name = location_name(path);
 	QueueRow   *first = find_name(run, path);
 
-	*row = (QueueRow) {file->tuple->t_self, group, path, has_metadata_name(name) || file->is_in_log,
-					   file->is_in_log};
+	row->tid = file->tuple->t_self;
+	row->group = group;
+	row->path = path;
+	row->class = file->is_in_log ? FILE_CLASS_VERSION : file_class(file->kind, name);
+	row->is_in_log = file->is_in_log;
+	row->is_last_version = file->is_last_version;
+	if (file->is_last_version)
+		group->last_version = deletion_queue_decode(run->rel, heap_copytuple(file->tuple));
 
 	/* A file catalog or a log reuses file names, when a table is recreated. */
-	row->written_until = row->is_in_log || (row->is_metadata && name[0] == 'v') ?
+	row->written_until = row->is_in_log || (has_metadata_name(name) && name[0] == 'v') ?
 		timestamp_to_unix_ms(file->queued_at) : PG_INT64_MAX;
 	if (first == NULL)
 		bytes_map_add(&run->names, text_as_bytes(name), row);
@@ -184,8 +191,8 @@ add_row(QueueRun *run, const QueuedFile *file)
 		row->same_name = first->same_name;
 		first->same_name = row;
 	}
-	group->has_contents |= !row->is_metadata;
-	group->versions += row->is_metadata;
+	group->widest = Max(group->widest, row->class);
+	group->versions += row->class == FILE_CLASS_VERSION;
 	group->is_urgent |= is_urgent(run, file);
 	group->rows = lappend(group->rows, row);
 	run->due++;
@@ -360,26 +367,21 @@ note_waiting(void *arg, const QueuedFile *file)
 }
 
 /*
- * A table that we cannot find may have been renamed by another engine, or dropped in
- * order to register it elsewhere.  Unless it was purged, its last version keeps its files.
+ * Implements FileCandidates.contains.  The table's other groups count too, since its metadata can
+ * be in another directory.
  */
-static const LakeTable *
-open_last_version(const QueueRun *run, const QueueGroup *group, MetadataListing listing)
+static bool
+is_candidate(void *arg, const char *location)
 {
-	const LakeTable *version = NULL;
+	const QueueRun *run = arg;
+	const char *path = real_path(run->group, location);
 
-	for (size_t i = listing.count; version == NULL && i-- > 0;)
+	for (QueueRow *row = find_name(run, path); row != NULL; row = row->same_name)
 	{
-		const char *path = real_path(group, listing.files[i].location);
-
-		for (QueueRow *row = find_name(run, path); row != NULL; row = row->same_name)
-		{
-			if (strcmp(real_path(group, row->path), path) == 0)
-				return NULL;
-		}
-		version = metadata_open_if_valid(group->store, listing.files[i].location);
+		if (strcmp(real_path(run->group, row->path), path) == 0)
+			return true;
 	}
-	return version;
+	return false;
 }
 
 /* lake_try callback: checks privileges and ownership, and finds the obsolete rows. */
@@ -389,8 +391,13 @@ check_group(void *arg)
 	QueueRun   *run = arg;
 	QueueGroup *group = run->group;
 	LakeServerOptions *server = palloc(sizeof *server);
-	const LakeTable *version;
-	MetadataListing listing;
+	FileCandidates candidates = {
+		.widest = group->widest,
+		.scope = OVERLAP_ANY_SNAPSHOT,
+		.keep = note_reference,
+		.contains = is_candidate,
+		.arg = run
+	};
 	ListCell   *cell;
 
 	options_get_server(get_foreign_server_oid(group->first->server, false), server);
@@ -410,33 +417,10 @@ check_group(void *arg)
 	}
 	confinement_apply(group->store,
 					  cleanup_table_location(group->table, group->first->metadata_directory));
-	if (holds_delay_deletion(group->table))
-	{
-		run->counts.kept += list_length(group->rows);
-		group->rows = NIL;
-		return;
-	}
-	/* An unresolved commit may yet bring files back into use. */
-	commit_intent_check_resolved(group->table->uuid, group->table->description);
-	listing = group->table->version != NULL ? ownership_check(group->table, OVERLAP_ANY_SNAPSHOT) :
-		ownership_check_dropped(group->table, OVERLAP_ANY_SNAPSHOT);
-	deletion_queue_visit(group->table->uuid, note_waiting, run);
-	version = group->table->version != NULL ? group->table->version :
-		open_last_version(run, group, listing);
-	group->is_purged = version == NULL;
-	if (group->is_purged)
-		return;
-
-	/* A catalog can set gc.enabled in its responses without storing it. */
-	group->is_gc_disabled = !version->format->cleanup->allows_deletion(version);
-	version = format_open_complete(lake_current_arena(), group->table->catalog->store, version);
-	group->is_gc_disabled |= !version->format->cleanup->allows_deletion(version);
-	if (table_visit_files(lake_current_arena(), group->table->catalog->store, version,
-						  group->has_contents ? VISIT_LIVE : VISIT_METADATA, note_reference,
-						  run) > 0)
-		ereport(ERROR,
-				errcode(ERRCODE_UNDEFINED_FILE),
-				errmsg("a manifest or manifest list of %s is missing", group->table->description));
+	candidates.table = group->table;
+	group->decision = needed_files_decide(&candidates);
+	if (!group->decision.awaits_clone)
+		deletion_queue_visit(group->table->uuid, note_waiting, run);
 }
 
 /* ---- deleting ---- */
@@ -474,7 +458,7 @@ guard_row(const QueueRun *run, const QueueRow *row)
 	if (row->group != group || row->is_obsolete)
 		deletion_guard_refuse("it has not been found to be unused");
 	deletion_guard_check(group->store, group->table->version, row->path);
-	if (!group->is_purged && group->references == 0)
+	if (!group->decision.is_purged && group->references == 0)
 		deletion_guard_refuse("the files of its table have not been listed");
 }
 
@@ -483,6 +467,15 @@ static bool
 is_batched(const QueueRow *row)
 {
 	return row->written_until == PG_INT64_MAX && !location_has_scheme(row->path, "file");
+}
+
+/* Returns the obstacle of a group's decision as a sentence. */
+static const char *
+describe_obstacle(const QueueGroup *group)
+{
+	const char *obstacle = group->decision.obstacle;
+
+	return psprintf("%c%s.", pg_ascii_toupper(obstacle[0]), obstacle + 1);
 }
 
 /*
@@ -505,8 +498,8 @@ delete_file(void *arg)
 		problem = "The path does not end in a file name.";
 	if (problem == NULL && row->is_in_log && group->keeps_log)
 		problem = "An earlier file of the table has not been deleted.";
-	if (problem == NULL && !row->is_metadata && group->is_gc_disabled)
-		problem = "Table property gc.enabled is false.";
+	if (problem == NULL && row->class != FILE_CLASS_VERSION && group->decision.obstacle != NULL)
+		problem = describe_obstacle(group);
 	if (problem == NULL)
 	{
 		check_directory(run, group, row->path);
@@ -537,7 +530,7 @@ finish_row(QueueRun *run, QueueRow *row, const char *problem)
 	{
 		extension_table_delete(run->rel, &row->tid);
 		run->counts.deleted++;
-		run->counts.deleted_versions += row->is_metadata;
+		run->counts.deleted_versions += row->class == FILE_CLASS_VERSION;
 		injection_point(row->is_in_log ? "deleted-log-file" : "deleted-file");
 		return;
 	}
@@ -549,7 +542,7 @@ finish_row(QueueRun *run, QueueRow *row, const char *problem)
 	if (run->warnings == MAX_WARNINGS || row->group->is_reported)
 		return;
 	run->warnings++;
-	row->group->is_reported = row->group->problem != NULL;
+	row->group->is_reported = row->group->problem != NULL || row->group->decision.obstacle != NULL;
 	ereport(WARNING,
 			errmsg("file \"%s\" remains in lake.deletion_queue", name_from_lake(row->path)),
 			errdetail_internal("%s", problem));
@@ -581,6 +574,32 @@ flush_batch(QueueRun *run)
 	run->batch_count = 0;
 }
 
+/* lake_try callback */
+static void
+find_leftovers(void *arg)
+{
+	const QueueGroup *group = ((const QueueRun *) arg)->group;
+
+	leftover_files_queue(group->table, group->last_version);
+}
+
+/* Queues the orphans of a purged table, unless its last version forbids deleting its data files. */
+static void
+queue_leftovers(QueueRun *run)
+{
+	const LakeTable *version = run->group->decision.last_version;
+	const char *problem;
+
+	if (version == NULL || run->group->problem != NULL ||
+		!version->format->cleanup->allows_deletion(version))
+		return;
+	if ((problem = try_step(find_leftovers, run)) != NULL)
+		ereport(WARNING,
+				errmsg("orphan files might remain in \"%s\"",
+					   name_from_lake(run->group->directory)),
+				errdetail_internal("%s", problem));
+}
+
 /* Deletes one file and its row, or keeps both and warns. */
 static void
 process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
@@ -597,9 +616,11 @@ process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
 		return;
 	}
 	ExecClearTuple(slot);
-	if (row->is_in_log)
+	if (row->is_in_log || row->is_last_version)
 		flush_batch(run);
 	run->row = row;
+	if (row->is_last_version)
+		queue_leftovers(run);
 	if (row->is_obsolete && row->group->problem == NULL)
 		extension_table_delete(run->rel, &row->tid);
 	else if ((problem = try_step(delete_file, run)) != NULL || !is_batched(row))
@@ -613,7 +634,7 @@ process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
 /*
  * list_sort comparator.  A stale writer notices that its commit has taken a freed name only
  * if all earlier files of the log are gone, so those are deleted in order.  They come last,
- * because an interrupted run recognizes a dropped table by its last commit.
+ * because an interrupted run recognizes a dropped table by its last commit or version.
  */
 static int
 compare_rows(const ListCell *a, const ListCell *b)
@@ -621,8 +642,33 @@ compare_rows(const ListCell *a, const ListCell *b)
 	const QueueRow *left = lfirst(a);
 	const QueueRow *right = lfirst(b);
 
-	return left->is_in_log != right->is_in_log ? left->is_in_log - right->is_in_log :
-		strcmp(left->path, right->path);
+	if (left->is_last_version != right->is_last_version)
+		return left->is_last_version - right->is_last_version;
+	if (left->is_in_log != right->is_in_log)
+		return left->is_in_log - right->is_in_log;
+	return strcmp(left->path, right->path);
+}
+
+/* Releases what a purged table has retained, after some of its files, or all, have been deleted. */
+static void
+finish_purge(const QueueGroup *group, bool is_complete)
+{
+	const CleanupTable *table = group->table;
+
+	/* This needs the record of the drop, which the first deletion makes void. */
+	if (group->decision.last_version != NULL)
+		hold_release_unrecorded(table, group->decision.last_version);
+	if (!is_complete)
+		return;
+	hold_release(table);
+
+	/*
+	 * A table that was renamed has several groups, and its last version may
+	 * be in another.
+	 */
+	if (group->last_version != NULL || group->decision.last_version == NULL)
+		holds_forget_purged(table);
+	history_events_expire(table->server, table->uuid, table->metadata_directory, PG_INT64_MAX);
 }
 
 /* Checks a group, then deletes its files until the run has deleted max_files. */
@@ -644,26 +690,24 @@ process_group(QueueRun *run, QueueGroup *group, int64 max_files, TupleTableSlot 
 		group->problem = try_step(check_group, run);
 	run->counts.check_ms += TimestampDifferenceMilliseconds(start, GetCurrentTimestamp());
 	progress_phase("deleting files");
-	if (group->first->is_by_path)
+	if (group->first->is_by_path || group->last_version != NULL)
 		list_sort(group->rows, compare_rows);
 	MemoryContextSwitchTo(run->scratch);
 	foreach(cell, group->rows)
 	{
 		progress_advance(PROGRESS_FILES, 1);
 		run->counts.has_more = run->counts.deleted + run->batch_count >= max_files;
-		if (run->counts.has_more)
+		if (group->decision.awaits_clone && group->decision.obstacle != NULL)
+			finish_row(run, lfirst(cell), describe_obstacle(group));
+		else if (group->decision.awaits_clone || run->counts.has_more)
 			run->counts.kept++;
 		else
 			process_row(run, lfirst(cell), slot);
 		MemoryContextReset(run->scratch);
 	}
 	flush_batch(run);
-	if (group->is_purged && run->counts.deleted > before.deleted && run->counts.kept == before.kept)
-	{
-		hold_release(group->table);
-		history_events_expire(group->table->server, group->table->uuid,
-							  group->table->metadata_directory, PG_INT64_MAX);
-	}
+	if (group->decision.is_purged && run->counts.deleted > before.deleted)
+		finish_purge(group, run->counts.kept == before.kept);
 	MemoryContextSwitchTo(run->context);
 	MemoryContextDelete(context);
 }
@@ -687,8 +731,11 @@ process_groups(QueueRun *run, int64 max_files, int max_ms)
 		QueueGroup *group = list_nth(run->groups, (first + i) % count);
 
 		if ((group->is_urgent || group->versions > MANY_VERSIONS) &&
-			ownership_try_deletion(group->first->server, group->first->uuid))
+			ownership_begin_deletion(group->first->server, group->first->uuid))
+		{
 			process_group(run, group, max_files, slot);
+			ownership_end_deletion(group->first->uuid);
+		}
 		else
 			run->counts.kept += list_length(group->rows);
 		if (max_ms > 0 && TimestampDifferenceExceeds(start, GetCurrentTimestamp(), max_ms))

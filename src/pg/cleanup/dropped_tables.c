@@ -151,6 +151,31 @@ dropped_table_find(const char *schema, const char *name, const TimestampTz *drop
 	return found;
 }
 
+Oid
+dropped_table_owner(const char *uuid)
+{
+	Relation	rel = private_table_open("dropped_tables", AccessShareLock);
+	SysScanDesc scan = system_scan_all(RelationGetRelid(rel), NULL);
+	const char *wanted = name_from_lake(uuid);
+	Oid			owner = InvalidOid;
+	int			count = 0;
+	HeapTuple	row;
+
+	while ((row = system_next(scan)) != NULL)
+	{
+		Datum		values[DROPPED_COLUMNS];
+		bool		nulls[DROPPED_COLUMNS];
+
+		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
+		if (strcmp(TextDatumGetCString(values[DROPPED_UUID]), wanted) != 0)
+			continue;
+		owner = DatumGetObjectId(values[DROPPED_OWNER]);
+		count++;
+	}
+	table_close(rel, NoLock);
+	return count == 1 ? owner : InvalidOid;
+}
+
 bool
 dropped_table_lock(const DroppedTable *table)
 {

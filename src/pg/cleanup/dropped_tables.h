@@ -44,6 +44,12 @@ extern DroppedTable *dropped_table_find(const char *schema, const char *name,
 extern List *dropped_tables_list(const char *schema, const char *name);
 
 /*
+ * Returns the owner in the record of the table with this UUID, even if that is void.  The result is
+ * InvalidOid if there is no such record, or more than one.
+ */
+extern Oid	dropped_table_owner(const char *uuid);
+
+/*
  * Deletes the record, and takes the table's files out of the queue.  The caller must have called
  * dropped_table_lock().  Raises 55006 if another transaction is first.
  */

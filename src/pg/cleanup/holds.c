@@ -5,8 +5,8 @@
  *
  * 1. A held snapshot does not expire.  Its tag tells that to other engines.
  *
- * 2. No file of a table is deleted while a hold names a snapshot that the table lacks, as a dropped
- * one does.  Nor are those of a merged clone, during its retention.
+ * 2. A clone's claim is recorded twice, as a row and as a tag, and either keeps its files; see
+ * needed_files.c.
  *
  * 3. A hold ends only when the holder's own files are deleted.  Until then, a query, a backup or
  * lake.undrop_table() could need the shared ones.  Together with the previous rule, this keeps the
@@ -14,7 +14,8 @@
  *
  * 4. The absence of a row proves nothing, since tags reach a database without their holds, for
  * example by logical replication.  So the row of an ended hold stays until its tag is gone, and a
- * tag without a row keeps its snapshot, and the files of a dropped table, until it is dropped.
+ * tag without a row keeps its snapshot, and the files of a dropped table, until it is dropped
+ * or the clone is purged here.
  *
  * The rows name tables by UUID, so they are not affected by renaming, dumping or replacing a
  * foreign table or its server.
@@ -37,6 +38,7 @@
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/confine_table.h"
+#include "pg/cleanup/dropped_tables.h"
 #include "pg/cleanup/holds.h"
 #include "pg/config/guc.h"
 #include "pg/config/option_value.h"
@@ -81,7 +83,10 @@ void
 hold_record(const Hold *hold, const LakeServerOptions *server)
 {
 	Relation	rel = private_table_open("snapshot_holds", RowExclusiveLock);
-	bool		nulls[HOLD_COLUMNS] = {[HOLD_MERGED_INTO] = true,[HOLD_KEPT_UNTIL] = true};
+	bool		nulls[HOLD_COLUMNS] = {
+		[HOLD_MERGED_INTO] = !hold->is_merged,
+		[HOLD_KEPT_UNTIL] = hold->kept_until == 0,
+	};
 	Datum		values[HOLD_COLUMNS] = {
 		[HOLD_HOLDER_UUID] = CStringGetTextDatum(name_from_lake(hold->holder_uuid)),
 		[HOLD_SOURCE_UUID] = CStringGetTextDatum(name_from_lake(hold->source_uuid)),
@@ -95,6 +100,8 @@ hold_record(const Hold *hold, const LakeServerOptions *server)
 		[HOLD_DIRECTORY] = CStringGetTextDatum(name_from_lake(hold->directory)),
 		[HOLD_ID_RANGES] = CStringGetTextDatum(hold->id_ranges),
 		[HOLD_IS_PAST] = BoolGetDatum(hold->is_past),
+		[HOLD_MERGED_INTO] = Int64GetDatum(hold->merged_into),
+		[HOLD_KEPT_UNTIL] = TimestampTzGetDatum(hold->kept_until),
 	};
 
 	extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
@@ -224,8 +231,8 @@ hold_is_merged(const char *holder_uuid)
 	return holds != NIL && ((Hold *) linitial(holds))->is_merged;
 }
 
-static bool
-delays_purge(const char *uuid)
+bool
+holds_delay_purge(const char *uuid)
 {
 	foreach_ptr(const Hold, hold, find_holds("snapshot_holds_pkey", uuid))
 	{
@@ -234,26 +241,6 @@ delays_purge(const char *uuid)
 			return true;
 	}
 	return holds_on(uuid) != NIL;
-}
-
-/*
- * A table that has been brought back can lack a held snapshot.  No tag was committed to it while it
- * was dropped, so nothing made a concurrent expiration conflict with the clone.
- */
-bool
-holds_delay_deletion(const CleanupTable *table)
-{
-	if (table->version == NULL)
-		return delays_purge(table->uuid);
-	foreach_ptr(const Hold, hold, holds_on(table->uuid))
-	{
-		if (hold->snapshot_id != -1 &&
-			strcmp(hold->catalog, registry_catalog_key(table->server)) == 0 &&
-			table_find_snapshot(lake_current_arena(), table->version, table->catalog->store,
-								hold->snapshot_id) == NULL)
-			return true;
-	}
-	return false;
 }
 
 List *
@@ -390,22 +377,12 @@ find_unknown_tags(const LakeTable *table)
 	return tags;
 }
 
-static int
-errhint_unknown_tag(void)
+const char *
+holds_find_unknown_tag(const LakeTable *table)
 {
-	return errhint("Once that clone and all clones of it are gone, the owner of the foreign server can remove the tag with lake.drop_tag().");
-}
+	List	   *tags = find_unknown_tags(table);
 
-void
-holds_check_purge(const LakeTable *table)
-{
-	foreach_ptr(const SnapshotRef, tag, find_unknown_tags(table))
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("a clone might share the files of the table"),
-				errdetail("Tag \"%s\" in \"%s\" belongs to a clone that this database has no record of.",
-						  name_from_lake(tag->name), name_from_lake(table->metadata_location)),
-				errhint_unknown_tag());
+	return tags == NIL ? NULL : ((const SnapshotRef *) linitial(tags))->name;
 }
 
 const ExpiryRules *
@@ -465,8 +442,9 @@ changes_tag(const LakeTable *before, const LakeTable *after, const char *name)
 		 new->max_ref_age_ms != old->max_ref_age_ms);
 }
 
-void
-holds_check_change(const LakeRelation *relation, const LakeTable *after)
+/* Raises an error if a change concerns the snapshot or the tag of a hold. */
+static void
+check_recorded_clones(const LakeRelation *relation, const LakeTable *after)
 {
 	foreach_ptr(const Hold, hold, holds_on(relation->table->uuid))
 	{
@@ -481,8 +459,9 @@ holds_check_change(const LakeRelation *relation, const LakeTable *after)
 	}
 }
 
-void
-holds_check_unknown_tags(const LakeRelation *relation, const LakeTable *after, bool is_drop_tag)
+/* Likewise for the tags that have no hold. */
+static void
+check_unknown_clones(const LakeRelation *relation, const LakeTable *after, bool is_drop_tag)
 {
 	bool		may_drop = is_drop_tag && has_privs_of_role(GetUserId(), relation->server->owner);
 
@@ -496,7 +475,7 @@ holds_check_unknown_tags(const LakeRelation *relation, const LakeTable *after, b
 						   (long long) tag->snapshot_id, relation->name),
 					errdetail("Tag \"%s\" belongs to a clone that this database has no record of.",
 							  name_from_lake(tag->name)),
-					errhint_unknown_tag());
+					errhint("Once that clone and all clones of it are gone, the owner of the foreign server can remove the tag with lake.drop_tag()."));
 	}
 	foreach_ptr(const SnapshotRef, tag, find_unknown_tags(after))
 	{
@@ -508,6 +487,13 @@ holds_check_unknown_tags(const LakeRelation *relation, const LakeTable *after, b
 					errmsg("unacceptable tag name \"%s\"", name_from_lake(tag->name)),
 					errdetail("The prefix \"%s\" is reserved for the tags of clones.", TAG_PREFIX));
 	}
+}
+
+void
+holds_check_change(const LakeRelation *relation, const LakeTable *after, bool is_drop_tag)
+{
+	check_recorded_clones(relation, after);
+	check_unknown_clones(relation, after, is_drop_tag);
 }
 
 /* A copy of the table in another catalog has the same UUID, but tags of its own. */
@@ -528,20 +514,6 @@ void
 holds_forget_ended(const LakeRelation *committed)
 {
 	forget_ended(committed->server, committed->table->uuid, committed->table);
-}
-
-void
-holds_check_committed(const LakeRelation *committed, const LakeTable *pending)
-{
-	foreach_ptr(const Hold, hold, holds_on(pending->uuid))
-	{
-		if (loses_snapshot(committed->store, pending, committed->table, hold->snapshot_id))
-			ereport(ERROR,
-					errcode(ERRCODE_OBJECT_IN_USE),
-					errmsg("cannot drop or merge lake table \"%s\" because a clone shares its uncommitted changes",
-						   committed->name),
-					errhint("Commit the transaction first."));
-	}
 }
 
 /* ---- the holder ---- */
@@ -590,10 +562,49 @@ is_holder(const Hold *hold, const CleanupTable *purged)
 				errmsg("keeping the files of %s that clone %s shares", hold->source_name,
 					   hold->holder_name),
 				errdetail("A table with the clone's UUID was purged, but version 0.8.0 did not record the clone's directory."),
-				errhint("If the clone no longer exists, a superuser can delete its row from lake_private.snapshot_holds."));
+				errhint("If the clone no longer exists, a superuser can set its kept_until in lake_private.snapshot_holds to -infinity."));
 	return hold->directory != NULL &&
 		path_is_below(cleanup_table_path(purged, purged->metadata_directory),
 					  cleanup_table_path(purged, hold->directory));
+}
+
+/* Returns the owner of the managed table with this UUID, which may be dropped, or InvalidOid. */
+static Oid
+find_owner(const LakeServerOptions *server, const char *uuid)
+{
+	Oid			relid = managed_find(server->oid, uuid);
+
+	return OidIsValid(relid) ? relation_owner(relid) : dropped_table_owner(uuid);
+}
+
+/*
+ * A role that can write its table's files can make that look like any clone.  So only a table of
+ * the source's owner counts.  That role could as well delete the source's files by hand.
+ */
+void
+hold_release_unrecorded(const CleanupTable *holder, const LakeTable *clone)
+{
+	Hold		hold = {
+		.holder_uuid = holder->uuid,
+		.source_uuid = table_property(lake_current_arena(), clone, PROPERTY_CLONE_OF),
+		.holder_name = "",
+		.source_name = "",
+		.directory = clone->location,
+		.id_ranges = "",
+		.kept_until = HOLD_ENDED
+	};
+	Oid			clone_owner;
+	Oid			source_owner;
+
+	if (hold.source_uuid == NULL || hold.directory == NULL ||
+		find_rows("snapshot_holds_pkey", holder->uuid) != NIL ||
+		managed_find_all(holder->uuid) != NIL)
+		return;
+	clone_owner = dropped_table_owner(holder->uuid);
+	source_owner = find_owner(holder->server, hold.source_uuid);
+	if (OidIsValid(clone_owner) && OidIsValid(source_owner) &&
+		has_privs_of_role(clone_owner, source_owner))
+		hold_record(&hold, holder->server);
 }
 
 void
@@ -612,6 +623,11 @@ hold_release(const CleanupTable *holder)
 			update_row(hold, false);
 		confine_unshare(holder);
 	}
-	if (!managed_uuid_is_taken(holder->server, holder->options, holder->uuid))
-		forget_ended(holder->server, holder->uuid, NULL);
+}
+
+void
+holds_forget_purged(const CleanupTable *source)
+{
+	if (!managed_uuid_is_taken(source->server, source->options, source->uuid))
+		forget_ended(source->server, source->uuid, NULL);
 }

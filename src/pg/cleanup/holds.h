@@ -31,10 +31,11 @@ typedef struct Hold
 	const char *id_ranges;		/* see id_range_find() */
 	bool		is_past;		/* was another version than the head cloned? */
 
-	/* hold_record() ignores the rest. */
 	bool		is_merged;		/* has a merge replaced the holder? */
 	int64		merged_into;	/* the source's snapshot before that, or -1 */
 	TimestampTz kept_until;		/* when that state expires, or 0 */
+
+	/* hold_record() ignores the rest. */
 	TimestampTz created_at;
 	const char *catalog;
 	ItemPointerData tid;
@@ -52,8 +53,8 @@ extern void hold_update(const Hold *hold);
 /* Returns is_merged for the holder with this UUID, or false if there is none. */
 extern bool hold_is_merged(const char *holder_uuid);
 
-/* Must a table's queued files stay, although they are due?  It has no version if it is dropped. */
-extern bool holds_delay_deletion(const CleanupTable *table);
+/* Must the files of the dropped table with this UUID stay, for a clone or as a merged one? */
+extern bool holds_delay_purge(const char *uuid);
 
 /* Returns the Holds on the table with this UUID, which may be NULL. */
 extern List *holds_on(const char *source_uuid);
@@ -82,14 +83,20 @@ extern bool hold_tag_is_released(const LakeRelation *relation, const SnapshotRef
  */
 extern void holds_record_directories(Oid server);
 
-/*
- * Raises 55000 if a table has the tag of a clone that this database has no record of.  Nothing
- * would make the deletion of its files wait.
- */
-extern void holds_check_purge(const LakeTable *table);
+/* Returns the name of a tag whose clone this database has no record of, or NULL. */
+extern const char *holds_find_unknown_tag(const LakeTable *table);
 
-/* Ends the hold, if any, of a dropped table whose files are gone, and forgets those on it. */
+/*
+ * Records the end of a hold whose row is missing, so that its tag can expire.  clone is the last
+ * version of a managed table whose files are being deleted.
+ */
+extern void hold_release_unrecorded(const CleanupTable *holder, const LakeTable *clone);
+
+/* Ends the hold, if any, of a dropped table whose files are gone. */
 extern void hold_release(const CleanupTable *holder);
+
+/* Deletes the rows of the ended holds on a table whose last version, with its tags, is gone. */
+extern void holds_forget_purged(const CleanupTable *source);
 
 /*
  * Returns rules that also keep the held snapshots and a clone's base, and that expire the tags of
@@ -98,24 +105,20 @@ extern void hold_release(const CleanupTable *holder);
 extern const ExpiryRules *holds_extend_rules(const LakeRelation *relation,
 											 const ExpiryRules *rules);
 
-/* Raises 2BP01 if a later version of a table has lost a held snapshot, or has changed its tag. */
-extern void holds_check_change(const LakeRelation *relation, const LakeTable *after);
-
 /*
- * Likewise if it has changed the tag of a clone that this database has no record of.  Only the
- * server's owner may do that, with lake.drop_tag(), and not while the clone is a managed table.
- * Raises 42939 if it has added such a tag.
+ * Protects the tags of clones, which keep other engines from deleting the shared files.
+ *
+ * Raises 2BP01 if a later version of a table has lost a held snapshot, or has changed a clone's
+ * tag.  If this database has no record of the clone, and it is not a managed table, the server's
+ * owner may remove its tag with lake.drop_tag().  Raises 42939 if the version has added such a tag.
  */
-extern void holds_check_unknown_tags(const LakeRelation *relation, const LakeTable *after,
-									 bool is_drop_tag);
+extern void holds_check_change(const LakeRelation *relation, const LakeTable *after,
+							   bool is_drop_tag);
 
 /*
  * Deletes the rows of the ended holds whose tags this version of their source lacks.  It must be a
  * committed one, since DROP TABLE discards the transaction's changes.
  */
 extern void holds_forget_ended(const LakeRelation *committed);
-
-/* Raises 55006 if a hold needs a snapshot that this committed version of a table lacks. */
-extern void holds_check_committed(const LakeRelation *committed, const LakeTable *pending);
 
 #endif							/* LAKE_HOLDS_H */

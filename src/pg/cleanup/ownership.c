@@ -39,8 +39,9 @@
 
 /*
  * A deletion run can cover more tables than the lock table has room for.  So it locks their server,
- * and only tests the lock of each table.  Adoption does the reverse: it locks the table, and only
- * waits for the runs that may have tested that lock already.
+ * and each table only while it deletes that table's files.  Adoption locks the table, and also
+ * waits for the end of the runs that may have passed it already, whose deleted rows are still
+ * visible.
  */
 enum
 {
@@ -75,11 +76,17 @@ note_server(void *arg, const QueuedFile *file)
 }
 
 void
+ownership_lock_reuse(const char *uuid)
+{
+	(void) LockAcquire(lock_tag(LOCK_TABLE, uuid), RowExclusiveLock, false, false);
+}
+
+void
 ownership_lock_adoption(const char *uuid)
 {
 	List	   *servers = NIL;
 
-	(void) LockAcquire(lock_tag(LOCK_TABLE, uuid), RowExclusiveLock, false, false);
+	ownership_lock_reuse(uuid);
 	deletion_queue_visit(uuid, note_server, &servers);
 	foreach_node(String, server, servers)
 	{
@@ -89,13 +96,16 @@ ownership_lock_adoption(const char *uuid)
 }
 
 bool
-ownership_try_deletion(const char *server, const char *uuid)
+ownership_begin_deletion(const char *server, const char *uuid)
 {
 	(void) LockAcquire(lock_tag(LOCK_SERVER, server), ShareLock, false, false);
-	if (LockAcquire(lock_tag(LOCK_TABLE, uuid), ShareLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
-		return false;
+	return LockAcquire(lock_tag(LOCK_TABLE, uuid), ShareLock, false, true) != LOCKACQUIRE_NOT_AVAIL;
+}
+
+void
+ownership_end_deletion(const char *uuid)
+{
 	LockRelease(lock_tag(LOCK_TABLE, uuid), ShareLock, false);
-	return true;
 }
 
 void

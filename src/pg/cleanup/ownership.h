@@ -39,11 +39,18 @@ extern const char *ownership_describe_root(const TableRoot *root);
 /* Serializes the choice of directories for all servers that have this one's owner. */
 extern void ownership_lock_placement(const LakeServerOptions *server);
 
-/* Keeps a table's queued files, to use them again.  Waits for any deletion that has begun. */
+/* Keeps a table's files, to make old ones current again.  Waits while any are being deleted. */
+extern void ownership_lock_reuse(const char *uuid);
+
+/* Likewise, but also waits until the queue shows which files have been deleted. */
 extern void ownership_lock_adoption(const char *uuid);
 
-/* Prepares to delete files that a server has queued.  Returns false if they are being adopted. */
-extern bool ownership_try_deletion(const char *server, const char *uuid);
+/*
+ * Prepares to delete a table's files that a server has queued.  Returns false if they are being
+ * used again.  Otherwise, that is prevented until ownership_end_deletion() is called.
+ */
+extern bool ownership_begin_deletion(const char *server, const char *uuid);
+extern void ownership_end_deletion(const char *uuid);
 
 /* Prepares to delete a table's files without the queue.  Waits for any adoption. */
 extern void ownership_lock_purge(const char *uuid);

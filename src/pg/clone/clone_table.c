@@ -578,15 +578,12 @@ clone_reset(const Definition *clone, const Definition *source, const LakeSchema 
 			bool is_recoverable, int64 merged_into)
 {
 	const LakeRelation *old = clone->relation;
-	const PendingTable *log = pending_find(old);
 	CloneSource head = {source, relation_resolve(source->relation, &main_head)};
 	DroppedTable *dropped = NULL;
 	const LakeTable *table;
 	const char *obstacle;
 
 	Assert(clone->owner == source->owner);
-	if (log != NULL)
-		holds_check_committed(pending_base(log), log->relation->table);
 	if (is_recoverable)
 		dropped = describe_previous(clone);
 	if (base != NULL && (obstacle = definition_follow(clone, source, base)) != NULL)

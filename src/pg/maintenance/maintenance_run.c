@@ -23,6 +23,7 @@
 #include "utils/timestamp.h"
 
 #include "pg/catalog/catalog_identity.h"
+#include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
 #include "pg/config/guc.h"
 #include "pg/datum/value_from_datum.h"
@@ -405,13 +406,6 @@ resolve_commits(void *arg)
 		run->outcomes = lappend(run->outcomes, pstrdup(outcome));
 		MemoryContextSwitchTo(caller);
 	}
-}
-
-/* Returns how much longer than necessary the worker may leave a file in the queue. */
-static int64
-deletion_slack_ms(void)
-{
-	return lake_deletion_delay_s * INT64CONST(1000) / 10;
 }
 
 /* The interval between runs uses up to an hour of the slack, and remote tables get the rest. */

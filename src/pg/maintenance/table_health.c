@@ -14,11 +14,11 @@
 #include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 
+#include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
-#include "pg/catalog/commit_intent.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/holds.h"
-#include "pg/cleanup/ownership.h"
+#include "pg/cleanup/needed_files.h"
 #include "pg/config/guc.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
@@ -150,6 +150,8 @@ typedef struct DeletionStatus
 	DeletionHorizon horizon;	/* set with the first row */
 	bool		is_held;		/* has a file waited for longer than the
 								 * delay? */
+	FileClass	overdue;		/* widest class that the worker should have
+								 * deleted by now */
 	const char *blocked_by;
 } DeletionStatus;
 
@@ -165,23 +167,37 @@ count_row(void *arg, const QueuedFile *file)
 		status->horizon = deletion_horizon();
 	if (!status->is_held && !RecoveryInProgress() && file->queued_at <= status->horizon.cutoff)
 		status->is_held = !deletion_is_due(&status->horizon, file);
+	if (TimestampTzPlusMilliseconds(file->queued_at, deletion_slack_ms()) <= status->horizon.cutoff)
+		status->overdue = Max(status->overdue, file_class(file->kind, location_name(file->path)));
 }
 
-/* lake_try callback: raises the error that would stop the deletion, or sets blocked_by. */
+/* FileVisitor */
+static void
+ignore_file(void *arg, TableFileKind kind, const char *location, int64 size)
+{
+}
+
+/*
+ * lake_try callback: raises the error that would stop the deletion, or sets blocked_by.  Manifests
+ * are read only if a file is overdue, since a monitor would otherwise read them in each call.
+ */
 static void
 check_deletion(void *arg)
 {
 	DeletionStatus *status = arg;
 	const CleanupTable *table = cleanup_table_of(status->relation);
-	const LakeTable *version = table->version;
-	const TableDirectories *named = table_directories(lake_current_arena(), version);
+	const TableDirectories *named = table_directories(lake_current_arena(), table->version);
+	const FileCandidates candidates = {
+		.table = table,
+		.widest = status->overdue == FILE_CLASS_CONTENTS ? FILE_CLASS_CONTENTS : FILE_CLASS_NONE,
+		.scope = OVERLAP_READERS,
+		.keep = ignore_file
+	};
+	FileDecision decision;
 
 	if (!RecoveryInProgress())
-	{
 		catalog_identity_check();
-		commit_intent_check_resolved(table->uuid, table->description);
-	}
-	(void) ownership_check(table, OVERLAP_READERS);
+	decision = needed_files_decide(&candidates);
 	for (int i = 0; i < named->count; i++)
 	{
 		if (cleanup_table_find(table, cleanup_table_path(table, named->locations[i])) == NULL)
@@ -190,10 +206,8 @@ check_deletion(void *arg)
 	}
 	if (status->is_held)
 		status->blocked_by = "an open transaction or a standby may still read the files";
-	if (holds_delay_deletion(table))
-		status->blocked_by = "a clone needs a snapshot that the table has lost; see lake.clones";
-	if (!version->format->cleanup->allows_deletion(version))
-		status->blocked_by = "table property gc.enabled is false";
+	if (decision.obstacle != NULL)
+		status->blocked_by = decision.obstacle;
 	if (status->relation->store->is_managed)
 		status->blocked_by = "the catalog manages the storage, and deletes files itself";
 }

@@ -343,8 +343,7 @@ check_result(const ClientCommit *commit, const TableUpdates *updates)
 			check_snapshot(commit, json_get_int64(updates->updates.items[i].json, "snapshot-id"));
 	}
 	check_refs(commit);
-	holds_check_change(commit->before, table);
-	holds_check_unknown_tags(commit->before, table, false);
+	holds_check_change(commit->before, table, false);
 	error_context_stack = context.previous;
 }
 

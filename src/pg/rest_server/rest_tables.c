@@ -402,11 +402,19 @@ maps_shared_table(Oid relid, const LakeTableOptions *options)
 									&handle) && holds_involve(&server, handle.location);
 }
 
-/* lake_try callback */
+/* lake_try callback: raises an error if the table has the tag of a clone without a hold. */
 static void
 check_tags(void *relid)
 {
-	holds_check_purge(lake_relation_open_latest(*(Oid *) relid)->table);
+	const char *tag = holds_find_unknown_tag(lake_relation_open_latest(*(Oid *) relid)->table);
+
+	if (tag != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("a clone might share the files of the table"),
+				errdetail("Tag \"%s\" belongs to a clone that this database has no record of.",
+						  name_from_lake(tag)),
+				errhint("Use DROP TABLE or lake.drop_table() in PostgreSQL, which keep the shared files."));
 }
 
 static void

@@ -42,7 +42,6 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
-#include "pg/cleanup/holds.h"
 #include "pg/cleanup/other_tables.h"
 #include "pg/cleanup/past_definitions.h"
 #include "pg/cleanup/recorded_directories.h"
@@ -296,8 +295,6 @@ drop_transactional(Followed *followed)
 
 	if (error != NULL && error->sqlerrcode != ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE)
 		ReThrowError(error);
-	if (log != NULL)
-		holds_check_committed(pending_base(log), log->relation->table);
 	if (followed->options.location != NULL)
 		directories_rename(&followed->server_options, ident, NULL);
 	else

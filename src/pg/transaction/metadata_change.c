@@ -21,6 +21,7 @@
 
 #include "base/sort.h"
 #include "pg/cleanup/holds.h"
+#include "pg/cleanup/ownership.h"
 #include "pg/config/selector.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_chain.h"
@@ -197,6 +198,9 @@ check_restored_files(const LakeRelation *relation, const HistoryChange *change, 
 		check.trusted = NULL;
 	else if (check.trusted != NULL && check.trusted->id == snapshot_id)
 		return;
+
+	/* The files must not be deleted between this check and COMMIT. */
+	ownership_lock_reuse(relation->table->uuid);
 	check.arena = lake_arena_create(lake_arena_of(CurrentMemoryContext),
 									"lake snapshot check");
 	check.target = table_find_snapshot(check.arena, check.pending->table,
@@ -255,10 +259,8 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 	/* In another catalog, setting a property can take a further privilege. */
 	copy->records_bases = catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION);
 	attempt = add_change(relation, copy, 0, NULL);
-	holds_check_change(relation, pending_get(relation)->relation->table);
-	if (change->ref != NULL)
-		holds_check_unknown_tags(relation, pending_get(relation)->relation->table,
-								 change->kind == HISTORY_DROP_REF);
+	holds_check_change(relation, pending_get(relation)->relation->table,
+					   change->kind == HISTORY_DROP_REF);
 	holds_forget_ended(pending_base(pending_get(relation)));
 	if (has_moved != NULL)
 		*has_moved = moves_ref(change, &attempt);

@@ -34,7 +34,7 @@ step s2_delete_all	{ DO $$BEGIN PERFORM lake.process_deletions(); END$$; SELECT 
 step s2_undrop		{ SELECT lake.undrop_table('t'); }
 step s2_truncate	{ TRUNCATE t; }
 step s2_expire		{ SELECT deleted_data_files_count FROM lake.expire_snapshots('t', now() + '1 hour'); }
-step s2_delete_due	{ DO $$BEGIN PERFORM lake.process_deletions(); END$$; SELECT deletion_blocked_by FROM lake.table_health('t'); }
+step s2_delete_due	{ SET client_min_messages = error; DO $$BEGIN PERFORM lake.process_deletions(); END$$; SELECT deletion_blocked_by FROM lake.table_health('t'); RESET client_min_messages; }
 step s2_read		{ TABLE t; }
 step s2_commit		{ COMMIT; }
 

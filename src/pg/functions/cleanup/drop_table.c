@@ -10,6 +10,7 @@
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
 
+#include "base/text.h"
 #include "io/store.h"
 #include "pg/catalog/catalog_error.h"
 #include "pg/catalog/catalog_identity.h"
@@ -22,7 +23,9 @@
 #include "pg/functions/change_table.h"
 #include "pg/functions/cleanup/drop_table.h"
 #include "pg/functions/manage/catalog_functions.h"
+#include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/cleanup.h"
@@ -34,6 +37,7 @@ PG_FUNCTION_INFO_V1(lakefdw_drop_table);
 typedef struct Purge
 {
 	DeletionQueue *queue;
+	const char *last_version;	/* its location, if it can have tags */
 	int64		foreign_files;	/* files outside the table's directories */
 } Purge;
 
@@ -42,8 +46,13 @@ static void
 queue_file(void *arg, TableFileKind kind, const char *location, int64 size)
 {
 	Purge	   *purge = arg;
+	bool		is_queued;
 
-	if (!deletion_queue_add(purge->queue, kind, location, size))
+	if (kind == TABLE_FILE_METADATA && strings_equal(location, purge->last_version))
+		is_queued = deletion_queue_add_last(purge->queue, location);
+	else
+		is_queued = deletion_queue_add(purge->queue, kind, location, size);
+	if (!is_queued)
 		purge->foreign_files++;
 }
 
@@ -95,9 +104,8 @@ note_history_file(void *names, const QueuedFile *file)
 		bytes_map_add(names, text_as_bytes(pstrdup(name)), names);
 }
 
-/* Nobody can remove the orphans of a dropped table, which a damaged history index leaves. */
-static void
-queue_lost_segments(Purge *purge, ObjectStore *store, const LakeTable *table)
+void
+visit_lost_segments(ObjectStore *store, const LakeTable *table, FileVisitor visitor, void *arg)
 {
 	LakeArena  *arena = lake_current_arena();
 	const CleanupOps *cleanup = table->format->cleanup;
@@ -108,7 +116,7 @@ queue_lost_segments(Purge *purge, ObjectStore *store, const LakeTable *table)
 		return;
 	bytes_map_init(&queued, arena);
 	deletion_queue_visit(table->uuid, note_history_file, &queued);
-	cleanup->visit_lost_segments(arena, store, table, &queued, queue_file, purge);
+	cleanup->visit_lost_segments(arena, store, table, &queued, visitor, arg);
 }
 
 TimestampTz
@@ -129,10 +137,11 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 	bool		is_clone = table_property(arena, table, PROPERTY_CLONE_OF) != NULL;
 	size_t		missing;
 
-	holds_check_purge(table);
+	if (table->format->cleanup->list_metadata != NULL)
+		purge.last_version = table->metadata_location;
 	queue_old_versions(&purge, listing);
 	if (with_contents)
-		queue_lost_segments(&purge, store, table);
+		visit_lost_segments(store, table, queue_file, &purge);
 	missing = table_visit_files(arena, store, table,
 								is_clone ? VISIT_UNSHARED :
 								with_contents ? VISIT_ALL : VISIT_METADATA,
@@ -307,6 +316,33 @@ drop_entry(Catalog *catalog, TableIdent ident, const LakeTable *expected)
 	return last;
 }
 
+/*
+ * Raises an error if a clone has a snapshot that this transaction has added to the table.  A drop
+ * discards that snapshot, and its uncommitted files never reach the deletion queue.
+ */
+static void
+check_shared_changes(const LakeServerOptions *server, const LakeTableOptions *entry)
+{
+	LakeArena  *arena = lake_current_arena();
+	const PendingTable *log = pending_find_key(lake_table_key(server, entry));
+	const LakeRelation *base = log == NULL ? NULL : pending_base(log);
+
+	if (log == NULL)
+		return;
+	foreach_ptr(const Hold, hold, holds_on(log->relation->table->uuid))
+	{
+		int64		id = hold->snapshot_id;
+
+		if (table_find_snapshot(arena, base->table, base->store, id) == NULL &&
+			table_find_snapshot(arena, log->relation->table, base->store, id) != NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_IN_USE),
+					errmsg("cannot drop or merge lake table \"%s\" because a clone shares its uncommitted changes",
+						   base->name),
+					errhint("Commit the transaction first."));
+	}
+}
+
 bool
 drop_lake_table(const ForeignServer *server, TableIdent table, bool purge)
 {
@@ -317,6 +353,7 @@ drop_lake_table(const ForeignServer *server, TableIdent table, bool purge)
 	TableHandle last;
 
 	options_get_server(server->serverid, &options);
+	check_shared_changes(&options, &entry);
 	if (purge)
 		catalog_identity_check();
 	if (purge && !catalog_has(catalog, CATALOG_JOINS_TRANSACTION))

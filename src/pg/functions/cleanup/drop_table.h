@@ -10,6 +10,7 @@
 #include "pg/config/option.h"
 #include "pg/relation/relation.h"
 #include "table/catalog.h"
+#include "table/cleanup.h"
 
 /*
  * Drops a table from a catalog with CATALOG_CAN_MANAGE.  With purge, returns true if
@@ -25,6 +26,13 @@ extern bool drop_lake_table(const ForeignServer *server, TableIdent table, bool 
  */
 extern TimestampTz purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 							   const LakeTableOptions *options, const TableHandle *last);
+
+/*
+ * Calls visitor for the history files that a table's index no longer leads to, and for the files
+ * that they list.  Omits those that are queued already.  Some may still be in use.
+ */
+extern void visit_lost_segments(ObjectStore *store, const LakeTable *table, FileVisitor visitor,
+								void *arg);
 
 /* Makes the requests of purge_files() for a clone, without any effect; see lookahead.h. */
 extern void purge_rehearse(const LakeRelation *clone);

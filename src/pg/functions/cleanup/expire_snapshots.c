@@ -23,6 +23,7 @@
 #include "pg/cleanup/past_definitions.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
+#include "pg/functions/cleanup/drop_table.h"
 #include "pg/functions/cleanup/expire_snapshots.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/spill.h"
@@ -99,7 +100,8 @@ get_rules(FunctionCallInfo fcinfo)
 {
 	ExpiryRules rules = {
 		.now_ms = change_now(),
-		.older_than_ms = EXPIRY_BY_PROPERTY
+		.older_than_ms = EXPIRY_BY_PROPERTY,
+		.discards_lost = true
 	};
 
 	if (!PG_ARGISNULL(ARG_OLDER_THAN))
@@ -290,6 +292,18 @@ update_segments(LakeArena *arena, Expiration *expiration)
 	expiration->change.restored = expiration->expiry->restored;
 }
 
+/* Queues what can still be found of the segments that a damaged index has made unreachable. */
+static void
+discard_lost_segments(Expiration *expiration)
+{
+	const LakeRelation *relation = expiration->relation;
+
+	ereport(WARNING,
+			errmsg("expiring the oldest history of lake table \"%s\" because its index is missing or damaged",
+				   change_table_name(relation)));
+	visit_lost_segments(relation->store, relation->table, queue_file, expiration);
+}
+
 /* Counts and queues the files that only the expired snapshots reference. */
 static void
 queue_files(Expiration *expiration, const Expiry *expiry)
@@ -306,6 +320,8 @@ queue_files(Expiration *expiration, const Expiry *expiry)
 		deletion_queue_visit(relation->table->uuid, note_queued, expiration);
 	if (!expiration->is_dry_run)
 		expiration->queue = deletion_queue_begin(expiration->table);
+	if (expiry->discards_lost)
+		discard_lost_segments(expiration);
 	if (expiration->change.seen_index != NULL || expiry->saved_count > 0)
 		update_segments(arena, expiration);
 	else

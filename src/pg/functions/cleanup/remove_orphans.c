@@ -27,6 +27,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/cleanup/deletion_queue.h"
+#include "pg/cleanup/needed_files.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
@@ -324,6 +325,29 @@ check_may_see_paths(const LakeRelation *relation)
 }
 
 /*
+ * Keeps the files that the table's history segments and clones need.  They would not be deleted
+ * anyway, but must not be reported as orphans.
+ */
+static void
+keep_needed_files(OrphanSearch *search, const LakeRelation *relation)
+{
+	const FileCandidates candidates = {
+		.table = cleanup_table_of(relation),
+		.widest = FILE_CLASS_CONTENTS,
+		.scope = OVERLAP_READERS,
+		.keep = orphans_mark_location,
+		.arg = search
+	};
+	FileDecision decision = needed_files_decide(&candidates);
+
+	if (decision.obstacle != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot identify orphan files of lake table \"%s\" because %s",
+					   change_table_name(relation), decision.obstacle));
+}
+
+/*
  * Returns the table's orphans, or NULL if they cannot be identified at present.
  * Replaces *relation with the version that was searched.
  */
@@ -357,6 +381,8 @@ find_orphans(LakeRelation **relation, const char *location, int64 older_than,
 	deletion_queue_visit(listed->uuid, keep_queued_file, search);
 	orphans_match(search, format_open_complete(lake_current_arena(), (*relation)->store,
 											   (*relation)->table));
+	if (orphans_have_contents(search))
+		keep_needed_files(search, *relation);
 	if (catalog_has((*relation)->catalog, CATALOG_WRITES_METADATA))
 		keep_catalog_metadata(search, listing);
 	return search;

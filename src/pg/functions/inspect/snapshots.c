@@ -267,6 +267,19 @@ visible_summary(const SnapshotInfo *info, bool shows_partitions)
 	return copy;
 }
 
+/* Returns all of a table's history, with a warning if its beginning is damaged. */
+static const HistoryView *
+whole_history(const LakeRelation *relation)
+{
+	if (table_segments(lake_current_arena(), relation->table, relation->store,
+					   PG_INT64_MIN).has_lost_pages)
+		ereport(WARNING,
+				errmsg("omitting the oldest history of foreign table \"%s\" because its index is missing or damaged",
+					   relation->name),
+				errhint("Restore the files history-*.index, or discard that history with lake.expire_snapshots()."));
+	return relation_history(relation, WHOLE_HISTORY);
+}
+
 /* Return one row per snapshot. */
 Datum
 lakefdw_snapshots(PG_FUNCTION_ARGS)
@@ -279,7 +292,7 @@ lakefdw_snapshots(PG_FUNCTION_ARGS)
 	Row			row;
 
 	rows_begin(fcinfo, &row, "reading snapshots of", relation->name);
-	iterator = view_snapshots(lake_current_arena(), relation_history(relation, WHOLE_HISTORY));
+	iterator = view_snapshots(lake_current_arena(), whole_history(relation));
 	MemoryContextSwitchTo(row.context);
 	for (;;)
 	{
@@ -488,7 +501,7 @@ lakefdw_history(PG_FUNCTION_ARGS)
 	Row			row;
 
 	rows_begin(fcinfo, &row, "reading the history of", relation->name);
-	view = relation_history(relation, WHOLE_HISTORY);
+	view = whole_history(relation);
 	history = read_history(view, inspect_current_id(relation->table));
 	log = view_log(arena, view, &count);
 	MemoryContextSwitchTo(row.context);

@@ -1,0 +1,218 @@
+/*
+ * The one decision that precedes the deletion of a table's files.
+ *
+ * Commands only queue files, and may be wrong about them.  A client can name any file of the table,
+ * and in the days that a file waits, its table can go back to an earlier version, or gain a clone
+ * or a second owner.  So nothing here depends on why a file was queued.
+ */
+#include "postgres.h"
+
+#include "access/xlog.h"
+#include "foreign/foreign.h"
+
+#include "base/text.h"
+#include "io/location.h"
+#include "pg/catalog/commit_intent.h"
+#include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/registry.h"
+#include "pg/cleanup/deletion_queue.h"
+#include "pg/cleanup/holds.h"
+#include "pg/cleanup/needed_files.h"
+#include "pg/cleanup/ownership.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
+#include "table/metadata_name.h"
+
+#define UNKNOWN_TAG \
+	"tag \"%s\" of the dropped table belongs to a clone that this database has no record of; if that clone and its clones are gone, undrop the table and call lake.drop_tag()"
+
+FileClass
+file_class(TableFileKind kind, const char *name)
+{
+	if (kind == TABLE_FILE_METADATA && has_metadata_name(name))
+		return FILE_CLASS_VERSION;
+	if (kind == TABLE_FILE_HISTORY &&
+		strncmp(name, HISTORY_FILE_PREFIX, strlen(HISTORY_FILE_PREFIX)) == 0)
+		return FILE_CLASS_HISTORY;
+	return FILE_CLASS_CONTENTS;
+}
+
+/* ---- dropped tables ---- */
+
+/*
+ * Returns the newest version of a table that its catalog lacks, or NULL if that version is itself a
+ * candidate.  Unless the table was purged, it may have been renamed by another engine, or dropped
+ * in order to register it elsewhere.
+ */
+static const LakeTable *
+open_newest_version(const FileCandidates *candidates, MetadataListing listing)
+{
+	const LakeTable *version = NULL;
+
+	for (size_t i = listing.count; version == NULL && i-- > 0;)
+	{
+		if (candidates->contains(candidates->arg, listing.files[i].location))
+			return NULL;
+		version = metadata_open_if_valid(candidates->table->catalog->store,
+										 listing.files[i].location);
+	}
+	return version;
+}
+
+typedef struct LastVersions
+{
+	const char *directory;		/* canonical path of its metadata */
+	List	   *locations;
+} LastVersions;
+
+/* QueueVisitor: collects the versions that were current when the table was dropped. */
+static void
+note_last_version(void *arg, const QueuedFile *file)
+{
+	LastVersions *search = arg;
+
+	if (file->is_last_version && strcmp(file->metadata_directory, search->directory) == 0)
+		search->locations = lappend(search->locations, pstrdup(file->path));
+}
+
+/*
+ * Decides for a table whose last version is among the candidates.  Only the tags of that version
+ * count, because earlier ones can have those of clones that are long gone.
+ */
+static FileDecision
+decide_purge(const CleanupTable *table)
+{
+	LastVersions search = {cleanup_table_path(table, table->metadata_directory)};
+	FileDecision decision = {0};
+	const LakeTable *version = NULL;
+
+	if (table->uuid != NULL)
+		deletion_queue_visit(table->uuid, note_last_version, &search);
+	foreach_ptr(const char, location, search.locations)
+	{
+		const char *tag;
+
+		version = metadata_open_if_valid(table->catalog->store, location);
+		if (version == NULL || (tag = holds_find_unknown_tag(version)) == NULL)
+			continue;
+		decision.awaits_clone = true;
+		decision.obstacle = psprintf(UNKNOWN_TAG, name_from_lake(tag));
+		return decision;
+	}
+	decision.is_purged = true;
+	decision.last_version = version;
+	return decision;
+}
+
+/* ---- tables that exist ---- */
+
+/*
+ * Does a hold name a snapshot that a version lacks?  Its tag is then lost too, for example because
+ * an earlier version has been registered.  Nothing tells which files that clone needs.
+ */
+static bool
+lacks_held_snapshot(const CleanupTable *table, const LakeTable *version)
+{
+	foreach_ptr(const Hold, hold, holds_on(table->uuid))
+	{
+		/* A copy of the table in another catalog has the same UUID. */
+		if (hold->snapshot_id != -1 &&
+			strcmp(hold->catalog, registry_catalog_key(table->server)) == 0 &&
+			table_find_snapshot(lake_current_arena(), version, table->catalog->store,
+								hold->snapshot_id) == NULL)
+			return true;
+	}
+	return false;
+}
+
+/* Keeps the files that a version refers to, which include those of all tagged snapshots. */
+static void
+keep_referenced(const FileCandidates *candidates, const LakeTable *version, VisitScope scope)
+{
+	const CleanupTable *table = candidates->table;
+
+	if (table_visit_files(lake_current_arena(), table->catalog->store, version, scope,
+						  candidates->keep, candidates->arg) > 0)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_FILE),
+				errmsg("a manifest or manifest list of %s is missing", table->description));
+}
+
+typedef struct HistoryCheck
+{
+	const FileCandidates *candidates;
+	const LakeTable *version;
+	bool		lacks_held_snapshot;
+} HistoryCheck;
+
+/* lake_try callback: keeps the files of the history segments, and looks for the held snapshots. */
+static void
+check_history(void *arg)
+{
+	HistoryCheck *check = arg;
+	const FileCandidates *candidates = check->candidates;
+	const CleanupOps *cleanup = check->version->format->cleanup;
+
+	if (cleanup->visit_segments != NULL)
+		cleanup->visit_segments(lake_current_arena(), candidates->table->catalog->store,
+								check->version, candidates->widest == FILE_CLASS_CONTENTS,
+								candidates->keep, candidates->arg);
+	check->lacks_held_snapshot = lacks_held_snapshot(candidates->table, check->version);
+}
+
+/*
+ * Keeps the files that a version needs.  Returns NULL, or the reason why only its superseded
+ * metadata files can be known to be unused.  Those grow too fast to wait for a repair.
+ */
+static const char *
+keep_needed(const FileCandidates *candidates, const LakeTable *version)
+{
+	const CleanupOps *cleanup = version->format->cleanup;
+	HistoryCheck history = {candidates};
+	const ErrorData *error;
+
+	/* A catalog can set gc.enabled in its responses without storing it. */
+	bool		allows_deletion = cleanup->allows_deletion(version);
+
+	if (candidates->widest != FILE_CLASS_NONE)
+	{
+		version = format_open_complete(lake_current_arena(), candidates->table->catalog->store,
+									   version);
+		keep_referenced(candidates, version,
+						candidates->widest == FILE_CLASS_CONTENTS ? VISIT_LIVE : VISIT_VERSIONS);
+	}
+	if (!allows_deletion || !cleanup->allows_deletion(version))
+		return "table property gc.enabled is false";
+	if (candidates->widest == FILE_CLASS_VERSION)
+		return NULL;
+	history.version = version;
+	if ((error = lake_try(check_history, &history)) != NULL)
+		return psprintf("the history segments cannot be read (%s); lake.expire_snapshots() can discard them",
+						error_text(error));
+	if (history.lacks_held_snapshot)
+		return "a clone needs a snapshot that the table has lost; see lake.clones";
+	return NULL;
+}
+
+FileDecision
+needed_files_decide(const FileCandidates *candidates)
+{
+	const CleanupTable *table = candidates->table;
+	const LakeTable *version = table->version;
+
+	if (version == NULL && holds_delay_purge(table->uuid))
+		return (FileDecision) {.awaits_clone = true};
+
+	/* An unresolved commit may yet bring files back into use. */
+	if (!RecoveryInProgress())
+		commit_intent_check_resolved(table->uuid, table->description);
+	if (version != NULL)
+		(void) ownership_check(table, candidates->scope);
+	else
+		version = open_newest_version(candidates,
+									  ownership_check_dropped(table, candidates->scope));
+	if (version == NULL)
+		return decide_purge(table);
+	return (FileDecision) {.obstacle = keep_needed(candidates, version)};
+}
