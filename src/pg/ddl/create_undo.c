@@ -14,6 +14,9 @@
 #include "pg/ddl/create_undo.h"
 #include "pg/util/runtime_pg.h"
 
+/* A new table has one file, but a registered one gets another for each tag that it lacks. */
+#define MAX_UNDONE_FILES 100
+
 /* All CreatedFiles, newest first, in TopTransactionContext. */
 static dlist_head created_files = DLIST_STATIC_INIT(created_files);
 
@@ -48,7 +51,7 @@ undo_creation(const CreatedFile *file)
 	if (file->is_created && !catalog_has(file->catalog, CATALOG_JOINS_TRANSACTION))
 		is_needed = !remove_entry(file);
 	if (!is_needed)
-		(void) uncommitted_remove_synced(file->store->uncommitted, 1);
+		(void) uncommitted_remove_synced(file->store->uncommitted, MAX_UNDONE_FILES);
 }
 
 /* Transaction callback: undoes all table creations on abort. */

@@ -19,6 +19,7 @@
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
+#include "pg/ddl/clone_tags.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
@@ -275,8 +276,10 @@ register_lake_table(const char *server_name, TableIdent ident, const char *locat
 	confine_registered_table(registered, table.location);
 	placement_check_existing(registered);
 	deletion_queue_recover(registered);
+	if (catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
+		location = clone_tags_restore(&options, ident, metadata);
 	if (!catalog->ops->create_table(catalog, lake_current_arena(),
-									&(TableCommit) {table.ident, .metadata_file = table.location}))
+									&(TableCommit) {table.ident, .metadata_file = location}))
 		catalog_throw_duplicate(catalog, table.ident);
 	directories_record(registered, DIRECTORY_REGISTERED);
 	if (!catalog_has(catalog, CATALOG_NEEDS_NETWORK))
