@@ -9,6 +9,7 @@ import dataclasses
 import itertools
 import pathlib
 
+import catalog_edits
 import twins
 from history_model import difference
 from history_table import COMPACTIONS, REFUSED, Session, Skip, require, values_sql
@@ -31,6 +32,7 @@ class Member:
     may_lack_ids: bool = False      # may a merge have to compare values instead of row ids?
     is_dropped: bool = False
     may_be_deleted: bool = False
+    has_hold: bool = True
 
     def project(self, row):
         return f"nullif({row}, 'null') - '{{{','.join(sorted(self.absent))}}}'::text[]"
@@ -127,6 +129,26 @@ class Family(Session):
                 table.is_dropped = False
                 self.counts["undropped", "after cleanup" if table.may_be_deleted else "early"] += 1
 
+    def tagged_clone(self, number):
+        """Returns a clone that has both its hold and its tag, and its UUID."""
+        clone = self.find(number)
+        require(clone.base and clone.has_hold and not self.saved)
+        source = self.members[clone.base.name]
+        require(not source.is_dropped)
+        uuid = self.as_base(clone).uuid
+        location = catalog_edits.metadata_location(self, source.name)
+        require(uuid in catalog_edits.clone_tags(catalog_edits.read_metadata(location)))
+        return clone, uuid
+
+    def step_lose_hold(self, number):
+        clone, uuid = self.tagged_clone(number)
+        catalog_edits.remove_hold(self, uuid)
+        clone.has_hold = False
+
+    def step_lose_tag(self, number):
+        clone, uuid = self.tagged_clone(number)
+        catalog_edits.remove_tag(self, clone.base.name, uuid)
+
     def step_begin(self):
         require(not self.saved)
         self.execute("BEGIN")
@@ -201,7 +223,7 @@ class Family(Session):
             self.drop(table)
         self.delete_files()
         if files := [str(path) for path in (twins.WORK / "hosted").rglob("*") if path.is_file()]:
-            raise Failure("files remain", "\n".join(files))
+            raise Failure("files remain", "\n".join(files) + "\n" + self.notices)
         if holds := self.query("TABLE lake_private.snapshot_holds"):
             raise Failure("holds remain", str(holds))
 
@@ -237,7 +259,7 @@ class Family(Session):
 
     def step_merge(self, number, on_conflict, force):
         clone = self.find(number)
-        require(clone.base)
+        require(clone.base and clone.has_hold)
         source = self.members[clone.base.name]
         base, current, incoming = versions = clone.base.twin, source.twin, clone.twin
         merge = f"SELECT conflicts FROM lake.merge_table('{clone.name}', '{on_conflict}', {force})"

@@ -18,7 +18,7 @@ class Generator(merges.Generator):
 
     def __init__(self, random):
         self.random = random
-        weights = {self.compact: 2, self.alter: 2, self.expire: 3, self.drop: 2}
+        weights = {self.compact: 2, self.alter: 2, self.expire: 3, self.drop: 2, self.lose: 2}
         self.weights = {action: weight * self.pick(0, 1, 1, 3)
                         for action, weight in weights.items()} | {self.write: 2, self.clone: 2}
         self.focus = 1
@@ -52,6 +52,9 @@ class Generator(merges.Generator):
         yield from self.pick((), self.expire())
         yield from self.pick((), [("undrop",)], [("undrop",)])
 
+    def lose(self):
+        yield self.pick("lose_hold", "lose_tag"), self.random.randint(1, 12)
+
     def diverge(self):
         for table in [self.focus, -self.focus] * self.pick(1, 1, 2):
             yield from self.write(table)
@@ -74,7 +77,9 @@ class Generator(merges.Generator):
 
 def script(random):
     steps = [*itertools.islice(Generator(random).steps(), STEPS), ("end", True)]
-    # The remaining tables must survive the loss of their relatives, in any order.
+    # The remaining tables must survive the loss of their relatives, in any order, and with either
+    # the hold or the tag as the only record of a clone.
+    steps += [(random.choice(("lose_hold", "lose_tag")), random.randint(1, 12)) for _ in range(2)]
     for _ in range(3):
         steps += [("drop", random.randint(1, 12)), ("clean",)]
     return [f"clones: {number} {step} {', '.join(map(repr, arguments))}".rstrip()

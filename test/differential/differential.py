@@ -12,6 +12,8 @@ import sys
 import time
 
 import analytics
+import cleanup
+import cleanup_tables
 import clone_family
 import clones
 import delta_transactions
@@ -42,6 +44,7 @@ SOURCES = {"transactions": (transactions.script, 20),
            "merges": (merges.script, 6),
            "undo": (undo.script, 8),
            "clones": (clones.script, 4),
+           "cleanup": (cleanup.script, 3),
            "sqlsmith": (smith.query_script, 1),
            "functions": (smith.function_script, 1),
            "guards": (guards.script, 1),
@@ -88,7 +91,14 @@ REQUIRED = {
             "v2", "v3", "key", "ids", "values", "added column", "into a clone")},
         **{("resolved conflicts", action): 0.25 for action in ("skip", "overwrite")},
         **{("required refusals", name): 0.25 for name in ("conflict", "source is gone")},
+        **{("steps", name): 0.5 for name in ("lose_hold", "lose_tag")},
         ("undropped", "after cleanup"): 0.25, ("cloned", "clone"): 4},
+    "cleanup": {
+        **{("steps", name): 0.25 for name in (
+            "rollback", "clone", "merge", "expire", "expire_by_client", "undo_expiration",
+            "register_earlier", "queue_everything", "forge_statistics", "add_old_files", "lose_hold",
+            "lose_tag", "end_transaction")},
+        ("tables", "with segments"): 10, ("read after deletion", "versions"): 100},
     "sqlsmith": {("compared", "SELECT"): 20, ("queries", "vectorized"): 1},
     "functions": {("lake function calls", "succeeded"): 30},
     "guards": {("queries", "succeeded"): 110, ("queries", "vectorized"): 30},
@@ -113,6 +123,8 @@ def run_script(script, counts):
         return history_table.run_script(script, counts, undo_tables.Schema)
     if script[0].startswith("clones: "):
         return history_table.run_script(script, counts, clone_family.Family)
+    if script[0].startswith("cleanup: "):
+        return history_table.run_script(script, counts, cleanup_tables.Tables)
     return twins.run_script(script, counts)
 
 

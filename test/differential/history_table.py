@@ -73,6 +73,9 @@ class Session:
         self.transcript = []    # the script for psql
         self.variables = {}     # snapshot id -> psql variable
 
+    def close(self):
+        self.connection.close()
+
     def attempt(self, sql, record=True):
         if record:
             text = re.sub(r"\d{10,}", lambda id: f":{self.variables[int(id[0])]}", sql)
@@ -531,5 +534,5 @@ def run_script(script, counts, table_class=Table):
         failure.transcript = table.transcript and table.transcript + ["TABLE t;"]
         return failure, lines
     finally:
-        table.connection.close()
+        table.close()
         witness.close()

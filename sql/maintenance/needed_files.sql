@@ -1,0 +1,296 @@
+-- The decision before a deletion keeps what the metadata, the history segments and clones need,
+-- whatever has been queued.  Most cases queue every file of a table.
+\getenv srcdir PG_ABS_SRCDIR
+\set test needed_files
+\i :srcdir/sql/include/undo.psql
+DROP FUNCTION try;
+\i :srcdir/sql/include/edit_metadata.psql
+\set VERBOSITY terse
+SET client_min_messages = error;
+CREATE SEQUENCE ids START 100;
+CREATE PROCEDURE work(rel regclass, commits int = 8) LANGUAGE plpgsql AS $$
+BEGIN
+  FOR i IN 1..commits LOOP
+    EXECUTE format('INSERT INTO %s VALUES (nextval(''ids''))', rel);
+    COMMIT;
+    CALL lake.maintain(rel);
+  END LOOP;
+END $$;
+CREATE PROCEDURE busy_table(name text) LANGUAGE plpgsql AS $$
+BEGIN
+  EXECUTE format('CREATE TABLE %I (id int) USING iceberg', name);
+  PERFORM lake.set_properties(name, '{"lakefdw.snapshot-limit": "2",
+    "write.metadata.compression-codec": "none"}');
+  EXECUTE format('INSERT INTO %I VALUES (1)', name);
+END $$;
+CREATE FUNCTION files_in(directory text) RETURNS SETOF text LANGUAGE sql AS $$
+  SELECT concat_ws('/', directory, sub, file)
+  FROM unnest('{data, metadata}'::text[]) sub, pg_ls_dir(directory || '/' || sub, true, false) file
+$$;
+CREATE FUNCTION directory(name text) RETURNS text RETURN metadata(name) ->> 'location';
+CREATE PROCEDURE enqueue(name text, pattern text = '', kind text = 'data') LANGUAGE sql AS $$
+  INSERT INTO lake_private.queued_deletions (server, table_uuid, path, kind, table_location,
+    metadata_directory, table_namespace, table_name)
+  SELECT current_schema, metadata(name) ->> 'table-uuid', path, kind, directory(name),
+    directory(name) || '/metadata', current_schema, name
+  FROM files_in(directory(name)) path WHERE path ~ pattern
+$$;
+-- Deletes all that can go, and returns the number of files that remain queued.
+CREATE PROCEDURE clean(INOUT remaining bigint = NULL) LANGUAGE plpgsql AS $$
+DECLARE
+  result record;
+BEGIN
+  LOOP
+    result := lake.process_deletions('needed_files');
+    COMMIT;
+    EXIT WHEN result.deleted = 0;
+  END LOOP;
+  remaining := result.kept;
+END $$;
+-- Fails if a manifest or a data file of any snapshot is missing.
+CREATE FUNCTION is_intact(rel regclass) RETURNS boolean LANGUAGE plpgsql AS $$
+DECLARE
+  snapshot record;
+BEGIN
+  FOR snapshot IN SELECT * FROM lake.snapshots(rel) LOOP
+    PERFORM pg_stat_file(snapshot.manifest_list);
+    PERFORM pg_stat_file(path) FROM lake.manifests(rel, snapshot.snapshot_id);
+    PERFORM pg_stat_file(file_path) FROM lake.files(rel, snapshot.snapshot_id);
+  END LOOP;
+  RETURN true;
+END $$;
+CREATE FUNCTION blocked_by(rel regclass) RETURNS text
+  RETURN (SELECT regexp_replace(deletion_blocked_by, '"/[^"]*"', 'FILE') FROM lake.table_health(rel));
+-- Removes snapshots as PyIceberg does, which deletes no file.
+CREATE PROCEDURE expire_elsewhere(name text, condition text) LANGUAGE sql AS $$
+  SELECT lake.rest_request('POST', '/v1/namespaces/needed_files/tables/' || name,
+    jsonb_build_object('requirements', '[]'::jsonb, 'updates', jsonb_build_array(jsonb_build_object(
+      'action', 'remove-snapshots', 'snapshot-ids', jsonb_path_query_array(metadata(name),
+        format('$.snapshots[*] ? (%s)."snapshot-id"', condition)::jsonpath))))::text)
+$$;
+CREATE FUNCTION clone_tag(rel regclass) RETURNS text
+  RETURN (SELECT name FROM lake.refs(rel) WHERE name ~ '^lakefdw-clone-');
+
+-- ---- history segments ----
+
+-- The index and the lists keep the files of the segments.
+CALL busy_table('listed');
+SELECT head('listed') AS first \gset
+DELETE FROM listed;
+CALL work('listed');
+SELECT count(*) AS before FROM lake.snapshots('listed') \gset
+CALL enqueue('listed');
+CALL clean();
+SELECT is_intact('listed'), count(*) = :before FROM lake.snapshots('listed');
+CALL enqueue('listed', 'history-', 'history');
+CALL clean();
+SELECT is_intact('listed'), count(*) = :before FROM lake.snapshots('listed');
+
+-- While the lists suffice, no segment is read.
+\! for f in "$LAKE_WORK"/needed_files/*/listed*/metadata/history-*.gz; do mv "$f" "$f.away"; done
+CALL enqueue('listed', '\.(avro|parquet)$');
+SELECT blocked_by('listed');
+CALL clean();
+\! for f in "$LAKE_WORK"/needed_files/*/listed*/metadata/history-*.away; do mv "$f" "${f%.away}"; done
+
+-- The segment of a lost list is read instead.
+\! rm "$LAKE_WORK"/needed_files/*/listed*/metadata/history-*.files
+CALL enqueue('listed');
+CALL clean();
+SELECT is_intact('listed');
+
+-- If that fails too, the files stay until the history is discarded.  Metadata files need not wait.
+\! rm "$LAKE_WORK"/needed_files/*/listed*/metadata/history-*.gz
+\! for d in "$LAKE_WORK"/needed_files/*/listed*; do touch "$d/data/stray" "$d/metadata/00001-a.metadata.json"; done
+CALL enqueue('listed', 'stray');
+CALL enqueue('listed', '00001-a.metadata', 'metadata');
+CALL clean();
+SELECT blocked_by('listed');
+SELECT FROM lake.expire_snapshots('listed', now());
+CALL clean();
+SELECT blocked_by('listed');
+
+-- A file that a tag kept in the metadata is listed too, since another engine can expire the tag.
+CALL busy_table('tagged');
+SELECT head('tagged') AS first \gset
+SELECT FROM lake.create_tag('tagged', 'old');
+DELETE FROM tagged;
+CALL work('tagged');
+SELECT FROM lake.drop_tag('tagged', 'old');
+CALL expire_elsewhere('tagged', format('@."snapshot-id" == %s', :first));
+CALL enqueue('tagged');
+CALL clean();
+SELECT is_intact('tagged'), id FROM lake.at(NULL::tagged, :first);
+
+-- Another engine expires the anchor, which had the files that the last segment does not list.
+CALL busy_table('anchored');
+CALL work('anchored');
+TRUNCATE anchored;
+CALL expire_elsewhere('anchored', '@."snapshot-id" != $."current-snapshot-id"');
+CALL enqueue('anchored');
+CALL clean();
+SELECT is_intact('anchored');
+
+-- A list is incomplete if a manifest could not be read when it was written.
+CALL busy_table('unread');
+SELECT head('unread') AS first, path AS manifest FROM lake.manifests('unread') \gset
+TRUNCATE unread;
+SELECT FROM lake.set_properties('unread', '{"lakefdw.snapshot-limit": "1"}');
+INSERT INTO unread VALUES (2);
+SELECT get_file(:'manifest') AS contents \gset
+SELECT FROM put_file(:'manifest', 'damaged');
+CALL lake.maintain('unread');
+SELECT FROM put_file(:'manifest', :'contents');
+CALL enqueue('unread');
+CALL clean();
+SELECT is_intact('unread'), id FROM lake.at(NULL::unread, :first);
+
+-- ---- a lost page of the index ----
+
+CALL busy_table('paged');
+SELECT head('paged') AS first, directory('paged') AS paged \gset
+DELETE FROM paged;
+CALL work('paged');
+CALL clean();
+\! for f in "$LAKE_WORK"/needed_files/*/paged*/metadata/history-*.index; do mv "$f" "$f.away"; done
+RESET client_min_messages;
+SELECT count(*) < 5 FROM lake.snapshots('paged');
+SET client_min_messages = error;
+SELECT blocked_by('paged');
+SELECT try($$SELECT lake.remove_orphan_files('paged')$$);
+
+-- Maintenance keeps its name, so that it can be put back.
+CALL enqueue('paged', '\.(avro|parquet|gz|files)$');
+CALL work('paged');
+SELECT count(*) > 0 FROM lake.deletion_queue WHERE table_name = 'paged';
+\! for f in "$LAKE_WORK"/needed_files/*/paged*/metadata/history-*.away; do mv "$f" "${f%.away}"; done
+CALL clean();
+SELECT is_intact('paged'), id, blocked_by('paged') FROM lake.at(NULL::paged, :first);
+
+-- It is discarded when the retention ends, and so are the files that it led to.
+\! rm "$LAKE_WORK"/needed_files/*/paged*/metadata/history-*.index
+SELECT FROM lake.set_properties('paged', '{"history.expire.max-snapshot-age-ms": "0"}');
+SELECT FROM moment();
+CALL lake.maintain('paged');
+CALL clean();
+SELECT blocked_by('paged'), count(*) FROM files_in(:'paged') file WHERE file ~ 'history-';
+
+-- lake.expire_snapshots() does not wait for that.
+SELECT FROM lake.unset_properties('paged', '{history.expire.max-snapshot-age-ms}');
+CALL work('paged');
+\! rm "$LAKE_WORK"/needed_files/*/paged*/metadata/history-*.index
+SELECT blocked_by('paged') IS NOT NULL;
+SELECT FROM lake.expire_snapshots('paged');
+CALL clean();
+SELECT blocked_by('paged'), is_intact('paged');
+
+-- ---- files of the wrong kind ----
+
+CALL busy_table('named');
+SELECT file_path AS data FROM lake.files('named') \gset
+CALL enqueue('named', 'parquet', 'metadata');
+CALL clean();
+CALL enqueue('named', 'parquet', 'history');
+CALL clean();
+SELECT is_intact('named');
+
+-- A file in use has the name of a metadata file.
+SELECT regexp_replace(:'data', '[^/]*$', 'xx.metadata.json') AS renamed \gset
+SELECT FROM put_file(:'renamed', get_file(:'data'));
+CALL edit('named', '{statistics}', jsonb_build_array(jsonb_build_object('snapshot-id', head('named'),
+  'statistics-path', :'renamed', 'file-size-in-bytes', 1, 'file-footer-size-in-bytes', 1,
+  'blob-metadata', '[]'::jsonb)));
+CALL enqueue('named', 'xx.metadata.json', 'statistics');
+CALL clean();
+SELECT (pg_stat_file(:'renamed')).size > 0;
+
+-- ---- a missing manifest ----
+
+CALL busy_table('damaged');
+SELECT path AS manifest, get_file(path) AS contents FROM lake.manifests('damaged') \gset
+TRUNCATE damaged;
+CALL enqueue('damaged', 'parquet');
+\setenv MANIFEST :manifest
+\! rm "$MANIFEST"
+CALL clean();
+SELECT blocked_by('damaged');
+SELECT FROM put_file(:'manifest', :'contents');
+CALL clean();
+SELECT is_intact('damaged');
+
+-- ---- clones ----
+
+-- Only the hold remains, and the source has lost the snapshot.
+CALL busy_table('source');
+SELECT FROM lake.clone_table('source', 'held');
+TRUNCATE source;
+CALL edit('source', '{refs}', (metadata('source') -> 'refs') - clone_tag('source'));
+CALL edit('source', '{snapshots}', jsonb_path_query_array(metadata('source'),
+  '$.snapshots[*] ? (@."snapshot-id" == $."current-snapshot-id")'));
+CALL enqueue('source', '\.(avro|parquet)$');
+CALL clean();
+SELECT blocked_by('source'), is_intact('held');
+SELECT directory('source') AS source \gset
+DROP TABLE source;
+CALL clean(NULL) \gset
+SELECT :remaining > 0, is_intact('held');
+DROP TABLE held;
+CALL clean();
+SELECT count(*) FROM files_in(:'source');
+
+-- Only the tag remains, even after the source was dropped.  Its claim ends with the clone.
+CALL busy_table('source');
+SELECT directory('source') AS source FROM lake.clone_table('source', 'unknown') \gset
+TRUNCATE source;
+DROP TABLE source;
+DELETE FROM lake_private.snapshot_holds WHERE holder_name = 'needed_files.unknown';
+CALL clean(NULL) \gset
+SELECT :remaining > 0, is_intact('unknown');
+DROP TABLE unknown;
+CALL clean();
+SELECT count(*) FROM files_in(:'source');
+
+-- Another role's table proves nothing, since it could pose as the clone.
+CREATE ROLE regress_needed;
+GRANT USAGE ON FOREIGN SERVER needed_files TO regress_needed;
+CALL busy_table('source');
+SELECT directory('source') AS source FROM lake.clone_table('source', 'given') \gset
+ALTER TABLE given OWNER TO regress_needed;
+DELETE FROM lake_private.snapshot_holds WHERE holder_name = 'needed_files.given';
+DROP TABLE source, given;
+CALL clean(NULL) \gset
+CALL clean(NULL) \gset
+SELECT :remaining > 0;
+SELECT FROM lake.undrop_table('source');
+SELECT FROM lake.drop_tag('source', clone_tag('source'));
+DROP TABLE source;
+CALL clean();
+SELECT count(*) FROM files_in(:'source');
+
+-- A registered version gets the tags that it lacks, unless the transaction aborts.
+CALL busy_table('source');
+SELECT metadata_file('source') AS untagged, directory('source') AS source \gset
+SELECT lake.clone_table('source', 'one'), lake.clone_table('source', 'two');
+DROP FOREIGN TABLE source;
+SELECT FROM lake.drop_table('needed_files', 'needed_files.source');
+DELETE FROM lake.deletion_queue WHERE path = :'untagged';
+SELECT count(*) AS before FROM files_in(:'source') \gset
+BEGIN;
+SELECT FROM lake.register_table('needed_files', 'needed_files.source', :'untagged');
+ROLLBACK;
+SELECT count(*) = :before FROM files_in(:'source');
+SELECT FROM lake.register_table('needed_files', 'needed_files.source', :'untagged');
+SELECT count(*) FROM jsonb_object_keys(metadata('source') -> 'refs') ref WHERE ref ~ 'clone';
+CREATE FOREIGN TABLE source () SERVER needed_files OPTIONS (schema_changes 'lake', managed 'true');
+
+-- ---- nothing stays forever ----
+
+-- A dropped table takes its orphans along, but not the files of others.
+\! for d in "$LAKE_WORK"/needed_files/*/tagged*; do touch "$d/data/notes.txt"; done
+DROP TABLE listed, tagged, anchored, unread, paged, named, damaged, source, one, two;
+CALL clean();
+\! find "$LAKE_WORK"/needed_files -type f -printf '%f\n' | sort
+
+DROP SCHEMA needed_files CASCADE;
+DROP SERVER needed_files;
+DROP ROLE regress_needed;
