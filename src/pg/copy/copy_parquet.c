@@ -135,18 +135,25 @@ choose_conversion(CopiedColumn *column, const LakeField *field, bool is_exact)
 		part->validated_types = list_make1_oid(TEXTOID);
 }
 
+/* Returns the names of a schema's fields in the database encoding. */
+static char **
+field_names(const LakeSchema *schema)
+{
+	char	  **names = palloc_array(char *, schema->field_count);
+
+	for (int i = 0; i < schema->field_count; i++)
+		names[i] = pstrdup(name_from_lake(schema->fields[i].name));
+	return names;
+}
+
 /* Returns the index of each column's field, or -1.  The schema can be that of one file. */
 static int *
 match_fields(const CopyParquet *rows, const LakeSchema *schema)
 {
 	const LakeSchema *all = &rows->input->dataset->schema;
 	int			count = list_length(rows->parser->attnumlist);
-	char	  **keys = palloc_array(char *, schema->field_count);
-	int		   *matches;
-
-	for (int i = 0; i < schema->field_count; i++)
-		keys[i] = pstrdup(name_from_lake(schema->fields[i].name));
-	matches = column_names_match(rows->names, count, keys, schema->field_count);
+	char	  **keys = field_names(schema);
+	int		   *matches = column_names_match(rows->names, count, keys, schema->field_count);
 
 	/*
 	 * If other files show that two names are distinct, neither stands in for
@@ -214,14 +221,13 @@ bind_dataset(CopyParquet *rows, const Dataset *dataset)
 
 /* Returns the number of fields that a column could match. */
 static int
-count_spellings(const LakeSchema *schema, const char *column)
+count_spellings(const char *column, char *const *fields, int field_count)
 {
-	const char *name = name_to_lake(column);
 	int			count = 0;
 
 	CHECK_FOR_INTERRUPTS();
-	for (int i = 0; i < schema->field_count; i++)
-		count += column_names_are_similar(name, schema->fields[i].name);
+	for (int i = 0; i < field_count; i++)
+		count += column_names_fit(column, fields[i]);
 	return count;
 }
 
@@ -232,6 +238,7 @@ copy_parquet_create(CopyFromState parser, CopyInput *input, char *const *names, 
 	int			count = list_length(parser->attnumlist);
 	CopyParquet *rows = palloc(sizeof *rows);
 	bool		files_differ = input->dataset->has_mixed_types;
+	char	  **fields = field_names(schema);
 	List	   *missing = NIL;
 
 	if (is_exact && count < schema->field_count)
@@ -242,7 +249,7 @@ copy_parquet_create(CopyFromState parser, CopyInput *input, char *const *names, 
 				errhint("Declare the columns of the table."));
 	for (int i = 0; i < count; i++)
 	{
-		int			spellings = count_spellings(schema, names[i]);
+		int			spellings = count_spellings(names[i], fields, schema->field_count);
 
 		/*
 		 * The schema may have combined the fields that these columns stand
@@ -263,6 +270,7 @@ copy_parquet_create(CopyFromState parser, CopyInput *input, char *const *names, 
 	}
 	foreach_ptr(char, name, missing)
 	{
+		column_names_check_missing(name, fields, schema->field_count);
 		ereport(list_length(missing) == count ? ERROR : WARNING,
 				errcode(ERRCODE_UNDEFINED_COLUMN),
 				errmsg("column \"%s\" does not exist in the Parquet data", name),
@@ -301,7 +309,7 @@ reject_int96(const CopyInput *input, const ScanTask *task, const char *name)
 		while (leaf->shape == PARQUET_LIST)
 			leaf = leaf->children[0];
 		if (leaf->shape == PARQUET_PRIMITIVE && leaf->physical == PARQUET_INT96 &&
-			column_names_are_similar(name_to_lake(name), file->fields[i]->name))
+			column_names_fit(name, name_from_lake(file->fields[i]->name)))
 			ereport(ERROR,
 					errcode(ERRCODE_DATATYPE_MISMATCH),
 					errmsg("time zone of INT96 column \"%s\" is unknown", name),

@@ -86,8 +86,8 @@ add_fields(TextLayout *layout, const LakeSchema *schema)
 	layout->columns = columns;
 	for (int i = 0; i < schema->field_count; i++)
 		keys[i] = pstrdup(name_from_lake(schema->fields[i].name));
-	known = column_names_match(keys, schema->field_count,
-							   layout_keys(layout), layout->column_count);
+	known = column_names_match_keys(keys, schema->field_count,
+									layout_keys(layout), layout->column_count);
 	for (int i = 0; i < schema->field_count; i++)
 	{
 		const LakeType *type = schema->fields[i].type;

@@ -127,11 +127,17 @@ is_truncation(const char *column, const char *key)
 		pg_strncasecmp(column, key, len) == 0;
 }
 
+bool
+column_names_fit(const char *column, const char *field)
+{
+	return column_names_are_similar(column, field) || is_truncation(column, field);
+}
+
 typedef struct FreeFields
 {
 	char	   *const *names;
 	const bool *is_taken;		/* does the field have a column already? */
-	bool		may_truncate;
+	bool		(*fits) (const char *column, const char *field);
 } FreeFields;
 
 /* NameComparator for FreeFields, after match_exactly() */
@@ -141,10 +147,7 @@ compare_free(const char *column, const void *candidates, int index)
 	const FreeFields *fields = candidates;
 	const char *name = fields->names[index];
 
-	if (fields->is_taken[index])
-		return NAME_MISSING;
-	return column_names_are_similar(column, name) ||
-		(fields->may_truncate && is_truncation(column, name)) ? NAME_FOLDED : NAME_MISSING;
+	return !fields->is_taken[index] && fields->fits(column, name) ? NAME_FOLDED : NAME_MISSING;
 }
 
 /* Returns the index of the field with each column's name, or -1, and marks those in is_taken. */
@@ -167,29 +170,6 @@ match_exactly(char *const *columns, int column_count, char *const *fields, int f
 	return positions;
 }
 
-int *
-column_names_match(char *const *columns, int column_count, char *const *fields, int field_count)
-{
-	bool	   *is_taken = palloc0_array(bool, field_count);
-	int		   *positions = match_exactly(columns, column_count, fields, field_count, is_taken);
-
-	for (int i = 0; i < column_count; i++)
-	{
-		NameMatch	match;
-
-		if (positions[i] >= 0)
-			continue;
-		match = name_match(columns[i], true, &(FreeFields) {fields, is_taken, false}, field_count,
-						   compare_free);
-		if (match.kind == NAME_AMBIGUOUS)
-			column_names_report_ambiguous(columns[i], fields[match.index], fields[match.rival]);
-		if (match.kind != NAME_MISSING)
-			is_taken[positions[i] = match.index] = true;
-	}
-	pfree(is_taken);
-	return positions;
-}
-
 /* Could a name such as v_3 have been made for a long or repeated key, from its position? */
 static bool
 is_numbered(const char *column, const char *key)
@@ -203,6 +183,65 @@ is_numbered(const char *column, const char *key)
 		(strlen(key) >= NAMEDATALEN && suffix - column == stem_length(key));
 }
 
+/* Raises 42702 for such a name.  A guess would move values to another column if files differ. */
+static void
+reject_numbered(const char *column, char *const *keys, int count, const char *hint)
+{
+	for (int i = 0; i < count; i++)
+	{
+		if (is_numbered(column, keys[i]))
+			ereport(ERROR,
+					errcode(ERRCODE_AMBIGUOUS_COLUMN),
+					errmsg("column \"%s\" could refer to several fields of the header", column),
+					errdetail("One of them is \"%s\".", keys[i]),
+					errhint("%s", hint));
+	}
+}
+
+/* Gives each name the field that equals it, or else the only remaining one that fits it. */
+static int *
+match_names(char *const *names, int count, char *const *fields, int field_count,
+			bool (*fits) (const char *column, const char *field))
+{
+	bool	   *is_taken = palloc0_array(bool, field_count);
+	int		   *positions = match_exactly(names, count, fields, field_count, is_taken);
+
+	for (int i = 0; i < count; i++)
+	{
+		NameMatch	match;
+
+		if (positions[i] >= 0)
+			continue;
+		match = name_match(names[i], true, &(FreeFields) {fields, is_taken, fits}, field_count,
+						   compare_free);
+		if (match.kind == NAME_AMBIGUOUS)
+			column_names_report_ambiguous(names[i], fields[match.index], fields[match.rival]);
+		if (match.kind != NAME_MISSING)
+			is_taken[positions[i] = match.index] = true;
+	}
+	pfree(is_taken);
+	return positions;
+}
+
+int *
+column_names_match(char *const *columns, int column_count, char *const *fields, int field_count)
+{
+	return match_names(columns, column_count, fields, field_count, column_names_fit);
+}
+
+int *
+column_names_match_keys(char *const *keys, int key_count, char *const *others, int other_count)
+{
+	return match_names(keys, key_count, others, other_count, column_names_are_similar);
+}
+
+void
+column_names_check_missing(const char *column, char *const *fields, int count)
+{
+	reject_numbered(column, fields, count,
+					_("Use load_from, or a foreign table with the column option column_name."));
+}
+
 /*
  * Returns the index of a column's key, or -1.  found is the key with exactly its name, or -1, and
  * is_taken marks the keys that have a column.
@@ -211,25 +250,17 @@ static int
 find_key(const char *column, bool is_wanted, int found, char *const *keys, const bool *is_taken,
 		 int count)
 {
-	NameMatch	match = name_match(column, true, &(FreeFields) {keys, is_taken, true}, count,
-								   compare_free);
+	NameMatch	match = name_match(column, true, &(FreeFields) {keys, is_taken, column_names_fit},
+								   count, compare_free);
 	int			rival = found >= 0 ? match.index : match.rival;
 
 	if (found < 0)
 		found = match.index;
 	if (rival >= 0 && is_wanted)
 		column_names_report_ambiguous(column, keys[found], keys[rival]);
-
-	/* A guess would move values to another column if the headers differ. */
-	for (int i = 0; i < count && found < 0 && is_wanted; i++)
-	{
-		if (is_numbered(column, keys[i]))
-			ereport(ERROR,
-					errcode(ERRCODE_AMBIGUOUS_COLUMN),
-					errmsg("column \"%s\" could refer to several fields of the header", column),
-					errdetail("One of them is \"%s\".", keys[i]),
-					errhint("To match columns by position, set header to false and skip to 1.  A foreign table can also use the column option column_name."));
-	}
+	if (found < 0 && is_wanted)
+		reject_numbered(column, keys, count,
+						_("To match columns by position, set header to false and skip to 1.  A foreign table can also use the column option column_name."));
 	return found;
 }
 

@@ -21,17 +21,27 @@ extern const char *column_names_original(const char *name);
 /* Do two names differ only in case, or in that one of them replaces a reserved name? */
 extern bool column_names_are_similar(const char *a, const char *b);
 
+/* Can a column stand for a field?  Its name must be similar, or the truncation of a long one. */
+extern bool column_names_fit(const char *column, const char *field);
+
 /*
  * Returns the index of each column's field, or -1.  A column takes the field of the same name.
- * Failing that, it takes a remaining one with a similar name.  Raises 42702 if there are several.
+ * Failing that, it takes a remaining one that it fits.  Raises 42702 if there are several.
  */
 extern int *column_names_match(char *const *columns, int column_count, char *const *fields,
 							   int field_count);
 
+/* Likewise for the fields of two files.  Neither has truncated names, so they must be similar. */
+extern int *column_names_match_keys(char *const *keys, int key_count, char *const *others,
+									int other_count);
+
+/* Raises 42702 if a column without a field has a name that column_names_choose() has numbered. */
+extern void column_names_check_missing(const char *column, char *const *fields, int count);
+
 /*
- * Likewise for the keys of a header, where a long key also matches its truncation.  A similar key
- * without a column of its own is ambiguous even beside an exact match, because it would fill the
- * column in a file that lacks the other.  A column of type InvalidOid causes no errors.
+ * Like column_names_match(), for the keys of a header.  A similar key without a column of its own
+ * is ambiguous even beside an exact match, because it would fill the column in a file that lacks
+ * the other.  A column of type InvalidOid causes no errors.
  */
 extern int *column_names_match_header(char *const *columns, const Oid *types, int column_count,
 									  char *const *keys, int key_count);

@@ -86,7 +86,7 @@ add_header(TextSample *sample, const TextFile *file)
 {
 	int			known = sample->count;
 	char	  **names = column_names_of_header(file->fields, file->field_count);
-	int		   *columns = column_names_match(names, file->field_count, sample->keys, known);
+	int		   *columns = column_names_match_keys(names, file->field_count, sample->keys, known);
 
 	for (int i = 0; i < file->field_count; i++)
 	{
