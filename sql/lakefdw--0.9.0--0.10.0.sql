@@ -14,3 +14,47 @@ SET LOCAL search_path = pg_catalog, pg_temp;
 -- ---- dumps and restores ----
 
 -- ---- mirrors ----
+
+-- Defaults would make the calls of the function with three arguments ambiguous.
+CREATE FUNCTION lake.mirror_schema(schema regnamespace, server name, options jsonb,
+    target_schema regnamespace) RETURNS SETOF regclass
+  AS 'MODULE_PATHNAME', 'lakefdw_mirror_schema'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.mirror_schema(regnamespace, name, jsonb, regnamespace) IS
+  'mirrors the tables of a schema that have no mirror yet, into another schema';
+
+-- Mirrors used to get default privileges.  Such a grant cannot be told from a deliberate one, so
+-- it stays.  Checking the grantees is enough, since their members inherit on both tables.
+DO $$
+DECLARE
+  exposed record;
+BEGIN
+  FOR exposed IN
+    SELECT t.oid::regclass AS mirror, s.oid::regclass AS source,
+      string_agg(DISTINCT CASE g.grantee WHEN 0 THEN 'PUBLIC' ELSE quote_ident(role) END, ', ')
+        AS roles
+    FROM lake_private.mirrors m
+      JOIN pg_class t ON t.oid = m.target
+      JOIN pg_class s ON s.oid = m.source
+      JOIN pg_attribute a ON a.attrelid = t.oid AND a.attnum > 0 AND NOT a.attisdropped
+      LEFT JOIN pg_attribute own ON own.attrelid = s.oid AND own.attname = a.attname,
+      LATERAL (SELECT * FROM aclexplode(t.relacl) UNION SELECT * FROM aclexplode(a.attacl)) g,
+      LATERAL (SELECT CASE g.grantee WHEN 0 THEN 'public' ELSE pg_get_userbyid(g.grantee) END)
+        r (role)
+    WHERE g.grantee <> t.relowner
+      AND g.privilege_type IN ('SELECT', 'INSERT', 'UPDATE', 'DELETE', 'TRUNCATE')
+      AND (NOT CASE WHEN own.attnum IS NULL OR g.privilege_type IN ('DELETE', 'TRUNCATE')
+                 THEN has_table_privilege(role, s.oid, g.privilege_type)
+                 ELSE has_column_privilege(role, s.oid, own.attnum, g.privilege_type) END
+        OR (t.relnamespace <> s.relnamespace
+          AND NOT has_schema_privilege(role, s.relnamespace, 'USAGE')))
+    GROUP BY t.oid, s.oid
+    ORDER BY t.oid
+  LOOP
+    RAISE WARNING 'mirror % grants privileges that its source % does not', exposed.mirror,
+        exposed.source
+      USING DETAIL = format('They are granted to %s.', exposed.roles),
+        HINT = 'Revoke them if they come from default privileges.';
+  END LOOP;
+END
+$$;

@@ -219,6 +219,7 @@ FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:1
     "mirror('unmirrored', 'lake')",
     "mirror('loose', 'lake')",
     "mirror_schema('app', 'lake')",
+    "mirror_schema('app', 'lake', '{}', 'app')",
     "archive_partition('heap_part', 'lake')",
     "pins()", "process_deletions()", "resolve_commits()", "claim_catalog()", "release_catalog()",
     "tables('lake')", "check_server('lake')",

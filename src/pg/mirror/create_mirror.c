@@ -1,15 +1,12 @@
 /*
- * lake.mirror(), lake.mirror_schema() and lake.drop_mirror().
+ * lake.mirror() and lake.drop_mirror().
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
 #include "access/xact.h"
-#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "commands/defrem.h"
 #include "commands/tablecmds.h"
-#include "funcapi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "storage/lmgr.h"
@@ -19,7 +16,6 @@
 #include "utils/lsyscache.h"
 #include "utils/rls.h"
 #include "utils/snapmgr.h"
-#include "utils/tuplestore.h"
 #include "utils/varlena.h"
 
 #include "pg/ddl/create_metadata.h"
@@ -40,11 +36,9 @@
 #include "pg/util/ddl_command.h"
 #include "pg/util/grants.h"
 #include "pg/util/lake_objects.h"
-#include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_mirror);
-PG_FUNCTION_INFO_V1(lakefdw_mirror_schema);
 PG_FUNCTION_INFO_V1(lakefdw_drop_mirror);
 
 /* lake.drop_mirror() does not apply a longer queue. */
@@ -69,21 +63,21 @@ mirror_check_new_source(Oid source)
 	audit_access(source, ACL_SELECT);
 }
 
-static char *
-default_name(Oid source)
+char *
+mirror_default_name(Oid source)
 {
 	return makeObjectName(get_rel_name(source), NULL, "lake");
 }
 
-/* Returns the qualified name of the foreign table.  By default it is in the source's schema. */
+/* Returns the qualified name of the foreign table.  The schema is a default. */
 static RangeVar *
-target_name(Oid source, text * name)
+target_name(Oid source, Oid schema, text * name)
 {
 	RangeVar   *relation = name != NULL ? makeRangeVarFromNameList(textToQualifiedNameList(name)) :
-		makeRangeVar(NULL, default_name(source), -1);
+		makeRangeVar(NULL, mirror_default_name(source), -1);
 
 	if (relation->schemaname == NULL)
-		relation->schemaname = ddl_schema_name(get_rel_namespace(source));
+		relation->schemaname = ddl_schema_name(schema);
 	if (OidIsValid(RangeVarGetRelid(relation, NoLock, true)))
 		ereport(ERROR,
 				errcode(ERRCODE_DUPLICATE_TABLE),
@@ -92,8 +86,8 @@ target_name(Oid source, text * name)
 	return relation;
 }
 
-static bool
-has_option(Datum options, const char *name)
+bool
+mirror_has_option(Datum options, const char *name)
 {
 	return DatumGetBool(DirectFunctionCall2(jsonb_exists, options, CStringGetTextDatum(name)));
 }
@@ -109,7 +103,7 @@ target_options(Datum options, const char *queue)
 
 	for (int i = 0; i < lengthof(reserved); i++)
 	{
-		if (has_option(options, reserved[i]))
+		if (mirror_has_option(options, reserved[i]))
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("option \"%s\" cannot be set for a mirror", reserved[i]));
@@ -122,9 +116,8 @@ target_options(Datum options, const char *queue)
 																  CStringGetDatum(ours->data))));
 }
 
-/* Checks a call whose arguments begin with a source, a server and options.  Returns the server. */
-static const char *
-check_call(FunctionCallInfo fcinfo, const char *function)
+const char *
+mirror_check_call(FunctionCallInfo fcinfo, const char *function)
 {
 	change_check_command(function);
 	arguments_require(fcinfo, 1);
@@ -135,9 +128,8 @@ check_call(FunctionCallInfo fcinfo, const char *function)
 	return new_table_server(PG_ARGISNULL(1) ? NULL : NameStr(*PG_GETARG_NAME(1)));
 }
 
-/* Returns the new foreign table.  table_name is NULL for the default. */
-static Oid
-create_mirror(Oid source, const char *server, Datum options, text * table_name)
+Oid
+mirror_create(Oid source, const char *server, Datum options, Oid schema, text * table_name)
 {
 	const char *name;
 	RangeVar   *relation;
@@ -147,17 +139,17 @@ create_mirror(Oid source, const char *server, Datum options, text * table_name)
 	mirror_lock_own_table(source, ShareRowExclusiveLock);
 	mirror_check_new_source(source);
 	name = mirror_choose_name(source);
-	relation = target_name(source, table_name);
+	relation = target_name(source, OidIsValid(schema) ? schema : get_rel_namespace(source),
+						   table_name);
 	create_table_check_names(get_lake_server(server)->serverid, relation_owner(source),
 							 relation->schemaname, relation->relname);
 	target = new_table_create(relation, mirror_describe_columns(source, mirror_columns(source)),
 							  new_table_clauses(server, target_options(options, name), NULL));
+
+	/* Default privileges would open what has been revoked on the source. */
+	relation_revoke_all(target);
 	if (relation_owner(source) != GetUserId())
-	{
-		/* Our default privileges must not open another role's rows. */
-		relation_revoke_all(target);
 		ATExecChangeOwner(target, relation_owner(source), false, AccessExclusiveLock);
-	}
 	CommandCounterIncrement();
 	mirror = (Mirror) {target, relation_owner(source), name, source, .phase = MIRROR_PLAIN};
 	mirror_create_queue(&mirror, mirror_choose_key(&mirror), false);
@@ -172,94 +164,10 @@ create_mirror(Oid source, const char *server, Datum options, text * table_name)
 Datum
 lakefdw_mirror(PG_FUNCTION_ARGS)
 {
-	const char *server = check_call(fcinfo, "lake.mirror()");
+	const char *server = mirror_check_call(fcinfo, "lake.mirror()");
 
-	PG_RETURN_OID(create_mirror(PG_GETARG_OID(0), server, PG_GETARG_DATUM(2),
+	PG_RETURN_OID(mirror_create(PG_GETARG_OID(0), server, PG_GETARG_DATUM(2), InvalidOid,
 								PG_ARGISNULL(3) ? NULL : PG_GETARG_TEXT_PP(3)));
-}
-
-/* Returns the sorted OIDs of a schema's tables, except partitions and members of extensions. */
-static List *
-schema_tables(Oid schema)
-{
-	SysScanDesc scan = system_scan_all(RelationRelationId, NULL);
-	List	   *tables = NIL;
-	HeapTuple	row;
-
-	while ((row = system_next(scan)) != NULL)
-	{
-		Form_pg_class table = (Form_pg_class) GETSTRUCT(row);
-
-		if (table->relnamespace == schema && !table->relispartition &&
-			(table->relkind == RELKIND_RELATION || table->relkind == RELKIND_PARTITIONED_TABLE) &&
-			!OidIsValid(getExtensionOfObject(RelationRelationId, table->oid)))
-			tables = lappend_oid(tables, table->oid);
-	}
-	list_sort(tables, list_oid_cmp);
-	return tables;
-}
-
-/* Does a table of the schema need a mirror?  Warns and returns false if it cannot have one. */
-static bool
-needs_mirror(Oid source, Oid schema)
-{
-	const char *name = get_rel_name(source);
-	const char *obstacle = _("It belongs to another role.");
-
-	if (name == NULL || mirror_of_source(source) != NULL)
-		return false;
-	if (privilege_is_owner(source, GetUserId()))
-	{
-		/* The table may be dropped or moved while we wait. */
-		LockRelationOid(source, AccessShareLock);
-		if (get_rel_namespace(source) != schema)
-			return false;
-		obstacle = OidIsValid(get_relname_relid(default_name(source), schema)) ?
-			psprintf(_("Relation \"%s\" already exists."), default_name(source)) :
-			mirror_find_obstacle(source);
-	}
-	if (obstacle != NULL)
-		ereport(WARNING,
-				errmsg("skipping table \"%s\", which cannot be mirrored", name),
-				errdetail_internal("%s", obstacle));
-	return obstacle == NULL;
-}
-
-static void
-report_source(void *name)
-{
-	errcontext("mirroring table \"%s\"", (const char *) name);
-}
-
-/* Mirror the tables of a schema that have no mirror yet, and return the new foreign tables. */
-Datum
-lakefdw_mirror_schema(PG_FUNCTION_ARGS)
-{
-	const char *server = check_call(fcinfo, "lake.mirror_schema()");
-	Oid			schema = PG_GETARG_OID(0);
-	Datum		options = PG_GETARG_DATUM(2);
-	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
-
-	if (has_option(options, "table") || has_option(options, "location"))
-		ereport(ERROR,
-				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				errmsg("options \"table\" and \"location\" cannot be set for a whole schema"));
-	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
-	foreach_oid(source, schema_tables(schema))
-	{
-		ErrorContextCallback context = {error_context_stack, report_source};
-		Datum		target;
-		bool		is_null = false;
-
-		if (!needs_mirror(source, schema))
-			continue;
-		context.arg = get_rel_name(source);
-		error_context_stack = &context;
-		target = ObjectIdGetDatum(create_mirror(source, server, options, NULL));
-		error_context_stack = context.previous;
-		tuplestore_putvalues(result->setResult, result->setDesc, &target, &is_null);
-	}
-	return (Datum) 0;
 }
 
 Mirror *

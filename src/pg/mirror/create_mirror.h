@@ -1,9 +1,10 @@
 /*
- * Finding the mirror that an argument of an SQL function names.
+ * Creating a mirror, and finding the one that an argument of an SQL function names.
  */
 #ifndef LAKE_CREATE_MIRROR_H
 #define LAKE_CREATE_MIRROR_H
 
+#include "fmgr.h"
 #include "storage/lockdefs.h"
 
 #include "pg/mirror/mirror.h"
@@ -13,6 +14,23 @@ extern void mirror_lock_own_table(Oid relid, LOCKMODE mode);
 
 /* Locks the partitions of a table against writers.  Raises an error unless it can get a mirror. */
 extern void mirror_check_new_source(Oid source);
+
+/* Checks a call whose arguments begin with a source, a server and options.  Returns the server. */
+extern const char *mirror_check_call(FunctionCallInfo fcinfo, const char *function);
+
+/* Do those options, a jsonb, have this one? */
+extern bool mirror_has_option(Datum options, const char *name);
+
+/* Returns the palloc'd name that the mirror of a table gets by default. */
+extern char *mirror_default_name(Oid source);
+
+/*
+ * Locks a table against writers, creates its mirror without any grants, and returns the foreign
+ * table.  table_name is NULL for the default.  Unless it is qualified, the table is in the given
+ * schema, or in the source's if that is InvalidOid.  Raises 42501 unless the user owns the source.
+ */
+extern Oid	mirror_create(Oid source, const char *server, Datum options, Oid schema,
+						  text * table_name);
 
 /*
  * Returns what is left of the mirror that a table is the source or the target of.  Raises 42501

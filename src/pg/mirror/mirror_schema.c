@@ -1,0 +1,437 @@
+/*
+ * lake.mirror_schema(), which runs beside the application that uses the tables.
+ *
+ * Creating a trigger locks a table against writers until the end of the transaction.  A call that
+ * waited for each table in turn would deadlock with transactions that write in another order.
+ *
+ * 1. A call waits for at most one table, for a limited time, and before it has locked any other.
+ * It takes the other tables only if they are free, and leaves the rest for another call.
+ *
+ * 2. It takes no further table if another transaction would then wait for more than MAX_STALL_MS.
+ *
+ * 3. Each attempt has a subtransaction, so a table that gets no mirror does not stay locked.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/twophase.h"
+#include "catalog/dependency.h"
+#include "catalog/pg_inherits.h"
+#include "common/pg_prng.h"
+#include "funcapi.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "storage/lock.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/timestamp.h"
+#include "utils/tuplestore.h"
+
+#include "pg/catalog/upload_batch.h"
+#include "pg/mirror/create_mirror.h"
+#include "pg/mirror/mirror_source.h"
+#include "pg/testing/injection_point.h"
+#include "pg/util/compat.h"
+#include "pg/util/compat_backend.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
+#include "pg/util/try.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_mirror_schema);
+
+/* The longest wait for a busy table, and the delay of others that ends a call */
+#define MAX_STALL_MS		500
+
+/* The longest wait for anything but a source, such as a schema or an index */
+#define MAX_OTHER_WAIT_MS	100
+
+/* A lock request cancels an autovacuum that blocks it after this time. */
+#define AUTOVACUUM_WAIT_MS	50
+
+/* The most metadata files that are left for COMMIT to upload, while the sources are locked */
+#define MAX_PENDING_UPLOADS 16
+
+typedef struct SchemaCall
+{
+	Oid			schema;
+	Oid			target_schema;
+	const char *server;
+	Datum		options;
+	ReturnSetInfo *result;
+	int			created;		/* the number of new mirrors */
+	long		attempt_ms;		/* the longest attempt so far, with its wait */
+} SchemaCall;
+
+/* A table of the schema that has no mirror */
+typedef struct Candidate
+{
+	SchemaCall *call;
+	Oid			source;
+	const char *name;
+	Oid			busy;			/* it or a partition that we could not lock */
+	bool		waits;			/* may the next attempt wait for that? */
+	bool		is_settled;		/* does it have a mirror, or need none? */
+	Oid			target;			/* its new mirror */
+} Candidate;
+
+/* ---- locks ---- */
+
+/* Locks a table and its descendants, parents first.  Raises 55P03 if that would have to wait. */
+static void
+lock_without_waiting(Candidate *table, Oid relid, LOCKMODE mode)
+{
+	check_stack_depth();
+	if (!ConditionalLockRelationOid(relid, mode))
+	{
+		table->busy = relid;
+		ereport(ERROR,
+				errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+				errmsg("could not obtain lock on relation \"%s\"", table->name));
+	}
+	foreach_oid(child, find_inheritance_children(relid, NoLock))
+		lock_without_waiting(table, child, mode);
+}
+
+/* Sets a timeout until the GUC nesting level ends. */
+static void
+set_timeout(const char *name, int milliseconds)
+{
+	(void) set_config_option(name, psprintf("%d", milliseconds), PGC_SUSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, 0, false);
+}
+
+/* Has this transaction done more than read tables?  Others could then be waiting for it. */
+static bool
+holds_table_lock(void)
+{
+	const LockData *all = GetLockStatusData();
+
+	for (int i = 0; i < all->nelements; i++)
+	{
+		const LockInstanceData *lock = &all->locks[i];
+
+		if (lock->pid == MyProcPid && lock->locktag.locktag_type == LOCKTAG_RELATION &&
+			lock->locktag.locktag_field2 >= FirstNormalObjectId &&
+			(lock->holdMask & ~LOCKBIT_ON(AccessShareLock)) != 0)
+			return true;
+	}
+	return false;
+}
+
+/* Does this transaction hold a lock that conflicts with another one's request? */
+static bool
+blocks_request(const LockInstanceData *request)
+{
+	LockMethod	method = GetLockTagsMethodTable(&request->locktag);
+
+	for (LOCKMODE mode = 1; mode <= method->numLockModes; mode++)
+	{
+		if ((method->conflictTab[request->waitLockMode] & LOCKBIT_ON(mode)) != 0 &&
+			compat_holds_lock(&request->locktag, mode))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Would another table harm other transactions?  That is so if one has waited for us for too long,
+ * or if the shared lock table is nearly full, since their own requests would then fail.
+ */
+static bool
+must_stop(const SchemaCall *call)
+{
+	LockData   *all = GetLockStatusData();
+	int64		capacity = (int64) max_locks_per_xact * (MaxBackends + max_prepared_xacts);
+	bool		stops = call->created > 0 && all->nelements > capacity * 9 / 10;
+	TimestampTz now = GetCurrentTimestamp();
+
+	for (int i = 0; i < all->nelements && !stops; i++)
+	{
+		const LockInstanceData *request = &all->locks[i];
+
+		/*
+		 * The next table can take as long as an earlier one.  That also
+		 * covers a transaction that has queued behind a request of ours.
+		 */
+		stops = request->waitLockMode != NoLock && request->waitStart != 0 &&
+			TimestampDifferenceMilliseconds(request->waitStart, now) + call->attempt_ms >=
+			MAX_STALL_MS && blocks_request(request);
+	}
+	pfree(all->locks);
+	pfree(all);
+	return stops;
+}
+
+/* ---- one table ---- */
+
+static void
+warn_skipped(const Candidate *table, const char *obstacle, const char *hint)
+{
+	ereport(WARNING,
+			errmsg("skipping table \"%s\", which cannot be mirrored", table->name),
+			errdetail_internal("%s", obstacle),
+			hint != NULL ? errhint("%s", hint) : 0);
+}
+
+/*
+ * Warns and returns true if the name of a table's mirror is taken, as it is when a migration has
+ * dropped and recreated the source.  The former mirror may have the only copy of the old rows.
+ */
+static bool
+is_name_taken(const Candidate *table)
+{
+	const char *name = mirror_default_name(table->source);
+	Oid			other = get_relname_relid(name, table->call->target_schema);
+	const Mirror *mirror = mirror_get(other);
+
+	if (!OidIsValid(other))
+		return false;
+	if (is_lake_foreign_table(other) && (mirror == NULL || mirror->phase == MIRROR_DETACHED))
+		warn_skipped(table,
+					 psprintf(_("Lake table \"%s\" exists, but does not follow this table."),
+							  name),
+					 _("If it is a former mirror, rename it to keep its rows, or drop it.  Then repeat the call."));
+	else
+		warn_skipped(table, psprintf(_("Relation \"%s\" already exists."), name),
+					 _("Call lake.mirror() with another name."));
+	return true;
+}
+
+/* Locks a table for reading, and returns whether it needs a mirror and can have one. */
+static bool
+needs_mirror(Candidate *table)
+{
+	const char *obstacle;
+
+	if (!OidIsValid(relation_owner(table->source)) || mirror_of_source(table->source) != NULL)
+		return false;
+	if (!privilege_is_owner(table->source, GetUserId()))
+	{
+		warn_skipped(table, _("It belongs to another role."), NULL);
+		return false;
+	}
+	lock_without_waiting(table, table->source, AccessShareLock);
+
+	/* It can have been dropped or moved since it was listed. */
+	if (get_rel_namespace(table->source) != table->call->schema || is_name_taken(table))
+		return false;
+	if ((obstacle = mirror_find_obstacle(table->source)) != NULL)
+		warn_skipped(table, obstacle, NULL);
+	return obstacle == NULL;
+}
+
+/* lake_try callback: settles a Candidate, or else locks it against writers. */
+static void
+lock_candidate(void *arg)
+{
+	Candidate  *table = arg;
+
+	table->is_settled = !needs_mirror(table);
+	if (table->is_settled)
+		return;
+	lock_without_waiting(table, table->source, ShareRowExclusiveLock);
+
+	/* Until now, another call could give it a mirror. */
+	table->is_settled = mirror_of_source(table->source) != NULL;
+}
+
+static void
+report_source(void *name)
+{
+	errcontext("mirroring table \"%s\"", (const char *) name);
+}
+
+/* lake_try callback: settles a Candidate, and creates its mirror if it can have one. */
+static void
+mirror_candidate(void *arg)
+{
+	Candidate  *table = arg;
+	const SchemaCall *call = table->call;
+	ErrorContextCallback context = {
+		error_context_stack, report_source, unconstify(char *, table->name)
+	};
+	int			nest_level = NewGUCNestLevel();
+
+	if (table->waits)
+	{
+		set_timeout("deadlock_timeout", AUTOVACUUM_WAIT_MS);
+		set_timeout("lock_timeout", MAX_STALL_MS);
+		LockRelationOid(table->busy, ShareRowExclusiveLock);
+	}
+	set_timeout("lock_timeout", MAX_OTHER_WAIT_MS);
+	lock_candidate(table);
+	if (!table->is_settled)
+	{
+		error_context_stack = &context;
+		table->target = mirror_create(table->source, call->server, call->options,
+									  call->target_schema, NULL);
+		error_context_stack = context.previous;
+		table->is_settled = true;
+	}
+	AtEOXact_GUC(true, nest_level);
+}
+
+/* Returns true for the error of an attempt that has met a lock, and rethrows any other. */
+static bool
+is_lock_conflict(ErrorData *error)
+{
+	if (error != NULL && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE &&
+		error->sqlerrcode != ERRCODE_T_R_DEADLOCK_DETECTED)
+		ReThrowError(error);
+	return error != NULL;
+}
+
+/* Mirrors a table, unless a lock prevents that. */
+static void
+try_candidate(Candidate *table)
+{
+	SchemaCall *call = table->call;
+	TimestampTz start = GetCurrentTimestamp();
+
+	if (is_lock_conflict(lake_try_all(mirror_candidate, table)))
+	{
+		table->is_settled = false;
+		table->target = InvalidOid;
+	}
+	table->waits = false;
+	if (OidIsValid(table->target) && ++call->created % MAX_PENDING_UPLOADS == 0)
+		upload_batch_flush();
+	call->attempt_ms = Max(call->attempt_ms,
+						   TimestampDifferenceMilliseconds(start, GetCurrentTimestamp()));
+	injection_point("mirror-created");
+}
+
+/* ---- all tables ---- */
+
+/* Returns the sorted OIDs of a schema's tables, except partitions and members of extensions. */
+static List *
+schema_tables(Oid schema)
+{
+	SysScanDesc scan = system_scan_all(RelationRelationId, NULL);
+	List	   *tables = NIL;
+	HeapTuple	row;
+
+	while ((row = system_next(scan)) != NULL)
+	{
+		Form_pg_class table = (Form_pg_class) GETSTRUCT(row);
+
+		if (table->relnamespace == schema && !table->relispartition &&
+			(table->relkind == RELKIND_RELATION || table->relkind == RELKIND_PARTITIONED_TABLE) &&
+			!OidIsValid(getExtensionOfObject(RelationRelationId, table->oid)))
+			tables = lappend_oid(tables, table->oid);
+	}
+	list_sort(tables, list_oid_cmp);
+	return tables;
+}
+
+/* Returns the Candidates that need a mirror, and notes which are busy.  Keeps no lock. */
+static List *
+find_candidates(SchemaCall *call)
+{
+	List	   *candidates = NIL;
+
+	foreach_oid(source, schema_tables(call->schema))
+	{
+		Candidate	table = {call, source, get_rel_name(source)};
+
+		if (table.name == NULL)
+			continue;
+		(void) is_lock_conflict(lake_try_and_undo(lock_candidate, &table));
+		if (!table.is_settled)
+			candidates = lappend_copy(candidates, table);
+	}
+	return candidates;
+}
+
+/*
+ * Waits for one of the busy tables, and mirrors it.  A table that is in constant use would never be
+ * found free.  The choice is random, so that one that stays locked does not hold up every call.
+ */
+static void
+wait_for_one(const List *candidates)
+{
+	List	   *busy = NIL;
+	Candidate  *chosen;
+
+	foreach_ptr(Candidate, table, candidates)
+	{
+		if (OidIsValid(table->busy))
+			busy = lappend(busy, table);
+	}
+	if (busy == NIL || holds_table_lock())
+		return;
+	chosen = list_nth(busy, pg_prng_uint64_range(&pg_global_prng_state, 0, list_length(busy) - 1));
+	chosen->waits = true;
+	try_candidate(chosen);
+}
+
+/* Mirrors the tables that are free, until must_stop(). */
+static void
+take_free_tables(SchemaCall *call, const List *candidates)
+{
+	foreach_ptr(Candidate, table, candidates)
+	{
+		if (table->is_settled)
+			continue;
+		if (must_stop(call))
+			return;
+		try_candidate(table);
+	}
+}
+
+/* Returns the new mirrors to the caller, and warns of the tables that are left. */
+static void
+report_candidates(const SchemaCall *call, const List *candidates)
+{
+	StringInfo	names = makeStringInfo();
+	int			left = 0;
+
+	foreach_ptr(const Candidate, table, candidates)
+	{
+		Datum		target = ObjectIdGetDatum(table->target);
+		bool		is_null = false;
+
+		if (OidIsValid(table->target))
+			tuplestore_putvalues(call->result->setResult, call->result->setDesc, &target, &is_null);
+		if (!table->is_settled)
+			appendStringInfo(names, "%s%s", left++ > 0 ? ", " : "", quote_identifier(table->name));
+	}
+	if (left > 0)
+		ereport(WARNING,
+				errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+				errmsg_plural("%d table is left for another call: %s",
+							  "%d tables are left for another call: %s", left, left, names->data),
+				errdetail("Locking more tables now could disturb other transactions."),
+				errhint("Commit, and repeat the call in a transaction of its own."));
+}
+
+/*
+ * Mirrors the tables of a schema that have no mirror yet, and returns the new foreign tables.
+ * A fourth argument, if there is one, is the schema for those.
+ */
+Datum
+lakefdw_mirror_schema(PG_FUNCTION_ARGS)
+{
+	SchemaCall	call = {.server = mirror_check_call(fcinfo, "lake.mirror_schema()")};
+	List	   *candidates;
+
+	call.schema = PG_GETARG_OID(0);
+	call.options = PG_GETARG_DATUM(2);
+	call.target_schema = PG_NARGS() > 3 && !PG_ARGISNULL(3) ? PG_GETARG_OID(3) : call.schema;
+	call.result = (ReturnSetInfo *) fcinfo->resultinfo;
+	if (mirror_has_option(call.options, "table") || mirror_has_option(call.options, "location"))
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("options \"table\" and \"location\" cannot be set for a whole schema"));
+	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
+	candidates = find_candidates(&call);
+	wait_for_one(candidates);
+	take_free_tables(&call, candidates);
+
+	/* A brief lock, such as autovacuum's on a small table, has gone by now. */
+	take_free_tables(&call, candidates);
+	report_candidates(&call, candidates);
+	return (Datum) 0;
+}
