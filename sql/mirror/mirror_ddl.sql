@@ -397,8 +397,10 @@ ALTER TABLE e2 RENAME a TO c;
 ALTER TABLE e2 ADD PRIMARY KEY (c);
 COMMIT;
 SELECT * FROM e1_lake, e2_lake;
+-- Only dropping a source needs the lake.
 DROP TABLE e2;
 \! mv "$LAKE_WORK/mirror_ddl_away" "$LAKE_WORK/mirror_ddl_files"
+DROP TABLE e2;
 :check
 TABLE e2_lake;
 

@@ -406,7 +406,7 @@ SELECT f::text ~ 'secret' AS leaks FROM lake.files('reused_lake') f;
 CREATE VIEW keeps_column AS SELECT v FROM reused_lake;
 RESET ROLE;
 DROP TABLE reused;
-SELECT try('TABLE keeps_column');
+SELECT v IS NULL AS is_new FROM keeps_column;
 ROLLBACK;
 
 -- A source's DDL does not reach other roles' tables, or lake tables that could not follow it.

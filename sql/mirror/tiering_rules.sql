@@ -394,8 +394,6 @@ ALTER TABLE entries NOT OF;
 CREATE SCHEMA tiering_rules_parent CREATE TABLE all_entries (id int, at date) PARTITION BY LIST (id);
 ALTER TABLE tiering_rules_parent.all_entries ATTACH PARTITION entries DEFAULT;
 DROP SCHEMA tiering_rules_parent CASCADE;
-DROP TABLE entries;
-DROP SCHEMA tiering_rules_parent CASCADE;
 SELECT * FROM entries_lake;
 
 -- Another writer's changes of hot rows are undone before the source is dropped.

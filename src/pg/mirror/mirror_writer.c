@@ -46,14 +46,36 @@ mirror_writer_of(Oid relid)
 		current_writer : NULL;
 }
 
-bool
-mirror_writer_check_database(const LakeRelation *relation)
+static const char *
+recorded_writer(const LakeRelation *relation)
 {
-	const char *recorded = table_property(lake_current_arena(), relation->table,
-										  PROPERTY_MIRROR_WRITER);
+	return table_property(lake_current_arena(), relation->table, PROPERTY_MIRROR_WRITER);
+}
+
+bool
+mirror_writer_is_other(const LakeRelation *relation)
+{
+	const char *recorded = recorded_writer(relation);
 	int64		claimed_ms;
 	MirrorState state;
 
+	if (strings_equal(recorded, catalog_identity_name()))
+		return false;
+
+	/* Neither a placeholder nor a newly attached table has the property. */
+	state = mirror_state_read(relation->relid, NULL);
+	if (recorded == NULL && (state.is_copied || relation->snapshot == NULL))
+		return false;
+
+	/* A claim that was made before the mirror was restored does not cover it. */
+	claimed_ms = catalog_identity_takeover_ms();
+	return (recorded != NULL && claimed_ms < strtoi64(recorded, NULL, 10)) ||
+		(!state.is_copied && claimed_ms < timestamp_to_unix_ms(state.stale_since));
+}
+
+bool
+mirror_writer_check_database(const LakeRelation *relation)
+{
 	catalog_identity_check_write();
 	boundary_check_claimed(mirror_get(relation->relid));
 
@@ -63,24 +85,13 @@ mirror_writer_check_database(const LakeRelation *relation)
 	 */
 	if (!catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION))
 		catalog_identity_check_claimed("write to a mirror in an external catalog");
-	if (strings_equal(recorded, catalog_identity_name()))
-		return true;
-
-	/* Neither a placeholder nor a newly attached table has the property. */
-	state = mirror_state_read(relation->relid, NULL);
-	if (recorded == NULL && (state.is_copied || relation->snapshot == NULL))
-		return false;
-
-	/* A claim that was made before the mirror was restored does not cover it. */
-	claimed_ms = catalog_identity_takeover_ms();
-	if ((recorded != NULL && claimed_ms < strtoi64(recorded, NULL, 10)) ||
-		(!state.is_copied && claimed_ms < timestamp_to_unix_ms(state.stale_since)))
+	if (mirror_writer_is_other(relation))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot write to mirror \"%s\" because another database refreshes it",
 					   relation->name),
 				errhint("If that database is no longer in use, call lake.claim_catalog()."));
-	return false;
+	return strings_equal(recorded_writer(relation), catalog_identity_name());
 }
 
 void

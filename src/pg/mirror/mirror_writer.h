@@ -39,6 +39,9 @@ extern void mirror_writer_run(MirrorWriter *writer, void (*function) (void *arg)
 /* Returns the writer in effect for a foreign table, or NULL. */
 extern MirrorWriter *mirror_writer_of(Oid relid);
 
+/* Does another database refresh a mirror's lake table, which this one may not take over? */
+extern bool mirror_writer_is_other(const LakeRelation *relation);
+
 /*
  * Returns whether a mirror's lake table names this database as its writer.  If not, raises 55000
  * unless this database may take it over.
@@ -51,7 +54,7 @@ extern bool mirror_writer_check_database(const LakeRelation *relation);
  */
 extern void mirror_writer_claim(const Mirror *mirror, const LakeRelation *relation);
 
-/* May this database write to the lake table of a tiered mirror?  Does not open it. */
+/* May this database write to the lake table of a mirror?  Does not open it. */
 extern bool mirror_may_write(const Mirror *mirror);
 
 /* Is the lake table the empty placeholder that the schema of a dump creates? */

@@ -18,6 +18,8 @@
  * They stay so, because refresh_lock() refuses such a source.
  *
  * 5. A command that may have to alter the foreign table locks it before the source (lock_order.c).
+ *
+ * 6. A mirror that survives its source keeps the rows that it last showed (dropped_source.c).
  */
 #include "postgres.h"
 
@@ -41,6 +43,7 @@
 #include "pg/ddl/ddl_definition.h"
 #include "pg/ddl/ddl_event.h"
 #include "pg/ddl/type_users.h"
+#include "pg/mirror/ddl/dropped_source.h"
 #include "pg/mirror/ddl/follow_columns.h"
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/ddl/mirror_dump.h"
@@ -155,13 +158,6 @@ forget_leaving(const Node *statement)
 	}
 }
 
-static void
-source_leaves(const Node *statement, const Mirror *mirror)
-{
-	cold_partition_leave(mirror->target, mirror->source, DEPARTURE_DROP);
-	remember_leaving(statement, list_make1_oid(mirror->source));
-}
-
 /*
  * pg_restore --table drops a source without dropping its triggers first.  If the mirror ended, it
  * would forget the boundary that protects its cold rows from the older ones in the dump.
@@ -174,7 +170,8 @@ source_is_replaced(const Node *statement, const Mirror *mirror)
 
 	ddl_protect_main("drop the source of", get_rel_name(mirror->target));
 	privilege_check_owner(mirror->source);
-	source_leaves(statement, mirror);
+	cold_partition_leave(mirror->target, mirror->source, DEPARTURE_DROP);
+	remember_leaving(statement, list_make1_oid(mirror->source));
 	tiering = mirror_state_read(mirror->target, NULL).tiering;
 	tiering.boundary = boundary;
 	mirror_state_set_tiering(mirror->target, &tiering);
@@ -292,59 +289,17 @@ drops_table(const Node *statement, Oid relid)
 	return is_named && compat_owns_namespace(schema, GetUserId());
 }
 
-/* As an ordinary lake table, a mirror would show its readers the rows that policies have hidden. */
-static void
-end_with_source(Mirror *mirror, Snapshot snapshot)
+/* Likewise, but a table also goes with the tables that it inherits from or is a partition of. */
+static bool
+drops_table_or_parent(const Node *statement, Oid relid)
 {
-	HeapTuple	source = system_row(RelationRelationId, ClassOidIndexId, mirror->source, snapshot);
-
-	mirror_drop_objects(mirror->target);
-	if (OidIsValid(relation_owner(mirror->target)) &&
-		(source == NULL || ((Form_pg_class) GETSTRUCT(source))->relrowsecurity))
-		mirror_store(&(Mirror) {mirror->target, .name = MIRROR_RESTRICTED, .phase = MIRROR_ENDED});
-}
-
-/*
- * The queue's columns would keep DROP OWNED from dropping their types.  Until the source is
- * locked, its owner can still enable row-level security or move it to another schema.
- */
-static void
-end_before_drop_owned(const Node *statement, Oid target, Oid source)
-{
-	Mirror	   *mirror;
-
-	LockRelationOid(target, AccessExclusiveLock);
-	LockRelationOid(source, AccessExclusiveLock);
-	if (drops_table(statement, source) && (mirror = mirror_of_source(source)) != NULL)
-		end_with_source(mirror, NULL);
-}
-
-static void
-before_drop_many(const Node *statement)
-{
-	ListCell   *target;
-
-	foreach(target, mirror_targets(INT_MAX))
+	check_stack_depth();
+	foreach_oid(parent, relation_parents(relid, NULL))
 	{
-		Mirror	   *mirror = mirror_get(lfirst_oid(target));
-
-		if (mirror == NULL)
-			continue;
-		if (drops_table(statement, mirror->source))
-		{
-			lock_order_lock_targets(mirror->source);
-			if (is_tiered(mirror) && !drops_table(statement, mirror->target))
-				source_leaves(statement, mirror);
-			if (IsA(statement, DropOwnedStmt))
-				end_before_drop_owned(statement, mirror->target, mirror->source);
-			continue;
-		}
-		foreach_oid(relid, with_descendants(list_make1_oid(mirror->source)))
-		{
-			if (drops_table(statement, relid))
-				partition_leaves(statement, relid, AccessExclusiveLock);
-		}
+		if (drops_table_or_parent(statement, parent))
+			return true;
 	}
+	return drops_table(statement, relid);
 }
 
 static bool
@@ -354,9 +309,136 @@ may_drop(Oid relid)
 		compat_owns_namespace(get_rel_namespace(relid), GetUserId());
 }
 
+/* Does DROP TABLE name this table or one of its ancestors? */
+static bool
+names_table(const DropStmt *statement, Oid relid)
+{
+	ListCell   *cell;
+
+	foreach(cell, statement->objects)
+	{
+		Oid			named = RangeVarGetRelid(makeRangeVarFromNameList(lfirst(cell)), NoLock, true);
+
+		if (OidIsValid(named) && may_drop(named) &&
+			list_member_oid(with_descendants(list_make1_oid(named)), relid))
+			return true;
+	}
+	return false;
+}
+
+/* Will DROP TABLE, DROP SCHEMA or DROP OWNED drop a table, if it succeeds? */
+static bool
+is_doomed(const Node *statement, Oid relid)
+{
+	if (IsA(statement, DropStmt) && ((const DropStmt *) statement)->removeType == OBJECT_TABLE)
+		return names_table((const DropStmt *) statement, relid);
+	return drops_table_or_parent(statement, relid);
+}
+
+/*
+ * Ends a mirror whose source is dropped.  As an ordinary lake table, it would show its readers the
+ * rows that policies have hidden, so it stays restricted if there were any.
+ */
 static void
+end_with_source(Mirror *mirror, Snapshot snapshot, bool survives)
+{
+	HeapTuple	source = system_row(RelationRelationId, ClassOidIndexId, mirror->source, snapshot);
+
+	mirror_drop_objects(mirror->target);
+	if (OidIsValid(relation_owner(mirror->target)) &&
+		(source == NULL || ((Form_pg_class) GETSTRUCT(source))->relrowsecurity))
+		mirror_store(&(Mirror) {mirror->target, .name = MIRROR_RESTRICTED, .phase = MIRROR_ENDED});
+	if (survives)
+		ereport(NOTICE,
+				errmsg("mirror \"%s\" remains as an independent lake table",
+					   get_rel_name(mirror->target)));
+}
+
+/*
+ * Locks a mirror and its source, and returns the mirror if the command will then drop that source.
+ * Until it is locked, its owner can still enable row-level security, rename it or move it.
+ */
+static Mirror *
+lock_doomed(const Node *statement, Oid source)
+{
+	const Mirror *seen = mirror_of_source(source);
+	Mirror	   *mirror;
+
+	if (seen == NULL)
+		return NULL;
+	LockRelationOid(seen->target, AccessExclusiveLock);
+
+	/* Queries and the command itself lock a parent before its partitions. */
+	if (get_rel_relispartition(source))
+		LockRelationOid(relation_partition_parent(source), AccessExclusiveLock);
+	(void) mirror_source_tables(source, AccessExclusiveLock);
+	mirror = mirror_of_source(source);
+	if (mirror == NULL || !is_doomed(statement, source))
+		return NULL;
+	if (mirror->target != seen->target)
+		throw_concurrent_change(source);
+	return mirror;
+}
+
+/* Prepares for the drop of a source, while its rows can still be read. */
+static void
+source_leaves(const Node *statement, Oid source)
+{
+	Mirror	   *mirror = lock_doomed(statement, source);
+	bool		survives;
+	bool		ends_now;
+
+	if (mirror == NULL || !OidIsValid(mirror->owner))
+		return;
+	survives = !is_doomed(statement, mirror->target);
+
+	/* The queue's columns would keep DROP OWNED from dropping their types. */
+	ends_now = IsA(statement, DropOwnedStmt);
+	if (survives)
+	{
+		ddl_protect_main("drop the source of", get_rel_name(mirror->target));
+		mirror_check_not_nested();
+		if (!dropped_source_write(mirror))
+			ends_now = true;
+		if (is_tiered(mirror))
+			remember_leaving(statement, list_make1_oid(source));
+	}
+	if (ends_now)
+		end_with_source(mirror, NULL, survives);
+}
+
+/* Prepares for DROP SCHEMA or DROP OWNED.  Returns the sources that it drops. */
+static List *
+before_drop_many(const Node *statement)
+{
+	List	   *sources = NIL;
+
+	foreach_oid(target, mirror_targets(INT_MAX))
+	{
+		Mirror	   *mirror = mirror_get(target);
+
+		if (mirror == NULL)
+			continue;
+		if (is_doomed(statement, mirror->source))
+		{
+			lock_order_lock_targets(mirror->source);
+			sources = lappend_oid(sources, mirror->source);
+			continue;
+		}
+		foreach_oid(relid, with_descendants(list_make1_oid(mirror->source)))
+		{
+			if (drops_table(statement, relid))
+				partition_leaves(statement, relid, AccessExclusiveLock);
+		}
+	}
+	return sources;
+}
+
+/* Prepares for one table of DROP TABLE.  Returns the sources that go with it. */
+static List *
 before_drop_table(const Node *statement, const RangeVar *name)
 {
+	List	   *sources = NIL;
 	Oid			previous = InvalidOid;
 	Oid			relid;
 
@@ -373,12 +455,36 @@ before_drop_table(const Node *statement, const RangeVar *name)
 
 			if (is_tiered(mirror) && session_restores_dump())
 				source_is_replaced(statement, mirror);
-			else if (is_tiered(mirror))
-				source_leaves(statement, mirror);
+			else if (mirror != NULL)
+				sources = lappend_oid(sources, mirror->source);
 		}
 		partition_leaves(statement, relid, AccessExclusiveLock);
 		previous = relid;
 	}
+	return sources;
+}
+
+/* The sources come last, because a partition that leaves one makes its rows stale again. */
+static void
+before_drop(const Command *command)
+{
+	const Node *statement = command->statement;
+	List	   *sources = NIL;
+	ListCell   *cell;
+
+	if (command->tag != CMDTAG_DROP_TABLE)
+		sources = before_drop_many(statement);
+	else
+	{
+		foreach(cell, ((const DropStmt *) statement)->objects)
+		{
+			const RangeVar *name = makeRangeVarFromNameList(lfirst(cell));
+
+			sources = list_concat_unique_oid(sources, before_drop_table(statement, name));
+		}
+	}
+	foreach_oid(source, sources)
+		source_leaves(statement, source);
 }
 
 static void
@@ -425,7 +531,6 @@ static void
 before_command(const Command *command)
 {
 	Node	   *statement = command->statement;
-	ListCell   *cell;
 
 	forget_leaving(statement);
 	/* The hooks miss the statement that loads the library. */
@@ -437,13 +542,8 @@ before_command(const Command *command)
 	else if (IsA(statement, RenameStmt) && ((RenameStmt *) statement)->renameType == OBJECT_COLUMN)
 		lock_order_lock_targets(RangeVarGetRelid(((RenameStmt *) statement)->relation,
 												 NoLock, true));
-	else if (command->tag == CMDTAG_DROP_SCHEMA || command->tag == CMDTAG_DROP_OWNED)
-		before_drop_many(statement);
-	else if (command->tag == CMDTAG_DROP_TABLE)
-	{
-		foreach(cell, ((DropStmt *) statement)->objects)
-			before_drop_table(statement, makeRangeVarFromNameList(lfirst(cell)));
-	}
+	else if (is_prepared_drop(command))
+		before_drop(command);
 	else if (command->tag == CMDTAG_DROP_TRIGGER && session_restores_dump())
 		lock_order_drop_trigger((DropStmt *) statement);
 	else if (IsA(statement, CreateTrigStmt))
@@ -737,16 +837,7 @@ table_dropped(Oid relid, const Command *command)
 	else if ((mirror = mirror_of_source(relid)) != NULL)
 	{
 		ddl_protect_main("drop the source of", get_rel_name(mirror->target));
-
-		/* Without cold_partition_leave(), the queued rows would be lost. */
-		if (is_tiered(mirror) &&
-			mirror_state_read(mirror->target, NULL).tiering.boundary != DT_NOEND)
-			ereport(ERROR,
-					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot drop the source of tiered mirror \"%s\" indirectly",
-						   get_rel_name(mirror->target)),
-					errhint("Drop the source with DROP TABLE first, or call lake.drop_mirror()."));
-		end_with_source(mirror, command->before);
+		end_with_source(mirror, command->before, OidIsValid(mirror->owner));
 	}
 }
 
@@ -823,6 +914,17 @@ check_dropped_column(const ObjectAddress *object)
 				errhint("First change the column's type or collation, or drop it from the source and then from the mirror."));
 }
 
+/* Invariant 6 */
+static void
+check_dropped_source(const ObjectAddress *object)
+{
+	const Mirror *mirror = object->classId == RelationRelationId && object->objectSubId == 0 ?
+		mirror_of_source(object->objectId) : NULL;
+
+	if (mirror != NULL && OidIsValid(mirror->owner))
+		dropped_source_check(mirror);
+}
+
 static void
 objects_changed(const Command *command)
 {
@@ -834,7 +936,10 @@ objects_changed(const Command *command)
 	if (command->is_drop)
 	{
 		foreach(cell, objects)
+		{
 			check_dropped_column(lfirst(cell));
+			check_dropped_source(lfirst(cell));
+		}
 	}
 	foreach(cell, objects)
 		relids = lappend_oid(relids, affected_table(lfirst(cell), command));

@@ -1,0 +1,163 @@
+/*
+ * Keeping the rows of a mirror whose source is dropped.
+ *
+ * A query on a mirror takes the queued and the stale rows from the source.  Without a last
+ * refresh, the mirror would return to an earlier state, which can be empty.
+ *
+ * 1. If a command is known to drop the source, the mirror is refreshed before it, in the same
+ * transaction.  If that fails, so does the command.
+ *
+ * 2. A cascade from any other object is noticed only when the rows are gone.  It fails unless the
+ * mirror was up to date.
+ *
+ * 3. A copy of the database cannot write to the lake, but must be able to run migrations.  It
+ * only warns.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "miscadmin.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+
+#include "pg/mirror/ddl/dropped_source.h"
+#include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/refresh.h"
+#include "pg/mirror/tiering/cold_partition.h"
+#include "pg/transaction/metadata_change.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/try.h"
+
+typedef struct LastRefresh
+{
+	const Mirror *mirror;
+	bool		is_foreign;		/* does another database refresh the mirror? */
+} LastRefresh;
+
+/* Are any rows queued or stale under the latest snapshot? */
+static bool
+lacks_changes(const Mirror *mirror)
+{
+	Snapshot	snapshot;
+	bool		result;
+
+	CommandCounterIncrement();
+	snapshot = RegisterSnapshot(GetLatestSnapshot());
+	result = mirror_state_read(mirror->target, snapshot).stale != NIL ||
+		(OidIsValid(relation_owner(mirror->queue)) && mirror_queue_count(mirror, snapshot, 1) > 0);
+	UnregisterSnapshot(snapshot);
+	return result;
+}
+
+static void
+warn_in_copy(const Mirror *mirror)
+{
+	ereport(WARNING,
+			errmsg("mirror \"%s\" may lack changes of its dropped source",
+				   get_rel_name(mirror->target)),
+			errdetail("A copy of the database cannot write them to the lake."));
+}
+
+/* lake_try callback: refreshes a plain mirror, unless is_foreign has to be set. */
+static void
+refresh_plain(void *arg)
+{
+	LastRefresh *last = arg;
+	const Mirror *mirror = last->mirror;
+	SavedIdentity caller = refresh_become_owner(mirror);
+	MirrorState state;
+	RefreshResult result;
+
+	last->is_foreign = mirror_writer_is_other(history_open(mirror->target, InvalidOid));
+	identity_restore(&caller);
+	if (last->is_foreign)
+		return;
+	mirror = refresh_lock(mirror->target);
+	PushCopiedSnapshot(GetLatestSnapshot());
+	state = mirror_state_read(mirror->target, GetActiveSnapshot());
+	refresh_check_snapshot(mirror, &state);
+	result = refresh_final(mirror, GetActiveSnapshot());
+	PopActiveSnapshot();
+	if (result.rejection != NULL)
+		ReThrowError(result.rejection);
+}
+
+/* lake_try callback: makes all rows of a tiered mirror cold. */
+static void
+refresh_tiered(void *arg)
+{
+	const Mirror *mirror = ((const LastRefresh *) arg)->mirror;
+
+	cold_partition_leave(mirror->target, mirror->source, DEPARTURE_DROP);
+}
+
+/* The owner of a schema can drop the source, but the cause could quote values of its rows. */
+static _Noreturn void
+throw_unwritten(const Mirror *mirror, const ErrorData *cause)
+{
+	const char *target = get_rel_name(mirror->target);
+	const char *detail = privilege_is_owner(mirror->target, GetUserId()) ? error_text(cause) :
+		_("The mirror's owner can see the cause by calling lake.refresh_mirrors().");
+
+	ereport(ERROR,
+			errcode(cause->sqlerrcode),
+			errmsg("cannot drop table \"%s\" because its rows cannot be written to mirror \"%s\"",
+				   get_rel_name(mirror->source), target),
+			errdetail_internal("%s", detail),
+			mirror_has_cold_rows(mirror) ?
+			errhint("The mirror has the only copy of its cold rows.  Remove the cause, and try again.") :
+			errhint("Remove the cause, or drop the mirror first.  To keep only the rows that the lake already has, call lake.drop_mirror() first."));
+}
+
+bool
+dropped_source_write(const Mirror *mirror)
+{
+	LastRefresh last = {mirror};
+	bool		is_tiered = mirror->tiering_column != NULL;
+	bool		was_behind = lacks_changes(mirror);
+	ErrorData  *error = NULL;
+
+	if (mirror_may_write(mirror))
+		error = lake_try(is_tiered ? refresh_tiered : refresh_plain, &last);
+	else
+		last.is_foreign = true;
+	if (last.is_foreign && was_behind)
+		warn_in_copy(mirror);
+
+	/* Tiering explains its own refusals. */
+	if (error != NULL && is_tiered &&
+		(error->sqlerrcode == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE ||
+		 !privilege_is_owner(mirror->target, GetUserId())))
+		ReThrowError(error);
+
+	/* The source of an idle mirror can be dropped even if its lake is gone. */
+	if (error != NULL && (was_behind || is_tiered))
+		throw_unwritten(mirror, error);
+
+	/* The empty source of a restored schema stays stale; see refresh.c. */
+	return !last.is_foreign && (is_tiered || !lacks_changes(mirror));
+}
+
+void
+dropped_source_check(const Mirror *mirror)
+{
+	/* cold_partition_leave() raises the boundary above all rows. */
+	bool		is_complete = mirror->tiering_column == NULL ? !lacks_changes(mirror) :
+		mirror_state_read(mirror->target, NULL).tiering.boundary == DT_NOEND;
+
+	if (is_complete)
+		return;
+	if (!mirror_may_write(mirror))
+		warn_in_copy(mirror);
+	else
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				mirror->tiering_column != NULL ?
+				errmsg("cannot drop the source of tiered mirror \"%s\" indirectly",
+					   get_rel_name(mirror->target)) :
+				errmsg("cannot drop the source of mirror \"%s\" indirectly while it has unwritten changes",
+					   get_rel_name(mirror->target)),
+				errhint("Drop the source with DROP TABLE first, or call lake.drop_mirror()."));
+}

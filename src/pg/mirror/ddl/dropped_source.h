@@ -1,0 +1,25 @@
+/*
+ * Keeping the rows of a mirror whose source is dropped.
+ */
+#ifndef LAKE_DROPPED_SOURCE_H
+#define LAKE_DROPPED_SOURCE_H
+
+#include "pg/mirror/mirror.h"
+
+/*
+ * Writes what the lake table lacks, before a command that drops the source but not the foreign
+ * table.  The user must be allowed to drop the source.  Both tables must be locked exclusively.
+ *
+ * Raises an error with the SQLSTATE of the cause if the rows cannot be written.  Returns false if
+ * this database must not write them, and has then warned of any that are lost.  The caller must
+ * end such a mirror, or dropped_source_check() would refuse the command.
+ */
+extern bool dropped_source_write(const Mirror *mirror);
+
+/*
+ * Raises 0A000 if a source has been dropped while its lake table lacked some of its changes.  In a
+ * copy of the database, only warns.  The foreign table must still exist.
+ */
+extern void dropped_source_check(const Mirror *mirror);
+
+#endif							/* LAKE_DROPPED_SOURCE_H */
