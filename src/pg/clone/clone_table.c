@@ -211,6 +211,18 @@ fits_definition(const CloneSource *source)
 		constraint_digest_matches(relation, "main", snapshot->id);
 }
 
+/* May a mirror's version have values that its columns no longer accept?  Nothing records that. */
+static bool
+may_predate_types(const CloneSource *source)
+{
+	const LakeRelation *relation = source->definition->relation;
+	const LakeSnapshot *snapshot = source->version.snapshot;
+
+	return relation->is_replica && snapshot != NULL &&
+		(snapshot->id != inspect_current_id(relation->table) ||
+		 replica_table.may_have_new_types(relation->relid));
+}
+
 /* Returns a DETAIL if a constraint passes on the whole row as a type that a clone's rows lack. */
 static const char *
 row_type_obstacle(const DefinedConstraint *check)
@@ -273,6 +285,7 @@ clone_open_source(Oid relid, const LakeSelector *selector)
 	/* A trial on the clone must not have side effects on other tables. */
 	definition->triggers = NIL;
 	source = (CloneSource) {definition, relation_resolve(relation, selector)};
+	replica_report_time(relation, source.version.snapshot, selector);
 	select_definition(&source, selector);
 	foreach_ptr(DefinedConstraint, check, fits_definition(&source) ? definition->constraints : NIL)
 		reject_obstacle(definition->name, row_type_obstacle(check));
@@ -466,7 +479,7 @@ clone_create(const CloneSource *selected, Oid schema, const char *name)
 	bool		is_recorded = try_record(&trial);
 	bool		fits = fits_definition(&source);
 	const Definition *wanted = is_recorded ? trial.definition : fits ? source.definition :
-		definition_rewind(source.definition, source.version.schema);
+		definition_rewind(source.definition, source.version.schema, may_predate_types(&source));
 	Definition	certain = *wanted;
 	const LakeTable *table;
 	Oid			relid;

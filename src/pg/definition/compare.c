@@ -46,9 +46,31 @@ awaits_refresh(const LakeRelation *relation, const LakeField *field,
 											attribute->atttypmod)));
 }
 
+/* Gives a column the type that its field is imported with, which accepts all stored values. */
+static void
+widen_column(DefinedColumn *column, const char *declaration)
+{
+	FormData_pg_attribute *attribute = &column->attribute;
+	Oid			type;
+	int32		typmod;
+
+	parseTypeString(declaration, &type, &typmod, 0);
+	if (type == attribute->atttypid && typmod == attribute->atttypmod)
+		return;
+	ereport(NOTICE,
+			errmsg("column \"%s\" of the clone has type %s instead of %s", column->name,
+				   format_type_with_typemod(type, typmod),
+				   format_type_with_typemod(attribute->atttypid, attribute->atttypmod)),
+			errdetail("This version of the mirror may be older than the column's type."));
+	attribute->atttypid = type;
+	attribute->atttypmod = typmod;
+	if (!type_is_collatable(type))
+		attribute->attcollation = InvalidOid;
+}
+
 /* Returns NULL if the field is not declared, or cannot be. */
 static DefinedColumn *
-rewind_column(const Definition *definition, const LakeField *field)
+rewind_column(const Definition *definition, const LakeField *field, bool widens)
 {
 	const LakeRelation *relation = definition->relation;
 	const DefinedColumn *present = definition_column_of_field(definition, field->id);
@@ -63,7 +85,11 @@ rewind_column(const Definition *definition, const LakeField *field)
 		return NULL;
 	if (present != NULL && strcmp(field_type(present->field), field_type(field)) == 0 &&
 		!awaits_refresh(relation, field, &present->attribute))
+	{
 		*column = *present;
+		if (widens)
+			widen_column(column, type);
+	}
 	else
 	{
 		/* The last argument is a bool in 15 and a pointer in later versions. */
@@ -87,7 +113,7 @@ rewind_column(const Definition *definition, const LakeField *field)
 }
 
 Definition *
-definition_rewind(const Definition *definition, const LakeSchema *schema)
+definition_rewind(const Definition *definition, const LakeSchema *schema, bool widens)
 {
 	const LakeTableOptions *options = definition->relation->options;
 	Definition *old = palloc(sizeof *old);
@@ -98,7 +124,7 @@ definition_rewind(const Definition *definition, const LakeSchema *schema)
 	old->columns = NIL;
 	for (int i = 0; i < schema->field_count; i++)
 	{
-		DefinedColumn *column = rewind_column(definition, &schema->fields[i]);
+		DefinedColumn *column = rewind_column(definition, &schema->fields[i], widens);
 
 		if (column != NULL)
 			old->columns = lappend(old->columns, column);

@@ -11,8 +11,10 @@
 /*
  * Returns the definition with the columns of an earlier schema.  Those that have not changed keep
  * their types and defaults.  The constraints are the present ones, and need not hold.
+ * With widens, each column instead gets a type that accepts all values of its field.
  */
-extern Definition *definition_rewind(const Definition *definition, const LakeSchema *schema);
+extern Definition *definition_rewind(const Definition *definition, const LakeSchema *schema,
+									 bool widens);
 
 /*
  * Returns the schema with which a clone was created, if it has at most gained columns since it had

@@ -24,6 +24,7 @@
 #include "pg/pending/open_relation.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/privilege.h"
+#include "pg/relation/replica.h"
 #include "pg/util/audit.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -52,6 +53,7 @@ inspect_check_lake_table(Oid relid)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),
 				errmsg("relation with OID %u does not exist", relid));
+	replica_reject_source(relid);
 	if (!is_lake_foreign_table(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
@@ -174,6 +176,7 @@ inspect_resolve(const LakeRelation *relation, LakeSelector selector)
 		};
 
 		snapshot = lake_relation_open(relation->relid, &how)->snapshot;
+		replica_report_time(relation, snapshot, &selector);
 		if (snapshot == NULL)
 			return -1;
 		selector.snapshot_id = snapshot->id;

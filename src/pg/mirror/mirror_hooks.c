@@ -11,6 +11,7 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/ddl/ddl_definition.h"
@@ -21,6 +22,7 @@
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/own_columns.h"
+#include "pg/mirror/refresh_time.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/replica.h"
@@ -47,6 +49,13 @@ is_source(Oid relid)
 	return mirror_of_source(relid) != NULL;
 }
 
+static int
+history_hint(Oid source)
+{
+	return errhint("Its mirror \"%s\" has its earlier versions.  To undo a change, see \"Repair a mistake in the source\" in the manual (doc/mirrors.md).",
+				   get_rel_name(mirror_of_source(source)->target));
+}
+
 /* FORCE ROW LEVEL SECURITY would hide the rows even from the owner's refresh. */
 static Oid
 source_of(Oid relid)
@@ -64,6 +73,15 @@ static bool
 is_tiered(Oid relid)
 {
 	return mirror_tiering_column(relid) != NULL;
+}
+
+/* A change of type that not all values survive marks all rows as stale (follow_columns.c). */
+static bool
+may_have_new_types(Oid relid)
+{
+	MirrorState state = mirror_state_read(relid, GetActiveSnapshot());
+
+	return state.stale != NIL || state.changes != mirror_state_read(relid, NULL).changes;
 }
 
 static bool
@@ -410,7 +428,8 @@ void
 mirror_hooks_install(void)
 {
 	static const ReplicaTableHooks table = {
-		is_mirror, is_source, source_of, is_tiered, default_properties, check_alter
+		is_mirror, is_source, history_hint, source_of, is_tiered, may_have_new_types,
+		refresh_time_report, default_properties, check_alter
 	};
 	static const ReplicaWriteHooks write = {
 		check_change, mark_log, check_commit, append_row, admits_workers, open_cold_rows,

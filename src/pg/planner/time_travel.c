@@ -31,6 +31,7 @@
 #include "pg/planner/time_travel.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/column_binding.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -131,6 +132,7 @@ time_travel_relation(Oid type, const char *function)
 				errhint("Write %s(NULL::table_name, ...).", function));
 	/* The parser has not locked the table. Keep the lock for the planner. */
 	rel = relation_open(relid, AccessShareLock);
+	replica_reject_source(relid);
 	if (!is_lake_foreign_table(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),

@@ -26,6 +26,9 @@ typedef struct ReplicaTableHooks
 	bool		(*is_replica) (Oid relid);
 	bool		(*is_source) (Oid relid);
 
+	/* For ereport(): says where the history of a source is. */
+	int			(*history_hint) (Oid source);
+
 	/*
 	 * Returns the table whose row-level security guards it, or InvalidOid.
 	 * Returns a present or former replica itself if that table is gone.
@@ -34,6 +37,20 @@ typedef struct ReplicaTableHooks
 
 	/* Does a replica keep rows that have left its source? */
 	bool		(*has_own_rows) (Oid relid);
+
+	/*
+	 * May a column have got another type since the lake table was written, as
+	 * the active snapshot sees that?
+	 */
+	bool		(*may_have_new_types) (Oid relid);
+
+	/*
+	 * Sends a notice if the snapshot that a time has selected may lack
+	 * earlier changes of the source.  snapshot can be NULL.  The time is in
+	 * microseconds since 1970.
+	 */
+	void		(*report_time) (const LakeRelation *relation, const LakeSnapshot *snapshot,
+								int64 time_us);
 
 	/* Returns default properties in the form of Catalog.table_defaults. */
 	const KeyValue *(*default_properties) (Oid relid, const Catalog *catalog);
@@ -115,5 +132,12 @@ typedef struct ReplicaScanHooks
 extern ReplicaTableHooks replica_table;
 extern ReplicaWriteHooks replica_write;
 extern ReplicaScanHooks replica_scan;
+
+/* Raises 42809 if a locked table that should be a lake table is the source of a replica. */
+extern void replica_reject_source(Oid relid);
+
+/* Calls report_time if the relation is a replica, and a time has selected the snapshot. */
+extern void replica_report_time(const LakeRelation *relation, const LakeSnapshot *snapshot,
+								const LakeSelector *selector);
 
 #endif							/* LAKE_REPLICA_H */

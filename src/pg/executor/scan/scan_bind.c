@@ -55,6 +55,7 @@
 #include "pg/relation/primary_key.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/replica.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/row_lock.h"
@@ -622,6 +623,8 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 	Assert(!scan->binding.is_bound);
 	relation = lake_relation_open(scan_relid(scan), &options);
 	privilege_check_rows(relation->relid, compat_scan_user(scan->node));
+	if (!IsParallelWorker())
+		replica_report_time(relation, relation->snapshot, &relation->selector);
 	pin_note_scan(relation->key);
 	scan->version.converters = palloc0(sizeof *scan->version.converters *
 									   Max(relation->column_count, 1));

@@ -1,0 +1,64 @@
+/*
+ * Telling the reader of an earlier version of a mirror how old it is.
+ *
+ * A mirror has a version only for each refresh.  A user who took that for the source's state at
+ * the requested time would undo good changes with a repair.
+ */
+#include "postgres.h"
+
+#include "utils/lsyscache.h"
+#include "utils/timestamp.h"
+
+#include "base/key_set.h"
+#include "pg/functions/arguments.h"
+#include "pg/mirror/refresh_time.h"
+#include "pg/util/runtime_pg.h"
+#include "table/history.h"
+#include "table/stored_keys.h"
+
+/*
+ * Returns the last refresh among a snapshot and its ancestors, or NULL if it has expired.  The
+ * snapshot itself may be a compaction or a change of cold rows, which has nothing newer.
+ */
+static const SnapshotInfo *
+find_refresh(const LakeRelation *relation, int64 id)
+{
+	LakeArena  *arena = lake_current_arena();
+	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
+	KeySet	   *visited = key_set_create(arena);
+
+	for (uint32 i = 0; id != -1 && iterator->seek != NULL && iterator->seek(iterator, id); i++)
+	{
+		const SnapshotInfo *info = snapshot_iterator_next(iterator, arena);
+
+		if (snapshot_summary_value(info, SUMMARY_MIRROR_REFRESH) != NULL)
+			return info;
+
+		/* Hostile metadata can make the parents form a cycle. */
+		if (key_set_add(visited, (LakeBytes) {(const uint8 *) &id, sizeof id}) != i)
+			break;
+		id = info->has_parent ? info->parent_id : -1;
+	}
+	return NULL;
+}
+
+void
+refresh_time_report(const LakeRelation *relation, const LakeSnapshot *snapshot, int64 time_us)
+{
+	const char *name = get_rel_name(relation->relid);
+	const SnapshotInfo *refresh = snapshot == NULL ? NULL : find_refresh(relation, snapshot->id);
+	TimestampTz time;
+
+	if (refresh != NULL && refresh->timestamp_ms >= time_us / 1000)
+		return;
+	if (snapshot == NULL)
+		ereport(NOTICE, errmsg("no refresh of mirror \"%s\" had written rows by that time", name));
+	else if (inspect_to_time(refresh != NULL ? refresh->timestamp_ms : snapshot->timestamp_ms,
+							 &time))
+		ereport(NOTICE,
+				refresh != NULL ?
+				errmsg("using the refresh of mirror \"%s\" at %s", name, timestamptz_to_str(time)) :
+				errmsg("using a refresh of mirror \"%s\" before %s",
+					   name, timestamptz_to_str(time)),
+				errdetail("Later changes of its source are missing."));
+}

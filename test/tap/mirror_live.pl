@@ -1,0 +1,101 @@
+# Mirrors of a database in use: the update from 0.9.0, times, outages, copies and the lock table.
+use strict;
+use warnings;
+use Lake;
+use PostgreSQL::Test::Cluster;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $dir = PostgreSQL::Test::Utils::tempdir();
+my $node = lake_node('mirror_live', 'max_connections = 10', 'max_locks_per_transaction = 32',
+	'lakefdw.mirror_interval = 0');
+
+# Returns the results and the messages.
+sub sql { return join "\n", ($node->psql($_[0], $_[1]))[ 1, 2 ]; }
+
+sub new_database
+{
+	my ($name, $version) = @_;
+
+	$node->safe_psql('postgres', "CREATE DATABASE $name TEMPLATE template0");
+	$node->safe_psql($name, "CREATE EXTENSION lakefdw $version;
+		CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$dir/$name')");
+	return;
+}
+
+# ---- the update ----
+
+new_database('updated', "VERSION '0.9.0'");
+$node->safe_psql('updated', "CREATE TABLE $_ (id int PRIMARY KEY, secret text)")
+	foreach qw(alike revoked columns narrower everyone writable);
+$node->safe_psql('updated', "CREATE ROLE reader; SELECT lake.mirror_schema('public', 'lake');
+	CREATE VIEW caller AS SELECT lake.mirror_schema('public');
+	GRANT SELECT ON alike, alike_lake, revoked_lake, columns_lake, narrower, writable TO reader;
+	GRANT SELECT (id) ON columns, narrower_lake TO reader;
+	GRANT SELECT (id) ON everyone_lake TO PUBLIC; GRANT DELETE ON writable_lake TO reader;
+	CREATE TABLE early AS SELECT 1 AS id; SELECT lake.mirror('early'); DROP TABLE early");
+is($node->safe_psql('updated', 'TABLE early_lake'), 1, 'a dropped source is written before the update too');
+my $messages = sql('updated', 'ALTER EXTENSION lakefdw UPDATE');
+is(join(' ', $messages =~ /WARNING:  mirror public\.(\w+)_lake.*\nDETAIL:  They are granted to (\w+)/g),
+	'revoked reader columns reader everyone PUBLIC writable reader',
+	'the update warns about the mirrors that grant more than their sources');
+is($node->safe_psql('updated', 'CREATE TABLE added (id int); TABLE caller'),
+	'added_lake', 'a view on the earlier function still works');
+
+# ---- times ----
+
+new_database('live', '');
+$node->safe_psql('live', "CREATE TABLE t (id int PRIMARY KEY, at date); INSERT INTO t VALUES (1, '2000-01-01');
+	SELECT lake.mirror('t'); CALL lake.refresh_mirrors();
+	INSERT INTO t VALUES (2, '2900-01-01'); CALL lake.refresh_mirrors(); SELECT pg_sleep(0.002)");
+my $refreshed = $node->safe_psql('live', "SELECT max(committed_at) FROM lake.snapshots('t_lake')");
+$node->safe_psql('live', q{SELECT lake.rewrite_data_files('t_lake', options => '{"rewrite-all": true}')});
+foreach my $statement ('SELECT FROM lake.at(NULL::t_lake, as_of => now())',
+	"SET lakefdw.as_of = 'now'; TABLE t_lake", "SELECT lake.clone_table('t_lake', 'cloned', as_of => now())",
+	"SELECT lake.create_tag('t_lake', 'tagged', as_of => now())")
+{
+	is(join(' and ', sql('live', $statement) =~ /NOTICE:  using the refresh of mirror "t_lake" at (.*)/g),
+		$refreshed, "$statement names the refresh, and not the compaction");
+}
+unlike(sql('live', $_), qr/NOTICE|ERROR/, "no notice for $_")
+	foreach 'TABLE t_lake', "SELECT FROM lake.at(NULL::t_lake, as_of => '$refreshed')",
+	"SELECT FROM lake.at(NULL::t_lake, ref => 'tagged')", 'SELECT FROM lake.at(NULL::cloned, as_of => now())';
+
+# ---- sources that cannot be written ----
+
+$node->safe_psql('live', "CREATE TABLE idle (LIKE t INCLUDING ALL); CREATE TABLE tiered (LIKE t INCLUDING ALL);
+	INSERT INTO tiered TABLE t; INSERT INTO idle TABLE t;
+	SELECT lake.mirror('idle'), lake.mirror('tiered'), lake.set_tiering('tiered', 'at', '1 day');
+	CALL lake.refresh_mirrors();
+	INSERT INTO t VALUES (3, '2900-01-01'); INSERT INTO tiered VALUES (3, '2900-01-01')");
+$node->safe_psql('postgres', 'CREATE DATABASE copied TEMPLATE live');
+foreach my $source (qw(t tiered))
+{
+	like(sql('copied', "DROP TABLE $source; SELECT count(*) FROM ${source}_lake"),
+		qr/^2\n.*WARNING:  mirror "${source}_lake" may lack changes/s, "a copy only warns when it drops $source");
+}
+
+rename "$dir/live", "$dir/away" or BAIL_OUT($!);
+write_file("$dir/live", '');
+like(sql('live', 'DROP TABLE t'), qr/cannot be written to mirror "t_lake".*HINT: .*drop the mirror first/s,
+	'an outage stops the DROP');
+like(sql('live', 'DROP TABLE tiered'), qr/cannot be written to mirror.*HINT:  (?!.*drop)/s,
+	'with cold rows, the hint does not suggest dropping the mirror');
+unlike(sql('live', 'DROP TABLE idle'), qr/ERROR/, 'an idle mirror does not need its lake');
+unlink "$dir/live";
+rename "$dir/away", "$dir/live" or BAIL_OUT($!);
+is($node->safe_psql('live', 'DROP TABLE t, tiered;
+	SELECT count(*) FROM (TABLE t_lake UNION ALL TABLE tiered_lake UNION ALL TABLE idle_lake) u'),
+	8, 'afterwards the mirrors have all rows');
+
+# ---- more tables than the lock table can hold ----
+
+new_database('large', '');
+$node->safe_psql('large', "SELECT format('CREATE TABLE t%s (id text PRIMARY KEY)', generate_series(1, 300)) \\gexec");
+my $calls = 1;
+$calls++ while $calls < 20 && ($messages = sql('large', "SELECT lake.mirror_schema('public')")) =~ /left for another call/;
+ok($calls > 1, 'a call stops before the lock table is full');
+is($node->safe_psql('large', 'SELECT count(*) FROM lake.mirrors'), 300, 'and later calls do the rest') or diag($messages);
+
+$node->stop;
+done_testing();
