@@ -13,6 +13,7 @@ import sys
 import time
 from pathlib import Path
 
+import live_application
 import regression
 import run_examples
 import s3_client
@@ -122,6 +123,9 @@ def main():
         # A second run checks what the first one could not.
         if lifted := {condition, "aged" if "aged-output" in exemptions[name] else None} - {None}:
             run_test(name, tests[name], exemptions[name] | lifted)
+        if name in live_application.PAGES:
+            problem = live_application.run_page(tests[name], exemptions[name])
+            check(f"{name} beside pgbench", not problem, problem)
     finish()
 
 
