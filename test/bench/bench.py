@@ -30,6 +30,7 @@ import hudi_scans
 import hudi_upsert
 import imports
 import keys
+import live_schema
 import loads
 import merge
 import mirrors
@@ -56,7 +57,7 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "commits", "history", "picks",
                          "merge", "keys", "primary_keys", "compaction", "delta", "remote",
-                         "round_trips", "simulated_s3",
+                         "round_trips", "simulated_s3", "live_schema",
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms",
                          "imports", "export", "rest", "clones", "sessions", *UNDO_PARTS]
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -498,6 +499,10 @@ def bench_primary_keys(server, duck):
     primary_keys.measure(server)
 
 
+def bench_live_schema(server, _):
+    live_schema.measure(server)
+
+
 def bench_mirrors(server, duck):
     mirrors.measure()
 
@@ -642,7 +647,7 @@ def main():
     server, duck = Server(), Duck()
     # Those parts have their own data.
     if set(PARTS) - {"rest", "export", "imports", "commits", "keys", "primary_keys", "tpcb", "clones",
-                     "round_trips", "simulated_s3",
+                     "round_trips", "simulated_s3", "live_schema",
                      "requests", "scale", "analytics", "mirrors", "loads", "transforms", "picks",
                      "sessions", *UNDO_PARTS}:
         write_data()
