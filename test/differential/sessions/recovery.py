@@ -98,7 +98,7 @@ COMMANDS = {
 NEEDS = {"add_key": "keyless", "drop_key": "keyed", "drop_partition": "partitioned/tiered",
          "attach_partition": "partitioned", "detach_default": "partitioned",
          # In a copy, these leave the rows of the last refresh.
-         "drop_mirror": "crash|restore", "drop_source": "tiered_restore",
+         "drop_mirror": "crash|restore", "drop_source": "crash|restore",
          **dict.fromkeys(["update_cold", "delete_cold", "stop_moving", "move_back"], "tiered")}
 
 # The errors that a claim and a refresh must end

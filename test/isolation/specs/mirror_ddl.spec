@@ -26,9 +26,9 @@ setup { UPDATE t SET n = 2 WHERE id = 1; }
 
 teardown
 {
+	DROP SERVER lake CASCADE;
 	DROP TABLE IF EXISTS t, t2, t3;
 	DROP FUNCTION contents;
-	DROP SERVER lake CASCADE;
 	DROP TYPE mood, trap;
 	DROP EXTENSION lakefdw;
 }
@@ -93,7 +93,7 @@ step drop_owned	{ SET client_min_messages = warning; DROP OWNED BY regress_landl
 step tune_parent { ALTER TABLE a.parent SET (fillfactor = 90); }
 step give_other	{ ALTER TABLE b.child OWNER TO pg_monitor; }
 step is_taken	{ SELECT relowner = 'pg_monitor'::regrole AS is_taken FROM pg_class WHERE relname = 'child_lake'; }
-step drop_schemas { SET LOCAL client_min_messages = warning; DROP SCHEMA a, b CASCADE; }
+step drop_schemas { SET LOCAL client_min_messages = warning; DROP TABLE child_lake; DROP SCHEMA a, b CASCADE; }
 step read_as_other { SET LOCAL ROLE pg_read_all_data; TABLE t_lake; }
 step commit		{ COMMIT; }
 step in_lake	{ SELECT contents('lake.at(NULL::t_lake, ref => ''main'')') AS lake; }

@@ -21,8 +21,8 @@ setup
 teardown
 {
 	SET client_min_messages = warning;
-	DROP TABLE a, b, c;
 	DROP SERVER lake, files CASCADE;
+	DROP TABLE a, b, c;
 	DROP EXTENSION lakefdw;
 }
 
