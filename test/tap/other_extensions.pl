@@ -113,7 +113,8 @@ sub check_workers
 	my ($name) = @_;
 	my $start = -s $node->logfile;
 
-	query('INSERT INTO source VALUES (3)');
+	# A mirror does not get the default privileges.
+	query('GRANT ALL ON source_lake TO auditor; INSERT INTO source VALUES (3)');
 	ok(wait_until($node, 'sum(queued_rows) = 0 FROM lake.mirrors'), "$name: a worker refreshes a mirror");
 	ok(substr(slurp($node->logfile), $start) =~ /AUDIT: .*WRITE,INSERT,.*\w+\.source_lake/,
 		"$name: pgaudit logs the refresh") if $has{pgaudit};
