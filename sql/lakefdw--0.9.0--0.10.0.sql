@@ -13,6 +13,29 @@ SET LOCAL search_path = pg_catalog, pg_temp;
 
 -- ---- dumps and restores ----
 
+CREATE FUNCTION lake_private.lakefdw_restore_entry() RETURNS trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake_private.lakefdw_restore_entry() IS
+  'internal: releases the catalog when it receives a row from a dump or a subscription';
+
+-- The library keeps triggers of this name enabled, despite pg_restore --disable-triggers.  An
+-- administrator may have dropped the tables.
+DO $$
+DECLARE
+  rel pg_catalog.regclass;
+BEGIN
+  FOR rel IN
+    SELECT unnest(extconfig) FROM pg_catalog.pg_extension WHERE extname = 'lakefdw'
+    INTERSECT VALUES (to_regclass('lake.iceberg_tables')::oid),
+      (to_regclass('lake.iceberg_namespace_properties'))
+  LOOP
+    EXECUTE format('CREATE TRIGGER restore_state BEFORE INSERT ON %s FOR EACH ROW
+      EXECUTE FUNCTION lake_private.lakefdw_restore_entry()', rel);
+    EXECUTE format('ALTER TABLE %s ENABLE ALWAYS TRIGGER restore_state', rel);
+  END LOOP;
+END
+$$;
+
 -- ---- mirrors ----
 
 -- Defaults would make the calls of the function with three arguments ambiguous.

@@ -194,6 +194,8 @@ SELECT server, 'n', 'a', :'here', kind, NULL, 'forged' FROM unnest('{intruder,la
   unnest('{registered,owned}'::text[]) kind;
 DELETE FROM lake.table_directories;
 RESET ROLE;
+-- Those rows have released the catalog.
+DELETE FROM lake.catalog_identity WHERE system_identifier = 0;
 SELECT server, route FROM lake.table_directories WHERE directory = :'here';
 SELECT blocker('a'), blocker('b'), make('unhindered');
 ALTER DATABASE regression_ownership OWNER TO CURRENT_USER;
@@ -462,6 +464,7 @@ CREATE SERVER future FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', wareh
 INSERT INTO lake.table_directories VALUES ('future', 'x', 'y', :'here', 'registered');
 DROP SERVER future;
 RESET ROLE;
+DELETE FROM lake.catalog_identity WHERE system_identifier = 0;
 CREATE SERVER future FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse 's3://elsewhere');
 SELECT blocker('victim');
 DROP SERVER future;

@@ -163,6 +163,8 @@ GRANT USAGE ON SCHEMA tiering_attach TO pg_database_owner;
 SET ROLE pg_database_owner;
 :request VALUES ('forged', 'arrays', 'a,at', false, 'at', '2000-01-01');
 RESET ROLE;
+-- Those rows have released the catalog.
+DELETE FROM lake.catalog_identity WHERE system_identifier = 0;
 
 -- A dump has no keys that row-level security hides.
 INSERT INTO wider VALUES (7, '2999-01-01');

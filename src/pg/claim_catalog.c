@@ -8,6 +8,7 @@
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/placeholder.h"
+#include "pg/catalog/restored_table.h"
 #include "pg/cleanup/repair.h"
 #include "pg/functions/change_table.h"
 #include "pg/mirror/ddl/mirror_dump.h"
@@ -28,6 +29,7 @@ lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 	catalog_identity_claim();
 	if (!creating_extension)
 	{
+		restored_table_unmark(InvalidOid);
 		repair_hosted_tables();
 		mirror_finish_restore();
 	}

@@ -8,6 +8,10 @@
  * The owner of the database may dump and restore it, and can forge any entry.  So each kind has a
  * check of its own.  An entry that fails it is skipped with a warning, since an error would lose
  * all the others.
+ *
+ * Restored rows describe the files of the original database.  They can arrive before the row of
+ * lake.catalog_identity that shows this one to be a copy, or without it.  So the transaction that
+ * restores a row of any other table releases the catalog.
  */
 #include "postgres.h"
 
@@ -21,6 +25,7 @@
 #include "foreign/foreign.h"
 #include "funcapi.h"
 #include "miscadmin.h"
+#include "replication/logicalworker.h"
 #include "rewrite/rewriteHandler.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -32,6 +37,7 @@
 #include "utils/tuplestore.h"
 
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/hosted_catalog.h"
 #include "pg/config/option_value.h"
 #include "pg/mirror/ddl/mirror_dump.h"
 #include "pg/util/compat.h"
@@ -40,6 +46,7 @@
 
 PG_FUNCTION_INFO_V1(lakefdw_dump_state);
 PG_FUNCTION_INFO_V1(lakefdw_restore_state);
+PG_FUNCTION_INFO_V1(lakefdw_restore_entry);
 
 /* The columns of lake.saved_state */
 enum
@@ -416,28 +423,47 @@ restore_row(const char *table, TupleTableSlot *row, Restore *restore)
 					  restore);
 }
 
-/* The trigger of those tables.  It stores nothing in them. */
-Datum
-lakefdw_restore_state(PG_FUNCTION_ARGS)
+/* Returns the data of a row-level trigger on one of our tables, or raises 39P01. */
+static const TriggerData *
+get_trigger(FunctionCallInfo fcinfo)
 {
 	const TriggerData *trigger = (TriggerData *) fcinfo->context;
-	Restore    *restore = fcinfo->flinfo->fn_extra;
-	MemoryContext caller;
 
 	if (!CALLED_AS_TRIGGER(fcinfo) || !TRIGGER_FIRED_FOR_ROW(trigger->tg_event) ||
 		!extension_has_table(RelationGetRelid(trigger->tg_relation)))
 		ereport(ERROR,
 				errcode(ERRCODE_E_R_I_E_TRIGGER_PROTOCOL_VIOLATED),
-				errmsg("lakefdw_restore_state() must be called as a row-level trigger of the extension's tables"));
+				errmsg("%s() must be called as a row-level trigger of the extension's tables",
+					   get_func_name(fcinfo->flinfo->fn_oid)));
+	return trigger;
+}
+
+/* Returns the state of the statement that restores rows.  Its first row releases the catalog. */
+static Restore *
+begin_restore(FunctionCallInfo fcinfo)
+{
+	Relation	rel = ((TriggerData *) fcinfo->context)->tg_relation;
+
+	if (fcinfo->flinfo->fn_extra != NULL)
+		return fcinfo->flinfo->fn_extra;
 
 	/* The INSERT privilege would also admit pg_write_all_data. */
 	if (!has_privs_of_role(GetUserId(), ROLE_PG_DATABASE_OWNER))
-		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_TABLE,
-					   RelationGetRelationName(trigger->tg_relation));
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_TABLE, RelationGetRelationName(rel));
 	extension_check_version();
-	if (restore == NULL)
-		restore = MemoryContextAllocZero(fcinfo->flinfo->fn_mcxt, sizeof *restore);
-	fcinfo->flinfo->fn_extra = restore;
+	catalog_identity_release();
+	fcinfo->flinfo->fn_extra = MemoryContextAllocZero(fcinfo->flinfo->fn_mcxt, sizeof(Restore));
+	return fcinfo->flinfo->fn_extra;
+}
+
+/* The trigger of the tables that restore_row() accepts.  It stores nothing in them. */
+Datum
+lakefdw_restore_state(PG_FUNCTION_ARGS)
+{
+	const TriggerData *trigger = get_trigger(fcinfo);
+	Restore    *restore = begin_restore(fcinfo);
+	MemoryContext caller;
+
 	restore->estate = CreateExecutorState();
 	caller = MemoryContextSwitchTo(restore->estate->es_query_cxt);
 	slot_getallattrs(trigger->tg_trigslot);
@@ -446,4 +472,22 @@ lakefdw_restore_state(PG_FUNCTION_ARGS)
 	ExecResetTupleTable(restore->estate->es_tupleTable, false);
 	FreeExecutorState(restore->estate);
 	PG_RETURN_POINTER(NULL);
+}
+
+/*
+ * The trigger of the hosted catalog's tables: releases the catalog if the row comes from another
+ * database.  Other engines insert rows too, and only the session tells those apart.
+ */
+Datum
+lakefdw_restore_entry(PG_FUNCTION_ARGS)
+{
+	const TriggerData *trigger = get_trigger(fcinfo);
+
+	if (hosted_catalog_is_inserting)
+		PG_RETURN_POINTER(trigger->tg_trigtuple);
+	if (IsLogicalWorker())
+		catalog_identity_release();
+	else if (session_restores_dump())
+		(void) begin_restore(fcinfo);
+	PG_RETURN_POINTER(trigger->tg_trigtuple);
 }

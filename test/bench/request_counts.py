@@ -65,7 +65,7 @@ def measure_cleanup(server, proxy):
             server.run(f"INSERT INTO {table} VALUES ({i})")
         server.run(f"TRUNCATE {table}")
         server.run(f"""
-            INSERT INTO lake.table_directories
+            INSERT INTO lake_private.table_directories
                 SELECT server, 'others', 't' || i, directory || '-' || i, kind
                 FROM lake.table_directories, generate_series({first}, {last - 1}) i
                 WHERE table_name = '{table}';

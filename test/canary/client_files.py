@@ -339,7 +339,7 @@ def check_other_server():
     table = Table(by_rest=True)
     table.name_data(victim.data)
     check_denied("another server's record", f"""BEGIN; CREATE SERVER taken FOREIGN DATA WRAPPER lakefdw;
-        INSERT INTO lake.table_directories VALUES ('taken', '.', '{table.root}/metadata', '{victim.root}', 'confined');
+        INSERT INTO lake_private.table_directories VALUES ('taken', '.', '{table.root}/metadata', '{victim.root}', 'confined');
         TABLE {table.name}""", message="allowed")
     admin.run("ROLLBACK")
 
@@ -497,7 +497,7 @@ def check_inherited_name():
     """If another engine renames a table, its rows stay under the old name."""
     for is_renamed, path_map in itertools.product((True, False), (None, "/a=/b")):
         name = f"t{next(numbers) + 1}" + "_new" * is_renamed
-        admin.run("INSERT INTO lake.table_directories VALUES ('lake', 'public', %s, %s, 'owned', %s)",
+        admin.run("INSERT INTO lake_private.table_directories VALUES ('lake', 'public', %s, %s, 'owned', %s)",
                   name, str(victim.root), path_map)
         table = Table()
         if is_renamed:

@@ -65,7 +65,7 @@ class OtherOwners(RestTest):
             INSERT INTO lake.iceberg_tables SELECT '{self.hosted}', 'n', 'other' || i,
                 '{BUCKET}{self.root}' || i || '/metadata/00000-a.metadata.json'
             FROM generate_series({first}, {last} - 1) i;
-            INSERT INTO lake.table_directories SELECT '{self.hosted}', 'n', 'other' || i, '{BUCKET}{self.root}' || i, 'owned'
+            INSERT INTO lake_private.table_directories SELECT '{self.hosted}', 'n', 'other' || i, '{BUCKET}{self.root}' || i, 'owned'
             FROM generate_series({first}, {last} - 1) i;
             SET check_function_bodies = off;""" + "".join(
             f"""CREATE FOREIGN TABLE other{i} (id int) SERVER {self.hosted} OPTIONS (namespace 'n', "table" 'other{i}');"""

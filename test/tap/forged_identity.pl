@@ -87,7 +87,8 @@ is(sql('SELECT count(*) FROM lake_private.snapshot_holds WHERE directory IS NULL
 sql("CREATE ROLE landlord; ALTER DATABASE postgres OWNER TO landlord;
 	GRANT USAGE ON FOREIGN SERVER lake TO landlord");
 my $hold = "SET ROLE landlord;
-	INSERT INTO lake.snapshot_holds VALUES ('h', '%s', 1, 1, 'h', 's', 0, '', now())";
+	INSERT INTO lake.snapshot_holds VALUES ('h', '%s', 1, 1, 'h', 's', 0, '', now());
+	RESET ROLE; SELECT FROM lake.claim_catalog()";
 my $before = holds();
 like(messages(sprintf $hold, 'dropped'), qr/skipping entries of kind "snapshot_holds"/, "the database's owner cannot add a hold");
 sql('GRANT INSERT ON lake.iceberg_tables TO landlord; SET ROLE landlord; CREATE TABLE own (n int) USING iceberg');

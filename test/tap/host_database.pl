@@ -238,6 +238,15 @@ is(sql('equipped', $local_rows), $before, '... or change its local rows');
 
 # A subscriber has no holds, but its claim must not cost a clone its files.
 sql('postgres', "CREATE DATABASE $_") foreach qw(cloned successor);
+# The catalog's rows can be copied before lake.catalog_identity, or without it.
+sql('postgres', 'CREATE DATABASE partial');
+sql('partial', 'CREATE EXTENSION lakefdw');
+sql('publisher', "CREATE PUBLICATION entries FOR TABLE heap, lake.iceberg_tables;
+	INSERT INTO lake.iceberg_tables VALUES ('other', 'n', 't')");
+subscribe('partial', 'entries');
+check_replicates('a publication of only the catalog works', 'partial');
+like(error_of('partial', 'CALL lake.maintain()'), qr/might be a copy/, '... and makes the subscriber a copy');
+
 sql('cloned', "CREATE EXTENSION lakefdw;
 	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/cloned');
 	CREATE TABLE source USING iceberg AS SELECT 1 AS id;

@@ -9,6 +9,10 @@
  * because only the administrator knows whether the old server has been
  * retired.  Nor can it write to a mirror in an external catalog.
  *
+ * The rows of a dump can arrive in any order, so each of the extension's other
+ * tables releases the catalog when it receives one; see saved_state.c.  For the
+ * time before the first row, see restored_table.c.
+ *
  * A base backup that is started without recovery.signal keeps the system
  * identifier and the timeline.  We recognize it by the inode of
  * global/pg_control, a file that the server never replaces.  A disk snapshot
@@ -219,6 +223,9 @@ is_promoted_since(TimeLineID since)
 /* The system identifier in the row that catalog_identity_release() adds */
 #define NO_CLUSTER 0
 
+static const char released[] =
+"The catalog has been released, or has received rows from a dump or a subscription.";
+
 typedef struct Claim
 {
 	const char *mismatch;		/* why it is not ours, as a DETAIL; or NULL */
@@ -234,7 +241,7 @@ static const char *
 find_mismatch(const Datum *row, const bool *nulls)
 {
 	if (DatumGetUInt64(row[IDENTITY_SYSTEM_IDENTIFIER]) == NO_CLUSTER)
-		return "The catalog has been released.";
+		return released;
 	if (DatumGetUInt64(row[IDENTITY_SYSTEM_IDENTIFIER]) != GetSystemIdentifier())
 		return "The catalog was claimed in another cluster.";
 	if (DatumGetObjectId(row[IDENTITY_DATABASE_OID]) != MyDatabaseId)
@@ -342,10 +349,15 @@ read_claim(void)
 	{
 		Datum		row[IDENTITY_COLUMNS];
 		bool		nulls[IDENTITY_COLUMNS];
+		const char *mismatch = NULL;
 
 		heap_deform_tuple(tuple, RelationGetDescr(rel), row, nulls);
-		if (claim.mismatch == NULL)
-			claim.mismatch = find_mismatch(row, nulls);
+
+		/* The row of the original tells more than that of a release. */
+		if (claim.mismatch == NULL || claim.mismatch == released)
+			mismatch = find_mismatch(row, nulls);
+		if (mismatch != NULL)
+			claim.mismatch = mismatch;
 		claim.may_write = claim.mismatch == NULL ||
 			(count == 0 && is_inherited(tuple, row, nulls));
 		claim.name = psprintf(INT64_FORMAT "/" UINT64_FORMAT "/%u",
@@ -456,8 +468,8 @@ session_skips_validation(void)
 }
 
 /* Every dump sets these, except that --enable-row-security leaves row_security on. */
-static bool
-has_dump_settings(void)
+bool
+session_has_dump_settings(void)
 {
 	return !check_function_bodies && is_set_by_session("check_function_bodies") &&
 		((!row_security && is_set_by_session("row_security")) ||
@@ -467,7 +479,7 @@ has_dump_settings(void)
 bool
 session_restores_dump(void)
 {
-	return !InLocalUserIdChange() && has_dump_settings();
+	return !InLocalUserIdChange() && session_has_dump_settings();
 }
 
 /*
@@ -477,7 +489,7 @@ session_restores_dump(void)
 void
 catalog_identity_check_restore(void)
 {
-	if (has_dump_settings() && read_claim().takeover_ms == 0)
+	if (session_has_dump_settings() && read_claim().takeover_ms == 0)
 		throw_copy("write to lake tables",
 				   "A dump is being restored into a lake table that has data or was restored from a dump.");
 }
@@ -553,11 +565,14 @@ catalog_identity_claim(void)
 	CommandCounterIncrement();
 }
 
-/* With no row at all, a dump of this database would not be recognized as a copy. */
+/*
+ * Adds a row that matches no database.  With no row at all, a dump of this database would not be
+ * recognized as a copy.  The lock excludes a claim, but not the other jobs of a parallel restore.
+ */
 void
 catalog_identity_release(void)
 {
-	Relation	rel = extension_table_open("catalog_identity", ShareRowExclusiveLock);
+	Relation	rel = extension_table_open("catalog_identity", RowExclusiveLock);
 	Datum		values[IDENTITY_COLUMNS] = {
 		[IDENTITY_SYSTEM_IDENTIFIER] = UInt64GetDatum(NO_CLUSTER),
 		[IDENTITY_CLAIMED_AT] = TimestampTzGetDatum(GetCurrentTimestamp())
@@ -566,7 +581,8 @@ catalog_identity_release(void)
 
 	for (int i = 0; i < IDENTITY_COLUMNS; i++)
 		nulls[i] = i > IDENTITY_CLAIMED_AT && i != IDENTITY_IS_TAKEOVER;
-	extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
+	if (read_claim().may_write)
+		extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
 	table_close(rel, NoLock);
 	CommandCounterIncrement();
 }

@@ -49,6 +49,9 @@ extern bool session_skips_validation(void);
 /* Likewise, but does it also have the other settings of pg_dump's output? */
 extern bool session_restores_dump(void);
 
+/* Likewise, but also in a SECURITY DEFINER function.  Use this only to refuse a command. */
+extern bool session_has_dump_settings(void);
+
 /*
  * Throws 55000 if the session is restoring a dump and lake.claim_catalog() has
  * never been called.  Call this before inserting into a table that has data.

@@ -34,8 +34,11 @@
 
 #include "pg/catalog/hosted_catalog.h"
 #include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/sql_text.h"
+
+bool		hosted_catalog_is_inserting = false;
 
 #define TABLES "iceberg_tables"
 #define PROPERTIES "iceberg_namespace_properties"
@@ -262,6 +265,21 @@ hosted_heap_check_privilege(const HostedHeap *heap, const LakeServerOptions *opt
 						 privilege == ACL_UPDATE ? "UPDATE" : "DELETE"));
 }
 
+/* Is this one of the extension's triggers?  They are meant for other engines and for restores. */
+static bool
+is_own_trigger(const Trigger *trigger)
+{
+	int			events = trigger->tgtype & TRIGGER_TYPE_EVENT_MASK;
+
+	if (events == TRIGGER_TYPE_DELETE)
+		return strcmp(trigger->tgname, "lakefdw_guard_entry") == 0;
+
+	/* Our insertions fire this one, so it must not have another role's code. */
+	return events == TRIGGER_TYPE_INSERT && trigger->tgqual == NULL &&
+		get_func_namespace(trigger->tgfoid) == get_namespace_oid(PRIVATE_SCHEMA, false) &&
+		strcmp(get_func_name(trigger->tgfoid), "lakefdw_restore_entry") == 0;
+}
+
 /*
  * Returns why we cannot write to a table, or NULL.  CatalogTupleUpdate() maintains only simple
  * indexes, and checks no constraint.  Triggers and partition keys need not even be the code of
@@ -274,13 +292,9 @@ find_obstacle(Relation rel)
 	const char *reason = NULL;
 	ListCell   *cell;
 
-	/* Our own trigger is meant only for other engines, and our deletions fire none. */
 	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
 	{
-		const Trigger *trigger = &rel->trigdesc->triggers[i];
-
-		if (strcmp(trigger->tgname, "lakefdw_guard_entry") != 0 ||
-			(trigger->tgtype & TRIGGER_TYPE_EVENT_MASK) != TRIGGER_TYPE_DELETE)
+		if (!is_own_trigger(&rel->trigdesc->triggers[i]))
 			return "it has triggers";
 	}
 	if (rel->rd_rules != NULL)
@@ -569,10 +583,21 @@ insert_row(const HostedHeap *heap, const LakeServerOptions *options,
 		   const InsertColumn *columns, int count)
 {
 	SavedIdentity caller = hosted_heap_begin_write(heap, options, ACL_INSERT);
-	bool		is_new = sql_text_run(&(SqlText) {"INSERT"},
-									  (Node *) make_insert(heap->rel, columns, count),
-									  NULL, None_Receiver) > 0;
+	bool		was_inserting = hosted_catalog_is_inserting;
+	volatile bool is_new = false;
 
+	PG_TRY();
+	{
+		hosted_catalog_is_inserting = true;
+		is_new = sql_text_run(&(SqlText) {"INSERT"},
+							  (Node *) make_insert(heap->rel, columns, count),
+							  NULL, None_Receiver) > 0;
+	}
+	PG_FINALLY();
+	{
+		hosted_catalog_is_inserting = was_inserting;
+	}
+	PG_END_TRY();
 	identity_restore(&caller);
 	CommandCounterIncrement();
 	return is_new;

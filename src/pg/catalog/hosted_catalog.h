@@ -15,6 +15,9 @@
 #include "pg/util/identity.h"
 #include "table/catalog.h"
 
+/* True while this module inserts a row, so that a trigger can tell it from those of others */
+extern bool hosted_catalog_is_inserting;
+
 /*
  * Reads a table's row under an MVCC snapshot, so that SSI tracks the read.
  * Returns false if there is none.  See hosted_heap_open() for errors.

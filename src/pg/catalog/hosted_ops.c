@@ -21,6 +21,7 @@
 #include "pg/catalog/hosted_ops.h"
 #include "pg/catalog/hosted_ssi.h"
 #include "pg/catalog/placeholder.h"
+#include "pg/catalog/restored_table.h"
 #include "pg/util/runtime_pg.h"
 #include "table/handle.h"
 
@@ -138,6 +139,8 @@ commit_placeholder(const LakeServerOptions *server, const TableCommit *commit, c
 	/* The row could keep the rest of a dump from restoring the catalog. */
 	catalog_identity_check_restore();
 	placeholder_delete(&placeholder);
+	if (OidIsValid(placeholder.relid))
+		restored_table_unmark(placeholder.relid);
 	PushActiveSnapshot(GetLatestSnapshot());
 	if (hosted_catalog_insert(server, &entry))
 		*current = commit->metadata_file;

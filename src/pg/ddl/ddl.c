@@ -25,6 +25,7 @@
 #include "base/text.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/commit_intent.h"
+#include "pg/catalog/restored_table.h"
 #include "pg/cleanup/past_definitions.h"
 #include "pg/config/selector.h"
 #include "pg/ddl/create_placeholder.h"
@@ -203,6 +204,8 @@ table_created(Oid relid, const Node *statement, CommandId start)
 	(void) ddl_store_key_name(relid);
 	import_defaults(change);
 	record_directories(change, imports && !session_skips_validation());
+	if (!is_checked && session_restores_dump())
+		restored_table_mark(relid);
 	if (!is_checked && !imports)
 		create_placeholder(relid, PLACEHOLDER_RESTORED);
 	if (!is_checked)

@@ -26,6 +26,7 @@
 #include "utils/syscache.h"
 #include "utils/timestamp.h"
 
+#include "pg/catalog/restored_table.h"
 #include "pg/maintenance/maintenance_records.h"
 #include "pg/maintenance/maintenance_step.h"
 #include "pg/util/extension_objects.h"
@@ -38,14 +39,7 @@
 /* The advisory locks of SQL functions have 1 or 2 in this field. */
 #define RECORDS_LOCK_SPACE 0x4c52
 
-/* The columns of lake_private.maintenance_schedule, counting from 0 */
-enum
-{
-	SCHEDULE_RELID, SCHEDULE_SERVER, SCHEDULE_VERSION, SCHEDULE_FAILURES, SCHEDULE_POLL_AT,
-	SCHEDULE_REVIEW_AT, SCHEDULE_CLEANUP_AT, SCHEDULE_COLUMNS
-};
-
-/* Likewise for lake_private.maintenance_runs */
+/* The columns of lake_private.maintenance_runs, counting from 0 */
 enum
 {
 	RUN_ID, RUN_STARTED_AT, RUN_DURATION, RUN_REL, RUN_NAME, RUN_ROLE, RUN_AUTOMATIC, RUN_ACTION,

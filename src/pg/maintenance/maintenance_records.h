@@ -18,7 +18,8 @@ typedef struct MaintenanceTarget
 	const char *name;			/* quoted, and qualified for a table */
 	int64		version;		/* hash of the metadata location last examined */
 	int32		failures;		/* consecutive runs that did not complete */
-	TimestampTz poll_at;		/* the worker ignores the target until then */
+	TimestampTz poll_at;		/* the worker ignores the target until then;
+								 * for DT_NOEND, see catalog/restored_table.c */
 	TimestampTz review_at;		/* then examine even an unchanged table */
 	TimestampTz cleanup_at;		/* then look for orphans; DT_NOEND for never */
 } MaintenanceTarget;

@@ -613,6 +613,15 @@ maintenance_run(MaintenanceTarget *target, MaintenanceMode mode)
 
 	if (mode == MAINTAIN_AUTOMATIC && GetCurrentTimestamp() < target->poll_at)
 		return (MaintenanceResult) {0};
+	if (TIMESTAMP_IS_NOEND(target->poll_at))
+	{
+		ereport(mode == MAINTAIN_NAMED ? WARNING : DEBUG1,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("skipping maintenance of %s because it was restored from a dump",
+					   target->name),
+				errhint("If the original database is no longer in use, call lake.claim_catalog()."));
+		return (MaintenanceResult) {0};
+	}
 	run = palloc0(sizeof *run);
 	run->target = target;
 	run->mode = mode;

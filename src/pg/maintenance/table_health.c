@@ -16,6 +16,7 @@
 
 #include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/restored_table.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/holds.h"
 #include "pg/cleanup/needed_files.h"
@@ -269,6 +270,8 @@ find_obstacle(const LakeRelation *relation)
 		return "table property lakefdw.maintenance.enabled is not true";
 	if (!catalog_identity_allows_deletion())
 		return "the database might be a copy; see deletion_blocked_by";
+	if (restored_table_is_marked(relation->relid))
+		return "the foreign table was restored from a dump; see lake.claim_catalog()";
 	if (maintenance_has_failed(relation->relid))
 		return "the last run is incomplete; see lake.maintenance_log";
 	return NULL;

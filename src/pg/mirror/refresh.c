@@ -23,6 +23,7 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
+#include "pg/catalog/restored_table.h"
 #include "pg/ddl/ddl_definition.h"
 #include "pg/mirror/evolve.h"
 #include "pg/mirror/mirror_queue.h"
@@ -323,6 +324,22 @@ may_await_data(const Refresh *refresh)
 	return mirror_run_query(mirror, internal_select(&scope, sql, NIL), NULL, NULL) == 0;
 }
 
+/*
+ * Keeps the worker from making the first commit to a restored mirror's placeholder.  The source's
+ * rows can be those of a dump whose catalog has yet to arrive.
+ */
+static void
+check_not_restoring(const Mirror *mirror)
+{
+	if (MyBackendType == B_BG_WORKER && restored_table_is_marked(mirror->target) &&
+		mirror_awaits_data(history_open(mirror->target, InvalidOid)))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot refresh mirror \"%s\" automatically because it was restored from a dump",
+					   get_rel_name(mirror->target)),
+				errhint("When the restore is complete, call lake.claim_catalog().  If it has only the schema, you can call lake.refresh_mirrors() instead."));
+}
+
 /* The lake table was empty (boundary_check), so no row is cold. */
 static void
 resume_tiering(Mirror mirror)
@@ -349,6 +366,7 @@ run_refresh(void *arg)
 	refresh->entries = mirror_queue_count(mirror, refresh->snapshot, PG_INT64_MAX);
 	if (may_await_data(refresh))
 		return;
+	check_not_restoring(mirror);
 	refresh->boundary = refresh->writer.boundary = boundary_of(mirror, &refresh->state);
 	restore_version(refresh);
 	if (refresh->entries == 0 && refresh->state.stale == NIL && !refresh->copies_all)

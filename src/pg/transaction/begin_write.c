@@ -15,6 +15,7 @@
 #include "io/http/http.h"
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/restored_table.h"
 #include "pg/config/guc.h"
 #include "pg/config/selector.h"
 #include "pg/pending/pending_chain.h"
@@ -138,9 +139,11 @@ check_writable(const LakeRelation *relation, PendingUse use)
 				errmsg("owner \"%s\" of the foreign server is not allowed to write files",
 					   GetUserNameFromId(relation->server->owner, false)),
 				errhint("Grant the role \"%s\" to the server's owner.", "pg_write_server_files"));
-	if (use != PENDING_LOCK)
-		catalog_identity_check_write();
-	if (use == PENDING_INSERT && relation->table->current_snapshot != NULL)
+	if (use == PENDING_LOCK)
+		return;
+	catalog_identity_check_write();
+	if ((use == PENDING_INSERT && relation->table->current_snapshot != NULL) ||
+		(session_has_dump_settings() && restored_table_is_marked(relation->relid)))
 		catalog_identity_check_restore();
 }
 
