@@ -9,6 +9,9 @@ SET LOCAL search_path = pg_catalog, pg_temp;
 
 -- ---- privileges ----
 
+-- A member of pg_write_all_data can set any sequence, so the library now chooses these ids.
+ALTER TABLE lake_private.maintenance_runs ALTER id DROP IDENTITY;
+
 -- ---- cleanup ----
 
 -- ---- dumps and restores ----

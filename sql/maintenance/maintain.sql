@@ -133,7 +133,7 @@ RESET ROLE;
 CALL lake.maintain('disabled');
 
 \echo == the log is bounded
-SELECT FROM setval('lake_private.maintenance_runs_id_seq', 20000);
+INSERT INTO lake_private.maintenance_runs VALUES (20000, now(), '0', NULL, 'x', 0, false, 'x', 'done', 0);
 DROP STATISTICS probe;
 CALL lake.maintain('disabled');
 SELECT * FROM take_log();

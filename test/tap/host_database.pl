@@ -96,6 +96,8 @@ foreach my $table (qw(lake.catalog_identity lake.deletion_queue lake.table_direc
 }
 like(error_of('owned', "SET ROLE other; INSERT INTO lake.$_"), qr/permission denied for table/,
 	'pg_write_all_data cannot restore state') foreach @forged;
+is(sql('owned', "SELECT count(*) FROM pg_class WHERE relkind = 'S' AND relnamespace::regnamespace::text ~ '^lake'"),
+	0, 'there is no sequence, which pg_write_all_data could exhaust');
 
 # A newer dump can have state that this version would lose, so its restore must stay a copy.
 $node->command_ok([ 'pg_dump', '-f', "$temp/newer", 'owned' ], 'a plain dump');
@@ -236,8 +238,6 @@ is(error_of('publisher', 'UPDATE lake.catalog_identity SET copied_from = NULL; D
 check_replicates('they do not stall it', 'equipped');
 is(sql('equipped', $local_rows), $before, '... or change its local rows');
 
-# A subscriber has no holds, but its claim must not cost a clone its files.
-sql('postgres', "CREATE DATABASE $_") foreach qw(cloned successor);
 # The catalog's rows can be copied before lake.catalog_identity, or without it.
 sql('postgres', 'CREATE DATABASE partial');
 sql('partial', 'CREATE EXTENSION lakefdw');
@@ -247,6 +247,8 @@ subscribe('partial', 'entries');
 check_replicates('a publication of only the catalog works', 'partial');
 like(error_of('partial', 'CALL lake.maintain()'), qr/might be a copy/, '... and makes the subscriber a copy');
 
+# A subscriber has no holds, but its claim must not cost a clone its files.
+sql('postgres', "CREATE DATABASE $_") foreach qw(cloned successor);
 sql('cloned', "CREATE EXTENSION lakefdw;
 	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/cloned');
 	CREATE TABLE source USING iceberg AS SELECT 1 AS id;

@@ -10,10 +10,8 @@
 #include "access/htup_details.h"
 #include "access/relscan.h"
 #include "access/table.h"
-#include "catalog/dependency.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_foreign_table.h"
-#include "commands/sequence.h"
 #include "foreign/foreign.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
@@ -214,12 +212,32 @@ maintenance_save_schedule(const MaintenanceTarget *target)
 	replace_rows(rel, scan_schedule(rel, target), values, nulls);
 }
 
+/*
+ * Returns the highest id in the log, or 0.  The caller must have opened it for writing.  The ids
+ * do not come from a sequence, because any member of pg_write_all_data could exhaust that.
+ */
+static int64
+last_run_id(Relation rel)
+{
+	Relation	index = index_open(linitial_oid(RelationGetIndexList(rel)), AccessShareLock);
+	SysScanDesc scan = systable_beginscan_ordered(rel, index, NULL, 0, NULL);
+	HeapTuple	tuple = systable_getnext_ordered(scan, BackwardScanDirection);
+	bool		is_null;
+	int64		id = tuple == NULL ? 0 :
+		DatumGetInt64(heap_getattr(tuple, RUN_ID + 1, RelationGetDescr(rel), &is_null));
+
+	systable_endscan_ordered(scan);
+	index_close(index, AccessShareLock);
+	return id;
+}
+
 void
 maintenance_log(const MaintenanceEntry *entry)
 {
 	Relation	rel = open_for_writing("maintenance_runs");
-	int64		id = nextval_internal(linitial_oid(getOwnedSequences(RelationGetRelid(rel))),
-									  false);
+	int64		last_id = last_run_id(rel);
+	bool		restarts = last_id == PG_INT64_MAX;
+	int64		id = restarts ? 1 : last_id + 1;
 	const ErrorData *error = entry->error;
 	const char *message = error != NULL ? error_text(error) : entry->message;
 	int			length = message == NULL ? 0 :
@@ -250,6 +268,6 @@ maintenance_log(const MaintenanceEntry *entry)
 	ScanKeyData key;
 
 	ScanKeyInit(&key, RUN_ID + 1, BTLessEqualStrategyNumber, F_INT8LE,
-				Int64GetDatum(id - MAX_LOG_ENTRIES));
+				Int64GetDatum(restarts ? last_id : id - MAX_LOG_ENTRIES));
 	replace_rows(rel, scan_primary_key(rel, 1, &key), values, nulls);
 }
