@@ -63,6 +63,9 @@ new_database('updated', q{CREATE EXTENSION lakefdw VERSION '0.8.0'; ALTER EXTENS
 my $fresh = objects('fresh');
 cmp_ok(scalar @$fresh, '>', 250, 'the query describes the objects');
 is_deeply(objects('updated'), $fresh, 'the update gives the same objects');
+new_database('recent', q{CREATE EXTENSION lakefdw VERSION '0.9.0'});
+sql('recent', 'ALTER EXTENSION lakefdw UPDATE');
+is_deeply(objects('recent'), $fresh, '... also from 0.9.0');
 is(sql('fresh', q{
 		SELECT count(*) FROM pg_depend d JOIN pg_extension e ON e.oid = refobjid,
 			pg_identify_object(classid, objid, 0)
