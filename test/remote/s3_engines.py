@@ -4,6 +4,7 @@ Servers: rest engines
 """
 
 import concurrent.futures
+import itertools
 import os
 
 from py4j.protocol import Py4JJavaError
@@ -19,6 +20,8 @@ STORAGE = {"s3.endpoint": os.environ["S3_ENDPOINT"], "s3.path-style-access": "tr
            "s3.access-key-id": os.environ["S3_ACCESS_KEY_ID"],
            "s3.secret-access-key": os.environ["S3_SECRET_ACCESS_KEY"]}
 ROUNDS = 3
+# Spark uploads this file after its scan, and before its commit.
+SPARK_DELETE_FILE = r"PUT .*/\d+-\d+-[^/]*-deletes[.]"
 
 
 def setUpModule():
@@ -66,7 +69,7 @@ class Engines:
     def setUp(self):
         super().setUp()
         for_spark, for_pyiceberg = catalog_properties(self.catalog)
-        self.spark = spark_session(self.name, for_spark)
+        self.spark = spark_session(self.name, for_spark | {"s3.endpoint": self.s3.url})
         self.pyiceberg = load_catalog(self.name, **STORAGE, **for_pyiceberg)
         self.spark.sql(f"CREATE NAMESPACE {self.name}.{self.name}")
         self.spark.sql(f"USE {self.name}.{self.name}")
@@ -126,6 +129,51 @@ class Engines:
         self.s3.latency = 0
         self.assertAllRead("t", [("counter", 2 * ROUNDS)] +
                            [(name, n) for name in writers for n in range(ROUNDS)])
+
+    def race(self, version, statements, first):
+        """Run an UPDATE of row 1, and further statements, during Spark's DELETE of that row.
+
+        "first" names the engine that commits first.  Return whether the UPDATE and the DELETE have
+        succeeded, and whether the row remains.
+        """
+        table = harness.unique_name()
+        update, *others = (sql.format(table) for sql in statements)
+        self.create_table(table, format_version=version,
+                          properties='{"write.delete.isolation-level": "snapshot"}')
+        self.db.run(f"INSERT INTO {table} VALUES (1, 0), (2, 0), (3, 0)")
+        delete = f"DELETE FROM {table} WHERE id = 1"
+
+        def interrupt_spark(handler):
+            for sql in update, *others:
+                self.db.run(sql)
+            handler.respond(*handler.forward())
+
+        if first == "postgres":
+            rule = self.s3.inject(SPARK_DELETE_FILE, interrupt_spark)
+            is_deleted = self.try_spark(delete)
+            is_updated = rule.hits == 1
+        else:
+            self.db.run("BEGIN; " + update)
+            is_deleted = self.try_spark(delete)
+            for sql in others:
+                self.connect().run(sql)
+            is_updated = self.try_postgres("COMMIT")
+        rows = self.db.run(f"TABLE {table}")
+        self.assertAllRead(table, rows)
+        return is_updated, is_deleted, 1 in dict(rows)
+
+    def test_update_against_delete(self):
+        """The second commit fails, except for Spark's DELETE with position delete files."""
+        update = "UPDATE {} SET v = 1 WHERE id = 1"
+        compact = """SELECT lake.rewrite_data_files('{}', options => '{{"rewrite-all": true}}')"""
+        keeps_file = [[update], [update, "SELECT lake.rewrite_manifests('{}')"],
+                      [update, "DELETE FROM {} WHERE id > 1"]]
+        removes_file = [["UPDATE {} SET v = 1"], [update, compact]]
+        for version, statements in itertools.product((2, 3), keeps_file + removes_file):
+            with self.subTest(version=version, statements=statements):
+                misses_update = version == 2 and statements in keeps_file
+                self.assertEqual(self.race(version, statements, "postgres"), (True, misses_update, True))
+                self.assertEqual(self.race(version, statements, "spark"), (False, True, False))
 
     # These return False after a conflict.
 

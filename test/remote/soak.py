@@ -3,18 +3,21 @@ maintenance worker, while server processes are killed at random.
 
 A reader checks throughout that no row is lost, duplicated or resurrected, and
 that the number of live files stays bounded.  SOAK_SECONDS sets the duration.
+After a failure, a directory in build/log has what is needed to find its cause.
 
 Servers: rest engines
 """
 
 import collections
 import contextlib
+import datetime
 import itertools
 import json
 import os
 import pathlib
 import random
 import re
+import shutil
 import signal
 import threading
 import time
@@ -25,6 +28,7 @@ import psycopg2
 from pyiceberg.catalog import load_catalog
 
 import harness
+import s3_client
 import s3_engines
 
 SECONDS = int(os.environ.get("SOAK_SECONDS", "60"))
@@ -55,14 +59,22 @@ def run(sql):
         return session.run(sql)
 
 
+def now():
+    return datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")
+
+
 class Model:
     """Tracks the ids that a table must, may and must not contain.  No id is reused."""
 
-    def __init__(self):
+    def __init__(self, detects_collisions):
+        self.detects_collisions = detects_collisions
+        self.collisions = 0     # UPDATEs that chose a row of a running DELETE
+        self.suspects = set()   # found wrong by check()
         self.lock = threading.Lock()
         self.batches = itertools.count(0, 10)
         self.inserted = set()   # acknowledged, or seen by a reader
         self.deleting = set()   # named by a DELETE that was not rejected
+        self.running = set()    # named by a running DELETE
         self.updating = set()   # named by the running UPDATE
         self.absent = set()     # certainly deleted, or never inserted
 
@@ -78,7 +90,6 @@ class Model:
 
     def choose(self):
         """Choose old rows, and recent ones, whose files are about to be compacted."""
-        # Under snapshot isolation, Spark's DELETE misses a row that is updated meanwhile, and succeeds.
         live = sorted(self.inserted - self.deleting - self.updating)
         return set(random.choices(live, k=2) + random.choices(live[-100:], k=2))
 
@@ -86,16 +97,24 @@ class Model:
         with self.lock:
             ids = self.choose()
             self.deleting |= ids
+            self.running |= ids
         outcome = execute(f"DELETE FROM %s WHERE id IN ({', '.join(map(str, ids))})")
         with self.lock:
+            self.running -= ids
             if outcome:
                 self.absent |= ids
             elif outcome is not None:
                 self.deleting -= ids
 
     def update(self, execute):
+        """Sometimes choose the rows that Spark is deleting, if its DELETE can detect that.
+
+        With position delete files and snapshot isolation, it succeeds and leaves the updated row.
+        """
         with self.lock:
-            ids = self.updating = self.choose()
+            collides = self.detects_collisions and bool(self.running) and random.random() < 0.5
+            ids = self.updating = set(self.running) if collides else self.choose()
+            self.collisions += collides
         execute(f"UPDATE %s SET v = v + 1 WHERE id IN ({', '.join(map(str, ids))})")
         with self.lock:
             self.updating = set()
@@ -111,6 +130,7 @@ class Model:
             inserted |= {i - i % 10 + offset for i in found - inserted for offset in range(10)}
             wrong = {"lost": inserted - found - self.deleting, "resurrected": found & absent,
                      "duplicated": {i for i in found if counts[i] > 1}}
+            self.suspects.update(*wrong.values())
             assert not any(wrong.values()), wrong
             self.inserted |= inserted
             self.absent |= inserted - found
@@ -121,7 +141,9 @@ class Table:
         self.catalog, self.space = catalog, harness.unique_name()
         self.name = f"{self.space}.t"
         self.spark_name = f"{self.space}.{self.name}"
-        self.model, self.counts, self.peak_files = Model(), collections.Counter(), 0
+        self.model = Model(detects_collisions=version >= 3)
+        self.counts, self.peak_files = collections.Counter(), 0
+        self.journal = []
         self.rewrites_at_kill = 0
         options = harness.server_options(catalog, "tests")
         if catalog == "hosted":
@@ -149,6 +171,18 @@ class Table:
         return self.sessions.db.run(sql % self.name)
 
     def by_postgres(self, sql):
+        return self.record("postgres", self.run_in_postgres, sql)
+
+    def by_spark(self, sql):
+        return self.record("spark", self.run_in_spark, sql)
+
+    def record(self, engine, execute, sql):
+        start = now()
+        outcome = execute(sql)
+        self.journal.append(f"{start} {now()} {engine} {outcome} {sql}")
+        return outcome
+
+    def run_in_postgres(self, sql):
         try:
             self.query(sql)
         except psycopg2.Error as error:
@@ -159,7 +193,7 @@ class Table:
         self.counts[sql.split()[0]] += 1
         return True
 
-    def by_spark(self, sql):
+    def run_in_spark(self, sql):
         start = time.monotonic()
         try:
             self.spark.sql(sql % self.spark_name)
@@ -172,6 +206,42 @@ class Table:
             return None
         self.counts["Spark " + sql.split()[0]] += 1
         return True
+
+
+def stop_maintenance():
+    """Keep the worker from expiring the evidence of a failure.  The server may be restarting."""
+    def attempt():
+        with contextlib.suppress(psycopg2.OperationalError):
+            run("ALTER SYSTEM SET lakefdw.auto_maintenance = off")
+            return run("SELECT pg_reload_conf()")
+    harness.wait_for(attempt)
+
+
+def save_evidence(table, directory):
+    """Write a table's history and files to a new directory.  Return the changes of the wrong ids."""
+    suspects = ", ".join(map(str, sorted(table.model.suspects))) or "NULL"
+    queries = {"changes": f"""SELECT committed_at, operation, c.* FROM lake.changes(NULL::{table.name}) c
+                              JOIN lake.snapshots('{table.name}') ON snapshot_id = _commit_snapshot_id
+                              WHERE ("row").id IN ({suspects}) ORDER BY _change_ordinal""",
+               "snapshots": f"SELECT * FROM lake.snapshots('{table.name}') ORDER BY committed_at",
+               "files": f"SELECT * FROM lake.files('{table.name}')",
+               "catalog": f"SELECT * FROM lake.tables('{table.space}', '{table.space}')",
+               "maintenance": "SELECT * FROM lake.maintenance_log ORDER BY id"}
+    directory.mkdir(parents=True)
+    (directory / "statements").write_text("\n".join(table.journal) + "\n")
+    for name, sql in queries.items():
+        try:
+            text = "".join(" | ".join(map(str, row)) + "\n" for row in run(sql))
+        except psycopg2.Error as error:
+            text = str(error)
+        (directory / name).write_text(text)
+    for key in s3_client.list_keys(f"{'rest' if table.catalog == 'rest' else 'tests'}/{table.space}/"):
+        path = directory / "objects" / key
+        path.parent.mkdir(parents=True, exist_ok=True)
+        # A worker that was already running can still delete it.
+        with contextlib.suppress(OSError):
+            path.write_bytes(s3_client.request("GET", key))
+    return (directory / "changes").read_text()
 
 
 def append(table):
@@ -227,6 +297,7 @@ class Soak(unittest.TestCase):
                 if not (isinstance(error, psycopg2.Error) and re.match(INTERRUPTED, f"{error.pgcode} ")):
                     self.errors.append(f"{table.catalog}: {traceback.format_exc()[:4000]}")
                     self.stop.set()
+                    stop_maintenance()
 
     def missing_events(self):
         """Return what has yet to happen for the run to be meaningful."""
@@ -262,6 +333,23 @@ class Soak(unittest.TestCase):
 
     def test_soak(self):
         self.tables = [Table("hosted", 2), Table("rest", 3)]
+        try:
+            self.soak()
+        except Exception:
+            self.keep_evidence()
+            raise
+
+    def keep_evidence(self):
+        stop_maintenance()
+        directory = pathlib.Path("build/log", time.strftime("soak-%Y%m%d-%H%M%S"))
+        for table in self.tables:
+            changes = save_evidence(table, directory / table.catalog)
+            if table.model.suspects:
+                print(f"{table.catalog}: changes of the ids {sorted(table.model.suspects)}:\n{changes}")
+        shutil.copy(pathlib.Path(os.environ["PGHOST"], "server.log"), directory)
+        print(f"The evidence is in {directory}.", flush=True)
+
+    def soak(self):
         # A REST table that was idle while Spark started is not polled for 20 naptimes.
         # The bound on files holds once the worker has noticed that it is in use.
         for table in self.tables:
@@ -269,7 +357,7 @@ class Soak(unittest.TestCase):
                 WHERE rel = '%s'::regclass AND action = 'rewrite_data_files' AND status = 'done'"""))
         self.run_jobs()
         for table in self.tables:
-            print(f"{table.catalog}: at most {table.peak_files} live files;",
+            print(f"{table.catalog}: at most {table.peak_files} live files; {table.model.collisions} collisions;",
                   ", ".join(f"{event}: {count}" for event, count in sorted(table.counts.items())), flush=True)
         log = pathlib.Path(os.environ["PGHOST"], "server.log").read_text(errors="replace")
         pathlib.Path("build/log").mkdir(parents=True, exist_ok=True)
