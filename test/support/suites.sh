@@ -66,6 +66,7 @@ report()
 		# Show what was compared, and how often each difference was permitted.
 		sed -E "/$TOTALS_LINE/d" "$log"
 	fi
+	grep -a '^NOTICE: skipping the test' "$log"
 	printf '%-10s %5d passed, %d failed (%d s)\n' "$suite" "$passed" "$failed" "$3"
 	slowest_tests "$log"
 	echo "$passed passed, $failed failed" >>"$TOTALS"
