@@ -267,6 +267,23 @@ DROP TABLE source;
 CALL clean();
 SELECT count(*) FROM files_in(:'source');
 
+-- The state of a clone before its merge outlasts the deletion delay, until its retention ends.
+CALL busy_table('source');
+SELECT FROM lake.clone_table('source', 'merged');
+INSERT INTO merged VALUES (2);
+SELECT directory('merged') AS merged \gset
+SELECT FROM lake.merge_table('merged');
+SET lakefdw.deletion_delay = '3d';
+UPDATE lake.deletion_queue SET queued_at = queued_at - interval '4d' WHERE table_name = 'merged';
+CALL clean(NULL) \gset
+SELECT count(*) > 0 FROM files_in(:'merged');
+UPDATE lake_private.snapshot_holds SET kept_until = now() WHERE directory = :'merged';
+CALL clean(NULL) \gset
+SELECT count(*) FROM files_in(:'merged');
+RESET lakefdw.deletion_delay;
+DROP TABLE source, merged;
+CALL clean();
+
 -- A registered version gets the tags that it lacks, unless the transaction aborts.
 CALL busy_table('source');
 SELECT metadata_file('source') AS untagged, directory('source') AS source \gset

@@ -65,6 +65,8 @@ is(query('SELECT count(*) FROM pg_tablespace, pg_ls_tmpdir(oid)'), 0, 'an error 
 query("CREATE SERVER files FOREIGN DATA WRAPPER lakefdw
 	OPTIONS (catalog 'file', warehouse '$node->{warehouse}')");
 create('doubt', '', 'files');
+append('doubt', 2);
+query("SELECT FROM lake.expire_snapshots('doubt', now())");
 foreach my $point ('before-name', 'after-swap')
 {
 	my $victim = open_session($node);
@@ -75,6 +77,11 @@ foreach my $point ('before-name', 'after-swap')
 	kill_backends($node, $victim->{pid});
 	$control = open_session($node);
 }
+
+# A request to a remote catalog could still arrive, and bring files back into use.
+like(($node->psql('postgres', "BEGIN; UPDATE lake_private.commit_intents SET is_remote = true;
+		SELECT lake.process_deletions('files'); ROLLBACK"))[2],
+	qr/remains in lake.deletion_queue.*has an unresolved commit/s, 'no file is deleted meanwhile');
 append('doubt', 12);
 is(query("CALL lake.maintain('doubt'); TABLE lake.external_commits;
 	SELECT string_agg(split_part(message, ': ', 2), ' ' ORDER BY message) FROM lake.maintenance_log
