@@ -18,6 +18,7 @@ from undo import SMALL_ROWS, head, session
 REAL_COMMITS = int(os.environ.get("REAL_COMMITS", "20000"))
 SYNTHETIC_COMMITS = int(os.environ.get("SYNTHETIC_COMMITS", "432000"))
 COMMITS_PER_VISIT = 15
+FILES_PER_SEGMENT = 1500
 
 
 class Table:
@@ -73,6 +74,20 @@ class Table:
         return pathlib.Path(self.value(
             f"SELECT metadata_location FROM lake.iceberg_tables WHERE table_name = '{self.name}'"))
 
+    def delete_files(self):
+        """Deletes about as many files as one segment releases, which are checked against all others."""
+        directory = self.metadata_file().parents[1]
+        self.server.run(
+            "INSERT INTO lake_private.queued_deletions (server, table_uuid, path, kind, queued_at, "
+            "table_location, metadata_directory, table_namespace, table_name) "
+            f"SELECT 'lake', table_uuid, '{directory}/data/' || g, 'data', now() - interval '4 days', "
+            f"'{directory}', '{directory}/metadata', 'public', table_name "
+            f"FROM lake_private.managed_tables, generate_series(1, {FILES_PER_SEGMENT}) g "
+            f"WHERE table_name = '{self.name}'")
+        took, rows = self.server.run("SELECT deleted FROM lake.process_deletions()")
+        equal(rows[0][0] >= FILES_PER_SEGMENT, True)
+        return took
+
     def stored_bytes(self):
         files = self.metadata_file().parents[1].rglob("*")
         return sum(file.stat().st_size for file in files if file.is_file())
@@ -121,6 +136,8 @@ def compare(label, table, young, oldest):
     for action, goal in (table.read, 2), (table.revert, 2 if table.has_key else 3):
         old, new = medians(lambda run=action: run(oldest), lambda run=action: run(recent))
         show(f"{label}: {action.__name__} oldest", old, "recent", new, f"<= {goal}")
+    ours, theirs = medians(table.delete_files, young.delete_files)
+    show(f"{label}: deleting files", ours, "young", theirs, "<= 2")
 
 
 def measure_kind(server, kind, has_key, goal_kb):
