@@ -12,6 +12,19 @@ SET LOCAL search_path = pg_catalog, pg_temp;
 -- A member of pg_write_all_data can set any sequence, so the library now chooses these ids.
 ALTER TABLE lake_private.maintenance_runs ALTER id DROP IDENTITY;
 
+-- A REST client commits metadata that it has written itself, so that takes an explicit grant.
+REVOKE EXECUTE ON FUNCTION lake.rest_request(text, text, text, name) FROM PUBLIC;
+
+-- That has recorded the remaining grants as the extension's own, which pg_dump would omit.
+UPDATE pg_catalog.pg_init_privs SET initprivs = ARRAY[makeaclitem(proowner, proowner, 'EXECUTE', false)]
+FROM pg_catalog.pg_proc p
+WHERE (classoid, objoid) = (p.tableoid, p.oid)
+  AND p.oid = 'lake.rest_request(text, text, text, name)'::regprocedure;
+DELETE FROM pg_catalog.pg_shdepend
+WHERE classid = 'pg_catalog.pg_proc'::regclass AND deptype = 'i'
+  AND objid = 'lake.rest_request(text, text, text, name)'::regprocedure
+  AND dbid = (SELECT oid FROM pg_catalog.pg_database WHERE datname = current_database());
+
 -- ---- cleanup ----
 
 -- ---- dumps and restores ----

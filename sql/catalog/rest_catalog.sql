@@ -14,6 +14,7 @@ CREATE EXTENSION lakefdw;
 CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'warehouse');
 CREATE ROLE regress_rest_ann;
 CREATE ROLE regress_rest_bob;
+GRANT EXECUTE ON FUNCTION lake.rest_request TO regress_rest_ann, regress_rest_bob;
 GRANT USAGE ON FOREIGN SERVER lake TO regress_rest_ann, regress_rest_bob;
 GRANT CREATE ON DATABASE lake_rest_catalog TO regress_rest_ann;
 CREATE FUNCTION rest(method text, path text, body jsonb = NULL) RETURNS text LANGUAGE plpgsql AS $$

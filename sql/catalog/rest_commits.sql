@@ -14,6 +14,7 @@ CREATE EXTENSION lakefdw;
 CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'warehouse');
 CREATE ROLE regress_rest_keeper;
 CREATE ROLE regress_rest_committer;
+GRANT EXECUTE ON FUNCTION lake.rest_request TO regress_rest_keeper, regress_rest_committer;
 GRANT USAGE ON FOREIGN SERVER lake TO regress_rest_keeper;
 GRANT CREATE ON SCHEMA public TO regress_rest_keeper;
 CREATE FUNCTION loaded() RETURNS jsonb RETURN lake.rest_request('GET', '/v1/namespaces/public/tables/t')::jsonb;

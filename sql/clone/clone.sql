@@ -117,6 +117,7 @@ SELECT definition('clone_c.doomed');
 
 -- No grant allows cloning.  Other roles get a clone as they would get any table.
 CREATE ROLE regress_clone;
+GRANT EXECUTE ON FUNCTION lake.rest_request TO regress_clone;
 GRANT ALL ON SCHEMA clone TO regress_clone;
 GRANT USAGE ON FOREIGN SERVER clone TO regress_clone;
 GRANT ALL ON fresh2 TO regress_clone;

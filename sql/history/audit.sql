@@ -5,6 +5,7 @@
 SET client_min_messages = warning;
 CREATE ROLE regress_audit_owner;
 CREATE ROLE regress_audit_writer;
+GRANT EXECUTE ON FUNCTION lake.rest_request TO regress_audit_owner, regress_audit_writer;
 GRANT USAGE ON FOREIGN SERVER audit TO regress_audit_owner;
 GRANT ALL ON SCHEMA audit TO PUBLIC;
 -- These replace each snapshot id with its sequence of commit.
@@ -238,4 +239,5 @@ FROM lake.history('origins');
 
 DROP SCHEMA audit CASCADE;
 DROP SERVER audit CASCADE;
+REVOKE EXECUTE ON FUNCTION lake.rest_request FROM regress_audit_owner, regress_audit_writer;
 DROP ROLE regress_audit_owner, regress_audit_writer;

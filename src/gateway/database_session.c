@@ -22,6 +22,10 @@
 
 #define SUPERUSER_REFUSAL	"the role is a superuser; use another role, or --allow-superusers"
 
+#define GRANT_REFUSAL \
+	"permission denied to use the REST catalog\n" \
+	"HINT: A superuser can run GRANT EXECUTE ON FUNCTION lake.rest_request TO the role."
+
 /*
  * A connection string in dbname overrides the parameters before it.  Those after it keep the
  * credentials of the operating system user from logging a client in.
@@ -138,6 +142,24 @@ method_is_safe(const char *method)
 	return strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0;
 }
 
+/* Has a request failed because the role may not call lake.rest_request() at all? */
+static bool
+lacks_grant(PGconn *conn, const PGresult *failure)
+{
+	const char *sqlstate = PQresultErrorField(failure, PG_DIAG_SQLSTATE);
+	PGresult   *result;
+	bool		is_missing;
+
+	if (sqlstate == NULL || strcmp(sqlstate, "42501") != 0)
+		return false;
+	result = PQexec(conn, "SELECT pg_catalog.has_function_privilege('lake.rest_request("
+					"pg_catalog.text, pg_catalog.text, pg_catalog.text, pg_catalog.name)',"
+					" 'EXECUTE')");
+	is_missing = PQntuples(result) == 1 && *PQgetvalue(result, 0, 0) == 'f';
+	PQclear(result);
+	return is_missing;
+}
+
 void
 session_run(PGconn *conn, const char *method, const char *target,
 			const char *body, size_t length, Reply *reply)
@@ -159,6 +181,8 @@ session_run(PGconn *conn, const char *method, const char *target,
 	}
 	else if (finished && PQresultStatus(result) == PGRES_TUPLES_OK)
 		reply_error(reply, 401, "NotAuthorizedException", SUPERUSER_REFUSAL);
+	else if (finished && lacks_grant(conn, result))
+		reply_error(reply, 403, "ForbiddenException", GRANT_REFUSAL);
 	else if (finished && PQresultErrorField(result, PG_DIAG_SQLSTATE))
 		reply_sql_error(reply, result, strcmp(method, "POST") == 0);
 	else if (method_is_safe(method))

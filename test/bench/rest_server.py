@@ -113,6 +113,7 @@ def measure(server):
     server.run(f"""CREATE EXTENSION IF NOT EXISTS lakefdw;
         CREATE SERVER served FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '{directory}');
         CREATE ROLE engine LOGIN PASSWORD 'secret';
+        GRANT EXECUTE ON FUNCTION lake.rest_request TO engine;
         GRANT USAGE ON FOREIGN SERVER served TO engine;
         GRANT CREATE ON DATABASE postgres TO engine""")
     server.run("CREATE DATABASE reference")

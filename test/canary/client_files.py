@@ -31,7 +31,7 @@ OPERATIONS = [
 admin = Session(SUPERUSER, "postgres")
 admin.run(f"""CREATE EXTENSION lakefdw; CREATE ROLE client LOGIN; GRANT CREATE ON SCHEMA public TO client;
     CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '{WAREHOUSE}', path_map '/alias={WAREHOUSE}');
-    GRANT USAGE ON FOREIGN SERVER lake TO client""")
+    GRANT USAGE ON FOREIGN SERVER lake TO client; GRANT EXECUTE ON FUNCTION lake.rest_request TO client""")
 client = Session("client", "postgres")
 numbers = itertools.count()
 

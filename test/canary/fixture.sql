@@ -6,6 +6,7 @@
   CREATE EXTENSION lakefdw;
   CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'warehouse');
   GRANT USAGE ON FOREIGN SERVER lake TO PUBLIC;
+  GRANT EXECUTE ON FUNCTION lake.rest_request TO PUBLIC;
   \set method iceberg
 \else
   \set method heap

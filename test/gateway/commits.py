@@ -260,6 +260,7 @@ def check_maintenance():
 sql(f"""CREATE EXTENSION lakefdw;
     CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '{os.environ["LAKE_WORK"]}');
     CREATE ROLE keeper LOGIN PASSWORD 'secret'; CREATE ROLE writer LOGIN PASSWORD 'secret';
+    GRANT EXECUTE ON FUNCTION lake.rest_request TO keeper, writer;
     GRANT USAGE ON FOREIGN SERVER lake TO keeper; GRANT CREATE ON SCHEMA public TO keeper""")
 require_passwords("keeper", "writer")
 with Gateway() as gateway:

@@ -27,7 +27,7 @@ from gateway import (NETWORK_ERRORS, Gateway, database_connections, require_pass
                      unused_port, wait_until)
 
 PASSWORD = "s3cret +&=%41:é"
-ROLES = ("alice", "bob", "changed", "disabled", "dropped", "unwelcome", "promoted")
+ROLES = ("alice", "bob", "changed", "disabled", "dropped", "unwelcome", "promoted", "ungranted")
 TOKENS = "/v1/oauth/tokens"
 EXCHANGE = "grant_type=urn:ietf:params:oauth:grant-type:token-exchange&subject_token="
 LOG_LINE = re.compile(r'lakefdw-rest: [\w ,.]+|\S+Z 127\.0\.0\.1{0}{0}{0} \d+ \d+ms{0}?'.format(
@@ -185,6 +185,19 @@ def test_superusers():
                     client.grant("promoted", "wrong"))
         check("the log explains it", "--allow-superusers" in gateway.log())
         sql("ALTER ROLE promoted NOSUPERUSER")
+
+
+def test_grant():
+    hint = "GRANT EXECUTE ON FUNCTION lake.rest_request TO"
+    with Gateway() as gateway:
+        call = gateway.login("ungranted", PASSWORD).call
+        refusal = call("GET", "/")
+        check_equal("no grant", error_of(refusal), (403, "ForbiddenException"))
+        check_equal("the error names the grant", hint in refusal.body["error"]["message"], True)
+        sql(f"{hint} ungranted")
+        check_equal("after the grant", call("GET", "/").status, 200)
+        check_equal("another missing privilege", call("POST", "/raise", "42501").body["error"]["message"],
+                    'a "message"')
 
 
 def test_failed_logins():
@@ -384,6 +397,7 @@ def test_fuzzing():
 
 def main():
     sql(STUB + "".join(f"CREATE ROLE {role} LOGIN PASSWORD '{PASSWORD}';" for role in ROLES) +
+        f"GRANT EXECUTE ON FUNCTION lake.rest_request TO {','.join(set(ROLES) - {'ungranted'})};"
         "REVOKE CONNECT ON DATABASE postgres FROM PUBLIC;"
         "GRANT CONNECT ON DATABASE postgres TO " + ",".join(set(ROLES) - {"unwelcome"}))
     require_passwords(*ROLES)

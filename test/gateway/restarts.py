@@ -95,6 +95,7 @@ def main():
         CREATE TABLE a USING iceberg AS SELECT 1 AS id;
         CREATE TABLE b USING iceberg AS SELECT 1 AS id;
         CREATE ROLE writer LOGIN PASSWORD 'secret';
+        GRANT EXECUTE ON FUNCTION lake.rest_request TO writer;
         GRANT SELECT, INSERT, UPDATE, DELETE ON a, b TO writer""")
     require_passwords("writer")
     with tempfile.NamedTemporaryFile(buffering=0) as key:

@@ -27,6 +27,7 @@ def setUpModule():
     options = harness.server_options("hosted", "vending") | {"sts_endpoint": sts.url}
     db.run(harness.vending_server_sql("lake", options))
     db.run("""CREATE ROLE reader LOGIN; CREATE ROLE writer LOGIN;
+        GRANT EXECUTE ON FUNCTION lake.rest_request TO reader, writer;
         GRANT CREATE ON SCHEMA public TO writer; GRANT USAGE ON FOREIGN SERVER lake TO writer""")
 
 

@@ -33,7 +33,8 @@ def setUpModule():
     db, store, prefix = harness.Session(), harness.vending_store(), harness.unique_name()
     db.run(harness.vending_server_sql("lake", harness.server_options("hosted", prefix) | {"max_attempts": 1}))
     db.run("""CREATE TABLE t USING iceberg AS SELECT 1 AS id;
-        CREATE ROLE reader LOGIN; GRANT SELECT ON t TO reader""")
+        CREATE ROLE reader LOGIN; GRANT SELECT ON t TO reader;
+        GRANT EXECUTE ON FUNCTION lake.rest_request TO reader""")
 
 
 def for_clients(proxy, pattern, fault, *arguments):

@@ -37,6 +37,7 @@ def serve(server):
         require_passwords(ROLE)
         run(f"CREATE ROLE {ROLE} LOGIN PASSWORD '{PASSWORD}'")
     run(f"GRANT CREATE ON DATABASE {database} TO {ROLE}; GRANT USAGE ON FOREIGN SERVER {server} TO {ROLE}")
+    run(f"GRANT EXECUTE ON FUNCTION lake.rest_request TO {ROLE}")
     with Gateway(f"--server={server}") as gateway:
         yield gateway.uri
 

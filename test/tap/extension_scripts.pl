@@ -170,10 +170,15 @@ is(sql('used', "BEGIN; SELECT FROM lake.$_('public',
 		(SELECT min(committed_at) FROM lake.snapshots('t'))); SELECT sum(id) FROM t; ROLLBACK"),
 	3, "the update adds $_") foreach qw(revert_schema rollback_schema);
 my $functions = sql('fresh', "SELECT string_agg(proname, '|') FROM pg_proc
-	WHERE pronamespace::regnamespace::text ~ '^lake' AND has_function_privilege('public', oid, 'EXECUTE') OR proname = 'at_pin'");
+	WHERE pronamespace::regnamespace::text ~ '^lake' AND has_function_privilege('public', oid, 'EXECUTE')
+		OR proname IN ('at_pin', 'rest_request')");
 is(sql('used', "SELECT has_function_privilege('spark', 'lake.claim_catalog()', 'EXECUTE')"),
 	'f', 'an earlier grant on all functions does not allow a claim');
-my @kept = map { /set_tiering/ ? ($_, s/set_tiering/stop_tiering/r) : s/sync_schema/sync_table/r } @$grants;
+is(sql('used', q{SELECT has_function_privilege(role, 'lake.rest_request(text, text, text, name)', 'EXECUTE')
+		FROM unnest('{public, spark}'::name[]) role}),
+	"f\nt", 'lake.rest_request keeps only its explicit grants');
+my @kept = map { /set_tiering/ ? ($_, s/set_tiering/stop_tiering/r) : s/sync_schema/sync_table/r }
+  grep { !/^REVOKE .*rest_request/ } @$grants;
 is_deeply(user_grants(), [ sort grep { !/ON FUNCTION/ || /lake\.($functions) / } @kept ],
 	'the privileges on the remaining objects are kept, and are still dumped');
 
