@@ -14,7 +14,8 @@ BEGIN
   COMMIT;
   new := (metadata(name) #> '{snapshots,-1}') - 'parent-snapshot-id';
   CALL edit(name, '{snapshot-log}', old -> 'snapshot-log' || (metadata(name) #> '{snapshot-log,-1}'));
-  CALL edit(name, '{snapshots}', old -> 'snapshots' || jsonb_set(new, '{summary}',
+  -- The snapshot of TRUNCATE stays, since a missing sequence number would suggest a gap in the log.
+  CALL edit(name, '{snapshots,-1}', jsonb_set(new, '{summary}',
     new -> 'summary' || jsonb_build_object('engine-name', 'spark', 'operation', operation)));
   PERFORM lake.create_tag(name, 'replacement');
 END $$;

@@ -53,8 +53,10 @@ SET lakefdw.wap_id = 'job';
 INSERT INTO w VALUES (2);
 RESET lakefdw.wap_id;
 SELECT try($$SELECT lake.publish_changes('w', 'job')$$);
+SELECT snapshot_id AS staged FROM lake.snapshots('w') ORDER BY committed_at DESC LIMIT 1 \gset
+SELECT try(format($$SELECT lake.cherrypick_snapshot('w', %s)$$, :staged));
 SELECT FROM lake.rollback_to_snapshot('w', :first);
-SELECT rows_added FROM lake.publish_changes('w', 'job');
+SELECT rows_added FROM lake.cherrypick_snapshot('w', :staged);
 
 -- A branch's retention covers its ancestors in segments.
 CALL busy_table('b');

@@ -18,6 +18,7 @@
 #include "iceberg/maintenance/segment_files.h"
 #include "iceberg/maintenance/segment_writer.h"
 #include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/log_gap.h"
 #include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/resolve.h"
@@ -122,6 +123,7 @@ static const HistoryOps history_ops = {
 	.find_snapshot = find_snapshot,
 	.snapshots = iceberg_snapshots,
 	.snapshot_log = snapshot_log,
+	.log_has_gap = iceberg_log_has_gap,
 	.segments = iceberg_segments,
 	.open_segment = iceberg_open_segment,
 	.uses_spec = iceberg_uses_spec,

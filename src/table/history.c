@@ -418,6 +418,16 @@ table_timeline(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	return timeline_from_log(arena, log, count);
 }
 
+bool
+table_log_has_gap(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				  const SnapshotLogEntry *entry, const SnapshotLogEntry *next)
+{
+	const HistoryOps *history = table->format->history;
+
+	return history->log_has_gap != NULL && next->timestamp_ms > entry->timestamp_ms &&
+		history->log_has_gap(arena, table, store, entry, next);
+}
+
 /* ---- changes between snapshots ---- */
 
 const ChangePlan *

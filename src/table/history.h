@@ -187,6 +187,10 @@ typedef struct HistoryOps
 											 const LakeTable *table,
 											 ObjectStore *store, size_t *count);
 
+	/* Optional.  Implements table_log_has_gap(). */
+	bool		(*log_has_gap) (LakeArena *arena, const LakeTable *table, ObjectStore *store,
+								const SnapshotLogEntry *entry, const SnapshotLogEntry *next);
+
 	/* Optional.  These implement table_segments() and segment_open(). */
 	struct SegmentList (*segments) (LakeArena *holder, const LakeTable *table, ObjectStore *store,
 									int64_t since_ms);
@@ -295,6 +299,14 @@ extern const SnapshotIndex *table_snapshot_index(LakeArena *arena,
 extern const SnapshotLogEntry *table_timeline(LakeArena *arena,
 											  const LakeTable *table,
 											  ObjectStore *store, size_t *count);
+
+/*
+ * Might another engine's expiration have removed entries between two consecutive ones of the
+ * snapshot log?  It is then unknown what main had between their times.  Uses arena for temporary
+ * memory, and can throw the errors of segment_open().
+ */
+extern bool table_log_has_gap(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+							  const SnapshotLogEntry *entry, const SnapshotLogEntry *next);
 
 /* Returns the branch or tag with this name, or NULL. */
 extern const SnapshotRef *table_find_ref(LakeArena *arena, const LakeTable *table,

@@ -74,6 +74,8 @@ table_state_before(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	if (is_own_commit(info))
 		return superseded == NULL ||
 			(snapshot_summary_id(info, "total-data-files", &files) && files == 0);
+	if (superseded != NULL && table_log_has_gap(arena, table, store, superseded, superseded + 1))
+		return false;
 	if (superseded != NULL)
 		*id = superseded->snapshot_id;
 

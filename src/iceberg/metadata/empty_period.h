@@ -15,8 +15,10 @@ extern void empty_period_record(LakeArena *arena, const LakeTable *base, LakeJso
 
 /*
  * Is it certain that the table existed at time_ms, and that main had no snapshot yet?  The time
- * must precede all entries of the snapshot log.  Uses arena for temporary memory.
+ * must be one for which the snapshot log has no entry.  Uses arena for temporary memory, and can
+ * throw the errors of segment_open().
  */
-extern bool empty_period_contains(LakeArena *arena, const LakeTable *table, int64_t time_ms);
+extern bool empty_period_contains(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+								  int64_t time_ms);
 
 #endif							/* LAKE_EMPTY_PERIOD_H */

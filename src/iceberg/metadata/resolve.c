@@ -6,6 +6,7 @@
  * that time, according to the snapshot log.  That can be a snapshot that was
  * later rolled back, but never one that was only staged or on another branch.
  * Clock skew between writers can leave the log's timestamps out of order.
+ * A time in a gap of the log selects nothing; see log_gap.c.
  *
  * See Iceberg spec, "Snapshot References" and "Point in Time Reads".
  */
@@ -279,6 +280,29 @@ find_log(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t t
 	return segment == NULL ? table : segment_open(arena, table, store, segment);
 }
 
+/*
+ * Returns the entry that follows one of a file's log, or NULL if there is none, or if it has
+ * expired.  The last entry of a segment is followed by the first of the next file.
+ */
+static const SnapshotLogEntry *
+find_next_entry(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				const SnapshotLogEntry *log, size_t count, const SnapshotLogEntry *entry)
+{
+	const HistorySegment *segment;
+
+	for (size_t i = count - 1; i > 0 && log[i].timestamp_ms != entry->timestamp_ms; i--)
+	{
+		if (log[i - 1].timestamp_ms == entry->timestamp_ms)
+			return &log[i];
+	}
+	segment = segments_find_time(table_segments(arena, table, store, entry->timestamp_ms),
+								 entry->timestamp_ms);
+	if (segment == NULL)
+		return NULL;
+	log = iceberg_snapshot_log(arena, find_log(arena, table, store, segment->log_until_ms), &count);
+	return count > 0 && log[0].timestamp_ms == segment->log_until_ms ? &log[0] : NULL;
+}
+
 static LakeVersion
 resolve_time(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t time_us)
 {
@@ -287,11 +311,13 @@ resolve_time(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64
 	const LakeTable *file = find_log(arena, table, store, time_ms);
 	size_t		count;
 	const SnapshotLogEntry *log = iceberg_snapshot_log(arena, file, &count);
-	const SnapshotLogEntry *timeline = timeline_from_log(arena, log, &count);
-	const SnapshotLogEntry *found = timeline_entry_at(timeline, count, time_ms);
+	size_t		length = count;
+	const SnapshotLogEntry *timeline = timeline_from_log(arena, log, &length);
+	const SnapshotLogEntry *found = timeline_entry_at(timeline, length, time_ms);
+	const SnapshotLogEntry *next;
 	const LakeSnapshot *snapshot;
 
-	if (found == NULL && empty_period_contains(arena, file, time_ms))
+	if (found == NULL && empty_period_contains(arena, table, store, time_ms))
 		return (LakeVersion) {NULL, table->schema, false};
 	if (found == NULL)
 		throw_no_time(arena, table, store, file, time_ms);
@@ -302,6 +328,18 @@ resolve_time(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64
 		lake_throw_hint(LAKE_ERROR_UNDEFINED, suggest_time(arena, table, store, file, time_ms),
 						"snapshot %lld, which was current at %s, has expired",
 						(long long) found->snapshot_id, time_text(arena, time_ms));
+
+	/*
+	 * An entry is reliable at its own time, which hints can therefore
+	 * suggest.
+	 */
+	next = time_ms == found->timestamp_ms ? NULL :
+		find_next_entry(arena, table, store, log, count, found);
+	if (next != NULL && table_log_has_gap(arena, table, store, found, next))
+		lake_throw_hint(LAKE_ERROR_UNDEFINED,
+						lake_printf(arena, "The next usable time is %s.",
+									time_text(arena, next->timestamp_ms)),
+						"the table's history as of %s has expired", time_text(arena, time_ms));
 	return fixed_version(table, snapshot);
 }
 

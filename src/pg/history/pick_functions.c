@@ -108,37 +108,63 @@ has_wap_id(const SnapshotInfo *info, const char *wap_id)
 	return value != NULL && strcmp(value, wap_id) == 0;
 }
 
+/*
+ * Returns the snapshot with a wap.id in the metadata or segment "file", or else "found", which is
+ * that of the other files, or -1.  Raises an error if there are several.
+ */
+static int64
+find_staged(const LakeRelation *relation, const LakeTable *file, const char *wap_id, int64 found)
+{
+	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake snapshot");
+	SnapshotIterator *iterator = table_snapshots(lake_current_arena(), file, relation->store);
+	const SnapshotInfo *info;
+
+	for (; (info = snapshot_iterator_next(iterator, arena)) != NULL; lake_arena_reset(arena))
+	{
+		if (!has_wap_id(info, wap_id))
+			continue;
+		if (found != -1 && found != info->id)
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("lake table \"%s\" has several snapshots with wap.id \"%s\"",
+						   change_table_name(relation), name_from_lake(wap_id)),
+					errdetail("Two of them are " INT64_FORMAT " and " INT64_FORMAT ".",
+							  found, (int64) info->id),
+					errhint("Only one of them can be published. Choose it with "
+							"lake.cherrypick_snapshot()."));
+		found = info->id;
+	}
+	lake_arena_destroy(arena);
+	return found;
+}
+
 /* Cherry-pick the one snapshot staged under a write-audit-publish ID. */
 Datum
 lakefdw_publish_changes(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = change_open_ref(fcinfo, "lake.publish_changes()",
 											 CHANGE_AS_WRITER);
+	const LakeTable *table = relation->table;
 	const char *wap_id = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
-	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake snapshot");
-	SnapshotIterator *iterator = table_snapshots(lake_current_arena(),
-												 relation->table, relation->store);
-	const SnapshotInfo *info;
+	LakeArena  *holder = lake_arena_create(lake_current_arena(), "lake history segment");
+	SegmentList segments;
 	int64		snapshot_id = -1;
 
 	restore_require_chain(relation, "lake.publish_changes()");
-	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
+
+	/* A staged snapshot can have been on main, and been rolled back since. */
+	segments = table_segments(lake_current_arena(), table, relation->store, PG_INT64_MIN);
+	for (size_t i = 0; i < segments.count; i++)
 	{
-		if (has_wap_id(info, wap_id))
-		{
-			if (snapshot_id != -1)
-				ereport(ERROR,
-						errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("lake table \"%s\" has several snapshots with wap.id \"%s\"",
-							   change_table_name(relation), name_from_lake(wap_id)),
-						errdetail("Two of them are " INT64_FORMAT " and " INT64_FORMAT ".",
-								  snapshot_id, (int64) info->id),
-						errhint("Only one of them can be published. Choose it with "
-								"lake.cherrypick_snapshot()."));
-			snapshot_id = info->id;
-		}
-		MemoryContextReset((MemoryContext) arena);
+		const HistorySegment *segment = &segments.items[i];
+
+		if (segment->count == 0 || (segment->flags & SEGMENT_HAS_WAP_IDS) == 0)
+			continue;
+		snapshot_id = find_staged(relation, segment_open(holder, table, relation->store, segment),
+								  wap_id, snapshot_id);
+		lake_arena_reset(holder);
 	}
+	snapshot_id = find_staged(relation, table, wap_id, snapshot_id);
 	if (snapshot_id == -1)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_OBJECT),

@@ -517,6 +517,30 @@ mark_line(const SnapshotIndex *index, int64_t id, bool *marks)
 	}
 }
 
+/* Raises an error if the range reaches into a gap of the log, whose commits it would leave out. */
+static void
+check_log(const CommitSelection *selection, const LakeRelation *relation,
+		  const SnapshotIndex *index, const SnapshotLogEntry *log, size_t count)
+{
+	HistoryPeriod period = selection_period(selection, relation);
+
+	for (size_t i = 1; i < count; i++)
+	{
+		const SnapshotInfo *info = snapshot_index_find(index, log[i].snapshot_id);
+
+		if (log[i].timestamp_ms <= period.since_ms || log[i - 1].timestamp_ms >= period.until_ms ||
+			info == NULL || info->parent_id == log[i - 1].snapshot_id)
+			continue;
+		if (table_log_has_gap(lake_current_arena(), relation->table, relation->store, &log[i - 1],
+							  &log[i]))
+			ereport(ERROR,
+					errcode(ERRCODE_UNDEFINED_OBJECT),
+					errmsg("some commits to table \"%s\" in that time have expired",
+						   relation->name),
+					errhint("Pass the ids of the others, which lake.history_graph() shows."));
+	}
+}
+
 /* Returns the SnapshotInfos in the range that were on main, and are not any more. */
 static List *
 list_rolled_back(const CommitSelection *selection, const LakeRelation *relation,
@@ -529,6 +553,7 @@ list_rolled_back(const CommitSelection *selection, const LakeRelation *relation,
 	const SnapshotLogEntry *log = view_log(lake_current_arena(), view, &count);
 	List	   *commits = NIL;
 
+	check_log(selection, relation, index, log, count);
 	mark_line(index, inspect_current_id(table), is_on_main);
 	for (size_t i = 0; i < count; i++)
 		mark_line(index, log[i].snapshot_id, was_on_main);

@@ -361,6 +361,9 @@ lakefdw_table_health(PG_FUNCTION_ARGS)
 	values[HEALTH_ACTIONS] = recommend(relation, needs_mirror(relation, timeline, length));
 	for (; length > 0 && usage.first_kept > 0 && timeline->snapshot_id < usage.first_kept; length--)
 		timeline++;
+	for (; length > 1 && table_log_has_gap(arena, table, relation->store, timeline, timeline + 1);
+		 length--)
+		timeline++;
 	oldest = segments_find_time(table_segments(arena, table, relation->store, PG_INT64_MIN),
 								PG_INT64_MIN);
 	nulls[HEALTH_HISTORY_SINCE] = length == 0 && oldest == NULL;
