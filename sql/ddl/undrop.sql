@@ -180,6 +180,45 @@ DROP TABLE t;
 TABLE candidates;
 ROLLBACK;
 
+-- A transaction can undrop, change and drop a table.  Restoring a clone's tag is such a change.
+CREATE TABLE twice (id serial, v positive) USING iceberg;
+INSERT INTO twice (v) VALUES (7);
+BEGIN;
+SELECT FROM lake.clone_table('twice', 'twice_clone');
+DROP TABLE twice;
+COMMIT;
+BEGIN;
+SELECT lake.undrop_table('twice');
+DROP TABLE twice;
+COMMIT;
+BEGIN;
+SELECT lake.undrop_table('twice');
+ALTER TABLE twice DROP v;
+INSERT INTO twice DEFAULT VALUES;
+DROP TABLE twice;
+COMMIT;
+SELECT lake.undrop_table('twice');
+TABLE twice;
+DROP TABLE twice, twice_clone;
+
+-- Allowed directories come back with the table.
+\! mkdir -m 777 "$LAKE_WORK/undrop/imports" "$LAKE_WORK/undrop/extra"
+CREATE TABLE widened (id int) USING iceberg;
+\set imports :warehouse '/imports'
+\set extra :warehouse '/extra'
+SELECT regexp_replace(:'imports', '^/', 'file:///') || '/1.parquet' AS file \gset
+COPY (SELECT 1 AS id) TO :'file' (FORMAT parquet);
+SELECT FROM lake.add_files('widened', :'imports');
+SELECT FROM lake.set_properties('widened', jsonb_build_object('write.data.path', :'extra'));
+INSERT INTO widened VALUES (2);
+-- Another engine would have recorded neither directory.
+DELETE FROM lake.table_directories WHERE directory IN (:'imports', :'extra');
+SELECT lake.allow_directory('widened', :'imports'), lake.allow_directory('widened', :'extra', writable => true);
+DROP TABLE widened;
+SELECT lake.undrop_table('widened');
+SELECT sum(id) FROM widened;
+DROP TABLE widened;
+
 -- A definition that cannot be saved does not prevent the drop.
 BEGIN;
 DROP EXTENSION lakefdw CASCADE;
@@ -199,6 +238,8 @@ DROP OWNED BY regress_undrop_owner;
 DROP ROLE regress_undrop_owner, regress_undrop_reader, regress_undrop_other;
 SELECT lake.undrop_table('u');
 DROP SCHEMA undrop CASCADE;
+-- The files of a clone's source wait for the next run.
+SELECT FROM lake.process_deletions('undrop');
 SELECT kept FROM lake.process_deletions('undrop');
-\! find "$LAKE_WORK/undrop" -type f | wc -l
+\! find "$LAKE_WORK/undrop" -type f ! -path '*/imports/*' | wc -l
 DROP SERVER undrop;

@@ -238,6 +238,26 @@ confine_unshare(const CleanupTable *table)
 }
 
 void
+confine_dropped_table(const CleanupTable *table)
+{
+	const char *directory = location_parent(lake_current_arena(),
+											table->version->metadata_location);
+	List	   *paths = NIL;
+
+	foreach_ptr(const DirectoryRow, row, directory_rows_named(directory_ident(table->options)))
+	{
+		if (directory_is_owned(row) && is_row_of(row, table, row->kind))
+			paths = add_directory(paths, row->directory);
+		else if (is_row_of(row, table, DIRECTORY_IMPORTED))
+			paths = lappend_copy(paths, (ConfinedPath) {row->directory, PATH_READ});
+	}
+
+	/* One of them is the table's own directory. */
+	if (list_length(paths) > 1)
+		(void) record_if_own(table, directory, paths);
+}
+
+void
 confine_path_table(const CleanupTable *table)
 {
 	const char *location = table->options->location;

@@ -21,6 +21,13 @@ extern void confine_share(CleanupTable *table, const LakeRelation *source,
 /* Undoes that for a dropped table, so that the rows for the source's directory do not pile up. */
 extern void confine_unshare(const CleanupTable *table);
 
+/*
+ * Copies the paths that lake.allow_directory() has recorded under the name of a managed table to
+ * the record of its metadata directory.  Call this before dropping the table, whose files are then
+ * deleted or recovered without its name.
+ */
+extern void confine_dropped_table(const CleanupTable *table);
+
 /* Claims and confines a managed table that is addressed by its location. */
 extern void confine_path_table(const CleanupTable *table);
 

@@ -25,6 +25,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/registry.h"
 #include "pg/catalog/upload_batch.h"
+#include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/holds.h"
 #include "pg/cleanup/past_definitions.h"
 #include "pg/clone/clone_table.h"
@@ -554,6 +555,7 @@ drop_previous(const LakeRelation *old, DroppedTable *dropped, int64 merged_into)
 
 		if (!entry_latest(old, &last))
 			elog(ERROR, "locked catalog entry of \"%s\" is missing", old->name);
+		confine_dropped_table(cleanup_table_of(old));
 		dropped->metadata_location = last.location;
 		dropped->dropped_at = purge_files(server, old->server, &entry, &last);
 		dropped_table_record(dropped);

@@ -32,6 +32,7 @@
 #include "pg/history/restored_ids.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/managed_record.h"
+#include "pg/table_syntax/before_drop.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -198,6 +199,7 @@ lakefdw_undrop_table(PG_FUNCTION_ARGS)
 	CommandCounterIncrement();
 	check_files(relid);
 	sequences_cover_rows(relid, -1);
+	before_drop_note_undropped(relid);
 	restore_tags(relid, dropped->uuid);
 	PG_RETURN_OID(relid);
 }

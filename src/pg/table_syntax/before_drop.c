@@ -328,6 +328,16 @@ before_drop_note_table(Oid relid)
 		save_table(relid, InvalidCommandId);
 }
 
+void
+before_drop_note_undropped(Oid relid)
+{
+	SavedTable *saved;
+
+	save_table(relid, InvalidCommandId);
+	saved = linitial(saved_tables);
+	saved->is_committed = saved->table.name != NULL;
+}
+
 /* mode is the command's own lock, since upgrading a weaker one could deadlock. */
 static void
 save_before_change(const RangeVar *name, LOCKMODE mode)

@@ -35,6 +35,9 @@ extern void before_drop_note_change(const Node *statement);
 /* Likewise for a locked table, before changing it without such a command. */
 extern void before_drop_note_table(Oid relid);
 
+/* Likewise for a table that has just been undropped, whose definition fits its committed rows. */
+extern void before_drop_note_undropped(Oid relid);
+
 /* Returns the committed definition of a table that this transaction has altered, or NULL. */
 extern PastDefinition *before_drop_find_replaced(Oid relid);
 

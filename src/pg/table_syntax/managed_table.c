@@ -42,6 +42,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/other_tables.h"
 #include "pg/cleanup/past_definitions.h"
 #include "pg/cleanup/recorded_directories.h"
@@ -234,6 +235,9 @@ queue_files(void *arg)
 		.format = options->format, .location = options->location
 	};
 
+	if (options->location == NULL)
+		confine_dropped_table(cleanup_table_make(&followed->server_options, options,
+												 followed->catalog, followed->table));
 	followed->queued_at = purge_files(followed->server, &followed->server_options, &entry,
 									  &followed->handle);
 }
