@@ -115,6 +115,24 @@ DELETE FROM idle WHERE id = 2;
 SELECT FROM lake.expire_snapshots('idle');
 SELECT merged('idle');
 
+-- A clone's first snapshot is no replacement, even if a branch's path to it has expired.
+CALL make('origin', 'id int NOT NULL', ', primary_key ''id''');
+INSERT INTO origin VALUES (1);
+INSERT INTO origin VALUES (2);
+SELECT lake.clone_table('origin', 'branched');
+SELECT snapshot_id AS base FROM lake.refs('branched') \gset
+INSERT INTO branched VALUES (3);
+INSERT INTO branched VALUES (4);
+SELECT FROM lake.create_branch('branched', 'b');
+SET lakefdw.branch = b;
+INSERT INTO branched VALUES (5);
+RESET lakefdw.branch;
+SELECT FROM lake.rollback_to_snapshot('branched', :base);
+INSERT INTO branched VALUES (6);
+SELECT cardinality(expired_snapshot_ids) FROM lake.expire_snapshots('branched', now());
+SELECT rows_added FROM lake.merge_branch('branched', 'b');
+SELECT string_agg(id::text, ' ' ORDER BY id) FROM branched;
+
 -- A branch of a merged branch brings only its own changes.
 CALL new('nested');
 CALL on_branch('b', $$INSERT INTO nested VALUES (6, 'b')$$);

@@ -172,9 +172,18 @@ static bool
 target_was_replaced(const PickPlanner *planner)
 {
 	const PickHistory *history = &planner->history;
+	const SnapshotInfo *first;
+	const SnapshotInfo *oldest;
 
-	return planner->behind == history->count && !history->starts_empty &&
-		snapshot_starts_empty(history->target[history->count - 1]);
+	if (planner->behind < history->count || history->starts_empty)
+		return false;
+	first = history->target[history->count - 1];
+	oldest = planner->source[planner->source_count - 1];
+
+	/* Expiration can have cut the source's path to that snapshot. */
+	if (oldest->has_parent && first->timestamp_ms <= oldest->timestamp_ms)
+		return false;
+	return snapshot_starts_empty(first);
 }
 
 /*
