@@ -107,8 +107,10 @@ CALL on_branch('b', $$DELETE FROM renumbered WHERE id > 4; INSERT INTO renumbere
 UPDATE renumbered SET id = 6 WHERE id = 1;
 SELECT merged('renumbered');
 
--- Default expiration keeps the base of a new branch in an idle table.
+-- Default expiration keeps the base of a new branch in an idle table, even if another engine has
+-- created the branch, and has not recorded its base.
 CALL new('idle');
+CALL edit('idle', '{properties}', (metadata('idle') -> 'properties') - 'lakefdw.branch-base.b');
 CALL edit('idle', '{snapshots, 0, timestamp-ms}', '1000');
 CALL on_branch('b', 'DELETE FROM idle WHERE id = 1');
 DELETE FROM idle WHERE id = 2;

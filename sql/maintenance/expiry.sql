@@ -253,6 +253,12 @@ SELECT count(*) FROM orphans;
 CALL run('touch -d "6 days ago" metadata/old.avro');
 SELECT count(*) FROM lake.remove_orphan_files('litter', now() - interval '5 days');
 SELECT count(*) FROM lake.remove_orphan_files('litter', location => (SELECT dir || '/t/litter/metadata' FROM old));
+-- A listing that begins inside a nested table would not see that table's metadata.
+DO $$ BEGIN
+  PERFORM lake.remove_orphan_files('litter', location => (SELECT dir || '/t/litter/inner/data' FROM old));
+EXCEPTION WHEN object_not_in_prerequisite_state THEN
+  RAISE WARNING 'refused';
+END $$;
 \echo == files of a running transaction are not orphans
 BEGIN;
 SELECT pid::bigint << 32 | split_part(virtualxid, '/', 2)::bigint AS writer
