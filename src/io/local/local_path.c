@@ -30,6 +30,7 @@ local_fail(StoreError *error, int errnum, const char *what, const char *path)
 		code = LAKE_ERROR_LIMIT;
 	store_error_set(error, code, "could not %s \"%s\": %s", what, path,
 					strerror(errnum));
+	errno = errnum;
 	return false;
 }
 

@@ -17,6 +17,8 @@
 #define WRITE_BUFFER	((size_t) 32 << 10)
 #define WRITE_CHUNK		((size_t) 8 << 20)
 
+#define CREATE_ATTEMPTS	50
+
 static void
 close_output(void *arg)
 {
@@ -33,11 +35,10 @@ close_output(void *arg)
 /* ---- directories ---- */
 
 static int
-open_directory(StoreBackend *backend, const char *path, bool create)
+open_directory(StoreBackend *backend, const char *path)
 {
 	StoreError	error;
-	int			fd = local_open_directory((LocalStore *) backend, path, create,
-										  &error);
+	int			fd = local_open_directory((LocalStore *) backend, path, false, &error);
 
 	if (fd < 0)
 		store_error_throw(&error);
@@ -58,7 +59,7 @@ local_check_writable(StoreBackend *backend, LakeArena *arena, const char *path)
 	}
 	/* It may be a link that leads out of the allowed locations. */
 	if (strcmp(existing, path) == 0)
-		close(open_directory(backend, path, false));
+		close(open_directory(backend, path));
 }
 
 /* ---- files ---- */
@@ -92,6 +93,31 @@ local_create_file(int directory_fd, const char *name, const char *path,
 	return fd;
 }
 
+/*
+ * Creates a file and its directories, and returns its descriptor.  Starts again if local_remove()
+ * in another process has removed a directory that was still empty.
+ */
+static int
+create_with_directories(LocalStore *local, const char *directory, const char *name,
+						const char *path, struct stat *status)
+{
+	for (int attempt = 1;; attempt++)
+	{
+		StoreError	error;
+		int			directory_fd = local_open_directory(local, directory, true, &error);
+		int			fd = directory_fd < 0 ? -1 :
+			local_create_file(directory_fd, name, path, status, &error);
+		bool		has_vanished = fd < 0 && errno == ENOENT;
+
+		if (directory_fd >= 0)
+			close(directory_fd);
+		if (fd >= 0)
+			return fd;
+		if (!has_vanished || attempt == CREATE_ATTEMPTS)
+			store_error_throw(&error);
+	}
+}
+
 OutputFile *
 local_create(StoreBackend *backend, LakeArena *arena, const char *path)
 {
@@ -100,8 +126,6 @@ local_create(StoreBackend *backend, LakeArena *arena, const char *path)
 	char		temporary[NAME_MAX + 1];
 	struct stat status;
 	StoreError	error;
-	int			directory_fd;
-	int			fd;
 
 	if (name[0] == '\0' || strlen(name) > NAME_MAX)
 		lake_throw(LAKE_ERROR_INVALID, "invalid file name \"%s\"", path);
@@ -115,12 +139,8 @@ local_create(StoreBackend *backend, LakeArena *arena, const char *path)
 	buffer_init(&output->buffer, arena);
 	lake_defer(arena, close_output, output);
 
-	directory_fd = open_directory(backend, output->directory, true);
-	fd = local_create_file(directory_fd, temporary, path, &status, &error);
-	close(directory_fd);
-	if (fd < 0)
-		store_error_throw(&error);
-	close(fd);
+	close(create_with_directories((LocalStore *) backend, output->directory, temporary, path,
+								  &status));
 	output->device = status.st_dev;
 	output->inode = status.st_ino;
 	return &output->output;
@@ -259,6 +279,23 @@ remove_entry(LocalStore *local, const char *path, int flags, StoreError *error)
 	return ok;
 }
 
+/*
+ * Removes the partition directories above a deleted file that are now empty.  Their names, of the
+ * form field=value, would otherwise outlast the rows.
+ */
+static void
+remove_partition_directories(LocalStore *local, const char *path)
+{
+	char		directory[PATH_MAX];
+	StoreError	error;
+
+	if (!local_parent(path, directory, &error))
+		return;
+	while (strchr(location_name(directory), '=') != NULL &&
+		   remove_entry(local, directory, AT_REMOVEDIR, &error))
+		*strrchr(directory, '/') = '\0';
+}
+
 size_t
 local_remove(StoreBackend *backend, const char *const *paths, size_t count,
 			 StoreError *error)
@@ -266,7 +303,12 @@ local_remove(StoreBackend *backend, const char *const *paths, size_t count,
 	size_t		failures = 0;
 
 	for (size_t i = 0; i < count; i++)
-		failures += !remove_entry((LocalStore *) backend, paths[i], 0, error);
+	{
+		if (remove_entry((LocalStore *) backend, paths[i], 0, error))
+			remove_partition_directories((LocalStore *) backend, paths[i]);
+		else
+			failures++;
+	}
 	return failures;
 }
 

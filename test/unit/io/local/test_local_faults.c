@@ -18,6 +18,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "local_fixture.h"
@@ -529,6 +530,37 @@ many_open_files_need_few_descriptors(LakeArena *arena)
 			  40020);
 }
 
+/* Each process keeps removing the directories in which the others are about to create a file. */
+static void
+empty_partition_directories_are_removed(LakeArena *arena)
+{
+	enum
+	{
+		PROCESSES = 3, FILES = 1000
+	};
+	Scratch    *s = scratch(arena);
+	int			status;
+
+	for (int p = 0; p < PROCESSES; p++)
+	{
+		if (fork() != 0)
+			continue;
+		for (int i = 0; i < FILES; i++)
+		{
+			OutputFile *output = lake_output_create(s->store, at(s, "data/a=1/b=2/f"));
+
+			lake_output_finish(output);
+			lake_store_remove(s->store, arena, output->read_path);
+			uncommitted_discard(s->store->uncommitted, output->location);
+		}
+		_exit(unit_failed);
+	}
+	while (wait(&status) > 0)
+		CHECK_INT(status, 0);
+	CHECK(access(at(s, "data/a=1"), F_OK) != 0);
+	CHECK_INT(access(at(s, "data"), F_OK), 0);
+}
+
 static void
 replaced_temporary_file_is_rejected(LakeArena *arena)
 {
@@ -570,6 +602,7 @@ static const UnitTest tests[] = {
 	UNIT(fsync_failure_after_link_has_an_unknown_outcome),
 	UNIT(full_disk_is_a_definite_failure),
 	UNIT(many_open_files_need_few_descriptors),
+	UNIT(empty_partition_directories_are_removed),
 	UNIT(replaced_temporary_file_is_rejected),
 	UNIT(cleanup_at_transaction_end_is_limited),
 };
