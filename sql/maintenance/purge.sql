@@ -65,6 +65,59 @@ RESET lakefdw.deletion_delay;
 SELECT retained_by FROM lake.table_health('t');
 SELECT count(*) FROM lake.refs('t') WHERE name LIKE 'lakefdw-clone-%';
 
+-- Every reason of the expiration is named, also for snapshots in segments.
+CREATE TABLE kept USING iceberg AS SELECT generate_series(1, 9) AS id;
+CREATE VIEW reasons AS SELECT retained_by FROM lake.table_health('kept');
+SELECT head('kept') AS first \gset
+SELECT FROM lake.set_properties('kept', '{"lakefdw.snapshot-limit": "1"}');
+DELETE FROM kept WHERE id = 1;
+DELETE FROM kept WHERE id = 2;
+CALL lake.maintain('kept');
+TABLE reasons;
+BEGIN;
+SELECT FROM lake.set_properties('kept', '{"history.expire.min-snapshots-to-keep": "2", "gc.enabled": "false"}');
+TABLE reasons;
+ROLLBACK;
+BEGIN;
+SELECT FROM lake.replace_branch('kept', 'main', ref => 'main', max_snapshot_age => '1 day');
+TABLE reasons;
+ROLLBACK;
+BEGIN;
+SELECT FROM lake.create_branch('kept', 'at_head', min_snapshots_to_keep => 3);
+TABLE reasons;
+ROLLBACK;
+CREATE FOREIGN TABLE pinned () SERVER purge OPTIONS (namespace 'purge', "table" 'kept', snapshot :'first');
+TABLE reasons;
+SELECT FROM lake.clone_table('kept', 'kept_clone');
+SELECT retained_by FROM lake.table_health('kept_clone');
+DELETE FROM kept_clone WHERE id = 3;
+SELECT retained_by FROM lake.table_health('kept_clone');
+
+-- An erased partition value leaves the manifests and the names of directories too.
+CREATE PROCEDURE partitioned(name text) LANGUAGE plpgsql AS $$
+BEGIN
+  EXECUTE format('CREATE TABLE %I (id int PRIMARY KEY, who text) USING iceberg
+    WITH (partition_by = ''who, bucket(2, id)'')', name);
+  PERFORM lake.set_properties(name, '{"write.manifest.compression-codec": "uncompressed"}');
+  EXECUTE format('INSERT INTO %I VALUES (1, ''erased''), (2, ''stays'')', name);
+END $$;
+CALL partitioned('by_hand');
+DELETE FROM by_hand WHERE id = 1;
+CALL partitioned('by_worker');
+DELETE FROM by_worker WHERE who = 'erased';
+SELECT FROM lake.rewrite_data_files('by_hand', options => '{"delete-file-threshold": 1}');
+SELECT FROM lake.set_properties('by_worker', '{"lakefdw.purge-after-ms": "3600000"}');
+SELECT recommended_actions FROM lake.table_health('by_worker');
+SELECT FROM lake.set_properties('by_worker', '{"lakefdw.purge-after-ms": "0"}');
+CALL lake.maintain('by_worker');
+SELECT recommended_actions FROM lake.table_health('by_worker');
+SELECT FROM lake.expire_snapshots('by_hand', now());
+SELECT FROM lake.expire_snapshots('by_worker', now());
+SELECT FROM lake.process_deletions('purge');
+\! cd "$LAKE_WORK"/purge/purge && find by_* -name 'who=*' | sed 's/.*who=//' && grep -rl erased by_* | wc -l
+INSERT INTO by_hand VALUES (1, 'erased');
+SELECT * FROM by_hand ORDER BY id;
+
 -- The commits that tell a file's age can be in segments.
 CREATE TABLE busy (id int) USING iceberg;
 SELECT FROM lake.set_properties('busy',

@@ -219,6 +219,7 @@ const TableFormat iceberg_format = {
 	.plan_pick = iceberg_plan_pick,
 	.write_options = iceberg_write_options,
 	.needs_manifest_rewrite = iceberg_needs_manifest_rewrite,
+	.lists_removed_partitions = iceberg_lists_removed_partitions,
 	.retry_policy = iceberg_retry_policy,
 	.commit_create = iceberg_commit_create,
 	.commit_build = iceberg_commit_build,

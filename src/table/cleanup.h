@@ -88,6 +88,22 @@ typedef struct MetadataListing
 
 #define EXPIRY_BY_PROPERTY INT64_MIN
 
+typedef enum RetentionKind
+{
+	RETAINED_BY_AGE,			/* ExpiryRules.older_than_ms */
+	RETAINED_BY_COUNT,			/* ExpiryRules.retain_last, or its property */
+	RETAINED_BY_REF,			/* its head, settings or unmerged commits */
+	RETAINED_BY_ID				/* ExpiryRules.kept */
+} RetentionKind;
+
+/* Why expiration keeps a snapshot */
+typedef struct RetentionReason
+{
+	RetentionKind kind;
+	const struct SnapshotRef *ref;	/* for RETAINED_BY_REF */
+	int64_t		id;				/* for RETAINED_BY_ID */
+} RetentionReason;
+
 /* The caller's retention settings. Times are Unix milliseconds. */
 typedef struct ExpiryRules
 {
@@ -115,6 +131,15 @@ typedef struct ExpiryRules
 	const char *const *expired_refs;
 	/* Discard the segments whose index is damaged, regardless of their age? */
 	bool		discards_lost;
+
+	/*
+	 * If set, this is called with each reason for keeping another snapshot
+	 * than the current one, possibly more than once.  It is not called for
+	 * keep_since_ms, save_since_ms and kept_times, nor by formats without
+	 * refs.
+	 */
+	void		(*explain) (void *arg, RetentionReason reason);
+	void	   *explain_arg;
 } ExpiryRules;
 
 /* A snapshot that goes into a history segment */

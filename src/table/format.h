@@ -308,6 +308,13 @@ typedef struct TableFormat
 	bool		(*needs_manifest_rewrite) (LakeArena *arena, ObjectStore *store,
 										   const LakeTable *table);
 
+	/*
+	 * Optional.  Would that change erase the partition values of files that
+	 * were removed by a commit with a sequence number below "before"?
+	 */
+	bool		(*lists_removed_partitions) (LakeArena *arena, ObjectStore *store,
+											 const LakeTable *table, int64_t before);
+
 	/* The table's retry policy; a malformed property gets its default. */
 	RetryPolicy (*retry_policy) (const LakeTable *table);
 

@@ -97,12 +97,42 @@ read_groups(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	return groups;
 }
 
-/* A single manifest is rewritten only to split it. */
+/*
+ * Does a manifest with a sequence number below "before" list removed files?  Their entries, and
+ * the manifest's summary, still have the partition values.
+ */
+static bool
+lists_removed_partitions(const ManifestGroup *group, int64_t before)
+{
+	for (size_t i = 0; group->spec != NULL && group->spec->field_count > 0 && i < group->count; i++)
+	{
+		if (group->manifests[i].deleted_files > 0 && group->manifests[i].sequence_number < before)
+			return true;
+	}
+	return false;
+}
+
+bool
+iceberg_lists_removed_partitions(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+								 int64_t before)
+{
+	size_t		count;
+	const ManifestGroup *groups = read_groups(arena, store, table, &count);
+
+	for (size_t i = 0; i < count; i++)
+	{
+		if (lists_removed_partitions(&groups[i], before))
+			return true;
+	}
+	return false;
+}
+
+/* A single manifest is rewritten only to split it, or to leave out removed files. */
 static bool
 should_rewrite(const ManifestGroup *group, int64_t target)
 {
 	return group->spec != NULL &&
-		(group->count > 1 ||
+		(group->count > 1 || group->manifests->deleted_files > 0 ||
 		 (group->manifests->live_files > 1 && group->manifests->length / 2 > target));
 }
 

@@ -12,6 +12,10 @@
 extern bool iceberg_needs_manifest_rewrite(LakeArena *arena, ObjectStore *store,
 										   const LakeTable *table);
 
+/* Implements TableFormat.lists_removed_partitions, likewise. */
+extern bool iceberg_lists_removed_partitions(LakeArena *arena, ObjectStore *store,
+											 const LakeTable *table, int64_t before);
+
 /*
  * Adds the updates for HISTORY_REWRITE_MANIFESTS to the current attempt, unless
  * there is nothing to rewrite.  No concurrent commit conflicts with them.

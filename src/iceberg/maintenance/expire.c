@@ -78,6 +78,52 @@ index_of(const Retention *retention, const SnapshotInfo *info)
 	return (size_t) (info - retention->index->snapshots);
 }
 
+static SegmentList
+all_segments(const Retention *retention)
+{
+	return table_segments(retention->arena, retention->table, retention->store, INT64_MIN);
+}
+
+static void
+explain(const Retention *retention, RetentionReason reason)
+{
+	if (retention->rules->explain != NULL)
+		retention->rules->explain(retention->rules->explain_arg, reason);
+}
+
+/* Retains a snapshot, and tells the caller why. */
+static void
+keep(Retention *retention, const SnapshotInfo *info, RetentionReason reason)
+{
+	const LakeSnapshot *current = retention->table->current_snapshot;
+
+	retention->is_kept[index_of(retention, info)] = true;
+	if (current == NULL || current->id != info->id)
+		explain(retention, reason);
+}
+
+static RetentionReason
+by_ref(const SnapshotRef *ref)
+{
+	return (RetentionReason) {.kind = RETAINED_BY_REF, .ref = ref};
+}
+
+/* Returns the reason for keeping what is recent for a branch, which may be NULL. */
+static RetentionReason
+by_age(const SnapshotRef *ref)
+{
+	return ref != NULL && ref->max_snapshot_age_ms > 0 ? by_ref(ref) :
+		(RetentionReason) {.kind = RETAINED_BY_AGE};
+}
+
+/* Returns the reason for keeping a branch's minimum number of snapshots. */
+static RetentionReason
+by_count(const SnapshotRef *ref)
+{
+	return ref->min_snapshots_to_keep > 0 ? by_ref(ref) :
+		(RetentionReason) {.kind = RETAINED_BY_COUNT};
+}
+
 /* Notes that a snapshot, which may be NULL, was in use until just before end_ms. */
 static void
 note_superseded(Retention *retention, const SnapshotInfo *info, int64_t end_ms)
@@ -233,15 +279,21 @@ keep_branch(Retention *retention, const SnapshotRef *ref,
 		size_t		i = index_of(retention, info);
 		const SnapshotRef *other = retention->kept_by[i];
 
-		if ((int64_t) count >= minimum)
+		if (count == 0)
+			keep(retention, info, by_ref(ref));
+		else if ((int64_t) count < minimum)
+			keep(retention, info, by_count(ref));
+		else if (retention->times_ms[i] < older_than || is_excess(retention, ref, i))
+			break;
+		else
 		{
+			keep(retention, info, by_age(ref));
+
 			/* A branch with the same maximum age has already done the rest. */
-			if (retention->times_ms[i] < older_than || is_excess(retention, ref, i) ||
-				(other != NULL && other->max_snapshot_age_ms == ref->max_snapshot_age_ms))
+			if (other != NULL && other->max_snapshot_age_ms == ref->max_snapshot_age_ms)
 				break;
 			retention->kept_by[i] = ref;
 		}
-		retention->is_kept[i] = true;
 		info = find_parent(retention, info);
 	}
 }
@@ -283,7 +335,7 @@ keep_unmerged(Retention *retention, const SnapshotRef *ref)
 			can_merge = retention->is_kept[at] || ref->max_snapshot_age_ms <= 0;
 	}
 	for (size_t i = 0; can_merge && i <= count && i < length; i++)
-		retention->is_kept[index_of(retention, lineage[i])] = true;
+		keep(retention, lineage[i], by_ref(ref));
 	lake_arena_destroy(scratch);
 }
 
@@ -303,8 +355,9 @@ keep_refs(Retention *retention)
 			!is_ref_retained(retention, ref, head);
 		if (retention->is_ref_expired[i])
 			continue;
-		retention->is_kept[index_of(retention, head)] = true;
-		if (!ref->is_tag)
+		if (ref->is_tag)
+			keep(retention, head, by_ref(ref));
+		else
 		{
 			keep_branch(retention, ref, head);
 			mark_ancestors(retention, head);
@@ -322,7 +375,7 @@ keep_recent_unreachable(Retention *retention)
 	{
 		if (!retention->is_reachable[i] &&
 			retention->times_ms[i] >= retention->older_than_ms)
-			retention->is_kept[i] = true;
+			keep(retention, &retention->index->snapshots[i], by_age(NULL));
 	}
 }
 
@@ -355,7 +408,7 @@ keep_merged_heads(Retention *retention)
 			snapshot_summary_value(info, SUMMARY_MERGED_BRANCH) != NULL &&
 			snapshot_next_picked(info, &position, &merged) &&
 			(head = snapshot_index_find(index, merged.last_id)) != NULL)
-			retention->is_kept[index_of(retention, head)] = true;
+			keep(retention, head, by_age(NULL));
 	}
 }
 
@@ -377,7 +430,7 @@ keep_recent_bases(Retention *retention)
 
 		if (parent != NULL && is_main[index_of(retention, parent)] && !is_main[i] &&
 			retention->is_kept[i] && index->snapshots[i].timestamp_ms >= retention->older_than_ms)
-			retention->is_kept[index_of(retention, parent)] = true;
+			keep(retention, parent, by_age(NULL));
 	}
 }
 
@@ -395,19 +448,18 @@ keep_protected(Retention *retention)
 	for (int i = 0; i < rules->kept_count; i++)
 	{
 		const SnapshotInfo *info = snapshot_index_find(retention->index, rules->kept[i]);
+		RetentionReason reason = {.kind = RETAINED_BY_ID, .id = rules->kept[i]};
 
+		/* list_restored() keeps one that only a segment has. */
 		if (info != NULL)
-			retention->is_kept[index_of(retention, info)] = true;
+			keep(retention, info, reason);
+		else if (rules->explain != NULL &&
+				 segments_find(all_segments(retention), reason.id) != NULL)
+			explain(retention, reason);
 	}
 }
 
 /* ---- history segments ---- */
-
-static SegmentList
-all_segments(const Retention *retention)
-{
-	return table_segments(retention->arena, retention->table, retention->store, INT64_MIN);
-}
 
 /* Returns the time before which segments no longer retain snapshots. */
 static int64_t
@@ -491,6 +543,8 @@ count_expired_segments(const Retention *retention, SegmentList segments, int64_t
 
 	for (size_t i = 0; i < retention->index->count; i++)
 		wanted -= retention->is_main[i];
+	if (wanted > 0 && segments.count > 0)
+		explain(retention, by_count(retention->main));
 	count = count_unwanted(segments, segments.count, cutoff, wanted);
 	for (size_t i = 0; i < retention->ref_count && count > 0; i++)
 	{
@@ -501,6 +555,8 @@ count_expired_segments(const Retention *retention, SegmentList segments, int64_t
 			(ref->max_snapshot_age_ms <= 0 && ref->min_snapshots_to_keep <= 0))
 			continue;
 		unwanted = count_unwanted_by_branch(retention, segments, ref);
+		if (unwanted < segments.count)
+			explain(retention, by_ref(ref));
 		count = unwanted < count ? unwanted : count;
 	}
 	for (size_t i = 0; i < rules->kept_time_count; i++)
@@ -543,6 +599,9 @@ list_segments(const Retention *retention, Expiry *expiry)
 
 	if (retention->rules->keep_since_ms != 0 && retention->rules->keep_since_ms < cutoff)
 		cutoff = retention->rules->keep_since_ms;
+	if (retention->rules->explain != NULL &&
+		table_segments(retention->arena, retention->table, retention->store, cutoff).count > 0)
+		explain(retention, by_age(retention->main));
 	if (segment_index_first_end(retention->table) > cutoff && !retention->rules->discards_lost)
 		return;
 	all = all_segments(retention);

@@ -204,7 +204,12 @@ run_deletes(const LakeRelation *relation, const MaintenanceTask *task)
 static List *
 plan_manifests(const LakeRelation *relation, bool is_automatic)
 {
-	return whole_table_if(rewrite_manifests_is_worthwhile(relation));
+	PurgeRule	purge = purge_rule(relation);
+	bool		has_purge_age = purge.end_sequence > 0 && purge.day_of_week == EVERY_DAY;
+
+	return whole_table_if(rewrite_manifests_is_worthwhile(relation) ||
+						  (has_purge_age &&
+						   rewrite_manifests_erases_values(relation, purge.end_sequence)));
 }
 
 static int64
@@ -365,31 +370,35 @@ look_up_version(void *arg)
 	lookup->selector->snapshot_id = snapshot == NULL ? -1 : snapshot->id;
 }
 
-/*
- * Sets selector->snapshot_id, if that is to be kept.  A segment's log can name a snapshot that is
- * elsewhere, and one in a lost segment must not stop the expiration.
- */
-static bool
-find_selected(const LakeRelation *relation, LakeSelector *selector)
+/* A lost segment must not stop the expiration. */
+bool
+maintenance_resolve_selection(const LakeRelation *relation, LakeSelector *selector)
 {
-	ErrorData  *error;
+	ErrorData  *error = lake_try(look_up_version, &(VersionLookup) {relation, selector});
 
-	if (table_property(lake_current_arena(), relation->table, PROPERTY_HISTORY_INDEX) == NULL)
-		return selector->kind == LAKE_SELECT_SNAPSHOT;
-	error = lake_try(look_up_version, &(VersionLookup) {relation, selector});
 	if (error != NULL && error->sqlerrcode != ERRCODE_UNDEFINED_OBJECT &&
 		error->sqlerrcode != ERRCODE_UNDEFINED_FILE && error->sqlerrcode != ERRCODE_DATA_CORRUPTED)
 		ReThrowError(error);
 	return error == NULL;
 }
 
-/* Keeps the versions that foreign tables select by ID or by time. */
-static void
-keep_selected_versions(ExpiryRules *rules, const LakeRelation *relation)
+/*
+ * Sets selector->snapshot_id, if that is to be kept.  A segment's log can name a snapshot that is
+ * elsewhere.
+ */
+static bool
+find_selected(const LakeRelation *relation, LakeSelector *selector)
+{
+	if (table_property(lake_current_arena(), relation->table, PROPERTY_HISTORY_INDEX) == NULL)
+		return selector->kind == LAKE_SELECT_SNAPSHOT;
+	return maintenance_resolve_selection(relation, selector);
+}
+
+List *
+maintenance_find_selections(const LakeRelation *relation)
 {
 	SysScanDesc scan = system_scan_all(ForeignTableRelationId, NULL);
-	int64	   *kept = palloc(sizeof *kept);
-	LAKE_ARRAY(int64_t) times = {.arena = lake_current_arena()};
+	List	   *selections = NIL;
 	HeapTuple	tuple;
 
 	while ((tuple = system_next(scan)) != NULL)
@@ -398,26 +407,42 @@ keep_selected_versions(ExpiryRules *rules, const LakeRelation *relation)
 		bool		is_null;
 		Datum		options = heap_getattr(tuple, Anum_pg_foreign_table_ftoptions,
 										   RelationGetDescr(scan->heap_rel), &is_null);
-		LakeSelector selector = {0};
+		VersionSelection selection = {form->ftrelid};
 		const char *key;
 
 		if (!is_null && is_lake_server(form->ftserver))
-			options_get_selector(untransformRelOptions(options), &selector);
-		if (selector.kind != LAKE_SELECT_SNAPSHOT && selector.kind != LAKE_SELECT_TIME)
+			options_get_selector(untransformRelOptions(options), &selection.selector);
+		if (selection.selector.kind != LAKE_SELECT_SNAPSHOT &&
+			selection.selector.kind != LAKE_SELECT_TIME)
 			continue;
 		key = lake_relation_key(form->ftrelid);
-		if (key == NULL || strcmp(key, relation->key) != 0)
-			continue;
-		if (selector.kind == LAKE_SELECT_TIME)
-		{
-			keep_time(rules, relation, selector.time_us / 1000);
-			lake_array_append(&times, selector.time_us / 1000);
-		}
-		if (!find_selected(relation, &selector))
-			continue;
-		rules->kept = kept = repalloc(kept, (rules->kept_count + 1) * sizeof *kept);
-		kept[rules->kept_count++] = selector.snapshot_id;
+		if (key != NULL && strcmp(key, relation->key) == 0)
+			selections = lappend_copy(selections, selection);
 	}
+	return selections;
+}
+
+/* Keeps the versions that foreign tables select by ID or by time. */
+static void
+keep_selected_versions(ExpiryRules *rules, const LakeRelation *relation)
+{
+	LAKE_ARRAY(int64_t) kept = {.arena = lake_current_arena()};
+	LAKE_ARRAY(int64_t) times = {.arena = lake_current_arena()};
+
+	foreach_ptr(VersionSelection, selection, maintenance_find_selections(relation))
+	{
+		LakeSelector *selector = &selection->selector;
+
+		if (selector->kind == LAKE_SELECT_TIME)
+		{
+			keep_time(rules, relation, selector->time_us / 1000);
+			lake_array_append(&times, selector->time_us / 1000);
+		}
+		if (find_selected(relation, selector))
+			lake_array_append(&kept, selector->snapshot_id);
+	}
+	rules->kept = kept.items;
+	rules->kept_count = (int) kept.count;
 	rules->kept_times = times.items;
 	rules->kept_time_count = times.count;
 }

@@ -55,6 +55,19 @@ extern bool maintenance_is_due(const MaintenanceAction *action, const LakeRelati
  */
 extern void maintenance_compact_briefly(Oid relid);
 
+/* A foreign table whose options select a version by ID or by time, which maintenance keeps */
+typedef struct VersionSelection
+{
+	Oid			relid;
+	LakeSelector selector;
+} VersionSelection;
+
+/* Returns the VersionSelections of a lake table.  This reads the options of all foreign tables. */
+extern List *maintenance_find_selections(const LakeRelation *relation);
+
+/* Sets selector->snapshot_id, to -1 for the empty table.  Returns false if the version is gone. */
+extern bool maintenance_resolve_selection(const LakeRelation *relation, LakeSelector *selector);
+
 /* Is the table in a catalog, or addressed by its location in a format that we can maintain? */
 extern bool maintenance_can_commit(const LakeTableOptions *options);
 

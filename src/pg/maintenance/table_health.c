@@ -26,6 +26,7 @@
 #include "pg/maintenance/launcher.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/maintenance/maintenance_records.h"
+#include "pg/maintenance/retainers.h"
 #include "pg/relation/managed_record.h"
 #include "pg/relation/replica.h"
 #include "pg/transaction/rewrite_files.h"
@@ -277,54 +278,6 @@ find_obstacle(const LakeRelation *relation)
 	return NULL;
 }
 
-static char *
-describe_clone(const LakeRelation *relation, const Hold *hold)
-{
-	Oid			relid = managed_find(relation->server_oid, hold->holder_uuid);
-
-	return !OidIsValid(relid) ? psprintf("dropped clone %s", hold->holder_name) :
-		psprintf("clone %s", DatumGetCString(DirectFunctionCall1(regclassout,
-																 ObjectIdGetDatum(relid))));
-}
-
-/* Returns NULL for the tag of a released hold, which the next expiration removes. */
-static char *
-describe_retainer(const LakeRelation *relation, const SnapshotRef *ref, List *holds)
-{
-	if (hold_is_tag(ref))
-	{
-		foreach_ptr(const Hold, hold, holds)
-		{
-			if (strcmp(hold_tag(hold), ref->name) == 0)
-				return describe_clone(relation, hold);
-		}
-		if (hold_tag_is_released(relation, ref))
-			return NULL;
-	}
-	return psprintf("%s %s", ref->is_tag ? "tag" : "branch", name_from_lake(ref->name));
-}
-
-/* Returns an array of the clones, tags and branches that keep other snapshots than the current. */
-static Datum
-list_retainers(const LakeRelation *relation)
-{
-	const LakeTable *table = relation->table;
-	ArrayBuildState *names = initArrayResult(TEXTOID, CurrentMemoryContext, false);
-	size_t		count;
-	const SnapshotRef *refs = table->format->history->refs(lake_current_arena(), table, &count);
-	List	   *holds = holds_on(table->uuid);
-
-	for (const SnapshotRef *ref = refs; ref < refs + count; ref++)
-	{
-		const char *name = describe_retainer(relation, ref, holds);
-
-		if (name != NULL && ref->snapshot_id != inspect_current_id(table))
-			accumArrayResult(names, CStringGetTextDatum(name), false, TEXTOID,
-							 CurrentMemoryContext);
-	}
-	return makeArrayResult(names, CurrentMemoryContext);
-}
-
 Datum
 lakefdw_table_health(PG_FUNCTION_ARGS)
 {
@@ -372,7 +325,9 @@ lakefdw_table_health(PG_FUNCTION_ARGS)
 	else if (length > 0)
 		values[HEALTH_HISTORY_SINCE] = inspect_snapshot_time(timeline->timestamp_ms,
 															 timeline->snapshot_id);
-	values[HEALTH_RETAINED_BY] = list_retainers(relation);
+	nulls[HEALTH_RETAINED_BY] = !is_used(fcinfo, HEALTH_RETAINED_BY);
+	if (!nulls[HEALTH_RETAINED_BY])
+		values[HEALTH_RETAINED_BY] = retainers_list(relation);
 	describe_deletions(fcinfo, relation, values, nulls);
 	obstacle = find_obstacle(relation);
 	nulls[HEALTH_MAINTENANCE_BLOCKED_BY] = obstacle == NULL;

@@ -23,6 +23,16 @@ rewrite_manifests_is_worthwhile(const LakeRelation *relation)
 									   relation->table);
 }
 
+bool
+rewrite_manifests_erases_values(const LakeRelation *relation, int64 before)
+{
+	const TableFormat *format = relation->table->format;
+
+	return format->lists_removed_partitions != NULL &&
+		format->lists_removed_partitions(lake_current_arena(), relation->store, relation->table,
+										 before);
+}
+
 RewrittenManifests
 rewrite_manifests(const LakeRelation *relation)
 {

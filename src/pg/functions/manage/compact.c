@@ -20,6 +20,7 @@
 #include "pg/relation/privilege.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/transaction/rewrite_files.h"
+#include "pg/transaction/rewrite_manifests.h"
 #include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_rewrite_data_files);
@@ -147,6 +148,16 @@ get_filter(FunctionCallInfo fcinfo, Oid relid)
 							 get_text(fcinfo, ARG_WHERE));
 }
 
+/* Completes the removal of all deleted rows, whose partition values the manifests still have. */
+static void
+erase_partition_values(Oid relid)
+{
+	const LakeRelation *relation = history_open_in_query(relid, InvalidOid);
+
+	if (rewrite_manifests_erases_values(relation, PG_INT64_MAX))
+		(void) rewrite_manifests(relation);
+}
+
 Datum
 lakefdw_rewrite_data_files(PG_FUNCTION_ARGS)
 {
@@ -172,6 +183,8 @@ lakefdw_rewrite_data_files(PG_FUNCTION_ARGS)
 	}
 	options.filter = filter;
 	result = rewrite_files(relation, &options);
+	if (options.delete_file_threshold == 1)
+		erase_partition_values(relid);
 	values[0] = Int32GetDatum(result.rewritten_data_files);
 	values[1] = Int32GetDatum(result.added_data_files);
 	values[2] = Int64GetDatum(result.rewritten_data_bytes);
