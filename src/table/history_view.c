@@ -150,10 +150,8 @@ history_view(LakeArena *arena, const LakeTable *table, ObjectStore *store, Histo
 		first++;
 	if (!period.with_earlier)
 	{
-		{
-			segments->count -= first;
-			segments->items += first;
-		}
+		segments->count -= first;
+		segments->items += first;
 		first = 0;
 	}
 	view->is_expanded = lake_alloc_array(arena, segments->count + 1, sizeof(bool));

@@ -431,27 +431,6 @@ orphans_have_contents(const OrphanSearch *search)
 	return false;
 }
 
-/*
- * Marks the files of the segments that version 0.9.0 wrote.  Their lists omit the files that a tag
- * or branch had kept, and another engine may have expired that since.
- */
-static void
-match_old_segments(OrphanSearch *search, const LakeTable *table)
-{
-	SegmentList segments = table_segments(search->arena, table, search->store, INT64_MIN);
-	LakeArena  *holder = lake_arena_create(search->arena, "lake history segment");
-
-	for (size_t i = segments.count; i-- > 0 && orphans_have_contents(search);)
-	{
-		if (segments.items[i].count > 0 && (segments.items[i].flags & SEGMENT_HAS_ANCHOR) == 0)
-			(void) table_visit_files(holder, search->store,
-									 segment_open(holder, table, search->store, &segments.items[i]),
-									 VISIT_LIVE, orphans_mark_location, search);
-		lake_arena_reset(holder);
-	}
-	lake_arena_destroy(holder);
-}
-
 void
 orphans_match(OrphanSearch *search, const LakeTable *table)
 {
@@ -462,5 +441,4 @@ orphans_match(OrphanSearch *search, const LakeTable *table)
 		lake_throw(LAKE_ERROR_MISSING,
 				   "cannot identify orphan files because %zu manifests or manifest lists of the table are missing",
 				   missing);
-	match_old_segments(search, table);
 }

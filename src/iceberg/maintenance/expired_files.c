@@ -68,7 +68,7 @@ typedef struct ExpiredFiles
 	/* candidates for deletion: comparable path -> Candidate */
 	BytesMap	files;
 	LAKE_ARRAY(Candidate *) order;
-	size_t		unneeded_contents;	/* those that a manifest could name */
+	size_t		unneeded_contents;	/* data and delete files among them */
 	BytesPool	pool;			/* storage for paths */
 	LakeBuffer	text;			/* buffer for borrow_path() */
 } ExpiredFiles;
@@ -133,11 +133,11 @@ add_candidate(ExpiredFiles *search, TableFileKind kind, const char *path, int64_
 	return candidate;
 }
 
-/* Could the file be live in a manifest?  Any writer can call a data file its statistics. */
 static bool
 is_content(const Candidate *candidate)
 {
-	return candidate->kind != TABLE_FILE_MANIFEST && candidate->kind != TABLE_FILE_MANIFEST_LIST;
+	return candidate->kind == TABLE_FILE_DATA || candidate->kind == TABLE_FILE_DELETES ||
+		candidate->kind == TABLE_FILE_EQUALITY_DELETES;
 }
 
 static void

@@ -23,7 +23,7 @@
 #include "iceberg/maintenance/segment_files.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/segment_index.h"
-#include "iceberg/metadata/table_history.h"
+#include "iceberg/metadata/snapshot.h"
 #include "io/file_window.h"
 #include "table/metadata_name.h"
 
@@ -201,36 +201,17 @@ segments_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *tabl
 
 /* ---- the files that must stay ---- */
 
-/*
- * Is the anchor of the segment at this position in the metadata or in a later segment?  For one
- * that version 0.9.0 wrote, a child of its last commit must do.
- */
+/* Does the segment at this position have an anchor, in the metadata or in a later segment? */
 static bool
-has_anchor(const SnapshotIndex *metadata, SegmentList segments, size_t position)
+has_anchor(const LakeTable *table, SegmentList segments, size_t position)
 {
 	const HistorySegment *segment = &segments.items[position];
-	bool		is_recorded = (segment->flags & SEGMENT_HAS_ANCHOR) != 0;
+	SegmentList later = {.count = segments.count - position - 1, .items = segment + 1};
 
-	if (is_recorded && segment->anchor_id == -1)
-		return true;
-	for (size_t i = position + 1; i < segments.count; i++)
-	{
-		const HistorySegment *later = &segments.items[i];
-
-		lake_check_interrupts();
-		if (is_recorded && segment_contains(later, segment->anchor_id))
-			return true;
-		if (!is_recorded && later->count > 0 && later->last.parent_id == segment->last.id)
-			return true;
-	}
-	if (is_recorded)
-		return snapshot_index_find(metadata, segment->anchor_id) != NULL;
-	for (size_t i = 0; i < metadata->count; i++)
-	{
-		if (metadata->snapshots[i].parent_id == segment->last.id)
-			return true;
-	}
-	return false;
+	if ((segment->flags & SEGMENT_HAS_ANCHOR) == 0)
+		return false;
+	return segment->anchor_id == -1 || segments_find(later, segment->anchor_id) != NULL ||
+		snapshot_find_text(table, segment->anchor_id).len > 0;
 }
 
 /*
@@ -242,7 +223,6 @@ static void
 visit_contents(LakeArena *arena, ObjectStore *store, const LakeTable *table, SegmentList segments,
 			   FileVisitor visitor, void *arg)
 {
-	const SnapshotIndex *metadata = iceberg_index_snapshots(arena, table);
 	FileWindow *window = prefetch_lists(arena, store, table, segments.items, segments.count);
 	LakeArena  *scratch = lake_arena_create(arena, "lake released files");
 	bool		is_listed = true;
@@ -259,7 +239,7 @@ visit_contents(LakeArena *arena, ObjectStore *store, const LakeTable *table, Seg
 		}
 		if (segment->count == 0 ||
 			(is_listed && (segment->flags & SEGMENT_IS_UNLISTED) == 0 &&
-			 has_anchor(metadata, segments, i)))
+			 has_anchor(table, segments, i)))
 			continue;
 		lake_arena_reset(scratch);
 		(void) iceberg_visit_files(scratch, store, segment_open(scratch, table, store, segment),
@@ -375,16 +355,14 @@ visit_unless_restored(void *arg, TableFileKind kind, const char *location, int64
 		state->visitor(state->arg, kind, location, size);
 }
 
-/* Called through a DamageGuard, which returns true after an error */
+/* Called through a DamageGuard: notes the files of a restored snapshot. */
 static bool
 read_restored(void *arg)
 {
 	ExpiredSegments *state = arg;
 
-	if (iceberg_visit_list(state->arena, state->store, state->table, state->segment->restored,
-						   note_restored, state) > 0)
-		lake_throw(LAKE_ERROR_MISSING,
-				   "a manifest or manifest list of a restored snapshot is missing");
+	(void) iceberg_visit_list(state->arena, state->store, state->table, state->segment->restored,
+							  note_restored, state);
 	return false;
 }
 
@@ -406,19 +384,18 @@ segments_visit_expired(LakeArena *arena, ObjectStore *store, const LakeTable *ta
 		store, table, NULL, arena, lake_arena_create(arena, "lake file path"),
 		key_set_create(arena), visitor, arg
 	};
-	bool		knows_restored = true;
 
 	for (size_t i = segments.count; count > 0 && i-- > 0;)
 	{
 		const HistorySegment *segment = state.segment = &segments.items[i];
 
-		/* Invariant 3.  An unreadable snapshot may need any earlier file. */
-		if (segment->restored != NULL && knows_restored)
-			knows_restored = !guard(read_restored, &state);
+		/* Invariant 3 */
+		if (segment->restored != NULL)
+			(void) guard(read_restored, &state);
 		if (i >= count)
 			continue;
 		visit_own_files(segment, visitor, arg);
-		if (segment->released == NULL || !knows_restored)
+		if (segment->released == NULL)
 			continue;
 		file_window_advance(window, segment->released);
 		if (!visit_list(scratch, store, segment->released, false, visit_unless_restored, &state))
