@@ -27,6 +27,9 @@ WHERE classid = 'pg_catalog.pg_proc'::regclass AND deptype = 'i'
 
 -- ---- cleanup ----
 
+COMMENT ON COLUMN lake.deletion_queue.written_at IS
+  'time when a superseded metadata file was written; infinity for the last one of a dropped table';
+
 -- ---- dumps and restores ----
 
 CREATE FUNCTION lake_private.lakefdw_restore_entry() RETURNS trigger

@@ -218,6 +218,20 @@ SELECT FROM put_file(:'manifest', :'contents');
 CALL clean();
 SELECT is_intact('damaged');
 
+-- ---- a table that has left the catalog ----
+
+-- It is not taken for purged because its newest metadata file is an orphan.
+CALL busy_table('moved');
+SELECT metadata_file('moved') AS moved, directory('moved') || '/metadata/00009-a.metadata.json' AS stray \gset
+SELECT FROM put_file(:'stray', get_file(:'moved'));
+CALL enqueue('moved', 'parquet|00009-a');
+DROP FOREIGN TABLE moved;
+SELECT FROM lake.drop_table('needed_files', 'needed_files.moved');
+CALL clean();
+SELECT FROM lake.register_table('needed_files', 'needed_files.moved', :'moved');
+CREATE FOREIGN TABLE moved () SERVER needed_files OPTIONS (schema_changes 'lake', managed 'true');
+SELECT is_intact('moved');
+
 -- ---- clones ----
 
 -- Only the hold remains, and the source has lost the snapshot.
@@ -304,7 +318,7 @@ CREATE FOREIGN TABLE source () SERVER needed_files OPTIONS (schema_changes 'lake
 
 -- A dropped table takes its orphans along, but not the files of others.
 \! for d in "$LAKE_WORK"/needed_files/*/tagged*; do touch "$d/data/notes.txt"; done
-DROP TABLE listed, tagged, anchored, unread, paged, named, damaged, source, one, two;
+DROP TABLE listed, tagged, anchored, unread, paged, named, damaged, moved, source, one, two;
 CALL clean();
 \! find "$LAKE_WORK"/needed_files -type f -printf '%f\n' | sort
 

@@ -578,6 +578,8 @@ find_owner(const LakeServerOptions *server, const char *uuid)
 }
 
 /*
+ * Records an ended hold if the clone's owner has the privileges of the source's owner.
+ *
  * A role that can write its table's files can make that look like any clone.  So only a table of
  * the source's owner counts.  That role could as well delete the source's files by hand.
  */

@@ -24,8 +24,10 @@
 #include "pg/util/try.h"
 #include "table/metadata_name.h"
 
+#define DAMAGED_HISTORY \
+	"the history segments are damaged (%s); restore the file, or discard them with lake.expire_snapshots() and older_than"
 #define UNKNOWN_TAG \
-	"tag \"%s\" of the dropped table belongs to a clone that this database has no record of; if that clone and its clones are gone, undrop the table and call lake.drop_tag()"
+	"tag \"%s\" in \"%s\" belongs to a clone that this database has no record of; if that clone and its clones are gone, undrop or register the table, and call lake.drop_tag()"
 
 FileClass
 file_class(TableFileKind kind, const char *name)
@@ -40,64 +42,81 @@ file_class(TableFileKind kind, const char *name)
 
 /* ---- dropped tables ---- */
 
-/*
- * Returns the newest version of a table that its catalog lacks, or NULL if that version is itself a
- * candidate.  Unless the table was purged, it may have been renamed by another engine, or dropped
- * in order to register it elsewhere.
- */
-static const LakeTable *
-open_newest_version(const FileCandidates *candidates, MetadataListing listing)
-{
-	const LakeTable *version = NULL;
-
-	for (size_t i = listing.count; version == NULL && i-- > 0;)
-	{
-		if (candidates->contains(candidates->arg, listing.files[i].location))
-			return NULL;
-		version = metadata_open_if_valid(candidates->table->catalog->store,
-										 listing.files[i].location);
-	}
-	return version;
-}
-
 typedef struct LastVersions
 {
-	const char *directory;		/* canonical path of its metadata */
-	List	   *locations;
+	const char *directory;		/* canonical path of the table's metadata */
+	List	   *paths;
 } LastVersions;
 
-/* QueueVisitor: collects the versions that were current when the table was dropped. */
+/* QueueVisitor: collects the versions that were current when the table was purged. */
 static void
 note_last_version(void *arg, const QueuedFile *file)
 {
 	LastVersions *search = arg;
 
 	if (file->is_last_version && strcmp(file->metadata_directory, search->directory) == 0)
-		search->locations = lappend(search->locations, pstrdup(file->path));
+		search->paths = lappend(search->paths, pstrdup(file->path));
 }
 
-/*
- * Decides for a table whose last version is among the candidates.  Only the tags of that version
- * count, because earlier ones can have those of clones that are long gone.
- */
-static FileDecision
-decide_purge(const CleanupTable *table)
+/* Returns the paths of those versions.  There are several only if it was purged repeatedly. */
+static List *
+find_last_versions(const CleanupTable *table)
 {
 	LastVersions search = {cleanup_table_path(table, table->metadata_directory)};
-	FileDecision decision = {0};
-	const LakeTable *version = NULL;
 
 	if (table->uuid != NULL)
 		deletion_queue_visit(table->uuid, note_last_version, &search);
-	foreach_ptr(const char, location, search.locations)
+	return search.paths;
+}
+
+/*
+ * Returns the newest version of a table that its catalog lacks, or NULL if the table is to be
+ * purged.  Otherwise, another engine may have renamed it, or dropped it in order to register it
+ * elsewhere.  Other candidates are passed over, since a failed commit leaves the newest file.
+ */
+static const LakeTable *
+open_newest_version(const FileCandidates *candidates, MetadataListing listing,
+					const List *last_versions)
+{
+	const LakeTable *version = NULL;
+
+	for (size_t i = listing.count; version == NULL && i-- > 0;)
+	{
+		const MetadataFile *file = &listing.files[i];
+
+		if (!candidates->contains(candidates->arg, file->location))
+		{
+			version = metadata_open_if_valid(candidates->table->catalog->store, file->location);
+			continue;
+		}
+		foreach_ptr(const char, path, last_versions)
+		{
+			if (strcmp(location_name(path), file->name) == 0)
+				return NULL;
+		}
+	}
+	return version;
+}
+
+/*
+ * Decides for a table that is to be purged.  Only the tags of its last version count, because
+ * earlier ones can have those of clones that are long gone.
+ */
+static FileDecision
+decide_purge(const CleanupTable *table, const List *last_versions)
+{
+	FileDecision decision = {0};
+	const LakeTable *version = NULL;
+
+	foreach_ptr(const char, path, last_versions)
 	{
 		const char *tag;
 
-		version = metadata_open_if_valid(table->catalog->store, location);
+		version = metadata_open_if_valid(table->catalog->store, path);
 		if (version == NULL || (tag = holds_find_unknown_tag(version)) == NULL)
 			continue;
 		decision.awaits_clone = true;
-		decision.obstacle = psprintf(UNKNOWN_TAG, name_from_lake(tag));
+		decision.obstacle = psprintf(UNKNOWN_TAG, name_from_lake(tag), name_from_lake(path));
 		return decision;
 	}
 	decision.is_purged = true;
@@ -170,7 +189,7 @@ keep_needed(const FileCandidates *candidates, const LakeTable *version)
 {
 	const CleanupOps *cleanup = version->format->cleanup;
 	HistoryCheck history = {candidates};
-	const ErrorData *error;
+	ErrorData  *error;
 
 	/* A catalog can set gc.enabled in its responses without storing it. */
 	bool		allows_deletion = cleanup->allows_deletion(version);
@@ -188,8 +207,13 @@ keep_needed(const FileCandidates *candidates, const LakeTable *version)
 		return NULL;
 	history.version = version;
 	if ((error = lake_try(check_history, &history)) != NULL)
-		return psprintf("the history segments cannot be read (%s); lake.expire_snapshots() can discard them",
-						error_text(error));
+	{
+		/* An outage must not make anybody discard the history. */
+		if (error->sqlerrcode != ERRCODE_UNDEFINED_FILE &&
+			error->sqlerrcode != ERRCODE_DATA_CORRUPTED)
+			ReThrowError(error);
+		return psprintf(DAMAGED_HISTORY, error_text(error));
+	}
 	if (history.lacks_held_snapshot)
 		return "a clone needs a snapshot that the table has lost; see lake.clones";
 	return NULL;
@@ -210,9 +234,13 @@ needed_files_decide(const FileCandidates *candidates)
 	if (version != NULL)
 		(void) ownership_check(table, candidates->scope);
 	else
-		version = open_newest_version(candidates,
-									  ownership_check_dropped(table, candidates->scope));
-	if (version == NULL)
-		return decide_purge(table);
+	{
+		MetadataListing listing = ownership_check_dropped(table, candidates->scope);
+		const List *last_versions = find_last_versions(table);
+
+		version = open_newest_version(candidates, listing, last_versions);
+		if (version == NULL)
+			return decide_purge(table, last_versions);
+	}
 	return (FileDecision) {.obstacle = keep_needed(candidates, version)};
 }

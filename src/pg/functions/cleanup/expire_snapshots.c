@@ -298,9 +298,10 @@ discard_lost_segments(Expiration *expiration)
 {
 	const LakeRelation *relation = expiration->relation;
 
-	ereport(WARNING,
-			errmsg("expiring the oldest history of lake table \"%s\" because its index is missing or damaged",
-				   change_table_name(relation)));
+	if (!expiration->is_dry_run)
+		ereport(WARNING,
+				errmsg("expiring the oldest history of lake table \"%s\" because its index is missing or damaged",
+					   change_table_name(relation)));
 	visit_lost_segments(relation->store, relation->table, queue_file, expiration);
 }
 

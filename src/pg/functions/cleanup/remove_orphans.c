@@ -329,7 +329,7 @@ check_may_see_paths(const LakeRelation *relation)
  * anyway, but must not be reported as orphans.
  */
 static void
-keep_needed_files(OrphanSearch *search, const LakeRelation *relation)
+apply_decision(OrphanSearch *search, const LakeRelation *relation)
 {
 	const FileCandidates candidates = {
 		.table = cleanup_table_of(relation),
@@ -382,7 +382,7 @@ find_orphans(LakeRelation **relation, const char *location, int64 older_than,
 	orphans_match(search, format_open_complete(lake_current_arena(), (*relation)->store,
 											   (*relation)->table));
 	if (orphans_have_contents(search))
-		keep_needed_files(search, *relation);
+		apply_decision(search, *relation);
 	if (catalog_has((*relation)->catalog, CATALOG_WRITES_METADATA))
 		keep_catalog_metadata(search, listing);
 	return search;
