@@ -608,10 +608,10 @@ lake_store_replace(ObjectStore *store, LakeArena *arena, const char *location,
 }
 
 void
-lake_store_remove_directory(ObjectStore *store, LakeArena *arena, const char *location)
+lake_store_remove_directory(ObjectStore *store, LakeArena *arena, const char *path)
 {
 	PathCandidates candidates;
-	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
+	StoreBackend *backend = resolve_mapped(store, arena, path, path, &candidates);
 
 	if (backend->ops->remove_directory != NULL)
 		backend->ops->remove_directory(backend, candidates.paths[0]);

@@ -250,9 +250,8 @@ extern bool lake_store_can_replace(ObjectStore *store, LakeArena *arena, const c
 extern PutResult lake_store_replace(ObjectStore *store, LakeArena *arena, const char *location,
 									LakeBytes expected, LakeBytes bytes, StoreError *error);
 
-/* Removes a directory if it is empty.  Failures are ignored. */
-extern void lake_store_remove_directory(ObjectStore *store, LakeArena *arena,
-										const char *location);
+/* Removes a directory if it is empty.  Failures are ignored, and path_map is not applied again. */
+extern void lake_store_remove_directory(ObjectStore *store, LakeArena *arena, const char *path);
 
 /* Deletes a file if it exists.  path_map is not applied to path again. */
 extern void lake_store_remove(ObjectStore *store, LakeArena *arena,

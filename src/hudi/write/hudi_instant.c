@@ -288,7 +288,8 @@ remove_markers(HudiInstant *instant, LakeArena *arena)
 		while (strlen(directory) > strlen(instant->marker_directory))
 		{
 			*strrchr(directory, '/') = '\0';
-			lake_store_remove_directory(instant->store, arena, directory);
+			lake_store_remove_directory(instant->store, arena,
+										lake_store_new_path(instant->store, arena, directory));
 		}
 	}
 }

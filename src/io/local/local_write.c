@@ -94,8 +94,8 @@ local_create_file(int directory_fd, const char *name, const char *path,
 }
 
 /*
- * Creates a file and its directories, and returns its descriptor.  Starts again if local_remove()
- * in another process has removed a directory that was still empty.
+ * Creates a file and its directories, and returns its descriptor.  Starts again if
+ * another process has removed a directory that was still empty.
  */
 static int
 create_with_directories(LocalStore *local, const char *directory, const char *name,
@@ -279,23 +279,6 @@ remove_entry(LocalStore *local, const char *path, int flags, StoreError *error)
 	return ok;
 }
 
-/*
- * Removes the partition directories above a deleted file that are now empty.  Their names, of the
- * form field=value, would otherwise outlast the rows.
- */
-static void
-remove_partition_directories(LocalStore *local, const char *path)
-{
-	char		directory[PATH_MAX];
-	StoreError	error;
-
-	if (!local_parent(path, directory, &error))
-		return;
-	while (strchr(location_name(directory), '=') != NULL &&
-		   remove_entry(local, directory, AT_REMOVEDIR, &error))
-		*strrchr(directory, '/') = '\0';
-}
-
 size_t
 local_remove(StoreBackend *backend, const char *const *paths, size_t count,
 			 StoreError *error)
@@ -303,12 +286,7 @@ local_remove(StoreBackend *backend, const char *const *paths, size_t count,
 	size_t		failures = 0;
 
 	for (size_t i = 0; i < count; i++)
-	{
-		if (remove_entry((LocalStore *) backend, paths[i], 0, error))
-			remove_partition_directories((LocalStore *) backend, paths[i]);
-		else
-			failures++;
-	}
+		failures += !remove_entry((LocalStore *) backend, paths[i], 0, error);
 	return failures;
 }
 

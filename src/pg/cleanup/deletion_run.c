@@ -469,6 +469,22 @@ is_batched(const QueueRow *row)
 	return row->written_until == PG_INT64_MAX && !location_has_scheme(row->path, "file");
 }
 
+/*
+ * Removes the partition directories above a deleted local file, if they are now empty.  Their
+ * names, of the form field=value, would otherwise outlast an erasure.
+ */
+static void
+remove_partition_directories(const QueueGroup *group, const char *path)
+{
+	LakeArena  *arena = lake_current_arena();
+
+	for (const char *directory = location_parent(arena, path);
+		 strchr(location_name(directory), '=') != NULL &&
+		 strlen(real_path(group, directory)) > strlen(group->directory);
+		 directory = location_parent(arena, directory))
+		lake_store_remove_directory(group->store, arena, directory);
+}
+
 /* Returns the obstacle of a group's decision as a sentence. */
 static const char *
 describe_obstacle(const QueueGroup *group)
@@ -506,6 +522,8 @@ delete_file(void *arg)
 		guard_row(run, row);
 		if (!is_batched(row))
 			lake_store_remove_old(group->store, arena, row->path, row->written_until);
+		if (location_has_scheme(row->path, "file"))
+			remove_partition_directories(group, row->path);
 	}
 	else if (group->store == NULL || !location_has_scheme(row->path, "file") ||
 			 lake_store_has_old(group->store, arena, row->path, row->written_until))

@@ -551,6 +551,8 @@ empty_partition_directories_are_removed(LakeArena *arena)
 
 			lake_output_finish(output);
 			lake_store_remove(s->store, arena, output->read_path);
+			lake_store_remove_directory(s->store, arena, at(s, "data/a=1/b=2"));
+			lake_store_remove_directory(s->store, arena, at(s, "data/a=1"));
 			uncommitted_discard(s->store->uncommitted, output->location);
 		}
 		_exit(unit_failed);
