@@ -7,7 +7,6 @@
  */
 #include "postgres.h"
 
-#include "miscadmin.h"
 #include "utils/memutils.h"
 
 #include "io/location.h"
@@ -27,7 +26,7 @@ static CreatedFile *
 begin_writing(const LakeServerOptions *server, const LakeTable *version)
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-	CreatedFile *file = created_file_begin(lake_writing_store(server->oid, GetUserId()));
+	CreatedFile *file = created_file_begin(lake_writing_store(server->oid, server->owner));
 
 	file->catalog = registry_open_server(server->oid, file->store);
 	confinement_apply(file->store,

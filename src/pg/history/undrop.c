@@ -23,6 +23,7 @@
 #include "pg/cleanup/dropped_tables.h"
 #include "pg/cleanup/holds.h"
 #include "pg/cleanup/other_tables.h"
+#include "pg/ddl/clone_tags.h"
 #include "pg/ddl/ddl_definition.h"
 #include "pg/ddl/ddl_directories.h"
 #include "pg/definition/saved.h"
@@ -33,7 +34,6 @@
 #include "pg/pending/open_relation.h"
 #include "pg/relation/managed_record.h"
 #include "pg/table_syntax/before_drop.h"
-#include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
@@ -116,6 +116,13 @@ restore_entry(const DroppedTable *dropped, const LakeServerOptions *server,
 	TableCommit entry = {options_ident(options), .metadata_file = dropped->metadata_location};
 
 	catalog_require(catalog, CATALOG_JOINS_TRANSACTION, "undrop tables in", dropped->server, NULL);
+	if (holds_on(dropped->uuid) != NIL)
+	{
+		const LakeTable *version = lake_metadata_open(server->oid, entry.metadata_file,
+													  server->owner);
+
+		entry.metadata_file = clone_tags_restore(server, entry.ident, version);
+	}
 	if (!catalog->ops->create_table(catalog, lake_current_arena(), &entry))
 		catalog_throw_duplicate(catalog, options_ident(options));
 	table->metadata_directory = location_parent(lake_current_arena(), dropped->metadata_location);
@@ -150,26 +157,6 @@ check_files(Oid relid)
 							 relation->snapshot, NULL);
 }
 
-/*
- * A clone gets no tag if its source is dropped before the clone commits.  Without one, other
- * engines and former subscribers would expire its snapshot.
- */
-static void
-restore_tags(Oid relid, const char *uuid)
-{
-	LakeArena  *arena = lake_current_arena();
-
-	foreach_ptr(const Hold, hold, holds_on(uuid))
-	{
-		const LakeRelation *relation = history_open_in_query(relid, InvalidOid);
-		HistoryChange tag = hold_tag_change(hold);
-
-		if (table_find_ref(arena, relation->table, tag.ref) == NULL && tag.snapshot_id != -1 &&
-			table_find_snapshot(arena, relation->table, relation->store, tag.snapshot_id) != NULL)
-			(void) history_change_add(relation, &tag, NULL);
-	}
-}
-
 Datum
 lakefdw_undrop_table(PG_FUNCTION_ARGS)
 {
@@ -200,6 +187,5 @@ lakefdw_undrop_table(PG_FUNCTION_ARGS)
 	check_files(relid);
 	sequences_cover_rows(relid, -1);
 	before_drop_note_undropped(relid);
-	restore_tags(relid, dropped->uuid);
 	PG_RETURN_OID(relid);
 }
