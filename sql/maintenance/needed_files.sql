@@ -232,6 +232,30 @@ SELECT FROM lake.register_table('needed_files', 'needed_files.moved', :'moved');
 CREATE FOREIGN TABLE moved () SERVER needed_files OPTIONS (schema_changes 'lake', managed 'true');
 SELECT is_intact('moved');
 
+-- Another engine has given an earlier version a new name, of which there is no record.
+CALL busy_table('renamed');
+SELECT metadata_file('renamed') AS earlier \gset
+TRUNCATE renamed;
+SELECT FROM lake.expire_snapshots('renamed', now());
+DROP FOREIGN TABLE renamed;
+UPDATE lake.iceberg_tables SET table_name = 'revived', metadata_location = :'earlier'
+WHERE catalog_name = 'needed_files' AND table_name = 'renamed';
+CALL clean();
+CREATE FOREIGN TABLE revived () SERVER needed_files OPTIONS (schema_changes 'lake', managed 'true');
+SELECT is_intact('revived'), id FROM revived;
+
+-- A commit that has raced with the drop does not keep the files, and neither does an aborted run.
+CALL busy_table('raced');
+SELECT directory('raced') AS raced, jsonb_set(metadata('raced'), '{metadata-log}', jsonb_build_array(
+  jsonb_build_object('timestamp-ms', 0, 'metadata-file', metadata_file('raced')))) AS failed \gset
+DROP TABLE raced;
+SELECT FROM put_file(:'raced' || '/metadata/00009-a.metadata.json', convert_to(:'failed', 'UTF8'));
+BEGIN;
+SELECT deleted > 0 FROM lake.process_deletions('needed_files');
+ROLLBACK;
+CALL clean();
+SELECT count(*) FROM files_in(:'raced');
+
 -- ---- clones ----
 
 -- Only the hold remains, and the source has lost the snapshot.
@@ -264,8 +288,29 @@ DROP TABLE unknown;
 CALL clean();
 SELECT count(*) FROM files_in(:'source');
 
--- Another role's table proves nothing, since it could pose as the clone.
+-- A row that cannot be deleted does not prolong the claim, and a client cannot add one.
+CALL busy_table('source');
+SELECT directory('source') AS source, directory('stuck') AS stuck
+FROM lake.clone_table('source', 'stuck') \gset
+INSERT INTO stuck VALUES (2);
 CREATE ROLE regress_needed;
+GRANT USAGE ON SCHEMA needed_files TO regress_needed;
+GRANT ALL ON stuck TO regress_needed;
+GRANT EXECUTE ON FUNCTION lake.rest_request TO regress_needed;
+SELECT jsonb_build_object('requirements', '[]'::jsonb, 'updates', jsonb_build_array(jsonb_build_object(
+  'action', 'set-statistics', 'statistics', jsonb_build_object('snapshot-id', head('stuck'),
+    'statistics-path', :'stuck' || '/data', 'file-size-in-bytes', 1, 'file-footer-size-in-bytes', 1,
+    'blob-metadata', '[]'::jsonb)))) AS request \gset
+SELECT try(format($$SET ROLE regress_needed;
+  SELECT lake.rest_request('POST', '/v1/namespaces/needed_files/tables/stuck', %L)$$, :'request'));
+SELECT FROM lake.rest_request('POST', '/v1/namespaces/needed_files/tables/stuck', :'request');
+DROP TABLE source, stuck;
+CALL clean();
+SELECT count(*) FROM files_in(:'source');
+DELETE FROM lake.deletion_queue WHERE table_name = 'stuck';
+DROP OWNED BY regress_needed;
+
+-- Another role's table proves nothing, since it could pose as the clone.
 GRANT USAGE ON FOREIGN SERVER needed_files TO regress_needed;
 CALL busy_table('source');
 SELECT directory('source') AS source FROM lake.clone_table('source', 'given') \gset
@@ -316,9 +361,10 @@ CREATE FOREIGN TABLE source () SERVER needed_files OPTIONS (schema_changes 'lake
 
 -- ---- nothing stays forever ----
 
--- A dropped table takes its orphans along, but not the files of others.
+-- A dropped table takes its orphans along, but neither the files of others nor a table below it.
+\! for d in "$LAKE_WORK"/needed_files/*/anchored*; do mkdir -m 777 -p "$d/in/metadata"; touch "$d/in/lakefdw-nested" "$d/in/metadata/00000-a.metadata.json"; done
 \! for d in "$LAKE_WORK"/needed_files/*/tagged*; do touch "$d/data/notes.txt"; done
-DROP TABLE listed, tagged, anchored, unread, paged, named, damaged, moved, source, one, two;
+DROP TABLE listed, tagged, anchored, unread, paged, named, damaged, moved, revived, source, one, two;
 CALL clean();
 \! find "$LAKE_WORK"/needed_files -type f -printf '%f\n' | sort
 

@@ -39,6 +39,7 @@
 #include "pg/cleanup/deletion_run.h"
 #include "pg/cleanup/dropped_tables.h"
 #include "pg/cleanup/holds.h"
+#include "pg/cleanup/hosted_entries.h"
 #include "pg/cleanup/leftover_files.h"
 #include "pg/cleanup/needed_files.h"
 #include "pg/cleanup/ownership.h"
@@ -76,6 +77,8 @@ typedef struct QueueGroup
 	ObjectStore *store;			/* for deleting */
 	const char *directory;		/* location, with links resolved */
 	FileDecision decision;
+	bool		keeps_last_version; /* see release_last_version() */
+	bool		is_gone;		/* has its last version been deleted? */
 	int64		references;		/* files that the table refers to */
 	bool		keeps_log;		/* see note_skipped() */
 	const char *problem;		/* why no file may be deleted, or NULL */
@@ -107,6 +110,7 @@ typedef struct QueueRun
 	List	   *groups;
 	BytesMap	group_keys;
 	BytesMap	names;			/* file name to QueueRow; resolving is slow */
+	HostedEntries entries;
 	QueueRow   *batch[BATCH_SIZE];	/* checked rows of the group */
 	int			batch_count;
 	int64		due;
@@ -238,19 +242,62 @@ real_path(const QueueGroup *group, const char *path)
 }
 
 /*
- * Describes the group's table, whose version is NULL unless its catalog has it.  Loading
- * it also gives group->store any vended credentials.  The record follows a rename, but
- * only the queue knows the name of a purged table, which may have been registered again.
+ * Returns the current version of a catalog entry if it is the group's table, or else NULL.  Loading
+ * it also gives the catalog's store any vended credentials.
+ */
+static const LakeTable *
+load_version(const QueueGroup *group, Catalog *catalog, TableIdent ident)
+{
+	const LakeTable *version;
+	TableHandle handle;
+
+	if (!catalog->ops->load_table(catalog, lake_current_arena(), ident, NULL, &handle))
+		return NULL;
+	version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
+	if (pg_strcasecmp(version->uuid == NULL ? "" : version->uuid, group->first->uuid) == 0)
+		return version;
+
+	/* A new table of the same name must not confine the old one's files. */
+	group->store->limit = NULL;
+	return NULL;
+}
+
+/*
+ * Looks for a hosted table under any name, and stores that in options.  Returns NULL if no entry
+ * points into its directory.
+ */
+static const LakeTable *
+load_renamed(QueueRun *run, const CleanupTable *queued, Catalog *catalog, LakeTableOptions *options)
+{
+	const TableIdent *ident = hosted_entries_find(&run->entries, queued);
+	const LakeTable *version = ident == NULL ? NULL : load_version(run->group, catalog, *ident);
+
+	if (ident == NULL)
+		return NULL;
+	if (version == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_IN_USE),
+				errmsg("the directory is in use by lake table \"%s.%s\"",
+					   name_from_lake(ident->name_space), name_from_lake(ident->name)));
+	options->name_space = ident->name_space;
+	options->table = ident->name;
+	return version;
+}
+
+/*
+ * Describes the table of run->group, whose version is NULL unless its catalog has it.  The record
+ * follows our own renames, but only the queue knows the name of a purged table, which may have been
+ * registered again.
  */
 static CleanupTable *
-find_table(const QueueGroup *group, const LakeServerOptions *server)
+find_table(QueueRun *run, const LakeServerOptions *server)
 {
+	const QueueGroup *group = run->group;
 	Catalog    *catalog = registry_open_server(server->oid, group->store);
 	CleanupTable *queued = cleanup_table_make(server, NULL, catalog, NULL);
-	const LakeTableOptions *options;
+	LakeTableOptions *options;
 	const LakeTable *version;
 	CleanupTable *table;
-	TableHandle handle;
 
 	queued->uuid = group->first->uuid[0] == '\0' ? NULL : group->first->uuid;
 	queued->metadata_directory = cleanup_table_location(queued, group->first->metadata_directory);
@@ -269,16 +316,11 @@ find_table(const QueueGroup *group, const LakeServerOptions *server)
 	if (options->path_map != NULL &&
 		access_diverting_option(server, options, server->owner) == NULL)
 		catalog = registry_catalog(server, NULL, lake_store_create(server, options));
-	if (!catalog->ops->load_table(catalog, lake_current_arena(), options_ident(options), NULL,
-								  &handle))
+	version = load_version(group, catalog, options_ident(options));
+	if (version == NULL && catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
+		version = load_renamed(run, queued, catalog, options);
+	if (version == NULL)
 		return queued;
-	version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
-	if (pg_strcasecmp(version->uuid == NULL ? "" : version->uuid, group->first->uuid) != 0)
-	{
-		/* A new table of the same name must not confine the old one's files. */
-		group->store->limit = NULL;
-		return queued;
-	}
 	table = cleanup_table_make(server, options, catalog, version);
 
 	/* A table that has moved can still use the files in its former directory. */
@@ -408,7 +450,7 @@ check_group(void *arg)
 				errmsg("its directory is not recorded for the table"));
 	group->directory = real_path(group, group->first->directory);
 	group->table = group->first->is_by_path ?
-		find_table_by_path(run, group, server) : find_table(group, server);
+		find_table_by_path(run, group, server) : find_table(run, server);
 	if (group->table == NULL || group->table->catalog->store->is_managed)
 	{
 		foreach(cell, group->rows)
@@ -419,6 +461,9 @@ check_group(void *arg)
 					  cleanup_table_location(group->table, group->first->metadata_directory));
 	candidates.table = group->table;
 	group->decision = needed_files_decide(&candidates);
+	if (group->decision.last_version != NULL)
+		group->keeps_last_version = hold_release_unrecorded(group->table,
+															group->decision.last_version);
 	if (!group->decision.awaits_clone)
 		deletion_queue_visit(group->table->uuid, note_waiting, run);
 }
@@ -547,6 +592,7 @@ finish_row(QueueRun *run, QueueRow *row, const char *problem)
 	if (problem == NULL)
 	{
 		extension_table_delete(run->rel, &row->tid);
+		row->group->is_gone |= row->is_last_version;
 		run->counts.deleted++;
 		run->counts.deleted_versions += row->class == FILE_CLASS_VERSION;
 		injection_point(row->is_in_log ? "deleted-log-file" : "deleted-file");
@@ -592,30 +638,34 @@ flush_batch(QueueRun *run)
 	run->batch_count = 0;
 }
 
-/* lake_try callback */
+/* lake_try callback: queues the orphans of a purged table. */
 static void
-find_leftovers(void *arg)
+queue_leftovers(void *arg)
 {
-	const QueueGroup *group = ((const QueueRun *) arg)->group;
+	QueueGroup *group = ((const QueueRun *) arg)->group;
 
-	leftover_files_queue(group->table, group->last_version);
+	if (leftover_files_queue(group->table, group->decision.last_version, group->last_version) > 0)
+		group->keeps_last_version = true;
 }
 
-/* Queues the orphans of a purged table, unless its last version forbids deleting its data files. */
-static void
-queue_leftovers(QueueRun *run)
+/*
+ * Makes the last use of a purged table's last version, and returns whether its file may be deleted.
+ * If that has added rows, the file waits for the next run, since an abort would lose them.  A lone
+ * file does not, because callers repeat a run only while it deletes something.
+ */
+static bool
+release_last_version(QueueRun *run)
 {
-	const LakeTable *version = run->group->decision.last_version;
+	const QueueGroup *group = run->group;
 	const char *problem;
 
-	if (version == NULL || run->group->problem != NULL ||
-		!version->format->cleanup->allows_deletion(version))
-		return;
-	if ((problem = try_step(find_leftovers, run)) != NULL)
+	if (group->decision.last_version == NULL || group->problem != NULL)
+		return true;
+	if ((problem = try_step(queue_leftovers, run)) != NULL)
 		ereport(WARNING,
-				errmsg("orphan files might remain in \"%s\"",
-					   name_from_lake(run->group->directory)),
+				errmsg("orphan files might remain in \"%s\"", name_from_lake(group->directory)),
 				errdetail_internal("%s", problem));
+	return !group->keeps_last_version || list_length(group->rows) == 1;
 }
 
 /* Deletes one file and its row, or keeps both and warns. */
@@ -637,8 +687,11 @@ process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
 	if (row->is_in_log || row->is_last_version)
 		flush_batch(run);
 	run->row = row;
-	if (row->is_last_version)
-		queue_leftovers(run);
+	if (row->is_last_version && !release_last_version(run))
+	{
+		run->counts.kept++;
+		return;
+	}
 	if (row->is_obsolete && row->group->problem == NULL)
 		extension_table_delete(run->rel, &row->tid);
 	else if ((problem = try_step(delete_file, run)) != NULL || !is_batched(row))
@@ -667,25 +720,14 @@ compare_rows(const ListCell *a, const ListCell *b)
 	return strcmp(left->path, right->path);
 }
 
-/* Releases what a purged table has retained, after some of its files, or all, have been deleted. */
+/* Releases what a purged table has retained.  A file that cannot be deleted must not prevent that. */
 static void
-finish_purge(const QueueGroup *group, bool is_complete)
+finish_purge(const QueueGroup *group)
 {
 	const CleanupTable *table = group->table;
 
-	/* This needs the record of the drop, which the first deletion makes void. */
-	if (group->decision.last_version != NULL)
-		hold_release_unrecorded(table, group->decision.last_version);
-	if (!is_complete)
-		return;
 	hold_release(table);
-
-	/*
-	 * A table that was renamed has several groups, and its last version may
-	 * be in another.
-	 */
-	if (group->last_version != NULL || group->decision.last_version == NULL)
-		holds_forget_purged(table);
+	holds_forget_purged(table);
 	history_events_expire(table->server, table->uuid, table->metadata_directory, PG_INT64_MAX);
 }
 
@@ -724,8 +766,16 @@ process_group(QueueRun *run, QueueGroup *group, int64 max_files, TupleTableSlot 
 		MemoryContextReset(run->scratch);
 	}
 	flush_batch(run);
-	if (group->decision.is_purged && run->counts.deleted > before.deleted)
-		finish_purge(group, run->counts.kept == before.kept);
+
+	/*
+	 * Without a last version, as in Delta Lake, a purge ends with the last of
+	 * its files.
+	 */
+	if (group->decision.last_version == NULL && run->counts.deleted > before.deleted &&
+		run->counts.kept == before.kept)
+		group->is_gone = true;
+	if (group->decision.is_purged && group->is_gone)
+		finish_purge(group);
 	MemoryContextSwitchTo(run->context);
 	MemoryContextDelete(context);
 }
@@ -772,6 +822,7 @@ deletion_queue_process(const char *server, int64 max_files, int max_ms, int64 sl
 
 	catalog_identity_check();
 	run.context = AllocSetContextCreate(caller, "lake deletions", ALLOCSET_DEFAULT_SIZES);
+	run.entries.context = run.context;
 	run.scratch = AllocSetContextCreate(run.context, "lake deletion", ALLOCSET_DEFAULT_SIZES);
 	bytes_map_init(&run.group_keys, lake_arena_of(run.context));
 	bytes_map_init(&run.names, lake_arena_of(run.context));

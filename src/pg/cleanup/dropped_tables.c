@@ -151,29 +151,48 @@ dropped_table_find(const char *schema, const char *name, const TimestampTz *drop
 	return found;
 }
 
-Oid
-dropped_table_owner(const char *uuid)
+/* Returns the owners and tids of the DroppedTables with this UUID, even if they are void. */
+static List *
+find_by_uuid(Relation rel, const char *uuid)
 {
-	Relation	rel = private_table_open("dropped_tables", AccessShareLock);
 	SysScanDesc scan = system_scan_all(RelationGetRelid(rel), NULL);
 	const char *wanted = name_from_lake(uuid);
-	Oid			owner = InvalidOid;
-	int			count = 0;
+	List	   *tables = NIL;
 	HeapTuple	row;
 
 	while ((row = system_next(scan)) != NULL)
 	{
+		DroppedTable table = {.tid = row->t_self};
 		Datum		values[DROPPED_COLUMNS];
 		bool		nulls[DROPPED_COLUMNS];
 
 		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
-		if (strcmp(TextDatumGetCString(values[DROPPED_UUID]), wanted) != 0)
-			continue;
-		owner = DatumGetObjectId(values[DROPPED_OWNER]);
-		count++;
+		table.owner = DatumGetObjectId(values[DROPPED_OWNER]);
+		if (strcmp(TextDatumGetCString(values[DROPPED_UUID]), wanted) == 0)
+			tables = lappend_copy(tables, table);
 	}
+	return tables;
+}
+
+Oid
+dropped_table_owner(const char *uuid)
+{
+	Relation	rel = private_table_open("dropped_tables", AccessShareLock);
+	const List *tables = find_by_uuid(rel, uuid);
+
 	table_close(rel, NoLock);
-	return count == 1 ? owner : InvalidOid;
+	return list_length(tables) == 1 ? ((const DroppedTable *) linitial(tables))->owner : InvalidOid;
+}
+
+void
+dropped_table_forget(const char *uuid)
+{
+	Relation	rel = private_table_open("dropped_tables", RowExclusiveLock);
+
+	foreach_ptr(DroppedTable, table, find_by_uuid(rel, uuid))
+		extension_table_delete(rel, &table->tid);
+	table_close(rel, NoLock);
+	past_definitions_forget(uuid);
 }
 
 bool

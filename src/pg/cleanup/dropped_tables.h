@@ -49,6 +49,9 @@ extern List *dropped_tables_list(const char *schema, const char *name);
  */
 extern Oid	dropped_table_owner(const char *uuid);
 
+/* Deletes those records, so that the table cannot be undropped. */
+extern void dropped_table_forget(const char *uuid);
+
 /*
  * Deletes the record, and takes the table's files out of the queue.  The caller must have called
  * dropped_table_lock().  Raises 55006 if another transaction is first.

@@ -583,7 +583,7 @@ find_owner(const LakeServerOptions *server, const char *uuid)
  * A role that can write its table's files can make that look like any clone.  So only a table of
  * the source's owner counts.  That role could as well delete the source's files by hand.
  */
-void
+bool
 hold_release_unrecorded(const CleanupTable *holder, const LakeTable *clone)
 {
 	Hold		hold = {
@@ -601,12 +601,15 @@ hold_release_unrecorded(const CleanupTable *holder, const LakeTable *clone)
 	if (hold.source_uuid == NULL || hold.directory == NULL ||
 		find_rows("snapshot_holds_pkey", holder->uuid) != NIL ||
 		managed_find_all(holder->uuid) != NIL)
-		return;
+		return false;
 	clone_owner = dropped_table_owner(holder->uuid);
 	source_owner = find_owner(holder->server, hold.source_uuid);
-	if (OidIsValid(clone_owner) && OidIsValid(source_owner) &&
-		has_privs_of_role(clone_owner, source_owner))
-		hold_record(&hold, holder->server);
+	if (!OidIsValid(clone_owner) || !OidIsValid(source_owner) ||
+		!has_privs_of_role(clone_owner, source_owner))
+		return false;
+	dropped_table_forget(holder->uuid);
+	hold_record(&hold, holder->server);
+	return true;
 }
 
 void

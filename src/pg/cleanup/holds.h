@@ -88,9 +88,10 @@ extern const char *holds_find_unknown_tag(const LakeTable *table);
 
 /*
  * Records the end of a hold whose row is missing, so that its tag can expire.  clone is the last
- * version of a managed table whose files are being deleted.
+ * version of a table that is about to be purged.  If the result is true, the end has been recorded,
+ * and the clone cannot be undropped any more.
  */
-extern void hold_release_unrecorded(const CleanupTable *holder, const LakeTable *clone);
+extern bool hold_release_unrecorded(const CleanupTable *holder, const LakeTable *clone);
 
 /* Ends the hold, if any, of a dropped table whose files are gone. */
 extern void hold_release(const CleanupTable *holder);

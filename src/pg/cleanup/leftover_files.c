@@ -10,64 +10,50 @@
  */
 #include "postgres.h"
 
-#include "miscadmin.h"
-
-#include "base/bytes_map.h"
-#include "base/text.h"
 #include "io/location.h"
-#include "io/tree_listing.h"
 #include "pg/catalog/confinement.h"
 #include "pg/cleanup/leftover_files.h"
 #include "pg/util/runtime_pg.h"
+#include "table/metadata_name.h"
+#include "table/orphans.h"
 
 /* Part of the name of each file that we write; see pending_make_prefix() */
 #define OWN_FILE_MARK "lakefdw-"
 
-/* QueueVisitor: adds the file's name to a BytesMap. */
+/* QueueVisitor: excludes a queued file from an OrphanSearch. */
 static void
-note_queued(void *names, const QueuedFile *file)
+skip_queued(void *search, const QueuedFile *file)
 {
-	const char *name = location_name(file->path);
-
-	if (bytes_map_find(names, text_as_bytes(name)) == NULL)
-		bytes_map_add(names, text_as_bytes(pstrdup(name)), names);
+	orphans_mark_needed(search, file->path);
 }
 
-void
-leftover_files_queue(const CleanupTable *table, const QueuedFile *last)
+int64
+leftover_files_queue(const CleanupTable *table, const LakeTable *version, const QueuedFile *row)
 {
 	LakeArena  *arena = lake_current_arena();
-	const char *root = cleanup_table_location(table, last->directory);
-	List	   *directories = list_make1(unconstify(char *, root));
-	const TreeListing *tree;
-	BytesMap	queued;
+	const char *metadata_directory = location_parent(arena, row->path);
+	const OrphanFile *file;
+	OrphanSearch *search;
+	size_t		position = 0;
+	int64		count = 0;
 
-	if (confinement_record(table->server, table->metadata_directory) == NIL)
-		return;
-	bytes_map_init(&queued, arena);
-	deletion_queue_visit(table->uuid, note_queued, &queued);
-	tree = tree_listing_create(arena, table->catalog->store, root);
-	while (directories != NIL)
+	if (confinement_record(table->server, table->metadata_directory) == NIL ||
+		!version->format->cleanup->allows_deletion(version))
+		return 0;
+
+	/* This listing passes over any table that lies below the directory. */
+	search = orphans_list(arena, table->catalog->store, version,
+						  cleanup_table_location(table, row->directory));
+	deletion_queue_visit(table->uuid, skip_queued, search);
+	while ((file = orphans_next(search, &position)) != NULL)
 	{
-		const char *directory = llast(directories);
-		LakeListEntry *entries;
-		size_t		count;
+		bool		is_version = has_metadata_name(file->name) &&
+			strcmp(location_parent(arena, file->path), metadata_directory) == 0;
 
-		directories = list_delete_last(directories);
-		if (!tree_listing_get(tree, arena, directory, &entries, &count))
+		if (!is_version && strstr(file->name, OWN_FILE_MARK) == NULL)
 			continue;
-		for (const LakeListEntry *entry = entries; entry < entries + count; entry++)
-		{
-			const char *path = location_join(arena, directory, entry->name);
-
-			CHECK_FOR_INTERRUPTS();
-			if (entry->is_link)
-				continue;
-			if (entry->is_directory)
-				directories = lappend(directories, unconstify(char *, path));
-			else if (strstr(entry->name, OWN_FILE_MARK) != NULL &&
-					 bytes_map_find(&queued, text_as_bytes(entry->name)) == NULL)
-				deletion_queue_add_beside(last, path, (int64) entry->size);
-		}
+		deletion_queue_add_beside(row, file->path, file->size);
+		count++;
 	}
+	return count;
 }

@@ -7,10 +7,13 @@
 #include "pg/cleanup/deletion_queue.h"
 
 /*
- * Queues the files that lakefdw has written below a purged table's directory, and that are not in
- * the queue yet.  last is the row of the table's last version.  Does nothing unless the database
- * records that the directory is the table's alone.  Raises the errors of the store.
+ * Queues the orphans of a purged table that lakefdw has written, and its stray metadata files.
+ * version is its last version, and row is the row of that file.  Returns the number of new rows.
+ *
+ * Does nothing unless the database records that the directory is the table's alone, and the version
+ * allows deletion.  The caller must have checked for other owners.  Raises the errors of the store.
  */
-extern void leftover_files_queue(const CleanupTable *table, const QueuedFile *last);
+extern int64 leftover_files_queue(const CleanupTable *table, const LakeTable *version,
+								  const QueuedFile *row);
 
 #endif							/* LAKE_LEFTOVER_FILES_H */

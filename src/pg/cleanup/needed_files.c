@@ -69,6 +69,30 @@ find_last_versions(const CleanupTable *table)
 	return search.paths;
 }
 
+/* Is the file at this location a last version, and among the candidates? */
+static bool
+is_due_last_version(const FileCandidates *candidates, const List *last_versions,
+					const char *location)
+{
+	foreach_ptr(const char, path, last_versions)
+	{
+		if (strcmp(location_name(path), location_name(location)) == 0)
+			return candidates->contains(candidates->arg, location);
+	}
+	return false;
+}
+
+/* Was a version built on such a file?  Its commit has then raced with the drop, and failed. */
+static bool
+follows_drop(const FileCandidates *candidates, const List *last_versions, const LakeTable *version)
+{
+	size_t		length;
+	const MetadataLogEntry *log =
+		version->format->cleanup->metadata_log(lake_current_arena(), version, &length);
+
+	return length > 0 && is_due_last_version(candidates, last_versions, log[length - 1].file);
+}
+
 /*
  * Returns the newest version of a table that its catalog lacks, or NULL if the table is to be
  * purged.  Otherwise, another engine may have renamed it, or dropped it in order to register it
@@ -78,24 +102,20 @@ static const LakeTable *
 open_newest_version(const FileCandidates *candidates, MetadataListing listing,
 					const List *last_versions)
 {
-	const LakeTable *version = NULL;
-
-	for (size_t i = listing.count; version == NULL && i-- > 0;)
+	for (size_t i = listing.count; i-- > 0;)
 	{
-		const MetadataFile *file = &listing.files[i];
+		const char *location = listing.files[i].location;
+		const LakeTable *version;
 
-		if (!candidates->contains(candidates->arg, file->location))
-		{
-			version = metadata_open_if_valid(candidates->table->catalog->store, file->location);
+		if (is_due_last_version(candidates, last_versions, location))
+			return NULL;
+		if (candidates->contains(candidates->arg, location))
 			continue;
-		}
-		foreach_ptr(const char, path, last_versions)
-		{
-			if (strcmp(location_name(path), file->name) == 0)
-				return NULL;
-		}
+		version = metadata_open_if_valid(candidates->table->catalog->store, location);
+		if (version != NULL && !follows_drop(candidates, last_versions, version))
+			return version;
 	}
-	return version;
+	return NULL;
 }
 
 /*

@@ -222,7 +222,7 @@ other_tables_find_import(const CleanupTable *table)
 }
 
 /* A table that has been renamed or registered again can have rows with two names. */
-const LakeTableOptions *
+LakeTableOptions *
 other_tables_identify(const CleanupTable *table, TableIdent fallback)
 {
 	Claimant	best = {NULL};

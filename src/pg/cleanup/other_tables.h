@@ -30,7 +30,6 @@ extern const char *other_tables_find_import(const CleanupTable *table);
  * Returns the name and path_map of the entry in the catalog of table->server that
  * has recorded one of table->directories, or else fallback.  That entry need not exist.
  */
-extern const LakeTableOptions *other_tables_identify(const CleanupTable *table,
-													 TableIdent fallback);
+extern LakeTableOptions *other_tables_identify(const CleanupTable *table, TableIdent fallback);
 
 #endif							/* LAKE_OTHER_TABLES_H */
